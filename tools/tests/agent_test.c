@@ -58,6 +58,18 @@ static struct agent_result run(const char *script, uint64_t limit_ms)
 	return result;
 }
 
+static void goes_first_unless_one_has_failed(void **state)
+{
+	(void)state;
+	/* Only root may. */
+	if (geteuid())
+		skip();
+	run("exit 0", 5000);
+	assert_string_equal(run("nice; exit 1", 5000).said, "-20");
+	assert_string_equal(run("nice; exit 2", 5000).said, "0");
+	assert_string_equal(run("nice", 5000).said, "-20");
+}
+
 static void input_is_key_value(void **state)
 {
 	struct agent_result r = run("cat >in; md5sum <in >/dev/null; exit 0",
@@ -858,6 +870,7 @@ int main(void)
 		cmocka_unit_test(retry_until_success),
 		cmocka_unit_test(retries_end),
 		cmocka_unit_test(each_try_is_told),
+		cmocka_unit_test(goes_first_unless_one_has_failed),
 		cmocka_unit_test(hung_is_not_tried_again),
 		cmocka_unit_test(time_is_told),
 		cmocka_unit_test(levels_in_their_order),

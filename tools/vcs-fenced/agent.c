@@ -50,6 +50,7 @@ struct agent {
 	((struct agent *)((char *)(watch) - offsetof(struct agent, member)))
 
 static unsigned int nr_left;
+static bool last_failed;	/* of all agents */
 
 static bool put_word(FILE *file, const char *name, const char *value)
 {
@@ -111,8 +112,11 @@ static void child(const struct device *device, int in, int out, pid_t daemon)
 	} else if (!trust_device(device, why, sizeof(why))) {
 		dprintf(2, "refused: %s\n", why);
 	} else {
-		/* One that fails again and again must not keep corosync from its work. */
-		setpriority(PRIO_PROCESS, 0, 0);
+		/*
+		 * After a death the recoveries compete with the fence, and wait for it. An
+		 * agent that fails again and again must not keep corosync from its work.
+		 */
+		setpriority(PRIO_PROCESS, 0, last_failed ? 0 : PRIO_MIN);
 		execv(device->agent, argv);
 		dprintf(2, "cannot run %s: %s\n", device->agent,
 			strerror(errno));
@@ -140,6 +144,8 @@ static void output_ready(struct watch *watch)
 
 static void report(struct agent *agent, struct agent_result *result)
 {
+	/* 2 is the status "off". */
+	last_failed = result->end != AGENT_EXITED || (result->code && result->code != 2);
 	words_clean(&agent->words, agent->device);
 	words_summary(&agent->words, result->said, sizeof(result->said));
 	result->words = &agent->words;
