@@ -135,6 +135,7 @@ static void pass_all(struct handover *h)
 	PASS(h, kernel);
 	PASS(h, ends);
 	nodes_pass(h);
+	paths_pass(h);
 	spaces_pass(h);
 }
 

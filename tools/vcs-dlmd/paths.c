@@ -319,6 +319,7 @@ static void tell(const struct told *own, uint64_t in_round)
 static void take_part_in_round(void)
 {
 	struct told own = { .round = round };
+	bool leaves;
 	size_t i;
 
 	if (step == TRIES) {
@@ -328,8 +329,12 @@ static void take_part_in_round(void)
 	for (i = 0; i < nr; i++)
 		if (i != local && paths[i].reach != REACH_ALL)
 			own.broken |= BIT(i);
-	own.is_in = !paths_state();
-	if (step == TELLS)
+	pthread_mutex_lock(&lock);
+	own.is_in = !state;
+	leaves = unused;
+	pthread_mutex_unlock(&lock);
+	/* The others would take it for a newcomer, and forget it before its goodbye. */
+	if (step == TELLS && !leaves)
 		tell(&own, round);
 	if (step == ENDS && !passes(vcs_group_done(group, round)))
 		step = RUNS;
@@ -522,6 +527,16 @@ int paths_state(void)
 	ret = state;
 	pthread_mutex_unlock(&lock);
 	return ret;
+}
+
+/* A successor that called itself a newcomer would have the others forget what they have counted. */
+void paths_pass(struct handover *h)
+{
+	bool is_in = !paths_state();
+
+	PASS(h, is_in);
+	if (!h->writes && is_in)
+		set_state(0);
 }
 
 /* Where packets of full size get lost in silence, TCP finds that out by itself. */

@@ -10,6 +10,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include "handover.h"
 
 /* False, and logged: it cannot be done. @listed: is this incarnation in a lockspace here? */
 bool paths_start(const char *cluster, bool (*listed)(uint64_t incarnation));
@@ -22,5 +23,6 @@ void paths_unuse(void);
  * the log names port, host and remedy.
  */
 int paths_state(void);
+void paths_pass(struct handover *h);
 
 #endif
