@@ -306,9 +306,14 @@ void dlm_stop(struct lockspace *ls)
 /* S1, S2: nobody who may still hold a lock is in another round. */
 static void check_start(const struct lockspace *ls)
 {
+	const struct gfs2 *fs = &ls->node->gfs2[ls->number];
 	const struct lockspace *other;
 	unsigned int i;
 
+	/* S9 */
+	if (fs->joined && !fs->first && fs->state < WITHDRAWS && !fs->blocked)
+		fail("node %u starts the DLM of %s, and GFS2 does not hold back its locks",
+		     ls->node->nodeid, space_names[ls->number]);
 	for (i = 0; i < NODES; i++) {
 		other = peer(ls, i);
 		if (other != ls && nodes[i].on && other->there && other->started &&

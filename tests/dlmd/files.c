@@ -139,6 +139,8 @@ static void read_gfs2(const struct gfs2 *fs, const char *file, char *text, size_
 			 fs->checked, !fs->joined);
 	else if (!strcmp(file, "id"))
 		snprintf(text, size, "%u\n", fs->number);
+	else if (!strcmp(file, "lock_module/block") && fs->checked && chance(10 * refusals))
+		*text = '\0';
 	else if (!strcmp(file, "lock_module/block"))
 		snprintf(text, size, "%d\n", fs->blocked);
 	else
@@ -207,6 +209,17 @@ bool folder_make(const char *path)
 	return true;
 }
 
+/* From then on the two would ignore each other. */
+static void check_forgets(const struct node *node, const struct node *other)
+{
+	uint32_t talk = node->dlm.talks[other - nodes];
+
+	if (talk && other->on && other->is_member && !other->is_lost && !node->is_lost &&
+	    other->dlm.talks[node - nodes] == talk)
+		fail("node %u forgets node %u, whose DLM goes on to count their messages",
+		     node->nodeid, other->nodeid);
+}
+
 bool folder_drop(const char *path)
 {
 	struct at at;
@@ -216,6 +229,7 @@ bool folder_drop(const char *path)
 	if (at.comm) {
 		struct dlm *dlm = &process_own()->node->dlm;
 
+		check_forgets(process_own()->node, &nodes[at.comm - dlm->comms]);
 		at.comm->there = false;
 		dlm->talks[at.comm - dlm->comms] = 0;
 	}

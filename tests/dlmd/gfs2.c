@@ -377,7 +377,8 @@ static void replay_all(struct gfs2 *fs)
 		copy_journal(fs, i, 10 * SECOND);
 		step();
 	}
-	await(is_between, fs, FOREVER);
+	while (!is_between(fs))
+		await(is_between, fs, FOREVER);
 	fs->first = false;
 	/* A node that has failed meanwhile had not mounted the filesystem yet. */
 	memset(fs->failed, 0, sizeof(fs->failed));

@@ -435,7 +435,7 @@ static void serve(struct node *node)
 static void begin_round(void)
 {
 	struct vcs_group_change change = { .nr_members = NODES };
-	size_t heard = 0, i, j;
+	size_t heard = 0, i;
 
 	/* All have heard the same; what else is on its way comes later, in vain. */
 	for (i = 0; i < NODES; i++)
@@ -453,8 +453,10 @@ static void begin_round(void)
 	}
 	for (i = 0; i < NODES; i++)
 		while (!posix_is_told(&nodes[i].posix))
-			for (j = 0; j < NODES; j++)
-				serve(&nodes[j]);
+			serve(&nodes[i]);
+	for (i = 0; i < NODES; i++)
+		while (nodes[i].delivered < nr_messages)
+			deliver(&nodes[i]);
 	in_round = false;
 }
 
@@ -656,24 +658,33 @@ static void kill_waiting_thread(bool early)
 }
 
 /* Of two processes with one open file, one is killed as it waits while the other one tries. */
-static void other_process_tries_test(void **state)
+static void other_process_tries(size_t threads)
 {
 	struct process *owner = nodes[0].processes;
 	struct dlm_plock_info info = { .optype = DLM_PLOCK_OP_LOCK, .ex = 1, .wait = 1, .end = 1 };
+	size_t i;
 
-	(void)state;
 	start_world(0);
 	info.pid = owner->pid;
 	info.owner = owner->pid;
-	ask(&nodes[0], NULL, &info);
+	for (i = 0; i < threads; i++)
+		ask(&nodes[0], NULL, &info);
 	info.pid++;
 	info.wait = 0;
 	ask(&nodes[0], owner->threads, &info);
 	info = closes(owner);
-	ask(&nodes[0], NULL, &info);
+	for (i = 0; i < threads; i++)
+		ask(&nodes[0], NULL, &info);
 	settle();
 	assert_true(owner->has[0]);
 	assert_int_equal(nodes[1].posix.all.nr_held, 1);
+}
+
+static void other_process_tries_test(void **state)
+{
+	(void)state;
+	other_process_tries(1);
+	other_process_tries(2);
 }
 
 static void owner_lives_on_test(void **state)

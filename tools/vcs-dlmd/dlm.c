@@ -291,13 +291,19 @@ bool dlm_is_gfs2(const char *cluster, const char *space)
 	return file_may_exist(path);
 }
 
-bool dlm_is_withdrawn(const char *cluster, const char *space)
+/* '0' or '1'; 0: it cannot be read. */
+static char get_flag(const char *cluster, const char *space, const char *file)
 {
 	char path[PATH_LEN], text[16];
 
 	snprintf(path, sizeof(path), GFS2, cluster, space);
-	file_get(text, sizeof(text), path, "withdraw");
-	return *text == '1';
+	file_get(text, sizeof(text), path, file);
+	return *text;
+}
+
+bool dlm_is_withdrawn(const char *cluster, const char *space)
+{
+	return get_flag(cluster, space, "withdraw") == '1';
 }
 
 void dlm_answer_withdrawal(const char *cluster, const char *space)
@@ -322,36 +328,42 @@ bool dlm_is_ready(const char *cluster, const char *space)
 	return get_status(cluster, space, "Journal Checked:") > 0;
 }
 
-static bool is_blocked(const char *cluster, const char *space)
-{
-	char path[PATH_LEN], text[16];
-
-	snprintf(path, sizeof(path), GFS2, cluster, space);
-	file_get(text, sizeof(text), path, "lock_module/block");
-	return *text == '1';
-}
-
 bool dlm_unblock(const char *cluster, const char *space)
 {
 	return file_put("0", 1, GFS2 "/lock_module/block", cluster, space);
 }
 
+bool dlm_block(const char *cluster, const char *space)
+{
+	return file_put("1", 1, GFS2 "/lock_module/block", cluster, space) ||
+	       !dlm_is_gfs2(cluster, space);
+}
+
+bool dlm_awaits_journals(const char *cluster, const char *space)
+{
+	return get_flag(cluster, space, "lock_module/block") == '1' &&
+	       !get_status(cluster, space, "No Journal ID:");
+}
+
 bool dlm_seeks_journal(const char *cluster, const char *space)
 {
-	return is_blocked(cluster, space) && !dlm_is_ready(cluster, space) &&
-	       !get_status(cluster, space, "No Journal ID:");
+	return dlm_awaits_journals(cluster, space) && !dlm_is_ready(cluster, space);
 }
 
 enum dlm_locks dlm_look_at_locks(const char *cluster, const char *space)
 {
-	bool withdrawn = dlm_is_withdrawn(cluster, space);
+	char blocked = get_flag(cluster, space, "lock_module/block");
+	char withdrawn = get_flag(cluster, space, "withdraw");
 
-	if (is_blocked(cluster, space))
-		return withdrawn && dlm_unblock(cluster, space) ? DLM_FREE : DLM_BLOCKED;
+	/* Other nodes rely on this: what cannot be read is read again. */
+	if (!blocked || !withdrawn)
+		return dlm_is_gfs2(cluster, space) ? DLM_BLOCKED : DLM_FREE;
+	if (blocked == '1')
+		return withdrawn == '1' && dlm_unblock(cluster, space) ? DLM_FREE : DLM_BLOCKED;
 	/* A mount blocks them a moment after the DLM has recovered; by then it has no journal. */
 	if (get_status(cluster, space, "No Journal ID:") > 0)
 		return DLM_BLOCKED;
-	return dlm_is_ready(cluster, space) && !withdrawn ? DLM_REPLAYED : DLM_FREE;
+	return dlm_is_ready(cluster, space) && withdrawn == '0' ? DLM_REPLAYED : DLM_FREE;
 }
 
 int dlm_journal(const char *cluster, const char *space)

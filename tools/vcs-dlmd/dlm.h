@@ -100,7 +100,11 @@ enum dlm_locks dlm_look_at_locks(const char *cluster, const char *space);
  * for ever, unless it may use its locks once another has replayed them.
  */
 bool dlm_seeks_journal(const char *cluster, const char *space);
+/* GFS2 holds back its locks for the journals of the dead, and for no other reason. */
+bool dlm_awaits_journals(const char *cluster, const char *space);
 bool dlm_unblock(const char *cluster, const char *space);
+/* False: GFS2 may still use its locks. */
+bool dlm_block(const char *cluster, const char *space);
 /* GFS2 has found its journal, and replays those of others. */
 bool dlm_is_ready(const char *cluster, const char *space);
 /* The block device of the filesystem: MAJOR:MINOR. */

@@ -34,6 +34,7 @@ void journal_start(struct journal *journal, uint64_t round)
 	journal->seeks = false;
 	journal->sought = false;
 	journal->done = false;
+	journal->all_replayed = false;
 	journal->asked = false;
 	journal->looks = 0;
 	journal->askers = 0;
@@ -58,6 +59,7 @@ void journal_done(struct journal *journal, uint64_t replayed, uint64_t skipped)
 {
 	journal->tells |= journal->replays & replayed;
 	journal->replays &= ~skipped;
+	journal->sought |= replayed && !journal->all_replayed;
 }
 
 void journal_message(struct journal *journal, size_t member, const void *data,
@@ -68,10 +70,12 @@ void journal_message(struct journal *journal, size_t member, const void *data,
 
 	if (len != sizeof(*message) || message->what < REPLAY)
 		return;
-	if (message->what >= SEEK_ALL && message->number == journal->round) {
-		journal->sought = message->what == SEEK_ALL;
-		if (!journal->sought && dlm_seeks_journal(journal->cluster, journal->space))
-			dlm_unblock(journal->cluster, journal->space);
+	if (message->what >= SEEK_ALL) {
+		if (message->number != journal->round)
+			return;
+		journal->all_replayed |= message->what == ALL_REPLAYED;
+		journal->sought = !journal->all_replayed;
+		return;
 	}
 	own = dlm_journal(journal->cluster, journal->space);
 	if (message->what == REPLAYED) {

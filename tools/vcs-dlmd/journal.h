@@ -4,6 +4,9 @@
  * replayed the journal: they protect data that is only there. GFS2 asks for the replay itself, but
  * the DLM forwards only the first request of a filesystem. Since Linux 6.18 the DLM sees to it.
  *
+ * The journals of the dead. GFS2 on one node replays them; on the others it finds them busy, and
+ * looks again after a second. The node that has replayed them tells the others at once.
+ *
  * For the thread of the lockspace.
  */
 #ifndef DLMD_JOURNAL_H
@@ -28,9 +31,10 @@ struct journal {
 	uint64_t tells;			/* it has, and has not said so yet */
 	/* In this round, about the journals of all dead nodes: */
 	uint64_t round;
-	bool seeks;			/* GFS2 here waits until they are replayed: see dlm.h; */
-	bool sought;			/* another member has to know, */
-	bool done;			/* and GFS2 here has seen that they are */
+	bool seeks;			/* a mount here waits until they are replayed: see dlm.h */
+	bool sought;			/* other members wait for that */
+	bool done;			/* GFS2 here has seen that they are replayed, */
+	bool all_replayed;		/* or a member has said so */
 };
 
 /* A round has begun. */

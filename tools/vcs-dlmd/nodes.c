@@ -34,6 +34,7 @@ static struct member known[MEMBERS_MAX];	/* to the DLM */
 static size_t nr_known;
 static uint64_t fenced[FENCED_MAX];	/* the last ones; 0 none */
 static size_t nr_fenced;
+static bool follows;			/* @known has the last view, and no others */
 
 bool nodes_start(const char *name, bool (*used)(uint64_t incarnation))
 {
@@ -178,12 +179,16 @@ static bool add_locked(const struct member *member, bool local)
 static bool tell_locked(struct view *view)
 {
 	const struct member *m;
-	bool here = false;
+	bool here = false, added;
 
 	drop_gone_locked(view);
-	for (m = view->members; m < view->members + view->nr; m++)
-		here |= add_locked(m, m->incarnation == view->local) &&
-			m->incarnation == view->local;
+	follows = true;
+	for (m = view->members; m < view->members + view->nr; m++) {
+		added = add_locked(m, m->incarnation == view->local);
+		follows &= added;
+		here |= added && m->incarnation == view->local;
+	}
+	follows &= nr_known == view->nr;
 	return here;
 }
 
@@ -192,6 +197,7 @@ static bool follow_locked(void)
 	static struct view view;
 
 	view.nr = 0;
+	follows = false;
 	/* The DLM must not lose its own address while it has a lockspace. */
 	return get_view(&view) && (view.state != VCS_CLUSTER_LEFT || !dlm_has_spaces()) &&
 	       tell_locked(&view);
@@ -205,6 +211,14 @@ bool nodes_follow(void)
 	here = follow_locked();
 	pthread_mutex_unlock(&lock);
 	return here;
+}
+
+void nodes_tidy(void)
+{
+	pthread_mutex_lock(&lock);
+	if (!follows)
+		follow_locked();
+	pthread_mutex_unlock(&lock);
 }
 
 static bool knows_locked(const struct vcs_group_change *change)

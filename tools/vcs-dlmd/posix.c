@@ -17,7 +17,6 @@
 enum {
 	REQUEST = 1,
 	HELD,		/* some of the locks of a member */
-	ALL_HELD,	/* there are no more */
 };
 
 #define PER_MESSAGE	((VCS_MESSAGE_MAX - 16) / sizeof(struct dlm_plock_info))
@@ -236,6 +235,11 @@ static bool close_locked(struct posix *posix, struct dlm_plock_info *info)
 	bool is_unclear = plocks_owns(&posix->own, info) && (wait || owner->untold);
 	size_t nr;
 
+	/* It holds nothing, and an unlock would come after what it tries to get. */
+	if (!wait && !plocks_owns(&posix->own, info) && asked_tries(&posix->asked, info)) {
+		owner->untold -= !!owner->untold;
+		return false;
+	}
 	if (is_unclear ? !process_holds(info, is_owned, &posix->own) : !wait) {
 		ask_locked(posix, info);
 		return is_unclear;
@@ -352,7 +356,6 @@ void posix_start(struct posix *posix, const struct vcs_group_change *change)
 {
 	free(posix->told);
 	posix->round = change->round;
-	posix->untold = change->nr_members;
 	posix->next = 0;
 	pthread_mutex_lock(&lock);
 	posix->local = change->local;
@@ -368,7 +371,7 @@ void posix_start(struct posix *posix, const struct vcs_group_change *change)
 
 bool posix_is_told(const struct posix *posix)
 {
-	return !posix->untold;
+	return !posix->told;
 }
 
 static int tell_group(struct posix *posix, uint64_t what, uint64_t round,
@@ -386,21 +389,17 @@ static bool send_held(struct posix *posix)
 	size_t nr;
 	int ret;
 
-	while (posix->told) {
-		nr = posix->nr_told - posix->next;
+	while ((nr = posix->nr_told - posix->next)) {
 		if (nr > PER_MESSAGE)
 			nr = PER_MESSAGE;
-		ret = tell_group(posix, nr ? HELD : ALL_HELD, posix->round,
-				 posix->told + posix->next, nr);
+		ret = tell_group(posix, HELD, posix->round, posix->told + posix->next, nr);
 		/* The round may be void: then another one begins. */
 		if (ret && ret != -ESTALE)
 			return false;
 		posix->next += nr;
-		if (nr && !ret)
-			continue;
-		free(posix->told);
-		posix->told = NULL;
 	}
+	free(posix->told);
+	posix->told = NULL;
 	return true;
 }
 
@@ -455,9 +454,6 @@ void posix_message(struct posix *posix, const void *data, size_t len)
 	case HELD:
 		for (i = 0; i < nr; i++)
 			must(plocks_hold(&posix->all, &message->requests[i]));
-		break;
-	case ALL_HELD:
-		posix->untold--;
 		break;
 	}
 	pthread_mutex_unlock(&lock);

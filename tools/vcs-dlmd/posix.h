@@ -26,7 +26,6 @@ struct posix {
 	uint32_t local;			/* nodeid */
 	struct plocks all;
 	uint64_t round;			/* in which @all has begun; requests name it */
-	size_t untold;			/* members that have not told all of theirs */
 	struct dlm_plock_info *told;	/* what this one tells; NULL: it has */
 	size_t nr_told;
 	size_t next;
@@ -45,7 +44,10 @@ void posix_pass(struct posix *posix, struct handover *h);
 void posix_close(struct posix *posix);
 
 void posix_start(struct posix *posix, const struct vcs_group_change *change);
-/* All members have told the others what they hold. */
+/*
+ * This member has told the others what it holds, and may be done with the round. The round finishes
+ * after all messages of it, so a member without locks says nothing.
+ */
 bool posix_is_told(const struct posix *posix);
 void posix_message(struct posix *posix, const void *data, size_t len);
 /*

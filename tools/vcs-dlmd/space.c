@@ -33,6 +33,7 @@
 #define STACK_SIZE	(256 * 1024)	/* it is locked memory */
 #define LOOK_MS		10		/* the kernel does not say when locks are recovered */
 #define AGAIN_MS	50
+#define SELDOM_MS	400
 
 /* What the group has said of the round that begins. */
 struct told {
@@ -63,6 +64,7 @@ struct space {
 	bool lost;			/* one has died whose journal it does not know, */
 	bool seeks;			/* or GFS2 here cannot replay it: dlm_seeks_journal(), */
 	bool unblocks;			/* and can go on once the DLM has recovered */
+	bool unblocked;			/* GFS2 was told that it may use its locks */
 	uint64_t recovers;		/* the round whose recovery is under way; 0 none */
 	int look_ms;			/* until this looks at it again */
 	bool blocked;			/* since then GFS2 may use no lock yet, */
@@ -117,10 +119,19 @@ bool spaces_list(uint64_t incarnation)
 	return any_space(roster_lists, incarnation);
 }
 
+/*
+ * S9. The DLM makes GFS2 hold back its locks only if it was running, and it runs some time after
+ * the end of a round.
+ */
 static int on_stop(struct vcs_group *group, void *arg)
 {
+	struct space *space = arg;
+
 	(void)group;
-	halt(arg);
+	halt(space);
+	if (space->unblocked && !dlm_block(cluster, space->name))
+		give_up(space->name, "GFS2 cannot be made to hold back its locks");
+	space->unblocked = false;
 	return 0;
 }
 
@@ -248,15 +259,12 @@ static void on_finish(struct vcs_group *group, uint64_t round, void *arg)
 	(void)group;
 	space->recovered |= !round;
 	space->blocked = true;
-	if (space->unblocks)
-		dlm_unblock(cluster, space->name);
-	else
-		space->journal.seeks = dlm_seeks_journal(cluster, space->name);
+	space->look_ms = AGAIN_MS;
+	space->journal.seeks = !space->unblocks && dlm_seeks_journal(cluster, space->name);
 	pthread_mutex_lock(&spaces_lock);
 	space->roster.knows |= round;
 	pthread_mutex_unlock(&spaces_lock);
-	/* A node that has gone from the cluster was kept while a lockspace used it. */
-	nodes_follow();
+	nodes_tidy();
 }
 
 static void on_message(struct vcs_group *group, uint32_t nodeid,
@@ -325,6 +333,8 @@ static bool hear(struct space *space)
 
 	pthread_mutex_lock(&spaces_lock);
 	leaves = space->leaves;
+	if (space->replayed)
+		space->look_ms = LOOK_MS / 2;
 	journal_done(&space->journal, space->replayed, space->skipped);
 	space->replayed = 0;
 	space->skipped = 0;
@@ -430,6 +440,11 @@ static void look_at_journals(struct space *space)
 {
 	enum dlm_locks locks;
 
+	if (space->blocked && (space->unblocks || space->journal.all_replayed) &&
+	    dlm_awaits_journals(cluster, space->name)) {
+		space->unblocked = true;
+		dlm_unblock(cluster, space->name);
+	}
 	if (space->blocked) {
 		locks = dlm_look_at_locks(cluster, space->name);
 		space->blocked = locks == DLM_BLOCKED;
@@ -446,6 +461,24 @@ static bool may_leave(struct space *space)
 		return true;
 	return can_fail(space) ||
 	       journal_is_replayed(&space->journal, space->roster.nr_members);
+}
+
+/*
+ * Less and less often: there may be many lockspaces, and the recovery needs the processor. @idle:
+ * it has nothing to send, and does not want to leave.
+ */
+static int next_look_ms(struct space *space, bool idle)
+{
+	/* Other nodes wait for what this one sees. */
+	bool awaited = space->begins || space->recovers ||
+		       (space->blocked && space->journal.sought);
+	int most = awaited ? AGAIN_MS : SELDOM_MS;
+	int ms = space->look_ms < most ? space->look_ms : most;
+
+	if (!awaited && !idle)
+		return AGAIN_MS;
+	space->look_ms = 2 * ms;
+	return awaited || space->blocked ? ms : -1;
 }
 
 static void take_part(struct space *space)
@@ -470,9 +503,7 @@ static void take_part(struct space *space)
 		all_sent &= journal_send(&space->journal);
 		all_sent &= orphans_send(&space->orphans);
 		look_at_recovery(space);
-		/* Less and less often: there may be many, and they need the processor. */
-		rest(space, space->begins || space->recovers ? space->look_ms++ :
-			    all_sent && !leaves && !space->blocked ? -1 : AGAIN_MS);
+		rest(space, next_look_ms(space, all_sent && !leaves));
 	}
 	leave(space);
 }
@@ -544,6 +575,7 @@ static struct space *new_space(void)
 	if (!space)
 		return NULL;
 	space->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	space->look_ms = LOOK_MS;
 	space->journal.cluster = cluster;
 	space->journal.space = space->name;
 	space->orphans.cluster = cluster;
@@ -707,6 +739,7 @@ static void pass_space(struct space *space, struct handover *h)
 	PASS(h, space->roster);
 	PASS(h, space->failed);
 	PASS(h, space->lost);
+	PASS(h, space->unblocked);
 	PASS(h, space->blocked);
 	PASS(h, space->says_blocked);
 	PASS(h, space->recovered);
