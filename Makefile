@@ -11,7 +11,7 @@
 
 .DEFAULT_GOAL := all
 .PHONY: all modules tools demo check style kunit kunit-plain kunit-debug pure \
-	tools-check corosync-check sim mutants fuzz vm vm-check vm-soak vm-debug selftest \
+	tools-check corosync-check sim mutants fuzz vm vm-check vm-soak vm-debug scale selftest \
 	bench bench-bridge bench-groups build-newer deb deb-check install uninstall clean help
 
 # What each provider's guests need; its name is that of the provider.
@@ -116,6 +116,12 @@ vm-soak:
 	@$(MAKE) --no-print-directory tools
 	@tests/vm/soak --provider $(PROVIDER) --consumer $(CONSUMER) $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(SEED),--seed $(SEED))
 
+# Whole nodes with GFS2 in virtual time. DEATHS= that many at random, SEED= which ones.
+scale:
+	@scripts/deps build kunit vm
+	@$(MAKE) --no-print-directory -C tools
+	@tests/scale/run check $(if $(DEATHS),--deaths $(DEATHS)) $(if $(SEED),--seed $(SEED))
+
 vm-debug:
 	@scripts/deps build corosync kunit vm
 	@$(MAKE) --no-print-directory tools
@@ -129,11 +135,20 @@ selftest:
 
 # Beside corosync and dlm_controld. PARTS= which measurements, ROUNDS= of each; DOCUMENT=1: what
 # came of it goes into Documentation/performance.rst. More: tests/bench/incumbent/run -h.
+# The parts of tests/scale/run are measured only if they are named.
+of_scale := $(filter scale native journals,$(PARTS))
+beside_incumbent := $(filter-out $(of_scale),$(PARTS))
 bench:
 	@scripts/deps build corosync vm
 	@$(MAKE) --no-print-directory tools
-	@tests/bench/incumbent/run $(PARTS) $(if $(ROUNDS),--rounds $(ROUNDS))
+ifneq ($(beside_incumbent)$(if $(PARTS),,all),)
+	@tests/bench/incumbent/run $(beside_incumbent) $(if $(ROUNDS),--rounds $(ROUNDS))
 	@tests/bench/incumbent/table $(if $(DOCUMENT),--document)
+endif
+ifneq ($(of_scale),)
+	@scripts/deps kunit
+	@tests/scale/run $(of_scale) $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(DOCUMENT),--document)
+endif
 
 # SEED=; more options: tests/bench/run -h.
 bench-bridge:
@@ -180,5 +195,5 @@ clean:
 
 help:
 	@sed -n '3,10s/^# \{0,1\}//p' Makefile
-	@echo "also: modules tools style kunit pure tools-check corosync-check sim mutants fuzz vm vm-check vm-soak vm-debug selftest bench bench-bridge bench-groups build-newer deb deb-check install uninstall clean"
-	@echo "variables: KDIR= (kernel build directory) W=1 C=2 (checks) ROUNDS= SEED= (vm-soak) SECONDS= SEED= (fuzz) PROVIDER= CONSUMER= (demo, vm-soak) PARTS= ROUNDS= DOCUMENT=1 (bench) SEED= (bench-bridge, bench-groups) KEEP=1 (demo) DESTDIR= PREFIX= (install)"
+	@echo "also: modules tools style kunit pure tools-check corosync-check sim mutants fuzz vm vm-check vm-soak vm-debug scale selftest bench bench-bridge bench-groups build-newer deb deb-check install uninstall clean"
+	@echo "variables: KDIR= (kernel build directory) W=1 C=2 (checks) ROUNDS= SEED= (vm-soak) DEATHS= SEED= (scale) SECONDS= SEED= (fuzz) PROVIDER= CONSUMER= (demo, vm-soak) PARTS= ROUNDS= DOCUMENT=1 (bench) SEED= (bench-bridge, bench-groups) KEEP=1 (demo) DESTDIR= PREFIX= (install)"

@@ -5,7 +5,7 @@ one run found: seconds, unless the name says what."""
 import time
 
 from cluster import Cluster
-from cluster.filesystems import Filesystems
+from cluster.filesystems import Filesystems, journal_of_readme
 import loads
 
 VICTIM = 3
@@ -63,7 +63,7 @@ def death(lab, side, detection, count=1):
     found['leave'] = timed(cluster, lambda: cluster[VICTIM].go().wait(), SURVIVORS, 2)
     found['join'] = timed(cluster, cluster[VICTIM].enter, cluster.numbers, 3)
     cluster.at_once(lambda node: node.start_dlmd())
-    filesystems = Filesystems(cluster, count)
+    filesystems = Filesystems(cluster, count, journal_of_readme())
     filesystems.make()
     filesystems.mount()
     pause = 20 * count

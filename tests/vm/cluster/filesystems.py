@@ -1,14 +1,16 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """GFS2 filesystems on the shared disk, one a partition: all nodes mount them all."""
 
+import re
 import subprocess
+import tempfile
 
 from vmlib.errors import TestFailure
 from vmlib.image import guest_root
-from vmlib.paths import BUILD
+from vmlib.paths import BUILD, TOP
 
-# MiB: three journals of the smallest size fit.
-SIZE = 64
+# Sizes are in MiB.
+ROOM = 16			# for files
 
 MOUNT = '''
 for i in $(seq {count}); do
@@ -17,27 +19,40 @@ done
 '''
 
 
+def journal_of_readme():
+    return int(re.search(r'mkfs\.gfs2 .*-J (\d+)', (TOP / 'README.md').read_text())[1])
+
+
+def size_for(nodes=3, journal=8, room=ROOM):
+    """mkfs.gfs2 gives the journals half of a disk at most."""
+    return room + 2 * nodes * journal
+
+
+def make(disk, cluster, count, nodes, journal, size):
+    """On the host, which is faster. Each by itself: the end of a new journal is at a random place."""
+    mkfs = guest_root('gfs2') / 'usr/sbin/mkfs.gfs2'
+    for number in range(count):
+        with tempfile.NamedTemporaryFile(dir='/dev/shm') as one:
+            one.truncate(size << 20)
+            subprocess.run([mkfs, '-qOK', '-p', 'lock_dlm', '-j', str(nodes), '-J', str(journal),
+                            '-r', '32', '-t', f'{cluster}:fs{number + 1}', one.name],
+                           stdout=subprocess.DEVNULL, check=True)
+            subprocess.run(['dd', 'status=none', f'if={one.name}', f'of={disk}', 'bs=1M',
+                            f'seek={size * number}', 'conv=notrunc,sparse'], check=True)
+
+
 class Filesystems:
-    def __init__(self, cluster, count):
+    def __init__(self, cluster, count, journal=8):
         self.cluster = cluster
         self.lab = cluster.lab
         self.all = range(1, count + 1)
+        self.journal = journal
+        self.size = size_for(journal=journal)
 
     def make(self):
-        """On the host, which is faster, and before a guest has read the disk."""
+        """Before a guest has read the disk."""
         self.lab.disk.reset()
-        mkfs = guest_root('gfs2') / 'usr/sbin/mkfs.gfs2'
-        part = self.lab.directory / 'part'
-        for number in self.all:
-            with open(part, 'wb') as file:
-                file.truncate(SIZE << 20)
-            subprocess.run([mkfs, '-q', '-O', '-p', 'lock_dlm', '-j', '3', '-J', '8', '-t',
-                            f'{self.cluster.name}:fs{number}', part],
-                           stdout=subprocess.DEVNULL, check=True)
-            subprocess.run(['dd', 'status=none', f'if={part}', f'of={self.lab.disk.path}',
-                            'bs=1M', f'seek={SIZE * (number - 1)}', 'conv=notrunc,sparse'],
-                           check=True)
-        part.unlink()
+        make(self.lab.disk.path, self.cluster.name, len(self.all), 3, self.journal, self.size)
 
     def mount(self):
         """One node after the other."""
@@ -45,7 +60,7 @@ class Filesystems:
             self.mount_on(node)
 
     def mount_on(self, node):
-        node.guest.run(f'partition /dev/vda {len(self.all)} {SIZE}')
+        node.guest.run(f'partition /dev/vda {len(self.all)} {self.size}')
         node.guest.put('/run/lines', (BUILD / 'lines').read_bytes(), 0o700)
         node.guest.run(MOUNT.format(count=len(self.all)), 600)
 

@@ -3,10 +3,10 @@
 recovered."""
 
 from cluster import Cluster, gfs2
-from cluster.filesystems import SIZE, Filesystems
+from cluster.filesystems import Filesystems, size_for
 
 COUNT = 50
-OPTIONS = {'disk_size': COUNT * SIZE << 20}
+OPTIONS = {'disk_size': COUNT * size_for() << 20}
 MEMORY = 512
 CHECK = ()
 

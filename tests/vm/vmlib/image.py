@@ -134,8 +134,8 @@ def _base(kernel):
     if final.exists():
         return final
     archive = Archive()
-    _skeleton(archive)
-    _busybox(archive, busybox)
+    skeleton(archive)
+    add_busybox(archive, busybox)
     for program in parts[2:]:
         add_program(archive, f'usr/sbin/{program.name}', program)
     for path in modules:
@@ -146,7 +146,7 @@ def _base(kernel):
     return final
 
 
-def _skeleton(archive):
+def skeleton(archive):
     """Debian's merged /usr, so that libraries are where programs look."""
     for name in ('bin', 'sbin', 'lib', 'lib64'):
         archive.directory(f'usr/{name}')
@@ -161,7 +161,7 @@ def _skeleton(archive):
     archive.file('etc/group', b'root:x:0:\nnogroup:x:65534:\n')
 
 
-def _busybox(archive, busybox):
+def add_busybox(archive, busybox):
     linked = subprocess.run(['ldd', busybox], capture_output=True, check=False)
     if linked.returncode == 0:
         raise LabError(f'{busybox} is not static: run scripts/deps vm '

@@ -19,13 +19,13 @@ from .errors import LabError
 from .paths import BUILD, VM
 
 
-def enclose():
-    """Call this first in a script's main; it may start the script anew."""
+def enclose(*more):
+    """Call this first in a script's main; it may start the script anew. @more: for unshare."""
     if os.getpid() == 1:
         signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
         signal.signal(signal.SIGHUP, lambda *_: sys.exit(129))
         return
-    args = ['unshare', '--pid', '--fork', '--kill-child=KILL']
+    args = ['unshare', '--pid', '--fork', '--kill-child=KILL', *more]
     if os.geteuid():
         args += ['--user', '--map-current-user']
     _probe(args)

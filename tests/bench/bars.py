@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Bars to the median, and a point for each run, as SVG."""
+"""Pictures of seconds, as SVG."""
 
 import statistics
 
@@ -10,7 +10,8 @@ INK = '#1f2328'
 
 
 def draw(title, groups):
-    """groups: lists of (words, side, values); space is left between groups."""
+    """Bars to the median, and a point for each run. groups: lists of (words, side, values); space
+    is left between groups."""
     most = max(max(values) for group in groups for _, _, values in group)
     scale = (WIDTH - LEFT - RIGHT) / most
     parts, y = [_text(14, 24, title, 'font-weight="bold"')], TOP
@@ -19,6 +20,27 @@ def draw(title, groups):
             parts += _row(y, scale, words, COLOURS[side], values)
             y += ROW
         y += GAP
+    return _picture(parts, y)
+
+
+def draw_steps(title, steps):
+    """steps: (words, first, last). Each has a pale bar for what it has waited since the step before,
+    and a dark one from its first to its last time."""
+    scale = (WIDTH - LEFT - 2 * RIGHT) / max(last for _, _, last in steps)
+    parts, y, before = [_text(14, 24, title, 'font-weight="bold"')], TOP, 0
+    for words, first, last in steps:
+        parts.append(_text(LEFT - 10, y + ROW / 2 + 4, words, 'text-anchor="end"'))
+        for begin, end, opacity in (min(before, first), first, 0.3), (first, last, 1):
+            parts.append(f'<rect x="{LEFT + begin * scale:.1f}" y="{y + 4}" '
+                         f'width="{max((end - begin) * scale, 2):.1f}" height="{ROW - 8}" '
+                         f'fill="{COLOURS["vcs"]}" opacity="{opacity}"/>')
+        span = ' to '.join(dict.fromkeys((f'{first:.2f}', f'{last:.2f}')))
+        parts.append(_text(LEFT + last * scale + 10, y + ROW / 2 + 4, f'{span} s'))
+        y, before = y + ROW, first
+    return _picture(parts, y + GAP)
+
+
+def _picture(parts, y):
     return (f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {y}" '
             f'font-family="sans-serif" font-size="13" fill="{INK}">\n'
             '<rect width="100%" height="100%" rx="6" fill="#ffffff"/>\n'
