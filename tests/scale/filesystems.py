@@ -20,12 +20,16 @@ class Filesystems:
         """These boot, and come into the cluster."""
         peers = '+'.join(f'{number}@10.77.0.{number}' for number in self.lab.numbers)
         self.lab.boot(*numbers)
+        since = len(self.lab.said)
         self.lab.run(numbers, f'''set -e
             vcs-fenced -f 2>/tmp/node$NODE.fenced &
             partition /dev/ubda {len(self.numbers)} {self.size}
             vcsctl join lab -K /etc/vcs/key -o nodeid=$NODE,peers={peers},profile=real
-            vcs-dlmd -f lab 2>/tmp/node$NODE.dlmd &
-            until grep -qs 'can be mounted' /tmp/node$NODE.dlmd; do sleep 0.1; done''')
+            vcs-dlmd -f lab 2>&1 | while read -r line; do
+                echo "$line"
+                case $line in *'can be mounted') agent serves; esac
+            done >/tmp/node$NODE.dlmd &''')
+        self.lab.hear('serves', numbers, since)
 
     def mount(self, *numbers):
         """All at once, as after a power cut."""

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Nodes of User-mode Linux with one disk and one network, in real or in virtual time.
 
-The nodes go on only while somebody waits for them in Lab.wait(). So in virtual time it does not
-count how long this program takes.
+Virtual time goes on only inside Lab.wait(), so the time that this program takes does not count.
 """
 
 import collections
+import contextlib
 import ctypes
 import functools
 import os
@@ -17,7 +17,8 @@ import socket
 import subprocess
 import tempfile
 
-from vmlib import image, proc
+from cluster.gfs2 import KNOWN
+from vmlib import image, proc, splat
 from vmlib.cpio import Archive
 from vmlib.errors import LabError, TestFailure, TimedOut
 from vmlib.paths import SCRIPTS, TOOLS, TOP
@@ -25,8 +26,6 @@ from vmlib.paths import SCRIPTS, TOOLS, TOP
 HERE = pathlib.Path(__file__).resolve().parent
 BUILD = TOP / 'build' / 'scale'
 FAILED = BUILD / 'failed'
-# Beside those of cluster/gfs2.py, KNOWN.
-SPLAT = re.compile(r'^.*(?:BUG:|WARNING:(?!.* dlm_add_requestqueue)|Kernel panic|withdraw).*$', re.M)
 
 FENCE_CONF = b'[daemon]\nclusters = lab\n\n[default]\nagent = /usr/sbin/fence_scale\n'
 
@@ -160,12 +159,9 @@ class Lab:
         shutil.rmtree(self.work)
 
     def _keep_logs(self):
-        try:
-            for number in self.nodes:
-                self.start(number, f'(dmesg; vcsctl status; vcsctl listeners) >/tmp/node{number}.log')
-            self.sleep(2)
-        except TestFailure:
-            pass
+        with contextlib.suppress(TestFailure):
+            self.run(list(self.nodes),
+                     '(dmesg; vcsctl status; vcsctl listeners) >/tmp/node$NODE.log', 10)
         shutil.rmtree(FAILED, ignore_errors=True)
         FAILED.mkdir()
         for path in self.work.glob('node*'):
@@ -266,5 +262,7 @@ class Lab:
 
     def check(self):
         for path in self.work.glob('node*.console'):
-            if splat := SPLAT.search(path.read_text(errors='replace')):
-                raise TestFailure(f'{path.stem}: {splat[0]}')
+            text = path.read_text(errors='replace')
+            for line in splat.find(text) + re.findall('.*withdraw.*', text):
+                if not re.search(KNOWN, line):
+                    raise TestFailure(f'{path.stem}: {line}')

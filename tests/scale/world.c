@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * What lies between the nodes: a switch for their frames, and the keeper of their virtual time.
- * A library for lab.py.
+ * This library of lab.py forwards the frames of the nodes, and keeps their virtual time.
  *
  * Virtual time goes on in steps. All nodes that have something to do in a step run through it side
  * by side. What they send arrives when the next step begins, so no node can disturb another within
@@ -9,7 +8,6 @@
  */
 #define _GNU_SOURCE
 #include <err.h>
-#include <errno.h>
 #include <linux/um_timetravel.h>
 #include <poll.h>
 #include <stdbool.h>
@@ -103,7 +101,7 @@ static void collect(struct node *from)
 	}
 }
 
-/* What has no room stays for later: this switch loses nothing. */
+/* A frame stays in the queue while the socket of the node is full: no frame is lost. */
 static void deliver(struct node *to)
 {
 	struct frame *frame;

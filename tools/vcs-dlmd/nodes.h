@@ -16,7 +16,7 @@
 bool nodes_start(const char *cluster, bool (*is_used)(uint64_t incarnation));
 /* As the view is now. False: this node is no member, or nothing is known of where it is. */
 bool nodes_follow(void);
-/* A node that has gone from the view was kept while a lockspace used it. */
+/* nodes_follow(), if the last one was incomplete: it keeps a node that a lockspace still uses. */
 void nodes_tidy(void);
 /*
  * The members of a lockspace, which the DLM has to know before it starts. False: not all are known
