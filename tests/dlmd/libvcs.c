@@ -307,9 +307,23 @@ int vcs_group_send(struct vcs_group *handle, uint64_t round, const void *data,
 	return 0;
 }
 
+/* S9: a daemon that no longer waits for journals may tell the others that they are replayed. */
+static void check_waits_no_longer(const struct listener *l)
+{
+	const char *space = strchr(l->name, ':');
+	unsigned int i;
+
+	for (i = 0; space && l->phase == VCS_PHASE_RUNNING && i < SPACES; i++)
+		if (!strcmp(space + 1, space_names[i]) && l->node->gfs2[i].state == MOUNTED &&
+		    l->node->gfs2[i].blocked)
+			fail("node %u waits for no journal of %s, and GFS2 does", l->node->nodeid,
+			     space_names[i]);
+}
+
 int vcs_group_waits(struct vcs_group *handle, const char *what)
 {
-	(void)what;
+	if (!*what)
+		check_waits_no_longer(to_listener(handle));
 	step();
 	to_listener(handle)->words++;
 	return 0;
