@@ -228,7 +228,7 @@ $(out)/tests/reach_test: $(out)/obj/common/log.o $(out)/obj/vcsctl/running.o \
 	$(call dlmd_object,callers files links reach watch)
 $(out)/tests/disk_test: $(call dlmd_object,disk)
 $(out)/tests/disk_test: LDFLAGS += -Wl,--wrap=fopen -Wl,--wrap=open -Wl,--wrap=fdatasync
-$(out)/tests/gfs2_test: $(out)/obj/common/log.o $(call dlmd_object,dlm files)
+$(out)/tests/gfs2_test: $(call dlmd_object,dlm files)
 $(out)/tests/gfs2_test: LDFLAGS += -Wl,--wrap=file_get,--wrap=file_may_exist,--wrap=file_put_number
 $(out)/tests/proc_test: $(call dlmd_object,proc)
 $(out)/tests/expel_test: $(out)/obj/common/log.o $(call dlmd_object,apart expel)

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* S9: what vcs-dlmd concludes from the files of a GFS2. Other nodes act on that. */
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include "../common/log.h"
 #include "../vcs-dlmd/dlm.h"
 #include "../vcs-dlmd/files.h"
 #include "test.h"
@@ -11,15 +13,29 @@ static struct gfs2 {
 	bool no_journal;	/* it is being mounted, and the DLM has not recovered */
 	bool checked;		/* its own journal */
 	bool spectator;
+	bool unreadable;	/* until the log has a line */
 } fs;
 
 static unsigned int reads;
+static char logged[256];
+
+void log_text(int priority, const char *fmt, ...)
+{
+	va_list args;
+
+	(void)priority;
+	va_start(args, fmt);
+	vsnprintf(logged, sizeof(logged), fmt, args);
+	va_end(args);
+	fs.unreadable = false;
+}
 
 /* Every second read fails. */
 void __wrap_file_get(char *text, size_t size, const char *folder, const char *file)
 {
 	(void)folder;
-	if (reads++ % 2)
+	assert_true(reads < 1000);
+	if (reads++ % 2 || fs.unreadable)
 		*text = '\0';
 	else if (!strcmp(file, "status"))
 		snprintf(text, size, "Journal Checked: %d\nNo Journal ID: %d\nSpectator: %d\n",
@@ -72,12 +88,24 @@ static void test_who_replays(void **state)
 	assert_false(dlm_replay("alpha", "data", 1));
 }
 
+static void test_log_names_unreadable_file(void **state)
+{
+	(void)state;
+	fs = (struct gfs2){ .withdrawn = true };
+	assert_true(dlm_is_withdrawn("alpha", "data"));
+	assert_string_equal(logged, "");
+	fs.unreadable = true;
+	assert_true(dlm_is_withdrawn("alpha", "data"));
+	assert_non_null(strstr(logged, "/sys/fs/gfs2/alpha:data/withdraw: cannot be read"));
+}
+
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_who_has_seen_all_replayed),
 		cmocka_unit_test(test_who_may_be_unblocked),
 		cmocka_unit_test(test_who_replays),
+		cmocka_unit_test(test_log_names_unreadable_file),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

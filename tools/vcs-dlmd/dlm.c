@@ -295,6 +295,8 @@ bool dlm_is_gfs2(const char *cluster, const char *space)
 }
 
 #define AGAIN_MS	10
+/* The files of a filesystem that is being unmounted go a moment before their folder. */
+#define QUIET_READS	100
 
 /*
  * "": it is no GFS2. Other nodes rely on these files, so a read that fails is made again. If that
@@ -307,7 +309,9 @@ static void get_gfs2(char *text, size_t size, const char *cluster, const char *s
 
 	snprintf(path, sizeof(path), GFS2, cluster, space);
 	file_get(text, size, path, file);
-	while (!*text && file_may_exist(path)) {
+	for (unsigned int reads = 1; !*text && file_may_exist(path); reads++) {
+		if (reads == QUIET_READS)
+			log_text(LOG_ERR, "%s/%s: cannot be read; trying again", path, file);
 		poll(NULL, 0, AGAIN_MS);
 		file_get(text, size, path, file);
 	}
