@@ -12,6 +12,7 @@ enum {
 	REPLAYED,
 	SEEK_ALL,
 	ALL_REPLAYED,
+	KNOWN,
 };
 
 #define AGAIN_MS	1000	/* then the others are asked again */
@@ -38,6 +39,7 @@ void journal_start(struct journal *journal, uint64_t round)
 	journal->all_replayed = false;
 	journal->asked = false;
 	journal->asks = 0;
+	journal->known = false;
 	journal->askers = 0;
 }
 
@@ -62,7 +64,7 @@ bool journal_is_replayed(struct journal *journal, size_t members)
 
 bool journal_is_overdue(const struct journal *journal)
 {
-	return journal->asks >= MANY && !journal->replayed &&
+	return journal->asks >= MANY && !journal->known && !journal->replayed &&
 	       now_ms() - journal->asked_ms >= AGAIN_MS;
 }
 
@@ -81,7 +83,7 @@ void journal_message(struct journal *journal, size_t member, const void *data,
 
 	if (len != sizeof(*message) || message->what < REPLAY)
 		return;
-	if (message->what >= SEEK_ALL) {
+	if (message->what == SEEK_ALL || message->what == ALL_REPLAYED) {
 		if (message->number != journal->round)
 			return;
 		journal->all_replayed |= message->what == ALL_REPLAYED;
@@ -92,11 +94,15 @@ void journal_message(struct journal *journal, size_t member, const void *data,
 	if (message->what == REPLAYED) {
 		journal->replays &= ~JOURNAL_BIT(message->number);
 		journal->replayed |= journal->asked && (int)message->number == own;
+	} else if (message->what == KNOWN) {
+		journal->known |= (int)message->number == own;
 	} else if (message->what == REPLAY) {
 		journal->askers |= 1ull << member;
 		if ((int)message->number != own &&
-		    dlm_replay(journal->cluster, journal->space, message->number))
+		    dlm_replay(journal->cluster, journal->space, message->number)) {
 			journal->replays |= JOURNAL_BIT(message->number);
+			journal->knows |= JOURNAL_BIT(message->number);
+		}
 	}
 }
 
@@ -111,6 +117,9 @@ bool journal_send(struct journal *journal)
 		return false;
 	journal->sought &= !journal->done;
 	for (number = 0; number < 64; number++) {
+		if (journal->knows & JOURNAL_BIT(number) && !tell(journal, KNOWN, number))
+			return false;
+		journal->knows &= ~JOURNAL_BIT(number);
 		if (!(journal->tells & JOURNAL_BIT(number)))
 			continue;
 		if (!tell(journal, REPLAYED, number))

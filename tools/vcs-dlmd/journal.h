@@ -25,11 +25,13 @@ struct journal {
 	bool asked;			/* this node has asked for a replay, in this round */
 	unsigned int asks;		/* how often, */
 	uint64_t asked_ms;		/* and when last */
+	bool known;			/* GFS2 of another node has taken that on */
 	bool replayed;			/* another node has done it */
 	uint64_t askers;		/* a bit for each member that has asked, in this round */
 	/* A bit for each journal: */
 	uint64_t replays;		/* this node was asked to replay it */
-	uint64_t tells;			/* it has, and has not said so yet */
+	uint64_t knows;			/* GFS2 here has taken that on, */
+	uint64_t tells;			/* or has done it, and this node has not said so yet */
 	/* In this round, about the journals of all dead nodes: */
 	uint64_t round;
 	bool seeks;			/* a mount here waits until they are replayed: see dlm.h */
@@ -46,7 +48,7 @@ void journal_start(struct journal *journal, uint64_t round);
  * node that mounts replays all journals.
  */
 bool journal_is_replayed(struct journal *journal, size_t members);
-/* Have the others been asked ten times in vain, and had the time to give up? */
+/* Have the others been asked ten times, and does GFS2 of none of them know the journal? */
 bool journal_is_overdue(const struct journal *journal);
 /* GFS2 on this node has replayed some, and is no longer at others. */
 void journal_done(struct journal *journal, uint64_t replayed, uint64_t skipped);
