@@ -160,6 +160,7 @@ bool process_locks(dev_t device, uint64_t until_ms,
 		   void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
 {
 	const struct node *node = &nodes[device - 1];
+	bool whole = !unreadable || misreads;
 	size_t i;
 
 	(void)until_ms;
@@ -168,7 +169,7 @@ bool process_locks(dev_t device, uint64_t until_ms,
 		list_locks(node, &node->processes[i % PROCESSES], fn, arg);
 	misreads -= !!misreads;
 	repeats -= !!repeats;
-	return !unreadable;
+	return whole;
 }
 
 bool process_kill_is_close(void)
@@ -861,8 +862,13 @@ static void unread_request_test(void **state)
 	settle();
 	assert_int_equal(nodes[1].posix.all.nr_held, 1);
 
-	let_go(owner, 0, BYTES - 1, true);
+	/* Two reads miss the lock. The third one shows it, and is cut short. */
+	misreads = 2;
 	unreadable = true;
+	ask(&nodes[0], NULL, &info);
+	assert_int_equal(nodes[0].posix.own.nr_held, 1);
+
+	let_go(owner, 0, BYTES - 1, true);
 	ask(&nodes[0], NULL, &info);
 	unreadable = false;
 	assert_int_equal(nodes[0].posix.own.nr_held, 1);

@@ -262,11 +262,12 @@ static bool still_holds_locked(const struct posix *posix, const struct dlm_plock
 	plocks_each(&posix->own, count_overlap, &others);
 	while (yes < READS && no < READS) {
 		struct overlaps listed = { posix, close, 0, 0 };
+		bool whole = process_locks(posix->device, until_ms, count_overlap, &listed);
 
-		if (!process_locks(posix->device, until_ms, count_overlap, &listed))
-			break;
 		if (listed.exclusive)
 			return true;
+		if (!whole)
+			break;
 		if (listed.shared > others.shared)
 			yes++;
 		else
