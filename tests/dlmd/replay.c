@@ -21,8 +21,9 @@ void disk_close(struct disk *disk)
 const char *layout_read(struct layout *layout, struct disk *disk)
 {
 	step();
+	layout->unreadable = chance(refusals);
 	layout->nr_journals = gfs2_journals(&process_own()->node->gfs2[disk->fd]);
-	return NULL;
+	return layout->unreadable ? "the superblock cannot be read" : NULL;
 }
 
 const char *replay(struct disk *disk, uint64_t used, struct replayed *replayed)

@@ -16,7 +16,7 @@ static struct orphans orphans;
 static uint8_t said[64] __attribute__((aligned(8)));	/* by this node, to all */
 static size_t said_len;
 static int journal;
-static bool withdrawn_elsewhere, is_ready;
+static bool withdrawn_elsewhere, is_ready, disk_fails;
 static uint64_t used;
 static jmp_buf restart;
 
@@ -31,7 +31,7 @@ dev_t dlm_device(const char *cluster, const char *space)
 {
 	(void)cluster;
 	(void)space;
-	return 0;
+	return 1;
 }
 
 int dlm_journal(const char *cluster, const char *space)
@@ -87,8 +87,8 @@ void disk_close(struct disk *disk)
 const char *layout_read(struct layout *layout, struct disk *disk)
 {
 	(void)disk;
-	layout->nr_journals = MEMBERS;
-	return NULL;
+	*layout = (struct layout){ .nr_journals = MEMBERS, .unreadable = disk_fails };
+	return disk_fails ? "the superblock cannot be read" : NULL;
 }
 
 const char *replay(struct disk *disk, uint64_t in_use, struct replayed *replayed)
@@ -249,6 +249,33 @@ static void test_word_of_this_round(void **state)
 	assert_int_equal(said_len, 0);
 }
 
+/* The node with journal 1 has withdrawn, and has asked long enough. */
+static bool is_overdue(void)
+{
+	struct journal withdraws = { 0 }, other = { 0 };
+
+	journal = 1;
+	assert_false(journal_is_replayed(&withdraws, MEMBERS));
+	journal = 0;
+	journal_message(&other, 1, said, said_len);
+	said_len = 0;
+	assert_true(journal_send(&other));
+	journal = 1;
+	journal_message(&withdraws, 0, said, said_len);
+	withdraws.asks = 100;
+	withdraws.asked_ms = 0;
+	return journal_is_overdue(&withdraws);
+}
+
+/* If that node left as a failed one, the node that replays its journal would restart. */
+static void test_slow_replay_is_awaited(void **state)
+{
+	(void)state;
+	assert_true(is_overdue());
+	is_ready = true;
+	assert_false(is_overdue());
+}
+
 /* Does the round end with the word that the filesystem is outgrown? */
 static bool round_of(size_t nr_members)
 {
@@ -266,7 +293,10 @@ static void test_more_members_than_journals(void **state)
 {
 	(void)state;
 	assert_false(round_of(MEMBERS + 1));
-	orphans_count(&orphans);
+	disk_fails = true;
+	assert_false(orphans_count(&orphans));
+	disk_fails = false;
+	assert_true(orphans_count(&orphans));
 	assert_false(round_of(MEMBERS));
 	assert_true(round_of(MEMBERS + 1));
 	assert_true(round_of(MEMBERS));
@@ -283,6 +313,7 @@ int main(void)
 		cmocka_unit_test_setup(test_replay_outlives_the_daemon, begin),
 		cmocka_unit_test_setup(test_replays_after_a_withdrawal, begin),
 		cmocka_unit_test(test_word_of_this_round),
+		cmocka_unit_test_setup(test_slow_replay_is_awaited, begin),
 		cmocka_unit_test(test_more_members_than_journals),
 	};
 

@@ -31,13 +31,14 @@
 static uint8_t disk_data[BLOCKS][SIZE], before[BLOCKS][SIZE], model[BLOCKS][SIZE];
 static unsigned int nr_writes, fails_after;
 static size_t silent;		/* bytes since it was said that the work goes on */
+static bool unreadable;
 static bool cached;		/* something that was written would be lost without power */
 
 static bool disk_read(struct disk *disk, uint64_t at, void *data, size_t len)
 {
 	(void)disk;
 	assert_false(at % 512 || len % 512 || (uintptr_t)data % 512);
-	if (at + len > sizeof(disk_data))
+	if (unreadable || at + len > sizeof(disk_data))
 		return false;
 	memcpy(data, disk_data[0] + at, len);
 	silent += len;
@@ -448,6 +449,22 @@ static void test_disk_fails(void **state)
 }
 
 /* All or nothing, whatever is in the journal, or in what leads to it. */
+static void test_disk_cannot_be_read(void **state)
+{
+	struct disk disk = { .size = sizeof(disk_data), .read = disk_read };
+	struct layout layout;
+
+	(void)state;
+	silent = 0;
+	memset(disk_data, 0, sizeof(disk_data));
+	assert_non_null(layout_read(&layout, &disk));
+	assert_false(layout.unreadable);
+	unreadable = true;
+	assert_non_null(layout_read(&layout, &disk));
+	assert_true(layout.unreadable);
+	unreadable = false;
+}
+
 static void test_damage(void **state)
 {
 	static const unsigned int where[] = { 16, MASTER, INDEX, INODES, POINTERS };
@@ -483,6 +500,7 @@ int main(void)
 		cmocka_unit_test(test_journals_are_replayed),
 		cmocka_unit_test(test_journal_in_use),
 		cmocka_unit_test(test_disk_fails),
+		cmocka_unit_test(test_disk_cannot_be_read),
 		cmocka_unit_test(test_damage),
 	};
 

@@ -19,12 +19,19 @@ bool layout_is(const void *block, uint32_t type)
 	       be32toh(header->mh_type) == type;
 }
 
+static bool read_disk(struct layout *layout, uint64_t at, void *data, size_t len)
+{
+	if (layout->disk->read(layout->disk, at, data, len))
+		return true;
+	layout->unreadable = true;
+	return false;
+}
+
 static bool read_block(struct layout *layout, uint64_t at, void *data,
 		       uint32_t type)
 {
 	return at && at < layout->blocks &&
-	       layout->disk->read(layout->disk, at * layout->block_size, data,
-				  layout->block_size) &&
+	       read_disk(layout, at * layout->block_size, data, layout->block_size) &&
 	       layout_is(data, type);
 }
 
@@ -35,7 +42,7 @@ static const char *read_super(struct layout *layout, uint64_t *master)
 	const struct gfs2_sb *sb = (const void *)data;
 	uint32_t size;
 
-	if (!layout->disk->read(layout->disk, at, data, sizeof(data)))
+	if (!read_disk(layout, at, data, sizeof(data)))
 		return "the superblock cannot be read";
 	size = be32toh(sb->sb_bsize);
 	if (!layout_is(data, GFS2_METATYPE_SB) ||

@@ -13,6 +13,7 @@ struct layout {
 	struct disk *disk;
 	uint32_t block_size;
 	uint64_t blocks;	/* of the disk */
+	bool unreadable;	/* the disk has failed */
 	unsigned int nr_journals;
 	uint64_t journals[LAYOUT_JOURNALS_MAX];	/* the blocks of their inodes */
 };

@@ -21,16 +21,26 @@ struct message {
 	uint64_t ready;		/* GFS2 replays journals there */
 };
 
-void orphans_count(struct orphans *orphans)
+bool orphans_count(struct orphans *orphans)
 {
+	dev_t device = dlm_device(orphans->cluster, orphans->space);
 	struct layout layout;
+	const char *wrong;
 	struct disk disk;
 
-	if (!disk_open(&disk, dlm_device(orphans->cluster, orphans->space), false))
-		return;
-	if (!layout_read(&layout, &disk))
-		orphans->journals = layout.nr_journals;
+	if (!device)
+		return true;
+	if (!disk_open(&disk, device, false))
+		return false;
+	wrong = layout_read(&layout, &disk);
 	disk_close(&disk);
+	if (!wrong)
+		orphans->journals = layout.nr_journals;
+	else if (!layout.unreadable)
+		log_text(LOG_WARNING,
+			 "%s: only GFS2 can replay its journals: %s; after gfs2_jadd, mount it anew on this node",
+			 orphans->space, wrong);
+	return !layout.unreadable;
 }
 
 void orphans_start(struct orphans *orphans, const struct vcs_group_change *change)

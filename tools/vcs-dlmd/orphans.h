@@ -34,8 +34,8 @@ struct orphans {
 	bool outgrown;		/* a member has said so */
 };
 
-/* Before this node is in the group, and so before GFS2 reads its list. */
-void orphans_count(struct orphans *orphans);
+/* Before this node is in the group, and so before GFS2 reads its list. False: the disk fails. */
+bool orphans_count(struct orphans *orphans);
 void orphans_start(struct orphans *orphans, const struct vcs_group_change *change);
 /* False: not all members have told yet. */
 bool orphans_are_known(struct orphans *orphans);

@@ -374,7 +374,10 @@ static int enter(struct space *space)
 	}
 	if (!space->roster.nr_members) {
 		space->posix.device = dlm_device(cluster, space->name);
-		orphans_count(&space->orphans);
+		if (!orphans_count(&space->orphans)) {
+			watch_error("%s: cannot mount: its disk cannot be read", space->name);
+			return -EIO;
+		}
 	}
 	snprintf(name, sizeof(name), PREFIX "%s", space->name);
 	while (passes(ret = vcs_group_open(&space->group, cluster, name,
