@@ -280,11 +280,16 @@ static const char *check_answer(const struct step *step, int ret,
 static int do_say(struct actor *actor, const struct step *step, actor_say say,
 		  unsigned int times)
 {
+	static const struct actor *after_actor;
 	static struct look before, after;
+	static int after_line;
 	const char *wrong = NULL;
 	bool compare = step->err && !step->changes;
 
-	if (compare)
+	/* Looks are slow in a guest: two refusals in a row share the look between them. */
+	if (actor == after_actor && step->line == after_line + 1 && !step->wait_ms)
+		before = after;
+	else if (compare)
 		look_at(&before, actor, cluster);
 	for (; times && !wrong; times--)
 		wrong = check_answer(step, say(actor, step),
@@ -294,6 +299,8 @@ static int do_say(struct actor *actor, const struct step *step, actor_say say,
 	if (!compare)
 		return 0;
 	look_at(&after, actor, cluster);
+	after_actor = actor;
+	after_line = step->line;
 	return look_same(&before, &after) ? 0 :
 	       verdict(step, "what was refused has changed something");
 }
