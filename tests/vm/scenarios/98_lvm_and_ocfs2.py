@@ -23,6 +23,8 @@ def run(lab):
     for guest in lab.guests.values():
         guest.allow(gfs2.KNOWN)
     debian.prepare(lab)
+    # As on a host that had another cluster stack: udev has seen the DLM before the packages come.
+    lab.guests[1].run('modprobe dlm && udevadm settle && ! [ -e /dev/misc/dlm-control ]', 120)
     _, (tab, mount_gfs2) = debian.join(lab)
     tab = tab.replace('/dev/san/data', '/dev/pool/data').replace(
         'vcs-dlmd@alpha.service', 'lvmlocks.service')
