@@ -16,7 +16,7 @@ static struct orphans orphans;
 static uint8_t said[64] __attribute__((aligned(8)));	/* by this node, to all */
 static size_t said_len;
 static int journal;
-static bool withdrawn_elsewhere, is_ready, disk_fails;
+static bool withdrawn_elsewhere, is_ready, disk_is_gone, disk_fails, layout_is_strange;
 static uint64_t used;
 static jmp_buf restart;
 
@@ -76,7 +76,7 @@ bool disk_open(struct disk *disk, dev_t device, bool writes)
 	(void)disk;
 	(void)device;
 	(void)writes;
-	return true;
+	return !disk_is_gone;
 }
 
 void disk_close(struct disk *disk)
@@ -88,6 +88,8 @@ const char *layout_read(struct layout *layout, struct disk *disk)
 {
 	(void)disk;
 	*layout = (struct layout){ .nr_journals = MEMBERS, .unreadable = disk_fails };
+	if (layout_is_strange)
+		return "its format is newer than this program";
 	return disk_fails ? "the superblock cannot be read" : NULL;
 }
 
@@ -302,6 +304,20 @@ static void test_more_members_than_journals(void **state)
 	assert_true(round_of(MEMBERS));
 }
 
+static void test_journals_cannot_be_counted(void **state)
+{
+	(void)state;
+	orphans = (struct orphans){ .space = "data" };
+	disk_is_gone = true;
+	assert_false(orphans_count(&orphans));
+	disk_is_gone = false;
+	/* GFS2 may understand the disk all the same: the mount goes on, and nothing is guessed. */
+	layout_is_strange = true;
+	assert_true(orphans_count(&orphans));
+	assert_int_equal(orphans.journals, 0);
+	layout_is_strange = false;
+}
+
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
@@ -315,6 +331,7 @@ int main(void)
 		cmocka_unit_test(test_word_of_this_round),
 		cmocka_unit_test_setup(test_slow_replay_is_awaited, begin),
 		cmocka_unit_test(test_more_members_than_journals),
+		cmocka_unit_test(test_journals_cannot_be_counted),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -70,7 +70,7 @@ bool journal_is_overdue(const struct journal *journal)
 
 void journal_done(struct journal *journal, uint64_t replayed, uint64_t skipped)
 {
-	journal->tells |= journal->replays & replayed;
+	journal->tell_replayed |= journal->replays & replayed;
 	journal->replays &= ~skipped;
 	journal->sought |= replayed && !journal->all_replayed;
 }
@@ -101,7 +101,7 @@ void journal_message(struct journal *journal, size_t member, const void *data,
 		if ((int)message->number != own &&
 		    dlm_replay(journal->cluster, journal->space, message->number)) {
 			journal->replays |= JOURNAL_BIT(message->number);
-			journal->knows |= JOURNAL_BIT(message->number);
+			journal->tell_known |= JOURNAL_BIT(message->number);
 		}
 	}
 }
@@ -117,15 +117,15 @@ bool journal_send(struct journal *journal)
 		return false;
 	journal->sought &= !journal->done;
 	for (number = 0; number < 64; number++) {
-		if (journal->knows & JOURNAL_BIT(number) && !tell(journal, KNOWN, number))
+		if (journal->tell_known & JOURNAL_BIT(number) && !tell(journal, KNOWN, number))
 			return false;
-		journal->knows &= ~JOURNAL_BIT(number);
-		if (!(journal->tells & JOURNAL_BIT(number)))
+		journal->tell_known &= ~JOURNAL_BIT(number);
+		if (!(journal->tell_replayed & JOURNAL_BIT(number)))
 			continue;
 		if (!tell(journal, REPLAYED, number))
 			return false;
 		journal->replays &= ~JOURNAL_BIT(number);
-		journal->tells &= ~JOURNAL_BIT(number);
+		journal->tell_replayed &= ~JOURNAL_BIT(number);
 	}
 	return true;
 }
@@ -134,5 +134,5 @@ void journal_pass(struct journal *journal, struct handover *h)
 {
 	PASS(h, journal->replayed);
 	PASS(h, journal->replays);
-	PASS(h, journal->tells);
+	PASS(h, journal->tell_replayed);
 }

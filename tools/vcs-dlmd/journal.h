@@ -30,8 +30,8 @@ struct journal {
 	uint64_t askers;		/* a bit for each member that has asked, in this round */
 	/* A bit for each journal: */
 	uint64_t replays;		/* this node was asked to replay it */
-	uint64_t knows;			/* GFS2 here has taken that on, */
-	uint64_t tells;			/* or has done it, and this node has not said so yet */
+	uint64_t tell_known;		/* GFS2 here has taken that on, */
+	uint64_t tell_replayed;		/* or has done it, and this node has not said so yet */
 	/* In this round, about the journals of all dead nodes: */
 	uint64_t round;
 	bool seeks;			/* a mount here waits until they are replayed: see dlm.h */
