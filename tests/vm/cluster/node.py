@@ -162,7 +162,7 @@ class Node:
         return self.guest.run(CONSUMER).split()[0]
 
     def unmount(self):
-        self.guest.run('rmmod minigfs')
+        self.guest.unload('minigfs')
 
     def state(self, name):
         return self.guest.run(f'cat {STATE}/{name}').strip()

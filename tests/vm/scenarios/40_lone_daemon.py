@@ -80,7 +80,7 @@ class Story:
         return daemon
 
     def leave(self, daemon):
-        self.guest.run('rmmod minigfs')
+        self.guest.unload('minigfs')
         since = self.lab.cursor()
         self.guest.run('vcsctl leave alpha')
         self.event('state', since, state='left')
@@ -104,7 +104,7 @@ class Story:
             status, output = self.guest.sh(f'vcsctl join alpha -p {provider}')
             assert status and 'I/O on this machine' in output, output
         self.commits()
-        self.guest.run('rmmod minigfs')
+        self.guest.unload('minigfs')
         daemon.kill(signal.SIGTERM)
 
 

@@ -58,6 +58,10 @@ until [ "$(cat /sys/module/minigfs/state/committed)" -gt 5 ]; do
     usleep 20000
 done
 '''
+# The module is in use while one of its callbacks runs.
+UNMOUNT = '''#!/bin/sh
+until rmmod minigfs 2>/dev/null; do [ -d /sys/module/minigfs ] || exit 1; usleep 20000; done
+'''
 # The freezer's rehearsal: should it not be refused, it comes back by itself.
 SUSPEND = '''#!/bin/sh
 echo 1 >/sys/module/suspend/parameters/pm_test_delay
@@ -79,7 +83,7 @@ GONE = re.compile(r'\] 0xffffffff')
 
 def prepare(guest):
     for name, text in (('agent_go', AGENT), ('mount_minigfs', MOUNT),
-                       ('suspend_machine', SUSPEND)):
+                       ('unmount_minigfs', UNMOUNT), ('suspend_machine', SUSPEND)):
         guest.put(f'/usr/sbin/{name}', text, 0o755)
     guest.put('/etc/vcs/fence.conf', FENCE_CONF, 0o600)
     for path in sorted(TIMELINES.iterdir()):

@@ -30,7 +30,7 @@ def writes(node, since):
 def end(node, job):
     job.kill(9)
     job.wait()
-    node.guest.run('rmmod klock')
+    node.guest.unload('klock')
 
 
 def one_round(lab, cluster, jobs, victim, way):

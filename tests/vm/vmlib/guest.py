@@ -235,6 +235,11 @@ class Guest:
                               f'{text}')
         return text
 
+    def unload(self, consumer):
+        """The module of a listener is in use for as long as one of its callbacks runs."""
+        self.run(f'until rmmod {consumer}; do '
+                 f'[ -d /sys/module/{consumer} ] || exit 1; sleep 0.1; done')
+
     def start(self, command):
         """Start a command; the result has wait(), kill() and text()."""
         return self.agent.run(command)
