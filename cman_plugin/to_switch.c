@@ -264,6 +264,7 @@ static void perform(struct cman_engine *engine)
 		write_log(engine);
 		break;
 	case CMAN_ACT_SEND:
+	case CMAN_ACT_TABLE:
 		break;
 	}
 }

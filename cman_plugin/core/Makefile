@@ -4,6 +4,6 @@
 # simulator, the fuzzer, the tools. Only a shell in user space needs keep.c, and only
 # tests need invariants.c.
 
-cman_core := accounts admit check coordinator decide detect emit evict form heard join \
-	joiners learn leave link members nodes paxos pieces quorate quorum record recover \
+cman_core := accounts admit change check coordinator decide detect emit evict form heard \
+	join joiners learn leave link members nodes paxos pieces quorate quorum record recover \
 	repeat replay sm tell text value view wire

@@ -45,5 +45,7 @@ bool cman_decide_is_at_once(const struct cman_sm *sm,
 
 /* There is a new view: other nodes decide from now on. */
 void cman_decide_view(struct cman_sm *sm);
+/* Nothing is taken from these members any longer. */
+void cman_decide_off(struct cman_sm *sm, cman_set members);
 
 #endif /* _CMAN_DECIDE_H */

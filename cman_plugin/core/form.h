@@ -26,7 +26,9 @@ enum cman_drop cman_form_packet(struct cman_sm *sm,
 void cman_form_stop(struct cman_sm *sm);
 /* An administrator says that a node is off. As cman_actions.result. */
 int cman_form_off(struct cman_sm *sm, u32 nodeid);
-/* It is not: it was heard. */
+/* Begins anew with another table. @off: the nodes that are off, by an administrator's word. */
+void cman_form_table(struct cman_sm *sm, cman_set off);
+/* A node is not off: it was heard. */
 void cman_form_heard(struct cman_sm *sm, u32 index);
 
 #endif /* _CMAN_FORM_H */

@@ -10,18 +10,12 @@
 
 #define CMAN_LINK_LEN		40
 
-/* An address; IPv4 as ::ffff:a.b.c.d. All zero: the one that peers= has. */
-struct cman_where {
-	u8 ip[16];
-	u16 port;
-};
-
 /*
  * struct cman_link - one such message
  * @type: ASK, ANSWER or MISTAKE
  * @mistake: MISTAKE: enum cman_mistake; else 0
  * @incarnation: the one that it was made for
- * @where: ASK: where it was sent to
+ * @where: ASK: where it was sent to; all zero: to the address in the table
  * @time_ms: ASK: when it was sent, by the sender's clock
  * @mac: ASK: of all this, by a key of the sender's; ANSWER repeats it all
  */

@@ -32,6 +32,12 @@ enum cman_mutant {
 	CMAN_MUTANT_ABSENT,		/* a node outside the first view is not fenced */
 	CMAN_MUTANT_COPY,		/* a copy of its memory may vouch for a node */
 	CMAN_MUTANT_HEARD,		/* a cluster forms beside another that is heard */
+	CMAN_MUTANT_JOINT,		/* a joint table counts the new votes alone */
+	CMAN_MUTANT_EARLY,		/* a joint table lets new nodes in */
+	CMAN_MUTANT_STORED,		/* a change does not wait for the disks */
+	CMAN_MUTANT_NEWEST,		/* a node keeps its table when it hears a newer one */
+	CMAN_MUTANT_UNTOLD,		/* a removed node is not fenced at a formation */
+	CMAN_MUTANT_INDEX,		/* an index is given to another node */
 };
 
 #ifdef CMAN_MUTANTS

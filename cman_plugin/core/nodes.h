@@ -3,43 +3,97 @@
  * The table of nodes: which nodes a cluster has, and their votes. Everybody else asks here.
  *
  * The index of a node in the table is its bit in each set, and its place in each array
- * that has something for every node.
+ * that has something for every node. T4: a node keeps its index for ever, also when it is gone.
+ *
+ * A person writes table 0. Each change then takes two steps (change.h):
+ *
+ *	table 0, plain  -->  table 1, joint: 0 and 2 at once  -->  table 2, plain
  */
 #ifndef _CMAN_NODES_H
 #define _CMAN_NODES_H
 
+#include "cursor.h"
 #include "set.h"
 
 #define CMAN_NOBODY	CMAN_NODES_MAX	/* the index of a node that is not in the table */
 #define CMAN_VOTES_MAX	1000		/* of one node */
 
+/* An address; IPv4 as ::ffff:a.b.c.d. */
+struct cman_where {
+	u8 ip[16];
+	u16 port;
+};
+
+enum cman_standing {
+	CMAN_IN,
+	CMAN_REMOVED,	/* T3: has no vote and is not let in, but is fenced like any other */
+	CMAN_GONE,	/* only its index is left */
+};
+
+/* What a table says about a node. */
 struct cman_node {
 	u32 nodeid;
 	u32 votes;
+	u32 votes_before;	/* in a joint table, else 0 */
+	u8 standing;
+	u8 standing_before;	/* in a joint table, else 0 */
+	struct cman_where where;
 };
 
-/* Sorted by nodeid. All zero is an empty table. */
+/**
+ * struct cman_nodes - a table; all zero is an empty one
+ * @number: counts the steps since table 0; a joint table has an odd one
+ * @origin: the digest of table 0, which has 0 here. Tables of one origin can be compared
+ * @two_node: two nodes, and one vote is enough after a fence. Table 0 has that as an option
+ * @forced: a person made it without a majority
+ * @nr: how many nodes there are, and were
+ * @node: table 0 is sorted by nodeid; later nodes come at the end
+ */
 struct cman_nodes {
+	u64 number;
+	u64 origin;
+	bool two_node;
+	bool forced;
 	u32 nr;
 	struct cman_node node[CMAN_NODES_MAX];
 };
 
-static inline cman_set cman_all(const struct cman_nodes *nodes)
+static inline bool cman_is_joint(const struct cman_nodes *nodes)
 {
-	return cman_below(nodes->nr);
+	return nodes->number & 1;
 }
 
-/* False: the table is full. cman_nodes_check() finds every other mistake. */
+/* For table 0. False: the table is full. cman_nodes_check() finds every other mistake. */
 bool cman_nodes_add(struct cman_nodes *nodes, u32 nodeid, u32 votes);
 /* NULL: the table is usable. Else what is wrong, as "option: why". */
 const char *cman_nodes_check(const struct cman_nodes *nodes);
-/* For vcs-corosyncd; the module has another digest. @seed: what else nodes must agree on. */
+/* The module has another digest for table 0. @seed: what else nodes must agree on. */
 u64 cman_nodes_digest(const struct cman_nodes *nodes, u64 seed);
+/* Any table but table 0. False: the bytes are no usable table. */
+void cman_nodes_put(struct cman_put *w, const struct cman_nodes *nodes);
+bool cman_nodes_get(struct cman_get *r, struct cman_nodes *nodes);
 
-/* CMAN_NOBODY: the table has no such node. */
+/* CMAN_NOBODY: the table has no such node, and never had. */
 u32 cman_index(const struct cman_nodes *nodes, u32 nodeid);
+/* The nodes that are not gone. */
+cman_set cman_all(const struct cman_nodes *nodes);
+/* The nodes that may become members. A joint table lets in whom the one before it did. */
+cman_set cman_welcome(const struct cman_nodes *nodes);
+/* T4: has each node of @nodes the same index in @next? */
+bool cman_keeps_indexes(const struct cman_nodes *next, const struct cman_nodes *nodes);
+/* The index in @set, which is not empty, that has the lowest nodeid. */
+u32 cman_lowest_nodeid(const struct cman_nodes *nodes, cman_set set);
+
 u32 cman_votes(const struct cman_nodes *nodes, cman_set set);
 /* More than half of the votes of @set. */
 u32 cman_majority(const struct cman_nodes *nodes, cman_set set);
+/* Has @set @need votes? T1: in a joint table it needs a majority of the votes before, too. */
+bool cman_has_votes(const struct cman_nodes *nodes, cman_set set, u32 need);
+
+/* As cman_for_each(), the lowest nodeid first. */
+#define cman_for_each_by_nodeid(index, nodes, set)				\
+	for (cman_set index##_left = (set);					\
+	     index##_left && (index = cman_lowest_nodeid(nodes, index##_left), true); \
+	     index##_left &= ~cman_bit(index))
 
 #endif /* _CMAN_NODES_H */

@@ -54,6 +54,24 @@ static size_t view(u8 *buf, size_t max)
 	return cman_state_encode(&state, buf, max);
 }
 
+/* A joint one, which adds a node to the table of the member. */
+static size_t table(u8 *buf, size_t max)
+{
+	static const struct cman_nodes nodes = {
+		.number = 1, .nr = 4,
+		.node = {
+			{ .nodeid = 1, .votes = 3, .votes_before = 3 },
+			{ .nodeid = 2, .votes = 1, .votes_before = 1 },
+			{ .nodeid = 3, .votes = 1, .votes_before = 1 },
+			{ .nodeid = 4, .votes = 1, .standing_before = CMAN_GONE },
+		},
+	};
+	struct cman_put w = { .p = buf, .max = max };
+
+	cman_nodes_put(&w, &nodes);
+	return w.len;
+}
+
 int main(int argc, char **argv)
 {
 	static u8 value[CMAN_VALUE_MAX], buf[CMAN_MSG_MAX];
@@ -72,6 +90,8 @@ int main(int argc, char **argv)
 	msg.value_len = batch(value, sizeof(value));
 	save("batch", 0, 1, false, value, msg.value_len);
 	for (msg.type = 1; msg.type < CMAN_MSG_END; msg.type++) {
+		if (msg.type == CMAN_MSG_TABLE)
+			msg.value_len = table(value, sizeof(value));
 		len = cman_msg_encode(&msg, buf, sizeof(buf));
 		save("message", msg.type, 0, false, buf, len);
 		save("seeking", msg.type, 2, true, buf, len);

@@ -102,9 +102,12 @@ static void start(struct cman_sm *sm, struct cman_config *config, bool alone)
 	*config = (struct cman_config){
 		.nodeid = 1, .heartbeat_ms = TICK_MS,
 		.dead_after = 10, .stall_ms = 1000, .formation_wait_ms = 2000,
-		.nodes = { 3, { { 1, alone ? 3 : 1 }, { 2, 1 }, { 3, 1 } } },
 	};
+	cman_nodes_add(&config->nodes, 1, alone ? 3 : 1);
+	cman_nodes_add(&config->nodes, 2, 1);
+	cman_nodes_add(&config->nodes, 3, 1);
 	cman_sm_init(sm, config, 1, &attest, &lifetime, 0);
+	step(sm, &(struct cman_event){ .type = CMAN_EV_STORED });
 	while (alone && tick.now_ms < FORMED_MS) {
 		tick.now_ms += TICK_MS;
 		step(sm, &tick);

@@ -7,30 +7,30 @@
 static void config_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_make(test, 3, false);
-	struct cman_config good = w->config, bad;
+	struct cman_config *bad = &w->nodes[0].sm->config;
 
 #define REFUSED(change) do {						\
-		bad = good;						\
+		*bad = w->config;					\
 		change;							\
-		KUNIT_EXPECT_NOT_NULL(test, cman_config_check(&bad));	\
+		KUNIT_EXPECT_NOT_NULL(test, cman_config_check(bad));	\
 	} while (0)
-	REFUSED(bad.nodeid = 9);
-	REFUSED(bad.nodes.nr = 0);
-	REFUSED(bad.nodes.nr = CMAN_NODES_MAX + 1);
-	REFUSED(bad.nodes.node[1].nodeid = 1);
-	REFUSED(bad.nodes.node[0].nodeid = 0);
-	REFUSED(bad.nodes.node[0].votes = 1001);
-	REFUSED(bad.heartbeat_ms = 1);
-	REFUSED(bad.dead_after = 2);
-	REFUSED(bad.stall_ms = 50);
-	REFUSED(bad.formation_wait_ms = 900);
-	REFUSED(bad.two_node = true);
+	REFUSED(bad->nodeid = 9);
+	REFUSED(bad->nodes.nr = 0);
+	REFUSED(bad->nodes.nr = CMAN_NODES_MAX + 1);
+	REFUSED(bad->nodes.node[1].nodeid = 1);
+	REFUSED(bad->nodes.node[0].nodeid = 0);
+	REFUSED(bad->nodes.node[0].votes = 1001);
+	REFUSED(bad->heartbeat_ms = 1);
+	REFUSED(bad->dead_after = 2);
+	REFUSED(bad->stall_ms = 50);
+	REFUSED(bad->formation_wait_ms = 900);
+	REFUSED(bad->two_node = true);
 #undef REFUSED
-	bad = good;
-	bad.nodes.node[0].votes = 0;
-	bad.nodes.node[1].votes = 0;
-	bad.nodes.node[2].votes = 0;
-	KUNIT_EXPECT_NOT_NULL(test, cman_config_check(&bad));
+	*bad = w->config;
+	bad->nodes.node[0].votes = 0;
+	bad->nodes.node[1].votes = 0;
+	bad->nodes.node[2].votes = 0;
+	KUNIT_EXPECT_NOT_NULL(test, cman_config_check(bad));
 }
 
 static void forms_late_test(struct kunit *test)

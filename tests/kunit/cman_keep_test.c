@@ -29,10 +29,9 @@ static enum cman_drop go_on(struct sm_world *w, u32 n, u64 incarnation,
 {
 	struct vcs_attest attest = { .load_id = n + 100, .drained = 1 };
 	struct vcs_lifetime lifetime = { .id = { n + 1 } };
-	struct cman_config config = w->config;
 
-	config.nodeid = n + 1;
-	cman_sm_init(w->nodes[n].sm, &config, incarnation, &attest, &lifetime,
+	w->config.nodeid = n + 1;
+	cman_sm_init(w->nodes[n].sm, &w->config, incarnation, &attest, &lifetime,
 		     w->now);
 	return cman_keep_read(w->nodes[n].sm, bytes, len, w->now, 4711);
 }

@@ -168,12 +168,13 @@ static void replayed_test(struct kunit *test)
 static void replayed_options_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_make(test, 3, false);
-	struct cman_config before = w->config;
+	struct cman_config *before = &w->nodes[2].sm->config;
 
-	before.heartbeat_ms = 200;
+	*before = w->config;
+	before->heartbeat_ms = 200;
 	sm_start(w, 0, 100);
 	sm_beats(w, 5);
-	say_hello(w, &other, &before, true);
+	say_hello(w, &other, before, true);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_JOIN_REFUSED, 0));
 }
 

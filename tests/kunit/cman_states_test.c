@@ -205,6 +205,9 @@ static const struct {
 	ROW(FORM_ACCEPT, ALL(STATE), ALL(STATE), ALL(STATE), ALL(STATE)),
 	ROW(FORM_ACCEPTED, ALL(STALE), ALL(STATE), ALL(STATE), ALL(STATE)),
 	ROW(FORM_NACK, ALL(NONE), ALL(STATE), ALL(STATE), ALL(STATE)),
+	/* Its shell stores no tables. */
+	ROW(TABLE, ALL(STATE), ALL(STATE), ALL(STATE), ALL(STATE)),
+	ROW(CHANGE, ALL(STATE), ALL(STATE), ALL(STATE), ALL(STATE)),
 };
 
 static void packets_test(struct kunit *test)

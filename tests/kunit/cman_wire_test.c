@@ -273,7 +273,7 @@ static bool has_slot(u8 type)
 static bool has_ballot(u8 type)
 {
 	return (type >= CMAN_MSG_HELLO && type <= CMAN_MSG_ACCEPTED) ||
-	       type >= CMAN_MSG_FORM_PREPARE;
+	       (type >= CMAN_MSG_FORM_PREPARE && type <= CMAN_MSG_FORM_NACK);
 }
 
 static void no_slot_test(struct kunit *test)

@@ -133,10 +133,9 @@ void sm_start(struct sm_world *w, u32 n, u64 load_id)
 {
 	struct vcs_attest attest = { .load_id = load_id, .drained = 1 };
 	struct vcs_lifetime lifetime = { .id = { n + 1 } };
-	struct cman_config config = w->config;
 	struct sm_node *node = &w->nodes[n];
 
-	config.nodeid = place(w, n) + 1;
+	w->config.nodeid = place(w, n) + 1;
 	node->off = false;
 	node->earlier[0] = load_id == node->load_id ? node->earlier[1] : 0;
 	node->earlier[1] = load_id == node->load_id ? node->incarnation : 0;
@@ -146,7 +145,7 @@ void sm_start(struct sm_world *w, u32 n, u64 load_id)
 	node->nr_seen = 0;
 	if (load_id)
 		attest.machine_id[0] = w->one_image ? 1 : place(w, n) + 1;
-	cman_sm_init(node->sm, &config, node->incarnation, &attest, &lifetime,
+	cman_sm_init(node->sm, &w->config, node->incarnation, &attest, &lifetime,
 		     w->now);
 }
 

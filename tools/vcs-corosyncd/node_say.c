@@ -340,6 +340,7 @@ static void perform(struct node *node, const struct cman_action *action)
 	case CMAN_ACT_LOG:
 		write_log(node, action);
 		break;
+	case CMAN_ACT_TABLE:
 	case CMAN_ACT_WAITS:
 		/* The log has it, too. */
 		break;

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * The table of nodes changes. A view carries each step; nodes.h has the tables.
+ *
+ *	any member		coordinator			each member
+ *	asked() -- joint ---->	offered()
+ *				next(): a view with it -------> takes it, and stores it
+ *				<-- HELLO: "stored" ----------
+ *				next(): a view with the plain one -->
+ *
+ * T1: a joint table needs a majority of both tables, and lets no new node in. T2: a table is made
+ * only when the one before it is on the disks of a majority. A node without history takes each
+ * newer table that it hears of, and joins or forms a cluster only with nodes that have the same.
+ *
+ * No table is taken here: the caller does that with the one that it gets back.
+ */
+#ifndef _CMAN_CHANGE_H
+#define _CMAN_CHANGE_H
+
+#include "state.h"
+
+/* An administrator wants this table. The answer is in sm->out->result. */
+const struct cman_nodes *cman_change_asked(struct cman_sm *sm, const struct cman_nodes *wanted,
+					   bool forces);
+/* A node of the table, or one that is gone, has said which table it has. */
+void cman_change_hello(struct cman_sm *sm, u32 index, const struct cman_msg *msg);
+/* Another node has sent a table. It need not be in this node's table. */
+enum cman_drop cman_change_offered(struct cman_sm *sm, const struct cman_msg *msg,
+				   const struct cman_nodes **take);
+/* The table for the next view, if the coordinator can take a step now. */
+const struct cman_nodes *cman_change_next(struct cman_sm *sm);
+/* Would nodes that could give this member its quorum back not have it, for its old table? */
+bool cman_change_is_outdated(const struct cman_sm *sm);
+
+#endif /* _CMAN_CHANGE_H */

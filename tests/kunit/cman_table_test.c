@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Which changes are refused, and what a forced table may do. See tests/sim/tables.c, too. */
+#include <linux/module.h>
+
+#include "sm_world.h"
+
+/* Beats in which a change ends, or a node has listened. */
+#define WHILE 30
+
+/* Each node stores its table at once. */
+static void beats(struct sm_world *w, u32 nr)
+{
+	struct cman_event event = { .type = CMAN_EV_STORED };
+	u32 n;
+
+	while (nr--) {
+		for (n = 0; n < SM_NODES; n++) {
+			if (w->nodes[n].off)
+				continue;
+			event.stored.number = w->nodes[n].sm->config.nodes.number;
+			sm_give(w, n, &event);
+		}
+		sm_beats(w, 1);
+	}
+}
+
+static struct sm_world *formed(struct kunit *test, u32 nr)
+{
+	struct sm_world *w = sm_world_formed(test, nr, false);
+
+	beats(w, 2);
+	return w;
+}
+
+static u64 number(const struct sm_world *w, u32 n)
+{
+	return w->nodes[n].sm->config.nodes.number;
+}
+
+/* Asks node @n to give the nodes in @set that standing. */
+static int ask(struct sm_world *w, u32 n, u64 set, enum cman_standing standing, bool force)
+{
+	struct cman_nodes *nodes = kunit_kzalloc(w->test, sizeof(*nodes), GFP_KERNEL);
+	struct cman_event event = { .type = CMAN_EV_CHANGE, .change = { nodes, force } };
+	u32 i;
+
+	KUNIT_ASSERT_NOT_NULL(w->test, nodes);
+	*nodes = w->nodes[n].sm->config.nodes;
+	for (i = 0; i < SM_NODES; i++) {
+		if (!(set & BIT(i)))
+			continue;
+		nodes->node[i] = (struct cman_node){
+			.nodeid = i + 1, .votes = standing == CMAN_IN, .standing = standing,
+		};
+		nodes->nr = max(nodes->nr, i + 1);
+	}
+	sm_give(w, n, &event);
+	return w->actions.result;
+}
+
+static void change(struct sm_world *w, u64 set, enum cman_standing standing)
+{
+	u64 before = number(w, 0);
+
+	KUNIT_ASSERT_EQ(w->test, ask(w, 0, set, standing, false), 0);
+	beats(w, WHILE);
+	KUNIT_ASSERT_EQ(w->test, number(w, 0), before + 2);
+}
+
+/* No packet passes between @side and the others. 0: all do. */
+static void part(struct sm_world *w, u64 side)
+{
+	u32 n;
+
+	for (n = 0; n < SM_NODES; n++)
+		w->cut[n] = side & BIT(n) ? ~side : side;
+}
+
+/* The machine boots with the table that it had last. */
+static void restart(struct sm_world *w, u32 n)
+{
+	w->config.nodes = w->nodes[n].sm->config.nodes;
+	sm_start(w, n, 0);
+}
+
+static void refused_test(struct kunit *test)
+{
+	struct sm_world *w = sm_world_formed(test, 3, false);
+
+	KUNIT_EXPECT_EQ(test, ask(w, 1, BIT(3), CMAN_IN, false), -EPROTONOSUPPORT);
+	beats(w, 2);
+	KUNIT_EXPECT_EQ(test, ask(w, 1, BIT(2), CMAN_GONE, false), -EINVAL);
+	KUNIT_EXPECT_EQ(test, ask(w, 1, 7, CMAN_REMOVED, false), -EINVAL);
+	KUNIT_EXPECT_EQ(test, ask(w, 1, BIT(2), CMAN_REMOVED, true), -EISCONN);
+	/* Two of four would have no quorum. */
+	w->nodes[2].off = true;
+	beats(w, WHILE);
+	KUNIT_EXPECT_EQ(test, ask(w, 1, BIT(3), CMAN_IN, false), -ENOLINK);
+	w->nodes[0].off = true;
+	beats(w, WHILE);
+	KUNIT_EXPECT_EQ(test, ask(w, 1, BIT(3), CMAN_IN, false), -ENOTCONN);
+	KUNIT_EXPECT_EQ(test, ask(w, 1, BIT(2), CMAN_REMOVED, true), -ENOLINK);
+	KUNIT_EXPECT_EQ(test, number(w, 1), 0);
+}
+
+/* The module and the daemon have sized their arrays by the table that they joined with. */
+static void shell_stores_none_test(struct kunit *test)
+{
+	struct sm_world *w = formed(test, 3);
+
+	KUNIT_ASSERT_EQ(test, ask(w, 0, BIT(3), CMAN_IN, false), 0);
+	w->nodes[2].sm->change.stored = 0;
+	sm_beats(w, 3);
+	KUNIT_EXPECT_EQ(test, number(w, 1), 1);
+	KUNIT_EXPECT_EQ(test, number(w, 2), 0);
+}
+
+/* Node 4 was removed before, and may still write: the person has said nothing about it. */
+static void only_named_are_off_test(struct kunit *test)
+{
+	struct sm_world *w = formed(test, 4);
+	const struct cman_state *state = &w->nodes[0].sm->state;
+
+	change(w, BIT(3), CMAN_REMOVED);
+	part(w, BIT(0));
+	restart(w, 0);
+	KUNIT_EXPECT_EQ(test, ask(w, 0, BIT(1) | BIT(2), CMAN_REMOVED, true), -EBUSY);
+	beats(w, WHILE);
+	KUNIT_ASSERT_EQ(test, ask(w, 0, BIT(1) | BIT(2), CMAN_REMOVED, true), 0);
+	beats(w, WHILE);
+	KUNIT_ASSERT_EQ(test, state->nr_departed, 3);
+	KUNIT_EXPECT_EQ(test, state->departed[1].reason, VCS_LEAVE_OFF);
+	KUNIT_EXPECT_EQ(test, state->departed[2].reason, VCS_LEAVE_ABSENT);
+}
+
+static void wrong_word_test(struct kunit *test)
+{
+	struct sm_world *w = formed(test, 3);
+
+	part(w, BIT(0));
+	restart(w, 0);
+	beats(w, WHILE);
+	KUNIT_ASSERT_EQ(test, ask(w, 0, BIT(1) | BIT(2), CMAN_REMOVED, true), 0);
+	part(w, 0);
+	beats(w, 5);
+	KUNIT_EXPECT_EQ(test, number(w, 1), 0);
+	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[1]).quorate);
+	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[1], CMAN_LOG_FORCED_IN_VAIN));
+}
+
+/* A decision of the nodes that are off is still under way. */
+static void late_decision_test(struct kunit *test)
+{
+	struct sm_world *w = formed(test, 5);
+	struct cman_event event = { .type = CMAN_EV_PACKET };
+	struct cman_record record = { .nodeid = 3, .seq = 1, .data = (const u8 *)"x", .len = 1 };
+	struct cman_sm *sm = w->nodes[1].sm;
+	u8 value[32], buf[96];
+	struct cman_msg msg = {
+		.type = CMAN_MSG_DECIDE,
+		.lifetime = sm->state.lifetime,
+		.generation = 1,
+		.slot = sm->paxos.slot + 1,
+		.value = value,
+		.value_len = cman_batch_start(value),
+	};
+
+	cman_batch_add(value, &msg.value_len, sizeof(value), &record);
+	part(w, 3);
+	beats(w, 2 * WHILE);
+	KUNIT_ASSERT_EQ(test, ask(w, 1, 0x1c, CMAN_REMOVED, true), 0);
+	event.packet.nodeid = 3;
+	event.packet.incarnation = w->nodes[2].incarnation;
+	event.packet.data = buf;
+	event.packet.len = cman_msg_encode(&msg, buf, sizeof(buf));
+	sm_give(w, 1, &event);
+	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_STALE);
+	beats(w, WHILE);
+	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
+}
+
+/* Each was forced while the other was off. Both tables have one number. */
+static void forced_twice_test(struct kunit *test)
+{
+	struct sm_world *w = sm_world_make(test, 3, false);
+	u32 n;
+
+	part(w, BIT(0));
+	for (n = 0; n < 2; n++)
+		sm_start(w, n, 0);
+	beats(w, WHILE);
+	for (n = 0; n < 2; n++)
+		KUNIT_ASSERT_EQ(test, ask(w, n, 7 & ~BIT(n), CMAN_REMOVED, true), 0);
+	sm_settle(w);
+	part(w, 0);
+	for (n = 0; n < 2; n++)
+		restart(w, n);
+	beats(w, 3 * WHILE);
+	for (n = 0; n < 2; n++)
+		KUNIT_EXPECT_EQ(test, w->nodes[n].sm->form.said.what, CMAN_FORM_OUTSIDER);
+}
+
+/* Node 5 has a newer table, and is no reason to give up on members that are only silent. */
+static void outage_test(struct kunit *test)
+{
+	struct sm_world *w = formed(test, 5);
+	struct cman_nodes *nodes = &w->config.nodes;
+
+	w->nodes[4].off = true;
+	beats(w, WHILE);
+	part(w, BIT(0) | BIT(4));
+	nodes->number = 2;
+	nodes->origin = w->config.table_digest;
+	sm_start(w, 4, 0);
+	beats(w, 2 * WHILE);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_MEMBER);
+	/* A member that comes back with that table is one. */
+	part(w, BIT(0) | BIT(1) | BIT(4));
+	sm_start(w, 1, 0);
+	beats(w, WHILE);
+	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[0], CMAN_LOG_OUTDATED));
+}
+
+static void gone_is_told_test(struct kunit *test)
+{
+	struct sm_world *w = formed(test, 4);
+
+	part(w, BIT(3));
+	beats(w, WHILE);
+	change(w, BIT(3), CMAN_REMOVED);
+	change(w, BIT(3), CMAN_GONE);
+	part(w, 0);
+	beats(w, 3);
+	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[3], CMAN_ACT_EVICTED, 0));
+	restart(w, 3);
+	beats(w, 2 * WHILE);
+	KUNIT_EXPECT_EQ(test, w->nodes[3].sm->form.said.what, CMAN_FORM_REMOVED);
+	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[3], CMAN_ACT_TABLE, 0));
+}
+
+static struct kunit_case cman_table_cases[] = {
+	KUNIT_CASE(refused_test),
+	KUNIT_CASE(shell_stores_none_test),
+	KUNIT_CASE(only_named_are_off_test),
+	KUNIT_CASE(wrong_word_test),
+	KUNIT_CASE(late_decision_test),
+	KUNIT_CASE(forced_twice_test),
+	KUNIT_CASE(outage_test),
+	KUNIT_CASE(gone_is_told_test),
+	{}
+};
+
+static struct kunit_suite cman_table_suite = {
+	.name = "cman_table",
+	.test_cases = cman_table_cases,
+};
+
+kunit_test_suite(cman_table_suite);
+
+MODULE_DESCRIPTION("KUnit suite for changes of cman's table of nodes");
+MODULE_LICENSE("GPL");
