@@ -83,9 +83,10 @@ sim:
 	@build/sim/search
 	@tests/sim/run
 	@tests/sim/run --keep --seeds 300
+	@tests/sim/run --tables --seeds 300
 	@from=$$(date +%s); echo "sim: 200 seeds that nobody has seen, from $$from on"; \
 	tests/sim/run --quiet --seeds 200 --from $$from
-	@tests/mutants/run sim keep
+	@tests/mutants/run sim keep tables
 
 # Plant faults; the tests must notice each.
 mutants:

@@ -13,13 +13,13 @@ SANITIZE ?= -fsanitize=address,undefined -fno-sanitize-recover=all
 include $(top)/cman_plugin/core/Makefile
 core := $(cman_core) invariants keep
 sim := adversary alone boot chaos check core fence group heap keep main net node ports \
-       rng script votes world
+       rng script tables tables_check votes world
 switch := listener/group listener/start listener/turn fence/table
 
 CFLAGS := -std=gnu11 -O1 -g -Wall -Wextra -Wshadow -Wstrict-prototypes \
 	  -Wmissing-prototypes -Wvla -Werror $(SANITIZE) \
 	  -Ikernel -I$(top)/include -I$(top)/vcs -DCMAN_MUTANTS \
-	  -DVCS_MUTANTS=VCS_MUTANT_NONE -DVCS_GROUPS_MAX=2 -DVCS_GROUP_PLACES=16
+	  -DVCS_MUTANTS=VCS_MUTANT_NONE -DVCS_GROUPS_MAX=2 -DVCS_GROUP_PLACES=32
 
 objs := $(core:%=$(out)/sim.d/core-%.o) $(sim:%=$(out)/sim.d/%.o) \
 	$(switch:%=$(out)/sim.d/switch/%.o)

@@ -13,7 +13,7 @@
 /* Leaves all other seeds as they are. */
 bool sim_has_one_alone(const struct sim *sim)
 {
-	return !sim->force_nodes && sim->seed % EVERY == EVERY - 3;
+	return !sim->force_nodes && !sim->tables && sim->seed % EVERY == EVERY - 3;
 }
 
 static bool is_first(const struct sim *sim)
@@ -81,11 +81,13 @@ void sim_alone_config(const struct sim *sim, u32 node, struct cman_config *confi
 void sim_alone_heard(struct sim *sim, struct sim_inc *inc,
 		     const struct sim_event *event)
 {
-	if (!sim->alone || !inc->up || event->data[0] != CMAN_MSG_HELLO ||
-	    cman_index(&inc->sm->config.nodes, sim->config.nodes.node[event->from].nodeid) !=
-		    CMAN_NOBODY)
+	if (!inc->up || !inc->hello_len || event->data[0] != CMAN_MSG_HELLO ||
+	    (!sim->alone && !sim->tables) ||
+	    (sim->tables && sim->now < inc->returned_ms[event->from] + 50) ||
+	    sim_machines(sim, &inc->sm->config.nodes, inc->sm->all) & BIT_ULL(event->from))
 		return;
 	sim->cover.alone++;
+	inc->returned_ms[event->from] = sim->now;
 	sim_transmit(sim, inc, BIT_ULL(event->from), inc->hello, inc->hello_len);
 }
 

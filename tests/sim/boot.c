@@ -11,7 +11,7 @@
 /* Leaves all other seeds as they are. */
 bool sim_starts_cold(const struct sim *sim)
 {
-	return !sim->force_nodes && sim->seed % EVERY == EVERY - 2;
+	return !sim->force_nodes && !sim->tables && sim->seed % EVERY == EVERY - 2;
 }
 
 void sim_cold_setup(struct sim *sim)

@@ -15,7 +15,7 @@ void sim_setup(struct sim *sim)
 		sim->n = 2;
 	sim->adversary = sim->seed / 2 % 2 && !sim_scripted(sim) &&
 			 !sim_starts_cold(sim) && !sim_has_one_alone(sim) &&
-			 !sim_loses_ports(sim);
+			 !sim_loses_ports(sim) && !sim->tables;
 	/* Of fewer than five, two majorities hardly differ. */
 	if (sim->adversary)
 		sim->n = sim_chance(sim, 500) ? 5 : 3 + sim_below(sim, 5);
@@ -73,6 +73,8 @@ void sim_setup(struct sim *sim)
 		sim_alone_setup(sim);
 	if (sim_loses_ports(sim))
 		sim_ports_setup(sim);
+	if (sim->tables)
+		sim_tables_setup(sim);
 	for (i = 0; i < sim->n; i++) {
 		u64 id[2] = { sim_random(sim), sim_random(sim) };
 
@@ -232,17 +234,24 @@ void sim_heal(struct sim *sim)
 	sim_post(sim, SIM_JUDGE, sim->now + 500);
 }
 
+/* The machines that are to be members in the end. */
+static u64 expected(const struct sim *sim)
+{
+	return sim->tables ? sim_tables_welcome(sim) : BIT_ULL(sim->n) - 1;
+}
+
 static bool converged(struct sim *sim)
 {
-	struct sim_inc *first = sim_inc_of(sim, 0);
+	struct sim_inc *first = sim_inc_of(sim, __ffs64(expected(sim)));
 	u32 i;
 
-	for (i = 0; i < sim->n; i++) {
+	cman_for_each(i, expected(sim)) {
 		struct sim_inc *inc = sim_inc_of(sim, i);
 
 		if (!inc || !first || !inc->core->joined ||
 		    !inc->core->gate ||
-		    inc->core->view.nr_members != sim->n ||
+		    inc->core->view.nr_members != hweight64(expected(sim)) ||
+		    cman_is_joint(&inc->table) || inc->table.number != sim->newest.number ||
 		    inc->core->view.generation !=
 			    first->core->view.generation ||
 		    inc->lifetime != first->lifetime)
@@ -255,7 +264,7 @@ static void set_goal(struct sim *sim)
 {
 	u32 i;
 
-	for (i = 0; i < sim->n; i++)
+	cman_for_each(i, expected(sim))
 		sim->goal[i] = sim_inc_of(sim, i)->app_seq + 1;
 }
 
@@ -263,8 +272,8 @@ static bool arrived(struct sim *sim)
 {
 	u32 i, k;
 
-	for (i = 0; i < sim->n; i++)
-		for (k = 0; k < sim->n; k++)
+	cman_for_each(i, expected(sim))
+		cman_for_each(k, expected(sim))
 			if (sim_inc_of(sim, i)->core->last_from[k] <
 			    sim->goal[k])
 				return false;
@@ -317,6 +326,8 @@ static void describe(struct sim *sim)
 			leader->phase, leader->proposing,
 			NUM(leader->answered),
 			NUM(inc->sm->recover.ended));
+		sim_say(sim, inc, "    table %llu, on its disk %llu",
+			NUM(inc->sm->config.nodes.number), NUM(sim->machines[i].disk.number));
 		describe_core(sim, inc);
 	}
 }

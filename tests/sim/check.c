@@ -135,18 +135,6 @@ static struct sim_view *find_view(struct sim *sim, u32 lifetime,
 	return NULL;
 }
 
-/* Nothing to do with how the core counts: more than half. */
-static bool is_majority(const struct sim *sim, const struct sim_view *view)
-{
-	u32 votes = 0, all = 0, i;
-
-	for (i = 0; i < sim->n; i++)
-		all += sim->config.nodes.node[i].votes;
-	for (i = 0; i < view->nr_members; i++)
-		votes += sim->config.nodes.node[view->nodes[i]].votes;
-	return votes * 2 > all;
-}
-
 /*
  * Writes of the incarnations before it that could still reach the disk. Of those in
  * other lifetimes it states what a founder does.
@@ -223,17 +211,25 @@ static void check_first(struct sim *sim, const struct sim_view *now,
 	for (i = 0; i < now->nr_members; i++)
 		check_member(sim, now, &view->members[i]);
 	if (view->generation == 1 && now->nr_members != sim->n &&
-	    (two_node || sim->config.wait_for_all))
+	    !sim->tables && (two_node || sim->config.wait_for_all))
 		sim_fail(sim, "formed by %u of %u", now->nr_members, sim->n);
-	if (!clean && view->nr_departed && !two_node && !is_majority(sim, now))
+	if (!clean && view->nr_departed && !two_node && !sim->tables && !now->is_majority)
 		sim_fail(sim, "generation %llu without a majority",
 			 (unsigned long long)now->generation);
 }
 
 void sim_check_quorate(struct sim *sim, const struct sim_inc *inc)
 {
-	if (!sim->config.two_node && !sim->alone &&
-	    !is_majority(sim, inc->core->info))
+	const struct sim_view *view = inc->core->info;
+	u64 machines = 0;
+	u32 i;
+
+	for (i = 0; i < view->nr_members; i++)
+		machines |= BIT_ULL(view->nodes[i]);
+	/* A forced table holds for the view that is there. */
+	if (!sim->config.two_node && !(sim->tables && inc->core->view.quorum == 1) &&
+	    !view->is_majority &&
+	    !(inc->table.forced && sim_is_majority(sim, &inc->table, machines)))
 		sim_fail(sim, "incarnation %u is quorate in a minority", inc->id);
 }
 
@@ -252,7 +248,7 @@ static void mark_departed(struct sim *sim, const struct sim_view *now,
 	}
 }
 
-static struct sim_view *add_view(struct sim *sim, u32 lifetime,
+static struct sim_view *add_view(struct sim *sim, const struct sim_inc *inc, u32 lifetime,
 				 const struct cman_view *view)
 {
 	struct sim_view *now = calloc(1, sizeof(*now));
@@ -271,6 +267,7 @@ static struct sim_view *add_view(struct sim *sim, u32 lifetime,
 			sim->founders[lifetime] |= BIT_ULL(now->nodes[i]);
 	}
 	now->digest = view_digest(view);
+	now->is_majority = inc->is_majority;
 	now->next = sim->views;
 	sim->views = now;
 	sim->cover.views++;
@@ -376,7 +373,7 @@ void sim_check_view(struct sim *sim, struct sim_inc *inc,
 		now = NULL;
 	}
 	if (!now)
-		now = add_view(sim, lifetime, view);
+		now = add_view(sim, inc, lifetime, view);
 	check_passage(sim, inc, now);
 	if (now->nr_publishers < 32)
 		now->publishers[now->nr_publishers++] = inc->id;

@@ -142,7 +142,8 @@ void sim_core_view(struct sim *sim, struct sim_inc *inc,
 	for (i = 0; i < view->nr_departed; i++) {
 		const struct vcs_departed *gone = &view->departed[i];
 
-		if (gone->reason != VCS_LEAVE_CLEAN && holders & BIT_ULL(i))
+		if (gone->reason != VCS_LEAVE_CLEAN && gone->reason != VCS_LEAVE_OFF &&
+		    holders & BIT_ULL(i))
 			need_fence(sim, core, gone->nodeid, gone->incarnation);
 	}
 	for (i = 0; i < view->nr_fenced; i++)

@@ -28,12 +28,10 @@ struct options {
 	u64 from;
 	u64 seeds;
 	u32 jobs;
-	u32 nodes;
-	bool verbose;
+	struct sim_kind kind;
 	bool single;
 	bool quiet;
 	bool first;		/* stop at the first failure */
-	bool keep;
 };
 
 static void add(u64 *to, u64 v)
@@ -44,9 +42,11 @@ static void add(u64 *to, u64 v)
 static void replay_hint(const struct options *opt, u64 seed)
 {
 	printf("  replay: tests/sim/run --seed %llu%s", (unsigned long long)seed,
-	       opt->keep ? " --keep" : "");
-	if (opt->nodes)
-		printf(" --nodes %u", opt->nodes);
+	       opt->kind.keep ? " --keep" : "");
+	if (opt->kind.tables)
+		printf(" --tables");
+	if (opt->kind.nodes)
+		printf(" --nodes %u", opt->kind.nodes);
 	puts(" -v");
 }
 
@@ -57,7 +57,7 @@ static void one(const struct options *opt, struct total *total, u64 seed)
 	u64 *sum = (u64 *)&total->cover;
 	size_t i;
 
-	if (sim_run(&sim, seed, opt->nodes, opt->keep, opt->verbose)) {
+	if (sim_run(&sim, seed, &opt->kind)) {
 		add(&total->passed, 1);
 	} else {
 		add(&total->failed, 1);
@@ -124,6 +124,7 @@ static bool spawn(const struct options *opt, struct total *total)
 static bool report(const struct options *opt, const struct total *total)
 {
 	const struct sim_cover *c = &total->cover;
+	bool scripts = !opt->kind.nodes && !opt->kind.tables, tables = opt->kind.tables;
 	const struct {
 		const char *what;
 		u64 n;
@@ -134,8 +135,8 @@ static bool report(const struct options *opt, const struct total *total)
 		{ "full restart", c->full_restart, true },
 		{ "formation race", c->form_race, true },
 		{ "eviction", c->evictions, true },
-		{ "two_node race", c->two_node_race, true },
-		{ "two cut each other off and were told", c->both_cut_off, true },
+		{ "two_node race", c->two_node_race, !tables },
+		{ "two cut each other off and were told", c->both_cut_off, !tables },
 		{ "decided without a quorum of acceptors", c->superseded, true },
 		{ "came back and counts as fenced", c->settled, true },
 		{ "generation told again, first tellers dead", c->fork, false },
@@ -150,16 +151,24 @@ static bool report(const struct options *opt, const struct total *total)
 		{ "record delivered", c->records, true },
 		{ "write", c->writes, true },
 		{ "round of a group finished on a node", c->rounds, true },
-		{ "cold start, nobody is fenced", c->cold_starts, !opt->nodes },
+		{ "cold start, nobody is fenced", c->cold_starts, scripts },
 		{ "switch that restarted, nobody is fenced", c->ports,
-		  !opt->keep && !opt->nodes },
-		{ "heartbeat of a node with another table", c->alone, !opt->nodes },
+		  !opt->kind.keep && scripts },
+		{ "heartbeat of a node with another table", c->alone, scripts },
 		{ "old proofs that would split the cluster", c->old_proofs,
-		  !opt->keep && !opt->nodes },
+		  !opt->kind.keep && scripts },
 		{ "node outside that was told more", c->strangers,
-		  !opt->keep && !opt->nodes },
+		  !opt->kind.keep && scripts },
 		{ "incarnation that another process went on with", c->successors,
-		  opt->keep },
+		  opt->kind.keep },
+		{ "change of the table", c->changes, tables },
+		{ "table forced, for most were gone for good", c->forced, tables },
+		{ "newer table taken without a view", c->adopted, tables },
+		{ "formation in the middle of a change", c->formed_joint, tables },
+		{ "member that gave up for its old table", c->outdated, false },
+		{ "node that learned of its removal later", c->told_removed, tables },
+		{ "two joint tables of one number, a person chose", c->ties, false },
+		{ "start of one of 15 with an old table", c->late_comers, tables },
 	};
 	bool good = true;
 	size_t i;
@@ -178,8 +187,8 @@ static bool report(const struct options *opt, const struct total *total)
 
 static void bad_usage(void)
 {
-	fputs("usage: run [--keep] [--seeds N] [--from S] [-j JOBS] [--first] [--quiet]\n"
-	      "       run [--keep] --seed S [--nodes N] [-v]\n"
+	fputs("usage: run [--keep|--tables] [--seeds N] [--from S] [-j JOBS] [--first] [--quiet]\n"
+	      "       run [--keep|--tables] --seed S [--nodes N] [-v]\n"
 	      "       --mutant N: with a planted fault, see cman_plugin/core/mutant.h\n"
 	      "       --switch-mutant N: the same of vcs/core/mutant.h\n",
 	      stderr);
@@ -196,6 +205,7 @@ static void parse(int argc, char **argv, struct options *opt)
 		{ "first", no_argument, NULL, '1' },
 		{ "quiet", no_argument, NULL, 'q' },
 		{ "keep", no_argument, NULL, 'k' },
+		{ "tables", no_argument, NULL, 't' },
 		{ "mutant", required_argument, NULL, 'm' },
 		{ "switch-mutant", required_argument, NULL, 'M' },
 		{ NULL, 0, NULL, 0 },
@@ -217,7 +227,7 @@ static void parse(int argc, char **argv, struct options *opt)
 			opt->single = true;
 			break;
 		case 'N':
-			opt->nodes = (u32)strtoul(optarg, NULL, 0);
+			opt->kind.nodes = (u32)strtoul(optarg, NULL, 0);
 			break;
 		case '1':
 			opt->first = true;
@@ -226,7 +236,10 @@ static void parse(int argc, char **argv, struct options *opt)
 			opt->quiet = true;
 			break;
 		case 'k':
-			opt->keep = true;
+			opt->kind.keep = true;
+			break;
+		case 't':
+			opt->kind.tables = true;
 			break;
 		case 'm':
 			cman_planted = (enum cman_mutant)strtoul(optarg, NULL, 0);
@@ -238,14 +251,14 @@ static void parse(int argc, char **argv, struct options *opt)
 			opt->jobs = (u32)strtoul(optarg, NULL, 0);
 			break;
 		case 'v':
-			opt->verbose = true;
+			opt->kind.verbose = true;
 			break;
 		default:
 			bad_usage();
 		}
 	}
-	if (optind != argc || !opt->jobs || opt->nodes > SIM_NODES ||
-	    opt->nodes == 1)
+	if (optind != argc || !opt->jobs || opt->kind.nodes > SIM_NODES ||
+	    opt->kind.nodes == 1 || (opt->kind.tables && (opt->kind.keep || opt->kind.nodes)))
 		bad_usage();
 }
 

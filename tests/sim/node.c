@@ -53,6 +53,8 @@ void sim_inc_start(struct sim *sim, u32 node)
 	struct sim_inc *inc;
 	u64 random[2] = { sim_random(sim), sim_random(sim) };
 
+	if (sim->tables && !sim_tables_config(sim, node, &config))
+		return;
 	if (sim->nr_incs == SIM_INCARNATIONS)
 		abort();
 	inc = zalloc(sizeof(*inc));
@@ -70,10 +72,11 @@ void sim_inc_start(struct sim *sim, u32 node)
 	remember(sim, node, &attest);
 	memcpy(attest.machine_id, machine->machine_id, VCS_MACHINE_ID_LEN);
 	memcpy(lifetime.id, random, VCS_LIFETIME_LEN);
-	config.nodeid = config.nodes.node[node].nodeid;
+	config.nodeid = sim->config.nodes.node[node].nodeid;
 	sim_alone_config(sim, node, &config);
 	cman_sm_init(inc->sm, &config, inc->incarnation, &attest, &lifetime,
 		     sim->now);
+	inc->table = config.nodes;
 	inc->attest = attest;
 	inc->last_tick = sim->now;
 	sim_say(sim, inc, "starts, load %04x",
@@ -82,6 +85,8 @@ void sim_inc_start(struct sim *sim, u32 node)
 		inc->id;
 	sim_post(sim, SIM_WRITE, sim->now + 1)->inc = inc->id;
 	sim_post(sim, SIM_SUBMIT, sim->now + 500)->inc = inc->id;
+	if (sim->tables)
+		sim_tables_stored(sim, inc);
 }
 
 static void drop_work(struct sim_inc *inc)
@@ -152,7 +157,7 @@ void sim_boot(struct sim *sim, u32 node)
 	struct sim_machine *machine = &sim->machines[node];
 	u32 i;
 
-	if (machine->powered)
+	if (machine->powered || machine->is_away)
 		return;
 	for (i = 0; i < sim->nr_incs; i++) {
 		struct sim_inc *inc = sim->incs[i];
@@ -195,9 +200,22 @@ static void cover_log(struct sim *sim, const struct cman_action *action)
 	case CMAN_LOG_GIVES_UP:
 		sim->cover.give_up++;
 		break;
+	case CMAN_LOG_OUTDATED:
+		sim->cover.outdated++;
+		break;
 	default:
 		break;
 	}
+}
+
+static u64 machines_of(const struct sim *sim, const struct cman_view *view)
+{
+	u64 machines = 0;
+	u32 i;
+
+	for (i = 0; i < view->nr_members; i++)
+		machines |= BIT_ULL(sim_node(sim, view->members[i].nodeid));
+	return machines;
 }
 
 static void queue(struct sim *sim, struct sim_inc *inc,
@@ -207,8 +225,11 @@ static void queue(struct sim *sim, struct sim_inc *inc,
 
 	work->action = *action;
 	work->due = sim->now + sim_below(sim, 8);
-	if (action->type == CMAN_ACT_VIEW)
+	if (action->type == CMAN_ACT_VIEW) {
 		work->view = *action->view;
+		work->is_majority = sim_is_majority(sim, &inc->table,
+						    machines_of(sim, action->view));
+	}
 	if (action->type == CMAN_ACT_RECORD) {
 		work->data = zalloc(action->record.len);
 		memcpy(work->data, action->record.data, action->record.len);
@@ -225,6 +246,7 @@ void sim_feed(struct sim *sim, struct sim_inc *inc, struct cman_event *event)
 	struct cman_keep_mark mark;
 	bool proposes = false;
 	const char *broken;
+	u64 number;
 	u32 i;
 
 	/* The process dies between two events, and another one has begun. */
@@ -232,6 +254,7 @@ void sim_feed(struct sim *sim, struct sim_inc *inc, struct cman_event *event)
 	    sim_chance(sim, inc->kept_anew ? 300 : 2))
 		sim_keep_successor(sim, inc);
 	cman_keep_mark(inc->sm, &mark);
+	number = inc->sm->config.nodes.number;
 	event->now_ms = sim->now;
 	event->random = sim_random(sim);
 	event->busy = inc->nr_work > BUSY_WORK;
@@ -240,6 +263,8 @@ void sim_feed(struct sim *sim, struct sim_inc *inc, struct cman_event *event)
 	event->unsure = sim->keep && !sim->healed && sim_chance(sim, 300);
 	cman_sm_step(inc->sm, event, actions);
 	sim->steps++;
+	sim->cover.adopted += inc->sm->role != CMAN_ROLE_MEMBER &&
+			      inc->sm->config.nodes.number != number;
 	if (sim->keep)
 		sim_keep_note(sim, inc, &mark);
 	sim_trace(sim, sim->now ^ (u64)event->type << 56 ^
@@ -255,11 +280,12 @@ void sim_feed(struct sim *sim, struct sim_inc *inc, struct cman_event *event)
 		sim_votes(sim, inc, action);
 		switch (action->type) {
 		case CMAN_ACT_SEND:
-			sim_transmit(sim, inc, action->send.dst,
+			sim_transmit(sim, inc,
+				     sim_machines(sim, &inc->sm->config.nodes, action->send.dst),
 				     action->send.data, action->send.len);
 			if (action->send.data[0] == CMAN_MSG_ACCEPT)
 				proposes = true;
-			if (action->send.data[0] == CMAN_MSG_HELLO && sim->alone) {
+			if (action->send.data[0] == CMAN_MSG_HELLO && (sim->alone || sim->tables)) {
 				inc->hello_len = action->send.len;
 				memcpy(inc->hello, action->send.data, inc->hello_len);
 			}
@@ -270,6 +296,10 @@ void sim_feed(struct sim *sim, struct sim_inc *inc, struct cman_event *event)
 				action->log.code, action->log.nodeid,
 				(unsigned long long)action->log.a,
 				(unsigned long long)action->log.b);
+			break;
+		case CMAN_ACT_TABLE:
+			sim_post(sim, SIM_STORE, sim->now + 1 +
+				 sim_below(sim, sim_chance(sim, 150) ? 3000 : 30))->inc = inc->id;
 			break;
 		default:
 			queue(sim, inc, action);
@@ -329,6 +359,7 @@ static void perform(struct sim *sim, struct sim_inc *inc,
 
 	switch (action->type) {
 	case CMAN_ACT_VIEW:
+		inc->is_majority = work->is_majority;
 		sim_core_view(sim, inc, &work->view);
 		break;
 	case CMAN_ACT_RECORD:

@@ -13,7 +13,7 @@
 /* Leaves all other seeds as they are. A process that goes on does not know who was awaited. */
 bool sim_loses_ports(const struct sim *sim)
 {
-	return !sim->keep && !sim->force_nodes && sim->seed % EVERY == EVERY - 4;
+	return !sim->keep && !sim->tables && !sim->force_nodes && sim->seed % EVERY == EVERY - 4;
 }
 
 void sim_ports_setup(struct sim *sim)

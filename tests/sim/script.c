@@ -29,7 +29,7 @@
 /* Leaves all other seeds as they are. */
 bool sim_scripted(const struct sim *sim)
 {
-	return !sim->keep && !sim->force_nodes && sim->seed % EVERY == EVERY - 1;
+	return !sim->keep && !sim->tables && !sim->force_nodes && sim->seed % EVERY == EVERY - 1;
 }
 
 void sim_script_setup(struct sim *sim)

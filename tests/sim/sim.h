@@ -14,7 +14,7 @@
 #include "../../cman_plugin/core/sm.h"
 #include "../../vcs/listener/group.h"
 
-#define SIM_NODES 8
+#define SIM_NODES 16
 #define SIM_INCARNATIONS 4096
 #define SIM_FENCES 256
 #define SIM_PAST 64
@@ -50,6 +50,8 @@ enum sim_type {
 	SIM_JUDGE,
 	SIM_ALONE,		/* see alone.c */
 	SIM_PORTS,		/* see ports.c */
+	SIM_ADMIN,		/* see tables.c */
+	SIM_STORE,		/* the table of an incarnation reaches its disk */
 };
 
 struct sim_event {
@@ -81,6 +83,7 @@ struct sim_view {
 	u32 nodes[SIM_NODES];	/* indexes */
 	u64 incarnations[SIM_NODES];
 	u64 digest;
+	bool is_majority;	/* by the table that it had */
 	bool started;		/* somebody's gate opened in it */
 	u64 started_at;		/* when a gate opened last */
 	u32 started_incs;	/* how many incarnations there had been by then */
@@ -144,6 +147,7 @@ struct sim_core {
 struct sim_work {
 	struct cman_action action;
 	struct cman_view view;
+	bool is_majority;	/* of @view */
 	u8 *data;
 	u64 due;
 	struct sim_work *next;
@@ -176,9 +180,13 @@ struct sim_inc {
 	bool kept_anew;		/* by the event before */
 	u8 hello[512];		/* its last one, for outsiders */
 	size_t hello_len;
+	u64 returned_ms[SIM_NODES];	/* when that one was sent it last */
 	struct vcs_attest attest;
 	struct sim_work *work, **work_tail;
 	u32 nr_work;
+
+	struct cman_nodes table;	/* the last one that it has to store */
+	bool is_majority;	/* the view that its core is given */
 
 	/* votes.c: by what it said, in the order in which it said it. */
 	u64 view;		/* digest of the one it is in; 0 none */
@@ -193,6 +201,8 @@ struct sim_machine {
 	u32 inc;		/* ~0 none */
 	u64 load_id;
 	u8 machine_id[VCS_MACHINE_ID_LEN];
+	struct cman_nodes disk;	/* with --tables; empty: it is not set up */
+	bool is_away;		/* nobody switches it on */
 };
 
 struct sim_packet {
@@ -234,6 +244,14 @@ struct sim_cover {
 	u64 alone;		/* a node was heard whose table is another one */
 	u64 nobody_knew;	/* all members that knew the fences had died */
 	u64 ports;		/* all links were gone, and came back one by one */
+	u64 changes;		/* of the table */
+	u64 forced;
+	u64 adopted;		/* a node without history took a newer table */
+	u64 formed_joint;
+	u64 outdated;		/* a member gave up for its old table */
+	u64 told_removed;
+	u64 ties;		/* two joint tables had one number, and a person chose */
+	u64 late_comers;	/* one of 15 joined with an old table */
 };
 
 struct sim {
@@ -246,6 +264,10 @@ struct sim {
 	u32 n;
 	u32 force_nodes;
 	bool keep;		/* processes die, and others go on for their nodes */
+	bool tables;		/* the table changes; @config.nodes has all machines */
+	struct cman_nodes newest;	/* on any disk */
+	u64 stored_most;	/* one more than the number of the last table on most disks */
+	u64 away_ms;		/* since when most machines are gone for good */
 	struct cman_config config;
 	struct sim_heap heap;
 	struct sim_machine machines[SIM_NODES];
@@ -430,7 +452,29 @@ bool sim_loses_ports(const struct sim *sim);
 void sim_ports_setup(struct sim *sim);
 void sim_ports(struct sim *sim, u64 ports);
 
+/* tables.c */
+void sim_tables_setup(struct sim *sim);
+bool sim_tables_config(const struct sim *sim, u32 node, struct cman_config *config);
+void sim_tables_admin(struct sim *sim);
+void sim_tables_store(struct sim *sim, struct sim_inc *inc);
+void sim_tables_stored(struct sim *sim, struct sim_inc *inc);
+u64 sim_tables_welcome(const struct sim *sim);
+u64 sim_machines(const struct sim *sim, const struct cman_nodes *table, u64 indexes);
+
+/* tables_check.c */
+bool sim_is_majority(const struct sim *sim, const struct cman_nodes *table, u64 machines);
+void sim_check_table(struct sim *sim, const struct sim_inc *inc, const struct cman_nodes *table);
+void sim_check_disks(struct sim *sim);
+void sim_check_members(struct sim *sim, const struct sim_inc *inc, const struct cman_view *view);
+
 /* world.c */
-bool sim_run(struct sim *sim, u64 seed, u32 nodes, bool keep, bool verbose);
+struct sim_kind {
+	u32 nodes;
+	bool keep;
+	bool tables;
+	bool verbose;
+};
+
+bool sim_run(struct sim *sim, u64 seed, const struct sim_kind *kind);
 
 #endif /* _SIM_H */

@@ -24,6 +24,7 @@ struct sim_ballot {
 	u64 value;		/* digest */
 	u64 acceptors;		/* sets of nodes */
 	u64 accepted;
+	struct cman_nodes table;	/* by which they count */
 	u64 ended;		/* the proposer knows that these acceptors have ended */
 	struct sim_ballot *next;
 };
@@ -47,14 +48,8 @@ static struct sim_ballot **slot_of(struct sim *sim, u64 slot)
 /* Enough have accepted it, had no acceptor ended. */
 static bool is_chosen(const struct sim *sim, const struct sim_ballot *ballot)
 {
-	u32 votes = 0, all = 0, i;
-
-	for (i = 0; i < sim->n; i++) {
-		all += sim->config.nodes.node[i].votes;
-		if (ballot->accepted & BIT_ULL(i))
-			votes += sim->config.nodes.node[i].votes;
-	}
-	return votes * 2 > all || !(ballot->acceptors & ~ballot->accepted);
+	return sim_is_majority(sim, &ballot->table, ballot->accepted) ||
+	       !(ballot->acceptors & ~ballot->accepted);
 }
 
 static bool is_decided(const struct sim *sim, const struct sim_ballot *ballot)
@@ -83,7 +78,8 @@ static void check_later(struct sim *sim, const struct sim_ballot *first,
 {
 	if (first->view != later->view || first->slot != later->slot ||
 	    first->ballot >= later->ballot || later->ended ||
-	    first->value == later->value || !is_chosen(sim, first))
+	    first->value == later->value || later->table.number != first->table.number ||
+	    !is_chosen(sim, first))
 		return;
 	sim_fail(sim, "slot %llu is decided, and another value is proposed for it",
 		 (unsigned long long)first->slot);
@@ -149,7 +145,8 @@ static void proposed(struct sim *sim, struct sim_inc *inc,
 	ballot->value = value;
 	ballot->acceptors = inc->acceptors;
 	ballot->accepted = BIT_ULL(inc->node);
-	ballot->ended = msg->ended;
+	ballot->table = inc->table;
+	ballot->ended = sim_machines(sim, &inc->table, msg->ended);
 	for (other = *slot; other; other = other->next)
 		check_later(sim, other, ballot);
 	ballot->next = *slot;
@@ -252,6 +249,18 @@ static void sent(struct sim *sim, struct sim_inc *inc,
 	}
 }
 
+/* A forced table holds for the proposals that are under way. */
+static void count_anew(struct sim *sim, const struct sim_inc *inc, const struct cman_nodes *table)
+{
+	struct sim_ballot *ballot;
+	u32 i;
+
+	for (i = 0; i < SIM_BALLOTS; i++)
+		for (ballot = sim->ballots[i]; ballot; ballot = ballot->next)
+			if (ballot->view == inc->view && !is_chosen(sim, ballot))
+				ballot->table = *table;
+}
+
 /* Each action of a step, in their order, before anything comes of it. */
 void sim_votes(struct sim *sim, struct sim_inc *inc,
 	       const struct cman_action *action)
@@ -260,7 +269,15 @@ void sim_votes(struct sim *sim, struct sim_inc *inc,
 	case CMAN_ACT_SEND:
 		sent(sim, inc, action);
 		break;
+	case CMAN_ACT_TABLE:
+		if (action->table->forced)
+			count_anew(sim, inc, action->table);
+		sim_check_table(sim, inc, action->table);
+		inc->table = *action->table;
+		break;
 	case CMAN_ACT_VIEW:
+		if (sim->tables)
+			sim_check_members(sim, inc, action->view);
 		in_view(sim, inc, action->view);
 		inc->told++;
 		break;

@@ -134,12 +134,18 @@ static void happen(struct sim *sim, struct sim_event *event)
 	case SIM_PORTS:
 		sim_ports(sim, event->a);
 		break;
+	case SIM_ADMIN:
+		sim_tables_admin(sim);
+		break;
+	case SIM_STORE:
+		sim_tables_store(sim, inc);
+		break;
 	case SIM_JUDGE:
 		break;
 	}
 }
 
-bool sim_run(struct sim *sim, u64 seed, u32 nodes, bool keep, bool verbose)
+bool sim_run(struct sim *sim, u64 seed, const struct sim_kind *kind)
 {
 	struct sim_event event;
 	bool done = false;
@@ -147,9 +153,10 @@ bool sim_run(struct sim *sim, u64 seed, u32 nodes, bool keep, bool verbose)
 	memset(sim, 0, sizeof(*sim));
 	sim->seed = seed;
 	sim->rng = sim_mix(seed);
-	sim->verbose = verbose;
-	sim->force_nodes = nodes;
-	sim->keep = keep;
+	sim->verbose = kind->verbose;
+	sim->force_nodes = kind->nodes;
+	sim->keep = kind->keep;
+	sim->tables = kind->tables;
 	sim_setup(sim);
 	sim_say(sim, NULL, "%u nodes, two_node %d, wait_for_all %d, reboot_fences %d",
 		sim->n, sim->config.two_node, sim->config.wait_for_all,

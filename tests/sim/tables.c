@@ -1,0 +1,342 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * With --tables an administrator changes the table all the time, while everything else goes wrong.
+ * Each machine starts with the table on its disk, which reaches that disk late or never.
+ *
+ * Some seeds are calm instead: of 15 nodes one is off while the table changes, and then starts 100
+ * times with the old one.
+ */
+#include "sim.h"
+
+#define MACHINES	8
+#define MANY		15
+#define STARTS		100
+#define CALM_EVERY	500
+
+static bool is_calm(const struct sim *sim)
+{
+	return sim->seed % CALM_EVERY == 0;
+}
+
+static u32 nodeid_of(const struct sim *sim, u32 machine)
+{
+	return sim->config.nodes.node[machine].nodeid;
+}
+
+u64 sim_machines(const struct sim *sim, const struct cman_nodes *table, u64 indexes)
+{
+	u64 machines = 0;
+	u32 i;
+
+	cman_for_each(i, indexes & cman_below(table->nr))
+		machines |= BIT_ULL(sim_node(sim, table->node[i].nodeid));
+	return machines;
+}
+
+u64 sim_tables_welcome(const struct sim *sim)
+{
+	return sim_machines(sim, &sim->newest, cman_welcome(&sim->newest));
+}
+
+void sim_tables_setup(struct sim *sim)
+{
+	struct cman_config *config = &sim->config;
+	struct cman_nodes *first = &sim->newest;
+	u32 nr = is_calm(sim) ? MANY : 2 + sim_below(sim, 4), i;
+
+	sim->n = is_calm(sim) ? MANY + 1 : MACHINES;
+	memset(&config->nodes, 0, sizeof(config->nodes));
+	for (i = 0; i < sim->n; i++)
+		cman_nodes_add(&config->nodes, 1 + i, 1);
+	while (first->nr < nr) {
+		i = 1 + sim_below(sim, is_calm(sim) ? MANY : MACHINES);
+		if (cman_index(first, i) == CMAN_NOBODY)
+			cman_nodes_add(first, i, 1);
+	}
+	cman_for_each(i, sim_tables_welcome(sim))
+		sim->machines[i].disk = *first;
+	sim_check_disks(sim);
+	config->two_node = false;
+	config->wait_for_all = false;
+	sim->cuts_only = !is_calm(sim) && sim->seed % 5 == 3;
+	sim->heal_at = 60000;
+	sim->chaos_ms = 1000 + sim_below(sim, 12000);
+	sim_post(sim, SIM_ADMIN, 3000);
+	if (!is_calm(sim))
+		return;
+	sim->calm = true;
+	sim->heal_at = 1000000;
+	sim->loss = 0;
+	sim->delay_max = 5;
+	sim->reorder = 0;
+	sim->slow_io = 0;
+	for (i = 0; i < sim->n; i++)
+		sim_post(sim, SIM_START, 0)->node = i;
+}
+
+static bool is_removed(const struct cman_nodes *table, u32 nodeid)
+{
+	return !cman_is_joint(table) && table->node[cman_index(table, nodeid)].standing != CMAN_IN;
+}
+
+/* False: this machine has no table. */
+bool sim_tables_config(const struct sim *sim, u32 node, struct cman_config *config)
+{
+	config->nodes = sim->machines[node].disk;
+	return config->nodes.nr;
+}
+
+void sim_tables_stored(struct sim *sim, struct sim_inc *inc)
+{
+	struct cman_event event = {
+		.type = CMAN_EV_STORED,
+		.stored.number = sim->machines[inc->node].disk.number,
+	};
+
+	sim_feed(sim, inc, &event);
+}
+
+static void note_newest(struct sim *sim, const struct sim_inc *inc)
+{
+	const struct cman_nodes *table = &inc->table;
+	u32 i;
+
+	if (table->number <= sim->newest.number)
+		return;
+	sim->newest = *table;
+	sim->cover.changes += table->number % 2 == 0;
+	sim_say(sim, inc, "table %llu%s", (unsigned long long)table->number,
+		table->two_node ? ", two_node" : "");
+	for (i = 0; i < table->nr; i++)
+		sim_say(sim, inc, "    node %u: standing %u, %u votes", table->node[i].nodeid,
+			table->node[i].standing, table->node[i].votes);
+}
+
+void sim_tables_store(struct sim *sim, struct sim_inc *inc)
+{
+	sim->machines[inc->node].disk = inc->table;
+	sim_check_disks(sim);
+	note_newest(sim, inc);
+	if (is_removed(&inc->table, nodeid_of(sim, inc->node))) {
+		sim->cover.told_removed += !inc->view;
+		if (inc->view && !inc->leaving)
+			sim_post(sim, SIM_LEAVE, sim->now + sim_below(sim, 3000))->inc = inc->id;
+	}
+	sim_tables_stored(sim, inc);
+}
+
+static int ask(struct sim *sim, struct sim_inc *inc, struct cman_nodes *table, bool force)
+{
+	struct cman_event event = { .type = CMAN_EV_CHANGE, .change = { table, force } };
+	u64 left = 0;
+	u32 i;
+
+	for (i = 0; i < table->nr; i++)
+		if (table->node[i].standing != CMAN_GONE)
+			left |= cman_bit(i);
+	table->two_node = cman_size(left) == 2 && cman_votes(table, left) == 2 &&
+			  table->node[cman_first(left)].votes == 1 && sim->seed % 3;
+	sim_feed(sim, inc, &event);
+	return sim->actions.result;
+}
+
+static void add(struct cman_nodes *table, u32 nodeid, u32 votes)
+{
+	u32 i = cman_index(table, nodeid);
+
+	if (i == CMAN_NOBODY)
+		i = table->nr++;
+	table->node[i] = (struct cman_node){ .nodeid = nodeid, .votes = votes };
+}
+
+/* As the shell does: the switch knows that the node has left, and needs no fence. */
+static bool may_go(struct sim *sim, struct sim_inc *inc, u32 nodeid)
+{
+	return !inc->nr_work && inc->core->synced &&
+	       sim_core_may_join(sim, inc, nodeid, false);
+}
+
+static void edit(struct sim *sim, struct sim_inc *inc, struct cman_nodes *table)
+{
+	u32 nodeid = nodeid_of(sim, sim_below(sim, sim->n)), i = cman_index(table, nodeid);
+	struct cman_node *node = &table->node[i % CMAN_NODES_MAX];
+
+	if (i == CMAN_NOBODY || node->standing == CMAN_GONE) {
+		add(table, nodeid, cman_size(cman_all(table)) > 1);
+	} else if (node->standing == CMAN_REMOVED) {
+		if (may_go(sim, inc, nodeid))
+			node->standing = CMAN_GONE;
+	} else if (sim_chance(sim, 600)) {
+		node->standing = CMAN_REMOVED;
+		node->votes = 0;
+	} else if (sim_chance(sim, 500)) {
+		node->votes = sim_below(sim, 4);
+	} else {
+		node->where.port++;
+	}
+}
+
+static void change(struct sim *sim, struct sim_inc *inc)
+{
+	struct cman_nodes table = inc->sm->config.nodes;
+
+	do {
+		edit(sim, inc, &table);
+	} while (sim_chance(sim, 400));
+	/* A caller that mixes up the nodes. */
+	if (table.nr > 1 && sim_chance(sim, 20)) {
+		struct cman_node node = table.node[0];
+
+		table.node[0] = table.node[table.nr - 1];
+		table.node[table.nr - 1] = node;
+	}
+	ask(sim, inc, &table, false);
+}
+
+/* A new host gets a copy of the table when the change is over. */
+static void set_up(struct sim *sim)
+{
+	u32 i;
+
+	if (cman_is_joint(&sim->newest))
+		return;
+	cman_for_each(i, sim_tables_welcome(sim)) {
+		if (sim->machines[i].disk.nr)
+			continue;
+		sim->machines[i].disk = sim->newest;
+		sim_check_disks(sim);
+		sim_rejoin(sim, i);
+	}
+}
+
+/* Most machines burn. */
+static void lose_most(struct sim *sim)
+{
+	u64 stay = sim_tables_welcome(sim) & sim_random(sim);
+	u32 i;
+
+	if (!stay || sim_is_majority(sim, &sim->newest, stay) || sim->newest.two_node ||
+	    cman_is_joint(&sim->newest))
+		return;
+	cman_for_each(i, stay)
+		if (!sim->machines[i].disk.nr || sim->machines[i].disk.number != sim->newest.number)
+			return;
+	cman_for_each(i, sim_tables_welcome(sim) & ~stay) {
+		sim_crash(sim, i);
+		sim->machines[i].is_away = true;
+	}
+	sim->away_ms = sim->now;
+}
+
+/* The person has looked: those machines are off, and what they had queued has landed. */
+static void force(struct sim *sim, struct sim_inc *inc)
+{
+	struct cman_nodes table = inc->sm->config.nodes;
+	u32 i;
+
+	for (i = 0; i < table.nr; i++) {
+		struct cman_node *node = &table.node[i];
+
+		if (cman_welcome(&inc->sm->config.nodes) & cman_bit(i))
+			node->standing = CMAN_IN;
+		if (node->standing == CMAN_GONE)
+			continue;
+		if (sim->machines[sim_node(sim, node->nodeid)].is_away)
+			node->standing = CMAN_REMOVED;
+		node->votes = node->standing == CMAN_IN;
+	}
+	if (ask(sim, inc, &table, true))
+		return;
+	sim->cover.forced += !!sim->away_ms;
+	sim->cover.ties += !sim->away_ms;
+	sim->away_ms = 0;
+}
+
+/* A person calls all others off, on a node that cannot know better yet. */
+static void force_blindly(struct sim *sim, struct sim_inc *inc)
+{
+	struct cman_nodes table = inc->sm->config.nodes;
+	u32 i;
+
+	cman_for_each(i, inc->sm->all) {
+		table.node[i].standing = i == inc->sm->self ? CMAN_IN : CMAN_REMOVED;
+		table.node[i].votes = i == inc->sm->self;
+	}
+	if (!ask(sim, inc, &table, true))
+		sim_fail(sim, "incarnation %u forces a table before it has listened", inc->id);
+}
+
+/* In the end they are repaired, and switched on as they are. */
+static void repair(struct sim *sim)
+{
+	u32 i;
+
+	sim->away_ms = 0;
+	for (i = 0; i < sim->n; i++) {
+		sim->machines[i].is_away = false;
+		sim_boot(sim, i);
+	}
+}
+
+/* The last of 15 leaves, a 16th comes, and the last comes back with table 0, again and again. */
+static void late_comer(struct sim *sim)
+{
+	struct sim_inc *first = sim_inc_of(sim, 0), *last = sim_inc_of(sim, MANY - 1);
+	struct sim_machine *machine = &sim->machines[MANY - 1];
+	struct cman_nodes table = first->sm->config.nodes;
+	u32 i;
+
+	for (i = 0; i < MANY - 1 && sim->step; i++)
+		if (sim_inc_of(sim, i)->sm->quorate.why == CMAN_Q_VOTES)
+			sim_fail(sim, "node %u has lost its quorum", nodeid_of(sim, i));
+	if (!table.number && first->core->gate) {
+		add(&table, MANY + 1, 1);
+		ask(sim, first, &table, false);
+	}
+	if (table.number != 2 || sim->healed)
+		return;
+	if (last && last->core->gate && !last->leaving) {
+		sim->cover.late_comers += !!sim->step;
+		if (sim->step++ < STARTS) {
+			sim_post(sim, SIM_LEAVE, sim->now)->inc = last->id;
+			return;
+		}
+		sim->heal_at = sim->now;
+		sim_heal(sim);
+	} else if (!last) {
+		memset(&machine->disk, 0, sizeof(machine->disk));
+		for (i = 0; i < MANY; i++)
+			cman_nodes_add(&machine->disk, nodeid_of(sim, i), 1);
+		sim_rejoin(sim, MANY - 1);
+	}
+}
+
+void sim_tables_admin(struct sim *sim)
+{
+	struct sim_inc *inc = sim_inc_of(sim, sim_below(sim, sim->n));
+
+	sim_post(sim, SIM_ADMIN, sim->now + 10 + sim_below(sim, 100));
+	set_up(sim);
+	if (sim->calm) {
+		late_comer(sim);
+		return;
+	}
+	if (sim->healed)
+		repair(sim);
+	if (!inc || !inc->up || inc->paused_until > sim->now)
+		return;
+	if (sim->now < inc->sm->join.seek_since_ms + 500 && inc->sm->role != CMAN_ROLE_MEMBER) {
+		force_blindly(sim, inc);
+	} else if (sim->healed) {
+		if (sim->now > sim->heal_at + 30000 && inc->sm->role == CMAN_ROLE_SEEKING &&
+		    inc->sm->form.said.what == CMAN_FORM_TIE)
+			force(sim, inc);
+	} else if (sim->away_ms) {
+		if (sim->now > sim->away_ms + 3000)
+			force(sim, inc);
+	} else if (sim_chance(sim, 1)) {
+		lose_most(sim);
+	} else {
+		change(sim, inc);
+	}
+}
