@@ -57,6 +57,8 @@ fenced := $(wildcard $(here)/vcs-fenced/*.c)
 fence_conf := $(patsubst %,$(here)/vcs-fenced/%.c,agent ask config config_build config_parse loop secret trust words)
 # What vcsctl knows of the port of the DLM.
 reach := $(out)/obj/vcs-dlmd/reach.o
+# And of the disk of a GFS2.
+layout := $(out)/obj/vcs-dlmd/disk.o $(out)/obj/vcs-dlmd/layout.o
 examples := $(here)/lone/lone.c $(here)/leased/leased.c $(here)/address/address.c
 corosyncd := $(wildcard $(here)/vcs-corosyncd/*.c)
 dlmd := $(wildcard $(here)/vcs-dlmd/*.c)
@@ -146,7 +148,8 @@ $(out)/obj/%.o: $(here)/%.c
 
 # Programs of this tree have the library within them: they run where they were
 # built, and are of one version with it.
-$(out)/vcsctl: $(call object,$(vcsctl) $(fence_conf) $(common)) $(reach) $(out)/lib/libvcs.a
+$(out)/vcsctl: $(call object,$(vcsctl) $(fence_conf) $(common)) $(reach) $(layout) \
+		$(out)/lib/libvcs.a
 	$(call run,LD,$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $^ $(lib_ldlibs))
 
 $(out)/vcs-fenced: $(call object,$(fenced) $(common)) $(out)/lib/libvcs.a
@@ -211,7 +214,7 @@ $(out)/scripted: $(scripted_objects) $(out)/lib/libvcs.a
 # A test is linked with everything of the daemon but its main().
 $(out)/tests/%: $(out)/obj/tests/%.o \
 		$(filter-out %/main.o,$(call object,$(fenced) $(common))) \
-		$(filter-out %/main.o,$(call object,$(vcsctl))) $(reach) $(out)/lib/libvcs.a
+		$(filter-out %/main.o,$(call object,$(vcsctl))) $(reach) $(layout) $(out)/lib/libvcs.a
 	@mkdir -p $(@D)
 	$(call run,LD,$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $^ $(lib_ldlibs) -lcmocka)
 
@@ -291,6 +294,8 @@ $(out)/tests/monitor_test: LDFLAGS += $(call wrap,vcsctl_watch \
 	vcsctl_subscribe vcsctl_try_dump poll vcs_client_close vcs_client_fd \
 	vcs_client_dispatch vcs_watch_open vcs_watch_fd vcs_watch_there \
 	vcs_watch_dispatch)
+$(out)/tests/journals_test: LDFLAGS += $(call wrap,glob fopen stat fsopen fsconfig fsmount \
+	disk_open vcsctl_fail)
 
 check: all $(test_programs)
 	@$(here)/tests/run $(test_programs)

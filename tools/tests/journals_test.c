@@ -1,0 +1,372 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Journals for more nodes. A folder stands for sysfs and for each mount, and a script for
+ * gfs2_jadd. The disk is behind: it always lists one journal.
+ */
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <linux/gfs2_ondisk.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+#include "../vcs-dlmd/disk.h"
+#include "../vcsctl/journals.h"
+#include "../vcsctl/vcsctl.h"
+#include "test.h"
+
+#define SIZE	4096
+#define MB	(1u << 20)
+#define ADVICE	"Mount each filesystem with new journals anew"
+
+enum { SUPER = 16, MASTER, INDEX, JOURNAL, BLOCKS };
+
+/* It adds as many as there is room for, and always ends well. */
+static const char jadd[] = "#!/bin/sh\n"
+	"echo chatter; printf '%s\\n' \"$*\" >>calls; cd \"$5\"\n"
+	"for i in $(seq $2); do\n"
+	"	n=$(ls jindex | wc -l); [ -e full$n ] || : >jindex/journal$n\n"
+	"done\n";
+
+static char folder[32] = "/tmp/journals_test.XXXXXX";
+static uint8_t image[BLOCKS][SIZE];
+static char source[256], said[2048];
+static unsigned int failures;
+static bool asks_read_only;
+
+__attribute__((format(printf, 1, 2)))
+static void shell(const char *fmt, ...)
+{
+	char command[512];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(command, sizeof(command), fmt, ap);
+	va_end(ap);
+	assert_int_equal(system(command), 0);
+}
+
+static const char *text_of(const char *path)
+{
+	static char text[sizeof(said)];
+	int fd = open(path, O_RDONLY);
+	ssize_t len = read(fd, text, sizeof(text) - 1);
+
+	close(fd);
+	text[len < 0 ? 0 : len] = '\0';
+	return text;
+}
+
+static bool has_file(const char *mount, const char *name)
+{
+	char path[300];
+
+	snprintf(path, sizeof(path), "%s/%s", mount, name);
+	return !access(path, F_OK);
+}
+
+/* The kernel */
+
+int __real_glob(const char *pattern, int flags, void *fn, glob_t *found);
+FILE *__real_fopen(const char *path, const char *mode);
+
+int __wrap_glob(const char *pattern, int flags, void *fn, glob_t *found)
+{
+	int err = __real_glob(pattern + 1, flags, fn, found);
+	char *path;
+
+	for (size_t i = 0; i < found->gl_pathc; i++) {
+		assert_true(asprintf(&path, "/%s", found->gl_pathv[i]) > 0);
+		free(found->gl_pathv[i]);
+		found->gl_pathv[i] = path;
+	}
+	return err;
+}
+
+FILE *__wrap_fopen(const char *path, const char *mode)
+{
+	return __real_fopen(path + (!strncmp(path, "/sys/", 5) || !strncmp(path, "/proc/", 6)),
+			    mode);
+}
+
+int __wrap_stat(const char *mount, struct stat *st)
+{
+	char path[300];
+
+	snprintf(path, sizeof(path), "%s/minor", mount);
+	st->st_dev = makedev(8, atoi(text_of(path)));
+	return access(mount, F_OK);
+}
+
+int __wrap_fsopen(const char *type, unsigned int flags)
+{
+	assert_string_equal(type, "gfs2meta");
+	assert_true(flags & FSOPEN_CLOEXEC);
+	asks_read_only = false;
+	return open(".", O_PATH);
+}
+
+int __wrap_fsconfig(int fd, unsigned int cmd, const char *key, const void *value, int aux)
+{
+	(void)fd;
+	(void)aux;
+	if (cmd == FSCONFIG_SET_STRING)
+		snprintf(source, sizeof(source), "%s", (const char *)value);
+	if (cmd == FSCONFIG_SET_FLAG)
+		asks_read_only = !strcmp(key, "ro");
+	errno = EBUSY;
+	return -(cmd == FSCONFIG_CMD_CREATE && asks_read_only != has_file(source, "ro"));
+}
+
+int __wrap_fsmount(int fd, unsigned int flags, unsigned int attributes)
+{
+	(void)flags;
+	(void)attributes;
+	return openat(fd, source, O_PATH);
+}
+
+int __wrap_vcsctl_fail(enum vcsctl_exit code, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	vfprintf(stderr, fmt, ap);
+	va_end(ap);
+	failures++;
+	return code;
+}
+
+/* The disk */
+
+static bool read_image(struct disk *disk, uint64_t at, void *data, size_t len)
+{
+	(void)disk;
+	memcpy(data, (uint8_t *)image + at, len);
+	return true;
+}
+
+bool __wrap_disk_open(struct disk *disk, dev_t device, bool writes)
+{
+	assert_int_equal(major(device), 8);
+	assert_false(writes);
+	*disk = (struct disk){ .fd = -1, .size = sizeof(image), .read = read_image };
+	return true;
+}
+
+static void *make_meta(unsigned int at, uint32_t type)
+{
+	struct gfs2_meta_header *header = (void *)image[at];
+
+	header->mh_magic = htobe32(GFS2_MAGIC);
+	header->mh_type = htobe32(type);
+	return header;
+}
+
+/* Its only entry is the next block. */
+static void make_folder(unsigned int at, const char *name)
+{
+	struct gfs2_dinode *inode = make_meta(at, GFS2_METATYPE_DI);
+	struct gfs2_dirent *entry = (void *)(inode + 1);
+
+	inode->di_mode = htobe32(S_IFDIR);
+	entry->de_inum.no_addr = htobe64(at + 1);
+	entry->de_rec_len = htobe16(SIZE - sizeof(*inode));
+	entry->de_name_len = htobe16(strlen(name));
+	memcpy(entry + 1, name, strlen(name));
+}
+
+static void make_disk(uint64_t journal_size)
+{
+	struct gfs2_dinode *inode = make_meta(JOURNAL, GFS2_METATYPE_DI);
+	struct gfs2_sb *sb = make_meta(SUPER, GFS2_METATYPE_SB);
+
+	sb->sb_multihost_format = htobe32(GFS2_FORMAT_MULTI);
+	sb->sb_bsize = htobe32(SIZE);
+	sb->sb_master_dir.no_addr = htobe64(MASTER);
+	make_folder(MASTER, "jindex");
+	make_folder(INDEX, "journal0");
+	inode->di_mode = htobe32(S_IFREG);
+	inode->di_height = htobe16(2);
+	inode->di_size = htobe64(journal_size);
+}
+
+/* The tests */
+
+/* @path as mountinfo has it. */
+static void list_mount(int minor, const char *path, const char *options)
+{
+	FILE *file = __real_fopen("proc/self/mountinfo", "a");
+
+	fprintf(file, "36 25 8:%d / %s rw shared:7 - gfs2 /dev/sda %s\n", minor, path, options);
+	fclose(file);
+}
+
+/* It is mounted on the folder @table. */
+static void make_gfs2(const char *table, int minor, int journals, const char *options)
+{
+	shell("d=sys/fs/gfs2/%s; mkdir -p $d; echo 8:%d >$d/id", table, minor);
+	shell("mkdir %s; cd %s; echo %d >minor; : >%.2s", table, table, minor, options);
+	shell("cd %s; mkdir jindex; touch $(seq -f jindex/journal%%g 0 %d)", table, journals - 1);
+	list_mount(minor, table, options);
+}
+
+static int divert(int fd, const char *path)
+{
+	int old = dup(fd), new = creat(path, 0600);
+
+	fflush(NULL);
+	dup2(new, fd);
+	close(new);
+	return old;
+}
+
+static void restore(int fd, int old)
+{
+	fflush(NULL);
+	dup2(old, fd);
+	close(old);
+}
+
+/* @calls: the arguments that gfs2_jadd is to get, a line for each time. */
+static void ensure(unsigned int nr, int expected, const char *calls)
+{
+	int out = divert(STDOUT_FILENO, "out"), err = divert(STDERR_FILENO, "err"), code;
+
+	unlink("calls");
+	failures = 0;
+	code = journals_ensure("alpha", nr);
+	restore(STDOUT_FILENO, out);
+	restore(STDERR_FILENO, err);
+	snprintf(said, sizeof(said), "%s", text_of("err"));
+	assert_string_equal(text_of("calls"), calls);
+	assert_string_equal(text_of("out"), "");
+	assert_int_equal(code, expected);
+	assert_int_equal(failures, !!code);
+}
+
+static void assert_said(const char *text)
+{
+	if (!strstr(said, text))
+		fail_msg("\"%s\" is not in \"%s\"", text, said);
+}
+
+static int begin(void **state)
+{
+	FILE *file;
+
+	(void)state;
+	shell("rm -rf %s/*; mkdir -p proc/self", folder);
+	file = __real_fopen("gfs2_jadd", "w");
+	fputs(jadd, file);
+	fclose(file);
+	make_disk(64 * MB);
+	return chmod("gfs2_jadd", 0700) || setenv("PATH", ".:/usr/bin:/bin", 1);
+}
+
+static void test_none_of_the_cluster(void **state)
+{
+	(void)state;
+	ensure(4, VCSCTL_OK, "");
+	make_gfs2("alpha2:a", 1, 2, "rw");
+	ensure(4, VCSCTL_OK, "");
+	assert_string_equal(said, "");
+}
+
+static void test_adds_once(void **state)
+{
+	(void)state;
+	make_gfs2("alpha:a", 1, 2, "rw");
+	list_mount(1, "alpha:a/.", "rw");
+	make_gfs2("alpha:b", 2, 5, "rw");
+	make_gfs2("alpha:c", 3, 3, "rw,acl");
+	ensure(4, VCSCTL_OK, "-j 2 -J 64 alpha:a\n-j 1 -J 64 alpha:c\n");
+	assert_said("alpha:a: going from 2 to 4 journals, the new of 64 MiB\nalpha:c: ");
+	assert_said("MiB\n" ADVICE);
+	ensure(4, VCSCTL_OK, "");
+	assert_string_equal(said, "");
+}
+
+static void test_sizes(void **state)
+{
+	(void)state;
+	make_gfs2("alpha:a", 1, 1, "rw");
+	make_disk(8 * MB);
+	ensure(2, VCSCTL_OK, "-j 1 -J 32 alpha:a\n");
+	make_disk(40 * MB + SIZE);
+	ensure(3, VCSCTL_OK, "-j 1 -J 41 alpha:a\n");
+	make_disk(0);
+	ensure(4, VCSCTL_ERROR, "");
+	assert_said("their size cannot be read");
+}
+
+static void test_hidden_and_odd_mounts(void **state)
+{
+	(void)state;
+	make_gfs2("alpha:a", 1, 3, "rw");
+	shell("cp -r alpha:a \"it's \\\\040\"; echo 9 >alpha:a/minor");
+	ensure(4, VCSCTL_ERROR, "");
+	assert_said("hidden");
+	list_mount(1, "it's\\040\\134040", "rw");
+	shell("cd it*; : >full4");
+	ensure(5, VCSCTL_ERROR, "-j 2 -J 64 it's \\040\n");
+	assert_said("\"gfs2_jadd -j 1 -J 64 'it'\\''s \\040'\"");
+	assert_said(ADVICE);
+}
+
+static void test_read_only(void **state)
+{
+	(void)state;
+	make_gfs2("alpha:a", 1, 3, "ro,spectator");
+	ensure(3, VCSCTL_OK, "");
+	ensure(4, VCSCTL_ERROR, "");
+	assert_said("on a node that can write to it, type \"gfs2_jadd -j 1 -J 64 'alpha:a'\"");
+	assert_null(strstr(said, ADVICE));
+}
+
+static void test_goes_on(void **state)
+{
+	(void)state;
+	make_gfs2("alpha:a", 1, 3, "rw");
+	make_gfs2("alpha:b", 2, 3, "rw");
+	make_gfs2("alpha:c", 3, 3, "rw");
+	shell(": >alpha:a/full3; rm -r alpha:b/jindex");
+	ensure(4, VCSCTL_ERROR, "-j 1 -J 64 alpha:a\n-j 1 -J 64 alpha:c\n");
+	assert_said("alpha:a: it has 3 of 4 journals, and gfs2_jadd has failed");
+	assert_said("alpha:b: its journals cannot be counted: No such file");
+}
+
+static void test_no_program(void **state)
+{
+	(void)state;
+	make_gfs2("alpha:a", 1, 3, "rw");
+	unlink("gfs2_jadd");
+	setenv("PATH", ".", 1);
+	ensure(4, VCSCTL_ERROR, "");
+	setenv("PATH", "/usr/bin:/bin", 1);
+	assert_said("apt-get install gfs2-utils");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(test_none_of_the_cluster, begin),
+		cmocka_unit_test_setup(test_adds_once, begin),
+		cmocka_unit_test_setup(test_sizes, begin),
+		cmocka_unit_test_setup(test_hidden_and_odd_mounts, begin),
+		cmocka_unit_test_setup(test_read_only, begin),
+		cmocka_unit_test_setup(test_goes_on, begin),
+		cmocka_unit_test_setup(test_no_program, begin),
+	};
+	int failed;
+
+	if (!mkdtemp(folder) || chdir(folder))
+		return 1;
+	failed = cmocka_run_group_tests(tests, NULL, NULL);
+	shell("/bin/rm -r %s", folder);
+	return failed;
+}

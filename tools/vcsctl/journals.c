@@ -1,0 +1,300 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * See journals.h. They are counted as gfs2_jadd counts them, under the locks of GFS2: the disk does
+ * not list a new journal as long as that change is only in the log of a node.
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <limits.h>
+#include <spawn.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "../common/text.h"
+#include "../vcs-dlmd/layout.h"
+#include "journals.h"
+#include "vcsctl.h"
+
+#define SYSFS	"/sys/fs/gfs2/"
+#define MB	(1u << 20)
+/* gfs2_jadd makes no smaller ones, though mkfs.gfs2 does. */
+#define MIN_MB	32
+
+struct job {
+	unsigned int nr;
+	int code;
+	bool changed;
+};
+
+struct filesystem {
+	char table[NAME_MAX + 1];
+	dev_t device;
+	char path[PATH_MAX];
+	bool read_only;
+};
+
+/* Only the first failure goes into the JSON, which is one object. */
+__attribute__((format(printf, 3, 4)))
+static void fail(struct job *job, const struct filesystem *fs, const char *fmt, ...)
+{
+	char text[600];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	text_clean(text);
+	if (job->code)
+		fprintf(stderr, "vcsctl: %s: %s\n", fs->table, text);
+	else
+		job->code = vcsctl_fail(VCSCTL_ERROR, "%s: %s", fs->table, text);
+}
+
+/* As a shell wants it. */
+static const char *quoted(const char *path)
+{
+	static char word[4 * PATH_MAX + 2] = "'";
+	char *end = word + 1;
+
+	for (; *path; path++)
+		end = *path == '\'' ? stpcpy(end, "'\\''") : mempcpy(end, path, 1);
+	stpcpy(end, "'");
+	return word;
+}
+
+/* @id is SYSFS "TABLE/id". False: it was unmounted just now. */
+static bool identify(struct filesystem *fs, const char *id)
+{
+	unsigned int major, minor;
+	FILE *file = fopen(id, "re");
+	bool there;
+
+	if (!file)
+		return false;
+	there = sscanf(id, SYSFS "%255[^/]", fs->table) == 1 &&
+		fscanf(file, "%u:%u", &major, &minor) == 2;
+	fclose(file);
+	fs->device = there ? makedev(major, minor) : 0;
+	return there;
+}
+
+/* The kernel writes a blank as \040. */
+static void unescape(char *path)
+{
+	const char *from;
+
+	for (from = path; *from; path++)
+		if (sscanf(from, "\\%3hho", (unsigned char *)path) == 1)
+			from += 4;
+		else
+			*path = *from++;
+	*path = '\0';
+}
+
+/* "36 25 253:0 / /srv rw,noatime shared:7 - gfs2 /dev/dm-0 ro,spectator" */
+static bool is_mount_of(struct filesystem *fs, const char *line)
+{
+	const char *rest = strstr(line, " - gfs2 ");
+	unsigned int major, minor;
+	char options[3];
+	struct stat st;
+
+	if (!rest || sscanf(rest, " - gfs2 %*s %2s", options) != 1 ||
+	    sscanf(line, "%*u %*u %u:%u %*s %4095[^ ]", &major, &minor, fs->path) != 3 ||
+	    makedev(major, minor) != fs->device)
+		return false;
+	unescape(fs->path);
+	/* Of the filesystem: gfs2_jadd makes a mount of its own. */
+	fs->read_only = !strcmp(options, "ro");
+	/* Another may be mounted over it. */
+	return !stat(fs->path, &st) && st.st_dev == fs->device;
+}
+
+static bool find_mount(struct filesystem *fs)
+{
+	FILE *file = fopen("/proc/self/mountinfo", "re");
+	char line[4 * PATH_MAX];
+	bool found = false;
+
+	if (!file)
+		return false;
+	while (!found && fgets(line, sizeof(line), file))
+		found = is_mount_of(fs, line);
+	fclose(file);
+	return found;
+}
+
+/* The files of GFS2 itself, in a mount that nobody sees and that ends with its descriptor. */
+static int mount_meta(const struct filesystem *fs)
+{
+	int context = fsopen("gfs2meta", FSOPEN_CLOEXEC), meta = -1;
+
+	if (context < 0)
+		return -1;
+	if (!fsconfig(context, FSCONFIG_SET_STRING, "source", fs->path, 0) &&
+	    !fsconfig(context, FSCONFIG_SET_FLAG, fs->read_only ? "ro" : "rw", NULL, 0) &&
+	    !fsconfig(context, FSCONFIG_CMD_CREATE, NULL, NULL, 0))
+		meta = fsmount(context, FSMOUNT_CLOEXEC, MOUNT_ATTR_RDONLY);
+	close(context);
+	return meta;
+}
+
+static int is_journal(const struct dirent *entry)
+{
+	return !strncmp(entry->d_name, "journal", strlen("journal"));
+}
+
+/* -1: errno says why not. */
+static int count(const struct filesystem *fs)
+{
+	int meta = mount_meta(fs), nr, i;
+	struct dirent **entries;
+
+	if (meta < 0)
+		return -1;
+	nr = scandirat(meta, "jindex", &entries, is_journal, NULL);
+	close(meta);
+	if (nr < 0)
+		return -1;
+	for (i = 0; i < nr; i++)
+		free(entries[i]);
+	free(entries);
+	return nr;
+}
+
+/*
+ * Of the first journal, which never changes; NULL, or why not. Not by stat(): that keeps the inode
+ * in the cache, and a GFS2 that withdraws waits until that of its journal is gone.
+ */
+static const char *measure(const struct filesystem *fs, unsigned int *mb)
+{
+	struct layout_journal journal;
+	struct layout layout;
+	const char *wrong;
+	struct disk disk;
+
+	if (!disk_open(&disk, fs->device, false))
+		return strerror(errno);
+	wrong = layout_read(&layout, &disk) ?: layout_open(&journal, &layout, 0);
+	disk_close(&disk);
+	if (wrong)
+		return wrong;
+	*mb = (journal.blocks * layout.block_size + MB - 1) / MB;
+	if (*mb < MIN_MB)
+		*mb = MIN_MB;
+	return NULL;
+}
+
+/* 0, or the errno that keeps it from running. It says on stderr what goes wrong. */
+static int run_jadd(struct filesystem *fs, unsigned int missing, unsigned int mb)
+{
+	char number[16], size[16];
+	char *const argv[] = { "gfs2_jadd", "-j", number, "-J", size, fs->path, NULL };
+	posix_spawn_file_actions_t actions;
+	pid_t pid;
+	int err;
+
+	snprintf(number, sizeof(number), "%u", missing);
+	snprintf(size, sizeof(size), "%u", mb);
+	posix_spawn_file_actions_init(&actions);
+	err = posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0) ?:
+	      posix_spawnp(&pid, argv[0], &actions, NULL, argv, environ);
+	posix_spawn_file_actions_destroy(&actions);
+	if (!err)
+		TEMP_FAILURE_RETRY(waitpid(pid, NULL, 0));
+	return err;
+}
+
+static void fail_count(struct job *job, const struct filesystem *fs, const char *why)
+{
+	fail(job, fs,
+	     "its journals cannot be counted: %s. It needs %u: on a node where it is mounted and well, type \"gfs2_jadd -j 1 MOUNTPOINT\" for each that \"gfs2_edit -p jindex DEVICE\" does not list",
+	     why, job->nr);
+}
+
+static void fail_add(struct job *job, const struct filesystem *fs, unsigned int has,
+		     unsigned int mb, const char *why)
+{
+	fail(job, fs, "it has %u of %u journals, and %s type \"gfs2_jadd -j %u -J %u %s\"",
+	     has, job->nr, why, job->nr - has, mb, quoted(fs->path));
+}
+
+static void add(struct job *job, struct filesystem *fs, unsigned int had, unsigned int mb)
+{
+	int err, has;
+
+	fprintf(stderr, "%s: going from %u to %u journals, the new of %u MiB\n",
+		fs->table, had, job->nr, mb);
+	err = run_jadd(fs, job->nr - had, mb);
+	/* Its exit code does not tell: it may fail half way, and ends well after a signal. */
+	has = count(fs);
+	job->changed |= has > (int)had;
+	if (has < 0)
+		fail_count(job, fs, strerror(errno));
+	else if (has < (int)job->nr)
+		fail_add(job, fs, has, mb, err == ENOENT ?
+			 "there is no gfs2_jadd: apt-get install gfs2-utils, and" :
+			 "gfs2_jadd has failed: see that there is room, and");
+}
+
+static void grow(struct job *job, struct filesystem *fs, unsigned int has)
+{
+	unsigned int mb = MIN_MB;
+	const char *wrong = measure(fs, &mb);
+	char why[128];
+
+	if (wrong) {
+		snprintf(why, sizeof(why), "their size cannot be read (%s): for some of %u MiB,",
+			 wrong, mb);
+		fail_add(job, fs, has, mb, why);
+	} else if (fs->read_only) {
+		fail_add(job, fs, has, mb,
+			 "is mounted read-only or as a spectator: on a node that can write to it,");
+	} else {
+		add(job, fs, has, mb);
+	}
+}
+
+static void ensure(struct job *job, struct filesystem *fs)
+{
+	int has;
+
+	if (!find_mount(fs)) {
+		fail_count(job, fs, "it has withdrawn, or its mount point is hidden");
+		return;
+	}
+	has = count(fs);
+	if (has < 0)
+		fail_count(job, fs, strerror(errno));
+	else if (has < (int)job->nr)
+		grow(job, fs, has);
+}
+
+int journals_ensure(const char *cluster, unsigned int nr)
+{
+	struct job job = { .nr = nr };
+	char pattern[PATH_MAX];
+	struct filesystem fs;
+	glob_t ids = { 0 };
+	size_t i;
+
+	/* One for each filesystem, however often it is mounted. */
+	snprintf(pattern, sizeof(pattern), SYSFS "%s:*/id", cluster);
+	glob(pattern, 0, NULL, &ids);
+	for (i = 0; i < ids.gl_pathc; i++)
+		if (identify(&fs, ids.gl_pathv[i]))
+			ensure(&job, &fs);
+	globfree(&ids);
+	if (job.changed)
+		fprintf(stderr,
+			"Mount each filesystem with new journals anew, on one host after the other: GFS2 reads their list only then.\n");
+	return job.code;
+}
