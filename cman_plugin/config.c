@@ -11,10 +11,10 @@
 #include <linux/slab.h>
 #include <linux/sort.h>
 #include <linux/string.h>
-#include <net/ipv6.h>
 
 #include "config.h"
 #include "core/profile.h"
+#include "where.h"
 
 enum cman_word {
 	WORD_NODEID,
@@ -103,19 +103,6 @@ static int parse_number(struct cman_parser *p, enum cman_word word,
 	return 0;
 }
 
-/* One machine's, and not in need of an interface beside it. */
-static bool is_unicast(const union cman_addr *addr)
-{
-	__be32 v4 = addr->in.sin_addr.s_addr;
-
-	if (addr->sa.sa_family == AF_INET6)
-		return (ipv6_addr_type(&addr->in6.sin6_addr) &
-			(IPV6_ADDR_UNICAST | IPV6_ADDR_LINKLOCAL |
-			 IPV6_ADDR_MAPPED)) == IPV6_ADDR_UNICAST;
-	return !ipv4_is_zeronet(v4) && !ipv4_is_multicast(v4) &&
-	       !ipv4_is_lbcast(v4);
-}
-
 /* ADDRESS, or [ADDRESS]; what follows it is left in *@text. */
 static int parse_address(const char **text, union cman_addr *addr)
 {
@@ -128,14 +115,14 @@ static int parse_address(const char **text, union cman_addr *addr)
 			return -EINVAL;
 		addr->in6.sin6_family = AF_INET6;
 		*text = end + 1;
-		return is_unicast(addr) ? 0 : -EINVAL;
+		return cman_is_unicast(addr) ? 0 : -EINVAL;
 	}
 	if (!in4_pton(*text, strcspn(*text, ":*"),
 		      (u8 *)&addr->in.sin_addr, -1, &end))
 		return -EINVAL;
 	addr->in.sin_family = AF_INET;
 	*text = end;
-	return is_unicast(addr) ? 0 : -EINVAL;
+	return cman_is_unicast(addr) ? 0 : -EINVAL;
 }
 
 static void set_port(union cman_addr *addr, u32 port)
@@ -231,7 +218,7 @@ static int take_nodes(struct cman_parser *p, const struct vcs_join_args *args)
 		peer->nodeid = node->nodeid;
 		peer->votes = node->votes;
 		memcpy(&peer->addr, &node->addr, sizeof(peer->addr));
-		if (!is_unicast(&peer->addr))
+		if (!cman_is_unicast(&peer->addr))
 			return refuse(p, "node %u: give a unicast address that is not link-local",
 				      peer->nodeid);
 		if (peer->votes > CMAN_VOTES_MAX)
@@ -326,7 +313,7 @@ static int compare_peers(const void *a, const void *b)
 
 static bool same_address(const union cman_addr *a, const union cman_addr *b)
 {
-	return a->sa.sa_family && !memcmp(a, b, sizeof(*a));
+	return a->sa.sa_family && cman_same_addr(a, b);
 }
 
 /* Each id and each address once. */
@@ -458,6 +445,8 @@ int cman_join_parse(struct cman_join *join, const struct vcs_join_args *args,
 	join->fence_delay_ms = 8000;
 	join->stall_ms = 30000;
 	join->wait_for_late = 60;
+	join->image = args->image;
+	join->image_len = args->image_len;
 
 	copy = kstrdup(args->options, GFP_KERNEL);
 	if (!copy)

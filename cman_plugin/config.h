@@ -63,6 +63,8 @@ struct cman_join {
 	u32 wait_for_late;	/* s */
 	u32 reboot_fences;
 	bool no_auth;
+	const u8 *image;	/* as in struct vcs_join_args */
+	u32 image_len;
 	u32 nr_peers;
 	struct cman_peer_option peers[CMAN_NODES_MAX];	/* sorted by nodeid */
 	union cman_addr bind;		/* sa_family 0: every address */

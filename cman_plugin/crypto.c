@@ -2,7 +2,7 @@
 /*
  * XChaCha20-Poly1305 over the message, with the outer header as associated
  * data. Any context with BHs disabled or enabled; the library chooses what the
- * context allows. No lock: keys do not change while packets flow.
+ * context allows. No lock: the caller has a copy of the key.
  *
  * Two packets with one nonce would let anybody forge a third. A random nonce is
  * long enough never to repeat, but two machines that are continued from one

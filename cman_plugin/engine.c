@@ -21,6 +21,7 @@
 #include "liveness.h"
 #include "outgoing.h"
 #include "shell.h"
+#include "table.h"
 
 static_assert(CMAN_QUEUE_SIZE >= 2 * CMAN_ACTIONS_ROOM);
 
@@ -83,6 +84,7 @@ static void step_locked(struct cman_engine *engine, struct cman_event *event)
 	cman_sm_step(engine->sm, event, actions);
 	if (actions->overflow)
 		break_down_locked(engine);
+	cman_table_follow_locked(engine);
 
 	for (action = actions->list; action < actions->list + actions->nr;
 	     action++) {
@@ -90,6 +92,8 @@ static void step_locked(struct cman_engine *engine, struct cman_event *event)
 			cman_outgoing_add_locked(engine, action);
 		else if (action->type == CMAN_ACT_LOG)
 			emit_log_locked(engine, action);
+		else if (action->type == CMAN_ACT_TABLE)
+			cman_table_due_locked(engine);
 		else
 			emit_ordered_locked(engine, action);
 	}
@@ -194,6 +198,50 @@ int cman_engine_off(struct cman_engine *engine, u32 nodeid)
 }
 
 /**
+ * cman_engine_change() - an administrator wants another table
+ * @engine: started
+ * @table: the one that is wanted
+ * @force: without a quorum
+ *
+ * Context: process context, one caller at a time.
+ * Return: as vcs_provider_ops.set_table.
+ */
+int cman_engine_change(struct cman_engine *engine, const struct vcs_table *table, bool force)
+{
+	struct cman_event event = {
+		.type = CMAN_EV_CHANGE,
+		.change = { .nodes = &engine->wanted, .force = force },
+	};
+	int result = cman_table_wanted(engine, table);
+
+	if (!result && !give_event(engine, &event, &result))
+		result = -ENOTCONN;
+	return result;
+}
+
+/**
+ * cman_engine_stored() - a table is on the disk
+ * @engine: started
+ * @number: of that table
+ *
+ * Context: process context.
+ * Return: 0; -ESTALE there was no such table to be stored.
+ */
+int cman_engine_stored(struct cman_engine *engine, u64 number)
+{
+	struct cman_event event = {
+		.type = CMAN_EV_STORED,
+		.stored = { .number = number },
+	};
+	bool was_due;
+
+	spin_lock_bh(&engine->lock);
+	was_due = number <= engine->due_number;
+	spin_unlock_bh(&engine->lock);
+	return was_due && give_event(engine, &event, NULL) ? 0 : -ESTALE;
+}
+
+/**
  * cman_engine_leave() - say goodbye, and wait until the others agreed
  * @engine: started
  * @timeout_ms: but no longer than this
@@ -268,7 +316,8 @@ static enum cman_drop receive_locked(struct cman_engine *engine,
 		},
 	};
 
-	if (!engine->running)
+	/* The table may have changed since the sender was looked up. */
+	if (!engine->running || (!outside && remote->nodeid != packet->outer.nodeid))
 		return CMAN_DROP_STATE;
 	if (type == CMAN_LINK_ASK || type == CMAN_LINK_ANSWER)
 		return cman_contact_link_locked(engine, packet);
@@ -286,26 +335,29 @@ static enum cman_drop receive_locked(struct cman_engine *engine,
 	if (packet->outer.nodeid == engine->config.nodeid && !outside)
 		return CMAN_DROP_SENDER;
 	cman_contact_heard_locked(engine, packet);
+	if (packet->next_key && !packet->foreign)
+		cman_keys_use_next(&engine->keys);
 	event.packet.data = message_in_locked(engine, packet, &event.packet.len);
 	if (!event.packet.data)
 		return CMAN_DROP_NONE;
 	step_locked(engine, &event);
-	if (outside)
+	if (type == CMAN_MSG_HELLO && (outside || !(engine->sm->all & cman_bit(packet->index))))
 		cman_outgoing_return_locked(engine, packet);
 	return engine->actions->drop;
 }
 
 /*
  * P9: who has the key, and is not in the table, is heard; and hears of this node, which
- * would send it nothing. Only what it is matters.
+ * would send it nothing. Only what it is matters, and its table: it may have been added.
  */
 static void receive_outsider(struct cman_engine *engine,
 			     const struct cman_packet *packet)
 {
 	u8 type = packet->data[0];
+	bool of_table = type == CMAN_MSG_TABLE || type == CMAN_LINK_PIECE;
 
-	if (type != CMAN_MSG_HELLO && type != CMAN_LINK_ASK &&
-	    type != CMAN_LINK_ANSWER)
+	if (type != CMAN_MSG_HELLO && type != CMAN_LINK_ASK && type != CMAN_LINK_ANSWER &&
+	    (!of_table || packet->foreign))
 		return;
 	spin_lock(&engine->lock);
 	receive_locked(engine, packet);
@@ -325,7 +377,7 @@ static enum cman_drop receive_peer(struct cman_engine *engine,
 		return cman_mistake_told(engine, packet);
 	spin_lock(&engine->lock);
 	drop = receive_locked(engine, packet);
-	is_shared = drop == CMAN_DROP_SENDER ||
+	is_shared = (drop == CMAN_DROP_SENDER && packet->outer.nodeid == engine->config.nodeid) ||
 		    cman_replay_is_shared(&remote->replay, cman_now_ms(),
 					  2 * cman_late_ms(engine));
 	spin_unlock(&engine->lock);
@@ -346,7 +398,9 @@ static enum cman_mistake mistake_in(const struct cman_engine *engine,
 	case CMAN_DROP_CLUSTER:
 		return CMAN_MISTAKE_NAME;
 	case CMAN_DROP_AUTH:
-		return CMAN_MISTAKE_KEY;
+		/* The others give up an old key a moment later. */
+		return cman_now_ms() < READ_ONCE(engine->keys.quiet_until_ms) ?
+		       CMAN_MISTAKE_NONE : CMAN_MISTAKE_KEY;
 	case CMAN_DROP_NONE:
 		break;
 	default:
@@ -367,6 +421,16 @@ static bool is_other(const struct cman_engine *engine,
 	       packet->outer.incarnation != engine->incarnation;
 }
 
+static u32 index_of(struct cman_engine *engine, u32 nodeid)
+{
+	u32 index;
+
+	spin_lock(&engine->lock);
+	index = cman_index(&engine->sm->config.nodes, nodeid);
+	spin_unlock(&engine->lock);
+	return index;
+}
+
 /* Anybody's bytes: nothing but counters changes before they are authentic. */
 void cman_engine_receive(struct cman_transport *transport,
 			 const union cman_addr *from, const union cman_addr *to,
@@ -383,14 +447,16 @@ void cman_engine_receive(struct cman_transport *transport,
 	enum cman_drop drop, seal = CMAN_DROP_AUTH;
 	enum cman_mistake mistake;
 
-	if (cman_fault_has_struck())
+	/* The sockets are open a moment before there is a table. */
+	if (cman_fault_has_struck() || !READ_ONCE(engine->followed))
 		return;
 	drop = cman_outer_decode(&packet.outer, engine->digest, data, len);
+	packet.foreign = drop == CMAN_DROP_CLUSTER;
 	if (!drop)
-		packet.index = cman_index(&engine->config.nodes, packet.outer.nodeid);
-	if (!drop || drop == CMAN_DROP_CLUSTER)
-		seal = cman_open(&engine->key, &packet.outer, data, len,
-				 &packet.len);
+		packet.index = index_of(engine, packet.outer.nodeid);
+	if (!drop || packet.foreign)
+		seal = cman_keys_open(&engine->keys, &packet.outer, data, len, &packet.len,
+				      &packet.next_key);
 	packet.authentic = !seal;
 	drop = drop ?: seal;
 	if (is_other(engine, &packet) && packet.index != CMAN_NOBODY) {

@@ -15,7 +15,9 @@
 #include "engine.h"
 #include "instance.h"
 #include "liveness.h"
+#include "table.h"
 #include "to_switch.h"
+#include "where.h"
 
 static void run_upkeep(struct work_struct *work)
 {
@@ -45,14 +47,16 @@ static u64 table_digest(const struct cman_nodes *nodes)
 	return digest;
 }
 
-static void fill_config(struct cman_config *config,
-			const struct cman_join *join)
+/* NULL, or what is wrong. */
+static const char *fill_config(struct cman_config *config, const struct cman_join *join)
 {
 	u32 i;
 
 	config->nodeid = join->nodeid;
-	for (i = 0; i < join->nr_peers; i++)
+	for (i = 0; i < join->nr_peers; i++) {
 		cman_nodes_add(&config->nodes, join->peers[i].nodeid, join->peers[i].votes);
+		cman_where_write(&config->nodes.node[i].where, &join->peers[i].addr);
+	}
 	config->table_digest = table_digest(&config->nodes);
 	config->heartbeat_ms = join->heartbeat_ms;
 	config->at_once = true;
@@ -66,6 +70,9 @@ static void fill_config(struct cman_config *config,
 	config->two_node = join->two_node;
 	config->wait_for_all = join->wait_for_all;
 	config->reboot_fences = join->reboot_fences;
+	if (join->image_len && !cman_table_read(&config->nodes, join->image, join->image_len))
+		return "the stored table of nodes is damaged: copy /etc/vcs/NAME.table from another node";
+	return cman_config_check(config);
 }
 
 static int allocate(struct cman_engine *engine)
@@ -85,8 +92,8 @@ static int allocate(struct cman_engine *engine)
 	err = kfifo_init(&engine->queue, queue, CMAN_QUEUE_SIZE);
 	if (err)
 		goto free_queue;
-	engine->pieces = kvcalloc(engine->config.nodes.nr,
-				  sizeof(*engine->pieces), GFP_KERNEL);
+	engine->pieces = kvcalloc(ARRAY_SIZE(engine->remotes), sizeof(*engine->pieces),
+				  GFP_KERNEL);
 	if (!engine->pieces) {
 		err = -ENOMEM;
 		goto free_queue;
@@ -112,7 +119,7 @@ free_sm:
 }
 
 /* From now on it takes events. */
-static void start_sm(struct cman_engine *engine)
+static void start_sm(struct cman_engine *engine, bool is_stored)
 {
 	struct vcs_lifetime lifetime;
 	struct vcs_attest attest;
@@ -122,8 +129,13 @@ static void start_sm(struct cman_engine *engine)
 	spin_lock_bh(&engine->lock);
 	cman_sm_init(engine->sm, &engine->config, engine->incarnation, &attest,
 		     &lifetime, cman_now_ms());
+	cman_table_follow_locked(engine);
+	cman_table_due_locked(engine);
+	if (is_stored)
+		engine->sm->change.stored = engine->due_number + 1;
 	engine->running = true;
 	spin_unlock_bh(&engine->lock);
+	cman_transport_refill(&engine->transport);
 }
 
 /**
@@ -142,19 +154,17 @@ struct cman_engine *cman_engine_new(struct vcs_cluster *cluster,
 				    const char **why)
 {
 	struct cman_engine *engine;
-	u32 i;
 	int err;
 
 	engine = kvzalloc(sizeof(*engine), GFP_KERNEL);
 	if (!engine)
 		return ERR_PTR(-ENOMEM);
 	engine->cluster = cluster;
-	engine->key = *key;
+	cman_keys_init(&engine->keys, key);
 	engine->digest = cman_cluster_digest(vcs_cluster_name(cluster));
 	engine->incarnation = vcs_cluster_incarnation(cluster);
-	fill_config(&engine->config, join);
 	err = -EINVAL;
-	*why = cman_config_check(&engine->config);
+	*why = fill_config(&engine->config, join);
 	if (*why)
 		goto free_engine;
 
@@ -173,17 +183,10 @@ struct cman_engine *cman_engine_new(struct vcs_cluster *cluster,
 	err = allocate(engine);
 	if (err)
 		goto free_engine;
-	for (i = 0; i < join->nr_peers; i++) {
-		struct cman_remote *remote = &engine->remotes[i];
-
-		remote->home = join->peers[i].addr;
-		cman_path_set(&remote->home_path, &remote->home, GFP_KERNEL);
-	}
 	return engine;
 
 free_engine:
-	cman_key_wipe(&engine->key);
-	kvfree(engine);
+	kvfree_sensitive(engine, sizeof(*engine));
 	return ERR_PTR(err);
 }
 
@@ -219,7 +222,7 @@ int cman_engine_start(struct cman_engine *engine, const struct cman_join *join)
 	spin_lock_bh(&engine->send_lock);
 	engine->may_send = true;
 	spin_unlock_bh(&engine->send_lock);
-	start_sm(engine);
+	start_sm(engine, join->image);
 	return 0;
 }
 
@@ -258,15 +261,15 @@ void cman_engine_free(struct cman_engine *engine)
 
 	destroy_workqueue(engine->wq);
 	skb_queue_purge(&engine->outgoing);
-	cman_for_each(i, cman_all(&engine->config.nodes)) {
+	for (i = 0; i < CMAN_NODES_MAX; i++) {
 		cman_path_clear(&engine->remotes[i].home_path);
 		for (j = 0; j < CMAN_SENDERS; j++)
 			cman_path_clear(&engine->remotes[i].places[j].path);
 	}
-	kvfree(engine->pieces);
 	kvfree(engine->queue.kfifo.data);
-	kvfree(engine->actions);
-	kvfree(engine->sm);
-	cman_key_wipe(&engine->key);
-	kvfree(engine);
+	/* A table may have keys. */
+	kvfree_sensitive(engine->pieces, ARRAY_SIZE(engine->remotes) * sizeof(*engine->pieces));
+	kvfree_sensitive(engine->actions, sizeof(*engine->actions));
+	kvfree_sensitive(engine->sm, sizeof(*engine->sm));
+	kvfree_sensitive(engine, sizeof(*engine));
 }

@@ -14,6 +14,7 @@
 #include "liveness.h"
 #include "shell.h"
 #include "show.h"
+#include "table.h"
 
 #define LEAVE_TIMEOUT_MS	1800
 
@@ -173,6 +174,21 @@ static int cman_state_off(struct vcs_cluster *cluster, u32 nodeid)
 	return cman_engine_off(vcs_provider_data(cluster), nodeid);
 }
 
+static void cman_get_table(struct vcs_cluster *cluster, struct vcs_table *table)
+{
+	cman_table_get(vcs_provider_data(cluster), table);
+}
+
+static int cman_set_table(struct vcs_cluster *cluster, const struct vcs_table *table, bool force)
+{
+	return cman_engine_change(vcs_provider_data(cluster), table, force);
+}
+
+static int cman_table_stored(struct vcs_cluster *cluster, u64 number)
+{
+	return cman_engine_stored(vcs_provider_data(cluster), number);
+}
+
 static void cman_show(struct vcs_cluster *cluster, struct seq_file *seq)
 {
 	cman_engine_show(vcs_provider_data(cluster), seq);
@@ -184,6 +200,9 @@ static const struct vcs_provider_ops cman_ops = {
 	.submit = cman_submit,
 	.fenced = cman_fenced,
 	.state_off = cman_state_off,
+	.get_table = cman_get_table,
+	.set_table = cman_set_table,
+	.table_stored = cman_table_stored,
 	.show = cman_show,
 };
 

@@ -49,16 +49,17 @@ static const struct {
 	},
 };
 
-/* Whose address it is, by peers=; 0: nobody's. */
-static u32 find_peer(const struct cman_engine *engine,
-		     const union cman_addr *addr)
+/* Whose address it is, by the table; 0: nobody's. */
+static u32 find_peer(struct cman_engine *engine, const union cman_addr *addr)
 {
-	u32 i;
+	u32 nodeid = 0, i;
 
-	cman_for_each(i, cman_all(&engine->config.nodes))
+	spin_lock(&engine->lock);
+	cman_for_each(i, engine->sm->all)
 		if (!memcmp(&engine->remotes[i].home, addr, sizeof(*addr)))
-			return engine->config.nodes.node[i].nodeid;
-	return 0;
+			nodeid = engine->remotes[i].nodeid;
+	spin_unlock(&engine->lock);
+	return nodeid;
 }
 
 static bool is_same(const struct cman_mistaken *a, const struct cman_mistaken *b)

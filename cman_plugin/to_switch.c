@@ -118,7 +118,9 @@ static void set_quorate(struct cman_engine *engine)
 	char reason[VCS_REASON_MAX + 1];
 	int err;
 
-	cman_quorum_text(&engine->config, action, reason, sizeof(reason));
+	spin_lock_bh(&engine->lock);
+	cman_quorum_text(&engine->sm->config, action, reason, sizeof(reason));
+	spin_unlock_bh(&engine->lock);
 	err = vcs_set_quorate(engine->cluster, &engine->lifetime,
 			      action->quorate.generation,
 			      action->quorate.quorate, reason);
@@ -174,9 +176,11 @@ static bool mistake_text(struct cman_engine *engine, char *text, size_t len)
 
 	if (!cman_mistake_text(engine, outsider, mistake, sizeof(mistake)))
 		return false;
+	spin_lock_bh(&engine->lock);
 	if (!outsider)
-		cman_set_text(&engine->config, action->waits.missing, missing,
+		cman_set_text(&engine->sm->config, action->waits.missing, missing,
 			      sizeof(missing));
+	spin_unlock_bh(&engine->lock);
 	scnprintf(text, len, "%s%s; %s", outsider ? "" : "missing: ", missing,
 		  mistake);
 	return true;
@@ -188,8 +192,10 @@ static void report_waiting(struct cman_engine *engine)
 	char why[VCS_REASON_MAX + 1];
 	size_t len;
 
-	if (!mistake_text(engine, why, sizeof(why))) {
-		cman_waits_text(&engine->config, &action->waits, why, sizeof(why));
+	if (action->waits.what == CMAN_FORM_REMOVED || !mistake_text(engine, why, sizeof(why))) {
+		spin_lock_bh(&engine->lock);
+		cman_waits_text(&engine->sm->config, &action->waits, why, sizeof(why));
+		spin_unlock_bh(&engine->lock);
 		len = strlen(why);
 		if (action->waits.what == CMAN_FORM_ALL)
 			scnprintf(why + len, sizeof(why) - len,
@@ -209,7 +215,9 @@ static void write_log(struct cman_engine *engine)
 				   cman_now_ms());
 	if (!is_power_of_2(times))
 		return;
-	cman_log_text(&engine->config, action, text, sizeof(text));
+	spin_lock_bh(&engine->lock);
+	cman_log_text(&engine->sm->config, action, text, sizeof(text));
+	spin_unlock_bh(&engine->lock);
 	if (times == 1)
 		vcs_log(engine->cluster, VCS_LOG_PROVIDER, action->log.nodeid,
 			action->log.incarnation, "%s", text);

@@ -194,17 +194,11 @@ int cman_transport_open(struct cman_transport *transport, struct net *net,
 			const struct cman_join *join)
 {
 	int err = 0;
-	u32 i;
 
 	transport->net = net;
 	transport->port = htons(join->port);
 	transport->bind = join->bind;
-	for (i = 0; i < join->nr_peers; i++)
-		if (join->peers[i].nodeid == join->nodeid)
-			transport->home = join->peers[i].addr;
-	transport->round = join->nr_peers;
 	skb_queue_head_init(&transport->pool);
-	cman_transport_refill(transport);
 
 	if (wants_family(join, AF_INET) || !wants_family(join, AF_INET6))
 		err = open_socket(transport, AF_INET, &transport->sock4);
@@ -251,7 +245,7 @@ void cman_transport_refill(struct cman_transport *transport)
 	struct sk_buff *skb;
 
 	while (skb_queue_len_lockless(&transport->pool) <
-	       POOL_ROUNDS * transport->round) {
+	       POOL_ROUNDS * READ_ONCE(transport->round)) {
 		skb = new_skb(CMAN_PACKET_MAX, GFP_NOIO);
 		if (!skb)
 			return;
@@ -268,14 +262,14 @@ void cman_transport_refill(struct cman_transport *transport)
 bool cman_transport_is_low(const struct cman_transport *transport)
 {
 	return skb_queue_len_lockless(&transport->pool) <
-	       (POOL_ROUNDS - 1) * transport->round;
+	       (POOL_ROUNDS - 1) * READ_ONCE(transport->round);
 }
 
 /* Out of the pool, if it is not kept for something else. */
 VISIBLE_IF_KUNIT struct sk_buff *
 cman_transport_take(struct cman_transport *transport, bool heartbeat)
 {
-	u32 kept = heartbeat ? 0 : POOL_KEPT_ROUNDS * transport->round;
+	u32 kept = heartbeat ? 0 : POOL_KEPT_ROUNDS * READ_ONCE(transport->round);
 
 	if (skb_queue_len_lockless(&transport->pool) <= kept)
 		return NULL;

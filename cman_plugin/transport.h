@@ -27,9 +27,9 @@ struct cman_transport {
 	struct socket *sock6;
 	__be16 port;
 	union cman_addr bind;
-	union cman_addr home;		/* of this node, as peers= has it */
+	union cman_addr home;		/* of this node, as the table has it; like sending */
 	struct sk_buff_head pool;	/* for when memory is short */
-	u32 round;			/* buffers that a heartbeat to all takes */
+	u32 round;			/* buffers for a heartbeat to all; no lock */
 	/*
 	 * Softirq context, BHs disabled. @to is the local address that the
 	 * sender used. @data is this CPU's alone, may be written, and holds

@@ -22,6 +22,12 @@
 	[VCS_NODE_MEMBER] = "member", \
 	[VCS_NODE_SUSPECT] = "suspect"
 
+/* enum vcs_standing */
+#define VCS_STANDING_WORDS \
+	[VCS_STANDING_IN] = "in", \
+	[VCS_STANDING_REMOVED] = "removed", \
+	[VCS_STANDING_GONE] = "gone"
+
 /* enum vcs_level */
 #define VCS_LEVEL_WORDS \
 	[VCS_LEVEL_LOCK] = "lock", \

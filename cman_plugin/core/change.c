@@ -14,8 +14,7 @@ static bool is_majority_of(const struct cman_nodes *nodes, cman_set set)
 	return cman_has_votes(nodes, set, cman_majority(nodes, cman_all(nodes)));
 }
 
-/* The members that have table @number on their disks, or a later one. */
-static cman_set stored(const struct cman_sm *sm, u64 number)
+cman_set cman_change_stored(const struct cman_sm *sm, u64 number)
 {
 	cman_set set = sm->change.stored > number ? cman_self(sm) : 0;
 	u32 i;
@@ -31,13 +30,14 @@ static bool is_stored(const struct cman_sm *sm)
 {
 	const struct cman_nodes *own = &sm->config.nodes;
 
-	return is_majority_of(own, stored(sm, own->number)) || cman_mutant(CMAN_MUTANT_STORED);
+	return is_majority_of(own, cman_change_stored(sm, own->number)) ||
+	       cman_mutant(CMAN_MUTANT_STORED);
 }
 
 /* An earlier release stores no table, and would not understand the view. */
 static bool all_can_store(const struct cman_sm *sm)
 {
-	return stored(sm, 0) == sm->members;
+	return cman_change_stored(sm, 0) == sm->members;
 }
 
 /* Would the cluster keep its quorum? Nodes that have @joint already join when it has, too. */
@@ -177,6 +177,18 @@ static int force(struct cman_sm *sm, struct cman_nodes *next)
 	return 0;
 }
 
+/* Into each view that can follow. A joint table may take a byte more for each node. */
+static bool fits(struct cman_sm *sm, const struct cman_nodes *nodes)
+{
+	struct cman_put w = {
+		.p = sm->buf,
+		.max = CMAN_VALUE_MAX - CMAN_VIEW_MAX(nodes->nr) - nodes->nr - sizeof(u64),
+	};
+
+	cman_nodes_put(&w, nodes);
+	return !w.bad;
+}
+
 const struct cman_nodes *cman_change_asked(struct cman_sm *sm, const struct cman_nodes *wanted,
 					   bool forces)
 {
@@ -195,6 +207,8 @@ const struct cman_nodes *cman_change_asked(struct cman_sm *sm, const struct cman
 		*result = -ESTALE;
 	} else if (cman_nodes_check(next) || !may_follow(sm, next)) {
 		*result = -EINVAL;
+	} else if (!fits(sm, next)) {
+		*result = -E2BIG;
 	} else {
 		next->number = own->number;
 		*result = forces ? force(sm, next) : begin(sm, next);
@@ -207,6 +221,9 @@ void cman_change_hello(struct cman_sm *sm, u32 index, const struct cman_msg *msg
 	const struct cman_nodes *own = &sm->config.nodes;
 
 	if (msg->origin != cman_origin(sm) || msg->number >= own->number)
+		return;
+	/* A new key is not for the disk of a node that was removed. */
+	if (own->nr_keys > 1 && !(cman_welcome(own) & cman_bit(index)))
 		return;
 	/* Among members, views bring the tables. */
 	if (sm->role != CMAN_ROLE_MEMBER || msg->role != CMAN_ROLE_MEMBER || own->forced)

@@ -29,6 +29,8 @@ enum cman_drop cman_change_offered(struct cman_sm *sm, const struct cman_msg *ms
 				   const struct cman_nodes **take);
 /* The table for the next view, if the coordinator can take a step now. */
 const struct cman_nodes *cman_change_next(struct cman_sm *sm);
+/* The members that have table @number on their disks, or a later one. */
+cman_set cman_change_stored(const struct cman_sm *sm, u64 number);
 /* Would nodes that could give this member its quorum back not have it, for its old table? */
 bool cman_change_is_outdated(const struct cman_sm *sm);
 

@@ -91,6 +91,15 @@ static u64 mix(u64 digest, u64 value)
 	return digest;
 }
 
+static u64 mix_bytes(u64 digest, const void *data, size_t len)
+{
+	const u8 *byte = data;
+
+	for (digest = mix(digest, len); len; len--)
+		digest = mix(digest, *byte++);
+	return digest;
+}
+
 u64 cman_nodes_digest(const struct cman_nodes *nodes, u64 seed)
 {
 	u64 digest = mix(0xcbf29ce484222325ULL, nodes->nr);
@@ -105,8 +114,11 @@ u64 cman_nodes_digest(const struct cman_nodes *nodes, u64 seed)
 		digest = mix(digest, get_unaligned_le64(node->where.ip));
 		digest = mix(digest, get_unaligned_le64(node->where.ip + 8));
 	}
-	if (nodes->number)
+	if (nodes->number) {
 		digest = mix(digest, nodes->number << 1 | nodes->two_node);
+		digest = mix_bytes(digest, nodes->keys, nodes->nr_keys * VCS_KEY_LEN);
+		digest = mix_bytes(digest, nodes->notes, nodes->notes_len);
+	}
 	return mix(digest, seed);
 }
 
@@ -128,6 +140,10 @@ void cman_nodes_put(struct cman_put *w, const struct cman_nodes *nodes)
 		cman_put_bytes(w, node->where.ip, sizeof(node->where.ip));
 		cman_put_u16(w, node->where.port);
 	}
+	cman_put_number(w, nodes->nr_keys);
+	cman_put_bytes(w, nodes->keys, nodes->nr_keys * VCS_KEY_LEN);
+	cman_put_number(w, nodes->notes_len);
+	cman_put_bytes(w, nodes->notes, nodes->notes_len);
 }
 
 bool cman_nodes_get(struct cman_get *r, struct cman_nodes *nodes)
@@ -149,6 +165,10 @@ bool cman_nodes_get(struct cman_get *r, struct cman_nodes *nodes)
 		cman_get_bytes(r, node->where.ip, sizeof(node->where.ip));
 		node->where.port = cman_get_u16(r);
 	}
+	nodes->nr_keys = cman_get_number(r, ARRAY_SIZE(nodes->keys));
+	cman_get_bytes(r, nodes->keys, nodes->nr_keys * VCS_KEY_LEN);
+	nodes->notes_len = cman_get_number(r, VCS_NOTES_MAX);
+	cman_get_bytes(r, nodes->notes, nodes->notes_len);
 	return !r->bad && nodes->number && !cman_nodes_check(nodes);
 }
 

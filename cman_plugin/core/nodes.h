@@ -30,7 +30,6 @@ enum cman_standing {
 	CMAN_GONE,	/* only its index is left */
 };
 
-/* What a table says about a node. */
 struct cman_node {
 	u32 nodeid;
 	u32 votes;
@@ -46,16 +45,24 @@ struct cman_node {
  * @origin: the digest of table 0, which has 0 here. Tables of one origin can be compared
  * @two_node: two nodes, and one vote is enough after a fence. Table 0 has that as an option
  * @forced: a person made it without a majority
+ * @nr_keys: 0: the key is that of the join; 2: the second is accepted, and is to follow
+ * @notes_len: of @notes
  * @nr: how many nodes there are, and were
  * @node: table 0 is sorted by nodeid; later nodes come at the end
+ * @keys: of the cluster; the shell's business
+ * @notes: what else user space wants on the disk of each node
  */
 struct cman_nodes {
 	u64 number;
 	u64 origin;
 	bool two_node;
 	bool forced;
+	u8 nr_keys;
+	u16 notes_len;
 	u32 nr;
 	struct cman_node node[CMAN_NODES_MAX];
+	u8 keys[2][VCS_KEY_LEN];
+	u8 notes[VCS_NOTES_MAX];
 };
 
 static inline bool cman_is_joint(const struct cman_nodes *nodes)

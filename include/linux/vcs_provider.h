@@ -15,18 +15,58 @@ struct seq_file;
 #define VCS_PROVIDER_API	1
 #define VCS_RECORD_MAX		1024
 #define VCS_MEMBERS_MAX		1024
+#define VCS_TABLE_NODES_MAX	64
 #define VCS_MACHINE_ID_LEN	16
 
 /**
- * struct vcs_join_node - one node of the table that came with a join
+ * struct vcs_join_node - one node of a table
  * @addr: AF_INET or AF_INET6; port 0 where none was given
  * @nodeid: not 0
  * @votes: for quorum
+ * @standing: a provider takes each node of a join for VCS_STANDING_IN
+ * @has_stored: from get_table() alone: a member that has the table on its disk
  */
 struct vcs_join_node {
 	struct sockaddr_storage addr;
 	u32 nodeid;
 	u32 votes;
+	enum vcs_standing standing;
+	bool has_stored;
+};
+
+/**
+ * struct vcs_table - a table of nodes that can change while the cluster runs
+ * @number: 0 as a person wrote it; odd while a change is under way
+ * @two_node: each of two nodes may go on alone, after a fence
+ * @nr_keys: 2 while a new key is accepted beside the old one, else 1
+ * @nr_nodes: length of @nodes
+ * @notes_len: length of @notes
+ * @nodes: that there are, and were; each keeps its place
+ * @notes: user space's; they travel with the table
+ * @own: from get_table() alone
+ * @own.nodeid: of this node
+ * @own.stored: one more than the number of the table on its disk; 0: it stores none
+ * @own.has_key: @own.key has taken the place of the key of the join
+ * @own.key: secret
+ * @own.image_len: length of @own.image; 0: this table is not to be stored
+ * @own.image: secret; a later join gets it back
+ */
+struct vcs_table {
+	u64 number;
+	bool two_node;
+	u32 nr_keys;
+	u32 nr_nodes;
+	u32 notes_len;
+	struct vcs_join_node nodes[VCS_TABLE_NODES_MAX];
+	u8 notes[VCS_NOTES_MAX];
+	struct {
+		u32 nodeid;
+		u64 stored;
+		bool has_key;
+		u8 key[VCS_KEY_LEN];
+		u32 image_len;
+		u8 image[VCS_IMAGE_MAX];
+	} own;
 };
 
 /**
@@ -37,12 +77,17 @@ struct vcs_join_node {
  * @nodes: the table of nodes, as it was given: ids and addresses may be there
  *	   twice; only with VCS_FEATURE_NODES; valid until @join returns
  * @nr_nodes: length of @nodes; 0: no table was given
+ * @image: the table that was stored last, which takes the place of @nodes; wiped
+ *	   like @key. NULL: nobody stores tables
+ * @image_len: length of @image; 0: @nodes is the one that is stored
  */
 struct vcs_join_args {
 	const char *options;
 	const u8 *key;
 	const struct vcs_join_node *nodes;
 	u32 nr_nodes;
+	const u8 *image;
+	u32 image_len;
 };
 
 #define VCS_EARLIER_MAX	2
@@ -132,6 +177,18 @@ enum vcs_leave_how {
  *	       0, -EINVAL (the local node), -ENOENT (no such node), -EADDRINUSE (it is
  *	       heard, and so not off). Process context, with a lock of the core held:
  *	       make no upcall. Only between @join and the first view.
+ * @get_table: optional; with it @set_table and @table_stored are required. Fill in
+ *	       @table, which is all zero. Each of the three is called in process
+ *	       context, between @join and @leave, with a lock of the core held: make no
+ *	       upcall. Write a line into the log whenever there is another table.
+ * @set_table: try for a moment to have @table follow the one of its number. @force: an
+ *	       administrator states that all machines are off but the nodes that stay.
+ *	       0; -ESTALE the table has another number; -EBUSY later; -EINVAL it cannot
+ *	       follow; -E2BIG; -EAFNOSUPPORT an address; -ENOKEY there is no key to change;
+ *	       -ENOTCONN no quorum; -EPROTONOSUPPORT a member stores no tables; -ENOLINK too
+ *	       few of its nodes are there; with @force also -EISCONN there is a quorum,
+ *	       -EADDRINUSE a machine is heard that should be off.
+ * @table_stored: the image of table @number is on this node's disk. 0, -ESTALE.
  * @show: optional. Detail for administrators, as "key: value" lines, for the
  *	  file vcs/CLUSTER@NAMESPACE in debugfs. Called after @join has returned
  *	  0 and never during or after @leave, by several readers at a time.
@@ -147,6 +204,9 @@ struct vcs_provider_ops {
 	void (*fenced)(struct vcs_cluster *cluster, u64 cookie,
 		       enum vcs_fence_result result);
 	int (*state_off)(struct vcs_cluster *cluster, u32 nodeid);
+	void (*get_table)(struct vcs_cluster *cluster, struct vcs_table *table);
+	int (*set_table)(struct vcs_cluster *cluster, const struct vcs_table *table, bool force);
+	int (*table_stored)(struct vcs_cluster *cluster, u64 number);
 	void (*show)(struct vcs_cluster *cluster, struct seq_file *seq);
 };
 

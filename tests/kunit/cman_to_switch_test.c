@@ -129,12 +129,15 @@ void cman_engine_admit(struct cman_engine *engine, u64 cookie, bool yes)
 {
 }
 
+static struct cman_sm sm;
+
 static int upcall_init(struct kunit *test)
 {
 	struct cman_engine *engine = kvzalloc(sizeof(*engine), GFP_KERNEL);
 
 	KUNIT_ASSERT_NOT_NULL(test, engine);
 	test->priv = engine;
+	engine->sm = &sm;
 	spin_lock_init(&engine->lock);
 	init_completion(&engine->left);
 	INIT_WORK(&engine->upcalls, cman_upcalls_run);

@@ -259,6 +259,9 @@ static const struct test mutating[] = {
 	DO(LISTENER_NEXT, "good", EPERM, "needs CAP_SYS_ADMIN", OK_COOKIE),
 	DO(LISTENER_SAY, "good", EPERM, "needs CAP_SYS_ADMIN", OK_COOKIE,
 	   NUM(WORD, uint32_t, VCS_WORD_LEAVE)),
+	DO(GET_TABLE, "good", EPERM, "needs CAP_SYS_ADMIN", OK_CLUSTER),
+	DO(SET_TABLE, "good", EPERM, "needs CAP_SYS_ADMIN", OK_CLUSTER),
+	DO(TABLE_STORED, "good", EPERM, "needs CAP_SYS_ADMIN", OK_CLUSTER),
 };
 
 static const struct test harmless[] = {

@@ -84,10 +84,25 @@ struct sockaddr_storage vcs_message_address(const struct vcs_message *message,
 	return vcsi_address(attr_of(message, attr));
 }
 
+void vcs_message_each(const struct vcs_message *message, enum vcs_attr attr, vcs_message_fn fn,
+		      void *arg)
+{
+	struct vcs_message part = { .cmd = message->cmd };
+	struct nlattr *nest;
+	int rem;
+
+	if (!message->nlh)
+		return;
+	nlmsg_for_each_attr(nest, message->nlh, GENL_HDRLEN, rem)
+		if (nla_type(nest) == (int)attr &&
+		    !nla_parse_nested(part.attrs, VCS_A_MAX, nest, NULL))
+			fn(&part, arg);
+}
+
 static void deliver(const struct nlmsghdr *nlh, void *arg)
 {
 	struct delivery *delivery = arg;
-	struct vcs_message message;
+	struct vcs_message message = { .nlh = nlh };
 
 	if (!delivery->fn || vcsi_parse(nlh, message.attrs, VCS_A_MAX))
 		return;

@@ -661,6 +661,16 @@ const void *vcs_message_data(const struct vcs_message *message,
 struct sockaddr_storage vcs_message_address(const struct vcs_message *message,
 					    enum vcs_attr attr);
 
+/**
+ * vcs_message_each() - read the nested attributes of one type, in their order
+ * @message: the message
+ * @attr: which, such as VCS_A_NODE
+ * @fn: is given each as a message of its own
+ * @arg: for @fn
+ */
+void vcs_message_each(const struct vcs_message *message, enum vcs_attr attr, vcs_message_fn fn,
+		      void *arg);
+
 /* What a value is, for a program that shows all of them. */
 enum vcs_kind {
 	VCS_KIND_NONE,		/* not to be shown */

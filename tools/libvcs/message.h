@@ -8,6 +8,7 @@
 
 struct vcs_message {
 	int cmd;
+	const struct nlmsghdr *nlh;	/* NULL: it is part of another one */
 	struct nlattr *attrs[VCS_A_MAX + 1];
 };
 

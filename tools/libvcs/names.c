@@ -6,6 +6,7 @@
 
 static const char *const cluster_state_words[] = { VCS_STATE_WORDS };
 static const char *const node_state_words[] = { VCS_NODE_STATE_WORDS };
+static const char *const standing_words[] = { VCS_STANDING_WORDS };
 static const char *const level_words[] = { VCS_LEVEL_WORDS };
 static const char *const phase_words[] = { VCS_PHASE_WORDS };
 static const char *const group_phase_words[] = { VCS_GROUP_WORDS };
@@ -80,6 +81,14 @@ static const struct vcs_attr_info attrs[] = {
 	ATTR(DATA, NULL, NONE),
 	ATTR(CANNOT_STOP, NULL, NONE),
 	ATTR(OVERDUE_MS, "overdue_ms", U32),
+	ATTR(TABLE, "table", U64),
+	ATTR(STORED, "stored", U64),
+	ATTR_WORDS(STANDING, "standing", WORD, standing_words),
+	ATTR(HAS_STORED, "has_stored", BOOL),
+	ATTR(TWO_NODE, "two_node", BOOL),
+	ATTR(NR_KEYS, "nr_keys", U32),
+	ATTR(NOTES, NULL, NONE),
+	ATTR(IMAGE, NULL, NONE),
 };
 
 const struct vcs_attr_info *vcs_attr_info(unsigned int type)

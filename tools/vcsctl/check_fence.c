@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Does fence.conf know an agent for each of the other nodes, and do their devices answer? */
-#include <glob.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include "../vcs-fenced/ask.h"
 #include "../vcs-fenced/trust.h"
 #include "check.h"
+#include "fence_file.h"
 #include "trial.h"
 
 /* Beside the file of the cluster. */
-static char path[4096 + 16];
+static const char *path;
 
 /* "": none that the file shows. */
 static void find_mistake(const struct target *target, char *why, size_t len)
@@ -32,40 +32,9 @@ static void find_mistake(const struct target *target, char *why, size_t len)
 /* Without it the other nodes fence, if it runs there. */
 static void check_daemon(struct check *check)
 {
-	bool runs = false;
-	char name[16];
-	glob_t names;
-	FILE *file;
-	size_t i;
-
-	if (glob("/proc/[0-9]*/comm", 0, NULL, &names))
-		return;
-	for (i = 0; i < names.gl_pathc && !runs; i++) {
-		file = fopen(names.gl_pathv[i], "re");
-		runs = file && fgets(name, sizeof(name), file) && !strcmp(name, "vcs-fenced\n");
-		if (file)
-			fclose(file);
-	}
-	globfree(&names);
-	if (!runs)
+	if (!fence_file_signal(0))
 		check_say(check, CHECK_LOOK, "fencing",
 			  "vcs-fenced does not run, so this node can fence nobody: systemctl start vcs-fenced");
-}
-
-/* Are there files of several clusters beside it? vcs-fenced asks the kernel how many are joined. */
-static bool is_of_several(void)
-{
-	const char *name = strrchr(path, '/');
-	char pattern[sizeof(path)];
-	glob_t files;
-	size_t nr = 0;
-
-	snprintf(pattern, sizeof(pattern), "%.*s*.conf",
-		 name ? (int)(name + 1 - path) : 0, path);
-	if (!glob(pattern, 0, NULL, &files))
-		nr = files.gl_pathc;
-	globfree(&files);
-	return nr > 2;
 }
 
 /* The nodes of which cluster are meant? */
@@ -76,7 +45,7 @@ static void check_clusters(struct check *check, const struct config *config)
 	for (node = config->nodes; node < config->nodes + config->nr_nodes; node++)
 		if (node->cluster)
 			return;
-	if (!config->nr_clusters && is_of_several())
+	if (!config->nr_clusters && conf_is_of_several(check->conf))
 		check_say(check, CHECK_LOOK, "fencing",
 			  "with two clusters joined, %s fences no node: say in it which one is meant, by clusters= or [node %s/N]",
 			  path, check->conf->cluster);
@@ -161,11 +130,9 @@ static void check_nodes(struct check *check, const struct config *config)
 void check_fence(struct check *check)
 {
 	char error[CONFIG_ERROR_MAX];
-	const char *conf = check->conf->path, *name = strrchr(conf, '/');
 	struct config *config;
 
-	snprintf(path, sizeof(path), "%.*sfence.conf",
-		 name ? (int)(name + 1 - conf) : 0, conf);
+	path = check->conf->fence_path;
 	if (access(path, F_OK)) {
 		check_say(check, CHECK_LOOK, "fencing",
 			  "there is no %s: when a node has failed, the others wait until somebody types \"vcsctl confirm\"; vcs-fence.conf(5)",

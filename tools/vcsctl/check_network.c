@@ -13,7 +13,6 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include "../common/text.h"
 #include "absent.h"
 #include "check.h"
 #include "icmp.h"
@@ -40,15 +39,7 @@ struct ways {
 
 static int port_of(const struct conf *conf, const struct conf_node *node)
 {
-	uint32_t port = CONF_PORT;
-	size_t i;
-
-	if (strcmp(conf->provider, "cman"))
-		return 0;
-	for (i = 0; i < conf->nr_words; i++)
-		if (!strncmp(conf->words[i].text, "port=", 5))
-			text_number(conf->words[i].text + 5, 1, UINT16_MAX, &port);
-	return node->port ?: port;
+	return strcmp(conf->provider, "cman") ? 0 : node->port ?: conf_port(conf);
 }
 
 static void open_way(struct way *way, const struct conf_node *node)

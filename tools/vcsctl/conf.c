@@ -288,6 +288,50 @@ void conf_free(struct conf *conf)
 {
 	free(conf->words);
 	free(conf->nodes);
+	conf->words = NULL;
+	conf->nodes = NULL;
+	conf->nr_words = 0;
+	conf->nr_nodes = 0;
+	conf->no_key = false;
+	*conf->provider = '\0';
+}
+
+bool conf_is_of_several(const struct conf *conf)
+{
+	char pattern[sizeof(conf->path)];
+	size_t nr = 0, i;
+	glob_t files;
+
+	snprintf(pattern, sizeof(pattern), "%.*s*" SUFFIX,
+		 (int)(strlen(conf->fence_path) - strlen(FENCE_CONF SUFFIX)), conf->fence_path);
+	if (glob(pattern, 0, NULL, &files))
+		return false;
+	for (i = 0; i < files.gl_pathc; i++)
+		nr += !!strcmp(files.gl_pathv[i], conf->fence_path);
+	globfree(&files);
+	return nr > 1;
+}
+
+uint16_t conf_port(const struct conf *conf)
+{
+	uint32_t port;
+	size_t i;
+
+	for (i = 0; i < conf->nr_words; i++)
+		if (is_same_key(conf->words[i].text, "port") &&
+		    text_number(conf->words[i].text + strlen("port="), 1, UINT16_MAX, &port))
+			return port;
+	return CONF_PORT;
+}
+
+const struct conf_node *conf_node(const struct conf *conf, uint32_t nodeid)
+{
+	size_t i;
+
+	for (i = 0; i < conf->nr_nodes; i++)
+		if (conf->nodes[i].nodeid == nodeid)
+			return &conf->nodes[i];
+	return NULL;
 }
 
 int conf_line_of(const struct conf *conf, const char *text)
@@ -320,6 +364,10 @@ static int name_of(struct conf *conf, const char *path)
 	snprintf(conf->path, sizeof(conf->path), "%s", path);
 	snprintf(conf->key_path, sizeof(conf->key_path), "%.*s.key",
 		 (int)(strlen(path) - strlen(SUFFIX)), path);
+	snprintf(conf->table_path, sizeof(conf->table_path), "%.*s.table",
+		 (int)(strlen(path) - strlen(SUFFIX)), path);
+	snprintf(conf->fence_path, sizeof(conf->fence_path), "%.*s" FENCE_CONF SUFFIX,
+		 (int)(base - path), path);
 	return 0;
 }
 

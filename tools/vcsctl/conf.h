@@ -35,6 +35,8 @@ struct conf {
 	char cluster[VCS_NAME_MAX + 1];
 	char path[4096];
 	char key_path[4096];
+	char table_path[4096];	/* see store.h */
+	char fence_path[4096];
 	char provider[VCS_NAME_MAX + 1];
 	bool no_key;		/* auth=none, or the provider has none */
 	size_t nr_words;
@@ -51,7 +53,14 @@ void conf_locate(struct conf *conf, const char *name);
 /* An exit code, and said what is wrong, with the line. */
 int conf_load(struct conf *conf);
 int conf_parse(struct conf *conf, FILE *file, char *error, size_t len);
+/* What was read; it may be read again. */
 void conf_free(struct conf *conf);
+/* Are there files of other clusters beside it? */
+bool conf_is_of_several(const struct conf *conf);
+/* The port of a node that has none of its own. */
+uint16_t conf_port(const struct conf *conf);
+/* NULL: the file has no such node. */
+const struct conf_node *conf_node(const struct conf *conf, uint32_t nodeid);
 /* An address as people write it. */
 const char *conf_address(int family, const void *addr, char *text, size_t len);
 /* The line with the word that the kernel refuses in @text; 0: none is named. */

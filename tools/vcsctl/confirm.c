@@ -49,8 +49,7 @@ static void show(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 	json_decref(log);
 }
 
-/* Its address, if it answers to ping; else NULL. Anybody may answer, so this only warns. */
-static const char *find_running(const char *cluster, uint32_t nodeid)
+const char *vcsctl_find_running(const char *cluster, uint32_t nodeid)
 {
 	static char address[INET6_ADDRSTRLEN];
 	const char *found = NULL;
@@ -77,7 +76,7 @@ static const char *find_running(const char *cluster, uint32_t nodeid)
 
 static int ask(const char *cluster, uint32_t nodeid)
 {
-	const char *address = find_running(cluster, nodeid), *typed;
+	const char *address = vcsctl_find_running(cluster, nodeid), *typed;
 	char question[200], want[32], line[64];
 
 	if (!address)

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* vcsctl create: the file and the key of a new cluster. */
-#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,79 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "conf.h"
+#include "host.h"
 #include "running.h"
-
-/* What is written on the command line: HOST, ADDRESS or HOST=ADDRESS. */
-struct host {
-	char name[256];			/* "": only the address is known */
-	char address[INET6_ADDRSTRLEN];
-};
-
-static bool is_address(const char *text)
-{
-	struct in6_addr addr;
-
-	return inet_pton(AF_INET, text, &addr) == 1 ||
-	       inet_pton(AF_INET6, text, &addr) == 1;
-}
-
-/* Whether other machines can reach it. */
-static bool is_reachable(const struct sockaddr *sa)
-{
-	const struct in6_addr *in6 = &((const struct sockaddr_in6 *)sa)->sin6_addr;
-	const struct in_addr *in = &((const struct sockaddr_in *)sa)->sin_addr;
-
-	if (sa->sa_family == AF_INET)
-		return ntohl(in->s_addr) >> 24 != 127;
-	return sa->sa_family == AF_INET6 && !IN6_IS_ADDR_LOOPBACK(in6) &&
-	       !IN6_IS_ADDR_LINKLOCAL(in6);
-}
-
-static int look_up(struct host *host)
-{
-	const struct addrinfo hints = { .ai_socktype = SOCK_DGRAM };
-	struct addrinfo *list, *one;
-	int err = getaddrinfo(host->name, NULL, &hints, &list);
-
-	if (err)
-		return vcsctl_fail(VCSCTL_ERROR, "%s: %s; write %s=ADDRESS",
-				   host->name, gai_strerror(err), host->name);
-	for (one = list; one && !is_reachable(one->ai_addr); one = one->ai_next)
-		;
-	if (one)
-		getnameinfo(one->ai_addr, one->ai_addrlen, host->address,
-			    sizeof(host->address), NULL, 0, NI_NUMERICHOST);
-	freeaddrinfo(list);
-	if (*host->address)
-		return VCSCTL_OK;
-	return vcsctl_fail(VCSCTL_ERROR,
-			   "%s: this machine knows no address of it by which others could reach it; write %s=ADDRESS",
-			   host->name, host->name);
-}
-
-static int parse_host(const char *text, struct host *host)
-{
-	const char *equals = strchr(text, '=');
-	size_t len = equals ? (size_t)(equals - text) : strlen(text);
-
-	memset(host, 0, sizeof(*host));
-	if (!len || len >= sizeof(host->name) || strpbrk(text, " \t\n[];#,"))
-		return vcsctl_fail(VCSCTL_USAGE,
-				   "\"%s\" is no node: write HOST, ADDRESS or HOST=ADDRESS",
-				   text);
-	if (equals ? !is_address(equals + 1) : is_address(text)) {
-		if (equals)
-			return vcsctl_fail(VCSCTL_USAGE, "\"%s\": \"%s\" is no IP address",
-					   text, equals + 1);
-		snprintf(host->address, sizeof(host->address), "%s", text);
-		return VCSCTL_OK;
-	}
-	snprintf(host->name, sizeof(host->name), "%.*s", (int)len, text);
-	if (!equals)
-		return look_up(host);
-	snprintf(host->address, sizeof(host->address), "%s", equals + 1);
-	return VCSCTL_OK;
-}
 
 static void print_file(FILE *file, const struct conf *conf,
 		       const struct host *hosts, int nr)
@@ -164,11 +91,11 @@ static int refuse_second(const char *cluster)
 	snprintf(path, sizeof(path), "/sys/cluster/%s", cluster);
 	if (!access(path, F_OK))
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "this machine is in %s: %s. Copy lost files from another node; for another key all nodes leave first",
+				   "this machine is in %s: %s. Copy lost files from another node; \"vcsctl key\" makes another key",
 				   cluster, both);
 	if (running_hear(address, sizeof(address)))
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s is in a cluster that has this machine as a node: %s. Copy the files from there; for another key or cluster all nodes leave first",
+				   "%s is in a cluster that has this machine as a node: %s. Copy the files from there; for another cluster all nodes leave first",
 				   address, both);
 	return VCSCTL_OK;
 }
@@ -231,7 +158,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	if (!hosts)
 		return vcsctl_fail(VCSCTL_ERROR, "out of memory");
 	for (i = 0; i < nr && !ret; i++)
-		ret = parse_host(argv[optind + 1 + i], &hosts[i]);
+		ret = host_parse(argv[optind + 1 + i], &hosts[i]);
 	if (!ret)
 		ret = create(&conf, hosts, nr);
 	free(hosts);

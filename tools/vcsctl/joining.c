@@ -8,8 +8,10 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 #include "conf.h"
 #include "joining.h"
+#include "store.h"
 
 #define MACHINE_ID	"/etc/machine-id"
 /* No exit code: the cluster lost its quorum while it let this node in. */
@@ -130,6 +132,9 @@ static int refused(const struct joining *joining, const struct vcs_error *e)
 {
 	const char *where = line_of(joining, e->text);
 
+	/* The files have followed the table since. */
+	if (e->err == EEXIST && joining->conf && !access(joining->conf->table_path, F_OK))
+		return VCSCTL_OK;
 	if (e->err == EEXIST && joining->keep) {
 		fprintf(stderr, "vcsctl: %s was joined by other words than those of %s now\n",
 			joining->cluster, joining->conf->path);
@@ -169,6 +174,10 @@ static int request(struct vcsctl *ctl, const struct joining *joining,
 	explicit_bzero(key, sizeof(key));
 	for (i = 0; conf && i < conf->nr_nodes; i++)
 		put_node(ctl->client, &conf->nodes[i]);
+	if (conf && conf->nr_nodes)
+		ret = store_put_image(ctl, conf, joining->woken);
+	if (ret)
+		return ret;
 	if (!vcs_client_call(ctl->client, NULL, NULL))
 		return VCSCTL_OK;
 	e = vcs_client_error(ctl->client);
@@ -199,6 +208,7 @@ static int join_once(struct vcsctl *ctl, const struct joining *joining)
 		.reached = joined,
 		.arg = joining,
 		.logged = joining->logged,
+		.woken = joining->woken,
 		.seconds = joining->seconds,
 		.signals = joining->signals,
 		.begins = true,

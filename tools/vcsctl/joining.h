@@ -14,11 +14,12 @@ struct joining {
 	const char *provider;
 	const char *key_file;		/* NULL: no key is sent */
 	char options[VCS_OPTIONS_MAX + 1];
-	const struct conf *conf;	/* with the table of nodes; NULL: none */
+	struct conf *conf;		/* with the table of nodes; NULL: none */
 	bool wait;
 	unsigned int seconds;		/* 0: no limit */
 	int signals;			/* as in struct vcsctl_goal */
 	void (*logged)(const json_t *event);
+	bool (*woken)(struct vcsctl *ctl, const void *joining);	/* stores tables */
 	bool keep;			/* a membership by other words is as good */
 };
 

@@ -3,7 +3,7 @@
  * vcsctl up --stay, which vcs@.service runs: the process lives as long as the
  * membership. So the service manager sees a node that is out, and tries again.
  * What the kernel says while the node joins goes to the journal, and the newest
- * of it into the status of the unit.
+ * of it into the status of the unit. Meanwhile it stores each table of nodes.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -12,6 +12,7 @@
 #include "../common/signals.h"
 #include "complete.h"
 #include "joining.h"
+#include "store.h"
 
 /* Events come by themselves; one may be lost. */
 #define ASK_S	60
@@ -64,6 +65,33 @@ static int ended(const json_t *news, const void *arg)
 	return -1;
 }
 
+/* T3. While something uses the cluster the kernel refuses, and this is tried again. */
+static void leave_removed(struct vcsctl *ctl, const char *cluster)
+{
+	static bool said;
+
+	if (!said)
+		fprintf(stderr, "%s: this node was removed; it leaves when nothing uses the cluster\n",
+			cluster);
+	said = true;
+	tell_status("removed", "unmount, and this node leaves");
+	vcsctl_begin(ctl, VCS_CMD_LEAVE);
+	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
+	vcs_client_call(ctl->client, NULL, NULL);
+}
+
+static bool keep_table(struct vcsctl *ctl, const void *arg)
+{
+	const struct joining *joining = arg;
+	enum store_result result = store_follow(ctl, joining->conf);
+
+	if (result == STORE_FAILED)
+		tell_status("cannot store the table of nodes", store_error());
+	if (result == STORE_REMOVED)
+		leave_removed(ctl, joining->cluster);
+	return result != STORE_DONE;
+}
+
 static int leave(struct vcsctl *ctl, const char *cluster)
 {
 	notify_manager("STOPPING=1\nSTATUS=leaving");
@@ -76,6 +104,7 @@ int joining_stay(struct vcsctl *ctl, struct joining *joining)
 		.cluster = joining->cluster,
 		.reached = ended,
 		.arg = joining,
+		.woken = joining->conf->nr_nodes ? keep_table : NULL,
 		.ask_s = ASK_S,
 		.signals = open_signals(false),
 		.there = true,
@@ -86,6 +115,7 @@ int joining_stay(struct vcsctl *ctl, struct joining *joining)
 	joining->signals = goal.signals;
 	joining->logged = say_line;
 	joining->keep = true;
+	joining->woken = goal.woken;
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	ret = joining_run(ctl, joining);
 	if (!ret) {

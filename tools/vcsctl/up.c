@@ -9,7 +9,7 @@
 enum { OPT_WAIT = 256, OPT_NO_WAIT, OPT_STAY };
 
 static void fill(const struct vcsctl *ctl, struct joining *joining,
-		 const struct conf *conf, const struct conf_node *self)
+		 struct conf *conf, const struct conf_node *self)
 {
 	char word[32];
 	size_t i;

@@ -36,6 +36,10 @@ extern const struct vcsctl_cmd cmd_create;
 extern const struct vcsctl_cmd cmd_check;
 extern const struct vcsctl_cmd cmd_up;
 extern const struct vcsctl_cmd cmd_down;
+extern const struct vcsctl_cmd cmd_add;
+extern const struct vcsctl_cmd cmd_remove;
+extern const struct vcsctl_cmd cmd_set;
+extern const struct vcsctl_cmd cmd_key;
 extern const struct vcsctl_cmd cmd_providers;
 extern const struct vcsctl_cmd cmd_join;
 extern const struct vcsctl_cmd cmd_leave;
@@ -132,6 +136,9 @@ const char *vcsctl_incarnation(const json_t *object);
 /* How many votes are left without @node, if too few; -1: enough, or alone. */
 int64_t vcsctl_votes_short(const json_t *cluster, const json_t *node);
 
+/* confirm.c: the address of a node, if it answers to ping; else NULL. Anybody may answer. */
+const char *vcsctl_find_running(const char *cluster, uint32_t nodeid);
+
 /* status.c */
 /* @waited: ms that it has waited for what it waits for; -1: unknown. */
 void vcsctl_print_status(const json_t *cluster, int64_t waited);
@@ -148,6 +155,8 @@ struct vcsctl_goal {
 	const void *arg;
 	/* Each line of the cluster's log meanwhile; may be NULL. */
 	void (*logged)(const json_t *event);
+	/* Whenever something may have happened; may be NULL. True: again in a moment. */
+	bool (*woken)(struct vcsctl *ctl, const void *arg);
 	unsigned int seconds;	/* 0: without end */
 	unsigned int ask_s;	/* how often the state is asked for; 0: 2 */
 	int signals;		/* of open_signals(): ends it; 0: none */

@@ -139,7 +139,8 @@ static int too_late(struct wait *wait)
 static bool await(struct wait *wait, int64_t end)
 {
 	const struct vcsctl_goal *goal = wait->goal;
-	int64_t ms = (goal->ask_s ? goal->ask_s : ASK_S) * 1000LL;
+	bool soon = goal->woken && goal->woken(wait->ctl, goal->arg);
+	int64_t ms = (goal->ask_s && !soon ? goal->ask_s : ASK_S) * 1000LL;
 	int64_t left = goal->seconds ? end - (int64_t)now_ms() : ms;
 	struct pollfd fds[] = {
 		{ .fd = vcs_client_fd(wait->ctl->client), .events = POLLIN },

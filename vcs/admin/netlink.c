@@ -283,6 +283,24 @@ static const struct genl_ops vcs_genl_ops[] = {
 		.doit = vcs_nl_listener_say,
 		.policy = vcs_say_policy,
 		.maxattr = VCS_A_MAX,
+	}, {
+		.cmd = VCS_CMD_GET_TABLE,
+		.flags = GENL_ADMIN_PERM,
+		.doit = vcs_nl_get_table,
+		.policy = vcs_cluster_policy,
+		.maxattr = VCS_A_MAX,
+	}, {
+		.cmd = VCS_CMD_SET_TABLE,
+		.flags = GENL_ADMIN_PERM,
+		.doit = vcs_nl_set_table,
+		.policy = vcs_set_table_policy,
+		.maxattr = VCS_A_MAX,
+	}, {
+		.cmd = VCS_CMD_TABLE_STORED,
+		.flags = GENL_ADMIN_PERM,
+		.doit = vcs_nl_table_stored,
+		.policy = vcs_table_stored_policy,
+		.maxattr = VCS_A_MAX,
 	},
 };
 

@@ -22,6 +22,8 @@ void vcs_netlink_stop(void);
 extern const struct nla_policy vcs_empty_policy[VCS_A_MAX + 1];
 extern const struct nla_policy vcs_join_policy[VCS_A_MAX + 1];
 extern const struct nla_policy vcs_node_policy[VCS_A_MAX + 1];
+extern const struct nla_policy vcs_set_table_policy[VCS_A_MAX + 1];
+extern const struct nla_policy vcs_table_stored_policy[VCS_A_MAX + 1];
 extern const struct nla_policy vcs_leave_policy[VCS_A_MAX + 1];
 extern const struct nla_policy vcs_cluster_policy[VCS_A_MAX + 1];
 extern const struct nla_policy vcs_clusters_policy[VCS_A_MAX + 1];
@@ -61,6 +63,13 @@ bool vcs_nl_fence_listeners(struct net *net);
 
 /* netlink_join.c */
 int vcs_nl_join_doit(struct sk_buff *skb, struct genl_info *info);
+
+/* netlink_table.c */
+/* The NODEs of a request: how many, or an error. @nodes is all zero; NULL: count them. */
+int vcs_nl_nodes(struct genl_info *info, struct vcs_join_node *nodes, u32 max);
+int vcs_nl_get_table(struct sk_buff *skb, struct genl_info *info);
+int vcs_nl_set_table(struct sk_buff *skb, struct genl_info *info);
+int vcs_nl_table_stored(struct sk_buff *skb, struct genl_info *info);
 
 /* netlink_fill.c */
 int vcs_nl_fill_log(struct sk_buff *skb, const struct vcs_log_entry *entry);

@@ -8,7 +8,6 @@
 #include <linux/mm.h>
 #include <linux/netlink.h>
 #include "cluster/join.h"
-#include "vcs_address.h"
 #include "netlink.h"
 
 /*
@@ -62,68 +61,21 @@ static int join_errno(struct genl_info *info, int err, const char *bad)
 	}
 }
 
-static int parse_node(const struct nlattr *nest, struct vcs_join_node *node,
-		      struct netlink_ext_ack *extack)
-{
-	struct nlattr *attrs[VCS_A_MAX + 1];
-	int err;
-
-	err = nla_parse_nested(attrs, VCS_A_MAX, nest, vcs_node_policy, extack);
-	if (!err)
-		err = vcs_nl_need(attrs, extack, VCS_A_NODEID);
-	if (!err)
-		err = vcs_nl_need(attrs, extack, VCS_A_ADDRESS);
-	if (err)
-		return err;
-	node->nodeid = nla_get_u32(attrs[VCS_A_NODEID]);
-	node->votes = attrs[VCS_A_VOTES] ? nla_get_u32(attrs[VCS_A_VOTES]) : 1;
-	vcs_address_get(&node->addr, attrs[VCS_A_ADDRESS],
-			attrs[VCS_A_PORT] ? nla_get_u16(attrs[VCS_A_PORT]) : 0);
-	return 0;
-}
-
-static u32 count_nodes(const struct genl_info *info)
-{
-	const struct nlattr *attr;
-	u32 count = 0;
-	int rem;
-
-	nlmsg_for_each_attr(attr, info->nlhdr, GENL_HDRLEN, rem)
-		count += nla_type(attr) == VCS_A_NODE;
-	return count;
-}
-
-/* On success request->nodes is to be freed with kvfree(). */
+/* request->nodes is to be freed with kvfree(). */
 static int parse_nodes(struct genl_info *info, struct vcs_join_request *request)
 {
-	u32 count = count_nodes(info);
+	int count = vcs_nl_nodes(info, NULL, VCS_MEMBERS_MAX);
 	struct vcs_join_node *nodes;
-	const struct nlattr *attr;
-	int rem, err = 0;
-	u32 i = 0;
 
-	if (!count)
-		return 0;
-	if (count > VCS_MEMBERS_MAX)
-		return vcs_nl_refuse(info->extack, NULL, -EINVAL,
-				     "NODE: there are more than 1024");
+	if (count <= 0)
+		return count;
 	nodes = kvcalloc(count, sizeof(*nodes), GFP_KERNEL);
 	if (!nodes)
 		return -ENOMEM;
-	nlmsg_for_each_attr(attr, info->nlhdr, GENL_HDRLEN, rem) {
-		if (nla_type(attr) != VCS_A_NODE)
-			continue;
-		err = parse_node(attr, &nodes[i++], info->extack);
-		if (err)
-			break;
-	}
-	if (err) {
-		kvfree(nodes);
-		return err;
-	}
 	request->nodes = nodes;
 	request->nr_nodes = count;
-	return 0;
+	count = vcs_nl_nodes(info, nodes, count);
+	return count < 0 ? count : 0;
 }
 
 static int join_parsed(struct sk_buff *skb, struct genl_info *info)
@@ -144,15 +96,20 @@ static int join_parsed(struct sk_buff *skb, struct genl_info *info)
 		request.options = nla_data(attrs[VCS_A_OPTIONS]);
 	if (attrs[VCS_A_KEY])
 		request.key = nla_data(attrs[VCS_A_KEY]);
+	if (attrs[VCS_A_IMAGE]) {
+		request.image = nla_data(attrs[VCS_A_IMAGE]);
+		request.image_len = nla_len(attrs[VCS_A_IMAGE]);
+	}
 	/* Of the opener too: a program with more rights may have been handed the socket. */
 	request.sys_boot = netlink_capable(skb, CAP_SYS_BOOT);
 
 	err = parse_nodes(info, &request);
-	if (err)
-		return err;
-	err = vcs_cluster_join(genl_info_net(info), &request, bad, sizeof(bad));
+	if (!err) {
+		err = vcs_cluster_join(genl_info_net(info), &request, bad, sizeof(bad));
+		err = join_errno(info, err, bad);
+	}
 	kvfree(request.nodes);
-	return err ? join_errno(info, err, bad) : 0;
+	return err;
 }
 
 /*

@@ -185,6 +185,7 @@ const struct nla_policy vcs_node_policy[VCS_A_MAX + 1] = {
 	[VCS_A_ADDRESS] = NLA_POLICY_VALIDATE_FN(NLA_BINARY, vcs_address_check),
 	[VCS_A_PORT] = NLA_POLICY_MIN(NLA_U16, 1),
 	[VCS_A_VOTES] = { .type = NLA_U32 },
+	[VCS_A_STANDING] = NLA_POLICY_MAX(NLA_U32, VCS_STANDING_GONE),
 };
 
 const struct nla_policy vcs_join_policy[VCS_A_MAX + 1] = {
@@ -193,6 +194,22 @@ const struct nla_policy vcs_join_policy[VCS_A_MAX + 1] = {
 	[VCS_A_OPTIONS] = TEXT_RULE,
 	[VCS_A_KEY] = NLA_POLICY_VALIDATE_FN(NLA_BINARY, check_key),
 	[VCS_A_NODE] = NLA_POLICY_NESTED(vcs_node_policy),
+	[VCS_A_IMAGE] = { .type = NLA_BINARY, .len = VCS_IMAGE_MAX },
+};
+
+const struct nla_policy vcs_set_table_policy[VCS_A_MAX + 1] = {
+	[VCS_A_CLUSTER] = CLUSTER_RULE,
+	[VCS_A_TABLE] = { .type = NLA_U64 },
+	[VCS_A_TWO_NODE] = { .type = NLA_FLAG },
+	[VCS_A_NR_KEYS] = NLA_POLICY_RANGE(NLA_U32, 1, 2),
+	[VCS_A_NOTES] = { .type = NLA_BINARY, .len = VCS_NOTES_MAX },
+	[VCS_A_NODE] = NLA_POLICY_NESTED(vcs_node_policy),
+	[VCS_A_FORCE] = { .type = NLA_FLAG },
+};
+
+const struct nla_policy vcs_table_stored_policy[VCS_A_MAX + 1] = {
+	[VCS_A_CLUSTER] = CLUSTER_RULE,
+	[VCS_A_TABLE] = { .type = NLA_U64 },
 };
 
 const struct nla_policy vcs_leave_policy[VCS_A_MAX + 1] = {
@@ -285,6 +302,10 @@ static const char *missing_text(enum vcs_attr type)
 		return "NODEID is missing: say which node";
 	case VCS_A_ADDRESS:
 		return "ADDRESS is missing: say where the node is";
+	case VCS_A_TABLE:
+		return "TABLE is missing: give the number that GET_TABLE returned";
+	case VCS_A_NR_KEYS:
+		return "NR_KEYS is missing: give what GET_TABLE returned";
 	case VCS_A_REQUEST:
 		return "REQUEST is missing: give the id that was announced";
 	case VCS_A_COOKIE:

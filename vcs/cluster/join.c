@@ -125,6 +125,8 @@ static void join_work(struct work_struct *work)
 		.key = cluster->key,
 		.nodes = cluster->join_nodes,
 		.nr_nodes = cluster->nr_join_nodes,
+		.image = cluster->image,
+		.image_len = cluster->image_len,
 	};
 	struct vcs_provider *provider;
 	int err;
@@ -142,6 +144,8 @@ static void join_work(struct work_struct *work)
 	}
 	kfree_sensitive(cluster->key);
 	cluster->key = NULL;
+	kfree_sensitive(cluster->image);
+	cluster->image = NULL;
 	vcs_provider_put(provider);
 	vcs_cluster_put(cluster);
 }
@@ -252,6 +256,12 @@ static int cluster_configure(struct vcs_cluster *cluster,
 		cluster->key = kmemdup(request->key, VCS_KEY_LEN, GFP_KERNEL);
 		if (!cluster->key)
 			return -ENOMEM;
+	}
+	if (request->image) {
+		cluster->image = kmemdup(request->image, request->image_len, GFP_KERNEL);
+		if (!cluster->image)
+			return -ENOMEM;
+		cluster->image_len = request->image_len;
 	}
 	err = copy_nodes(cluster, request);
 	if (err)

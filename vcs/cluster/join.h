@@ -12,6 +12,8 @@ struct vcs_join_request {
 	const u8 *key;			/* may be NULL */
 	const struct vcs_join_node *nodes;
 	u32 nr_nodes;
+	const u8 *image;		/* may be NULL */
+	u32 image_len;
 	bool sys_boot;			/* has CAP_SYS_BOOT */
 };
 

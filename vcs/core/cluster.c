@@ -51,6 +51,7 @@ static void cluster_free(struct kref *ref)
 	kvfree(cluster->gone);
 	kfree(cluster->join_options);
 	kvfree(cluster->join_nodes);
+	kfree_sensitive(cluster->image);
 	kfree_sensitive(cluster->key);
 	mutex_destroy(&cluster->lock);
 	kfree_rcu(cluster, rcu);

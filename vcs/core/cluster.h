@@ -107,6 +107,8 @@ struct vcs_cluster {
 	char *join_options;		/* what is left for the provider */
 	struct vcs_join_node *join_nodes;
 	u32 nr_join_nodes;
+	u8 *image;			/* like @key */
+	u32 image_len;
 	struct vcs_provider *provider;	/* module reference; NULL while loading */
 	void *provider_data;		/* constant from join to leave */
 	bool joining;			/* ops->join is being called */

@@ -129,6 +129,8 @@ static int provider_check(const struct vcs_provider *provider)
 	if (provider->features & ~(VCS_FEATURE_RECORDS | VCS_FEATURE_FENCE_FIRST |
 				   VCS_FEATURE_NODES))
 		return -EINVAL;
+	if (ops->get_table && (!ops->set_table || !ops->table_stored))
+		return -EINVAL;
 	if ((provider->features & VCS_FEATURE_RECORDS) && !ops->submit)
 		return -EINVAL;
 	if ((provider->features & VCS_FEATURE_FENCE_FIRST) && !ops->fenced)

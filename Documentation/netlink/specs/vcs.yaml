@@ -45,6 +45,14 @@ definitions:
     value: 16
   -
     type: const
+    name: notes-max
+    value: 2048
+  -
+    type: const
+    name: image-max
+    value: 4096
+  -
+    type: const
     name: group-members-max
     value: 64
   -
@@ -96,6 +104,20 @@ definitions:
       -
         name: suspect
         doc: A member, but its provider doubts it.
+  -
+    type: enum
+    name: standing
+    name-prefix: vcs-standing-
+    entries:
+      -
+        name: in
+        doc: May be a member.
+      -
+        name: removed
+        doc: Has no vote and is not let in, but is still fenced.
+      -
+        name: gone
+        doc: Was removed, and has left.
   -
     type: enum
     name: level
@@ -488,7 +510,7 @@ attribute-sets:
         type: nest
         nested-attributes: table-node
         multi-attr: true
-        doc: One node of the table of a join, with nodeid, address, port and votes.
+        doc: One node of a table.
       -
         name: address
         type: binary
@@ -542,6 +564,39 @@ attribute-sets:
         name: overdue-ms
         type: u32
         doc: How long others may keep this node waiting.
+      -
+        name: table
+        type: u64
+        doc: The number of a table of nodes; odd while a change is under way.
+      -
+        name: stored
+        type: u64
+        doc: The number of the table on the disk of this node.
+      -
+        name: standing
+        type: u32
+        enum: standing
+        doc: Of a node in the table.
+      -
+        name: has-stored
+        type: flag
+        doc: A member that has this table on its disk.
+      -
+        name: two-node
+        type: flag
+        doc: Each of two nodes may go on alone, after a fence.
+      -
+        name: nr-keys
+        type: u32
+        doc: 2 while a new key is accepted beside the old one, else 1.
+      -
+        name: notes
+        type: binary
+        doc: They travel with a table, and mean nothing to the kernel.
+      -
+        name: image
+        type: binary
+        doc: A table, as it is stored; it has secrets.
   -
     name: table-node
     subset-of: vcs
@@ -554,6 +609,10 @@ attribute-sets:
         name: port
       -
         name: votes
+      -
+        name: standing
+      -
+        name: has-stored
   -
     name: group-member
     subset-of: vcs
@@ -585,6 +644,7 @@ operations:
             - options
             - key
             - node
+            - image
     -
       name: leave
       doc: Begin to leave a cluster.
@@ -898,6 +958,51 @@ operations:
             - data
             - in-use
             - waiting-for
+    -
+      name: get-table
+      doc: The table of nodes, and what is to be stored of it.
+      attribute-set: vcs
+      flags: [admin-perm]
+      do:
+        request:
+          attributes:
+            - cluster
+        reply:
+          attributes:
+            - table
+            - stored
+            - local-node
+            - two-node
+            - nr-keys
+            - key
+            - notes
+            - node
+            - image
+    -
+      name: set-table
+      doc: Try to change the table of nodes.
+      attribute-set: vcs
+      flags: [admin-perm]
+      do:
+        request:
+          attributes:
+            - cluster
+            - table
+            - two-node
+            - nr-keys
+            - notes
+            - node
+            - force
+    -
+      name: table-stored
+      doc: A table is on the disk of this node.
+      attribute-set: vcs
+      flags: [admin-perm]
+      do:
+        request:
+          attributes:
+            - cluster
+            - table
 
 mcast-groups:
   list:

@@ -12,6 +12,8 @@
  *	comma-separated key=value words), KEY (binary, optional, 32 bytes),
  *	NODE (nested, optional, once for each node of the cluster): NODEID,
  *	ADDRESS (4 or 16 bytes), PORT (u16, optional), VOTES (optional: 1).
+ *	IMAGE (optional): what GET_TABLE gave to be stored last; it takes the place
+ *	of the NODEs. An empty one says that the NODEs are stored, as table 0.
  *	Accepted at once (0); the provider may first have to be loaded. The
  *	outcome is a CLUSTER_STATE event: MEMBER, or LEFT with ERROR and REASON.
  *	After LEFT there is no such cluster any more, but the GET commands still
@@ -58,6 +60,29 @@
  * VCS_CMD_GET_LOG (dump: CLUSTER)
  *	LOG_SEQ, TIME_NS (CLOCK_REALTIME), LOG_CODE, NODEID, INCARNATION,
  *	GENERATION, TEXT. It goes on when the same name is joined again.
+ *
+ * VCS_CMD_GET_TABLE (admin)
+ *	CLUSTER. The reply has the table of nodes: TABLE (its number; odd while a
+ *	change is under way), STORED (the number of the one on this node's disk, if
+ *	there is any), LOCAL_NODE, TWO_NODE, NR_KEYS, KEY (if the table has one), NOTES,
+ *	and a NODE for each that there is or was: NODEID, ADDRESS, PORT, VOTES,
+ *	STANDING, and HAS_STORED for a member that has this table on its disk.
+ *	IMAGE, if the table is to be stored: write these bytes to a disk, for root
+ *	alone, and send TABLE_STORED. A LOG event tells of each new table.
+ *	-EOPNOTSUPP the provider has none to show; -ENOTCONN it does not run.
+ *
+ * VCS_CMD_SET_TABLE (admin)
+ *	CLUSTER, TABLE, TWO_NODE, NR_KEYS, NOTES, NODE: as GET_TABLE gave them, with
+ *	what is to change; new nodes come last. NR_KEYS 2 has a new key drawn, which
+ *	is accepted beside the old one; then 1 gives up the old one. NOTES mean nothing
+ *	to the kernel. FORCE: there is no quorum, and all machines are off but
+ *	the nodes that stay. 0 says that the change is tried for a moment: look, and
+ *	ask again. Errors are those of struct vcs_provider_ops; -EAGAIN a node is to
+ *	be GONE, and its fence is pending.
+ *
+ * VCS_CMD_TABLE_STORED (admin)
+ *	CLUSTER, TABLE. Its IMAGE is on this node's disk, and the sender will store
+ *	the next ones. -ESTALE there was no such table to be stored.
  *
  * VCS_CMD_FENCE (admin)
  *	CLUSTER, NODEID, INCARNATION (optional), REASON (string, optional). Ask
@@ -159,6 +184,8 @@
 #define VCS_TEXT_MAX		191
 #define VCS_KEY_LEN		32
 #define VCS_LIFETIME_LEN	16
+#define VCS_NOTES_MAX		2048	/* bytes, in a table of nodes */
+#define VCS_IMAGE_MAX		4096	/* bytes: a table, as it is stored */
 
 #define VCS_GROUP_MEMBERS_MAX	64
 
@@ -187,6 +214,9 @@ enum vcs_cmd {
 	VCS_CMD_LISTENER_READY,
 	VCS_CMD_LISTENER_NEXT,
 	VCS_CMD_LISTENER_SAY,
+	VCS_CMD_GET_TABLE,
+	VCS_CMD_SET_TABLE,
+	VCS_CMD_TABLE_STORED,
 
 	__VCS_CMD_MAX,
 	VCS_CMD_MAX = __VCS_CMD_MAX - 1
@@ -251,6 +281,14 @@ enum vcs_attr {
 	VCS_A_DATA,			/* binary, up to VCS_MESSAGE_MAX */
 	VCS_A_CANNOT_STOP,		/* flag */
 	VCS_A_OVERDUE_MS,		/* u32 */
+	VCS_A_TABLE,			/* u64, the number of a table of nodes */
+	VCS_A_STORED,			/* u64, the same */
+	VCS_A_STANDING,			/* u32, enum vcs_standing */
+	VCS_A_HAS_STORED,		/* flag */
+	VCS_A_TWO_NODE,			/* flag */
+	VCS_A_NR_KEYS,			/* u32, 1 or 2 */
+	VCS_A_NOTES,			/* binary, up to VCS_NOTES_MAX */
+	VCS_A_IMAGE,			/* binary, up to VCS_IMAGE_MAX */
 
 	__VCS_A_MAX,
 	VCS_A_MAX = __VCS_A_MAX - 1
@@ -274,6 +312,13 @@ enum vcs_cluster_state {
 enum vcs_node_state {
 	VCS_NODE_MEMBER,
 	VCS_NODE_SUSPECT,	/* a member, but its provider doubts it */
+};
+
+/* Of a node in the table. */
+enum vcs_standing {
+	VCS_STANDING_IN,
+	VCS_STANDING_REMOVED,	/* has no vote and is not let in, but is still fenced */
+	VCS_STANDING_GONE,	/* was removed, and has left */
 };
 
 /* After a failure the groups of lower levels recover first. */

@@ -36,14 +36,14 @@ def typed_on_each(lab, commands, nodes=(), timeout=600):
         lab.each(f'yes | {{ {command}\n}}', nodes, timeout)
 
 
-def join(lab):
+def join(lab, nodes=()):
     """From bare machines to a cluster, by the README. Returns its commands that make and mount a
     GFS2."""
     install, create, fence, enable, make, mount = readme('GFS2 on three machines')
     typed_on_each(lab, install)
     for command in create:
         typed(lab.guests[1], command)
-    typed_on_each(lab, fence + enable)
+    typed_on_each(lab, fence + enable, nodes)
     return make, mount
 
 

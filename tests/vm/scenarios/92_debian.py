@@ -72,15 +72,6 @@ def run(lab):
     lab.start(3)
     debian.prepare(lab)
 
-    # The cluster gets another key.
-    make_key, begin_again = debian.guide('hosts.rst', 'Another key')
-    lab.each('umount /srv', timeout=120)
-    lab.each('systemctl stop vcs-dlmd@alpha vcs@alpha', timeout=200)
-    for command in make_key:
-        debian.typed(lab.guests[1], command)
-    debian.typed_on_each(lab, begin_again)
-    write(lab, lab.nodes, 'another key')
-
     # A package that is needed stays, and says why; then all of them go.
     purge = 'apt-get purge vcs-dlmd vcs-tools vcs-dkms'
     status, said = lab.guests[3].sh(f'yes | {purge} 2>&1', 300)

@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* vcsctl add: one host more, while the cluster runs. */
+#include <stdlib.h>
+#include <string.h>
+#include "change.h"
+#include "fence_file.h"
+#include "host.h"
+#include "journals.h"
+
+struct adding {
+	struct host host;
+	uint32_t nodeid;
+	uint32_t votes;
+	char *fence;		/* its section of fence.conf; NULL: it needs none */
+};
+
+/* The same command again finds its node. T4: no other number is used twice. */
+static int choose_nodeid(struct change *change, struct adding *adding)
+{
+	char address[INET6_ADDRSTRLEN];
+	const struct agreed_node *node;
+	bool has_address, has_name;
+
+	agreed_for_each(node, &change->table) {
+		conf_address(node->family, &node->addr, address, sizeof(address));
+		has_address = !strcasecmp(address, adding->host.address);
+		has_name = !strcasecmp(change_name(change, node->nodeid), adding->host.name);
+		if (node->nodeid >= adding->nodeid)
+			adding->nodeid = node->nodeid + 1;
+		if (node->standing == VCS_STANDING_GONE || (!has_address && !has_name))
+			continue;
+		if (node->standing != VCS_STANDING_IN)
+			return vcsctl_fail(VCSCTL_ERROR, "%s is being removed: finish that, by vcsctl remove %s %u",
+					   change_name(change, node->nodeid), change->conf.cluster,
+					   node->nodeid);
+		if (!has_address || (!has_name && *adding->host.name))
+			return vcsctl_fail(VCSCTL_USAGE, "%s is a node already, at %s; vcsctl set changes it",
+					   change_name(change, node->nodeid), address);
+		adding->nodeid = node->nodeid;
+		return VCSCTL_OK;
+	}
+	if (change->table.nr < AGREED_NODES_MAX && adding->nodeid)
+		return VCSCTL_OK;
+	return vcsctl_fail(VCSCTL_ERROR, "%s has had %d nodes, or has no number left: see hosts.rst",
+			   change->conf.cluster, AGREED_NODES_MAX);
+}
+
+static uint32_t count_votes(const struct agreed *table)
+{
+	const struct agreed_node *node;
+	uint32_t votes = 0;
+
+	agreed_for_each(node, table)
+		votes += node->votes;
+	return votes;
+}
+
+static unsigned int count_others(const struct agreed *table, uint32_t nodeid)
+{
+	const struct agreed_node *node;
+	unsigned int nr = 0;
+
+	agreed_for_each(node, table)
+		nr += node->standing != VCS_STANDING_GONE && node->nodeid != nodeid;
+	return nr;
+}
+
+static int edit(struct change *change, struct agreed *table, void *arg)
+{
+	const struct adding *adding = arg;
+	struct agreed_node *node = agreed_node(table, adding->nodeid), was;
+	int ret;
+
+	if (node) {
+		was = *node;
+		ret = change_address(change, table, node, adding->host.address);
+		if (!ret && memcmp(&was.addr, &node->addr, sizeof(was.addr)))
+			ret = vcsctl_fail(VCSCTL_ERROR,
+					  "somebody else has just added a node %u: type the command again",
+					  adding->nodeid);
+		return ret;
+	}
+	if (table->nr == AGREED_NODES_MAX)
+		return vcsctl_fail(VCSCTL_ERROR, "somebody else has just added the last node");
+	node = &table->nodes[table->nr++];
+	node->nodeid = adding->nodeid;
+	node->votes = adding->votes;
+	node->port = conf_port(&change->conf);
+	if (*adding->host.name)
+		agreed_note_set(table, node->nodeid, "name", json_string(adding->host.name));
+	if (adding->fence)
+		change_note_fence(change, table, node->nodeid, adding->fence);
+	return change_address(change, table, node, adding->host.address);
+}
+
+static void print_next(struct change *change, const struct adding *adding)
+{
+	const char *cluster = change->conf.cluster;
+	const char *host = *adding->host.name ? adding->host.name : adding->host.address;
+	uint32_t votes = count_votes(&change->table);
+	bool bracket = strchr(host, ':');
+
+	change_say(change, "%s is node %u of %s, which needs %u of %u votes now.\n", host,
+		   adding->nodeid, cluster, change->table.two_node ? 1 : votes / 2 + 1, votes);
+	change_say_absent(change, adding->nodeid);
+	if (adding->fence && change->conf.no_key)
+		change_say(change, "Without a key fence.conf does not travel: copy it to each node.\n");
+	if (change_is_member(change, adding->nodeid))
+		return;
+	change_say(change,
+		   "Install the packages there. Then type, without vcs-dlmd if it has no GFS2:\n"
+		   "  scp -rp " CONF_DIR " %s%s%s:/etc/\n"
+		   "  ssh %s systemctl enable --now vcs@%s vcs-dlmd@%s\n",
+		   bracket ? "[" : "", host, bracket ? "]" : "", host, cluster, cluster);
+	if (!agreed_node(&change->table, adding->nodeid)->votes)
+		change_say(change, "When it is a member, give it its vote:\n  vcsctl set %s %u votes=1\n",
+			   cluster, adding->nodeid);
+}
+
+static int add(struct change *change, struct adding *adding)
+{
+	int ret = choose_nodeid(change, adding) ?:
+		  fence_file_get(&change->conf, adding->nodeid, &adding->fence);
+
+	/* With two votes a single node would lose its quorum until the other one is there. */
+	adding->votes = count_votes(&change->table) > 1;
+	ret = ret ?: change_make(change, edit, adding);
+	ret = ret ?: journals_ensure(change->conf.cluster,
+				     count_others(&change->table, adding->nodeid) + 1);
+	if (!ret)
+		print_next(change, adding);
+	free(adding->fence);
+	return ret;
+}
+
+static int run(struct vcsctl *ctl, int argc, char **argv)
+{
+	static const struct option options[] = { VCSCTL_JSON, VCSCTL_HELP, { 0 } };
+	struct adding adding = { 0 };
+	struct change change;
+	int ret;
+
+	vcsctl_getopt(ctl, argc, argv, "", options);
+	if (argc - optind < 1 || argc - optind > 2)
+		vcsctl_usage(ctl, "say which machine is to be added; one at a time");
+	ret = host_parse(argv[argc - 1], &adding.host);
+	if (ret)
+		return ret;
+	argv[argc - 1] = NULL;
+	change_open(&change, ctl, argv);
+	if (argv[optind])
+		return change_close(&change, vcsctl_fail(VCSCTL_UNKNOWN, "there is no cluster \"%s\" in %s",
+							 argv[optind], CONF_DIR));
+	return change_close(&change, add(&change, &adding));
+}
+
+const struct vcsctl_cmd cmd_add = {
+	.name = "add",
+	.args = "[CLUSTER] NODE",
+	.summary = "add a host to a cluster that runs",
+	.options =
+"A NODE is a host name, an address, or HOST=ADDRESS. For example, on any member:\n"
+"  vcsctl add alpha node4=192.0.2.4\n"
+"Its section of fence.conf, written on this host, goes to all others. Each GFS2\n"
+"that is mounted here gets a journal, if it has too few.\n"
+"\n",
+	.run = run,
+};

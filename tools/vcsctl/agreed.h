@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * The table of nodes on which a running cluster has agreed, as the kernel has it.
+ *
+ * Its notes carry what the kernel has no use for, until every node has stored them:
+ *
+ *	{ "4": { "name": "node4", "fence": "option.ip = 192.0.2.104\n", "at": 1 } }
+ *
+ * "fence" is the node's section of fence.conf, null if there is to be none. It is news
+ * for a node whose disk has a table from before "at".
+ */
+#ifndef VCSCTL_AGREED_H
+#define VCSCTL_AGREED_H
+
+#include "conf.h"
+
+#define AGREED_NODES_MAX	64
+
+struct agreed_node {
+	uint32_t nodeid;
+	uint32_t votes;
+	enum vcs_standing standing;
+	int family;
+	struct in6_addr addr;
+	uint16_t port;
+	bool has_stored;
+};
+
+struct agreed {
+	uint64_t number;	/* odd: a change is under way */
+	int64_t stored;		/* on this node's disk; -1: it stores none */
+	uint32_t self;
+	uint32_t nr_keys;
+	bool two_node;
+	size_t nr;
+	struct agreed_node nodes[AGREED_NODES_MAX];
+	json_t *notes;
+	bool has_key;
+	unsigned char key[VCS_KEY_LEN];
+	size_t image_len;	/* 0: it is not to be stored */
+	unsigned char image[VCS_IMAGE_MAX];
+};
+
+#define agreed_for_each(node, table) \
+	for (node = (table)->nodes; node < (table)->nodes + (table)->nr; node++)
+
+/* 0, or a negative errno and the error of ctl->client. */
+int agreed_get(struct vcsctl *ctl, const char *cluster, struct agreed *table);
+int agreed_set(struct vcsctl *ctl, const char *cluster, const struct agreed *table, bool force);
+/* Wipes it, too. */
+void agreed_free(struct agreed *table);
+/* NULL: there is none, and never was. */
+struct agreed_node *agreed_node(struct agreed *table, uint32_t nodeid);
+/* NULL: there is no such note. */
+json_t *agreed_note(const struct agreed *table, uint32_t nodeid, const char *key);
+/* Takes @value. */
+void agreed_note_set(struct agreed *table, uint32_t nodeid, const char *key, json_t *value);
+
+#endif

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* See edit.h. Lines are what common/ini_file.c takes them for. */
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "edit.h"
+#include "vcsctl.h"
+
+#define FILE_MAX	(1 << 20)
+
+char *edit_read(const char *path, size_t *len)
+{
+	/* A pipe must not keep us waiting for somebody to write it. */
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK), err = EINVAL;
+	char *text = NULL;
+	struct stat st;
+
+	if (fd < 0)
+		return NULL;
+	if (!fstat(fd, &st) && S_ISREG(st.st_mode) && st.st_size <= FILE_MAX) {
+		err = EIO;
+		text = calloc(1, st.st_size + 1);
+	}
+	if (text && read(fd, text, st.st_size) != st.st_size) {
+		free(text);
+		text = NULL;
+	}
+	close(fd);
+	if (text && len)
+		*len = st.st_size;
+	errno = err;
+	return text;
+}
+
+static int write_new(const char *path, mode_t mode, const void *data, size_t len)
+{
+	int fd;
+
+	unlink(path);
+	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	if (fd < 0)
+		return -1;
+	errno = ENOSPC;	/* of a short write */
+	if (write(fd, data, len) == (ssize_t)len && !fchmod(fd, mode) && !fsync(fd))
+		return close(fd);
+	close(fd);
+	return -1;
+}
+
+static int sync_folder(char *path)
+{
+	int fd = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int ret = fd < 0 ? -1 : fsync(fd);
+
+	if (fd >= 0)
+		close(fd);
+	return ret;
+}
+
+int edit_write(const char *path, const void *data, size_t len)
+{
+	char real[PATH_MAX], new[PATH_MAX + 8];
+	struct stat st;
+	int err;
+
+	if (!realpath(path, real))
+		snprintf(real, sizeof(real), "%s", path);
+	snprintf(new, sizeof(new), "%s.new", real);
+	if (!write_new(new, stat(real, &st) ? 0600 : st.st_mode & 0777, data, len) &&
+	    !rename(new, real))
+		return sync_folder(real);
+	err = errno;
+	unlink(new);
+	errno = err;
+	return -1;
+}
+
+static const char *next_line(const char *line)
+{
+	line += strcspn(line, "\n");
+	return line + !!*line;
+}
+
+static bool is_word(const char *line)
+{
+	return !strchr("#;[ \t\r\n", *line);
+}
+
+/* Its first line; NULL: it is not there. Comments after its last word are for the next one. */
+static const char *find(const char *text, const char *title, const char **end)
+{
+	size_t len = strlen(title);
+	const char *line;
+
+	while (*text && (*text != '[' || strncmp(text + 1, title, len) || text[1 + len] != ']'))
+		text = next_line(text);
+	if (!*text)
+		return NULL;
+	*end = next_line(text);
+	for (line = *end; *line && *line != '['; line = next_line(line))
+		if (is_word(line))
+			*end = next_line(line);
+	return text;
+}
+
+/* @lines take the place of what is between @from and @to. */
+static void splice_in(char **text, const char *from, const char *to, const char *lines)
+{
+	const char *gap = from > *text && from[-1] != '\n' ? "\n" : "";
+	char *new;
+
+	if (asprintf(&new, "%.*s%s%s%s", (int)(from - *text), *text, gap, lines, to) < 0)
+		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
+	free(*text);
+	*text = new;
+}
+
+static const char *find_or_make(char **text, const char *title, const char **end)
+{
+	const char *last = strchr(*text, '\0');
+	char head[128];
+
+	snprintf(head, sizeof(head), "\n[%s]\n", title);
+	if (!find(*text, title, end))
+		splice_in(text, last, last, head);
+	return find(*text, title, end);
+}
+
+char *edit_body(const char *text, const char *title)
+{
+	const char *end, *line = find(text, title, &end);
+	char *body = line ? calloc(1, end - line + 1) : NULL;
+
+	if (line && !body)
+		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
+	for (; line && line < end; line = next_line(line))
+		if (is_word(line))
+			sprintf(strchr(body, '\0'), "%.*s\n", (int)strcspn(line, "\n"), line);
+	return body;
+}
+
+void edit_section(char **text, const char *title, const char *body)
+{
+	const char *end, *start = body ? find_or_make(text, title, &end) : find(*text, title, &end);
+
+	if (body)
+		splice_in(text, next_line(start), end, body);
+	else if (start)
+		splice_in(text, start - (start - *text > 1 && start[-2] == '\n'), end, "");
+}
+
+void edit_word(char **text, const char *title, const char *key, const char *value)
+{
+	const char *end, *line = find_or_make(text, title, &end);
+	size_t len = strlen(key);
+	char word[512] = "";
+
+	if (value)
+		snprintf(word, sizeof(word), "%s = %s\n", key, value);
+	while (line < end && (strncmp(line, key, len) || !strchr(" \t=:", line[len])))
+		line = next_line(line);
+	splice_in(text, line, line < end ? next_line(line) : end, word);
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* See host.h. */
+#include <arpa/inet.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <string.h>
+#include "host.h"
+#include "vcsctl.h"
+
+static bool is_address(const char *text)
+{
+	struct in6_addr addr;
+
+	return inet_pton(AF_INET, text, &addr) == 1 ||
+	       inet_pton(AF_INET6, text, &addr) == 1;
+}
+
+/* Whether other machines can reach it. */
+static bool is_reachable(const struct sockaddr *sa)
+{
+	const struct in6_addr *in6 = &((const struct sockaddr_in6 *)sa)->sin6_addr;
+	const struct in_addr *in = &((const struct sockaddr_in *)sa)->sin_addr;
+
+	if (sa->sa_family == AF_INET)
+		return ntohl(in->s_addr) >> 24 != 127;
+	return sa->sa_family == AF_INET6 && !IN6_IS_ADDR_LOOPBACK(in6) &&
+	       !IN6_IS_ADDR_LINKLOCAL(in6);
+}
+
+static int look_up(struct host *host)
+{
+	const struct addrinfo hints = { .ai_socktype = SOCK_DGRAM };
+	struct addrinfo *list, *one;
+	int err = getaddrinfo(host->name, NULL, &hints, &list);
+
+	if (err)
+		return vcsctl_fail(VCSCTL_ERROR, "%s: %s; write %s=ADDRESS",
+				   host->name, gai_strerror(err), host->name);
+	for (one = list; one && !is_reachable(one->ai_addr); one = one->ai_next)
+		;
+	if (one)
+		getnameinfo(one->ai_addr, one->ai_addrlen, host->address,
+			    sizeof(host->address), NULL, 0, NI_NUMERICHOST);
+	freeaddrinfo(list);
+	if (*host->address)
+		return VCSCTL_OK;
+	return vcsctl_fail(VCSCTL_ERROR,
+			   "%s: this machine knows no address of it by which others could reach it; write %s=ADDRESS",
+			   host->name, host->name);
+}
+
+int host_parse(const char *text, struct host *host)
+{
+	const char *equals = strchr(text, '=');
+	size_t len = equals ? (size_t)(equals - text) : strlen(text);
+
+	memset(host, 0, sizeof(*host));
+	if (!len || len >= sizeof(host->name) || strpbrk(text, " \t\n[];#,"))
+		return vcsctl_fail(VCSCTL_USAGE,
+				   "\"%s\" is no node: write HOST, ADDRESS or HOST=ADDRESS",
+				   text);
+	if (equals ? !is_address(equals + 1) : is_address(text)) {
+		if (equals)
+			return vcsctl_fail(VCSCTL_USAGE, "\"%s\": \"%s\" is no IP address",
+					   text, equals + 1);
+		snprintf(host->address, sizeof(host->address), "%s", text);
+		return VCSCTL_OK;
+	}
+	snprintf(host->name, sizeof(host->name), "%.*s", (int)len, text);
+	if (!equals)
+		return look_up(host);
+	snprintf(host->address, sizeof(host->address), "%s", equals + 1);
+	return VCSCTL_OK;
+}

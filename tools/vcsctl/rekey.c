@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* vcsctl key: a new key is accepted beside the old one, until every node has it. */
+#include "change.h"
+
+static int draw(struct change *change, struct agreed *table, void *unused)
+{
+	const struct agreed_node *node;
+
+	(void)unused;
+	/* As a member it would get the new key. */
+	agreed_for_each(node, table)
+		if (node->standing == VCS_STANDING_REMOVED)
+			return vcsctl_fail(VCSCTL_ERROR, "%s is being removed: finish that, by vcsctl remove %s %u",
+					   change_name(change, node->nodeid), change->conf.cluster,
+					   node->nodeid);
+	table->nr_keys = 2;
+	return VCSCTL_OK;
+}
+
+static int drop_old(struct change *change, struct agreed *table, void *arg)
+{
+	const bool *force = arg;
+	const struct agreed_node *node;
+
+	agreed_for_each(node, table) {
+		if (table->nr_keys == 1 || node->standing != VCS_STANDING_IN || node->has_stored)
+			continue;
+		if (change_is_member(change, node->nodeid))
+			return CHANGE_LATER;
+		if (!*force)
+			return vcsctl_fail(VCSCTL_ERROR,
+					   "%s is not there, so the old key is still accepted: type this command again when it is back, or add --force",
+					   change_name(change, node->nodeid));
+	}
+	table->nr_keys = 1;
+	return VCSCTL_OK;
+}
+
+static int run(struct vcsctl *ctl, int argc, char **argv)
+{
+	static const struct option options[] = {
+		VCSCTL_JSON, VCSCTL_HELP, { "force", no_argument, NULL, 'f' }, { 0 }
+	};
+	const struct agreed_node *node;
+	struct change change;
+	bool force = false;
+	int ret;
+
+	while (vcsctl_getopt(ctl, argc, argv, "f", options) != -1)
+		force = true;
+	change_open(&change, ctl, argv);
+	if (optind < argc)
+		return change_close(&change, vcsctl_fail(VCSCTL_UNKNOWN, "there is no cluster \"%s\" in %s",
+							 argv[optind], CONF_DIR));
+	ret = change_make(&change, draw, NULL) ?: change_make(&change, drop_old, &force);
+	if (!ret)
+		change_say(&change, "%s has a new key, and no longer accepts the old one.\n",
+			   change.conf.cluster);
+	agreed_for_each(node, &change.table)
+		if (!ret && !node->has_stored && node->standing == VCS_STANDING_IN)
+			change_say(&change, "%s is not heard until it has %s from here.\n",
+				   change_name(&change, node->nodeid), change.conf.table_path);
+	return change_close(&change, ret);
+}
+
+const struct vcsctl_cmd cmd_key = {
+	.name = "key",
+	.args = "[CLUSTER] [--force]",
+	.summary = "give a cluster that runs a new key",
+	.options =
+"  -f, --force           give up the old key though some nodes are off\n",
+	.run = run,
+};

@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * vcsctl remove. T3: a node first loses its vote, and is told so. It is gone, and no longer fenced,
+ * when it has left. With --off the first step is forced, on a person's word.
+ */
+#include <string.h>
+#include "change.h"
+
+enum { OPT_OFF = 256 };
+
+struct removing {
+	size_t nr;
+	uint32_t nodeids[AGREED_NODES_MAX];
+	bool to_confirm[AGREED_NODES_MAX];	/* the person has stated that it is off */
+	bool off;
+};
+
+static int take_votes(struct change *change, struct agreed *table, void *arg)
+{
+	const struct removing *removing = arg;
+	struct agreed_node *node;
+	size_t i;
+
+	for (i = 0; i < removing->nr; i++) {
+		node = agreed_node(table, removing->nodeids[i]);
+		if (!node)
+			return vcsctl_fail(VCSCTL_ERROR, "%s has another table by now: type the command again",
+					   change->conf.cluster);
+		if (node->standing == VCS_STANDING_IN)
+			node->standing = VCS_STANDING_REMOVED;
+		node->votes = 0;
+	}
+	return VCSCTL_OK;
+}
+
+/* The first view after a forced table has them as failed. False: there is no fence to confirm. */
+static bool confirm(struct change *change, uint32_t nodeid)
+{
+	json_t *pending = vcsctl_unsettled(change->ctl, change->conf.cluster, nodeid);
+	size_t nr = json_array_size(pending);
+
+	json_decref(pending);
+	if (!nr)
+		return false;
+	vcsctl_begin(change->ctl, VCS_CMD_FENCE_CONFIRM);
+	vcsctl_put(change->ctl, VCS_A_CLUSTER, change->conf.cluster);
+	vcsctl_put_node(change->ctl, nodeid);
+	return !vcs_client_call(change->ctl->client, NULL, NULL);
+}
+
+static bool is_quorate(struct change *change)
+{
+	struct vcs_error e;
+	json_t *cluster = vcsctl_get_cluster(change->ctl, change->conf.cluster, &e);
+	bool quorate = vcs_json_true(cluster, "quorate");
+
+	json_decref(cluster);
+	return quorate;
+}
+
+static int forget(struct change *change, struct agreed *table, void *arg)
+{
+	struct removing *removing = arg;
+	uint32_t nodeid;
+	size_t i;
+
+	if (removing->off && !is_quorate(change))
+		return CHANGE_LATER;
+	for (i = 0; i < removing->nr; i++) {
+		nodeid = removing->nodeids[i];
+		if (change_is_member(change, nodeid)) {
+			snprintf(change->waits, sizeof(change->waits),
+				 "%s has lost its vote, and leaves when nothing there uses the cluster: unmount on it",
+				 change_name(change, nodeid));
+			return CHANGE_LATER;
+		}
+		if (removing->to_confirm[i] && confirm(change, nodeid))
+			removing->to_confirm[i] = false;
+		if (agreed_node(table, nodeid)->standing == VCS_STANDING_REMOVED) {
+			agreed_node(table, nodeid)->standing = VCS_STANDING_GONE;
+			change_note_fence(change, table, nodeid, NULL);
+		}
+	}
+	return VCSCTL_OK;
+}
+
+static bool is_named(const struct removing *removing, uint32_t nodeid)
+{
+	size_t i;
+
+	for (i = 0; i < removing->nr; i++)
+		if (removing->nodeids[i] == nodeid)
+			return true;
+	return false;
+}
+
+static void show(struct change *change, const struct removing *removing)
+{
+	const struct agreed_node *node;
+	const char *address;
+
+	fprintf(stderr, "%s is to go on without a quorum:\n", change->conf.cluster);
+	agreed_for_each(node, &change->table) {
+		if (!is_named(removing, node->nodeid)) {
+			if (node->standing == VCS_STANDING_IN)
+				fprintf(stderr, "  %-20s stays\n", change_name(change, node->nodeid));
+			continue;
+		}
+		address = vcsctl_find_running(change->conf.path, node->nodeid);
+		fprintf(stderr, "  %-20s %s\n", change_name(change, node->nodeid),
+			address ? "RUNS: it answers to ping. Switch it off first" : "is off for good");
+	}
+	fprintf(stderr,
+		"\nNobody will fence the others. If one of them runs, data is LOST OR CORRUPTED.\n"
+		"That includes a host that was added while this one was off, and is not listed.\n");
+}
+
+static int ask(struct change *change, const struct removing *removing)
+{
+	static const char want[] = "all others are off";
+	const char *typed;
+	char line[64];
+
+	vcsctl_need_terminal(change->ctl);
+	show(change, removing);
+	typed = vcsctl_ask("\nType \"all others are off\" to go on: ", line, sizeof(line));
+	return typed && !strcmp(typed, want) ? VCSCTL_OK :
+		vcsctl_fail(VCSCTL_ERROR, "nothing was removed");
+}
+
+static void print_next(const struct change *change, const struct removing *removing)
+{
+	const char *cluster = change->conf.cluster;
+	size_t i;
+
+	for (i = 0; i < removing->nr; i++)
+		change_say(change, "%s is no longer a node of %s.\n",
+			   change_name(change, removing->nodeids[i]), cluster);
+	change_say_absent(change, 0);
+	if (removing->off)
+		change_say(change,
+			   "Before one of them runs again, remove " CONF_DIR "/%s.* from its disk:\n"
+			   "together, and out of reach of this one, they could form a cluster.\n", cluster);
+	else
+		change_say(change,
+			   "On such a host, take the filesystems out of /etc/fstab, and type:\n"
+			   "  systemctl disable --now vcs-dlmd@%s vcs@%s\n"
+			   "  rm " CONF_DIR "/%s.*\n", cluster, cluster, cluster);
+	if (change->table.two_node)
+		change_say(change, "Of the two that are left each can go on alone, once the other is fenced.\n");
+}
+
+static int remove_nodes(struct change *change, struct removing *removing, bool yes)
+{
+	int ret = VCSCTL_OK;
+
+	if (is_named(removing, change->table.self))
+		return vcsctl_fail(VCSCTL_USAGE, "%s is this node: type the command on one that stays",
+				   change_name(change, change->table.self));
+	if (removing->off && !yes)
+		ret = ask(change, removing);
+	change->force = removing->off;
+	ret = ret ?: change_make(change, take_votes, removing);
+	change->force = false;
+	ret = ret ?: change_make(change, forget, removing);
+	if (!ret)
+		print_next(change, removing);
+	return ret;
+}
+
+static int run(struct vcsctl *ctl, int argc, char **argv)
+{
+	static const struct option options[] = {
+		VCSCTL_JSON,
+		VCSCTL_HELP,
+		{ "off", no_argument, NULL, OPT_OFF },
+		{ "yes", no_argument, NULL, 'y' },
+		{ 0 }
+	};
+	struct removing removing = { 0 };
+	struct change change;
+	bool yes = false;
+	int c;
+
+	while ((c = vcsctl_getopt(ctl, argc, argv, "y", options)) != -1)
+		*(c == OPT_OFF ? &removing.off : &yes) = true;
+	if (optind == argc || argc - optind > AGREED_NODES_MAX)
+		vcsctl_usage(ctl, "say which nodes are to be removed");
+	change_open(&change, ctl, argv);
+	for (; optind < argc; optind++) {
+		removing.to_confirm[removing.nr] = removing.off;
+		removing.nodeids[removing.nr++] = change_find(&change, argv[optind]);
+	}
+	if (!removing.nr)
+		vcsctl_usage(ctl, "say which nodes are to be removed");
+	return change_close(&change, remove_nodes(&change, &removing, yes));
+}
+
+const struct vcsctl_cmd cmd_remove = {
+	.name = "remove",
+	.args = "[CLUSTER] NODE... [--off [--yes]]",
+	.summary = "take hosts out of a cluster that runs",
+	.options =
+"A NODE is a name, an address or a number. Unmount on it first.\n"
+"\n"
+"      --off             most nodes are gone for good, and there is no quorum: state\n"
+"                        that all machines are off but the nodes that stay\n"
+"  -y, --yes             do not ask\n",
+	.run = run,
+};

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* vcsctl set: the votes, address or fence device of a node, while the cluster runs. */
+#include <stdlib.h>
+#include <string.h>
+#include "change.h"
+#include "fence_file.h"
+
+struct setting {
+	uint32_t nodeid;
+	bool has_votes;
+	uint32_t votes;
+	const char *address;	/* NULL: as it is */
+	bool has_fence;
+	char *fence;
+};
+
+static int edit(struct change *change, struct agreed *table, void *arg)
+{
+	const struct setting *setting = arg;
+	struct agreed_node *node = agreed_node(table, setting->nodeid);
+
+	if (!node || node->standing != VCS_STANDING_IN)
+		return vcsctl_fail(VCSCTL_UNKNOWN, "%s was removed",
+				   change_name(change, setting->nodeid));
+	if (setting->has_votes)
+		node->votes = setting->votes;
+	if (setting->has_fence)
+		change_note_fence(change, table, node->nodeid, setting->fence);
+	return setting->address ? change_address(change, table, node, setting->address) : VCSCTL_OK;
+}
+
+static void parse(const struct vcsctl *ctl, struct setting *setting, const char *word)
+{
+	if (!strncmp(word, "votes=", strlen("votes="))) {
+		setting->has_votes = true;
+		setting->votes = vcsctl_number(ctl, "number of votes", strchr(word, '=') + 1, 0, 1000);
+	} else if (!strncmp(word, "address=", strlen("address="))) {
+		setting->address = strchr(word, '=') + 1;
+	} else if (!strcmp(word, "fence")) {
+		setting->has_fence = true;
+	} else {
+		vcsctl_usage(ctl, "\"%s\": write votes=N, address=ADDRESS or fence", word);
+	}
+}
+
+static int get_fence(const struct conf *conf, struct setting *setting)
+{
+	int ret = fence_file_get(conf, setting->nodeid, &setting->fence);
+
+	if (!ret && conf->no_key)
+		return vcsctl_fail(VCSCTL_ERROR, "without a key fence.conf does not travel: copy it to each node");
+	if (!ret && !setting->fence)
+		return vcsctl_fail(VCSCTL_USAGE, "%s has no section for a node", conf->fence_path);
+	return ret;
+}
+
+static void print_next(struct change *change, const struct setting *setting)
+{
+	const char *name = change_name(change, setting->nodeid);
+
+	if (setting->has_votes)
+		change_say(change, "%s has %u vote%s.\n", name, setting->votes,
+			   setting->votes == 1 ? "" : "s");
+	if (setting->has_fence)
+		change_say(change, "Each member fences %s as this one does.\n", name);
+	if (setting->address)
+		change_say(change, "%s is at %s from its next join on.\n", name, setting->address);
+	if (setting->address && change_is_member(change, setting->nodeid))
+		change_say(change, "There: unmount, stop vcs@%s, change the address, and start again.\n",
+			   change->conf.cluster);
+	change_say_absent(change, 0);
+}
+
+static int run(struct vcsctl *ctl, int argc, char **argv)
+{
+	static const struct option options[] = { VCSCTL_JSON, VCSCTL_HELP, { 0 } };
+	static const char say[] = "say which node, and what is to change";
+	struct setting setting = { 0 };
+	struct change change;
+	int ret = VCSCTL_OK;
+
+	vcsctl_getopt(ctl, argc, argv, "", options);
+	if (argc - optind < 2)
+		vcsctl_usage(ctl, say);
+	change_open(&change, ctl, argv);
+	if (argc - optind < 2)
+		vcsctl_usage(ctl, say);
+	setting.nodeid = change_find(&change, argv[optind]);
+	while (++optind < argc)
+		parse(ctl, &setting, argv[optind]);
+	if (setting.has_fence)
+		ret = get_fence(&change.conf, &setting);
+	ret = ret ?: change_make(&change, edit, &setting);
+	if (!ret)
+		print_next(&change, &setting);
+	free(setting.fence);
+	return change_close(&change, ret);
+}
+
+const struct vcsctl_cmd cmd_set = {
+	.name = "set",
+	.args = "[CLUSTER] NODE [votes=N] [address=ADDRESS] [fence]",
+	.summary = "change a node of a cluster that runs",
+	.options =
+"A NODE is a name, an address or a number. With \"fence\" all other nodes get its\n"
+"section of fence.conf, as it is on this host.\n"
+"\n",
+	.run = run,
+};

@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* See store.h. Notes come from other machines: they are checked like anything from outside. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include "edit.h"
+#include "fence_file.h"
+#include "store.h"
+
+static const char heading[] =
+	"# The nodes here follow the cluster: change them by vcsctl add, set and remove.\n";
+
+static char error[INI_FILE_ERROR_MAX];
+
+const char *store_error(void)
+{
+	return error;
+}
+
+static int failed(const char *path)
+{
+	snprintf(error, sizeof(error), "%.200s: %s", path, strerror(errno));
+	return -1;
+}
+
+int store_put_image(struct vcsctl *ctl, const struct conf *conf, bool stays)
+{
+	size_t len = 0;
+	char *image = edit_read(conf->table_path, &len);
+	int ret = VCSCTL_OK;
+	struct stat st;
+
+	if (image ? !len || len > VCS_IMAGE_MAX : errno != ENOENT)
+		ret = vcsctl_fail(VCSCTL_USAGE, "%s: %s: copy it from another node",
+				  conf->table_path, image ? "this is no table" : strerror(errno));
+	else if (image && !stat(conf->table_path, &st) && st.st_mode & 077)
+		ret = vcsctl_fail(VCSCTL_USAGE, "%s is open to others: chmod 600, and is the key still secret?",
+				  conf->table_path);
+	else if (image || stays)
+		vcs_client_put_data(ctl->client, VCS_A_IMAGE, image ?: "", len);
+	if (image)
+		explicit_bzero(image, len);
+	free(image);
+	return ret;
+}
+
+/* A file that is right already is left alone: the disk may be full. */
+static int update(const char *path, const void *data, size_t len)
+{
+	size_t old_len = 0;
+	char *old = edit_read(path, &old_len);
+	bool same = old && old_len == len && !memcmp(old, data, len);
+
+	if (old)
+		explicit_bzero(old, old_len);
+	free(old);
+	return !same && edit_write(path, data, len) ? failed(path) : 0;
+}
+
+static bool is_one_section(const char *body)
+{
+	return *body != '[' && !strstr(body, "\n[") && (!*body || strchr(body, '\0')[-1] == '\n');
+}
+
+/* Agents run as root: without a key, anybody could have sent the notes. */
+static int store_fences(const struct conf *conf, const struct agreed *table)
+{
+	const struct agreed_node *node;
+	const json_t *note;
+	const char *body;
+
+	agreed_for_each(node, table) {
+		note = agreed_note(table, node->nodeid, "fence");
+		body = json_string_value(note);
+		if (!note || conf->no_key || (body && !is_one_section(body)) ||
+		    json_integer_value(agreed_note(table, node->nodeid, "at")) <= table->stored)
+			continue;
+		if (fence_file_put(conf, node->nodeid, body, error))
+			return -1;
+	}
+	return 0;
+}
+
+static int store_key(const struct conf *conf, const struct agreed *table)
+{
+	char text[2 * VCS_KEY_LEN + 2];
+	int i, ret;
+
+	for (i = 0; i < VCS_KEY_LEN; i++)
+		sprintf(text + 2 * i, "%02x\n", table->key[i]);
+	ret = update(conf->key_path, text, strlen(text));
+	explicit_bzero(text, sizeof(text));
+	return ret;
+}
+
+static void edit_number(char **text, const char *title, const char *key, uint32_t value,
+			uint32_t usual)
+{
+	char digits[16];
+
+	snprintf(digits, sizeof(digits), "%u", value);
+	edit_word(text, title, key, value == usual ? NULL : digits);
+}
+
+static void edit_node(char **text, const struct conf *conf, const struct agreed *table,
+		      const struct agreed_node *node)
+{
+	const char *name = json_string_value(agreed_note(table, node->nodeid, "name"));
+	char title[32], address[INET6_ADDRSTRLEN];
+
+	snprintf(title, sizeof(title), "node %u", node->nodeid);
+	if (name && *name && strlen(name) < sizeof(conf->nodes->name) &&
+	    !strpbrk(name, " \t\r\n[];#,"))
+		edit_word(text, title, "name", name);
+	edit_word(text, title, "address",
+		  conf_address(node->family, &node->addr, address, sizeof(address)));
+	edit_number(text, title, "port", node->port, conf_port(conf));
+	edit_number(text, title, "votes", node->votes, 1);
+}
+
+static void edit_nodes(char **text, const struct conf *conf, struct agreed *table)
+{
+	const struct agreed_node *node;
+	char title[32];
+	size_t i;
+
+	for (i = 0; i < conf->nr_nodes; i++) {
+		node = agreed_node(table, conf->nodes[i].nodeid);
+		snprintf(title, sizeof(title), "node %u", conf->nodes[i].nodeid);
+		if (!node || node->standing == VCS_STANDING_GONE)
+			edit_section(text, title, NULL);
+	}
+	agreed_for_each(node, table)
+		if (node->standing != VCS_STANDING_GONE)
+			edit_node(text, conf, table, node);
+	edit_number(text, "cluster", "two_node", table->two_node, 0);
+}
+
+/* @conf is what @text says from now on, if that can be read. */
+static int reread(struct conf *conf, char *text)
+{
+	FILE *file = fmemopen(text, strlen(text), "r");
+	struct conf new = *conf;
+	int ret;
+
+	if (!file)
+		return failed(conf->path);
+	new.words = NULL;
+	new.nodes = NULL;
+	conf_free(&new);
+	ret = conf_parse(&new, file, error, sizeof(error));
+	fclose(file);
+	conf_free(ret ? &new : conf);
+	if (!ret)
+		*conf = new;
+	return ret;
+}
+
+static int store_conf(struct conf *conf, struct agreed *table)
+{
+	char *text = edit_read(conf->path, NULL), *whole = NULL;
+	int ret = text ? reread(conf, text) : failed(conf->path);
+
+	if (!ret) {
+		edit_nodes(&text, conf, table);
+		if (asprintf(&whole, "%s%s", strstr(text, heading) ? "" : heading, text) < 0)
+			exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
+		ret = reread(conf, whole) ?: update(conf->path, whole, strlen(whole));
+	}
+	free(whole);
+	free(text);
+	return ret;
+}
+
+static bool is_removed(struct agreed *table)
+{
+	return table->number % 2 == 0 &&
+	       agreed_node(table, table->self)->standing != VCS_STANDING_IN;
+}
+
+int store_files(struct conf *conf, struct agreed *table)
+{
+	if (store_fences(conf, table) || update(conf->table_path, table->image, table->image_len) ||
+	    (table->has_key && store_key(conf, table)))
+		return -1;
+	/* A node that was removed still has to find itself there. */
+	return table->number % 2 || is_removed(table) ? 0 : store_conf(conf, table);
+}
+
+static enum store_result store(struct vcsctl *ctl, struct conf *conf, struct agreed *table)
+{
+	static char said[sizeof(error)];
+
+	if (table->number && store_files(conf, table)) {
+		if (strcmp(said, error))
+			fprintf(stderr, "%s: cannot store the table of nodes: %s\n", conf->cluster,
+				error);
+		strcpy(said, error);
+		return STORE_FAILED;
+	}
+	*said = '\0';
+	vcsctl_begin(ctl, VCS_CMD_TABLE_STORED);
+	vcsctl_put(ctl, VCS_A_CLUSTER, conf->cluster);
+	vcs_client_put_u64(ctl->client, VCS_A_TABLE, table->number);
+	vcs_client_call(ctl->client, NULL, NULL);
+	return STORE_DONE;
+}
+
+enum store_result store_follow(struct vcsctl *ctl, struct conf *conf)
+{
+	/* Each start does step 3, also for a table that is on the disk. */
+	static bool once;
+	enum store_result result = STORE_DONE;
+	struct agreed table;
+	json_t *member = NULL;
+
+	if (!agreed_get(ctl, conf->cluster, &table) && (table.image_len || !table.number)) {
+		if (!once || table.stored < (int64_t)table.number)
+			result = store(ctl, conf, &table);
+		once |= result == STORE_DONE;
+		if (result == STORE_DONE && is_removed(&table))
+			member = vcsctl_member(ctl, conf->cluster, table.self);
+	}
+	agreed_free(&table);
+	json_decref(member);
+	return member ? STORE_REMOVED : result;
+}

@@ -1,0 +1,271 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The table of nodes: GET_TABLE, SET_TABLE and TABLE_STORED. The provider has the table, and
+ * decides on it. The switch adds the one thing that it alone knows: which fences are pending.
+ *
+ * Locking: the provider is called under cluster.lock, which keeps its leave away.
+ */
+#include <linux/mm.h>
+
+#include "fence/fence.h"
+#include "netlink.h"
+#include "vcs_address.h"
+
+/* A node takes less than 128 bytes. */
+#define REPLY_SIZE	(GENLMSG_DEFAULT_SIZE + VCS_TABLE_NODES_MAX * 128 + VCS_NOTES_MAX + \
+			 VCS_IMAGE_MAX)
+
+static const struct {
+	int err;
+	const char *text;
+} refusals[] = {
+	{ -EOPNOTSUPP, "CLUSTER: its provider has a table of its own; change that one" },
+	{ -ENOTCONN, "CLUSTER: this node is no quorate member; ask on one that is" },
+	{ -ESTALE, "TABLE: there is another one by now; GET_TABLE has it" },
+	{ -EBUSY, "another change is under way, or the nodes have only just met; ask again" },
+	{ -EAGAIN, "a node cannot go while its fence is pending; GET_FENCE lists them" },
+	{ -EINVAL, "this table cannot follow: check its addresses, and leave a node with a vote" },
+	{ -E2BIG, "the table is too large: start the nodes that are off, and ask again" },
+	{ -EAFNOSUPPORT, "ADDRESS: give a unicast one, of the family that the other nodes have" },
+	{ -ENOKEY, "CLUSTER: it has no key, for it was joined with auth=none" },
+	{ -EPROTONOSUPPORT, "a member stores no tables: each needs this release, and vcs@.service" },
+	{ -ENOLINK, "too few of the nodes that would be needed are there: start them first" },
+	{ -EISCONN, "there is a quorum, so nothing has to be forced" },
+	{ -EADDRINUSE, "a machine that should be off is heard: switch it off" },
+};
+
+static int refuse(struct genl_info *info, int err)
+{
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(refusals); i++)
+		if (refusals[i].err == err)
+			vcs_nl_refuse(info->extack, NULL, err, refusals[i].text);
+	return err;
+}
+
+static int parse_node(const struct nlattr *nest, struct vcs_join_node *node,
+		      struct netlink_ext_ack *extack)
+{
+	struct nlattr *attrs[VCS_A_MAX + 1];
+	int err;
+
+	err = nla_parse_nested(attrs, VCS_A_MAX, nest, vcs_node_policy, extack);
+	if (!err)
+		err = vcs_nl_need(attrs, extack, VCS_A_NODEID);
+	if (!err)
+		err = vcs_nl_need(attrs, extack, VCS_A_ADDRESS);
+	if (err)
+		return err;
+	node->nodeid = nla_get_u32(attrs[VCS_A_NODEID]);
+	node->votes = attrs[VCS_A_VOTES] ? nla_get_u32(attrs[VCS_A_VOTES]) : 1;
+	if (attrs[VCS_A_STANDING])
+		node->standing = nla_get_u32(attrs[VCS_A_STANDING]);
+	vcs_address_get(&node->addr, attrs[VCS_A_ADDRESS],
+			attrs[VCS_A_PORT] ? nla_get_u16(attrs[VCS_A_PORT]) : 0);
+	return 0;
+}
+
+int vcs_nl_nodes(struct genl_info *info, struct vcs_join_node *nodes, u32 max)
+{
+	const struct nlattr *attr;
+	int count = 0, rem, err;
+
+	nlmsg_for_each_attr(attr, info->nlhdr, GENL_HDRLEN, rem) {
+		if (nla_type(attr) != VCS_A_NODE)
+			continue;
+		if (count == max)
+			return vcs_nl_refuse(info->extack, NULL, -EINVAL,
+					     "NODE: there are more than 1024, or than 64 for a change");
+		err = nodes ? parse_node(attr, &nodes[count], info->extack) : 0;
+		if (err)
+			return err;
+		count++;
+	}
+	return count;
+}
+
+/* Held and locked, with a provider that runs and has a table; or an ERR_PTR with its text. */
+static struct vcs_cluster *lock_cluster(struct genl_info *info)
+{
+	struct vcs_cluster *cluster;
+	int err;
+
+	cluster = vcs_nl_cluster(genl_info_net(info), info->attrs, info->extack);
+	if (IS_ERR(cluster))
+		return cluster;
+	mutex_lock(&cluster->lock);
+	if (!cluster->provider_joined || cluster->upcalls_closed)
+		err = -ENOTCONN;
+	else if (!cluster->provider->ops->get_table)
+		err = -EOPNOTSUPP;
+	else
+		return cluster;
+	mutex_unlock(&cluster->lock);
+	vcs_cluster_put(cluster);
+	return ERR_PTR(refuse(info, err));
+}
+
+static void unlock_cluster(struct vcs_cluster *cluster)
+{
+	mutex_unlock(&cluster->lock);
+	vcs_cluster_put(cluster);
+}
+
+static bool put_node(struct sk_buff *skb, const struct vcs_join_node *node)
+{
+	u16 port = ntohs(((const struct sockaddr_in *)&node->addr)->sin_port);
+	struct nlattr *nest = nla_nest_start(skb, VCS_A_NODE);
+
+	if (!nest || nla_put_u32(skb, VCS_A_NODEID, node->nodeid) ||
+	    vcs_address_put(skb, VCS_A_ADDRESS, &node->addr) ||
+	    (port && nla_put_u16(skb, VCS_A_PORT, port)) ||
+	    nla_put_u32(skb, VCS_A_VOTES, node->votes) ||
+	    nla_put_u32(skb, VCS_A_STANDING, node->standing) ||
+	    (node->has_stored && nla_put_flag(skb, VCS_A_HAS_STORED)))
+		return false;
+	nla_nest_end(skb, nest);
+	return true;
+}
+
+static bool put_table(struct sk_buff *skb, const struct vcs_table *table)
+{
+	u64 stored = table->own.stored;
+	u32 i;
+
+	if (nla_put_u64_64bit(skb, VCS_A_TABLE, table->number, VCS_A_PAD) ||
+	    (stored && nla_put_u64_64bit(skb, VCS_A_STORED, stored - 1, VCS_A_PAD)) ||
+	    nla_put_u32(skb, VCS_A_LOCAL_NODE, table->own.nodeid) ||
+	    (table->two_node && nla_put_flag(skb, VCS_A_TWO_NODE)) ||
+	    nla_put_u32(skb, VCS_A_NR_KEYS, table->nr_keys) ||
+	    (table->own.has_key && nla_put(skb, VCS_A_KEY, VCS_KEY_LEN, table->own.key)) ||
+	    nla_put(skb, VCS_A_NOTES, table->notes_len, table->notes) ||
+	    (table->own.image_len &&
+	     nla_put(skb, VCS_A_IMAGE, table->own.image_len, table->own.image)))
+		return false;
+	for (i = 0; i < table->nr_nodes; i++)
+		if (!put_node(skb, &table->nodes[i]))
+			return false;
+	return true;
+}
+
+static int reply(struct genl_info *info, const struct vcs_table *table)
+{
+	struct sk_buff *skb = genlmsg_new(REPLY_SIZE, GFP_KERNEL);
+	void *hdr;
+
+	if (!skb)
+		return -ENOMEM;
+	hdr = genlmsg_put_reply(skb, info, &vcs_genl_family, 0, VCS_CMD_GET_TABLE);
+	if (!hdr || !put_table(skb, table)) {
+		nlmsg_free(skb);
+		return -EMSGSIZE;
+	}
+	genlmsg_end(skb, hdr);
+	return genlmsg_reply(skb, info);
+}
+
+static int get_table(struct genl_info *info, struct vcs_table *table)
+{
+	struct vcs_cluster *cluster = lock_cluster(info);
+
+	if (IS_ERR(cluster))
+		return PTR_ERR(cluster);
+	cluster->provider->ops->get_table(cluster, table);
+	unlock_cluster(cluster);
+	return reply(info, table);
+}
+
+static int parse_table(struct genl_info *info, struct vcs_table *table)
+{
+	struct nlattr **attrs = info->attrs;
+	int ret;
+
+	ret = vcs_nl_need(attrs, info->extack, VCS_A_TABLE) ?:
+	      vcs_nl_need(attrs, info->extack, VCS_A_NR_KEYS) ?:
+	      vcs_nl_nodes(info, table->nodes, ARRAY_SIZE(table->nodes));
+	if (ret < 0)
+		return ret;
+	table->nr_nodes = ret;
+	table->number = nla_get_u64(attrs[VCS_A_TABLE]);
+	table->two_node = nla_get_flag(attrs[VCS_A_TWO_NODE]);
+	table->nr_keys = nla_get_u32(attrs[VCS_A_NR_KEYS]);
+	if (attrs[VCS_A_NOTES])
+		table->notes_len = nla_memcpy(table->notes, attrs[VCS_A_NOTES],
+					      sizeof(table->notes));
+	return 0;
+}
+
+/* T3: a node that is gone is not fenced at the next formation. */
+static bool forgets_fence_locked(struct vcs_cluster *cluster, const struct vcs_table *table)
+{
+	const struct vcs_join_node *node;
+
+	for (node = table->nodes; node < table->nodes + table->nr_nodes; node++)
+		if (node->standing == VCS_STANDING_GONE &&
+		    vcs_fence_pending_locked(cluster, node->nodeid))
+			return true;
+	return false;
+}
+
+static int set_table(struct genl_info *info, struct vcs_table *table)
+{
+	bool force = nla_get_flag(info->attrs[VCS_A_FORCE]);
+	struct vcs_cluster *cluster;
+	int err;
+
+	err = parse_table(info, table);
+	if (err)
+		return err;
+	cluster = lock_cluster(info);
+	if (IS_ERR(cluster))
+		return PTR_ERR(cluster);
+	if (!force && forgets_fence_locked(cluster, table))
+		err = -EAGAIN;
+	else
+		err = cluster->provider->ops->set_table(cluster, table, force);
+	if (force && !err)
+		vcs_log(cluster, VCS_LOG_QUORUM, 0, 0,
+			"an administrator of this node states that the nodes which it removes are off");
+	unlock_cluster(cluster);
+	return refuse(info, err);
+}
+
+/* A table is too large for the stack, and has secrets. */
+static int with_table(struct genl_info *info, int (*fn)(struct genl_info *, struct vcs_table *))
+{
+	struct vcs_table *table = kvzalloc(sizeof(*table), GFP_KERNEL);
+	int err;
+
+	if (!table)
+		return -ENOMEM;
+	err = fn(info, table);
+	kvfree_sensitive(table, sizeof(*table));
+	return err;
+}
+
+int vcs_nl_get_table(struct sk_buff *skb, struct genl_info *info)
+{
+	return with_table(info, get_table);
+}
+
+int vcs_nl_set_table(struct sk_buff *skb, struct genl_info *info)
+{
+	return with_table(info, set_table);
+}
+
+int vcs_nl_table_stored(struct sk_buff *skb, struct genl_info *info)
+{
+	struct vcs_cluster *cluster;
+	int err;
+
+	err = vcs_nl_need(info->attrs, info->extack, VCS_A_TABLE);
+	if (err)
+		return err;
+	cluster = lock_cluster(info);
+	if (IS_ERR(cluster))
+		return PTR_ERR(cluster);
+	err = cluster->provider->ops->table_stored(cluster, nla_get_u64(info->attrs[VCS_A_TABLE]));
+	unlock_cluster(cluster);
+	return refuse(info, err);
+}
