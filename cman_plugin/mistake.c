@@ -37,8 +37,8 @@ static const struct {
 		.anybody = true,
 	},
 	[CMAN_MISTAKE_PEERS] = {
-		"is not in the table of nodes here: write the same table on every node",
-		"does not have this node in its table of nodes: write the same table on every node",
+		"is not in the table of nodes here: if that lasts, copy /etc/vcs from a member",
+		"does not have this node in its table of nodes: if that lasts, copy /etc/vcs from a member",
 	},
 	[CMAN_MISTAKE_SHARED] = {
 		"has the id of another machine that runs: give each machine its own",

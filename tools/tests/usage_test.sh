@@ -36,7 +36,7 @@ expect 1 '' bash -c './vcsctl -j status 2>&1 | grep usage:'
 expect 0 'Make this node a member' ./vcsctl join -h
 expect 0 'peers=1@192.0.2.1' ./vcsctl join -h
 for command in create check up down providers join leave status nodes listeners locks fence \
-	confirm monitor log report metrics; do
+	confirm monitor log report metrics add remove set key; do
 	expect 0 "usage: vcsctl $command" ./vcsctl $command -h
 	expect 2 "usage: vcsctl $command" ./vcsctl $command --frob
 done

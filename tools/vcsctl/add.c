@@ -30,18 +30,21 @@ static int choose_nodeid(struct change *change, struct adding *adding)
 		if (node->standing == VCS_STANDING_GONE || (!has_address && !has_name))
 			continue;
 		if (node->standing != VCS_STANDING_IN)
-			return vcsctl_fail(VCSCTL_ERROR, "%s is being removed: finish that, by vcsctl remove %s %u",
+			return vcsctl_fail(VCSCTL_ERROR,
+					   "%s is being removed: finish that, by vcsctl remove %s %u",
 					   change_name(change, node->nodeid), change->conf.cluster,
 					   node->nodeid);
 		if (!has_address || (!has_name && *adding->host.name))
-			return vcsctl_fail(VCSCTL_USAGE, "%s is a node already, at %s; vcsctl set changes it",
+			return vcsctl_fail(VCSCTL_USAGE,
+					   "%s is a node already, at %s; vcsctl set changes it",
 					   change_name(change, node->nodeid), address);
 		adding->nodeid = node->nodeid;
 		return VCSCTL_OK;
 	}
 	if (change->table.nr < AGREED_NODES_MAX && adding->nodeid)
 		return VCSCTL_OK;
-	return vcsctl_fail(VCSCTL_ERROR, "%s has had %d nodes, or has no number left: see hosts.rst",
+	return vcsctl_fail(VCSCTL_ERROR,
+			   "%s has had %d nodes, or has no number left: see hosts.rst",
 			   change->conf.cluster, AGREED_NODES_MAX);
 }
 
@@ -104,7 +107,8 @@ static void print_next(struct change *change, const struct adding *adding)
 		   adding->nodeid, cluster, change->table.two_node ? 1 : votes / 2 + 1, votes);
 	change_say_absent(change, adding->nodeid);
 	if (adding->fence && change->conf.no_key)
-		change_say(change, "Without a key fence.conf does not travel: copy it to each node.\n");
+		change_say(change,
+			   "Without a key fence.conf does not travel: copy it to each node.\n");
 	if (change_is_member(change, adding->nodeid))
 		return;
 	change_say(change,
@@ -113,7 +117,8 @@ static void print_next(struct change *change, const struct adding *adding)
 		   "  ssh %s systemctl enable --now vcs@%s vcs-dlmd@%s\n",
 		   bracket ? "[" : "", host, bracket ? "]" : "", host, cluster, cluster);
 	if (!agreed_node(&change->table, adding->nodeid)->votes)
-		change_say(change, "When it is a member, give it its vote:\n  vcsctl set %s %u votes=1\n",
+		change_say(change,
+			   "When it is a member, give it its vote:\n  vcsctl set %s %u votes=1\n",
 			   cluster, adding->nodeid);
 }
 
@@ -149,7 +154,8 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	argv[argc - 1] = NULL;
 	change_open(&change, ctl, argv);
 	if (argv[optind])
-		return change_close(&change, vcsctl_fail(VCSCTL_UNKNOWN, "there is no cluster \"%s\" in %s",
+		return change_close(&change, vcsctl_fail(VCSCTL_UNKNOWN,
+							 "there is no cluster \"%s\" in %s",
 							 argv[optind], CONF_DIR));
 	return change_close(&change, add(&change, &adding));
 }

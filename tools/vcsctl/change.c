@@ -33,11 +33,12 @@ static bool is_cluster(const char *word)
 
 void change_open(struct change *change, struct vcsctl *ctl, char **argv)
 {
+	const char *cluster = argv[optind] && is_cluster(argv[optind]) ? argv[optind++] : NULL;
 	int ret;
 
 	memset(change, 0, sizeof(*change));
 	change->ctl = ctl;
-	conf_locate(&change->conf, argv[optind] && is_cluster(argv[optind]) ? argv[optind++] : NULL);
+	conf_locate(&change->conf, cluster);
 	ret = conf_load(&change->conf) ?: look(change);
 	if (!ret && change->table.stored < 0)
 		ret = vcsctl_fail(VCSCTL_ERROR,
@@ -250,7 +251,8 @@ int change_make(struct change *change, change_edit edit, void *arg)
 			return vcsctl_fail(VCSCTL_TIMEOUT, "%s. Then type this command again",
 					   change->waits);
 		if (!said && now_ms() - start_ms > SAY_AFTER_MS) {
-			fprintf(stderr, "waiting, %d s at most: %s\n", CHANGE_WAIT_S, change->waits);
+			fprintf(stderr, "waiting, %d s at most: %s\n", CHANGE_WAIT_S,
+				change->waits);
 			said = true;
 		}
 		poll(NULL, 0, LOOK_MS);
@@ -261,20 +263,21 @@ int change_make(struct change *change, change_edit edit, void *arg)
 static void print_json(const struct change *change)
 {
 	const struct agreed *table = &change->table;
-	json_t *nodes = json_array(), *all;
+	json_t *nodes = json_array(), *one, *all;
 	char address[INET6_ADDRSTRLEN];
 	const struct agreed_node *node;
 
 	agreed_for_each(node, table) {
 		conf_address(node->family, &node->addr, address, sizeof(address));
-		json_array_append_new(nodes,
-				      json_pack("{sI ss sI ss sb}", "nodeid", (json_int_t)node->nodeid,
-						"address", address, "votes", (json_int_t)node->votes,
-						"standing", vcs_word(VCS_A_STANDING, node->standing),
-						"has_stored", node->has_stored));
+		one = json_pack("{sI ss si ss sb}", "nodeid", (json_int_t)node->nodeid,
+				"address", address, "votes", (int)node->votes,
+				"standing", vcs_word(VCS_A_STANDING, node->standing),
+				"has_stored", node->has_stored);
+		json_array_append_new(nodes, one);
 	}
 	all = json_pack("{sI sb si so}", "table", (json_int_t)table->number,
-			"two_node", table->two_node, "nr_keys", (int)table->nr_keys, "nodes", nodes);
+			"two_node", table->two_node, "nr_keys", (int)table->nr_keys, "nodes",
+			nodes);
 	vcsctl_print_json(all);
 	json_decref(all);
 }
@@ -285,7 +288,8 @@ void change_say_absent(const struct change *change, uint32_t but)
 
 	agreed_for_each(node, &change->table)
 		if (!node->has_stored && node->standing == VCS_STANDING_IN && node->nodeid != but)
-			change_say(change, "%s is not there; it gets the new table when it is back.\n",
+			change_say(change,
+				   "%s is not there; it gets the new table when it is back.\n",
 				   change_name(change, node->nodeid));
 }
 

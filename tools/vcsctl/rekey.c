@@ -10,7 +10,8 @@ static int draw(struct change *change, struct agreed *table, void *unused)
 	/* As a member it would get the new key. */
 	agreed_for_each(node, table)
 		if (node->standing == VCS_STANDING_REMOVED)
-			return vcsctl_fail(VCSCTL_ERROR, "%s is being removed: finish that, by vcsctl remove %s %u",
+			return vcsctl_fail(VCSCTL_ERROR,
+					   "%s is being removed: finish that, by vcsctl remove %s %u",
 					   change_name(change, node->nodeid), change->conf.cluster,
 					   node->nodeid);
 	table->nr_keys = 2;
@@ -50,7 +51,8 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 		force = true;
 	change_open(&change, ctl, argv);
 	if (optind < argc)
-		return change_close(&change, vcsctl_fail(VCSCTL_UNKNOWN, "there is no cluster \"%s\" in %s",
+		return change_close(&change, vcsctl_fail(VCSCTL_UNKNOWN,
+							 "there is no cluster \"%s\" in %s",
 							 argv[optind], CONF_DIR));
 	ret = change_make(&change, draw, NULL) ?: change_make(&change, drop_old, &force);
 	if (!ret)

@@ -24,7 +24,8 @@ static int take_votes(struct change *change, struct agreed *table, void *arg)
 	for (i = 0; i < removing->nr; i++) {
 		node = agreed_node(table, removing->nodeids[i]);
 		if (!node)
-			return vcsctl_fail(VCSCTL_ERROR, "%s has another table by now: type the command again",
+			return vcsctl_fail(VCSCTL_ERROR,
+					   "%s has another table by now: type the command again",
 					   change->conf.cluster);
 		if (node->standing == VCS_STANDING_IN)
 			node->standing = VCS_STANDING_REMOVED;
@@ -103,12 +104,13 @@ static void show(struct change *change, const struct removing *removing)
 	agreed_for_each(node, &change->table) {
 		if (!is_named(removing, node->nodeid)) {
 			if (node->standing == VCS_STANDING_IN)
-				fprintf(stderr, "  %-20s stays\n", change_name(change, node->nodeid));
+				fprintf(stderr, "  %-20s stays\n", change_name(change,
+									       node->nodeid));
 			continue;
 		}
 		address = vcsctl_find_running(change->conf.path, node->nodeid);
 		fprintf(stderr, "  %-20s %s\n", change_name(change, node->nodeid),
-			address ? "RUNS: it answers to ping. Switch it off first" : "is off for good");
+			address ? "RUNS: it answers to ping" : "is off for good");
 	}
 	fprintf(stderr,
 		"\nNobody will fence the others. If one of them runs, data is LOST OR CORRUPTED.\n"
@@ -139,15 +141,16 @@ static void print_next(const struct change *change, const struct removing *remov
 	change_say_absent(change, 0);
 	if (removing->off)
 		change_say(change,
-			   "Before one of them runs again, remove " CONF_DIR "/%s.* from its disk:\n"
-			   "together, and out of reach of this one, they could form a cluster.\n", cluster);
+			   "Remove " CONF_DIR "/%s.* from such a host before it runs again:\n"
+			   "out of reach of this node, they could form a cluster.\n", cluster);
 	else
 		change_say(change,
 			   "On such a host, take the filesystems out of /etc/fstab, and type:\n"
 			   "  systemctl disable --now vcs-dlmd@%s vcs@%s\n"
 			   "  rm " CONF_DIR "/%s.*\n", cluster, cluster, cluster);
 	if (change->table.two_node)
-		change_say(change, "Of the two that are left each can go on alone, once the other is fenced.\n");
+		change_say(change,
+			   "Of the two that are left each can go on alone, once the other is fenced.\n");
 }
 
 static int remove_nodes(struct change *change, struct removing *removing, bool yes)
@@ -155,7 +158,8 @@ static int remove_nodes(struct change *change, struct removing *removing, bool y
 	int ret = VCSCTL_OK;
 
 	if (is_named(removing, change->table.self))
-		return vcsctl_fail(VCSCTL_USAGE, "%s is this node: type the command on one that stays",
+		return vcsctl_fail(VCSCTL_USAGE,
+				   "%s is this node: type the command on one that stays",
 				   change_name(change, change->table.self));
 	if (removing->off && !yes)
 		ret = ask(change, removing);

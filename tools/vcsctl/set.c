@@ -33,7 +33,8 @@ static void parse(const struct vcsctl *ctl, struct setting *setting, const char 
 {
 	if (!strncmp(word, "votes=", strlen("votes="))) {
 		setting->has_votes = true;
-		setting->votes = vcsctl_number(ctl, "number of votes", strchr(word, '=') + 1, 0, 1000);
+		setting->votes = vcsctl_number(ctl, "number of votes", strchr(word, '=') + 1,
+					       0, 1000);
 	} else if (!strncmp(word, "address=", strlen("address="))) {
 		setting->address = strchr(word, '=') + 1;
 	} else if (!strcmp(word, "fence")) {
@@ -48,7 +49,8 @@ static int get_fence(const struct conf *conf, struct setting *setting)
 	int ret = fence_file_get(conf, setting->nodeid, &setting->fence);
 
 	if (!ret && conf->no_key)
-		return vcsctl_fail(VCSCTL_ERROR, "without a key fence.conf does not travel: copy it to each node");
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "without a key fence.conf does not travel: copy it to each node");
 	if (!ret && !setting->fence)
 		return vcsctl_fail(VCSCTL_USAGE, "%s has no section for a node", conf->fence_path);
 	return ret;
@@ -66,7 +68,8 @@ static void print_next(struct change *change, const struct setting *setting)
 	if (setting->address)
 		change_say(change, "%s is at %s from its next join on.\n", name, setting->address);
 	if (setting->address && change_is_member(change, setting->nodeid))
-		change_say(change, "There: unmount, stop vcs@%s, change the address, and start again.\n",
+		change_say(change,
+			   "There: unmount, stop vcs@%s, change the address, and start again.\n",
 			   change->conf.cluster);
 	change_say_absent(change, 0);
 }

@@ -71,7 +71,8 @@ static void leave_removed(struct vcsctl *ctl, const char *cluster)
 	static bool said;
 
 	if (!said)
-		fprintf(stderr, "%s: this node was removed; it leaves when nothing uses the cluster\n",
+		fprintf(stderr,
+			"%s: this node was removed; it leaves when nothing uses the cluster\n",
 			cluster);
 	said = true;
 	tell_status("removed", "unmount, and this node leaves");

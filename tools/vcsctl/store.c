@@ -35,7 +35,8 @@ int store_put_image(struct vcsctl *ctl, const struct conf *conf, bool stays)
 		ret = vcsctl_fail(VCSCTL_USAGE, "%s: %s: copy it from another node",
 				  conf->table_path, image ? "this is no table" : strerror(errno));
 	else if (image && !stat(conf->table_path, &st) && st.st_mode & 077)
-		ret = vcsctl_fail(VCSCTL_USAGE, "%s is open to others: chmod 600, and is the key still secret?",
+		ret = vcsctl_fail(VCSCTL_USAGE,
+				  "%s is open to others: chmod 600, and is the key still secret?",
 				  conf->table_path);
 	else if (image || stays)
 		vcs_client_put_data(ctl->client, VCS_A_IMAGE, image ?: "", len);
@@ -188,7 +189,7 @@ int store_files(struct conf *conf, struct agreed *table)
 	return table->number % 2 || is_removed(table) ? 0 : store_conf(conf, table);
 }
 
-static enum store_result store(struct vcsctl *ctl, struct conf *conf, struct agreed *table)
+static enum store_result keep_and_tell(struct vcsctl *ctl, struct conf *conf, struct agreed *table)
 {
 	static char said[sizeof(error)];
 
@@ -217,7 +218,7 @@ enum store_result store_follow(struct vcsctl *ctl, struct conf *conf)
 
 	if (!agreed_get(ctl, conf->cluster, &table) && (table.image_len || !table.number)) {
 		if (!once || table.stored < (int64_t)table.number)
-			result = store(ctl, conf, &table);
+			result = keep_and_tell(ctl, conf, &table);
 		once |= result == STORE_DONE;
 		if (result == STORE_DONE && is_removed(&table))
 			member = vcsctl_member(ctl, conf->cluster, table.self);

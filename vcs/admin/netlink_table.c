@@ -28,7 +28,7 @@ static const struct {
 	{ -E2BIG, "the table is too large: start the nodes that are off, and ask again" },
 	{ -EAFNOSUPPORT, "ADDRESS: give a unicast one, of the family that the other nodes have" },
 	{ -ENOKEY, "CLUSTER: it has no key, for it was joined with auth=none" },
-	{ -EPROTONOSUPPORT, "a member stores no tables: each needs this release, and vcs@.service" },
+	{ -EPROTONOSUPPORT, "a member stores no tables: each needs this release and its unit" },
 	{ -ENOLINK, "too few of the nodes that would be needed are there: start them first" },
 	{ -EISCONN, "there is a quorum, so nothing has to be forced" },
 	{ -EADDRINUSE, "a machine that should be off is heard: switch it off" },
