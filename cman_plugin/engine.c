@@ -317,7 +317,8 @@ static enum cman_drop receive_locked(struct cman_engine *engine,
 	};
 
 	/* The table may have changed since the sender was looked up. */
-	if (!engine->running || (!outside && remote->nodeid != packet->outer.nodeid))
+	if (!engine->running ||
+	    (!packet->foreign && packet->index != index_of(engine, packet->outer.nodeid)))
 		return CMAN_DROP_STATE;
 	if (type == CMAN_LINK_ASK || type == CMAN_LINK_ANSWER)
 		return cman_contact_link_locked(engine, packet);
@@ -421,13 +422,13 @@ static bool is_other(const struct cman_engine *engine,
 	       packet->outer.incarnation != engine->incarnation;
 }
 
-static u32 index_of(struct cman_engine *engine, u32 nodeid)
+/* Without the lock, for which strangers must not contend: receive_locked() looks again. */
+static u32 index_of(const struct cman_engine *engine, u32 nodeid)
 {
-	u32 index;
+	u32 index = 0;
 
-	spin_lock(&engine->lock);
-	index = cman_index(&engine->sm->config.nodes, nodeid);
-	spin_unlock(&engine->lock);
+	while (index < CMAN_NOBODY && READ_ONCE(engine->remotes[index].nodeid) != nodeid)
+		index++;
 	return index;
 }
 

@@ -71,7 +71,7 @@ static const char *fill_config(struct cman_config *config, const struct cman_joi
 	config->wait_for_all = join->wait_for_all;
 	config->reboot_fences = join->reboot_fences;
 	if (join->image_len && !cman_table_read(&config->nodes, join->image, join->image_len))
-		return "the stored table of nodes is damaged: copy NAME.table from another node";
+		return "the stored table of nodes is damaged: copy /etc/vcs from another node";
 	return cman_config_check(config);
 }
 

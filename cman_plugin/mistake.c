@@ -49,17 +49,16 @@ static const struct {
 	},
 };
 
-/* Whose address it is, by the table; 0: nobody's. */
-static u32 find_peer(struct cman_engine *engine, const union cman_addr *addr)
+/* Whose address it is, by the table; 0: nobody's. It decides nothing, and takes no lock. */
+static u32 find_peer(const struct cman_engine *engine, const union cman_addr *addr)
 {
-	u32 nodeid = 0, i;
+	u32 i = CMAN_NODES_MAX;
 
-	spin_lock(&engine->lock);
-	cman_for_each(i, engine->sm->all)
-		if (!memcmp(&engine->remotes[i].home, addr, sizeof(*addr)))
-			nodeid = engine->remotes[i].nodeid;
-	spin_unlock(&engine->lock);
-	return nodeid;
+	/* A new node may have the address of one that is gone. */
+	while (i--)
+		if (!data_race(memcmp(&engine->remotes[i].home, addr, sizeof(*addr))))
+			return READ_ONCE(engine->remotes[i].nodeid);
+	return 0;
 }
 
 static bool is_same(const struct cman_mistaken *a, const struct cman_mistaken *b)

@@ -1,9 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * See table.h. The kernel writes no file: user space asks for the image of each table, stores it,
- * and says so. An image is the table as messages have it, and its digest.
+ * See table.h. The kernel writes no file. So a table gets on a disk this way:
+ *
+ *	CMAN_ACT_TABLE marks it as due
+ *	the view or log line that comes with it wakes "vcsctl up --stay"
+ *	that asks for the image, stores it, and says so: CMAN_EV_STORED
+ *	heartbeats tell the coordinator, which takes the next step
+ *
+ * An image is the version of the protocol, the table as messages have it, and a checksum.
  */
 #include <linux/random.h>
+#include <linux/siphash.h>
 
 #include "core/change.h"
 #include "core/members.h"
@@ -18,7 +25,7 @@ static void forget(struct cman_remote *remote, u32 nodeid)
 {
 	u32 i;
 
-	remote->nodeid = nodeid;
+	WRITE_ONCE(remote->nodeid, nodeid);
 	memset(&remote->replay, 0, sizeof(remote->replay));
 	for (i = 0; i < CMAN_SENDERS; i++)
 		memset(&remote->places[i].addr, 0, sizeof(remote->places[i].addr));
@@ -57,12 +64,20 @@ void cman_table_due_locked(struct cman_engine *engine)
 	engine->due_number = engine->sm->config.nodes.number;
 }
 
+static u64 checksum(const u8 *data, size_t len)
+{
+	static const siphash_key_t no_secret;
+
+	return siphash(data, len, &no_secret);
+}
+
 static u32 write_image(const struct cman_nodes *nodes, u8 *image)
 {
 	struct cman_put w = { .p = image, .max = VCS_IMAGE_MAX };
 
+	cman_put_u8(&w, CMAN_VERSION);
 	cman_nodes_put(&w, nodes);
-	cman_put_u64(&w, cman_nodes_digest(nodes, nodes->origin));
+	cman_put_u64(&w, checksum(image, w.len));
 	return w.bad ? 0 : w.len;
 }
 
@@ -70,8 +85,8 @@ bool cman_table_read(struct cman_nodes *nodes, const u8 *image, size_t len)
 {
 	struct cman_get r = { .p = image, .len = len };
 
-	return cman_nodes_get(&r, nodes) &&
-	       cman_get_u64(&r) == cman_nodes_digest(nodes, nodes->origin) && !r.len;
+	return cman_get_u8(&r) == CMAN_VERSION && cman_nodes_get(&r, nodes) &&
+	       r.len == sizeof(u64) && cman_get_u64(&r) == checksum(image, len - sizeof(u64));
 }
 
 static void get_nodes_locked(const struct cman_sm *sm, struct vcs_table *table)

@@ -177,7 +177,7 @@ static int force(struct cman_sm *sm, struct cman_nodes *next)
 	return 0;
 }
 
-/* Into each view that can follow. A joint table may take a byte more for each node. */
+/* Does it fit into the largest view? As a joint table it may take a byte more for each node. */
 static bool fits(struct cman_sm *sm, const struct cman_nodes *nodes)
 {
 	struct cman_put w = {

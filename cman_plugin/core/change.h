@@ -12,7 +12,7 @@
  * only when the one before it is on the disks of a majority. A node without history takes each
  * newer table that it hears of, and joins or forms a cluster only with nodes that have the same.
  *
- * No table is taken here: the caller does that with the one that it gets back.
+ * These functions never install a table. They return it, and sm.c installs it.
  */
 #ifndef _CMAN_CHANGE_H
 #define _CMAN_CHANGE_H
@@ -31,7 +31,7 @@ enum cman_drop cman_change_offered(struct cman_sm *sm, const struct cman_msg *ms
 const struct cman_nodes *cman_change_next(struct cman_sm *sm);
 /* The members that have table @number on their disks, or a later one. */
 cman_set cman_change_stored(const struct cman_sm *sm, u64 number);
-/* Would nodes that could give this member its quorum back not have it, for its old table? */
+/* Has this member no quorum, while the nodes that could restore it have another table? */
 bool cman_change_is_outdated(const struct cman_sm *sm);
 
 #endif /* _CMAN_CHANGE_H */

@@ -42,15 +42,15 @@ struct cman_node {
 /**
  * struct cman_nodes - a table; all zero is an empty one
  * @number: counts the steps since table 0; a joint table has an odd one
- * @origin: the digest of table 0, which has 0 here. Tables of one origin can be compared
+ * @origin: the digest of the table 0 that this one descends from; 0 in table 0 itself
  * @two_node: two nodes, and one vote is enough after a fence. Table 0 has that as an option
  * @forced: a person made it without a majority
- * @nr_keys: 0: the key is that of the join; 2: the second is accepted, and is to follow
+ * @nr_keys: 0: the key of the join holds; 1: @keys[0]; 2: @keys[1] is accepted, too
  * @notes_len: of @notes
  * @nr: how many nodes there are, and were
  * @node: table 0 is sorted by nodeid; later nodes come at the end
  * @keys: of the cluster; the shell's business
- * @notes: what else user space wants on the disk of each node
+ * @notes: user space's messages to each node; it drops them when all have stored them
  */
 struct cman_nodes {
 	u64 number;
@@ -74,7 +74,7 @@ static inline bool cman_is_joint(const struct cman_nodes *nodes)
 bool cman_nodes_add(struct cman_nodes *nodes, u32 nodeid, u32 votes);
 /* NULL: the table is usable. Else what is wrong, as "option: why". */
 const char *cman_nodes_check(const struct cman_nodes *nodes);
-/* The module has another digest for table 0. @seed: what else nodes must agree on. */
+/* @seed: what else nodes must agree on. For table 0 the module keeps its earlier digest. */
 u64 cman_nodes_digest(const struct cman_nodes *nodes, u64 seed);
 /* Any table but table 0. False: the bytes are no usable table. */
 void cman_nodes_put(struct cman_put *w, const struct cman_nodes *nodes);

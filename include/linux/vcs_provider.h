@@ -15,7 +15,6 @@ struct seq_file;
 #define VCS_PROVIDER_API	1
 #define VCS_RECORD_MAX		1024
 #define VCS_MEMBERS_MAX		1024
-#define VCS_TABLE_NODES_MAX	64
 #define VCS_MACHINE_ID_LEN	16
 
 /**
@@ -42,7 +41,7 @@ struct vcs_join_node {
  * @nr_nodes: length of @nodes
  * @notes_len: length of @notes
  * @nodes: that there are, and were; each keeps its place
- * @notes: user space's; they travel with the table
+ * @notes: user space's messages to each node, which it drops once all have stored them
  * @own: from get_table() alone
  * @own.nodeid: of this node
  * @own.stored: one more than the number of the table on its disk; 0: it stores none

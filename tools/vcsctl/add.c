@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* vcsctl add: one host more, while the cluster runs. */
-#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include "change.h"
 #include "fence_file.h"
 #include "host.h"
@@ -11,7 +11,7 @@ struct adding {
 	struct host host;
 	uint32_t nodeid;
 	uint32_t votes;
-	char *fence;		/* its section of fence.conf; NULL: it needs none */
+	json_t *fence;		/* its part of fence.conf; NULL: it needs none */
 };
 
 /* The same command again finds its node. T4: no other number is used twice. */
@@ -41,11 +41,11 @@ static int choose_nodeid(struct change *change, struct adding *adding)
 		adding->nodeid = node->nodeid;
 		return VCSCTL_OK;
 	}
-	if (change->table.nr < AGREED_NODES_MAX && adding->nodeid)
+	if (change->table.nr < VCS_TABLE_NODES_MAX && adding->nodeid)
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
 			   "%s has had %d nodes, or has no number left: see hosts.rst",
-			   change->conf.cluster, AGREED_NODES_MAX);
+			   change->conf.cluster, VCS_TABLE_NODES_MAX);
 }
 
 static uint32_t count_votes(const struct agreed *table)
@@ -83,7 +83,7 @@ static int edit(struct change *change, struct agreed *table, void *arg)
 					  adding->nodeid);
 		return ret;
 	}
-	if (table->nr == AGREED_NODES_MAX)
+	if (table->nr == VCS_TABLE_NODES_MAX)
 		return vcsctl_fail(VCSCTL_ERROR, "somebody else has just added the last node");
 	node = &table->nodes[table->nr++];
 	node->nodeid = adding->nodeid;
@@ -101,6 +101,7 @@ static void print_next(struct change *change, const struct adding *adding)
 	const char *cluster = change->conf.cluster;
 	const char *host = *adding->host.name ? adding->host.name : adding->host.address;
 	uint32_t votes = count_votes(&change->table);
+	bool fences = !access(change->conf.fence_path, F_OK);
 	bool bracket = strchr(host, ':');
 
 	change_say(change, "%s is node %u of %s, which needs %u of %u votes now.\n", host,
@@ -113,8 +114,9 @@ static void print_next(struct change *change, const struct adding *adding)
 		return;
 	change_say(change,
 		   "Install the packages there. Then type, without vcs-dlmd if it has no GFS2:\n"
-		   "  scp -rp " CONF_DIR " %s%s%s:/etc/\n"
+		   "  scp -p " CONF_DIR "/%s.* %s%s%s%s%s:" CONF_DIR "/\n"
 		   "  ssh %s systemctl enable --now vcs@%s vcs-dlmd@%s\n",
+		   cluster, fences ? change->conf.fence_path : "", fences ? " " : "",
 		   bracket ? "[" : "", host, bracket ? "]" : "", host, cluster, cluster);
 	if (!agreed_node(&change->table, adding->nodeid)->votes)
 		change_say(change,
@@ -134,7 +136,7 @@ static int add(struct change *change, struct adding *adding)
 				     count_others(&change->table, adding->nodeid) + 1);
 	if (!ret)
 		print_next(change, adding);
-	free(adding->fence);
+	json_decref(adding->fence);
 	return ret;
 }
 

@@ -22,7 +22,7 @@ static void read_node(const struct vcs_message *message, void *arg)
 	struct agreed_node *node;
 	size_t len;
 
-	if (table->nr == AGREED_NODES_MAX)
+	if (table->nr == VCS_TABLE_NODES_MAX)
 		return;
 	node = &table->nodes[table->nr++];
 	node->nodeid = vcs_message_u32(message, VCS_A_NODEID);

@@ -4,17 +4,14 @@
  *
  * Its notes carry what the kernel has no use for, until every node has stored them:
  *
- *	{ "4": { "name": "node4", "fence": "option.ip = 192.0.2.104\n", "at": 1 } }
+ *	{ "4": { "name": "node4", "fence": { "node": "plug = 4\n" }, "at": 1 } }
  *
- * "fence" is the node's section of fence.conf, null if there is to be none. It is news
- * for a node whose disk has a table from before "at".
+ * fence_file.h explains "fence". A node applies that only if its stored table is older than "at".
  */
 #ifndef VCSCTL_AGREED_H
 #define VCSCTL_AGREED_H
 
 #include "conf.h"
-
-#define AGREED_NODES_MAX	64
 
 struct agreed_node {
 	uint32_t nodeid;
@@ -33,7 +30,7 @@ struct agreed {
 	uint32_t nr_keys;
 	bool two_node;
 	size_t nr;
-	struct agreed_node nodes[AGREED_NODES_MAX];
+	struct agreed_node nodes[VCS_TABLE_NODES_MAX];
 	json_t *notes;
 	bool has_key;
 	unsigned char key[VCS_KEY_LEN];

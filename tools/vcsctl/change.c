@@ -81,7 +81,7 @@ uint32_t change_find(struct change *change, const char *word)
 	}
 	exit(change_close(change,
 			  vcsctl_fail(VCSCTL_UNKNOWN,
-				      "%s has no node \"%s\": give a name, address or number from %s",
+				      "%s has no node \"%s\", or no longer: give a name, address or number from %s",
 				      change->conf.cluster, word, change->conf.path)));
 }
 
@@ -95,18 +95,13 @@ bool change_is_member(struct change *change, uint32_t nodeid)
 }
 
 void change_note_fence(const struct change *change, struct agreed *table, uint32_t nodeid,
-		       const char *body)
+		       json_t *part)
 {
-	json_t *note = body ? json_string(body) : json_null();
-
-	if (!note)
-		exit(vcsctl_fail(VCSCTL_USAGE, "%s is not in UTF-8", change->conf.fence_path));
-	/* It may have passwords, and packets are not secret. */
-	if (!change->conf.no_key && !json_equal(note, agreed_note(table, nodeid, "fence"))) {
-		agreed_note_set(table, nodeid, "fence", json_incref(note));
-		agreed_note_set(table, nodeid, "at", json_integer(table->number + 1));
-	}
-	json_decref(note);
+	/* It may hold passwords, so it travels only if there is a key. */
+	if (change->conf.no_key || json_equal(part, agreed_note(table, nodeid, "fence")))
+		return;
+	agreed_note_set(table, nodeid, "fence", json_incref(part));
+	agreed_note_set(table, nodeid, "at", json_integer(table->number + 1));
 }
 
 int change_address(struct change *change, struct agreed *table, struct agreed_node *node,

@@ -35,9 +35,9 @@ uint32_t change_find(struct change *change, const char *word);
 /* For people; four of them hold at a time. */
 const char *change_name(const struct change *change, uint32_t nodeid);
 bool change_is_member(struct change *change, uint32_t nodeid);
-/* Its section of fence.conf travels with @table; NULL: it is to have none. */
+/* Its part of fence.conf travels with @table: see fence_file.h. */
 void change_note_fence(const struct change *change, struct agreed *table, uint32_t nodeid,
-		       const char *body);
+		       json_t *part);
 /* @address: as host_parse() gave it. An exit code, and said why not. */
 int change_address(struct change *change, struct agreed *table, struct agreed_node *node,
 		   const char *address);

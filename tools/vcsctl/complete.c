@@ -18,37 +18,34 @@ static FILE *open_note(const struct conf *conf, const char *mode)
 	return fopen(path, mode);
 }
 
-static void print_table(FILE *file, const struct conf *conf)
+static const char *line_of(const struct conf_node *node)
 {
-	const struct conf_node *node;
+	static char line[INET6_ADDRSTRLEN + 16];
 	char address[INET6_ADDRSTRLEN];
 
-	for (node = conf->nodes; node < conf->nodes + conf->nr_nodes; node++)
-		fprintf(file, "%u %s\n", node->nodeid,
-			conf_address(node->family, &node->addr, address, sizeof(address)));
+	snprintf(line, sizeof(line), "\n%u %s\n", node->nodeid,
+		 conf_address(node->family, &node->addr, address, sizeof(address)));
+	return line;
 }
 
-/* @boot: when it was noted. False: the note is missing, or has another table. */
+/* @boot: when it was noted. False: the note is missing, or lacks a node of the table. */
 static bool read_note(const struct conf *conf, char *boot, size_t size)
 {
-	FILE *file = open_note(conf, "re"), *table;
-	char *wanted = NULL, *found = NULL;
-	size_t len, room = 0;
-	bool same;
+	FILE *file = open_note(conf, "re");
+	size_t room = 0, i;
+	char *text = NULL;
+	bool has_all;
 
 	if (!file)
 		return false;
-	table = open_memstream(&wanted, &len);
-	if (table) {
-		print_table(table, conf);
-		fclose(table);
-	}
-	same = fgets(boot, size, file) && getdelim(&found, &room, '\0', file) > 0 &&
-	       wanted && !strcmp(found, wanted);
+	has_all = getdelim(&text, &room, '\0', file) > 0;
+	for (i = 0; has_all && i < conf->nr_nodes; i++)
+		has_all = strstr(text, line_of(&conf->nodes[i]));
+	if (has_all)
+		snprintf(boot, size, "%.*s\n", (int)strcspn(text, "\n"), text);
 	fclose(file);
-	free(wanted);
-	free(found);
-	return same;
+	free(text);
+	return has_all;
 }
 
 static void read_boot(char *boot, size_t size)
@@ -74,6 +71,7 @@ void complete_note(const struct conf *conf, const json_t *cluster)
 	char boot[64];
 	FILE *file;
 	bool good;
+	size_t i;
 
 	if ((size_t)vcs_json_int(cluster, "nr_members") != conf->nr_nodes ||
 	    read_note(conf, boot, sizeof(boot)))
@@ -82,8 +80,8 @@ void complete_note(const struct conf *conf, const json_t *cluster)
 	mkdir(STATE_DIR, 0755);
 	file = open_note(conf, "we");
 	good = file && fputs(boot, file) >= 0;
-	if (good)
-		print_table(file, conf);
+	for (i = 0; good && i < conf->nr_nodes; i++)
+		fputs(line_of(&conf->nodes[i]) + 1, file);
 	if (file)
 		good &= !fclose(file);
 	if (!good)

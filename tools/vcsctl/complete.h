@@ -5,7 +5,7 @@
  * half are enough.
  *
  * /var/lib/vcs/NAME.complete has the boot, and the table, of which that is known. If it is missing,
- * or has another table, the cluster waits for every node. It decides on patience alone: whoever is
+ * or lacks a node, the cluster waits for every node. It decides on patience alone: whoever is
  * left out is fenced before anybody writes.
  */
 #ifndef VCSCTL_COMPLETE_H

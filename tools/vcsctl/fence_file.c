@@ -23,39 +23,62 @@ static const char *title_of(const struct conf *conf, const char *text, uint32_t 
 	return title;
 }
 
-/* How many sections for nodes it has; -1 with @error: vcs-fenced would refuse it. */
-static int parse(const struct conf *conf, char *text, char *error)
+/* NULL with @error: vcs-fenced would refuse it. */
+static struct config *parse(const struct conf *conf, char *text, char *error)
 {
 	FILE *file = fmemopen(text, strlen(text), "r");
 	struct config *config = file ? config_parse(file, conf->fence_path, error) : NULL;
-	int nr = config ? (int)config->nr_nodes : -1;
 
 	if (file)
 		fclose(file);
 	else
 		snprintf(error, CONFIG_ERROR_MAX, "out of memory");
-	config_free(config);
-	return nr;
+	return config;
 }
 
-int fence_file_get(const struct conf *conf, uint32_t nodeid, char **body)
+/* NULL: it is not in UTF-8. */
+static json_t *pack(const struct config *config, const char *text, const char *body)
 {
-	char *text = edit_read(conf->fence_path, NULL), error[CONFIG_ERROR_MAX];
-	int nr, ret = VCSCTL_OK;
+	json_t *part = json_pack("{ss}", "node", body);
+	char title[64], *lines;
+	size_t i;
 
-	*body = NULL;
+	for (i = 0; part && i < config->nr_devices; i++) {
+		snprintf(title, sizeof(title), "device %s", config->devices[i].name);
+		lines = strstr(body, config->devices[i].name) ? edit_body(text, title) : NULL;
+		if (lines && json_object_set_new(part, title, json_string(lines))) {
+			json_decref(part);
+			part = NULL;
+		}
+		free(lines);
+	}
+	return part;
+}
+
+int fence_file_get(const struct conf *conf, uint32_t nodeid, json_t **part)
+{
+	char *text = edit_read(conf->fence_path, NULL), *body, error[CONFIG_ERROR_MAX];
+	struct config *config;
+	int ret = VCSCTL_OK;
+
+	*part = NULL;
 	if (!text)
 		return errno == ENOENT ? VCSCTL_OK :
 		       vcsctl_fail(VCSCTL_ERROR, "%s: %s", conf->fence_path, strerror(errno));
-	nr = parse(conf, text, error);
-	if (nr > 0)
-		*body = edit_body(text, title_of(conf, text, nodeid));
-	if (nr < 0)
+	config = parse(conf, text, error);
+	body = edit_body(text, title_of(conf, text, nodeid));
+	if (config && body)
+		*part = pack(config, text, body);
+	if (!config)
 		ret = vcsctl_fail(VCSCTL_USAGE, "%s", error);
-	else if (nr && !*body)
+	else if (body && !*part)
+		ret = vcsctl_fail(VCSCTL_USAGE, "%s is not in UTF-8", conf->fence_path);
+	else if (!body && config->nr_nodes)
 		ret = vcsctl_fail(VCSCTL_USAGE,
 				  "how is that node fenced? Write a section [%s] into %s on this host, and the others get it",
 				  title_of(conf, text, nodeid), conf->fence_path);
+	config_free(config);
+	free(body);
 	free(text);
 	return ret;
 }
@@ -66,28 +89,58 @@ static int failed(const struct conf *conf, char *error)
 	return -1;
 }
 
-int fence_file_put(const struct conf *conf, uint32_t nodeid, const char *body,
+/* It has come from another machine, and must not begin another section. */
+static bool are_words(const char *body)
+{
+	return body && *body != '[' && !strstr(body, "\n[") &&
+	       (!*body || strchr(body, '\0')[-1] == '\n');
+}
+
+/* False: @text is as it was. */
+static bool unpack(char **text, const char *title, json_t *part)
+{
+	const char *body = json_string_value(json_object_get(part, "node")), *name;
+	char *old = edit_body(*text, title);
+	bool news = body ? are_words(body) && (!old || strcmp(old, body)) : !!old;
+	json_t *lines;
+
+	free(old);
+	if (news)
+		edit_section(text, title, body);
+	json_object_foreach(part, name, lines) {
+		if (strncmp(name, "device ", strlen("device ")) || strpbrk(name, "]\n") ||
+		    strlen(name) > 64 || !are_words(json_string_value(lines)))
+			continue;
+		old = edit_body(*text, name);
+		if (!old)
+			edit_section(text, name, json_string_value(lines));
+		news |= !old;
+		free(old);
+	}
+	return news;
+}
+
+int fence_file_put(const struct conf *conf, uint32_t nodeid, json_t *part,
 		   char error[INI_FILE_ERROR_MAX])
 {
-	char *text = edit_read(conf->fence_path, NULL), *old;
-	const char *title;
+	char *text = edit_read(conf->fence_path, NULL);
+	struct config *config = NULL;
 	int ret = 0;
 
 	/* This node fences nobody. */
 	if (!text)
 		return errno == ENOENT ? 0 : failed(conf, error);
-	title = title_of(conf, text, nodeid);
-	old = edit_body(text, title);
-	if (old && body ? strcmp(old, body) : old != body) {
-		edit_section(&text, title, body);
-		if (parse(conf, text, error) < 0)
+	if (unpack(&text, title_of(conf, text, nodeid), part)) {
+		config = parse(conf, text, error);
+		if (!config)
 			ret = -1;
 		else if (edit_write(conf->fence_path, text, strlen(text)))
 			ret = failed(conf, error);
 	}
+	/* Also where a person has written the section. */
 	if (!ret)
 		fence_file_signal(SIGHUP);
-	free(old);
+	config_free(config);
 	free(text);
 	return ret;
 }

@@ -1,17 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* A node's section of fence.conf, which travels to the other nodes with the table. */
+/*
+ * What fence.conf says about a node travels to the other nodes with the table, as JSON: the lines
+ * of its own section, and of the devices that these name. Without "node" its section goes.
+ *
+ *	{ "node": "pdu.plug = 4\n", "device pdu": "agent = /usr/sbin/fence_apc_snmp\n" }
+ */
 #ifndef VCSCTL_FENCE_FILE_H
 #define VCSCTL_FENCE_FILE_H
 
 #include "conf.h"
 
 /*
- * @body: its lines here, to be freed; NULL: the file has no section for any node, or is not there.
- * An exit code, and said what is wrong.
+ * @part: NULL if the file is not there, or has no section for any node. An exit code, and said
+ * what is wrong.
  */
-int fence_file_get(const struct conf *conf, uint32_t nodeid, char **body);
-/* @body NULL: the section goes. Has vcs-fenced read the file again. 0, or -1 with @error. */
-int fence_file_put(const struct conf *conf, uint32_t nodeid, const char *body,
+int fence_file_get(const struct conf *conf, uint32_t nodeid, json_t **part);
+/* A device that is there stays as it is. vcs-fenced reads the file again. 0, or -1 with @error. */
+int fence_file_put(const struct conf *conf, uint32_t nodeid, json_t *part,
 		   char error[INI_FILE_ERROR_MAX]);
 /* To each vcs-fenced; false: none runs. */
 bool fence_file_signal(int sig);

@@ -7,12 +7,14 @@
 #include "host.h"
 #include "vcsctl.h"
 
-static bool is_address(const char *text)
+/* An address has several spellings; @host gets the usual one. False: it is none. */
+static bool take_address(struct host *host, const char *text)
 {
+	int family = strchr(text, ':') ? AF_INET6 : AF_INET;
 	struct in6_addr addr;
 
-	return inet_pton(AF_INET, text, &addr) == 1 ||
-	       inet_pton(AF_INET6, text, &addr) == 1;
+	return inet_pton(family, text, &addr) == 1 &&
+	       inet_ntop(family, &addr, host->address, sizeof(host->address));
 }
 
 /* Whether other machines can reach it. */
@@ -59,16 +61,12 @@ int host_parse(const char *text, struct host *host)
 		return vcsctl_fail(VCSCTL_USAGE,
 				   "\"%s\" is no node: write HOST, ADDRESS or HOST=ADDRESS",
 				   text);
-	if (equals ? !is_address(equals + 1) : is_address(text)) {
-		if (equals)
-			return vcsctl_fail(VCSCTL_USAGE, "\"%s\": \"%s\" is no IP address",
-					   text, equals + 1);
-		snprintf(host->address, sizeof(host->address), "%s", text);
+	if (take_address(host, text))
 		return VCSCTL_OK;
-	}
 	snprintf(host->name, sizeof(host->name), "%.*s", (int)len, text);
 	if (!equals)
 		return look_up(host);
-	snprintf(host->address, sizeof(host->address), "%s", equals + 1);
-	return VCSCTL_OK;
+	if (take_address(host, equals + 1))
+		return VCSCTL_OK;
+	return vcsctl_fail(VCSCTL_USAGE, "\"%s\": \"%s\" is no IP address", text, equals + 1);
 }

@@ -60,8 +60,8 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 			   change.conf.cluster);
 	agreed_for_each(node, &change.table)
 		if (!ret && !node->has_stored && node->standing == VCS_STANDING_IN)
-			change_say(&change, "%s is not heard until it has %s from here.\n",
-				   change_name(&change, node->nodeid), change.conf.table_path);
+			change_say(&change, "%s is not heard until it has a copy of %s.\n",
+				   change_name(&change, node->nodeid), CONF_DIR);
 	return change_close(&change, ret);
 }
 

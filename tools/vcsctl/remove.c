@@ -10,8 +10,8 @@ enum { OPT_OFF = 256 };
 
 struct removing {
 	size_t nr;
-	uint32_t nodeids[AGREED_NODES_MAX];
-	bool to_confirm[AGREED_NODES_MAX];	/* the person has stated that it is off */
+	uint32_t nodeids[VCS_TABLE_NODES_MAX];
+	bool to_confirm[VCS_TABLE_NODES_MAX];	/* the person has stated that it is off */
 	bool off;
 };
 
@@ -63,6 +63,7 @@ static int forget(struct change *change, struct agreed *table, void *arg)
 {
 	struct removing *removing = arg;
 	uint32_t nodeid;
+	json_t *none;
 	size_t i;
 
 	if (removing->off && !is_quorate(change))
@@ -79,7 +80,9 @@ static int forget(struct change *change, struct agreed *table, void *arg)
 			removing->to_confirm[i] = false;
 		if (agreed_node(table, nodeid)->standing == VCS_STANDING_REMOVED) {
 			agreed_node(table, nodeid)->standing = VCS_STANDING_GONE;
-			change_note_fence(change, table, nodeid, NULL);
+			none = json_object();
+			change_note_fence(change, table, nodeid, none);
+			json_decref(none);
 		}
 	}
 	return VCSCTL_OK;
@@ -188,7 +191,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 
 	while ((c = vcsctl_getopt(ctl, argc, argv, "y", options)) != -1)
 		*(c == OPT_OFF ? &removing.off : &yes) = true;
-	if (optind == argc || argc - optind > AGREED_NODES_MAX)
+	if (optind == argc || argc - optind > VCS_TABLE_NODES_MAX)
 		vcsctl_usage(ctl, "say which nodes are to be removed");
 	change_open(&change, ctl, argv);
 	for (; optind < argc; optind++) {

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* vcsctl set: the votes, address or fence device of a node, while the cluster runs. */
-#include <stdlib.h>
 #include <string.h>
 #include "change.h"
 #include "fence_file.h"
@@ -11,7 +10,7 @@ struct setting {
 	uint32_t votes;
 	const char *address;	/* NULL: as it is */
 	bool has_fence;
-	char *fence;
+	json_t *fence;
 };
 
 static int edit(struct change *change, struct agreed *table, void *arg)
@@ -96,7 +95,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	ret = ret ?: change_make(&change, edit, &setting);
 	if (!ret)
 		print_next(&change, &setting);
-	free(setting.fence);
+	json_decref(setting.fence);
 	return change_close(&change, ret);
 }
 

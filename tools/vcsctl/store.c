@@ -32,7 +32,7 @@ int store_put_image(struct vcsctl *ctl, const struct conf *conf, bool stays)
 	struct stat st;
 
 	if (image ? !len || len > VCS_IMAGE_MAX : errno != ENOENT)
-		ret = vcsctl_fail(VCSCTL_USAGE, "%s: %s: copy it from another node",
+		ret = vcsctl_fail(VCSCTL_USAGE, "%s: %s: copy /etc/vcs from another node",
 				  conf->table_path, image ? "this is no table" : strerror(errno));
 	else if (image && !stat(conf->table_path, &st) && st.st_mode & 077)
 		ret = vcsctl_fail(VCSCTL_USAGE,
@@ -59,25 +59,18 @@ static int update(const char *path, const void *data, size_t len)
 	return !same && edit_write(path, data, len) ? failed(path) : 0;
 }
 
-static bool is_one_section(const char *body)
-{
-	return *body != '[' && !strstr(body, "\n[") && (!*body || strchr(body, '\0')[-1] == '\n');
-}
-
 /* Agents run as root: without a key, anybody could have sent the notes. */
 static int store_fences(const struct conf *conf, const struct agreed *table)
 {
 	const struct agreed_node *node;
-	const json_t *note;
-	const char *body;
+	json_t *part;
 
 	agreed_for_each(node, table) {
-		note = agreed_note(table, node->nodeid, "fence");
-		body = json_string_value(note);
-		if (!note || conf->no_key || (body && !is_one_section(body)) ||
+		part = agreed_note(table, node->nodeid, "fence");
+		if (!json_is_object(part) || conf->no_key ||
 		    json_integer_value(agreed_note(table, node->nodeid, "at")) <= table->stored)
 			continue;
-		if (fence_file_put(conf, node->nodeid, body, error))
+		if (fence_file_put(conf, node->nodeid, part, error))
 			return -1;
 	}
 	return 0;
@@ -89,7 +82,8 @@ static int store_key(const struct conf *conf, const struct agreed *table)
 	int i, ret;
 
 	for (i = 0; i < VCS_KEY_LEN; i++)
-		sprintf(text + 2 * i, "%02x\n", table->key[i]);
+		sprintf(text + 2 * i, "%02x", table->key[i]);
+	strcat(text, "\n");
 	ret = update(conf->key_path, text, strlen(text));
 	explicit_bzero(text, sizeof(text));
 	return ret;

@@ -45,6 +45,10 @@ definitions:
     value: 16
   -
     type: const
+    name: table-nodes-max
+    value: 64
+  -
+    type: const
     name: notes-max
     value: 2048
   -

@@ -68,7 +68,7 @@
  *	and a NODE for each that there is or was: NODEID, ADDRESS, PORT, VOTES,
  *	STANDING, and HAS_STORED for a member that has this table on its disk.
  *	IMAGE, if the table is to be stored: write these bytes to a disk, for root
- *	alone, and send TABLE_STORED. A LOG event tells of each new table.
+ *	alone, and send TABLE_STORED. Look after each event, and now and then.
  *	-EOPNOTSUPP the provider has none to show; -ENOTCONN it does not run.
  *
  * VCS_CMD_SET_TABLE (admin)
@@ -184,6 +184,7 @@
 #define VCS_TEXT_MAX		191
 #define VCS_KEY_LEN		32
 #define VCS_LIFETIME_LEN	16
+#define VCS_TABLE_NODES_MAX	64	/* in a table that can change */
 #define VCS_NOTES_MAX		2048	/* bytes, in a table of nodes */
 #define VCS_IMAGE_MAX		4096	/* bytes: a table, as it is stored */
 

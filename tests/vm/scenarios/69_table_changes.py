@@ -190,7 +190,7 @@ def one_is_left(hosts):
     assert 'votes=1' in hosts.type(1, 'add', 'two=10.78.0.2')
     hosts.copy(1, 2)
     hosts.start(2)
-    hosts.are(1, 6)
+    hosts.wait_members('alpha', [1, 6], on=[1, 2])
     hosts.type(1, 'set', 'two votes=1')
     assert 'two_node = 1' in hosts.file(2, 'alpha.conf')
     hosts.stop(2, 1)

@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* A table of nodes gets on the disk, and the files that people have written follow it. */
+#include <arpa/inet.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "../vcsctl/edit.h"
+#include "../vcsctl/fence_file.h"
+#include "../vcsctl/store.h"
+#include "test.h"
+
+#define CONF \
+	"[cluster]\ntwo_node = 1\nport = 77\n\n" \
+	"[node 1]\n# The old one.\naddress = 192.0.2.1\n\n" \
+	"[node 2]\nname = b\naddress=192.0.2.2"
+#define FENCE	"[default]\nagent = /bin/true\n\n[node 1]\nplug = 1\n\n[node 2]\nplug = 2\n"
+
+static char folder[32];
+static struct conf conf;
+static struct agreed table;
+
+/* No daemon of this machine is told anything. */
+int __wrap_kill(pid_t pid, int sig);
+
+int __wrap_kill(pid_t pid, int sig)
+{
+	(void)pid;
+	(void)sig;
+	return 0;
+}
+
+static void put(const char *path, const char *text)
+{
+	assert_int_equal(edit_write(path, text, strlen(text)), 0);
+}
+
+static bool has(const char *path, const char *part)
+{
+	char *text = edit_read(path, NULL);
+	bool found = text && strstr(text, part);
+
+	free(text);
+	return found;
+}
+
+static void add(uint32_t nodeid)
+{
+	struct agreed_node *node = &table.nodes[table.nr++];
+
+	*node = (struct agreed_node){ .nodeid = nodeid, .votes = 1, .family = AF_INET, .port = 77 };
+	node->addr.s6_addr32[0] = htonl(0xc0000200 + nodeid);
+}
+
+static void note(const char *json)
+{
+	json_decref(table.notes);
+	table.notes = json_loads(json, 0, NULL);
+	assert_non_null(table.notes);
+}
+
+/* Table 2 adds node 3; the disk has table 0. */
+static int begin(void **state)
+{
+	char path[64];
+
+	(void)state;
+	strcpy(folder, "/tmp/store_test.XXXXXX");
+	assert_non_null(mkdtemp(folder));
+	snprintf(path, sizeof(path), "%s/alpha.conf", folder);
+	conf_locate(&conf, path);
+	put(conf.path, CONF);
+	put(conf.fence_path, FENCE);
+	assert_int_equal(conf_load(&conf), 0);
+	table = (struct agreed){ .number = 2, .self = 1, .image = "image", .image_len = 5 };
+	add(1);
+	add(2);
+	add(3);
+	note("{\"3\": {\"name\": \"c\", \"fence\": {\"node\": \"plug = 3\\n\"}, \"at\": 1}}");
+	return 0;
+}
+
+static int end(void **state)
+{
+	char command[64];
+
+	(void)state;
+	agreed_free(&table);
+	conf_free(&conf);
+	snprintf(command, sizeof(command), "rm -r %s", folder);
+	return system(command);
+}
+
+static void files_follow(void **state)
+{
+	struct stat st;
+
+	(void)state;
+	table.nodes[0].votes = 2;
+	table.has_key = true;
+	memset(table.key, 0xab, sizeof(table.key));
+	assert_int_equal(store_files(&conf, &table), 0);
+	assert_true(has(conf.path, "\n[cluster]\nport = 77\n\n"
+			"[node 1]\n# The old one.\naddress = 192.0.2.1\nvotes = 2\n\n"
+			"[node 2]\nname = b\naddress = 192.0.2.2\n\n"
+			"[node 3]\nname = c\naddress = 192.0.2.3\n"));
+	assert_int_equal(conf.nr_nodes, 3);
+	assert_true(has(conf.fence_path, FENCE "\n[node 3]\nplug = 3\n"));
+	assert_true(has(conf.key_path, "abab\n"));
+	assert_int_equal(stat(conf.table_path, &st), 0);
+	assert_int_equal(st.st_mode & 0777, 0600);
+
+	table.number = 4;
+	table.nodes[1].standing = VCS_STANDING_GONE;
+	note("{\"2\": {\"fence\": {}, \"at\": 3}}");
+	assert_int_equal(store_files(&conf, &table), 0);
+	assert_true(has(conf.path, "votes = 2\n\n[node 3]"));
+	assert_true(has(conf.fence_path, "plug = 1\n\n[node 3]"));
+}
+
+static void old_note_undoes_no_edit(void **state)
+{
+	(void)state;
+	put(conf.fence_path, FENCE "[node 3]\nplug = 33\n");
+	table.stored = 1;
+	assert_int_equal(store_files(&conf, &table), 0);
+	assert_true(has(conf.fence_path, "plug = 33"));
+}
+
+/* After it the note would no longer be news. */
+static void table_waits_for_fence_conf(void **state)
+{
+	(void)state;
+	put(conf.fence_path, FENCE "nonsense\n");
+	assert_int_equal(store_files(&conf, &table), -1);
+	assert_non_null(strstr(store_error(), "fence.conf:"));
+	assert_int_equal(access(conf.table_path, F_OK), -1);
+	assert_false(has(conf.fence_path, "[node 3]"));
+}
+
+static void devices_travel(void **state)
+{
+	json_t *part;
+
+	(void)state;
+	put(conf.fence_path, FENCE "[device pdu]\nagent = /bin/false\n[device other]\n"
+	    "agent = /bin/false\n[node 3]\nlevel = pdu\npdu.plug = 3\n");
+	assert_int_equal(fence_file_get(&conf, 3, &part), 0);
+	agreed_note_set(&table, 3, "fence", part);
+	put(conf.fence_path, FENCE);
+	assert_int_equal(store_files(&conf, &table), 0);
+	assert_true(has(conf.fence_path, "pdu.plug = 3\n\n[device pdu]\nagent = /bin/false\n"));
+	assert_false(has(conf.fence_path, "other"));
+}
+
+static void other_cluster_keeps_its_node(void **state)
+{
+	char path[64];
+
+	(void)state;
+	snprintf(path, sizeof(path), "%s/beta.conf", folder);
+	put(path, CONF);
+	put(conf.fence_path, FENCE "[node 3]\nplug = 33\n");
+	assert_int_equal(store_files(&conf, &table), 0);
+	assert_true(has(conf.fence_path, "[node 3]\nplug = 33\n\n[node alpha/3]\nplug = 3\n"));
+}
+
+static void notes_are_not_trusted(void **state)
+{
+	(void)state;
+	conf.no_key = true;
+	assert_int_equal(store_files(&conf, &table), 0);
+	note("{\"1\": {\"name\": \"a\\n[node 9]\", \"at\": 1,"
+	     "\"fence\": {\"node\": \"plug = 1\\n[node 9]\\nplug = 9\\n\", \"daemon\": \"\"}}}");
+	assert_int_equal(store_files(&conf, &table), 0);
+	assert_false(has(conf.path, "node 9") || has(conf.fence_path, "node 9"));
+	assert_false(has(conf.fence_path, "node 3") || has(conf.fence_path, "daemon"));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(files_follow, begin, end),
+		cmocka_unit_test_setup_teardown(old_note_undoes_no_edit, begin, end),
+		cmocka_unit_test_setup_teardown(table_waits_for_fence_conf, begin, end),
+		cmocka_unit_test_setup_teardown(devices_travel, begin, end),
+		cmocka_unit_test_setup_teardown(other_cluster_keeps_its_node, begin, end),
+		cmocka_unit_test_setup_teardown(notes_are_not_trusted, begin, end),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
