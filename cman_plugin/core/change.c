@@ -6,7 +6,7 @@
 #include "heard.h"
 #include "mutant.h"
 
-/* A forced table is newer than any that the nodes which are off can have made alone. */
+/* Ahead of what the nodes that are off can have made by changes. Two forced tables can tie. */
 #define FORCED_STEPS	0x10000
 
 static bool is_majority_of(const struct cman_nodes *nodes, cman_set set)
@@ -148,8 +148,8 @@ static bool has_listened(const struct cman_sm *sm)
 }
 
 /*
- * The person states that the nodes which @next removes are off. All others must be heard, and
- * know what this node knows: then no running node has a decision that the rest could lose.
+ * The person states that only the nodes which stay in @next run. They must be heard, and know
+ * what this node knows: then no running node has a decision that the rest could lose.
  */
 static int force(struct cman_sm *sm, struct cman_nodes *next)
 {
@@ -160,7 +160,8 @@ static int force(struct cman_sm *sm, struct cman_nodes *next)
 		return -EISCONN;
 	if (!has_listened(sm))
 		return -EBUSY;
-	if (heard & cman_welcome(&sm->config.nodes) & ~stay)
+	if ((heard & cman_welcome(&sm->config.nodes) & ~stay) ||
+	    cman_heard_lately(sm, sm->detect.outsiders.stranger_ms))
 		return -EADDRINUSE;
 	if (stay & ~heard)
 		return -ENOLINK;

@@ -37,11 +37,10 @@ static u64 number(const struct sm_world *w, u32 n)
 	return w->nodes[n].sm->config.nodes.number;
 }
 
-/* Asks node @n to give the nodes in @set that standing. */
-static int ask(struct sm_world *w, u32 n, u64 set, enum cman_standing standing, bool force)
+/* The table of node @n, in which the nodes in @set have that standing. */
+static struct cman_nodes *edited(struct sm_world *w, u32 n, u64 set, enum cman_standing standing)
 {
 	struct cman_nodes *nodes = kunit_kzalloc(w->test, sizeof(*nodes), GFP_KERNEL);
-	struct cman_event event = { .type = CMAN_EV_CHANGE, .change = { nodes, force } };
 	u32 i;
 
 	KUNIT_ASSERT_NOT_NULL(w->test, nodes);
@@ -54,8 +53,34 @@ static int ask(struct sm_world *w, u32 n, u64 set, enum cman_standing standing, 
 		};
 		nodes->nr = max(nodes->nr, i + 1);
 	}
+	return nodes;
+}
+
+static int ask_for(struct sm_world *w, u32 n, const struct cman_nodes *nodes, bool force)
+{
+	struct cman_event event = { .type = CMAN_EV_CHANGE, .change = { nodes, force } };
+
 	sm_give(w, n, &event);
 	return w->actions.result;
+}
+
+static int ask(struct sm_world *w, u32 n, u64 set, enum cman_standing standing, bool force)
+{
+	return ask_for(w, n, edited(w, n, set, standing), force);
+}
+
+/* Node @n gets @msg from node @from. */
+static void tell(struct sm_world *w, u32 from, u32 n, const struct cman_msg *msg)
+{
+	struct cman_event event = { .type = CMAN_EV_PACKET };
+	u8 *buf = kunit_kzalloc(w->test, CMAN_MSG_MAX, GFP_KERNEL);
+
+	KUNIT_ASSERT_NOT_NULL(w->test, buf);
+	event.packet.nodeid = from + 1;
+	event.packet.incarnation = w->nodes[from].incarnation;
+	event.packet.data = buf;
+	event.packet.len = cman_msg_encode(msg, buf, CMAN_MSG_MAX);
+	sm_give(w, n, &event);
 }
 
 static void change(struct sm_world *w, u64 set, enum cman_standing standing)
@@ -115,7 +140,7 @@ static void shell_stores_none_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, number(w, 2), 0);
 }
 
-/* Node 4 was removed before, and may still write: the person has said nothing about it. */
+/* Node 4 was removed before, and is fenced all the same: the person has not named it. */
 static void only_named_are_off_test(struct kunit *test)
 {
 	struct sm_world *w = formed(test, 4);
@@ -148,14 +173,35 @@ static void wrong_word_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[1], CMAN_LOG_FORCED_IN_VAIN));
 }
 
+/* Node 4 was added while node 1 was cut off. */
+static void hears_stranger(struct kunit *test, enum cman_role role)
+{
+	struct sm_world *w = formed(test, 3);
+	struct cman_msg msg = { .type = CMAN_MSG_HELLO, .role = role, .number = 2 };
+
+	part(w, BIT(0));
+	beats(w, 2 * WHILE);
+	msg.options = w->nodes[0].sm->options;
+	tell(w, 3, 0, &msg);
+	KUNIT_EXPECT_EQ(test, ask(w, 0, BIT(1) | BIT(2), CMAN_REMOVED, true), -EADDRINUSE);
+	/* The person has switched it off. */
+	beats(w, WHILE);
+	KUNIT_EXPECT_EQ(test, ask(w, 0, BIT(1) | BIT(2), CMAN_REMOVED, true), 0);
+}
+
+static void stranger_runs_test(struct kunit *test)
+{
+	hears_stranger(test, CMAN_ROLE_SEEKING);
+	hears_stranger(test, CMAN_ROLE_MEMBER);
+}
+
 /* A decision of the nodes that are off is still under way. */
 static void late_decision_test(struct kunit *test)
 {
 	struct sm_world *w = formed(test, 5);
-	struct cman_event event = { .type = CMAN_EV_PACKET };
 	struct cman_record record = { .nodeid = 3, .seq = 1, .data = (const u8 *)"x", .len = 1 };
 	struct cman_sm *sm = w->nodes[1].sm;
-	u8 value[32], buf[96];
+	u8 value[32];
 	struct cman_msg msg = {
 		.type = CMAN_MSG_DECIDE,
 		.lifetime = sm->state.lifetime,
@@ -169,11 +215,7 @@ static void late_decision_test(struct kunit *test)
 	part(w, 3);
 	beats(w, 2 * WHILE);
 	KUNIT_ASSERT_EQ(test, ask(w, 1, 0x1c, CMAN_REMOVED, true), 0);
-	event.packet.nodeid = 3;
-	event.packet.incarnation = w->nodes[2].incarnation;
-	event.packet.data = buf;
-	event.packet.len = cman_msg_encode(&msg, buf, sizeof(buf));
-	sm_give(w, 1, &event);
+	tell(w, 2, 1, &msg);
 	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_STALE);
 	beats(w, WHILE);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
@@ -244,6 +286,7 @@ static struct kunit_case cman_table_cases[] = {
 	KUNIT_CASE(shell_stores_none_test),
 	KUNIT_CASE(only_named_are_off_test),
 	KUNIT_CASE(wrong_word_test),
+	KUNIT_CASE(stranger_runs_test),
 	KUNIT_CASE(late_decision_test),
 	KUNIT_CASE(forced_twice_test),
 	KUNIT_CASE(outage_test),
