@@ -246,6 +246,7 @@ struct sim_cover {
 	u64 ports;		/* all links were gone, and came back one by one */
 	u64 changes;		/* of the table */
 	u64 forced;
+	u64 forced_old;
 	u64 adopted;		/* a node without history took a newer table */
 	u64 formed_joint;
 	u64 outdated;		/* a member gave up for its old table */
@@ -267,7 +268,9 @@ struct sim {
 	bool tables;		/* the table changes; @config.nodes has all machines */
 	struct cman_nodes newest;	/* on any disk */
 	u64 stored_most;	/* one more than the number of the last table on most disks */
-	u64 away_ms;		/* since when most machines are gone for good */
+	u64 away_ms;		/* most machines are gone; when that was, or the last forcing */
+	u64 forced;		/* the number of a forced table that is on no disk yet */
+	bool wipes;		/* a machine that is gone has a table that the forcing node lacked */
 	struct cman_config config;
 	struct sim_heap heap;
 	struct sim_machine machines[SIM_NODES];

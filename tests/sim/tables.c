@@ -12,6 +12,7 @@
 #define MANY		15
 #define STARTS		100
 #define CALM_EVERY	500
+#define LANDS_MS	3000	/* what is queued for a disk has landed by then */
 
 static bool is_calm(const struct sim *sim)
 {
@@ -112,8 +113,30 @@ static void note_newest(struct sim *sim, const struct sim_inc *inc)
 			table->node[i].standing, table->node[i].votes);
 }
 
+/* The forced table is on a disk. A table that it does not come from must never run again. */
+static void end_forcing(struct sim *sim)
+{
+	u32 i;
+
+	for (i = 0; i < sim->n && sim->wipes; i++) {
+		struct sim_machine *machine = &sim->machines[i];
+
+		if (!machine->is_away)
+			continue;
+		memset(&machine->disk, 0, sizeof(machine->disk));
+		machine->is_away = false;
+		sim_boot(sim, i);
+	}
+	sim->newest.number = 0;
+	sim->stored_most = 0;
+	sim->away_ms = 0;
+	sim->forced = 0;
+}
+
 void sim_tables_store(struct sim *sim, struct sim_inc *inc)
 {
+	if (sim->forced && inc->table.forced && inc->table.number >= sim->forced)
+		end_forcing(sim);
 	sim->machines[inc->node].disk = inc->table;
 	sim_check_disks(sim);
 	note_newest(sim, inc);
@@ -198,7 +221,7 @@ static void set_up(struct sim *sim)
 {
 	u32 i;
 
-	if (cman_is_joint(&sim->newest))
+	if (cman_is_joint(&sim->newest) || sim->away_ms)
 		return;
 	cman_for_each(i, sim_tables_welcome(sim)) {
 		if (sim->machines[i].disk.nr)
@@ -209,47 +232,74 @@ static void set_up(struct sim *sim)
 	}
 }
 
-/* Most machines burn. */
-static void lose_most(struct sim *sim)
+/* The machines that have a table, and may be switched on. */
+static u64 in_service(const struct sim *sim)
 {
-	u64 stay = sim_tables_welcome(sim) & sim_random(sim);
+	u64 machines = 0;
 	u32 i;
 
-	if (!stay || sim_is_majority(sim, &sim->newest, stay) || sim->newest.two_node ||
-	    cman_is_joint(&sim->newest))
+	for (i = 0; i < sim->n; i++)
+		if (sim->machines[i].disk.nr && !sim->machines[i].is_away)
+			machines |= BIT_ULL(i);
+	return machines;
+}
+
+/* Most machines burn. Those that are left may have old tables, or were removed long ago. */
+static void lose_most(struct sim *sim)
+{
+	u64 stay = in_service(sim) & sim_random(sim);
+	u32 i;
+
+	if (!stay || sim_is_majority(sim, &sim->newest, stay))
 		return;
-	cman_for_each(i, stay)
-		if (!sim->machines[i].disk.nr || sim->machines[i].disk.number != sim->newest.number)
-			return;
-	cman_for_each(i, sim_tables_welcome(sim) & ~stay) {
+	cman_for_each(i, in_service(sim) & ~stay) {
 		sim_crash(sim, i);
 		sim->machines[i].is_away = true;
 	}
 	sim->away_ms = sim->now;
+	sim->wipes = false;
 }
 
-/* The person has looked: those machines are off, and what they had queued has landed. */
-static void force(struct sim *sim, struct sim_inc *inc)
+/* False: the table of @inc lacks one of those machines, or it refuses. */
+static bool force(struct sim *sim, struct sim_inc *inc, u64 stay)
 {
 	struct cman_nodes table = inc->sm->config.nodes;
 	u32 i;
 
-	for (i = 0; i < table.nr; i++) {
+	if (stay & ~sim_machines(sim, &table, inc->sm->all))
+		return false;
+	cman_for_each(i, inc->sm->all) {
 		struct cman_node *node = &table.node[i];
 
-		if (cman_welcome(&inc->sm->config.nodes) & cman_bit(i))
+		if (stay & sim_machines(sim, &table, cman_bit(i)))
 			node->standing = CMAN_IN;
-		if (node->standing == CMAN_GONE)
-			continue;
-		if (sim->machines[sim_node(sim, node->nodeid)].is_away)
+		else if (node->standing == CMAN_IN)
 			node->standing = CMAN_REMOVED;
 		node->votes = node->standing == CMAN_IN;
 	}
-	if (ask(sim, inc, &table, true))
+	return !ask(sim, inc, &table, true);
+}
+
+/* The person has looked: no other machine runs, and what they had queued has landed. */
+static void save_rest(struct sim *sim, struct sim_inc *inc)
+{
+	u64 number = inc->sm->config.nodes.number;
+
+	if (!force(sim, inc, in_service(sim)))
 		return;
-	sim->cover.forced += !!sim->away_ms;
-	sim->cover.ties += !sim->away_ms;
-	sim->away_ms = 0;
+	sim->cover.forced++;
+	sim->cover.forced_old += number < sim->newest.number;
+	sim->wipes |= number < sim->newest.number;
+	sim->away_ms = sim->now;
+	if (!sim->forced || inc->table.number < sim->forced)
+		sim->forced = inc->table.number;
+}
+
+static void break_tie(struct sim *sim, struct sim_inc *inc)
+{
+	const struct cman_nodes *table = &inc->sm->config.nodes;
+
+	sim->cover.ties += force(sim, inc, sim_machines(sim, table, cman_welcome(table)));
 }
 
 /* A person calls all others off, on a node that cannot know better yet. */
@@ -266,12 +316,13 @@ static void force_blindly(struct sim *sim, struct sim_inc *inc)
 		sim_fail(sim, "incarnation %u forces a table before it has listened", inc->id);
 }
 
-/* In the end they are repaired, and switched on as they are. */
+/* In the end they are repaired. Those that were not wiped must learn of the forced table. */
 static void repair(struct sim *sim)
 {
 	u32 i;
 
 	sim->away_ms = 0;
+	sim->forced = 0;
 	for (i = 0; i < sim->n; i++) {
 		sim->machines[i].is_away = false;
 		sim_boot(sim, i);
@@ -321,7 +372,7 @@ void sim_tables_admin(struct sim *sim)
 		late_comer(sim);
 		return;
 	}
-	if (sim->healed)
+	if (sim->healed && sim->now > sim->away_ms + LANDS_MS)
 		repair(sim);
 	if (!inc || !inc->up || inc->paused_until > sim->now)
 		return;
@@ -330,10 +381,10 @@ void sim_tables_admin(struct sim *sim)
 	} else if (sim->healed) {
 		if (sim->now > sim->heal_at + 30000 && inc->sm->role == CMAN_ROLE_SEEKING &&
 		    inc->sm->form.said.what == CMAN_FORM_TIE)
-			force(sim, inc);
+			break_tie(sim, inc);
 	} else if (sim->away_ms) {
-		if (sim->now > sim->away_ms + 3000)
-			force(sim, inc);
+		if (sim->now > sim->away_ms + LANDS_MS)
+			save_rest(sim, inc);
 	} else if (sim_chance(sim, 1)) {
 		lose_most(sim);
 	} else {
