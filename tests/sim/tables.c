@@ -329,37 +329,66 @@ static void repair(struct sim *sim)
 	}
 }
 
-/* The last of 15 leaves, a 16th comes, and the last comes back with table 0, again and again. */
+static bool is_at_work(const struct sim_inc *inc)
+{
+	return inc && inc->core->gate && !inc->leaving;
+}
+
+/* The last of 15 leaves, and is switched off. Then a 16th is added. */
+static void add_without_last(struct sim *sim, struct sim_inc *first, struct sim_inc *last)
+{
+	struct cman_nodes table = first->sm->config.nodes;
+
+	if (is_at_work(last))
+		sim_post(sim, SIM_LEAVE, sim->now)->inc = last->id;
+	if (last)
+		return;
+	sim_crash(sim, MANY - 1);
+	add(&table, MANY + 1, 1);
+	ask(sim, first, &table, false);
+}
+
+static void start_with_first_table(struct sim *sim, u32 node)
+{
+	struct cman_nodes *disk = &sim->machines[node].disk;
+	u32 i;
+
+	memset(disk, 0, sizeof(*disk));
+	for (i = 0; i < MANY; i++)
+		cman_nodes_add(disk, nodeid_of(sim, i), 1);
+	sim_boot(sim, node);
+	sim_rejoin(sim, node);
+}
+
+/* The last one comes back with table 0, again and again. */
+static void come_back(struct sim *sim, struct sim_inc *last)
+{
+	if (!last)
+		start_with_first_table(sim, MANY - 1);
+	if (!is_at_work(last))
+		return;
+	sim->cover.late_comers++;
+	if (++sim->step < STARTS) {
+		sim_post(sim, SIM_LEAVE, sim->now)->inc = last->id;
+		return;
+	}
+	sim->heal_at = sim->now;
+	sim_heal(sim);
+}
+
 static void late_comer(struct sim *sim)
 {
 	struct sim_inc *first = sim_inc_of(sim, 0), *last = sim_inc_of(sim, MANY - 1);
-	struct sim_machine *machine = &sim->machines[MANY - 1];
-	struct cman_nodes table = first->sm->config.nodes;
+	u64 number = first->sm->config.nodes.number;
 	u32 i;
 
-	for (i = 0; i < MANY - 1 && sim->step; i++)
+	for (i = 0; i < MANY - 1 && number; i++)
 		if (sim_inc_of(sim, i)->sm->quorate.why == CMAN_Q_VOTES)
 			sim_fail(sim, "node %u has lost its quorum", nodeid_of(sim, i));
-	if (!table.number && first->core->gate) {
-		add(&table, MANY + 1, 1);
-		ask(sim, first, &table, false);
-	}
-	if (table.number != 2 || sim->healed)
-		return;
-	if (last && last->core->gate && !last->leaving) {
-		sim->cover.late_comers += !!sim->step;
-		if (sim->step++ < STARTS) {
-			sim_post(sim, SIM_LEAVE, sim->now)->inc = last->id;
-			return;
-		}
-		sim->heal_at = sim->now;
-		sim_heal(sim);
-	} else if (!last) {
-		memset(&machine->disk, 0, sizeof(machine->disk));
-		for (i = 0; i < MANY; i++)
-			cman_nodes_add(&machine->disk, nodeid_of(sim, i), 1);
-		sim_rejoin(sim, MANY - 1);
-	}
+	if (!number)
+		add_without_last(sim, first, last);
+	else if (number == 2 && !sim->healed)
+		come_back(sim, last);
 }
 
 void sim_tables_admin(struct sim *sim)
