@@ -154,6 +154,7 @@ static bool has_listened(const struct cman_sm *sm)
 static int force(struct cman_sm *sm, struct cman_nodes *next)
 {
 	cman_set stay = cman_welcome(next), heard = cman_heard(sm);
+	u64 number = sm->config.nodes.number;
 	u32 i;
 
 	if (sm->quorate.yes)
@@ -169,11 +170,11 @@ static int force(struct cman_sm *sm, struct cman_nodes *next)
 		const struct cman_peer *peer = &sm->detect.peers[i];
 
 		if (cman_heard_lately(sm, peer->other.heard_ms) ?
-		    peer->other.role == CMAN_ROLE_MEMBER || peer->other.number > next->number :
+		    peer->other.role == CMAN_ROLE_MEMBER || peer->other.number > number :
 		    peer->member.slot > sm->paxos.slot)
 			return -EBUSY;
 	}
-	next->number = (next->number & ~1ULL) + FORCED_STEPS;
+	next->number = (number & ~1ULL) + FORCED_STEPS;
 	next->forced = true;
 	return 0;
 }
@@ -204,16 +205,14 @@ const struct cman_nodes *cman_change_asked(struct cman_sm *sm, const struct cman
 	*next = *wanted;
 	make_plain(next, 2);
 	next->origin = cman_origin(sm);
-	if (wanted->number != own->number) {
+	if (wanted->number != own->number)
 		*result = -ESTALE;
-	} else if (cman_nodes_check(next) || !may_follow(sm, next)) {
+	else if (cman_nodes_check(next) || !may_follow(sm, next))
 		*result = -EINVAL;
-	} else if (!fits(sm, next)) {
+	else if (!fits(sm, next))
 		*result = -E2BIG;
-	} else {
-		next->number = own->number;
+	else
 		*result = forces ? force(sm, next) : begin(sm, next);
-	}
 	return forces && !*result ? next : NULL;
 }
 

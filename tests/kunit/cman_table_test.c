@@ -128,6 +128,18 @@ static void refused_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, number(w, 1), 0);
 }
 
+/* Two people edit the same table. The second one must not undo what the first did. */
+static void stale_test(struct kunit *test)
+{
+	struct sm_world *w = formed(test, 4);
+	struct cman_nodes *second = edited(w, 1, BIT(2), CMAN_REMOVED);
+
+	change(w, BIT(3), CMAN_REMOVED);
+	KUNIT_EXPECT_EQ(test, ask_for(w, 1, second, false), -ESTALE);
+	beats(w, WHILE);
+	KUNIT_EXPECT_EQ(test, number(w, 1), 2);
+}
+
 /* The module and the daemon have sized their arrays by the table that they joined with. */
 static void shell_stores_none_test(struct kunit *test)
 {
@@ -171,6 +183,16 @@ static void wrong_word_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, number(w, 1), 0);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[1]).quorate);
 	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[1], CMAN_LOG_FORCED_IN_VAIN));
+}
+
+static void named_runs_test(struct kunit *test)
+{
+	struct sm_world *w = formed(test, 5);
+
+	part(w, BIT(0) | BIT(1));
+	beats(w, 2 * WHILE);
+	KUNIT_EXPECT_EQ(test, ask(w, 0, 0x1e, CMAN_REMOVED, true), -EADDRINUSE);
+	KUNIT_EXPECT_EQ(test, number(w, 0), 0);
 }
 
 /* Node 4 was added while node 1 was cut off. */
@@ -220,6 +242,67 @@ static void late_decision_test(struct kunit *test)
 	beats(w, WHILE);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
+}
+
+/* Node 2 has accepted a view which says that node 4 is fenced. By the forced table it is gone. */
+static void unknown_in_view_test(struct kunit *test)
+{
+	struct sm_world *w = formed(test, 4);
+	struct cman_sm *sm = w->nodes[1].sm;
+	struct cman_msg msg = { .type = CMAN_MSG_ACCEPT, .lifetime = sm->state.lifetime };
+	u8 *value = kunit_kzalloc(test, CMAN_VALUE_MAX, GFP_KERNEL);
+	const struct sm_seen *evicted;
+	struct cman_nodes *nodes;
+
+	KUNIT_ASSERT_NOT_NULL(test, value);
+	w->nodes[3].off = true;
+	beats(w, WHILE);
+	change(w, BIT(3), CMAN_REMOVED);
+	part(w, BIT(1));
+	sm->next = sm->state;
+	sm->next.generation++;
+	sm->next.fenced = BIT(3);
+	msg.generation = sm->state.generation;
+	msg.slot = sm->paxos.slot + 1;
+	msg.ballot = w->nodes[0].sm->paxos.leader.ballot;
+	msg.value = value;
+	msg.value_len = cman_state_encode(&sm->next, value, CMAN_VALUE_MAX);
+	tell(w, 0, 1, &msg);
+	KUNIT_ASSERT_EQ(test, w->actions.drop, CMAN_DROP_NONE);
+	beats(w, 2 * WHILE);
+	nodes = edited(w, 1, BIT(0) | BIT(2), CMAN_REMOVED);
+	nodes->node[3].standing = CMAN_GONE;
+	KUNIT_ASSERT_EQ(test, ask_for(w, 1, nodes, true), 0);
+	beats(w, WHILE);
+	evicted = sm_find(&w->nodes[1], CMAN_ACT_EVICTED, 0);
+	KUNIT_ASSERT_NOT_NULL(test, evicted);
+	KUNIT_EXPECT_EQ(test, evicted->action.evicted.reason, VCS_LEAVE_INCONSISTENT);
+	KUNIT_EXPECT_EQ(test, sm->state.generation, msg.generation);
+}
+
+/* Each of two power cuts has left a joint table on one disk. Node 3 is gone for good. */
+static void tie_test(struct kunit *test)
+{
+	struct sm_world *w = sm_world_make(test, 3, false);
+	struct cman_nodes *nodes = &w->config.nodes;
+	u32 n;
+
+	nodes->number = 1;
+	for (n = 0; n < 3; n++)
+		nodes->node[n].votes_before = 1;
+	for (n = 0; n < 2; n++) {
+		nodes->node[2].where.port = n;
+		sm_start(w, n, 0);
+	}
+	beats(w, 3 * WHILE);
+	for (n = 0; n < 2; n++) {
+		KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[n]).role, CMAN_ROLE_SEEKING);
+		KUNIT_EXPECT_EQ(test, w->nodes[n].sm->form.said.what, CMAN_FORM_TIE);
+	}
+	KUNIT_ASSERT_EQ(test, ask(w, 0, BIT(2), CMAN_REMOVED, true), 0);
+	beats(w, 2 * WHILE);
+	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[1]).quorate);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, 3);
 }
 
 /* Each was forced while the other was off. Both tables have one number. */
@@ -283,11 +366,15 @@ static void gone_is_told_test(struct kunit *test)
 
 static struct kunit_case cman_table_cases[] = {
 	KUNIT_CASE(refused_test),
+	KUNIT_CASE(stale_test),
 	KUNIT_CASE(shell_stores_none_test),
 	KUNIT_CASE(only_named_are_off_test),
 	KUNIT_CASE(wrong_word_test),
+	KUNIT_CASE(named_runs_test),
 	KUNIT_CASE(stranger_runs_test),
 	KUNIT_CASE(late_decision_test),
+	KUNIT_CASE(unknown_in_view_test),
+	KUNIT_CASE(tie_test),
 	KUNIT_CASE(forced_twice_test),
 	KUNIT_CASE(outage_test),
 	KUNIT_CASE(gone_is_told_test),

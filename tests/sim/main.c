@@ -164,6 +164,7 @@ static bool report(const struct options *opt, const struct total *total)
 		{ "change of the table", c->changes, tables },
 		{ "table forced, for most were gone for good", c->forced, tables },
 		{ "table forced on a node that had an old one", c->forced_old, false },
+		{ "table forced in the middle of a change", c->forced_joint, false },
 		{ "newer table taken without a view", c->adopted, tables },
 		{ "formation in the middle of a change", c->formed_joint, tables },
 		{ "member that gave up for its old table", c->outdated, false },

@@ -247,6 +247,7 @@ struct sim_cover {
 	u64 changes;		/* of the table */
 	u64 forced;
 	u64 forced_old;
+	u64 forced_joint;
 	u64 adopted;		/* a node without history took a newer table */
 	u64 formed_joint;
 	u64 outdated;		/* a member gave up for its old table */

@@ -289,6 +289,7 @@ static void save_rest(struct sim *sim, struct sim_inc *inc)
 		return;
 	sim->cover.forced++;
 	sim->cover.forced_old += number < sim->newest.number;
+	sim->cover.forced_joint += number % 2;
 	sim->wipes |= number < sim->newest.number;
 	sim->away_ms = sim->now;
 	if (!sim->forced || inc->table.number < sim->forced)
