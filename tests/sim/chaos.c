@@ -5,10 +5,10 @@
 #define CONVERGE_MS 90000	/* all in one view after the faults stop */
 #define RECORDS_MS 10000	/* then records reach all nodes */
 
-void sim_setup(struct sim *sim)
+static void choose_nodes(struct sim *sim)
 {
 	struct cman_config *config = &sim->config;
-	u32 heal_at, i;
+	u32 i;
 
 	sim->n = 2 + sim_below(sim, 6);
 	if (sim_chance(sim, 200))
@@ -31,6 +31,12 @@ void sim_setup(struct sim *sim)
 		config->nodes.node[sim_below(sim, sim->n)].votes =
 			sim_below(sim, 3);
 	config->table_digest = sim->n;
+}
+
+static void choose_options(struct sim *sim)
+{
+	struct cman_config *config = &sim->config;
+
 	config->heartbeat_ms = 100;
 	config->dead_after = 10;
 	config->stall_ms = 1500;
@@ -46,7 +52,10 @@ void sim_setup(struct sim *sim)
 	config->at_once = sim->keep || sim->seed % 4;
 	config->tells_all = !sim->keep && sim->seed % 4 > 1;
 	config->large = sim->keep;
+}
 
+static void choose_faults(struct sim *sim)
+{
 	sim->loss = sim_chance(sim, 500) ? sim_below(sim, 150) : 0;
 	sim->dup = sim_chance(sim, 500) ? sim_below(sim, 100) : 0;
 	sim->reorder = sim_chance(sim, 500) ? sim_below(sim, 100) : 0;
@@ -63,6 +72,11 @@ void sim_setup(struct sim *sim)
 		sim->fence_ms = 3000;
 		sim->chaos_ms = 8000;
 	}
+}
+
+/* Some seeds tell a story of their own, and overrule what was chosen. */
+static void choose_story(struct sim *sim)
+{
 	if (sim_scripted(sim))
 		sim_script_setup(sim);
 	if (sim->adversary)
@@ -75,6 +89,12 @@ void sim_setup(struct sim *sim)
 		sim_ports_setup(sim);
 	if (sim->tables)
 		sim_tables_setup(sim);
+}
+
+static void make_machines(struct sim *sim)
+{
+	u32 i;
+
 	for (i = 0; i < sim->n; i++) {
 		u64 id[2] = { sim_random(sim), sim_random(sim) };
 
@@ -86,6 +106,17 @@ void sim_setup(struct sim *sim)
 		sim_post(sim, SIM_START, sim_below(sim, sim_chance(sim, 850) ?
 						   2000 : 15000))->node = i;
 	}
+}
+
+void sim_setup(struct sim *sim)
+{
+	u32 heal_at;
+
+	choose_nodes(sim);
+	choose_options(sim);
+	choose_faults(sim);
+	choose_story(sim);
+	make_machines(sim);
 	heal_at = 15000 + sim_below(sim, 25000);
 	if (!sim->heal_at)
 		sim->heal_at = heal_at;
