@@ -20,8 +20,5 @@ const char *cman_config_check(const struct cman_config *config)
 	if (config->formation_wait_ms / config->dead_after <
 	    config->heartbeat_ms)
 		return "formation_wait: shorter than detection";
-	if (config->two_node && !nodes->number &&
-	    (nodes->nr != 2 || nodes->node[0].votes != 1 || nodes->node[1].votes != 1))
-		return "two_node: needs two nodes of one vote each";
-	return NULL;
+	return config->two_node && !nodes->number ? cman_two_node_check(nodes) : NULL;
 }

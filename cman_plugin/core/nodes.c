@@ -50,18 +50,15 @@ static const char *check_node(const struct cman_nodes *nodes, u32 i)
 }
 
 /* By the table that holds once a change is over. */
-static bool are_two(const struct cman_nodes *nodes)
+const char *cman_two_node_check(const struct cman_nodes *nodes)
 {
-	u32 nr = 0, i;
+	u32 nr = 0, ones = 0, i;
 
 	cman_for_each(i, cman_below(nodes->nr)) {
-		if (nodes->node[i].standing == CMAN_GONE)
-			continue;
-		if (nodes->node[i].votes != 1)
-			return false;
-		nr++;
+		nr += nodes->node[i].standing != CMAN_GONE;
+		ones += nodes->node[i].votes == 1;
 	}
-	return nr == 2;
+	return nr == 2 && ones == 2 ? NULL : "two_node: needs two nodes of one vote each";
 }
 
 const char *cman_nodes_check(const struct cman_nodes *nodes)
@@ -76,8 +73,8 @@ const char *cman_nodes_check(const struct cman_nodes *nodes)
 		if (bad)
 			return bad;
 	}
-	if (nodes->two_node && !are_two(nodes))
-		return "two_node: needs two nodes of one vote each";
+	if (nodes->two_node)
+		return cman_two_node_check(nodes);
 	return cman_votes(nodes, cman_all(nodes)) ? NULL : "votes: nobody has any";
 }
 

@@ -74,6 +74,7 @@ static inline bool cman_is_joint(const struct cman_nodes *nodes)
 bool cman_nodes_add(struct cman_nodes *nodes, u32 nodeid, u32 votes);
 /* NULL: the table is usable. Else what is wrong, as "option: why". */
 const char *cman_nodes_check(const struct cman_nodes *nodes);
+const char *cman_two_node_check(const struct cman_nodes *nodes);
 /* @seed: what else nodes must agree on. For table 0 the module keeps its earlier digest. */
 u64 cman_nodes_digest(const struct cman_nodes *nodes, u64 seed);
 /* Any table but table 0. False: the bytes are no usable table. */
