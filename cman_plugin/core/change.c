@@ -59,10 +59,9 @@ static bool keeps_quorum(const struct cman_sm *sm, const struct cman_nodes *join
 /* T4: each node keeps its index. T3: a node goes only after it was removed, and has left. */
 static bool may_follow(const struct cman_sm *sm, const struct cman_nodes *next)
 {
-	const struct cman_nodes *own = &sm->config.nodes;
 	cman_set goes = sm->all & ~cman_all(next);
 
-	return cman_keeps_indexes(next, own) && !(goes & (sm->members | cman_welcome(own)));
+	return cman_keeps_indexes(next, &sm->config.nodes) && !(goes & (sm->members | sm->welcome));
 }
 
 static void make_plain(struct cman_nodes *nodes, u64 number)
@@ -161,7 +160,7 @@ static int force(struct cman_sm *sm, struct cman_nodes *next)
 		return -EISCONN;
 	if (!has_listened(sm))
 		return -EBUSY;
-	if ((heard & cman_welcome(&sm->config.nodes) & ~stay) ||
+	if ((heard & sm->welcome & ~stay) ||
 	    cman_heard_lately(sm, sm->detect.outsiders.stranger_ms))
 		return -EADDRINUSE;
 	if (stay & ~heard)
