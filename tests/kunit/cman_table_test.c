@@ -202,13 +202,16 @@ static void hears_stranger(struct kunit *test, enum cman_role role)
 	struct cman_msg msg = { .type = CMAN_MSG_HELLO, .role = role, .number = 2 };
 
 	part(w, BIT(0));
-	beats(w, 2 * WHILE);
+	restart(w, 0);
+	beats(w, WHILE);
 	msg.options = w->nodes[0].sm->options;
 	tell(w, 3, 0, &msg);
 	KUNIT_EXPECT_EQ(test, ask(w, 0, BIT(1) | BIT(2), CMAN_REMOVED, true), -EADDRINUSE);
 	/* The person has switched it off. */
 	beats(w, WHILE);
 	KUNIT_EXPECT_EQ(test, ask(w, 0, BIT(1) | BIT(2), CMAN_REMOVED, true), 0);
+	beats(w, WHILE);
+	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 }
 
 static void stranger_runs_test(struct kunit *test)
