@@ -271,7 +271,7 @@ struct sim {
 	u64 stored_most;	/* one more than the number of the last table on most disks */
 	u64 away_ms;		/* most machines are gone; when that was, or the last forcing */
 	u64 forced;		/* the number of a forced table that is on no disk yet */
-	bool wipes;		/* a machine that is gone has a table that the forcing node lacked */
+	bool wipes;		/* the forcing node had an older table than they */
 	struct cman_config config;
 	struct sim_heap heap;
 	struct sim_machine machines[SIM_NODES];

@@ -317,11 +317,14 @@ static void force_blindly(struct sim *sim, struct sim_inc *inc)
 		sim_fail(sim, "incarnation %u forces a table before it has listened", inc->id);
 }
 
-/* In the end they are repaired. Those that were not wiped must learn of the forced table. */
+/* In the end they are repaired. Those that were not wiped learn the table from the rest. */
 static void repair(struct sim *sim)
 {
 	u32 i;
 
+	cman_for_each(i, in_service(sim))
+		if (!sim_inc_of(sim, i))
+			return;
 	sim->away_ms = 0;
 	sim->forced = 0;
 	for (i = 0; i < sim->n; i++) {
