@@ -290,6 +290,16 @@ void cman_engine_tick(struct cman_ticker *ticker, u32 late_ms)
 		queue_work(cman_wq, &engine->upkeep);
 }
 
+/* Without the lock, for which strangers must not contend: receive_locked() looks again. */
+static u32 index_of(const struct cman_engine *engine, u32 nodeid)
+{
+	u32 index = 0;
+
+	while (index < CMAN_NOBODY && READ_ONCE(engine->remotes[index].nodeid) != nodeid)
+		index++;
+	return index;
+}
+
 /* The message in it; NULL: it is a piece, and others are missing. */
 static const u8 *message_in_locked(struct cman_engine *engine,
 				   const struct cman_packet *packet, size_t *len)
@@ -320,6 +330,9 @@ static enum cman_drop receive_locked(struct cman_engine *engine,
 	if (!engine->running ||
 	    (!packet->foreign && packet->index != index_of(engine, packet->outer.nodeid)))
 		return CMAN_DROP_STATE;
+	/* Before any question, which nobody could open. A recording proves as much. */
+	if (packet->next_key && !packet->foreign)
+		cman_keys_use_next(&engine->keys);
 	if (type == CMAN_LINK_ASK || type == CMAN_LINK_ANSWER)
 		return cman_contact_link_locked(engine, packet);
 	switch (cman_replay_judge(&remote->replay, &packet->outer,
@@ -336,8 +349,6 @@ static enum cman_drop receive_locked(struct cman_engine *engine,
 	if (packet->outer.nodeid == engine->config.nodeid && !outside)
 		return CMAN_DROP_SENDER;
 	cman_contact_heard_locked(engine, packet);
-	if (packet->next_key && !packet->foreign)
-		cman_keys_use_next(&engine->keys);
 	event.packet.data = message_in_locked(engine, packet, &event.packet.len);
 	if (!event.packet.data)
 		return CMAN_DROP_NONE;
@@ -420,16 +431,6 @@ static bool is_other(const struct cman_engine *engine,
 {
 	return packet->authentic &&
 	       packet->outer.incarnation != engine->incarnation;
-}
-
-/* Without the lock, for which strangers must not contend: receive_locked() looks again. */
-static u32 index_of(const struct cman_engine *engine, u32 nodeid)
-{
-	u32 index = 0;
-
-	while (index < CMAN_NOBODY && READ_ONCE(engine->remotes[index].nodeid) != nodeid)
-		index++;
-	return index;
 }
 
 /* Anybody's bytes: nothing but counters changes before they are authentic. */

@@ -54,8 +54,8 @@ static u32 find_peer(const struct cman_engine *engine, const union cman_addr *ad
 {
 	u32 i = CMAN_NODES_MAX;
 
-	/* A new node may have the address of one that is gone. */
 	while (i--)
+		/* From the end, for a new node may have the address of one that is gone. */
 		if (!data_race(memcmp(&engine->remotes[i].home, addr, sizeof(*addr))))
 			return READ_ONCE(engine->remotes[i].nodeid);
 	return 0;

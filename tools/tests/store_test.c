@@ -22,8 +22,6 @@ static struct conf conf;
 static struct agreed table;
 
 /* No daemon of this machine is told anything. */
-int __wrap_kill(pid_t pid, int sig);
-
 int __wrap_kill(pid_t pid, int sig)
 {
 	(void)pid;
@@ -154,6 +152,19 @@ static void devices_travel(void **state)
 	assert_false(has(conf.fence_path, "other"));
 }
 
+static void no_plug_is_guessed(void **state)
+{
+	json_t *part;
+
+	(void)state;
+	put(conf.fence_path, "[default]\nagent = /bin/true\n");
+	assert_int_equal(fence_file_get(&conf, 3, &part), 0);
+	assert_int_not_equal(fence_file_get(&conf, 4, &part), 0);
+	put(conf.fence_path, "[default]\nagent = /bin/true\n[node 4]\nplug = 3\n");
+	assert_int_not_equal(fence_file_get(&conf, 4, &part), 0);
+	json_decref(part);
+}
+
 static void other_cluster_keeps_its_node(void **state)
 {
 	char path[64];
@@ -171,7 +182,7 @@ static void notes_are_not_trusted(void **state)
 	(void)state;
 	conf.no_key = true;
 	assert_int_equal(store_files(&conf, &table), 0);
-	note("{\"1\": {\"name\": \"a\\n[node 9]\", \"at\": 1,"
+	note("{\"1\": {\"name\": \"a\\n[node 9]\", \"at\": 1,\n"
 	     "\"fence\": {\"node\": \"plug = 1\\n[node 9]\\nplug = 9\\n\", \"daemon\": \"\"}}}");
 	assert_int_equal(store_files(&conf, &table), 0);
 	assert_false(has(conf.path, "node 9") || has(conf.fence_path, "node 9"));
@@ -185,6 +196,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(old_note_undoes_no_edit, begin, end),
 		cmocka_unit_test_setup_teardown(table_waits_for_fence_conf, begin, end),
 		cmocka_unit_test_setup_teardown(devices_travel, begin, end),
+		cmocka_unit_test_setup_teardown(no_plug_is_guessed, begin, end),
 		cmocka_unit_test_setup_teardown(other_cluster_keeps_its_node, begin, end),
 		cmocka_unit_test_setup_teardown(notes_are_not_trusted, begin, end),
 	};

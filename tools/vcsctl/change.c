@@ -40,6 +40,7 @@ void change_open(struct change *change, struct vcsctl *ctl, char **argv)
 	change->ctl = ctl;
 	conf_locate(&change->conf, cluster);
 	ret = conf_load(&change->conf) ?: look(change);
+	change->first = change->table.number + change->table.number % 2;
 	if (!ret && change->table.stored < 0)
 		ret = vcsctl_fail(VCSCTL_ERROR,
 				  "nothing stores a new table on this node: systemctl start vcs@%s, on each",
@@ -97,11 +98,15 @@ bool change_is_member(struct change *change, uint32_t nodeid)
 void change_note_fence(const struct change *change, struct agreed *table, uint32_t nodeid,
 		       json_t *part)
 {
+	uint64_t at = json_integer_value(agreed_note(table, nodeid, "at"));
+
 	/* It may hold passwords, so it travels only if there is a key. */
-	if (change->conf.no_key || json_equal(part, agreed_note(table, nodeid, "fence")))
+	if (change->conf.no_key ||
+	    (at > change->first && json_equal(part, agreed_note(table, nodeid, "fence"))))
 		return;
+	/* The plain table: after a power cut two joint ones may have one number. */
 	agreed_note_set(table, nodeid, "fence", json_incref(part));
-	agreed_note_set(table, nodeid, "at", json_integer(table->number + 1));
+	agreed_note_set(table, nodeid, "at", json_integer(table->number + 2));
 }
 
 int change_address(struct change *change, struct agreed *table, struct agreed_node *node,
@@ -219,7 +224,8 @@ static int step(struct change *change, change_edit edit, void *arg)
 	next = *now;
 	next.notes = json_deep_copy(now->notes);
 	ret = edit(change, &next, arg);
-	if (!ret && is_same(&next, now)) {
+	/* A change that is stuck half way has to be forced, though its aim is the same. */
+	if (!ret && is_same(&next, now) && now->number % 2 == 0) {
 		ret = members_have_stored(change);
 	} else if (!ret) {
 		/* Notes that each node has need not travel any further. */

@@ -16,6 +16,7 @@ struct change {
 	struct vcsctl *ctl;
 	struct conf conf;
 	struct agreed table;	/* as it was seen last */
+	uint64_t first;		/* the number of the last table from before this command */
 	bool force;		/* as in VCS_CMD_SET_TABLE */
 	char waits[512];
 };

@@ -53,14 +53,21 @@ static int write_new(const char *path, mode_t mode, const void *data, size_t len
 	return -1;
 }
 
-static int sync_folder(char *path)
+static int sync_one(const char *path)
 {
-	int fd = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
 	int ret = fd < 0 ? -1 : fsync(fd);
 
 	if (fd >= 0)
 		close(fd);
 	return ret;
+}
+
+int edit_sync(const char *path)
+{
+	char real[PATH_MAX];
+
+	return !realpath(path, real) || sync_one(real) || sync_one(dirname(real)) ? -1 : 0;
 }
 
 int edit_write(const char *path, const void *data, size_t len)
@@ -74,7 +81,7 @@ int edit_write(const char *path, const void *data, size_t len)
 	snprintf(new, sizeof(new), "%s.new", real);
 	if (!write_new(new, stat(real, &st) ? 0600 : st.st_mode & 0777, data, len) &&
 	    !rename(new, real))
-		return sync_folder(real);
+		return edit_sync(real);
 	err = errno;
 	unlink(new);
 	errno = err;

@@ -16,6 +16,8 @@ char *edit_read(const char *path, size_t *len);
  * A file that is there keeps its mode; a new one is root's alone. 0, or -1 with errno.
  */
 int edit_write(const char *path, const void *data, size_t len);
+/* A file that is there gets on the disk, with its name. 0, or -1 with errno. */
+int edit_sync(const char *path);
 
 /* The lines "key = value" of a section, as a new text; NULL: there is no such section. */
 char *edit_body(const char *text, const char *title);

@@ -36,6 +36,27 @@ static struct config *parse(const struct conf *conf, char *text, char *error)
 	return config;
 }
 
+/* A plug for one node leaves those without one unfenced. Returns such a node; 0: there is none. */
+static uint32_t find_unfenced(const struct conf *conf, const struct config *config)
+{
+	struct target *target;
+	size_t i;
+
+	for (i = 0; i < conf->nr_nodes; i++) {
+		target = config_target(config, conf->cluster, conf->nodes[i].nodeid);
+		if (!target)
+			return conf->nodes[i].nodeid;
+		target_free(target);
+	}
+	return 0;
+}
+
+/* Without sections the plug is the number, and that of a new host says nothing after a removal. */
+static bool needs_section(const struct conf *conf, const struct config *config, uint32_t nodeid)
+{
+	return config->nr_nodes || (!conf_node(conf, nodeid) && nodeid != conf->nr_nodes + 1);
+}
+
 /* NULL: it is not in UTF-8. */
 static json_t *pack(const struct config *config, const char *text, const char *body)
 {
@@ -73,7 +94,11 @@ int fence_file_get(const struct conf *conf, uint32_t nodeid, json_t **part)
 		ret = vcsctl_fail(VCSCTL_USAGE, "%s", error);
 	else if (body && !*part)
 		ret = vcsctl_fail(VCSCTL_USAGE, "%s is not in UTF-8", conf->fence_path);
-	else if (!body && config->nr_nodes)
+	else if (body && find_unfenced(conf, config))
+		ret = vcsctl_fail(VCSCTL_USAGE,
+				  "by %s node %u cannot be fenced: give each node a section, on every host; \"vcs-fenced -t\" says more",
+				  conf->fence_path, find_unfenced(conf, config));
+	else if (!body && needs_section(conf, config, nodeid))
 		ret = vcsctl_fail(VCSCTL_USAGE,
 				  "how is that node fenced? Write a section [%s] into %s on this host, and the others get it",
 				  title_of(conf, text, nodeid), conf->fence_path);

@@ -54,7 +54,9 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 		return change_close(&change, vcsctl_fail(VCSCTL_UNKNOWN,
 							 "there is no cluster \"%s\" in %s",
 							 argv[optind], CONF_DIR));
-	ret = change_make(&change, draw, NULL) ?: change_make(&change, drop_old, &force);
+	/* A key that was drawn earlier may be known to a node that was removed since. */
+	ret = change_make(&change, drop_old, &force) ?: change_make(&change, draw, NULL) ?:
+	      change_make(&change, drop_old, &force);
 	if (!ret)
 		change_say(&change, "%s has a new key, and no longer accepts the old one.\n",
 			   change.conf.cluster);

@@ -105,10 +105,10 @@ static void show(struct change *change, const struct removing *removing)
 
 	fprintf(stderr, "%s is to go on without a quorum:\n", change->conf.cluster);
 	agreed_for_each(node, &change->table) {
-		if (!is_named(removing, node->nodeid)) {
-			if (node->standing == VCS_STANDING_IN)
-				fprintf(stderr, "  %-20s stays\n", change_name(change,
-									       node->nodeid));
+		if (node->standing == VCS_STANDING_GONE)
+			continue;
+		if (node->standing == VCS_STANDING_IN && !is_named(removing, node->nodeid)) {
+			fprintf(stderr, "  %-20s stays\n", change_name(change, node->nodeid));
 			continue;
 		}
 		address = vcsctl_find_running(change->conf.path, node->nodeid);

@@ -38,6 +38,8 @@ int store_put_image(struct vcsctl *ctl, const struct conf *conf, bool stays)
 		ret = vcsctl_fail(VCSCTL_USAGE,
 				  "%s is open to others: chmod 600, and is the key still secret?",
 				  conf->table_path);
+	else if (image && edit_sync(conf->table_path))
+		ret = vcsctl_fail(VCSCTL_ERROR, "%s: %s", conf->table_path, strerror(errno));
 	else if (image || stays)
 		vcs_client_put_data(ctl->client, VCS_A_IMAGE, image ?: "", len);
 	if (image)
@@ -56,7 +58,7 @@ static int update(const char *path, const void *data, size_t len)
 	if (old)
 		explicit_bzero(old, old_len);
 	free(old);
-	return !same && edit_write(path, data, len) ? failed(path) : 0;
+	return (same ? edit_sync(path) : edit_write(path, data, len)) ? failed(path) : 0;
 }
 
 /* Agents run as root: without a key, anybody could have sent the notes. */
@@ -69,6 +71,9 @@ static int store_fences(const struct conf *conf, const struct agreed *table)
 		part = agreed_note(table, node->nodeid, "fence");
 		if (!json_is_object(part) || conf->no_key ||
 		    json_integer_value(agreed_note(table, node->nodeid, "at")) <= table->stored)
+			continue;
+		/* A joint table still has a node fenced that is to go. */
+		if (table->number % 2 && !json_object_size(part))
 			continue;
 		if (fence_file_put(conf, node->nodeid, part, error))
 			return -1;
