@@ -135,7 +135,6 @@ static void start_sm(struct cman_engine *engine, bool is_stored)
 		engine->sm->change.stored = engine->due_number + 1;
 	engine->running = true;
 	spin_unlock_bh(&engine->lock);
-	cman_transport_refill(&engine->transport);
 }
 
 /**

@@ -194,11 +194,17 @@ int cman_transport_open(struct cman_transport *transport, struct net *net,
 			const struct cman_join *join)
 {
 	int err = 0;
+	u32 i;
 
 	transport->net = net;
 	transport->port = htons(join->port);
 	transport->bind = join->bind;
+	for (i = 0; i < join->nr_peers; i++)
+		if (join->peers[i].nodeid == join->nodeid)
+			transport->home = join->peers[i].addr;
+	transport->round = join->nr_peers;
 	skb_queue_head_init(&transport->pool);
+	cman_transport_refill(transport);
 
 	if (wants_family(join, AF_INET) || !wants_family(join, AF_INET6))
 		err = open_socket(transport, AF_INET, &transport->sock4);

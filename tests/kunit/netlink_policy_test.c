@@ -222,26 +222,27 @@ static void numbers_test(struct kunit *test)
 	KUNIT_EXPECT_NE(test, 0, check(vcs_leave_policy, VCS_A_FORCE, &id, 1));
 }
 
-#define A(name) BIT_ULL(VCS_A_##name)
+#define A(name) VCS_A_##name
 
 /* A command takes what is listed for it, and nothing else. */
 static void unlisted_test(struct kunit *test)
 {
 	static const struct {
 		const struct nla_policy *policy;
-		u64 takes;
+		u8 takes[8];	/* up to the first 0 */
 	} table[] = {
-		{ vcs_join_policy, A(CLUSTER) | A(PROVIDER) | A(OPTIONS) |
-				   A(KEY) | A(NODE) },
-		{ vcs_node_policy, A(NODEID) | A(ADDRESS) | A(PORT) | A(VOTES) },
-		{ vcs_leave_policy, A(CLUSTER) | A(FORCE) },
-		{ vcs_cluster_policy, A(CLUSTER) },
-		{ vcs_fence_policy, A(CLUSTER) | A(NODEID) | A(INCARNATION) |
-				    A(REASON) },
-		{ vcs_confirm_policy, A(CLUSTER) | A(NODEID) | A(INCARNATION) },
-		{ vcs_accept_policy, A(CLUSTER) | A(REQUEST) | A(TIMEOUT_MS) },
-		{ vcs_done_policy, A(CLUSTER) | A(REQUEST) | A(COOKIE) |
-				   A(RESULT) | A(TEXT) },
+		{ vcs_join_policy, { A(CLUSTER), A(PROVIDER), A(OPTIONS), A(KEY), A(NODE),
+				     A(IMAGE) } },
+		{ vcs_node_policy, { A(NODEID), A(ADDRESS), A(PORT), A(VOTES), A(STANDING) } },
+		{ vcs_set_table_policy, { A(CLUSTER), A(TABLE), A(TWO_NODE), A(NR_KEYS), A(NOTES),
+					  A(NODE), A(FORCE) } },
+		{ vcs_table_stored_policy, { A(CLUSTER), A(TABLE) } },
+		{ vcs_leave_policy, { A(CLUSTER), A(FORCE) } },
+		{ vcs_cluster_policy, { A(CLUSTER) } },
+		{ vcs_fence_policy, { A(CLUSTER), A(NODEID), A(INCARNATION), A(REASON) } },
+		{ vcs_confirm_policy, { A(CLUSTER), A(NODEID), A(INCARNATION) } },
+		{ vcs_accept_policy, { A(CLUSTER), A(REQUEST), A(TIMEOUT_MS) } },
+		{ vcs_done_policy, { A(CLUSTER), A(REQUEST), A(COOKIE), A(RESULT), A(TEXT) } },
 	};
 	int i, type;
 	bool listed;
@@ -250,7 +251,7 @@ static void unlisted_test(struct kunit *test)
 		for (type = 1; type <= VCS_A_MAX; type++) {
 			listed = table[i].policy[type].type != NLA_UNSPEC;
 			KUNIT_EXPECT_EQ_MSG(test, listed,
-					    !!(table[i].takes & BIT_ULL(type)),
+					    !!memchr(table[i].takes, type, sizeof(table[i].takes)),
 					    "policy %d, attribute %d", i, type);
 			if (!listed)
 				KUNIT_EXPECT_EQ(test, -EINVAL,
