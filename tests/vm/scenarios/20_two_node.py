@@ -24,6 +24,8 @@ def run(lab):
     for number in (1, 2):
         lab.wait_for('no longer needs to be fenced', node=number,
                      source='fenced', since=healed, timeout=60)
+        # What the agent asked before it was killed may be under way: this comes after it.
+        lab.guests[number].run(f"printf 'action=status\\nplug={3 - number}\\n' | fence_lab")
     lab.power.set_mode('normal')
     cluster.survivors_write(1, 2)
     assert not lab.events.find(r'off \d answered ok', source='power',

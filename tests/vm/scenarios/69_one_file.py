@@ -73,7 +73,7 @@ def run(lab):
     put_files(three, conf, key)
     # Nobody makes a second cluster of that name beside the first.
     status, output = three.sh(f'rm {CONF} {KEY}; vcsctl create lab {nodes}')
-    assert status == 1 and 'all nodes leave first' in output, output
+    assert status == 1 and 'there would be two clusters' in output, output
     put_files(three, conf, key)
 
     # The unit's process ends with the membership, whoever ended that.
