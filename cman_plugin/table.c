@@ -7,7 +7,7 @@
  *	that asks for the image, stores it, and says so: CMAN_EV_STORED
  *	heartbeats tell the coordinator, which takes the next step
  *
- * An image is the version of the protocol, the table as messages have it, and a checksum.
+ * An image is the number of its format, the table as messages have it, and a checksum.
  */
 #include <linux/random.h>
 #include <linux/siphash.h>
@@ -16,6 +16,9 @@
 #include "core/members.h"
 #include "table.h"
 #include "where.h"
+
+/* Not CMAN_VERSION: a release with another protocol still has to read the stored table. */
+#define IMAGE_FORMAT	1
 
 static_assert(CMAN_NODES_MAX == VCS_TABLE_NODES_MAX);
 static_assert((int)CMAN_REMOVED == VCS_STANDING_REMOVED && (int)CMAN_GONE == VCS_STANDING_GONE);
@@ -75,7 +78,7 @@ static u32 write_image(const struct cman_nodes *nodes, u8 *image)
 {
 	struct cman_put w = { .p = image, .max = VCS_IMAGE_MAX };
 
-	cman_put_u8(&w, CMAN_VERSION);
+	cman_put_u8(&w, IMAGE_FORMAT);
 	cman_nodes_put(&w, nodes);
 	cman_put_u64(&w, checksum(image, w.len));
 	return w.bad ? 0 : w.len;
@@ -85,7 +88,7 @@ bool cman_table_read(struct cman_nodes *nodes, const u8 *image, size_t len)
 {
 	struct cman_get r = { .p = image, .len = len };
 
-	return cman_get_u8(&r) == CMAN_VERSION && cman_nodes_get(&r, nodes) &&
+	return cman_get_u8(&r) == IMAGE_FORMAT && cman_nodes_get(&r, nodes) &&
 	       r.len == sizeof(u64) && cman_get_u64(&r) == checksum(image, len - sizeof(u64));
 }
 

@@ -222,7 +222,7 @@ void cman_change_hello(struct cman_sm *sm, u32 index, const struct cman_msg *msg
 	if (msg->origin != cman_origin(sm) || msg->number >= own->number)
 		return;
 	/* A new key is not for the disk of a node that was removed. */
-	if (own->nr_keys > 1 && !(cman_welcome(own) & cman_bit(index)))
+	if (own->nr_keys > 1 && !(sm->welcome & cman_bit(index)))
 		return;
 	/* Among members, views bring the tables. */
 	if (sm->role != CMAN_ROLE_MEMBER || msg->role != CMAN_ROLE_MEMBER || own->forced)

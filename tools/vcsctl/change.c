@@ -11,7 +11,7 @@
 #include "../common/text.h"
 #include "change.h"
 
-/* What members have stored comes with their heartbeats, and is no event. */
+/* No event says that a member has stored a table, so this command polls. */
 #define LOOK_MS		100
 #define SAY_AFTER_MS	3000
 
@@ -104,8 +104,8 @@ void change_note_fence(const struct change *change, struct agreed *table, uint32
 	if (change->conf.no_key ||
 	    (at > change->first && json_equal(part, agreed_note(table, nodeid, "fence"))))
 		return;
-	/* The plain table: after a power cut two joint ones may have one number. */
 	agreed_note_set(table, nodeid, "fence", json_incref(part));
+	/* The number of the plain table: after a power cut two joint ones may have the same. */
 	agreed_note_set(table, nodeid, "at", json_integer(table->number + 2));
 }
 

@@ -53,7 +53,7 @@ void conf_locate(struct conf *conf, const char *name);
 /* An exit code, and said what is wrong, with the line. */
 int conf_load(struct conf *conf);
 int conf_parse(struct conf *conf, FILE *file, char *error, size_t len);
-/* What was read; it may be read again. */
+/* Frees the nodes and words. The paths stay, so conf_load() may follow. */
 void conf_free(struct conf *conf);
 /* Are there files of other clusters beside it? */
 bool conf_is_of_several(const struct conf *conf);

@@ -132,10 +132,9 @@ static int refused(const struct joining *joining, const struct vcs_error *e)
 {
 	const char *where = line_of(joining, e->text);
 
-	/* The files have followed the table since. */
-	if (e->err == EEXIST && joining->conf && !access(joining->conf->table_path, F_OK))
-		return VCSCTL_OK;
-	if (e->err == EEXIST && joining->keep) {
+	/* After a change of the table the files are others, and rightly so. */
+	if (e->err == EEXIST && joining->conf &&
+	    (joining->keep || !access(joining->conf->table_path, F_OK))) {
 		fprintf(stderr, "vcsctl: %s was joined by other words than those of %s now\n",
 			joining->cluster, joining->conf->path);
 		return VCSCTL_OK;
