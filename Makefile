@@ -85,6 +85,7 @@ sim:
 	@tests/sim/run --keep --seeds 300
 	@tests/sim/run --tables --seeds 300
 	@tests/sim/run --tables --seed 500
+	@tests/sim/run --keep --tables --seeds 100
 	@from=$$(date +%s); echo "sim: 200 seeds that nobody has seen, from $$from on"; \
 	tests/sim/run --quiet --seeds 200 --from $$from
 	@tests/mutants/run sim keep tables

@@ -53,6 +53,7 @@ void sim_keep_successor(struct sim *sim, struct sim_inc *inc)
 	struct cman_submit submits[CMAN_SUBMIT_MAX];
 	u64 random[3] = { sim_random(sim), sim_random(sim), sim_random(sim) };
 	struct cman_config config = inc->sm->config;
+	u64 stored = inc->sm->change.stored;
 	u32 nr = own->nr_submits, i;
 	struct vcs_lifetime lifetime;
 
@@ -65,8 +66,11 @@ void sim_keep_successor(struct sim *sim, struct sim_inc *inc)
 	sim->cover.successors++;
 	sim_say(sim, inc, "goes on in another process");
 	memcpy(lifetime.id, random, VCS_LIFETIME_LEN);
+	if (config.nodes.number)
+		memset(&config.nodes, 0, sizeof(config.nodes));
 	cman_sm_init(inc->sm, &config, inc->incarnation, &inc->attest,
 		     &lifetime, sim->now);
+	inc->sm->change.stored = stored;
 	if (cman_keep_read(inc->sm, inc->kept, inc->kept_len, sim->now,
 			   random[2]))
 		sim_fail(sim, "incarnation %u: its state makes no sense", inc->id);

@@ -189,8 +189,9 @@ static bool report(const struct options *opt, const struct total *total)
 
 static void bad_usage(void)
 {
-	fputs("usage: run [--keep|--tables] [--seeds N] [--from S] [-j JOBS] [--first] [--quiet]\n"
-	      "       run [--keep|--tables] --seed S [--nodes N] [-v]\n"
+	fputs("usage: run [--keep] [--tables] [--seeds N] [--from S] [-j JOBS]\n"
+	      "           [--first] [--quiet]\n"
+	      "       run [--keep] [--tables] --seed S [--nodes N] [-v]\n"
 	      "       --mutant N: with a planted fault, see cman_plugin/core/mutant.h\n"
 	      "       --switch-mutant N: the same of vcs/core/mutant.h\n",
 	      stderr);
@@ -260,7 +261,7 @@ static void parse(int argc, char **argv, struct options *opt)
 		}
 	}
 	if (optind != argc || !opt->jobs || opt->kind.nodes > SIM_NODES ||
-	    opt->kind.nodes == 1 || (opt->kind.tables && (opt->kind.keep || opt->kind.nodes)))
+	    opt->kind.nodes == 1 || (opt->kind.tables && opt->kind.nodes))
 		bad_usage();
 }
 
