@@ -176,7 +176,7 @@ $(out)/lone $(out)/leased $(out)/address: $(out)/lib/libvcs.a
 	$(call run,LD,$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(nl_ldlibs))
 
 $(out)/vcs-corosyncd: $(corosyncd_objects) $(daemon_common) $(out)/lib/libvcs.a
-	$(call run,LD,$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $^ $(nl_ldlibs) $(corosync_ldlibs))
+	$(call run,LD,$(CC) $(CFLAGS) $(LDFLAGS) -pthread -o $@ $^ $(nl_ldlibs) $(corosync_ldlibs))
 
 $(out)/vcs-dlmd: $(call object,$(dlmd)) $(daemon_common) $(out)/lib/libvcs.a
 	$(call run,LD,$(CC) $(CFLAGS) $(LDFLAGS) -pthread -o $@ $^ $(nl_ldlibs) -lz)
@@ -187,7 +187,7 @@ $(out)/obj/dry/%.o: $(top)/tests/corosync/%.c
 	$(call run,CC,$(CC) $(CPPFLAGS) $(CFLAGS) $(flags) -c -o $@ $<)
 
 $(out)/corosyncd-dry: $(corosyncd_objects) $(daemon_common) $(out)/obj/dry/dry.o
-	$(call run,LD,$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $^ $(corosync_ldlibs))
+	$(call run,LD,$(CC) $(CFLAGS) $(LDFLAGS) -pthread -o $@ $^ $(corosync_ldlibs))
 
 # Sent into guests with the programs, not installed.
 $(out)/obj/netlink/%.o: $(top)/tests/netlink/%.c
@@ -276,7 +276,7 @@ corosyncd_world := $(call object,$(here)/tests/corosyncd_world.c)
 $(out)/tests/corosyncd_%: $(out)/obj/tests/corosyncd_%.o $(corosyncd_world) \
 		$(filter-out %/main.o %/corosync.o %/facts.o %/goodbye.o,$(corosyncd_objects))
 	@mkdir -p $(@D)
-	$(call run,LD,$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $^ -lcmocka)
+	$(call run,LD,$(CC) $(CFLAGS) $(LDFLAGS) -pthread -o $@ $^ -lcmocka)
 
 $(out)/tests/kernel_test: $(out)/obj/tests/fake_kernel.o
 $(out)/tests/kernel_test: LDFLAGS += -Wl,--wrap=send -Wl,--wrap=recvfrom \

@@ -178,7 +178,7 @@ static void other_table_test(void **state)
 	world_beats(5);
 	world_reborn(1, 201);
 	kernel(1)->grace_ms = 2 * WORLD_GRACE_MS;
-	world_beats(5);
+	world_beats(15);
 	assert_int_equal(kernel(1)->join_error, -EINVAL);
 	assert_non_null(strstr(kernel(1)->join_text, "grace= differs"));
 	assert_int_equal(kernel(0)->view.nr_members, 2);

@@ -89,6 +89,8 @@ static void refusals_test(void **state)
 
 	(void)state;
 	refused(&none, "", "no nodelist");
+	none.broken = true;
+	refused(&none, "", "last reload failed");
 	refused(&facts, "nodeid=8", "nodeid=8, but for corosync this is node 7");
 	refused(&facts, "two_node=1", "\"two_node=1\" is not known");
 	refused(&facts, "fence_delay=60001", "not known");
@@ -157,13 +159,13 @@ static void frame_test(void **state)
 	assert_int_equal(out.dst, 5);
 	assert_int_equal(out.incarnation, 99);
 	assert_int_equal(out.len, 1);
-	assert_true(frame_is_for(&out, 0, 77));
-	assert_false(frame_is_for(&out, 1, 77));
+	assert_true(frame_is_for(&out, 0, true));
+	assert_false(frame_is_for(&out, 1, true));
 	/* A set of another table means nothing, but a HELLO is for all. */
-	assert_false(frame_is_for(&out, 0, 78));
+	assert_false(frame_is_for(&out, 0, false));
 	buf[FRAME_HEAD] = CMAN_MSG_HELLO;
 	assert_true(frame_decode(&out, buf, sizeof(buf)));
-	assert_true(frame_is_for(&out, 1, 78));
+	assert_true(frame_is_for(&out, 1, false));
 	assert_false(frame_decode(&out, buf, FRAME_HEAD));
 	assert_false(frame_decode(&out, buf, 3));
 	buf[4]++;

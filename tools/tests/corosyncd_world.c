@@ -320,7 +320,7 @@ static void env_send(void *arg, const struct node *node, u64 dst,
 	struct vcs_bridge *kernel = arg;
 	struct frame frame = {
 		.dst = dst,
-		.digest = node->config.table_digest,
+		.digest = frame_digest(&node->sm.config, node->grace_ms),
 		.incarnation = node->incarnation,
 	};
 	struct packet *packet = &wire[nr_wire++];
@@ -346,18 +346,51 @@ static u64 env_random(void *arg)
 	return ++world.random * 0x9e3779b97f4a7c15ULL;
 }
 
+static struct world_host *host_of(const struct vcs_bridge *kernel)
+{
+	return &world.hosts[index_of(kernel)];
+}
+
+static int env_load(void *arg, u8 *data, size_t max)
+{
+	const struct world_host *host = host_of(arg);
+
+	memcpy(data, host->file, max);
+	return host->len ? (int)host->len : -ENOENT;
+}
+
+static void env_save(void *arg, const u8 *data, size_t len)
+{
+	struct world_host *host = host_of(arg);
+
+	memcpy(host->next, data, len);
+	host->next_len = len;
+}
+
+static int env_saved(void *arg)
+{
+	struct world_host *host = host_of(arg);
+
+	if (host->disk_err)
+		return host->disk_err;
+	memcpy(host->file, host->next, host->next_len);
+	host->len = host->next_len;
+	return 0;
+}
+
 static bool env_facts(void *arg, struct corosync_facts *facts)
 {
 	const struct vcs_bridge *kernel = arg;
+	const struct world_host *host = host_of(kernel);
 	u32 n;
 
 	if (world.no_corosync)
 		return false;
 	memset(facts, 0, sizeof(*facts));
 	facts->nodeid = kernel->nodeid;
-	facts->two_node = world.two_node;
-	for (n = 0; n < world.nr; n++)
-		table_add(facts, n + 1, 1);
+	facts->two_node = host->nodelist ? host->two_node : world.two_node;
+	cman_for_each(n, host->nodelist ?: cman_below(world.nr))
+		table_add(facts, n + 1, 1 + host->more_votes[n]);
 	return true;
 }
 
@@ -373,7 +406,12 @@ static void env_address(void *arg, u32 nodeid, struct sockaddr_storage *addr)
 static void env_log(void *arg, const char *text)
 {
 	const struct vcs_bridge *kernel = arg;
+	struct world_host *host = host_of(kernel);
+	size_t used = strlen(host->log);
 
+	if (used + NODE_LINE_MAX >= sizeof(host->log))
+		used = 0;
+	scnprintf(host->log + used, sizeof(host->log) - used, "%s\n", text);
 	if (getenv("VERBOSE"))
 		fprintf(stderr, "%llu node %u: %s\n", world.now, kernel->nodeid,
 			text);
@@ -451,6 +489,10 @@ void world_daemon(u32 n)
 		.random = env_random,
 		.facts = env_facts,
 		.address = env_address,
+		.load = env_load,
+		.save = env_save,
+		.saved = env_saved,
+		.file = "the file",
 		.log = env_log,
 		.begun = env_begun,
 		.arg = kernel,

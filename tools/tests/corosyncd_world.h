@@ -9,7 +9,7 @@
 
 #include "../vcs-corosyncd/node.h"
 
-#define WORLD_NODES	3
+#define WORLD_NODES	5
 #define WORLD_REQUESTS	32
 #define WORLD_RECORDS	256
 #define WORLD_WIRE	512
@@ -73,12 +73,26 @@ struct vcs_bridge {
 	int fail_with;
 };
 
+/* What outlives a kernel. */
+struct world_host {
+	u64 nodelist;		/* bit n is node n + 1; 0: all nodes of the world */
+	u32 more_votes[WORLD_NODES];
+	bool two_node;		/* with @nodelist */
+	u8 file[TABLE_FILE_MAX];
+	size_t len;		/* 0: no such file */
+	u8 next[TABLE_FILE_MAX];
+	size_t next_len;
+	int disk_err;		/* -EINPROGRESS: it hangs */
+	char log[16384];	/* the last lines */
+};
+
 struct world {
 	u32 nr;
 	bool two_node;
 	u64 now;
 	u64 random;
 	struct vcs_bridge kernels[WORLD_NODES];
+	struct world_host hosts[WORLD_NODES];
 	struct node *nodes[WORLD_NODES];	/* NULL: no daemon */
 	u64 cut[WORLD_NODES];
 	u8 drop_type;		/* messages of this type get lost */

@@ -39,7 +39,7 @@ static void tell_ring(struct corosync *corosync)
 		return;
 	corosync->passed_on = true;
 	node_lost(corosync->node,
-		  ring_outside(&corosync->node->config, corosync->ring,
+		  ring_outside(&corosync->node->sm.config, corosync->ring,
 			       corosync->nr_ring));
 }
 
@@ -47,7 +47,7 @@ static void nobody_is_reached(struct corosync *corosync)
 {
 	node_corosync_quorate(corosync->node, false);
 	node_lost(corosync->node,
-		  ring_outside(&corosync->node->config, NULL, 0));
+		  ring_outside(&corosync->node->sm.config, NULL, 0));
 }
 
 static void on_own(struct corosync *corosync)
@@ -115,7 +115,7 @@ static void on_group(cpg_handle_t handle, const struct cpg_name *group,
 			.why = why_left(left[i].reason),
 		};
 	node_lost(corosync->node,
-		  ring_lost(&corosync->node->config, nodeids, nr_here, gone,
+		  ring_lost(&corosync->node->sm.config, nodeids, nr_here, gone,
 			    nr_left));
 }
 
@@ -207,6 +207,7 @@ static void disconnect(struct corosync *corosync)
 	if (corosync->cpg_fd >= 0)
 		cpg_finalize(corosync->cpg);
 	goodbye_disconnect(corosync);
+	facts_unwatch(corosync);
 	corosync->quorum_fd = -1;
 	corosync->cpg_fd = -1;
 	corosync->joined = false;
@@ -239,7 +240,7 @@ static void be_in_group(struct corosync *corosync)
 	if (wanted == corosync->joined ||
 	    (!wanted && node_is_between(corosync->node)))
 		return;
-	if (wanted && corosync->nodeid != corosync->node->config.nodeid) {
+	if (wanted && corosync->nodeid != corosync->node->sm.config.nodeid) {
 		complain(corosync, "corosync has another nodeid now: leave the cluster first");
 		return;
 	}
@@ -264,7 +265,7 @@ static void be_in_group(struct corosync *corosync)
 static void watch_pulse(struct corosync *corosync)
 {
 	/* A node that is alone sends nothing. */
-	if (corosync->node->config.nodes.nr == 1)
+	if (cman_size(corosync->node->sm.all) == 1)
 		return;
 	if (!corosync->joined || !node_talks(corosync->node) ||
 	    !pulse_beat(&corosync->pulse))
@@ -283,7 +284,7 @@ void corosync_keep_up(struct corosync *corosync)
 {
 	if (corosync->cpg_fd < 0) {
 		if (!connect_cpg(corosync) || !connect_quorum(corosync) ||
-		    !goodbye_connect(corosync)) {
+		    !goodbye_connect(corosync) || !facts_watch(corosync)) {
 			complain(corosync, "corosync does not answer: waiting for it");
 			if (corosync->cpg_fd >= 0)
 				disconnect(corosync);
@@ -291,9 +292,13 @@ void corosync_keep_up(struct corosync *corosync)
 		}
 		corosync->log("connected to corosync");
 		corosync->complained = false;
-		pulse_start(&corosync->pulse,
-			    (corosync_ring_ms() + TABLE_MARGIN_MS) /
-			    TABLE_HEARTBEAT_MS);
+		pulse_start(&corosync->pulse, 0);
+	}
+	/* Also after connecting. A ring of more nodes takes longer. */
+	if (facts_changed(corosync)) {
+		corosync->pulse.limit = (corosync_ring_ms(corosync->cmap) + TABLE_MARGIN_MS) /
+					TABLE_HEARTBEAT_MS;
+		node_reloaded(corosync->node);
 	}
 	be_in_group(corosync);
 	tell_ring(corosync);
@@ -338,7 +343,7 @@ void corosync_send(struct corosync *corosync, const struct node *node, cman_set 
 {
 	struct frame frame = {
 		.dst = dst,
-		.digest = node->config.table_digest,
+		.digest = frame_digest(&node->sm.config, node->grace_ms),
 		.incarnation = node->incarnation,
 	};
 	u8 head[FRAME_HEAD];

@@ -8,6 +8,7 @@
 #define COROSYNCD_COROSYNC_H
 
 #include <corosync/cfg.h>
+#include <corosync/cmap.h>
 #include <corosync/cpg.h>
 #include <corosync/quorum.h>
 #include "node.h"
@@ -28,6 +29,8 @@ struct corosync {
 	bool quorate;
 	corosync_cfg_handle_t cfg;
 	int cfg_fd;
+	cmap_handle_t cmap;	/* tells of reloads */
+	bool watches;
 	u32 nodeid;
 	u32 pid;
 	struct pulse pulse;
@@ -59,8 +62,12 @@ void goodbye_disconnect(struct corosync *corosync);
 
 /* facts.c: from cmap. False: it does not answer. */
 bool corosync_facts(struct corosync *corosync, struct corosync_facts *facts);
+bool facts_watch(struct corosync *corosync);
+void facts_unwatch(struct corosync *corosync);
+/* Was there a reload since the last call? It does not wait for corosync. */
+bool facts_changed(struct corosync *corosync);
 /* How long a ring may take to form anew while all is well. */
-u32 corosync_ring_ms(void);
+u32 corosync_ring_ms(cmap_handle_t cmap);
 /* The name of the cluster in corosync.conf; false: none, or no answer. */
 bool corosync_cluster_name(char *name, size_t size);
 

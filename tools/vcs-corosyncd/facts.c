@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* What corosync is configured to do, from cmap. */
-#include <corosync/cmap.h>
 #include <stdlib.h>
 #include "corosync.h"
 
@@ -117,7 +116,7 @@ static void get_quorum(cmap_handle_t cmap, struct corosync_facts *facts)
 			      is_set(cmap, "quorum.wait_for_all");
 }
 
-static u32 ring_ms(cmap_handle_t cmap)
+u32 corosync_ring_ms(cmap_handle_t cmap)
 {
 	u32 token = TOKEN_MS, consensus = 0;
 
@@ -128,29 +127,70 @@ static u32 ring_ms(cmap_handle_t cmap)
 
 bool corosync_facts(struct corosync *corosync, struct corosync_facts *facts)
 {
-	cmap_handle_t cmap;
+	cmap_handle_t cmap = corosync->cmap;
+	u32 status = CS_OK;
 
-	memset(facts, 0, sizeof(*facts));
-	if (corosync->cpg_fd < 0 || cmap_initialize(&cmap) != CS_OK)
+	if (!corosync->watches)
 		return false;
+	memset(facts, 0, sizeof(*facts));
 	facts->nodeid = corosync->nodeid;
 	get_nodes(cmap, facts);
 	get_quorum(cmap, facts);
-	facts->ring_ms = ring_ms(cmap);
-	cmap_finalize(cmap);
-	return true;
+	facts->ring_ms = corosync_ring_ms(cmap);
+	get_number(cmap, "config.reload_status", &status);
+	facts->broken = status != CS_OK;
+	/* What was read is a part only, if corosync has ended meanwhile. */
+	return has_any(cmap, "runtime.config.");
 }
 
-u32 corosync_ring_ms(void)
-{
-	cmap_handle_t cmap;
-	u32 ms;
+/* There is one in a process. */
+static bool changed;
 
-	if (cmap_initialize(&cmap) != CS_OK)
-		return TOKEN_MS + TOKEN_MS + TOKEN_MS / 5;
-	ms = ring_ms(cmap);
-	cmap_finalize(cmap);
-	return ms;
+static void on_change(cmap_handle_t cmap, cmap_track_handle_t track, int32_t event,
+		      const char *key, struct cmap_notify_value now,
+		      struct cmap_notify_value before, void *arg)
+{
+	(void)cmap;
+	(void)track;
+	(void)event;
+	(void)key;
+	(void)now;
+	(void)before;
+	(void)arg;
+	changed = true;
+}
+
+static bool track(cmap_handle_t cmap, const char *prefix)
+{
+	int32_t all = CMAP_TRACK_ADD | CMAP_TRACK_DELETE | CMAP_TRACK_MODIFY | CMAP_TRACK_PREFIX;
+	cmap_track_handle_t handle;
+
+	return cmap_track_add(cmap, prefix, all, on_change, NULL, &handle) == CS_OK;
+}
+
+bool facts_watch(struct corosync *corosync)
+{
+	corosync->watches = cmap_initialize(&corosync->cmap) == CS_OK;
+	changed = true;
+	return corosync->watches && track(corosync->cmap, "nodelist.") &&
+	       track(corosync->cmap, "quorum.") && track(corosync->cmap, "config.");
+}
+
+void facts_unwatch(struct corosync *corosync)
+{
+	if (corosync->watches)
+		cmap_finalize(corosync->cmap);
+	corosync->watches = false;
+}
+
+bool facts_changed(struct corosync *corosync)
+{
+	bool was;
+
+	cmap_dispatch(corosync->cmap, CS_DISPATCH_ALL);
+	was = changed;
+	changed = false;
+	return was;
 }
 
 bool corosync_cluster_name(char *name, size_t size)

@@ -34,13 +34,21 @@ bool frame_decode(struct frame *frame, const u8 *buf, size_t len)
 	       frame->incarnation;
 }
 
-/*
- * With another table the set means nothing. But a HELLO is for all, and tells
- * each side that the other's options differ.
- */
-bool frame_is_for(const struct frame *frame, u32 index, u64 digest)
+/* The digest of table 0 has the grace period in it. An origin may have an earlier one. */
+u64 frame_digest(const struct cman_config *config, u32 grace_ms)
 {
-	if (frame->digest != digest)
-		return frame->data[0] == CMAN_MSG_HELLO;
-	return frame->dst & cman_bit(index);
+	return config->nodes.number ? config->nodes.origin + grace_ms : config->table_digest;
+}
+
+bool frame_is_kin(const struct frame *frame, u64 origin, u32 grace_ms)
+{
+	return frame->digest == origin || frame->digest == origin + grace_ms;
+}
+
+/* A HELLO and a table are for all, also for nodes to which the set means nothing. */
+bool frame_is_for(const struct frame *frame, u32 index, bool kin)
+{
+	if (frame->data[0] == CMAN_MSG_HELLO || frame->data[0] == CMAN_MSG_TABLE)
+		return true;
+	return kin && (frame->dst & cman_bit(index));
 }

@@ -13,10 +13,13 @@
 #define FRAME_HEAD	32
 #define FRAME_MAX	(FRAME_HEAD + CMAN_MSG_MAX)
 
+/* A message of the daemon itself: this byte, and the digest of a nodelist that is not the table. */
+#define FRAME_WISH	0x80
+
 /*
  * struct frame - one message
  * @dst: set of indexes into the sender's table of nodes
- * @digest: of that table, so that sets mean the same here
+ * @digest: frame_digest() of the sender, so that sets mean the same here
  * @incarnation: the incarnation of the sender
  * @data: the message, within the bytes that it was decoded from
  */
@@ -32,7 +35,11 @@ struct frame {
 void frame_head(const struct frame *frame, u8 *buf);
 /* False: not a frame of this version. */
 bool frame_decode(struct frame *frame, const u8 *buf, size_t len);
-/* Is it for the node with this index, in the table with this digest? */
-bool frame_is_for(const struct frame *frame, u32 index, u64 digest);
+/* The same for all later tables of one origin, for they have the same indexes. */
+u64 frame_digest(const struct cman_config *config, u32 grace_ms);
+/* Has its sender the same grace period, and a table of the same origin? */
+bool frame_is_kin(const struct frame *frame, u64 origin, u32 grace_ms);
+/* Is it for the node with this index? */
+bool frame_is_for(const struct frame *frame, u32 index, bool kin);
 
 #endif

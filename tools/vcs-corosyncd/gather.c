@@ -23,7 +23,7 @@ void node_gather(struct node *node)
 
 	node->gather = 0;
 	for (i = 0; i < node->nr_records; i++)
-		node->gather |= cman_bit(cman_index(&node->config.nodes,
+		node->gather |= cman_bit(cman_index(&node->sm.config.nodes,
 						    node->records[i].from));
 	node->gather_until_ms = now + 1 + min_t(u64, took, GATHER_MAX_MS);
 }

@@ -20,6 +20,7 @@
 #include "../common/protect.h"
 #include "../common/signals.h"
 #include "corosync.h"
+#include "disk.h"
 
 #define HEAP_TOUCHED	(8 * 1024 * 1024)
 /* What corosync's libraries dispatch is in a buffer of 1 MiB on the stack. */
@@ -34,6 +35,7 @@ enum {
 
 static struct node node;
 static struct corosync corosync;
+static struct disk disk;
 
 static const char usage_text[] =
 "usage: vcs-corosyncd [-f] [-n CLUSTER]\n"
@@ -95,6 +97,24 @@ static void get_address(void *arg, u32 nodeid, struct sockaddr_storage *addr)
 {
 	(void)arg;
 	corosync_address(&corosync, nodeid, addr);
+}
+
+static int load_table(void *arg, u8 *data, size_t max)
+{
+	(void)arg;
+	return disk_load(&disk, data, max);
+}
+
+static void save_table(void *arg, const u8 *data, size_t len)
+{
+	(void)arg;
+	disk_save(&disk, data, len);
+}
+
+static int table_saved(void *arg)
+{
+	(void)arg;
+	return disk.result;
 }
 
 static void node_has_begun(void *arg)
@@ -211,6 +231,10 @@ static int run(const char *given, bool foreground)
 		.random = draw,
 		.facts = get_facts,
 		.address = get_address,
+		.load = load_table,
+		.save = save_table,
+		.saved = table_saved,
+		.file = disk.path,
 		.log = node_says,
 		.begun = node_has_begun,
 	};
@@ -225,6 +249,11 @@ static int run(const char *given, bool foreground)
 		scnprintf(name, sizeof(name), "%s", given);
 	else
 		wait_for_name(name, sizeof(name));
+	errno = -disk_open(&disk, DISK_DIR, name);
+	if (errno) {
+		log_text(LOG_ERR, "no thread for %s: %m", disk.path);
+		return 1;
+	}
 	node_init(&node, &env);
 	if (vcs_bridge_open(&node.bridge, name, &node_ops, &node, &e)) {
 		log_text(LOG_ERR, "%s: %s", name, e.text);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Events to the state machine, and the order in which things are done. */
 #include <stdarg.h>
-#include "frame.h"
+#include "../../cman_plugin/core/members.h"
 #include "node_int.h"
 
 /* A node that is back in the ring within this time is not dead. */
@@ -11,7 +11,7 @@
 
 void node_log(struct node *node, const char *fmt, ...)
 {
-	char text[256];
+	char text[NODE_LINE_MAX];
 	va_list args;
 
 	va_start(args, fmt);
@@ -239,48 +239,30 @@ void node_lost(struct node *node, cman_set nodes)
 
 	if (node->phase != NODE_ON || !nodes)
 		return;
-	cman_set_text(&node->config, nodes, text, sizeof(text));
+	cman_set_text(&node->sm.config, nodes, text, sizeof(text));
 	node_log(node, "out of corosync's reach: %s", text);
 	node_step(node, &event);
-}
-
-/*
- * Members that are quorate have another table than this node, which wants to join:
- * they will not let it in, and may not even know it.
- */
-static void compare_tables(struct node *node, u32 nodeid,
-			   const struct frame *frame)
-{
-	char why[VCS_REASON_MAX + 1];
-	struct cman_msg msg;
-
-	if (node->sm.role == CMAN_ROLE_MEMBER ||
-	    cman_msg_decode(&msg, frame->data, frame->len) ||
-	    msg.type != CMAN_MSG_HELLO || msg.role != CMAN_ROLE_MEMBER ||
-	    !(msg.flags & CMAN_HELLO_QUORATE))
-		return;
-	scnprintf(why, sizeof(why),
-		  "corosync's nodelist or grace= differs from node %u's: make them the same",
-		  nodeid);
-	node_fail_join(node, -EINVAL, why);
 }
 
 void node_packet(struct node *node, u32 nodeid, const void *data, size_t len)
 {
 	struct cman_event event = { .type = CMAN_EV_PACKET };
 	struct frame frame;
+	bool kin;
 
 	if (node->phase != NODE_ON || !frame_decode(&frame, data, len))
 		return;
-	if (nodeid == node->config.nodeid) {
+	if (nodeid == node->sm.config.nodeid) {
 		own_returned(node);
 		node->submitted &= frame.data[0] != CMAN_MSG_SUBMIT;
 		return;
 	}
-	if (frame.digest != node->config.table_digest)
-		compare_tables(node, nodeid, &frame);
-	if (node->phase != NODE_ON ||
-	    !frame_is_for(&frame, node->sm.self, node->config.table_digest))
+	if (frame.data[0] == FRAME_WISH) {
+		node_hear_wish(node, nodeid, &frame);
+		return;
+	}
+	kin = frame_is_kin(&frame, cman_origin(&node->sm), node->grace_ms);
+	if (!frame_is_for(&frame, node->sm.self, kin) || !node_meet(node, nodeid, &frame, kin))
 		return;
 	event.packet.nodeid = nodeid;
 	event.packet.incarnation = frame.incarnation;
@@ -306,30 +288,36 @@ void node_dispatch(struct node *node)
 		node_give_up(node, "requests");
 }
 
+void node_init_sm(struct node *node, const struct cman_config *config)
+{
+	struct vcs_lifetime lifetime;
+	u32 i;
+
+	for (i = 0; i < VCS_LIFETIME_LEN; i++)
+		lifetime.id[i] = (u8)node->env.random(node->env.arg);
+	cman_sm_init(&node->sm, config, node->incarnation, &node->attest,
+		     &lifetime, node->env.now_ms(node->env.arg));
+}
+
 /* The kernel wants to join, and corosync can be asked. */
 void node_start(struct node *node)
 {
-	struct corosync_facts facts;
-	struct vcs_lifetime lifetime;
+	struct corosync_facts *facts = &node->list.facts;
+	struct cman_config config;
 	char why[TABLE_WHY_MAX];
-	u32 i;
 
 	if (node->phase != NODE_IDLE || !node->asked_to_join ||
-	    !node->env.facts(node->env.arg, &facts))
+	    !node->env.facts(node->env.arg, facts))
 		return;
 	node->asked_to_join = false;
-	if (!table_config(&node->config, &facts, node->options, node->grace_ms,
-			  why)) {
+	if (!table_config(&config, facts, node->options, node->grace_ms, why)) {
 		node_fail_join(node, -EINVAL, why);
 		return;
 	}
-	for (i = 0; i < VCS_LIFETIME_LEN; i++)
-		lifetime.id[i] = (u8)node->env.random(node->env.arg);
-	cman_sm_init(&node->sm, &node->config, node->incarnation, &node->attest,
-		     &lifetime, node->env.now_ms(node->env.arg));
+	if (!node_load_table(node, &config))
+		return;
 	node->phase = NODE_ON;
-	node_log(node, "joins as node %u of %u", node->config.nodeid,
-		 node->config.nodes.nr);
+	node_log(node, "joins as node %u of %u", config.nodeid, cman_size(node->sm.all));
 }
 
 void node_tick(struct node *node, u32 late_ms)
@@ -351,5 +339,7 @@ void node_tick(struct node *node, u32 late_ms)
 	node_start(node);
 	/* It may have got lost. */
 	node->submitted = false;
+	node_save_table(node);
 	node_step(node, &event);
+	node_follow(node);
 }

@@ -20,6 +20,7 @@
 /* Twice what the kernel has under way: some may be void already. */
 #define NODE_SUBMITS	64
 #define NODE_ANSWERS	64
+#define NODE_LINE_MAX	320
 
 struct node;
 
@@ -34,6 +35,12 @@ struct node_env {
 	bool (*facts)(void *arg, struct corosync_facts *facts);
 	/* Where corosync reaches a node, into @addr; nothing if it does not say. */
 	void (*address)(void *arg, u32 nodeid, struct sockaddr_storage *addr);
+	/* The file of the table: its length, or a negative errno. */
+	int (*load)(void *arg, u8 *data, size_t max);
+	/* Begin to replace that file. saved() says -EINPROGRESS, then 0 or a negative errno. */
+	void (*save)(void *arg, const u8 *data, size_t len);
+	int (*saved)(void *arg);
+	const char *file;	/* its name, for people */
 	void (*log)(void *arg, const char *text);
 	/* It was claimed: what others said before is not to be heard. */
 	void (*begun)(void *arg);
@@ -53,6 +60,27 @@ struct node_submit {
 	u64 generation;
 	u32 len;
 	u8 data[VCS_UB_DATA_MAX];
+};
+
+/* The table on its way to the disk. */
+struct node_disk {
+	bool writes;
+	u64 digest;		/* of the table that is written, or was last */
+	bool done;		/* by this claim */
+	u64 retry_ms;
+	int err;		/* of the last write */
+};
+
+/* Corosync's nodelist, here and on the others. */
+struct node_list {
+	bool known;		/* it was read since the last reload */
+	struct corosync_facts facts;
+	u64 next_ms;		/* when to look at it again */
+	struct {
+		u64 digest;
+		u64 until_ms;
+	} wishes[CMAN_NODES_MAX];
+	u64 refuse_ms;		/* a join gives up then, for the members have another table */
 };
 
 struct node {
@@ -90,8 +118,11 @@ struct node {
 	char reason[VCS_REASON_MAX + 1];
 	char said_reason[VCS_REASON_MAX + 1];
 
-	struct cman_config config;
-	/* As in @config: asked for when a node is first in a view of this claim. */
+	struct node_disk disk;
+	struct node_list list;
+	char waits[NODE_LINE_MAX];	/* what the log said last about the table */
+
+	/* As in the table: asked for when a node is first in a view of this claim. */
 	struct sockaddr_storage addrs[CMAN_NODES_MAX];
 	struct cman_sm sm;
 	struct cman_actions actions;
@@ -143,6 +174,8 @@ void node_lost(struct node *node, cman_set nodes);
  * there would be nothing to do.
  */
 int node_rest(struct node *node);
+/* Corosync may have another nodelist now. */
+void node_reloaded(struct node *node);
 void node_corosync_quorate(struct node *node, bool quorate);
 /* Does it talk with others? */
 bool node_talks(const struct node *node);

@@ -5,6 +5,7 @@
 
 #include "../../cman_plugin/core/sm.h"
 #include "../../cman_plugin/core/text.h"
+#include "frame.h"
 #include "node.h"
 
 static inline struct node_submit *node_submit_at(struct node *node, u32 n)
@@ -22,6 +23,21 @@ bool node_said(struct node *node, int ret, const char *what);
 void node_answer(struct node *node, const struct cman_event *event);
 int node_step(struct node *node, struct cman_event *event);
 void node_start(struct node *node);
+/* The state machine begins anew. */
+void node_init_sm(struct node *node, const struct cman_config *config);
+
+/* node_table.c: the table on the disk, and for a node that has none */
+bool node_load_table(struct node *node, struct cman_config *config);
+void node_save_table(struct node *node);
+/* False: the state machine is not to hear of it. */
+bool node_meet(struct node *node, u32 nodeid, const struct frame *frame, bool kin);
+
+/* node_list.c: the table follows corosync's nodelist */
+void node_follow(struct node *node);
+void node_hear_wish(struct node *node, u32 nodeid, const struct frame *frame);
+/* A line for the log, unless it is the last one of its kind. */
+__attribute__((format(printf, 2, 3)))
+void node_waits(struct node *node, const char *fmt, ...);
 
 /* node_say.c: to the kernel */
 void node_perform(struct node *node);

@@ -9,7 +9,8 @@
 #include "node_int.h"
 
 #define STORE_VERSION	3
-#define STORE_HEAD	(27 + CMAN_NODES_MAX * 8)
+/* And the nodes of table 0. They take less room than the table that the view then lacks. */
+#define STORE_HEAD	30
 
 _Static_assert(STORE_HEAD + CMAN_KEEP_MAX <= VCS_UB_STATE_MAX,
 	       "the kernel has no room for it");
@@ -18,23 +19,25 @@ enum {
 	STORE_TWO_NODE		= 1 << 0,
 	STORE_WAIT_FOR_ALL	= 1 << 1,
 	STORE_REBOOT_FENCES	= 1 << 2,
+	STORE_TABLES		= 1 << 3,	/* it has said that it stores them */
 };
 
 static void put_head(struct cman_put *w, const struct node *node, u64 position)
 {
-	const struct cman_config *config = &node->config;
-	u32 i;
+	const struct cman_config *config = &node->sm.config;
+	u32 nr = config->nodes.number ? 0 : config->nodes.nr, i;
 
 	cman_put_u8(w, STORE_VERSION);
 	cman_put_u8(w, (config->two_node ? STORE_TWO_NODE : 0) |
 		    (config->wait_for_all ? STORE_WAIT_FOR_ALL : 0) |
-		    (config->reboot_fences ? STORE_REBOOT_FENCES : 0));
+		    (config->reboot_fences ? STORE_REBOOT_FENCES : 0) |
+		    (node->sm.change.stored ? STORE_TABLES : 0));
 	cman_put_u32(w, config->fence_delay_ms);
 	cman_put_u32(w, config->wait_for_late_ms);
 	cman_put_u32(w, config->hold_ms);
 	cman_put_u32(w, config->nodeid);
-	cman_put_u32(w, config->nodes.nr);
-	for (i = 0; i < config->nodes.nr; i++) {
+	cman_put_u32(w, nr);
+	for (i = 0; i < nr; i++) {
 		cman_put_u32(w, config->nodes.node[i].nodeid);
 		cman_put_u32(w, config->nodes.node[i].votes);
 	}
@@ -60,7 +63,7 @@ bool node_store(struct node *node, u64 position)
 }
 
 static bool get_head(struct cman_get *r, struct cman_config *config,
-		     u32 grace_ms, u64 *position)
+		     u32 grace_ms, u64 *position, bool *stores)
 {
 	u8 version = cman_get_u8(r), flags = cman_get_u8(r);
 	u32 hold_ms, i;
@@ -69,6 +72,7 @@ static bool get_head(struct cman_get *r, struct cman_config *config,
 	config->two_node = flags & STORE_TWO_NODE;
 	config->wait_for_all = flags & STORE_WAIT_FOR_ALL;
 	config->reboot_fences = flags & STORE_REBOOT_FENCES;
+	*stores = flags & STORE_TABLES;
 	config->fence_delay_ms = cman_get_u32(r);
 	config->wait_for_late_ms = cman_get_u32(r);
 	hold_ms = cman_get_u32(r);
@@ -83,7 +87,8 @@ static bool get_head(struct cman_get *r, struct cman_config *config,
 	*position = cman_get_u64(r);
 	table_derive(config, grace_ms);
 	config->hold_ms = hold_ms;
-	return !r->bad && !cman_config_check(config);
+	/* Without nodes here, cman_keep_read() finds the table. */
+	return !r->bad && (!config->nodes.nr || !cman_config_check(config));
 }
 
 static u32 records_in(const u8 *batch, u32 len)
@@ -127,15 +132,14 @@ static bool go_on_with(struct node *node, const u8 *kept, size_t len)
 {
 	struct cman_get r = { .p = kept, .len = len };
 	u64 now = node->env.now_ms(node->env.arg), position;
-	struct vcs_lifetime lifetime;
-	u32 i;
+	struct cman_config config;
+	bool stores;
 
-	if (!get_head(&r, &node->config, node->grace_ms, &position))
+	if (!get_head(&r, &config, node->grace_ms, &position, &stores))
 		return false;
-	for (i = 0; i < VCS_LIFETIME_LEN; i++)
-		lifetime.id[i] = (u8)node->env.random(node->env.arg);
-	cman_sm_init(&node->sm, &node->config, node->incarnation, &node->attest,
-		     &lifetime, now);
+	node_init_sm(node, &config);
+	/* Which table is on the disk is known when it was written again. */
+	node->sm.change.stored = stores;
 	return !cman_keep_read(&node->sm, r.p, r.len, now,
 			       node->env.random(node->env.arg)) &&
 	       find_missing(node, position);
@@ -174,6 +178,9 @@ static void believe(struct node *node, const struct vcs_bridge_belief *belief)
 	node->nr_records = 0;
 	node->held_len = 0;
 	node->nr_answers = 0;
+	node->disk.done = false;
+	node->list.refuse_ms = 0;
+	node->waits[0] = '\0';
 }
 
 /* An incarnation whose promises are lost must not answer as if it had made none. */
@@ -191,7 +198,7 @@ static void begin(struct node *node, const struct vcs_bridge_belief *belief)
 	if (!good)
 		return;
 	node_log(node, "goes on as node %u with view %llu",
-		 node->config.nodeid, node->generation);
+		 node->sm.config.nodeid, node->generation);
 	if (!node->frozen)
 		node_thaw(node);
 }

@@ -27,11 +27,20 @@ static void forget_records(struct node *node)
 static const struct sockaddr_storage *address_of(struct node *node, u32 nodeid)
 {
 	struct sockaddr_storage *addr =
-		&node->addrs[cman_index(&node->config.nodes, nodeid)];
+		&node->addrs[cman_index(&node->sm.config.nodes, nodeid)];
 
 	if (!addr->ss_family)
 		node->env.address(node->env.arg, nodeid, addr);
 	return addr;
+}
+
+/* A node that is added again may have another one. */
+static void forget_addresses(struct node *node)
+{
+	u32 i;
+
+	cman_for_each(i, ~node->sm.members)
+		memset(&node->addrs[i], 0, sizeof(node->addrs[i]));
 }
 
 static void fill_view(struct node *node, struct vcs_bridge_view *to,
@@ -91,7 +100,7 @@ static u64 take_submit(struct node *node, u32 from)
 {
 	u64 seq = node_submit_at(node, 0)->seq;
 
-	if (from != node->config.nodeid)
+	if (from != node->sm.config.nodeid)
 		return 0;
 	node->first_submit = (node->first_submit + 1) % NODE_SUBMITS;
 	node->nr_submits--;
@@ -110,7 +119,7 @@ void node_add_record(struct node *node, u32 from, const u8 *data, size_t len)
 		node->position++;
 		return;
 	}
-	if (from == node->config.nodeid && !node->nr_submits) {
+	if (from == node->sm.config.nodeid && !node->nr_submits) {
 		node_give_up(node, "a record that the kernel did not submit");
 		return;
 	}
@@ -259,10 +268,10 @@ static void write_log(struct node *node, const struct cman_action *action)
 	if (action->log.code == CMAN_LOG_REFUSED &&
 	    action->log.a == CMAN_OPT_NODES)
 		scnprintf(text, sizeof(text),
-			  "refused node %u: corosync's nodelist or grace= differs",
+			  "node %u has another table of nodes, or another grace=",
 			  action->log.nodeid);
 	else
-		cman_log_text(&node->config, action, text, sizeof(text));
+		cman_log_text(&node->sm.config, action, text, sizeof(text));
 	node_log(node, "%s", text);
 }
 
@@ -341,6 +350,9 @@ static void perform(struct node *node, const struct cman_action *action)
 		write_log(node, action);
 		break;
 	case CMAN_ACT_TABLE:
+		forget_addresses(node);
+		/* The next tick stores it. */
+		break;
 	case CMAN_ACT_WAITS:
 		/* The log has it, too. */
 		break;

@@ -4,6 +4,8 @@
 #include "../../cman_plugin/core/check.h"
 #include "table.h"
 
+#define FILE_MAGIC	0x31747376U	/* "vst1" */
+
 #define FENCE_DELAY_MS	8000
 #define FENCE_DELAY_MAX	60000
 #define WAIT_FOR_LATE	60	/* s */
@@ -33,11 +35,14 @@ void table_derive(struct cman_config *config, u32 grace_ms)
 	config->table_digest = cman_nodes_digest(&config->nodes, grace_ms);
 }
 
-static bool check_facts(const struct corosync_facts *facts, char *why)
+bool table_check(const struct corosync_facts *facts, char *why)
 {
 	u32 votes = cman_votes(&facts->nodes, cman_all(&facts->nodes));
 
-	if (facts->lowers)
+	if (facts->broken)
+		scnprintf(why, TABLE_WHY_MAX,
+			  "corosync's last reload failed: correct corosync.conf, and reload");
+	else if (facts->lowers)
 		scnprintf(why, TABLE_WHY_MAX,
 			  "corosync's %s lowers quorum by itself: take it out of corosync.conf",
 			  facts->lowers);
@@ -121,7 +126,7 @@ bool table_config(struct cman_config *config,
 {
 	const char *bad, *end;
 
-	if (!check_facts(facts, why))
+	if (!table_check(facts, why))
 		return false;
 	memset(config, 0, sizeof(*config));
 	config->nodeid = facts->nodeid;
@@ -142,4 +147,106 @@ bool table_config(struct cman_config *config,
 	if (bad)
 		scnprintf(why, TABLE_WHY_MAX, "corosync.conf: %s", bad);
 	return !bad;
+}
+
+u64 table_wish(const struct corosync_facts *facts)
+{
+	return cman_nodes_digest(&facts->nodes, facts->two_node);
+}
+
+bool table_lacks_any(const struct cman_nodes *nodes, const struct corosync_facts *facts)
+{
+	u32 i, index;
+
+	cman_for_each(i, cman_below(facts->nodes.nr)) {
+		index = cman_index(nodes, facts->nodes.node[i].nodeid);
+		if (index == CMAN_NOBODY || nodes->node[index].standing != CMAN_IN)
+			return true;
+	}
+	return false;
+}
+
+bool table_next(struct cman_nodes *next, const struct cman_nodes *own,
+		const struct corosync_facts *facts, cman_set may_go)
+{
+	u32 i, index;
+
+	*next = *own;
+	cman_for_each(i, cman_all(own)) {
+		next->node[i].standing = may_go & cman_bit(i) ? CMAN_GONE : CMAN_REMOVED;
+		next->node[i].votes = 0;
+	}
+	cman_for_each(i, cman_below(facts->nodes.nr)) {
+		index = cman_index(next, facts->nodes.node[i].nodeid);
+		if (index == CMAN_NOBODY && next->nr == CMAN_NODES_MAX)
+			return false;
+		if (index == CMAN_NOBODY)
+			index = next->nr++;
+		next->node[index] = facts->nodes.node[i];
+	}
+	/* Not before the third node is gone. */
+	next->two_node = facts->two_node && cman_all(next) == cman_welcome(next);
+	return true;
+}
+
+void table_without_votes(struct cman_nodes *next, const struct cman_nodes *own)
+{
+	u32 i;
+
+	cman_for_each(i, cman_below(next->nr)) {
+		if (i < own->nr && own->node[i].standing == CMAN_IN)
+			next->node[i] = own->node[i];
+		else
+			next->node[i].votes = 0;
+	}
+	next->two_node = false;
+}
+
+bool table_differs(const struct cman_nodes *next, const struct cman_config *config)
+{
+	const struct cman_nodes *own = &config->nodes;
+	u32 i;
+
+	cman_for_each(i, cman_below(own->nr))
+		if (next->node[i].standing != own->node[i].standing ||
+		    next->node[i].votes != own->node[i].votes)
+			return true;
+	return next->nr != own->nr || next->two_node != config->two_node;
+}
+
+/* FNV-1a */
+static u32 checksum(const u8 *buf, size_t len)
+{
+	u32 sum = 0x811c9dc5;
+
+	while (len--)
+		sum = (sum ^ *buf++) * 0x01000193;
+	return sum;
+}
+
+size_t table_encode(const struct cman_config *config, u8 *buf)
+{
+	struct cman_put w = { .p = buf, .max = TABLE_FILE_MAX };
+
+	cman_put_u32(&w, FILE_MAGIC);
+	cman_put_u8(&w, config->two_node);
+	cman_nodes_put(&w, &config->nodes);
+	cman_put_u32(&w, checksum(buf, w.len));
+	return w.len;
+}
+
+bool table_decode(struct cman_config *config, const u8 *buf, size_t len, u32 grace_ms)
+{
+	struct cman_get r = { .p = buf, .len = len };
+	u32 magic = cman_get_u32(&r), sum;
+
+	config->two_node = cman_get_u8(&r);
+	/* It says no to table 0, which is stored, too. */
+	cman_nodes_get(&r, &config->nodes);
+	sum = checksum(buf, len - r.len);
+	if (magic != FILE_MAGIC || cman_get_u32(&r) != sum || r.bad || r.len ||
+	    cman_nodes_check(&config->nodes))
+		return false;
+	config->table_digest = cman_nodes_digest(&config->nodes, grace_ms);
+	return true;
 }

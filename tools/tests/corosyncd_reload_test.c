@@ -1,0 +1,452 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Nodes with vcs-corosyncd whose nodelist changes, and the file of their table. */
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "../vcs-corosyncd/disk.h"
+#include "corosyncd_world.h"
+#include "test.h"
+
+/* Heartbeats that are enough for any change. */
+#define ENOUGH	40
+
+static struct world_host *host(u32 n)
+{
+	return &world.hosts[n];
+}
+
+static u64 number(u32 n)
+{
+	return world.nodes[n]->sm.config.nodes.number;
+}
+
+static u64 number_on_disk(u32 n)
+{
+	struct cman_config config;
+
+	assert_true(table_decode(&config, host(n)->file, host(n)->len, WORLD_GRACE_MS));
+	return config.nodes.number;
+}
+
+static void has_said(u32 n, const char *text)
+{
+	if (!strstr(host(n)->log, text))
+		fail_msg("node %u has not said \"%s\":\n%s", n + 1, text, host(n)->log);
+}
+
+/* Both are sets: 0x7 is nodes 1 to 3. */
+static void reload(u64 on, u64 nodelist)
+{
+	u32 n;
+
+	cman_for_each(n, on) {
+		host(n)->nodelist = nodelist;
+		if (world.nodes[n])
+			node_reloaded(world.nodes[n]);
+	}
+}
+
+static void switch_off(u32 n)
+{
+	free(world.nodes[n]);
+	world.nodes[n] = NULL;
+}
+
+static void switch_on(u32 n)
+{
+	u32 other;
+
+	world.nr = max_t(u32, world.nr, n + 1);
+	world.cut[n] = 0;
+	for (other = 0; other < world.nr; other++)
+		world.cut[other] &= ~BIT_ULL(n);
+	world_reborn(n, world.now + n);
+	world_daemon(n);
+}
+
+static void leave(u32 n)
+{
+	world_leave(n, VCS_UB_HOW_CLEAN);
+	world_beats(10);
+	switch_off(n);
+}
+
+/* These nodes are the members, and quorate. */
+static void runs(u64 members, u32 expected_votes)
+{
+	u32 n;
+
+	cman_for_each(n, members) {
+		assert_int_equal(kernel(n)->evicted, 0);
+		assert_int_equal(kernel(n)->view.nr_members, cman_size(members));
+		assert_int_equal(kernel(n)->view.expected_votes, expected_votes);
+		assert_true(kernel(n)->quorate);
+	}
+}
+
+static void grow_to_four(void)
+{
+	world_form(3, false);
+	reload(0xf, 0xf);
+	world_beats(ENOUGH);
+	switch_on(3);
+	world_beats(ENOUGH);
+	runs(0xf, 4);
+}
+
+static void add_and_remove_test(void **state)
+{
+	(void)state;
+	grow_to_four();
+	assert_int_equal(number_on_disk(3), 2);
+	has_said(0, "table 2 of nodes is corosync's nodelist");
+	leave(3);
+	reload(0x7, 0x7);
+	world_beats(ENOUGH);
+	runs(0x7, 3);
+	assert_int_equal(world.nodes[0]->sm.all, 0x7);
+	assert_int_equal(number_on_disk(0), 6);
+
+	/* It is told, does no harm, and may be added again. */
+	switch_on(3);
+	world_beats(ENOUGH);
+	runs(0x7, 3);
+	has_said(3, "this node was removed");
+	assert_int_equal(number_on_disk(3), 6);
+	reload(0x7, 0xf);
+	world_beats(2 * ENOUGH);
+	runs(0xf, 4);
+}
+
+/* Nothing changes, there or back, while one member has another nodelist. */
+static void different_lists_test(void **state)
+{
+	(void)state;
+	world_form(3, false);
+	reload(0xb, 0xf);
+	world_beats(ENOUGH);
+	has_said(0, "waits for node 3 to load this node's nodelist");
+	reload(0x4, 0x17);
+	switch_on(3);
+	world_beats(5 * ENOUGH);
+	assert_int_equal(kernel(0)->nr_views, 0);
+	has_said(3, "waits to be added");
+	reload(0x4, 0xf);
+	world_beats(ENOUGH);
+	runs(0xf, 4);
+	reload(0x1, 0x7);
+	world_beats(5 * ENOUGH);
+	assert_int_equal(number(0), 2);
+}
+
+/* A member that has gone back to the table no longer wants what it wanted. */
+static void wish_ends_test(void **state)
+{
+	(void)state;
+	world_form(3, false);
+	reload(0x4, 0xf);
+	world_beats(ENOUGH);
+	reload(0x4, 0x7);
+	world_beats(ENOUGH);
+	reload(0x3, 0xf);
+	world_beats(ENOUGH);
+	assert_int_equal(number(0), 0);
+}
+
+static void unknown_node_test(void **state)
+{
+	(void)state;
+	world_form(3, false);
+	reload(0x8, 0xf);
+	switch_on(3);
+	world_beats(ENOUGH);
+	assert_non_null(strstr(kernel(3)->join_text, "nodelist or grace= differs"));
+}
+
+/* T3 */
+static void gone_after_fence_test(void **state)
+{
+	u32 n;
+
+	(void)state;
+	grow_to_four();
+	reload(0xf, 0x7);
+	world_beats(ENOUGH);
+	runs(0xf, 3);
+	has_said(0, "waits for node 4 to leave");
+	for (n = 0; n < 3; n++)
+		kernel(n)->hold_join = true;
+	switch_off(3);
+	world_lose(3);
+	world_beats(ENOUGH);
+	has_said(0, "waits for node 4 to be fenced");
+	assert_int_equal(world.nodes[0]->sm.all, 0xf);
+	kernel(1)->hold_join = false;
+	world_beats(ENOUGH);
+	assert_int_equal(world.nodes[0]->sm.all, 0x7);
+}
+
+static void votes_and_two_node_test(void **state)
+{
+	u32 n;
+
+	(void)state;
+	world_form(3, false);
+	for (n = 0; n < 3; n++)
+		host(n)->more_votes[2] = 2;
+	reload(0x7, 0x7);
+	world_beats(ENOUGH);
+	runs(0x7, 5);
+	host(0)->two_node = true;
+	host(1)->two_node = true;
+	host(2)->two_node = true;
+	reload(0x7, 0x3);
+	world_beats(ENOUGH);
+	assert_int_equal(kernel(0)->view.quorum, 2);
+	leave(2);
+	world_beats(ENOUGH);
+	runs(0x3, 2);
+	assert_int_equal(kernel(0)->view.quorum, 1);
+}
+
+/* The vote of the new node is needed for the change. */
+static void one_to_two_test(void **state)
+{
+	(void)state;
+	world_form(1, false);
+	host(0)->two_node = true;
+	host(1)->two_node = true;
+	reload(0x3, 0x3);
+	world_beats(ENOUGH);
+	runs(0x1, 1);
+	has_said(0, "waits for more nodes to join");
+	switch_on(1);
+	world_beats(ENOUGH);
+	runs(0x3, 2);
+	assert_int_equal(kernel(0)->view.quorum, 1);
+}
+
+/* T2 */
+static void bad_disks_test(void **state)
+{
+	(void)state;
+	world_form(3, false);
+	host(1)->disk_err = -ENOSPC;
+	host(2)->disk_err = -EINPROGRESS;
+	reload(0x7, 0xf);
+	world_beats(ENOUGH);
+	assert_int_equal(number(0), 1);
+	has_said(0, "waits for node 2,3 to store it");
+	has_said(1, "the file: No space left");
+	world_submit(0, 'a');
+	world_settle();
+	assert_int_equal(kernel(2)->nr_records, 1);
+	host(1)->disk_err = 0;
+	host(2)->disk_err = 0;
+	world_beats(ENOUGH);
+	assert_int_equal(number_on_disk(1), 2);
+}
+
+/* A write that ends late says nothing about the table that has come meanwhile. */
+static void late_write_test(void **state)
+{
+	(void)state;
+	world_form(3, false);
+	host(2)->disk_err = -EINPROGRESS;
+	host(0)->more_votes[0] = 1;
+	host(1)->more_votes[0] = 1;
+	host(2)->more_votes[0] = 1;
+	reload(0x7, 0x7);
+	world_beats(ENOUGH);
+	assert_int_equal(number(2), 2);
+	host(2)->disk_err = 0;
+	world_beats(1);
+	assert_int_equal(number_on_disk(2), 1);
+	assert_true(world.nodes[2]->sm.change.stored <= 2);
+	world_beats(1);
+	assert_int_equal(number_on_disk(2), 2);
+}
+
+/* With the old file and the old nodelist, or without a file. */
+static void was_off_test(void **state)
+{
+	u32 blank;
+
+	(void)state;
+	for (blank = 0; blank < 2; blank++) {
+		grow_to_four();
+		leave(2);
+		host(2)->len *= !blank;
+		reload(0xb, 0x1f);
+		world_beats(ENOUGH);
+		reload(0x4, 0x7);
+		switch_on(2);
+		world_beats(ENOUGH);
+		runs(0xf, 5);
+		assert_int_equal(number_on_disk(2), 4);
+	}
+}
+
+/* T2: two of four, whose corosync.conf says three. */
+static void begins_with_file_test(void **state)
+{
+	u32 n;
+
+	(void)state;
+	grow_to_four();
+	for (n = 0; n < 4; n++)
+		switch_off(n);
+	reload(0x3, 0x7);
+	switch_on(0);
+	switch_on(1);
+	world_beats(700);
+	assert_int_equal(kernel(0)->view.generation, 0);
+}
+
+/* A blank node does not help an old table to a majority that would not fence node 5. */
+static void blank_and_old_test(void **state)
+{
+	u32 n;
+
+	(void)state;
+	grow_to_four();
+	for (n = 0; n < 4; n++)
+		switch_off(n);
+	host(2)->len = 0;
+	reload(0x4, 0x1f);
+	for (n = 0; n < 3; n++)
+		switch_on(n);
+	world_beats(700);
+	assert_int_equal(kernel(0)->view.generation, 0);
+	has_said(2, "has a table that lacks nodes");
+}
+
+/* The nodelist was changed while all were off. */
+static void changed_while_off_test(void **state)
+{
+	u32 n;
+
+	(void)state;
+	world_form(3, false);
+	reload(0xf, 0xf);
+	for (n = 0; n < 4; n++)
+		switch_on(n);
+	world_beats(2 * ENOUGH);
+	runs(0xf, 4);
+	assert_int_equal(number(3), 2);
+}
+
+static void damaged_file_test(void **state)
+{
+	struct cman_config config;
+	size_t i;
+
+	(void)state;
+	grow_to_four();
+	leave(3);
+	for (i = 0; i < host(3)->len; i++) {
+		assert_false(table_decode(&config, host(3)->file, i, WORLD_GRACE_MS));
+		host(3)->file[i] ^= 1;
+		assert_false(table_decode(&config, host(3)->file, host(3)->len, WORLD_GRACE_MS));
+		host(3)->file[i] ^= 1;
+	}
+	host(3)->len--;
+	switch_on(3);
+	world_beats(2);
+	assert_non_null(strstr(kernel(3)->join_text, "the file: it is damaged"));
+}
+
+static void other_grace_test(void **state)
+{
+	(void)state;
+	grow_to_four();
+	leave(3);
+	switch_on(3);
+	kernel(3)->grace_ms = 2 * WORLD_GRACE_MS;
+	world_beats(ENOUGH);
+	assert_non_null(strstr(kernel(3)->join_text, "grace= differs"));
+}
+
+/* A daemon dies at each heartbeat of a change and a join, or at each word to its kernel. */
+static void successor_test(void **state)
+{
+	static const char * const words[] = { NULL, "STORE", "VIEW" };
+	u32 word, n, at, beat;
+
+	(void)state;
+	for (word = 0; word < ARRAY_SIZE(words); word++) {
+		for (at = 0; at < 4 * 20; at++) {
+			n = at % 4;
+			world_form(3, false);
+			reload(0xf, 0xf);
+			switch_on(3);
+			kernel(n)->die_at = words[word];
+			kernel(n)->die_after = at / 4;
+			for (beat = 0; beat < 2 * ENOUGH; beat++) {
+				world_beats(1);
+				if (word ? kernel(n)->die_at && world.begun[n] > 1 : beat == at / 4)
+					world_daemon(n);
+			}
+			runs(0xf, 4);
+			assert_int_equal(number_on_disk(n), 2);
+		}
+	}
+}
+
+static int save(struct disk *disk, const char *text)
+{
+	disk_save(disk, (const u8 *)text, strlen(text));
+	while (disk->result == -EINPROGRESS)
+		usleep(1000);
+	return disk->result;
+}
+
+static void disk_test(void **state)
+{
+	char dir[] = "/tmp/vcs-disk-XXXXXX";
+	static struct disk disk;
+	u8 data[8];
+
+	(void)state;
+	assert_non_null(mkdtemp(dir));
+	assert_int_equal(rmdir(dir), 0);
+	assert_int_equal(disk_open(&disk, dir, "alpha"), 0);
+	assert_int_equal(disk_load(&disk, data, sizeof(data)), -ENOENT);
+	assert_int_equal(save(&disk, "old"), 0);
+	/* A write that fails leaves the file alone; what it left behind is in nobody's way. */
+	assert_int_equal(mkdir(disk.next, 0700), 0);
+	assert_int_equal(save(&disk, "newer"), -EEXIST);
+	assert_int_equal(disk_load(&disk, data, sizeof(data)), 3);
+	assert_int_equal(rmdir(disk.next), 0);
+	fclose(fopen(disk.next, "w"));
+	assert_int_equal(save(&disk, "newer"), 0);
+	assert_int_equal(disk_load(&disk, data, sizeof(data)), 5);
+	assert_memory_equal(data, "newer", 5);
+	assert_int_equal(unlink(disk.path), 0);
+	assert_int_equal(rmdir(dir), 0);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(add_and_remove_test),
+		cmocka_unit_test(different_lists_test),
+		cmocka_unit_test(wish_ends_test),
+		cmocka_unit_test(unknown_node_test),
+		cmocka_unit_test(gone_after_fence_test),
+		cmocka_unit_test(votes_and_two_node_test),
+		cmocka_unit_test(one_to_two_test),
+		cmocka_unit_test(bad_disks_test),
+		cmocka_unit_test(late_write_test),
+		cmocka_unit_test(was_off_test),
+		cmocka_unit_test(begins_with_file_test),
+		cmocka_unit_test(blank_and_old_test),
+		cmocka_unit_test(changed_while_off_test),
+		cmocka_unit_test(damaged_file_test),
+		cmocka_unit_test(other_grace_test),
+		cmocka_unit_test(successor_test),
+		cmocka_unit_test(disk_test),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

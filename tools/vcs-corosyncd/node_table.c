@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The table on the disk (T2). A node stores it with its first view, and begins with it from then
+ * on, whatever corosync's nodelist says. A node without that file is blank: it begins with the
+ * nodelist as table 0, and takes the table of the others if they have one that names it.
+ */
+#include "../../cman_plugin/core/members.h"
+#include "node_int.h"
+
+#define RETRY_MS	1000
+/* Members send their table, or say which nodelist they want, with each heartbeat. */
+#define REFUSE_MS	(TABLE_HEARTBEAT_MS * TABLE_DEAD_AFTER)
+
+static void say_stored(struct node *node, u64 number)
+{
+	struct cman_event event = { .type = CMAN_EV_STORED, .stored.number = number };
+
+	node_step(node, &event);
+}
+
+static bool refuse_file(struct node *node, int err, const char *what)
+{
+	char why[VCS_REASON_MAX + 1];
+
+	scnprintf(why, sizeof(why), "%s: %s; see vcs-corosyncd(8)", node->env.file, what);
+	node_fail_join(node, err, why);
+	return false;
+}
+
+/* The state machine begins, with the stored table if there is one. False: the join has failed. */
+bool node_load_table(struct node *node, struct cman_config *config)
+{
+	u8 file[TABLE_FILE_MAX];
+	int len = node->env.load(node->env.arg, file, sizeof(file));
+
+	if (len == -ENOENT) {
+		node_init_sm(node, config);
+		return true;
+	}
+	if (len < 0)
+		return refuse_file(node, -EIO, strerror(-len));
+	if (!table_decode(config, file, len, node->grace_ms))
+		return refuse_file(node, -EINVAL, "it is damaged");
+	if (cman_index(&config->nodes, config->nodeid) == CMAN_NOBODY)
+		return refuse_file(node, -EINVAL, "this nodeid is not in it");
+	node_init_sm(node, config);
+	/* The last write may not have been finished: a member writes it again. */
+	node->sm.change.stored = 1;
+	node_log(node, "begins with table %llu of nodes, from %s", config->nodes.number,
+		 node->env.file);
+	return true;
+}
+
+static void end_write(struct node *node, int err)
+{
+	struct node_disk *disk = &node->disk;
+
+	if (err && err != disk->err)
+		node_log(node, "cannot store the table of nodes, and tries on: %s: %s",
+			 node->env.file, strerror(-err));
+	disk->writes = false;
+	disk->err = err;
+	disk->retry_ms = err ? node->sm.now + RETRY_MS : 0;
+	disk->done = !err && disk->digest == node->sm.config.table_digest;
+	if (!disk->done)
+		return;
+	node_log(node, "has stored table %llu of nodes", node->sm.config.nodes.number);
+	say_stored(node, node->sm.config.nodes.number);
+}
+
+/* Each heartbeat. Only what a view has brought gets on the disk, and (T3) a removal. */
+void node_save_table(struct node *node)
+{
+	const struct cman_sm *sm = &node->sm;
+	struct node_disk *disk = &node->disk;
+	u8 file[TABLE_FILE_MAX];
+	int err;
+
+	if (node->phase != NODE_ON)
+		return;
+	if (disk->writes) {
+		err = node->env.saved(node->env.arg);
+		if (err == -EINPROGRESS)
+			return;
+		end_write(node, err);
+	}
+	if ((sm->role != CMAN_ROLE_MEMBER && !cman_is_removed(sm)) || sm->now < disk->retry_ms ||
+	    (disk->done && disk->digest == sm->config.table_digest))
+		return;
+	disk->writes = true;
+	disk->digest = sm->config.table_digest;
+	node->env.save(node->env.arg, file, table_encode(&sm->config, file));
+}
+
+/*
+ * A table of nodes that have no cluster may be an old one. If it lacks a node of the nodelist, a
+ * cluster that forms by it might not fence that node.
+ */
+static bool may_take(struct node *node, u32 nodeid, const struct cman_nodes *nodes)
+{
+	u32 from = cman_index(&node->sm.config.nodes, nodeid);
+	bool member = from != CMAN_NOBODY &&
+		      node->sm.detect.peers[from].other.role == CMAN_ROLE_MEMBER;
+
+	if (cman_index(nodes, node->sm.config.nodeid) == CMAN_NOBODY)
+		return false;
+	if (member || !table_lacks_any(nodes, &node->list.facts))
+		return true;
+	node_waits(node, "node %u has a table that lacks nodes of corosync's nodelist: %s",
+		   nodeid, "waits for a cluster to form without this node; leave meanwhile");
+	return false;
+}
+
+/* A blank node is offered a table. The state machine itself takes one of its own origin. */
+static void take_table(struct node *node, u32 nodeid, const struct cman_msg *msg)
+{
+	struct cman_get r = { .p = msg->value, .len = msg->value_len };
+	struct cman_config config = node->sm.config;
+
+	if (!cman_nodes_get(&r, &config.nodes) || !may_take(node, nodeid, &config.nodes))
+		return;
+	if (config.nodes.origin != cman_origin(&node->sm)) {
+		/* P5: a cluster may rely on an answer. */
+		if (node->sm.join.answers)
+			return;
+		node_init_sm(node, &config);
+		node_log(node, "takes table %llu of nodes from node %u", config.nodes.number,
+			 nodeid);
+	}
+	node->list.refuse_ms = 0;
+	say_stored(node, 0);
+}
+
+static void send_table(struct node *node)
+{
+	u8 value[CMAN_VALUE_MAX], buf[CMAN_MSG_MAX];
+	struct cman_put w = { .p = value, .max = sizeof(value) };
+	struct cman_msg msg = { .type = CMAN_MSG_TABLE, .value = value };
+
+	cman_nodes_put(&w, &node->sm.config.nodes);
+	msg.value_len = w.len;
+	node->env.send(node->env.arg, node, 0, buf, cman_msg_encode(&msg, buf, sizeof(buf)));
+}
+
+/*
+ * A blank node has another nodelist. It forms no cluster while it hears this one (P9). So if the
+ * table does not let it in, it need not keep this one from forming the cluster that will add it.
+ */
+static bool meet_blank(struct node *node, u32 nodeid)
+{
+	const struct cman_nodes *nodes = &node->sm.config.nodes;
+	u32 index = cman_index(nodes, nodeid);
+
+	if (index == CMAN_NOBODY)
+		return false;
+	if (nodes->number)
+		send_table(node);
+	/* A member would refuse it for the table that it is about to give up. */
+	return node->sm.role != CMAN_ROLE_MEMBER && (cman_welcome(nodes) & cman_bit(index));
+}
+
+/* Members that are quorate will not let this node in, and may not even know it. */
+static void meet_members(struct node *node, u32 nodeid)
+{
+	u64 now = node->env.now_ms(node->env.arg);
+	char why[VCS_REASON_MAX + 1];
+
+	if (!node->list.refuse_ms)
+		node->list.refuse_ms = now + REFUSE_MS;
+	if (now < node->list.refuse_ms)
+		return;
+	if (node->sm.change.stored)
+		scnprintf(why, sizeof(why), "grace= differs from node %u's, or %s is %s", nodeid,
+			  node->env.file, "of another cluster");
+	else
+		scnprintf(why, sizeof(why),
+			  "corosync's nodelist or grace= differs from node %u's: make them the same",
+			  nodeid);
+	node_fail_join(node, -EINVAL, why);
+}
+
+/* What the state machine cannot know about a node with another table. */
+bool node_meet(struct node *node, u32 nodeid, const struct frame *frame, bool kin)
+{
+	bool member = node->sm.role == CMAN_ROLE_MEMBER, blank = !node->sm.change.stored;
+	bool table = frame->data[0] == CMAN_MSG_TABLE;
+	struct cman_msg msg;
+
+	if ((table ? member || !blank : kin) || cman_msg_decode(&msg, frame->data, frame->len))
+		return true;
+	if (table)
+		take_table(node, nodeid, &msg);
+	else if (!blank && !msg.stored && msg.role != CMAN_ROLE_MEMBER)
+		return meet_blank(node, nodeid);
+	else if (!member && (msg.flags & CMAN_HELLO_QUORATE))
+		meet_members(node, nodeid);
+	else if (!member && msg.origin == cman_origin(&node->sm))
+		node_waits(node, "node %u has another grace=: give every node the same", nodeid);
+	return true;
+}
