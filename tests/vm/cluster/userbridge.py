@@ -38,6 +38,7 @@ ENTRY = """\
 """
 PREPARE = """\
 mkdir -p /dev/shm /var/lib/corosync /etc/corosync
+rm -f /var/lib/vcs/*.nodelist
 mountpoint -q /dev/shm || mount -t tmpfs shm /dev/shm
 """
 
@@ -54,7 +55,7 @@ RING = r'\[QUORUM\] Members\[\d+\]: (\d+ .*)'
 
 class UserbridgeNode(Node):
     """corosync, daemon: the running commands; quorum: lines of corosync.conf's
-    section of this name."""
+    section of this name; nodelist: the numbers in that file."""
 
     PROVIDER = 'userbridge'
     MODULE = 'vcs_userbridge'
@@ -84,6 +85,7 @@ class UserbridgeNode(Node):
         super().__init__(cluster, number)
         self.corosync = None
         self.daemon = None
+        self.nodelist = cluster.numbers
         self.quorum = []
         if cluster.two_node:
             self.quorum.append('two_node: 1')
@@ -120,7 +122,7 @@ class UserbridgeNode(Node):
         nodes = ''.join(
             ENTRY.format(number=number, votes=cluster.votes.get(number, 1),
                          address=self.lab.guests[number].address)
-            for number in cluster.numbers)
+            for number in self.nodelist)
         token = self.TOKEN[cluster.detection]
         return CONF.format(
             name=cluster.name, nodes=nodes,
@@ -130,8 +132,11 @@ class UserbridgeNode(Node):
     def start_corosync(self):
         # One that was killed has left the memory that it shared.
         self.guest.run('rm -rf /dev/shm/qb-*')
-        self.guest.put('/etc/corosync/corosync.conf', self.conf())
+        self.write_conf()
         self.corosync = self.guest.spawn('exec corosync -f', 'corosync')
+
+    def write_conf(self):
+        self.guest.put('/etc/corosync/corosync.conf', self.conf())
 
     def start_daemon(self):
         since = self.lab.cursor()
