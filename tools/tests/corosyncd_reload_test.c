@@ -267,19 +267,21 @@ static void late_write_test(void **state)
 	assert_int_equal(number_on_disk(2), 2);
 }
 
-/* With the old file and the old nodelist, or without a file. */
+/* With the old file or without one, and with too few nodes in its nodelist or too many. */
 static void was_off_test(void **state)
 {
-	u32 blank;
+	u32 kind, n;
 
 	(void)state;
-	for (blank = 0; blank < 2; blank++) {
+	for (kind = 0; kind < 4; kind++) {
 		grow_to_four();
 		leave(2);
-		host(2)->len *= !blank;
-		reload(0xb, 0x1f);
+		host(2)->len *= kind & 1;
+		for (n = 0; n < 4; n++)
+			host(n)->more_votes[0] = 1;
+		reload(0xb, 0xf);
 		world_beats(ENOUGH);
-		reload(0x4, 0x7);
+		reload(0x4, kind & 2 ? 0x1f : 0x7);
 		switch_on(2);
 		world_beats(ENOUGH);
 		runs(0xf, 5);
