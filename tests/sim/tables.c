@@ -16,7 +16,7 @@
 
 static bool is_calm(const struct sim *sim)
 {
-	return sim->seed % CALM_EVERY == 0;
+	return !sim->keep && sim->seed % CALM_EVERY == 0;
 }
 
 static u32 nodeid_of(const struct sim *sim, u32 machine)
