@@ -7,7 +7,7 @@
 #include <linux/module.h>
 #include <linux/string.h>
 
-#include "cman_plugin/crypto.h"
+#include "cman_plugin/keys.h"
 
 #define MESSAGE "a message of some length, to be kept as it is"
 #define MESSAGE_LEN (sizeof(MESSAGE) - 1)
@@ -254,6 +254,54 @@ static void bad_key_file_test(struct kunit *test)
 	expect_fault(test, zeros, 32, "zeros");
 }
 
+/* Does @to open what @from seals? If it needs its next key for that, it seals with that. */
+static bool passes(struct cman_keys *from, struct cman_keys *to)
+{
+	struct cman_outer outer = sent;
+	u8 packet[PACKET_LEN] = {};
+	enum cman_drop drop;
+	size_t len;
+	bool next;
+
+	local_bh_disable();
+	cman_keys_seal(from, &outer, packet, MESSAGE_LEN);
+	drop = cman_keys_open(to, &outer, packet, PACKET_LEN, &len, &next);
+	if (!drop && next)
+		cman_keys_use_next(to);
+	local_bh_enable();
+	return !drop;
+}
+
+static void take_keys(struct kunit *test, struct cman_keys *keys, const struct cman_key *first,
+		      const struct cman_key *next)
+{
+	struct cman_nodes *nodes = kunit_kzalloc(test, sizeof(*nodes), GFP_KERNEL);
+
+	KUNIT_ASSERT_NOT_NULL(test, nodes);
+	memcpy(nodes->keys[nodes->nr_keys++], first->bytes, VCS_KEY_LEN);
+	if (next)
+		memcpy(nodes->keys[nodes->nr_keys++], next->bytes, VCS_KEY_LEN);
+	cman_keys_init(keys, &key_a);
+	local_bh_disable();
+	cman_keys_take(keys, nodes, 0);
+	local_bh_enable();
+}
+
+static void next_key_test(struct kunit *test)
+{
+	struct cman_keys old, both, new;
+
+	take_keys(test, &old, &key_a, NULL);
+	take_keys(test, &both, &key_a, &key_b);
+	take_keys(test, &new, &key_b, NULL);
+	KUNIT_EXPECT_TRUE(test, passes(&old, &both));
+	KUNIT_EXPECT_TRUE(test, passes(&both, &old));
+	KUNIT_EXPECT_FALSE(test, passes(&old, &new));
+	KUNIT_EXPECT_FALSE(test, passes(&both, &new));
+	KUNIT_EXPECT_TRUE(test, passes(&new, &both));
+	KUNIT_EXPECT_TRUE(test, passes(&both, &new));
+}
+
 static struct kunit_case cman_crypto_cases[] = {
 	KUNIT_CASE(round_trip_test),
 	KUNIT_CASE(empty_message_test),
@@ -263,6 +311,7 @@ static struct kunit_case cman_crypto_cases[] = {
 	KUNIT_CASE(fresh_nonce_test),
 	KUNIT_CASE(repeated_random_test),
 	KUNIT_CASE(stranger_test),
+	KUNIT_CASE(next_key_test),
 	KUNIT_CASE(digest_test),
 	KUNIT_CASE(key_file_test),
 	KUNIT_CASE(bad_key_file_test),

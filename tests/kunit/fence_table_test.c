@@ -192,10 +192,9 @@ static enum state state_of(struct vcs_fence_table *table)
 		return PENDING;
 	case VCS_FENCE_CLAIMED:
 		return CLAIMED;
-	case VCS_FENCE_FENCED:
-		break;
+	default:
+		return FENCED;
 	}
-	return FENCED;
 }
 
 static void expect_transition(struct kunit *test, const struct transition *t,

@@ -161,6 +161,18 @@ static const struct test malformed[] = {
 	DUMP(JOIN, "not possible", EOPNOTSUPP, "", OK_CLUSTER),
 	DO(GET_NODE, "no dump", EOPNOTSUPP, "", OK_CLUSTER),
 
+	DO(GET_TABLE, "unknown", ENOENT, "CLUSTER: no", OK_CLUSTER),
+	DO(SET_TABLE, "nothing", EINVAL, "TABLE is missing", OK_CLUSTER),
+	DO(SET_TABLE, "how many keys?", EINVAL, "NR_KEYS is missing", OK_CLUSTER,
+	   NUM(TABLE, uint64_t, 0)),
+	DO(SET_TABLE, "no key", ERANGE, "NR_KEYS", OK_CLUSTER, NUM(NR_KEYS, uint32_t, 0)),
+	DO(SET_TABLE, "three keys", ERANGE, "NR_KEYS", OK_CLUSTER, NUM(NR_KEYS, uint32_t, 3)),
+	DO(SET_TABLE, "empty node", EINVAL, "NODEID is missing", NUM(TABLE, uint64_t, 0),
+	   NUM(NR_KEYS, uint32_t, 1), { VCS_A_NODE | NLA_F_NESTED, 0, "" }),
+	DO(SET_TABLE, "unknown", ENOENT, "CLUSTER: no", OK_CLUSTER, NUM(TABLE, uint64_t, 0),
+	   NUM(NR_KEYS, uint32_t, 1)),
+	DO(TABLE_STORED, "which?", EINVAL, "TABLE is missing", OK_CLUSTER),
+
 	DO(FENCE, "nothing", EINVAL, "NODEID is missing", { 0 }),
 	DO(FENCE, "no cluster", EINVAL, "CLUSTER is missing", OK_NODEID),
 	DO(FENCE, "unknown", ENOENT, "CLUSTER: no", OK_CLUSTER, OK_NODEID),
