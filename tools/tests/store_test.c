@@ -165,6 +165,27 @@ static void no_plug_is_guessed(void **state)
 	json_decref(part);
 }
 
+/* This host fences by the numbers, and the host that made the change by sections. */
+static void no_node_becomes_unfenced(void **state)
+{
+	(void)state;
+	put(conf.fence_path, "[default]\nagent = /bin/true\n");
+	assert_int_equal(store_files(&conf, &table), -1);
+	assert_non_null(strstr(store_error(), "node 1 could not be fenced"));
+	assert_false(has(conf.fence_path, "plug"));
+}
+
+static void passwords_stay_private(void **state)
+{
+	struct stat st;
+
+	(void)state;
+	assert_int_equal(chmod(conf.fence_path, 0644), 0);
+	assert_int_equal(store_files(&conf, &table), 0);
+	assert_int_equal(stat(conf.fence_path, &st), 0);
+	assert_int_equal(st.st_mode & 0777, 0600);
+}
+
 static void other_cluster_keeps_its_node(void **state)
 {
 	char path[64];
@@ -197,6 +218,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(table_waits_for_fence_conf, begin, end),
 		cmocka_unit_test_setup_teardown(devices_travel, begin, end),
 		cmocka_unit_test_setup_teardown(no_plug_is_guessed, begin, end),
+		cmocka_unit_test_setup_teardown(no_node_becomes_unfenced, begin, end),
+		cmocka_unit_test_setup_teardown(passwords_stay_private, begin, end),
 		cmocka_unit_test_setup_teardown(other_cluster_keeps_its_node, begin, end),
 		cmocka_unit_test_setup_teardown(notes_are_not_trusted, begin, end),
 	};

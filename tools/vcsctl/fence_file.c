@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include "../vcs-fenced/config.h"
 #include "edit.h"
 #include "fence_file.h"
@@ -145,27 +146,48 @@ static bool unpack(char **text, const char *title, json_t *part)
 	return news;
 }
 
+/* @was_whole: each node could be fenced before. 0, or -1 and @error. */
+static int write_checked(const struct conf *conf, char *text, bool was_whole, char *error)
+{
+	struct config *config = parse(conf, text, error);
+	uint32_t unfenced;
+
+	if (!config)
+		return -1;
+	unfenced = was_whole ? find_unfenced(conf, config) : 0;
+	config_free(config);
+	if (unfenced) {
+		snprintf(error, CONFIG_ERROR_MAX,
+			 "%.200s: with the new section node %u could not be fenced: copy the file from the host that made the change",
+			 conf->fence_path, unfenced);
+		return -1;
+	}
+	/* A password may have come. */
+	if (chmod(conf->fence_path, 0600) || edit_write(conf->fence_path, text, strlen(text)))
+		return failed(conf, error);
+	return 0;
+}
+
 int fence_file_put(const struct conf *conf, uint32_t nodeid, json_t *part,
 		   char error[INI_FILE_ERROR_MAX])
 {
 	char *text = edit_read(conf->fence_path, NULL);
-	struct config *config = NULL;
+	struct config *before;
+	bool was_whole;
 	int ret = 0;
 
 	/* This node fences nobody. */
 	if (!text)
 		return errno == ENOENT ? 0 : failed(conf, error);
-	if (unpack(&text, title_of(conf, text, nodeid), part)) {
-		config = parse(conf, text, error);
-		if (!config)
-			ret = -1;
-		else if (edit_write(conf->fence_path, text, strlen(text)))
-			ret = failed(conf, error);
-	}
+	before = parse(conf, text, error);
+	/* An empty part takes a node out, and @conf still has that node. */
+	was_whole = before && json_object_size(part) && !find_unfenced(conf, before);
+	config_free(before);
+	if (unpack(&text, title_of(conf, text, nodeid), part))
+		ret = write_checked(conf, text, was_whole, error);
 	/* Also where a person has written the section. */
 	if (!ret)
 		fence_file_signal(SIGHUP);
-	config_free(config);
 	free(text);
 	return ret;
 }
