@@ -201,7 +201,7 @@ int cman_engine_off(struct cman_engine *engine, u32 nodeid)
  * cman_engine_change() - an administrator wants another table
  * @engine: started
  * @table: the one that is wanted
- * @force: without a quorum
+ * @force: without a majority
  *
  * Context: process context, one caller at a time.
  * Return: as vcs_provider_ops.set_table.

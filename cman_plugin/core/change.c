@@ -125,6 +125,8 @@ static int begin(struct cman_sm *sm, struct cman_nodes *next)
 		return -ENOTCONN;
 	if (!all_can_store(sm))
 		return -EPROTONOSUPPORT;
+	if (!cman_is_majority(sm, sm->members))
+		return -ENOLINK;
 	if (cman_is_joint(own) || !is_stored(sm) || coordinator == CMAN_NOBODY)
 		return -EBUSY;
 	make_joint(next, own);
@@ -142,7 +144,7 @@ static bool has_listened(const struct cman_sm *sm)
 {
 	u64 since_ms = sm->role == CMAN_ROLE_MEMBER ? sm->quorate.last_ms : sm->join.seek_since_ms;
 
-	since_ms = max_t(u64, since_ms, sm->detect.starved_ms);
+	since_ms = max_t(u64, sm->quorate.yes ? 0 : since_ms, sm->detect.starved_ms);
 	return sm->now - since_ms >= sm->config.formation_wait_ms;
 }
 
@@ -156,7 +158,8 @@ static int force(struct cman_sm *sm, struct cman_nodes *next)
 	u64 number = sm->config.nodes.number;
 	u32 i;
 
-	if (sm->quorate.yes)
+	/* With two_node one member has a quorum, but not the majority that a change needs. */
+	if (sm->quorate.yes && cman_is_majority(sm, sm->members))
 		return -EISCONN;
 	if (!has_listened(sm))
 		return -EBUSY;
@@ -284,6 +287,8 @@ const struct cman_nodes *cman_change_next(struct cman_sm *sm)
 	const struct cman_nodes *own = &sm->config.nodes;
 	struct cman_change *change = &sm->change;
 
+	if (own->forced && own->number != sm->state.nodes.number)
+		return own;
 	if (cman_is_joint(own)) {
 		if (!is_stored(sm))
 			return NULL;

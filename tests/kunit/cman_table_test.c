@@ -170,6 +170,27 @@ static void only_named_are_off_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, state->departed[2].reason, VCS_LEAVE_ABSENT);
 }
 
+/* The member that is left never loses its quorum. */
+static void one_of_two_test(struct kunit *test)
+{
+	struct sm_world *w = sm_world_formed(test, 2, true);
+	struct cman_event leave = { .type = CMAN_EV_LEAVE };
+	const struct cman_sm *sm = w->nodes[0].sm;
+
+	beats(w, WHILE);
+	KUNIT_EXPECT_EQ(test, ask(w, 0, BIT(1), CMAN_REMOVED, true), -EISCONN);
+	sm_give(w, 1, &leave);
+	beats(w, 2);
+	w->nodes[1].off = true;
+	beats(w, WHILE);
+	KUNIT_EXPECT_EQ(test, ask(w, 0, BIT(1), CMAN_REMOVED, false), -ENOLINK);
+	KUNIT_ASSERT_EQ(test, ask(w, 0, BIT(1), CMAN_REMOVED, true), 0);
+	KUNIT_EXPECT_TRUE(test, sm->quorate.yes);
+	beats(w, 2);
+	KUNIT_EXPECT_EQ(test, sm->state.nodes.number, number(w, 0));
+	change(w, BIT(1), CMAN_GONE);
+}
+
 static void wrong_word_test(struct kunit *test)
 {
 	struct sm_world *w = formed(test, 3);
@@ -372,6 +393,7 @@ static struct kunit_case cman_table_cases[] = {
 	KUNIT_CASE(stale_test),
 	KUNIT_CASE(shell_stores_none_test),
 	KUNIT_CASE(only_named_are_off_test),
+	KUNIT_CASE(one_of_two_test),
 	KUNIT_CASE(wrong_word_test),
 	KUNIT_CASE(named_runs_test),
 	KUNIT_CASE(stranger_runs_test),

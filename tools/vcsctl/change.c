@@ -204,6 +204,12 @@ static int ask(struct change *change, struct agreed *next)
 		return vcsctl_fail(VCSCTL_INQUORATE,
 				   "%s has no quorum here, so its table cannot change: start more nodes; if most are gone for good, see \"vcsctl remove -h\"",
 				   change->conf.cluster);
+	case ENOLINK:
+		if (!now->two_node || change->force)
+			return vcsctl_report(e);
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "both nodes of %s are needed for a change: start the other one; if it is gone for good, see \"vcsctl remove -h\"",
+				   change->conf.cluster);
 	default:
 		return vcsctl_report(e);
 	}

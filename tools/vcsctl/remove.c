@@ -103,7 +103,7 @@ static void show(struct change *change, const struct removing *removing)
 	const struct agreed_node *node;
 	const char *address;
 
-	fprintf(stderr, "%s is to go on without a quorum:\n", change->conf.cluster);
+	fprintf(stderr, "%s is to go on without a majority:\n", change->conf.cluster);
 	agreed_for_each(node, &change->table) {
 		if (node->standing == VCS_STANDING_GONE)
 			continue;
@@ -210,8 +210,8 @@ const struct vcsctl_cmd cmd_remove = {
 	.options =
 "A NODE is a name, an address or a number. Unmount on it first.\n"
 "\n"
-"      --off             most nodes are gone for good, and there is no quorum: state\n"
-"                        that all machines are off but the nodes that stay\n"
+"      --off             half of the nodes or more are gone for good: state that\n"
+"                        all machines are off but the nodes that stay\n"
 "  -y, --yes             do not ask\n",
 	.run = run,
 };

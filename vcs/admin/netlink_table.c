@@ -30,7 +30,7 @@ static const struct {
 	{ -ENOKEY, "CLUSTER: it has no key, for it was joined with auth=none" },
 	{ -EPROTONOSUPPORT, "a member stores no tables: each needs this release and its unit" },
 	{ -ENOLINK, "too few of the nodes that would be needed are there: start them first" },
-	{ -EISCONN, "there is a quorum, so nothing has to be forced" },
+	{ -EISCONN, "a majority is there, so nothing has to be forced" },
 	{ -EADDRINUSE, "a machine that should be off is heard: switch it off" },
 };
 

@@ -75,7 +75,7 @@
  *	CLUSTER, TABLE, TWO_NODE, NR_KEYS, NOTES, NODE: as GET_TABLE gave them, with
  *	what is to change; new nodes come last. NR_KEYS 2 has a new key drawn, which
  *	is accepted beside the old one; then 1 gives up the old one. NOTES mean nothing
- *	to the kernel. FORCE: there is no quorum, and all machines are off but
+ *	to the kernel. FORCE: no majority is there, and all machines are off but
  *	the nodes that stay. 0 says that the change is tried for a moment: look, and
  *	ask again. Errors are those of struct vcs_provider_ops; -EAGAIN a node is to
  *	be GONE, and its fence is pending.

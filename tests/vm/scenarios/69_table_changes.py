@@ -123,6 +123,9 @@ def disk_is_full(hosts):
 
 
 def moves(hosts):
+    hosts.guest.run("sed -i 's/plug = 2/plug = 22/' /tmp/5/fence.conf")
+    hosts.type(5, 'set', 'two fence')
+    assert 'plug = 22' in hosts.file(1, 'fence.conf')
     hosts.type(1, 'set', 'four address=10.78.0.2', fails='is the address of two')
     hosts.type(1, 'set', 'four address=10.78.0.44')
     for number in 1, 4:
@@ -150,9 +153,10 @@ def shrinks(hosts):
     old = hosts.file(1, 'alpha.key')
     hosts.stop(3)
     hosts.type(1, 'key', fails='three is not there')
+    assert 'three is not heard until' in hosts.type(1, 'key', '--force')
+    hosts.copy(1, 3)
     hosts.start(3)
     hosts.are(1, 2, 3)
-    hosts.type(1, 'key')
     new = hosts.file(1, 'alpha.key')
     assert new != old
     for number in 4, 5:
@@ -175,7 +179,7 @@ def all_restart(hosts):
 
 def one_is_left(hosts):
     guest = hosts.guest
-    hosts.type(1, 'remove', 'two three --off --yes', fails='there is a quorum')
+    hosts.type(1, 'remove', 'two three --off --yes', fails='a majority is there')
     guest.run('ip link set v2 down; ip link set v3 down')
     hosts.says(1, 'NOT quorate')
     hosts.type(1, 'set', 'two votes=0', fails='has no quorum here')
@@ -193,6 +197,17 @@ def one_is_left(hosts):
     hosts.wait_members('alpha', [1, 6], on=[1, 2])
     hosts.type(1, 'set', 'two votes=1')
     assert 'two_node = 1' in hosts.file(2, 'alpha.conf')
+    # One of two has a quorum, but no majority.
+    hosts.stop(2)
+    hosts.type(1, 'remove', 'two', fails='both nodes of alpha are needed')
+    hosts.lab.until(lambda: not hosts.vcsctl(1, 'remove /tmp/1/alpha.conf two --off --yes')[0], 30,
+                    'node 1 to hear node 2 no longer')
+    guest.run("printf '[node 7]\\nplug = 7\\n' >>/tmp/1/fence.conf")
+    hosts.type(1, 'add', 'two=10.78.0.2')
+    hosts.copy(1, 2)
+    hosts.start(2)
+    hosts.wait_members('alpha', [1, 7], on=[1, 2])
+    hosts.type(1, 'set', 'two votes=1')
     # A removal is stuck half way, for that node cannot store it.
     guest.run('mount -o remount,ro /tmp/2')
     since = hosts.lab.cursor()

@@ -34,7 +34,7 @@ def written(lab, what):
     await_lines()
     times = [[line.time for line in lines(node, begin)] for node in STEADY]
     longest = max(after - before for each in times for before, after in zip(each, each[1:]))
-    lab.say(f'{what}: {longest:.2f} s between two synced lines at most')
+    print(f'{what}: {longest:.2f} s between two synced lines at most', flush=True)
 
 
 def run(lab):
