@@ -6,6 +6,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -36,6 +37,9 @@ static int accepts_to_fail, dumps_to_fail, answers_to_fail;
 static bool acks_are_lost;
 /* How many answers end the loop; 0: none. */
 static int answers_to_come;
+
+/* Table 2 has notes. */
+static uint64_t stored = 2;
 
 static struct fenced fenced;
 static char dir[32], conf[64], agent[64], gate[64];
@@ -90,6 +94,16 @@ static void dump_fences(const char *cluster)
 			reply(VCS_CMD_GET_FENCE, cluster, &requests[i]);
 }
 
+static void reply_table(void)
+{
+	struct nl_msg *msg = fake_msg(VCS_CMD_GET_TABLE, true);
+
+	nla_put_u64(msg, VCS_A_TABLE, 2);
+	nla_put_u64(msg, VCS_A_STORED, stored);
+	nla_put(msg, VCS_A_NOTES, 2, "{}");
+	fake_push(msg);
+}
+
 static bool refused(int *times, int err)
 {
 	if (!*times)
@@ -135,6 +149,9 @@ static void on_sent(void)
 		break;
 	case VCS_CMD_GET_FENCE:
 		dump_fences(nla_get_string(fake_sent_attr(VCS_A_CLUSTER)));
+		break;
+	case VCS_CMD_GET_TABLE:
+		reply_table();
 		break;
 	case VCS_CMD_FENCE_ACCEPT:
 		if (refused(&accepts_to_fail, ENOMEM))
@@ -238,6 +255,33 @@ static void all_are_taken(void **state)
 	kernel_scan(&fenced);
 	for (i = 0; i < nr_requests; i++)
 		assert_true(requests[i].done);
+}
+
+/* The plug of node 3 may have changed with the table. */
+static void not_by_an_old_file(void **state)
+{
+	struct request *request = announce("alpha", 3);
+	sigset_t hangup;
+
+	(void)state;
+	stored = 0;
+	configure("", 3);
+	assert_true(request->done);
+	assert_int_equal(request->result, VCS_FENCE_FAILED);
+
+	stored = 2;
+	sigemptyset(&hangup);
+	sigaddset(&hangup, SIGHUP);
+	sigprocmask(SIG_BLOCK, &hangup, NULL);
+	raise(SIGHUP);
+	request = announce("alpha", 3);
+	kernel_scan(&fenced);
+	assert_int_equal(sigwaitinfo(&hangup, NULL), SIGHUP);
+	assert_false(request->taken);
+	fenced_reload(&fenced);
+	let_one_end();
+	await(1);
+	assert_int_equal(request->result, VCS_FENCE_SUCCESS);
 }
 
 static void one_at_a_time_for_a_node(void **state)
@@ -615,6 +659,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(all_are_taken, begin, end),
+		cmocka_unit_test_setup_teardown(not_by_an_old_file, begin, end),
 		cmocka_unit_test_setup_teardown(one_at_a_time_for_a_node,
 						begin, end),
 		cmocka_unit_test_setup_teardown(kernel_is_told_how_long,

@@ -291,10 +291,31 @@ static bool means(struct fenced *f, const struct target *target,
 	return !strcmp(f->cluster, cluster);
 }
 
+static void on_table(const struct vcs_message *message, void *arg)
+{
+	size_t len = 0;
+
+	vcs_message_data(message, VCS_A_NOTES, &len);
+	*(bool *)arg = len && vcs_message_u64(message, VCS_A_STORED) <
+			      vcs_message_u64(message, VCS_A_TABLE);
+}
+
+/* The notes of a table bring sections of fence.conf. An old plug may feed another host by now. */
+static bool lacks_notes(struct fenced *f, const char *cluster)
+{
+	bool lacks = false;
+
+	vcs_client_begin(f->client, VCS_CMD_GET_TABLE);
+	vcs_client_put_string(f->client, VCS_A_CLUSTER, cluster);
+	return passes(vcs_client_call(f->client, on_table, &lacks)) || lacks;
+}
+
 /* Why this daemon does not fence the node; NULL: it does. */
 static const char *refusal(struct fenced *f, const char *cluster,
-			   const struct target *target)
+			   const struct target *target, bool is_old)
 {
+	if (is_old)
+		return "fence.conf may be old: this node has not stored the table; see vcsctl check";
 	if (!target)
 		return "no agent is configured for this node";
 	if (!means(f, target, cluster))
@@ -311,9 +332,9 @@ static const struct job_ops job_ops = {
 
 /* Takes @target over; NULL: nothing fences this node. */
 static void begin(struct fenced *f, const struct vcs_fence_request *ticket,
-		  struct target *target)
+		  struct target *target, bool is_old)
 {
-	const char *why = refusal(f, ticket->cluster, target);
+	const char *why = refusal(f, ticket->cluster, target, is_old);
 	struct slot *slot;
 
 	log_text(LOG_NOTICE, "%s: fencing node %u (%s)", ticket->cluster,
@@ -364,6 +385,7 @@ static void offered(struct fenced *f, const char *cluster, uint64_t request,
 {
 	struct vcs_fence_request ticket;
 	struct target *target;
+	bool is_old;
 	int ret;
 
 	if (slot_find(f, request))
@@ -379,10 +401,14 @@ static void offered(struct fenced *f, const char *cluster, uint64_t request,
 		f->more = true;
 		return;
 	}
+	/* In this order: vcsctl sends SIGHUP before it tells the kernel that it has stored. */
+	is_old = lacks_notes(f, cluster);
+	if (fenced_reload_is_due())
+		return;
 	target = config_target(f->config, cluster, nodeid);
 	ret = accept_request(f, cluster, request, target, &ticket);
 	if (!ret) {
-		begin(f, &ticket, target);
+		begin(f, &ticket, target, is_old);
 		return;
 	}
 	target_free(target);

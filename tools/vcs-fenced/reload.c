@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* SIGHUP: the configuration is read again, and what waits is looked at again. */
+#include <signal.h>
 #include <string.h>
 #include <syslog.h>
 #include "../common/log.h"
@@ -45,14 +46,21 @@ void fenced_reload(struct fenced *f)
 	char error[CONFIG_ERROR_MAX];
 	struct config *config = config_load(f->path, error);
 
-	if (!config) {
+	if (config) {
+		config_free(f->config);
+		f->config = config;
+		log_text(LOG_INFO, "%s: read again", f->path);
+		fenced_warn(f);
+	} else {
 		log_text(LOG_ERR, "%s; the old configuration stays", error);
-		return;
 	}
-	config_free(f->config);
-	f->config = config;
-	log_text(LOG_INFO, "%s: read again", f->path);
-	fenced_warn(f);
-	/* A cluster may be ours now that was not before. */
+	/* Requests have waited for this, and a cluster may be ours now that was not before. */
 	kernel_scan(f);
+}
+
+bool fenced_reload_is_due(void)
+{
+	sigset_t pending;
+
+	return !sigpending(&pending) && sigismember(&pending, SIGHUP);
 }

@@ -2,6 +2,7 @@
 /* What is wrong with the cluster now, as far as the kernel of this node knows. */
 #include <stdio.h>
 #include <string.h>
+#include "agreed.h"
 #include "check.h"
 
 /* A recovery takes less. */
@@ -108,6 +109,29 @@ static void check_listeners(struct check *check)
 	json_decref(listeners);
 }
 
+static void check_table(struct check *check)
+{
+	const char *name = check->conf->cluster;
+	const struct agreed_node *node;
+	struct agreed table;
+	json_t *member;
+	char what[32];
+
+	agreed_get(check->ctl, name, &table);
+	agreed_for_each(node, &table) {
+		if (!table.number || node->has_stored)
+			continue;
+		member = vcsctl_member(check->ctl, name, node->nodeid);
+		snprintf(what, sizeof(what), "node %u", node->nodeid);
+		if (member)
+			check_say(check, CHECK_BAD, what,
+				  "it has not stored the table of nodes, and may refuse to fence: \"systemctl status vcs@%s\" there says why",
+				  name);
+		json_decref(member);
+	}
+	agreed_free(&table);
+}
+
 void check_state(struct check *check)
 {
 	struct vcs_error e;
@@ -126,4 +150,5 @@ void check_state(struct check *check)
 	check_member(check, cluster);
 	check_fences(check);
 	check_listeners(check);
+	check_table(check);
 }

@@ -118,6 +118,7 @@ def disk_is_full(hosts):
     job = hosts.guest.spawn('exec ip netns exec n1 vcsctl set /tmp/1/alpha.conf one votes=1 2>&1', 'set')
     hosts.lab.wait_for('cannot store the table of nodes: /tmp/2/alpha.table', 1, 'unit 2', since)
     hosts.lab.wait_for('two has not stored the new table', 1, 'set', since)
+    hosts.type(3, 'check', fails='it has not stored the table of nodes')
     hosts.guest.run('mount -o remount,rw /tmp/2')
     assert not job.wait(60), job.text()
 
