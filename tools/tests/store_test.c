@@ -152,6 +152,46 @@ static void devices_travel(void **state)
 	assert_false(has(conf.fence_path, "other"));
 }
 
+/* The power strip has a new address. The old one may still answer, and feed other hosts. */
+static void changed_devices_travel(void **state)
+{
+	static const char old[] =
+		"[default]\nlevel = pdu\nretries = 7\n[node 1]\npdu.plug = 1\n"
+		"[node 2]\npdu.plug = 2\n[device pdu]\nagent = /bin/false\noption.ip = old\n";
+	char path[64];
+	json_t *part;
+
+	(void)state;
+	put(conf.fence_path, "[default]\nlevel = pdu\n[node 1]\npdu.plug = 1\n"
+	    "[node 2]\npdu.plug = 2\n[node 3]\npdu.plug = 3\n"
+	    "[device pdu]\nagent = /bin/false\noption.ip = new\n");
+	assert_int_equal(fence_file_get(&conf, 3, &part), 0);
+	agreed_note_set(&table, 3, "fence", part);
+	put(conf.fence_path, old);
+	assert_int_equal(store_files(&conf, &table), 0);
+	assert_true(has(conf.fence_path, "option.ip = new"));
+	assert_false(has(conf.fence_path, "retries"));
+
+	/* Nobody has said that it is new for another cluster. */
+	snprintf(path, sizeof(path), "%s/beta.conf", folder);
+	put(path, CONF);
+	put(conf.fence_path, old);
+	assert_int_equal(store_files(&conf, &table), -1);
+	assert_true(has(conf.fence_path, "option.ip = old"));
+}
+
+static void newest_part_wins(void **state)
+{
+	(void)state;
+	table.number = 4;
+	note("{\"1\": {\"at\": 4, \"fence\": {\"node\": \"plug = 1\\n\", "
+	     "\"default\": \"agent = /bin/new\\n\"}}, "
+	     "\"3\": {\"at\": 2, \"fence\": {\"node\": \"plug = 3\\n\", "
+	     "\"default\": \"agent = /bin/old\\n\"}}}");
+	assert_int_equal(store_files(&conf, &table), 0);
+	assert_true(has(conf.fence_path, "/bin/new"));
+}
+
 static void no_plug_is_guessed(void **state)
 {
 	json_t *part;
@@ -217,6 +257,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(old_note_undoes_no_edit, begin, end),
 		cmocka_unit_test_setup_teardown(table_waits_for_fence_conf, begin, end),
 		cmocka_unit_test_setup_teardown(devices_travel, begin, end),
+		cmocka_unit_test_setup_teardown(changed_devices_travel, begin, end),
+		cmocka_unit_test_setup_teardown(newest_part_wins, begin, end),
 		cmocka_unit_test_setup_teardown(no_plug_is_guessed, begin, end),
 		cmocka_unit_test_setup_teardown(no_node_becomes_unfenced, begin, end),
 		cmocka_unit_test_setup_teardown(passwords_stay_private, begin, end),

@@ -58,16 +58,23 @@ static bool needs_section(const struct conf *conf, const struct config *config, 
 	return config->nr_nodes || (!conf_node(conf, nodeid) && nodeid != conf->nr_nodes + 1);
 }
 
+static bool is_named(const json_t *part, const char *device)
+{
+	return strstr(vcs_json_str(part, "node"), device) ||
+	       strstr(vcs_json_str(part, "default"), device);
+}
+
 /* NULL: it is not in UTF-8. */
 static json_t *pack(const struct config *config, const char *text, const char *body)
 {
-	json_t *part = json_pack("{ss}", "node", body);
-	char title[64], *lines;
+	char title[64], *lines = edit_body(text, "default");
+	json_t *part = json_pack("{ss ss}", "node", body, "default", lines ?: "");
 	size_t i;
 
+	free(lines);
 	for (i = 0; part && i < config->nr_devices; i++) {
 		snprintf(title, sizeof(title), "device %s", config->devices[i].name);
-		lines = strstr(body, config->devices[i].name) ? edit_body(text, title) : NULL;
+		lines = is_named(part, config->devices[i].name) ? edit_body(text, title) : NULL;
 		if (lines && json_object_set_new(part, title, json_string(lines))) {
 			json_decref(part);
 			part = NULL;
@@ -122,26 +129,51 @@ static bool are_words(const char *body)
 	       (!*body || strchr(body, '\0')[-1] == '\n');
 }
 
-/* False: @text is as it was. */
-static bool unpack(char **text, const char *title, json_t *part)
+static bool may_travel(const char *title)
 {
-	const char *body = json_string_value(json_object_get(part, "node")), *name;
+	return !strcmp(title, "default") ||
+	       (!strncmp(title, "device ", strlen("device ")) && !strpbrk(title, "]\n") &&
+		strlen(title) <= 64);
+}
+
+/* @body NULL: the section goes. False: @text is as it was. */
+static bool replace(char **text, const char *title, const char *body)
+{
 	char *old = edit_body(*text, title);
 	bool news = body ? are_words(body) && (!old || strcmp(old, body)) : !!old;
-	json_t *lines;
 
 	free(old);
 	if (news)
 		edit_section(text, title, body);
-	json_object_foreach(part, name, lines) {
-		if (strncmp(name, "device ", strlen("device ")) || strpbrk(name, "]\n") ||
-		    strlen(name) > 64 || !are_words(json_string_value(lines)))
+	return news;
+}
+
+/* 1: @text has changed; 0: it is as it was; -1 and @error. */
+static int unpack(const struct conf *conf, char **text, uint32_t nodeid, json_t *part, char *error)
+{
+	bool news = replace(text, title_of(conf, *text, nodeid),
+			    json_string_value(json_object_get(part, "node")));
+	const char *title;
+	json_t *lines;
+	bool had, is_empty;
+	char *old;
+
+	json_object_foreach(part, title, lines) {
+		if (!may_travel(title) || !json_is_string(lines))
 			continue;
-		old = edit_body(*text, name);
-		if (!old)
-			edit_section(text, name, json_string_value(lines));
-		news |= !old;
+		old = edit_body(*text, title);
+		had = old || !strcmp(title, "default");
+		is_empty = !old && !json_string_length(lines);
 		free(old);
+		if (is_empty || !replace(text, title, json_string_value(lines)))
+			continue;
+		news = true;
+		if (!had || !conf_is_of_several(conf))
+			continue;
+		snprintf(error, CONFIG_ERROR_MAX,
+			 "%.200s: [%s] may serve another cluster, too: make it as on the host that made the change",
+			 conf->fence_path, title);
+		return -1;
 	}
 	return news;
 }
@@ -149,17 +181,18 @@ static bool unpack(char **text, const char *title, json_t *part)
 /* @was_whole: each node could be fenced before. 0, or -1 and @error. */
 static int write_checked(const struct conf *conf, char *text, bool was_whole, char *error)
 {
-	struct config *config = parse(conf, text, error);
-	uint32_t unfenced;
+	char why[CONFIG_ERROR_MAX];
+	struct config *config = parse(conf, text, why);
+	uint32_t unfenced = config && was_whole ? find_unfenced(conf, config) : 0;
+	bool is_good = config && !unfenced;
 
-	if (!config)
-		return -1;
-	unfenced = was_whole ? find_unfenced(conf, config) : 0;
 	config_free(config);
-	if (unfenced) {
+	if (unfenced)
+		snprintf(why, sizeof(why), "node %u could not be fenced", unfenced);
+	if (!is_good) {
 		snprintf(error, CONFIG_ERROR_MAX,
-			 "%.200s: with the new section node %u could not be fenced: copy the file from the host that made the change",
-			 conf->fence_path, unfenced);
+			 "copy fence.conf from the host that made the change: with the new sections, %.300s",
+			 why);
 		return -1;
 	}
 	/* A password may have come. */
@@ -174,7 +207,7 @@ int fence_file_put(const struct conf *conf, uint32_t nodeid, json_t *part,
 	char *text = edit_read(conf->fence_path, NULL);
 	struct config *before;
 	bool was_whole;
-	int ret = 0;
+	int ret;
 
 	/* This node fences nobody. */
 	if (!text)
@@ -183,7 +216,8 @@ int fence_file_put(const struct conf *conf, uint32_t nodeid, json_t *part,
 	/* An empty part takes a node out, and @conf still has that node. */
 	was_whole = before && json_object_size(part) && !find_unfenced(conf, before);
 	config_free(before);
-	if (unpack(&text, title_of(conf, text, nodeid), part))
+	ret = unpack(conf, &text, nodeid, part, error);
+	if (ret > 0)
 		ret = write_checked(conf, text, was_whole, error);
 	/* Also where a person has written the section. */
 	if (!ret)

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * What fence.conf says about a node travels to the other nodes with the table, as JSON: the lines
- * of its own section, and of the devices that these name. Without "node" its section goes.
+ * of its own section, of [default], and of the devices that these name. Each takes the place of
+ * the section that a node has. Without "node" its section goes.
  *
- *	{ "node": "pdu.plug = 4\n", "device pdu": "agent = /usr/sbin/fence_apc_snmp\n" }
+ *	{ "node": "pdu.plug = 4\n", "default": "", "device pdu": "option.ip = 192.0.2.9\n" }
  */
 #ifndef VCSCTL_FENCE_FILE_H
 #define VCSCTL_FENCE_FILE_H
@@ -15,7 +16,7 @@
  * what is wrong.
  */
 int fence_file_get(const struct conf *conf, uint32_t nodeid, json_t **part);
-/* A device that is there stays as it is. vcs-fenced reads the file again. 0, or -1 with @error. */
+/* vcs-fenced reads the file again. 0, or -1 with @error. */
 int fence_file_put(const struct conf *conf, uint32_t nodeid, json_t *part,
 		   char error[INI_FILE_ERROR_MAX]);
 /* To each vcs-fenced; false: none runs. */

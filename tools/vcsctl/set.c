@@ -105,7 +105,7 @@ const struct vcsctl_cmd cmd_set = {
 	.summary = "change a node of a cluster that runs",
 	.options =
 "A NODE is a name, an address or a number. With \"fence\" all other nodes get its\n"
-"section of fence.conf, as it is on this host.\n"
+"section of fence.conf, its devices and [default], as they are on this host.\n"
 "\n",
 	.run = run,
 };

@@ -61,16 +61,31 @@ static int update(const char *path, const void *data, size_t len)
 	return (same ? edit_sync(path) : edit_write(path, data, len)) ? failed(path) : 0;
 }
 
-/* Agents run as root: without a key, anybody could have sent the notes. */
-static int store_fences(const struct conf *conf, const struct agreed *table)
+static int64_t written_at(const struct agreed *table, const struct agreed_node *node)
+{
+	return json_integer_value(agreed_note(table, node->nodeid, "at"));
+}
+
+/* The next table after @at that has brought a part of fence.conf; 0: there is none. */
+static int64_t next_at(const struct agreed *table, int64_t at)
+{
+	const struct agreed_node *node;
+	int64_t next = 0;
+
+	agreed_for_each(node, table)
+		if (written_at(table, node) > at && (!next || written_at(table, node) < next))
+			next = written_at(table, node);
+	return next;
+}
+
+static int store_fences_at(const struct conf *conf, const struct agreed *table, int64_t at)
 {
 	const struct agreed_node *node;
 	json_t *part;
 
 	agreed_for_each(node, table) {
 		part = agreed_note(table, node->nodeid, "fence");
-		if (!json_is_object(part) || conf->no_key ||
-		    json_integer_value(agreed_note(table, node->nodeid, "at")) <= table->stored)
+		if (!json_is_object(part) || written_at(table, node) != at)
 			continue;
 		/* A joint table still has a node fenced that is to go. */
 		if (table->number % 2 && !json_object_size(part))
@@ -78,6 +93,18 @@ static int store_fences(const struct conf *conf, const struct agreed *table)
 		if (fence_file_put(conf, node->nodeid, part, error))
 			return -1;
 	}
+	return 0;
+}
+
+/* The oldest first, for several parts may have the same device. */
+static int store_fences(const struct conf *conf, const struct agreed *table)
+{
+	int64_t at = table->stored > 0 ? table->stored : 0;
+
+	/* Agents run as root: without a key, anybody could have sent the notes. */
+	while (!conf->no_key && (at = next_at(table, at)))
+		if (store_fences_at(conf, table, at))
+			return -1;
 	return 0;
 }
 
