@@ -241,6 +241,58 @@ static void stranger_runs_test(struct kunit *test)
 	hears_stranger(test, CMAN_ROLE_MEMBER);
 }
 
+/* P9: only a person's word ends the wait for a member that has fallen silent. */
+static void silent_stranger_test(struct kunit *test)
+{
+	struct sm_world *w = formed(test, 3);
+	struct cman_msg msg = { .type = CMAN_MSG_HELLO, .role = CMAN_ROLE_MEMBER };
+
+	part(w, BIT(2));
+	restart(w, 2);
+	msg.options = w->nodes[2].sm->options;
+	tell(w, 3, 2, &msg);
+	beats(w, WHILE);
+	change(w, BIT(2), CMAN_IN);
+	restart(w, 0);
+	restart(w, 1);
+	part(w, 0);
+	beats(w, 2 * WHILE);
+	KUNIT_EXPECT_EQ(test, number(w, 2), 2);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_SEEKING);
+	KUNIT_EXPECT_EQ(test, w->nodes[2].sm->form.said.what, CMAN_FORM_OUTSIDER);
+}
+
+/* Node 1 stays, and has said that it knows one decision more. */
+static void forcer_is_behind_test(struct kunit *test)
+{
+	struct sm_world *w = formed(test, 5);
+
+	part(w, 3);
+	beats(w, 2 * WHILE);
+	w->nodes[1].sm->detect.peers[0].member.slot++;
+	KUNIT_EXPECT_EQ(test, ask(w, 1, 0x1c, CMAN_REMOVED, true), -EBUSY);
+}
+
+/* T1: a joint table must have the votes that hold now, whatever its number is. */
+static void other_base_test(struct kunit *test)
+{
+	struct sm_world *w = formed(test, 3);
+	struct cman_nodes *joint = edited(w, 0, 0, CMAN_IN);
+	u8 value[256];
+	struct cman_put put = { .p = value, .max = sizeof(value) };
+	struct cman_msg msg = { .type = CMAN_MSG_TABLE, .value = value };
+
+	joint->number = 1;
+	joint->origin = w->config.table_digest;
+	joint->node[0].votes_before = 1;
+	cman_nodes_put(&put, joint);
+	msg.value_len = put.len;
+	tell(w, 1, 0, &msg);
+	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_STATE);
+	beats(w, WHILE);
+	KUNIT_EXPECT_EQ(test, number(w, 0), 0);
+}
+
 /* A decision of the nodes that are off is still under way. */
 static void late_decision_test(struct kunit *test)
 {
@@ -397,6 +449,9 @@ static struct kunit_case cman_table_cases[] = {
 	KUNIT_CASE(wrong_word_test),
 	KUNIT_CASE(named_runs_test),
 	KUNIT_CASE(stranger_runs_test),
+	KUNIT_CASE(silent_stranger_test),
+	KUNIT_CASE(forcer_is_behind_test),
+	KUNIT_CASE(other_base_test),
 	KUNIT_CASE(late_decision_test),
 	KUNIT_CASE(unknown_in_view_test),
 	KUNIT_CASE(tie_test),
