@@ -117,6 +117,17 @@ static void files_follow(void **state)
 	assert_true(has(conf.fence_path, "plug = 1\n\n[node 3]"));
 }
 
+/* T3: by a joint table the node that is to go may still have to be fenced. */
+static void joint_table_keeps_fence(void **state)
+{
+	(void)state;
+	table.number = 3;
+	table.nodes[1].standing = VCS_STANDING_GONE;
+	note("{\"2\": {\"fence\": {}, \"at\": 3}}");
+	assert_int_equal(store_files(&conf, &table), 0);
+	assert_true(has(conf.fence_path, "[node 2]\nplug = 2\n"));
+}
+
 static void old_note_undoes_no_edit(void **state)
 {
 	(void)state;
@@ -254,6 +265,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(files_follow, begin, end),
+		cmocka_unit_test_setup_teardown(joint_table_keeps_fence, begin, end),
 		cmocka_unit_test_setup_teardown(old_note_undoes_no_edit, begin, end),
 		cmocka_unit_test_setup_teardown(table_waits_for_fence_conf, begin, end),
 		cmocka_unit_test_setup_teardown(devices_travel, begin, end),
