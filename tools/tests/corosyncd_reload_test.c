@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Nodes with vcs-corosyncd whose nodelist changes, and the file of their table. */
+#include <errno.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -209,6 +210,36 @@ static void votes_and_two_node_test(void **state)
 	assert_int_equal(kernel(0)->view.quorum, 1);
 }
 
+/* T1 */
+static void joint_is_not_two_node_test(void **state)
+{
+	u32 n;
+
+	(void)state;
+	world_form(3, false);
+	for (n = 0; n < 3; n++)
+		host(n)->two_node = true;
+	reload(0x7, 0x3);
+	world_beats(ENOUGH);
+	host(1)->disk_err = -EINPROGRESS;
+	leave(2);
+	world_beats(ENOUGH);
+	assert_int_equal(number(0), 3);
+	assert_int_equal(kernel(0)->view.quorum, 2);
+}
+
+static void two_node_differs_test(void **state)
+{
+	(void)state;
+	world_form(3, false);
+	leave(2);
+	host(0)->two_node = true;
+	reload(0x3, 0x3);
+	world_beats(ENOUGH);
+	assert_int_equal(number(0), 0);
+	has_said(0, "waits for node 2 to load this node's nodelist");
+}
+
 /* The vote of the new node is needed for the change. */
 static void one_to_two_test(void **state)
 {
@@ -338,6 +369,20 @@ static void changed_while_off_test(void **state)
 	assert_int_equal(number(3), 2);
 }
 
+/* T2: the file is removed between a leave and a join, and the daemon runs on. */
+static void stores_again_test(void **state)
+{
+	(void)state;
+	grow_to_four();
+	world_leave(3, VCS_UB_HOW_CLEAN);
+	world_beats(10);
+	host(3)->len = 0;
+	world_reborn(3, world.now);
+	world_beats(ENOUGH);
+	runs(0xf, 4);
+	assert_int_equal(number_on_disk(3), 2);
+}
+
 static void damaged_file_test(void **state)
 {
 	struct cman_config config;
@@ -395,6 +440,15 @@ static void successor_test(void **state)
 	}
 }
 
+static int sync_err;
+
+int __wrap_fsync(int fd)
+{
+	(void)fd;
+	errno = sync_err;
+	return sync_err ? -1 : 0;
+}
+
 static int save(struct disk *disk, const char *text)
 {
 	disk_save(disk, (const u8 *)text, strlen(text));
@@ -420,6 +474,11 @@ static void disk_test(void **state)
 	assert_int_equal(save(&disk, "newer"), -EEXIST);
 	assert_int_equal(disk_load(&disk, data, sizeof(data)), 3);
 	assert_int_equal(rmdir(disk.next), 0);
+	/* Nor does what is not synced take its place. */
+	sync_err = EIO;
+	assert_int_equal(save(&disk, "newer"), -EIO);
+	assert_int_equal(disk_load(&disk, data, sizeof(data)), 3);
+	sync_err = 0;
 	fclose(fopen(disk.next, "w"));
 	assert_int_equal(save(&disk, "newer"), 0);
 	assert_int_equal(disk_load(&disk, data, sizeof(data)), 5);
@@ -437,6 +496,8 @@ int main(void)
 		cmocka_unit_test(unknown_node_test),
 		cmocka_unit_test(gone_after_fence_test),
 		cmocka_unit_test(votes_and_two_node_test),
+		cmocka_unit_test(joint_is_not_two_node_test),
+		cmocka_unit_test(two_node_differs_test),
 		cmocka_unit_test(one_to_two_test),
 		cmocka_unit_test(bad_disks_test),
 		cmocka_unit_test(late_write_test),
@@ -444,6 +505,7 @@ int main(void)
 		cmocka_unit_test(begins_with_file_test),
 		cmocka_unit_test(blank_and_old_test),
 		cmocka_unit_test(changed_while_off_test),
+		cmocka_unit_test(stores_again_test),
 		cmocka_unit_test(damaged_file_test),
 		cmocka_unit_test(other_grace_test),
 		cmocka_unit_test(successor_test),
