@@ -74,6 +74,8 @@ static bool is_listed(const struct cman_view *view, u32 nodeid)
 void sim_check_members(struct sim *sim, const struct sim_inc *inc, const struct cman_view *view)
 {
 	const struct cman_nodes *table = &inc->table;
+	/* This view may have been proposed before the table was forced. */
+	bool overtaken = table->forced && inc->sm->state.nodes.number != table->number;
 	bool joint = table->number % 2;
 	u32 i;
 
@@ -81,7 +83,7 @@ void sim_check_members(struct sim *sim, const struct sim_inc *inc, const struct 
 		const struct vcs_member *member = &view->members[i];
 		const struct cman_node *node = &table->node[cman_index(table, member->nodeid)];
 
-		if (member->joined_generation == view->generation && !table->forced &&
+		if (member->joined_generation == view->generation && !overtaken &&
 		    (joint ? node->standing_before : node->standing) != CMAN_IN)
 			sim_fail(sim, "%s: node %u is let in, and the table does not want it",
 				 joint ? "T1" : "T3", member->nodeid);
