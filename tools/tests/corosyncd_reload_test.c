@@ -262,9 +262,10 @@ static void bad_disks_test(void **state)
 {
 	(void)state;
 	world_form(3, false);
+	reload(0x7, 0xf);
+	world_beats(3);
 	host(1)->disk_err = -ENOSPC;
 	host(2)->disk_err = -EINPROGRESS;
-	reload(0x7, 0xf);
 	world_beats(ENOUGH);
 	assert_int_equal(number(0), 1);
 	has_said(0, "waits for node 2,3 to store it");
@@ -283,11 +284,12 @@ static void late_write_test(void **state)
 {
 	(void)state;
 	world_form(3, false);
-	host(2)->disk_err = -EINPROGRESS;
 	host(0)->more_votes[0] = 1;
 	host(1)->more_votes[0] = 1;
 	host(2)->more_votes[0] = 1;
 	reload(0x7, 0x7);
+	world_beats(3);
+	host(2)->disk_err = -EINPROGRESS;
 	world_beats(ENOUGH);
 	assert_int_equal(number(2), 2);
 	host(2)->disk_err = 0;
@@ -352,6 +354,101 @@ static void blank_and_old_test(void **state)
 	world_beats(700);
 	assert_int_equal(kernel(0)->view.generation, 0);
 	has_said(2, "has a table that lacks nodes");
+}
+
+/* No packet passes between @side and the others. */
+static void part(u64 side)
+{
+	u32 n;
+
+	for (n = 0; n < WORLD_NODES; n++)
+		world.cut[n] = side & BIT_ULL(n) ? ~side : side;
+}
+
+/* Nor if it has that table from a member that was cut off before nodes 4 and 5 came. */
+static void blank_and_old_member_test(void **state)
+{
+	u32 n;
+
+	(void)state;
+	world_form(3, false);
+	for (n = 0; n < WORLD_NODES; n++)
+		host(n)->more_votes[1] = 1;
+	reload(0x7, 0x7);
+	world_beats(ENOUGH);
+	world_lose(0);
+	reload(0x1e, 0x1f);
+	switch_on(3);
+	switch_on(4);
+	part(0x1);
+	world_beats(5 * ENOUGH);
+	runs(0x1e, 6);
+	host(1)->len = 0;
+	switch_on(1);
+	part(0x3);
+	world_beats(ENOUGH);
+	assert_int_not_equal(number(1), number(0));
+}
+
+/* In the joint table each of the three would be needed, until the disk has room again. */
+static void full_disk_and_death_test(void **state)
+{
+	(void)state;
+	world_form(3, false);
+	host(2)->disk_err = -ENOSPC;
+	reload(0xf, 0xf);
+	switch_on(3);
+	world_beats(5 * ENOUGH);
+	switch_off(2);
+	world_lose(2);
+	world_beats(5 * ENOUGH);
+	assert_true(kernel(0)->quorate);
+}
+
+/* Node 3 is to take the place of node 2, which is dead and fenced. */
+static void survivor_says_why_test(void **state)
+{
+	(void)state;
+	world_form(2, true);
+	switch_off(1);
+	world_lose(1);
+	world_beats(3 * ENOUGH);
+	world_fenced(0, VCS_FENCE_SUCCESS);
+	world_beats(ENOUGH);
+	runs(0x1, 2);
+	host(0)->two_node = true;
+	reload(0x1, 0x5);
+	world_beats(ENOUGH);
+	has_said(0, "waits for the other of the two");
+}
+
+static void blank_says_why_test(void **state)
+{
+	u32 n;
+
+	(void)state;
+	world_form(3, false);
+	world_beats(ENOUGH);
+	reload(0x7, 0xf);
+	host(2)->len = 0;
+	for (n = 0; n < 3; n++)
+		switch_on(n);
+	world_beats(ENOUGH);
+	has_said(2, "leave until they have formed");
+}
+
+static void cold_with_other_grace_test(void **state)
+{
+	u32 n;
+
+	(void)state;
+	grow_to_four();
+	for (n = 0; n < 4; n++)
+		switch_on(n);
+	kernel(3)->grace_ms = 20000;
+	world_beats(20 * ENOUGH);
+	has_said(0, "node 4 has another grace=");
+	assert_int_equal(kernel(0)->view.nr_members, 3);
 }
 
 /* The nodelist was changed while all were off. */
@@ -504,6 +601,11 @@ int main(void)
 		cmocka_unit_test(was_off_test),
 		cmocka_unit_test(begins_with_file_test),
 		cmocka_unit_test(blank_and_old_test),
+		cmocka_unit_test(blank_and_old_member_test),
+		cmocka_unit_test(full_disk_and_death_test),
+		cmocka_unit_test(survivor_says_why_test),
+		cmocka_unit_test(blank_says_why_test),
+		cmocka_unit_test(cold_with_other_grace_test),
 		cmocka_unit_test(changed_while_off_test),
 		cmocka_unit_test(stores_again_test),
 		cmocka_unit_test(damaged_file_test),

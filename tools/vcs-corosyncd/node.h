@@ -80,6 +80,7 @@ struct node_list {
 		u64 digest;
 		u64 until_ms;
 	} wishes[CMAN_NODES_MAX];
+	cman_set quorate;	/* by their last HELLO; only a blank node keeps this */
 	u64 refuse_ms;		/* a join gives up then, for the members have another table */
 };
 

@@ -40,6 +40,8 @@ static bool waits_for(struct node *node, cman_set nodes, const char *what)
 void node_reloaded(struct node *node)
 {
 	node->list.known = false;
+	/* A change that waits for a disk may need every member. So each tries its disk first. */
+	node->disk.done = false;
 }
 
 static void send_wish(struct node *node)
@@ -133,6 +135,9 @@ static void say_answer(struct node *node, int err)
 		waits_for(node, not_stored(sm, 0), "to store it: check its disk and version");
 	else if (err == -EBUSY)
 		waits_for(node, not_stored(sm, sm->config.nodes.number), "to store it");
+	else if (err == -ENOLINK && sm->config.two_node && cman_size(sm->members) == 1)
+		node_waits(node, "the table of nodes waits for the other of the two; %s",
+			   "if it is gone for good, see FILES in vcs-corosyncd(8)");
 	else if (err == -ENOLINK)
 		node_waits(node, "the table of nodes waits for more nodes to join: %s",
 			   "the members are no majority of corosync's nodelist");
@@ -191,7 +196,10 @@ static void look(struct node *node)
 		node_waits(node, "the table of nodes waits for quorum");
 	else if (cman_is_joint(&sm->config.nodes))
 		waits_for(node, not_stored(sm, sm->config.nodes.number), "to store it");
-	else if (!waits_for(node, others_differ(node), "to load this node's nodelist, or to leave"))
+	else if (!node->disk.done)
+		waits_for(node, cman_self(sm), "to store it");
+	else if (!waits_for(node, others_differ(node),
+			    "to load this node's nodelist, or to leave; is its disk full?"))
 		change(node);
 }
 
@@ -209,7 +217,8 @@ void node_follow(struct node *node)
 	}
 	if (!list->known || node->sm.role != CMAN_ROLE_MEMBER || node->closing || !has_wish(node))
 		return;
-	send_wish(node);
+	if (node->disk.done || cman_is_joint(&node->sm.config.nodes))
+		send_wish(node);
 	if (node->frozen || now < list->next_ms)
 		return;
 	list->next_ms = now + PERIOD_MS;

@@ -92,19 +92,31 @@ void node_save_table(struct node *node)
 	node->env.save(node->env.arg, file, table_encode(&sm->config, file));
 }
 
+static cman_set bit_of(const struct node *node, u32 nodeid)
+{
+	u32 index = cman_index(&node->sm.config.nodes, nodeid);
+
+	return index == CMAN_NOBODY ? 0 : cman_bit(index);
+}
+
+static void note_quorate(struct node *node, u32 nodeid, bool quorate)
+{
+	if (quorate)
+		node->list.quorate |= bit_of(node, nodeid);
+	else
+		node->list.quorate &= ~bit_of(node, nodeid);
+}
+
 /*
- * A table of nodes that have no cluster may be an old one. If it lacks a node of the nodelist, a
+ * A node without a quorum may have an old table. If that lacks a node of the nodelist, a
  * cluster that forms by it might not fence that node.
  */
 static bool may_take(struct node *node, u32 nodeid, const struct cman_nodes *nodes)
 {
-	u32 from = cman_index(&node->sm.config.nodes, nodeid);
-	bool member = from != CMAN_NOBODY &&
-		      node->sm.detect.peers[from].other.role == CMAN_ROLE_MEMBER;
-
 	if (cman_index(nodes, node->sm.config.nodeid) == CMAN_NOBODY)
 		return false;
-	if (member || !table_lacks_any(nodes, &node->list.facts))
+	if ((node->list.quorate & bit_of(node, nodeid)) ||
+	    !table_lacks_any(nodes, &node->list.facts))
 		return true;
 	node_waits(node, "node %u has a table that lacks nodes of corosync's nodelist: %s",
 		   nodeid, "waits for a cluster to form without this node; leave meanwhile");
@@ -179,6 +191,14 @@ static void meet_members(struct node *node, u32 nodeid)
 	node_fail_join(node, -EINVAL, why);
 }
 
+/* Only its heartbeats arrive. It must count as absent, or each ballot would wait for it. */
+static bool meet_other_grace(struct node *node, u32 nodeid)
+{
+	if (!strstr(node->waits, "grace="))
+		node_waits(node, "node %u has another grace=: give every node the same", nodeid);
+	return false;
+}
+
 /* What the state machine cannot know about a node with another table. */
 bool node_meet(struct node *node, u32 nodeid, const struct frame *frame, bool kin)
 {
@@ -186,7 +206,12 @@ bool node_meet(struct node *node, u32 nodeid, const struct frame *frame, bool ki
 	bool table = frame->data[0] == CMAN_MSG_TABLE;
 	struct cman_msg msg;
 
-	if ((table ? member || !blank : kin) || cman_msg_decode(&msg, frame->data, frame->len))
+	if ((!blank && (table || kin)) || (table && member) ||
+	    cman_msg_decode(&msg, frame->data, frame->len))
+		return true;
+	if (msg.type == CMAN_MSG_HELLO)
+		note_quorate(node, nodeid, msg.flags & CMAN_HELLO_QUORATE);
+	if (kin && !table)
 		return true;
 	if (table)
 		take_table(node, nodeid, &msg);
@@ -195,6 +220,9 @@ bool node_meet(struct node *node, u32 nodeid, const struct frame *frame, bool ki
 	else if (!member && (msg.flags & CMAN_HELLO_QUORATE))
 		meet_members(node, nodeid);
 	else if (!member && msg.origin == cman_origin(&node->sm))
-		node_waits(node, "node %u has another grace=: give every node the same", nodeid);
+		return meet_other_grace(node, nodeid);
+	else if (!member && blank && msg.stored && !msg.number)
+		node_waits(node, "other nodes have stored another table than this nodelist: %s",
+			   "leave until they have formed a cluster");
 	return true;
 }
