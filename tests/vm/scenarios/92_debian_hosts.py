@@ -49,21 +49,26 @@ def run(lab):
         lab.guests[node].put('/root/lines', (BUILD / 'lines').read_bytes(), 0o700)
         lab.guests[node].spawn(f'exec /root/lines /srv/of{node} of{node} 100', 'writer')
 
+    with written(lab, 'nothing changes'):
+        lab.until(lambda: len(lab.events.find('^safe ', 1, 'writer')) > 100, 300, '100 lines')
+
     (add,), enable = debian.guide('hosts.rst', 'A fourth host')
     one.run("printf '[node 4]\\noption.rack = 4\\n' >>/etc/vcs/fence.conf")
     with written(lab, 'vcsctl add'):
         said = debian.typed(one, add)
     assert all(command in said for command in enable), said
-    with written(lab, 'the fourth host joins and mounts'):
+    with written(lab, 'the fourth host joins'):
         for command in enable:
             debian.typed(one, command)
+    with written(lab, 'it mounts'):
         debian.typed_on_each(lab, mount, [4])
         four.run('echo four >/srv/four && sync /srv/four', 120)
     lab.each('grep "option.rack = 4" /etc/vcs/fence.conf && grep node4 /etc/vcs/alpha.conf')
 
     (remove,), = debian.guide('hosts.rst', 'A host less')
-    with written(lab, 'it unmounts, and vcsctl remove'):
+    with written(lab, 'it unmounts'):
         four.run('umount /srv', 120)
+    with written(lab, 'vcsctl remove'):
         debian.typed(one, remove)
     lab.each('! grep "node 4" /etc/vcs/fence.conf /etc/vcs/alpha.conf', THREE)
 
