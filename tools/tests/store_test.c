@@ -195,10 +195,11 @@ static void newest_part_wins(void **state)
 {
 	(void)state;
 	table.number = 4;
-	note("{\"1\": {\"at\": 4, \"fence\": {\"node\": \"plug = 1\\n\", "
-	     "\"default\": \"agent = /bin/new\\n\"}}, "
-	     "\"3\": {\"at\": 2, \"fence\": {\"node\": \"plug = 3\\n\", "
-	     "\"default\": \"agent = /bin/old\\n\"}}}");
+	note("{\"1\": {\"at\": 4}, \"3\": {\"at\": 2}}");
+	agreed_note_set(&table, 1, "fence",
+			json_pack("{ss ss}", "node", "plug=1\n", "default", "agent = /bin/new\n"));
+	agreed_note_set(&table, 3, "fence",
+			json_pack("{ss ss}", "node", "plug=3\n", "default", "agent = /bin/old\n"));
 	assert_int_equal(store_files(&conf, &table), 0);
 	assert_true(has(conf.fence_path, "/bin/new"));
 }

@@ -315,7 +315,7 @@ static const char *refusal(struct fenced *f, const char *cluster,
 			   const struct target *target, bool is_old)
 {
 	if (is_old)
-		return "fence.conf may be old: this node has not stored the table; see vcsctl check";
+		return "fence.conf may be old, for the table is not stored here: see vcsctl check";
 	if (!target)
 		return "no agent is configured for this node";
 	if (!means(f, target, cluster))
