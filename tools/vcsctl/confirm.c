@@ -212,7 +212,9 @@ static int state_off(struct vcsctl *ctl, const json_t *waiting, uint32_t nodeid,
 			"It may form without node %u, and recover the data of that node.\n"
 			"If node %u runs, or starts before the cluster has formed, there may be TWO\n"
 			"CLUSTERS, and all data is LOST OR CORRUPTED.\n"
-			"Make sure that it is powered off, and stays so until then.\n",
+			"Make sure that it is powered off, and stays so until then.\n"
+			"The same holds for a host that was added while this one was off: this node\n"
+			"does not know it. If in doubt, copy /etc/vcs from the host that ran last.\n",
 			cluster, vcs_json_str(waiting, "reason"), nodeid, nodeid);
 		ret = ask(cluster, nodeid);
 	}

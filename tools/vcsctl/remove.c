@@ -175,6 +175,12 @@ static int remove_nodes(struct change *change, struct removing *removing, bool y
 	return ret;
 }
 
+/* Nothing is forced for a node that was removed before, so the kernel has not checked the word. */
+static bool is_forced(struct agreed *table, uint32_t nodeid)
+{
+	return table->number % 2 || agreed_node(table, nodeid)->standing == VCS_STANDING_IN;
+}
+
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
@@ -187,6 +193,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	struct removing removing = { 0 };
 	struct change change;
 	bool yes = false;
+	uint32_t nodeid;
 	int c;
 
 	while ((c = vcsctl_getopt(ctl, argc, argv, "y", options)) != -1)
@@ -195,8 +202,9 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 		vcsctl_usage(ctl, "say which nodes are to be removed");
 	change_open(&change, ctl, argv);
 	for (; optind < argc; optind++) {
-		removing.to_confirm[removing.nr] = removing.off;
-		removing.nodeids[removing.nr++] = change_find(&change, argv[optind]);
+		nodeid = change_find(&change, argv[optind]);
+		removing.to_confirm[removing.nr] = removing.off && is_forced(&change.table, nodeid);
+		removing.nodeids[removing.nr++] = nodeid;
 	}
 	if (!removing.nr)
 		vcsctl_usage(ctl, "say which nodes are to be removed");
