@@ -244,6 +244,9 @@ static void on_sent(void)
 	case VCS_CMD_GET_LOG:
 		tell_log();
 		break;
+	case VCS_CMD_GET_TABLE:
+		err = -EOPNOTSUPP;
+		break;
 	case VCS_CMD_FENCE:
 		fenced++;
 		incarnation = named_incarnation();
