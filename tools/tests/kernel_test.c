@@ -40,6 +40,7 @@ static int answers_to_come;
 
 /* Table 2 has notes. */
 static uint64_t stored = 2;
+static int tables_to_fail;
 
 static struct fenced fenced;
 static char dir[32], conf[64], agent[64], gate[64];
@@ -151,6 +152,8 @@ static void on_sent(void)
 		dump_fences(nla_get_string(fake_sent_attr(VCS_A_CLUSTER)));
 		break;
 	case VCS_CMD_GET_TABLE:
+		if (refused(&tables_to_fail, ENOMEM))
+			return;
 		reply_table();
 		break;
 	case VCS_CMD_FENCE_ACCEPT:
@@ -270,6 +273,12 @@ static void not_by_an_old_file(void **state)
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 
 	stored = 2;
+	tables_to_fail = 1;
+	request = announce("alpha", 3);
+	kernel_scan(&fenced);
+	assert_true(request->done);
+	assert_int_equal(request->result, VCS_FENCE_FAILED);
+
 	sigemptyset(&hangup);
 	sigaddset(&hangup, SIGHUP);
 	sigprocmask(SIG_BLOCK, &hangup, NULL);

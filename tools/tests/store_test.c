@@ -153,14 +153,14 @@ static void devices_travel(void **state)
 	json_t *part;
 
 	(void)state;
-	put(conf.fence_path, FENCE "[device pdu]\nagent = /bin/false\n[device other]\n"
+	put(conf.fence_path, FENCE "[device pdu]\nagent = /bin/false\n[device pd]\n"
 	    "agent = /bin/false\n[node 3]\nlevel = pdu\npdu.plug = 3\n");
 	assert_int_equal(fence_file_get(&conf, 3, &part), 0);
 	agreed_note_set(&table, 3, "fence", part);
 	put(conf.fence_path, FENCE);
 	assert_int_equal(store_files(&conf, &table), 0);
 	assert_true(has(conf.fence_path, "pdu.plug = 3\n\n[device pdu]\nagent = /bin/false\n"));
-	assert_false(has(conf.fence_path, "other"));
+	assert_false(has(conf.fence_path, "[device pd]"));
 }
 
 /* The power strip has a new address. The old one may still answer, and feed other hosts. */
@@ -202,6 +202,7 @@ static void newest_part_wins(void **state)
 			json_pack("{ss ss}", "node", "plug=3\n", "default", "agent = /bin/old\n"));
 	assert_int_equal(store_files(&conf, &table), 0);
 	assert_true(has(conf.fence_path, "/bin/new"));
+	assert_true(has(conf.fence_path, "plug=3"));
 }
 
 static void no_plug_is_guessed(void **state)

@@ -48,6 +48,7 @@ void kernel_hear(struct fenced *f);
 
 /* reload.c: reads the configuration again; a bad one changes nothing */
 void fenced_reload(struct fenced *f);
+/* A SIGHUP waits to be read. */
 bool fenced_reload_is_due(void);
 /* Says what is wrong with its files, though it is used. */
 void fenced_warn(const struct fenced *f);

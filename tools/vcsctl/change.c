@@ -193,6 +193,8 @@ static int ask(struct change *change, struct agreed *next)
 	next->two_node = are_two(next) && (now->two_node || !are_two(now));
 	switch (-agreed_set(change->ctl, change->conf.cluster, next, change->force)) {
 	case 0:
+		change->was_forced |= change->force;
+		return CHANGE_LATER;
 	case ESTALE:
 		return CHANGE_LATER;
 	case EBUSY:

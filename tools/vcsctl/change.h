@@ -18,6 +18,7 @@ struct change {
 	struct agreed table;	/* as it was seen last */
 	uint64_t first;		/* the number of the last table from before this command */
 	bool force;		/* as in VCS_CMD_SET_TABLE */
+	bool was_forced;	/* the kernel has checked the word, and taken it */
 	char waits[512];
 };
 

@@ -58,23 +58,17 @@ static bool needs_section(const struct conf *conf, const struct config *config, 
 	return config->nr_nodes || (!conf_node(conf, nodeid) && nodeid != conf->nr_nodes + 1);
 }
 
-static bool is_named(const json_t *part, const char *device)
-{
-	return strstr(vcs_json_str(part, "node"), device) ||
-	       strstr(vcs_json_str(part, "default"), device);
-}
-
-/* NULL: it is not in UTF-8. */
-static json_t *pack(const struct config *config, const char *text, const char *body)
+/* @target: NULL if the node has no agent. Returns NULL if the text is not in UTF-8. */
+static json_t *pack(const struct target *target, const char *text, const char *body)
 {
 	char title[64], *lines = edit_body(text, "default");
 	json_t *part = json_pack("{ss ss}", "node", body, "default", lines ?: "");
 	size_t i;
 
 	free(lines);
-	for (i = 0; part && i < config->nr_devices; i++) {
-		snprintf(title, sizeof(title), "device %s", config->devices[i].name);
-		lines = is_named(part, config->devices[i].name) ? edit_body(text, title) : NULL;
+	for (i = 0; part && target && i < target->nr_devices && target->devices[i].name; i++) {
+		snprintf(title, sizeof(title), "device %s", target->devices[i].name);
+		lines = edit_body(text, title);
 		if (lines && json_object_set_new(part, title, json_string(lines))) {
 			json_decref(part);
 			part = NULL;
@@ -96,8 +90,12 @@ int fence_file_get(const struct conf *conf, uint32_t nodeid, json_t **part)
 		       vcsctl_fail(VCSCTL_ERROR, "%s: %s", conf->fence_path, strerror(errno));
 	config = parse(conf, text, error);
 	body = edit_body(text, title_of(conf, text, nodeid));
-	if (config && body)
-		*part = pack(config, text, body);
+	if (config && body) {
+		struct target *target = config_target(config, conf->cluster, nodeid);
+
+		*part = pack(target, text, body);
+		target_free(target);
+	}
 	if (!config)
 		ret = vcsctl_fail(VCSCTL_USAGE, "%s", error);
 	else if (body && !*part)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * What fence.conf says about a node travels to the other nodes with the table, as JSON: the lines
- * of its own section, of [default], and of the devices that these name. Each takes the place of
+ * of its own section, of [default], and of the devices that fence it. Each takes the place of
  * the section that a node has. Without "node" its section goes.
  *
  *	{ "node": "pdu.plug = 4\n", "default": "", "device pdu": "option.ip = 192.0.2.9\n" }

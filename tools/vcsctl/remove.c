@@ -11,7 +11,7 @@ enum { OPT_OFF = 256 };
 struct removing {
 	size_t nr;
 	uint32_t nodeids[VCS_TABLE_NODES_MAX];
-	bool to_confirm[VCS_TABLE_NODES_MAX];	/* the person has stated that it is off */
+	bool to_confirm[VCS_TABLE_NODES_MAX];	/* if the table is forced */
 	bool off;
 };
 
@@ -76,7 +76,7 @@ static int forget(struct change *change, struct agreed *table, void *arg)
 				 change_name(change, nodeid));
 			return CHANGE_LATER;
 		}
-		if (removing->to_confirm[i] && confirm(change, nodeid))
+		if (change->was_forced && removing->to_confirm[i] && confirm(change, nodeid))
 			removing->to_confirm[i] = false;
 		if (agreed_node(table, nodeid)->standing == VCS_STANDING_REMOVED) {
 			agreed_node(table, nodeid)->standing = VCS_STANDING_GONE;
@@ -175,8 +175,8 @@ static int remove_nodes(struct change *change, struct removing *removing, bool y
 	return ret;
 }
 
-/* Nothing is forced for a node that was removed before, so the kernel has not checked the word. */
-static bool is_forced(struct agreed *table, uint32_t nodeid)
+/* The kernel checks the word only for nodes that its table may still let in. */
+static bool is_checked(struct agreed *table, uint32_t nodeid)
 {
 	return table->number % 2 || agreed_node(table, nodeid)->standing == VCS_STANDING_IN;
 }
@@ -203,7 +203,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	change_open(&change, ctl, argv);
 	for (; optind < argc; optind++) {
 		nodeid = change_find(&change, argv[optind]);
-		removing.to_confirm[removing.nr] = removing.off && is_forced(&change.table, nodeid);
+		removing.to_confirm[removing.nr] = is_checked(&change.table, nodeid);
 		removing.nodeids[removing.nr++] = nodeid;
 	}
 	if (!removing.nr)

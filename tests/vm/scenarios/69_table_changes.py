@@ -138,12 +138,27 @@ def moves(hosts):
     assert '10.78.0.44 ' in hosts.vcsctl(2, 'nodes alpha')[1]
 
 
+def off_is_no_confirm(hosts):
+    """Node 4 is absent at a formation. With a majority, --off does not stand in for its fence."""
+    hosts.stop(1, 2, 3)
+    hosts.start(1, 2, 3)
+    hosts.are(1, 2, 3)
+    for words in '4', '4 --off --yes':
+        since = hosts.lab.cursor()
+        job = hosts.guest.spawn(f'exec ip netns exec n1 vcsctl remove /tmp/1/alpha.conf {words} 2>&1',
+                                'remove')
+        hosts.lab.wait_for('cannot go while its fence is pending', 1, 'remove', since)
+        job.kill()
+    assert not hosts.vcsctl(1, 'confirm alpha 4 --yes')[0]
+
+
 def shrinks(hosts):
     # A member leaves by itself. A node that was off is told when it is back.
     hosts.type(1, 'remove', 'one', fails='is this node')
     hosts.type(1, 'remove', 'five')
     assert not hosts.units[5].wait(60)
     hosts.stop(4)
+    off_is_no_confirm(hosts)
     hosts.type(2, 'remove', '4')
     hosts.start(4, 5)
     for number in 4, 5:
@@ -229,7 +244,7 @@ def run(lab):
     hosts.are(1, 2, 3)
     for part in grows, one_is_off, disk_is_full, moves, shrinks:
         part(hosts)
-    assert not lab.events.find(r'member-failed|another machine',
+    assert not lab.events.find(r'member-failed(?!, node 4: absent)|another machine',
                                source='kernel')
     all_restart(hosts)
     one_is_left(hosts)
