@@ -355,18 +355,17 @@ static void never_started_test(struct kunit *test)
 
 static void too_many_test(struct kunit *test)
 {
-	const struct vcs_user_options options = {
-		.level = VCS_LEVEL_USER, .timeout_ms = TIMEOUT_MS,
-	};
+	struct vcs_user_options options = { .level = VCS_LEVEL_USER, .timeout_ms = TIMEOUT_MS };
 	char name[16];
 	u64 cookie;
 	u32 i;
 
 	KUNIT_ASSERT_EQ(test, -EBUSY, take_part(test, other, false));
-	/* One is there. */
-	for (i = 1; i <= VCS_GROUPS_MAX; i++) {
+	/* One is there. The second half is for filesystems. */
+	for (i = 1; i <= VCS_GROUPS_MAX + 1; i++) {
 		scnprintf(name, sizeof(name), "n%u", i);
-		KUNIT_EXPECT_EQ(test, i < VCS_GROUPS_MAX ? 0 : -ENOSPC,
+		options.cannot_stop = i > VCS_GROUPS_MAX / 2;
+		KUNIT_EXPECT_EQ(test, i == VCS_GROUPS_MAX / 2 || i > VCS_GROUPS_MAX ? -ENOSPC : 0,
 				vcs_user_listen(cluster, name, &options,
 						other->sock->sk, PORT, &cookie,
 						&other->past));

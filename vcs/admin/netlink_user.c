@@ -114,7 +114,7 @@ static int listen_errno(struct genl_info *info, int err)
 				     "CLUSTER: this node is out of it, or leaves it");
 	case -ENOSPC:
 		return vcs_nl_refuse(info->extack, listener, err,
-				     "LISTENER: this node has as many as there can be groups: see vcsctl listeners");
+				     "LISTENER: this node has as many as it may have: see vcsctl listeners");
 	case -EOPNOTSUPP:
 		return vcs_nl_refuse(info->extack, cluster, err,
 				     "CLUSTER: its provider carries no records, so it has no groups");

@@ -432,16 +432,19 @@ static bool is_left_locked(const struct vcs_user *user, const void *cluster)
 	return user->cluster == cluster && !user->sk;
 }
 
-static u32 count(const struct vcs_cluster *cluster)
+/* Half of the groups are kept for filesystems: a program that runs wild must not stop mounts. */
+static bool has_room(const struct vcs_cluster *cluster, bool cannot_stop)
 {
 	const struct vcs_user *user;
-	u32 nr = 0;
+	u32 nr = 0, others = 0;
 
 	mutex_lock(&users_lock);
-	list_for_each_entry(user, &users, node)
+	list_for_each_entry(user, &users, node) {
 		nr += user->cluster == cluster;
+		others += user->cluster == cluster && !user->listener.cannot_stop;
+	}
 	mutex_unlock(&users_lock);
-	return nr;
+	return nr < VCS_GROUPS_MAX && (cannot_stop || others < VCS_GROUPS_MAX / 2);
 }
 
 static int register_new(struct vcs_cluster *cluster, const char *name,
@@ -451,8 +454,7 @@ static int register_new(struct vcs_cluster *cluster, const char *name,
 	struct vcs_user *user;
 	int err;
 
-	/* There is no group for more, and each one costs the others time. */
-	if (count(cluster) >= VCS_GROUPS_MAX)
+	if (!has_room(cluster, options->cannot_stop))
 		return -ENOSPC;
 	user = user_new(cluster, name, options);
 	if (!user)

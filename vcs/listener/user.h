@@ -48,8 +48,7 @@ struct vcs_user_past {
  * The program behind the socket @sk, with the port id @port, takes part in a group; if its
  * listener is there and has no program, it takes its place. @cookie is its proof, @past of the
  * program before. -EBUSY a program has that place; -EINVAL it has another level, @storage_only or
- * @cannot_stop; -ENOSPC this node has as many as there can be groups; and what
- * vcs_register_listener() returns.
+ * @cannot_stop; -ENOSPC this node has too many; and what vcs_register_listener() returns.
  */
 int vcs_user_listen(struct vcs_cluster *cluster, const char *name,
 		    const struct vcs_user_options *options, struct sock *sk,
