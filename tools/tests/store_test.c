@@ -148,6 +148,35 @@ static void table_waits_for_fence_conf(void **state)
 	assert_false(has(conf.fence_path, "[node 3]"));
 }
 
+/* All nodes had the section of node 3. Then this one got its files from a backup. */
+static void old_copy_is_not_trusted(void **state)
+{
+	json_t *notes;
+	int i;
+
+	(void)state;
+	for (i = 0; i < 2; i++) {
+		notes = agreed_drop_notes(&table);
+		json_decref(table.notes);
+		table.notes = notes;
+		table.number += 2;
+		assert_int_equal(store_files(&conf, &table), -1);
+		assert_non_null(strstr(store_error(), "copy fence.conf"));
+	}
+	put(conf.table_path, "image");
+	assert_int_equal(store_files(&conf, &table), 0);
+
+	put(conf.table_path, "older");
+	table.stored = 1;
+	assert_int_equal(store_files(&conf, &table), 0);
+
+	/* T3: a node that was removed fences nobody, and has to note its removal. */
+	put(conf.table_path, "older");
+	table.stored = 0;
+	table.nodes[0].standing = VCS_STANDING_GONE;
+	assert_int_equal(store_files(&conf, &table), 0);
+}
+
 static void devices_travel(void **state)
 {
 	json_t *part;
@@ -270,6 +299,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(joint_table_keeps_fence, begin, end),
 		cmocka_unit_test_setup_teardown(old_note_undoes_no_edit, begin, end),
 		cmocka_unit_test_setup_teardown(table_waits_for_fence_conf, begin, end),
+		cmocka_unit_test_setup_teardown(old_copy_is_not_trusted, begin, end),
 		cmocka_unit_test_setup_teardown(devices_travel, begin, end),
 		cmocka_unit_test_setup_teardown(changed_devices_travel, begin, end),
 		cmocka_unit_test_setup_teardown(newest_part_wins, begin, end),

@@ -139,3 +139,26 @@ void agreed_note_set(struct agreed *table, uint32_t nodeid, const char *key, jso
 		json_object_set_new(table->notes, id, json_object());
 	json_object_set_new(json_object_get(table->notes, id), key, value);
 }
+
+static json_int_t dropped(const struct agreed *table)
+{
+	return json_integer_value(json_object_get(table->notes, "dropped"));
+}
+
+json_t *agreed_drop_notes(const struct agreed *table)
+{
+	json_int_t last = dropped(table), at;
+	const struct agreed_node *node;
+
+	agreed_for_each(node, table) {
+		at = json_integer_value(agreed_note(table, node->nodeid, "at"));
+		if (at > last)
+			last = at;
+	}
+	return last ? json_pack("{sI}", "dropped", last) : json_object();
+}
+
+bool agreed_has_missed(const struct agreed *table)
+{
+	return dropped(table) > (table->stored > 0 ? table->stored : 0);
+}

@@ -7,6 +7,9 @@
  *	{ "4": { "name": "node4", "fence": { "node": "plug = 4\n" }, "at": 1 } }
  *
  * fence_file.h explains "fence". A node applies that only if its stored table is older than "at".
+ *
+ * Notes that are dropped leave { "dropped": 6 }, the "at" of the last section. A node that comes
+ * with an older table has files from a backup, and cannot catch up.
  */
 #ifndef VCSCTL_AGREED_H
 #define VCSCTL_AGREED_H
@@ -52,5 +55,9 @@ struct agreed_node *agreed_node(struct agreed *table, uint32_t nodeid);
 json_t *agreed_note(const struct agreed *table, uint32_t nodeid, const char *key);
 /* Takes @value. */
 void agreed_note_set(struct agreed *table, uint32_t nodeid, const char *key, json_t *value);
+/* The notes that take the place of those of @table, when each node has stored them. */
+json_t *agreed_drop_notes(const struct agreed *table);
+/* Has this node missed a section of fence.conf that no longer travels? */
+bool agreed_has_missed(const struct agreed *table);
 
 #endif

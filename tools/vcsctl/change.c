@@ -240,7 +240,7 @@ static int step(struct change *change, change_edit edit, void *arg)
 		if (all_have_stored(now)) {
 			agreed_free(&next);
 			next = *now;
-			next.notes = json_object();
+			next.notes = agreed_drop_notes(now);
 			ret = edit(change, &next, arg);
 		}
 		ret = ret ?: ask(change, &next);

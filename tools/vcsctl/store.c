@@ -48,8 +48,7 @@ int store_put_image(struct vcsctl *ctl, const struct conf *conf, bool stays)
 	return ret;
 }
 
-/* A file that is right already is left alone: the disk may be full. */
-static int update(const char *path, const void *data, size_t len)
+static bool holds(const char *path, const void *data, size_t len)
 {
 	size_t old_len = 0;
 	char *old = edit_read(path, &old_len);
@@ -58,7 +57,15 @@ static int update(const char *path, const void *data, size_t len)
 	if (old)
 		explicit_bzero(old, old_len);
 	free(old);
-	return (same ? edit_sync(path) : edit_write(path, data, len)) ? failed(path) : 0;
+	return same;
+}
+
+/* A file that is right already is left alone: the disk may be full. */
+static int update(const char *path, const void *data, size_t len)
+{
+	if (holds(path, data, len) ? edit_sync(path) : edit_write(path, data, len))
+		return failed(path);
+	return 0;
 }
 
 static int64_t written_at(const struct agreed *table, const struct agreed_node *node)
@@ -208,6 +215,14 @@ static bool is_removed(struct agreed *table)
 
 int store_files(struct conf *conf, struct agreed *table)
 {
+	/* An old plug may feed another host by now. vcs-fenced waits until the table is stored. */
+	if (agreed_has_missed(table) && !is_removed(table) &&
+	    !holds(conf->table_path, table->image, table->image_len)) {
+		snprintf(error, sizeof(error),
+			 "this host has an old copy of its files: copy fence.conf, and then %s.table, from another member",
+			 conf->cluster);
+		return -1;
+	}
 	if (store_fences(conf, table) || update(conf->table_path, table->image, table->image_len) ||
 	    (table->has_key && store_key(conf, table)))
 		return -1;
