@@ -20,6 +20,7 @@
 #include <linux/string.h>
 
 #include "compat.h"
+#include "core/link.h"
 #include "crypto.h"
 
 static_assert(CHACHA20POLY1305_KEY_SIZE == VCS_KEY_LEN);
@@ -81,6 +82,18 @@ static void keyed_hash(const u8 *key, const void *data, size_t len, u8 *hash,
 	blake2s_init_key(&ctx, hash_len, key, VCS_KEY_LEN);
 	blake2s_update(&ctx, data, len);
 	blake2s_final(&ctx, hash);
+}
+
+u64 cman_notice_proof(const struct cman_key *key, u64 origin, u32 nodeid, u64 number)
+{
+	const __le64 facts[] = {
+		cpu_to_le64(CMAN_NOTICE_MAGIC), cpu_to_le64(origin), cpu_to_le64(nodeid),
+		cpu_to_le64(number),
+	};
+	__le64 proof;
+
+	keyed_hash(key->bytes, facts, sizeof(facts), (u8 *)&proof, sizeof(proof));
+	return le64_to_cpu(proof);
 }
 
 /* As cman_seal(), with the random number in @outer->nonce. */

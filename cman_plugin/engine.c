@@ -97,6 +97,8 @@ static void step_locked(struct cman_engine *engine, struct cman_event *event)
 		else
 			emit_ordered_locked(engine, action);
 	}
+	if (event->type == CMAN_EV_TICK)
+		cman_outgoing_notices_locked(engine);
 	if (!kfifo_is_empty(&engine->queue) || engine->broken)
 		queue_work(engine->wq, &engine->upcalls);
 }
@@ -399,6 +401,40 @@ static enum cman_drop receive_peer(struct cman_engine *engine,
 	return drop;
 }
 
+/*
+ * T3. The sender gets a heartbeat: if it still has this node's key, it answers with the table, for
+ * the disk. A recording may be played at any speed, so one notice counts in each heartbeat.
+ */
+static enum cman_drop receive_notice(struct cman_engine *engine, const struct cman_packet *packet,
+				     const struct cman_notice *notice)
+{
+	struct cman_event event = { .type = CMAN_EV_NOTICE, .notice = *notice };
+	const struct cman_config *config = &engine->config;
+	enum cman_drop drop = CMAN_DROP_STATE;
+
+	/* It may be for a node that had this address before. */
+	if (!cman_keys_prove(&engine->keys, cman_config_origin(config), config->nodeid, notice))
+		return CMAN_DROP_STALE;
+	if (cman_now_ms() - READ_ONCE(engine->noticed_ms) < config->heartbeat_ms)
+		return CMAN_DROP_REPLAY;
+	spin_lock(&engine->lock);
+	WRITE_ONCE(engine->noticed_ms, cman_now_ms());
+	if (engine->running) {
+		step_locked(engine, &event);
+		drop = engine->actions->drop;
+	}
+	if (!drop)
+		cman_outgoing_return_locked(engine, packet);
+	spin_unlock(&engine->lock);
+	cman_outgoing_flush(engine);
+	return drop;
+}
+
+static void count(struct cman_engine *engine, enum cman_drop drop)
+{
+	atomic_long_inc(drop ? &engine->stats.dropped[drop] : &engine->stats.received);
+}
+
 /* Why it is not from a node that this one can talk to. */
 static enum cman_mistake mistake_in(const struct cman_engine *engine,
 				    const struct cman_packet *packet,
@@ -410,6 +446,10 @@ static enum cman_mistake mistake_in(const struct cman_engine *engine,
 	case CMAN_DROP_CLUSTER:
 		return CMAN_MISTAKE_NAME;
 	case CMAN_DROP_AUTH:
+		/* It only chooses the words, so it needs no lock. */
+		if (packet->index != CMAN_NOBODY &&
+		    !(data_race(engine->sm->all) & cman_bit(packet->index)))
+			return CMAN_MISTAKE_GONE;
 		/* The others give up an old key a moment later. */
 		return cman_now_ms() < READ_ONCE(engine->keys.quiet_until_ms) ?
 		       CMAN_MISTAKE_NONE : CMAN_MISTAKE_KEY;
@@ -448,10 +488,15 @@ void cman_engine_receive(struct cman_transport *transport,
 	};
 	enum cman_drop drop, seal = CMAN_DROP_AUTH;
 	enum cman_mistake mistake;
+	struct cman_notice notice;
 
 	/* The sockets are open a moment before there is a table. */
 	if (cman_fault_has_struck() || !READ_ONCE(engine->followed))
 		return;
+	if (cman_notice_decode(&notice, data, len)) {
+		count(engine, receive_notice(engine, &packet, &notice));
+		return;
+	}
 	drop = cman_outer_decode(&packet.outer, engine->digest, data, len);
 	packet.foreign = drop == CMAN_DROP_CLUSTER;
 	if (!drop)
@@ -473,18 +518,11 @@ void cman_engine_receive(struct cman_transport *transport,
 			      packet.index == CMAN_NOBODY))
 			drop = CMAN_DROP_SENDER;
 	}
-	if (drop)
-		atomic_long_inc(&engine->stats.dropped[drop]);
-	else
-		atomic_long_inc(&engine->stats.received);
+	count(engine, drop);
 }
 
 void cman_engine_receive_bad(struct cman_transport *transport,
 			     enum cman_drop drop)
 {
-	struct cman_engine *engine = container_of(transport, struct cman_engine,
-						  transport);
-
-	atomic_long_inc(&engine->stats.dropped[drop]);
+	count(container_of(transport, struct cman_engine, transport), drop);
 }
-

@@ -44,18 +44,25 @@ void cman_keys_seal(struct cman_keys *keys, struct cman_outer *outer, u8 *packet
 	cman_key_wipe(&key);
 }
 
-enum cman_drop cman_keys_open(struct cman_keys *keys, const struct cman_outer *outer, u8 *packet,
-			      size_t packet_len, size_t *len, bool *next)
+static unsigned int copy_keys(struct cman_keys *keys, struct cman_key *copy)
 {
-	struct cman_key key[ARRAY_SIZE(keys->key)];
-	enum cman_drop drop;
 	unsigned int seq, nr;
 
 	do {
 		seq = read_seqbegin(&keys->lock);
-		memcpy(key, keys->key, sizeof(key));
+		memcpy(copy, keys->key, sizeof(keys->key));
 		nr = keys->nr;
 	} while (read_seqretry(&keys->lock, seq));
+	return nr;
+}
+
+enum cman_drop cman_keys_open(struct cman_keys *keys, const struct cman_outer *outer, u8 *packet,
+			      size_t packet_len, size_t *len, bool *next)
+{
+	struct cman_key key[ARRAY_SIZE(keys->key)];
+	unsigned int nr = copy_keys(keys, key);
+	enum cman_drop drop;
+
 	/* A packet that does not open stays as it is. */
 	drop = cman_open(&key[0], outer, packet, packet_len, len);
 	*next = drop && nr > 1;
@@ -63,4 +70,17 @@ enum cman_drop cman_keys_open(struct cman_keys *keys, const struct cman_outer *o
 		drop = cman_open(&key[1], outer, packet, packet_len, len);
 	memzero_explicit(key, sizeof(key));
 	return drop;
+}
+
+bool cman_keys_prove(struct cman_keys *keys, u64 origin, u32 nodeid,
+		     const struct cman_notice *notice)
+{
+	struct cman_key key[ARRAY_SIZE(keys->key)];
+	unsigned int nr = copy_keys(keys, key);
+	bool good = false;
+
+	while (nr--)
+		good |= notice->proof == cman_notice_proof(&key[nr], origin, nodeid, notice->number);
+	memzero_explicit(key, sizeof(key));
+	return good;
 }

@@ -47,6 +47,10 @@ static const struct {
 	[CMAN_MISTAKE_SELF] = {
 		"is this machine, but the table of nodes has that address for another node: correct the table",
 	},
+	[CMAN_MISTAKE_GONE] = {
+		"are of a node that was removed: stop it, and delete its files in /etc/vcs",
+		.anybody = true,
+	},
 };
 
 /* Whose address it is, by the table; 0: nobody's. It decides nothing, and takes no lock. */
@@ -182,7 +186,7 @@ bool cman_mistake_text(struct cman_engine *engine, u32 nodeid, char *text,
  * cman_mistake_note() - a packet shows a mistake
  * @engine: started
  * @what: which one
- * @packet: from whom; with VERSION, NAME and KEY it only claims to be
+ * @packet: from whom; with VERSION, NAME, KEY and GONE it only claims to be
  */
 void cman_mistake_note(struct cman_engine *engine, enum cman_mistake what,
 		       const struct cman_packet *packet)

@@ -21,6 +21,7 @@ enum cman_mistake {
 	CMAN_MISTAKE_PEERS,	/* it is not in the table of nodes */
 	CMAN_MISTAKE_SHARED,	/* its id is another machine's, too */
 	CMAN_MISTAKE_SELF,	/* the table of nodes takes this machine for two */
+	CMAN_MISTAKE_GONE,	/* a node that is gone runs, with its old key */
 	CMAN_MISTAKE_COUNT
 };
 

@@ -13,6 +13,7 @@ void cman_outgoing_link_locked(struct cman_engine *engine,
 void cman_outgoing_return_locked(struct cman_engine *engine,
 				 const struct cman_packet *packet);
 void cman_outgoing_hello_locked(struct cman_engine *engine, cman_set nodes);
+void cman_outgoing_notices_locked(struct cman_engine *engine);
 void cman_outgoing_flush(struct cman_engine *engine);
 
 #endif /* _CMAN_OUTGOING_H */

@@ -18,7 +18,7 @@
 #include "where.h"
 
 /* Not CMAN_VERSION: a release with another protocol still has to read the stored table. */
-#define IMAGE_FORMAT	1
+#define IMAGE_FORMAT	2
 
 static_assert(CMAN_NODES_MAX == VCS_TABLE_NODES_MAX);
 static_assert((int)CMAN_REMOVED == VCS_STANDING_REMOVED && (int)CMAN_GONE == VCS_STANDING_GONE);
@@ -193,6 +193,27 @@ static int want_keys_locked(struct cman_engine *engine, u32 nr)
 	return 0;
 }
 
+/* A node that goes now still has the first key, even if it has been off for long. */
+static void want_notices_locked(struct cman_engine *engine)
+{
+	struct cman_nodes *wanted = &engine->wanted;
+	const struct cman_sm *sm = engine->sm;
+	u32 i;
+
+	cman_for_each(i, cman_below(wanted->nr)) {
+		struct cman_node *node = &wanted->node[i];
+
+		if (node->standing != CMAN_GONE)
+			continue;
+		node->notice = sm->config.nodes.node[i].notice;
+		if (node->notice.number)
+			continue;
+		node->notice.number = wanted->number;
+		node->notice.proof = cman_notice_proof(&engine->keys.key[0], cman_origin(sm),
+						       node->nodeid, wanted->number);
+	}
+}
+
 int cman_table_wanted(struct cman_engine *engine, const struct vcs_table *table)
 {
 	struct cman_nodes *wanted = &engine->wanted;
@@ -203,8 +224,12 @@ int cman_table_wanted(struct cman_engine *engine, const struct vcs_table *table)
 	wanted->two_node = table->two_node;
 	wanted->notes_len = table->notes_len;
 	memcpy(wanted->notes, table->notes, table->notes_len);
+	err = want_nodes(engine, table);
+	if (err)
+		return err;
 	spin_lock_bh(&engine->lock);
+	want_notices_locked(engine);
 	err = want_keys_locked(engine, table->nr_keys);
 	spin_unlock_bh(&engine->lock);
-	return err ?: want_nodes(engine, table);
+	return err;
 }

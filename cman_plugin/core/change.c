@@ -161,6 +161,8 @@ static int force(struct cman_sm *sm, struct cman_nodes *next)
 	/* With two_node one member has a quorum, but not the majority that a change needs. */
 	if (sm->quorate.yes && cman_is_majority(sm, sm->members))
 		return -EISCONN;
+	if (cman_has_notice(sm))
+		return -EIDRM;
 	if (!has_listened(sm))
 		return -EBUSY;
 	if ((heard & sm->welcome & ~stay) ||
@@ -181,13 +183,13 @@ static int force(struct cman_sm *sm, struct cman_nodes *next)
 	return 0;
 }
 
-/* Does it fit into the largest view? As a joint table it may take a byte more for each node. */
+/* Does it fit into the largest view, and on the disk? */
 static bool fits(struct cman_sm *sm, const struct cman_nodes *nodes)
 {
-	struct cman_put w = {
-		.p = sm->buf,
-		.max = CMAN_VALUE_MAX - CMAN_VIEW_MAX(nodes->nr) - nodes->nr - sizeof(u64),
-	};
+	u32 nr = cman_size(sm->all | cman_all(nodes));
+	u32 room = min_t(u32, CMAN_VALUE_MAX - CMAN_VIEW_MAX(nr, nodes->nr - nr), CMAN_TABLE_MAX);
+	/* The joint table may take a byte more for each node, and has its true number. */
+	struct cman_put w = { .p = sm->buf, .max = room - nodes->nr - sizeof(u64) };
 
 	cman_nodes_put(&w, nodes);
 	return !w.bad;

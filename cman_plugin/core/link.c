@@ -32,3 +32,23 @@ enum cman_drop cman_link_decode(struct cman_link *link, const u8 *buf,
 		return CMAN_DROP_SHORT;
 	return r.len ? CMAN_DROP_LONG : CMAN_DROP_NONE;
 }
+
+void cman_notice_encode(const struct cman_notice *notice, u8 *buf)
+{
+	struct cman_put w = { .p = buf, .max = CMAN_NOTICE_LEN };
+
+	cman_put_u32(&w, CMAN_NOTICE_MAGIC);
+	cman_put_u64(&w, notice->number);
+	cman_put_u64(&w, notice->proof);
+}
+
+bool cman_notice_decode(struct cman_notice *notice, const u8 *buf, size_t len)
+{
+	struct cman_get r = { .p = buf, .len = len };
+
+	if (len != CMAN_NOTICE_LEN || cman_get_u32(&r) != CMAN_NOTICE_MAGIC)
+		return false;
+	notice->number = cman_get_u64(&r);
+	notice->proof = cman_get_u64(&r);
+	return true;
+}

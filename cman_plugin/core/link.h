@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Messages that the state machine never sees: a question whether a node is there,
- * the answer, and the notice of a mistake. Sealed like every message. Pure.
+ * the answer, and the report of a mistake. Sealed like every message.
+ *
+ * The notice of a removal (nodes.h) is a whole packet, and is not sealed. It has a magic number
+ * of its own: a machine that has got the address since then sees no cluster in it. Pure.
  */
 #ifndef _CMAN_LINK_H
 #define _CMAN_LINK_H
@@ -9,6 +12,8 @@
 #include "wire.h"
 
 #define CMAN_LINK_LEN		40
+#define CMAN_NOTICE_LEN		20
+#define CMAN_NOTICE_MAGIC	0x656e6f67U	/* "gone" */
 
 /*
  * struct cman_link - one such message
@@ -32,5 +37,8 @@ struct cman_link {
 void cman_link_encode(const struct cman_link *link, u8 *buf);
 enum cman_drop cman_link_decode(struct cman_link *link, const u8 *buf,
 				size_t len);
+/* CMAN_NOTICE_LEN bytes. False: the packet is something else. */
+void cman_notice_encode(const struct cman_notice *notice, u8 *buf);
+bool cman_notice_decode(struct cman_notice *notice, const u8 *buf, size_t len);
 
 #endif /* _CMAN_LINK_H */

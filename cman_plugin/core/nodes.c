@@ -136,6 +136,11 @@ void cman_nodes_put(struct cman_put *w, const struct cman_nodes *nodes)
 		cman_put_u8(w, node->standing_before);
 		cman_put_bytes(w, node->where.ip, sizeof(node->where.ip));
 		cman_put_u16(w, node->where.port);
+		if (node->standing != CMAN_GONE)
+			continue;
+		cman_put_number(w, node->notice.number);
+		if (node->notice.number)
+			cman_put_u64(w, node->notice.proof);
 	}
 	cman_put_number(w, nodes->nr_keys);
 	cman_put_bytes(w, nodes->keys, nodes->nr_keys * VCS_KEY_LEN);
@@ -161,6 +166,10 @@ bool cman_nodes_get(struct cman_get *r, struct cman_nodes *nodes)
 		node->standing_before = cman_get_u8(r);
 		cman_get_bytes(r, node->where.ip, sizeof(node->where.ip));
 		node->where.port = cman_get_u16(r);
+		if (node->standing == CMAN_GONE)
+			node->notice.number = cman_get_number(r, nodes->number);
+		if (node->notice.number)
+			node->notice.proof = cman_get_u64(r);
 	}
 	nodes->nr_keys = cman_get_number(r, ARRAY_SIZE(nodes->keys));
 	cman_get_bytes(r, nodes->keys, nodes->nr_keys * VCS_KEY_LEN);

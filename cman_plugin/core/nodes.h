@@ -17,6 +17,7 @@
 
 #define CMAN_NOBODY	CMAN_NODES_MAX	/* the index of a node that is not in the table */
 #define CMAN_VOTES_MAX	1000		/* of one node */
+#define CMAN_TABLE_MAX	(VCS_IMAGE_MAX - 16)	/* bytes; an image has a format and a checksum, too */
 
 /* An address; IPv4 as ::ffff:a.b.c.d. */
 struct cman_where {
@@ -30,6 +31,15 @@ enum cman_standing {
 	CMAN_GONE,	/* only its index is left */
 };
 
+/*
+ * T3: tells a node that is gone of its removal. The key that this node has may be given up long
+ * before it runs again, so the shell makes the proof beforehand, and the table keeps it.
+ */
+struct cman_notice {
+	u64 number;		/* of a table in which the node is removed; 0: there is no notice */
+	u64 proof;
+};
+
 struct cman_node {
 	u32 nodeid;
 	u32 votes;
@@ -37,6 +47,7 @@ struct cman_node {
 	u8 standing;
 	u8 standing_before;	/* in a joint table, else 0 */
 	struct cman_where where;
+	struct cman_notice notice;	/* if it is gone */
 };
 
 /**

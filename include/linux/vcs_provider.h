@@ -186,7 +186,7 @@ enum vcs_leave_how {
  *	       follow; -E2BIG; -EAFNOSUPPORT an address; -ENOKEY there is no key to change;
  *	       -ENOTCONN no quorum; -EPROTONOSUPPORT a member stores no tables; -ENOLINK too
  *	       few of its nodes are there; with @force also -EISCONN a majority is there,
- *	       -EADDRINUSE a machine is heard that should be off.
+ *	       -EADDRINUSE a machine is heard that should be off, -EIDRM this node was removed.
  * @table_stored: the image of table @number is on this node's disk. 0, -ESTALE.
  * @show: optional. Detail for administrators, as "key: value" lines, for the
  *	  file vcs/CLUSTER@NAMESPACE in debugfs. Called after @join has returned

@@ -440,6 +440,100 @@ static void gone_is_told_test(struct kunit *test)
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[3], CMAN_ACT_TABLE, 0));
 }
 
+/* P9: nodes 2 and 3 were removed while they were off, and have formed a cluster by table 0. */
+static void gone_have_formed_test(struct kunit *test)
+{
+	struct sm_world *w = formed(test, 3);
+
+	w->config.nodes = *edited(w, 0, BIT(1) | BIT(2), CMAN_GONE);
+	w->config.nodes.number = 4;
+	w->config.nodes.origin = w->config.table_digest;
+	sm_start(w, 0, 0);
+	beats(w, 2 * WHILE);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_SEEKING);
+	KUNIT_EXPECT_EQ(test, w->nodes[0].sm->form.said.what, CMAN_FORM_OUTSIDER);
+	restart(w, 1);
+	restart(w, 2);
+	beats(w, 2 * WHILE);
+	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
+}
+
+static enum cman_drop notify(struct sm_world *w, u32 n, u64 removed_in)
+{
+	struct cman_event event = { .type = CMAN_EV_NOTICE, .notice.number = removed_in };
+
+	sm_give(w, n, &event);
+	return w->actions.drop;
+}
+
+static void notice_ends_member_test(struct kunit *test)
+{
+	struct sm_world *w = formed(test, 3);
+
+	change(w, BIT(3), CMAN_IN);
+	KUNIT_EXPECT_EQ(test, notify(w, 2, 2), CMAN_DROP_STALE);
+	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_EVICTED, 0));
+	notify(w, 2, 4);
+	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_EVICTED, 0));
+	restart(w, 2);
+	notify(w, 2, 4);
+	beats(w, 2 * WHILE);
+	KUNIT_EXPECT_EQ(test, w->nodes[2].sm->form.said.what, CMAN_FORM_REMOVED);
+}
+
+/* One notice to one node is enough, whatever a person then says. */
+static void notice_stops_forming_test(struct kunit *test)
+{
+	struct sm_world *w = formed(test, 3);
+	u32 n;
+
+	for (n = 0; n < 3; n++)
+		restart(w, n);
+	notify(w, 2, 2);
+	beats(w, 4 * WHILE);
+	for (n = 0; n < 2; n++) {
+		KUNIT_EXPECT_EQ(test, w->nodes[n].sm->form.said.what, CMAN_FORM_OUTSIDER);
+		w->nodes[n].off = true;
+	}
+	beats(w, WHILE);
+	KUNIT_EXPECT_EQ(test, ask(w, 2, BIT(0) | BIT(1), CMAN_REMOVED, true), -EIDRM);
+}
+
+/* The largest table that is taken, of 64 nodes of which the last @gone are gone. */
+static void expect_fits(struct kunit *test, u32 gone)
+{
+	struct cman_state *view = kunit_kzalloc(test, sizeof(*view), GFP_KERNEL);
+	struct sm_world *w = formed(test, 3);
+	struct cman_put image = { .p = w->nodes[1].sm->buf, .max = CMAN_TABLE_MAX };
+	struct cman_nodes *nodes = edited(w, 0, 0, CMAN_IN);
+
+	KUNIT_ASSERT_NOT_NULL(test, view);
+	for (; nodes->nr < CMAN_NODES_MAX; nodes->nr++)
+		nodes->node[nodes->nr] = (struct cman_node){
+			.nodeid = nodes->nr + 1, .notice.number = 1,
+			.standing = nodes->nr < CMAN_NODES_MAX - gone ? CMAN_IN : CMAN_GONE,
+		};
+	/* Node 2 only passes it on. */
+	nodes->notes_len = VCS_NOTES_MAX;
+	while (ask_for(w, 1, nodes, false) == -E2BIG)
+		KUNIT_ASSERT_GT(test, nodes->notes_len--, 256);
+	view->nr_members = CMAN_NODES_MAX - gone;
+	view->nr_departed = view->nr_members;
+	view->nr_known = gone;
+	view->nodes = *nodes;
+	view->nodes.number = 2;
+	KUNIT_EXPECT_GT(test, cman_state_encode(view, image.p, CMAN_VALUE_MAX), 0);
+	cman_nodes_put(&image, nodes);
+	KUNIT_EXPECT_FALSE(test, image.bad);
+	sm_settle(w);
+}
+
+static void largest_table_test(struct kunit *test)
+{
+	expect_fits(test, 0);
+	expect_fits(test, 61);
+}
+
 static struct kunit_case cman_table_cases[] = {
 	KUNIT_CASE(refused_test),
 	KUNIT_CASE(stale_test),
@@ -458,6 +552,10 @@ static struct kunit_case cman_table_cases[] = {
 	KUNIT_CASE(forced_twice_test),
 	KUNIT_CASE(outage_test),
 	KUNIT_CASE(gone_is_told_test),
+	KUNIT_CASE(gone_have_formed_test),
+	KUNIT_CASE(notice_ends_member_test),
+	KUNIT_CASE(notice_stops_forming_test),
+	KUNIT_CASE(largest_table_test),
 	{}
 };
 

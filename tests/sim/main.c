@@ -169,6 +169,7 @@ static bool report(const struct options *opt, const struct total *total)
 		{ "formation in the middle of a change", c->formed_joint, tables },
 		{ "member that gave up for its old table", c->outdated, false },
 		{ "node that learned of its removal later", c->told_removed, tables },
+		{ "notice that told a node of its removal", c->notices, tables },
 		{ "two joint tables of one number, a person chose", c->ties, false },
 		{ "start of one of 15 with an old table", c->late_comers, tables },
 	};

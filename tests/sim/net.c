@@ -139,6 +139,8 @@ void sim_arrive(struct sim *sim, const struct sim_event *event)
 		}
 		return;
 	}
+	if (sim_tables_notice(sim, inc, event))
+		return;
 	in.packet.nodeid = sim->config.nodes.node[event->from].nodeid;
 	in.packet.incarnation = event->incarnation;
 	in.packet.data = event->data;

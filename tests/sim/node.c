@@ -337,6 +337,7 @@ void sim_tick(struct sim *sim, const struct sim_event *event)
 	inc->last_tick = next - beat;
 	in.tick.progress_age_ms = (u32)(sim->now - inc->progress_ms);
 	sim_post(sim, SIM_TICK, next + sim_below(sim, 3))->inc = inc->id;
+	sim_tables_notify(sim, inc);
 	sim_feed(sim, inc, &in);
 	if (inc->up && inc->stalled_until <= sim->now)
 		sim_core_poll(sim, inc);

@@ -251,6 +251,7 @@ struct sim_cover {
 	u64 adopted;		/* a node without history took a newer table */
 	u64 formed_joint;
 	u64 outdated;		/* a member gave up for its old table */
+	u64 notices;
 	u64 told_removed;
 	u64 ties;		/* two joint tables had one number, and a person chose */
 	u64 late_comers;	/* one of 15 joined with an old table */
@@ -459,6 +460,8 @@ void sim_ports(struct sim *sim, u64 ports);
 /* tables.c */
 void sim_tables_setup(struct sim *sim);
 bool sim_tables_config(const struct sim *sim, u32 node, struct cman_config *config);
+void sim_tables_notify(struct sim *sim, struct sim_inc *inc);
+bool sim_tables_notice(struct sim *sim, struct sim_inc *inc, const struct sim_event *packet);
 void sim_tables_admin(struct sim *sim);
 void sim_tables_store(struct sim *sim, struct sim_inc *inc);
 void sim_tables_stored(struct sim *sim, struct sim_inc *inc);

@@ -6,6 +6,7 @@
  * Some seeds are calm instead: of 15 nodes one is off while the table changes, and then starts 100
  * times with the old one.
  */
+#include "../../cman_plugin/core/link.h"
 #include "sim.h"
 
 #define MACHINES	8
@@ -95,6 +96,38 @@ void sim_tables_stored(struct sim *sim, struct sim_inc *inc)
 	};
 
 	sim_feed(sim, inc, &event);
+}
+
+/* As the shell does, with some of its ticks. Here the proof of a notice is the nodeid. */
+void sim_tables_notify(struct sim *sim, struct sim_inc *inc)
+{
+	const struct cman_nodes *table = &inc->sm->config.nodes;
+	u8 packet[CMAN_NOTICE_LEN];
+	u32 i;
+
+	if (inc->last_tick / sim->config.heartbeat_ms % 3)
+		return;
+	cman_for_each(i, cman_below(table->nr) & ~inc->sm->all) {
+		cman_notice_encode(&table->node[i].notice, packet);
+		sim_transmit(sim, inc, sim_machines(sim, table, cman_bit(i)), packet, sizeof(packet));
+	}
+}
+
+/* False: the packet is no notice. */
+bool sim_tables_notice(struct sim *sim, struct sim_inc *inc, const struct sim_event *packet)
+{
+	struct cman_event event = { .type = CMAN_EV_NOTICE };
+
+	if (!cman_notice_decode(&event.notice, packet->data, packet->len))
+		return false;
+	if (event.notice.proof != nodeid_of(sim, inc->node))
+		return true;
+	sim_feed(sim, inc, &event);
+	if (sim->actions.drop || !inc->up || !inc->hello_len)
+		return true;
+	sim->cover.notices++;
+	sim_transmit(sim, inc, BIT_ULL(packet->from), inc->hello, inc->hello_len);
+	return true;
 }
 
 static void note_newest(struct sim *sim, const struct sim_inc *inc)
@@ -187,8 +220,10 @@ static void edit(struct sim *sim, struct sim_inc *inc, struct cman_nodes *table)
 	if (i == CMAN_NOBODY || node->standing == CMAN_GONE) {
 		add(table, nodeid, cman_size(cman_all(table)) > 1);
 	} else if (node->standing == CMAN_REMOVED) {
-		if (may_go(sim, inc, nodeid))
-			node->standing = CMAN_GONE;
+		if (!may_go(sim, inc, nodeid))
+			return;
+		node->standing = CMAN_GONE;
+		node->notice = (struct cman_notice){ .number = table->number, .proof = nodeid };
 	} else if (sim_chance(sim, 600)) {
 		node->standing = CMAN_REMOVED;
 		node->votes = 0;

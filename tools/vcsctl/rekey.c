@@ -30,7 +30,7 @@ static int drop_old(struct change *change, struct agreed *table, void *arg)
 			return CHANGE_LATER;
 		if (!*force)
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "%s is not there, so the old key is still accepted: type this command again when it is back, or add --force",
+					   "%s is not there, so the old key is still accepted: type this command again when it is back or removed, or add --force",
 					   change_name(change, node->nodeid));
 	}
 	table->nr_keys = 1;

@@ -32,6 +32,7 @@ static const struct {
 	{ -ENOLINK, "too few of the nodes that would be needed are there: start them first" },
 	{ -EISCONN, "a majority is there, so nothing has to be forced" },
 	{ -EADDRINUSE, "a machine that should be off is heard: switch it off" },
+	{ -EIDRM, "this node was removed from the cluster: type the command on one that stays" },
 };
 
 static int refuse(struct genl_info *info, int err)

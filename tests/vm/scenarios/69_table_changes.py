@@ -23,6 +23,7 @@ class Hosts(Namespaces):
         guest.run(f"sed -i 's/^.cluster.$/&\\n{WORDS}/' /tmp/1/alpha.conf")
         guest.put('/tmp/1/fence.conf', FENCE, 0o600)
         self.copy(1, 2, 3)
+        guest.run('cp -a /tmp/1 /tmp/first')
 
     def copy(self, source, *numbers):
         for number in numbers:
@@ -138,6 +139,19 @@ def moves(hosts):
     assert '10.78.0.44 ' in hosts.vcsctl(2, 'nodes alpha')[1]
 
 
+def from_backup(hosts):
+    """The new plug of node 2 no longer travels."""
+    hosts.stop(3)
+    hosts.guest.run('rm /tmp/3/*; cp -p /tmp/first/* /tmp/3; cp /tmp/1/alpha.key /tmp/3')
+    since = hosts.lab.cursor()
+    hosts.start(3)
+    hosts.lab.wait_for('old copy of its files: copy fence.conf', 1, 'unit 3', since)
+    hosts.type(3, 'check', fails='it has not stored the table of nodes')
+    hosts.guest.run('cp -p /tmp/1/fence.conf /tmp/1/alpha.table /tmp/3')
+    hosts.lab.until(lambda: '10.78.0.44' in hosts.file(3, 'alpha.conf'), 30, 'node 3 to follow')
+    hosts.copy(1, 3)
+
+
 def off_is_no_confirm(hosts):
     """Node 4 is absent at a formation. With a majority, --off does not stand in for its fence."""
     hosts.stop(1, 2, 3)
@@ -177,6 +191,7 @@ def shrinks(hosts):
     assert new != old
     for number in 4, 5:
         assert new not in hosts.guest.run(f"xxd -p /tmp/{number}/alpha.table | tr -d '\\n'")
+    hosts.lab.wait_for('10.78.0.5 are of a node that was removed', source='kernel')
     hosts.stop(4, 5)
 
 
@@ -238,13 +253,55 @@ def one_is_left(hosts):
     hosts.stop(1)
 
 
+def not_wiped(hosts):
+    """Nodes 2 and 3 start with their first files. They do not know where the only member is."""
+    guest = hosts.guest
+
+    def are_told():
+        for number in 2, 3:
+            guest.run(f'rm /tmp/{number}/*; cp -p /tmp/first/* /tmp/{number}')
+        hosts.start(2, 3)
+        for number in 2, 3:
+            hosts.says(number, 'this node was removed from the cluster')
+
+    guest.run('ip link set v2 up; ip link set v3 up; mount -o remount,rw /tmp/2')
+    guest.run('rm /tmp/1/*; cp -p /tmp/first/* /tmp/1')
+    hosts.start(1)
+    hosts.says(1, 'joining')
+    hosts.type(1, 'remove', 'two three --off --yes')
+    hosts.type(1, 'set', 'one address=10.78.0.11')
+    hosts.stop(1)
+    guest.run('ip -n n1 address flush dev eth0 && ip -n n1 address add 10.78.0.11/24 dev eth0')
+    hosts.start(1)
+    hosts.are(1)
+    are_told()
+    hosts.lab.until(lambda: not guest.sh('cmp /tmp/1/alpha.table /tmp/2/alpha.table')[0], 30,
+                    'node 2 to store its removal')
+    hosts.stop(2, 3)
+
+    hosts.type(1, 'key')
+    are_told()
+    hosts.type(2, 'remove', 'one --off --yes', fails='this node was removed')
+    hosts.stop(2, 3)
+
+    # Out of reach they do form a cluster. It ends when the network is whole.
+    guest.run('ip link set v1 down')
+    hosts.start(2, 3)
+    hosts.are(2, 3)
+    guest.run('ip link set v1 up')
+    for number in 2, 3:
+        assert hosts.units[number].wait(60)
+    hosts.are(1)
+
+
 def run(lab):
     hosts = Hosts(lab.guests[1])
     hosts.start(1, 2, 3)
     hosts.are(1, 2, 3)
-    for part in grows, one_is_off, disk_is_full, moves, shrinks:
+    for part in grows, one_is_off, disk_is_full, moves, from_backup, shrinks:
         part(hosts)
     assert not lab.events.find(r'member-failed(?!, node 4: absent)|another machine',
                                source='kernel')
     all_restart(hosts)
     one_is_left(hosts)
+    not_wiped(hosts)
