@@ -126,7 +126,24 @@ static void group_test(struct kunit *test)
 	kvfree(room);
 }
 
+/* Programs on two nodes run wild, each below the limit of its node. */
+static void groups_are_kept_test(struct kunit *test)
+{
+	struct vcs_groups *groups = kvzalloc(sizeof(*groups), GFP_KERNEL);
+	char name[16];
+	u32 i;
+
+	KUNIT_ASSERT_NOT_NULL(test, groups);
+	for (i = 0; i < VCS_GROUPS_MAX; i++) {
+		scnprintf(name, sizeof(name), "n%u", i);
+		vcs_groups_join(groups, name, VCS_LEVEL_USER, false, 1 + i % 2, 1, i);
+	}
+	KUNIT_EXPECT_EQ(test, 0, vcs_groups_join(groups, "dlm", VCS_LEVEL_LOCK, true, 3, 1, 1));
+	kvfree(groups);
+}
+
 static struct kunit_case cases[] = {
+	KUNIT_CASE(groups_are_kept_test),
 	KUNIT_CASE(views_test),
 	KUNIT_CASE(group_test),
 	{}

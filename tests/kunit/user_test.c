@@ -364,8 +364,8 @@ static void too_many_test(struct kunit *test)
 	/* One is there. The second half is for filesystems. */
 	for (i = 1; i <= VCS_GROUPS_MAX + 1; i++) {
 		scnprintf(name, sizeof(name), "n%u", i);
-		options.cannot_stop = i > VCS_GROUPS_MAX / 2;
-		KUNIT_EXPECT_EQ(test, i == VCS_GROUPS_MAX / 2 || i > VCS_GROUPS_MAX ? -ENOSPC : 0,
+		options.level = i > VCS_USER_GROUPS_MAX ? VCS_LEVEL_LOCK : VCS_LEVEL_USER;
+		KUNIT_EXPECT_EQ(test, i == VCS_USER_GROUPS_MAX || i > VCS_GROUPS_MAX ? -ENOSPC : 0,
 				vcs_user_listen(cluster, name, &options,
 						other->sock->sk, PORT, &cookie,
 						&other->past));

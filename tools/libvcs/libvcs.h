@@ -1037,8 +1037,8 @@ struct vcs_group_options {
  * CAP_NET_ADMIN in the initial user namespace, or another network namespace than the initial one,
  * or cannot_stop in a cluster that was joined with on_eviction=freeze;
  * -ESHUTDOWN the cluster is being left; -EAGAIN the place is just being given up; -ENOPROTOOPT the
- * module vcs is not there; -ENOSPC the programs of this node have 128 places, or 64 without
- * cannot_stop.
+ * module vcs is not there; -ENOSPC the programs of this node have 128 places, or 64 of
+ * VCS_LEVEL_USER.
  */
 int vcs_group_open(struct vcs_group **group, const char *cluster,
 		   const char *name, const struct vcs_group_options *options,

@@ -178,7 +178,12 @@ static struct vcs_group *new_group(struct vcs_groups *groups, const char *name,
 				   u32 level, bool storage_only)
 {
 	struct vcs_group *group;
+	u32 of_users = 0;
 
+	vcs_groups_for_each(group, groups)
+		of_users += group->level == VCS_LEVEL_USER;
+	if (level == VCS_LEVEL_USER && of_users >= VCS_USER_GROUPS_MAX)
+		return NULL;
 	for (group = groups->groups; group < groups->groups + VCS_GROUPS_MAX;
 	     group++) {
 		if (*group->name)

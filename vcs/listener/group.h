@@ -66,6 +66,9 @@ struct vcs_group {
 	struct vcs_place places[VCS_GROUP_PLACES];
 };
 
+/* The rest is kept for locks and filesystems: a program that runs wild must not stop mounts. */
+#define VCS_USER_GROUPS_MAX	64
+
 struct vcs_groups {
 	/* Of all groups: they share the numbers, which are never repeated. */
 	u64 last_round;

@@ -308,7 +308,8 @@ static void on_join_locked(struct vcs_cluster *cluster,
 		vcs_log(cluster, VCS_LOG_LISTENER, from->nodeid,
 			from->incarnation,
 			"listener %s cannot join its group: there are too many groups (%u), or members (%u)",
-			name, VCS_GROUPS_MAX, VCS_GROUP_MEMBERS_MAX);
+			name, wire->level == VCS_LEVEL_USER ? VCS_USER_GROUPS_MAX : VCS_GROUPS_MAX,
+			VCS_GROUP_MEMBERS_MAX);
 }
 
 static void on_joins_locked(struct vcs_cluster *cluster,

@@ -432,8 +432,8 @@ static bool is_left_locked(const struct vcs_user *user, const void *cluster)
 	return user->cluster == cluster && !user->sk;
 }
 
-/* Half of the groups are kept for filesystems: a program that runs wild must not stop mounts. */
-static bool has_room(const struct vcs_cluster *cluster, bool cannot_stop)
+/* There is no group for more, and each listener costs the others time. */
+static bool has_room(const struct vcs_cluster *cluster, enum vcs_level level)
 {
 	const struct vcs_user *user;
 	u32 nr = 0, others = 0;
@@ -441,10 +441,10 @@ static bool has_room(const struct vcs_cluster *cluster, bool cannot_stop)
 	mutex_lock(&users_lock);
 	list_for_each_entry(user, &users, node) {
 		nr += user->cluster == cluster;
-		others += user->cluster == cluster && !user->listener.cannot_stop;
+		others += user->cluster == cluster && user->listener.level >= VCS_LEVEL_USER;
 	}
 	mutex_unlock(&users_lock);
-	return nr < VCS_GROUPS_MAX && (cannot_stop || others < VCS_GROUPS_MAX / 2);
+	return nr < VCS_GROUPS_MAX && (level < VCS_LEVEL_USER || others < VCS_USER_GROUPS_MAX);
 }
 
 static int register_new(struct vcs_cluster *cluster, const char *name,
@@ -454,7 +454,7 @@ static int register_new(struct vcs_cluster *cluster, const char *name,
 	struct vcs_user *user;
 	int err;
 
-	if (!has_room(cluster, options->cannot_stop))
+	if (!has_room(cluster, options->level))
 		return -ENOSPC;
 	user = user_new(cluster, name, options);
 	if (!user)
