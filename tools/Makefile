@@ -227,7 +227,7 @@ $(out)/tests/plock_test: $(call dlmd_object,plock held)
 $(out)/tests/posix_test: $(out)/obj/common/log.o \
 	$(call dlmd_object,asked handover held plock posix owners)
 $(out)/tests/posix_test: LDFLAGS += -Wl,--wrap=kill
-$(out)/tests/reach_test: $(out)/obj/common/log.o $(out)/obj/vcsctl/running.o \
+$(out)/tests/reach_test: $(out)/obj/common/log.o $(out)/obj/vcsctl/raw.o $(out)/obj/vcsctl/running.o \
 	$(call dlmd_object,callers files links reach watch)
 $(out)/tests/disk_test: $(call dlmd_object,disk)
 $(out)/tests/disk_test: LDFLAGS += -Wl,--wrap=fopen -Wl,--wrap=open -Wl,--wrap=fdatasync

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Do the kernel's DLMs of the other members, which GFS2 needs, get what this node sends? The port
+ * Do the kernel's DLMs of this node and of the others, which GFS2 needs, reach each other? The port
  * of one that nothing is mounted on is closed, and its kernel says so: then no firewall is between.
  */
 #include <errno.h>
@@ -8,54 +8,43 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-#include "../vcs-dlmd/reach.h"
 #include "check.h"
+#include "ways.h"
 
 #define TRIAL_MS	2000	/* a machine may stand still for a moment */
 
-struct members {
-	uint32_t local;
-	struct sockaddr_storage from;	/* that of the local one */
-	size_t nr;			/* of the others */
-	uint32_t nodeids[REACH_MAX];
-	struct reach_node nodes[REACH_MAX];
-};
-
-/* One that is not heard at all has more than this port closed. */
-static void on_member(const struct vcs_message *message, void *arg)
+static void say_closed(struct check *check, const char *what, const struct sockaddr_storage *addr,
+		       const char *how)
 {
-	struct sockaddr_storage addr = vcs_message_address(message, VCS_A_ADDRESS);
-	uint32_t nodeid = vcs_message_u32(message, VCS_A_NODEID);
-	struct members *m = arg;
+	char host[NI_MAXHOST];
 
-	if (nodeid == m->local) {
-		m->from = addr;
-	} else if (addr.ss_family && m->nr < REACH_MAX &&
-		   vcs_message_u32(message, VCS_A_NODE_STATE) == VCS_NODE_MEMBER) {
-		m->nodeids[m->nr] = nodeid;
-		m->nodes[m->nr++].addr = addr;
-	}
+	getnameinfo((const struct sockaddr *)addr, sizeof(*addr), host, sizeof(host), NULL, 0,
+		    NI_NUMERICHOST);
+	check_say(check, CHECK_BAD, what,
+		  "TCP port %d of %s %s, and GFS2 needs it: open it in the firewall of both machines",
+		  REACH_PORT, host, how);
 }
 
-static void judge(struct check *check, const struct members *m)
+static void judge(struct check *check, const struct ways *ways)
 {
-	const struct reach_node *node;
-	char what[32], host[NI_MAXHOST];
-	bool good = true;
+	size_t good = 0, i;
+	char what[32];
 
-	for (node = m->nodes; node < m->nodes + m->nr; node++) {
-		if (node->reach != REACH_NOT || node->refused)
-			continue;
-		good = false;
-		snprintf(what, sizeof(what), "node %u", m->nodeids[node - m->nodes]);
-		getnameinfo((const struct sockaddr *)&node->addr, sizeof(node->addr),
-			    host, sizeof(host), NULL, 0, NI_NUMERICHOST);
-		check_say(check, CHECK_BAD, what,
-			  "TCP port %d of %s does not answer, and GFS2 needs it: open it in the firewall of both machines",
-			  REACH_PORT, host);
+	for (i = 0; i < ways->nr; i++) {
+		snprintf(what, sizeof(what), "node %u", ways->nodeids[i]);
+		if (ways->nodes[i].reach == REACH_NOT && !ways->nodes[i].refused)
+			say_closed(check, what, &ways->nodes[i].addr, "does not answer");
+		else if (ways->back[i] == WAY_CLOSED)
+			say_closed(check, what, &ways->from, "is not reached from there");
+		else if (ways->back[i] == WAY_UNTRIED)
+			check_say(check, CHECK_LOOK, what,
+				  "its TCP port %d answers; the way back was not tried: type vcsctl check there",
+				  REACH_PORT);
+		else
+			good++;
 	}
-	if (good)
-		check_say(check, CHECK_OK, "GFS2", "TCP port %d of each other member answers",
+	if (good == ways->nr)
+		check_say(check, CHECK_OK, "GFS2", "TCP port %d is open to each member, both ways",
 			  REACH_PORT);
 }
 
@@ -96,7 +85,7 @@ static void check_unit(struct check *check)
 
 void check_dlm(struct check *check)
 {
-	struct members m = { .local = vcs_json_int(check->cluster, "local_node") };
+	struct ways ways;
 	int err;
 
 	if (!check->cluster)
@@ -105,14 +94,14 @@ void check_dlm(struct check *check)
 	/* vcs-dlmd has it loaded. */
 	if (access("/sys/module/dlm", F_OK))
 		return;
-	vcsctl_begin(check->ctl, VCS_CMD_GET_NODE);
-	vcsctl_put(check->ctl, VCS_A_CLUSTER, check->conf->cluster);
-	if (vcs_client_dump(check->ctl->client, on_member, &m) || !m.nr)
+	if (!ways_find(&ways, check->ctl->client, check->conf->cluster))
 		return;
-	err = reach_try(&m.from, m.nodes, m.nr, TRIAL_MS);
-	if (err)
+	err = reach_try(&ways.from, ways.nodes, ways.nr, TRIAL_MS);
+	if (err) {
 		check_say(check, CHECK_LOOK, "GFS2", "TCP port %d was not tried: %s%s",
 			  REACH_PORT, strerror(-err), err == -EPERM ? "; root may" : "");
-	else
-		judge(check, &m);
+		return;
+	}
+	ways_try_back(&ways, TRIAL_MS);
+	judge(check, &ways);
 }

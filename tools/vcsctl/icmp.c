@@ -41,8 +41,7 @@ static int32_t time_ms(void)
 	return now.tv_sec % 86400 * 1000 + now.tv_nsec / 1000000;
 }
 
-/* Of IPv4; for IPv6 the kernel does it. */
-static uint16_t checksum(const char *data, size_t len)
+uint16_t icmp_checksum(const void *data, size_t len)
 {
 	uint32_t sum = 0;
 	uint16_t word;
@@ -50,7 +49,7 @@ static uint16_t checksum(const char *data, size_t len)
 
 	for (i = 0; i < len; i += sizeof(word)) {
 		word = 0;
-		memcpy(&word, data + i, len - i > 1 ? sizeof(word) : 1);
+		memcpy(&word, (const char *)data + i, len - i > 1 ? sizeof(word) : 1);
 		sum += word;
 	}
 	sum = (sum & 0xffff) + (sum >> 16);
@@ -75,7 +74,7 @@ static void send_to(struct asking *asking, size_t i, uint8_t type, size_t len)
 		sendto(asking->fd6, asking->data, len, 0, (void *)&in6, sizeof(in6));
 		return;
 	}
-	packet.header.checksum = checksum(asking->data, len);
+	packet.header.checksum = icmp_checksum(asking->data, len);
 	memcpy(asking->data, &packet.header, sizeof(packet.header));
 	memcpy(&in.sin_addr, &node->addr, sizeof(in.sin_addr));
 	sendto(asking->fd4, asking->data, len, 0, (void *)&in, sizeof(in));

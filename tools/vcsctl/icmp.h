@@ -18,5 +18,7 @@ struct icmp_node {
  * as many. Returns 0 or a negative errno, as -EPERM: only root may ask.
  */
 int icmp_ask(const struct conf *conf, struct icmp_node *nodes);
+/* Of IPv4; for IPv6 the kernel does it. */
+uint16_t icmp_checksum(const void *data, size_t len);
 
 #endif

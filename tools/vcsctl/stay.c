@@ -3,7 +3,8 @@
  * vcsctl up --stay, which vcs@.service runs: the process lives as long as the
  * membership. So the service manager sees a node that is out, and tries again.
  * What the kernel says while the node joins goes to the journal, and the newest
- * of it into the status of the unit. Meanwhile it stores each table of nodes.
+ * of it into the status of the unit. Meanwhile it stores each table of nodes, and
+ * helps "vcsctl check" of other members.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -13,6 +14,7 @@
 #include "complete.h"
 #include "joining.h"
 #include "store.h"
+#include "ways.h"
 
 /* Events come by themselves; one may be lost. */
 #define ASK_S	60
@@ -120,6 +122,7 @@ int joining_stay(struct vcsctl *ctl, struct joining *joining)
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	ret = joining_run(ctl, joining);
 	if (!ret) {
+		ways_serve(joining->cluster);
 		notify_manager("READY=1");
 		ret = vcsctl_wait(ctl, &goal);
 	}

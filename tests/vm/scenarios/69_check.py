@@ -4,6 +4,8 @@
 import json
 import re
 
+from cluster import nft
+
 CHECK = ('cman',)
 LEFT_OUT = {'userbridge': 'the nodes are in a file of corosync'}
 FENCE_CONF = '/etc/vcs/fence.conf'
@@ -48,7 +50,8 @@ def form(lab):
         for path, text in files.items():
             guest.put(path, text, 0o600)
         guest.put(FENCE_CONF, SECTIONS.format(2, 3), 0o600)
-        guest.run('vcsctl up lab --no-wait')
+        guest.run('modprobe vcs')
+        guest.spawn('exec vcsctl up --stay lab', 'unit')
         guest.spawn('exec vcs-fenced -f', 'fenced')
     lab.until(lambda: members(one) == [1, 2, 3], 90, 'the cluster to form')
     return files
@@ -58,17 +61,23 @@ def check_port(lab):
     """The kernel's DLM, which GFS2 needs, has one of its own."""
     one = lab.guests[1]
     one.run('modprobe dlm')
-    must_say(one, 'ok    GFS2      TCP port 21064')	# nobody listens, and each kernel says so
+    must_say(one, 'ok    GFS2      TCP port 21064 .* both ways')	# though nobody listens
     lab.net.close(21064, (1, 2))
     must_say(one, 'BAD   node 2    TCP port 21064 of 10.77.0.2 does not answer.* firewall')
     lab.net.heal()
+    nft.install(lab)
+    nft.firewall(one, 'input', 'tcp dport 21064 drop')
+    must_say(one, 'BAD   node 2    TCP port 21064 of 10.77.0.1 is not reached from there')
+    one.run('nft delete table inet firewall')
 
 
 def check_trial(lab, files):
     one, two, three = lab.guests.values()
-    three.run('vcsctl down lab')
-    said = one.run('vcsctl fence lab 3 --trial --yes', 300)
-    assert 'node 3 fell silent, and no other' in said, said
+    trial = one.spawn('exec vcsctl fence lab 3 --trial --yes 2>&1', 'trial')
+    lab.wait_for('Now have node 3 leave', 1, 'trial')
+    three.start('vcsctl down lab')
+    assert not trial.wait(300)
+    lab.wait_for('node 3 fell silent, and no other', 1, 'trial')
     must_say(one, 'ok    node 3    its fence device says: ok, the node is on; tried on 20',
              'look  node 2    its fence device says: ok, the node is on; never tried')
     three.wait_up()
@@ -105,6 +114,7 @@ def run(lab):
     two.run('date -s @$(($(date +%s) + 3600))')
     one.run(FULL)
     must_say(one, 'look  node 2    its fence device says: ok, but its state cannot be asked for',
+             'look  node 2    its TCP port 21064 answers; the way back was not tried',
              'BAD   clock     that of node 2 is (1 h 0|59) min.* ahead of this one',
              'BAD   disk      /var/log is full')
     one.run('umount /var/log')

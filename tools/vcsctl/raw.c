@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* See raw.h. The filter cuts each packet off behind union raw_header. */
+#include <linux/filter.h>
+#include <string.h>
+#include <unistd.h>
+#include "raw.h"
+
+int raw_open(int family, int protocol, uint32_t at, uint32_t mask, uint32_t value)
+{
+	struct sock_filter code[] = {
+		BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, 0),	/* the header of IPv4 */
+		BPF_STMT(BPF_LD | BPF_W | BPF_IND, at),
+		BPF_STMT(BPF_ALU | BPF_AND | BPF_K, mask),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, 1, 0),
+		BPF_STMT(BPF_RET | BPF_K, 0),
+		BPF_STMT(BPF_MISC | BPF_TXA, 0),
+		BPF_STMT(BPF_ALU | BPF_ADD | BPF_K, sizeof(union raw_header)),
+		BPF_STMT(BPF_RET | BPF_A, 0),
+	};
+	const struct sock_fprog program = { sizeof(code) / sizeof(*code), code };
+	int fd = socket(family, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, protocol);
+	char early;
+
+	if (family == AF_INET6)
+		code[0] = (struct sock_filter)BPF_STMT(BPF_LDX | BPF_IMM, 0);
+	if (fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program))) {
+		close(fd);
+		return -1;
+	}
+	while (recv(fd, &early, sizeof(early), 0) >= 0)
+		;
+	return fd;
+}
+
+bool raw_read(int fd, struct sockaddr_storage *from, union raw_header *header)
+{
+	socklen_t from_len = sizeof(*from);
+	char packet[128];
+	ssize_t len = recvfrom(fd, packet, sizeof(packet), 0, (struct sockaddr *)from, &from_len);
+
+	if (len < (ssize_t)sizeof(*header))
+		return false;
+	memcpy(header, packet + len - sizeof(*header), sizeof(*header));
+	return true;
+}
