@@ -76,15 +76,17 @@ pure:
 	@scripts/deps pure
 	@$(MAKE) --no-print-directory -C tests/pure check
 
+failed_once := 4370 114874 323578 107802 901722580 901723219
 sim:
 	@scripts/deps sim pure
 	@tests/world/run
 	@$(MAKE) -s -C tests/sim search
 	@build/sim/search
 	@tests/sim/run
+	@$(foreach seed,$(failed_once),tests/sim/run --seed $(seed) &&) true
 	@tests/sim/run --keep --seeds 300
 	@tests/sim/run --tables --seeds 300
-	@tests/sim/run --tables --seed 500
+	@$(foreach seed,500 6028629 6029554,tests/sim/run --tables --seed $(seed) &&) true
 	@tests/sim/run --keep --tables --seeds 100
 	@from=$$(date +%s); echo "sim: 200 seeds that nobody has seen, from $$from on"; \
 	tests/sim/run --quiet --seeds 200 --from $$from

@@ -63,7 +63,7 @@ static const struct {
 	[WORD_PORT]		= NUMBER(port, 1, U16_MAX),
 	[WORD_HEARTBEAT]	= NUMBER(heartbeat_ms, 10, 10000),
 	[WORD_DEAD]		= NUMBER(dead, 3, 100),
-	[WORD_FENCE_DELAY]	= NUMBER(fence_delay_ms, 0, 60000),
+	[WORD_FENCE_DELAY]	= NUMBER(fence_delay_ms, 0, CMAN_DELAY_MAX_MS),
 	[WORD_STALL]		= NUMBER(stall_ms, 1000, 600000),
 	[WORD_WAIT_FOR_LATE]	= NUMBER(wait_for_late, 0, 3600),
 	[WORD_TWO_NODE]		= NUMBER(two_node, 0, 1),

@@ -84,10 +84,10 @@ static void keyed_hash(const u8 *key, const void *data, size_t len, u8 *hash,
 	blake2s_final(&ctx, hash);
 }
 
-u64 cman_notice_proof(const struct cman_key *key, u64 origin, u32 nodeid, u64 number)
+u64 cman_notice_proof(const struct cman_key *key, u64 cluster, u32 nodeid, u64 number)
 {
 	const __le64 facts[] = {
-		cpu_to_le64(CMAN_NOTICE_MAGIC), cpu_to_le64(origin), cpu_to_le64(nodeid),
+		cpu_to_le64(CMAN_NOTICE_MAGIC), cpu_to_le64(cluster), cpu_to_le64(nodeid),
 		cpu_to_le64(number),
 	};
 	__le64 proof;

@@ -42,8 +42,8 @@ enum cman_drop cman_open(const struct cman_key *key,
 			 const struct cman_outer *outer, u8 *packet,
 			 size_t packet_len, size_t *len);
 
-/* The proof that @nodeid is removed in table @number of the cluster with that @origin. */
-u64 cman_notice_proof(const struct cman_key *key, u64 origin, u32 nodeid, u64 number);
+/* The proof that @nodeid is removed in table @number of @cluster: see cman_identity(). */
+u64 cman_notice_proof(const struct cman_key *key, u64 cluster, u32 nodeid, u64 number);
 
 #if IS_ENABLED(CONFIG_KUNIT)
 void cman_seal_from(const struct cman_key *key, struct cman_outer *outer,

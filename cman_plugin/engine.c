@@ -411,14 +411,16 @@ static enum cman_drop receive_notice(struct cman_engine *engine, const struct cm
 	struct cman_event event = { .type = CMAN_EV_NOTICE, .notice = *notice };
 	const struct cman_config *config = &engine->config;
 	enum cman_drop drop = CMAN_DROP_STATE;
+	bool knew;
 
 	/* It may be for a node that had this address before. */
-	if (!cman_keys_prove(&engine->keys, cman_config_origin(config), config->nodeid, notice))
+	if (!cman_keys_prove(&engine->keys, cman_identity(engine), config->nodeid, notice))
 		return CMAN_DROP_STALE;
 	if (cman_now_ms() - READ_ONCE(engine->noticed_ms) < config->heartbeat_ms)
 		return CMAN_DROP_REPLAY;
 	spin_lock(&engine->lock);
 	WRITE_ONCE(engine->noticed_ms, cman_now_ms());
+	knew = cman_has_notice(engine->sm);
 	if (engine->running) {
 		step_locked(engine, &event);
 		drop = engine->actions->drop;
@@ -427,6 +429,10 @@ static enum cman_drop receive_notice(struct cman_engine *engine, const struct cm
 		cman_outgoing_return_locked(engine, packet);
 	spin_unlock(&engine->lock);
 	cman_outgoing_flush(engine);
+	if (!drop && !knew)
+		vcs_log(engine->cluster, VCS_LOG_REFUSED, config->nodeid, 0,
+			"a notice from %pISc says that table %llu has removed this node",
+			packet->from, notice->number);
 	return drop;
 }
 
@@ -446,8 +452,8 @@ static enum cman_mistake mistake_in(const struct cman_engine *engine,
 	case CMAN_DROP_CLUSTER:
 		return CMAN_MISTAKE_NAME;
 	case CMAN_DROP_AUTH:
-		/* It only chooses the words, so it needs no lock. */
 		if (packet->index != CMAN_NOBODY &&
+		    /* It only chooses the words, so it needs no lock. */
 		    !(data_race(engine->sm->all) & cman_bit(packet->index)))
 			return CMAN_MISTAKE_GONE;
 		/* The others give up an old key a moment later. */

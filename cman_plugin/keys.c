@@ -72,7 +72,7 @@ enum cman_drop cman_keys_open(struct cman_keys *keys, const struct cman_outer *o
 	return drop;
 }
 
-bool cman_keys_prove(struct cman_keys *keys, u64 origin, u32 nodeid,
+bool cman_keys_prove(struct cman_keys *keys, u64 cluster, u32 nodeid,
 		     const struct cman_notice *notice)
 {
 	struct cman_key key[ARRAY_SIZE(keys->key)];
@@ -80,7 +80,8 @@ bool cman_keys_prove(struct cman_keys *keys, u64 origin, u32 nodeid,
 	bool good = false;
 
 	while (nr--)
-		good |= notice->proof == cman_notice_proof(&key[nr], origin, nodeid, notice->number);
+		good |= notice->proof ==
+			cman_notice_proof(&key[nr], cluster, nodeid, notice->number);
 	memzero_explicit(key, sizeof(key));
 	return good;
 }

@@ -33,7 +33,7 @@ void cman_keys_seal(struct cman_keys *keys, struct cman_outer *outer, u8 *packet
 enum cman_drop cman_keys_open(struct cman_keys *keys, const struct cman_outer *outer, u8 *packet,
 			      size_t packet_len, size_t *len, bool *next);
 /* Was the notice made for that node, with one of these keys? */
-bool cman_keys_prove(struct cman_keys *keys, u64 origin, u32 nodeid,
+bool cman_keys_prove(struct cman_keys *keys, u64 cluster, u32 nodeid,
 		     const struct cman_notice *notice);
 
 #endif /* _CMAN_KEYS_H */

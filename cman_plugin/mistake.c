@@ -199,6 +199,9 @@ void cman_mistake_note(struct cman_engine *engine, enum cman_mistake what,
 	u32 peer = find_peer(engine, packet->from);
 	u32 room = peer ? CMAN_MISTAKES_MAX : CMAN_MISTAKES_MAX / 2;
 
+	/* A forged nodeid must not have an administrator wipe a living node. */
+	if (what == CMAN_MISTAKE_GONE && peer != packet->outer.nodeid)
+		what = CMAN_MISTAKE_KEY;
 	if (!note(engine, what, false, packet,
 		  packet->authentic ? packet->outer.nodeid : peer, room) ||
 	    (packet->outer.flags & CMAN_OUTER_MISTAKE))

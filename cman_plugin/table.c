@@ -18,7 +18,7 @@
 #include "where.h"
 
 /* Not CMAN_VERSION: a release with another protocol still has to read the stored table. */
-#define IMAGE_FORMAT	2
+#define IMAGE_FORMAT	1
 
 static_assert(CMAN_NODES_MAX == VCS_TABLE_NODES_MAX);
 static_assert((int)CMAN_REMOVED == VCS_STANDING_REMOVED && (int)CMAN_GONE == VCS_STANDING_GONE);
@@ -118,6 +118,7 @@ void cman_table_get(struct cman_engine *engine, struct vcs_table *table)
 	spin_lock_bh(&engine->lock);
 	table->number = nodes->number;
 	table->two_node = nodes->number ? nodes->two_node : config->two_node;
+	table->fence_delay_ms = nodes->fence_delay_ms;
 	table->nr_keys = max_t(u32, nodes->nr_keys, 1);
 	table->notes_len = nodes->notes_len;
 	memcpy(table->notes, nodes->notes, nodes->notes_len);
@@ -197,19 +198,17 @@ static int want_keys_locked(struct cman_engine *engine, u32 nr)
 static void want_notices_locked(struct cman_engine *engine)
 {
 	struct cman_nodes *wanted = &engine->wanted;
-	const struct cman_sm *sm = engine->sm;
 	u32 i;
 
 	cman_for_each(i, cman_below(wanted->nr)) {
+		const struct cman_node *was = &engine->sm->config.nodes.node[i];
 		struct cman_node *node = &wanted->node[i];
 
-		if (node->standing != CMAN_GONE)
-			continue;
-		node->notice = sm->config.nodes.node[i].notice;
-		if (node->notice.number)
+		node->notice = was->notice;
+		if (node->standing != CMAN_GONE || was->standing == CMAN_GONE)
 			continue;
 		node->notice.number = wanted->number;
-		node->notice.proof = cman_notice_proof(&engine->keys.key[0], cman_origin(sm),
+		node->notice.proof = cman_notice_proof(&engine->keys.key[0], cman_identity(engine),
 						       node->nodeid, wanted->number);
 	}
 }
@@ -222,6 +221,7 @@ int cman_table_wanted(struct cman_engine *engine, const struct vcs_table *table)
 	memset(wanted, 0, sizeof(*wanted));
 	wanted->number = table->number;
 	wanted->two_node = table->two_node;
+	wanted->fence_delay_ms = table->fence_delay_ms;
 	wanted->notes_len = table->notes_len;
 	memcpy(wanted->notes, table->notes, table->notes_len);
 	err = want_nodes(engine, table);

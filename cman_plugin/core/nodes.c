@@ -3,6 +3,8 @@
 #include "mutant.h"
 #include "nodes.h"
 
+#define HAS_NOTICE	0x80	/* in the byte of a node's standing */
+
 bool cman_nodes_add(struct cman_nodes *nodes, u32 nodeid, u32 votes)
 {
 	u32 i = nodes->nr;
@@ -73,6 +75,8 @@ const char *cman_nodes_check(const struct cman_nodes *nodes)
 		if (bad)
 			return bad;
 	}
+	if (nodes->fence_delay_ms > (nodes->two_node ? CMAN_DELAY_MAX_MS : 0))
+		return "fence_delay: a minute at most, and only with two_node";
 	if (nodes->two_node)
 		return cman_two_node_check(nodes);
 	return cman_votes(nodes, cman_all(nodes)) ? NULL : "votes: nobody has any";
@@ -116,7 +120,7 @@ u64 cman_nodes_digest(const struct cman_nodes *nodes, u64 seed)
 		digest = mix_bytes(digest, nodes->keys, nodes->nr_keys * VCS_KEY_LEN);
 		digest = mix_bytes(digest, nodes->notes, nodes->notes_len);
 	}
-	return mix(digest, seed);
+	return mix(digest, seed + nodes->fence_delay_ms);
 }
 
 void cman_nodes_put(struct cman_put *w, const struct cman_nodes *nodes)
@@ -125,22 +129,21 @@ void cman_nodes_put(struct cman_put *w, const struct cman_nodes *nodes)
 
 	cman_put_number(w, nodes->number);
 	cman_put_u64(w, nodes->origin);
-	cman_put_number(w, nodes->two_node);
+	cman_put_number(w, nodes->fence_delay_ms << 1 | nodes->two_node);
 	cman_put_number(w, nodes->forced);
 	cman_put_number(w, nodes->nr);
 	for (node = nodes->node; node < nodes->node + nodes->nr; node++) {
 		cman_put_number(w, node->nodeid);
 		cman_put_number(w, node->votes);
 		cman_put_number(w, node->votes_before);
-		cman_put_u8(w, node->standing);
+		cman_put_u8(w, node->standing | (node->notice.number ? HAS_NOTICE : 0));
 		cman_put_u8(w, node->standing_before);
 		cman_put_bytes(w, node->where.ip, sizeof(node->where.ip));
 		cman_put_u16(w, node->where.port);
-		if (node->standing != CMAN_GONE)
+		if (!node->notice.number)
 			continue;
 		cman_put_number(w, node->notice.number);
-		if (node->notice.number)
-			cman_put_u64(w, node->notice.proof);
+		cman_put_u64(w, node->notice.proof);
 	}
 	cman_put_number(w, nodes->nr_keys);
 	cman_put_bytes(w, nodes->keys, nodes->nr_keys * VCS_KEY_LEN);
@@ -151,11 +154,14 @@ void cman_nodes_put(struct cman_put *w, const struct cman_nodes *nodes)
 bool cman_nodes_get(struct cman_get *r, struct cman_nodes *nodes)
 {
 	struct cman_node *node;
+	u32 both;
 
 	memset(nodes, 0, sizeof(*nodes));
 	nodes->number = cman_get_number(r, U64_MAX >> 2);
 	nodes->origin = cman_get_u64(r);
-	nodes->two_node = cman_get_number(r, 1);
+	both = cman_get_number(r, U32_MAX);
+	nodes->two_node = both & 1;
+	nodes->fence_delay_ms = both >> 1;
 	nodes->forced = cman_get_number(r, 1);
 	nodes->nr = cman_get_number(r, CMAN_NODES_MAX);
 	for (node = nodes->node; node < nodes->node + nodes->nr; node++) {
@@ -166,10 +172,12 @@ bool cman_nodes_get(struct cman_get *r, struct cman_nodes *nodes)
 		node->standing_before = cman_get_u8(r);
 		cman_get_bytes(r, node->where.ip, sizeof(node->where.ip));
 		node->where.port = cman_get_u16(r);
-		if (node->standing == CMAN_GONE)
-			node->notice.number = cman_get_number(r, nodes->number);
-		if (node->notice.number)
-			node->notice.proof = cman_get_u64(r);
+		if (!(node->standing & HAS_NOTICE))
+			continue;
+		node->standing &= ~HAS_NOTICE;
+		node->notice.number = cman_get_number(r, nodes->number);
+		node->notice.proof = cman_get_u64(r);
+		r->bad |= !node->notice.number;
 	}
 	nodes->nr_keys = cman_get_number(r, ARRAY_SIZE(nodes->keys));
 	cman_get_bytes(r, nodes->keys, nodes->nr_keys * VCS_KEY_LEN);
@@ -198,6 +206,13 @@ cman_set cman_all(const struct cman_nodes *nodes)
 		    (cman_is_joint(nodes) && nodes->node[i].standing_before != CMAN_GONE))
 			all |= cman_bit(i);
 	return all;
+}
+
+bool cman_is_gone(const struct cman_nodes *nodes, u32 nodeid)
+{
+	u32 index = cman_index(nodes, nodeid);
+
+	return index != CMAN_NOBODY && !(cman_all(nodes) & cman_bit(index));
 }
 
 cman_set cman_welcome(const struct cman_nodes *nodes)

@@ -17,7 +17,8 @@
 
 #define CMAN_NOBODY	CMAN_NODES_MAX	/* the index of a node that is not in the table */
 #define CMAN_VOTES_MAX	1000		/* of one node */
-#define CMAN_TABLE_MAX	(VCS_IMAGE_MAX - 16)	/* bytes; an image has a format and a checksum, too */
+#define CMAN_DELAY_MAX_MS 60000
+#define CMAN_TABLE_MAX	(VCS_IMAGE_MAX - 16)	/* bytes; an image adds format and checksum */
 
 /* An address; IPv4 as ::ffff:a.b.c.d. */
 struct cman_where {
@@ -47,7 +48,7 @@ struct cman_node {
 	u8 standing;
 	u8 standing_before;	/* in a joint table, else 0 */
 	struct cman_where where;
-	struct cman_notice notice;	/* if it is gone */
+	struct cman_notice notice;	/* if it is gone, or was added again since */
 };
 
 /**
@@ -58,6 +59,7 @@ struct cman_node {
  * @forced: a person made it without a majority
  * @nr_keys: 0: the key of the join holds; 1: @keys[0]; 2: @keys[1] is accepted, too
  * @notes_len: of @notes
+ * @fence_delay_ms: with @two_node, as a trial has measured it; 0: the option holds
  * @nr: how many nodes there are, and were
  * @node: table 0 is sorted by nodeid; later nodes come at the end
  * @keys: of the cluster; the shell's business
@@ -70,6 +72,7 @@ struct cman_nodes {
 	bool forced;
 	u8 nr_keys;
 	u16 notes_len;
+	u32 fence_delay_ms;
 	u32 nr;
 	struct cman_node node[CMAN_NODES_MAX];
 	u8 keys[2][VCS_KEY_LEN];
@@ -94,6 +97,8 @@ bool cman_nodes_get(struct cman_get *r, struct cman_nodes *nodes);
 
 /* CMAN_NOBODY: the table has no such node, and never had. */
 u32 cman_index(const struct cman_nodes *nodes, u32 nodeid);
+/* Was it a node once? */
+bool cman_is_gone(const struct cman_nodes *nodes, u32 nodeid);
 /* The nodes that are not gone. */
 cman_set cman_all(const struct cman_nodes *nodes);
 /* The nodes that may become members. A joint table lets in whom the one before it did. */

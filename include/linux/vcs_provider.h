@@ -37,6 +37,7 @@ struct vcs_join_node {
  * struct vcs_table - a table of nodes that can change while the cluster runs
  * @number: 0 as a person wrote it; odd while a change is under way
  * @two_node: each of two nodes may go on alone, after a fence
+ * @fence_delay_ms: with @two_node, the head start of the lower nodeid; 0: as the join says
  * @nr_keys: 2 while a new key is accepted beside the old one, else 1
  * @nr_nodes: length of @nodes
  * @notes_len: length of @notes
@@ -53,6 +54,7 @@ struct vcs_join_node {
 struct vcs_table {
 	u64 number;
 	bool two_node;
+	u32 fence_delay_ms;
 	u32 nr_keys;
 	u32 nr_nodes;
 	u32 notes_len;

@@ -302,6 +302,24 @@ static void next_key_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, passes(&both, &new));
 }
 
+static void notice_test(struct kunit *test)
+{
+	struct cman_notice notice = { .number = 4, .proof = cman_notice_proof(&key_a, 9, 3, 4) };
+	struct cman_keys keys;
+
+	cman_keys_init(&keys, &key_b);
+	keys.key[1] = key_a;
+	KUNIT_EXPECT_FALSE(test, cman_keys_prove(&keys, 9, 3, &notice));
+	keys.nr = 2;
+	KUNIT_EXPECT_TRUE(test, cman_keys_prove(&keys, 9, 3, &notice));
+	swap(keys.key[0], keys.key[1]);
+	KUNIT_EXPECT_TRUE(test, cman_keys_prove(&keys, 9, 3, &notice));
+	KUNIT_EXPECT_FALSE(test, cman_keys_prove(&keys, 8, 3, &notice));
+	KUNIT_EXPECT_FALSE(test, cman_keys_prove(&keys, 9, 2, &notice));
+	notice.number = 6;
+	KUNIT_EXPECT_FALSE(test, cman_keys_prove(&keys, 9, 3, &notice));
+}
+
 static struct kunit_case cman_crypto_cases[] = {
 	KUNIT_CASE(round_trip_test),
 	KUNIT_CASE(empty_message_test),
@@ -312,6 +330,7 @@ static struct kunit_case cman_crypto_cases[] = {
 	KUNIT_CASE(repeated_random_test),
 	KUNIT_CASE(stranger_test),
 	KUNIT_CASE(next_key_test),
+	KUNIT_CASE(notice_test),
 	KUNIT_CASE(digest_test),
 	KUNIT_CASE(key_file_test),
 	KUNIT_CASE(bad_key_file_test),

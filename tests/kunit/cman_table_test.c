@@ -443,6 +443,7 @@ static void gone_is_told_test(struct kunit *test)
 /* P9: nodes 2 and 3 were removed while they were off, and have formed a cluster by table 0. */
 static void gone_have_formed_test(struct kunit *test)
 {
+	struct cman_event off = { .type = CMAN_EV_OFF, .off.nodeid = 3 };
 	struct sm_world *w = formed(test, 3);
 
 	w->config.nodes = *edited(w, 0, BIT(1) | BIT(2), CMAN_GONE);
@@ -452,8 +453,25 @@ static void gone_have_formed_test(struct kunit *test)
 	beats(w, 2 * WHILE);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_SEEKING);
 	KUNIT_EXPECT_EQ(test, w->nodes[0].sm->form.said.what, CMAN_FORM_OUTSIDER);
+	sm_give(w, 0, &off);
+	KUNIT_EXPECT_EQ(test, w->actions.result, -EADDRINUSE);
+	/* One is heard in no cluster. The other one falls silent, and may still write. */
+	w->nodes[2].off = true;
 	restart(w, 1);
-	restart(w, 2);
+	beats(w, 2 * WHILE);
+	KUNIT_EXPECT_EQ(test, w->nodes[0].sm->form.said.outsider, 3);
+	/* A newer table changes nothing about that. */
+	w->config.nodes = w->nodes[0].sm->config.nodes;
+	w->config.nodes.number = 6;
+	sm_start(w, 1, 0);
+	tell(w, 0, 1, &(struct cman_msg){
+		.type = CMAN_MSG_HELLO, .options = w->nodes[0].sm->options,
+		.stored = 5, .number = 4, .origin = w->config.nodes.origin,
+	});
+	beats(w, 2 * WHILE);
+	KUNIT_EXPECT_EQ(test, number(w, 0), 6);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_SEEKING);
+	sm_give(w, 0, &off);
 	beats(w, 2 * WHILE);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 }
@@ -466,11 +484,20 @@ static enum cman_drop notify(struct sm_world *w, u32 n, u64 removed_in)
 	return w->actions.drop;
 }
 
+/* Node 3 was removed in table 2, and added again. Table 4 is of another cluster by now. */
 static void notice_ends_member_test(struct kunit *test)
 {
+	const struct cman_notice old = { .number = 2, .proof = U64_MAX };
 	struct sm_world *w = formed(test, 3);
+	struct cman_nodes *nodes;
 
 	change(w, BIT(3), CMAN_IN);
+	change(w, BIT(3), CMAN_REMOVED);
+	nodes = edited(w, 0, 0, CMAN_IN);
+	nodes->node[2].notice = old;
+	KUNIT_ASSERT_EQ(test, ask_for(w, 0, nodes, false), 0);
+	beats(w, WHILE);
+	KUNIT_EXPECT_EQ(test, w->nodes[2].sm->config.nodes.node[2].notice.proof, old.proof);
 	KUNIT_EXPECT_EQ(test, notify(w, 2, 2), CMAN_DROP_STALE);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_EVICTED, 0));
 	notify(w, 2, 4);
@@ -479,6 +506,23 @@ static void notice_ends_member_test(struct kunit *test)
 	notify(w, 2, 4);
 	beats(w, 2 * WHILE);
 	KUNIT_EXPECT_EQ(test, w->nodes[2].sm->form.said.what, CMAN_FORM_REMOVED);
+}
+
+/* The view that lets it in is under way. */
+static void notice_stops_joining_test(struct kunit *test)
+{
+	struct sm_world *w = formed(test, 3);
+
+	w->nodes[2].off = true;
+	beats(w, WHILE);
+	restart(w, 2);
+	w->drop_type = CMAN_MSG_CHALLENGE;
+	beats(w, 3);
+	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_JOINING);
+	notify(w, 2, 2);
+	w->drop_type = 0;
+	beats(w, WHILE);
+	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_VIEW, 0));
 }
 
 /* One notice to one node is enough, whatever a person then says. */
@@ -510,7 +554,8 @@ static void expect_fits(struct kunit *test, u32 gone)
 	KUNIT_ASSERT_NOT_NULL(test, view);
 	for (; nodes->nr < CMAN_NODES_MAX; nodes->nr++)
 		nodes->node[nodes->nr] = (struct cman_node){
-			.nodeid = nodes->nr + 1, .notice.number = 1,
+			.nodeid = nodes->nr + 1,
+			.notice.number = nodes->nr >= CMAN_NODES_MAX - gone,
 			.standing = nodes->nr < CMAN_NODES_MAX - gone ? CMAN_IN : CMAN_GONE,
 		};
 	/* Node 2 only passes it on. */
@@ -554,6 +599,7 @@ static struct kunit_case cman_table_cases[] = {
 	KUNIT_CASE(gone_is_told_test),
 	KUNIT_CASE(gone_have_formed_test),
 	KUNIT_CASE(notice_ends_member_test),
+	KUNIT_CASE(notice_stops_joining_test),
 	KUNIT_CASE(notice_stops_forming_test),
 	KUNIT_CASE(largest_table_test),
 	{}

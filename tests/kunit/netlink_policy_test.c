@@ -235,7 +235,7 @@ static void unlisted_test(struct kunit *test)
 				     A(IMAGE) } },
 		{ vcs_node_policy, { A(NODEID), A(ADDRESS), A(PORT), A(VOTES), A(STANDING) } },
 		{ vcs_set_table_policy, { A(CLUSTER), A(TABLE), A(TWO_NODE), A(NR_KEYS), A(NOTES),
-					  A(NODE), A(FORCE) } },
+					  A(NODE), A(FORCE), A(DELAY_MS) } },
 		{ vcs_table_stored_policy, { A(CLUSTER), A(TABLE) } },
 		{ vcs_leave_policy, { A(CLUSTER), A(FORCE) } },
 		{ vcs_cluster_policy, { A(CLUSTER) } },

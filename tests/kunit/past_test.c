@@ -75,7 +75,7 @@ static void evicted_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, show());
 	KUNIT_EXPECT_EQ(test, shown.state, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_STREQ(test, shown.reason,
-			   "evicted by the others: removed: not all others hear it, or it not them");
+			   "evicted by the others: removed: for a broken link, or from the table of nodes");
 	KUNIT_EXPECT_GT(test, in_log(FAKE_CLUSTER, "evicted by the others"), 0);
 
 	/* It is only to be looked at. */

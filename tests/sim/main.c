@@ -171,6 +171,7 @@ static bool report(const struct options *opt, const struct total *total)
 		{ "node that learned of its removal later", c->told_removed, tables },
 		{ "notice that told a node of its removal", c->notices, tables },
 		{ "two joint tables of one number, a person chose", c->ties, false },
+		{ "last node owed a fence, a person restarted it", c->last_restarted, false },
 		{ "start of one of 15 with an old table", c->late_comers, tables },
 	};
 	bool good = true;

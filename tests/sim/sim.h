@@ -252,6 +252,7 @@ struct sim_cover {
 	u64 formed_joint;
 	u64 outdated;		/* a member gave up for its old table */
 	u64 notices;
+	u64 last_restarted;
 	u64 told_removed;
 	u64 ties;		/* two joint tables had one number, and a person chose */
 	u64 late_comers;	/* one of 15 joined with an old table */

@@ -109,7 +109,8 @@ void sim_tables_notify(struct sim *sim, struct sim_inc *inc)
 		return;
 	cman_for_each(i, cman_below(table->nr) & ~inc->sm->all) {
 		cman_notice_encode(&table->node[i].notice, packet);
-		sim_transmit(sim, inc, sim_machines(sim, table, cman_bit(i)), packet, sizeof(packet));
+		sim_transmit(sim, inc, sim_machines(sim, table, cman_bit(i)), packet,
+			     sizeof(packet));
 	}
 }
 
@@ -202,7 +203,9 @@ static void add(struct cman_nodes *table, u32 nodeid, u32 votes)
 
 	if (i == CMAN_NOBODY)
 		i = table->nr++;
-	table->node[i] = (struct cman_node){ .nodeid = nodeid, .votes = votes };
+	table->node[i] = (struct cman_node){
+		.nodeid = nodeid, .votes = votes, .notice = table->node[i].notice,
+	};
 }
 
 /* As the shell does: the switch knows that the node has left, and needs no fence. */
@@ -338,6 +341,32 @@ static void break_tie(struct sim *sim, struct sim_inc *inc)
 	sim->cover.ties += force(sim, inc, sim_machines(sim, table, cman_welcome(table)));
 }
 
+/* No node fences itself. The last one of a table may wait for that, and a person restarts it. */
+static bool waits_for_itself(const struct sim *sim, const struct sim_inc *inc)
+{
+	const struct sim_core *core = inc->core;
+	u32 i;
+
+	for (i = 0; i < core->nr_fences; i++)
+		if (core->fences[i].nodeid == nodeid_of(sim, inc->node) && !core->fences[i].fenced)
+			return inc->sm->welcome == cman_self(inc->sm);
+	return false;
+}
+
+/* What is left for a person when nothing has failed for long. */
+static void help(struct sim *sim, struct sim_inc *inc)
+{
+	u32 node = inc->node;
+
+	if (inc->sm->role == CMAN_ROLE_SEEKING && inc->sm->form.said.what == CMAN_FORM_TIE) {
+		break_tie(sim, inc);
+	} else if (waits_for_itself(sim, inc)) {
+		sim->cover.last_restarted++;
+		sim_crash(sim, node);
+		sim_boot(sim, node);
+	}
+}
+
 /* A person calls all others off, on a node that cannot know better yet. */
 static void force_blindly(struct sim *sim, struct sim_inc *inc)
 {
@@ -447,9 +476,8 @@ void sim_tables_admin(struct sim *sim)
 	if (sim->now < inc->sm->join.seek_since_ms + 500 && inc->sm->role != CMAN_ROLE_MEMBER) {
 		force_blindly(sim, inc);
 	} else if (sim->healed) {
-		if (sim->now > sim->heal_at + 30000 && inc->sm->role == CMAN_ROLE_SEEKING &&
-		    inc->sm->form.said.what == CMAN_FORM_TIE)
-			break_tie(sim, inc);
+		if (sim->now > sim->heal_at + 30000)
+			help(sim, inc);
 	} else if (sim->away_ms) {
 		if (sim->now > sim->away_ms + LANDS_MS)
 			save_rest(sim, inc);

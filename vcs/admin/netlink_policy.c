@@ -201,6 +201,7 @@ const struct nla_policy vcs_set_table_policy[VCS_A_MAX + 1] = {
 	[VCS_A_CLUSTER] = CLUSTER_RULE,
 	[VCS_A_TABLE] = { .type = NLA_U64 },
 	[VCS_A_TWO_NODE] = { .type = NLA_FLAG },
+	[VCS_A_DELAY_MS] = { .type = NLA_U32 },
 	[VCS_A_NR_KEYS] = NLA_POLICY_RANGE(NLA_U32, 1, 2),
 	[VCS_A_NOTES] = { .type = NLA_BINARY, .len = VCS_NOTES_MAX },
 	[VCS_A_NODE] = NLA_POLICY_NESTED(vcs_node_policy),

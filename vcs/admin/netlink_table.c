@@ -138,6 +138,7 @@ static bool put_table(struct sk_buff *skb, const struct vcs_table *table)
 	    (stored && nla_put_u64_64bit(skb, VCS_A_STORED, stored - 1, VCS_A_PAD)) ||
 	    nla_put_u32(skb, VCS_A_LOCAL_NODE, table->own.nodeid) ||
 	    (table->two_node && nla_put_flag(skb, VCS_A_TWO_NODE)) ||
+	    nla_put_u32(skb, VCS_A_DELAY_MS, table->fence_delay_ms) ||
 	    nla_put_u32(skb, VCS_A_NR_KEYS, table->nr_keys) ||
 	    (table->own.has_key && nla_put(skb, VCS_A_KEY, VCS_KEY_LEN, table->own.key)) ||
 	    nla_put(skb, VCS_A_NOTES, table->notes_len, table->notes) ||
@@ -191,6 +192,8 @@ static int parse_table(struct genl_info *info, struct vcs_table *table)
 	table->number = nla_get_u64(attrs[VCS_A_TABLE]);
 	table->two_node = nla_get_flag(attrs[VCS_A_TWO_NODE]);
 	table->nr_keys = nla_get_u32(attrs[VCS_A_NR_KEYS]);
+	if (attrs[VCS_A_DELAY_MS])
+		table->fence_delay_ms = nla_get_u32(attrs[VCS_A_DELAY_MS]);
 	if (attrs[VCS_A_NOTES])
 		table->notes_len = nla_memcpy(table->notes, attrs[VCS_A_NOTES],
 					      sizeof(table->notes));

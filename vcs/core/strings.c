@@ -55,7 +55,7 @@ const char *vcs_leave_text(enum vcs_leave_reason reason)
 	case VCS_LEAVE_FAILED:
 		return "failed: it fell silent, stood still, or left in the middle of its work";
 	case VCS_LEAVE_REMOVED:
-		return "removed: not all others hear it, or it not them";
+		return "removed: for a broken link, or from the table of nodes";
 	case VCS_LEAVE_INCONSISTENT:
 		return "inconsistent: its history is not that of the others";
 	case VCS_LEAVE_ABSENT:

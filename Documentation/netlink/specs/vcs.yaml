@@ -977,6 +977,7 @@ operations:
             - stored
             - local-node
             - two-node
+            - delay-ms
             - nr-keys
             - key
             - notes
@@ -993,6 +994,7 @@ operations:
             - cluster
             - table
             - two-node
+            - delay-ms
             - nr-keys
             - notes
             - node

@@ -64,7 +64,8 @@
  * VCS_CMD_GET_TABLE (admin)
  *	CLUSTER. The reply has the table of nodes: TABLE (its number; odd while a
  *	change is under way), STORED (the number of the one on this node's disk, if
- *	there is any), LOCAL_NODE, TWO_NODE, NR_KEYS, KEY (if the table has one), NOTES,
+ *	there is any), LOCAL_NODE, TWO_NODE, DELAY_MS (the head start of the lower
+ *	of the two; 0: as the join says), NR_KEYS, KEY (if the table has one), NOTES,
  *	and a NODE for each that there is or was: NODEID, ADDRESS, PORT, VOTES,
  *	STANDING, and HAS_STORED for a member that has this table on its disk.
  *	IMAGE, if the table is to be stored: write these bytes to a disk, for root
@@ -72,7 +73,7 @@
  *	-EOPNOTSUPP the provider has none to show; -ENOTCONN it does not run.
  *
  * VCS_CMD_SET_TABLE (admin)
- *	CLUSTER, TABLE, TWO_NODE, NR_KEYS, NOTES, NODE: as GET_TABLE gave them, with
+ *	CLUSTER, TABLE, TWO_NODE, DELAY_MS, NR_KEYS, NOTES, NODE: as GET_TABLE gave them, with
  *	what is to change; new nodes come last. NR_KEYS 2 has a new key drawn, which
  *	is accepted beside the old one; then 1 gives up the old one. NOTES mean nothing
  *	to the kernel. FORCE: no majority is there, and all machines are off but
