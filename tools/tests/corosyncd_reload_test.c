@@ -385,6 +385,8 @@ static void blank_and_old_member_test(void **state)
 	runs(0x1e, 6);
 	host(1)->len = 0;
 	switch_on(1);
+	/* As if it had heard that member while that one had its quorum. */
+	world.nodes[1]->list.quorate = cman_bit(0);
 	part(0x3);
 	world_beats(ENOUGH);
 	assert_int_not_equal(number(1), number(0));

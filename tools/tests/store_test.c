@@ -155,6 +155,9 @@ static void old_copy_is_not_trusted(void **state)
 	int i;
 
 	(void)state;
+	note("{\"1\": {\"at\": 2}, \"3\": {\"at\": 4}}");
+	table.number = 4;
+	table.stored = 2;
 	for (i = 0; i < 2; i++) {
 		notes = agreed_drop_notes(&table);
 		json_decref(table.notes);
@@ -164,15 +167,20 @@ static void old_copy_is_not_trusted(void **state)
 		assert_non_null(strstr(store_error(), "copy fence.conf"));
 	}
 	put(conf.table_path, "image");
+	put(conf.fence_path, FENCE "half a li");
+	assert_int_equal(store_files(&conf, &table), -1);
+	put(conf.fence_path, FENCE);
 	assert_int_equal(store_files(&conf, &table), 0);
 
 	put(conf.table_path, "older");
-	table.stored = 1;
+	table.stored = 4;
 	assert_int_equal(store_files(&conf, &table), 0);
 
-	/* T3: a node that was removed fences nobody, and has to note its removal. */
+	/* T3: a node that is gone has to store that. One that is removed may still be a member. */
 	put(conf.table_path, "older");
 	table.stored = 0;
+	table.nodes[0].standing = VCS_STANDING_REMOVED;
+	assert_int_equal(store_files(&conf, &table), -1);
 	table.nodes[0].standing = VCS_STANDING_GONE;
 	assert_int_equal(store_files(&conf, &table), 0);
 }

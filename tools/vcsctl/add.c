@@ -3,7 +3,6 @@
 #include <string.h>
 #include <unistd.h>
 #include "change.h"
-#include "fence_file.h"
 #include "host.h"
 #include "journals.h"
 
@@ -44,7 +43,7 @@ static int choose_nodeid(struct change *change, struct adding *adding)
 	if (change->table.nr < VCS_TABLE_NODES_MAX && adding->nodeid)
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "%s has had %d nodes, or has no number left: see hosts.rst",
+			   "%s has had %d nodes, or has no number left: see \"To begin anew\" in cman.rst",
 			   change->conf.cluster, VCS_TABLE_NODES_MAX);
 }
 
@@ -127,7 +126,7 @@ static void print_next(struct change *change, const struct adding *adding)
 static int add(struct change *change, struct adding *adding)
 {
 	int ret = choose_nodeid(change, adding) ?:
-		  fence_file_get(&change->conf, adding->nodeid, &adding->fence);
+		  change_get_fence(change, adding->nodeid, &adding->fence);
 
 	/* With two votes a single node would lose its quorum until the other one is there. */
 	adding->votes = count_votes(&change->table) > 1;

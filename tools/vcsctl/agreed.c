@@ -46,6 +46,7 @@ static void read_table(const struct vcs_message *message, void *arg)
 	table->self = vcs_message_u32(message, VCS_A_LOCAL_NODE);
 	table->nr_keys = vcs_message_u32(message, VCS_A_NR_KEYS);
 	table->two_node = vcs_message_true(message, VCS_A_TWO_NODE);
+	table->fence_delay_ms = vcs_message_u32(message, VCS_A_DELAY_MS);
 	table->has_key = copy(message, VCS_A_KEY, table->key, sizeof(table->key));
 	table->image_len = copy(message, VCS_A_IMAGE, table->image, sizeof(table->image));
 	vcs_message_each(message, VCS_A_NODE, read_node, table);
@@ -95,8 +96,10 @@ int agreed_set(struct vcsctl *ctl, const char *cluster, const struct agreed *tab
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
 	vcs_client_put_u64(ctl->client, VCS_A_TABLE, table->number);
 	vcs_client_put_u32(ctl->client, VCS_A_NR_KEYS, table->nr_keys);
-	if (table->two_node)
+	if (table->two_node) {
 		vcs_client_put_data(ctl->client, VCS_A_TWO_NODE, "", 0);
+		vcs_client_put_u32(ctl->client, VCS_A_DELAY_MS, table->fence_delay_ms);
+	}
 	if (force)
 		vcs_client_put_data(ctl->client, VCS_A_FORCE, "", 0);
 	if (json_object_size(table->notes))

@@ -32,6 +32,7 @@ struct agreed {
 	uint32_t self;
 	uint32_t nr_keys;
 	bool two_node;
+	uint32_t fence_delay_ms;	/* with @two_node; 0: as NAME.conf says */
 	size_t nr;
 	struct agreed_node nodes[VCS_TABLE_NODES_MAX];
 	json_t *notes;

@@ -10,6 +10,7 @@
 #include "../common/clock.h"
 #include "../common/text.h"
 #include "change.h"
+#include "fence_file.h"
 
 /* No event says that a member has stored a table, so this command polls. */
 #define LOOK_MS		100
@@ -95,6 +96,15 @@ bool change_is_member(struct change *change, uint32_t nodeid)
 	return is;
 }
 
+int change_get_fence(const struct change *change, uint32_t nodeid, json_t **part)
+{
+	if (change->table.stored >= (int64_t)change->table.number)
+		return fence_file_get(&change->conf, nodeid, part);
+	return vcsctl_fail(VCSCTL_ERROR,
+			   "this host has not stored the table, so its fence.conf may be old: see systemctl status vcs@%s",
+			   change->conf.cluster);
+}
+
 void change_note_fence(const struct change *change, struct agreed *table, uint32_t nodeid,
 		       json_t *part)
 {
@@ -165,6 +175,7 @@ static bool all_have_stored(const struct agreed *table)
 static bool is_same(const struct agreed *a, const struct agreed *b)
 {
 	return a->nr == b->nr && a->nr_keys == b->nr_keys && json_equal(a->notes, b->notes) &&
+	       a->fence_delay_ms == b->fence_delay_ms &&
 	       !memcmp(a->nodes, b->nodes, sizeof(a->nodes));
 }
 
@@ -284,9 +295,9 @@ static void print_json(const struct change *change)
 				"has_stored", node->has_stored);
 		json_array_append_new(nodes, one);
 	}
-	all = json_pack("{sI sb si so}", "table", (json_int_t)table->number,
-			"two_node", table->two_node, "nr_keys", (int)table->nr_keys, "nodes",
-			nodes);
+	all = json_pack("{sI sb sI si so}", "table", (json_int_t)table->number,
+			"two_node", table->two_node, "delay_ms", (json_int_t)table->fence_delay_ms,
+			"nr_keys", (int)table->nr_keys, "nodes", nodes);
 	vcsctl_print_json(all);
 	json_decref(all);
 }

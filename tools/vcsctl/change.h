@@ -37,6 +37,8 @@ uint32_t change_find(struct change *change, const char *word);
 /* For people; four of them hold at a time. */
 const char *change_name(const struct change *change, uint32_t nodeid);
 bool change_is_member(struct change *change, uint32_t nodeid);
+/* As fence_file_get(), unless this host is behind: its old sections would go to all. */
+int change_get_fence(const struct change *change, uint32_t nodeid, json_t **part);
 /* Its part of fence.conf travels with @table: see fence_file.h. */
 void change_note_fence(const struct change *change, struct agreed *table, uint32_t nodeid,
 		       json_t *part);

@@ -2,6 +2,7 @@
 /* See fence_file.h. */
 #include <errno.h>
 #include <glob.h>
+#include <libgen.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -217,17 +218,24 @@ int fence_file_put(const struct conf *conf, uint32_t nodeid, json_t *part,
 	ret = unpack(conf, &text, nodeid, part, error);
 	if (ret > 0)
 		ret = write_checked(conf, text, was_whole, error);
-	/* Also where a person has written the section. */
-	if (!ret)
-		fence_file_signal(SIGHUP);
 	free(text);
 	return ret;
+}
+
+bool fence_file_is_good(const struct conf *conf, char error[INI_FILE_ERROR_MAX])
+{
+	struct config *config = config_load(conf->fence_path, error);
+	bool good = config || access(conf->fence_path, F_OK);
+
+	config_free(config);
+	return good;
 }
 
 bool fence_file_signal(int sig)
 {
 	bool runs = false;
 	char name[16];
+	struct stat st;
 	glob_t names;
 	FILE *file;
 	size_t i;
@@ -238,7 +246,9 @@ bool fence_file_signal(int sig)
 		file = fopen(names.gl_pathv[i], "re");
 		if (!file)
 			continue;
-		if (fgets(name, sizeof(name), file) && !strcmp(name, "vcs-fenced\n")) {
+		/* Any user can give a process that name. */
+		if (fgets(name, sizeof(name), file) && !strcmp(name, "vcs-fenced\n") &&
+		    !stat(dirname(names.gl_pathv[i]), &st) && !st.st_uid) {
 			kill(atoi(names.gl_pathv[i] + strlen("/proc/")), sig);
 			runs = true;
 		}

@@ -151,6 +151,9 @@ static void print_next(const struct change *change, const struct removing *remov
 			   "On such a host, take the filesystems out of /etc/fstab, and type:\n"
 			   "  systemctl disable --now vcs-dlmd@%s vcs@%s\n"
 			   "  rm " CONF_DIR "/%s.*\n", cluster, cluster, cluster);
+	if (!change->conf.no_key)
+		change_say(change, "Such a host knows the key, so change that here:\n"
+			   "  vcsctl key %s\n", cluster);
 	if (change->table.two_node)
 		change_say(change,
 			   "Of the two that are left each can go on alone, once the other is fenced.\n");

@@ -2,7 +2,6 @@
 /* vcsctl set: the votes, address or fence device of a node, while the cluster runs. */
 #include <string.h>
 #include "change.h"
-#include "fence_file.h"
 
 struct setting {
 	uint32_t nodeid;
@@ -23,8 +22,11 @@ static int edit(struct change *change, struct agreed *table, void *arg)
 				   change_name(change, setting->nodeid));
 	if (setting->has_votes)
 		node->votes = setting->votes;
-	if (setting->has_fence)
+	if (setting->has_fence) {
 		change_note_fence(change, table, node->nodeid, setting->fence);
+		/* The new device may be slower than the one that was tried. */
+		table->fence_delay_ms = 0;
+	}
 	return setting->address ? change_address(change, table, node, setting->address) : VCSCTL_OK;
 }
 
@@ -43,9 +45,10 @@ static void parse(const struct vcsctl *ctl, struct setting *setting, const char 
 	}
 }
 
-static int get_fence(const struct conf *conf, struct setting *setting)
+static int get_fence(const struct change *change, struct setting *setting)
 {
-	int ret = fence_file_get(conf, setting->nodeid, &setting->fence);
+	int ret = change_get_fence(change, setting->nodeid, &setting->fence);
+	const struct conf *conf = &change->conf;
 
 	if (!ret && conf->no_key)
 		return vcsctl_fail(VCSCTL_ERROR,
@@ -91,7 +94,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	while (++optind < argc)
 		parse(ctl, &setting, argv[optind]);
 	if (setting.has_fence)
-		ret = get_fence(&change.conf, &setting);
+		ret = get_fence(&change, &setting);
 	ret = ret ?: change_make(&change, edit, &setting);
 	if (!ret)
 		print_next(&change, &setting);

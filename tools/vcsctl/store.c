@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* See store.h. Notes come from other machines: they are checked like anything from outside. */
 #include <errno.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -213,17 +214,30 @@ static bool is_removed(struct agreed *table)
 	       agreed_node(table, table->self)->standing != VCS_STANDING_IN;
 }
 
+/*
+ * The files are from a backup, and an old plug may feed another host by now. vcs-fenced refuses
+ * until the table is stored. T3: a node that is gone fences nobody, and has to store that.
+ */
+static bool is_too_old(const struct conf *conf, struct agreed *table)
+{
+	if (!agreed_has_missed(table) ||
+	    agreed_node(table, table->self)->standing == VCS_STANDING_GONE)
+		return false;
+	if (holds(conf->table_path, table->image, table->image_len))
+		return !fence_file_is_good(conf, error);
+	snprintf(error, sizeof(error),
+		 "this host has an old copy of its files: copy fence.conf, and then %s.table, from another member",
+		 conf->cluster);
+	return true;
+}
+
 int store_files(struct conf *conf, struct agreed *table)
 {
-	/* An old plug may feed another host by now. vcs-fenced waits until the table is stored. */
-	if (agreed_has_missed(table) && !is_removed(table) &&
-	    !holds(conf->table_path, table->image, table->image_len)) {
-		snprintf(error, sizeof(error),
-			 "this host has an old copy of its files: copy fence.conf, and then %s.table, from another member",
-			 conf->cluster);
+	if (is_too_old(conf, table) || store_fences(conf, table))
 		return -1;
-	}
-	if (store_fences(conf, table) || update(conf->table_path, table->image, table->image_len) ||
+	/* Also if no section has come: a person may have copied the file. */
+	fence_file_signal(SIGHUP);
+	if (update(conf->table_path, table->image, table->image_len) ||
 	    (table->has_key && store_key(conf, table)))
 		return -1;
 	/* A node that was removed still has to find itself there. */

@@ -5,13 +5,14 @@
  * and the dead one counts as fenced. So the node leaves, loses its power by one level of its
  * devices, and this node looks who falls silent.
  */
-#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 #include "../common/clock.h"
+#include "change.h"
 #include "icmp.h"
 #include "trial.h"
 
@@ -19,6 +20,7 @@
 #define LOOKS		20	/* each takes a second, or less */
 #define PACKET		100	/* bytes */
 #define BACK_S		900	/* a server tests its memory for minutes */
+#define HEAD_START_MAX_S 60	/* the kernel takes no more */
 
 struct trial {
 	struct vcsctl *ctl;
@@ -103,19 +105,51 @@ static int run_agent(struct trial *trial, const struct device *device,
 			   describe_end(&trial->result, said, sizeof(said)));
 }
 
+static int edit_head_start(struct change *change, struct agreed *table, void *ms)
+{
+	(void)change;
+	if (table->two_node)
+		table->fence_delay_ms = *(uint32_t *)ms;
+	return VCSCTL_OK;
+}
+
+/* Both nodes are needed for a change. */
+static int put_head_start(struct change *change, uint32_t nodeid, uint32_t ms)
+{
+	uint64_t end = now_ms() + BACK_S * 1000;
+
+	printf("waiting until node %u is a member: vcs@%s has to run there\n", nodeid,
+	       change->conf.cluster);
+	fflush(stdout);
+	while (!change_is_member(change, nodeid) && now_ms() < end)
+		sleep(1);
+	return change_make(change, edit_head_start, &ms);
+}
+
 /*
  * Of two nodes that do not hear each other, the higher one gives the other this head start: as long
- * as the other needs to switch it off, and a second more.
+ * as the other needs to switch it off by its first level, with a margin: this is one sample.
  */
-static void print_head_start(const struct trial *trial)
+static int set_head_start(const struct trial *trial)
 {
-	if (trial->conf.nr_nodes != 2 || trial->node->nodeid < trial->self->nodeid)
-		return;
-	printf("It was off after %.1f s. Write \"fence_delay = %" PRIu64
-	       "\" into %s of both nodes:\n"
-	       "if they lose each other, node %u waits so long before it has node %u fenced.\n",
-	       trial->took_ms / 1000.0, (trial->took_ms / 1000 + 2) * 1000, trial->conf.path,
-	       trial->node->nodeid, trial->self->nodeid);
+	struct change change = { .ctl = trial->ctl, .conf = trial->conf };
+	uint32_t ms = MIN(trial->took_ms * 3 / 2 / 1000 + 2, HEAD_START_MAX_S) * 1000;
+	uint32_t nodeid = trial->node->nodeid;
+	int ret = VCSCTL_OK;
+
+	if (trial->conf.nr_nodes != 2 || nodeid < trial->self->nodeid || trial->first)
+		return VCSCTL_OK;
+	printf("node %u was off after %.1f s\n", nodeid, trial->took_ms / 1000.0);
+	if (agreed_get(trial->ctl, trial->cluster, &change.table) || change.table.stored < 0) {
+		printf("write \"fence_delay = %u\" into %s of both nodes\n", ms, trial->conf.path);
+	} else if (change.table.two_node) {
+		ret = put_head_start(&change, nodeid, ms);
+		if (!ret)
+			printf("node %u now waits %u s before it has a silent node %u fenced\n",
+			       nodeid, ms / 1000, trial->self->nodeid);
+	}
+	agreed_free(&change.table);
+	return ret;
 }
 
 static int await_return(const struct trial *trial)
@@ -294,7 +328,7 @@ int trial_run(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, bool yes
 	if (!ret) {
 		printf("%s: node %u is back, and the date is noted\n", cluster,
 		       nodeid);
-		print_head_start(&trial);
+		ret = set_head_start(&trial);
 	}
 	loop_free(trial.loop);
 	free(trial.now);

@@ -144,10 +144,15 @@ def from_backup(hosts):
     hosts.stop(3)
     hosts.guest.run('rm /tmp/3/*; cp -p /tmp/first/* /tmp/3; cp /tmp/1/alpha.key /tmp/3')
     since = hosts.lab.cursor()
+    fenced = hosts.guest.spawn('exec ip netns exec n3 vcs-fenced -f -c /tmp/3/fence.conf 2>&1',
+                               'fenced')
     hosts.start(3)
     hosts.lab.wait_for('old copy of its files: copy fence.conf', 1, 'unit 3', since)
     hosts.type(3, 'check', fails='it has not stored the table of nodes')
+    hosts.type(3, 'set', 'two fence', fails='its fence.conf may be old')
     hosts.guest.run('cp -p /tmp/1/fence.conf /tmp/1/alpha.table /tmp/3')
+    hosts.lab.wait_for('read again', 1, 'fenced', since)
+    fenced.kill()
     hosts.lab.until(lambda: '10.78.0.44' in hosts.file(3, 'alpha.conf'), 30, 'node 3 to follow')
     hosts.copy(1, 3)
 
@@ -292,6 +297,14 @@ def not_wiped(hosts):
     for number in 2, 3:
         assert hosts.units[number].wait(60)
     hosts.are(1)
+
+    # So does one by a forced table, whose number is higher than that of the notice.
+    guest.run('ip link set v1 down')
+    hosts.start(2)
+    hosts.says(2, 'joining')
+    hosts.type(2, 'remove', 'one three --off --yes')
+    guest.run('ip link set v1 up')
+    assert hosts.units[2].wait(60)
 
 
 def run(lab):
