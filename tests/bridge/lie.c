@@ -4,11 +4,11 @@
  * for a lie must come from the owner's own socket.
  *
  *	lie cookie		a PING with another's cookie
- *	lie no_cookie		... with none
- *	lie no_cluster		... with no CLUSTER
- *	lie unended		... whose CLUSTER has no zero byte
- *	lie extra		... with a GENERATION, which it does not take
- *	lie unknown		... with an attribute that nobody knows
+ *	lie no_cookie		a PING with none
+ *	lie no_cluster		a PING with no CLUSTER
+ *	lie unended		a PING whose CLUSTER has no zero byte
+ *	lie extra		a PING with a GENERATION, which it does not take
+ *	lie unknown		a PING with an attribute that nobody knows
  *	lie request		a LEAVE, which the kernel sends and never takes
  *	lie command		a command that does not exist
  *	lie missing		a VIEW without GENERATION

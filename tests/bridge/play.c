@@ -16,9 +16,9 @@
  *	close			it dies, as far as the kernel knows
  *	same_port		opened until its socket has the port of the dead one
  *	state WORD		waits for this state of the cluster
- *	quorum 0|1		... for its quorum
- *	shows FILE WORD		... for what stands there in its folder of sysfs; FILE may be a
- *				pattern of the shell's
+ *	quorum 0|1		waits for its quorum
+ *	shows FILE WORD		waits for what stands there in its folder of sysfs; FILE may be
+ *				a pattern of the shell's
  *	note			what vcsctl shows
  *	same			shows it again, whatever daemons there were since
  *	sh COMMAND...		which must succeed

@@ -4,7 +4,7 @@
  * and does what it reads, a line each:
  *
  *	hand		from now on answer stop() and start() by hand
- *	stopped, done	... so
+ *	stopped, done	these answers
  *	send TEXT, flood N, withdraw, leave, quit
  *
  * The members count the messages together: who joins is told in start() how many there were.

@@ -252,7 +252,7 @@ class History:
                 self.bad('lost', f'{name} says that {entry.seq} is in the '
                          f'table, but slot {entry.slot} is at '
                          f'{self.count(entry.slot)}, not {entry.count}')
-        # What is in the table needs no more looking at.
+        # What is in the table no longer needs looking at.
         self.by_journal[index] = [entry for entry in self.by_journal[index]
                                   if entry.seq > new.tail]
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""The switch between all hosts restarts, and gives its ports back one after the other, half a minute
+"""The switch between all hosts is away for 90 s, and gives its ports back half a minute
 apart: with GFS2 mounted and written to, no host restarts, none is fenced, and all write again."""
 
 import time
@@ -10,6 +10,7 @@ OPTIONS = gfs2.OPTIONS
 MEMORY = gfs2.MEMORY
 CHECK = ()
 LEFT_OUT = {'userbridge': 'corosync decides who is waited for'}
+AWAY = 90
 APART = 30
 
 
@@ -26,8 +27,8 @@ def run(lab):
     back = []
     for number in cluster.numbers:
         # The time between two ports is what this is about.
-        due = time.monotonic() + APART
-        lab.until(lambda due=due: time.monotonic() >= due, 2 * APART, 'the next port')
+        due = time.monotonic() + (APART if back else AWAY)
+        lab.until(lambda due=due: time.monotonic() >= due, 2 * AWAY, 'the next port')
         lab.say(f'the port of host {number} is back')
         lab.net.loss({pair: 0 for other in back for pair in ((number, other), (other, number))})
         back.append(number)

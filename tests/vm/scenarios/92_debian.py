@@ -11,6 +11,7 @@ MEMORY = 768
 OPTIONS = {'disk_size': 512 << 20}
 LEFT_OUT = {'userbridge': 'the README is for the provider in the kernel'}
 CHECK = ()
+EXPORTER = '/var/lib/prometheus/node-exporter'
 WRITTEN = '/srv/written'
 
 
@@ -29,6 +30,12 @@ def run(lab):
     debian.typed_on_each(lab, mount)
     lab.say(f'from apt-get to a mounted filesystem: {time.monotonic() - begin:.0f} s')
     write(lab, lab.nodes, 'mounted')
+
+    lab.guests[1].run(f'mkdir -p {EXPORTER} && systemctl start vcs-metrics.timer')
+    lab.until(lambda: not lab.guests[1].sh(f'grep alpha {EXPORTER}/vcs.prom')[0], 120, 'metrics')
+    lab.guests[1].run(f'systemctl stop vcs-metrics.timer && rm -r {EXPORTER}')
+    said = lab.guests[1].sh('vcsctl check', 120)[1]
+    assert 'both ways' in said, said
 
     # One is shut down: it unmounts and leaves, and is not fenced; not even when somebody has tried
     # to leave before it had unmounted.

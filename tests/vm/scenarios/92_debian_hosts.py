@@ -3,6 +3,7 @@
 GFS2 stays mounted and written, and no host restarts."""
 
 import contextlib
+import itertools
 
 from cluster import debian, gfs2
 from vmlib.paths import BUILD
@@ -15,26 +16,33 @@ LEFT_OUT = {'userbridge': 'the README is for the provider in the kernel'}
 CHECK = ()
 THREE = 1, 2, 3
 STEADY = 1, 2
+# A node keeps the locks of its own file, so only the other writers notice when the DLM stops.
+FILES = {'its own file': '/srv/of{}', 'a shared file': '-s /srv/shared'}
+PAUSE_MS = 250
 UNITS = 'vcs-dlmd@alpha vcs@alpha'
 
 
 @contextlib.contextmanager
 def written(lab, what):
     """The writers go on through it; says how long one of them waited."""
-    def lines(node, since):
-        return lab.events.find('^safe ', node, 'writer', since)
+    def lines(file, node, since):
+        return lab.events.find('^safe ', node, file, since)
 
     def await_lines():
         since = lab.cursor()
-        lab.until(lambda: all(lines(node, since) for node in STEADY), 120, 'the writers')
+        lab.until(lambda: all(lines(file, node, since) for file in FILES for node in STEADY), 120,
+                  'the writers')
+
+    def longest(file):
+        return max(after.time - before.time for node in STEADY
+                   for before, after in itertools.pairwise(lines(file, node, begin))) - PAUSE_MS / 1000
 
     begin = lab.cursor()
     await_lines()
     yield
     await_lines()
-    times = [[line.time for line in lines(node, begin)] for node in STEADY]
-    longest = max(after - before for each in times for before, after in zip(each, each[1:]))
-    print(f'{what}: {longest:.2f} s between two synced lines at most', flush=True)
+    print(f'{what}: the slowest line took',
+          ', '.join(f'{longest(file):.2f} s in {file}' for file in FILES), flush=True)
 
 
 def run(lab):
@@ -47,10 +55,11 @@ def run(lab):
     debian.typed_on_each(lab, mount, THREE)
     for node in STEADY:
         lab.guests[node].put('/root/lines', (BUILD / 'lines').read_bytes(), 0o700)
-        lab.guests[node].spawn(f'exec /root/lines /srv/of{node} of{node} 100', 'writer')
+        for file, path in FILES.items():
+            lab.guests[node].spawn(f'exec /root/lines {path.format(node)} of{node} {PAUSE_MS}', file)
 
     with written(lab, 'nothing changes'):
-        lab.until(lambda: len(lab.events.find('^safe ', 1, 'writer')) > 100, 300, '100 lines')
+        lab.until(lambda: len(lab.events.find('^safe ', 1, 'its own file')) > 50, 300, '50 lines')
 
     (add,), enable = debian.guide('hosts.rst', 'A fourth host')
     one.run("printf '[node 4]\\noption.rack = 4\\n' >>/etc/vcs/fence.conf")

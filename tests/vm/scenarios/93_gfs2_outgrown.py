@@ -38,6 +38,8 @@ def run(lab):
     dies_and_returns(lab, filesystem, [1])
 
     filesystem.mount(2)
+    assert filesystem.begin_mount(3).wait(120)
+    lab.wait_for('Too many users', 3, 'mount')
     lab.guests[1].run(f'gfs2_jadd -j 1 -J 32 {gfs2.MOUNTED}', 120)
     filesystem.mount(3)
     filesystem.leave_in_journal(3)
