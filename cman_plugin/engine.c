@@ -403,7 +403,7 @@ static enum cman_drop receive_peer(struct cman_engine *engine,
 
 /*
  * T3. The sender gets a heartbeat: if it still has this node's key, it answers with the table, for
- * the disk. A recording may be played at any speed, so one notice counts in each heartbeat.
+ * the disk. Each notice is answered, for recordings could use up a limit.
  */
 static enum cman_drop receive_notice(struct cman_engine *engine, const struct cman_packet *packet,
 				     const struct cman_notice *notice)
@@ -416,10 +416,7 @@ static enum cman_drop receive_notice(struct cman_engine *engine, const struct cm
 	/* It may be for a node that had this address before. */
 	if (!cman_keys_prove(&engine->keys, cman_identity(engine), config->nodeid, notice))
 		return CMAN_DROP_STALE;
-	if (cman_now_ms() - READ_ONCE(engine->noticed_ms) < config->heartbeat_ms)
-		return CMAN_DROP_REPLAY;
 	spin_lock(&engine->lock);
-	WRITE_ONCE(engine->noticed_ms, cman_now_ms());
 	knew = cman_has_notice(engine->sm);
 	if (engine->running) {
 		step_locked(engine, &event);

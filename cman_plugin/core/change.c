@@ -220,6 +220,21 @@ const struct cman_nodes *cman_change_asked(struct cman_sm *sm, const struct cman
 	return forces && !*result ? next : NULL;
 }
 
+/* A stranger who plays notices again makes a node that is gone send heartbeats at any speed. */
+static bool may_answer(struct cman_sm *sm, u32 index)
+{
+	struct cman_change *change = &sm->change;
+
+	if (sm->now - change->answered_ms >= sm->config.heartbeat_ms) {
+		change->answered = 0;
+		change->answered_ms = sm->now;
+	}
+	if (change->answered & cman_bit(index))
+		return false;
+	change->answered |= cman_bit(index) & ~sm->all;
+	return true;
+}
+
 void cman_change_hello(struct cman_sm *sm, u32 index, const struct cman_msg *msg)
 {
 	const struct cman_nodes *own = &sm->config.nodes;
@@ -230,7 +245,9 @@ void cman_change_hello(struct cman_sm *sm, u32 index, const struct cman_msg *msg
 	if (own->nr_keys > 1 && !(sm->welcome & cman_bit(index)))
 		return;
 	/* Among members, views bring the tables. */
-	if (sm->role != CMAN_ROLE_MEMBER || msg->role != CMAN_ROLE_MEMBER || own->forced)
+	if (sm->role == CMAN_ROLE_MEMBER && msg->role == CMAN_ROLE_MEMBER && !own->forced)
+		return;
+	if (may_answer(sm, index))
 		send_table(sm, index, CMAN_MSG_TABLE, own);
 }
 

@@ -37,6 +37,7 @@ void cman_notice_encode(const struct cman_notice *notice, u8 *buf)
 {
 	struct cman_put w = { .p = buf, .max = CMAN_NOTICE_LEN };
 
+	memset(buf, 0, CMAN_NOTICE_LEN);
 	cman_put_u32(&w, CMAN_NOTICE_MAGIC);
 	cman_put_u64(&w, notice->number);
 	cman_put_u64(&w, notice->proof);

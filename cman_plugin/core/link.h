@@ -12,7 +12,7 @@
 #include "wire.h"
 
 #define CMAN_LINK_LEN		40
-#define CMAN_NOTICE_LEN		20
+#define CMAN_NOTICE_LEN		320	/* mostly zeros: the heartbeat that answers is shorter */
 #define CMAN_NOTICE_MAGIC	0x656e6f67U	/* "gone" */
 
 /*

@@ -440,6 +440,25 @@ static void gone_is_told_test(struct kunit *test)
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[3], CMAN_ACT_TABLE, 0));
 }
 
+static void gone_gets_one_table_test(struct kunit *test)
+{
+	struct cman_msg hello = { .type = CMAN_MSG_HELLO, .role = CMAN_ROLE_SEEKING };
+	struct sm_world *w = formed(test, 4);
+	u32 i;
+
+	w->nodes[3].off = true;
+	beats(w, WHILE);
+	change(w, BIT(3), CMAN_REMOVED);
+	change(w, BIT(3), CMAN_GONE);
+	hello.options.table_digest = w->config.table_digest;
+	for (i = 0; i < 10; i++)
+		tell(w, 3, 0, &hello);
+	KUNIT_EXPECT_EQ(test, w->nr_wire, 1);
+	beats(w, 1);
+	tell(w, 3, 0, &hello);
+	KUNIT_EXPECT_EQ(test, w->nr_wire, 1);
+}
+
 /* P9: nodes 2 and 3 were removed while they were off, and have formed a cluster by table 0. */
 static void gone_have_formed_test(struct kunit *test)
 {
@@ -597,6 +616,7 @@ static struct kunit_case cman_table_cases[] = {
 	KUNIT_CASE(forced_twice_test),
 	KUNIT_CASE(outage_test),
 	KUNIT_CASE(gone_is_told_test),
+	KUNIT_CASE(gone_gets_one_table_test),
 	KUNIT_CASE(gone_have_formed_test),
 	KUNIT_CASE(notice_ends_member_test),
 	KUNIT_CASE(notice_stops_joining_test),

@@ -8,6 +8,7 @@
 #include <linux/slab.h>
 
 #include "../../cman_plugin/core/cursor.h"
+#include "../../cman_plugin/core/link.h"
 #include "../../cman_plugin/core/value.h"
 #include "../../cman_plugin/core/wire.h"
 
@@ -160,10 +161,9 @@ static void longest_test(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, len,
 				cman_msg_encode(&out, l->again, sizeof(l->again)));
 		KUNIT_EXPECT_EQ(test, 0, memcmp(l->buf, l->again, len));
-		/* A heartbeat in pieces would get lost more often. */
+		/* A heartbeat is never in pieces, and does not amplify a flood of notices. */
 		if (type == CMAN_MSG_HELLO)
-			KUNIT_EXPECT_LE(test, len, CMAN_PACKET_MAX -
-					CMAN_OUTER_LEN - CMAN_TAG_LEN);
+			KUNIT_EXPECT_LE(test, CMAN_OUTER_LEN + len + CMAN_TAG_LEN, CMAN_NOTICE_LEN);
 		found += refuse_more(test, l->buf, len);
 	}
 	/* Eight of HELLO, and what JOIN and CHALLENGE count. */

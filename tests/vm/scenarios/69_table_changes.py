@@ -2,6 +2,7 @@
 """vcsctl add, set, key and remove, while nodes are off, return with old files, and have full disks."""
 
 from cluster.namespaces import Namespaces
+from vmlib.paths import BUILD
 
 CHECK = ('cman',)
 NODES = 1
@@ -258,6 +259,21 @@ def one_is_left(hosts):
     hosts.stop(1)
 
 
+def notices_are_played(hosts):
+    """A stranger cannot use up the answers of node 2."""
+    guest, lab = hosts.guest, hosts.lab
+    guest.put('/tmp/recorder', (BUILD / 'recorder').read_bytes(), 0o700)
+    recorder = guest.spawn('exec /tmp/recorder record v2 5440 /tmp/notice', 'notices')
+    lab.until(lambda: len(lab.events.find('from 10.78.0.11$', 1, 'notices')) > 1, 30, 'two notices')
+    recorder.kill()
+    recorder = guest.spawn('exec /tmp/recorder record v5 5440 /dev/null', 'answers')
+    lab.wait_for('ready', 1, 'answers')
+    guest.run('cat $(yes /tmp/notice | head -n 50) >/tmp/notices; '
+              'ip netns exec n5 /tmp/recorder play /tmp/notices 5440 10.78.0.11 10.78.0.2 10.78.0.5 2')
+    lab.until(lambda: len(lab.events.find('from 10.78.0.2$', 1, 'answers')) >= 50, 30, '50 answers')
+    recorder.kill()
+
+
 def not_wiped(hosts):
     """Nodes 2 and 3 start with their first files. They do not know where the only member is."""
     guest = hosts.guest
@@ -286,6 +302,7 @@ def not_wiped(hosts):
 
     hosts.type(1, 'key')
     are_told()
+    notices_are_played(hosts)
     hosts.type(2, 'remove', 'one --off --yes', fails='this node was removed')
     hosts.stop(2, 3)
 
