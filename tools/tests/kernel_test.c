@@ -39,6 +39,7 @@ static bool acks_are_lost;
 static int answers_to_come;
 
 /* Table 2 has notes. */
+static const char *notes = "{\"3\":{\"at\":1}}";
 static uint64_t stored = 2;
 static int tables_to_fail;
 
@@ -101,7 +102,7 @@ static void reply_table(void)
 
 	nla_put_u64(msg, VCS_A_TABLE, 2);
 	nla_put_u64(msg, VCS_A_STORED, stored);
-	nla_put(msg, VCS_A_NOTES, 2, "{}");
+	nla_put(msg, VCS_A_NOTES, strlen(notes), notes);
 	fake_push(msg);
 }
 
@@ -272,7 +273,14 @@ static void not_by_an_old_file(void **state)
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 
-	stored = 2;
+	notes = "{\"dropped\":1}";
+	request = announce("alpha", 3);
+	kernel_scan(&fenced);
+	assert_true(request->done);
+	assert_int_equal(request->result, VCS_FENCE_FAILED);
+
+	/* The table that is still missing brings no section. */
+	stored = 1;
 	tables_to_fail = 1;
 	request = announce("alpha", 3);
 	kernel_scan(&fenced);
@@ -291,6 +299,7 @@ static void not_by_an_old_file(void **state)
 	let_one_end();
 	await(1);
 	assert_int_equal(request->result, VCS_FENCE_SUCCESS);
+	stored = 2;
 }
 
 static void one_at_a_time_for_a_node(void **state)

@@ -8,6 +8,7 @@
  * go with its module: a watch says when.
  */
 #include <errno.h>
+#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 #include <syslog.h>
@@ -291,13 +292,23 @@ static bool means(struct fenced *f, const struct target *target,
 	return !strcmp(f->cluster, cluster);
 }
 
+/* vcsctl/agreed.h has the form of the notes. Notes that cannot be read may bring anything. */
 static void on_table(const struct vcs_message *message, void *arg)
 {
+	json_int_t stored = vcs_message_u64(message, VCS_A_STORED);
 	size_t len = 0;
+	const char *text = vcs_message_data(message, VCS_A_NOTES, &len), *key;
+	json_t *notes, *note;
+	bool *lacks = arg;
 
-	vcs_message_data(message, VCS_A_NOTES, &len);
-	*(bool *)arg = len && vcs_message_u64(message, VCS_A_STORED) <
-			      vcs_message_u64(message, VCS_A_TABLE);
+	if (!len || (uint64_t)stored >= vcs_message_u64(message, VCS_A_TABLE))
+		return;
+	notes = json_loadb(text, len, 0, NULL);
+	*lacks = !json_is_object(notes);
+	json_object_foreach(notes, key, note)
+		if (json_integer_value(json_object_get(note, "at") ?: note) > stored)
+			*lacks = true;
+	json_decref(notes);
 }
 
 /* The notes of a table bring sections of fence.conf. An old plug may feed another host by now. */
