@@ -19,12 +19,13 @@ STEADY = 1, 2
 # A node keeps the locks of its own file, so only the other writers notice when the DLM stops.
 FILES = {'its own file': '/srv/of{}', 'a shared file': '-s /srv/shared'}
 PAUSE_MS = 250
+GOAL_S = 1
 UNITS = 'vcs-dlmd@alpha vcs@alpha'
 
 
 @contextlib.contextmanager
 def written(lab, what):
-    """The writers go on through it; says how long one of them waited."""
+    """The writers go on through it; says how long one of them waited, and for what."""
     def lines(file, node, since):
         return lab.events.find('^safe ', node, file, since)
 
@@ -33,16 +34,18 @@ def written(lab, what):
         lab.until(lambda: all(lines(file, node, since) for file in FILES for node in STEADY), 120,
                   'the writers')
 
-    def longest(file):
-        return max(after.time - before.time for node in STEADY
-                   for before, after in itertools.pairwise(lines(file, node, begin))) - PAUSE_MS / 1000
-
     begin = lab.cursor()
     await_lines()
     yield
     await_lines()
-    print(f'{what}: the slowest line took',
-          ', '.join(f'{longest(file):.2f} s in {file}' for file in FILES), flush=True)
+    for file in FILES:
+        gap, start = max((after.time - before.time, before.time) for node in STEADY
+                         for before, after in itertools.pairwise(lines(file, node, begin)))
+        wait = gap - PAUSE_MS / 1000
+        print(f'{what}: the slowest line in {file} took {wait:.2f} s', flush=True)
+        for event in lab.events.find('', since=begin) if wait > GOAL_S else ():
+            if 0 <= event.time - start <= gap:
+                print(f'    {event.time - start:.2f} {event.guest} {event.source}: {event.text}')
 
 
 def run(lab):
