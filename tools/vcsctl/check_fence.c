@@ -64,14 +64,12 @@ static enum verdict judge(const char *cluster, const struct answer *answer,
 			 "; correct fence.conf until \"vcs-fenced -t\" has no complaint");
 		return CHECK_BAD;
 	}
-	if (when) {
-		strftime(advice, len, "; tried on %F", localtime(&when));
-	} else if (!answer->device->storage) {
-		snprintf(advice, len,
-			 "; never tried from here: \"vcsctl fence --trial %u\"",
+	if (!when) {
+		snprintf(advice, len, "; never tried from here: \"vcsctl fence --trial %u\"",
 			 nodeid);
 		return CHECK_LOOK;
 	}
+	strftime(advice, len, "; tried on %F", localtime(&when));
 	return CHECK_OK;
 }
 

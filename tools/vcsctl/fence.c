@@ -183,20 +183,23 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 		{ "all", no_argument, NULL, 'a' },
 		{ "reason", required_argument, NULL, 'r' },
 		{ "trial", no_argument, NULL, 't' },
+		{ "device", required_argument, NULL, 'd' },
 		{ "yes", no_argument, NULL, 'y' },
 		{ 0 }
 	};
 	bool listing = false, all = false, yes = false, trial = false;
-	const char *reason = NULL, *cluster;
+	const char *reason = NULL, *device = NULL, *cluster;
 	json_t *node = NULL;
 	uint32_t nodeid;
 	int c, ret = VCSCTL_OK;
 
-	while ((c = vcsctl_getopt(ctl, argc, argv, "lar:ty", options)) != -1) {
+	while ((c = vcsctl_getopt(ctl, argc, argv, "lar:td:y", options)) != -1) {
 		if (c == 'r')
 			reason = optarg;
 		else if (c == 'y')
 			yes = true;
+		else if (c == 'd')
+			device = optarg;
 		else if (c == 't')
 			trial = true;
 		else
@@ -206,6 +209,8 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	}
 	if ((listing || trial) && reason)
 		vcsctl_usage(ctl, "a %s needs no reason", trial ? "trial" : "list");
+	if (device && !trial)
+		vcsctl_usage(ctl, "--device is for --trial");
 	if (listing && trial)
 		vcsctl_usage(ctl, "a list tries nothing");
 	cluster = vcsctl_cluster(ctl, argc, argv, listing ? 0 : 1);
@@ -215,7 +220,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	if (!yes)
 		vcsctl_need_terminal(ctl);
 	if (trial)
-		return trial_run(ctl, cluster, nodeid, yes);
+		return trial_run(ctl, cluster, nodeid, device, yes);
 	if (!yes) {
 		node = vcsctl_member(ctl, cluster, nodeid);
 		ret = agreed(ctl, cluster, nodeid, node);
@@ -232,8 +237,9 @@ const struct vcsctl_cmd cmd_fence = {
 	.summary = "ask for a node to be fenced, or list what is to be fenced",
 	.options =
 "  -r, --reason TEXT     goes into the decision log of every node\n"
-"  -t, --trial           have the node leave, switch it off by its fence devices, and see\n"
-"                        that it falls silent, and no other\n"
+"  -t, --trial           have the node leave (by ssh), fence it, and see that it loses\n"
+"                        its power or its disks, and no other node does\n"
+"  -d, --device NAME     try this device, not the one whose trial is the longest ago\n"
 "  -y, --yes             do not ask\n"
 "  -l, --list            list the fences that are pending or under way\n"
 "  -a, --all             list those that are done as well\n",

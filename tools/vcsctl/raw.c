@@ -5,6 +5,8 @@
 #include <unistd.h>
 #include "raw.h"
 
+#define EARLY_MAX 1000	/* more than a socket holds */
+
 int raw_open(int family, int protocol, uint32_t at, uint32_t mask, uint32_t value)
 {
 	struct sock_filter code[] = {
@@ -20,6 +22,7 @@ int raw_open(int family, int protocol, uint32_t at, uint32_t mask, uint32_t valu
 	const struct sock_fprog program = { sizeof(code) / sizeof(*code), code };
 	int fd = socket(family, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, protocol);
 	char early;
+	int i;
 
 	if (family == AF_INET6)
 		code[0] = (struct sock_filter)BPF_STMT(BPF_LDX | BPF_IMM, 0);
@@ -27,7 +30,8 @@ int raw_open(int family, int protocol, uint32_t at, uint32_t mask, uint32_t valu
 		close(fd);
 		return -1;
 	}
-	while (recv(fd, &early, sizeof(early), 0) >= 0)
+	/* What came before the filter. A flood would never end. */
+	for (i = 0; i < EARLY_MAX && recv(fd, &early, sizeof(early), 0) >= 0; i++)
 		;
 	return fd;
 }

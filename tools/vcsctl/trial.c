@@ -2,8 +2,8 @@
 /*
  * vcsctl fence --trial: does the fence device of a node switch off that node, and no other? Two
  * devices that were exchanged in fence.conf both answer well, until a healthy node loses its power
- * and the dead one counts as fenced. So the node leaves, loses its power by one level of its
- * devices, and this node looks who falls silent.
+ * and the dead one counts as fenced. So the node leaves, one level of its devices fences it, and
+ * this node looks who loses the signs of life.
  */
 #include <signal.h>
 #include <stdio.h>
@@ -13,12 +13,14 @@
 #include <unistd.h>
 #include "../common/clock.h"
 #include "change.h"
-#include "icmp.h"
+#include "remote.h"
+#include "signs.h"
 #include "trial.h"
 
 #define FENCE_CONF	CONF_DIR "/fence.conf"
-#define LOOKS		20	/* each takes a second, or less */
-#define PACKET		100	/* bytes */
+#define OFF_S		20	/* an agent with action=reboot may return early */
+#define WRITES		3	/* multipath may find another path after a write has failed */
+#define UNMOUNT		"umount -a -t gfs2"
 #define BACK_S		900	/* a server tests its memory for minutes */
 #define HEAD_START_MAX_S 60	/* the kernel takes no more */
 
@@ -30,52 +32,82 @@ struct trial {
 	const struct conf_node *node;	/* that is tried */
 	struct config *config;
 	struct target *target;
-	size_t first, nr;	/* devices of the target, all of one level */
+	const struct device *device;	/* that is tried, with its like */
 	struct loop *loop;
 	struct agent_result result;	/* of the agent that ran last */
 	uint64_t took_ms;		/* from the order until the node was off */
-	/* Who answers: before the trial, and now; as conf.nodes. */
-	struct icmp_node *before, *now;
+	struct signs signs;
+	int before[CONF_NODES_MAX], now[CONF_NODES_MAX];	/* of each of conf.nodes */
 };
 
-/* Who answered before, and does no longer? The node that is tried does not count. */
-static const struct conf_node *fallen(const struct trial *trial)
+/* The devices of one level act together. But a node without power does not show its disks. */
+static const struct device *next_tried(const struct trial *trial, const struct device *device)
+{
+	for (; device < trial->target->devices + trial->target->nr_devices; device++)
+		if (device->level == trial->device->level &&
+		    device->storage == trial->device->storage)
+			return device;
+	return NULL;
+}
+
+#define for_each_tried(device, trial) \
+	for (device = next_tried(trial, (trial)->target->devices); device; \
+	     device = next_tried(trial, (device) + 1))
+
+static int of_node(const struct trial *trial, const int *signs)
+{
+	return signs[trial->node - trial->conf.nodes];
+}
+
+/* Counts the signs of life. No node but the one that is tried may have lost any. */
+static int look(struct trial *trial, const char *loss)
 {
 	const struct conf *conf = &trial->conf;
 	size_t i;
 
+	if (signs_count(&trial->signs, trial->before, trial->now))
+		return VCSCTL_ERROR;
 	for (i = 0; i < conf->nr_nodes; i++)
-		if (&conf->nodes[i] != trial->node && trial->before[i].answers &&
-		    !trial->now[i].answers)
-			return &conf->nodes[i];
-	return NULL;
+		if (&conf->nodes[i] != trial->node && trial->now[i] < trial->before[i])
+			return vcsctl_fail(VCSCTL_ERROR,
+					   "WRONG: node %u %s: %s has its fence device for node %u. Correct it on every node, now",
+					   conf->nodes[i].nodeid, loss, FENCE_CONF,
+					   trial->node->nodeid);
+	return VCSCTL_OK;
 }
 
-/* The device has said that the node is off. */
-static int see_who_is_off(const struct trial *trial)
+static int see_who_is_off(struct trial *trial)
 {
-	const struct icmp_node *now = &trial->now[trial->node - trial->conf.nodes];
-	const struct conf_node *other = NULL;
-	int look, err;
+	uint64_t end = now_ms() + OFF_S * 1000;
 
-	for (look = 0; look < LOOKS; look++) {
-		err = icmp_ask(&trial->conf, trial->now);
-		if (err)
-			return vcsctl_fail(VCSCTL_ERROR, "cannot see who is off: %s",
-					   strerror(-err));
-		other = fallen(trial);
-		if (other || !now->answers)
-			break;
+	for (; now_ms() < end; sleep(1)) {
+		if (look(trial, "fell silent"))
+			return VCSCTL_ERROR;
+		if (!of_node(trial, trial->now)) {
+			printf("node %u fell silent, and no other\n", trial->node->nodeid);
+			return VCSCTL_OK;
+		}
 	}
-	if (other)
-		return vcsctl_fail(VCSCTL_ERROR,
-				   "WRONG: node %u fell silent: %s has its fence device for node %u. Correct it on every node, now",
-				   other->nodeid, FENCE_CONF, trial->node->nodeid);
-	if (now->answers)
-		return vcsctl_fail(VCSCTL_ERROR,
-				   "WRONG: node %u still answers: its fence device in %s switches off another machine, or none. Correct it on every node, now",
-				   trial->node->nodeid, FENCE_CONF);
-	printf("node %u fell silent, and no other\n", trial->node->nodeid);
+	return vcsctl_fail(VCSCTL_ERROR,
+			   "WRONG: node %u still answers: its fence device in %s switches off another machine, or none. Correct it on every node, now",
+			   trial->node->nodeid, FENCE_CONF);
+}
+
+static int see_who_is_cut_off(struct trial *trial)
+{
+	int i;
+
+	for (i = 0; i < WRITES; i++) {
+		sleep(2 * i);
+		if (look(trial, "can no longer write"))
+			return VCSCTL_ERROR;
+		if (of_node(trial, trial->now))
+			return vcsctl_fail(VCSCTL_ERROR,
+					   "WRONG: node %u still writes to %d of %d disks: %s has a wrong key or port for it, or lacks a disk. Correct it on every node, now",
+					   trial->node->nodeid, of_node(trial, trial->now),
+					   trial->signs.all, FENCE_CONF);
+	}
+	printf("node %u can no longer write, and no other\n", trial->node->nodeid);
 	return VCSCTL_OK;
 }
 
@@ -94,7 +126,6 @@ static int run_agent(struct trial *trial, const struct device *device,
 
 	printf("%s: %s of node %u\n", device->name ?: device->agent, action,
 	       trial->node->nodeid);
-	fflush(stdout);
 	agent_start(trial->loop, device, action, device->timeout * 1000ULL,
 		    on_agent, trial);
 	loop_run(trial->loop);
@@ -120,10 +151,21 @@ static int put_head_start(struct change *change, uint32_t nodeid, uint32_t ms)
 
 	printf("waiting until node %u is a member: vcs@%s has to run there\n", nodeid,
 	       change->conf.cluster);
-	fflush(stdout);
 	while (!change_is_member(change, nodeid) && now_ms() < end)
 		sleep(1);
 	return change_make(change, edit_head_start, &ms);
+}
+
+/* Did the trial run all that a fence runs first, and did that cut the power? */
+static bool has_timed_fence(const struct trial *trial)
+{
+	const struct target *target = trial->target;
+	size_t i;
+
+	for (i = 0; i < target->nr_devices; i++)
+		if (target->devices[i].level == trial->device->level && target->devices[i].storage)
+			return false;
+	return trial->device->level == target->devices->level;
 }
 
 /*
@@ -137,7 +179,7 @@ static int set_head_start(const struct trial *trial)
 	uint32_t nodeid = trial->node->nodeid;
 	int ret = VCSCTL_OK;
 
-	if (trial->conf.nr_nodes != 2 || nodeid < trial->self->nodeid || trial->first)
+	if (trial->conf.nr_nodes != 2 || nodeid < trial->self->nodeid || !has_timed_fence(trial))
 		return VCSCTL_OK;
 	printf("node %u was off after %.1f s\n", nodeid, trial->took_ms / 1000.0);
 	if (agreed_get(trial->ctl, trial->cluster, &change.table) || change.table.stored < 0) {
@@ -154,89 +196,140 @@ static int set_head_start(const struct trial *trial)
 
 static int await_return(const struct trial *trial)
 {
-	const struct icmp_node *now = &trial->now[trial->node - trial->conf.nodes];
 	uint64_t end = now_ms() + BACK_S * 1000;
 
 	printf("waiting until node %u is back\n", trial->node->nodeid);
-	fflush(stdout);
-	while (now_ms() < end)
-		if (!icmp_ask(&trial->conf, trial->now) && now->answers)
+	for (; now_ms() < end; sleep(2))
+		if (signs_are_back(&trial->signs, trial->node))
 			return VCSCTL_OK;
-	return vcsctl_fail(VCSCTL_TIMEOUT, "node %u is not back after %d minutes: turn it on",
-			   trial->node->nodeid, BACK_S / 60);
+	return vcsctl_fail(VCSCTL_TIMEOUT, "node %u is not back after %d minutes: %s",
+			   trial->node->nodeid, BACK_S / 60,
+			   trial->device->storage ? "give it its disks" : "turn it on");
+}
+
+static int undo(struct trial *trial, const struct device *device)
+{
+	if (!device->storage)
+		return device_restarts(device) ? VCSCTL_OK : run_agent(trial, device, "on");
+	/* Here the "on" of fence_scsi would give that node's key to this machine. */
+	printf("%s, plug %s, stays off.\n"
+	       "Run that agent with \"-o on\" on the node that has lost its disks.\n"
+	       "If GFS2 is still mounted there, restart that node first.\n",
+	       device->agent, device->plug);
+	return VCSCTL_OK;
+}
+
+static void on_ending_signals(sighandler_t handler)
+{
+	signal(SIGHUP, handler);
+	signal(SIGINT, handler);
+	signal(SIGPIPE, handler);
+	signal(SIGQUIT, handler);
+	signal(SIGTERM, handler);
 }
 
 /* All must be off before one is on again; also one that has failed may have acted. */
-static int try_level(struct trial *trial)
+static int try_devices(struct trial *trial)
 {
-	const struct device *devices = trial->target->devices + trial->first;
+	const struct device *device, *last = NULL;
 	int ret = VCSCTL_OK, on = VCSCTL_OK;
 	uint64_t begin = now_ms();
-	size_t i, off;
 
 	/* Ended in between, the node would stay off. */
-	signal(SIGINT, SIG_IGN);
-	signal(SIGHUP, SIG_IGN);
-	for (off = 0; off < trial->nr && !ret; off++)
-		ret = run_agent(trial, &devices[off],
-				target_action(trial->target, trial->first + off));
+	on_ending_signals(SIG_IGN);
+	for_each_tried(device, trial) {
+		last = device;
+		ret = run_agent(trial, device,
+				target_action(trial->target, device - trial->target->devices));
+		if (ret)
+			break;
+	}
 	trial->took_ms = now_ms() - begin;
 	if (!ret)
-		ret = see_who_is_off(trial);
-	for (i = 0; i < off; i++)
-		if (!device_restarts(&devices[i]))
-			on = run_agent(trial, &devices[i], "on") ?: on;
-	signal(SIGINT, SIG_DFL);
-	signal(SIGHUP, SIG_DFL);
-	if (!ret && !on)
-		ret = await_return(trial);
-	for (i = 0; i < trial->nr && !ret && !on; i++)
-		ret = tried_note(trial->cluster, trial->node->nodeid, &devices[i]);
-	return ret ?: on;
+		ret = trial->device->storage ? see_who_is_cut_off(trial) : see_who_is_off(trial);
+	for_each_tried(device, trial)
+		if (device <= last)
+			on = undo(trial, device) ?: on;
+	on_ending_signals(SIG_DFL);
+	ret = ret ?: on ?: await_return(trial);
+	for_each_tried(device, trial)
+		ret = ret ?: tried_note(trial->cluster, trial->node->nodeid, device);
+	return ret;
 }
 
-/* The level whose trial is the longest ago, if it is one that switches off. */
-static int choose_level(struct trial *trial)
+/* The one with that name; without a name, the one whose trial is the longest ago. */
+static int choose_device(struct trial *trial, const char *name)
 {
-	const struct target *target = trial->target;
+	const struct device *device = trial->target->devices;
 	time_t when, oldest = 0;
-	size_t i, next;
 
-	for (i = 0; i < target->nr_devices; i = next) {
-		for (next = i + 1; next < target->nr_devices; next++)
-			if (target->devices[next].level != target->devices[i].level)
-				break;
-		when = tried_when(trial->cluster, trial->node->nodeid,
-				  &target->devices[i]);
-		if (target_cuts_storage(target, i) || (trial->nr && when >= oldest))
+	for (; device < trial->target->devices + trial->target->nr_devices; device++) {
+		when = tried_when(trial->cluster, trial->node->nodeid, device);
+		if ((name && strcmp(name, device->name ?: "")) || (trial->device && when >= oldest))
 			continue;
 		oldest = when;
-		trial->first = i;
-		trial->nr = next - i;
+		trial->device = device;
 	}
-	return trial->nr ? VCSCTL_OK :
+	if (!trial->device)
+		return vcsctl_fail(VCSCTL_UNKNOWN, FENCE_CONF " has no device %s for node %u",
+				   name, trial->node->nodeid);
+	trial->signs = (struct signs){ .conf = &trial->conf, .self = trial->self };
+	return signs_choose(&trial->signs, trial->device->storage);
+}
+
+static bool is_member(const struct trial *trial, const struct conf_node *node)
+{
+	json_t *member = vcsctl_member(trial->ctl, trial->cluster, node->nodeid);
+
+	json_decref(member);
+	return member;
+}
+
+/* A node without quorum does not know who is a member. */
+static int check_quorum(const struct trial *trial)
+{
+	json_t *member = vcsctl_member(trial->ctl, trial->cluster, trial->node->nodeid);
+	struct vcs_error e;
+	json_t *cluster = vcsctl_get_cluster(trial->ctl, trial->cluster, &e);
+	bool stays = vcs_json_true(cluster, "quorate") &&
+		     (!member || vcsctl_votes_short(cluster, member) < 0);
+
+	json_decref(cluster);
+	json_decref(member);
+	return stays ? VCSCTL_OK :
 		vcsctl_fail(VCSCTL_ERROR,
-			    "the fence devices of node %u cut it off from its storage: that cannot be seen from here",
-			    trial->node->nodeid);
+			    "%s has no quorum here without node %u: start the other nodes first",
+			    trial->cluster, trial->node->nodeid);
+}
+
+/* The node stays a member: with the cluster it would lose its shared logical volumes. */
+static int have_it_unmount(const struct trial *trial)
+{
+	printf("on node %u, by ssh: " UNMOUNT "\n", trial->node->nodeid);
+	if (!remote_run(trial->node, false, UNMOUNT))
+		return VCSCTL_OK;
+	return vcsctl_fail(VCSCTL_ERROR, "node %u cannot unmount: end what uses GFS2 there",
+			   trial->node->nodeid);
 }
 
 /* So that it loses nothing, and nobody has it fenced. */
-static int await_leave(const struct trial *trial)
+static int have_it_leave(const struct trial *trial)
 {
 	uint32_t nodeid = trial->node->nodeid;
-	bool told = false;
+	char command[128];
 	json_t *found;
 	size_t fences;
 
-	while ((found = vcsctl_member(trial->ctl, trial->cluster, nodeid))) {
-		json_decref(found);
-		if (!told)
+	snprintf(command, sizeof(command), UNMOUNT " && sync && vcsctl down %s", trial->cluster);
+	if (is_member(trial, trial->node)) {
+		printf("on node %u, by ssh: %s\n", nodeid, command);
+		if (remote_run(trial->node, false, command))
 			fprintf(stderr,
-				"Now have node %u leave: end what uses the cluster there, and type \"sync; vcsctl down %s\".\n",
-				nodeid, trial->cluster);
-		told = true;
-		sleep(1);
+				"That failed. Now have node %u leave: end what uses the cluster there, and type that command. The trial goes on then; ^C ends it.\n",
+				nodeid);
 	}
+	while (is_member(trial, trial->node))
+		sleep(1);
 	found = vcsctl_unsettled(trial->ctl, trial->cluster, nodeid);
 	fences = json_array_size(found);
 	json_decref(found);
@@ -245,55 +338,60 @@ static int await_leave(const struct trial *trial)
 				    nodeid) : VCSCTL_OK;
 }
 
+static int vacate(const struct trial *trial)
+{
+	if (trial->device->storage)
+		return have_it_unmount(trial);
+	return check_quorum(trial) ?: have_it_leave(trial) ?: check_quorum(trial);
+}
+
 static int ask(const struct trial *trial)
 {
-	const struct device *device = trial->target->devices + trial->first;
-	size_t i;
+	bool storage = trial->device->storage;
+	const struct device *device;
 
-	for (i = 0; i < trial->nr; i++, device++)
+	for_each_tried(device, trial)
 		fprintf(stderr, "fence device: %s, plug %s\n",
 			device->name ?: device->agent, device->plug);
-	fprintf(stderr, "Node %u will lose its power.\n"
-		"If fence.conf has a mistake, ANOTHER MACHINE LOSES ITS POWER: better now, while\n"
+	fprintf(stderr, "Node %u will unmount GFS2, and lose its %s.\n"
+		"If fence.conf has a mistake, ANOTHER MACHINE LOSES ITS %s: better now, while\n"
 		"somebody looks. Move away what must not stop.\n",
-		trial->node->nodeid);
+		trial->node->nodeid, storage ? "disks" : "power", storage ? "DISKS" : "POWER");
 	return vcsctl_ask_node("try it", "tried", trial->node->nodeid);
 }
 
-/* Whether a node falls silent is only seen of one that speaks. */
-static int hear_all(struct trial *trial)
+/* Only a node that shows signs of life can be seen to lose them. */
+static int look_before(struct trial *trial)
 {
-	size_t i, nr = trial->conf.nr_nodes;
-	int err;
+	const struct conf *conf = &trial->conf;
+	int asked[CONF_NODES_MAX] = { 0 };
+	size_t i;
 
-	trial->before = calloc(nr, sizeof(*trial->before));
-	trial->now = calloc(nr, sizeof(*trial->now));
-	if (!trial->before || !trial->now)
-		return vcsctl_fail(VCSCTL_ERROR, "out of memory");
-	for (i = 0; i < nr; i++)
-		trial->before[i].size = PACKET;
-	memcpy(trial->now, trial->before, nr * sizeof(*trial->now));
-	err = icmp_ask(&trial->conf, trial->before);
-	if (!err && trial->before[trial->node - trial->conf.nodes].answers)
+	for (i = 0; i < conf->nr_nodes; i++)
+		asked[i] = !trial->device->storage || &conf->nodes[i] == trial->node ||
+			   is_member(trial, &conf->nodes[i]);
+	if (signs_count(&trial->signs, asked, trial->before))
+		return VCSCTL_ERROR;
+	if (of_node(trial, trial->before) == trial->signs.all)
 		return VCSCTL_OK;
+	if (trial->device->storage)
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "node %u cannot write to all disks even now, so a trial would show nothing: give it its disks",
+				   trial->node->nodeid);
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "node %u does not answer to ping%s%s, so nobody would see it fall silent: turn it on, and let ping through",
-			   trial->node->nodeid, err ? ": " : "",
-			   err ? strerror(-err) : "");
+			   "node %u does not answer to ping, so nobody would see it fall silent: turn it on, and let ping through",
+			   trial->node->nodeid);
 }
 
 static int prepare(struct trial *trial, uint32_t nodeid)
 {
 	const struct conf *conf = &trial->conf;
 	char error[CONFIG_ERROR_MAX];
-	size_t i;
 
 	trial->self = conf_self(conf);
 	if (!trial->self)
 		return VCSCTL_ERROR;
-	for (i = 0; i < conf->nr_nodes; i++)
-		if (conf->nodes[i].nodeid == nodeid)
-			trial->node = &conf->nodes[i];
+	trial->node = conf_node(conf, nodeid);
 	if (!trial->node)
 		return vcsctl_fail(VCSCTL_UNKNOWN, "%s has no [node %u]", conf->path,
 				   nodeid);
@@ -304,35 +402,33 @@ static int prepare(struct trial *trial, uint32_t nodeid)
 	if (!trial->config)
 		return vcsctl_fail(VCSCTL_ERROR, "%s", error);
 	trial->target = config_target(trial->config, trial->cluster, nodeid);
-	return trial->target ? choose_level(trial) :
+	return trial->target ? VCSCTL_OK :
 		vcsctl_fail(VCSCTL_UNKNOWN, FENCE_CONF " has no agent for node %u",
 			    nodeid);
 }
 
-int trial_run(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, bool yes)
+int trial_run(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const char *device,
+	      bool yes)
 {
 	struct trial trial = { .ctl = ctl, .cluster = cluster };
 	int ret;
 
+	setvbuf(stdout, NULL, _IOLBF, 0);
 	conf_locate(&trial.conf, cluster);
-	ret = conf_load(&trial.conf) ?: prepare(&trial, nodeid);
+	ret = conf_load(&trial.conf) ?: prepare(&trial, nodeid) ?: choose_device(&trial, device);
 	if (!ret && !yes)
 		ret = ask(&trial);
-	if (!ret)
-		ret = await_leave(&trial);
-	if (!ret)
-		ret = hear_all(&trial);
+	/* The first look spares the node an unmount in vain. Much may change while it leaves. */
+	ret = ret ?: look_before(&trial) ?: vacate(&trial) ?: look_before(&trial);
 	trial.loop = loop_new();
-	if (!ret)
-		ret = try_level(&trial);
+	ret = ret ?: try_devices(&trial);
 	if (!ret) {
-		printf("%s: node %u is back, and the date is noted\n", cluster,
-		       nodeid);
+		printf("%s: node %u is back, and the date is noted%s\n", cluster, nodeid,
+		       trial.device->storage ? "; mount there again" : "");
 		ret = set_head_start(&trial);
 	}
 	loop_free(trial.loop);
-	free(trial.now);
-	free(trial.before);
+	free(trial.signs.probe);
 	target_free(trial.target);
 	config_free(trial.config);
 	conf_free(&trial.conf);

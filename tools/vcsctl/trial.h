@@ -7,8 +7,9 @@
 #include "../vcs-fenced/agent.h"
 #include "vcsctl.h"
 
-/* vcsctl fence --trial; an exit code. @yes: do not ask. */
-int trial_run(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, bool yes);
+/* vcsctl fence --trial; an exit code. @device may be NULL. @yes: do not ask. */
+int trial_run(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const char *device,
+	      bool yes);
 
 /*
  * tried.c: when this node has last seen a device, as fence.conf has it now, switch off its node

@@ -20,6 +20,21 @@ plug = {}
 [node 3]
 plug = {}
 """
+MIXED = """\
+[device san]
+agent = /usr/sbin/fence_lab
+cuts = storage
+[device board]
+agent = /usr/sbin/fence_lab
+[node 2]
+level = san board
+"""
+# A trial that ended by one of these would leave a node off.
+RUDE = """\
+#!/bin/sh
+for signal in HUP INT PIPE TERM; do kill -$signal $(cat /tmp/trial); done
+exec /usr/sbin/fence_lab
+"""
 FULL = """
 mkdir -p /var/log
 mount -t tmpfs -o size=64k none /var/log
@@ -82,9 +97,16 @@ def check_trial(lab, files):
              'look  node 2    its fence device says: ok, the node is on; never tried')
     three.wait_up()
 
+    # A device that cannot be tried does not hide the others. The quorum needs node 2 now.
+    one.put(FENCE_CONF, MIXED, 0o600)
+    for words, text in ('', 'mount 1 to'), ('-d board', 'no quorum'), ('-d other', 'no device other'):
+        status, said = one.sh(f'vcsctl fence lab 2 --trial --yes {words}')
+        assert status and text in said, said
+
     # Node 2 is healthy, and loses its power now, while somebody looks.
-    one.put(FENCE_CONF, SECTIONS.format(3, 2), 0o600)
-    status, said = one.sh('vcsctl fence lab 3 --trial --yes', 300)
+    one.put('/usr/sbin/fence_rude', RUDE, 0o700)
+    one.put(FENCE_CONF, SECTIONS.format(3, 2).replace('fence_lab', 'fence_rude'), 0o600)
+    status, said = one.sh('echo $$ >/tmp/trial; exec vcsctl fence lab 3 --trial --yes', 300)
     assert status == 1 and 'WRONG: node 2 fell silent' in said, said
     one.put(FENCE_CONF, SECTIONS.format(2, 3), 0o600)
     two.wait_up()

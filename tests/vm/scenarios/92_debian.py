@@ -20,6 +20,28 @@ def write(lab, nodes, text):
         lab.guests[node].run(f'echo {text} {node} >>{WRITTEN} && sync {WRITTEN}', 120)
 
 
+def trials(lab):
+    """Of a fence on the storage, and of a power switch. Nobody types anything on node 3."""
+    one, three = lab.guests[1], lab.guests[3]
+    command = 'vcsctl fence 3 --trial --yes'
+    since = lab.cursor()
+    one.run('echo "cuts = storage" >>/etc/vcs/fence.conf')
+    lab.power.set_mode('storage', target=3)
+    three.allow('I/O error')
+    trial = one.spawn(f'exec {command} 2>&1', 'trial')
+    lab.wait_for('node 3 can no longer write, and no other', 1, 'trial', timeout=300)
+    lab.disk.allow(3)
+    assert not trial.wait(120)
+
+    one.run('sed -i /^cuts/d /etc/vcs/fence.conf')
+    lab.power.set_mode('normal')
+    one.run(command, 600)
+    three.wait_up()
+    debian.prepare(lab, 3)
+    three.run('mountpoint /srv')
+    assert not lab.events.find('member-failed', source='kernel', since=since)
+
+
 def run(lab):
     for guest in lab.guests.values():
         guest.allow(gfs2.KNOWN)
@@ -67,6 +89,8 @@ def run(lab):
     write(lab, lab.nodes, 'again')
     lines = lab.guests[2].run(f'cat {WRITTEN}').splitlines()
     assert len(lines) == 8, lines
+
+    trials(lab)
 
     # The power fails again, and the third one is broken. Nobody types anything.
     for guest in lab.guests.values():

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """GFS2 on a disk in a SAN. A node that is cut off runs on and writes; fence_scsi takes its
-registration away, its writes fail, and the others go on."""
+registration away, its writes fail, and the others go on. A trial has found wrong keys before."""
 
 from cluster import Cluster, gfs2, san
 
@@ -24,15 +24,60 @@ option.key = a2
 [node 3]
 option.key = a3
 '''
+# These guests have no ssh, and no udev.
+SSH = '''#!/bin/sh
+shift $(($# - 2))
+exit $(echo "($2) </dev/null >/dev/null; echo \\$?; exit" | nc $1 22 || echo 255)
+'''
+BY_UUID = '''mkdir -p /dev/disk/by-uuid
+ln -s /dev/sda /dev/disk/by-uuid/$(cat /sys/fs/gfs2/*/uuid | tr A-F a-f)'''
+TRIAL = f'vcsctl fence lab {VICTIM} --trial --yes'
+
+
+def register(node):
+    node.guest.run(f'fence_scsi -o on -d /dev/sda -k a{node.number}', 120)
 
 
 def use_scsi(lab, node):
     """It may write as long as it is registered; its fence daemon has this agent."""
-    node.guest.run(f'fence_scsi -o on -d /dev/sda -k a{node.number}', 120)
+    register(node)
     since = lab.cursor()
     node.guest.put('/etc/vcs/fence.conf', FENCE_CONF, 0o600)
     node.guest.run('kill -HUP $(pidof vcs-fenced)')
     lab.wait_for('read again', node.number, 'fenced', since)
+
+
+def trials(lab, cluster, filesystem):
+    one = lab.guests[1]
+
+    def fails(text, key='a3'):
+        one.put('/etc/vcs/fence.conf', FENCE_CONF.replace('a3', key), 0o600)
+        status, said = one.sh(TRIAL, 300)
+        assert status == 1 and text in said, said
+        one.put('/etc/vcs/fence.conf', FENCE_CONF, 0o600)
+
+    one.put('/etc/vcs/lab.conf', '[cluster]\n' + ''.join(
+        f'[node {number}]\naddress = {lab.guests[number].address}\n' for number in cluster.numbers))
+    one.put('/usr/bin/ssh', SSH, 0o755)
+    lab.each(BY_UUID, cluster.numbers)
+    fails('root needs ssh')
+    for node in cluster.nodes.values():
+        node.guest.allow('reservation conflict|critical nexus error|I/O error')
+        node.guest.start('exec nc -ll -p 22 -e sh')
+    filesystem.unmount(2)
+    # The agent is content with a key that no node has.
+    fails('WRONG: node 3 still writes to 1 of 1 disks', key='a9')
+    lab.guests[VICTIM].run(f'! mountpoint {gfs2.MOUNTED}')
+    fails('WRONG: node 2 can no longer write', key='a2')
+    register(cluster[2])
+
+    trial = one.spawn(f'exec {TRIAL} 2>&1', 'trial')
+    lab.wait_for('node 3 can no longer write, and no other', 1, 'trial', timeout=120)
+    fails('cannot write to all disks even now')
+    register(cluster[VICTIM])
+    assert not trial.wait(120)
+    assert '; tried on' in one.sh('vcsctl check lab', 300)[1]
+    filesystem.mount(2, VICTIM)
 
 
 def run(lab):
@@ -50,6 +95,7 @@ def run(lab):
     filesystem.start_dlmd()
     filesystem.make()
     filesystem.mount()
+    trials(lab, cluster, filesystem)
     filesystem.write(VICTIM, 'victim')
     filesystem.await_writes('victim')
 
