@@ -55,7 +55,7 @@ static void ask(struct journal *journal)
 
 bool journal_is_replayed(struct journal *journal, size_t members)
 {
-	uint64_t all = members < 64 ? (1ull << members) - 1 : UINT64_MAX;
+	uint64_t all = members < VCS_GROUP_MEMBERS_MAX ? (1ull << members) - 1 : UINT64_MAX;
 
 	if (!journal->asked || now_ms() - journal->asked_ms >= AGAIN_MS)
 		ask(journal);
@@ -116,7 +116,7 @@ bool journal_send(struct journal *journal)
 	if (journal->sought && journal->done && !tell(journal, ALL_REPLAYED, journal->round))
 		return false;
 	journal->sought &= !journal->done;
-	for (number = 0; number < 64; number++) {
+	for (number = 0; number < VCS_GROUP_MEMBERS_MAX; number++) {
 		if (journal->tell_known & JOURNAL_BIT(number) && !tell(journal, KNOWN, number))
 			return false;
 		journal->tell_known &= ~JOURNAL_BIT(number);

@@ -16,7 +16,7 @@
 #include "handover.h"
 
 /* There are no more journals in use than nodes. */
-#define JOURNAL_BIT(number)	(1ull << (number) % 64)
+#define JOURNAL_BIT(number)	(1ull << (number) % VCS_GROUP_MEMBERS_MAX)
 
 struct journal {
 	const char *cluster;
