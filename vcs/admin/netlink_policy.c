@@ -169,9 +169,40 @@ static int check_message(const struct nlattr *attr,
 	return 0;
 }
 
-#define CLUSTER_RULE	NLA_POLICY_VALIDATE_FN(NLA_STRING, check_name)
-#define TEXT_RULE	NLA_POLICY_VALIDATE_FN(NLA_STRING, check_text)
-#define NODEID_RULE	NLA_POLICY_MIN(NLA_U32, 1)
+/* Not const: newer kernels alone take it so. */
+static struct netlink_range_validation timeout_range = {
+	.max = VCS_FENCE_TIMEOUT_MAX_MS,
+};
+
+/* A busy machine may keep a healthy program waiting. */
+static struct netlink_range_validation silence_range = {
+	.min = 1000,
+	.max = VCS_FENCE_TIMEOUT_MAX_MS,
+};
+
+/* The generator takes COMMAND_ATTRIBUTE_RULE, else ATTRIBUTE_RULE, else the plain type. */
+#define CLUSTER_RULE		NLA_POLICY_VALIDATE_FN(NLA_STRING, check_name)
+#define PROVIDER_RULE		NLA_POLICY_VALIDATE_FN(NLA_STRING, check_provider)
+#define LISTENER_RULE		NLA_POLICY_VALIDATE_FN(NLA_STRING, check_listener)
+#define TEXT_RULE		NLA_POLICY_VALIDATE_FN(NLA_STRING, check_text)
+#define OPTIONS_RULE		TEXT_RULE
+#define REASON_RULE		TEXT_RULE
+#define WAITING_FOR_RULE	TEXT_RULE
+#define KEY_RULE		NLA_POLICY_VALIDATE_FN(NLA_BINARY, check_key)
+#define DATA_RULE		NLA_POLICY_VALIDATE_FN(NLA_BINARY, check_message)
+#define IMAGE_RULE		{ .type = NLA_BINARY, .len = VCS_IMAGE_MAX }
+#define NOTES_RULE		{ .type = NLA_BINARY, .len = VCS_NOTES_MAX }
+#define NODE_RULE		NLA_POLICY_NESTED(vcs_node_policy)
+#define NODEID_RULE		NLA_POLICY_MIN(NLA_U32, 1)
+#define NR_KEYS_RULE		NLA_POLICY_RANGE(NLA_U32, 1, 2)
+#define IN_USE_RULE		NLA_POLICY_MAX(NLA_U32, 1)
+#define STATE_RULE		NLA_POLICY_RANGE(NLA_U32, VCS_CLUSTER_LEFT, VCS_CLUSTER_LEFT)
+#define LEVEL_RULE		NLA_POLICY_MAX(NLA_U32, VCS_LEVEL_USER)
+#define WORD_RULE		NLA_POLICY_MAX(NLA_U32, VCS_WORD_WAITS)
+#define RESULT_RULE		NLA_POLICY_MAX(NLA_U32, VCS_FENCE_STORAGE)
+#define LISTEN_RESULT_RULE	NLA_POLICY_RANGE(NLA_U32, VCS_FENCE_SUCCESS, VCS_FENCE_STORAGE)
+#define TIMEOUT_MS_RULE		NLA_POLICY_FULL_RANGE(NLA_U32, &timeout_range)
+#define LISTEN_TIMEOUT_MS_RULE	NLA_POLICY_FULL_RANGE(NLA_U32, &silence_range)
 
 /*
  * Lets everything through to JOIN, which parses for itself, and nothing to a strict
@@ -189,107 +220,107 @@ const struct nla_policy vcs_node_policy[VCS_A_MAX + 1] = {
 };
 
 const struct nla_policy vcs_join_policy[VCS_A_MAX + 1] = {
+	/* scripts/netlink-generate: "join" */
 	[VCS_A_CLUSTER] = CLUSTER_RULE,
-	[VCS_A_PROVIDER] = NLA_POLICY_VALIDATE_FN(NLA_STRING, check_provider),
-	[VCS_A_OPTIONS] = TEXT_RULE,
-	[VCS_A_KEY] = NLA_POLICY_VALIDATE_FN(NLA_BINARY, check_key),
-	[VCS_A_NODE] = NLA_POLICY_NESTED(vcs_node_policy),
-	[VCS_A_IMAGE] = { .type = NLA_BINARY, .len = VCS_IMAGE_MAX },
+	[VCS_A_PROVIDER] = PROVIDER_RULE,
+	[VCS_A_OPTIONS] = OPTIONS_RULE,
+	[VCS_A_KEY] = KEY_RULE,
+	[VCS_A_NODE] = NODE_RULE,
+	[VCS_A_IMAGE] = IMAGE_RULE,
 };
 
 const struct nla_policy vcs_set_table_policy[VCS_A_MAX + 1] = {
+	/* scripts/netlink-generate: "set-table" */
 	[VCS_A_CLUSTER] = CLUSTER_RULE,
 	[VCS_A_TABLE] = { .type = NLA_U64 },
 	[VCS_A_TWO_NODE] = { .type = NLA_FLAG },
 	[VCS_A_DELAY_MS] = { .type = NLA_U32 },
-	[VCS_A_NR_KEYS] = NLA_POLICY_RANGE(NLA_U32, 1, 2),
-	[VCS_A_NOTES] = { .type = NLA_BINARY, .len = VCS_NOTES_MAX },
-	[VCS_A_NODE] = NLA_POLICY_NESTED(vcs_node_policy),
+	[VCS_A_NR_KEYS] = NR_KEYS_RULE,
+	[VCS_A_NOTES] = NOTES_RULE,
+	[VCS_A_NODE] = NODE_RULE,
 	[VCS_A_FORCE] = { .type = NLA_FLAG },
 };
 
 const struct nla_policy vcs_table_stored_policy[VCS_A_MAX + 1] = {
+	/* scripts/netlink-generate: "table-stored" */
 	[VCS_A_CLUSTER] = CLUSTER_RULE,
 	[VCS_A_TABLE] = { .type = NLA_U64 },
 };
 
 const struct nla_policy vcs_leave_policy[VCS_A_MAX + 1] = {
+	/* scripts/netlink-generate: "leave" */
 	[VCS_A_CLUSTER] = CLUSTER_RULE,
 	[VCS_A_FORCE] = { .type = NLA_FLAG },
 };
 
 const struct nla_policy vcs_cluster_policy[VCS_A_MAX + 1] = {
+	/* scripts/netlink-generate: "get-node" */
 	[VCS_A_CLUSTER] = CLUSTER_RULE,
 };
 
 /* Of those that are over there is a list of its own. */
 const struct nla_policy vcs_clusters_policy[VCS_A_MAX + 1] = {
+	/* scripts/netlink-generate: "get-cluster" */
 	[VCS_A_CLUSTER] = CLUSTER_RULE,
-	[VCS_A_STATE] = NLA_POLICY_RANGE(NLA_U32, VCS_CLUSTER_LEFT,
-					 VCS_CLUSTER_LEFT),
+	[VCS_A_STATE] = STATE_RULE,
 };
 
 const struct nla_policy vcs_fence_policy[VCS_A_MAX + 1] = {
+	/* scripts/netlink-generate: "fence" */
 	[VCS_A_CLUSTER] = CLUSTER_RULE,
 	[VCS_A_NODEID] = NODEID_RULE,
 	[VCS_A_INCARNATION] = { .type = NLA_U64 },
-	[VCS_A_REASON] = TEXT_RULE,
+	[VCS_A_REASON] = REASON_RULE,
 };
 
 const struct nla_policy vcs_confirm_policy[VCS_A_MAX + 1] = {
+	/* scripts/netlink-generate: "fence-confirm" */
 	[VCS_A_CLUSTER] = CLUSTER_RULE,
 	[VCS_A_NODEID] = NODEID_RULE,
 	[VCS_A_INCARNATION] = { .type = NLA_U64 },
 };
 
-/* Not const: newer kernels alone take it so. */
-static struct netlink_range_validation timeout_range = {
-	.max = VCS_FENCE_TIMEOUT_MAX_MS,
-};
-
-/* A busy machine may keep a healthy program waiting. */
-static struct netlink_range_validation silence_range = {
-	.min = 1000,
-	.max = VCS_FENCE_TIMEOUT_MAX_MS,
-};
-
 const struct nla_policy vcs_accept_policy[VCS_A_MAX + 1] = {
+	/* scripts/netlink-generate: "fence-accept" */
 	[VCS_A_CLUSTER] = CLUSTER_RULE,
 	[VCS_A_REQUEST] = { .type = NLA_U64 },
-	[VCS_A_TIMEOUT_MS] = NLA_POLICY_FULL_RANGE(NLA_U32, &timeout_range),
+	[VCS_A_TIMEOUT_MS] = TIMEOUT_MS_RULE,
 };
 
 const struct nla_policy vcs_done_policy[VCS_A_MAX + 1] = {
+	/* scripts/netlink-generate: "fence-done" */
 	[VCS_A_CLUSTER] = CLUSTER_RULE,
 	[VCS_A_REQUEST] = { .type = NLA_U64 },
 	[VCS_A_COOKIE] = { .type = NLA_U64 },
-	[VCS_A_RESULT] = NLA_POLICY_MAX(NLA_U32, VCS_FENCE_STORAGE),
+	[VCS_A_RESULT] = RESULT_RULE,
 	[VCS_A_TEXT] = TEXT_RULE,
 };
 
 const struct nla_policy vcs_listen_policy[VCS_A_MAX + 1] = {
+	/* scripts/netlink-generate: "listen" */
 	[VCS_A_CLUSTER] = CLUSTER_RULE,
-	[VCS_A_LISTENER] = NLA_POLICY_VALIDATE_FN(NLA_STRING, check_listener),
-	[VCS_A_LEVEL] = NLA_POLICY_MAX(NLA_U32, VCS_LEVEL_USER),
-	[VCS_A_RESULT] = NLA_POLICY_RANGE(NLA_U32, VCS_FENCE_SUCCESS,
-					  VCS_FENCE_STORAGE),
-	[VCS_A_TIMEOUT_MS] = NLA_POLICY_FULL_RANGE(NLA_U32, &silence_range),
-	[VCS_A_IN_USE] = NLA_POLICY_MAX(NLA_U32, 1),
+	[VCS_A_LISTENER] = LISTENER_RULE,
+	[VCS_A_LEVEL] = LEVEL_RULE,
+	[VCS_A_RESULT] = LISTEN_RESULT_RULE,
+	[VCS_A_TIMEOUT_MS] = LISTEN_TIMEOUT_MS_RULE,
+	[VCS_A_IN_USE] = IN_USE_RULE,
 	[VCS_A_CANNOT_STOP] = { .type = NLA_FLAG },
 };
 
 const struct nla_policy vcs_next_policy[VCS_A_MAX + 1] = {
+	/* scripts/netlink-generate: "listener-next" */
 	[VCS_A_COOKIE] = { .type = NLA_U64 },
 	[VCS_A_REQUEST] = { .type = NLA_U64 },
 };
 
 const struct nla_policy vcs_say_policy[VCS_A_MAX + 1] = {
+	/* scripts/netlink-generate: "listener-say" */
 	[VCS_A_COOKIE] = { .type = NLA_U64 },
-	[VCS_A_WORD] = NLA_POLICY_MAX(NLA_U32, VCS_WORD_WAITS),
+	[VCS_A_WORD] = WORD_RULE,
 	[VCS_A_ROUND] = { .type = NLA_U64 },
-	[VCS_A_DATA] = NLA_POLICY_VALIDATE_FN(NLA_BINARY, check_message),
-	[VCS_A_IN_USE] = NLA_POLICY_MAX(NLA_U32, 1),
-	[VCS_A_WAITING_FOR] = TEXT_RULE,
+	[VCS_A_DATA] = DATA_RULE,
+	[VCS_A_IN_USE] = IN_USE_RULE,
+	[VCS_A_WAITING_FOR] = WAITING_FOR_RULE,
 };
 
 static const char *missing_text(enum vcs_attr type)

@@ -526,6 +526,7 @@ attribute-sets:
       -
         name: delay-ms
         type: u32
+        doc: The head start of the lower of two nodes, when each fences the other.
       -
         name: group-phase
         type: u32
@@ -597,10 +598,14 @@ attribute-sets:
         name: notes
         type: binary
         doc: They travel with a table, and mean nothing to the kernel.
+        checks:
+          max-len: notes-max
       -
         name: image
         type: binary
         doc: A table, as it is stored; it has secrets.
+        checks:
+          max-len: image-max
   -
     name: table-node
     subset-of: vcs

@@ -224,12 +224,14 @@ enum vcs_cmd {
 	VCS_CMD_MAX = __VCS_CMD_MAX - 1
 };
 
+/* Documentation/netlink/specs/vcs.yaml says what they mean. */
 enum vcs_attr {
 	VCS_A_UNSPEC,
-	VCS_A_PAD,
-	VCS_A_CLUSTER,			/* string */
-	VCS_A_PROVIDER,			/* string */
-	VCS_A_OPTIONS,			/* string */
+	/* scripts/netlink-generate: the set "vcs" of vcs.yaml */
+	VCS_A_PAD,			/* pad */
+	VCS_A_CLUSTER,			/* string, up to VCS_NAME_MAX */
+	VCS_A_PROVIDER,			/* string, up to VCS_NAME_MAX */
+	VCS_A_OPTIONS,			/* string, up to VCS_OPTIONS_MAX */
 	VCS_A_KEY,			/* binary, VCS_KEY_LEN */
 	VCS_A_FORCE,			/* flag */
 	VCS_A_FEATURES,			/* u32, VCS_FEATURE_* */
@@ -239,7 +241,7 @@ enum vcs_attr {
 	VCS_A_LIFETIME,			/* binary, VCS_LIFETIME_LEN */
 	VCS_A_GENERATION,		/* u64 */
 	VCS_A_QUORATE,			/* u8 */
-	VCS_A_REASON,			/* string */
+	VCS_A_REASON,			/* string, up to VCS_REASON_MAX */
 	VCS_A_VOTES,			/* u32 */
 	VCS_A_EXPECTED_VOTES,		/* u32 */
 	VCS_A_QUORUM,			/* u32 */
@@ -249,46 +251,46 @@ enum vcs_attr {
 	VCS_A_JOINED_GENERATION,	/* u64 */
 	VCS_A_NR_MEMBERS,		/* u32 */
 	VCS_A_NODE_STATE,		/* u32, enum vcs_node_state */
-	VCS_A_ERROR,			/* s32, negative errno */
+	VCS_A_ERROR,			/* s32 */
 	VCS_A_WAITING_FOR,		/* string */
 	VCS_A_LISTENER,			/* string */
 	VCS_A_LEVEL,			/* u32, enum vcs_level */
 	VCS_A_PHASE,			/* u32, enum vcs_phase */
-	VCS_A_SINCE_MS,			/* u64, age in ms */
+	VCS_A_SINCE_MS,			/* u64 */
 	VCS_A_FENCE_STATE,		/* u32, enum vcs_fence_state */
-	VCS_A_ACTOR,			/* u32, nodeid; 0 nobody */
+	VCS_A_ACTOR,			/* u32 */
 	VCS_A_METHOD,			/* string */
 	VCS_A_TRIES,			/* u32 */
 	VCS_A_REQUEST,			/* u64 */
 	VCS_A_COOKIE,			/* u64 */
 	VCS_A_RESULT,			/* u32, enum vcs_fence_result */
 	VCS_A_TIMEOUT_MS,		/* u32 */
-	VCS_A_TEXT,			/* string */
+	VCS_A_TEXT,			/* string, up to VCS_TEXT_MAX */
 	VCS_A_LOG_SEQ,			/* u64 */
 	VCS_A_LOG_CODE,			/* u32, enum vcs_log_code */
 	VCS_A_TIME_NS,			/* u64 */
 	VCS_A_EVENT_SEQ,		/* u64 */
 	VCS_A_EVENT,			/* u32, enum vcs_event_kind */
 	VCS_A_GRACE_LEFT_MS,		/* u64 */
-	VCS_A_NODE,			/* nested: one node of a table */
-	VCS_A_ADDRESS,			/* binary, 4 or 16 bytes */
+	VCS_A_NODE,			/* nest */
+	VCS_A_ADDRESS,			/* binary */
 	VCS_A_PORT,			/* u16 */
-	VCS_A_DELAY_MS,			/* u32; the target of a fence goes first */
+	VCS_A_DELAY_MS,			/* u32 */
 	VCS_A_GROUP_PHASE,		/* u32, enum vcs_group_phase */
-	VCS_A_ROUND,			/* u64; the high 32 bits are a generation */
-	VCS_A_MEMBER,			/* nested: one of a group */
+	VCS_A_ROUND,			/* u64 */
+	VCS_A_MEMBER,			/* nest */
 	VCS_A_CALL,			/* u32, enum vcs_listener_call */
 	VCS_A_WORD,			/* u32, enum vcs_listener_word */
 	VCS_A_FIRST,			/* flag */
 	VCS_A_DATA,			/* binary, up to VCS_MESSAGE_MAX */
 	VCS_A_CANNOT_STOP,		/* flag */
 	VCS_A_OVERDUE_MS,		/* u32 */
-	VCS_A_TABLE,			/* u64, the number of a table of nodes */
-	VCS_A_STORED,			/* u64, the same */
+	VCS_A_TABLE,			/* u64 */
+	VCS_A_STORED,			/* u64 */
 	VCS_A_STANDING,			/* u32, enum vcs_standing */
 	VCS_A_HAS_STORED,		/* flag */
 	VCS_A_TWO_NODE,			/* flag */
-	VCS_A_NR_KEYS,			/* u32, 1 or 2 */
+	VCS_A_NR_KEYS,			/* u32 */
 	VCS_A_NOTES,			/* binary, up to VCS_NOTES_MAX */
 	VCS_A_IMAGE,			/* binary, up to VCS_IMAGE_MAX */
 
