@@ -265,7 +265,6 @@ static void all_are_taken(void **state)
 static void not_by_an_old_file(void **state)
 {
 	struct request *request = announce("alpha", 3);
-	sigset_t hangup;
 
 	(void)state;
 	stored = 0;
@@ -287,19 +286,37 @@ static void not_by_an_old_file(void **state)
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 
-	sigemptyset(&hangup);
-	sigaddset(&hangup, SIGHUP);
-	sigprocmask(SIG_BLOCK, &hangup, NULL);
-	raise(SIGHUP);
 	request = announce("alpha", 3);
 	kernel_scan(&fenced);
-	assert_int_equal(sigwaitinfo(&hangup, NULL), SIGHUP);
-	assert_false(request->taken);
-	fenced_reload(&fenced);
+	assert_false(request->done);
 	let_one_end();
 	await(1);
 	assert_int_equal(request->result, VCS_FENCE_SUCCESS);
 	stored = 2;
+}
+
+/* Nobody tells the daemon that the file has changed. */
+static void by_the_file_as_it_is(void **state)
+{
+	static const char *const files[] = {
+		"[node 4]\nagent=/bin/true\n",
+		"[node 3]\nagnet=/bin/true\n",
+		"[default]\nagent=/bin/true\n[node 3]\noption.ip=a\n[node 4]\noption.ip=a\n",
+		"[device a]\nagent=/a\n[device b]\nagent=/b\n[default]\nlevel=a b\n"
+		"[node 3]\na.plug=3\nb.plug=3\n[node 4]\nb.plug=3\na.plug=4\n",
+	};
+	struct request *request;
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < sizeof(files) / sizeof(*files); i++) {
+		configure("", 3);
+		write_file(conf, 0600, files[i]);
+		request = announce("alpha", 3);
+		kernel_scan(&fenced);
+		assert_true(request->done);
+		assert_int_equal(request->result, VCS_FENCE_FAILED);
+	}
 }
 
 static void one_at_a_time_for_a_node(void **state)
@@ -678,6 +695,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(all_are_taken, begin, end),
 		cmocka_unit_test_setup_teardown(not_by_an_old_file, begin, end),
+		cmocka_unit_test_setup_teardown(by_the_file_as_it_is, begin, end),
 		cmocka_unit_test_setup_teardown(one_at_a_time_for_a_node,
 						begin, end),
 		cmocka_unit_test_setup_teardown(kernel_is_told_how_long,

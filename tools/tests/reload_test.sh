@@ -38,10 +38,10 @@ kill -HUP "$pid"
 hear "$conf: read again"
 printf '[default]\nagent=/bin/true\n# here\ntimeout=never\n' >"$conf"
 kill -HUP "$pid"
-hear "$conf:4: timeout: write a number from 1 to 3600; the old configuration stays"
+hear "$conf:4: timeout: write a number from 1 to 3600; this node fences nobody"
 rm "$conf"
 kill -HUP "$pid"
-hear 'No such file or directory; the old configuration stays'
+hear 'No such file or directory; this node fences nobody'
 # shellcheck disable=SC2059
 printf "$good" >"$conf"
 chmod 644 "$conf"

@@ -39,19 +39,6 @@ struct questions {
 	void *arg;
 };
 
-static bool is_same_device(const struct device *a, const struct device *b)
-{
-	size_t i;
-
-	if (strcmp(a->agent, b->agent) || a->nr_options != b->nr_options)
-		return false;
-	for (i = 0; i < a->nr_options; i++)
-		if (strcmp(a->options[i].name, b->options[i].name) ||
-		    strcmp(a->options[i].value, b->options[i].value))
-			return false;
-	return true;
-}
-
 /* May one more agent run now, for this device? */
 static bool is_free(const struct questions *all, const struct device *device)
 {
@@ -60,7 +47,7 @@ static bool is_free(const struct questions *all, const struct device *device)
 	for (i = all->told; i < all->nr; i++) {
 		if (all->list[i].phase != ASKED)
 			continue;
-		if (is_same_device(all->list[i].device, device))
+		if (device_is_same(all->list[i].device, device))
 			return false;
 		asked++;
 	}
@@ -91,9 +78,15 @@ static bool is_heard(const struct target *target)
 	return heard;
 }
 
-/* An agent that says OFF of a node that runs; NULL: it does not. */
+/* Of a device that answers well; NULL: none is seen. */
 static const char *mistake(const struct question *q)
 {
+	static char text[128];
+
+	if (q->good && q->target->twin) {
+		snprintf(text, sizeof(text), "WRONG: " CONFIG_TWIN, q->target->twin);
+		return text;
+	}
 	if (!q->good || strcmp(q->good, OFF) || !is_heard(q->target))
 		return NULL;
 	if (q->device->storage)

@@ -109,15 +109,72 @@ const struct section *config_section(const struct config *config,
 	return NULL;
 }
 
+bool option_is_password(const struct option_pair *option)
+{
+	return option->secret && strcmp(option->name, "key");
+}
+
+static const char *value_of(const struct device *device, const char *name)
+{
+	size_t i;
+
+	for (i = 0; i < device->nr_options; i++)
+		if (!strcmp(device->options[i].name, name))
+			return device->options[i].value;
+	return NULL;
+}
+
+static bool has_options_of(const struct device *a, const struct device *b)
+{
+	const struct option_pair *its;
+
+	for (its = b->options; its < b->options + b->nr_options; its++)
+		if (!option_is_password(its) && !is_same(its->value, value_of(a, its->name)))
+			return false;
+	return true;
+}
+
+bool device_is_same(const struct device *a, const struct device *b)
+{
+	return is_same(a->agent, b->agent) && has_options_of(a, b) && has_options_of(b, a);
+}
+
+/* By the words of two sections. Without these words the nodeid tells two nodes apart. */
+static bool name_one_machine(const struct device *a, const struct device *b)
+{
+	return (a->plug || value_of(a, "ip") || value_of(a, "ipaddr") || value_of(a, "key")) &&
+	       is_same(a->name, b->name) && is_same(a->plug, b->plug) && device_is_same(a, b);
+}
+
+/* Was one copied from the other, and a device forgotten? */
+static bool are_twins(const struct section *a, const struct section *b)
+{
+	size_t i, j;
+
+	if (a == b || !is_same(a->cluster, b->cluster))
+		return false;
+	for (i = 0; i < a->nr_devices; i++)
+		for (j = 0; j < b->nr_devices; j++)
+			if (name_one_machine(&a->devices[i], &b->devices[j]))
+				return true;
+	return name_one_machine(&a->own, &b->own);
+}
+
 struct target *config_target(const struct config *config, const char *cluster,
 			     uint32_t nodeid)
 {
 	const struct section *section = config_section(config, cluster, nodeid);
 	struct build_error error;
+	struct target *target;
+	size_t i;
 
 	if (!section)
 		section = config_section(config, NULL, nodeid);
 	if (!section)
 		section = &config->defaults;
-	return target_build(config, section, nodeid, &error);
+	target = target_build(config, section, nodeid, &error);
+	for (i = 0; target && section->nodeid && i < config->nr_nodes; i++)
+		if (are_twins(section, &config->nodes[i]))
+			target->twin = config->nodes[i].nodeid;
+	return target;
 }

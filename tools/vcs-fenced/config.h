@@ -71,6 +71,7 @@ struct config {
 struct target {
 	uint32_t nodeid;
 	char *cluster;		/* as in struct section */
+	uint32_t twin;		/* a node whose section names the same machine; 0: none */
 	int retries;
 	int retry_delay;	/* seconds */
 	size_t nr_devices;
@@ -78,6 +79,7 @@ struct target {
 };
 
 #define CONFIG_EXPOSED	"others may read it, and the passwords in it; chmod 600 it"
+#define CONFIG_TWIN	"node %u has the same device: give each its own address or plug"
 #define CONFIG_CYCLES	"method=cycle is ignored: with it an agent does not see whether the node went off"
 
 /* The path of the same file from anywhere; to be freed. */
@@ -99,6 +101,10 @@ void target_free(struct target *target);
  * restart, and of two power supplies both are off before one is on again.
  */
 const char *target_action(const struct target *target, size_t device);
+/* The "key" of fence_scsi is kept out of logs, too, but it says which node is meant. */
+bool option_is_password(const struct option_pair *option);
+/* The same agent, with the same options; plugs and passwords may differ. */
+bool device_is_same(const struct device *a, const struct device *b);
 /* Does the agent of this device restart the node by itself, because it knows no "on"? */
 bool device_restarts(const struct device *device);
 /* Does the level of this device leave the node running? */

@@ -46,10 +46,10 @@ void kernel_scan(struct fenced *f);
 /* Does what the kernel has said meanwhile. */
 void kernel_hear(struct fenced *f);
 
-/* reload.c: reads the configuration again; a bad one changes nothing */
+/* reload.c. False, and logged: the file is refused, and @f->config must fence nobody. */
+bool fenced_read(struct fenced *f);
+/* For SIGHUP. */
 void fenced_reload(struct fenced *f);
-/* A SIGHUP waits to be read. */
-bool fenced_reload_is_due(void);
 /* Says what is wrong with its files, though it is used. */
 void fenced_warn(const struct fenced *f);
 

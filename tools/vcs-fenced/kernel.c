@@ -321,14 +321,22 @@ static bool lacks_notes(struct fenced *f, const char *cluster)
 	return passes(vcs_client_call(f->client, on_table, &lacks)) || lacks;
 }
 
-/* Why this daemon does not fence the node; NULL: it does. */
-static const char *refusal(struct fenced *f, const char *cluster,
-			   const struct target *target, bool is_old)
+/* Reads the file. Returns why it fences no node of @cluster, or NULL. */
+static const char *read_for(struct fenced *f, const char *cluster)
 {
-	if (is_old)
+	/* In this order: vcsctl writes the file before it tells the kernel that it has stored. */
+	if (lacks_notes(f, cluster))
 		return "fence.conf may be old, for the table is not stored here: see vcsctl check";
+	return fenced_read(f) ? NULL : "fence.conf is refused: see vcs-fenced -t";
+}
+
+/* Why this daemon does not fence the node; NULL: it does. */
+static const char *refusal(struct fenced *f, const char *cluster, const struct target *target)
+{
 	if (!target)
 		return "no agent is configured for this node";
+	if (target->twin)
+		return "fence.conf has the same device for another node: see vcs-fenced -t";
 	if (!means(f, target, cluster))
 		return "fence.conf may mean another cluster: write [node CLUSTER/N], or clusters=";
 	return NULL;
@@ -341,11 +349,11 @@ static const struct job_ops job_ops = {
 	.over = on_over,
 };
 
-/* Takes @target over; NULL: nothing fences this node. */
+/* Takes @target over; NULL: nothing fences this node. @doubt: from read_for() */
 static void begin(struct fenced *f, const struct vcs_fence_request *ticket,
-		  struct target *target, bool is_old)
+		  struct target *target, const char *doubt)
 {
-	const char *why = refusal(f, ticket->cluster, target, is_old);
+	const char *why = doubt ?: refusal(f, ticket->cluster, target);
 	struct slot *slot;
 
 	log_text(LOG_NOTICE, "%s: fencing node %u (%s)", ticket->cluster,
@@ -396,11 +404,12 @@ static void offered(struct fenced *f, const char *cluster, uint64_t request,
 {
 	struct vcs_fence_request ticket;
 	struct target *target;
-	bool is_old;
+	const char *doubt;
 	int ret;
 
 	if (slot_find(f, request))
 		return;
+	doubt = read_for(f, cluster);
 	/* Another daemon may serve it. */
 	if (!config_serves(f->config, cluster)) {
 		log_text(LOG_WARNING,
@@ -412,14 +421,10 @@ static void offered(struct fenced *f, const char *cluster, uint64_t request,
 		f->more = true;
 		return;
 	}
-	/* In this order: vcsctl sends SIGHUP before it tells the kernel that it has stored. */
-	is_old = lacks_notes(f, cluster);
-	if (fenced_reload_is_due())
-		return;
 	target = config_target(f->config, cluster, nodeid);
 	ret = accept_request(f, cluster, request, target, &ticket);
 	if (!ret) {
-		begin(f, &ticket, target, is_old);
+		begin(f, &ticket, target, doubt);
 		return;
 	}
 	target_free(target);

@@ -101,13 +101,8 @@ int main(int argc, char **argv)
 	const char *path = DEFAULT_CONFIG;
 	char error[CONFIG_ERROR_MAX];
 	bool foreground = false, test = false;
-	sigset_t hangup;
 	int c;
 
-	/* A table of nodes may be stored just now: its SIGHUP waits until the loop runs. */
-	sigemptyset(&hangup);
-	sigaddset(&hangup, SIGHUP);
-	sigprocmask(SIG_BLOCK, &hangup, NULL);
 	open_standard();
 	/* Whoever inherits it ignored never hears how an agent ended. */
 	signal(SIGCHLD, SIG_DFL);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* SIGHUP: the configuration is read again, and what waits is looked at again. */
-#include <signal.h>
+/*
+ * The file is read for each request: "vcsctl check" and a trial test the file, and a daemon that
+ * remembered an older one would switch off the machine that it named then.
+ */
 #include <string.h>
 #include <syslog.h>
 #include "../common/log.h"
@@ -8,14 +10,16 @@
 #include "trust.h"
 
 /* To be called early: when a node is to be fenced, a warning is too late. */
-static void warn_untrusted(const struct fenced *f,
-			   const struct section *section, char *last)
+static void warn_of(const struct fenced *f, const struct section *section, char *last)
 {
 	struct target *target = config_target(f->config, section->cluster,
 					      section->nodeid);
 	char why[CONFIG_ERROR_MAX];
 	size_t i;
 
+	if (target && target->twin)
+		log_text(LOG_ERR, "node %u will not be fenced: " CONFIG_TWIN, target->nodeid,
+			 target->twin);
 	for (i = 0; target && i < target->nr_devices; i++) {
 		if (trust_device(&target->devices[i], why, sizeof(why)) ||
 		    !strcmp(why, last))
@@ -37,30 +41,30 @@ void fenced_warn(const struct fenced *f)
 	if (f->config->cycles)
 		log_text(LOG_WARNING, "%s: " CONFIG_CYCLES, f->path);
 	for (i = 0; i < f->config->nr_nodes; i++)
-		warn_untrusted(f, &f->config->nodes[i], last);
-	warn_untrusted(f, &f->config->defaults, last);
+		warn_of(f, &f->config->nodes[i], last);
+	warn_of(f, &f->config->defaults, last);
 }
 
-void fenced_reload(struct fenced *f)
+bool fenced_read(struct fenced *f)
 {
 	char error[CONFIG_ERROR_MAX];
 	struct config *config = config_load(f->path, error);
 
-	if (config) {
-		config_free(f->config);
-		f->config = config;
-		log_text(LOG_INFO, "%s: read again", f->path);
-		fenced_warn(f);
-	} else {
-		log_text(LOG_ERR, "%s; the old configuration stays", error);
+	if (!config) {
+		log_text(LOG_ERR, "%s; this node fences nobody until that is mended", error);
+		return false;
 	}
-	/* Requests have waited for this, and a cluster may be ours now that was not before. */
-	kernel_scan(f);
+	config_free(f->config);
+	f->config = config;
+	return true;
 }
 
-bool fenced_reload_is_due(void)
+void fenced_reload(struct fenced *f)
 {
-	sigset_t pending;
-
-	return !sigpending(&pending) && sigismember(&pending, SIGHUP);
+	if (fenced_read(f)) {
+		log_text(LOG_INFO, "%s: read again", f->path);
+		fenced_warn(f);
+	}
+	/* A cluster may be ours now that was not before. */
+	kernel_scan(f);
 }

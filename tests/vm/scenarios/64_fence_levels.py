@@ -45,9 +45,6 @@ def run(lab):
         guest.put('/usr/sbin/fence_board', BOARD, 0o755)
         guest.put('/usr/sbin/fence_outlet', OUTLET, 0o755)
         guest.put('/etc/vcs/fence.conf', CONF, 0o600)
-        since = lab.cursor()
-        guest.run('killall -HUP vcs-fenced')
-        lab.wait_for('read again', node=number, source='fenced', since=since)
 
     since = lab.cursor()
     lab.guests[3].kill()

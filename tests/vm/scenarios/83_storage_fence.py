@@ -9,13 +9,10 @@ VICTIM = 3
 ADDRESS = '10.99.99.1'
 
 
-def use(lab, node, words=''):
+def use(node, words=''):
     """The agent of its fence daemon is of this kind."""
-    since = lab.cursor()
     node.guest.put('/etc/vcs/fence.conf', FENCE_CONF.format(
         name='lab', timeout=5, retries=0) + words, 0o600)
-    node.guest.run('kill -HUP $(pidof vcs-fenced)')
-    lab.wait_for('read again', node.number, 'fenced', since)
 
 
 def run(lab):
@@ -26,7 +23,7 @@ def run(lab):
         lab.guests[number].spawn(f'exec address lab {ADDRESS}/32 lo', 'address')
         lab.wait_for('here', number, 'address', since)
     for number in 1, 2:
-        use(lab, cluster[number], 'cuts = storage\n')
+        use(cluster[number], 'cuts = storage\n')
 
     since = lab.cursor()
     lab.power.set_mode('storage', target=VICTIM)
@@ -43,7 +40,7 @@ def run(lab):
 
     lab.power.set_mode('normal')
     for number in 1, 2:
-        use(lab, cluster[number])
+        use(cluster[number])
     lab.wait_for('is here', 1, 'address', since)
     lab.disk.allow(VICTIM)
     cluster.back(VICTIM)
