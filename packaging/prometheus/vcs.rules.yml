@@ -36,7 +36,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} could not have a node fenced now"
-          command: "vcs-fenced -t"
+          command: "systemctl start vcs-fence-test || vcs-fenced -t"
       - alert: VcsNodeSilent
         expr: vcs_node_silent == 1
         for: 1m
@@ -52,7 +52,7 @@ groups:
           summary: "{{ $labels.cluster }} loses its quorum with the next node"
           command: "vcsctl status {{ $labels.cluster }}"
       - alert: VcsMembersComeAndGo
-        expr: changes(vcs_generation[1h]) > 6
+        expr: changes(vcs_generation[1h]) > 6 and changes(vcs_votes[1h]) > 2
         labels: {severity: warning}
         annotations:
           summary: "nodes of {{ $labels.cluster }} come and go"
@@ -65,7 +65,7 @@ groups:
           summary: "the machines have different versions"
           command: "vcsctl --version"
       - alert: VcsMetricsOld
-        expr: time() - node_textfile_mtime_seconds{file=~".*vcs.prom"} > 300
+        expr: time() - node_textfile_mtime_seconds{file=~".*vcs.prom"} > 300 or absent(vcs_version)
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} writes no numbers of its clusters any more"

@@ -31,6 +31,7 @@ static struct {
 	int fence_err, join_err;
 	const char *words;	/* with it */
 	const char *listener;	/* NULL: minigfs */
+	const char *tried;	/* what a fence has come to */
 	const char *waits;	/* what a listener waits for; NULL: quorum */
 	int64_t joined_s;	/* seconds of the epoch; 0: the log has forgotten it */
 	uint32_t refused;	/* a node whose table differs; 0: none */
@@ -197,7 +198,7 @@ static void tell_log(void)
 {
 	if (world.joined_s)
 		tell_line(0, VCS_LOG_JOIN, "join through cman");
-	tell_line(3, VCS_LOG_FENCE_ATTEMPT, "upcall: failed: no route to the PDU");
+	tell_line(3, VCS_LOG_FENCE_ATTEMPT, world.tried ?: "upcall: failed: no route to the PDU");
 	if (world.refused)
 		tell_line(world.refused, VCS_LOG_REFUSED, "its table differs");
 }
@@ -732,6 +733,21 @@ static void check_asks_the_others(void **state)
 	remove_conf();
 }
 
+static void check_sees_a_fenced_node_run(void **state)
+{
+	(void)state;
+	write_conf("[node 3]\naddress = 127.0.0.2\n");
+	node_2.answers = true;
+	mtu_there = 65535;
+	world.pending[3] = 0xabc;
+	vcsctl(&cmd_check, conf_path, "");
+	assert_null(strstr(said, "ANOTHER MACHINE"));
+	world.tried = "upcall: success: off exit 0";
+	vcsctl(&cmd_check, conf_path, "");
+	assert_said("ANOTHER MACHINE");
+	remove_conf();
+}
+
 static bool seems_changed(time_t changed_s)
 {
 	const struct timespec times[2] = { { changed_s, 0 }, { changed_s, 0 } };
@@ -747,7 +763,7 @@ static void check_begins_with_the_state(void **state)
 	write_conf("");
 	write_key();
 	vcsctl(&cmd_check, conf_path, "");
-	assert_said("ok    state     member, quorate, with 2 nodes");
+	assert_said("look  state     member, quorate, but the next failure stops all");
 	assert_null(strstr(said, "BAD   node 3"));
 
 	world.joined_s = time(NULL) + 60;
@@ -932,6 +948,7 @@ int main(void)
 		cmocka_unit_test_setup(check_begins_with_the_state, setup),
 		cmocka_unit_test_setup(confirm_warns_of_a_node_that_runs, setup),
 		cmocka_unit_test_setup(check_asks_the_others, setup),
+		cmocka_unit_test_setup(check_sees_a_fenced_node_run, setup),
 		cmocka_unit_test_setup(check_sees_a_restart_of_the_lock_daemon, setup),
 		cmocka_unit_test_setup(late_join_names_likely_causes, setup),
 		cmocka_unit_test_setup(join_waits_for_quorum, setup),

@@ -36,20 +36,34 @@ says '2 nodes, this machine is node 1'
 says 'look  node 2    its fence device says: ok, the node is on; never tried from here: "vcsctl fence --trial 2"'
 says 'look  fencing   vcs-fenced does not run'
 
-# What stands for the content of the files.
-word()
+# changes WORDS COMMAND...: the line with WORDS, which stands for a file, is another one after it.
+changes()
 {
-	"$vcsctl" check "$dir/alpha.conf" 2>&1 | grep 'on every node'
+	local before after
+
+	before=$("$vcsctl" check "$dir/alpha.conf" 2>&1 | grep "$1")
+	"${@:2}"
+	after=$("$vcsctl" check "$dir/alpha.conf" 2>&1 | grep "$1")
+	if [ -n "$before" ] && [ "$before" != "$after" ]; then
+		passed=$((passed + 1))
+	else
+		failed=$((failed + 1))
+		echo "another file, and the same word for it: $before"
+	fi
 }
 
-before=$(word)
-echo '# a remark' >>"$dir/alpha.conf"
-if [ -n "$before" ] && [ "$before" != "$(word)" ]; then
-	passed=$((passed + 1))
-else
-	failed=$((failed + 1))
-	echo "another file, and the same word for it: $before"
-fi
+boards()
+{
+	fence_conf "[default]\nagent = /bin/true\n[node 1]\noption.ip = $1\n[node 2]\noption.ip = $2\n"
+}
+
+changes 'on every node' sed -i '1i# a remark' "$dir/alpha.conf"
+boards a b
+changes 'for the devices' boards b a
+changes 'for the devices' sed -i '1acuts = storage' "$dir/fence.conf"
+changes 'for the devices' sed -i '1aoption.key = a1' "$dir/fence.conf"
+boards a a
+says 'BAD   node 2    its fence device says: WRONG: node 1 has the same device'
 
 fence_conf "[node 1]\nagent = /bin/true\n"
 says 'BAD   node 2    '"$dir/fence.conf has no agent for it"

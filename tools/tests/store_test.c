@@ -167,9 +167,6 @@ static void old_copy_is_not_trusted(void **state)
 		assert_non_null(strstr(store_error(), "copy fence.conf"));
 	}
 	put(conf.table_path, "image");
-	put(conf.fence_path, FENCE "half a li");
-	assert_int_equal(store_files(&conf, &table), -1);
-	put(conf.fence_path, FENCE);
 	assert_int_equal(store_files(&conf, &table), 0);
 
 	put(conf.table_path, "older");

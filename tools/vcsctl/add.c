@@ -121,6 +121,9 @@ static void print_next(struct change *change, const struct adding *adding)
 		change_say(change,
 			   "When it is a member, give it its vote:\n  vcsctl set %s %u votes=1\n",
 			   cluster, adding->nodeid);
+	if (fences)
+		change_say(change, "Before it gets work, try its fence device:\n"
+			   "  vcsctl fence %s %u --trial\n", cluster, adding->nodeid);
 }
 
 static int add(struct change *change, struct adding *adding)

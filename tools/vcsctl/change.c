@@ -83,7 +83,7 @@ uint32_t change_find(struct change *change, const char *word)
 	}
 	exit(change_close(change,
 			  vcsctl_fail(VCSCTL_UNKNOWN,
-				      "%s has no node \"%s\", or no longer: give a name, address or number from %s",
+				      "%s has no node \"%s\": it is removed already, or that is no name, address or number from %s",
 				      change->conf.cluster, word, change->conf.path)));
 }
 

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Does fence.conf know an agent for each of the other nodes, and do their devices answer? */
+#include <glob.h>
+#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include "../vcs-fenced/ask.h"
 #include "../vcs-fenced/trust.h"
 #include "check.h"
-#include "fence_file.h"
 #include "trial.h"
 
 /* Beside the file of the cluster. */
@@ -29,10 +31,34 @@ static void find_mistake(const struct target *target, char *why, size_t len)
 	}
 }
 
+static bool daemon_runs(void)
+{
+	bool runs = false;
+	char name[16];
+	struct stat st;
+	glob_t names;
+	FILE *file;
+	size_t i;
+
+	if (glob("/proc/[0-9]*/comm", 0, NULL, &names))
+		return false;
+	for (i = 0; i < names.gl_pathc; i++) {
+		file = fopen(names.gl_pathv[i], "re");
+		if (!file)
+			continue;
+		/* Any user can give a process that name. */
+		runs |= fgets(name, sizeof(name), file) && !strcmp(name, "vcs-fenced\n") &&
+			!stat(dirname(names.gl_pathv[i]), &st) && !st.st_uid;
+		fclose(file);
+	}
+	globfree(&names);
+	return runs;
+}
+
 /* Without it the other nodes fence, if it runs there. */
 static void check_daemon(struct check *check)
 {
-	if (!fence_file_signal(0))
+	if (!daemon_runs())
 		check_say(check, CHECK_LOOK, "fencing",
 			  "vcs-fenced does not run, so this node can fence nobody: systemctl start vcs-fenced");
 }
@@ -86,6 +112,25 @@ static void say_answer(void *arg, const struct answer *answer)
 		  name ? " " : "", name ?: "", answer->text, advice);
 }
 
+/* Any member may have to fence, and a correction on one host does not travel by itself. */
+static void say_digest(struct check *check, const struct config *config)
+{
+	const struct conf *conf = check->conf;
+	struct target *target;
+	uint64_t sum = 0;
+	size_t i, j;
+
+	for (i = 0; i < conf->nr_nodes; i++) {
+		target = config_target(config, conf->cluster, conf->nodes[i].nodeid);
+		for (j = 0; target && j < target->nr_devices; j++)
+			sum += tried_digest(&target->devices[j]) * target->nodeid;
+		target_free(target);
+	}
+	check_say(check, CHECK_OK, "fencing",
+		  "%08x stands for the devices; if another node prints another word: \"vcsctl set NODE fence\"",
+		  (uint32_t)(sum ^ sum >> 32));
+}
+
 static void check_nodes(struct check *check, const struct config *config)
 {
 	const struct conf *conf = check->conf;
@@ -119,6 +164,8 @@ static void check_nodes(struct check *check, const struct config *config)
 		check_say(check, CHECK_OK, "fencing",
 			  "%.200s can be read; \"vcs-fenced -t\" asks whether its agents work",
 			  path);
+	else
+		say_digest(check, config);
 	ask_devices(targets, nr, say_answer, check);
 	while (nr--)
 		target_free(targets[nr]);

@@ -11,6 +11,8 @@
 #include <time.h>
 #include "check.h"
 
+#define FOLLOW_S 10	/* in which the files follow a table that was stored */
+
 static void compare(struct check *check)
 {
 	const struct conf *conf = check->conf;
@@ -42,7 +44,7 @@ static bool is_newer(time_t changed_s, int64_t joined_s)
 	       (sysinfo(&machine) || changed_s > now_s - machine.uptime);
 }
 
-/* A node reads them when it joins. */
+/* A node reads them when it joins, and writes them after each new table. */
 static void find_changes(struct check *check)
 {
 	const char *const paths[] = { check->conf->path, check->conf->key_path };
@@ -56,6 +58,8 @@ static void find_changes(struct check *check)
 		if (!strcmp(vcs_json_str(entry, "log_code"), "join"))
 			joined_s = vcs_json_int(entry, "time_ns") / 1000000000;
 	json_decref(log);
+	if (!stat(check->conf->table_path, &file) && file.st_mtime >= joined_s)
+		joined_s = file.st_mtime + FOLLOW_S;
 	for (i = 0; i < 2; i++)
 		if (!stat(paths[i], &file) && is_newer(file.st_mtime, joined_s))
 			check_say(check, CHECK_LOOK, "files",

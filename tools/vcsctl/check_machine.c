@@ -2,6 +2,7 @@
 /* Do the module and the tools fit, and has the machine room on its disks? */
 #include <glob.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/timex.h>
 #include <sys/utsname.h>
@@ -66,6 +67,8 @@ static void check_disks(struct check *check)
 	static const char *const places[] = { "/", "/var", "/var/log", "/run", "/tmp" };
 	struct statvfs disk;
 	bool full = false;
+	struct stat place;
+	dev_t said = 0;
 	size_t i;
 
 	for (i = 0; i < sizeof(places) / sizeof(*places); i++) {
@@ -75,6 +78,9 @@ static void check_disks(struct check *check)
 		    (disk.f_bavail * disk.f_frsize >= ROOM &&
 		     (!disk.f_files || disk.f_favail)))
 			continue;
+		if (stat(places[i], &place) || (full && place.st_dev == said))
+			continue;
+		said = place.st_dev;
 		full = true;
 		check_say(check, CHECK_BAD, "disk", "%s is full: \"%s %s\"; make room",
 			  places[i], disk.f_files && !disk.f_favail ? "df -i" : "df -h",

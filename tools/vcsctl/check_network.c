@@ -99,8 +99,14 @@ static void judge_absent(struct check *check, const struct way *way,
 		snprintf(port, sizeof(port),
 			 ", and if that waits, UDP port %d has to be open on both machines",
 			 way->port);
-	check_say(check, CHECK_BAD, name, "%s answers, and is no member: %s%s%s",
-		  address, way->absent ?: "nothing is heard of it", start, port);
+	/* Before a cluster forms no node is a member, and this one may be heard well. */
+	if (*port && !way->absent && !vcs_json_int(check->cluster, "nr_members"))
+		check_say(check, CHECK_LOOK, name,
+			  "%s answers; if the first line misses it, open UDP port %d on both machines",
+			  address, way->port);
+	else
+		check_say(check, CHECK_BAD, name, "%s answers, and is no member: %s%s%s",
+			  address, way->absent ?: "nothing is heard of it", start, port);
 }
 
 static bool is_member(struct check *check, const struct conf_node *node)

@@ -30,7 +30,7 @@ static void check_left(struct check *check, const json_t *cluster)
 static void check_member(struct check *check, const json_t *cluster)
 {
 	const char *reason = vcs_json_str(cluster, "reason");
-	int nr = vcs_json_int(cluster, "nr_members");
+	int nr = vcs_json_int(cluster, "nr_members"), votes = vcs_json_int(cluster, "votes");
 
 	if (is(cluster, "evicted"))
 		check_say(check, CHECK_BAD, "state",
@@ -43,6 +43,10 @@ static void check_member(struct check *check, const json_t *cluster)
 		check_say(check, CHECK_BAD, "state",
 			  "NOT quorate, and filesystems wait: %s; bring the missing nodes back",
 			  reason);
+	else if (votes <= vcs_json_int(cluster, "quorum") &&
+		 votes < vcs_json_int(cluster, "expected_votes"))
+		check_say(check, CHECK_LOOK, "state",
+			  "member, quorate, but the next failure stops all: bring the missing nodes back");
 	else
 		check_say(check, CHECK_OK, "state", "member, quorate, with %d node%s",
 			  nr, nr == 1 ? "" : "s");
@@ -66,6 +70,9 @@ static void check_fences(struct check *check)
 			  "it has to be fenced, and its files wait for that, for %s%s%s; see that it is off, then \"vcsctl confirm %s %u\"",
 			  age_text(vcs_json_int(fence, "since_ms"), age, sizeof(age)),
 			  *last ? ": " : "", last, name, nodeid);
+		if (strstr(last, ": success") && vcsctl_find_running(check->conf->path, nodeid))
+			check_say(check, CHECK_BAD, what,
+				  "it answers to ping after that success: unless it has restarted, fence.conf switches off ANOTHER MACHINE for it");
 	}
 	json_decref(log);
 	json_decref(fences);

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* See fence_file.h. */
 #include <errno.h>
-#include <glob.h>
-#include <libgen.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -84,6 +81,7 @@ int fence_file_get(const struct conf *conf, uint32_t nodeid, json_t **part)
 	char *text = edit_read(conf->fence_path, NULL), *body, error[CONFIG_ERROR_MAX];
 	struct config *config;
 	int ret = VCSCTL_OK;
+	uint32_t twin = 0;
 
 	*part = NULL;
 	if (!text)
@@ -95,10 +93,14 @@ int fence_file_get(const struct conf *conf, uint32_t nodeid, json_t **part)
 		struct target *target = config_target(config, conf->cluster, nodeid);
 
 		*part = pack(target, text, body);
+		twin = target ? target->twin : 0;
 		target_free(target);
 	}
 	if (!config)
 		ret = vcsctl_fail(VCSCTL_USAGE, "%s", error);
+	else if (twin)
+		ret = vcsctl_fail(VCSCTL_USAGE, "%s, node %u: " CONFIG_TWIN, conf->fence_path,
+				  nodeid, twin);
 	else if (body && !*part)
 		ret = vcsctl_fail(VCSCTL_USAGE, "%s is not in UTF-8", conf->fence_path);
 	else if (body && find_unfenced(conf, config))
@@ -220,40 +222,4 @@ int fence_file_put(const struct conf *conf, uint32_t nodeid, json_t *part,
 		ret = write_checked(conf, text, was_whole, error);
 	free(text);
 	return ret;
-}
-
-bool fence_file_is_good(const struct conf *conf, char error[INI_FILE_ERROR_MAX])
-{
-	struct config *config = config_load(conf->fence_path, error);
-	bool good = config || access(conf->fence_path, F_OK);
-
-	config_free(config);
-	return good;
-}
-
-bool fence_file_signal(int sig)
-{
-	bool runs = false;
-	char name[16];
-	struct stat st;
-	glob_t names;
-	FILE *file;
-	size_t i;
-
-	if (glob("/proc/[0-9]*/comm", 0, NULL, &names))
-		return false;
-	for (i = 0; i < names.gl_pathc; i++) {
-		file = fopen(names.gl_pathv[i], "re");
-		if (!file)
-			continue;
-		/* Any user can give a process that name. */
-		if (fgets(name, sizeof(name), file) && !strcmp(name, "vcs-fenced\n") &&
-		    !stat(dirname(names.gl_pathv[i]), &st) && !st.st_uid) {
-			kill(atoi(names.gl_pathv[i] + strlen("/proc/")), sig);
-			runs = true;
-		}
-		fclose(file);
-	}
-	globfree(&names);
-	return runs;
 }

@@ -19,9 +19,5 @@ int fence_file_get(const struct conf *conf, uint32_t nodeid, json_t **part);
 /* 0, or -1 with @error. */
 int fence_file_put(const struct conf *conf, uint32_t nodeid, json_t *part,
 		   char error[INI_FILE_ERROR_MAX]);
-/* Would vcs-fenced take the file, if there is one? If not, @error says why. */
-bool fence_file_is_good(const struct conf *conf, char error[INI_FILE_ERROR_MAX]);
-/* To each vcs-fenced; false: none runs. */
-bool fence_file_signal(int sig);
 
 #endif

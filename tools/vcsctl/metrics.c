@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "../../include/vcs_version.h"
+#include "../vcs-fenced/config.h"
 #include "conf.h"
 
 /* One metric: a number of each object that the kernel lists. */
@@ -199,10 +200,16 @@ static void add_files(json_t *clusters)
 	globfree(&files);
 }
 
-/* What the daily test of the fence devices has found; without systemd nobody makes one. */
+/* The daily test needs systemd. A file that vcs-fenced refuses must not wait for that. */
 static bool has_fence_test_failed(void)
 {
-	return !system("systemctl is-failed --quiet vcs-fence-test.service 2>/dev/null");
+	static const char path[] = CONF_DIR "/fence.conf";
+	char error[CONFIG_ERROR_MAX];
+	struct config *config = config_load(path, error);
+	bool refused = !config && !access(path, R_OK);
+
+	config_free(config);
+	return refused || !system("systemctl is-failed --quiet vcs-fence-test.service 2>/dev/null");
 }
 
 static void print_all(struct vcsctl *ctl, FILE *out)
@@ -218,7 +225,7 @@ static void print_all(struct vcsctl *ctl, FILE *out)
 	for (i = 0; i < sizeof(metrics) / sizeof(*metrics); i++)
 		print_metric(out, ctl, &metrics[i], clusters);
 	print_head(out, "vcs_fence_test_failed",
-		   "Has a fence device failed its daily test?");
+		   "Has a fence device failed its daily test, or is fence.conf refused?");
 	fprintf(out, "vcs_fence_test_failed %d\n", has_fence_test_failed());
 	print_head(out, "vcs_version", "The installed version, always 1.");
 	fprintf(out, "vcs_version{version=\"" VCS_VERSION "\"} 1\n# EOF\n");

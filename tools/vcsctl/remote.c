@@ -23,8 +23,10 @@ static int run(const char *const *argv)
 	if (posix_spawnp(&pid, argv[0], NULL, NULL, (char *const *)argv, environ))
 		return REMOTE_UNKNOWN;
 	end.fd = pidfd_open(pid, 0);
-	if (end.fd < 0 || poll(&end, 1, LIMIT_MS) != 1)
+	if (end.fd >= 0 && poll(&end, 1, LIMIT_MS) != 1) {
+		fprintf(stderr, "%s has not ended in %d s\n", argv[0], LIMIT_MS / 1000);
 		kill(pid, SIGKILL);
+	}
 	close(end.fd);
 	waitpid(pid, &status, 0);
 	return WIFEXITED(status) ? WEXITSTATUS(status) : REMOTE_UNKNOWN;

@@ -117,7 +117,8 @@ static void show(struct change *change, const struct removing *removing)
 	}
 	fprintf(stderr,
 		"\nNobody will fence the others. If one of them runs, data is LOST OR CORRUPTED.\n"
-		"That includes a host that was added while this one was off, and is not listed.\n");
+		"That includes a host that was added while this one was off, and is not listed.\n"
+		"A fence with action=reboot turns a host on again: pull the plugs.\n");
 }
 
 static int ask(struct change *change, const struct removing *removing)

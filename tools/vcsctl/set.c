@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* vcsctl set: the votes, address or fence device of a node, while the cluster runs. */
 #include <string.h>
+#include "../vcs-fenced/config.h"
 #include "change.h"
 
 struct setting {
@@ -58,6 +59,30 @@ static int get_fence(const struct change *change, struct setting *setting)
 	return ret;
 }
 
+/* Typed on the wrong host, the command undoes a correction. */
+static void print_fence(struct change *change, uint32_t nodeid)
+{
+	char error[CONFIG_ERROR_MAX];
+	struct config *config = config_load(change->conf.fence_path, error);
+	struct target *target = config ? config_target(config, change->conf.cluster, nodeid) : NULL;
+	size_t i, j;
+
+	change_say(change, "Each member fences %s as this one does, whatever it had before:\n",
+		   change_name(change, nodeid));
+	for (i = 0; target && i < target->nr_devices; i++) {
+		const struct device *device = &target->devices[i];
+
+		change_say(change, "  %s plug=%s", device->agent, device->plug);
+		for (j = 0; j < device->nr_options; j++)
+			if (!device->options[j].secret)
+				change_say(change, " %s=%s", device->options[j].name,
+					   device->options[j].value);
+		change_say(change, "\n");
+	}
+	target_free(target);
+	config_free(config);
+}
+
 static void print_next(struct change *change, const struct setting *setting)
 {
 	const char *name = change_name(change, setting->nodeid);
@@ -66,7 +91,7 @@ static void print_next(struct change *change, const struct setting *setting)
 		change_say(change, "%s has %u vote%s.\n", name, setting->votes,
 			   setting->votes == 1 ? "" : "s");
 	if (setting->has_fence)
-		change_say(change, "Each member fences %s as this one does.\n", name);
+		print_fence(change, setting->nodeid);
 	if (setting->address)
 		change_say(change, "%s is at %s from its next join on.\n", name, setting->address);
 	if (setting->address && change_is_member(change, setting->nodeid))

@@ -68,6 +68,7 @@ static int count_disks(const struct signs *signs, const int *asked, int *found)
 {
 	size_t i;
 
+	puts("looking who can write, by ssh");
 	for (i = 0; i < signs->conf->nr_nodes; i++) {
 		const struct conf_node *node = &signs->conf->nodes[i];
 

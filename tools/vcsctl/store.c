@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* See store.h. Notes come from other machines: they are checked like anything from outside. */
 #include <errno.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -221,10 +220,9 @@ static bool is_removed(struct agreed *table)
 static bool is_too_old(const struct conf *conf, struct agreed *table)
 {
 	if (!agreed_has_missed(table) ||
-	    agreed_node(table, table->self)->standing == VCS_STANDING_GONE)
+	    agreed_node(table, table->self)->standing == VCS_STANDING_GONE ||
+	    holds(conf->table_path, table->image, table->image_len))
 		return false;
-	if (holds(conf->table_path, table->image, table->image_len))
-		return !fence_file_is_good(conf, error);
 	snprintf(error, sizeof(error),
 		 "this host has an old copy of its files: copy fence.conf, and then %s.table, from another member",
 		 conf->cluster);
@@ -235,8 +233,6 @@ int store_files(struct conf *conf, struct agreed *table)
 {
 	if (is_too_old(conf, table) || store_fences(conf, table))
 		return -1;
-	/* Also if no section has come: a person may have copied the file. */
-	fence_file_signal(SIGHUP);
 	if (update(conf->table_path, table->image, table->image_len) ||
 	    (table->has_key && store_key(conf, table)))
 		return -1;

@@ -5,10 +5,13 @@
  * and the dead one counts as fenced. So the node leaves, one level of its devices fences it, and
  * this node looks who loses the signs of life.
  */
+#include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/param.h>
 #include <unistd.h>
 #include "../common/clock.h"
@@ -18,6 +21,7 @@
 #include "trial.h"
 
 #define FENCE_CONF	CONF_DIR "/fence.conf"
+#define LOCK		"/run/vcs-trial.lock"
 #define OFF_S		20	/* an agent with action=reboot may return early */
 #define WRITES		3	/* multipath may find another path after a write has failed */
 #define UNMOUNT		"umount -a -t gfs2"
@@ -338,13 +342,6 @@ static int have_it_leave(const struct trial *trial)
 				    nodeid) : VCSCTL_OK;
 }
 
-static int vacate(const struct trial *trial)
-{
-	if (trial->device->storage)
-		return have_it_unmount(trial);
-	return check_quorum(trial) ?: have_it_leave(trial) ?: check_quorum(trial);
-}
-
 static int ask(const struct trial *trial)
 {
 	bool storage = trial->device->storage;
@@ -383,6 +380,27 @@ static int look_before(struct trial *trial)
 			   trial->node->nodeid);
 }
 
+static int vacate(struct trial *trial)
+{
+	if (trial->device->storage)
+		return have_it_unmount(trial);
+	/* Much may change while a person has the node leave. */
+	return check_quorum(trial) ?: have_it_leave(trial) ?: check_quorum(trial) ?:
+	       look_before(trial);
+}
+
+/* Each of two trials would see what the other does. The lock ends with the program. */
+static int lock(void)
+{
+	int fd = open(LOCK, O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
+
+	if (fd < 0)
+		return vcsctl_fail(VCSCTL_ERROR, LOCK ": %s", strerror(errno));
+	if (flock(fd, LOCK_EX | LOCK_NB))
+		return vcsctl_fail(VCSCTL_ERROR, "another trial runs here: wait for its end");
+	return VCSCTL_OK;
+}
+
 static int prepare(struct trial *trial, uint32_t nodeid)
 {
 	const struct conf *conf = &trial->conf;
@@ -402,6 +420,8 @@ static int prepare(struct trial *trial, uint32_t nodeid)
 	if (!trial->config)
 		return vcsctl_fail(VCSCTL_ERROR, "%s", error);
 	trial->target = config_target(trial->config, trial->cluster, nodeid);
+	if (trial->target && trial->target->twin)
+		return vcsctl_fail(VCSCTL_ERROR, FENCE_CONF ": " CONFIG_TWIN, trial->target->twin);
 	return trial->target ? VCSCTL_OK :
 		vcsctl_fail(VCSCTL_UNKNOWN, FENCE_CONF " has no agent for node %u",
 			    nodeid);
@@ -418,8 +438,7 @@ int trial_run(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const ch
 	ret = conf_load(&trial.conf) ?: prepare(&trial, nodeid) ?: choose_device(&trial, device);
 	if (!ret && !yes)
 		ret = ask(&trial);
-	/* The first look spares the node an unmount in vain. Much may change while it leaves. */
-	ret = ret ?: look_before(&trial) ?: vacate(&trial) ?: look_before(&trial);
+	ret = ret ?: lock() ?: look_before(&trial) ?: vacate(&trial);
 	trial.loop = loop_new();
 	ret = ret ?: try_devices(&trial);
 	if (!ret) {

@@ -61,7 +61,10 @@ def form(lab):
     one.run(f'rm -f /etc/vcs/lab.*; vcsctl create lab {nodes}')
     files = {path: one.get(path) + '\n' for path in ('/etc/vcs/lab.conf', '/etc/vcs/lab.key')}
     must_say(one, 'look  state     this node is not in the cluster: systemctl enable --now vcs@lab')
-    for guest in lab.guests.values():
+    for number, guest in lab.guests.items():
+        if number == 3:
+            lab.wait_for('', 2, 'unit')
+            must_say(one, 'BAD   state     joining', 'look  node 2    10.77.0.2 answers; if')
         for path, text in files.items():
             guest.put(path, text, 0o600)
         guest.put(FENCE_CONF, SECTIONS.format(2, 3), 0o600)
@@ -94,7 +97,8 @@ def check_trial(lab, files):
     assert not trial.wait(300)
     lab.wait_for('node 3 fell silent, and no other', 1, 'trial')
     must_say(one, 'ok    node 3    its fence device says: ok, the node is on; tried on 20',
-             'look  node 2    its fence device says: ok, the node is on; never tried')
+             'look  node 2    its fence device says: ok, the node is on; never tried',
+             'look  state     member, quorate, but the next failure stops all')
     three.wait_up()
 
     # A device that cannot be tried does not hide the others. The quorum needs node 2 now.
@@ -150,7 +154,7 @@ def run(lab):
     must_say(one, '.*  node 3    its fence device says: ok, the node is OFF')
     lab.until(lambda: 'vcsctl confirm lab 3' in one.sh('vcsctl check lab')[1], 60,
               'an unfenced node to be found')
-    one.put(FENCE_CONF, SECTIONS.format(3, 3), 0o600)
+    one.put(FENCE_CONF, SECTIONS.format(3, 9), 0o600)
     must_say(one, 'BAD   node 2    its fence device says: WRONG: it says OFF, and the node is heard')
     one.put(FENCE_CONF, SECTIONS.format(2, 3), 0o600)
     lab.power.set_mode('normal')

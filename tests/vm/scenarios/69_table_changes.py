@@ -71,7 +71,9 @@ def grows(hosts):
     guest = hosts.guest
     hosts.type(1, 'add', 'four=10.78.0.4', fails='Write a section [node 4]')
     hosts.type(1, 'add', 'four=10.78.0.3', fails='three is a node already')
-    guest.run("printf '[node 4]\\nplug = 4\\n' >>/tmp/1/fence.conf")
+    guest.run("printf '[node 4]\\nplug = 3\\n' >>/tmp/1/fence.conf")
+    hosts.type(1, 'add', 'four=10.78.0.4', fails='node 3 has the same device')
+    guest.run("sed -i '$s/3/4/' /tmp/1/fence.conf")
     hosts.type(1, 'add', 'four=2001:db8::4', fails='of the family that the other nodes have')
     # Three of four votes would not be there.
     hosts.stop(3)
@@ -120,14 +122,14 @@ def disk_is_full(hosts):
     job = hosts.guest.spawn('exec ip netns exec n1 vcsctl set /tmp/1/alpha.conf one votes=1 2>&1', 'set')
     hosts.lab.wait_for('cannot store the table of nodes: /tmp/2/alpha.table', 1, 'unit 2', since)
     hosts.lab.wait_for('two has not stored the new table', 1, 'set', since)
-    hosts.type(3, 'check', fails='it has not stored the table of nodes')
+    assert 'has changed' not in hosts.type(3, 'check', fails='it has not stored the table of nodes')
     hosts.guest.run('mount -o remount,rw /tmp/2')
     assert not job.wait(60), job.text()
 
 
 def moves(hosts):
     hosts.guest.run("sed -i 's/plug = 2/plug = 22/' /tmp/5/fence.conf")
-    hosts.type(5, 'set', 'two fence')
+    assert 'plug=22' in hosts.type(5, 'set', 'two fence')
     assert 'plug = 22' in hosts.file(1, 'fence.conf')
     hosts.type(1, 'set', 'four address=10.78.0.2', fails='is the address of two')
     hosts.type(1, 'set', 'four address=10.78.0.44')
@@ -145,15 +147,11 @@ def from_backup(hosts):
     hosts.stop(3)
     hosts.guest.run('rm /tmp/3/*; cp -p /tmp/first/* /tmp/3; cp /tmp/1/alpha.key /tmp/3')
     since = hosts.lab.cursor()
-    fenced = hosts.guest.spawn('exec ip netns exec n3 vcs-fenced -f -c /tmp/3/fence.conf 2>&1',
-                               'fenced')
     hosts.start(3)
     hosts.lab.wait_for('old copy of its files: copy fence.conf', 1, 'unit 3', since)
     hosts.type(3, 'check', fails='it has not stored the table of nodes')
     hosts.type(3, 'set', 'two fence', fails='its fence.conf may be old')
     hosts.guest.run('cp -p /tmp/1/fence.conf /tmp/1/alpha.table /tmp/3')
-    hosts.lab.wait_for('read again', 1, 'fenced', since)
-    fenced.kill()
     hosts.lab.until(lambda: '10.78.0.44' in hosts.file(3, 'alpha.conf'), 30, 'node 3 to follow')
     hosts.copy(1, 3)
 

@@ -38,20 +38,17 @@ def register(node):
     node.guest.run(f'fence_scsi -o on -d /dev/sda -k a{node.number}', 120)
 
 
-def use_scsi(lab, node):
+def use_scsi(node):
     """It may write as long as it is registered; its fence daemon has this agent."""
     register(node)
-    since = lab.cursor()
     node.guest.put('/etc/vcs/fence.conf', FENCE_CONF, 0o600)
-    node.guest.run('kill -HUP $(pidof vcs-fenced)')
-    lab.wait_for('read again', node.number, 'fenced', since)
 
 
 def trials(lab, cluster, filesystem):
     one = lab.guests[1]
 
     def fails(text, key='a3'):
-        one.put('/etc/vcs/fence.conf', FENCE_CONF.replace('a3', key), 0o600)
+        one.put('/etc/vcs/fence.conf', FENCE_CONF.replace('a2', 'a8').replace('a3', key), 0o600)
         status, said = one.sh(TRIAL, 300)
         assert status == 1 and text in said, said
         one.put('/etc/vcs/fence.conf', FENCE_CONF, 0o600)
@@ -61,6 +58,7 @@ def trials(lab, cluster, filesystem):
     one.put('/usr/bin/ssh', SSH, 0o755)
     lab.each(BY_UUID, cluster.numbers)
     fails('root needs ssh')
+    fails('node 1 has the same device', key='a1')
     for node in cluster.nodes.values():
         node.guest.allow('reservation conflict|critical nexus error|I/O error')
         node.guest.start('exec nc -ll -p 22 -e sh')
@@ -69,11 +67,12 @@ def trials(lab, cluster, filesystem):
     fails('WRONG: node 3 still writes to 1 of 1 disks', key='a9')
     lab.guests[VICTIM].run(f'! mountpoint {gfs2.MOUNTED}')
     fails('WRONG: node 2 can no longer write', key='a2')
+    assert 'cannot write to all disks even now' in one.sh('vcsctl fence lab 2 --trial --yes')[1]
     register(cluster[2])
 
     trial = one.spawn(f'exec {TRIAL} 2>&1', 'trial')
     lab.wait_for('node 3 can no longer write, and no other', 1, 'trial', timeout=120)
-    fails('cannot write to all disks even now')
+    fails('another trial runs here')
     register(cluster[VICTIM])
     assert not trial.wait(120)
     assert '; tried on' in one.sh('vcsctl check lab', 300)[1]
@@ -88,7 +87,7 @@ def run(lab):
     cluster = Cluster(lab, numbers)
     cluster.prepare()
     for node in cluster.nodes.values():
-        use_scsi(lab, node)
+        use_scsi(node)
     cluster.join()
     cluster.wait_members(numbers)
     filesystem = gfs2.Filesystem(cluster)
