@@ -295,7 +295,6 @@ $(out)/tests/monitor_test: LDFLAGS += $(call wrap,vcsctl_watch \
 	vcs_client_dispatch vcs_watch_open vcs_watch_fd vcs_watch_there \
 	vcs_watch_dispatch)
 $(out)/tests/corosyncd_reload_test: LDFLAGS += $(call wrap,fsync)
-$(out)/tests/store_test: LDFLAGS += $(call wrap,kill)
 $(out)/tests/journals_test: LDFLAGS += $(call wrap,glob fopen stat fsopen fsconfig fsmount \
 	disk_open vcsctl_fail)
 

@@ -21,14 +21,6 @@ static char folder[32];
 static struct conf conf;
 static struct agreed table;
 
-/* No daemon of this machine is told anything. */
-int __wrap_kill(pid_t pid, int sig)
-{
-	(void)pid;
-	(void)sig;
-	return 0;
-}
-
 static void put(const char *path, const char *text)
 {
 	assert_int_equal(edit_write(path, text, strlen(text)), 0);
