@@ -457,6 +457,7 @@ static void gone_gets_one_table_test(struct kunit *test)
 	beats(w, 1);
 	tell(w, 3, 0, &hello);
 	KUNIT_EXPECT_EQ(test, w->nr_wire, 1);
+	sm_settle(w);
 }
 
 /* P9: nodes 2 and 3 were removed while they were off, and have formed a cluster by table 0. */
