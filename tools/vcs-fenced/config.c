@@ -151,8 +151,6 @@ static bool are_twins(const struct section *a, const struct section *b)
 {
 	size_t i, j;
 
-	if (a == b || !is_same(a->cluster, b->cluster))
-		return false;
 	for (i = 0; i < a->nr_devices; i++)
 		for (j = 0; j < b->nr_devices; j++)
 			if (name_one_machine(&a->devices[i], &b->devices[j]))
@@ -160,21 +158,31 @@ static bool are_twins(const struct section *a, const struct section *b)
 	return name_one_machine(&a->own, &b->own);
 }
 
+static const struct section *section_for(const struct config *config, const char *cluster,
+					 uint32_t nodeid)
+{
+	const struct section *section = config_section(config, cluster, nodeid);
+
+	if (!section)
+		section = config_section(config, NULL, nodeid);
+	return section ? section : &config->defaults;
+}
+
 struct target *config_target(const struct config *config, const char *cluster,
 			     uint32_t nodeid)
 {
-	const struct section *section = config_section(config, cluster, nodeid);
+	const struct section *section = section_for(config, cluster, nodeid);
 	struct build_error error;
 	struct target *target;
 	size_t i;
 
-	if (!section)
-		section = config_section(config, NULL, nodeid);
-	if (!section)
-		section = &config->defaults;
 	target = target_build(config, section, nodeid, &error);
-	for (i = 0; target && section->nodeid && i < config->nr_nodes; i++)
-		if (are_twins(section, &config->nodes[i]))
-			target->twin = config->nodes[i].nodeid;
+	for (i = 0; target && section->nodeid && i < config->nr_nodes; i++) {
+		const struct section *other = &config->nodes[i];
+
+		if (other != section && other == section_for(config, cluster, other->nodeid) &&
+		    are_twins(section, other))
+			target->twin = other->nodeid;
+	}
 	return target;
 }
