@@ -428,8 +428,7 @@ static enum cman_drop receive_notice(struct cman_engine *engine, const struct cm
 	cman_outgoing_flush(engine);
 	if (!drop && !knew)
 		vcs_log(engine->cluster, VCS_LOG_REFUSED, config->nodeid, 0,
-			"a notice from %pISc says that table %llu has removed this node",
-			packet->from, notice->number);
+			"a notice from %pISc says that this node was removed", packet->from);
 	return drop;
 }
 
