@@ -19,6 +19,8 @@ from .paths import BUILD
 from .proc import need, programs
 
 QEMU = 'qemu-system-x86_64'
+# With these two features programs copy by "rep movsb", which QEMU does byte by byte.
+CPU = 'max,-erms,-fsrm'
 
 # MiB of a guest, where nobody asks for more. A corosync locks half of it; and
 # guests that are all alike continue from one template.
@@ -56,7 +58,7 @@ class Machine:
         """parts: what differs from guest to guest (Parts). state: a saved
         one to continue from, instead of booting."""
         return [
-            self.qemu, '-accel', 'tcg,thread=multi', '-cpu', 'max',
+            self.qemu, '-accel', 'tcg,thread=multi', '-cpu', CPU,
             '-machine', *self.type, '-nodefaults',
             '-no-user-config', '-m', self.memory, '-smp', self.cpus,
             '-display', 'none', '-no-reboot',
@@ -99,8 +101,9 @@ class Machine:
         # spin for ever in virtnet_poll_cleantx(): Linux before 0d0eff39ceb3.
         # To clear a huge page that programs ran in, QEMU may need a minute, and
         # the guest does nothing else meanwhile: its cluster would go on without it.
+        # QEMU translates code anew for each address: at random ones programs start slowly.
         return ' '.join((
-            'console=ttyS0 quiet loglevel=5 panic=-1 reboot=t nokaslr',
+            'console=ttyS0 quiet loglevel=5 panic=-1 reboot=t nokaslr norandmaps',
             'mitigations=off random.trust_cpu=on audit=0 rdinit=/init',
             'virtio_net.napi_tx=0 net.ifnames=0 transparent_hugepage=never',
             f'tsc=reliable tsc_early_khz={tsc_khz()}', self.append))
