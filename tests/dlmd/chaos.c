@@ -211,8 +211,11 @@ static void settle(void)
 	use_again(is_used);
 	close_for_good();
 	use_again(is_used);
-	for (i = 0; i < NODES * SPACES; i++)
+	is_calm = true;
+	for (i = 0; i < NODES * SPACES; i++) {
 		gfs2_unmount(nth_fs(i));
+		pause_us(below(50 * MS));
+	}
 	wait_until(is_unmounted, "unmounted");
 }
 

@@ -88,6 +88,10 @@ static bool ask(struct lockspace *ls, uint64_t seq, unsigned int i, unsigned int
 	const struct question q = { ls, seq, &nodes[i] };
 
 	await(is_answered, &q, FOREVER);
+	/* The DLM there would forget its goodbye, and wait three minutes for the answer. */
+	if (is_calm && ls->seq == seq && (!peer(ls, i)->there || peer(ls, i)->has_left))
+		fail("node %u asks node %u about %s, which has left", ls->node->nodeid, i + 1,
+		     space_names[ls->number]);
 	*status = peer(ls, i)->there ? peer(ls, i)->status : 0;
 	return ls->seq == seq;
 }
@@ -483,6 +487,7 @@ void dlm_release_lockspace(struct lockspace *ls)
 	take_turn(&ls->node->dlm);
 	if (ls->node->dlm.is_led)
 		ask_daemon(ls, "offline");
+	ls->has_left = true;
 	if (is_last(ls))
 		say_goodbye(ls);
 	free_space(ls);

@@ -14,6 +14,7 @@
 struct node nodes[NODES];
 const char *const space_names[SPACES] = { "data", "logs" };
 uint32_t refusals;
+bool is_calm;
 
 static bool verbose;
 

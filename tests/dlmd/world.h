@@ -62,6 +62,7 @@ struct lockspace {
 	uint32_t id;
 	bool answered;		/* by event_done */
 	int answer;
+	bool has_left;		/* the daemon has let it go */
 	bool is_unused;		/* by GFS2: what it holds does not matter */
 
 	bool runs;		/* it grants locks */
@@ -149,6 +150,7 @@ extern const char *const space_names[SPACES];
 
 /* main.c */
 extern uint32_t refusals;	/* per mille, of what a daemon asks the kernel for */
+extern bool is_calm;		/* all faults are over, and mended */
 __attribute__((format(printf, 2, 3)))
 void say(const struct node *node, const char *fmt, ...);
 _Noreturn __attribute__((format(printf, 1, 2)))

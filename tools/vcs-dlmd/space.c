@@ -16,6 +16,7 @@
 #include <sys/eventfd.h>
 #include <syslog.h>
 #include <unistd.h>
+#include "../common/clock.h"
 #include "../common/log.h"
 #include "dlm.h"
 #include "give_up.h"
@@ -33,6 +34,8 @@
 #define LOOK_MS		10		/* the kernel does not say when locks are recovered */
 #define AGAIN_MS	50
 #define SELDOM_MS	400
+#define ASKS_MS		1500		/* a DLM asks its last question so late after a round */
+#define STOPS_MS	500		/* for the other nodes to stop their DLMs */
 
 /* What the group has said of the round that begins. */
 struct told {
@@ -66,6 +69,7 @@ struct space {
 	bool unblocked;			/* GFS2 was told that it may use its locks */
 	uint64_t recovers;		/* the round whose recovery is under way; 0 none */
 	int look_ms;			/* until this looks at it again */
+	uint64_t asked_until_ms;	/* other DLMs may ask this DLM for its status */
 	bool blocked;			/* since then GFS2 may use no lock yet, */
 	bool says_blocked;		/* and people can see that */
 	bool outgrown;			/* all know that from the last round: see orphans.h */
@@ -129,6 +133,7 @@ static int on_stop(struct vcs_group *group, void *arg)
 
 	(void)group;
 	halt(space);
+	space->asked_until_ms = UINT64_MAX;
 	space->outgrown = false;
 	if (space->unblocked && !dlm_block(cluster, space->name))
 		give_up(space->name, "GFS2 cannot be made to hold back its locks");
@@ -229,6 +234,7 @@ static int on_start(struct vcs_group *group,
 	struct vcs_group_member *m;
 
 	(void)group;
+	space->asked_until_ms = change->nr_members > 1 ? UINT64_MAX : 0;
 	told->change = *change;
 	copy(told->members, &told->change.members, change->nr_members);
 	copy(told->left, &told->change.left, change->nr_left);
@@ -258,6 +264,8 @@ static void on_finish(struct vcs_group *group, uint64_t round, void *arg)
 	struct space *space = arg;
 
 	(void)group;
+	if (space->asked_until_ms)
+		space->asked_until_ms = now_ms() + ASKS_MS;
 	space->recovered |= !round;
 	space->outgrown = space->orphans.outgrown;
 	space->blocked = true;
@@ -425,6 +433,16 @@ static void leave_journal(struct space *space)
 	}
 }
 
+/*
+ * A question for the status voids the DLM's goodbye, and Linux 6.1 then waits for three minutes.
+ * The other DLMs stop asking when they learn that this node has left. Only the unmount waits here.
+ */
+static void outwait_questions(const struct space *space)
+{
+	if (now_ms() < space->asked_until_ms)
+		poll(NULL, 0, STOPS_MS);
+}
+
 static void leave(struct space *space)
 {
 	halt(space);
@@ -434,6 +452,7 @@ static void leave(struct space *space)
 	/* Out of the group nothing restarts the machine. The next daemon knows it by this. */
 	dlm_forget(space->name);
 	leave_group(space);
+	outwait_questions(space);
 	nodes_follow();
 }
 
