@@ -152,6 +152,8 @@ class Filesystem:
             since = self.lab.cursor()
             self.write(number, name, 'shared', count=3)
             self.await_writes(name, 3, since)
+            # The writer keeps the filesystem busy until it has ended.
+            self.jobs[number][-1].ended.wait(60)
 
     def _withdrawn(self):
         """(node, from, to): what fsync() says then is not true, a fault of GFS2."""
