@@ -319,6 +319,22 @@ static void by_the_file_as_it_is(void **state)
 	}
 }
 
+/* [node 4] names the same machine, but does not count in this cluster. */
+static void overridden_section_is_no_twin(void **state)
+{
+	struct request *request;
+
+	(void)state;
+	configure("", 3);
+	write_file(conf, 0600,
+		   "[default]\nagent=/bin/true\n[node 3]\noption.ip=a\n[node 4]\noption.ip=a\n"
+		   "[node alpha/4]\noption.ip=b\n");
+	request = announce("alpha", 3);
+	kernel_scan(&fenced);
+	assert_false(request->done);
+	await(1);
+}
+
 static void one_at_a_time_for_a_node(void **state)
 {
 	struct request *first, *other, *next;
@@ -696,6 +712,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(all_are_taken, begin, end),
 		cmocka_unit_test_setup_teardown(not_by_an_old_file, begin, end),
 		cmocka_unit_test_setup_teardown(by_the_file_as_it_is, begin, end),
+		cmocka_unit_test_setup_teardown(overridden_section_is_no_twin, begin, end),
 		cmocka_unit_test_setup_teardown(one_at_a_time_for_a_node,
 						begin, end),
 		cmocka_unit_test_setup_teardown(kernel_is_told_how_long,
