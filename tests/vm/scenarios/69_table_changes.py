@@ -180,7 +180,7 @@ def shrinks(hosts):
     hosts.type(2, 'remove', '4')
     hosts.start(4, 5)
     for number in 4, 5:
-        hosts.says(number, 'this node was removed from the cluster, and will never join')
+        hosts.says(number, 'this node was removed from the cluster, and does not join')
     hosts.are(1, 2, 3)
     assert 'node 4' not in hosts.file(3, 'alpha.conf') + hosts.file(3, 'fence.conf')
     # They still run, and do not get the new key.
