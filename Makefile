@@ -127,16 +127,18 @@ scale:
 	@$(MAKE) --no-print-directory -C tools
 	@tests/scale/run check $(if $(DEATHS),--deaths $(DEATHS)) $(if $(SEED),--seed $(SEED))
 
-# With lockdep and KASAN. PARTS=check: what "make check" runs; PARTS=gfs2: the scenarios from 85 on,
-# but for those that install Debian's kernel. Both by default.
+# With lockdep and KASAN. PARTS=check: what "make check" runs; PARTS=gfs2 and debian: the scenarios
+# from 85 on, without and with an installed Debian. All by default.
+from_85 = -p $(PROVIDER) $(basename $(notdir \
+	$(shell grep $(1) '^DEBIAN = True' tests/vm/scenarios/8[5-9]_* tests/vm/scenarios/9*)))
 debug_check = --check
-debug_gfs2 = -p $(PROVIDER) $(basename $(notdir \
-	$(shell grep -L '^DEBIAN = True' tests/vm/scenarios/8[5-9]_* tests/vm/scenarios/9*)))
+debug_gfs2 = $(call from_85,-L)
+debug_debian = $(call from_85,-l)
 vm-debug:
-	@scripts/deps build corosync kunit vm
+	@scripts/deps build corosync deb kunit machines vm
 	@$(MAKE) --no-print-directory tools
-	@$(foreach part,$(or $(PARTS),check gfs2),tests/vm/run --debug-kernel \
-		$(or $(debug_$(part)),$(error PARTS=$(part): take check or gfs2)) &&) true
+	@$(foreach part,$(or $(PARTS),check gfs2 debian),tests/vm/run --debug-kernel \
+		$(or $(debug_$(part)),$(error PARTS=$(part): take check or gfs2 or debian)) &&) true
 
 # Do the checks, and the runner of KUnit suites, see what they are to see?
 selftest:

@@ -43,7 +43,9 @@ def written(lab, what):
                          for before, after in itertools.pairwise(lines(file, node, begin)))
         wait = gap - PAUSE_MS / 1000
         print(f'{what}: the slowest line in {file} took {wait:.2f} s', flush=True)
-        for event in lab.events.find('', since=begin) if wait > GOAL_S else ():
+        if wait <= GOAL_S or lab.machine.kernel.debug:
+            continue
+        for event in lab.events.find('', since=begin):
             if 0 <= event.time - start <= gap:
                 print(f'    {event.time - start:.2f} {event.guest} {event.source}: {event.text}')
 

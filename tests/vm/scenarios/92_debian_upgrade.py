@@ -29,6 +29,15 @@ def must_write(lab, *nodes):
         lab.wait_for('^safe ', node, f'writer {node}', since, timeout=60)
 
 
+def boot(lab, guest, kernel):
+    guest.expect_exit()
+    guest.start('systemctl poweroff')
+    guest.wait_exit(120)
+    guest.machine = guest.machine.with_kernel(kernel)
+    lab.start(guest.node)
+    debian.prepare(lab, guest.node)
+
+
 def upgrade(lab, guest):
     """The packages, while all write; then the modules, for which it leaves the cluster."""
     old = guest.run(VERSION)
@@ -59,12 +68,7 @@ def change_kernel(lab, guest, release):
     must_write(lab, *lab.nodes)
 
     guest.run('pkill lines')
-    guest.expect_exit()
-    guest.start('systemctl poweroff')
-    guest.wait_exit(120)
-    guest.machine = guest.machine.with_kernel(kernels.offered(release))
-    lab.start(guest.node)
-    debian.prepare(lab, guest.node)
+    boot(lab, guest, kernels.offered(release))
     must_write(lab, *set(lab.nodes) - {guest.node})
     status, said = guest.sh('vcsctl status 2>&1')
     assert status and 'they do not build' in said, said
@@ -81,12 +85,15 @@ def run(lab):
     for guest in lab.guests.values():
         guest.allow(gfs2.KNOWN)
     debian.prepare(lab)
+    third = lab.guests[3]
+    # DKMS builds for Debian's kernels only.
+    if lab.machine.kernel.debug:
+        boot(lab, third, kernels.take())
     (make,), mount = debian.join(lab)
     debian.typed(lab.guests[1], make)
     debian.typed_on_each(lab, mount)
     write(lab, *lab.nodes)
 
-    third = lab.guests[3]
     upgrade(lab, third)
     running = third.run('uname -r').strip()
     other, = set(third.run(f'ls {BUILT}').split()) - {running}

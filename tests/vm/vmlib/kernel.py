@@ -60,7 +60,10 @@ class Kernel:
         proc.prefer(self._ahead[name], 19)
 
     def installed(self):
-        """The image of a disk with Debian, this kernel, and the project's packages."""
+        """The image of a disk with Debian, this kernel, and the project's packages. A kernel
+        of our own boots from the stock kernel's disk, and brings its modules (guest/init)."""
+        if self.debug:
+            return take().installed()
         image = BUILD / f'debian-{self.flavour}.ext4'
         _script('guest-disk', self.release, image, quiet=False)
         return image
