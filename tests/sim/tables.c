@@ -381,13 +381,16 @@ static void force_blindly(struct sim *sim, struct sim_inc *inc)
 		sim_fail(sim, "incarnation %u forces a table before it has listened", inc->id);
 }
 
-/* In the end they are repaired. Those that were not wiped learn the table from the rest. */
+/*
+ * In the end they are repaired. Those that were not wiped learn the table from the rest, so the
+ * rest must run: see "Forcing" in protocol.rst.
+ */
 static void repair(struct sim *sim)
 {
 	u32 i;
 
 	cman_for_each(i, in_service(sim))
-		if (!sim_inc_of(sim, i))
+		if (!sim_inc_of(sim, i) || sim_inc_of(sim, i)->paused_until > sim->now)
 			return;
 	sim->away_ms = 0;
 	sim->forced = 0;
