@@ -11,10 +11,14 @@
 #include "process.h"
 #include "world.h"
 
+#define RESET_US	(30 * MS)	/* until the other end knows that a connection has ended */
+
 static struct way {
 	bool closed;
 	bool stands;		/* the connection: it was closed, and TCP waits */
 	bool is_missing;	/* the connection: the DLM has given up, or a firewall resets it */
+	const struct node *ender;	/* this end has ended the connection last, */
+	uint64_t ended_us;		/* at this time */
 } ways[NODES][NODES];
 static bool let_in[NODES][NODES];	/* by the first, the second */
 
@@ -153,9 +157,15 @@ int links_find(sa_family_t family, struct link *links, size_t max)
 /* The DLM makes another one, which stands still as well if the port is closed. */
 int links_end(const struct link *link)
 {
-	struct way *w = way(process_own()->node, node_at(&link->peer));
+	const struct node *node = process_own()->node, *other = node_at(&link->peer);
+	struct way *w = way(node, other);
 
-	step();
+	if (w->ender == other && now_us - w->ended_us < RESET_US)
+		fail("nodes %u and %u end their connections at once: the DLM may lose messages",
+		     node->nodeid, other->nodeid);
+	w->ender = node;
+	w->ended_us = now_us;
+	pause_us(RESET_US);
 	w->stands = w->closed;
 	return 0;
 }

@@ -13,6 +13,7 @@
 
 #define TRIAL_MS	2000	/* a machine may stand still for a moment */
 #define CALM_MS		5000
+#define YIELDS		4	/* looks; the other end may need one look and one trial */
 #define LINKS_MAX	(4 * REACH_MAX)	/* each end may have begun one, and one before */
 #define BIT(n)		(1ull << (n))
 
@@ -94,10 +95,12 @@ uint64_t watch_standing(struct path *paths, size_t nr, size_t local)
 	size_t i;
 
 	for (i = 0; i < nr; i++) {
-		if (is_stuck(&paths[i], nr_links))
+		if (is_stuck(&paths[i], nr_links)) {
 			standing |= BIT(i);
-		else
+		} else {
 			paths[i].missed = 0;
+			paths[i].yielded = 0;
+		}
 	}
 	return standing;
 }
@@ -165,6 +168,18 @@ static bool end_others(const struct path *path, int nr_links)
 	return any;
 }
 
+/*
+ * The node with the lower nodeid acts first. If both ends break their connections at once, each DLM
+ * connects twice. Linux 6.1 may then lose the messages that it sends again, and waits for ever.
+ */
+static bool yields(struct path *path, uint32_t own_nodeid, int nr_links)
+{
+	if (path->nodeid < own_nodeid && path->reach == REACH_ALL && is_stuck(path, nr_links))
+		return path->yielded++ < YIELDS;
+	path->yielded = 0;
+	return false;
+}
+
 void watch_judge(struct path *paths, size_t nr, size_t local, uint64_t who)
 {
 	int nr_links = find_links(paths[local].addr.ss_family);
@@ -174,7 +189,7 @@ void watch_judge(struct path *paths, size_t nr, size_t local, uint64_t who)
 	const char *why;
 
 	for (path = paths; path < paths + nr; path++) {
-		if (!(who & BIT(path - paths)))
+		if (!(who & BIT(path - paths)) || yields(path, paths[local].nodeid, nr_links))
 			continue;
 		why = path->reach == REACH_NOT ? watch_why(path) : renew_links(path, nr_links);
 		note(path, why);

@@ -20,6 +20,7 @@ struct path {
 	uint64_t last_ms;		/* and last */
 	bool is_needed;			/* a lockspace of this node has that one as a member */
 	unsigned int missed;		/* so often the way was free, and there was no connection */
+	unsigned int yielded;		/* looks at which this node let the other end act */
 };
 
 /* An error, for the kernel's log as well: people look there when a mount fails, or hangs. */
