@@ -26,6 +26,7 @@ def join(cluster, options=''):
 
 def another_corosync(node, *quorum):
     node.corosync.kill(signal.SIGKILL)
+    node.corosync.wait()
     node.quorum = quorum
     node.start_corosync()
 

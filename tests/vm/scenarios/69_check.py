@@ -63,7 +63,8 @@ def form(lab):
     must_say(one, 'look  state     this node is not in the cluster: systemctl enable --now vcs@lab')
     for number, guest in lab.guests.items():
         if number == 3:
-            lab.wait_for('', 2, 'unit')
+            lab.until(lambda: 'answers; if' in one.sh('vcsctl check lab', 120)[1], 60,
+                      'node 2 to listen')
             must_say(one, 'BAD   state     joining', 'look  node 2    10.77.0.2 answers; if')
         for path, text in files.items():
             guest.put(path, text, 0o600)
