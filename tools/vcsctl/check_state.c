@@ -37,8 +37,8 @@ static void check_member(struct check *check, const json_t *cluster)
 			  "this node is out: %s; it joins again when what \"vcsctl listeners\" shows has ended",
 			  reason);
 	else if (!is(cluster, "member"))
-		check_say(check, CHECK_BAD, "state", "%s: %s",
-			  vcs_json_str(cluster, "state"), reason);
+		check_say(check, CHECK_BAD, "state", "%s%s%s",
+			  vcs_json_str(cluster, "state"), *reason ? ": " : "", reason);
 	else if (!vcs_json_true(cluster, "quorate"))
 		check_say(check, CHECK_BAD, "state",
 			  "NOT quorate, and filesystems wait: %s; bring the missing nodes back",
