@@ -15,6 +15,7 @@
 /* No event says that a member has stored a table, so this command polls. */
 #define LOOK_MS		100
 #define SAY_AFTER_MS	3000
+#define SETTLE_MS	2000	/* a new view may lack quorum until its members' next heartbeats */
 
 static int look(struct change *change)
 {
@@ -208,12 +209,18 @@ static int ask(struct change *change, struct agreed *next)
 		return CHANGE_LATER;
 	case ESTALE:
 		return CHANGE_LATER;
+	case EPROTONOSUPPORT:
+		/* A node that has just joined says with a later heartbeat that it stores tables. */
+		vcsctl_translate(e->text, change->waits, sizeof(change->waits));
+		return CHANGE_LATER;
 	case EBUSY:
 	case EAGAIN:
 		vcsctl_translate(e->text, change->waits, sizeof(change->waits));
 		members_have_stored(change);
 		return CHANGE_LATER;
 	case ENOTCONN:
+		if (now_ms() - change->start_ms < SETTLE_MS)
+			return CHANGE_LATER;
 		return vcsctl_fail(VCSCTL_INQUORATE,
 				   "%s has no quorum here, so its table cannot change: start more nodes; if most are gone for good, see \"vcsctl remove -h\"",
 				   change->conf.cluster);
@@ -262,15 +269,15 @@ static int step(struct change *change, change_edit edit, void *arg)
 
 int change_make(struct change *change, change_edit edit, void *arg)
 {
-	uint64_t start_ms = now_ms();
 	bool said = false;
 	int ret;
 
+	change->start_ms = now_ms();
 	while ((ret = look(change) ?: step(change, edit, arg)) == CHANGE_LATER) {
-		if (now_ms() - start_ms > CHANGE_WAIT_S * 1000)
+		if (now_ms() - change->start_ms > CHANGE_WAIT_S * 1000)
 			return vcsctl_fail(VCSCTL_TIMEOUT, "%s. Then type this command again",
 					   change->waits);
-		if (!said && now_ms() - start_ms > SAY_AFTER_MS) {
+		if (!said && now_ms() - change->start_ms > SAY_AFTER_MS) {
 			fprintf(stderr, "waiting, %d s at most: %s\n", CHANGE_WAIT_S,
 				change->waits);
 			said = true;

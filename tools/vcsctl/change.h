@@ -19,6 +19,7 @@ struct change {
 	uint64_t first;		/* the number of the last table from before this command */
 	bool force;		/* as in VCS_CMD_SET_TABLE */
 	bool was_forced;	/* the kernel has checked the word, and taken it */
+	uint64_t start_ms;	/* of change_make() */
 	char waits[512];
 };
 

@@ -5,6 +5,7 @@ NODES = 2
 CHECK = ('cman',)
 LEFT_OUT = {'userbridge': 'the nodes are in a file of corosync'}
 CONF = '/etc/vcs/lab.conf'
+UNIT = 'exec vcsctl up --stay lab'
 FENCES = """\
 [default]
 agent = /usr/sbin/fence_lab
@@ -25,24 +26,36 @@ def run(lab):
     files[CONF] = files[CONF].replace('[cluster]', '[cluster]\nfence_delay = 60000')
     files['/etc/vcs/fence.conf'] = FENCES
 
-    def begin(*guests):
-        for guest in guests:
-            for path, text in files.items():
-                guest.put(path, text, 0o600)
-            guest.run('modprobe vcs')
-            guest.spawn('exec vcsctl up --stay lab', 'unit')
-            guest.spawn('exec vcs-fenced -f', 'fenced')
-        lab.until(lambda: 'member, quorate' in two.sh('vcsctl status lab')[1], 90,
-                  'both to be members')
+    def install(guest):
+        for path, text in files.items():
+            guest.put(path, text, 0o600)
+        guest.run('modprobe vcs')
+        guest.spawn('exec vcs-fenced -f', 'fenced')
 
-    begin(one, two)
+    for guest in one, two:
+        install(guest)
+        guest.spawn(UNIT, 'unit')
+    lab.until(lambda: 'member, quorate' in two.sh('vcsctl status lab')[1], 90, 'both to be members')
     two.run('vcsctl down lab')
     trial = one.spawn('exec vcsctl fence lab 2 --trial --yes 2>&1', 'trial')
     lab.wait_for('waiting until node 2 is a member', 1, 'trial', timeout=300)
     two.wait_up()
-    begin(two)
-    assert not trial.wait(90)
+    install(two)
+    # A node is a member before the others hear that its unit stores tables.
+    two.run('vcsctl up lab', 90)
+    lab.wait_for('^waiting, .* stores no tables', 1, 'trial')
+    unit = two.spawn(UNIT, 'unit')
+    assert not trial.wait(90), lab.events.find('', 1, 'trial')[-1].text
     lab.wait_for(r'node 2 now waits \d s', 1, 'trial')
+
+    # Until the first heartbeat of the new member there is no quorum. A change waits for that, too.
+    two.run('vcsctl down lab')
+    unit.wait()
+    lab.until(lambda: two.address not in one.run('vcsctl nodes lab'), 30, 'node 2 to leave')
+    change = one.start(f'until vcsctl nodes lab | grep -q {two.address}; do :; done; '
+                       'vcsctl key lab')
+    two.spawn(UNIT, 'unit')
+    assert not change.wait(90), change.text()
 
     since = lab.cursor()
     one.pause()
