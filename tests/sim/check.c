@@ -303,6 +303,18 @@ static bool forgotten(const struct sim *sim, const struct sim_view *view)
 	return true;
 }
 
+/* A fenced incarnation may run on, and be told a version that was forgotten meanwhile. */
+static struct sim_view *told_late(struct sim_view *newest, const struct cman_view *view)
+{
+	struct sim_view *old;
+
+	for (old = newest; old; old = old->next)
+		if (old->lifetime == newest->lifetime && old->generation == view->generation &&
+		    old->digest == view_digest(view))
+			return old;
+	return newest;
+}
+
 /* Of those who come to this very view from the one before. */
 static void check_passage(struct sim *sim, struct sim_inc *inc,
 			  struct sim_view *now)
@@ -364,6 +376,8 @@ void sim_check_view(struct sim *sim, struct sim_inc *inc,
 		sim_fail(sim, "incarnation %u forms a cluster beside one that it hears",
 			 inc->id);
 	check_step(sim, inc, lifetime, view);
+	if (inc->fenced)
+		now = told_late(now, view);
 	if (now && now->digest != view_digest(view)) {
 		if (!forgotten(sim, now))
 			sim_fail(sim, "incarnation %u: another generation %u.%llu",
