@@ -76,7 +76,7 @@ pure:
 	@scripts/deps pure
 	@$(MAKE) --no-print-directory -C tests/pure check
 
-failed_once := 4370 114874 323578 107802 901722580 901723219
+failed_once := 4370 114874 323578 107802 901722580 901723219 12320006563
 sim:
 	@scripts/deps sim pure
 	@tests/world/run
