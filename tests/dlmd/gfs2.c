@@ -129,6 +129,13 @@ void gfs2_replay_others(struct gfs2 *fs, uint64_t used)
 	}
 }
 
+/* A lock that the DLM grants in this moment stays frozen until the next thaw. */
+static void thaw(struct gfs2 *fs)
+{
+	fs->frozen = fs->blocked && chance(50);
+	fs->blocked = false;
+}
+
 /* S9. */
 void gfs2_block(struct gfs2 *fs, bool blocked)
 {
@@ -136,9 +143,14 @@ void gfs2_block(struct gfs2 *fs, bool blocked)
 	const struct lockspace *ls = space_of(fs);
 	unsigned int journal, i;
 
-	fs->blocked = blocked;
-	fs->unblocked = !blocked && fs->state < WITHDRAWS;
-	for (journal = 0; journal < JOURNALS && !blocked && fs->state < WITHDRAWS; journal++)
+	if (blocked) {
+		fs->blocked = true;
+		fs->unblocked = false;
+		return;
+	}
+	fs->unblocked |= fs->blocked && fs->state < WITHDRAWS;
+	thaw(fs);
+	for (journal = 0; journal < JOURNALS && fs->state < WITHDRAWS; journal++)
 		for (i = 0; i < BLOCKS; i++)
 			if (disk->journals[journal][i] && disk->left & 1u << journal &&
 			    disk->generation == ls->generation)
@@ -267,7 +279,7 @@ static void look_at_journals(struct gfs2 *fs)
 		if (left & 1u << i)
 			gfs2_replay(fs, i);
 	if (!left && blocks == fs->blocks && starts == fs->starts)
-		fs->blocked = false;
+		thaw(fs);
 }
 
 static bool is_due(const void *arg)
@@ -292,7 +304,9 @@ static void control(void *arg)
 
 static bool may_use_locks(const void *arg)
 {
-	return !((const struct gfs2 *)arg)->blocked;
+	const struct gfs2 *fs = arg;
+
+	return !fs->blocked && !fs->frozen;
 }
 
 /* With a lock that it has, it writes on whatever the DLM is told. */
@@ -304,7 +318,7 @@ static void write_block(struct gfs2 *fs, unsigned int i)
 	while (!fs->caches[i]) {
 		if (ls->held[LOCK_BLOCK + i] != MODE_EXCLUSIVE)
 			dlm_lock(ls, LOCK_BLOCK + i, MODE_EXCLUSIVE);
-		else if (fs->blocked)
+		else if (!may_use_locks(fs))
 			await(may_use_locks, fs, FOREVER);
 		else
 			fs->caches[i] = true;

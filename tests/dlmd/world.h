@@ -115,6 +115,7 @@ struct gfs2 {
 	bool joined;		/* it replays journals with the others */
 	bool first;		/* it replays all */
 	bool blocked;		/* it may use no lock */
+	bool frozen;		/* the last thaw has missed a lock */
 	bool unblocked;		/* by its daemon, which has not blocked it since */
 	bool due, looks;	/* at the journals */
 	uint32_t failed[JOURNALS];	/* in which generation */

@@ -357,6 +357,12 @@ bool dlm_unblock(const char *cluster, const char *space)
 	return file_put("0", 1, GFS2 "/lock_module/block", cluster, space);
 }
 
+void dlm_thaw(const char *cluster, const char *space)
+{
+	if (get_flag(cluster, space, "lock_module/block") == '0')
+		dlm_unblock(cluster, space);
+}
+
 bool dlm_block(const char *cluster, const char *space)
 {
 	return file_put("1", 1, GFS2 "/lock_module/block", cluster, space) ||

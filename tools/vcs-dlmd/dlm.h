@@ -104,6 +104,12 @@ bool dlm_seeks_journal(const char *cluster, const char *space);
 /* GFS2 holds back its locks for the journals of the dead, and for no other reason. */
 bool dlm_awaits_journals(const char *cluster, const char *space);
 bool dlm_unblock(const char *cluster, const char *space);
+/*
+ * GFS2 freezes the locks that it gets while it is blocked. Its thaw can miss a lock that arrives in
+ * that very moment, so this thaws them again. A blocked GFS2 stays blocked. Only for the thread
+ * that stops the lockspace: a stop in the middle of this call would be undone.
+ */
+void dlm_thaw(const char *cluster, const char *space);
 /* False: GFS2 may still use its locks. */
 bool dlm_block(const char *cluster, const char *space);
 /* GFS2 has found its journal, and replays those of others. */

@@ -36,6 +36,7 @@
 #define SELDOM_MS	400
 #define ASKS_MS		1500		/* a DLM asks its last question so late after a round */
 #define STOPS_MS	500		/* for the other nodes to stop their DLMs */
+#define THAW_MS		1000		/* by then GFS2 has stopped freezing locks */
 
 /* What the group has said of the round that begins. */
 struct told {
@@ -72,6 +73,7 @@ struct space {
 	uint64_t asked_until_ms;	/* other DLMs may ask this DLM for its status */
 	bool blocked;			/* since then GFS2 may use no lock yet, */
 	bool says_blocked;		/* and people can see that */
+	uint64_t thaw_at_ms;		/* when dlm_thaw() is due; 0 never */
 	bool outgrown;			/* all know that from the last round: see orphans.h */
 	bool recovered;			/* the others have recovered what this node left */
 };
@@ -92,6 +94,7 @@ static void halt(struct space *space)
 	pthread_mutex_unlock(&spaces_lock);
 	space->recovers = 0;
 	space->blocked = false;
+	space->thaw_at_ms = 0;
 }
 
 /* The DLM is about to be started with it. */
@@ -482,6 +485,10 @@ static void look_at_journals(struct space *space)
 		locks = dlm_look_at_locks(cluster, space->name);
 		space->blocked = locks == DLM_BLOCKED;
 		space->journal.done = locks == DLM_REPLAYED;
+		space->thaw_at_ms = now_ms() + THAW_MS;
+	} else if (space->thaw_at_ms && now_ms() >= space->thaw_at_ms) {
+		space->thaw_at_ms = 0;
+		dlm_thaw(cluster, space->name);
 	}
 	if (space->blocked != space->says_blocked &&
 	    !vcs_group_waits(space->group, space->blocked ? "journals" : ""))
@@ -511,7 +518,9 @@ static int next_look_ms(struct space *space, bool idle)
 	if (!awaited && !idle)
 		return AGAIN_MS;
 	space->look_ms = 2 * ms;
-	return awaited || space->blocked ? ms : -1;
+	if (awaited || space->blocked)
+		return ms;
+	return space->thaw_at_ms ? THAW_MS : -1;
 }
 
 static void take_part(struct space *space)
