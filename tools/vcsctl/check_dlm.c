@@ -91,8 +91,8 @@ void check_dlm(struct check *check)
 	if (!check->cluster)
 		return;
 	check_unit(check);
-	/* vcs-dlmd has it loaded. */
-	if (access("/sys/module/dlm", F_OK))
+	/* The DLM is loaded, or built into the kernel. */
+	if (access("/sys/kernel/dlm", F_OK))
 		return;
 	if (!ways_find(&ways, check->ctl->client, check->conf->cluster))
 		return;
