@@ -34,7 +34,7 @@
 #define LOOK_MS		10		/* the kernel does not say when locks are recovered */
 #define AGAIN_MS	50
 #define SELDOM_MS	400
-#define ASKS_MS		1500		/* a DLM asks its last question so late after a round */
+#define ASKS_MS		2500		/* a DLM asks its last question so late after a round */
 #define STOPS_MS	500		/* for the other nodes to stop their DLMs */
 #define THAW_MS		1000		/* by then GFS2 has stopped freezing locks */
 
@@ -800,6 +800,7 @@ static void read_space(struct handover *h)
 	if (!space)
 		return;
 	pass_space(space, h);
+	space->asked_until_ms = UINT64_MAX;	/* a round begins for this program */
 	space->next = spaces;
 	spaces = space;
 }
