@@ -37,6 +37,8 @@
 #define ASKS_MS		2500		/* a DLM asks its last question so late after a round */
 #define STOPS_MS	500		/* for the other nodes to stop their DLMs */
 #define THAW_MS		1000		/* by then GFS2 has stopped freezing locks */
+#define CHECK_MS	5000		/* no event says that GFS2 begins to withdraw */
+#define WITHDRAW_MS	60000		/* GFS2 itself waits for up to 15 s in a withdrawal */
 
 /* What the group has said of the round that begins. */
 struct told {
@@ -73,7 +75,9 @@ struct space {
 	uint64_t asked_until_ms;	/* other DLMs may ask this DLM for its status */
 	bool blocked;			/* since then GFS2 may use no lock yet, */
 	bool says_blocked;		/* and people can see that */
-	uint64_t thaw_at_ms;		/* when dlm_thaw() is due; 0 never */
+	uint64_t check_at_ms;		/* when check_gfs2() is due; 0 in a round */
+	bool thawed;			/* by dlm_thaw(), since the last round */
+	unsigned int withdrawn_ms;	/* how long GFS2 has withdrawn outside of rounds */
 	bool outgrown;			/* all know that from the last round: see orphans.h */
 	bool recovered;			/* the others have recovered what this node left */
 };
@@ -94,7 +98,8 @@ static void halt(struct space *space)
 	pthread_mutex_unlock(&spaces_lock);
 	space->recovers = 0;
 	space->blocked = false;
-	space->thaw_at_ms = 0;
+	space->check_at_ms = 0;
+	space->thawed = false;
 }
 
 /* The DLM is about to be started with it. */
@@ -485,14 +490,27 @@ static void look_at_journals(struct space *space)
 		locks = dlm_look_at_locks(cluster, space->name);
 		space->blocked = locks == DLM_BLOCKED;
 		space->journal.done = locks == DLM_REPLAYED;
-		space->thaw_at_ms = now_ms() + THAW_MS;
-	} else if (space->thaw_at_ms && now_ms() >= space->thaw_at_ms) {
-		space->thaw_at_ms = 0;
-		dlm_thaw(cluster, space->name);
+		space->check_at_ms = now_ms() + THAW_MS;
 	}
 	if (space->blocked != space->says_blocked &&
 	    !vcs_group_waits(space->group, space->blocked ? "journals" : ""))
 		space->says_blocked = space->blocked;
+}
+
+/* GFS2 can hang without a word: on a frozen lock, or in a withdrawal that keeps its locks. */
+static void check_gfs2(struct space *space)
+{
+	if (space->blocked || !space->check_at_ms || now_ms() < space->check_at_ms)
+		return;
+	space->check_at_ms = now_ms() + CHECK_MS;
+	if (!space->thawed) {
+		space->thawed = true;
+		dlm_thaw(cluster, space->name);
+	} else if (space->roster.nr_members > 1 && dlm_is_withdrawn(cluster, space->name)) {
+		if (space->withdrawn_ms >= WITHDRAW_MS)
+			give_up(space->name, "GFS2 hangs in its withdrawal, and keeps its locks");
+		space->withdrawn_ms += CHECK_MS;
+	}
 }
 
 static bool may_leave(struct space *space)
@@ -501,6 +519,13 @@ static bool may_leave(struct space *space)
 		return true;
 	return can_fail(space) ||
 	       journal_is_replayed(&space->journal, space->roster.nr_members);
+}
+
+static int ms_until(uint64_t at_ms)
+{
+	uint64_t now = now_ms();
+
+	return at_ms > now ? at_ms - now : 0;
 }
 
 /*
@@ -520,7 +545,7 @@ static int next_look_ms(struct space *space, bool idle)
 	space->look_ms = 2 * ms;
 	if (awaited || space->blocked)
 		return ms;
-	return space->thaw_at_ms ? THAW_MS : -1;
+	return space->check_at_ms ? ms_until(space->check_at_ms) : -1;
 }
 
 static void take_part(struct space *space)
@@ -541,6 +566,8 @@ static void take_part(struct space *space)
 		begin(space);
 		look_at_departed(space);
 		look_at_journals(space);
+		if (!leaves)
+			check_gfs2(space);
 		all_sent = posix_send(&space->posix);
 		all_sent &= journal_send(&space->journal);
 		all_sent &= orphans_send(&space->orphans);
