@@ -97,6 +97,8 @@ static void set_path(struct path *path, const struct vcs_group_member *m,
 	for (i = 0; i < APART_MAX; i++) {
 		if (old[i].incarnation == m->incarnation) {
 			*path = old[i];
+			/* After a round both ends look at the same time. */
+			path->yielded = 0;
 			return;
 		}
 	}
