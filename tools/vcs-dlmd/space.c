@@ -553,7 +553,7 @@ static void take_part(struct space *space)
 	bool leaves;
 	int ret;
 
-	/* The kernel removes it without a word if nobody kept the DLM's monitor open. */
+	/* It vanishes if the daemon before has refused it, or nobody kept the monitor open. */
 	while (dlm_has_space(space->name)) {
 		bool all_sent;
 
@@ -577,9 +577,12 @@ static void take_part(struct space *space)
 	leave(space);
 }
 
+static void join_locked(const char *name);
+
 static void *serve(void *arg)
 {
 	struct space *space = arg, **at;
+	bool vanished;
 	int err;
 
 	paths_use(space->roster.nr_members);
@@ -590,11 +593,16 @@ static void *serve(void *arg)
 		take_part(space);
 	/* Under one lock: after the answer there may be another lockspace of this name. */
 	pthread_mutex_lock(&spaces_lock);
-	dlm_answer(space->name, err);
+	vanished = !err && !space->leaves;
+	if (!vanished)
+		dlm_answer(space->name, err);
 	posix_close(&space->posix);
 	for (at = &spaces; *at != space; at = &(*at)->next)
 		;
 	*at = space->next;
+	/* space_joins() has taken the next mount for the lockspace that vanished. */
+	if (vanished && dlm_is_new(space->name))
+		join_locked(space->name);
 	pthread_mutex_unlock(&spaces_lock);
 	close(space->wake);
 	free(space);
@@ -674,11 +682,16 @@ static bool begin_locked(const char *name)
 	return false;
 }
 
+static void join_locked(const char *name)
+{
+	if (!find_locked(name) && !begin_locked(name))
+		dlm_answer(name, -ENOMEM);
+}
+
 void space_joins(const char *name)
 {
 	pthread_mutex_lock(&spaces_lock);
-	if (!find_locked(name) && !begin_locked(name))
-		dlm_answer(name, -ENOMEM);
+	join_locked(name);
 	pthread_mutex_unlock(&spaces_lock);
 }
 
