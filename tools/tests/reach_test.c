@@ -284,6 +284,14 @@ static void test_knock_ends_with_a_reset(void **state)
 	close(fd);
 }
 
+/* The other end claims no turn. */
+static void judge_and_renew(struct path paths[2])
+{
+	watch_judge(paths, 2, 0, 1 << 1);
+	turn_hear(&paths[1].turn, true, false);
+	watch_renew(paths, 2, 0);
+}
+
 /* The DLM waits for room in the buffer. */
 static void test_full_connection(void **state)
 {
@@ -304,7 +312,7 @@ static void test_full_connection(void **state)
 	run(there, "ip rule del pref 5");
 	assert_true(link.full);
 	/* A newer DLM would not notice its end. */
-	watch_judge(paths, 2, 0, 1 << 1);
+	judge_and_renew(paths);
 	assert_non_null(paths[1].broken);
 	assert_int_equal(links_find(AF_INET, &link, 1), 1);
 	assert_int_equal(links_end(&link), 0);
@@ -350,8 +358,8 @@ static void test_connection_is_missing(void **state)
 	fd = connect_there();
 	accepted = accept(dlm, NULL, NULL);
 	assert_int_equal(setns(there, CLONE_NEWNET), 0);
-	watch_judge(paths, 2, 0, 1 << 1);
-	watch_judge(paths, 2, 0, 1 << 1);
+	judge_and_renew(paths);
+	judge_and_renew(paths);
 	assert_int_equal(setns(here, CLONE_NEWNET), 0);
 	assert_int_equal(send(accepted, "", 1, MSG_NOSIGNAL), -1);
 	close(fd);

@@ -41,6 +41,7 @@ struct told {
 	uint64_t is_in;		/* it has lockspaces; else it may as well stay out */
 	uint64_t broken;	/* the ways to these, */
 	uint64_t overdue;	/* and to these for so long that one end has to go */
+	uint64_t claims;	/* its turn on the paths to these: see turn.h */
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -97,8 +98,8 @@ static void set_path(struct path *path, const struct vcs_group_member *m,
 	for (i = 0; i < APART_MAX; i++) {
 		if (old[i].incarnation == m->incarnation) {
 			*path = old[i];
-			/* After a round both ends look at the same time. */
-			path->yielded = 0;
+			/* A round voids all claims. */
+			path->turn.state = TURN_NONE;
 			return;
 		}
 	}
@@ -198,6 +199,14 @@ static void part(void)
 	expel(paths, nr, local, broken, overdue);
 }
 
+static void hear_claims(void)
+{
+	size_t i;
+
+	for (i = 0; i < nr; i++)
+		turn_hear(&paths[i].turn, told[local].claims & BIT(i), told[i].claims & BIT(local));
+}
+
 static void on_message(struct vcs_group *g, uint32_t nodeid, const void *data,
 		       size_t len, void *arg)
 {
@@ -212,6 +221,7 @@ static void on_message(struct vcs_group *g, uint32_t nodeid, const void *data,
 	if (i == nr || new.round != round)
 		return;
 	told[i] = new;
+	hear_claims();
 	if (step == RUNS && new.overdue)
 		part();
 	if (!(untold & BIT(i)))
@@ -371,6 +381,8 @@ static struct told look_at_own(uint32_t after_ms)
 	size_t i;
 
 	for (i = 0; i < nr; i++) {
+		if (turn_claims(&paths[i].turn, now_ms()))
+			own.claims |= BIT(i);
 		if (!paths[i].broken)
 			continue;
 		own.broken |= BIT(i);
@@ -413,6 +425,7 @@ static void look(void)
 	say_waits(&own);
 	if (own.broken != told[local].broken ||
 	    own.overdue != told[local].overdue ||
+	    own.claims != told[local].claims ||
 	    (own.overdue && now_ms() - told_ms >= after_ms))
 		tell(&own, 0);
 }
@@ -476,6 +489,8 @@ static void *serve(void *arg)
 			look();
 			looked_ms = now_ms();
 		}
+		if (step == RUNS)
+			watch_renew(paths, nr, local);
 		watch_goodbye();
 		rest();
 	}

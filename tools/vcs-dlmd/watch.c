@@ -13,7 +13,6 @@
 
 #define TRIAL_MS	2000	/* a machine may stand still for a moment */
 #define CALM_MS		5000
-#define YIELDS		4	/* looks; the other end may need one look and one trial */
 #define LINKS_MAX	(4 * REACH_MAX)	/* each end may have begun one, and one before */
 #define BIT(n)		(1ull << (n))
 
@@ -95,18 +94,16 @@ uint64_t watch_standing(struct path *paths, size_t nr, size_t local)
 	size_t i;
 
 	for (i = 0; i < nr; i++) {
-		if (is_stuck(&paths[i], nr_links)) {
+		if (is_stuck(&paths[i], nr_links))
 			standing |= BIT(i);
-		} else {
+		else
 			paths[i].missed = 0;
-			paths[i].yielded = 0;
-		}
 	}
 	return standing;
 }
 
 /* TCP asks less and less often, and a firewall may have forgotten it. */
-static const char *renew_links(const struct path *path, int nr_links)
+static const char *judge_links(struct path *path, int nr_links)
 {
 	const char *why = NULL;
 	int j;
@@ -118,7 +115,7 @@ static const char *renew_links(const struct path *path, int nr_links)
 		if (path->reach == REACH_SMALL)
 			return watch_why(path);
 		if (!links[j].full)
-			links_end(&links[j]);
+			turn_want(&path->turn);
 		why = "the connection stood still, and is made anew";
 	}
 	return why;
@@ -143,6 +140,12 @@ static void note(struct path *path, const char *why)
 	path->since_ms = now;
 }
 
+/* At the first look the DLM may be about to connect. */
+static bool is_missing(const struct path *path)
+{
+	return path->missed > 1;
+}
+
 /* Less and less often: a newer kernel makes no connection until it has something to send. */
 static bool is_to_wake(struct path *path)
 {
@@ -150,52 +153,56 @@ static bool is_to_wake(struct path *path)
 		log_text(LOG_NOTICE,
 			 "the DLM has no connection to node %u (%s), and is to make one",
 			 path->nodeid, path->host);
-	return path->missed > 1 && !(path->missed & (path->missed - 1));
-}
-
-/* The DLM connects anew when any connection with that node breaks. False: there is none. */
-static bool end_others(const struct path *path, int nr_links)
-{
-	bool any = false;
-	int j;
-
-	for (j = 0; j < nr_links; j++) {
-		if (!reach_is_same(&links[j].peer, &path->addr))
-			continue;
-		links_end(&links[j]);
-		any = true;
-	}
-	return any;
-}
-
-/*
- * The node with the lower nodeid acts first. If both ends break their connections at once, each DLM
- * connects twice. Linux 6.1 may then lose the messages that it sends again, and waits for ever.
- */
-static bool yields(struct path *path, uint32_t own_nodeid, int nr_links)
-{
-	if (path->nodeid < own_nodeid && path->reach == REACH_ALL && is_stuck(path, nr_links))
-		return path->yielded++ < YIELDS;
-	path->yielded = 0;
-	return false;
+	return is_missing(path) && !(path->missed & (path->missed - 1));
 }
 
 void watch_judge(struct path *paths, size_t nr, size_t local, uint64_t who)
 {
 	int nr_links = find_links(paths[local].addr.ss_family);
-	struct sockaddr_storage peers[REACH_MAX];
-	size_t nr_peers = 0;
 	struct path *path;
 	const char *why;
 
 	for (path = paths; path < paths + nr; path++) {
-		if (!(who & BIT(path - paths)) || yields(path, paths[local].nodeid, nr_links))
+		if (!(who & BIT(path - paths)))
 			continue;
-		why = path->reach == REACH_NOT ? watch_why(path) : renew_links(path, nr_links);
+		why = path->reach == REACH_NOT ? watch_why(path) : judge_links(path, nr_links);
 		note(path, why);
 		if (why || !is_stuck(path, nr_links))
 			path->missed = 0;
-		else if (is_to_wake(path) && !end_others(path, nr_links))
+		else if (is_to_wake(path))
+			turn_want(&path->turn);
+	}
+}
+
+/* The DLM connects anew when any connection with that node breaks. False: there is none. */
+static bool end_links(const struct path *path, int nr_links)
+{
+	const struct link *link;
+	bool any = false;
+
+	for (link = links; link < links + nr_links; link++) {
+		if (!reach_is_same(&link->peer, &path->addr))
+			continue;
+		if (link->stands ? !link->full && path->reach == REACH_ALL : is_missing(path))
+			links_end(link);
+		any = true;
+	}
+	return any;
+}
+
+void watch_renew(struct path *paths, size_t nr, size_t local)
+{
+	struct sockaddr_storage peers[REACH_MAX];
+	size_t nr_peers = 0;
+	struct path *path;
+	int nr_links;
+
+	for (path = paths; path < paths + nr; path++) {
+		if (!turn_use(&path->turn, now_ms()))
+			continue;
+		/* The turn of the other end may have mended the path. */
+		nr_links = find_links(paths[local].addr.ss_family);
+		if (is_stuck(path, nr_links) && !end_links(path, nr_links) && is_missing(path))
 			peers[nr_peers++] = path->addr;
 	}
 	if (nr_peers)

@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include "reach.h"
+#include "turn.h"
 
 struct path {
 	uint64_t incarnation;
@@ -20,7 +21,7 @@ struct path {
 	uint64_t last_ms;		/* and last */
 	bool is_needed;			/* a lockspace of this node has that one as a member */
 	unsigned int missed;		/* so often the way was free, and there was no connection */
-	unsigned int yielded;		/* looks at which this node let the other end act */
+	struct turn turn;
 };
 
 /* An error, for the kernel's log as well: people look there when a mount fails, or hangs. */
@@ -33,9 +34,11 @@ const char *watch_why(const struct path *path);
 /* The nodes to which a connection of the DLM stands still, or is missing. */
 uint64_t watch_standing(struct path *paths, size_t nr, size_t local);
 /*
- * Says and notes what the last trial of these has shown. A connection that stands still though its
- * way is free is ended, for the DLM to begin another. One that is missing is asked for.
+ * Says and notes what the last trial of these has shown. A path wants its turn if it is free, and
+ * its connection stands still or is missing.
  */
 void watch_judge(struct path *paths, size_t nr, size_t local, uint64_t who);
+/* Has the DLM connect anew on each path whose turn has come. May take a second. */
+void watch_renew(struct path *paths, size_t nr, size_t local);
 
 #endif
