@@ -49,12 +49,14 @@ Bitmap at block .* left inconsistent
 class Filesystem:
     """One on the shared disk, for all nodes of a cluster."""
 
-    def __init__(self, cluster, name='gfs', device='/dev/shared', mounted=MOUNTED):
+    def __init__(self, cluster, name='gfs', device='/dev/shared', mounted=MOUNTED,
+                 options='noatime'):
         self.cluster = cluster
         self.lab = cluster.lab
         self.name = name
         self.device = device
         self.mounted = mounted
+        self.options = options
         self.writers = {}		# name -> (file, when it began)
         self.jobs = {number: [] for number in cluster.numbers}	# writers on each node
         for guest in self.lab.guests.values():
@@ -94,7 +96,7 @@ class Filesystem:
 
     def begin_mount(self, number):
         return self.cluster[number].guest.spawn(
-            f'mkdir -p {self.mounted}; exec mount -t gfs2 -o noatime {self.device} '
+            f'mkdir -p {self.mounted}; exec mount -t gfs2 -o {self.options} {self.device} '
             f'{self.mounted}', 'mount')
 
     def mount(self, *numbers):

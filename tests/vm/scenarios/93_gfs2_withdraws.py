@@ -6,6 +6,9 @@ from cluster import Cluster, gfs2
 OPTIONS = gfs2.OPTIONS
 MEMORY = gfs2.MEMORY
 CHECK = ()
+# In Linux 6.1 a withdrawal hangs if it meets the periodic sync of statfs. The node then restarts,
+# which 93_gfs2_withdraw_hangs shows.
+NO_SYNC = 'noatime,statfs_quantum=3600'
 
 
 def run(lab):
@@ -15,8 +18,8 @@ def run(lab):
     cluster.wait_members(cluster.numbers)
     half = OPTIONS['disk_size'] // 2
     lab.each(f'partition /dev/vda 2 {half >> 20}')
-    ill = gfs2.Filesystem(cluster, 'ill', '/dev/vda1', '/mnt/ill')
-    well = gfs2.Filesystem(cluster, 'well', '/dev/vda2', '/mnt/well')
+    ill = gfs2.Filesystem(cluster, 'ill', '/dev/vda1', '/mnt/ill', NO_SYNC)
+    well = gfs2.Filesystem(cluster, 'well', '/dev/vda2', '/mnt/well', NO_SYNC)
     ill.start_dlmd()
     for filesystem in ill, well:
         filesystem.make()
