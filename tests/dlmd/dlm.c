@@ -7,6 +7,7 @@
  * the master knows them; but it forgets those of a member in the same moment.
  */
 #include <errno.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -428,6 +429,10 @@ static int make_space(struct lockspace *ls)
 	thread_begin(&ls->life, serve, ls);
 	err = ask_daemon(ls, "online");
 	if (err < 0) {
+		/* A refused lockspace lingers, and looks like one that waits. */
+		if (node->daemon && chance(500))
+			node->daemon->signal = SIGHUP;
+		pause_us(below(50 * MS));
 		free_space(ls);
 		return err;
 	}

@@ -16,6 +16,7 @@
 static struct way {
 	bool closed;
 	bool stands;		/* the connection: it was closed, and TCP waits */
+	bool reset_lost;	/* it stands only at the end that has not ended it */
 	bool is_missing;	/* the connection: the DLM has given up, or a firewall resets it */
 	const struct node *ender;	/* this end has ended the connection last, */
 	uint64_t ended_us;		/* at this time */
@@ -132,6 +133,11 @@ static bool have_connection(const struct node *a, const struct node *b)
 	return false;
 }
 
+static bool stands_at(const struct way *w, const struct node *node)
+{
+	return w->stands && !(w->reset_lost && w->ender == node);
+}
+
 int links_find(sa_family_t family, struct link *links, size_t max)
 {
 	struct node *node = process_own()->node, *other;
@@ -146,7 +152,7 @@ int links_find(sa_family_t family, struct link *links, size_t max)
 		links[nr] = (struct link){
 			.peer.ss_family = family,
 			.sends = true,
-			.stands = way(node, other)->stands,
+			.stands = stands_at(way(node, other), node),
 		};
 		in->sin_addr.s_addr = htonl(0x0a000000 + other->nodeid);
 		nr++;
@@ -166,7 +172,8 @@ int links_end(const struct link *link)
 	w->ender = node;
 	w->ended_us = now_us;
 	pause_us(RESET_US);
-	w->stands = w->closed;
+	w->reset_lost = !w->closed && !w->reset_lost && chance(300);
+	w->stands = w->closed || w->reset_lost;
 	return 0;
 }
 

@@ -366,6 +366,53 @@ static void test_connection_is_missing(void **state)
 	close(accepted);
 }
 
+static void test_ends_take_turns(void **state)
+{
+	struct turn first = { 0 }, second = { 0 };
+
+	(void)state;
+	turn_want(&first);
+	turn_want(&second);
+	turn_hear(&first, true, false);
+	turn_hear(&second, true, true);
+	assert_false(turn_use(&second, 0));
+	assert_true(turn_use(&first, 0));
+	assert_false(turn_use(&first, 0));
+
+	turn_start_round(&first);
+	turn_start_round(&second);
+	assert_true(turn_claims(&first, 1500));
+	assert_false(turn_claims(&second, 1500));
+
+	turn_want(&second);
+	assert_false(turn_claims(&first, TURN_MS));
+	turn_hear(&second, true, false);
+	assert_true(turn_use(&second, TURN_MS));
+}
+
+static void test_waiting_for_turn_is_not_overdue(void **state)
+{
+	struct path paths[] = {
+		{ .addr = address(HERE, 0) }, { .addr = address(THERE, 0), .reach = REACH_ALL },
+	};
+	struct link link;
+	int fd;
+
+	(void)state;
+	listen_there(THERE);
+	fd = connect_there();
+	run(there, "ip rule add pref 5 ipproto tcp sport 21064 blackhole");
+	assert_int_equal(send(fd, "", 1, 0), 1);
+	assert_in_range(await_standing(&link), 5, 30);
+	watch_judge(paths, 2, 0, 1 << 1);
+	paths[1].since_ms = 0;
+	judge_and_renew(paths);
+	run(there, "ip rule del pref 5");
+	assert_int_equal(paths[1].since_ms, paths[1].last_ms);
+	assert_int_equal(links_find(AF_INET, &link, 1), 0);
+	close(fd);
+}
+
 /* In a child: the filter lasts as long as its process. */
 static void test_only_nodes_may_call(void **state)
 {
@@ -508,6 +555,8 @@ int main(void)
 		cmocka_unit_test_teardown(test_knock_ends_with_a_reset, stop_listening),
 		cmocka_unit_test_teardown(test_full_connection, stop_listening),
 		cmocka_unit_test_teardown(test_connection_is_missing, stop_listening),
+		cmocka_unit_test(test_ends_take_turns),
+		cmocka_unit_test_teardown(test_waiting_for_turn_is_not_overdue, stop_listening),
 		cmocka_unit_test_teardown(test_only_nodes_may_call, stop_listening),
 		cmocka_unit_test(test_cluster_runs),
 		cmocka_unit_test(test_connection_is_not_made),

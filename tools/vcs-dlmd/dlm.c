@@ -119,7 +119,8 @@ bool dlm_has_spaces(void)
 
 uint32_t dlm_space_id(const char *space)
 {
-	return crc32(0, (const Bytef *)space, strlen(space));
+	/* 0 marks a new lockspace. */
+	return crc32(0, (const Bytef *)space, strlen(space)) ?: 1;
 }
 
 bool dlm_is_new(const char *space)

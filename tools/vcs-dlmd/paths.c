@@ -98,8 +98,7 @@ static void set_path(struct path *path, const struct vcs_group_member *m,
 	for (i = 0; i < APART_MAX; i++) {
 		if (old[i].incarnation == m->incarnation) {
 			*path = old[i];
-			/* A round voids all claims. */
-			path->turn.state = TURN_NONE;
+			turn_start_round(&path->turn);
 			return;
 		}
 	}
@@ -175,7 +174,8 @@ static void let_in(void)
 		if (i != local && (newcomers & BIT(i)) && !is_listed(paths[i].incarnation))
 			nodes_renew(paths[i].nodeid, paths[i].incarnation);
 	/* Nobody waits for these. */
-	memset(told, 0, sizeof(told));
+	for (i = 0; i < nr; i++)
+		told[i].broken = 0;
 }
 
 /* Not earlier: by now every DLM has forgotten what it knew of this one. */
@@ -221,7 +221,8 @@ static void on_message(struct vcs_group *g, uint32_t nodeid, const void *data,
 	if (i == nr || new.round != round)
 		return;
 	told[i] = new;
-	hear_claims();
+	if (!(untold & ~BIT(i)))
+		hear_claims();
 	if (step == RUNS && new.overdue)
 		part();
 	if (!(untold & BIT(i)))
@@ -328,9 +329,20 @@ static void tell(const struct told *own, uint64_t in_round)
 		step = WAITS;
 }
 
+static uint64_t own_claims(void)
+{
+	uint64_t claims = 0;
+	size_t i;
+
+	for (i = 0; i < nr; i++)
+		if (turn_claims(&paths[i].turn, now_ms()))
+			claims |= BIT(i);
+	return claims;
+}
+
 static void take_part_in_round(void)
 {
-	struct told own = { .round = round };
+	struct told own = { .round = round, .claims = own_claims() };
 	bool leaves;
 	size_t i;
 
@@ -377,12 +389,10 @@ static void say_waits(const struct told *own)
 
 static struct told look_at_own(uint32_t after_ms)
 {
-	struct told own = { .round = round, .is_in = true };
+	struct told own = { .round = round, .is_in = true, .claims = own_claims() };
 	size_t i;
 
 	for (i = 0; i < nr; i++) {
-		if (turn_claims(&paths[i].turn, now_ms()))
-			own.claims |= BIT(i);
 		if (!paths[i].broken)
 			continue;
 		own.broken |= BIT(i);

@@ -548,13 +548,21 @@ static int next_look_ms(struct space *space, bool idle)
 	return space->check_at_ms ? ms_until(space->check_at_ms) : -1;
 }
 
+/*
+ * The kernel removes a lockspace without a word if the daemon before has refused it, or if nobody
+ * kept the DLM's monitor open. The next mount may have taken its name already.
+ */
+static bool has_vanished(const struct space *space)
+{
+	return !dlm_has_space(space->name) || (space->recovers && dlm_is_new(space->name));
+}
+
 static void take_part(struct space *space)
 {
 	bool leaves;
 	int ret;
 
-	/* It vanishes if the daemon before has refused it, or nobody kept the monitor open. */
-	while (dlm_has_space(space->name)) {
+	while (!has_vanished(space)) {
 		bool all_sent;
 
 		leaves = hear(space);

@@ -42,6 +42,13 @@ static inline void turn_hear(struct turn *turn, bool own, bool other)
 		turn->state = TURN_NONE;
 }
 
+/* A round voids the order of claims. Only a turn that is in use outlasts it. */
+static inline void turn_start_round(struct turn *turn)
+{
+	if (turn->state != TURN_USED)
+		turn->state = TURN_NONE;
+}
+
 /* True once for each turn: this end may break connections now. */
 static inline bool turn_use(struct turn *turn, uint64_t now_ms)
 {

@@ -127,6 +127,9 @@ static void note(struct path *path, const char *why)
 
 	if (why)
 		path->last_ms = now;
+	/* No node has to go for a path that the first turn may mend. */
+	if (path->reach == REACH_ALL && path->turn.state != TURN_NONE && !path->had_turn)
+		path->since_ms = path->last_ms;
 	/* Another connection may stand still like the one before. */
 	if (why == path->broken || (!why && now - path->last_ms < CALM_MS))
 		return;
@@ -138,6 +141,7 @@ static void note(struct path *path, const char *why)
 			 REACH_PORT, path->nodeid, path->host);
 	path->broken = why;
 	path->since_ms = now;
+	path->had_turn = false;
 }
 
 /* At the first look the DLM may be about to connect. */
@@ -200,6 +204,7 @@ void watch_renew(struct path *paths, size_t nr, size_t local)
 	for (path = paths; path < paths + nr; path++) {
 		if (!turn_use(&path->turn, now_ms()))
 			continue;
+		path->had_turn = true;
 		/* The turn of the other end may have mended the path. */
 		nr_links = find_links(paths[local].addr.ss_family);
 		if (is_stuck(path, nr_links) && !end_links(path, nr_links) && is_missing(path))

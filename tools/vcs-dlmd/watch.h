@@ -22,6 +22,7 @@ struct path {
 	bool is_needed;			/* a lockspace of this node has that one as a member */
 	unsigned int missed;		/* so often the way was free, and there was no connection */
 	struct turn turn;
+	bool had_turn;			/* since it broke */
 };
 
 /* An error, for the kernel's log as well: people look there when a mount fails, or hangs. */
