@@ -115,6 +115,7 @@ static int on_start(struct vcs_group *g, const struct vcs_group_change *change,
 		    void *arg)
 {
 	static struct path old[APART_MAX];
+	bool is_successor = !nr && !paths_state();
 	size_t i;
 
 	(void)g;
@@ -124,6 +125,9 @@ static int on_start(struct vcs_group *g, const struct vcs_group_change *change,
 	nr = change->nr_members;
 	for (i = 0; i < nr; i++) {
 		set_path(&paths[i], &change->members[i], old);
+		/* The daemon before may just have used its turn. */
+		if (is_successor)
+			paths[i].turn = (struct turn){ TURN_USED, now_ms() };
 		if (change->members[i].nodeid == change->local)
 			local = i;
 	}

@@ -273,11 +273,11 @@ static bool still_holds_locked(const struct posix *posix, const struct dlm_plock
 		else
 			no++;
 	}
-	if (yes + no >= 2)
+	if (yes + no >= 2 && (yes < no || !others.shared))
 		return yes >= no;
-	log_text(LOG_WARNING,
-		 "%s: process %u may keep POSIX locks on inode %llu: /proc/locks cannot be read in time",
-		 posix->space, close->pid, close->number);
+	log_text(LOG_WARNING, "%s: process %u may keep POSIX locks on inode %llu: /proc/locks %s",
+		 posix->space, close->pid, close->number,
+		 yes + no >= 2 ? "does not tell readers apart" : "cannot be read in time");
 	return true;
 }
 

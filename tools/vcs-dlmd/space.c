@@ -276,6 +276,7 @@ static void on_finish(struct vcs_group *group, uint64_t round, void *arg)
 		space->asked_until_ms = now_ms() + ASKS_MS;
 	space->recovered |= !round;
 	space->outgrown = space->orphans.outgrown;
+	space->journal.asks = 0;	/* no member has heard them during the round */
 	space->blocked = true;
 	space->look_ms = AGAIN_MS;
 	space->journal.seeks = !space->unblocks && dlm_seeks_journal(cluster, space->name);
@@ -554,7 +555,7 @@ static int next_look_ms(struct space *space, bool idle)
  */
 static bool has_vanished(const struct space *space)
 {
-	return !dlm_has_space(space->name) || (space->recovers && dlm_is_new(space->name));
+	return !dlm_has_space(space->name) || (space->roster.nr_members && dlm_is_new(space->name));
 }
 
 static void take_part(struct space *space)
