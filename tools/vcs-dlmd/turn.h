@@ -25,7 +25,7 @@ static inline void turn_want(struct turn *turn)
 		turn->state = TURN_WANTED;
 }
 
-/* What this end has to tell the group. */
+/* True while the messages of this node must claim the turn. */
 static inline bool turn_claims(const struct turn *turn, uint64_t now_ms)
 {
 	if (turn->state == TURN_USED)
