@@ -284,6 +284,17 @@ static void test_knock_ends_with_a_reset(void **state)
 	close(fd);
 }
 
+/* A connection whose data nobody acknowledges, until rule 5 is deleted. */
+static int connect_unanswered(void)
+{
+	int fd;
+
+	listen_there(THERE);
+	fd = connect_there();
+	run(there, "ip rule add pref 5 ipproto tcp sport 21064 blackhole");
+	return fd;
+}
+
 /* The other end claims no turn. */
 static void judge_and_renew(struct path paths[2])
 {
@@ -303,9 +314,7 @@ static void test_full_connection(void **state)
 	int fd;
 
 	(void)state;
-	listen_there(THERE);
-	fd = connect_there();
-	run(there, "ip rule add pref 5 ipproto tcp sport 21064 blackhole");
+	fd = connect_unanswered();
 	while (send(fd, data, sizeof(data), MSG_DONTWAIT) > 0)
 		;
 	assert_in_range(await_standing(&link), 5, 30);
@@ -399,9 +408,7 @@ static void test_waiting_for_turn_is_not_overdue(void **state)
 	int fd;
 
 	(void)state;
-	listen_there(THERE);
-	fd = connect_there();
-	run(there, "ip rule add pref 5 ipproto tcp sport 21064 blackhole");
+	fd = connect_unanswered();
 	assert_int_equal(send(fd, "", 1, 0), 1);
 	assert_in_range(await_standing(&link), 5, 30);
 	watch_judge(paths, 2, 0, 1 << 1);
