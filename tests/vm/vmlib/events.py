@@ -76,6 +76,14 @@ class EventLog:
                 found.append(event.found(match))
         return found
 
+    def tail(self, guest, since, lines=6, sources=8):
+        """The last lines of the sources that spoke last: a talkative one shall not hide the others."""
+        last = {}
+        for event in reversed(self.find('', guest, since=since)):
+            last.setdefault(event.source, []).append(event)
+        events = [event for some in list(last.values())[:sources] for event in some[:lines]]
+        return '\n'.join(str(event)[:200] for event in sorted(events, key=lambda event: event.time))
+
     def wait(self, pattern, guest=None, source=None, since=0, timeout=30):
         """The first matching event from since on, past or to come."""
         position = since
