@@ -672,6 +672,36 @@ struct vcs_fence_request {
 };
 
 /**
+ * struct vcs_fence_arming - a method prepares this node for being fenced by it
+ * @cluster: of which this node has become a member
+ * @disks: the join's disks=, names with '+' between them; NULL: it has named none
+ * @may_restart: the join allows that this machine restarts when it is put out
+ * @data: the method's
+ *
+ * The core's memory; valid from arm() until disarm() returns.
+ */
+struct vcs_fence_arming {
+	struct vcs_cluster *cluster;
+	const char *disks;
+	bool may_restart;
+	void *data;
+};
+
+/**
+ * enum vcs_disarm - how the membership of this node has ended
+ * @VCS_DISARM_LEFT: the others know that it has left, and will not fence it
+ * @VCS_DISARM_LEFT_ARMED: it has left and holds nothing, but what it has put on the storage
+ *				has to stay. That keeps out a node that has failed and may run, or
+ *				the others have not heard of the leave and need it for a fence
+ * @VCS_DISARM_FAILED: the others may yet fence it, and it may still write
+ */
+enum vcs_disarm {
+	VCS_DISARM_LEFT,
+	VCS_DISARM_LEFT_ARMED,
+	VCS_DISARM_FAILED,
+};
+
+/**
  * struct vcs_fence_method - a way to fence, found by name
  * @name: as for a provider; autoloaded by the alias "vcs-fence-NAME"
  * @owner: THIS_MODULE
@@ -686,6 +716,13 @@ struct vcs_fence_request {
  * @ready: optional. Could an attempt on this node succeed now? A node where no
  *	   method is ready leaves the fence to others. Absent: yes. Process
  *	   context.
+ * @arm: optional. This node has become a quorate member: begin to make sure that the others can
+ *	 fence it, and return at once. It enters no group before vcs_fence_armed(). Process
+ *	 context, no core lock held. The cluster holds the method until @disarm.
+ * @disarm: required with @arm, and called once for each. No attempt is under way. Bounded in
+ *	    time (two seconds). Process context, no core lock held, on a WQ_MEM_RECLAIM worker.
+ * @arbitrates: of two nodes that cut each other off by it at most one succeeds, and the other
+ *		can then fence nobody by it. So with two_node it need not wait until that one is off
  * @waits: @begin sees to @delay_ms of the request; without it the core does, and begins
  *	   later
  * @registration: the registry's
@@ -698,6 +735,9 @@ struct vcs_fence_method {
 	int (*begin)(struct vcs_fence_request *request);
 	void (*cancel)(struct vcs_fence_request *request);
 	bool (*ready)(struct vcs_cluster *cluster);
+	void (*arm)(struct vcs_fence_arming *arming);
+	void (*disarm)(struct vcs_fence_arming *arming, enum vcs_disarm how);
+	bool arbitrates;
 	bool waits;
 	struct vcs_registration registration;
 };
@@ -711,7 +751,7 @@ struct vcs_fence_method {
  *
  * Context: process context, may sleep.
  * Return: 0; -EINVAL when the API version or the size is not this core's, the
- * name is not one, or @begin or @cancel is missing; -EEXIST when the name is
+ * name is not one, or a required op is missing; -EEXIST when the name is
  * in use.
  */
 int vcs_register_fence_method(struct vcs_fence_method *method);
@@ -742,5 +782,53 @@ void vcs_unregister_fence_method(struct vcs_fence_method *method);
  */
 void vcs_fence_done(struct vcs_fence_request *request,
 		    enum vcs_fence_result result, const char *text);
+
+/**
+ * vcs_fence_armed() - a method says whether the others can fence this node by it
+ * @arming: between arm() and disarm()
+ * @armed: the node may enter groups; false again does not take it out of any
+ * @text: what it waits for and the remedy, or what is armed; for people; "" nothing yet
+ *
+ * Say it again as it changes; the same answer twice is logged once.
+ *
+ * Context: process context, may sleep; also inside arm().
+ */
+void vcs_fence_armed(struct vcs_fence_arming *arming, bool armed, const char *text);
+
+/**
+ * vcs_fence_vouch() - have the majority vouch for this node while a disk is silent
+ * @arming: between arm() and disarm()
+ * @silent_ms: for how long one of the disks has not answered; 0: all do
+ *
+ * To be called twice a second. While a disk is silent, each call sends a record. A member that
+ * has reached all its own disks for half a minute meanwhile has this node fenced.
+ *
+ * Context: process context, may sleep.
+ * Return: a time of CLOCK_BOOTTIME at which the agreed history had no fence of this node yet;
+ * 0 none.
+ */
+u64 vcs_fence_vouch(struct vcs_fence_arming *arming, u64 silent_ms);
+
+/**
+ * vcs_fence_off() - a node that a method has cut off from its storage is off by now
+ * @arming: of that method
+ * @nodeid: which node
+ * @incarnation: that of the request
+ *
+ * Context: process context, may sleep.
+ * Return: 0; -EAGAIN too much is under way: call again.
+ */
+int vcs_fence_off(struct vcs_fence_arming *arming, u32 nodeid, u64 incarnation);
+
+/**
+ * vcs_cluster_has_node() - is a node a member, or in the table of nodes?
+ * @cluster: held by the caller
+ * @nodeid: which
+ *
+ * Context: process context, may sleep.
+ * Return: false also for a node that was removed, and for one that is no member if the provider
+ * shows no table or there is no memory for it.
+ */
+bool vcs_cluster_has_node(struct vcs_cluster *cluster, u32 nodeid);
 
 #endif /* _LINUX_VCS_PROVIDER_H */

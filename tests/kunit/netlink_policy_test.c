@@ -237,6 +237,7 @@ static void unlisted_test(struct kunit *test)
 		{ vcs_set_table_policy, { A(CLUSTER), A(TABLE), A(TWO_NODE), A(NR_KEYS), A(NOTES),
 					  A(NODE), A(FORCE), A(DELAY_MS) } },
 		{ vcs_table_stored_policy, { A(CLUSTER), A(TABLE) } },
+		{ vcs_agent_armed_policy, { A(CLUSTER), A(INCARNATION) } },
 		{ vcs_leave_policy, { A(CLUSTER), A(FORCE) } },
 		{ vcs_cluster_policy, { A(CLUSTER) } },
 		{ vcs_fence_policy, { A(CLUSTER), A(NODEID), A(INCARNATION), A(REASON) } },

@@ -52,6 +52,10 @@ static void words_test(struct kunit *test)
 static const char * const bad_words[] = {
 	"on_eviction=explode",
 	"on_eviction=",
+	"disks=",
+	"disks=a++b",
+	"disks=a+",
+	"arm_agent=yes",
 	"fence=",
 	"fence=manual+",
 	"fence=+manual",

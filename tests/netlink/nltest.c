@@ -172,6 +172,7 @@ static const struct test malformed[] = {
 	DO(SET_TABLE, "unknown", ENOENT, "CLUSTER: no", OK_CLUSTER, NUM(TABLE, uint64_t, 0),
 	   NUM(NR_KEYS, uint32_t, 1)),
 	DO(TABLE_STORED, "which?", EINVAL, "TABLE is missing", OK_CLUSTER),
+	DO(AGENT_ARMED, "which?", EINVAL, "INCARNATION is missing", OK_CLUSTER),
 
 	DO(FENCE, "nothing", EINVAL, "NODEID is missing", { 0 }),
 	DO(FENCE, "no cluster", EINVAL, "CLUSTER is missing", OK_NODEID),
@@ -273,6 +274,7 @@ static const struct test mutating[] = {
 	   NUM(WORD, uint32_t, VCS_WORD_LEAVE)),
 	DO(GET_TABLE, "good", EPERM, "needs CAP_SYS_ADMIN", OK_CLUSTER),
 	DO(SET_TABLE, "good", EPERM, "needs CAP_SYS_ADMIN", OK_CLUSTER),
+	DO(AGENT_ARMED, "good", EPERM, "needs CAP_SYS_ADMIN", OK_CLUSTER),
 	DO(TABLE_STORED, "good", EPERM, "needs CAP_SYS_ADMIN", OK_CLUSTER),
 };
 

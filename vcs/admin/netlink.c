@@ -13,6 +13,7 @@
 #include <linux/module.h>
 #include <linux/netlink.h>
 #include "cluster/leave.h"
+#include "fence/arm.h"
 #include "fence/ask.h"
 #include "listener/user.h"
 #include "netlink.h"
@@ -177,6 +178,28 @@ static int confirm_doit(struct sk_buff *skb, struct genl_info *info)
 	return err ? confirm_errno(info, err) : 0;
 }
 
+static int agent_armed_doit(struct sk_buff *skb, struct genl_info *info)
+{
+	struct nlattr **attrs = info->attrs;
+	struct vcs_cluster *cluster;
+	int err;
+
+	err = vcs_nl_need(attrs, info->extack, VCS_A_INCARNATION);
+	if (err)
+		return err;
+	cluster = vcs_nl_cluster(genl_info_net(info), attrs, info->extack);
+	if (IS_ERR(cluster))
+		return PTR_ERR(cluster);
+	mutex_lock(&cluster->lock);
+	err = vcs_fence_agent_armed_locked(cluster, nla_get_u64(attrs[VCS_A_INCARNATION]));
+	mutex_unlock(&cluster->lock);
+	vcs_cluster_put(cluster);
+	if (err)
+		return vcs_nl_refuse(info->extack, attrs[VCS_A_INCARNATION], err,
+				     "INCARNATION: this one is no member");
+	return 0;
+}
+
 static const struct genl_ops vcs_genl_ops[] = {
 	{
 		.cmd = VCS_CMD_JOIN,
@@ -300,6 +323,12 @@ static const struct genl_ops vcs_genl_ops[] = {
 		.flags = GENL_ADMIN_PERM,
 		.doit = vcs_nl_table_stored,
 		.policy = vcs_table_stored_policy,
+		.maxattr = VCS_A_MAX,
+	}, {
+		.cmd = VCS_CMD_AGENT_ARMED,
+		.flags = GENL_ADMIN_PERM,
+		.doit = agent_armed_doit,
+		.policy = vcs_agent_armed_policy,
 		.maxattr = VCS_A_MAX,
 	},
 };

@@ -24,6 +24,7 @@ extern const struct nla_policy vcs_join_policy[VCS_A_MAX + 1];
 extern const struct nla_policy vcs_node_policy[VCS_A_MAX + 1];
 extern const struct nla_policy vcs_set_table_policy[VCS_A_MAX + 1];
 extern const struct nla_policy vcs_table_stored_policy[VCS_A_MAX + 1];
+extern const struct nla_policy vcs_agent_armed_policy[VCS_A_MAX + 1];
 extern const struct nla_policy vcs_leave_policy[VCS_A_MAX + 1];
 extern const struct nla_policy vcs_cluster_policy[VCS_A_MAX + 1];
 extern const struct nla_policy vcs_clusters_policy[VCS_A_MAX + 1];

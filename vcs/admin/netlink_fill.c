@@ -6,6 +6,7 @@
  */
 #include "cluster/quorum.h"
 #include "core/view.h"
+#include "fence/arm.h"
 #include "listener/listener.h"
 #include "netlink.h"
 #include "record/sync.h"
@@ -50,6 +51,8 @@ static void waiting_for_locked(struct vcs_cluster *cluster, char *text)
 			strscpy(text, "quorum", WAITING_LEN);
 		else if (!vcs_sync_done_locked(cluster))
 			strscpy(text, "sync", WAITING_LEN);
+		else if (vcs_fence_unarmed_locked(cluster))
+			snprintf(text, WAITING_LEN, "arm:%s", vcs_fence_unarmed_locked(cluster));
 		else
 			first_listener_waits(cluster, text);
 		break;

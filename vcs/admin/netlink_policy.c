@@ -241,6 +241,12 @@ const struct nla_policy vcs_set_table_policy[VCS_A_MAX + 1] = {
 	[VCS_A_FORCE] = { .type = NLA_FLAG },
 };
 
+const struct nla_policy vcs_agent_armed_policy[VCS_A_MAX + 1] = {
+	/* scripts/netlink-generate: "agent-armed" */
+	[VCS_A_CLUSTER] = CLUSTER_RULE,
+	[VCS_A_INCARNATION] = { .type = NLA_U64 },
+};
+
 const struct nla_policy vcs_table_stored_policy[VCS_A_MAX + 1] = {
 	/* scripts/netlink-generate: "table-stored" */
 	[VCS_A_CLUSTER] = CLUSTER_RULE,

@@ -15,6 +15,7 @@
 #include "cluster/quorum.h"
 #include "core/registry.h"
 #include "core/view.h"
+#include "fence/arm.h"
 #include "sysfs.h"
 
 static const struct {
@@ -99,6 +100,14 @@ static ssize_t fence_methods_show(struct vcs_cluster *cluster, char *buf)
 }
 CLUSTER_ATTR(fence_methods);
 
+static ssize_t arming_show(struct vcs_cluster *cluster, char *buf)
+{
+	return vcs_fence_arming_show_locked(cluster, buf, PAGE_SIZE);
+}
+CLUSTER_ATTR(arming);
+
+CLUSTER_VALUE(disks, "%s", cluster->options.disks ?: "");
+
 static struct attribute *cluster_attrs[] = {
 	&provider_attr.attr,
 	&state_attr.attr,
@@ -112,6 +121,8 @@ static struct attribute *cluster_attrs[] = {
 	&local_node_attr.attr,
 	&incarnation_attr.attr,
 	&fence_methods_attr.attr,
+	&arming_attr.attr,
+	&disks_attr.attr,
 	NULL
 };
 ATTRIBUTE_GROUPS(cluster);

@@ -36,6 +36,7 @@
 #include "core/queues.h"
 #include "core/registry.h"
 #include "core/state.h"
+#include "fence/arm.h"
 #include "fence/fence.h"
 #include "leave.h"
 #include "listener/group_record.h"
@@ -252,6 +253,7 @@ static void call_leave(struct vcs_cluster *cluster)
 		vcs_observer()->provider_leaves(cluster);
 		provider->ops->leave(cluster, cluster->leave_how);
 	}
+	vcs_fence_disarm(cluster);
 
 	mutex_lock(&cluster->lock);
 	cluster->provider = NULL;

@@ -75,6 +75,20 @@ static int parse_machine_id(struct vcs_options *options, const char *value)
 	return hex2bin(options->machine_id, value, VCS_MACHINE_ID_LEN);
 }
 
+static int parse_disks(struct vcs_options *options, const char *value)
+{
+	if (!*value || *value == '+' || value[strlen(value) - 1] == '+' || strstr(value, "++"))
+		return -EINVAL;
+	options->disks = value;
+	return 0;
+}
+
+static int parse_arm_agent(struct vcs_options *options, const char *value)
+{
+	options->arm_agent = !strcmp(value, "1");
+	return options->arm_agent || !strcmp(value, "0") ? 0 : -EINVAL;
+}
+
 static int parse_on_eviction(struct vcs_options *options, const char *value)
 {
 	int which = match_string(eviction_words, ARRAY_SIZE(eviction_words),
@@ -114,6 +128,8 @@ static const struct option {
 	{ "on_eviction=",	parse_on_eviction },
 	{ "fence=",		parse_methods },
 	{ "fence_timeout=",	parse_fence_timeout },
+	{ "disks=",		parse_disks },
+	{ "arm_agent=",		parse_arm_agent },
 	{ "overdue=",		parse_overdue },
 	{ "overdue_policy=",	parse_overdue_policy },
 	{ "machine_id=",	parse_machine_id },
@@ -161,7 +177,10 @@ static int parse_words(struct vcs_options *options, char *text, char *rest,
 			return -EINVAL;
 		}
 	}
-	*end = '\0';
+	*end++ = '\0';
+	/* There is room: its word is not among the others. */
+	if (options->disks)
+		options->disks = memcpy(end, options->disks, strlen(options->disks) + 1);
 	return 0;
 }
 

@@ -28,6 +28,8 @@ struct vcs_options {
 	u32 overdue_ms;		/* a callback older than this is shown */
 	enum vcs_overdue_policy overdue_policy;
 	u8 machine_id[VCS_MACHINE_ID_LEN];
+	bool arm_agent;		/* a program has to say that the agents are armed */
+	const char *disks;	/* "A+B", in the memory of the provider's words; NULL: none */
 	u32 nr_methods;
 	char methods[VCS_FENCE_METHODS_MAX][VCS_NAME_MAX + 1];
 };

@@ -193,7 +193,8 @@ EXPORT_SYMBOL_IF_KUNIT(vcs_provider_for_each);
 int vcs_register_fence_method(struct vcs_fence_method *method)
 {
 	if (method->api != VCS_PROVIDER_API || method->size != sizeof(*method) ||
-	    !vcs_part_name_ok(method->name) || !method->begin || !method->cancel)
+	    !vcs_part_name_ok(method->name) || !method->begin || !method->cancel ||
+	    (method->arm && !method->disarm))
 		return -EINVAL;
 	return add(&methods, &method->registration, method->name,
 		   method->owner);

@@ -312,7 +312,9 @@ static void warn_nobody(struct vcs_fencing *fencing,
 	entry->local.warned_ms = now;
 	vcs_log(fencing->cluster, VCS_LOG_FENCE_ATTEMPT, entry->nodeid,
 		entry->incarnation,
-		"vcs-fenced runs on no member: start it; or make sure that the node is off, then: vcsctl confirm %s %u",
+		"%s; or make sure that the node is off, then: vcsctl confirm %s %u",
+		fencing->cluster->options.disks ? "no member can fence it: see vcsctl check" :
+						  "vcs-fenced runs on no member: start it",
 		fencing->cluster->name, entry->nodeid);
 }
 
@@ -397,9 +399,14 @@ static void actor_work(struct work_struct *work)
 						   struct vcs_fencing, actor);
 	struct vcs_cluster *cluster = fencing->cluster;
 	unsigned int noio = memalloc_noio_save();
-	bool able;
+	bool able, acts;
 	u64 next;
 
+	mutex_lock(&cluster->lock);
+	acts = may_act_locked(cluster);
+	mutex_unlock(&cluster->lock);
+	if (acts)
+		vcs_fence_arm(cluster);
 	able = vcs_fence_methods_ready(cluster);
 	mutex_lock(&cluster->lock);
 	next = review_locked(fencing, able);

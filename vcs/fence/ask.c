@@ -19,24 +19,24 @@
 #include "record/codec.h"
 #include "record/sync.h"
 
-static struct vcs_fence_ask *find_ask(struct vcs_fencing *fencing, bool confirm,
+static struct vcs_fence_ask *find_ask(struct vcs_fencing *fencing, enum vcs_record_kind kind,
 				      u32 nodeid, u64 incarnation)
 {
 	struct vcs_fence_ask *ask;
 
 	for (ask = fencing->asks; ask < fencing->asks + VCS_FENCE_ASKS; ask++)
-		if (ask->used && ask->confirm == confirm &&
+		if (ask->used && ask->kind == kind &&
 		    ask->nodeid == nodeid && ask->incarnation == incarnation)
 			return ask;
 	return NULL;
 }
 
-static int add_ask(struct vcs_fencing *fencing, bool confirm, u32 nodeid,
+static int add_ask(struct vcs_fencing *fencing, enum vcs_record_kind kind, u32 nodeid,
 		   u64 incarnation, const char *reason)
 {
 	struct vcs_fence_ask *ask;
 
-	if (find_ask(fencing, confirm, nodeid, incarnation))
+	if (find_ask(fencing, kind, nodeid, incarnation))
 		return 0;
 	for (ask = fencing->asks; ask < fencing->asks + VCS_FENCE_ASKS; ask++)
 		if (!ask->used)
@@ -45,7 +45,7 @@ static int add_ask(struct vcs_fencing *fencing, bool confirm, u32 nodeid,
 		return -EAGAIN;
 	memset(ask, 0, sizeof(*ask));
 	ask->used = true;
-	ask->confirm = confirm;
+	ask->kind = kind;
 	ask->nodeid = nodeid;
 	ask->incarnation = incarnation;
 	strscpy(ask->reason, reason, sizeof(ask->reason));
@@ -83,7 +83,7 @@ static bool ask_over(struct vcs_fencing *fencing,
 
 	entry = vcs_fence_table_find(&fencing->table, ask->nodeid,
 				     ask->incarnation);
-	if (ask->confirm)
+	if (ask->kind != VCS_RECORD_FENCE_REQUEST)
 		return !entry || vcs_fence_entry_settled(entry, false);
 	if (entry)
 		return !vcs_fence_entry_cut_only(entry);
@@ -95,8 +95,8 @@ static void send_ask_locked(struct vcs_fencing *fencing,
 			    struct vcs_fence_ask *ask)
 {
 	struct vcs_record record = {
-		.kind = ask->confirm ? VCS_RECORD_FENCE_CONFIRM :
-				       VCS_RECORD_FENCE_REQUEST,
+		.kind = ask->kind,
+		.result = VCS_FENCE_SUCCESS,
 		.nodeid = ask->nodeid,
 		.incarnation = ask->incarnation,
 		.failed = has_failed(fencing->cluster, ask->nodeid,
@@ -107,6 +107,10 @@ static void send_ask_locked(struct vcs_fencing *fencing,
 	if (ask->sent_generation == generation)
 		return;
 	strscpy(record.reason, ask->reason, sizeof(record.reason));
+	if (ask->kind == VCS_RECORD_FENCE_RESULT) {
+		strscpy(record.method, ask->reason, sizeof(record.method));
+		strscpy(record.reason, "its lease is over", sizeof(record.reason));
+	}
 	if (!vcs_outbox_send_locked(fencing->cluster, &record))
 		ask->sent_generation = generation;
 }
@@ -119,7 +123,8 @@ static void log_needless_locked(struct vcs_fencing *fencing,
 
 	entry = vcs_fence_table_find(&fencing->table, ask->nodeid,
 				     ask->incarnation);
-	if (!ask->confirm || (entry && !strcmp(entry->method, "confirmed")))
+	if (ask->kind != VCS_RECORD_FENCE_CONFIRM ||
+	    (entry && !strcmp(entry->method, "confirmed")))
 		return;
 	vcs_log(fencing->cluster, VCS_LOG_FENCE_RESULT, ask->nodeid,
 		ask->incarnation,
@@ -148,7 +153,7 @@ static bool is_asked_locked(struct vcs_fencing *fencing, u32 nodeid,
 {
 	struct vcs_fence_ask *ask;
 
-	ask = find_ask(fencing, false, nodeid, incarnation);
+	ask = find_ask(fencing, VCS_RECORD_FENCE_REQUEST, nodeid, incarnation);
 	return ask && !ask_over(fencing, ask);
 }
 
@@ -185,7 +190,7 @@ static int request_locked(struct vcs_cluster *cluster, u32 nodeid,
 		return 0;
 	if (!entry && !is_member(cluster, nodeid, incarnation))
 		return -ENOENT;
-	return add_ask(fencing, false, nodeid, incarnation, reason ?: "asked");
+	return add_ask(fencing, VCS_RECORD_FENCE_REQUEST, nodeid, incarnation, reason ?: "asked");
 }
 
 int vcs_fence_member_locked(struct vcs_cluster *cluster, u32 nodeid,
@@ -204,12 +209,43 @@ int vcs_fence_member_locked(struct vcs_cluster *cluster, u32 nodeid,
 	return request_locked(cluster, nodeid, m->incarnation, reason);
 }
 
+/* Another one may be about to be fenced. */
+bool vcs_fence_keeps_quorum_locked(struct vcs_cluster *cluster, u32 without)
+{
+	const struct vcs_view *view = vcs_view_locked(cluster);
+	struct vcs_fencing *fencing = cluster->fences;
+	const struct vcs_member *m;
+	u32 votes = 0;
+
+	vcs_view_for_each(m, view)
+		if (m->nodeid != without &&
+		    !vcs_fence_table_find(&fencing->table, m->nodeid, m->incarnation) &&
+		    !is_asked_locked(fencing, m->nodeid, m->incarnation))
+			votes += m->votes;
+	return votes >= view->quorum;
+}
+
+int vcs_fence_off(struct vcs_fence_arming *shared, u32 nodeid, u64 incarnation)
+{
+	struct vcs_arming *arming = container_of(shared, struct vcs_arming, shared);
+	struct vcs_cluster *cluster = shared->cluster;
+	struct vcs_fencing *fencing = cluster->fences;
+	int err;
+
+	mutex_lock(&cluster->lock);
+	err = add_ask(fencing, VCS_RECORD_FENCE_RESULT, nodeid, incarnation,
+		      cluster->options.methods[arming - fencing->armings.methods]);
+	mutex_unlock(&cluster->lock);
+	return err;
+}
+EXPORT_SYMBOL_GPL(vcs_fence_off);
+
 static int add_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
 			      u64 incarnation)
 {
 	struct vcs_cluster *cluster = fencing->cluster;
-	bool again = find_ask(fencing, true, nodeid, incarnation);
-	int err = add_ask(fencing, true, nodeid, incarnation, "");
+	bool again = find_ask(fencing, VCS_RECORD_FENCE_CONFIRM, nodeid, incarnation);
+	int err = add_ask(fencing, VCS_RECORD_FENCE_CONFIRM, nodeid, incarnation, "");
 
 	if (!err && !again)
 		vcs_log(cluster, VCS_LOG_FENCE_REQUEST, nodeid, incarnation,

@@ -14,6 +14,8 @@ void vcs_fence_asks_send_locked(struct vcs_fencing *fencing);
  */
 int vcs_fence_member_locked(struct vcs_cluster *cluster, u32 nodeid,
 			    const u64 *incarnation, const char *reason);
+/* Would the members keep their quorum if this one were fenced? */
+bool vcs_fence_keeps_quorum_locked(struct vcs_cluster *cluster, u32 without);
 /*
  * An administrator vouches for a node: it can no longer do I/O. Settles what is pending of
  * it now, or with @incarnation that alone and what came before; not what fails later. While

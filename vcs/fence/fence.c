@@ -140,6 +140,18 @@ static void add_departed_locked(struct vcs_cluster *cluster,
 	}
 }
 
+/* Only one of two nodes is ever told of a cut, and it is alone in the view. */
+static void settle_before_removal_locked(struct vcs_fencing *fencing, u32 nodeid)
+{
+	const struct vcs_fence_removal *cut = vcs_fence_removal_cut(fencing, nodeid);
+
+	if (cut)
+		vcs_fence_table_cut(&fencing->table, nodeid, cut->incarnation, 0,
+				    "before-removal");
+	else
+		vcs_fence_table_settle_node(&fencing->table, nodeid, 0, "before-removal");
+}
+
 void vcs_fence_view_locked(struct vcs_cluster *cluster,
 			   const struct vcs_view *new,
 			   const struct vcs_view_update *update,
@@ -157,8 +169,7 @@ void vcs_fence_view_locked(struct vcs_cluster *cluster,
 	}
 	add_departed_locked(cluster, update, holders);
 	for (i = 0; i < update->nr_fenced; i++)
-		vcs_fence_table_settle_node(table, update->fenced[i], 0,
-					    "before-removal");
+		settle_before_removal_locked(cluster->fences, update->fenced[i]);
 	vcs_view_for_each(m, new)
 		if (m->flags & VCS_MEMBER_SETTLED)
 			vcs_fence_table_settle_node(table, m->nodeid,
@@ -262,6 +273,9 @@ static int deliver_locked(struct vcs_cluster *cluster, u32 from,
 	case VCS_RECORD_FENCE_CONFIRM:
 		on_confirm_locked(cluster, from, record);
 		break;
+	case VCS_RECORD_FENCE_ALIVE:
+		vcs_fence_alive_record_locked(cluster, from, record);
+		return 0;
 	default:
 		return 0;
 	}
@@ -364,6 +378,7 @@ static const struct vcs_record_owner fence_records = {
 		 BIT_ULL(VCS_RECORD_FENCE_RESULT) |
 		 BIT_ULL(VCS_RECORD_FENCE_OVERDUE) |
 		 BIT_ULL(VCS_RECORD_FENCE_CONFIRM) |
+		 BIT_ULL(VCS_RECORD_FENCE_ALIVE) |
 		 BIT_ULL(VCS_RECORD_SYNC_ABLE) | BIT_ULL(VCS_RECORD_SYNC_FENCE),
 	.deliver_locked = deliver_locked,
 	.send_locked = send_locked,
@@ -450,7 +465,8 @@ void vcs_fence_insist_locked(struct vcs_cluster *cluster,
 static bool own_attempt_locked(struct vcs_fencing *fencing, u32 nodeid)
 {
 	return vcs_fence_duty_busy(fencing, nodeid) ||
-	       vcs_fence_removal_busy(fencing, nodeid);
+	       vcs_fence_removal_busy(fencing, nodeid) ||
+	       vcs_fence_removal_cut(fencing, nodeid);
 }
 
 /*

@@ -61,6 +61,7 @@ static void note(struct vcs_fence_job *job, enum vcs_fence_result result,
 		job->result = result;
 		strscpy(job->text, text, sizeof(job->text));
 	}
+	job->cut_is_enough = result == VCS_FENCE_STORAGE && !job->request.off;
 	mutex_unlock(&cluster->lock);
 
 	trace_vcs_fence(cluster->name, job->nodeid, job->incarnation,
@@ -157,8 +158,7 @@ static bool next_attempt_locked(struct vcs_fence_job *job)
 		job->next_method--;
 		job->tries--;
 	}
-	if (job->result == VCS_FENCE_SUCCESS ||
-	    (job->result == VCS_FENCE_STORAGE && !request->off) ||
+	if (job->result == VCS_FENCE_SUCCESS || job->cut_is_enough ||
 	    job->next_method >= options->nr_methods || !wanted_locked(job) ||
 	    !job->ops->may_begin_locked(job))
 		return false;
@@ -207,6 +207,7 @@ static bool begin_attempt(struct vcs_fence_job *job)
 		vcs_fence_method_put(method);
 		return true;
 	}
+	job->request.off = job->off && !(job->duel && method->arbitrates);
 	spin_lock_irq(&job->lock);
 	job->open = true;
 	job->answered = false;
@@ -284,13 +285,14 @@ void vcs_fence_job_start_locked(struct vcs_fence_job *job, u32 nodeid,
 	job->since_ms = vcs_fence_now_ms();
 	job->tries = 0;
 	job->next_method = 0;
+	job->cut_is_enough = false;
 	job->result = VCS_FENCE_UNKNOWN;
 	job->method_name[0] = '\0';
 	strscpy(job->text, "no fence method is configured", sizeof(job->text));
 	request->id = 0;
 	request->nodeid = nodeid;
 	request->incarnation = incarnation;
-	request->off = off;
+	job->off = off;
 	strscpy(request->reason, reason, sizeof(request->reason));
 	mod_delayed_work(vcs_fence_wq, &job->work, 0);
 }

@@ -39,8 +39,11 @@ struct vcs_fence_job {
 	u64 incarnation;
 	u64 since_ms;
 	u64 not_before_ms;	/* the target has a head start until then */
+	bool off;		/* it is not enough to cut the target off from its storage, */
+	bool duel;		/* unless by a method that arbitrates */
 	u32 tries;
 	enum vcs_fence_result result;	/* the best so far */
+	bool cut_is_enough;	/* the last attempt has cut, and was asked for no more */
 	char method_name[VCS_NAME_MAX + 1];
 	char text[VCS_TEXT_MAX + 1];	/* what that attempt said */
 

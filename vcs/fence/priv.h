@@ -9,6 +9,8 @@
 
 #include <linux/wait.h>
 
+#include "record/codec.h"
+#include "arm.h"
 #include "fence.h"
 #include "job.h"
 #include "table.h"
@@ -49,6 +51,7 @@ struct vcs_fence_removal {
 	bool doubted;		/* spare the member if it is heard again */
 	const char *fenced_by;	/* how it was fenced already; NULL: the methods have to be asked */
 	enum vcs_fence_result answer;
+	bool cut;		/* that success was only a cut; until the member is removed */
 	u64 asked_ms;		/* last time */
 	u64 spared_ms;		/* when the member was heard again in a pass; or 0 */
 	u64 confirmed_ms;	/* by an administrator, for the next pass; or 0 */
@@ -57,11 +60,11 @@ struct vcs_fence_removal {
 /* What this node asked of the cluster and is not in the table yet; ask.c. */
 struct vcs_fence_ask {
 	bool used;
-	bool confirm;		/* FENCE_CONFIRM; else FENCE_REQUEST */
+	enum vcs_record_kind kind;	/* FENCE_REQUEST, _CONFIRM, or a method's late _RESULT */
 	u32 nodeid;
 	u64 incarnation;
 	u64 sent_generation;	/* 0 not yet */
-	char reason[VCS_REASON_MAX + 1];
+	char reason[VCS_REASON_MAX + 1];	/* of a result: the method */
 };
 
 struct vcs_fencing {
@@ -70,6 +73,7 @@ struct vcs_fencing {
 	struct vcs_fence_ask asks[VCS_FENCE_ASKS];
 	struct vcs_fence_duty duties[VCS_FENCE_DUTIES];
 	struct vcs_fence_removal removals[VCS_FENCE_REMOVALS];
+	struct vcs_armings armings;
 	struct delayed_work actor;
 	struct delayed_work expiry;	/* of removals that are not asked for again */
 	u64 able_generation;	/* when FENCE_ABLE was sent last */

@@ -11,6 +11,9 @@
  * latest. Until then the success for a member holds: it is not fenced twice for one view. The
  * view that rests on it says so, to all members alike.
  *
+ * A node that is cut off from its storage could still vote, so it has to be off. But of two nodes
+ * it can only go on by a fence of the other. Where the method rules that out, the cut is enough.
+ *
  * A member that was suspect and is heard again need not be fenced: the link may
  * be whole before an agent reaches the power switch. But if the link breaks
  * again soon, the next fence is carried out: a link that comes and goes must
@@ -43,6 +46,21 @@ static const struct vcs_member *member(struct vcs_cluster *cluster, u32 nodeid)
 	return view ? vcs_view_member(view, nodeid) : NULL;
 }
 
+static bool is_member(const struct vcs_fence_removal *removal)
+{
+	const struct vcs_member *m = member(removal->job.cluster, removal->nodeid);
+
+	return m && m->incarnation == removal->incarnation;
+}
+
+/* Two members, each of which has a quorum alone. */
+static bool is_duel(struct vcs_cluster *cluster, u64 incarnation)
+{
+	const struct vcs_view *view = vcs_view_locked(cluster);
+
+	return incarnation && view->nr_members == 2 && 2 * view->quorum <= view->expected_votes;
+}
+
 static bool is_suspect(struct vcs_cluster *cluster, u32 nodeid)
 {
 	const struct vcs_member *m = member(cluster, nodeid);
@@ -73,10 +91,13 @@ static bool removal_wanted_locked(struct vcs_fence_job *job)
 	       !is_heard_again(removal);
 }
 
-/* Whatever the quorum: the provider has decided that this node may act. */
+/*
+ * Whatever the quorum: the provider has decided that this node may act. But one of two whose disks
+ * are silent may have lost there already, and must not switch off the winner by another method.
+ */
 static bool removal_may_begin_locked(struct vcs_fence_job *job)
 {
-	return true;
+	return !job->duel || !job->tries || !job->cluster->fences->armings.disk_is_silent;
 }
 
 static void removal_over_locked(struct vcs_fence_job *job)
@@ -87,6 +108,10 @@ static void removal_over_locked(struct vcs_fence_job *job)
 
 	if (is_heard_again(removal))
 		removal->spared_ms = vcs_fence_now_ms();
+	if (job->cut_is_enough)
+		removal->cut = true;
+	else if (!removal->fenced_by || !strcmp(removal->fenced_by, CONFIRMED))
+		removal->cut = false;
 	if (removal->fenced_by) {
 		job->result = VCS_FENCE_SUCCESS;
 		strscpy(job->method_name, removal->fenced_by,
@@ -105,6 +130,8 @@ static void removal_over_locked(struct vcs_fence_job *job)
 			VCS_FENCE_FENCED : VCS_FENCE_PENDING,
 			cluster->local_nodeid, job->text);
 	vcs_sysfs_refresh(cluster);
+	if (removal->cut && is_of_this_view(removal))
+		removal->answer = VCS_FENCE_SUCCESS;
 }
 
 static void removal_after(struct vcs_fence_job *job)
@@ -166,6 +193,16 @@ bool vcs_fence_removal_busy(struct vcs_fencing *fencing, u32 nodeid)
 		if (removal->job.busy && removal->nodeid == nodeid)
 			return true;
 	return false;
+}
+
+const struct vcs_fence_removal *vcs_fence_removal_cut(struct vcs_fencing *fencing, u32 nodeid)
+{
+	struct vcs_fence_removal *removal;
+
+	vcs_fence_for_each_removal(removal, fencing)
+		if (removal->cut && removal->nodeid == nodeid)
+			return removal;
+	return NULL;
 }
 
 static const char *why(const struct vcs_fence_removal *removal)
@@ -260,6 +297,8 @@ void vcs_fence_removals_look_locked(struct vcs_fencing *fencing)
 		vcs_fence_job_poke_locked(&removal->job);
 		if (!is_of_this_view(removal))
 			drop_confirmed_locked(removal, "there is another view");
+		if (!is_member(removal))
+			removal->cut = false;
 	}
 }
 
@@ -283,6 +322,7 @@ static struct vcs_fence_removal *take(struct vcs_fencing *fencing, u32 nodeid,
 	oldest->nodeid = nodeid;
 	oldest->incarnation = incarnation;
 	oldest->spared_ms = 0;
+	oldest->cut = false;
 	oldest->answer = VCS_FENCE_UNKNOWN;
 	return oldest;
 }
@@ -320,7 +360,7 @@ static int ask_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 			   !left_ms(removal->spared_ms);
 	watch_expiry_locked(fencing, ASKS_AGAIN_MS);
 	removal->job.not_before_ms = vcs_fence_now_ms() + delay_ms;
-	/* Off its storage it could still vote. */
+	removal->job.duel = is_duel(cluster, incarnation);
 	vcs_fence_job_start_locked(&removal->job, nodeid, incarnation, true,
 				   why(removal));
 	vcs_sysfs_refresh(cluster);

@@ -15,6 +15,8 @@ void vcs_fence_removals_init(struct vcs_fencing *fencing);
 void vcs_fence_removals_look_locked(struct vcs_fencing *fencing);
 /* Is a pass for this nodeid under way? */
 bool vcs_fence_removal_busy(struct vcs_fencing *fencing, u32 nodeid);
+/* The member was only cut off from its storage, and the provider was told "success"; or NULL. */
+const struct vcs_fence_removal *vcs_fence_removal_cut(struct vcs_fencing *fencing, u32 nodeid);
 /*
  * An administrator vouches for a node: for @incarnation, or with NULL for all that the
  * provider waits for. Returns for how many fences it counts; @pending: there is any.

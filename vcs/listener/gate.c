@@ -7,6 +7,7 @@
  * Locking: everything under cluster.lock.
  */
 #include "core/mutant.h"
+#include "fence/arm.h"
 #include "fence/fence.h"
 #include "gate.h"
 #include "group_record.h"
@@ -57,6 +58,7 @@ static void say_finish_waits(const struct vcs_group *group, char *why,
 bool vcs_listener_waits_locked(const struct vcs_listener_state *st, char *why,
 			       size_t why_len)
 {
+	const char *unarmed = vcs_fence_unarmed_locked(st->cluster);
 	struct vcs_cluster *cluster = st->cluster;
 	const struct vcs_place *place;
 	struct vcs_group *group;
@@ -72,6 +74,8 @@ bool vcs_listener_waits_locked(const struct vcs_listener_state *st, char *why,
 		strscpy(why, "sync", why_len);
 	else if (!quorum_open_locked(cluster))
 		strscpy(why, "quorum", why_len);
+	else if (!place && unarmed)
+		snprintf(why, why_len, "arm:%s", unarmed);
 	else if (!place)
 		strscpy(why, "group", why_len);
 	else if (place->state == VCS_PLACE_WAITS)

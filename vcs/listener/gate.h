@@ -12,6 +12,7 @@
  *	provider	it is lost, or being left
  *	sync		those that joined have to be told the state
  *	quorum
+ *	arm:NAME	this fence method could not fence this node yet
  *	group		the group has to hear of the listener
  *	round		the round that is under way without it has to finish
  *	stop:2		node 2 has not stopped

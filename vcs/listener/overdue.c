@@ -12,8 +12,6 @@
 #include "core/part.h"
 #include "core/view.h"
 #include "fence/ask.h"
-#include "fence/fence.h"
-#include "fence/table.h"
 #include "group_record.h"
 #include "overdue.h"
 
@@ -44,21 +42,6 @@ first_not_stopped_locked(const struct vcs_listener_state *st)
 	return vcs_group_behind(group, VCS_STEP_STOPPED);
 }
 
-/* Another one may be about to be fenced. */
-static bool keep_quorum_locked(struct vcs_cluster *cluster, u32 without)
-{
-	struct vcs_fence_table *fences = vcs_fence_table_locked(cluster);
-	const struct vcs_view *view = vcs_view_locked(cluster);
-	const struct vcs_member *m;
-	u32 votes = 0;
-
-	vcs_view_for_each(m, view)
-		if (m->nodeid != without &&
-		    !vcs_fence_table_find(fences, m->nodeid, m->incarnation))
-			votes += m->votes;
-	return votes >= view->quorum;
-}
-
 static void fence_first_not_stopped_locked(struct vcs_listener_state *st)
 {
 	struct vcs_cluster *cluster = st->cluster;
@@ -68,7 +51,7 @@ static void fence_first_not_stopped_locked(struct vcs_listener_state *st)
 	if (!place || place->nodeid == cluster->local_nodeid || !cluster->quorate)
 		return;
 	snprintf(why, sizeof(why), "it keeps %s waiting", st->name);
-	if (keep_quorum_locked(cluster, place->nodeid)) {
+	if (vcs_fence_keeps_quorum_locked(cluster, place->nodeid)) {
 		st->overdue = !vcs_fence_member_locked(cluster, place->nodeid,
 						       &place->incarnation, why);
 		return;

@@ -125,6 +125,7 @@ static const u8 layouts[VCS_RECORD_KINDS][16] = {
 	},
 	[VCS_RECORD_SYNC_PLACES] = { F_GENERATION, F_INDEX, F_BYTES },
 	[VCS_RECORD_SYNC_END] = { F_GENERATION, F_FLAGS },
+	[VCS_RECORD_FENCE_ALIVE] = { F_INCARNATION, F_ORDER, F_TIME },
 };
 
 static const char *const kind_names[VCS_RECORD_KINDS] = {
@@ -146,6 +147,7 @@ static const char *const kind_names[VCS_RECORD_KINDS] = {
 	[VCS_RECORD_SYNC_GROUP] = "sync-group",
 	[VCS_RECORD_SYNC_PLACES] = "sync-places",
 	[VCS_RECORD_SYNC_END] = "sync-end",
+	[VCS_RECORD_FENCE_ALIVE] = "fence-alive",
 };
 
 const char *vcs_record_kind_str(enum vcs_record_kind kind)

@@ -181,7 +181,7 @@ int vcs_sync_record_locked(struct vcs_cluster *cluster, u32 from,
 	struct vcs_sync *sync = cluster->sync;
 
 	lockdep_assert_held(&cluster->lock);
-	if (record->kind < VCS_RECORD_SYNC_ABLE)
+	if (record->kind < VCS_RECORD_SYNC_ABLE || record->kind > VCS_RECORD_SYNC_END)
 		return deliver_locked(cluster, from, record);
 	switch (vcs_sync_rule_record(&sync->rule, from, record)) {
 	case VCS_SYNC_IGNORE:

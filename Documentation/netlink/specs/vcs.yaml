@@ -431,7 +431,7 @@ attribute-sets:
       -
         name: waiting-for
         type: string
-        doc: Empty, or for example quorum, fence:3, sync, stop, stop:2, round:NAME, or a program's word.
+        doc: Empty, or for example quorum, fence:3, arm:reserve, sync, stop, stop:2, round:NAME, or a program's word.
       -
         name: listener
         type: string
@@ -1014,6 +1014,16 @@ operations:
           attributes:
             - cluster
             - table
+    -
+      name: agent-armed
+      doc: The fence agents of this node have given it its storage.
+      attribute-set: vcs
+      flags: [admin-perm]
+      do:
+        request:
+          attributes:
+            - cluster
+            - incarnation
 
 mcast-groups:
   list:

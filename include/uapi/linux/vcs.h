@@ -101,6 +101,11 @@
  *	that node is pending; -ESTALE not this one, but another; -ENOTCONN this
  *	node is out of the cluster; -EAGAIN too many requests are under way.
  *
+ * VCS_CMD_AGENT_ARMED (admin)
+ *	CLUSTER, INCARNATION (of this node). The fence agents of this node have
+ *	given it its storage, after this incarnation had become a member. With
+ *	arm_agent=1 it enters no group before. -ESTALE it is no member.
+ *
  * VCS_CMD_FENCE_ACCEPT (admin, from a fence daemon)
  *	CLUSTER, REQUEST, TIMEOUT_MS (optional, VCS_FENCE_TIMEOUT_MAX_MS at
  *	most: how long the agents may take; the attempt gets that time when
@@ -219,6 +224,7 @@ enum vcs_cmd {
 	VCS_CMD_GET_TABLE,
 	VCS_CMD_SET_TABLE,
 	VCS_CMD_TABLE_STORED,
+	VCS_CMD_AGENT_ARMED,
 
 	__VCS_CMD_MAX,
 	VCS_CMD_MAX = __VCS_CMD_MAX - 1

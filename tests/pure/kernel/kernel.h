@@ -132,6 +132,9 @@ struct unaligned {
 
 #define BIT(n)			(1UL << (n))
 #define BIT_ULL(n)		(1ULL << (n))
+#define GENMASK_ULL(high, low)	(~0ULL >> (63 - (high)) & ~0ULL << (low))
+#define FIELD_PREP(mask, value)	((u64)(value) << __builtin_ctzll(mask) & (mask))
+#define FIELD_GET(mask, word)	(((word) & (mask)) >> __builtin_ctzll(mask))
 #define BITS_TO_LONGS(n)	DIV_ROUND_UP(n, 64)
 #define DECLARE_BITMAP(name, bits) unsigned long name[BITS_TO_LONGS(bits)]
 #define hweight32(v)		((u32)__builtin_popcount(v))
@@ -299,6 +302,7 @@ void *kmalloc(size_t size, gfp_t gfp);
 #define kvmalloc_array(nr, size, gfp) kmalloc((size_t)(nr) * (size), gfp)
 #define kfree(p)		free((void *)(p))
 #define kvfree(p)		kfree(p)
+#define kvfree_sensitive(p, size) kfree(p)
 #define kfree_sensitive(p)	kfree(p)
 #define memzero_explicit(p, size) explicit_bzero(p, size)
 #define struct_size(p, member, nr) \

@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* A method that has to be armed: when it is told so, what waits for it, and its lease. */
+#include <kunit/test.h>
+#include <linux/delay.h>
+#include <linux/module.h>
+
+#include "tests/kunit/fake.h"
+#include "vcs/cluster/leave.h"
+#include "vcs/core/cluster.h"
+#include "vcs/record/codec.h"
+#include "vcs/record/sync.h"
+
+MODULE_IMPORT_NS(EXPORTED_FOR_KUNIT_TESTING);
+
+#define SETTLE_MS	100
+#define NOT_DISARMED	(-1)
+
+static struct vcs_fence_arming *arming;
+static struct vcs_fence_method method;
+static struct seat *seat;
+static int disarmed;
+
+static void arm(struct vcs_fence_arming *given)
+{
+	WRITE_ONCE(arming, given);
+}
+
+static void disarm(struct vcs_fence_arming *given, enum vcs_disarm how)
+{
+	WRITE_ONCE(disarmed, how);
+}
+
+static int init(struct kunit *test)
+{
+	seat = kunit_kzalloc(test, sizeof(*seat), GFP_KERNEL);
+	KUNIT_ASSERT_NOT_NULL(test, seat);
+	seat_init(seat, "a", VCS_LEVEL_FS);
+	arming = NULL;
+	disarmed = NOT_DISARMED;
+	method = fake_method;
+	method.arm = arm;
+	method.disarm = disarm;
+	KUNIT_ASSERT_EQ(test, 0, vcs_register_fence_method(&method));
+	return fake_provider_register();
+}
+
+static void exit(struct kunit *test)
+{
+	fake_provider_unregister();
+	vcs_unregister_fence_method(&method);
+}
+
+static struct vcs_cluster *armed_member(struct kunit *test)
+{
+	struct vcs_cluster *cluster = fake_member(test, "fence=kunit,disks=a+b");
+
+	msleep(SETTLE_MS);
+	KUNIT_ASSERT_NOT_NULL(test, arming);
+	vcs_fence_armed(arming, true, "");
+	return cluster;
+}
+
+/* R1 */
+static void gate_test(struct kunit *test)
+{
+	struct vcs_cluster *cluster = fake_joining(test, "disks=a+b,fence=manual+kunit");
+
+	seat_register(test, cluster, seat);
+	msleep(SETTLE_MS);
+	KUNIT_EXPECT_NULL(test, arming);
+	fake_add(1);
+	fake_step(test);
+	seat_expect(test, seat, "");
+	KUNIT_ASSERT_NOT_NULL(test, arming);
+	KUNIT_EXPECT_STREQ(test, arming->disks, "a+b");
+	vcs_fence_armed(arming, false, "b is missing");
+	fake_expect_log(test, cluster, VCS_LOG_REFUSED, "kunit is not armed: b is missing");
+	seat_expect(test, seat, "");
+	vcs_fence_armed(arming, true, "");
+	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
+	vcs_cluster_leave(cluster, true);
+	vcs_unregister_listener(&seat->listener);
+	fake_end(test, cluster);
+	KUNIT_EXPECT_EQ(test, disarmed, VCS_DISARM_FAILED);
+}
+
+static void expect_closed(struct kunit *test, const char *options)
+{
+	struct vcs_cluster *cluster = fake_member(test, options);
+
+	seat_register(test, cluster, seat);
+	seat_expect(test, seat, "");
+	vcs_unregister_listener(&seat->listener);
+	fake_end(test, cluster);
+}
+
+static void missing_method_test(struct kunit *test)
+{
+	expect_closed(test, "disks=a,fence=missing");
+}
+
+static void agent_test(struct kunit *test)
+{
+	expect_closed(test, "arm_agent=1");
+}
+
+static void left_test(struct kunit *test)
+{
+	fake_end(test, armed_member(test));
+	KUNIT_EXPECT_EQ(test, disarmed, VCS_DISARM_LEFT);
+}
+
+static void cut_node_2(struct kunit *test)
+{
+	fake_add(2);
+	fake_step(test);
+	fake_fail(2);
+	fake_step(test);
+	vcs_fence_done(fake_method_await(test), VCS_FENCE_STORAGE, "cut");
+	msleep(SETTLE_MS);
+}
+
+static void others_run_test(struct kunit *test)
+{
+	struct vcs_cluster *cluster = armed_member(test);
+
+	cut_node_2(test);
+	fake_end(test, cluster);
+	KUNIT_EXPECT_EQ(test, disarmed, VCS_DISARM_LEFT_ARMED);
+}
+
+static void off_test(struct kunit *test)
+{
+	struct vcs_cluster *cluster = armed_member(test);
+
+	cut_node_2(test);
+	KUNIT_EXPECT_EQ(test, 0, vcs_fence_off(arming, 2, 2));
+	msleep(SETTLE_MS);
+	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(cluster, 2, 1));
+	KUNIT_EXPECT_EQ(test, 0, vcs_fence_off(arming, 2, 1));
+	KUNIT_EXPECT_EQ(test, 0, vcs_fence_wait(cluster, 2, 1));
+	fake_end(test, cluster);
+	KUNIT_EXPECT_EQ(test, disarmed, VCS_DISARM_LEFT);
+}
+
+/* R6. It counts from the question, however late the answer comes. */
+static void vouch_test(struct kunit *test)
+{
+	struct vcs_cluster *cluster = armed_member(test);
+	u64 asked_ms;
+
+	msleep(1000);
+	fake.hold_records = true;
+	asked_ms = ktime_to_ms(ktime_get_boottime());
+	KUNIT_EXPECT_EQ(test, vcs_fence_vouch(arming, 500), 0);
+	msleep(2000);
+	KUNIT_EXPECT_EQ(test, vcs_fence_vouch(arming, 0), 0);
+	fake_release_records();
+	msleep(SETTLE_MS);
+	KUNIT_EXPECT_LT(test, vcs_fence_vouch(arming, 0) - asked_ms, 1000);
+	fake_end(test, cluster);
+}
+
+static void fenced_test(struct kunit *test)
+{
+	struct vcs_cluster *cluster = armed_member(test);
+	const struct vcs_record request = {
+		.kind = VCS_RECORD_FENCE_REQUEST, .nodeid = 1, .incarnation = cluster->incarnation,
+	};
+
+	mutex_lock(&cluster->lock);
+	vcs_sync_record_locked(cluster, 1, &request);
+	mutex_unlock(&cluster->lock);
+	vcs_fence_vouch(arming, 500);
+	msleep(SETTLE_MS);
+	KUNIT_EXPECT_EQ(test, vcs_fence_vouch(arming, 0), 0);
+	fake_end(test, cluster);
+}
+
+static struct kunit_case cases[] = {
+	KUNIT_CASE(gate_test),
+	KUNIT_CASE(missing_method_test),
+	KUNIT_CASE(agent_test),
+	KUNIT_CASE(left_test),
+	KUNIT_CASE(others_run_test),
+	KUNIT_CASE(off_test),
+	KUNIT_CASE(vouch_test),
+	KUNIT_CASE(fenced_test),
+	{}
+};
+
+static struct kunit_suite suite = {
+	.name = "fence_arm",
+	.init = init,
+	.exit = exit,
+	.test_cases = cases,
+};
+
+kunit_test_suite(suite);
+MODULE_LICENSE("GPL");

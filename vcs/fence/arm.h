@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* A node enters no group before the others can fence it; see arm.c. */
+#ifndef _VCS_FENCE_ARM_H
+#define _VCS_FENCE_ARM_H
+
+#include "core/cluster.h"
+
+struct vcs_record;
+
+/* One of the cluster's methods. All under cluster.lock. */
+struct vcs_arming {
+	struct vcs_fence_arming shared;
+	struct vcs_fence_method *method;	/* held; NULL: it has not been told to arm */
+	bool armed;
+	char text[VCS_TEXT_MAX + 1];
+};
+
+/* All under cluster.lock. */
+struct vcs_armings {
+	struct vcs_arming methods[VCS_FENCE_METHODS_MAX];
+	bool agent_armed;
+	bool disk_is_silent;
+	u64 vouched_ms;		/* CLOCK_BOOTTIME, as the next; 0: never */
+	u64 reaches_since_ms;	/* all its disks have answered since then; 0: not so */
+};
+
+/* From the actor's work, once this node is a quorate member. Sleeps, no lock held. */
+void vcs_fence_arm(struct vcs_cluster *cluster);
+/* After the provider's leave. Sleeps, no lock held. */
+void vcs_fence_disarm(struct vcs_cluster *cluster);
+/* The name of a method that is not armed, or "agent"; NULL: this node may enter groups. */
+const char *vcs_fence_unarmed_locked(struct vcs_cluster *cluster);
+/* A line for each method that has to be armed; @buf is that of a file in sysfs. */
+int vcs_fence_arming_show_locked(struct vcs_cluster *cluster, char *buf, size_t size);
+/* The agents of this node have said "on". 0; -ESTALE this incarnation is no member. */
+int vcs_fence_agent_armed_locked(struct vcs_cluster *cluster, u64 incarnation);
+/* FENCE_ALIVE was delivered. */
+void vcs_fence_alive_record_locked(struct vcs_cluster *cluster, u32 from,
+				   const struct vcs_record *record);
+
+#endif /* _VCS_FENCE_ARM_H */
