@@ -6,4 +6,5 @@
 obj-m += vcs/
 obj-m += cman_plugin/
 obj-m += userbridge_plugin/
+obj-m += reserve_plugin/
 obj-m += $(if $(wildcard $(src)/samples),samples/)

@@ -22,7 +22,7 @@ real := cman_config cman_contact cman_crypto cman_kick cman_shell cman_transport
 src := $(top)/tests/kunit
 override define module
 $(eval $(if $(filter-out $(real),$(2)),$(call one_program,$(out)/$(1),$(2:%=tests/kunit/%_test) $(3) \
-	$(if $(filter vcs/% cman_plugin/%,$(3)),,kernel/switch))))
+	$(if $(filter vcs/% cman_plugin/% reserve_plugin/%,$(3)),,kernel/switch))))
 endef
 
 define one_program

@@ -24,7 +24,7 @@ tools := $(shell $(top)/scripts/kernel-source)/tools/include
 $(out)/include/.made: $(kernel)/rules.mk
 	@mkdir -p $(@D)
 	@cd $(top) && { echo linux/compiler.h; grep -rhoE '^#include <(linux|net|asm|trace|kunit)/[^>]+' \
-		include vcs cman_plugin tests/kunit | sed 's/.*<//'; } | sort -u | \
+		include vcs cman_plugin reserve_plugin tests/kunit | sed 's/.*<//'; } | sort -u | \
 		grep -vxF "$$(printf '%s\n' $(not))" | while read -r f; do \
 		mkdir -p $(@D)/$${f%/*} && ln -sf $(kernel)/kernel.h $(@D)/$$f; done
 	@$(foreach f,$(own),ln -sf $(tools)/$(f) $(@D)/$(f);)

@@ -1,0 +1,263 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The first path to a disk arms it: it looks whose disk this is, registers, and reserves.
+ *
+ * R5. Each further path is a danger, for anybody may register: a node that has just been fenced
+ * would get its disk back by it. So the path is held while it registers. Then a path that has had
+ * the key before asks the disk. A fence takes the key from all paths at once: if that one still
+ * has it, there was no fence yet, and a later one will take it from both. Where no such path
+ * answers, the majority says that there was no fence yet.
+ */
+#include <linux/sched.h>
+#include <linux/wait.h>
+
+#include "enrol.h"
+#include "guard.h"
+#include "lease.h"
+#include "path.h"
+
+/* If no witness answers by then, the new path gives the key back, and stays held. */
+#define WITNESS_MS	2000
+
+static DECLARE_WAIT_QUEUE_HEAD(answers);
+
+static __printf(2, 3) int refuse(struct reserve_disk *disk, const char *fmt, ...)
+{
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(disk->trouble, sizeof(disk->trouble), fmt, args);
+	va_end(args);
+	return -EPERM;
+}
+
+static int explain(struct reserve_disk *disk, int err)
+{
+	if (err == -EOPNOTSUPP)
+		return refuse(disk, "it has no persistent reservations: take a power switch");
+	if (err == RESERVE_CONFLICT)
+		return refuse(disk, "another kind of reservation is on it: see sg_persist -r");
+	return refuse(disk, "a command has failed (%d), and is tried again", err);
+}
+
+/* R7. The last line of defence against two clusters on one disk. */
+static int judge_locked(struct reserve_disk *disk, u64 key)
+{
+	struct reserve_guard *guard = disk->guard;
+	u32 nodeid = reserve_key_nodeid(key);
+
+	switch (reserve_key_kin(guard->key, key)) {
+	case RESERVE_KIN_FOREIGN:
+		return refuse(disk, "another cluster has its key %#llx on it", key);
+	case RESERVE_KIN_TWIN:
+		return refuse(disk, "another machine is node %u of %s, too, with the key %#llx",
+			      nodeid, guard->cluster, key);
+	case RESERVE_KIN_PEER:
+		if (!test_bit(nodeid, guard->peers) &&
+		    !vcs_cluster_has_node(guard->arming->cluster, nodeid))
+			return refuse(disk, "node %u of another cluster %s has its key %#llx on it",
+				      nodeid, guard->cluster, key);
+		__set_bit(nodeid, guard->peers);
+		return 0;
+	default:
+		return 0;
+	}
+}
+
+static int look_relock(struct reserve_path *path)
+{
+	int err = reserve_path_read_keys_relock(path);
+	u32 i;
+
+	if (err)
+		return explain(path->disk, err);
+	if (path->disk->guard->stage != RESERVE_MEMBER)
+		return -ESHUTDOWN;
+	for (i = 0; i < path->keys->nr && !err; i++)
+		err = judge_locked(path->disk, path->keys->keys[i]);
+	return err;
+}
+
+/* An older member may be writing without a key, and the reservation would end that. */
+static int spare_older_locked(struct reserve_disk *disk)
+{
+	struct reserve_guard *guard = disk->guard;
+	const struct vcs_member *m, *self;
+	const struct vcs_view *view;
+	int err = 0;
+
+	view = vcs_view_get(guard->arming->cluster);
+	self = vcs_view_member(view, reserve_key_nodeid(guard->key));
+	vcs_view_for_each(m, view)
+		if (!err && m->joined_generation < self->joined_generation &&
+		    (m->nodeid > RESERVE_NODEID_MAX || !test_bit(m->nodeid, guard->peers)))
+			err = refuse(disk, "node %u has no key on any disk: see vcsctl check there",
+				     m->nodeid);
+	vcs_view_put(view);
+	return err;
+}
+
+/* Paths of this machine may have had other names before it restarted. */
+static int remove_earlier_relock(struct reserve_path *path)
+{
+	u64 key;
+	u32 i;
+
+	for (i = 0; i < path->keys->nr; i++) {
+		key = path->keys->keys[i];
+		if (reserve_key_kin(path->disk->guard->key, key) != RESERVE_KIN_EARLIER)
+			continue;
+		return reserve_path_preempt_relock(path, key) ?: -EAGAIN;
+	}
+	return 0;
+}
+
+/* With the key registered. It looks again: another cluster may have come at the same time. */
+static int claim_relock(struct reserve_path *path)
+{
+	int err = look_relock(path), tries = 0;
+
+	if (err)
+		return err;
+	err = reserve_path_reserve_relock(path);
+	if (err)
+		return explain(path->disk, err);
+	while ((err = remove_earlier_relock(path)) == -EAGAIN && tries++ < RESERVE_KEYS_MAX) {
+		err = look_relock(path);
+		if (err)
+			return err;
+	}
+	return err ? explain(path->disk, err) : 0;
+}
+
+static int arm_relock(struct reserve_path *path)
+{
+	const struct reserve_transport *transport = path->transport;
+	const char *flaw = transport->flaw(path->device);
+	struct reserve_disk *disk = path->disk;
+	u64 began_ms = reserve_now_ms();
+	int err;
+
+	if (flaw)
+		return refuse(disk, "%s", flaw);
+	/* All paths look, and the first that is answered goes on. */
+	err = look_relock(path) ?: spare_older_locked(disk);
+	if (err || disk->busy || disk->armed)
+		return err;
+	/* R5. The others may have gone on, and taken an old key of this node for this one. */
+	if (!vcs_is_quorate(disk->guard->arming->cluster))
+		return refuse(disk, "it waits for quorum");
+	disk->busy = true;
+	err = reserve_path_take_over_relock(path);
+	err = err ? explain(disk, err) : claim_relock(path);
+	if (err)
+		reserve_path_change_relock(path, disk->guard->key, 0);
+	disk->busy = false;
+	disk->armed = !err;
+	path->keyed = !err;
+	if (!err)
+		disk->guard->answered_ms = max(disk->guard->answered_ms, began_ms);
+	reserve_path_wake_locked(disk);
+	return err;
+}
+
+void reserve_enrol_answered(void)
+{
+	wake_up_all(&answers);
+}
+
+static bool has_answered(const struct reserve_disk *disk, u64 since_ns)
+{
+	return READ_ONCE(disk->asked_ns) >= since_ns ||
+	       READ_ONCE(disk->guard->vouched_ms) > div_u64(since_ns, NSEC_PER_MSEC);
+}
+
+/* Is a question answered that is sent from now on? */
+static bool is_witnessed_relock(struct reserve_disk *disk)
+{
+	u64 since_ns = ktime_get_boottime_ns();
+
+	reserve_path_ask_locked(disk);
+	mutex_unlock(&reserve_lock);
+	wait_event_timeout(answers, has_answered(disk, since_ns), msecs_to_jiffies(WITNESS_MS));
+	mutex_lock(&reserve_lock);
+	return has_answered(disk, since_ns);
+}
+
+static bool is_doubted_locked(const struct reserve_disk *disk)
+{
+	const struct reserve_path *path;
+
+	list_for_each_entry(path, &disk->paths, node)
+		if (path->doubted)
+			return true;
+	return disk->doubted_ns > disk->asked_ns;
+}
+
+static int register_relock(struct reserve_path *path, bool has_key)
+{
+	struct reserve_disk *disk = path->disk;
+	u64 key = disk->guard->key;
+	int err = 0;
+
+	mutex_unlock(&reserve_lock);
+	path->transport->drain(path->device);
+	mutex_lock(&reserve_lock);
+	path->doubted = true;
+	if (!has_key)
+		err = reserve_path_change_relock(path, 0, key);
+	if (err || !is_witnessed_relock(disk)) {
+		reserve_path_change_relock(path, key, 0);
+		return -EAGAIN;
+	}
+	path->keyed = true;
+	path->doubted = false;
+	return 0;
+}
+
+static int admit_relock(struct reserve_path *path)
+{
+	struct reserve_disk *disk = path->disk;
+	bool doubted = is_doubted_locked(disk);
+	/* Any error means no: LIO answers a new session with one, and lets it write. */
+	bool has_key = !reserve_path_reserve_relock(path);
+	int err;
+
+	/* A device that was removed, and is found again, has kept its key. */
+	if (has_key && !doubted && !is_doubted_locked(disk)) {
+		path->keyed = true;
+		return 0;
+	}
+	err = reserve_path_read_keys_relock(path);
+	if (err || !path->transport->hold)
+		return err ?: -EAGAIN;
+	if (disk->busy)
+		return -ENODATA;
+	disk->busy = true;
+	err = register_relock(path, has_key);
+	disk->busy = false;
+	reserve_path_wake_locked(disk);
+	return err;
+}
+
+int reserve_enrol_relock(struct reserve_path *path)
+{
+	struct reserve_disk *disk = path->disk;
+	int err;
+
+	if (!disk->armed) {
+		if (disk->busy || disk->guard->stage != RESERVE_MEMBER)
+			return -ENODATA;
+		err = arm_relock(path);
+	} else {
+		/* At once: a write by this path would fail. */
+		reserve_path_hold_locked(path, true);
+		err = disk->busy ? -ENODATA : admit_relock(path);
+		if (err == -ENODATA)
+			return err;
+		path->tried = true;
+		reserve_path_hold_locked(path, path->doubted);
+	}
+	reserve_guard_armed_locked(disk->guard);
+	return err;
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The fence method "reserve": the survivors cut a node off from its disks by persistent
+ * reservations, and a lease says when it is off. Begin with reserve.h.
+ */
+#include <linux/module.h>
+#include <vcs_version.h>
+
+#include "fence.h"
+#include "guard.h"
+#include "lease.h"
+#include "scsi.h"
+
+struct workqueue_struct *reserve_wq;
+
+static struct vcs_fence_method method = {
+	.name = "reserve",
+	.owner = THIS_MODULE,
+	.api = VCS_PROVIDER_API,
+	.size = sizeof(struct vcs_fence_method),
+	.begin = reserve_fence_begin,
+	.cancel = reserve_fence_cancel,
+	.ready = reserve_fence_ready,
+	.arm = reserve_guard_arm,
+	.disarm = reserve_guard_disarm,
+	.arbitrates = true,
+	.waits = true,
+};
+
+static int __init reserve_init(void)
+{
+	int err;
+
+	/* Each path may wait for its disk at the same time. */
+	reserve_wq = alloc_workqueue("vcs_reserve", WQ_UNBOUND | WQ_MEM_RECLAIM | WQ_HIGHPRI,
+				     WQ_MAX_ACTIVE);
+	if (!reserve_wq)
+		return -ENOMEM;
+	err = reserve_lease_start();
+	if (err)
+		goto destroy_wq;
+	err = reserve_scsi_start(reserve_guards_search);
+	if (err)
+		goto stop_lease;
+	err = vcs_register_fence_method(&method);
+	if (err)
+		goto stop_scsi;
+	return 0;
+
+stop_scsi:
+	reserve_scsi_stop();
+	reserve_guards_stop();
+stop_lease:
+	reserve_lease_stop();
+destroy_wq:
+	destroy_workqueue(reserve_wq);
+	return err;
+}
+
+static void __exit reserve_exit(void)
+{
+	vcs_unregister_fence_method(&method);
+	reserve_scsi_stop();
+	reserve_lease_stop();
+	reserve_guards_stop();
+	reserve_fence_stop();
+	destroy_workqueue(reserve_wq);
+}
+
+module_init(reserve_init);
+module_exit(reserve_exit);
+
+MODULE_DESCRIPTION("Virtual Cluster Switch: fencing by SCSI and NVMe reservations");
+MODULE_LICENSE("GPL");
+MODULE_VERSION(VCS_VERSION);
+MODULE_ALIAS_VCS_FENCE("reserve");

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* The work of one path to a disk; see path.c. */
+#ifndef RESERVE_PATH_H
+#define RESERVE_PATH_H
+
+#include "reserve.h"
+
+/* A reserve_found_fn; @guard is held. */
+bool reserve_path_found(void *guard, const char *name,
+			const struct reserve_transport *transport, void *device);
+/* Something may be due on the paths of this disk. */
+void reserve_path_wake_locked(struct reserve_disk *disk);
+/* Each path that has the key is to ask whether it still has. */
+void reserve_path_ask_locked(struct reserve_disk *disk);
+/* Lets no I/O of others begin on it, or again. */
+void reserve_path_hold_locked(struct reserve_path *path, bool held);
+/* Into @path->keys. */
+int reserve_path_read_keys_relock(struct reserve_path *path);
+int reserve_path_preempt_relock(struct reserve_path *path, u64 victim);
+/* Has the path the key? Makes the reservation, if there is none. */
+int reserve_path_reserve_relock(struct reserve_path *path);
+
+/* Registers @new in the place of @old; each may be 0. */
+int reserve_path_change_relock(struct reserve_path *path, u64 old, u64 new);
+int reserve_path_take_over_relock(struct reserve_path *path);
+
+#endif

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* How commands reach a disk by one path: scsi.c, nvme.c. */
+#ifndef RESERVE_TRANSPORT_H
+#define RESERVE_TRANSPORT_H
+
+#include <linux/errno.h>
+
+#include "key.h"
+
+#define RESERVE_NAME_MAX	79
+#define RESERVE_CONFLICT	(-EBADE)	/* as the block layer has it */
+
+enum reserve_link {
+	RESERVE_LINK_UP,
+	RESERVE_LINK_DOWN,	/* no command can be sent now */
+	RESERVE_LINK_GONE,
+};
+
+/**
+ * struct reserve_transport - the commands, for a @device that was found
+ * @link: does not sleep
+ * @name: of the path, for people
+ * @flaw: why this disk cannot prove a fence; NULL it can
+ * @hold: optional. Lets no I/O of others begin on this path, or again; does not sleep
+ * @drain: required with @hold. Waits for the I/O that has begun
+ * @read_keys: -E2BIG there are too many. @keys is from kmalloc()
+ * @take_over: registers @key in the place of whichever this path has
+ * @change: registers @new in the place of @old; each may be 0
+ * @reserve: Write Exclusive, All Registrants. Changes nothing if that holds already, and succeeds
+ *	     only if this path has @key: so it is the question of the lease, too. May read @keys
+ * @preempt: and abort; returns when no command of @victim is under way any longer
+ * @put: gives the device back
+ *
+ * Commands sleep, and return 0, RESERVE_CONFLICT, or another errno: then the outcome is unknown.
+ */
+struct reserve_transport {
+	enum reserve_link (*link)(void *device);
+	const char *(*name)(void *device);
+	const char *(*flaw)(void *device);
+	void (*hold)(void *device, bool held);
+	void (*drain)(void *device);
+	int (*read_keys)(void *device, struct reserve_keys *keys);
+	int (*take_over)(void *device, u64 key);
+	int (*change)(void *device, u64 old, u64 new);
+	int (*reserve)(void *device, u64 key, struct reserve_keys *keys);
+	int (*preempt)(void *device, u64 key, u64 victim);
+	void (*put)(void *device);
+};
+
+/* For each path that is found. False: the caller does not keep @device. */
+typedef bool (*reserve_found_fn)(void *arg, const char *disk,
+				 const struct reserve_transport *transport, void *device);
+
+#endif
