@@ -58,7 +58,7 @@ fence_conf := $(patsubst %,$(here)/vcs-fenced/%.c,agent ask config config_build 
 # What vcsctl knows of the port of the DLM.
 reach := $(out)/obj/vcs-dlmd/reach.o
 # And of the disk of a GFS2.
-layout := $(out)/obj/vcs-dlmd/disk.o $(out)/obj/vcs-dlmd/layout.o
+layout := $(patsubst %,$(out)/obj/vcs-dlmd/%.o,disk layout listed)
 examples := $(here)/lone/lone.c $(here)/leased/leased.c $(here)/address/address.c
 corosyncd := $(wildcard $(here)/vcs-corosyncd/*.c)
 dlmd := $(wildcard $(here)/vcs-dlmd/*.c)

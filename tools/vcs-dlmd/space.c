@@ -21,6 +21,7 @@
 #include "dlm.h"
 #include "give_up.h"
 #include "journal.h"
+#include "listed.h"
 #include "nodes.h"
 #include "orphans.h"
 #include "paths.h"
@@ -380,7 +381,7 @@ static int enter(struct space *space)
 		.storage_only = true,
 		.cannot_stop = true,
 	};
-	char name[sizeof(PREFIX) + DLM_NAME_MAX];
+	char name[sizeof(PREFIX) + DLM_NAME_MAX], why[LISTED_WHY_MAX];
 	struct vcs_error e;
 	int ret;
 
@@ -391,6 +392,10 @@ static int enter(struct space *space)
 	}
 	if (!space->roster.nr_members) {
 		space->posix.device = dlm_device(cluster, space->name);
+		if (space->posix.device && !disks_are_listed(cluster, space->posix.device, why)) {
+			watch_error("%s: cannot mount: %s", space->name, why);
+			return -EPERM;
+		}
 		if (!orphans_count(&space->orphans)) {
 			watch_error("%s: cannot mount: its disk cannot be read", space->name);
 			return -EIO;

@@ -51,6 +51,7 @@ static int check_all(struct vcsctl *ctl, const struct conf *conf)
 	}
 	check.found = json_array();
 	check_state(&check);
+	check_arming(&check);
 	check_fence(&check);
 	check_network(&check);
 	check_dlm(&check);

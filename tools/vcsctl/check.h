@@ -35,6 +35,8 @@ void check_machine(struct check *check);
 void check_network(struct check *check);
 /* check_dlm.c: does a firewall keep GFS2 from its lock managers? */
 void check_dlm(struct check *check);
+/* check_arming.c: can the others fence this node by its disks? */
+void check_arming(struct check *check);
 /* check_fence.c: who can fence whom */
 void check_fence(struct check *check);
 

@@ -179,9 +179,10 @@ void check_fence(struct check *check)
 
 	path = check->conf->fence_path;
 	if (access(path, F_OK)) {
-		check_say(check, CHECK_LOOK, "fencing",
-			  "there is no %s: when a node has failed, the others wait until somebody types \"vcsctl confirm\"; vcs-fence.conf(5)",
-			  path);
+		if (!check->conf->disks)
+			check_say(check, CHECK_LOOK, "fencing",
+				  "there is no %s: when a node has failed, the others wait until somebody types \"vcsctl confirm\"; vcs-fence.conf(5)",
+				  path);
 		return;
 	}
 	config = config_load(path, error);

@@ -30,7 +30,7 @@ static void check_version(struct check *check)
 			  loaded, module_absent());
 	else if (strcmp(loaded, installed))
 		check_say(check, CHECK_LOOK, "module",
-			  "%s runs, %s is installed: leave the cluster, \"modprobe -r vcs_cman vcs_userbridge vcs\", and join again",
+			  "%s runs, %s is installed: leave the cluster, \"modprobe -r vcs_cman vcs_userbridge vcs_reserve vcs\", and join again",
 			  loaded, installed);
 	else if (strcmp(loaded, VCS_VERSION))
 		check_say(check, CHECK_LOOK, "module",

@@ -104,7 +104,7 @@ static void check_listeners(struct check *check)
 	json_array_foreach(listeners, i, listener) {
 		waits = vcs_json_str(listener, "waiting_for");
 		if (!*waits || !strcmp(waits, "quorum") ||
-		    !strncmp(waits, "fence:", 6) ||
+		    !strncmp(waits, "fence:", 6) || !strncmp(waits, "arm:", 4) ||
 		    vcs_json_int(listener, "since_ms") < PATIENCE_MS)
 			continue;
 		explain_wait(waits, where, sizeof(where));

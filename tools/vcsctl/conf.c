@@ -129,6 +129,20 @@ static bool is_same_key(const char *word, const char *key)
 	return !strncmp(word, key, len) && word[len] == '=';
 }
 
+static int add_disk(struct ini_file *file, struct conf *conf, const char *name)
+{
+	char *disks;
+
+	if (!strchr(name, '.') || strpbrk(name, "+/"))
+		return ini_file_fail(file,
+				     "disk: write what /sys/block/sdX/device/wwid has, such as naa.6001405f3c1a7; for NVMe a name of /dev/disk/by-id, nvme-eui.* or nvme-uuid.*");
+	if (asprintf(&disks, "%s%s%s", conf->disks ?: "disks=", conf->disks ? "+" : "", name) < 0)
+		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
+	free(conf->disks);
+	conf->disks = disks;
+	return 0;
+}
+
 static int cluster_word(struct ini_file *file, struct conf *conf,
 			const char *key, const char *value)
 {
@@ -152,6 +166,10 @@ static int cluster_word(struct ini_file *file, struct conf *conf,
 	if (!*value || strpbrk(value, ","))
 		return ini_file_fail(file, "\"%s\" has no value, or a comma in it",
 				     ini_file_shown(key));
+	if (!strcmp(key, "disk"))
+		return add_disk(file, conf, value);
+	if (!strcmp(key, "disks"))
+		return ini_file_fail(file, "\"disks\": write a line \"disk =\" for each");
 	if (!strcmp(key, "provider")) {
 		if (*conf->provider)
 			return ini_file_twice(file, key);
@@ -288,6 +306,8 @@ void conf_free(struct conf *conf)
 {
 	free(conf->words);
 	free(conf->nodes);
+	free(conf->disks);
+	conf->disks = NULL;
 	conf->words = NULL;
 	conf->nodes = NULL;
 	conf->nr_words = 0;

@@ -41,6 +41,7 @@ struct conf {
 	bool no_key;		/* auth=none, or the provider has none */
 	size_t nr_words;
 	struct conf_word *words;
+	char *disks;		/* all lines "disk =" as one option, disks=A+B; NULL: none */
 	size_t nr_nodes;
 	struct conf_node *nodes;
 };

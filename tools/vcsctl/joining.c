@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
+#include "arm.h"
 #include "conf.h"
 #include "joining.h"
 #include "store.h"
@@ -234,6 +235,7 @@ int joining_run(struct vcsctl *ctl, struct joining *joining)
 		joining->logged = say_refused;
 	add_machine_id(ctl, joining);
 	joining_choose_profile(ctl, joining);
+	arm_prepare(ctl, joining);
 	if (joining->wait)
 		vcsctl_watch(ctl);
 	do
@@ -245,5 +247,7 @@ int joining_run(struct vcsctl *ctl, struct joining *joining)
 				  joins);
 	if (ret == VCSCTL_TIMEOUT)
 		explain_no_view(ctl, joining);
+	if (!ret && joining->wait)
+		ret = arm_agents(ctl, joining);
 	return ret ? ret : show(ctl, joining->cluster);
 }

@@ -28,7 +28,9 @@ void joining_add(const struct vcsctl *ctl, struct joining *joining,
 		 const char *words);
 /* Is that word among the options? */
 bool joining_has(const struct joining *joining, const char *word);
-/* profile.c: adds profile= where nothing says how soon a node has failed. */
+/* profile.c. @word: what systemd-detect-virt says, "kvm" or "none"; "" if it is not there. */
+bool machine_is_virtual(char *word, int size);
+/* Adds profile= where nothing says how soon a node has failed. */
 void joining_choose_profile(const struct vcsctl *ctl, struct joining *joining);
 /* Joins, waits if asked to, and says what came of it: an exit code. */
 int joining_run(struct vcsctl *ctl, struct joining *joining);

@@ -7,17 +7,17 @@
 #include <string.h>
 #include "joining.h"
 
-/* What systemd-detect-virt says of this machine: "kvm", "none"; "" if it is not there. */
-static void ask_virtual(char *word, int size)
+bool machine_is_virtual(char *word, int size)
 {
 	FILE *pipe = popen("systemd-detect-virt --vm 2>/dev/null", "re");
 
 	word[0] = '\0';
 	if (!pipe)
-		return;
+		return false;
 	if (fgets(word, size, pipe))
 		word[strcspn(word, "\n")] = '\0';
 	pclose(pipe);
+	return word[0] && strcmp(word, "none");
 }
 
 void joining_choose_profile(const struct vcsctl *ctl, struct joining *joining)
@@ -29,8 +29,7 @@ void joining_choose_profile(const struct vcsctl *ctl, struct joining *joining)
 	    joining_has(joining, "profile") ||
 	    joining_has(joining, "heartbeat") || joining_has(joining, "dead"))
 		return;
-	ask_virtual(word, sizeof(word));
-	is_virtual = word[0] && strcmp(word, "none");
+	is_virtual = machine_is_virtual(word, sizeof(word));
 	joining_add(ctl, joining, is_virtual ? "profile=virtual" :
 					       "profile=real");
 	if (ctl->json)

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 #include "absent.h"
+#include "arm.h"
 
 static bool is(const json_t *cluster, const char *state)
 {
@@ -168,9 +169,17 @@ static bool healthy(const json_t *cluster)
 	return is(cluster, "member") && vcs_json_true(cluster, "quorate");
 }
 
+static void print_arming(void *arg, const char *line)
+{
+	(void)arg;
+	printf("  fencing      %s\n", line);
+}
+
 static void print_all(struct vcsctl *ctl, const json_t *cluster)
 {
 	vcsctl_print_status(cluster, waited_ms(ctl, cluster));
+	if (is(cluster, "member"))
+		arm_each_line(vcs_json_str(cluster, "cluster"), print_arming, NULL);
 	print_absent(ctl, cluster);
 }
 

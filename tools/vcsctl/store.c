@@ -181,6 +181,7 @@ static int reread(struct conf *conf, char *text)
 	if (!file)
 		return failed(conf->path);
 	new.words = NULL;
+	new.disks = NULL;
 	new.nodes = NULL;
 	conf_free(&new);
 	ret = conf_parse(&new, file, error, sizeof(error));

@@ -25,6 +25,8 @@ static void fill(const struct vcsctl *ctl, struct joining *joining,
 	}
 	for (i = 0; i < conf->nr_words; i++)
 		joining_add(ctl, joining, conf->words[i].text);
+	if (conf->disks)
+		joining_add(ctl, joining, conf->disks);
 	if (conf->nr_nodes > 2 && !joining_has(joining, "wait_for_all") &&
 	    !complete_before(conf))
 		joining_add(ctl, joining, "wait_for_all=1");

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * A fence by reservations cuts a node off from the disks that the join has named, and from no
+ * other. So a filesystem must lie on those alone (R1).
+ */
+#ifndef DLMD_LISTED_H
+#define DLMD_LISTED_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+#define LISTED_WHY_MAX	320
+
+/* Is each disk below @device named, or has the join named none? If not, @why has the remedy. */
+bool disks_are_listed(const char *cluster, dev_t device, char *why);
+
+#endif

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * An agent that cuts a node off from its storage has to let it in first. That must not come before
+ * the node is a member: it may have been fenced. Nor after it has entered a group: a fence could
+ * overtake the agent. So the kernel keeps the node out of all groups until it is told.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "../vcs-fenced/agent.h"
+#include "../vcs-fenced/trust.h"
+#include "arm.h"
+#include "conf.h"
+#include "watchdog.h"
+
+#define AGENT_WAITS	"agent is not armed"
+
+struct run {
+	struct loop *loop;
+	char failure[AGENT_TEXT_MAX + 64];	/* "": it has succeeded */
+};
+
+static const char *fence_path(const struct joining *joining)
+{
+	return joining->conf ? joining->conf->fence_path : CONF_DIR "/fence.conf";
+}
+
+static bool cuts_storage(const struct config *config, const char *cluster, uint32_t nodeid)
+{
+	struct target *target = config_target(config, cluster, nodeid);
+	bool cuts = false;
+	size_t i;
+
+	for (i = 0; target && i < target->nr_devices; i++)
+		cuts |= target->devices[i].storage > 0;
+	target_free(target);
+	return cuts;
+}
+
+/* With corosync it is not known yet which node this is. */
+static bool has_storage_agents(const struct joining *joining)
+{
+	char error[CONFIG_ERROR_MAX];
+	struct config *config = config_load(fence_path(joining), error);
+	bool has = false;
+	size_t i;
+
+	if (config && config_serves(config, joining->cluster)) {
+		has = cuts_storage(config, joining->cluster, 1);
+		for (i = 0; i < config->nr_nodes; i++)
+			has |= cuts_storage(config, joining->cluster, config->nodes[i].nodeid);
+	}
+	config_free(config);
+	return has;
+}
+
+void arm_prepare(const struct vcsctl *ctl, struct joining *joining)
+{
+	if (joining_has(joining, "disks") && !joining_has(joining, "fence"))
+		joining_add(ctl, joining, "fence=reserve+upcall+manual");
+	if (joining_has(joining, "disks") && strstr(joining->options, "reserve"))
+		watchdog_hand_over(!ctl->json);
+	if (!joining_has(joining, "arm_agent") && has_storage_agents(joining))
+		joining_add(ctl, joining, "arm_agent=1");
+}
+
+void arm_each_line(const char *cluster, void (*line)(void *arg, const char *text), void *arg)
+{
+	char text[VCS_TEXT_MAX + 64];
+	FILE *file;
+
+	snprintf(text, sizeof(text), "/sys/cluster/%s/arming", cluster);
+	file = fopen(text, "re");
+	if (!file)
+		return;
+	while (fgets(text, sizeof(text), file)) {
+		text[strcspn(text, "\n")] = '\0';
+		line(arg, text);
+	}
+	fclose(file);
+}
+
+static void ended(void *arg, const struct agent_result *result)
+{
+	struct run *run = arg;
+
+	if (result->end != AGENT_EXITED || result->code)
+		describe_end(result, run->failure, sizeof(run->failure));
+	loop_stop(run->loop);
+}
+
+static int turn_on(const struct device *device)
+{
+	struct run run = { 0 };
+
+	if (trust_device(device, run.failure, sizeof(run.failure))) {
+		run.failure[0] = '\0';
+		run.loop = loop_new();
+		agent_start(run.loop, device, "on", device->timeout * 1000ULL, ended, &run);
+		loop_run(run.loop);
+		loop_free(run.loop);
+	}
+	if (!*run.failure)
+		return VCSCTL_OK;
+	return vcsctl_fail(VCSCTL_ERROR,
+			   "%s does not give this node its storage: %s; the node is a member, and mounts nothing until the same command succeeds",
+			   device->agent, run.failure);
+}
+
+static int turn_all_on(const struct joining *joining, uint32_t nodeid)
+{
+	char error[CONFIG_ERROR_MAX];
+	struct config *config = config_load(fence_path(joining), error);
+	struct target *target;
+	int ret = VCSCTL_OK;
+	size_t i;
+
+	if (!config)
+		return vcsctl_fail(VCSCTL_ERROR, "%s", error);
+	target = config_target(config, joining->cluster, nodeid);
+	for (i = 0; !ret && target && i < target->nr_devices; i++)
+		if (target->devices[i].storage > 0)
+			ret = turn_on(&target->devices[i]);
+	target_free(target);
+	config_free(config);
+	return ret;
+}
+
+static void note_agent(void *waits, const char *line)
+{
+	*(bool *)waits |= !strncmp(line, AGENT_WAITS, strlen(AGENT_WAITS));
+}
+
+int arm_agents(struct vcsctl *ctl, const struct joining *joining)
+{
+	bool waits = false;
+	struct vcs_error e;
+	json_t *cluster;
+	int ret;
+
+	arm_each_line(joining->cluster, note_agent, &waits);
+	if (!waits)
+		return VCSCTL_OK;
+	cluster = vcsctl_get_cluster(ctl, joining->cluster, &e);
+	if (!cluster)
+		return vcsctl_report(&e);
+	if (strcmp(vcs_json_str(cluster, "state"), "member"))
+		ret = vcsctl_fail(VCSCTL_ERROR, "%s: this node is no longer a member: join again",
+				  joining->cluster);
+	else
+		ret = turn_all_on(joining, vcs_json_int(cluster, "local_node"));
+	if (!ret) {
+		vcsctl_begin(ctl, VCS_CMD_AGENT_ARMED);
+		vcsctl_put(ctl, VCS_A_CLUSTER, joining->cluster);
+		vcsctl_put_incarnation(ctl, cluster);
+		ret = vcsctl_call(ctl);
+	}
+	json_decref(cluster);
+	return ret;
+}

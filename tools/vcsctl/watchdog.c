@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The others call a fenced node off without asking any switch. That is true only if something
+ * resets the machine whose kernel hangs. A watchdog in software hangs with it, and that of a
+ * virtual machine stands still while its host has stopped the machine.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/watchdog.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+#include "../../include/vcs_lease.h"
+#include "joining.h"
+#include "watchdog.h"
+
+#define PARAMETER	"/sys/module/vcs_reserve/parameters/watchdog"
+#define DEVICES		4
+#define BUSY_TRIES	20
+#define BUSY_US		10000
+/* For tests alone: any watchdog will do. */
+#define FOR_TESTS	"VCS_TEST_ANY_WATCHDOG"
+
+/* 0: it cannot be read. */
+static char first_letter(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	char letter = 0;
+
+	if (fd >= 0 && read(fd, &letter, 1) != 1)
+		letter = 0;
+	if (fd >= 0)
+		close(fd);
+	return letter;
+}
+
+/* NULL, or why not. */
+static const char *give(int fd)
+{
+	int seconds = VCS_WATCHDOG_S, parameter;
+	struct watchdog_info info;
+	bool given;
+
+	/* It stops when its last user closes it; a kernel that hangs does not. */
+	if (write(fd, "V", 1) != 1 || ioctl(fd, WDIOC_GETSUPPORT, &info))
+		return strerror(errno);
+	if (!strcmp((char *)info.identity, "Software Watchdog") && !getenv(FOR_TESTS))
+		return "softdog hangs with the kernel";
+	if (ioctl(fd, WDIOC_SETTIMEOUT, &seconds) || seconds != VCS_WATCHDOG_S)
+		return "it cannot be set to the time of the lease";
+	parameter = open(PARAMETER, O_WRONLY | O_CLOEXEC);
+	given = parameter >= 0 && dprintf(parameter, "%d", fd) > 0;
+	if (parameter >= 0)
+		close(parameter);
+	return given ? NULL : "the module vcs_reserve does not take it";
+}
+
+static const char *try(const char *name)
+{
+	const char *why;
+	char path[64];
+	int fd, tries = BUSY_TRIES;
+
+	snprintf(path, sizeof(path), "/sys/class/watchdog/%s/nowayout", name);
+	if (first_letter(path) == '1')
+		return "with nowayout it would reset the machine after a leave";
+	snprintf(path, sizeof(path), "/dev/%s", name);
+	/* After a leave the kernel closes it a moment later. */
+	while ((fd = open(path, O_WRONLY | O_CLOEXEC)) < 0 && errno == EBUSY && tries--)
+		usleep(BUSY_US);
+	if (fd < 0 && errno == EBUSY)
+		return "another program has it; for systemd: RuntimeWatchdogSec=off";
+	if (fd < 0)
+		return strerror(errno);
+	why = give(fd);
+	close(fd);
+	return why;
+}
+
+static const char *hand_over(void)
+{
+	const char *why = "there is none: load the driver of this machine's watchdog";
+	char path[32], kind[32];
+	int i;
+
+	if (!getenv(FOR_TESTS) && machine_is_virtual(kind, sizeof(kind)))
+		return "that of a virtual machine stands still with it";
+	if (access(PARAMETER, F_OK) && system("/sbin/modprobe vcs_reserve"))
+		return "the module vcs_reserve cannot be loaded";
+	if (first_letter(PARAMETER) > ' ')
+		return NULL;
+	for (i = 0; why && i < DEVICES; i++) {
+		snprintf(path, sizeof(path), "/dev/watchdog%d", i);
+		if (!access(path, F_OK))
+			why = try(path + strlen("/dev/"));
+	}
+	return why;
+}
+
+void watchdog_hand_over(bool says)
+{
+	const char *why = hand_over();
+
+	if (why && says)
+		fprintf(stderr, "vcsctl: no watchdog (%s): a fence leaves this node cut, not off\n",
+			why);
+}
