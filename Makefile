@@ -11,7 +11,7 @@
 
 .DEFAULT_GOAL := all
 .PHONY: all modules tools demo check style kunit kunit-plain kunit-debug pure \
-	tools-check corosync-check sim mutants fuzz vm vm-check vm-soak vm-debug scale selftest \
+	tools-check corosync-check sim mutants fuzz vm vm-check vm-soak vm-debug scale reserve reserve-check selftest \
 	bench bench-bridge bench-groups build-newer deb deb-check install uninstall clean help
 
 # What each provider's guests need; its name is that of the provider.
@@ -127,6 +127,14 @@ scale:
 	@$(MAKE) --no-print-directory -C tools
 	@tests/scale/run check $(if $(DEATHS),--deaths $(DEATHS)) $(if $(SEED),--seed $(SEED))
 
+# The same on a SAN, fenced by reservations. ROUNDS= of random faults, SEED= which ones.
+# reserve-check: what "make check" has the time for.
+reserve reserve-check:
+	@scripts/deps build corosync kunit vm
+	@$(MAKE) --no-print-directory -C tools
+	@tests/scale/run reserve $(if $(filter reserve-check,$@),--check --faults 2) \
+		$(if $(ROUNDS),--faults $(ROUNDS)) $(if $(SEED),--seed $(SEED))
+
 # With lockdep and KASAN. PARTS=check: what "make check" runs; PARTS=gfs2 and debian: the scenarios
 # from 85 on, without and with an installed Debian. All by default.
 from_85 = -p $(PROVIDER) $(basename $(notdir \
@@ -208,5 +216,5 @@ clean:
 
 help:
 	@sed -n '3,10s/^# \{0,1\}//p' Makefile
-	@echo "also: modules tools style kunit pure tools-check corosync-check sim mutants fuzz vm vm-check vm-soak vm-debug scale selftest bench bench-bridge bench-groups build-newer deb deb-check install uninstall clean"
-	@echo "variables: KDIR= (kernel build directory) W=1 C=2 (checks) ROUNDS= SEED= (vm-soak) DEATHS= SEED= (scale) SECONDS= SEED= (fuzz) PROVIDER= CONSUMER= (demo, vm-soak) PARTS= (vm-debug) PARTS= ROUNDS= DOCUMENT=1 (bench) SEED= (bench-bridge, bench-groups) KEEP=1 (demo) DESTDIR= PREFIX= (install)"
+	@echo "also: modules tools style kunit pure tools-check corosync-check sim mutants fuzz vm vm-check vm-soak vm-debug scale reserve selftest bench bench-bridge bench-groups build-newer deb deb-check install uninstall clean"
+	@echo "variables: KDIR= (kernel build directory) W=1 C=2 (checks) ROUNDS= SEED= (vm-soak, reserve) DEATHS= SEED= (scale) SECONDS= SEED= (fuzz) PROVIDER= CONSUMER= (demo, vm-soak) PARTS= (vm-debug) PARTS= ROUNDS= DOCUMENT=1 (bench) SEED= (bench-bridge, bench-groups) KEEP=1 (demo) DESTDIR= PREFIX= (install)"

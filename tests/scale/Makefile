@@ -4,7 +4,7 @@
 O := ../../build/scale
 CFLAGS ?= -O2 -g -Wall -Wextra
 
-all: $(O)/world.so $(O)/agent $(O)/writers
+all: $(O)/world.so $(O)/agent $(O)/writers $(O)/scribble
 
 $(O)/world.so: world.c wire.h | $(O)
 	$(CC) $(CFLAGS) -fPIC -shared -o $@ $<

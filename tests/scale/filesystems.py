@@ -9,6 +9,8 @@ from cluster.filesystems import make, size_for
 class Filesystems:
     """@journal, @room: MiB."""
 
+    DEVICE = '/dev/ubda$i'
+
     def __init__(self, lab, count, journal, room=64):
         self.lab = lab
         self.numbers = range(1, count + 1)
@@ -20,11 +22,15 @@ class Filesystems:
         """These boot, and come into the cluster."""
         peers = '+'.join(f'{number}@10.77.0.{number}' for number in self.lab.numbers)
         self.lab.boot(*numbers)
-        since = len(self.lab.said)
         self.lab.run(numbers, f'''set -e
             vcs-fenced -f 2>/tmp/node$NODE.fenced &
             partition /dev/ubda {len(self.numbers)} {self.size}
-            vcsctl join lab -K /etc/vcs/key -o nodeid=$NODE,peers={peers},profile=real
+            vcsctl join lab -K /etc/vcs/key -o nodeid=$NODE,peers={peers},profile=real''')
+        self.start_dlmd(numbers)
+
+    def start_dlmd(self, numbers):
+        since = len(self.lab.said)
+        self.lab.run(numbers, '''
             vcs-dlmd -f lab 2>&1 | while read -r line; do
                 echo "$line"
                 case $line in *'can be mounted') agent serves; esac
@@ -34,7 +40,7 @@ class Filesystems:
     def mount(self, *numbers):
         """All at once, as after a power cut."""
         self.lab.run(numbers, f'''for i in $(seq {len(self.numbers)}); do
-                mkdir /mnt/$i; mount -t gfs2 -o noatime /dev/ubda$i /mnt/$i &
+                mkdir /mnt/$i; mount -t gfs2 -o noatime {self.DEVICE} /mnt/$i &
             done; wait; [ $(grep -c gfs2 /proc/mounts) = {len(self.numbers)} ]''', 300)
 
     def prepare_writers(self, numbers, first, lines, pause_ms=0, shared=False):
@@ -56,3 +62,9 @@ class Filesystems:
             lambda said: said.words[0] == 'safe' and (said.node, int(said.words[1])), since,
             'safe lines of (node, filesystem)')
         return {key: said.time for key, said in found.items()}
+
+    def await_lines_after(self, numbers, time):
+        """When the last of these nodes had a safe line on the last filesystem, after @time."""
+        since = next((i for i, said in enumerate(self.lab.said) if said.time > time),
+                     len(self.lab.said))
+        return max(self.await_lines(numbers, since).values())

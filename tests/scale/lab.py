@@ -27,7 +27,15 @@ HERE = pathlib.Path(__file__).resolve().parent
 BUILD = TOP / 'build' / 'scale'
 FAILED = BUILD / 'failed'
 
+EPOCH_NS = 1700000000 * 10**9	# the time of day at which virtual time begins, as in world.c
 FENCE_CONF = b'[daemon]\nclusters = lab\n\n[default]\nagent = /usr/sbin/fence_scale\n'
+
+# User-mode Linux 6.1 walks the mappings of a new process without their lock.
+FORK = r'WARNING: suspicious RCU usage\n(.*\n){2}.*lib/maple_tree'
+
+Kernel = collections.namedtuple('Kernel', 'name flavour memory')	# memory: times as much
+PLAIN = Kernel('uml-plain', 'kunit-plain', 1)
+DEBUG = Kernel('uml-scale-debug', 'scale-debug', 3)
 
 Said = collections.namedtuple('Said', 'node time words')
 
@@ -42,17 +50,22 @@ def _output(*words, stderr=subprocess.PIPE):
 @functools.lru_cache(maxsize=None)
 def build():
     """The kernel's file, the initramfs, and world.c."""
-    kernel = _output(SCRIPTS / 'kernel-build', 'uml-plain', stderr=None)
-    modules = pathlib.Path(_output(SCRIPTS / 'module-build', 'kunit-plain', kernel))
+    kernel = _output(SCRIPTS / 'kernel-build', Lab.kernel.name, stderr=None)
+    modules = pathlib.Path(_output(SCRIPTS / 'module-build', Lab.kernel.flavour, kernel))
     _output('make', '-s', '-C', HERE)
     archive = Archive()
     image.skeleton(archive)
     image.add_busybox(archive, proc.need('busybox', 'busybox-static'))
     for path in (proc.need('dash', 'dash'), proc.need('split', 'coreutils'),
                  proc.programs() / 'partition', BUILD / 'agent', BUILD / 'writers',
+                 BUILD / 'scribble',
                  TOOLS / 'vcsctl', TOOLS / 'vcs-fenced', TOOLS / 'vcs-dlmd'):
         image.add_program(archive, f'usr/sbin/{os.path.basename(path)}', path)
-    for name in 'vcs.ko', 'vcs_cman.ko':
+    root = image.guest_root('iscsi')
+    for name in 'iscsid', 'iscsiadm', 'dmsetup', 'sg_persist':
+        path = next(path for path in root.glob(f'**/*bin/{name}') if not path.is_symlink())
+        image.add_program(archive, f'usr/sbin/{name}', path, root)
+    for name in 'vcs.ko', 'vcs_cman.ko', 'vcs_reserve.ko':
         archive.copy(name, next(modules.rglob(name)))
     archive.copy('init', HERE / 'init')
     archive.copy('usr/sbin/fence_scale', HERE / 'fence_scale')
@@ -88,14 +101,16 @@ class Node:
         self.console = lab.work / f'node{number}.console'
         # unshare: its processes end together. sh: the first process of a namespace cannot abort(),
         # as a dying kernel does. cat: the console wants to poll its output, which a file refuses.
-        # setarch: a randomised heap would end up inside the node's memory.
+        # setarch: a randomised heap would end up inside the node's memory. exec -a: a kernel that
+        # restarts does not find its file, and ends.
         words = ['unshare', '--pid', '--fork', '--kill-child=KILL',
-                 'sh', '-c', f'"$@" 2>&1 | cat >>{self.console}', 'sh', 'setarch', '-R', kernel,
+                 'sh', '-c', f'"$@" 2>&1 | cat >>{self.console}', 'sh', 'setarch', '-R',
+                 'bash', '-c', 'exec -a /restarts "$@"', 'bash', kernel,
                  f'mem={lab.memory}M', f'initrd={initramfs.name}', f'ubdac={lab.disk}',
                  f'uml_dir={tempfile.mkdtemp(dir=lab.work)}', 'con=null', 'con0=null,fd:1',
                  f'vec0:transport=fd,fd={theirs.fileno()},mac=02:00:00:00:00:{number:02x}',
                  'loglevel=5', 'panic=0', 'log_buf_len=4M', 'ipv6.disable=1',
-                 'printk.devkmsg=on', f'NODE={number}', f'WORK={lab.work}']
+                 'printk.devkmsg=on', 'kmemleak=off', f'NODE={number}', f'WORK={lab.work}']
         if lab.virtual:
             words.append(f'time-travel=ext:{lab.work}/clock')
         self.process = proc.start(words, pass_fds=[theirs.fileno()], stderr=subprocess.DEVNULL,
@@ -125,17 +140,22 @@ class Node:
 
 
 class Lab:
-    """@memory: MiB of each node. Its logs are kept if it ends by an exception."""
+    """@memory: MiB of each node. @more: nodes that are no hosts of the cluster. Its logs are kept if
+    it ends by an exception."""
 
-    def __init__(self, nodes, memory, virtual):
+    kernel = PLAIN
+
+    def __init__(self, nodes, memory, virtual, more=0):
         self.numbers = range(1, nodes + 1)
-        self.memory = memory
+        self.memory = memory * self.kernel.memory
         self.virtual = virtual
         self.nodes = {}			# those that are on
+        self.doomed = set()		# their writes may fail, and they may end
+        self.ended = {}			# when each of those did
         self.said = []
         self.commands = 0
         self.world = build()[2]
-        self.world.world_begin(nodes, virtual)
+        self.world.world_begin(nodes + more, virtual)
         self.work = pathlib.Path(tempfile.mkdtemp(prefix='vcs-scale.'))
         # In real time the host's own disk would be measured. In virtual time it may be large.
         self.image = tempfile.NamedTemporaryFile(  # pylint: disable=consider-using-with
@@ -160,8 +180,8 @@ class Lab:
 
     def _keep_logs(self):
         with contextlib.suppress(TestFailure):
-            self.run(list(self.nodes),
-                     '(dmesg; vcsctl status; vcsctl listeners) >/tmp/node$NODE.log', 10)
+            self.run(set(self.nodes) - self.doomed,
+                     '(dmesg; vcsctl status; vcsctl listeners; vcsctl log) >/tmp/node$NODE.log', 10)
         shutil.rmtree(FAILED, ignore_errors=True)
         FAILED.mkdir()
         for path in self.work.glob('node*'):
@@ -183,8 +203,45 @@ class Lab:
         self.world.world_unplug(number)
         self.nodes.pop(number).kill()
 
+    def hosts(self):
+        return [number for number in self.nodes if number in self.numbers]
+
+    def drop(self, number, *networks):
+        """It has lost these, and no others. Each is the second byte of its addresses."""
+        self.world.world_drop(number, sum(1 << network - 77 for network in networks))
+
+    def freeze(self, number):
+        self.world.world_freeze(number, True)
+
+    def thaw(self, number):
+        self.world.world_freeze(number, False)
+
+    def doom(self, number):
+        self.doomed.add(number)
+        self.ended.pop(number, None)
+
+    def end(self, number):
+        """Of a doomed node. What GFS2 says of a disk that refuses it is no failure."""
+        console = self.nodes[number].console
+        self.kill(number)
+        self.doomed.remove(number)
+        self.ended[number] = self.now()
+        text = console.read_text(errors='replace')
+        console.with_suffix('.ended').write_text(text)
+        console.write_text(re.split('reservation conflict', text)[0])
+
+    def await_end(self, number, seconds):
+        until = self.now() + seconds
+        while number in self.nodes and self.now() < until:
+            self.sleep(0.1)
+        if number in self.nodes:
+            raise TimedOut(f'node {number} has not restarted within {seconds} s')
+        return self.ended[number]
+
     def _goes_on(self, ended):
-        if ended:
+        if ended in self.doomed:
+            self.end(ended)
+        elif ended:
             console = self.nodes[ended].console
             self.kill(ended)
             raise TestFailure(f'node {ended} has ended, or stands still:\n'
@@ -195,7 +252,7 @@ class Lab:
         while node := self.world.world_hear(text, ctypes.byref(time)):
             said = Said(node, time.value / 1e9, text.value.decode().split())
             self.said.append(said)
-            if said.words[0] == 'error':
+            if said.words[0] == 'error' and node not in self.doomed and node in self.nodes:
                 raise TestFailure(f'node {node}: {text.value.decode()}')
             if said.words[0] == 'fence' and int(said.words[1]) in self.nodes:
                 raise TestFailure(f'node {node} fences node {said.words[1]}, which is on')
@@ -262,7 +319,7 @@ class Lab:
 
     def check(self):
         for path in self.work.glob('node*.console'):
-            text = path.read_text(errors='replace')
+            text = re.sub(FORK, '', path.read_text(errors='replace'))
             for line in splat.find(text) + re.findall('.*withdraw.*', text):
                 if not re.search(KNOWN, line):
                     raise TestFailure(f'{path.stem}: {line}')

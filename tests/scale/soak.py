@@ -18,11 +18,12 @@ SECOND_DEATH = 0, 0.5
 
 
 class Soak:
-    def __init__(self, lab, seed):
+    def __init__(self, lab, seed, filesystems, pause_ms=PAUSE_MS, lines=LINES):
         self.lab = lab
         self.boots = 0
         self.rng = random.Random(seed)
-        self.filesystems = Filesystems(lab, COUNT, journal=8)
+        self.filesystems = filesystems
+        self.pause_ms, self.lines = pause_ms, lines
 
     def _safe(self):
         """(node, filesystem, number of the line)"""
@@ -34,8 +35,8 @@ class Soak:
         self.filesystems.mount(*numbers)
         # Each boot has numbers of its own, and so makes new files.
         self.boots += 1
-        first = f'$((({self.boots} * {NODES} + NODE) * {LINES}))'
-        self.filesystems.prepare_writers(numbers, first, LINES, PAUSE_MS, shared=True)
+        first = f'$((({self.boots} * {NODES} + NODE) * {self.lines}))'
+        self.filesystems.prepare_writers(numbers, first, self.lines, self.pause_ms, shared=True)
         self.filesystems.go(*numbers)
         self.filesystems.await_lines(numbers, len(self.lab.said))
 
@@ -53,8 +54,8 @@ class Soak:
 
     def check(self):
         """Returns how many lines were safe."""
-        safe, reader = self._safe(), self.rng.choice(list(self.lab.nodes))
-        self.lab.run(self.lab.nodes, 'killall writers')
+        safe, reader = self._safe(), self.rng.choice(self.lab.hosts())
+        self.lab.run(self.lab.hosts(), 'killall writers')
         for number in self.filesystems.numbers:
             for files in 'lines', '[0-9]*':
                 text = self.lab.read([reader], f'cd /mnt/{number}; cat {files}')[reader]
@@ -70,7 +71,7 @@ class Soak:
 def run(seed, deaths):
     """At least so many, in one life of the filesystems."""
     with Lab(NODES, 200, virtual=True) as lab:
-        soak, died = Soak(lab, seed), 0
+        soak, died = Soak(lab, seed, Filesystems(lab, COUNT, journal=8)), 0
         victims = lab.numbers
         while died < deaths:
             soak.come(*victims)

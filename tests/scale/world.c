@@ -9,8 +9,10 @@
 #define _GNU_SOURCE
 #include <err.h>
 #include <linux/um_timetravel.h>
+#include <netinet/ip.h>
 #include <poll.h>
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/queue.h>
@@ -40,6 +42,8 @@ static struct node {
 	int clock;
 	uint64_t boot;			/* its own time begins with 0 */
 	uint64_t wakes;			/* it has asked to run then */
+	uint64_t frozen;		/* since then it stands still; 0: it does not */
+	unsigned int drops;		/* a bit for each network that it has lost */
 	bool runs;
 	struct frames frames;		/* for it */
 } nodes[NODES_MAX + 1];
@@ -82,6 +86,15 @@ static void drop_first(struct node *node)
 	free(frame);
 }
 
+/* The networks are 10.77.0.0 and those after it. */
+static bool is_lost(const struct node *node, const struct frame *frame)
+{
+	unsigned int net = (uint8_t)frame->data[offsetof(struct iphdr, saddr) + 1] - 77;
+
+	return node->frozen ||
+	       (frame->head.ether_type == htons(ETHERTYPE_IP) && net < 8 && node->drops & 1 << net);
+}
+
 static void collect(struct node *from)
 {
 	struct frame frame;
@@ -96,6 +109,7 @@ static void collect(struct node *from)
 			queue(nodes, &frame);
 		each_node(to)
 			if (to->wire && to != from &&
+			    !is_lost(from, &frame) && !is_lost(to, &frame) &&
 			    (address[0] & 1 || address[ETH_ALEN - 1] == to - nodes))
 				queue(to, &frame);
 	}
@@ -181,7 +195,7 @@ static int settle(void)
 
 static uint64_t next_run(const struct node *node)
 {
-	if (!node->wire)
+	if (!node->wire || node->frozen)
 		return NEVER;
 	return STAILQ_EMPTY(&node->frames) ? node->wakes : virtual_ns;
 }
@@ -266,8 +280,27 @@ void world_unplug(int number)
 
 	node->wire = 0;
 	node->runs = false;
+	node->frozen = 0;
+	node->drops = 0;
 	while (!STAILQ_EMPTY(&node->frames))
 		drop_first(node);
+}
+
+void world_drop(int number, unsigned int networks)
+{
+	nodes[number].drops = networks;
+}
+
+/* In virtual time. Its clock stands still meanwhile, as that of a virtual machine does. */
+void world_freeze(int number, bool freezes)
+{
+	struct node *node = &nodes[number];
+
+	if (!freezes) {
+		node->boot += virtual_ns - node->frozen;
+		node->wakes += virtual_ns - node->frozen;
+	}
+	node->frozen = freezes ? virtual_ns : 0;
 }
 
 void world_tell(int number, const char *text)

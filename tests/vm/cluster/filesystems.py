@@ -28,12 +28,13 @@ def size_for(nodes=3, journal=8, room=ROOM):
     return room + 2 * nodes * journal
 
 
-def make(disk, cluster, count, nodes, journal, size):
-    """On the host, which is faster. Each by itself: the end of a new journal is at a random place."""
+def make(disk, cluster, count, nodes, journal, size, spare=0):
+    """On the host, which is faster. Each by itself: the end of a new journal is at a random place.
+    @spare: of @size, at its end."""
     mkfs = guest_root('gfs2') / 'usr/sbin/mkfs.gfs2'
     for number in range(count):
         with tempfile.NamedTemporaryFile(dir='/dev/shm') as one:
-            one.truncate(size << 20)
+            one.truncate(size - spare << 20)
             subprocess.run([mkfs, '-qOK', '-p', 'lock_dlm', '-j', str(nodes), '-J', str(journal),
                             '-r', '32', '-t', f'{cluster}:fs{number + 1}', one.name],
                            stdout=subprocess.DEVNULL, check=True)

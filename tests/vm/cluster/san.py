@@ -12,12 +12,14 @@ PROGRAMS = ('usr/bin/python3', 'usr/bin/sg_persist', 'usr/bin/sg_turs', 'sbin/is
 
 SERVE = '''
 modprobe -a target_core_iblock iscsi_target_mod
-mkdir -p /sys/kernel/config
+mkdir -p /sys/kernel/config /var/target/pr
 mountpoint -q /sys/kernel/config || mount -t configfs config /sys/kernel/config
 cd /sys/kernel/config/target
 mkdir -p core/iblock_0/disk iscsi/NAME:disk/tpgt_1
 echo udev_path=/dev/vda >core/iblock_0/disk/control
+echo 1 >core/iblock_0/disk/wwn/vpd_unit_serial
 echo 1 >core/iblock_0/disk/enable
+echo 0 >core/iblock_0/disk/attrib/emulate_tas
 cd iscsi/NAME:disk/tpgt_1
 mkdir -p np/ADDRESS:3260 lun/lun_0
 ln -s /sys/kernel/config/target/core/iblock_0/disk lun/lun_0/disk

@@ -17,6 +17,7 @@ clusters = lab
 agent = /usr/sbin/fence_scsi
 cuts = storage
 option.devices = /dev/sda
+option.aptpl = 1
 [node 1]
 option.key = a1
 [node 2]
@@ -39,8 +40,7 @@ def register(node):
 
 
 def use_scsi(node):
-    """It may write as long as it is registered; its fence daemon has this agent."""
-    register(node)
+    """It may write as long as it is registered, and the join registers it."""
     node.guest.put('/etc/vcs/fence.conf', FENCE_CONF, 0o600)
 
 
@@ -90,6 +90,11 @@ def run(lab):
         use_scsi(node)
     cluster.join()
     cluster.wait_members(numbers)
+    assert 'arm:agent' in cluster[1].ctl('status')[1]
+    assert 'NO registered' in lab.guests[1].run('sg_persist -k /dev/sda')
+    for node in cluster.nodes.values():
+        node.guest.run(f'vcsctl join lab {node.join_words()}', 120)
+    assert '0xa3' in lab.guests[1].run('sg_persist -k /dev/sda')
     filesystem = gfs2.Filesystem(cluster)
     filesystem.start_dlmd()
     filesystem.make()

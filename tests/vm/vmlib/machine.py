@@ -68,7 +68,7 @@ class Machine:
             '-serial', 'chardev:console',
             '-chardev', f'socket,id=qmp,fd={parts.fds["qmp"]}',
             '-mon', 'chardev=qmp,mode=control',
-            '-device', 'virtio-serial-pci',
+            '-device', 'i6300esb', '-device', 'virtio-serial-pci',
             *(word for name in ('ctl', 'power') for word in (
                 '-chardev', f'socket,id={name},fd={parts.fds[name]}',
                 '-device', f'virtserialport,chardev={name},name={name}')),

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * scribble DEVICE...: writes to the last block of each, every 5 ms, whatever comes of it. So writes
+ * a program that needs no lock, and has not noticed that its node was fenced.
+ */
+#define _GNU_SOURCE
+#include <err.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#define BLOCK	4096
+
+int main(int argc, char **argv)
+{
+	static char block[BLOCK] __attribute__((aligned(BLOCK)));
+	int fd;
+
+	while (argc > 2 && fork())
+		argc--;
+	fd = open(argv[argc - 1], O_WRONLY | O_DIRECT);
+	if (fd < 0)
+		err(1, "%s", argv[argc - 1]);
+	for (;;)
+		usleep(pwrite(fd, block, BLOCK, lseek(fd, -BLOCK, SEEK_END)) < 0 ? 10000 : 5000);
+}
