@@ -62,9 +62,11 @@ void reserve_path_hold_locked(struct reserve_path *path, bool held)
 
 int reserve_path_read_keys_relock(struct reserve_path *path)
 {
+	/* A slow path may bring a list from before another one has registered. */
+	bool armed = path->disk->armed;
 	int err = unlocked(path->transport->read_keys(path->device, path->keys));
 
-	if (!err && path->disk->armed && !reserve_keys_have(path->keys, path->disk->guard->key))
+	if (!err && armed && !reserve_keys_have(path->keys, path->disk->guard->key))
 		return reserve_lease_lost_locked(path->disk);
 	return err;
 }
