@@ -344,6 +344,8 @@ static const char *missing_text(enum vcs_attr type)
 		return "TABLE is missing: give the number that GET_TABLE returned";
 	case VCS_A_NR_KEYS:
 		return "NR_KEYS is missing: give what GET_TABLE returned";
+	case VCS_A_INCARNATION:
+		return "INCARNATION is missing: give that of this node";
 	case VCS_A_REQUEST:
 		return "REQUEST is missing: give the id that was announced";
 	case VCS_A_COOKIE:
