@@ -8,6 +8,7 @@
 #include <linux/module.h>
 
 #include "vcs/cluster/quorum.h"
+#include "vcs/fence/arm.h"
 #include "vcs/listener/listener.h"
 #include "vcs/admin/netlink.h"
 #include "vcs/record/sync.h"
@@ -40,6 +41,11 @@ u64 vcs_grace_left_locked(const struct vcs_cluster *cluster)
 bool vcs_sync_done_locked(struct vcs_cluster *cluster)
 {
 	return core.synced;
+}
+
+const char *vcs_fence_unarmed_locked(struct vcs_cluster *cluster)
+{
+	return NULL;
 }
 
 int vcs_listener_info_locked(struct vcs_cluster *cluster, u32 index,
