@@ -3,7 +3,8 @@
 # make		modules and tools, against the running kernel or KDIR=
 # make demo	three guests, a death and a recovery, on this terminal;
 #		PROVIDER=userbridge: the same with corosync in the guests;
-#		CONSUMER=minigfs: with the sample in place of GFS2
+#		CONSUMER=minigfs: with the sample in place of GFS2;
+#		CONSUMER=guests: a virtual machine starts on another host
 # make check	every test that a change must pass
 #
 # Results lie in build/; downloads and kernels in ~/.cache/vcs (safe to
@@ -11,7 +12,8 @@
 
 .DEFAULT_GOAL := all
 .PHONY: all modules tools demo check style kunit kunit-plain kunit-debug pure \
-	tools-check corosync-check sim mutants fuzz vm vm-check vm-soak vm-debug scale reserve reserve-check selftest \
+	tools-check corosync-check sim mutants fuzz vm vm-check vm-soak vm-debug scale reserve reserve-check \
+	guests guests-check selftest \
 	bench bench-bridge bench-groups build-newer deb deb-check install uninstall clean help
 
 # What each provider's guests need; its name is that of the provider.
@@ -41,9 +43,16 @@ tools:
 
 demo:
 	$(must_know_provider)
+ifeq ($(CONSUMER),guests)
+	$(if $(filter cman,$(PROVIDER)),,$(error CONSUMER=guests runs with PROVIDER=cman only))
+	@scripts/deps build libvirt kunit vm
+	@$(MAKE) --no-print-directory -C tools
+	@tests/scale/run demo
+else
 	@scripts/deps build $(needs_$(PROVIDER)) vm
 	@$(MAKE) --no-print-directory all KDIR="$$(scripts/kernel-headers -d)"
 	@tests/vm/demo --provider $(PROVIDER) --consumer $(CONSUMER)
+endif
 
 check:
 	@scripts/check
@@ -80,6 +89,8 @@ failed_once := 4370 114874 323578 107802 901722580 901723219 12320006563
 sim:
 	@scripts/deps sim pure
 	@tests/world/run
+	@tests/guestd/run --sanitized --seeds 20
+	@tests/guestd/run --seeds 300
 	@$(MAKE) -s -C tests/sim search
 	@build/sim/search
 	@tests/sim/run
@@ -133,6 +144,14 @@ reserve reserve-check:
 	@scripts/deps build corosync kunit vm
 	@$(MAKE) --no-print-directory -C tools
 	@tests/scale/run reserve $(if $(filter reserve-check,$@),--check --faults 2) \
+		$(if $(ROUNDS),--faults $(ROUNDS)) $(if $(SEED),--seed $(SEED))
+
+# Hosts with libvirt and vcs-guestd: the model, then real ones. ROUNDS= and SEED= as above.
+guests guests-check:
+	@scripts/deps build libvirt kunit vm
+	@$(MAKE) --no-print-directory -C tools
+	$(if $(filter guests,$@),@tests/guestd/run && tests/guestd/mutants)
+	@tests/scale/run guests $(if $(filter guests-check,$@),--check --faults 0) \
 		$(if $(ROUNDS),--faults $(ROUNDS)) $(if $(SEED),--seed $(SEED))
 
 # With lockdep and KASAN. PARTS=check: what "make check" runs; PARTS=gfs2 and debian: the scenarios
@@ -215,6 +234,6 @@ clean:
 	rm -rf build
 
 help:
-	@sed -n '3,10s/^# \{0,1\}//p' Makefile
-	@echo "also: modules tools style kunit pure tools-check corosync-check sim mutants fuzz vm vm-check vm-soak vm-debug scale reserve selftest bench bench-bridge bench-groups build-newer deb deb-check install uninstall clean"
-	@echo "variables: KDIR= (kernel build directory) W=1 C=2 (checks) ROUNDS= SEED= (vm-soak, reserve) DEATHS= SEED= (scale) SECONDS= SEED= (fuzz) PROVIDER= CONSUMER= (demo, vm-soak) PARTS= (vm-debug) PARTS= ROUNDS= DOCUMENT=1 (bench) SEED= (bench-bridge, bench-groups) KEEP=1 (demo) DESTDIR= PREFIX= (install)"
+	@sed -n '3,11s/^# \{0,1\}//p' Makefile
+	@echo "also: modules tools style kunit pure tools-check corosync-check sim mutants fuzz vm vm-check vm-soak vm-debug scale reserve guests selftest bench bench-bridge bench-groups build-newer deb deb-check install uninstall clean"
+	@echo "variables: KDIR= (kernel build directory) W=1 C=2 (checks) ROUNDS= SEED= (vm-soak, reserve, guests) DEATHS= SEED= (scale) SECONDS= SEED= (fuzz) PROVIDER= CONSUMER= (demo, vm-soak) PARTS= (vm-debug) PARTS= ROUNDS= DOCUMENT=1 (bench) SEED= (bench-bridge, bench-groups) KEEP=1 (demo) DESTDIR= PREFIX= (install)"

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 #
 # make		libvcs, vcsctl and vcs-fenced, into build/tools at the top; and
-#		vcs-corosyncd where the development files of corosync are
+#		vcs-corosyncd and vcs-guestd where the development files of corosync
+#		and of libvirt are
 # make check	their unit tests
 # make install	programs, library, headers, manual pages, completion, systemd units, an
 #		example of fence.conf; make uninstall removes them (DESTDIR=, PREFIX=,
@@ -37,6 +38,8 @@ nl_ldlibs := $(shell $(PKG_CONFIG) --libs libnl-3.0 libnl-genl-3.0)
 corosync := libcpg libquorum libcmap libcfg
 has_corosync := $(shell $(PKG_CONFIG) --exists $(corosync) && echo yes)
 corosync_ldlibs := $(if $(has_corosync),$(shell $(PKG_CONFIG) --libs $(corosync)))
+libvirt := libvirt libxml-2.0
+has_libvirt := $(shell $(PKG_CONFIG) --exists $(libvirt) && echo yes)
 endif
 
 flags := -std=gnu11 -Wall -Wextra -Werror -D_GNU_SOURCE -MMD -MP \
@@ -62,6 +65,7 @@ layout := $(patsubst %,$(out)/obj/vcs-dlmd/%.o,disk layout listed)
 examples := $(here)/lone/lone.c $(here)/leased/leased.c $(here)/address/address.c
 corosyncd := $(wildcard $(here)/vcs-corosyncd/*.c)
 dlmd := $(wildcard $(here)/vcs-dlmd/*.c)
+guestd := $(wildcard $(here)/vcs-guestd/*.c)
 tests := $(wildcard $(here)/tests/*_test.c)
 
 # Cman's state machine, which runs in the kernel as well.
@@ -88,6 +92,12 @@ else
 tests := $(filter-out $(here)/tests/corosyncd_%,$(tests))
 product: without_corosync
 endif
+ifeq ($(has_libvirt),yes)
+objects += $(call object,$(guestd))
+programs += $(out)/vcs-guestd
+else
+product: without_libvirt
+endif
 # make would remove them as intermediate, and say so.
 .SECONDARY: $(objects) $(core_objects)
 
@@ -95,7 +105,7 @@ test_programs := $(patsubst $(here)/tests/%.c,$(out)/tests/%,$(tests))
 
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
-.PHONY: all product without_corosync check install uninstall clean
+.PHONY: all product without_corosync without_libvirt check install uninstall clean
 
 all: product $(out)/nltest $(out)/bridgetest $(out)/scripted $(out)/member \
 	$(out)/lone $(out)/leased $(out)/address $(dry)
@@ -108,6 +118,9 @@ product: $(programs) $(out)/lib/libvcs.so $(out)/lib/libvcs.a
 # "make install" at the top has said it before.
 without_corosync:
 	$(if $(filter install,$(MAKECMDGOALS)),@:,@echo "vcs-corosyncd is left out: the headers of corosync are missing; scripts/deps corosync installs them")
+
+without_libvirt:
+	$(if $(filter install,$(MAKECMDGOALS)),@:,@echo "vcs-guestd is left out: the headers of libvirt are missing; scripts/deps libvirt installs them")
 
 # The UAPI header alone: the kernel's other headers are not for user space.
 $(out)/include/linux/vcs.h: $(top)/include/uapi/linux/vcs.h
@@ -180,6 +193,12 @@ $(out)/vcs-corosyncd: $(corosyncd_objects) $(daemon_common) $(out)/lib/libvcs.a
 
 $(out)/vcs-dlmd: $(call object,$(dlmd)) $(daemon_common) $(out)/lib/libvcs.a
 	$(call run,LD,$(CC) $(CFLAGS) $(LDFLAGS) -pthread -o $@ $^ $(nl_ldlibs) -lz)
+
+$(call object,$(guestd)): flags += $(shell $(PKG_CONFIG) --cflags $(libvirt))
+$(out)/vcs-guestd: $(call object,$(guestd)) $(daemon_common) \
+		$(addprefix $(out)/obj/common/,guestd.o json.o text.o) $(out)/lib/libvcs.a
+	$(call run,LD,$(CC) $(CFLAGS) $(LDFLAGS) -pthread -o $@ $^ \
+		$(shell $(PKG_CONFIG) --libs $(libvirt) jansson) $(nl_ldlibs))
 
 # The daemon with a kernel of its own, for tests/corosync; not installed.
 $(out)/obj/dry/%.o: $(top)/tests/corosync/%.c
@@ -317,9 +336,11 @@ units := $(DESTDIR)$(UNITDIR)
 udev := $(DESTDIR)$(UDEVDIR)
 bash_completion := $(DESTDIR)$(PREFIX)/share/bash-completion/completions
 zsh_completion := $(DESTDIR)$(PREFIX)/share/zsh/vendor-completions
-daemons := vcs-fenced vcs-dlmd@ $(if $(has_corosync),vcs-corosyncd)
+daemons := vcs-fenced vcs-dlmd@ $(if $(has_corosync),vcs-corosyncd) \
+	$(if $(has_libvirt),vcs-guestd@)
 # Also what a build with corosync has installed.
-all_daemons := vcs-fenced vcs-dlmd vcs-corosyncd
+all_daemons := vcs-fenced vcs-dlmd vcs-corosyncd vcs-guestd
+hook := $(DESTDIR)/etc/libvirt/hooks/qemu.d/vcs
 others := vcs@ vcs-leave vcs-fence-test vcs-metrics vcs-dlm-port
 services := $(others) $(daemons)
 lib := $(DESTDIR)$(LIBDIR)
@@ -362,15 +383,20 @@ install: product
 			>$(units)/$$service.service && \
 		chmod 644 $(units)/$$service.service || exit; \
 	done
+ifeq ($(has_libvirt),yes)
+	install -d $(dir $(hook))
+	sed 's,@sbindir@,$(PREFIX)/sbin,g' $(top)/packaging/libvirt/vcs.in >$(hook)
+	chmod 755 $(hook)
+endif
 	echo "install: programs are in $(sbin), libvcs in $(lib), systemd units in $(units), headers for other modules in $(kernel_include)"
 
 # Keys and configuration in /etc/vcs stay.
 uninstall:
 	rm -f $(addprefix $(sbin)/,vcsctl $(all_daemons)) \
-		$(patsubst %,$(units)/%.service,$(others) vcs-dlmd@ $(all_daemons)) \
+		$(patsubst %,$(units)/%.service,$(others) vcs-dlmd@ vcs-guestd@ $(all_daemons)) \
 		$(units)/vcs-fence-test.timer $(units)/vcs-metrics.timer \
 		$(foreach page,$(pages),$(man)/man$(subst .,,$(suffix $(page)))/$(page))
-	rm -f $(udev)/60-vcs-dlmd.rules $(bash_completion)/vcsctl $(zsh_completion)/_vcsctl
+	rm -f $(hook) $(udev)/60-vcs-dlmd.rules $(bash_completion)/vcsctl $(zsh_completion)/_vcsctl
 	rm -f $(lib)/$(libvcs_soname) $(lib)/libvcs.so $(lib)/libvcs.a \
 		$(lib)/pkgconfig/libvcs.pc
 	rm -rf $(doc) $(share) $(include) $(dir $(kernel_include))

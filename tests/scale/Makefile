@@ -4,7 +4,12 @@
 O := ../../build/scale
 CFLAGS ?= -O2 -g -Wall -Wextra
 
-all: $(O)/world.so $(O)/agent $(O)/writers $(O)/scribble
+all: $(O)/world.so $(O)/agent $(O)/writers $(O)/scribble $(O)/counter
+
+$(O)/counter: counter.S | $(O)
+	$(CC) -c -o $@.o $<
+	$(LD) -Ttext 0x7c00 -o $@.elf $@.o
+	objcopy -O binary -j .text $@.elf $@
 
 $(O)/world.so: world.c wire.h | $(O)
 	$(CC) $(CFLAGS) -fPIC -shared -o $@ $<

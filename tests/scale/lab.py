@@ -48,8 +48,8 @@ def _output(*words, stderr=subprocess.PIPE):
 
 
 @functools.lru_cache(maxsize=None)
-def build():
-    """The kernel's file, the initramfs, and world.c."""
+def build(add):
+    """The kernel's file, the initramfs, and world.c. add(archive) puts more into the initramfs."""
     kernel = _output(SCRIPTS / 'kernel-build', Lab.kernel.name, stderr=None)
     modules = pathlib.Path(_output(SCRIPTS / 'module-build', Lab.kernel.flavour, kernel))
     _output('make', '-s', '-C', HERE)
@@ -71,6 +71,8 @@ def build():
     archive.copy('usr/sbin/fence_scale', HERE / 'fence_scale')
     archive.file('etc/vcs/fence.conf', FENCE_CONF, 0o600)
     archive.file('etc/vcs/key', os.urandom(32).hex().encode(), 0o600)
+    if add:
+        add(archive)
     initramfs = tempfile.NamedTemporaryFile(dir=BUILD)  # pylint: disable=consider-using-with
     archive.write(initramfs)
     initramfs.flush()
@@ -95,7 +97,7 @@ class Node:
     """One boot of a node."""
 
     def __init__(self, lab, number):
-        kernel, initramfs, _ = build()
+        kernel, initramfs, _ = lab.built
         self.wire, theirs = socket.socketpair(type=socket.SOCK_SEQPACKET)
         self.clock = None
         self.console = lab.work / f'node{number}.console'
@@ -103,7 +105,10 @@ class Node:
         # as a dying kernel does. cat: the console wants to poll its output, which a file refuses.
         # setarch: a randomised heap would end up inside the node's memory. exec -a: a kernel that
         # restarts does not find its file, and ends.
-        words = ['unshare', '--pid', '--fork', '--kill-child=KILL',
+        # taskset: each system call passes between two processes, and waking another processor is slow.
+        processors = sorted(os.sched_getaffinity(0))
+        words = ['taskset', '-c', str(processors[number % len(processors)]),
+                 'unshare', '--pid', '--fork', '--kill-child=KILL',
                  'sh', '-c', f'"$@" 2>&1 | cat >>{self.console}', 'sh', 'setarch', '-R',
                  'bash', '-c', 'exec -a /restarts "$@"', 'bash', kernel,
                  f'mem={lab.memory}M', f'initrd={initramfs.name}', f'ubdac={lab.disk}',
@@ -145,7 +150,7 @@ class Lab:
 
     kernel = PLAIN
 
-    def __init__(self, nodes, memory, virtual, more=0):
+    def __init__(self, nodes, memory, virtual, more=0, add=None):
         self.numbers = range(1, nodes + 1)
         self.memory = memory * self.kernel.memory
         self.virtual = virtual
@@ -154,7 +159,8 @@ class Lab:
         self.ended = {}			# when each of those did
         self.said = []
         self.commands = 0
-        self.world = build()[2]
+        self.built = build(add)
+        self.world = self.built[2]
         self.world.world_begin(nodes + more, virtual)
         self.work = pathlib.Path(tempfile.mkdtemp(prefix='vcs-scale.'))
         # In real time the host's own disk would be measured. In virtual time it may be large.

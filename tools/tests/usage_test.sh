@@ -36,7 +36,7 @@ expect 1 '' bash -c './vcsctl -j status 2>&1 | grep usage:'
 expect 0 'Make this node a member' ./vcsctl join -h
 expect 0 'peers=1@192.0.2.1' ./vcsctl join -h
 for command in create check up down providers join leave status nodes listeners locks fence \
-	confirm monitor log report metrics add remove set key; do
+	confirm monitor log report metrics add remove set key guest drain; do
 	expect 0 "usage: vcsctl $command" ./vcsctl $command -h
 	expect 2 "usage: vcsctl $command" ./vcsctl $command --frob
 done
@@ -85,6 +85,15 @@ expect 2 'say which cluster' ./vcs-dlmd
 expect 2 'say which cluster' ./vcs-dlmd one two
 expect 2 'say which cluster' ./vcs-dlmd "$(printf '%0100d' 0)"
 expect 0 'usage: vcs-dlmd' ./vcs-dlmd -h
+expect 2 'virsh starts, stops and migrates' ./vcsctl guest start web
+expect 2 'name one guest' ./vcsctl guest add
+expect 2 'set needs --prefer' ./vcsctl guest set web
+if [ -x vcs-guestd ]; then
+	expect 2 'say which cluster' ./vcs-guestd
+	expect 0 'usage: vcs-guestd' ./vcs-guestd -h
+	expect 0 '' ./vcs-guestd --hook not-listed prepare
+	expect 1 'this is only a test' ./vcs-guestd --hook vcs-guestd-probe prepare
+fi
 if [ -x vcs-corosyncd ]; then
 	expect 2 'usage: vcs-corosyncd' ./vcs-corosyncd --frob
 	expect 2 'one argument too many' ./vcs-corosyncd x

@@ -9,7 +9,7 @@
 static const struct vcsctl_cmd *const cmds[] = {
 	&cmd_create, &cmd_check, &cmd_up, &cmd_down, &cmd_status, &cmd_nodes,
 	&cmd_listeners, &cmd_locks, &cmd_fence, &cmd_confirm, &cmd_monitor, &cmd_log,
-	&cmd_add, &cmd_remove, &cmd_set, &cmd_key,
+	&cmd_add, &cmd_remove, &cmd_set, &cmd_key, &cmd_guest, &cmd_drain,
 	&cmd_run, &cmd_join, &cmd_leave, &cmd_providers, &cmd_report,
 	&cmd_metrics,
 };

@@ -52,6 +52,8 @@ extern const struct vcsctl_cmd cmd_confirm;
 extern const struct vcsctl_cmd cmd_monitor;
 extern const struct vcsctl_cmd cmd_log;
 extern const struct vcsctl_cmd cmd_run;
+extern const struct vcsctl_cmd cmd_guest;
+extern const struct vcsctl_cmd cmd_drain;
 extern const struct vcsctl_cmd cmd_report;
 extern const struct vcsctl_cmd cmd_metrics;
 

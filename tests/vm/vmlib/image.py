@@ -84,7 +84,8 @@ def _inputs(kernel):
     for path in project_modules(kernel):
         found.append((f'lib/modules/{kernel.release}/updates/{path.name}', path))
     for path in sorted(TOOLS.glob('*')) if TOOLS.is_dir() else ():
-        if path.is_file() and os.access(path, os.X_OK):
+        # These guests have no libvirt, and its libraries would double their size.
+        if path.is_file() and os.access(path, os.X_OK) and path.name != 'vcs-guestd':
             found.append((f'usr/sbin/{path.name}', path))
     root = corosync()
     for name in COROSYNC_PROGRAMS if root else ():

@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* One promise of Documentation/guests.rst each. */
+#include <stdio.h>
+#include <string.h>
+#include "world.h"
+
+#define NODE(nodeid)	(&world.machines[(nodeid) - 1])
+
+static void fence(struct machine *m)
+{
+	m->fence_ms = world.now_ms;
+	world_run(TICK_MS);
+}
+
+static unsigned int mib_on(const struct machine *m)
+{
+	const struct vm *vm;
+	unsigned int mib = 0;
+
+	for_each_vm(vm)
+		mib += runs_on(vm) == m ? vm->memory_mib : 0;
+	return mib;
+}
+
+static void fifty_start_in_five_seconds(void)
+{
+	uint64_t fenced_ms;
+	int i;
+
+	world_boot(3, 1000);
+	for (i = 0; i < 50; i++)
+		world_add(NODE(3), 1, 0);
+	world_run(5000);
+	fenced_ms = world.now_ms;
+	fence(NODE(3));
+	while (mib_on(NULL) && world.now_ms - fenced_ms <= 5000)
+		world_run(TICK_MS);
+	printf("guestd: the last of 50 guests runs %.2f s after the fence; a start takes 1.5 s\n",
+	       (world.now_ms - fenced_ms) / 1000.0);
+	expect(mib_on(NODE(1)) == 25 && mib_on(NODE(2)) == 25);
+}
+
+static void memory_and_preference_decide(void)
+{
+	struct vm *small, *preferring, *large;
+
+	world_boot(3, 10);
+	world_add(NODE(1), 6, 0);
+	small = world_add(NODE(3), 2, 0);
+	preferring = world_add(NODE(3), 3, 1);
+	large = world_add(NODE(3), 11, 2);
+	world_run(5000);
+	fence(NODE(3));
+	world_run(5000);
+	expect(runs_on(preferring) == NODE(1) && runs_on(small) == NODE(2) && !runs_on(large));
+	NODE(3)->room_mib = 11;
+	NODE(3)->boot_ms = 1;
+	world_run(10000);
+	expect(runs_on(large) == NODE(3));
+}
+
+static void crash(struct vm *vm, uint64_t ms)
+{
+	expect(runs_on(vm));
+	virt_end(runs_on(vm), vm, SIGHT_CRASHED);
+	world_run(ms);
+}
+
+static void crashes_are_counted(void)
+{
+	struct vm *vm;
+	int i;
+
+	world_boot(3, 10);
+	vm = world_add(NODE(1), 1, 0);
+	world_run(5000);
+	for (i = 0; i < 2 * RESTARTS_MAX; i++)
+		crash(vm, 1000 * HEALTHY_S + 5000);
+	for (i = 0; i <= RESTARTS_MAX; i++)
+		crash(vm, 5000);
+	fence(NODE(1));
+	world_run(60000);
+	expect(!runs_on(vm));
+	virt_start(NODE(entry_of(vm)->host), vm, true);
+	world_run(5000);
+	crash(vm, 5000);
+	expect(runs_on(vm));
+}
+
+static void each_host_tries_once(void)
+{
+	struct vm *vm;
+
+	world_boot(4, 10);
+	vm = world_add(NODE(1), 1, 0);
+	vm->cannot_start = ~0;
+	world_run(5000);
+	fence(NODE(1));
+	world_run(60000);
+	expect(!runs_on(vm) && *entry_of(vm)->trouble && !entry_of(vm)->crashes);
+	vm->cannot_start = 0;
+	world_run(20000);
+	expect(runs_on(vm) && !*entry_of(vm)->trouble);
+}
+
+static void reboots_cost_a_pause(void)
+{
+	struct machine *m;
+	struct vm *vm;
+
+	world_boot(3, 10);
+	for_each_machine(m) {
+		world_add(m, 3, 0);
+		world_add(m, 3, 0);
+	}
+	for_each_machine(m) {
+		world_run(30000);
+		node_drain(m->node);
+	}
+	world_run(30000);
+	for_each_vm(vm)
+		expect(vm->boots == 1);
+	judge();
+}
+
+static void a_power_cut_moves_nothing(void)
+{
+	struct machine *m;
+
+	world_boot(3, 10);
+	for_each_machine(m)
+		world_add(m, m->nodeid, 0);
+	world_run(5000);
+	for_each_machine(m)
+		m->fence_ms = world.now_ms;
+	world_run(1000);
+	for_each_machine(m) {
+		m->is_on = true;
+		m->daemon_ms = world.now_ms + 5000 * m->nodeid;
+	}
+	world_run(20000);
+	for_each_machine(m)
+		expect(mib_on(m) == m->nodeid);
+}
+
+static void a_removed_guest_is_left_alone(void)
+{
+	struct word late = { .magic = WORD_MAGIC, .kind = WORD_FOUND };
+	struct vm *vm;
+
+	world_boot(3, 10);
+	vm = world_add(NODE(1), 1, 0);
+	world_run(5000);
+	ask_begin(NODE(2)->node, VMS + 1, WORD_REMOVE, vm->name, 0);
+	world_run(1000);
+	late.guest = vm->head;
+	expect(!outside_send(NODE(3)->node, 0, &late));
+	world_run(1000);
+	expect(!entry_of(vm) && !vm->has_file && runs_on(vm) == NODE(1));
+}
+
+static void a_guest_may_leave_the_cluster(void)
+{
+	struct vm *vm;
+
+	world_boot(3, 10);
+	vm = world_add(NODE(1), 1, 0);
+	world_run(5000);
+	virt_end(NODE(1), vm, SIGHT_MIGRATED);
+	vm->hope = HOPE_DOWN;
+	world_run(20000);
+	judge();
+}
+
+static void bad_words_change_nothing(void)
+{
+	static const struct word good = {
+		.magic = WORD_MAGIC, .kind = WORD_FOUND, .guest.name = "vm0",
+	};
+	struct word bad[7], *word;
+	struct node *node;
+
+	world_boot(3, 10);
+	node = NODE(1)->node;
+	for (word = bad; word < bad + 7; word++)
+		*word = good;
+	bad[0].magic++;
+	bad[1].kind = WORD_KINDS;
+	strcpy(bad[2].guest.name, "a/../../b");
+	memset(bad[3].guest.name, 'a', NAME_SIZE);
+	memset(bad[4].guest.trouble, 'a', TEXT_SIZE);
+	bad[5].kind = WORD_GUEST;
+	bad[5].number = GUESTS_MAX;
+	bad[6].kind = WORD_HOST;
+	bad[6].number = HOSTS_MAX;
+	for (word = bad; word < bad + 7; word++)
+		expect(!node_hear(node, 2, word, sizeof(*word)));
+	expect(!node_hear(node, 2, &good, sizeof(good) - 1) && !node->table.nr_guests);
+	expect(node_hear(node, 2, &good, sizeof(good)) && node->table.nr_guests);
+}
+
+#define CASE(name)	{ #name, name }
+
+const struct test_case cases[] = {
+	CASE(fifty_start_in_five_seconds),
+	CASE(memory_and_preference_decide),
+	CASE(crashes_are_counted),
+	CASE(each_host_tries_once),
+	CASE(reboots_cost_a_pause),
+	CASE(a_power_cut_moves_nothing),
+	CASE(a_removed_guest_is_left_alone),
+	CASE(a_guest_may_leave_the_cluster),
+	CASE(bad_words_change_nothing),
+	{ 0 }
+};

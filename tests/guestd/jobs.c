@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* What tools/vcs-guestd/job.c does. A job acts a while after it began, and ends later still. */
+#include <stdlib.h>
+#include <string.h>
+#include "world.h"
+
+bool outside_work(struct node *node, const struct job *job)
+{
+	struct task *task = machine_of(node)->tasks;
+
+	while (task->phase)
+		task++;
+	*task = (struct task){ .job = *job, .phase = TASK_QUEUED, .due_ms = soon() };
+	return true;
+}
+
+void file_write(struct vm *vm, const struct guest *guest, int edition)
+{
+	vm->has_file = true;
+	vm->head = *guest;
+	vm->edition = edition;
+}
+
+static void survey(const struct machine *m, struct survey *survey)
+{
+	const struct machine *other;
+	const struct vm *vm;
+
+	survey->room_mib = m->room_mib;
+	survey->files = calloc(VMS, sizeof(*survey->files));
+	for_each_machine(other)
+		survey->nr_members += other->is_on;
+	for_each_vm(vm)
+		if (vm->has_file)
+			survey->files[survey->nr_files++] = vm->head;
+}
+
+static struct look look(const struct domain *d, const struct vm *vm)
+{
+	if (d->qemu)
+		return (struct look){ d->qemu == QEMU_RUNS ? SIGHT_RUNNING : SIGHT_BETWEEN,
+				      vm->memory_mib };
+	return d->edition ? (struct look){ d->end ?: SIGHT_CRASHED, vm->memory_mib } :
+			    (struct look){ SIGHT_ABSENT, 0 };
+}
+
+static void act(struct machine *m, struct job *job, struct vm *vm)
+{
+	struct domain *d = domain_of(m, vm);
+
+	switch (job->kind) {
+	case JOB_LOOK:
+		job->look = look(d, vm);
+		break;
+	case JOB_TAKE:
+		d->edition = vm->edition;
+		break;
+	case JOB_SAVE:
+		if (d->edition)
+			file_write(vm, &job->guest, d->edition);
+		break;
+	case JOB_ERASE:
+		vm->has_file = false;
+		break;
+	case JOB_UNDEFINE:
+		d->edition = 0;
+		break;
+	case JOB_START:
+		virt_start(m, vm, false);
+		break;
+	case JOB_MIGRATE:
+		virt_migrate(m, &world.machines[job->target - 1], vm, true);
+		break;
+	case JOB_SHUT_DOWN:
+		if (d->qemu == QEMU_RUNS && !vm->ignores_button && !d->off_ms)
+			d->off_ms = world.now_ms + 3000;
+		break;
+	default:
+		if (d->qemu)
+			virt_end(m, vm, SIGHT_SHUT_DOWN);
+	}
+	if (job->kind != JOB_LOOK)
+		say("%u: job %u of %s", m->nodeid, job->kind, vm->name);
+}
+
+static bool goes_on(const struct domain *d, enum job_kind kind)
+{
+	if (kind == JOB_START)
+		return d->qemu == QEMU_ASKS || d->qemu == QEMU_BOOTS;
+	return kind == JOB_MIGRATE && (d->peer || d->qemu == QEMU_HAS_SENT);
+}
+
+static void advance(struct machine *m, struct task *task)
+{
+	struct job *job = &task->job;
+	struct vm *vm = vm_named(job->guest.name);
+	struct domain *d = domain_of(m, vm);
+
+	if (task->phase == TASK_QUEUED) {
+		if (job->kind == JOB_SURVEY)
+			survey(m, &job->survey);
+		/* The hook has the lock of the domain. */
+		else if (d->qemu == QEMU_ASKS && !m->libvirt_ms)
+			return;
+		if (m->libvirt_ms)
+			strcpy(job->trouble, "no libvirt");
+		else if (job->kind != JOB_SURVEY)
+			act(m, job, vm);
+		task->phase = TASK_WAITS;
+	}
+	if (goes_on(d, job->kind))
+		return;
+	if ((job->kind == JOB_START || job->kind == JOB_MIGRATE) && d->has_failed)
+		strcpy(job->trouble, "it has failed");
+	task->phase = TASK_DONE;
+	task->due_ms = soon();
+}
+
+void jobs_tick(struct machine *m)
+{
+	struct task *task;
+
+	for (task = m->tasks; m->node && m->node->nr_jobs && task < m->tasks + JOBS_MAX; task++) {
+		if (!task->phase || task->due_ms > world.now_ms)
+			continue;
+		if (task->phase != TASK_DONE) {
+			advance(m, task);
+			continue;
+		}
+		node_worked(m->node, &task->job);
+		*task = (struct task){ 0 };
+		m->run_ms = 0;
+	}
+}

@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* libvirt with its hook, and its QEMUs. */
+#include "world.h"
+
+#define BOOT_MS		1500	/* more than the laboratory of tests/scale needs */
+#define HOOK_MS		10000
+
+struct domain *domain_of(struct machine *m, const struct vm *vm)
+{
+	return &m->domains[vm - world.vms];
+}
+
+static void notice(struct machine *m, const struct vm *vm)
+{
+	uint64_t *due_ms = &m->notice_ms[vm - world.vms];
+
+	*due_ms = *due_ms ?: soon();
+}
+
+void virt_end(struct machine *m, struct vm *vm, enum sight end)
+{
+	struct domain *d = domain_of(m, vm);
+
+	say("%u: the QEMU of %s ends: %u", m->nodeid, vm->name, end);
+	/* A start that fails has no event. */
+	if (d->qemu > QEMU_BOOTS)
+		notice(m, vm);
+	*d = (struct domain){ .edition = d->edition, .end = end, .has_failed = d->qemu != QEMU_RUNS &&
+			      end != SIGHT_MIGRATED };
+}
+
+static void begin(struct machine *m, struct vm *vm, struct machine *source)
+{
+	struct domain *d = domain_of(m, vm);
+
+	*d = (struct domain){
+		.edition = d->edition, .qemu = QEMU_ASKS, .peer = source,
+		.due_ms = soon(), .hook_ms = world.now_ms + HOOK_MS,
+	};
+}
+
+void virt_start(struct machine *m, struct vm *vm, bool by_person)
+{
+	struct domain *d = domain_of(m, vm);
+
+	d->has_failed = true;
+	if (d->qemu || !d->edition)
+		return;
+	say("%u: %s starts %s", m->nodeid, by_person ? "a person" : "the daemon", vm->name);
+	begin(m, vm, NULL);
+	d->by_person = by_person;
+}
+
+static bool is_reached(const struct machine *m)
+{
+	return m->is_on && !m->is_cut_off && !m->libvirt_ms;
+}
+
+void virt_migrate(struct machine *from, struct machine *to, struct vm *vm, bool persistent)
+{
+	struct domain *d = domain_of(from, vm);
+
+	d->has_failed = true;
+	if (d->qemu != QEMU_RUNS || d->peer || domain_of(to, vm)->qemu ||
+	    !is_reached(from) || !is_reached(to) || !to->node || !ask_expect(to->node, vm->name))
+		return;
+	say("%u: migrates %s to %u", from->nodeid, vm->name, to->nodeid);
+	d->has_failed = false;
+	d->peer = to;
+	begin(to, vm, from);
+	domain_of(to, vm)->by_person = !persistent;
+}
+
+void virt_edit(struct machine *m, struct vm *vm)
+{
+	say("%u: a person edits %s", m->nodeid, vm->name);
+	domain_of(m, vm)->edition++;
+	notice(m, vm);
+}
+
+/* It forgets why QEMUs have ended, and those that it has not finished starting. */
+void virt_restart(struct machine *m, uint64_t ms)
+{
+	struct vm *vm;
+
+	say("%u: libvirtd restarts", m->nodeid);
+	hopes_shake();
+	m->libvirt_ms = world.now_ms + ms;
+	for_each_vm(vm) {
+		struct domain *d = domain_of(m, vm);
+
+		if (d->qemu < QEMU_HAS_SENT && !d->is_asked)
+			*d = (struct domain){
+				.edition = d->edition, .end = SIGHT_CRASHED, .has_failed = true,
+			};
+	}
+	if (m->node)
+		node_libvirt(m->node, "libvirtd has ended");
+}
+
+static void ask(struct machine *m, struct vm *vm)
+{
+	struct domain *d = domain_of(m, vm);
+
+	if (world.now_ms >= d->hook_ms) {
+		virt_end(m, vm, SIGHT_CRASHED);
+	} else if (m->node) {
+		d->is_asked = true;
+		ask_begin(m->node, vm - world.vms + 1, WORD_STARTS, vm->name, 0);
+		m->run_ms = 0;
+	}
+}
+
+void outside_answer(struct node *node, int id, enum verdict verdict, const char *text)
+{
+	struct machine *m = machine_of(node);
+	struct domain *d;
+	struct vm *vm;
+
+	/* A person has asked. */
+	if (id > VMS)
+		return;
+	vm = &world.vms[id - 1];
+	d = domain_of(m, vm);
+	d->is_asked = false;
+	d->due_ms = world.now_ms + 200;
+	if (verdict == VERDICT_NO) {
+		say("%u: the hook refuses: %s", m->nodeid, text);
+		virt_end(m, vm, SIGHT_CRASHED);
+	} else if (verdict == VERDICT_YES || !vm->has_file) {
+		d->qemu = d->peer ? QEMU_RECEIVES : QEMU_BOOTS;
+		d->due_ms = soon() + BOOT_MS;
+	}
+}
+
+static void run(struct machine *m, struct vm *vm, bool boots)
+{
+	struct domain *d = domain_of(m, vm);
+	struct machine *other;
+
+	for_each_machine(other)
+		if (other != m && domain_of(other, vm)->qemu > QEMU_ASKS &&
+		    (boots || domain_of(other, vm)->qemu == QEMU_RUNS))
+			fail("%s runs on node %u, and node %u has a QEMU of it", vm->name,
+			     m->nodeid, other->nodeid);
+	say("%u: %s runs", m->nodeid, vm->name);
+	d->qemu = QEMU_RUNS;
+	notice(m, vm);
+}
+
+static void boot(struct machine *m, struct vm *vm)
+{
+	struct domain *d = domain_of(m, vm);
+
+	if (vm->cannot_start >> m->nodeid & 1) {
+		virt_end(m, vm, SIGHT_CRASHED);
+		return;
+	}
+	if (d->edition < vm->edition)
+		fail("%s starts on node %u by an old definition", vm->name, m->nodeid);
+	if (!d->by_person && vm->hope == HOPE_DOWN)
+		fail("%s was shut down on purpose, and starts on node %u", vm->name, m->nodeid);
+	run(m, vm, true);
+	vm->boots++;
+	if (d->by_person) {
+		vm->hope = HOPE_RUNS;
+		vm->is_known = false;
+	}
+}
+
+/* The source pauses, the target runs, and the source ends. Each may be the last step. */
+static void receive(struct machine *m, struct vm *vm)
+{
+	struct domain *d = domain_of(m, vm), *source = domain_of(d->peer, vm);
+
+	if (source->peer != m || !is_reached(m) || !is_reached(d->peer) ||
+	    vm->cannot_start >> m->nodeid & 1 || (world.is_hostile && !below(8))) {
+		/* libvirt calls that "destroyed", too. */
+		virt_end(m, vm, below(2) ? SIGHT_CRASHED : SIGHT_SHUT_DOWN);
+	} else if (source->qemu == QEMU_RUNS) {
+		source->qemu = QEMU_HAS_SENT;
+		notice(d->peer, vm);
+		d->due_ms = soon();
+	} else {
+		run(m, vm, false);
+		if (!d->by_person)
+			d->edition = source->edition;
+		d->peer = NULL;
+		source->peer = NULL;
+		source->due_ms = soon();
+	}
+}
+
+static void send_on(struct machine *m, struct vm *vm)
+{
+	struct domain *d = domain_of(m, vm);
+
+	if (d->peer && domain_of(d->peer, vm)->peer != m) {
+		say("%u: the migration of %s has failed", m->nodeid, vm->name);
+		d->peer = NULL;
+		d->has_failed = true;
+		run(m, vm, false);
+	} else if (!d->peer && d->qemu == QEMU_HAS_SENT) {
+		virt_end(m, vm, SIGHT_MIGRATED);
+	}
+}
+
+static void domain_tick(struct machine *m, struct vm *vm)
+{
+	struct domain *d = domain_of(m, vm);
+
+	if (d->due_ms > world.now_ms || d->is_asked)
+		return;
+	if (d->qemu == QEMU_ASKS)
+		ask(m, vm);
+	else if (d->qemu == QEMU_BOOTS)
+		boot(m, vm);
+	else if (d->qemu == QEMU_RECEIVES)
+		receive(m, vm);
+	else if (d->off_ms && d->off_ms <= world.now_ms && !d->peer && d->qemu == QEMU_RUNS)
+		virt_end(m, vm, SIGHT_SHUT_DOWN);
+	else if (d->peer || d->qemu == QEMU_HAS_SENT)
+		send_on(m, vm);
+}
+
+void virt_tick(struct machine *m)
+{
+	struct vm *vm;
+
+	if (m->libvirt_ms && world.now_ms >= m->libvirt_ms) {
+		m->libvirt_ms = 0;
+		if (m->node)
+			node_libvirt(m->node, "");
+	}
+	for_each_vm(vm) {
+		uint64_t *notice_ms = &m->notice_ms[vm - world.vms];
+
+		if (domain_of(m, vm)->qemu)
+			domain_tick(m, vm);
+		if (!*notice_ms || *notice_ms > world.now_ms)
+			continue;
+		*notice_ms = 0;
+		if (m->node && !m->libvirt_ms)
+			node_notice(m->node, vm->name);
+		m->run_ms = 0;
+	}
+}

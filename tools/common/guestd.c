@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* See guestd.h. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include "guestd.h"
+
+const struct sockaddr_un guestd_address = { AF_UNIX, "/run/vcs-guestd.socket" };
+
+/* jansson would read byte by byte from a descriptor. */
+static size_t receive(void *buffer, size_t size, void *fd)
+{
+	return read(*(int *)fd, buffer, size);
+}
+
+json_t *guestd_ask(const char *verb, const char *guest, unsigned int prefer)
+{
+	/* The daemon gives up a question after 30 s. */
+	static const struct timeval limit = { .tv_sec = 60 };
+	json_t *question = json_pack("{s:s, s:s, s:I}", "do", verb, "guest", guest,
+				     "prefer", (json_int_t)prefer);
+	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0), error;
+	char *text = json_dumps(question, JSON_COMPACT);
+	json_t *answer = NULL;
+
+	setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit));
+	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit));
+	errno = EILSEQ;
+	if (text && !connect(fd, (const struct sockaddr *)&guestd_address, sizeof(guestd_address)) &&
+	    send(fd, text, strlen(text), MSG_NOSIGNAL) > 0) {
+		errno = ECONNRESET;
+		answer = json_load_callback(receive, &fd, 0, NULL);
+	}
+	error = errno;
+	close(fd);
+	free(text);
+	json_decref(question);
+	errno = error;
+	return answer;
+}

@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* See clients.h. Only root can connect. */
+#include <fcntl.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <syslog.h>
+#include <unistd.h>
+#include "../common/guestd.h"
+#include "../common/json.h"
+#include "../common/log.h"
+#include "ask.h"
+#include "clients.h"
+#include "outside.h"
+#include "place.h"
+#include "show.h"
+#include "threads.h"
+#include "trouble.h"
+
+#define LOCK	"/run/vcs-guestd.lock"
+
+static int listener, poller;
+
+static bool watch(int fd)
+{
+	struct epoll_event event = { .events = EPOLLIN, .data.fd = fd };
+
+	return !epoll_ctl(poller, EPOLL_CTL_ADD, fd, &event);
+}
+
+int clients_open(void)
+{
+	int lock = open(LOCK, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+	if (flock(lock, LOCK_EX | LOCK_NB)) {
+		log_text(LOG_ERR, lock < 0 ? "only root can run this" :
+			 "another vcs-guestd runs on this machine");
+		return -1;
+	}
+	poller = epoll_create1(EPOLL_CLOEXEC);
+	listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	unlink(guestd_address.sun_path);
+	umask(077);
+	if (!bind(listener, (const struct sockaddr *)&guestd_address, sizeof(guestd_address)) &&
+	    !listen(listener, ASKS_MAX) && watch(listener))
+		return poller;
+	log_text(LOG_ERR, "%s: %m", guestd_address.sun_path);
+	return -1;
+}
+
+/* The socket takes all of it at once, so a client that does not read holds up nobody. */
+static void answer(int client, json_t *object)
+{
+	char *text = json_dumps(object, JSON_COMPACT);
+	int len = text ? strlen(text) : 0, room = len + (64 << 10);
+
+	setsockopt(client, SOL_SOCKET, SO_SNDBUFFORCE, &room, sizeof(room));
+	send(client, text, len, MSG_NOSIGNAL);
+	close(client);
+	free(text);
+	json_decref(object);
+}
+
+static void answer_no(int client, const char *text)
+{
+	answer(client, json_pack("{s:s}", "error", text));
+}
+
+void outside_answer(struct node *node, int id, enum verdict verdict, const char *text)
+{
+	if (verdict == VERDICT_YES)
+		answer(id, json_object());
+	else if (verdict == VERDICT_NO)
+		answer_no(id, text);
+	else
+		answer(id, json_pack("{s:b, s:s}", "unknown", true, "error", node->has_table ?
+				     "no such guest is listed" : "vcs-guestd has no table yet"));
+}
+
+static void list(const struct node *node, int client)
+{
+	static const struct table empty;
+	json_t *all = show_table(node->has_table ? &node->table : &empty);
+
+	json_object_set_new(all, "local_node", json_integer(node->self.nodeid));
+	json_object_set_new(all, "in_round", json_boolean(node->is_stopped || !node->has_table));
+	json_object_set_new(all, "settled", json_boolean(node->is_settled));
+	json_object_set_new(all, "drains", json_boolean(node->self.drains));
+	answer(client, all);
+}
+
+static void add(struct node *node, struct job_order order, const char *name, uint32_t prefer)
+{
+	const struct guest *guest;
+	unsigned int nr = 0;
+
+	for_each_guest(guest, &node->table)
+		nr++;
+	order.job = (struct job){
+		.kind = JOB_ADD, .guest = { .host = node->self.nodeid, .prefer = prefer },
+	};
+	strcpy(order.job.guest.name, name);
+	if (!node->has_table || node->self.drains)
+		answer_no(order.client, "this host takes no guests now: see \"vcsctl guest\"");
+	else if (*node->libvirt)
+		answer_no(order.client, node->libvirt);
+	else if (table_guest(&node->table, name))
+		answer_no(order.client, "it is listed already");
+	else if (nr == GUESTS_MAX)
+		answer_no(order.client, "the table of guests is full");
+	else if (!threads_work(&order))
+		answer_no(order.client, "out of memory");
+}
+
+void clients_added(struct node *node, const struct job_order *order)
+{
+	if (*order->job.trouble) {
+		answer_no(order->client, order->job.trouble);
+		return;
+	}
+	node_added(node);
+	answer(order->client, json_object());
+}
+
+/* Tries on a copy of the table whether all that runs here finds room elsewhere. */
+static bool may_drain(const struct node *node, char *trouble)
+{
+	static struct table after;
+	const struct guest *guest;
+
+	after = node->table;
+	table_depart(&after, node->self.nodeid, WHY_LEFT, 0);
+	place_all(&after, 0);
+	for_each_guest(guest, &node->table)
+		if (guest->host == node->self.nodeid && guest->placed &&
+		    !after.guests[guest - node->table.guests].placed)
+			return fail(trouble, "no other host has room for %s: with --force it is shut down, and waits",
+				    guest->name);
+	return true;
+}
+
+static void drain(struct node *node, int client, bool forced)
+{
+	char trouble[TEXT_SIZE];
+
+	if (!forced && !node->self.drains && !may_drain(node, trouble)) {
+		answer_no(client, trouble);
+		return;
+	}
+	node_drain(node);
+	list(node, client);
+}
+
+static void obey(struct node *node, struct job_order order, const json_t *question)
+{
+	const char *verb = vcs_json_str(question, "do"), *name = vcs_json_str(question, "guest");
+	uint32_t prefer = vcs_json_int(question, "prefer");
+	int client = order.client;
+
+	if (!strcmp(verb, "list")) {
+		list(node, client);
+	} else if (!strcmp(verb, "drain") || !strcmp(verb, "force-drain")) {
+		drain(node, client, *verb == 'f');
+	} else if (!name_is_valid(name)) {
+		answer_no(client, "a name has 63 bytes at most, no slash, and no dot at its head");
+	} else if (!strcmp(verb, "add")) {
+		add(node, order, name, prefer);
+	} else if (!strcmp(verb, "remove")) {
+		ask_begin(node, client, WORD_REMOVE, name, 0);
+	} else if (!strcmp(verb, "prefer")) {
+		ask_begin(node, client, WORD_PREFER, name, prefer);
+	} else if (!strcmp(verb, "start")) {
+		ask_begin(node, client, WORD_STARTS, name, 0);
+	} else if (!strcmp(verb, "expect")) {
+		outside_answer(node, client, ask_expect(node, name) ? VERDICT_YES : VERDICT_UNKNOWN, "");
+	} else {
+		answer_no(client, "vcs-guestd does not know this command: restart it");
+	}
+}
+
+static void hear(struct node *node, struct job_order order)
+{
+	char text[1024];
+	ssize_t len = recv(order.client, text, sizeof(text), 0);
+	json_t *question = len > 0 ? json_loadb(text, len, 0, NULL) : NULL;
+
+	epoll_ctl(poller, EPOLL_CTL_DEL, order.client, NULL);
+	obey(node, order, question);
+	json_decref(question);
+}
+
+void clients_serve(struct node *node, const struct job_order *order)
+{
+	struct job_order its = *order;
+	struct epoll_event event;
+
+	if (epoll_wait(poller, &event, 1, 0) != 1)
+		return;
+	if (event.data.fd != listener) {
+		its.client = event.data.fd;
+		hear(node, its);
+		return;
+	}
+	its.client = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+	if (its.client >= 0 && !watch(its.client))
+		close(its.client);
+}

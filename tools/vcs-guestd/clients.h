@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* The daemon's end of common/guestd.h. A client is known by its descriptor. */
+#ifndef GUESTD_CLIENTS_H
+#define GUESTD_CLIENTS_H
+
+#include "job.h"
+
+/* A descriptor to poll; -1, and logged: another daemon runs, or there is no socket. */
+int clients_open(void);
+/* @order: for a job that a client may ask for. */
+void clients_serve(struct node *node, const struct job_order *order);
+/* Their job has ended. */
+void clients_added(struct node *node, const struct job_order *order);
+
+#endif

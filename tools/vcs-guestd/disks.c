@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* See disks.h. */
+#include <libxml/parser.h>
+#include <libxml/xpath.h>
+#include <string.h>
+#include "disks.h"
+#include "trouble.h"
+
+/* Backing files have a source, too. An empty drive has none. */
+#define SOURCES	"/domain/devices/disk//source[@file or @dev or @dir or @volume or @protocol or @type]" \
+		"| /domain/os/nvram[text() or source]"
+#define FILE_OF	"string(@file | source/@file | self::nvram[not(source)])"
+#define NAME_OF	"string(@dev | @dir | @volume | @name | @type)"
+
+static char *text_of(xmlXPathContext *context, xmlNode *node, const char *path)
+{
+	xmlXPathObject *value = xmlXPathNodeEval(node, BAD_CAST path, context);
+	char *text = value && *value->stringval ? strdup((char *)value->stringval) : NULL;
+
+	xmlXPathFreeObject(value);
+	return text;
+}
+
+static const char *root_of(const struct shared *shared, xmlXPathContext *context, xmlNode *source,
+			   char *trouble)
+{
+	char *file = text_of(context, source, FILE_OF), *name = text_of(context, source, NAME_OF);
+	const char *root = file ? shared_root_of(shared, file) : NULL;
+
+	if (!file)
+		fail(trouble, "its disk %s is not named by the path of a file: write type='file', with a file on GFS2",
+		     name ?: "on the network");
+	else if (!root)
+		fail(trouble, "%s is not on a GFS2 of the cluster: move it there, or take it out of the guest",
+		     file);
+	free(file);
+	free(name);
+	return root;
+}
+
+bool disks_are_shared(const struct shared *shared, const char *xml, const char **root,
+		      char *trouble)
+{
+	xmlDoc *doc = xmlReadMemory(xml, strlen(xml), NULL, NULL,
+				    XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
+	xmlXPathContext *context = doc ? xmlXPathNewContext(doc) : NULL;
+	xmlXPathObject *found = context ? xmlXPathEval(BAD_CAST SOURCES, context) : NULL;
+	int i, nr = found ? xmlXPathNodeSetGetLength(found->nodesetval) : 0;
+	bool all = nr;
+
+	*root = NULL;
+	if (!nr)
+		fail(trouble, found ? "it has no disk: give it a file on GFS2" :
+		     "its definition is no XML");
+	for (i = 0; i < nr; i++) {
+		const char *its = root_of(shared, context, found->nodesetval->nodeTab[i], trouble);
+
+		*root = *root ?: its;
+		all &= !!its;
+	}
+	xmlXPathFreeObject(found);
+	xmlXPathFreeContext(context);
+	xmlFreeDoc(doc);
+	return all;
+}

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* Can another host have the disks of a guest, and does QEMU's lock guard them? */
+#ifndef GUESTD_DISKS_H
+#define GUESTD_DISKS_H
+
+#include <stdbool.h>
+#include "shared.h"
+
+/* Sets @root to the filesystem of its first shared disk, or to NULL, whatever the answer is. */
+bool disks_are_shared(const struct shared *shared, const char *xml, const char **root,
+		      char *trouble);
+
+#endif

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* See hook.h. libvirt shows our standard error to the person who has asked. */
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+#include "../common/clock.h"
+#include "../common/guestd.h"
+#include "../common/json.h"
+#include "hook.h"
+#include "store.h"
+
+#define SUCCESSOR_MS	10000	/* a daemon that restarts is back by then */
+#define PAUSE_US	200000
+
+static bool has_file(const char *name)
+{
+	char path[PATH_MAX];
+	struct shared shared;
+	bool found;
+
+	shared_list(&shared, "*");
+	found = store_find(&shared, name, path);
+	shared_free(&shared);
+	return found;
+}
+
+static int refuse(const char *text)
+{
+	fprintf(stderr, "vcs-guestd: %s\n", text);
+	return 1;
+}
+
+int hook_run(const char *name, const char *operation)
+{
+	const char *verb = !strcmp(operation, "prepare") ? "start" :
+			   !strcmp(operation, "migrate") ? "expect" : NULL;
+	uint64_t end_ms = now_ms() + SUCCESSOR_MS;
+	json_t *answer;
+
+	/* After a failure of some other operations libvirt would end a running guest. */
+	if (!verb || !name_is_valid(name))
+		return 0;
+	if (!strcmp(name, HOOK_PROBE))
+		return refuse(HOOK_PROBE_ANSWER);
+	for (;; usleep(PAUSE_US)) {
+		answer = guestd_ask(verb, name, 0);
+		if (answer && !vcs_json_true(answer, "unknown"))
+			break;
+		/* No table has answered for it. Without a file it is none of the cluster's. */
+		if (!has_file(name))
+			return 0;
+		if (now_ms() >= end_ms)
+			return refuse(answer ?
+				      "this guest is the cluster's, and not yet in its table: see \"vcsctl guest\"" :
+				      "this guest is the cluster's, and may run elsewhere: start the unit vcs-guestd@CLUSTER");
+		json_decref(answer);
+	}
+	return *vcs_json_str(answer, "error") ? refuse(vcs_json_str(answer, "error")) : 0;
+}

@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* See job.h. Each job has its own connection: libvirtd serves only five calls of one at a time. */
+#include <glob.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include "disks.h"
+#include "job.h"
+#include "store.h"
+#include "virt.h"
+
+#define KEPT_FOR_HOST	10	/* one part in so many of its memory */
+
+struct work {
+	const struct job_order *order;
+	struct job *job;
+	struct guest *guest;
+	char *trouble;
+	struct shared shared;
+	virConnectPtr libvirt;
+	virDomainPtr domain;	/* NULL: libvirt has none */
+};
+
+/* A guest of the same name with another UUID is not ours. */
+static bool find_domain(struct work *w)
+{
+	char uuid[VIR_UUID_STRING_BUFLEN] = "";
+
+	w->domain = virDomainLookupByName(w->libvirt, w->guest->name);
+	if (!w->domain)
+		return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN || virt_fail(w->trouble);
+	virDomainGetUUIDString(w->domain, uuid);
+	if (w->job->kind == JOB_ADD) {
+		strcpy(w->guest->uuid, uuid);
+	} else if (strcmp(w->guest->uuid, uuid)) {
+		virDomainFree(w->domain);
+		w->domain = NULL;
+	}
+	return true;
+}
+
+static enum sight sight_of(int state, int reason)
+{
+	if (state == VIR_DOMAIN_PAUSED &&
+	    (reason == VIR_DOMAIN_PAUSED_STARTING_UP || reason == VIR_DOMAIN_PAUSED_MIGRATION))
+		return SIGHT_BETWEEN;
+	if (state != VIR_DOMAIN_SHUTOFF)
+		return SIGHT_RUNNING;
+	switch (reason) {
+	case VIR_DOMAIN_SHUTOFF_SHUTDOWN:
+	case VIR_DOMAIN_SHUTOFF_DESTROYED:
+	case VIR_DOMAIN_SHUTOFF_SAVED:
+	case VIR_DOMAIN_SHUTOFF_FROM_SNAPSHOT:
+		return SIGHT_SHUT_DOWN;
+	case VIR_DOMAIN_SHUTOFF_MIGRATED:
+		return SIGHT_MIGRATED;
+	default:
+		return SIGHT_CRASHED;
+	}
+}
+
+static uint32_t memory_of(virDomainPtr domain)
+{
+	return howmany(virDomainGetMaxMemory(domain), 1024);
+}
+
+static bool look(struct work *w)
+{
+	int state, reason;
+
+	w->job->look.sight = SIGHT_ABSENT;
+	if (!w->domain)
+		return true;
+	if (virDomainGetState(w->domain, &state, &reason, 0))
+		return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN || virt_fail(w->trouble);
+	w->job->look = (struct look){ sight_of(state, reason), memory_of(w->domain) };
+	return true;
+}
+
+/* A guest with a local disk is saved all the same: its old definition would start on old disks. */
+static bool save(struct work *w)
+{
+	char *xml = virDomainGetXMLDesc(w->domain, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE);
+	bool is_new = w->job->kind == JOB_ADD, done;
+	const char *root;
+
+	if (!xml)
+		return virt_fail(w->trouble);
+	w->guest->memory_mib = memory_of(w->domain);
+	done = disks_are_shared(&w->shared, xml, &root, w->trouble);
+	if (done || !is_new)
+		done &= store_write(&w->shared, root, w->guest, xml, is_new, w->trouble);
+	free(xml);
+	return done;
+}
+
+static bool add(struct work *w)
+{
+	if (!w->domain)
+		return fail(w->trouble, "libvirt of this host has no such guest: type this where \"virsh list --all\" shows it");
+	if (virDomainHasManagedSaveImage(w->domain, 0) == 1)
+		return fail(w->trouble, "its memory is saved on this host: start it first");
+	w->guest->wanted = virDomainIsActive(w->domain) == 1;
+	if (!save(w))
+		return false;
+	virDomainSetAutostart(w->domain, 0);
+	return true;
+}
+
+static bool take(struct work *w)
+{
+	char *xml = store_read(&w->shared, w->guest->name, w->trouble);
+	virDomainPtr domain = NULL;
+	const char *root;
+
+	if (xml && disks_are_shared(&w->shared, xml, &root, w->trouble)) {
+		domain = virDomainDefineXML(w->libvirt, xml);
+		/* Memory that was saved during an earlier stay no longer fits the disks. */
+		if (!domain ||
+		    (virDomainHasManagedSaveImage(domain, 0) && virDomainManagedSaveRemove(domain, 0)))
+			virt_fail(w->trouble);
+	}
+	if (domain)
+		virDomainFree(domain);
+	free(xml);
+	return !*w->trouble;
+}
+
+static bool migrate(struct work *w)
+{
+	const struct job_order *order = w->order;
+	virTypedParameter data = { VIR_MIGRATE_PARAM_URI, VIR_TYPED_PARAM_STRING, { 0 } };
+	char uri[256], tcp[sizeof(order->address) + 8];
+
+	snprintf(uri, sizeof(uri), "%s://%s/system", order->scheme, order->address);
+	/* Else libvirt would go by the name of that host. */
+	snprintf(tcp, sizeof(tcp), "tcp://%s", order->address);
+	data.value.s = tcp;
+	return !virDomainMigrateToURI3(w->domain, uri, &data, 1,
+				       VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER |
+				       VIR_MIGRATE_PERSIST_DEST | VIR_MIGRATE_AUTO_CONVERGE) ||
+	       fail(w->trouble, "no migration to node %u: %s", w->job->target,
+		    virGetLastErrorMessage());
+}
+
+static bool has_file(const struct survey *survey, const char *name)
+{
+	size_t i;
+
+	for (i = 0; i < survey->nr_files; i++)
+		if (!strcmp(survey->files[i].name, name))
+			return true;
+	return false;
+}
+
+/* What is left when the host itself and the guests that are not listed have theirs. */
+static bool measure_room(struct work *w)
+{
+	struct survey *survey = &w->job->survey;
+	virDomainPtr *domains;
+	virNodeInfo info;
+	int64_t mib;
+	int nr;
+
+	if (virNodeGetInfo(w->libvirt, &info))
+		return virt_fail(w->trouble);
+	nr = virConnectListAllDomains(w->libvirt, &domains, VIR_CONNECT_LIST_DOMAINS_ACTIVE);
+	if (nr < 0)
+		return virt_fail(w->trouble);
+	mib = (info.memory - info.memory / KEPT_FOR_HOST) / 1024;
+	while (nr--) {
+		if (!has_file(survey, virDomainGetName(domains[nr])))
+			mib -= memory_of(domains[nr]);
+		virDomainFree(domains[nr]);
+	}
+	free(domains);
+	survey->room_mib = MAX(mib, 0);
+	return true;
+}
+
+static uint32_t count_members(const char *cluster)
+{
+	char pattern[PATH_MAX];
+	glob_t nodes = { 0 };
+	uint32_t nr;
+
+	snprintf(pattern, sizeof(pattern), "/sys/cluster/%s/nodes/*", cluster);
+	glob(pattern, 0, NULL, &nodes);
+	nr = nodes.gl_pathc;
+	globfree(&nodes);
+	return nr;
+}
+
+static bool with_domain(struct work *w)
+{
+	/* libvirt keeps a guest that has snapshots. The hook does not let it start. */
+	const unsigned int keep = VIR_DOMAIN_UNDEFINE_MANAGED_SAVE | VIR_DOMAIN_UNDEFINE_KEEP_NVRAM |
+				  VIR_DOMAIN_UNDEFINE_KEEP_TPM;
+
+	if (!w->domain)
+		return true;
+	switch (w->job->kind) {
+	case JOB_SAVE:
+		return save(w);
+	case JOB_MIGRATE:
+		return migrate(w);
+	case JOB_UNDEFINE:
+		return !virDomainUndefineFlags(w->domain, keep) || virt_fail(w->trouble);
+	case JOB_START:
+		return !virDomainCreate(w->domain) || virt_fail(w->trouble);
+	case JOB_SHUT_DOWN:
+		return !virDomainShutdown(w->domain) || virt_fail(w->trouble);
+	default:
+		return !virDomainDestroy(w->domain) || virt_fail(w->trouble);
+	}
+}
+
+static bool with_libvirt(struct work *w)
+{
+	w->libvirt = virConnectOpen(VIRT_URI);
+	if (!w->libvirt)
+		return virt_fail(w->trouble);
+	switch (w->job->kind) {
+	case JOB_SURVEY:
+		return measure_room(w);
+	case JOB_TAKE:
+		return take(w);
+	case JOB_LOOK:
+		return find_domain(w) && look(w);
+	case JOB_ADD:
+		return find_domain(w) && add(w);
+	default:
+		return find_domain(w) && with_domain(w);
+	}
+}
+
+void job_run(struct job_order *order)
+{
+	struct job *job = &order->job;
+	struct work w = { .order = order, .job = job, .guest = &job->guest, .trouble = job->trouble };
+
+	if (job->kind != JOB_LOOK)
+		shared_list(&w.shared, order->cluster);
+	if (job->kind == JOB_SURVEY) {
+		job->survey.nr_members = count_members(order->cluster);
+		store_scan(&w.shared, &job->survey, job->trouble);
+	}
+	if (job->kind == JOB_ERASE)
+		store_erase(&w.shared, job->guest.name, job->trouble);
+	else
+		with_libvirt(&w);
+	if (w.domain)
+		virDomainFree(w.domain);
+	if (w.libvirt)
+		virConnectClose(w.libvirt);
+	shared_free(&w.shared);
+}

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* The jobs of a node. Each may wait long for libvirt or for a filesystem. */
+#ifndef GUESTD_JOB_H
+#define GUESTD_JOB_H
+
+#include <netinet/in.h>
+#include "node.h"
+
+struct job_order {
+	struct job job;
+	const char *cluster;
+	const char *scheme;		/* by which libvirt reaches another host */
+	char address[INET6_ADDRSTRLEN + 2];	/* of job.target, as in a URI */
+	int client;			/* of JOB_ADD */
+};
+
+/* Fills in the results of the job. */
+void job_run(struct job_order *order);
+
+#endif

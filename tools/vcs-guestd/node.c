@@ -1,0 +1,432 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* See node.h. */
+#include <stdlib.h>
+#include <string.h>
+#include "ask.h"
+#include "outside.h"
+#include "place.h"
+
+#define TICK_MS		250
+#define BLOCKED_MS	20
+#define AGAIN_MS	15000
+#define SETTLE_MS	30000	/* or the first daemon of a cluster would get all guests */
+#define SHUT_DOWN_MS	120000
+
+void node_begin(struct node *node, uint64_t tag, uint64_t now_ms)
+{
+	node->tag = tag;
+	node->heard_tag = node->tag;
+	node->begin_ms = now_ms;
+	strcpy(node->libvirt, "libvirt has not answered yet");
+}
+
+struct local *node_local(struct node *node, const struct guest *guest)
+{
+	return &node->locals[guest - node->table.guests];
+}
+
+static bool send_word(struct node *node, uint64_t round, struct word *word)
+{
+	word->magic = WORD_MAGIC;
+	word->time = node->time;
+	if (!outside_send(node, round, word))
+		return true;
+	node->is_blocked = true;
+	return false;
+}
+
+bool node_say(struct node *node, struct word *word)
+{
+	word->tag = node->tag + 1;
+	if (!send_word(node, 0, word))
+		return false;
+	node->tag++;
+	return true;
+}
+
+static bool begin_job(struct node *node, const struct job *job)
+{
+	if (node->nr_jobs == JOBS_MAX || !outside_work(node, job))
+		return false;
+	node->nr_jobs++;
+	return true;
+}
+
+/* The table */
+
+static bool is_here(const struct node *node, const struct guest *guest)
+{
+	return guest->host == node->self.nodeid || guest->other == node->self.nodeid;
+}
+
+static void follow_entry(struct node *node, struct local *local, const struct guest *guest)
+{
+	const struct guest *known = &local->known;
+	uint64_t bit = table_bit(&node->table, node->self.nodeid);
+	struct facts *facts = &local->facts;
+
+	if (strcmp(known->name, guest->name)) {
+		local->fresh = false;
+		local->comes_ms = 0;
+		*facts = (struct facts){ 0 };
+		node->survey_ms = 0;
+	}
+	if (known->turn != guest->turn) {
+		facts->done = 0;
+		facts->overdue = false;
+		local->stops_ms = node->now_ms;
+		local->fresh &= !is_here(node, guest);
+	}
+	if (known->wanted != guest->wanted || known->prefer != guest->prefer)
+		facts->done &= ~JOB_BIT(JOB_SAVE);
+	/* The table knows of the failure now. */
+	if (guest->refused & bit)
+		facts->failed &= ~(JOB_BIT(JOB_START) | JOB_BIT(JOB_TAKE));
+	if (known->host != guest->host)
+		*facts = (struct facts){ .look = facts->look };
+}
+
+static void follow_table(struct node *node, bool is_news)
+{
+	uint32_t i;
+
+	for (i = 0; i < node->table.nr_guests; i++) {
+		const struct guest *guest = &node->table.guests[i];
+		struct local *local = &node->locals[i];
+
+		if (!memcmp(&local->known, guest, sizeof(*guest)))
+			continue;
+		follow_entry(node, local, guest);
+		if (is_news)
+			outside_changed(node, &local->known, guest);
+		local->known = *guest;
+	}
+}
+
+void node_stop(struct node *node)
+{
+	node->is_stopped = true;
+	node->round.number = 0;
+	node->round.tells = false;
+}
+
+void node_start(struct node *node, const struct vcs_group_change *change)
+{
+	node->self.nodeid = change->local;
+	round_start(&node->round, &node->table, change);
+}
+
+void node_finish(struct node *node)
+{
+	round_finish(&node->round, &node->table);
+	follow_table(node, node->has_table);
+	node->has_table = true;
+	node->is_stopped = false;
+	node->survey_ms = 0;
+}
+
+bool node_hear(struct node *node, uint32_t nodeid, const void *data, size_t len)
+{
+	struct word word;
+	bool taken;
+	uint32_t i;
+
+	if (len != sizeof(word))
+		return false;
+	memcpy(&word, data, len);
+	if (!word_is_valid(&word))
+		return false;
+	if (word.kind <= WORD_END) {
+		if (round_hear(&node->round, &node->table, &word))
+			outside_done(node, node->round.number);
+		return true;
+	}
+	taken = table_apply(&node->table, nodeid, &word);
+	place_all(&node->table, word.time);
+	follow_table(node, true);
+	/* A word of the daemon before this one has another tag. */
+	if (nodeid != node->self.nodeid || word.tag != node->heard_tag + 1)
+		return true;
+	node->heard_tag++;
+	for (i = 0; i < node->table.nr_guests; i++)
+		if (node->locals[i].tag == word.tag)
+			node->locals[i].tag = 0;
+	ask_heard(node, word.tag, taken);
+	return true;
+}
+
+/* This host */
+
+static bool has_refused(const struct node *node)
+{
+	uint64_t bit = table_bit(&node->table, node->self.nodeid);
+	const struct guest *guest;
+
+	for_each_guest(guest, &node->table)
+		if (guest->refused & bit && (!guest->host || is_here(node, guest)))
+			return true;
+	return false;
+}
+
+static unsigned int nr_hosts(const struct table *table)
+{
+	const struct host *host;
+	unsigned int nr = 0;
+
+	for_each_host(host, table)
+		nr++;
+	return nr;
+}
+
+static void surveyed(struct node *node, const struct job *job)
+{
+	node->surveys = false;
+	node->has_room = true;
+	free(node->survey.files);
+	node->survey = job->survey;
+	strcpy(node->surveyed, job->trouble);
+	if (nr_hosts(&node->table) >= job->survey.nr_members)
+		node->is_settled = true;
+}
+
+static void survey(struct node *node)
+{
+	if (node->surveys || node->now_ms < node->survey_ms ||
+	    !begin_job(node, &(struct job){ .kind = JOB_SURVEY }))
+		return;
+	/* Only time makes it try again: a survey that was asked for would make it spin. */
+	if (node->survey_ms && has_refused(node))
+		node->says_room = true;
+	node->surveys = true;
+	node->survey_ms = node->now_ms + AGAIN_MS;
+	node->survey.nr_files = 0;
+	node->survey_removals = node->table.removals;
+}
+
+/* False: the table does not know yet how this host fares. */
+static bool tell_room(struct node *node)
+{
+	const struct host *host = table_host(&node->table, node->self.nodeid);
+	struct word word = { .kind = WORD_ROOM, .host.room_mib = node->survey.room_mib };
+
+	strcpy(word.host.closed, node->self.drains ? "it drains" :
+	       *node->libvirt ? node->libvirt : node->surveyed);
+	if (!node->says_room && host->room_mib == word.host.room_mib &&
+	    !strcmp(host->closed, word.host.closed))
+		return true;
+	/* The last word on its way may be this one. */
+	if (node->heard_tag >= node->room_tag && node_say(node, &word)) {
+		node->room_tag = node->tag;
+		node->says_room = false;
+	}
+	return false;
+}
+
+static void tell_files(struct node *node)
+{
+	struct word word = { .kind = WORD_FOUND, .number = node->survey_removals };
+	struct survey *survey = &node->survey;
+
+	if (node->now_ms - node->begin_ms >= SETTLE_MS)
+		node->is_settled = true;
+	for (; node->is_settled && survey->nr_files; survey->nr_files--) {
+		word.guest = survey->files[survey->nr_files - 1];
+		if (!table_guest(&node->table, word.guest.name) && !node_say(node, &word))
+			return;
+	}
+}
+
+/* Its guests */
+
+static void look_again(struct local *local)
+{
+	local->fresh = false;
+	local->facts.done &= ~JOB_BIT(JOB_SAVE);
+}
+
+void node_notice(struct node *node, const char *name)
+{
+	const struct guest *guest;
+	bool listed = false;
+
+	for_each_guest(guest, &node->table)
+		if (!name || !strcmp(name, guest->name)) {
+			look_again(node_local(node, guest));
+			listed = name;
+		}
+	if (!listed)
+		node->survey_ms = 0;
+}
+
+void node_libvirt(struct node *node, const char *trouble)
+{
+	uint32_t i;
+
+	strcpy(node->libvirt, trouble);
+	node_notice(node, NULL);
+	for (i = 0; i < node->table.nr_guests; i++)
+		node->locals[i].facts.failed &= ~JOB_BIT(JOB_LOOK);
+}
+
+void node_added(struct node *node)
+{
+	node->is_settled = true;
+	node->survey_ms = 0;
+}
+
+static void looked(struct node *node, struct local *local, const struct look *look)
+{
+	local->facts.look = *look;
+	/* Somebody else has started it at the same time. */
+	if (look->sight >= SIGHT_BETWEEN && local->facts.failed & JOB_BIT(JOB_START)) {
+		local->facts.failed &= ~JOB_BIT(JOB_START);
+		*local->facts.trouble = '\0';
+	}
+	/* libvirt has no event for a start that fails. */
+	if (look->sight == SIGHT_BETWEEN)
+		local->again_ms = node->now_ms + TICK_MS;
+}
+
+void node_worked(struct node *node, const struct job *job)
+{
+	struct local *local = &node->locals[job->place];
+	struct facts *facts = &local->facts;
+
+	node->nr_jobs--;
+	if (job->kind == JOB_SURVEY) {
+		surveyed(node, job);
+		return;
+	}
+	local->works = false;
+	if (job->kind == JOB_MIGRATE) {
+		node->self.migrates = false;
+		facts->tried |= table_bit(&node->table, job->target);
+	}
+	if (*job->trouble) {
+		facts->done &= ~JOB_BIT(job->kind);
+		facts->failed |= JOB_BIT(job->kind);
+		strcpy(facts->trouble, job->trouble);
+		local->again_ms = node->now_ms + AGAIN_MS;
+	} else if (job->kind == JOB_LOOK) {
+		looked(node, local, &job->look);
+	} else if (!facts->failed) {
+		*facts->trouble = '\0';
+	}
+	if (*job->trouble || (job->kind != JOB_LOOK && job->kind != JOB_SAVE))
+		local->fresh = false;
+}
+
+static void take_step(struct node *node, const struct guest *guest, struct step step)
+{
+	struct local *local = node_local(node, guest);
+	struct job job = {
+		.kind = step.job, .guest = *guest, .target = step.number,
+		.place = guest - node->table.guests,
+	};
+	struct word word = { .kind = step.word, .number = step.number, .guest = *guest };
+
+	if (step.word) {
+		word.guest.memory_mib = local->facts.look.memory_mib ?: guest->memory_mib;
+		strcpy(word.guest.trouble, local->facts.trouble);
+		if (node_say(node, &word))
+			local->tag = word.tag;
+	} else if (step.job && begin_job(node, &job)) {
+		local->works = true;
+		local->fresh |= step.job == JOB_LOOK;
+		local->facts.done |= JOB_BIT(step.job);
+		node->self.migrates |= step.job == JOB_MIGRATE;
+	}
+}
+
+static void follow_time(struct node *node, const struct guest *guest, struct local *local)
+{
+	/* libvirt does not tell each change of a definition, and a guest may miss its power button. */
+	if (local->again_ms && node->now_ms >= local->again_ms) {
+		look_again(local);
+		local->facts.done &= ~(JOB_BIT(JOB_SHUT_DOWN) | JOB_BIT(JOB_START));
+		local->facts.failed &= JOB_BIT(JOB_UNDEFINE);
+		local->again_ms = 0;
+	}
+	if (!local->again_ms && is_here(node, guest))
+		local->again_ms = node->now_ms + AGAIN_MS;
+	local->facts.overdue = node->now_ms - local->stops_ms >= SHUT_DOWN_MS;
+}
+
+static void serve_guest(struct node *node, const struct guest *guest)
+{
+	struct local *local = node_local(node, guest);
+
+	if (local->works || local->tag)
+		return;
+	follow_time(node, guest, local);
+	if (local->fresh)
+		take_step(node, guest, step_next(&node->table, guest, &local->facts, &node->self));
+	else if (!(local->facts.failed & JOB_BIT(JOB_LOOK)))
+		take_step(node, guest, (struct step){ .job = JOB_LOOK });
+}
+
+static void tell_table(struct node *node)
+{
+	struct word word;
+
+	while (node->round.tells) {
+		round_word(&node->round, &node->table, &word);
+		if (!send_word(node, node->round.number, &word))
+			return;
+		round_told(&node->round, &word);
+	}
+}
+
+int node_run(struct node *node, uint64_t now_ms, uint64_t time)
+{
+	const struct guest *guest;
+
+	node->now_ms = now_ms;
+	node->time = time;
+	node->is_blocked = false;
+	tell_table(node);
+	ask_serve(node);
+	if (node->has_table)
+		survey(node);
+	/* Its room comes first: the table places a guest as soon as all hosts have looked. */
+	if (node->has_room && tell_room(node)) {
+		tell_files(node);
+		for_each_guest(guest, &node->table)
+			serve_guest(node, guest);
+	}
+	return node->is_blocked ? BLOCKED_MS : TICK_MS;
+}
+
+/* Its end */
+
+void node_drain(struct node *node)
+{
+	node->self.drains = true;
+	node_added(node);
+}
+
+static bool is_kept_by(const struct node *node, const struct guest *guest)
+{
+	const struct local *local = &node->locals[guest - node->table.guests];
+
+	if (local->works || local->facts.look.sight >= SIGHT_BETWEEN)
+		return true;
+	if (guest->other == node->self.nodeid ||
+	    guest->unsure & table_bit(&node->table, node->self.nodeid))
+		return true;
+	return guest->host == node->self.nodeid && guest->state != GUEST_STOPPED;
+}
+
+const char *node_kept_by(const struct node *node)
+{
+	const struct guest *guest;
+
+	for_each_guest(guest, &node->table)
+		if (is_kept_by(node, guest))
+			return guest->name;
+	/* A guest may run here that the table does not have yet. */
+	if (!node->has_room || node->surveys || !node->survey_ms || node->survey.nr_files ||
+	    node->tag != node->heard_tag || node->is_blocked)
+		return "";
+	return NULL;
+}

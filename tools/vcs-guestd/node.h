@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * One daemon without its descriptors. The functions below note what has happened, and node_run()
+ * acts on it by the functions of outside.h. None of them waits. The model in tests/guestd runs
+ * several nodes in one process.
+ */
+#ifndef GUESTD_NODE_H
+#define GUESTD_NODE_H
+
+#include "round.h"
+#include "step.h"
+
+#define JOBS_MAX	16	/* libvirtd has 20 workers */
+#define ASKS_MAX	64
+
+struct job {
+	enum job_kind kind;
+	struct guest guest;
+	uint32_t target;		/* JOB_MIGRATE */
+	uint32_t place;			/* of the guest in the table */
+
+	/* Results. */
+	char trouble[TEXT_SIZE];	/* "": it has succeeded */
+	struct look look;		/* JOB_LOOK */
+	struct survey {
+		uint32_t room_mib;
+		uint32_t nr_members;	/* of the cluster */
+		size_t nr_files;
+		struct guest *files;	/* the node frees them */
+	} survey;
+};
+
+/* One for each place in the table. */
+struct local {
+	struct guest known;	/* the entry when it was last compared */
+	struct facts facts;
+	bool fresh;		/* nothing has happened since the last look began */
+	bool works;		/* a job runs */
+	uint64_t tag;		/* of a word on its way, or 0 */
+	uint64_t again_ms;	/* when to look again, and to forget failures; 0: never */
+	uint64_t stops_ms;	/* when its state became GUEST_STOPS */
+	uint64_t comes_ms;	/* until then a start is that of a migration */
+};
+
+/* Somebody waits for the table to take a word. */
+struct ask {
+	int id;			/* 0: the place is free */
+	uint64_t tag;
+	uint64_t end_ms;
+	struct word word;
+};
+
+struct node {
+	struct self self;
+	uint64_t now_ms, time;
+	uint64_t begin_ms;
+	uint64_t tag, heard_tag;	/* of the last word that was sent, and that came back */
+	uint64_t room_tag;		/* of the last WORD_ROOM */
+	bool has_table;
+	bool is_stopped;		/* between a stop and a finish */
+	bool is_blocked;		/* the group takes no word now */
+	unsigned int nr_jobs;
+	struct round round;
+
+	char libvirt[TEXT_SIZE];	/* why libvirt cannot be trusted with guests, or "" */
+	char surveyed[TEXT_SIZE];	/* why the last survey has failed, or "" */
+	struct survey survey;		/* the files that are yet to be told */
+	uint32_t survey_removals;
+	uint64_t survey_ms;		/* when the next one is due */
+	bool surveys;			/* one runs */
+	bool is_settled;		/* it no longer waits for the daemons of other nodes */
+	bool says_room;
+	bool has_room;			/* a survey has ended */
+
+	struct ask asks[ASKS_MAX];
+	struct local locals[GUESTS_MAX];
+	struct table table;
+};
+
+/* @node is zeroed. Its words get the tags after @tag, which no daemon before has used. */
+void node_begin(struct node *node, uint64_t tag, uint64_t now_ms);
+/* After everything that happens. Returns in how many ms it wants to run again. */
+int node_run(struct node *node, uint64_t now_ms, uint64_t time);
+
+/* Of the group. */
+void node_stop(struct node *node);
+void node_start(struct node *node, const struct vcs_group_change *change);
+void node_finish(struct node *node);
+/* False: it cannot be read. */
+bool node_hear(struct node *node, uint32_t nodeid, const void *data, size_t len);
+
+/* A job of outside_work() has ended. */
+void node_worked(struct node *node, const struct job *job);
+/* Something has happened to this guest in libvirt; NULL: to any of them. */
+void node_notice(struct node *node, const char *name);
+void node_libvirt(struct node *node, const char *trouble);
+/* A person has added a guest. */
+void node_added(struct node *node);
+
+void node_drain(struct node *node);
+/* The name of a guest that keeps this node; "": something else does; NULL: it may leave. */
+const char *node_kept_by(const struct node *node);
+
+/* For ask.c. False: the word was not sent. */
+bool node_say(struct node *node, struct word *word);
+struct local *node_local(struct node *node, const struct guest *guest);
+
+#endif

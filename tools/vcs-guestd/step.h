@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * What a host does next for one guest. It follows from the table and from a fresh look at libvirt,
+ * so a daemon that has just started goes on where the last one has ended. Pure.
+ */
+#ifndef GUESTD_STEP_H
+#define GUESTD_STEP_H
+
+#include "table.h"
+
+enum job_kind {
+	JOB_NONE,
+	JOB_LOOK,
+	JOB_TAKE,	/* from the file to libvirt */
+	JOB_SAVE,	/* from libvirt to the file */
+	JOB_ERASE,	/* the file */
+	JOB_UNDEFINE,
+	JOB_START,
+	JOB_MIGRATE,
+	JOB_SHUT_DOWN,
+	JOB_DESTROY,
+	/* These two are of no listed guest. */
+	JOB_SURVEY,
+	JOB_ADD,
+};
+
+#define JOB_BIT(kind)	(1U << (kind))
+
+struct look {
+	enum sight sight;
+	uint32_t memory_mib;
+};
+
+/* What this host knows of a guest, besides the table. */
+struct facts {
+	struct look look;
+	unsigned int done;	/* jobs that have begun in this turn, and have not failed */
+	unsigned int failed;	/* jobs that are not to be tried again yet */
+	uint64_t tried;		/* hosts to which it could not migrate */
+	bool overdue;		/* it has had its time to shut down */
+	char trouble[TEXT_SIZE];
+};
+
+struct self {
+	uint32_t nodeid;
+	bool drains;
+	bool migrates;		/* a drain moves one guest at a time */
+};
+
+/* A job, or a word, or nothing: then both are 0. */
+struct step {
+	enum job_kind job;
+	enum word_kind word;
+	uint32_t number;	/* of the word; the host to migrate to */
+};
+
+struct step step_next(const struct table *table, const struct guest *guest,
+		      const struct facts *facts, const struct self *self);
+
+#endif

@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* See store.h. */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <syslog.h>
+#include <unistd.h>
+#include "../common/log.h"
+#include "store.h"
+#include "trouble.h"
+
+#define FOLDER		"vcs-guests"
+#define SUFFIX		".xml"
+#define FILE_MAX	(1 << 20)
+#define HEAD(uuid, wanted) \
+	"<!-- vcs-guestd: uuid=" uuid " wanted=" wanted " host=%u prefer=%u memory_mib=%u -->"
+
+int store_find(const struct shared *shared, const char *name, char *path)
+{
+	char tried[PATH_MAX];
+	int found = 0;
+	size_t i;
+
+	for (i = 0; i < shared->nr; i++) {
+		snprintf(tried, sizeof(tried), "%s/" FOLDER "/%s" SUFFIX, shared->all[i].root, name);
+		if (access(tried, F_OK) && (errno == ENOENT || errno == ENOTDIR))
+			continue;
+		strcpy(path, tried);
+		found++;
+	}
+	return found;
+}
+
+static bool is_doubled(int found, const char *path, char *trouble)
+{
+	return found > 1 &&
+	       !fail(trouble, "%s is on %d filesystems: delete the wrong ones", path, found);
+}
+
+/* Its first @max bytes; NULL with errno. */
+static char *read_text(const char *path, size_t max)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+	char *text = NULL;
+	struct stat status;
+	ssize_t len = -1;
+
+	if (fd < 0)
+		return NULL;
+	/* A definition can run any program as root. */
+	if (fstat(fd, &status) || status.st_uid || status.st_mode & (S_IWGRP | S_IWOTH)) {
+		close(fd);
+		errno = EPERM;
+		return NULL;
+	}
+	if ((size_t)status.st_size < max)
+		max = status.st_size;
+	text = calloc(1, max + 1);
+	if (text)
+		len = read(fd, text, max);
+	close(fd);
+	if (len >= 0)
+		return text;
+	free(text);
+	return NULL;
+}
+
+static bool read_head(const char *path, struct guest *guest)
+{
+	char *text = read_text(path, 256), wanted[8] = "";
+	int end = 0;
+
+	if (!text) {
+		if (errno != ENOENT)
+			log_text(LOG_ERR, "%s: %m: its guest is left out; the file has to be root's alone",
+				 path);
+		return false;
+	}
+	if (sscanf(text, HEAD("%39s", "%7s") "%n", guest->uuid, wanted, &guest->host,
+		   &guest->prefer, &guest->memory_mib, &end) != 5 ||
+	    (strcmp(wanted, "running") && strcmp(wanted, "stopped")))
+		end = 0;
+	free(text);
+	guest->wanted = *wanted == 'r';
+	if (!end)
+		log_text(LOG_ERR, "%s: its first line is broken: move the file away, and add the guest again",
+			 path);
+	return end;
+}
+
+static bool add_file(struct survey *survey, const char *folder, const char *file)
+{
+	size_t len = strlen(file) - strlen(SUFFIX);
+	struct guest guest = { 0 }, *files;
+	char path[PATH_MAX + NAME_MAX + 1];
+
+	if (len >= NAME_SIZE || strcmp(file + len, SUFFIX))
+		return true;
+	memcpy(guest.name, file, len);
+	snprintf(path, sizeof(path), "%s/%s", folder, file);
+	if (!name_is_valid(guest.name) || !read_head(path, &guest))
+		return true;
+	files = reallocarray(survey->files, survey->nr_files + 1, sizeof(*files));
+	if (!files)
+		return false;
+	survey->files = files;
+	files[survey->nr_files++] = guest;
+	return true;
+}
+
+static bool scan(const char *root, struct survey *survey, char *trouble)
+{
+	const struct dirent *entry;
+	char folder[PATH_MAX];
+	DIR *dir;
+
+	snprintf(folder, sizeof(folder), "%s/" FOLDER, root);
+	dir = opendir(folder);
+	if (!dir)
+		return errno == ENOENT || fail(trouble, "%s: %m", folder);
+	do {
+		errno = 0;
+		entry = readdir(dir);
+	} while (entry && add_file(survey, folder, entry->d_name));
+	if (errno)
+		fail(trouble, "%s: %m", folder);
+	closedir(dir);
+	return !*trouble;
+}
+
+bool store_scan(const struct shared *shared, struct survey *survey, char *trouble)
+{
+	size_t i;
+
+	for (i = 0; i < shared->nr; i++)
+		scan(shared->all[i].root, survey, trouble);
+	return shared->nr ? !*trouble : fail(trouble, "no GFS2 of the cluster is mounted");
+}
+
+char *store_read(const struct shared *shared, const char *name, char *trouble)
+{
+	char path[PATH_MAX], *text;
+	int found = store_find(shared, name, path);
+
+	if (!found) {
+		fail(trouble, "no filesystem here has " FOLDER "/%s" SUFFIX ": is it mounted?", name);
+		return NULL;
+	}
+	if (is_doubled(found, path, trouble))
+		return NULL;
+	text = read_text(path, FILE_MAX);
+	if (!text)
+		fail(trouble, "%s: %m", path);
+	return text;
+}
+
+static bool sync_folder(const char *folder)
+{
+	int fd = open(folder, O_RDONLY | O_CLOEXEC);
+	bool synced = fd >= 0 && !fsync(fd);
+
+	close(fd);
+	return synced;
+}
+
+/* A reader finds the old text or the new one, whenever this host dies. */
+static bool put_text(const char *path, const char *text, bool is_new, char *trouble)
+{
+	char copy[PATH_MAX], part[PATH_MAX + 8], *folder = dirname(strcpy(copy, path));
+	size_t len = strlen(text);
+	bool done;
+	int fd;
+
+	mkdir(folder, 0700);
+	snprintf(part, sizeof(part), "%s/.XXXXXX", folder);
+	fd = mkostemp(part, O_CLOEXEC);
+	if (fd < 0)
+		return fail(trouble, "%s: %m", folder);
+	/* A short write sets no errno. */
+	errno = ENOSPC;
+	done = write(fd, text, len) == (ssize_t)len && !fsync(fd) &&
+	       !(is_new ? link(part, path) : rename(part, path)) && sync_folder(folder);
+	if (!done)
+		fail(trouble, "%s cannot be written: %m", path);
+	close(fd);
+	unlink(part);
+	return done;
+}
+
+bool store_write(const struct shared *shared, const char *root, const struct guest *guest,
+		 const char *xml, bool is_new, char *trouble)
+{
+	char path[PATH_MAX], *text, *old = NULL;
+	int found = store_find(shared, guest->name, path);
+	bool done;
+
+	if (found && is_new)
+		return fail(trouble, "it is listed already, by %s", path);
+	if (is_doubled(found, path, trouble))
+		return false;
+	if (!found && !root)
+		return fail(trouble, "its filesystem is not mounted");
+	if (found)
+		old = read_text(path, FILE_MAX);
+	else
+		snprintf(path, sizeof(path), "%s/" FOLDER "/%s" SUFFIX, root, guest->name);
+	if (asprintf(&text, HEAD("%s", "%s") "\n%s", guest->uuid, guest->wanted ? "running" : "stopped",
+		     guest->host, guest->prefer, guest->memory_mib, xml) < 0) {
+		free(old);
+		return fail(trouble, "out of memory");
+	}
+	done = (old && !strcmp(old, text)) || put_text(path, text, is_new, trouble);
+	free(text);
+	free(old);
+	return done;
+}
+
+bool store_erase(const struct shared *shared, const char *name, char *trouble)
+{
+	char path[PATH_MAX], kept[PATH_MAX + 8];
+
+	while (store_find(shared, name, path)) {
+		snprintf(kept, sizeof(kept), "%s.removed", path);
+		if (rename(path, kept) || !sync_folder(dirname(kept)))
+			return fail(trouble, "%s: %m", path);
+	}
+	return true;
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * A listed guest has one file, vcs-guests/NAME.xml at the root of the filesystem of its first disk.
+ * It is libvirt's definition, after one line of comment with what outlives the table. Only the
+ * host of the guest writes it.
+ */
+#ifndef GUESTD_STORE_H
+#define GUESTD_STORE_H
+
+#include "node.h"
+#include "shared.h"
+
+/* On how many filesystems is there a file, or may be one? @path, of PATH_MAX bytes: the last. */
+int store_find(const struct shared *shared, const char *name, char *path);
+/* Fills in the files of @survey. One that cannot be read is logged. False: a folder cannot. */
+bool store_scan(const struct shared *shared, struct survey *survey, char *trouble);
+/* The definition, to be freed; NULL with @trouble. */
+char *store_read(const struct shared *shared, const char *name, char *trouble);
+/* Where the file is; else on @root, which may be NULL. With @is_new there must be no file. */
+bool store_write(const struct shared *shared, const char *root, const struct guest *guest,
+		 const char *xml, bool is_new, char *trouble);
+/* It stays as NAME.xml.removed: it may be the only copy of the definition. */
+bool store_erase(const struct shared *shared, const char *name, char *trouble);
+
+#endif

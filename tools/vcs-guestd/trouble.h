@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* What went wrong goes into the table, in TEXT_SIZE bytes. */
+#ifndef GUESTD_TROUBLE_H
+#define GUESTD_TROUBLE_H
+
+#include <stdarg.h>
+#include <stdio.h>
+#include "../common/text.h"
+#include "table.h"
+
+/* Returns false, for "return fail(...)". */
+__attribute__((format(printf, 2, 3)))
+static inline bool fail(char *trouble, const char *fmt, ...)
+{
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(trouble, TEXT_SIZE, fmt, args);
+	va_end(args);
+	text_clean(trouble);
+	return false;
+}
+
+#endif

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* See watch.h. */
+#include <libxml/parser.h>
+#include <limits.h>
+#include <string.h>
+#include <sys/inotify.h>
+#include <unistd.h>
+#include "../common/clock.h"
+#include "hook.h"
+#include "threads.h"
+#include "virt.h"
+#include "watch.h"
+
+#define DEFINITIONS	"/etc/libvirt/qemu"
+#define TICK_MS		1000
+#define PROBE_MS	15000
+
+static int definitions;
+
+static void tell(int kind, const char *text)
+{
+	struct news news = { .kind = kind };
+
+	snprintf(news.text, sizeof(news.text), "%s", text);
+	threads_tell(&news);
+}
+
+static int on_lifecycle(virConnectPtr libvirt, virDomainPtr domain, int event, int detail, void *arg)
+{
+	(void)libvirt, (void)event, (void)detail, (void)arg;
+	tell(NEWS_GUEST, virDomainGetName(domain));
+	return 0;
+}
+
+/*
+ * A backup program puts an overlay on a disk, and libvirt has no event for that. A guest that
+ * started elsewhere by the old definition would lose what it has written since.
+ */
+static void on_definition(int watch, int fd, int events, void *arg)
+{
+	char buffer[4096] __attribute__((aligned(8))), *at, *dot;
+	ssize_t len = read(fd, buffer, sizeof(buffer));
+	struct inotify_event *event;
+
+	(void)watch, (void)events, (void)arg;
+	for (at = buffer; at < buffer + len; at += sizeof(*event) + event->len) {
+		event = (struct inotify_event *)at;
+		dot = event->len ? strrchr(event->name, '.') : NULL;
+		if (dot) {
+			*dot = '\0';
+			tell(NEWS_GUEST, event->name);
+		}
+	}
+}
+
+static void on_tick(int timer, void *arg)
+{
+	(void)timer, (void)arg;
+}
+
+static void on_error(void *arg, virErrorPtr error)
+{
+	(void)arg, (void)error;
+}
+
+/* libvirtd looks for hooks only when it starts. Without ours any "virsh start" would go through. */
+static bool calls_hook(virConnectPtr libvirt, char *trouble)
+{
+	static const char xml[] = "<domain type='qemu'><name>" HOOK_PROBE "</name>"
+				  "<memory unit='MiB'>8</memory><os><type>hvm</type></os></domain>";
+	virDomainPtr domain = virDomainCreateXML(libvirt, xml,
+						 VIR_DOMAIN_START_PAUSED | VIR_DOMAIN_START_AUTODESTROY);
+
+	*trouble = '\0';
+	if (!domain)
+		return strstr(virGetLastErrorMessage(), HOOK_PROBE_ANSWER) || virt_fail(trouble);
+	virDomainDestroy(domain);
+	virDomainFree(domain);
+	return fail(trouble, "libvirt does not call /etc/libvirt/hooks/qemu.d/vcs: systemctl restart libvirtd");
+}
+
+/* Until the connection is lost. */
+static void follow(virConnectPtr libvirt, char *trouble)
+{
+	int id = virConnectDomainEventRegisterAny(libvirt, NULL, VIR_DOMAIN_EVENT_ID_LIFECYCLE,
+						  VIR_DOMAIN_EVENT_CALLBACK(on_lifecycle), NULL, NULL);
+	uint64_t probe_ms = 0;
+
+	if (id < 0 || virConnectSetKeepAlive(libvirt, 5, 5) < 0) {
+		virt_fail(trouble);
+		return;
+	}
+	if (inotify_add_watch(definitions, DEFINITIONS, IN_MOVED_TO) < 0) {
+		fail(trouble, DEFINITIONS ": %m");
+		return;
+	}
+	while (virConnectIsAlive(libvirt) == 1) {
+		if (now_ms() >= probe_ms) {
+			probe_ms = calls_hook(libvirt, trouble) ? UINT64_MAX : now_ms() + PROBE_MS;
+			tell(NEWS_LIBVIRT, trouble);
+		}
+		virEventRunDefaultImpl();
+	}
+	virConnectDomainEventDeregisterAny(libvirt, id);
+	fail(trouble, "libvirtd has ended, or does not answer");
+}
+
+static void *watch(void *arg)
+{
+	char trouble[TEXT_SIZE];
+	virConnectPtr libvirt;
+
+	for (;; usleep(TICK_MS * 1000)) {
+		libvirt = virConnectOpen(VIRT_URI);
+		if (libvirt) {
+			follow(libvirt, trouble);
+			virConnectClose(libvirt);
+		} else {
+			virt_fail(trouble);
+		}
+		tell(NEWS_LIBVIRT, trouble);
+		/* It frees the connections that are closed. */
+		virEventRunDefaultImpl();
+	}
+	return arg;
+}
+
+bool watch_start(void)
+{
+	xmlInitParser();
+	virSetErrorFunc(NULL, on_error);
+	definitions = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
+	return definitions >= 0 && !virInitialize() && !virEventRegisterDefaultImpl() &&
+	       virEventAddTimeout(TICK_MS, on_tick, NULL, NULL) >= 0 &&
+	       virEventAddHandle(definitions, VIR_EVENT_HANDLE_READABLE, on_definition, NULL, NULL) >= 0 &&
+	       threads_start(watch, NULL);
+}

@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* vcsctl guest: shows and changes the table of vcs-guestd. */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+#include "../common/clock.h"
+#include "../common/guestd.h"
+#include "guest.h"
+
+#define SETTLE_MS	30000
+
+int guest_ask(const char *verb, const char *name, uint32_t prefer, json_t **answer)
+{
+	json_t *said = guestd_ask(verb, name, prefer);
+	int ret = VCSCTL_OK;
+
+	if (!said && errno == EACCES)
+		ret = vcsctl_fail(VCSCTL_DENIED, "only root may ask vcs-guestd");
+	else if (!said && (errno == ENOENT || errno == ECONNREFUSED))
+		ret = vcsctl_fail(VCSCTL_ERROR,
+				  "vcs-guestd does not run here: systemctl start vcs-guestd@CLUSTER");
+	else if (!said)
+		ret = vcsctl_fail(VCSCTL_ERROR, "vcs-guestd has not answered: %m");
+	else if (*vcs_json_str(said, "error"))
+		ret = vcsctl_fail(vcs_json_true(said, "unknown") ? VCSCTL_UNKNOWN : VCSCTL_ERROR,
+				  "%s%s%s", name, *name ? ": " : "", vcs_json_str(said, "error"));
+	if (answer)
+		*answer = said;
+	else
+		json_decref(said);
+	return ret;
+}
+
+json_t *guest_find(const json_t *table, const char *name)
+{
+	json_t *guest;
+	size_t i;
+
+	json_array_foreach(json_object_get(table, "guests"), i, guest)
+		if (!strcmp(vcs_json_str(guest, "guest"), name))
+			return guest;
+	return NULL;
+}
+
+void guest_print(const json_t *guest)
+{
+	const char *note = vcs_json_str(guest, "note");
+
+	printf("%s: %s", vcs_json_str(guest, "guest"), vcs_json_str(guest, "state"));
+	if (vcs_json_int(guest, "other"))
+		printf(" to node %" PRId64, vcs_json_int(guest, "other"));
+	else if (vcs_json_int(guest, "host"))
+		printf(" on node %" PRId64, vcs_json_int(guest, "host"));
+	printf(*note && !vcs_json_int(guest, "other") ? ": %s\n" : "\n", note);
+	fflush(stdout);
+}
+
+static void add_row(struct table *rows, const json_t *guest)
+{
+	time_t since = vcs_json_int(guest, "since");
+	char host[24] = "-", memory[32], date[32] = "-";
+	struct tm tm;
+
+	if (vcs_json_int(guest, "host"))
+		snprintf(host, sizeof(host), "%" PRId64, vcs_json_int(guest, "host"));
+	snprintf(memory, sizeof(memory), "%" PRId64 " MiB", vcs_json_int(guest, "memory_mib"));
+	if (localtime_r(&since, &tm))
+		strftime(date, sizeof(date), "%F %T", &tm);
+	table_row(rows, (const char *[]) {
+		vcs_json_str(guest, "guest"), vcs_json_str(guest, "wanted"),
+		vcs_json_str(guest, "state"), host, memory, date, vcs_json_str(guest, "why"),
+	});
+}
+
+static void print_guests(const json_t *guests)
+{
+	static const char *const titles[] = {
+		"GUEST", "WANTED", "STATE", ">HOST", ">MEMORY", "SINCE", "WHY THERE", NULL
+	};
+	struct table *rows = table_new(titles);
+	const json_t *guest;
+	size_t i;
+
+	json_array_foreach(guests, i, guest)
+		add_row(rows, guest);
+	table_print(rows, stdout);
+	table_free(rows);
+	putchar('\n');
+	json_array_foreach(guests, i, guest)
+		if (*vcs_json_str(guest, "note"))
+			printf("%s: %s\n", vcs_json_str(guest, "guest"), vcs_json_str(guest, "note"));
+}
+
+static void print(const json_t *table)
+{
+	const json_t *guests = json_object_get(table, "guests"), *host;
+	size_t i;
+
+	if (json_array_size(guests))
+		print_guests(guests);
+	else if (vcs_json_true(table, "settled"))
+		puts("no guest is listed: \"vcsctl guest add NAME\" lists one");
+	else
+		puts("no guest is known yet: vcs-guestd waits up to 30 s for the daemons of the other nodes");
+	json_array_foreach(json_object_get(table, "hosts"), i, host)
+		if (*vcs_json_str(host, "closed"))
+			printf("node %" PRId64 " takes no guests: %s\n", vcs_json_int(host, "nodeid"),
+			       vcs_json_str(host, "closed"));
+		else
+			printf("node %" PRId64 " has %" PRId64 " MiB free\n",
+			       vcs_json_int(host, "nodeid"), vcs_json_int(host, "free_mib"));
+	if (vcs_json_true(table, "in_round"))
+		puts("a host comes or goes, and this table may be old: \"vcsctl listeners\" says what \"guests\" waits for");
+}
+
+static int list(const struct vcsctl *ctl)
+{
+	json_t *table;
+	int ret = guest_ask("list", "", 0, &table);
+
+	if (!ret && ctl->json)
+		vcsctl_print_json(table);
+	else if (!ret)
+		print(table);
+	json_decref(table);
+	return ret;
+}
+
+static bool has_settled(const json_t *guest, bool is_removed)
+{
+	const char *state = vcs_json_str(guest, "state");
+
+	if (is_removed)
+		return !guest;
+	return guest && strcmp(state, "waiting") && strcmp(state, "arriving");
+}
+
+/* The next command of a script is to find the guest as this one has left it. */
+static int await(const struct vcsctl *ctl, const char *name, bool is_removed)
+{
+	uint64_t end_ms = now_ms() + SETTLE_MS;
+	json_t *table, *guest;
+	int ret;
+
+	for (;; usleep(GUEST_PAUSE_US)) {
+		ret = guest_ask("list", "", 0, &table);
+		guest = guest_find(table, name);
+		if (ret || has_settled(guest, is_removed) || now_ms() >= end_ms)
+			break;
+		json_decref(table);
+	}
+	if (!ret && !has_settled(guest, is_removed))
+		ret = vcsctl_fail(VCSCTL_TIMEOUT, "%s: begun, and not done yet: \"vcsctl guest\" says why",
+				  name);
+	else if (!ret && ctl->json)
+		vcsctl_print_json(guest ?: json_object());
+	else if (!ret && guest)
+		guest_print(guest);
+	else if (!ret)
+		printf("%s: no longer listed; it stays as it is, and no host starts it elsewhere\n", name);
+	json_decref(table);
+	return ret;
+}
+
+static int run(struct vcsctl *ctl, int argc, char **argv)
+{
+	static const struct option options[] = {
+		VCSCTL_JSON,
+		VCSCTL_HELP,
+		{ "prefer", required_argument, NULL, 'p' },
+		{ 0 }
+	};
+	bool has_prefer = false;
+	uint32_t prefer = 0;
+	const char *verb;
+
+	while (vcsctl_getopt(ctl, argc, argv, "p:", options) != -1) {
+		prefer = vcsctl_number(ctl, "node id", optarg, 0, UINT32_MAX);
+		has_prefer = true;
+	}
+	if (optind == argc && !has_prefer)
+		return list(ctl);
+	verb = argv[optind] ?: "";
+	if (strcmp(verb, "add") && strcmp(verb, "set") && strcmp(verb, "remove"))
+		vcsctl_usage(ctl, "say add, set or remove; virsh starts, stops and migrates guests");
+	if (argc - optind != 2)
+		vcsctl_usage(ctl, "name one guest");
+	if (*verb != 'a' && has_prefer != (*verb == 's'))
+		vcsctl_usage(ctl, has_prefer ? "remove takes no --prefer" : "set needs --prefer NODE");
+	return guest_ask(*verb == 's' ? "prefer" : verb, argv[optind + 1], prefer, NULL) ?:
+	       await(ctl, argv[optind + 1], *verb == 'r');
+}
+
+const struct vcsctl_cmd cmd_guest = {
+	.name = "guest",
+	.args = "[add NAME [--prefer NODE] | set NAME --prefer NODE | remove NAME]",
+	.summary = "list the virtual machines that start elsewhere when their host dies",
+	.options =
+"Type \"add\" on the host whose libvirt has the guest; all else on any host. virsh\n"
+"starts, stops, edits and migrates a listed guest, on its host.\n"
+"\n"
+"  -p, --prefer NODE     where it starts whenever it needs a host; 0: anywhere\n",
+	.run = run,
+};

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* What "vcsctl guest" and "vcsctl drain" share. */
+#ifndef VCSCTL_GUEST_H
+#define VCSCTL_GUEST_H
+
+#include "vcsctl.h"
+
+#define GUEST_PAUSE_US	100000	/* between two looks at the table */
+
+/* Asks vcs-guestd: an exit code, and said why not. @answer is to be freed; it may be NULL. */
+int guest_ask(const char *verb, const char *name, uint32_t prefer, json_t **answer);
+/* In an answer to "list"; NULL: it is not there. */
+json_t *guest_find(const json_t *table, const char *name);
+/* One line on where it is. */
+void guest_print(const json_t *guest);
+
+#endif
