@@ -33,27 +33,7 @@ auth_tcp = "none"
 auth_unix_ro = "none"
 auth_unix_rw = "none"
 '''
-# With that capability libvirt asks QEMU 400 questions at each start, and QEMU reads them byte by
-# byte. System calls are so slow in User-mode Linux that this takes seven seconds.
-DOMAIN = '''<domain type='qemu' xmlns:qemu='http://libvirt.org/schemas/domain/qemu/1.0'>
-  <name>{name}</name>
-  <memory unit='MiB'>{mib}</memory>
-  <os><type machine='pc'>hvm</type></os>
-  <features><acpi/></features>
-  <sysinfo type='fwcfg'><entry name='opt/host' file='/run/host'/></sysinfo>
-  <devices>
-    <disk type='file'>
-      <driver type='raw' cache='directsync'/>
-      <source file='{disk}'/>
-      <target dev='hda'/>
-    </disk>
-    <serial type='file'><source path='/run/serial/{name}' append='on'/></serial>
-    <controller type='usb' model='none'/>
-    <memballoon model='none'/>
-  </devices>
-  <qemu:capabilities><qemu:del capability='cpu-unavailable-features'/></qemu:capabilities>
-</domain>
-'''
+DOMAIN = (HERE / 'counter.xml').read_text()
 
 Count = collections.namedtuple('Count', 'host run count ticks twice time')
 
