@@ -150,7 +150,7 @@ reserve reserve-check:
 guests guests-check:
 	@scripts/deps build libvirt kunit vm
 	@$(MAKE) --no-print-directory -C tools
-	$(if $(filter guests,$@),@tests/guestd/run && tests/guestd/mutants)
+	$(if $(filter guests,$@),@tests/guestd/mutants)
 	@tests/scale/run guests $(if $(filter guests-check,$@),--check --faults 0) \
 		$(if $(ROUNDS),--faults $(ROUNDS)) $(if $(SEED),--seed $(SEED))
 

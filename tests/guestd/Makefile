@@ -8,7 +8,7 @@ daemon := $(top)/tools/vcs-guestd
 WERROR := -Werror
 rules := $(patsubst %,$(daemon)/%.c,ask node place round step table)
 
-CFLAGS := -std=gnu11 -O2 -g -Wall -Wextra -Wno-unused-parameter $(WERROR) -D_GNU_SOURCE \
+CFLAGS := -std=gnu11 -O2 -g -Wall -Wextra -Wno-unused-parameter $(WERROR) -D_GNU_SOURCE -DGUESTS_MAX=64 \
 	  -I$(top)/include/uapi -I$(top)/include -I$(top)/tools/libvcs -I$(daemon)
 
 $(out)/model $(out)/model-sanitized: $(wildcard *.[ch] $(daemon)/*.h) $(rules)

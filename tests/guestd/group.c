@@ -113,6 +113,7 @@ static void start(void)
 {
 	struct machine *m;
 	bool has_table = false;
+	struct vm *vm;
 
 	group.change.round = group.round;
 	group.change.nr_members = 0;
@@ -127,6 +128,10 @@ static void start(void)
 	say("round %lu starts%s", group.round, has_table ? "" : ", and nobody has a table");
 	if (!has_table)
 		hopes_shake();
+	/* Only the table knew that a drain has pressed the button. */
+	for_each_vm(vm)
+		if (!has_table && runs_on(vm) && domain_of(runs_on(vm), vm)->off_ms)
+			vm->hope = HOPE_EITHER;
 	group.phase = STARTS;
 	tell_all((struct item){ .kind = ITEM_START });
 }

@@ -133,14 +133,20 @@ void outside_answer(struct node *node, int id, enum verdict verdict, const char 
 	}
 }
 
+/* One that receives cannot run before it has all. */
+static bool may_run(const struct domain *d)
+{
+	return d->qemu == QEMU_RECEIVES ? d->has_all : d->qemu > QEMU_ASKS;
+}
+
 static void run(struct machine *m, struct vm *vm, bool boots)
 {
 	struct domain *d = domain_of(m, vm);
 	struct machine *other;
 
 	for_each_machine(other)
-		if (other != m && domain_of(other, vm)->qemu > QEMU_ASKS &&
-		    (boots || domain_of(other, vm)->qemu == QEMU_RUNS))
+		if (other != m && (domain_of(other, vm)->qemu == QEMU_RUNS ||
+				   (boots && may_run(domain_of(other, vm)))))
 			fail("%s runs on node %u, and node %u has a QEMU of it", vm->name,
 			     m->nodeid, other->nodeid);
 	say("%u: %s runs", m->nodeid, vm->name);
@@ -173,12 +179,17 @@ static void receive(struct machine *m, struct vm *vm)
 {
 	struct domain *d = domain_of(m, vm), *source = domain_of(d->peer, vm);
 
-	if (source->peer != m || !is_reached(m) || !is_reached(d->peer) ||
-	    vm->cannot_start >> m->nodeid & 1 || (world.is_hostile && !below(8))) {
+	/* If the source is off, a client on a third machine may finish it. */
+	if (d->has_all && !d->peer->is_on && below(2)) {
+		run(m, vm, false);
+		d->peer = NULL;
+	} else if (source->peer != m || !is_reached(m) || !is_reached(d->peer) ||
+		   vm->cannot_start >> m->nodeid & 1 || (world.is_hostile && !below(8))) {
 		/* libvirt calls that "destroyed", too. */
 		virt_end(m, vm, below(2) ? SIGHT_CRASHED : SIGHT_SHUT_DOWN);
 	} else if (source->qemu == QEMU_RUNS) {
 		source->qemu = QEMU_HAS_SENT;
+		d->has_all = true;
 		notice(d->peer, vm);
 		d->due_ms = soon();
 	} else {

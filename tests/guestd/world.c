@@ -162,7 +162,7 @@ static void machine_tick(struct machine *m)
 	if (!m->node || world.now_ms < m->run_ms)
 		return;
 	m->run_ms = world.now_ms + node_run(m->node, world.now_ms, world.now_ms / 1000);
-	if (m->node->self.drains && !node_kept_by(m->node))
+	if (m->node->self.drains && !m->is_cut_off && !node_kept_by(m->node))
 		group_leave(m);
 }
 

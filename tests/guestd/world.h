@@ -26,7 +26,8 @@ struct domain {
 	uint64_t off_ms;	/* when the guest follows its power button; 0: nobody has pressed it */
 	uint64_t hook_ms;	/* when the hook gives up */
 	bool is_asked;		/* the daemon has the hook's question */
-	bool by_person;
+	bool by_person;		/* of a migration: it brings no definition */
+	bool has_all;		/* the memory has arrived */
 	bool has_failed;	/* the last start or migration */
 	struct machine *peer;	/* of a migration */
 };

@@ -27,8 +27,8 @@ def expect(condition, text):
 
 
 @contextlib.contextmanager
-def network(hosts=3, **disks):
-    with Lab(hosts, 200, virtual=True, more=1) as lab:
+def network(hosts=3, virtual=True, **disks):
+    with Lab(hosts, 200, virtual=virtual, more=1) as lab:
         yield lab, San(lab, **disks)
         lab.check()
 
@@ -211,6 +211,21 @@ def fifty_disks_at_once():
         print(f'reserve: 50 disks: {took * 1000:.1f} ms in the target; cut {after * 1000:.1f} ms '
               'after the view')
         expect(after <= FIFTY_DISKS, f'fifty disks took {after:.3f} s')
+
+
+def fifty_disks_in_real_time():
+    """A measurement, by the clock of the target alone."""
+    with network(virtual=False, count=50, mounted=1) as (lab, san):
+        armed(lab, san)
+        san.mount(*lab.numbers)
+        isolate(lab, 3)
+        san.await_decided(1, cut_of(3), 0)
+        preempted = san.preempted(3, 0)
+        expect(len(preempted) == san.count, f'{len(preempted)} disks were preempted')
+        took = max(preempted) - min(san.log('preempts .*', 0))
+        after = san.decided(1, cut_of(3), 0) - san.decided(1, 'member-failed 3', 0)
+        print(f'reserve: 50 disks in real time: {took * 1000:.0f} ms in the target; cut '
+              f'{after * 1000:.0f} ms after the view')
 
 
 def an_outage_restarts_nobody():
@@ -482,7 +497,8 @@ def all_restart_and_one_is_missing():
 
 CASES = {case.__name__: case for case in (
     a_held_write_holds_the_fence, a_lost_answer_proves_nothing, fifty_disks_at_once,
-    an_outage_restarts_nobody, of_two_hosts_one_goes_on, without_a_watchdog_it_stays_cut,
+    fifty_disks_in_real_time, an_outage_restarts_nobody,
+    of_two_hosts_one_goes_on, without_a_watchdog_it_stays_cut,
     paths_come_late, a_path_dies_in_the_join, one_disk_of_two_is_lost, a_late_path_is_the_only_one,
     an_address_waits_until_off, two_die_and_one_returns, no_key_without_quorum, the_table_changes,
     a_leave_ends_the_lease, a_new_path_gives_nothing_back, the_disks_of_others_are_refused,

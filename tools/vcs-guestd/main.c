@@ -192,7 +192,8 @@ static void hear_job(struct job_order *order)
 		return;
 	}
 	/* The table shows the trouble of all other jobs. */
-	if (job->kind == JOB_UNDEFINE && *job->trouble)
+	if (job->kind == JOB_UNDEFINE && *job->trouble &&
+	    strcmp(job->trouble, node.locals[job->place].facts.trouble))
 		log_text(LOG_NOTICE, "%s: its old definition stays here: %s", job->guest.name,
 			 job->trouble);
 	node_worked(&node, job);

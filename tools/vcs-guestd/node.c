@@ -344,7 +344,7 @@ static void follow_time(struct node *node, const struct guest *guest, struct loc
 	if (local->again_ms && node->now_ms >= local->again_ms) {
 		look_again(local);
 		local->facts.done &= ~(JOB_BIT(JOB_SHUT_DOWN) | JOB_BIT(JOB_START));
-		local->facts.failed &= JOB_BIT(JOB_UNDEFINE);
+		local->facts.failed = 0;
 		local->again_ms = 0;
 	}
 	if (!local->again_ms && is_here(node, guest))

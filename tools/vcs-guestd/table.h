@@ -19,7 +19,9 @@
 #include <libvcs.h>
 
 #define HOSTS_MAX	VCS_GROUP_MEMBERS_MAX
+#ifndef GUESTS_MAX
 #define GUESTS_MAX	1024
+#endif
 #define NAME_SIZE	64
 #define UUID_SIZE	40
 #define TEXT_SIZE	320
