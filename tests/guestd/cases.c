@@ -157,6 +157,9 @@ static void a_removed_guest_is_left_alone(void)
 	expect(!outside_send(NODE(3)->node, 0, &late));
 	world_run(1000);
 	expect(!entry_of(vm) && !vm->has_file && runs_on(vm) == NODE(1));
+	/* The next daemon has to learn that there was a removal. */
+	daemon_end(NODE(3), 100);
+	world_run(1000);
 }
 
 static void a_guest_may_leave_the_cluster(void)
@@ -170,6 +173,75 @@ static void a_guest_may_leave_the_cluster(void)
 	vm->hope = HOPE_DOWN;
 	world_run(20000);
 	judge();
+}
+
+static void a_stale_file_starts_nothing(void)
+{
+	struct vm *vm;
+
+	world_boot(3, 10);
+	vm = world_add(NODE(1), 1, 0);
+	world_run(5000);
+	vm->is_full = true;
+	virt_edit(NODE(1), vm);
+	world_run(1000);
+	fence(NODE(1));
+	vm->is_full = false;
+	NODE(1)->boot_ms = 1;
+	world_run(60000);
+	expect(!runs_on(vm) && domain_of(NODE(1), vm)->edition == 2);
+	virt_start(NODE(entry_of(vm)->host), vm, true);
+	world_run(5000);
+	expect(runs_on(vm) && !entry_of(vm)->stale);
+}
+
+static void only_its_host_speaks_for_a_guest(void)
+{
+	struct word word = { .magic = WORD_MAGIC, .number = SIGHT_SHUT_DOWN };
+	struct vm *vm;
+
+	world_boot(3, 10);
+	vm = world_add(NODE(1), 1, 0);
+	world_run(5000);
+	word.guest = *entry_of(vm);
+	for (word.kind = WORD_STARTS; word.kind < WORD_KINDS; word.kind++)
+		if (word.kind != WORD_HAS)
+			table_apply(&NODE(1)->node->table, 2, &word);
+	expect(entry_of(vm) && !memcmp(entry_of(vm), &word.guest, sizeof(word.guest)));
+}
+
+static void a_migration_that_never_came_opens_nothing(void)
+{
+	struct vm *vm;
+
+	world_boot(3, 10);
+	vm = world_add(NODE(1), 1, 0);
+	world_run(5000);
+	expect(ask_expect(NODE(2)->node, vm->name) == VERDICT_YES);
+	world_run(11000);
+	domain_of(NODE(2), vm)->edition = 1;
+	virt_start(NODE(2), vm, true);
+	world_run(5000);
+	expect(ask_expect(NODE(2)->node, vm->name) == VERDICT_YES);
+	node_notice(NODE(2)->node, vm->name);
+	domain_of(NODE(2), vm)->edition = 1;
+	virt_start(NODE(2), vm, true);
+	world_run(5000);
+}
+
+static void the_button_is_pressed_again(void)
+{
+	struct vm *vm;
+
+	world_boot(3, 10);
+	vm = world_add(NODE(1), 11, 0);
+	vm->ignores_button = true;
+	world_run(5000);
+	node_drain(NODE(1)->node);
+	world_run(5000);
+	vm->ignores_button = false;
+	world_run(20000);
+	expect(!runs_on(vm) && entry_of(vm)->wanted);
 }
 
 static void bad_words_change_nothing(void)
@@ -210,6 +282,10 @@ const struct test_case cases[] = {
 	CASE(a_power_cut_moves_nothing),
 	CASE(a_removed_guest_is_left_alone),
 	CASE(a_guest_may_leave_the_cluster),
+	CASE(a_stale_file_starts_nothing),
+	CASE(only_its_host_speaks_for_a_guest),
+	CASE(a_migration_that_never_came_opens_nothing),
+	CASE(the_button_is_pressed_again),
 	CASE(bad_words_change_nothing),
 	{ 0 }
 };

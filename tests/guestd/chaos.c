@@ -71,7 +71,7 @@ static void drains(struct machine *m, struct vm *vm)
 {
 	if (!m->node)
 		return;
-	say("%u: drains", m->nodeid);
+	say("%u: a drain begins", m->nodeid);
 	node_drain(m->node);
 }
 
@@ -84,6 +84,9 @@ static void starts(struct machine *m, struct vm *vm)
 		m = &world.machines[guest->host - 1];
 	if (m->is_on && !m->libvirt_ms && !domain_of(m, vm)->qemu)
 		virt_start(m, vm, true);
+	/* A start that fails makes libvirt forget the shutdown before it. */
+	if (domain_of(m, vm)->qemu == QEMU_ASKS && !vm->is_known)
+		vm->hope = HOPE_EITHER;
 }
 
 /* guests.rst names the moments in which a shutdown is taken for something else. */
@@ -179,7 +182,8 @@ static void judge_vm(const struct vm *vm)
 
 	if (!guest || !guest->host || guest->other)
 		fail("%s has not one host in the table", vm->name);
-	if (guest->state != (host ? GUEST_RUNS : GUEST_STOPPED) || (host && host->nodeid != guest->host))
+	if (guest->state != (host ? GUEST_RUNS : GUEST_STOPPED) ||
+	    (host && host->nodeid != guest->host))
 		fail("the table is wrong about %s", vm->name);
 	if (vm->hope == (guest->wanted ? HOPE_DOWN : HOPE_RUNS) || guest->wanted != vm->head.wanted)
 		fail("the table or the file is wrong about whether %s is wanted", vm->name);
@@ -207,7 +211,8 @@ void judge(void)
 
 unsigned int chaos(void)
 {
-	static const unsigned int lags_ms[] = { 0, 50, 500, 3000 }, pauses_ms[] = { 50, 2000, 10000 };
+	static const unsigned int lags_ms[] = { 0, 50, 500, 3000 },
+				  pauses_ms[] = { 50, 2000, 10000 };
 	unsigned int i, nr_vms = 1 + below(10);
 	struct machine *m;
 	struct vm *vm;
@@ -224,7 +229,8 @@ unsigned int chaos(void)
 	world.is_hostile = true;
 	for (i = 0; i < HAPPENINGS; i++) {
 		/* Much happens to one guest. */
-		happen(&world.machines[below(world.nr_machines)], &world.vms[below(2) * below(nr_vms)]);
+		happen(&world.machines[below(world.nr_machines)],
+		       &world.vms[below(2) * below(nr_vms)]);
 		world_run(below(pauses_ms[below(3)]));
 	}
 	say("calm");

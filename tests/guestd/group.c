@@ -213,7 +213,8 @@ void group_tick(void)
 		}
 		if (m->is_on && !m->is_cut_off && group.phase != STOPS)
 			order(m, group.phase == STARTS);
-		while (m->in_head != m->in_tail && m->inbox[m->in_head % INBOX].due_ms <= world.now_ms)
+		while (m->in_head != m->in_tail &&
+		       m->inbox[m->in_head % INBOX].due_ms <= world.now_ms)
 			deliver(m, &m->inbox[m->in_head++ % INBOX]);
 	}
 	for_each_machine(m) {

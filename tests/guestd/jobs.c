@@ -56,7 +56,10 @@ static void act(struct machine *m, struct job *job, struct vm *vm)
 		d->edition = vm->edition;
 		break;
 	case JOB_SAVE:
-		if (d->edition)
+		job->guest.stale = vm->is_full && d->edition != vm->edition;
+		if (vm->is_full)
+			strcpy(job->trouble, "no room");
+		else if (d->edition)
 			file_write(vm, &job->guest, d->edition);
 		break;
 	case JOB_ERASE:
@@ -87,7 +90,7 @@ static bool goes_on(const struct domain *d, enum job_kind kind)
 {
 	if (kind == JOB_START)
 		return d->qemu == QEMU_ASKS || d->qemu == QEMU_BOOTS;
-	return kind == JOB_MIGRATE && (d->peer || d->qemu == QEMU_HAS_SENT);
+	return kind == JOB_MIGRATE && !d->has_failed && (d->peer || d->qemu == QEMU_HAS_SENT);
 }
 
 static void advance(struct machine *m, struct task *task)

@@ -25,8 +25,9 @@ void virt_end(struct machine *m, struct vm *vm, enum sight end)
 	/* A start that fails has no event. */
 	if (d->qemu > QEMU_BOOTS)
 		notice(m, vm);
-	*d = (struct domain){ .edition = d->edition, .end = end, .has_failed = d->qemu != QEMU_RUNS &&
-			      end != SIGHT_MIGRATED };
+	*d = (struct domain){ .edition = d->edition,
+			      .end = end,
+			      .has_failed = d->qemu != QEMU_RUNS && end != SIGHT_MIGRATED };
 }
 
 static void begin(struct machine *m, struct vm *vm, struct machine *source)
@@ -62,7 +63,8 @@ void virt_migrate(struct machine *from, struct machine *to, struct vm *vm, bool 
 
 	d->has_failed = true;
 	if (d->qemu != QEMU_RUNS || d->peer || domain_of(to, vm)->qemu ||
-	    !is_reached(from) || !is_reached(to) || !to->node || !ask_expect(to->node, vm->name))
+	    !is_reached(from) || !is_reached(to) || !to->node ||
+	    ask_expect(to->node, vm->name) != VERDICT_YES)
 		return;
 	say("%u: migrates %s to %u", from->nodeid, vm->name, to->nodeid);
 	d->has_failed = false;
@@ -183,6 +185,9 @@ static void receive(struct machine *m, struct vm *vm)
 	if (d->has_all && !d->peer->is_on && below(2)) {
 		run(m, vm, false);
 		d->peer = NULL;
+	} else if (source->peer != m && below(4)) {
+		/* Nothing tells it that the source is gone. */
+		d->due_ms = world.now_ms + 10000;
 	} else if (source->peer != m || !is_reached(m) || !is_reached(d->peer) ||
 		   vm->cannot_start >> m->nodeid & 1 || (world.is_hostile && !below(8))) {
 		/* libvirt calls that "destroyed", too. */
@@ -210,8 +215,15 @@ static void send_on(struct machine *m, struct vm *vm)
 		say("%u: the migration of %s has failed", m->nodeid, vm->name);
 		d->peer = NULL;
 		d->has_failed = true;
-		run(m, vm, false);
+		/* If its client is gone too, libvirt leaves it paused. */
+		if (d->qemu == QEMU_HAS_SENT && !below(3))
+			d->due_ms = UINT64_MAX;
+		else
+			run(m, vm, false);
 	} else if (!d->peer && d->qemu == QEMU_HAS_SENT) {
+		/* --undefinesource */
+		if (world.is_hostile && !below(3))
+			d->edition = 0;
 		virt_end(m, vm, SIGHT_MIGRATED);
 	}
 }

@@ -27,7 +27,7 @@ static void live(void)
 }
 
 /* A case has the seed 0. */
-static void run(const struct test_case *test, uint64_t seed)
+static void play(const struct test_case *test, uint64_t seed)
 {
 	world_begin(seed);
 	if (setjmp(failure)) {
@@ -68,10 +68,11 @@ int main(int argc, char **argv)
 			nr = c == 's' ? 1 : strtoull(optarg, NULL, 0);
 	}
 	for (test = cases; !seed && test->name; test++)
-		run(test, 0);
+		play(test, 0);
 	for (; nr && failed < limit; nr--, seed++)
 		if (seed)
-			run(&life, seed);
-	printf("guestd: %u passed, %u failed; %u faults and commands\n", passed, failed, happenings);
+			play(&life, seed);
+	printf("guestd: %u passed, %u failed; %u faults and commands\n", passed, failed,
+	       happenings);
 	return !!failed;
 }

@@ -71,8 +71,9 @@ const struct guest *entry_of(const struct vm *vm)
 void outside_changed(struct node *node, const struct guest *before, const struct guest *guest)
 {
 	if (guest->turn != before->turn || guest->wanted != before->wanted)
-		say("%u: table: %s state %u host %u other %u wanted %u placed %u", node->self.nodeid,
-		    guest->name, guest->state, guest->host, guest->other, guest->wanted, guest->placed);
+		say("%u: table: %s state %u host %u other %u wanted %u placed %u",
+		    node->self.nodeid, guest->name, guest->state, guest->host, guest->other,
+		    guest->wanted, guest->placed);
 }
 
 static bool is_known(const struct vm *vm)
@@ -140,10 +141,11 @@ void machine_off(struct machine *m)
 	daemon_end(m, 0);
 	m->is_on = false;
 	m->is_cut_off = false;
-	for_each_vm(vm)
-		*domain_of(m, vm) = (struct domain){
-			.edition = domain_of(m, vm)->edition, .end = SIGHT_CRASHED,
-		};
+	for_each_vm(vm) {
+		struct domain *d = domain_of(m, vm);
+
+		*d = (struct domain){ .edition = d->edition, .end = SIGHT_CRASHED };
+	}
 }
 
 static void machine_tick(struct machine *m)

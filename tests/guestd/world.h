@@ -23,7 +23,7 @@ struct domain {
 	enum qemu qemu;
 	enum sight end;		/* of its last QEMU */
 	uint64_t due_ms;	/* of the next thing that the QEMU does */
-	uint64_t off_ms;	/* when the guest follows its power button; 0: nobody has pressed it */
+	uint64_t off_ms;	/* when the guest follows its power button, or 0 */
 	uint64_t hook_ms;	/* when the hook gives up */
 	bool is_asked;		/* the daemon has the hook's question */
 	bool by_person;		/* of a migration: it brings no definition */
@@ -77,6 +77,7 @@ struct vm {
 	uint32_t cannot_start;	/* a bit for each machine */
 	bool ignores_button;
 	bool has_file;
+	bool is_full;		/* its filesystem */
 	struct guest head;	/* of its file */
 	int edition;		/* in its file */
 	enum hope hope;		/* of the people who own it */
@@ -123,7 +124,8 @@ uint64_t soon(void);
 __attribute__((format(printf, 1, 2))) void say(const char *fmt, ...);
 __attribute__((format(printf, 1, 2), noreturn)) void fail(const char *fmt, ...);
 
-#define expect(condition) ((condition) ? (void)0 : fail("%s:%d: %s", __FILE__, __LINE__, #condition))
+#define expect(condition) \
+	((condition) ? (void)0 : fail("%s:%d: %s", __FILE__, __LINE__, #condition))
 
 /* group.c */
 void group_begin(void);

@@ -43,6 +43,8 @@ def virsh_is_followed(hosts):
     hosts.type(1, 'virsh shutdown db')
     expect(hosts.await_state('db', 'stopped')['wanted'] == 'stopped', 'db is still wanted')
     hosts.until(lambda: 'wanted=stopped' in hosts.type(2, f'cat {SRV}/vcs-guests/db.xml'), 'its file')
+    hosts.refused(1, 'virsh migrate --offline --persistent --undefinesource db '
+                     'qemu+tcp://10.77.0.2/system', 'only while it runs')
     hosts.type(1, 'virsh start db')
     hosts.await_state('db', 'running')
     hosts.refused(2, 'virsh create /tmp/db.xml', 'db belongs to node 1: start it there')
@@ -79,6 +81,13 @@ def mistakes_are_refused(hosts):
     hosts.refused(1, 'vcsctl guest add twice', 'listed already')
     hosts.type(1, 'truncate -s 1M /run/more; virsh attach-disk --config twice /run/more hdb')
     hosts.await_state('twice', 'running', '/run/more is not on a GFS2')
+    hosts.migrate('twice', 1, 2)
+    crash(hosts, 2, 'twice')
+    hosts.await_state('twice', 'waiting', '/run/more is not on a GFS2')
+    # Each host tries it once.
+    hosts.lab.sleep(3)
+    hosts.type(hosts.table(1)['twice']['host'], 'virsh detach-disk --config twice hdb')
+    hosts.await_state('twice', 'running', '^$')
     forget(hosts, 'twice')
 
 
@@ -108,16 +117,33 @@ def an_overlay_is_not_lost(hosts):
     forget(hosts, 'backed')
 
 
+def the_disks_of_its_qemu_count(hosts):
+    """The file is older than the snapshot."""
+    hosts.add(1, 'unseen')
+    hosts.end_daemon(*hosts.lab.numbers, signal='INT')
+    hosts.type(1, 'virsh snapshot-create-as unseen --disk-only --no-metadata')
+    hosts.start_daemon(*hosts.lab.numbers)
+    hosts.await_state('unseen', 'running')
+    for _ in range(3):
+        hosts.await_count('unseen')
+    crash(hosts, 1, 'unseen')
+    hosts.until(lambda: hosts.counts['unseen'][-1].run == 2, 'its second run')
+    hosts.check()
+    forget(hosts, 'unseen')
+
+
 def daemons_restart(hosts):
     hosts.add(3, 'calm')
     hosts.add(2, 'asleep')
-    hosts.type(2, 'virsh destroy asleep')
+    hosts.type(2, 'virsh managedsave asleep')
     hosts.until(lambda: 'wanted=stopped' in hosts.type(1, f'cat {SRV}/vcs-guests/asleep.xml'), 'its file')
     for numbers in [3], [1], hosts.lab.numbers:
         hosts.start_daemon(*numbers, signal='KILL')
         expect(hosts.await_state('calm', 'running')['host'] == 3, 'calm has moved')
         expect(hosts.await_state('asleep', 'stopped')['host'] == 2, 'asleep has moved')
     expect(hosts.await_count('calm').run == 1, 'calm has booted again')
+    hosts.type(2, 'killall -HUP vcs-guestd; virsh start asleep')
+    expect(hosts.await_count('asleep').run == 1, 'asleep has lost its saved memory')
     hosts.lab.doom(3)
     hosts.type(3, 'killall -KILL vcs-guestd')
     hosts.await_count('calm', [1, 2])
@@ -153,10 +179,12 @@ def a_drain_without_migration(hosts):
 
 CASES = {case.__name__: case for case in (
     a_host_dies, virsh_is_followed, a_guest_crashes, mistakes_are_refused, a_missing_hook_is_noticed,
-    an_overlay_is_not_lost, daemons_restart, each_host_reboots, a_drain_without_migration)}
+    an_overlay_is_not_lost, the_disks_of_its_qemu_count, daemons_restart, each_host_reboots,
+    a_drain_without_migration)}
 
 # What "make check" has the time for.
-CHECK = [case.__name__ for case in (virsh_is_followed, mistakes_are_refused, an_overlay_is_not_lost)]
+CHECK = [case.__name__ for case in (
+    virsh_is_followed, an_overlay_is_not_lost, the_disks_of_its_qemu_count)]
 
 
 def cases(names):
@@ -178,7 +206,8 @@ class Faults:
             self.wanted[f'guest{number}'] = True
 
     def _returns(self, number):
-        self.hosts.until(lambda: (self.hosts.lab.work / f'off{number}').exists(), 'the fence')
+        self.hosts.fenced.pop(number, None)
+        self.hosts.until(lambda: number in self.hosts.fenced, 'the fence')
         self.hosts.come(number)
 
     def _begin_migration(self, name, number):

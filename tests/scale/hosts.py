@@ -47,7 +47,7 @@ def add_libvirt(archive):
     root = image.guest_root('libvirt')
     for name in 'libvirtd', 'virsh':
         image.add_program(archive, f'usr/sbin/{name}', next(root.glob(f'usr/*bin/{name}')), root)
-    for pattern in 'libvirt_driver_qemu.so', 'libvirt_storage_file_fs.so':
+    for pattern in 'libvirt_driver_qemu.so', 'libvirt_storage_file_fs.so', 'libvirt_iohelper':
         path = next(root.rglob(pattern))
         image.add_program(archive, str(path.relative_to(root)), path, root)
     archive.tree('usr/share/libvirt/cpu_map', root / 'usr/share/libvirt/cpu_map')
@@ -84,8 +84,6 @@ class Hosts:
 
     def come(self, *numbers):
         self._switch_off()
-        for number in numbers:
-            (self.lab.work / f'off{number}').unlink(missing_ok=True)
         self.filesystems.join(*numbers)
         self.filesystems.mount(*numbers)
         self.lab.run(numbers, '''set -e
@@ -101,9 +99,14 @@ class Hosts:
     def start_libvirtd(self, *numbers):
         self.lab.run(numbers, 'libvirtd --listen 2>>/tmp/node$NODE.libvirtd &')
 
+    def end_daemon(self, *numbers, signal):
+        self.lab.run(numbers, f'killall -{signal} vcs-guestd; '
+                              'while pidof vcs-guestd >/dev/null; do usleep 10000; done')
+
     def start_daemon(self, *numbers, scheme='qemu+tcp', signal=None):
-        end = f'killall -{signal} vcs-guestd; flock /run/vcs-guestd.lock true;' if signal else ''
-        self.lab.run(numbers, f'''{end}
+        if signal:
+            self.end_daemon(*numbers, signal=signal)
+        self.lab.run(numbers, f'''
             (vcs-guestd -f -s {scheme} lab 2>&1 | cat >>/tmp/node$NODE.guestd) &
             until vcsctl guest >/dev/null 2>&1; do usleep 50000; done''', 30)
 
@@ -123,7 +126,7 @@ class Hosts:
                 if number in self.lab.nodes:
                     expect(number in self.lab.doomed, f'node {said.node} fences node {number}')
                     self.lab.end(number)
-                (self.lab.work / f'off{number}').touch()
+                (self.lab.work / said.words[2]).touch()
                 self.fenced[number] = self.lab.now()
         self.heard = len(self.lab.said)
 

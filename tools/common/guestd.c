@@ -28,7 +28,8 @@ json_t *guestd_ask(const char *verb, const char *guest, unsigned int prefer)
 	setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit));
 	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit));
 	errno = EILSEQ;
-	if (text && !connect(fd, (const struct sockaddr *)&guestd_address, sizeof(guestd_address)) &&
+	if (text &&
+	    !connect(fd, (const struct sockaddr *)&guestd_address, sizeof(guestd_address)) &&
 	    send(fd, text, strlen(text), MSG_NOSIGNAL) > 0) {
 		errno = ECONNRESET;
 		answer = json_load_callback(receive, &fd, 0, NULL);

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 #include "ask.h"
-#include "outside.h"
 
 #define WAIT_MS		30000
 #define COMES_MS	10000
@@ -29,13 +28,17 @@ static void refuse(struct node *node, struct ask *ask, const char *fmt, ...)
 	answer(node, ask, VERDICT_NO, text);
 }
 
-bool ask_expect(struct node *node, const char *name)
+enum verdict ask_expect(struct node *node, const char *name)
 {
 	const struct guest *guest = table_guest(&node->table, name);
 
-	if (guest)
-		node_local(node, guest)->comes_ms = node->now_ms + COMES_MS;
-	return guest;
+	if (!guest)
+		return VERDICT_UNKNOWN;
+	/* Its definition would arrive where the table does not have it, and be undefined. */
+	if (guest->state < GUEST_RUNS && guest->state != GUEST_ARRIVES)
+		return VERDICT_NO;
+	node_local(node, guest)->comes_ms = node->now_ms + COMES_MS;
+	return VERDICT_YES;
 }
 
 void ask_begin(struct node *node, int id, enum word_kind kind, const char *name, uint32_t prefer)
@@ -91,7 +94,8 @@ static void serve(struct node *node, struct ask *ask)
 	else if (kind >= WORD_STARTS && node->self.drains)
 		refuse(node, ask, "node %u drains, and takes no guest", nodeid);
 	else if (kind == WORD_STARTS && guest->host && guest->host != nodeid)
-		refuse(node, ask, "%s belongs to node %u: start it there", guest->name, guest->host);
+		refuse(node, ask, "%s belongs to node %u: start it there", guest->name,
+		       guest->host);
 	else if (kind == WORD_STARTS && guest->state < GUEST_STOPPED)
 		refuse(node, ask, "%s is not ready here: \"vcsctl guest\" says why", guest->name);
 	else if (would_be_taken(guest, nodeid, kind) && node_say(node, &ask->word))

@@ -6,12 +6,12 @@
 #ifndef GUESTD_ASK_H
 #define GUESTD_ASK_H
 
-#include "node.h"
+#include "outside.h"
 
 /* @id: not 0. @kind: WORD_STARTS, WORD_REMOVE, or WORD_PREFER with @prefer. */
 void ask_begin(struct node *node, int id, enum word_kind kind, const char *name, uint32_t prefer);
-/* The next start of this guest is that of an incoming migration. False: it is not listed. */
-bool ask_expect(struct node *node, const char *name);
+/* The next start of this guest is that of an incoming migration. Returns the verdict on it. */
+enum verdict ask_expect(struct node *node, const char *name);
 
 /* For node.c. */
 void ask_serve(struct node *node);

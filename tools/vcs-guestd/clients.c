@@ -135,8 +135,10 @@ static bool may_drain(const struct node *node, char *trouble)
 	for_each_guest(guest, &node->table)
 		if (guest->host == node->self.nodeid && guest->placed &&
 		    !after.guests[guest - node->table.guests].placed)
-			return fail(trouble, "no other host has room for %s: with --force it is shut down, and waits",
-				    guest->name);
+			return fail(
+				trouble,
+				"no other host has room for %s: with --force it is shut down, and waits",
+				guest->name);
 	return true;
 }
 
@@ -173,7 +175,8 @@ static void obey(struct node *node, struct job_order order, const json_t *questi
 	} else if (!strcmp(verb, "start")) {
 		ask_begin(node, client, WORD_STARTS, name, 0);
 	} else if (!strcmp(verb, "expect")) {
-		outside_answer(node, client, ask_expect(node, name) ? VERDICT_YES : VERDICT_UNKNOWN, "");
+		outside_answer(node, client, ask_expect(node, name),
+			       "a listed guest migrates only while it runs: start it first");
 	} else {
 		answer_no(client, "vcs-guestd does not know this command: restart it");
 	}

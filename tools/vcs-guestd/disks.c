@@ -1,16 +1,39 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* See disks.h. */
 #include <libxml/parser.h>
-#include <libxml/xpath.h>
+#include <libxml/xpathInternals.h>
 #include <string.h>
 #include "disks.h"
 #include "trouble.h"
 
 /* Backing files have a source, too. An empty drive has none. */
-#define SOURCES	"/domain/devices/disk//source[@file or @dev or @dir or @volume or @protocol or @type]" \
+#define SOURCES	"/domain/devices/disk//source" \
+		"[@file or @dev or @dir or @volume or @protocol or @type]" \
 		"| /domain/os/nvram[text() or source]"
 #define FILE_OF	"string(@file | source/@file | self::nvram[not(source)])"
 #define NAME_OF	"string(@dev | @dir | @volume | @name | @type)"
+#define DRIVES	"/domain/devices/disk[not(readonly)][source/@file]"
+#define OTHER	"boolean(" DRIVES "[target/@dev = $drive][source/@file != $file])"
+
+/* NULL: it is no XML. */
+static xmlXPathContext *parse(const char *xml)
+{
+	xmlDoc *doc = xmlReadMemory(xml, strlen(xml), NULL, NULL,
+				    XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
+	xmlXPathContext *context = doc ? xmlXPathNewContext(doc) : NULL;
+
+	if (!context)
+		xmlFreeDoc(doc);
+	return context;
+}
+
+static void forget(xmlXPathContext *context)
+{
+	xmlDoc *doc = context ? context->doc : NULL;
+
+	xmlXPathFreeContext(context);
+	xmlFreeDoc(doc);
+}
 
 static char *text_of(xmlXPathContext *context, xmlNode *node, const char *path)
 {
@@ -28,10 +51,12 @@ static const char *root_of(const struct shared *shared, xmlXPathContext *context
 	const char *root = file ? shared_root_of(shared, file) : NULL;
 
 	if (!file)
-		fail(trouble, "its disk %s is not named by the path of a file: write type='file', with a file on GFS2",
+		fail(trouble,
+		     "its disk %s is not named by the path of a file: write type='file', with a file on GFS2",
 		     name ?: "on the network");
 	else if (!root)
-		fail(trouble, "%s is not on a GFS2 of the cluster: move it there, or take it out of the guest",
+		fail(trouble,
+		     "%s is not on a GFS2 of the cluster: move it there, or take it out of the guest",
 		     file);
 	free(file);
 	free(name);
@@ -41,9 +66,7 @@ static const char *root_of(const struct shared *shared, xmlXPathContext *context
 bool disks_are_shared(const struct shared *shared, const char *xml, const char **root,
 		      char *trouble)
 {
-	xmlDoc *doc = xmlReadMemory(xml, strlen(xml), NULL, NULL,
-				    XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
-	xmlXPathContext *context = doc ? xmlXPathNewContext(doc) : NULL;
+	xmlXPathContext *context = parse(xml);
 	xmlXPathObject *found = context ? xmlXPathEval(BAD_CAST SOURCES, context) : NULL;
 	int i, nr = found ? xmlXPathNodeSetGetLength(found->nodesetval) : 0;
 	bool all = nr;
@@ -59,7 +82,36 @@ bool disks_are_shared(const struct shared *shared, const char *xml, const char *
 		all &= !!its;
 	}
 	xmlXPathFreeObject(found);
-	xmlXPathFreeContext(context);
-	xmlFreeDoc(doc);
+	forget(context);
 	return all;
+}
+
+static bool has_other_file(xmlXPathContext *context, xmlXPathContext *truth, xmlNode *drive)
+{
+	xmlXPathObject *found;
+	bool other;
+
+	xmlXPathRegisterVariable(context, BAD_CAST "drive",
+				 xmlXPathNodeEval(drive, BAD_CAST "string(target/@dev)", truth));
+	xmlXPathRegisterVariable(context, BAD_CAST "file",
+				 xmlXPathNodeEval(drive, BAD_CAST "string(source/@file)", truth));
+	found = xmlXPathEval(BAD_CAST OTHER, context);
+	other = !found || found->boolval;
+	xmlXPathFreeObject(found);
+	return other;
+}
+
+bool disks_differ(const char *xml, const char *truth)
+{
+	xmlXPathContext *its = parse(xml), *real = parse(truth);
+	xmlXPathObject *drives = its && real ? xmlXPathEval(BAD_CAST DRIVES, real) : NULL;
+	bool differ = !drives;
+	int i;
+
+	for (i = 0; !differ && i < xmlXPathNodeSetGetLength(drives->nodesetval); i++)
+		differ = has_other_file(its, real, drives->nodesetval->nodeTab[i]);
+	xmlXPathFreeObject(drives);
+	forget(its);
+	forget(real);
+	return differ;
 }

@@ -9,5 +9,10 @@
 /* Sets @root to the filesystem of its first shared disk, or to NULL, whatever the answer is. */
 bool disks_are_shared(const struct shared *shared, const char *xml, const char **root,
 		      char *trouble);
+/*
+ * Does a drive of the definition @xml have another file than in @truth? A guest that started by
+ * @xml would miss what it has written since a snapshot, or since its disk was copied.
+ */
+bool disks_differ(const char *xml, const char *truth);
 
 #endif

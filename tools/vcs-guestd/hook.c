@@ -10,8 +10,11 @@
 #include "hook.h"
 #include "store.h"
 
-#define SUCCESSOR_MS	10000	/* a daemon that restarts is back by then */
+#define PATIENCE_MS	10000	/* for a daemon that restarts */
 #define PAUSE_US	200000
+
+#define NOT_IN_TABLE	"this guest is the cluster's, and not in its table: see \"vcsctl guest\""
+#define NO_DAEMON	"this guest is the cluster's, and may run elsewhere: start vcs-guestd"
 
 static bool has_file(const char *name)
 {
@@ -35,7 +38,7 @@ int hook_run(const char *name, const char *operation)
 {
 	const char *verb = !strcmp(operation, "prepare") ? "start" :
 			   !strcmp(operation, "migrate") ? "expect" : NULL;
-	uint64_t end_ms = now_ms() + SUCCESSOR_MS;
+	uint64_t end_ms = now_ms() + PATIENCE_MS;
 	json_t *answer;
 
 	/* After a failure of some other operations libvirt would end a running guest. */
@@ -51,9 +54,7 @@ int hook_run(const char *name, const char *operation)
 		if (!has_file(name))
 			return 0;
 		if (now_ms() >= end_ms)
-			return refuse(answer ?
-				      "this guest is the cluster's, and not yet in its table: see \"vcsctl guest\"" :
-				      "this guest is the cluster's, and may run elsewhere: start the unit vcs-guestd@CLUSTER");
+			return refuse(answer ? NOT_IN_TABLE : NO_DAEMON);
 		json_decref(answer);
 	}
 	return *vcs_json_str(answer, "error") ? refuse(vcs_json_str(answer, "error")) : 0;

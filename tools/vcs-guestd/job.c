@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <syslog.h>
+#include "../common/log.h"
 #include "disks.h"
 #include "job.h"
 #include "store.h"
@@ -78,27 +80,46 @@ static bool look(struct work *w)
 	return true;
 }
 
+static char *definition_of(virDomainPtr domain)
+{
+	return virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE);
+}
+
+static bool is_file_stale(struct work *w, const char *xml)
+{
+	char trouble[TEXT_SIZE];
+	struct guest head;
+	char *old = store_read(&w->shared, w->guest->name, &head, trouble);
+	bool stale = old && disks_differ(old, xml);
+
+	free(old);
+	return stale;
+}
+
 /* A guest with a local disk is saved all the same: its old definition would start on old disks. */
 static bool save(struct work *w)
 {
-	char *xml = virDomainGetXMLDesc(w->domain, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE);
-	bool is_new = w->job->kind == JOB_ADD, done;
+	char *xml = definition_of(w->domain);
+	bool is_new = w->job->kind == JOB_ADD;
 	const char *root;
 
 	if (!xml)
 		return virt_fail(w->trouble);
 	w->guest->memory_mib = memory_of(w->domain);
-	done = disks_are_shared(&w->shared, xml, &root, w->trouble);
-	if (done || !is_new)
-		done &= store_write(&w->shared, root, w->guest, xml, is_new, w->trouble);
+	if (disks_are_shared(&w->shared, xml, &root, w->trouble) || !is_new)
+		w->guest->stale =
+			!store_write(&w->shared, root, w->guest, xml, is_new, w->trouble) &&
+			is_file_stale(w, xml);
 	free(xml);
-	return done;
+	return !*w->trouble;
 }
 
 static bool add(struct work *w)
 {
 	if (!w->domain)
-		return fail(w->trouble, "libvirt of this host has no such guest: type this where \"virsh list --all\" shows it");
+		return fail(
+			w->trouble,
+			"libvirt of this host has no such guest: type this where \"virsh list --all\" shows it");
 	if (virDomainHasManagedSaveImage(w->domain, 0) == 1)
 		return fail(w->trouble, "its memory is saved on this host: start it first");
 	w->guest->wanted = virDomainIsActive(w->domain) == 1;
@@ -108,21 +129,76 @@ static bool add(struct work *w)
 	return true;
 }
 
+static bool define(struct work *w, const char *xml)
+{
+	if (w->domain)
+		virDomainFree(w->domain);
+	w->domain = virDomainDefineXML(w->libvirt, xml);
+	return w->domain || virt_fail(w->trouble);
+}
+
+/* Its QEMU knows which disks it writes. The file may be older, and so may libvirt's definition. */
+static bool take_running(struct work *w, const char *file)
+{
+	char *live =
+		virDomainGetXMLDesc(w->domain, VIR_DOMAIN_XML_MIGRATABLE | VIR_DOMAIN_XML_SECURE);
+	char *own = definition_of(w->domain);
+
+	*w->trouble = '\0';
+	if (!live || !own)
+		virt_fail(w->trouble);
+	else if (file && !disks_differ(file, live))
+		define(w, file);
+	else
+		define(w, disks_differ(own, live) ? live : own);
+	free(live);
+	free(own);
+	return !*w->trouble;
+}
+
+static bool take_stopped(struct work *w, const char *file, const struct guest *head)
+{
+	/* No other host has had it since, so this libvirt has all that the file has. */
+	bool was_here = w->domain && head->host == w->guest->host;
+
+	if (!was_here && !define(w, file))
+		return false;
+	if (was_here && !head->wanted)
+		return true;
+	/* Memory that was saved during an earlier stay no longer fits the disks. */
+	if (virDomainHasManagedSaveImage(w->domain, 0)) {
+		log_text(LOG_WARNING, "%s: its saved memory is old, and is discarded",
+			 w->guest->name);
+		if (virDomainManagedSaveRemove(w->domain, 0))
+			return virt_fail(w->trouble);
+	}
+	/* The last host may have such memory. The file has to tell it that the guest was here. */
+	return head->wanted || store_write(&w->shared, NULL, w->guest, file, false, w->trouble);
+}
+
 static bool take(struct work *w)
 {
-	char *xml = store_read(&w->shared, w->guest->name, w->trouble);
-	virDomainPtr domain = NULL;
+	struct guest head = { 0 };
+	char *file = store_read(&w->shared, w->guest->name, &head, w->trouble);
+	bool done;
+
+	if (w->domain && virDomainIsActive(w->domain))
+		done = take_running(w, file);
+	else
+		done = file && take_stopped(w, file, &head);
+	free(file);
+	return done;
+}
+
+/* A local file of the same name may be another disk. */
+static bool start(struct work *w)
+{
+	char *xml = definition_of(w->domain);
 	const char *root;
 
-	if (xml && disks_are_shared(&w->shared, xml, &root, w->trouble)) {
-		domain = virDomainDefineXML(w->libvirt, xml);
-		/* Memory that was saved during an earlier stay no longer fits the disks. */
-		if (!domain ||
-		    (virDomainHasManagedSaveImage(domain, 0) && virDomainManagedSaveRemove(domain, 0)))
-			virt_fail(w->trouble);
-	}
-	if (domain)
-		virDomainFree(domain);
+	if (!xml ||
+	    (disks_are_shared(&w->shared, xml, &root, w->trouble) && virDomainCreate(w->domain)))
+		virt_fail(w->trouble);
 	free(xml);
 	return !*w->trouble;
 }
@@ -195,8 +271,8 @@ static uint32_t count_members(const char *cluster)
 static bool with_domain(struct work *w)
 {
 	/* libvirt keeps a guest that has snapshots. The hook does not let it start. */
-	const unsigned int keep = VIR_DOMAIN_UNDEFINE_MANAGED_SAVE | VIR_DOMAIN_UNDEFINE_KEEP_NVRAM |
-				  VIR_DOMAIN_UNDEFINE_KEEP_TPM;
+	const unsigned int keep = VIR_DOMAIN_UNDEFINE_MANAGED_SAVE |
+				  VIR_DOMAIN_UNDEFINE_KEEP_NVRAM | VIR_DOMAIN_UNDEFINE_KEEP_TPM;
 
 	if (!w->domain)
 		return true;
@@ -208,7 +284,7 @@ static bool with_domain(struct work *w)
 	case JOB_UNDEFINE:
 		return !virDomainUndefineFlags(w->domain, keep) || virt_fail(w->trouble);
 	case JOB_START:
-		return !virDomainCreate(w->domain) || virt_fail(w->trouble);
+		return start(w);
 	case JOB_SHUT_DOWN:
 		return !virDomainShutdown(w->domain) || virt_fail(w->trouble);
 	default:
@@ -225,7 +301,7 @@ static bool with_libvirt(struct work *w)
 	case JOB_SURVEY:
 		return measure_room(w);
 	case JOB_TAKE:
-		return take(w);
+		return find_domain(w) && take(w);
 	case JOB_LOOK:
 		return find_domain(w) && look(w);
 	case JOB_ADD:
@@ -238,7 +314,9 @@ static bool with_libvirt(struct work *w)
 void job_run(struct job_order *order)
 {
 	struct job *job = &order->job;
-	struct work w = { .order = order, .job = job, .guest = &job->guest, .trouble = job->trouble };
+	struct work w = {
+		.order = order, .job = job, .guest = &job->guest, .trouble = job->trouble
+	};
 
 	if (job->kind != JOB_LOOK)
 		shared_list(&w.shared, order->cluster);

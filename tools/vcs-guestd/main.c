@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcs-guestd: each listed guest of libvirt runs on one host of the cluster. Read table.h first, then
- * step.h and node.h. This file connects a node to the group, to threads and to clients.
+ * vcs-guestd: each listed guest of libvirt runs on one host of the cluster. Read table.h first,
+ * then step.h and node.h. This file connects a node to the group, to threads and to clients.
  */
 #include <arpa/inet.h>
 #include <err.h>
@@ -28,9 +28,10 @@
 #include "threads.h"
 #include "watch.h"
 
-#define GROUP	"guests"
+#define GROUP		"guests"
+#define SUCCESSOR_MS	30000	/* libvirtd may restart between two daemons */
 
-enum { EXIT_USAGE = 2 };
+enum { EXIT_USAGE = 2, EXIT_RESTART };
 
 enum { FD_SIGNALS, FD_GROUP, FD_NEWS, FD_CLIENTS, FD_COUNT };
 
@@ -46,7 +47,7 @@ static const char usage_text[] =
 "\n"
 "Runs each guest that \"vcsctl guest\" lists on one host of the cluster, and on another\n"
 "when that host is off. SIGTERM drains this host. After SIGINT the guests go on, and\n"
-"the next daemon has to start within ten seconds, or the machine restarts.\n"
+"the next daemon has to start within 30 seconds, or the machine restarts.\n"
 "\n"
 "  -f, --foreground      stay on this terminal, and log to it\n"
 "  -s, --scheme SCHEME   how libvirt reaches other hosts in a drain; default qemu+ssh\n"
@@ -72,7 +73,8 @@ static void write_address(char *text, uint32_t nodeid)
 	while (m < members + HOSTS_MAX - 1 && m->nodeid != nodeid)
 		m++;
 	if (m->addr.ss_family == AF_INET6) {
-		inet_ntop(AF_INET6, &((struct sockaddr_in6 *)&m->addr)->sin6_addr, bare, sizeof(bare));
+		inet_ntop(AF_INET6, &((struct sockaddr_in6 *)&m->addr)->sin6_addr, bare,
+			  sizeof(bare));
 		sprintf(text, "[%s]", bare);
 	} else {
 		inet_ntop(AF_INET, &((struct sockaddr_in *)&m->addr)->sin_addr, text, sizeof(bare));
@@ -113,7 +115,8 @@ static int on_start(struct vcs_group *group, const struct vcs_group_change *chan
 
 static void on_finish(struct vcs_group *group, uint64_t round, void *node)
 {
-	(void)group, (void)round;
+	(void)group;
+	(void)round;
 	node_finish(node);
 }
 
@@ -132,7 +135,8 @@ static void on_message(struct vcs_group *group, uint32_t nodeid, const void *dat
 
 static void on_evicted(struct vcs_group *group, void *node)
 {
-	(void)group, (void)node;
+	(void)group;
+	(void)node;
 	log_text(LOG_CRIT, "this node is out of the cluster, and its machine restarts");
 }
 
@@ -141,6 +145,7 @@ static bool join(void)
 	/* QEMU runs on without us. So the others wait until this node is off, and it restarts. */
 	static const struct vcs_group_options options = {
 		.size = sizeof(options), .level = VCS_LEVEL_USER, .cannot_stop = true,
+		.timeout_ms = SUCCESSOR_MS,
 	};
 	static const struct vcs_group_ops ops = {
 		.size = sizeof(ops), .stop = on_stop, .start = on_start, .finish = on_finish,
@@ -177,9 +182,10 @@ static void hear_signals(int fd)
 
 	while (read(fd, &info, sizeof(info)) == sizeof(info)) {
 		/* Not exit(): other threads are in libvirt. */
-		if (info.ssi_signo != SIGTERM)
-			_exit(0);
-		node_drain(&node);
+		if (info.ssi_signo == SIGINT)
+			_exit(EXIT_RESTART);
+		if (info.ssi_signo == SIGTERM)
+			node_drain(&node);
 	}
 }
 

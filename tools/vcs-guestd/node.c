@@ -10,7 +10,8 @@
 #define BLOCKED_MS	20
 #define AGAIN_MS	15000
 #define SETTLE_MS	30000	/* or the first daemon of a cluster would get all guests */
-#define SHUT_DOWN_MS	120000
+#define BETWEEN_MS	1000
+#define MIGRATE_MS	60000	/* then a drain begins with the next guest: this one may hang */
 
 void node_begin(struct node *node, uint64_t tag, uint64_t now_ms)
 {
@@ -73,8 +74,7 @@ static void follow_entry(struct node *node, struct local *local, const struct gu
 	}
 	if (known->turn != guest->turn) {
 		facts->done = 0;
-		facts->overdue = false;
-		local->stops_ms = node->now_ms;
+		local->turn_ms = node->now_ms;
 		local->fresh &= !is_here(node, guest);
 	}
 	if (known->wanted != guest->wanted || known->prefer != guest->prefer)
@@ -118,6 +118,9 @@ void node_start(struct node *node, const struct vcs_group_change *change)
 
 void node_finish(struct node *node)
 {
+	/* It may be that of a round which the daemon before this one has done. */
+	if (!node->round.number)
+		return;
 	round_finish(&node->round, &node->table);
 	follow_table(node, node->has_table);
 	node->has_table = true;
@@ -162,9 +165,10 @@ static bool has_refused(const struct node *node)
 	uint64_t bit = table_bit(&node->table, node->self.nodeid);
 	const struct guest *guest;
 
-	for_each_guest(guest, &node->table)
-		if (guest->refused & bit && (!guest->host || is_here(node, guest)))
+	for_each_guest(guest, &node->table) {
+		if ((guest->refused & bit) && (!guest->host || is_here(node, guest)))
 			return true;
+	}
 	return false;
 }
 
@@ -238,23 +242,21 @@ static void tell_files(struct node *node)
 
 /* Its guests */
 
-static void look_again(struct local *local)
-{
-	local->fresh = false;
-	local->facts.done &= ~JOB_BIT(JOB_SAVE);
-}
-
 void node_notice(struct node *node, const char *name)
 {
 	const struct guest *guest;
-	bool listed = false;
+	struct local *local;
 
-	for_each_guest(guest, &node->table)
-		if (!name || !strcmp(name, guest->name)) {
-			look_again(node_local(node, guest));
-			listed = name;
-		}
-	if (!listed)
+	for_each_guest(guest, &node->table) {
+		if (name && strcmp(name, guest->name))
+			continue;
+		local = node_local(node, guest);
+		local->fresh = false;
+		local->facts.done &= ~(JOB_BIT(JOB_SAVE) | JOB_BIT(JOB_UNDEFINE));
+		/* An offline migration has brought a definition, and no start follows it. */
+		local->comes_ms = 0;
+	}
+	if (!name || !table_guest(&node->table, name))
 		node->survey_ms = 0;
 }
 
@@ -284,7 +286,7 @@ static void looked(struct node *node, struct local *local, const struct look *lo
 	}
 	/* libvirt has no event for a start that fails. */
 	if (look->sight == SIGHT_BETWEEN)
-		local->again_ms = node->now_ms + TICK_MS;
+		local->again_ms = node->now_ms + BETWEEN_MS;
 }
 
 void node_worked(struct node *node, const struct job *job)
@@ -299,9 +301,11 @@ void node_worked(struct node *node, const struct job *job)
 	}
 	local->works = false;
 	if (job->kind == JOB_MIGRATE) {
-		node->self.migrates = false;
+		node->migrates_ms = 0;
 		facts->tried |= table_bit(&node->table, job->target);
 	}
+	if (job->kind == JOB_SAVE)
+		facts->stale = *job->trouble && job->guest.stale;
 	if (*job->trouble) {
 		facts->done &= ~JOB_BIT(job->kind);
 		facts->failed |= JOB_BIT(job->kind);
@@ -327,6 +331,7 @@ static void take_step(struct node *node, const struct guest *guest, struct step 
 
 	if (step.word) {
 		word.guest.memory_mib = local->facts.look.memory_mib ?: guest->memory_mib;
+		word.guest.stale = local->facts.stale;
 		strcpy(word.guest.trouble, local->facts.trouble);
 		if (node_say(node, &word))
 			local->tag = word.tag;
@@ -334,22 +339,23 @@ static void take_step(struct node *node, const struct guest *guest, struct step 
 		local->works = true;
 		local->fresh |= step.job == JOB_LOOK;
 		local->facts.done |= JOB_BIT(step.job);
-		node->self.migrates |= step.job == JOB_MIGRATE;
+		if (step.job == JOB_MIGRATE)
+			node->migrates_ms = node->now_ms + MIGRATE_MS;
 	}
 }
 
 static void follow_time(struct node *node, const struct guest *guest, struct local *local)
 {
-	/* libvirt does not tell each change of a definition, and a guest may miss its power button. */
+	/* libvirt does not tell each change, and a guest may miss its power button. */
 	if (local->again_ms && node->now_ms >= local->again_ms) {
-		look_again(local);
-		local->facts.done &= ~(JOB_BIT(JOB_SHUT_DOWN) | JOB_BIT(JOB_START));
+		local->fresh = false;
+		local->facts.done &= JOB_BIT(JOB_TAKE) | JOB_BIT(JOB_ERASE);
 		local->facts.failed = 0;
 		local->again_ms = 0;
 	}
 	if (!local->again_ms && is_here(node, guest))
 		local->again_ms = node->now_ms + AGAIN_MS;
-	local->facts.overdue = node->now_ms - local->stops_ms >= SHUT_DOWN_MS;
+	local->facts.age_ms = node->now_ms - local->turn_ms;
 }
 
 static void serve_guest(struct node *node, const struct guest *guest)
@@ -359,6 +365,7 @@ static void serve_guest(struct node *node, const struct guest *guest)
 	if (local->works || local->tag)
 		return;
 	follow_time(node, guest, local);
+	node->self.migrates = node->now_ms < node->migrates_ms;
 	if (local->fresh)
 		take_step(node, guest, step_next(&node->table, guest, &local->facts, &node->self));
 	else if (!(local->facts.failed & JOB_BIT(JOB_LOOK)))

@@ -38,7 +38,7 @@ struct local {
 	bool works;		/* a job runs */
 	uint64_t tag;		/* of a word on its way, or 0 */
 	uint64_t again_ms;	/* when to look again, and to forget failures; 0: never */
-	uint64_t stops_ms;	/* when its state became GUEST_STOPS */
+	uint64_t turn_ms;	/* when its turn began */
 	uint64_t comes_ms;	/* until then a start is that of a migration */
 };
 
@@ -54,6 +54,7 @@ struct node {
 	struct self self;
 	uint64_t now_ms, time;
 	uint64_t begin_ms;
+	uint64_t migrates_ms;		/* until then a drain waits for its migration */
 	uint64_t tag, heard_tag;	/* of the last word that was sent, and that came back */
 	uint64_t room_tag;		/* of the last WORD_ROOM */
 	bool has_table;

@@ -118,5 +118,6 @@ void place_all(struct table *table, uint64_t time)
 	for_each_guest(guest, table)
 		if (has_no_qemu(guest) && guest->state != GUEST_STOPPED &&
 		    (!guest->host || complaint(table, guest) != WHY_FULL))
-			give(table, guest, pick(table, free_mib, guest, guest->refused, INT64_MIN), time);
+			give(table, guest, pick(table, free_mib, guest, guest->refused, INT64_MIN),
+			     time);
 }

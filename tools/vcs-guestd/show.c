@@ -26,7 +26,7 @@ static const char *state_word(const struct guest *guest)
 		return "starting";
 	if (guest->state == GUEST_GIVEN && !guest_should_run(guest))
 		return "arriving";
-	return !guest->wanted ? "stopped" : guest_should_run(guest) ? "waiting" : "crashed";
+	return !guest->wanted ? "stopped" : guest->crashes > RESTARTS_MAX ? "crashed" : "waiting";
 }
 
 static bool is_any_open(const struct table *table)
@@ -50,6 +50,10 @@ static void write_note(const struct table *table, const struct guest *guest, cha
 		     table->hosts[__builtin_ctzll(guest->unsure)].nodeid);
 	else if (guest->other)
 		fail(text, "node %u has a QEMU of it, too", guest->other);
+	else if (guest->stale && guest->state < GUEST_RUNS)
+		fail(text,
+		     "its file could not be written, and may name old disks: \"virsh edit\" and \"virsh start\" on node %u",
+		     guest->host);
 	else if (*guest->trouble)
 		fail(text, "%s", guest->trouble);
 	else if (waits && !is_any_open(table))
@@ -57,7 +61,8 @@ static void write_note(const struct table *table, const struct guest *guest, cha
 	else if (waits)
 		fail(text, "waits for a host with %u MiB of free memory", guest->memory_mib);
 	else if (guest->wanted && guest->crashes > RESTARTS_MAX)
-		fail(text, "has crashed %u times in a row, and stays down: \"virsh start\" on node %u tries again",
+		fail(text,
+		     "has crashed %u times in a row, and stays down: \"virsh start\" on node %u tries again",
 		     guest->crashes, guest->host);
 }
 

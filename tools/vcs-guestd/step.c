@@ -4,6 +4,9 @@
 #include "place.h"
 #include "step.h"
 
+#define SHUT_DOWN_MS	120000
+#define BROKEN_MS	30000	/* libvirt has given up the peer of a migration by then */
+
 #define NOTHING		((struct step){ 0 })
 #define SAY(kind)	((struct step){ .word = (kind) })
 #define ENDED(sight)	((struct step){ .word = WORD_ENDED, .number = (sight) })
@@ -43,9 +46,16 @@ static struct step as_stranger(const struct guest *guest, const struct facts *fa
 		return SAY(WORD_GONE);
 	/* Nobody is to edit an old definition here. */
 	if (!has_qemu(facts) && facts->look.sight != SIGHT_ABSENT &&
-	    guest->state >= GUEST_STOPPED && !guest->removed)
+	    guest->state >= GUEST_STOPPED && !guest->removed && !guest->stale)
 		return once(facts, JOB_UNDEFINE);
 	return NOTHING;
+}
+
+/* A paused QEMU whose peer is gone. It must not go on: the peer may have written. */
+static bool is_stranded(const struct guest *guest, const struct facts *facts)
+{
+	return (guest->state == GUEST_MOVES || guest->state == GUEST_ARRIVES) && !guest->other &&
+	       facts->age_ms >= BROKEN_MS;
 }
 
 static struct step take(const struct guest *guest, const struct facts *facts)
@@ -53,7 +63,7 @@ static struct step take(const struct guest *guest, const struct facts *facts)
 	bool taken = is_done(facts, JOB_TAKE);
 
 	if (facts->look.sight == SIGHT_BETWEEN)
-		return NOTHING;
+		return is_stranded(guest, facts) ? once(facts, JOB_DESTROY) : NOTHING;
 	/* What libvirt says of its end may be of an earlier stay, or of a broken migration. */
 	if (!has_qemu(facts) && (guest->other || guest->state == GUEST_ARRIVES))
 		return ENDED(taken && guest->state == GUEST_ARRIVES ? facts->look.sight :
@@ -84,7 +94,7 @@ static struct step drain(const struct table *table, const struct guest *guest,
 {
 	uint32_t target;
 
-	if (guest->state == GUEST_STOPS && facts->overdue)
+	if (guest->state == GUEST_STOPS && facts->age_ms >= SHUT_DOWN_MS)
 		return self->drains ? once(facts, JOB_DESTROY) : SAY(WORD_RUNS);
 	if (!self->drains)
 		return NOTHING;
@@ -105,8 +115,10 @@ static struct step while_running(const struct table *table, const struct guest *
 		return SAY(WORD_REFUSE);
 	if (!has_qemu(facts))
 		return ENDED(sight);
+	if (sight == SIGHT_BETWEEN && guest->state == GUEST_STOPS)
+		return once(facts, JOB_DESTROY);
 	if (sight == SIGHT_BETWEEN)
-		return NOTHING;
+		return is_stranded(guest, facts) ? SAY(WORD_STOPS) : NOTHING;
 	/* A person has started it, or it has outlived a migration that broke. */
 	if (!guest->wanted || (guest->state == GUEST_MOVES && !guest->other))
 		return SAY(WORD_RUNS);
@@ -131,6 +143,9 @@ static bool has_news(const struct guest *guest, const struct facts *facts)
 {
 	if (facts->look.memory_mib && facts->look.memory_mib != guest->memory_mib)
 		return true;
+	/* The next host saves the old disks again. That mends nothing, until a person starts it. */
+	if (facts->stale != guest->stale)
+		return facts->stale || has_qemu(facts);
 	/* The table keeps why a guest could not start, until it has. */
 	if (!*facts->trouble && !has_qemu(facts) && guest_should_run(guest))
 		return false;

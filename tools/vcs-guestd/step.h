@@ -37,7 +37,8 @@ struct facts {
 	unsigned int done;	/* jobs that have begun in this turn, and have not failed */
 	unsigned int failed;	/* jobs that are not to be tried again yet */
 	uint64_t tried;		/* hosts to which it could not migrate */
-	bool overdue;		/* it has had its time to shut down */
+	uint64_t age_ms;	/* of this turn */
+	bool stale;		/* as in struct guest */
 	char trouble[TEXT_SIZE];
 };
 

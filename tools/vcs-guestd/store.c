@@ -22,18 +22,23 @@
 
 int store_find(const struct shared *shared, const char *name, char *path)
 {
+	bool is_broken = false;
 	char tried[PATH_MAX];
 	int found = 0;
 	size_t i;
 
 	for (i = 0; i < shared->nr; i++) {
-		snprintf(tried, sizeof(tried), "%s/" FOLDER "/%s" SUFFIX, shared->all[i].root, name);
-		if (access(tried, F_OK) && (errno == ENOENT || errno == ENOTDIR))
+		snprintf(tried, sizeof(tried), "%s/" FOLDER "/%s" SUFFIX, shared->all[i].root,
+			 name);
+		if (!access(tried, F_OK))
+			found++;
+		else if (errno != ENOENT && errno != ENOTDIR && !found)
+			is_broken = true;
+		else
 			continue;
 		strcpy(path, tried);
-		found++;
 	}
-	return found;
+	return found ?: is_broken;
 }
 
 static bool is_doubled(int found, const char *path, char *trouble)
@@ -53,7 +58,7 @@ static char *read_text(const char *path, size_t max)
 	if (fd < 0)
 		return NULL;
 	/* A definition can run any program as root. */
-	if (fstat(fd, &status) || status.st_uid || status.st_mode & (S_IWGRP | S_IWOTH)) {
+	if (fstat(fd, &status) || status.st_uid || status.st_mode & 0022) {
 		close(fd);
 		errno = EPERM;
 		return NULL;
@@ -70,27 +75,33 @@ static char *read_text(const char *path, size_t max)
 	return NULL;
 }
 
-static bool read_head(const char *path, struct guest *guest)
+static bool parse_head(const char *text, struct guest *guest)
 {
-	char *text = read_text(path, 256), wanted[8] = "";
+	char wanted[8] = "";
 	int end = 0;
 
-	if (!text) {
-		if (errno != ENOENT)
-			log_text(LOG_ERR, "%s: %m: its guest is left out; the file has to be root's alone",
-				 path);
-		return false;
-	}
 	if (sscanf(text, HEAD("%39s", "%7s") "%n", guest->uuid, wanted, &guest->host,
-		   &guest->prefer, &guest->memory_mib, &end) != 5 ||
-	    (strcmp(wanted, "running") && strcmp(wanted, "stopped")))
-		end = 0;
-	free(text);
-	guest->wanted = *wanted == 'r';
-	if (!end)
-		log_text(LOG_ERR, "%s: its first line is broken: move the file away, and add the guest again",
+		   &guest->prefer, &guest->memory_mib, &end) != 5)
+		return false;
+	guest->wanted = !strcmp(wanted, "running");
+	return end && (guest->wanted || !strcmp(wanted, "stopped"));
+}
+
+static bool read_head(const char *path, struct guest *guest)
+{
+	char *text = read_text(path, 256);
+	bool whole = text && parse_head(text, guest);
+
+	if (!text && errno != ENOENT)
+		log_text(LOG_ERR, "%s: %m: its guest is left out; the file has to be root's alone",
 			 path);
-	return end;
+	else if (text && !whole)
+		log_text(
+			LOG_ERR,
+			"%s: its first line is broken: move the file away, and add the guest again",
+			path);
+	free(text);
+	return whole;
 }
 
 static bool add_file(struct survey *survey, const char *folder, const char *file)
@@ -142,13 +153,14 @@ bool store_scan(const struct shared *shared, struct survey *survey, char *troubl
 	return shared->nr ? !*trouble : fail(trouble, "no GFS2 of the cluster is mounted");
 }
 
-char *store_read(const struct shared *shared, const char *name, char *trouble)
+char *store_read(const struct shared *shared, const char *name, struct guest *head, char *trouble)
 {
 	char path[PATH_MAX], *text;
 	int found = store_find(shared, name, path);
 
 	if (!found) {
-		fail(trouble, "no filesystem here has " FOLDER "/%s" SUFFIX ": is it mounted?", name);
+		fail(trouble, "no filesystem here has " FOLDER "/%s" SUFFIX ": is it mounted?",
+		     name);
 		return NULL;
 	}
 	if (is_doubled(found, path, trouble))
@@ -156,6 +168,10 @@ char *store_read(const struct shared *shared, const char *name, char *trouble)
 	text = read_text(path, FILE_MAX);
 	if (!text)
 		fail(trouble, "%s: %m", path);
+	else if (!parse_head(text, head))
+		head->host = 0;
+	else if (strchr(text, '\n'))
+		memmove(text, strchr(text, '\n') + 1, strlen(strchr(text, '\n')));
 	return text;
 }
 
@@ -209,8 +225,9 @@ bool store_write(const struct shared *shared, const char *root, const struct gue
 		old = read_text(path, FILE_MAX);
 	else
 		snprintf(path, sizeof(path), "%s/" FOLDER "/%s" SUFFIX, root, guest->name);
-	if (asprintf(&text, HEAD("%s", "%s") "\n%s", guest->uuid, guest->wanted ? "running" : "stopped",
-		     guest->host, guest->prefer, guest->memory_mib, xml) < 0) {
+	if (asprintf(&text, HEAD("%s", "%s") "\n%s", guest->uuid,
+		     guest->wanted ? "running" : "stopped", guest->host, guest->prefer,
+		     guest->memory_mib, xml) < 0) {
 		free(old);
 		return fail(trouble, "out of memory");
 	}

@@ -10,12 +10,12 @@
 #include "node.h"
 #include "shared.h"
 
-/* On how many filesystems is there a file, or may be one? @path, of PATH_MAX bytes: the last. */
+/* On how many filesystems is its file? 1 if only a broken one may have it. Sets @path. */
 int store_find(const struct shared *shared, const char *name, char *path);
 /* Fills in the files of @survey. One that cannot be read is logged. False: a folder cannot. */
 bool store_scan(const struct shared *shared, struct survey *survey, char *trouble);
-/* The definition, to be freed; NULL with @trouble. */
-char *store_read(const struct shared *shared, const char *name, char *trouble);
+/* The definition, to be freed, and in @head its first line; NULL with @trouble. */
+char *store_read(const struct shared *shared, const char *name, struct guest *head, char *trouble);
 /* Where the file is; else on @root, which may be NULL. With @is_new there must be no file. */
 bool store_write(const struct shared *shared, const char *root, const struct guest *guest,
 		 const char *xml, bool is_new, char *trouble);

@@ -62,7 +62,8 @@ uint64_t table_bit(const struct table *table, uint32_t nodeid)
 
 bool guest_should_run(const struct guest *guest)
 {
-	return guest->wanted && guest->crashes <= RESTARTS_MAX && !guest->removed;
+	return guest->wanted && guest->crashes <= RESTARTS_MAX && !guest->removed &&
+	       !guest->stale;
 }
 
 bool guest_may_start(const struct guest *guest, uint32_t nodeid)
@@ -194,7 +195,8 @@ static void ended(struct guest *guest, enum sight sight, uint64_t time)
 	if (sight == SIGHT_ABSENT && (state == GUEST_STOPPED || state == GUEST_RUNS))
 		guest->removed = true;
 	guest_set(guest, guest->host,
-		  sight == SIGHT_ABSENT || state < GUEST_STOPPED ? GUEST_GIVEN : GUEST_STOPPED, time);
+		  sight == SIGHT_ABSENT || state < GUEST_STOPPED ? GUEST_GIVEN : GUEST_STOPPED,
+		  time);
 }
 
 static void of_its_host(struct table *table, struct guest *guest, const struct word *word)
@@ -214,6 +216,7 @@ static void of_its_host(struct table *table, struct guest *guest, const struct w
 		break;
 	case WORD_SEEN:
 		guest->memory_mib = word->guest.memory_mib;
+		guest->stale = !!word->guest.stale;
 		strcpy(guest->trouble, word->guest.trouble);
 		break;
 	case WORD_STOPS:

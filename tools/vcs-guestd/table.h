@@ -35,7 +35,7 @@ enum guest_state {
 	GUEST_STOPPED,	/* from here on the definition in the libvirt of its host counts */
 	GUEST_RUNS,
 	GUEST_MOVES,	/* a migration has begun; without "other" it has broken */
-	GUEST_STOPS,	/* a drain shuts it down */
+	GUEST_STOPS,	/* its daemon ends it, and it stays wanted */
 	GUEST_STATES
 };
 
@@ -69,7 +69,7 @@ struct guest {
 	uint8_t wanted;			/* it is to run */
 	uint8_t placed;			/* memory of its host is set aside for it */
 	uint8_t removed;		/* its host has to put the file away */
-	uint8_t unused;
+	uint8_t stale;			/* its file names old disks, and cannot be written */
 };
 
 struct host {
@@ -120,7 +120,7 @@ enum word_kind {
 	WORD_GONE,	/* no QEMU is here, and the sender is not its host */
 	WORD_TAKEN,	/* it is defined */
 	WORD_RUNS,
-	WORD_SEEN,	/* its memory, and its trouble */
+	WORD_SEEN,	/* its memory, its trouble, and whether its file is stale */
 	WORD_STOPS,
 	WORD_ENDED,	/* "number": an enum sight */
 	WORD_REFUSE,

@@ -12,6 +12,8 @@
 #include "watch.h"
 
 #define DEFINITIONS	"/etc/libvirt/qemu"
+#define PROBE		"<domain type='qemu'><name>" HOOK_PROBE "</name>" \
+			"<memory unit='MiB'>8</memory><os><type>hvm</type></os></domain>"
 #define TICK_MS		1000
 #define PROBE_MS	15000
 
@@ -25,9 +27,13 @@ static void tell(int kind, const char *text)
 	threads_tell(&news);
 }
 
-static int on_lifecycle(virConnectPtr libvirt, virDomainPtr domain, int event, int detail, void *arg)
+static int on_lifecycle(virConnectPtr libvirt, virDomainPtr domain, int event, int detail,
+			void *arg)
 {
-	(void)libvirt, (void)event, (void)detail, (void)arg;
+	(void)libvirt;
+	(void)event;
+	(void)detail;
+	(void)arg;
 	tell(NEWS_GUEST, virDomainGetName(domain));
 	return 0;
 }
@@ -42,7 +48,9 @@ static void on_definition(int watch, int fd, int events, void *arg)
 	ssize_t len = read(fd, buffer, sizeof(buffer));
 	struct inotify_event *event;
 
-	(void)watch, (void)events, (void)arg;
+	(void)watch;
+	(void)events;
+	(void)arg;
 	for (at = buffer; at < buffer + len; at += sizeof(*event) + event->len) {
 		event = (struct inotify_event *)at;
 		dot = event->len ? strrchr(event->name, '.') : NULL;
@@ -55,35 +63,38 @@ static void on_definition(int watch, int fd, int events, void *arg)
 
 static void on_tick(int timer, void *arg)
 {
-	(void)timer, (void)arg;
+	(void)timer;
+	(void)arg;
 }
 
 static void on_error(void *arg, virErrorPtr error)
 {
-	(void)arg, (void)error;
+	(void)arg;
+	(void)error;
 }
 
 /* libvirtd looks for hooks only when it starts. Without ours any "virsh start" would go through. */
 static bool calls_hook(virConnectPtr libvirt, char *trouble)
 {
-	static const char xml[] = "<domain type='qemu'><name>" HOOK_PROBE "</name>"
-				  "<memory unit='MiB'>8</memory><os><type>hvm</type></os></domain>";
-	virDomainPtr domain = virDomainCreateXML(libvirt, xml,
-						 VIR_DOMAIN_START_PAUSED | VIR_DOMAIN_START_AUTODESTROY);
+	const unsigned int flags = VIR_DOMAIN_START_PAUSED | VIR_DOMAIN_START_AUTODESTROY;
+	virDomainPtr domain = virDomainCreateXML(libvirt, PROBE, flags);
 
 	*trouble = '\0';
 	if (!domain)
 		return strstr(virGetLastErrorMessage(), HOOK_PROBE_ANSWER) || virt_fail(trouble);
 	virDomainDestroy(domain);
 	virDomainFree(domain);
-	return fail(trouble, "libvirt does not call /etc/libvirt/hooks/qemu.d/vcs: systemctl restart libvirtd");
+	return fail(
+		trouble,
+		"libvirt does not call /etc/libvirt/hooks/qemu.d/vcs: systemctl restart libvirtd");
 }
 
 /* Until the connection is lost. */
 static void follow(virConnectPtr libvirt, char *trouble)
 {
 	int id = virConnectDomainEventRegisterAny(libvirt, NULL, VIR_DOMAIN_EVENT_ID_LIFECYCLE,
-						  VIR_DOMAIN_EVENT_CALLBACK(on_lifecycle), NULL, NULL);
+						  VIR_DOMAIN_EVENT_CALLBACK(on_lifecycle), NULL,
+						  NULL);
 	uint64_t probe_ms = 0;
 
 	if (id < 0 || virConnectSetKeepAlive(libvirt, 5, 5) < 0) {
@@ -132,6 +143,7 @@ bool watch_start(void)
 	definitions = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
 	return definitions >= 0 && !virInitialize() && !virEventRegisterDefaultImpl() &&
 	       virEventAddTimeout(TICK_MS, on_tick, NULL, NULL) >= 0 &&
-	       virEventAddHandle(definitions, VIR_EVENT_HANDLE_READABLE, on_definition, NULL, NULL) >= 0 &&
+	       virEventAddHandle(definitions, VIR_EVENT_HANDLE_READABLE, on_definition, NULL,
+				 NULL) >= 0 &&
 	       threads_start(watch, NULL);
 }

@@ -35,7 +35,8 @@ static void print_changes(const json_t *first, const json_t *before, const json_
 		was = guest_find(before, vcs_json_str(guest, "guest"));
 		is = guest_find(now, vcs_json_str(guest, "guest"));
 		if (vcs_json_int(guest, "host") == vcs_json_int(first, "local_node") && is &&
-		    (differs(was, is, "state") || differs(was, is, "host") || differs(was, is, "note")))
+		    (differs(was, is, "state") || differs(was, is, "host") ||
+		     differs(was, is, "note")))
 			guest_print(is);
 	}
 	if (vcs_json_true(now, "in_round") && differs(before, now, "in_round"))

@@ -91,7 +91,8 @@ static void print_guests(const json_t *guests)
 	putchar('\n');
 	json_array_foreach(guests, i, guest)
 		if (*vcs_json_str(guest, "note"))
-			printf("%s: %s\n", vcs_json_str(guest, "guest"), vcs_json_str(guest, "note"));
+			printf("%s: %s\n", vcs_json_str(guest, "guest"),
+			       vcs_json_str(guest, "note"));
 }
 
 static void print(const json_t *table)
@@ -107,8 +108,8 @@ static void print(const json_t *table)
 		puts("no guest is known yet: vcs-guestd waits up to 30 s for the daemons of the other nodes");
 	json_array_foreach(json_object_get(table, "hosts"), i, host)
 		if (*vcs_json_str(host, "closed"))
-			printf("node %" PRId64 " takes no guests: %s\n", vcs_json_int(host, "nodeid"),
-			       vcs_json_str(host, "closed"));
+			printf("node %" PRId64 " takes no guests: %s\n",
+			       vcs_json_int(host, "nodeid"), vcs_json_str(host, "closed"));
 		else
 			printf("node %" PRId64 " has %" PRId64 " MiB free\n",
 			       vcs_json_int(host, "nodeid"), vcs_json_int(host, "free_mib"));
@@ -153,14 +154,15 @@ static int await(const struct vcsctl *ctl, const char *name, bool is_removed)
 		json_decref(table);
 	}
 	if (!ret && !has_settled(guest, is_removed))
-		ret = vcsctl_fail(VCSCTL_TIMEOUT, "%s: begun, and not done yet: \"vcsctl guest\" says why",
-				  name);
+		ret = vcsctl_fail(VCSCTL_TIMEOUT,
+				  "%s: begun, and not done yet: \"vcsctl guest\" says why", name);
 	else if (!ret && ctl->json)
 		vcsctl_print_json(guest ?: json_object());
 	else if (!ret && guest)
 		guest_print(guest);
 	else if (!ret)
-		printf("%s: no longer listed; it stays as it is, and no host starts it elsewhere\n", name);
+		printf("%s: no longer listed; it stays as it is, and no host starts it elsewhere\n",
+		       name);
 	json_decref(table);
 	return ret;
 }
@@ -185,11 +187,13 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 		return list(ctl);
 	verb = argv[optind] ?: "";
 	if (strcmp(verb, "add") && strcmp(verb, "set") && strcmp(verb, "remove"))
-		vcsctl_usage(ctl, "say add, set or remove; virsh starts, stops and migrates guests");
+		vcsctl_usage(ctl,
+			     "say add, set or remove; virsh starts, stops and migrates guests");
 	if (argc - optind != 2)
 		vcsctl_usage(ctl, "name one guest");
 	if (*verb != 'a' && has_prefer != (*verb == 's'))
-		vcsctl_usage(ctl, has_prefer ? "remove takes no --prefer" : "set needs --prefer NODE");
+		vcsctl_usage(ctl,
+			     has_prefer ? "remove takes no --prefer" : "set needs --prefer NODE");
 	return guest_ask(*verb == 's' ? "prefer" : verb, argv[optind + 1], prefer, NULL) ?:
 	       await(ctl, argv[optind + 1], *verb == 'r');
 }
