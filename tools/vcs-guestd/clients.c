@@ -135,10 +135,9 @@ static bool may_drain(const struct node *node, char *trouble)
 	for_each_guest(guest, &node->table)
 		if (guest->host == node->self.nodeid && guest->placed &&
 		    !after.guests[guest - node->table.guests].placed)
-			return fail(
-				trouble,
-				"no other host has room for %s: with --force it is shut down, and waits",
-				guest->name);
+			return fail(trouble,
+				    "no other host has room for %s: with --force it is shut down, and waits",
+				    guest->name);
 	return true;
 }
 

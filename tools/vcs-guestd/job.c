@@ -117,9 +117,8 @@ static bool save(struct work *w)
 static bool add(struct work *w)
 {
 	if (!w->domain)
-		return fail(
-			w->trouble,
-			"libvirt of this host has no such guest: type this where \"virsh list --all\" shows it");
+		return fail(w->trouble,
+			    "libvirt of this host has no such guest: type this where \"virsh list --all\" shows it");
 	if (virDomainHasManagedSaveImage(w->domain, 0) == 1)
 		return fail(w->trouble, "its memory is saved on this host: start it first");
 	w->guest->wanted = virDomainIsActive(w->domain) == 1;

@@ -195,8 +195,9 @@ static void surveyed(struct node *node, const struct job *job)
 
 static void survey(struct node *node)
 {
-	if (node->surveys || node->now_ms < node->survey_ms ||
-	    !begin_job(node, &(struct job){ .kind = JOB_SURVEY }))
+	static const struct job job = { .kind = JOB_SURVEY };
+
+	if (node->surveys || node->now_ms < node->survey_ms || !begin_job(node, &job))
 		return;
 	/* Only time makes it try again: a survey that was asked for would make it spin. */
 	if (node->survey_ms && has_refused(node))

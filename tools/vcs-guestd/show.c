@@ -99,7 +99,8 @@ static json_t *show_guest(const struct table *table, const struct guest *guest)
 	write_why(guest, why);
 	write_note(table, guest, note);
 	return json_pack("{s:o, s:s, s:s, s:I, s:I, s:I, s:s, s:s, s:I, s:I}",
-			 "guest", clean(guest->name), "wanted", guest->wanted ? "running" : "stopped",
+			 "guest", clean(guest->name),
+			 "wanted", guest->wanted ? "running" : "stopped",
 			 "state", state_word(guest), "host", (json_int_t)guest->host,
 			 "other", (json_int_t)guest->other, "since", (json_int_t)guest->since,
 			 "why", why, "note", note, "prefer", (json_int_t)guest->prefer,

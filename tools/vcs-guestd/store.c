@@ -96,10 +96,9 @@ static bool read_head(const char *path, struct guest *guest)
 		log_text(LOG_ERR, "%s: %m: its guest is left out; the file has to be root's alone",
 			 path);
 	else if (text && !whole)
-		log_text(
-			LOG_ERR,
-			"%s: its first line is broken: move the file away, and add the guest again",
-			path);
+		log_text(LOG_ERR,
+			 "%s: its first line is broken: move the file away, and add the guest again",
+			 path);
 	free(text);
 	return whole;
 }

@@ -84,9 +84,8 @@ static bool calls_hook(virConnectPtr libvirt, char *trouble)
 		return strstr(virGetLastErrorMessage(), HOOK_PROBE_ANSWER) || virt_fail(trouble);
 	virDomainDestroy(domain);
 	virDomainFree(domain);
-	return fail(
-		trouble,
-		"libvirt does not call /etc/libvirt/hooks/qemu.d/vcs: systemctl restart libvirtd");
+	return fail(trouble,
+		    "libvirt does not call /etc/libvirt/hooks/qemu.d/vcs: systemctl restart libvirtd");
 }
 
 /* Until the connection is lost. */

@@ -105,7 +105,7 @@ static void print(const json_t *table)
 	else if (vcs_json_true(table, "settled"))
 		puts("no guest is listed: \"vcsctl guest add NAME\" lists one");
 	else
-		puts("no guest is known yet: vcs-guestd waits up to 30 s for the daemons of the other nodes");
+		puts("no guest is known yet: vcs-guestd waits up to 30 s for the other nodes");
 	json_array_foreach(json_object_get(table, "hosts"), i, host)
 		if (*vcs_json_str(host, "closed"))
 			printf("node %" PRId64 " takes no guests: %s\n",
@@ -114,7 +114,7 @@ static void print(const json_t *table)
 			printf("node %" PRId64 " has %" PRId64 " MiB free\n",
 			       vcs_json_int(host, "nodeid"), vcs_json_int(host, "free_mib"));
 	if (vcs_json_true(table, "in_round"))
-		puts("a host comes or goes, and this table may be old: \"vcsctl listeners\" says what \"guests\" waits for");
+		puts("a host comes or goes, so this table may be old: see \"vcsctl listeners\"");
 }
 
 static int list(const struct vcsctl *ctl)
