@@ -123,6 +123,22 @@ static void reboots_cost_a_pause(void)
 	judge();
 }
 
+static void a_drain_leaves_no_definition(void)
+{
+	struct vm *running, *stopped;
+
+	world_boot(3, 10);
+	running = world_add(NODE(1), 1, 0);
+	stopped = world_add(NODE(1), 1, 0);
+	world_run(5000);
+	virt_end(NODE(1), stopped, SIGHT_SHUT_DOWN);
+	world_run(1000);
+	node_drain(NODE(1)->node);
+	world_run(4000);
+	expect(!NODE(1)->is_on);
+	expect(!domain_of(NODE(1), running)->edition && !domain_of(NODE(1), stopped)->edition);
+}
+
 static void a_power_cut_moves_nothing(void)
 {
 	struct machine *m;
@@ -137,8 +153,9 @@ static void a_power_cut_moves_nothing(void)
 	for_each_machine(m) {
 		m->is_on = true;
 		m->daemon_ms = world.now_ms + 5000 * m->nodeid;
+		m->libvirt_ms = m->daemon_ms + 2000;
 	}
-	world_run(20000);
+	world_run(25000);
 	for_each_machine(m)
 		expect(mib_on(m) == m->nodeid);
 }
@@ -207,6 +224,11 @@ static void only_its_host_speaks_for_a_guest(void)
 	for (word.kind = WORD_STARTS; word.kind < WORD_KINDS; word.kind++)
 		if (word.kind != WORD_HAS)
 			table_apply(&NODE(1)->node->table, 2, &word);
+	/* And only of the turn in which it has looked. */
+	word.kind = WORD_ENDED;
+	word.guest.turn--;
+	table_apply(&NODE(1)->node->table, 1, &word);
+	word.guest.turn++;
 	expect(entry_of(vm) && !memcmp(entry_of(vm), &word.guest, sizeof(word.guest)));
 }
 
@@ -279,6 +301,7 @@ const struct test_case cases[] = {
 	CASE(crashes_are_counted),
 	CASE(each_host_tries_once),
 	CASE(reboots_cost_a_pause),
+	CASE(a_drain_leaves_no_definition),
 	CASE(a_power_cut_moves_nothing),
 	CASE(a_removed_guest_is_left_alone),
 	CASE(a_guest_may_leave_the_cluster),

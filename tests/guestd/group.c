@@ -167,6 +167,19 @@ static void compare(const struct machine *m, uint64_t serial)
 	group.sums[serial % SUMS].sum = sum;
 }
 
+static void expect_rights(struct machine *m)
+{
+	const struct table *table = &m->node->table;
+	const struct guest *guest;
+
+	for_each_guest(guest, table) {
+		if (domain_of(m, vm_named(guest->name))->qemu > QEMU_ASKS &&
+		    guest->host != m->nodeid && guest->other != m->nodeid &&
+		    !(guest->unsure & table_bit(table, m->nodeid)))
+			fail("node %u has a QEMU of %s, and no right", m->nodeid, guest->name);
+	}
+}
+
 static void deliver(struct machine *m, const struct item *item)
 {
 	if (item->kind == ITEM_STOP) {
@@ -180,8 +193,10 @@ static void deliver(struct machine *m, const struct item *item)
 	} else if (item->kind == ITEM_WORD) {
 		expect(node_hear(m->node, item->from, &item->word, sizeof(item->word)));
 	}
-	if (item->kind == ITEM_FINISH || (item->kind == ITEM_WORD && item->word.kind > WORD_END))
+	if (item->kind == ITEM_FINISH || (item->kind == ITEM_WORD && item->word.kind > WORD_END)) {
 		compare(m, item->serial);
+		expect_rights(m);
+	}
 	m->run_ms = 0;
 }
 

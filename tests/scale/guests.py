@@ -158,6 +158,7 @@ def each_host_reboots(hosts):
         hosts.add(number, name)
     for number in hosts.lab.numbers:
         print(hosts.type(number, 'vcsctl drain'), end='')
+        expect(not hosts.type(number, 'virsh -q list --all').strip(), 'a definition has stayed')
         reboot(hosts, number)
     for name in names:
         expect(hosts.await_count(name).run == 1, f'{name} has booted again')
@@ -169,7 +170,7 @@ def a_drain_without_migration(hosts):
     hosts.add(1, 'large', mib=2000)
     hosts.start_daemon(1, scheme='qemu+tls', signal='INT')
     hosts.await_state('large', 'running')
-    hosts.refused(1, 'vcsctl drain', 'no other host has room for large')
+    hosts.refused(1, 'vcsctl drain', 'no other host takes large')
     print(hosts.type(1, 'vcsctl drain --force'), end='')
     expect(hosts.await_count('fixed', [2, 3]).run == 2, 'fixed has not booted again')
     reboot(hosts, 1)

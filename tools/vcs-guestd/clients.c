@@ -78,16 +78,17 @@ void outside_answer(struct node *node, int id, enum verdict verdict, const char 
 				     "no such guest is listed" : "vcs-guestd has no table yet"));
 }
 
-static void list(const struct node *node, int client)
+static void list(const struct node *node, const struct job_order *order)
 {
 	static const struct table empty;
 	json_t *all = show_table(node->has_table ? &node->table : &empty);
 
+	json_object_set_new(all, "cluster", json_string(order->cluster));
 	json_object_set_new(all, "local_node", json_integer(node->self.nodeid));
 	json_object_set_new(all, "in_round", json_boolean(node->is_stopped || !node->has_table));
 	json_object_set_new(all, "settled", json_boolean(node->is_settled));
 	json_object_set_new(all, "drains", json_boolean(node->self.drains));
-	answer(client, all);
+	answer(order->client, all);
 }
 
 static void add(struct node *node, struct job_order order, const char *name, uint32_t prefer)
@@ -136,21 +137,21 @@ static bool may_drain(const struct node *node, char *trouble)
 		if (guest->host == node->self.nodeid && guest->placed &&
 		    !after.guests[guest - node->table.guests].placed)
 			return fail(trouble,
-				    "no other host has room for %s: with --force it is shut down, and waits",
+				    "no other host takes %s now: with --force it is shut down, and waits",
 				    guest->name);
 	return true;
 }
 
-static void drain(struct node *node, int client, bool forced)
+static void drain(struct node *node, const struct job_order *order, bool forced)
 {
 	char trouble[TEXT_SIZE];
 
 	if (!forced && !node->self.drains && !may_drain(node, trouble)) {
-		answer_no(client, trouble);
+		answer_no(order->client, trouble);
 		return;
 	}
 	node_drain(node);
-	list(node, client);
+	list(node, order);
 }
 
 static void obey(struct node *node, struct job_order order, const json_t *question)
@@ -160,9 +161,9 @@ static void obey(struct node *node, struct job_order order, const json_t *questi
 	int client = order.client;
 
 	if (!strcmp(verb, "list")) {
-		list(node, client);
+		list(node, &order);
 	} else if (!strcmp(verb, "drain") || !strcmp(verb, "force-drain")) {
-		drain(node, client, *verb == 'f');
+		drain(node, &order, *verb == 'f');
 	} else if (!name_is_valid(name)) {
 		answer_no(client, "a name has 63 bytes at most, no slash, and no dot at its head");
 	} else if (!strcmp(verb, "add")) {

@@ -10,6 +10,7 @@
 #define BLOCKED_MS	20
 #define AGAIN_MS	15000
 #define SETTLE_MS	30000	/* or the first daemon of a cluster would get all guests */
+#define TAKEN_MS	30000	/* a drain waits so long for the next host of a guest */
 #define BETWEEN_MS	1000
 #define MIGRATE_MS	60000	/* then a drain begins with the next guest: this one may hang */
 
@@ -172,13 +173,13 @@ static bool has_refused(const struct node *node)
 	return false;
 }
 
-static unsigned int nr_hosts(const struct table *table)
+static unsigned int nr_open(const struct table *table)
 {
 	const struct host *host;
 	unsigned int nr = 0;
 
 	for_each_host(host, table)
-		nr++;
+		nr += !*host->closed;
 	return nr;
 }
 
@@ -189,8 +190,6 @@ static void surveyed(struct node *node, const struct job *job)
 	free(node->survey.files);
 	node->survey = job->survey;
 	strcpy(node->surveyed, job->trouble);
-	if (nr_hosts(&node->table) >= job->survey.nr_members)
-		node->is_settled = true;
 }
 
 static void survey(struct node *node)
@@ -214,10 +213,12 @@ static bool tell_room(struct node *node)
 	const struct host *host = table_host(&node->table, node->self.nodeid);
 	struct word word = { .kind = WORD_ROOM, .host.room_mib = node->survey.room_mib };
 
-	strcpy(word.host.closed, node->self.drains ? "it drains" :
-	       *node->libvirt ? node->libvirt : node->surveyed);
+	word.host.drains = node->self.drains;
+	strcpy(word.host.closed, *node->libvirt ? node->libvirt : node->surveyed);
+	if (node->self.drains && !*word.host.closed)
+		strcpy(word.host.closed, "it drains");
 	if (!node->says_room && host->room_mib == word.host.room_mib &&
-	    !strcmp(host->closed, word.host.closed))
+	    host->drains == word.host.drains && !strcmp(host->closed, word.host.closed))
 		return true;
 	/* The last word on its way may be this one. */
 	if (node->heard_tag >= node->room_tag && node_say(node, &word)) {
@@ -232,7 +233,8 @@ static void tell_files(struct node *node)
 	struct word word = { .kind = WORD_FOUND, .number = node->survey_removals };
 	struct survey *survey = &node->survey;
 
-	if (node->now_ms - node->begin_ms >= SETTLE_MS)
+	if (node->now_ms - node->begin_ms >= SETTLE_MS ||
+	    nr_open(&node->table) >= survey->nr_members)
 		node->is_settled = true;
 	for (; node->is_settled && survey->nr_files; survey->nr_files--) {
 		word.guest = survey->files[survey->nr_files - 1];
@@ -422,7 +424,11 @@ static bool is_kept_by(const struct node *node, const struct guest *guest)
 	if (guest->other == node->self.nodeid ||
 	    guest->unsure & table_bit(&node->table, node->self.nodeid))
 		return true;
-	return guest->host == node->self.nodeid && guest->state != GUEST_STOPPED;
+	if (guest->host == node->self.nodeid)
+		return guest->state != GUEST_STOPPED;
+	/* People would start a definition that stays behind, or delete it with its disks. */
+	return guest->host && !guest->stale && local->facts.look.sight != SIGHT_ABSENT &&
+	       !local->facts.failed && node->now_ms - local->turn_ms < TAKEN_MS;
 }
 
 const char *node_kept_by(const struct node *node)

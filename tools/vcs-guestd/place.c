@@ -70,7 +70,7 @@ static enum guest_why complaint(const struct table *table, const struct guest *g
 	const struct host *host = table_host(table, guest->host);
 
 	if (host && *host->closed)
-		return WHY_CLOSED;
+		return host->drains ? WHY_DRAINED : WHY_CLOSED;
 	return guest->refused & table_bit(table, guest->host) ? WHY_REFUSED : WHY_FULL;
 }
 
@@ -99,6 +99,19 @@ static void find_room(struct table *table, int64_t *free_mib, struct guest *gues
 	charge(table, free_mib, host, guest->memory_mib);
 }
 
+static void find_home(struct table *table, int64_t *free_mib, struct guest *guest, uint64_t time)
+{
+	enum guest_why why = complaint(table, guest);
+	uint32_t host;
+
+	if (guest->host && why == WHY_FULL)
+		return;
+	host = pick(table, free_mib, guest, guest->refused, INT64_MIN);
+	/* One that is defined moves only for a drain: its host has its newest definition. */
+	if (guest->state != GUEST_STOPPED || (host && why == WHY_DRAINED && !guest->stale))
+		give(table, guest, host, time);
+}
+
 void place_all(struct table *table, uint64_t time)
 {
 	int64_t free_mib[HOSTS_MAX];
@@ -116,8 +129,6 @@ void place_all(struct table *table, uint64_t time)
 	for_each_guest(guest, table)
 		find_room(table, free_mib, guest, time);
 	for_each_guest(guest, table)
-		if (has_no_qemu(guest) && guest->state != GUEST_STOPPED &&
-		    (!guest->host || complaint(table, guest) != WHY_FULL))
-			give(table, guest, pick(table, free_mib, guest, guest->refused, INT64_MIN),
-			     time);
+		if (has_no_qemu(guest))
+			find_home(table, free_mib, guest, time);
 }

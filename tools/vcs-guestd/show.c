@@ -71,7 +71,7 @@ static void write_why(const struct guest *guest, char *text)
 	static const char *const causes[WHYS] = {
 		[WHY_FOUND] = "had it before", [WHY_FAILED] = "has failed", [WHY_LEFT] = "has left",
 		[WHY_CLOSED] = "took no guests", [WHY_REFUSED] = "could not start it",
-		[WHY_FULL] = "had no room",
+		[WHY_FULL] = "had no room", [WHY_DRAINED] = "was drained",
 	};
 	const char *preferred = guest->host && guest->host == guest->prefer ? "; preferred" : "";
 

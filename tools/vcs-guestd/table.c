@@ -141,6 +141,7 @@ static void room(struct table *table, struct host *host, const struct word *word
 	struct guest *guest;
 
 	host->room_mib = word->host.room_mib;
+	host->drains = !!word->host.drains;
 	strcpy(host->closed, word->host.closed);
 	for_each_guest(guest, table)
 		if (!guest->host || guest->host == host->nodeid)

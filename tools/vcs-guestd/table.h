@@ -45,6 +45,7 @@ enum guest_why {
 	WHY_FAILED,
 	WHY_LEFT,
 	WHY_MIGRATED,
+	WHY_DRAINED,
 	WHY_CLOSED,
 	WHY_REFUSED,
 	WHY_FULL,
@@ -75,6 +76,7 @@ struct guest {
 struct host {
 	uint32_t nodeid;		/* 0: the place is free */
 	uint32_t room_mib;		/* for all listed guests together */
+	uint32_t drains;
 	char closed[TEXT_SIZE];		/* why it takes no guests; "": it does */
 };
 

@@ -43,12 +43,21 @@ static void print_changes(const json_t *first, const json_t *before, const json_
 		puts("a host comes or goes: \"vcsctl listeners\" says what the drain waits for");
 }
 
+static const char *own_trouble(const json_t *table)
+{
+	return vcs_json_str(guest_host(table, vcs_json_int(table, "local_node")), "closed");
+}
+
 /* The daemon leaves its group when it has no guests, and ends. */
 static int move_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 {
 	json_t *first, *before, *now;
 	int ret = guest_ask(forced ? "force-drain" : "drain", "", 0, &first);
 
+	if (!ret && !ctl->json)
+		printf("drains; only a restart of vcs-guestd ends that%s%s\n",
+		       *own_trouble(first) ? "; " : "", own_trouble(first));
+	fflush(stdout);
 	before = json_incref(first);
 	while (!ret && is_in_group(ctl, cluster)) {
 		usleep(GUEST_PAUSE_US);
@@ -88,7 +97,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 		return ret;
 	if (system("umount -a -t gfs2"))
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "no listed guest is left here, but a GFS2 is still in use: \"fuser -vm\" says by whom");
+				   "no listed guest is left here, but a GFS2 is still in use: see \"virsh list\" and \"fuser -vm\"");
 	ret = vcsctl_leave(ctl, cluster);
 	if (!ret)
 		puts(ctl->json ? "{}" : "this host is drained: it may reboot now");

@@ -21,7 +21,7 @@ int guest_ask(const char *verb, const char *name, uint32_t prefer, json_t **answ
 		ret = vcsctl_fail(VCSCTL_DENIED, "only root may ask vcs-guestd");
 	else if (!said && (errno == ENOENT || errno == ECONNREFUSED))
 		ret = vcsctl_fail(VCSCTL_ERROR,
-				  "vcs-guestd does not run here: systemctl start vcs-guestd@CLUSTER");
+				  "vcs-guestd does not run here: start its unit, which waits until \"vcsctl status\" says \"quorate\"");
 	else if (!said)
 		ret = vcsctl_fail(VCSCTL_ERROR, "vcs-guestd has not answered: %m");
 	else if (*vcs_json_str(said, "error"))
@@ -117,11 +117,40 @@ static void print(const json_t *table)
 		puts("a host comes or goes, so this table may be old: see \"vcsctl listeners\"");
 }
 
-static int list(const struct vcsctl *ctl)
+json_t *guest_host(const json_t *table, int64_t nodeid)
+{
+	json_t *host;
+	size_t i;
+
+	json_array_foreach(json_object_get(table, "hosts"), i, host)
+		if (vcs_json_int(host, "nodeid") == nodeid)
+			return host;
+	return NULL;
+}
+
+/* The table knows only the members that have a daemon. */
+static void add_other_members(struct vcsctl *ctl, json_t *table)
+{
+	json_t *nodes = vcsctl_dump(ctl, VCS_CMD_GET_NODE, vcs_json_str(table, "cluster")), *node;
+	size_t i;
+
+	json_array_foreach(nodes, i, node)
+		if (!guest_host(table, vcs_json_int(node, "nodeid")))
+			json_array_append_new(json_object_get(table, "hosts"),
+					      json_pack("{s:O, s:i, s:s}", "nodeid",
+							json_object_get(node, "nodeid"),
+							"free_mib", 0, "closed",
+							"vcs-guestd does not run there"));
+	json_decref(nodes);
+}
+
+static int list(struct vcsctl *ctl)
 {
 	json_t *table;
 	int ret = guest_ask("list", "", 0, &table);
 
+	if (!ret && !vcs_json_true(table, "in_round"))
+		add_other_members(ctl, table);
 	if (!ret && ctl->json)
 		vcsctl_print_json(table);
 	else if (!ret)

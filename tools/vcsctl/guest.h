@@ -9,8 +9,9 @@
 
 /* Asks vcs-guestd: an exit code, and said why not. @answer is to be freed; it may be NULL. */
 int guest_ask(const char *verb, const char *name, uint32_t prefer, json_t **answer);
-/* In an answer to "list"; NULL: it is not there. */
+/* In an answer to "list"; each NULL if it is not there. */
 json_t *guest_find(const json_t *table, const char *name);
+json_t *guest_host(const json_t *table, int64_t nodeid);
 /* One line on where it is. */
 void guest_print(const json_t *guest);
 
