@@ -167,9 +167,10 @@ def each_host_reboots(hosts):
 
 def a_drain_without_migration(hosts):
     hosts.add(1, 'fixed')
-    hosts.add(1, 'large', mib=2000)
     hosts.start_daemon(1, scheme='qemu+tls', signal='INT')
-    hosts.await_state('large', 'running')
+    hosts.await_state('fixed', 'running')
+    hosts.refused(1, 'vcsctl drain', 'guests cannot migrate to qemu.tls://10.77.0.[23]/')
+    hosts.add(1, 'large', mib=2000)
     hosts.refused(1, 'vcsctl drain', 'no other host takes large')
     print(hosts.type(1, 'vcsctl drain --force'), end='')
     expect(hosts.await_count('fixed', [2, 3]).run == 2, 'fixed has not booted again')

@@ -114,44 +114,48 @@ static void add(struct node *node, struct job_order order, const char *name, uin
 		answer_no(order.client, "out of memory");
 }
 
-void clients_added(struct node *node, const struct job_order *order)
+void clients_worked(struct node *node, const struct job_order *order)
 {
 	if (*order->job.trouble) {
 		answer_no(order->client, order->job.trouble);
 		return;
 	}
-	node_added(node);
-	answer(order->client, json_object());
+	if (order->job.kind == JOB_ADD)
+		node_added(node);
+	else
+		node_drain(node);
+	list(node, order);
 }
 
-/* Tries on a copy of the table whether all that runs here finds room elsewhere. */
-static bool may_drain(const struct node *node, char *trouble)
+/* Tries it on a copy of the table. The target of @job is where one of the guests would go. */
+static bool may_drain(const struct node *node, struct job *job)
 {
 	static struct table after;
-	const struct guest *guest;
+	const struct guest *guest, *moved;
 
 	after = node->table;
 	table_depart(&after, node->self.nodeid, WHY_LEFT, 0);
 	place_all(&after, 0);
-	for_each_guest(guest, &node->table)
-		if (guest->host == node->self.nodeid && guest->placed &&
-		    !after.guests[guest - node->table.guests].placed)
-			return fail(trouble,
+	for_each_guest(guest, &node->table) {
+		if (guest->host != node->self.nodeid || !guest->placed)
+			continue;
+		moved = &after.guests[guest - node->table.guests];
+		if (!moved->placed)
+			return fail(job->trouble,
 				    "no other host takes %s now: with --force it is shut down, and waits",
 				    guest->name);
+		job->target = moved->host;
+	}
 	return true;
 }
 
-static void drain(struct node *node, const struct job_order *order, bool forced)
+static void drain(struct node *node, struct job_order order, bool forced)
 {
-	char trouble[TEXT_SIZE];
-
-	if (!forced && !node->self.drains && !may_drain(node, trouble)) {
-		answer_no(order->client, trouble);
-		return;
-	}
-	node_drain(node);
-	list(node, order);
+	order.job = (struct job){ .kind = JOB_REACH };
+	if (forced || node->self.drains || !may_drain(node, &order.job) || !order.job.target)
+		clients_worked(node, &order);
+	else if (!threads_work(&order))
+		answer_no(order.client, "out of memory");
 }
 
 static void obey(struct node *node, struct job_order order, const json_t *question)
@@ -163,7 +167,7 @@ static void obey(struct node *node, struct job_order order, const json_t *questi
 	if (!strcmp(verb, "list")) {
 		list(node, &order);
 	} else if (!strcmp(verb, "drain") || !strcmp(verb, "force-drain")) {
-		drain(node, &order, *verb == 'f');
+		drain(node, order, *verb == 'f');
 	} else if (!name_is_valid(name)) {
 		answer_no(client, "a name has 63 bytes at most, no slash, and no dot at its head");
 	} else if (!strcmp(verb, "add")) {

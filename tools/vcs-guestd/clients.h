@@ -7,9 +7,9 @@
 
 /* A descriptor to poll; -1, and logged: another daemon runs, or there is no socket. */
 int clients_open(void);
-/* @order: for a job that a client may ask for. */
+/* @order: what all jobs have in common. */
 void clients_serve(struct node *node, const struct job_order *order);
-/* Their job has ended. */
-void clients_added(struct node *node, const struct job_order *order);
+/* The job of a client has ended. */
+void clients_worked(struct node *node, const struct job_order *order);
 
 #endif

@@ -12,6 +12,7 @@
 #include "store.h"
 #include "virt.h"
 
+#define URI_SIZE	256
 #define KEPT_FOR_HOST	10	/* one part in so many of its memory */
 
 struct work {
@@ -202,13 +203,29 @@ static bool start(struct work *w)
 	return !*w->trouble;
 }
 
+static void write_uri(const struct job_order *order, char *uri)
+{
+	snprintf(uri, URI_SIZE, "%s://%s/system", order->scheme, order->address);
+}
+
+static bool reach(struct work *w)
+{
+	char uri[URI_SIZE];
+
+	write_uri(w->order, uri);
+	w->libvirt = virConnectOpen(uri);
+	return w->libvirt ||
+	       fail(w->trouble, "guests cannot migrate to %s, and --force would shut them down: %s",
+		    uri, virGetLastErrorMessage());
+}
+
 static bool migrate(struct work *w)
 {
 	const struct job_order *order = w->order;
 	virTypedParameter data = { VIR_MIGRATE_PARAM_URI, VIR_TYPED_PARAM_STRING, { 0 } };
-	char uri[256], tcp[sizeof(order->address) + 8];
+	char uri[URI_SIZE], tcp[URI_SIZE];
 
-	snprintf(uri, sizeof(uri), "%s://%s/system", order->scheme, order->address);
+	write_uri(order, uri);
 	/* Else libvirt would go by the name of that host. */
 	snprintf(tcp, sizeof(tcp), "tcp://%s", order->address);
 	data.value.s = tcp;
@@ -325,6 +342,8 @@ void job_run(struct job_order *order)
 	}
 	if (job->kind == JOB_ERASE)
 		store_erase(&w.shared, job->guest.name, job->trouble);
+	else if (job->kind == JOB_REACH)
+		reach(&w);
 	else
 		with_libvirt(&w);
 	if (w.domain)

@@ -11,7 +11,7 @@ struct job_order {
 	const char *cluster;
 	const char *scheme;		/* by which libvirt reaches another host */
 	char address[INET6_ADDRSTRLEN + 2];	/* of job.target, as in a URI */
-	int client;			/* of JOB_ADD */
+	int client;			/* that waits for it */
 };
 
 /* Fills in the results of the job. */

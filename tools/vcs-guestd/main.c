@@ -3,7 +3,6 @@
  * vcs-guestd: each listed guest of libvirt runs on one host of the cluster. Read table.h first,
  * then step.h and node.h. This file connects a node to the group, to threads and to clients.
  */
-#include <arpa/inet.h>
 #include <err.h>
 #include <errno.h>
 #include <getopt.h>
@@ -38,8 +37,6 @@ enum { FD_SIGNALS, FD_GROUP, FD_NEWS, FD_CLIENTS, FD_COUNT };
 static struct node node;
 static struct vcs_group *group;
 static struct job_order common = { .scheme = "qemu+ssh" };
-/* Of the last start. */
-static struct vcs_group_member members[HOSTS_MAX];
 static uint64_t done_round;	/* that the kernel has yet to hear of */
 
 static const char usage_text[] =
@@ -65,30 +62,12 @@ void outside_done(struct node *node, uint64_t round)
 	done_round = round;
 }
 
-static void write_address(char *text, uint32_t nodeid)
-{
-	const struct vcs_group_member *m = members;
-	char bare[INET6_ADDRSTRLEN] = "";
-
-	while (m < members + HOSTS_MAX - 1 && m->nodeid != nodeid)
-		m++;
-	if (m->addr.ss_family == AF_INET6) {
-		inet_ntop(AF_INET6, &((struct sockaddr_in6 *)&m->addr)->sin6_addr, bare,
-			  sizeof(bare));
-		sprintf(text, "[%s]", bare);
-	} else {
-		inet_ntop(AF_INET, &((struct sockaddr_in *)&m->addr)->sin_addr, text, sizeof(bare));
-	}
-}
-
 bool outside_work(struct node *node, const struct job *job)
 {
 	struct job_order order = common;
 
 	(void)node;
 	order.job = *job;
-	if (job->kind == JOB_MIGRATE)
-		write_address(order.address, job->target);
 	return threads_work(&order);
 }
 
@@ -107,8 +86,7 @@ static int on_stop(struct vcs_group *group, void *node)
 static int on_start(struct vcs_group *group, const struct vcs_group_change *change, void *node)
 {
 	(void)group;
-	memset(members, 0, sizeof(members));
-	memcpy(members, change->members, change->nr_members * sizeof(*members));
+	threads_know(change);
 	node_start(node, change);
 	return -EINPROGRESS;
 }
@@ -193,8 +171,8 @@ static void hear_job(struct job_order *order)
 {
 	const struct job *job = &order->job;
 
-	if (job->kind == JOB_ADD) {
-		clients_added(&node, order);
+	if (job->kind >= JOB_ADD) {
+		clients_worked(&node, order);
 		return;
 	}
 	/* The table shows the trouble of all other jobs. */

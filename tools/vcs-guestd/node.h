@@ -16,7 +16,7 @@
 struct job {
 	enum job_kind kind;
 	struct guest guest;
-	uint32_t target;		/* JOB_MIGRATE */
+	uint32_t target;		/* JOB_MIGRATE, JOB_REACH */
 	uint32_t place;			/* of the guest in the table */
 
 	/* Results. */

@@ -19,9 +19,10 @@ enum job_kind {
 	JOB_MIGRATE,
 	JOB_SHUT_DOWN,
 	JOB_DESTROY,
-	/* These two are of no listed guest. */
 	JOB_SURVEY,
+	/* A client waits for these. */
 	JOB_ADD,
+	JOB_REACH,	/* the libvirt of another host */
 };
 
 #define JOB_BIT(kind)	(1U << (kind))

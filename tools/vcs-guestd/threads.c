@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* See threads.h. */
+#include <arpa/inet.h>
 #include <err.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 #include "threads.h"
 
@@ -13,6 +16,7 @@
 _Static_assert(sizeof(struct news) <= PIPE_BUF, "news of two threads do not mix");
 
 static int ends[2];
+static struct vcs_group_member members[HOSTS_MAX];	/* only the main thread uses them */
 
 int threads_open(void)
 {
@@ -41,6 +45,28 @@ void threads_tell(const struct news *news)
 		err(1, "pipe");
 }
 
+void threads_know(const struct vcs_group_change *change)
+{
+	memset(members, 0, sizeof(members));
+	memcpy(members, change->members, change->nr_members * sizeof(*members));
+}
+
+static void write_address(char *text, uint32_t nodeid)
+{
+	const struct vcs_group_member *m = members;
+	char bare[INET6_ADDRSTRLEN] = "";
+
+	while (m < members + HOSTS_MAX - 1 && m->nodeid != nodeid)
+		m++;
+	if (m->addr.ss_family == AF_INET6) {
+		inet_ntop(AF_INET6, &((struct sockaddr_in6 *)&m->addr)->sin6_addr, bare,
+			  sizeof(bare));
+		sprintf(text, "[%s]", bare);
+	} else {
+		inet_ntop(AF_INET, &((struct sockaddr_in *)&m->addr)->sin_addr, text, sizeof(bare));
+	}
+}
+
 static void *work(void *order)
 {
 	job_run(order);
@@ -55,6 +81,8 @@ bool threads_work(const struct job_order *order)
 	if (!copy)
 		return false;
 	*copy = *order;
+	if (order->job.kind == JOB_MIGRATE || order->job.kind == JOB_REACH)
+		write_address(copy->address, order->job.target);
 	if (threads_start(work, copy))
 		return true;
 	free(copy);

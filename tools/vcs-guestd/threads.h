@@ -18,7 +18,9 @@ struct news {
 int threads_open(void);
 bool threads_start(void *(*run)(void *arg), void *arg);
 void threads_tell(const struct news *news);
-/* Runs a copy of @order. */
+/* The addresses of the hosts. */
+void threads_know(const struct vcs_group_change *change);
+/* Runs a copy of @order, with the address of its target. */
 bool threads_work(const struct job_order *order);
 
 #endif

@@ -55,7 +55,7 @@ static int move_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 	int ret = guest_ask(forced ? "force-drain" : "drain", "", 0, &first);
 
 	if (!ret && !ctl->json)
-		printf("drains; only a restart of vcs-guestd ends that%s%s\n",
+		printf("the drain has begun; only a restart of vcs-guestd cancels it%s%s\n",
 		       *own_trouble(first) ? "; " : "", own_trouble(first));
 	fflush(stdout);
 	before = json_incref(first);
@@ -112,6 +112,6 @@ const struct vcsctl_cmd cmd_drain = {
 "Guests migrate live. One that cannot is shut down, and starts elsewhere. The drain\n"
 "goes on if this command is interrupted; a restart of vcs-guestd ends it.\n"
 "\n"
-"  -f, --force           also if no other host has room for a guest\n",
+"  -f, --force           also if a guest has no room elsewhere, or no way there\n",
 	.run = run,
 };
