@@ -205,6 +205,8 @@ static void a_stale_file_starts_nothing(void)
 	fence(NODE(1));
 	vm->is_full = false;
 	NODE(1)->boot_ms = 1;
+	/* Other news of the guest do not clear it. */
+	vm->memory_mib++;
 	world_run(60000);
 	expect(!runs_on(vm) && domain_of(NODE(1), vm)->edition == 2);
 	virt_start(NODE(entry_of(vm)->host), vm, true);

@@ -234,7 +234,7 @@ class Lab:
         self.ended[number] = self.now()
         text = console.read_text(errors='replace')
         console.with_suffix('.ended').write_text(text)
-        console.write_text(re.split('reservation conflict', text)[0])
+        console.write_text(re.split('reservation conflict|critical nexus error', text)[0])
 
     def await_end(self, number, seconds):
         until = self.now() + seconds

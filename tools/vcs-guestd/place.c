@@ -107,7 +107,7 @@ static void find_home(struct table *table, int64_t *free_mib, struct guest *gues
 	if (guest->host && why == WHY_FULL)
 		return;
 	host = pick(table, free_mib, guest, guest->refused, INT64_MIN);
-	/* One that is defined moves only for a drain: its host has its newest definition. */
+	/* A defined guest that is not to start moves only for a drain. */
 	if (guest->state != GUEST_STOPPED || (host && why == WHY_DRAINED && !guest->stale))
 		give(table, guest, host, time);
 }

@@ -141,11 +141,11 @@ static struct step as_host(const struct table *table, const struct guest *guest,
 
 static bool has_news(const struct guest *guest, const struct facts *facts)
 {
-	if (facts->look.memory_mib && facts->look.memory_mib != guest->memory_mib)
-		return true;
 	/* The next host saves the old disks again. That mends nothing, until a person starts it. */
 	if (facts->stale != guest->stale)
 		return facts->stale || has_qemu(facts);
+	if (facts->look.memory_mib && facts->look.memory_mib != guest->memory_mib)
+		return true;
 	/* The table keeps why a guest could not start, until it has. */
 	if (!*facts->trouble && !has_qemu(facts) && guest_should_run(guest))
 		return false;
