@@ -26,6 +26,9 @@
 #define POWER_OFF	0x2000
 #define DISK_READ	0x4200
 #define DISK_WRITE	0x4300
+#define IDE_COMMAND	0x1f7
+#define IDE_FLUSH	0xe7
+#define IDE_BUSY	0x80
 
 	.code16
 	.globl _start
@@ -48,6 +51,7 @@ tick:	call	host
 	mov	%eax, left
 	mov	$DISK_WRITE, %ax
 	call	disk
+	call	flush
 	call	print
 	mov	$4, %cx
 1:	sti
@@ -75,6 +79,15 @@ disk:	mov	$packet, %si
 	mov	$0x80, %dl
 	int	$0x13
 	jc	halt
+	ret
+
+/* The BIOS has no call for it, and QEMU turns the disk's cache on after a migration. */
+flush:	mov	$IDE_COMMAND, %dx
+	mov	$IDE_FLUSH, %al
+	out	%al, %dx
+1:	in	%dx, %al
+	test	$IDE_BUSY, %al
+	jnz	1b
 	ret
 
 /* An entry of the directory has 64 bytes: the key at 4, big-endian, and the name at 8. */

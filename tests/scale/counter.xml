@@ -7,7 +7,7 @@
   <sysinfo type='fwcfg'><entry name='opt/host' file='/run/host'/></sysinfo>
   <devices>
     <disk type='file'>
-      <driver type='raw' cache='writethrough'/>
+      <driver type='raw'/>
       <source file='{disk}'/>
       <target dev='hda'/>
     </disk>

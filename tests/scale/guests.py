@@ -28,9 +28,14 @@ def reboot(hosts, number):
 
 
 def a_host_dies(hosts):
-    hosts.add(3, 'web', options='--prefer 2')
+    """After a migration: it changes how QEMU writes to the disk."""
+    hosts.add(1, 'web', options='--prefer 2')
+    hosts.migrate('web', 1, 3)
+    for _ in range(4):
+        hosts.await_count('web', [3])
     hosts.kill(3)
     count = hosts.await_count('web', [2])
+    hosts.check()
     print(f'guests: web executes {count.time - hosts.fenced[3]:.2f} s after the fence')
     expect(hosts.await_state('web', 'running')['why'] == 'node 3 has failed; preferred', hosts.show(1))
     hosts.come(3)
@@ -79,7 +84,8 @@ def mistakes_are_refused(hosts):
     hosts.refused(2, 'vcsctl guest add ../x', 'no slash')
     hosts.type(1, 'virsh start local; virsh destroy local; virsh undefine local')
     hosts.define(1, 'direct')
-    hosts.type(1, 'sed s/writethrough/none/ /etc/libvirt/qemu/direct.xml >/run/xml; virsh define /run/xml')
+    hosts.type(1, '''sed "s/<driver /&cache='none' /" /etc/libvirt/qemu/direct.xml >/run/xml &&
+                     virsh define /run/xml''')
     hosts.refused(1, 'vcsctl guest add direct', 'its disk hda bypasses the page cache')
     hosts.add(1, 'twice')
     hosts.refused(1, 'vcsctl guest set twice --prefer 9', 'takes a node whose vcs-guestd runs')
