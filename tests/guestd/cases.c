@@ -206,7 +206,7 @@ static struct vm *stale_guest(void)
 	world_run(1000);
 	virt_edit(NODE(1), vm);
 	world_run(1000);
-	expect(entry_of(vm)->stale);
+	expect(entry_of(vm)->unsaved == 2);
 	return vm;
 }
 
@@ -221,24 +221,22 @@ static void a_broken_migration_leaves_it_stale(void)
 	expect(!runs_on(vm));
 }
 
-static void a_stale_file_starts_nothing(void)
+static void a_stale_file_waits_for_its_host(void)
 {
 	struct vm *vm = stale_guest();
 
 	fence(NODE(1));
 	vm->is_full = false;
-	NODE(1)->boot_ms = world.now_ms + 5000;
+	NODE(1)->boot_ms = world.now_ms + 60000;
 	/* Other news of the guest do not clear it. */
 	vm->memory_mib++;
+	world_run(50000);
+	expect(!runs_on(vm) && vm->head.host == 1 && !strcmp(entry_of(vm)->trouble, "old disks"));
 	world_run(60000);
-	expect(!runs_on(vm) && domain_of(NODE(1), vm)->edition == 2);
-	expect(entry_of(vm)->host != 1 && vm->head.host == 1);
-	virt_start(NODE(entry_of(vm)->host), vm, true);
-	world_run(5000);
-	expect(runs_on(vm) && !entry_of(vm)->stale);
+	expect(runs_on(vm) == NODE(1) && vm->edition == 2 && !entry_of(vm)->unsaved);
 }
 
-static void a_stale_guest_is_not_drained(void)
+static void a_drain_loses_no_unsaved_definition(void)
 {
 	struct vm *vm = stale_guest();
 
@@ -247,6 +245,45 @@ static void a_stale_guest_is_not_drained(void)
 	node_drain(NODE(1)->node);
 	world_run(2000);
 	expect(!NODE(1)->is_on && domain_of(NODE(1), vm)->edition == 2);
+}
+
+static void a_new_daemon_saves_what_is_unsaved(void)
+{
+	struct vm *vm = stale_guest();
+
+	virt_end(NODE(1), vm, SIGHT_SHUT_DOWN);
+	world_run(1000);
+	daemon_end(NODE(1), 100);
+	world_run(5000);
+	expect(entry_of(vm)->unsaved == 2);
+	vm->is_full = false;
+	world_run(20000);
+	expect(vm->edition == 2 && !vm->head.wanted && !entry_of(vm)->unsaved);
+}
+
+static bool has_just_saved(const struct machine *m)
+{
+	const struct task *task;
+
+	for (task = m->tasks; task < m->tasks + JOBS_MAX; task++)
+		if (task->job.kind == JOB_SAVE && task->phase == TASK_DONE)
+			return true;
+	return false;
+}
+
+static void a_definition_changes_in_a_save(void)
+{
+	struct vm *vm = stale_guest();
+	struct task *task;
+
+	node_notice(NODE(1)->node, vm->name);
+	while (!has_just_saved(NODE(1)))
+		world_run(1);
+	for (task = NODE(1)->tasks; task < NODE(1)->tasks + JOBS_MAX; task++)
+		task->due_ms += 500;
+	virt_edit(NODE(1), vm);
+	world_run(2000);
+	expect(entry_of(vm)->unsaved == 3);
 }
 
 static void the_old_definition_waits_for_the_new_one(void)
@@ -355,8 +392,10 @@ const struct test_case cases[] = {
 	CASE(a_removed_guest_is_left_alone),
 	CASE(a_guest_may_leave_the_cluster),
 	CASE(a_broken_migration_leaves_it_stale),
-	CASE(a_stale_file_starts_nothing),
-	CASE(a_stale_guest_is_not_drained),
+	CASE(a_stale_file_waits_for_its_host),
+	CASE(a_drain_loses_no_unsaved_definition),
+	CASE(a_new_daemon_saves_what_is_unsaved),
+	CASE(a_definition_changes_in_a_save),
 	CASE(the_old_definition_waits_for_the_new_one),
 	CASE(only_its_host_speaks_for_a_guest),
 	CASE(a_migration_that_never_came_opens_nothing),

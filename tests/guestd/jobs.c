@@ -44,6 +44,19 @@ static struct look look(const struct domain *d, const struct vm *vm)
 			    (struct look){ SIGHT_ABSENT, 0 };
 }
 
+/* The edition stands for the fingerprint of the disks. */
+static void take(struct job *job, struct domain *d, const struct vm *vm)
+{
+	int unsaved = job->guest.unsaved;
+
+	if (!unsaved || unsaved == vm->edition)
+		d->edition = vm->edition;
+	else if (d->qemu)
+		d->edition = unsaved;
+	else if (d->edition != unsaved)
+		strcpy(job->trouble, "old disks");
+}
+
 static void act(struct machine *m, struct job *job, struct vm *vm)
 {
 	struct domain *d = domain_of(m, vm);
@@ -53,10 +66,10 @@ static void act(struct machine *m, struct job *job, struct vm *vm)
 		job->look = look(d, vm);
 		break;
 	case JOB_TAKE:
-		d->edition = vm->edition;
+		take(job, d, vm);
 		break;
 	case JOB_SAVE:
-		job->guest.stale = vm->is_full && d->edition != vm->edition;
+		job->guest.unsaved = vm->is_full ? d->edition : 0;
 		if (vm->is_full)
 			strcpy(job->trouble, "no room");
 		else if (d->edition)

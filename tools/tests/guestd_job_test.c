@@ -24,7 +24,10 @@ static virDomainPtr domain;
 static struct job_order order;
 static struct guest guest;
 static bool is_full;
-static int paused_for;
+static size_t nr_filesystems;
+static struct state {
+	int state, reason;
+} seen;
 
 virConnectPtr __wrap_virConnectOpen(const char *uri)
 {
@@ -36,8 +39,8 @@ virConnectPtr __wrap_virConnectOpen(const char *uri)
 int __wrap_virDomainGetState(virDomainPtr domain, int *state, int *reason, unsigned int flags)
 {
 	(void)domain;
-	*state = VIR_DOMAIN_PAUSED;
-	*reason = paused_for;
+	*state = seen.state;
+	*reason = seen.reason;
 	return flags;
 }
 
@@ -47,8 +50,9 @@ void __wrap_shared_list(struct shared *shared, const char *cluster)
 
 	(void)cluster;
 	assert_false(stat(folder, &status));
-	*shared = (struct shared){ 1, malloc(sizeof(*shared->all)) };
-	*shared->all = (struct filesystem){ status.st_dev, strdup(folder) };
+	*shared = (struct shared){ nr_filesystems, calloc(nr_filesystems, sizeof(*shared->all)) };
+	for (size_t i = 0; i < nr_filesystems; i++)
+		shared->all[i] = (struct filesystem){ status.st_dev, strdup(folder) };
 }
 
 int __wrap_fsync(int fd)
@@ -94,17 +98,33 @@ static void begin(void)
 	assert_string_equal(run(JOB_SAVE)->trouble, "");
 }
 
-static void only_other_disks_are_stale(void **state)
+/* The table learns of it. */
+static void fail_to_save(const char *disks)
 {
+	define(disks);
+	is_full = true;
+	guest.prefer++;
+	guest.unsaved = run(JOB_SAVE)->guest.unsaved;
+	assert_true(guest.unsaved);
+	is_full = false;
+}
+
+static void only_old_disks_are_refused(void **state)
+{
+	const char *const others[] = { OVERLAY, BASE MORE };
+	size_t i;
+
 	(void)state;
 	begin();
-	is_full = true;
-	guest.prefer = 2;
-	assert_false(run(JOB_SAVE)->guest.stale);
-	define(OVERLAY);
-	assert_true(run(JOB_SAVE)->guest.stale);
-	define(BASE MORE);
-	assert_true(run(JOB_SAVE)->guest.stale);
+	fail_to_save(BASE);
+	guest.host = 2;
+	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	for (i = 0; i < 2; i++) {
+		fail_to_save(others[i]);
+		define(BASE);
+		assert_non_null(strstr(run(JOB_TAKE)->trouble, "old disks"));
+	}
+	assert_false(run(JOB_SAVE)->guest.unsaved);
 }
 
 static void a_save_deletes_no_inode(void **state)
@@ -122,15 +142,30 @@ static void a_save_deletes_no_inode(void **state)
 	fclose(old);
 }
 
-static void an_unread_file_stays_stale(void **state)
+static void an_unread_file_is_left_out(void **state)
 {
 	(void)state;
 	begin();
-	is_full = true;
-	guest.stale = true;
 	assert_false(chmod("vcs-guests/web.xml", 0666));
-	assert_true(run(JOB_SAVE)->guest.stale);
 	assert_non_null(strstr(run(JOB_SURVEY)->survey.left_out, "web.xml"));
+}
+
+static void a_doubled_file_is_neither_written_nor_taken(void **state)
+{
+	(void)state;
+	begin();
+	nr_filesystems = 2;
+	assert_true(run(JOB_SAVE)->guest.unsaved);
+	assert_non_null(strstr(run(JOB_TAKE)->trouble, "delete the wrong ones"));
+}
+
+static void a_removed_guest_leaves_its_definition(void **state)
+{
+	(void)state;
+	begin();
+	assert_string_equal(run(JOB_ERASE)->trouble, "");
+	assert_int_equal(run(JOB_SURVEY)->survey.nr_files, 0);
+	assert_false(unlink("vcs-guests/web.xml.removed"));
 }
 
 static void a_running_guest_keeps_its_new_disk(void **state)
@@ -141,25 +176,19 @@ static void a_running_guest_keeps_its_new_disk(void **state)
 	assert_false(virDomainCreate(domain));
 	assert_string_equal(run(JOB_TAKE)->trouble, "");
 	assert_true(is_defined_with("more"));
-	/* It has migrated to a host with an old definition. */
-	guest.host = 2;
-	guest.stale = true;
+	/* It has migrated away, has got that disk, and is back. The file has missed all that. */
+	fail_to_save(BASE MORE);
 	define(BASE);
 	assert_string_equal(run(JOB_TAKE)->trouble, "");
 	assert_true(is_defined_with("more"));
 }
 
-static void a_stale_file_still_names_the_host_that_knows(void **state)
+static void the_only_right_definition_is_kept(void **state)
 {
 	(void)state;
 	begin();
-	guest.wanted = false;
-	run(JOB_SAVE);
-	guest.stale = true;
 	guest.host = 2;
-	assert_string_equal(run(JOB_TAKE)->trouble, "");
-	guest.host = 1;
-	define(OVERLAY);
+	fail_to_save(OVERLAY);
 	assert_string_equal(run(JOB_TAKE)->trouble, "");
 	assert_true(is_defined_with("overlay"));
 }
@@ -168,9 +197,12 @@ static void a_broken_post_copy_does_not_run(void **state)
 {
 	(void)state;
 	begin();
-	paused_for = VIR_DOMAIN_PAUSED_USER;
+	seen = (struct state){ VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_USER };
 	assert_int_equal(run(JOB_LOOK)->look.sight, SIGHT_RUNNING);
-	paused_for = VIR_DOMAIN_PAUSED_POSTCOPY_FAILED;
+	seen.reason = VIR_DOMAIN_PAUSED_POSTCOPY_FAILED;
+	assert_int_equal(run(JOB_LOOK)->look.sight, SIGHT_BETWEEN);
+	/* Its source may be off already. */
+	seen = (struct state){ VIR_DOMAIN_RUNNING, VIR_DOMAIN_RUNNING_POSTCOPY };
 	assert_int_equal(run(JOB_LOOK)->look.sight, SIGHT_BETWEEN);
 }
 
@@ -179,6 +211,7 @@ static int set_up(void **state)
 	(void)state;
 	order.cluster = "none";
 	is_full = false;
+	nr_filesystems = 1;
 	libvirt = virConnectOpenAuth("test:///default", NULL, 0);
 	return !libvirt || !mkdtemp(strcpy(folder, "/tmp/vcs-job.XXXXXX")) || chdir(folder);
 }
@@ -201,11 +234,13 @@ static int tear_down(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(only_other_disks_are_stale),
+		TEST(only_old_disks_are_refused),
 		TEST(a_save_deletes_no_inode),
-		TEST(an_unread_file_stays_stale),
+		TEST(an_unread_file_is_left_out),
+		TEST(a_doubled_file_is_neither_written_nor_taken),
+		TEST(a_removed_guest_leaves_its_definition),
 		TEST(a_running_guest_keeps_its_new_disk),
-		TEST(a_stale_file_still_names_the_host_that_knows),
+		TEST(the_only_right_definition_is_kept),
 		TEST(a_broken_post_copy_does_not_run),
 	};
 

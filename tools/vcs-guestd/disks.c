@@ -16,7 +16,7 @@
 #define DIRECT	"string(/domain/devices/disk[driver[@cache = 'none' or @cache = 'directsync']]" \
 		"/target/@dev)"
 #define OTHER	"boolean(" DRIVES "[target/@dev = $drive][source/@file != $file])"
-#define MISSING	"not(" DRIVES "[target/@dev = $drive])"
+#define DRIVE	"concat(target/@dev, ' ', source/@file)"
 
 /* NULL: it is no XML. */
 static xmlXPathContext *parse(const char *xml)
@@ -103,8 +103,7 @@ bool disks_are_cached(const char *xml, char *trouble)
 	return cached;
 }
 
-static bool holds(const char *test, xmlXPathContext *context, xmlXPathContext *truth,
-		  xmlNode *drive)
+static bool has_other(xmlXPathContext *context, xmlXPathContext *truth, xmlNode *drive)
 {
 	xmlXPathObject *found;
 	bool yes;
@@ -113,14 +112,13 @@ static bool holds(const char *test, xmlXPathContext *context, xmlXPathContext *t
 				 xmlXPathNodeEval(drive, BAD_CAST "string(target/@dev)", truth));
 	xmlXPathRegisterVariable(context, BAD_CAST "file",
 				 xmlXPathNodeEval(drive, BAD_CAST "string(source/@file)", truth));
-	found = xmlXPathEval(BAD_CAST test, context);
+	found = xmlXPathEval(BAD_CAST OTHER, context);
 	yes = !found || found->boolval;
 	xmlXPathFreeObject(found);
 	return yes;
 }
 
-/* Does @test hold in @xml for any drive of @truth? True as well if that cannot be known. */
-static bool any_drive(const char *test, const char *xml, const char *truth)
+bool disks_differ(const char *xml, const char *truth)
 {
 	xmlXPathContext *its = parse(xml), *real = parse(truth);
 	xmlXPathObject *drives = its && real ? xmlXPathEval(BAD_CAST DRIVES, real) : NULL;
@@ -128,19 +126,29 @@ static bool any_drive(const char *test, const char *xml, const char *truth)
 	int i;
 
 	for (i = 0; !any && i < xmlXPathNodeSetGetLength(drives->nodesetval); i++)
-		any = holds(test, its, real, drives->nodesetval->nodeTab[i]);
+		any = has_other(its, real, drives->nodesetval->nodeTab[i]);
 	xmlXPathFreeObject(drives);
 	forget(its);
 	forget(real);
 	return any;
 }
 
-bool disks_differ(const char *xml, const char *truth)
+/* FNV-1a. All hosts have to agree on it, whatever their libraries are. */
+uint64_t disks_fingerprint(const char *xml)
 {
-	return any_drive(OTHER, xml, truth);
-}
+	xmlXPathContext *context = parse(xml);
+	xmlXPathObject *drives = context ? xmlXPathEval(BAD_CAST DRIVES, context) : NULL;
+	uint64_t hash = 14695981039346656037ULL;
+	int i;
 
-bool disks_lack(const char *xml, const char *truth)
-{
-	return any_drive(MISSING, xml, truth);
+	for (i = 0; drives && i < xmlXPathNodeSetGetLength(drives->nodesetval); i++) {
+		char *text = text_of(context, drives->nodesetval->nodeTab[i], DRIVE);
+
+		for (const unsigned char *c = (unsigned char *)text; c && *c; c++)
+			hash = (hash ^ *c) * 1099511628211ULL;
+		free(text);
+	}
+	xmlXPathFreeObject(drives);
+	forget(context);
+	return hash | 1;
 }

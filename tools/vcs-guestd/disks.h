@@ -4,6 +4,7 @@
 #define GUESTD_DISKS_H
 
 #include <stdbool.h>
+#include <stdint.h>
 #include "shared.h"
 
 /* Sets @root to the filesystem of its first shared disk, or to NULL, whatever the answer is. */
@@ -13,10 +14,11 @@ bool disks_are_shared(const struct shared *shared, const char *xml, const char *
 bool disks_are_cached(const char *xml, char *trouble);
 /*
  * Does a drive of the definition @xml have another file than in @truth? A guest that started by
- * @xml would miss what it has written since a snapshot, or since its disk was copied.
+ * @xml would miss what it has written since a snapshot, or since its disk was copied. True as
+ * well if that cannot be known.
  */
 bool disks_differ(const char *xml, const char *truth);
-/* Does @truth write to a drive that @xml does not have? */
-bool disks_lack(const char *xml, const char *truth);
+/* Of the drives that it writes to, and their files; never 0. */
+uint64_t disks_fingerprint(const char *xml);
 
 #endif

@@ -46,7 +46,8 @@ static bool find_domain(struct work *w)
 static bool is_between(int state, int reason)
 {
 	if (state == VIR_DOMAIN_RUNNING)
-		return reason == VIR_DOMAIN_RUNNING_POSTCOPY_FAILED;
+		return reason == VIR_DOMAIN_RUNNING_POSTCOPY ||
+		       reason == VIR_DOMAIN_RUNNING_POSTCOPY_FAILED;
 	return state == VIR_DOMAIN_PAUSED &&
 	       (reason == VIR_DOMAIN_PAUSED_STARTING_UP || reason == VIR_DOMAIN_PAUSED_MIGRATION ||
 		reason == VIR_DOMAIN_PAUSED_POSTCOPY ||
@@ -95,17 +96,6 @@ static char *definition_of(virDomainPtr domain)
 	return virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE);
 }
 
-static bool is_file_stale(struct work *w, const char *xml)
-{
-	char trouble[TEXT_SIZE];
-	struct guest head;
-	char *old = store_read(&w->shared, w->guest->name, &head, trouble);
-	bool stale = old ? disks_differ(old, xml) || disks_lack(old, xml) : w->guest->stale;
-
-	free(old);
-	return stale;
-}
-
 /* A guest with a local disk is saved all the same: its old definition would start on old disks. */
 static bool save(struct work *w)
 {
@@ -118,9 +108,8 @@ static bool save(struct work *w)
 	w->guest->memory_mib = memory_of(w->domain);
 	is_shared = disks_are_shared(&w->shared, xml, &root, w->trouble);
 	if (!is_new || (is_shared && disks_are_cached(xml, w->trouble)))
-		w->guest->stale =
-			!store_write(&w->shared, root, w->guest, xml, is_new, w->trouble) &&
-			is_file_stale(w, xml);
+		w->guest->unsaved = store_write(&w->shared, root, w->guest, xml, is_new,
+						w->trouble) ? 0 : disks_fingerprint(xml);
 	free(xml);
 	return !*w->trouble;
 }
@@ -147,32 +136,34 @@ static bool define(struct work *w, const char *xml)
 	return w->domain || virt_fail(w->trouble);
 }
 
+static bool is_right(const struct work *w, const char *xml)
+{
+	return xml && (!w->guest->unsaved || w->guest->unsaved == disks_fingerprint(xml));
+}
+
 /* Its QEMU knows which disks it writes. The file may be older, and so may libvirt's definition. */
-static bool take_running(struct work *w, const char *file, bool was_here)
+static bool take_running(struct work *w, const char *xml)
 {
 	char *live =
 		virDomainGetXMLDesc(w->domain, VIR_DOMAIN_XML_MIGRATABLE | VIR_DOMAIN_XML_SECURE);
-	char *own = definition_of(w->domain);
+	bool done;
 
 	*w->trouble = '\0';
-	if (!live || !own)
-		virt_fail(w->trouble);
-	else if (w->guest->stale && !was_here)
-		define(w, live);
-	else if (file && !was_here && !disks_differ(file, live))
-		define(w, file);
-	else
-		define(w, disks_differ(own, live) ? live : own);
+	if (!live)
+		return virt_fail(w->trouble);
+	done = define(w, xml && !disks_differ(xml, live) ? xml : live);
 	free(live);
-	free(own);
-	return !*w->trouble;
+	return done;
 }
 
-static bool take_stopped(struct work *w, const char *file, const struct guest *head, bool was_here)
+static bool take_stopped(struct work *w, const char *xml, const struct guest *head, bool is_last)
 {
-	if (!was_here && !define(w, file))
+	if (!xml)
+		return fail(w->trouble,
+			    "its file names old disks, and its last host has the new ones: bring that host back, or see \"Old disks\" in guests.rst");
+	if (!is_last && !define(w, xml))
 		return false;
-	if (was_here && !head->wanted)
+	if (is_last && !head->wanted)
 		return true;
 	/* Memory that was saved during an earlier stay no longer fits the disks. */
 	if (virDomainHasManagedSaveImage(w->domain, 0)) {
@@ -182,23 +173,28 @@ static bool take_stopped(struct work *w, const char *file, const struct guest *h
 			return virt_fail(w->trouble);
 	}
 	/* The last host may have such memory. The file has to tell it that the guest was here. */
-	return head->wanted || w->guest->stale ||
-	       store_write(&w->shared, NULL, w->guest, file, false, w->trouble);
+	return head->wanted || store_write(&w->shared, NULL, w->guest, xml, false, w->trouble);
 }
 
+/* No host defines a guest with old disks. So the definition of its host can always be saved. */
 static bool take(struct work *w)
 {
 	struct guest head = { 0 };
 	char *file = store_read(&w->shared, w->guest->name, &head, w->trouble);
+	char *own = w->domain ? definition_of(w->domain) : NULL;
 	/* No other host has had it since, so this libvirt has all that the file has. */
-	bool was_here = w->domain && head.host == w->guest->host;
+	bool is_last = head.host == w->guest->host && is_right(w, own);
+	const char *xml = !is_last && is_right(w, file) ? file : is_right(w, own) ? own : NULL;
 	bool done;
 
-	if (w->domain && virDomainIsActive(w->domain))
-		done = take_running(w, file, was_here);
+	if (w->domain && !own)
+		done = virt_fail(w->trouble);
+	else if (w->domain && virDomainIsActive(w->domain))
+		done = take_running(w, xml);
 	else
-		done = file && take_stopped(w, file, &head, was_here);
+		done = file && take_stopped(w, xml, &head, is_last);
 	free(file);
+	free(own);
 	return done;
 }
 

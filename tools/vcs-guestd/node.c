@@ -84,7 +84,7 @@ static void follow_entry(struct node *node, struct local *local, const struct gu
 	if (guest->refused & bit)
 		facts->failed &= ~(JOB_BIT(JOB_START) | JOB_BIT(JOB_TAKE));
 	if (known->host != guest->host)
-		*facts = (struct facts){ .look = facts->look };
+		*facts = (struct facts){ .look = facts->look, .unsaved = guest->unsaved };
 }
 
 static void follow_table(struct node *node, bool is_news)
@@ -309,10 +309,12 @@ void node_worked(struct node *node, const struct job *job)
 		facts->tried |= table_bit(&node->table, job->target);
 	}
 	if (job->kind == JOB_SAVE)
-		facts->stale = *job->trouble && job->guest.stale;
+		facts->unsaved = job->guest.unsaved;
 	if (*job->trouble) {
+		/* A definition that has changed during the save is saved at once. */
+		if (job->kind != JOB_SAVE || facts->done & JOB_BIT(JOB_SAVE))
+			facts->failed |= JOB_BIT(job->kind);
 		facts->done &= ~JOB_BIT(job->kind);
-		facts->failed |= JOB_BIT(job->kind);
 		strcpy(facts->trouble, job->trouble);
 		local->again_ms = node->now_ms + AGAIN_MS;
 	} else if (job->kind == JOB_LOOK) {
@@ -335,7 +337,7 @@ static void take_step(struct node *node, const struct guest *guest, struct step 
 
 	if (step.word) {
 		word.guest.memory_mib = local->facts.look.memory_mib ?: guest->memory_mib;
-		word.guest.stale = local->facts.stale;
+		word.guest.unsaved = local->facts.unsaved;
 		strcpy(word.guest.trouble, local->facts.trouble);
 		if (node_say(node, &word))
 			local->tag = word.tag;
@@ -428,8 +430,8 @@ static bool is_kept_by(const struct node *node, const struct guest *guest)
 	if (guest->host == node->self.nodeid)
 		return guest->state != GUEST_STOPPED;
 	/* People would start a definition that stays behind, or delete it with its disks. */
-	return guest->host && !guest->stale && local->facts.look.sight != SIGHT_ABSENT &&
-	       !local->facts.failed && node->now_ms - local->turn_ms < TAKEN_MS;
+	return guest->host && local->facts.look.sight != SIGHT_ABSENT && !local->facts.failed &&
+	       node->now_ms - local->turn_ms < TAKEN_MS;
 }
 
 const char *node_kept_by(const struct node *node)

@@ -108,7 +108,7 @@ static void find_home(struct table *table, int64_t *free_mib, struct guest *gues
 		return;
 	host = pick(table, free_mib, guest, guest->refused, INT64_MIN);
 	/* A defined guest that is not to start moves only for a drain. */
-	if (guest->state != GUEST_STOPPED || (host && why == WHY_DRAINED && !guest->stale))
+	if (guest->state != GUEST_STOPPED || (host && why == WHY_DRAINED))
 		give(table, guest, host, time);
 }
 

@@ -50,10 +50,6 @@ static void write_note(const struct table *table, const struct guest *guest, cha
 		     table->hosts[__builtin_ctzll(guest->unsure)].nodeid);
 	else if (guest->other)
 		fail(text, "node %u has a QEMU of it, too", guest->other);
-	else if (guest->stale && guest->state < GUEST_RUNS)
-		fail(text,
-		     "its file could not be written, and may name old disks: \"virsh edit\" and \"virsh start\" on node %u",
-		     guest->host);
 	else if (*guest->trouble)
 		fail(text, "%s", guest->trouble);
 	else if (waits && !is_any_open(table))

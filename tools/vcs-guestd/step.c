@@ -46,7 +46,7 @@ static struct step as_stranger(const struct guest *guest, const struct facts *fa
 		return SAY(WORD_GONE);
 	/* Nobody is to edit an old definition here. */
 	if (!has_qemu(facts) && facts->look.sight != SIGHT_ABSENT &&
-	    guest->state >= GUEST_STOPPED && !guest->removed && !guest->stale)
+	    guest->state >= GUEST_STOPPED && !guest->removed)
 		return once(facts, JOB_UNDEFINE);
 	return NOTHING;
 }
@@ -86,8 +86,7 @@ static struct step while_stopped(const struct guest *guest, const struct facts *
 		return SAY(WORD_REFUSE);
 	if (guest->placed && guest_may_start(guest, self->nodeid) && !self->drains)
 		return once(facts, JOB_START);
-	/* A stale file keeps the name of the host whose libvirt has the right disks. */
-	return guest->stale && !facts->stale ? NOTHING : once(facts, JOB_SAVE);
+	return once(facts, JOB_SAVE);
 }
 
 static struct step drain(const struct table *table, const struct guest *guest,
@@ -142,10 +141,6 @@ static struct step as_host(const struct table *table, const struct guest *guest,
 
 static bool has_news(const struct guest *guest, const struct facts *facts)
 {
-	/* The next host has only the old disks. It stays stale until it runs there. */
-	if (facts->stale != guest->stale)
-		return facts->stale ||
-		       (facts->look.sight == SIGHT_RUNNING && guest->state >= GUEST_RUNS);
 	if (facts->look.memory_mib && facts->look.memory_mib != guest->memory_mib)
 		return true;
 	/* The table keeps why a guest could not start, until it has. */
@@ -164,6 +159,9 @@ struct step step_next(const struct table *table, const struct guest *guest,
 	if (guest->host != self->nodeid)
 		return as_stranger(guest, facts, self->nodeid,
 				   guest->unsure & table_bit(table, self->nodeid));
+	/* Before all else: no other host is to take the old disks from the file. */
+	if (facts->unsaved != guest->unsaved)
+		return SAY(WORD_SEEN);
 	step = as_host(table, guest, facts, self);
 	return !step.job && !step.word && has_news(guest, facts) ? SAY(WORD_SEEN) : step;
 }

@@ -62,8 +62,7 @@ uint64_t table_bit(const struct table *table, uint32_t nodeid)
 
 bool guest_should_run(const struct guest *guest)
 {
-	return guest->wanted && guest->crashes <= RESTARTS_MAX && !guest->removed &&
-	       !guest->stale;
+	return guest->wanted && guest->crashes <= RESTARTS_MAX && !guest->removed;
 }
 
 bool guest_may_start(const struct guest *guest, uint32_t nodeid)
@@ -217,7 +216,7 @@ static void of_its_host(struct table *table, struct guest *guest, const struct w
 		break;
 	case WORD_SEEN:
 		guest->memory_mib = word->guest.memory_mib;
-		guest->stale = !!word->guest.stale;
+		guest->unsaved = word->guest.unsaved;
 		strcpy(guest->trouble, word->guest.trouble);
 		break;
 	case WORD_STOPS:

@@ -60,6 +60,7 @@ struct guest {
 	uint64_t since;			/* seconds since 1970 */
 	uint64_t unsure;		/* hosts that have not yet said whether they run it */
 	uint64_t refused;		/* hosts that could not define or start it */
+	uint64_t unsaved;		/* the fingerprint of its disks while its file is behind */
 	uint32_t turn;			/* counts the changes of the next three */
 	uint32_t host, other;		/* nodeids, or 0 */
 	uint32_t state;
@@ -69,8 +70,7 @@ struct guest {
 	uint32_t crashes;
 	uint8_t wanted;			/* it is to run */
 	uint8_t placed;			/* memory of its host is set aside for it */
-	uint8_t removed;		/* its host has to put the file away */
-	uint8_t stale;			/* its file names old disks, and cannot be written */
+	uint16_t removed;		/* its host has to put the file away */
 };
 
 struct host {
@@ -122,7 +122,7 @@ enum word_kind {
 	WORD_GONE,	/* no QEMU is here, and the sender is not its host */
 	WORD_TAKEN,	/* it is defined */
 	WORD_RUNS,
-	WORD_SEEN,	/* its memory, its trouble, and whether its file is stale */
+	WORD_SEEN,	/* its memory, its trouble, and what is unsaved */
 	WORD_STOPS,
 	WORD_ENDED,	/* "number": an enum sight */
 	WORD_REFUSE,
@@ -131,7 +131,7 @@ enum word_kind {
 };
 
 /* Another layout needs another number. Machines of another byte order read another one, too. */
-#define WORD_MAGIC	0x76677531
+#define WORD_MAGIC	0x76677532
 
 struct word {
 	uint32_t magic;

@@ -25,8 +25,8 @@ KNOWN = r'WARNING: .* dlm_add_requestqueue|field-spanning write'
 
 # Its writers get I/O errors.
 REFUSED = (r'WARNING: .* validate_lock_args',
-           'GFS2 has sent a conversion that the DLM refuses after a recovery, '
-           'a bug of Linux: see "Direct I/O" in gfs2.rst')
+           'GFS2 has sent a conversion that the DLM refuses after a recovery, a bug of Linux. '
+           'Direct I/O is one way to it, and there may be another: see gfs2.rst')
 
 # When it withdraws.
 GIVEN_UP = ('kernel BUG at fs/gfs2/glock.c',
