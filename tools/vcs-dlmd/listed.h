@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * A fence by reservations cuts a node off from the disks that the join has named, and from no
- * other. So a filesystem must lie on those alone (R1).
+ * other. So a filesystem must lie on those alone (R1). A node that has named none has no key: it
+ * cannot write to a disk that the others have reserved.
  */
 #ifndef DLMD_LISTED_H
 #define DLMD_LISTED_H
@@ -11,7 +12,7 @@
 
 #define LISTED_WHY_MAX	320
 
-/* Is each disk below @device named, or has the join named none? If not, @why has the remedy. */
+/* Is each disk below @device named that has to be? If not, @why has the remedy. */
 bool disks_are_listed(const char *cluster, dev_t device, char *why);
 
 #endif
