@@ -3,23 +3,24 @@
  * The first path to a disk arms it: it looks whose disk this is, registers, and reserves.
  *
  * R5. Each further path is a danger, for anybody may register: a node that has just been fenced
- * would get its disk back by it. So the path is held while it registers. Then a path that has had
- * the key before asks the disk. A fence takes the key from all paths at once: if that one still
- * has it, there was no fence yet, and a later one will take it from both. Where no such path
+ * would get its disk back by it. So the path is held, and its new key is doubted. Then a path that
+ * has had the key before asks the disk. A fence takes the key from all paths at once: if that one
+ * still has it, there was no fence yet, and a later one will take it from both. Where no such path
  * answers, the majority says that there was no fence yet.
+ *
+ * A path may be removed while its key is doubted. Found again, it would have that key and no hold.
+ * So until the doubt is over, the disk gets no new device.
  */
-#include <linux/sched.h>
-#include <linux/wait.h>
+#define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
+
+#include <linux/delay.h>
 
 #include "enrol.h"
 #include "guard.h"
 #include "lease.h"
 #include "path.h"
 
-/* If no witness answers by then, the new path gives the key back, and stays held. */
-#define WITNESS_MS	2000
-
-static DECLARE_WAIT_QUEUE_HEAD(answers);
+#define DOUBT_POLL_MS	20
 
 static __printf(2, 3) int refuse(struct reserve_disk *disk, const char *fmt, ...)
 {
@@ -157,84 +158,96 @@ static int arm_relock(struct reserve_path *path)
 	return err;
 }
 
-void reserve_enrol_answered(void)
+bool reserve_enrol_doubts_locked(const struct reserve_path *path)
 {
-	wake_up_all(&answers);
+	return path->registered_ns > path->disk->asked_ns &&
+	       path->registered_ns >= path->disk->guard->vouched_ms * NSEC_PER_MSEC;
 }
 
-static bool has_answered(const struct reserve_disk *disk, u64 since_ns)
-{
-	return READ_ONCE(disk->asked_ns) >= since_ns ||
-	       READ_ONCE(disk->guard->vouched_ms) > div_u64(since_ns, NSEC_PER_MSEC);
-}
-
-/* Is a question answered that is sent from now on? */
-static bool is_witnessed_relock(struct reserve_disk *disk)
-{
-	u64 since_ns = ktime_get_boottime_ns();
-
-	reserve_path_ask_locked(disk);
-	mutex_unlock(&reserve_lock);
-	wait_event_timeout(answers, has_answered(disk, since_ns), msecs_to_jiffies(WITNESS_MS));
-	mutex_lock(&reserve_lock);
-	return has_answered(disk, since_ns);
-}
-
-static bool is_doubted_locked(const struct reserve_disk *disk)
+static bool doubts_any_locked(const struct reserve_disk *disk, bool gone)
 {
 	const struct reserve_path *path;
 
 	list_for_each_entry(path, &disk->paths, node)
-		if (path->doubted)
+		if (reserve_enrol_doubts_locked(path) &&
+		    (!gone || path->transport->link(path->device) == RESERVE_LINK_GONE))
 			return true;
-	return disk->doubted_ns > disk->asked_ns;
+	return false;
 }
 
-static int register_relock(struct reserve_path *path, bool has_key)
+static bool has_lost_a_doubted_path(const char *name)
 {
-	struct reserve_disk *disk = path->disk;
-	u64 key = disk->guard->key;
-	int err = 0;
+	struct reserve_guard *guard;
+	struct reserve_disk *disk;
+	bool lost = false;
 
+	mutex_lock(&reserve_lock);
+	list_for_each_entry(guard, &reserve_guards, node)
+		reserve_for_each_disk(disk, guard)
+			lost |= !strcmp(disk->name, name) && doubts_any_locked(disk, true);
+	mutex_unlock(&reserve_lock);
+	return lost;
+}
+
+void reserve_enrol_delay(const char *name)
+{
+	if (!has_lost_a_doubted_path(name))
+		return;
+	pr_warn("a new path to %s waits for an old path or for quorum: this node may be fenced\n",
+		name);
+	while (has_lost_a_doubted_path(name))
+		msleep(DOUBT_POLL_MS);
+}
+
+static int register_relock(struct reserve_path *path)
+{
+	int err = reserve_path_read_keys_relock(path);
+
+	if (err || !path->transport->hold)
+		return err ?: -EAGAIN;
 	mutex_unlock(&reserve_lock);
 	path->transport->drain(path->device);
 	mutex_lock(&reserve_lock);
-	path->doubted = true;
-	if (!has_key)
-		err = reserve_path_change_relock(path, 0, key);
-	if (err || !is_witnessed_relock(disk)) {
-		/* A key that was there before may be the last one by which this node is fenced. */
-		if (!has_key && err != RESERVE_CONFLICT)
-			reserve_path_change_relock(path, key, 0);
-		return -EAGAIN;
-	}
-	path->keyed = true;
-	path->doubted = false;
-	return 0;
+	path->registered_ns = U64_MAX;
+	err = reserve_path_change_relock(path, 0, path->disk->guard->key);
+	/* Also after an error: the disk may have taken the key. */
+	path->registered_ns = ktime_get_boottime_ns();
+	reserve_path_ask_locked(path->disk);
+	return err;
+}
+
+/*
+ * A path that refuses commands may begin to work at any time, so it stays held. But no program is
+ * to hang on it: the commands that wait pass now, and are refused as well.
+ */
+static void let_pass_relock(struct reserve_path *path)
+{
+	reserve_path_hold_locked(path, false);
+	mutex_unlock(&reserve_lock);
+	fsleep(USEC_PER_MSEC);
+	mutex_lock(&reserve_lock);
+	reserve_path_hold_locked(path, true);
 }
 
 static int admit_relock(struct reserve_path *path)
 {
-	struct reserve_disk *disk = path->disk;
-	bool doubted = is_doubted_locked(disk);
-	/* Any error means no: LIO answers a new session with one, and lets it write. */
-	bool has_key = !reserve_path_reserve_relock(path);
 	int err;
 
-	/* A device that was removed, and is found again, has kept its key. */
-	if (has_key && !doubted && !is_doubted_locked(disk)) {
-		path->keyed = true;
-		return 0;
-	}
-	err = reserve_path_read_keys_relock(path);
-	if (err || !path->transport->hold)
-		return err ?: -EAGAIN;
-	if (disk->busy)
-		return -ENODATA;
-	disk->busy = true;
-	err = register_relock(path, has_key);
-	disk->busy = false;
-	reserve_path_wake_locked(disk);
+	/* At once: a write by this path would fail. */
+	reserve_path_hold_locked(path, true);
+	/* Any error means no: LIO answers a new session with one, and lets it write. */
+	err = reserve_path_reserve_relock(path);
+	if (err)
+		err = register_relock(path) ?: reserve_path_reserve_relock(path);
+	/* Two devices may be one path to the disk, and share a key. */
+	if (doubts_any_locked(path->disk, false))
+		return err ?: -ENODATA;
+	path->tried = true;
+	path->keyed = !err;
+	if (err)
+		let_pass_relock(path);
+	else
+		reserve_path_hold_locked(path, false);
 	return err;
 }
 
@@ -246,20 +259,9 @@ int reserve_enrol_relock(struct reserve_path *path)
 
 	if (flaw)
 		return refuse(disk, "%s", flaw);
-	if (!disk->armed) {
-		if (disk->busy || disk->guard->stage != RESERVE_MEMBER)
-			return -ENODATA;
-		err = arm_relock(path);
-	} else {
-		/* At once: a write by this path would fail. */
-		reserve_path_hold_locked(path, true);
-		err = disk->busy ? -ENODATA : admit_relock(path);
-		if (err == -ENODATA)
-			return err;
-		path->tried = true;
-		/* It may be a doubted path that was found again, with its key. */
-		reserve_path_hold_locked(path, !path->keyed && is_doubted_locked(disk));
-	}
+	if (!disk->armed && (disk->busy || disk->guard->stage != RESERVE_MEMBER))
+		return -ENODATA;
+	err = disk->armed ? admit_relock(path) : arm_relock(path);
 	reserve_guard_armed_locked(disk->guard);
 	return err;
 }

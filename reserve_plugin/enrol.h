@@ -7,7 +7,9 @@
 
 /* One step of a path that has no key. 0; -ENODATA none is due; else it has failed. */
 int reserve_enrol_relock(struct reserve_path *path);
-/* A path that has the key, or the majority, may have answered a question. */
-void reserve_enrol_answered(void);
+/* R5. May the path have a key that it has got after a fence? */
+bool reserve_enrol_doubts_locked(const struct reserve_path *path);
+/* R5. Returns when this disk may get a new device. Without reserve_lock. */
+void reserve_enrol_delay(const char *name);
 
 #endif

@@ -2,7 +2,7 @@
 /*
  * A request of the switch becomes a cut (cut.h), on which all paths work at once. Each path reads
  * the keys before it preempts, so the one that preempts has just answered. One work answers the
- * switch: when the cut is done or has failed, and when the lease of the other node is over.
+ * switch: when the cut is done or has failed. If a cut is not enough, it waits out the lease first.
  */
 #include "fence.h"
 #include "lease.h"
@@ -114,7 +114,7 @@ static void tell_cut_locked(struct reserve_fence *fence, u64 now)
 		       "preempted on %u disk%s; it has no watchdog, so it is not known to be off",
 		       nr, s);
 	} else if (!fence->request->off) {
-		fence->tells_off_ms = now + RESERVE_OFF_MS;
+		fence->request->lease_ms = RESERVE_OFF_MS;
 		answer(fence, VCS_FENCE_STORAGE,
 		       "preempted on %u disk%s; off when its lease is over", nr, s);
 	} else if (now >= fence->cut_ms + RESERVE_OFF_MS) {
@@ -145,14 +145,6 @@ static u64 review_request_locked(struct reserve_guard *guard, struct reserve_fen
 	return found ? 0 : fence->begins_ms + LOOK_MS;
 }
 
-static u64 review_off_locked(struct reserve_guard *guard, struct reserve_fence *fence, u64 now)
-{
-	if (fence->tells_off_ms && now >= fence->tells_off_ms)
-		fence->tells_off_ms = vcs_fence_off(guard->arming, fence->nodeid,
-						    fence->incarnation) ? now + HEAD_START_MS : 0;
-	return fence->tells_off_ms;
-}
-
 /* The timer wheel may be late by an eighth, so a long wait is taken in parts. */
 #define WAIT_MAX_MS	200
 
@@ -167,11 +159,9 @@ static void review(struct work_struct *work)
 	list_for_each_entry(guard, &reserve_guards, node) {
 		if (guard->stage != RESERVE_MEMBER)
 			continue;
-		reserve_for_each_fence(fence, guard) {
+		reserve_for_each_fence(fence, guard)
 			if (fence->request)
 				next = min_not_zero(next, review_request_locked(guard, fence, now));
-			next = min_not_zero(next, review_off_locked(guard, fence, now));
-		}
 	}
 	if (next)
 		queue_delayed_work(reserve_wq, &review_work,
@@ -190,7 +180,7 @@ static struct reserve_fence *take_locked(struct reserve_guard *guard,
 		if (request->incarnation && fence->incarnation == request->incarnation &&
 		    fence->nodeid == request->nodeid)
 			return fence->request ? NULL : fence;
-		if (!fence->request && !fence->users && !fence->tells_off_ms &&
+		if (!fence->request && !fence->users &&
 		    (!oldest || fence->begins_ms < oldest->begins_ms))
 			oldest = fence;
 	}

@@ -12,7 +12,6 @@
 #include <linux/reboot.h>
 #include <linux/watchdog.h>
 
-#include "enrol.h"
 #include "guard.h"
 #include "lease.h"
 #include "path.h"
@@ -74,7 +73,6 @@ static void vouch_locked(struct reserve_guard *guard)
 	u64 silent_ms = silent ? reserve_now_ms() - silent->waits_since_ms : 0;
 
 	guard->vouched_ms = vcs_fence_vouch(guard->arming, silent_ms);
-	reserve_enrol_answered();
 }
 
 /* The others can fence the node from then on, though a path may still keep it from being armed. */

@@ -6,6 +6,7 @@
 #include <linux/module.h>
 #include <vcs_version.h>
 
+#include "enrol.h"
 #include "fence.h"
 #include "guard.h"
 #include "lease.h"
@@ -39,7 +40,7 @@ static int __init reserve_init(void)
 	err = reserve_lease_start();
 	if (err)
 		goto destroy_wq;
-	err = reserve_scsi_start(reserve_guards_search);
+	err = reserve_scsi_start(reserve_enrol_delay, reserve_guards_search);
 	if (err)
 		goto stop_lease;
 	err = vcs_register_fence_method(&method);

@@ -13,8 +13,6 @@
 #if RESERVE_HAS_NVME
 
 #define TYPE	PR_WRITE_EXCLUSIVE_ALL_REGS
-/* The driver allocates 64 bytes for each key, and a survivor may find no more than a page. */
-#define FEW_KEYS	63
 
 static const struct pr_ops *ops(struct file *file)
 {
@@ -31,19 +29,19 @@ static int outcome(int status)
 static int read_keys(void *file, struct reserve_keys *keys)
 {
 	struct pr_keys *list = (void *)keys;
-	u32 i, nr, kept = 0;
+	u32 i, room, nr = 1, kept = 0;
 	int err;
 
 	BUILD_BUG_ON(offsetof(struct pr_keys, keys) != offsetof(struct reserve_keys, keys));
-	list->num_keys = FEW_KEYS;
-	err = outcome(ops(file)->pr_read_keys(file_bdev(file), list));
-	if (!err && list->num_keys > FEW_KEYS) {
-		list->num_keys = RESERVE_KEYS_MAX;
+	/* The driver allocates 64 bytes for each key, so it gets no more room than it needs. */
+	do {
+		room = nr;
+		list->num_keys = room;
 		err = outcome(ops(file)->pr_read_keys(file_bdev(file), list));
-	}
-	nr = list->num_keys;
-	if (err || nr > RESERVE_KEYS_MAX)
-		return err ?: -E2BIG;
+		nr = list->num_keys;
+		if (err || nr > RESERVE_KEYS_MAX)
+			return err ?: -E2BIG;
+	} while (nr > room);
 	/* Linux cannot unregister a host: one that has left has the key 0. */
 	for (i = 0; i < nr; i++)
 		if (keys->keys[i])

@@ -108,7 +108,8 @@ static int ask_relock(struct reserve_path *path)
 	disk->waits_since_ms = 0;
 	disk->asked_ns = max(disk->asked_ns, asked_ns);
 	disk->guard->answered_ms = max(disk->guard->answered_ms, div_u64(asked_ns, NSEC_PER_MSEC));
-	reserve_enrol_answered();
+	/* A new path may be waiting for this answer. */
+	reserve_path_wake_locked(disk);
 	return 0;
 }
 
@@ -129,12 +130,10 @@ static int step_relock(struct reserve_path *path)
 static void end_relock(struct reserve_path *path)
 {
 	struct reserve_guard *guard = path->disk->guard;
-	bool keyless = path->doubted || (path->keyed && guard->stage == RESERVE_ENDS_KEYLESS);
 
-	if (keyless && path->transport->link(path->device) == RESERVE_LINK_UP)
+	if (guard->stage == RESERVE_ENDS_KEYLESS && path->disk->armed &&
+	    path->transport->link(path->device) == RESERVE_LINK_UP)
 		reserve_path_change_relock(path, guard->key, 0);
-	if (path->doubted)
-		path->disk->doubted_ns = ktime_get_boottime_ns();
 	reserve_path_hold_locked(path, false);
 	list_del(&path->node);
 	cancel_delayed_work(&path->work);
@@ -145,18 +144,22 @@ static void end_relock(struct reserve_path *path)
 static long run_relock(struct reserve_path *path)
 {
 	enum reserve_link link;
+	bool doubted;
 	u64 now;
 	int err;
 
 	for (;;) {
 		link = path->transport->link(path->device);
 		now = reserve_now_ms();
-		if (link == RESERVE_LINK_GONE || path->disk->guard->stage >= RESERVE_ENDS) {
+		doubted = reserve_enrol_doubts_locked(path);
+		if ((link == RESERVE_LINK_GONE && !doubted) ||
+		    path->disk->guard->stage >= RESERVE_ENDS) {
 			end_relock(path);
 			return -1;
 		}
-		if (link == RESERVE_LINK_DOWN) {
-			reserve_path_hold_locked(path, path->doubted);
+		if (link != RESERVE_LINK_UP) {
+			/* No write reaches a device that is gone, and its removal must not wait. */
+			reserve_path_hold_locked(path, doubted && link == RESERVE_LINK_DOWN);
 			return path->keyed ? 0 : now - path->found_ms < NEW_MS ? 1 : LINK_POLL_MS;
 		}
 		if (now < path->pauses_until_ms)

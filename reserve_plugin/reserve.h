@@ -34,9 +34,9 @@ struct reserve_path {
 	struct delayed_work work;
 	bool keyed;			/* R5: it has the key by right */
 	bool held;			/* R5: no I/O passes */
-	bool doubted;			/* R5: it may have the key, and not by right; it is held */
 	bool tried;			/* to get the key, after its disk was armed */
 	bool asks;			/* the lease wants a question */
+	u64 registered_ns;		/* R5: when its last REGISTER ended; U64_MAX: it is out */
 	u64 found_ms;
 	u64 pauses_until_ms;		/* after a failure */
 };
@@ -47,8 +47,7 @@ struct reserve_disk {
 	char name[RESERVE_NAME_MAX + 1];
 	char trouble[VCS_TEXT_MAX + 1];	/* why it is not armed */
 	bool armed;
-	bool busy;			/* a path is registering */
-	u64 doubted_ns;			/* when a path has gone that was doubted */
+	bool busy;			/* a path is arming it */
 	u64 waits_since_ms;		/* for the answer to a question; 0: it has come */
 	u64 asked_ns;			/* the last question that a keyed path has answered */
 };
@@ -61,7 +60,6 @@ struct reserve_fence {
 	u64 incarnation;
 	u64 begins_ms;
 	u64 cut_ms;			/* since when the request has its cut; 0 not yet */
-	u64 tells_off_ms;		/* when vcs_fence_off() is due; 0 never */
 	struct reserve_cut cut;
 };
 

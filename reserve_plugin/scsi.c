@@ -192,9 +192,29 @@ static const struct reserve_transport scsi = {
 };
 
 static void (*tell)(void);
+static void (*delay)(const char *disk);
+static typeof_member(struct device, bus) bus;	/* the lock of the class */
+
+/* Of a new device, before sd has it. No hold is possible so early: sd itself would spin. */
+static int comes(struct notifier_block *notifier, unsigned long action, void *dev)
+{
+	char disk[RESERVE_NAME_MAX + 1];
+
+	if (action == BUS_NOTIFY_ADD_DEVICE && scsi_is_sdev_device(dev) &&
+	    scsi_vpd_lun_id(to_scsi_device(dev), disk, sizeof(disk)) > 0)
+		delay(disk);
+	return NOTIFY_DONE;
+}
+
+static struct notifier_block notifier = {
+	.notifier_call = comes,
+};
 
 static int added(RESERVE_ADD_DEV_ARGS)
 {
+	/* Linux does not export the bus, so the first device names it. */
+	if (!bus && !bus_register_notifier(dev->parent->bus, &notifier))
+		bus = dev->parent->bus;
 	tell();
 	return 0;
 }
@@ -229,8 +249,9 @@ void reserve_scsi_find(reserve_found_fn found, void *arg)
 	class_for_each_device(interface.class, NULL, &search, offer);
 }
 
-int reserve_scsi_start(void (*appeared)(void))
+int reserve_scsi_start(void (*appears)(const char *disk), void (*appeared)(void))
 {
+	delay = appears;
 	tell = appeared;
 	return scsi_register_interface(&interface);
 }
@@ -238,4 +259,6 @@ int reserve_scsi_start(void (*appeared)(void))
 void reserve_scsi_stop(void)
 {
 	scsi_unregister_interface(&interface);
+	if (bus)
+		bus_unregister_notifier(bus, &notifier);
 }

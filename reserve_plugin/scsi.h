@@ -5,8 +5,8 @@
 
 #include "transport.h"
 
-/* @appeared is called for each new device. */
-int reserve_scsi_start(void (*appeared)(void));
+/* For each new device. Nobody can use it before @appears has returned. */
+int reserve_scsi_start(void (*appears)(const char *disk), void (*appeared)(void));
 void reserve_scsi_stop(void);
 /* Each path to each disk of this machine. */
 void reserve_scsi_find(reserve_found_fn found, void *arg);

@@ -657,6 +657,8 @@ void vcs_log(struct vcs_cluster *cluster, enum vcs_log_code code, u32 nodeid,
  * @off: it is not enough to cut the target off from its storage: it has to be off
  * @delay_ms: the target may be fencing this node, and goes first: unless the target is
  *	      off already, switch it off after that time; 0 for methods without @waits
+ * @lease_ms: set by a method before it answers VCS_FENCE_STORAGE: the target is off so long
+ *	      after that answer. All members count that time; 0 the target may run on
  * @reason: for people
  */
 struct vcs_fence_request {
@@ -667,6 +669,7 @@ struct vcs_fence_request {
 	u32 nodeid;
 	u32 timeout_ms;
 	u32 delay_ms;
+	u32 lease_ms;
 	bool off;
 	char reason[VCS_REASON_MAX + 1];
 };
@@ -808,17 +811,6 @@ void vcs_fence_armed(struct vcs_fence_arming *arming, bool armed, const char *te
  * 0 none.
  */
 u64 vcs_fence_vouch(struct vcs_fence_arming *arming, u64 silent_ms);
-
-/**
- * vcs_fence_off() - a node that a method has cut off from its storage is off by now
- * @arming: of that method
- * @nodeid: which node
- * @incarnation: that of the request
- *
- * Context: process context, may sleep.
- * Return: 0; -EAGAIN too much is under way: call again.
- */
-int vcs_fence_off(struct vcs_fence_arming *arming, u32 nodeid, u64 incarnation);
 
 /**
  * vcs_cluster_has_node() - is a node a member, or in the table of nodes?

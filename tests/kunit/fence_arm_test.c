@@ -110,13 +110,17 @@ static void left_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, disarmed, VCS_DISARM_LEFT);
 }
 
-static void cut_node_2(struct kunit *test)
+static void cut_node_2(struct kunit *test, u32 lease_ms)
 {
+	struct vcs_fence_request *request;
+
 	fake_add(2);
 	fake_step(test);
 	fake_fail(2);
 	fake_step(test);
-	vcs_fence_done(fake_method_await(test), VCS_FENCE_STORAGE, "cut");
+	request = fake_method_await(test);
+	request->lease_ms = lease_ms;
+	vcs_fence_done(request, VCS_FENCE_STORAGE, "cut");
 	msleep(SETTLE_MS);
 }
 
@@ -124,7 +128,7 @@ static void others_run_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = armed_member(test);
 
-	cut_node_2(test);
+	cut_node_2(test, 0);
 	fake_end(test, cluster);
 	KUNIT_EXPECT_EQ(test, disarmed, VCS_DISARM_LEFT_ARMED);
 }
@@ -133,11 +137,9 @@ static void off_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = armed_member(test);
 
-	cut_node_2(test);
-	KUNIT_EXPECT_EQ(test, 0, vcs_fence_off(arming, 2, 2));
-	msleep(SETTLE_MS);
+	cut_node_2(test, 2000);
+	msleep(1000);
 	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(cluster, 2, 1));
-	KUNIT_EXPECT_EQ(test, 0, vcs_fence_off(arming, 2, 1));
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_wait(cluster, 2, 1));
 	fake_end(test, cluster);
 	KUNIT_EXPECT_EQ(test, disarmed, VCS_DISARM_LEFT);

@@ -46,6 +46,8 @@ static const struct vcs_record records[] = {
 		.kind = VCS_RECORD_GROUP_READ, .listener = 70000, .messages = 9,
 	}, {
 		.kind = VCS_RECORD_FENCE_ALIVE, .incarnation = 7, .order = 8, .time_ms = 9,
+	}, {
+		.kind = VCS_RECORD_FENCE_LEASE, .nodeid = 3, .incarnation = 7, .time_ms = 9500,
 	},
 };
 

@@ -142,12 +142,12 @@ def armed(lab, san, **how):
     san.await_arming(lab.numbers, f'is armed.* by {2 * san.count} paths')
 
 
-def join_with_one_path(lab, san):
+def join_with_one_path(lab, san, **how):
     """Node 3 does."""
     san.boot(1, 2)
     san.boot(3, paths=PATHS[:1])
     san.configure(lab.numbers)
-    san.up(*lab.numbers)
+    san.up(*lab.numbers, **how)
     san.start_dlmd(lab.numbers)
 
 
@@ -470,10 +470,76 @@ def a_new_path_gives_nothing_back():
         san.mount(*lab.numbers)
         since = isolate(lab, 3, PATHS[0])
         san.await_decided(1, cut_of(3), since)
-        lab.start(3, 'until [ -b /dev/sdd ]; do usleep 100; done; exec scribble /dev/sdc /dev/sdd')
+        lab.start(3, 'exec scribble /dev/sdc /dev/sdd')
         lab.start(3, san.log_in_command(PATHS[1]))
         lab.await_end(3, 2)
         expect_silence(san, 3, since)
+
+
+def a_key_from_after_the_fence_is_not_used():
+    """Node 2 has left. It fences node 3 by hand, and then registers the key of node 3 itself. So a
+    new path of node 3 reads what it would have read just before the fence."""
+    with network() as (lab, san):
+        join_with_one_path(lab, san, watchdog=False)
+        san.await_arming(lab.numbers, 'is armed')
+        key = max(key for key in san.keys() if key >> 32 & 0xffff == 3)
+        lab.run([2], 'killall vcs-dlmd; vcsctl down lab </dev/null')
+        since = isolate(lab, 3, PATHS[0])
+        lab.run([2], f'''set -e; for disk in /dev/sda /dev/sdb; do
+                         for action in '-I -S 1' '-A -T 7 -K 1 -S {key:x}' '-I -S {key:x}'; do
+                             sg_persist -n -o $action $disk; done; done''')
+        lab.run([3], san.log_in_command(PATHS[1]))
+        lab.sleep(1)
+        expect(san.keys().count(key) == 2, 'the new path has not registered')
+        lab.start(3, 'scribble /dev/sdc /dev/sdd')
+        lab.sleep(5)
+        # The same path is removed, and found again.
+        lab.run([3], 'killall scribble; for path in /sys/class/scsi_disk/1:*; do '
+                     'echo 1 >$path/device/delete; done')
+        lab.start(3, 'exec scribble /dev/sdc')
+        lab.start(3, 'echo - - - >/sys/class/scsi_host/host1/scan')
+        lab.sleep(1)
+        expect(not san.landed(3, since), 'node 3 has written after its fence')
+        lab.run([3], 'killall scribble; dmesg | grep "a new path to .* waits"')
+        lab.drop(3, CLUSTER_NET)
+        lab.await_end(3, 30)
+        expect(not san.landed(3, since), 'node 3 has written after its fence')
+
+
+def a_path_refuses_commands():
+    """Only a path with the key can reserve, as only that can write."""
+    reserve = ('sg_persist -n -o -R -T 7 -K $(grep -o "0x[0-9a-f]*" /sys/cluster/lab/arming) '
+               '/dev/sdc')
+    with network() as (lab, san):
+        san.boot(*lab.numbers)
+        san.configure(lab.numbers)
+        san.refuse(PATHS[1], True)
+        san.up(*lab.numbers)
+        san.await_arming([3], 'is armed.* by 3 paths; but not yet by')
+        lab.run([3], f'! {reserve}', 5)
+        lab.sleep(0.1)
+        san.refuse(PATHS[1], False)
+        lab.run([3], reserve, 5)
+
+
+def a_later_path_is_judged_too():
+    with network() as (lab, san):
+        join_with_one_path(lab, san)
+        san.await_arming([3], 'is armed')
+        lab.run([3], 'echo 0 >/sys/module/vcs_reserve/parameters/trust_lio')
+        san.log_in([3], PATHS[1])
+        lab.sleep(2)
+        san.await_arming([3], 'by 2 paths; but not yet by')
+
+
+def the_lease_outlives_the_host_that_has_fenced():
+    with network(5, count=1, mounted=1) as (lab, san):
+        armed(lab, san)
+        san.mount(*lab.numbers)
+        since = isolate(lab, 3)
+        san.await_decided(2, 'fence-result 3 node 1 .*preempted', since)
+        lab.kill(1)
+        expect_off(san, 2, 3, expect_silence(san, 3, since), since)
 
 
 def the_disks_of_others_are_refused():
@@ -521,6 +587,8 @@ def a_member_without_a_key_is_spared():
         armed(lab, san)
         lab.run([1, 2], 'vcsctl down lab </dev/null')
         lab.run([1], 'sed -i /^disk/d /etc/vcs/lab.conf; vcsctl up lab')
+        lab.run([1], f'''! mount -t gfs2 /dev/mapper/disk1 /mnt &&
+                         grep 'write "disk = {wwid(1)}"' /tmp/node1.dlmd''')
         lab.run([3], 'vcsctl down lab </dev/null')
         san.up(2)
         san.await_arming([2], 'not armed.*node 1 has no key')
@@ -552,10 +620,13 @@ CASES = {case.__name__: case for case in (
     paths_come_late, a_path_dies_in_the_join, one_disk_of_two_is_lost, a_late_path_is_the_only_one,
     an_address_waits_until_off, two_die_and_one_returns, no_key_without_quorum, the_table_changes,
     a_leave_ends_the_lease, a_new_path_gives_nothing_back, the_disks_of_others_are_refused,
+    a_key_from_after_the_fence_is_not_used, a_path_refuses_commands, a_later_path_is_judged_too,
+    the_lease_outlives_the_host_that_has_fenced,
     a_wrong_list_loses_nothing, a_member_without_a_key_is_spared, all_restart_and_one_is_missing)}
 
 # What "make check" has the time for.
 CHECK = [case.__name__ for case in (
     a_held_write_holds_the_fence, of_two_hosts_one_goes_on, an_address_waits_until_off,
     the_table_changes, a_new_path_gives_nothing_back, the_disks_of_others_are_refused,
-    a_wrong_list_loses_nothing, the_watchdog_starves, a_late_answer_is_an_old_one)]
+    a_key_from_after_the_fence_is_not_used, a_wrong_list_loses_nothing, the_watchdog_starves,
+    a_late_answer_is_an_old_one)]

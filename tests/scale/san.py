@@ -154,6 +154,18 @@ class San(Filesystems):
         self.lab.run([self.target],
                      f'printf {NAME}:{number} >/sys/module/target_core_iblock/parameters/hold')
 
+    def refuse(self, net, refuses):
+        """The portal refuses the commands for the first disk: its state of ALUA is "unavailable"."""
+        self.lab.run([self.target], f'''set -e
+            cd /sys/kernel/config/target
+            group=core/iblock_0/disk1/alua/apart
+            if [ ! -d $group ]; then
+                mkdir $group
+                echo 1 >$group/tg_pt_gp_id
+                echo apart >iscsi/{NAME}:disks/tpgt_{net}/lun/lun_0/alua_tg_pt_gp
+            fi
+            echo {3 * refuses} >$group/alua_access_state''')
+
     def keys(self):
         """Of the first disk, once for each path."""
         text = self.lab.read([self.target], 'cat /sys/kernel/config/target/core/iblock_0/disk1/pr/'

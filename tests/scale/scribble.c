@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * scribble DEVICE...: writes to the last block of each, every 5 ms, whatever comes of it. So writes
- * a program that needs no lock, and has not noticed that its node was fenced.
+ * a program that needs no lock, and has not noticed that its node was fenced. It waits for a
+ * device that is not there yet.
  */
 #define _GNU_SOURCE
-#include <err.h>
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -17,9 +17,8 @@ int main(int argc, char **argv)
 
 	while (argc > 2 && fork())
 		argc--;
-	fd = open(argv[argc - 1], O_WRONLY | O_DIRECT);
-	if (fd < 0)
-		err(1, "%s", argv[argc - 1]);
+	while ((fd = open(argv[argc - 1], O_WRONLY | O_DIRECT)) < 0)
+		usleep(100);
 	for (;;)
 		usleep(pwrite(fd, block, BLOCK, lseek(fd, -BLOCK, SEEK_END)) < 0 ? 10000 : 5000);
 }

@@ -143,6 +143,19 @@ static const struct vcs_fence_job_ops duty_ops = {
 	.over_locked = duty_over_locked,
 };
 
+/* All members count the lease, for this node may end before it is over. */
+static int send_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_duty *duty)
+{
+	struct vcs_record record = {
+		.kind = VCS_RECORD_FENCE_LEASE,
+		.nodeid = duty->nodeid,
+		.incarnation = duty->incarnation,
+		.time_ms = duty->job.request.lease_ms,
+	};
+
+	return record.time_ms ? vcs_outbox_send_locked(fencing->cluster, &record) : 0;
+}
+
 /* Once in each view: what was sent in an earlier one may be lost with it. */
 static void send_locked(struct vcs_fencing *fencing,
 			struct vcs_fence_duty *duty,
@@ -158,7 +171,8 @@ static void send_locked(struct vcs_fencing *fencing,
 		.result = duty->result,
 	};
 
-	if (duty->sent_generation == generation)
+	if (duty->sent_generation == generation ||
+	    (duty->result == VCS_FENCE_STORAGE && send_lease_locked(fencing, duty)))
 		return;
 	strscpy(record.method, duty->method, sizeof(record.method));
 	strscpy(record.reason, duty->text, sizeof(record.reason));
@@ -381,6 +395,8 @@ static u64 review_locked(struct vcs_fencing *fencing, bool able)
 	if (!vcs_sync_done_locked(cluster))
 		return 0;
 	say_able_locked(fencing, able);
+	for (i = 0; i < table->nr; i++)
+		next = min_not_zero(next, vcs_fence_lease_locked(fencing, &table->entries[i]));
 	vcs_fence_asks_send_locked(fencing);
 	for_each_duty(duty, fencing)
 		review_duty_locked(fencing, duty);

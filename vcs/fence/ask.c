@@ -97,6 +97,7 @@ static void send_ask_locked(struct vcs_fencing *fencing,
 	struct vcs_record record = {
 		.kind = ask->kind,
 		.result = VCS_FENCE_SUCCESS,
+		.method = "lease",
 		.nodeid = ask->nodeid,
 		.incarnation = ask->incarnation,
 		.failed = has_failed(fencing->cluster, ask->nodeid,
@@ -107,10 +108,6 @@ static void send_ask_locked(struct vcs_fencing *fencing,
 	if (ask->sent_generation == generation)
 		return;
 	strscpy(record.reason, ask->reason, sizeof(record.reason));
-	if (ask->kind == VCS_RECORD_FENCE_RESULT) {
-		strscpy(record.method, ask->reason, sizeof(record.method));
-		strscpy(record.reason, "its lease is over", sizeof(record.reason));
-	}
 	if (!vcs_outbox_send_locked(fencing->cluster, &record))
 		ask->sent_generation = generation;
 }
@@ -225,20 +222,18 @@ bool vcs_fence_keeps_quorum_locked(struct vcs_cluster *cluster, u32 without)
 	return votes >= view->quorum;
 }
 
-int vcs_fence_off(struct vcs_fence_arming *shared, u32 nodeid, u64 incarnation)
+u64 vcs_fence_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_entry *entry)
 {
-	struct vcs_arming *arming = container_of(shared, struct vcs_arming, shared);
-	struct vcs_cluster *cluster = shared->cluster;
-	struct vcs_fencing *fencing = cluster->fences;
-	int err;
+	u64 now = vcs_fence_now_ms();
 
-	mutex_lock(&cluster->lock);
-	err = add_ask(fencing, VCS_RECORD_FENCE_RESULT, nodeid, incarnation,
-		      cluster->options.methods[arming - fencing->armings.methods]);
-	mutex_unlock(&cluster->lock);
-	return err;
+	if (!entry->local.off_ms || vcs_fence_entry_settled(entry, false))
+		return 0;
+	if (now < entry->local.off_ms)
+		return entry->local.off_ms - now;
+	add_ask(fencing, VCS_RECORD_FENCE_RESULT, entry->nodeid, entry->incarnation,
+		"its lease is over");
+	return 0;
 }
-EXPORT_SYMBOL_GPL(vcs_fence_off);
 
 static int add_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
 			      u64 incarnation)

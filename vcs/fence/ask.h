@@ -7,6 +7,8 @@
 
 /* Sends what was asked and is not in the table; behind the SYNC_END. */
 void vcs_fence_asks_send_locked(struct vcs_fencing *fencing);
+/* Tells the members when the lease of a node is over. In how many ms that is; 0: not later. */
+u64 vcs_fence_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_entry *entry);
 
 /*
  * An administrator wants a member fenced: as vcs_fence_node(), for whichever incarnation

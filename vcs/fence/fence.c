@@ -60,7 +60,10 @@ static void publish_entry_locked(struct vcs_cluster *cluster,
 	if (!known && entry->state != VCS_FENCE_FENCED)
 		vcs_log(cluster, VCS_LOG_FENCE_REQUEST, entry->nodeid,
 			entry->incarnation, "to be fenced: %s", entry->reason);
-	if (vcs_fence_entry_cut_only(entry))
+	if (vcs_fence_entry_cut_only(entry) && entry->local.off_ms)
+		vcs_log(cluster, VCS_LOG_FENCE_SETTLED, entry->nodeid, entry->incarnation,
+			"cut off from its storage, and off when its lease is over");
+	else if (vcs_fence_entry_cut_only(entry))
 		vcs_log(cluster, VCS_LOG_FENCE_SETTLED, entry->nodeid,
 			entry->incarnation,
 			"cut off from its storage, and may still run: restart it, then: vcsctl confirm %s %u",
@@ -140,16 +143,26 @@ static void add_departed_locked(struct vcs_cluster *cluster,
 	}
 }
 
+/* R6. Each member counts from now, and the cut was earlier. */
+static void count_lease_locked(struct vcs_fencing *fencing, u32 nodeid, u64 incarnation, u32 ms)
+{
+	struct vcs_fence_entry *entry = vcs_fence_table_find(&fencing->table, nodeid, incarnation);
+
+	if (ms && entry && !entry->local.off_ms)
+		entry->local.off_ms = vcs_fence_now_ms() + ms;
+}
+
 /* Only one of two nodes is ever told of a cut, and it is alone in the view. */
 static void settle_before_removal_locked(struct vcs_fencing *fencing, u32 nodeid)
 {
 	const struct vcs_fence_removal *cut = vcs_fence_removal_cut(fencing, nodeid);
 
-	if (cut)
-		vcs_fence_table_cut(&fencing->table, nodeid, cut->incarnation, 0,
-				    "before-removal");
-	else
+	if (!cut) {
 		vcs_fence_table_settle_node(&fencing->table, nodeid, 0, "before-removal");
+		return;
+	}
+	vcs_fence_table_cut(&fencing->table, nodeid, cut->incarnation, 0, "before-removal");
+	count_lease_locked(fencing, nodeid, cut->incarnation, cut->lease_ms);
 }
 
 void vcs_fence_view_locked(struct vcs_cluster *cluster,
@@ -273,6 +286,10 @@ static int deliver_locked(struct vcs_cluster *cluster, u32 from,
 	case VCS_RECORD_FENCE_CONFIRM:
 		on_confirm_locked(cluster, from, record);
 		break;
+	case VCS_RECORD_FENCE_LEASE:
+		count_lease_locked(cluster->fences, record->nodeid, record->incarnation,
+				   record->time_ms);
+		break;
 	case VCS_RECORD_FENCE_ALIVE:
 		vcs_fence_alive_record_locked(cluster, from, record);
 		return 0;
@@ -379,6 +396,7 @@ static const struct vcs_record_owner fence_records = {
 		 BIT_ULL(VCS_RECORD_FENCE_OVERDUE) |
 		 BIT_ULL(VCS_RECORD_FENCE_CONFIRM) |
 		 BIT_ULL(VCS_RECORD_FENCE_ALIVE) |
+		 BIT_ULL(VCS_RECORD_FENCE_LEASE) |
 		 BIT_ULL(VCS_RECORD_SYNC_ABLE) | BIT_ULL(VCS_RECORD_SYNC_FENCE),
 	.deliver_locked = deliver_locked,
 	.send_locked = send_locked,

@@ -290,6 +290,7 @@ void vcs_fence_job_start_locked(struct vcs_fence_job *job, u32 nodeid,
 	job->method_name[0] = '\0';
 	strscpy(job->text, "no fence method is configured", sizeof(job->text));
 	request->id = 0;
+	request->lease_ms = 0;
 	request->nodeid = nodeid;
 	request->incarnation = incarnation;
 	job->off = off;

@@ -52,6 +52,7 @@ struct vcs_fence_removal {
 	const char *fenced_by;	/* how it was fenced already; NULL: the methods have to be asked */
 	enum vcs_fence_result answer;
 	bool cut;		/* that success was only a cut; until the member is removed */
+	u32 lease_ms;		/* of that cut */
 	u64 asked_ms;		/* last time */
 	u64 spared_ms;		/* when the member was heard again in a pass; or 0 */
 	u64 confirmed_ms;	/* by an administrator, for the next pass; or 0 */
@@ -60,11 +61,11 @@ struct vcs_fence_removal {
 /* What this node asked of the cluster and is not in the table yet; ask.c. */
 struct vcs_fence_ask {
 	bool used;
-	enum vcs_record_kind kind;	/* FENCE_REQUEST, _CONFIRM, or a method's late _RESULT */
+	enum vcs_record_kind kind;	/* FENCE_REQUEST, _CONFIRM, or the _RESULT of a lease */
 	u32 nodeid;
 	u64 incarnation;
 	u64 sent_generation;	/* 0 not yet */
-	char reason[VCS_REASON_MAX + 1];	/* of a result: the method */
+	char reason[VCS_REASON_MAX + 1];
 };
 
 struct vcs_fencing {

@@ -108,10 +108,12 @@ static void removal_over_locked(struct vcs_fence_job *job)
 
 	if (is_heard_again(removal))
 		removal->spared_ms = vcs_fence_now_ms();
-	if (job->cut_is_enough)
+	if (job->cut_is_enough) {
 		removal->cut = true;
-	else if (!removal->fenced_by || !strcmp(removal->fenced_by, CONFIRMED))
+		removal->lease_ms = job->request.lease_ms;
+	} else if (!removal->fenced_by || !strcmp(removal->fenced_by, CONFIRMED)) {
 		removal->cut = false;
+	}
 	if (removal->fenced_by) {
 		job->result = VCS_FENCE_SUCCESS;
 		strscpy(job->method_name, removal->fenced_by,

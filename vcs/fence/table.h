@@ -27,6 +27,7 @@ struct vcs_fence_local {
 	u64 since_ms;		/* in this state */
 	u64 needed_ms;		/* since when it has to be fenced */
 	u64 warned_ms;		/* that nobody can fence it */
+	u64 off_ms;		/* when its lease is over; 0 none is known */
 	u64 overdue_generation;	/* when this node said that a turn is over */
 	u32 overdue_turn;	/* the turn that it said is over */
 	u32 tries;		/* attempts made by this node */

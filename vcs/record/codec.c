@@ -126,6 +126,7 @@ static const u8 layouts[VCS_RECORD_KINDS][16] = {
 	[VCS_RECORD_SYNC_PLACES] = { F_GENERATION, F_INDEX, F_BYTES },
 	[VCS_RECORD_SYNC_END] = { F_GENERATION, F_FLAGS },
 	[VCS_RECORD_FENCE_ALIVE] = { F_INCARNATION, F_ORDER, F_TIME },
+	[VCS_RECORD_FENCE_LEASE] = { F_NODEID, F_INCARNATION, F_TIME },
 };
 
 static const char *const kind_names[VCS_RECORD_KINDS] = {
@@ -148,6 +149,7 @@ static const char *const kind_names[VCS_RECORD_KINDS] = {
 	[VCS_RECORD_SYNC_PLACES] = "sync-places",
 	[VCS_RECORD_SYNC_END] = "sync-end",
 	[VCS_RECORD_FENCE_ALIVE] = "fence-alive",
+	[VCS_RECORD_FENCE_LEASE] = "fence-lease",
 };
 
 const char *vcs_record_kind_str(enum vcs_record_kind kind)

@@ -35,6 +35,7 @@ enum vcs_record_kind {
 	VCS_RECORD_SYNC_PLACES,		/* state transfer: some of its places */
 	VCS_RECORD_SYNC_END,		/* state transfer: that was all */
 	VCS_RECORD_FENCE_ALIVE,		/* the sender runs, and a disk of it is silent */
+	VCS_RECORD_FENCE_LEASE,		/* a node that the sender has cut off is soon off */
 	VCS_RECORD_KINDS
 };
 

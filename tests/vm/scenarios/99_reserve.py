@@ -83,7 +83,7 @@ def run(lab):
     victim.start('echo 0 >/proc/sys/kernel/panic; echo c >/proc/sysrq-trigger')
     cluster.first('fence', since, nodeid=VICTIM, fence_state='cut')
     filesystem.all_write(rest)
-    cluster[1].says('node 3: it can no longer write .reserve.', since)
+    cluster[1].says('node 3: it can no longer write .lease.', since)
     cluster[1].says(f'preempted on {len(disks)} disk', since)
     assert victim.state == 'off', 'the watchdog has not reset it'
     filesystem.check(2)
