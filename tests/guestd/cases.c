@@ -234,6 +234,7 @@ static void a_stale_file_waits_for_its_host(void)
 	expect(!runs_on(vm) && vm->head.host == 1 && !strcmp(entry_of(vm)->trouble, "old disks"));
 	world_run(60000);
 	expect(runs_on(vm) == NODE(1) && vm->edition == 2 && !entry_of(vm)->unsaved);
+	expect(!entry_of(vm)->refused);
 }
 
 static void a_drain_loses_no_unsaved_definition(void)

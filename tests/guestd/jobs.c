@@ -53,7 +53,7 @@ static void take(struct job *job, struct domain *d, const struct vm *vm)
 		d->edition = vm->edition;
 	else if (d->qemu)
 		d->edition = unsaved;
-	else if (d->edition != unsaved)
+	else if (!d->edition || job->guest.keeper != job->guest.host)
 		strcpy(job->trouble, "old disks");
 }
 

@@ -121,7 +121,7 @@ static void only_old_disks_are_refused(void **state)
 	assert_string_equal(run(JOB_TAKE)->trouble, "");
 	for (i = 0; i < 2; i++) {
 		fail_to_save(others[i]);
-		define(BASE);
+		/* This host has the same disks by chance: all else may be old. */
 		assert_non_null(strstr(run(JOB_TAKE)->trouble, "old disks"));
 	}
 	assert_false(run(JOB_SAVE)->guest.unsaved);
@@ -178,6 +178,7 @@ static void a_running_guest_keeps_its_new_disk(void **state)
 	assert_true(is_defined_with("more"));
 	/* It has migrated away, has got that disk, and is back. The file has missed all that. */
 	fail_to_save(BASE MORE);
+	guest.keeper = 2;
 	define(BASE);
 	assert_string_equal(run(JOB_TAKE)->trouble, "");
 	assert_true(is_defined_with("more"));
@@ -188,7 +189,10 @@ static void the_only_right_definition_is_kept(void **state)
 	(void)state;
 	begin();
 	guest.host = 2;
-	fail_to_save(OVERLAY);
+	guest.keeper = 2;
+	fail_to_save(BASE MORE);
+	/* The table has missed this one, too. */
+	define(OVERLAY);
 	assert_string_equal(run(JOB_TAKE)->trouble, "");
 	assert_true(is_defined_with("overlay"));
 }

@@ -134,21 +134,21 @@ bool disks_differ(const char *xml, const char *truth)
 }
 
 /* FNV-1a. All hosts have to agree on it, whatever their libraries are. */
-uint64_t disks_fingerprint(const char *xml)
+uint32_t disks_fingerprint(const char *xml)
 {
 	xmlXPathContext *context = parse(xml);
 	xmlXPathObject *drives = context ? xmlXPathEval(BAD_CAST DRIVES, context) : NULL;
-	uint64_t hash = 14695981039346656037ULL;
+	uint32_t hash = 2166136261U;
 	int i;
 
 	for (i = 0; drives && i < xmlXPathNodeSetGetLength(drives->nodesetval); i++) {
 		char *text = text_of(context, drives->nodesetval->nodeTab[i], DRIVE);
 
 		for (const unsigned char *c = (unsigned char *)text; c && *c; c++)
-			hash = (hash ^ *c) * 1099511628211ULL;
+			hash = (hash ^ *c) * 16777619U;
 		free(text);
 	}
 	xmlXPathFreeObject(drives);
 	forget(context);
-	return hash | 1;
+	return hash ?: 1;
 }

@@ -19,6 +19,6 @@ bool disks_are_cached(const char *xml, char *trouble);
  */
 bool disks_differ(const char *xml, const char *truth);
 /* Of the drives that it writes to, and their files; never 0. */
-uint64_t disks_fingerprint(const char *xml);
+uint32_t disks_fingerprint(const char *xml);
 
 #endif

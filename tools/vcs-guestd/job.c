@@ -133,12 +133,10 @@ static bool define(struct work *w, const char *xml)
 	if (w->domain)
 		virDomainFree(w->domain);
 	w->domain = virDomainDefineXML(w->libvirt, xml);
-	return w->domain || virt_fail(w->trouble);
-}
-
-static bool is_right(const struct work *w, const char *xml)
-{
-	return xml && (!w->guest->unsaved || w->guest->unsaved == disks_fingerprint(xml));
+	if (!w->domain)
+		return virt_fail(w->trouble);
+	store_sync_libvirt();
+	return true;
 }
 
 /* Its QEMU knows which disks it writes. The file may be older, and so may libvirt's definition. */
@@ -176,6 +174,14 @@ static bool take_stopped(struct work *w, const char *xml, const struct guest *he
 	return head->wanted || store_write(&w->shared, NULL, w->guest, xml, false, w->trouble);
 }
 
+/* For a host that was not the last one. NULL: it has only old disks. */
+static const char *choose(const struct guest *guest, const char *file, const char *own)
+{
+	if (!guest->unsaved)
+		return file ?: own;
+	return file && disks_fingerprint(file) == guest->unsaved ? file : NULL;
+}
+
 /* No host defines a guest with old disks. So the definition of its host can always be saved. */
 static bool take(struct work *w)
 {
@@ -183,8 +189,8 @@ static bool take(struct work *w)
 	char *file = store_read(&w->shared, w->guest->name, &head, w->trouble);
 	char *own = w->domain ? definition_of(w->domain) : NULL;
 	/* No other host has had it since, so this libvirt has all that the file has. */
-	bool is_last = head.host == w->guest->host && is_right(w, own);
-	const char *xml = !is_last && is_right(w, file) ? file : is_right(w, own) ? own : NULL;
+	bool is_last = own && (w->guest->keeper ?: head.host) == w->guest->host;
+	const char *xml = is_last ? own : choose(w->guest, file, own);
 	bool done;
 
 	if (w->domain && !own)

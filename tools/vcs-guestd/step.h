@@ -39,7 +39,7 @@ struct facts {
 	unsigned int failed;	/* jobs that are not to be tried again yet */
 	uint64_t tried;		/* hosts to which it could not migrate */
 	uint64_t age_ms;	/* of this turn */
-	uint64_t unsaved;	/* as in struct guest */
+	uint32_t unsaved;	/* as in struct guest */
 	char trouble[TEXT_SIZE];
 };
 

@@ -182,6 +182,11 @@ static bool sync_folder(const char *folder)
 	return synced;
 }
 
+void store_sync_libvirt(void)
+{
+	sync_folder(VIRT_FOLDER);
+}
+
 /*
  * A reader finds the old text or the new one, whenever this host dies. The file changes places
  * with a spare of this host, so no inode is deleted: the host that has just been drained could
@@ -197,8 +202,7 @@ static bool put_text(const char *path, const char *text, const struct guest *gue
 	bool done;
 	int fd;
 
-	/* After a power cut this host trusts its libvirt, which does not sync its rename. */
-	sync_folder(VIRT_FOLDER);
+	store_sync_libvirt();
 	mkdir(folder, 0700);
 	snprintf(spare, sizeof(spare), "%s/.%s.%u", folder, guest->name, guest->host);
 	fd = open(spare, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);

@@ -19,6 +19,8 @@ char *store_read(const struct shared *shared, const char *name, struct guest *he
 /* Where the file is; else on @root, which may be NULL. With @is_new there must be no file. */
 bool store_write(const struct shared *shared, const char *root, const struct guest *guest,
 		 const char *xml, bool is_new, char *trouble);
+/* After a power cut this host trusts its libvirt, which does not sync its rename. */
+void store_sync_libvirt(void);
 /* It stays as NAME.xml.removed: it may be the only copy of the definition. */
 bool store_erase(const struct shared *shared, const char *name, char *trouble);
 

@@ -81,6 +81,8 @@ void guest_set(struct guest *guest, uint32_t host, enum guest_state state, uint6
 	/* It runs on through these. */
 	if (host != guest->host || state < GUEST_RUNS || guest->state < GUEST_RUNS)
 		guest->since = time;
+	if (state >= GUEST_STOPPED)
+		guest->keeper = host;
 	guest->host = host;
 	guest->state = state;
 	guest->turn++;
@@ -216,6 +218,9 @@ static void of_its_host(struct table *table, struct guest *guest, const struct w
 		break;
 	case WORD_SEEN:
 		guest->memory_mib = word->guest.memory_mib;
+		/* The others may have refused its old file. */
+		if (guest->unsaved && !word->guest.unsaved)
+			guest->refused = 0;
 		guest->unsaved = word->guest.unsaved;
 		strcpy(guest->trouble, word->guest.trouble);
 		break;

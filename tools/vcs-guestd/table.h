@@ -60,10 +60,11 @@ struct guest {
 	uint64_t since;			/* seconds since 1970 */
 	uint64_t unsure;		/* hosts that have not yet said whether they run it */
 	uint64_t refused;		/* hosts that could not define or start it */
-	uint64_t unsaved;		/* the fingerprint of its disks while its file is behind */
 	uint32_t turn;			/* counts the changes of the next three */
 	uint32_t host, other;		/* nodeids, or 0 */
 	uint32_t state;
+	uint32_t keeper;		/* the last host whose libvirt has counted; 0: not known */
+	uint32_t unsaved;		/* the fingerprint of its disks while its file is behind */
 	uint32_t why, from;
 	uint32_t prefer;
 	uint32_t memory_mib;
