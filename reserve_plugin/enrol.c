@@ -3,10 +3,10 @@
  * The first path to a disk arms it: it looks whose disk this is, registers, and reserves.
  *
  * R5. Each further path is a danger, for anybody may register: a node that has just been fenced
- * would get its disk back by it. So the path is held, and its new key is doubted. Then a path that
- * has had the key before asks the disk. A fence takes the key from all paths at once: if that one
- * still has it, there was no fence yet, and a later one will take it from both. Where no such path
- * answers, the majority says that there was no fence yet.
+ * would get its disk back by it. So the path is held, and its key is doubted. Once it is seen to
+ * have the key, an older path asks the disk. A fence takes the key from all paths at once: if that
+ * one still has it, there was no fence yet, and a later one will take it from both. Where no such
+ * path answers, the majority says that there was no fence yet.
  *
  * A path may be removed while its key is doubted. Found again, it would have that key and no hold.
  * So until the doubt is over, the disk gets no new device.
@@ -160,31 +160,34 @@ static int arm_relock(struct reserve_path *path)
 
 bool reserve_enrol_doubts_locked(const struct reserve_path *path)
 {
-	return path->registered_ns > path->disk->asked_ns &&
-	       path->registered_ns >= path->disk->guard->vouched_ms * NSEC_PER_MSEC;
+	if (!path->seen_ns)
+		return path->registers;
+	return path->disk->asked_ns < path->seen_ns &&
+	       path->disk->guard->vouched_ms * NSEC_PER_MSEC <= path->seen_ns;
 }
 
-static bool doubts_any_locked(const struct reserve_disk *disk, bool gone)
+void reserve_enrol_witness_locked(struct reserve_path *path)
 {
-	const struct reserve_path *path;
-
-	list_for_each_entry(path, &disk->paths, node)
-		if (reserve_enrol_doubts_locked(path) &&
-		    (!gone || path->transport->link(path->device) == RESERVE_LINK_GONE))
-			return true;
-	return false;
+	if (path->seen_ns)
+		return;
+	path->seen_ns = ktime_get_boottime_ns();
+	reserve_path_ask_locked(path->disk);
 }
 
 static bool has_lost_a_doubted_path(const char *name)
 {
 	struct reserve_guard *guard;
 	struct reserve_disk *disk;
+	struct reserve_path *path;
 	bool lost = false;
 
 	mutex_lock(&reserve_lock);
 	list_for_each_entry(guard, &reserve_guards, node)
 		reserve_for_each_disk(disk, guard)
-			lost |= !strcmp(disk->name, name) && doubts_any_locked(disk, true);
+			list_for_each_entry(path, &disk->paths, node)
+				lost |= reserve_enrol_doubts_locked(path) &&
+					!strcmp(disk->name, name) &&
+					path->transport->link(path->device) == RESERVE_LINK_GONE;
 	mutex_unlock(&reserve_lock);
 	return lost;
 }
@@ -208,11 +211,11 @@ static int register_relock(struct reserve_path *path)
 	mutex_unlock(&reserve_lock);
 	path->transport->drain(path->device);
 	mutex_lock(&reserve_lock);
-	path->registered_ns = U64_MAX;
-	err = reserve_path_change_relock(path, 0, path->disk->guard->key);
-	/* Also after an error: the disk may have taken the key. */
-	path->registered_ns = ktime_get_boottime_ns();
-	reserve_path_ask_locked(path->disk);
+	path->registers = true;
+	/* Whatever the answer is, the disk may have taken the key. */
+	reserve_path_change_relock(path, 0, path->disk->guard->key);
+	err = reserve_path_reserve_relock(path);
+	path->registers = err != RESERVE_CONFLICT;
 	return err;
 }
 
@@ -231,24 +234,25 @@ static void let_pass_relock(struct reserve_path *path)
 
 static int admit_relock(struct reserve_path *path)
 {
-	int err;
+	int err = 0;
 
 	/* At once: a write by this path would fail. */
 	reserve_path_hold_locked(path, true);
 	/* Any error means no: LIO answers a new session with one, and lets it write. */
-	err = reserve_path_reserve_relock(path);
-	if (err)
-		err = register_relock(path) ?: reserve_path_reserve_relock(path);
-	/* Two devices may be one path to the disk, and share a key. */
-	if (doubts_any_locked(path->disk, false))
-		return err ?: -ENODATA;
-	path->tried = true;
-	path->keyed = !err;
-	if (err)
-		let_pass_relock(path);
-	else
-		reserve_path_hold_locked(path, false);
-	return err;
+	if (!path->seen_ns && reserve_path_reserve_relock(path))
+		err = register_relock(path);
+	if (err) {
+		path->tried = true;
+		if (!path->registers)
+			let_pass_relock(path);
+		return err;
+	}
+	reserve_enrol_witness_locked(path);
+	if (reserve_enrol_doubts_locked(path))
+		return -ENODATA;
+	path->keyed = true;
+	reserve_path_hold_locked(path, false);
+	return 0;
 }
 
 int reserve_enrol_relock(struct reserve_path *path)

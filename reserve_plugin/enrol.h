@@ -9,6 +9,8 @@
 int reserve_enrol_relock(struct reserve_path *path);
 /* R5. May the path have a key that it has got after a fence? */
 bool reserve_enrol_doubts_locked(const struct reserve_path *path);
+/* R5. The path has the key, or has gone: the next answer of a witness ends the doubt. */
+void reserve_enrol_witness_locked(struct reserve_path *path);
 /* R5. Returns when this disk may get a new device. Without reserve_lock. */
 void reserve_enrol_delay(const char *name);
 

@@ -157,6 +157,8 @@ static long run_relock(struct reserve_path *path)
 			end_relock(path);
 			return -1;
 		}
+		if (link == RESERVE_LINK_GONE)
+			reserve_enrol_witness_locked(path);
 		if (link != RESERVE_LINK_UP) {
 			/* No write reaches a device that is gone, and its removal must not wait. */
 			reserve_path_hold_locked(path, doubted && link == RESERVE_LINK_DOWN);

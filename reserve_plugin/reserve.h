@@ -34,9 +34,10 @@ struct reserve_path {
 	struct delayed_work work;
 	bool keyed;			/* R5: it has the key by right */
 	bool held;			/* R5: no I/O passes */
+	bool registers;			/* R5: it has sent REGISTER, and may have the key */
 	bool tried;			/* to get the key, after its disk was armed */
 	bool asks;			/* the lease wants a question */
-	u64 registered_ns;		/* R5: when its last REGISTER ended; U64_MAX: it is out */
+	u64 seen_ns;			/* R5: when it had the key, or had gone; 0 not yet */
 	u64 found_ms;
 	u64 pauses_until_ms;		/* after a failure */
 };

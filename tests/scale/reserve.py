@@ -20,6 +20,7 @@ OUTAGE = 90
 PATH_DIES = 16			# iSCSI has given it up by then
 
 OFFLINE = 'for path in /sys/class/scsi_disk/{}; do echo offline >$path/device/state; done'
+TRUST_LIO = 'echo {} >/sys/module/vcs_reserve/parameters/trust_lio'
 
 
 def expect(condition, text):
@@ -476,18 +477,36 @@ def a_new_path_gives_nothing_back():
         expect_silence(san, 3, since)
 
 
-def a_key_from_after_the_fence_is_not_used():
-    """Node 2 has left. It fences node 3 by hand, and then registers the key of node 3 itself. So a
-    new path of node 3 reads what it would have read just before the fence."""
+def fence_by_hand(lab, san):
+    """Node 2 leaves, takes the key of node 3 away, and registers it itself. So a new path of node 3
+    reads what it would have read just before the fence. Returns that key, and the time."""
+    join_with_one_path(lab, san, watchdog=False)
+    san.await_arming(lab.numbers, 'is armed')
+    key = max(key for key in san.keys() if key >> 32 & 0xffff == 3)
+    lab.run([2], 'killall vcs-dlmd; vcsctl down lab </dev/null')
+    since = isolate(lab, 3, PATHS[0])
+    lab.run([2], f'''set -e; for disk in /dev/sda /dev/sdb; do
+                     for action in '-I -S 1' '-A -T 7 -K 1 -S {key:x}' '-I -S {key:x}'; do
+                         sg_persist -n -o $action $disk; done; done''')
+    return key, since
+
+
+def a_late_register_gives_nothing_back():
+    """The path has the key when it is first asked."""
     with network() as (lab, san):
-        join_with_one_path(lab, san, watchdog=False)
-        san.await_arming(lab.numbers, 'is armed')
-        key = max(key for key in san.keys() if key >> 32 & 0xffff == 3)
-        lab.run([2], 'killall vcs-dlmd; vcsctl down lab </dev/null')
-        since = isolate(lab, 3, PATHS[0])
-        lab.run([2], f'''set -e; for disk in /dev/sda /dev/sdb; do
-                         for action in '-I -S 1' '-A -T 7 -K 1 -S {key:x}' '-I -S {key:x}'; do
-                             sg_persist -n -o $action $disk; done; done''')
+        key, since = fence_by_hand(lab, san)
+        lab.run([3], TRUST_LIO.format(0))
+        lab.run([3], san.log_in_command(PATHS[1]))
+        lab.run([3], f'sg_persist -n -o -I -S {key:x} /dev/sdc && {TRUST_LIO.format(1)}')
+        lab.sleep(1)
+        lab.start(3, 'exec scribble /dev/sdc')
+        lab.sleep(2)
+        expect(not san.landed(3, since), 'node 3 has written after its fence')
+
+
+def a_key_from_after_the_fence_is_not_used():
+    with network() as (lab, san):
+        key, since = fence_by_hand(lab, san)
         lab.run([3], san.log_in_command(PATHS[1]))
         lab.sleep(1)
         expect(san.keys().count(key) == 2, 'the new path has not registered')
@@ -526,10 +545,16 @@ def a_later_path_is_judged_too():
     with network() as (lab, san):
         join_with_one_path(lab, san)
         san.await_arming([3], 'is armed')
-        lab.run([3], 'echo 0 >/sys/module/vcs_reserve/parameters/trust_lio')
+        lab.run([3], TRUST_LIO.format(0))
         san.log_in([3], PATHS[1])
         lab.sleep(2)
         san.await_arming([3], 'by 2 paths; but not yet by')
+        # With another key the path refuses to register. No program hangs on it.
+        lab.run([3], f'sg_persist -n -o -I -S 1 /dev/sdc && {TRUST_LIO.format(1)}')
+        san.await_arming([3], 'by 3 paths; but not yet by')
+        lab.sleep(1)
+        lab.run([3], 'sg_persist -n -o -I -S 0 /dev/sdc', 5)
+        san.await_arming([3], 'by 4 paths$')
 
 
 def the_lease_outlives_the_host_that_has_fenced():
@@ -621,7 +646,7 @@ CASES = {case.__name__: case for case in (
     an_address_waits_until_off, two_die_and_one_returns, no_key_without_quorum, the_table_changes,
     a_leave_ends_the_lease, a_new_path_gives_nothing_back, the_disks_of_others_are_refused,
     a_key_from_after_the_fence_is_not_used, a_path_refuses_commands, a_later_path_is_judged_too,
-    the_lease_outlives_the_host_that_has_fenced,
+    a_late_register_gives_nothing_back, the_lease_outlives_the_host_that_has_fenced,
     a_wrong_list_loses_nothing, a_member_without_a_key_is_spared, all_restart_and_one_is_missing)}
 
 # What "make check" has the time for.
