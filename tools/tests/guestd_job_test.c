@@ -184,6 +184,17 @@ static void a_running_guest_keeps_its_new_disk(void **state)
 	assert_true(is_defined_with("more"));
 }
 
+static void a_migration_brings_what_is_unsaved(void **state)
+{
+	(void)state;
+	begin();
+	assert_false(virDomainCreate(domain));
+	fail_to_save(BASE MORE);
+	guest.host = 2;
+	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	assert_true(is_defined_with("more"));
+}
+
 static void the_only_right_definition_is_kept(void **state)
 {
 	(void)state;
@@ -244,6 +255,7 @@ int main(void)
 		TEST(a_doubled_file_is_neither_written_nor_taken),
 		TEST(a_removed_guest_leaves_its_definition),
 		TEST(a_running_guest_keeps_its_new_disk),
+		TEST(a_migration_brings_what_is_unsaved),
 		TEST(the_only_right_definition_is_kept),
 		TEST(a_broken_post_copy_does_not_run),
 	};

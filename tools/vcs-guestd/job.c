@@ -174,12 +174,17 @@ static bool take_stopped(struct work *w, const char *xml, const struct guest *he
 	return head->wanted || store_write(&w->shared, NULL, w->guest, xml, false, w->trouble);
 }
 
-/* For a host that was not the last one. NULL: it has only old disks. */
-static const char *choose(const struct guest *guest, const char *file, const char *own)
+static bool has_its_disks(const struct guest *guest, const char *xml)
 {
-	if (!guest->unsaved)
-		return file ?: own;
-	return file && disks_fingerprint(file) == guest->unsaved ? file : NULL;
+	return xml && (!guest->unsaved || disks_fingerprint(xml) == guest->unsaved);
+}
+
+/* For a host that was not the last one. Only a migration may have brought @own. */
+static const char *choose(const struct guest *guest, const char *file, const char *own, bool runs)
+{
+	if (has_its_disks(guest, file))
+		return file;
+	return runs && has_its_disks(guest, own) ? own : NULL;
 }
 
 /* No host defines a guest with old disks. So the definition of its host can always be saved. */
@@ -190,12 +195,13 @@ static bool take(struct work *w)
 	char *own = w->domain ? definition_of(w->domain) : NULL;
 	/* No other host has had it since, so this libvirt has all that the file has. */
 	bool is_last = own && (w->guest->keeper ?: head.host) == w->guest->host;
-	const char *xml = is_last ? own : choose(w->guest, file, own);
+	bool runs = own && virDomainIsActive(w->domain);
+	const char *xml = is_last ? own : choose(w->guest, file, own, runs);
 	bool done;
 
 	if (w->domain && !own)
 		done = virt_fail(w->trouble);
-	else if (w->domain && virDomainIsActive(w->domain))
+	else if (runs)
 		done = take_running(w, xml);
 	else
 		done = file && take_stopped(w, xml, &head, is_last);

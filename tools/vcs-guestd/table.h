@@ -63,7 +63,7 @@ struct guest {
 	uint32_t turn;			/* counts the changes of the next three */
 	uint32_t host, other;		/* nodeids, or 0 */
 	uint32_t state;
-	uint32_t keeper;		/* the last host whose libvirt has counted; 0: not known */
+	uint32_t keeper;		/* the last host that had it defined; 0: not known */
 	uint32_t unsaved;		/* the fingerprint of its disks while its file is behind */
 	uint32_t why, from;
 	uint32_t prefer;
@@ -132,7 +132,7 @@ enum word_kind {
 };
 
 /* Another layout needs another number. Machines of another byte order read another one, too. */
-#define WORD_MAGIC	0x76677532
+#define WORD_MAGIC	0x76677533
 
 struct word {
 	uint32_t magic;
