@@ -205,6 +205,7 @@ void reserve_enrol_delay(const char *name)
 static int register_relock(struct reserve_path *path)
 {
 	int err = reserve_path_read_keys_relock(path);
+	bool has_sent = path->registers;
 
 	if (err || !path->transport->hold)
 		return err ?: -EAGAIN;
@@ -212,11 +213,11 @@ static int register_relock(struct reserve_path *path)
 	path->transport->drain(path->device);
 	mutex_lock(&reserve_lock);
 	path->registers = true;
-	/* Whatever the answer is, the disk may have taken the key. */
-	reserve_path_change_relock(path, 0, path->disk->guard->key);
-	err = reserve_path_reserve_relock(path);
-	path->registers = err != RESERVE_CONFLICT;
-	return err;
+	err = reserve_path_change_relock(path, 0, path->disk->guard->key);
+	/* After any other error the disk may have taken the key, or may yet. */
+	if (err == RESERVE_CONFLICT || err == -EOPNOTSUPP)
+		path->registers = has_sent;
+	return err ?: reserve_path_reserve_relock(path);
 }
 
 /*
