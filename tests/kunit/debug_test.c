@@ -87,11 +87,10 @@ static void drain_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 	struct file *file = open_file();
-	DECLARE_COMPLETION_ONSTACK(go);
 	struct task_struct *task;
 
 	KUNIT_ASSERT_FALSE(test, IS_ERR(file));
-	fake.hold_show = &go;
+	fake.hold_show = &fake.gate;
 	task = kthread_create(reader, file, "vcs-reader");
 	KUNIT_ASSERT_FALSE(test, IS_ERR(task));
 	get_task_struct(task);
@@ -100,7 +99,7 @@ static void drain_test(struct kunit *test)
 
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, false));
 	KUNIT_EXPECT_FALSE(test, fake_left_within(100));
-	complete(&go);
+	complete(&fake.gate);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_EQ(test, fake.leaves, 1);
 	KUNIT_EXPECT_FALSE(test, fake.show_after_leave);

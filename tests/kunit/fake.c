@@ -15,6 +15,7 @@
 #include "vcs/cluster/leave.h"
 #include "vcs/cluster/past.h"
 #include "vcs/fence/priv.h"
+#include "vcs/listener/registered.h"
 #include "vcs/record/codec.h"
 #include "vcs/record/sync.h"
 
@@ -157,6 +158,7 @@ int fake_provider_register_with(u32 features)
 	memset(&fake, 0, sizeof(fake));
 	spin_lock_init(&fake.lock);
 	init_completion(&fake.in_show);
+	init_completion(&fake.gate);
 	INIT_LIST_HEAD(&fake.records);
 	INIT_WORK(&fake.deliver, deliver_work);
 	fake_provider.features = features;
@@ -170,8 +172,54 @@ int fake_provider_register(void)
 	return fake_provider_register_with(VCS_FEATURE_RECORDS);
 }
 
+static bool reaches_state(struct vcs_cluster *cluster, enum vcs_cluster_state state)
+{
+	int ms;
+
+	for (ms = 0; ms < PATIENCE_MS; ms++) {
+		if (READ_ONCE(cluster->state) == state)
+			return true;
+		usleep_range(900, 1100);
+	}
+	return false;
+}
+
+static struct vcs_listener *find_test_listener(struct vcs_cluster *cluster)
+{
+	struct vcs_listener *listener = NULL;
+	struct vcs_listener_state *st;
+
+	mutex_lock(&cluster->lock);
+	vcs_listeners_for_each(st, cluster)
+		if (st->owner == THIS_MODULE && !st->dead)
+			listener = st->listener;
+	mutex_unlock(&cluster->lock);
+	return listener;
+}
+
+/*
+ * A failed assertion ends a case at once. vcs_unregister_provider() would then
+ * wait for its cluster forever. The reference that the case held is leaked.
+ */
+static void end_abandoned_cluster(void)
+{
+	struct vcs_cluster *cluster = vcs_cluster_get(&init_net, FAKE_CLUSTER);
+	struct vcs_listener *listener;
+
+	complete_all(&fake.gate);
+	if (!cluster)
+		return;
+	while ((listener = find_test_listener(cluster)))
+		vcs_unregister_listener(listener);
+	vcs_cluster_leave(cluster, true);
+	reaches_state(cluster, VCS_CLUSTER_LEFT);
+	fake_await_events(cluster);
+	vcs_cluster_put(cluster);
+}
+
 void fake_provider_unregister(void)
 {
+	end_abandoned_cluster();
 	vcs_unregister_provider(&fake_provider);
 	drop_records();
 }
@@ -281,14 +329,8 @@ void fake_step(struct kunit *test)
 void fake_await_state(struct kunit *test, struct vcs_cluster *cluster,
 		      enum vcs_cluster_state state)
 {
-	int ms;
-
-	for (ms = 0; ms < PATIENCE_MS; ms++) {
-		if (READ_ONCE(cluster->state) == state)
-			return;
-		usleep_range(900, 1100);
-	}
-	KUNIT_FAIL(test, "state %d instead of %d", cluster->state, state);
+	if (!reaches_state(cluster, state))
+		KUNIT_FAIL(test, "state %d instead of %d", cluster->state, state);
 }
 
 void fake_await_drained(struct kunit *test, struct vcs_cluster *cluster)

@@ -51,6 +51,8 @@ struct fake {
 	bool show_after_leave;
 	unsigned int cancels;		/* of attempts of fake_method */
 	enum vcs_fence_result fence_result;	/* of the last vcs_provider_fence() */
+	/* For the hold_* pointers. Unlike the stack of a case, it outlives a failed assertion. */
+	struct completion gate;
 
 	spinlock_t lock;		/* records */
 	struct list_head records;
@@ -61,6 +63,7 @@ extern struct fake fake;
 
 int fake_provider_register(void);
 int fake_provider_register_with(u32 features);
+/* Also ends the cluster and its listeners, if a failed assertion has skipped fake_end(). */
 void fake_provider_unregister(void);
 /* The same as the init and exit functions of a suite. */
 int fake_init(struct kunit *test);

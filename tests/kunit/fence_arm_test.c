@@ -113,13 +113,12 @@ static void left_test(struct kunit *test)
 static void unacknowledged_leave_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = armed_member(test);
-	DECLARE_COMPLETION_ONSTACK(go);
 
 	fake_step_add(test, 2);
-	fake.hold_leave = &go;
+	fake.hold_leave = &fake.gate;
 	vcs_cluster_leave(cluster, true);
 	vcs_leave_unheard(cluster);
-	complete(&go);
+	complete(&fake.gate);
 	fake_end(test, cluster);
 	KUNIT_EXPECT_EQ(test, disarmed, VCS_DISARM_LEFT_ARMED);
 }

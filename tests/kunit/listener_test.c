@@ -129,11 +129,10 @@ static int unregister_thread(void *data)
 static void unregister_waits_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
-	DECLARE_COMPLETION_ONSTACK(done);
-	DECLARE_COMPLETION_ONSTACK(go);
+	static DECLARE_COMPLETION(done);
 
 	seat_init(seat, "a", VCS_LEVEL_FS);
-	seat->hold_start = &go;
+	seat->hold_start = &fake.gate;
 	seat_register(test, cluster, seat);
 	wait_for_completion(&seat->in_start);
 	kthread_run(unregister_thread, &done, "unregister");
@@ -143,7 +142,7 @@ static void unregister_waits_test(struct kunit *test)
 	fake_step(test);
 	seat_expect(test, seat, "");
 	KUNIT_EXPECT_EQ(test, cluster->groups->groups->places->state, VCS_PLACE_IN);
-	complete(&go);
+	complete(&fake.gate);
 	wait_for_completion(&done);
 	seat_expect(test, seat, "release;");
 	fake_end(test, cluster);
@@ -154,14 +153,13 @@ static void owner_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 	int before = module_refcount(THIS_MODULE);
-	DECLARE_COMPLETION_ONSTACK(go);
 
 	seat_init(seat, "a", VCS_LEVEL_FS);
-	seat->hold_start = &go;
+	seat->hold_start = &fake.gate;
 	seat_register(test, cluster, seat);
 	wait_for_completion(&seat->in_start);
 	KUNIT_EXPECT_EQ(test, module_refcount(THIS_MODULE), before + 1);
-	complete(&go);
+	complete(&fake.gate);
 	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
 	KUNIT_EXPECT_EQ(test, module_refcount(THIS_MODULE), before);
 	vcs_unregister_listener(&seat->listener);
@@ -172,10 +170,9 @@ static void owner_test(struct kunit *test)
 static void evicted_in_flight_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
-	DECLARE_COMPLETION_ONSTACK(go);
 
 	seat_init(seat, "a", VCS_LEVEL_FS);
-	seat->hold_start = &go;
+	seat->hold_start = &fake.gate;
 	seat->unregister_in_evicted = true;
 	seat_register(test, cluster, seat);
 	wait_for_completion(&seat->in_start);
@@ -183,7 +180,7 @@ static void evicted_in_flight_test(struct kunit *test)
 	seat_expect(test, seat, "start 1.1* +1;");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_EVICTED);
 	KUNIT_EXPECT_EQ(test, -EBUSY, vcs_cluster_leave(cluster, true));
-	complete(&go);
+	complete(&fake.gate);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	seat_expect(test, seat, "evicted;release;");
 	fake_end(test, cluster);
@@ -328,15 +325,14 @@ static void evicted_inside_test(struct kunit *test)
 /* The provider made a view of it, and then its join fails after all. */
 static void join_fails_late_test(struct kunit *test)
 {
-	DECLARE_COMPLETION_ONSTACK(go);
 	struct vcs_cluster *cluster;
 
-	fake.hold_join = &go;
+	fake.hold_join = &fake.gate;
 	fake.join_error = -EIO;
 	cluster = fake_member(test, NULL);
 	KUNIT_ASSERT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
 	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
-	complete(&go);
+	complete(&fake.gate);
 	seat_expect(test, seat, "evicted;");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_EVICTED);
 	KUNIT_EXPECT_EQ(test, cluster->error, -EIO);

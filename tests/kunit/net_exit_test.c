@@ -35,12 +35,11 @@ static void member_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 	struct vcs_net *vn = vcs_net(&init_net);
-	DECLARE_COMPLETION_ONSTACK(go);
 
 	seat_join(test, cluster, observer, "observer", VCS_LEVEL_OBSERVER);
 	seat_expect(test, observer, "start 1.0 +1;finish 1.0;");
 	seat_init(plain, "plain", VCS_LEVEL_OBSERVER);
-	plain->hold_start = &go;
+	plain->hold_start = &fake.gate;
 	seat_register(test, cluster, plain);
 	wait_for_completion(&plain->in_start);
 
@@ -58,7 +57,7 @@ static void member_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, list_empty(&vn->clusters));
 	KUNIT_EXPECT_NULL(test, vcs_cluster_get(&init_net, FAKE_CLUSTER));
 	seat_expect(test, observer, "gone;");
-	complete(&go);
+	complete(&fake.gate);
 	seat_expect(test, plain, "start 1.0 +1;gone;");
 	KUNIT_EXPECT_TRUE(test, vcs_is_member(cluster, 1));
 	vcs_unregister_listener(&plain->listener);

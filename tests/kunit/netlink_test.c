@@ -86,7 +86,6 @@ static void join_test(struct kunit *test)
 static void leave_test(struct kunit *test)
 {
 	struct seat *seat = test_alloc(test, sizeof(*seat));
-	DECLARE_COMPLETION_ONSTACK(go);
 	struct vcs_cluster *cluster;
 
 	KUNIT_EXPECT_EQ(test, -ENOENT, leave(false));
@@ -97,13 +96,13 @@ static void leave_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EBUSY, leave(false));
 	expect_said(test, "or set FORCE");
 	vcs_unregister_listener(&seat->listener);
-	fake.hold_leave = &go;
+	fake.hold_leave = &fake.gate;
 	KUNIT_EXPECT_EQ(test, 0, leave(true));
 	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, leave(true));
 	expect_said(test, "CLUSTER: it is being left already");
 	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, about_node(VCS_CMD_FENCE, 1));
 	expect_said(test, "CLUSTER: it is being left; ask on another member");
-	complete(&go);
+	complete(&fake.gate);
 	fake_end(test, cluster);
 }
 

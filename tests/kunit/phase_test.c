@@ -39,6 +39,8 @@ static void leave(struct seat *seat)
 
 static void exit(struct kunit *test)
 {
+	/* After a failed assertion, a callback may still be blocked. */
+	complete_all(&fake.gate);
 	leave(&bench->a);
 	leave(&bench->b);
 	leave(&bench->c);
@@ -223,14 +225,13 @@ static void repeated_test(struct kunit *test)
 /* A round while start() itself runs: its answer, late, means nothing. */
 static void blocked_start_test(struct kunit *test)
 {
-	DECLARE_COMPLETION_ONSTACK(go);
 	struct seat *a = &bench->a;
 
 	fake_step_add(test, 2);
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	seat_init(a, "a", VCS_LEVEL_LOCK);
-	a->hold_start = &go;
+	a->hold_start = &fake.gate;
 	seat_register(test, bench->cluster, a);
 	seat_expect(test, a, "");
 	expect_waiting(test, "a", VCS_PHASE_GATES, "round");
@@ -241,7 +242,7 @@ static void blocked_start_test(struct kunit *test)
 	seat_expect(test, a, "start 2.2 +1;");
 	expect_waiting(test, "a", VCS_PHASE_STOPPING, "stop");
 	a->hold_start = NULL;
-	complete(&go);
+	complete(&fake.gate);
 	seat_expect(test, a, "stop;start 2.3 +1 -2;finish 2.3;");
 }
 
@@ -616,12 +617,11 @@ static struct seat *begin_held_start(struct kunit *test, struct completion *go)
 /* G1: a listener cannot have completed a stop that it was not told yet. */
 static void stopped_too_early_test(struct kunit *test)
 {
-	DECLARE_COMPLETION_ONSTACK(go);
-	struct seat *a = begin_held_start(test, &go);
+	struct seat *a = begin_held_start(test, &fake.gate);
 
 	vcs_listener_renew(&a->listener);
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_listener_stopped(&a->listener));
-	complete_all(&go);
+	complete_all(&fake.gate);
 	vcs_unregister_listener(&a->listener);
 }
 
@@ -636,17 +636,16 @@ static int withdraw_and_wait(struct vcs_listener *listener)
 static void withdraw_inside_test(struct kunit *test)
 {
 	const struct vcs_place *place = bench->cluster->groups->groups[0].places;
-	DECLARE_COMPLETION_ONSTACK(go);
 	struct seat *a = running_seat(test);
 
 	a->ops.stop = withdraw_and_wait;
-	stop_go = &go;
+	stop_go = &fake.gate;
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	seat_expect(test, a, "");
 	expect_waiting(test, "a", VCS_PHASE_WITHDRAWN, "");
 	KUNIT_EXPECT_EQ(test, place->nodeid, 1);
 	KUNIT_EXPECT_EQ(test, place->state, VCS_PLACE_IN);
-	complete_all(&go);
+	complete_all(&fake.gate);
 	vcs_unregister_listener(&a->listener);
 }
 
@@ -660,42 +659,35 @@ static void expect_start_revoked(struct kunit *test, struct completion *go, cons
 
 static void freeze_granted_test(struct kunit *test)
 {
-	DECLARE_COMPLETION_ONSTACK(go);
-
-	begin_early_stop(test, &go);
+	begin_early_stop(test, &fake.gate);
 	vcs_provider_lost(bench->cluster, 0, "test");
-	expect_start_revoked(test, &go, "provider");
+	expect_start_revoked(test, &fake.gate, "provider");
 	vcs_provider_recovered(bench->cluster);
 	seat_expect(test, &bench->a, "start 2.2 +2;");
 }
 
 static void quorum_loss_revokes_start_test(struct kunit *test)
 {
-	DECLARE_COMPLETION_ONSTACK(go);
-
-	begin_early_stop(test, &go);
+	begin_early_stop(test, &fake.gate);
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
-	expect_start_revoked(test, &go, "quorum");
+	expect_start_revoked(test, &fake.gate, "quorum");
 }
 
 static void new_view_revokes_start_test(struct kunit *test)
 {
-	DECLARE_COMPLETION_ONSTACK(go);
-
-	begin_early_stop(test, &go);
+	begin_early_stop(test, &fake.gate);
 	KUNIT_EXPECT_EQ(test, 0, fake_publish());
-	expect_start_revoked(test, &go, "quorum");
+	expect_start_revoked(test, &fake.gate, "quorum");
 }
 
 /* Nor when the cluster is being left. */
 static void leave_granted_test(struct kunit *test)
 {
-	DECLARE_COMPLETION_ONSTACK(go);
 	struct seat *a = &bench->a;
 
-	begin_early_stop(test, &go);
+	begin_early_stop(test, &fake.gate);
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(bench->cluster, true));
-	complete_all(&go);
+	complete_all(&fake.gate);
 	seat_expect(test, a, "evicted;");
 }
 
