@@ -73,11 +73,12 @@ def failover_keeps_a_snapshot_overlay(lab, hosts):
 
 
 def unrecorded_snapshot_blocks_the_restart(lab, hosts):
-    """The host fails before vcs-guestd has seen the snapshot."""
+    """The host fails before vcs-guestd has seen the snapshot, which is in another directory."""
     hosts.add(3, 'late')
     hosts.filesystems.expect_failure(3)
     hosts.stop_guestd(3, signal='INT')
-    hosts.run(3, 'virsh snapshot-create-as late overlay --disk-only --no-metadata')
+    hosts.run(3, f'mkdir {SHARED}/snapshots && virsh snapshot-create-as late --disk-only '
+                 f'--no-metadata --diskspec hda,file={SHARED}/snapshots/late.overlay')
     hosts.wait_count('late', [3], count=3)
     lab.hosts[3].kill()
     hosts.wait_state('late', 'waiting', 'late.overlay is a newer overlay')
@@ -87,7 +88,8 @@ def unrecorded_snapshot_blocks_the_restart(lab, hosts):
     host = hosts.guests(1)['late']['host']
     hosts.must_fail(host, 'virsh start late', 'late.overlay is a newer overlay')
     hosts.run(host, '''
-        virsh dumpxml late | sed "s/late.img/late.overlay/; s/'raw'/'qcow2'/" >/run/xml &&
+        virsh dumpxml late |
+            sed "s,late.img,snapshots/late.overlay,; s/'raw'/'qcow2'/" >/run/xml &&
         virsh define /run/xml''')
     hosts.wait_count('late', run=2)
     hosts.join(3)

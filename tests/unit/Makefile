@@ -105,9 +105,12 @@ $(unit)/guestd/job_test: $(call objects_of,common,log text) \
 $(unit)/guestd/job_test: mocked += virConnectOpen virDomainGetState virDomainGetXMLDesc \
 	virDomainMigrateToURI3 virGetLastErrorCode shared_list fsync fopen glob
 $(unit)/guestd/hook_test: $(call objects_of,common,json log text) $(out)/lib/libvcs.a \
-	$(call objects_of,vcs-guestd,ask clients disks hook images node place round shared show \
-		step store table xml)
+	$(call objects_of,vcs-guestd,ask clients disks firmware hook images node place round \
+		shared show step store table xml)
 $(unit)/guestd/hook_test: mocked += clock_gettime usleep epoll_wait shared_list
+$(unit)/guestd/watch_test: $(call objects_of,common,text) $(call objects_of,vcs-guestd,watch)
+$(unit)/guestd/watch_test: mocked += clock_gettime inotify_add_watch virConnectOpen \
+	virConnectSetKeepAlive virEventAddHandle virEventAddTimeout virEventRunDefaultImpl
 $(unit)/guestd/%: extra = $(shell $(PKG_CONFIG) --cflags $(libvirt))
 $(unit)/guestd/%: ldlibs = $(shell $(PKG_CONFIG) --libs jansson $(libvirt))
 

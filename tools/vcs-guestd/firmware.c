@@ -56,6 +56,18 @@ bool firmware_path(const struct shared *shared, const char *xml, enum firmware_k
 	return *path && !shared_root_of(shared, path);
 }
 
+bool firmware_check(const struct shared *shared, const char *xml, char *trouble)
+{
+	char path[PATH_MAX];
+
+	for (enum firmware_kind kind = 0; kind < FIRMWARE_KINDS; kind++)
+		if (!firmware_path(shared, xml, kind, path) && *path)
+			return fail(trouble,
+				    "%s is on GFS2, where a host failure loses unsynced firmware state: move it to local storage, from which vcs-guestd copies it",
+				    path);
+	return true;
+}
+
 /* After a power failure this host trusts its local file, which QEMU and swtpm do not sync. */
 static void sync_local(const char *local)
 {

@@ -4,8 +4,9 @@
  * a live migration carries them. For a failover, the host of the guest keeps a copy of each
  * beside the definition on GFS2.
  *
- * They are not moved to GFS2: libvirt refuses to migrate TPM state on shared storage with
- * swtpm 0.7, and deletes it when any host undefines the guest.
+ * They must not be on GFS2 themselves. QEMU and swtpm do not sync them, so changes would stay in
+ * the page cache far longer than the copy takes. Also, libvirt refuses to migrate TPM state on
+ * shared storage with swtpm 0.7, and deletes it when any host undefines the guest.
  */
 #ifndef GUESTD_FIRMWARE_H
 #define GUESTD_FIRMWARE_H
@@ -18,6 +19,8 @@ enum firmware_kind { FIRMWARE_NVRAM, FIRMWARE_TPM, FIRMWARE_KINDS };
 /* Sets @path to the local file. Returns false if there is no such state, or it is on GFS2. */
 bool firmware_path(const struct shared *shared, const char *xml, enum firmware_kind kind,
 		   char *path);
+/* Fails if one of the files is on GFS2. */
+bool firmware_check(const struct shared *shared, const char *xml, char *trouble);
 /* Updates the copies in @directory. Sets errno on failure. */
 bool firmware_save(const struct shared *shared, const char *directory, const struct guest *guest,
 		   const char *xml, char *trouble);

@@ -1,14 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Follows the backing chains of qcow2 images, and finds images that have been superseded. */
+#include <argz.h>
 #include <dirent.h>
 #include <endian.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <syslog.h>
 #include <unistd.h>
+#include "../common/log.h"
 #include "disks.h"
+#include "firmware.h"
 #include "images.h"
 #include "store.h"
 #include "trouble.h"
@@ -30,6 +35,17 @@ struct chain {
 	xmlNode *element;	/* <disk> or <backingStore>; NULL beyond the definition */
 	unsigned int depth;
 	char path[PATH_MAX];
+};
+
+/* A breadth-first search for a newer overlay of a disk. */
+struct search {
+	const char *path;	/* of the disk */
+	struct stat image;
+	const char *others;	/* the definitions of all other guests */
+	dev_t dev;		/* the filesystem whose subdirectories are queued, or 0 */
+	unsigned int budget;	/* of directory entries */
+	char *queue;		/* an argz vector of directories */
+	size_t queue_size;
 };
 
 /* Replaces @path by that of its backing file. Returns false if it is no qcow2 overlay. */
@@ -154,34 +170,86 @@ static bool is_named_in(const char *definitions, const char *path)
 	return strstr(definitions, attribute);
 }
 
-/*
- * Skips the files that the definitions in @others name: examining the disks of other guests would
- * take their locks from the hosts that write to them.
- */
-static bool check_overlays(const char *path, const struct stat *image, const char *others,
-			   char *trouble)
+static bool check_entry(struct search *search, const char *path, char *trouble)
 {
-	char copy[PATH_MAX], candidate[PATH_MAX];
-	const char *directory = dirname(strcpy(copy, path));
-	DIR *dir = opendir(directory);
-	const struct dirent *entry;
+	struct stat status;
 
-	if (!dir)
-		return fail(trouble, "%s: %m", directory);
-	while ((entry = readdir(dir)))
-		if (snprintf(candidate, PATH_MAX, "%s/%s", directory, entry->d_name) < PATH_MAX &&
-		    !is_named_in(others, candidate) && is_newer_file(candidate, image) &&
-		    is_overlay_of(candidate, image))
-			break;
-	if (entry)
-		fail(trouble,
-		     "%s is a newer overlay of its disk %s: see \"Stale disks\" in guests.rst",
-		     candidate, path);
-	closedir(dir);
-	return !entry;
+	/* Examining the disks of other guests would take their locks from the hosts that write. */
+	if (is_named_in(search->others, path))
+		return true;
+	search->budget--;
+	/* Only beside the disk are symbolic links followed. */
+	if (search->dev ? lstat(path, &status) : stat(path, &status))
+		return true;
+	if (S_ISDIR(status.st_mode) && status.st_dev == search->dev)
+		return !argz_add(&search->queue, &search->queue_size, path) ||
+		       fail(trouble, "out of memory");
+	if (!S_ISREG(status.st_mode) || is_before(&status.st_mtim, &search->image.st_mtim) ||
+	    !is_overlay_of(path, &search->image))
+		return true;
+	return fail(trouble,
+		    "%s is a newer overlay of its disk %s: see \"Stale disks\" in guests.rst", path,
+		    search->path);
 }
 
-static bool disk_is_current(xmlNode *disk, const char *others, char *trouble)
+static bool check_directory(struct search *search, const char *directory, char *trouble)
+{
+	DIR *dir = opendir(directory);
+	const struct dirent *entry;
+	char path[PATH_MAX];
+	bool current = true;
+
+	if (!dir)
+		return errno == ENOENT || fail(trouble, "%s: %m", directory);
+	while (current && search->budget && (entry = readdir(dir)))
+		if (strcmp(entry->d_name, ".") && strcmp(entry->d_name, "..") &&
+		    strcmp(entry->d_name, STORE_FOLDER) &&
+		    snprintf(path, PATH_MAX, "%s/%s", directory, entry->d_name) < PATH_MAX)
+			current = check_entry(search, path, trouble);
+	closedir(dir);
+	return current;
+}
+
+/* Bounded, or a filesystem with millions of files would delay every failover by many minutes. */
+static bool check_filesystem(struct search search, const struct filesystem *fs, char *trouble)
+{
+	char directory[PATH_MAX];
+	bool current;
+
+	search.dev = fs->dev;
+	search.budget = IMAGES_SEARCH_MAX;
+	current = check_directory(&search, fs->root, trouble);
+	for (size_t at = 0; current && search.budget && at < search.queue_size;
+	     at += strlen(directory) + 1)
+		current = check_directory(&search, strcpy(directory, search.queue + at), trouble);
+	free(search.queue);
+	if (current && !search.budget)
+		log_text(LOG_WARNING,
+			 "%s: only the first %d files of %s were searched for overlays: create snapshots in the directory of the disk",
+			 search.path, IMAGES_SEARCH_MAX, fs->root);
+	return current;
+}
+
+static bool check_overlays(const struct shared *shared, const char *path, const struct stat *image,
+			   const char *others, char *trouble)
+{
+	struct search search = {
+		.path = path, .image = *image, .others = others, .budget = UINT_MAX,
+	};
+	char copy[PATH_MAX];
+
+	if (!check_directory(&search, dirname(strcpy(copy, path)), trouble))
+		return false;
+	/* Access to a withdrawn filesystem may hang. */
+	for (size_t i = 0; i < shared->nr; i++)
+		if (!shared->all[i].withdrawn &&
+		    !check_filesystem(search, &shared->all[i], trouble))
+			return false;
+	return true;
+}
+
+static bool disk_is_current(const struct shared *shared, xmlNode *disk, const char *others,
+			    char *trouble)
 {
 	struct chain top = { 0 }, backing;
 	struct stat image;
@@ -194,7 +262,7 @@ static bool disk_is_current(xmlNode *disk, const char *others, char *trouble)
 		return fail(trouble,
 			    "its disk %s is older than the backing file %s: see \"Stale disks\" in guests.rst",
 			    top.path, backing.path);
-	return check_overlays(top.path, &image, others, trouble);
+	return check_overlays(shared, top.path, &image, others, trouble);
 }
 
 bool images_check_boot(const struct shared *shared, const char *name, const char *xml,
@@ -207,12 +275,13 @@ bool images_check_boot(const struct shared *shared, const char *name, const char
 	xmlDoc *doc;
 
 	/* A local file of the same name may be another disk. */
-	if (!disks_check(shared, xml, &root, trouble) || !images_are_shared(shared, xml, trouble))
+	if (!disks_check(shared, xml, &root, trouble) || !firmware_check(shared, xml, trouble) ||
+	    !images_are_shared(shared, xml, trouble))
 		return false;
 	doc = xml_parse(xml);
 	others = store_read_others(shared, name);
 	for (int i = 0; all_current && (disk = xml_node(doc, WRITABLE_DISKS, i)); i++)
-		all_current = disk_is_current(disk, others ?: "", trouble);
+		all_current = disk_is_current(shared, disk, others ?: "", trouble);
 	free(others);
 	xmlFreeDoc(doc);
 	return all_current;

@@ -11,11 +11,15 @@
 #include <time.h>
 #include "shared.h"
 
+/* The files and directories per filesystem that the search for overlays examines. */
+#define IMAGES_SEARCH_MAX	10000
+
 /* Checks the backing files that only the headers of the images name. */
 bool images_are_shared(const struct shared *shared, const char *xml, char *trouble);
 /*
- * All checks before guest @name boots. Beyond disks_check() and images_are_shared(), it fails if
- * a writable image has a newer backing file, or a newer overlay in its directory.
+ * All checks before guest @name boots. Beyond disks_check(), firmware_check() and
+ * images_are_shared(), it fails if a writable image has a newer backing file, or a newer overlay
+ * on a shared filesystem.
  */
 bool images_check_boot(const struct shared *shared, const char *name, const char *xml,
 		       char *trouble);

@@ -172,9 +172,12 @@ static bool check_definitions(struct work *w, const struct definitions *xml, con
 {
 	if (!xml->running)
 		return disks_check(&w->shared, next, root, w->trouble) &&
+		       firmware_check(&w->shared, next, w->trouble) &&
 		       images_are_shared(&w->shared, next, w->trouble);
 	return disks_check(&w->shared, xml->live, root, w->trouble) &&
-	       disks_check(&w->shared, next, root, w->trouble);
+	       disks_check(&w->shared, next, root, w->trouble) &&
+	       firmware_check(&w->shared, xml->live, w->trouble) &&
+	       firmware_check(&w->shared, next, w->trouble);
 }
 
 /* The next start on this host must not go back to the images from before a snapshot. */
@@ -191,20 +194,29 @@ static bool correct_persistent(struct work *w, const struct definitions *xml)
 	return define_with_live_images(w, xml->persistent, xml->live);
 }
 
-/* Sets guest->unsaved, which keeps other hosts from starting the guest with stale files. */
+/*
+ * Sets guest->unsaved, which keeps other hosts from starting the guest with stale files. It is
+ * also recorded in the file, because the table does not survive a restart of all daemons.
+ */
 static void write_files(struct work *w, const struct definitions *xml, const char *next,
 			const char *root)
 {
-	bool is_new = w->job->kind == JOB_ADD, state_is_stale = false, changed;
+	uint32_t fingerprint = disks_fingerprint(next);
+	bool is_new = w->job->kind == JOB_ADD, changed;
 	struct guest *guest = w->guest;
 	char directory[PATH_MAX];
 
-	guest->unsaved = disks_fingerprint(next);
+	guest->unsaved = fingerprint;
 	if (!store_locate(&w->shared, root, guest->name, is_new, directory, w->trouble))
 		return;
+	guest->unsaved = 0;
 	if (!firmware_save(&w->shared, directory, guest, xml->live, w->trouble)) {
-		/* After an I/O error the disks are lost too, and the last copy matches them. */
-		state_is_stale = errno != EIO;
+		/*
+		 * No definition has this fingerprint. After an I/O error the disks are lost too,
+		 * and the last copy matches them.
+		 */
+		if (errno != EIO)
+			guest->unsaved = ~fingerprint ?: 1;
 		if (is_new)
 			return;
 	}
@@ -212,11 +224,10 @@ static void write_files(struct work *w, const struct definitions *xml, const cha
 	/* First, so that the write commits the new times with the journal. */
 	if (xml->running)
 		images_mark_current(xml->live, &xml->time, changed);
-	if (!changed || store_write(directory, guest, next, is_new, w->trouble))
-		guest->unsaved = 0;
-	/* No definition has this fingerprint. */
-	if (state_is_stale)
-		guest->unsaved = ~disks_fingerprint(next) ?: 1;
+	if (!changed || store_write(directory, guest, next, is_new, w->trouble) || is_new)
+		return;
+	guest->unsaved = guest->unsaved ?: fingerprint;
+	store_update_head(&w->shared, guest);
 }
 
 /* A listed guest is saved even if it is unsafe: its old definition would start on stale disks. */
@@ -307,14 +318,30 @@ static bool take_running(struct work *w, const char *xml)
 	return done;
 }
 
+static bool matches_unsaved(const struct guest *guest, const char *xml)
+{
+	return !guest->unsaved || disks_fingerprint(xml) == guest->unsaved;
+}
+
+static bool refuse_stale_file(struct work *w, const char *file, const struct guest *head)
+{
+	struct guest last = *w->guest;
+
+	/* A host that has lost its storage can report a failed save only to the table. */
+	last.host = last.keeper ?: head->host;
+	if (!matches_unsaved(&last, file))
+		store_update_head(&w->shared, &last);
+	return fail(w->trouble,
+		    "its last host could not save its current disks or firmware state: bring that host back, or see \"Stale disks\" in guests.rst");
+}
+
 static bool take_stopped(struct work *w, const char *xml, const char *file,
 			 const struct guest *head, bool is_last)
 {
 	char directory[PATH_MAX];
 
 	if (!xml)
-		return fail(w->trouble,
-			    "its last host could not save its current disks or firmware state: bring that host back, or see \"Stale disks\" in guests.rst");
+		return refuse_stale_file(w, file, head);
 	/* If they differ, libvirt on this host has recorded the end of the job. */
 	if (!disks_differ(xml, file) && !disks_check_block_jobs(file, w->trouble))
 		return false;
@@ -336,17 +363,19 @@ static bool take_stopped(struct work *w, const char *xml, const char *file,
 		store_write(directory, w->guest, xml, false, w->trouble));
 }
 
-static bool has_its_disks(const struct guest *guest, const char *xml)
+/* Either the table or the file may have missed a failed save. */
+static bool has_its_disks(const struct guest *guest, const struct guest *head, const char *xml)
 {
-	return xml && (!guest->unsaved || disks_fingerprint(xml) == guest->unsaved);
+	return xml && matches_unsaved(guest, xml) && matches_unsaved(head, xml);
 }
 
 /* For a host that was not the last one. Only a migration may have brought @own. */
-static const char *choose(const struct guest *guest, const char *file, const char *own, bool runs)
+static const char *choose(const struct guest *guest, const struct guest *head, const char *file,
+			  const char *own, bool runs)
 {
-	if (has_its_disks(guest, file))
+	if (has_its_disks(guest, head, file))
 		return file;
-	return runs && has_its_disks(guest, own) ? own : NULL;
+	return runs && has_its_disks(guest, head, own) ? own : NULL;
 }
 
 /* No host defines a guest with old disks. So the definition of its host can always be saved. */
@@ -358,7 +387,7 @@ static bool take(struct work *w)
 	/* No other host has had it since, so this libvirt has all that the file has. */
 	bool is_last = own && (w->guest->keeper ?: head.host) == w->guest->host;
 	bool runs = own && virDomainIsActive(w->domain);
-	const char *xml = is_last ? own : choose(w->guest, file, own, runs);
+	const char *xml = is_last ? own : choose(w->guest, &head, file, own, runs);
 	bool done;
 
 	if (w->domain && !own)

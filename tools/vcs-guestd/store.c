@@ -14,11 +14,12 @@
 #include "store.h"
 #include "virt.h"
 
-#define FOLDER		"vcs-guests"
 #define SUFFIX		".xml"
 #define FILE_MAX	(64 << 20)	/* the UEFI variables of an Arm guest */
 #define HEAD(uuid, wanted) \
-	"<!-- vcs-guestd: uuid=" uuid " wanted=" wanted " host=%u prefer=%u memory_mib=%u -->"
+	"<!-- vcs-guestd: uuid=" uuid " wanted=" wanted \
+	" host=%u prefer=%u memory_mib=%u unsaved=%u -->"
+#define HEAD_SIZE	160	/* padded with spaces, including the newline */
 
 int store_find(const struct shared *shared, const char *name, char *path)
 {
@@ -28,8 +29,8 @@ int store_find(const struct shared *shared, const char *name, char *path)
 	size_t i;
 
 	for (i = 0; i < shared->nr; i++) {
-		snprintf(tried, sizeof(tried), "%s/" FOLDER "/%s" SUFFIX, shared->all[i].root,
-			 name);
+		snprintf(tried, sizeof(tried), "%s/" STORE_FOLDER "/%s" SUFFIX,
+			 shared->all[i].root, name);
 		if (!access(tried, F_OK))
 			found++;
 		else if (errno != ENOENT && errno != ENOTDIR && !found)
@@ -104,7 +105,7 @@ static bool parse_head(const char *text, struct guest *guest)
 	int end = 0;
 
 	if (sscanf(text, HEAD("%39s", "%7s") "%n", guest->uuid, wanted, &guest->host,
-		   &guest->prefer, &guest->memory_mib, &end) != 5)
+		   &guest->prefer, &guest->memory_mib, &guest->unsaved, &end) != 6)
 		return false;
 	guest->wanted = !strcmp(wanted, "running");
 	return end && (guest->wanted || !strcmp(wanted, "stopped"));
@@ -152,7 +153,7 @@ static bool scan(const char *root, struct survey *survey, char *trouble)
 	char folder[PATH_MAX];
 	DIR *dir;
 
-	snprintf(folder, sizeof(folder), "%s/" FOLDER, root);
+	snprintf(folder, sizeof(folder), "%s/" STORE_FOLDER, root);
 	dir = opendir(folder);
 	if (!dir)
 		return errno == ENOENT || fail(trouble, "%s: %m", folder);
@@ -181,8 +182,8 @@ char *store_read(const struct shared *shared, const char *name, struct guest *he
 	int found = store_find(shared, name, path);
 
 	if (!found) {
-		fail(trouble, "no filesystem here has " FOLDER "/%s" SUFFIX ": is it mounted?",
-		     name);
+		fail(trouble,
+		     "no filesystem here has " STORE_FOLDER "/%s" SUFFIX ": is it mounted?", name);
 		return NULL;
 	}
 	if (is_doubled(found, path, trouble))
@@ -209,7 +210,8 @@ char *store_read_others(const struct shared *shared, const char *name)
 	for (size_t i = 0; i < shared->nr; i++) {
 		glob_t files = { 0 };
 
-		snprintf(pattern, sizeof(pattern), "%s/" FOLDER "/*" SUFFIX, shared->all[i].root);
+		snprintf(pattern, sizeof(pattern), "%s/" STORE_FOLDER "/*" SUFFIX,
+			 shared->all[i].root);
 		glob(pattern, GLOB_NOSORT, NULL, &files);
 		for (size_t j = 0; j < files.gl_pathc; j++) {
 			text = strcmp(files.gl_pathv[j], own) ? read_text(files.gl_pathv[j]) : NULL;
@@ -284,20 +286,30 @@ bool store_locate(const struct shared *shared, const char *root, const char *nam
 	if (found)
 		*strrchr(directory, '/') = '\0';
 	else if (root)
-		snprintf(directory, PATH_MAX, "%s/" FOLDER, root);
+		snprintf(directory, PATH_MAX, "%s/" STORE_FOLDER, root);
 	return found || root || fail(trouble, "its filesystem is not mounted");
+}
+
+/* Fills HEAD_SIZE bytes, without a NUL. */
+static void format_head(const struct guest *guest, char *head)
+{
+	int len = snprintf(head, HEAD_SIZE, HEAD("%.39s", "%s"), guest->uuid,
+			   guest->wanted ? "running" : "stopped", guest->host, guest->prefer,
+			   guest->memory_mib, guest->unsaved);
+
+	memset(head + len, ' ', HEAD_SIZE - len);
+	head[HEAD_SIZE - 1] = '\n';
 }
 
 /* Sets @path. Returns the contents of the file, to be freed, or NULL. */
 static char *format_file(const char *directory, const struct guest *guest, const char *xml,
 			 char *path)
 {
-	char *text;
+	char head[HEAD_SIZE], *text;
 
 	snprintf(path, PATH_MAX, "%s/%s" SUFFIX, directory, guest->name);
-	return asprintf(&text, HEAD("%s", "%s") "\n%s", guest->uuid,
-			guest->wanted ? "running" : "stopped", guest->host, guest->prefer,
-			guest->memory_mib, xml) < 0 ? NULL : text;
+	format_head(guest, head);
+	return asprintf(&text, "%.*s%s", HEAD_SIZE, head, xml) < 0 ? NULL : text;
 }
 
 bool store_is_current(const char *directory, const struct guest *guest, const char *xml)
@@ -321,6 +333,25 @@ bool store_write(const char *directory, const struct guest *guest, const char *x
 	done = put_file(path, text, strlen(text), guest, !is_new && !access(path, F_OK), trouble);
 	free(text);
 	return done;
+}
+
+void store_update_head(const struct shared *shared, const struct guest *guest)
+{
+	char path[PATH_MAX], old[HEAD_SIZE], head[HEAD_SIZE];
+	int fd;
+
+	if (store_find(shared, guest->name, path) != 1)
+		return;
+	fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+	if (fd < 0)
+		return;
+	format_head(guest, head);
+	/* The line lies within one sector, so it is written atomically. */
+	if (read(fd, old, HEAD_SIZE) == HEAD_SIZE &&
+	    memchr(old, '\n', HEAD_SIZE) == &old[HEAD_SIZE - 1] &&
+	    pwrite(fd, head, HEAD_SIZE, 0) == HEAD_SIZE)
+		fsync(fd);
+	close(fd);
 }
 
 bool store_erase(const struct shared *shared, const char *name, char *trouble)

@@ -11,6 +11,8 @@
 #include "node.h"
 #include "shared.h"
 
+#define STORE_FOLDER	"vcs-guests"
+
 /* On how many filesystems is its file? 1 if only a broken one may have it. Sets @path. */
 int store_find(const struct shared *shared, const char *name, char *path);
 /* Fills in the files of @survey, and what it has left out. False: a folder cannot be read. */
@@ -29,6 +31,11 @@ bool store_locate(const struct shared *shared, const char *root, const char *nam
 bool store_is_current(const char *directory, const struct guest *guest, const char *xml);
 bool store_write(const char *directory, const struct guest *guest, const char *xml, bool is_new,
 		 char *trouble);
+/*
+ * Overwrites only the first line, in place, which also works on a full filesystem. Best effort:
+ * the callers are already reporting a failed save, and are retried.
+ */
+void store_update_head(const struct shared *shared, const struct guest *guest);
 /* After a power cut this host trusts its libvirt, which does not sync its rename. */
 void store_sync_libvirt(void);
 /* It stays as NAME.xml.removed: it may be the only copy of the definition. */

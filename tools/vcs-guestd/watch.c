@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include "../common/clock.h"
@@ -20,6 +21,10 @@
 #define TICK_MS		1000
 #define PROBE_MS	15000
 
+#define FIRMWARE_POLL_MS	100
+#define FIRMWARE_REPORT_MS	1000	/* the sustained rate of reports for one file */
+#define FIRMWARE_BURST		10
+
 static int definitions;		/* inotify */
 static int state_watch;		/* its watch on VIRT_STATE */
 
@@ -29,6 +34,7 @@ static struct firmware_file {
 	char guest[NAME_SIZE];	/* protected by firmware_lock */
 	char *path;		/* the same; NULL if unused */
 	struct timespec mtime;	/* only the watch thread uses it */
+	uint64_t refilled_ms;	/* the same; when a full burst is allowed again */
 } firmware_files[GUESTS_MAX][FIRMWARE_KINDS];
 
 static void tell(int kind, const char *text)
@@ -89,11 +95,14 @@ void watch_firmware(const struct shared *shared, uint32_t place, const char *nam
 	}
 }
 
-static void poll_firmware(struct firmware_file *file)
+/* Rate-limited: each report restarts the save, which a drain and other changes wait for. */
+static void poll_firmware(struct firmware_file *file, uint64_t now)
 {
 	char path[PATH_MAX], guest[NAME_SIZE];
 	struct stat status;
 
+	if (file->refilled_ms >= now + FIRMWARE_BURST * FIRMWARE_REPORT_MS)
+		return;
 	pthread_mutex_lock(&firmware_lock);
 	strcpy(path, file->path ?: "");
 	strcpy(guest, file->guest);
@@ -102,17 +111,20 @@ static void poll_firmware(struct firmware_file *file)
 	    !memcmp(&file->mtime, &status.st_mtim, sizeof(file->mtime)))
 		return;
 	file->mtime = status.st_mtim;
+	file->refilled_ms = MAX(file->refilled_ms, now) + FIRMWARE_REPORT_MS;
 	tell(NEWS_GUEST_STATE, guest);
 }
 
-/* Polling limits the rate: UEFI writes its variables byte by byte. */
+/* Not inotify: UEFI writes its variables byte by byte, and swtpm may write through a mapping. */
 static void on_tick(int timer, void *arg)
 {
+	uint64_t now = now_ms();
+
 	(void)timer;
 	(void)arg;
 	for (int place = 0; place < GUESTS_MAX; place++)
 		for (int kind = 0; kind < FIRMWARE_KINDS; kind++)
-			poll_firmware(&firmware_files[place][kind]);
+			poll_firmware(&firmware_files[place][kind], now);
 }
 
 static void on_error(void *arg, virErrorPtr error)
@@ -194,7 +206,7 @@ bool watch_start(void)
 	virSetErrorFunc(NULL, on_error);
 	definitions = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
 	return definitions >= 0 && !virInitialize() && !virEventRegisterDefaultImpl() &&
-	       virEventAddTimeout(TICK_MS, on_tick, NULL, NULL) >= 0 &&
+	       virEventAddTimeout(FIRMWARE_POLL_MS, on_tick, NULL, NULL) >= 0 &&
 	       virEventAddHandle(definitions, VIR_EVENT_HANDLE_READABLE, on_definition, NULL,
 				 NULL) >= 0 &&
 	       threads_start(watch, NULL);

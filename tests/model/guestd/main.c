@@ -30,7 +30,7 @@ static void is_isolated(struct machine *m, struct vm *vm)
 		isolate(m);
 }
 
-/* Only the table would know of an unsaved definition, and all daemons may restart. */
+/* Without storage, only the table knows of an unsaved definition, and all daemons may restart. */
 static void loses_storage(struct machine *m, struct vm *vm)
 {
 	for_each_vm(vm)

@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "vcs-guestd/firmware.h"
+#include "vcs-guestd/images.h"
 #include "vcs-guestd/job.h"
 #include "vcs-guestd/shared.h"
 #include "vcs-guestd/virt.h"
@@ -43,6 +44,8 @@
 #define TPM(version, source) \
 	"<devices><tpm><backend type='emulator' version='" version "'>" source "</backend></tpm>" \
 	"</devices>"
+#define TPM_IN_FILE(path) \
+	"<tpm><backend type='emulator'><source type='file' path='" path "'/></backend></tpm>"
 
 typeof(virDomainGetXMLDesc) __real_virDomainGetXMLDesc;
 typeof(virGetLastErrorCode) __real_virGetLastErrorCode;
@@ -208,7 +211,9 @@ static void only_old_disks_are_refused(void **state)
 	guest.host = 2;
 	assert_string_equal(run(JOB_TAKE)->trouble, "");
 	for (i = 0; i < 2; i++) {
+		guest.host = 1;
 		fail_to_save(others[i]);
+		guest.host = 2;
 		/* This host has the same disks by chance: all else may be old. */
 		assert_non_null(strstr(run(JOB_TAKE)->trouble, "Stale disks"));
 	}
@@ -216,6 +221,41 @@ static void only_old_disks_are_refused(void **state)
 	assert_true(run(JOB_SAVE)->guest.unsaved);
 	failing_sync = 0;
 	assert_false(run(JOB_SAVE)->guest.unsaved);
+}
+
+/* Every daemon has restarted, so the table knows neither the fingerprint nor the last host. */
+static void a_failed_save_outlives_the_table(void **state)
+{
+	begin();
+	assert_false(virDomainCreate(domain));
+	/* It has migrated to node 2, and got a disk there. */
+	guest.host = 2;
+	fail_to_save(BASE MORE);
+	assert_false(virDomainDestroy(domain));
+	guest.unsaved = 0;
+	for (guest.host = 1; guest.host <= 3; guest.host += 2)
+		assert_non_null(strstr(run(JOB_TAKE)->trouble, "Stale disks"));
+	guest.host = 2;
+	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	assert_string_equal(run(JOB_SAVE)->trouble, "");
+	guest.host = 3;
+	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	assert_true(is_defined_with("more"));
+}
+
+/* Node 1 has lost its storage, and could only report its failed save to the table. */
+static void the_next_host_records_a_failed_save(void **state)
+{
+	begin();
+	guest.host = 2;
+	guest.keeper = 1;
+	guest.unsaved = 1;
+	assert_non_null(strstr(run(JOB_TAKE)->trouble, "Stale disks"));
+	guest.keeper = 0;
+	guest.unsaved = 0;
+	assert_non_null(strstr(run(JOB_TAKE)->trouble, "Stale disks"));
+	guest.host = 1;
+	assert_string_equal(run(JOB_TAKE)->trouble, "");
 }
 
 static void a_save_deletes_no_inode(void **state)
@@ -548,6 +588,38 @@ static void an_unrecorded_snapshot_blocks_the_start(void **state)
 	assert_string_equal(run(JOB_START)->trouble, "");
 }
 
+static void an_overlay_is_found_in_any_directory(void **state)
+{
+	begin();
+	assert_false(mkdir("backup", 0700) || mkdir("backup/web", 0700));
+	assert_false(symlink("..", "backup/loop"));
+	write_image("base", "", 2);
+	write_image("backup/web/overlay", "../../base", 3);
+	assert_non_null(strstr(run(JOB_START)->trouble, "backup/web/overlay is a newer overlay"));
+	write_image("base", "", 4);
+	assert_string_equal(run(JOB_START)->trouble, "");
+}
+
+static void a_large_tree_does_not_hide_the_directories_above_it(void **state)
+{
+	char path[32];
+
+	begin();
+	write_image("base", "", 2);
+	assert_false(mkdir("a", 0700) || mkdir("a/large", 0700) || mkdir("a/large/end", 0700));
+	assert_false(mkdir("b", 0700) || mkdir("c", 0700));
+	for (int i = 0; i < IMAGES_SEARCH_MAX; i++) {
+		snprintf(path, sizeof(path), "a/large/%d", i);
+		assert_false(link("base", path));
+	}
+	write_image("b/overlay", "../base", 3);
+	assert_non_null(strstr(run(JOB_START)->trouble, "b/overlay is a newer overlay"));
+	/* The search is bounded. */
+	assert_false(unlink("b/overlay"));
+	write_image("a/large/end/overlay", "../../../base", 3);
+	assert_string_equal(run(JOB_START)->trouble, "");
+}
+
 static void an_unrecorded_commit_blocks_the_start(void **state)
 {
 	begin();
@@ -620,6 +692,38 @@ static void uefi_variables_fail_over(void **state)
 	assert_true(file_has(nvram, "second") && !file_has(nvram, "stay"));
 }
 
+static void tpm_state_fails_over(void **state)
+{
+	char path[64], devices[256];
+
+	snprintf(path, sizeof(path), "%s/tpm", local);
+	snprintf(devices, sizeof(devices), BASE TPM_IN_FILE("%s"), path);
+	live_disks = devices;
+	write_file(path, "first");
+	begin();
+	/* The file on its last host may be newer than the copy. */
+	write_file(path, "second");
+	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	assert_true(file_has(path, "second"));
+	guest.host = 2;
+	write_file(path, "from an earlier stay");
+	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	assert_true(file_has(path, "first") && !file_has(path, "stay"));
+}
+
+static void firmware_state_on_gfs2_is_refused(void **state)
+{
+	begin();
+	live_disks = BASE TPM_IN_FILE("/proc/self/cwd/tpm");
+	assert_non_null(strstr(run(JOB_SAVE)->trouble, "cwd/tpm is on GFS2"));
+	live_disks = NULL;
+	strcpy(firmware, "<loader type='pflash'>/code</loader><nvram>/proc/self/cwd/vars</nvram>");
+	define(BASE);
+	assert_non_null(strstr(run(JOB_START)->trouble, "cwd/vars is on GFS2"));
+	assert_false(unlink("vcs-guests/web.xml"));
+	assert_non_null(strstr(run(JOB_ADD)->trouble, "cwd/vars is on GFS2"));
+}
+
 static void uefi_variables_migrate_with_a_paused_guest(void **state)
 {
 	const char *nvram = begin_with_uefi();
@@ -647,6 +751,13 @@ static void unsaved_firmware_state_blocks_the_failover(void **state)
 	failing_sync = 0;
 	guest.host = 2;
 	assert_non_null(strstr(run(JOB_TAKE)->trouble, "firmware state"));
+	/* Also after all daemons have restarted. */
+	guest.unsaved = 0;
+	assert_non_null(strstr(run(JOB_TAKE)->trouble, "firmware state"));
+	guest.host = 1;
+	assert_string_equal(run(JOB_SAVE)->trouble, "");
+	guest.host = 2;
+	assert_string_equal(run(JOB_TAKE)->trouble, "");
 }
 
 static void firmware_state_is_found_where_libvirt_keeps_it(void **state)
@@ -742,6 +853,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(only_old_disks_are_refused),
+		TEST(a_failed_save_outlives_the_table),
+		TEST(the_next_host_records_a_failed_save),
 		TEST(a_save_deletes_no_inode),
 		TEST(an_unread_file_is_left_out),
 		TEST(a_doubled_file_is_neither_written_nor_taken),
@@ -763,10 +876,14 @@ int main(void)
 		TEST(what_qemu_has_open_is_checked),
 		TEST(a_stopped_guest_is_checked_before_it_starts),
 		TEST(an_unrecorded_snapshot_blocks_the_start),
+		TEST(an_overlay_is_found_in_any_directory),
+		TEST(a_large_tree_does_not_hide_the_directories_above_it),
 		TEST(an_unrecorded_commit_blocks_the_start),
 		TEST(an_idle_guest_is_not_taken_for_stale),
 		TEST(an_unfinished_block_job_blocks_the_failover),
 		TEST(uefi_variables_fail_over),
+		TEST(tpm_state_fails_over),
+		TEST(firmware_state_on_gfs2_is_refused),
 		TEST(uefi_variables_migrate_with_a_paused_guest),
 		TEST(unsaved_firmware_state_blocks_the_failover),
 		TEST(firmware_state_is_found_where_libvirt_keeps_it),
