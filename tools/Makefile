@@ -46,7 +46,7 @@ flags := -std=gnu11 -Wall -Wextra -Werror -D_GNU_SOURCE -MMD -MP \
 
 # A function that is taken away, or changed, makes a new soname; so does a struct of
 # libvcs.h that gets another size, for programs have them on their stacks.
-libvcs_soname := libvcs.so.4
+libvcs_soname := libvcs.so.5
 version := $(shell sed -n 's/.*VCS_VERSION "\(.*\)"/\1/p' $(top)/include/vcs_version.h)
 libvcs_ldflags := -shared -Wl,-soname,$(libvcs_soname) -Wl,-z,defs \
 	-Wl,--version-script,$(here)/libvcs/libvcs.map,--no-undefined-version
@@ -62,7 +62,7 @@ fence_conf := $(patsubst %,$(here)/vcs-fenced/%.c,agent ask config config_build 
 reach := $(out)/obj/vcs-dlmd/reach.o
 # And of the disk of a GFS2.
 layout := $(patsubst %,$(out)/obj/vcs-dlmd/%.o,disk layout listed)
-examples := $(here)/lone/lone.c $(here)/leased/leased.c $(here)/address/address.c
+examples := $(here)/lone/lone.c $(here)/address/address.c
 corosyncd := $(wildcard $(here)/vcs-corosyncd/*.c)
 dlmd := $(wildcard $(here)/vcs-dlmd/*.c)
 guestd := $(wildcard $(here)/vcs-guestd/*.c)
@@ -98,7 +98,7 @@ endif
 .DELETE_ON_ERROR:
 .PHONY: all product without_corosync without_libvirt install uninstall clean
 
-all: product $(out)/lone $(out)/leased $(out)/address
+all: product $(out)/lone $(out)/address
 	@:
 
 # What is installed.
@@ -168,11 +168,10 @@ $(out)/lib/$(libvcs_soname): $(libvcs_objects) $(here)/libvcs/libvcs.map
 $(out)/lib/libvcs.so: $(out)/lib/$(libvcs_soname)
 	@ln -sf $(libvcs_soname) $@
 
-# Examples: two membership daemons, and a program in a group; not installed.
+# Examples: a membership daemon, and a program in a group; not installed.
 $(out)/lone: $(out)/obj/lone/lone.o
-$(out)/leased: $(out)/obj/leased/leased.o
 $(out)/address: $(out)/obj/address/address.o
-$(out)/lone $(out)/leased $(out)/address: $(out)/lib/libvcs.a
+$(out)/lone $(out)/address: $(out)/lib/libvcs.a
 	$(call run,LD,$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(nl_ldlibs))
 
 $(out)/vcs-corosyncd: $(corosyncd_objects) $(daemon_common) $(out)/lib/libvcs.a

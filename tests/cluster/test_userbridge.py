@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""vcs_userbridge and libvcs with the example daemons and with faulty ones."""
+"""vcs_userbridge and libvcs with the example daemon and with faulty ones."""
 
 import json
 import signal
@@ -15,7 +15,6 @@ TIMELINES = process.SOURCE / 'guest/bridge/timelines'
 SPECIAL_TIMELINES = ('elsewhere', 'suspend', 'unprivileged', 'wrong')
 SLOW_TIMELINES = ('floods', 'lies_in_messages', 'same_port')
 IN_NAMESPACE = 'ip netns exec other '
-ETCD_URL = 'http://10.77.0.1:2379'
 
 # Commands that the timelines use.
 SCRIPTS = {
@@ -60,7 +59,7 @@ def add_timelines(archive):
 
 # These tests bring their own membership daemons.
 pytestmark = pytest.mark.lab(hosts=1, providers=[], software=[
-    add_timelines, initramfs.project_programs('lone', 'leased')])
+    add_timelines, initramfs.project_programs('lone')])
 
 
 def start_lone(lab, nodeid=1, prefix=''):
@@ -219,54 +218,3 @@ def test_cluster_has_one_owner_and_is_isolated_from_other_namespaces(lab):
     host.run('vcsctl leave alpha && ip netns del other')
     assert owner.wait(10) == 0, owner.text()
     unload_bridge(lab)
-
-
-class LeasedNode(Node):
-    """The example daemon "leased": a node is a member while it holds an etcd lease."""
-
-    MODULE = 'vcs_userbridge'
-    daemon = None
-
-    def start_provider(self):
-        """The daemon needs a pending join."""
-
-    def join_arguments(self):
-        return '-p userbridge -o grace=15'
-
-    def join(self):
-        super().join()
-        self.start_daemon()
-
-    def start_daemon(self):
-        self.daemon = self.host.spawn(
-            f'ETCDCTL_ENDPOINTS={ETCD_URL} exec leased {self.cluster.name} {self.nodeid}',
-            'leased')
-
-
-@pytest.mark.release
-@pytest.mark.lab(hosts=3, memory=512,
-                 software=[initramfs.packaged_programs('etcd', 'etcd', 'etcdctl')])
-def test_etcd_leases_decide_membership(lab):
-    lab.hosts[1].spawn(f'exec etcd --data-dir /run/etcd --listen-client-urls {ETCD_URL} '
-                       f'--advertise-client-urls {ETCD_URL}', 'etcd')
-    lab.wait_for('serving insecure client requests', 1, 'etcd', timeout=120)
-    cluster = Cluster(lab, node_class=LeasedNode).start()
-
-    node = cluster[2]
-    since, generation = lab.cursor(), node.sysfs('generation')
-    node.daemon.kill()
-    node.wait_event('state', since, state='frozen')
-    node.start_daemon()
-    node.wait_event('state', since, 60, state='member')
-    node.wait_event('quorum', since, 60, quorate=True)
-    node.wait_commits(5)
-    assert node.sysfs('generation') == generation
-
-    since = lab.cursor()
-    lab.hosts[3].kill()
-    assert cluster.wait_recovered(3, since, 120) in (1, 2)
-    cluster.wait_members([1, 2])
-    cluster.wait_commits(1, 2)
-    cluster.rejoin(3)
-    cluster.wait_commits()
-    cluster.finish()

@@ -41,8 +41,6 @@ netlink_tests := $(addprefix $(unit)/,fenced/request_test vcsctl/prompt_test \
 $(netlink_tests): $(unit)/fake_kernel.o $(out)/lib/libvcs.a
 $(netlink_tests): mocked += send recvfrom
 
-$(unit)/libvcs/history_test: $(call objects_of,libvcs,history)
-
 # vcsctl and vcs-fenced share code, so their tests get both, without main().
 $(call tests_of,common fenced vcsctl): $(reach) $(layout) $(out)/lib/libvcs.a \
 	$(filter-out %/main.o,$(call object,$(common) $(fenced) $(vcsctl)))

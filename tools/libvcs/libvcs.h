@@ -7,9 +7,6 @@
  * <linux/vcs_userbridge.h>; what a daemon has to promise, in the project's
  * Documentation/userbridge.rst. tools/lone/lone.c is a whole daemon.
  *
- * struct vcs_history: the same for a service that keeps one log for everybody, as
- * etcd does. tools/leased/leased.c is a whole daemon.
- *
  * struct vcs_client: whoever asks the switch, is told its events, or hosts
  * fence agents. Its messages are in <linux/vcs.h>.
  *
@@ -24,11 +21,10 @@
  * Waiting: no function waits. The kernel does what it is asked, and answers,
  * while it is being sent to, so the answer is there when sending returns; what
  * the kernel itself has to take a lock for is a matter of moments. For what
- * comes by itself there is a descriptor to poll for reading. There are two
- * exceptions. A bridge or a client that is opened while its module is not there
+ * comes by itself there is a descriptor to poll for reading. There is one
+ * exception. A bridge or a client that is opened while its module is not there
  * has the kernel load it, and returns when modprobe has; nothing else loads a
- * module. And a history waits while the kernel has no memory for a view or a
- * record.
+ * module.
  *
  * Full sockets: a message to the kernel is not queued, so that there is no
  * buffer to be full: it is taken, or refused with -ENOBUFS or -ENOMEM when the
@@ -460,124 +456,6 @@ int vcs_bridge_store(struct vcs_bridge *bridge, const void *state, size_t len);
  * Return: 0; -ENOENT no such cluster.
  */
 int vcs_bridge_info(struct vcs_bridge *bridge, struct vcs_bridge_info *info);
-
-/*
- * History: a provider daemon on a service that gives every node the same entries
- * in the same order, loses none, and notices when a node has gone: etcd,
- * ZooKeeper, a database. The program carries entries; what they come to, and what
- * the kernel is told, is the library's. All nodes read all entries, from the first
- * one that was ever written for the cluster.
- *
- * What the service has to promise: an entry that anybody has read, everybody
- * reads, in its place among the others, presence included. Who wipes it, or lets
- * it forget, must have left the cluster on all nodes before.
- *
- * It trusts the service to know the majority. A node that has failed is fenced by
- * the others as always, also when it has restarted by itself; then it is let in.
- */
-
-#define VCS_HISTORY_NODES	64	/* the highest nodeid */
-#define VCS_HISTORY_MAX		2176	/* bytes of an entry, without its 0 */
-
-struct vcs_history;
-
-/*
- * Append a text, of printable characters without quotes, to what everybody reads.
- * To return 0 only when it is there; it may be there twice. To give up before the
- * deadline is over: a node that does not reach the service has to stop, which its
- * kernel sees to when it hears nothing more. After anything but 0 close the history,
- * and begin again.
- */
-typedef int (*vcs_history_append)(struct vcs_history *history, const char *text,
-				  void *arg);
-
-/**
- * vcs_history_open() - own a cluster, and read its history
- * @history: set to the handle, to be closed by vcs_history_close(); NULL on error
- * @cluster: its name; joined without options but grace=
- * @nodeid: this node's, 1 to VCS_HISTORY_NODES, the same each time
- * @deadline_ms: as in vcs_bridge_claim()
- * @append: how this node writes
- * @arg: for @append
- * @e: filled in on error; may be NULL
- *
- * Next, say in the service that vcs_history_incarnation() of @nodeid is present, in a way
- * that ends with this process; and give the library all that is to be read. Should
- * the service take it for gone, say it again: who was a member is evicted all the
- * same, and who was not is let in.
- *
- * Return: 0; -EINVAL @nodeid, or the join had options, and has failed; and what
- * vcs_bridge_open() and vcs_bridge_claim() return.
- */
-int vcs_history_open(struct vcs_history **history, const char *cluster,
-		     uint32_t nodeid, uint32_t deadline_ms,
-		     vcs_history_append append, void *arg, struct vcs_error *e);
-
-/**
- * vcs_history_close() - close it; for the kernel the owner has died
- * @history: may be NULL; not from a callback
- */
-void vcs_history_close(struct vcs_history *history);
-
-/**
- * vcs_history_bridge() - the bridge below
- * @history: the handle, which keeps it
- *
- * For vcs_bridge_fd(), vcs_bridge_error() and vcs_bridge_ping(); the rest is the
- * library's to say.
- *
- * Return: the bridge.
- */
-struct vcs_bridge *vcs_history_bridge(const struct vcs_history *history);
-
-/**
- * vcs_history_incarnation() - which incarnation of this node it is
- * @history: the handle
- *
- * Return: a random number, other than 0; the same for a daemon that follows.
- */
-uint64_t vcs_history_incarnation(const struct vcs_history *history);
-
-/**
- * vcs_history_present() - read: who is there
- * @history: the handle
- * @nodeid: which node
- * @incarnation: what that node gave as vcs_history_incarnation(); 0 it has gone
- *
- * Return: 0; -EINVAL @nodeid: nothing has changed; or what the kernel said to what
- * came of it: close the history, and begin again.
- */
-int vcs_history_present(struct vcs_history *history, uint32_t nodeid,
-			uint64_t incarnation);
-
-/**
- * vcs_history_entry() - read: what somebody has appended
- * @history: the handle
- * @text: as it was given to &vcs_history_append
- *
- * Return: 0; -EBADMSG it makes no sense, and nothing has changed; -EIO, or as
- * vcs_history_present().
- */
-int vcs_history_entry(struct vcs_history *history, const char *text);
-
-/**
- * vcs_history_dispatch() - take what the kernel has asked
- * @history: the handle; when the descriptor of its bridge is readable
- *
- * Return: 0; -EIO &vcs_history_append has failed; or as vcs_bridge_dispatch().
- */
-int vcs_history_dispatch(struct vcs_history *history);
-
-/**
- * vcs_history_beat() - a sign of life; every second or so
- * @history: the handle
- * @reached: the service answers, counts this node as present, and everything was
- *	read up to the entry that says so
- *
- * Return: 0; -ENOENT the cluster was left, and this is the end; or as
- * vcs_history_present().
- */
-int vcs_history_beat(struct vcs_history *history, bool reached);
 
 /* Switch: the side of tools, monitors and fence daemons. */
 
