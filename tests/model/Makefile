@@ -80,8 +80,8 @@ $(out)/listeners $(out)/dlmd $(out)/guestd: $(cluster)
 # A daemon is a shared object whose undefined symbols come from its model.
 wrapped := poll read write close clock_gettime time _exit
 
-$(out)/dlmd.so: $(filter-out $(patsubst %,\%/%.o,callers disk files health layout links proc reach replay), \
-	$(call objects,tools/vcs-dlmd/*.c))
+$(out)/dlmd.so: $(filter-out $(patsubst %,\%/%.o,callers files health links proc replay), \
+	$(call objects,tools/vcs-dlmd/*.c tools/lib/reserved_disks.c))
 $(out)/dlmd.so: wrapped += open fcntl eventfd socket setsockopt bind recvfrom pthread_create \
 	pthread_mutex_lock pthread_mutex_unlock handover_become vcs_group_waits
 $(out)/dlmd.so: libs := -lz

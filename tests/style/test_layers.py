@@ -3,6 +3,9 @@
 
 Calls upward go through functions that the upper layer registers. A function of
 a_b.c is declared in a_b.h or a.h.
+
+The programs in tools/ are independent of each other: what they share is in
+tools/lib or libvcs.
 """
 
 import os
@@ -22,6 +25,7 @@ LAYERS = {
     'userbridge_plugin': [],
     'reserve_plugin': [],
 }
+TOOL_LIBRARIES = ('lib', 'libvcs')
 FUNCTION = r'^(?!static\b|typedef\b|return\b|else\b)[a-z][^\n;={}()]*?\b(\w+)\([^;{}]*?\)'
 DEFINITION = FUNCTION + r'\n\{'
 DECLARATION = FUNCTION + r'\s*(?:__\w+(?:\([^)]*\))?\s*)*;'
@@ -66,3 +70,18 @@ def violations(tree, module):
 
 def test_layers(tree=TOP):
     expect_none(text for module in LAYERS for text in violations(tree, module))
+
+
+def test_tools_are_independent(tree=TOP):
+    """tools/Makefile links a program only with its own objects and the libraries."""
+    files = tracked(tree, 'tools/*.[ch]')
+
+    def foreign_includes(path):
+        allowed = (path.split('/')[1], *TOOL_LIBRARIES)
+        for name in re.findall(r'^#include ["<](.+)[">]', read(tree, path), re.MULTILINE):
+            for directory in os.path.dirname(path), 'tools':
+                header = os.path.normpath(f'{directory}/{name}')
+                if header in files and header.split('/')[1] not in allowed:
+                    yield f'{path}: includes {header}: move shared code to tools/lib'
+
+    expect_none(text for path in files for text in foreign_includes(path))

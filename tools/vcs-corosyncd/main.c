@@ -15,10 +15,10 @@
 #include <syslog.h>
 #include <time.h>
 #include <unistd.h>
-#include "../common/log.h"
-#include "../common/notify.h"
-#include "../common/protect.h"
-#include "../common/signals.h"
+#include "lib/log.h"
+#include "lib/notify.h"
+#include "lib/protect.h"
+#include "lib/signals.h"
 #include "corosync.h"
 #include "disk.h"
 

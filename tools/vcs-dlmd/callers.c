@@ -14,9 +14,9 @@
 #include <sys/syscall.h>
 #include <syslog.h>
 #include <unistd.h>
-#include "../common/log.h"
+#include "lib/log.h"
 #include "callers.h"
-#include "reach.h"
+#include "lib/tcp_probe.h"
 
 #define NODES_MAX	8192	/* addresses that nodes have had */
 

@@ -10,7 +10,7 @@
 #include <sys/sysmacros.h>
 #include <syslog.h>
 #include <zlib.h>
-#include "../common/log.h"
+#include "lib/log.h"
 #include "dlm.h"
 #include "files.h"
 

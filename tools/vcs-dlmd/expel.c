@@ -3,8 +3,8 @@
 #include <libvcs.h>
 #include <stdio.h>
 #include <syslog.h>
-#include "../common/clock.h"
-#include "../common/log.h"
+#include "lib/clock.h"
+#include "lib/log.h"
 #include "apart.h"
 #include "expel.h"
 #include "give_up.h"

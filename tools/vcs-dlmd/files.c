@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <syslog.h>
 #include <unistd.h>
-#include "../common/log.h"
+#include "lib/log.h"
 #include "files.h"
 
 bool file_put(const void *data, size_t len, const char *fmt, ...)

@@ -2,7 +2,7 @@
 /* See give_up.h. */
 #include <syslog.h>
 #include <unistd.h>
-#include "../common/log.h"
+#include "lib/log.h"
 #include "give_up.h"
 
 _Noreturn void give_up(const char *space, const char *why)

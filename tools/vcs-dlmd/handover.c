@@ -13,7 +13,7 @@
 #include <sys/wait.h>
 #include <syslog.h>
 #include <unistd.h>
-#include "../common/log.h"
+#include "lib/log.h"
 #include "handover.h"
 
 #define TRIAL_MS	3000	/* filesystems wait meanwhile */

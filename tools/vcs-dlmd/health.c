@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "../common/clock.h"
+#include "lib/clock.h"
 #include "dlm.h"
 #include "files.h"
 #include "health.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* See journal.h. */
 #include <syslog.h>
-#include "../common/clock.h"
-#include "../common/log.h"
+#include "lib/clock.h"
+#include "lib/log.h"
 #include "dlm.h"
 #include "journal.h"
 

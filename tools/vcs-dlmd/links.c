@@ -9,9 +9,9 @@
 #include <poll.h>
 #include <string.h>
 #include <unistd.h>
-#include "../common/clock.h"
+#include "lib/clock.h"
 #include "links.h"
-#include "reach.h"
+#include "lib/tcp_probe.h"
 
 /* As the kernel numbers them. */
 enum { ESTABLISHED = 1, SYN_SENT };

@@ -17,11 +17,11 @@
 #include <sys/signalfd.h>
 #include <syslog.h>
 #include <unistd.h>
-#include "../common/clock.h"
-#include "../common/log.h"
-#include "../common/notify.h"
-#include "../common/protect.h"
-#include "../common/signals.h"
+#include "lib/clock.h"
+#include "lib/log.h"
+#include "lib/notify.h"
+#include "lib/protect.h"
+#include "lib/signals.h"
 #include "dlm.h"
 #include "give_up.h"
 #include "handover.h"

@@ -5,7 +5,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <syslog.h>
-#include "../common/log.h"
+#include "lib/log.h"
 #include "callers.h"
 #include "dlm.h"
 #include "nodes.h"

@@ -2,10 +2,10 @@
 /* See orphans.h. */
 #include <stdio.h>
 #include <syslog.h>
-#include "../common/log.h"
+#include "lib/log.h"
 #include "dlm.h"
 #include "give_up.h"
-#include "layout.h"
+#include "lib/gfs2_layout.h"
 #include "orphans.h"
 #include "replay.h"
 

@@ -17,8 +17,8 @@
 #include <sys/eventfd.h>
 #include <syslog.h>
 #include <unistd.h>
-#include "../common/clock.h"
-#include "../common/log.h"
+#include "lib/clock.h"
+#include "lib/log.h"
 #include "apart.h"
 #include "dlm.h"
 #include "expel.h"

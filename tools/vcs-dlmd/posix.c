@@ -8,8 +8,8 @@
 #include <string.h>
 #include <syslog.h>
 #include <unistd.h>
-#include "../common/clock.h"
-#include "../common/log.h"
+#include "lib/clock.h"
+#include "lib/log.h"
 #include "give_up.h"
 #include "posix.h"
 #include "proc.h"

@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <sys/utsname.h>
-#include "../common/clock.h"
+#include "lib/clock.h"
 #include "proc.h"
 
 bool process_locks(dev_t device, uint64_t until_ms,

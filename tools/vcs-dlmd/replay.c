@@ -6,7 +6,7 @@
 #include <sys/mman.h>
 #include <time.h>
 #include <zlib.h>
-#include "layout.h"
+#include "lib/gfs2_layout.h"
 #include "replay.h"
 
 #define WINDOW		(1u << 20)	/* bytes that are read at a time */

@@ -11,7 +11,7 @@
 #ifndef DLMD_REPLAY_H
 #define DLMD_REPLAY_H
 
-#include "disk.h"
+#include "lib/gfs2_disk.h"
 
 struct replayed {
 	unsigned int journals;	/* that were not clean */

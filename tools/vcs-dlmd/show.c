@@ -3,7 +3,8 @@
 #include <stdio.h>
 #include <syslog.h>
 #include <unistd.h>
-#include "../common/log.h"
+#include "lib/dlmd_socket.h"
+#include "lib/log.h"
 #include "show.h"
 #include "space.h"
 

@@ -6,11 +6,6 @@
 #ifndef DLMD_SHOW_H
 #define DLMD_SHOW_H
 
-#include <sys/socket.h>
-#include <sys/un.h>
-
-static const struct sockaddr_un show_address = { AF_UNIX, "/run/vcs-dlmd.socket" };
-
 /* -1, and logged: nobody can ask. */
 int show_open(void);
 /* Answers a client that has connected. The daemon does not wait: what does not fit is lost. */

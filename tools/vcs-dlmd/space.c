@@ -16,12 +16,12 @@
 #include <sys/eventfd.h>
 #include <syslog.h>
 #include <unistd.h>
-#include "../common/clock.h"
-#include "../common/log.h"
+#include "lib/clock.h"
+#include "lib/log.h"
 #include "dlm.h"
 #include "give_up.h"
 #include "journal.h"
-#include "listed.h"
+#include "lib/reserved_disks.h"
 #include "nodes.h"
 #include "orphans.h"
 #include "paths.h"

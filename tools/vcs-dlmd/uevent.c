@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <syslog.h>
-#include "../common/log.h"
+#include "lib/log.h"
 #include "uevent.h"
 
 #define BUFFER	(4 * 1024 * 1024)	/* a machine that boots says much */

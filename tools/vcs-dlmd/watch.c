@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 #include <syslog.h>
-#include "../common/clock.h"
-#include "../common/log.h"
+#include "lib/clock.h"
+#include "lib/log.h"
 #include "files.h"
 #include "links.h"
 #include "watch.h"

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-#include "reach.h"
+#include "lib/tcp_probe.h"
 #include "turn.h"
 
 struct path {

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "ask.h"
+#include "lib/fence_status.h"
 #include "fenced.h"
 
 static void print(void *arg, const struct answer *answer)

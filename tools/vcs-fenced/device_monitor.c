@@ -16,11 +16,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <syslog.h>
-#include "../common/clock.h"
-#include "../common/file.h"
-#include "../common/log.h"
-#include "../common/packet.h"
-#include "distrust.h"
+#include "lib/clock.h"
+#include "lib/file.h"
+#include "lib/log.h"
+#include "lib/packet.h"
+#include "lib/fence_distrust.h"
 #include "fenced.h"
 
 #define TICK_MS		1000

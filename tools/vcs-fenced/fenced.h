@@ -4,9 +4,9 @@
 #define FENCED_H
 
 #include <libvcs.h>
-#include "config.h"
+#include "lib/fence_conf.h"
 #include "job.h"
-#include "loop.h"
+#include "lib/loop.h"
 
 struct slot {
 	struct fenced *fenced;

@@ -15,9 +15,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <syslog.h>
-#include "../common/clock.h"
-#include "../common/log.h"
-#include "distrust.h"
+#include "lib/clock.h"
+#include "lib/log.h"
+#include "lib/fence_distrust.h"
 #include "job.h"
 
 /* Kept for the answer to reach the kernel in time. */

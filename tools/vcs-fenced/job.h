@@ -4,7 +4,7 @@
 #define FENCED_JOB_H
 
 #include <libvcs.h>
-#include "agent.h"
+#include "lib/fence_agent.h"
 
 struct job;
 

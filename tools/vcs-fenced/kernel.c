@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <syslog.h>
-#include "../common/log.h"
-#include "../common/text.h"
+#include "lib/log.h"
+#include "lib/text.h"
 #include "fenced.h"
 
 #define RESCAN_MS	1000

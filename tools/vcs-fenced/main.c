@@ -13,10 +13,10 @@
 #include <sys/signalfd.h>
 #include <syslog.h>
 #include <unistd.h>
-#include "../common/log.h"
-#include "../common/notify.h"
-#include "../common/protect.h"
-#include "../common/signals.h"
+#include "lib/log.h"
+#include "lib/notify.h"
+#include "lib/protect.h"
+#include "lib/signals.h"
 #include "fenced.h"
 
 #define DEFAULT_CONFIG "/etc/vcs/fence.conf"

@@ -5,9 +5,9 @@
  */
 #include <string.h>
 #include <syslog.h>
-#include "../common/log.h"
+#include "lib/log.h"
 #include "fenced.h"
-#include "trust.h"
+#include "lib/fence_conf_trust.h"
 
 /* To be called early: when a node is to be fenced, a warning is too late. */
 static void warn_of(const struct fenced *f, const struct section *section, char *last)

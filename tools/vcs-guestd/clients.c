@@ -7,9 +7,9 @@
 #include <sys/stat.h>
 #include <syslog.h>
 #include <unistd.h>
-#include "../common/guestd.h"
-#include "../common/json.h"
-#include "../common/log.h"
+#include "lib/guestd.h"
+#include "lib/json.h"
+#include "lib/log.h"
 #include "ask.h"
 #include "clients.h"
 #include "outside.h"

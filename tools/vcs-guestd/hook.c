@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "../common/clock.h"
-#include "../common/guestd.h"
-#include "../common/json.h"
+#include "lib/clock.h"
+#include "lib/guestd.h"
+#include "lib/json.h"
 #include "hook.h"
 #include "images.h"
 #include "store.h"

@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <syslog.h>
 #include <unistd.h>
-#include "../common/log.h"
+#include "lib/log.h"
 #include "disks.h"
 #include "firmware.h"
 #include "images.h"

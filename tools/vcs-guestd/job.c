@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/param.h>
 #include <syslog.h>
-#include "../common/log.h"
+#include "lib/log.h"
 #include "disks.h"
 #include "firmware.h"
 #include "images.h"

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <syslog.h>
-#include "../common/json.h"
-#include "../common/log.h"
+#include "lib/json.h"
+#include "lib/log.h"
 #include "place.h"
 #include "show.h"
 #include "trouble.h"

@@ -5,7 +5,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
-#include "../common/text.h"
+#include "lib/text.h"
 #include "table.h"
 
 /* Returns false, for "return fail(...)". */

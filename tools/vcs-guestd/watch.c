@@ -9,7 +9,7 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "../common/clock.h"
+#include "lib/clock.h"
 #include "firmware.h"
 #include "hook.h"
 #include "threads.h"

@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "../vcs-fenced/agent.h"
-#include "../vcs-fenced/trust.h"
+#include "lib/fence_agent.h"
+#include "lib/fence_conf_trust.h"
 #include "arm.h"
 #include "conf.h"
 #include "watchdog.h"

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "../common/clock.h"
-#include "../common/text.h"
+#include "lib/clock.h"
+#include "lib/text.h"
 #include "change.h"
 #include "fence_file.h"
 

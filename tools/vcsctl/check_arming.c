@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/sysmacros.h>
-#include "../vcs-dlmd/listed.h"
+#include "lib/reserved_disks.h"
 #include "arm.h"
 #include "check.h"
 

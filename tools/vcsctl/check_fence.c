@@ -6,8 +6,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "../vcs-fenced/ask.h"
-#include "../vcs-fenced/trust.h"
+#include "lib/fence_status.h"
+#include "lib/fence_conf_trust.h"
 #include "check.h"
 #include "trial.h"
 

@@ -11,8 +11,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "../common/text.h"
-#include "../vcs-fenced/words.h"
+#include "lib/text.h"
+#include "lib/agent_output.h"
 #include "conf.h"
 
 #define SUFFIX		".conf"

@@ -7,7 +7,7 @@
 #define VCSCTL_CONF_H
 
 #include <netinet/in.h>
-#include "../common/ini_file.h"
+#include "lib/ini_file.h"
 #include "vcsctl.h"
 
 #define CONF_DIR	"/etc/vcs"

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "../common/guestd.h"
+#include "lib/guestd.h"
 #include "guest.h"
 
 static bool is_in_group(struct vcsctl *ctl, const char *cluster)

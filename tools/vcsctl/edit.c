@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See edit.h. Lines are what common/ini_file.c takes them for. */
+/* See edit.h. Lines are what lib/ini_file.c takes them for. */
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include "../vcs-fenced/config.h"
+#include "lib/fence_conf.h"
 #include "edit.h"
 #include "fence_file.h"
 

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
-#include "../common/clock.h"
-#include "../common/guestd.h"
+#include "lib/clock.h"
+#include "lib/guestd.h"
 #include "guest.h"
 
 #define SETTLE_MS	30000

@@ -11,7 +11,7 @@
 #include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
-#include "../common/clock.h"
+#include "lib/clock.h"
 #include "icmp.h"
 
 #define ROUNDS		4	/* a packet may get lost */

@@ -18,8 +18,8 @@
 #include <sys/sysmacros.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "../common/file.h"
-#include "../vcs-dlmd/layout.h"
+#include "lib/file.h"
+#include "lib/gfs2_layout.h"
 #include "journal_activity.h"
 
 #define DISK_TIMEOUT_S		30

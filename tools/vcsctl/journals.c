@@ -18,8 +18,8 @@
 #include <sys/sysmacros.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "../common/text.h"
-#include "../vcs-dlmd/layout.h"
+#include "lib/text.h"
+#include "lib/gfs2_layout.h"
 #include "journals.h"
 #include "vcsctl.h"
 

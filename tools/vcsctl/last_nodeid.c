@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include "../common/file.h"
+#include "lib/file.h"
 #include "edit.h"
 #include "last_nodeid.h"
 

@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>
-#include "../vcs-dlmd/show.h"
+#include "lib/dlmd_socket.h"
 #include "locks.h"
 
 static json_t *process(int nodeid, int pid)

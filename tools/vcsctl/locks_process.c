@@ -10,7 +10,7 @@
 #include <string.h>
 #include <sys/syscall.h>
 #include <unistd.h>
-#include "../common/text.h"
+#include "lib/text.h"
 #include "locks.h"
 
 /* The first line of a file that begins with @key, without that; "" if there is none. */

@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "../../include/vcs_version.h"
-#include "../vcs-fenced/config.h"
+#include "lib/fence_conf.h"
 #include "conf.h"
 
 /* One metric: a number of each object that the kernel lists. */

@@ -18,9 +18,9 @@
 #include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
-#include "../common/packet.h"
-#include "../vcs-fenced/agent.h"
-#include "../vcs-fenced/distrust.h"
+#include "lib/packet.h"
+#include "lib/fence_agent.h"
+#include "lib/fence_distrust.h"
 #include "agreed.h"
 #include "icmp.h"
 #include "journal_activity.h"

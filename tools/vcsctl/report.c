@@ -9,9 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "../common/text.h"
-#include "../vcs-fenced/config.h"
-#include "../vcs-fenced/words.h"
+#include "lib/text.h"
+#include "lib/fence_conf.h"
+#include "lib/agent_output.h"
 #include "conf.h"
 #include "report.h"
 

@@ -7,7 +7,7 @@
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include "../common/clock.h"
+#include "lib/clock.h"
 #include "raw.h"
 #include "running.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* vcsctl set: the votes, address or fence device of a node, while the cluster runs. */
 #include <string.h>
-#include "../vcs-fenced/config.h"
+#include "lib/fence_conf.h"
 #include "change.h"
 
 struct setting {

@@ -11,8 +11,8 @@
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
-#include "../common/file.h"
-#include "../vcs-dlmd/show.h"
+#include "lib/file.h"
+#include "lib/dlmd_socket.h"
 #include "dlm_fault.h"
 #include "stall.h"
 

@@ -9,8 +9,8 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include "../common/notify.h"
-#include "../common/signals.h"
+#include "lib/notify.h"
+#include "lib/signals.h"
 #include "complete.h"
 #include "joining.h"
 #include "store.h"

@@ -14,7 +14,7 @@
 #include <sys/file.h>
 #include <sys/param.h>
 #include <unistd.h>
-#include "../common/clock.h"
+#include "lib/clock.h"
 #include "change.h"
 #include "remote.h"
 #include "signs.h"

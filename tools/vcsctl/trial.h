@@ -4,7 +4,7 @@
 #define VCSCTL_TRIAL_H
 
 #include <time.h>
-#include "../vcs-fenced/agent.h"
+#include "lib/fence_agent.h"
 #include "vcsctl.h"
 
 /* vcsctl fence --trial; an exit code. @device may be NULL. @yes: do not ask. */

@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "../common/notify.h"
-#include "../common/text.h"
+#include "lib/notify.h"
+#include "lib/text.h"
 #include "module.h"
 #include "vcsctl.h"
 

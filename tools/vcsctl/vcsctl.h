@@ -4,8 +4,8 @@
 #define VCSCTL_H
 
 #include <getopt.h>
-#include "../common/json.h"
-#include "../common/table.h"
+#include "lib/json.h"
+#include "lib/table.h"
 
 /* Exit codes, as vcsctl(8) promises them. */
 enum vcsctl_exit {

@@ -8,7 +8,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include "../common/clock.h"
+#include "lib/clock.h"
 #include "vcsctl.h"
 
 #define ASK_S 2

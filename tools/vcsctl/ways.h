@@ -5,7 +5,7 @@
  *
  *	vcsctl check				vcsctl up --stay, on another member
  *	     ---- a ping that asks ------------>
- *	     <--- the first packet of TCP ------	see reach.h
+ *	     <--- the first packet of TCP ------	see lib/tcp_probe.h
  *	     <--- a ping that says "sent" ------
  *
  * Anybody can forge these packets. They are shown, and decide nothing.
@@ -14,7 +14,7 @@
 #define VCSCTL_WAYS_H
 
 #include <libvcs.h>
-#include "../vcs-dlmd/reach.h"
+#include "lib/tcp_probe.h"
 
 enum way_back {
 	WAY_UNTRIED,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Simulated processes: loading and exit, descriptors, the clock, and the
- * functions of tools/common that would touch the real machine.
+ * functions of tools/lib that would touch the real machine.
  */
 #include <dlfcn.h>
 #include <errno.h>
@@ -18,10 +18,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "common/log.h"
-#include "common/notify.h"
-#include "common/protect.h"
-#include "common/signals.h"
+#include "lib/log.h"
+#include "lib/notify.h"
+#include "lib/protect.h"
+#include "lib/signals.h"
 #include "process.h"
 
 struct datagram {
@@ -250,7 +250,7 @@ time_t __wrap_time(time_t *unused)
 	return task_now() / SECOND;
 }
 
-/* tools/common */
+/* tools/lib */
 
 int open_signals(bool hangup)
 {

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * The DLM's TCP connections, which a firewall may block while heartbeats pass.
- * Replaces callers.c, reach.c and links.c of tools/vcs-dlmd.
+ * Replaces callers.c and links.c of tools/vcs-dlmd, and tools/lib/tcp_probe.c.
  */
 #include <netinet/in.h>
 #include <string.h>
 #include "vcs-dlmd/callers.h"
 #include "vcs-dlmd/links.h"
-#include "vcs-dlmd/reach.h"
+#include "lib/tcp_probe.h"
 #include "dlmd.h"
 
 #define RESET_NS	(30 * MS)	/* until the peer sees a reset */

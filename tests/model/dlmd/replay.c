@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Journal replay on the simulated GFS2. Replaces disk.c, layout.c and replay.c of vcs-dlmd. */
+/* Journal replay on the simulated GFS2. Replaces replay.c and tools/lib/gfs2_*.c. */
 #include <sys/sysmacros.h>
-#include "vcs-dlmd/layout.h"
+#include "lib/gfs2_layout.h"
 #include "vcs-dlmd/replay.h"
 #include "dlmd.h"
 

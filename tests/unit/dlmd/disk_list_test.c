@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "vcs-dlmd/listed.h"
+#include "lib/reserved_disks.h"
 #include "test.h"
 
 /* Minor 1: sda1, a partition. 2: dm-0, on sda and sdb. 3: loop0, without a WWID. 4: missing. */

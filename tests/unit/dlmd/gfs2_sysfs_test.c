@@ -4,7 +4,7 @@
 #include <linux/netlink.h>
 #include <stdio.h>
 #include <string.h>
-#include "common/log.h"
+#include "lib/log.h"
 #include "vcs-dlmd/dlm.h"
 #include "vcs-dlmd/files.h"
 #include "vcs-dlmd/uevent.h"

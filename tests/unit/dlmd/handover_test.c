@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "common/log.h"
+#include "lib/log.h"
 #include "vcs-dlmd/handover.h"
 #include "test.h"
 

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <zlib.h>
-#include "vcs-dlmd/layout.h"
+#include "lib/gfs2_layout.h"
 #include "vcs-dlmd/replay.h"
 #include "test.h"
 

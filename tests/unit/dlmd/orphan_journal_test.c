@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* When journals that nobody uses are replayed, and when this node had better restart. */
 #include <string.h>
-#include "vcs-dlmd/disk.h"
+#include "lib/gfs2_disk.h"
 #include "vcs-dlmd/dlm.h"
 #include "vcs-dlmd/give_up.h"
 #include "vcs-dlmd/journal.h"
-#include "vcs-dlmd/layout.h"
+#include "lib/gfs2_layout.h"
 #include "vcs-dlmd/orphans.h"
 #include "vcs-dlmd/replay.h"
 #include "test.h"

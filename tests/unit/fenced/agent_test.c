@@ -14,7 +14,7 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "common/clock.h"
+#include "lib/clock.h"
 #include "vcs-fenced/job.h"
 #include "test.h"
 

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "vcs-fenced/config.h"
+#include "lib/fence_conf.h"
 #include "test.h"
 
 static struct config *parse(const char *text, char *error)

@@ -10,8 +10,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "common/clock.h"
-#include "common/notify.h"
+#include "lib/clock.h"
+#include "lib/notify.h"
 #include "vcs-fenced/fenced.h"
 #include "fake_kernel.h"
 #include "test.h"

@@ -9,7 +9,7 @@
 #include <sys/epoll.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "common/guestd.h"
+#include "lib/guestd.h"
 #include "vcs-guestd/clients.h"
 #include "vcs-guestd/hook.h"
 #include "vcs-guestd/outside.h"

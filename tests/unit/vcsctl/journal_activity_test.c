@@ -12,7 +12,7 @@
 #include <string.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
-#include "vcs-dlmd/disk.h"
+#include "lib/gfs2_disk.h"
 #include "vcsctl/journal_activity.h"
 #include "test.h"
 

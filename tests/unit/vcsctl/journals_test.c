@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
-#include "vcs-dlmd/disk.h"
+#include "lib/gfs2_disk.h"
 #include "vcsctl/journals.h"
 #include "vcsctl/vcsctl.h"
 #include "test.h"

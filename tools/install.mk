@@ -1,0 +1,82 @@
+# SPDX-License-Identifier: GPL-2.0-only
+#
+# The targets "install" and "uninstall" of tools/Makefile.
+
+PREFIX ?= /usr
+LIBDIR ?= $(PREFIX)/lib
+UNITDIR ?= /lib/systemd/system
+UDEVDIR ?= /lib/udev/rules.d
+
+version := $(shell sed -n 's/.*VCS_VERSION "\(.*\)"/\1/p' $(top)/include/vcs_version.h)
+sbin := $(DESTDIR)$(PREFIX)/sbin
+man := $(DESTDIR)$(PREFIX)/share/man
+doc := $(DESTDIR)$(PREFIX)/share/doc/vcs
+share := $(DESTDIR)$(PREFIX)/share/vcs
+units := $(DESTDIR)$(UNITDIR)
+udev := $(DESTDIR)$(UDEVDIR)
+bash_completion := $(DESTDIR)$(PREFIX)/share/bash-completion/completions
+zsh_completion := $(DESTDIR)$(PREFIX)/share/zsh/vendor-completions
+daemons := vcs-fenced vcs-dlmd@ $(if $(has_corosync),vcs-corosyncd) \
+	$(if $(has_libvirt),vcs-guestd@)
+# Also what a build with corosync has installed.
+all_daemons := vcs-fenced vcs-dlmd vcs-corosyncd vcs-guestd
+hook := $(DESTDIR)/etc/libvirt/hooks/qemu.d/vcs
+others := vcs@ vcs-leave vcs-fence-test vcs-metrics vcs-dlm-port
+services := $(others) $(daemons)
+lib := $(DESTDIR)$(LIBDIR)
+include := $(DESTDIR)$(PREFIX)/include/vcs
+# For modules of others.
+kernel_include := $(DESTDIR)$(PREFIX)/src/vcs/include
+pages := $(notdir $(wildcard $(top)/Documentation/man/*.[358]))
+
+# No /etc/vcs/fence.conf: without one the daemon does not start, and that is
+# right until somebody has said which agent fences which node.
+install: product
+	install -d $(sbin) $(addprefix $(man)/man,3 5 8) $(doc) $(share) $(units) $(udev) \
+		$(lib)/pkgconfig $(include)/linux \
+		$(addprefix $(kernel_include)/,linux uapi/linux) \
+		$(bash_completion) $(zsh_completion)
+	install -d -m 700 $(DESTDIR)/etc/vcs
+	install -m 755 $(addprefix $(out)/,$(programs)) $(sbin)
+	install -m 644 $(out)/lib/$(libvcs_soname) $(out)/lib/libvcs.a $(lib)
+	ln -sf $(libvcs_soname) $(lib)/libvcs.so
+	$(foreach header,$(headers),install -m 644 $(out)/include/$(header) $(include)/$(header);)
+	install -m 644 $(top)/include/linux/vcs*.h $(kernel_include)/linux
+	install -m 644 $(top)/include/uapi/linux/vcs*.h $(kernel_include)/uapi/linux
+	sed -e 's,@prefix@,$(PREFIX),' -e 's,@libdir@,$(LIBDIR),' \
+		-e 's,@version@,$(version),' \
+		$(here)/libvcs/libvcs.pc.in >$(lib)/pkgconfig/libvcs.pc
+	chmod 644 $(lib)/pkgconfig/libvcs.pc
+	install -m 644 $(top)/Documentation/man/*.3 $(man)/man3
+	install -m 644 $(top)/Documentation/man/*.5 $(man)/man5
+	install -m 644 $(top)/Documentation/man/*.8 $(man)/man8
+	install -m 644 $(top)/packaging/fence.conf.example $(doc)
+	install -m 644 $(top)/packaging/completion/vcsctl.bash $(bash_completion)/vcsctl
+	install -m 644 $(top)/packaging/completion/vcsctl.zsh $(zsh_completion)/_vcsctl
+	install -m 644 $(top)/packaging/udev/*.rules $(udev)
+	install -m 644 $(top)/packaging/nftables/dlm.nft $(share)
+	install -m 644 $(top)/packaging/systemd/*.timer $(units)
+	install -m 644 $(top)/packaging/prometheus/vcs.rules.yml $(doc)
+	for service in $(services); do \
+		sed -e 's,@sbindir@,$(PREFIX)/sbin,' -e 's,@share@,$(PREFIX)/share/vcs,' \
+			$(top)/packaging/systemd/$$service.service.in \
+			>$(units)/$$service.service && \
+		chmod 644 $(units)/$$service.service || exit; \
+	done
+ifeq ($(has_libvirt),yes)
+	install -d $(dir $(hook))
+	sed 's,@sbindir@,$(PREFIX)/sbin,g' $(top)/packaging/libvirt/vcs.in >$(hook)
+	chmod 755 $(hook)
+endif
+	echo "install: programs are in $(sbin), libvcs in $(lib), systemd units in $(units), headers for other modules in $(kernel_include)"
+
+# Keys and configuration in /etc/vcs stay.
+uninstall:
+	rm -f $(addprefix $(sbin)/,vcsctl $(all_daemons)) \
+		$(patsubst %,$(units)/%.service,$(others) vcs-dlmd@ vcs-guestd@ $(all_daemons)) \
+		$(units)/vcs-fence-test.timer $(units)/vcs-metrics.timer \
+		$(foreach page,$(pages),$(man)/man$(subst .,,$(suffix $(page)))/$(page))
+	rm -f $(hook) $(udev)/60-vcs-dlmd.rules $(bash_completion)/vcsctl $(zsh_completion)/_vcsctl
+	rm -f $(lib)/$(libvcs_soname) $(lib)/libvcs.so $(lib)/libvcs.a \
+		$(lib)/pkgconfig/libvcs.pc
+	rm -rf $(doc) $(share) $(include) $(dir $(kernel_include))

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* The socket on which vcs-dlmd lists its POSIX locks to any client that connects. */
+#ifndef LIB_DLMD_SOCKET_H
+#define LIB_DLMD_SOCKET_H
+
+#include <sys/socket.h>
+#include <sys/un.h>
+
+static const struct sockaddr_un show_address = { AF_UNIX, "/run/vcs-dlmd.socket" };
+
+#endif

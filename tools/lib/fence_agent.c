@@ -1,0 +1,409 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Runs an agent without a shell, in a session and process group of its own,
+ * below a guard, which is the child that is known here. Its standard input is a
+ * memory file with all it must know, so that nothing is ever waited for; what it
+ * prints is kept without its secrets. After the time limit the whole group gets
+ * SIGTERM, and SIGKILL a moment later. When the agent is gone what it left
+ * running in its group is killed.
+ */
+#include <err.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/pidfd.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <syslog.h>
+#include <unistd.h>
+#include "log.h"
+#include "fence_agent.h"
+#include "guard.h"
+#include "fence_conf_trust.h"
+
+#define EXIT_NO_EXEC	127
+/* How long a killed agent may take to end; one that hangs in the kernel cannot. */
+#define ABORT_MS	1000
+/* So many that hang in the kernel are left to themselves. They take memory: more are waited for. */
+#define LEFT_MAX	16
+
+struct agent {
+	struct loop *loop;
+	struct watch process;	/* pidfd */
+	struct watch output;
+	struct watch timer;
+	pid_t pid;		/* of its guard */
+	bool late;		/* the time limit has passed */
+	bool killed;
+	bool background;
+	const struct device *device;
+	agent_done done;	/* NULL: nobody wants to know any more */
+	void *arg;
+	struct words words;
+};
+
+#define agent_of(watch, member) \
+	((struct agent *)((char *)(watch) - offsetof(struct agent, member)))
+
+static unsigned int nr_left;
+static bool last_failed;	/* of all agents */
+
+static bool put_word(FILE *file, const char *name, const char *value)
+{
+	return fprintf(file, "%s=%s\n", name, value) > 0;
+}
+
+/*
+ * All of it or nothing: an agent that reads half a line would fence another
+ * node, and report success for this one.
+ */
+static bool write_input(FILE *file, const struct device *device,
+			const char *action)
+{
+	bool good;
+	size_t i;
+
+	/* Unbuffered, so that no secret stays behind in memory. */
+	setvbuf(file, NULL, _IONBF, 0);
+	good = put_word(file, "action", action) &&
+	       put_word(file, "nodename", device->plug) &&
+	       put_word(file, "port", device->plug);
+	for (i = 0; i < device->nr_options && good; i++)
+		good = put_word(file, device->options[i].name,
+				device->options[i].value);
+	return good && !fflush(file) && !ferror(file);
+}
+
+/* The request, as a file at its start; -1 with errno. */
+static int input_file(const struct device *device, const char *action)
+{
+	int fd = memfd_create("fence-agent", MFD_CLOEXEC);
+	int copy = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, 3);
+	FILE *file = copy < 0 ? NULL : fdopen(copy, "w");
+	bool good = file && write_input(file, device, action);
+	int error = errno;
+
+	if (file)
+		fclose(file);
+	else if (copy >= 0)
+		close(copy);
+	if (good && !lseek(fd, 0, SEEK_SET))
+		return fd;
+	if (fd >= 0)
+		close(fd);
+	errno = error;
+	return -1;
+}
+
+static void child(const struct agent *agent, int in, int out, pid_t daemon)
+{
+	const struct device *device = agent->device;
+	static const struct guard guard = { .name = "fence-guard" };
+	char *const argv[] = { device->agent, NULL };
+	char why[CONFIG_ERROR_MAX];
+
+	if (dup2(in, 0) != 0 || dup2(out, 1) != 1 || dup2(out, 2) != 2 ||
+	    chdir("/") || guard_fork(daemon, &guard)) {
+		dprintf(2, "cannot run %s: %s\n", device->agent,
+			strerror(errno));
+	} else if (!trust_device(device, why, sizeof(why))) {
+		dprintf(2, "refused: %s\n", why);
+	} else {
+		/*
+		 * After a death the recoveries compete with the fence, and wait for it. An
+		 * agent that fails again and again must not keep corosync from its work.
+		 */
+		setpriority(PRIO_PROCESS, 0, last_failed || agent->background ? 0 : PRIO_MIN);
+		execv(device->agent, argv);
+		dprintf(2, "cannot run %s: %s\n", device->agent,
+			strerror(errno));
+	}
+	_exit(EXIT_NO_EXEC);
+}
+
+/* False when there is no more to read, now or ever. */
+static bool read_output(struct agent *agent)
+{
+	char buf[4096];
+	ssize_t len = read(agent->output.fd, buf, sizeof(buf));
+
+	if (len > 0)
+		words_add(&agent->words, buf, len);
+	else if (!len || (errno != EAGAIN && errno != EINTR))
+		loop_close(agent->loop, &agent->output);
+	return len > 0;
+}
+
+static void output_ready(struct watch *watch)
+{
+	read_output(agent_of(watch, output));
+}
+
+static void report(struct agent *agent, struct agent_result *result)
+{
+	/* 2 is the status "off". */
+	if (!agent->background)
+		last_failed = result->end != AGENT_EXITED || (result->code && result->code != 2);
+	words_clean(&agent->words, agent->device);
+	words_summary(&agent->words, result->said, sizeof(result->said));
+	result->words = &agent->words;
+	agent->done(agent->arg, result);
+}
+
+static void agent_free(struct agent *agent)
+{
+	loop_close(agent->loop, &agent->process);
+	loop_close(agent->loop, &agent->output);
+	loop_close(agent->loop, &agent->timer);
+	explicit_bzero(&agent->words, sizeof(agent->words));
+	free(agent);
+}
+
+static void process_ready(struct watch *watch)
+{
+	struct agent *agent = agent_of(watch, process);
+	struct agent_result result = { 0 };
+	siginfo_t info = { 0 };
+	int reads = 64;
+
+	waitid(P_PID, agent->pid, &info, WEXITED);
+	while (reads-- && agent->output.fd >= 0 && read_output(agent))
+		;
+	result.code = info.si_status;
+	if (agent->late)
+		result.end = AGENT_TIMEOUT;
+	else if (info.si_code != CLD_EXITED)
+		result.end = AGENT_KILLED;
+	else if (result.code == EXIT_NO_EXEC)
+		result.end = AGENT_NO_START;
+	else
+		result.end = AGENT_EXITED;
+	if (agent->done)
+		report(agent, &result);
+	else
+		nr_left--;
+	agent_free(agent);
+}
+
+/* Should it end, the loop takes it away. */
+static void leave_alone(struct agent *agent)
+{
+	log_text(LOG_ERR, "the agent %d was killed and does not end; it is no longer waited for",
+		 (int)agent->pid);
+	agent->done = NULL;
+	nr_left++;
+}
+
+/* It hangs in the kernel, perhaps at the storage that another device would cut off. */
+static void give_up(struct agent *agent)
+{
+	struct agent_result result = { .end = AGENT_TIMEOUT };
+
+	report(agent, &result);
+	leave_alone(agent);
+}
+
+static void kill_late(struct watch *watch);
+
+static void kill_now(struct agent *agent)
+{
+	agent->killed = true;
+	kill(agent->pid, GUARD_KILL);
+	loop_timer(agent->loop, &agent->timer, AGENT_GRACE_MS, kill_late);
+}
+
+static void kill_late(struct watch *watch)
+{
+	struct agent *agent = agent_of(watch, timer);
+
+	if (agent->killed && agent->done && nr_left < LEFT_MAX)
+		give_up(agent);
+	kill_now(agent);
+}
+
+static void limit_passed(struct watch *watch)
+{
+	struct agent *agent = agent_of(watch, timer);
+
+	agent->late = true;
+	kill(agent->pid, SIGTERM);
+	loop_timer(agent->loop, &agent->timer, AGENT_GRACE_MS, kill_late);
+}
+
+/* Reports from the loop, as a started agent would. */
+static void no_start(struct watch *watch)
+{
+	struct agent *agent = agent_of(watch, timer);
+	struct agent_result result = { .end = AGENT_NO_START };
+
+	report(agent, &result);
+	agent_free(agent);
+}
+
+static int spawn(struct agent *agent, const char *action)
+{
+	int out[2], in, pidfd;
+	pid_t daemon = getpid();
+
+	in = input_file(agent->device, action);
+	if (in < 0)
+		return -1;
+	if (pipe2(out, O_CLOEXEC)) {
+		close(in);
+		return -1;
+	}
+	agent->pid = fork();
+	if (!agent->pid)
+		child(agent, in, out[1], daemon);
+	close(in);
+	close(out[1]);
+	if (agent->pid < 0) {
+		close(out[0]);
+		return -1;
+	}
+	fcntl(out[0], F_SETFL, O_NONBLOCK);
+	loop_watch(agent->loop, &agent->output, out[0], output_ready);
+	pidfd = pidfd_open(agent->pid, 0);
+	if (pidfd < 0)
+		err(1, "pidfd_open");
+	loop_watch(agent->loop, &agent->process, pidfd, process_ready);
+	return 0;
+}
+
+const char *describe_end(const struct agent_result *result, char *buf,
+			 size_t len)
+{
+	const char *said = result->said;
+	const char *colon = *said ? ": " : "";
+
+	switch (result->end) {
+	case AGENT_EXITED:
+		snprintf(buf, len, "exit %d%s%s", result->code, colon, said);
+		break;
+	case AGENT_KILLED:
+		snprintf(buf, len, "signal %d%s%s", result->code, colon, said);
+		break;
+	case AGENT_TIMEOUT:
+		snprintf(buf, len, "killed after its time limit%s%s", colon,
+			 said);
+		break;
+	case AGENT_NO_START:
+		snprintf(buf, len, "not started%s%s", colon, said);
+		break;
+	}
+	return buf;
+}
+
+const struct device *device_verbose(const struct device *device,
+				    struct device *copy)
+{
+	/* With the second one fence_ipmilan tells a wrong password from silence. */
+	static const struct option_pair more[] = {
+		{ .name = (char *)"verbose", .value = (char *)"1" },
+		{ .name = (char *)"verbose_level", .value = (char *)"2" },
+	};
+	size_t i;
+
+	for (i = 0; i < device->nr_options; i++)
+		if (!strncmp(device->options[i].name, "verbose", 7))
+			return device;
+	if (device->nr_options + 2 > CONFIG_OPTIONS_MAX)
+		return device;
+	*copy = *device;
+	memcpy(&copy->options[copy->nr_options], more, sizeof(more));
+	copy->nr_options += 2;
+	return copy;
+}
+
+static struct agent *agent_new(struct loop *loop, const struct device *device, const char *action,
+			       uint64_t limit_ms, bool background, agent_done done, void *arg)
+{
+	struct agent *agent = calloc(1, sizeof(*agent));
+	const char *why;
+
+	if (!agent)
+		err(1, "agent");
+	agent->loop = loop;
+	agent->process.fd = -1;
+	agent->output.fd = -1;
+	agent->timer.fd = -1;
+	agent->background = background;
+	agent->device = device;
+	agent->done = done;
+	agent->arg = arg;
+	if (!spawn(agent, action)) {
+		loop_timer(loop, &agent->timer, limit_ms, limit_passed);
+		return agent;
+	}
+	why = strerror(errno);
+	words_add(&agent->words, why, strlen(why));
+	loop_timer(loop, &agent->timer, 0, no_start);
+	return agent;
+}
+
+struct agent *agent_start(struct loop *loop, const struct device *device,
+			  const char *action, uint64_t limit_ms,
+			  agent_done done, void *arg)
+{
+	return agent_new(loop, device, action, limit_ms, false, done, arg);
+}
+
+struct agent *agent_start_background(struct loop *loop, const struct device *device,
+				     const char *action, agent_done done)
+{
+	return agent_new(loop, device, action, device->timeout * 1000ULL, true, done, NULL);
+}
+
+struct agent_call {
+	struct loop *loop;
+	struct agent_result result;
+};
+
+static void agent_call_done(void *arg, const struct agent_result *result)
+{
+	struct agent_call *call = arg;
+
+	call->result = *result;
+	call->result.words = NULL;
+	loop_stop(call->loop);
+}
+
+struct agent_result agent_run(const struct device *device, const char *action)
+{
+	struct agent_call call = { .loop = loop_new() };
+
+	agent_start(call.loop, device, action, device->timeout * 1000ULL, agent_call_done, &call);
+	loop_run(call.loop);
+	loop_free(call.loop);
+	return call.result;
+}
+
+void agent_kill(struct agent *agent)
+{
+	/* One that could not be started reports that anyway. */
+	if (agent->process.fd < 0)
+		return;
+	kill_now(agent);
+}
+
+void agent_abort(struct agent *agent)
+{
+	struct pollfd end = { .fd = agent->process.fd, .events = POLLIN };
+
+	if (agent->process.fd < 0) {
+		agent_free(agent);
+		return;
+	}
+	kill_now(agent);
+	if (poll(&end, 1, ABORT_MS) == 1) {
+		waitpid(agent->pid, NULL, 0);
+		agent_free(agent);
+		return;
+	}
+	leave_alone(agent);
+}

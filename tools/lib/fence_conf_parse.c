@@ -1,0 +1,440 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * What the sections of /etc/vcs/fence.conf say. A word that is not known, a value
+ * out of range or said twice, is refused with its line.
+ */
+#include <ctype.h>
+#include <err.h>
+#include <linux/vcs.h>
+#include <stdlib.h>
+#include <string.h>
+#include "ini_file.h"
+#include "text.h"
+#include "agent_output.h"
+
+struct parser {
+	struct ini_file file;		/* the first: callbacks are given it */
+	struct config *config;
+	/* The section that was entered last; all NULL: [daemon] */
+	struct section *section;	/* [default] or [node N] */
+	struct device *device;		/* [device NAME] */
+};
+
+#define fail(p, ...)	ini_file_fail(&(p)->file, __VA_ARGS__)
+
+static void *checked(void *memory)
+{
+	if (!memory)
+		errx(1, "out of memory");
+	return memory;
+}
+
+static char *copy(const char *text)
+{
+	return checked(strdup(text));
+}
+
+/* One more, zeroed, at the end of an array. */
+static void *grow(void *array, size_t *nr, size_t size)
+{
+	char *larger = checked(reallocarray(array, *nr + 1, size));
+
+	memset(larger + *nr * size, 0, size);
+	++*nr;
+	return larger;
+}
+
+static void device_unset(struct device *device, int line)
+{
+	device->line = line;
+	device->timeout = CONFIG_UNSET;
+	device->verify = CONFIG_UNSET;
+	device->storage = CONFIG_UNSET;
+}
+
+static void section_unset(struct section *section, int line)
+{
+	section->line = line;
+	section->retries = CONFIG_UNSET;
+	section->retry_delay = CONFIG_UNSET;
+	device_unset(&section->own, line);
+}
+
+static int set_string(struct parser *p, char **to, const char *key,
+		      const char *value)
+{
+	if (*to)
+		return ini_file_twice(&p->file, key);
+	if (!*value)
+		return fail(p, "\"%s\" has no value", key);
+	*to = copy(value);
+	return 0;
+}
+
+static int set_number(struct parser *p, int *to, const char *key,
+		      const char *value, int min, int max)
+{
+	uint32_t number;
+
+	if (*to != CONFIG_UNSET)
+		return ini_file_twice(&p->file, key);
+	if (ini_file_number(&p->file, key, value, min, max, &number))
+		return -1;
+	*to = number;
+	return 0;
+}
+
+static int set_agent(struct parser *p, struct device *device,
+		     const char *value)
+{
+	if (*value != '/' || strpbrk(value, " \t"))
+		return fail(p,
+			    "agent: write its absolute path alone, as /usr/sbin/fence_ipmilan is; for its options there is option.NAME");
+	if (device->agent && !device->name)
+		return fail(p,
+			    "a second agent: give each device a section [device NAME], and list them here: level = NAME NAME");
+	return set_string(p, &device->agent, "agent", value);
+}
+
+static int set_action(struct parser *p, struct device *device,
+		      const char *value)
+{
+	if (strcmp(value, "off") && strcmp(value, "reboot"))
+		return fail(p, "action: write off or reboot");
+	return set_string(p, &device->action, "action", value);
+}
+
+static int set_cuts(struct parser *p, struct device *device, const char *value)
+{
+	if (device->storage != CONFIG_UNSET)
+		return ini_file_twice(&p->file, "cuts");
+	if (strcmp(value, "power") && strcmp(value, "storage"))
+		return fail(p, "cuts: write power or storage");
+	device->storage = !strcmp(value, "storage");
+	return 0;
+}
+
+/* @key: as it is written, "option.NAME" or "secret.NAME" */
+static int set_option(struct parser *p, struct device *device, const char *key,
+		      const char *value)
+{
+	static const char *const ours[] = {
+		"action", "option", "nodename", "plug", "port",
+	};
+	const char *name = strchr(key, '.') + 1;
+	const char *c;
+	size_t i;
+
+	for (c = name; isalnum((unsigned char)*c) || *c == '_' || *c == '-'; c++)
+		;
+	if (!*name || *c)
+		return fail(p,
+			    "\"%s\" is no name of an option: it may have letters, digits, _ and -",
+			    ini_file_shown(key));
+	for (i = 0; i < sizeof(ours) / sizeof(*ours); i++)
+		if (!strcmp(name, ours[i]))
+			return fail(p, "\"%s\" is set by the daemon: use action and plug",
+				    key);
+	for (i = 0; i < device->nr_options; i++)
+		if (!strcmp(name, device->options[i].name))
+			return ini_file_twice(&p->file, key);
+	if (device->nr_options == CONFIG_OPTIONS_MAX)
+		return fail(p, "more than %d options", CONFIG_OPTIONS_MAX);
+	if (!device->name && !device->nr_options)
+		device->line = p->file.line;
+	if (!strcmp(name, "method") && !strcmp(value, "cycle")) {
+		p->config->cycles = true;
+		return 0;
+	}
+	device->options[device->nr_options++] = (struct option_pair){
+		.name = copy(name), .value = copy(value),
+		.secret = *key == 's' || secret_name(name),
+	};
+	return 0;
+}
+
+static int no_word(struct parser *p, const char *key)
+{
+	const char *more = "", *words =
+		"agent, action, cuts, timeout, verify, option.NAME and secret.NAME";
+
+	if (p->section)
+		more = p->section->nodeid ?
+			"level, plug, retries, retry_delay, " :
+			"level, retries, retry_delay, ";
+	else if (!p->device)
+		words = "clusters and parallel";
+	return fail(p, "\"%s\" is no word of [%s]: there are %s%s",
+		    ini_file_shown(key), p->file.section, more, words);
+}
+
+/* @all: what is said holds for several nodes, which have plugs of their own. */
+static int device_key(struct parser *p, struct device *device, const char *key,
+		      const char *value, bool all)
+{
+	if (!strncmp(key, "option.", 7) || !strncmp(key, "secret.", 7))
+		return set_option(p, device, key, value);
+	if (!strcmp(key, "agent"))
+		return set_agent(p, device, value);
+	if (!strcmp(key, "action"))
+		return set_action(p, device, value);
+	if (!strcmp(key, "cuts"))
+		return set_cuts(p, device, value);
+	if (!strcmp(key, "timeout"))
+		return set_number(p, &device->timeout, key, value, 1, 3600);
+	if (!strcmp(key, "verify"))
+		return set_number(p, &device->verify, key, value, 0, 1);
+	if (!strcmp(key, "plug") && !all)
+		return set_string(p, &device->plug, key, value);
+	return no_word(p, key);
+}
+
+static struct device *named(struct device *devices, size_t nr,
+			    const char *name, size_t len)
+{
+	while (nr--)
+		if (!strncmp(devices[nr].name, name, len) &&
+		    !devices[nr].name[len])
+			return &devices[nr];
+	return NULL;
+}
+
+/* NAME.word, in [node N]: what holds for this node alone. */
+static int named_key(struct parser *p, const char *key, const char *value)
+{
+	struct section *section = p->section;
+	size_t len = strchr(key, '.') - key;
+	struct device *device = named(section->devices, section->nr_devices,
+				      key, len);
+
+	if (!section->nodeid)
+		return fail(p, "\"%s\": what holds for all nodes belongs in [device NAME]",
+			    ini_file_shown(key));
+	if (!device) {
+		section->devices = grow(section->devices, &section->nr_devices,
+					sizeof(*device));
+		device = &section->devices[section->nr_devices - 1];
+		device_unset(device, p->file.line);
+		device->name = checked(strndup(key, len));
+	}
+	return device_key(p, device, key + len + 1, value, false);
+}
+
+static int add_level(struct parser *p, const char *value)
+{
+	struct section *section = p->section;
+
+	if (!value[strspn(value, " ,")])
+		return fail(p, "\"level\" has no value");
+	section->levels = grow(section->levels, &section->nr_levels,
+			       sizeof(*section->levels));
+	section->levels[section->nr_levels - 1] = (struct level){
+		.names = copy(value), .line = p->file.line,
+	};
+	return 0;
+}
+
+static int section_key(struct parser *p, const char *key, const char *value)
+{
+	struct section *section = p->section;
+
+	if (!strcmp(key, "retries"))
+		return set_number(p, &section->retries, key, value, 0, 10000);
+	if (!strcmp(key, "retry_delay"))
+		return set_number(p, &section->retry_delay, key, value, 0,
+				  3600);
+	if (!strcmp(key, "level"))
+		return add_level(p, value);
+	if (strchr(key, '.') && strncmp(key, "option.", 7) &&
+	    strncmp(key, "secret.", 7))
+		return named_key(p, key, value);
+	return device_key(p, &section->own, key, value, !section->nodeid);
+}
+
+static int long_name(struct parser *p)
+{
+	return fail(p, "the name of a cluster has at most %d characters",
+		    VCS_NAME_MAX);
+}
+
+static int add_cluster(struct parser *p, const char *name)
+{
+	struct config *config = p->config;
+
+	if (strlen(name) > VCS_NAME_MAX)
+		return long_name(p);
+	config->clusters = grow(config->clusters, &config->nr_clusters,
+				sizeof(*config->clusters));
+	config->clusters[config->nr_clusters - 1] = copy(name);
+	return 0;
+}
+
+static int daemon_key(struct parser *p, const char *key, const char *value)
+{
+	char *words, *word, *rest;
+	int ret = 0;
+
+	if (!strcmp(key, "parallel"))
+		return set_number(p, &p->config->parallel, key, value, 1, 1000);
+	if (strcmp(key, "clusters"))
+		return no_word(p, key);
+	if (p->config->nr_clusters)
+		return ini_file_twice(&p->file, key);
+	words = copy(value);
+	for (word = strtok_r(words, " ", &rest); word && !ret;
+	     word = strtok_r(NULL, " ", &rest))
+		ret = add_cluster(p, word);
+	free(words);
+	if (!ret && !p->config->nr_clusters)
+		return fail(p, "\"clusters\" has no value");
+	return ret;
+}
+
+/* @text: N, or CLUSTER/N */
+static int enter_node(struct parser *p, const char *text)
+{
+	struct config *config = p->config;
+	const char *slash = strchr(text, '/');
+	char *cluster = NULL;
+	uint32_t nodeid;
+
+	if (slash == text ||
+	    !text_number(slash ? slash + 1 : text, 1, UINT32_MAX, &nodeid))
+		return fail(p,
+			    "write a number from 1, as in [node 1] or [node CLUSTER/1]");
+	if (slash > text + VCS_NAME_MAX)
+		return long_name(p);
+	if (slash)
+		cluster = checked(strndup(text, slash - text));
+	if (config_section(config, cluster, nodeid)) {
+		free(cluster);
+		return fail(p, "[node %.40s] is there twice: make it one section",
+			    text);
+	}
+	config->nodes = grow(config->nodes, &config->nr_nodes,
+			     sizeof(*config->nodes));
+	p->section = &config->nodes[config->nr_nodes - 1];
+	section_unset(p->section, p->file.line);
+	p->section->nodeid = nodeid;
+	p->section->cluster = cluster;
+	return 0;
+}
+
+static int enter_device(struct parser *p, const char *name)
+{
+	struct config *config = p->config;
+	size_t len = 0;
+
+	while (isalnum((unsigned char)name[len]) || name[len] == '_' ||
+	       name[len] == '-')
+		len++;
+	if (!len || name[len] || len > 31 || !strcmp(name, "option") ||
+	    !strcmp(name, "secret"))
+		return fail(p,
+			    "the name of a device may have up to 31 letters, digits, _ and -, and is neither option nor secret");
+	if (named(config->devices, config->nr_devices, name, len))
+		return fail(p, "[device %s] is there twice: give one another name",
+			    name);
+	config->devices = grow(config->devices, &config->nr_devices,
+			       sizeof(*config->devices));
+	p->device = &config->devices[config->nr_devices - 1];
+	device_unset(p->device, p->file.line);
+	p->device->name = copy(name);
+	return 0;
+}
+
+static int enter(struct ini_file *file, const char *title)
+{
+	struct parser *p = (struct parser *)file;
+
+	p->section = NULL;
+	p->device = NULL;
+	if (!strcmp(title, "daemon"))
+		return 0;
+	if (!strcmp(title, "default")) {
+		p->section = &p->config->defaults;
+		if (!p->section->line)
+			p->section->line = file->line;
+		return 0;
+	}
+	if (!strncmp(title, "node ", 5))
+		return enter_node(p, title + 5);
+	if (!strncmp(title, "device ", 7))
+		return enter_device(p, title + 7);
+	return ini_file_no_section(file, title);
+}
+
+static int on_word(struct ini_file *file, const char *key, const char *value)
+{
+	struct parser *p = (struct parser *)file;
+
+	if (p->section)
+		return section_key(p, key, value);
+	if (p->device)
+		return device_key(p, p->device, key, value, true);
+	return daemon_key(p, key, value);
+}
+
+/* Whether all that was said makes sense together. */
+static int check_section(struct parser *p, const struct section *section)
+{
+	struct build_error error = { 0 };
+	struct target *target = target_build(p->config, section,
+					     section->nodeid, &error);
+
+	if (target) {
+		target_free(target);
+		return 0;
+	}
+	p->file.line = error.line;
+	if (*error.text)
+		return fail(p, "%s", error.text);
+	/* Nodes without a section need not be fenced by anything. */
+	if (!section->nodeid)
+		return 0;
+	p->file.line = section->line;
+	return fail(p, "[node %u] has no agent, and [default] has none",
+		    section->nodeid);
+}
+
+static int check_all(struct parser *p)
+{
+	struct config *config = p->config;
+	size_t i;
+
+	if (config->parallel == CONFIG_UNSET)
+		config->parallel = 16;
+	for (i = 0; i < config->nr_nodes; i++)
+		if (check_section(p, &config->nodes[i]))
+			return -1;
+	if (check_section(p, &config->defaults))
+		return -1;
+	if (!config->nr_nodes && !config->defaults.own.agent &&
+	    !config->defaults.nr_levels) {
+		p->file.line = 0;
+		return fail(p,
+			    "no agent is configured for any node: name one in [default] or in [node N]");
+	}
+	return 0;
+}
+
+struct config *config_parse(FILE *file, const char *name, char *error)
+{
+	struct config *config = checked(calloc(1, sizeof(*config)));
+	struct parser p = {
+		.file = {
+			.name = name, .file = file, .enter = enter,
+			.word = on_word,
+			.sections = "[daemon], [default], [device NAME] and [node N]",
+		},
+		.config = config,
+	};
+
+	config->parallel = CONFIG_UNSET;
+	section_unset(&config->defaults, 0);
+	if (!ini_file_read(&p.file) && !check_all(&p))
+		return config;
+	snprintf(error, CONFIG_ERROR_MAX, "%s", p.file.error);
+	config_free(config);
+	return NULL;
+}

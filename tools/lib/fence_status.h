@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* Asks fence devices for the state of their nodes. Nothing is switched off. */
+#ifndef LIB_FENCE_STATUS_H
+#define LIB_FENCE_STATUS_H
+
+#include "fence_agent.h"
+
+struct answer {
+	const struct target *target;
+	const struct device *device;
+	bool good;
+	const char *text;	/* "ok, the node is on", or what is wrong */
+	const char *more;	/* lines of the agent that have no room in it; as in struct words */
+};
+
+typedef void (*answer_tell)(void *arg, const struct answer *answer);
+
+/*
+ * One call of @tell for each device of each target, in their order. Devices are asked at the
+ * same time, but one after the other where several nodes have the same.
+ */
+void ask_devices(struct target *const *targets, size_t nr, answer_tell tell,
+		 void *arg);
+
+#endif

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* See gfs2_disk.h. By the system calls of aio: many writes at a time, and no thread. */
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/aio_abi.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+#include "gfs2_disk.h"
+
+static bool read_device(struct disk *disk, uint64_t at, void *data, size_t len)
+{
+	ssize_t got;
+
+	while (len) {
+		got = pread(disk->fd, data, len, at);
+		if (got < 0 && errno == EINTR)
+			continue;
+		if (got <= 0)
+			return false;
+		data = (char *)data + got;
+		at += got;
+		len -= got;
+	}
+	return true;
+}
+
+#define AGAIN_MS	1
+
+/* Those that were begun have ended, well or not. */
+static bool await(struct disk *disk, long nr, size_t len)
+{
+	struct io_event events[DISK_WRITES];
+	bool well = true;
+	long got, i;
+
+	for (; nr; nr -= got) {
+		got = syscall(SYS_io_getevents, disk->aio, 1, nr, events, NULL);
+		if (got < 0 && errno != EINTR)
+			return false;
+		if (got < 0)
+			got = 0;
+		for (i = 0; i < got; i++)
+			well &= events[i].res == (long long)len;
+	}
+	return well;
+}
+
+static bool write_device(struct disk *disk, const struct disk_write *writes,
+			 unsigned int nr, size_t len)
+{
+	struct iocb requests[DISK_WRITES], *list[DISK_WRITES];
+	unsigned int i;
+	long begun;
+
+	for (i = 0; i < nr; i++) {
+		list[i] = &requests[i];
+		requests[i] = (struct iocb){
+			.aio_lio_opcode = IOCB_CMD_PWRITE,
+			.aio_fildes = disk->fd,
+			.aio_buf = (uintptr_t)writes[i].data,
+			.aio_nbytes = len,
+			.aio_offset = writes[i].at,
+		};
+	}
+	for (i = 0; i < nr; i += begun) {
+		begun = syscall(SYS_io_submit, disk->aio, nr - i, list + i);
+		if (begun < 0 && errno != EAGAIN)
+			return false;
+		/* The kernel has no memory for it just now. */
+		if (begun < 0)
+			begun = poll(NULL, 0, AGAIN_MS);
+		if (!await(disk, begun, len))
+			return false;
+	}
+	return true;
+}
+
+static bool sync_device(struct disk *disk)
+{
+	return !fdatasync(disk->fd);
+}
+
+/* /dev/block/ is udev's, and may not be there. */
+static bool find_device(char *path, size_t size, dev_t device)
+{
+	char line[256];
+	bool found = false;
+	FILE *file;
+
+	snprintf(line, sizeof(line), "/sys/dev/block/%u:%u/uevent", major(device), minor(device));
+	file = fopen(line, "re");
+	while (file && !found && fgets(line, sizeof(line), file)) {
+		line[strcspn(line, "\n")] = '\0';
+		found = !strncmp(line, "DEVNAME=", 8);
+	}
+	if (file)
+		fclose(file);
+	if (found)
+		snprintf(path, size, "/dev/%s", line + 8);
+	return found;
+}
+
+bool disk_open(struct disk *disk, dev_t device, bool writes)
+{
+	char path[256];
+	off_t size;
+
+	*disk = (struct disk){ .fd = -1, .read = read_device,
+			       .write = write_device, .sync = sync_device };
+	if (!find_device(path, sizeof(path), device))
+		return false;
+	disk->fd = open(path, (writes ? O_RDWR : O_RDONLY) | O_DIRECT | O_CLOEXEC);
+	if (disk->fd < 0)
+		return false;
+	size = lseek(disk->fd, 0, SEEK_END);
+	if (size > 0 && (!writes || !syscall(SYS_io_setup, DISK_WRITES, &disk->aio))) {
+		disk->size = size;
+		return true;
+	}
+	close(disk->fd);
+	return false;
+}
+
+void disk_close(struct disk *disk)
+{
+	if (disk->aio)
+		syscall(SYS_io_destroy, disk->aio);
+	close(disk->fd);
+}

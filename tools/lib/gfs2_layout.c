@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* See gfs2_layout.h. */
+#include <endian.h>
+#include <linux/gfs2_ondisk.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include "gfs2_layout.h"
+
+/* As the kernel has it. */
+#define JOURNAL_MIN	(8u << 20)
+#define JOURNAL_MAX	(1u << 30)
+
+bool layout_is(const void *block, uint32_t type)
+{
+	const struct gfs2_meta_header *header = block;
+
+	return be32toh(header->mh_magic) == GFS2_MAGIC &&
+	       be32toh(header->mh_type) == type;
+}
+
+static bool read_disk(struct layout *layout, uint64_t at, void *data, size_t len)
+{
+	if (layout->disk->read(layout->disk, at, data, len))
+		return true;
+	layout->unreadable = true;
+	return false;
+}
+
+static bool read_block(struct layout *layout, uint64_t at, void *data,
+		       uint32_t type)
+{
+	return at && at < layout->blocks &&
+	       read_disk(layout, at * layout->block_size, data, layout->block_size) &&
+	       layout_is(data, type);
+}
+
+static const char *read_super(struct layout *layout, uint64_t *master)
+{
+	static const uint64_t at = (uint64_t)GFS2_SB_ADDR * GFS2_BASIC_BLOCK;
+	uint8_t data[DISK_ALIGN] __attribute__((aligned(DISK_ALIGN)));
+	const struct gfs2_sb *sb = (const void *)data;
+	uint32_t size;
+
+	if (!read_disk(layout, at, data, sizeof(data)))
+		return "the superblock cannot be read";
+	size = be32toh(sb->sb_bsize);
+	if (!layout_is(data, GFS2_METATYPE_SB) ||
+	    be32toh(sb->sb_multihost_format) != GFS2_FORMAT_MULTI ||
+	    size < GFS2_BASIC_BLOCK || size > LAYOUT_BLOCK_MAX ||
+	    size & (size - 1))
+		return "the superblock is not one of GFS2";
+	layout->block_size = size;
+	layout->blocks = layout->disk->size / size;
+	*master = be64toh(sb->sb_master_dir.no_addr);
+	return NULL;
+}
+
+/* Calls @fn for each entry. A larger directory than fits into its inode has too many journals. */
+static const char *read_folder(struct layout *layout, uint64_t at,
+			       bool (*fn)(const struct gfs2_dirent *entry,
+					  const char *name, size_t len, void *arg),
+			       void *arg)
+{
+	uint8_t data[LAYOUT_BLOCK_MAX] __attribute__((aligned(DISK_ALIGN)));
+	const struct gfs2_dinode *inode = (const void *)data;
+	const struct gfs2_dirent *entry;
+	uint32_t place, len, name_len;
+
+	if (!read_block(layout, at, data, GFS2_METATYPE_DI) ||
+	    !S_ISDIR(be32toh(inode->di_mode)))
+		return "the list of journals cannot be read";
+	if (inode->di_height || be32toh(inode->di_flags) & GFS2_DIF_EXHASH)
+		return "there are too many journals";
+	for (place = sizeof(*inode); place < layout->block_size; place += len) {
+		entry = (const void *)(data + place);
+		if (place + sizeof(*entry) > layout->block_size)
+			return "the list of journals is damaged";
+		len = be16toh(entry->de_rec_len);
+		name_len = be16toh(entry->de_name_len);
+		if (len < GFS2_DIRENT_SIZE(name_len) || len % 8 ||
+		    place + len > layout->block_size)
+			return "the list of journals is damaged";
+		if (entry->de_inum.no_addr &&
+		    !fn(entry, (const char *)(entry + 1), name_len, arg))
+			return "the list of journals is damaged";
+	}
+	return NULL;
+}
+
+static bool find_index(const struct gfs2_dirent *entry, const char *name,
+		       size_t len, void *arg)
+{
+	if (len == strlen("jindex") && !memcmp(name, "jindex", len))
+		*(uint64_t *)arg = be64toh(entry->de_inum.no_addr);
+	return true;
+}
+
+static bool find_journal(const struct gfs2_dirent *entry, const char *name,
+			 size_t len, void *arg)
+{
+	struct layout *layout = arg;
+	char expected[16];
+	unsigned int i;
+
+	if (name[0] == '.')
+		return true;
+	for (i = 0; i < LAYOUT_JOURNALS_MAX; i++) {
+		if ((size_t)snprintf(expected, sizeof(expected), "journal%u", i) != len ||
+		    memcmp(expected, name, len))
+			continue;
+		if (layout->journals[i])
+			return false;
+		layout->journals[i] = be64toh(entry->de_inum.no_addr);
+		layout->nr_journals++;
+		return true;
+	}
+	return false;
+}
+
+const char *layout_read(struct layout *layout, struct disk *disk)
+{
+	uint64_t master, index = 0;
+	const char *wrong;
+	unsigned int i;
+
+	*layout = (struct layout){ .disk = disk };
+	wrong = read_super(layout, &master);
+	if (!wrong)
+		wrong = read_folder(layout, master, find_index, &index);
+	if (!wrong)
+		wrong = read_folder(layout, index, find_journal, layout);
+	if (wrong)
+		return wrong;
+	for (i = 0; i < layout->nr_journals; i++)
+		if (!layout->journals[i])
+			return "a journal is missing";
+	return layout->nr_journals ? NULL : "there is no journal";
+}
+
+const char *layout_open(struct layout_journal *journal, struct layout *layout,
+			unsigned int number)
+{
+	const struct gfs2_dinode *inode = (const void *)journal->levels[0];
+	uint64_t size;
+
+	memset(journal, 0, sizeof(*journal));
+	journal->layout = layout;
+	journal->inode = layout->journals[number];
+	if (!read_block(layout, journal->inode, journal->levels[0],
+			GFS2_METATYPE_DI))
+		return "its inode cannot be read";
+	size = be64toh(inode->di_size);
+	journal->blocks = size / layout->block_size;
+	journal->height = be16toh(inode->di_height);
+	if (!S_ISREG(be32toh(inode->di_mode)) || size < JOURNAL_MIN ||
+	    size > JOURNAL_MAX || size % layout->block_size ||
+	    !journal->height || journal->height > LAYOUT_HEIGHT_MAX)
+		return "its inode is not that of a journal";
+	return NULL;
+}
+
+uint64_t layout_find(struct layout_journal *journal, uint32_t number)
+{
+	struct layout *layout = journal->layout;
+	uint32_t in_block = (layout->block_size - sizeof(struct gfs2_meta_header)) / 8;
+	uint32_t in_inode = (layout->block_size - sizeof(struct gfs2_dinode)) / 8;
+	size_t head = sizeof(struct gfs2_dinode);
+	uint64_t below = 1, at = 0, place;
+	unsigned int level;
+
+	for (level = 1; level < journal->height; level++)
+		below *= in_block;
+	if (number >= journal->blocks || number / below >= in_inode)
+		return 0;
+	for (level = 0; level < journal->height; level++) {
+		if (level && journal->at[level] != at) {
+			journal->at[level] = 0;
+			if (!read_block(layout, at, journal->levels[level],
+					GFS2_METATYPE_IN))
+				return 0;
+			journal->at[level] = at;
+		}
+		place = number / below;
+		number %= below;
+		at = be64toh(*(const __be64 *)(journal->levels[level] +
+					       head + place * 8));
+		head = sizeof(struct gfs2_meta_header);
+		below /= in_block;
+	}
+	return at < layout->blocks ? at : 0;
+}

@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* See reserved_disks.h. Goes down through partitions, volumes and multipath by sysfs. */
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <limits.h>
+#include <linux/vcs.h>
+#include <scsi/scsi.h>
+#include <scsi/sg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+#include "reserved_disks.h"
+
+/* PERSISTENT RESERVE IN, SPC-4 6.15.3. */
+#define READ_RESERVATION	0x01
+#define ANSWER_LEN		24
+#define ANSWER_TYPE		21
+#define WRITE_EXCLUSIVE_ALL	0x07
+#define COMMAND_MS		5000
+
+struct walk {
+	const char *cluster;
+	char list[VCS_OPTIONS_MAX + 3];	/* "+A+B+"; "+" the join has named none */
+	char *why;
+};
+
+/* Its first line. False: see errno. */
+static bool get(char *text, int size, const char *folder, const char *name)
+{
+	char path[PATH_MAX + 32];
+	FILE *file;
+	bool got;
+
+	snprintf(path, sizeof(path), "%s/%s", folder, name);
+	file = fopen(path, "re");
+	if (!file)
+		return false;
+	got = fgets(text, size, file);
+	fclose(file);
+	if (got)
+		text[strcspn(text, "\n")] = '\0';
+	return got;
+}
+
+/* Has this SCSI device the kind of reservation that vcs_reserve makes? A dead path says no. */
+static bool is_reserved(const char *folder)
+{
+	unsigned char cdb[10] = { PERSISTENT_RESERVE_IN, READ_RESERVATION, [8] = ANSWER_LEN };
+	unsigned char answer[ANSWER_LEN] = { 0 };
+	struct sg_io_hdr io = {
+		.interface_id = 'S', .cmdp = cdb, .cmd_len = sizeof(cdb), .timeout = COMMAND_MS,
+		.dxfer_direction = SG_DXFER_FROM_DEV, .dxferp = answer, .dxfer_len = sizeof(answer),
+	};
+	char path[NAME_MAX + 8], state[16];
+	int fd, tries = 3;
+
+	if (!get(state, sizeof(state), folder, "device/state") || strcmp(state, "running"))
+		return false;
+	snprintf(path, sizeof(path), "/dev%s", strrchr(folder, '/'));
+	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	if (fd < 0)
+		return false;
+	/* The first answer may be a unit attention. */
+	while (!ioctl(fd, SG_IO, &io) && io.masked_status == CHECK_CONDITION && --tries)
+		;
+	close(fd);
+	return answer[ANSWER_TYPE] == WRITE_EXCLUSIVE_ALL;
+}
+
+static bool disk_is_listed(const struct walk *walk, const char *folder)
+{
+	const char *device = strrchr(folder, '/') + 1;
+	bool is_nvme = !strncmp(device, "nvme", 4);
+	char wwid[96], name[sizeof(wwid) + 8];
+	int len;
+
+	if (!walk->list[1] && (is_nvme || !is_reserved(folder)))
+		return true;
+	if (!get(wwid, sizeof(wwid), folder, is_nvme ? "wwid" : "device/wwid")) {
+		snprintf(walk->why, LISTED_WHY_MAX,
+			 "%.40s is no SCSI or NVMe disk with a wwid, and reservations cannot guard it",
+			 device);
+		return false;
+	}
+	len = snprintf(name, sizeof(name), "+%s%s+", is_nvme ? "nvme-" : "", wwid);
+	if (strstr(walk->list, name))
+		return true;
+	snprintf(walk->why, LISTED_WHY_MAX,
+		 "%.40s is not among the disks of the cluster: write \"disk = %.*s\" into /etc/vcs/%.32s.conf, see reserve.rst",
+		 device, len - 2, name + 1, walk->cluster);
+	return false;
+}
+
+static bool all_are_listed(const struct walk *walk, const char *path)
+{
+	char folder[PATH_MAX], pattern[PATH_MAX + 16], number[16];
+	glob_t slaves;
+	bool all;
+	size_t i;
+	int ret;
+
+	snprintf(walk->why, LISTED_WHY_MAX, "%.200s cannot be read", path);
+	if (!realpath(path, folder))
+		return !walk->list[1];
+	if (get(number, sizeof(number), folder, "partition"))
+		*strrchr(folder, '/') = '\0';
+	snprintf(pattern, sizeof(pattern), "%s/slaves/*", folder);
+	ret = glob(pattern, 0, NULL, &slaves);
+	if (ret)
+		return ret == GLOB_NOMATCH && disk_is_listed(walk, folder);
+	for (i = 0, all = true; all && i < slaves.gl_pathc; i++)
+		all = all_are_listed(walk, slaves.gl_pathv[i]);
+	globfree(&slaves);
+	return all;
+}
+
+bool disks_are_listed(const char *cluster, dev_t device, char *why)
+{
+	struct walk walk = { .cluster = cluster, .list = "+", .why = why };
+	char path[64 + VCS_NAME_MAX];
+
+	snprintf(path, sizeof(path), "/sys/cluster/%s", cluster);
+	errno = 0;
+	if (!get(walk.list + 1, VCS_OPTIONS_MAX + 1, path, "disks")) {
+		snprintf(why, LISTED_WHY_MAX, "%s/disks: %m", path);
+		return errno == ENOENT;
+	}
+	if (walk.list[1])
+		strcat(walk.list, "+");
+	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u", major(device), minor(device));
+	return all_are_listed(&walk, path);
+}

@@ -1,0 +1,468 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* See tcp_probe.h. */
+#include <errno.h>
+#include <linux/filter.h>
+#include <netinet/in.h>
+#include <netinet/ip.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <stdint.h>
+#include <string.h>
+#include <unistd.h>
+#include "clock.h"
+#include "tcp_probe.h"
+
+#define FIRST_MS	50	/* then it is sent again, after twice as long each time, */
+#define LAST_MS		400	/* up to this */
+#define FULL_MS		1000	/* packets of full size have so long after the first answer */
+#define PACKET_MAX	65535
+#define MSS_DEFAULT	536
+
+/*
+ * A loss probe is a stray ACK, which the peer's kernel answers with a reset, without state or rate
+ * limit. Each has its own source port, below the ephemeral range: connection tracking lets only
+ * one reset through for each pair of ports.
+ */
+#define LOSS_PROBES	64	/* a bit for each in trial.replies */
+#define LOSS_PORT	(1024 - LOSS_PROBES)
+#define LOSS_WAIT_MS	5	/* for the replies to one probe */
+#define LOSS_SILENT	16	/* probes after which a silent node is not waited for */
+
+/* A port of this node for each size of packet: the answer to it tells which one came through. */
+enum { SMALL, FULL, SIZES };
+
+struct trial {
+	const struct sockaddr_storage *from;
+	struct reach_node *nodes;
+	size_t nr;
+	uint16_t mss[REACH_MAX];	/* of their answers, */
+	uint64_t first_ms[REACH_MAX];	/* and when the first one came */
+	int packets;			/* a raw socket */
+	int holders[SIZES];		/* keep the ports from others */
+	uint16_t ports[SIZES];		/* network order, as in packets */
+	uint32_t nonce;			/* in loss probes and their replies */
+	uint64_t replies[REACH_MAX];	/* the loss probes that each node has answered */
+	void (*on_packet)(struct trial *trial, const struct sockaddr_storage *from,
+			  const struct tcphdr *header, size_t len);
+};
+
+/* At the same place for both families. */
+static uint16_t *port_of(struct sockaddr_storage *addr)
+{
+	return &((struct sockaddr_in *)addr)->sin_port;
+}
+
+bool reach_is_same(const struct sockaddr_storage *a,
+		   const struct sockaddr_storage *b)
+{
+	const struct sockaddr_in6 *a6 = (const void *)a, *b6 = (const void *)b;
+	const struct sockaddr_in *a4 = (const void *)a, *b4 = (const void *)b;
+
+	if (a->ss_family != b->ss_family)
+		return false;
+	if (a->ss_family == AF_INET)
+		return a4->sin_addr.s_addr == b4->sin_addr.s_addr;
+	return !memcmp(&a6->sin6_addr, &b6->sin6_addr, sizeof(a6->sin6_addr));
+}
+
+/* Sending */
+
+static uint32_t sum_up(const void *data, size_t len, uint32_t sum)
+{
+	const uint16_t *word = data;
+
+	for (; len; len -= sizeof(*word))
+		sum += *word++;
+	return sum;
+}
+
+/* Of IPv4; for IPv6 the kernel does it. What follows the header is zeros. */
+static uint16_t checksum(const struct trial *trial,
+			 const struct sockaddr_storage *to,
+			 const struct tcphdr *header, size_t len)
+{
+	const struct sockaddr_in *from4 = (const void *)trial->from;
+	const struct sockaddr_in *to4 = (const void *)to;
+	uint32_t sum = htons(IPPROTO_TCP) + htons(len);
+
+	sum = sum_up(&from4->sin_addr, sizeof(from4->sin_addr), sum);
+	sum = sum_up(&to4->sin_addr, sizeof(to4->sin_addr), sum);
+	sum = sum_up(header, sizeof(*header), sum);
+	sum = (sum & 0xffff) + (sum >> 16);
+	return ~(sum + (sum >> 16));
+}
+
+/* The longest packet that the route takes, as far as is known. */
+static size_t route_mtu(const struct sockaddr_storage *to)
+{
+	bool v6 = to->ss_family == AF_INET6;
+	int fd = socket(to->ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	socklen_t len = sizeof(int);
+	int mtu = 0;
+
+	if (fd < 0 || connect(fd, (const struct sockaddr *)to, sizeof(*to)) ||
+	    getsockopt(fd, v6 ? IPPROTO_IPV6 : IPPROTO_IP,
+		       v6 ? IPV6_MTU : IP_MTU, &mtu, &len))
+		mtu = 0;
+	if (fd >= 0)
+		close(fd);
+	return mtu;
+}
+
+/* As long as the DLM's longest packets to this node. */
+static size_t full_len(const struct trial *trial, size_t i)
+{
+	size_t ip = trial->from->ss_family == AF_INET6 ? 40 : 20;
+	size_t len = trial->mss[i] + sizeof(struct tcphdr);
+	size_t mtu = route_mtu(&trial->nodes[i].addr);
+
+	return mtu > ip + sizeof(struct tcphdr) && mtu - ip < len ? mtu - ip : len;
+}
+
+/* It may get lost: then it is sent again. */
+static void send_first(struct trial *trial, size_t i)
+{
+	static const unsigned char zeros[PACKET_MAX];
+	struct reach_node *node = &trial->nodes[i];
+	int size = node->reach == REACH_NOT ? SMALL : FULL;
+	struct tcphdr header = {
+		.th_sport = trial->ports[size],
+		.th_dport = htons(REACH_PORT),
+		.th_seq = (uint32_t)now_ms(),
+		.th_off = sizeof(header) / 4,
+		.th_flags = TH_SYN,
+		.th_win = UINT16_MAX,
+	};
+	size_t len = size == SMALL ? sizeof(header) : full_len(trial, i);
+	struct iovec parts[] = {
+		{ &header, sizeof(header) },
+		{ (void *)zeros, len - sizeof(header) },
+	};
+	struct msghdr message = {
+		.msg_name = &node->addr,
+		.msg_namelen = sizeof(node->addr),
+		.msg_iov = parts,
+		.msg_iovlen = 2,
+	};
+
+	if (node->addr.ss_family == AF_INET)
+		header.th_sum = checksum(trial, &node->addr, &header, len);
+	sendmsg(trial->packets, &message, MSG_DONTWAIT);
+}
+
+/* Answers */
+
+static uint16_t read_mss(const struct tcphdr *header, size_t len)
+{
+	const uint8_t *option = (const uint8_t *)(header + 1);
+	const uint8_t *end = (const uint8_t *)header + header->th_off * 4;
+
+	if (header->th_off * 4u > len)
+		return MSS_DEFAULT;
+	while (end - option >= TCPOLEN_MAXSEG && *option != TCPOPT_EOL) {
+		if (*option == TCPOPT_MAXSEG)
+			return option[2] << 8 | option[3];
+		if (*option != TCPOPT_NOP && !option[1])
+			break;
+		option += *option == TCPOPT_NOP ? 1 : option[1];
+	}
+	return MSS_DEFAULT;
+}
+
+static void take_answer(struct trial *trial, const struct sockaddr_storage *from,
+			const struct tcphdr *header, size_t len)
+{
+	struct reach_node *node;
+	int flags;
+	size_t i;
+
+	if (len < sizeof(*header) || header->th_sport != htons(REACH_PORT))
+		return;
+	flags = header->th_flags & (TH_SYN | TH_ACK | TH_RST);
+	for (i = 0; i < trial->nr; i++) {
+		node = &trial->nodes[i];
+		if (!reach_is_same(&node->addr, from))
+			continue;
+		node->refused |= flags == (TH_RST | TH_ACK);
+		if (flags != (TH_SYN | TH_ACK))
+			continue;
+		if (header->th_dport == trial->ports[FULL]) {
+			node->reach = REACH_ALL;
+		} else if (node->reach == REACH_NOT) {
+			node->reach = REACH_SMALL;
+			trial->mss[i] = read_mss(header, len);
+			trial->first_ms[i] = now_ms();
+			send_first(trial, i);
+		}
+	}
+}
+
+static void receive(struct trial *trial)
+{
+	union {
+		struct iphdr ip;
+		struct tcphdr tcp;
+		unsigned char bytes[256];
+	} packet;
+	struct sockaddr_storage from = { 0 };
+	socklen_t from_len = sizeof(from);
+	size_t skip = 0;
+	ssize_t len;
+
+	while ((len = recvfrom(trial->packets, &packet, sizeof(packet),
+			       MSG_DONTWAIT, (struct sockaddr *)&from,
+			       &from_len)) > 0) {
+		if (from.ss_family == AF_INET)
+			skip = packet.ip.ihl * 4;
+		if ((size_t)len > skip)
+			trial->on_packet(trial, &from, (void *)(packet.bytes + skip),
+					 len - skip);
+		from_len = sizeof(from);
+	}
+}
+
+/* The socket */
+
+static int hold_port(struct trial *trial, int size)
+{
+	struct sockaddr_storage addr = *trial->from;
+	socklen_t len = sizeof(addr);
+	int fd = socket(addr.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+	trial->holders[size] = fd;
+	*port_of(&addr) = 0;
+	if (fd < 0 || bind(fd, (struct sockaddr *)&addr, len) ||
+	    getsockname(fd, (struct sockaddr *)&addr, &len))
+		return -errno;
+	trial->ports[size] = *port_of(&addr);
+	return 0;
+}
+
+/* The socket would get all TCP packets. Accept two ranges of @count local ports each. */
+static int filter(const struct trial *trial, uint16_t first, uint16_t second, uint16_t count)
+{
+	struct sock_filter code[] = {
+		BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, 0),	/* the header of IPv4 */
+		BPF_STMT(BPF_LD | BPF_H | BPF_IND, 2),	/* the port here */
+		BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, first, 0, 1),
+		BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, first + count, 0, 3),
+		BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, second, 0, 1),
+		BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, second + count, 0, 1),
+		BPF_STMT(BPF_RET | BPF_K, 0),
+		BPF_STMT(BPF_RET | BPF_K, UINT32_MAX),
+	};
+	struct sock_fprog program = { sizeof(code) / sizeof(*code), code };
+
+	if (trial->from->ss_family == AF_INET6)
+		code[0] = (struct sock_filter)BPF_STMT(BPF_LDX | BPF_IMM, 0);
+	return setsockopt(trial->packets, SOL_SOCKET, SO_ATTACH_FILTER, &program,
+			  sizeof(program)) ? -errno : 0;
+}
+
+/* The kernel must not cut a long packet into pieces. */
+static int set_whole(const struct trial *trial)
+{
+	int whole = IP_PMTUDISC_DO, at = offsetof(struct tcphdr, th_sum);
+	int fd = trial->packets;
+
+	if (trial->from->ss_family == AF_INET)
+		return setsockopt(fd, IPPROTO_IP, IP_MTU_DISCOVER, &whole,
+				  sizeof(whole)) ? -errno : 0;
+	whole = IPV6_PMTUDISC_DO;
+	return setsockopt(fd, IPPROTO_IPV6, IPV6_MTU_DISCOVER, &whole,
+			  sizeof(whole)) ||
+	       setsockopt(fd, IPPROTO_IPV6, IPV6_CHECKSUM, &at, sizeof(at)) ?
+	       -errno : 0;
+}
+
+static int open_raw_socket(struct trial *trial)
+{
+	struct sockaddr_storage addr = *trial->from;
+
+	trial->packets = socket(addr.ss_family, SOCK_RAW | SOCK_CLOEXEC,
+				IPPROTO_TCP);
+	*port_of(&addr) = 0;
+	if (trial->packets < 0 ||
+	    bind(trial->packets, (struct sockaddr *)&addr, sizeof(addr)))
+		return -errno;
+	return set_whole(trial);
+}
+
+static int open_all(struct trial *trial)
+{
+	int err = open_raw_socket(trial);
+
+	if (!err)
+		err = hold_port(trial, SMALL);
+	if (!err)
+		err = hold_port(trial, FULL);
+	return err ? err : filter(trial, ntohs(trial->ports[SMALL]), ntohs(trial->ports[FULL]), 1);
+}
+
+static void close_all(const struct trial *trial)
+{
+	int size;
+
+	if (trial->packets >= 0)
+		close(trial->packets);
+	for (size = 0; size < SIZES; size++)
+		if (trial->holders[size] >= 0)
+			close(trial->holders[size]);
+}
+
+static bool is_known(const struct trial *trial, size_t i)
+{
+	enum reach reach = trial->nodes[i].reach;
+
+	return reach == REACH_ALL || (reach == REACH_SMALL &&
+	       now_ms() - trial->first_ms[i] >= FULL_MS);
+}
+
+static bool is_over(const struct trial *trial)
+{
+	size_t i;
+
+	for (i = 0; i < trial->nr && is_known(trial, i); i++)
+		;
+	return i == trial->nr;
+}
+
+/* Answers are read at the end too: this thread may not have run for all that time. */
+static void await_answers(struct trial *trial, unsigned int ms)
+{
+	struct pollfd fd = { .fd = trial->packets, .events = POLLIN };
+	uint64_t now = now_ms(), until = now + ms;
+
+	do {
+		poll(&fd, 1, until - now);
+		now = now_ms();
+		receive(trial);
+	} while (now < until && !is_over(trial));
+}
+
+int reach_try(const struct sockaddr_storage *from, struct reach_node *nodes,
+	      size_t nr, unsigned int ms)
+{
+	struct trial trial = {
+		.from = from,
+		.nodes = nodes,
+		.nr = nr < REACH_MAX ? nr : REACH_MAX,
+		.packets = -1,
+		.holders = { -1, -1 },
+		.on_packet = take_answer,
+	};
+	unsigned int wait = FIRST_MS;
+	int err = open_all(&trial);
+	size_t i;
+
+	for (i = 0; i < trial.nr; i++) {
+		nodes[i].reach = reach_is_same(&nodes[i].addr, from) ? REACH_ALL :
+								      REACH_NOT;
+		nodes[i].refused = false;
+		*port_of(&nodes[i].addr) = 0;	/* IPv6 would take it for a protocol */
+	}
+	/* The waits are counted, not the clock: a busy machine does not blame the network. */
+	while (!err && ms && !is_over(&trial)) {
+		for (i = 0; i < trial.nr; i++)
+			if (!is_known(&trial, i))
+				send_first(&trial, i);
+		wait = wait < ms ? wait : ms;
+		await_answers(&trial, wait);
+		ms -= wait;
+		wait = 2 * wait < LAST_MS ? 2 * wait : LAST_MS;
+	}
+	close_all(&trial);
+	return err;
+}
+
+/* Packet loss */
+
+static void send_loss_probe(const struct trial *trial, size_t i, unsigned int probe)
+{
+	struct sockaddr_storage to = trial->nodes[i].addr;
+	struct tcphdr header = {
+		.th_sport = htons(LOSS_PORT + probe),
+		.th_dport = htons(REACH_PORT),
+		.th_ack = trial->nonce,
+		.th_off = sizeof(header) / 4,
+		.th_flags = TH_ACK,
+		.th_win = UINT16_MAX,
+	};
+
+	*port_of(&to) = 0;
+	if (to.ss_family == AF_INET)
+		header.th_sum = checksum(trial, &to, &header, sizeof(header));
+	sendto(trial->packets, &header, sizeof(header), MSG_DONTWAIT, (struct sockaddr *)&to,
+	       sizeof(to));
+}
+
+static void note_loss_reply(struct trial *trial, const struct sockaddr_storage *from,
+			    const struct tcphdr *header, size_t len)
+{
+	unsigned int probe;
+
+	if (len < sizeof(*header) || !(header->th_flags & TH_RST) || header->th_seq != trial->nonce)
+		return;
+	probe = ntohs(header->th_dport) - LOSS_PORT;
+	for (size_t i = 0; i < trial->nr && probe < LOSS_PROBES; i++)
+		if (reach_is_same(&trial->nodes[i].addr, from))
+			trial->replies[i] |= 1ull << probe;
+}
+
+static bool lacks_replies(const struct trial *trial, uint64_t probes, bool include_silent)
+{
+	for (size_t i = 0; i < trial->nr; i++)
+		if ((probes & ~trial->replies[i]) && (trial->replies[i] || include_silent))
+			return true;
+	return false;
+}
+
+static void await_replies(struct trial *trial, uint64_t probes, bool include_silent,
+			  unsigned int ms)
+{
+	struct pollfd fd = { .fd = trial->packets, .events = POLLIN };
+	uint64_t now = now_ms(), until = now + ms;
+
+	receive(trial);
+	while (now < until && lacks_replies(trial, probes, include_silent)) {
+		poll(&fd, 1, until - now);
+		now = now_ms();
+		receive(trial);
+	}
+}
+
+/* Only gaps between replies count: a node that pauses, or an outage, is not packet loss. */
+static int loss_percent(uint64_t replies)
+{
+	int span;
+
+	if (!replies)
+		return REACH_LOSS_UNKNOWN;
+	span = LOSS_PROBES - __builtin_clzll(replies) - __builtin_ctzll(replies);
+	return 100 * (span - __builtin_popcountll(replies)) / LOSS_PROBES;
+}
+
+void reach_measure_loss(const struct sockaddr_storage *from, struct reach_node *nodes,
+			size_t nr, unsigned int late_ms)
+{
+	struct trial trial = {
+		.from = from,
+		.nodes = nodes,
+		.nr = nr < REACH_MAX ? nr : REACH_MAX,
+		.holders = { -1, -1 },
+		.nonce = htonl(now_ms()),
+		.on_packet = note_loss_reply,
+	};
+
+	if (!open_raw_socket(&trial) && !filter(&trial, LOSS_PORT, LOSS_PORT, LOSS_PROBES)) {
+		for (unsigned int probe = 0; probe < LOSS_PROBES; probe++) {
+			for (size_t i = 0; i < trial.nr; i++)
+				send_loss_probe(&trial, i, probe);
+			await_replies(&trial, 1ull << probe, probe < LOSS_SILENT, LOSS_WAIT_MS);
+		}
+		await_replies(&trial, UINT64_MAX, false, late_ms);
+	}
+	for (size_t i = 0; i < trial.nr; i++)
+		nodes[i].loss = loss_percent(trial.replies[i]);
+	close_all(&trial);
+}
