@@ -72,8 +72,8 @@ include $(top)/cman_plugin/core/Makefile
 cman_objects := $(patsubst %,$(out)/obj/cman_plugin/core/%.o,$(cman_core) keep)
 $(out)/vcs-corosyncd: $(cman_objects)
 
-$(out)/lone: $(call objects_in,tools/lone)
-$(out)/address: $(call objects_in,tools/address)
+$(out)/lone: $(call objects_in,samples/bridge)
+$(out)/address: $(call objects_in,samples/group)
 $(addprefix $(out)/,$(samples)): $(out)/lib/libvcs.a
 	$(link)
 

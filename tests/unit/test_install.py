@@ -39,7 +39,7 @@ def test_manual_page_example_compiles(shell, write):
 
 
 def test_program_runs_with_the_installed_library(shell, root):
-    shell(f'{CC} -D_GNU_SOURCE {TOOLS}/lone/lone.c {LIBVCS_FLAGS}')
+    shell(f'{CC} -D_GNU_SOURCE {support.TOP}/samples/bridge/lone.c {LIBVCS_FLAGS}')
     shell(f'LD_LIBRARY_PATH={root}/usr/lib ./a.out nonexistent 1', status=1)
 
 

@@ -5,13 +5,13 @@
  * struct vcs_bridge: a provider daemon, which owns a cluster of the provider
  * "userbridge". Messages, attributes and what each errno means are described in
  * <linux/vcs_userbridge.h>; what a daemon has to promise, in the project's
- * Documentation/userbridge.rst. tools/lone/lone.c is a whole daemon.
+ * Documentation/userbridge.rst. samples/bridge/lone.c is a whole daemon.
  *
  * struct vcs_client: whoever asks the switch, is told its events, or hosts
  * fence agents. Its messages are in <linux/vcs.h>.
  *
  * struct vcs_group: whoever shares something with other nodes, and must not go on
- * while one of them may still use it. tools/address/address.c is a whole program.
+ * while one of them may still use it. samples/group/address.c is a whole program.
  *
  * struct vcs_watch: whoever is there before the modules are.
  *
