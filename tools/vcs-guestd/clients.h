@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The daemon's end of common/guestd.h. A client is known by its descriptor. */
+/* The daemon's end of lib/guestd.h. A client is known by its descriptor. */
 #ifndef GUESTD_CLIENTS_H
 #define GUESTD_CLIENTS_H
 
