@@ -105,6 +105,69 @@ def test_journals_of_live_members_do_not_refuse_a_confirmation(lab):
     cluster[1].host.run('vcsctl confirm lab 3 --yes')
 
 
+@pytest.mark.lab(**gfs2.NEEDS, portable=False)
+def test_peer_that_waits_for_the_fence_does_not_hide_a_writer(lab):
+    """Node 2 blocks on a lock of node 3, which keeps writing."""
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start()
+    filesystem.start_writer(3, 'absent', pause_ms=500)
+    filesystem.wait_writes('absent', 2)
+    lab.power.set_mode('failing')
+    since = lab.cursor()
+    lab.network.partition([1, 2], [3])
+    lab.wait_for('off 3 replied error', source='power', since=since)
+    configuration.make_fence_device_unreachable(lab.hosts[1])
+    blocked = filesystem.start_successor(2, 'absent')
+    cluster[1].vcsctl_must_fail('confirm lab 3 --yes', 'is writing to the GFS2 lab:gfs')
+    assert blocked.running
+
+
+@pytest.mark.slow
+@pytest.mark.lab(**gfs2.NEEDS, portable=False)
+def test_mount_that_waits_for_the_fence_does_not_hide_a_writer(lab):
+    """Node 3 has journal 0, which is also what sysfs shows before a mount has one."""
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(3)
+    filesystem.start_writer(3, 'absent', pause_ms=500)
+    filesystem.wait_writes('absent', 2)
+    lab.power.set_mode('failing')
+    since = lab.cursor()
+    lab.network.partition([1, 2], [3])
+    lab.wait_for('off 3 replied error', source='power', since=since)
+    configuration.make_fence_device_unreachable(lab.hosts[1])
+    filesystem.start_mount(1)
+    lab.poll(lambda: not lab.hosts[1].try_run('test -e /sys/fs/gfs2/lab:gfs/lock_module/jid')[0],
+             what='the mount to begin')
+    cluster[1].vcsctl_must_fail('confirm lab 3 --yes', 'journal 0 advances')
+
+
+@pytest.mark.slow
+@pytest.mark.lab(**gfs2.NEEDS, hosts=4, portable=False)
+def test_dead_node_is_confirmed_while_its_peers_write(lab):
+    cluster = Cluster(lab)
+    filesystem = gfs2.Gfs2(cluster).start(2, 3, 4)
+    for nodeid in 2, 3, 4:
+        filesystem.start_writer(nodeid, f'own{nodeid}', pause_ms=500)
+        filesystem.wait_writes(f'own{nodeid}', 3)
+    lab.power.set_mode('failing')
+    since = lab.cursor()
+    lab.hosts[4].kill()
+    lab.wait_for('off 4 replied error', source='power', since=since)
+
+    # Without a mount, node 1 does not know which journals the others use.
+    cluster[1].vcsctl_must_fail('confirm lab 4 --yes', 'Run this command on node 2')
+
+    # Node 3 mounted after node 2, and no message is delivered until the fence.
+    gfs2.reload_dlmd(cluster[3])
+    configuration.make_fence_device_unreachable(lab.hosts[3])
+    confirm = lab.hosts[3].start('exec vcsctl confirm lab 4 --yes')
+    filesystem.wait_writes('own2', 10)
+    assert confirm.running
+    assert 'NOT checked' not in confirm.result(120)
+    filesystem.start_successor(2, 'own4').result()
+    filesystem.verify(3)
+
+
 @pytest.mark.lab(software=[san.INITIATOR])
 def test_confirm_is_refused_while_a_disk_cannot_be_read(lab):
     first = Cluster(lab).start()[1]
@@ -125,7 +188,7 @@ def test_confirm_is_refused_while_a_disk_cannot_be_read(lab):
     dmsetup('suspend disk')
     first.vcsctl_must_fail('confirm lab 3 --yes', 'cannot read the block device dm-1')
     dmsetup('resume disk')
-    first.host.run('vcsctl confirm lab 3 --yes')
+    assert 'journals are NOT checked' in first.host.run('vcsctl confirm lab 3 --yes')
 
 
 def test_mistyped_node_is_neither_fenced_nor_removed(lab):

@@ -51,7 +51,8 @@ $(netlink_tests): mocked += send recvfrom
 $(unit)/fenced/agent_test: mocked += kill
 $(unit)/fenced/config_test: mocked += lstat
 $(unit)/fenced/request_test: mocked += syslog
-$(unit)/vcsctl/journal_activity_test: mocked += glob disk_open
+$(unit)/vcsctl/journal_activity_test: mocked += glob poll disk_open layout_read \
+	layout_open layout_find
 $(unit)/vcsctl/journals_test: mocked += glob fopen stat fsopen fsconfig \
 	fsmount disk_open vcsctl_fail
 $(unit)/vcsctl/monitor_test: mocked += vcsctl_watch vcsctl_subscribe \

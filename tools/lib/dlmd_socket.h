@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The socket on which vcs-dlmd lists its POSIX locks to any client that connects. */
+/* The socket on which vcs-dlmd lists journal IDs and POSIX locks to any client that connects. */
 #ifndef LIB_DLMD_SOCKET_H
 #define LIB_DLMD_SOCKET_H
 
@@ -7,5 +7,8 @@
 #include <sys/un.h>
 
 static const struct sockaddr_un show_address = { AF_UNIX, "/run/vcs-dlmd.socket" };
+
+/* How long a client waits. Real-time throttling can delay a healthy daemon by a second. */
+#define SHOW_REPLY_MS	2000
 
 #endif

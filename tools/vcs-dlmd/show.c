@@ -18,7 +18,7 @@ int show_open(void)
 	if (!bind(fd, (const struct sockaddr *)&show_address, sizeof(show_address)) &&
 	    !listen(fd, 8))
 		return fd;
-	log_text(LOG_WARNING, "%s: %m: \"vcsctl locks\" cannot show POSIX locks",
+	log_text(LOG_WARNING, "%s: %m: vcsctl cannot query POSIX locks or journal IDs",
 		 show_address.sun_path);
 	close(fd);
 	return -1;

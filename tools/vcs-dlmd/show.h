@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Only the daemons know who waits for POSIX locks. "vcsctl locks" connects to this one, and reads
- * the lines of posix_show().
+ * The socket from which vcsctl reads what only the daemon knows: the journal IDs of the members,
+ * and the waits for POSIX locks. A client connects and reads the lines of spaces_show().
  */
 #ifndef DLMD_SHOW_H
 #define DLMD_SHOW_H

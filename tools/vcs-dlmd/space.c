@@ -21,6 +21,7 @@
 #include "dlm.h"
 #include "give_up.h"
 #include "journal.h"
+#include "journal_map.h"
 #include "lib/reserved_disks.h"
 #include "nodes.h"
 #include "orphans.h"
@@ -60,6 +61,7 @@ struct space {
 	uint64_t skipped;		/* or has not, and is no longer at it */
 	struct roster roster;
 	enum stall stall;		/* a copy of monitor.stall for other threads */
+	struct journal_map journal_map;	/* its entries are written under spaces_lock */
 
 	struct vcs_group *group;
 	struct posix posix;
@@ -276,6 +278,7 @@ static int on_start(struct vcs_group *group,
 	space->unblocks = false;
 	pthread_mutex_lock(&spaces_lock);
 	space->begins = true;
+	journal_map_set_members(&space->journal_map, change);
 	pthread_mutex_unlock(&spaces_lock);
 	space->look_ms = LOOK_MS;
 	return -EINPROGRESS;
@@ -315,6 +318,9 @@ static void on_message(struct vcs_group *group, uint32_t nodeid,
 	for (i = 0; i < space->roster.nr_members; i++)
 		if (space->roster.members[i].nodeid == nodeid)
 			journal_message(&space->journal, i, data, len);
+	pthread_mutex_lock(&spaces_lock);
+	journal_map_receive(&space->journal_map, nodeid, data, len);
+	pthread_mutex_unlock(&spaces_lock);
 }
 
 /* The kernel restarts the machine: GFS2 would write on from its caches. */
@@ -518,6 +524,15 @@ static void look_at_journals(struct space *space)
 		space->says_blocked = space->blocked;
 }
 
+/* A mount has its journal once GFS2 is unblocked after a round. False: try again. */
+static bool announce_journal(struct space *space)
+{
+	if (!space->journal_map.announcement_due || space->blocked || !space->check_at_ms)
+		return true;
+	return journal_map_announce(&space->journal_map, space->group,
+				    dlm_journal(cluster, space->name));
+}
+
 static void monitor_replay(struct space *space)
 {
 	struct stall_sample sample;
@@ -623,6 +638,7 @@ static void take_part(struct space *space)
 		all_sent = posix_send(&space->posix);
 		all_sent &= journal_send(&space->journal);
 		all_sent &= orphans_send(&space->orphans);
+		all_sent &= announce_journal(space);
 		look_at_recovery(space);
 		rest(space, next_look_ms(space, all_sent && !leaves));
 	}
@@ -816,6 +832,8 @@ void spaces_show(FILE *out)
 
 	pthread_mutex_lock(&spaces_lock);
 	for (space = spaces; space; space = space->next)
+		journal_map_show(&space->journal_map, space->name, out);
+	for (space = spaces; space; space = space->next)
 		posix_show(&space->posix, out);
 	pthread_mutex_unlock(&spaces_lock);
 }
@@ -892,6 +910,7 @@ static void pass_space(struct space *space, struct handover *h)
 	PASS(h, space->replayed);
 	PASS(h, space->skipped);
 	PASS(h, space->roster);
+	PASS(h, space->journal_map);
 	PASS(h, space->failed);
 	PASS(h, space->lost);
 	PASS(h, space->unblocked);

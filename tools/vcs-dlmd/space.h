@@ -34,7 +34,7 @@ bool spaces_list(uint64_t incarnation);
 enum stall spaces_stall(void);
 /* Programs have asked for POSIX locks. */
 void spaces_asked(void);
-/* Who waits for one, as posix_show() writes it. */
+/* Write the lines of journal_map_show(), and then those of posix_show(). */
 void spaces_show(FILE *out);
 
 /*

@@ -4,8 +4,8 @@
  *
  * Each commit appends a log header with a higher sequence number, so a journal
  * whose highest number changes has a running owner. A journal does not name its
- * owner, so the journals are only counted. The last header also tells whether
- * the journal is clean, as it is after an unmount or a replay.
+ * owner; journal_peers.c finds those of the live peers. The last header also
+ * tells whether the journal is clean, as it is after an unmount or a replay.
  */
 #include <endian.h>
 #include <errno.h>
@@ -28,6 +28,8 @@
 
 struct report {
 	size_t index;		/* of the device */
+	char lock_table[GFS2_LOCKNAME_LEN];	/* empty if it has no GFS2 of the cluster */
+	bool journals_located;
 	struct journal_activity activity;
 };
 
@@ -97,54 +99,86 @@ static bool read_lock_table(struct disk *disk, const char *cluster, char *lock_t
 	return !strncmp(lock_table, cluster, len) && lock_table[len] == ':';
 }
 
-/* Returns -1 if the filesystem is not mounted on this host. */
+static const char *filesystem_name(const char *lock_table)
+{
+	return strchr(lock_table, ':') + 1;
+}
+
+static bool has_journal_id(const char *lock_table)
+{
+	char path[PATH_MAX], line[128];
+	int missing = 1;
+	FILE *status;
+
+	snprintf(path, sizeof(path), "/sys/fs/gfs2/%s/status", lock_table);
+	status = fopen(path, "re");
+	if (!status)
+		return false;
+	while (fgets(line, sizeof(line), status) && sscanf(line, "No Journal ID: %d", &missing) < 1)
+		;
+	fclose(status);
+	return !missing;
+}
+
+/* Returns -1 if there is none. A mount that waits for a fence shows the ID 0 meanwhile. */
 static int local_journal(const char *lock_table)
 {
 	char text[16];
 
-	return file_read_line(text, sizeof(text), "/sys/fs/gfs2/%s/lock_module/jid", lock_table) ?
-	       atoi(text) : -1;
+	if (!has_journal_id(lock_table) ||
+	    !file_read_line(text, sizeof(text), "/sys/fs/gfs2/%s/lock_module/jid", lock_table))
+		return -1;
+	return atoi(text);
 }
 
 static void watch_journals(struct layout *layout, const char *lock_table,
 			   const struct journal_watch *watch, struct journal_activity *activity)
 {
-	unsigned int unclean = 0, elapsed = 0, i;
+	unsigned int unclean = 0, elapsed = 0, nr_foreign = 0, advanced, i;
 	struct log_header before[LAYOUT_JOURNALS_MAX];
+	unsigned int foreign[LAYOUT_JOURNALS_MAX];
 	int local = local_journal(lock_table);
+	struct journal_peers peers = { 0 };
 
-	if (watch->count_peers)
-		activity->peers = watch->count_peers(strchr(lock_table, ':') + 1, watch->arg);
-	for (i = 0; i < layout->nr_journals; i++) {
-		before[i] = find_head(layout, i);
-		unclean += (int)i != local && before[i].unclean;
+	if (watch->snapshot)
+		peers = journal_peers_find(watch->snapshot, filesystem_name(lock_table));
+	for (i = 0; i < layout->nr_journals; i++)
+		if ((int)i != local && !(peers.journals >> i & 1))
+			foreign[nr_foreign++] = i;
+	for (i = 0; i < nr_foreign; i++) {
+		before[i] = find_head(layout, foreign[i]);
+		unclean += before[i].unclean;
 	}
-	if (unclean > activity->peers)
+	if (unclean > peers.tolerated)
 		strcpy(activity->unclean, lock_table);
 	do {
 		poll(NULL, 0, JOURNAL_WATCH_SHORT_S * 1000);
 		elapsed += JOURNAL_WATCH_SHORT_S;
-		activity->journals = 0;
-		for (i = 0; i < layout->nr_journals; i++)
-			activity->journals += (int)i != local &&
-					      find_head(layout, i).position != before[i].position;
-		if (activity->journals > activity->peers)
-			strcpy(activity->active, lock_table);
-	} while (!activity->active[0] && activity->unclean[0] && elapsed < watch->seconds);
+		advanced = 0;
+		for (i = 0; i < nr_foreign; i++) {
+			if (find_head(layout, foreign[i]).position == before[i].position)
+				continue;
+			activity->journal = foreign[i];
+			advanced++;
+		}
+	} while (advanced <= peers.tolerated && activity->unclean[0] && elapsed < watch->seconds);
+	if (advanced > peers.tolerated) {
+		strcpy(activity->active, lock_table);
+		activity->possible_owner = peers.unidentified_node;
+	}
 }
 
-static void watch_disk(struct disk *disk, const struct journal_watch *watch,
-		       struct journal_activity *activity)
+static void watch_disk(struct disk *disk, const struct journal_watch *watch, struct report *report)
 {
 	char lock_table[GFS2_LOCKNAME_LEN];
 	struct layout layout;
 
 	if (!read_lock_table(disk, watch->cluster, lock_table))
 		return;
-	if (layout_read(&layout, disk))
-		strcpy(activity->unchecked, lock_table);
-	else
-		watch_journals(&layout, lock_table, watch, activity);
+	strcpy(report->lock_table, lock_table);
+	report->journals_located = !layout_read(&layout, disk);
+	if (report->journals_located)
+		watch_journals(&layout, lock_table, watch, &report->activity);
 }
 
 static bool read_or_exit(struct disk *disk, uint64_t offset, void *data, size_t len)
@@ -176,7 +210,7 @@ static int report_device(const char *sysfs, size_t index, const struct journal_w
 		return EXIT_FAILURE;
 	if (disk_open(&device, makedev(major, minor), false)) {
 		disk = (struct disk){ .size = device.size, .read = read_or_exit, .arg = &device };
-		watch_disk(&disk, watch, &report.activity);
+		watch_disk(&disk, watch, &report);
 	} else if (errno != ENOMEDIUM && errno != EMEDIUMTYPE) {
 		return EXIT_FAILURE;
 	}
@@ -224,8 +258,9 @@ static void collect_reports(int fd, bool *pending, const struct journal_watch *w
 		}
 		if (report.activity.unclean[0])
 			strcpy(activity->unclean, report.activity.unclean);
-		if (report.activity.unchecked[0])
-			strcpy(activity->unchecked, report.activity.unchecked);
+		if (report.lock_table[0] && watch->found)
+			json_object_set_new(watch->found, filesystem_name(report.lock_table),
+					    json_boolean(report.journals_located));
 	}
 }
 

@@ -5,7 +5,7 @@
 
 #include <limits.h>
 #include <linux/gfs2_ondisk.h>
-#include <stdbool.h>
+#include "journal_peers.h"
 
 /* Enough for a writer that syncs. */
 #define JOURNAL_WATCH_SHORT_S	2
@@ -16,20 +16,21 @@ struct journal_watch {
 	const char *cluster;
 	/* Only a filesystem with unclean journals is watched for more than the short time. */
 	unsigned int seconds;
-	/* How many other nodes may write to a filesystem; NULL for none. */
-	unsigned int (*count_peers)(const char *filesystem, const void *arg);
-	const void *arg;
+	/* Which peers may write; NULL for none. */
+	const struct cluster_snapshot *snapshot;
+	/* Optional. Receives { "FILESYSTEM": whether its journals were located }. */
+	json_t *found;
 };
 
 /* Each string is empty if there is no such finding. A lock table is "CLUSTER:FILESYSTEM". */
 struct journal_activity {
-	/* The lock table of a filesystem on which more journals advanced than there are peers. */
+	/* The lock table of a filesystem on which a journal of no known peer has advanced. */
 	char active[GFS2_LOCKNAME_LEN];
-	unsigned int journals, peers;
-	/* The same for journals that are unclean: their owner has it mounted, or has crashed. */
+	unsigned int journal;
+	/* A live peer whose journal is unknown, and may be that one; 0 if there is none. */
+	uint32_t possible_owner;
+	/* The same for a journal that is unclean: its owner has it mounted, or has crashed. */
 	char unclean[GFS2_LOCKNAME_LEN];
-	/* The lock table of a filesystem whose journals cannot be located. */
-	char unchecked[GFS2_LOCKNAME_LEN];
 	/* A device, such as "dm-3", that fails a read or does not respond for 30 seconds. */
 	char unreadable[NAME_MAX + 1];
 };

@@ -36,8 +36,7 @@ struct override {
 	/* Their fence devices; NULL if there are none that can be used. */
 	struct target *targets[VCS_TABLE_NODES_MAX];
 	size_t nr_nodes;
-	/* As the kernel reports them. */
-	json_t *cluster, *members, *groups;
+	struct cluster_snapshot snapshot;
 	bool several_clusters;
 	/* A change of the nodelist, which may bring new plugs, is not stored here. */
 	bool fence_conf_outdated;
@@ -71,9 +70,10 @@ static int load_nodes(struct override *override, struct vcsctl *ctl,
 	clusters = vcsctl_try_dump(ctl, VCS_CMD_GET_CLUSTER, NULL, &e);
 	override->several_clusters = json_array_size(clusters) > 1 || conf_is_of_several(conf);
 	json_decref(clusters);
-	override->cluster = vcsctl_get_cluster(ctl, conf->cluster, &e);
-	override->members = vcsctl_try_dump(ctl, VCS_CMD_GET_NODE, conf->cluster, &e);
-	override->groups = vcsctl_try_dump(ctl, VCS_CMD_GET_GROUP, conf->cluster, &e);
+	override->snapshot.cluster = vcsctl_get_cluster(ctl, conf->cluster, &e);
+	override->snapshot.members = vcsctl_try_dump(ctl, VCS_CMD_GET_NODE, conf->cluster, &e);
+	override->snapshot.groups = vcsctl_try_dump(ctl, VCS_CMD_GET_GROUP, conf->cluster, &e);
+	override->snapshot.journal_ids = journal_ids_query();
 	agreed_get(ctl, conf->cluster, &table);
 	override->fence_conf_outdated = json_object_size(table.notes) &&
 					table.stored < (int64_t)table.number;
@@ -105,26 +105,15 @@ static bool is_live(const json_t *member)
 	return !strcmp(vcs_json_str(member, "node_state"), "member");
 }
 
-static bool is_live_peer(const struct override *override, int64_t nodeid)
-{
-	const json_t *member;
-	size_t i;
-
-	json_array_foreach(override->members, i, member)
-		if (vcs_json_int(member, "nodeid") == nodeid && is_live(member))
-			return nodeid != vcs_json_int(override->cluster, "local_node");
-	return false;
-}
-
 static int check_membership(const struct override *override)
 {
 	const struct conf_node *node;
 
 	for (node = override->nodes; node < override->nodes + override->nr_nodes; node++) {
-		if (node->nodeid == vcs_json_int(override->cluster, "local_node"))
+		if (node->nodeid == vcs_json_int(override->snapshot.cluster, "local_node"))
 			return refuse_running_node(node, "it is this node",
 						   "Check its number with \"vcsctl status\"");
-		if (is_live_peer(override, node->nodeid))
+		if (snapshot_has_live_peer(&override->snapshot, node->nodeid))
 			return refuse_running_node(node, "it is a member and sends heartbeats",
 						   "Check its number with \"vcsctl nodes\"");
 	}
@@ -169,15 +158,15 @@ static enum power_state query_node(const struct override *override, const struct
  */
 static int check_other_partition(const struct override *override)
 {
-	int64_t votes = vcs_json_int(override->cluster, "expected_votes");
+	int64_t votes = vcs_json_int(override->snapshot.cluster, "expected_votes");
 	const struct conf_node *powered = NULL;
 	enum power_state state;
 	const json_t *member;
 	size_t i;
 
-	if (vcs_json_true(override->cluster, "quorate"))
+	if (vcs_json_true(override->snapshot.cluster, "quorate"))
 		return VCSCTL_OK;
-	json_array_foreach(override->members, i, member)
+	json_array_foreach(override->snapshot.members, i, member)
 		if (is_live(member))
 			votes -= vcs_json_int(member, "votes");
 	for (i = 0; i < override->nr_nodes; i++) {
@@ -187,7 +176,7 @@ static int check_other_partition(const struct override *override)
 		else if (state == POWER_ON && !powered)
 			powered = &override->nodes[i];
 	}
-	if (!powered || MAX(votes, 0) < vcs_json_int(override->cluster, "quorum"))
+	if (!powered || MAX(votes, 0) < vcs_json_int(override->snapshot.cluster, "quorum"))
 		return VCSCTL_OK;
 	return refuse_running_node(powered, "its fence device reports \"on\"",
 				   "Nothing was powered off, because this node has no quorum and the missing nodes may have one. Run \"vcsctl status\" there; if they hang, power them off yourself");
@@ -346,26 +335,6 @@ static int check_ping(const struct override *override)
 	return found ? refuse_address(&override->nodes[found - 1], "replies to ping") : VCSCTL_OK;
 }
 
-/* Only a peer in the lockspace of a filesystem can own one of its journals. */
-static unsigned int count_mounting_peers(const char *filesystem, const void *arg)
-{
-	const struct override *override = arg;
-	const char *group, *phase;
-	unsigned int peers = 0;
-	const json_t *member;
-	size_t i;
-
-	json_array_foreach(override->groups, i, member) {
-		group = vcs_json_str(member, "listener");
-		phase = vcs_json_str(member, "group_phase");
-		peers += !strncmp(group, "dlm:", 4) && !strcmp(group + 4, filesystem) &&
-			 strcmp(phase, "waits") && strcmp(phase, "left") &&
-			 strcmp(phase, "failed") &&
-			 is_live_peer(override, vcs_json_int(member, "nodeid"));
-	}
-	return peers;
-}
-
 static int watch_journals(const struct journal_watch *watch, struct journal_activity *activity,
 			  const char *remedy)
 {
@@ -374,21 +343,48 @@ static int watch_journals(const struct journal_watch *watch, struct journal_acti
 	if (err)
 		return vcsctl_fail(VCSCTL_ERROR, "cannot examine the shared disks: %s",
 				   strerror(-err));
-	if (activity->active[0])
+	if (!activity->active[0])
+		return VCSCTL_OK;
+	if (activity->possible_owner)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "refused: a node outside this partition is writing to the GFS2 %s: %u journal(s) of other nodes advanced, and %u live peer(s) have it mounted. %s",
-				   activity->active, activity->journals, activity->peers, remedy);
-	return VCSCTL_OK;
+				   "refused: journal %u of the GFS2 %s is being written, and this node does not know whether it belongs to a live member. Run this command on node %u, which has the filesystem mounted, or stop all writers on the live members",
+				   activity->journal, activity->active, activity->possible_owner);
+	return vcsctl_fail(VCSCTL_ERROR,
+			   "refused: a node outside this partition is writing to the GFS2 %s: journal %u advances, and belongs to no live member. %s",
+			   activity->active, activity->journal, remedy);
 }
 
-static int check_journals(const struct override *override, unsigned int seconds,
+/* Adds to @found the filesystems that some node has mounted and this host cannot see. */
+static void report_unchecked_filesystems(const struct override *override, json_t *found)
+{
+	const char *cluster = override->conf.cluster, *name;
+	json_t *member, *located;
+	size_t i;
+
+	json_array_foreach(override->snapshot.groups, i, member) {
+		name = group_lockspace(member);
+		/* lvmlockd has lockspaces too. */
+		if (name && strncmp(name, "lvm_", 4) && !json_object_get(found, name))
+			json_object_set_new(found, name, json_null());
+	}
+	if (!json_object_size(found))
+		fprintf(stderr, "journals are NOT checked: this host sees no GFS2 of cluster %s\n",
+			cluster);
+	json_object_foreach(found, name, located)
+		if (!json_is_true(located))
+			fprintf(stderr, "the GFS2 %s:%s is NOT checked: %s\n", cluster, name,
+				json_is_null(located) ? "its disk is not active on this host" :
+							"cannot locate its journals");
+}
+
+static int check_journals(const struct override *override, unsigned int seconds, json_t *found,
 			  struct journal_activity *activity)
 {
 	const struct journal_watch watch = {
 		.cluster = override->conf.cluster,
 		.seconds = seconds,
-		.count_peers = count_mounting_peers,
-		.arg = override,
+		.snapshot = &override->snapshot,
+		.found = found,
 	};
 
 	if (watch_journals(&watch, activity, "Power off the missing nodes"))
@@ -398,10 +394,18 @@ static int check_journals(const struct override *override, unsigned int seconds,
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "refused: cannot read the block device %s, so other nodes may be writing to it. Restore access to it; if the cluster does not use it, remove it from this host",
 				   activity->unreadable);
-	if (activity->unchecked[0])
-		fprintf(stderr, "the GFS2 %s is NOT checked: cannot locate its journals\n",
-			activity->unchecked);
 	return VCSCTL_OK;
+}
+
+static int check_filesystems(const struct override *override, struct journal_activity *activity)
+{
+	json_t *found = json_object();
+	int ret = check_journals(override, JOURNAL_WATCH_SHORT_S, found, activity);
+
+	if (!ret)
+		report_unchecked_filesystems(override, found);
+	json_decref(found);
+	return ret;
 }
 
 static int check_and_fence(struct override *override)
@@ -410,14 +414,14 @@ static int check_and_fence(struct override *override)
 
 	fputs("checking the network and the shared disks for activity ...\n", stderr);
 	if (check_ping(override) || check_packets(override) ||
-	    check_journals(override, JOURNAL_WATCH_SHORT_S, &activity) || fence_nodes(override))
+	    check_filesystems(override, &activity) || fence_nodes(override))
 		return VCSCTL_ERROR;
 	if (!override->unverified || !activity.unclean[0])
 		return VCSCTL_OK;
 	fprintf(stderr,
 		"no fence device reports \"off\", and the GFS2 %s has unclean journals: watching them for %d s ...\n",
 		activity.unclean, JOURNAL_WATCH_LONG_S);
-	return check_journals(override, JOURNAL_WATCH_LONG_S, &activity);
+	return check_journals(override, JOURNAL_WATCH_LONG_S, NULL, &activity);
 }
 
 int override_verify_off(struct vcsctl *ctl, const char *cluster,
@@ -431,9 +435,10 @@ int override_verify_off(struct vcsctl *ctl, const char *cluster,
 	      check_and_fence(&override);
 	while (nr--)
 		target_free(override.targets[nr]);
-	json_decref(override.groups);
-	json_decref(override.members);
-	json_decref(override.cluster);
+	json_decref(override.snapshot.journal_ids);
+	json_decref(override.snapshot.groups);
+	json_decref(override.snapshot.members);
+	json_decref(override.snapshot.cluster);
 	conf_free(&override.conf);
 	return ret;
 }

@@ -16,9 +16,6 @@
 #include "dlm_fault.h"
 #include "stall.h"
 
-/* Real-time throttling can delay a healthy daemon by a second. */
-#define DLMD_REPLY_MS	2000
-
 static bool has_withdrawn_filesystem(const char *cluster)
 {
 	bool withdrawn = false;
@@ -63,7 +60,7 @@ static bool dlmd_is_hung(void)
 	if (connect(reply.fd, (const struct sockaddr *)&show_address, sizeof(show_address)))
 		hung = errno == EAGAIN;
 	else
-		hung = !poll(&reply, 1, DLMD_REPLY_MS);
+		hung = !poll(&reply, 1, SHOW_REPLY_MS);
 	close(reply.fd);
 	return hung;
 }

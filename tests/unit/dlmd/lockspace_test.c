@@ -99,7 +99,7 @@ static void test_handover_preserves_each_field(void **state)
 		FIELD(says_blocked), FIELD(recovered), FIELD(orphans.journals),
 		FIELD(orphans.has_seen), FIELD(journal.replayed), FIELD(journal.replays),
 		FIELD(journal.tell_replayed), FIELD(posix.device), FIELD(posix.untold),
-		FIELD(posix.next_untold),
+		FIELD(posix.next_untold), FIELD(journal_map),
 	}, *field;
 
 	for (field = fields; field < fields + ARRAY_SIZE(fields); field++) {

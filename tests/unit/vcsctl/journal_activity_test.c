@@ -1,24 +1,35 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Which block devices are examined before an override, and which failures
- * refuse it. A directory stands in for sysfs, and the minor number of a device
- * selects its behaviour.
+ * Which block devices and journals are examined before an override, and which
+ * findings refuse it. A directory stands in for sysfs, and the minor number of a
+ * device selects its behaviour.
  */
 #include <endian.h>
 #include <errno.h>
 #include <glob.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
-#include "lib/gfs2_disk.h"
+#include "lib/gfs2_layout.h"
 #include "vcsctl/journal_activity.h"
 #include "test.h"
 
-enum behaviour { EMPTY, NO_MEDIUM, OPEN_FAILS, READ_FAILS, ONLY_SUPERBLOCK, DAMAGED };
+enum behaviour { EMPTY, NO_MEDIUM, OPEN_FAILS, READ_FAILS, ONLY_SUPERBLOCK, DAMAGED, INTACT };
+
+#define JOURNALS	3
+#define BLOCK_SIZE	4096
+/* Journal N has a single block, at this address plus N. */
+#define FIRST_JOURNAL	1000
 
 static char directory[64];
+/* A bit for each journal of the INTACT disk. */
+static unsigned int unclean, written;
+/* Seconds that the watch has slept, and the interval between the commits of a writer. */
+static unsigned int now, commit_interval;
+static struct cluster_snapshot snapshot;
 
 typeof(glob) __real_glob;
 
@@ -26,6 +37,48 @@ int __wrap_glob(const char *pattern, int flags, int (*on_error)(const char *, in
 {
 	return __real_glob(strcmp(pattern, "/sys/class/block/*") ? pattern : "class/*", flags,
 			   on_error, found);
+}
+
+typeof(poll) __real_poll;
+
+int __wrap_poll(struct pollfd *fds, nfds_t nr, int ms)
+{
+	if (nr)
+		return __real_poll(fds, nr, ms);
+	now += ms / 1000;
+	return 0;
+}
+
+typeof(layout_read) __real_layout_read;
+
+const char *__wrap_layout_read(struct layout *layout, struct disk *disk)
+{
+	const struct disk *device = disk->arg;
+
+	if (device->fd != INTACT)
+		return __real_layout_read(layout, disk);
+	*layout = (struct layout){ disk, .block_size = BLOCK_SIZE, .nr_journals = JOURNALS };
+	return NULL;
+}
+
+const char *__wrap_layout_open(struct layout_journal *journal, struct layout *layout,
+			       unsigned int number)
+{
+	*journal = (struct layout_journal){ layout, .inode = number, .blocks = 1 };
+	return NULL;
+}
+
+uint64_t __wrap_layout_find(struct layout_journal *journal, uint32_t number)
+{
+	return FIRST_JOURNAL + journal->inode;
+}
+
+static void fill_log_header(struct gfs2_log_header *header, unsigned int journal)
+{
+	header->lh_header.mh_magic = htobe32(GFS2_MAGIC);
+	header->lh_header.mh_type = htobe32(GFS2_METATYPE_LH);
+	header->lh_sequence = htobe64(written >> journal & 1 ? now / commit_interval : 0);
+	header->lh_flags = htobe32(unclean >> journal & 1 ? 0 : GFS2_LOG_HEAD_UNMOUNT);
 }
 
 static bool read_fake_disk(struct disk *disk, uint64_t offset, void *data, size_t len)
@@ -36,12 +89,16 @@ static bool read_fake_disk(struct disk *disk, uint64_t offset, void *data, size_
 	memset(data, 0, len);
 	if (behaviour == EMPTY || behaviour == READ_FAILS)
 		return behaviour == EMPTY;
+	if (offset >= FIRST_JOURNAL * BLOCK_SIZE) {
+		fill_log_header(data, offset / BLOCK_SIZE - FIRST_JOURNAL);
+		return true;
+	}
 	if (offset != GFS2_SB_ADDR * GFS2_BASIC_BLOCK)
 		return behaviour == DAMAGED;
 	sb->sb_header.mh_magic = htobe32(GFS2_MAGIC);
 	sb->sb_header.mh_type = htobe32(GFS2_METATYPE_SB);
 	sb->sb_multihost_format = htobe32(GFS2_FORMAT_MULTI);
-	sb->sb_bsize = htobe32(4096);
+	sb->sb_bsize = htobe32(BLOCK_SIZE);
 	sb->sb_master_dir.no_addr = htobe64(100);
 	strcpy(sb->sb_locktable, "alpha:data");
 	return true;
@@ -104,8 +161,104 @@ static void failure_after_superblock_is_reported(void **state)
 
 static void damaged_filesystem_is_reported(void **state)
 {
+	const struct journal_watch watch = { .cluster = "alpha", .found = json_object() };
+	struct journal_activity activity;
+
 	add_device("sda", DAMAGED, false);
-	assert_true(!strcmp(examine("alpha").unchecked, "alpha:data"));
+	assert_int_equal(journal_activity_find(&watch, &activity), 0);
+	assert_true(json_is_false(json_object_get(watch.found, "data")));
+}
+
+/* Node 1 is local and has a quorum, node 2 is live, and node 3 is missing. */
+static void start_cluster(void)
+{
+	add_device("sda", INTACT, false);
+	snapshot = (struct cluster_snapshot){
+		.cluster = json_pack("{s:i, s:b}", "local_node", 1, "quorate", true),
+		.members = json_pack("[{s:i, s:s}]", "nodeid", 2, "node_state", "member"),
+		.groups = json_array(),
+		.journal_ids = json_object(),
+	};
+	unclean = 0;
+	commit_interval = 1;
+}
+
+static void add_mount(const char *group, int nodeid, const char *phase)
+{
+	json_array_append_new(snapshot.groups,
+			      json_pack("{s:s, s:i, s:o, s:s}", "listener", group, "nodeid", nodeid,
+					"incarnation", json_sprintf("i%d", nodeid),
+					"group_phase", phase));
+}
+
+static void announce_journal(const char *mount, int journal)
+{
+	json_object_set_new(snapshot.journal_ids, mount, json_integer(journal));
+}
+
+/* @journals: a bit for each that advances */
+static struct journal_activity watch_writers(unsigned int journals)
+{
+	const struct journal_watch watch = {
+		.cluster = "alpha", .seconds = JOURNAL_WATCH_LONG_S, .snapshot = &snapshot,
+	};
+	struct journal_activity activity;
+
+	written = journals;
+	assert_int_equal(journal_activity_find(&watch, &activity), 0);
+	assert_string_equal(activity.unreadable, "");
+	return activity;
+}
+
+static void idle_peer_does_not_hide_a_writer(void **state)
+{
+	start_cluster();
+	add_mount("dlm:data", 2, "stopped");
+	add_mount("dlm:data", 3, "failed");
+	announce_journal("data i2", 1);
+	announce_journal("data i3", 2);
+	assert_string_equal(watch_writers(1 << 1).active, "");
+	assert_string_equal(watch_writers(1 << 2).active, "alpha:data");
+	assert_int_equal(watch_writers(1 << 1 | 1 << 2).journal, 2);
+	assert_int_equal(watch_writers(1 << 2).possible_owner, 0);
+}
+
+static void peer_with_unknown_journal_excuses_no_writer(void **state)
+{
+	start_cluster();
+	add_mount("dlm:data", 2, "stopped");
+	add_mount("dlm:data", 3, "failed");
+	assert_string_equal(watch_writers(0).active, "");
+	assert_string_equal(watch_writers(1 << 0).active, "alpha:data");
+	assert_int_equal(watch_writers(1 << 0).possible_owner, 2);
+}
+
+static void journals_are_counted_only_if_no_missing_node_can_have_one(void **state)
+{
+	start_cluster();
+	add_mount("dlm:data", 2, "running");
+	assert_string_equal(watch_writers(1 << 0).active, "");
+	assert_string_equal(watch_writers(1 << 0 | 1 << 1).active, "alpha:data");
+	json_object_set_new(snapshot.cluster, "quorate", json_false());
+	assert_string_equal(watch_writers(1 << 0).active, "alpha:data");
+}
+
+static void peer_on_another_filesystem_excuses_no_writer(void **state)
+{
+	start_cluster();
+	add_mount("dlm:other", 2, "running");
+	announce_journal("other i2", 0);
+	assert_string_equal(watch_writers(1 << 0).active, "alpha:data");
+}
+
+static void single_unclean_journal_is_watched_until_a_commit(void **state)
+{
+	start_cluster();
+	add_mount("dlm:data", 3, "failed");
+	commit_interval = 30;
+	assert_string_equal(watch_writers(1 << 2).active, "");
+	unclean = 1 << 2;
+	assert_string_equal(watch_writers(1 << 2).active, "alpha:data");
 }
 
 static int enter_directory(void **state)
@@ -131,6 +284,11 @@ int main(void)
 		TEST(partition_of_failed_path_is_ignored),
 		TEST(failure_after_superblock_is_reported),
 		TEST(damaged_filesystem_is_reported),
+		TEST(idle_peer_does_not_hide_a_writer),
+		TEST(peer_with_unknown_journal_excuses_no_writer),
+		TEST(journals_are_counted_only_if_no_missing_node_can_have_one),
+		TEST(peer_on_another_filesystem_excuses_no_writer),
+		TEST(single_unclean_journal_is_watched_until_a_commit),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

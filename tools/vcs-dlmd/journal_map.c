@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Exchange of the GFS2 journal IDs among the members of a lockspace. The caller locks. */
+#include <inttypes.h>
+#include "dlm.h"
+#include "journal_map.h"
+
+/* The message types of posix.c, journal.c and orphans.c have lower numbers. */
+#define MESSAGE_JOURNAL_ID	48
+
+struct message {
+	uint64_t type;
+	int64_t journal;
+};
+
+static const struct journal_map_entry *find_mount(const struct journal_map *map,
+						  const struct vcs_group_member *member)
+{
+	const struct journal_map_entry *entry;
+
+	for (entry = map->entries; entry < map->entries + map->nr_entries; entry++)
+		if (entry->nodeid == member->nodeid && entry->incarnation == member->incarnation &&
+		    entry->round == member->round)
+			return entry;
+	return NULL;
+}
+
+void journal_map_set_members(struct journal_map *map, const struct vcs_group_change *change)
+{
+	const struct journal_map old = *map;
+
+	map->nr_entries = change->nr_members;
+	for (size_t i = 0; i < change->nr_members; i++) {
+		const struct vcs_group_member *member = &change->members[i];
+		const struct journal_map_entry *known = find_mount(&old, member);
+
+		map->entries[i] = (struct journal_map_entry){
+			.incarnation = member->incarnation,
+			.round = member->round,
+			.nodeid = member->nodeid,
+			.journal = known ? known->journal : DLM_JOURNAL_UNKNOWN,
+		};
+		map->announcement_due |= !known;
+	}
+}
+
+bool journal_map_announce(struct journal_map *map, struct vcs_group *group, int journal)
+{
+	const struct message message = { .type = MESSAGE_JOURNAL_ID, .journal = journal };
+
+	/* The lockspaces of LVM have no journals. */
+	if (journal != DLM_JOURNAL_UNKNOWN && vcs_group_send(group, 0, &message, sizeof(message)))
+		return false;
+	map->announcement_due = false;
+	return true;
+}
+
+void journal_map_receive(struct journal_map *map, uint32_t nodeid, const void *data, size_t len)
+{
+	const struct message *message = data;
+
+	if (len != sizeof(*message) || message->type != MESSAGE_JOURNAL_ID)
+		return;
+	for (size_t i = 0; i < map->nr_entries; i++)
+		if (map->entries[i].nodeid == nodeid)
+			map->entries[i].journal = message->journal;
+}
+
+void journal_map_show(const struct journal_map *map, const char *lockspace, FILE *out)
+{
+	const struct journal_map_entry *entry;
+
+	for (entry = map->entries; entry < map->entries + map->nr_entries; entry++)
+		if (entry->journal != DLM_JOURNAL_UNKNOWN)
+			fprintf(out, "journal %s %016" PRIx64 " %d\n", lockspace,
+				entry->incarnation, entry->journal);
+}
