@@ -366,19 +366,17 @@ bool dlm_is_freeze_initiator(const char *cluster, const char *space)
 	return (initiator < 0 ? get_status(cluster, space, "FS Frozen:") : initiator) > 0;
 }
 
-bool dlm_disk_activity(dev_t device, uint64_t *completed, bool *in_flight)
+bool dlm_disk_activity(dev_t device, struct disk_activity *activity)
 {
 	char path[PATH_LEN], text[256];
-	uint64_t reads, writes, pending;
 
 	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u", major(device), minor(device));
-	file_get(text, sizeof(text), path, "stat");
-	if (sscanf(text, "%" SCNu64 " %*s %*s %*s %" SCNu64 " %*s %*s %*s %" SCNu64,
-		   &reads, &writes, &pending) != 3)
+	file_get(text, sizeof(text), path, "inflight");
+	if (sscanf(text, "%u %u", &activity->reads_in_flight, &activity->writes_in_flight) != 2)
 		return false;
-	*completed = reads + writes;
-	*in_flight = pending;
-	return *completed;
+	file_get(text, sizeof(text), path, "stat");
+	return sscanf(text, "%" SCNu64 " %*s %*s %*s %" SCNu64,
+		      &activity->reads_completed, &activity->writes_completed) == 2;
 }
 
 bool dlm_unblock(const char *cluster, const char *space)

@@ -84,8 +84,14 @@ bool dlm_is_withdrawn(const char *cluster, const char *space);
 bool dlm_is_freezing(const char *cluster, const char *space);
 /* Has fsfreeze on this node completed, without a thaw since? */
 bool dlm_is_freeze_initiator(const char *cluster, const char *space);
-/* Read the request counters of a block device. False: it keeps none. */
-bool dlm_disk_activity(dev_t device, uint64_t *completed, bool *in_flight);
+
+/* The request counters of a block device. All are 0 if its statistics are disabled. */
+struct disk_activity {
+	uint64_t reads_completed, writes_completed;
+	unsigned int reads_in_flight, writes_in_flight;
+};
+
+bool dlm_disk_activity(dev_t device, struct disk_activity *activity);
 /* GFS2 waits for a program that could cut it off from the disk; there is none. */
 void dlm_answer_withdrawal(const char *cluster, const char *space);
 /* May GFS2 use its locks? */

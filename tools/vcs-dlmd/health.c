@@ -4,10 +4,10 @@
  *
  * Locking: none; all state belongs to the thread that calls health_sample().
  */
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/sysmacros.h>
 #include "lib/clock.h"
 #include "dlm.h"
 #include "files.h"
@@ -70,23 +70,21 @@ static bool is_flushing_log(const char *gfs2)
 /* Reads and writes are judged separately: an array may serve one and not the other. */
 static void sample_disk(struct disk_state *disk, const char *gfs2)
 {
-	unsigned int in_flight[IO_KINDS];
-	uint64_t completed[IO_KINDS];
-	char block[64], text[256];
+	struct disk_activity counters;
+	uint64_t now = now_ms();
+	bool hung;
 
-	snprintf(block, sizeof(block), "/sys/dev/block/%u:%u", disk->major, disk->minor);
-	file_get(text, sizeof(text), block, "inflight");
-	if (sscanf(text, "%u %u", &in_flight[READS], &in_flight[WRITES]) != 2)
+	if (!dlm_disk_activity(makedev(disk->major, disk->minor), &counters))
 		return;
-	in_flight[LOG_FLUSH] = is_flushing_log(gfs2);
-	file_get(text, sizeof(text), block, "stat");
-	if (sscanf(text, "%" SCNu64 " %*s %*s %*s %" SCNu64,
-		   &completed[READS], &completed[WRITES]) != 2)
-		return;
-	completed[LOG_FLUSH] = completed[READS] + completed[WRITES];
-	for (int i = 0; i < IO_KINDS; i++)
-		if (io_is_hung(&disk->io[i], completed[i], in_flight[i], now_ms()))
-			note_stall(STALL_DISK);
+	hung = io_is_hung(&disk->io[READS], counters.reads_completed,
+			  counters.reads_in_flight, now);
+	hung |= io_is_hung(&disk->io[WRITES], counters.writes_completed,
+			   counters.writes_in_flight, now);
+	hung |= io_is_hung(&disk->io[LOG_FLUSH],
+			   counters.reads_completed + counters.writes_completed,
+			   is_flushing_log(gfs2), now);
+	if (hung)
+		note_stall(STALL_DISK);
 }
 
 static void sample_filesystem(const char *name, void *arg)

@@ -570,9 +570,7 @@ static void check_filesystems(struct told *own)
 	if (stall != previous) {
 		previous = stall;
 		since_ms = now;
-		if (stall == STALL_DISK)
-			watch_error("journal replay is stalled: the disk does not respond");
-		else if (stall == STALL_DEADLOCK)
+		if (stall == STALL_DEADLOCK)
 			watch_error("fsfreeze has deadlocked a journal replay on this node");
 	}
 	if (stall != STALL_FROZEN || now - since_ms >= FROZEN_MS)

@@ -535,11 +535,14 @@ static bool announce_journal(struct space *space)
 
 static void monitor_replay(struct space *space)
 {
+	struct disk_activity disk;
 	struct stall_sample sample;
 
+	/* Without statistics, a disk would seem idle during a replay. */
 	if (space->blocked && dlm_is_ready(cluster, space->name) &&
-	    dlm_disk_activity(space->posix.device, &sample.completed, &sample.in_flight)) {
+	    dlm_disk_activity(space->posix.device, &disk) && disk.reads_completed) {
 		sample.now_ms = now_ms();
+		sample.in_flight = disk.reads_in_flight || disk.writes_in_flight;
 		/* A freeze that has completed has found all journals clean. */
 		sample.freezing = dlm_is_freezing(cluster, space->name) &&
 				  !dlm_is_freeze_initiator(cluster, space->name);

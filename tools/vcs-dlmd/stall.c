@@ -16,14 +16,10 @@ void stall_note_sample(struct stall_monitor *monitor, const struct stall_sample 
 	if (!monitor->quiet_ms) {
 		monitor->quiet_ms = now;
 		monitor->window_ms = now;
-		monitor->disk_ok_ms = now;
 	}
 	monitor->freeze_seen |= sample->freezing;
 	monitor->samples++;
 	monitor->busy += sample->in_flight;
-	if (!sample->in_flight || sample->completed != monitor->completed)
-		monitor->disk_ok_ms = now;
-	monitor->completed = sample->completed;
 
 	/* Not "no I/O at all": programs can still read, and a freeze that retries does I/O. */
 	if (now - monitor->window_ms >= STALL_WINDOW_MS) {
@@ -34,10 +30,6 @@ void stall_note_sample(struct stall_monitor *monitor, const struct stall_sample 
 		monitor->samples = 0;
 		monitor->busy = 0;
 	}
-	if (now - monitor->disk_ok_ms >= STALL_WINDOW_MS)
-		monitor->stall = STALL_DISK;
-	else if (monitor->stall == STALL_DISK)
-		monitor->stall = STALL_NONE;
 }
 
 bool stall_is_suspected(const struct stall_monitor *monitor, uint64_t now_ms)

@@ -5,6 +5,7 @@
  * While GFS2 blocks its locks, each node that is not replaying the journal
  * retries every second and reports the result in a uevent. A node without such
  * uevents is the one that the others wait for, and it should keep its disk busy.
+ * A hung disk counts as busy here; health.c detects that.
  */
 #ifndef DLMD_STALL_H
 #define DLMD_STALL_H
@@ -25,7 +26,6 @@ enum stall {
 
 struct stall_sample {
 	uint64_t now_ms;
-	uint64_t completed;	/* disk requests since boot */
 	bool in_flight;		/* the disk has a request */
 	bool freezing;		/* a freeze has begun, and has not completed here */
 };
@@ -38,8 +38,6 @@ struct stall_monitor {
 	uint64_t window_ms;	/* start of the current window */
 	unsigned int samples;	/* in this window */
 	unsigned int busy;	/* those with a request in flight */
-	uint64_t completed;
-	uint64_t disk_ok_ms;	/* when the disk was last idle or completed a request */
 };
 
 /* GFS2 has reported the result of a replay attempt. */
