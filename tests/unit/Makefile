@@ -60,6 +60,7 @@ $(unit)/vcsctl/monitor_test: mocked += vcsctl_watch vcsctl_subscribe \
 	vcs_watch_open vcs_watch_fd vcs_watch_there vcs_watch_dispatch
 $(unit)/vcsctl/prompt_test: mocked += isatty icmp_ask icmp_find_reachable conf_locate \
 	override_verify_off override_verify_alone
+$(unit)/vcsctl/status_test: mocked += vcsctl_get_cluster vcsctl_try_dump vcsctl_print_json
 
 # world.c replaces the kernel and corosync.
 $(call tests_of,corosyncd): $(unit)/corosyncd/world.o

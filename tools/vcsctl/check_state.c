@@ -5,7 +5,6 @@
 #include <unistd.h>
 #include "agreed.h"
 #include "check.h"
-#include "dlm_fault.h"
 #include "icmp.h"
 #include "stall.h"
 
@@ -138,7 +137,7 @@ static bool check_listeners(struct check *check)
 		age_ms = vcs_json_int(listener, "since_ms");
 		/* vcs-dlmd reports a fault only when it has lasted. */
 		if (!*cause || is_reported_elsewhere(cause) ||
-		    (age_ms < PATIENCE_MS && !dlm_fault_explain(cause, text)))
+		    (age_ms < PATIENCE_MS && !stall_is_fault(cause)))
 			continue;
 		check_say(check, CHECK_BAD, vcs_json_str(listener, "listener"), "it waits for %s",
 			  stall_describe(cause, age_ms, text));
@@ -165,7 +164,7 @@ static void check_stall(struct check *check)
 	if (stalled)
 		sleep(RESAMPLE_SECONDS);
 	cluster = vcsctl_get_cluster(check->ctl, check->conf->cluster, &e);
-	stalled |= stall_add_local_cause(check->ctl, cluster);
+	stalled |= stall_find_cause(check->ctl, cluster);
 	cause = vcs_json_str(cluster, "waiting_for");
 	if (stalled && *cause)
 		check_say(check, CHECK_BAD, "stall", "this node waits for %s",

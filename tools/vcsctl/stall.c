@@ -13,8 +13,53 @@
 #include <unistd.h>
 #include "lib/file.h"
 #include "lib/dlmd_socket.h"
-#include "dlm_fault.h"
 #include "stall.h"
+
+/* For causes that name a node: the text before and after its ID. */
+static const struct explanation {
+	const char *prefix, *before, *after;
+	bool is_fault;		/* see stall_is_fault() */
+} explanations[] = {
+	{ "fence:", "\"vcsctl log -n ", "\" says why", false },
+	{ "heartbeat:", "node ",
+	  " is silent; after a network outage it has a grace period to return", false },
+	{ "stop:", "\"vcsctl status\" on node ", " shows why it has not stopped", false },
+	{ "start:", "\"vcsctl status\" on node ", " shows why it has not recovered", false },
+	{ "read:", "a daemon on node ",
+	  " does not read its messages: run \"vcsctl status\" there", false },
+	{ "tcp:", "node ",
+	  " does not answer reliably on TCP port 21064, which GFS2 needs: check its cable, switch port and firewall",
+	  true },
+	{ "frozen:", "node ",
+	  " has frozen a GFS2 filesystem: \"fsfreeze --unfreeze\" on that node resumes writes",
+	  true },
+	{ "disk:", "node ",
+	  " gets no response from the shared disk: restore its storage paths, or fence it", true },
+	{ "withdraw:", "node ",
+	  " has withdrawn from a GFS2 filesystem after an error: see dmesg there, and reboot it",
+	  true },
+	{ "daemon:", "node ",
+	  " has a vcs-dlmd that is hung or has exited: it reboots unless the daemon resumes",
+	  true },
+	{ "deadlock:", "node ",
+	  " cannot replay a journal, because fsfreeze has deadlocked its GFS2: it will be fenced if quorum allows; otherwise bring the missing nodes back",
+	  true },
+};
+
+static const struct explanation *find_explanation(const char *cause)
+{
+	for (size_t i = 0; i < sizeof(explanations) / sizeof(*explanations); i++)
+		if (!strncmp(cause, explanations[i].prefix, strlen(explanations[i].prefix)))
+			return &explanations[i];
+	return NULL;
+}
+
+bool stall_is_fault(const char *cause)
+{
+	const struct explanation *explanation = find_explanation(cause);
+
+	return explanation && explanation->is_fault;
+}
 
 static bool has_withdrawn_filesystem(const char *cluster)
 {
@@ -65,7 +110,7 @@ static bool dlmd_is_hung(void)
 	return hung;
 }
 
-bool stall_add_local_cause(struct vcsctl *ctl, json_t *cluster)
+static bool add_local_cause(struct vcsctl *ctl, json_t *cluster)
 {
 	const char *name = vcs_json_str(cluster, "cluster"), *keyword;
 
@@ -82,6 +127,31 @@ bool stall_add_local_cause(struct vcsctl *ctl, json_t *cluster)
 			    json_sprintf("%s:%" PRId64, keyword,
 					 vcs_json_int(cluster, "local_node")));
 	return true;
+}
+
+/* The kernel shows the first listener that waits. Its recovery may wait for another one's fault. */
+static void prefer_fault(struct vcsctl *ctl, json_t *cluster)
+{
+	const char *cause = vcs_json_str(cluster, "waiting_for");
+	json_t *listeners, *listener;
+	struct vcs_error e;
+	size_t i;
+
+	if (strcmp(cause, "journals") && strncmp(cause, "start", 5))
+		return;
+	listeners = vcsctl_try_dump(ctl, VCS_CMD_GET_LISTENER,
+				    vcs_json_str(cluster, "cluster"), &e);
+	json_array_foreach(listeners, i, listener)
+		if (stall_is_fault(vcs_json_str(listener, "waiting_for")))
+			json_object_set(cluster, "waiting_for",
+					json_object_get(listener, "waiting_for"));
+	json_decref(listeners);
+}
+
+bool stall_find_cause(struct vcsctl *ctl, json_t *cluster)
+{
+	prefer_fault(ctl, cluster);
+	return add_local_cause(ctl, cluster);
 }
 
 /* -1 if the log no longer has the entry. */
@@ -126,39 +196,21 @@ int64_t stall_age_ms(struct vcsctl *ctl, const json_t *cluster)
 	return ms;
 }
 
-/* For causes that name a node: the text before and after its ID. */
-static const struct explanation {
-	const char *prefix, *before, *after;
-} explanations[] = {
-	{ "fence:", "\"vcsctl log -n ", "\" says why" },
-	{ "heartbeat:", "node ",
-	  " is silent; after a network outage it has a grace period to return" },
-	{ "stop:", "\"vcsctl status\" on node ", " shows why it has not stopped" },
-	{ "start:", "\"vcsctl status\" on node ", " shows why it has not recovered" },
-	{ "read:", "a daemon on node ",
-	  " does not read its messages: run \"vcsctl status\" there" },
-};
-
 static void explain_cause(const char *cause, char *text, size_t size)
 {
-	char fault[DLM_FAULT_TEXT_MAX];
-	const struct explanation *e;
+	const struct explanation *e = find_explanation(cause);
 	unsigned int nodeid;
 
-	if (dlm_fault_explain(cause, fault))
-		snprintf(text, size, "; %s", fault);
+	if (e && sscanf(cause + strlen(e->prefix), "%u", &nodeid) == 1 && nodeid)
+		snprintf(text, size, "; %s%u%s", e->before, nodeid, e->after);
 	else if (!strcmp(cause, "journals"))
 		snprintf(text, size,
 			 "; if GFS2 is mounted read-only on all that are left, restart them");
-	for (e = explanations; e < explanations + sizeof(explanations) / sizeof(*e); e++)
-		if (!strncmp(cause, e->prefix, strlen(e->prefix)) &&
-		    sscanf(cause + strlen(e->prefix), "%u", &nodeid) == 1 && nodeid)
-			snprintf(text, size, "; %s%u%s", e->before, nodeid, e->after);
 }
 
 const char *stall_describe(const char *cause, int64_t age_ms, char text[STALL_TEXT_MAX])
 {
-	char age[32], explanation[DLM_FAULT_TEXT_MAX + 2] = "";
+	char age[32], explanation[256] = "";
 
 	explain_cause(cause, explanation, sizeof(explanation));
 	snprintf(text, STALL_TEXT_MAX, "%s%s%s%s", *cause ? cause : "nothing",

@@ -5,7 +5,6 @@
 #include <string.h>
 #include "absent.h"
 #include "arm.h"
-#include "dlm_fault.h"
 #include "stall.h"
 
 static bool is(const json_t *cluster, const char *state)
@@ -41,24 +40,6 @@ static void print_view(const json_t *c)
 	       vcs_json_int(c, "votes"), vcs_json_int(c, "expected_votes"),
 	       vcs_json_int(c, "quorum"),
 	       quorate ? "quorate" : "NOT quorate", *why ? ": " : "", why);
-}
-
-/* The kernel shows the first listener that waits. Its recovery may wait for another one's fault. */
-static void prefer_dlm_fault(struct vcsctl *ctl, json_t *c)
-{
-	const char *waits = vcs_json_str(c, "waiting_for");
-	char fault[DLM_FAULT_TEXT_MAX];
-	json_t *listeners, *listener;
-	struct vcs_error e;
-	size_t i;
-
-	if (strcmp(waits, "journals") && strncmp(waits, "start", 5))
-		return;
-	listeners = vcsctl_try_dump(ctl, VCS_CMD_GET_LISTENER, vcs_json_str(c, "cluster"), &e);
-	json_array_foreach(listeners, i, listener)
-		if (dlm_fault_explain(vcs_json_str(listener, "waiting_for"), fault))
-			json_object_set(c, "waiting_for", json_object_get(listener, "waiting_for"));
-	json_decref(listeners);
 }
 
 static void print_rest(const json_t *c, int64_t waited)
@@ -144,7 +125,6 @@ static void print_arming(void *arg, const char *line)
 
 static void print_all(struct vcsctl *ctl, json_t *cluster)
 {
-	prefer_dlm_fault(ctl, cluster);
 	vcsctl_print_status(cluster, stall_age_ms(ctl, cluster));
 	if (is(cluster, "member"))
 		arm_each_line(vcs_json_str(cluster, "cluster"), print_arming, NULL);
@@ -159,7 +139,7 @@ static int one(struct vcsctl *ctl, const char *name)
 
 	if (!cluster)
 		return vcsctl_report(&e);
-	stall_add_local_cause(ctl, cluster);
+	stall_find_cause(ctl, cluster);
 	if (ctl->json)
 		vcsctl_print_json(cluster);
 	else
@@ -178,7 +158,7 @@ static int all(struct vcsctl *ctl)
 	size_t i;
 
 	json_array_foreach(clusters, i, cluster)
-		stall_add_local_cause(ctl, cluster);
+		stall_find_cause(ctl, cluster);
 	if (ret && !ctl->json)
 		puts("this node is in no cluster; vcsctl up joins the one of " CONF_DIR);
 	json_array_extend(clusters, past);
