@@ -8,6 +8,14 @@ from stack.cluster import Cluster
 
 SPARE = 4
 DISTRUSTED = 'reported "off" while the node was running'
+AGENT_THAT_FAILS_AFTER_MONITOR = '''#!/bin/sh
+input=$(cat)
+case $input in
+action=monitor*) touch /tmp/fail ;;
+action=status*) rm /tmp/fail 2>/dev/null && exit 1 ;;
+esac
+echo "$input" | /tmp/fence_lab
+'''
 
 
 def start_with_plug_of_spare(lab, spare_is_off):
@@ -25,12 +33,28 @@ def start_with_plug_of_spare(lab, spare_is_off):
     return cluster
 
 
+def stop_fenced(node):
+    node.fenced.kill()
+    node.fenced.wait()
+
+
+def spawn_fenced(node):
+    """Keep its fence.conf. A new daemon queries all devices at once."""
+    since = node.lab.cursor()
+    node.fenced = node.host.spawn('exec vcs-fenced -f', 'fenced')
+    node.lab.wait_for('listening for fence requests', node.nodeid, 'fenced', since)
+
+
+def assert_refuses(lab, nodeid, since):
+    answer = lab.wait_for('node 3: (success|failed): (.*)', nodeid, 'fenced', since)
+    assert DISTRUSTED in answer.match[2], 'a device that was off was accepted as proof'
+
+
 def assert_fence_is_refused(cluster):
     lab, since = cluster.lab, cluster.lab.cursor()
     lab.network.partition([3], [1, 2])
     for nodeid in 1, 2:
-        answer = lab.wait_for('node 3: (success|failed): (.*)', nodeid, 'fenced', since)
-        assert DISTRUSTED in answer.match[2], 'a device that was off was accepted as proof'
+        assert_refuses(lab, nodeid, since)
     assert cluster[1].waiting_for() == cluster[2].waiting_for() == 'fence:3'
     assert not cluster.replays(since)
 
@@ -45,11 +69,8 @@ def test_device_that_is_off_when_its_node_joins_is_no_proof(lab):
     # The finding outlives the daemon and a change of other options, and holds
     # when the other machine is on again.
     lab.hosts[1].run(f'echo "option.power_timeout = 40" >>{configuration.FENCE_CONF}')
-    cluster[1].fenced.kill()
-    cluster[1].fenced.wait()
-    since = lab.cursor()
-    lab.hosts[1].spawn('exec vcs-fenced -f', 'fenced')
-    lab.wait_for('listening for fence requests', 1, 'fenced', since)
+    stop_fenced(cluster[1])
+    spawn_fenced(cluster[1])
     lab.boot(SPARE)
     lab.power.set_mode('unexpected', SPARE)
     lab.sleep(4)
@@ -97,11 +118,74 @@ def test_node_that_loses_power_is_recovered_although_its_device_is_off(lab):
     since = lab.cursor()
     lab.hosts[3].kill()
     for node in cluster.select([1, 2]):
-        node.fenced.kill()
-        node.fenced.wait()
+        stop_fenced(node)
         node.start_fenced()
     for nodeid in 1, 2:
         lab.wait_for('status 3 replied ok off', nodeid, 'power status', since)
     cluster.wait_recovered(3, since)
     assert not lab.events.find(DISTRUSTED, source='fenced')
     cluster.finish(1, 2)
+
+
+def start_and_lose_spare(lab):
+    """Nodes 1 and 2 have seen the wrong device on, and their next query is a minute away."""
+    cluster = start_with_plug_of_spare(lab, spare_is_off=False)
+    for nodeid in 1, 2:
+        lab.wait_for(f'status {SPARE} replied ok on', nodeid, 'power status')
+    lab.hosts[SPARE].kill()
+    return cluster
+
+
+@pytest.mark.lab(hosts=4, portable=False)
+@pytest.mark.parametrize('observer', [2, pytest.param(1, marks=pytest.mark.slow)])
+def test_distrust_of_one_host_counts_for_the_cluster(lab, observer):
+    """Node 1 fences first, and node 2 when it has failed."""
+    cluster = start_and_lose_spare(lab)
+    since = lab.cursor()
+    stop_fenced(cluster[observer])
+    # An error of the query that confirms the finding does not refute it.
+    lab.hosts[observer].put('/tmp/agent', AGENT_THAT_FAILS_AFTER_MONITOR, 0o755)
+    lab.hosts[observer].run('cp /usr/sbin/fence_lab /tmp && '
+                            'mount --bind /tmp/agent /usr/sbin/fence_lab')
+    spawn_fenced(cluster[observer])
+    lab.wait_for(DISTRUSTED, observer, 'fenced', since)
+    lab.sleep(5)  # the announcement is over
+    assert_fence_is_refused(cluster)
+    assert not lab.events.find(f'status {SPARE}', 3 - observer, 'power status', since)
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=4, providers=['cman'], portable=False)
+def test_distrust_reaches_a_daemon_that_starts_while_the_fence_is_pending(lab):
+    cluster = start_and_lose_spare(lab)
+    for node in cluster.select([1, 2]):
+        stop_fenced(node)
+    # Node 2 cannot store its finding.
+    lab.hosts[2].run('for d in /run/vcs /var/lib/vcs; do '
+                     'mkdir -p $d && mount -t tmpfs -o ro none $d || exit; done')
+    spawn_fenced(cluster[2])
+    lab.wait_for('cannot create /var/lib/vcs/.*: Read-only file system', 2, 'fenced')
+    lab.network.partition([3], [1, 2])
+    lab.wait_for(f'node 3: failed: .*{DISTRUSTED}', 2, 'fenced')
+    lab.sleep(10)
+
+    since = lab.cursor()
+    spawn_fenced(cluster[1])
+    assert_refuses(lab, 1, since)
+    # The finding outlives the daemon that made it.
+    stop_fenced(cluster[2])
+    assert_refuses(lab, 1, lab.cursor())
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=4, providers=['cman'], portable=False)
+def test_host_that_announces_a_distrusted_device_leaves_cleanly(lab):
+    cluster = start_with_plug_of_spare(lab, spare_is_off=True)
+    lab.wait_for(DISTRUSTED, 1, 'fenced')
+    cluster.unmount()
+    stop_fenced(cluster[1])
+    spawn_fenced(cluster[1])
+    lab.poll(lambda: 'distrust:3:' in lab.hosts[1].run('vcsctl listeners lab'),
+             what='an announcement')
+    lab.power.set_mode('unexpected')
+    cluster.leave()

@@ -48,9 +48,9 @@ netlink_tests := $(addprefix $(unit)/,fenced/request_test vcsctl/prompt_test \
 $(netlink_tests): $(unit)/fake_kernel.o
 $(netlink_tests): mocked += send recvfrom
 
-$(unit)/fenced/agent_test: mocked += kill
+$(unit)/fenced/agent_test: mocked += kill distrust_lookup
 $(unit)/fenced/config_test: mocked += lstat
-$(unit)/fenced/request_test: mocked += syslog
+$(unit)/fenced/request_test: mocked += syslog distrust_exchange
 $(unit)/vcsctl/journal_activity_test: mocked += glob poll disk_open layout_read \
 	layout_open layout_find
 $(unit)/vcsctl/journals_test: mocked += glob fopen stat fsopen fsconfig \

@@ -7,8 +7,11 @@
  * address or plug in fence.conf has no record. Its target is the incarnation of
  * the node.
  */
+#include <err.h>
 #include <glob.h>
 #include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <syslog.h>
 #include <unistd.h>
@@ -22,6 +25,15 @@ static const char *const directories[] = { "/run/vcs", "/var/lib/vcs" };
 
 #define NR_DIRECTORIES	(sizeof(directories) / sizeof(*directories))
 
+/* A record that no directory has accepted. */
+struct unsaved_record {
+	struct unsaved_record *next;
+	char path[PATH_LEN];	/* in the first directory */
+	char incarnation[DISTRUST_INCARNATION_SIZE];
+};
+
+static struct unsaved_record *unsaved_records;
+
 static void record_path(char *path, const char *directory, const char *cluster, uint32_t nodeid,
 			const struct device *device)
 {
@@ -29,14 +41,40 @@ static void record_path(char *path, const char *directory, const char *cluster, 
 		 device_address_digest(device));
 }
 
+/* Returns the link to the record, or the one at the end of the list. */
+static struct unsaved_record **find_unsaved(const char *cluster, uint32_t nodeid,
+					    const struct device *device)
+{
+	struct unsaved_record **link = &unsaved_records;
+	char path[PATH_LEN];
+
+	record_path(path, directories[0], cluster, nodeid, device);
+	while (*link && strcmp((*link)->path, path))
+		link = &(*link)->next;
+	return link;
+}
+
+static void remove_unsaved(const char *cluster, uint32_t nodeid, const struct device *device)
+{
+	struct unsaved_record **link = find_unsaved(cluster, nodeid, device), *unsaved = *link;
+
+	if (unsaved) {
+		*link = unsaved->next;
+		free(unsaved);
+	}
+}
+
 const char *distrust_lookup(const char *cluster, uint32_t nodeid, const struct device *device)
 {
-	static char incarnation[32];
+	const struct unsaved_record *unsaved = *find_unsaved(cluster ?: "*", nodeid, device);
+	static char incarnation[DISTRUST_INCARNATION_SIZE];
 	char path[PATH_LEN];
 	ssize_t len = -1;
 	glob_t found;
 	size_t i;
 
+	if (unsaved)
+		return unsaved->incarnation;
 	for (i = 0; i < NR_DIRECTORIES && len < 0; i++) {
 		record_path(path, directories[i], cluster ?: "*", nodeid, device);
 		if (cluster) {
@@ -55,16 +93,30 @@ const char *distrust_lookup(const char *cluster, uint32_t nodeid, const struct d
 void distrust_add(const char *cluster, uint32_t nodeid, const struct device *device,
 		  const char *incarnation)
 {
+	struct unsaved_record *unsaved;
 	char path[PATH_LEN];
+	bool saved = false;
 	size_t i;
 
+	remove_unsaved(cluster, nodeid, device);
 	for (i = 0; i < NR_DIRECTORIES; i++) {
 		mkdir(directories[i], 0755);
 		record_path(path, directories[i], cluster, nodeid, device);
 		unlink(path);
 		if (symlink(incarnation, path))
 			log_text(LOG_ERR, "cannot create %s: %m", path);
+		else
+			saved = true;
 	}
+	if (saved)
+		return;
+	unsaved = malloc(sizeof(*unsaved));
+	if (!unsaved)
+		err(1, "distrusted device");
+	record_path(unsaved->path, directories[0], cluster, nodeid, device);
+	snprintf(unsaved->incarnation, sizeof(unsaved->incarnation), "%s", incarnation);
+	unsaved->next = unsaved_records;
+	unsaved_records = unsaved;
 }
 
 void distrust_remove(const char *cluster, uint32_t nodeid, const struct device *device)
@@ -72,6 +124,7 @@ void distrust_remove(const char *cluster, uint32_t nodeid, const struct device *
 	char path[PATH_LEN];
 	size_t i;
 
+	remove_unsaved(cluster, nodeid, device);
 	for (i = 0; i < NR_DIRECTORIES; i++) {
 		record_path(path, directories[i], cluster, nodeid, device);
 		unlink(path);

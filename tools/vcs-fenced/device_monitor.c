@@ -33,7 +33,7 @@ struct member {
 	uint32_t nodeid;
 	/* From the local node ID, so that the hosts begin with different devices. */
 	uint32_t distance;
-	char incarnation[32];
+	char incarnation[DISTRUST_INCARNATION_SIZE];
 	uint64_t checked_ms;	/* 0: not during this incarnation */
 };
 
@@ -133,10 +133,12 @@ static void second_status_done(void *arg, const struct agent_result *result)
 	(void)arg;
 	monitor.agent = NULL;
 	/* If it is on now, the packet may have come from a node that has restarted. */
-	if (judge_status(result) == VCS_FENCE_FAILED)
+	if (judge_status(result) == VCS_FENCE_FAILED) {
 		distrust_remove(monitor.member.cluster, monitor.member.nodeid, monitor.device);
-	else
+	} else {
+		distrust_announce(monitor.fenced, monitor.member.cluster, monitor.member.nodeid);
 		log_device(LOG_ERR, DISTRUST_REASON " and will not be used: " DISTRUST_REMEDY);
+	}
 	check_next_device();
 }
 
@@ -192,6 +194,17 @@ static void self_test_done(void *arg, const struct agent_result *result)
 		loop_timer(monitor.fenced->loop, &monitor.timer, IN_FLIGHT_MS, start_listening);
 }
 
+/*
+ * A storage device is rightly off until its node has been unfenced. A device
+ * that was off during this incarnation stays distrusted, whatever it reports.
+ */
+static bool needs_query(const struct member *member, const struct device *device)
+{
+	const char *incarnation = distrust_lookup(member->cluster, member->nodeid, device);
+
+	return !device->storage && (!incarnation || strcmp(incarnation, member->incarnation));
+}
+
 static void first_status_done(void *arg, const struct agent_result *result)
 {
 	const struct member *member = &monitor.member;
@@ -203,23 +216,13 @@ static void first_status_done(void *arg, const struct agent_result *result)
 		query_device("monitor", self_test_done);
 		return;
 	}
-	if (status == VCS_FENCE_FAILED &&
+	/* Another host may have announced a record while the agent ran. */
+	if (status == VCS_FENCE_FAILED && needs_query(member, monitor.device) &&
 	    distrust_lookup(member->cluster, member->nodeid, monitor.device)) {
 		distrust_remove(member->cluster, member->nodeid, monitor.device);
 		log_device(LOG_NOTICE, "is used again: the node has rejoined, and it is on");
 	}
 	check_next_device();
-}
-
-/*
- * A storage device is rightly off until its node has been unfenced. A device
- * that was off during this incarnation stays distrusted, whatever it reports.
- */
-static bool needs_query(const struct member *member, const struct device *device)
-{
-	const char *incarnation = distrust_lookup(member->cluster, member->nodeid, device);
-
-	return !device->storage && (!incarnation || strcmp(incarnation, member->incarnation));
 }
 
 static void check_next_device(void)
@@ -239,14 +242,9 @@ static void check_next_device(void)
 
 static void check_member(struct member *member)
 {
-	char error[CONFIG_ERROR_MAX];
-	struct config *config = config_load(monitor.fenced->path, error);
-
 	monitor.last_check_ms = now_ms();
 	member->checked_ms = monitor.last_check_ms;
-	if (config && config_serves(config, member->cluster))
-		monitor.target = config_target(config, member->cluster, member->nodeid);
-	config_free(config);
+	monitor.target = fenced_load_target(monitor.fenced, member->cluster, member->nodeid);
 	monitor.member = *member;
 	monitor.device = NULL;
 	if (monitor.target)
@@ -269,14 +267,21 @@ static void on_tick(struct watch *tick)
 	bool is_due = now_ms() - monitor.last_check_ms >= INTERVAL_MS;
 	struct member *member;
 	uint64_t generations;
+	size_t i;
 
 	loop_timer(monitor.fenced->loop, tick, TICK_MS, on_tick);
+	distrust_share_poll(monitor.fenced);
 	/* Some devices serve one client at a time, and a fence comes first. */
 	if (monitor.target || monitor.fenced->nr_slots)
 		return;
 	generations = sum_generations();
-	if (generations != monitor.generations || is_due)
+	if (generations != monitor.generations || is_due) {
 		read_members();
+		/* For hosts that have just joined, or have missed an announcement. */
+		for (i = 0; i < monitor.nr_members; i++)
+			distrust_announce(monitor.fenced, monitor.members[i].cluster,
+					  monitor.members[i].nodeid);
+	}
 	monitor.generations = generations;
 	member = least_recently_checked();
 	if (member && (!member->checked_ms || is_due))
@@ -297,6 +302,7 @@ void device_monitor_stop(void)
 	if (monitor.agent)
 		agent_abort(monitor.agent);
 	stop_listening();
+	distrust_share_stop();
 	loop_close(monitor.fenced->loop, &monitor.tick);
 	target_free(monitor.target);
 	free(monitor.members);

@@ -52,6 +52,16 @@ bool fenced_read(struct fenced *f);
 void fenced_reload(struct fenced *f);
 /* Says what is wrong with its files, though it is used. */
 void fenced_warn(const struct fenced *f);
+/* From the file as it is now; to be freed. NULL: this daemon does not fence the node. */
+struct target *fenced_load_target(const struct fenced *f, const char *cluster, uint32_t nodeid);
+
+/* distrust_share.c. Announces the distrusted devices of a node to the other hosts. */
+void distrust_announce(struct fenced *f, const char *cluster, uint32_t nodeid);
+/* Stores what the others announce, and announces the devices of nodes that await a fence. */
+void distrust_exchange(struct fenced *f, const char *cluster);
+/* The same for all clusters; also ends expired announcements. To be called each second. */
+void distrust_share_poll(struct fenced *f);
+void distrust_share_stop(void);
 
 /* device_monitor.c */
 void device_monitor_start(struct fenced *f);

@@ -292,9 +292,29 @@ static void fenced(struct job *job)
 
 static void fence(struct job *job);
 
+static bool is_distrusted(const struct job *job)
+{
+	return distrust_lookup(job->ticket.cluster, job->ticket.nodeid,
+			       &job->target->devices[job->at]);
+}
+
+static void note_distrust(struct job *job)
+{
+	char text[2 * AGENT_TEXT_MAX];
+
+	snprintf(text, sizeof(text), "%s " DISTRUST_REASON ": " DISTRUST_REMEDY,
+		 job->target->devices[job->at].name ?: "the fence device");
+	add_text(job, text);
+}
+
 static void device_done(struct job *job, enum vcs_fence_result result,
 			const struct agent_result *end)
 {
+	/* S10: the device may have been found out while its agent ran. */
+	if (result == VCS_FENCE_SUCCESS && is_distrusted(job)) {
+		note_distrust(job);
+		result = VCS_FENCE_FAILED;
+	}
 	job->hung |= end->end == AGENT_TIMEOUT;
 	if (result != VCS_FENCE_SUCCESS) {
 		if (!job->cancelled && next(job, false))
@@ -345,21 +365,12 @@ static void action_done(void *arg, const struct agent_result *end)
 	device_done(job, result, end);
 }
 
-static bool is_distrusted(const struct job *job)
-{
-	return distrust_lookup(job->ticket.cluster, job->ticket.nodeid,
-			       &job->target->devices[job->at]);
-}
-
 /* S10. The agent is not run: by now it might power off a healthy machine. */
 static void skip_distrusted(struct job *job)
 {
 	const struct agent_result not_started = { .end = AGENT_NO_START };
-	char text[2 * AGENT_TEXT_MAX];
 
-	snprintf(text, sizeof(text), "%s " DISTRUST_REASON ": " DISTRUST_REMEDY,
-		 job->target->devices[job->at].name ?: "the fence device");
-	add_text(job, text);
+	note_distrust(job);
 	device_done(job, VCS_FENCE_FAILED, &not_started);
 }
 

@@ -372,6 +372,7 @@ static void begin(struct fenced *f, const struct vcs_fence_request *ticket,
 		slot_over(slot);
 		return;
 	}
+	distrust_exchange(f, ticket->cluster);	/* S10 */
 	slot->job = job_start(f->loop, ticket, target, &job_ops, slot);
 }
 

@@ -59,6 +59,18 @@ bool fenced_read(struct fenced *f)
 	return true;
 }
 
+struct target *fenced_load_target(const struct fenced *f, const char *cluster, uint32_t nodeid)
+{
+	char error[CONFIG_ERROR_MAX];
+	struct config *config = config_load(f->path, error);
+	struct target *target = NULL;
+
+	if (config && config_serves(config, cluster))
+		target = config_target(config, cluster, nodeid);
+	config_free(config);
+	return target;
+}
+
 void fenced_reload(struct fenced *f)
 {
 	if (fenced_read(f)) {

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
+#include "lib/fence_distrust.h"
 #include "vcsctl.h"
 
 #define DEFAULT_WAIT	30
@@ -28,13 +29,46 @@ static int forced(const json_t *news, const void *arg)
 		left(news, arg) : VCSCTL_OK;
 }
 
-static int request(struct vcsctl *ctl, const char *cluster, bool force)
+static bool is_announcing_distrust(struct vcsctl *ctl, const char *cluster)
+{
+	struct vcs_error e;
+	json_t *listeners = vcsctl_try_dump(ctl, VCS_CMD_GET_LISTENER, cluster, &e), *listener;
+	bool found = false;
+	size_t i;
+
+	json_array_foreach(listeners, i, listener)
+		found |= !strncmp(vcs_json_str(listener, "listener"), DISTRUST_GROUP_PREFIX,
+				  strlen(DISTRUST_GROUP_PREFIX));
+	json_decref(listeners);
+	return found;
+}
+
+static int send_leave(struct vcsctl *ctl, const char *cluster, bool force)
 {
 	vcsctl_begin(ctl, VCS_CMD_LEAVE);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
 	if (force)
 		vcs_client_put_data(ctl->client, VCS_A_FORCE, NULL, 0);
-	return vcsctl_call(ctl);
+	return vcs_client_call(ctl->client, NULL, NULL);
+}
+
+/*
+ * vcs-fenced briefly joins a group to announce a distrusted device, which blocks
+ * a leave. That may begin or end between any two calls.
+ */
+static int request(struct vcsctl *ctl, const char *cluster, bool force)
+{
+	int retries = 3 * DISTRUST_ANNOUNCE_MS / 1000;
+	int ret = send_leave(ctl, cluster, force);
+
+	while ((ret == -EBUSY || ret == -EAGAIN) && retries--) {
+		if (is_announcing_distrust(ctl, cluster))
+			sleep(1);
+		else
+			retries = 0;
+		ret = send_leave(ctl, cluster, force);
+	}
+	return ret ? vcsctl_report(vcs_client_error(ctl->client)) : VCSCTL_OK;
 }
 
 /*

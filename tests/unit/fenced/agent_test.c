@@ -584,6 +584,39 @@ static void levels_in_their_order(void **state)
 	assert_string_equal(o.text, "dump: off exit 1; board: off exit 0");
 }
 
+/* A device is distrusted if the file "distrusted.PLUG" exists. */
+const char *__wrap_distrust_lookup(const char *cluster, uint32_t nodeid,
+				   const struct device *used)
+{
+	char name[64];
+
+	snprintf(name, sizeof(name), "distrusted.%s", used->plug);
+	return access(name, F_OK) ? NULL : "1";
+}
+
+/* S10 */
+static void distrusted_device_fails_its_level(void **state)
+{
+	struct outcome o;
+	char story[256];
+
+	fclose(fopen("distrusted.right", "we"));
+	o = fence_by_levels("left-*|right-*");
+	unlink("distrusted.right");
+	assert_int_equal(o.result, VCS_FENCE_FAILED);
+	read_story(story, sizeof(story));
+	assert_string_equal(story, "dump off\nboard off\nleft off\nanswer\n");
+}
+
+static void distrust_during_the_action_voids_it(void **state)
+{
+	struct outcome o = fence(": >distrusted.x", "plug=x\nretries=0\n");
+
+	unlink("distrusted.x");
+	assert_int_equal(o.result, VCS_FENCE_FAILED);
+	assert_non_null(strstr(o.text, "while the node was running"));
+}
+
 /* Else the node would never have been without power. */
 static void both_are_off_before_one_is_on(void **state)
 {
@@ -901,6 +934,8 @@ int main(void)
 		cmocka_unit_test(hung_is_not_tried_again),
 		cmocka_unit_test(time_is_told),
 		cmocka_unit_test(levels_in_their_order),
+		cmocka_unit_test(distrusted_device_fails_its_level),
+		cmocka_unit_test(distrust_during_the_action_voids_it),
 		cmocka_unit_test(both_are_off_before_one_is_on),
 		cmocka_unit_test(storage_is_not_turned_on),
 		cmocka_unit_test(head_start_at_each_try),

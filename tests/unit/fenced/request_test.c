@@ -46,6 +46,11 @@ static struct fenced fenced;
 static char dir[32], conf[64], agent[64], gate[64];
 static int gate_fd;
 
+/* The cluster tests cover the sharing of distrusted devices. */
+void __wrap_distrust_exchange(struct fenced *f, const char *cluster)
+{
+}
+
 static struct request *announce(const char *cluster, uint32_t nodeid)
 {
 	struct request *request = &requests[nr_requests++];

@@ -1,0 +1,278 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * S10: makes a device that one host distrusts distrusted on all of them.
+ *
+ * A host announces a record by joining a listener group whose name is that
+ * record. The kernel replicates the list of groups to every member, with any
+ * provider and even while a fence is pending. The other hosts read the list each
+ * second and before each fence, and store the record as their own.
+ *
+ * A node in a group cannot leave the cluster, so an announcement lasts only for
+ * a few seconds, or for as long as the device's node waits to be fenced. The
+ * device monitor repeats it for hosts that have missed it. A cluster without a
+ * distrusted device has no such groups.
+ */
+#include <glob.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <syslog.h>
+#include "lib/clock.h"
+#include "lib/file.h"
+#include "lib/log.h"
+#include "lib/fence_distrust.h"
+#include "fenced.h"
+
+struct announcement {
+	struct watch watch;		/* first: its callback casts it */
+	struct announcement *next;
+	struct loop *loop;
+	struct vcs_group *group;	/* NULL: could not be joined, or was left */
+	bool evicted;
+	bool error_logged;
+	uint64_t expires_ms;
+	char cluster[VCS_NAME_MAX + 1];
+	char name[VCS_LISTENER_NAME_MAX + 1];
+};
+
+struct exchange {
+	struct fenced *fenced;
+	const char *cluster;
+};
+
+static struct announcement *announcements;
+
+static int on_group_stop(struct vcs_group *group, void *arg)
+{
+	(void)group;
+	(void)arg;
+	return 0;
+}
+
+static int on_group_start(struct vcs_group *group, const struct vcs_group_change *change,
+			  void *arg)
+{
+	(void)group;
+	(void)change;
+	(void)arg;
+	return 0;
+}
+
+static void on_group_evicted(struct vcs_group *group, void *arg)
+{
+	struct announcement *announcement = arg;
+
+	(void)group;
+	announcement->evicted = true;
+}
+
+static void leave_group(struct announcement *announcement)
+{
+	if (!announcement->group)
+		return;
+	loop_forget(announcement->loop, &announcement->watch);
+	vcs_group_leave(announcement->group);
+	vcs_group_close(announcement->group);
+	announcement->group = NULL;
+}
+
+static void dispatch_group(struct watch *watch)
+{
+	struct announcement *announcement = (struct announcement *)watch;
+
+	if (vcs_group_dispatch(announcement->group) || announcement->evicted)
+		leave_group(announcement);
+}
+
+static void join_group(struct announcement *announcement)
+{
+	static const struct vcs_group_ops ops = {
+		.size = sizeof(ops),
+		.stop = on_group_stop,
+		.start = on_group_start,
+		.evicted = on_group_evicted,
+	};
+	/* The group guards nothing, so it must not make any fence stricter. */
+	static const struct vcs_group_options options = {
+		.size = sizeof(options),
+		.level = VCS_LEVEL_USER,
+		.storage_only = true,
+		.idle = true,
+	};
+	struct vcs_error e;
+
+	announcement->evicted = false;
+	if (!vcs_group_open(&announcement->group, announcement->cluster, announcement->name,
+			    &options, &ops, announcement, &e)) {
+		loop_watch(announcement->loop, &announcement->watch,
+			   vcs_group_fd(announcement->group), dispatch_group);
+		dispatch_group(&announcement->watch);
+	} else if (!announcement->error_logged) {
+		log_text(LOG_ERR, "%s: cannot announce a distrusted fence device: %s",
+			 announcement->cluster, e.text);
+		announcement->error_logged = true;
+	}
+}
+
+static void start_or_extend_announcement(struct loop *loop, const char *cluster, const char *name)
+{
+	struct announcement *announcement;
+
+	for (announcement = announcements; announcement; announcement = announcement->next)
+		if (!strcmp(announcement->cluster, cluster) && !strcmp(announcement->name, name))
+			break;
+	if (!announcement) {
+		announcement = calloc(1, sizeof(*announcement));
+		if (!announcement) {
+			log_text(LOG_ERR, "%s: cannot announce a distrusted fence device: %m",
+				 cluster);
+			return;
+		}
+		announcement->loop = loop;
+		snprintf(announcement->cluster, sizeof(announcement->cluster), "%s", cluster);
+		snprintf(announcement->name, sizeof(announcement->name), "%s", name);
+		announcement->next = announcements;
+		announcements = announcement;
+	}
+	announcement->expires_ms = now_ms() + DISTRUST_ANNOUNCE_MS;
+	if (!announcement->group)
+		join_group(announcement);
+}
+
+static void end_announcements(uint64_t expired_by_ms)
+{
+	struct announcement **link = &announcements, *announcement;
+
+	while ((announcement = *link)) {
+		if (announcement->expires_ms > expired_by_ms) {
+			link = &announcement->next;
+			continue;
+		}
+		*link = announcement->next;
+		leave_group(announcement);
+		free(announcement);
+	}
+}
+
+void distrust_announce(struct fenced *f, const char *cluster, uint32_t nodeid)
+{
+	struct target *target = fenced_load_target(f, cluster, nodeid);
+	char name[VCS_LISTENER_NAME_MAX + 1];
+	const char *incarnation;
+	size_t i;
+
+	for (i = 0; target && i < target->nr_devices; i++) {
+		incarnation = distrust_lookup(cluster, nodeid, &target->devices[i]);
+		if (!incarnation)
+			continue;
+		snprintf(name, sizeof(name), DISTRUST_GROUP_PREFIX "%u:%016" PRIx64 ":%s", nodeid,
+			 device_address_digest(&target->devices[i]), incarnation);
+		start_or_extend_announcement(f->loop, cluster, name);
+	}
+	target_free(target);
+}
+
+/*
+ * A record from an earlier incarnation of a member is ignored: this host may have
+ * seen the device on since then, and would never be rid of it.
+ */
+static bool is_new_record(const char *cluster, uint32_t nodeid, const struct device *device,
+			  const char *incarnation)
+{
+	const char *known = distrust_lookup(cluster, nodeid, device);
+	char current[DISTRUST_INCARNATION_SIZE];
+
+	if (!file_read_line(current, sizeof(current), "/sys/cluster/%s/nodes/%u/incarnation",
+			    cluster, nodeid))
+		return !known;
+	return !strcmp(incarnation, current) && (!known || strcmp(known, current));
+}
+
+/* A host never queries its own devices, so it could not remove a record of them. */
+static bool is_local_node(const char *cluster, uint32_t nodeid)
+{
+	char local[16];
+
+	file_read_line(local, sizeof(local), "/sys/cluster/%s/local_node", cluster);
+	return strtoul(local, NULL, 10) == nodeid;
+}
+
+static void import_announcement(const struct vcs_message *member, void *arg)
+{
+	char incarnation[DISTRUST_INCARNATION_SIZE];
+	const struct exchange *exchange = arg;
+	const char *cluster = exchange->cluster;
+	const struct device *device;
+	struct target *target;
+	uint64_t digest;
+	uint32_t nodeid;
+	size_t i;
+
+	if (sscanf(vcs_message_string(member, VCS_A_LISTENER),
+		   DISTRUST_GROUP_PREFIX "%u:%" SCNx64 ":%16[0-9a-f]", &nodeid, &digest,
+		   incarnation) != 3 ||
+	    is_local_node(cluster, nodeid) ||
+	    is_local_node(cluster, vcs_message_u32(member, VCS_A_NODEID)))
+		return;
+	target = fenced_load_target(exchange->fenced, cluster, nodeid);
+	for (i = 0; target && i < target->nr_devices; i++) {
+		device = &target->devices[i];
+		if (device_address_digest(device) != digest ||
+		    !is_new_record(cluster, nodeid, device, incarnation))
+			continue;
+		distrust_add(cluster, nodeid, device, incarnation);
+		log_text(LOG_ERR,
+			 "%s: node %u: according to node %u, the fence device %s (plug %s) %s",
+			 cluster, nodeid, vcs_message_u32(member, VCS_A_NODEID),
+			 device->name ?: device->agent, device->plug,
+			 DISTRUST_REASON " and will not be used: " DISTRUST_REMEDY);
+	}
+	target_free(target);
+}
+
+/* Any host may get the next turn, even one that has only just started. */
+static void announce_if_unfenced(const struct vcs_message *fence, void *arg)
+{
+	uint32_t state = vcs_message_u32(fence, VCS_A_FENCE_STATE);
+	const struct exchange *exchange = arg;
+
+	if (state == VCS_FENCE_PENDING || state == VCS_FENCE_CLAIMED)
+		distrust_announce(exchange->fenced, exchange->cluster,
+				  vcs_message_u32(fence, VCS_A_NODEID));
+}
+
+/* After an error the next poll tries again. */
+static void dump_cluster(struct exchange *exchange, enum vcs_cmd cmd, vcs_message_fn callback)
+{
+	struct vcs_client *client = exchange->fenced->client;
+
+	vcs_client_begin(client, cmd);
+	vcs_client_put_string(client, VCS_A_CLUSTER, exchange->cluster);
+	vcs_client_dump(client, callback, exchange);
+}
+
+void distrust_exchange(struct fenced *f, const char *cluster)
+{
+	struct exchange exchange = { .fenced = f, .cluster = cluster };
+
+	dump_cluster(&exchange, VCS_CMD_GET_GROUP, import_announcement);
+	dump_cluster(&exchange, VCS_CMD_GET_FENCE, announce_if_unfenced);
+}
+
+void distrust_share_poll(struct fenced *f)
+{
+	glob_t clusters = { 0 };
+	size_t i;
+
+	if (f->client)
+		glob("/sys/cluster/*", GLOB_NOSORT, NULL, &clusters);
+	for (i = 0; i < clusters.gl_pathc; i++)
+		distrust_exchange(f, strrchr(clusters.gl_pathv[i], '/') + 1);
+	globfree(&clusters);
+	end_announcements(now_ms());
+}
+
+void distrust_share_stop(void)
+{
+	end_announcements(UINT64_MAX);
+}
