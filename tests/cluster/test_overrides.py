@@ -258,6 +258,10 @@ def test_host_keeps_its_node_id_if_the_nodelist_lacks_its_name(lab, nodes):
     # A host that is removed and added again gets a new number.
     host.run("sed -i 's/node 2/node 4/' /etc/vcs/lab.conf && vcsctl up lab --no-wait")
 
+    # A read-only disk does not keep a host out of the cluster.
+    host.run('vcsctl down lab && mount -t tmpfs -o ro none /var/lib/vcs')
+    assert 'cannot record the node ID' in host.run('vcsctl up lab --no-wait')
+
 
 @pytest.mark.slow
 @pytest.mark.lab(**gfs2.NEEDS, portable=False)

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * When the fence devices verify an override. If they do not, the journals must
+ * be watched for long. A device's plug is its state: "off" or "broken".
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "lib/fence_agent.h"
+#include "vcsctl/agreed.h"
+#include "vcsctl/journal_activity.h"
+#include "vcsctl/override.h"
+#include "test.h"
+
+static char directory[32];
+static const char *distrusted_device;
+static unsigned int watched_seconds;
+static char agent_runs[256];
+
+json_t *__wrap_vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster,
+			       struct vcs_error *e)
+{
+	return json_array();
+}
+
+json_t *__wrap_vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster, struct vcs_error *e)
+{
+	return json_pack("{s:i, s:b}", "local_node", 1, "quorate", true);
+}
+
+int __wrap_agreed_get(struct vcsctl *ctl, const char *cluster, struct agreed *table)
+{
+	memset(table, 0, sizeof(*table));
+	return 0;
+}
+
+int __wrap_icmp_find_reachable(const struct conf_node *nodes, size_t nr)
+{
+	return 0;
+}
+
+int __wrap_poll(void *fds, unsigned long nr, int timeout)
+{
+	return 0;
+}
+
+int __wrap_journal_activity_find(const struct journal_watch *watch,
+				 struct journal_activity *activity)
+{
+	*activity = (struct journal_activity){ .unclean = "alpha:data" };
+	watched_seconds = watch->seconds;
+	return 0;
+}
+
+const char *__wrap_distrust_lookup(const char *cluster, uint32_t nodeid,
+				   const struct device *device)
+{
+	return strcmp(device->name, distrusted_device) ? NULL : "1";
+}
+
+struct agent_result __wrap_agent_run(const struct device *device, const char *action)
+{
+	struct agent_result result = { .end = AGENT_EXITED, .code = 1 };
+
+	sprintf(agent_runs + strlen(agent_runs), "%s %s;", device->name, action);
+	if (!strcmp(device->plug, "off"))
+		result.code = strcmp(action, "status") ? 0 : 2;
+	return result;
+}
+
+/* Node 3 has two power supplies. */
+static void verify_node(const char *left, const char *right, const char *distrusted)
+{
+	FILE *file = fopen("fence.conf", "we");
+	struct vcsctl ctl = { 0 };
+	uint32_t nodeid = 3;
+
+	assert_non_null(file);
+	fprintf(file, "[device left]\nagent=/bin/true\n[device right]\nagent=/bin/false\n"
+		"[node 3]\nleft.plug=%s\nright.plug=%s\nlevel=left right\n", left, right);
+	fclose(file);
+	distrusted_device = distrusted;
+	agent_runs[0] = '\0';
+	assert_int_equal(override_verify_off(&ctl, "./alpha.conf", &nodeid, 1), VCSCTL_OK);
+}
+
+static void only_a_whole_level_verifies(void **state)
+{
+	verify_node("off", "off", "");
+	assert_int_equal(watched_seconds, JOURNAL_WATCH_SHORT_S);
+	verify_node("off", "broken", "");
+	assert_int_equal(watched_seconds, JOURNAL_WATCH_LONG_S);
+	verify_node("broken", "off", "");
+	assert_int_equal(watched_seconds, JOURNAL_WATCH_LONG_S);
+}
+
+/* S10 */
+static void distrusted_device_is_not_used(void **state)
+{
+	verify_node("off", "off", "right");
+	assert_string_equal(agent_runs, "left off;left status;");
+	assert_int_equal(watched_seconds, JOURNAL_WATCH_LONG_S);
+}
+
+static int setup(void **state)
+{
+	strcpy(directory, "/tmp/override.XXXXXX");
+	return !mkdtemp(directory) || chdir(directory);
+}
+
+static int teardown(void **state)
+{
+	return unlink("fence.conf") || rmdir(directory);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(only_a_whole_level_verifies),
+		cmocka_unit_test(distrusted_device_is_not_used),
+	};
+
+	return cmocka_run_group_tests(tests, setup, teardown);
+}
