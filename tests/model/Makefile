@@ -81,7 +81,7 @@ $(out)/listeners $(out)/dlmd $(out)/guestd: $(cluster)
 wrapped := poll read write close clock_gettime time _exit
 
 $(out)/dlmd.so: $(filter-out $(patsubst %,\%/%.o,callers files health links proc replay), \
-	$(call objects,tools/vcs-dlmd/*.c tools/lib/reserved_disks.c))
+	$(call objects,tools/vcs-dlmd/*.c tools/lib/file.c tools/lib/reserved_disks.c))
 $(out)/dlmd.so: wrapped += open fcntl eventfd socket setsockopt bind recvfrom pthread_create \
 	pthread_mutex_lock pthread_mutex_unlock handover_become vcs_group_waits
 $(out)/dlmd.so: libs := -lz

@@ -1,25 +1,76 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Small text files, such as the attributes in sysfs. */
+/* Small files: attributes in sysfs and /proc, and durable writes. */
+#include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
 #include "file.h"
+
+bool file_read_value(char *value, size_t size, const char *path, const char *key)
+{
+	FILE *file = fopen(path, "re");
+	size_t len = strlen(key);
+	bool found = false;
+
+	while (file && !found && fgets(value, size, file))
+		found = !strncmp(value, key, len);
+	if (file)
+		fclose(file);
+	if (found)
+		memmove(value, value + len, strlen(value + len) + 1);
+	value[found ? strcspn(value, "\n") : 0] = '\0';
+	return found;
+}
 
 bool file_read_line(char *line, size_t size, const char *format, ...)
 {
 	char path[PATH_MAX];
-	FILE *file;
-	bool found;
 	va_list ap;
 
 	va_start(ap, format);
 	vsnprintf(path, sizeof(path), format, ap);
 	va_end(ap);
-	file = fopen(path, "re");
-	found = file && fgets(line, size, file);
-	if (file)
-		fclose(file);
-	line[found ? strcspn(line, "\n") : 0] = '\0';
-	return found;
+	return file_read_value(line, size, path, "");
+}
+
+bool file_read_device(dev_t *device, const char *path)
+{
+	unsigned int major, minor;
+	char line[32];
+
+	file_read_line(line, sizeof(line), "%s", path);
+	if (sscanf(line, "%u:%u", &major, &minor) != 2)
+		return false;
+	*device = makedev(major, minor);
+	return true;
+}
+
+bool file_write_new(const char *path, mode_t mode, const void *data, size_t len)
+{
+	int fd;
+
+	unlink(path);
+	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	if (fd < 0)
+		return false;
+	errno = ENOSPC;	/* for a short write */
+	if (write(fd, data, len) == (ssize_t)len && !fchmod(fd, mode) && !fsync(fd))
+		return !close(fd);
+	close(fd);
+	return false;
+}
+
+bool file_sync(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	bool synced = fd >= 0 && !fsync(fd);
+
+	if (fd >= 0)
+		close(fd);
+	return synced;
 }

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Small text files, such as the attributes in sysfs. */
+/* Small files: attributes in sysfs and /proc, and durable writes. */
 #ifndef LIB_FILE_H
 #define LIB_FILE_H
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <sys/types.h>
 
 /*
  * Read the first line, without its newline, of the file whose path is given by
@@ -12,5 +13,14 @@
  */
 __attribute__((format(printf, 3, 4)))
 bool file_read_line(char *line, size_t size, const char *format, ...);
+/* The same for the first line that begins with @key; @value is the rest of it. */
+bool file_read_value(char *value, size_t size, const char *path, const char *key);
+/* Read a device number, "MAJOR:MINOR". */
+bool file_read_device(dev_t *device, const char *path);
+
+/* Create a file, replacing a stale one, and sync it. Returns false with errno. */
+bool file_write_new(const char *path, mode_t mode, const void *data, size_t len);
+/* Sync a file or directory. Returns false with errno. */
+bool file_sync(const char *path);
 
 #endif

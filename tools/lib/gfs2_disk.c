@@ -9,6 +9,7 @@
 #include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
+#include "file.h"
 #include "gfs2_disk.h"
 
 static bool read_device(struct disk *disk, uint64_t at, void *data, size_t len)
@@ -87,21 +88,14 @@ static bool sync_device(struct disk *disk)
 /* /dev/block/ is udev's, and may not be there. */
 static bool find_device(char *path, size_t size, dev_t device)
 {
-	char line[256];
-	bool found = false;
-	FILE *file;
+	char uevent[64], name[200];
 
-	snprintf(line, sizeof(line), "/sys/dev/block/%u:%u/uevent", major(device), minor(device));
-	file = fopen(line, "re");
-	while (file && !found && fgets(line, sizeof(line), file)) {
-		line[strcspn(line, "\n")] = '\0';
-		found = !strncmp(line, "DEVNAME=", 8);
-	}
-	if (file)
-		fclose(file);
-	if (found)
-		snprintf(path, size, "/dev/%s", line + 8);
-	return found;
+	snprintf(uevent, sizeof(uevent), "/sys/dev/block/%u:%u/uevent",
+		 major(device), minor(device));
+	if (!file_read_value(name, sizeof(name), uevent, "DEVNAME="))
+		return false;
+	snprintf(path, size, "/dev/%s", name);
+	return true;
 }
 
 bool disk_open(struct disk *disk, dev_t device, bool writes)

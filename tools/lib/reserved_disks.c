@@ -13,6 +13,7 @@
 #include <sys/ioctl.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
+#include "file.h"
 #include "reserved_disks.h"
 
 /* PERSISTENT RESERVE IN, SPC-4 6.15.3. */
@@ -28,24 +29,6 @@ struct walk {
 	char *why;
 };
 
-/* Its first line. False: see errno. */
-static bool get(char *text, int size, const char *folder, const char *name)
-{
-	char path[PATH_MAX + 32];
-	FILE *file;
-	bool got;
-
-	snprintf(path, sizeof(path), "%s/%s", folder, name);
-	file = fopen(path, "re");
-	if (!file)
-		return false;
-	got = fgets(text, size, file);
-	fclose(file);
-	if (got)
-		text[strcspn(text, "\n")] = '\0';
-	return got;
-}
-
 /* Has this SCSI device the kind of reservation that vcs_reserve makes? A dead path says no. */
 static bool is_reserved(const char *folder)
 {
@@ -58,7 +41,8 @@ static bool is_reserved(const char *folder)
 	char path[NAME_MAX + 8], state[16];
 	int fd, tries = 3;
 
-	if (!get(state, sizeof(state), folder, "device/state") || strcmp(state, "running"))
+	if (!file_read_line(state, sizeof(state), "%s/device/state", folder) ||
+	    strcmp(state, "running"))
 		return false;
 	snprintf(path, sizeof(path), "/dev%s", strrchr(folder, '/'));
 	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
@@ -80,7 +64,8 @@ static bool disk_is_listed(const struct walk *walk, const char *folder)
 
 	if (!walk->list[1] && (is_nvme || !is_reserved(folder)))
 		return true;
-	if (!get(wwid, sizeof(wwid), folder, is_nvme ? "wwid" : "device/wwid")) {
+	if (!file_read_line(wwid, sizeof(wwid), "%s/%s", folder,
+			    is_nvme ? "wwid" : "device/wwid")) {
 		snprintf(walk->why, LISTED_WHY_MAX,
 			 "%.40s is no SCSI or NVMe disk with a wwid, and reservations cannot guard it",
 			 device);
@@ -106,7 +91,7 @@ static bool all_are_listed(const struct walk *walk, const char *path)
 	snprintf(walk->why, LISTED_WHY_MAX, "%.200s cannot be read", path);
 	if (!realpath(path, folder))
 		return !walk->list[1];
-	if (get(number, sizeof(number), folder, "partition"))
+	if (file_read_line(number, sizeof(number), "%s/partition", folder))
 		*strrchr(folder, '/') = '\0';
 	snprintf(pattern, sizeof(pattern), "%s/slaves/*", folder);
 	ret = glob(pattern, 0, NULL, &slaves);
@@ -125,7 +110,7 @@ bool disks_are_listed(const char *cluster, dev_t device, char *why)
 
 	snprintf(path, sizeof(path), "/sys/cluster/%s", cluster);
 	errno = 0;
-	if (!get(walk.list + 1, VCS_OPTIONS_MAX + 1, path, "disks")) {
+	if (!file_read_line(walk.list + 1, VCS_OPTIONS_MAX + 1, "%s/disks", path)) {
 		snprintf(why, LISTED_WHY_MAX, "%s/disks: %m", path);
 		return errno == ENOENT;
 	}

@@ -5,56 +5,28 @@
 #include <signal.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "lib/file.h"
 #include "disk.h"
 
 /* All of it is locked. */
 #define STACK_SIZE	(256 * 1024)
 
-static int sync_and_close(int fd)
-{
-	int err = fd < 0 || fsync(fd) ? -errno : 0;
-
-	if (fd >= 0)
-		close(fd);
-	return err;
-}
-
-static int write_next(const struct disk *disk)
-{
-	int fd = open(disk->next, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600), err;
-	ssize_t len;
-
-	if (fd < 0)
-		return -errno;
-	len = write(fd, disk->data, disk->len);
-	if (len == (ssize_t)disk->len)
-		return sync_and_close(fd);
-	err = len < 0 ? -errno : -ENOSPC;
-	close(fd);
-	return err;
-}
-
-static int sync_dir(const char *dir, const char *name)
+static bool sync_dir(const char *dir, const char *name)
 {
 	char path[DISK_PATH_MAX];
 
 	scnprintf(path, sizeof(path), "%s/%s", dir, name);
-	return sync_and_close(open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+	return file_sync(path);
 }
 
 static int replace(const struct disk *disk)
 {
-	int err;
-
 	mkdir(disk->dir, 0755);
-	unlink(disk->next);
-	err = write_next(disk);
-	if (err)
-		return err;
-	if (rename(disk->next, disk->path))
+	if (!file_write_new(disk->next, 0600, disk->data, disk->len) ||
+	    rename(disk->next, disk->path))
 		return -errno;
-	/* The folder may be new, too. */
-	return sync_dir(disk->dir, ".") ?: sync_dir(disk->dir, "..");
+	/* The directory may be new, too. */
+	return sync_dir(disk->dir, ".") && sync_dir(disk->dir, "..") ? 0 : -errno;
 }
 
 static void *writer(void *arg)

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "lib/file.h"
 #include "firmware.h"
 #include "store.h"
 #include "trouble.h"
@@ -73,8 +74,8 @@ static void sync_local(const char *local)
 {
 	char directory[PATH_MAX];
 
-	store_sync(local);
-	store_sync(dirname(strcpy(directory, local)));
+	file_sync(local);
+	file_sync(dirname(strcpy(directory, local)));
 }
 
 static bool save_file(const char *local, const char *copy, const struct guest *guest, char *trouble)
@@ -138,7 +139,7 @@ static bool write_local(const char *local, const char *data, size_t len)
 	errno = ENOSPC;
 	written = !stat(directory, &owner) && !fchown(fd, owner.st_uid, owner.st_gid) &&
 		  write(fd, data, len) == (ssize_t)len && !ftruncate(fd, len) && !fsync(fd) &&
-		  store_sync(directory);
+		  file_sync(directory);
 	close(fd);
 	return written;
 }

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
+#include "lib/file.h"
 #include "shared.h"
 #include "trouble.h"
 
@@ -17,17 +18,9 @@
 
 static bool has_line(const char *folder, const char *name, const char *wanted)
 {
-	char path[PATH_MAX], line[64] = "";
-	FILE *file;
+	char line[64];
 
-	snprintf(path, sizeof(path), "%s/%s", folder, name);
-	file = fopen(path, "re");
-	if (!file)
-		return false;
-	if (fgets(line, sizeof(line), file))
-		line[strcspn(line, "\n")] = '\0';
-	fclose(file);
-	return !strcmp(line, wanted);
+	return file_read_line(line, sizeof(line), "%s/%s", folder, name) && !strcmp(line, wanted);
 }
 
 static const char *sysfs_directory(const glob_t *folders, const char *id)

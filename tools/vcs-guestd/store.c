@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "lib/file.h"
 #include "store.h"
 #include "virt.h"
 
@@ -224,18 +225,9 @@ char *store_read_others(const struct shared *shared, const char *name)
 	return all;
 }
 
-bool store_sync(const char *path)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	bool synced = fd >= 0 && !fsync(fd);
-
-	close(fd);
-	return synced;
-}
-
 void store_sync_libvirt(void)
 {
-	store_sync(VIRT_FOLDER);
+	file_sync(VIRT_FOLDER);
 }
 
 /*
@@ -261,7 +253,7 @@ static bool put_file(const char *path, const char *data, size_t len, const struc
 	errno = ENOSPC;
 	done = !fchown(fd, 0, 0) && !fchmod(fd, 0600) && write(fd, data, len) == (ssize_t)len &&
 	       !fsync(fd) && !renameat2(AT_FDCWD, spare, AT_FDCWD, path, how) &&
-	       store_sync(folder);
+	       file_sync(folder);
 	if (!done)
 		fail(trouble, "%s cannot be written: %m", path);
 	close(fd);
@@ -362,7 +354,7 @@ bool store_erase(const struct shared *shared, const char *name, char *trouble)
 	/* A broken filesystem counts only while no other one has the file. */
 	while (left-- && store_find(shared, name, path)) {
 		snprintf(kept, sizeof(kept), "%s.removed", path);
-		if (rename(path, kept) || !store_sync(dirname(kept)))
+		if (rename(path, kept) || !file_sync(dirname(kept)))
 			return fail(trouble, "%s: %m", path);
 	}
 	return true;

@@ -48,6 +48,5 @@ bool store_has(const char *path, const char *data, size_t len);
 /* Atomically and durably writes a file of @guest in its directory. Sets errno on failure. */
 bool store_replace(const char *path, const char *data, size_t len, const struct guest *guest,
 		   char *trouble);
-bool store_sync(const char *path);
 
 #endif

@@ -3,7 +3,7 @@
 #include <glob.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/sysmacros.h>
+#include "lib/file.h"
 #include "lib/reserved_disks.h"
 #include "arm.h"
 #include "check.h"
@@ -20,16 +20,11 @@ static void say_line(void *check, const char *line)
 /* A volume may have grown onto another disk since it was mounted. */
 static void check_filesystem(struct check *check, const char *path)
 {
-	FILE *file = fopen(path, "re");
-	unsigned int major, minor;
 	char why[LISTED_WHY_MAX];
+	dev_t device;
 
-	if (!file)
-		return;
-	if (fscanf(file, "%u:%u", &major, &minor) == 2 &&
-	    !disks_are_listed(check->conf->cluster, makedev(major, minor), why))
+	if (file_read_device(&device, path) && !disks_are_listed(check->conf->cluster, device, why))
 		check_say(check, CHECK_BAD, "fencing", "a fenced node could write on: %s", why);
-	fclose(file);
 }
 
 void check_arming(struct check *check)

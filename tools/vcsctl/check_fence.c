@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include "lib/fence_status.h"
 #include "lib/fence_conf_trust.h"
+#include "lib/file.h"
 #include "check.h"
 #include "trial.h"
 
@@ -37,20 +38,15 @@ static bool daemon_runs(void)
 	char name[16];
 	struct stat st;
 	glob_t names;
-	FILE *file;
 	size_t i;
 
 	if (glob("/proc/[0-9]*/comm", 0, NULL, &names))
 		return false;
-	for (i = 0; i < names.gl_pathc; i++) {
-		file = fopen(names.gl_pathv[i], "re");
-		if (!file)
-			continue;
-		/* Any user can give a process that name. */
-		runs |= fgets(name, sizeof(name), file) && !strcmp(name, "vcs-fenced\n") &&
+	/* Any user can give a process that name. */
+	for (i = 0; i < names.gl_pathc; i++)
+		runs |= file_read_line(name, sizeof(name), "%s", names.gl_pathv[i]) &&
+			!strcmp(name, "vcs-fenced") &&
 			!stat(dirname(names.gl_pathv[i]), &st) && !st.st_uid;
-		fclose(file);
-	}
 	globfree(&names);
 	return runs;
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include "lib/file.h"
 #include "complete.h"
 
 #define STATE_DIR	"/var/lib/vcs"
@@ -42,27 +43,17 @@ static bool read_note(const struct conf *conf, char *boot, size_t size)
 	for (i = 0; has_all && i < conf->nr_nodes; i++)
 		has_all = strstr(text, line_of(&conf->nodes[i]));
 	if (has_all)
-		snprintf(boot, size, "%.*s\n", (int)strcspn(text, "\n"), text);
+		snprintf(boot, size, "%.*s", (int)strcspn(text, "\n"), text);
 	fclose(file);
 	free(text);
 	return has_all;
-}
-
-static void read_boot(char *boot, size_t size)
-{
-	FILE *file = fopen(BOOT_ID, "re");
-
-	if (!file || !fgets(boot, size, file))
-		*boot = '\0';
-	if (file)
-		fclose(file);
 }
 
 bool complete_before(const struct conf *conf)
 {
 	char now[64], noted[64];
 
-	read_boot(now, sizeof(now));
+	file_read_line(now, sizeof(now), BOOT_ID);
 	return read_note(conf, noted, sizeof(noted)) && strcmp(noted, now);
 }
 
@@ -76,10 +67,10 @@ void complete_note(const struct conf *conf, const json_t *cluster)
 	if ((size_t)vcs_json_int(cluster, "nr_members") != conf->nr_nodes ||
 	    read_note(conf, boot, sizeof(boot)))
 		return;
-	read_boot(boot, sizeof(boot));
+	file_read_line(boot, sizeof(boot), BOOT_ID);
 	mkdir(STATE_DIR, 0755);
 	file = open_note(conf, "we");
-	good = file && fputs(boot, file) >= 0;
+	good = file && fprintf(file, "%s\n", boot) >= 0;
 	for (i = 0; good && i < conf->nr_nodes; i++)
 		fputs(line_of(&conf->nodes[i]) + 1, file);
 	if (file)

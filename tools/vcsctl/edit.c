@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "lib/file.h"
 #include "edit.h"
 #include "vcsctl.h"
 
@@ -38,36 +39,11 @@ char *edit_read(const char *path, size_t *len)
 	return text;
 }
 
-static int write_new(const char *path, mode_t mode, const void *data, size_t len)
-{
-	int fd;
-
-	unlink(path);
-	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	if (fd < 0)
-		return -1;
-	errno = ENOSPC;	/* of a short write */
-	if (write(fd, data, len) == (ssize_t)len && !fchmod(fd, mode) && !fsync(fd))
-		return close(fd);
-	close(fd);
-	return -1;
-}
-
-static int sync_one(const char *path)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	int ret = fd < 0 ? -1 : fsync(fd);
-
-	if (fd >= 0)
-		close(fd);
-	return ret;
-}
-
 int edit_sync(const char *path)
 {
 	char real[PATH_MAX];
 
-	return !realpath(path, real) || sync_one(real) || sync_one(dirname(real)) ? -1 : 0;
+	return realpath(path, real) && file_sync(real) && file_sync(dirname(real)) ? 0 : -1;
 }
 
 int edit_write(const char *path, const void *data, size_t len)
@@ -79,7 +55,7 @@ int edit_write(const char *path, const void *data, size_t len)
 	if (!realpath(path, real))
 		snprintf(real, sizeof(real), "%s", path);
 	snprintf(new, sizeof(new), "%s.new", real);
-	if (!write_new(new, stat(real, &st) ? 0600 : st.st_mode & 0777, data, len) &&
+	if (file_write_new(new, stat(real, &st) ? 0600 : st.st_mode & 0777, data, len) &&
 	    !rename(new, real))
 		return edit_sync(real);
 	err = errno;

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
+#include "lib/file.h"
 #include "arm.h"
 #include "conf.h"
 #include "joining.h"
@@ -54,23 +55,15 @@ bool joining_has(const struct joining *joining, const char *word)
  */
 static void add_machine_id(const struct vcsctl *ctl, struct joining *joining)
 {
-	char id[40] = "", word[64];
-	FILE *file;
+	char id[40], word[64];
 
 	if (joining_has(joining, "machine_id"))
 		return;
-	file = fopen(MACHINE_ID, "re");
-	if (!file)
-		return;
-	if (fgets(id, sizeof(id), file)) {
-		id[strcspn(id, "\n")] = '\0';
-		if (strlen(id) == 32 &&
-		    strspn(id, "0123456789abcdef") == 32) {
-			snprintf(word, sizeof(word), "machine_id=%s", id);
-			joining_add(ctl, joining, word);
-		}
+	file_read_line(id, sizeof(id), MACHINE_ID);
+	if (strlen(id) == 32 && strspn(id, "0123456789abcdef") == 32) {
+		snprintf(word, sizeof(word), "machine_id=%s", id);
+		joining_add(ctl, joining, word);
 	}
-	fclose(file);
 }
 
 /*

@@ -18,6 +18,7 @@
 #include <sys/sysmacros.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "lib/file.h"
 #include "lib/text.h"
 #include "lib/gfs2_layout.h"
 #include "journals.h"
@@ -73,17 +74,7 @@ static const char *quoted(const char *path)
 /* @id is SYSFS "TABLE/id". False: it was unmounted just now. */
 static bool identify(struct filesystem *fs, const char *id)
 {
-	unsigned int major, minor;
-	FILE *file = fopen(id, "re");
-	bool there;
-
-	if (!file)
-		return false;
-	there = sscanf(id, SYSFS "%255[^/]", fs->table) == 1 &&
-		fscanf(file, "%u:%u", &major, &minor) == 2;
-	fclose(file);
-	fs->device = there ? makedev(major, minor) : 0;
-	return there;
+	return sscanf(id, SYSFS "%255[^/]", fs->table) == 1 && file_read_device(&fs->device, id);
 }
 
 /* "36 25 253:0 / /srv rw,noatime shared:7 - gfs2 /dev/dm-0 ro,spectator" */

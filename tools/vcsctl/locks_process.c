@@ -9,35 +9,18 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/syscall.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
+#include "lib/file.h"
 #include "lib/text.h"
 #include "locks.h"
-
-/* The first line of a file that begins with @key, without that; "" if there is none. */
-static void read_value(const char *path, const char *key, char *value, int size)
-{
-	FILE *file = fopen(path, "re");
-	size_t len = strlen(key);
-
-	while (file && fgets(value, size, file)) {
-		if (strncmp(value, key, len))
-			continue;
-		memmove(value, value + len, strlen(value + len) + 1);
-		*strchrnul(value, '\n') = '\0';
-		fclose(file);
-		return;
-	}
-	*value = '\0';
-	if (file)
-		fclose(file);
-}
 
 /* Is a descriptor, of /proc/PID/fdinfo, that of @inode? */
 static bool is_open(const char *path, uint64_t inode)
 {
 	char number[128];
 
-	read_value(path, "ino:\t", number, sizeof(number));
+	file_read_value(number, sizeof(number), path, "ino:\t");
 	return strtoull(number, NULL, 10) == inode;
 }
 
@@ -58,17 +41,16 @@ static void found_flock(const json_t *processes, int64_t local, int pid)
 /* "2: FLOCK  ADVISORY  WRITE 164 fe:00:7003 0 EOF" */
 static void find_holder(const json_t *lock, const struct locks *locks)
 {
-	unsigned int major, minor;
 	char line[256], device[64];
 	FILE *file;
+	dev_t dev;
 	int pid;
 
 	snprintf(line, sizeof(line), "/sys/fs/gfs2/%s:%s/id", locks->cluster,
 		 vcs_json_str(lock, "filesystem"));
-	read_value(line, "", device, sizeof(device));
-	if (sscanf(device, "%u:%u", &major, &minor) != 2)
+	if (!file_read_device(&dev, line))
 		return;
-	snprintf(device, sizeof(device), " %02x:%02x:%" PRId64 " ", major, minor,
+	snprintf(device, sizeof(device), " %02x:%02x:%" PRId64 " ", major(dev), minor(dev),
 		 vcs_json_int(lock, "inode"));
 	file = fopen("/proc/locks", "re");
 	while (file && fgets(line, sizeof(line), file))
@@ -89,7 +71,7 @@ static void find_waiters(const json_t *lock, const struct locks *locks)
 	if (glob("/proc/[0-9]*/task/[0-9]*/syscall", GLOB_NOSORT, NULL, &tasks))
 		return;
 	for (i = 0; i < tasks.gl_pathc; i++) {
-		read_value(tasks.gl_pathv[i], "", text, sizeof(text));
+		file_read_line(text, sizeof(text), "%s", tasks.gl_pathv[i]);
 		if (sscanf(text, "%d 0x%x", &number, &fd) != 2 || number != SYS_flock)
 			continue;
 		pid = atoi(tasks.gl_pathv[i] + strlen("/proc/"));
@@ -127,7 +109,7 @@ static void name_file(json_t *lock, int pid)
 
 static void name_processes(json_t *lock, const char *which, int64_t local)
 {
-	char path[64], command[32];
+	char command[32];
 	json_t *process;
 	size_t i;
 	int pid;
@@ -136,8 +118,7 @@ static void name_processes(json_t *lock, const char *which, int64_t local)
 		pid = vcs_json_int(process, "pid");
 		if (!pid || vcs_json_int(process, "nodeid") != local)
 			continue;
-		snprintf(path, sizeof(path), "/proc/%d/comm", pid);
-		read_value(path, "", command, sizeof(command));
+		file_read_line(command, sizeof(command), "/proc/%d/comm", pid);
 		text_clean(command);
 		json_object_set_new(process, "command", json_string(command));
 		if (json_object_get(lock, "inode") && !json_object_get(lock, "path"))

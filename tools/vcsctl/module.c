@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/utsname.h>
 #include <unistd.h>
+#include "lib/file.h"
 #include "module.h"
 
 #define LOADED		"/sys/module/vcs/version"
@@ -25,16 +26,6 @@ static const char *read_line(FILE *file, char *line, int len)
 	*line = '\0';
 	if (file && fgets(line, len, file))
 		line[strcspn(line, "\n")] = '\0';
-	return line;
-}
-
-static const char *read_file(const char *path, char *line, int len)
-{
-	FILE *file = fopen(path, "re");
-
-	read_line(file, line, len);
-	if (file)
-		fclose(file);
 	return line;
 }
 
@@ -54,7 +45,8 @@ const char *module_loaded(void)
 {
 	static char version[64];
 
-	return read_file(LOADED, version, sizeof(version));
+	file_read_line(version, sizeof(version), LOADED);
+	return version;
 }
 
 const char *module_installed(void)
@@ -77,11 +69,11 @@ bool module_available(const char *release)
 
 const char *module_absent(const char *release)
 {
-	char path[sizeof(NOTES) + NAME_MAX], note[300];
 	static char reason[600];
+	char note[300];
 
-	snprintf(path, sizeof(path), NOTES "%s", release);
-	if (!*read_file(path, note, sizeof(note)))
+	file_read_line(note, sizeof(note), NOTES "%s", release);
+	if (!*note)
 		snprintf(note, sizeof(note), "%s", access(DKMS_BUILD, X_OK) ?
 			 "apt-get install vcs-dkms, or \"make install\" in a checkout" :
 			 "build it with " DKMS_BUILD);

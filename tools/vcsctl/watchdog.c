@@ -13,6 +13,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 #include "../../include/vcs_lease.h"
+#include "lib/file.h"
 #include "joining.h"
 #include "watchdog.h"
 
@@ -20,19 +21,6 @@
 #define DEVICES		4
 #define BUSY_TRIES	20
 #define BUSY_US		10000
-
-/* 0: it cannot be read. */
-static char first_letter(const char *path)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	char letter = 0;
-
-	if (fd >= 0 && read(fd, &letter, 1) != 1)
-		letter = 0;
-	if (fd >= 0)
-		close(fd);
-	return letter;
-}
 
 /* NULL, or why not. */
 static const char *give(int fd)
@@ -58,11 +46,11 @@ static const char *give(int fd)
 static const char *try(const char *name)
 {
 	const char *why;
-	char path[64];
+	char path[64], nowayout[8];
 	int fd, tries = BUSY_TRIES;
 
-	snprintf(path, sizeof(path), "/sys/class/watchdog/%s/nowayout", name);
-	if (first_letter(path) == '1')
+	file_read_line(nowayout, sizeof(nowayout), "/sys/class/watchdog/%s/nowayout", name);
+	if (*nowayout == '1')
 		return "with nowayout it would reset the machine after a leave";
 	snprintf(path, sizeof(path), "/dev/%s", name);
 	/* After a leave the kernel closes it a moment later. */
@@ -80,14 +68,14 @@ static const char *try(const char *name)
 static const char *hand_over(void)
 {
 	const char *why = "there is none: load the driver of this machine's watchdog";
-	char path[32], kind[32];
+	char path[32], kind[32], current[32];
 	int i;
 
 	if (machine_is_virtual(kind, sizeof(kind)))
 		return "that of a virtual machine stands still with it";
 	if (access(PARAMETER, F_OK) && system("/sbin/modprobe vcs_reserve"))
 		return "the module vcs_reserve cannot be loaded";
-	if (first_letter(PARAMETER) > ' ')
+	if (file_read_line(current, sizeof(current), PARAMETER) && *current)
 		return NULL;
 	for (i = 0; why && i < DEVICES; i++) {
 		snprintf(path, sizeof(path), "/dev/watchdog%d", i);
