@@ -5,7 +5,6 @@
  */
 #include <errno.h>
 #include <stddef.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include "text.h"
 
@@ -39,18 +38,6 @@ void text_clean(char *text)
 			c += len;
 		}
 	}
-}
-
-void text_unescape(char *path)
-{
-	const char *from;
-
-	for (from = path; *from; path++)
-		if (sscanf(from, "\\%3hho", (unsigned char *)path) == 1)
-			from += 4;
-		else
-			*path = *from++;
-	*path = '\0';
 }
 
 bool text_number(const char *text, uint32_t min, uint32_t max,

@@ -8,8 +8,6 @@
 
 /* Makes each control character, and each byte that is no UTF-8, a '?'. */
 void text_clean(char *text);
-/* In /proc/self/mountinfo the kernel writes a blank as \040. */
-void text_unescape(char *path);
 /* False unless @text is a decimal number from @min to @max, and nothing else. */
 bool text_number(const char *text, uint32_t min, uint32_t max,
 		 uint32_t *number);

@@ -11,10 +11,16 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 #include "lib/file.h"
+#include "lib/gfs2_mounts.h"
 #include "shared.h"
 #include "trouble.h"
 
 #define PROBE_SIZE	4096
+
+struct mount_scan {
+	struct shared *shared;
+	glob_t folders;		/* of the cluster's filesystems in sysfs */
+};
 
 static bool has_line(const char *folder, const char *name, const char *wanted)
 {
@@ -23,10 +29,12 @@ static bool has_line(const char *folder, const char *name, const char *wanted)
 	return file_read_line(line, sizeof(line), "%s/%s", folder, name) && !strcmp(line, wanted);
 }
 
-static const char *sysfs_directory(const glob_t *folders, const char *id)
+static const char *sysfs_directory(const glob_t *folders, dev_t dev)
 {
+	char id[32];
 	size_t i;
 
+	snprintf(id, sizeof(id), "%u:%u", major(dev), minor(dev));
 	for (i = 0; i < folders->gl_pathc; i++)
 		if (has_line(folders->gl_pathv[i], "id", id))
 			return folders->gl_pathv[i];
@@ -43,53 +51,42 @@ static const char *root_of(const struct shared *shared, dev_t dev)
 	return NULL;
 }
 
-static void add_mount(struct shared *shared, const glob_t *folders, const char *line)
+static bool add_mount(const struct gfs2_mount *mount, void *arg)
 {
-	const char *type = strstr(line, " - gfs2 "), *sysfs;
-	char id[32], below[3], root[4096], device[4096];
-	unsigned int major, minor;
+	struct mount_scan *scan = arg;
+	struct shared *shared = scan->shared;
 	struct filesystem *all;
+	const char *sysfs;
 
-	/* A bind mount may show only a part of the filesystem. */
-	if (sscanf(line, "%*u %*u %31s %2s %4095s", id, below, root) != 3 || strcmp(below, "/") ||
-	    !type || sscanf(type, " - gfs2 %4095s", device) != 1 ||
-	    sscanf(id, "%u:%u", &major, &minor) != 2 || root_of(shared, makedev(major, minor)))
-		return;
-	sysfs = sysfs_directory(folders, id);
+	if (mount->subtree || root_of(shared, mount->dev))
+		return false;
+	sysfs = sysfs_directory(&scan->folders, mount->dev);
 	/* A GFS2 that is mounted with lock_nolock belongs to one machine. */
 	if (!sysfs || !has_line(sysfs, "lock_module/proto_name", "lock_dlm"))
-		return;
+		return false;
 	all = reallocarray(shared->all, shared->nr + 1, sizeof(*all));
 	if (!all)
-		return;
+		return false;
 	shared->all = all;
-	text_unescape(root);
-	text_unescape(device);
 	all[shared->nr] = (struct filesystem){
-		.dev = makedev(major, minor), .root = strdup(root),
+		.dev = mount->dev, .root = strdup(mount->path),
 		.withdrawn = has_line(sysfs, "withdraw", "1"),
 	};
 	if (all[shared->nr].root)
-		all[shared->nr++].device = strdup(device);
+		all[shared->nr++].device = strdup(mount->device);
+	return false;
 }
 
 void shared_list(struct shared *shared, const char *cluster)
 {
-	FILE *mounts = fopen("/proc/self/mountinfo", "re");
-	char pattern[PATH_MAX], *line = NULL;
-	glob_t folders = { 0 };
-	size_t size = 0;
+	struct mount_scan scan = { .shared = shared };
+	char pattern[PATH_MAX];
 
 	*shared = (struct shared){ 0 };
-	if (!mounts)
-		return;
 	snprintf(pattern, sizeof(pattern), "/sys/fs/gfs2/%s:*", cluster);
-	glob(pattern, 0, NULL, &folders);
-	while (getline(&line, &size, mounts) > 0)
-		add_mount(shared, &folders, line);
-	globfree(&folders);
-	free(line);
-	fclose(mounts);
+	glob(pattern, 0, NULL, &scan.folders);
+	gfs2_mounts_find(add_mount, &scan);
+	globfree(&scan.folders);
 }
 
 void shared_free(struct shared *shared)

@@ -19,6 +19,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "lib/file.h"
+#include "lib/gfs2_mounts.h"
 #include "lib/text.h"
 #include "lib/gfs2_layout.h"
 #include "journals.h"
@@ -77,37 +78,18 @@ static bool identify(struct filesystem *fs, const char *id)
 	return sscanf(id, SYSFS "%255[^/]", fs->table) == 1 && file_read_device(&fs->device, id);
 }
 
-/* "36 25 253:0 / /srv rw,noatime shared:7 - gfs2 /dev/dm-0 ro,spectator" */
-static bool is_mount_of(struct filesystem *fs, const char *line)
+/* If @mount shows the filesystem @arg, record its path there. */
+static bool match_mount(const struct gfs2_mount *mount, void *arg)
 {
-	const char *rest = strstr(line, " - gfs2 ");
-	unsigned int major, minor;
-	char options[3];
+	struct filesystem *fs = arg;
 	struct stat st;
 
-	if (!rest || sscanf(rest, " - gfs2 %*s %2s", options) != 1 ||
-	    sscanf(line, "%*u %*u %u:%u %*s %4095[^ ]", &major, &minor, fs->path) != 3 ||
-	    makedev(major, minor) != fs->device)
+	if (mount->dev != fs->device)
 		return false;
-	text_unescape(fs->path);
-	/* Of the filesystem: gfs2_jadd makes a mount of its own. */
-	fs->read_only = !strcmp(options, "ro");
-	/* Another may be mounted over it. */
+	snprintf(fs->path, sizeof(fs->path), "%s", mount->path);
+	fs->read_only = mount->read_only;
+	/* Another filesystem may be mounted over it. */
 	return !stat(fs->path, &st) && st.st_dev == fs->device;
-}
-
-static bool find_mount(struct filesystem *fs)
-{
-	FILE *file = fopen("/proc/self/mountinfo", "re");
-	char line[4 * PATH_MAX];
-	bool found = false;
-
-	if (!file)
-		return false;
-	while (!found && fgets(line, sizeof(line), file))
-		found = is_mount_of(fs, line);
-	fclose(file);
-	return found;
 }
 
 /* The files of GFS2 itself, in a mount that nobody sees and that ends with its descriptor. */
@@ -245,7 +227,7 @@ static void ensure(struct job *job, struct filesystem *fs)
 {
 	int has;
 
-	if (!find_mount(fs)) {
+	if (!gfs2_mounts_find(match_mount, fs)) {
 		fail_count(job, fs, "it has withdrawn, or its mount point is hidden");
 		return;
 	}

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Lists GFS2 mounts with libmount, without accessing them: they may be blocked. */
+#include <libmount.h>
+#include <stdio.h>
+#include <string.h>
+#include "gfs2_mounts.h"
+
+#define MOUNTINFO	"/proc/self/mountinfo"
+
+static struct gfs2_mount describe_mount(struct libmnt_fs *fs)
+{
+	return (struct gfs2_mount){
+		.dev = mnt_fs_get_devno(fs),
+		.device = mnt_fs_get_source(fs) ?: "",
+		.path = mnt_fs_get_target(fs),
+		.subtree = strcmp(mnt_fs_get_root(fs), "/"),
+		.read_only = !strncmp(mnt_fs_get_fs_options(fs), "ro", 2),
+	};
+}
+
+bool gfs2_mounts_find(bool (*fn)(const struct gfs2_mount *mount, void *arg), void *arg)
+{
+	struct libmnt_iter *iter = mnt_new_iter(MNT_ITER_FORWARD);
+	struct libmnt_table *table = mnt_new_table();
+	FILE *file = fopen(MOUNTINFO, "re");
+	struct gfs2_mount mount;
+	struct libmnt_fs *fs;
+	bool found = false;
+
+	if (iter && table && file && !mnt_table_parse_stream(table, file, MOUNTINFO)) {
+		while (!found && !mnt_table_next_fs(table, iter, &fs)) {
+			if (!mnt_fs_match_fstype(fs, "gfs2"))
+				continue;
+			mount = describe_mount(fs);
+			found = fn(&mount, arg);
+		}
+	}
+	if (file)
+		fclose(file);
+	mnt_unref_table(table);
+	mnt_free_iter(iter);
+	return found;
+}
