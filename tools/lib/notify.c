@@ -2,6 +2,9 @@
 /*
  * Words with systemd: its notification protocol is one datagram to
  * $NOTIFY_SOCKET; $JOURNAL_STREAM says which file the journal reads.
+ *
+ * sd_notify() is not used: it looks the socket up again for each message, and
+ * it blocks when the socket is full. See send_text() and notify_alive().
  */
 #include <errno.h>
 #include <inttypes.h>

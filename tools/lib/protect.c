@@ -1,15 +1,26 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* See protect.h. */
+#include <err.h>
 #include <fcntl.h>
 #include <sched.h>
-#include <stdbool.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <syslog.h>
 #include <unistd.h>
 #include "log.h"
+#include "notify.h"
 #include "protect.h"
+
+void daemon_init(const char *name, bool foreground)
+{
+	/* If stderr is the journal, each message would appear there twice. */
+	bool terminal = foreground && !journal_reads(STDERR_FILENO);
+
+	if (!foreground && daemon(0, 0))
+		err(1, "daemon");
+	log_open(name, LOG_SOCKET, terminal);
+}
 
 /*
  * Not a real-time policy: a real-time task of equal or higher priority would starve the daemon

@@ -15,6 +15,7 @@
 #include <syslog.h>
 #include <time.h>
 #include <unistd.h>
+#include "lib/clock.h"
 #include "lib/log.h"
 #include "lib/notify.h"
 #include "lib/protect.h"
@@ -47,13 +48,10 @@ static const char usage_text[] =
 "  -f, --foreground      stay on this terminal, and log to it\n"
 "  -h, --help            print this\n";
 
-static u64 now_ms(void *arg)
+static u64 get_time_ms(void *arg)
 {
-	struct timespec ts;
-
 	(void)arg;
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	return ts.tv_sec * 1000ULL + ts.tv_nsec / 1000000;
+	return now_ms();
 }
 
 /* An incarnation is told from another by this, and a challenge must not be guessed. */
@@ -161,7 +159,7 @@ static int open_timer(void)
 static void on_timer(int fd)
 {
 	static u64 due;
-	u64 now = now_ms(NULL), times;
+	u64 now = now_ms(), times;
 
 	if (read(fd, &times, sizeof(times)) != sizeof(times))
 		return;
@@ -227,7 +225,7 @@ static int run(const char *given, bool foreground)
 {
 	const struct node_env env = {
 		.send = send_to,
-		.now_ms = now_ms,
+		.now_ms = get_time_ms,
 		.random = draw,
 		.facts = get_facts,
 		.address = get_address,
@@ -238,13 +236,10 @@ static int run(const char *given, bool foreground)
 		.log = node_says,
 		.begun = node_has_begun,
 	};
-	bool terminal = foreground && !journal_reads(STDERR_FILENO);
 	char name[VCS_NAME_MAX + 1];
 	struct vcs_error e;
 
-	if (!foreground && daemon(0, 0))
-		err(1, "daemon");
-	log_open("vcs-corosyncd", LOG_SOCKET, terminal);
+	daemon_init("vcs-corosyncd", foreground);
 	if (given)
 		scnprintf(name, sizeof(name), "%s", given);
 	else

@@ -3,7 +3,6 @@
  * vcs-dlmd: has the kernel's DLM, and with it GFS2, follow a cluster of the switch. Filesystems
  * wait for it, so it never waits for one.
  */
-#include <err.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <getopt.h>
@@ -280,13 +279,10 @@ static bool open_client(void)
 
 static int run(bool foreground, int state)
 {
-	bool terminal = foreground && !journal_reads(STDERR_FILENO);
 	int signals;
 	pid_t pid;
 
-	if (!foreground && daemon(0, 0))
-		err(1, "daemon");
-	log_open("vcs-dlmd", LOG_SOCKET, terminal);
+	daemon_init("vcs-dlmd", foreground);
 	/* Before there is another thread: a signal would end the program there. */
 	signals = open_signals(true);
 	handover_start();

@@ -63,12 +63,7 @@ static void on_signal(struct watch *watch)
 
 static int serve(bool foreground)
 {
-	/* The log goes to the journal too, and one line is enough. */
-	bool terminal = foreground && !journal_reads(STDERR_FILENO);
-
-	if (!foreground && daemon(0, 0))
-		err(1, "daemon");
-	log_open("vcs-fenced", LOG_SOCKET, terminal);
+	daemon_init("vcs-fenced", foreground);
 	protect();
 	fenced_warn(&fenced);
 	fenced.loop = loop_new();

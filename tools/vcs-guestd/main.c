@@ -3,7 +3,6 @@
  * vcs-guestd: each listed guest of libvirt runs on one host of the cluster. Read table.h first,
  * then step.h and node.h. This file connects a node to the group, to threads and to clients.
  */
-#include <err.h>
 #include <errno.h>
 #include <getopt.h>
 #include <malloc.h>
@@ -252,13 +251,10 @@ static int serve(struct pollfd *fds)
 
 static int run(bool foreground)
 {
-	bool terminal = foreground && !journal_reads(STDERR_FILENO);
 	struct pollfd fds[FD_COUNT];
 	int i;
 
-	if (!foreground && daemon(0, 0))
-		err(1, "daemon");
-	log_open("vcs-guestd", LOG_SOCKET, terminal);
+	daemon_init("vcs-guestd", foreground);
 	/* Before there is another thread: a signal would end the program there. */
 	fds[FD_SIGNALS].fd = open_signals(true);
 	fds[FD_NEWS].fd = threads_open();

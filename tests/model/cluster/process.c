@@ -268,12 +268,7 @@ void log_text(int priority, const char *fmt, ...)
 	model_log("node %u: %s: %s", process->node->nodeid, process->argv[0], process->last_log);
 }
 
-bool journal_reads(int fd)
-{
-	return true;
-}
-
-void log_open(const char *name, const char *path, bool terminal) { }
+void daemon_init(const char *name, bool foreground) { }
 void notify_manager(const char *text) { }
 void notify_status(const char *text) { }
 void notify_alive(uint64_t now_ms) { }
