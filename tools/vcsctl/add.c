@@ -144,12 +144,11 @@ static int add(struct change *change, struct adding *adding)
 
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
-	static const struct option options[] = { VCSCTL_JSON, VCSCTL_HELP, { 0 } };
 	struct adding adding = { 0 };
 	struct change change;
 	int ret;
 
-	vcsctl_getopt(ctl, argc, argv, "", options);
+	vcsctl_getopt(ctl, argc, argv, "", NULL);
 	if (argc - optind < 1 || argc - optind > 2)
 		vcsctl_usage(ctl, "say which machine is to be added; one at a time");
 	ret = host_parse(argv[argc - 1], &adding.host);

@@ -67,14 +67,11 @@ static int check_all(struct vcsctl *ctl, const struct conf *conf)
 
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
-	static const struct option options[] = { VCSCTL_JSON, VCSCTL_HELP, { 0 } };
 	struct conf conf;
 	int ret;
 
-	vcsctl_getopt(ctl, argc, argv, "", options);
-	if (argc - optind > 1)
-		vcsctl_usage(ctl, "\"%s\" is one argument too many",
-			     argv[optind + 1]);
+	vcsctl_getopt(ctl, argc, argv, "", NULL);
+	vcsctl_limit_arguments(ctl, argc, argv, 1);
 	conf_locate(&conf, argv[optind]);
 	ret = conf_load(&conf) ?: check_all(ctl, &conf);
 	conf_free(&conf);

@@ -204,8 +204,6 @@ static int state_off(struct vcsctl *ctl, const json_t *waiting, uint32_t nodeid,
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
-		VCSCTL_JSON,
-		VCSCTL_HELP,
 		{ "yes", no_argument, NULL, 'y' },
 		{ 0 }
 	};

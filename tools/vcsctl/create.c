@@ -144,12 +144,11 @@ static void print_next(const struct conf *conf, int nr)
 
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
-	static const struct option options[] = { VCSCTL_JSON, VCSCTL_HELP, { 0 } };
 	struct host *hosts;
 	struct conf conf;
 	int i, nr, ret = VCSCTL_OK;
 
-	vcsctl_getopt(ctl, argc, argv, "", options);
+	vcsctl_getopt(ctl, argc, argv, "", NULL);
 	nr = argc - optind - 1;
 	if (nr < 0)
 		vcsctl_usage(ctl, "say which cluster, and which machines are its nodes");

@@ -180,8 +180,6 @@ static int check_quorum_survives(struct vcsctl *ctl, const char *name)
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
-		VCSCTL_JSON,
-		VCSCTL_HELP,
 		{ "force", no_argument, NULL, 'f' },
 		{ 0 }
 	};

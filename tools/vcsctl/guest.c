@@ -209,8 +209,6 @@ static int await(const struct vcsctl *ctl, const char *name, bool is_removed)
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
-		VCSCTL_JSON,
-		VCSCTL_HELP,
 		{ "prefer", required_argument, NULL, 'p' },
 		{ 0 }
 	};

@@ -89,11 +89,10 @@ static void print(const json_t *listeners)
 
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
-	static const struct option options[] = { VCSCTL_JSON, VCSCTL_HELP, { 0 } };
 	const char *name;
 	json_t *listeners, *groups;
 
-	vcsctl_getopt(ctl, argc, argv, "", options);
+	vcsctl_getopt(ctl, argc, argv, "", NULL);
 	name = vcsctl_cluster(ctl, argc, argv, 0);
 	listeners = vcsctl_dump(ctl, VCS_CMD_GET_LISTENER, name);
 	groups = vcsctl_dump(ctl, VCS_CMD_GET_GROUP, name);

@@ -155,12 +155,11 @@ static bool print_recovery(const json_t *spaces)
 
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
-	static const struct option options[] = { VCSCTL_JSON, VCSCTL_HELP, { 0 } };
 	struct locks locks;
 	struct vcs_error e;
 	json_t *cluster;
 
-	vcsctl_getopt(ctl, argc, argv, "", options);
+	vcsctl_getopt(ctl, argc, argv, "", NULL);
 	locks.cluster = vcsctl_cluster(ctl, argc, argv, 0);
 	cluster = vcsctl_get_cluster(ctl, locks.cluster, &e);
 	if (!cluster)

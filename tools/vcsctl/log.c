@@ -54,8 +54,6 @@ static bool is_this_node(struct vcsctl *ctl, const char *name, uint32_t nodeid)
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
-		VCSCTL_JSON,
-		VCSCTL_HELP,
 		{ "node", required_argument, NULL, 'n' },
 		{ 0 }
 	};

@@ -259,12 +259,8 @@ static int write_file(struct vcsctl *ctl, const char *path)
 
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
-	static const struct option options[] = { VCSCTL_JSON, VCSCTL_HELP, { 0 } };
-
-	vcsctl_getopt(ctl, argc, argv, "", options);
-	if (argc - optind > 1)
-		vcsctl_usage(ctl, "\"%s\" is one argument too many",
-			     argv[optind + 1]);
+	vcsctl_getopt(ctl, argc, argv, "", NULL);
+	vcsctl_limit_arguments(ctl, argc, argv, 1);
 	if (optind < argc)
 		return write_file(ctl, argv[optind]);
 	print_all(ctl, stdout);

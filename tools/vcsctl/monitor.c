@@ -354,16 +354,13 @@ static int follow(struct monitor *m)
 
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
-	static const struct option options[] = { VCSCTL_JSON, VCSCTL_HELP, { 0 } };
 	struct monitor m = {
 		.ctl = ctl, .why = BEGIN, .shown = json_object(),
 	};
 	struct vcs_error e;
 
-	vcsctl_getopt(ctl, argc, argv, "", options);
-	if (argc - optind > 1)
-		vcsctl_usage(ctl, "\"%s\" is one argument too many",
-			     argv[optind + 1]);
+	vcsctl_getopt(ctl, argc, argv, "", NULL);
+	vcsctl_limit_arguments(ctl, argc, argv, 1);
 	m.cluster = argv[optind];
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	begin(&m);

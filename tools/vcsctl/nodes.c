@@ -47,13 +47,12 @@ static void print(const json_t *nodes)
 
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
-	static const struct option options[] = { VCSCTL_JSON, VCSCTL_HELP, { 0 } };
 	struct vcs_error e;
 	const char *name;
 	json_t *cluster, *nodes;
 	const char *state;
 
-	vcsctl_getopt(ctl, argc, argv, "", options);
+	vcsctl_getopt(ctl, argc, argv, "", NULL);
 	name = vcsctl_cluster(ctl, argc, argv, 0);
 	nodes = vcsctl_dump(ctl, VCS_CMD_GET_NODE, name);
 	cluster = vcsctl_get_cluster(ctl, name, &e);

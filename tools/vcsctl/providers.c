@@ -41,13 +41,10 @@ static void print(const json_t *providers)
 
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
-	static const struct option options[] = { VCSCTL_JSON, VCSCTL_HELP, { 0 } };
 	json_t *providers;
 
-	vcsctl_getopt(ctl, argc, argv, "", options);
-	if (optind < argc)
-		vcsctl_usage(ctl, "\"%s\" is one argument too many",
-			     argv[optind]);
+	vcsctl_getopt(ctl, argc, argv, "", NULL);
+	vcsctl_limit_arguments(ctl, argc, argv, 0);
 	providers = vcsctl_dump(ctl, VCS_CMD_GET_PROVIDER, NULL);
 	if (ctl->json)
 		vcsctl_print_json(providers);

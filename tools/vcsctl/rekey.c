@@ -40,7 +40,8 @@ static int drop_old(struct change *change, struct agreed *table, void *arg)
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
-		VCSCTL_JSON, VCSCTL_HELP, { "force", no_argument, NULL, 'f' }, { 0 }
+		{ "force", no_argument, NULL, 'f' },
+		{ 0 }
 	};
 	const struct agreed_node *node;
 	struct change change;

@@ -225,8 +225,6 @@ static bool is_checked(struct agreed *table, uint32_t nodeid)
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
-		VCSCTL_JSON,
-		VCSCTL_HELP,
 		{ "off", no_argument, NULL, OPT_OFF },
 		{ "yes", no_argument, NULL, 'y' },
 		{ 0 }

@@ -152,16 +152,13 @@ static void clean(char *text)
 
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
-	static const struct option options[] = { VCSCTL_JSON, VCSCTL_HELP, { 0 } };
 	char program[4096] = "", error[CONFIG_ERROR_MAX], *text;
 	json_t *report = json_object();
 	struct config *config;
 	size_t i;
 
-	vcsctl_getopt(ctl, argc, argv, "", options);
-	if (optind < argc)
-		vcsctl_usage(ctl, "\"%s\" is one argument too many",
-			     argv[optind]);
+	vcsctl_getopt(ctl, argc, argv, "", NULL);
+	vcsctl_limit_arguments(ctl, argc, argv, 0);
 	if (geteuid())
 		return vcsctl_fail(VCSCTL_DENIED,
 				   "only root can read all that belongs into it");

@@ -232,8 +232,6 @@ static int command_at(int argc, char **argv)
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
-		VCSCTL_JSON,
-		VCSCTL_HELP,
 		{ "group", required_argument, NULL, 'g' },
 		{ 0 }
 	};

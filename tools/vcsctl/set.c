@@ -103,13 +103,12 @@ static void print_next(struct change *change, const struct setting *setting)
 
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
-	static const struct option options[] = { VCSCTL_JSON, VCSCTL_HELP, { 0 } };
 	static const char say[] = "say which node, and what is to change";
 	struct setting setting = { 0 };
 	struct change change;
 	int ret = VCSCTL_OK;
 
-	vcsctl_getopt(ctl, argc, argv, "", options);
+	vcsctl_getopt(ctl, argc, argv, "", NULL);
 	if (argc - optind < 2)
 		vcsctl_usage(ctl, say);
 	change_open(&change, ctl, argv);

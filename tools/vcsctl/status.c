@@ -177,16 +177,8 @@ static int all(struct vcsctl *ctl)
 
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
-	static const struct option options[] = {
-		VCSCTL_JSON,
-		VCSCTL_HELP,
-		{ 0 }
-	};
-
-	vcsctl_getopt(ctl, argc, argv, "", options);
-	if (argc - optind > 1)
-		vcsctl_usage(ctl, "\"%s\" is one argument too many",
-			     argv[optind + 1]);
+	vcsctl_getopt(ctl, argc, argv, "", NULL);
+	vcsctl_limit_arguments(ctl, argc, argv, 1);
 	return optind < argc ? one(ctl, argv[optind]) : all(ctl);
 }
 

@@ -62,8 +62,6 @@ static int up(struct vcsctl *ctl, struct joining *joining, const char *name,
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
-		VCSCTL_JSON,
-		VCSCTL_HELP,
 		{ "stay", no_argument, NULL, OPT_STAY },
 		{ "wait", required_argument, NULL, OPT_WAIT },
 		{ "no-wait", no_argument, NULL, OPT_NO_WAIT },
@@ -83,9 +81,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 							"number of seconds",
 							optarg, 0, 86400);
 	}
-	if (argc - optind > 1)
-		vcsctl_usage(ctl, "\"%s\" is one argument too many",
-			     argv[optind + 1]);
+	vcsctl_limit_arguments(ctl, argc, argv, 1);
 	return up(ctl, &joining, argv[optind], stay);
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Options, errors, exit codes and dumps, the same for each command. */
+#include <assert.h>
 #include <ctype.h>
 #include <errno.h>
 #include <stdarg.h>
@@ -12,6 +13,7 @@
 #include "vcsctl.h"
 
 #define DUMP_TRIES 5
+#define OPTIONS_MAX 16
 
 static bool errors_as_json;
 
@@ -81,11 +83,19 @@ static void describe(const struct vcsctl *ctl, FILE *out)
 int vcsctl_getopt(struct vcsctl *ctl, int argc, char **argv,
 		  const char *letters, const struct option *options)
 {
+	struct option long_options[OPTIONS_MAX + 1] = {
+		{ "json", no_argument, NULL, 'j' },
+		{ "help", no_argument, NULL, 'h' },
+	};
 	char all[32];
 	int c;
 
+	for (size_t nr = 2; options && options->name; nr++) {
+		assert(nr < OPTIONS_MAX);
+		long_options[nr] = *options++;
+	}
 	snprintf(all, sizeof(all), "jh%s", letters);
-	while ((c = getopt_long(argc, argv, all, options, NULL)) != -1) {
+	while ((c = getopt_long(argc, argv, all, long_options, NULL)) != -1) {
 		switch (c) {
 		case 'j':
 			ctl->json = true;
@@ -120,6 +130,12 @@ void vcsctl_usage(const struct vcsctl *ctl, const char *fmt, ...)
 	fprintf(stderr, "usage: vcsctl %s%s%s\n", ctl->cmd->name,
 		*ctl->cmd->args ? " " : "", ctl->cmd->args);
 	exit(VCSCTL_USAGE);
+}
+
+void vcsctl_limit_arguments(const struct vcsctl *ctl, int argc, char **argv, int max)
+{
+	if (argc - optind > max)
+		vcsctl_usage(ctl, "\"%s\" is one argument too many", argv[optind + max]);
 }
 
 uint32_t vcsctl_number(const struct vcsctl *ctl, const char *what,

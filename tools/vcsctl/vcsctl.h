@@ -57,12 +57,14 @@ extern const struct vcsctl_cmd cmd_drain;
 extern const struct vcsctl_cmd cmd_report;
 extern const struct vcsctl_cmd cmd_metrics;
 
-#define VCSCTL_JSON { "json", no_argument, NULL, 'j' }
-#define VCSCTL_HELP { "help", no_argument, NULL, 'h' }
-
-/* getopt_long() that handles --json, --help and mistakes itself. */
+/*
+ * getopt_long() that adds and handles --json and --help, and exits on errors.
+ * @options: those of the command, or NULL
+ */
 int vcsctl_getopt(struct vcsctl *ctl, int argc, char **argv,
 		  const char *letters, const struct option *options);
+/* Exit with a usage error if more than @max arguments follow the options. */
+void vcsctl_limit_arguments(const struct vcsctl *ctl, int argc, char **argv, int max);
 /* Both end the program with VCSCTL_USAGE. */
 void vcsctl_usage(const struct vcsctl *ctl, const char *fmt, ...)
 	__attribute__((noreturn, format(printf, 2, 3)));
