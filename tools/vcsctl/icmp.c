@@ -18,7 +18,6 @@
 #define ROUND_MS	250
 #define DAY_MS		86400000
 #define IP6_LEN		40
-#define PING_BYTES	100
 
 /* Both families have the header of an echo at the same place. */
 struct packet {
@@ -199,7 +198,7 @@ int icmp_find_reachable(const struct conf_node *nodes, size_t nr)
 	int err;
 
 	for (i = 0; i < nr; i++)
-		replies[i].size = nodes[i].family ? PING_BYTES : 0;
+		replies[i].size = nodes[i].family ? ICMP_PING_BYTES : 0;
 	err = icmp_ask(&targets, replies);
 	for (i = 0; i < nr && !err; i++)
 		if (replies[i].answers)

@@ -6,6 +6,7 @@
 #include "conf.h"
 
 #define ICMP_NO_TIME	INT32_MAX
+#define ICMP_PING_BYTES	100	/* a packet that fits any MTU */
 
 struct icmp_node {
 	int size;		/* of the packet that is sent, with its headers; 0: none is */

@@ -8,7 +8,6 @@
 #include "remote.h"
 #include "signs.h"
 
-#define PACKET		100	/* bytes */
 #define DISKS_MAX	125	/* a shell keeps the higher exit codes for itself */
 
 /*
@@ -88,7 +87,7 @@ static int count_pings(const struct conf *conf, const int *asked, int *found)
 	int err;
 
 	for (i = 0; i < conf->nr_nodes; i++)
-		nodes[i].size = asked[i] ? PACKET : 0;
+		nodes[i].size = asked[i] ? ICMP_PING_BYTES : 0;
 	err = icmp_ask(conf, nodes);
 	for (i = 0; i < conf->nr_nodes; i++)
 		found[i] = nodes[i].answers;
