@@ -1,17 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* See key.h. Pure. */
 #include <linux/string.h>
+#include <vcs_fnv.h>
 
 #include "key.h"
 
-/* FNV-1a. Keys outlive kernels, so no hash will do that a kernel may change. */
 static u32 in_short(const void *data, size_t len)
 {
-	const u8 *byte = data;
-	u32 hash = 2166136261U;
+	u32 hash = fnv1a_32(FNV32_BASIS, data, len);
 
-	while (len--)
-		hash = (hash ^ *byte++) * 16777619U;
 	return hash ^ hash >> 16;
 }
 

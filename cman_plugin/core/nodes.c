@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* See nodes.h. Pure. */
+#include "../../include/vcs_fnv.h"
 #include "nodes.h"
 
 #define HAS_NOTICE	0x80	/* in the byte of a node's standing */
@@ -81,14 +82,15 @@ const char *cman_nodes_check(const struct cman_nodes *nodes)
 	return cman_votes(nodes, cman_all(nodes)) ? NULL : "votes: nobody has any";
 }
 
-/* FNV-1a. It finds mistakes; the cluster's key keeps liars out. */
+/* The digest detects misconfiguration; authentication is by the cluster key. */
 static u64 mix(u64 digest, u64 value)
 {
-	int i;
+	u8 bytes[sizeof(value)];
+	size_t i;
 
-	for (i = 0; i < 8; i++, value >>= 8)
-		digest = (digest ^ (value & 0xff)) * 0x100000001b3ULL;
-	return digest;
+	for (i = 0; i < sizeof(bytes); i++)
+		bytes[i] = value >> 8 * i;
+	return fnv1a_64(digest, bytes, sizeof(bytes));
 }
 
 static u64 mix_bytes(u64 digest, const void *data, size_t len)
@@ -102,7 +104,7 @@ static u64 mix_bytes(u64 digest, const void *data, size_t len)
 
 u64 cman_nodes_digest(const struct cman_nodes *nodes, u64 seed)
 {
-	u64 digest = mix(0xcbf29ce484222325ULL, nodes->nr);
+	u64 digest = mix(FNV64_BASIS, nodes->nr);
 	const struct cman_node *node;
 
 	for (node = nodes->node; node < nodes->node + nodes->nr; node++) {

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "../../include/vcs_fnv.h"
 #include "fence_conf.h"
 #include "fence_conf_trust.h"
 
@@ -139,21 +140,16 @@ bool device_is_same(const struct device *a, const struct device *b)
 	return is_same(a->agent, b->agent) && has_options_of(a, b) && has_options_of(b, a);
 }
 
-#define DIGEST_BASIS	0xcbf29ce484222325
-
-/* FNV-1a, with the zero at the end. */
+/* Includes the terminating NUL, which separates the strings. */
 static uint64_t digest(uint64_t hash, const char *text)
 {
-	do {
-		hash = (hash ^ (unsigned char)*text) * 0x100000001b3;
-	} while (*text++);
-	return hash;
+	return fnv1a_64(hash, text, strlen(text) + 1);
 }
 
 /* Passwords are left out: a new one is no other device. */
 uint64_t device_digest(const struct device *device)
 {
-	uint64_t hash = digest(digest(DIGEST_BASIS, device->agent), device->plug);
+	uint64_t hash = digest(digest(FNV64_BASIS, device->agent), device->plug);
 	const struct option_pair *option = device->options;
 
 	/* An agent that takes the disks has not shown that it takes the power. */
@@ -171,7 +167,7 @@ uint64_t device_address_digest(const struct device *device)
 	static const char *const names[] = {
 		"ip", "ipaddr", "ipport", "plug", "port", "switch", "target", "uuid",
 	};
-	uint64_t hash = digest(digest(DIGEST_BASIS, device->agent), device->plug);
+	uint64_t hash = digest(digest(FNV64_BASIS, device->agent), device->plug);
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
 		hash = digest(hash, value_of(device, names[i]) ?: "");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* See table.h. Pure. */
 #include <stdlib.h>
+#include "../../include/vcs_fnv.h"
 #include "../../cman_plugin/core/check.h"
 #include "table.h"
 
@@ -214,16 +215,6 @@ bool table_differs(const struct cman_nodes *next, const struct cman_config *conf
 	return next->nr != own->nr || next->two_node != config->two_node;
 }
 
-/* FNV-1a */
-static u32 checksum(const u8 *buf, size_t len)
-{
-	u32 sum = 0x811c9dc5;
-
-	while (len--)
-		sum = (sum ^ *buf++) * 0x01000193;
-	return sum;
-}
-
 size_t table_encode(const struct cman_config *config, u8 *buf)
 {
 	struct cman_put w = { .p = buf, .max = TABLE_FILE_MAX };
@@ -231,7 +222,7 @@ size_t table_encode(const struct cman_config *config, u8 *buf)
 	cman_put_u32(&w, FILE_MAGIC);
 	cman_put_u8(&w, config->two_node);
 	cman_nodes_put(&w, &config->nodes);
-	cman_put_u32(&w, checksum(buf, w.len));
+	cman_put_u32(&w, fnv1a_32(FNV32_BASIS, buf, w.len));
 	return w.len;
 }
 
@@ -243,7 +234,7 @@ bool table_decode(struct cman_config *config, const u8 *buf, size_t len, u32 gra
 	config->two_node = cman_get_u8(&r);
 	/* It says no to table 0, which is stored, too. */
 	cman_nodes_get(&r, &config->nodes);
-	sum = checksum(buf, len - r.len);
+	sum = fnv1a_32(FNV32_BASIS, buf, len - r.len);
 	if (magic != FILE_MAGIC || cman_get_u32(&r) != sum || r.bad || r.len ||
 	    cman_nodes_check(&config->nodes))
 		return false;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Checks, compares and merges the disks of domain definitions. */
 #include <string.h>
+#include "../../include/vcs_fnv.h"
 #include "disks.h"
 #include "trouble.h"
 #include "xml.h"
@@ -248,18 +249,17 @@ bool disks_check_block_jobs(const char *xml, char *trouble)
 	return false;
 }
 
-/* FNV-1a. All hosts have to agree on it, whatever their libraries are. */
 uint32_t disks_fingerprint(const char *xml)
 {
 	xmlDoc *doc = xml_parse(xml);
-	uint32_t hash = 2166136261U;
+	uint32_t hash = FNV32_BASIS;
 	xmlNode *disk;
 
 	for (int i = 0; (disk = xml_node(doc, WRITABLE_DISKS, i)); i++) {
 		char *text = xml_string(disk, IDENTITY);
 
-		for (const unsigned char *c = (unsigned char *)text; c && *c; c++)
-			hash = (hash ^ *c) * 16777619U;
+		if (text)
+			hash = fnv1a_32(hash, text, strlen(text));
 		free(text);
 	}
 	xmlFreeDoc(doc);
