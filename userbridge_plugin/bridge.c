@@ -258,7 +258,7 @@ static struct ub_bridge *bridge_new(struct vcs_cluster *cluster)
 
 	if (!bridge)
 		return NULL;
-	bridge->stored = kvzalloc(VCS_UB_STATE_MAX, GFP_KERNEL);
+	bridge->stored = kvzalloc(VCS_USERBRIDGE_STATE_MAX, GFP_KERNEL);
 	if (!bridge->stored) {
 		kvfree(bridge);
 		return NULL;

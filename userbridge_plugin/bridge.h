@@ -23,6 +23,7 @@
 #include <linux/workqueue.h>
 #include <net/genetlink.h>
 
+#include "genl.h"
 #include "state.h"
 
 struct sock;
@@ -52,7 +53,7 @@ struct ub_bridge {
 	const char *lost;		/* what the core is still to be told */
 	bool unsent;			/* for want of memory: to be tried again */
 	u32 stored_len;
-	u8 *stored;			/* VCS_UB_STATE_MAX; the daemon's */
+	u8 *stored;			/* VCS_USERBRIDGE_STATE_MAX; the daemon's */
 
 	struct delayed_work tick;
 	u64 armed;			/* lock; when it comes, in ms; U64_MAX never */
@@ -84,21 +85,5 @@ static inline int ub_put_u64(struct sk_buff *skb, int attr, u64 value)
 {
 	return nla_put_u64_64bit(skb, attr, value, VCS_UB_A_PAD);
 }
-
-/* policy.c */
-extern const struct nla_policy ub_node_policy[VCS_UB_NODE_A_MAX + 1];
-extern const struct nla_policy ub_claim_policy[VCS_UB_A_MAX + 1];
-extern const struct nla_policy ub_quorate_policy[VCS_UB_A_MAX + 1];
-extern const struct nla_policy ub_view_policy[VCS_UB_A_MAX + 1];
-extern const struct nla_policy ub_deliver_policy[VCS_UB_A_MAX + 1];
-extern const struct nla_policy ub_result_policy[VCS_UB_A_MAX + 1];
-extern const struct nla_policy ub_fence_policy[VCS_UB_A_MAX + 1];
-extern const struct nla_policy ub_may_join_policy[VCS_UB_A_MAX + 1];
-extern const struct nla_policy ub_join_failed_policy[VCS_UB_A_MAX + 1];
-extern const struct nla_policy ub_evicted_policy[VCS_UB_A_MAX + 1];
-extern const struct nla_policy ub_suspect_policy[VCS_UB_A_MAX + 1];
-extern const struct nla_policy ub_store_policy[VCS_UB_A_MAX + 1];
-extern const struct nla_policy ub_ping_policy[VCS_UB_A_MAX + 1];
-extern const struct nla_policy ub_get_policy[VCS_UB_A_MAX + 1];
 
 #endif /* _VCS_UB_BRIDGE_H */

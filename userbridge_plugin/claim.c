@@ -10,7 +10,6 @@
 #include <linux/random.h>
 #include <net/sock.h>
 
-#include "claim.h"
 #include "command.h"
 #include "fill.h"
 #include "owner.h"
@@ -89,7 +88,7 @@ static void drop_own(struct ub_bridge *bridge, struct sk_buff *skb)
 	mutex_unlock(&bridge->lock);
 }
 
-int ub_claim_doit(struct sk_buff *skb, struct genl_info *info)
+int vcs_userbridge_nl_claim_doit(struct sk_buff *skb, struct genl_info *info)
 {
 	struct ub_bridge *bridge;
 	u32 deadline;
@@ -99,10 +98,6 @@ int ub_claim_doit(struct sk_buff *skb, struct genl_info *info)
 	if (err)
 		return err;
 	deadline = ub_get_u32(info, VCS_UB_A_DEADLINE_MS);
-	if (deadline < VCS_UB_DEADLINE_MIN_MS ||
-	    deadline > VCS_UB_DEADLINE_MAX_MS)
-		return ub_nl_refuse(info, VCS_UB_A_DEADLINE_MS, -ERANGE,
-				    "DEADLINE_MS: 100 to 600000");
 	bridge = ub_find_bridge(info);
 	if (!bridge)
 		return -ENOENT;

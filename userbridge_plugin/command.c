@@ -18,13 +18,6 @@
 #include "send.h"
 
 #define A(name)		UB_A(name)
-#define OWNED		(A(CLUSTER) | A(COOKIE))
-
-struct command {
-	u64 need;
-	bool frozen_too;	/* also before RESUME */
-	int (*run)(struct ub_bridge *bridge, struct genl_info *info);
-};
 
 static int run_store(struct ub_bridge *bridge, struct genl_info *info)
 {
@@ -41,34 +34,6 @@ static int run_ping(struct ub_bridge *bridge, struct genl_info *info)
 {
 	return 0;
 }
-
-static const struct command commands[] = {
-	[VCS_UB_CMD_RESUME] = {
-		OWNED | A(LIFETIME) | A(GENERATION) | A(QUORATE), true,
-		ub_run_resume },
-	[VCS_UB_CMD_VIEW] = {
-		OWNED | A(LIFETIME) | A(GENERATION) | A(EXPECTED_VOTES) |
-		A(QUORUM) | A(MEMBER), false, ub_run_view },
-	[VCS_UB_CMD_QUORATE] = {
-		OWNED | A(LIFETIME) | A(GENERATION) | A(QUORATE), false,
-		ub_run_quorate },
-	[VCS_UB_CMD_DELIVER] = {
-		OWNED | A(LIFETIME) | A(GENERATION) | A(POSITION) | A(FROM) |
-		A(DATA), false, ub_run_deliver },
-	[VCS_UB_CMD_RESULT] = { OWNED | A(SEQ), true, ub_run_result },
-	[VCS_UB_CMD_FENCE] = {
-		OWNED | A(NODEID) | A(INCARNATION) | A(FENCE_COOKIE), false,
-		ub_run_fence },
-	[VCS_UB_CMD_MAY_JOIN] = { OWNED | A(NODEID), false, ub_run_may_join },
-	[VCS_UB_CMD_JOIN_FAILED] = {
-		OWNED | A(ERROR), true, ub_run_join_failed },
-	[VCS_UB_CMD_EVICTED] = {
-		OWNED | A(LEAVE_REASON), true, ub_run_evicted },
-	[VCS_UB_CMD_SUSPECT] = {
-		OWNED | A(NODEID) | A(SUSPECT), false, ub_run_suspect },
-	[VCS_UB_CMD_STORE] = { OWNED | A(STATE), true, run_store },
-	[VCS_UB_CMD_PING] = { OWNED, true, run_ping },
-};
 
 int ub_need_attrs(struct genl_info *info, u64 need)
 {
@@ -130,13 +95,14 @@ void ub_go_on(struct ub_bridge *bridge)
 		vcs_submit_ready(bridge->cluster);
 }
 
-int ub_owner_doit(struct sk_buff *skb, struct genl_info *info)
+/* @need: the required attributes. @frozen_too: the command is allowed before RESUME. */
+static int owner_doit(struct sk_buff *skb, struct genl_info *info, u64 need, bool frozen_too,
+		      int (*run)(struct ub_bridge *bridge, struct genl_info *info))
 {
-	const struct command *command = &commands[info->genlhdr->cmd];
 	struct ub_bridge *bridge;
 	int err;
 
-	err = ub_need_attrs(info, command->need);
+	err = ub_need_attrs(info, A(CLUSTER) | A(COOKIE) | need);
 	if (err)
 		return err;
 	bridge = ub_find_bridge(info);
@@ -151,9 +117,9 @@ int ub_owner_doit(struct sk_buff *skb, struct genl_info *info)
 				   "CLUSTER: it has just been left");
 	} else {
 		ub_bridge_settle(bridge);
-		err = check_owner(bridge, skb, info, command->frozen_too);
+		err = check_owner(bridge, skb, info, frozen_too);
 		if (!err) {
-			err = command->run(bridge, info);
+			err = run(bridge, info);
 			ub_go_on(bridge);
 		}
 	}
@@ -162,3 +128,24 @@ put_bridge:
 	ub_bridge_put(bridge);
 	return err;
 }
+
+#define OWNER_DOIT(op, need, frozen_too, run)					\
+int vcs_userbridge_nl_##op##_doit(struct sk_buff *skb, struct genl_info *info)	\
+{										\
+	return owner_doit(skb, info, need, frozen_too, run);			\
+}
+
+#define VIEW_ID		(A(LIFETIME) | A(GENERATION))
+
+OWNER_DOIT(resume, VIEW_ID | A(QUORATE), true, ub_run_resume)
+OWNER_DOIT(view, VIEW_ID | A(EXPECTED_VOTES) | A(QUORUM) | A(MEMBER), false, ub_run_view)
+OWNER_DOIT(quorate, VIEW_ID | A(QUORATE), false, ub_run_quorate)
+OWNER_DOIT(deliver, VIEW_ID | A(POSITION) | A(FROM) | A(DATA), false, ub_run_deliver)
+OWNER_DOIT(result, A(SEQ), true, ub_run_result)
+OWNER_DOIT(fence, A(NODEID) | A(INCARNATION) | A(FENCE_COOKIE), false, ub_run_fence)
+OWNER_DOIT(may_join, A(NODEID), false, ub_run_may_join)
+OWNER_DOIT(join_failed, A(ERROR), true, ub_run_join_failed)
+OWNER_DOIT(evicted, A(LEAVE_REASON), true, ub_run_evicted)
+OWNER_DOIT(suspect, A(NODEID) | A(SUSPECT), false, ub_run_suspect)
+OWNER_DOIT(store, A(STATE), true, run_store)
+OWNER_DOIT(ping, 0, true, run_ping)

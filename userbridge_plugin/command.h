@@ -8,7 +8,6 @@
 #include "bridge.h"
 
 /* command.c */
-int ub_owner_doit(struct sk_buff *skb, struct genl_info *info);
 /* -EINVAL if one of these, UB_A() each, is not there. */
 int ub_need_attrs(struct genl_info *info, u64 need);
 struct ub_bridge *ub_find_bridge(struct genl_info *info);

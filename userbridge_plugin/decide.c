@@ -47,7 +47,7 @@ static enum vcs_ub_attr view_attr(int err)
 	case -ESHUTDOWN:
 		return VCS_UB_A_CLUSTER;
 	default:
-		return VCS_UB_A_UNSPEC;
+		return 0;
 	}
 }
 

@@ -1,49 +1,28 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * The netlink family: who handles which command, and what it takes. No state, no
- * locks.
- */
-#include "claim.h"
-#include "command.h"
-#include "get.h"
+/* The netlink family, and the syntax of its strings. No state, no locks. */
+#include "bridge.h"
 #include "vcs/admin/rights.h"
 
-#define OWNER_OP(_cmd, _policy) {				\
-		.cmd = (_cmd),					\
-		.flags = GENL_ADMIN_PERM,			\
-		.doit = ub_owner_doit,				\
-		.policy = (_policy),				\
-		.maxattr = VCS_UB_A_MAX,			\
-	}
+int vcs_userbridge_nl_validate_string(const struct nlattr *attr, struct netlink_ext_ack *extack)
+{
+	const char *text = nla_data(attr);
+	size_t i, len = strnlen(text, nla_len(attr));
 
-static const struct genl_ops ub_genl_ops[] = {
-	{
-		.cmd = VCS_UB_CMD_CLAIM,
-		.flags = GENL_ADMIN_PERM,
-		.doit = ub_claim_doit,
-		.policy = ub_claim_policy,
-		.maxattr = VCS_UB_A_MAX,
-	},
-	OWNER_OP(VCS_UB_CMD_RESUME, ub_quorate_policy),
-	OWNER_OP(VCS_UB_CMD_VIEW, ub_view_policy),
-	OWNER_OP(VCS_UB_CMD_QUORATE, ub_quorate_policy),
-	OWNER_OP(VCS_UB_CMD_DELIVER, ub_deliver_policy),
-	OWNER_OP(VCS_UB_CMD_RESULT, ub_result_policy),
-	OWNER_OP(VCS_UB_CMD_FENCE, ub_fence_policy),
-	OWNER_OP(VCS_UB_CMD_MAY_JOIN, ub_may_join_policy),
-	OWNER_OP(VCS_UB_CMD_JOIN_FAILED, ub_join_failed_policy),
-	OWNER_OP(VCS_UB_CMD_EVICTED, ub_evicted_policy),
-	OWNER_OP(VCS_UB_CMD_SUSPECT, ub_suspect_policy),
-	OWNER_OP(VCS_UB_CMD_STORE, ub_store_policy),
-	OWNER_OP(VCS_UB_CMD_PING, ub_ping_policy),
-	{
-		.cmd = VCS_UB_CMD_GET,
-		.doit = ub_get_doit,
-		.dumpit = ub_get_dump,
-		.policy = ub_get_policy,
-		.maxattr = VCS_UB_A_MAX,
-	},
-};
+	if (len + 1 != nla_len(attr)) {
+		NL_SET_ERR_MSG_ATTR(extack, attr, "a string must end with its only zero byte");
+		return -EINVAL;
+	}
+	for (i = 0; i < len; i++) {
+		if ((unsigned char)text[i] < ' ' || text[i] == 0x7f) {
+			NL_SET_ERR_MSG_ATTR(extack, attr, "control characters are not allowed");
+			return -EINVAL;
+		}
+	}
+	if (len <= VCS_REASON_MAX)
+		return 0;
+	NL_SET_ERR_MSG_ATTR(extack, attr, "a string must be at most 127 bytes long");
+	return -EINVAL;
+}
 
 struct genl_family ub_genl_family __ro_after_init = {
 	.name = VCS_UB_GENL_NAME,
@@ -52,6 +31,6 @@ struct genl_family ub_genl_family __ro_after_init = {
 	.parallel_ops = true,
 	.module = THIS_MODULE,
 	.pre_doit = vcs_nl_check_rights,
-	.ops = ub_genl_ops,
-	.n_ops = ARRAY_SIZE(ub_genl_ops),
+	.ops = vcs_userbridge_nl_ops,
+	.n_ops = ARRAY_SIZE(vcs_userbridge_nl_ops),
 };

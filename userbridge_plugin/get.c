@@ -9,7 +9,6 @@
 
 #include "command.h"
 #include "fill.h"
-#include "get.h"
 #include "refusal.h"
 
 /* @cb: of a dump; NULL none */
@@ -35,7 +34,7 @@ static int fill_get(struct sk_buff *skb, struct ub_bridge *bridge, u32 portid,
 	return err;
 }
 
-int ub_get_doit(struct sk_buff *skb, struct genl_info *info)
+int vcs_userbridge_nl_get_doit(struct sk_buff *skb, struct genl_info *info)
 {
 	struct ub_bridge *bridge;
 	struct sk_buff *reply;
@@ -61,7 +60,7 @@ int ub_get_doit(struct sk_buff *skb, struct genl_info *info)
 				err;
 }
 
-int ub_get_dump(struct sk_buff *skb, struct netlink_callback *cb)
+int vcs_userbridge_nl_get_dumpit(struct sk_buff *skb, struct netlink_callback *cb)
 {
 	const struct nlattr *cluster =
 		nlmsg_find_attr(cb->nlh, GENL_HDRLEN, VCS_UB_A_CLUSTER);

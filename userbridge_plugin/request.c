@@ -98,7 +98,7 @@ int ub_submit(struct ub_state *state, const void *data, size_t len)
 {
 	struct ub_request *request;
 
-	if (!len || len > VCS_UB_DATA_MAX)
+	if (!len || len > VCS_USERBRIDGE_DATA_MAX)
 		return -EMSGSIZE;
 	if (!state->generation && !state->proposed)
 		return -ENOTCONN;

@@ -34,7 +34,7 @@ struct ub_request {
 	u32 nodeid;
 	u32 value;		/* FENCED: the result. LEAVE: enum vcs_ub_how */
 	u32 len;		/* SUBMIT */
-	u8 data[VCS_UB_DATA_MAX];
+	u8 data[VCS_USERBRIDGE_DATA_MAX];
 };
 
 struct ub_state {

@@ -20,7 +20,7 @@ static int parse_node(struct nlattr **tb, const struct nlattr *attr, u32 need,
 {
 	int i, err;
 
-	err = nla_parse_nested(tb, VCS_UB_NODE_A_MAX, attr, ub_node_policy,
+	err = nla_parse_nested(tb, VCS_UB_NODE_A_MAX, attr, vcs_userbridge_node_nl_policy,
 			       info->extack);
 	if (err)
 		return err;

@@ -159,7 +159,7 @@ static void lost_reply_test(struct kunit *test)
 {
 	struct call *call = call_new(test);
 
-	KUNIT_EXPECT_LT(test, vcs_nl_fence_accept(call->skb, &call->info), 0);
+	KUNIT_EXPECT_LT(test, vcs_nl_fence_accept_doit(call->skb, &call->info), 0);
 	KUNIT_EXPECT_EQ(test, seen.accepts, 1);
 	KUNIT_EXPECT_EQ(test, seen.dones, 1);
 	KUNIT_EXPECT_EQ(test, seen.id, 7);
@@ -178,7 +178,7 @@ static void refused_test(struct kunit *test)
 	for (i = 0; i < ARRAY_SIZE(errors); i++) {
 		seen.accept_answer = errors[i];
 		KUNIT_EXPECT_EQ(test, errors[i],
-				vcs_nl_fence_accept(call->skb, &call->info));
+				vcs_nl_fence_accept_doit(call->skb, &call->info));
 		KUNIT_EXPECT_PTR_EQ(test, call->extack.bad_attr,
 				    (const struct nlattr *)
 				    call->attrs[VCS_A_REQUEST]);
@@ -195,7 +195,7 @@ static void not_acceptor_test(struct kunit *test)
 
 	answer(call);
 	KUNIT_EXPECT_EQ(test, -EPERM,
-			vcs_nl_fence_done(call->skb, &call->info));
+			vcs_nl_fence_done_doit(call->skb, &call->info));
 	KUNIT_EXPECT_EQ(test, seen.dones, 0);
 	KUNIT_EXPECT_NOT_NULL(test, strstr(call->extack._msg, "COOKIE"));
 	kfree_skb(call->skb);
@@ -208,13 +208,13 @@ static void owner_test(struct kunit *test)
 	u32 owner;
 
 	seen.accept_answer = -EBUSY;
-	vcs_nl_fence_accept(call->skb, &call->info);
+	vcs_nl_fence_accept_doit(call->skb, &call->info);
 	owner = seen.owner;
 	KUNIT_EXPECT_NE(test, owner, 0);
-	vcs_nl_fence_accept(call->skb, &call->info);
+	vcs_nl_fence_accept_doit(call->skb, &call->info);
 	KUNIT_EXPECT_EQ(test, seen.owner, owner);
 	answer(call);
-	KUNIT_EXPECT_EQ(test, 0, vcs_nl_fence_done(call->skb, &call->info));
+	KUNIT_EXPECT_EQ(test, 0, vcs_nl_fence_done_doit(call->skb, &call->info));
 	KUNIT_EXPECT_EQ(test, seen.dones, 1);
 	KUNIT_EXPECT_EQ(test, seen.done_owner, owner);
 	KUNIT_EXPECT_EQ(test, seen.result, VCS_FENCE_SUCCESS);
@@ -227,15 +227,15 @@ static void late_test(struct kunit *test)
 	struct call *call = call_new(test);
 
 	seen.accept_answer = -EBUSY;
-	vcs_nl_fence_accept(call->skb, &call->info);
+	vcs_nl_fence_accept_doit(call->skb, &call->info);
 	answer(call);
 	seen.done_answer = -ESTALE;
 	KUNIT_EXPECT_EQ(test, -ESTALE,
-			vcs_nl_fence_done(call->skb, &call->info));
+			vcs_nl_fence_done_doit(call->skb, &call->info));
 	KUNIT_EXPECT_EQ(test, seen.logged, 0);
 	seen.late = true;
 	KUNIT_EXPECT_EQ(test, -ESTALE,
-			vcs_nl_fence_done(call->skb, &call->info));
+			vcs_nl_fence_done_doit(call->skb, &call->info));
 	KUNIT_EXPECT_EQ(test, seen.logged, 3);
 	KUNIT_EXPECT_EQ(test, seen.logged_incarnation, 0x3a);
 	KUNIT_EXPECT_STREQ(test, seen.log,
@@ -249,17 +249,17 @@ static void tried_test(struct kunit *test)
 	struct call *call = call_new(test);
 
 	seen.accept_answer = -EBUSY;
-	vcs_nl_fence_accept(call->skb, &call->info);
+	vcs_nl_fence_accept_doit(call->skb, &call->info);
 	answer(call);
 	call->attrs[VCS_A_RESULT] = NULL;
-	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_nl_fence_done(call->skb, &call->info));
+	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_nl_fence_done_doit(call->skb, &call->info));
 	put(call, &call->text.attr, VCS_A_TEXT, "no way", sizeof("no way"));
-	KUNIT_EXPECT_EQ(test, 0, vcs_nl_fence_done(call->skb, &call->info));
+	KUNIT_EXPECT_EQ(test, 0, vcs_nl_fence_done_doit(call->skb, &call->info));
 	KUNIT_EXPECT_EQ(test, seen.logged, 3);
 	KUNIT_EXPECT_STREQ(test, seen.log, "upcall: no way");
 	seen.logged = 0;
 	seen.done_answer = -ESTALE;
-	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_nl_fence_done(call->skb, &call->info));
+	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_nl_fence_done_doit(call->skb, &call->info));
 	KUNIT_EXPECT_EQ(test, seen.logged, 0);
 	KUNIT_EXPECT_EQ(test, seen.dones, 0);
 	kfree_skb(call->skb);

@@ -54,38 +54,38 @@ struct text {
 #define PROVIDER_CHARS	"PROVIDER: use a-z, 0-9, '_' and '-' only"
 
 static const struct text texts[] = {
-	{ vcs_join_policy, VCS_A_CLUSTER, "a", NULL },
-	{ vcs_join_policy, VCS_A_CLUSTER, "A.b_c-9", NULL },
-	{ vcs_join_policy, VCS_A_CLUSTER, LONG31, NULL },
-	{ vcs_join_policy, VCS_A_CLUSTER, LONG31 "5", CLUSTER_LENGTH },
-	{ vcs_join_policy, VCS_A_CLUSTER, "", CLUSTER_LENGTH },
-	{ vcs_join_policy, VCS_A_CLUSTER, "a/b", CLUSTER_CHARS },
-	{ vcs_join_policy, VCS_A_CLUSTER, "a b", CLUSTER_CHARS },
-	{ vcs_join_policy, VCS_A_CLUSTER, "\xc3\xa9", CLUSTER_CHARS },
-	{ vcs_join_policy, VCS_A_CLUSTER, ".", RESERVED },
-	{ vcs_join_policy, VCS_A_CLUSTER, "..", RESERVED },
-	{ vcs_join_policy, VCS_A_CLUSTER, "...", NULL },
-	{ vcs_join_policy, VCS_A_CLUSTER, "providers", RESERVED },
-	{ vcs_leave_policy, VCS_A_CLUSTER, "a/b", CLUSTER_CHARS },
-	{ vcs_cluster_policy, VCS_A_CLUSTER, "a/b", CLUSTER_CHARS },
-	{ vcs_fence_policy, VCS_A_CLUSTER, "a/b", CLUSTER_CHARS },
-	{ vcs_confirm_policy, VCS_A_CLUSTER, "a/b", CLUSTER_CHARS },
-	{ vcs_accept_policy, VCS_A_CLUSTER, "a/b", CLUSTER_CHARS },
-	{ vcs_done_policy, VCS_A_CLUSTER, "a/b", CLUSTER_CHARS },
-	{ vcs_join_policy, VCS_A_PROVIDER, "cman", NULL },
-	{ vcs_join_policy, VCS_A_PROVIDER, "", PROVIDER_LENGTH },
-	{ vcs_join_policy, VCS_A_PROVIDER, LONG31 "5", PROVIDER_LENGTH },
-	{ vcs_join_policy, VCS_A_PROVIDER, "Cman", PROVIDER_CHARS },
-	{ vcs_join_policy, VCS_A_PROVIDER, "c.man", PROVIDER_CHARS },
-	{ vcs_join_policy, VCS_A_OPTIONS, "", NULL },
-	{ vcs_join_policy, VCS_A_OPTIONS, "a=\xc3\xa9,b", NULL },
-	{ vcs_join_policy, VCS_A_OPTIONS, "a\nb",
+	{ vcs_join_nl_policy, VCS_A_CLUSTER, "a", NULL },
+	{ vcs_join_nl_policy, VCS_A_CLUSTER, "A.b_c-9", NULL },
+	{ vcs_join_nl_policy, VCS_A_CLUSTER, LONG31, NULL },
+	{ vcs_join_nl_policy, VCS_A_CLUSTER, LONG31 "5", CLUSTER_LENGTH },
+	{ vcs_join_nl_policy, VCS_A_CLUSTER, "", CLUSTER_LENGTH },
+	{ vcs_join_nl_policy, VCS_A_CLUSTER, "a/b", CLUSTER_CHARS },
+	{ vcs_join_nl_policy, VCS_A_CLUSTER, "a b", CLUSTER_CHARS },
+	{ vcs_join_nl_policy, VCS_A_CLUSTER, "\xc3\xa9", CLUSTER_CHARS },
+	{ vcs_join_nl_policy, VCS_A_CLUSTER, ".", RESERVED },
+	{ vcs_join_nl_policy, VCS_A_CLUSTER, "..", RESERVED },
+	{ vcs_join_nl_policy, VCS_A_CLUSTER, "...", NULL },
+	{ vcs_join_nl_policy, VCS_A_CLUSTER, "providers", RESERVED },
+	{ vcs_leave_nl_policy, VCS_A_CLUSTER, "a/b", CLUSTER_CHARS },
+	{ vcs_get_node_nl_policy, VCS_A_CLUSTER, "a/b", CLUSTER_CHARS },
+	{ vcs_fence_nl_policy, VCS_A_CLUSTER, "a/b", CLUSTER_CHARS },
+	{ vcs_fence_confirm_nl_policy, VCS_A_CLUSTER, "a/b", CLUSTER_CHARS },
+	{ vcs_fence_accept_nl_policy, VCS_A_CLUSTER, "a/b", CLUSTER_CHARS },
+	{ vcs_fence_done_nl_policy, VCS_A_CLUSTER, "a/b", CLUSTER_CHARS },
+	{ vcs_join_nl_policy, VCS_A_PROVIDER, "cman", NULL },
+	{ vcs_join_nl_policy, VCS_A_PROVIDER, "", PROVIDER_LENGTH },
+	{ vcs_join_nl_policy, VCS_A_PROVIDER, LONG31 "5", PROVIDER_LENGTH },
+	{ vcs_join_nl_policy, VCS_A_PROVIDER, "Cman", PROVIDER_CHARS },
+	{ vcs_join_nl_policy, VCS_A_PROVIDER, "c.man", PROVIDER_CHARS },
+	{ vcs_join_nl_policy, VCS_A_OPTIONS, "", NULL },
+	{ vcs_join_nl_policy, VCS_A_OPTIONS, "a=\xc3\xa9,b", NULL },
+	{ vcs_join_nl_policy, VCS_A_OPTIONS, "a\nb",
 	  "OPTIONS: control characters are refused" },
-	{ vcs_fence_policy, VCS_A_REASON, "because", NULL },
-	{ vcs_fence_policy, VCS_A_REASON, "\x7f",
+	{ vcs_fence_nl_policy, VCS_A_REASON, "because", NULL },
+	{ vcs_fence_nl_policy, VCS_A_REASON, "\x7f",
 	  "REASON: control characters are refused" },
-	{ vcs_done_policy, VCS_A_TEXT, "agent said so", NULL },
-	{ vcs_done_policy, VCS_A_TEXT, "\x1b[31m",
+	{ vcs_fence_done_nl_policy, VCS_A_TEXT, "agent said so", NULL },
+	{ vcs_fence_done_nl_policy, VCS_A_TEXT, "\x1b[31m",
 	  "TEXT: control characters are refused" },
 };
 
@@ -115,11 +115,11 @@ static void zero_byte_test(struct kunit *test)
 		const struct nla_policy *policy;
 		size_t max;
 	} longest[] = {
-		{ VCS_A_CLUSTER, vcs_join_policy, VCS_NAME_MAX },
-		{ VCS_A_PROVIDER, vcs_join_policy, VCS_NAME_MAX },
-		{ VCS_A_OPTIONS, vcs_join_policy, VCS_OPTIONS_MAX },
-		{ VCS_A_REASON, vcs_fence_policy, VCS_REASON_MAX },
-		{ VCS_A_TEXT, vcs_done_policy, VCS_TEXT_MAX },
+		{ VCS_A_CLUSTER, vcs_join_nl_policy, VCS_NAME_MAX },
+		{ VCS_A_PROVIDER, vcs_join_nl_policy, VCS_NAME_MAX },
+		{ VCS_A_OPTIONS, vcs_join_nl_policy, VCS_OPTIONS_MAX },
+		{ VCS_A_REASON, vcs_fence_nl_policy, VCS_REASON_MAX },
+		{ VCS_A_TEXT, vcs_fence_done_nl_policy, VCS_TEXT_MAX },
 	};
 	char *text = test_alloc(test, VCS_OPTIONS_MAX + 3);
 	size_t max;
@@ -150,10 +150,10 @@ static void key_test(struct kunit *test)
 	int len;
 
 	for (len = 0; len <= VCS_KEY_LEN + 1; len++)
-		KUNIT_EXPECT_EQ_MSG(test, len == VCS_KEY_LEN ? 0 : -EINVAL,
-				    check(vcs_join_policy, VCS_A_KEY, key, len),
+		KUNIT_EXPECT_EQ_MSG(test, len == VCS_KEY_LEN ? 0 : -ERANGE,
+				    check(vcs_join_nl_policy, VCS_A_KEY, key, len),
 				    "%d bytes", len);
-	KUNIT_EXPECT_STREQ(test, extack._msg ?: "", "KEY must be exactly 32 bytes");
+	KUNIT_EXPECT_STREQ(test, extack._msg ?: "", "binary attribute size out of range");
 }
 
 static void address_test(struct kunit *test)
@@ -163,7 +163,7 @@ static void address_test(struct kunit *test)
 
 	for (len = 0; len <= sizeof(address); len++)
 		KUNIT_EXPECT_EQ_MSG(test, len == 4 || len == 16 ? 0 : -EINVAL,
-				    check(vcs_node_policy, VCS_A_ADDRESS,
+				    check(vcs_table_node_nl_policy, VCS_A_ADDRESS,
 					  address, len), "%d bytes", len);
 }
 
@@ -180,42 +180,46 @@ static void node_test(struct kunit *test)
 		KUNIT_ASSERT_EQ(test, 0, nla_put_u16(skb, VCS_A_PORT, port));
 		nla_nest_end(skb, nest);
 		KUNIT_EXPECT_EQ(test, port ? 0 : -ERANGE,
-				parse(vcs_join_policy));
+				parse(vcs_join_nl_policy));
 	}
+}
+
+static int check_u32(const struct nla_policy *policy, enum vcs_attr type, u32 value)
+{
+	return check(policy, type, &value, sizeof(value));
 }
 
 static void numbers_test(struct kunit *test)
 {
-	u32 nodeid = 0, result = VCS_FENCE_STORAGE;
-	u32 timeout = VCS_FENCE_TIMEOUT_MAX_MS;
-	u64 id = 0;
+	static const struct attr_range {
+		const struct nla_policy *policy;
+		enum vcs_attr type;
+		u32 min, max;
+	} ranges[] = {
+		{ vcs_fence_nl_policy, VCS_A_NODEID, 1, U32_MAX },
+		{ vcs_fence_confirm_nl_policy, VCS_A_NODEID, 1, U32_MAX },
+		{ vcs_fence_done_nl_policy, VCS_A_RESULT, 0, VCS_FENCE_STORAGE },
+		{ vcs_fence_accept_nl_policy, VCS_A_TIMEOUT_MS, 0, VCS_FENCE_TIMEOUT_MAX_MS },
+		{ vcs_listen_nl_policy, VCS_A_LEVEL, 0, VCS_LEVEL_USER },
+		{ vcs_set_table_nl_policy, VCS_A_NR_KEYS, 1, 2 },
+	};
+	const struct nla_policy *accept = vcs_fence_accept_nl_policy;
+	const struct attr_range *r;
+	u64 id = 1;
 
-	KUNIT_EXPECT_EQ(test, -ERANGE, check(vcs_fence_policy, VCS_A_NODEID,
-					     &nodeid, sizeof(nodeid)));
-	KUNIT_EXPECT_EQ(test, -ERANGE, check(vcs_confirm_policy, VCS_A_NODEID,
-					     &nodeid, sizeof(nodeid)));
-	nodeid = U32_MAX;
-	KUNIT_EXPECT_EQ(test, 0, check(vcs_fence_policy, VCS_A_NODEID, &nodeid,
-				       sizeof(nodeid)));
-	KUNIT_EXPECT_NE(test, 0, check(vcs_fence_policy, VCS_A_NODEID, &nodeid,
-				       sizeof(nodeid) - 1));
-	KUNIT_EXPECT_EQ(test, 0, check(vcs_done_policy, VCS_A_RESULT, &result,
-				       sizeof(result)));
-	result++;
-	KUNIT_EXPECT_EQ(test, -ERANGE, check(vcs_done_policy, VCS_A_RESULT,
-					     &result, sizeof(result)));
-	KUNIT_EXPECT_EQ(test, 0, check(vcs_accept_policy, VCS_A_REQUEST, &id,
-				       sizeof(id)));
-	KUNIT_EXPECT_NE(test, 0, check(vcs_accept_policy, VCS_A_REQUEST, &id,
-				       sizeof(u32)));
-	KUNIT_EXPECT_EQ(test, 0, check(vcs_accept_policy, VCS_A_TIMEOUT_MS,
-				       &timeout, sizeof(timeout)));
-	timeout++;
-	KUNIT_EXPECT_EQ(test, -ERANGE, check(vcs_accept_policy,
-					     VCS_A_TIMEOUT_MS, &timeout,
-					     sizeof(timeout)));
-	KUNIT_EXPECT_EQ(test, 0, check(vcs_leave_policy, VCS_A_FORCE, NULL, 0));
-	KUNIT_EXPECT_NE(test, 0, check(vcs_leave_policy, VCS_A_FORCE, &id, 1));
+	for (r = ranges; r < ranges + ARRAY_SIZE(ranges); r++) {
+		KUNIT_EXPECT_EQ(test, 0, check_u32(r->policy, r->type, r->min));
+		KUNIT_EXPECT_EQ(test, 0, check_u32(r->policy, r->type, r->max));
+		if (r->min)
+			KUNIT_EXPECT_EQ(test, -ERANGE, check_u32(r->policy, r->type, r->min - 1));
+		if (r->max < U32_MAX)
+			KUNIT_EXPECT_EQ(test, -ERANGE, check_u32(r->policy, r->type, r->max + 1));
+		KUNIT_EXPECT_NE(test, 0, check(r->policy, r->type, &r->max, sizeof(u32) - 1));
+	}
+	KUNIT_EXPECT_EQ(test, 0, check(accept, VCS_A_REQUEST, &id, sizeof(id)));
+	KUNIT_EXPECT_NE(test, 0, check(accept, VCS_A_REQUEST, &id, sizeof(u32)));
+	KUNIT_EXPECT_EQ(test, 0, check(vcs_leave_nl_policy, VCS_A_FORCE, NULL, 0));
+	KUNIT_EXPECT_NE(test, 0, check(vcs_leave_nl_policy, VCS_A_FORCE, &id, 1));
 }
 
 #define A(name) VCS_A_##name
@@ -227,19 +231,22 @@ static void unlisted_test(struct kunit *test)
 		const struct nla_policy *policy;
 		u8 takes[8];	/* up to the first 0 */
 	} table[] = {
-		{ vcs_join_policy, { A(CLUSTER), A(PROVIDER), A(OPTIONS), A(KEY), A(NODE),
-				     A(IMAGE) } },
-		{ vcs_node_policy, { A(NODEID), A(ADDRESS), A(PORT), A(VOTES), A(STANDING) } },
-		{ vcs_set_table_policy, { A(CLUSTER), A(TABLE), A(TWO_NODE), A(NR_KEYS), A(NOTES),
-					  A(NODE), A(FORCE), A(DELAY_MS) } },
-		{ vcs_table_stored_policy, { A(CLUSTER), A(TABLE) } },
-		{ vcs_agent_armed_policy, { A(CLUSTER), A(INCARNATION) } },
-		{ vcs_leave_policy, { A(CLUSTER), A(FORCE) } },
-		{ vcs_cluster_policy, { A(CLUSTER) } },
-		{ vcs_fence_policy, { A(CLUSTER), A(NODEID), A(INCARNATION), A(REASON) } },
-		{ vcs_confirm_policy, { A(CLUSTER), A(NODEID), A(INCARNATION) } },
-		{ vcs_accept_policy, { A(CLUSTER), A(REQUEST), A(TIMEOUT_MS) } },
-		{ vcs_done_policy, { A(CLUSTER), A(REQUEST), A(COOKIE), A(RESULT), A(TEXT) } },
+		{ vcs_join_nl_policy,
+		  { A(CLUSTER), A(PROVIDER), A(OPTIONS), A(KEY), A(NODE), A(IMAGE) } },
+		{ vcs_table_node_nl_policy,
+		  { A(NODEID), A(ADDRESS), A(PORT), A(VOTES), A(STANDING), A(HAS_STORED) } },
+		{ vcs_set_table_nl_policy,
+		  { A(CLUSTER), A(TABLE), A(TWO_NODE), A(NR_KEYS), A(NOTES),
+		    A(NODE), A(FORCE), A(DELAY_MS) } },
+		{ vcs_table_stored_nl_policy, { A(CLUSTER), A(TABLE) } },
+		{ vcs_agent_armed_nl_policy, { A(CLUSTER), A(INCARNATION) } },
+		{ vcs_leave_nl_policy, { A(CLUSTER), A(FORCE) } },
+		{ vcs_get_node_nl_policy, { A(CLUSTER) } },
+		{ vcs_fence_nl_policy, { A(CLUSTER), A(NODEID), A(INCARNATION), A(REASON) } },
+		{ vcs_fence_confirm_nl_policy, { A(CLUSTER), A(NODEID), A(INCARNATION) } },
+		{ vcs_fence_accept_nl_policy, { A(CLUSTER), A(REQUEST), A(TIMEOUT_MS) } },
+		{ vcs_fence_done_nl_policy,
+		  { A(CLUSTER), A(REQUEST), A(COOKIE), A(RESULT), A(TEXT) } },
 	};
 	int i, type;
 	bool listed;
@@ -293,7 +300,7 @@ static void lookup_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EINVAL,
 			PTR_ERR(vcs_nl_cluster(&init_net, attrs, &extack)));
 	KUNIT_EXPECT_NULL(test, asked);
-	KUNIT_ASSERT_EQ(test, 0, check(vcs_cluster_policy, VCS_A_CLUSTER, "a",
+	KUNIT_ASSERT_EQ(test, 0, check(vcs_get_node_nl_policy, VCS_A_CLUSTER, "a",
 				       2));
 	KUNIT_EXPECT_EQ(test, -ENOENT,
 			PTR_ERR(vcs_nl_cluster(&init_net, attrs, &extack)));

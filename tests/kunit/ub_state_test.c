@@ -165,7 +165,7 @@ static void queue_is_bounded_test(struct kunit *test)
 	claim(OWNER, 0);
 	view(1, true);
 	KUNIT_EXPECT_EQ(test, ub_submit(state, "x", 0), -EMSGSIZE);
-	KUNIT_EXPECT_EQ(test, ub_submit(state, "x", VCS_UB_DATA_MAX + 1),
+	KUNIT_EXPECT_EQ(test, ub_submit(state, "x", VCS_USERBRIDGE_DATA_MAX + 1),
 			-EMSGSIZE);
 	for (i = 0; i < UB_SUBMITS_MAX; i++)
 		KUNIT_EXPECT_EQ(test, ub_submit(state, "x", 1), 0);

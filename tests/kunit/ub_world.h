@@ -28,7 +28,7 @@ struct daemon {
 	u64 cookie;
 	u64 seq;		/* of the last request */
 	int last;		/* its command */
-	u8 data[VCS_UB_DATA_MAX];
+	u8 data[VCS_USERBRIDGE_DATA_MAX];
 	u32 len;		/* of the data that came with it */
 	bool frozen;
 	u64 generation;		/* as the last CLAIM or GET told */

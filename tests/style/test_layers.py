@@ -2,7 +2,8 @@
 """The modules are layered: a file uses only its own layer and those below it.
 
 Calls upward go through functions that the upper layer registers. A function of
-a_b.c is declared in a_b.h or a.h.
+a_b.c is declared in a_b.h or a.h, except for the netlink handlers, which the
+generated genl.h declares.
 
 The programs in tools/ are independent of each other: what they share is in
 tools/lib or libvcs.
@@ -57,6 +58,8 @@ def violations(tree, module):
             header = next((header for header in candidates if header in code), path)
             if layer(header) > layer(path):
                 yield f'{place}: includes {header} from a higher layer'
+        if path.endswith('/genl.h'):
+            continue
         if path.endswith('.h'):
             for place, name in find(DECLARATION, path, text):
                 source = defined_in.get(name)

@@ -86,23 +86,17 @@ def edited_spec(old, new):
 
 
 @pytest.mark.parametrize('old, new, message', [
-    ('name: name-max', 'name: other-max', 'VCS_NAME_MAX = 31 is in the header only'),
-    ('value: 31', 'value: 30', 'VCS_NAME_MAX is 31 in the header, 30 here'),
-    ('features\n        type: u32', 'features\n        type: u64', 'features is a u32'),
-    ('name: leave\n      doc', 'name: put\n      doc', 'VCS_CMD_PUT is not in the header'),
-    ('flags: [admin-perm]', 'flags: []', 'join is not a get, but lacks admin-perm'),
-    ('- cluster\n            - force', '- key', 'leave: KEY is not in its policy'),
+    ('value: 31', 'value: 30', 'linux/vcs.h: differs'),
+    ('name: leave\n      doc', 'name: put\n      doc', 'genl_ops.c: differs'),
+    ('- cluster\n            - force', '- key', 'genl_policy.c: differs'),
+    ('\nprotocol:', '\nunknown: 1\nprotocol:', "Failed validating 'additionalProperties'"),
 ])
 def test_spec_that_differs_from_the_code_is_found(plant, old, new, message):
     with pytest.raises(pytest.fail.Exception, match=message):
-        test_netlink.test_specs_match_headers_and_policies(plant(edited_spec(old, new)))
+        test_netlink.test_generated_code_is_current(plant(edited_spec(old, new)))
 
 
-@pytest.mark.parametrize('old, new, message', [
-    ('\ndoc:', '\n# doc:', "Failed validating 'required'"),
-    ('name: name-max', 'name: other-max', 'VCS_OTHER_MAX is not in '),
-])
-def test_spec_that_the_generator_rejects_is_found(plant, tmp_path, old, new, message):
-    with pytest.raises(pytest.fail.Exception, match=message):
-        test_netlink.test_kernel_generator_accepts_the_specs(
-            tmp_path, plant(edited_spec(old, new)))
+def test_unprivileged_command_is_found(plant):
+    with pytest.raises(pytest.fail.Exception, match='join is not a get, but lacks admin-perm'):
+        test_netlink.test_only_get_commands_are_unprivileged(
+            plant(edited_spec('flags: [admin-perm]', 'flags: []')))

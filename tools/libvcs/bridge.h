@@ -46,7 +46,7 @@ struct vcs_bridge {
 
 	/* What the last claim returned. */
 	struct vcs_bridge_member *members;
-	unsigned char state[VCS_UB_STATE_MAX];
+	unsigned char state[VCS_USERBRIDGE_STATE_MAX];
 };
 
 /* A message with what each has, and the end of one. */

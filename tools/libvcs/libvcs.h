@@ -8,7 +8,7 @@
  * Documentation/userbridge.rst. samples/bridge/lone.c is a whole daemon.
  *
  * struct vcs_client: whoever asks the switch, is told its events, or hosts
- * fence agents. Its messages are in <linux/vcs.h>.
+ * fence agents. Its messages are described in the specification vcs.yaml.
  *
  * struct vcs_group: whoever shares something with other nodes, and must not go on
  * while one of them may still use it. samples/group/address.c is a whole program.
@@ -139,7 +139,7 @@ struct vcs_bridge_record {
 	uint64_t seq;		/* of the SUBMIT, when it is the local node's; or 0 */
 	uint32_t from;		/* nodeid */
 	const void *data;
-	size_t len;		/* 1 to VCS_UB_DATA_MAX */
+	size_t len;		/* 1 to VCS_USERBRIDGE_DATA_MAX */
 };
 
 struct vcs_bridge_fenced {
@@ -442,7 +442,7 @@ int vcs_bridge_suspect(struct vcs_bridge *bridge, uint32_t nodeid, bool suspect,
  * vcs_bridge_store() - keep the daemon's state for its successor
  * @bridge: the handle
  * @state: in place of what was kept
- * @len: up to VCS_UB_STATE_MAX
+ * @len: up to VCS_USERBRIDGE_STATE_MAX
  *
  * Return: 0; -EINVAL it is too long.
  */

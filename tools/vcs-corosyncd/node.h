@@ -59,7 +59,7 @@ struct node_submit {
 	u64 seq;
 	u64 generation;
 	u32 len;
-	u8 data[VCS_UB_DATA_MAX];
+	u8 data[VCS_USERBRIDGE_DATA_MAX];
 };
 
 /* The table on its way to the disk. */
@@ -153,7 +153,7 @@ struct node {
 	/* Answers that came while a list of actions was gone through. */
 	struct cman_event answers[NODE_ANSWERS];
 	u32 nr_answers;
-	u8 kept[VCS_UB_STATE_MAX];
+	u8 kept[VCS_USERBRIDGE_STATE_MAX];
 };
 
 /* The callbacks of the bridge; their argument is the incarnation. */

@@ -12,7 +12,7 @@
 /* And the nodes of table 0. They take less room than the table that the view then lacks. */
 #define STORE_HEAD	30
 
-_Static_assert(STORE_HEAD + CMAN_KEEP_MAX <= VCS_UB_STATE_MAX,
+_Static_assert(STORE_HEAD + CMAN_KEEP_MAX <= VCS_USERBRIDGE_STATE_MAX,
 	       "the kernel has no room for it");
 
 enum {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The generic netlink family "vcs": its table of commands, and those that
+ * The generic netlink family "vcs": its registration, and the commands that
  * change something; JOIN is in netlink_join.c. They carry GENL_ADMIN_PERM, and
  * need CAP_NET_ADMIN and CAP_SYS_ADMIN in the initial user namespace, of the
  * caller and of the opener of the socket (rights.h); root of another user
@@ -41,7 +41,7 @@ static int leave_errno(struct genl_info *info, int err, bool evicted)
 	}
 }
 
-static int leave_doit(struct sk_buff *skb, struct genl_info *info)
+int vcs_nl_leave_doit(struct sk_buff *skb, struct genl_info *info)
 {
 	bool force = nla_get_flag(info->attrs[VCS_A_FORCE]);
 	struct vcs_cluster *cluster;
@@ -101,7 +101,7 @@ static const u64 *meant_incarnation(struct genl_info *info, u64 *incarnation)
 	return incarnation;
 }
 
-static int fence_doit(struct sk_buff *skb, struct genl_info *info)
+int vcs_nl_fence_doit(struct sk_buff *skb, struct genl_info *info)
 {
 	struct nlattr *reason = info->attrs[VCS_A_REASON];
 	struct vcs_cluster *cluster;
@@ -156,7 +156,7 @@ static int confirm_errno(struct genl_info *info, int err)
 	}
 }
 
-static int confirm_doit(struct sk_buff *skb, struct genl_info *info)
+int vcs_nl_fence_confirm_doit(struct sk_buff *skb, struct genl_info *info)
 {
 	struct nlattr **attrs = info->attrs;
 	struct vcs_cluster *cluster;
@@ -178,7 +178,7 @@ static int confirm_doit(struct sk_buff *skb, struct genl_info *info)
 	return err ? confirm_errno(info, err) : 0;
 }
 
-static int agent_armed_doit(struct sk_buff *skb, struct genl_info *info)
+int vcs_nl_agent_armed_doit(struct sk_buff *skb, struct genl_info *info)
 {
 	struct nlattr **attrs = info->attrs;
 	struct vcs_cluster *cluster;
@@ -200,139 +200,6 @@ static int agent_armed_doit(struct sk_buff *skb, struct genl_info *info)
 	return 0;
 }
 
-static const struct genl_ops vcs_genl_ops[] = {
-	{
-		.cmd = VCS_CMD_JOIN,
-		.flags = GENL_ADMIN_PERM,
-		.validate = GENL_DONT_VALIDATE_STRICT,
-		.doit = vcs_nl_join_doit,
-		.policy = vcs_empty_policy,
-		.maxattr = VCS_A_MAX,
-	}, {
-		.cmd = VCS_CMD_LEAVE,
-		.flags = GENL_ADMIN_PERM,
-		.doit = leave_doit,
-		.policy = vcs_leave_policy,
-		.maxattr = VCS_A_MAX,
-	}, {
-		.cmd = VCS_CMD_GET_PROVIDER,
-		.start = vcs_nl_listing_start,
-		.dumpit = vcs_nl_listing_dump,
-		.done = vcs_nl_dump_done,
-		.policy = vcs_empty_policy,
-		.maxattr = VCS_A_MAX,
-	}, {
-		.cmd = VCS_CMD_GET_CLUSTER,
-		.doit = vcs_nl_cluster_doit,
-		.start = vcs_nl_cluster_start,
-		.dumpit = vcs_nl_cluster_dump,
-		.done = vcs_nl_dump_done,
-		.policy = vcs_clusters_policy,
-		.maxattr = VCS_A_MAX,
-	}, {
-		.cmd = VCS_CMD_GET_NODE,
-		.start = vcs_nl_listing_start,
-		.dumpit = vcs_nl_listing_dump,
-		.done = vcs_nl_dump_done,
-		.policy = vcs_cluster_policy,
-		.maxattr = VCS_A_MAX,
-	}, {
-		.cmd = VCS_CMD_GET_LISTENER,
-		.start = vcs_nl_listing_start,
-		.dumpit = vcs_nl_listing_dump,
-		.done = vcs_nl_dump_done,
-		.policy = vcs_cluster_policy,
-		.maxattr = VCS_A_MAX,
-	}, {
-		.cmd = VCS_CMD_GET_GROUP,
-		.start = vcs_nl_listing_start,
-		.dumpit = vcs_nl_listing_dump,
-		.done = vcs_nl_dump_done,
-		.policy = vcs_cluster_policy,
-		.maxattr = VCS_A_MAX,
-	}, {
-		.cmd = VCS_CMD_GET_FENCE,
-		.start = vcs_nl_listing_start,
-		.dumpit = vcs_nl_listing_dump,
-		.done = vcs_nl_dump_done,
-		.policy = vcs_cluster_policy,
-		.maxattr = VCS_A_MAX,
-	}, {
-		.cmd = VCS_CMD_GET_LOG,
-		.start = vcs_nl_log_start,
-		.dumpit = vcs_nl_log_dump,
-		.done = vcs_nl_dump_done,
-		.policy = vcs_cluster_policy,
-		.maxattr = VCS_A_MAX,
-	}, {
-		.cmd = VCS_CMD_FENCE,
-		.flags = GENL_ADMIN_PERM,
-		.doit = fence_doit,
-		.policy = vcs_fence_policy,
-		.maxattr = VCS_A_MAX,
-	}, {
-		.cmd = VCS_CMD_FENCE_CONFIRM,
-		.flags = GENL_ADMIN_PERM,
-		.doit = confirm_doit,
-		.policy = vcs_confirm_policy,
-		.maxattr = VCS_A_MAX,
-	}, {
-		.cmd = VCS_CMD_FENCE_ACCEPT,
-		.flags = GENL_ADMIN_PERM,
-		.doit = vcs_nl_fence_accept,
-		.policy = vcs_accept_policy,
-		.maxattr = VCS_A_MAX,
-	}, {
-		.cmd = VCS_CMD_FENCE_DONE,
-		.flags = GENL_ADMIN_PERM,
-		.doit = vcs_nl_fence_done,
-		.policy = vcs_done_policy,
-		.maxattr = VCS_A_MAX,
-	}, {
-		.cmd = VCS_CMD_LISTEN,
-		.flags = GENL_ADMIN_PERM,
-		.doit = vcs_nl_listen,
-		.policy = vcs_listen_policy,
-		.maxattr = VCS_A_MAX,
-	}, {
-		.cmd = VCS_CMD_LISTENER_NEXT,
-		.flags = GENL_ADMIN_PERM,
-		.doit = vcs_nl_listener_next,
-		.policy = vcs_next_policy,
-		.maxattr = VCS_A_MAX,
-	}, {
-		.cmd = VCS_CMD_LISTENER_SAY,
-		.flags = GENL_ADMIN_PERM,
-		.doit = vcs_nl_listener_say,
-		.policy = vcs_say_policy,
-		.maxattr = VCS_A_MAX,
-	}, {
-		.cmd = VCS_CMD_GET_TABLE,
-		.flags = GENL_ADMIN_PERM,
-		.doit = vcs_nl_get_table,
-		.policy = vcs_cluster_policy,
-		.maxattr = VCS_A_MAX,
-	}, {
-		.cmd = VCS_CMD_SET_TABLE,
-		.flags = GENL_ADMIN_PERM,
-		.doit = vcs_nl_set_table,
-		.policy = vcs_set_table_policy,
-		.maxattr = VCS_A_MAX,
-	}, {
-		.cmd = VCS_CMD_TABLE_STORED,
-		.flags = GENL_ADMIN_PERM,
-		.doit = vcs_nl_table_stored,
-		.policy = vcs_table_stored_policy,
-		.maxattr = VCS_A_MAX,
-	}, {
-		.cmd = VCS_CMD_AGENT_ARMED,
-		.flags = GENL_ADMIN_PERM,
-		.doit = agent_armed_doit,
-		.policy = vcs_agent_armed_policy,
-		.maxattr = VCS_A_MAX,
-	},
-};
-
 static const struct genl_multicast_group vcs_genl_groups[] = {
 	[VCS_NL_GROUP_EVENTS] = { .name = VCS_GENL_GROUP_EVENTS },
 	[VCS_NL_GROUP_FENCE] = {
@@ -350,8 +217,8 @@ struct genl_family vcs_genl_family __ro_after_init = {
 	.module = THIS_MODULE,
 	.pre_doit = vcs_nl_check_rights,
 	.resv_start_op = VCS_CMD_JOIN + 1,	/* JOIN is strict by itself */
-	.ops = vcs_genl_ops,
-	.n_ops = ARRAY_SIZE(vcs_genl_ops),
+	.ops = vcs_nl_ops,
+	.n_ops = ARRAY_SIZE(vcs_nl_ops),
 	.mcgrps = vcs_genl_groups,
 	.n_mcgrps = ARRAY_SIZE(vcs_genl_groups),
 };

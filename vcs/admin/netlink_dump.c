@@ -199,14 +199,21 @@ static int fill_row(struct sk_buff *skb, struct dump *dump, u32 index)
 	return 0;
 }
 
-int vcs_nl_listing_dump(struct sk_buff *skb, struct netlink_callback *cb)
-{
-	return dump_all(skb, cb, fill_row);
+#define LISTING_DUMPIT(op)							\
+int vcs_nl_##op##_dumpit(struct sk_buff *skb, struct netlink_callback *cb)	\
+{										\
+	return dump_all(skb, cb, fill_row);					\
 }
+
+LISTING_DUMPIT(get_provider)
+LISTING_DUMPIT(get_node)
+LISTING_DUMPIT(get_listener)
+LISTING_DUMPIT(get_group)
+LISTING_DUMPIT(get_fence)
 
 /* Clusters */
 
-int vcs_nl_cluster_doit(struct sk_buff *skb, struct genl_info *info)
+int vcs_nl_get_cluster_doit(struct sk_buff *skb, struct genl_info *info)
 {
 	struct vcs_cluster *cluster;
 	struct sk_buff *reply;
@@ -272,6 +279,11 @@ int vcs_nl_cluster_start(struct netlink_callback *cb)
 		dump->refusal = "CLUSTER: a dump shows all; for one, leave NLM_F_DUMP out";
 		return 0;
 	}
+	if (attrs && attrs[VCS_A_STATE] && nla_get_u32(attrs[VCS_A_STATE]) != VCS_CLUSTER_LEFT) {
+		dump->err = -ERANGE;
+		dump->refusal = "STATE: only LEFT is supported";
+		return 0;
+	}
 	if (attrs && attrs[VCS_A_STATE])
 		list = &vn->past;
 	room = count_clusters(vn, list);
@@ -299,7 +311,7 @@ static int fill_cluster(struct sk_buff *skb, struct dump *dump, u32 index)
 	return err;
 }
 
-int vcs_nl_cluster_dump(struct sk_buff *skb, struct netlink_callback *cb)
+int vcs_nl_get_cluster_dumpit(struct sk_buff *skb, struct netlink_callback *cb)
 {
 	return dump_all(skb, cb, fill_cluster);
 }
@@ -323,7 +335,7 @@ int vcs_nl_log_start(struct netlink_callback *cb)
 	return 0;
 }
 
-int vcs_nl_log_dump(struct sk_buff *skb, struct netlink_callback *cb)
+int vcs_nl_get_log_dumpit(struct sk_buff *skb, struct netlink_callback *cb)
 {
 	struct dump *dump = dump_of(cb);
 	struct vcs_log_entry entry;

@@ -148,7 +148,7 @@ static void log_attempt(struct genl_info *info, u32 nodeid, u64 incarnation,
 	vcs_cluster_put(cluster);
 }
 
-int vcs_nl_fence_accept(struct sk_buff *skb, struct genl_info *info)
+int vcs_nl_fence_accept_doit(struct sk_buff *skb, struct genl_info *info)
 {
 	struct nlattr *timeout = info->attrs[VCS_A_TIMEOUT_MS];
 	struct vcs_fence_ticket ticket;
@@ -261,7 +261,7 @@ static int log_try(struct genl_info *info, u32 owner)
 	return 0;
 }
 
-int vcs_nl_fence_done(struct sk_buff *skb, struct genl_info *info)
+int vcs_nl_fence_done_doit(struct sk_buff *skb, struct genl_info *info)
 {
 	static const enum vcs_attr needed[] = {
 		VCS_A_CLUSTER, VCS_A_REQUEST, VCS_A_COOKIE,

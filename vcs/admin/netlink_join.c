@@ -127,7 +127,7 @@ int vcs_nl_join_doit(struct sk_buff *skb, struct genl_info *info)
 				    "the reserved field of the header must be 0");
 	else
 		err = genlmsg_parse(info->nlhdr, &vcs_genl_family,
-				    info->attrs, VCS_A_MAX, vcs_join_policy,
+				    info->attrs, VCS_A_MAX, vcs_join_nl_policy,
 				    info->extack);
 	if (!err)
 		err = join_parsed(skb, info);

@@ -51,7 +51,10 @@ static int parse_node(const struct nlattr *nest, struct vcs_join_node *node,
 	struct nlattr *attrs[VCS_A_MAX + 1];
 	int err;
 
-	err = nla_parse_nested(attrs, VCS_A_MAX, nest, vcs_node_policy, extack);
+	err = nla_parse_nested(attrs, VCS_A_MAX, nest, vcs_table_node_nl_policy, extack);
+	if (!err && attrs[VCS_A_HAS_STORED])
+		err = vcs_nl_refuse(extack, attrs[VCS_A_HAS_STORED], -EINVAL,
+				    "HAS_STORED is valid only in a reply");
 	if (!err)
 		err = vcs_nl_need(attrs, extack, VCS_A_NODEID);
 	if (!err)
@@ -248,17 +251,17 @@ static int with_table(struct genl_info *info, int (*fn)(struct genl_info *, stru
 	return err;
 }
 
-int vcs_nl_get_table(struct sk_buff *skb, struct genl_info *info)
+int vcs_nl_get_table_doit(struct sk_buff *skb, struct genl_info *info)
 {
 	return with_table(info, get_table);
 }
 
-int vcs_nl_set_table(struct sk_buff *skb, struct genl_info *info)
+int vcs_nl_set_table_doit(struct sk_buff *skb, struct genl_info *info)
 {
 	return with_table(info, set_table);
 }
 
-int vcs_nl_table_stored(struct sk_buff *skb, struct genl_info *info)
+int vcs_nl_table_stored_doit(struct sk_buff *skb, struct genl_info *info)
 {
 	struct vcs_cluster *cluster;
 	int err;

@@ -143,6 +143,13 @@ static int listen(struct vcs_cluster *cluster, struct sk_buff *skb,
 	u64 cookie;
 	int err;
 
+	if (options.timeout_ms < 1000)
+		return vcs_nl_refuse(info->extack, info->attrs[VCS_A_TIMEOUT_MS], -ERANGE,
+				     "TIMEOUT_MS must be at least 1000");
+	if (!options.storage_only &&
+	    number(info, VCS_A_RESULT, VCS_FENCE_SUCCESS) != VCS_FENCE_SUCCESS)
+		return vcs_nl_refuse(info->extack, info->attrs[VCS_A_RESULT], -ERANGE,
+				     "RESULT must be SUCCESS or STORAGE");
 	err = vcs_user_listen(cluster, nla_data(info->attrs[VCS_A_LISTENER]),
 			      &options, NETLINK_CB(skb).sk, info->snd_portid,
 			      &cookie, past);
@@ -156,7 +163,7 @@ static int listen(struct vcs_cluster *cluster, struct sk_buff *skb,
 	return err;
 }
 
-int vcs_nl_listen(struct sk_buff *skb, struct genl_info *info)
+int vcs_nl_listen_doit(struct sk_buff *skb, struct genl_info *info)
 {
 	struct vcs_cluster *cluster;
 	struct vcs_user_past *past;
@@ -238,7 +245,7 @@ static int reply_next(struct genl_info *info, u64 cookie, size_t size)
 	return err;
 }
 
-int vcs_nl_listener_next(struct sk_buff *skb, struct genl_info *info)
+int vcs_nl_listener_next_doit(struct sk_buff *skb, struct genl_info *info)
 {
 	u64 cookie;
 	int err;
@@ -303,7 +310,7 @@ static int say_errno(struct genl_info *info, int err)
 	}
 }
 
-int vcs_nl_listener_say(struct sk_buff *skb, struct genl_info *info)
+int vcs_nl_listener_say_doit(struct sk_buff *skb, struct genl_info *info)
 {
 	struct nlattr **attrs = info->attrs;
 	enum vcs_listener_word word;

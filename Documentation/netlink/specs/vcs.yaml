@@ -1,13 +1,21 @@
 # SPDX-License-Identifier: ((GPL-2.0 WITH Linux-syscall-note) OR BSD-3-Clause)
 #
-# The generic netlink family of the Virtual Cluster Switch. What each command
-# does, and which errno means what, stands in include/uapi/linux/vcs.h.
+# Run scripts/netlink-generate after a change: the UAPI header, the policies and
+# the op table are generated from this file.
 ---
 name: vcs
 protocol: genetlink-c
 c-family-name: vcs-genl-name
 c-version-name: vcs-genl-version
-doc: Virtual Cluster Switch, membership and fencing of kernel clusters.
+doc: |
+  Virtual Cluster Switch: membership and fencing for kernel clusters.
+
+  Every command acts in the network namespace of the socket. Commands with
+  admin-perm need CAP_SYS_ADMIN and CAP_NET_ADMIN in the initial user namespace,
+  because each of them could make a node that still writes count as fenced. An
+  error carries an extended ack that names the attribute and the remedy. Request
+  attributes are required unless described as optional. String limits exclude
+  the terminating zero.
 uapi-header: linux/vcs.h
 
 definitions:
@@ -46,6 +54,7 @@ definitions:
   -
     type: const
     name: table-nodes-max
+    doc: Limit of a nodelist that can be changed online.
     value: 64
   -
     type: const
@@ -62,6 +71,7 @@ definitions:
   -
     type: const
     name: fence-timeout-max-ms
+    doc: The longest time that a fence attempt may take.
     value: 3600000
   -
     # What a provider offers: records are delivered to the members in one agreed
@@ -75,6 +85,7 @@ definitions:
     type: enum
     name: cluster-state
     name-prefix: vcs-cluster-
+    doc: The state of the local node in a cluster.
     entries:
       -
         name: loading
@@ -101,6 +112,7 @@ definitions:
     type: enum
     name: node-state
     name-prefix: vcs-node-
+    doc: The state of a member.
     entries:
       -
         name: member
@@ -112,6 +124,7 @@ definitions:
     type: enum
     name: standing
     name-prefix: vcs-standing-
+    doc: The state of a node in the nodelist.
     entries:
       -
         name: in
@@ -125,11 +138,24 @@ definitions:
   -
     type: enum
     name: level
-    doc: After a failure the lower levels recover first. An observer is in no group.
-    entries: [lock, fs, user, observer]
+    doc: After a failure the lower levels recover first.
+    entries:
+      -
+        name: lock
+        doc: Lock managers.
+      -
+        name: fs
+        doc: Filesystems.
+      -
+        name: user
+        doc: Applications.
+      -
+        name: observer
+        doc: Receives views only, and is in no group.
   -
     type: enum
     name: phase
+    doc: The recovery phase of a local listener.
     entries:
       -
         name: stopping
@@ -156,6 +182,7 @@ definitions:
     type: enum
     name: group-phase
     name-prefix: vcs-group-
+    doc: The recovery phase of a group member.
     entries:
       -
         name: waits
@@ -185,6 +212,7 @@ definitions:
     type: enum
     name: fence-state
     name-prefix: vcs-fence-
+    doc: The progress of a fence.
     entries:
       -
         name: pending
@@ -202,10 +230,20 @@ definitions:
     type: enum
     name: fence-result
     name-prefix: vcs-fence-
-    doc: |
-      Only success is a success. Storage says that the node no longer reaches its storage,
-      and may run on; everything else means unknown.
-    entries: [unknown, success, failed, storage]
+    doc: The outcome of a fence attempt.
+    entries:
+      -
+        name: unknown
+        doc: The node may still be running.
+      -
+        name: success
+        doc: The node is powered off.
+      -
+        name: failed
+        doc: Treated like unknown.
+      -
+        name: storage
+        doc: The node has lost access to its storage, and may still be running.
   -
     type: enum
     name: listener-call
@@ -217,25 +255,46 @@ definitions:
         doc: Nothing; listener-ready will come.
       -
         name: stop
-        doc: The word stopped answers it.
+        doc: Answered by stopped.
       -
         name: start
-        doc: The word done answers it.
+        doc: Carries round, first, local-node and member; answered by done.
       -
         name: finish
-        doc: All members are done.
+        doc: All members have completed round.
       -
         name: message
-        doc: Of a member, to all.
+        doc: Carries nodeid and data.
       -
         name: evicted
-        doc: The word leave answers it.
+        doc: Answered by leave.
   -
     type: enum
     name: listener-word
     name-prefix: vcs-word-
-    doc: What a listener in user space says.
-    entries: [stopped, done, send, withdraw, leave, hold, waits]
+    doc: The operations of a user-space listener.
+    entries:
+      -
+        name: stopped
+        doc: Acknowledges stop.
+      -
+        name: done
+        doc: Acknowledges the start of round.
+      -
+        name: send
+        doc: Sends data to the group; with round, as part of that start.
+      -
+        name: withdraw
+        doc: Like vcs_listener_withdraw().
+      -
+        name: leave
+        doc: Unregisters, leaving nothing to recover.
+      -
+        name: hold
+        doc: Sets in-use.
+      -
+        name: waits
+        doc: Sets waiting-for, up to 31 characters; empty clears it.
   -
     type: enum
     name: leave-reason
@@ -267,6 +326,7 @@ definitions:
     type: enum
     name: event
     enum-name: vcs-event-kind
+    doc: The event types, with their attributes.
     entries:
       -
         name: cluster-state
@@ -328,6 +388,7 @@ attribute-sets:
   -
     name: vcs
     name-prefix: vcs-a-
+    enum-name: vcs-attr
     attributes:
       -
         name: pad
@@ -371,6 +432,8 @@ attribute-sets:
       -
         name: in-use
         type: u32
+        checks:
+          max: 1
       -
         name: state
         type: u32
@@ -439,6 +502,9 @@ attribute-sets:
         name: level
         type: u32
         enum: level
+        doc: A user-space listener cannot be an observer.
+        checks:
+          max: 2
       -
         name: phase
         type: u32
@@ -474,11 +540,11 @@ attribute-sets:
         name: result
         type: u32
         enum: fence-result
-        checks:
-          max: 3
       -
         name: timeout-ms
         type: u32
+        checks:
+          max: fence-timeout-max-ms
       -
         name: text
         type: string
@@ -523,6 +589,8 @@ attribute-sets:
       -
         name: port
         type: u16
+        checks:
+          min: 1
       -
         name: delay-ms
         type: u32
@@ -560,6 +628,7 @@ attribute-sets:
         name: data
         type: binary
         checks:
+          min-len: 1
           max-len: message-max
       -
         name: cannot-stop
@@ -594,6 +663,9 @@ attribute-sets:
         name: nr-keys
         type: u32
         doc: 2 while a new key is accepted beside the old one, else 1.
+        checks:
+          min: 1
+          max: 2
       -
         name: notes
         type: binary
@@ -639,12 +711,31 @@ attribute-sets:
 
 operations:
   name-prefix: vcs-cmd-
+  enum-name: vcs-cmd
   list:
     -
       name: join
-      doc: Begin to join a cluster. The outcome is an event and a state.
+      doc: |
+        Start to join a cluster. Options, key, node (one for each node; port and
+        votes, default 1, are optional) and image are optional. Image is what
+        get-table last returned for storing, and replaces the nodes; an empty
+        image means that the nodes are stored, as table 0.
+
+        The command returns at once, because the provider may have to be loaded.
+        The outcome is a cluster-state event: member, or left with error and
+        reason. The get commands keep showing a cluster that was left until its
+        name is joined again, four others have ended after it, or the network
+        namespace is destroyed.
+
+        Errors: EEXIST, the name is in use; EALREADY, it is in use with the same
+        provider, options, key and nodes; EINVAL, an invalid option; EBUSY,
+        stateful listeners of an earlier incarnation are still registered.
+
+        The handler validates the request itself, so that it can wipe the key
+        from a malformed request too.
       attribute-set: vcs
       flags: [admin-perm]
+      dont-validate: [strict]
       do:
         request:
           attributes:
@@ -656,7 +747,12 @@ operations:
             - image
     -
       name: leave
-      doc: Begin to leave a cluster.
+      doc: |
+        Start to leave a cluster; force is optional. The outcome is an event, as
+        for join.
+
+        Errors: EBUSY, a stateful listener is registered; EAGAIN, a recovery is
+        in progress; ESHUTDOWN, the cluster is already being left.
       attribute-set: vcs
       flags: [admin-perm]
       do:
@@ -669,6 +765,8 @@ operations:
       doc: List the loaded providers.
       attribute-set: vcs
       dump:
+        pre: vcs-nl-listing-start
+        post: vcs-nl-dump-done
         reply:
           attributes:
             - provider
@@ -678,8 +776,9 @@ operations:
     -
       name: get-cluster
       doc: |
-        Show one cluster, or list those of the network namespace. With state, which
-        can only be left, the dump lists those that are over, in place of the others.
+        Show one cluster, or list those of the network namespace. With state,
+        which can only be left, the dump lists the clusters that have ended
+        instead. Time-ns is the time of the last state change.
       attribute-set: vcs
       do:
         request:
@@ -706,15 +805,21 @@ operations:
             - overdue-ms
             - grace-left-ms
       dump:
+        pre: vcs-nl-cluster-start
+        post: vcs-nl-dump-done
         request:
           attributes:
             - state
         reply: *cluster-reply
     -
       name: get-node
-      doc: List the members of the current view.
+      doc: |
+        List the members of the current view. Address is present if the provider
+        knows it.
       attribute-set: vcs
       dump:
+        pre: vcs-nl-listing-start
+        post: vcs-nl-dump-done
         request:
           attributes:
             - cluster
@@ -731,6 +836,8 @@ operations:
       doc: List the listeners of a cluster on this node.
       attribute-set: vcs
       dump:
+        pre: vcs-nl-listing-start
+        post: vcs-nl-dump-done
         request:
           attributes:
             - cluster
@@ -744,9 +851,13 @@ operations:
             - round
     -
       name: get-fence
-      doc: List what is to be fenced, and what is.
+      doc: |
+        List the pending and completed fences. Timeout-ms is the time left for
+        the attempt in progress on this node, or 0.
       attribute-set: vcs
       dump:
+        pre: vcs-nl-listing-start
+        post: vcs-nl-dump-done
         request:
           attributes:
             - cluster
@@ -764,9 +875,12 @@ operations:
             - timeout-ms
     -
       name: get-log
-      doc: Show the decision log.
+      doc: |
+        Show the decision log. It continues when the same name is joined again.
       attribute-set: vcs
       dump:
+        pre: vcs-nl-log-start
+        post: vcs-nl-dump-done
         request:
           attributes:
             - cluster
@@ -781,7 +895,15 @@ operations:
             - text
     -
       name: fence
-      doc: Ask the cluster to fence the current incarnation of a node.
+      doc: |
+        Ask the cluster to fence the current incarnation of a node. Incarnation
+        and reason are optional.
+
+        Errors: ENOENT, no such member; ESTALE, the member has another
+        incarnation; EINVAL, the local node, which must leave instead;
+        EOPNOTSUPP, the provider carries no records; ENOTCONN, this node is not
+        a member; ESHUTDOWN, the cluster is being left; EAGAIN, too many
+        requests are in progress.
       attribute-set: vcs
       flags: [admin-perm]
       do:
@@ -793,7 +915,14 @@ operations:
             - reason
     -
       name: fence-confirm
-      doc: State that a node can no longer do I/O.
+      doc: |
+        Confirm manually that a node can no longer do I/O. This completes all
+        its pending fences or, with the optional incarnation, only that one and
+        the earlier ones.
+
+        Errors: ENOENT, no fence of the node is pending; ESTALE, only that of
+        another incarnation is; ENOTCONN, this node is out of the cluster;
+        EAGAIN, too many requests are in progress.
       attribute-set: vcs
       flags: [admin-perm]
       do:
@@ -804,7 +933,13 @@ operations:
             - incarnation
     -
       name: fence-accept
-      doc: Take a request that was announced.
+      doc: |
+        Accept a request that fence-ready announced. The optional timeout-ms is
+        the time that the agents need; it applies if fence_timeout= is shorter.
+        The reply has the time granted, and force if storage fencing is not
+        enough.
+
+        Errors: ENOENT, no such request; EBUSY, another daemon has accepted it.
       attribute-set: vcs
       flags: [admin-perm]
       do:
@@ -827,8 +962,12 @@ operations:
     -
       name: fence-done
       doc: |
-        Answer a request, from the socket that accepted it; or, without a result, say what a
-        try came to.
+        Complete a request, from the socket that accepted it. The optional text
+        is the output of the agent. Without a result, the request continues and
+        text is logged as the outcome of one attempt.
+
+        Errors: ESTALE, the request has ended (the result of a cancelled request
+        is still logged); EPERM, this socket did not accept it.
       attribute-set: vcs
       flags: [admin-perm]
       do:
@@ -841,7 +980,9 @@ operations:
             - text
     -
       name: fence-ready
-      doc: A fence request waits to be accepted.
+      doc: |
+        A fence request waits for fence-accept. After ENOBUFS, use get-fence.
+        Joining this multicast group needs CAP_SYS_ADMIN.
       attribute-set: vcs
       mcgrp: fence
       event:
@@ -851,7 +992,9 @@ operations:
           - nodeid
     -
       name: event
-      doc: Something has happened; after a gap in event-seq, dump again.
+      doc: |
+        A state change, with the attributes of its event type. After a gap in
+        event-seq, or ENOBUFS, dump the state again.
       attribute-set: vcs
       mcgrp: events
       event:
@@ -882,7 +1025,12 @@ operations:
           - log-code
     -
       name: fence-cancelled
-      doc: A fence request is over without an answer; kill its agent.
+      doc: |
+        A fence request has ended without a result, whether accepted or not: the
+        node was fenced in another way, quorum was lost, the time ran out, or
+        the cluster ends. Kill the agent at once, because the node may be
+        admitted again. Check with get-fence that a request still exists before
+        each retry.
       attribute-set: vcs
       mcgrp: fence
       event:
@@ -892,9 +1040,13 @@ operations:
           - nodeid
     -
       name: get-group
-      doc: List the members of each group of a cluster, on all nodes.
+      doc: |
+        List the members of each group, on all nodes. Listener is the name of
+        the group. A departed member is listed until the others have recovered.
       attribute-set: vcs
       dump:
+        pre: vcs-nl-listing-start
+        post: vcs-nl-dump-done
         request:
           attributes:
             - cluster
@@ -907,7 +1059,28 @@ operations:
             - group-phase
     -
       name: listen
-      doc: Take part in a group, or take the place of a program that has gone.
+      doc: |
+        Join a group, like vcs_register_listener(); only in the initial network
+        namespace. Optional: level (default user), timeout-ms (default 10000, at
+        least 1000), result (success, the default, or storage: what a fence must
+        achieve before the others recover for a node), in-use (default 1) and
+        cannot-stop.
+
+        The listener outlives the socket. Another client must take it over, with
+        the same request, within timeout-ms; otherwise this node leaves the
+        cluster as failed. The same applies to a client that is silent for that
+        long while a call is pending. A listener that was never started, or
+        holds nothing, is only unregistered.
+
+        The reply has the cookie, which identifies the client on any socket, and
+        the round and members of the last start that the previous client
+        received.
+
+        Errors: EBUSY, another client has the listener; EEXIST, a kernel
+        listener has the name; EINVAL, the group has another level or fencing
+        requirement; EPERM, cannot-stop on a machine that may not be rebooted;
+        ESHUTDOWN, the cluster is being left; EOPNOTSUPP, the provider carries
+        no records; EAGAIN, the listener is being released, so retry.
       attribute-set: vcs
       flags: [admin-perm]
       do:
@@ -927,7 +1100,9 @@ operations:
             - member
     -
       name: listener-ready
-      doc: Something is due for the listener of the program that gets this.
+      doc: |
+        A call is pending; fetch it with listener-next. Sent to the socket that
+        sent listen.
       attribute-set: vcs
       event:
         attributes:
@@ -935,7 +1110,17 @@ operations:
           - listener
     -
       name: listener-next
-      doc: Take what the listener is told next.
+      doc: |
+        Fetch the next call. The optional request acknowledges the last call
+        received; a call that was not acknowledged is repeated. A message counts
+        as read once it is acknowledged.
+
+        The group-phase of a member is waits if it has joined since the last
+        finished round, stopped if it was a member then, and left, failed or
+        withdrawn if it has departed. The first two also have the round in which
+        they joined and, if the provider knows it, their address.
+
+        Errors: ESTALE, the cookie is not valid.
       attribute-set: vcs
       flags: [admin-perm]
       do:
@@ -955,7 +1140,11 @@ operations:
             - data
     -
       name: listener-say
-      doc: Say something for the listener.
+      doc: |
+        Perform the operation in word, with the attributes that it needs.
+
+        Errors: ESTALE, the cookie is not valid or the round was aborted;
+        EINVAL, no stop is in progress; EAGAIN, eight messages are in flight.
       attribute-set: vcs
       flags: [admin-perm]
       do:
@@ -969,7 +1158,14 @@ operations:
             - waiting-for
     -
       name: get-table
-      doc: The table of nodes, and what is to be stored of it.
+      doc: |
+        Show the nodelist, including removed nodes. Stored and key are present
+        only if they exist. A delay-ms of 0 means the value of the join. If
+        image is present, write it to a file that only root can read, and send
+        table-stored. Poll after each event, and periodically.
+
+        Errors: EOPNOTSUPP, the provider has no nodelist to show; ENOTCONN, it
+        is not running.
       attribute-set: vcs
       flags: [admin-perm]
       do:
@@ -990,7 +1186,16 @@ operations:
             - image
     -
       name: set-table
-      doc: Try to change the table of nodes.
+      doc: |
+        Propose a new nodelist: send the reply of get-table with the changes,
+        new nodes last and without has-stored. Nr-keys 2 generates a new key,
+        which is accepted beside the old one; 1 then retires the old one. The
+        optional force asserts that there is no majority and that all machines
+        are off except the nodes that remain. Success only means that the change
+        is being attempted: check with get-table, and retry.
+
+        Errors: those of struct vcs_provider_ops; EAGAIN, a node is to be gone
+        but its fence is pending.
       attribute-set: vcs
       flags: [admin-perm]
       do:
@@ -1006,7 +1211,11 @@ operations:
             - force
     -
       name: table-stored
-      doc: A table is on the disk of this node.
+      doc: |
+        The image of a nodelist is on the disk of this node, and the sender will
+        store the following ones.
+
+        Errors: ESTALE, no such nodelist was waiting to be stored.
       attribute-set: vcs
       flags: [admin-perm]
       do:
@@ -1016,7 +1225,11 @@ operations:
             - table
     -
       name: agent-armed
-      doc: The fence agents of this node have given it its storage.
+      doc: |
+        The fence agents have unfenced this node after this incarnation became a
+        member. With arm_agent=1 the node joins no group before that.
+
+        Errors: ESTALE, the incarnation is not a member.
       attribute-set: vcs
       flags: [admin-perm]
       do:

@@ -1,42 +1,69 @@
 # SPDX-License-Identifier: ((GPL-2.0 WITH Linux-syscall-note) OR BSD-3-Clause)
 #
-# The generic netlink family between a membership daemon and the provider
-# "userbridge". What each command does, and which errno means what, stands in
-# include/uapi/linux/vcs_userbridge.h.
+# Run scripts/netlink-generate after a change: the UAPI header, the policies and
+# the op table are generated from this file.
 ---
 name: vcs_userbridge
 protocol: genetlink-c
 c-family-name: vcs-ub-genl-name
 c-version-name: vcs-ub-genl-version
-doc: Membership of kernel clusters, decided by a daemon in user space.
+doc: |
+  Membership of kernel clusters, decided by a daemon in user space.
+
+  A cluster that was joined with the provider "userbridge" waits for a daemon to
+  claim it. That daemon owns it until its socket is closed, or until it has been
+  silent for longer than its deadline. The owner is the socket itself, not its
+  port ID. Every message of the owner carries the cluster and the cookie of its
+  claim, and acts in the network namespace of the socket. All commands but get
+  need CAP_SYS_ADMIN and CAP_NET_ADMIN in the initial user namespace. A rejected
+  message changes nothing; its extended ack names the attribute and the remedy.
+  Request attributes are required unless described as optional.
+
+  Errors of any message: EINVAL, an attribute is missing, malformed or not of
+  this command; ERANGE, a number or a length is out of range; ENOENT, no such
+  cluster; EPERM, a capability is missing, or the sender is not the owner and
+  must claim again. View, quorate, deliver, fence, may-join and suspect fail
+  with EAGAIN while the kernel is frozen: resume first. These and resume fail
+  with ESHUTDOWN while the cluster is being left.
+
+  The kernel's requests (join, leave, submit, fenced) carry a seq that increases
+  for the life of the cluster, across owners. The seq of fenced is allocated
+  when fence is accepted, so it may arrive out of order. An unanswered request
+  is sent once to each new owner, with its original seq. ENOBUFS on the socket
+  loses nothing: send ping.
 uapi-header: linux/vcs_userbridge.h
 
 definitions:
   -
     type: const
-    name: vcs-ub-state-max
-    header: linux/vcs_userbridge.h
+    name: state-max
     value: 24576
   -
     type: const
-    name: vcs-ub-data-max
-    header: linux/vcs_userbridge.h
+    name: data-max
     value: 1024
   -
     type: const
-    name: vcs-ub-deadline-min-ms
-    header: linux/vcs_userbridge.h
+    name: deadline-min-ms
     value: 100
   -
     type: const
-    name: vcs-ub-deadline-max-ms
-    header: linux/vcs_userbridge.h
+    name: deadline-max-ms
     value: 600000
+  -
+    type: const
+    name: error-min
+    value: -4095
+  -
+    type: const
+    name: error-max
+    value: -1
   -
     type: enum
     name: how
     enum-name: vcs-ub-how
     name-prefix: vcs-ub-how-
+    doc: How to leave the cluster.
     entries:
       -
         name: clean
@@ -49,6 +76,7 @@ attribute-sets:
   -
     name: bridge
     name-prefix: vcs-ub-a-
+    enum-name: vcs-ub-attr
     attributes:
       -
         name: pad
@@ -66,8 +94,8 @@ attribute-sets:
         name: deadline-ms
         type: u32
         checks:
-          min: 100
-          max: 600000
+          min: deadline-min-ms
+          max: deadline-max-ms
       -
         name: lifetime
         type: binary
@@ -100,6 +128,7 @@ attribute-sets:
       -
         name: reason
         type: string
+        doc: Human-readable, and always optional.
       -
         name: position
         type: u64
@@ -113,7 +142,7 @@ attribute-sets:
         type: binary
         checks:
           min-len: 1
-          max-len: vcs-ub-data-max
+          max-len: data-max
       -
         name: nodeid
         type: u32
@@ -132,13 +161,20 @@ attribute-sets:
       -
         name: settled
         type: flag
+        doc: It is proved that no earlier incarnation can do I/O.
       -
         name: error
         type: s32
+        doc: A negative errno.
+        checks:
+          min: error-min
+          max: error-max
       -
         name: leave-reason
         type: u32
-        doc: Enum vcs_leave_reason of linux/vcs.h.
+        doc: Enum vcs_leave_reason of linux/vcs.h, up to VCS_LEAVE_OFF.
+        checks:
+          max: 5
       -
         name: suspect
         type: u8
@@ -148,7 +184,7 @@ attribute-sets:
         name: state
         type: binary
         checks:
-          max-len: vcs-ub-state-max
+          max-len: state-max
       -
         name: options
         type: string
@@ -159,6 +195,7 @@ attribute-sets:
       -
         name: owner
         type: u32
+        doc: Port ID; absent without an owner.
       -
         name: silent-ms
         type: u64
@@ -171,9 +208,11 @@ attribute-sets:
       -
         name: grace-left-ms
         type: u64
+        doc: Only while frozen; 0 once quorum is lost.
       -
         name: pending
         type: u32
+        doc: The number of unanswered requests.
       -
         name: load-id
         type: u64
@@ -189,18 +228,26 @@ attribute-sets:
         name: fenced
         type: u32
         multi-attr: true
+        doc: A node ID.
+        checks:
+          min: 1
       -
         name: delay-ms
         type: u32
       -
         name: earlier
         type: binary
-        doc: Incarnations of this node that ran on this kernel, u64 each.
+        doc: Incarnations of this node that ran on this kernel, u64 in host order.
         checks:
           exact-len: 16
   -
     name: node
     name-prefix: vcs-ub-node-a-
+    enum-name: vcs-ub-node-attr
+    doc: |
+      A member has nodeid, incarnation, joined-generation and votes, and
+      optionally settled and address. A departed node has nodeid, incarnation
+      and reason.
     attributes:
       -
         name: pad
@@ -222,21 +269,36 @@ attribute-sets:
       -
         name: settled
         type: flag
+        doc: It is proved that no earlier incarnation can do I/O.
       -
         name: reason
         type: u32
-        doc: Enum vcs_leave_reason of linux/vcs.h.
+        doc: Enum vcs_leave_reason of linux/vcs.h, up to VCS_LEAVE_OFF.
+        checks:
+          max: 5
       -
         name: address
         type: binary
+        display-hint: ipv6
         doc: Where the other nodes reach a member; 4 or 16 bytes.
 
 operations:
   name-prefix: vcs-ub-cmd-
+  enum-name: vcs-ub-cmd
   list:
     -
       name: claim
-      doc: "Become the owner; the reply is what the kernel believes."
+      doc: |
+        Become the owner. The reply has the state of the kernel: incarnation is
+        that of the local node; state is present if one was stored; the last
+        view, with the position of the last record delivered in it, is present
+        if one was ever accepted; frozen means that resume must come first.
+        Unanswered requests follow. A claim on the owner's own socket ends the
+        previous claim, which freezes.
+
+        Errors: EBUSY, there is an owner, so wait until its socket is closed;
+        EAGAIN (no room in the socket) and ENOMEM, claim again; EMSGSIZE, the
+        reply is too large.
       attribute-set: bridge
       flags: [admin-perm]
       do:
@@ -264,7 +326,13 @@ operations:
             - member
     -
       name: resume
-      doc: "End the freeze: the view of the kernel is the right one."
+      doc: |
+        End the freeze. The daemon asserts that the kernel's view is still the
+        last one decided for this node, or that the next decided view follows
+        it, and reports whether it is quorate. Consumers are not notified if
+        nothing has changed.
+
+        Errors: ESTALE, the kernel has another view; EINVAL, it is not frozen.
       attribute-set: bridge
       flags: [admin-perm]
       do:
@@ -278,7 +346,15 @@ operations:
             - reason
     -
       name: view
-      doc: "A decided view, the whole of it."
+      doc: |
+        Install a decided view, which is validated and accepted as a whole.
+        Members are sorted by nodeid. Departed is optional, and so is fenced:
+        the sorted non-members for which fence succeeded before this view was
+        decided. Answers join, and cancels the submit requests of earlier
+        generations.
+
+        Errors: ESTALE, an old generation; EPROTO, it does not follow from the
+        last view; EINVAL, it is malformed; ENOMEM, send it again.
       attribute-set: bridge
       flags: [admin-perm]
       do:
@@ -295,7 +371,10 @@ operations:
             - fenced
     -
       name: quorate
-      doc: "May the current view act?"
+      doc: |
+        Report whether the current view is quorate. Required after each view.
+
+        Errors: ESTALE, not the current view.
       attribute-set: bridge
       flags: [admin-perm]
       do:
@@ -309,7 +388,17 @@ operations:
             - reason
     -
       name: deliver
-      doc: "The next record in the agreed order."
+      doc: |
+        Deliver the next record in the agreed order. Positions start at 1 in
+        each generation. Seq is given if and only if from is the local node, and
+        answers that submit; local records are delivered in the order of
+        submission. A record that no member understands is accepted and ignored.
+
+        Errors: EALREADY, the position was delivered; EPROTO, a position was
+        skipped, from is not a member, an earlier submit comes first, or data
+        differs from what was submitted; ESTALE, not the current view, or seq
+        was answered; ENOENT, seq was never requested; EINVAL, seq belongs to
+        another request, or from is not the local node.
       attribute-set: bridge
       flags: [admin-perm]
       do:
@@ -325,7 +414,11 @@ operations:
             - data
     -
       name: result
-      doc: "Answers leave and fenced."
+      doc: |
+        Acknowledge leave (the other nodes have been notified) or fenced.
+
+        Errors: ENOENT, never requested of this owner; ESTALE, already answered
+        or cancelled; EINVAL, another message answers this request.
       attribute-set: bridge
       flags: [admin-perm]
       do:
@@ -336,7 +429,17 @@ operations:
             - seq
     -
       name: fence
-      doc: "Make sure that a member can no longer do I/O."
+      doc: |
+        Fence a member before its removal is decided or, with incarnation 0,
+        every earlier incarnation of a node, member or not. Fence-cookie is any
+        number that is not in use. The optional delay-ms lets the other node win
+        a fence race. Answered once, by fenced. A view that relies on the fence
+        lists the node in fenced.
+
+        Errors: EALREADY, the fence-cookie is in use; ENOENT, no member has this
+        incarnation, or there is no view yet; EINVAL, the local node; EAGAIN,
+        too many fences are in progress or, with incarnation 0, an earlier one
+        is.
       attribute-set: bridge
       flags: [admin-perm]
       do:
@@ -350,7 +453,11 @@ operations:
             - delay-ms
     -
       name: may-join
-      doc: "May this node be proposed as a member?"
+      doc: |
+        Ask whether a node may be proposed as a member. Settled is optional.
+
+        Errors: EBUSY, a fence of the node is or may be pending; delay its join
+        and retry.
       attribute-set: bridge
       flags: [admin-perm]
       do:
@@ -362,7 +469,11 @@ operations:
             - settled
     -
       name: join-failed
-      doc: "The join came to nothing."
+      doc: |
+        Answer join with an error; leave follows. Ignored while the cluster is
+        being left.
+
+        Errors: EINVAL, a view was already accepted.
       attribute-set: bridge
       flags: [admin-perm]
       do:
@@ -374,7 +485,9 @@ operations:
             - reason
     -
       name: evicted
-      doc: "The others go on without this node."
+      doc: |
+        The other nodes continue without this one. Consumers discard their
+        state, and leave follows. Ignored while the cluster is being left.
       attribute-set: bridge
       flags: [admin-perm]
       do:
@@ -386,7 +499,10 @@ operations:
             - reason
     -
       name: suspect
-      doc: "A member is doubted, or no longer."
+      doc: |
+        Mark a member as suspected, or clear the mark. Advisory only.
+
+        Errors: ENOENT, not a member.
       attribute-set: bridge
       flags: [admin-perm]
       do:
@@ -399,7 +515,9 @@ operations:
             - reason
     -
       name: store
-      doc: "Keep the daemon's state of decisions for its successor."
+      doc: |
+        Replace the opaque state that the kernel keeps for the next daemon. It
+        is discarded when the cluster is left.
       attribute-set: bridge
       flags: [admin-perm]
       do:
@@ -410,7 +528,9 @@ operations:
             - state
     -
       name: ping
-      doc: "A sign of life."
+      doc: |
+        Reset the deadline, as any message does. Requests that did not fit into
+        the socket buffer are sent now.
       attribute-set: bridge
       flags: [admin-perm]
       do:
@@ -442,7 +562,9 @@ operations:
         reply: *get-reply
     -
       name: join
-      doc: "Find the others; answered by view or join-failed."
+      doc: |
+        Find the other nodes. Options has the join options that the kernel does
+        not know. Answered by view or join-failed.
       attribute-set: bridge
       event:
         attributes:
@@ -453,7 +575,9 @@ operations:
           - options
     -
       name: leave
-      doc: "Go; answered by result."
+      doc: |
+        Leave the cluster. Answered by result; the kernel waits at most two
+        seconds for it, and not at all if how is fail.
       attribute-set: bridge
       event:
         attributes:
@@ -463,7 +587,11 @@ operations:
           - how
     -
       name: submit
-      doc: "Deliver to every member, in one order; answered by deliver."
+      doc: |
+        Deliver data to every member, in one order, in this generation or not at
+        all. Answered by deliver. Send the incarnation and seq along with it and
+        deliver it only once, because the previous daemon may already have sent
+        it.
       attribute-set: bridge
       event:
         attributes:
@@ -474,7 +602,9 @@ operations:
           - data
     -
       name: fenced
-      doc: "What came of a fence; answered by result."
+      doc: |
+        The outcome of fence; only VCS_FENCE_SUCCESS is a success. Answered by
+        result.
       attribute-set: bridge
       event:
         attributes:

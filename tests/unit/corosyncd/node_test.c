@@ -442,7 +442,7 @@ static void forming_promises_lost_test(void **state)
 /* Whatever stands there: it is gone on with, or the incarnation is over. */
 static void garbled_test(void **state)
 {
-	static u8 kept[VCS_UB_STATE_MAX];
+	static u8 kept[VCS_USERBRIDGE_STATE_MAX];
 	u64 generation;
 	size_t len, i;
 

@@ -40,7 +40,7 @@ struct vcs_bridge {
 	bool quorate;
 	char why[VCS_REASON_MAX + 1];	/* it is, or is not, quorate */
 	u64 position;
-	u8 stored[VCS_UB_STATE_MAX];
+	u8 stored[VCS_USERBRIDGE_STATE_MAX];
 	size_t stored_len;
 	u64 last_seq;
 	struct world_request requests[WORLD_REQUESTS];

@@ -308,7 +308,7 @@ static void each_attribute_has_a_name(void **state)
 {
 	unsigned int type;
 
-	assert_null(vcs_attr_info(VCS_A_UNSPEC));
+	assert_null(vcs_attr_info(0));
 	assert_null(vcs_attr_info(VCS_A_MAX + 1));
 	for (type = VCS_A_PAD; type <= VCS_A_MAX; type++) {
 		assert_non_null(vcs_attr_info(type));

@@ -16,7 +16,7 @@ struct asked {
 	uint64_t fence_cookie;	/* FENCED */
 	uint32_t value;		/* FENCED: the result. LEAVE: how */
 	size_t len;		/* SUBMIT */
-	unsigned char data[VCS_UB_DATA_MAX];
+	unsigned char data[VCS_USERBRIDGE_DATA_MAX];
 };
 
 struct actor {

@@ -40,7 +40,7 @@ static void get_lifetime(uint8_t *lifetime, const struct actor *actor,
 static int say_claim(struct actor *actor, const struct step *step)
 {
 	/* A malformed message is no sign of life, and a slow machine takes minutes for all. */
-	uint32_t deadline_ms = step_number(step, "deadline", VCS_UB_DEADLINE_MAX_MS);
+	uint32_t deadline_ms = step_number(step, "deadline", VCS_USERBRIDGE_DEADLINE_MAX_MS);
 	struct vcs_bridge_belief belief;
 	int ret;
 

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Request checks that the generated policies cannot express: the syntax of
+ * strings, required attributes, and the lookup of the named cluster. Handlers
+ * trust the values that have passed. No state, no locks.
+ */
+#include <linux/ctype.h>
+#include <linux/stringify.h>
+#include "netlink.h"
+#include "cluster/past.h"
+
+/* What a text attribute may be, and what is said when it is not. */
+struct text_rule {
+	size_t max;
+	bool (*allowed)(char c);
+	const char *bad_length;
+	const char *bad_char;
+	bool nonempty;
+};
+
+static bool name_char(char c)
+{
+	return isascii(c) && (isalnum(c) || strchr("._-", c));
+}
+
+static bool listener_char(char c)
+{
+	return name_char(c) || c == ':';
+}
+
+static bool provider_char(char c)
+{
+	return isascii(c) && (islower(c) || isdigit(c) || strchr("_-", c));
+}
+
+/* Bytes above 127 may be UTF-8 and go through. */
+static bool text_char(char c)
+{
+	return (unsigned char)c >= ' ' && c != 0x7f;
+}
+
+static const struct text_rule text_rules[VCS_A_MAX + 1] = {
+	[VCS_A_CLUSTER] = {
+		VCS_NAME_MAX, name_char,
+		"CLUSTER must be 1 to 31 characters and a zero byte",
+		"CLUSTER: use letters, digits, '.', '_' and '-' only", .nonempty = true,
+	},
+	[VCS_A_PROVIDER] = {
+		VCS_NAME_MAX, provider_char,
+		"PROVIDER must be 1 to 31 characters and a zero byte",
+		"PROVIDER: use a-z, 0-9, '_' and '-' only", .nonempty = true,
+	},
+	[VCS_A_OPTIONS] = {
+		VCS_OPTIONS_MAX, text_char,
+		"OPTIONS must be at most " __stringify(VCS_OPTIONS_MAX)
+		" characters and a zero byte",
+		"OPTIONS: control characters are refused",
+	},
+	[VCS_A_LISTENER] = {
+		VCS_LISTENER_NAME_MAX, listener_char,
+		"LISTENER must be 1 to 80 characters and a zero byte",
+		"LISTENER: use letters, digits, '.', '_', ':' and '-' only", .nonempty = true,
+	},
+	[VCS_A_WAITING_FOR] = {
+		VCS_NAME_MAX, listener_char,
+		"WAITING_FOR must be at most 31 characters and a zero byte",
+		"WAITING_FOR: use letters, digits, '.', '_', ':' and '-' only",
+	},
+	[VCS_A_REASON] = {
+		VCS_REASON_MAX, text_char,
+		"REASON must be at most 127 characters and a zero byte",
+		"REASON: control characters are refused",
+	},
+	[VCS_A_TEXT] = {
+		VCS_TEXT_MAX, text_char,
+		"TEXT must be at most 191 characters and a zero byte",
+		"TEXT: control characters are refused",
+	},
+};
+
+int vcs_nl_refuse(struct netlink_ext_ack *extack, const struct nlattr *attr,
+		  int err, const char *text)
+{
+	if (extack) {
+		extack->_msg = text;
+		extack->bad_attr = attr;
+	}
+	return err;
+}
+
+int vcs_nl_validate_string(const struct nlattr *attr, struct netlink_ext_ack *extack)
+{
+	const struct text_rule *rule = &text_rules[nla_type(attr)];
+	const char *text = nla_data(attr);
+	size_t len = strnlen(text, nla_len(attr));
+	size_t i;
+
+	if (len + 1 != nla_len(attr) || len > rule->max || (rule->nonempty && !len))
+		return vcs_nl_refuse(extack, attr, -EINVAL, rule->bad_length);
+	for (i = 0; i < len; i++)
+		if (!rule->allowed(text[i]))
+			return vcs_nl_refuse(extack, attr, -EINVAL,
+					     rule->bad_char);
+	if (nla_type(attr) == VCS_A_CLUSTER &&
+	    (!strcmp(text, ".") || !strcmp(text, "..") || !strcmp(text, "providers")))
+		return vcs_nl_refuse(extack, attr, -EINVAL,
+				     "CLUSTER: '.', '..' and 'providers' are reserved; choose another name");
+	return 0;
+}
+
+static const char *const missing_texts[VCS_A_MAX + 1] = {
+	[VCS_A_CLUSTER] = "CLUSTER is missing: give the name of the cluster",
+	[VCS_A_PROVIDER] = "PROVIDER is missing: give the name of a provider",
+	[VCS_A_NODEID] = "NODEID is missing: say which node",
+	[VCS_A_ADDRESS] = "ADDRESS is missing: say where the node is",
+	[VCS_A_TABLE] = "TABLE is missing: give the number that GET_TABLE returned",
+	[VCS_A_NR_KEYS] = "NR_KEYS is missing: give what GET_TABLE returned",
+	[VCS_A_INCARNATION] = "INCARNATION is missing: give that of this node",
+	[VCS_A_REQUEST] = "REQUEST is missing: give the id that was announced",
+	[VCS_A_COOKIE] = "COOKIE is missing: give what FENCE_ACCEPT or LISTEN returned",
+	[VCS_A_LISTENER] = "LISTENER is missing: give the name of the group",
+	[VCS_A_WORD] = "WORD is missing: say what the listener has to say",
+	[VCS_A_ROUND] = "ROUND is missing: say which start is done",
+	[VCS_A_IN_USE] = "IN_USE is missing: say whether the member holds something",
+	[VCS_A_WAITING_FOR] = "WAITING_FOR is missing: say for what, or \"\"",
+	[VCS_A_DATA] = "DATA is missing: give the message",
+	[VCS_A_RESULT] = "RESULT is missing: say what the agent achieved",
+};
+
+int vcs_nl_need(struct nlattr **attrs, struct netlink_ext_ack *extack,
+		enum vcs_attr type)
+{
+	if (attrs && attrs[type])
+		return 0;
+	NL_SET_ERR_ATTR_MISS(extack, NULL, type);
+	return vcs_nl_refuse(extack, NULL, -EINVAL,
+			     missing_texts[type] ?: "a required attribute is missing");
+}
+
+typedef struct vcs_cluster *(*get_fn)(struct net *net, const char *name);
+
+static struct vcs_cluster *find_cluster(struct net *net, struct nlattr **attrs,
+					struct netlink_ext_ack *extack,
+					get_fn get)
+{
+	struct vcs_cluster *cluster;
+	int err;
+
+	err = vcs_nl_need(attrs, extack, VCS_A_CLUSTER);
+	if (err)
+		return ERR_PTR(err);
+	cluster = get(net, nla_data(attrs[VCS_A_CLUSTER]));
+	if (cluster)
+		return cluster;
+	vcs_nl_refuse(extack, attrs[VCS_A_CLUSTER], -ENOENT,
+		      "CLUSTER: no cluster of this name in this network namespace; GET_CLUSTER lists them");
+	return ERR_PTR(-ENOENT);
+}
+
+struct vcs_cluster *vcs_nl_cluster(struct net *net, struct nlattr **attrs,
+				   struct netlink_ext_ack *extack)
+{
+	return find_cluster(net, attrs, extack, vcs_cluster_get);
+}
+
+struct vcs_cluster *vcs_nl_cluster_or_past(struct net *net,
+					   struct nlattr **attrs,
+					   struct netlink_ext_ack *extack)
+{
+	return find_cluster(net, attrs, extack, vcs_past_get);
+}
