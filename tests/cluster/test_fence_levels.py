@@ -33,7 +33,7 @@ exec /usr/sbin/fence_lab
 def test_second_level_may_take_longer_than_fence_timeout(lab):
     def overdue_attempts():
         return [fence for node in survivors for fence in node.query('fence -l')
-                if fence['timeout_ms'] and fence['since_ms'] > 2000]
+                if fence['time_left_ms'] and fence['since_ms'] > 2000]
 
     cluster = Cluster(lab, options='fence_timeout=1').start()
     survivors, first = cluster.select([1, 2]), lab.hosts[1]
@@ -45,7 +45,7 @@ def test_second_level_may_take_longer_than_fence_timeout(lab):
     since = lab.cursor()
     lab.hosts[3].kill()
     attempt = lab.poll(overdue_attempts, 60, 'an attempt to last twice the fence_timeout')[0]
-    assert attempt['timeout_ms'] > 60000
+    assert attempt['time_left_ms'] > 60000
     for node in survivors:
         node.host.put('/run/proceed', '')
     assert cluster.wait_recovered(3, since) == 1

@@ -174,7 +174,7 @@ static void read_ticket(struct nl *reply, void *data)
 {
 	struct vcs_fence_ticket *ticket = data;
 
-	ticket->off = nla_get_flag(reply->attrs[VCS_A_FORCE]);
+	ticket->off = nla_get_flag(reply->attrs[VCS_A_POWER_FENCE_REQUIRED]);
 	ticket->delay_ms = get_u32(VCS_A_DELAY_MS);
 }
 

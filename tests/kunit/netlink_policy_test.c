@@ -201,6 +201,8 @@ static void numbers_test(struct kunit *test)
 		{ vcs_fence_done_nl_policy, VCS_A_RESULT, 0, VCS_FENCE_STORAGE },
 		{ vcs_fence_accept_nl_policy, VCS_A_TIMEOUT_MS, 0, VCS_FENCE_TIMEOUT_MAX_MS },
 		{ vcs_listen_nl_policy, VCS_A_LEVEL, 0, VCS_LEVEL_USER },
+		{ vcs_listen_nl_policy, VCS_A_DIRTY, 0, 1 },
+		{ vcs_listen_nl_policy, VCS_A_CLIENT_TIMEOUT_MS, 1000, VCS_FENCE_TIMEOUT_MAX_MS },
 		{ vcs_set_table_nl_policy, VCS_A_NR_KEYS, 1, 2 },
 	};
 	const struct nla_policy *accept = vcs_fence_accept_nl_policy;

@@ -113,7 +113,7 @@ static u32 nr_past(struct kunit *test)
 	u32 nr = 0;
 
 	nl_begin(&nl, VCS_CMD_GET_CLUSTER, NLM_F_DUMP, NULL);
-	nla_put_u32(nl.out, VCS_A_STATE, VCS_CLUSTER_LEFT);
+	nla_put_flag(nl.out, VCS_A_ENDED);
 	KUNIT_EXPECT_EQ(test, 0, nl_call(&nl, count_clusters, &nr));
 	return nr;
 }

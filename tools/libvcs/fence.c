@@ -19,7 +19,7 @@ static void on_accepted(const struct vcs_message *message, void *arg)
 	accepted->nodeid = vcs_message_u32(message, VCS_A_NODEID);
 	accepted->timeout_ms = vcs_message_u32(message, VCS_A_TIMEOUT_MS);
 	accepted->delay_ms = vcs_message_u32(message, VCS_A_DELAY_MS);
-	accepted->off = vcs_message_has(message, VCS_A_FORCE);
+	accepted->off = vcs_message_has(message, VCS_A_POWER_FENCE_REQUIRED);
 	copy_text(accepted->reason, sizeof(accepted->reason),
 		  vcs_message_string(message, VCS_A_REASON));
 }

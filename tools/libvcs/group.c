@@ -79,8 +79,8 @@ static void take_answer(const struct nlmsghdr *nlh, void *arg)
 	if (attrs[VCS_A_COOKIE])
 		group->cookie = vcsi_u64(attrs[VCS_A_COOKIE]);
 	group->call = vcsi_u32(attrs[VCS_A_CALL]);
-	if (attrs[VCS_A_REQUEST])
-		group->received = vcsi_u64(attrs[VCS_A_REQUEST]);
+	if (attrs[VCS_A_CALL_SEQ])
+		group->received = vcsi_u64(attrs[VCS_A_CALL_SEQ]);
 	group->change = (struct vcs_group_change){
 		.round = vcsi_u64(attrs[VCS_A_ROUND]),
 		.local = vcsi_u32(attrs[VCS_A_LOCAL_NODE]),
@@ -136,13 +136,13 @@ static int take_part(struct vcs_group *group, const char *cluster,
 	vcsi_put_string(s, VCS_A_LISTENER, name);
 	vcsi_put_u32(s, VCS_A_LEVEL, options.level);
 	if (options.storage_only)
-		vcsi_put_u32(s, VCS_A_RESULT, VCS_FENCE_STORAGE);
+		vcsi_put(s, VCS_A_STORAGE_FENCE_OK, NULL, 0);
 	if (options.cannot_stop)
 		vcsi_put(s, VCS_A_CANNOT_STOP, NULL, 0);
 	if (options.idle)
-		vcsi_put_u32(s, VCS_A_IN_USE, 0);
+		vcsi_put_u32(s, VCS_A_DIRTY, 0);
 	if (options.timeout_ms)
-		vcsi_put_u32(s, VCS_A_TIMEOUT_MS, options.timeout_ms);
+		vcsi_put_u32(s, VCS_A_CLIENT_TIMEOUT_MS, options.timeout_ms);
 	return because(group, s, vcsi_call(s, take_answer, group));
 }
 
@@ -243,7 +243,7 @@ int vcs_group_hold(struct vcs_group *group, bool holds)
 {
 	begin(group, VCS_CMD_LISTENER_SAY);
 	vcsi_put_u32(&group->calls, VCS_A_WORD, VCS_WORD_HOLD);
-	vcsi_put_u32(&group->calls, VCS_A_IN_USE, holds);
+	vcsi_put_u32(&group->calls, VCS_A_DIRTY, holds);
 	return vcsi_call(&group->calls, NULL, NULL);
 }
 
@@ -310,7 +310,7 @@ static int call_back(struct vcs_group *group)
 static int next(struct vcs_group *group)
 {
 	begin(group, VCS_CMD_LISTENER_NEXT);
-	vcsi_put_u64(&group->calls, VCS_A_REQUEST, group->received);
+	vcsi_put_u64(&group->calls, VCS_A_CALL_SEQ, group->received);
 	return vcsi_call(&group->calls, take_answer, group);
 }
 

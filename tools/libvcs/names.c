@@ -89,6 +89,13 @@ static const struct vcs_attr_info attrs[] = {
 	ATTR(NR_KEYS, "nr_keys", U32),
 	ATTR(NOTES, NULL, NONE),
 	ATTR(IMAGE, NULL, NONE),
+	ATTR(POWER_FENCE_REQUIRED, "power_fence_required", BOOL),
+	ATTR(STORAGE_FENCE_OK, NULL, NONE),
+	ATTR(DIRTY, NULL, NONE),
+	ATTR(CALL_SEQ, NULL, NONE),
+	ATTR(CLIENT_TIMEOUT_MS, NULL, NONE),
+	ATTR(TIME_LEFT_MS, "time_left_ms", U32),
+	ATTR(ENDED, "ended", BOOL),
 };
 
 const struct vcs_attr_info *vcs_attr_info(unsigned int type)

@@ -30,7 +30,7 @@ static void print(const json_t *fences)
 		snprintf(tries, sizeof(tries), "%u",
 			 (unsigned int)vcs_json_int(f, "tries"));
 		age_text(vcs_json_int(f, "since_ms"), age, sizeof(age));
-		left_ms = vcs_json_int(f, "timeout_ms");
+		left_ms = vcs_json_int(f, "time_left_ms");
 		age_text(left_ms, left, sizeof(left));
 		method = vcs_json_str(f, "method");
 		table_row(table, (const char *[]) {

@@ -308,8 +308,7 @@ static json_t *try_dump(struct vcsctl *ctl, enum vcs_cmd cmd,
 		if (cluster)
 			vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
 		if (past)
-			vcs_client_put_u32(ctl->client, VCS_A_STATE,
-					   VCS_CLUSTER_LEFT);
+			vcs_client_put_data(ctl->client, VCS_A_ENDED, NULL, 0);
 		ret = vcs_client_dump(ctl->client, collect, array);
 		if (!ret)
 			return array;

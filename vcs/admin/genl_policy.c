@@ -8,6 +8,11 @@ static struct netlink_range_validation vcs_a_timeout_ms_range = {
 	.max = VCS_FENCE_TIMEOUT_MAX_MS,
 };
 
+static struct netlink_range_validation vcs_a_client_timeout_ms_range = {
+	.min = 1000,
+	.max = VCS_FENCE_TIMEOUT_MAX_MS,
+};
+
 const struct nla_policy vcs_table_node_nl_policy[VCS_A_MAX + 1] = {
 	[VCS_A_NODEID] = NLA_POLICY_MIN(NLA_U32, 1),
 	[VCS_A_ADDRESS] = NLA_POLICY_VALIDATE_FN(NLA_BINARY, vcs_address_check),
@@ -35,7 +40,7 @@ const struct nla_policy vcs_leave_nl_policy[VCS_A_MAX + 1] = {
 
 const struct nla_policy vcs_get_cluster_nl_policy[VCS_A_MAX + 1] = {
 	[VCS_A_CLUSTER] = NLA_POLICY_VALIDATE_FN(NLA_STRING, vcs_nl_validate_string),
-	[VCS_A_STATE] = NLA_POLICY_MAX(NLA_U32, 6),
+	[VCS_A_ENDED] = { .type = NLA_FLAG, },
 };
 
 const struct nla_policy vcs_get_node_nl_policy[VCS_A_MAX + 1] = {
@@ -73,15 +78,15 @@ const struct nla_policy vcs_listen_nl_policy[VCS_A_MAX + 1] = {
 	[VCS_A_CLUSTER] = NLA_POLICY_VALIDATE_FN(NLA_STRING, vcs_nl_validate_string),
 	[VCS_A_LISTENER] = NLA_POLICY_VALIDATE_FN(NLA_STRING, vcs_nl_validate_string),
 	[VCS_A_LEVEL] = NLA_POLICY_MAX(NLA_U32, 2),
-	[VCS_A_RESULT] = NLA_POLICY_MAX(NLA_U32, 3),
-	[VCS_A_TIMEOUT_MS] = NLA_POLICY_FULL_RANGE(NLA_U32, &vcs_a_timeout_ms_range),
-	[VCS_A_IN_USE] = NLA_POLICY_MAX(NLA_U32, 1),
+	[VCS_A_STORAGE_FENCE_OK] = { .type = NLA_FLAG, },
+	[VCS_A_CLIENT_TIMEOUT_MS] = NLA_POLICY_FULL_RANGE(NLA_U32, &vcs_a_client_timeout_ms_range),
+	[VCS_A_DIRTY] = NLA_POLICY_MAX(NLA_U32, 1),
 	[VCS_A_CANNOT_STOP] = { .type = NLA_FLAG, },
 };
 
 const struct nla_policy vcs_listener_next_nl_policy[VCS_A_MAX + 1] = {
 	[VCS_A_COOKIE] = { .type = NLA_U64, },
-	[VCS_A_REQUEST] = { .type = NLA_U64, },
+	[VCS_A_CALL_SEQ] = { .type = NLA_U64, },
 };
 
 const struct nla_policy vcs_listener_say_nl_policy[VCS_A_MAX + 1] = {
@@ -89,7 +94,7 @@ const struct nla_policy vcs_listener_say_nl_policy[VCS_A_MAX + 1] = {
 	[VCS_A_WORD] = NLA_POLICY_MAX(NLA_U32, 6),
 	[VCS_A_ROUND] = { .type = NLA_U64, },
 	[VCS_A_DATA] = NLA_POLICY_RANGE(NLA_BINARY, 1, VCS_MESSAGE_MAX),
-	[VCS_A_IN_USE] = NLA_POLICY_MAX(NLA_U32, 1),
+	[VCS_A_DIRTY] = NLA_POLICY_MAX(NLA_U32, 1),
 	[VCS_A_WAITING_FOR] = NLA_POLICY_VALIDATE_FN(NLA_STRING, vcs_nl_validate_string),
 };
 

@@ -279,12 +279,7 @@ int vcs_nl_cluster_start(struct netlink_callback *cb)
 		dump->refusal = "CLUSTER: a dump shows all; for one, leave NLM_F_DUMP out";
 		return 0;
 	}
-	if (attrs && attrs[VCS_A_STATE] && nla_get_u32(attrs[VCS_A_STATE]) != VCS_CLUSTER_LEFT) {
-		dump->err = -ERANGE;
-		dump->refusal = "STATE: only LEFT is supported";
-		return 0;
-	}
-	if (attrs && attrs[VCS_A_STATE])
+	if (attrs && attrs[VCS_A_ENDED])
 		list = &vn->past;
 	room = count_clusters(vn, list);
 	dump->clusters = kvcalloc(room + 1, sizeof(*dump->clusters),

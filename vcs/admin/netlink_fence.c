@@ -100,7 +100,7 @@ static int fill_ticket(struct sk_buff *skb, const char *cluster,
 	    nla_put_string(skb, VCS_A_REASON, ticket->reason) ||
 	    nla_put_u32(skb, VCS_A_TIMEOUT_MS, ticket->timeout_ms) ||
 	    nla_put_u32(skb, VCS_A_DELAY_MS, ticket->delay_ms) ||
-	    (ticket->off && nla_put_flag(skb, VCS_A_FORCE)) ||
+	    (ticket->off && nla_put_flag(skb, VCS_A_POWER_FENCE_REQUIRED)) ||
 	    nla_put_u64_64bit(skb, VCS_A_COOKIE, ticket->cookie, VCS_A_PAD))
 		return -EMSGSIZE;
 	return 0;

@@ -104,7 +104,7 @@ static int listen_errno(struct genl_info *info, int err)
 				     "LISTENER: the kernel of this node takes part under this name");
 	case -EINVAL:
 		return vcs_nl_refuse(info->extack, info->attrs[VCS_A_LEVEL] ?: listener,
-				     err, "LEVEL, RESULT: the group has another one");
+				     err, "LEVEL, STORAGE_FENCE_OK: the group has another one");
 	case -EPERM:
 		return vcs_nl_refuse(info->extack, info->attrs[VCS_A_CANNOT_STOP],
 				     err,
@@ -134,22 +134,14 @@ static int listen(struct vcs_cluster *cluster, struct sk_buff *skb,
 {
 	const struct vcs_user_options options = {
 		.level = number(info, VCS_A_LEVEL, VCS_LEVEL_USER),
-		.storage_only = number(info, VCS_A_RESULT, VCS_FENCE_SUCCESS) ==
-				VCS_FENCE_STORAGE,
+		.storage_only = nla_get_flag(info->attrs[VCS_A_STORAGE_FENCE_OK]),
 		.cannot_stop = nla_get_flag(info->attrs[VCS_A_CANNOT_STOP]),
-		.holds = number(info, VCS_A_IN_USE, 1),
-		.timeout_ms = number(info, VCS_A_TIMEOUT_MS, TIMEOUT_MS),
+		.holds = number(info, VCS_A_DIRTY, 1),
+		.timeout_ms = number(info, VCS_A_CLIENT_TIMEOUT_MS, TIMEOUT_MS),
 	};
 	u64 cookie;
 	int err;
 
-	if (options.timeout_ms < 1000)
-		return vcs_nl_refuse(info->extack, info->attrs[VCS_A_TIMEOUT_MS], -ERANGE,
-				     "TIMEOUT_MS must be at least 1000");
-	if (!options.storage_only &&
-	    number(info, VCS_A_RESULT, VCS_FENCE_SUCCESS) != VCS_FENCE_SUCCESS)
-		return vcs_nl_refuse(info->extack, info->attrs[VCS_A_RESULT], -ERANGE,
-				     "RESULT must be SUCCESS or STORAGE");
 	err = vcs_user_listen(cluster, nla_data(info->attrs[VCS_A_LISTENER]),
 			      &options, NETLINK_CB(skb).sk, info->snd_portid,
 			      &cookie, past);
@@ -202,7 +194,7 @@ static int put_call(const struct vcs_user_call *call, void *arg)
 	struct sk_buff *skb = arg;
 
 	if (nla_put_u32(skb, VCS_A_CALL, call->call) ||
-	    put_u64(skb, VCS_A_REQUEST, call->number) ||
+	    put_u64(skb, VCS_A_CALL_SEQ, call->number) ||
 	    (call->round && put_u64(skb, VCS_A_ROUND, call->round)))
 		return -EMSGSIZE;
 	if (call->call == VCS_LISTENER_START)
@@ -224,7 +216,7 @@ static int stale(struct genl_info *info)
 static int reply_next(struct genl_info *info, u64 cookie, size_t size)
 {
 	struct sk_buff *reply = genlmsg_new(size, GFP_KERNEL);
-	struct nlattr *received = info->attrs[VCS_A_REQUEST];
+	struct nlattr *received = info->attrs[VCS_A_CALL_SEQ];
 	void *hdr;
 	int err;
 
@@ -277,7 +269,7 @@ static int say(struct nlattr **attrs, u64 cookie, enum vcs_listener_word word)
 	case VCS_WORD_LEAVE:
 		return vcs_user_leave(cookie);
 	case VCS_WORD_HOLD:
-		return vcs_user_hold(cookie, nla_get_u32(attrs[VCS_A_IN_USE]));
+		return vcs_user_hold(cookie, nla_get_u32(attrs[VCS_A_DIRTY]));
 	case VCS_WORD_WAITS:
 		return vcs_user_waits(cookie,
 				      nla_data(attrs[VCS_A_WAITING_FOR]));
@@ -327,7 +319,7 @@ int vcs_nl_listener_say_doit(struct sk_buff *skb, struct genl_info *info)
 	else if (word == VCS_WORD_SEND)
 		err = vcs_nl_need(attrs, info->extack, VCS_A_DATA);
 	else if (word == VCS_WORD_HOLD)
-		err = vcs_nl_need(attrs, info->extack, VCS_A_IN_USE);
+		err = vcs_nl_need(attrs, info->extack, VCS_A_DIRTY);
 	else if (word == VCS_WORD_WAITS)
 		err = vcs_nl_need(attrs, info->extack, VCS_A_WAITING_FOR);
 	if (err)

@@ -291,7 +291,7 @@ definitions:
         doc: Unregisters, leaving nothing to recover.
       -
         name: hold
-        doc: Sets in-use.
+        doc: Sets dirty.
       -
         name: waits
         doc: Sets waiting-for, up to 31 characters; empty clears it.
@@ -420,6 +420,7 @@ attribute-sets:
       -
         name: force
         type: flag
+        doc: Override the safety check that would refuse the command.
       -
         name: features
         type: u32
@@ -432,8 +433,7 @@ attribute-sets:
       -
         name: in-use
         type: u32
-        checks:
-          max: 1
+        doc: The number of clusters that use a provider.
       -
         name: state
         type: u32
@@ -543,6 +543,7 @@ attribute-sets:
       -
         name: timeout-ms
         type: u32
+        doc: The time limit of a fence attempt.
         checks:
           max: fence-timeout-max-ms
       -
@@ -678,6 +679,42 @@ attribute-sets:
         doc: A table, as it is stored; it has secrets.
         checks:
           max-len: image-max
+      -
+        name: power-fence-required
+        type: flag
+        doc: Storage fencing is not enough; power the node off.
+      -
+        name: storage-fence-ok
+        type: flag
+        doc: The group may recover for a node once it is storage-fenced.
+      -
+        name: dirty
+        type: u32
+        doc: |
+          1 if the client has, or is about to have, state that the others would
+          need to recover; otherwise 0.
+        checks:
+          max: 1
+      -
+        name: call-seq
+        type: u64
+        doc: The sequence number of a call to a user-space listener.
+      -
+        name: client-timeout-ms
+        type: u32
+        doc: How long the client of a listener may be absent or silent.
+        checks:
+          min: 1000
+          max: fence-timeout-max-ms
+      -
+        name: time-left-ms
+        type: u32
+        doc: |
+          The time left for the fence attempt on this node; 0 if there is none.
+      -
+        name: ended
+        type: flag
+        doc: List the clusters that have ended instead of the current ones.
   -
     name: table-node
     subset-of: vcs
@@ -776,9 +813,8 @@ operations:
     -
       name: get-cluster
       doc: |
-        Show one cluster, or list those of the network namespace. With state,
-        which can only be left, the dump lists the clusters that have ended
-        instead. Time-ns is the time of the last state change.
+        Show one cluster, or list those of the network namespace; ended is
+        optional. Time-ns is the time of the last state change.
       attribute-set: vcs
       do:
         request:
@@ -809,7 +845,7 @@ operations:
         post: vcs-nl-dump-done
         request:
           attributes:
-            - state
+            - ended
         reply: *cluster-reply
     -
       name: get-node
@@ -851,9 +887,7 @@ operations:
             - round
     -
       name: get-fence
-      doc: |
-        List the pending and completed fences. Timeout-ms is the time left for
-        the attempt in progress on this node, or 0.
+      doc: List the pending and completed fences.
       attribute-set: vcs
       dump:
         pre: vcs-nl-listing-start
@@ -872,7 +906,7 @@ operations:
             - tries
             - since-ms
             - request
-            - timeout-ms
+            - time-left-ms
     -
       name: get-log
       doc: |
@@ -936,8 +970,8 @@ operations:
       doc: |
         Accept a request that fence-ready announced. The optional timeout-ms is
         the time that the agents need; it applies if fence_timeout= is shorter.
-        The reply has the time granted, and force if storage fencing is not
-        enough.
+        The reply has the time granted, and power-fence-required if storage
+        fencing is not enough.
 
         Errors: ENOENT, no such request; EBUSY, another daemon has accepted it.
       attribute-set: vcs
@@ -957,7 +991,7 @@ operations:
             - reason
             - timeout-ms
             - delay-ms
-            - force
+            - power-fence-required
             - cookie
     -
       name: fence-done
@@ -1061,16 +1095,14 @@ operations:
       name: listen
       doc: |
         Join a group, like vcs_register_listener(); only in the initial network
-        namespace. Optional: level (default user), timeout-ms (default 10000, at
-        least 1000), result (success, the default, or storage: what a fence must
-        achieve before the others recover for a node), in-use (default 1) and
-        cannot-stop.
+        namespace. Optional: level (default user), client-timeout-ms (default
+        10000), storage-fence-ok, dirty (default 1) and cannot-stop.
 
         The listener outlives the socket. Another client must take it over, with
-        the same request, within timeout-ms; otherwise this node leaves the
-        cluster as failed. The same applies to a client that is silent for that
-        long while a call is pending. A listener that was never started, or
-        holds nothing, is only unregistered.
+        the same request, within client-timeout-ms; otherwise this node leaves
+        the cluster as failed. The same applies to a client that is silent for
+        that long while a call is pending. A listener that was never started, or
+        is not dirty, is only unregistered.
 
         The reply has the cookie, which identifies the client on any socket, and
         the round and members of the last start that the previous client
@@ -1089,9 +1121,9 @@ operations:
             - cluster
             - listener
             - level
-            - result
-            - timeout-ms
-            - in-use
+            - storage-fence-ok
+            - client-timeout-ms
+            - dirty
             - cannot-stop
         reply:
           attributes:
@@ -1111,7 +1143,7 @@ operations:
     -
       name: listener-next
       doc: |
-        Fetch the next call. The optional request acknowledges the last call
+        Fetch the next call. The optional call-seq acknowledges the last call
         received; a call that was not acknowledged is repeated. A message counts
         as read once it is acknowledged.
 
@@ -1127,11 +1159,11 @@ operations:
         request:
           attributes:
             - cookie
-            - request
+            - call-seq
         reply:
           attributes:
             - call
-            - request
+            - call-seq
             - round
             - first
             - local-node
@@ -1154,7 +1186,7 @@ operations:
             - word
             - round
             - data
-            - in-use
+            - dirty
             - waiting-for
     -
       name: get-table

@@ -186,7 +186,7 @@ enum vcs_listener_call {
  * @VCS_WORD_SEND: Sends data to the group; with round, as part of that start.
  * @VCS_WORD_WITHDRAW: Like vcs_listener_withdraw().
  * @VCS_WORD_LEAVE: Unregisters, leaving nothing to recover.
- * @VCS_WORD_HOLD: Sets in-use.
+ * @VCS_WORD_HOLD: Sets dirty.
  * @VCS_WORD_WAITS: Sets waiting-for, up to 31 characters; empty clears it.
  */
 enum vcs_listener_word {
@@ -336,6 +336,13 @@ enum vcs_attr {
 	VCS_A_NR_KEYS,
 	VCS_A_NOTES,
 	VCS_A_IMAGE,
+	VCS_A_POWER_FENCE_REQUIRED,
+	VCS_A_STORAGE_FENCE_OK,
+	VCS_A_DIRTY,
+	VCS_A_CALL_SEQ,
+	VCS_A_CLIENT_TIMEOUT_MS,
+	VCS_A_TIME_LEFT_MS,
+	VCS_A_ENDED,
 
 	__VCS_A_MAX,
 	VCS_A_MAX = (__VCS_A_MAX - 1)

@@ -70,7 +70,7 @@ static void check_values(const struct vcs_message *m, void *arg)
 	assert_int_equal(vcs_message_u32(m, VCS_A_STATE), 2);
 	assert_int_equal(vcs_message_u64(m, VCS_A_GENERATION), 1ULL << 40);
 	assert_string_equal(vcs_message_string(m, VCS_A_CLUSTER), "alpha");
-	assert_true(vcs_message_true(m, VCS_A_FORCE));
+	assert_true(vcs_message_true(m, VCS_A_POWER_FENCE_REQUIRED));
 	assert_true(vcs_message_true(m, VCS_A_QUORATE));
 	data = vcs_message_data(m, VCS_A_LIFETIME, &len);
 	assert_int_equal(len, 3);
@@ -94,7 +94,7 @@ static void an_answer_has_values(void **state)
 	nla_put_string(msg, VCS_A_CLUSTER, "alpha");
 	nla_put_u32(msg, VCS_A_STATE, 2);
 	nla_put_u64(msg, VCS_A_GENERATION, 1ULL << 40);
-	nla_put_flag(msg, VCS_A_FORCE);
+	nla_put_flag(msg, VCS_A_POWER_FENCE_REQUIRED);
 	nla_put_u8(msg, VCS_A_QUORATE, 1);
 	nla_put(msg, VCS_A_LIFETIME, 3, "abc");
 	fake_push(msg);
@@ -213,7 +213,7 @@ static void a_fence_host_accepts_and_answers(void **state)
 	nla_put_u32(msg, VCS_A_NODEID, 3);
 	nla_put_u32(msg, VCS_A_TIMEOUT_MS, 5000);
 	nla_put_u32(msg, VCS_A_DELAY_MS, 400);
-	nla_put_flag(msg, VCS_A_FORCE);
+	nla_put_flag(msg, VCS_A_POWER_FENCE_REQUIRED);
 	nla_put_string(msg, VCS_A_REASON, "failed");
 	fake_push(msg);
 	fake_push_error(0, NULL, 0);

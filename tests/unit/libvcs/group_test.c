@@ -40,9 +40,9 @@ static void answer_next(void)
 {
 	struct nl_msg *msg = fake_msg(VCS_CMD_LISTENER_NEXT, true);
 
-	hear("next %d;", (int)nla_get_u64(fake_sent_attr(VCS_A_REQUEST)));
+	hear("next %d;", (int)nla_get_u64(fake_sent_attr(VCS_A_CALL_SEQ)));
 	nla_put_u32(msg, VCS_A_CALL, *due);
-	nla_put_u64(msg, VCS_A_REQUEST, ++number);
+	nla_put_u64(msg, VCS_A_CALL_SEQ, ++number);
 	if (*due == VCS_LISTENER_START || *due == VCS_LISTENER_FINISH)
 		nla_put_u64(msg, VCS_A_ROUND, 7);
 	if (*due == VCS_LISTENER_START) {
@@ -251,11 +251,11 @@ static void options_reach_the_kernel(void **state)
 		options = &given;
 		group = open_group(NULL);
 		options = NULL;
-		assert_int_equal(!!fake_sent_attr(VCS_A_RESULT), given.storage_only);
+		assert_int_equal(!!fake_sent_attr(VCS_A_STORAGE_FENCE_OK), given.storage_only);
 		assert_int_equal(!!fake_sent_attr(VCS_A_CANNOT_STOP), given.cannot_stop);
-		assert_int_equal(!!fake_sent_attr(VCS_A_IN_USE), given.idle);
+		assert_int_equal(!!fake_sent_attr(VCS_A_DIRTY), given.idle);
 		assert_int_equal(vcs_group_hold(group, given.idle), 0);
-		assert_int_equal(nla_get_u32(fake_sent_attr(VCS_A_IN_USE)), given.idle);
+		assert_int_equal(nla_get_u32(fake_sent_attr(VCS_A_DIRTY)), given.idle);
 		assert_int_equal(vcs_group_withdraw(group), 0);
 		assert_string_equal(heard, "hold 0;withdraw 0;");
 		vcs_group_close(group);
