@@ -63,6 +63,14 @@
 	[VCS_FENCE_FENCED] = "fenced", \
 	[VCS_FENCE_CUT] = "cut"
 
+/* enum vcs_unfence_state */
+#define VCS_UNFENCE_STATE_WORDS \
+	[VCS_UNFENCE_PENDING] = "pending", \
+	[VCS_UNFENCE_COMPLETE] = "complete", \
+	[VCS_UNFENCE_DEGRADED] = "degraded", \
+	[VCS_UNFENCE_NO_STORAGE] = "no-storage", \
+	[VCS_UNFENCE_NONE] = "none"
+
 /* enum vcs_leave_reason */
 #define VCS_LEAVE_WORDS \
 	[VCS_LEAVE_CLEAN] = "clean", \

@@ -104,7 +104,8 @@ static const char *trouble_locked(const struct reserve_disk *disk)
 	return *disk->trouble ? disk->trouble : "it does not answer";
 }
 
-static void describe_armed_locked(struct reserve_guard *guard, char *text, size_t size)
+static enum vcs_unfence_state describe_armed_locked(const struct reserve_guard *guard, char *text,
+						    size_t size)
 {
 	const struct reserve_path *path, *keyless = NULL;
 	const struct reserve_disk *disk;
@@ -130,6 +131,9 @@ static void describe_armed_locked(struct reserve_guard *guard, char *text, size_
 	else if (!(guard->key & RESERVE_KEY_LEASE))
 		snprintf(text + len, size - len,
 			 "; but without a watchdog a fence leaves this node cut, not off");
+	else
+		return VCS_UNFENCE_COMPLETE;
+	return disk ? VCS_UNFENCE_NO_STORAGE : VCS_UNFENCE_DEGRADED;
 }
 
 /* A write by a path without the key would fail. */
@@ -157,12 +161,12 @@ void reserve_guard_armed_locked(struct reserve_guard *guard)
 	    reserve_now_ms() - guard->answered_ms > RESERVE_FRESH_MS)
 		return;
 	guard->armed = true;
-	describe_armed_locked(guard, text, sizeof(text));
-	vcs_fence_armed(guard->arming, true, text);
+	vcs_fence_armed(guard->arming, describe_armed_locked(guard, text, sizeof(text)), text);
 }
 
 void reserve_guard_look_locked(struct reserve_guard *guard)
 {
+	enum vcs_unfence_state state = VCS_UNFENCE_PENDING;
 	const struct reserve_disk *disk;
 	char text[VCS_TEXT_MAX + 1];
 
@@ -175,12 +179,12 @@ void reserve_guard_look_locked(struct reserve_guard *guard)
 	reserve_guard_armed_locked(guard);
 	disk = first_unarmed_locked(guard);
 	if (guard->armed)
-		describe_armed_locked(guard, text, sizeof(text));
+		state = describe_armed_locked(guard, text, sizeof(text));
 	else if (disk && reserve_now_ms() - guard->began_ms > PATIENCE_MS)
 		scnprintf(text, sizeof(text), "%s: %s", disk->name, trouble_locked(disk));
 	else
 		return;
-	vcs_fence_armed(guard->arming, guard->armed, text);
+	vcs_fence_armed(guard->arming, state, text);
 }
 
 static int by_name(const void *a, const void *b)
@@ -290,7 +294,7 @@ void reserve_guard_arm(struct vcs_fence_arming *arming)
 
 	guard = guard_alloc(arming, &why);
 	if (!guard) {
-		vcs_fence_armed(arming, false, why);
+		vcs_fence_armed(arming, VCS_UNFENCE_PENDING, why);
 		return;
 	}
 	__module_get(THIS_MODULE);

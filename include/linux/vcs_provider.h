@@ -789,14 +789,16 @@ void vcs_fence_done(struct vcs_fence_request *request,
 /**
  * vcs_fence_armed() - a method says whether the others can fence this node by it
  * @arming: between arm() and disarm()
- * @armed: the node may enter groups; false again does not take it out of any
+ * @state: any but VCS_UNFENCE_NONE. The node may enter groups unless it is
+ *	   VCS_UNFENCE_PENDING; a return to that state does not remove it from any.
  * @text: what it waits for and the remedy, or what is armed; for people; "" nothing yet
  *
  * Say it again as it changes; the same answer twice is logged once.
  *
  * Context: process context, may sleep; also inside arm().
  */
-void vcs_fence_armed(struct vcs_fence_arming *arming, bool armed, const char *text);
+void vcs_fence_armed(struct vcs_fence_arming *arming, enum vcs_unfence_state state,
+		     const char *text);
 
 /**
  * vcs_fence_vouch() - have the majority vouch for this node while a disk is silent

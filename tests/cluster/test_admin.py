@@ -11,6 +11,7 @@ import pytest
 from stack.cluster import Cluster
 from stack.namespaces import Namespaces
 from stack.node import Node
+from support import TOP
 
 # The core with the template provider, which needs no peers.
 single_host = pytest.mark.lab(hosts=1, providers=[])
@@ -111,6 +112,26 @@ def test_vcsctl_and_sysfs_show_the_cluster(lab):
     assert re.fullmatch('[0-9a-f]{32}', node.sysfs('lifetime'))
     assert node.sysfs('lifetime') == status['lifetime']
     assert node.sysfs('incarnation') == node.sysfs('nodes/7/incarnation') == status['incarnation']
+
+
+@pytest.mark.lab(providers=['cman'])
+def test_every_sysfs_file_is_documented_and_has_one_line(lab):
+    abi = (TOP / 'Documentation/ABI/testing/sysfs-cluster').read_text()
+    entries = {entry: re.sub(r'<\w+>', '[^/]+', entry)
+               for entry in re.findall(r'^What:\s+(\S+[^/])$', abi, re.M)}
+    cluster, host = Cluster(lab).start(), lab.hosts[1]
+    since = lab.cursor()
+    lab.hosts[3].kill()
+    cluster.wait_recovered(3, since)
+    lab.poll(lambda: host.run('ls /sys/cluster/lab/fence'), 20, 'the fence to appear in sysfs')
+
+    paths = host.run('find /sys/cluster -type f').split()
+    assert [path for path in paths
+            if not any(re.fullmatch(regex, path) for regex in entries.values())] == []
+    assert [entry for entry, regex in entries.items()
+            if not any(re.fullmatch(regex, path) for path in paths)] == []
+    assert [path for path in paths if '\n' in host.read(path).strip()] == []
+    cluster.finish()
 
 
 @single_host

@@ -44,7 +44,7 @@ def test_fence_waits_for_a_write_in_the_target(lab):
     for path in PATHS:
         cluster.san.log_out(3, path)
         cluster.san.log_in([3], path)
-        cluster.wait_arming([3], 'by 4 paths$')
+        cluster.wait_arming([3], '^complete.*by 4 paths$')
     start = fence_behind_held_write(lab, cluster, 4)
     cluster.wait_lines([1, 2])
     cluster.check_cut(3, start)
@@ -167,7 +167,7 @@ def test_outage_of_either_network_reboots_no_node(lab):
 def test_node_without_a_watchdog_is_never_declared_off(lab):
     """R6"""
     cluster = ReserveCluster(lab).start(watchdog=False)
-    cluster.wait_arming([3], 'without a watchdog')
+    cluster.wait_arming([3], '^degraded.*without a watchdog')
     cluster.write()
     start = cluster.isolate(3, *PATHS)
     cluster.wait_decided(1, 'fence-result 3 .*it has no watchdog', start)
@@ -193,7 +193,7 @@ def test_watchdog_is_not_fed_without_the_lease(lab):
     lab.hosts[3].run('timeout 1 watchdog -F -T 2 /dev/watchdog0; exec 3>/dev/watchdog0; '
                      'echo 3 >/sys/module/vcs_reserve/parameters/watchdog')
     cluster.up()
-    cluster.wait_arming(cluster.nodeids, 'by 4 paths$')
+    cluster.wait_arming(cluster.nodeids, '^complete.*by 4 paths$')
     lab.sleep(WATCHDOG)
     start = cluster.isolate(3, *PATHS)
     assert lab.hosts[3].wait_exit(10) - start <= RESET - WATCHDOG + 2
@@ -208,12 +208,12 @@ def test_lease_runs_from_the_request_and_not_from_its_reply(lab):
     start = cluster.isolate(3)
     cluster.san.target.pause(keep_frames=True)
     lab.sleep(4)
-    assert 'does not answer' in lab.hosts[3].read(reserve.ARMING)
+    assert 'does not answer' in lab.hosts[3].read(reserve.UNFENCE_DETAIL)
     cluster.san.target.resume()
     lab.sleep(FRAME_DELAY)
     cluster.isolate(3, *PATHS)
     lab.sleep(0.6)
-    assert 'does not answer' not in lab.hosts[3].read(reserve.ARMING)
+    assert 'does not answer' not in lab.hosts[3].read(reserve.UNFENCE_DETAIL)
     assert lab.hosts[3].wait_exit(10) - start <= RESET + 0.5
 
 
@@ -258,7 +258,7 @@ def test_lease_is_timed_after_the_fencing_node_fails(lab):
 def test_leaving_ends_the_lease(lab):
     cluster = ReserveCluster(lab).start()
     lab.hosts[3].run(f'vcsctl down lab && {reserve.UP}')
-    cluster.wait_arming([3], 'by 4 paths$')
+    cluster.wait_arming([3], '^complete.*by 4 paths$')
     # This time no other node receives the message that a node is leaving.
     for nodeid in cluster.nodeids:
         lab.network.disconnect(nodeid, CLUSTER_NETWORK)

@@ -39,7 +39,7 @@ def join_with_a_silent_path(lab):
     lab.sleep(reserve.WATCHDOG)
     lab.network.disconnect(3, PATHS[1])
     cluster.up()
-    cluster.wait_arming([3], 'not armed.*one of its paths does not answer')
+    cluster.wait_arming([3], '^pending.*one of its paths does not answer')
     return cluster
 
 
@@ -62,13 +62,13 @@ def test_disk_with_a_foreign_key_is_refused(lab):
                        'profile=real,peers=1@10.77.0.1+2@10.77.0.2+3@10.77.0.3,wait_for_all=1',
                        [1, 2])
         cluster.up(3)
-        cluster.wait_arming([3], f'not armed: {wwid(2)}: {reason}')
+        cluster.wait_arming([3], f'^pending: {wwid(2)}: {reason}')
         report = lab.hosts[3].run('! vcsctl check lab')
         assert re.search(f'^BAD.*{wwid(2)}: {reason}', report, re.M), report
         lab.hosts[3].run('timeout 3 vcsctl run --group g -- touch /run/ran; [ ! -e /run/ran ]')
         lab.hosts[1].run(register.format(0))
         # Nodes 1 and 2 have no keys, but did not join before node 3.
-        cluster.wait_arming([3], 'is armed')
+        cluster.wait_arming([3], '^(complete|degraded|no-storage)')
         cluster.down()
 
 
@@ -97,7 +97,7 @@ def test_disks_are_not_reserved_against_a_member_without_a_key(lab):
     lab.wait_for(f'write "disk = {wwid(1)}"', 1, 'dlmd')
     cluster.down(3)
     cluster.up(2)
-    cluster.wait_arming([2], 'not armed.*node 1 has no key')
+    cluster.wait_arming([2], '^pending.*node 1 has no key')
     lab.hosts[1].run('dd if=/dev/zero of=/dev/mapper/disk1 bs=4k count=2 oflag=direct')
 
 
@@ -107,7 +107,7 @@ def test_disk_list_survives_a_nodelist_change_and_keys_persist(lab):
     cluster.connect()
     for node in cluster.cluster:
         node.host.start('exec vcsctl up --stay lab')
-    cluster.wait_arming(cluster.nodeids, 'is armed')
+    cluster.wait_arming(cluster.nodeids, '^(complete|degraded|no-storage)')
     lab.hosts[1].run('vcsctl set lab 3 votes=0')
     assert len(re.findall('^disk', lab.hosts[1].read('/etc/vcs/lab.conf'), re.M)) == 2
     assert 'Activated' in cluster.san.target.read(f'{FIRST_DISK}/pr/res_aptpl_active')
@@ -123,7 +123,7 @@ def test_lease_applies_as_soon_as_a_key_is_registered(lab):
 def test_node_is_armed_when_a_silent_path_goes_offline(lab):
     cluster = join_with_a_silent_path(lab)
     lab.hosts[3].run(SET_OFFLINE.format('1:*'))
-    cluster.wait_arming([3], 'is armed.* by 2 paths')
+    cluster.wait_arming([3], '^(complete|degraded|no-storage).* by 2 paths')
 
 
 # Paths of a member
@@ -138,13 +138,13 @@ def test_late_paths_get_the_key_before_they_are_used(lab):
     lab.sleep(PATH_TIMEOUT)
     cluster.up()
     cluster.start_dlmd()
-    cluster.wait_arming([2], 'is armed.* by 2 paths; but not yet by')
+    cluster.wait_arming([2], '^degraded.* by 2 paths; but not yet by')
     cluster.write()
     # A write on a path without the key would fail, and GFS2 would withdraw.
     cluster.san.log_in([3], PATHS[1])
     lab.network.heal()
     cluster.san.reinstate(2)
-    cluster.wait_arming(cluster.nodeids, 'is armed.* by 4 paths$')
+    cluster.wait_arming(cluster.nodeids, '^(complete|degraded|no-storage).* by 4 paths$')
     lab.network.disconnect(2, PATHS[1])
     lab.network.disconnect(3, PATHS[0])
     lab.sleep(PATH_TIMEOUT)
@@ -168,7 +168,7 @@ def test_node_that_loses_one_of_two_disks_is_fenced(lab):
     start = lab.now()
     cluster.expect_failure(3)
     lab.hosts[3].run(SET_OFFLINE.format('*:1'))
-    cluster.wait_arming([3], f'but {wwid(2)} does not answer')
+    cluster.wait_arming([3], f'^no-storage.*but {wwid(2)} does not answer')
     lab.hosts[3].run('vcsctl check lab | grep "^BAD.*can fence nobody"')
     lab.hosts[3].wait_exit(40)
     cluster.wait_lines([1, 2])
@@ -178,12 +178,13 @@ def test_node_that_loses_one_of_two_disks_is_fenced(lab):
 @pytest.mark.slow
 def test_unavailable_path_gets_the_key_when_it_becomes_active(lab):
     """Only a path with the key can reserve, just as only such a path can write."""
-    command = f'sg_persist -n -o -R -T 7 -K $(grep -o "0x[0-9a-f]*" {reserve.ARMING}) /dev/sdc'
+    key = f'$(grep -o "0x[0-9a-f]*" {reserve.UNFENCE_DETAIL})'
+    command = f'sg_persist -n -o -R -T 7 -K {key} /dev/sdc'
     cluster = ReserveCluster(lab)
     cluster.connect()
     cluster.san.set_available(PATHS[1], False)
     cluster.up()
-    cluster.wait_arming([3], 'is armed.* by 3 paths; but not yet by')
+    cluster.wait_arming([3], '^degraded.* by 3 paths; but not yet by')
     lab.hosts[3].run(f'! {command}', 5)
     lab.sleep(0.1)
     cluster.san.set_available(PATHS[1], True)
@@ -193,7 +194,7 @@ def test_unavailable_path_gets_the_key_when_it_becomes_active(lab):
 @pytest.mark.slow
 def test_new_path_is_checked_like_the_first(lab):
     cluster, host = join_with_one_path(lab), lab.hosts[3]
-    cluster.wait_arming([3], 'is armed')
+    cluster.wait_arming([3], '^(complete|degraded|no-storage)')
     host.run(TRUST_LIO.format(0))
     cluster.san.log_in([3], PATHS[1])
     lab.sleep(2)
@@ -203,7 +204,7 @@ def test_new_path_is_checked_like_the_first(lab):
     cluster.wait_arming([3], 'by 3 paths; but not yet by')
     lab.sleep(1)
     host.run('sg_persist -n -o -I -S 0 /dev/sdc', 5)
-    cluster.wait_arming([3], 'by 4 paths$')
+    cluster.wait_arming([3], '^complete.*by 4 paths$')
 
 
 # R5: paths of a fenced node
@@ -228,7 +229,7 @@ def fence_invisibly(lab):
     Returns the cluster, the key and the start time.
     """
     cluster = join_with_one_path(lab, watchdog=False)
-    cluster.wait_arming(cluster.nodeids, 'is armed')
+    cluster.wait_arming(cluster.nodeids, '^(complete|degraded|no-storage)')
     key = key_of(cluster, 3)
     lab.hosts[2].run('killall vcs-dlmd; vcsctl down lab')
     start = cluster.isolate(3, PATHS[0])

@@ -52,7 +52,7 @@ static struct vcs_cluster *armed_member(struct kunit *test)
 
 	msleep(SETTLE_MS);
 	KUNIT_ASSERT_NOT_NULL(test, arming);
-	vcs_fence_armed(arming, true, "");
+	vcs_fence_armed(arming, VCS_UNFENCE_COMPLETE, "");
 	return cluster;
 }
 
@@ -72,10 +72,10 @@ static void gate_test(struct kunit *test)
 	seat_expect(test, seat, "");
 	KUNIT_ASSERT_NOT_NULL(test, arming);
 	KUNIT_EXPECT_STREQ(test, arming->disks, "a+b");
-	vcs_fence_armed(arming, false, "b is missing");
+	vcs_fence_armed(arming, VCS_UNFENCE_PENDING, "b is missing");
 	fake_expect_log(test, cluster, VCS_LOG_REFUSED, "kunit is not armed: b is missing");
 	seat_expect(test, seat, "");
-	vcs_fence_armed(arming, true, "");
+	vcs_fence_armed(arming, VCS_UNFENCE_COMPLETE, "");
 	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
 	vcs_cluster_leave(cluster, true);
 	vcs_unregister_listener(&seat->listener);

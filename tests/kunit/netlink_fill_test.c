@@ -41,6 +41,11 @@ bool vcs_sync_done_locked(struct vcs_cluster *cluster)
 	return core.synced;
 }
 
+bool vcs_agent_unfence_pending_locked(const struct vcs_cluster *cluster)
+{
+	return false;
+}
+
 const char *vcs_fence_unarmed_locked(struct vcs_cluster *cluster)
 {
 	return NULL;

@@ -269,9 +269,10 @@ void vcs_log(struct vcs_cluster *cluster, enum vcs_log_code code, u32 nodeid, u6
 {
 }
 
-void vcs_fence_armed(struct vcs_fence_arming *arming, bool armed, const char *text)
+void vcs_fence_armed(struct vcs_fence_arming *arming, enum vcs_unfence_state state,
+		     const char *text)
 {
-	world.armed = armed;
+	world.armed = state != VCS_UNFENCE_PENDING;
 }
 
 u64 vcs_fence_vouch(struct vcs_fence_arming *arming, u64 silent_ms)

@@ -119,11 +119,26 @@ static void fence_methods_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 1,
 			in_decision_log(cluster, "no fence method \"kunit\""));
 	KUNIT_EXPECT_EQ(test, 2, in_decision_log(cluster, "no fence method"));
-	expect(test, "fence_methods",
-	       "ups (not there), manual, kunit (not there)\n");
+	expect(test, "fence_methods/ups/priority", "1\n");
+	expect(test, "fence_methods/ups/registered", "0\n");
+	expect(test, "fence_methods/manual/registered", "1\n");
+	expect(test, "fence_methods/manual/unfence_state", "none\n");
+	expect(test, "fence_methods/kunit/priority", "3\n");
+	expect(test, "fence_methods/kunit/registered", "0\n");
 	KUNIT_EXPECT_EQ(test, 0, vcs_register_fence_method(&fake_method));
-	expect(test, "fence_methods", "ups (not there), manual, kunit\n");
+	expect(test, "fence_methods/kunit/registered", "1\n");
 	vcs_unregister_fence_method(&fake_method);
+	fake_end(test, cluster);
+}
+
+static void unfence_test(struct kunit *test)
+{
+	struct vcs_cluster *cluster = fake_member(test, "fence=ups+manual,disks=a,arm_agent=1");
+
+	expect(test, "agent_unfence_pending", "1\n");
+	expect(test, "fence_methods/ups/unfence_detail", "its module is not loaded\n");
+	expect(test, "fence_methods/ups/unfence_state", "pending\n");
+	expect(test, "fence_methods/manual/unfence_state", "none\n");
 	fake_end(test, cluster);
 }
 
@@ -201,6 +216,7 @@ static void exit(struct kunit *test)
 static struct kunit_case cases[] = {
 	KUNIT_CASE(cluster_test),
 	KUNIT_CASE(fence_methods_test),
+	KUNIT_CASE(unfence_test),
 	KUNIT_CASE(nodes_test),
 	KUNIT_CASE(listeners_test),
 	KUNIT_CASE(fence_test),

@@ -12,6 +12,7 @@ static const char *const phase_words[] = { VCS_PHASE_WORDS };
 static const char *const group_phase_words[] = { VCS_GROUP_WORDS };
 static const char *const fence_state_words[] = { VCS_FENCE_STATE_WORDS };
 static const char *const fence_result_words[] = { VCS_RESULT_WORDS };
+static const char *const unfence_state_words[] = { VCS_UNFENCE_STATE_WORDS };
 static const char *const event_words[] = { VCS_EVENT_WORDS };
 static const char *const log_code_words[] = { VCS_LOG_CODE_WORDS };
 static const char *const feature_words[] = { VCS_FEATURE_WORDS };
@@ -96,6 +97,10 @@ static const struct vcs_attr_info attrs[] = {
 	ATTR(CLIENT_TIMEOUT_MS, NULL, NONE),
 	ATTR(TIME_LEFT_MS, "time_left_ms", U32),
 	ATTR(ENDED, "ended", BOOL),
+	ATTR_WORDS(UNFENCE_STATE, "unfence_state", WORD, unfence_state_words),
+	ATTR(PRIORITY, "priority", U32),
+	ATTR(REGISTERED, "registered", U32),
+	ATTR(AGENT_UNFENCE_PENDING, "agent_unfence_pending", BOOL),
 };
 
 const struct vcs_attr_info *vcs_attr_info(unsigned int type)

@@ -13,8 +13,6 @@
 #include "conf.h"
 #include "watchdog.h"
 
-#define AGENT_WAITS	"agent is not armed"
-
 static const char *fence_path(const struct joining *joining)
 {
 	return joining->conf ? joining->conf->fence_path : CONF_DIR "/fence.conf";
@@ -59,20 +57,28 @@ void arm_prepare(const struct vcsctl *ctl, struct joining *joining)
 		joining_add(ctl, joining, "arm_agent=1");
 }
 
-void arm_each_line(const char *cluster, void (*line)(void *arg, const char *text), void *arg)
+void arm_each_method(struct vcsctl *ctl, const json_t *cluster, arm_method_fn report, void *arg)
 {
-	char text[VCS_TEXT_MAX + 64];
-	FILE *file;
+	struct vcs_error e;
+	json_t *methods = vcsctl_try_dump(ctl, VCS_CMD_GET_FENCE_METHOD,
+					  vcs_json_str(cluster, "cluster"), &e);
+	char line[VCS_TEXT_MAX + 64];
+	const json_t *method;
+	size_t i;
 
-	snprintf(text, sizeof(text), "/sys/cluster/%s/arming", cluster);
-	file = fopen(text, "re");
-	if (!file)
-		return;
-	while (fgets(text, sizeof(text), file)) {
-		text[strcspn(text, "\n")] = '\0';
-		line(arg, text);
+	json_array_foreach(methods, i, method) {
+		const char *state = vcs_json_str(method, "unfence_state");
+		const char *text = vcs_json_str(method, "text");
+
+		if (!strcmp(state, "none"))
+			continue;
+		snprintf(line, sizeof(line), "%s is %sarmed%s%s", vcs_json_str(method, "method"),
+			 strcmp(state, "pending") ? "" : "not ", *text ? ": " : "", text);
+		report(arg, state, line);
 	}
-	fclose(file);
+	json_decref(methods);
+	if (vcs_json_true(cluster, "agent_unfence_pending"))
+		report(arg, "pending", "agent is not armed: \"vcsctl up\" unfences this node");
 }
 
 static int turn_on(const struct device *device)
@@ -110,24 +116,18 @@ static int turn_all_on(const struct joining *joining, uint32_t nodeid)
 	return ret;
 }
 
-static void note_agent(void *waits, const char *line)
-{
-	*(bool *)waits |= !strncmp(line, AGENT_WAITS, strlen(AGENT_WAITS));
-}
-
 int arm_agents(struct vcsctl *ctl, const struct joining *joining)
 {
-	bool waits = false;
 	struct vcs_error e;
-	json_t *cluster;
+	json_t *cluster = vcsctl_get_cluster(ctl, joining->cluster, &e);
 	int ret;
 
-	arm_each_line(joining->cluster, note_agent, &waits);
-	if (!waits)
-		return VCSCTL_OK;
-	cluster = vcsctl_get_cluster(ctl, joining->cluster, &e);
 	if (!cluster)
 		return vcsctl_report(&e);
+	if (!vcs_json_true(cluster, "agent_unfence_pending")) {
+		json_decref(cluster);
+		return VCSCTL_OK;
+	}
 	if (strcmp(vcs_json_str(cluster, "state"), "member"))
 		ret = vcsctl_fail(VCSCTL_ERROR, "%s: this node is no longer a member: join again",
 				  joining->cluster);

@@ -9,7 +9,10 @@
 void arm_prepare(const struct vcsctl *ctl, struct joining *joining);
 /* After it: gives "on" to the agents of this node, if the kernel waits for that. An exit code. */
 int arm_agents(struct vcsctl *ctl, const struct joining *joining);
-/* Calls @line for each line of /sys/cluster/NAME/arming. */
-void arm_each_line(const char *cluster, void (*line)(void *arg, const char *text), void *arg);
+
+/* @state is the name of an enum vcs_unfence_state; @line is for display only. */
+typedef void (*arm_method_fn)(void *arg, const char *state, const char *line);
+/* Calls @report for each fence method of @cluster that needs unfencing. */
+void arm_each_method(struct vcsctl *ctl, const json_t *cluster, arm_method_fn report, void *arg);
 
 #endif

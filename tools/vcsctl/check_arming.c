@@ -8,12 +8,11 @@
 #include "arm.h"
 #include "check.h"
 
-static void say_line(void *check, const char *line)
+static void report_method(void *check, const char *state, const char *line)
 {
-	enum verdict verdict = strstr(line, "; but ") ? CHECK_LOOK : CHECK_OK;
+	enum verdict verdict = !strcmp(state, "complete") ? CHECK_OK :
+			       !strcmp(state, "degraded") ? CHECK_LOOK : CHECK_BAD;
 
-	if (strstr(line, " is not armed") || strstr(line, " can fence nobody"))
-		verdict = CHECK_BAD;
 	check_say(check, verdict, "fencing", "%s", line);
 }
 
@@ -35,7 +34,8 @@ void check_arming(struct check *check)
 
 	if (!check->cluster)
 		return;
-	arm_each_line(check->conf->cluster, say_line, check);
+	if (strcmp(vcs_json_str(check->cluster, "state"), "left"))
+		arm_each_method(check->ctl, check->cluster, report_method, check);
 	snprintf(pattern, sizeof(pattern), "/sys/fs/gfs2/%s:*/id", check->conf->cluster);
 	if (glob(pattern, 0, NULL, &ids))
 		return;

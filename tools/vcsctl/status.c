@@ -117,9 +117,10 @@ static bool healthy(const json_t *cluster)
 	return is(cluster, "member") && vcs_json_true(cluster, "quorate");
 }
 
-static void print_arming(void *arg, const char *line)
+static void print_arming(void *arg, const char *state, const char *line)
 {
 	(void)arg;
+	(void)state;
 	printf("  fencing      %s\n", line);
 }
 
@@ -127,7 +128,7 @@ static void print_all(struct vcsctl *ctl, json_t *cluster)
 {
 	vcsctl_print_status(cluster, stall_age_ms(ctl, cluster));
 	if (is(cluster, "member"))
-		arm_each_line(vcs_json_str(cluster, "cluster"), print_arming, NULL);
+		arm_each_method(ctl, cluster, print_arming, NULL);
 	print_absent(ctl, cluster);
 }
 

@@ -23,7 +23,7 @@ extern const struct nla_policy vcs_listener_say_nl_policy[VCS_A_MAX + 1];
 extern const struct nla_policy vcs_set_table_nl_policy[VCS_A_MAX + 1];
 extern const struct nla_policy vcs_table_stored_nl_policy[VCS_A_MAX + 1];
 extern const struct nla_policy vcs_agent_armed_nl_policy[VCS_A_MAX + 1];
-extern const struct genl_ops vcs_nl_ops[20];
+extern const struct genl_ops vcs_nl_ops[21];
 
 int vcs_nl_join_doit(struct sk_buff *skb, struct genl_info *info);
 int vcs_nl_validate_string(const struct nlattr *attr, struct netlink_ext_ack *extack);
@@ -51,5 +51,6 @@ int vcs_nl_get_table_doit(struct sk_buff *skb, struct genl_info *info);
 int vcs_nl_set_table_doit(struct sk_buff *skb, struct genl_info *info);
 int vcs_nl_table_stored_doit(struct sk_buff *skb, struct genl_info *info);
 int vcs_nl_agent_armed_doit(struct sk_buff *skb, struct genl_info *info);
+int vcs_nl_get_fence_method_dumpit(struct sk_buff *skb, struct netlink_callback *cb);
 
 #endif /* _VCS_GENL_H */

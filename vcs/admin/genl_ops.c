@@ -3,7 +3,7 @@
 /*	Documentation/netlink/specs/vcs.yaml */
 #include "genl.h"
 
-const struct genl_ops vcs_nl_ops[20] = {
+const struct genl_ops vcs_nl_ops[21] = {
 	{ .cmd = VCS_CMD_JOIN, .doit = vcs_nl_join_doit, .flags = GENL_ADMIN_PERM,
 	  .policy = vcs_empty_nl_policy, .validate = GENL_DONT_VALIDATE_STRICT,
 	  .maxattr = VCS_A_MAX },
@@ -50,4 +50,7 @@ const struct genl_ops vcs_nl_ops[20] = {
 	  .policy = vcs_table_stored_nl_policy, .maxattr = VCS_A_MAX },
 	{ .cmd = VCS_CMD_AGENT_ARMED, .doit = vcs_nl_agent_armed_doit, .flags = GENL_ADMIN_PERM,
 	  .policy = vcs_agent_armed_nl_policy, .maxattr = VCS_A_MAX },
+	{ .cmd = VCS_CMD_GET_FENCE_METHOD, .dumpit = vcs_nl_get_fence_method_dumpit,
+	  .start = vcs_nl_listing_start, .done = vcs_nl_dump_done,
+	  .policy = vcs_get_node_nl_policy, .maxattr = VCS_A_MAX },
 };

@@ -6,6 +6,7 @@
 #include <linux/slab.h>
 
 #include "core/registry.h"
+#include "fence/arm.h"
 #include "fence/fence.h"
 #include "listener/group_record.h"
 #include "listener/listener.h"
@@ -244,3 +245,39 @@ const struct vcs_listing vcs_fence_listing = {
 	.columns = fence_columns,
 };
 EXPORT_SYMBOL_IF_KUNIT(vcs_fence_listing);
+
+static u32 copy_fence_methods(struct vcs_cluster *cluster, void *rows, u32 room)
+{
+	struct vcs_fence_method_info *to = rows;
+	u32 nr = cluster->options.nr_methods, i;
+
+	mutex_lock(&cluster->lock);
+	for (i = 0; i < min(nr, room); i++)
+		vcs_fence_method_info_locked(cluster, i, &to[i]);
+	mutex_unlock(&cluster->lock);
+	return nr;
+}
+
+static void name_fence_method(const void *row, char *name)
+{
+	const struct vcs_fence_method_info *info = row;
+
+	strscpy(name, info->name, VCS_ROW_NAME_SIZE);
+}
+
+static const struct vcs_column fence_method_columns[] = {
+	{ COLUMN(vcs_fence_method_info, name, METHOD, TEXT, NULL) },
+	{ COLUMN(vcs_fence_method_info, priority, PRIORITY, U32, "priority") },
+	{ COLUMN(vcs_fence_method_info, registered, REGISTERED, U32, "registered") },
+	{ COLUMN(vcs_fence_method_info, unfence_state, UNFENCE_STATE, UNFENCE_STATE,
+		 "unfence_state") },
+	{ COLUMN(vcs_fence_method_info, text, TEXT, TEXT, "unfence_detail") },
+	{ }
+};
+
+const struct vcs_listing vcs_fence_method_listing = {
+	.row_size = sizeof(struct vcs_fence_method_info),
+	.copy = copy_fence_methods,
+	.name = name_fence_method,
+	.columns = fence_method_columns,
+};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * People can list providers, nodes, listeners, groups and fences.
+ * People can list providers, nodes, listeners, groups, fences and fence methods.
  *
  * Netlink and sysfs show the same rows. A row is a message in a dump, and a folder in sysfs;
  * a column is an attribute of the message, and a file in the folder.
@@ -17,10 +17,11 @@
 enum vcs_format {
 	VCS_FORMAT_U32,
 	VCS_FORMAT_FLAGS,	/* u32 */
-	VCS_FORMAT_NODE_STATE,	/* these four are enums; sysfs shows their words */
+	VCS_FORMAT_NODE_STATE,	/* these five are enums; sysfs shows their words */
 	VCS_FORMAT_LEVEL,
 	VCS_FORMAT_PHASE,
 	VCS_FORMAT_FENCE_STATE,
+	VCS_FORMAT_UNFENCE_STATE,
 	VCS_FORMAT_U64,
 	VCS_FORMAT_HEX64,
 	VCS_FORMAT_TEXT,
@@ -55,6 +56,7 @@ extern const struct vcs_listing vcs_node_listing;
 extern const struct vcs_listing vcs_listener_listing;
 extern const struct vcs_listing vcs_group_listing;
 extern const struct vcs_listing vcs_fence_listing;
+extern const struct vcs_listing vcs_fence_method_listing;
 
 /*
  * All rows of one moment: *@nr of them, to be freed with kvfree(); NULL: no memory.

@@ -150,6 +150,7 @@ static const struct vcs_listing *const listings[] = {
 	[VCS_CMD_GET_LISTENER] = &vcs_listener_listing,
 	[VCS_CMD_GET_GROUP] = &vcs_group_listing,
 	[VCS_CMD_GET_FENCE] = &vcs_fence_listing,
+	[VCS_CMD_GET_FENCE_METHOD] = &vcs_fence_method_listing,
 };
 
 int vcs_nl_listing_start(struct netlink_callback *cb)
@@ -177,6 +178,7 @@ static int put_column(struct sk_buff *skb, const struct vcs_column *column, cons
 	case VCS_FORMAT_LEVEL:
 	case VCS_FORMAT_PHASE:
 	case VCS_FORMAT_FENCE_STATE:
+	case VCS_FORMAT_UNFENCE_STATE:
 		return nla_put(skb, column->attr, sizeof(u32), value);
 	case VCS_FORMAT_U64:
 	case VCS_FORMAT_HEX64:
@@ -210,6 +212,7 @@ LISTING_DUMPIT(get_node)
 LISTING_DUMPIT(get_listener)
 LISTING_DUMPIT(get_group)
 LISTING_DUMPIT(get_fence)
+LISTING_DUMPIT(get_fence_method)
 
 /* Clusters */
 

@@ -119,6 +119,8 @@ int vcs_nl_fill_cluster_locked(struct sk_buff *skb,
 	    nla_put_s32(skb, VCS_A_ERROR, cluster->error) ||
 	    nla_put_string(skb, VCS_A_WAITING_FOR, waiting) ||
 	    nla_put_u32(skb, VCS_A_OVERDUE_MS, cluster->options.overdue_ms) ||
+	    (vcs_agent_unfence_pending_locked(cluster) &&
+	     nla_put_flag(skb, VCS_A_AGENT_UNFENCE_PENDING)) ||
 	    (left && nla_put_u64_64bit(skb, VCS_A_GRACE_LEFT_MS, left,
 				       VCS_A_PAD)))
 		return -EMSGSIZE;

@@ -13,7 +13,6 @@
 #include <linux/slab.h>
 #include <linux/sysfs.h>
 #include "cluster/quorum.h"
-#include "core/registry.h"
 #include "core/view.h"
 #include "fence/arm.h"
 #include "sysfs.h"
@@ -25,6 +24,7 @@ static const struct {
 	{ "nodes", &vcs_node_listing },
 	{ "listeners", &vcs_listener_listing },
 	{ "fence", &vcs_fence_listing },
+	{ "fence_methods", &vcs_fence_method_listing },
 };
 
 struct vcs_sysfs {
@@ -82,30 +82,7 @@ static ssize_t lifetime_show(struct vcs_cluster *cluster, char *buf)
 }
 CLUSTER_ATTR(lifetime);
 
-static ssize_t fence_methods_show(struct vcs_cluster *cluster, char *buf)
-{
-	const struct vcs_options *options = &cluster->options;
-	struct vcs_fence_method *method;
-	int len = 0;
-	u32 i;
-
-	for (i = 0; i < options->nr_methods; i++) {
-		method = vcs_fence_method_find(options->methods[i], false);
-		vcs_fence_method_put(method);
-		len += sysfs_emit_at(buf, len, "%s%s%s", i ? ", " : "",
-				     options->methods[i],
-				     method ? "" : " (not there)");
-	}
-	return len + sysfs_emit_at(buf, len, "\n");
-}
-CLUSTER_ATTR(fence_methods);
-
-static ssize_t arming_show(struct vcs_cluster *cluster, char *buf)
-{
-	return vcs_fence_arming_show_locked(cluster, buf, PAGE_SIZE);
-}
-CLUSTER_ATTR(arming);
-
+CLUSTER_VALUE(agent_unfence_pending, "%d", vcs_agent_unfence_pending_locked(cluster));
 CLUSTER_VALUE(disks, "%s", cluster->options.disks ?: "");
 
 static struct attribute *cluster_attrs[] = {
@@ -120,8 +97,7 @@ static struct attribute *cluster_attrs[] = {
 	&quorum_attr.attr,
 	&local_node_attr.attr,
 	&incarnation_attr.attr,
-	&fence_methods_attr.attr,
-	&arming_attr.attr,
+	&agent_unfence_pending_attr.attr,
 	&disks_attr.attr,
 	NULL
 };

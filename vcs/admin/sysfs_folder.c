@@ -39,6 +39,8 @@ static ssize_t emit(const struct vcs_column *column, const void *row, char *buf)
 		return sysfs_emit(buf, "%s\n", vcs_phase_str(*(const u32 *)value));
 	case VCS_FORMAT_FENCE_STATE:
 		return sysfs_emit(buf, "%s\n", vcs_fence_state_str(*(const u32 *)value));
+	case VCS_FORMAT_UNFENCE_STATE:
+		return sysfs_emit(buf, "%s\n", vcs_unfence_state_str(*(const u32 *)value));
 	case VCS_FORMAT_U64:
 		return sysfs_emit(buf, "%llu\n", *(const u64 *)value);
 	case VCS_FORMAT_HEX64:

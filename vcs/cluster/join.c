@@ -104,6 +104,7 @@ static void check_methods(struct vcs_cluster *cluster)
 	struct vcs_fence_method *method;
 	u32 i;
 
+	vcs_sysfs_refresh(cluster);
 	for (i = 0; i < options->nr_methods; i++) {
 		method = vcs_fence_method_find(options->methods[i],
 					       cluster->may_load);

@@ -26,6 +26,13 @@ const char *vcs_node_state_str(enum vcs_node_state state)
 	return WORD(words, state);
 }
 
+const char *vcs_unfence_state_str(enum vcs_unfence_state state)
+{
+	static const char *const words[] = { VCS_UNFENCE_STATE_WORDS };
+
+	return WORD(words, state);
+}
+
 const char *vcs_phase_str(enum vcs_phase phase)
 {
 	static const char *const words[] = { VCS_PHASE_WORDS };

@@ -7,6 +7,7 @@
 
 const char *vcs_state_str(enum vcs_cluster_state state);
 const char *vcs_node_state_str(enum vcs_node_state state);
+const char *vcs_unfence_state_str(enum vcs_unfence_state state);
 const char *vcs_phase_str(enum vcs_phase phase);
 const char *vcs_level_str(enum vcs_level level);
 const char *vcs_leave_str(enum vcs_leave_reason reason);

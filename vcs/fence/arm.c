@@ -27,13 +27,15 @@ static u64 boottime_ms(void)
 	return ktime_to_ms(ktime_get_boottime());
 }
 
-static void say_locked(struct vcs_cluster *cluster, u32 index, bool armed, const char *text)
+static void say_locked(struct vcs_cluster *cluster, u32 index, enum vcs_unfence_state state,
+		       const char *text)
 {
 	struct vcs_arming *arming = &cluster->fences->armings.methods[index];
+	bool armed = state != VCS_UNFENCE_PENDING;
 
-	if (arming->armed == armed && !strcmp(arming->text, text))
+	if (arming->state == state && !strcmp(arming->text, text))
 		return;
-	arming->armed = armed;
+	arming->state = state;
 	strscpy(arming->text, text, sizeof(arming->text));
 	if (*text)
 		vcs_log(cluster, armed ? VCS_LOG_JOIN : VCS_LOG_REFUSED, 0, 0, "%s is %sarmed: %s",
@@ -56,9 +58,10 @@ static void arm_one(struct vcs_cluster *cluster, u32 index)
 			.may_restart = cluster->may_end_machine &&
 				       cluster->options.on_eviction != VCS_ON_EVICTION_FREEZE,
 		};
-		say_locked(cluster, index, false, "");
+		say_locked(cluster, index, VCS_UNFENCE_PENDING, "");
 	} else if (cluster->options.disks) {
-		say_locked(cluster, index, method, method ? "" : "its module is not loaded");
+		say_locked(cluster, index, method ? VCS_UNFENCE_NONE : VCS_UNFENCE_PENDING,
+			   method ? "" : "its module is not loaded");
 	}
 	mutex_unlock(&cluster->lock);
 	if (method && method->arm)
@@ -118,10 +121,10 @@ static bool is_unarmed(const struct vcs_cluster *cluster, u32 index)
 {
 	const struct vcs_arming *arming = &cluster->fences->armings.methods[index];
 
-	return (arming->method || cluster->options.disks) && !arming->armed;
+	return (arming->method || cluster->options.disks) && arming->state == VCS_UNFENCE_PENDING;
 }
 
-static bool agent_is_unarmed(const struct vcs_cluster *cluster)
+bool vcs_agent_unfence_pending_locked(const struct vcs_cluster *cluster)
 {
 	return cluster->options.arm_agent && !cluster->fences->armings.agent_armed;
 }
@@ -134,27 +137,23 @@ const char *vcs_fence_unarmed_locked(struct vcs_cluster *cluster)
 	for (i = 0; i < cluster->options.nr_methods; i++)
 		if (is_unarmed(cluster, i))
 			return cluster->options.methods[i];
-	return agent_is_unarmed(cluster) ? "agent" : NULL;
+	return vcs_agent_unfence_pending_locked(cluster) ? "agent" : NULL;
 }
 
-int vcs_fence_arming_show_locked(struct vcs_cluster *cluster, char *buf, size_t size)
+void vcs_fence_method_info_locked(struct vcs_cluster *cluster, u32 index,
+				  struct vcs_fence_method_info *info)
 {
-	const struct vcs_arming *arming;
-	int len = 0;
-	u32 i;
+	const struct vcs_arming *arming = &cluster->fences->armings.methods[index];
+	const char *name = cluster->options.methods[index];
+	struct vcs_fence_method *method = vcs_fence_method_find(name, false);
 
 	lockdep_assert_held(&cluster->lock);
-	for (i = 0; i < cluster->options.nr_methods; i++) {
-		arming = &cluster->fences->armings.methods[i];
-		if (arming->method || *arming->text)
-			len += scnprintf(buf + len, size - len, "%s is %sarmed: %s\n",
-					 cluster->options.methods[i], arming->armed ? "" : "not ",
-					 *arming->text ? arming->text : "it has just begun");
-	}
-	if (agent_is_unarmed(cluster))
-		len += scnprintf(buf + len, size - len,
-				 "agent is not armed: vcsctl up gives it \"on\", and says why that fails\n");
-	return len;
+	strscpy(info->name, name, sizeof(info->name));
+	strscpy(info->text, arming->text, sizeof(info->text));
+	info->priority = index + 1;
+	info->registered = !!method;
+	info->unfence_state = arming->method || *arming->text ? arming->state : VCS_UNFENCE_NONE;
+	vcs_fence_method_put(method);
 }
 
 int vcs_fence_agent_armed_locked(struct vcs_cluster *cluster, u64 incarnation)
@@ -162,20 +161,21 @@ int vcs_fence_agent_armed_locked(struct vcs_cluster *cluster, u64 incarnation)
 	lockdep_assert_held(&cluster->lock);
 	if (incarnation != cluster->incarnation || !vcs_view_locked(cluster) || cluster->leaving)
 		return -ESTALE;
-	if (agent_is_unarmed(cluster))
+	if (vcs_agent_unfence_pending_locked(cluster))
 		vcs_log(cluster, VCS_LOG_JOIN, 0, 0, "agent is armed");
 	cluster->fences->armings.agent_armed = true;
 	vcs_changed_locked(cluster);
 	return 0;
 }
 
-void vcs_fence_armed(struct vcs_fence_arming *shared, bool armed, const char *text)
+void vcs_fence_armed(struct vcs_fence_arming *shared, enum vcs_unfence_state state,
+		     const char *text)
 {
 	struct vcs_arming *arming = container_of(shared, struct vcs_arming, shared);
 	struct vcs_cluster *cluster = shared->cluster;
 
 	mutex_lock(&cluster->lock);
-	say_locked(cluster, arming - cluster->fences->armings.methods, armed, text);
+	say_locked(cluster, arming - cluster->fences->armings.methods, state, text);
 	mutex_unlock(&cluster->lock);
 }
 EXPORT_SYMBOL_GPL(vcs_fence_armed);

@@ -11,7 +11,7 @@ struct vcs_record;
 struct vcs_arming {
 	struct vcs_fence_arming shared;
 	struct vcs_fence_method *method;	/* held; NULL: it has not been told to arm */
-	bool armed;
+	enum vcs_unfence_state state;
 	char text[VCS_TEXT_MAX + 1];
 };
 
@@ -24,14 +24,26 @@ struct vcs_armings {
 	u64 reaches_since_ms;	/* all its disks have answered since then; 0: not so */
 };
 
+/* A fence method of a cluster, as netlink and sysfs show it. */
+struct vcs_fence_method_info {
+	char name[VCS_NAME_MAX + 1];
+	char text[VCS_TEXT_MAX + 1];
+	u32 priority;
+	u32 registered;
+	enum vcs_unfence_state unfence_state;
+};
+
 /* From the actor's work, once this node is a quorate member. Sleeps, no lock held. */
 void vcs_fence_arm(struct vcs_cluster *cluster);
 /* After the provider's leave. Sleeps, no lock held. */
 void vcs_fence_disarm(struct vcs_cluster *cluster);
 /* The name of a method that is not armed, or "agent"; NULL: this node may enter groups. */
 const char *vcs_fence_unarmed_locked(struct vcs_cluster *cluster);
-/* A line for each method that has to be armed; @buf is that of a file in sysfs. */
-int vcs_fence_arming_show_locked(struct vcs_cluster *cluster, char *buf, size_t size);
+/* Describes the method at @index, which is below options.nr_methods. */
+void vcs_fence_method_info_locked(struct vcs_cluster *cluster, u32 index,
+				  struct vcs_fence_method_info *info);
+/* True while the node waits for VCS_CMD_AGENT_ARMED. */
+bool vcs_agent_unfence_pending_locked(const struct vcs_cluster *cluster);
 /* The agents of this node have said "on". 0; -ESTALE this incarnation is no member. */
 int vcs_fence_agent_armed_locked(struct vcs_cluster *cluster, u64 incarnation);
 /* FENCE_ALIVE was delivered. */

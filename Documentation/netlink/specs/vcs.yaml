@@ -246,6 +246,29 @@ definitions:
         doc: The node has lost access to its storage, and may still be running.
   -
     type: enum
+    name: unfence-state
+    name-prefix: vcs-unfence-
+    doc: Whether a fence method has unfenced the local node.
+    entries:
+      -
+        name: pending
+        doc: Not yet; the node joins no group.
+      -
+        name: complete
+        doc: Unfenced.
+      -
+        name: degraded
+        doc: Unfenced, but a path or the watchdog is missing.
+      -
+        name: no-storage
+        doc: |
+          Unfenced, but a disk does not respond, so this node cannot fence
+          others.
+      -
+        name: none
+        doc: The method needs no unfencing, or has not started it.
+  -
+    type: enum
     name: listener-call
     name-prefix: vcs-listener-
     doc: What a listener in user space is told.
@@ -715,6 +738,23 @@ attribute-sets:
         name: ended
         type: flag
         doc: List the clusters that have ended instead of the current ones.
+      -
+        name: unfence-state
+        type: u32
+        enum: unfence-state
+      -
+        name: priority
+        type: u32
+        doc: The position of a fence method in fence=; 1 is tried first.
+      -
+        name: registered
+        type: u32
+        doc: |
+          1 if the module of a fence method is loaded, otherwise 0.
+      -
+        name: agent-unfence-pending
+        type: flag
+        doc: The node waits for agent-armed.
   -
     name: table-node
     subset-of: vcs
@@ -840,6 +880,7 @@ operations:
             - waiting-for
             - overdue-ms
             - grace-left-ms
+            - agent-unfence-pending
       dump:
         pre: vcs-nl-cluster-start
         post: vcs-nl-dump-done
@@ -1269,6 +1310,23 @@ operations:
           attributes:
             - cluster
             - incarnation
+    -
+      name: get-fence-method
+      doc: List the fence methods of this node. Text describes unfence-state.
+      attribute-set: vcs
+      dump:
+        pre: vcs-nl-listing-start
+        post: vcs-nl-dump-done
+        request:
+          attributes:
+            - cluster
+        reply:
+          attributes:
+            - method
+            - priority
+            - registered
+            - unfence-state
+            - text
 
 mcast-groups:
   list:

@@ -161,6 +161,23 @@ enum vcs_fence_result {
 };
 
 /**
+ * enum vcs_unfence_state - Whether a fence method has unfenced the local node.
+ * @VCS_UNFENCE_PENDING: Not yet; the node joins no group.
+ * @VCS_UNFENCE_COMPLETE: Unfenced.
+ * @VCS_UNFENCE_DEGRADED: Unfenced, but a path or the watchdog is missing.
+ * @VCS_UNFENCE_NO_STORAGE: Unfenced, but a disk does not respond, so this node
+ *   cannot fence others.
+ * @VCS_UNFENCE_NONE: The method needs no unfencing, or has not started it.
+ */
+enum vcs_unfence_state {
+	VCS_UNFENCE_PENDING,
+	VCS_UNFENCE_COMPLETE,
+	VCS_UNFENCE_DEGRADED,
+	VCS_UNFENCE_NO_STORAGE,
+	VCS_UNFENCE_NONE,
+};
+
+/**
  * enum vcs_listener_call - What a listener in user space is told.
  * @VCS_LISTENER_NONE: Nothing; listener-ready will come.
  * @VCS_LISTENER_STOP: Answered by stopped.
@@ -343,6 +360,10 @@ enum vcs_attr {
 	VCS_A_CLIENT_TIMEOUT_MS,
 	VCS_A_TIME_LEFT_MS,
 	VCS_A_ENDED,
+	VCS_A_UNFENCE_STATE,
+	VCS_A_PRIORITY,
+	VCS_A_REGISTERED,
+	VCS_A_AGENT_UNFENCE_PENDING,
 
 	__VCS_A_MAX,
 	VCS_A_MAX = (__VCS_A_MAX - 1)
@@ -373,6 +394,7 @@ enum vcs_cmd {
 	VCS_CMD_SET_TABLE,
 	VCS_CMD_TABLE_STORED,
 	VCS_CMD_AGENT_ARMED,
+	VCS_CMD_GET_FENCE_METHOD,
 
 	__VCS_CMD_MAX,
 	VCS_CMD_MAX = (__VCS_CMD_MAX - 1)

@@ -24,7 +24,8 @@ PATH_TIMEOUT = 16
 
 PRELOAD = '/usr/lib/lab/hardware_watchdog.so'
 UP = f'LD_PRELOAD={PRELOAD} vcsctl up lab'
-ARMING = '/sys/cluster/lab/arming'
+METHOD = '/sys/cluster/lab/fence_methods/reserve'
+UNFENCE_DETAIL = f'{METHOD}/unfence_detail'
 TRUST_LIO = 'echo {} >/sys/module/vcs_reserve/parameters/trust_lio'
 
 
@@ -94,19 +95,25 @@ class ReserveCluster(Filesystems):
     def start(self, **arguments):
         """Join all nodes and wait until they are armed on all paths. Returns self."""
         self.join(**arguments)
-        self.wait_arming(self.nodeids, f'is armed.* by {2 * len(self.san.disks)} paths')
+        self.wait_arming(
+            self.nodeids, f'^(complete|degraded|no-storage).* by {2 * len(self.san.disks)} paths')
         return self
 
     def wait_arming(self, nodeids, pattern):
-        def matches(host):
+        """Wait until pattern matches "UNFENCE_STATE: UNFENCE_DETAIL"."""
+        def read(host, path):
             # The file does not exist before the join.
-            job = host.agent.submit('get', ARMING)
+            job = host.agent.submit('get', path)
             job.wait()
-            return re.search(pattern, job.text(), re.M)
+            return job.text().strip()
+
+        def matches(host):
+            state = read(host, f'{METHOD}/unfence_state')
+            return re.search(pattern, f'{state}: {read(host, UNFENCE_DETAIL)}')
 
         for node in self.cluster.select(nodeids):
             self.lab.poll(lambda node=node: matches(node.host), 30,
-                          f'/{pattern}/ in {ARMING} on {node.host.name}', max_interval=0.1)
+                          f'/{pattern}/ in {METHOD} on {node.host.name}', max_interval=0.1)
 
     def write(self, *nodeids):
         self.mount(*nodeids)

@@ -32,6 +32,9 @@ static struct {
 	const char *words;	/* with it */
 	const char *listener;	/* NULL: minigfs */
 	const char *tried;	/* what a fence has come to */
+	const char *unfence_text;	/* NULL: no method needs unfencing */
+	enum vcs_unfence_state unfence_state;
+	bool agent_unfence_pending;
 	const char *waits;	/* what a listener waits for; NULL: quorum */
 	int64_t joined_s;	/* seconds of the epoch; 0: the log has forgotten it */
 	uint32_t refused;	/* a node whose table differs; 0: none */
@@ -112,6 +115,8 @@ static void tell_cluster(const char *name)
 					  VCS_CLUSTER_MEMBER);
 	if (world.grace_left_ms)
 		nla_put_u64(msg, VCS_A_GRACE_LEFT_MS, world.grace_left_ms);
+	if (world.agent_unfence_pending)
+		nla_put_flag(msg, VCS_A_AGENT_UNFENCE_PENDING);
 	nla_put_u8(msg, VCS_A_QUORATE, world.quorate);
 	nla_put_u32(msg, VCS_A_VOTES, votes);
 	nla_put_u32(msg, VCS_A_EXPECTED_VOTES, 3);
@@ -178,6 +183,17 @@ static void tell_fences(void)
 		nla_put_string(msg, VCS_A_REASON, "it failed");
 		fake_push(msg);
 	}
+}
+
+static void push_fence_method(void)
+{
+	struct nl_msg *msg = begin(VCS_CMD_GET_FENCE_METHOD);
+
+	nla_put_string(msg, VCS_A_METHOD, "reserve");
+	nla_put_u32(msg, VCS_A_UNFENCE_STATE,
+		    world.unfence_text ? world.unfence_state : VCS_UNFENCE_NONE);
+	nla_put_string(msg, VCS_A_TEXT, world.unfence_text ?: "");
+	fake_push(msg);
 }
 
 static void tell_listener(void)
@@ -254,6 +270,9 @@ static void on_sent(void)
 	case VCS_CMD_GET_FENCE:
 		tell_fences();
 		break;
+	case VCS_CMD_GET_FENCE_METHOD:
+		push_fence_method();
+		break;
 	case VCS_CMD_GET_LISTENER:
 		tell_listener();
 		break;
@@ -274,6 +293,9 @@ static void on_sent(void)
 	case VCS_CMD_FENCE_CONFIRM:
 		confirmed++;
 		incarnation = named_incarnation();
+		break;
+	case VCS_CMD_AGENT_ARMED:
+		world.agent_unfence_pending = false;
 		break;
 	case VCS_CMD_JOIN:
 		joins++;
@@ -753,6 +775,29 @@ static void check_asks_the_others(void **state)
 	remove_conf();
 }
 
+static void check_rates_unfencing_by_its_state(void **state)
+{
+	static const char *const lines[] = {
+		[VCS_UNFENCE_PENDING] = "BAD   fencing   reserve is not armed: any text",
+		[VCS_UNFENCE_COMPLETE] = "ok    fencing   reserve is armed: any text",
+		[VCS_UNFENCE_DEGRADED] = "look  fencing   reserve is armed: any text",
+		[VCS_UNFENCE_NO_STORAGE] = "BAD   fencing   reserve is armed: any text",
+	};
+
+	(void)state;
+	write_conf("");
+	world.unfence_text = "any text";
+	for (size_t i = 0; i < ARRAY_SIZE(lines); i++) {
+		world.unfence_state = i;
+		vcsctl(&cmd_check, conf_path, "");
+		assert_said(lines[i]);
+	}
+	world.agent_unfence_pending = true;
+	vcsctl(&cmd_check, conf_path, "");
+	assert_said("BAD   fencing   agent is not armed");
+	remove_conf();
+}
+
 static void check_sees_a_fenced_node_run(void **state)
 {
 	(void)state;
@@ -971,6 +1016,7 @@ int main(void)
 		cmocka_unit_test_setup(check_begins_with_the_state, setup),
 		cmocka_unit_test_setup(confirm_is_refused_for_a_node_that_runs, setup),
 		cmocka_unit_test_setup(check_asks_the_others, setup),
+		cmocka_unit_test_setup(check_rates_unfencing_by_its_state, setup),
 		cmocka_unit_test_setup(check_sees_a_fenced_node_run, setup),
 		cmocka_unit_test_setup(check_sees_a_restart_of_the_lock_daemon, setup),
 		cmocka_unit_test_setup(late_join_names_likely_causes, setup),

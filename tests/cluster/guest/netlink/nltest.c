@@ -155,6 +155,7 @@ static const struct test malformed[] = {
 	DUMP(GET_GROUP, "unknown", ENOENT, "CLUSTER: no", OK_CLUSTER),
 	DUMP(GET_FENCE, "nothing", EINVAL, "CLUSTER is missing", { 0 }),
 	DUMP(GET_FENCE, "unknown", ENOENT, "CLUSTER: no cluster", OK_CLUSTER),
+	DUMP(GET_FENCE_METHOD, "nothing", EINVAL, "CLUSTER is missing", { 0 }),
 	DUMP(GET_LOG, "nothing", EINVAL, "CLUSTER is missing", { 0 }),
 	DUMP(GET_LOG, "unknown", ENOENT, "CLUSTER: no cluster", OK_CLUSTER),
 	DUMP(GET_LOG, "bad name", EINVAL, "CLUSTER: use", STR(CLUSTER, "*")),
@@ -289,6 +290,7 @@ static const struct test harmless[] = {
 	DUMP(GET_LISTENER, "unprivileged", ENOENT, "CLUSTER: no", OK_CLUSTER),
 	DUMP(GET_GROUP, "unprivileged", ENOENT, "CLUSTER: no", OK_CLUSTER),
 	DUMP(GET_FENCE, "unprivileged", ENOENT, "CLUSTER: no", OK_CLUSTER),
+	DUMP(GET_FENCE_METHOD, "unprivileged", ENOENT, "CLUSTER: no", OK_CLUSTER),
 	DUMP(GET_LOG, "unprivileged", ENOENT, "CLUSTER: no", OK_CLUSTER),
 };
 
