@@ -115,6 +115,7 @@
 	[VCS_LOG_FENCE_REQUEST] = "fence-request", \
 	[VCS_LOG_FENCE_CLAIM] = "fence-claim", \
 	[VCS_LOG_FENCE_ATTEMPT] = "fence-attempt", \
+	[VCS_LOG_FENCE_SUCCESS] = "fence-success", \
 	[VCS_LOG_FENCE_RESULT] = "fence-result", \
 	[VCS_LOG_FENCE_SETTLED] = "fence-settled", \
 	[VCS_LOG_LISTENER] = "listener", \

@@ -51,8 +51,8 @@ def test_second_level_may_take_longer_than_fence_timeout(lab):
     assert cluster.wait_recovered(3, since) == 1
     assert len(lab.events.find('off 3 requested', source='power', since=since)) == 2
     attempts = [entry['text'] for entry in cluster[1].query('log')
-                if entry['log_code'] == 'fence-attempt']
-    assert 'no route to the board' in attempts[-1] and 'success' in attempts[-1]
+                if entry['log_code'] == 'fence-success']
+    assert len(attempts) == 1 and 'no route to the board' in attempts[0]
     cluster.wait_commits(1, 2)
 
     # The device test notices that the plug of a running node is reported off.

@@ -46,11 +46,11 @@ struct text {
 	const char *refusal;	/* NULL: it is taken */
 };
 
-#define CLUSTER_LENGTH	"CLUSTER must be 1 to 31 characters and a zero byte"
+#define CLUSTER_LENGTH	"CLUSTER must be 1 to 31 characters"
 #define CLUSTER_CHARS	"CLUSTER: use letters, digits, '.', '_' and '-' only"
 #define RESERVED \
 	"CLUSTER: '.', '..' and 'providers' are reserved; choose another name"
-#define PROVIDER_LENGTH	"PROVIDER must be 1 to 31 characters and a zero byte"
+#define PROVIDER_LENGTH	"PROVIDER must be 1 to 31 characters"
 #define PROVIDER_CHARS	"PROVIDER: use a-z, 0-9, '_' and '-' only"
 
 static const struct text texts[] = {

@@ -94,7 +94,7 @@ static void leave_test(struct kunit *test)
 	seat_join(test, cluster, seat, "fs", VCS_LEVEL_FS);
 	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
 	KUNIT_EXPECT_EQ(test, -EBUSY, leave(false));
-	expect_said(test, "or set FORCE");
+	expect_said(test, "or use FORCE");
 	vcs_unregister_listener(&seat->listener);
 	fake.hold_leave = &fake.gate;
 	KUNIT_EXPECT_EQ(test, 0, leave(true));

@@ -122,6 +122,7 @@ struct node {
 	struct node_disk disk;
 	struct node_list list;
 	char waits[NODE_LINE_MAX];	/* what the log said last about the table */
+	bool grace_mismatch_logged;	/* @waits reports a node with another grace= */
 
 	/* As in the table: asked for when a node is first in a view of this claim. */
 	struct sockaddr_storage addrs[CMAN_NODES_MAX];

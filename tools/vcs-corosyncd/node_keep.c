@@ -181,6 +181,7 @@ static void believe(struct node *node, const struct vcs_bridge_belief *belief)
 	node->disk.done = false;
 	node->list.refuse_ms = 0;
 	node->waits[0] = '\0';
+	node->grace_mismatch_logged = false;
 }
 
 /* An incarnation whose promises are lost must not answer as if it had made none. */

@@ -21,6 +21,7 @@ void node_waits(struct node *node, const char *fmt, ...)
 	va_end(args);
 	if (!strcmp(text, node->waits))
 		return;
+	node->grace_mismatch_logged = false;
 	scnprintf(node->waits, sizeof(node->waits), "%s", text);
 	node_log(node, "%s", text);
 }

@@ -194,8 +194,9 @@ static void meet_members(struct node *node, u32 nodeid)
 /* Only its heartbeats arrive. It must count as absent, or each ballot would wait for it. */
 static bool meet_other_grace(struct node *node, u32 nodeid)
 {
-	if (!strstr(node->waits, "grace="))
+	if (!node->grace_mismatch_logged)
 		node_waits(node, "node %u has another grace=: give every node the same", nodeid);
+	node->grace_mismatch_logged = true;
 	return false;
 }
 

@@ -72,20 +72,20 @@ json_t *vcsctl_unsettled(struct vcsctl *ctl, const char *cluster,
 	return some;
 }
 
-const char *vcsctl_last_try(const json_t *log, uint32_t nodeid)
+const json_t *vcsctl_last_try(const json_t *log, uint32_t nodeid)
 {
-	const char *code, *text = "";
-	const json_t *entry;
+	const json_t *entry, *last = NULL;
+	const char *code;
 	size_t i;
 
 	json_array_foreach(log, i, entry) {
 		code = vcs_json_str(entry, "log_code");
 		if (vcs_json_int(entry, "nodeid") == nodeid &&
-		    (!strcmp(code, "fence-attempt") ||
+		    (!strcmp(code, "fence-attempt") || !strcmp(code, "fence-success") ||
 		     !strcmp(code, "fence-result")))
-			text = vcs_json_str(entry, "text");
+			last = entry;
 	}
-	return text;
+	return last;
 }
 
 json_t *vcsctl_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)

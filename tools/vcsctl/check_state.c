@@ -93,19 +93,21 @@ static void check_fences(struct check *check)
 	json_t *fences = vcsctl_unsettled(check->ctl, name, 0);
 	json_t *log = vcsctl_dump(check->ctl, VCS_CMD_GET_LOG, name);
 	char what[32], age[32];
-	const json_t *fence;
+	const json_t *fence, *attempt;
 	uint32_t nodeid;
 	size_t i;
 
 	json_array_foreach(fences, i, fence) {
 		nodeid = vcs_json_int(fence, "nodeid");
-		last = vcsctl_last_try(log, nodeid);
+		attempt = vcsctl_last_try(log, nodeid);
+		last = vcs_json_str(attempt, "text");
 		snprintf(what, sizeof(what), "node %u", nodeid);
 		check_say(check, CHECK_BAD, what,
 			  "it has to be fenced, and its files wait for that, for %s%s%s; see that it is off, then \"vcsctl confirm %s %u\"",
 			  age_text(vcs_json_int(fence, "since_ms"), age, sizeof(age)),
 			  *last ? ": " : "", last, name, nodeid);
-		if (strstr(last, ": success") && replies_to_ping(check->conf, nodeid))
+		if (!strcmp(vcs_json_str(attempt, "log_code"), "fence-success") &&
+		    replies_to_ping(check->conf, nodeid))
 			check_say(check, CHECK_BAD, what,
 				  "it answers to ping after that success: unless it has restarted, fence.conf switches off ANOTHER MACHINE for it");
 	}

@@ -31,7 +31,7 @@ static void show(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 		 const json_t *pending)
 {
 	json_t *log = vcsctl_dump(ctl, VCS_CMD_GET_LOG, cluster);
-	const char *result = vcsctl_last_try(log, nodeid);
+	const char *result = vcs_json_str(vcsctl_last_try(log, nodeid), "text");
 	const json_t *fence;
 	size_t i;
 

@@ -94,7 +94,7 @@ static int joined(const json_t *news, const void *arg)
 		return VCSCTL_OK;
 	if (strcmp(state, "left") && strcmp(state, "evicted"))
 		return -1;
-	if (error == -ENOENT && strstr(reason, "provider"))
+	if (error == -ENOENT)
 		return vcsctl_fail(code,
 				   "the join has failed: %s: %s; vcsctl providers lists those that are loaded, modprobe vcs-provider-%s loads it",
 				   reason, vcsctl_typed(VCS_A_PROVIDER),

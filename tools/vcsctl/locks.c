@@ -85,6 +85,19 @@ static void file_text(const json_t *lock, char *text, size_t size)
 		snprintf(text + used, size - used, ", bytes %" PRId64 "-%" PRId64, start, end);
 }
 
+static bool is_held_remotely(const json_t *lock, int64_t local)
+{
+	const json_t *holders = json_object_get(lock, "holds"), *holder;
+	const json_t *waiter = json_array_get(json_object_get(lock, "waits"), 0);
+	size_t i;
+
+	json_array_foreach(holders, i, holder)
+		if (vcs_json_int(holder, "nodeid") != local)
+			return true;
+	return !json_array_size(holders) && vcs_json_int(waiter, "nodeid") == local &&
+	       json_object_get(lock, "ask");
+}
+
 static void print(const struct locks *locks)
 {
 	static const char *const titles[] = {
@@ -99,7 +112,7 @@ static void print(const struct locks *locks)
 	json_array_foreach(locks->all, i, lock) {
 		file_text(lock, file, sizeof(file));
 		holders_text(lock, locks->local, holds, sizeof(holds));
-		elsewhere |= !!strstr(holds, "node ");
+		elsewhere |= is_held_remotely(lock, locks->local);
 		processes_text(json_object_get(lock, "waits"), locks->local, waits,
 			       sizeof(waits));
 		age_text(vcs_json_int(lock, "seconds") * 1000, age, sizeof(age));

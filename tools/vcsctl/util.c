@@ -171,7 +171,7 @@ const char *vcsctl_typed(enum vcs_attr attr)
 	return typed[attr] ? typed[attr] : "";
 }
 
-/* The kernel speaks to programs: what its words are called here. */
+/* For display only: the vcsctl equivalents of the UAPI identifiers in an extended ack. */
 static const struct {
 	const char *kernel, *here;
 } words[] = {
@@ -180,8 +180,7 @@ static const struct {
 	{ "GET_NODE", "vcsctl nodes" },
 	{ "GET_FENCE", "vcsctl fence -l" },
 	{ "FENCE_CONFIRM", "vcsctl confirm" },
-	{ "set FORCE", "add --force" },
-	{ " and a zero byte", "" },
+	{ "FORCE", "--force" },
 };
 
 /* What it begins with, when that is an attribute. */

@@ -129,8 +129,8 @@ int vcsctl_ask_node(const char *verb, const char *done, uint32_t nodeid);
 /* Nodes that are not known to be off: this one or, with 0, all. */
 json_t *vcsctl_unsettled(struct vcsctl *ctl, const char *cluster,
 			 uint32_t nodeid);
-/* What the last attempt to fence this node said, by the decision log; "": none is there. */
-const char *vcsctl_last_try(const json_t *log, uint32_t nodeid);
+/* The entry of @log for the last attempt to fence a node, or NULL. */
+const json_t *vcsctl_last_try(const json_t *log, uint32_t nodeid);
 /* NULL: it is not in the view. */
 json_t *vcsctl_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /* Tells the kernel which incarnation of a node was shown. */

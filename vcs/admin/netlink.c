@@ -29,10 +29,10 @@ static int leave_errno(struct genl_info *info, int err, bool evicted)
 			return vcs_nl_refuse(info->extack, cluster, err,
 					     "CLUSTER: this node is out of it already, but a stateful listener has not let go; unmount or stop it");
 		return vcs_nl_refuse(info->extack, cluster, err,
-				     "CLUSTER: something uses it, see vcsctl listeners: unmount or stop that, or set FORCE: then the others fence this node");
+				     "CLUSTER: something uses it, see vcsctl listeners: unmount or stop that, or use FORCE: then the others fence this node");
 	case -EAGAIN:
 		return vcs_nl_refuse(info->extack, cluster, err,
-				     "CLUSTER: a recovery is under way; try again when it is over, or set FORCE");
+				     "CLUSTER: a recovery is under way; try again when it is over, or use FORCE");
 	case -ESHUTDOWN:
 		return vcs_nl_refuse(info->extack, cluster, err,
 				     "CLUSTER: it is being left already");

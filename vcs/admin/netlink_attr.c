@@ -42,38 +42,38 @@ static bool text_char(char c)
 static const struct text_rule text_rules[VCS_A_MAX + 1] = {
 	[VCS_A_CLUSTER] = {
 		VCS_NAME_MAX, name_char,
-		"CLUSTER must be 1 to 31 characters and a zero byte",
+		"CLUSTER must be 1 to 31 characters",
 		"CLUSTER: use letters, digits, '.', '_' and '-' only", .nonempty = true,
 	},
 	[VCS_A_PROVIDER] = {
 		VCS_NAME_MAX, provider_char,
-		"PROVIDER must be 1 to 31 characters and a zero byte",
+		"PROVIDER must be 1 to 31 characters",
 		"PROVIDER: use a-z, 0-9, '_' and '-' only", .nonempty = true,
 	},
 	[VCS_A_OPTIONS] = {
 		VCS_OPTIONS_MAX, text_char,
 		"OPTIONS must be at most " __stringify(VCS_OPTIONS_MAX)
-		" characters and a zero byte",
+		" characters",
 		"OPTIONS: control characters are refused",
 	},
 	[VCS_A_LISTENER] = {
 		VCS_LISTENER_NAME_MAX, listener_char,
-		"LISTENER must be 1 to 80 characters and a zero byte",
+		"LISTENER must be 1 to 80 characters",
 		"LISTENER: use letters, digits, '.', '_', ':' and '-' only", .nonempty = true,
 	},
 	[VCS_A_WAITING_FOR] = {
 		VCS_NAME_MAX, listener_char,
-		"WAITING_FOR must be at most 31 characters and a zero byte",
+		"WAITING_FOR must be at most 31 characters",
 		"WAITING_FOR: use letters, digits, '.', '_', ':' and '-' only",
 	},
 	[VCS_A_REASON] = {
 		VCS_REASON_MAX, text_char,
-		"REASON must be at most 127 characters and a zero byte",
+		"REASON must be at most 127 characters",
 		"REASON: control characters are refused",
 	},
 	[VCS_A_TEXT] = {
 		VCS_TEXT_MAX, text_char,
-		"TEXT must be at most 191 characters and a zero byte",
+		"TEXT must be at most 191 characters",
 		"TEXT: control characters are refused",
 	},
 };
@@ -95,7 +95,10 @@ int vcs_nl_validate_string(const struct nlattr *attr, struct netlink_ext_ack *ex
 	size_t len = strnlen(text, nla_len(attr));
 	size_t i;
 
-	if (len + 1 != nla_len(attr) || len > rule->max || (rule->nonempty && !len))
+	if (len + 1 != nla_len(attr))
+		return vcs_nl_refuse(extack, attr, -EINVAL,
+				     "a string must end with its only zero byte");
+	if (len > rule->max || (rule->nonempty && !len))
 		return vcs_nl_refuse(extack, attr, -EINVAL, rule->bad_length);
 	for (i = 0; i < len; i++)
 		if (!rule->allowed(text[i]))

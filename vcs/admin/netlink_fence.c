@@ -137,14 +137,16 @@ static void accept_undo(struct net *net, const char *cluster, u32 owner,
 static void log_attempt(struct genl_info *info, u32 nodeid, u64 incarnation,
 			const char *words)
 {
+	const struct nlattr *result = info->attrs[VCS_A_RESULT];
+	bool success = result && nla_get_u32(result) == VCS_FENCE_SUCCESS;
 	struct vcs_cluster *cluster;
 
 	cluster = vcs_cluster_get(genl_info_net(info),
 				  nla_data(info->attrs[VCS_A_CLUSTER]));
 	if (!cluster)
 		return;
-	vcs_log(cluster, VCS_LOG_FENCE_ATTEMPT, nodeid, incarnation,
-		"upcall: %s", words);
+	vcs_log(cluster, success ? VCS_LOG_FENCE_SUCCESS : VCS_LOG_FENCE_ATTEMPT, nodeid,
+		incarnation, "upcall: %s", words);
 	vcs_cluster_put(cluster);
 }
 

@@ -69,6 +69,7 @@ enum vcs_log_part vcs_log_part_of(enum vcs_log_code code)
 		return VCS_LOG_PART_FACTS;
 	case VCS_LOG_FENCE_CLAIM:
 	case VCS_LOG_FENCE_ATTEMPT:
+	case VCS_LOG_FENCE_SUCCESS:
 	case VCS_LOG_FENCE_RESULT:
 		return VCS_LOG_PART_FENCING;
 	case VCS_LOG_JOIN:

@@ -67,9 +67,10 @@ static void note(struct vcs_fence_job *job, enum vcs_fence_result result,
 	trace_vcs_fence(cluster->name, job->nodeid, job->incarnation,
 			vcs_fence_result_str(result), cluster->local_nodeid,
 			text);
-	vcs_log(cluster, VCS_LOG_FENCE_ATTEMPT, job->nodeid, job->incarnation,
-		"%s: %s: %s", job->method_name, vcs_fence_result_str(result),
-		text);
+	vcs_log(cluster,
+		result == VCS_FENCE_SUCCESS ? VCS_LOG_FENCE_SUCCESS : VCS_LOG_FENCE_ATTEMPT,
+		job->nodeid, job->incarnation, "%s: %s: %s", job->method_name,
+		vcs_fence_result_str(result), text);
 }
 
 /* No answer is taken from now on; true if one was there already. */

@@ -398,6 +398,7 @@ definitions:
       - fence-request
       - fence-claim
       - fence-attempt
+      - fence-success
       - fence-result
       - fence-settled
       - listener
@@ -475,6 +476,7 @@ attribute-sets:
       -
         name: reason
         type: string
+        doc: Human-readable; programs must not interpret it.
         checks:
           max-len: reason-max
       -
@@ -513,11 +515,20 @@ attribute-sets:
       -
         name: error
         type: s32
-        doc: Negative errno of an end that has begun, else 0.
+        doc: |
+          Why the cluster ends, as a negative errno, or 0. ENOENT means that
+          there is no such provider.
       -
         name: waiting-for
         type: string
-        doc: Empty, or for example quorum, fence:3, arm:reserve, sync, stop, stop:2, round:NAME, or a program's word.
+        doc: |
+          A stable identifier, not a message: empty, or CAUSE[:ARGUMENT], where
+          the argument is a node ID or a name. It is a string because the client
+          of a listener may define its own causes.
+          Documentation/ABI/testing/sysfs-cluster lists those of a listener. A
+          cluster reports module:ALIAS, view, provider, listeners, quorum,
+          heartbeat:NODEID, sync, arm:METHOD, or the cause of its first waiting
+          listener.
       -
         name: listener
         type: string
@@ -572,6 +583,7 @@ attribute-sets:
       -
         name: text
         type: string
+        doc: Human-readable; programs must not interpret it.
         checks:
           max-len: text-max
       -
@@ -952,6 +964,8 @@ operations:
       name: get-log
       doc: |
         Show the decision log. It continues when the same name is joined again.
+        A fence attempt whose method reported success has the code fence-success
+        instead of fence-attempt.
       attribute-set: vcs
       dump:
         pre: vcs-nl-log-start

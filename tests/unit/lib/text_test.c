@@ -75,17 +75,17 @@ static void translated(void **state)
 			 sizeof(text));
 	assert_string_equal(text,
 			    "node: no such member; vcsctl nodes lists them");
-	vcsctl_translate("CLUSTER must be 1 to 31 characters and a zero byte",
+	vcsctl_translate("CLUSTER must be 1 to 31 characters",
 			 text, sizeof(text));
 	assert_string_equal(text, "cluster must be 1 to 31 characters");
 	vcsctl_translate("CLUSTERS of stars", text, sizeof(text));
 	assert_string_equal(text, "CLUSTERS of stars");
 	vcsctl_translate("NODEID: no", text, 3);
 	assert_string_equal(text, "no");
-	vcsctl_translate("stop it, or set FORCE", text, sizeof(text));
-	assert_string_equal(text, "stop it, or add --force");
-	vcsctl_translate("or set FORCE", text, 8);
-	assert_string_equal(text, "or add ");
+	vcsctl_translate("stop it, or use FORCE", text, sizeof(text));
+	assert_string_equal(text, "stop it, or use --force");
+	vcsctl_translate("or use FORCE", text, 8);
+	assert_string_equal(text, "or use ");
 }
 
 int main(void)

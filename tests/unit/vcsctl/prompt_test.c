@@ -31,7 +31,7 @@ static struct {
 	int fence_err, join_err;
 	const char *words;	/* with it */
 	const char *listener;	/* NULL: minigfs */
-	const char *tried;	/* what a fence has come to */
+	bool fence_succeeded;
 	const char *unfence_text;	/* NULL: no method needs unfencing */
 	enum vcs_unfence_state unfence_state;
 	bool agent_unfence_pending;
@@ -232,7 +232,10 @@ static void tell_log(void)
 {
 	if (world.joined_s)
 		tell_line(0, VCS_LOG_JOIN, "join through cman");
-	tell_line(3, VCS_LOG_FENCE_ATTEMPT, world.tried ?: "upcall: failed: no route to the PDU");
+	if (world.fence_succeeded)
+		tell_line(3, VCS_LOG_FENCE_SUCCESS, "any text");
+	else
+		tell_line(3, VCS_LOG_FENCE_ATTEMPT, "upcall: failed: no route to the PDU");
 	if (world.refused)
 		tell_line(world.refused, VCS_LOG_REFUSED, "its table differs");
 }
@@ -807,7 +810,7 @@ static void check_sees_a_fenced_node_run(void **state)
 	world.pending[3] = 0xabc;
 	vcsctl(&cmd_check, conf_path, "");
 	assert_null(strstr(said, "ANOTHER MACHINE"));
-	world.tried = "upcall: success: off exit 0";
+	world.fence_succeeded = true;
 	vcsctl(&cmd_check, conf_path, "");
 	assert_said("ANOTHER MACHINE");
 	remove_conf();
