@@ -59,8 +59,7 @@ static void fill_addresses(struct cman_engine *engine, struct cman_view *view)
 
 	spin_lock_bh(&engine->lock);
 	for (m = view->members; m < view->members + view->nr_members; m++) {
-		addr = cman_contact_address_locked(engine, m->nodeid,
-						   m->incarnation);
+		addr = *cman_contact_address_locked(engine, m->nodeid, m->incarnation);
 		addr.in.sin_port = 0;
 		memcpy(&m->addr, &addr, sizeof(addr));
 	}

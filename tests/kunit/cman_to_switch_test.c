@@ -64,12 +64,15 @@ int vcs_provider_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 	return core.request_error;
 }
 
-union cman_addr cman_contact_address_locked(struct cman_engine *engine,
-					    u32 nodeid, u64 incarnation)
+const union cman_addr *cman_contact_address_locked(struct cman_engine *engine,
+						   u32 nodeid, u64 incarnation)
 {
-	return (union cman_addr) { .in = { .sin_family = AF_INET,
-					   .sin_port = htons(5440),
-					   .sin_addr.s_addr = nodeid } };
+	static union cman_addr addr;
+
+	addr.in.sin_family = AF_INET;
+	addr.in.sin_port = htons(5440);
+	addr.in.sin_addr.s_addr = nodeid;
+	return &addr;
 }
 
 bool cman_mistake_text(struct cman_engine *engine, u32 nodeid, char *text,
