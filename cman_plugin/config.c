@@ -39,10 +39,10 @@ static const match_table_t cman_words = {
 	{ WORD_NODEID, "nodeid=%s" },
 	{ WORD_PORT, "port=%s" },
 	{ WORD_HEARTBEAT, "heartbeat=%s" },
-	{ WORD_DEAD, "dead=%s" },
+	{ WORD_DEAD, "dead_threshold=%s" },
 	{ WORD_FENCE_DELAY, "fence_delay=%s" },
-	{ WORD_STALL, "stall=%s" },
-	{ WORD_WAIT_FOR_LATE, "wait_for_late=%s" },
+	{ WORD_STALL, "stall_timeout=%s" },
+	{ WORD_WAIT_FOR_LATE, "join_wait=%s" },
 	{ WORD_TWO_NODE, "two_node=%s" },
 	{ WORD_WAIT_FOR_ALL, "wait_for_all=%s" },
 	{ WORD_REBOOT_FENCES, "reboot_fences=%s" },
@@ -65,7 +65,7 @@ static const struct {
 	[WORD_DEAD]		= NUMBER(dead, 3, 100),
 	[WORD_FENCE_DELAY]	= NUMBER(fence_delay_ms, 0, CMAN_DELAY_MAX_MS),
 	[WORD_STALL]		= NUMBER(stall_ms, 1000, 600000),
-	[WORD_WAIT_FOR_LATE]	= NUMBER(wait_for_late, 0, 3600),
+	[WORD_WAIT_FOR_LATE]	= NUMBER(join_wait, 0, 3600),
 	[WORD_TWO_NODE]		= NUMBER(two_node, 0, 1),
 	[WORD_WAIT_FOR_ALL]	= NUMBER(wait_for_all, 0, 1),
 	[WORD_REBOOT_FENCES]	= NUMBER(reboot_fences, 0, 1),
@@ -444,7 +444,7 @@ int cman_join_parse(struct cman_join *join, const struct vcs_join_args *args,
 	join->dead = cman_profiles[0].dead;
 	join->fence_delay_ms = 8000;
 	join->stall_ms = 30000;
-	join->wait_for_late = 60;
+	join->join_wait = 60;
 	join->image = args->image;
 	join->image_len = args->image_len;
 

@@ -11,14 +11,14 @@
  *	bind=ADDRESS	instead of every local address; of the peers' family
  *	profile=P	real, virtual or fast, see profile.h
  *	heartbeat=MS	instead of the profile's
- *	dead=COUNT	missed heartbeats, instead of the profile's
+ *	dead_threshold=COUNT	missed heartbeats, instead of the profile's
  *	two_node=0|1	quorum of one, and a removal only after a fence
  *	wait_for_all=0|1 form only when every configured node is there;
  *			two_node wants that in any case
- *	wait_for_late=SECONDS for how long a majority waits for the other nodes,
+ *	join_wait=SECONDS for how long a majority waits for the other nodes,
  *			before it forms a cluster without them
  *	fence_delay=MS	head start of the lower nodeid in a two_node race
- *	stall=MS	a node whose processes stand still for longer has failed
+ *	stall_timeout=MS	a node whose processes stand still for longer has failed
  *	reboot_fences=0|1 storage drops the queued I/O of a host that rebooted
  *	auth=key|none	none must be asked for by name
  *
@@ -60,7 +60,7 @@ struct cman_join {
 	u32 stall_ms;
 	u32 two_node;
 	u32 wait_for_all;
-	u32 wait_for_late;	/* s */
+	u32 join_wait;	/* s */
 	u32 reboot_fences;
 	bool no_auth;
 	const u8 *image;	/* as in struct vcs_join_args */

@@ -66,7 +66,7 @@ static const char *fill_config(struct cman_config *config, const struct cman_joi
 	config->fence_delay_ms = join->fence_delay_ms;
 	/* Longer than it takes to find a death and to decide on it. */
 	config->formation_wait_ms = join->heartbeat_ms * (join->dead + 5);
-	config->wait_for_late_ms = join->wait_for_late * MSEC_PER_SEC;
+	config->wait_for_late_ms = join->join_wait * MSEC_PER_SEC;
 	config->two_node = join->two_node;
 	config->wait_for_all = join->wait_for_all;
 	config->reboot_fences = join->reboot_fences;

@@ -232,7 +232,7 @@ static struct reserve_guard *guard_alloc(const struct vcs_fence_arming *arming, 
 	else if (vcs_local_nodeid(arming->cluster) > RESERVE_NODEID_MAX)
 		*why = "its key has no room for a nodeid above 65535";
 	else if (!arming->may_restart)
-		*why = "it has to restart the machine: join as root, without on_eviction=freeze";
+		*why = "it has to restart the machine: join as root, without on_eviction=stop";
 	if (*why)
 		return NULL;
 	guard = kvzalloc(struct_size(guard, disks, nr), GFP_KERNEL);

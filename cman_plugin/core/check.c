@@ -16,7 +16,7 @@ const char *cman_config_check(const struct cman_config *config)
 	if (config->dead_after < 3 || config->dead_after > 1000)
 		return "dead_after: not in 3..1000 heartbeats";
 	if (config->stall_ms < config->heartbeat_ms)
-		return "stall: shorter than a heartbeat";
+		return "stall_timeout: shorter than a heartbeat";
 	if (config->formation_wait_ms / config->dead_after <
 	    config->heartbeat_ms)
 		return "formation_wait: shorter than detection";

@@ -202,7 +202,7 @@ struct vcs_listener_ops {
  *		  is cut off from that. The same on all members. Default: it has to be off
  * @cannot_stop: what it serves writes on from caches, whatever it is told, as GFS2 does: when this
  *		 node is evicted, the machine restarts. Refused where the join said
- *		 on_eviction=freeze, or was not allowed to restart the machine
+ *		 on_eviction=stop, or was not allowed to restart the machine
  * @owner: the module that holds @ops
  * @ops: callbacks
  * @state: the core's; NULL before registration

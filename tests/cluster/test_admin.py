@@ -23,7 +23,7 @@ VCSCTL_RESULTS = (
     ('join alpha -p template', 1, 'in use in this network namespace'),
     ('join beta -p template -o nodeid=0', 1, 'nodeid=0'),
     ('join beta -p nonesuch', 1, 'vcs-provider-nonesuch'),
-    ('join beta -p template -o overdue=x', 1, "'overdue=x'"),
+    ('join beta -p template -o callback_timeout=x', 1, "'callback_timeout=x'"),
     ('status nonesuch', 3, 'cluster nonesuch: no cluster of this name'),
     ('nodes nonesuch', 3, 'no cluster of this name'),
     ('fence alpha 9 --yes', 3, 'no such member'),
@@ -157,7 +157,7 @@ def test_cluster_names_are_private_to_a_network_namespace(lab):
 def test_sixteen_nodes_in_network_namespaces(lab):
     host = lab.hosts[1]
     nodes = Namespaces(host, 16)
-    nodes.join('many', 'heartbeat=500,dead=12,wait_for_all=1')
+    nodes.join('many', 'heartbeat=500,dead_threshold=12,wait_for_all=1')
     nodes.wait_members('many', nodes.nodeids)
     first, last = (nodes.query(nodeid, 'status many') for nodeid in (1, 16))
     assert (first['lifetime'], first['generation']) == (last['lifetime'], last['generation'])
@@ -263,7 +263,8 @@ def test_node_joins_by_module_parameter_alone(lab):
             (f'{valid};la/b,{options}', '"la/b" is not a name'),
             (f'{valid};providers', '"providers" is not a name'),
             (f'{valid},{"x" * 4095}', 'at most 4095'),
-            (f'{valid},fence_timeout=1{"," * 500};{valid},dead=x{"," * 600}', 'dead=x')):
+            (f'{valid},fence_timeout=1{"," * 500};{valid},dead_threshold=x{"," * 600}',
+             'dead_threshold=x')):
         since = lab.cursor()
         assert host.try_run(f"exec modprobe vcs_cman join='{invalid}'")[0], invalid
         cluster[3].wait_kernel(message, since, timeout=10)

@@ -12,13 +12,13 @@ from stack.namespaces import Namespaces
 # With userbridge, corosync has the nodelist and the key.
 pytestmark = pytest.mark.lab(providers=['cman'])
 
-OPTIONS = 'heartbeat=100,dead=20,fence=manual'
+OPTIONS = 'heartbeat=100,dead_threshold=20,fence=manual'
 
 # A command that breaks the files of node 3, and the error from "vcsctl up".
 FILE_MISTAKES = {
     add_setting_command('colour = red'): 'lab.conf:5: the join has failed: "colour=red"',
     add_setting_command('fence_timeout = x'): "lab.conf:5: OPTIONS: 'fence_timeout=x'",
-    add_setting_command('dead = 20'): 'dead=',
+    add_setting_command('dead_threshold = 20'): 'dead_threshold=',
     f"sed -i 's/10.77.0.3/10.77.0.9/; s/node3/other/' {CONF}":
         'which node is this machine? Its host name is node3, its addresses are 10.77.0.3',
     f"sed -i 's/10.77.0.2/10.77.0.1/' {CONF}": 'lab.conf:11: [node 2] has the address of [node 1]',
@@ -54,7 +54,7 @@ def test_one_file_and_one_key_form_a_cluster(lab):
 
     # "up" can be repeated, but not with other settings.
     assert 'lab: member' in third.run('vcsctl up lab')
-    assert must_fail(f'{add_setting_command("stall = 20000")} && vcsctl up lab',
+    assert must_fail(f'{add_setting_command("stall_timeout = 20000")} && vcsctl up lab',
                      'not by what stands in') == 1
     # A second cluster of the same name is refused, although its port would differ.
     recreate = f'rm {CONF} {KEY}; {configuration.create_command(lab)}'
@@ -137,7 +137,7 @@ def test_different_nodelists_do_not_form_two_clusters(lab):
     """The nodelist of node 1 has only node 1; that of the others has all three."""
     def join(nodeid, peers, wait='--no-wait', cluster='alpha'):
         return nodes.vcsctl(nodeid, f'join {cluster} {wait} -K {namespaces.KEY} -o nodeid={nodeid},'
-                                    f'{nodes.peers(*peers)},{OPTIONS},wait_for_late=3')
+                                    f'{nodes.peers(*peers)},{OPTIONS},join_wait=3')
 
     def leave(*nodeids):
         for nodeid in nodeids:

@@ -148,7 +148,7 @@ def test_join_is_refused_if_corosync_could_lower_quorum(lab):
         restart_corosync(option)
         node.vcsctl_must_fail(join, reason)
     restart_corosync()
-    node.host.run(f'vcsctl {join},wait_for_late=0')
+    node.host.run(f'vcsctl {join},join_wait=0')
     assert node.members() == [1]
     node.host.run('vcsctl leave lab')
 

@@ -47,7 +47,7 @@ def check_fence_trials(lab):
     first, target = lab.hosts[1], lab.hosts[3]
     command = 'vcsctl fence 3 --trial --yes'
     since = lab.cursor()
-    first.run('echo "cuts = storage" >>/etc/vcs/fence.conf')
+    first.run('echo "type = storage" >>/etc/vcs/fence.conf')
     lab.power.set_mode('storage', target=3)
     target.allow('I/O error')
     trial = first.spawn(f'exec {command}', 'trial')
@@ -55,7 +55,7 @@ def check_fence_trials(lab):
     lab.disk.unblock(3)
     trial.result(120)
 
-    first.run('sed -i /^cuts/d /etc/vcs/fence.conf')
+    first.run('sed -i /^type/d /etc/vcs/fence.conf')
     lab.power.set_mode('normal')
     first.run(command, 600)
     target.wait_up()

@@ -14,7 +14,7 @@ pytestmark = pytest.mark.lab(providers=['cman'])
 STORAGE_AND_POWER = '''\
 [device san]
 agent = /usr/sbin/fence_lab
-cuts = storage
+type = storage
 [device board]
 agent = /usr/sbin/fence_lab
 [node 2]

@@ -52,7 +52,7 @@ def dlm_connections(host):
 
 
 def test_blocked_port_refuses_a_mount_or_evicts_the_node(lab):
-    cluster, host = Cluster(lab, options=f'overdue={OVERDUE}'), lab.hosts[3]
+    cluster, host = Cluster(lab, options=f'callback_timeout={OVERDUE}'), lab.hosts[3]
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
 
     # The port of node 3 is unreachable when it mounts.
@@ -117,7 +117,7 @@ def test_firewall_that_prevents_retransmissions_evicts_the_node(lab):
         assert f'TCP port {DLM_PORT}' in cluster[1].vcsctl('fence -a')[1]
 
     nft.load_dlm_rules(lab)
-    cluster = Cluster(lab, options=f'overdue={OVERDUE}')
+    cluster = Cluster(lab, options=f'callback_timeout={OVERDUE}')
     filesystem = gfs2.Gfs2(cluster).start()
     check_eviction(reject_input, 3, [1, 2])
     for nodeid in 1, 2:
@@ -227,7 +227,7 @@ class SecondAddressNode(CmanNode):
 @pytest.mark.lab(providers=['cman'])
 def test_node_that_loses_its_dlm_address_is_evicted(lab):
     """The DLM cannot change to the host's other address."""
-    cluster = Cluster(lab, node_class=SecondAddressNode, options=f'overdue={OVERDUE}')
+    cluster = Cluster(lab, node_class=SecondAddressNode, options=f'callback_timeout={OVERDUE}')
     filesystem = gfs2.Gfs2(cluster).start()
     filesystem.write_on_all()
 

@@ -11,7 +11,7 @@ pytestmark = pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False)
 
 LOSS = 0.25
 REPORT_SECONDS = 5
-# The default of overdue=, and the time for the fence and the recovery.
+# The default of callback_timeout=, and the time for the fence and the recovery.
 OVERDUE, STALL_SECONDS = 30, 35
 
 
@@ -88,7 +88,7 @@ def test_higher_node_id_is_evicted_from_a_two_node_cluster(lab):
 @pytest.mark.slow
 def test_brief_or_slight_loss_evicts_nobody(lab):
     overdue = 12
-    cluster = Cluster(lab, options=f'overdue={overdue}')
+    cluster = Cluster(lab, options=f'callback_timeout={overdue}')
     filesystem = gfs2.Gfs2(cluster).start()
     filesystem.start_shared_writers()
     for share, seconds in (0.01, overdue + 3), (LOSS, overdue / 4), (0, overdue):

@@ -265,7 +265,7 @@ def test_recovering_node_withdraws_on_a_disk_error_and_is_not_fenced(lab):
 def test_starved_node_stays_a_member_until_the_stall_timeout(lab):
     """A real-time CPU hog leaves a node nothing but interrupts."""
     stall, tolerated = 12, 8
-    cluster = Cluster(lab, options=f'stall={stall * 1000}').start()
+    cluster = Cluster(lab, options=f'stall_timeout={stall * 1000}').start()
 
     since = lab.cursor()
     generations = [node.sysfs('generation') for node in cluster]

@@ -15,7 +15,7 @@ FENCE_CONF = '''\
 clusters = lab
 [default]
 agent = /usr/sbin/fence_scsi
-cuts = storage
+type = storage
 option.devices = /dev/sda
 option.aptpl = 1
 [node 1]

@@ -189,7 +189,7 @@ def begin_round(cluster, manual):
 
 def test_member_that_blocks_a_round_is_fenced(lab):
     """First it is partitioned away; then the others find it overdue."""
-    cluster = Cluster(lab, options='overdue=6,overdue_policy=fence').start()
+    cluster = Cluster(lab, options='callback_timeout=6,timeout_policy=fence').start()
     members, _ = begin_round(cluster, manual=3)
     wait_blocked(cluster[1], 'stop:3')
     # minigfs is another group, and is not affected.
@@ -202,7 +202,7 @@ def test_member_that_blocks_a_round_is_fenced(lab):
     members[1].command('leave')
 
     # With the short limit, node 3 would evict itself.
-    cluster.options = 'overdue=600'
+    cluster.options = 'callback_timeout=600'
     cluster.rejoin(3)
     members, since = begin_round(cluster, manual=3)
     wait_blocked(cluster[1], 'stop:3')
@@ -339,7 +339,7 @@ def test_storage_fence_recovers_the_filesystem_but_moves_no_address(lab):
 
     cluster = Cluster(lab).start()
     addresses = start_in_order(lab, [3, 1], HOLD_ADDRESS, 'address')
-    configure_fencing('cuts = storage\n')
+    configure_fencing('type = storage\n')
 
     since = lab.cursor()
     lab.power.set_mode('storage', target=3)

@@ -108,7 +108,7 @@ def test_majority_forms_after_a_power_cut_only_if_all_nodes_once_joined(lab):
             nodes.vcsctl(nodeid, 'leave lab')
 
     def assert_waits_for_third():
-        # Longer than wait_for_late.
+        # Longer than join_wait.
         lab.sleep(5)
         nodes.wait_status(1, 'every node is needed, missing: 3')
 

@@ -214,7 +214,7 @@ def test_confirm_does_not_use_a_plug_that_two_nodes_share(lab):
 def test_restart_after_a_storage_fence_can_be_confirmed(lab):
     cluster = Cluster(lab).start()
     for node in cluster.select([1, 2]):
-        node.host.run(f'echo "cuts = storage" >>{configuration.FENCE_CONF}')
+        node.host.run(f'echo "type = storage" >>{configuration.FENCE_CONF}')
     lab.power.set_mode('storage')
     since = lab.cursor()
     lab.hosts[3].kill()

@@ -11,7 +11,7 @@ from stack.configuration import CONF, KEY
 # Node 1 has quorum on its own.
 CLUSTER_CONF = '''\
 [cluster]
-wait_for_late = 3600
+join_wait = 3600
 fence = manual
 [node 1]
 address = 10.77.0.1

@@ -36,7 +36,7 @@ exit 0
 
 @pytest.mark.lab(hosts=1)
 def test_single_node_keeps_quorum(lab):
-    cluster = Cluster(lab, wait_for_late=0).start()
+    cluster = Cluster(lab, join_wait=0).start()
     since = lab.cursor()
     # After this long without a reply, a node with peers would consider itself cut off.
     lab.sleep(10)

@@ -39,15 +39,15 @@ static void join_test(struct kunit *test)
 
 	KUNIT_ASSERT_EQ(test, 0,
 			vcs_join_cluster(&init_net, FAKE_CLUSTER,
-					 FAKE_PROVIDER, "x=1,overdue=9,y",
+					 FAKE_PROVIDER, "x=1,callback_timeout=9,y",
 					 key));
 	KUNIT_EXPECT_EQ(test, -EEXIST,
 			join(FAKE_CLUSTER, FAKE_PROVIDER, NULL));
 	KUNIT_EXPECT_EQ(test, -EEXIST,
-			join(FAKE_CLUSTER, FAKE_PROVIDER, "x=1,overdue=9,y"));
+			join(FAKE_CLUSTER, FAKE_PROVIDER, "x=1,callback_timeout=9,y"));
 	KUNIT_EXPECT_EQ(test, -EALREADY,
 			vcs_join_cluster(&init_net, FAKE_CLUSTER,
-					 FAKE_PROVIDER, "x=1,overdue=9,y",
+					 FAKE_PROVIDER, "x=1,callback_timeout=9,y",
 					 key));
 	cluster = vcs_cluster_get(&init_net, FAKE_CLUSTER);
 	KUNIT_ASSERT_NOT_NULL(test, cluster);

@@ -118,7 +118,7 @@ static void profile_test(struct kunit *test)
 	join = parse(test, "nodeid=1,peers=2@10.0.0.2,profile=virtual");
 	/* A snapshot may stop a machine for two seconds. */
 	KUNIT_EXPECT_GT(test, join->heartbeat_ms * join->dead, 2500);
-	join = parse(test, "nodeid=1,peers=2@10.0.0.2,profile=fast,dead=5");
+	join = parse(test, "nodeid=1,peers=2@10.0.0.2,profile=fast,dead_threshold=5");
 	KUNIT_EXPECT_EQ(test, join->heartbeat_ms, 20);
 	KUNIT_EXPECT_EQ(test, join->dead, 5);
 	join = parse(test, "nodeid=1,heartbeat=50,peers=2@10.0.0.2,profile=fast");
@@ -156,7 +156,7 @@ static const struct bad_texts {
 	{ "nodeid=1,peers=2@10.0.0.2,wait_for_all=yes", "wait_for_all=yes" },
 	{ "nodeid=1,peers=2@10.0.0.2,heartbeat=1", "heartbeat=1" },
 	{ "nodeid=1,peers=2@10.0.0.2,heartbeat=99999", "heartbeat=99999" },
-	{ "nodeid=1,peers=2@10.0.0.2,dead=2", "dead=2" },
+	{ "nodeid=1,peers=2@10.0.0.2,dead_threshold=2", "dead_threshold=2" },
 	{ "nodeid=1,peers=2@10.0.0.2,fence_delay=", "fence_delay=" },
 	{ "nodeid=1,peers=2@10.0.0.2,profile=slow", "profile=slow" },
 	{ "nodeid=1,peers=2@10.0.0.2,auth=maybe", "auth=maybe" },

@@ -326,7 +326,7 @@ static void grace_grows_with_outage_test(struct kunit *test)
 {
 	expect_grace(test, after_outage(test, 20), 30);
 	expect_grace(test, after_outage(test, 50), 80);
-	/* At most wait_for_late and three seconds. */
+	/* At most join_wait and three seconds. */
 	expect_grace(test, after_outage(test, 300), 130);
 }
 

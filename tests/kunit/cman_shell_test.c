@@ -16,7 +16,7 @@
 #include "suite.h"
 
 #define PATIENCE_MS	10000
-#define OPTIONS		"nodeid=1,auth=none,port=45441,wait_for_late=0,peers=1@127.0.0.1"
+#define OPTIONS		"nodeid=1,auth=none,port=45441,join_wait=0,peers=1@127.0.0.1"
 
 static struct vcs_cluster *join(struct kunit *test, const char *name,
 				const char *options)

@@ -100,7 +100,7 @@ static void missing_method_test(struct kunit *test)
 
 static void agent_test(struct kunit *test)
 {
-	expect_closed(test, "arm_agent=1");
+	expect_closed(test, "unfence_agent=1");
 }
 
 static void left_test(struct kunit *test)
@@ -250,7 +250,7 @@ static void other_incarnation_test(struct kunit *test)
 /* R6, R7: what the method learns about the cluster. */
 static void method_inputs_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, "fence=kunit,disks=a,on_eviction=freeze");
+	struct vcs_cluster *cluster = fake_member(test, "fence=kunit,disks=a,on_eviction=stop");
 
 	msleep(SETTLE_MS);
 	KUNIT_EXPECT_TRUE(test, arming && !arming->may_restart);

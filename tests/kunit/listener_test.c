@@ -395,7 +395,7 @@ static void policy_test(struct kunit *test)
 		unsigned int ends;
 		enum vcs_on_eviction by;
 	} policies[] = {
-		{ "on_eviction=freeze", 0, VCS_ON_EVICTION_FREEZE },
+		{ "on_eviction=stop", 0, VCS_ON_EVICTION_FREEZE },
 		{ "on_eviction=reboot", 1, VCS_ON_EVICTION_REBOOT },
 		{ "on_eviction=panic", 1, VCS_ON_EVICTION_PANIC },
 	};
@@ -434,7 +434,7 @@ static void cannot_stop_test(struct kunit *test)
 
 	fake.generation = 0;
 	fake.nr_members = 0;
-	cluster = fake_member(test, "on_eviction=freeze");
+	cluster = fake_member(test, "on_eviction=stop");
 	KUNIT_EXPECT_EQ(test, -EPERM,
 			vcs_register_listener(cluster, &seat->listener));
 	cluster->options.on_eviction = VCS_ON_EVICTION_DEFAULT;
@@ -488,7 +488,7 @@ static void policy_right_test(struct kunit *test)
 static void overdue_evict_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster =
-		fake_member(test, "overdue=2,overdue_policy=evict,on_eviction=reboot");
+		fake_member(test, "callback_timeout=2,timeout_policy=evict,on_eviction=reboot");
 
 	note_ends(test, true);
 	KUNIT_ASSERT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
@@ -509,7 +509,7 @@ static void overdue_evict_test(struct kunit *test)
 static void overdue_innocent_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster =
-		fake_member(test, "overdue=2,overdue_policy=evict");
+		fake_member(test, "callback_timeout=2,timeout_policy=evict");
 
 	seat_init(seat, "a", VCS_LEVEL_OBSERVER);
 	seat->start_answer = -EINPROGRESS;
@@ -533,7 +533,7 @@ static void overdue_innocent_test(struct kunit *test)
 static struct vcs_cluster *kept_waiting(struct kunit *test)
 {
 	struct vcs_cluster *cluster =
-		fake_member(test, "overdue=2,overdue_policy=fence");
+		fake_member(test, "callback_timeout=2,timeout_policy=fence");
 
 	KUNIT_ASSERT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
 	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");

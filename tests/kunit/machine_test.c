@@ -95,7 +95,7 @@ static void continued_test(struct kunit *test)
 		enum vcs_on_eviction how;
 	} cases[] = {
 		{ NULL, 1, VCS_ON_EVICTION_REBOOT },
-		{ "on_eviction=freeze", 0, 0 },
+		{ "on_eviction=stop", 0, 0 },
 		{ "on_eviction=panic", 1, VCS_ON_EVICTION_PANIC },
 	};
 	struct vcs_cluster *cluster;

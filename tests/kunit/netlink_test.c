@@ -67,8 +67,8 @@ static void join_test(struct kunit *test)
 
 	KUNIT_EXPECT_EQ(test, -EINVAL, join(NULL, NULL));
 	expect_said(test, "PROVIDER is missing");
-	KUNIT_EXPECT_EQ(test, -EINVAL, join(FAKE_PROVIDER, "x,overdue=never"));
-	expect_said(test, "OPTIONS: 'overdue=never' is refused");
+	KUNIT_EXPECT_EQ(test, -EINVAL, join(FAKE_PROVIDER, "x,callback_timeout=never"));
+	expect_said(test, "OPTIONS: 'callback_timeout=never' is refused");
 
 	nl_begin(&nl, VCS_CMD_JOIN, 0, FAKE_CLUSTER);
 	nla_put_string(nl.out, VCS_A_PROVIDER, FAKE_PROVIDER);
@@ -236,7 +236,7 @@ static void stale_confirmation_test(struct kunit *test)
 /* A program that cannot stop its work relies on a reboot when the node is evicted. */
 static void cannot_stop_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, "on_eviction=freeze");
+	struct vcs_cluster *cluster = fake_member(test, "on_eviction=stop");
 
 	nl_begin(&nl, VCS_CMD_LISTEN, 0, FAKE_CLUSTER);
 	nla_put_string(nl.out, VCS_A_LISTENER, "guests");
@@ -249,7 +249,7 @@ static void cannot_stop_test(struct kunit *test)
 /* R1: the fence agent of an earlier incarnation does not arm this one. */
 static void agent_armed_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, "arm_agent=1");
+	struct vcs_cluster *cluster = fake_member(test, "unfence_agent=1");
 
 	nl_begin(&nl, VCS_CMD_AGENT_ARMED, 0, FAKE_CLUSTER);
 	nla_put(nl.out, VCS_A_INCARNATION, sizeof(u64), &(u64){ ~cluster->incarnation });

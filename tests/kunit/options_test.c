@@ -33,7 +33,7 @@ static void words_test(struct kunit *test)
 
 	KUNIT_ASSERT_EQ(test, 0,
 			vcs_options_parse(&options,
-					  "nodeid=1,on_eviction=panic,peers=2@h+3@i,fence=manual+ipmi_2,fence_timeout=7,overdue=5,,overdue_policy=evict,machine_id=000102030405060708090a0b0c0d0eff,two_node",
+					  "nodeid=1,on_eviction=panic,peers=2@h+3@i,fence=manual+ipmi_2,fence_timeout=7,callback_timeout=5,,timeout_policy=evict,machine_id=000102030405060708090a0b0c0d0eff,two_node",
 					  &rest, NULL, 0));
 	KUNIT_EXPECT_EQ(test, options.on_eviction, VCS_ON_EVICTION_PANIC);
 	KUNIT_EXPECT_EQ(test, options.fence_timeout_ms, 7000);
@@ -54,7 +54,7 @@ static const char * const bad_words[] = {
 	"disks=",
 	"disks=a++b",
 	"disks=a+",
-	"arm_agent=yes",
+	"unfence_agent=yes",
 	"fence=",
 	"fence=manual+",
 	"fence=+manual",
@@ -67,9 +67,9 @@ static const char * const bad_words[] = {
 	"fence_timeout=0",
 	"fence_timeout=5s",
 	"fence_timeout=-1",
-	"overdue=100000000",
-	"overdue=",
-	"overdue_policy=ignore",
+	"callback_timeout=100000000",
+	"callback_timeout=",
+	"timeout_policy=ignore",
 	"machine_id=00",
 	"machine_id=000102030405060708090a0b0c0d0e0g",
 	"machine_id=000102030405060708090a0b0c0d0e0f00",
@@ -82,7 +82,7 @@ static void refused_test(struct kunit *test)
 	unsigned int i;
 
 	for (i = 0; i < ARRAY_SIZE(bad_words); i++) {
-		scnprintf(text, sizeof(text), "x=1,%s,overdue=3",
+		scnprintf(text, sizeof(text), "x=1,%s,callback_timeout=3",
 			  bad_words[i]);
 		KUNIT_EXPECT_EQ_MSG(test, -EINVAL,
 				    vcs_options_parse(&options, text, &rest,

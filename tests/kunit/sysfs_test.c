@@ -133,7 +133,7 @@ static void fence_methods_test(struct kunit *test)
 
 static void unfence_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, "fence=ups+manual,disks=a,arm_agent=1");
+	struct vcs_cluster *cluster = fake_member(test, "fence=ups+manual,disks=a,unfence_agent=1");
 
 	expect(test, "agent_unfence_pending", "1\n");
 	expect(test, "fence_methods/ups/unfence_detail", "its module is not loaded\n");

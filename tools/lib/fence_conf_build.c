@@ -200,7 +200,7 @@ static bool complete(struct device *device, const struct section *section,
 			      device->name);
 	if (device->storage == CONFIG_UNSET && is_for_storage(device))
 		return refuse(error, device->line,
-			      "%s leaves the node running: write cuts = storage",
+			      "%s leaves the node running: write type = storage",
 			      agent_name(device));
 	inherit_use(device, &builtin);
 	/* 0: what other nodes have in common is only checked. */

@@ -107,9 +107,9 @@ static int set_action(struct parser *p, struct device *device,
 static int set_cuts(struct parser *p, struct device *device, const char *value)
 {
 	if (device->storage != CONFIG_UNSET)
-		return ini_file_twice(&p->file, "cuts");
+		return ini_file_twice(&p->file, "type");
 	if (strcmp(value, "power") && strcmp(value, "storage"))
-		return fail(p, "cuts: write power or storage");
+		return fail(p, "type: write power or storage");
 	device->storage = !strcmp(value, "storage");
 	return 0;
 }
@@ -156,7 +156,7 @@ static int set_option(struct parser *p, struct device *device, const char *key,
 static int no_word(struct parser *p, const char *key)
 {
 	const char *more = "", *words =
-		"agent, action, cuts, timeout, verify, option.NAME and secret.NAME";
+		"agent, action, type, timeout, verify, option.NAME and secret.NAME";
 
 	if (p->section)
 		more = p->section->nodeid ?
@@ -178,7 +178,7 @@ static int device_key(struct parser *p, struct device *device, const char *key,
 		return set_agent(p, device, value);
 	if (!strcmp(key, "action"))
 		return set_action(p, device, value);
-	if (!strcmp(key, "cuts"))
+	if (!strcmp(key, "type"))
 		return set_cuts(p, device, value);
 	if (!strcmp(key, "timeout"))
 		return set_number(p, &device->timeout, key, value, 1, 3600);

@@ -913,7 +913,7 @@ struct vcs_group_options {
  * Return: 0; -ENOENT no such cluster; -EBUSY a program of this node is in the group; -EINVAL an op
  * is missing, or the group has another level or storage_only; -EPERM no CAP_SYS_ADMIN or
  * CAP_NET_ADMIN in the initial user namespace, or another network namespace than the initial one,
- * or cannot_stop in a cluster that was joined with on_eviction=freeze;
+ * or cannot_stop in a cluster that was joined with on_eviction=stop;
  * -ESHUTDOWN the cluster is being left; -EAGAIN the place is just being given up; -ENOPROTOOPT the
  * module vcs is not there; -ENOSPC the programs of this node have 128 places, or 64 of
  * VCS_LEVEL_USER.

@@ -106,7 +106,7 @@ static bool take_word(struct cman_config *config, const char *word, size_t len,
 		config->fence_delay_ms = value;
 		return true;
 	}
-	if (number(word, len, "wait_for_late=", &value) &&
+	if (number(word, len, "join_wait=", &value) &&
 	    value <= WAIT_FOR_LATE_MAX) {
 		config->wait_for_late_ms = value * 1000;
 		return true;
@@ -116,7 +116,7 @@ static bool take_word(struct cman_config *config, const char *word, size_t len,
 		return true;
 	}
 	scnprintf(why, TABLE_WHY_MAX,
-		  "\"%.*s\" is not known: nodeid=, fence_delay=MS, wait_for_late=SECONDS, reboot_fences=0|1; the rest is corosync's",
+		  "\"%.*s\" is not known: nodeid=, fence_delay=MS, join_wait=SECONDS, reboot_fences=0|1; the rest is corosync's",
 		  (int)min_t(size_t, len, 24), word);
 	return false;
 }

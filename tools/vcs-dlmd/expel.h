@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The DLMs of some nodes have not reached each other for as long as overdue= says. That counts
- * like a link without heartbeats: one end has to leave the cluster.
+ * The DLMs of some nodes have not reached each other for as long as callback_timeout= says.
+ * That counts like a link without heartbeats: one end has to leave the cluster.
  */
 #ifndef DLMD_EXPEL_H
 #define DLMD_EXPEL_H

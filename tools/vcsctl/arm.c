@@ -53,8 +53,8 @@ void arm_prepare(const struct vcsctl *ctl, struct joining *joining)
 		joining_add(ctl, joining, "fence=reserve+upcall+manual");
 	if (joining_has(joining, "disks") && strstr(joining->options, "reserve"))
 		watchdog_hand_over(!ctl->json);
-	if (!joining_has(joining, "arm_agent") && has_storage_agents(joining))
-		joining_add(ctl, joining, "arm_agent=1");
+	if (!joining_has(joining, "unfence_agent") && has_storage_agents(joining))
+		joining_add(ctl, joining, "unfence_agent=1");
 }
 
 void arm_each_method(struct vcsctl *ctl, const json_t *cluster, arm_method_fn report, void *arg)

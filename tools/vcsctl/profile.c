@@ -27,7 +27,7 @@ void joining_choose_profile(const struct vcsctl *ctl, struct joining *joining)
 
 	if (strcmp(joining->provider, "cman") ||
 	    joining_has(joining, "profile") ||
-	    joining_has(joining, "heartbeat") || joining_has(joining, "dead"))
+	    joining_has(joining, "heartbeat") || joining_has(joining, "dead_threshold"))
 		return;
 	is_virtual = machine_is_virtual(word, sizeof(word));
 	joining_add(ctl, joining, is_virtual ? "profile=virtual" :

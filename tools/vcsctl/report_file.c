@@ -21,16 +21,16 @@ static const char *const harmless[] = {
 	/* vcs-cluster.conf(5) */
 	"(name|provider) *= *" NAME,
 	"address *= *[0-9a-fA-F.:]+",
-	"(votes|port|heartbeat|dead|stall|two_node|wait_for_all|wait_for_late) *= *" NUMBER,
-	"(reboot_fences|fence_delay|fence_timeout|overdue|grace) *= *" NUMBER,
-	"(profile|auth|on_eviction|overdue_policy|fence) *= *[a-z+]+",
+	"(votes|port|heartbeat|dead_threshold|stall_timeout|two_node|wait_for_all) *= *" NUMBER,
+	"(join_wait|reboot_fences|fence_delay|fence_timeout|callback_timeout|grace) *= *" NUMBER,
+	"(profile|auth|on_eviction|timeout_policy|fence) *= *[a-z+]+",
 	/* vcs-fence.conf(5) */
 	"(clusters|level) *= *" NAME "([ ,]+" NAME ")*",
 	"(parallel|retries|retry_delay) *= *" NUMBER,
 	OF_DEVICE "(timeout|verify) *= *" NUMBER,
 	OF_DEVICE "agent *= *(/" NAME ")+",
 	OF_DEVICE "action *= *(off|reboot)",
-	OF_DEVICE "cuts *= *(power|storage)",
+	OF_DEVICE "type *= *(power|storage)",
 	OF_DEVICE "plug *= *" NAME "([ ,]" NAME ")*",
 };
 

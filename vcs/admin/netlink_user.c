@@ -108,7 +108,7 @@ static int listen_errno(struct genl_info *info, int err)
 	case -EPERM:
 		return vcs_nl_refuse(info->extack, info->attrs[VCS_A_CANNOT_STOP],
 				     err,
-				     "CANNOT_STOP: the cluster was joined with on_eviction=freeze, or without the right to restart the machine");
+				     "CANNOT_STOP: the cluster was joined with on_eviction=stop, or without the right to restart the machine");
 	case -ESHUTDOWN:
 		return vcs_nl_refuse(info->extack, cluster, err,
 				     "CLUSTER: this node is out of it, or leaves it");

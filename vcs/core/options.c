@@ -19,7 +19,7 @@
 #define SECONDS_MAX		86400
 
 static const char * const eviction_words[] = {
-	[VCS_ON_EVICTION_FREEZE] = "freeze",
+	[VCS_ON_EVICTION_FREEZE] = "stop",
 	[VCS_ON_EVICTION_REBOOT] = "reboot",
 	[VCS_ON_EVICTION_PANIC] = "panic",
 };
@@ -129,9 +129,9 @@ static const struct option {
 	{ "fence=",		parse_methods },
 	{ "fence_timeout=",	parse_fence_timeout },
 	{ "disks=",		parse_disks },
-	{ "arm_agent=",		parse_arm_agent },
-	{ "overdue=",		parse_overdue },
-	{ "overdue_policy=",	parse_overdue_policy },
+	{ "unfence_agent=",	parse_arm_agent },
+	{ "callback_timeout=",	parse_overdue },
+	{ "timeout_policy=",	parse_overdue_policy },
 	{ "machine_id=",	parse_machine_id },
 };
 

@@ -1314,7 +1314,7 @@ operations:
       name: agent-armed
       doc: |
         The fence agents have unfenced this node after this incarnation became a
-        member. With arm_agent=1 the node joins no group before that.
+        member. With unfence_agent=1 the node joins no group before that.
 
         Errors: ESTALE, the incarnation is not a member.
       attribute-set: vcs

@@ -21,14 +21,14 @@ class Cluster:
     detection      how soon a silent node fails: "test" (fast), "default", "slow"
                    (a node can reboot meanwhile) or "virtual" (cman's profile)
     options        further join options, such as "on_eviction=reboot"
-    wait_for_late  seconds that a majority waits for the rest before it forms
+    join_wait  seconds that a majority waits for the rest before it forms
     node_class     in place of the lab's provider
     """
 
     SLOTS = 32
 
     def __init__(self, lab, nodeids=None, *, name=NAME, wait_for_all=True, two_node=False,
-                 votes=None, detection='test', options='', wait_for_late=None,
+                 votes=None, detection='test', options='', join_wait=None,
                  agent_timeout=5, agent_retries=1000, node_class=None):
         self.lab = lab
         self.name = name
@@ -38,7 +38,7 @@ class Cluster:
         self.votes = votes or {}
         self.detection = detection
         self.options = options
-        self.wait_for_late = wait_for_late
+        self.join_wait = join_wait
         self.agent_timeout = agent_timeout
         self.agent_retries = agent_retries
         self.key = hashlib.sha256(f'{name} {lab.seed}'.encode()).digest()
@@ -68,8 +68,8 @@ class Cluster:
     def join_options(self, defaults):
         """Return a provider's default options, overridden by the test's."""
         options = dict(defaults)
-        if self.wait_for_late is not None:
-            options['wait_for_late'] = self.wait_for_late
+        if self.join_wait is not None:
+            options['join_wait'] = self.join_wait
         options.update(option.partition('=')[::2] for option in self.options.split(',') if option)
         return ','.join(f'{key}={value}' for key, value in options.items())
 

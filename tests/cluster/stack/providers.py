@@ -52,7 +52,7 @@ class CmanNode(Node):
         'test': {'profile': 'real'},
         'default': {'profile': 'real'},
         'virtual': {'profile': 'virtual'},
-        'slow': {'heartbeat': 1000, 'dead': 20},
+        'slow': {'heartbeat': 1000, 'dead_threshold': 20},
     }
 
     def start_provider(self):

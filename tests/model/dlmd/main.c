@@ -91,7 +91,7 @@ static uint64_t up_to_two_seconds(void)
 }
 
 static const struct cluster_config config = {
-	.join_options = "fence=model,overdue=10",
+	.join_options = "fence=model,callback_timeout=10",
 	.network_ns = network_latency, .detection_ns = up_to_a_second,
 	.fence_ns = up_to_two_seconds, .eviction_ns = up_to_two_seconds,
 	.left = left_cluster, .powered_off = powered_off,

@@ -14,7 +14,7 @@
 #define PATIENCE_MS	300000
 #define TIMEOUT_MS	5000	/* for a stalled program */
 #define MESSAGES	4096
-#define JOIN_OPTIONS	"fence=model,on_eviction=freeze"
+#define JOIN_OPTIONS	"fence=model,on_eviction=stop"
 
 #define for_each_node(node) for ((node) = cluster_nodes; (node) < cluster_nodes + NODES; (node)++)
 

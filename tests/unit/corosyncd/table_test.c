@@ -52,7 +52,7 @@ static void good_test(void **state)
 	assert_true(config.at_once);
 	assert_true(table_config(&config, &facts, "", GRACE_MS, why));
 	assert_int_equal(config.wait_for_late_ms, 60000);
-	assert_true(table_config(&config, &facts, "wait_for_late=5", GRACE_MS,
+	assert_true(table_config(&config, &facts, "join_wait=5", GRACE_MS,
 				 why));
 	assert_int_equal(config.wait_for_late_ms, 5000);
 	assert_true(table_config(&config, &facts, "reboot_fences=1", GRACE_MS,

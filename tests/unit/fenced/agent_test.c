@@ -642,7 +642,7 @@ static void storage_is_not_turned_on(void **state)
 	char file[512], story[256];
 
 	snprintf(file, sizeof(file),
-		 "[device disk]\nagent=%s/agent\ncuts=storage\n"
+		 "[device disk]\nagent=%s/agent\ntype=storage\n"
 		 "[device board]\nagent=%s/agent\n"
 		 "[default]\naction=reboot\nlevel=disk board\n"
 		 "[node 3]\ndisk.plug=disk\nboard.plug=board\n", dir, dir);
@@ -737,7 +737,7 @@ static void next_level_when_one_hangs(void **state)
 	char file[512];
 
 	snprintf(file, sizeof(file),
-		 "[device disk]\nagent=%s/agent\ncuts=storage\ntimeout=1\n"
+		 "[device disk]\nagent=%s/agent\ntype=storage\ntimeout=1\n"
 		 "[device board]\nagent=%s/agent\n"
 		 "[default]\nlevel=disk\nlevel=board\n"
 		 "[node 3]\ndisk.plug=disk\nboard.plug=board\n", dir, dir);
@@ -752,9 +752,9 @@ static void next_level_when_one_hangs(void **state)
 /* S4: a node that is cut off from its storage may still run. */
 static void storage_fence_is_not_off(void **state)
 {
-	assert_int_equal(fence("exit 0", "cuts=storage\n").result, VCS_FENCE_STORAGE);
+	assert_int_equal(fence("exit 0", "type=storage\n").result, VCS_FENCE_STORAGE);
 	must_be_off = true;
-	assert_int_equal(fence("exit 0", "cuts=storage\n").result, VCS_FENCE_FAILED);
+	assert_int_equal(fence("exit 0", "type=storage\n").result, VCS_FENCE_FAILED);
 	must_be_off = false;
 }
 
@@ -865,7 +865,7 @@ static void result_of_each_configuration(void **state)
 	for (c = cases; c < cases + ARRAY_SIZE(cases); c++) {
 		snprintf(file, sizeof(file),
 			 "[device a]\nagent=%s\noption.id=a\n[device b]\nagent=%s\noption.id=b\n"
-			 "[device s]\nagent=%s\noption.id=s\ncuts=storage\n"
+			 "[device s]\nagent=%s\noption.id=s\ntype=storage\n"
 			 "[node 3]\nretry_delay=0\n%s\n", path, path, path, c->node);
 		snprintf(script, sizeof(script), TELL_STORY "case $id-$action in %s;; esac; exit 1",
 			 c->exits);

@@ -289,7 +289,7 @@ static void error_says_no_secret(void **state)
 		NODE "timeout=hunter2\n", NODE "hunter2\n", NODE "hunter2=\n",
 		NODE "option.password hunter2=\n", NODE "[hunter2]\n",
 		NODE "[device hunter2 ]\n", NODE "action=hunter2\n",
-		NODE "cuts=hunter2\n", "[node 3]\nagent=hunter2\n",
+		NODE "type=hunter2\n", "[node 3]\nagent=hunter2\n",
 		"[node 3]\nagent=/bin/a -p hunter2\n", "hunter2=\n",
 		"[node 3]\nlevel=hunter2\n", "[node hunter2]\n",
 		"[node 3]\nhunter2.x=\n", "[default]\nhunter2.x=\n",
@@ -380,7 +380,7 @@ static void defaults_apply_to_named_devices(void **state)
 {
 	struct config *config = good("[device a]\nagent=/sbin/fence_sbd\naction=reboot\nverify=0\n"
 				     "[device b]\nagent=/b\n"
-				     "[default]\nlevel=a b\nverify=1\ncuts=storage\ntimeout=9\n");
+				     "[default]\nlevel=a b\nverify=1\ntype=storage\ntimeout=9\n");
 	struct target *t = config_target(config, "x", 3);
 
 	assert_true(t->devices[1].verify && t->devices[1].storage);

@@ -73,8 +73,10 @@ static const struct {
 	{ "[cluster]\npeers=1\n", "x.conf:2: \"peers\": each node has a section" },
 	{ "[cluster]\nnodeid=1\n", "x.conf:2: \"nodeid\" differs from node" },
 	{ "[cluster]\nkey=abc\n", "x.conf:2: the key stands in a file of its own, " },
-	{ "[cluster]\ndead=9\ndead=9\n", "x.conf:3: \"dead\" is there twice" },
-	{ "[cluster]\ndead=9,stall=9\n", "x.conf:2: \"dead\" has no value, or a comma" },
+	{ "[cluster]\ndead_threshold=9\ndead_threshold=9\n",
+	  "x.conf:3: \"dead_threshold\" is there twice" },
+	{ "[cluster]\ndead_threshold=9,stall_timeout=9\n",
+	  "x.conf:2: \"dead_threshold\" has no value, or a comma" },
 	{ "[cluster]\ndead\n", "x.conf:2: neither [section] nor key = value" },
 };
 

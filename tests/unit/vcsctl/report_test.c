@@ -26,7 +26,7 @@ static void harmless_lines_are_shown(void **state)
 		"[cluster]\nwait_for_all = 1\nprofile=virtual\nfence = upcall+manual\n\n"
 		"[node 1]\nname = node1.example.org\naddress = 2001:db8::1\nport = 5440\n"
 		"[daemon]\nclusters = alpha beta\nparallel = 3\n[default]\nlevel = bmc pdu-1\n"
-		"[device bmc]\nagent = /usr/sbin/fence_ipmilan\naction = reboot\ncuts=power\n"
+		"[device bmc]\nagent = /usr/sbin/fence_ipmilan\naction = reboot\ntype=power\n"
 		"[node alpha/3]\nbmc.timeout = 20\npdu-1.plug = 7,8\nretry_delay=1\n";
 	char *report = shown(text, strlen(text));
 

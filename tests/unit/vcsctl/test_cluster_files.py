@@ -63,8 +63,8 @@ def test_cluster_file_checksum_covers_comments(check, shell):
 
 def test_fence_device_checksum_covers_every_setting(check):
     files = [two_devices('a', 'b'), two_devices('b', 'a'),
-             two_devices('b', 'a', 'cuts = storage'),
-             two_devices('b', 'a', 'option.key = a1\ncuts = storage')]
+             two_devices('b', 'a', 'type = storage'),
+             two_devices('b', 'a', 'option.key = a1\ntype = storage')]
     assert len({line_with('for the devices', check(text)) for text in files}) == len(files)
 
 
