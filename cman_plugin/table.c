@@ -3,7 +3,7 @@
  * See table.h. The kernel writes no file. So a table gets on a disk this way:
  *
  *	CMAN_ACT_TABLE marks it as due
- *	the view or log line that comes with it wakes "vcsctl up --stay"
+ *	the view or log line that comes with it wakes "vcsctl up --foreground"
  *	that asks for the image, stores it, and says so: CMAN_EV_STORED
  *	heartbeats tell the coordinator, which takes the next step
  *

@@ -45,7 +45,7 @@ def cut_power(lab):
 def check_fence_trials(lab):
     """Try a storage fence, then a power fence. Node 3 recovers unattended."""
     first, target = lab.hosts[1], lab.hosts[3]
-    command = 'vcsctl fence 3 --trial --yes'
+    command = 'vcsctl fence 3 --test --yes'
     since = lab.cursor()
     first.run('echo "type = storage" >>/etc/vcs/fence.conf')
     lab.power.set_mode('storage', target=3)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""What "vcsctl check" and "vcsctl fence --trial" find out about a cluster."""
+"""What "vcsctl check" and "vcsctl fence --test" find out about a cluster."""
 
 import re
 
@@ -40,26 +40,26 @@ def assert_check_reports(host, *patterns):
     status, report = host.try_run('exec vcsctl check lab', 120)
     for pattern in patterns:
         assert re.search(f'^{pattern}', report, re.M), report
-    assert status == bool(re.search('^BAD ', report, re.M)), report
+    assert status == bool(re.search('^FAIL ', report, re.M)), report
 
 
 def form_cluster(lab):
     first = lab.hosts[1]
     files = configuration.create(lab) | {FENCE_CONF: fence_conf(1, 2, 3)}
     assert_check_reports(
-        first, 'look  state     this node is not in the cluster: systemctl enable --now vcs@lab')
+        first, 'WARN  state     this node is not in the cluster: systemctl enable --now vcs@lab')
     for nodeid, host in lab.hosts.items():
         if nodeid == 3:
             wait_output(first, 'check lab', 'answers; if')
-            assert_check_reports(first, 'BAD   state     joining',
-                                 'look  node 2    10.77.0.2 answers; if')
+            assert_check_reports(first, 'FAIL  state     joining',
+                                 'WARN  node 2    10.77.0.2 answers; if')
         configuration.install(host, files)
         host.run('exec modprobe vcs')
         configuration.start_unit(host)
         host.spawn('exec vcs-fenced -f', 'fenced')
     wait_members(first, [1, 2, 3])
-    assert_check_reports(first, 'ok    state     member, quorate, with 3 nodes',
-                         'ok    node 2    10.77.0.2 answers')
+    assert_check_reports(first, 'OK    state     member, quorate, with 3 nodes',
+                         'OK    node 2    10.77.0.2 answers')
     return files
 
 
@@ -67,15 +67,15 @@ def check_dlm_port(lab):
     first = lab.hosts[1]
     first.run('exec modprobe dlm')
     # This works although nothing listens on the port.
-    assert_check_reports(first, 'ok    GFS2      TCP port 21064 .* both ways')
+    assert_check_reports(first, 'OK    GFS2      TCP port 21064 .* both ways')
     lab.network.block_port(21064, (1, 2))
     assert_check_reports(
-        first, 'BAD   node 2    TCP port 21064 of 10.77.0.2 does not answer.* firewall')
+        first, 'FAIL  node 2    TCP port 21064 of 10.77.0.2 does not answer.* firewall')
     lab.network.heal()
     nft.load_dlm_rules(lab)
     nft.add_firewall(first, 'input', 'tcp dport 21064 drop')
     assert_check_reports(first,
-                         'BAD   node 2    TCP port 21064 of 10.77.0.1 is not reached from there')
+                         'FAIL  node 2    TCP port 21064 of 10.77.0.1 is not reached from there')
     nft.remove_firewall(first)
 
 
@@ -86,27 +86,27 @@ def run_fence_trials(lab, files):
         wait_members(first, members)
 
     first, second, third = lab.hosts.values()
-    trial = first.spawn('exec vcsctl fence lab 3 --trial --yes', 'trial')
+    trial = first.spawn('exec vcsctl fence lab 3 --test --yes', 'trial')
     lab.wait_for('Now have node 3 leave', 1, 'trial')
     third.start('exec vcsctl down lab')
     assert 'node 3 fell silent, and no other' in trial.result(300)
     assert_check_reports(
-        first, 'ok    node 3    its fence device says: ok, the node is on; tried on 20',
-        'look  node 2    its fence device says: ok, the node is on; never tried',
-        'look  state     member, quorate, but the next failure stops all')
+        first, 'OK    node 3    its fence device says: ok, the node is on; tried on 20',
+        'WARN  node 2    its fence device says: ok, the node is on; never tried',
+        'WARN  state     member, quorate, but the next failure stops all')
     third.wait_up()
 
     # A device that cannot be tried does not hide the others. Quorum now needs node 2.
     first.put(FENCE_CONF, STORAGE_AND_POWER, 0o600)
     for device, error in ('', 'mount 1 to'), ('-d board', 'no quorum'), \
                          ('-d other', 'no device other'):
-        status, output = first.try_run(f'exec vcsctl fence lab 2 --trial --yes {device}')
+        status, output = first.try_run(f'exec vcsctl fence lab 2 --test --yes {device}')
         assert status and error in output
 
     # With swapped plugs, the trial of node 3 powers off node 2.
     first.put('/usr/sbin/fence_signals', SIGNALLING_AGENT, 0o700)
     first.put(FENCE_CONF, fence_conf(1, 3, 2).replace('fence_lab', 'fence_signals'), 0o600)
-    status, output = first.try_run('echo $$ >/tmp/trial; exec vcsctl fence lab 3 --trial --yes',
+    status, output = first.try_run('echo $$ >/tmp/trial; exec vcsctl fence lab 3 --test --yes',
                                    300)
     assert status == 1 and 'WRONG: node 2 fell silent' in output
     configuration.install(first, files)
@@ -132,10 +132,10 @@ def test_check_and_fence_trial_name_each_fault(lab):
     second.run('date -s @$(($(date +%s) + 3600))')
     first.run(FILL_LOG_DISK)
     assert_check_reports(
-        first, 'look  node 2    its fence device says: ok, but its state cannot be asked for',
-        'look  node 2    its TCP port 21064 answers; the way back was not tried',
-        'BAD   clock     that of node 2 is (1 h 0|59) min.* ahead of this one',
-        'BAD   disk      /var/log is full')
+        first, 'WARN  node 2    its fence device says: ok, but its state cannot be asked for',
+        'WARN  node 2    its TCP port 21064 answers; the way back was not tried',
+        'FAIL  clock     that of node 2 is (1 h 0|59) min.* ahead of this one',
+        'FAIL  disk      /var/log is full')
     first.run('umount /var/log')
     configuration.install(first, files)
 
@@ -148,7 +148,7 @@ def test_check_and_fence_trial_name_each_fault(lab):
     wait_output(first, 'check lab', 'vcsctl confirm lab 3')
     first.put(FENCE_CONF, fence_conf(1, 3, 9), 0o600)
     assert_check_reports(
-        first, 'BAD   node 2    its fence device says: WRONG: it says OFF, and the node is heard')
+        first, 'FAIL  node 2    its fence device says: WRONG: it says OFF, and the node is heard')
     configuration.install(first, files)
     lab.power.set_mode('normal')
 
@@ -156,8 +156,8 @@ def test_check_and_fence_trial_name_each_fault(lab):
     lab.network.block_port(5440)
     wait_output(first, 'status lab', 'NOT quorate')
     assert_check_reports(
-        first, 'BAD   state     NOT quorate',
-        'BAD   node 2    10.77.0.2 answers, and is no member: .*UDP port 5440 has to be open')
+        first, 'FAIL  state     NOT quorate',
+        'FAIL  node 2    10.77.0.2 answers, and is no member: .*UDP port 5440 has to be open')
 
     # Node 2 loses power, and remains a member until there is quorum.
     second.kill()

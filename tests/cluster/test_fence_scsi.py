@@ -32,7 +32,7 @@ exit $(echo "($2) </dev/null >/dev/null; echo \\$?; exit" | nc $1 22 || echo 255
 '''
 LINK_BY_UUID = '''mkdir -p /dev/disk/by-uuid
 ln -s /dev/sda /dev/disk/by-uuid/$(cat /sys/fs/gfs2/*/uuid | tr A-F a-f)'''
-TRIAL = 'vcsctl fence lab 3 --trial --yes'
+TRIAL = 'vcsctl fence lab 3 --test --yes'
 
 NVME_UUID = '01234567-89ab-4def-8123-456789abcdef'
 SERVE_NVME = f'''set -e
@@ -105,7 +105,7 @@ def run_fence_trials(lab, cluster, filesystem):
     trial_fails('WRONG: node 3 still writes to 1 of 1 disks', key='a9')
     lab.hosts[3].run(f'! mountpoint {gfs2.MOUNT_POINT}')
     trial_fails('WRONG: node 2 can no longer write', key='a2')
-    assert 'cannot write to all disks even now' in cluster[1].vcsctl('fence lab 2 --trial --yes')[1]
+    assert 'cannot write to all disks even now' in cluster[1].vcsctl('fence lab 2 --test --yes')[1]
     register(2)
 
     trial = host.spawn(f'exec {TRIAL}', 'trial')

@@ -82,7 +82,7 @@ def unrecorded_snapshot_blocks_the_restart(lab, hosts):
     hosts.wait_count('late', [3], count=3)
     lab.hosts[3].kill()
     hosts.wait_state('late', 'waiting', 'late.overlay is a newer overlay')
-    assert 'BAD   guests    late: ' in check_output(hosts, 1)
+    assert 'FAIL  guests    late: ' in check_output(hosts, 1)
     # Each host tries to start it once.
     lab.sleep(3)
     host = hosts.guests(1)['late']['host']
@@ -149,7 +149,7 @@ def crashed_guest_is_restarted_three_times(_, hosts):
         hosts.wait_state('frail', 'running')
     crash(hosts, 2, 'frail')
     hosts.wait_state('frail', 'crashed', 'has crashed 4 times')
-    assert 'BAD   guests    frail: has crashed 4 times' in check_output(hosts, 1)
+    assert 'FAIL  guests    frail: has crashed 4 times' in check_output(hosts, 1)
     hosts.run(2, 'virsh start frail')
     hosts.wait_state('frail', 'running')
     hosts.remove('frail')
@@ -335,7 +335,7 @@ class MappedFilesystem(filesystems.Filesystems):
 
 def check_storage_failure(lab, hosts, fault):
     hosts.add(3, 'web')
-    assert 'BAD' not in check_output(hosts, 1)
+    assert 'FAIL' not in check_output(hosts, 1)
     # A withdrawal that coincides with the statfs sync hangs in Linux 6.1.
     hosts.run(3, f'mount -o remount,statfs_quantum=3600 {SHARED}')
     for host in lab.hosts.values():
@@ -351,8 +351,8 @@ def check_storage_failure(lab, hosts, fault):
     assert hosts.wait_state('web', 'running', '^$')['host'] != 3
     if fault == 'withdrawal':
         assert not hosts.run(3, 'virsh -q list').strip()
-        assert 'BAD   guests    node 3 takes no guests' in check_output(hosts, 3)
-    assert ('BAD   guests    node 3 takes no guests' in
+        assert 'FAIL  guests    node 3 takes no guests' in check_output(hosts, 3)
+    assert ('FAIL  guests    node 3 takes no guests' in
             lab.hosts[1].try_run('vcsctl check lab')[1] or lab.hosts[3].state != 'up')
     assert hosts.wait_count('web', count=8).run == 2
     hosts.verify()

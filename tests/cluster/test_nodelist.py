@@ -66,12 +66,12 @@ class Nodes(Namespaces):
 
     def remove_silent(self, nodeid, names):
         """Quorum may be lost a moment before the silent nodes are suspected."""
-        self.lab.poll(lambda: self.spawn(nodeid, 'remove', f'{names} --off --yes').wait() == 0,
+        self.lab.poll(lambda: self.spawn(nodeid, 'remove', f'{names} --powered-off --yes').wait() == 0,
                       what=f'node {nodeid} to remove {names}')
 
     def start(self, *nodeids):
         for nodeid in nodeids:
-            self.units[nodeid] = self.spawn(nodeid, 'up --stay', source=f'unit {nodeid}')
+            self.units[nodeid] = self.spawn(nodeid, 'up --foreground', source=f'unit {nodeid}')
 
     def stop(self, *nodeids):
         for nodeid in nodeids:
@@ -90,7 +90,7 @@ class Nodes(Namespaces):
         for nodeid in members:
             self.wait_status(nodeid, ', quorate')
 
-    def wait_same_files(self, *nodeids, names=('alpha.table', 'alpha.conf', 'alpha.key')):
+    def wait_same_files(self, *nodeids, names=('alpha.nodelist', 'alpha.conf', 'alpha.key')):
         self.lab.poll(lambda: all(len({self.file(nodeid, name) for nodeid in nodeids}) == 1
                                   for name in names), what=f'the same {names} on {nodeids}')
 
@@ -145,7 +145,7 @@ def change_waits_for_unwritable_disk(nodes):
     since = nodes.lab.cursor()
     nodes.run('mount -o remount,ro /tmp/2')
     change = nodes.spawn(1, 'set', 'one votes=1')
-    nodes.lab.wait_for('cannot store the table of nodes: /tmp/2/alpha.table', 1, 'unit 2', since)
+    nodes.lab.wait_for('cannot store the table of nodes: /tmp/2/alpha.nodelist', 1, 'unit 2', since)
     nodes.lab.wait_for('two has not stored the new table', 1, 'set', since)
     report = nodes.command(3, 'check', error='it has not stored the table of nodes')
     assert 'has changed' not in report
@@ -178,7 +178,7 @@ def return_from_backup(nodes):
     nodes.lab.wait_for('old copy of its files: copy fence.conf', 1, 'unit 3', since)
     nodes.command(3, 'check', error='it has not stored the table of nodes')
     nodes.command(3, 'set', 'two fence', error='its fence.conf may be old')
-    nodes.run('cp -p /tmp/1/fence.conf /tmp/1/alpha.table /tmp/3')
+    nodes.run('cp -p /tmp/1/fence.conf /tmp/1/alpha.nodelist /tmp/3')
     nodes.lab.poll(lambda: b'10.78.0.44' in nodes.file(3, 'alpha.conf'), what='node 3 to catch up')
     nodes.copy_files(1, 3)
 
@@ -189,12 +189,12 @@ def remove_two_nodes(nodes):
     nodes.command(1, 'remove', 'five --yes')
     assert nodes.units[5].wait() == 0
 
-    # The cluster forms without node 4. With a majority, --off does not replace its fence.
+    # The cluster forms without node 4. With a majority, --powered-off does not replace its fence.
     nodes.stop(4, 1, 2, 3)
     nodes.start(1, 2, 3)
     nodes.wait_quorate(1, 2, 3)
     with nodes.unplugged(4):
-        for arguments in '4', '4 --off --yes':
+        for arguments in '4', '4 --powered-off --yes':
             since = nodes.lab.cursor()
             removal = nodes.spawn(1, 'remove', arguments)
             nodes.lab.wait_for('cannot go while its fence is pending', 1, 'remove', since)
@@ -221,7 +221,7 @@ def keep_new_key_from_removed_nodes(nodes):
     new_key = nodes.file(1, 'alpha.key')
     assert new_key != old_key
     for nodeid in 4, 5:
-        assert bytes.fromhex(new_key.decode()) not in nodes.file(nodeid, 'alpha.table')
+        assert bytes.fromhex(new_key.decode()) not in nodes.file(nodeid, 'alpha.nodelist')
     nodes.lab.wait_for('10.78.0.5 are of a node that was removed', source='kernel')
     nodes.stop(4, 5)
 
@@ -230,16 +230,16 @@ def restart_from_stored_nodelist(nodes):
     """The stored nodelist overrides an edited configuration file."""
     nodes.stop(1, 2, 3)
     nodes.run("sed -i 's/10.78.0.3/10.78.0.99/' /tmp/1/alpha.conf")
-    nodes.run('printf x | dd of=/tmp/2/alpha.table bs=1 seek=30 conv=notrunc')
+    nodes.run('printf x | dd of=/tmp/2/alpha.nodelist bs=1 seek=30 conv=notrunc')
     nodes.command(2, 'up', error='the stored table of nodes is damaged')
-    nodes.run('cp /tmp/3/alpha.table /tmp/2')
+    nodes.run('cp /tmp/3/alpha.nodelist /tmp/2')
     nodes.start(1, 2, 3)
     nodes.wait_quorate(1, 2, 3)
     nodes.wait_same_files(1, 2, 3)
 
 
 def remove_majority(nodes):
-    nodes.command(1, 'remove', 'two three --off --yes', error='it is a member')
+    nodes.command(1, 'remove', 'two three --powered-off --yes', error='it is a member')
     nodes.run('ip link set v2 down; ip link set v3 down')
     nodes.wait_status(1, 'NOT quorate')
     nodes.command(1, 'set', 'two votes=0', error='has no quorum here')
@@ -266,7 +266,7 @@ def remove_absent_one_of_two(nodes):
     """One of two nodes has quorum, but no majority."""
     nodes.stop(2)
     nodes.command(1, 'remove', 'two', error='both nodes of alpha are needed')
-    nodes.command(1, 'remove', 'two --off --yes', error='10.78.0.2 replies to ping')
+    nodes.command(1, 'remove', 'two --powered-off --yes', error='10.78.0.2 replies to ping')
     with nodes.unplugged(2):
         nodes.remove_silent(1, 'two')
 
@@ -335,14 +335,14 @@ def test_removed_nodes_with_old_files_are_told_of_their_removal(lab):
     nodes.start(1)
     nodes.wait_status(1, 'joining')
     with nodes.unplugged(2, 3):
-        nodes.command(1, 'remove', 'two three --off --yes')
+        nodes.command(1, 'remove', 'two three --powered-off --yes')
     nodes.command(1, 'set', 'one address=10.78.0.11')
     nodes.stop(1)
     nodes.set_address(1, '10.78.0.11')
     nodes.start(1)
     nodes.wait_quorate(1)
     start_from_backup()
-    lab.poll(lambda: nodes.host.try_run('exec cmp /tmp/1/alpha.table /tmp/2/alpha.table')[0] == 0,
+    lab.poll(lambda: nodes.host.try_run('exec cmp /tmp/1/alpha.nodelist /tmp/2/alpha.nodelist')[0] == 0,
              what='node 2 to store its removal')
     nodes.stop(2, 3)
 
@@ -350,7 +350,7 @@ def test_removed_nodes_with_old_files_are_told_of_their_removal(lab):
     start_from_backup()
     replay_removal_notices(nodes)
     with nodes.unplugged(1, 3):
-        nodes.command(2, 'remove', 'one --off --yes', error='this node was removed')
+        nodes.command(2, 'remove', 'one --powered-off --yes', error='this node was removed')
     nodes.stop(2, 3)
 
     # While node 1 is unreachable they do form a cluster, which ends when it is back.
@@ -366,7 +366,7 @@ def test_removed_nodes_with_old_files_are_told_of_their_removal(lab):
     with nodes.unplugged(1, 3):
         nodes.start(2)
         nodes.wait_status(2, 'joining')
-        nodes.command(2, 'remove', 'one three --off --yes')
+        nodes.command(2, 'remove', 'one three --powered-off --yes')
     assert nodes.units[2].wait() != 0
 
 
@@ -412,7 +412,7 @@ def test_gfs2_stays_mounted_while_nodes_are_added_and_removed(lab):
     for nodeid in 2, 3:
         lab.hosts[nodeid].kill(f'off {nodeid} by 1')
     configuration.wait_output(first, 'status', 'NOT quorate', timeout=30)
-    lab.poll(lambda: first.try_run('vcsctl remove lab node2 node3 --off --yes')[0] == 0,
+    lab.poll(lambda: first.try_run('vcsctl remove lab node2 node3 --powered-off --yes')[0] == 0,
              what='the removal')
     filesystem.write_on_all([1])
     filesystem.verify(1)

@@ -101,7 +101,7 @@ def test_virtual_profile_tolerates_pauses_by_the_hypervisor(lab):
 def test_majority_forms_after_a_power_cut_only_if_all_nodes_once_joined(lab):
     def start(*nodeids):
         for nodeid in nodeids:
-            host.spawn(f'exec ip netns exec n{nodeid} vcsctl up lab --stay', f'unit {nodeid}')
+            host.spawn(f'exec ip netns exec n{nodeid} vcsctl up lab --foreground', f'unit {nodeid}')
 
     def leave(*nodeids):
         for nodeid in nodeids:
@@ -112,7 +112,7 @@ def test_majority_forms_after_a_power_cut_only_if_all_nodes_once_joined(lab):
         lab.sleep(5)
         nodes.wait_status(1, 'every node is needed, missing: 3')
 
-    host, marker = lab.hosts[1], '/var/lib/vcs/lab.complete'
+    host, marker = lab.hosts[1], '/var/lib/vcs/lab.bootstrapped'
     nodes = Namespaces(host, 3)
     host.put(configuration.CONF,
              '[cluster]\nheartbeat = 100\ndead = 20\nfence = manual\nwait_for_late = 3\n' +

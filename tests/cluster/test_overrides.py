@@ -9,7 +9,7 @@ from stack.cluster import Cluster
 # With userbridge, the nodelist is that of corosync.
 pytestmark = pytest.mark.lab(providers=['cman'])
 
-REMOVE_OTHERS = 'remove lab node2 node3 --off --yes'
+REMOVE_OTHERS = 'remove lab node2 node3 --powered-off --yes'
 MEMBERSHIP_PORT = {'cman': 5440, 'userbridge': 5405}
 
 
@@ -194,7 +194,7 @@ def test_confirm_is_refused_while_a_disk_cannot_be_read(lab):
 def test_mistyped_node_is_neither_fenced_nor_removed(lab):
     first = start_from_files(lab)[1]
     lab.power.set_mode('unexpected')
-    first.vcsctl_must_fail('remove lab node3 --off --yes', 'it is a member and sends heartbeats')
+    first.vcsctl_must_fail('remove lab node3 --powered-off --yes', 'it is a member and sends heartbeats')
     first.vcsctl_must_fail('confirm lab 3 --yes', 'there is nothing to confirm')
     first.vcsctl_must_fail('remove lab node3', 'node3 (node 3) is a working member')
     assert [node['votes'] for node in first.query('nodes')] == [1, 1, 1]

@@ -64,7 +64,7 @@ def test_disk_with_a_foreign_key_is_refused(lab):
         cluster.up(3)
         cluster.wait_arming([3], f'^pending: {wwid(2)}: {reason}')
         report = lab.hosts[3].run('! vcsctl check lab')
-        assert re.search(f'^BAD.*{wwid(2)}: {reason}', report, re.M), report
+        assert re.search(f'^FAIL.*{wwid(2)}: {reason}', report, re.M), report
         lab.hosts[3].run('timeout 3 vcsctl run --group g -- touch /run/ran; [ ! -e /run/ran ]')
         lab.hosts[1].run(register.format(0))
         # Nodes 1 and 2 have no keys, but did not join before node 3.
@@ -106,7 +106,7 @@ def test_disk_list_survives_a_nodelist_change_and_keys_persist(lab):
     cluster = ReserveCluster(lab)
     cluster.connect()
     for node in cluster.cluster:
-        node.host.start('exec vcsctl up --stay lab')
+        node.host.start('exec vcsctl up --foreground lab')
     cluster.wait_arming(cluster.nodeids, '^(complete|degraded|no-storage)')
     lab.hosts[1].run('vcsctl set lab 3 votes=0')
     assert len(re.findall('^disk', lab.hosts[1].read('/etc/vcs/lab.conf'), re.M)) == 2
@@ -169,7 +169,7 @@ def test_node_that_loses_one_of_two_disks_is_fenced(lab):
     cluster.expect_failure(3)
     lab.hosts[3].run(SET_OFFLINE.format('*:1'))
     cluster.wait_arming([3], f'^no-storage.*but {wwid(2)} does not answer')
-    lab.hosts[3].run('vcsctl check lab | grep "^BAD.*can fence nobody"')
+    lab.hosts[3].run('vcsctl check lab | grep "^FAIL.*can fence nobody"')
     lab.hosts[3].wait_exit(40)
     cluster.wait_lines([1, 2])
     cluster.check_cut(3, start)

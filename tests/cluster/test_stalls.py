@@ -103,7 +103,7 @@ class Site:
         stall = f'the {source} has stalled for {self.lab.now() - last_write:.1f} s'
         self.lab.note(f'{stall}; vcsctl {command}:\n{job.text()}')
         if command == 'check':
-            assert job.status == 1 and re.search('^BAD ', job.text(), re.M), \
+            assert job.status == 1 and re.search('^FAIL ', job.text(), re.M), \
                 f'{stall}, but "vcsctl check" passes:\n{job.text()}'
             return
         cause = re.search(r'^  waits for +([\w:-]+)', job.text(), re.M)

@@ -130,7 +130,7 @@ def test_fence_trial_shortens_the_fence_delay(lab):
         configuration.start_unit(host)
     configuration.wait_output(second, 'status lab', 'member, quorate', 90)
     second.run('exec vcsctl down lab')
-    trial = first.spawn('exec vcsctl fence lab 2 --trial --yes', 'trial')
+    trial = first.spawn('exec vcsctl fence lab 2 --test --yes', 'trial')
     lab.wait_for('waiting until node 2 is a member', 1, 'trial', timeout=300)
     second.wait_up()
     install(second)

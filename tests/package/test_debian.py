@@ -230,7 +230,7 @@ def test_new_kernel_gets_modules_beside_other_dkms_modules(machine, suite):
     assert 'broken' in machine.run(f'! {HEADER_HOOKS} {release}')
     machine.run(f'modinfo -k {release} vcs vcs_cman vcs_userbridge vcs_reserve')
     assert machine.run(f'modinfo -k {release} -F depends my') == 'vcs'
-    assert re.match('BAD .*/usr/lib/vcs/dkms-build', report)
+    assert re.match('FAIL .*/usr/lib/vcs/dkms-build', report)
     assert not module_check(machine, release)
 
     for file, text in sources.items():
@@ -242,4 +242,4 @@ def test_new_kernel_gets_modules_beside_other_dkms_modules(machine, suite):
     machine.run("echo '$(error broken)' >>$(echo /usr/src/vcs-*/Kbuild); "
                 f': >$(modinfo -k {release} -n vcs)')
     assert 'they do not build' in machine.run(f'! {IMAGE_HOOKS} {release}')
-    assert re.match('BAD .*they do not build', module_check(machine, release))
+    assert re.match('FAIL .*they do not build', module_check(machine, release))

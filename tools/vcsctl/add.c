@@ -123,7 +123,7 @@ static void print_next(struct change *change, const struct adding *adding)
 			   cluster, adding->nodeid);
 	if (fences)
 		change_say(change, "Before it gets work, try its fence device:\n"
-			   "  vcsctl fence %s %u --trial\n", cluster, adding->nodeid);
+			   "  vcsctl fence %s %u --test\n", cluster, adding->nodeid);
 }
 
 static int add(struct change *change, struct adding *adding)

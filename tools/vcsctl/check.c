@@ -5,10 +5,13 @@
 #include <string.h>
 #include "check.h"
 
-static const char *const verdicts[] = {
-	[CHECK_OK] = "ok",
-	[CHECK_LOOK] = "look",
-	[CHECK_BAD] = "BAD",
+static const struct {
+	const char *label;
+	const char *json;
+} verdicts[] = {
+	[CHECK_OK] = { "OK", "ok" },
+	[CHECK_LOOK] = { "WARN", "warn" },
+	[CHECK_BAD] = { "FAIL", "fail" },
 };
 
 void check_say(struct check *check, enum verdict verdict, const char *what,
@@ -22,14 +25,13 @@ void check_say(struct check *check, enum verdict verdict, const char *what,
 	va_end(ap);
 	check->bad |= verdict == CHECK_BAD;
 	if (!check->ctl->json) {
-		printf("%-4s  %-8s  %s\n", verdicts[verdict], what, text);
+		printf("%-4s  %-8s  %s\n", verdicts[verdict].label, what, text);
 		fflush(stdout);
 		return;
 	}
 	json_array_append_new(check->found,
-			      json_pack("{s:s, s:s, s:s+}", "verdict",
-					verdicts[verdict], "what", what, "text",
-					text, ""));
+			      json_pack("{s:s, s:s, s:s+}", "status", verdicts[verdict].json,
+					"subject", what, "message", text, ""));
 }
 
 const char *check_node_name(const struct conf_node *node)

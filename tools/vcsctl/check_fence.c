@@ -87,7 +87,7 @@ static enum verdict judge(const char *cluster, const struct answer *answer,
 		return CHECK_BAD;
 	}
 	if (!when) {
-		snprintf(advice, len, "; never tried from here: \"vcsctl fence --trial %u\"",
+		snprintf(advice, len, "; never tried from here: \"vcsctl fence --test %u\"",
 			 nodeid);
 		return CHECK_LOOK;
 	}

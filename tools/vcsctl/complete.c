@@ -15,7 +15,7 @@ static FILE *open_note(const struct conf *conf, const char *mode)
 {
 	char path[sizeof(STATE_DIR) + VCS_NAME_MAX + 16];
 
-	snprintf(path, sizeof(path), STATE_DIR "/%s.complete", conf->cluster);
+	snprintf(path, sizeof(path), STATE_DIR "/%s.bootstrapped", conf->cluster);
 	return fopen(path, mode);
 }
 
@@ -76,6 +76,6 @@ void complete_note(const struct conf *conf, const json_t *cluster)
 	if (file)
 		good &= !fclose(file);
 	if (!good)
-		fprintf(stderr, STATE_DIR "/%s.complete: %s; the next boot needs every node\n",
+		fprintf(stderr, STATE_DIR "/%s.bootstrapped: %s; the next boot needs every node\n",
 			conf->cluster, strerror(errno));
 }

@@ -4,8 +4,9 @@
  * forms only with every node: one that is still being installed would be fenced. Later more than
  * half are enough.
  *
- * /var/lib/vcs/NAME.complete has the boot, and the table, of which that is known. If it is missing,
- * or lacks a node, the cluster waits for every node. It decides on patience alone: whoever is
+ * /var/lib/vcs/NAME.bootstrapped has the boot, and the table, of which that is known. If it is
+ * missing, or lacks a node, the cluster waits for every node. It decides on patience alone:
+ * whoever is
  * left out is fenced before anybody writes.
  */
 #ifndef VCSCTL_COMPLETE_H

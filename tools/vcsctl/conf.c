@@ -384,7 +384,7 @@ static int name_of(struct conf *conf, const char *path)
 	snprintf(conf->path, sizeof(conf->path), "%s", path);
 	snprintf(conf->key_path, sizeof(conf->key_path), "%.*s.key",
 		 (int)(strlen(path) - strlen(SUFFIX)), path);
-	snprintf(conf->table_path, sizeof(conf->table_path), "%.*s.table",
+	snprintf(conf->table_path, sizeof(conf->table_path), "%.*s.nodelist",
 		 (int)(strlen(path) - strlen(SUFFIX)), path);
 	snprintf(conf->fence_path, sizeof(conf->fence_path), "%.*s" FENCE_CONF SUFFIX,
 		 (int)(base - path), path);

@@ -180,7 +180,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 		{ "list", no_argument, NULL, 'l' },
 		{ "all", no_argument, NULL, 'a' },
 		{ "reason", required_argument, NULL, 'r' },
-		{ "trial", no_argument, NULL, 't' },
+		{ "test", no_argument, NULL, 't' },
 		{ "device", required_argument, NULL, 'd' },
 		{ "yes", no_argument, NULL, 'y' },
 		{ 0 }
@@ -206,9 +206,9 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 			all = true;
 	}
 	if ((listing || trial) && reason)
-		vcsctl_usage(ctl, "a %s needs no reason", trial ? "trial" : "list");
+		vcsctl_usage(ctl, "a %s needs no reason", trial ? "test" : "list");
 	if (device && !trial)
-		vcsctl_usage(ctl, "--device is for --trial");
+		vcsctl_usage(ctl, "--device is for --test");
 	if (listing && trial)
 		vcsctl_usage(ctl, "a list tries nothing");
 	cluster = vcsctl_cluster(ctl, argc, argv, listing ? 0 : 1);
@@ -231,11 +231,11 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 
 const struct vcsctl_cmd cmd_fence = {
 	.name = "fence",
-	.args = "[CLUSTER] NODEID [-r REASON | --trial] [--yes] | -l [CLUSTER] | -a [CLUSTER]",
+	.args = "[CLUSTER] NODEID [-r REASON | --test] [--yes] | -l [CLUSTER] | -a [CLUSTER]",
 	.summary = "ask for a node to be fenced, or list what is to be fenced",
 	.options =
 "  -r, --reason TEXT     goes into the decision log of every node\n"
-"  -t, --trial           have the node leave (by ssh), fence it, and see that it loses\n"
+"  -t, --test            have the node leave (by ssh), fence it, and see that it loses\n"
 "                        its power or its disks, and no other node does\n"
 "  -d, --device NAME     try this device, not the one whose trial is the longest ago\n"
 "  -y, --yes             do not ask\n"

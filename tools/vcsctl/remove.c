@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * vcsctl remove. T3: a node first loses its vote, and is told so. It is gone, and no longer fenced,
- * when it has left. With --off the first step is forced, on a person's word.
+ * when it has left. With --powered-off the first step is forced, on a person's word.
  */
 #include <string.h>
 #include "change.h"
@@ -99,7 +99,7 @@ static bool is_named(const struct removing *removing, uint32_t nodeid)
 	return false;
 }
 
-/* --off also covers the nodes that have lost their vote earlier. */
+/* --powered-off also covers the nodes that have lost their vote earlier. */
 static bool is_declared_off(const struct removing *removing, const struct agreed_node *node)
 {
 	return node->standing == VCS_STANDING_REMOVED || is_named(removing, node->nodeid);
@@ -225,7 +225,7 @@ static bool is_checked(struct agreed *table, uint32_t nodeid)
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
-		{ "off", no_argument, NULL, OPT_OFF },
+		{ "powered-off", no_argument, NULL, OPT_OFF },
 		{ "yes", no_argument, NULL, 'y' },
 		{ 0 }
 	};
@@ -252,12 +252,12 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 
 const struct vcsctl_cmd cmd_remove = {
 	.name = "remove",
-	.args = "[CLUSTER] NODE... [--off] [--yes]",
+	.args = "[CLUSTER] NODE... [--powered-off] [--yes]",
 	.summary = "take hosts out of a cluster that runs",
 	.options =
 "A NODE is a name, an address or a number. Unmount on it first.\n"
 "\n"
-"      --off             half of the nodes or more are gone for good: state that\n"
+"      --powered-off     half of the nodes or more are gone for good: state that\n"
 "                        all machines are off but the nodes that stay. It is\n"
 "                        refused while anything shows that one of them runs,\n"
 "                        and tries to POWER them OFF\n"

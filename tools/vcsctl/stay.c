@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcsctl up --stay, which vcs@.service runs: the process lives as long as the
+ * vcsctl up --foreground, which vcs@.service runs: the process lives as long as the
  * membership. So the service manager sees a node that is out, and tries again.
  * What the kernel says while the node joins goes to the journal, and the newest
  * of it into the status of the unit. Meanwhile it stores each table of nodes, and

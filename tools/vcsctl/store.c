@@ -225,7 +225,7 @@ static bool is_too_old(const struct conf *conf, struct agreed *table)
 	    holds(conf->table_path, table->image, table->image_len))
 		return false;
 	snprintf(error, sizeof(error),
-		 "this host has an old copy of its files: copy fence.conf, and then %s.table, from another member",
+		 "this host has an old copy of its files: copy fence.conf, and then %s.nodelist, from another member",
 		 conf->cluster);
 	return true;
 }

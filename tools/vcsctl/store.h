@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * T2: each table of nodes gets on the disk of each node, as /etc/vcs/NAME.table. That file is the
- * kernel's image of the table, and the truth at the next join. Until the first change there is
+ * T2: each table of nodes gets on the disk of each node, as /etc/vcs/NAME.nodelist. That file is
+ * the kernel's image of the table, and the truth at the next join. Until the first change there is
  * none, and the nodes of NAME.conf are table 0.
  *
  * NAME.conf, NAME.key and fence.conf follow the table. A power cut may come at any moment:
  *
  *	1. fence.conf	the table on the disk says which notes are news, so they come first
- *	2. NAME.table
+ *	2. NAME.nodelist
  *	3. NAME.key and NAME.conf, which each start makes anew from the table
  *	4. the kernel is told
  */

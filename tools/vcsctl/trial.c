@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcsctl fence --trial: does the fence device of a node switch off that node, and no other? Two
+ * vcsctl fence --test: does the fence device of a node switch off that node, and no other? Two
  * devices that were exchanged in fence.conf both answer well, until a healthy node loses its power
  * and the dead one counts as fenced. So the node leaves, one level of its devices fences it, and
  * this node looks who loses the signs of life.
@@ -21,7 +21,7 @@
 #include "trial.h"
 
 #define FENCE_CONF	CONF_DIR "/fence.conf"
-#define LOCK		"/run/vcs-trial.lock"
+#define LOCK		"/run/vcs-fence-test.lock"
 #define OFF_S		20	/* an agent with action=reboot may return early */
 #define WRITES		3	/* multipath may find another path after a write has failed */
 #define UNMOUNT		"umount -a -t gfs2"

@@ -7,7 +7,7 @@
 #include "lib/fence_agent.h"
 #include "vcsctl.h"
 
-/* vcsctl fence --trial; an exit code. @device may be NULL. @yes: do not ask. */
+/* vcsctl fence --test; an exit code. @device may be NULL. @yes: do not ask. */
 int trial_run(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const char *device,
 	      bool yes);
 

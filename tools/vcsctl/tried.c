@@ -12,7 +12,7 @@
 #include <unistd.h>
 #include "trial.h"
 
-#define NOTES "/var/lib/vcs/tried"
+#define NOTES "/var/lib/vcs/fence-tests"
 
 static void name_of(char *path, size_t len, const char *cluster,
 		    uint32_t nodeid, const struct device *device)

@@ -62,7 +62,7 @@ static int up(struct vcsctl *ctl, struct joining *joining, const char *name,
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
-		{ "stay", no_argument, NULL, OPT_STAY },
+		{ "foreground", no_argument, NULL, OPT_STAY },
 		{ "wait", required_argument, NULL, OPT_WAIT },
 		{ "no-wait", no_argument, NULL, OPT_NO_WAIT },
 		{ 0 }
@@ -87,12 +87,12 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 
 const struct vcsctl_cmd cmd_up = {
 	.name = "up",
-	.args = "[CLUSTER] [--stay | --wait SECONDS | --no-wait]",
+	.args = "[CLUSTER] [--foreground | --wait SECONDS | --no-wait]",
 	.summary = "join a cluster by its file, /etc/vcs/CLUSTER.conf",
 	.options =
 "CLUSTER may be a path to a file NAME.conf as well, with NAME.key beside it.\n"
 "\n"
-"      --stay            stay until this node is out of the cluster, and leave it\n"
+"      --foreground      run until this node is out of the cluster, and leave it\n"
 "                        when told to end: for vcs@.service\n"
 "      --wait SECONDS    how long to wait to be a quorate member; default 90,\n"
 "                        0 no limit\n"

@@ -3,7 +3,7 @@
  * The ways between the port of the DLM here and at each other member. Only a packet from outside
  * shows whether the firewall of this machine is open, so the others are asked for one:
  *
- *	vcsctl check				vcsctl up --stay, on another member
+ *	vcsctl check				vcsctl up --foreground, on another member
  *	     ---- a ping that asks ------------>
  *	     <--- the first packet of TCP ------	see lib/tcp_probe.h
  *	     <--- a ping that says "sent" ------

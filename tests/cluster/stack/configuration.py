@@ -42,7 +42,7 @@ def make_fence_device_unreachable(host):
 
 def start_unit(host):
     """Start the command of vcs@lab.service and return its job."""
-    return host.spawn('exec vcsctl up --stay lab', 'unit')
+    return host.spawn('exec vcsctl up --foreground lab', 'unit')
 
 
 def wait_members(host, members):

@@ -754,16 +754,16 @@ static void check_asks_the_others(void **state)
 	node_2 = (struct icmp_node){ .answers = true, .ahead_ms = 3600000 };
 	mtu_there = 65535;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_said("ok    node 2    127.0.0.2 answers, MTU 65535");
-	assert_said("BAD   clock     that of node 2 is 1 h 0 min ahead of this one");
+	assert_said("OK    node 2    127.0.0.2 answers, MTU 65535");
+	assert_said("FAIL  clock     that of node 2 is 1 h 0 min ahead of this one");
 	node_2.ahead_ms = -1999;
 	mtu_there = 1500;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_said("BAD   node 2    127.0.0.2 answers, but not to a packet of 65535 bytes");
+	assert_said("FAIL  node 2    127.0.0.2 answers, but not to a packet of 65535 bytes");
 	assert_null(strstr(said, "that of node 2"));
 	node_2.answers = false;
 	vcsctl(&cmd_check, conf_path, "");
-	assert_said("look  node 2    127.0.0.2 does not answer to ping");
+	assert_said("WARN  node 2    127.0.0.2 does not answer to ping");
 	/* Not the network's fault: nobody is at the port of the heartbeats. */
 	node_2.answers = true;
 	mtu_there = 65535;
@@ -781,10 +781,10 @@ static void check_asks_the_others(void **state)
 static void check_rates_unfencing_by_its_state(void **state)
 {
 	static const char *const lines[] = {
-		[VCS_UNFENCE_PENDING] = "BAD   fencing   reserve is not armed: any text",
-		[VCS_UNFENCE_COMPLETE] = "ok    fencing   reserve is armed: any text",
-		[VCS_UNFENCE_DEGRADED] = "look  fencing   reserve is armed: any text",
-		[VCS_UNFENCE_NO_STORAGE] = "BAD   fencing   reserve is armed: any text",
+		[VCS_UNFENCE_PENDING] = "FAIL  fencing   reserve is not armed: any text",
+		[VCS_UNFENCE_COMPLETE] = "OK    fencing   reserve is armed: any text",
+		[VCS_UNFENCE_DEGRADED] = "WARN  fencing   reserve is armed: any text",
+		[VCS_UNFENCE_NO_STORAGE] = "FAIL  fencing   reserve is armed: any text",
 	};
 
 	(void)state;
@@ -797,7 +797,7 @@ static void check_rates_unfencing_by_its_state(void **state)
 	}
 	world.agent_unfence_pending = true;
 	vcsctl(&cmd_check, conf_path, "");
-	assert_said("BAD   fencing   agent is not armed");
+	assert_said("FAIL  fencing   agent is not armed");
 	remove_conf();
 }
 
@@ -831,8 +831,8 @@ static void check_begins_with_the_state(void **state)
 	write_conf("");
 	write_key();
 	vcsctl(&cmd_check, conf_path, "");
-	assert_said("look  state     member, quorate, but the next failure stops all");
-	assert_null(strstr(said, "BAD   node 3"));
+	assert_said("WARN  state     member, quorate, but the next failure stops all");
+	assert_null(strstr(said, "FAIL  node 3"));
 
 	world.joined_s = time(NULL) + 60;
 	vcsctl(&cmd_check, conf_path, "");
@@ -847,22 +847,22 @@ static void check_begins_with_the_state(void **state)
 	world.joined_s = 0;
 	world.pending[3] = 0xabc;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_said("BAD   node 3    it has to be fenced, and its files wait for that, for 2 min");
+	assert_said("FAIL  node 3    it has to be fenced, and its files wait for that, for 2 min");
 	assert_said("no route to the PDU; see that it is off, then \"vcsctl confirm alpha 3\"");
 	world.pending[3] = 0;
 	world.waits = "stop:2";
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_said("BAD   minigfs   it waits for stop:2, for 2 min 5 s; \"vcsctl");
+	assert_said("FAIL  minigfs   it waits for stop:2, for 2 min 5 s; \"vcsctl");
 	world.waits = "deadlock:2";
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
 	assert_said("it waits for deadlock:2, for 2 min 5 s; node 2 cannot replay a journal");
 	world.waits = NULL;
 	world.quorate = false;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_said("BAD   state     NOT quorate, and filesystems wait: 1 vote is heard of;");
+	assert_said("FAIL  state     NOT quorate, and filesystems wait: 1 vote is heard of;");
 	world.joining = true;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_said("BAD   state     joining: 1 vote is heard of");
+	assert_said("FAIL  state     joining: 1 vote is heard of");
 	remove_conf();
 }
 
@@ -885,7 +885,7 @@ static void check_sees_a_restart_of_the_lock_daemon(void **state)
 	assert_null(strstr(said, "vcs-dlmd"));
 	world.listener = "dlm:data";
 	vcsctl(&cmd_check, conf_path, "");
-	assert_said("look  GFS2      vcs-dlmd@alpha was stopped while");
+	assert_said("WARN  GFS2      vcs-dlmd@alpha was stopped while");
 	setenv("PATH", path, 1);
 	free(path);
 	unlink(systemctl);

@@ -50,9 +50,9 @@ def test_create_rejects_an_invalid_node(shell, tmp_path, node, status, message):
 def test_check_describes_a_valid_cluster(check):
     output = check(NODE_2)
     assert '2 nodes, this machine is node 1' in output
-    assert ('look  node 2    its fence device says: ok, the node is on; '
-            'never tried from here: "vcsctl fence --trial 2"') in output
-    assert 'look  fencing   vcs-fenced does not run' in output
+    assert ('WARN  node 2    its fence device says: ok, the node is on; '
+            'never tried from here: "vcsctl fence --test 2"') in output
+    assert 'WARN  fencing   vcs-fenced does not run' in output
 
 
 def test_cluster_file_checksum_covers_comments(check, shell):
@@ -69,13 +69,13 @@ def test_fence_device_checksum_covers_every_setting(check):
 
 
 @pytest.mark.parametrize('fence_conf, message', [
-    (None, 'look  fencing   there is no'),
-    (two_devices('a', 'a'), 'BAD   node 2    its fence device says: '
+    (None, 'WARN  fencing   there is no'),
+    (two_devices('a', 'a'), 'FAIL  node 2    its fence device says: '
      'WRONG: node 1 has the same device'),
     ('[node 1]\nagent = /bin/true\n',
-     'BAD   node 2    {}/fence.conf has no agent for it'),
+     'FAIL  node 2    {}/fence.conf has no agent for it'),
     ('[node 2]\nagent = /nonexistent\n',
-     'BAD   node 2    the fence agent /nonexistent cannot be run'),
+     'FAIL  node 2    the fence agent /nonexistent cannot be run'),
     ('[node 2]\nagent = true\n', 'fence.conf:2'),
     ('[daemon]\nclusters = beta\n' + NODE_2, 'is for other clusters'),
 ], ids=['missing', 'shared-device', 'no-agent', 'agent-not-found', 'relative-path',
@@ -88,7 +88,7 @@ def test_check_shows_the_verbose_error_of_an_agent(check, write):
     # The ClusterLabs agents give the reason only with verbose=1.
     agent = write('agent', '#!/bin/sh\ngrep -q verbose=1 && echo "ERROR: password invalid"\n'
                   'exit 1\n')
-    assert 'BAD   node 2    its fence device says: exit 1: ERROR: password invalid;' in check(
+    assert 'FAIL  node 2    its fence device says: exit 1: ERROR: password invalid;' in check(
         f'[node 2]\nagent = {agent}\noption.password = x\n')
 
 
@@ -99,17 +99,17 @@ def test_check_reports_a_world_readable_fence_conf(check, write):
 
 def test_check_warns_about_a_second_cluster(check, write):
     write('beta.conf', '')
-    assert 'look  fencing   with two clusters joined' in check(NODE_2)
+    assert 'WARN  fencing   with two clusters joined' in check(NODE_2)
 
 
 def test_check_reads_fence_conf_with_the_userbridge_provider(check, write, tmp_path):
     write('alpha.conf', '[cluster]\nprovider = userbridge\n')
-    assert f'ok    fencing   {tmp_path}/fence.conf can be read' in check(NODE_2)
+    assert f'OK    fencing   {tmp_path}/fence.conf can be read' in check(NODE_2)
 
 
 def test_check_reports_an_exposed_or_missing_key(check, tmp_path):
     key = tmp_path / 'alpha.key'
     key.chmod(0o644)
-    assert f'BAD   key       key file {key}: open to others' in check()
+    assert f'FAIL  key       key file {key}: open to others' in check()
     key.unlink()
     assert 'No such file' in check()
