@@ -6,7 +6,7 @@ groups:
   - name: vcs
     rules:
       - alert: VcsNodeNotFenced
-        expr: vcs_unfenced_seconds > 60
+        expr: vcs_fence_pending_seconds > 60
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.cluster }}: node {{ $labels.nodeid }} is not fenced, and its files are locked"
@@ -25,7 +25,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not in the cluster {{ $labels.cluster }}"
           command: "vcsctl status {{ $labels.cluster }}"
-      - alert: VcsWaiting
+      - alert: VcsRecoveryStalled
         expr: vcs_waiting_seconds > 60
         labels: {severity: critical}
         annotations:
@@ -37,34 +37,34 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} could not have a node fenced now"
           command: "systemctl start vcs-fence-test || vcs-fenced -t"
-      - alert: VcsNodeSilent
-        expr: vcs_node_silent == 1
+      - alert: VcsNodeSuspect
+        expr: vcs_node_suspect == 1
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} hears nothing of node {{ $labels.nodeid }}"
           command: "vcsctl log {{ $labels.cluster }} -n {{ $labels.nodeid }}"
-      - alert: VcsNextFailureStopsAll
+      - alert: VcsQuorumAtRisk
         expr: vcs_votes == vcs_votes_needed and vcs_votes < vcs_votes_expected and vcs_votes_needed > 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.cluster }} loses its quorum with the next node"
           command: "vcsctl status {{ $labels.cluster }}"
-      - alert: VcsMembersComeAndGo
+      - alert: VcsMembershipFlapping
         expr: changes(vcs_generation[1h]) > 6 and changes(vcs_votes[1h]) > 2
         labels: {severity: warning}
         annotations:
           summary: "nodes of {{ $labels.cluster }} come and go"
           command: "vcsctl log {{ $labels.cluster }}"
-      - alert: VcsVersionsDiffer
+      - alert: VcsVersionMismatch
         expr: count(count by (version) (vcs_version)) > 1
         for: 1d
         labels: {severity: warning}
         annotations:
           summary: "the machines have different versions"
           command: "vcsctl --version"
-      - alert: VcsMetricsOld
+      - alert: VcsMetricsStale
         expr: time() - node_textfile_mtime_seconds{file=~".*vcs.prom"} > 300 or absent(vcs_version)
         labels: {severity: warning}
         annotations:

@@ -35,7 +35,7 @@ VCSCTL_RESULTS = (
     ('providers', 0, 'template  vcs_template'),
     ('status', 0, 'alpha: member, quorate'),
     ('metrics', 0, 'vcs_quorate{cluster="alpha"} 1\n'),
-    ('metrics', 0, 'vcs_node_silent{cluster="alpha",nodeid="7"} 0\n'),
+    ('metrics', 0, 'vcs_node_suspect{cluster="alpha",nodeid="7"} 0\n'),
     ('log -n 99', 3, 'nothing is known of a node 99'),
     ('log -n 7', 0, 'member-joined'),
 )

@@ -45,7 +45,7 @@ def guest_restarts_on_its_preferred_host(lab, hosts):
     hosts.wait_count('web', [3], count=4)
     lab.hosts[3].kill()
     hosts.wait_count('web', [2])
-    assert hosts.wait_state('web', 'running')['why'] == 'node 3 has failed; preferred'
+    assert hosts.wait_state('web', 'running')['placement_reason'] == 'node 3 has failed; preferred'
     hosts.join(3)
     lab.poll(lambda: 'web' not in hosts.run(3, 'virsh list --all'), 60, 'node 3 to undefine web')
     hosts.remove('web')
@@ -125,7 +125,7 @@ def restart_uses_the_disks_of_the_running_guest(lab, hosts):
 def virsh_commands_are_followed(lab, hosts):
     hosts.add(1, 'db')
     hosts.run(1, 'virsh shutdown db')
-    assert hosts.wait_state('db', 'stopped')['wanted'] == 'stopped'
+    assert hosts.wait_state('db', 'stopped')['target_state'] == 'stopped'
     hosts.wait_output(2, f'cat {SHARED}/vcs-guests/db.xml', 'wanted=stopped')
     hosts.must_fail(1, 'virsh migrate --offline --persistent --undefinesource db '
                        'qemu+tcp://10.77.0.2/system', 'only while it runs')
@@ -267,7 +267,7 @@ def drain_asks_before_it_shuts_a_guest_down(lab, hosts):
     hosts.run(1, 'virsh snapshot-create-as snap --disk-only')
     hosts.must_fail(1, 'vcsctl drain', r'^snap: cannot migrate .*1 snapshots\n.*--force')
     assert answer_drain(hosts, 1, 'no')[0]
-    assert not hosts.status(1)['drains']
+    assert not hosts.status(1)['draining']
 
     lab.run_on_all('mv /run/host /run/hidden', [2, 3])
     status, output = answer_drain(hosts, 1, 'yes', 'no')

@@ -19,7 +19,7 @@ json_t *guestd_ask(const char *verb, const char *guest, unsigned int prefer)
 {
 	/* The daemon gives up a question after 30 s. */
 	static const struct timeval limit = { .tv_sec = 60 };
-	json_t *question = json_pack("{s:s, s:s, s:I}", "do", verb, "guest", guest,
+	json_t *question = json_pack("{s:s, s:s, s:I}", "command", verb, "guest", guest,
 				     "prefer", (json_int_t)prefer);
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0), error;
 	char *text = json_dumps(question, JSON_COMPACT);

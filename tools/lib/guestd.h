@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * How vcsctl and libvirt's hook ask the vcs-guestd of this machine. A connection carries one
- * question and one answer, both JSON. A question has "do", and perhaps "guest" and "prefer". An
- * answer that says no has "error", and "unknown" if the table has no such guest.
+ * question and one answer, both JSON. A question has "command", and perhaps "guest" and "prefer".
+ * An answer that says no has "error", and "unknown" if the table has no such guest.
  */
 #ifndef LIB_GUESTD_H
 #define LIB_GUESTD_H

@@ -102,11 +102,11 @@ static void list(const struct node *node, const struct job_order *order)
 
 	json_object_set_new(all, "cluster", json_string(order->cluster));
 	json_object_set_new(all, "local_node", json_integer(node->self.nodeid));
-	json_object_set_new(all, "in_round", json_boolean(node->is_stopped || !node->has_table));
-	json_object_set_new(all, "settled", json_boolean(node->is_settled));
-	json_object_set_new(all, "drains", json_boolean(node->self.drains));
+	json_object_set_new(all, "recovering", json_boolean(node->is_stopped || !node->has_table));
+	json_object_set_new(all, "ready", json_boolean(node->is_settled));
+	json_object_set_new(all, "draining", json_boolean(node->self.drains));
 	json_object_set_new(all, "drain_blocked", blocked_guests(node));
-	json_object_set_new(all, "left_out", json_string(node->survey.left_out));
+	json_object_set_new(all, "load_error", json_string(node->survey.left_out));
 	answer(order->client, all);
 }
 
@@ -179,7 +179,8 @@ static bool would_boot(struct node *node, const struct guest *guest)
 
 static void obey(struct node *node, struct job_order order, const json_t *question)
 {
-	const char *verb = vcs_json_str(question, "do"), *name = vcs_json_str(question, "guest");
+	const char *verb = vcs_json_str(question, "command"),
+		   *name = vcs_json_str(question, "guest");
 	uint32_t prefer = vcs_json_int(question, "prefer");
 	const struct guest *guest = table_guest(&node->table, name);
 	int client = order.client;

@@ -12,12 +12,12 @@
 static const char *state_word(const struct guest *guest)
 {
 	static const char *const words[] = {
-		[GUEST_ARRIVES] = "arriving", [GUEST_RUNS] = "running",
+		[GUEST_ARRIVES] = "defining", [GUEST_RUNS] = "running",
 		[GUEST_MOVES] = "migrating", [GUEST_STOPS] = "stopping",
 	};
 
 	if (guest->removed)
-		return "leaving";
+		return "removing";
 	if (words[guest->state])
 		return words[guest->state];
 	if (guest->unsure || guest->state == GUEST_WAITS)
@@ -25,7 +25,7 @@ static const char *state_word(const struct guest *guest)
 	if (guest->placed)
 		return "starting";
 	if (guest->state == GUEST_GIVEN && !guest_should_run(guest))
-		return "arriving";
+		return "defining";
 	return !guest->wanted ? "stopped" : guest->crashes > RESTARTS_MAX ? "crashed" : "waiting";
 }
 
@@ -96,10 +96,11 @@ static json_t *show_guest(const struct table *table, const struct guest *guest)
 	write_note(table, guest, note);
 	return json_pack("{s:o, s:s, s:s, s:I, s:I, s:I, s:s, s:s, s:b, s:I, s:I}",
 			 "guest", clean(guest->name),
-			 "wanted", guest->wanted ? "running" : "stopped",
+			 "target_state", guest->wanted ? "running" : "stopped",
 			 "state", state_word(guest), "host", (json_int_t)guest->host,
-			 "other", (json_int_t)guest->other, "since", (json_int_t)guest->since,
-			 "why", why, "note", note, "has_error", *guest->trouble,
+			 "migration_host", (json_int_t)guest->other,
+			 "since", (json_int_t)guest->since,
+			 "placement_reason", why, "message", note, "has_error", *guest->trouble,
 			 "prefer", (json_int_t)guest->prefer,
 			 "memory_mib", (json_int_t)guest->memory_mib);
 }
@@ -135,11 +136,12 @@ static json_t *show_hosts(const struct table *table)
 		json_array_foreach(hosts, i, shown)
 			if (vcs_json_int(shown, "nodeid") > host->nodeid)
 				break;
-		json_array_insert_new(hosts, i, json_pack("{s:I, s:I, s:b, s:o}",
-							  "nodeid", (json_int_t)host->nodeid,
-							  "free_mib", free_mib[host - table->hosts],
-							  "storage_failed", host->storage_failed,
-							  "closed", clean(host->closed)));
+		json_array_insert_new(hosts, i,
+				      json_pack("{s:I, s:I, s:b, s:o}",
+						"nodeid", (json_int_t)host->nodeid,
+						"free_mib", free_mib[host - table->hosts],
+						"storage_failed", host->storage_failed,
+						"unavailable_reason", clean(host->closed)));
 	}
 	return hosts;
 }

@@ -12,7 +12,7 @@ static bool is_faulty(const json_t *guest)
 {
 	const char *state = vcs_json_str(guest, "state");
 
-	return !strcmp(vcs_json_str(guest, "wanted"), "running") &&
+	return !strcmp(vcs_json_str(guest, "target_state"), "running") &&
 	       (!strcmp(state, "waiting") || !strcmp(state, "crashed") ||
 		vcs_json_true(guest, "has_error"));
 }
@@ -22,19 +22,20 @@ static void judge(struct check *check, const json_t *table)
 	const json_t *guests = json_object_get(table, "guests"), *entry;
 	size_t i, nr_open = 0;
 
-	if (*vcs_json_str(table, "left_out"))
-		check_say(check, CHECK_BAD, "guests", "%s", vcs_json_str(table, "left_out"));
+	if (*vcs_json_str(table, "load_error"))
+		check_say(check, CHECK_BAD, "guests", "%s", vcs_json_str(table, "load_error"));
 	json_array_foreach(guests, i, entry)
-		if (*vcs_json_str(entry, "note"))
+		if (*vcs_json_str(entry, "message"))
 			check_say(check, is_faulty(entry) ? CHECK_BAD : CHECK_LOOK, "guests",
 				  "%s: %s", vcs_json_str(entry, "guest"),
-				  vcs_json_str(entry, "note"));
+				  vcs_json_str(entry, "message"));
 	json_array_foreach(json_object_get(table, "hosts"), i, entry)
-		if (*vcs_json_str(entry, "closed"))
+		if (*vcs_json_str(entry, "unavailable_reason"))
 			check_say(check,
 				  vcs_json_true(entry, "storage_failed") ? CHECK_BAD : CHECK_LOOK,
 				  "guests", "node %" PRId64 " takes no guests: %s",
-				  vcs_json_int(entry, "nodeid"), vcs_json_str(entry, "closed"));
+				  vcs_json_int(entry, "nodeid"),
+				  vcs_json_str(entry, "unavailable_reason"));
 		else
 			nr_open++;
 	if (nr_open > 1)

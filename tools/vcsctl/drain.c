@@ -34,16 +34,17 @@ static void print_changes(const json_t *first, const json_t *before, const json_
 		is = guest_find(now, vcs_json_str(guest, "guest"));
 		if (vcs_json_int(guest, "host") == vcs_json_int(first, "local_node") && is &&
 		    (differs(was, is, "state") || differs(was, is, "host") ||
-		     differs(was, is, "note")))
+		     differs(was, is, "message")))
 			guest_print(is);
 	}
-	if (vcs_json_true(now, "in_round") && differs(before, now, "in_round"))
+	if (vcs_json_true(now, "recovering") && differs(before, now, "recovering"))
 		puts("a host comes or goes: \"vcsctl listeners\" says what the drain waits for");
 }
 
 static const char *own_trouble(const json_t *table)
 {
-	return vcs_json_str(guest_host(table, vcs_json_int(table, "local_node")), "closed");
+	return vcs_json_str(guest_host(table, vcs_json_int(table, "local_node")),
+			    "unavailable_reason");
 }
 
 /* The guests and their reasons have been printed. */
@@ -119,7 +120,7 @@ static int unblock_drain(const json_t *table)
 
 	json_array_foreach(json_object_get(table, "drain_blocked"), i, entry) {
 		name = json_string_value(entry);
-		note = vcs_json_str(guest_find(table, name), "note");
+		note = vcs_json_str(guest_find(table, name), "message");
 		fprintf(stderr, "%s: %s\n", name, *note ? note : "no other host takes it");
 		ret = confirm_shutdown(incomplete) ?: guest_ask("allow-shutdown", name, 0, NULL);
 		if (ret)
@@ -144,7 +145,7 @@ static int move_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 		now = guestd_ask("list", "", 0);
 		if (!now)
 			continue;
-		if (!vcs_json_true(now, "drains"))
+		if (!vcs_json_true(now, "draining"))
 			ret = vcsctl_fail(VCSCTL_ERROR,
 					  "vcs-guestd has restarted, and takes guests again: repeat this command");
 		if (!ctl->json)

@@ -47,14 +47,14 @@ json_t *guest_find(const json_t *table, const char *name)
 
 void guest_print(const json_t *guest)
 {
-	const char *note = vcs_json_str(guest, "note");
+	const char *note = vcs_json_str(guest, "message");
 
 	printf("%s: %s", vcs_json_str(guest, "guest"), vcs_json_str(guest, "state"));
-	if (vcs_json_int(guest, "other"))
-		printf(" to node %" PRId64, vcs_json_int(guest, "other"));
+	if (vcs_json_int(guest, "migration_host"))
+		printf(" to node %" PRId64, vcs_json_int(guest, "migration_host"));
 	else if (vcs_json_int(guest, "host"))
 		printf(" on node %" PRId64, vcs_json_int(guest, "host"));
-	printf(*note && !vcs_json_int(guest, "other") ? ": %s\n" : "\n", note);
+	printf(*note && !vcs_json_int(guest, "migration_host") ? ": %s\n" : "\n", note);
 	fflush(stdout);
 }
 
@@ -74,16 +74,17 @@ static void add_row(struct table *rows, const json_t *guest)
 	if (localtime_r(&since, &tm))
 		strftime(date, sizeof(date), "%F %T", &tm);
 	table_row(rows, (const char *[]) {
-		vcs_json_str(guest, "guest"), vcs_json_str(guest, "wanted"),
+		vcs_json_str(guest, "guest"), vcs_json_str(guest, "target_state"),
 		vcs_json_str(guest, "state"), node_text(host, guest, "host"),
-		node_text(prefer, guest, "prefer"), memory, date, vcs_json_str(guest, "why"),
+		node_text(prefer, guest, "prefer"), memory, date,
+		vcs_json_str(guest, "placement_reason"),
 	});
 }
 
 static void print_guests(const json_t *guests)
 {
 	static const char *const titles[] = {
-		"GUEST", "WANTED", "STATE", ">HOST", ">PREFERS", ">MEMORY", "SINCE", "WHY THERE",
+		"GUEST", "TARGET", "STATE", ">HOST", ">PREFERS", ">MEMORY", "SINCE", "REASON",
 		NULL
 	};
 	struct table *rows = table_new(titles);
@@ -96,9 +97,9 @@ static void print_guests(const json_t *guests)
 	table_free(rows);
 	putchar('\n');
 	json_array_foreach(guests, i, guest)
-		if (*vcs_json_str(guest, "note"))
+		if (*vcs_json_str(guest, "message"))
 			printf("%s: %s\n", vcs_json_str(guest, "guest"),
-			       vcs_json_str(guest, "note"));
+			       vcs_json_str(guest, "message"));
 }
 
 static void print(const json_t *table)
@@ -108,20 +109,21 @@ static void print(const json_t *table)
 
 	if (json_array_size(guests))
 		print_guests(guests);
-	else if (vcs_json_true(table, "settled"))
+	else if (vcs_json_true(table, "ready"))
 		puts("no guest is listed: \"vcsctl guest add NAME\" lists one");
 	else
 		puts("no guest is known yet: vcs-guestd waits up to 30 s for the other nodes");
-	if (*vcs_json_str(table, "left_out"))
-		puts(vcs_json_str(table, "left_out"));
+	if (*vcs_json_str(table, "load_error"))
+		puts(vcs_json_str(table, "load_error"));
 	json_array_foreach(json_object_get(table, "hosts"), i, host)
-		if (*vcs_json_str(host, "closed"))
+		if (*vcs_json_str(host, "unavailable_reason"))
 			printf("node %" PRId64 " takes no guests: %s\n",
-			       vcs_json_int(host, "nodeid"), vcs_json_str(host, "closed"));
+			       vcs_json_int(host, "nodeid"),
+			       vcs_json_str(host, "unavailable_reason"));
 		else
 			printf("node %" PRId64 " has %" PRId64 " MiB free\n",
 			       vcs_json_int(host, "nodeid"), vcs_json_int(host, "free_mib"));
-	if (vcs_json_true(table, "in_round"))
+	if (vcs_json_true(table, "recovering"))
 		puts("a host comes or goes, so this table may be old: see \"vcsctl listeners\"");
 }
 
@@ -141,7 +143,7 @@ void guest_add_members(struct vcsctl *ctl, json_t *table)
 	json_t *nodes, *node;
 	size_t i;
 
-	if (vcs_json_true(table, "in_round"))
+	if (vcs_json_true(table, "recovering"))
 		return;
 	nodes = vcsctl_dump(ctl, VCS_CMD_GET_NODE, vcs_json_str(table, "cluster"));
 	json_array_foreach(nodes, i, node)
@@ -149,7 +151,7 @@ void guest_add_members(struct vcsctl *ctl, json_t *table)
 			json_array_append_new(json_object_get(table, "hosts"),
 					      json_pack("{s:O, s:i, s:s}", "nodeid",
 							json_object_get(node, "nodeid"),
-							"free_mib", 0, "closed",
+							"free_mib", 0, "unavailable_reason",
 							"vcs-guestd does not run there"));
 	json_decref(nodes);
 }
@@ -175,7 +177,7 @@ static bool has_settled(const json_t *guest, bool is_removed)
 
 	if (is_removed)
 		return !guest;
-	return guest && strcmp(state, "waiting") && strcmp(state, "arriving");
+	return guest && strcmp(state, "waiting") && strcmp(state, "defining");
 }
 
 /* The next command of a script is to find the guest as this one has left it. */

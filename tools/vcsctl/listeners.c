@@ -60,7 +60,7 @@ static void members_text(const json_t *listener, char *text, size_t size)
 static void print(const json_t *listeners)
 {
 	static const char *const titles[] = {
-		"LISTENER", "LEVEL", "PHASE", ">FOR", "WAITS FOR", "MEMBERS",
+		"LISTENER", "LEVEL", "PHASE", ">TIME", "WAITING FOR", "MEMBERS",
 		">ROUND", NULL
 	};
 	struct table *table = table_new(titles);

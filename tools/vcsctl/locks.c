@@ -57,14 +57,14 @@ static void processes_text(const json_t *processes, int64_t local, char *text, s
 /* Where no process has it, the kernel of a node does, and writes back what belongs to it. */
 static void holders_text(const json_t *lock, int64_t local, char *text, size_t size)
 {
-	const json_t *waits = json_array_get(json_object_get(lock, "waits"), 0);
+	const json_t *waits = json_array_get(json_object_get(lock, "waiters"), 0);
 
-	if (json_array_size(json_object_get(lock, "holds")))
-		processes_text(json_object_get(lock, "holds"), local, text, size);
+	if (json_array_size(json_object_get(lock, "holders")))
+		processes_text(json_object_get(lock, "holders"), local, text, size);
 	else if (vcs_json_int(waits, "nodeid") != local)
 		snprintf(text, size, "this node's kernel");
-	else if (json_object_get(lock, "ask"))
-		snprintf(text, size, "ask node %" PRId64, vcs_json_int(lock, "ask"));
+	else if (json_object_get(lock, "master"))
+		snprintf(text, size, "ask node %" PRId64, vcs_json_int(lock, "master"));
 	else
 		snprintf(text, size, "-");
 }
@@ -87,21 +87,21 @@ static void file_text(const json_t *lock, char *text, size_t size)
 
 static bool is_held_remotely(const json_t *lock, int64_t local)
 {
-	const json_t *holders = json_object_get(lock, "holds"), *holder;
-	const json_t *waiter = json_array_get(json_object_get(lock, "waits"), 0);
+	const json_t *holders = json_object_get(lock, "holders"), *holder;
+	const json_t *waiter = json_array_get(json_object_get(lock, "waiters"), 0);
 	size_t i;
 
 	json_array_foreach(holders, i, holder)
 		if (vcs_json_int(holder, "nodeid") != local)
 			return true;
 	return !json_array_size(holders) && vcs_json_int(waiter, "nodeid") == local &&
-	       json_object_get(lock, "ask");
+	       json_object_get(lock, "master");
 }
 
 static void print(const struct locks *locks)
 {
 	static const char *const titles[] = {
-		"FILESYSTEM", "LOCK", "FILE", "HELD BY", "WAITS", ">FOR", NULL
+		"FILESYSTEM", "LOCK", "FILE", "HOLDERS", "WAITERS", ">TIME", NULL
 	};
 	struct table *table = table_new(titles);
 	char file[600], holds[256], waits[256], age[32];
@@ -113,7 +113,7 @@ static void print(const struct locks *locks)
 		file_text(lock, file, sizeof(file));
 		holders_text(lock, locks->local, holds, sizeof(holds));
 		elsewhere |= is_held_remotely(lock, locks->local);
-		processes_text(json_object_get(lock, "waits"), locks->local, waits,
+		processes_text(json_object_get(lock, "waiters"), locks->local, waits,
 			       sizeof(waits));
 		age_text(vcs_json_int(lock, "seconds") * 1000, age, sizeof(age));
 		table_row(table, (const char *[]) {

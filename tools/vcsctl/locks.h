@@ -2,8 +2,8 @@
 /*
  * Locks that somebody waits for, each as JSON: "filesystem"; "lock", its kind; "resource", its name
  * in the DLM; "inode", "path", "start" and "end", if it is that of a file; "seconds" that it was
- * waited for; "waits" and "holds", arrays of {"nodeid", "pid", "command"}; "ask", the node that
- * knows which one has it. What is not known is not there.
+ * waited for; "waiters" and "holders", arrays of {"nodeid", "pid", "command"}; "master", the
+ * node that knows which one has it. What is not known is not there.
  */
 #ifndef VCSCTL_LOCKS_H
 #define VCSCTL_LOCKS_H

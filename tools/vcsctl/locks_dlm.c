@@ -34,7 +34,7 @@ static void name_waiter(json_t *lock, int nodeid)
 	json_t *process;
 	size_t i;
 
-	json_array_foreach(json_object_get(lock, "waits"), i, process)
+	json_array_foreach(json_object_get(lock, "waiters"), i, process)
 		if (!json_object_size(process))
 			json_object_set_new(process, "nodeid", json_integer(nodeid));
 }
@@ -56,7 +56,7 @@ static void read_lock(json_t *lock, const char *line, bool is_master)
 	if (status != HELD)
 		name_waiter(lock, nodeid);
 	else if (mode > 0)
-		json_array_append_new(json_object_get(lock, "holds"),
+		json_array_append_new(json_object_get(lock, "holders"),
 				      json_pack("{s:i}", "nodeid", nodeid));
 }
 
@@ -72,7 +72,7 @@ static void read_space(const struct locks *locks, const char *space, FILE *file)
 			if (sscanf(line, "rsb %*s %d", &master) != 1)
 				lock = NULL;
 			if (lock && master > 0)
-				json_object_set_new(lock, "ask", json_integer(master));
+				json_object_set_new(lock, "master", json_integer(master));
 		} else if (lock) {
 			read_lock(lock, line, !master);
 		}

@@ -64,8 +64,8 @@ static void end(const struct glock *glock, const char *space, json_t *all)
 	lock = json_pack("{s:s, s:s, s:s, s:o, s:o}", "filesystem", space, "lock",
 			 glock->type == INODE ? "inode" :
 			 glock->type == FLOCK ? "flock" : "filesystem",
-			 "resource", resource, "waits", json_deep_copy(glock->waits),
-			 "holds", json_deep_copy(glock->holds));
+			 "resource", resource, "waiters", json_deep_copy(glock->waits),
+			 "holders", json_deep_copy(glock->holds));
 	if (glock->type == INODE || glock->type == FLOCK)
 		json_object_set_new(lock, "inode", json_integer(glock->number));
 	if (glock->wanted_s)
@@ -119,8 +119,8 @@ static bool was_waited_for(const json_t *before, const json_t *lock)
 	json_array_foreach(before, i, other) {
 		if (!is_same(lock, other, "resource") || !is_same(lock, other, "filesystem"))
 			continue;
-		json_array_foreach(json_object_get(lock, "waits"), k, process)
-			json_array_foreach(json_object_get(other, "waits"), l, earlier)
+		json_array_foreach(json_object_get(lock, "waiters"), k, process)
+			json_array_foreach(json_object_get(other, "waiters"), l, earlier)
 				if (json_equal(process, earlier))
 					return true;
 	}

@@ -15,7 +15,7 @@ static json_t *process(int nodeid, int pid)
 static json_t *find(json_t *all, json_t *lock)
 {
 	static const char *const keys[] = {
-		"filesystem", "inode", "start", "end", "holds", NULL
+		"filesystem", "inode", "start", "end", "holders", NULL
 	};
 	json_t *last = json_array_get(all, json_array_size(all) - 1);
 	const char *const *key;
@@ -42,8 +42,8 @@ static void read_line(json_t *all, const char *line)
 		return;
 	lock = find(all, json_pack("{s:s, s:s, s:I, s:I, s:I, s:[], s:[o]}", "filesystem", space,
 				   "lock", "posix", "inode", inode, "start", start, "end", end,
-				   "waits", "holds", process(holder, holder_pid)));
-	json_array_append_new(json_object_get(lock, "waits"), process(nodeid, pid));
+				   "waiters", "holders", process(holder, holder_pid)));
+	json_array_append_new(json_object_get(lock, "waiters"), process(nodeid, pid));
 	if (since)
 		lock_waits_since(lock, since);
 }

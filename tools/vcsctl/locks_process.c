@@ -55,7 +55,7 @@ static void find_holder(const json_t *lock, const struct locks *locks)
 	file = fopen("/proc/locks", "re");
 	while (file && fgets(line, sizeof(line), file))
 		if (strstr(line, device) && sscanf(line, "%*s FLOCK %*s %*s %d", &pid) == 1)
-			found_flock(json_object_get(lock, "holds"), locks->local, pid);
+			found_flock(json_object_get(lock, "holders"), locks->local, pid);
 	if (file)
 		fclose(file);
 }
@@ -77,7 +77,7 @@ static void find_waiters(const json_t *lock, const struct locks *locks)
 		pid = atoi(tasks.gl_pathv[i] + strlen("/proc/"));
 		snprintf(path, sizeof(path), "/proc/%d/fdinfo/%d", pid, fd);
 		if (is_open(path, vcs_json_int(lock, "inode")))
-			found_flock(json_object_get(lock, "waits"), locks->local, pid);
+			found_flock(json_object_get(lock, "waiters"), locks->local, pid);
 	}
 	globfree(&tasks);
 }
@@ -136,7 +136,7 @@ void locks_name(const struct locks *locks)
 			find_holder(lock, locks);
 			find_waiters(lock, locks);
 		}
-		name_processes(lock, "holds", locks->local);
-		name_processes(lock, "waits", locks->local);
+		name_processes(lock, "holders", locks->local);
+		name_processes(lock, "waiters", locks->local);
 	}
 }

@@ -18,7 +18,7 @@ static json_t *of_node(const json_t *entries, uint32_t nodeid)
 static void print(const json_t *entries)
 {
 	static const char *const titles[] = {
-		"TIME", ">GENERATION", ">NODE", "WHAT", "", NULL
+		"TIME", ">GENERATION", ">NODE", "EVENT", "", NULL
 	};
 	struct table *table = table_new(titles);
 	char when[48], generation[24], nodeid[16];

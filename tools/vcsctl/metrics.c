@@ -99,11 +99,11 @@ static const struct metric metrics[] = {
 	  VCS_CMD_GET_CLUSTER, votes_expected, { NULL } },
 	{ "vcs_votes_needed", "How many votes make a quorum.",
 	  VCS_CMD_GET_CLUSTER, votes_needed, { NULL } },
-	{ "vcs_node_silent", "Is nothing heard of this member?",
+	{ "vcs_node_suspect", "Is nothing heard of this member?",
 	  VCS_CMD_GET_NODE, silent, { "nodeid" } },
 	{ "vcs_waiting_seconds", "For how long a filesystem or a program has waited.",
 	  VCS_CMD_GET_LISTENER, waiting, { "listener", "waiting_for" } },
-	{ "vcs_unfenced_seconds", "For how long a failed node has not been fenced.",
+	{ "vcs_fence_pending_seconds", "For how long a failed node has not been fenced.",
 	  VCS_CMD_GET_FENCE, unfenced, { "nodeid", "reason" } },
 };
 

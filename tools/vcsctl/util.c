@@ -35,7 +35,7 @@ static void say_error(int code, const char *where, const char *text)
 	notify_status(text);
 	if (!errors_as_json)
 		return;
-	error = json_pack("{s:{s:i, s:s}}", "error", "code", code, "text",
+	error = json_pack("{s:{s:i, s:s}}", "error", "code", code, "message",
 			  text);
 	/* Not UTF-8: the terminal had it. */
 	if (!error)

@@ -73,7 +73,7 @@ uint32_t vcsctl_number(const struct vcsctl *ctl, const char *what,
 
 /*
  * Says what is wrong, with --json on standard output as well, as an object
- * {"error": {"code": @code, "text": ...}}; returns @code.
+ * {"error": {"code": @code, "message": ...}}; returns @code.
  */
 int vcsctl_fail(enum vcsctl_exit code, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));

@@ -174,7 +174,7 @@ class Hypervisors:
     def wait_open(self, *nodeids):
         def are_open():
             hosts = self.status(nodeids[0])['hosts']
-            return set(nodeids) <= {host['nodeid'] for host in hosts if not host['closed']}
+            return set(nodeids) <= {host['nodeid'] for host in hosts if not host['unavailable_reason']}
         self.lab.poll(are_open, TIMEOUT, f'nodes {nodeids} to accept guests')
 
     def wait_output(self, nodeid, command, text):
@@ -186,7 +186,7 @@ class Hypervisors:
         def agreed_entry():
             first, *others = (self.guests(host.nodeid).get(name, {})
                               for host in self.lab.running_hosts())
-            return (first.get('state') == state and re.search(note, first['note']) and
+            return (first.get('state') == state and re.search(note, first['message']) and
                     all(other == first for other in others) and first)
         return self.lab.poll(agreed_entry, TIMEOUT, f'{name} to be {state} ({note})')
 

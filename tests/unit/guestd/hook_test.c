@@ -90,7 +90,7 @@ json_t *guestd_ask(const char *verb, const char *guest, unsigned int prefer)
 		return NULL;
 	}
 	assert_false(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, connection));
-	dprintf(connection[0], "{\"do\": \"%s\", \"guest\": \"%s\"}", verb, guest);
+	dprintf(connection[0], "{\"command\": \"%s\", \"guest\": \"%s\"}", verb, guest);
 	clients_serve(&node, &(struct job_order){ .cluster = "alpha" });
 	while ((len = read(connection[0], reply, sizeof(reply))) < 0) {
 		clock_ms += node_run(&node, clock_ms, 0);

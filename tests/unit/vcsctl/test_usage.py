@@ -33,7 +33,7 @@ COMMANDS = JSON_COMMANDS + 'create metrics add remove set key guest drain'.split
     ('join a -o x=$(printf %04100d 0)', 'longer than 4095'),
     ('join a -K /nonexistent --no-wait', 'No such file'),
     ('join a -K /nonexistent --no-wait -j',
-     '{"error":{"code":2,"text":"key file /nonexistent: No such file'),
+     '{"error":{"code":2,"message":"key file /nonexistent: No such file'),
     ('leave a --wait -1', 'is no number of seconds'),
     ('leave --all a', 'name no cluster'),
     ('fence', 'an argument is missing'),
@@ -73,8 +73,8 @@ def test_command_prints_its_usage(shell, command):
 def test_usage_error_is_json_with_j(shell, command):
     for arguments in '--frob', 'a b c d':
         output = shell(f'vcsctl {command} -j {arguments} 2>/dev/null', status=2)
-        assert re.fullmatch(r'{"error":{"code":2,"text":".+"}}\n', output)
-        assert json.loads(output)['error']['text']
+        assert re.fullmatch(r'{"error":{"code":2,"message":".+"}}\n', output)
+        assert json.loads(output)['error']['message']
 
 
 def test_version(shell):
