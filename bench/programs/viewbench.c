@@ -115,7 +115,7 @@ static void on_join(struct vcs_bridge *b, uint64_t seq, uint64_t self,
 static void on_submit(struct vcs_bridge *b, uint64_t seq, uint64_t of,
 		      const void *data, size_t len, void *arg)
 {
-	struct vcs_bridge_record record = {
+	struct vcs_bridge_msg record = {
 		.lifetime = "viewbench", .generation = of,
 		.position = position + 1, .seq = seq, .from = SELF,
 		.data = data, .len = len,

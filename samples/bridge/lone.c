@@ -15,7 +15,7 @@
 #define DEADLINE_MS	3000
 
 static uint32_t nodeid;
-static struct vcs_bridge_record last;	/* delivered; and of which view */
+static struct vcs_bridge_msg last;	/* delivered; and of which view */
 
 static void must(struct vcs_bridge *bridge, int ret)
 {
@@ -70,7 +70,7 @@ static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
 		      uint64_t generation, const void *data, size_t len,
 		      void *arg)
 {
-	struct vcs_bridge_record next = last;
+	struct vcs_bridge_msg next = last;
 	int ret;
 
 	(void)generation;
@@ -100,7 +100,7 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq,
 /* A predecessor may have been here; alone, nothing can have changed since. */
 static void claim(struct vcs_bridge *bridge)
 {
-	struct vcs_bridge_belief b;
+	struct vcs_bridge_snapshot b;
 
 	must(bridge, vcs_bridge_claim(bridge, DEADLINE_MS, &b));
 	memcpy(last.lifetime, b.view.lifetime, sizeof(last.lifetime));

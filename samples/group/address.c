@@ -78,14 +78,14 @@ static int on_start(struct vcs_group *group,
 		return 0;
 	/* Said before it is taken, and after it has gone. */
 	if (here)
-		vcs_group_hold(group, true);
+		vcs_group_set_dirty(group, true);
 	if (here ? take() : let_go()) {
 		if (!let_go())
 			vcs_group_leave(group);
 		errx(1, "cannot change %s on %s", address, device);
 	}
 	if (!here)
-		vcs_group_hold(group, false);
+		vcs_group_set_dirty(group, false);
 	was = here;
 	return 0;
 }
@@ -99,7 +99,7 @@ static void on_evicted(struct vcs_group *group, void *arg)
 int main(int argc, char **argv)
 {
 	static const struct vcs_group_options options = {
-		.size = sizeof(options), .level = VCS_LEVEL_USER, .idle = true,
+		.size = sizeof(options), .level = VCS_LEVEL_USER, .start_clean = true,
 	};
 	static const struct vcs_group_ops ops = {
 		.size = sizeof(ops), .stop = on_stop, .start = on_start,

@@ -57,7 +57,7 @@ $(unit)/vcsctl/journals_test: mocked += glob fopen stat fsopen fsconfig \
 	fsmount disk_open vcsctl_fail
 $(unit)/vcsctl/monitor_test: mocked += vcsctl_watch vcsctl_subscribe \
 	vcsctl_try_dump poll vcs_client_close vcs_client_fd vcs_client_dispatch \
-	vcs_watch_open vcs_watch_fd vcs_watch_there vcs_watch_dispatch
+	vcs_watch_open vcs_watch_fd vcs_watch_present vcs_watch_dispatch
 $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster agreed_get \
 	icmp_find_reachable poll journal_activity_find distrust_lookup agent_run
 $(unit)/vcsctl/prompt_test: mocked += isatty icmp_ask icmp_find_reachable conf_locate \

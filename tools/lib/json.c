@@ -16,9 +16,9 @@ static json_t *flags_json(const struct vcs_attr_info *info, uint32_t value)
 	json_t *array = json_array();
 	uint32_t bit;
 
-	for (bit = 0; bit < info->nr_words; bit++)
+	for (bit = 0; bit < info->nr_enum_names; bit++)
 		if (value & (1u << bit))
-			json_array_append_new(array, json_string(info->words[bit]));
+			json_array_append_new(array, json_string(info->enum_names[bit]));
 	return array;
 }
 
@@ -65,8 +65,8 @@ static json_t *u32_json(const struct vcs_attr_info *info, unsigned int type,
 			uint32_t value)
 {
 	switch (info->kind) {
-	case VCS_KIND_WORD:
-		return json_string(vcs_word(type, value));
+	case VCS_KIND_ENUM:
+		return json_string(vcs_enum_name(type, value));
 	case VCS_KIND_FLAGS:
 		return flags_json(info, value);
 	case VCS_KIND_S32:
@@ -101,7 +101,7 @@ static json_t *attr_json(const struct vcs_message *message, unsigned int type)
 	case VCS_KIND_ADDRESS:
 		return address_json(data, len);
 	case VCS_KIND_BOOL:
-		return json_boolean(vcs_message_true(message, type));
+		return json_boolean(vcs_message_bool(message, type));
 	case VCS_KIND_U64:
 	case VCS_KIND_HEX64:
 		if (len != sizeof(uint64_t))

@@ -7,7 +7,7 @@
 
 struct claim {
 	struct vcs_bridge *bridge;
-	struct vcs_bridge_belief *belief;
+	struct vcs_bridge_snapshot *belief;
 	int err;
 };
 
@@ -47,7 +47,7 @@ static int take_members(struct vcs_bridge *bridge, const struct nlmsghdr *nlh,
 }
 
 static int take_view(struct vcs_bridge *bridge, const struct nlmsghdr *nlh,
-		     struct nlattr **a, struct vcs_bridge_belief *belief)
+		     struct nlattr **a, struct vcs_bridge_snapshot *belief)
 {
 	struct vcs_bridge_view *view = &belief->view;
 
@@ -65,7 +65,7 @@ static int take_view(struct vcs_bridge *bridge, const struct nlmsghdr *nlh,
 }
 
 static int take_state(struct vcs_bridge *bridge, const struct nlattr *attr,
-		      struct vcs_bridge_belief *belief)
+		      struct vcs_bridge_snapshot *belief)
 {
 	if (!attr)
 		return 0;
@@ -81,7 +81,7 @@ static void on_claim(const struct nlmsghdr *nlh, void *arg)
 {
 	struct nlattr *a[VCS_UB_A_MAX + 1];
 	struct claim *claim = arg;
-	struct vcs_bridge_belief *belief = claim->belief;
+	struct vcs_bridge_snapshot *belief = claim->belief;
 	const struct nlattr *machine, *earlier;
 
 	if (vcsi_parse(nlh, a, VCS_UB_A_MAX))
@@ -109,9 +109,9 @@ static void on_claim(const struct nlmsghdr *nlh, void *arg)
 }
 
 int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
-		     struct vcs_bridge_belief *belief)
+		     struct vcs_bridge_snapshot *belief)
 {
-	struct vcs_bridge_belief unwanted;
+	struct vcs_bridge_snapshot unwanted;
 	struct claim claim = {
 		.bridge = bridge,
 		.belief = belief ? belief : &unwanted,

@@ -106,7 +106,7 @@ int vcs_bridge_view(struct vcs_bridge *bridge,
 }
 
 static void put_record(struct vcs_bridge *bridge,
-		       const struct vcs_bridge_record *record)
+		       const struct vcs_bridge_msg *record)
 {
 	struct vcsi_socket *s = &bridge->socket;
 
@@ -120,14 +120,14 @@ static void put_record(struct vcs_bridge *bridge,
 }
 
 int vcs_bridge_deliver(struct vcs_bridge *bridge,
-		       const struct vcs_bridge_record *record)
+		       const struct vcs_bridge_msg *record)
 {
 	put_record(bridge, record);
 	return say(bridge);
 }
 
 int vcs_bridge_deliver_all(struct vcs_bridge *bridge,
-			   const struct vcs_bridge_record *records, size_t nr)
+			   const struct vcs_bridge_msg *records, size_t nr)
 {
 	for (; nr > 1; nr--) {
 		put_record(bridge, records++);

@@ -62,7 +62,7 @@ uint64_t vcs_message_u64(const struct vcs_message *message, enum vcs_attr attr)
 	return vcsi_u64(attr_of(message, attr));
 }
 
-bool vcs_message_true(const struct vcs_message *message, enum vcs_attr attr)
+bool vcs_message_bool(const struct vcs_message *message, enum vcs_attr attr)
 {
 	const struct nlattr *value = attr_of(message, attr);
 
@@ -84,8 +84,8 @@ struct sockaddr_storage vcs_message_address(const struct vcs_message *message,
 	return vcsi_address(attr_of(message, attr));
 }
 
-void vcs_message_each(const struct vcs_message *message, enum vcs_attr attr, vcs_message_fn fn,
-		      void *arg)
+void vcs_message_for_each(const struct vcs_message *message, enum vcs_attr attr, vcs_message_fn fn,
+			  void *arg)
 {
 	struct vcs_message part = { .cmd = message->cmd };
 	struct nlattr *nest;

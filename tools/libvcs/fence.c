@@ -19,7 +19,7 @@ static void on_accepted(const struct vcs_message *message, void *arg)
 	accepted->nodeid = vcs_message_u32(message, VCS_A_NODEID);
 	accepted->timeout_ms = vcs_message_u32(message, VCS_A_TIMEOUT_MS);
 	accepted->delay_ms = vcs_message_u32(message, VCS_A_DELAY_MS);
-	accepted->off = vcs_message_has(message, VCS_A_POWER_FENCE_REQUIRED);
+	accepted->need_power_off = vcs_message_has(message, VCS_A_POWER_FENCE_REQUIRED);
 	copy_text(accepted->reason, sizeof(accepted->reason),
 		  vcs_message_string(message, VCS_A_REASON));
 }
@@ -28,13 +28,13 @@ int vcs_client_fence_accept(struct vcs_client *client, const char *cluster,
 			    uint64_t request,
 			    struct vcs_fence_request *accepted)
 {
-	return vcs_client_fence_accept_for(client, cluster, request, 0,
-					   accepted);
+	return vcs_client_fence_accept_timeout(client, cluster, request, 0,
+					       accepted);
 }
 
-int vcs_client_fence_accept_for(struct vcs_client *client, const char *cluster,
-				uint64_t request, uint32_t timeout_ms,
-				struct vcs_fence_request *accepted)
+int vcs_client_fence_accept_timeout(struct vcs_client *client, const char *cluster,
+				    uint64_t request, uint32_t timeout_ms,
+				    struct vcs_fence_request *accepted)
 {
 	int ret;
 
@@ -60,9 +60,9 @@ static void begin_done(struct vcs_client *client,
 	vcs_client_put_u64(client, VCS_A_COOKIE, accepted->cookie);
 }
 
-int vcs_client_fence_tried(struct vcs_client *client,
-			   const struct vcs_fence_request *accepted,
-			   const char *text)
+int vcs_client_fence_attempt_failed(struct vcs_client *client,
+				    const struct vcs_fence_request *accepted,
+				    const char *text)
 {
 	char said[VCS_TEXT_MAX + 1];
 

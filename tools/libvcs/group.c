@@ -139,7 +139,7 @@ static int take_part(struct vcs_group *group, const char *cluster,
 		vcsi_put(s, VCS_A_STORAGE_FENCE_OK, NULL, 0);
 	if (options.cannot_stop)
 		vcsi_put(s, VCS_A_CANNOT_STOP, NULL, 0);
-	if (options.idle)
+	if (options.start_clean)
 		vcsi_put_u32(s, VCS_A_DIRTY, 0);
 	if (options.timeout_ms)
 		vcsi_put_u32(s, VCS_A_CLIENT_TIMEOUT_MS, options.timeout_ms);
@@ -187,7 +187,7 @@ void vcs_group_close(struct vcs_group *group)
 	free(group);
 }
 
-const struct vcs_group_change *vcs_group_before(const struct vcs_group *group)
+const struct vcs_group_change *vcs_group_last_change(const struct vcs_group *group)
 {
 	return &group->change;
 }
@@ -239,7 +239,7 @@ int vcs_group_send(struct vcs_group *group, uint64_t round, const void *data,
 	return say(group, VCS_WORD_SEND, data, len, round);
 }
 
-int vcs_group_hold(struct vcs_group *group, bool holds)
+int vcs_group_set_dirty(struct vcs_group *group, bool holds)
 {
 	begin(group, VCS_CMD_LISTENER_SAY);
 	vcsi_put_u32(&group->calls, VCS_A_WORD, VCS_WORD_HOLD);
@@ -247,7 +247,7 @@ int vcs_group_hold(struct vcs_group *group, bool holds)
 	return vcsi_call(&group->calls, NULL, NULL);
 }
 
-int vcs_group_waits(struct vcs_group *group, const char *what)
+int vcs_group_set_waiting_for(struct vcs_group *group, const char *what)
 {
 	begin(group, VCS_CMD_LISTENER_SAY);
 	vcsi_put_u32(&group->calls, VCS_A_WORD, VCS_WORD_WAITS);

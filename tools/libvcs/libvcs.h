@@ -118,7 +118,7 @@ struct vcs_bridge_view {
 };
 
 /* What the kernel believes; pointers are good until the next claim or close. */
-struct vcs_bridge_belief {
+struct vcs_bridge_snapshot {
 	uint64_t incarnation;	/* of the local node */
 	uint64_t load_id;
 	uint64_t earlier[2];	/* incarnations of this node that ran on this kernel */
@@ -132,7 +132,7 @@ struct vcs_bridge_belief {
 	size_t state_len;
 };
 
-struct vcs_bridge_record {
+struct vcs_bridge_msg {
 	uint8_t lifetime[VCS_LIFETIME_LEN];
 	uint64_t generation;
 	uint64_t position;	/* counts from 1 in each generation */
@@ -281,7 +281,7 @@ int vcs_bridge_dispatch(struct vcs_bridge *bridge);
  * -ENOPROTOOPT the module is not loaded.
  */
 int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
-		     struct vcs_bridge_belief *belief);
+		     struct vcs_bridge_snapshot *belief);
 
 /**
  * vcs_bridge_ping() - a sign of life, if there is nothing else to say
@@ -340,7 +340,7 @@ int vcs_bridge_quorate(struct vcs_bridge *bridge, const uint8_t *lifetime,
  * record that is not from the local node.
  */
 int vcs_bridge_deliver(struct vcs_bridge *bridge,
-		       const struct vcs_bridge_record *record);
+		       const struct vcs_bridge_msg *record);
 
 /**
  * vcs_bridge_deliver_all() - several records, in one go
@@ -356,7 +356,7 @@ int vcs_bridge_deliver(struct vcs_bridge *bridge,
  * for the first one that was refused otherwise.
  */
 int vcs_bridge_deliver_all(struct vcs_bridge *bridge,
-			   const struct vcs_bridge_record *records, size_t nr);
+			   const struct vcs_bridge_msg *records, size_t nr);
 
 /**
  * vcs_bridge_result() - it is done: answers LEAVE and FENCED
@@ -510,13 +510,13 @@ uint32_t vcs_message_u32(const struct vcs_message *message, enum vcs_attr attr);
 uint64_t vcs_message_u64(const struct vcs_message *message, enum vcs_attr attr);
 
 /**
- * vcs_message_true() - yes or no
+ * vcs_message_bool() - yes or no
  * @message: the message
  * @attr: which: a flag, or a u8
  *
  * Return: false when it is not there.
  */
-bool vcs_message_true(const struct vcs_message *message, enum vcs_attr attr);
+bool vcs_message_bool(const struct vcs_message *message, enum vcs_attr attr);
 
 /**
  * vcs_message_data() - bytes
@@ -540,14 +540,14 @@ struct sockaddr_storage vcs_message_address(const struct vcs_message *message,
 					    enum vcs_attr attr);
 
 /**
- * vcs_message_each() - read the nested attributes of one type, in their order
+ * vcs_message_for_each() - read the nested attributes of one type, in their order
  * @message: the message
  * @attr: which, such as VCS_A_NODE
  * @fn: is given each as a message of its own
  * @arg: for @fn
  */
-void vcs_message_each(const struct vcs_message *message, enum vcs_attr attr, vcs_message_fn fn,
-		      void *arg);
+void vcs_message_for_each(const struct vcs_message *message, enum vcs_attr attr, vcs_message_fn fn,
+			  void *arg);
 
 /* What a value is, for a program that shows all of them. */
 enum vcs_kind {
@@ -559,7 +559,7 @@ enum vcs_kind {
 	VCS_KIND_U64,
 	VCS_KIND_HEX64,		/* u64 that is only compared */
 	VCS_KIND_BYTES,		/* shown in hexadecimal */
-	VCS_KIND_WORD,		/* u32, one of a list of words */
+	VCS_KIND_ENUM,		/* u32, one of a list of words */
 	VCS_KIND_FLAGS,		/* u32, a set of words; bit by bit */
 	VCS_KIND_ADDRESS,	/* IPv4 or IPv6, 4 or 16 bytes in network order */
 };
@@ -568,8 +568,8 @@ struct vcs_attr_info {
 	const char *name;	/* as in the header: "LOG_SEQ" */
 	const char *key;	/* as in JSON: "log_seq"; NULL for VCS_KIND_NONE */
 	enum vcs_kind kind;
-	const char *const *words;	/* may have NULLs */
-	size_t nr_words;
+	const char *const *enum_names;	/* may have NULLs */
+	size_t nr_enum_names;
 };
 
 /**
@@ -581,13 +581,13 @@ struct vcs_attr_info {
 const struct vcs_attr_info *vcs_attr_info(unsigned int attr);
 
 /**
- * vcs_word() - the word for a number
+ * vcs_enum_name() - the word for a number
  * @attr: of which attribute
  * @value: the number
  *
  * Return: for ever; "unknown" for a number that has none.
  */
-const char *vcs_word(unsigned int attr, uint32_t value);
+const char *vcs_enum_name(unsigned int attr, uint32_t value);
 
 /**
  * vcs_client_open() - a handle for the switch
@@ -755,7 +755,7 @@ struct vcs_fence_request {
 	uint32_t nodeid;
 	uint32_t timeout_ms;	/* what is left for it; later is too late */
 	uint32_t delay_ms;	/* the node may be fencing this one, and goes first */
-	bool off;		/* it is not enough to cut it off from its storage */
+	bool need_power_off;	/* it is not enough to cut it off from its storage */
 	char cluster[VCS_NAME_MAX + 1];
 	char reason[VCS_REASON_MAX + 1];
 };
@@ -774,7 +774,7 @@ int vcs_client_fence_accept(struct vcs_client *client, const char *cluster,
 			    struct vcs_fence_request *accepted);
 
 /**
- * vcs_client_fence_accept_for() - take a fence request that may need long
+ * vcs_client_fence_accept_timeout() - take a fence request that may need long
  * @client: the handle, which must live until the answer
  * @cluster: as for vcs_client_fence_accept()
  * @request: likewise
@@ -783,21 +783,21 @@ int vcs_client_fence_accept(struct vcs_client *client, const char *cluster,
  *
  * Return: as vcs_client_fence_accept(); -ERANGE @timeout_ms.
  */
-int vcs_client_fence_accept_for(struct vcs_client *client, const char *cluster,
-				uint64_t request, uint32_t timeout_ms,
-				struct vcs_fence_request *accepted);
+int vcs_client_fence_accept_timeout(struct vcs_client *client, const char *cluster,
+				    uint64_t request, uint32_t timeout_ms,
+				    struct vcs_fence_request *accepted);
 
 /**
- * vcs_client_fence_tried() - a try has failed, and others will follow
+ * vcs_client_fence_attempt_failed() - a try has failed, and others will follow
  * @client: the handle that accepted it
  * @accepted: what vcs_client_fence_accept() filled in
  * @text: what came of it, for the decision log
  *
  * Return: as vcs_client_fence_done(); -EINVAL a kernel that does not know this.
  */
-int vcs_client_fence_tried(struct vcs_client *client,
-			   const struct vcs_fence_request *accepted,
-			   const char *text);
+int vcs_client_fence_attempt_failed(struct vcs_client *client,
+				    const struct vcs_fence_request *accepted,
+				    const char *text);
 
 /**
  * vcs_client_fence_done() - answer it
@@ -886,7 +886,7 @@ struct vcs_group_options {
 	enum vcs_level level;	/* after a failure the groups of lower levels recover first */
 	bool storage_only;	/* members share storage, and nothing else */
 	uint32_t timeout_ms;	/* see vcs_group_open(); 1000 at least; 0: 10 s */
-	bool idle;		/* it holds nothing until vcs_group_hold() */
+	bool start_clean;	/* it holds nothing until vcs_group_set_dirty() */
 	bool cannot_stop;
 };
 
@@ -908,7 +908,7 @@ struct vcs_group_options {
  *
  * A program that stands still keeps all others waiting. So it counts as one that has ended if
  * something is due for it, and it says nothing for those 10 s. A callback that takes longer has to
- * answer -EINPROGRESS, or to say something on its way, such as vcs_group_waits().
+ * answer -EINPROGRESS, or to say something on its way, such as vcs_group_set_waiting_for().
  *
  * Return: 0; -ENOENT no such cluster; -EBUSY a program of this node is in the group; -EINVAL an op
  * is missing, or the group has another level or storage_only; -EPERM no CAP_SYS_ADMIN or
@@ -930,13 +930,13 @@ int vcs_group_open(struct vcs_group **group, const char *cluster,
 void vcs_group_close(struct vcs_group *group);
 
 /**
- * vcs_group_before() - what the program before was told to start last
+ * vcs_group_last_change() - what the program before was told to start last
  * @group: the handle
  *
  * Return: its members, until the first start(); with round 0 there was none, or it was told
  * nothing.
  */
-const struct vcs_group_change *vcs_group_before(const struct vcs_group *group);
+const struct vcs_group_change *vcs_group_last_change(const struct vcs_group *group);
 
 /**
  * vcs_group_fd() - the descriptor to poll for reading
@@ -1002,19 +1002,19 @@ int vcs_group_send(struct vcs_group *group, uint64_t round, const void *data,
 		   size_t len);
 
 /**
- * vcs_group_hold() - say whether this member holds anything that others may want
+ * vcs_group_set_dirty() - say whether this member holds anything that others may want
  * @group: the handle
- * @holds: to be said before it takes something, and after it has let go of the last thing
+ * @dirty: to be said before it takes something, and after it has let go of the last thing
  *
  * One that holds nothing may end at any time: nobody has to follow it, and no node is fenced for
- * it. Without &vcs_group_options.idle a member holds something from its first start() on.
+ * it. Without &vcs_group_options.start_clean a member holds something from its first start() on.
  *
  * Return: 0.
  */
-int vcs_group_hold(struct vcs_group *group, bool holds);
+int vcs_group_set_dirty(struct vcs_group *group, bool dirty);
 
 /**
- * vcs_group_waits() - tell people what this program waits for
+ * vcs_group_set_waiting_for() - tell people what this program waits for
  * @group: the handle
  * @what: such as "tcp:2"; up to VCS_NAME_MAX letters, digits, and "._:-"; NULL or "": nothing
  *
@@ -1023,7 +1023,7 @@ int vcs_group_hold(struct vcs_group *group, bool holds);
  *
  * Return: 0.
  */
-int vcs_group_waits(struct vcs_group *group, const char *what);
+int vcs_group_set_waiting_for(struct vcs_group *group, const char *what);
 
 /**
  * vcs_group_withdraw() - this node has ended its work, and leaves something to recover
@@ -1081,17 +1081,17 @@ void vcs_watch_close(struct vcs_watch *watch);
 int vcs_watch_fd(const struct vcs_watch *watch);
 
 /**
- * vcs_watch_there() - is the family there, as far as is known?
+ * vcs_watch_present() - is the family there, as far as is known?
  * @watch: the handle
  */
-bool vcs_watch_there(const struct vcs_watch *watch);
+bool vcs_watch_present(const struct vcs_watch *watch);
 
 /**
  * vcs_watch_dispatch() - what has become of it?
  * @watch: the handle
  *
  * Return: 1 it has come, or gone, or gone and come: other handles of before
- * are of no use, and vcs_watch_there() tells whether new ones can be opened. 0
+ * are of no use, and vcs_watch_present() tells whether new ones can be opened. 0
  * nothing of the kind. Or a negative errno.
  */
 int vcs_watch_dispatch(struct vcs_watch *watch);

@@ -34,7 +34,7 @@ static const struct vcs_attr_info attrs[] = {
 	ATTR_WORDS(FEATURES, "features", FLAGS, feature_words),
 	ATTR(OWNER, "owner", STRING),
 	ATTR(IN_USE, "in_use", U32),
-	ATTR_WORDS(STATE, "state", WORD, cluster_state_words),
+	ATTR_WORDS(STATE, "state", ENUM, cluster_state_words),
 	ATTR(LIFETIME, "lifetime", BYTES),
 	ATTR(GENERATION, "generation", U64),
 	ATTR(QUORATE, "quorate", BOOL),
@@ -47,33 +47,33 @@ static const struct vcs_attr_info attrs[] = {
 	ATTR(INCARNATION, "incarnation", HEX64),
 	ATTR(JOINED_GENERATION, "joined_generation", U64),
 	ATTR(NR_MEMBERS, "nr_members", U32),
-	ATTR_WORDS(NODE_STATE, "node_state", WORD, node_state_words),
+	ATTR_WORDS(NODE_STATE, "node_state", ENUM, node_state_words),
 	ATTR(ERROR, "error", S32),
 	ATTR(WAITING_FOR, "waiting_for", STRING),
 	ATTR(LISTENER, "listener", STRING),
-	ATTR_WORDS(LEVEL, "level", WORD, level_words),
-	ATTR_WORDS(PHASE, "phase", WORD, phase_words),
+	ATTR_WORDS(LEVEL, "level", ENUM, level_words),
+	ATTR_WORDS(PHASE, "phase", ENUM, phase_words),
 	ATTR(SINCE_MS, "since_ms", U64),
-	ATTR_WORDS(FENCE_STATE, "fence_state", WORD, fence_state_words),
+	ATTR_WORDS(FENCE_STATE, "fence_state", ENUM, fence_state_words),
 	ATTR(ACTOR, "actor", U32),
 	ATTR(METHOD, "method", STRING),
 	ATTR(TRIES, "tries", U32),
 	ATTR(REQUEST, "request", U64),
 	ATTR(COOKIE, NULL, NONE),
-	ATTR_WORDS(RESULT, "result", WORD, fence_result_words),
+	ATTR_WORDS(RESULT, "result", ENUM, fence_result_words),
 	ATTR(TIMEOUT_MS, "timeout_ms", U32),
 	ATTR(TEXT, "text", STRING),
 	ATTR(LOG_SEQ, "log_seq", U64),
-	ATTR_WORDS(LOG_CODE, "log_code", WORD, log_code_words),
+	ATTR_WORDS(LOG_CODE, "log_code", ENUM, log_code_words),
 	ATTR(TIME_NS, "time_ns", U64),
 	ATTR(EVENT_SEQ, "event_seq", U64),
-	ATTR_WORDS(EVENT, "event", WORD, event_words),
+	ATTR_WORDS(EVENT, "event", ENUM, event_words),
 	ATTR(GRACE_LEFT_MS, "grace_left_ms", U64),
 	ATTR(NODE, NULL, NONE),
 	ATTR(ADDRESS, "address", ADDRESS),
 	ATTR(PORT, NULL, NONE),
 	ATTR(DELAY_MS, "delay_ms", U32),
-	ATTR_WORDS(GROUP_PHASE, "group_phase", WORD, group_phase_words),
+	ATTR_WORDS(GROUP_PHASE, "group_phase", ENUM, group_phase_words),
 	ATTR(ROUND, "round", U64),
 	ATTR(MEMBER, NULL, NONE),
 	ATTR(CALL, NULL, NONE),
@@ -84,7 +84,7 @@ static const struct vcs_attr_info attrs[] = {
 	ATTR(OVERDUE_MS, "overdue_ms", U32),
 	ATTR(TABLE, "table", U64),
 	ATTR(STORED, "stored", U64),
-	ATTR_WORDS(STANDING, "standing", WORD, standing_words),
+	ATTR_WORDS(STANDING, "standing", ENUM, standing_words),
 	ATTR(HAS_STORED, "has_stored", BOOL),
 	ATTR(TWO_NODE, "two_node", BOOL),
 	ATTR(NR_KEYS, "nr_keys", U32),
@@ -97,7 +97,7 @@ static const struct vcs_attr_info attrs[] = {
 	ATTR(CLIENT_TIMEOUT_MS, NULL, NONE),
 	ATTR(TIME_LEFT_MS, "time_left_ms", U32),
 	ATTR(ENDED, "ended", BOOL),
-	ATTR_WORDS(UNFENCE_STATE, "unfence_state", WORD, unfence_state_words),
+	ATTR_WORDS(UNFENCE_STATE, "unfence_state", ENUM, unfence_state_words),
 	ATTR(PRIORITY, "priority", U32),
 	ATTR(REGISTERED, "registered", U32),
 	ATTR(AGENT_UNFENCE_PENDING, "agent_unfence_pending", BOOL),
@@ -117,13 +117,13 @@ static const char *attr_name(unsigned int type)
 	return info ? info->name : NULL;
 }
 
-const char *vcs_word(unsigned int type, uint32_t value)
+const char *vcs_enum_name(unsigned int type, uint32_t value)
 {
 	const struct vcs_attr_info *info = vcs_attr_info(type);
 
-	if (!info || value >= info->nr_words || !info->words[value])
+	if (!info || value >= info->nr_enum_names || !info->enum_names[value])
 		return "unknown";
-	return info->words[value];
+	return info->enum_names[value];
 }
 
 const struct vcsi_names vcsi_switch_names = {

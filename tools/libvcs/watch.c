@@ -114,7 +114,7 @@ int vcs_watch_fd(const struct vcs_watch *watch)
 	return watch->socket.fd;
 }
 
-bool vcs_watch_there(const struct vcs_watch *watch)
+bool vcs_watch_present(const struct vcs_watch *watch)
 {
 	return watch->family;
 }

@@ -145,7 +145,7 @@ static bool go_on_with(struct node *node, const u8 *kept, size_t len)
 	       find_missing(node, position);
 }
 
-static void believe(struct node *node, const struct vcs_bridge_belief *belief)
+static void believe(struct node *node, const struct vcs_bridge_snapshot *belief)
 {
 	u32 i;
 
@@ -185,7 +185,7 @@ static void believe(struct node *node, const struct vcs_bridge_belief *belief)
 }
 
 /* An incarnation whose promises are lost must not answer as if it had made none. */
-static void begin(struct node *node, const struct vcs_bridge_belief *belief)
+static void begin(struct node *node, const struct vcs_bridge_snapshot *belief)
 {
 	bool good = belief->state && go_on_with(node, belief->state,
 						belief->state_len);
@@ -206,7 +206,7 @@ static void begin(struct node *node, const struct vcs_bridge_belief *belief)
 
 void node_claim(struct node *node)
 {
-	struct vcs_bridge_belief belief;
+	struct vcs_bridge_snapshot belief;
 	int ret = vcs_bridge_claim(node->bridge, TABLE_DEADLINE_MS, &belief);
 
 	if (ret) {

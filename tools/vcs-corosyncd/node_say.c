@@ -112,7 +112,7 @@ static u64 take_submit(struct node *node, u32 from)
 /* @data is there until node_say_records(). */
 void node_add_record(struct node *node, u32 from, const u8 *data, size_t len)
 {
-	struct vcs_bridge_record *record;
+	struct vcs_bridge_msg *record;
 
 	/* With its leave the kernel has forgotten what it submitted. */
 	if (node->closing) {
@@ -126,7 +126,7 @@ void node_add_record(struct node *node, u32 from, const u8 *data, size_t len)
 	if (node->nr_records == ARRAY_SIZE(node->records))
 		node_say_records(node);
 	record = &node->records[node->nr_records++];
-	*record = (struct vcs_bridge_record){
+	*record = (struct vcs_bridge_msg){
 		.generation = node->generation,
 		.position = ++node->position,
 		.seq = take_submit(node, from),

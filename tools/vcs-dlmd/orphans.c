@@ -64,7 +64,7 @@ void orphans_start(struct orphans *orphans, const struct vcs_group_change *chang
 /* Journals may be so long that this program would count as one that stands still. */
 static void say_replays(void *group)
 {
-	vcs_group_waits(group, "journals");
+	vcs_group_set_waiting_for(group, "journals");
 }
 
 static const char *replay_disk(const struct orphans *orphans)
@@ -79,7 +79,7 @@ static const char *replay_disk(const struct orphans *orphans)
 	disk.arg = orphans->group;
 	wrong = replay(&disk, orphans->used, &replayed);
 	disk_close(&disk);
-	vcs_group_waits(orphans->group, "");
+	vcs_group_set_waiting_for(orphans->group, "");
 	if (!wrong)
 		log_text(LOG_NOTICE, "%s: %u journals of dead nodes are replayed, %u blocks",
 			 orphans->space, replayed.journals, replayed.blocks);

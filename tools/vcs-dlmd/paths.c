@@ -311,7 +311,7 @@ static const struct vcs_group_options options = {
 	.size = sizeof(options),
 	.level = VCS_LEVEL_LOCK,
 	.storage_only = true,
-	.idle = true,
+	.start_clean = true,
 };
 
 static const struct vcs_group_ops ops = {
@@ -497,7 +497,7 @@ static void report_cause(void)
 		snprintf(text, sizeof(text), "%s:%u", names[stall], paths[place].nodeid);
 	else if (exited)
 		snprintf(text, sizeof(text), "daemon:%u", exited);
-	vcs_group_waits(group, text);
+	vcs_group_set_waiting_for(group, text);
 	has_news = false;
 }
 

@@ -520,7 +520,7 @@ static void look_at_journals(struct space *space)
 		space->check_at_ms = now_ms() + THAW_MS;
 	}
 	if (space->blocked != space->says_blocked &&
-	    !vcs_group_waits(space->group, space->blocked ? "journals" : ""))
+	    !vcs_group_set_waiting_for(space->group, space->blocked ? "journals" : ""))
 		space->says_blocked = space->blocked;
 }
 

@@ -97,7 +97,7 @@ static void join_group(struct announcement *announcement)
 		.size = sizeof(options),
 		.level = VCS_LEVEL_USER,
 		.storage_only = true,
-		.idle = true,
+		.start_clean = true,
 	};
 	struct vcs_error e;
 

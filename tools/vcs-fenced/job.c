@@ -203,7 +203,7 @@ static void again(struct job *job, enum vcs_fence_result result)
 /* Levels that leave the node running are of no use where it has to be off. */
 static bool skip_useless(struct job *job, size_t *at)
 {
-	while (*at < job->target->nr_devices && job->ticket.off &&
+	while (*at < job->target->nr_devices && job->ticket.need_power_off &&
 	       target_cuts_storage(job->target, *at))
 		++*at;
 	return *at < job->target->nr_devices;

@@ -141,7 +141,7 @@ static void log_answer(const struct vcs_fence_request *ticket,
 	bool good = result == VCS_FENCE_SUCCESS || result == VCS_FENCE_STORAGE;
 
 	log_text(good ? LOG_NOTICE : LOG_ERR, "%s: node %u: %s: %s",
-		 ticket->cluster, ticket->nodeid, vcs_word(VCS_A_RESULT, result), text);
+		 ticket->cluster, ticket->nodeid, vcs_enum_name(VCS_A_RESULT, result), text);
 }
 
 static void on_tried(void *arg, const char *text)
@@ -150,7 +150,7 @@ static void on_tried(void *arg, const char *text)
 
 	/* A kernel that does not know this hears only of the last one. */
 	if (slot->fenced->client)
-		vcs_client_fence_tried(slot->fenced->client, &slot->ticket, text);
+		vcs_client_fence_attempt_failed(slot->fenced->client, &slot->ticket, text);
 }
 
 static void keep_answer(struct slot *slot, enum vcs_fence_result result,
@@ -186,9 +186,9 @@ static int accept_request(struct fenced *f, const char *cluster,
 			  uint64_t request, const struct target *target,
 			  struct vcs_fence_request *ticket)
 {
-	int ret = vcs_client_fence_accept_for(f->client, cluster, request,
-					      target ? job_time_ms(target) : 0,
-					      ticket);
+	int ret = vcs_client_fence_accept_timeout(f->client, cluster, request,
+						  target ? job_time_ms(target) : 0,
+						  ticket);
 
 	text_clean(ticket->reason);
 	if (ret && ret != -EBUSY && ret != -ENOENT)
@@ -638,7 +638,7 @@ static void family_ready(struct watch *watch)
 		log_text(LOG_INFO, "the module vcs has gone");
 	disconnect(f);
 	/* As at the start: without descriptors or memory the next one may do better. */
-	if (vcs_watch_there(f->family) && connect_family(f))
+	if (vcs_watch_present(f->family) && connect_family(f))
 		exit(1);
 }
 

@@ -110,7 +110,7 @@ static void on_message(struct vcs_group *group, uint32_t nodeid, const void *dat
 	if (((struct node *)node)->has_table)
 		_exit(EXIT_RESTART);
 	snprintf(what, sizeof(what), "unreadable:%u", nodeid);
-	vcs_group_waits(group, what);
+	vcs_group_set_waiting_for(group, what);
 }
 
 static void on_evicted(struct vcs_group *group, void *node)

@@ -28,7 +28,7 @@ static void read_node(const struct vcs_message *message, void *arg)
 	node->nodeid = vcs_message_u32(message, VCS_A_NODEID);
 	node->votes = vcs_message_u32(message, VCS_A_VOTES);
 	node->standing = vcs_message_u32(message, VCS_A_STANDING);
-	node->has_stored = vcs_message_true(message, VCS_A_HAS_STORED);
+	node->has_stored = vcs_message_bool(message, VCS_A_HAS_STORED);
 	copy(message, VCS_A_PORT, &node->port, sizeof(node->port));
 	len = copy(message, VCS_A_ADDRESS, &node->addr, sizeof(node->addr));
 	node->family = len == sizeof(node->addr) ? AF_INET6 : AF_INET;
@@ -45,11 +45,11 @@ static void read_table(const struct vcs_message *message, void *arg)
 		table->stored = vcs_message_u64(message, VCS_A_STORED);
 	table->self = vcs_message_u32(message, VCS_A_LOCAL_NODE);
 	table->nr_keys = vcs_message_u32(message, VCS_A_NR_KEYS);
-	table->two_node = vcs_message_true(message, VCS_A_TWO_NODE);
+	table->two_node = vcs_message_bool(message, VCS_A_TWO_NODE);
 	table->fence_delay_ms = vcs_message_u32(message, VCS_A_DELAY_MS);
 	table->has_key = copy(message, VCS_A_KEY, table->key, sizeof(table->key));
 	table->image_len = copy(message, VCS_A_IMAGE, table->image, sizeof(table->image));
-	vcs_message_each(message, VCS_A_NODE, read_node, table);
+	vcs_message_for_each(message, VCS_A_NODE, read_node, table);
 	notes = vcs_message_data(message, VCS_A_NOTES, &len);
 	table->notes = json_loadb(notes, len, 0, NULL);
 }

@@ -298,7 +298,7 @@ static void print_json(const struct change *change)
 		conf_address(node->family, &node->addr, address, sizeof(address));
 		one = json_pack("{sI ss si ss sb}", "nodeid", (json_int_t)node->nodeid,
 				"address", address, "votes", (int)node->votes,
-				"standing", vcs_word(VCS_A_STANDING, node->standing),
+				"standing", vcs_enum_name(VCS_A_STANDING, node->standing),
 				"has_stored", node->has_stored);
 		json_array_append_new(nodes, one);
 	}

@@ -304,7 +304,7 @@ static void hear(struct monitor *m)
 	if (!ret)
 		return;
 	gone(m);
-	if (vcs_watch_there(m->watch))
+	if (vcs_watch_present(m->watch))
 		came(m);
 }
 

@@ -56,7 +56,7 @@ static int on_start(struct vcs_group *group,
 	if (!runs_here(change, &where)) {
 		fprintf(stderr, "%s: runs on node %u; this one waits\n",
 			run->name, where);
-	} else if (run->go >= 0 && !vcs_group_hold(group, true)) {
+	} else if (run->go >= 0 && !vcs_group_set_dirty(group, true)) {
 		fprintf(stderr, "%s: runs here\n", run->name);
 		if (write(run->go, "", 1) < 0)
 			perror("vcsctl run");
@@ -180,7 +180,7 @@ static void serve(struct run *run, int signals, int ended)
 static int run_command(struct run *run)
 {
 	static const struct vcs_group_options options = {
-		.size = sizeof(options), .level = VCS_LEVEL_USER, .idle = true,
+		.size = sizeof(options), .level = VCS_LEVEL_USER, .start_clean = true,
 	};
 	static const struct vcs_group_ops ops = {
 		.size = sizeof(ops), .stop = on_stop, .start = on_start,

@@ -105,7 +105,7 @@ static int register_listener(struct vcs_group *group, const struct vcs_group_opt
 {
 	const struct vcs_user_options options = {
 		.level = given->level, .storage_only = given->storage_only,
-		.cannot_stop = given->cannot_stop, .holds = !given->idle,
+		.cannot_stop = given->cannot_stop, .holds = !given->start_clean,
 		.timeout_ms = given->timeout_ms ?: DEFAULT_TIMEOUT_MS,
 	};
 	struct vcs_cluster *cluster = vcs_cluster_get(group->sock.net, CLUSTER);
@@ -278,7 +278,7 @@ int vcs_group_send(struct vcs_group *group, uint64_t round, const void *data, si
 	return group_call(group, vcs_user_send(group->cookie, round, data, len));
 }
 
-int vcs_group_waits(struct vcs_group *group, const char *what)
+int vcs_group_set_waiting_for(struct vcs_group *group, const char *what)
 {
 	return group_call(group, vcs_user_waits(group->cookie, what));
 }

@@ -93,7 +93,7 @@ void __wrap_handover_become(struct handover *h, const char *cluster, const int *
 }
 
 /* S9: a daemon that stops waiting for journals may announce that they are replayed. */
-int __wrap_vcs_group_waits(struct vcs_group *group, const char *what)
+int __wrap_vcs_group_set_waiting_for(struct vcs_group *group, const char *what)
 {
 	const struct node *node = current_node();
 	const struct gfs2 *fs;
@@ -106,7 +106,7 @@ int __wrap_vcs_group_waits(struct vcs_group *group, const char *what)
 			model_fail("node %u: GFS2 waits for journals of %s, but vcs-dlmd does not",
 				   node->nodeid, space_names[fs->number]);
 	}
-	return vcs_group_waits(group, what);
+	return vcs_group_set_waiting_for(group, what);
 }
 
 struct group_state lockspace_group(unsigned int space)

@@ -85,7 +85,7 @@ static void ask_again(struct vcs_bridge *kernel)
 }
 
 int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
-		     struct vcs_bridge_belief *belief)
+		     struct vcs_bridge_snapshot *belief)
 {
 	assert_int_equal(deadline_ms, TABLE_DEADLINE_MS);
 	if (bridge->gone)
@@ -198,7 +198,7 @@ int vcs_bridge_quorate(struct vcs_bridge *bridge, const uint8_t *lifetime,
 }
 
 static int deliver(struct vcs_bridge *bridge,
-		   const struct vcs_bridge_record *record)
+		   const struct vcs_bridge_msg *record)
 {
 	int err = check(bridge, "DELIVER", false);
 
@@ -224,7 +224,7 @@ static int deliver(struct vcs_bridge *bridge,
 
 /* Each is looked at: after one that was refused the others do not follow. */
 int vcs_bridge_deliver_all(struct vcs_bridge *bridge,
-			   const struct vcs_bridge_record *records, size_t nr)
+			   const struct vcs_bridge_msg *records, size_t nr)
 {
 	int first = 0, err;
 

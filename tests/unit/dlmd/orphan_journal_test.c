@@ -84,7 +84,7 @@ const char *replay(struct disk *disk, uint64_t in_use, struct replayed *replayed
 	return disk_fails ? "the disk has failed" : NULL;
 }
 
-int vcs_group_waits(struct vcs_group *group, const char *what)
+int vcs_group_set_waiting_for(struct vcs_group *group, const char *what)
 {
 	return 0;
 }

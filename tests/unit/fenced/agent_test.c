@@ -439,7 +439,7 @@ static struct outcome fence_by(const char *file, const char *script)
 {
 	struct vcs_fence_request ticket = {
 		.cluster = "c", .request = 1, .nodeid = 3,
-		.delay_ms = head_start_ms, .off = must_be_off,
+		.delay_ms = head_start_ms, .need_power_off = must_be_off,
 	};
 	struct outcome outcome = { 0 };
 	char error[CONFIG_ERROR_MAX];

@@ -227,7 +227,7 @@ static void put_member(struct nl_msg *msg, uint32_t nodeid, bool settled)
 static void claim_tells_what_the_kernel_believes(void **state)
 {
 	struct vcs_bridge *bridge = open_bridge();
-	struct vcs_bridge_belief b;
+	struct vcs_bridge_snapshot b;
 	struct nl_msg *msg = claim_reply(FAKE_COOKIE);
 	static const uint64_t earlier[] = { 0xab0, 0xab1 };
 
@@ -561,7 +561,7 @@ static void the_longest_view_fits(void **state)
 
 static void each_message_says_what_it_means(void **state)
 {
-	struct vcs_bridge_record record = {
+	struct vcs_bridge_msg record = {
 		.generation = 3, .position = 4, .from = 5, .data = "data",
 		.len = 4,
 	};
@@ -629,14 +629,14 @@ static void each_message_says_what_it_means(void **state)
 /* Only the last one wants an answer; the others have one if they are refused. */
 static void records_go_in_one_packet(void **state)
 {
-	struct vcs_bridge_record records[3];
+	struct vcs_bridge_msg records[3];
 	struct vcs_bridge *bridge = claimed();
 	const struct nlmsghdr *nlh;
 	unsigned int i, before;
 	int left, offset;
 
 	for (i = 0; i < ARRAY_SIZE(records); i++)
-		records[i] = (struct vcs_bridge_record){
+		records[i] = (struct vcs_bridge_msg){
 			.generation = 3, .position = 4 + i, .from = 5,
 			.data = "data", .len = 4,
 		};
@@ -708,7 +708,7 @@ static void nothing_allocates_after_open(void **state)
 	struct vcs_bridge_view view = {
 		.generation = 2, .nr_members = 1, .members = &self,
 	};
-	struct vcs_bridge_record record = {
+	struct vcs_bridge_msg record = {
 		.generation = 2, .position = 1, .from = 1, .data = "x",
 		.len = 1,
 	};

@@ -70,8 +70,8 @@ static void check_values(const struct vcs_message *m, void *arg)
 	assert_int_equal(vcs_message_u32(m, VCS_A_STATE), 2);
 	assert_int_equal(vcs_message_u64(m, VCS_A_GENERATION), 1ULL << 40);
 	assert_string_equal(vcs_message_string(m, VCS_A_CLUSTER), "alpha");
-	assert_true(vcs_message_true(m, VCS_A_POWER_FENCE_REQUIRED));
-	assert_true(vcs_message_true(m, VCS_A_QUORATE));
+	assert_true(vcs_message_bool(m, VCS_A_POWER_FENCE_REQUIRED));
+	assert_true(vcs_message_bool(m, VCS_A_QUORATE));
 	data = vcs_message_data(m, VCS_A_LIFETIME, &len);
 	assert_int_equal(len, 3);
 	assert_memory_equal(data, "abc", 3);
@@ -80,7 +80,7 @@ static void check_values(const struct vcs_message *m, void *arg)
 	assert_int_equal(vcs_message_u64(m, VCS_A_STATE), 0);
 	assert_string_equal(vcs_message_string(m, VCS_A_LIFETIME), "");
 	assert_string_equal(vcs_message_string(m, VCS_A_TEXT), "");
-	assert_false(vcs_message_true(m, VCS_A_ERROR));
+	assert_false(vcs_message_bool(m, VCS_A_ERROR));
 	assert_null(vcs_message_data(m, VCS_A_KEY, &len));
 	assert_int_equal(len, 0);
 }
@@ -227,7 +227,7 @@ static void a_fence_host_accepts_and_answers(void **state)
 	assert_int_equal(accepted.nodeid, 3);
 	assert_int_equal(accepted.timeout_ms, 5000);
 	assert_int_equal(accepted.delay_ms, 400);
-	assert_true(accepted.off);
+	assert_true(accepted.need_power_off);
 	assert_string_equal(accepted.cluster, "alpha");
 	assert_string_equal(accepted.reason, "failed");
 
@@ -270,7 +270,7 @@ static void a_family_comes_and_goes(void **state)
 	fake_reset();
 	assert_int_equal(vcs_watch_open(&watch, "nlctrl", NULL), -EINVAL);
 	assert_int_equal(vcs_watch_open(&watch, VCS_GENL_NAME, NULL), 0);
-	assert_true(vcs_watch_there(watch));
+	assert_true(vcs_watch_present(watch));
 	assert_int_equal(vcs_watch_dispatch(watch), 0);
 
 	/* Another one. */
@@ -280,18 +280,18 @@ static void a_family_comes_and_goes(void **state)
 	fake_family(0);
 	push_news(CTRL_CMD_DELFAMILY, VCS_GENL_NAME);
 	assert_int_equal(vcs_watch_dispatch(watch), 1);
-	assert_false(vcs_watch_there(watch));
+	assert_false(vcs_watch_present(watch));
 	assert_int_equal(vcs_watch_dispatch(watch), 0);
 	/* Back. */
 	fake_family(FAKE_FAMILY + 1);
 	push_news(CTRL_CMD_NEWFAMILY, VCS_GENL_NAME);
 	assert_int_equal(vcs_watch_dispatch(watch), 1);
-	assert_true(vcs_watch_there(watch));
+	assert_true(vcs_watch_present(watch));
 	/* Gone and back, and it got the old number. */
 	push_news(CTRL_CMD_DELFAMILY, VCS_GENL_NAME);
 	push_news(CTRL_CMD_NEWFAMILY, VCS_GENL_NAME);
 	assert_int_equal(vcs_watch_dispatch(watch), 1);
-	assert_true(vcs_watch_there(watch));
+	assert_true(vcs_watch_present(watch));
 	/* News were lost, and there were none. */
 	fake_push_errno(ENOBUFS);
 	assert_int_equal(vcs_watch_dispatch(watch), 0);
@@ -315,10 +315,10 @@ static void each_attribute_has_a_name(void **state)
 		assert_non_null(vcs_attr_info(type)->name);
 	}
 	assert_string_equal(vcs_attr_info(VCS_A_LOG_SEQ)->key, "log_seq");
-	assert_string_equal(vcs_word(VCS_A_STATE, VCS_CLUSTER_FROZEN),
+	assert_string_equal(vcs_enum_name(VCS_A_STATE, VCS_CLUSTER_FROZEN),
 			    "frozen");
-	assert_string_equal(vcs_word(VCS_A_STATE, 99), "unknown");
-	assert_string_equal(vcs_word(4000, 1), "unknown");
+	assert_string_equal(vcs_enum_name(VCS_A_STATE, 99), "unknown");
+	assert_string_equal(vcs_enum_name(4000, 1), "unknown");
 }
 
 int main(void)

@@ -167,8 +167,8 @@ static void each_call_is_answered(void **state)
 	};
 	struct vcs_group *group = open_group(calls);
 
-	assert_int_equal(vcs_group_before(group)->round, 5);
-	assert_int_equal(vcs_group_before(group)->nr_members, 1);
+	assert_int_equal(vcs_group_last_change(group)->round, 5);
+	assert_int_equal(vcs_group_last_change(group)->nr_members, 1);
 	assert_int_equal(vcs_group_dispatch(group), 0);
 	assert_string_equal(heard,
 			    "next 0;>stop;stopped 0;"
@@ -232,8 +232,8 @@ static void what_it_waits_for_is_shown(void **state)
 	static const enum vcs_listener_call calls[] = { VCS_LISTENER_NONE };
 	struct vcs_group *group = open_group(calls);
 
-	assert_int_equal(vcs_group_waits(group, "tcp:2"), 0);
-	assert_int_equal(vcs_group_waits(group, NULL), 0);
+	assert_int_equal(vcs_group_set_waiting_for(group, "tcp:2"), 0);
+	assert_int_equal(vcs_group_set_waiting_for(group, NULL), 0);
 	assert_string_equal(heard, "waits for \"tcp:2\";waits for \"\";");
 	vcs_group_close(group);
 }
@@ -244,7 +244,7 @@ static void options_reach_the_kernel(void **state)
 	for (unsigned int set = 0; set < 8; set++) {
 		const struct vcs_group_options given = {
 			.size = sizeof(given), .storage_only = set & 1, .cannot_stop = set & 2,
-			.idle = set & 4,
+			.start_clean = set & 4,
 		};
 		struct vcs_group *group;
 
@@ -253,9 +253,9 @@ static void options_reach_the_kernel(void **state)
 		options = NULL;
 		assert_int_equal(!!fake_sent_attr(VCS_A_STORAGE_FENCE_OK), given.storage_only);
 		assert_int_equal(!!fake_sent_attr(VCS_A_CANNOT_STOP), given.cannot_stop);
-		assert_int_equal(!!fake_sent_attr(VCS_A_DIRTY), given.idle);
-		assert_int_equal(vcs_group_hold(group, given.idle), 0);
-		assert_int_equal(nla_get_u32(fake_sent_attr(VCS_A_DIRTY)), given.idle);
+		assert_int_equal(!!fake_sent_attr(VCS_A_DIRTY), given.start_clean);
+		assert_int_equal(vcs_group_set_dirty(group, given.start_clean), 0);
+		assert_int_equal(nla_get_u32(fake_sent_attr(VCS_A_DIRTY)), given.start_clean);
 		assert_int_equal(vcs_group_withdraw(group), 0);
 		assert_string_equal(heard, "hold 0;withdraw 0;");
 		vcs_group_close(group);

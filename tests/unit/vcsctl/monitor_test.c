@@ -80,7 +80,7 @@ int __wrap_vcs_watch_fd(const struct vcs_watch *of)
 	return 0;
 }
 
-bool __wrap_vcs_watch_there(const struct vcs_watch *of)
+bool __wrap_vcs_watch_present(const struct vcs_watch *of)
 {
 	assert_ptr_equal(of, &watch);
 	return there;

@@ -17,7 +17,7 @@ int __wrap_vcs_client_dispatch(struct vcs_client *of, vcs_message_fn fn,
 int __wrap_vcs_watch_open(struct vcs_watch **opened, const char *family,
 			  struct vcs_error *e);
 int __wrap_vcs_watch_fd(const struct vcs_watch *of);
-bool __wrap_vcs_watch_there(const struct vcs_watch *of);
+bool __wrap_vcs_watch_present(const struct vcs_watch *of);
 int __wrap_vcs_watch_dispatch(struct vcs_watch *of);
 int __wrap_poll(struct pollfd *fds, nfds_t nr, int timeout);
 

@@ -41,7 +41,7 @@ static int say_claim(struct actor *actor, const struct step *step)
 {
 	/* A malformed message is no sign of life, and a slow machine takes minutes for all. */
 	uint32_t deadline_ms = step_number(step, "deadline", VCS_USERBRIDGE_DEADLINE_MAX_MS);
-	struct vcs_bridge_belief belief;
+	struct vcs_bridge_snapshot belief;
 	int ret;
 
 	ret = vcs_bridge_claim(actor->bridge, deadline_ms, &belief);
@@ -160,7 +160,7 @@ static int say_deliver(struct actor *actor, const struct step *step)
 {
 	struct asked *asked = &actor->asked[VCS_UB_CMD_SUBMIT];
 	const char *data = step_word(step, "data");
-	struct vcs_bridge_record record = {
+	struct vcs_bridge_msg record = {
 		.generation = step_number(step, "gen", actor->generation),
 		.position = step_number(step, "at", actor->position + 1),
 		.from = step_number(step, "from", 1),

@@ -28,7 +28,7 @@ static struct vcs_bridge_view view = {
 /* What was asked. */
 static uint64_t joined, left;
 static unsigned int submits;
-static struct vcs_bridge_record last;
+static struct vcs_bridge_msg last;
 
 static void check(const char *what, bool good)
 {
@@ -132,23 +132,23 @@ static void watch_the_module(void)
 
 	check_ret("a watch", vcs_watch_open(&watch, VCS_UB_GENL_NAME, &e), 0,
 		  &e);
-	check("no module yet", !vcs_watch_there(watch));
+	check("no module yet", !vcs_watch_present(watch));
 	fd.fd = vcs_watch_fd(watch);
 	check("nothing has come", !poll(&fd, 1, 0));
 	/* Has it loaded. */
 	bridge = open_bridge();
 	check("something has come", poll(&fd, 1, PATIENCE_MS) == 1);
 	check("the module has come", vcs_watch_dispatch(watch) == 1);
-	check("the module is there", vcs_watch_there(watch));
+	check("the module is there", vcs_watch_present(watch));
 	run("rmmod vcs_userbridge");
 	check("it has gone", vcs_watch_dispatch(watch) == 1);
-	check("it is not there", !vcs_watch_there(watch));
+	check("it is not there", !vcs_watch_present(watch));
 	check_ret("a claim without it", vcs_bridge_claim(bridge, 3000, NULL),
 		  -ENOPROTOOPT, vcs_bridge_error(bridge));
 	run("! grep -q ^vcs_userbridge /proc/modules");
 	run("modprobe vcs_userbridge && rmmod vcs_userbridge && modprobe vcs_userbridge");
 	check("it has come back", vcs_watch_dispatch(watch) == 1);
-	check("it is there again", vcs_watch_there(watch));
+	check("it is there again", vcs_watch_present(watch));
 	check_ret("the old handle", vcs_bridge_claim(bridge, 3000, NULL),
 		  -ENOENT, vcs_bridge_error(bridge));
 	vcs_bridge_close(bridge);
@@ -210,7 +210,7 @@ static void successor(struct vcs_bridge *old)
 {
 	struct vcs_bridge *bridge = open_bridge();
 	const struct vcs_error *e = vcs_bridge_error(bridge);
-	struct vcs_bridge_belief b;
+	struct vcs_bridge_snapshot b;
 	struct vcs_bridge_info info;
 
 	check_ret("state", vcs_bridge_store(old, "kept", 4), 0,
@@ -245,7 +245,7 @@ static void silence(void)
 	struct vcs_bridge *bridge = open_bridge();
 	const struct vcs_error *e = vcs_bridge_error(bridge);
 	struct vcs_bridge_info info = { .owner = 1 };
-	struct vcs_bridge_belief b;
+	struct vcs_bridge_snapshot b;
 	unsigned int tries;
 
 	check_ret("a short deadline", vcs_bridge_claim(bridge, 100, NULL), 0,

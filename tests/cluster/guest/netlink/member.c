@@ -203,7 +203,7 @@ int main(int argc, char **argv)
 		errx(2, "usage: member CLUSTER GROUP");
 	if (vcs_group_open(&group, argv[1], argv[2], &options, &ops, NULL, &e))
 		errx(1, "%s", e.text);
-	before = vcs_group_before(group);
+	before = vcs_group_last_change(group);
 	printf("before %llx", (unsigned long long)before->round);
 	print_members("members", before->nr_members, before->members);
 	puts("");
