@@ -17,7 +17,8 @@ THAW = f'exec fsfreeze --unfreeze {gfs2.MOUNT_POINT}'
 
 
 def start_filesystem(lab, *nodeids, **arguments):
-    return gfs2.Gfs2(Cluster(lab, options=f'callback_timeout={OVERDUE}', **arguments)).start(*nodeids)
+    return gfs2.Gfs2(Cluster(lab, options=f'callback_timeout={OVERDUE}',
+                             **arguments)).start(*nodeids)
 
 
 def powered_off(lab):

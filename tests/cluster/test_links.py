@@ -63,7 +63,8 @@ def test_large_view_crosses_a_small_mtu_without_fragments(lab):
     """The nodes use jumbo frames, but the switch silently drops what exceeds its MTU."""
     host = lab.hosts[1]
     nodes = Namespaces(host, 24, mtu=9000)
-    nodes.join('many', 'heartbeat=1000,dead_threshold=12,stall_timeout=100000,wait_for_all=1,fence=manual')
+    nodes.join('many',
+               'heartbeat=1000,dead_threshold=12,stall_timeout=100000,wait_for_all=1,fence=manual')
     nodes.wait_members('many', nodes.nodeids, on=[1])
 
     host.run('for i in $(seq 24); do echo link set v$i mtu 576; done | ip -batch -')

@@ -66,7 +66,8 @@ class Nodes(Namespaces):
 
     def remove_silent(self, nodeid, names):
         """Quorum may be lost a moment before the silent nodes are suspected."""
-        self.lab.poll(lambda: self.spawn(nodeid, 'remove', f'{names} --powered-off --yes').wait() == 0,
+        self.lab.poll(lambda: self.spawn(nodeid, 'remove',
+                                         f'{names} --powered-off --yes').wait() == 0,
                       what=f'node {nodeid} to remove {names}')
 
     def start(self, *nodeids):
@@ -342,7 +343,8 @@ def test_removed_nodes_with_old_files_are_told_of_their_removal(lab):
     nodes.start(1)
     nodes.wait_quorate(1)
     start_from_backup()
-    lab.poll(lambda: nodes.host.try_run('exec cmp /tmp/1/alpha.nodelist /tmp/2/alpha.nodelist')[0] == 0,
+    lab.poll(lambda: nodes.host.try_run(
+        'exec cmp /tmp/1/alpha.nodelist /tmp/2/alpha.nodelist')[0] == 0,
              what='node 2 to store its removal')
     nodes.stop(2, 3)
 

@@ -194,7 +194,8 @@ def test_confirm_is_refused_while_a_disk_cannot_be_read(lab):
 def test_mistyped_node_is_neither_fenced_nor_removed(lab):
     first = start_from_files(lab)[1]
     lab.power.set_mode('unexpected')
-    first.vcsctl_must_fail('remove lab node3 --powered-off --yes', 'it is a member and sends heartbeats')
+    first.vcsctl_must_fail('remove lab node3 --powered-off --yes',
+                           'it is a member and sends heartbeats')
     first.vcsctl_must_fail('confirm lab 3 --yes', 'there is nothing to confirm')
     first.vcsctl_must_fail('remove lab node3', 'node3 (node 3) is a working member')
     assert [node['votes'] for node in first.query('nodes')] == [1, 1, 1]

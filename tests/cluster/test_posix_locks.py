@@ -18,7 +18,8 @@ def find_lock(node, kind, **process):
     """Return a lock that such a process holds or waits for, or None."""
     return next((lock for lock in json.loads(node.host.run('exec vcsctl locks -j'))
                  if lock['lock'] == kind and any(process.items() <= entry.items()
-                                                 for entry in lock['waiters'] + lock['holders'])), None)
+                                                 for entry in lock['waiters'] + lock['holders'])),
+                None)
 
 
 def wait_listed(node, kind, **process):

@@ -174,7 +174,8 @@ class Hypervisors:
     def wait_open(self, *nodeids):
         def are_open():
             hosts = self.status(nodeids[0])['hosts']
-            return set(nodeids) <= {host['nodeid'] for host in hosts if not host['unavailable_reason']}
+            return set(nodeids) <= {host['nodeid'] for host in hosts
+                                    if not host['unavailable_reason']}
         self.lab.poll(are_open, TIMEOUT, f'nodes {nodeids} to accept guests')
 
     def wait_output(self, nodeid, command, text):
