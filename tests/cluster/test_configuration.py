@@ -197,7 +197,7 @@ def test_file_with_64_ipv6_nodes(lab):
     sections = ''.join(f'[node {nodeid}]\naddress = {address.format(nodeid)}\n'
                        f'votes = {int(nodeid in nodes.nodeids)}\n' for nodeid in range(1, 65))
     nodes.host.put('/etc/vcs/many.conf',
-                   f'[cluster]\nwait_for_all = 0\nwait_for_late = 1\nfence = manual\n{sections}')
+                   f'[cluster]\nwait_for_all = 0\njoin_wait = 1\nfence = manual\n{sections}')
     nodes.host.run('vcsctl create many')
     for nodeid in nodes.nodeids:
         status, output = nodes.vcsctl(nodeid, 'up many --no-wait')

@@ -12,7 +12,7 @@ from stack.namespaces import Namespaces
 # With userbridge, the nodelist is that of corosync.
 pytestmark = pytest.mark.lab(hosts=1, providers=['cman'])
 
-SETTINGS = r'heartbeat = 100\ndead = 20\nfence = manual\nwait_for_late = 1\nwait_for_all = 0'
+SETTINGS = r'heartbeat = 100\ndead_threshold = 20\nfence = manual\njoin_wait = 1\nwait_for_all = 0'
 # Namespaces have no power switch.
 FENCE_CONF = '[default]\nagent = /bin/false\n' + ''.join(
     f'\n# In rack {nodeid}.\n[node {nodeid}]\nplug = {nodeid}\n' for nodeid in (1, 2, 3))

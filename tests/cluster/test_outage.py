@@ -115,7 +115,7 @@ def test_majority_forms_after_a_power_cut_only_if_all_nodes_once_joined(lab):
     host, marker = lab.hosts[1], '/var/lib/vcs/lab.bootstrapped'
     nodes = Namespaces(host, 3)
     host.put(configuration.CONF,
-             '[cluster]\nheartbeat = 100\ndead = 20\nfence = manual\nwait_for_late = 3\n' +
+             '[cluster]\nheartbeat = 100\ndead_threshold = 20\nfence = manual\njoin_wait = 3\n' +
              ''.join(f'[node {nodeid}]\naddress = 10.78.0.{nodeid}\n' for nodeid in (1, 2, 3)))
     host.put(configuration.KEY, bytes(range(32)), 0o600)
 
