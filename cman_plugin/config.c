@@ -203,7 +203,7 @@ static int parse_peers(struct cman_parser *p, char *value)
 /* The same table, as it came with the join: no text to be parsed. */
 static int take_nodes(struct cman_parser *p, const struct vcs_join_args *args)
 {
-	const struct vcs_join_node *node;
+	const struct vcs_nodelist_entry *node;
 	struct cman_peer_option *peer;
 	u32 i;
 
@@ -445,8 +445,8 @@ int cman_join_parse(struct cman_join *join, const struct vcs_join_args *args,
 	join->fence_delay_ms = 8000;
 	join->stall_ms = 30000;
 	join->join_wait = 60;
-	join->image = args->image;
-	join->image_len = args->image_len;
+	join->image = args->blob;
+	join->image_len = args->blob_len;
 
 	copy = kstrdup(args->options, GFP_KERNEL);
 	if (!copy)

@@ -207,7 +207,7 @@ int cman_engine_off(struct cman_engine *engine, u32 nodeid)
  * Context: process context, one caller at a time.
  * Return: as vcs_provider_ops.set_table.
  */
-int cman_engine_change(struct cman_engine *engine, const struct vcs_table *table, bool force)
+int cman_engine_change(struct cman_engine *engine, const struct vcs_nodelist *table, bool force)
 {
 	struct cman_event event = {
 		.type = CMAN_EV_CHANGE,

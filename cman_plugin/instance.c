@@ -121,10 +121,10 @@ free_sm:
 /* From now on it takes events. */
 static void start_sm(struct cman_engine *engine, bool is_stored)
 {
-	struct vcs_lifetime lifetime;
-	struct vcs_attest attest;
+	struct vcs_uuid lifetime;
+	struct vcs_join_info attest;
 
-	vcs_cluster_attest(engine->cluster, &attest);
+	vcs_cluster_join_info(engine->cluster, &attest);
 	get_random_bytes(&lifetime, sizeof(lifetime));
 	spin_lock_bh(&engine->lock);
 	cman_sm_init(engine->sm, &engine->config, engine->incarnation, &attest,

@@ -151,7 +151,7 @@ static void cman_leave(struct vcs_cluster *cluster, enum vcs_leave_how how)
 
 	if (how == VCS_LEAVE_HOW_CLEAN &&
 	    !cman_engine_leave(engine, LEAVE_TIMEOUT_MS))
-		vcs_leave_unheard(cluster);
+		vcs_leave_unacked(cluster);
 	cman_engine_stop(engine);
 	cman_engine_free(engine);
 }
@@ -174,12 +174,12 @@ static int cman_state_off(struct vcs_cluster *cluster, u32 nodeid)
 	return cman_engine_off(vcs_provider_data(cluster), nodeid);
 }
 
-static void cman_get_table(struct vcs_cluster *cluster, struct vcs_table *table)
+static void cman_get_table(struct vcs_cluster *cluster, struct vcs_nodelist *table)
 {
 	cman_table_get(vcs_provider_data(cluster), table);
 }
 
-static int cman_set_table(struct vcs_cluster *cluster, const struct vcs_table *table, bool force)
+static int cman_set_table(struct vcs_cluster *cluster, const struct vcs_nodelist *table, bool force)
 {
 	return cman_engine_change(vcs_provider_data(cluster), table, force);
 }
@@ -199,10 +199,10 @@ static const struct vcs_provider_ops cman_ops = {
 	.leave = cman_leave,
 	.submit = cman_submit,
 	.fenced = cman_fenced,
-	.state_off = cman_state_off,
-	.get_table = cman_get_table,
-	.set_table = cman_set_table,
-	.table_stored = cman_table_stored,
+	.confirm_off = cman_state_off,
+	.get_nodelist = cman_get_table,
+	.set_nodelist = cman_set_table,
+	.nodelist_stored = cman_table_stored,
 	.show = cman_show,
 };
 
@@ -211,8 +211,8 @@ static struct vcs_provider cman_provider = {
 	.owner = THIS_MODULE,
 	.api = VCS_PROVIDER_API,
 	.size = sizeof(cman_ops),
-	.features = VCS_FEATURE_RECORDS | VCS_FEATURE_FENCE_FIRST |
-		    VCS_FEATURE_NODES,
+	.features = VCS_FEATURE_AGREED_MSGS | VCS_FEATURE_PREQUORUM_FENCE |
+		    VCS_FEATURE_NODELIST,
 	.ops = &cman_ops,
 };
 

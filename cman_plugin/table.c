@@ -20,8 +20,9 @@
 /* Not CMAN_VERSION: a release with another protocol still has to read the stored table. */
 #define IMAGE_FORMAT	1
 
-static_assert(CMAN_NODES_MAX == VCS_TABLE_NODES_MAX);
-static_assert((int)CMAN_REMOVED == VCS_STANDING_REMOVED && (int)CMAN_GONE == VCS_STANDING_GONE);
+static_assert(CMAN_NODES_MAX == VCS_NODELIST_MAX_NODES);
+static_assert((int)CMAN_REMOVED == VCS_NODELIST_REMOVED &&
+	      (int)CMAN_GONE == VCS_NODELIST_TOMBSTONE);
 
 /* A node without history may take a table in which the index is another node's. */
 static void forget(struct cman_remote *remote, u32 nodeid)
@@ -76,7 +77,7 @@ static u64 checksum(const u8 *data, size_t len)
 
 static u32 write_image(const struct cman_nodes *nodes, u8 *image)
 {
-	struct cman_put w = { .p = image, .max = VCS_IMAGE_MAX };
+	struct cman_put w = { .p = image, .max = VCS_NODELIST_BLOB_MAX };
 
 	cman_put_u8(&w, IMAGE_FORMAT);
 	cman_nodes_put(&w, nodes);
@@ -92,7 +93,7 @@ bool cman_table_read(struct cman_nodes *nodes, const u8 *image, size_t len)
 	       r.len == sizeof(u64) && cman_get_u64(&r) == checksum(image, len - sizeof(u64));
 }
 
-static void get_nodes_locked(const struct cman_sm *sm, struct vcs_table *table)
+static void get_nodes_locked(const struct cman_sm *sm, struct vcs_nodelist *table)
 {
 	const struct cman_nodes *nodes = &sm->config.nodes;
 	cman_set stored = cman_change_stored(sm, nodes->number);
@@ -100,35 +101,35 @@ static void get_nodes_locked(const struct cman_sm *sm, struct vcs_table *table)
 
 	table->nr_nodes = nodes->nr;
 	cman_for_each(i, cman_below(nodes->nr)) {
-		struct vcs_join_node *node = &table->nodes[i];
+		struct vcs_nodelist_entry *node = &table->nodes[i];
 
 		cman_where_read((union cman_addr *)&node->addr, &nodes->node[i].where);
 		node->nodeid = nodes->node[i].nodeid;
 		node->votes = nodes->node[i].votes;
-		node->standing = nodes->node[i].standing;
+		node->state = nodes->node[i].standing;
 		node->has_stored = !!(stored & cman_bit(i));
 	}
 }
 
-void cman_table_get(struct cman_engine *engine, struct vcs_table *table)
+void cman_table_get(struct cman_engine *engine, struct vcs_nodelist *table)
 {
 	const struct cman_config *config = &engine->sm->config;
 	const struct cman_nodes *nodes = &config->nodes;
 
 	spin_lock_bh(&engine->lock);
-	table->number = nodes->number;
+	table->config_version = nodes->number;
 	table->two_node = nodes->number ? nodes->two_node : config->two_node;
 	table->fence_delay_ms = nodes->fence_delay_ms;
 	table->nr_keys = max_t(u32, nodes->nr_keys, 1);
-	table->notes_len = nodes->notes_len;
-	memcpy(table->notes, nodes->notes, nodes->notes_len);
+	table->user_data_len = nodes->notes_len;
+	memcpy(table->user_data, nodes->notes, nodes->notes_len);
 	get_nodes_locked(engine->sm, table);
-	table->own.nodeid = config->nodeid;
-	table->own.stored = engine->sm->change.stored;
-	table->own.has_key = nodes->nr_keys;
-	memcpy(table->own.key, nodes->keys[0], VCS_KEY_LEN);
+	table->local.nodeid = config->nodeid;
+	table->local.stored = engine->sm->change.stored;
+	table->local.has_key = nodes->nr_keys;
+	memcpy(table->local.key, nodes->keys[0], VCS_KEY_LEN);
 	if (nodes->number && engine->due == config->table_digest)
-		table->own.image_len = write_image(nodes, table->own.image);
+		table->local.blob_len = write_image(nodes, table->local.blob);
 	spin_unlock_bh(&engine->lock);
 }
 
@@ -151,7 +152,7 @@ static bool shares_address(const struct cman_nodes *nodes, u32 index)
 	return false;
 }
 
-static int want_nodes(struct cman_engine *engine, const struct vcs_table *table)
+static int want_nodes(struct cman_engine *engine, const struct vcs_nodelist *table)
 {
 	struct cman_nodes *wanted = &engine->wanted;
 	u32 i;
@@ -163,7 +164,7 @@ static int want_nodes(struct cman_engine *engine, const struct vcs_table *table)
 
 		node->nodeid = table->nodes[i].nodeid;
 		node->votes = table->nodes[i].votes;
-		node->standing = table->nodes[i].standing;
+		node->standing = table->nodes[i].state;
 		cman_where_write(&node->where, addr);
 		if (node->standing == CMAN_GONE)
 			continue;
@@ -213,17 +214,17 @@ static void want_notices_locked(struct cman_engine *engine)
 	}
 }
 
-int cman_table_wanted(struct cman_engine *engine, const struct vcs_table *table)
+int cman_table_wanted(struct cman_engine *engine, const struct vcs_nodelist *table)
 {
 	struct cman_nodes *wanted = &engine->wanted;
 	int err;
 
 	memset(wanted, 0, sizeof(*wanted));
-	wanted->number = table->number;
+	wanted->number = table->config_version;
 	wanted->two_node = table->two_node;
 	wanted->fence_delay_ms = table->fence_delay_ms;
-	wanted->notes_len = table->notes_len;
-	memcpy(wanted->notes, table->notes, table->notes_len);
+	wanted->notes_len = table->user_data_len;
+	memcpy(wanted->notes, table->user_data, table->user_data_len);
 	err = want_nodes(engine, table);
 	if (err)
 		return err;

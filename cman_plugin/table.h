@@ -11,9 +11,9 @@ void cman_table_follow_locked(struct cman_engine *engine);
 void cman_table_due_locked(struct cman_engine *engine);
 
 /* Process context. */
-void cman_table_get(struct cman_engine *engine, struct vcs_table *table);
+void cman_table_get(struct cman_engine *engine, struct vcs_nodelist *table);
 /* Into engine->wanted: 0, or an error of vcs_provider_ops.set_table. */
-int cman_table_wanted(struct cman_engine *engine, const struct vcs_table *table);
+int cman_table_wanted(struct cman_engine *engine, const struct vcs_nodelist *table);
 /* The image that cman_table_get() gave. False: it is damaged. */
 bool cman_table_read(struct cman_nodes *nodes, const u8 *image, size_t len);
 

@@ -42,7 +42,7 @@ static void stand_still(struct cman_engine *engine, const char *why, int err)
 	spin_unlock_bh(&engine->lock);
 	vcs_log(engine->cluster, VCS_LOG_PROVIDER, 0, 0, "%s (%d)", why, err);
 	if (engine->generation) {
-		vcs_set_quorate(engine->cluster, &engine->lifetime,
+		vcs_set_quorate(engine->cluster, &engine->uuid,
 				engine->generation, false, why);
 		vcs_provider_lost(engine->cluster, 0, why);
 	} else {
@@ -70,7 +70,7 @@ static void publish_view(struct cman_engine *engine)
 {
 	struct cman_view *view = &engine->payload.view;
 	struct vcs_view_update update = {
-		.lifetime = view->lifetime,
+		.uuid = view->uuid,
 		.generation = view->generation,
 		.expected_votes = view->expected_votes,
 		.quorum = view->quorum,
@@ -88,7 +88,7 @@ static void publish_view(struct cman_engine *engine)
 	fill_addresses(engine, view);
 	err = vcs_publish_view(engine->cluster, &update, &why);
 	if (!err) {
-		engine->lifetime = view->lifetime;
+		engine->uuid = view->uuid;
 		engine->generation = view->generation;
 	} else if (err != -ESHUTDOWN) {
 		scnprintf(text, sizeof(text), "the core refused a view: %s",
@@ -102,9 +102,9 @@ static void deliver_record(struct cman_engine *engine)
 	const struct cman_action *action = &engine->action;
 	int err;
 
-	err = vcs_deliver_record(engine->cluster, &engine->lifetime,
-				 action->record.generation, action->record.from,
-				 engine->payload.data, action->record.len);
+	err = vcs_deliver_msg(engine->cluster, &engine->uuid,
+			      action->record.generation, action->record.from,
+			      engine->payload.data, action->record.len);
 	/* A record that the core cannot read is void on every node alike. */
 	if (err && err != -ESHUTDOWN)
 		vcs_log(engine->cluster, VCS_LOG_PROVIDER, action->record.from,
@@ -120,7 +120,7 @@ static void set_quorate(struct cman_engine *engine)
 	spin_lock_bh(&engine->lock);
 	cman_quorum_text(&engine->sm->config, action, reason, sizeof(reason));
 	spin_unlock_bh(&engine->lock);
-	err = vcs_set_quorate(engine->cluster, &engine->lifetime,
+	err = vcs_set_quorate(engine->cluster, &engine->uuid,
 			      action->quorate.generation,
 			      action->quorate.quorate, reason);
 	if (err && err != -ESHUTDOWN)

@@ -113,7 +113,7 @@ static void tell_cut_locked(struct reserve_fence *fence, u64 now)
 		answer(fence, VCS_FENCE_STORAGE,
 		       "preempted on %u disk%s; it has no watchdog, so it is not known to be off",
 		       nr, s);
-	} else if (!fence->request->off) {
+	} else if (!fence->request->need_power_off) {
 		fence->request->lease_ms = RESERVE_OFF_MS;
 		answer(fence, VCS_FENCE_STORAGE,
 		       "preempted on %u disk%s; off when its lease is over", nr, s);

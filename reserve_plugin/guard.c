@@ -161,7 +161,7 @@ void reserve_guard_armed_locked(struct reserve_guard *guard)
 	    reserve_now_ms() - guard->answered_ms > RESERVE_FRESH_MS)
 		return;
 	guard->armed = true;
-	vcs_fence_armed(guard->arming, describe_armed_locked(guard, text, sizeof(text)), text);
+	vcs_unfence_report(guard->arming, describe_armed_locked(guard, text, sizeof(text)), text);
 }
 
 void reserve_guard_look_locked(struct reserve_guard *guard)
@@ -184,7 +184,7 @@ void reserve_guard_look_locked(struct reserve_guard *guard)
 		scnprintf(text, sizeof(text), "%s: %s", disk->name, trouble_locked(disk));
 	else
 		return;
-	vcs_fence_armed(guard->arming, state, text);
+	vcs_unfence_report(guard->arming, state, text);
 }
 
 static int by_name(const void *a, const void *b)
@@ -218,7 +218,7 @@ static const char *name_disks(struct reserve_guard *guard, const char *names)
 }
 
 /* NULL, and @why. */
-static struct reserve_guard *guard_alloc(const struct vcs_fence_arming *arming, const char **why)
+static struct reserve_guard *guard_alloc(const struct vcs_unfence *arming, const char **why)
 {
 	struct reserve_guard *guard;
 	u32 nr = 1;
@@ -231,7 +231,7 @@ static struct reserve_guard *guard_alloc(const struct vcs_fence_arming *arming, 
 		*why = "there are more than " __stringify(RESERVE_DISKS_MAX) " disks";
 	else if (vcs_local_nodeid(arming->cluster) > RESERVE_NODEID_MAX)
 		*why = "its key has no room for a nodeid above 65535";
-	else if (!arming->may_restart)
+	else if (!arming->may_reboot)
 		*why = "it has to restart the machine: join as root, without on_eviction=stop";
 	if (*why)
 		return NULL;
@@ -272,7 +272,7 @@ static struct reserve_guard *end_earlier_locked(const char *cluster)
 
 static u64 make_key_locked(const struct reserve_guard *guard, struct vcs_cluster *cluster)
 {
-	struct vcs_attest attest;
+	struct vcs_join_info attest;
 	const struct reserve_owner owner = {
 		.cluster = guard->cluster,
 		.machine_id = attest.machine_id,
@@ -283,18 +283,18 @@ static u64 make_key_locked(const struct reserve_guard *guard, struct vcs_cluster
 		.keeps_lease = reserve_lease_has_watchdog_locked(),
 	};
 
-	vcs_cluster_attest(cluster, &attest);
+	vcs_cluster_join_info(cluster, &attest);
 	return reserve_key_make(&owner);
 }
 
-void reserve_guard_arm(struct vcs_fence_arming *arming)
+void reserve_guard_arm(struct vcs_unfence *arming)
 {
 	struct reserve_guard *guard, *earlier;
 	const char *why = NULL;
 
 	guard = guard_alloc(arming, &why);
 	if (!guard) {
-		vcs_fence_armed(arming, VCS_UNFENCE_PENDING, why);
+		vcs_unfence_report(arming, VCS_UNFENCE_PENDING, why);
 		return;
 	}
 	__module_get(THIS_MODULE);
@@ -316,7 +316,7 @@ void reserve_guard_arm(struct vcs_fence_arming *arming)
 		reserve_guard_put(earlier);
 }
 
-void reserve_guard_disarm(struct vcs_fence_arming *arming, enum vcs_disarm how)
+void reserve_guard_disarm(struct vcs_unfence *arming, enum vcs_unfence_end how)
 {
 	struct reserve_guard *guard = arming->data;
 	DECLARE_COMPLETION_ONSTACK(ended);
@@ -328,10 +328,11 @@ void reserve_guard_disarm(struct vcs_fence_arming *arming, enum vcs_disarm how)
 	guard->arming = NULL;
 	guard->stage = RESERVE_OUT;
 	/* One that was never armed has been in no group. */
-	stays = how == VCS_DISARM_FAILED && guard->armed;
+	stays = how == VCS_UNFENCE_END_FAILED && guard->armed;
 	if (!stays) {
 		guard->ended = &ended;
-		end_locked(guard, how == VCS_DISARM_LEFT ? RESERVE_ENDS_KEYLESS : RESERVE_ENDS);
+		end_locked(guard,
+			   how == VCS_UNFENCE_END_LEFT ? RESERVE_ENDS_KEYLESS : RESERVE_ENDS);
 		reserve_lease_end_locked();
 	}
 	mutex_unlock(&reserve_lock);

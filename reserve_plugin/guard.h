@@ -6,8 +6,8 @@
 #include "reserve.h"
 
 /* Ops of the method. */
-void reserve_guard_arm(struct vcs_fence_arming *arming);
-void reserve_guard_disarm(struct vcs_fence_arming *arming, enum vcs_disarm how);
+void reserve_guard_arm(struct vcs_unfence *arming);
+void reserve_guard_disarm(struct vcs_unfence *arming, enum vcs_unfence_end how);
 
 /* Without reserve_lock. */
 void reserve_guard_put(struct reserve_guard *guard);

@@ -72,7 +72,7 @@ static void vouch_locked(struct reserve_guard *guard)
 	const struct reserve_disk *silent = reserve_lease_silent_locked(guard, SILENT_MS);
 	u64 silent_ms = silent ? reserve_now_ms() - silent->waits_since_ms : 0;
 
-	guard->vouched_ms = vcs_fence_vouch(guard->arming, silent_ms);
+	guard->vouched_ms = vcs_fence_renew_lease(guard->arming, silent_ms);
 }
 
 /* The others can fence the node from then on, though a path may still keep it from being armed. */

@@ -22,10 +22,10 @@ static struct vcs_fence_method method = {
 	.begin = reserve_fence_begin,
 	.cancel = reserve_fence_cancel,
 	.ready = reserve_fence_ready,
-	.arm = reserve_guard_arm,
-	.disarm = reserve_guard_disarm,
-	.arbitrates = true,
-	.waits = true,
+	.unfence = reserve_guard_arm,
+	.unfence_end = reserve_guard_disarm,
+	.resolves_race = true,
+	.handles_delay = true,
 };
 
 static int __init reserve_init(void)

@@ -74,7 +74,7 @@ enum reserve_stage {
 struct reserve_guard {
 	struct list_head node;		/* of reserve_guards, until it ends */
 	struct kref ref;		/* the list, each path, and a search */
-	struct vcs_fence_arming *arming;	/* while RESERVE_MEMBER */
+	struct vcs_unfence *arming;		/* while RESERVE_MEMBER */
 	enum reserve_stage stage;
 	struct completion *ended;	/* of whoever waits for the last path */
 	char cluster[VCS_NAME_MAX + 1];

@@ -61,10 +61,10 @@ int ub_run_deliver(struct ub_bridge *bridge, struct genl_info *info)
 	if (!vcs_is_member(bridge->cluster, ub_get_u32(info, VCS_UB_A_FROM)))
 		return ub_nl_refuse(info, VCS_UB_A_FROM, -EPROTO,
 				    "FROM: not a member of this view");
-	err = vcs_deliver_record(bridge->cluster, ub_get_lifetime(info),
-				 ub_get_u64(info, VCS_UB_A_GENERATION),
-				 ub_get_u32(info, VCS_UB_A_FROM), nla_data(data),
-				 nla_len(data));
+	err = vcs_deliver_msg(bridge->cluster, ub_get_lifetime(info),
+			      ub_get_u64(info, VCS_UB_A_GENERATION),
+			      ub_get_u32(info, VCS_UB_A_FROM), nla_data(data),
+			      nla_len(data));
 	/* What the core cannot read is void on every node alike: it is taken. */
 	if (err && err != -EPROTO)
 		return ub_nl_core(info, VCS_UB_A_GENERATION, err);

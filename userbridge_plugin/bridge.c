@@ -140,11 +140,11 @@ static void tell_lost(struct ub_bridge *bridge, const char *why)
 
 static void tell_grace_over(struct ub_bridge *bridge)
 {
-	struct vcs_lifetime lifetime;
+	struct vcs_uuid lifetime;
 	u64 generation;
 
 	mutex_lock(&bridge->lock);
-	lifetime = bridge->state.lifetime;
+	lifetime = bridge->state.uuid;
 	generation = bridge->state.generation;
 	mutex_unlock(&bridge->lock);
 	vcs_set_quorate(bridge->cluster, &lifetime, generation, false,
@@ -334,7 +334,7 @@ static void say_leave(struct ub_bridge *bridge, enum vcs_leave_how how)
 	answered = !ub_leave_waits(&bridge->state);
 	mutex_unlock(&bridge->lock);
 	if (how == VCS_LEAVE_HOW_CLEAN && !answered)
-		vcs_leave_unheard(bridge->cluster);
+		vcs_leave_unacked(bridge->cluster);
 }
 
 void ub_bridge_stop(struct ub_bridge *bridge, enum vcs_leave_how how)

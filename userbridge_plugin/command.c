@@ -135,7 +135,7 @@ int vcs_userbridge_nl_##op##_doit(struct sk_buff *skb, struct genl_info *info)	\
 	return owner_doit(skb, info, need, frozen_too, run);			\
 }
 
-#define VIEW_ID		(A(LIFETIME) | A(GENERATION))
+#define VIEW_ID		(A(UUID) | A(GENERATION))
 
 OWNER_DOIT(resume, VIEW_ID | A(QUORATE), true, ub_run_resume)
 OWNER_DOIT(view, VIEW_ID | A(EXPECTED_VOTES) | A(QUORUM) | A(MEMBER), false, ub_run_view)

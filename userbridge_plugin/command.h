@@ -26,9 +26,9 @@ static inline u64 ub_get_u64(struct genl_info *info, enum vcs_ub_attr attr)
 	return nla_get_u64(info->attrs[attr]);
 }
 
-static inline const struct vcs_lifetime *ub_get_lifetime(struct genl_info *info)
+static inline const struct vcs_uuid *ub_get_lifetime(struct genl_info *info)
 {
-	return nla_data(info->attrs[VCS_UB_A_LIFETIME]);
+	return nla_data(info->attrs[VCS_UB_A_UUID]);
 }
 
 static inline const char *ub_get_reason(struct genl_info *info)

@@ -65,7 +65,7 @@ int ub_run_view(struct ub_bridge *bridge, struct genl_info *info)
 	mutex_unlock(&bridge->lock);
 	err = vcs_try_publish_view(bridge->cluster, &view.update, &why);
 	mutex_lock(&bridge->lock);
-	ub_view_end(&bridge->state, &view.update.lifetime, !err);
+	ub_view_end(&bridge->state, &view.update.uuid, !err);
 	mutex_unlock(&bridge->lock);
 	if (err)
 		ub_nl_refuse(info, view_attr(err), err, why);

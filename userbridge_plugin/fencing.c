@@ -58,7 +58,7 @@ int ub_run_may_join(struct ub_bridge *bridge, struct genl_info *info)
 	int err;
 
 	err = vcs_may_join(bridge->cluster, ub_get_u32(info, VCS_UB_A_NODEID),
-			   nla_get_flag(info->attrs[VCS_UB_A_SETTLED]));
+			   nla_get_flag(info->attrs[VCS_UB_A_PREV_FENCED]));
 	if (err != -EAGAIN)
 		return err ? ub_nl_core(info, VCS_UB_A_CLUSTER, err) : 0;
 	return ub_nl_refuse(info, VCS_UB_A_NODEID, -EBUSY,

@@ -21,8 +21,8 @@ static int put_member(struct sk_buff *skb, const struct vcs_member *m)
 	    nla_put_u64_64bit(skb, VCS_UB_NODE_A_JOINED_GENERATION,
 			      m->joined_generation, VCS_UB_NODE_A_PAD) ||
 	    nla_put_u32(skb, VCS_UB_NODE_A_VOTES, m->votes) ||
-	    (m->flags & VCS_MEMBER_SETTLED &&
-	     nla_put_flag(skb, VCS_UB_NODE_A_SETTLED)) ||
+	    (m->flags & VCS_MEMBER_PREV_FENCED &&
+	     nla_put_flag(skb, VCS_UB_NODE_A_PREV_FENCED)) ||
 	    vcs_address_put(skb, VCS_UB_NODE_A_ADDRESS, &m->addr))
 		return -EMSGSIZE;
 	nla_nest_end(skb, nest);
@@ -34,8 +34,8 @@ static int put_view(struct sk_buff *skb, const struct vcs_view *view,
 {
 	const struct vcs_member *m;
 
-	if (nla_put(skb, VCS_UB_A_LIFETIME, VCS_LIFETIME_LEN,
-		    view->lifetime.id) ||
+	if (nla_put(skb, VCS_UB_A_UUID, VCS_UUID_LEN,
+		    view->uuid.id) ||
 	    ub_put_u64(skb, VCS_UB_A_GENERATION, view->generation) ||
 	    nla_put_u32(skb, VCS_UB_A_EXPECTED_VOTES, view->expected_votes) ||
 	    nla_put_u32(skb, VCS_UB_A_QUORUM, view->quorum) ||
@@ -49,12 +49,12 @@ static int put_view(struct sk_buff *skb, const struct vcs_view *view,
 
 static int put_attest(struct sk_buff *skb, struct ub_bridge *bridge)
 {
-	struct vcs_attest attest;
+	struct vcs_join_info attest;
 
-	vcs_cluster_attest(bridge->cluster, &attest);
+	vcs_cluster_join_info(bridge->cluster, &attest);
 	if (ub_put_u64(skb, VCS_UB_A_LOAD_ID, attest.load_id) ||
-	    nla_put(skb, VCS_UB_A_EARLIER, sizeof(attest.earlier),
-		    attest.earlier) ||
+	    nla_put(skb, VCS_UB_A_PREV_INCARNATIONS, sizeof(attest.prev_incarnations),
+		    attest.prev_incarnations) ||
 	    nla_put(skb, VCS_UB_A_MACHINE_ID, sizeof(attest.machine_id),
 		    attest.machine_id) ||
 	    (attest.drained && nla_put_flag(skb, VCS_UB_A_DRAINED)))
@@ -88,7 +88,7 @@ int ub_fill_claim(struct sk_buff *skb, struct ub_bridge *bridge,
 		       vcs_cluster_incarnation(bridge->cluster)) ||
 	    nla_put_u32(skb, VCS_UB_A_GRACE_MS, state->grace_ms) ||
 	    put_attest(skb, bridge) ||
-	    (state->frozen && nla_put_flag(skb, VCS_UB_A_FROZEN)) ||
+	    (state->frozen && nla_put_flag(skb, VCS_UB_A_SUSPENDED)) ||
 	    (bridge->stored_len &&
 	     nla_put(skb, VCS_UB_A_STATE, bridge->stored_len, bridge->stored)))
 		return -EMSGSIZE;
@@ -114,7 +114,7 @@ int ub_fill_info(struct sk_buff *skb, struct ub_bridge *bridge)
 	     ub_put_u64(skb, VCS_UB_A_SILENT_MS, now - state->heard_ms)))
 		return -EMSGSIZE;
 	if (state->frozen &&
-	    (nla_put_flag(skb, VCS_UB_A_FROZEN) ||
+	    (nla_put_flag(skb, VCS_UB_A_SUSPENDED) ||
 	     ub_put_u64(skb, VCS_UB_A_GRACE_LEFT_MS,
 			ub_grace_left(state, now))))
 		return -EMSGSIZE;

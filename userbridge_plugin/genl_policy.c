@@ -14,7 +14,7 @@ const struct nla_policy vcs_userbridge_node_nl_policy[VCS_UB_NODE_A_MAX + 1] = {
 	[VCS_UB_NODE_A_INCARNATION] = { .type = NLA_U64, },
 	[VCS_UB_NODE_A_JOINED_GENERATION] = { .type = NLA_U64, },
 	[VCS_UB_NODE_A_VOTES] = { .type = NLA_U32, },
-	[VCS_UB_NODE_A_SETTLED] = { .type = NLA_FLAG, },
+	[VCS_UB_NODE_A_PREV_FENCED] = { .type = NLA_FLAG, },
 	[VCS_UB_NODE_A_REASON] = NLA_POLICY_MAX(NLA_U32, 5),
 	[VCS_UB_NODE_A_ADDRESS] = NLA_POLICY_VALIDATE_FN(NLA_BINARY, vcs_address_check),
 };
@@ -27,7 +27,7 @@ const struct nla_policy vcs_userbridge_claim_nl_policy[VCS_UB_A_MAX + 1] = {
 const struct nla_policy vcs_userbridge_resume_nl_policy[VCS_UB_A_MAX + 1] = {
 	[VCS_UB_A_CLUSTER] = NLA_POLICY_VALIDATE_FN(NLA_STRING, vcs_userbridge_nl_validate_string),
 	[VCS_UB_A_COOKIE] = { .type = NLA_U64, },
-	[VCS_UB_A_LIFETIME] = NLA_POLICY_EXACT_LEN(16),
+	[VCS_UB_A_UUID] = NLA_POLICY_EXACT_LEN(16),
 	[VCS_UB_A_GENERATION] = { .type = NLA_U64, },
 	[VCS_UB_A_QUORATE] = NLA_POLICY_MAX(NLA_U8, 1),
 	[VCS_UB_A_REASON] = NLA_POLICY_VALIDATE_FN(NLA_STRING, vcs_userbridge_nl_validate_string),
@@ -36,7 +36,7 @@ const struct nla_policy vcs_userbridge_resume_nl_policy[VCS_UB_A_MAX + 1] = {
 const struct nla_policy vcs_userbridge_view_nl_policy[VCS_UB_A_MAX + 1] = {
 	[VCS_UB_A_CLUSTER] = NLA_POLICY_VALIDATE_FN(NLA_STRING, vcs_userbridge_nl_validate_string),
 	[VCS_UB_A_COOKIE] = { .type = NLA_U64, },
-	[VCS_UB_A_LIFETIME] = NLA_POLICY_EXACT_LEN(16),
+	[VCS_UB_A_UUID] = NLA_POLICY_EXACT_LEN(16),
 	[VCS_UB_A_GENERATION] = { .type = NLA_U64, },
 	[VCS_UB_A_EXPECTED_VOTES] = { .type = NLA_U32, },
 	[VCS_UB_A_QUORUM] = { .type = NLA_U32, },
@@ -48,7 +48,7 @@ const struct nla_policy vcs_userbridge_view_nl_policy[VCS_UB_A_MAX + 1] = {
 const struct nla_policy vcs_userbridge_deliver_nl_policy[VCS_UB_A_MAX + 1] = {
 	[VCS_UB_A_CLUSTER] = NLA_POLICY_VALIDATE_FN(NLA_STRING, vcs_userbridge_nl_validate_string),
 	[VCS_UB_A_COOKIE] = { .type = NLA_U64, },
-	[VCS_UB_A_LIFETIME] = NLA_POLICY_EXACT_LEN(16),
+	[VCS_UB_A_UUID] = NLA_POLICY_EXACT_LEN(16),
 	[VCS_UB_A_GENERATION] = { .type = NLA_U64, },
 	[VCS_UB_A_POSITION] = { .type = NLA_U64, },
 	[VCS_UB_A_FROM] = NLA_POLICY_MIN(NLA_U32, 1),
@@ -75,7 +75,7 @@ const struct nla_policy vcs_userbridge_may_join_nl_policy[VCS_UB_A_MAX + 1] = {
 	[VCS_UB_A_CLUSTER] = NLA_POLICY_VALIDATE_FN(NLA_STRING, vcs_userbridge_nl_validate_string),
 	[VCS_UB_A_COOKIE] = { .type = NLA_U64, },
 	[VCS_UB_A_NODEID] = NLA_POLICY_MIN(NLA_U32, 1),
-	[VCS_UB_A_SETTLED] = { .type = NLA_FLAG, },
+	[VCS_UB_A_PREV_FENCED] = { .type = NLA_FLAG, },
 };
 
 const struct nla_policy vcs_userbridge_join_failed_nl_policy[VCS_UB_A_MAX + 1] = {

@@ -90,7 +90,7 @@ static struct vcs_provider bridge_provider = {
 	.owner = THIS_MODULE,
 	.api = VCS_PROVIDER_API,
 	.size = sizeof(bridge_ops),
-	.features = VCS_FEATURE_RECORDS | VCS_FEATURE_FENCE_FIRST,
+	.features = VCS_FEATURE_AGREED_MSGS | VCS_FEATURE_PREQUORUM_FENCE,
 	.ops = &bridge_ops,
 };
 

@@ -87,15 +87,15 @@ bool ub_drop_owner(struct ub_state *state, u64 now)
 }
 
 int ub_check_resume(const struct ub_state *state,
-		    const struct vcs_lifetime *lifetime, u64 generation,
+		    const struct vcs_uuid *lifetime, u64 generation,
 		    struct ub_refusal *refusal)
 {
 	if (!state->frozen)
 		return ub_refuse(refusal, VCS_UB_A_CLUSTER, -EINVAL,
 				 "CLUSTER: not frozen; go on with VIEW or QUORATE");
-	if (memcmp(&state->lifetime, lifetime, sizeof(*lifetime)))
-		return ub_refuse(refusal, VCS_UB_A_LIFETIME, -ESTALE,
-				 "LIFETIME: the kernel is in another; if it is over, say EVICTED");
+	if (memcmp(&state->uuid, lifetime, sizeof(*lifetime)))
+		return ub_refuse(refusal, VCS_UB_A_UUID, -ESTALE,
+				 "UUID: the kernel is in another; if it is over, say EVICTED");
 	if (state->generation != generation)
 		return ub_refuse(refusal, VCS_UB_A_GENERATION, -ESTALE,
 				 "GENERATION: resume with the one that CLAIM returned, then send each VIEW after it");

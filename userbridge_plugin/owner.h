@@ -14,7 +14,7 @@ int ub_check_resumed(const struct ub_state *state, struct ub_refusal *refusal);
 /* The owner is gone, whatever way; true: the kernel's view must be frozen. */
 bool ub_drop_owner(struct ub_state *state, u64 now);
 int ub_check_resume(const struct ub_state *state,
-		    const struct vcs_lifetime *lifetime, u64 generation,
+		    const struct vcs_uuid *lifetime, u64 generation,
 		    struct ub_refusal *refusal);
 void ub_resumed(struct ub_state *state);
 unsigned int ub_tick(struct ub_state *state, u64 now);

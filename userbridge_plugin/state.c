@@ -35,12 +35,12 @@ static void adopt_or_forget(struct ub_state *state, bool accepted)
 	}
 }
 
-void ub_view_end(struct ub_state *state, const struct vcs_lifetime *lifetime,
+void ub_view_end(struct ub_state *state, const struct vcs_uuid *lifetime,
 		 bool accepted)
 {
 	adopt_or_forget(state, accepted);
 	if (accepted) {
-		state->lifetime = *lifetime;
+		state->uuid = *lifetime;
 		state->generation = state->proposed;
 		state->position = 0;
 		ub_forget(state, VCS_UB_CMD_JOIN);

@@ -51,7 +51,7 @@ struct ub_state {
 	u32 grace_ms;
 
 	/* What the kernel believes. */
-	struct vcs_lifetime lifetime;
+	struct vcs_uuid uuid;
 	u64 generation;		/* 0: no view yet */
 	u64 position;		/* of the last record in it */
 	u64 proposed;		/* a view being put to the core; 0 none */
@@ -68,7 +68,7 @@ struct ub_state {
 
 /* state.c: views and records. Between begin and end nothing is to be sent. */
 void ub_view_begin(struct ub_state *state, u64 generation);
-void ub_view_end(struct ub_state *state, const struct vcs_lifetime *lifetime,
+void ub_view_end(struct ub_state *state, const struct vcs_uuid *lifetime,
 		 bool accepted);
 int ub_check_record(const struct ub_state *state, u64 generation, u64 position,
 		    struct ub_refusal *refusal);

@@ -40,8 +40,8 @@ static int parse_member(struct vcs_member *m, const struct nlattr *attr,
 	int err;
 
 	err = parse_node(tb, attr, A(NODEID) | A(INCARNATION) |
-			 A(JOINED_GENERATION) | A(VOTES), A(SETTLED) | A(ADDRESS),
-			 "MEMBER: needs NODEID, INCARNATION, JOINED_GENERATION and VOTES, may be SETTLED, and may have an ADDRESS",
+			 A(JOINED_GENERATION) | A(VOTES), A(PREV_FENCED) | A(ADDRESS),
+			 "MEMBER: needs NODEID, INCARNATION, JOINED_GENERATION and VOTES, may be PREV_FENCED, and may have an ADDRESS",
 			 info);
 	if (err)
 		return err;
@@ -50,8 +50,8 @@ static int parse_member(struct vcs_member *m, const struct nlattr *attr,
 	m->joined_generation =
 		nla_get_u64(tb[VCS_UB_NODE_A_JOINED_GENERATION]);
 	m->votes = nla_get_u32(tb[VCS_UB_NODE_A_VOTES]);
-	m->flags = nla_get_flag(tb[VCS_UB_NODE_A_SETTLED]) ?
-		   VCS_MEMBER_SETTLED : 0;
+	m->flags = nla_get_flag(tb[VCS_UB_NODE_A_PREV_FENCED]) ?
+		   VCS_MEMBER_PREV_FENCED : 0;
 	if (tb[VCS_UB_NODE_A_ADDRESS])
 		vcs_address_get(&m->addr, tb[VCS_UB_NODE_A_ADDRESS], 0);
 	return 0;
@@ -145,8 +145,8 @@ int ub_view_parse(struct ub_view *view, struct genl_info *info)
 		GENL_SET_ERR_MSG(info, "there is no memory for it: send the same VIEW again");
 		return -ENOMEM;
 	}
-	memcpy(&update->lifetime, nla_data(attrs[VCS_UB_A_LIFETIME]),
-	       sizeof(update->lifetime));
+	memcpy(&update->uuid, nla_data(attrs[VCS_UB_A_UUID]),
+	       sizeof(update->uuid));
 	update->generation = nla_get_u64(attrs[VCS_UB_A_GENERATION]);
 	update->expected_votes = nla_get_u32(attrs[VCS_UB_A_EXPECTED_VOTES]);
 	update->quorum = nla_get_u32(attrs[VCS_UB_A_QUORUM]);

@@ -159,7 +159,7 @@ static int find_point(struct notifier_block *nb, unsigned long action,
 		return NOTIFY_DONE;
 	for (i = 0; i < mod->num_tracepoints; i++) {
 		tp = tracepoint_ptr_deref(mod->tracepoints_ptrs + i);
-		if (!strcmp(tp->name, "vcs_record"))
+		if (!strcmp(tp->name, "vcs_msg"))
 			point = tp;
 	}
 	return NOTIFY_DONE;

@@ -74,7 +74,7 @@ static void say_view(bool other)
 		.reason = VCS_LEAVE_CLEAN,
 	};
 	struct vcs_bridge_view view = {
-		.lifetime = "viewbench", .generation = generation + 1,
+		.uuid = "viewbench", .generation = generation + 1,
 		.expected_votes = 2 + nr_others, .quorum = 1,
 		.members = members, .nr_members = 1,
 		.departed = &gone, .nr_departed = other_joined ? 1 : 0,
@@ -97,7 +97,7 @@ static void say_view(bool other)
 	generation = view.generation;
 	other_joined = other ? generation : 0;
 	position = 0;
-	must(vcs_bridge_quorate(bridge, view.lifetime, generation, true, NULL));
+	must(vcs_bridge_quorate(bridge, view.uuid, generation, true, NULL));
 	times.quorate = now() - begin;
 }
 
@@ -116,7 +116,7 @@ static void on_submit(struct vcs_bridge *b, uint64_t seq, uint64_t of,
 		      const void *data, size_t len, void *arg)
 {
 	struct vcs_bridge_msg record = {
-		.lifetime = "viewbench", .generation = of,
+		.uuid = "viewbench", .generation = of,
 		.position = position + 1, .seq = seq, .from = SELF,
 		.data = data, .len = len,
 	};

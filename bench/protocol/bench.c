@@ -41,9 +41,9 @@ static void start(u32 n)
 {
 	struct node *node = &bench->nodes[n];
 	struct cman_config config = bench->config;
-	struct vcs_attest attest = { .load_id = n + 1, .drained = 1 };
+	struct vcs_join_info attest = { .load_id = n + 1, .drained = 1 };
 	u64 random[2] = { sim_random(&bench->sim), sim_random(&bench->sim) };
-	struct vcs_lifetime lifetime;
+	struct vcs_uuid lifetime;
 
 	memcpy(lifetime.id, random, sizeof(lifetime.id));
 	config.nodeid = config.nodes.node[n].nodeid;

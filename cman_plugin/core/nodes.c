@@ -182,7 +182,7 @@ bool cman_nodes_get(struct cman_get *r, struct cman_nodes *nodes)
 	}
 	nodes->nr_keys = cman_get_number(r, ARRAY_SIZE(nodes->keys));
 	cman_get_bytes(r, nodes->keys, nodes->nr_keys * VCS_KEY_LEN);
-	nodes->notes_len = cman_get_number(r, VCS_NOTES_MAX);
+	nodes->notes_len = cman_get_number(r, VCS_USER_DATA_MAX);
 	cman_get_bytes(r, nodes->notes, nodes->notes_len);
 	return !r->bad && nodes->number && !cman_nodes_check(nodes);
 }

@@ -18,7 +18,8 @@
 #define CMAN_NOBODY	CMAN_NODES_MAX	/* the index of a node that is not in the table */
 #define CMAN_VOTES_MAX	1000		/* of one node */
 #define CMAN_DELAY_MAX_MS 60000
-#define CMAN_TABLE_MAX	(VCS_IMAGE_MAX - 16)	/* bytes; an image adds format and checksum */
+/* bytes; an image adds format and checksum */
+#define CMAN_TABLE_MAX	(VCS_NODELIST_BLOB_MAX - 16)
 
 /* An address; IPv4 as ::ffff:a.b.c.d. */
 struct cman_where {
@@ -76,7 +77,7 @@ struct cman_nodes {
 	u32 nr;
 	struct cman_node node[CMAN_NODES_MAX];
 	u8 keys[2][VCS_KEY_LEN];
-	u8 notes[VCS_NOTES_MAX];
+	u8 notes[VCS_USER_DATA_MAX];
 };
 
 static inline bool cman_is_joint(const struct cman_nodes *nodes)

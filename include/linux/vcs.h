@@ -22,11 +22,11 @@ struct vcs_listener;
 struct vcs_listener_state;
 
 /**
- * struct vcs_lifetime - names one unbroken history of a cluster
+ * struct vcs_uuid - names one unbroken history of a cluster
  * @id: random, drawn when the cluster forms from nothing
  */
-struct vcs_lifetime {
-	u8 id[VCS_LIFETIME_LEN];
+struct vcs_uuid {
+	u8 id[VCS_UUID_LEN];
 };
 
 /**
@@ -34,7 +34,7 @@ struct vcs_lifetime {
  * @incarnation: random id of one stay of the node in the cluster; compared for
  *		 equality only
  * @joined_generation: generation of the first view with this incarnation
- * @joined_round: of a member of a group, the first round that it was in, finished or not: the
+ * @joined_seq: of a member of a group, the first round that it was in, finished or not: the
  *		  oldest member has the lowest, and of several the lowest nodeid; in a view 0
  * @nodeid: > 0, sparse
  * @votes: its weight in quorum; may be 0
@@ -45,7 +45,7 @@ struct vcs_lifetime {
 struct vcs_member {
 	u64 incarnation;
 	u64 joined_generation;
-	u64 joined_round;
+	u64 joined_seq;
 	u32 nodeid;
 	u32 votes;
 	u32 flags;
@@ -56,13 +56,13 @@ struct vcs_member {
  * The provider proved, by the rules for a node that comes back, that no
  * earlier incarnation of this nodeid can do I/O any more.
  */
-#define VCS_MEMBER_SETTLED	(1U << 0)
+#define VCS_MEMBER_PREV_FENCED	(1U << 0)
 
 /**
  * struct vcs_view - who is a member: immutable, the same on every node
  * @rcu: for the core
  * @ref: for the core; consumers hold it by vcs_view_get() and vcs_view_put()
- * @lifetime: the history this view belongs to
+ * @uuid: the history this view belongs to
  * @generation: rises by one with each view of a lifetime
  * @expected_votes: votes of all configured nodes
  * @quorum: votes that make a view able to act
@@ -72,7 +72,7 @@ struct vcs_member {
 struct vcs_view {
 	struct rcu_head rcu;
 	struct kref ref;
-	struct vcs_lifetime lifetime;
+	struct vcs_uuid uuid;
 	u64 generation;
 	u32 expected_votes;
 	u32 quorum;
@@ -98,7 +98,7 @@ struct vcs_departed {
 
 /**
  * struct vcs_change - what start() is told
- * @round: names this round: the same on all members, never repeated in a lifetime of the
+ * @recovery_seq: names this round: the same on all members, never repeated in a lifetime of the
  *	   cluster, and rising
  * @first: no round of this group has finished since it was founded. Nobody knows which nodes used
  *	   what it guards before: recover all that is found, as after a power cut of all nodes.
@@ -128,7 +128,7 @@ struct vcs_departed {
  * that makes it void is complete.
  */
 struct vcs_change {
-	u64 round;
+	u64 recovery_seq;
 	bool first;
 	const struct vcs_member *members;
 	const struct vcs_member *local;
@@ -154,19 +154,19 @@ struct vcs_change {
  *	   until the next round, which it can begin by vcs_listener_withdraw() or by
  *	   unregistering. A stop() may come while start() is in progress: the start
  *	   is void then.
- * @finish: optional. All members are done with @round. After vcs_listener_withdraw(): they
- *	    are done with what this listener left, or there are none; @round is 0.
+ * @finish: optional. All members are done with @recovery_seq. After vcs_listener_withdraw(): they
+ *	    are done with what this listener left, or there are none; @recovery_seq is 0.
  * @message: optional. Member @nodeid, which may be this one, has sent these bytes by
  *	     vcs_listener_send(). All members are called for the same messages in the same order.
  *	     May not wait, as stop() may not, but for memory with GFP_NOIO. 0: read.
- *	     -EINPROGRESS: @data stays, and vcs_listener_read() will be called; until then no
+ *	     -EINPROGRESS: @data stays, and vcs_listener_message_done() will be called; until then no
  *	     other message comes, and no finish() or stop() that has to come after this one. Any
  *	     other errno is taken as 0 and logged
  * @evicted: required but for observers. The others removed this node
  *	     and recover without it, or the cluster was torn down under it.
  *	     Discard cached state; never write. No phase follows. The listener
  *	     has let go when it has unregistered.
- * @gone: optional, for observers. The cluster is over; no callback follows but @release.
+ * @cluster_ended: optional, for observers. The cluster is over; no callback follows but @release.
  * @release: optional. Called exactly once after unregistration, when no
  *	     callback runs or can run any more. Required when the listener
  *	     unregisters from inside a callback: only here may its memory go.
@@ -182,11 +182,11 @@ struct vcs_listener_ops {
 	int (*stop)(struct vcs_listener *listener);
 	int (*start)(struct vcs_listener *listener,
 		     const struct vcs_change *change);
-	void (*finish)(struct vcs_listener *listener, u64 round);
+	void (*finish)(struct vcs_listener *listener, u64 recovery_seq);
 	int (*message)(struct vcs_listener *listener, u32 nodeid,
 		       const void *data, size_t len);
 	void (*evicted)(struct vcs_listener *listener);
-	void (*gone)(struct vcs_listener *listener);
+	void (*cluster_ended)(struct vcs_listener *listener);
 	void (*release)(struct vcs_listener *listener);
 };
 
@@ -198,9 +198,9 @@ struct vcs_listener_ops {
  *	   below it that lost the same node. VCS_LEVEL_OBSERVER: it is in no group, waits for
  *	   nothing and delays nobody. All others are stateful: they hold what others must
  *	   recover
- * @storage_only: members share storage and nothing else: when one fails, it is enough that it
+ * @storage_fence_ok: members share storage and nothing else: when one fails, it is enough that it
  *		  is cut off from that. The same on all members. Default: it has to be off
- * @cannot_stop: what it serves writes on from caches, whatever it is told, as GFS2 does: when this
+ * @self_fence: what it serves writes on from caches, whatever it is told, as GFS2 does: when this
  *		 node is evicted, the machine restarts. Refused where the join said
  *		 on_eviction=stop, or was not allowed to restart the machine
  * @owner: the module that holds @ops
@@ -214,8 +214,8 @@ struct vcs_listener_ops {
 struct vcs_listener {
 	const char *name;
 	enum vcs_level level;
-	bool storage_only;
-	bool cannot_stop;
+	bool storage_fence_ok;
+	bool self_fence;
 	struct module *owner;
 	const struct vcs_listener_ops *ops;
 	struct vcs_listener_state *state;
@@ -258,10 +258,10 @@ void vcs_cluster_put(struct vcs_cluster *cluster);
  *
  * Context: process context, may sleep; no lock held that a callback takes.
  * Return: 0; -EINVAL a name, level or op that is not right, or the group is on another
- * level, or has another @storage_only; -EEXIST the name is in use on this node;
+ * level, or has another @storage_fence_ok; -EEXIST the name is in use on this node;
  * -ESHUTDOWN it is leaving, evicted or gone,
  * or another incarnation of this node has joined, in another network namespace;
- * -EPERM @cannot_stop, and the machine may not be restarted; -EOPNOTSUPP the provider has no
+ * -EPERM @self_fence, and the machine may not be restarted; -EOPNOTSUPP the provider has no
  * ordered records, and can only serve observers; -ENOMEM.
  */
 int vcs_register_listener(struct vcs_cluster *cluster,
@@ -295,26 +295,26 @@ int vcs_listener_stopped(struct vcs_listener *listener);
 /**
  * vcs_listener_done - what start() answered -EINPROGRESS to is complete
  * @listener: registered
- * @round: of the change that start() was called with
+ * @recovery_seq: of the change that start() was called with
  *
  * Context: process context, may sleep; also inside a callback, and before start() has returned.
  * Return: 0; -ESTALE no start of that round is under way: it is done already, or a stop
  * has overtaken it and it is void.
  */
-int vcs_listener_done(struct vcs_listener *listener, u64 round);
+int vcs_listener_done(struct vcs_listener *listener, u64 recovery_seq);
 
 /**
  * vcs_listener_send - tell all members of the group something
  * @listener: registered, no observer
- * @round: 0; or, while a start() is in progress, that of its change
+ * @recovery_seq: 0; or, while a start() is in progress, that of its change
  * @data: copied
- * @len: 1 to VCS_MESSAGE_MAX
+ * @len: 1 to VCS_GROUP_MESSAGE_MAX
  *
  * All members get the same messages in the same order, each once, this one among them. Those of one
  * member keep the order in which it sent them.
  *
- * With @round 0 a message arrives between two rounds: on all members before the same stop(), or
- * after the same finish(). It is lost only with its sender. With the @round of a start that is in
+ * With @recovery_seq 0 a message arrives between two rounds: on all members before the same stop(), or
+ * after the same finish(). It is lost only with its sender. With the @recovery_seq of a start that is in
  * progress it arrives in that round, after start() and before finish(). If another round makes this
  * one void, some members may have got it, and others never do.
  *
@@ -322,21 +322,21 @@ int vcs_listener_done(struct vcs_listener *listener, u64 round);
  *
  * Context: process context, may sleep; also inside a callback, and with a lock held that
  * callbacks take. Memory is asked for with GFP_NOIO.
- * Return: 0; -EAGAIN eight with @round, or eight without, are on their way: one has to come back
- * first; -ESTALE no start of @round is in progress; -EINVAL @len is 0; -EMSGSIZE; -EOPNOTSUPP an
+ * Return: 0; -EAGAIN eight with @recovery_seq, or eight without, are on their way: one has to come back
+ * first; -ESTALE no start of @recovery_seq is in progress; -EINVAL @len is 0; -EMSGSIZE; -EOPNOTSUPP an
  * observer; -ESHUTDOWN it has withdrawn, or is out of the cluster: evicted() comes; -ENOMEM.
  */
-int vcs_listener_send(struct vcs_listener *listener, u64 round,
+int vcs_listener_send(struct vcs_listener *listener, u64 recovery_seq,
 		      const void *data, size_t len);
 
 /**
- * vcs_listener_read - what message() answered -EINPROGRESS to is read
+ * vcs_listener_message_done - what message() answered -EINPROGRESS to is read
  * @listener: registered
  *
  * Context: process context, may sleep; also inside a callback.
  * Return: 0; -EINVAL there is no such message.
  */
-int vcs_listener_read(struct vcs_listener *listener);
+int vcs_listener_message_done(struct vcs_listener *listener);
 
 /**
  * vcs_listener_withdraw - this node has ended its I/O, and leaves something behind

@@ -13,61 +13,61 @@
 struct seq_file;
 
 #define VCS_PROVIDER_API	1
-#define VCS_RECORD_MAX		1024
+#define VCS_MSG_MAX		1024
 #define VCS_MEMBERS_MAX		1024
 #define VCS_MACHINE_ID_LEN	16
 
 /**
- * struct vcs_join_node - one node of a table
+ * struct vcs_nodelist_entry - one node of a table
  * @addr: AF_INET or AF_INET6; port 0 where none was given
  * @nodeid: not 0
  * @votes: for quorum
- * @standing: a provider takes each node of a join for VCS_STANDING_IN
- * @has_stored: from get_table() alone: a member that has the table on its disk
+ * @state: a provider takes each node of a join for VCS_NODELIST_ACTIVE
+ * @has_stored: from get_nodelist() alone: a member that has the table on its disk
  */
-struct vcs_join_node {
+struct vcs_nodelist_entry {
 	struct sockaddr_storage addr;
 	u32 nodeid;
 	u32 votes;
-	enum vcs_standing standing;
+	enum vcs_nodelist_state state;
 	bool has_stored;
 };
 
 /**
- * struct vcs_table - a table of nodes that can change while the cluster runs
- * @number: 0 as a person wrote it; odd while a change is under way
+ * struct vcs_nodelist - a table of nodes that can change while the cluster runs
+ * @config_version: 0 as a person wrote it; odd while a change is under way
  * @two_node: each of two nodes may go on alone, after a fence
  * @fence_delay_ms: with @two_node, the head start of the lower nodeid; 0: as the join says
  * @nr_keys: 2 while a new key is accepted beside the old one, else 1
  * @nr_nodes: length of @nodes
- * @notes_len: length of @notes
+ * @user_data_len: length of @user_data
  * @nodes: that there are, and were; each keeps its place
- * @notes: user space's messages to each node, which it drops once all have stored them
- * @own: from get_table() alone
+ * @user_data: user space's messages to each node, which it drops once all have stored them
+ * @own: from get_nodelist() alone
  * @own.nodeid: of this node
  * @own.stored: one more than the number of the table on its disk; 0: it stores none
  * @own.has_key: @own.key has taken the place of the key of the join
  * @own.key: secret
- * @own.image_len: length of @own.image; 0: this table is not to be stored
+ * @own.blob_len: length of @own.image; 0: this table is not to be stored
  * @own.image: secret; a later join gets it back
  */
-struct vcs_table {
-	u64 number;
+struct vcs_nodelist {
+	u64 config_version;
 	bool two_node;
 	u32 fence_delay_ms;
 	u32 nr_keys;
 	u32 nr_nodes;
-	u32 notes_len;
-	struct vcs_join_node nodes[VCS_TABLE_NODES_MAX];
-	u8 notes[VCS_NOTES_MAX];
+	u32 user_data_len;
+	struct vcs_nodelist_entry nodes[VCS_NODELIST_MAX_NODES];
+	u8 user_data[VCS_USER_DATA_MAX];
 	struct {
 		u32 nodeid;
 		u64 stored;
 		bool has_key;
 		u8 key[VCS_KEY_LEN];
-		u32 image_len;
-		u8 image[VCS_IMAGE_MAX];
-	} own;
+		u32 blob_len;
+		u8 blob[VCS_NODELIST_BLOB_MAX];
+	} local;
 };
 
 /**
@@ -76,36 +76,36 @@ struct vcs_table {
  *	     itself; never NULL; the provider refuses what it does not know
  * @key: VCS_KEY_LEN secret bytes, or NULL; the core wipes them after @join
  * @nodes: the table of nodes, as it was given: ids and addresses may be there
- *	   twice; only with VCS_FEATURE_NODES; valid until @join returns
+ *	   twice; only with VCS_FEATURE_NODELIST; valid until @join returns
  * @nr_nodes: length of @nodes; 0: no table was given
- * @image: the table that was stored last, which takes the place of @nodes; wiped
+ * @blob: the table that was stored last, which takes the place of @nodes; wiped
  *	   like @key. NULL: nobody stores tables
- * @image_len: length of @image; 0: @nodes is the one that is stored
+ * @blob_len: length of @blob; 0: @nodes is the one that is stored
  */
 struct vcs_join_args {
 	const char *options;
 	const u8 *key;
-	const struct vcs_join_node *nodes;
+	const struct vcs_nodelist_entry *nodes;
 	u32 nr_nodes;
-	const u8 *image;
-	u32 image_len;
+	const u8 *blob;
+	u32 blob_len;
 };
 
-#define VCS_EARLIER_MAX	2
+#define VCS_PREV_INCARNATIONS_MAX	2
 
 /**
- * struct vcs_attest - what a node that wants to join states about itself
+ * struct vcs_join_info - what a node that wants to join states about itself
  * @load_id: drawn when vcs.ko was loaded on it; 0 unknown
- * @earlier: incarnations of this node that ran on this kernel: the last one that was a
+ * @prev_incarnations: incarnations of this node that ran on this kernel: the last one that was a
  *	     member, and the last one; 0 none. It vouches for these alone: a copy of the
  *	     machine's memory knows only those from before it was made
  * @machine_id: names the machine; all zero when unknown
  * @drained: no incarnation of it that was a member has a stateful listener on this machine
  * @reserved: zero
  */
-struct vcs_attest {
+struct vcs_join_info {
 	u64 load_id;
-	u64 earlier[VCS_EARLIER_MAX];
+	u64 prev_incarnations[VCS_PREV_INCARNATIONS_MAX];
 	u8 machine_id[VCS_MACHINE_ID_LEN];
 	u8 drained;
 	u8 reserved[7];
@@ -113,7 +113,7 @@ struct vcs_attest {
 
 /**
  * struct vcs_view_update - a decided view, as a provider publishes it
- * @lifetime: the history it belongs to
+ * @uuid: the history it belongs to
  * @generation: the last one published plus one, in the same lifetime; anything
  *		from 1 to U32_MAX for the first view that a node publishes
  * @expected_votes: votes of all configured nodes
@@ -122,7 +122,7 @@ struct vcs_attest {
  * @departed: every member of the view before that is not in this one by
  *	      (nodeid, incarnation), with the decided reason; at formation also
  *	      each absent configured node, with incarnation 0 and
- *	      VCS_LEAVE_ABSENT, or VCS_LEAVE_OFF, which needs no fence
+ *	      VCS_LEAVE_ABSENT, or VCS_LEAVE_POWERED_OFF, which needs no fence
  * @fenced: nodeids, rising, no member among them: vcs_provider_fence() succeeded for
  *	    them before this view was decided, so that no incarnation of theirs
  *	    that departed by now can do I/O; the same list on every node
@@ -131,7 +131,7 @@ struct vcs_attest {
  * @nr_fenced: length of @fenced
  */
 struct vcs_view_update {
-	struct vcs_lifetime lifetime;
+	struct vcs_uuid uuid;
 	u64 generation;
 	u32 expected_votes;
 	u32 quorum;
@@ -160,36 +160,36 @@ enum vcs_leave_how {
  *	  stateful listeners registered.
  * @leave: required. End it: drain the upcalls, free what @join made. Bounded
  *	   in time (two seconds); a clean one to which the others have not
- *	   agreed by then says so through vcs_leave_unheard(). When it has
+ *	   agreed by then says so through vcs_leave_unacked(). When it has
  *	   returned, no upcall comes. Called exactly once for each @join that
  *	   returned 0. Process context, no core lock held, on a WQ_MEM_RECLAIM
  *	   worker: a workqueue that it flushes is one too.
- * @submit: required with VCS_FEATURE_RECORDS. Deliver @data to every member
+ * @submit: required with VCS_FEATURE_AGREED_MSGS. Deliver @data to every member
  *	    in the one agreed order, the local node included, through
- *	    vcs_deliver_record(). @data is the core's; copy it. 0, -EAGAIN (queue
+ *	    vcs_deliver_msg(). @data is the core's; copy it. 0, -EAGAIN (queue
  *	    full; vcs_submit_ready() will be called), -ENOTCONN, -EMSGSIZE.
  *	    Process context, may sleep, no core lock held.
- * @fenced: required with VCS_FEATURE_FENCE_FIRST. The answer to one
+ * @fenced: required with VCS_FEATURE_PREQUORUM_FENCE. The answer to one
  *	    vcs_provider_fence(), exactly once, unless @leave came first.
  *	    Process context.
- * @state_off: optional. An administrator states that @nodeid is off, and stays off
+ * @confirm_off: optional. An administrator states that @nodeid is off, and stays off
  *	       until a cluster has formed: it may form without that node, which is
- *	       VCS_LEAVE_OFF then. The statement is void when the node shows itself.
+ *	       VCS_LEAVE_POWERED_OFF then. The statement is void when the node shows itself.
  *	       0, -EINVAL (the local node), -ENOENT (no such node), -EADDRINUSE (it is
  *	       heard, and so not off). Process context, with a lock of the core held:
  *	       make no upcall. Only between @join and the first view.
- * @get_table: optional; with it @set_table and @table_stored are required. Fill in
- *	       @table, which is all zero. Each of the three is called in process
+ * @get_nodelist: optional; with it @set_nodelist and @nodelist_stored are required. Fill in
+ *	       @nodelist, which is all zero. Each of the three is called in process
  *	       context, between @join and @leave, with a lock of the core held: make no
  *	       upcall. Write a line into the log whenever there is another table.
- * @set_table: try for a moment to have @table follow the one of its number. @force: an
+ * @set_nodelist: try for a moment to have @nodelist follow the one of its number. @force: an
  *	       administrator states that all machines are off but the nodes that stay.
  *	       0; -ESTALE the table has another number; -EBUSY later; -EINVAL it cannot
  *	       follow; -E2BIG; -EAFNOSUPPORT an address; -ENOKEY there is no key to change;
  *	       -ENOTCONN no quorum; -EPROTONOSUPPORT a member stores no tables; -ENOLINK too
  *	       few of its nodes are there; with @force also -EISCONN a majority is there,
  *	       -EADDRINUSE a machine is heard that should be off, -EIDRM this node was removed.
- * @table_stored: the image of table @number is on this node's disk. 0, -ESTALE.
+ * @nodelist_stored: the image of table @config_version is on this node's disk. 0, -ESTALE.
  * @show: optional. Detail for administrators, as "key: value" lines, for the
  *	  file vcs/CLUSTER@NAMESPACE in debugfs. Called after @join has returned
  *	  0 and never during or after @leave, by several readers at a time.
@@ -204,10 +204,11 @@ struct vcs_provider_ops {
 		      size_t len);
 	void (*fenced)(struct vcs_cluster *cluster, u64 cookie,
 		       enum vcs_fence_result result);
-	int (*state_off)(struct vcs_cluster *cluster, u32 nodeid);
-	void (*get_table)(struct vcs_cluster *cluster, struct vcs_table *table);
-	int (*set_table)(struct vcs_cluster *cluster, const struct vcs_table *table, bool force);
-	int (*table_stored)(struct vcs_cluster *cluster, u64 number);
+	int (*confirm_off)(struct vcs_cluster *cluster, u32 nodeid);
+	void (*get_nodelist)(struct vcs_cluster *cluster, struct vcs_nodelist *nodelist);
+	int (*set_nodelist)(struct vcs_cluster *cluster, const struct vcs_nodelist *nodelist,
+			    bool force);
+	int (*nodelist_stored)(struct vcs_cluster *cluster, u64 config_version);
 	void (*show)(struct vcs_cluster *cluster, struct seq_file *seq);
 };
 
@@ -320,13 +321,13 @@ u64 vcs_cluster_incarnation(const struct vcs_cluster *cluster);
 int vcs_set_local_node(struct vcs_cluster *cluster, u32 nodeid);
 
 /**
- * vcs_cluster_attest - what this node states about itself when it joins
+ * vcs_cluster_join_info - what this node states about itself when it joins
  * @cluster: between join and leave
- * @attest: filled in
+ * @info: filled in
  *
  * Context: process context.
  */
-void vcs_cluster_attest(struct vcs_cluster *cluster, struct vcs_attest *attest);
+void vcs_cluster_join_info(struct vcs_cluster *cluster, struct vcs_join_info *info);
 
 /**
  * vcs_set_provider_data - what the provider keeps for a cluster
@@ -392,7 +393,7 @@ int vcs_check_options(const char *text, char **rest, char *bad, size_t bad_len);
 /* From a clean leave. */
 
 /**
- * vcs_leave_unheard - the others have not agreed that this node leaves
+ * vcs_leave_unacked - the others have not agreed that this node leaves
  * @cluster: within a clean leave of its provider
  *
  * The leave ends all the same, and says so. Where there are no others, nothing
@@ -400,7 +401,7 @@ int vcs_check_options(const char *text, char **rest, char *bad, size_t bad_len);
  *
  * Context: process context, may sleep.
  */
-void vcs_leave_unheard(struct vcs_cluster *cluster);
+void vcs_leave_unacked(struct vcs_cluster *cluster);
 
 /* Upcalls: process context, may sleep. */
 
@@ -416,7 +417,7 @@ void vcs_leave_unheard(struct vcs_cluster *cluster);
  * Return: as vcs_try_publish_view(), but never -ENOMEM.
  */
 int vcs_publish_view(struct vcs_cluster *cluster,
-		     const struct vcs_view_update *update, const char **why);
+		     const struct vcs_view_update *update, const char **reason);
 
 /**
  * vcs_try_publish_view - a view was decided, and if not, why not
@@ -435,12 +436,12 @@ int vcs_publish_view(struct vcs_cluster *cluster,
  * cluster is being left; -ENOMEM nothing was changed, publish the same again.
  */
 int vcs_try_publish_view(struct vcs_cluster *cluster,
-			 const struct vcs_view_update *update, const char **why);
+			 const struct vcs_view_update *update, const char **reason);
 
 /**
  * vcs_set_quorate - may the current view act?
  * @cluster: between join and leave
- * @lifetime: of the current view
+ * @uuid: of the current view
  * @generation: of the current view
  * @quorate: the answer
  * @reason: for people; may be NULL
@@ -454,17 +455,17 @@ int vcs_try_publish_view(struct vcs_cluster *cluster,
  * being left.
  */
 int vcs_set_quorate(struct vcs_cluster *cluster,
-		    const struct vcs_lifetime *lifetime, u64 generation,
+		    const struct vcs_uuid *uuid, u64 generation,
 		    bool quorate, const char *reason);
 
 /**
- * vcs_deliver_record - the next record in the agreed order
- * @cluster: between join and leave; its provider has VCS_FEATURE_RECORDS
- * @lifetime: of the current view
+ * vcs_deliver_msg - the next record in the agreed order
+ * @cluster: between join and leave; its provider has VCS_FEATURE_AGREED_MSGS
+ * @uuid: of the current view
  * @generation: of the current view
  * @from: nodeid of the member that submitted it
  * @data: the caller's
- * @len: 1 to VCS_RECORD_MAX
+ * @len: 1 to VCS_MSG_MAX
  *
  * What is decided while the provider is lost comes after
  * vcs_provider_recovered(), in its order: a frozen node learns nothing.
@@ -476,15 +477,15 @@ int vcs_set_quorate(struct vcs_cluster *cluster,
  * records; -ESHUTDOWN the cluster is being left; -ENOMEM the process was killed
  * while it waited.
  */
-int vcs_deliver_record(struct vcs_cluster *cluster,
-		       const struct vcs_lifetime *lifetime, u64 generation,
-		       u32 from, const void *data, size_t len);
+int vcs_deliver_msg(struct vcs_cluster *cluster,
+		    const struct vcs_uuid *uuid, u64 generation,
+		    u32 from, const void *data, size_t len);
 
 /**
  * vcs_submit_ready - the provider's queue has room again
  * @cluster: between join and leave
  *
- * Due after submit answered -EAGAIN. Refused without VCS_FEATURE_RECORDS.
+ * Due after submit answered -EAGAIN. Refused without VCS_FEATURE_AGREED_MSGS.
  *
  * Context: process context, may sleep.
  */
@@ -492,7 +493,7 @@ void vcs_submit_ready(struct vcs_cluster *cluster);
 
 /**
  * vcs_provider_fence() - fence a node before the next view can be decided
- * @cluster: with a provider that has VCS_FEATURE_FENCE_FIRST, and a view
+ * @cluster: with a provider that has VCS_FEATURE_PREQUORUM_FENCE, and a view
  * @nodeid: which node: a member, or with @incarnation 0 any but this one
  * @incarnation: which incarnation of the member; 0 every one of the node that began
  *		 before this call, whether it is a member or not
@@ -510,7 +511,7 @@ void vcs_submit_ready(struct vcs_cluster *cluster);
  * node in struct vcs_view_update.fenced. A success says nothing about an incarnation that begins
  * after this call. Send that one a new challenge after the success. If it answers, and was not
  * heard before, all earlier incarnations of its node have ended, and the provider may set
- * VCS_MEMBER_SETTLED.
+ * VCS_MEMBER_PREV_FENCED.
  *
  * Context: process, may sleep; not from fenced() with a lock held that fenced() takes.
  * Return: 0 an answer will come; -EALREADY this cookie waits for its answer already;
@@ -525,9 +526,9 @@ int vcs_provider_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
  * vcs_may_join - may a node with this id be proposed as a member?
  * @cluster: between join and leave
  * @nodeid: the joiner's
- * @settled: the provider proved that no earlier incarnation can do I/O: by the
+ * @prev_fenced: the provider proved that no earlier incarnation can do I/O: by the
  *	     rules for a node that comes back, or by vcs_provider_fence(); it will
- *	     set VCS_MEMBER_SETTLED
+ *	     set VCS_MEMBER_PREV_FENCED
  *
  * The answer is about now. A record that is delivered later may say that a
  * member begins to fence the node. Only the view that settles the fence
@@ -535,13 +536,13 @@ int vcs_provider_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
  * delivered between the answer and the view.
  *
  * Context: process context, may sleep.
- * Return: 0; -EAGAIN a fence of this nodeid is pending (with @settled: an agent
+ * Return: 0; -EAGAIN a fence of this nodeid is pending (with @prev_fenced: an agent
  * may be acting on it just now), or may be, because this node has just joined
- * and was not told all yet; or without @settled an earlier incarnation is still a
+ * and was not told all yet; or without @prev_fenced an earlier incarnation is still a
  * member, and will have to be fenced: hold the join and ask again;
  * -ESHUTDOWN the cluster is being left.
  */
-int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool settled);
+int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced);
 
 /**
  * vcs_report_suspect - a member is doubted, or no longer
@@ -557,7 +558,7 @@ int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool settled);
  * Context: process context, may sleep.
  */
 void vcs_report_suspect(struct vcs_cluster *cluster, u32 nodeid, bool suspect,
-			const char *why);
+			const char *reason);
 
 /**
  * vcs_report_waiting - what a join waits for
@@ -569,7 +570,7 @@ void vcs_report_suspect(struct vcs_cluster *cluster, u32 nodeid, bool suspect,
  *
  * Context: process context, may sleep.
  */
-void vcs_report_waiting(struct vcs_cluster *cluster, const char *why);
+void vcs_report_waiting(struct vcs_cluster *cluster, const char *reason);
 
 /**
  * vcs_join_failed - the join that was begun came to nothing
@@ -596,7 +597,7 @@ void vcs_join_failed(struct vcs_cluster *cluster, int error,
  * Context: process context, may sleep.
  */
 void vcs_report_evicted(struct vcs_cluster *cluster,
-			enum vcs_leave_reason reason, const char *why);
+			enum vcs_leave_reason reason, const char *detail);
 
 /**
  * vcs_provider_lost - the provider can no longer decide, for the time being
@@ -654,9 +655,9 @@ void vcs_log(struct vcs_cluster *cluster, enum vcs_log_code code, u32 nodeid,
  * @id: unique since vcs.ko was loaded
  * @timeout_ms: after this the core takes the attempt as unknown; @begin may
  *		make it shorter
- * @off: it is not enough to cut the target off from its storage: it has to be off
+ * @need_power_off: it is not enough to cut the target off from its storage: it has to be off
  * @delay_ms: the target may be fencing this node, and goes first: unless the target is
- *	      off already, switch it off after that time; 0 for methods without @waits
+ *	      off already, switch it off after that time; 0 for methods without @handles_delay
  * @lease_ms: set by a method before it answers VCS_FENCE_STORAGE: the target is off so long
  *	      after that answer. All members count that time; 0 the target may run on
  * @reason: for people
@@ -670,38 +671,38 @@ struct vcs_fence_request {
 	u32 timeout_ms;
 	u32 delay_ms;
 	u32 lease_ms;
-	bool off;
+	bool need_power_off;
 	char reason[VCS_REASON_MAX + 1];
 };
 
 /**
- * struct vcs_fence_arming - a method prepares this node for being fenced by it
+ * struct vcs_unfence - a method prepares this node for being fenced by it
  * @cluster: of which this node has become a member
  * @disks: the join's disks=, names with '+' between them; NULL: it has named none
- * @may_restart: the join allows that this machine restarts when it is put out
+ * @may_reboot: the join allows that this machine restarts when it is put out
  * @data: the method's
  *
- * The core's memory; valid from arm() until disarm() returns.
+ * The core's memory; valid from unfence() until unfence_end() returns.
  */
-struct vcs_fence_arming {
+struct vcs_unfence {
 	struct vcs_cluster *cluster;
 	const char *disks;
-	bool may_restart;
+	bool may_reboot;
 	void *data;
 };
 
 /**
- * enum vcs_disarm - how the membership of this node has ended
- * @VCS_DISARM_LEFT: the others know that it has left, and will not fence it
- * @VCS_DISARM_LEFT_ARMED: it has left and holds nothing, but what it has put on the storage
+ * enum vcs_unfence_end - how the membership of this node has ended
+ * @VCS_UNFENCE_END_LEFT: the others know that it has left, and will not fence it
+ * @VCS_UNFENCE_END_KEEP: it has left and holds nothing, but what it has put on the storage
  *				has to stay. That keeps out a node that has failed and may run, or
  *				the others have not heard of the leave and need it for a fence
- * @VCS_DISARM_FAILED: the others may yet fence it, and it may still write
+ * @VCS_UNFENCE_END_FAILED: the others may yet fence it, and it may still write
  */
-enum vcs_disarm {
-	VCS_DISARM_LEFT,
-	VCS_DISARM_LEFT_ARMED,
-	VCS_DISARM_FAILED,
+enum vcs_unfence_end {
+	VCS_UNFENCE_END_LEFT,
+	VCS_UNFENCE_END_KEEP,
+	VCS_UNFENCE_END_FAILED,
 };
 
 /**
@@ -719,14 +720,14 @@ enum vcs_disarm {
  * @ready: optional. Could an attempt on this node succeed now? A node where no
  *	   method is ready leaves the fence to others. Absent: yes. Process
  *	   context.
- * @arm: optional. This node has become a quorate member: begin to make sure that the others can
- *	 fence it, and return at once. It enters no group before vcs_fence_armed(). Process
- *	 context, no core lock held. The cluster holds the method until @disarm.
- * @disarm: required with @arm, and called once for each. No attempt is under way. Bounded in
+ * @unfence: optional. This node has become a quorate member: begin to make sure that the others can
+ *	 fence it, and return at once. It enters no group before vcs_unfence_report(). Process
+ *	 context, no core lock held. The cluster holds the method until @unfence_end.
+ * @unfence_end: required with @unfence, and called once for each. No attempt is under way. Bounded in
  *	    time (two seconds). Process context, no core lock held, on a WQ_MEM_RECLAIM worker.
- * @arbitrates: of two nodes that cut each other off by it at most one succeeds, and the other
+ * @resolves_race: of two nodes that cut each other off by it at most one succeeds, and the other
  *		can then fence nobody by it. So with two_node it need not wait until that one is off
- * @waits: @begin sees to @delay_ms of the request; without it the core does, and begins
+ * @handles_delay: @begin sees to @delay_ms of the request; without it the core does, and begins
  *	   later
  * @registration: the registry's
  */
@@ -738,10 +739,10 @@ struct vcs_fence_method {
 	int (*begin)(struct vcs_fence_request *request);
 	void (*cancel)(struct vcs_fence_request *request);
 	bool (*ready)(struct vcs_cluster *cluster);
-	void (*arm)(struct vcs_fence_arming *arming);
-	void (*disarm)(struct vcs_fence_arming *arming, enum vcs_disarm how);
-	bool arbitrates;
-	bool waits;
+	void (*unfence)(struct vcs_unfence *unfence);
+	void (*unfence_end)(struct vcs_unfence *unfence, enum vcs_unfence_end how);
+	bool resolves_race;
+	bool handles_delay;
 	struct vcs_registration registration;
 };
 
@@ -787,22 +788,22 @@ void vcs_fence_done(struct vcs_fence_request *request,
 		    enum vcs_fence_result result, const char *text);
 
 /**
- * vcs_fence_armed() - a method says whether the others can fence this node by it
- * @arming: between arm() and disarm()
+ * vcs_unfence_report() - a method says whether the others can fence this node by it
+ * @unfence: between unfence() and unfence_end()
  * @state: any but VCS_UNFENCE_NONE. The node may enter groups unless it is
  *	   VCS_UNFENCE_PENDING; a return to that state does not remove it from any.
  * @text: what it waits for and the remedy, or what is armed; for people; "" nothing yet
  *
  * Say it again as it changes; the same answer twice is logged once.
  *
- * Context: process context, may sleep; also inside arm().
+ * Context: process context, may sleep; also inside unfence().
  */
-void vcs_fence_armed(struct vcs_fence_arming *arming, enum vcs_unfence_state state,
-		     const char *text);
+void vcs_unfence_report(struct vcs_unfence *unfence, enum vcs_unfence_state state,
+			const char *text);
 
 /**
- * vcs_fence_vouch() - have the majority vouch for this node while a disk is silent
- * @arming: between arm() and disarm()
+ * vcs_fence_renew_lease() - have the majority vouch for this node while a disk is silent
+ * @unfence: between unfence() and unfence_end()
  * @silent_ms: for how long one of the disks has not answered; 0: all do
  *
  * To be called twice a second. While a disk is silent, each call sends a record. A member that
@@ -812,7 +813,7 @@ void vcs_fence_armed(struct vcs_fence_arming *arming, enum vcs_unfence_state sta
  * Return: a time of CLOCK_BOOTTIME at which the agreed history had no fence of this node yet;
  * 0 none.
  */
-u64 vcs_fence_vouch(struct vcs_fence_arming *arming, u64 silent_ms);
+u64 vcs_fence_renew_lease(struct vcs_unfence *unfence, u64 silent_ms);
 
 /**
  * vcs_cluster_has_node() - is a node a member, or in the table of nodes?

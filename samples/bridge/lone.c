@@ -49,15 +49,15 @@ static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 	(void)arg;
 	if (*options)
 		warnx("\"%s\" means nothing to me", options);
-	if (getrandom(view.lifetime, sizeof(view.lifetime), 0) < 0)
+	if (getrandom(view.uuid, sizeof(view.uuid), 0) < 0)
 		err(1, "no lifetime");
 	do
 		ret = vcs_bridge_view(bridge, &view);
 	while (again(ret));
 	must(bridge, ret);
-	must(bridge, vcs_bridge_quorate(bridge, view.lifetime, 1, true,
+	must(bridge, vcs_bridge_quorate(bridge, view.uuid, 1, true,
 					"there is nobody else"));
-	memcpy(last.lifetime, view.lifetime, sizeof(last.lifetime));
+	memcpy(last.uuid, view.uuid, sizeof(last.uuid));
 	last.generation = 1;
 	last.position = 0;
 }
@@ -103,11 +103,11 @@ static void claim(struct vcs_bridge *bridge)
 	struct vcs_bridge_snapshot b;
 
 	must(bridge, vcs_bridge_claim(bridge, DEADLINE_MS, &b));
-	memcpy(last.lifetime, b.view.lifetime, sizeof(last.lifetime));
+	memcpy(last.uuid, b.view.uuid, sizeof(last.uuid));
 	last.generation = b.view.generation;
 	last.position = b.position;
-	if (b.frozen)
-		must(bridge, vcs_bridge_resume(bridge, last.lifetime,
+	if (b.suspended)
+		must(bridge, vcs_bridge_resume(bridge, last.uuid,
 					       last.generation, true, NULL));
 }
 

@@ -130,7 +130,7 @@ static int __init minigfs_join(struct minigfs *fs)
 	}
 	fs->listener.name = fs->name;
 	fs->listener.level = VCS_LEVEL_FS;
-	fs->listener.storage_only = true;
+	fs->listener.storage_fence_ok = true;
 	fs->listener.owner = THIS_MODULE;
 	fs->listener.ops = &minigfs_listener_ops;
 	err = vcs_register_listener(fs->cluster, &fs->listener);

@@ -90,7 +90,7 @@ static void minigfs_take_change(struct minigfs *fs,
 {
 	u32 i;
 
-	fs->round = change->round;
+	fs->round = change->recovery_seq;
 	fs->nr_members = min_t(u32, change->nr_members, MINIGFS_JOURNALS_MAX);
 	for (i = 0; i < fs->nr_members; i++) {
 		fs->members[i].nodeid = change->members[i].nodeid;

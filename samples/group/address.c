@@ -71,7 +71,7 @@ static int on_start(struct vcs_group *group,
 
 	(void)arg;
 	for (i = 1; i < change->nr_members; i++)
-		if (change->members[i].round < oldest->round)
+		if (change->members[i].joined_seq < oldest->joined_seq)
 			oldest = &change->members[i];
 	here = oldest->nodeid == change->local;
 	if (here == was)

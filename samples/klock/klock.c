@@ -191,7 +191,7 @@ static int on_start(struct vcs_listener *l, const struct vcs_change *change)
 
 	mutex_lock(&mutex);
 	phase = TELLING;
-	round = change->round;
+	round = change->recovery_seq;
 	local = change->local->nodeid;
 	empty_queue();
 	list_for_each_entry_safe(want, next, &wants, node) {
@@ -275,7 +275,7 @@ static const struct vcs_listener_ops ops = {
 	.evicted = on_evicted,
 };
 
-/* Not storage_only: locks guard anything, so a node that failed has to be off. */
+/* Not storage_fence_ok: locks guard anything, so a node that failed has to be off. */
 static struct vcs_listener listener = {
 	.name = "klock",
 	.level = VCS_LEVEL_LOCK,

@@ -55,13 +55,13 @@ static void template_publish(struct work_struct *work)
 	int err;
 
 	/* A cluster that forms from nothing draws a new lifetime. */
-	get_random_bytes(&update.lifetime, sizeof(update.lifetime));
+	get_random_bytes(&update.uuid, sizeof(update.uuid));
 	err = vcs_publish_view(t->cluster, &update, NULL);
 	if (err) {
 		vcs_join_failed(t->cluster, err, "the core refused the view");
 		return;
 	}
-	vcs_set_quorate(t->cluster, &update.lifetime, update.generation, true,
+	vcs_set_quorate(t->cluster, &update.uuid, update.generation, true,
 			"alone by design");
 }
 

@@ -109,8 +109,8 @@ def test_vcsctl_and_sysfs_show_the_cluster(lab):
 
     assert {name: node.sysfs(name) for name in SYSFS_VALUES} == SYSFS_VALUES
     status = node.query('status')
-    assert re.fullmatch('[0-9a-f]{32}', node.sysfs('lifetime'))
-    assert node.sysfs('lifetime') == status['lifetime']
+    assert re.fullmatch('[0-9a-f]{32}', node.sysfs('uuid'))
+    assert node.sysfs('uuid') == status['uuid']
     assert node.sysfs('incarnation') == node.sysfs('nodes/7/incarnation') == status['incarnation']
 
 
@@ -160,7 +160,7 @@ def test_sixteen_nodes_in_network_namespaces(lab):
     nodes.join('many', 'heartbeat=500,dead_threshold=12,wait_for_all=1')
     nodes.wait_members('many', nodes.nodeids)
     first, last = (nodes.query(nodeid, 'status many') for nodeid in (1, 16))
-    assert (first['lifetime'], first['generation']) == (last['lifetime'], last['generation'])
+    assert (first['uuid'], first['generation']) == (last['uuid'], last['generation'])
 
     status, output = nodes.vcsctl(16, 'leave many')
     assert status == 0, output
@@ -308,7 +308,7 @@ def test_new_record_format_is_used_only_after_all_nodes_are_upgraded(lab):
         unload_modules(node)
         node.host.use_patched_modules('tests/cluster/patches/next-record-format.patch')
         node.prepare()
-        node.host.put(f'{TRACING}/events/vcs/vcs_record/enable', '1')
+        node.host.put(f'{TRACING}/events/vcs/vcs_msg/enable', '1')
         cluster.join(node.nodeid)
         cluster.mount(node.nodeid)
         cluster.wait_commits()

@@ -140,14 +140,14 @@ def test_reboot_before_detection_counts_as_the_fence(lab):
 
 def test_each_journal_is_replayed_once_after_a_total_power_failure(lab):
     cluster = Cluster(lab).start()
-    lifetime = cluster[1].sysfs('lifetime')
+    lifetime = cluster[1].sysfs('uuid')
 
     since = lab.cursor()
     for host in lab.hosts.values():
         host.kill()
     lab.boot()
     cluster.form()
-    assert cluster[1].sysfs('lifetime') != lifetime
+    assert cluster[1].sysfs('uuid') != lifetime
     cluster.mount()
     for nodeid in cluster.nodeids:
         cluster.wait_replay(nodeid, since)

@@ -127,7 +127,7 @@ def test_fence_scsi_stops_the_writes_of_a_running_node(lab):
     cluster.join()
     cluster.wait_members([1, 2, 3])
     cluster[1].wait_event('quorum', 0, quorate=True)
-    assert 'arm:agent' in cluster[1].vcsctl('status')[1]
+    assert 'unfence:agent' in cluster[1].vcsctl('status')[1]
     # A node can write while it is registered. Only a join that waits registers it.
     assert 'NO registered' in lab.hosts[1].run('sg_persist -k /dev/sda')
     for node in cluster:
@@ -141,7 +141,7 @@ def test_fence_scsi_stops_the_writes_of_a_running_node(lab):
     since = lab.cursor()
     lab.hosts[3].allow('gfs2|GFS2')
     lab.network.partition([3], [1, 2])
-    cut = cluster.wait_event('fence', since, nodeid=3, fence_state='cut')
+    cut = cluster.wait_event('fence', since, nodeid=3, fence_state='storage-fenced')
     filesystem.start_writer(1, 'successor', 'victim', count=20)
     filesystem.wait_writes('successor', 20, since)
     assert not [event for event in filesystem.synced_writes('victim') if event.time > cut.time]
@@ -183,7 +183,7 @@ def test_hardware_watchdog_resets_a_panicked_node_before_it_is_declared_off(lab)
     victim.allow('Kernel panic')
     victim.expect_exit()
     victim.start('echo 0 >/proc/sys/kernel/panic; echo c >/proc/sysrq-trigger')
-    cluster.wait_event('fence', since, nodeid=3, fence_state='cut')
+    cluster.wait_event('fence', since, nodeid=3, fence_state='storage-fenced')
     filesystem.write_on_all([1, 2])
     cluster[1].wait_kernel('node 3: it can no longer write .lease.', since)
     cluster[1].wait_kernel(f'preempted on {len(disks)} disk', since)

@@ -31,7 +31,7 @@ def restart(members, nodeid, previous):
     """Kill a program; its successor finds these members, and is stopped first."""
     node = members[nodeid].node
     members[nodeid].kill()
-    assert ' program' in node.vcsctl('listeners')[1]
+    assert ' client' in node.vcsctl('listeners')[1]
     since = node.lab.cursor()
     members[nodeid] = Member(node)
     assert members[nodeid].previous.endswith(f'members {previous}')

@@ -8,7 +8,7 @@ from stack.cluster import Cluster
 
 def test_cluster_forms_and_ends_without_recovery(lab):
     cluster = Cluster(lab).start()
-    assert len({(node.sysfs('lifetime'), node.sysfs('generation'), tuple(node.members()))
+    assert len({(node.sysfs('uuid'), node.sysfs('generation'), tuple(node.members()))
                 for node in cluster}) == 1
     for node in cluster:
         assert node.sysfs('state') == 'member'

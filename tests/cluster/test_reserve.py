@@ -30,7 +30,7 @@ def fence_behind_held_write(lab, cluster, seconds):
     lab.sleep(seconds)
     assert san.logged(f'holds {IQN}:3', start)
     assert san.logged('preempts .*', start)
-    assert not cluster.decided(1, 'fence-settled 3', start), 'the fence overtook a write'
+    assert not cluster.decided(1, 'fence-complete 3', start), 'the fence overtook a write'
     san.hold(0)
     lab.sleep(0.1)
     assert san.writes(3, start + seconds), 'the held write did not reach the disk'
@@ -57,7 +57,7 @@ def test_preemption_without_a_reply_is_not_a_fence(lab):
     start = fence_behind_held_write(lab, cluster, 2 * PATH_TIMEOUT)
     cluster.wait_decided(1, 'fence-result 3 .*so nothing proves', start)
     lab.sleep(10)
-    assert not cluster.decided(1, 'fence-settled 3', start)
+    assert not cluster.decided(1, 'fence-complete 3', start)
     cluster.san.reinstate(1, 2)
     lab.hosts[1].run('vcsctl confirm lab 3 --yes')
     cluster.wait_lines([1, 2])

@@ -228,7 +228,7 @@ def dlmd_stopped(site):
         site.start_writer(nodeid, 'posix', '-p', pause_ms=20)
 
 
-@fault('daemon:3|program')
+@fault('daemon:3|client')
 def dlmd_killed(site):
     site.cluster[3].dlmd.kill()
 

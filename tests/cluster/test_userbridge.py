@@ -101,7 +101,7 @@ def test_one_node_cluster_outlives_its_daemon(lab):
 
     since = lab.cursor()
     daemon.kill()
-    node.wait_event('state', since, state='frozen')
+    node.wait_event('state', since, state='suspended')
     assert node.sysfs('quorate') == '0'
     node.wait_commits(20)
     daemon = start_lone(lab)

@@ -83,7 +83,7 @@ static void views_test(struct kunit *test)
 		vcs_change_of_views(room, old->nr_members ? old : NULL, new,
 				    gone, ARRAY_SIZE(gone), 1);
 		expect_change(test, &room->change, table[i].words);
-		KUNIT_EXPECT_EQ(test, room->change.round, vcs_first_round(5));
+		KUNIT_EXPECT_EQ(test, room->change.recovery_seq, vcs_first_round(5));
 		kvfree(room);
 	}
 }
@@ -113,7 +113,7 @@ static void group_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, room->change.failed[1].reason, VCS_LEAVE_FAILED);
 	KUNIT_EXPECT_EQ(test, room->change.nr_members, 2);
 	KUNIT_EXPECT_EQ(test, room->change.members[1].nodeid, 3);
-	KUNIT_EXPECT_EQ(test, room->change.round, 9);
+	KUNIT_EXPECT_EQ(test, room->change.recovery_seq, 9);
 	KUNIT_EXPECT_FALSE(test, room->change.first);
 	group->finished = 0;
 	vcs_change_of_group(room, group, view, 1);

@@ -211,9 +211,9 @@ static void leave_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, vcs_cluster_leave(cluster, false));
 	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, vcs_publish_view(cluster, &update, NULL));
 	KUNIT_EXPECT_EQ(test, -ESHUTDOWN,
-			vcs_set_quorate(cluster, &fake.lifetime, 1, true, ""));
+			vcs_set_quorate(cluster, &fake.uuid, 1, true, ""));
 	KUNIT_EXPECT_EQ(test, -ESHUTDOWN,
-			vcs_deliver_record(cluster, &fake.lifetime, 1, 1, "", 1));
+			vcs_deliver_msg(cluster, &fake.uuid, 1, 1, "", 1));
 	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, vcs_may_join(cluster, 2, false));
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_EQ(test, cluster->error, 0);
@@ -254,7 +254,7 @@ static void untimely_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -ESTALE, fake_quorate(true));
 	expect_refused(test, cluster, "quorum: not of this view (-116)");
 	KUNIT_EXPECT_EQ(test, -ESTALE,
-			vcs_deliver_record(cluster, &fake.lifetime, 0, 1, "", 1));
+			vcs_deliver_msg(cluster, &fake.uuid, 0, 1, "", 1));
 	expect_refused(test, cluster, "record: not of this view (-116)");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_JOINING);
 
@@ -266,7 +266,7 @@ static void untimely_test(struct kunit *test)
 	fake_step_add(test, 3);
 	fake_expect_log(test, cluster, VCS_LOG_SYNC,
 			"state of generation 2 is complete, from node 1");
-	vcs_leave_unheard(cluster);
+	vcs_leave_unacked(cluster);
 	expect_refused(test, cluster,
 		       "leave unheard: not in a clean leave (-22)");
 	KUNIT_EXPECT_EQ(test, cluster->error, 0);
@@ -279,7 +279,7 @@ static void untimely_test(struct kunit *test)
 	KUNIT_EXPECT_STREQ(test, cluster->state_reason, "first");
 	KUNIT_EXPECT_GE(test, cluster->grace_ends_ms, 60000);
 	KUNIT_EXPECT_EQ(test, -EINVAL,
-			vcs_deliver_record(cluster, &fake.lifetime, 2, 1, "", 1));
+			vcs_deliver_msg(cluster, &fake.uuid, 2, 1, "", 1));
 	expect_refused(test, cluster, "record: the provider is lost (-22)");
 	fake_add(2);
 	KUNIT_EXPECT_EQ(test, -EINVAL, fake_publish());
@@ -288,7 +288,7 @@ static void untimely_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP,
 			vcs_provider_fence(cluster, 2, 0, 1, 0));
 	expect_refused(test, cluster, "fence: not a feature (-95)");
-	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_FROZEN);
+	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_SUSPENDED);
 	fake_end(test, cluster);
 }
 
@@ -301,7 +301,7 @@ static void no_records_test(struct kunit *test)
 	KUNIT_ASSERT_EQ(test, 0, fake_provider_register_with(0));
 	cluster = fake_member(test, NULL);
 	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP,
-			vcs_deliver_record(cluster, &fake.lifetime, 1, 1, "", 1));
+			vcs_deliver_msg(cluster, &fake.uuid, 1, 1, "", 1));
 	expect_refused(test, cluster, "record: not a feature (-95)");
 	vcs_submit_ready(cluster);
 	expect_refused(test, cluster, "submit ready: not a feature (-95)");
@@ -313,34 +313,34 @@ static void no_records_test(struct kunit *test)
 static void upcalls_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
-	struct vcs_lifetime other = { .id = { 1 } };
-	u8 data[VCS_RECORD_MAX + 1] = { 0 };
+	struct vcs_uuid other = { .id = { 1 } };
+	u8 data[VCS_MSG_MAX + 1] = { 0 };
 	const struct vcs_view *view;
 
 	KUNIT_EXPECT_EQ(test, -ESTALE,
 			vcs_set_quorate(cluster, &other, 1, false, NULL));
 	expect_refused(test, cluster, "quorum: not of this view (-116)");
 	KUNIT_EXPECT_EQ(test, -ESTALE,
-			vcs_set_quorate(cluster, &fake.lifetime, 2, false,
+			vcs_set_quorate(cluster, &fake.uuid, 2, false,
 					NULL));
 	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(cluster));
 	KUNIT_EXPECT_EQ(test, -ESTALE,
-			vcs_deliver_record(cluster, &fake.lifetime, 2, 1, data,
-					   1));
+			vcs_deliver_msg(cluster, &fake.uuid, 2, 1, data,
+					1));
 	KUNIT_EXPECT_EQ(test, -EPROTO,
-			vcs_deliver_record(cluster, &fake.lifetime, 1, 2, data,
-					   1));
+			vcs_deliver_msg(cluster, &fake.uuid, 1, 2, data,
+					1));
 	expect_refused(test, cluster, "record: not from a member (-71)");
 	KUNIT_EXPECT_EQ(test, -EMSGSIZE,
-			vcs_deliver_record(cluster, &fake.lifetime, 1, 1, data,
-					   0));
+			vcs_deliver_msg(cluster, &fake.uuid, 1, 1, data,
+					0));
 	KUNIT_EXPECT_EQ(test, -EMSGSIZE,
-			vcs_deliver_record(cluster, &fake.lifetime, 1, 1, data,
-					   sizeof(data)));
+			vcs_deliver_msg(cluster, &fake.uuid, 1, 1, data,
+					sizeof(data)));
 	expect_refused(test, cluster, "record: length (-90)");
 	KUNIT_EXPECT_EQ(test, -EPROTO,
-			vcs_deliver_record(cluster, &fake.lifetime, 1, 1, data,
-					   1));
+			vcs_deliver_msg(cluster, &fake.uuid, 1, 1, data,
+					1));
 	expect_refused(test, cluster, "record: malformed (-71)");
 
 	/* A view that does not follow leaves all as it was. */
@@ -380,7 +380,7 @@ struct crowd {
 static int publish_crowd(struct crowd *crowd, bool others)
 {
 	struct vcs_view_update update = {
-		.lifetime = fake.lifetime,
+		.uuid = fake.uuid,
 		.generation = ++fake.generation,
 		.expected_votes = 1,
 		.quorum = 1,

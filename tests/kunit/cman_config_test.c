@@ -247,7 +247,7 @@ static void too_many_peers_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EINVAL, parse_text(join, text, why, sizeof(why)));
 }
 
-static void fill_node(struct vcs_join_node *node, u32 nodeid, const char *address)
+static void fill_node(struct vcs_nodelist_entry *node, u32 nodeid, const char *address)
 {
 	struct sockaddr_in6 *in6 = (struct sockaddr_in6 *)&node->addr;
 
@@ -262,7 +262,7 @@ static void fill_node(struct vcs_join_node *node, u32 nodeid, const char *addres
 static void nodes_test(struct kunit *test)
 {
 	struct vcs_join_args args = { .options = "nodeid=64,port=7000" };
-	struct vcs_join_node *nodes;
+	struct vcs_nodelist_entry *nodes;
 	struct cman_join *join;
 	char why[160], text[48];
 	u32 i;

@@ -42,7 +42,7 @@ static void elsewhere_test(struct kunit *test)
 	struct cman_msg hello = {
 		.type = CMAN_MSG_HELLO,
 		.role = CMAN_ROLE_MEMBER,
-		.lifetime = { .id = { 99 } },
+		.uuid = { .id = { 99 } },
 		.generation = 1,
 		.slot = 1000,
 		.lowest = 1000,

@@ -178,7 +178,7 @@ static void one_is_off_test(struct kunit *test)
 	sm_beats(w, 3);
 	view = sm_require(test, &w->nodes[1], CMAN_ACT_VIEW, 0);
 	KUNIT_EXPECT_EQ(test, view->nr_members, 1);
-	KUNIT_EXPECT_EQ(test, view->first_reason, VCS_LEAVE_OFF);
+	KUNIT_EXPECT_EQ(test, view->first_reason, VCS_LEAVE_POWERED_OFF);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[1]).quorate);
 
 	/* It was repaired. */
@@ -462,7 +462,7 @@ static struct cman_state *first_view(struct sm_world *w, u32 nr, u8 tag)
 	struct cman_state *view = test_alloc(w->test, sizeof(*view));
 	u32 n;
 
-	view->lifetime.id[0] = tag;
+	view->uuid.id[0] = tag;
 	view->generation = 1;
 	view->nr_members = nr;
 	for (n = 0; n < nr; n++) {
@@ -529,7 +529,7 @@ static void highest_ballot_wins_test(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, send_promise(w, first, 10, first), CMAN_DROP_NONE);
 		KUNIT_EXPECT_EQ(test, send_promise(w, 3 - first, 10, 3 - first), CMAN_DROP_NONE);
 		sm_settle(w);
-		KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).lifetime.id[0], 2);
+		KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).uuid.id[0], 2);
 	}
 }
 
@@ -543,7 +543,7 @@ static void accepted_view_is_completed_test(struct kunit *test)
 
 		KUNIT_ASSERT_EQ(test, send_request(w, acceptor, 1, first_view(w, 3, 7)), 0);
 		sm_beats(w, 40);
-		KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).lifetime.id[0], 7);
+		KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).uuid.id[0], 7);
 	}
 }
 

@@ -206,7 +206,7 @@ static void restarts_at_once_test(struct kunit *test)
 	sm_beats(w, 12);
 	view = sm_require(test, &w->nodes[0], CMAN_ACT_VIEW, 0);
 	KUNIT_EXPECT_EQ(test, view->nr_members, 3);
-	KUNIT_EXPECT_EQ(test, view->flags, VCS_MEMBER_SETTLED);
+	KUNIT_EXPECT_EQ(test, view->flags, VCS_MEMBER_PREV_FENCED);
 	KUNIT_EXPECT_EQ(test, view->first_reason, VCS_LEAVE_FAILED);
 }
 
@@ -361,17 +361,18 @@ static void vouching_conditions_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
 	struct cman_sm *sm = w->nodes[0].sm;
-	struct vcs_attest *attest = &sm->admit.joiners[2].attest;
+	struct vcs_join_info *attest = &sm->admit.joiners[2].attest;
 
 	/* The same kernel, with and without a mounted filesystem. */
-	*attest = (struct vcs_attest){ .load_id = 102, .earlier = { w->nodes[2].incarnation } };
+	*attest = (struct vcs_join_info){ .load_id = 102,
+					  .prev_incarnations = { w->nodes[2].incarnation } };
 	KUNIT_EXPECT_FALSE(test, cman_joiner_vouches(sm, 2));
 	attest->drained = 1;
 	KUNIT_EXPECT_TRUE(test, cman_joiner_vouches(sm, 2));
 
 	/* After a reboot: the same machine, another one, and two without an id. */
 	sm->config.reboot_fences = true;
-	*attest = (struct vcs_attest){ .load_id = 555, .machine_id = { 3 } };
+	*attest = (struct vcs_join_info){ .load_id = 555, .machine_id = { 3 } };
 	KUNIT_EXPECT_TRUE(test, cman_joiner_vouches(sm, 2));
 	attest->machine_id[0] = 9;
 	KUNIT_EXPECT_FALSE(test, cman_joiner_vouches(sm, 2));

@@ -27,8 +27,8 @@ static struct kept write_down(struct sm_world *w, u32 n)
 static enum cman_drop go_on(struct sm_world *w, u32 n, u64 incarnation,
 			    const u8 *bytes, size_t len)
 {
-	struct vcs_attest attest = { .load_id = n + 100, .drained = 1 };
-	struct vcs_lifetime lifetime = { .id = { n + 1 } };
+	struct vcs_join_info attest = { .load_id = n + 100, .drained = 1 };
+	struct vcs_uuid lifetime = { .id = { n + 1 } };
 
 	w->config.nodeid = n + 1;
 	cman_sm_init(w->nodes[n].sm, &w->config, incarnation, &attest, &lifetime,

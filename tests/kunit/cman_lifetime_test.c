@@ -9,7 +9,7 @@
 /* Node 3, in an incarnation of another lifetime. */
 #define OTHER_INCARNATION 12345
 
-static const struct vcs_lifetime other = { .id = { 99 } };
+static const struct vcs_uuid other = { .id = { 99 } };
 
 static void say(struct sm_world *w, u32 n, const struct cman_msg *msg)
 {
@@ -17,14 +17,14 @@ static void say(struct sm_world *w, u32 n, const struct cman_msg *msg)
 }
 
 /* From a member of that lifetime, whose options were @config. */
-static void say_hello(struct sm_world *w, const struct vcs_lifetime *lifetime,
+static void say_hello(struct sm_world *w, const struct vcs_uuid *lifetime,
 		      const struct cman_config *config, bool quorate)
 {
 	struct cman_msg hello = {
 		.type = CMAN_MSG_HELLO,
 		.role = CMAN_ROLE_MEMBER,
 		.flags = quorate ? CMAN_HELLO_QUORATE : 0,
-		.lifetime = *lifetime,
+		.uuid = *lifetime,
 		.generation = 1,
 		.slot = 10,
 		.lowest = 10,
@@ -36,12 +36,12 @@ static void say_hello(struct sm_world *w, const struct vcs_lifetime *lifetime,
 }
 
 /* Its word that an incarnation of node 1 has ended. */
-static void say_over(struct sm_world *w, const struct vcs_lifetime *lifetime,
+static void say_over(struct sm_world *w, const struct vcs_uuid *lifetime,
 		     u64 incarnation)
 {
 	struct cman_msg evicted = {
 		.type = CMAN_MSG_EVICTED,
-		.lifetime = *lifetime,
+		.uuid = *lifetime,
 		.generation = 1,
 		.slot = 10,
 		.incarnation = incarnation,
@@ -172,7 +172,7 @@ static void replayed_options_test(struct kunit *test)
 static void other_version_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
-	struct vcs_lifetime own = w->nodes[0].sm->state.lifetime;
+	struct vcs_uuid own = w->nodes[0].sm->state.uuid;
 	u64 incarnation = w->nodes[0].incarnation;
 
 	say_hello(w, &own, &w->config, false);
@@ -181,7 +181,7 @@ static void other_version_test(struct kunit *test)
 	expect_member(w);
 
 	w = lose_quorum(test);
-	own = w->nodes[0].sm->state.lifetime;
+	own = w->nodes[0].sm->state.uuid;
 	incarnation = w->nodes[0].incarnation;
 	sm_beats(w, 30);
 	say_hello(w, &own, &w->config, false);
@@ -204,7 +204,7 @@ static void other_decisions_test(struct kunit *test)
 	u8 value[512];
 	struct cman_msg decide = {
 		.type = CMAN_MSG_DECIDE,
-		.lifetime = sm->state.lifetime,
+		.uuid = sm->state.uuid,
 		.generation = 1,
 		.slot = sm->paxos.slot + 1,
 		.value = value,
@@ -249,7 +249,7 @@ static void meet(struct sm_world *w, u32 votes, u8 lifetime, u32 beats)
 		.type = CMAN_MSG_HELLO,
 		.role = CMAN_ROLE_MEMBER,
 		.flags = CMAN_HELLO_QUORATE,
-		.lifetime.id = { lifetime },
+		.uuid.id = { lifetime },
 		.generation = 1,
 		.slot = 10,
 		.votes = votes,
@@ -265,7 +265,7 @@ static void meet(struct sm_world *w, u32 votes, u8 lifetime, u32 beats)
 static void two_clusters_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
-	u8 own = w->nodes[0].sm->state.lifetime.id[0];
+	u8 own = w->nodes[0].sm->state.uuid.id[0];
 
 	meet(w, 2, 0, 40);
 	meet(w, 3, 0xff, 40);
@@ -318,7 +318,7 @@ static void outdated_view_is_not_quorate_test(struct kunit *test)
 	struct sm_world *w = sm_world_formed(test, 3, false);
 	struct cman_msg hello = {
 		.type = CMAN_MSG_HELLO, .role = CMAN_ROLE_MEMBER, .generation = 2,
-		.lifetime = w->nodes[0].sm->state.lifetime, .options = w->nodes[0].sm->options,
+		.uuid = w->nodes[0].sm->state.uuid, .options = w->nodes[0].sm->options,
 	};
 
 	sm_inject(w, 1, 0, &hello);
@@ -363,7 +363,7 @@ static void foreign_ballot_test(struct kunit *test)
 	};
 
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 2, 1, &msg), CMAN_DROP_LIFETIME);
-	msg.lifetime = w->nodes[1].sm->state.lifetime;
+	msg.uuid = w->nodes[1].sm->state.uuid;
 	w->nodes[2].incarnation++;
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 2, 1, &msg), CMAN_DROP_STALE);
 	w->nodes[2].incarnation--;
@@ -380,7 +380,7 @@ static void foreign_leave_test(struct kunit *test)
 	struct sm_world *w = sm_world_formed(test, 3, false);
 	struct cman_msg msg = { .type = CMAN_MSG_LEAVE, .generation = 1 };
 
-	msg.lifetime = w->nodes[0].sm->state.lifetime;
+	msg.uuid = w->nodes[0].sm->state.uuid;
 	w->nodes[2].incarnation++;
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 2, 0, &msg), CMAN_DROP_STATE);
 }

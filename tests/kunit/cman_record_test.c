@@ -135,7 +135,7 @@ static void late_lies_test(struct kunit *test)
 	}
 	msg = (struct cman_msg){
 		.type = CMAN_MSG_ACCEPTED,
-		.lifetime = sm->state.lifetime,
+		.uuid = sm->state.uuid,
 		.generation = sm->state.generation,
 		.slot = sm->paxos.slot,
 		.ballot = sm->paxos.leader.ballot,

@@ -124,7 +124,7 @@ static void most_restart_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, view->generation, 2);
 	KUNIT_EXPECT_GE(test, view->nr_members, 2);
 	KUNIT_EXPECT_EQ(test, view->nr_departed, 2);
-	KUNIT_EXPECT_EQ(test, view->flags, VCS_MEMBER_SETTLED);
+	KUNIT_EXPECT_EQ(test, view->flags, VCS_MEMBER_PREV_FENCED);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).members, 7);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 }
@@ -135,7 +135,7 @@ static void arrives_late(struct sm_world *w, const struct cman_decided *decided,
 {
 	struct cman_msg msg = { .type = CMAN_MSG_DECIDE };
 
-	msg.lifetime = w->nodes[4].sm->state.lifetime;
+	msg.uuid = w->nodes[4].sm->state.uuid;
 	msg.generation = decided->generation;
 	msg.slot = decided->slot;
 	msg.value = decided->value;
@@ -219,7 +219,7 @@ static void fenced_settles_test(struct kunit *test)
 	view = sm_require(test, &w->nodes[2], CMAN_ACT_VIEW, 0);
 	KUNIT_EXPECT_EQ(test, view->nr_departed, 2);
 	KUNIT_EXPECT_EQ(test, view->first_reason, VCS_LEAVE_FAILED);
-	KUNIT_EXPECT_EQ(test, view->flags, VCS_MEMBER_SETTLED);
+	KUNIT_EXPECT_EQ(test, view->flags, VCS_MEMBER_PREV_FENCED);
 }
 
 /* Outside the view, held by a fence that nobody can do without quorum. */
@@ -253,7 +253,7 @@ static void fenced_outside_test(struct kunit *test)
 	ask = sm_require(test, &w->nodes[0], CMAN_ACT_ASK_ADMIT, 0);
 	KUNIT_EXPECT_TRUE(test, ask->action.ask_admit.settled);
 	view = sm_require(test, &w->nodes[0], CMAN_ACT_VIEW, 0);
-	KUNIT_EXPECT_TRUE(test, view->flags & VCS_MEMBER_SETTLED);
+	KUNIT_EXPECT_TRUE(test, view->flags & VCS_MEMBER_PREV_FENCED);
 }
 
 static void answer_fence(struct sm_world *w, const struct sm_seen *fence)
@@ -478,7 +478,7 @@ static void base_fenced_test(struct kunit *test)
 	sm_beats(w, 40);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[3], CMAN_ACT_FENCE, 0));
 	view = sm_require(test, &w->nodes[3], CMAN_ACT_VIEW, 0);
-	KUNIT_EXPECT_EQ(test, view->flags, VCS_MEMBER_SETTLED);
+	KUNIT_EXPECT_EQ(test, view->flags, VCS_MEMBER_PREV_FENCED);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[3]).members, 31);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[3]).quorate);
 }

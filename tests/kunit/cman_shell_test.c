@@ -159,7 +159,7 @@ static void forged_packet_test(struct kunit *test)
 	KUNIT_EXPECT_STREQ(test, cluster->state_reason,
 			   "missing: 2; packets from 127.0.0.2 are of another version: run the same release of vcs_cman on every node");
 	mutex_lock(&cluster->lock);
-	KUNIT_EXPECT_EQ(test, 0, cluster->provider->ops->state_off(cluster, 2));
+	KUNIT_EXPECT_EQ(test, 0, cluster->provider->ops->confirm_off(cluster, 2));
 	mutex_unlock(&cluster->lock);
 	sock_release(sock);
 	leave(test, cluster);
@@ -302,13 +302,13 @@ static bool store_tables(struct cman_engine **node, u64 number)
 	int i;
 
 	for (i = 0; i < 2; i++)
-		pair[i]->provider->ops->table_stored(pair[i], READ_ONCE(node[i]->due_number));
+		pair[i]->provider->ops->nodelist_stored(pair[i], READ_ONCE(node[i]->due_number));
 	return node[0]->sm->change.stored > number && node[1]->sm->change.stored > number;
 }
 
 static void key_rotation_test(struct kunit *test)
 {
-	struct vcs_table *table = test_alloc(test, sizeof(*table));
+	struct vcs_nodelist *table = test_alloc(test, sizeof(*table));
 	const struct vcs_provider_ops *ops;
 	struct cman_engine *node[2];
 	int nr_keys;
@@ -319,13 +319,13 @@ static void key_rotation_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, node[0]->sm->config.reboot_fences);
 	KUNIT_EXPECT_EQ(test, node[0]->sm->change.stored, 0);
 	/* T2: a table that does not exist yet cannot be on the disk. */
-	KUNIT_EXPECT_EQ(test, ops->table_stored(pair[0], 1), -ESTALE);
+	KUNIT_EXPECT_EQ(test, ops->nodelist_stored(pair[0], 1), -ESTALE);
 	EXPECT_EVENTUALLY(test, store_tables(node, 0));
 	for (nr_keys = 2; nr_keys; nr_keys--) {
-		ops->get_table(pair[0], table);
+		ops->get_nodelist(pair[0], table);
 		table->nr_keys = nr_keys;
-		EXPECT_EVENTUALLY(test, !ops->set_table(pair[0], table, false));
-		EXPECT_EVENTUALLY(test, store_tables(node, table->number + 2));
+		EXPECT_EVENTUALLY(test, !ops->set_nodelist(pair[0], table, false));
+		EXPECT_EVENTUALLY(test, store_tables(node, table->config_version + 2));
 	}
 	KUNIT_EXPECT_EQ(test, node[1]->keys.nr, 1);
 	KUNIT_EXPECT_NE(test, 0, memcmp(node[1]->keys.key, key_a, VCS_KEY_LEN));

@@ -52,7 +52,7 @@ static void fill_view(struct solo *s, u64 generation, bool with_self)
 	u32 i;
 
 	memset(view, 0, sizeof(*view));
-	view->lifetime.id[0] = 1;
+	view->uuid.id[0] = 1;
 	view->generation = generation;
 	for (i = 1; i <= s->config.nodes.nr; i++) {
 		struct cman_entry *entry = &view->members[view->nr_members];
@@ -78,7 +78,7 @@ static void fill(struct solo *s, u8 type)
 
 	memset(msg, 0, sizeof(*msg));
 	msg->type = type;
-	msg->lifetime.id[0] = 1;
+	msg->uuid.id[0] = 1;
 	msg->generation = 1;
 	msg->slot = type == CMAN_MSG_HELLO || type == CMAN_MSG_LEARN ? 1 : 2;
 	msg->ballot = 1ULL << 32 | 1;
@@ -109,9 +109,9 @@ static void decide(struct solo *s, u64 slot, bool with_self)
 
 static void bring(struct solo *s, enum state state)
 {
-	struct vcs_attest attest = { .load_id = 2, .drained = 1 };
+	struct vcs_join_info attest = { .load_id = 2, .drained = 1 };
 	struct cman_event leave = { .type = CMAN_EV_LEAVE };
-	struct vcs_lifetime lifetime = { .id = { 9 } };
+	struct vcs_uuid lifetime = { .id = { 9 } };
 
 	s->now = 1000;
 	cman_sm_init(s->sm, &s->config, INCARNATION(2), &attest, &lifetime, s->now);

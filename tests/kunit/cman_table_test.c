@@ -150,7 +150,7 @@ static void only_named_are_off_test(struct kunit *test)
 	KUNIT_ASSERT_EQ(test, ask(w, 0, BIT(1) | BIT(2), CMAN_REMOVED, true), 0);
 	beats(w, WHILE);
 	KUNIT_ASSERT_EQ(test, state->nr_departed, 3);
-	KUNIT_EXPECT_EQ(test, state->departed[1].reason, VCS_LEAVE_OFF);
+	KUNIT_EXPECT_EQ(test, state->departed[1].reason, VCS_LEAVE_POWERED_OFF);
 	KUNIT_EXPECT_EQ(test, state->departed[2].reason, VCS_LEAVE_ABSENT);
 }
 
@@ -286,7 +286,7 @@ static void late_decision_test(struct kunit *test)
 	u8 value[32];
 	struct cman_msg msg = {
 		.type = CMAN_MSG_DECIDE,
-		.lifetime = sm->state.lifetime,
+		.uuid = sm->state.uuid,
 		.generation = 1,
 		.slot = sm->paxos.slot + 1,
 		.value = value,
@@ -309,7 +309,7 @@ static void unknown_in_view_test(struct kunit *test)
 {
 	struct sm_world *w = formed(test, 4);
 	struct cman_sm *sm = w->nodes[1].sm;
-	struct cman_msg msg = { .type = CMAN_MSG_ACCEPT, .lifetime = sm->state.lifetime };
+	struct cman_msg msg = { .type = CMAN_MSG_ACCEPT, .uuid = sm->state.uuid };
 	u8 *value = test_alloc(test, CMAN_VALUE_MAX);
 	const struct sm_seen *evicted;
 	struct cman_nodes *nodes;
@@ -560,7 +560,7 @@ static void expect_fits(struct kunit *test, u32 gone)
 			.standing = nodes->nr < CMAN_NODES_MAX - gone ? CMAN_IN : CMAN_GONE,
 		};
 	/* Node 2 only passes it on. */
-	nodes->notes_len = VCS_NOTES_MAX;
+	nodes->notes_len = VCS_USER_DATA_MAX;
 	while (ask_for(w, 1, nodes, false) == -E2BIG)
 		KUNIT_ASSERT_GT(test, nodes->notes_len--, 256);
 	view->nr_members = CMAN_NODES_MAX - gone;

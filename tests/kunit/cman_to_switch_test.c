@@ -41,7 +41,7 @@ int vcs_publish_view(struct vcs_cluster *cluster,
 }
 
 int vcs_set_quorate(struct vcs_cluster *cluster,
-		    const struct vcs_lifetime *lifetime, u64 generation,
+		    const struct vcs_uuid *lifetime, u64 generation,
 		    bool quorate, const char *reason)
 {
 	core.quorate_calls++;
@@ -51,9 +51,9 @@ int vcs_set_quorate(struct vcs_cluster *cluster,
 	return core.quorate_error;
 }
 
-int vcs_deliver_record(struct vcs_cluster *cluster,
-		       const struct vcs_lifetime *lifetime, u64 generation,
-		       u32 from, const void *data, size_t len)
+int vcs_deliver_msg(struct vcs_cluster *cluster,
+		    const struct vcs_uuid *lifetime, u64 generation,
+		    u32 from, const void *data, size_t len)
 {
 	return 0;
 }
@@ -177,7 +177,7 @@ static void put_view(struct cman_engine *engine, u64 generation)
 
 	memset(view, 0, sizeof(*view));
 	view->generation = generation;
-	view->lifetime.id[0] = generation;
+	view->uuid.id[0] = generation;
 	view->nr_members = 1;
 	view->members[0].nodeid = 7;
 	put(engine, &action);

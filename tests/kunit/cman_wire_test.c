@@ -63,7 +63,7 @@ static void fill(struct cman_msg *msg, u8 type)
 	msg->flags = CMAN_HELLO_QUORATE;
 	msg->code = 3;
 	msg->progress_age_ms = 77;
-	memset(msg->lifetime.id, 0xa5, VCS_LIFETIME_LEN);
+	memset(msg->uuid.id, 0xa5, VCS_UUID_LEN);
 	msg->generation = 11;
 	msg->slot = 12;
 	msg->ballot = 0x1300000001ULL;
@@ -427,9 +427,9 @@ static void fill_state(struct cman_state *state, u32 nr)
 	for (i = 0; i < nr; i++) {
 		state->members[i].nodeid = 3 * i + 1;
 		state->members[i].incarnation = i + 1000;
-		state->members[i].flags = i % 2 ? VCS_MEMBER_SETTLED : 0;
+		state->members[i].flags = i % 2 ? VCS_MEMBER_PREV_FENCED : 0;
 		state->departed[i].nodeid = 3 * i + 1;
-		state->departed[i].reason = i % (VCS_LEAVE_OFF + 1);
+		state->departed[i].reason = i % (VCS_LEAVE_POWERED_OFF + 1);
 	}
 	state->nr_known = CMAN_NODES_MAX - nr;
 	for (i = 0; i < state->nr_known; i++) {
@@ -483,7 +483,7 @@ static void bad_state_test(struct kunit *test)
 	s->a.members[0].flags = 2;
 	KUNIT_EXPECT_EQ(test, state_there(s), CMAN_DROP_RANGE);
 	fill_state(&s->a, 4);
-	s->a.departed[2].reason = VCS_LEAVE_OFF + 1;
+	s->a.departed[2].reason = VCS_LEAVE_POWERED_OFF + 1;
 	KUNIT_EXPECT_EQ(test, state_there(s), CMAN_DROP_RANGE);
 	fill_state(&s->a, 4);
 	s->a.known[2].nodeid = 1;
@@ -508,13 +508,13 @@ static void bad_state_test(struct kunit *test)
 static void batch_test(struct kunit *test)
 {
 	u8 *buf = test_alloc(test, CMAN_BATCH_MAX);
-	u8 *data = test_alloc(test, VCS_RECORD_MAX);
+	u8 *data = test_alloc(test, VCS_MSG_MAX);
 	struct cman_record record = { .nodeid = 1, .seq = 1, .data = data };
 	size_t len = cman_batch_start(buf), pos = 0;
 	u32 n = 0;
 
 	KUNIT_EXPECT_NE(test, CMAN_DROP_NONE, cman_batch_check(buf, len));
-	record.len = VCS_RECORD_MAX;
+	record.len = VCS_MSG_MAX;
 	KUNIT_EXPECT_TRUE(test, cman_batch_add(buf, &len, CMAN_BATCH_MAX,
 					       &record));
 	KUNIT_EXPECT_FALSE(test, cman_batch_add(buf, &len, CMAN_BATCH_MAX,

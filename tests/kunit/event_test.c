@@ -118,8 +118,8 @@ static void view_test(struct kunit *test)
 	await(test, VCS_EVENT_VIEW);
 	KUNIT_EXPECT_EQ(test, get_u64(VCS_A_GENERATION), 2);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_NR_MEMBERS), 3);
-	KUNIT_EXPECT_EQ(test, 0, memcmp(nla_data(nl.attrs[VCS_A_LIFETIME]),
-					&fake.lifetime, VCS_LIFETIME_LEN));
+	KUNIT_EXPECT_EQ(test, 0, memcmp(nla_data(nl.attrs[VCS_A_UUID]),
+					&fake.uuid, VCS_UUID_LEN));
 	vcs_report_suspect(cluster, 3, true, "silent");
 	await(test, VCS_EVENT_SUSPECT);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_NODEID), 3);
@@ -242,7 +242,7 @@ static void listener_test(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, get_u32(VCS_A_LEVEL), VCS_LEVEL_FS);
 	} while (get_u32(VCS_A_PHASE) < VCS_PHASE_RUNNING);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_PHASE), VCS_PHASE_RUNNING);
-	KUNIT_EXPECT_EQ(test, get_u64(VCS_A_ROUND), FAKE_ROUND(1, 1));
+	KUNIT_EXPECT_EQ(test, get_u64(VCS_A_RECOVERY_SEQ), FAKE_ROUND(1, 1));
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_WAITING_FOR), "");
 	vcs_unregister_listener(&seat->listener);
 	fake_end(test, cluster);
@@ -317,7 +317,7 @@ static int init(struct kunit *test)
 	last_seq = 0;
 	nl_open(test, &nl);
 	nl_subscribe(test, &nl, nl.events, true);
-	return fake_provider_register_with(VCS_FEATURE_RECORDS | VCS_FEATURE_FENCE_FIRST);
+	return fake_provider_register_with(VCS_FEATURE_AGREED_MSGS | VCS_FEATURE_PREQUORUM_FENCE);
 }
 
 static void exit(struct kunit *test)

@@ -49,9 +49,9 @@ static void deliver_work(struct work_struct *work)
 	struct record *record;
 
 	while ((record = next_record())) {
-		vcs_deliver_record(fake.cluster, &fake.lifetime,
-				   fake.generation, fake.sender ?: fake.members[0].nodeid,
-				   record->data, record->len);
+		vcs_deliver_msg(fake.cluster, &fake.uuid,
+				fake.generation, fake.sender ?: fake.members[0].nodeid,
+				record->data, record->len);
 		kfree(record);
 	}
 }
@@ -169,7 +169,7 @@ int fake_provider_register_with(u32 features)
 
 int fake_provider_register(void)
 {
-	return fake_provider_register_with(VCS_FEATURE_RECORDS);
+	return fake_provider_register_with(VCS_FEATURE_AGREED_MSGS);
 }
 
 static bool reaches_state(struct vcs_cluster *cluster, enum vcs_cluster_state state)
@@ -257,7 +257,7 @@ void fake_add(u32 nodeid)
 
 void fake_add_settled(u32 nodeid)
 {
-	add(nodeid, ++fake.last_incarnation, VCS_MEMBER_SETTLED);
+	add(nodeid, ++fake.last_incarnation, VCS_MEMBER_PREV_FENCED);
 }
 
 void fake_remove(u32 nodeid, enum vcs_leave_reason reason)
@@ -279,7 +279,7 @@ void fake_remove(u32 nodeid, enum vcs_leave_reason reason)
 static void next_view(struct vcs_view_update *update)
 {
 	*update = (struct vcs_view_update) {
-		.lifetime = fake.lifetime,
+		.uuid = fake.uuid,
 		.generation = fake.generation + 1,
 		.expected_votes = FAKE_MEMBERS,
 		.quorum = 1,
@@ -316,7 +316,7 @@ int fake_publish_why(const char **why)
 
 int fake_quorate(bool quorate)
 {
-	return vcs_set_quorate(fake.cluster, &fake.lifetime, fake.generation,
+	return vcs_set_quorate(fake.cluster, &fake.uuid, fake.generation,
 			       quorate, "test");
 }
 
@@ -473,7 +473,7 @@ static int seat_start(struct vcs_listener *listener,
 	u32 i;
 
 	len = scnprintf(words, sizeof(words), "start %llu.%u%s",
-			change->round >> 32, (u32)change->round,
+			change->recovery_seq >> 32, (u32)change->recovery_seq,
 			change->first ? "*" : "");
 	for (i = 0; i < change->nr_joined; i++)
 		len += scnprintf(words + len, sizeof(words) - len, " +%u",
@@ -543,7 +543,7 @@ void seat_init(struct seat *seat, const char *name, enum vcs_level level)
 		.finish = seat_finish,
 		.message = seat_message,
 		.evicted = seat_evicted,
-		.gone = seat_gone,
+		.cluster_ended = seat_gone,
 		.release = seat_release,
 	};
 	seat->listener = (struct vcs_listener) {

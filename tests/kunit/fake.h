@@ -26,7 +26,7 @@ struct kunit;
 /* The provider; records come back to the only node in the order of submit. */
 struct fake {
 	struct vcs_cluster *cluster;	/* from join to leave */
-	struct vcs_lifetime lifetime;
+	struct vcs_uuid uuid;
 	u64 generation;			/* of the last view published */
 	struct vcs_member members[FAKE_MEMBERS];
 	u32 nr_members;

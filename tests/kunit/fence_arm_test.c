@@ -12,17 +12,17 @@
 #define SETTLE_MS	100
 #define NOT_DISARMED	(-1)
 
-static struct vcs_fence_arming *arming;
+static struct vcs_unfence *arming;
 static struct vcs_fence_method method;
 static struct seat *seat;
 static int disarmed;
 
-static void arm(struct vcs_fence_arming *given)
+static void arm(struct vcs_unfence *given)
 {
 	WRITE_ONCE(arming, given);
 }
 
-static void disarm(struct vcs_fence_arming *given, enum vcs_disarm how)
+static void disarm(struct vcs_unfence *given, enum vcs_unfence_end how)
 {
 	WRITE_ONCE(disarmed, how);
 }
@@ -34,8 +34,8 @@ static int init(struct kunit *test)
 	arming = NULL;
 	disarmed = NOT_DISARMED;
 	method = fake_method;
-	method.arm = arm;
-	method.disarm = disarm;
+	method.unfence = arm;
+	method.unfence_end = disarm;
 	KUNIT_ASSERT_EQ(test, 0, vcs_register_fence_method(&method));
 	return fake_provider_register();
 }
@@ -52,7 +52,7 @@ static struct vcs_cluster *armed_member(struct kunit *test)
 
 	msleep(SETTLE_MS);
 	KUNIT_ASSERT_NOT_NULL(test, arming);
-	vcs_fence_armed(arming, VCS_UNFENCE_COMPLETE, "");
+	vcs_unfence_report(arming, VCS_UNFENCE_COMPLETE, "");
 	return cluster;
 }
 
@@ -72,15 +72,15 @@ static void gate_test(struct kunit *test)
 	seat_expect(test, seat, "");
 	KUNIT_ASSERT_NOT_NULL(test, arming);
 	KUNIT_EXPECT_STREQ(test, arming->disks, "a+b");
-	vcs_fence_armed(arming, VCS_UNFENCE_PENDING, "b is missing");
+	vcs_unfence_report(arming, VCS_UNFENCE_PENDING, "b is missing");
 	fake_expect_log(test, cluster, VCS_LOG_REFUSED, "kunit is not armed: b is missing");
 	seat_expect(test, seat, "");
-	vcs_fence_armed(arming, VCS_UNFENCE_COMPLETE, "");
+	vcs_unfence_report(arming, VCS_UNFENCE_COMPLETE, "");
 	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
 	vcs_cluster_leave(cluster, true);
 	vcs_unregister_listener(&seat->listener);
 	fake_end(test, cluster);
-	KUNIT_EXPECT_EQ(test, disarmed, VCS_DISARM_FAILED);
+	KUNIT_EXPECT_EQ(test, disarmed, VCS_UNFENCE_END_FAILED);
 }
 
 static void expect_closed(struct kunit *test, const char *options)
@@ -106,7 +106,7 @@ static void agent_test(struct kunit *test)
 static void left_test(struct kunit *test)
 {
 	fake_end(test, armed_member(test));
-	KUNIT_EXPECT_EQ(test, disarmed, VCS_DISARM_LEFT);
+	KUNIT_EXPECT_EQ(test, disarmed, VCS_UNFENCE_END_LEFT);
 }
 
 /* The other members will see this node fail, and rely on its lease. */
@@ -117,10 +117,10 @@ static void unacknowledged_leave_test(struct kunit *test)
 	fake_step_add(test, 2);
 	fake.hold_leave = &fake.gate;
 	vcs_cluster_leave(cluster, true);
-	vcs_leave_unheard(cluster);
+	vcs_leave_unacked(cluster);
 	complete(&fake.gate);
 	fake_end(test, cluster);
-	KUNIT_EXPECT_EQ(test, disarmed, VCS_DISARM_LEFT_ARMED);
+	KUNIT_EXPECT_EQ(test, disarmed, VCS_UNFENCE_END_KEEP);
 }
 
 static void cut_node_2(struct kunit *test, u32 lease_ms)
@@ -141,7 +141,7 @@ static void others_run_test(struct kunit *test)
 
 	cut_node_2(test, 0);
 	fake_end(test, cluster);
-	KUNIT_EXPECT_EQ(test, disarmed, VCS_DISARM_LEFT_ARMED);
+	KUNIT_EXPECT_EQ(test, disarmed, VCS_UNFENCE_END_KEEP);
 }
 
 static void off_test(struct kunit *test)
@@ -153,7 +153,7 @@ static void off_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(cluster, 2, 1));
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_wait(cluster, 2, 1));
 	fake_end(test, cluster);
-	KUNIT_EXPECT_EQ(test, disarmed, VCS_DISARM_LEFT);
+	KUNIT_EXPECT_EQ(test, disarmed, VCS_UNFENCE_END_LEFT);
 }
 
 /* R6: the node can renew its lease until the storage fence is done, however long that takes. */
@@ -196,12 +196,12 @@ static void vouch_test(struct kunit *test)
 	msleep(1000);
 	fake.hold_records = true;
 	asked_ms = ktime_to_ms(ktime_get_boottime());
-	KUNIT_EXPECT_EQ(test, vcs_fence_vouch(arming, 500), 0);
+	KUNIT_EXPECT_EQ(test, vcs_fence_renew_lease(arming, 500), 0);
 	msleep(2000);
-	KUNIT_EXPECT_EQ(test, vcs_fence_vouch(arming, 0), 0);
+	KUNIT_EXPECT_EQ(test, vcs_fence_renew_lease(arming, 0), 0);
 	fake_release_records();
 	msleep(SETTLE_MS);
-	KUNIT_EXPECT_LT(test, vcs_fence_vouch(arming, 0) - asked_ms, 1000);
+	KUNIT_EXPECT_LT(test, vcs_fence_renew_lease(arming, 0) - asked_ms, 1000);
 	fake_end(test, cluster);
 }
 
@@ -215,9 +215,9 @@ static void fenced_test(struct kunit *test)
 	mutex_lock(&cluster->lock);
 	vcs_sync_record_locked(cluster, 1, &request);
 	mutex_unlock(&cluster->lock);
-	vcs_fence_vouch(arming, 500);
+	vcs_fence_renew_lease(arming, 500);
 	msleep(SETTLE_MS);
-	KUNIT_EXPECT_EQ(test, vcs_fence_vouch(arming, 0), 0);
+	KUNIT_EXPECT_EQ(test, vcs_fence_renew_lease(arming, 0), 0);
 	fake_end(test, cluster);
 }
 
@@ -243,7 +243,7 @@ static void other_incarnation_test(struct kunit *test)
 	mutex_lock(&cluster->lock);
 	vcs_sync_record_locked(cluster, 1, &alive);
 	mutex_unlock(&cluster->lock);
-	KUNIT_EXPECT_EQ(test, vcs_fence_vouch(arming, 0), 0);
+	KUNIT_EXPECT_EQ(test, vcs_fence_renew_lease(arming, 0), 0);
 	fake_end(test, cluster);
 }
 
@@ -253,7 +253,7 @@ static void method_inputs_test(struct kunit *test)
 	struct vcs_cluster *cluster = fake_member(test, "fence=kunit,disks=a,on_eviction=stop");
 
 	msleep(SETTLE_MS);
-	KUNIT_EXPECT_TRUE(test, arming && !arming->may_restart);
+	KUNIT_EXPECT_TRUE(test, arming && !arming->may_reboot);
 	KUNIT_EXPECT_TRUE(test, vcs_cluster_has_node(cluster, 1));
 	KUNIT_EXPECT_FALSE(test, vcs_cluster_has_node(cluster, 2));
 	fake_end(test, cluster);
@@ -267,7 +267,7 @@ static void unprivileged_join_test(struct kunit *test)
 	cluster->may_end_machine = false;
 	fake_step_add(test, 1);
 	msleep(SETTLE_MS);
-	KUNIT_EXPECT_TRUE(test, arming && !arming->may_restart);
+	KUNIT_EXPECT_TRUE(test, arming && !arming->may_reboot);
 	fake_end(test, cluster);
 }
 

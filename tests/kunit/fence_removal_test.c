@@ -105,7 +105,7 @@ static void storage_fence_test(struct kunit *test)
 	static const struct {
 		u32 members, quorum;
 		int (*request)(struct world *world, u64 cookie);
-		bool arbitrates, success;
+		bool resolves_race, success;
 	} table[] = {
 		{ N1 | N2 | N4, 1, member, true, false },
 		{ N1 | N2, 2, member, true, false },
@@ -122,7 +122,7 @@ static void storage_fence_test(struct kunit *test)
 		form(world, table[i].members);
 		node->view->expected_votes = 2;
 		node->view->quorum = table[i].quorum;
-		vcs_fence_method_find("agent", false)->arbitrates = table[i].arbitrates;
+		vcs_fence_method_find("agent", false)->resolves_race = table[i].resolves_race;
 		KUNIT_EXPECT_EQ(test, 0, table[i].request(world, i));
 		KUNIT_ASSERT_TRUE(test, world_until(world, READ_ONCE(node->attempt)));
 		node->attempt->lease_ms = 2000;
@@ -145,7 +145,7 @@ static void silent_disk_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
-	struct vcs_fence_arming arming = { .cluster = &node->cluster };
+	struct vcs_unfence arming = { .cluster = &node->cluster };
 	struct vcs_options *options = &node->cluster.options;
 
 	strscpy(options->methods[options->nr_methods++], "agent", sizeof(options->methods[0]));
@@ -155,7 +155,7 @@ static void silent_disk_test(struct kunit *test)
 	node->view->quorum = 1;
 	for (u32 silent = 0; silent <= 1; silent++) {
 		node->begun = 0;
-		vcs_fence_vouch(&arming, silent * 500);
+		vcs_fence_renew_lease(&arming, silent * 500);
 		KUNIT_EXPECT_EQ(test, 0, member(world, silent));
 		expect_answer(world, silent + 1, silent, false);
 		KUNIT_EXPECT_EQ(test, node->begun, silent ? 1 : 2);

@@ -635,7 +635,7 @@ static void is_off_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
-	world_absent(world, N1 | N2, N3, VCS_LEAVE_OFF);
+	world_absent(world, N1 | N2, N3, VCS_LEAVE_POWERED_OFF);
 	EXPECT_UNTIL(world, world_synced(world));
 	KUNIT_EXPECT_TRUE(test, world_settled(world, 3, 0));
 	KUNIT_EXPECT_EQ(test, world_begun(world), 0);

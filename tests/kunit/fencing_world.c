@@ -247,7 +247,7 @@ static const struct vcs_provider_ops world_ops = {
 
 static struct vcs_provider world_provider = {
 	.name = "world",
-	.features = VCS_FEATURE_RECORDS | VCS_FEATURE_FENCE_FIRST,
+	.features = VCS_FEATURE_AGREED_MSGS | VCS_FEATURE_PREQUORUM_FENCE,
 	.ops = &world_ops,
 };
 
@@ -332,7 +332,7 @@ static struct vcs_view *make_view(struct world *world)
 		m->nodeid = nodeid;
 		m->incarnation = node->cluster.incarnation;
 		m->joined_generation = node->joined_generation;
-		m->flags = node->settled ? VCS_MEMBER_SETTLED : 0;
+		m->flags = node->settled ? VCS_MEMBER_PREV_FENCED : 0;
 	}
 	return view;
 }

@@ -41,7 +41,7 @@ struct world_node {
 	u32 nodeid;
 	u64 joined_generation;
 	bool alive;
-	bool settled;		/* VCS_MEMBER_SETTLED in the next view */
+	bool settled;		/* VCS_MEMBER_PREV_FENCED in the next view */
 	bool refuses_records;	/* submit: -EAGAIN */
 
 	enum agent agent;

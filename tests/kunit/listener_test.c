@@ -69,12 +69,12 @@ static void refused_test(struct kunit *test)
 static void early_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_joining(test, NULL);
-	struct vcs_attest attest;
+	struct vcs_join_info attest;
 
 	KUNIT_EXPECT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
 	seat_expect(test, seat, "");
 	/* It has done nothing that this node could not vouch for. */
-	vcs_cluster_attest(cluster, &attest);
+	vcs_cluster_join_info(cluster, &attest);
 	KUNIT_EXPECT_TRUE(test, attest.drained);
 	fake_step_add(test, 1);
 	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
@@ -249,11 +249,11 @@ static void veto_test(struct kunit *test)
 static void evicted_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
-	struct vcs_attest attest;
+	struct vcs_join_info attest;
 
 	KUNIT_ASSERT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
 	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
-	vcs_cluster_attest(cluster, &attest);
+	vcs_cluster_join_info(cluster, &attest);
 	KUNIT_EXPECT_FALSE(test, attest.drained);
 	KUNIT_EXPECT_NE(test, attest.load_id, 0);
 	vcs_report_evicted(cluster, VCS_LEAVE_REMOVED, NULL);
@@ -261,11 +261,11 @@ static void evicted_test(struct kunit *test)
 	seat_expect(test, seat, "evicted;");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_EVICTED);
 	KUNIT_EXPECT_EQ(test, cluster->error, -ECANCELED);
-	vcs_cluster_attest(cluster, &attest);
+	vcs_cluster_join_info(cluster, &attest);
 	KUNIT_EXPECT_FALSE(test, attest.drained);
 	vcs_unregister_listener(&seat->listener);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
-	vcs_cluster_attest(cluster, &attest);
+	vcs_cluster_join_info(cluster, &attest);
 	KUNIT_EXPECT_TRUE(test, attest.drained);
 	KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_FAIL);
 	fake_end(test, cluster);
@@ -278,7 +278,7 @@ static void evicted_test(struct kunit *test)
 static void two_incarnations_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL), *twin;
-	struct vcs_attest attest;
+	struct vcs_join_info attest;
 
 	KUNIT_ASSERT_EQ(test, 0, vcs_join_cluster(&init_net, "other",
 						  FAKE_PROVIDER, NULL, NULL));
@@ -292,13 +292,13 @@ static void two_incarnations_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, vcs_set_local_node(twin, 4));
 	KUNIT_EXPECT_EQ(test, -EBUSY, vcs_set_local_node(twin, 3));
 	KUNIT_EXPECT_EQ(test, -EBUSY, vcs_set_local_node(twin, 0));
-	vcs_cluster_attest(twin, &attest);
+	vcs_cluster_join_info(twin, &attest);
 	KUNIT_EXPECT_FALSE(test, attest.drained);
 
 	vcs_unregister_listener(&seat->listener);
 	fake_await_drained(test, cluster);
 	KUNIT_EXPECT_EQ(test, 0, vcs_set_local_node(twin, 3));
-	vcs_cluster_attest(twin, &attest);
+	vcs_cluster_join_info(twin, &attest);
 	KUNIT_EXPECT_TRUE(test, attest.drained);
 	KUNIT_EXPECT_EQ(test, -ESHUTDOWN,
 			try(cluster, "a", VCS_LEVEL_FS));
@@ -423,7 +423,7 @@ static void cannot_stop_test(struct kunit *test)
 	note_ends(test, true);
 	fake.nr_members = 0;
 	seat_init(seat, "a", VCS_LEVEL_FS);
-	seat->listener.cannot_stop = true;
+	seat->listener.self_fence = true;
 	cluster = fake_member(test, NULL);
 	seat_register(test, cluster, seat);
 	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
@@ -515,13 +515,13 @@ static void overdue_innocent_test(struct kunit *test)
 	seat->start_answer = -EINPROGRESS;
 	seat_register(test, cluster, seat);
 	seat_expect(test, seat, "start 1.0 +1;");
-	fake_expect_log(test, cluster, VCS_LOG_OVERDUE,
+	fake_expect_log(test, cluster, VCS_LOG_TIMEOUT,
 			"listener a is starting for more than 2 s");
 	seat_init(other, "b", VCS_LEVEL_FS);
 	other->start_answer = -EINPROGRESS;
 	seat_register(test, cluster, other);
 	seat_expect(test, other, "start 1.1* +1;");
-	fake_expect_log(test, cluster, VCS_LOG_OVERDUE,
+	fake_expect_log(test, cluster, VCS_LOG_TIMEOUT,
 			"listener b is starting for more than 2 s");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 	vcs_unregister_listener(&other->listener);

@@ -79,7 +79,7 @@ static void providers_test(struct kunit *test)
 			break;
 	KUNIT_ASSERT_LT(test, i, nr);
 	KUNIT_EXPECT_STREQ(test, infos[i].owner, "kernel");
-	KUNIT_EXPECT_EQ(test, infos[i].features, VCS_FEATURE_RECORDS);
+	KUNIT_EXPECT_EQ(test, infos[i].features, VCS_FEATURE_AGREED_MSGS);
 	KUNIT_EXPECT_EQ(test, infos[i].in_use, 1);
 	kvfree(infos);
 	fake_end(test, cluster);

@@ -129,7 +129,7 @@ static void evicted_continued_test(struct kunit *test)
 /* A node vouches for what it did on this kernel, and a copy does not know of that. */
 static void earlier_test(struct kunit *test)
 {
-	struct vcs_attest attest;
+	struct vcs_join_info attest;
 	u64 expected = 0;
 	u32 i;
 
@@ -137,8 +137,8 @@ static void earlier_test(struct kunit *test)
 		struct vcs_cluster *cluster = fake_joining(test, NULL);
 
 		KUNIT_EXPECT_EQ(test, 0, vcs_set_local_node(cluster, 3));
-		vcs_cluster_attest(cluster, &attest);
-		KUNIT_EXPECT_EQ(test, attest.earlier[1], expected);
+		vcs_cluster_join_info(cluster, &attest);
+		KUNIT_EXPECT_EQ(test, attest.prev_incarnations[1], expected);
 		expected = cluster->incarnation;
 		if (i == 1) {
 			tell(&vcs_continued_notifier, 0);
@@ -152,9 +152,9 @@ static void earlier_test(struct kunit *test)
 static void continued_idle_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_joining(test, NULL);
-	struct vcs_attest before, after;
+	struct vcs_join_info before, after;
 
-	vcs_cluster_attest(cluster, &before);
+	vcs_cluster_join_info(cluster, &before);
 	tell(&vcs_continued_notifier, 0);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	fake_end(test, cluster);
@@ -162,7 +162,7 @@ static void continued_idle_test(struct kunit *test)
 
 	fake.nr_members = 0;
 	cluster = fake_member(test, NULL);
-	vcs_cluster_attest(cluster, &after);
+	vcs_cluster_join_info(cluster, &after);
 	KUNIT_EXPECT_NE(test, before.load_id, after.load_id);
 	KUNIT_EXPECT_NE(test, 0, after.load_id);
 	fake_end(test, cluster);

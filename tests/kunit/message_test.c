@@ -46,7 +46,7 @@ static int send(const char *text)
 
 static void order_test(struct kunit *test)
 {
-	static const char long_text[VCS_MESSAGE_MAX + 1];
+	static const char long_text[VCS_GROUP_MESSAGE_MAX + 1];
 
 	KUNIT_EXPECT_EQ(test, 0, send("one"));
 	seat_expect(test, a, "1:one;");
@@ -81,7 +81,7 @@ static void round_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, send("later"));
 	seat_expect(test, a, "1:more;");
 	a->message_answer = 0;
-	KUNIT_EXPECT_EQ(test, 0, vcs_listener_read(&a->listener));
+	KUNIT_EXPECT_EQ(test, 0, vcs_listener_message_done(&a->listener));
 	/* Node 2 comes in at once; what was sent after the done waits for the end of that round. */
 	seat_expect(test, a, "1:most;finish 2.3;stop;start 2.4 +2;");
 	fake_peer_say(2, "a", false, "held");
@@ -91,7 +91,7 @@ static void round_test(struct kunit *test)
 			vcs_listener_done(&a->listener, FAKE_ROUND(2, 4)));
 	fake_peer_step(2, "a", VCS_STEP_DONE);
 	seat_expect(test, a, "finish 2.4;2:held;1:later;");
-	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_listener_read(&a->listener));
+	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_listener_message_done(&a->listener));
 }
 
 /* A member stops for a round only when it has read what came before it. */
@@ -102,9 +102,9 @@ static void unread_test(struct kunit *test)
 	fake_peer_say(2, "a", false, "two");
 	fake_peer_leave(2, "a");
 	seat_expect(test, a, "2:one;");
-	KUNIT_EXPECT_EQ(test, 0, vcs_listener_read(&a->listener));
+	KUNIT_EXPECT_EQ(test, 0, vcs_listener_message_done(&a->listener));
 	seat_expect(test, a, "2:two;");
-	KUNIT_EXPECT_EQ(test, 0, vcs_listener_read(&a->listener));
+	KUNIT_EXPECT_EQ(test, 0, vcs_listener_message_done(&a->listener));
 	seat_expect(test, a, "stop;start 2.3 -2;finish 2.3;");
 }
 
@@ -253,7 +253,7 @@ static void slow_reader_test(struct kunit *test)
 	seat_expect(test, a, "2:x;");
 	KUNIT_EXPECT_TRUE(test, group->messages == VCS_GROUP_UNREAD_MAX);
 	a->message_answer = 0;
-	KUNIT_EXPECT_EQ(test, 0, vcs_listener_read(&a->listener));
+	KUNIT_EXPECT_EQ(test, 0, vcs_listener_message_done(&a->listener));
 	for (ms = 0; ms < 5000 && group->messages == VCS_GROUP_UNREAD_MAX; ms++)
 		usleep_range(900, 1100);
 	KUNIT_EXPECT_TRUE(test, group->messages == VCS_GROUP_UNREAD_MAX + 1);

@@ -67,7 +67,7 @@ static void see_provider(struct nl *nl, void *data)
 	if (strcmp(string_of(VCS_A_PROVIDER), FAKE_PROVIDER))
 		return;
 	seen.found = true;
-	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_FEATURES), VCS_FEATURE_RECORDS);
+	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_FEATURES), VCS_FEATURE_AGREED_MSGS);
 	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_IN_USE), 1);
 	KUNIT_EXPECT_STREQ(seen.test, string_of(VCS_A_OWNER), "kernel");
 }
@@ -107,7 +107,7 @@ static void clusters_test(struct kunit *test)
 static void publish_crowd(struct kunit *test, bool others)
 {
 	struct vcs_view_update update = {
-		.lifetime = fake.lifetime,
+		.uuid = fake.uuid,
 		.generation = ++fake.generation,
 		.expected_votes = 1,
 		.quorum = 1,
@@ -185,7 +185,7 @@ static void see_listener(struct nl *nl, void *data)
 	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_LEVEL), VCS_LEVEL_FS);
 	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_PHASE), VCS_PHASE_RUNNING);
 	KUNIT_EXPECT_STREQ(seen.test, string_of(VCS_A_WAITING_FOR), "");
-	KUNIT_EXPECT_EQ(seen.test, u64_of(VCS_A_ROUND), FAKE_ROUND(1, 1));
+	KUNIT_EXPECT_EQ(seen.test, u64_of(VCS_A_RECOVERY_SEQ), FAKE_ROUND(1, 1));
 	KUNIT_EXPECT_NOT_NULL(seen.test, nl->attrs[VCS_A_SINCE_MS]);
 }
 
@@ -212,7 +212,7 @@ static void see_fence(struct nl *nl, void *data)
 	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_ACTOR), 0);
 	KUNIT_EXPECT_STREQ(seen.test, string_of(VCS_A_METHOD), "");
 	KUNIT_EXPECT_STREQ(seen.test, string_of(VCS_A_REASON), "failed");
-	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_TRIES), 0);
+	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_ATTEMPTS), 0);
 	KUNIT_EXPECT_EQ(seen.test, u64_of(VCS_A_REQUEST), 0);
 	KUNIT_EXPECT_NOT_NULL(seen.test, nl->attrs[VCS_A_SINCE_MS]);
 }

@@ -103,7 +103,7 @@ static void waiting_test(struct kunit *test)
 		{ VCS_CLUSTER_LOADING, false, false, 0, NULL,
 		  "module:vcs-provider-maker" },
 		{ VCS_CLUSTER_JOINING, false, false, 0, NULL, "view" },
-		{ VCS_CLUSTER_FROZEN, false, true, 1, "fence:3", "provider" },
+		{ VCS_CLUSTER_SUSPENDED, false, true, 1, "fence:3", "provider" },
 		{ VCS_CLUSTER_EVICTED, false, true, 1, "stop", "listeners" },
 		{ VCS_CLUSTER_LEAVING, false, true, 0, "stop", "" },
 		{ VCS_CLUSTER_MEMBER, false, false, 1, "stop", "quorum" },
@@ -157,7 +157,7 @@ static struct vcs_view *new_view(struct kunit *test)
 	view->nr_members = 2;
 	view->members[0].votes = 3;
 	view->members[1].votes = 4;
-	view->lifetime.id[15] = 0xaa;
+	view->uuid.id[15] = 0xaa;
 	return view;
 }
 
@@ -171,7 +171,7 @@ static void view_test(struct kunit *test)
 	cluster->incarnation = 0x8877665544332211;
 	fill(test);
 	KUNIT_EXPECT_NULL(test, filled(VCS_A_GENERATION));
-	KUNIT_EXPECT_NULL(test, filled(VCS_A_LIFETIME));
+	KUNIT_EXPECT_NULL(test, filled(VCS_A_UUID));
 	KUNIT_EXPECT_NULL(test, filled(VCS_A_GRACE_LEFT_MS));
 	core.grace_left = 7300;
 	rcu_assign_pointer(cluster->view, view);
@@ -179,7 +179,7 @@ static void view_test(struct kunit *test)
 	KUNIT_EXPECT_STREQ(test, filled_string(VCS_A_CLUSTER), "alpha");
 	KUNIT_EXPECT_STREQ(test, filled_string(VCS_A_PROVIDER), "maker");
 	KUNIT_EXPECT_EQ(test, (s32)filled_u32(VCS_A_ERROR), -ECANCELED);
-	KUNIT_EXPECT_EQ(test, filled_u32(VCS_A_OVERDUE_MS), 30000);
+	KUNIT_EXPECT_EQ(test, filled_u32(VCS_A_CALLBACK_TIMEOUT_MS), 30000);
 	KUNIT_EXPECT_EQ(test, filled_u32(VCS_A_LOCAL_NODE), 7);
 	KUNIT_EXPECT_EQ(test, filled_u64(VCS_A_INCARNATION),
 			0x8877665544332211);
@@ -190,8 +190,8 @@ static void view_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, filled_u32(VCS_A_QUORUM), 5);
 	KUNIT_EXPECT_EQ(test, filled_u32(VCS_A_NR_MEMBERS), 2);
 	KUNIT_EXPECT_EQ(test, filled_u64(VCS_A_GRACE_LEFT_MS), 7300);
-	KUNIT_EXPECT_EQ(test, 0, memcmp(nla_data(filled(VCS_A_LIFETIME)),
-					&view->lifetime, VCS_LIFETIME_LEN));
+	KUNIT_EXPECT_EQ(test, 0, memcmp(nla_data(filled(VCS_A_UUID)),
+					&view->uuid, VCS_UUID_LEN));
 }
 
 static void log_test(struct kunit *test)

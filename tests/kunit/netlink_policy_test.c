@@ -163,7 +163,7 @@ static void address_test(struct kunit *test)
 
 	for (len = 0; len <= sizeof(address); len++)
 		KUNIT_EXPECT_EQ_MSG(test, len == 4 || len == 16 ? 0 : -EINVAL,
-				    check(vcs_table_node_nl_policy, VCS_A_ADDRESS,
+				    check(vcs_nodelist_entry_nl_policy, VCS_A_ADDRESS,
 					  address, len), "%d bytes", len);
 }
 
@@ -203,7 +203,7 @@ static void numbers_test(struct kunit *test)
 		{ vcs_listen_nl_policy, VCS_A_LEVEL, 0, VCS_LEVEL_USER },
 		{ vcs_listen_nl_policy, VCS_A_DIRTY, 0, 1 },
 		{ vcs_listen_nl_policy, VCS_A_CLIENT_TIMEOUT_MS, 1000, VCS_FENCE_TIMEOUT_MAX_MS },
-		{ vcs_set_table_nl_policy, VCS_A_NR_KEYS, 1, 2 },
+		{ vcs_set_nodelist_nl_policy, VCS_A_NR_KEYS, 1, 2 },
 	};
 	const struct nla_policy *accept = vcs_fence_accept_nl_policy;
 	const struct attr_range *r;
@@ -234,14 +234,14 @@ static void unlisted_test(struct kunit *test)
 		u8 takes[8];	/* up to the first 0 */
 	} table[] = {
 		{ vcs_join_nl_policy,
-		  { A(CLUSTER), A(PROVIDER), A(OPTIONS), A(KEY), A(NODE), A(IMAGE) } },
-		{ vcs_table_node_nl_policy,
-		  { A(NODEID), A(ADDRESS), A(PORT), A(VOTES), A(STANDING), A(HAS_STORED) } },
-		{ vcs_set_table_nl_policy,
-		  { A(CLUSTER), A(TABLE), A(TWO_NODE), A(NR_KEYS), A(NOTES),
+		  { A(CLUSTER), A(PROVIDER), A(OPTIONS), A(KEY), A(NODE), A(NODELIST_BLOB) } },
+		{ vcs_nodelist_entry_nl_policy,
+		  { A(NODEID), A(ADDRESS), A(PORT), A(VOTES), A(NODELIST_STATE), A(HAS_STORED) } },
+		{ vcs_set_nodelist_nl_policy,
+		  { A(CLUSTER), A(CONFIG_VERSION), A(TWO_NODE), A(NR_KEYS), A(USER_DATA),
 		    A(NODE), A(FORCE), A(DELAY_MS) } },
-		{ vcs_table_stored_nl_policy, { A(CLUSTER), A(TABLE) } },
-		{ vcs_agent_armed_nl_policy, { A(CLUSTER), A(INCARNATION) } },
+		{ vcs_nodelist_stored_nl_policy, { A(CLUSTER), A(CONFIG_VERSION) } },
+		{ vcs_unfence_done_nl_policy, { A(CLUSTER), A(INCARNATION) } },
 		{ vcs_leave_nl_policy, { A(CLUSTER), A(FORCE) } },
 		{ vcs_get_node_nl_policy, { A(CLUSTER) } },
 		{ vcs_fence_nl_policy, { A(CLUSTER), A(NODEID), A(INCARNATION), A(REASON) } },

@@ -130,7 +130,7 @@ static void too_many_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, "fence=manual");
 	struct vcs_view_update update = {
-		.lifetime = fake.lifetime,
+		.uuid = fake.uuid,
 		.generation = fake.generation + 1,
 		.expected_votes = 1,
 		.quorum = 1,
@@ -240,9 +240,9 @@ static void cannot_stop_test(struct kunit *test)
 
 	nl_begin(&nl, VCS_CMD_LISTEN, 0, FAKE_CLUSTER);
 	nla_put_string(nl.out, VCS_A_LISTENER, "guests");
-	nla_put_flag(nl.out, VCS_A_CANNOT_STOP);
+	nla_put_flag(nl.out, VCS_A_SELF_FENCE);
 	KUNIT_EXPECT_EQ(test, -EPERM, nl_call(&nl, NULL, NULL));
-	expect_said(test, "CANNOT_STOP");
+	expect_said(test, "SELF_FENCE");
 	fake_end(test, cluster);
 }
 
@@ -251,7 +251,7 @@ static void agent_armed_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, "unfence_agent=1");
 
-	nl_begin(&nl, VCS_CMD_AGENT_ARMED, 0, FAKE_CLUSTER);
+	nl_begin(&nl, VCS_CMD_UNFENCE_DONE, 0, FAKE_CLUSTER);
 	nla_put(nl.out, VCS_A_INCARNATION, sizeof(u64), &(u64){ ~cluster->incarnation });
 	KUNIT_EXPECT_EQ(test, -ESTALE, nl_call(&nl, NULL, NULL));
 	fake_end(test, cluster);
@@ -308,10 +308,11 @@ static void expect_capability(struct kunit *test, int cap, int cmd, int expected
 static void rights_test(struct kunit *test)
 {
 	static const int privileged[] = {
-		VCS_CMD_JOIN, VCS_CMD_LEAVE, VCS_CMD_FENCE, VCS_CMD_FENCE_CONFIRM,
-		VCS_CMD_FENCE_ACCEPT, VCS_CMD_FENCE_DONE, VCS_CMD_LISTEN, VCS_CMD_LISTENER_NEXT,
-		VCS_CMD_LISTENER_SAY, VCS_CMD_GET_TABLE, VCS_CMD_SET_TABLE, VCS_CMD_TABLE_STORED,
-		VCS_CMD_AGENT_ARMED,
+		VCS_CMD_JOIN,	       VCS_CMD_LEAVE,	      VCS_CMD_FENCE,
+		VCS_CMD_FENCE_CONFIRM, VCS_CMD_FENCE_ACCEPT,  VCS_CMD_FENCE_DONE,
+		VCS_CMD_LISTEN,	       VCS_CMD_LISTENER_NEXT, VCS_CMD_LISTENER_OP,
+		VCS_CMD_GET_NODELIST,  VCS_CMD_SET_NODELIST,  VCS_CMD_NODELIST_STORED,
+		VCS_CMD_UNFENCE_DONE,
 	};
 	int i;
 
@@ -328,7 +329,7 @@ static void rights_test(struct kunit *test)
 static int init(struct kunit *test)
 {
 	nl_open(test, &nl);
-	return fake_provider_register_with(VCS_FEATURE_RECORDS | VCS_FEATURE_FENCE_FIRST);
+	return fake_provider_register_with(VCS_FEATURE_AGREED_MSGS | VCS_FEATURE_PREQUORUM_FENCE);
 }
 
 static void exit(struct kunit *test)

@@ -109,7 +109,7 @@ static void round_test(struct kunit *test)
 	seat_expect(test, a, "finish 3.1;");
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
 	seat_expect(test, a, "stop;");
-	expect_waiting(test, "a", VCS_PHASE_GATES, "stop:2");
+	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "stop:2");
 	/* It cannot be done before it has stopped. */
 	fake_peer_step(2, "a", VCS_STEP_DONE);
 	seat_expect(test, a, "");
@@ -234,7 +234,7 @@ static void blocked_start_test(struct kunit *test)
 	a->hold_start = &fake.gate;
 	seat_register(test, bench->cluster, a);
 	seat_expect(test, a, "");
-	expect_waiting(test, "a", VCS_PHASE_GATES, "round");
+	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "recovery");
 	fake_peer_step(2, "a", VCS_STEP_DONE);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	wait_for_completion(&a->in_start);
@@ -286,7 +286,7 @@ static void levels_test(struct kunit *test)
 	vcs_fence_done(request, VCS_FENCE_SUCCESS, "off");
 	seat_expect(test, a, "stop;start 3.1 !2;");
 	seat_expect(test, fs, "stop;");
-	expect_waiting(test, "fs", VCS_PHASE_GATES, "round:a");
+	expect_waiting(test, "fs", VCS_PHASE_BLOCKED, "recovery:a");
 	seat_expect(test, c, "");
 	KUNIT_EXPECT_EQ(test, 0,
 			vcs_listener_done(&a->listener, FAKE_ROUND(3, 1)));
@@ -305,7 +305,7 @@ static void quorum_test(struct kunit *test)
 	seat_expect(test, a, "");
 	add_seat(test, b, "b", VCS_LEVEL_LOCK);
 	seat_expect(test, b, "");
-	expect_waiting(test, "b", VCS_PHASE_GATES, "quorum");
+	expect_waiting(test, "b", VCS_PHASE_BLOCKED, "quorum");
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
 	seat_expect(test, b, "start 2.2* +1;finish 2.2;");
 	/* What was said of the view before opens nothing. */
@@ -316,7 +316,7 @@ static void quorum_test(struct kunit *test)
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(3, "a", VCS_STEP_STOPPED);
 	seat_expect(test, a, "stop;");
-	expect_waiting(test, "a", VCS_PHASE_GATES, "quorum");
+	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "quorum");
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
 	seat_expect(test, a, "start 3.1 +3;");
 }
@@ -332,7 +332,7 @@ static void fence_test(struct kunit *test)
 	request = fake_method_await(test);
 	KUNIT_EXPECT_EQ(test, request->nodeid, 2);
 	seat_expect(test, a, "stop;");
-	expect_waiting(test, "a", VCS_PHASE_GATES, "fence:2");
+	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "fence:2");
 	/* Anything but a success leaves it closed. */
 	KUNIT_EXPECT_EQ(test, -EAGAIN, vcs_may_join(bench->cluster, 2, true));
 	vcs_fence_done(request, VCS_FENCE_FAILED, "no");
@@ -342,7 +342,7 @@ static void fence_test(struct kunit *test)
 	vcs_fence_done(request, VCS_FENCE_UNKNOWN, "eh");
 	request = fake_method_await(test);
 	seat_expect(test, a, "");
-	expect_waiting(test, "a", VCS_PHASE_GATES, "fence:2");
+	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "fence:2");
 	vcs_fence_done(request, VCS_FENCE_SUCCESS, "off");
 	seat_expect(test, a, "start 3.1 !2;finish 3.1;");
 }
@@ -389,7 +389,7 @@ static void storage_fence_test(struct kunit *test)
 	fake_remove(2, VCS_LEAVE_FAILED);
 	fake_step(test);
 	request = fake_method_await(test);
-	KUNIT_EXPECT_TRUE(test, request->off);
+	KUNIT_EXPECT_TRUE(test, request->need_power_off);
 	KUNIT_EXPECT_EQ(test, request->lease_ms, 0);
 	seat_expect(test, a, "stop;");
 	vcs_fence_done(request, VCS_FENCE_SUCCESS, "off");
@@ -441,7 +441,7 @@ static void fence_before_test(struct kunit *test)
 	request = fake_method_await(test);
 	add_seat(test, a, "a", VCS_LEVEL_FS);
 	seat_expect(test, a, "");
-	expect_waiting(test, "a", VCS_PHASE_GATES, "fence:2");
+	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "fence:2");
 	vcs_fence_done(request, VCS_FENCE_STORAGE, "cut");
 	request = fake_method_await(test);
 	seat_expect(test, a, "");
@@ -512,7 +512,7 @@ static void sync_test(struct kunit *test)
 	fake_step(test);
 	seat_expect(test, a, "stop;");
 	seat_expect(test, b, "stop;start 3.0 +3 -2;finish 3.0;");
-	expect_waiting(test, "a", VCS_PHASE_GATES, "sync");
+	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "sync");
 	fake_release_records();
 	seat_expect(test, a, "start 3.1 -2;finish 3.1;");
 }
@@ -558,11 +558,11 @@ static void freeze_test(struct kunit *test)
 	struct seat *a = running_seat(test), *b = &bench->b;
 
 	vcs_provider_lost(bench->cluster, 0, "test");
-	KUNIT_EXPECT_EQ(test, bench->cluster->state, VCS_CLUSTER_FROZEN);
+	KUNIT_EXPECT_EQ(test, bench->cluster->state, VCS_CLUSTER_SUSPENDED);
 	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(bench->cluster));
 	add_seat(test, b, "b", VCS_LEVEL_LOCK);
 	seat_expect(test, b, "");
-	expect_waiting(test, "b", VCS_PHASE_GATES, "provider");
+	expect_waiting(test, "b", VCS_PHASE_BLOCKED, "provider");
 	vcs_provider_recovered(bench->cluster);
 	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(bench->cluster));
 	seat_expect(test, b, "start 2.2* +1;finish 2.2;");
@@ -654,7 +654,7 @@ static void expect_start_revoked(struct kunit *test, struct completion *go, cons
 {
 	complete_all(go);
 	seat_expect(test, &bench->a, "");
-	expect_waiting(test, "a", VCS_PHASE_GATES, gate);
+	expect_waiting(test, "a", VCS_PHASE_BLOCKED, gate);
 }
 
 static void freeze_granted_test(struct kunit *test)

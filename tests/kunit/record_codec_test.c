@@ -204,7 +204,7 @@ static void damage_test(struct kunit *test)
 static void longest_test(struct kunit *test)
 {
 	struct vcs_record record = records[4], back;
-	u8 data[VCS_RECORD_MAX];
+	u8 data[VCS_MSG_MAX];
 	int len;
 
 	memset(record.method, 'm', VCS_NAME_MAX);

@@ -76,9 +76,9 @@ static void refused_test(struct kunit *test)
 	provider.size++;
 	provider.features = 1U << 9;
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_provider(&provider));
-	provider.features = VCS_FEATURE_RECORDS;
+	provider.features = VCS_FEATURE_AGREED_MSGS;
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_provider(&provider));
-	provider.features = VCS_FEATURE_FENCE_FIRST;
+	provider.features = VCS_FEATURE_PREQUORUM_FENCE;
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_provider(&provider));
 	provider.features = 0;
 	ops.join = NULL;
@@ -111,7 +111,7 @@ static void provider_test(struct kunit *test)
 	struct vcs_provider twin = provider, *found;
 
 	ops.submit = submit_op;
-	provider.features = VCS_FEATURE_RECORDS;
+	provider.features = VCS_FEATURE_AGREED_MSGS;
 	KUNIT_ASSERT_EQ(test, 0, vcs_register_provider(&provider));
 	KUNIT_EXPECT_EQ(test, -EEXIST, vcs_register_provider(&twin));
 	KUNIT_EXPECT_NULL(test, vcs_provider_find("kunit-b", false));

@@ -68,7 +68,7 @@ struct fake_path {
 
 static struct {
 	struct fake_disk a, b;
-	struct vcs_fence_arming arming;
+	struct vcs_unfence arming;
 	bool quorate, armed, vouches, watchdog_fails;
 	u32 older_member;
 	const char *cluster;
@@ -234,7 +234,7 @@ u64 vcs_cluster_incarnation(const struct vcs_cluster *cluster)
 	return INCARNATION;
 }
 
-void vcs_cluster_attest(struct vcs_cluster *cluster, struct vcs_attest *attest)
+void vcs_cluster_join_info(struct vcs_cluster *cluster, struct vcs_join_info *attest)
 {
 	memset(attest, 0, sizeof(*attest));
 }
@@ -269,13 +269,13 @@ void vcs_log(struct vcs_cluster *cluster, enum vcs_log_code code, u32 nodeid, u6
 {
 }
 
-void vcs_fence_armed(struct vcs_fence_arming *arming, enum vcs_unfence_state state,
-		     const char *text)
+void vcs_unfence_report(struct vcs_unfence *arming, enum vcs_unfence_state state,
+			const char *text)
 {
 	world.armed = state != VCS_UNFENCE_PENDING;
 }
 
-u64 vcs_fence_vouch(struct vcs_fence_arming *arming, u64 silent_ms)
+u64 vcs_fence_renew_lease(struct vcs_unfence *arming, u64 silent_ms)
 {
 	return world.vouches && silent_ms ? reserve_now_ms() : 0;
 }
@@ -333,7 +333,7 @@ static void join_with_watchdog(struct kunit *test)
 	KUNIT_ASSERT_TRUE(test, world.armed);
 }
 
-static void leave(enum vcs_disarm how)
+static void leave(enum vcs_unfence_end how)
 {
 	reserve_guard_disarm(&world.arming, how);
 	world.arming.data = NULL;
@@ -379,7 +379,7 @@ static int init(struct kunit *test)
 	memset(&world, 0, sizeof(world));
 	world.a.name = "a";
 	world.b.name = "b";
-	world.arming = (struct vcs_fence_arming){ .disks = "b+a", .may_restart = true };
+	world.arming = (struct vcs_unfence){ .disks = "b+a", .may_reboot = true };
 	world.quorate = true;
 	world.request.nodeid = 2;
 	init_path(&path_a, &world.a, FIRST_PATH);
@@ -397,9 +397,9 @@ static int init(struct kunit *test)
 static void exit(struct kunit *test)
 {
 	/* A guard that outlives its membership ends with the next join. */
-	leave(VCS_DISARM_LEFT_ARMED);
+	leave(VCS_UNFENCE_END_KEEP);
 	reserve_guard_arm(&world.arming);
-	leave(VCS_DISARM_LEFT_ARMED);
+	leave(VCS_UNFENCE_END_KEEP);
 	run_for(10 * SETTLE_MS);
 	reserve_lease_stop();
 	reserve_guards_stop();
@@ -431,7 +431,7 @@ static void r1_armed_only_on_all_disks(struct kunit *test)
 
 static void r1_not_armed_unless_it_may_restart(struct kunit *test)
 {
-	world.arming.may_restart = false;
+	world.arming.may_reboot = false;
 	join();
 	KUNIT_EXPECT_FALSE(test, world.armed);
 }
@@ -439,10 +439,10 @@ static void r1_not_armed_unless_it_may_restart(struct kunit *test)
 static void r1_key_is_given_up_only_by_a_clean_leave(struct kunit *test)
 {
 	join();
-	leave(VCS_DISARM_LEFT_ARMED);
+	leave(VCS_UNFENCE_END_KEEP);
 	KUNIT_EXPECT_TRUE(test, *path_a.key && *path_b.key);
 	join();
-	leave(VCS_DISARM_LEFT);
+	leave(VCS_UNFENCE_END_LEFT);
 	KUNIT_EXPECT_FALSE(test, *path_a.key || *path_b.key);
 }
 
@@ -675,7 +675,7 @@ static void r6_node_without_watchdog_is_never_off(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, *path_a.key & RESERVE_KEY_LEASE);
 	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_STORAGE);
 	KUNIT_EXPECT_EQ(test, world.request.lease_ms, 0);
-	world.request.off = true;
+	world.request.need_power_off = true;
 	KUNIT_EXPECT_EQ(test, fence_peer(test, INCARNATION, 2 * OFF_MS), VCS_FENCE_STORAGE);
 }
 
@@ -683,7 +683,7 @@ static void r6_each_request_waits_out_the_lease(struct kunit *test)
 {
 	join();
 	world.b.abort_ms = SETTLE_MS / 2;
-	world.request.off = true;
+	world.request.need_power_off = true;
 	for (int i = 0; i < 2; i++) {
 		KUNIT_EXPECT_EQ(test, fence_peer(test, INCARNATION, OFF_MS - 1), VCS_FENCE_UNKNOWN);
 		run_for(SETTLE_MS);
@@ -728,7 +728,7 @@ static void r6_lease_runs_from_the_question(struct kunit *test)
 static void r6_lease_outlives_a_failed_membership(struct kunit *test)
 {
 	join_with_watchdog(test);
-	leave(VCS_DISARM_FAILED);
+	leave(VCS_UNFENCE_END_FAILED);
 	run_for(OFF_MS);
 	path_a.broken = true;
 	path_b.broken = true;
@@ -738,12 +738,12 @@ static void r6_lease_outlives_a_failed_membership(struct kunit *test)
 /* Both clusters share the watchdog. */
 static void r6_lease_is_independent_of_another_cluster(struct kunit *test)
 {
-	struct vcs_fence_arming other = { .disks = "c", .may_restart = true };
+	struct vcs_unfence other = { .disks = "c", .may_reboot = true };
 
 	join_with_watchdog(test);
 	world.cluster = "beta";
 	reserve_guard_arm(&other);
-	reserve_guard_disarm(&other, VCS_DISARM_LEFT);
+	reserve_guard_disarm(&other, VCS_UNFENCE_END_LEFT);
 	run_for(OFF_MS);
 	KUNIT_EXPECT_GE(test, world.fed_ms, reserve_now_ms() - SETTLE_MS);
 	reserve_guard_arm(&other);
@@ -751,14 +751,14 @@ static void r6_lease_is_independent_of_another_cluster(struct kunit *test)
 	path_a.loses_replies = BIT(RESERVE_ACTION);
 	path_b.loses_replies = BIT(RESERVE_ACTION);
 	expect_lease_expires(test, reserve_now_ms());
-	reserve_guard_disarm(&other, VCS_DISARM_LEFT);
+	reserve_guard_disarm(&other, VCS_UNFENCE_END_LEFT);
 	world.cluster = NULL;
 }
 
 static void r6_fenced_node_restarts(struct kunit *test)
 {
 	join();
-	leave(VCS_DISARM_FAILED);
+	leave(VCS_UNFENCE_END_FAILED);
 	KUNIT_EXPECT_EQ(test, world.restarted_ms, 0);
 	fence_local_node(&world.b);
 	run_for(2 * SETTLE_MS);
@@ -792,7 +792,7 @@ static void expect_refused(struct kunit *test)
 {
 	join();
 	KUNIT_EXPECT_FALSE(test, world.armed || world.a.reserved || *path_a.key);
-	leave(VCS_DISARM_LEFT_ARMED);
+	leave(VCS_UNFENCE_END_KEEP);
 }
 
 static void add_foreign_key(struct fake_disk *disk)

@@ -152,8 +152,8 @@ void sm_beats(struct sm_world *w, u32 nr)
 /* A new incarnation; @load_id 0: nothing known of the machine. */
 void sm_start(struct sm_world *w, u32 n, u64 load_id)
 {
-	struct vcs_attest attest = { .load_id = load_id, .drained = 1 };
-	struct vcs_lifetime lifetime = { .id = { n + 1 } };
+	struct vcs_join_info attest = { .load_id = load_id, .drained = 1 };
+	struct vcs_uuid lifetime = { .id = { n + 1 } };
 	struct sm_node *node = &w->nodes[n];
 
 	w->config.nodeid = place(w, n) + 1;
@@ -161,7 +161,7 @@ void sm_start(struct sm_world *w, u32 n, u64 load_id)
 	node->earlier[0] = load_id == node->load_id ? node->earlier[1] : 0;
 	node->earlier[1] = load_id == node->load_id ? node->incarnation : 0;
 	node->load_id = load_id;
-	memcpy(attest.earlier, node->earlier, sizeof(attest.earlier));
+	memcpy(attest.prev_incarnations, node->earlier, sizeof(attest.prev_incarnations));
 	node->incarnation = ++w->random + 1000;
 	node->nr_seen = 0;
 	if (load_id)

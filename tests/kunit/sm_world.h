@@ -43,7 +43,7 @@ struct sm_node {
 	bool refuse;		/* the core above admits nobody */
 	u64 incarnation;
 	u64 load_id;
-	u64 earlier[VCS_EARLIER_MAX];	/* of its kernel's */
+	u64 earlier[VCS_PREV_INCARNATIONS_MAX];	/* of its kernel's */
 	u32 late_ms;
 	u32 progress_age_ms;
 	struct sm_seen seen[SM_SEEN];

@@ -15,7 +15,7 @@ TABLE(vcs_state_str, VCS_CLUSTER_LEFT);
 TABLE(vcs_phase_str, VCS_PHASE_WITHDRAWN);
 TABLE(vcs_level_str, VCS_LEVEL_OBSERVER);
 TABLE(vcs_leave_str, VCS_LEAVE_WITHDRAWN);
-TABLE(vcs_fence_state_str, VCS_FENCE_CUT);
+TABLE(vcs_fence_state_str, VCS_FENCE_STORAGE_FENCED);
 TABLE(vcs_log_code_str, VCS_LOG_SYNC);
 
 static void complete_table(struct kunit *test, const char *(*word)(u32 value),

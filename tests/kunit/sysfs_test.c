@@ -68,7 +68,7 @@ static void cluster_test(struct kunit *test)
 
 	expect(test, "provider", FAKE_PROVIDER "\n");
 	expect(test, "state", "joining\n");
-	expect(test, "lifetime", "\n");
+	expect(test, "uuid", "\n");
 	expect(test, "generation", "0\n");
 	expect(test, "local_node", "0\n");
 	expect(test, "quorum_reason", "not a member yet\n");

@@ -74,7 +74,7 @@ static void lies_in_views_test(struct kunit *test)
 	daemon_put_member(2, NEXT_INCARNATION + 1, 2);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EINVAL);
 	daemon_begin(&one, VCS_UB_CMD_VIEW);
-	nla_put(daemon_out, VCS_UB_A_LIFETIME, VCS_LIFETIME_LEN, "a different one.");
+	nla_put(daemon_out, VCS_UB_A_UUID, VCS_UUID_LEN, "a different one.");
 	daemon_put64(VCS_UB_A_GENERATION, 2);
 	nla_put_u32(daemon_out, VCS_UB_A_EXPECTED_VOTES, 2);
 	nla_put_u32(daemon_out, VCS_UB_A_QUORUM, 1);
@@ -180,10 +180,10 @@ static void fence_test(struct kunit *test)
 	world_member(test, 60000);
 	KUNIT_EXPECT_EQ(test, daemon_view(&one, 2, 2), 0);
 	KUNIT_EXPECT_EQ(test, fence(NEXT_INCARNATION + 1, 7), -ENOENT);
-	fake_method.waits = true;
+	fake_method.handles_delay = true;
 	KUNIT_EXPECT_EQ(test, fence(NEXT_INCARNATION, 7), 0);
 	KUNIT_EXPECT_GT(test, fake_method_await(test)->delay_ms, 5000);
-	fake_method.waits = false;
+	fake_method.handles_delay = false;
 	/* Or every incarnation of the member so far. */
 	KUNIT_EXPECT_EQ(test, fence(0, 8), 0);
 
@@ -199,7 +199,7 @@ static int may_join(u32 nodeid, bool settled)
 	daemon_begin(&one, VCS_UB_CMD_MAY_JOIN);
 	nla_put_u32(daemon_out, VCS_UB_A_NODEID, nodeid);
 	if (settled)
-		nla_put_flag(daemon_out, VCS_UB_A_SETTLED);
+		nla_put_flag(daemon_out, VCS_UB_A_PREV_FENCED);
 	return daemon_send(&one);
 }
 
@@ -216,16 +216,16 @@ static void may_join_test(struct kunit *test)
 /* The daemon vouches for this node with what CLAIM returns, and decides nothing before RESUME. */
 static void claim_test(struct kunit *test)
 {
-	struct vcs_attest attest;
+	struct vcs_join_info attest;
 
 	world_member(test, 60000);
 	bridged->local_io.does_io = true;
 	KUNIT_EXPECT_EQ(test, daemon_claim(&one, 60000), 0);
-	vcs_cluster_attest(bridged, &attest);
+	vcs_cluster_join_info(bridged, &attest);
 	bridged->local_io.does_io = false;
 	KUNIT_EXPECT_FALSE(test, attest.drained || one.attrs[VCS_UB_A_DRAINED]);
 	KUNIT_EXPECT_EQ(test, one.attrs[VCS_UB_A_LOAD_ID], attest.load_id);
-	KUNIT_EXPECT_EQ(test, one.attrs[VCS_UB_A_EARLIER], attest.earlier[0]);
+	KUNIT_EXPECT_EQ(test, one.attrs[VCS_UB_A_PREV_INCARNATIONS], attest.prev_incarnations[0]);
 	KUNIT_EXPECT_EQ(test, one.attrs[VCS_UB_A_GRACE_MS], 2000);
 	KUNIT_EXPECT_EQ(test, one.attrs[VCS_UB_A_POSITION], 1);
 

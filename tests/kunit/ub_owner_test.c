@@ -41,7 +41,7 @@ static void back_in_time_test(struct kunit *test)
 	nla_put(daemon_out, VCS_UB_A_STATE, 5, "state");
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), 0);
 	daemon_close(&one);
-	fake_await_state(test, bridged, VCS_CLUSTER_FROZEN);
+	fake_await_state(test, bridged, VCS_CLUSTER_SUSPENDED);
 	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(bridged));
 
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), 0);
@@ -66,7 +66,7 @@ static void gone_for_longer_test(struct kunit *test)
 	seat_join(test, bridged, &seat, "fs", VCS_LEVEL_OBSERVER);
 	seat_expect(test, &seat, "start 1.0 +1;finish 1.0;");
 	daemon_close(&one);
-	fake_await_state(test, bridged, VCS_CLUSTER_FROZEN);
+	fake_await_state(test, bridged, VCS_CLUSTER_SUSPENDED);
 	msleep(1000);
 	seat_expect(test, &seat, "");
 	msleep(1500);
@@ -85,7 +85,7 @@ static void stalls_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, daemon_say(&one, VCS_UB_CMD_PING), 0);
 	msleep(150);
 	KUNIT_EXPECT_EQ(test, READ_ONCE(bridged->state), VCS_CLUSTER_MEMBER);
-	fake_await_state(test, bridged, VCS_CLUSTER_FROZEN);
+	fake_await_state(test, bridged, VCS_CLUSTER_SUSPENDED);
 	/* Too late, and so is its word: another may have taken over. */
 	KUNIT_EXPECT_EQ(test, daemon_quorate(&one, VCS_UB_CMD_QUORATE, 1, true),
 			-EPERM);
@@ -291,7 +291,7 @@ static void countdown_test(struct kunit *test)
 
 	world_member(test, 60000);
 	daemon_close(&one);
-	fake_await_state(test, bridged, VCS_CLUSTER_FROZEN);
+	fake_await_state(test, bridged, VCS_CLUSTER_SUSPENDED);
 	KUNIT_EXPECT_EQ(test, daemon_get(&two), 0);
 	KUNIT_EXPECT_TRUE(test, two.frozen);
 	KUNIT_EXPECT_EQ(test, two.owner, 0);

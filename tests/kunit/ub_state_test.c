@@ -13,7 +13,7 @@
 #define OTHER	0x22
 #define COOKIE	0xc0
 
-static const struct vcs_lifetime lifetime = { .id = "history" };
+static const struct vcs_uuid lifetime = { .id = "history" };
 static struct ub_state *state;
 static struct ub_refusal refusal;
 
@@ -114,7 +114,7 @@ static void late_grace_test(struct kunit *test)
 
 static void resume_test(struct kunit *test)
 {
-	const struct vcs_lifetime other = { .id = "another" };
+	const struct vcs_uuid other = { .id = "another" };
 
 	claim(OWNER, 0);
 	view(7, true);
@@ -124,7 +124,7 @@ static void resume_test(struct kunit *test)
 	claim(OTHER, 2);
 	KUNIT_EXPECT_EQ(test, ub_check_resume(state, &other, 7, &refusal),
 			-ESTALE);
-	KUNIT_EXPECT_EQ(test, refusal.attr, VCS_UB_A_LIFETIME);
+	KUNIT_EXPECT_EQ(test, refusal.attr, VCS_UB_A_UUID);
 	KUNIT_EXPECT_EQ(test, ub_check_resume(state, &lifetime, 8, &refusal),
 			-ESTALE);
 	KUNIT_EXPECT_EQ(test, refusal.attr, VCS_UB_A_GENERATION);

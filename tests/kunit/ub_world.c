@@ -18,7 +18,7 @@ struct vcs_cluster *bridged;
 struct daemon one, two;
 static u8 *buffer;
 static u16 family;
-static const struct vcs_lifetime lifetime = { .id = "history" };
+static const struct vcs_uuid lifetime = { .id = "history" };
 
 void daemon_open_at(struct kunit *test, struct daemon *d, u32 portid)
 {
@@ -112,7 +112,7 @@ static void note_attrs(struct daemon *d, struct nlmsghdr *nlh)
 		case VCS_UB_A_GENERATION:
 			d->generation = nla_get_u64(attr);
 			break;
-		case VCS_UB_A_FROZEN:
+		case VCS_UB_A_SUSPENDED:
 			d->frozen = true;
 			break;
 		case VCS_UB_A_GRACE_LEFT_MS:
@@ -263,7 +263,7 @@ void daemon_drain(struct daemon *d)
 
 void daemon_put_view(u64 generation)
 {
-	nla_put(daemon_out, VCS_UB_A_LIFETIME, VCS_LIFETIME_LEN, lifetime.id);
+	nla_put(daemon_out, VCS_UB_A_UUID, VCS_UUID_LEN, lifetime.id);
 	daemon_put64(VCS_UB_A_GENERATION, generation);
 }
 

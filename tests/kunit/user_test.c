@@ -20,7 +20,7 @@
 struct program {
 	struct socket *sock;
 	u64 cookie;
-	enum vcs_listener_call call;	/* the last one */
+	enum vcs_listener_cb call;	/* the last one */
 	u64 number;			/* of that call */
 	u64 round;			/* that it was told to start last */
 	struct vcs_user_past past;
@@ -74,25 +74,25 @@ static int note(const struct vcs_user_call *call, void *arg)
 	p->call = call->call;
 	p->number = call->number;
 	switch (call->call) {
-	case VCS_LISTENER_NONE:
+	case VCS_LISTENER_CB_NONE:
 		break;
-	case VCS_LISTENER_STOP:
+	case VCS_LISTENER_CB_STOP:
 		scnprintf(said, room, "stop;");
 		break;
-	case VCS_LISTENER_START:
+	case VCS_LISTENER_CB_START:
 		p->round = call->round;
 		scnprintf(said, room, "start %llu.%u;", call->round >> 32,
 			  (u32)call->round);
 		break;
-	case VCS_LISTENER_FINISH:
+	case VCS_LISTENER_CB_FINISH:
 		scnprintf(said, room, "finish %llu.%u;", call->round >> 32,
 			  (u32)call->round);
 		break;
-	case VCS_LISTENER_MESSAGE:
+	case VCS_LISTENER_CB_MESSAGE:
 		scnprintf(said, room, "%u:%.*s;", call->nodeid, (int)call->len,
 			  (const char *)call->data);
 		break;
-	case VCS_LISTENER_EVICTED:
+	case VCS_LISTENER_CB_EVICTED:
 		scnprintf(said, room, "evicted;");
 		break;
 	}
@@ -104,11 +104,11 @@ static bool fetch(struct program *p)
 {
 	if (vcs_user_next(p->cookie, p->number, note, p))
 		return false;
-	if (!p->by_hand && p->call == VCS_LISTENER_STOP)
+	if (!p->by_hand && p->call == VCS_LISTENER_CB_STOP)
 		vcs_user_stopped(p->cookie);
-	else if (!p->by_hand && p->call == VCS_LISTENER_START)
+	else if (!p->by_hand && p->call == VCS_LISTENER_CB_START)
 		vcs_user_done(p->cookie, p->round);
-	return p->call != VCS_LISTENER_NONE;
+	return p->call != VCS_LISTENER_CB_NONE;
 }
 
 /* Until it was told these words; forgets them. */
@@ -233,7 +233,7 @@ static void waits_test(struct kunit *test)
 	expect_waits(test, "tcp:2");
 	/* It ends with the program. */
 	end(program);
-	expect_waits(test, "program");
+	expect_waits(test, "client");
 	KUNIT_EXPECT_EQ(test, 0, take_part(test, program, true));
 	expect_waits(test, "stop");
 }
@@ -281,7 +281,7 @@ static void gone_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_hold(program->cookie, false));
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_hold(program->cookie, true));
 	end(program);
-	expect_waits(test, "program");
+	expect_waits(test, "client");
 	fake_await_state(test, cluster, VCS_CLUSTER_EVICTED);
 	KUNIT_EXPECT_STREQ(test, cluster->state_reason,
 			   "the program of a listener has gone, and none has taken its place");
@@ -292,14 +292,14 @@ static void gone_test(struct kunit *test)
 /* S5: after a forced leave has abandoned a listener, the node cannot vouch for its incarnation. */
 static void abandoned_listener_test(struct kunit *test)
 {
-	struct vcs_attest attest;
+	struct vcs_join_info attest;
 
 	KUNIT_EXPECT_EQ(test, 0, vcs_set_local_node(cluster, 0));
 	end(program);
 	KUNIT_EXPECT_EQ(test, 1, vcs_users_abandon(cluster));
 	KUNIT_EXPECT_EQ(test, 0, vcs_set_local_node(cluster, 0));
-	vcs_cluster_attest(cluster, &attest);
-	KUNIT_EXPECT_EQ(test, attest.earlier[0] | attest.earlier[1], 0);
+	vcs_cluster_join_info(cluster, &attest);
+	KUNIT_EXPECT_EQ(test, attest.prev_incarnations[0] | attest.prev_incarnations[1], 0);
 }
 
 static void successor_test(struct kunit *test)
@@ -307,11 +307,11 @@ static void successor_test(struct kunit *test)
 	const struct vcs_user_options another_level = {
 		.level = VCS_LEVEL_FS, .timeout_ms = TIMEOUT_MS,
 	}, another_fence = {
-		.level = VCS_LEVEL_USER, .storage_only = true,
+		.level = VCS_LEVEL_USER, .storage_fence_ok = true,
 		.timeout_ms = TIMEOUT_MS,
-	}, cannot_stop = {
+	}, self_fence = {
 		.level = VCS_LEVEL_USER,
-		.cannot_stop = true,
+		.self_fence = true,
 		.timeout_ms = TIMEOUT_MS,
 	};
 
@@ -320,9 +320,9 @@ static void successor_test(struct kunit *test)
 	end(program);
 	KUNIT_EXPECT_EQ(test, -EINVAL, listen(other, &another_level));
 	KUNIT_EXPECT_EQ(test, -EINVAL, listen(other, &another_fence));
-	KUNIT_EXPECT_EQ(test, -EINVAL, listen(other, &cannot_stop));
+	KUNIT_EXPECT_EQ(test, -EINVAL, listen(other, &self_fence));
 	cluster->may_end_machine = false;
-	KUNIT_EXPECT_EQ(test, -EPERM, vcs_user_listen(cluster, "b", &cannot_stop, other->sock->sk,
+	KUNIT_EXPECT_EQ(test, -EPERM, vcs_user_listen(cluster, "b", &self_fence, other->sock->sk,
 						      PORT, &other->cookie, &other->past));
 	KUNIT_EXPECT_EQ(test, 0, take_part(test, other, true));
 	KUNIT_EXPECT_EQ(test, FAKE_ROUND(2, 3), other->past.round);

@@ -44,7 +44,7 @@ static void draft_init(struct draft *draft)
 			  .joined_generation = 8 },
 			{ .nodeid = 4, .incarnation = 401,
 			  .joined_generation = 8,
-			  .flags = VCS_MEMBER_SETTLED },
+			  .flags = VCS_MEMBER_PREV_FENCED },
 		},
 		.departed = {
 			{ .nodeid = 2, .incarnation = 200,
@@ -198,7 +198,7 @@ static void next_but_one(struct draft *d)
 
 static void other_lifetime(struct draft *d)
 {
-	d->update.lifetime.id[3] = 1;
+	d->update.uuid.id[3] = 1;
 }
 
 static void without_local(struct draft *d)
@@ -245,7 +245,7 @@ static void departed_twice(struct draft *d)
 
 static void departed_bad_reason(struct draft *d)
 {
-	d->departed[0].reason = VCS_LEAVE_OFF + 1;
+	d->departed[0].reason = VCS_LEAVE_POWERED_OFF + 1;
 }
 
 static void departed_too_many(struct draft *d)

@@ -22,7 +22,7 @@ static int take_member(struct vcs_bridge_member *member, struct nlattr *attr)
 		vcsi_u64(a[VCS_UB_NODE_A_JOINED_GENERATION]);
 	member->nodeid = vcsi_u32(a[VCS_UB_NODE_A_NODEID]);
 	member->votes = vcsi_u32(a[VCS_UB_NODE_A_VOTES]);
-	member->settled = a[VCS_UB_NODE_A_SETTLED];
+	member->prev_fenced = a[VCS_UB_NODE_A_PREV_FENCED];
 	member->addr = vcsi_address(a[VCS_UB_NODE_A_ADDRESS]);
 	return 0;
 }
@@ -51,12 +51,12 @@ static int take_view(struct vcs_bridge *bridge, const struct nlmsghdr *nlh,
 {
 	struct vcs_bridge_view *view = &belief->view;
 
-	if (!a[VCS_UB_A_LIFETIME])
+	if (!a[VCS_UB_A_UUID])
 		return 0;
-	if (nla_len(a[VCS_UB_A_LIFETIME]) != sizeof(view->lifetime))
+	if (nla_len(a[VCS_UB_A_UUID]) != sizeof(view->uuid))
 		return -EPROTO;
-	memcpy(view->lifetime, nla_data(a[VCS_UB_A_LIFETIME]),
-	       sizeof(view->lifetime));
+	memcpy(view->uuid, nla_data(a[VCS_UB_A_UUID]),
+	       sizeof(view->uuid));
 	view->generation = vcsi_u64(a[VCS_UB_A_GENERATION]);
 	view->expected_votes = vcsi_u32(a[VCS_UB_A_EXPECTED_VOTES]);
 	view->quorum = vcsi_u32(a[VCS_UB_A_QUORUM]);
@@ -92,11 +92,11 @@ static void on_claim(const struct nlmsghdr *nlh, void *arg)
 	belief->load_id = vcsi_u64(a[VCS_UB_A_LOAD_ID]);
 	belief->grace_ms = vcsi_u32(a[VCS_UB_A_GRACE_MS]);
 	belief->drained = a[VCS_UB_A_DRAINED];
-	belief->frozen = a[VCS_UB_A_FROZEN];
-	earlier = a[VCS_UB_A_EARLIER];
-	if (earlier && nla_len(earlier) == sizeof(belief->earlier))
-		memcpy(belief->earlier, nla_data(earlier),
-		       sizeof(belief->earlier));
+	belief->suspended = a[VCS_UB_A_SUSPENDED];
+	earlier = a[VCS_UB_A_PREV_INCARNATIONS];
+	if (earlier && nla_len(earlier) == sizeof(belief->prev_incarnations))
+		memcpy(belief->prev_incarnations, nla_data(earlier),
+		       sizeof(belief->prev_incarnations));
 	machine = a[VCS_UB_A_MACHINE_ID];
 	if (machine && nla_len(machine) == sizeof(belief->machine_id))
 		memcpy(belief->machine_id, nla_data(machine),
@@ -154,7 +154,7 @@ static void on_info(const struct nlmsghdr *nlh, void *arg)
 	info->deadline_ms = vcsi_u32(a[VCS_UB_A_DEADLINE_MS]);
 	info->grace_ms = vcsi_u32(a[VCS_UB_A_GRACE_MS]);
 	info->pending = vcsi_u32(a[VCS_UB_A_PENDING]);
-	info->frozen = a[VCS_UB_A_FROZEN];
+	info->suspended = a[VCS_UB_A_SUSPENDED];
 	ask->err = 0;
 }
 

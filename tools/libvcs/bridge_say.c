@@ -16,11 +16,11 @@ static void put_reason(struct vcs_bridge *bridge, const char *reason)
 		vcsi_put_string(&bridge->socket, VCS_UB_A_REASON, reason);
 }
 
-static void put_which(struct vcs_bridge *bridge, const uint8_t *lifetime,
+static void put_which(struct vcs_bridge *bridge, const uint8_t *uuid,
 		      uint64_t generation)
 {
-	vcsi_put(&bridge->socket, VCS_UB_A_LIFETIME, lifetime,
-		 VCS_LIFETIME_LEN);
+	vcsi_put(&bridge->socket, VCS_UB_A_UUID, uuid,
+		 VCS_UUID_LEN);
 	vcsi_put_u64(&bridge->socket, VCS_UB_A_GENERATION, generation);
 }
 
@@ -31,27 +31,27 @@ int vcs_bridge_ping(struct vcs_bridge *bridge)
 }
 
 static int say_quorate(struct vcs_bridge *bridge, int cmd,
-		       const uint8_t *lifetime, uint64_t generation,
+		       const uint8_t *uuid, uint64_t generation,
 		       bool quorate, const char *reason)
 {
 	vcsi_bridge_begin(bridge, cmd);
-	put_which(bridge, lifetime, generation);
+	put_which(bridge, uuid, generation);
 	vcsi_put_u8(&bridge->socket, VCS_UB_A_QUORATE, quorate);
 	put_reason(bridge, reason);
 	return say(bridge);
 }
 
-int vcs_bridge_resume(struct vcs_bridge *bridge, const uint8_t *lifetime,
+int vcs_bridge_resume(struct vcs_bridge *bridge, const uint8_t *uuid,
 		      uint64_t generation, bool quorate, const char *reason)
 {
-	return say_quorate(bridge, VCS_UB_CMD_RESUME, lifetime, generation,
+	return say_quorate(bridge, VCS_UB_CMD_RESUME, uuid, generation,
 			   quorate, reason);
 }
 
-int vcs_bridge_quorate(struct vcs_bridge *bridge, const uint8_t *lifetime,
+int vcs_bridge_quorate(struct vcs_bridge *bridge, const uint8_t *uuid,
 		       uint64_t generation, bool quorate, const char *reason)
 {
-	return say_quorate(bridge, VCS_UB_CMD_QUORATE, lifetime, generation,
+	return say_quorate(bridge, VCS_UB_CMD_QUORATE, uuid, generation,
 			   quorate, reason);
 }
 
@@ -65,8 +65,8 @@ static void put_member(struct vcsi_socket *s,
 	vcsi_put_u64(s, VCS_UB_NODE_A_JOINED_GENERATION,
 		     member->joined_generation);
 	vcsi_put_u32(s, VCS_UB_NODE_A_VOTES, member->votes);
-	if (member->settled)
-		vcsi_put(s, VCS_UB_NODE_A_SETTLED, NULL, 0);
+	if (member->prev_fenced)
+		vcsi_put(s, VCS_UB_NODE_A_PREV_FENCED, NULL, 0);
 	vcsi_put_address(s, VCS_UB_NODE_A_ADDRESS, &member->addr);
 	vcsi_nest_end(s, nest);
 }
@@ -90,7 +90,7 @@ int vcs_bridge_view(struct vcs_bridge *bridge,
 	int ret;
 
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_VIEW);
-	put_which(bridge, view->lifetime, view->generation);
+	put_which(bridge, view->uuid, view->generation);
 	vcsi_put_u32(s, VCS_UB_A_EXPECTED_VOTES, view->expected_votes);
 	vcsi_put_u32(s, VCS_UB_A_QUORUM, view->quorum);
 	for (i = 0; i < view->nr_members && !s->full; i++)
@@ -111,7 +111,7 @@ static void put_record(struct vcs_bridge *bridge,
 	struct vcsi_socket *s = &bridge->socket;
 
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_DELIVER);
-	put_which(bridge, record->lifetime, record->generation);
+	put_which(bridge, record->uuid, record->generation);
 	vcsi_put_u64(s, VCS_UB_A_POSITION, record->position);
 	vcsi_put_u32(s, VCS_UB_A_FROM, record->from);
 	vcsi_put(s, VCS_UB_A_DATA, record->data, record->len);
@@ -164,7 +164,7 @@ int vcs_bridge_may_join(struct vcs_bridge *bridge, uint32_t nodeid,
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_MAY_JOIN);
 	vcsi_put_u32(&bridge->socket, VCS_UB_A_NODEID, nodeid);
 	if (settled)
-		vcsi_put(&bridge->socket, VCS_UB_A_SETTLED, NULL, 0);
+		vcsi_put(&bridge->socket, VCS_UB_A_PREV_FENCED, NULL, 0);
 	return say(bridge);
 }
 

@@ -24,14 +24,14 @@ struct vcs_group {
 	bool left;
 
 	/* The call that was asked for last. */
-	enum vcs_listener_call call;
+	enum vcs_listener_cb call;
 	struct vcs_group_change change;
 	struct vcs_group_member members[VCS_GROUP_MEMBERS_MAX];
 	struct vcs_group_member left_ones[DEPARTED_MAX];
 	struct vcs_group_member failed[DEPARTED_MAX];
 	uint32_t from;
 	size_t len;
-	unsigned char data[VCS_MESSAGE_MAX];
+	unsigned char data[VCS_GROUP_MESSAGE_MAX];
 };
 
 static void add(struct vcs_group_member *list, size_t *nr, size_t max,
@@ -53,9 +53,9 @@ static void take_member(struct vcs_group *group, struct nlattr *nest)
 	phase = vcsi_u32(attrs[VCS_A_GROUP_PHASE]);
 	member = (struct vcs_group_member){
 		.incarnation = vcsi_u64(attrs[VCS_A_INCARNATION]),
-		.round = vcsi_u64(attrs[VCS_A_ROUND]),
+		.joined_seq = vcsi_u64(attrs[VCS_A_RECOVERY_SEQ]),
 		.nodeid = vcsi_u32(attrs[VCS_A_NODEID]),
-		.joined = phase == VCS_GROUP_WAITS,
+		.joined = phase == VCS_GROUP_JOINING,
 		.withdrawn = phase == VCS_GROUP_WITHDRAWN,
 		.addr = vcsi_address(attrs[VCS_A_ADDRESS]),
 	};
@@ -78,11 +78,11 @@ static void take_answer(const struct nlmsghdr *nlh, void *arg)
 		return;
 	if (attrs[VCS_A_COOKIE])
 		group->cookie = vcsi_u64(attrs[VCS_A_COOKIE]);
-	group->call = vcsi_u32(attrs[VCS_A_CALL]);
-	if (attrs[VCS_A_CALL_SEQ])
-		group->received = vcsi_u64(attrs[VCS_A_CALL_SEQ]);
+	group->call = vcsi_u32(attrs[VCS_A_CALLBACK]);
+	if (attrs[VCS_A_CALLBACK_SEQ])
+		group->received = vcsi_u64(attrs[VCS_A_CALLBACK_SEQ]);
 	group->change = (struct vcs_group_change){
-		.round = vcsi_u64(attrs[VCS_A_ROUND]),
+		.recovery_seq = vcsi_u64(attrs[VCS_A_RECOVERY_SEQ]),
 		.local = vcsi_u32(attrs[VCS_A_LOCAL_NODE]),
 		.first = attrs[VCS_A_FIRST],
 		.members = group->members,
@@ -94,7 +94,7 @@ static void take_answer(const struct nlmsghdr *nlh, void *arg)
 			take_member(group, attr);
 	group->from = vcsi_u32(attrs[VCS_A_NODEID]);
 	group->len = 0;
-	if (attrs[VCS_A_DATA] && nla_len(attrs[VCS_A_DATA]) <= VCS_MESSAGE_MAX) {
+	if (attrs[VCS_A_DATA] && nla_len(attrs[VCS_A_DATA]) <= VCS_GROUP_MESSAGE_MAX) {
 		group->len = nla_len(attrs[VCS_A_DATA]);
 		memcpy(group->data, nla_data(attrs[VCS_A_DATA]), group->len);
 	}
@@ -135,10 +135,10 @@ static int take_part(struct vcs_group *group, const char *cluster,
 	vcsi_put_string(s, VCS_A_CLUSTER, cluster);
 	vcsi_put_string(s, VCS_A_LISTENER, name);
 	vcsi_put_u32(s, VCS_A_LEVEL, options.level);
-	if (options.storage_only)
+	if (options.storage_fence_ok)
 		vcsi_put(s, VCS_A_STORAGE_FENCE_OK, NULL, 0);
-	if (options.cannot_stop)
-		vcsi_put(s, VCS_A_CANNOT_STOP, NULL, 0);
+	if (options.self_fence)
+		vcsi_put(s, VCS_A_SELF_FENCE, NULL, 0);
 	if (options.start_clean)
 		vcsi_put_u32(s, VCS_A_DIRTY, 0);
 	if (options.timeout_ms)
@@ -208,61 +208,61 @@ static void begin(struct vcs_group *group, int cmd)
 	vcsi_put_u64(&group->calls, VCS_A_COOKIE, group->cookie);
 }
 
-static int say(struct vcs_group *group, enum vcs_listener_word word,
+static int say(struct vcs_group *group, enum vcs_listener_op word,
 	       const void *data, size_t len, uint64_t round)
 {
-	begin(group, VCS_CMD_LISTENER_SAY);
-	vcsi_put_u32(&group->calls, VCS_A_WORD, word);
+	begin(group, VCS_CMD_LISTENER_OP);
+	vcsi_put_u32(&group->calls, VCS_A_OP, word);
 	if (len)
 		vcsi_put(&group->calls, VCS_A_DATA, data, len);
 	if (round)
-		vcsi_put_u64(&group->calls, VCS_A_ROUND, round);
+		vcsi_put_u64(&group->calls, VCS_A_RECOVERY_SEQ, round);
 	return vcsi_call(&group->calls, NULL, NULL);
 }
 
 int vcs_group_stopped(struct vcs_group *group)
 {
-	return say(group, VCS_WORD_STOPPED, NULL, 0, 0);
+	return say(group, VCS_LISTENER_OP_STOPPED, NULL, 0, 0);
 }
 
 int vcs_group_done(struct vcs_group *group, uint64_t round)
 {
-	return say(group, VCS_WORD_DONE, NULL, 0, round);
+	return say(group, VCS_LISTENER_OP_DONE, NULL, 0, round);
 }
 
 int vcs_group_send(struct vcs_group *group, uint64_t round, const void *data,
 		   size_t len)
 {
-	if (len > VCS_MESSAGE_MAX)
+	if (len > VCS_GROUP_MESSAGE_MAX)
 		return vcsi_fail(&group->calls, EMSGSIZE, "%zu bytes; %u at most",
-				 len, VCS_MESSAGE_MAX);
-	return say(group, VCS_WORD_SEND, data, len, round);
+				 len, VCS_GROUP_MESSAGE_MAX);
+	return say(group, VCS_LISTENER_OP_SEND, data, len, round);
 }
 
 int vcs_group_set_dirty(struct vcs_group *group, bool holds)
 {
-	begin(group, VCS_CMD_LISTENER_SAY);
-	vcsi_put_u32(&group->calls, VCS_A_WORD, VCS_WORD_HOLD);
+	begin(group, VCS_CMD_LISTENER_OP);
+	vcsi_put_u32(&group->calls, VCS_A_OP, VCS_LISTENER_OP_SET_DIRTY);
 	vcsi_put_u32(&group->calls, VCS_A_DIRTY, holds);
 	return vcsi_call(&group->calls, NULL, NULL);
 }
 
 int vcs_group_set_waiting_for(struct vcs_group *group, const char *what)
 {
-	begin(group, VCS_CMD_LISTENER_SAY);
-	vcsi_put_u32(&group->calls, VCS_A_WORD, VCS_WORD_WAITS);
+	begin(group, VCS_CMD_LISTENER_OP);
+	vcsi_put_u32(&group->calls, VCS_A_OP, VCS_LISTENER_OP_SET_WAITING_FOR);
 	vcsi_put_string(&group->calls, VCS_A_WAITING_FOR, what ? what : "");
 	return vcsi_call(&group->calls, NULL, NULL);
 }
 
 int vcs_group_withdraw(struct vcs_group *group)
 {
-	return say(group, VCS_WORD_WITHDRAW, NULL, 0, 0);
+	return say(group, VCS_LISTENER_OP_WITHDRAW, NULL, 0, 0);
 }
 
 int vcs_group_leave(struct vcs_group *group)
 {
-	int ret = say(group, VCS_WORD_LEAVE, NULL, 0, 0);
+	int ret = say(group, VCS_LISTENER_OP_LEAVE, NULL, 0, 0);
 
 	group->left = !ret;
 	return ret;
@@ -277,30 +277,30 @@ static int unless_void(int ret)
 static int call_back(struct vcs_group *group)
 {
 	const struct vcs_group_ops *ops = &group->ops;
-	uint64_t round = group->change.round;
+	uint64_t round = group->change.recovery_seq;
 
 	switch (group->call) {
-	case VCS_LISTENER_NONE:
+	case VCS_LISTENER_CB_NONE:
 		break;
-	case VCS_LISTENER_STOP:
+	case VCS_LISTENER_CB_STOP:
 		if (!ops->stop(group, group->arg) && !group->left)
 			return unless_void(vcs_group_stopped(group));
 		break;
-	case VCS_LISTENER_START:
+	case VCS_LISTENER_CB_START:
 		if (!ops->start(group, &group->change, group->arg) &&
 		    !group->left)
 			return unless_void(vcs_group_done(group, round));
 		break;
-	case VCS_LISTENER_FINISH:
+	case VCS_LISTENER_CB_FINISH:
 		if (ops->finish)
 			ops->finish(group, round, group->arg);
 		break;
-	case VCS_LISTENER_MESSAGE:
+	case VCS_LISTENER_CB_MESSAGE:
 		if (ops->message)
 			ops->message(group, group->from, group->data,
 				     group->len, group->arg);
 		break;
-	case VCS_LISTENER_EVICTED:
+	case VCS_LISTENER_CB_EVICTED:
 		ops->evicted(group, group->arg);
 		break;
 	}
@@ -310,7 +310,7 @@ static int call_back(struct vcs_group *group)
 static int next(struct vcs_group *group)
 {
 	begin(group, VCS_CMD_LISTENER_NEXT);
-	vcsi_put_u64(&group->calls, VCS_A_CALL_SEQ, group->received);
+	vcsi_put_u64(&group->calls, VCS_A_CALLBACK_SEQ, group->received);
 	return vcsi_call(&group->calls, take_answer, group);
 }
 
@@ -332,7 +332,7 @@ int vcs_group_dispatch(struct vcs_group *group)
 		ret = next(group);
 		if (!ret)
 			ret = call_back(group);
-	} while (!ret && !group->left && group->call != VCS_LISTENER_NONE);
+	} while (!ret && !group->left && group->call != VCS_LISTENER_CB_NONE);
 	group->dispatching = false;
 	return ret;
 }

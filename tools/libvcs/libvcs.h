@@ -94,7 +94,7 @@ struct vcs_bridge_member {
 	uint64_t joined_generation;
 	uint32_t nodeid;
 	uint32_t votes;
-	bool settled;		/* no earlier incarnation of it can do I/O */
+	bool prev_fenced;	/* no earlier incarnation of it can do I/O */
 	struct sockaddr_storage addr;	/* where others reach it; all zero: not known */
 };
 
@@ -105,7 +105,7 @@ struct vcs_bridge_departed {
 };
 
 struct vcs_bridge_view {
-	uint8_t lifetime[VCS_LIFETIME_LEN];
+	uint8_t uuid[VCS_UUID_LEN];
 	uint64_t generation;
 	uint32_t expected_votes;
 	uint32_t quorum;
@@ -121,11 +121,11 @@ struct vcs_bridge_view {
 struct vcs_bridge_snapshot {
 	uint64_t incarnation;	/* of the local node */
 	uint64_t load_id;
-	uint64_t earlier[2];	/* incarnations of this node that ran on this kernel */
+	uint64_t prev_incarnations[2];	/* incarnations of this node that ran on this kernel */
 	uint8_t machine_id[16];
 	uint32_t grace_ms;
 	bool drained;		/* the listeners of its earlier incarnations have let go */
-	bool frozen;		/* vcs_bridge_resume() comes first */
+	bool suspended;		/* vcs_bridge_resume() comes first */
 	struct vcs_bridge_view view;	/* generation 0: none was ever accepted */
 	uint64_t position;	/* of the last record delivered in it */
 	const void *state;	/* what vcs_bridge_store() kept; NULL nothing */
@@ -133,7 +133,7 @@ struct vcs_bridge_snapshot {
 };
 
 struct vcs_bridge_msg {
-	uint8_t lifetime[VCS_LIFETIME_LEN];
+	uint8_t uuid[VCS_UUID_LEN];
 	uint64_t generation;
 	uint64_t position;	/* counts from 1 in each generation */
 	uint64_t seq;		/* of the SUBMIT, when it is the local node's; or 0 */
@@ -159,7 +159,7 @@ struct vcs_bridge_info {
 	uint32_t deadline_ms;
 	uint32_t grace_ms;
 	uint32_t pending;	/* requests without an answer */
-	bool frozen;
+	bool suspended;
 };
 
 /*
@@ -294,14 +294,14 @@ int vcs_bridge_ping(struct vcs_bridge *bridge);
 /**
  * vcs_bridge_resume() - end the freeze
  * @bridge: the handle
- * @lifetime: of the kernel's view, VCS_LIFETIME_LEN bytes
+ * @uuid: of the kernel's view, VCS_UUID_LEN bytes
  * @generation: of the kernel's view
  * @quorate: it may act
  * @reason: for people, up to VCS_REASON_MAX bytes; may be NULL
  *
  * Return: 0; -ESTALE the kernel's view is another; -EINVAL it is not frozen.
  */
-int vcs_bridge_resume(struct vcs_bridge *bridge, const uint8_t *lifetime,
+int vcs_bridge_resume(struct vcs_bridge *bridge, const uint8_t *uuid,
 		      uint64_t generation, bool quorate, const char *reason);
 
 /**
@@ -318,14 +318,14 @@ int vcs_bridge_view(struct vcs_bridge *bridge,
 /**
  * vcs_bridge_quorate() - may the current view act?
  * @bridge: the handle
- * @lifetime: of the view, VCS_LIFETIME_LEN bytes
+ * @uuid: of the view, VCS_UUID_LEN bytes
  * @generation: of the view
  * @quorate: yes or no
  * @reason: for people, up to VCS_REASON_MAX bytes; may be NULL
  *
  * Return: 0; -ESTALE not of the current view.
  */
-int vcs_bridge_quorate(struct vcs_bridge *bridge, const uint8_t *lifetime,
+int vcs_bridge_quorate(struct vcs_bridge *bridge, const uint8_t *uuid,
 		       uint64_t generation, bool quorate, const char *reason);
 
 /**
@@ -392,12 +392,12 @@ int vcs_bridge_fence(struct vcs_bridge *bridge, uint32_t nodeid,
  * vcs_bridge_may_join() - may this node be proposed as a member?
  * @bridge: the handle
  * @nodeid: which node
- * @settled: it is proved that no earlier incarnation of it can do I/O
+ * @prev_fenced: it is proved that no earlier incarnation of it can do I/O
  *
  * Return: 0; -EBUSY a fence of it is pending, or may be: ask again.
  */
 int vcs_bridge_may_join(struct vcs_bridge *bridge, uint32_t nodeid,
-			bool settled);
+			bool prev_fenced);
 
 /**
  * vcs_bridge_join_failed() - the join cannot succeed
@@ -828,7 +828,7 @@ struct vcs_group;
 
 struct vcs_group_member {
 	uint64_t incarnation;
-	uint64_t round;		/* with which it came in: the oldest has the lowest; 0 unknown */
+	uint64_t joined_seq;	/* with which it came in: the oldest has the lowest; 0 unknown */
 	uint32_t nodeid;
 	bool joined;		/* since the last round that finished: tell it the state */
 	bool withdrawn;		/* of one that failed: its node may still be in the cluster */
@@ -837,7 +837,7 @@ struct vcs_group_member {
 
 /* Good in the callback that gets it. */
 struct vcs_group_change {
-	uint64_t round;		/* rises; the same on all members */
+	uint64_t recovery_seq;	/* rises; the same on all members */
 	uint32_t local;		/* nodeid of this node */
 	bool first;		/* no round has finished: nobody knows who was here before */
 	size_t nr_members;
@@ -865,7 +865,7 @@ struct vcs_group_ops {
 	int (*start)(struct vcs_group *group,
 		     const struct vcs_group_change *change, void *arg);
 	/* All are done. May be NULL. */
-	void (*finish)(struct vcs_group *group, uint64_t round, void *arg);
+	void (*finish)(struct vcs_group *group, uint64_t recovery_seq, void *arg);
 	/* Of vcs_group_send(). May be NULL. */
 	void (*message)(struct vcs_group *group, uint32_t nodeid,
 			const void *data, size_t len, void *arg);
@@ -877,17 +877,17 @@ struct vcs_group_ops {
 };
 
 /*
- * The first two are the same on all nodes. With cannot_stop the program serves something that
+ * The first two are the same on all nodes. With self_fence the program serves something that
  * writes on from caches whatever it is told, like a mounted GFS2: if the others put this node out,
  * its machine restarts.
  */
 struct vcs_group_options {
 	size_t size;		/* of this structure, as the program knows it */
 	enum vcs_level level;	/* after a failure the groups of lower levels recover first */
-	bool storage_only;	/* members share storage, and nothing else */
+	bool storage_fence_ok;	/* members share storage, and nothing else */
 	uint32_t timeout_ms;	/* see vcs_group_open(); 1000 at least; 0: 10 s */
 	bool start_clean;	/* it holds nothing until vcs_group_set_dirty() */
-	bool cannot_stop;
+	bool self_fence;
 };
 
 /**
@@ -911,9 +911,9 @@ struct vcs_group_options {
  * answer -EINPROGRESS, or to say something on its way, such as vcs_group_set_waiting_for().
  *
  * Return: 0; -ENOENT no such cluster; -EBUSY a program of this node is in the group; -EINVAL an op
- * is missing, or the group has another level or storage_only; -EPERM no CAP_SYS_ADMIN or
+ * is missing, or the group has another level or storage_fence_ok; -EPERM no CAP_SYS_ADMIN or
  * CAP_NET_ADMIN in the initial user namespace, or another network namespace than the initial one,
- * or cannot_stop in a cluster that was joined with on_eviction=stop;
+ * or self_fence in a cluster that was joined with on_eviction=stop;
  * -ESHUTDOWN the cluster is being left; -EAGAIN the place is just being given up; -ENOPROTOOPT the
  * module vcs is not there; -ENOSPC the programs of this node have 128 places, or 64 of
  * VCS_LEVEL_USER.
@@ -978,27 +978,28 @@ int vcs_group_stopped(struct vcs_group *group);
 /**
  * vcs_group_done() - what start() answered -EINPROGRESS to is complete
  * @group: the handle
- * @round: of the change that start() was called with
+ * @recovery_seq: of the change that start() was called with
  *
  * Return: 0; -ESTALE another round has overtaken it, and it is void.
  */
-int vcs_group_done(struct vcs_group *group, uint64_t round);
+int vcs_group_done(struct vcs_group *group, uint64_t recovery_seq);
 
 /**
  * vcs_group_send() - tell all members something
  * @group: the handle
- * @round: 0; or, while a start() is in progress, that of its change
+ * @recovery_seq: 0; or, while a start() is in progress, that of its change
  * @data: copied
- * @len: 1 to VCS_MESSAGE_MAX
+ * @len: 1 to VCS_GROUP_MESSAGE_MAX
  *
- * All get the same messages in the same order, each once, this one among them. With @round 0 they
- * arrive between two rounds; else in that round, after start() and before finish(), unless another
- * round makes it void. So members can tell a new one in start() what they know.
+ * All get the same messages in the same order, each once, this one among them. With
+ * @recovery_seq 0 they arrive between two rounds; else in that round, after start() and before
+ * finish(), unless another round makes it void. So members can tell a new one in start() what they
+ * know.
  *
  * Return: 0; -EAGAIN eight of this kind are on their way: one of them has to come back first;
- * -ESTALE no start of @round is in progress; -EMSGSIZE.
+ * -ESTALE no start of @recovery_seq is in progress; -EMSGSIZE.
  */
-int vcs_group_send(struct vcs_group *group, uint64_t round, const void *data,
+int vcs_group_send(struct vcs_group *group, uint64_t recovery_seq, const void *data,
 		   size_t len);
 
 /**

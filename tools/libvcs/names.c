@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /* One table says how each attribute is called, and how its value is read. */
 #include <linux/vcs.h>
-#include "../../include/vcs_words.h"
+#include "../../include/vcs_names.h"
 #include "socket.h"
 
-static const char *const cluster_state_words[] = { VCS_STATE_WORDS };
-static const char *const node_state_words[] = { VCS_NODE_STATE_WORDS };
-static const char *const standing_words[] = { VCS_STANDING_WORDS };
-static const char *const level_words[] = { VCS_LEVEL_WORDS };
-static const char *const phase_words[] = { VCS_PHASE_WORDS };
-static const char *const group_phase_words[] = { VCS_GROUP_WORDS };
-static const char *const fence_state_words[] = { VCS_FENCE_STATE_WORDS };
-static const char *const fence_result_words[] = { VCS_RESULT_WORDS };
-static const char *const unfence_state_words[] = { VCS_UNFENCE_STATE_WORDS };
-static const char *const event_words[] = { VCS_EVENT_WORDS };
-static const char *const log_code_words[] = { VCS_LOG_CODE_WORDS };
-static const char *const feature_words[] = { VCS_FEATURE_WORDS };
+static const char *const cluster_state_words[] = { VCS_STATE_NAMES };
+static const char *const node_state_words[] = { VCS_NODE_STATE_NAMES };
+static const char *const nodelist_state_words[] = { VCS_NODELIST_STATE_NAMES };
+static const char *const level_words[] = { VCS_LEVEL_NAMES };
+static const char *const phase_words[] = { VCS_PHASE_NAMES };
+static const char *const group_phase_words[] = { VCS_GROUP_PHASE_NAMES };
+static const char *const fence_state_words[] = { VCS_FENCE_STATE_NAMES };
+static const char *const fence_result_words[] = { VCS_FENCE_RESULT_NAMES };
+static const char *const unfence_state_words[] = { VCS_UNFENCE_STATE_NAMES };
+static const char *const event_words[] = { VCS_EVENT_NAMES };
+static const char *const log_code_words[] = { VCS_LOG_CODE_NAMES };
+static const char *const feature_words[] = { VCS_FEATURE_NAMES };
 
 #define ATTR(_name, _key, _kind) \
 	[VCS_A_##_name] = { #_name, _key, VCS_KIND_##_kind, NULL, 0 }
@@ -35,7 +35,7 @@ static const struct vcs_attr_info attrs[] = {
 	ATTR(OWNER, "owner", STRING),
 	ATTR(IN_USE, "in_use", U32),
 	ATTR_WORDS(STATE, "state", ENUM, cluster_state_words),
-	ATTR(LIFETIME, "lifetime", BYTES),
+	ATTR(UUID, "uuid", BYTES),
 	ATTR(GENERATION, "generation", U64),
 	ATTR(QUORATE, "quorate", BOOL),
 	ATTR(REASON, "reason", STRING),
@@ -57,7 +57,7 @@ static const struct vcs_attr_info attrs[] = {
 	ATTR_WORDS(FENCE_STATE, "fence_state", ENUM, fence_state_words),
 	ATTR(ACTOR, "actor", U32),
 	ATTR(METHOD, "method", STRING),
-	ATTR(TRIES, "tries", U32),
+	ATTR(ATTEMPTS, "attempts", U32),
 	ATTR(REQUEST, "request", U64),
 	ATTR(COOKIE, NULL, NONE),
 	ATTR_WORDS(RESULT, "result", ENUM, fence_result_words),
@@ -74,26 +74,26 @@ static const struct vcs_attr_info attrs[] = {
 	ATTR(PORT, NULL, NONE),
 	ATTR(DELAY_MS, "delay_ms", U32),
 	ATTR_WORDS(GROUP_PHASE, "group_phase", ENUM, group_phase_words),
-	ATTR(ROUND, "round", U64),
+	ATTR(RECOVERY_SEQ, "recovery_seq", U64),
 	ATTR(MEMBER, NULL, NONE),
-	ATTR(CALL, NULL, NONE),
-	ATTR(WORD, NULL, NONE),
+	ATTR(CALLBACK, NULL, NONE),
+	ATTR(OP, NULL, NONE),
 	ATTR(FIRST, NULL, NONE),
 	ATTR(DATA, NULL, NONE),
-	ATTR(CANNOT_STOP, NULL, NONE),
-	ATTR(OVERDUE_MS, "overdue_ms", U32),
-	ATTR(TABLE, "table", U64),
-	ATTR(STORED, "stored", U64),
-	ATTR_WORDS(STANDING, "standing", ENUM, standing_words),
+	ATTR(SELF_FENCE, NULL, NONE),
+	ATTR(CALLBACK_TIMEOUT_MS, "callback_timeout_ms", U32),
+	ATTR(CONFIG_VERSION, "config_version", U64),
+	ATTR(STORED_VERSION, "stored_version", U64),
+	ATTR_WORDS(NODELIST_STATE, "nodelist_state", ENUM, nodelist_state_words),
 	ATTR(HAS_STORED, "has_stored", BOOL),
 	ATTR(TWO_NODE, "two_node", BOOL),
 	ATTR(NR_KEYS, "nr_keys", U32),
-	ATTR(NOTES, NULL, NONE),
-	ATTR(IMAGE, NULL, NONE),
+	ATTR(USER_DATA, NULL, NONE),
+	ATTR(NODELIST_BLOB, NULL, NONE),
 	ATTR(POWER_FENCE_REQUIRED, "power_fence_required", BOOL),
 	ATTR(STORAGE_FENCE_OK, NULL, NONE),
 	ATTR(DIRTY, NULL, NONE),
-	ATTR(CALL_SEQ, NULL, NONE),
+	ATTR(CALLBACK_SEQ, NULL, NONE),
 	ATTR(CLIENT_TIMEOUT_MS, NULL, NONE),
 	ATTR(TIME_LEFT_MS, "time_left_ms", U32),
 	ATTR(ENDED, "ended", BOOL),

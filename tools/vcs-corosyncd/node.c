@@ -290,10 +290,10 @@ void node_dispatch(struct node *node)
 
 void node_init_sm(struct node *node, const struct cman_config *config)
 {
-	struct vcs_lifetime lifetime;
+	struct vcs_uuid lifetime;
 	u32 i;
 
-	for (i = 0; i < VCS_LIFETIME_LEN; i++)
+	for (i = 0; i < VCS_UUID_LEN; i++)
 		lifetime.id[i] = (u8)node->env.random(node->env.arg);
 	cman_sm_init(&node->sm, config, node->incarnation, &node->attest,
 		     &lifetime, node->env.now_ms(node->env.arg));

@@ -94,14 +94,14 @@ struct node {
 	/* From the claim. */
 	u64 incarnation;
 	u32 grace_ms;
-	struct vcs_attest attest;
+	struct vcs_join_info attest;
 	char options[VCS_OPTIONS_MAX + 1];
 	bool asked_to_join;
 	u64 leave_seq;		/* 0: not asked to leave */
 	bool closing;		/* the kernel takes no decision: it leaves */
 
 	/* What the kernel believes. */
-	struct vcs_lifetime lifetime;
+	struct vcs_uuid uuid;
 	u64 generation;		/* 0 no view */
 	u64 position;
 	bool frozen;

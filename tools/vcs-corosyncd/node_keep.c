@@ -113,8 +113,8 @@ static bool find_missing(struct node *node, u64 position)
 	node->missing_view = false;
 	if (node->sm.role != CMAN_ROLE_MEMBER)
 		return !node->generation;
-	if (node->generation && memcmp(&node->lifetime, &state->lifetime,
-				       sizeof(node->lifetime)))
+	if (node->generation && memcmp(&node->uuid, &state->uuid,
+				       sizeof(node->uuid)))
 		return false;
 	if (last[0] == CMAN_VALUE_VIEW) {
 		node->missing_view = node->generation != state->generation;
@@ -152,18 +152,18 @@ static void believe(struct node *node, const struct vcs_bridge_snapshot *belief)
 	memset(&node->attest, 0, sizeof(node->attest));
 	memset(node->addrs, 0, sizeof(node->addrs));
 	node->attest.load_id = belief->load_id;
-	for (i = 0; i < VCS_EARLIER_MAX; i++)
-		node->attest.earlier[i] = belief->earlier[i];
+	for (i = 0; i < VCS_PREV_INCARNATIONS_MAX; i++)
+		node->attest.earlier[i] = belief->prev_incarnations[i];
 	memcpy(node->attest.machine_id, belief->machine_id, VCS_MACHINE_ID_LEN);
 	node->attest.drained = belief->drained;
 	node->incarnation = belief->incarnation;
 	node->grace_ms = belief->grace_ms;
-	memcpy(node->lifetime.id, belief->view.lifetime, VCS_LIFETIME_LEN);
+	memcpy(node->uuid.id, belief->view.uuid, VCS_UUID_LEN);
 	node->generation = belief->view.generation;
 	node->position = belief->position;
 	node->missing = 0;
 	node->missing_view = false;
-	node->frozen = belief->frozen;
+	node->frozen = belief->suspended;
 	node->frozen_until_ms = node->env.now_ms(node->env.arg) +
 				node->grace_ms / 2;
 	node->asked_to_join = false;
@@ -259,7 +259,7 @@ void node_thaw(struct node *node)
 		node->said_generation = node->generation;
 		node->said_quorate = quorate;
 		if (!node_said(node, vcs_bridge_resume(node->bridge,
-						       node->lifetime.id,
+						       node->uuid.id,
 						       node->generation, quorate,
 						       quorate ? "enough votes within reach" :
 								 node->reason),

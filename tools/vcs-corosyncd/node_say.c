@@ -50,7 +50,7 @@ static void fill_view(struct node *node, struct vcs_bridge_view *to,
 {
 	u32 i;
 
-	memcpy(to->lifetime, from->lifetime.id, VCS_LIFETIME_LEN);
+	memcpy(to->uuid, from->uuid.id, VCS_UUID_LEN);
 	to->generation = from->generation;
 	to->expected_votes = from->expected_votes;
 	to->quorum = from->quorum;
@@ -66,7 +66,7 @@ static void fill_view(struct node *node, struct vcs_bridge_view *to,
 			.joined_generation = from->members[i].joined_generation,
 			.nodeid = from->members[i].nodeid,
 			.votes = from->members[i].votes,
-			.settled = from->members[i].flags & VCS_MEMBER_SETTLED,
+			.prev_fenced = from->members[i].flags & VCS_MEMBER_PREV_FENCED,
 			.addr = *address_of(node, from->members[i].nodeid),
 		};
 	for (i = 0; i < from->nr_departed; i++)
@@ -87,7 +87,7 @@ void node_say_view(struct node *node, const struct cman_view *from)
 	if (!node->closing &&
 	    !node_said(node, vcs_bridge_view(node->bridge, &view), "VIEW"))
 		return;
-	node->lifetime = from->lifetime;
+	node->uuid = from->uuid;
 	node->generation = from->generation;
 	node->position = 0;
 	forget_records(node);
@@ -134,7 +134,7 @@ void node_add_record(struct node *node, u32 from, const u8 *data, size_t len)
 		.data = data,
 		.len = len,
 	};
-	memcpy(record->lifetime, node->lifetime.id, VCS_LIFETIME_LEN);
+	memcpy(record->uuid, node->uuid.id, VCS_UUID_LEN);
 }
 
 void node_say_records(struct node *node)
@@ -169,7 +169,7 @@ void node_say_quorate(struct node *node)
 	node->said_generation = node->generation;
 	node->said_quorate = quorate;
 	scnprintf(node->said_reason, sizeof(node->said_reason), "%s", reason);
-	node_said(node, vcs_bridge_quorate(node->bridge, node->lifetime.id,
+	node_said(node, vcs_bridge_quorate(node->bridge, node->uuid.id,
 					   node->generation, quorate, reason),
 		  "QUORATE");
 }

@@ -206,7 +206,7 @@ static bool set_member(const char *space, const struct dlm_members *before,
 	const struct vcs_group_member *old = find_member(before, m->nodeid);
 	char path[PATH_LEN];
 
-	if (old && (old->round == m->round || local))
+	if (old && (old->joined_seq == m->joined_seq || local))
 		return true;
 	name_member(path, space, m->nodeid);
 	return folder_drop(path) && make_member(path, m->nodeid);

@@ -42,7 +42,7 @@ static void on_cluster(const struct vcs_message *message, void *arg)
 	struct view *view = arg;
 
 	view->quorum = vcs_message_u32(message, VCS_A_QUORUM);
-	view->after_ms = vcs_message_u32(message, VCS_A_OVERDUE_MS);
+	view->after_ms = vcs_message_u32(message, VCS_A_CALLBACK_TIMEOUT_MS);
 }
 
 static void on_node(const struct vcs_message *message, void *arg)

@@ -19,7 +19,7 @@ static const struct journal_map_entry *find_mount(const struct journal_map *map,
 
 	for (entry = map->entries; entry < map->entries + map->nr_entries; entry++)
 		if (entry->nodeid == member->nodeid && entry->incarnation == member->incarnation &&
-		    entry->round == member->round)
+		    entry->round == member->joined_seq)
 			return entry;
 	return NULL;
 }
@@ -35,7 +35,7 @@ void journal_map_set_members(struct journal_map *map, const struct vcs_group_cha
 
 		map->entries[i] = (struct journal_map_entry){
 			.incarnation = member->incarnation,
-			.round = member->round,
+			.round = member->joined_seq,
 			.nodeid = member->nodeid,
 			.journal = known ? known->journal : DLM_JOURNAL_UNKNOWN,
 		};

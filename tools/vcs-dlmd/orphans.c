@@ -45,7 +45,7 @@ bool orphans_count(struct orphans *orphans)
 
 void orphans_start(struct orphans *orphans, const struct vcs_group_change *change)
 {
-	orphans->round = change->round;
+	orphans->round = change->recovery_seq;
 	orphans->wanted = false;
 	orphans->told = false;
 	orphans->untold = change->nr_members;

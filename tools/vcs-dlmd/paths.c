@@ -160,7 +160,7 @@ static int on_start(struct vcs_group *g, const struct vcs_group_change *change,
 			local = i;
 	}
 	note_absent(change);
-	round = change->round;
+	round = change->recovery_seq;
 	latest = (struct told){ 0 };
 	untold = UINT64_MAX >> (APART_MAX - nr);
 	may_enter = false;
@@ -310,7 +310,7 @@ static void on_evicted(struct vcs_group *g, void *arg)
 static const struct vcs_group_options options = {
 	.size = sizeof(options),
 	.level = VCS_LEVEL_LOCK,
-	.storage_only = true,
+	.storage_fence_ok = true,
 	.start_clean = true,
 };
 

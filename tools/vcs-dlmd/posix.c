@@ -20,7 +20,7 @@ enum {
 	HELD,		/* some of the locks of a member */
 };
 
-#define PER_MESSAGE	((VCS_MESSAGE_MAX - 16) / sizeof(struct dlm_plock_info))
+#define PER_MESSAGE	((VCS_GROUP_MESSAGE_MAX - 16) / sizeof(struct dlm_plock_info))
 
 struct message {
 	uint64_t what;
@@ -432,7 +432,7 @@ static void copy(const struct dlm_plock_info *info, void *arg)
 void posix_start(struct posix *posix, const struct vcs_group_change *change)
 {
 	free(posix->told);
-	posix->round = change->round;
+	posix->round = change->recovery_seq;
 	posix->next = 0;
 	pthread_mutex_lock(&lock);
 	posix->local = change->local;

@@ -224,7 +224,7 @@ static void begin(struct space *space)
 	if (!part(space) || !nodes_meet(&space->told.change))
 		return;
 	start_dlm(space);
-	space->recovers = space->told.change.round;
+	space->recovers = space->told.change.recovery_seq;
 }
 
 /* Once it has called the members, it has taken off its list who is none any longer. */
@@ -267,7 +267,7 @@ static int on_start(struct vcs_group *group,
 		m->withdrawn = false;
 	}
 	posix_start(&space->posix, change);
-	journal_start(&space->journal, change->round);
+	journal_start(&space->journal, change->recovery_seq);
 	space->failed |= change->nr_failed;
 	space->seeks = space->failed && dlm_seeks_journal(cluster, space->name);
 	/*
@@ -399,8 +399,8 @@ static int enter(struct space *space)
 	static const struct vcs_group_options options = {
 		.size = sizeof(options),
 		.level = VCS_LEVEL_LOCK,
-		.storage_only = true,
-		.cannot_stop = true,
+		.storage_fence_ok = true,
+		.self_fence = true,
 	};
 	char name[sizeof(PREFIX) + DLM_NAME_MAX], why[LISTED_WHY_MAX];
 	struct vcs_error e;

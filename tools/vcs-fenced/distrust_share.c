@@ -96,7 +96,7 @@ static void join_group(struct announcement *announcement)
 	static const struct vcs_group_options options = {
 		.size = sizeof(options),
 		.level = VCS_LEVEL_USER,
-		.storage_only = true,
+		.storage_fence_ok = true,
 		.start_clean = true,
 	};
 	struct vcs_error e;

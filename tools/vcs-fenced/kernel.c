@@ -295,13 +295,13 @@ static bool means(struct fenced *f, const struct target *target,
 /* vcsctl/agreed.h has the form of the notes. Notes that cannot be read may bring anything. */
 static void on_table(const struct vcs_message *message, void *arg)
 {
-	json_int_t stored = vcs_message_u64(message, VCS_A_STORED);
+	json_int_t stored = vcs_message_u64(message, VCS_A_STORED_VERSION);
 	size_t len = 0;
-	const char *text = vcs_message_data(message, VCS_A_NOTES, &len), *key;
+	const char *text = vcs_message_data(message, VCS_A_USER_DATA, &len), *key;
 	json_t *notes, *note;
 	bool *lacks = arg;
 
-	if (!len || (uint64_t)stored >= vcs_message_u64(message, VCS_A_TABLE))
+	if (!len || (uint64_t)stored >= vcs_message_u64(message, VCS_A_CONFIG_VERSION))
 		return;
 	notes = json_loadb(text, len, 0, NULL);
 	*lacks = !json_is_object(notes);
@@ -316,7 +316,7 @@ static bool lacks_notes(struct fenced *f, const char *cluster)
 {
 	bool lacks = false;
 
-	vcs_client_begin(f->client, VCS_CMD_GET_TABLE);
+	vcs_client_begin(f->client, VCS_CMD_GET_NODELIST);
 	vcs_client_put_string(f->client, VCS_A_CLUSTER, cluster);
 	return passes(vcs_client_call(f->client, on_table, &lacks)) || lacks;
 }

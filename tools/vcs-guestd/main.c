@@ -124,7 +124,7 @@ static bool join(void)
 {
 	/* QEMU runs on without us. So the others wait until this node is off, and it restarts. */
 	static const struct vcs_group_options options = {
-		.size = sizeof(options), .level = VCS_LEVEL_USER, .cannot_stop = true,
+		.size = sizeof(options), .level = VCS_LEVEL_USER, .self_fence = true,
 		.timeout_ms = SUCCESSOR_MS,
 	};
 	static const struct vcs_group_ops ops = {

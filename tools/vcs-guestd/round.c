@@ -16,13 +16,13 @@ void round_start(struct round *round, struct table *table, const struct vcs_grou
 {
 	const struct vcs_group_member *m, *teller = change->members;
 
-	*round = (struct round){ .number = change->round, .place = PLACES };
+	*round = (struct round){ .number = change->recovery_seq, .place = PLACES };
 	for (m = change->members; m < change->members + change->nr_members; m++) {
 		if (m->joined)
 			round->place = 0;
 		if (m->joined && m->nodeid == change->local)
 			round->listens = true;
-		if (!m->joined && (teller->joined || m->round < teller->round))
+		if (!m->joined && (teller->joined || m->joined_seq < teller->joined_seq))
 			teller = m;
 	}
 	round->tells = teller->nodeid == change->local;

@@ -3,7 +3,7 @@
 #include <string.h>
 #include "table.h"
 
-_Static_assert(sizeof(struct word) <= VCS_MESSAGE_MAX, "a word is one message");
+_Static_assert(sizeof(struct word) <= VCS_GROUP_MESSAGE_MAX, "a word is one message");
 
 #define IS_TEXT(field)	memchr(field, 0, sizeof(field))
 

@@ -39,7 +39,7 @@ static const char *fence_text(const json_t *fences, uint32_t nodeid,
 		state = vcs_json_str(fence, "fence_state");
 		if (!strcmp(state, "fenced"))
 			return "; it is fenced";
-		if (!strcmp(state, "cut"))
+		if (!strcmp(state, "storage-fenced"))
 			return "; it is cut off from its storage";
 		return "; it is NOT fenced yet";
 	}

@@ -26,9 +26,9 @@ static int choose_nodeid(struct change *change, struct adding *adding)
 		has_name = !strcasecmp(change_name(change, node->nodeid), adding->host.name);
 		if (node->nodeid >= adding->nodeid)
 			adding->nodeid = node->nodeid + 1;
-		if (node->standing == VCS_STANDING_GONE || (!has_address && !has_name))
+		if (node->standing == VCS_NODELIST_TOMBSTONE || (!has_address && !has_name))
 			continue;
-		if (node->standing != VCS_STANDING_IN)
+		if (node->standing != VCS_NODELIST_ACTIVE)
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "%s is being removed: finish that, by vcsctl remove %s %u",
 					   change_name(change, node->nodeid), change->conf.cluster,
@@ -40,11 +40,11 @@ static int choose_nodeid(struct change *change, struct adding *adding)
 		adding->nodeid = node->nodeid;
 		return VCSCTL_OK;
 	}
-	if (change->table.nr < VCS_TABLE_NODES_MAX && adding->nodeid)
+	if (change->table.nr < VCS_NODELIST_MAX_NODES && adding->nodeid)
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
 			   "%s has had %d nodes, or has no number left: see \"To begin anew\" in cman.rst",
-			   change->conf.cluster, VCS_TABLE_NODES_MAX);
+			   change->conf.cluster, VCS_NODELIST_MAX_NODES);
 }
 
 static uint32_t count_votes(const struct agreed *table)
@@ -63,7 +63,7 @@ static unsigned int count_others(const struct agreed *table, uint32_t nodeid)
 	unsigned int nr = 0;
 
 	agreed_for_each(node, table)
-		nr += node->standing != VCS_STANDING_GONE && node->nodeid != nodeid;
+		nr += node->standing != VCS_NODELIST_TOMBSTONE && node->nodeid != nodeid;
 	return nr;
 }
 
@@ -82,7 +82,7 @@ static int edit(struct change *change, struct agreed *table, void *arg)
 					  adding->nodeid);
 		return ret;
 	}
-	if (table->nr == VCS_TABLE_NODES_MAX)
+	if (table->nr == VCS_NODELIST_MAX_NODES)
 		return vcsctl_fail(VCSCTL_ERROR, "somebody else has just added the last node");
 	node = &table->nodes[table->nr++];
 	node->nodeid = adding->nodeid;

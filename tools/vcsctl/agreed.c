@@ -22,12 +22,12 @@ static void read_node(const struct vcs_message *message, void *arg)
 	struct agreed_node *node;
 	size_t len;
 
-	if (table->nr == VCS_TABLE_NODES_MAX)
+	if (table->nr == VCS_NODELIST_MAX_NODES)
 		return;
 	node = &table->nodes[table->nr++];
 	node->nodeid = vcs_message_u32(message, VCS_A_NODEID);
 	node->votes = vcs_message_u32(message, VCS_A_VOTES);
-	node->standing = vcs_message_u32(message, VCS_A_STANDING);
+	node->standing = vcs_message_u32(message, VCS_A_NODELIST_STATE);
 	node->has_stored = vcs_message_bool(message, VCS_A_HAS_STORED);
 	copy(message, VCS_A_PORT, &node->port, sizeof(node->port));
 	len = copy(message, VCS_A_ADDRESS, &node->addr, sizeof(node->addr));
@@ -40,17 +40,17 @@ static void read_table(const struct vcs_message *message, void *arg)
 	const char *notes;
 	size_t len;
 
-	table->number = vcs_message_u64(message, VCS_A_TABLE);
-	if (vcs_message_has(message, VCS_A_STORED))
-		table->stored = vcs_message_u64(message, VCS_A_STORED);
+	table->number = vcs_message_u64(message, VCS_A_CONFIG_VERSION);
+	if (vcs_message_has(message, VCS_A_STORED_VERSION))
+		table->stored = vcs_message_u64(message, VCS_A_STORED_VERSION);
 	table->self = vcs_message_u32(message, VCS_A_LOCAL_NODE);
 	table->nr_keys = vcs_message_u32(message, VCS_A_NR_KEYS);
 	table->two_node = vcs_message_bool(message, VCS_A_TWO_NODE);
 	table->fence_delay_ms = vcs_message_u32(message, VCS_A_DELAY_MS);
 	table->has_key = copy(message, VCS_A_KEY, table->key, sizeof(table->key));
-	table->image_len = copy(message, VCS_A_IMAGE, table->image, sizeof(table->image));
+	table->image_len = copy(message, VCS_A_NODELIST_BLOB, table->image, sizeof(table->image));
 	vcs_message_for_each(message, VCS_A_NODE, read_node, table);
-	notes = vcs_message_data(message, VCS_A_NOTES, &len);
+	notes = vcs_message_data(message, VCS_A_USER_DATA, &len);
 	table->notes = json_loadb(notes, len, 0, NULL);
 }
 
@@ -60,7 +60,7 @@ int agreed_get(struct vcsctl *ctl, const char *cluster, struct agreed *table)
 
 	memset(table, 0, sizeof(*table));
 	table->stored = -1;
-	vcsctl_begin(ctl, VCS_CMD_GET_TABLE);
+	vcsctl_begin(ctl, VCS_CMD_GET_NODELIST);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
 	ret = vcs_client_call(ctl->client, read_table, table);
 	if (!json_is_object(table->notes)) {
@@ -78,23 +78,23 @@ static void put_node(struct vcs_client *client, const struct agreed_node *node)
 	if (node->port)
 		vcs_client_put_data(client, VCS_A_PORT, &node->port, sizeof(node->port));
 	vcs_client_put_u32(client, VCS_A_VOTES, node->votes);
-	vcs_client_put_u32(client, VCS_A_STANDING, node->standing);
+	vcs_client_put_u32(client, VCS_A_NODELIST_STATE, node->standing);
 	vcs_client_nest_end(client);
 }
 
 int agreed_set(struct vcsctl *ctl, const char *cluster, const struct agreed *table, bool force)
 {
 	const struct agreed_node *node;
-	char notes[VCS_NOTES_MAX];
+	char notes[VCS_USER_DATA_MAX];
 	size_t len = json_dumpb(table->notes, notes, sizeof(notes), JSON_COMPACT | JSON_SORT_KEYS);
 
 	if (len > sizeof(notes))
 		exit(vcsctl_fail(VCSCTL_ERROR,
 				 "the names and sections of fence.conf that some node has yet to get take %zu bytes, and %zu can travel: start the nodes that are off, or shorten the section",
 				 len, sizeof(notes)));
-	vcsctl_begin(ctl, VCS_CMD_SET_TABLE);
+	vcsctl_begin(ctl, VCS_CMD_SET_NODELIST);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
-	vcs_client_put_u64(ctl->client, VCS_A_TABLE, table->number);
+	vcs_client_put_u64(ctl->client, VCS_A_CONFIG_VERSION, table->number);
 	vcs_client_put_u32(ctl->client, VCS_A_NR_KEYS, table->nr_keys);
 	if (table->two_node) {
 		vcs_client_put_data(ctl->client, VCS_A_TWO_NODE, "", 0);
@@ -103,7 +103,7 @@ int agreed_set(struct vcsctl *ctl, const char *cluster, const struct agreed *tab
 	if (force)
 		vcs_client_put_data(ctl->client, VCS_A_FORCE, "", 0);
 	if (json_object_size(table->notes))
-		vcs_client_put_data(ctl->client, VCS_A_NOTES, notes, len);
+		vcs_client_put_data(ctl->client, VCS_A_USER_DATA, notes, len);
 	agreed_for_each(node, table)
 		put_node(ctl->client, node);
 	return vcs_client_call(ctl->client, NULL, NULL);

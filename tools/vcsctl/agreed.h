@@ -19,7 +19,7 @@
 struct agreed_node {
 	uint32_t nodeid;
 	uint32_t votes;
-	enum vcs_standing standing;
+	enum vcs_nodelist_state standing;
 	int family;
 	struct in6_addr addr;
 	uint16_t port;
@@ -34,12 +34,12 @@ struct agreed {
 	bool two_node;
 	uint32_t fence_delay_ms;	/* with @two_node; 0: as NAME.conf says */
 	size_t nr;
-	struct agreed_node nodes[VCS_TABLE_NODES_MAX];
+	struct agreed_node nodes[VCS_NODELIST_MAX_NODES];
 	json_t *notes;
 	bool has_key;
 	unsigned char key[VCS_KEY_LEN];
 	size_t image_len;	/* 0: it is not to be stored */
-	unsigned char image[VCS_IMAGE_MAX];
+	unsigned char image[VCS_NODELIST_BLOB_MAX];
 };
 
 #define agreed_for_each(node, table) \

@@ -134,7 +134,7 @@ int arm_agents(struct vcsctl *ctl, const struct joining *joining)
 	else
 		ret = turn_all_on(joining, vcs_json_int(cluster, "local_node"));
 	if (!ret) {
-		vcsctl_begin(ctl, VCS_CMD_AGENT_ARMED);
+		vcsctl_begin(ctl, VCS_CMD_UNFENCE_DONE);
 		vcsctl_put(ctl, VCS_A_CLUSTER, joining->cluster);
 		vcsctl_put_incarnation(ctl, cluster);
 		ret = vcsctl_call(ctl);

@@ -77,7 +77,7 @@ uint32_t change_find(struct change *change, const char *word)
 	text_number(word, 1, UINT32_MAX, &nodeid);
 	agreed_for_each(node, &change->table) {
 		conf_address(node->family, &node->addr, address, sizeof(address));
-		if (node->standing != VCS_STANDING_GONE &&
+		if (node->standing != VCS_NODELIST_TOMBSTONE &&
 		    (node->nodeid == nodeid || !strcmp(word, address) ||
 		     !strcasecmp(word, change_name(change, node->nodeid))))
 			return node->nodeid;
@@ -130,7 +130,7 @@ int change_address(struct change *change, struct agreed *table, struct agreed_no
 	if (inet_pton(node->family, address, &node->addr) != 1)
 		return vcsctl_fail(VCSCTL_USAGE, "\"%s\" is no IP address", address);
 	agreed_for_each(other, table)
-		if (other != node && other->standing != VCS_STANDING_GONE &&
+		if (other != node && other->standing != VCS_NODELIST_TOMBSTONE &&
 		    other->port == node->port &&
 		    !memcmp(&other->addr, &node->addr, sizeof(node->addr)))
 			return vcsctl_fail(VCSCTL_USAGE, "%s is the address of %s", address,
@@ -154,7 +154,7 @@ static bool are_two(const struct agreed *table)
 	size_t nr = 0;
 
 	agreed_for_each(node, table) {
-		if (node->standing == VCS_STANDING_GONE)
+		if (node->standing == VCS_NODELIST_TOMBSTONE)
 			continue;
 		if (node->votes != 1)
 			return false;
@@ -168,7 +168,7 @@ static bool all_have_stored(const struct agreed *table)
 	const struct agreed_node *node;
 
 	agreed_for_each(node, table)
-		if (node->standing == VCS_STANDING_IN && !node->has_stored)
+		if (node->standing == VCS_NODELIST_ACTIVE && !node->has_stored)
 			return false;
 	return true;
 }
@@ -185,7 +185,7 @@ static int members_have_stored(struct change *change)
 	const struct agreed_node *node;
 
 	agreed_for_each(node, &change->table) {
-		if (node->has_stored || node->standing != VCS_STANDING_IN ||
+		if (node->has_stored || node->standing != VCS_NODELIST_ACTIVE ||
 		    !change_is_member(change, node->nodeid))
 			continue;
 		snprintf(change->waits, sizeof(change->waits),
@@ -296,13 +296,13 @@ static void print_json(const struct change *change)
 
 	agreed_for_each(node, table) {
 		conf_address(node->family, &node->addr, address, sizeof(address));
-		one = json_pack("{sI ss si ss sb}", "nodeid", (json_int_t)node->nodeid,
-				"address", address, "votes", (int)node->votes,
-				"standing", vcs_enum_name(VCS_A_STANDING, node->standing),
-				"has_stored", node->has_stored);
+		one = json_pack("{sI ss si ss sb}", "nodeid", (json_int_t)node->nodeid, "address",
+				address, "votes", (int)node->votes, "nodelist_state",
+				vcs_enum_name(VCS_A_NODELIST_STATE, node->standing), "has_stored",
+				node->has_stored);
 		json_array_append_new(nodes, one);
 	}
-	all = json_pack("{sI sb sI si so}", "table", (json_int_t)table->number,
+	all = json_pack("{sI sb sI si so}", "config_version", (json_int_t)table->number,
 			"two_node", table->two_node, "delay_ms", (json_int_t)table->fence_delay_ms,
 			"nr_keys", (int)table->nr_keys, "nodes", nodes);
 	vcsctl_print_json(all);
@@ -314,7 +314,8 @@ void change_say_absent(const struct change *change, uint32_t but)
 	const struct agreed_node *node;
 
 	agreed_for_each(node, &change->table)
-		if (!node->has_stored && node->standing == VCS_STANDING_IN && node->nodeid != but)
+		if (!node->has_stored && node->standing == VCS_NODELIST_ACTIVE &&
+		    node->nodeid != but)
 			change_say(change,
 				   "%s is not there; it gets the new table when it is back.\n",
 				   change_name(change, node->nodeid));

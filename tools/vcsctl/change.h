@@ -17,7 +17,7 @@ struct change {
 	struct conf conf;
 	struct agreed table;	/* as it was seen last */
 	uint64_t first;		/* the number of the last table from before this command */
-	bool force;		/* as in VCS_CMD_SET_TABLE */
+	bool force;		/* as in VCS_CMD_SET_NODELIST */
 	bool was_forced;	/* the kernel has checked the word, and taken it */
 	uint64_t start_ms;	/* of change_make() */
 	char waits[512];

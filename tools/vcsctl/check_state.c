@@ -118,7 +118,7 @@ static void check_fences(struct check *check)
 /* Other checks report these, with their remedies. */
 static bool is_reported_elsewhere(const char *cause)
 {
-	return !strcmp(cause, "quorum") || !strncmp(cause, "arm:", 4) ||
+	return !strcmp(cause, "quorum") || !strncmp(cause, "unfence:", 8) ||
 	       (!strncmp(cause, "fence:", 6) && strcmp(cause, "fence:0"));
 }
 

@@ -23,7 +23,7 @@ static void show_one(const json_t *fence)
 		age_text(age, ago, sizeof(ago)));
 	fprintf(stderr, "  state        %s, tries: %" PRId64 "\n",
 		vcs_json_str(fence, "fence_state"),
-		vcs_json_int(fence, "tries"));
+		vcs_json_int(fence, "attempts"));
 	fprintf(stderr, "  reason       %s\n", vcs_json_str(fence, "reason"));
 }
 
@@ -127,7 +127,7 @@ static bool is_storage_fenced(const json_t *pending)
 	size_t i;
 
 	json_array_foreach(pending, i, fence)
-		if (strcmp(vcs_json_str(fence, "fence_state"), "cut"))
+		if (strcmp(vcs_json_str(fence, "fence_state"), "storage-fenced"))
 			return false;
 	return true;
 }

@@ -13,7 +13,7 @@ static void print(const json_t *fences)
 {
 	static const char *const titles[] = {
 		">NODE", "INCARNATION", "STATE", ">FOR", ">ACTOR", "METHOD",
-		">TRIES", ">LEFT", "REASON", NULL
+		">ATTEMPTS", ">LEFT", "REASON", NULL
 	};
 	struct table *table = table_new(titles);
 	char nodeid[16], age[32], actor[16], tries[16], left[32];
@@ -28,7 +28,7 @@ static void print(const json_t *fences)
 		snprintf(actor, sizeof(actor), "%u",
 			 (unsigned int)vcs_json_int(f, "actor"));
 		snprintf(tries, sizeof(tries), "%u",
-			 (unsigned int)vcs_json_int(f, "tries"));
+			 (unsigned int)vcs_json_int(f, "attempts"));
 		age_text(vcs_json_int(f, "since_ms"), age, sizeof(age));
 		left_ms = vcs_json_int(f, "time_left_ms");
 		age_text(left_ms, left, sizeof(left));

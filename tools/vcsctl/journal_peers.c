@@ -120,7 +120,7 @@ struct journal_peers journal_peers_find(const struct cluster_snapshot *snapshot,
 			continue;
 		if (is_in_phase(member, "failed") || !snapshot_has_live_peer(snapshot, nodeid)) {
 			used_by_missing_node = true;
-		} else if (!is_in_phase(member, "waits") &&
+		} else if (!is_in_phase(member, "joining") &&
 			   !add_journal(&peers, snapshot->journal_ids, member)) {
 			peers.unidentified_node = peers.unidentified_node ?: nodeid;
 			unidentified++;

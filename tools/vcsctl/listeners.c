@@ -44,7 +44,7 @@ static void members_text(const json_t *listener, char *text, size_t size)
 		phase = vcs_json_str(m, "group_phase");
 		if (!strcmp(phase, "left"))
 			continue;
-		mark = !strcmp(phase, "waits") ? "+" :
+		mark = !strcmp(phase, "joining") ? "+" :
 		       !strcmp(phase, "failed") ? "!" : "";
 		used += snprintf(text + used, size - used, "%s%s%" PRId64,
 				 used ? "," : "", mark,
@@ -61,7 +61,7 @@ static void print(const json_t *listeners)
 {
 	static const char *const titles[] = {
 		"LISTENER", "LEVEL", "PHASE", ">TIME", "WAITING FOR", "MEMBERS",
-		">ROUND", NULL
+		">RECOVERY", NULL
 	};
 	struct table *table = table_new(titles);
 	char age[32], round[24], members[MEMBERS_LEN];
@@ -74,7 +74,7 @@ static void print(const json_t *listeners)
 		waits = vcs_json_str(l, "waiting_for");
 		age_text(vcs_json_int(l, "since_ms"), age, sizeof(age));
 		members_text(l, members, sizeof(members));
-		number = vcs_json_int(l, "round");
+		number = vcs_json_int(l, "recovery_seq");
 		snprintf(round, sizeof(round), number ? "%" PRIu64 ".%" PRIu32 :
 			 "-", number >> 32, (uint32_t)number);
 		table_row(table, (const char *[]) {

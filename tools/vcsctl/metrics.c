@@ -80,7 +80,7 @@ static double unfenced(const json_t *fence)
 {
 	const char *state = vcs_json_str(fence, "fence_state");
 
-	return !strcmp(state, "fenced") || !strcmp(state, "cut") ? -1 :
+	return !strcmp(state, "fenced") || !strcmp(state, "storage-fenced") ? -1 :
 		vcs_json_int(fence, "since_ms") / 1000.0;
 }
 

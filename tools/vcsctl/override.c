@@ -32,9 +32,9 @@ enum power_state { POWER_UNKNOWN = -1, POWER_ON = 0, POWER_OFF = 2 };
 struct override {
 	struct conf conf;
 	/* The nodes declared off; family is 0 if the address is unknown. */
-	struct conf_node nodes[VCS_TABLE_NODES_MAX];
+	struct conf_node nodes[VCS_NODELIST_MAX_NODES];
 	/* Their fence devices; NULL if there are none that can be used. */
-	struct target *targets[VCS_TABLE_NODES_MAX];
+	struct target *targets[VCS_NODELIST_MAX_NODES];
 	size_t nr_nodes;
 	struct cluster_snapshot snapshot;
 	bool several_clusters;
@@ -301,7 +301,7 @@ static int refuse_address(const struct conf_node *node, const char *activity)
 
 static int check_packets(const struct override *override)
 {
-	struct pollfd fds[VCS_TABLE_NODES_MAX];
+	struct pollfd fds[VCS_NODELIST_MAX_NODES];
 	const struct conf_node *node;
 	int ret = VCSCTL_OK;
 	size_t nr, i;

@@ -9,7 +9,7 @@ static int draw(struct change *change, struct agreed *table, void *unused)
 	(void)unused;
 	/* As a member it would get the new key. */
 	agreed_for_each(node, table)
-		if (node->standing == VCS_STANDING_REMOVED)
+		if (node->standing == VCS_NODELIST_REMOVED)
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "%s is being removed: finish that, by vcsctl remove %s %u",
 					   change_name(change, node->nodeid), change->conf.cluster,
@@ -24,7 +24,8 @@ static int drop_old(struct change *change, struct agreed *table, void *arg)
 	const struct agreed_node *node;
 
 	agreed_for_each(node, table) {
-		if (table->nr_keys == 1 || node->standing != VCS_STANDING_IN || node->has_stored)
+		if (table->nr_keys == 1 || node->standing != VCS_NODELIST_ACTIVE ||
+		    node->has_stored)
 			continue;
 		if (change_is_member(change, node->nodeid))
 			return CHANGE_LATER;
@@ -62,7 +63,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 		change_say(&change, "%s has a new key, and no longer accepts the old one.\n",
 			   change.conf.cluster);
 	agreed_for_each(node, &change.table)
-		if (!ret && !node->has_stored && node->standing == VCS_STANDING_IN)
+		if (!ret && !node->has_stored && node->standing == VCS_NODELIST_ACTIVE)
 			change_say(&change, "%s is not heard until it has a copy of %s.\n",
 				   change_name(&change, node->nodeid), CONF_DIR);
 	return change_close(&change, ret);

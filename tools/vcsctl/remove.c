@@ -11,8 +11,8 @@ enum { OPT_OFF = 256 };
 
 struct removing {
 	size_t nr;
-	uint32_t nodeids[VCS_TABLE_NODES_MAX];
-	bool to_confirm[VCS_TABLE_NODES_MAX];	/* if the table is forced */
+	uint32_t nodeids[VCS_NODELIST_MAX_NODES];
+	bool to_confirm[VCS_NODELIST_MAX_NODES];	/* if the table is forced */
 	bool off;
 };
 
@@ -28,8 +28,8 @@ static int take_votes(struct change *change, struct agreed *table, void *arg)
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "%s has another table by now: type the command again",
 					   change->conf.cluster);
-		if (node->standing == VCS_STANDING_IN)
-			node->standing = VCS_STANDING_REMOVED;
+		if (node->standing == VCS_NODELIST_ACTIVE)
+			node->standing = VCS_NODELIST_REMOVED;
 		node->votes = 0;
 	}
 	return VCSCTL_OK;
@@ -79,8 +79,8 @@ static int forget(struct change *change, struct agreed *table, void *arg)
 		}
 		if (change->was_forced && removing->to_confirm[i] && confirm(change, nodeid))
 			removing->to_confirm[i] = false;
-		if (agreed_node(table, nodeid)->standing == VCS_STANDING_REMOVED) {
-			agreed_node(table, nodeid)->standing = VCS_STANDING_GONE;
+		if (agreed_node(table, nodeid)->standing == VCS_NODELIST_REMOVED) {
+			agreed_node(table, nodeid)->standing = VCS_NODELIST_TOMBSTONE;
 			none = json_object();
 			change_note_fence(change, table, nodeid, none);
 			json_decref(none);
@@ -102,7 +102,7 @@ static bool is_named(const struct removing *removing, uint32_t nodeid)
 /* --powered-off also covers the nodes that have lost their vote earlier. */
 static bool is_declared_off(const struct removing *removing, const struct agreed_node *node)
 {
-	return node->standing == VCS_STANDING_REMOVED || is_named(removing, node->nodeid);
+	return node->standing == VCS_NODELIST_REMOVED || is_named(removing, node->nodeid);
 }
 
 static void show(struct change *change, const struct removing *removing)
@@ -111,7 +111,7 @@ static void show(struct change *change, const struct removing *removing)
 
 	fprintf(stderr, "%s is to continue without a majority:\n", change->conf.cluster);
 	agreed_for_each(node, &change->table)
-		if (node->standing != VCS_STANDING_GONE)
+		if (node->standing != VCS_NODELIST_TOMBSTONE)
 			fprintf(stderr, "  %-20s %s\n", change_name(change, node->nodeid),
 				is_declared_off(removing, node) ?
 				"will be POWERED OFF, if its fence device works, and removed" :
@@ -138,7 +138,7 @@ static int ask(struct change *change, const struct removing *removing)
 
 static int verify_off(struct change *change, const struct removing *removing)
 {
-	uint32_t nodeids[VCS_TABLE_NODES_MAX];
+	uint32_t nodeids[VCS_NODELIST_MAX_NODES];
 	const struct agreed_node *node;
 	size_t nr = 0;
 
@@ -157,7 +157,7 @@ static int confirm_members(struct change *change, const struct removing *removin
 
 	for (i = 0; i < removing->nr && !ret; i++) {
 		nodeid = removing->nodeids[i];
-		if (agreed_node(&change->table, nodeid)->standing != VCS_STANDING_IN ||
+		if (agreed_node(&change->table, nodeid)->standing != VCS_NODELIST_ACTIVE ||
 		    !change_is_member(change, nodeid))
 			continue;
 		fprintf(stderr,
@@ -219,7 +219,7 @@ static int remove_nodes(struct change *change, struct removing *removing, bool y
 /* The kernel checks the word only for nodes that its table may still let in. */
 static bool is_checked(struct agreed *table, uint32_t nodeid)
 {
-	return table->number % 2 || agreed_node(table, nodeid)->standing == VCS_STANDING_IN;
+	return table->number % 2 || agreed_node(table, nodeid)->standing == VCS_NODELIST_ACTIVE;
 }
 
 static int run(struct vcsctl *ctl, int argc, char **argv)
@@ -237,7 +237,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 
 	while ((c = vcsctl_getopt(ctl, argc, argv, "y", options)) != -1)
 		*(c == OPT_OFF ? &removing.off : &yes) = true;
-	if (optind == argc || argc - optind > VCS_TABLE_NODES_MAX)
+	if (optind == argc || argc - optind > VCS_NODELIST_MAX_NODES)
 		vcsctl_usage(ctl, "say which nodes are to be removed");
 	change_open(&change, ctl, argv);
 	for (; optind < argc; optind++) {

@@ -41,7 +41,7 @@ static bool runs_here(const struct vcs_group_change *change, uint32_t *where)
 	const struct vcs_group_member *m, *oldest = change->members;
 
 	for (m = change->members; m < change->members + change->nr_members; m++)
-		if (m->round < oldest->round)
+		if (m->joined_seq < oldest->joined_seq)
 			oldest = m;
 	*where = oldest->nodeid;
 	return *where == change->local;

@@ -18,7 +18,7 @@ static int edit(struct change *change, struct agreed *table, void *arg)
 	const struct setting *setting = arg;
 	struct agreed_node *node = agreed_node(table, setting->nodeid);
 
-	if (!node || node->standing != VCS_STANDING_IN)
+	if (!node || node->standing != VCS_NODELIST_ACTIVE)
 		return vcsctl_fail(VCSCTL_UNKNOWN, "%s was removed",
 				   change_name(change, setting->nodeid));
 	if (setting->has_votes)

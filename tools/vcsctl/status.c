@@ -32,7 +32,7 @@ static void print_view(const json_t *c)
 	       is(c, "left") ? "last view" : "view     ",
 	       vcs_json_int(c, "generation"), vcs_json_int(c, "nr_members"),
 	       vcs_json_int(c, "nr_members") == 1 ? "" : "s");
-	printf("  lifetime     %s\n", vcs_json_str(c, "lifetime"));
+	printf("  uuid         %s\n", vcs_json_str(c, "uuid"));
 	if (is(c, "left"))
 		return;
 	printf("  votes        %" PRId64 " of %" PRId64 ", %" PRId64

@@ -31,7 +31,7 @@ int store_put_image(struct vcsctl *ctl, const struct conf *conf, bool stays)
 	int ret = VCSCTL_OK;
 	struct stat st;
 
-	if (image ? !len || len > VCS_IMAGE_MAX : errno != ENOENT)
+	if (image ? !len || len > VCS_NODELIST_BLOB_MAX : errno != ENOENT)
 		ret = vcsctl_fail(VCSCTL_USAGE, "%s: %s: copy /etc/vcs from another node",
 				  conf->table_path, image ? "this is no table" : strerror(errno));
 	else if (image && !stat(conf->table_path, &st) && st.st_mode & 077)
@@ -41,7 +41,7 @@ int store_put_image(struct vcsctl *ctl, const struct conf *conf, bool stays)
 	else if (image && edit_sync(conf->table_path))
 		ret = vcsctl_fail(VCSCTL_ERROR, "%s: %s", conf->table_path, strerror(errno));
 	else if (image || stays)
-		vcs_client_put_data(ctl->client, VCS_A_IMAGE, image ?: "", len);
+		vcs_client_put_data(ctl->client, VCS_A_NODELIST_BLOB, image ?: "", len);
 	if (image)
 		explicit_bzero(image, len);
 	free(image);
@@ -162,11 +162,11 @@ static void edit_nodes(char **text, const struct conf *conf, struct agreed *tabl
 	for (i = 0; i < conf->nr_nodes; i++) {
 		node = agreed_node(table, conf->nodes[i].nodeid);
 		snprintf(title, sizeof(title), "node %u", conf->nodes[i].nodeid);
-		if (!node || node->standing == VCS_STANDING_GONE)
+		if (!node || node->standing == VCS_NODELIST_TOMBSTONE)
 			edit_section(text, title, NULL);
 	}
 	agreed_for_each(node, table)
-		if (node->standing != VCS_STANDING_GONE)
+		if (node->standing != VCS_NODELIST_TOMBSTONE)
 			edit_node(text, conf, table, node);
 	edit_number(text, "cluster", "two_node", table->two_node, 0);
 }
@@ -211,7 +211,7 @@ static int store_conf(struct conf *conf, struct agreed *table)
 static bool is_removed(struct agreed *table)
 {
 	return table->number % 2 == 0 &&
-	       agreed_node(table, table->self)->standing != VCS_STANDING_IN;
+	       agreed_node(table, table->self)->standing != VCS_NODELIST_ACTIVE;
 }
 
 /*
@@ -221,7 +221,7 @@ static bool is_removed(struct agreed *table)
 static bool is_too_old(const struct conf *conf, struct agreed *table)
 {
 	if (!agreed_has_missed(table) ||
-	    agreed_node(table, table->self)->standing == VCS_STANDING_GONE ||
+	    agreed_node(table, table->self)->standing == VCS_NODELIST_TOMBSTONE ||
 	    holds(conf->table_path, table->image, table->image_len))
 		return false;
 	snprintf(error, sizeof(error),
@@ -253,9 +253,9 @@ static enum store_result keep_and_tell(struct vcsctl *ctl, struct conf *conf, st
 		return STORE_FAILED;
 	}
 	*said = '\0';
-	vcsctl_begin(ctl, VCS_CMD_TABLE_STORED);
+	vcsctl_begin(ctl, VCS_CMD_NODELIST_STORED);
 	vcsctl_put(ctl, VCS_A_CLUSTER, conf->cluster);
-	vcs_client_put_u64(ctl->client, VCS_A_TABLE, table->number);
+	vcs_client_put_u64(ctl->client, VCS_A_CONFIG_VERSION, table->number);
 	vcs_client_call(ctl->client, NULL, NULL);
 	return STORE_DONE;
 }

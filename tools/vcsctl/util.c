@@ -176,7 +176,7 @@ static const struct {
 	const char *kernel, *here;
 } words[] = {
 	{ "GET_CLUSTER", "vcsctl status" },
-	{ "GET_TABLE", "the file of the cluster" },
+	{ "GET_NODELIST", "the file of the cluster" },
 	{ "GET_NODE", "vcsctl nodes" },
 	{ "GET_FENCE", "vcsctl fence -l" },
 	{ "FENCE_CONFIRM", "vcsctl confirm" },

@@ -7,7 +7,7 @@
 #include <net/genetlink.h>
 #include <uapi/linux/vcs.h>
 
-extern const struct nla_policy vcs_table_node_nl_policy[VCS_A_MAX + 1];
+extern const struct nla_policy vcs_nodelist_entry_nl_policy[VCS_A_MAX + 1];
 extern const struct nla_policy vcs_join_nl_policy[VCS_A_MAX + 1];
 extern const struct nla_policy vcs_empty_nl_policy[VCS_A_MAX + 1];
 extern const struct nla_policy vcs_leave_nl_policy[VCS_A_MAX + 1];
@@ -19,10 +19,10 @@ extern const struct nla_policy vcs_fence_accept_nl_policy[VCS_A_MAX + 1];
 extern const struct nla_policy vcs_fence_done_nl_policy[VCS_A_MAX + 1];
 extern const struct nla_policy vcs_listen_nl_policy[VCS_A_MAX + 1];
 extern const struct nla_policy vcs_listener_next_nl_policy[VCS_A_MAX + 1];
-extern const struct nla_policy vcs_listener_say_nl_policy[VCS_A_MAX + 1];
-extern const struct nla_policy vcs_set_table_nl_policy[VCS_A_MAX + 1];
-extern const struct nla_policy vcs_table_stored_nl_policy[VCS_A_MAX + 1];
-extern const struct nla_policy vcs_agent_armed_nl_policy[VCS_A_MAX + 1];
+extern const struct nla_policy vcs_listener_op_nl_policy[VCS_A_MAX + 1];
+extern const struct nla_policy vcs_set_nodelist_nl_policy[VCS_A_MAX + 1];
+extern const struct nla_policy vcs_nodelist_stored_nl_policy[VCS_A_MAX + 1];
+extern const struct nla_policy vcs_unfence_done_nl_policy[VCS_A_MAX + 1];
 extern const struct genl_ops vcs_nl_ops[21];
 
 int vcs_nl_join_doit(struct sk_buff *skb, struct genl_info *info);
@@ -46,11 +46,11 @@ int vcs_nl_fence_done_doit(struct sk_buff *skb, struct genl_info *info);
 int vcs_nl_get_group_dumpit(struct sk_buff *skb, struct netlink_callback *cb);
 int vcs_nl_listen_doit(struct sk_buff *skb, struct genl_info *info);
 int vcs_nl_listener_next_doit(struct sk_buff *skb, struct genl_info *info);
-int vcs_nl_listener_say_doit(struct sk_buff *skb, struct genl_info *info);
-int vcs_nl_get_table_doit(struct sk_buff *skb, struct genl_info *info);
-int vcs_nl_set_table_doit(struct sk_buff *skb, struct genl_info *info);
-int vcs_nl_table_stored_doit(struct sk_buff *skb, struct genl_info *info);
-int vcs_nl_agent_armed_doit(struct sk_buff *skb, struct genl_info *info);
+int vcs_nl_listener_op_doit(struct sk_buff *skb, struct genl_info *info);
+int vcs_nl_get_nodelist_doit(struct sk_buff *skb, struct genl_info *info);
+int vcs_nl_set_nodelist_doit(struct sk_buff *skb, struct genl_info *info);
+int vcs_nl_nodelist_stored_doit(struct sk_buff *skb, struct genl_info *info);
+int vcs_nl_unfence_done_doit(struct sk_buff *skb, struct genl_info *info);
 int vcs_nl_get_fence_method_dumpit(struct sk_buff *skb, struct netlink_callback *cb);
 
 #endif /* _VCS_GENL_H */

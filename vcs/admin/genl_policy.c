@@ -13,12 +13,12 @@ static struct netlink_range_validation vcs_a_client_timeout_ms_range = {
 	.max = VCS_FENCE_TIMEOUT_MAX_MS,
 };
 
-const struct nla_policy vcs_table_node_nl_policy[VCS_A_MAX + 1] = {
+const struct nla_policy vcs_nodelist_entry_nl_policy[VCS_A_MAX + 1] = {
 	[VCS_A_NODEID] = NLA_POLICY_MIN(NLA_U32, 1),
 	[VCS_A_ADDRESS] = NLA_POLICY_VALIDATE_FN(NLA_BINARY, vcs_address_check),
 	[VCS_A_PORT] = NLA_POLICY_MIN(NLA_U16, 1),
 	[VCS_A_VOTES] = { .type = NLA_U32, },
-	[VCS_A_STANDING] = NLA_POLICY_MAX(NLA_U32, 2),
+	[VCS_A_NODELIST_STATE] = NLA_POLICY_MAX(NLA_U32, 2),
 	[VCS_A_HAS_STORED] = { .type = NLA_FLAG, },
 };
 
@@ -27,8 +27,8 @@ const struct nla_policy vcs_join_nl_policy[VCS_A_MAX + 1] = {
 	[VCS_A_PROVIDER] = NLA_POLICY_VALIDATE_FN(NLA_STRING, vcs_nl_validate_string),
 	[VCS_A_OPTIONS] = NLA_POLICY_VALIDATE_FN(NLA_STRING, vcs_nl_validate_string),
 	[VCS_A_KEY] = NLA_POLICY_EXACT_LEN(VCS_KEY_LEN),
-	[VCS_A_NODE] = NLA_POLICY_NESTED(vcs_table_node_nl_policy),
-	[VCS_A_IMAGE] = NLA_POLICY_RANGE(NLA_BINARY, 0, VCS_IMAGE_MAX),
+	[VCS_A_NODE] = NLA_POLICY_NESTED(vcs_nodelist_entry_nl_policy),
+	[VCS_A_NODELIST_BLOB] = NLA_POLICY_RANGE(NLA_BINARY, 0, VCS_NODELIST_BLOB_MAX),
 };
 
 const struct nla_policy vcs_empty_nl_policy[VCS_A_MAX + 1];
@@ -81,40 +81,40 @@ const struct nla_policy vcs_listen_nl_policy[VCS_A_MAX + 1] = {
 	[VCS_A_STORAGE_FENCE_OK] = { .type = NLA_FLAG, },
 	[VCS_A_CLIENT_TIMEOUT_MS] = NLA_POLICY_FULL_RANGE(NLA_U32, &vcs_a_client_timeout_ms_range),
 	[VCS_A_DIRTY] = NLA_POLICY_MAX(NLA_U32, 1),
-	[VCS_A_CANNOT_STOP] = { .type = NLA_FLAG, },
+	[VCS_A_SELF_FENCE] = { .type = NLA_FLAG, },
 };
 
 const struct nla_policy vcs_listener_next_nl_policy[VCS_A_MAX + 1] = {
 	[VCS_A_COOKIE] = { .type = NLA_U64, },
-	[VCS_A_CALL_SEQ] = { .type = NLA_U64, },
+	[VCS_A_CALLBACK_SEQ] = { .type = NLA_U64, },
 };
 
-const struct nla_policy vcs_listener_say_nl_policy[VCS_A_MAX + 1] = {
+const struct nla_policy vcs_listener_op_nl_policy[VCS_A_MAX + 1] = {
 	[VCS_A_COOKIE] = { .type = NLA_U64, },
-	[VCS_A_WORD] = NLA_POLICY_MAX(NLA_U32, 6),
-	[VCS_A_ROUND] = { .type = NLA_U64, },
-	[VCS_A_DATA] = NLA_POLICY_RANGE(NLA_BINARY, 1, VCS_MESSAGE_MAX),
+	[VCS_A_OP] = NLA_POLICY_MAX(NLA_U32, 6),
+	[VCS_A_RECOVERY_SEQ] = { .type = NLA_U64, },
+	[VCS_A_DATA] = NLA_POLICY_RANGE(NLA_BINARY, 1, VCS_GROUP_MESSAGE_MAX),
 	[VCS_A_DIRTY] = NLA_POLICY_MAX(NLA_U32, 1),
 	[VCS_A_WAITING_FOR] = NLA_POLICY_VALIDATE_FN(NLA_STRING, vcs_nl_validate_string),
 };
 
-const struct nla_policy vcs_set_table_nl_policy[VCS_A_MAX + 1] = {
+const struct nla_policy vcs_set_nodelist_nl_policy[VCS_A_MAX + 1] = {
 	[VCS_A_CLUSTER] = NLA_POLICY_VALIDATE_FN(NLA_STRING, vcs_nl_validate_string),
-	[VCS_A_TABLE] = { .type = NLA_U64, },
+	[VCS_A_CONFIG_VERSION] = { .type = NLA_U64, },
 	[VCS_A_TWO_NODE] = { .type = NLA_FLAG, },
 	[VCS_A_DELAY_MS] = { .type = NLA_U32, },
 	[VCS_A_NR_KEYS] = NLA_POLICY_RANGE(NLA_U32, 1, 2),
-	[VCS_A_NOTES] = NLA_POLICY_RANGE(NLA_BINARY, 0, VCS_NOTES_MAX),
-	[VCS_A_NODE] = NLA_POLICY_NESTED(vcs_table_node_nl_policy),
+	[VCS_A_USER_DATA] = NLA_POLICY_RANGE(NLA_BINARY, 0, VCS_USER_DATA_MAX),
+	[VCS_A_NODE] = NLA_POLICY_NESTED(vcs_nodelist_entry_nl_policy),
 	[VCS_A_FORCE] = { .type = NLA_FLAG, },
 };
 
-const struct nla_policy vcs_table_stored_nl_policy[VCS_A_MAX + 1] = {
+const struct nla_policy vcs_nodelist_stored_nl_policy[VCS_A_MAX + 1] = {
 	[VCS_A_CLUSTER] = NLA_POLICY_VALIDATE_FN(NLA_STRING, vcs_nl_validate_string),
-	[VCS_A_TABLE] = { .type = NLA_U64, },
+	[VCS_A_CONFIG_VERSION] = { .type = NLA_U64, },
 };
 
-const struct nla_policy vcs_agent_armed_nl_policy[VCS_A_MAX + 1] = {
+const struct nla_policy vcs_unfence_done_nl_policy[VCS_A_MAX + 1] = {
 	[VCS_A_CLUSTER] = NLA_POLICY_VALIDATE_FN(NLA_STRING, vcs_nl_validate_string),
 	[VCS_A_INCARNATION] = { .type = NLA_U64, },
 };

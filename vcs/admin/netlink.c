@@ -178,7 +178,7 @@ int vcs_nl_fence_confirm_doit(struct sk_buff *skb, struct genl_info *info)
 	return err ? confirm_errno(info, err) : 0;
 }
 
-int vcs_nl_agent_armed_doit(struct sk_buff *skb, struct genl_info *info)
+int vcs_nl_unfence_done_doit(struct sk_buff *skb, struct genl_info *info)
 {
 	struct nlattr **attrs = info->attrs;
 	struct vcs_cluster *cluster;

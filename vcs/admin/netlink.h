@@ -48,7 +48,7 @@ bool vcs_nl_fence_listeners(struct net *net);
 
 /* netlink_table.c */
 /* The NODEs of a request: how many, or an error. @nodes is all zero; NULL: count them. */
-int vcs_nl_nodes(struct genl_info *info, struct vcs_join_node *nodes, u32 max);
+int vcs_nl_nodes(struct genl_info *info, struct vcs_nodelist_entry *nodes, u32 max);
 
 /* netlink_fill.c */
 int vcs_nl_fill_log(struct sk_buff *skb, const struct vcs_log_entry *entry);

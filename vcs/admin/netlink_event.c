@@ -137,9 +137,9 @@ static void put_fact(struct event *event, const struct vcs_fact *fact)
 		event_u64(event, VCS_A_GENERATION, fact->generation);
 		event_u32(event, VCS_A_NR_MEMBERS, fact->nr_members);
 		if (!event->err)
-			event->err = nla_put(event->skb, VCS_A_LIFETIME,
-					     VCS_LIFETIME_LEN,
-					     fact->lifetime.id);
+			event->err = nla_put(event->skb, VCS_A_UUID,
+					     VCS_UUID_LEN,
+					     fact->uuid.id);
 		break;
 	case VCS_EVENT_QUORUM:
 		if (!event->err)
@@ -170,7 +170,7 @@ static void put_fact(struct event *event, const struct vcs_fact *fact)
 		event_string(event, VCS_A_LISTENER, fact->listener);
 		event_u32(event, VCS_A_LEVEL, fact->level);
 		event_u32(event, VCS_A_PHASE, fact->phase);
-		event_u64(event, VCS_A_ROUND, fact->round);
+		event_u64(event, VCS_A_RECOVERY_SEQ, fact->round);
 		event_string(event, VCS_A_WAITING_FOR, fact->text);
 		break;
 	case VCS_EVENT_LOG:

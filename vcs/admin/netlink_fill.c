@@ -52,7 +52,7 @@ static void waiting_for_locked(struct vcs_cluster *cluster, char *text)
 	case VCS_CLUSTER_JOINING:
 		strscpy(text, "view", WAITING_LEN);
 		break;
-	case VCS_CLUSTER_FROZEN:
+	case VCS_CLUSTER_SUSPENDED:
 		strscpy(text, "provider", WAITING_LEN);
 		break;
 	case VCS_CLUSTER_EVICTED:
@@ -68,7 +68,8 @@ static void waiting_for_locked(struct vcs_cluster *cluster, char *text)
 		else if (!vcs_sync_done_locked(cluster))
 			strscpy(text, "sync", WAITING_LEN);
 		else if (vcs_fence_unarmed_locked(cluster))
-			snprintf(text, WAITING_LEN, "arm:%s", vcs_fence_unarmed_locked(cluster));
+			snprintf(text, WAITING_LEN, "unfence:%s",
+				 vcs_fence_unarmed_locked(cluster));
 		else
 			first_listener_waits(cluster, text);
 		break;
@@ -79,7 +80,7 @@ static void waiting_for_locked(struct vcs_cluster *cluster, char *text)
 
 static int fill_view(struct sk_buff *skb, const struct vcs_view *view)
 {
-	if (nla_put(skb, VCS_A_LIFETIME, VCS_LIFETIME_LEN, view->lifetime.id) ||
+	if (nla_put(skb, VCS_A_UUID, VCS_UUID_LEN, view->uuid.id) ||
 	    nla_put_u64_64bit(skb, VCS_A_GENERATION, view->generation,
 			      VCS_A_PAD) ||
 	    nla_put_u32(skb, VCS_A_VOTES, vcs_view_votes(view)) ||
@@ -118,7 +119,7 @@ int vcs_nl_fill_cluster_locked(struct sk_buff *skb,
 			      VCS_A_PAD) ||
 	    nla_put_s32(skb, VCS_A_ERROR, cluster->error) ||
 	    nla_put_string(skb, VCS_A_WAITING_FOR, waiting) ||
-	    nla_put_u32(skb, VCS_A_OVERDUE_MS, cluster->options.overdue_ms) ||
+	    nla_put_u32(skb, VCS_A_CALLBACK_TIMEOUT_MS, cluster->options.overdue_ms) ||
 	    (vcs_agent_unfence_pending_locked(cluster) &&
 	     nla_put_flag(skb, VCS_A_AGENT_UNFENCE_PENDING)) ||
 	    (left && nla_put_u64_64bit(skb, VCS_A_GRACE_LEFT_MS, left,

@@ -65,7 +65,7 @@ static int join_errno(struct genl_info *info, int err, const char *bad)
 static int parse_nodes(struct genl_info *info, struct vcs_join_request *request)
 {
 	int count = vcs_nl_nodes(info, NULL, VCS_MEMBERS_MAX);
-	struct vcs_join_node *nodes;
+	struct vcs_nodelist_entry *nodes;
 
 	if (count <= 0)
 		return count;
@@ -96,9 +96,9 @@ static int join_parsed(struct sk_buff *skb, struct genl_info *info)
 		request.options = nla_data(attrs[VCS_A_OPTIONS]);
 	if (attrs[VCS_A_KEY])
 		request.key = nla_data(attrs[VCS_A_KEY]);
-	if (attrs[VCS_A_IMAGE]) {
-		request.image = nla_data(attrs[VCS_A_IMAGE]);
-		request.image_len = nla_len(attrs[VCS_A_IMAGE]);
+	if (attrs[VCS_A_NODELIST_BLOB]) {
+		request.image = nla_data(attrs[VCS_A_NODELIST_BLOB]);
+		request.image_len = nla_len(attrs[VCS_A_NODELIST_BLOB]);
 	}
 	/* Of the opener too: a program with more rights may have been handed the socket. */
 	request.sys_boot = netlink_capable(skb, CAP_SYS_BOOT);

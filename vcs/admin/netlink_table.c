@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The table of nodes: GET_TABLE, SET_TABLE and TABLE_STORED. The provider has the table, and
- * decides on it. The switch adds the one thing that it alone knows: which fences are pending.
+ * The nodelist: GET_NODELIST, SET_NODELIST and NODELIST_STORED. The provider owns and decides
+ * it. The core adds the one thing that only the core knows: which fences are pending.
  *
  * Locking: the provider is called under cluster.lock, which keeps its leave away.
  */
@@ -12,8 +12,8 @@
 #include "vcs_address.h"
 
 /* A node takes less than 128 bytes. */
-#define REPLY_SIZE	(GENLMSG_DEFAULT_SIZE + VCS_TABLE_NODES_MAX * 128 + VCS_NOTES_MAX + \
-			 VCS_IMAGE_MAX)
+#define REPLY_SIZE	(GENLMSG_DEFAULT_SIZE + VCS_NODELIST_MAX_NODES * 128 + VCS_USER_DATA_MAX + \
+			 VCS_NODELIST_BLOB_MAX)
 
 static const struct {
 	int err;
@@ -21,7 +21,7 @@ static const struct {
 } refusals[] = {
 	{ -EOPNOTSUPP, "CLUSTER: its provider has a table of its own; change that one" },
 	{ -ENOTCONN, "CLUSTER: this node is no quorate member; ask on one that is" },
-	{ -ESTALE, "TABLE: there is another one by now; GET_TABLE has it" },
+	{ -ESTALE, "CONFIG_VERSION: there is another one by now; GET_NODELIST has it" },
 	{ -EBUSY, "another change is under way, or the nodes have only just met; ask again" },
 	{ -EAGAIN, "a node cannot go while its fence is pending; GET_FENCE lists them" },
 	{ -EINVAL, "this table cannot follow: check its addresses, and leave a node with a vote" },
@@ -45,13 +45,13 @@ static int refuse(struct genl_info *info, int err)
 	return err;
 }
 
-static int parse_node(const struct nlattr *nest, struct vcs_join_node *node,
+static int parse_node(const struct nlattr *nest, struct vcs_nodelist_entry *node,
 		      struct netlink_ext_ack *extack)
 {
 	struct nlattr *attrs[VCS_A_MAX + 1];
 	int err;
 
-	err = nla_parse_nested(attrs, VCS_A_MAX, nest, vcs_table_node_nl_policy, extack);
+	err = nla_parse_nested(attrs, VCS_A_MAX, nest, vcs_nodelist_entry_nl_policy, extack);
 	if (!err && attrs[VCS_A_HAS_STORED])
 		err = vcs_nl_refuse(extack, attrs[VCS_A_HAS_STORED], -EINVAL,
 				    "HAS_STORED is valid only in a reply");
@@ -63,14 +63,14 @@ static int parse_node(const struct nlattr *nest, struct vcs_join_node *node,
 		return err;
 	node->nodeid = nla_get_u32(attrs[VCS_A_NODEID]);
 	node->votes = attrs[VCS_A_VOTES] ? nla_get_u32(attrs[VCS_A_VOTES]) : 1;
-	if (attrs[VCS_A_STANDING])
-		node->standing = nla_get_u32(attrs[VCS_A_STANDING]);
+	if (attrs[VCS_A_NODELIST_STATE])
+		node->state = nla_get_u32(attrs[VCS_A_NODELIST_STATE]);
 	vcs_address_get(&node->addr, attrs[VCS_A_ADDRESS],
 			attrs[VCS_A_PORT] ? nla_get_u16(attrs[VCS_A_PORT]) : 0);
 	return 0;
 }
 
-int vcs_nl_nodes(struct genl_info *info, struct vcs_join_node *nodes, u32 max)
+int vcs_nl_nodes(struct genl_info *info, struct vcs_nodelist_entry *nodes, u32 max)
 {
 	const struct nlattr *attr;
 	int count = 0, rem, err;
@@ -101,7 +101,7 @@ static struct vcs_cluster *lock_cluster(struct genl_info *info)
 	mutex_lock(&cluster->lock);
 	if (!cluster->provider_joined || cluster->upcalls_closed)
 		err = -ENOTCONN;
-	else if (!cluster->provider->ops->get_table)
+	else if (!cluster->provider->ops->get_nodelist)
 		err = -EOPNOTSUPP;
 	else
 		return cluster;
@@ -116,7 +116,7 @@ static void unlock_cluster(struct vcs_cluster *cluster)
 	vcs_cluster_put(cluster);
 }
 
-static bool put_node(struct sk_buff *skb, const struct vcs_join_node *node)
+static bool put_node(struct sk_buff *skb, const struct vcs_nodelist_entry *node)
 {
 	u16 port = ntohs(((const struct sockaddr_in *)&node->addr)->sin_port);
 	struct nlattr *nest = nla_nest_start(skb, VCS_A_NODE);
@@ -125,28 +125,28 @@ static bool put_node(struct sk_buff *skb, const struct vcs_join_node *node)
 	    vcs_address_put(skb, VCS_A_ADDRESS, &node->addr) ||
 	    (port && nla_put_u16(skb, VCS_A_PORT, port)) ||
 	    nla_put_u32(skb, VCS_A_VOTES, node->votes) ||
-	    nla_put_u32(skb, VCS_A_STANDING, node->standing) ||
+	    nla_put_u32(skb, VCS_A_NODELIST_STATE, node->state) ||
 	    (node->has_stored && nla_put_flag(skb, VCS_A_HAS_STORED)))
 		return false;
 	nla_nest_end(skb, nest);
 	return true;
 }
 
-static bool put_table(struct sk_buff *skb, const struct vcs_table *table)
+static bool put_table(struct sk_buff *skb, const struct vcs_nodelist *table)
 {
-	u64 stored = table->own.stored;
+	u64 stored = table->local.stored;
 	u32 i;
 
-	if (nla_put_u64_64bit(skb, VCS_A_TABLE, table->number, VCS_A_PAD) ||
-	    (stored && nla_put_u64_64bit(skb, VCS_A_STORED, stored - 1, VCS_A_PAD)) ||
-	    nla_put_u32(skb, VCS_A_LOCAL_NODE, table->own.nodeid) ||
+	if (nla_put_u64_64bit(skb, VCS_A_CONFIG_VERSION, table->config_version, VCS_A_PAD) ||
+	    (stored && nla_put_u64_64bit(skb, VCS_A_STORED_VERSION, stored - 1, VCS_A_PAD)) ||
+	    nla_put_u32(skb, VCS_A_LOCAL_NODE, table->local.nodeid) ||
 	    (table->two_node && nla_put_flag(skb, VCS_A_TWO_NODE)) ||
 	    nla_put_u32(skb, VCS_A_DELAY_MS, table->fence_delay_ms) ||
 	    nla_put_u32(skb, VCS_A_NR_KEYS, table->nr_keys) ||
-	    (table->own.has_key && nla_put(skb, VCS_A_KEY, VCS_KEY_LEN, table->own.key)) ||
-	    nla_put(skb, VCS_A_NOTES, table->notes_len, table->notes) ||
-	    (table->own.image_len &&
-	     nla_put(skb, VCS_A_IMAGE, table->own.image_len, table->own.image)))
+	    (table->local.has_key && nla_put(skb, VCS_A_KEY, VCS_KEY_LEN, table->local.key)) ||
+	    nla_put(skb, VCS_A_USER_DATA, table->user_data_len, table->user_data) ||
+	    (table->local.blob_len &&
+	     nla_put(skb, VCS_A_NODELIST_BLOB, table->local.blob_len, table->local.blob)))
 		return false;
 	for (i = 0; i < table->nr_nodes; i++)
 		if (!put_node(skb, &table->nodes[i]))
@@ -154,14 +154,14 @@ static bool put_table(struct sk_buff *skb, const struct vcs_table *table)
 	return true;
 }
 
-static int reply(struct genl_info *info, const struct vcs_table *table)
+static int reply(struct genl_info *info, const struct vcs_nodelist *table)
 {
 	struct sk_buff *skb = genlmsg_new(REPLY_SIZE, GFP_KERNEL);
 	void *hdr;
 
 	if (!skb)
 		return -ENOMEM;
-	hdr = genlmsg_put_reply(skb, info, &vcs_genl_family, 0, VCS_CMD_GET_TABLE);
+	hdr = genlmsg_put_reply(skb, info, &vcs_genl_family, 0, VCS_CMD_GET_NODELIST);
 	if (!hdr || !put_table(skb, table)) {
 		nlmsg_free(skb);
 		return -EMSGSIZE;
@@ -170,52 +170,52 @@ static int reply(struct genl_info *info, const struct vcs_table *table)
 	return genlmsg_reply(skb, info);
 }
 
-static int get_table(struct genl_info *info, struct vcs_table *table)
+static int get_table(struct genl_info *info, struct vcs_nodelist *table)
 {
 	struct vcs_cluster *cluster = lock_cluster(info);
 
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
-	cluster->provider->ops->get_table(cluster, table);
+	cluster->provider->ops->get_nodelist(cluster, table);
 	unlock_cluster(cluster);
 	return reply(info, table);
 }
 
-static int parse_table(struct genl_info *info, struct vcs_table *table)
+static int parse_table(struct genl_info *info, struct vcs_nodelist *table)
 {
 	struct nlattr **attrs = info->attrs;
 	int ret;
 
-	ret = vcs_nl_need(attrs, info->extack, VCS_A_TABLE) ?:
+	ret = vcs_nl_need(attrs, info->extack, VCS_A_CONFIG_VERSION) ?:
 	      vcs_nl_need(attrs, info->extack, VCS_A_NR_KEYS) ?:
 	      vcs_nl_nodes(info, table->nodes, ARRAY_SIZE(table->nodes));
 	if (ret < 0)
 		return ret;
 	table->nr_nodes = ret;
-	table->number = nla_get_u64(attrs[VCS_A_TABLE]);
+	table->config_version = nla_get_u64(attrs[VCS_A_CONFIG_VERSION]);
 	table->two_node = nla_get_flag(attrs[VCS_A_TWO_NODE]);
 	table->nr_keys = nla_get_u32(attrs[VCS_A_NR_KEYS]);
 	if (attrs[VCS_A_DELAY_MS])
 		table->fence_delay_ms = nla_get_u32(attrs[VCS_A_DELAY_MS]);
-	if (attrs[VCS_A_NOTES])
-		table->notes_len = nla_memcpy(table->notes, attrs[VCS_A_NOTES],
-					      sizeof(table->notes));
+	if (attrs[VCS_A_USER_DATA])
+		table->user_data_len = nla_memcpy(table->user_data, attrs[VCS_A_USER_DATA],
+						  sizeof(table->user_data));
 	return 0;
 }
 
 /* T3: a node that is gone is not fenced at the next formation. */
-static bool forgets_fence_locked(struct vcs_cluster *cluster, const struct vcs_table *table)
+static bool forgets_fence_locked(struct vcs_cluster *cluster, const struct vcs_nodelist *table)
 {
-	const struct vcs_join_node *node;
+	const struct vcs_nodelist_entry *node;
 
 	for (node = table->nodes; node < table->nodes + table->nr_nodes; node++)
-		if (node->standing == VCS_STANDING_GONE &&
+		if (node->state == VCS_NODELIST_TOMBSTONE &&
 		    vcs_fence_pending_locked(cluster, node->nodeid))
 			return true;
 	return false;
 }
 
-static int set_table(struct genl_info *info, struct vcs_table *table)
+static int set_table(struct genl_info *info, struct vcs_nodelist *table)
 {
 	bool force = nla_get_flag(info->attrs[VCS_A_FORCE]);
 	struct vcs_cluster *cluster;
@@ -230,7 +230,7 @@ static int set_table(struct genl_info *info, struct vcs_table *table)
 	if (!force && forgets_fence_locked(cluster, table))
 		err = -EAGAIN;
 	else
-		err = cluster->provider->ops->set_table(cluster, table, force);
+		err = cluster->provider->ops->set_nodelist(cluster, table, force);
 	if (force && !err)
 		vcs_log(cluster, VCS_LOG_QUORUM, 0, 0,
 			"an administrator of this node states that the nodes which it removes are off");
@@ -239,9 +239,9 @@ static int set_table(struct genl_info *info, struct vcs_table *table)
 }
 
 /* A table is too large for the stack, and has secrets. */
-static int with_table(struct genl_info *info, int (*fn)(struct genl_info *, struct vcs_table *))
+static int with_table(struct genl_info *info, int (*fn)(struct genl_info *, struct vcs_nodelist *))
 {
-	struct vcs_table *table = kvzalloc(sizeof(*table), GFP_KERNEL);
+	struct vcs_nodelist *table = kvzalloc(sizeof(*table), GFP_KERNEL);
 	int err;
 
 	if (!table)
@@ -251,28 +251,30 @@ static int with_table(struct genl_info *info, int (*fn)(struct genl_info *, stru
 	return err;
 }
 
-int vcs_nl_get_table_doit(struct sk_buff *skb, struct genl_info *info)
+int vcs_nl_get_nodelist_doit(struct sk_buff *skb, struct genl_info *info)
 {
 	return with_table(info, get_table);
 }
 
-int vcs_nl_set_table_doit(struct sk_buff *skb, struct genl_info *info)
+int vcs_nl_set_nodelist_doit(struct sk_buff *skb, struct genl_info *info)
 {
 	return with_table(info, set_table);
 }
 
-int vcs_nl_table_stored_doit(struct sk_buff *skb, struct genl_info *info)
+int vcs_nl_nodelist_stored_doit(struct sk_buff *skb, struct genl_info *info)
 {
 	struct vcs_cluster *cluster;
 	int err;
 
-	err = vcs_nl_need(info->attrs, info->extack, VCS_A_TABLE);
+	err = vcs_nl_need(info->attrs, info->extack, VCS_A_CONFIG_VERSION);
 	if (err)
 		return err;
 	cluster = lock_cluster(info);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
-	err = cluster->provider->ops->table_stored(cluster, nla_get_u64(info->attrs[VCS_A_TABLE]));
+	err = cluster->provider->ops->nodelist_stored(cluster,
+						      nla_get_u64(
+							      info->attrs[VCS_A_CONFIG_VERSION]));
 	unlock_cluster(cluster);
 	return refuse(info, err);
 }

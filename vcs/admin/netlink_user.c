@@ -33,7 +33,7 @@ static int put_member(struct sk_buff *skb, u32 nodeid, u64 incarnation,
 	if (!nest || nla_put_u32(skb, VCS_A_NODEID, nodeid) ||
 	    put_u64(skb, VCS_A_INCARNATION, incarnation) ||
 	    nla_put_u32(skb, VCS_A_GROUP_PHASE, phase) ||
-	    (m && (put_u64(skb, VCS_A_ROUND, m->joined_round) ||
+	    (m && (put_u64(skb, VCS_A_RECOVERY_SEQ, m->joined_seq) ||
 		   vcs_address_put(skb, VCS_A_ADDRESS, &m->addr))))
 		return -EMSGSIZE;
 	nla_nest_end(skb, nest);
@@ -60,7 +60,7 @@ static int put_change(struct sk_buff *skb, const struct vcs_change *change)
 		m = &change->members[i];
 		err = put_member(skb, m->nodeid, m->incarnation,
 				 has_joined(change, m->nodeid) ?
-				 VCS_GROUP_WAITS : VCS_GROUP_STOPPED, m);
+				 VCS_GROUP_JOINING : VCS_GROUP_STOPPED, m);
 	}
 	for (i = 0; i < change->nr_left && !err; i++)
 		err = put_member(skb, change->left[i].nodeid,
@@ -80,7 +80,7 @@ static int put_change(struct sk_buff *skb, const struct vcs_change *change)
 
 static int put_past(struct sk_buff *skb, const struct vcs_user_past *past)
 {
-	int err = put_u64(skb, VCS_A_ROUND, past->round);
+	int err = put_u64(skb, VCS_A_RECOVERY_SEQ, past->round);
 	u32 i;
 
 	for (i = 0; i < past->nr && !err; i++)
@@ -106,9 +106,9 @@ static int listen_errno(struct genl_info *info, int err)
 		return vcs_nl_refuse(info->extack, info->attrs[VCS_A_LEVEL] ?: listener,
 				     err, "LEVEL, STORAGE_FENCE_OK: the group has another one");
 	case -EPERM:
-		return vcs_nl_refuse(info->extack, info->attrs[VCS_A_CANNOT_STOP],
+		return vcs_nl_refuse(info->extack, info->attrs[VCS_A_SELF_FENCE],
 				     err,
-				     "CANNOT_STOP: the cluster was joined with on_eviction=stop, or without the right to restart the machine");
+				     "SELF_FENCE: the cluster was joined with on_eviction=stop, or without the right to restart the machine");
 	case -ESHUTDOWN:
 		return vcs_nl_refuse(info->extack, cluster, err,
 				     "CLUSTER: this node is out of it, or leaves it");
@@ -134,8 +134,8 @@ static int listen(struct vcs_cluster *cluster, struct sk_buff *skb,
 {
 	const struct vcs_user_options options = {
 		.level = number(info, VCS_A_LEVEL, VCS_LEVEL_USER),
-		.storage_only = nla_get_flag(info->attrs[VCS_A_STORAGE_FENCE_OK]),
-		.cannot_stop = nla_get_flag(info->attrs[VCS_A_CANNOT_STOP]),
+		.storage_fence_ok = nla_get_flag(info->attrs[VCS_A_STORAGE_FENCE_OK]),
+		.self_fence = nla_get_flag(info->attrs[VCS_A_SELF_FENCE]),
 		.holds = number(info, VCS_A_DIRTY, 1),
 		.timeout_ms = number(info, VCS_A_CLIENT_TIMEOUT_MS, TIMEOUT_MS),
 	};
@@ -193,13 +193,13 @@ static int put_call(const struct vcs_user_call *call, void *arg)
 {
 	struct sk_buff *skb = arg;
 
-	if (nla_put_u32(skb, VCS_A_CALL, call->call) ||
-	    put_u64(skb, VCS_A_CALL_SEQ, call->number) ||
-	    (call->round && put_u64(skb, VCS_A_ROUND, call->round)))
+	if (nla_put_u32(skb, VCS_A_CALLBACK, call->call) ||
+	    put_u64(skb, VCS_A_CALLBACK_SEQ, call->number) ||
+	    (call->round && put_u64(skb, VCS_A_RECOVERY_SEQ, call->round)))
 		return -EMSGSIZE;
-	if (call->call == VCS_LISTENER_START)
+	if (call->call == VCS_LISTENER_CB_START)
 		return put_change(skb, call->change);
-	if (call->call != VCS_LISTENER_MESSAGE)
+	if (call->call != VCS_LISTENER_CB_MESSAGE)
 		return 0;
 	if (nla_put_u32(skb, VCS_A_NODEID, call->nodeid) ||
 	    nla_put(skb, VCS_A_DATA, call->len, call->data))
@@ -216,7 +216,7 @@ static int stale(struct genl_info *info)
 static int reply_next(struct genl_info *info, u64 cookie, size_t size)
 {
 	struct sk_buff *reply = genlmsg_new(size, GFP_KERNEL);
-	struct nlattr *received = info->attrs[VCS_A_CALL_SEQ];
+	struct nlattr *received = info->attrs[VCS_A_CALLBACK_SEQ];
 	void *hdr;
 	int err;
 
@@ -252,25 +252,25 @@ int vcs_nl_listener_next_doit(struct sk_buff *skb, struct genl_info *info)
 	return err == -ESTALE ? stale(info) : err;
 }
 
-static int say(struct nlattr **attrs, u64 cookie, enum vcs_listener_word word)
+static int say(struct nlattr **attrs, u64 cookie, enum vcs_listener_op word)
 {
 	switch (word) {
-	case VCS_WORD_STOPPED:
+	case VCS_LISTENER_OP_STOPPED:
 		return vcs_user_stopped(cookie);
-	case VCS_WORD_DONE:
-		return vcs_user_done(cookie, nla_get_u64(attrs[VCS_A_ROUND]));
-	case VCS_WORD_SEND:
-		return vcs_user_send(cookie, attrs[VCS_A_ROUND] ?
-				     nla_get_u64(attrs[VCS_A_ROUND]) : 0,
+	case VCS_LISTENER_OP_DONE:
+		return vcs_user_done(cookie, nla_get_u64(attrs[VCS_A_RECOVERY_SEQ]));
+	case VCS_LISTENER_OP_SEND:
+		return vcs_user_send(cookie, attrs[VCS_A_RECOVERY_SEQ] ?
+				     nla_get_u64(attrs[VCS_A_RECOVERY_SEQ]) : 0,
 				     nla_data(attrs[VCS_A_DATA]),
 				     nla_len(attrs[VCS_A_DATA]));
-	case VCS_WORD_WITHDRAW:
+	case VCS_LISTENER_OP_WITHDRAW:
 		return vcs_user_withdraw(cookie);
-	case VCS_WORD_LEAVE:
+	case VCS_LISTENER_OP_LEAVE:
 		return vcs_user_leave(cookie);
-	case VCS_WORD_HOLD:
+	case VCS_LISTENER_OP_SET_DIRTY:
 		return vcs_user_hold(cookie, nla_get_u32(attrs[VCS_A_DIRTY]));
-	case VCS_WORD_WAITS:
+	case VCS_LISTENER_OP_SET_WAITING_FOR:
 		return vcs_user_waits(cookie,
 				      nla_data(attrs[VCS_A_WAITING_FOR]));
 	}
@@ -283,44 +283,44 @@ static int say_errno(struct genl_info *info, int err)
 
 	switch (err) {
 	case -ESTALE:
-		if (attrs[VCS_A_ROUND])
-			return vcs_nl_refuse(info->extack, attrs[VCS_A_ROUND],
+		if (attrs[VCS_A_RECOVERY_SEQ])
+			return vcs_nl_refuse(info->extack, attrs[VCS_A_RECOVERY_SEQ],
 					     err,
-					     "ROUND: no start of it is under way: it is over, or void");
+					     "RECOVERY_SEQ: no start of it is under way: it is over, or void");
 		return stale(info);
 	case -EAGAIN:
 		return vcs_nl_refuse(info->extack, attrs[VCS_A_DATA], err,
 				     "DATA: eight messages are on their way: one has to come back first");
 	case -ESHUTDOWN:
-		return vcs_nl_refuse(info->extack, attrs[VCS_A_WORD], err,
-				     "WORD: the listener has withdrawn, or its node is out of the cluster");
+		return vcs_nl_refuse(info->extack, attrs[VCS_A_OP], err,
+				     "OP: the listener has withdrawn, or its node is out of the cluster");
 	case -EINVAL:
-		return vcs_nl_refuse(info->extack, attrs[VCS_A_WORD], err,
-				     "WORD: no stop is under way");
+		return vcs_nl_refuse(info->extack, attrs[VCS_A_OP], err,
+				     "OP: no stop is under way");
 	default:
 		return err;
 	}
 }
 
-int vcs_nl_listener_say_doit(struct sk_buff *skb, struct genl_info *info)
+int vcs_nl_listener_op_doit(struct sk_buff *skb, struct genl_info *info)
 {
 	struct nlattr **attrs = info->attrs;
-	enum vcs_listener_word word;
+	enum vcs_listener_op word;
 	int err;
 
 	err = vcs_nl_need(attrs, info->extack, VCS_A_COOKIE);
 	if (!err)
-		err = vcs_nl_need(attrs, info->extack, VCS_A_WORD);
+		err = vcs_nl_need(attrs, info->extack, VCS_A_OP);
 	if (err)
 		return err;
-	word = nla_get_u32(attrs[VCS_A_WORD]);
-	if (word == VCS_WORD_DONE)
-		err = vcs_nl_need(attrs, info->extack, VCS_A_ROUND);
-	else if (word == VCS_WORD_SEND)
+	word = nla_get_u32(attrs[VCS_A_OP]);
+	if (word == VCS_LISTENER_OP_DONE)
+		err = vcs_nl_need(attrs, info->extack, VCS_A_RECOVERY_SEQ);
+	else if (word == VCS_LISTENER_OP_SEND)
 		err = vcs_nl_need(attrs, info->extack, VCS_A_DATA);
-	else if (word == VCS_WORD_HOLD)
+	else if (word == VCS_LISTENER_OP_SET_DIRTY)
 		err = vcs_nl_need(attrs, info->extack, VCS_A_DIRTY);
-	else if (word == VCS_WORD_WAITS)
+	else if (word == VCS_LISTENER_OP_SET_WAITING_FOR)
 		err = vcs_nl_need(attrs, info->extack, VCS_A_WAITING_FOR);
 	if (err)
 		return err;

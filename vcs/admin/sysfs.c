@@ -72,15 +72,15 @@ CLUSTER_VALUE(quorum, "%u", view_locked(cluster)->quorum);
 CLUSTER_VALUE(local_node, "%u", cluster->local_nodeid);
 CLUSTER_VALUE(incarnation, "%016llx", cluster->incarnation);
 
-static ssize_t lifetime_show(struct vcs_cluster *cluster, char *buf)
+static ssize_t uuid_show(struct vcs_cluster *cluster, char *buf)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
 
 	if (!view)
 		return sysfs_emit(buf, "\n");
-	return sysfs_emit(buf, "%*phN\n", VCS_LIFETIME_LEN, view->lifetime.id);
+	return sysfs_emit(buf, "%*phN\n", VCS_UUID_LEN, view->uuid.id);
 }
-CLUSTER_ATTR(lifetime);
+CLUSTER_ATTR(uuid);
 
 CLUSTER_VALUE(agent_unfence_pending, "%d", vcs_agent_unfence_pending_locked(cluster));
 CLUSTER_VALUE(disks, "%s", cluster->options.disks ?: "");
@@ -88,7 +88,7 @@ CLUSTER_VALUE(disks, "%s", cluster->options.disks ?: "");
 static struct attribute *cluster_attrs[] = {
 	&provider_attr.attr,
 	&state_attr.attr,
-	&lifetime_attr.attr,
+	&uuid_attr.attr,
 	&generation_attr.attr,
 	&quorate_attr.attr,
 	&quorum_reason_attr.attr,

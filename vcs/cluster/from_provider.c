@@ -19,7 +19,7 @@
 #include "record/record.h"
 
 static int deliver_locked(struct vcs_cluster *cluster,
-			  const struct vcs_lifetime *lifetime, u64 generation,
+			  const struct vcs_uuid *uuid, u64 generation,
 			  u32 from, const void *data, size_t len)
 {
 	int err;
@@ -29,13 +29,13 @@ static int deliver_locked(struct vcs_cluster *cluster,
 	if (!vcs_has_records(cluster))
 		return vcs_refused(cluster, "record", "not a feature",
 				   -EOPNOTSUPP);
-	if (cluster->state == VCS_CLUSTER_FROZEN)
+	if (cluster->state == VCS_CLUSTER_SUSPENDED)
 		return vcs_refused(cluster, "record", "the provider is lost",
 				   -EINVAL);
-	if (!vcs_view_is_current_locked(cluster, lifetime, generation))
+	if (!vcs_view_is_current_locked(cluster, uuid, generation))
 		return vcs_refused(cluster, "record", "not of this view",
 				   -ESTALE);
-	if (!len || len > VCS_RECORD_MAX)
+	if (!len || len > VCS_MSG_MAX)
 		return vcs_refused(cluster, "record", "length", -EMSGSIZE);
 	if (!vcs_view_member(vcs_view_locked(cluster), from))
 		return vcs_refused(cluster, "record", "not from a member",
@@ -46,16 +46,16 @@ static int deliver_locked(struct vcs_cluster *cluster,
 	return err;
 }
 
-int vcs_deliver_record(struct vcs_cluster *cluster,
-		       const struct vcs_lifetime *lifetime, u64 generation,
-		       u32 from, const void *data, size_t len)
+int vcs_deliver_msg(struct vcs_cluster *cluster,
+		    const struct vcs_uuid *uuid, u64 generation,
+		    u32 from, const void *data, size_t len)
 {
 	unsigned int noio = memalloc_noio_save();
 	int err;
 
 	for (;;) {
 		mutex_lock(&cluster->lock);
-		err = deliver_locked(cluster, lifetime, generation, from, data,
+		err = deliver_locked(cluster, uuid, generation, from, data,
 				     len);
 		mutex_unlock(&cluster->lock);
 		if (err != -ENOMEM || fatal_signal_pending(current))
@@ -65,7 +65,7 @@ int vcs_deliver_record(struct vcs_cluster *cluster,
 	memalloc_noio_restore(noio);
 	return err;
 }
-EXPORT_SYMBOL_GPL(vcs_deliver_record);
+EXPORT_SYMBOL_GPL(vcs_deliver_msg);
 
 void vcs_submit_ready(struct vcs_cluster *cluster)
 {
@@ -88,7 +88,7 @@ static bool is_member_locked(struct vcs_cluster *cluster, u32 nodeid)
 	return view && vcs_view_member(view, nodeid);
 }
 
-int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool settled)
+int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced)
 {
 	int err = 0;
 
@@ -96,10 +96,10 @@ int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool settled)
 	vcs_fence_alive_locked(cluster, nodeid, 0);
 	if (cluster->upcalls_closed || cluster->leave_waits)
 		err = -ESHUTDOWN;
-	else if (!settled && is_member_locked(cluster, nodeid))
+	else if (!prev_fenced && is_member_locked(cluster, nodeid))
 		err = -EAGAIN;
-	else if (settled ? vcs_fence_active_locked(cluster, nodeid) :
-			   vcs_fence_pending_locked(cluster, nodeid))
+	else if (prev_fenced ? vcs_fence_active_locked(cluster, nodeid) :
+			       vcs_fence_pending_locked(cluster, nodeid))
 		err = -EAGAIN;
 	mutex_unlock(&cluster->lock);
 	return err;
@@ -130,20 +130,20 @@ static void suspect_locked(struct vcs_cluster *cluster, u32 nodeid,
 }
 
 void vcs_report_suspect(struct vcs_cluster *cluster, u32 nodeid, bool suspect,
-			const char *why)
+			const char *reason)
 {
 	mutex_lock(&cluster->lock);
 	if (!cluster->upcalls_closed)
-		suspect_locked(cluster, nodeid, suspect, why ? why : "");
+		suspect_locked(cluster, nodeid, suspect, reason ? reason : "");
 	mutex_unlock(&cluster->lock);
 }
 EXPORT_SYMBOL_GPL(vcs_report_suspect);
 
-void vcs_report_waiting(struct vcs_cluster *cluster, const char *why)
+void vcs_report_waiting(struct vcs_cluster *cluster, const char *reason)
 {
 	mutex_lock(&cluster->lock);
 	if (cluster->state == VCS_CLUSTER_JOINING)
-		strscpy(cluster->state_reason, why,
+		strscpy(cluster->state_reason, reason,
 			sizeof(cluster->state_reason));
 	mutex_unlock(&cluster->lock);
 }
@@ -168,12 +168,12 @@ unlock:
 EXPORT_SYMBOL_GPL(vcs_join_failed);
 
 void vcs_report_evicted(struct vcs_cluster *cluster,
-			enum vcs_leave_reason reason, const char *why)
+			enum vcs_leave_reason reason, const char *detail)
 {
 	char text[VCS_REASON_MAX + 1];
 
 	snprintf(text, sizeof(text), "evicted by the others: %s%s%s",
-		 vcs_leave_text(reason), why ? "; " : "", why ?: "");
+		 vcs_leave_text(reason), detail ? "; " : "", detail ?: "");
 	mutex_lock(&cluster->lock);
 	vcs_cluster_evict_locked(cluster, text);
 	mutex_unlock(&cluster->lock);
@@ -198,10 +198,10 @@ static void unheard_locked(struct vcs_cluster *cluster)
 		sizeof(cluster->state_reason));
 }
 
-void vcs_leave_unheard(struct vcs_cluster *cluster)
+void vcs_leave_unacked(struct vcs_cluster *cluster)
 {
 	mutex_lock(&cluster->lock);
 	unheard_locked(cluster);
 	mutex_unlock(&cluster->lock);
 }
-EXPORT_SYMBOL_GPL(vcs_leave_unheard);
+EXPORT_SYMBOL_GPL(vcs_leave_unacked);

@@ -76,7 +76,7 @@ static int call_join(struct vcs_cluster *cluster,
 	int err;
 
 	if (args->nr_nodes &&
-	    !(cluster->provider->features & VCS_FEATURE_NODES)) {
+	    !(cluster->provider->features & VCS_FEATURE_NODELIST)) {
 		vcs_join_failed(cluster, -EOPNOTSUPP,
 				"this provider takes no table of nodes: leave the table out");
 		return -EOPNOTSUPP;
@@ -126,8 +126,8 @@ static void join_work(struct work_struct *work)
 		.key = cluster->key,
 		.nodes = cluster->join_nodes,
 		.nr_nodes = cluster->nr_join_nodes,
-		.image = cluster->image,
-		.image_len = cluster->image_len,
+		.blob = cluster->image,
+		.blob_len = cluster->image_len,
 	};
 	struct vcs_provider *provider;
 	int err;

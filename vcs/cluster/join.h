@@ -10,7 +10,7 @@ struct vcs_join_request {
 	const char *provider;
 	const char *options;		/* may be NULL */
 	const u8 *key;			/* may be NULL */
-	const struct vcs_join_node *nodes;
+	const struct vcs_nodelist_entry *nodes;
 	u32 nr_nodes;
 	const u8 *image;		/* may be NULL */
 	u32 image_len;

@@ -64,7 +64,7 @@ static void log_joined_locked(struct vcs_cluster *cluster,
 		if (old && vcs_view_has(old, m->nodeid, m->incarnation))
 			continue;
 		vcs_log(cluster, VCS_LOG_MEMBER_JOINED, m->nodeid,
-			m->incarnation, "%s", m->flags & VCS_MEMBER_SETTLED ?
+			m->incarnation, "%s", m->flags & VCS_MEMBER_PREV_FENCED ?
 			"joined, its earlier incarnations are harmless" : "joined");
 		vcs_event_member(cluster, VCS_EVENT_NODE_JOINED, m->nodeid,
 				 m->incarnation, "");
@@ -198,20 +198,20 @@ static int publish_locked(struct vcs_cluster *cluster,
 }
 
 int vcs_try_publish_view(struct vcs_cluster *cluster,
-			 const struct vcs_view_update *update, const char **why)
+			 const struct vcs_view_update *update, const char **reason)
 {
 	unsigned int noio = memalloc_noio_save();
 	u32 nr = min_t(u32, update->nr_members, VCS_MEMBERS_MAX);
 	struct vcs_view *fresh = NULL;
 	int err;
 
-	*why = "the cluster is being left";
+	*reason = "the cluster is being left";
 	fresh = vcs_view_alloc(nr);
 	mutex_lock(&cluster->lock);
-	err = publish_locked(cluster, update, &fresh, why);
+	err = publish_locked(cluster, update, &fresh, reason);
 	mutex_unlock(&cluster->lock);
 	if (err == -ENOMEM)
-		*why = "there is no memory for it: publish the same view again";
+		*reason = "there is no memory for it: publish the same view again";
 	vcs_view_put(fresh);
 	/* Best effort: without a reserve the next view waits for memory. */
 	vcs_view_reserve(cluster, nr);

@@ -22,7 +22,7 @@ const char *vcs_quorum_reason_locked(const struct vcs_cluster *cluster)
 		return "not a member yet";
 	case VCS_CLUSTER_MEMBER:
 		return cluster->quorum_reason;
-	case VCS_CLUSTER_FROZEN:
+	case VCS_CLUSTER_SUSPENDED:
 		return *cluster->state_reason ? cluster->state_reason :
 						"the provider is lost";
 	default:
@@ -51,7 +51,7 @@ static void apply_quorum_locked(struct vcs_cluster *cluster)
 }
 
 int vcs_set_quorate(struct vcs_cluster *cluster,
-		    const struct vcs_lifetime *lifetime, u64 generation,
+		    const struct vcs_uuid *uuid, u64 generation,
 		    bool quorate, const char *reason)
 {
 	int err = 0;
@@ -59,11 +59,11 @@ int vcs_set_quorate(struct vcs_cluster *cluster,
 	mutex_lock(&cluster->lock);
 	if (cluster->upcalls_closed) {
 		err = -ESHUTDOWN;
-	} else if (!vcs_view_is_current_locked(cluster, lifetime, generation)) {
+	} else if (!vcs_view_is_current_locked(cluster, uuid, generation)) {
 		err = vcs_refused(cluster, "quorum", "not of this view",
 				  -ESTALE);
 	} else {
-		if (cluster->state == VCS_CLUSTER_FROZEN &&
+		if (cluster->state == VCS_CLUSTER_SUSPENDED &&
 		    cluster->provider_quorate && !quorate)
 			vcs_log(cluster, VCS_LOG_QUORUM, 0, 0,
 				"the provider did not come back in time: the others may go on without this node");
@@ -92,7 +92,7 @@ u64 vcs_grace_left_locked(const struct vcs_cluster *cluster)
 	u64 now = now_ms();
 
 	lockdep_assert_held(&cluster->lock);
-	if (cluster->state != VCS_CLUSTER_FROZEN ||
+	if (cluster->state != VCS_CLUSTER_SUSPENDED ||
 	    !cluster->provider_quorate || cluster->grace_ends_ms < now)
 		return 0;
 	return cluster->grace_ends_ms - now;
@@ -105,12 +105,12 @@ static void lost_locked(struct vcs_cluster *cluster, u64 grace_ms,
 		return;
 	if (cluster->state != VCS_CLUSTER_MEMBER) {
 		vcs_refused(cluster, "provider lost",
-			    cluster->state == VCS_CLUSTER_FROZEN ?
+			    cluster->state == VCS_CLUSTER_SUSPENDED ?
 			    "lost already" : "not a member", -EINVAL);
 		return;
 	}
 	cluster->grace_ends_ms = grace_ms ? now_ms() + grace_ms : 0;
-	vcs_cluster_set_state_locked(cluster, VCS_CLUSTER_FROZEN, 0, reason);
+	vcs_cluster_set_state_locked(cluster, VCS_CLUSTER_SUSPENDED, 0, reason);
 	vcs_listeners_hold_locked(cluster);
 	apply_quorum_locked(cluster);
 }
@@ -128,7 +128,7 @@ static void recovered_locked(struct vcs_cluster *cluster)
 {
 	if (cluster->upcalls_closed)
 		return;
-	if (cluster->state != VCS_CLUSTER_FROZEN) {
+	if (cluster->state != VCS_CLUSTER_SUSPENDED) {
 		vcs_refused(cluster, "provider recovered", "not lost",
 			    -EINVAL);
 		return;

@@ -105,7 +105,7 @@ struct vcs_cluster {
 	u64 asked;			/* vcs_net.lock; digest of the request */
 	u8 *key;			/* until join has run; kfree_sensitive() */
 	char *join_options;		/* what is left for the provider */
-	struct vcs_join_node *join_nodes;
+	struct vcs_nodelist_entry *join_nodes;
 	u32 nr_join_nodes;
 	u8 *image;			/* like @key */
 	u32 image_len;
@@ -169,7 +169,7 @@ bool vcs_name_ok(const char *name);
 static inline bool vcs_has_records(const struct vcs_cluster *cluster)
 {
 	return cluster->provider &&
-	       (cluster->provider->features & VCS_FEATURE_RECORDS);
+	       (cluster->provider->features & VCS_FEATURE_AGREED_MSGS);
 }
 
 #endif /* _VCS_CLUSTER_H */

@@ -128,7 +128,7 @@ void vcs_event_view(struct vcs_cluster *cluster, const struct vcs_view *view)
 		.kind = VCS_EVENT_VIEW,
 		.generation = view->generation,
 		.nr_members = view->nr_members,
-		.lifetime = view->lifetime,
+		.uuid = view->uuid,
 	};
 
 	trace_vcs_view(cluster->name, view);

@@ -39,7 +39,7 @@ struct vcs_fact {
 		enum vcs_level level;
 	};
 	union {
-		struct vcs_lifetime lifetime;
+		struct vcs_uuid uuid;
 		char listener[VCS_LISTENER_NAME_MAX + 1];
 	};
 	char text[VCS_TEXT_MAX + 1];	/* the reason, or what is waited for */

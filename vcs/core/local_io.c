@@ -160,18 +160,18 @@ void vcs_local_io_over(struct vcs_cluster *cluster)
 	spin_unlock(&incarnations_lock);
 }
 
-void vcs_cluster_attest(struct vcs_cluster *cluster, struct vcs_attest *attest)
+void vcs_cluster_join_info(struct vcs_cluster *cluster, struct vcs_join_info *info)
 {
-	memset(attest, 0, sizeof(*attest));
-	memcpy(attest->machine_id, cluster->options.machine_id,
-	       sizeof(attest->machine_id));
+	memset(info, 0, sizeof(*info));
+	memcpy(info->machine_id, cluster->options.machine_id,
+	       sizeof(info->machine_id));
 	spin_lock(&incarnations_lock);
-	attest->load_id = load_id;
-	memcpy(attest->earlier, cluster->local_io.earlier,
-	       sizeof(attest->earlier));
-	attest->drained = !(cluster->local_io.does_io &&
-			    cluster->local_io.joined) &&
+	info->load_id = load_id;
+	memcpy(info->prev_incarnations, cluster->local_io.earlier,
+	       sizeof(info->prev_incarnations));
+	info->drained = !(cluster->local_io.does_io &&
+			  cluster->local_io.joined) &&
 			  !others_do_io_locked(cluster);
 	spin_unlock(&incarnations_lock);
 }
-EXPORT_SYMBOL_GPL(vcs_cluster_attest);
+EXPORT_SYMBOL_GPL(vcs_cluster_join_info);

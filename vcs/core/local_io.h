@@ -11,11 +11,11 @@ struct vcs_cluster;
 /* One incarnation of the local node; only local_io.c touches it. */
 struct vcs_local_io {
 	struct list_head node;
-	u32 nodeid;			/* 0 unknown */
-	bool does_io;			/* a listener is registered that may write */
+	u32 nodeid;				/* 0 unknown */
+	bool does_io;				/* a listener is registered that may write */
 	bool joined;			/* it was a member: its listeners may have started */
 	bool superseded;		/* another incarnation joined: none may register any more */
-	u64 earlier[VCS_EARLIER_MAX];	/* as in struct vcs_attest */
+	u64 earlier[VCS_PREV_INCARNATIONS_MAX];	/* as in struct vcs_join_info */
 };
 
 /* From now on this is another running kernel than the one before. */

@@ -32,7 +32,7 @@ static bool is_bad(enum vcs_log_code code)
 {
 	return code == VCS_LOG_MEMBER_FAILED || code == VCS_LOG_EVICTED ||
 	       code == VCS_LOG_FENCE_REQUEST || code == VCS_LOG_REFUSED ||
-	       code == VCS_LOG_OVERDUE;
+	       code == VCS_LOG_TIMEOUT;
 }
 
 void vcs_log_print(const struct vcs_cluster *cluster,

@@ -63,7 +63,7 @@ enum vcs_log_part vcs_log_part_of(enum vcs_log_code code)
 	case VCS_LOG_MEMBER_LEFT:
 	case VCS_LOG_MEMBER_FAILED:
 	case VCS_LOG_FENCE_REQUEST:
-	case VCS_LOG_FENCE_SETTLED:
+	case VCS_LOG_FENCE_COMPLETE:
 	case VCS_LOG_EVICTED:
 	case VCS_LOG_LEAVE:
 		return VCS_LOG_PART_FACTS;

@@ -126,14 +126,14 @@ static int provider_check(const struct vcs_provider *provider)
 		return -EINVAL;
 	if (!ops || !ops->join || !ops->leave)
 		return -EINVAL;
-	if (provider->features & ~(VCS_FEATURE_RECORDS | VCS_FEATURE_FENCE_FIRST |
-				   VCS_FEATURE_NODES))
+	if (provider->features & ~(VCS_FEATURE_AGREED_MSGS | VCS_FEATURE_PREQUORUM_FENCE |
+				   VCS_FEATURE_NODELIST))
 		return -EINVAL;
-	if (ops->get_table && (!ops->set_table || !ops->table_stored))
+	if (ops->get_nodelist && (!ops->set_nodelist || !ops->nodelist_stored))
 		return -EINVAL;
-	if ((provider->features & VCS_FEATURE_RECORDS) && !ops->submit)
+	if ((provider->features & VCS_FEATURE_AGREED_MSGS) && !ops->submit)
 		return -EINVAL;
-	if ((provider->features & VCS_FEATURE_FENCE_FIRST) && !ops->fenced)
+	if ((provider->features & VCS_FEATURE_PREQUORUM_FENCE) && !ops->fenced)
 		return -EINVAL;
 	return 0;
 }
@@ -194,7 +194,7 @@ int vcs_register_fence_method(struct vcs_fence_method *method)
 {
 	if (method->api != VCS_PROVIDER_API || method->size != sizeof(*method) ||
 	    !vcs_part_name_ok(method->name) || !method->begin || !method->cancel ||
-	    (method->arm && !method->disarm))
+	    (method->unfence && !method->unfence_end))
 		return -EINVAL;
 	return add(&methods, &method->registration, method->name,
 		   method->owner);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* The words that people read for the numbers of the UAPI. */
 #include <linux/kernel.h>
-#include <vcs_words.h>
+#include <vcs_names.h>
 
 #include "strings.h"
 
@@ -14,42 +14,42 @@ static const char *word(const char *const *words, size_t nr, u32 value)
 
 const char *vcs_state_str(enum vcs_cluster_state state)
 {
-	static const char *const words[] = { VCS_STATE_WORDS };
+	static const char *const words[] = { VCS_STATE_NAMES };
 
 	return WORD(words, state);
 }
 
 const char *vcs_node_state_str(enum vcs_node_state state)
 {
-	static const char *const words[] = { VCS_NODE_STATE_WORDS };
+	static const char *const words[] = { VCS_NODE_STATE_NAMES };
 
 	return WORD(words, state);
 }
 
 const char *vcs_unfence_state_str(enum vcs_unfence_state state)
 {
-	static const char *const words[] = { VCS_UNFENCE_STATE_WORDS };
+	static const char *const words[] = { VCS_UNFENCE_STATE_NAMES };
 
 	return WORD(words, state);
 }
 
 const char *vcs_phase_str(enum vcs_phase phase)
 {
-	static const char *const words[] = { VCS_PHASE_WORDS };
+	static const char *const words[] = { VCS_PHASE_NAMES };
 
 	return WORD(words, phase);
 }
 
 const char *vcs_level_str(enum vcs_level level)
 {
-	static const char *const words[] = { VCS_LEVEL_WORDS };
+	static const char *const words[] = { VCS_LEVEL_NAMES };
 
 	return WORD(words, level);
 }
 
 const char *vcs_leave_str(enum vcs_leave_reason reason)
 {
-	static const char *const words[] = { VCS_LEAVE_WORDS };
+	static const char *const words[] = { VCS_LEAVE_REASON_NAMES };
 
 	return WORD(words, reason);
 }
@@ -67,7 +67,7 @@ const char *vcs_leave_text(enum vcs_leave_reason reason)
 		return "inconsistent: its history is not that of the others";
 	case VCS_LEAVE_ABSENT:
 		return "absent: configured, and not there at the formation";
-	case VCS_LEAVE_OFF:
+	case VCS_LEAVE_POWERED_OFF:
 		return "off, as an administrator stated before the formation";
 	case VCS_LEAVE_WITHDRAWN:
 		return "withdrawn: it has ended its work, and left something behind";
@@ -77,14 +77,14 @@ const char *vcs_leave_text(enum vcs_leave_reason reason)
 
 const char *vcs_fence_state_str(enum vcs_fence_state state)
 {
-	static const char *const words[] = { VCS_FENCE_STATE_WORDS };
+	static const char *const words[] = { VCS_FENCE_STATE_NAMES };
 
 	return WORD(words, state);
 }
 
 const char *vcs_fence_result_str(enum vcs_fence_result result)
 {
-	static const char *const words[] = { VCS_RESULT_WORDS };
+	static const char *const words[] = { VCS_FENCE_RESULT_NAMES };
 
 	return WORD(words, result);
 }
@@ -105,7 +105,7 @@ const char *vcs_fence_result_text(enum vcs_fence_result result)
 
 const char *vcs_log_code_str(enum vcs_log_code code)
 {
-	static const char *const words[] = { VCS_LOG_CODE_WORDS };
+	static const char *const words[] = { VCS_LOG_CODE_NAMES };
 
 	return WORD(words, code);
 }

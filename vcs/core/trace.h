@@ -57,28 +57,28 @@ TRACE_EVENT(vcs_quorum,
 		  __get_str(reason))
 );
 
-/* One member came, went or is suspected; @what says which. */
+/* One member came, went or is suspected; @event says which. */
 TRACE_EVENT(vcs_member,
 	TP_PROTO(const char *cluster, u32 nodeid, u64 incarnation,
-		 const char *what, const char *reason),
-	TP_ARGS(cluster, nodeid, incarnation, what, reason),
+		 const char *event, const char *reason),
+	TP_ARGS(cluster, nodeid, incarnation, event, reason),
 	TP_STRUCT__entry(
 		__string(cluster, cluster)
-		__string(what, what)
+		__string(event, event)
 		__string(reason, reason)
 		__field(u64, incarnation)
 		__field(u32, nodeid)
 	),
 	TP_fast_assign(
 		vcs_trace_assign(cluster, cluster);
-		vcs_trace_assign(what, what);
+		vcs_trace_assign(event, event);
 		vcs_trace_assign(reason, reason);
 		__entry->incarnation = incarnation;
 		__entry->nodeid = nodeid;
 	),
 	TP_printk("%s: node=%u incarnation=%016llx %s reason=\"%s\"",
 		  __get_str(cluster), __entry->nodeid, __entry->incarnation,
-		  __get_str(what), __get_str(reason))
+		  __get_str(event), __get_str(reason))
 );
 
 /* A step of a fence; @step is what happened, @actor who is at it. */
@@ -109,29 +109,29 @@ TRACE_EVENT(vcs_fence,
 
 TRACE_EVENT(vcs_listener_phase,
 	TP_PROTO(const char *cluster, const char *listener,
-		 enum vcs_phase phase, u64 round, const char *waiting_for),
-	TP_ARGS(cluster, listener, phase, round, waiting_for),
+		 enum vcs_phase phase, u64 recovery_seq, const char *waiting_for),
+	TP_ARGS(cluster, listener, phase, recovery_seq, waiting_for),
 	TP_STRUCT__entry(
 		__string(cluster, cluster)
 		__string(listener, listener)
 		__string(phase, vcs_phase_str(phase))
 		__string(waiting_for, waiting_for)
-		__field(u64, round)
+		__field(u64, recovery_seq)
 	),
 	TP_fast_assign(
 		vcs_trace_assign(cluster, cluster);
 		vcs_trace_assign(listener, listener);
 		vcs_trace_assign(phase, vcs_phase_str(phase));
 		vcs_trace_assign(waiting_for, waiting_for);
-		__entry->round = round;
+		__entry->recovery_seq = recovery_seq;
 	),
-	TP_printk("%s: %s is %s, round=%llu waiting_for=\"%s\"",
+	TP_printk("%s: %s is %s, recovery_seq=%llu waiting_for=\"%s\"",
 		  __get_str(cluster), __get_str(listener), __get_str(phase),
-		  __entry->round, __get_str(waiting_for))
+		  __entry->recovery_seq, __get_str(waiting_for))
 );
 
 /* A record was submitted (@from 0) or delivered. */
-TRACE_EVENT(vcs_record,
+TRACE_EVENT(vcs_msg,
 	TP_PROTO(const char *cluster, u32 from, const char *kind, u32 format,
 		 size_t len, int error),
 	TP_ARGS(cluster, from, kind, format, len, error),

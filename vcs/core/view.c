@@ -42,13 +42,13 @@ struct vcs_view *vcs_view_locked(struct vcs_cluster *cluster)
 }
 
 bool vcs_view_is_current_locked(struct vcs_cluster *cluster,
-				const struct vcs_lifetime *lifetime,
+				const struct vcs_uuid *uuid,
 				u64 generation)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
 
 	return view && view->generation == generation &&
-	       !memcmp(&view->lifetime, lifetime, sizeof(*lifetime));
+	       !memcmp(&view->uuid, uuid, sizeof(*uuid));
 }
 
 const struct vcs_view *vcs_view_rcu(struct vcs_cluster *cluster)
@@ -171,7 +171,7 @@ static int check_members(const struct vcs_view_update *update,
 		last = m->nodeid;
 		if (!m->incarnation)
 			return refuse(why, "incarnation 0", -EINVAL);
-		if (m->flags & ~VCS_MEMBER_SETTLED)
+		if (m->flags & ~VCS_MEMBER_PREV_FENCED)
 			return refuse(why, "unknown member flags", -EINVAL);
 		if (m->addr.ss_family != AF_UNSPEC &&
 		    m->addr.ss_family != AF_INET &&
@@ -245,7 +245,7 @@ static int check_departed_one(const struct vcs_view *old,
 	const struct vcs_member *now;
 
 	now = member_find(update->members, update->nr_members, d->nodeid);
-	if (!d->nodeid || d->reason > VCS_LEAVE_OFF)
+	if (!d->nodeid || d->reason > VCS_LEAVE_POWERED_OFF)
 		return refuse(why, "departed node malformed", -EINVAL);
 	if (now && now->incarnation == d->incarnation)
 		return refuse(why, "departed node is a member", -EPROTO);
@@ -317,7 +317,7 @@ static int check_order(const struct vcs_view *old,
 {
 	if (!old)
 		return 0;
-	if (memcmp(&old->lifetime, &update->lifetime, sizeof(old->lifetime)))
+	if (memcmp(&old->uuid, &update->uuid, sizeof(old->uuid)))
 		return refuse(why, "another lifetime", -EPROTO);
 	if (update->generation <= old->generation)
 		return refuse(why, "old generation", -ESTALE);
@@ -404,7 +404,7 @@ struct vcs_view *vcs_view_take_locked(struct vcs_cluster *cluster,
 	}
 	if (!view)
 		return NULL;
-	view->lifetime = update->lifetime;
+	view->uuid = update->uuid;
 	view->generation = update->generation;
 	view->expected_votes = update->expected_votes;
 	view->quorum = update->quorum;

@@ -39,7 +39,7 @@ static inline u32 vcs_view_votes(const struct vcs_view *view)
 struct vcs_view *vcs_view_locked(struct vcs_cluster *cluster);
 /* Is the view of this lifetime and generation the one that holds? */
 bool vcs_view_is_current_locked(struct vcs_cluster *cluster,
-				const struct vcs_lifetime *lifetime,
+				const struct vcs_uuid *uuid,
 				u64 generation);
 
 /*

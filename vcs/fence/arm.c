@@ -50,13 +50,13 @@ static void arm_one(struct vcs_cluster *cluster, u32 index)
 
 	method = vcs_fence_method_find(cluster->options.methods[index], false);
 	mutex_lock(&cluster->lock);
-	if (method && method->arm) {
+	if (method && method->unfence) {
 		arming->method = method;
-		arming->shared = (struct vcs_fence_arming){
+		arming->shared = (struct vcs_unfence){
 			.cluster = cluster,
 			.disks = cluster->options.disks,
-			.may_restart = cluster->may_end_machine &&
-				       cluster->options.on_eviction != VCS_ON_EVICTION_FREEZE,
+			.may_reboot = cluster->may_end_machine &&
+				      cluster->options.on_eviction != VCS_ON_EVICTION_FREEZE,
 		};
 		say_locked(cluster, index, VCS_UNFENCE_PENDING, "");
 	} else if (cluster->options.disks) {
@@ -64,8 +64,8 @@ static void arm_one(struct vcs_cluster *cluster, u32 index)
 			   method ? "" : "its module is not loaded");
 	}
 	mutex_unlock(&cluster->lock);
-	if (method && method->arm)
-		method->arm(&arming->shared);
+	if (method && method->unfence)
+		method->unfence(&arming->shared);
 	else
 		vcs_fence_method_put(method);
 }
@@ -79,27 +79,27 @@ void vcs_fence_arm(struct vcs_cluster *cluster)
 			arm_one(cluster, i);
 }
 
-static enum vcs_disarm how_locked(struct vcs_cluster *cluster)
+static enum vcs_unfence_end how_locked(struct vcs_cluster *cluster)
 {
 	const struct vcs_fence_table *table = &cluster->fences->table;
 	u32 i;
 
 	if (cluster->leave_how != VCS_LEAVE_HOW_CLEAN)
-		return VCS_DISARM_FAILED;
+		return VCS_UNFENCE_END_FAILED;
 	/* The leave was unheard. */
 	if (cluster->error)
-		return VCS_DISARM_LEFT_ARMED;
+		return VCS_UNFENCE_END_KEEP;
 	for (i = 0; i < table->nr; i++)
 		if (!vcs_fence_entry_settled(&table->entries[i], false))
-			return VCS_DISARM_LEFT_ARMED;
-	return VCS_DISARM_LEFT;
+			return VCS_UNFENCE_END_KEEP;
+	return VCS_UNFENCE_END_LEFT;
 }
 
 void vcs_fence_disarm(struct vcs_cluster *cluster)
 {
 	struct vcs_fence_method *method;
 	struct vcs_arming *arming;
-	enum vcs_disarm how;
+	enum vcs_unfence_end how;
 	u32 i;
 
 	for (i = 0; i < cluster->options.nr_methods; i++) {
@@ -111,7 +111,7 @@ void vcs_fence_disarm(struct vcs_cluster *cluster)
 		mutex_unlock(&cluster->lock);
 		if (!method)
 			continue;
-		method->disarm(&arming->shared, how);
+		method->unfence_end(&arming->shared, how);
 		vcs_fence_method_put(method);
 	}
 }
@@ -168,8 +168,8 @@ int vcs_fence_agent_armed_locked(struct vcs_cluster *cluster, u64 incarnation)
 	return 0;
 }
 
-void vcs_fence_armed(struct vcs_fence_arming *shared, enum vcs_unfence_state state,
-		     const char *text)
+void vcs_unfence_report(struct vcs_unfence *shared, enum vcs_unfence_state state,
+			const char *text)
 {
 	struct vcs_arming *arming = container_of(shared, struct vcs_arming, shared);
 	struct vcs_cluster *cluster = shared->cluster;
@@ -178,9 +178,9 @@ void vcs_fence_armed(struct vcs_fence_arming *shared, enum vcs_unfence_state sta
 	say_locked(cluster, arming - cluster->fences->armings.methods, state, text);
 	mutex_unlock(&cluster->lock);
 }
-EXPORT_SYMBOL_GPL(vcs_fence_armed);
+EXPORT_SYMBOL_GPL(vcs_unfence_report);
 
-u64 vcs_fence_vouch(struct vcs_fence_arming *shared, u64 silent_ms)
+u64 vcs_fence_renew_lease(struct vcs_unfence *shared, u64 silent_ms)
 {
 	struct vcs_cluster *cluster = shared->cluster;
 	struct vcs_armings *armings = &cluster->fences->armings;
@@ -205,7 +205,7 @@ u64 vcs_fence_vouch(struct vcs_fence_arming *shared, u64 silent_ms)
 	mutex_unlock(&cluster->lock);
 	return vouched_ms;
 }
-EXPORT_SYMBOL_GPL(vcs_fence_vouch);
+EXPORT_SYMBOL_GPL(vcs_fence_renew_lease);
 
 /*
  * A member that has lost a disk keeps its locks, and the others would wait for ever. When all
@@ -238,7 +238,7 @@ void vcs_fence_alive_record_locked(struct vcs_cluster *cluster, u32 from,
 
 bool vcs_cluster_has_node(struct vcs_cluster *cluster, u32 nodeid)
 {
-	struct vcs_table *table = kvzalloc(sizeof(*table), GFP_KERNEL | __GFP_NOWARN);
+	struct vcs_nodelist *table = kvzalloc(sizeof(*table), GFP_KERNEL | __GFP_NOWARN);
 	const struct vcs_view *view;
 	bool has;
 	u32 i;
@@ -247,12 +247,12 @@ bool vcs_cluster_has_node(struct vcs_cluster *cluster, u32 nodeid)
 	view = vcs_view_locked(cluster);
 	has = view && vcs_view_member(view, nodeid);
 	if (table && cluster->provider_joined && !cluster->upcalls_closed &&
-	    cluster->provider->ops->get_table)
-		cluster->provider->ops->get_table(cluster, table);
+	    cluster->provider->ops->get_nodelist)
+		cluster->provider->ops->get_nodelist(cluster, table);
 	mutex_unlock(&cluster->lock);
 	for (i = 0; table && i < table->nr_nodes; i++)
 		has |= table->nodes[i].nodeid == nodeid &&
-		       table->nodes[i].standing != VCS_STANDING_GONE;
+		       table->nodes[i].state != VCS_NODELIST_TOMBSTONE;
 	kvfree_sensitive(table, sizeof(*table));
 	return has;
 }

@@ -9,7 +9,7 @@ struct vcs_record;
 
 /* One of the cluster's methods. All under cluster.lock. */
 struct vcs_arming {
-	struct vcs_fence_arming shared;
+	struct vcs_unfence shared;
 	struct vcs_fence_method *method;	/* held; NULL: it has not been told to arm */
 	enum vcs_unfence_state state;
 	char text[VCS_TEXT_MAX + 1];
@@ -42,7 +42,7 @@ const char *vcs_fence_unarmed_locked(struct vcs_cluster *cluster);
 /* Describes the method at @index, which is below options.nr_methods. */
 void vcs_fence_method_info_locked(struct vcs_cluster *cluster, u32 index,
 				  struct vcs_fence_method_info *info);
-/* True while the node waits for VCS_CMD_AGENT_ARMED. */
+/* True while the node waits for VCS_CMD_UNFENCE_DONE. */
 bool vcs_agent_unfence_pending_locked(const struct vcs_cluster *cluster);
 /* The agents of this node have said "on". 0; -ESTALE this incarnation is no member. */
 int vcs_fence_agent_armed_locked(struct vcs_cluster *cluster, u64 incarnation);

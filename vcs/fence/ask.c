@@ -163,7 +163,7 @@ static int reachable_locked(struct vcs_cluster *cluster)
 		return -ESHUTDOWN;
 	if (!vcs_view_locked(cluster) ||
 	    (cluster->state != VCS_CLUSTER_MEMBER &&
-	     cluster->state != VCS_CLUSTER_FROZEN))
+	     cluster->state != VCS_CLUSTER_SUSPENDED))
 		return -ENOTCONN;
 	return vcs_has_records(cluster) ? 0 : -EOPNOTSUPP;
 }
@@ -256,9 +256,9 @@ static int state_off_locked(struct vcs_cluster *cluster, u32 nodeid)
 	const struct vcs_provider *provider = cluster->provider;
 	int err;
 
-	if (!cluster->provider_joined || !provider->ops->state_off)
+	if (!cluster->provider_joined || !provider->ops->confirm_off)
 		return -EOPNOTSUPP;
-	err = provider->ops->state_off(cluster, nodeid);
+	err = provider->ops->confirm_off(cluster, nodeid);
 	if (err)
 		return err;
 	vcs_log(cluster, VCS_LOG_FENCE_REQUEST, nodeid, 0,

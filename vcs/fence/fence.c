@@ -45,7 +45,7 @@ static const struct vcs_part fence_part = {
 /* As people and tools see it. */
 static enum vcs_fence_state shown_state(const struct vcs_fence_entry *entry)
 {
-	return vcs_fence_entry_cut_only(entry) ? VCS_FENCE_CUT : entry->state;
+	return vcs_fence_entry_cut_only(entry) ? VCS_FENCE_STORAGE_FENCED : entry->state;
 }
 
 static void publish_entry_locked(struct vcs_cluster *cluster,
@@ -60,15 +60,15 @@ static void publish_entry_locked(struct vcs_cluster *cluster,
 		vcs_log(cluster, VCS_LOG_FENCE_REQUEST, entry->nodeid,
 			entry->incarnation, "to be fenced: %s", entry->reason);
 	if (vcs_fence_entry_cut_only(entry) && entry->local.off_ms)
-		vcs_log(cluster, VCS_LOG_FENCE_SETTLED, entry->nodeid, entry->incarnation,
+		vcs_log(cluster, VCS_LOG_FENCE_COMPLETE, entry->nodeid, entry->incarnation,
 			"cut off from its storage, and off when its lease is over");
 	else if (vcs_fence_entry_cut_only(entry))
-		vcs_log(cluster, VCS_LOG_FENCE_SETTLED, entry->nodeid,
+		vcs_log(cluster, VCS_LOG_FENCE_COMPLETE, entry->nodeid,
 			entry->incarnation,
 			"cut off from its storage, and may still run: restart it, then: vcsctl confirm %s %u",
 			cluster->name, entry->nodeid);
 	else if (entry->state == VCS_FENCE_FENCED)
-		vcs_log(cluster, VCS_LOG_FENCE_SETTLED, entry->nodeid,
+		vcs_log(cluster, VCS_LOG_FENCE_COMPLETE, entry->nodeid,
 			entry->incarnation, "it can no longer write (%s)",
 			entry->method);
 	else if (entry->state == VCS_FENCE_CLAIMED)
@@ -136,7 +136,7 @@ static void add_departed_locked(struct vcs_cluster *cluster,
 			continue;
 		need_locked(cluster, d->nodeid, d->incarnation, order,
 			    vcs_leave_str(d->reason));
-		if (d->reason == VCS_LEAVE_OFF)
+		if (d->reason == VCS_LEAVE_POWERED_OFF)
 			vcs_fence_table_settle(table, d->nodeid,
 					       d->incarnation, "confirmed");
 	}
@@ -183,7 +183,7 @@ void vcs_fence_view_locked(struct vcs_cluster *cluster,
 	for (i = 0; i < update->nr_fenced; i++)
 		settle_before_removal_locked(cluster->fences, update->fenced[i]);
 	vcs_view_for_each(m, new)
-		if (m->flags & VCS_MEMBER_SETTLED)
+		if (m->flags & VCS_MEMBER_PREV_FENCED)
 			vcs_fence_table_settle_node(table, m->nodeid,
 						    m->incarnation, "rejoin");
 	publish_locked(cluster);

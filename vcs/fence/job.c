@@ -61,7 +61,7 @@ static void note(struct vcs_fence_job *job, enum vcs_fence_result result,
 		job->result = result;
 		strscpy(job->text, text, sizeof(job->text));
 	}
-	job->cut_is_enough = result == VCS_FENCE_STORAGE && !job->request.off;
+	job->cut_is_enough = result == VCS_FENCE_STORAGE && !job->request.need_power_off;
 	mutex_unlock(&cluster->lock);
 
 	trace_vcs_fence(cluster->name, job->nodeid, job->incarnation,
@@ -181,8 +181,8 @@ static bool postpone(struct vcs_fence_job *job,
 	u64 now = vcs_fence_now_ms();
 	u32 delay = job->not_before_ms > now ? job->not_before_ms - now : 0;
 
-	job->request.delay_ms = method->waits ? delay : 0;
-	job->postponed = delay && !method->waits;
+	job->request.delay_ms = method->handles_delay ? delay : 0;
+	job->postponed = delay && !method->handles_delay;
 	if (job->postponed)
 		queue_delayed_work(vcs_fence_wq, &job->work,
 				   msecs_to_jiffies(delay) + 1);
@@ -208,7 +208,7 @@ static bool begin_attempt(struct vcs_fence_job *job)
 		vcs_fence_method_put(method);
 		return true;
 	}
-	job->request.off = job->off && !(job->duel && method->arbitrates);
+	job->request.need_power_off = job->off && !(job->duel && method->resolves_race);
 	spin_lock_irq(&job->lock);
 	job->open = true;
 	job->answered = false;

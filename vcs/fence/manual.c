@@ -43,5 +43,5 @@ struct vcs_fence_method vcs_fence_manual = {
 	.begin = manual_begin,
 	.cancel = manual_cancel,
 	.ready = manual_ready,
-	.waits = true,
+	.handles_delay = true,
 };

@@ -379,7 +379,7 @@ static int check_locked(struct vcs_cluster *cluster, u32 nodeid,
 	    cluster->fences->stopped)
 		return -ESHUTDOWN;
 	if (!cluster->provider ||
-	    !(cluster->provider->features & VCS_FEATURE_FENCE_FIRST))
+	    !(cluster->provider->features & VCS_FEATURE_PREQUORUM_FENCE))
 		return vcs_refused(cluster, "fence", "not a feature",
 				   -EOPNOTSUPP);
 	if (!vcs_view_locked(cluster))

@@ -183,7 +183,7 @@ struct vcs_fence_method vcs_fence_upcall = {
 	.begin = upcall_begin,
 	.cancel = upcall_cancel,
 	.ready = upcall_ready,
-	.waits = true,
+	.handles_delay = true,
 };
 
 static u64 new_cookie(void)
@@ -236,7 +236,7 @@ int vcs_fence_upcall_accept(struct net *net, const char *cluster, u64 id,
 	ticket->nodeid = request->nodeid;
 	ticket->timeout_ms = ms_left(upcall);
 	ticket->delay_ms = request->delay_ms;
-	ticket->off = request->off;
+	ticket->off = request->need_power_off;
 	strscpy(ticket->reason, request->reason, sizeof(ticket->reason));
 unlock:
 	spin_unlock_bh(&upcalls_lock);

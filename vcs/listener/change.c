@@ -82,7 +82,7 @@ void vcs_change_of_group(struct vcs_change_room *room,
 	const struct vcs_member *m;
 
 	*change = (struct vcs_change) {
-		.round = group->round,
+		.recovery_seq = group->round,
 		.first = !group->finished,
 		.members = room->members,
 		.joined = joined,
@@ -95,7 +95,7 @@ void vcs_change_of_group(struct vcs_change_room *room,
 		if (m->nodeid == local_nodeid)
 			change->local = &room->members[change->nr_members];
 		room->members[change->nr_members] = *m;
-		room->members[change->nr_members].joined_round = place->joined;
+		room->members[change->nr_members].joined_seq = place->joined;
 		if (place->is_new)
 			joined[change->nr_joined++] =
 				room->members[change->nr_members];
@@ -128,7 +128,7 @@ void vcs_change_of_views(struct vcs_change_room *room,
 	const struct vcs_member *m;
 
 	*change = (struct vcs_change) {
-		.round = vcs_first_round(new->generation),
+		.recovery_seq = vcs_first_round(new->generation),
 		.members = new->members,
 		.nr_members = new->nr_members,
 		.local = vcs_view_member(new, local_nodeid),

@@ -39,7 +39,7 @@ static void say_start_waits_locked(struct vcs_cluster *cluster,
 		snprintf(why, why_len, "fence:%u", nodeid);
 		break;
 	case VCS_START_BELOW:
-		snprintf(why, why_len, "round:%s", below);
+		snprintf(why, why_len, "recovery:%s", below);
 		break;
 	}
 }
@@ -73,11 +73,11 @@ bool vcs_listener_waits_locked(const struct vcs_listener_state *st, char *why,
 	else if (!quorum_open_locked(cluster))
 		strscpy(why, "quorum", why_len);
 	else if (!place && unarmed)
-		snprintf(why, why_len, "arm:%s", unarmed);
+		snprintf(why, why_len, "unfence:%s", unarmed);
 	else if (!place)
 		strscpy(why, "group", why_len);
 	else if (place->state == VCS_PLACE_WAITS)
-		strscpy(why, "round", why_len);
+		strscpy(why, "recovery", why_len);
 	else if (st->phase == VCS_PHASE_DONE)
 		say_finish_waits(group, why, why_len);
 	else

@@ -174,7 +174,7 @@ bool vcs_groups_hold_state(const struct vcs_groups *groups, u32 nodeid,
 }
 
 static struct vcs_group *new_group(struct vcs_groups *groups, const char *name,
-				   u32 level, bool storage_only)
+				   u32 level, bool storage_fence_ok)
 {
 	struct vcs_group *group;
 	u32 of_users = 0;
@@ -189,7 +189,7 @@ static struct vcs_group *new_group(struct vcs_groups *groups, const char *name,
 			continue;
 		strscpy(group->name, name, sizeof(group->name));
 		group->level = level;
-		group->storage_only = storage_only;
+		group->storage_fence_ok = storage_fence_ok;
 		return group;
 	}
 	return NULL;
@@ -209,17 +209,17 @@ static struct vcs_place *free_place(struct vcs_group *group)
 }
 
 int vcs_groups_join(struct vcs_groups *groups, const char *name, u32 level,
-		    bool storage_only, u32 nodeid, u64 incarnation,
+		    bool storage_fence_ok, u32 nodeid, u64 incarnation,
 		    u32 listener)
 {
 	struct vcs_group *group = vcs_groups_find(groups, name);
 	struct vcs_place *place;
 
 	if (!group)
-		group = new_group(groups, name, level, storage_only);
+		group = new_group(groups, name, level, storage_fence_ok);
 	if (!group)
 		return -ENOSPC;
-	if (group->level != level || group->storage_only != storage_only)
+	if (group->level != level || group->storage_fence_ok != storage_fence_ok)
 		return -EINVAL;
 	place = vcs_group_place(group, nodeid, incarnation);
 	if (place)
@@ -310,7 +310,7 @@ bool vcs_groups_need_off(const struct vcs_groups *groups, u32 nodeid,
 	const struct vcs_place *place;
 
 	vcs_groups_for_each(group, groups) {
-		if (group->storage_only)
+		if (group->storage_fence_ok)
 			continue;
 		/* Nobody knows who was in it before its first round. */
 		if (!group->finished)
@@ -331,7 +331,7 @@ void vcs_groups_fenced(struct vcs_groups *groups, u32 nodeid, u64 incarnation,
 	struct vcs_place *place;
 
 	vcs_groups_for_each(group, groups) {
-		if (storage && !group->storage_only)
+		if (storage && !group->storage_fence_ok)
 			continue;
 		place = vcs_group_place(group, nodeid, incarnation);
 		if (place)

@@ -58,7 +58,7 @@ struct vcs_place {
 struct vcs_group {
 	char name[VCS_LISTENER_NAME_MAX + 1];	/* empty: there is no group here */
 	u32 level;		/* enum vcs_level */
-	bool storage_only;	/* see struct vcs_listener */
+	bool storage_fence_ok;	/* see struct vcs_listener */
 	u64 round;		/* the last one that began */
 	u64 finished;		/* the last one that has finished; 0: none */
 	u64 messages;		/* that members could read, ever */
@@ -120,10 +120,10 @@ const struct vcs_place *vcs_group_behind(const struct vcs_group *group,
 /*
  * A listener of a node wants to join, and founds the group if there is none. -EALREADY it
  * has; -EBUSY an earlier one of that node has not let go; -EINVAL the group is on another
- * level, or has another @storage_only; -ENOSPC too many groups, or members.
+ * level, or has another @storage_fence_ok; -ENOSPC too many groups, or members.
  */
 int vcs_groups_join(struct vcs_groups *groups, const char *name, u32 level,
-		    bool storage_only, u32 nodeid, u64 incarnation,
+		    bool storage_fence_ok, u32 nodeid, u64 incarnation,
 		    u32 listener);
 /* A listener has let go: VCS_PLACE_LEFT, or it left state behind: VCS_PLACE_WITHDRAWN. */
 int vcs_groups_leave(struct vcs_groups *groups, u32 nodeid, u64 incarnation,

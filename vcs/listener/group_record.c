@@ -20,7 +20,7 @@ struct step_on_wire {
 
 struct join_on_wire {
 	u8 level;
-	u8 storage_only;
+	u8 storage_fence_ok;
 	__le32 listener;
 	u8 name_len;
 	char name[VCS_LISTENER_NAME_MAX];	/* as much as there is */
@@ -88,7 +88,7 @@ void vcs_groups_holders_locked(struct vcs_cluster *cluster,
 	lockdep_assert_held(&cluster->lock);
 	for (i = 0; i < update->nr_departed; i++) {
 		d = &update->departed[i];
-		if (d->reason == VCS_LEAVE_ABSENT || d->reason == VCS_LEAVE_OFF ||
+		if (d->reason == VCS_LEAVE_ABSENT || d->reason == VCS_LEAVE_POWERED_OFF ||
 		    vcs_groups_hold_state(cluster->groups, d->nodeid,
 					  d->incarnation))
 			__set_bit(i, holders);
@@ -141,7 +141,7 @@ static enum vcs_group_phase phase_of(const struct vcs_group *group,
 {
 	switch (place->state) {
 	case VCS_PLACE_WAITS:
-		return VCS_GROUP_WAITS;
+		return VCS_GROUP_JOINING;
 	case VCS_PLACE_LEFT:
 		return VCS_GROUP_LEFT;
 	case VCS_PLACE_WITHDRAWN:
@@ -213,11 +213,11 @@ static bool add(struct vcs_group_words *words, const void *data, size_t len)
 }
 
 bool vcs_groups_add_join(struct vcs_group_words *joins, const char *name,
-			 u32 level, bool storage_only, u32 listener)
+			 u32 level, bool storage_fence_ok, u32 listener)
 {
 	struct join_on_wire wire = {
 		.level = level,
-		.storage_only = storage_only,
+		.storage_fence_ok = storage_fence_ok,
 		.listener = cpu_to_le32(listener),
 		.name_len = strlen(name),
 	};
@@ -290,7 +290,7 @@ static void on_join_locked(struct vcs_cluster *cluster,
 	if (!vcs_fence_table_find(vcs_fence_table_locked(cluster), from->nodeid,
 				  from->incarnation))
 		err = vcs_groups_join(cluster->groups, name, wire->level,
-				      wire->storage_only, from->nodeid,
+				      wire->storage_fence_ok, from->nodeid,
 				      from->incarnation, listener);
 	if (!err || from->nodeid != cluster->local_nodeid)
 		return;
@@ -448,7 +448,7 @@ static int send_group_locked(struct vcs_cluster *cluster, u64 generation,
 		.generation = generation,
 		.index = index,
 		.level = group->level,
-		.flags = group->storage_only ? VCS_STORAGE_ONLY : 0,
+		.flags = group->storage_fence_ok ? VCS_STORAGE_ONLY : 0,
 		.round = group->round,
 		.finished = group->finished,
 		.messages = group->messages,
@@ -554,7 +554,7 @@ static void take_locked(struct vcs_cluster *cluster,
 	}
 	strscpy(group->name, record->name, sizeof(group->name));
 	group->level = record->level;
-	group->storage_only = record->flags & VCS_STORAGE_ONLY;
+	group->storage_fence_ok = record->flags & VCS_STORAGE_ONLY;
 	group->round = record->round;
 	group->finished = record->finished;
 	group->messages = record->messages;

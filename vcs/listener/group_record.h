@@ -62,7 +62,7 @@ struct vcs_group_words {
 
 /* False: no more fit. */
 bool vcs_groups_add_join(struct vcs_group_words *joins, const char *name,
-			 u32 level, bool storage_only, u32 listener);
+			 u32 level, bool storage_fence_ok, u32 listener);
 /* @withdrawn: it left something behind, which the others are to recover. */
 bool vcs_groups_add_leave(struct vcs_group_words *leaves, u32 listener,
 			  bool withdrawn);

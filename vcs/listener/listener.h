@@ -34,7 +34,7 @@ struct vcs_listener_info {
 	u64 round;		/* that it was told to start last; 0 none */
 	u64 since_ms;		/* in this phase, or its program waits */
 	/*
-	 * "", "stop", "start", "release" (its own callback), "program" (a new one), what its
+	 * "", "stop", "start", "release" (its own callback), "client" (a new one), what its
 	 * program said, or as in gate.h.
 	 */
 	char waiting_for[VCS_LISTENER_NAME_MAX + 16];

@@ -26,7 +26,7 @@ bool vcs_overdue_possible_locked(const struct vcs_listener_state *st)
 {
 	return is_called(st) ||
 	       (st->cluster->options.overdue_policy == VCS_OVERDUE_FENCE &&
-		!vcs_is_observer(st) && st->phase == VCS_PHASE_GATES);
+		!vcs_is_observer(st) && st->phase == VCS_PHASE_BLOCKED);
 }
 
 /* The first member that has not stopped for this round; NULL: it waits for something else. */
@@ -57,7 +57,7 @@ static void fence_first_not_stopped_locked(struct vcs_listener_state *st)
 		return;
 	}
 	st->overdue = true;
-	vcs_log(cluster, VCS_LOG_OVERDUE, place->nodeid, place->incarnation,
+	vcs_log(cluster, VCS_LOG_TIMEOUT, place->nodeid, place->incarnation,
 		"%s; without it there is no quorum", why);
 }
 
@@ -103,7 +103,7 @@ static void say_overdue_locked(struct vcs_listener_state *st)
 	struct vcs_cluster *cluster = st->cluster;
 
 	st->overdue = true;
-	vcs_log(cluster, VCS_LOG_OVERDUE, 0, 0,
+	vcs_log(cluster, VCS_LOG_TIMEOUT, 0, 0,
 		"listener %s is %s for more than %u s", st->name,
 		vcs_phase_str(st->phase), cluster->options.overdue_ms / 1000);
 	vcs_listener_announce_locked(st);

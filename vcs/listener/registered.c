@@ -50,9 +50,9 @@ struct vcs_listener_state *vcs_listener_alloc(struct vcs_cluster *cluster,
 	st->owner = listener->owner;
 	strscpy(st->name, listener->name, sizeof(st->name));
 	st->level = listener->level;
-	st->storage_only = listener->storage_only;
-	st->cannot_stop = listener->cannot_stop;
-	st->phase = VCS_PHASE_GATES;
+	st->storage_fence_ok = listener->storage_fence_ok;
+	st->self_fence = listener->self_fence;
+	st->phase = VCS_PHASE_BLOCKED;
 	lockdep_init_map(&st->calls, "vcs_listener_calls", &calls_key, 0);
 	INIT_LIST_HEAD(&st->node);
 	INIT_LIST_HEAD(&st->outbox);
@@ -114,7 +114,7 @@ struct vcs_listener_state *vcs_listener_find_locked(struct vcs_cluster *cluster,
 /* At its gates the switch knows better what a listener waits for. */
 static bool program_waits(const struct vcs_listener_state *st)
 {
-	bool at_gates = st->phase == VCS_PHASE_GATES ||
+	bool at_gates = st->phase == VCS_PHASE_BLOCKED ||
 			st->phase == VCS_PHASE_DONE;
 
 	return *st->program_waits && !(at_gates && *st->waiting_for);

@@ -17,7 +17,7 @@ static bool may_write(const struct vcs_group *group,
 		if (place->state == VCS_PLACE_FAILED &&
 		    !vcs_fence_table_settled(fences, place->nodeid,
 					     place->incarnation,
-					     group->storage_only))
+					     group->storage_fence_ok))
 			return true;
 	}
 	*nodeid = 0;
@@ -26,7 +26,7 @@ static bool may_write(const struct vcs_group *group,
 	for (i = 0; i < fences->nr; i++) {
 		*nodeid = fences->entries[i].nodeid;
 		if (!vcs_fence_entry_settled(&fences->entries[i],
-					     group->storage_only))
+					     group->storage_fence_ok))
 			return true;
 	}
 	*nodeid = 0;

@@ -9,7 +9,7 @@ enum vcs_turn vcs_turn_next(enum vcs_phase phase, u64 round,
 	if (place->state != VCS_PLACE_IN)
 		return VCS_TURN_WAIT;
 	switch (phase) {
-	case VCS_PHASE_GATES:
+	case VCS_PHASE_BLOCKED:
 		return vcs_group_runs(group) ? VCS_TURN_WAIT : VCS_TURN_START;
 	case VCS_PHASE_DONE:
 		if (round == group->finished)
@@ -29,7 +29,7 @@ enum vcs_place_step vcs_turn_says(enum vcs_phase phase, u64 round,
 {
 	if (place->state != VCS_PLACE_IN || vcs_group_runs(group))
 		return VCS_STEP_NONE;
-	if (phase == VCS_PHASE_GATES && place->step == VCS_STEP_NONE)
+	if (phase == VCS_PHASE_BLOCKED && place->step == VCS_STEP_NONE)
 		return VCS_STEP_STOPPED;
 	if (phase == VCS_PHASE_DONE && place->step == VCS_STEP_STOPPED &&
 	    round == group->round)
@@ -41,7 +41,7 @@ enum vcs_turn vcs_turn_observer(enum vcs_phase phase, u64 round,
 				u64 view_round)
 {
 	switch (phase) {
-	case VCS_PHASE_GATES:
+	case VCS_PHASE_BLOCKED:
 		return VCS_TURN_START;
 	case VCS_PHASE_DONE:
 		return VCS_TURN_FINISH;

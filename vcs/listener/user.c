@@ -58,8 +58,8 @@ struct vcs_user {
 	enum program_step step;
 	bool withdrawn;			/* only finish() follows */
 	bool over;			/* evicted */
-	unsigned long due;		/* bits of enum vcs_listener_call, until it was received */
-	enum vcs_listener_call given;	/* that the program has not said to have received */
+	unsigned long due;		/* bits of enum vcs_listener_cb, until it was received */
+	enum vcs_listener_cb given;	/* that the program has not said to have received */
 	u64 number;			/* of the last call that was given */
 	u64 finished;
 	const struct vcs_change *change;	/* until it is done, or stopped */
@@ -119,7 +119,7 @@ static void watch_locked(struct vcs_user *user)
 	queue(user, &user->late, user->timeout_ms / STEPS);
 }
 
-static void due_locked(struct vcs_user *user, enum vcs_listener_call call)
+static void due_locked(struct vcs_user *user, enum vcs_listener_cb call)
 {
 	lockdep_assert_held(&user->lock);
 	__set_bit(call, &user->due);
@@ -138,18 +138,18 @@ static int user_stop(struct vcs_listener *listener)
 	bool stopped, is_void;
 
 	mutex_lock(&user->lock);
-	__clear_bit(VCS_LISTENER_START, &user->due);
+	__clear_bit(VCS_LISTENER_CB_START, &user->due);
 	user->change = NULL;
 	stopped = user->step == PROGRAM_STOPPED || user->withdrawn;
 	/* It belongs to a round that the program was not told of. */
-	is_void = stopped && __test_and_clear_bit(VCS_LISTENER_MESSAGE, &user->due);
-	if (is_void && user->given == VCS_LISTENER_MESSAGE)
-		user->given = VCS_LISTENER_NONE;
+	is_void = stopped && __test_and_clear_bit(VCS_LISTENER_CB_MESSAGE, &user->due);
+	if (is_void && user->given == VCS_LISTENER_CB_MESSAGE)
+		user->given = VCS_LISTENER_CB_NONE;
 	if (!stopped)
-		due_locked(user, VCS_LISTENER_STOP);
+		due_locked(user, VCS_LISTENER_CB_STOP);
 	mutex_unlock(&user->lock);
 	if (is_void)
-		vcs_listener_read(listener);
+		vcs_listener_message_done(listener);
 	return stopped ? 0 : -EINPROGRESS;
 }
 
@@ -161,7 +161,7 @@ static int user_start(struct vcs_listener *listener,
 	mutex_lock(&user->lock);
 	if (!user->withdrawn) {
 		user->change = change;
-		due_locked(user, VCS_LISTENER_START);
+		due_locked(user, VCS_LISTENER_CB_START);
 	}
 	mutex_unlock(&user->lock);
 	return -EINPROGRESS;
@@ -175,7 +175,7 @@ static void user_finish(struct vcs_listener *listener, u64 round)
 	mutex_lock(&user->lock);
 	user->finished = round;
 	if (user->sk)
-		due_locked(user, VCS_LISTENER_FINISH);
+		due_locked(user, VCS_LISTENER_CB_FINISH);
 	mutex_unlock(&user->lock);
 }
 
@@ -191,7 +191,7 @@ static int user_message(struct vcs_listener *listener, u32 nodeid,
 		user->from = nodeid;
 		user->data = data;
 		user->len = len;
-		due_locked(user, VCS_LISTENER_MESSAGE);
+		due_locked(user, VCS_LISTENER_CB_MESSAGE);
 	}
 	mutex_unlock(&user->lock);
 	return reads ? -EINPROGRESS : 0;
@@ -205,7 +205,7 @@ static void user_evicted(struct vcs_listener *listener)
 	user->over = true;
 	user->due = 0;
 	user->change = NULL;
-	due_locked(user, VCS_LISTENER_EVICTED);
+	due_locked(user, VCS_LISTENER_CB_EVICTED);
 	mutex_unlock(&user->lock);
 }
 
@@ -334,8 +334,8 @@ static struct vcs_user *user_new(struct vcs_cluster *cluster, const char *name,
 	user->listener = (struct vcs_listener) {
 		.name = user->name,
 		.level = options->level,
-		.storage_only = options->storage_only,
-		.cannot_stop = options->cannot_stop,
+		.storage_fence_ok = options->storage_fence_ok,
+		.self_fence = options->self_fence,
 		.owner = THIS_MODULE,
 		.ops = &user_ops,
 	};
@@ -353,7 +353,7 @@ static void set_program(struct vcs_user *user, struct sock *sk, u32 port,
 		user->cookie = get_random_u64();
 	} while (!user->cookie);
 	user->told = false;
-	user->given = VCS_LISTENER_NONE;
+	user->given = VCS_LISTENER_CB_NONE;
 	user->step = step;
 	*cookie = user->cookie;
 	mutex_unlock(&user->lock);
@@ -371,7 +371,7 @@ static void succeed(struct vcs_user *user, u32 timeout_ms, struct sock *sk,
 	*past = user->past;
 	over = user->over;
 	if (over)
-		due_locked(user, VCS_LISTENER_EVICTED);
+		due_locked(user, VCS_LISTENER_CB_EVICTED);
 	mutex_unlock(&user->lock);
 	vcs_listener_program_waits(&user->listener, "");
 	if (!over)
@@ -487,8 +487,8 @@ int vcs_user_listen(struct vcs_cluster *cluster, const char *name,
 	if (!is_alone(user)) {
 		err = -EBUSY;
 	} else if (user->listener.level != options->level ||
-		   user->listener.storage_only != options->storage_only ||
-		   user->listener.cannot_stop != options->cannot_stop) {
+		   user->listener.storage_fence_ok != options->storage_fence_ok ||
+		   user->listener.self_fence != options->self_fence) {
 		err = -EINVAL;
 	} else if (!user->listener.state) {
 		err = -EAGAIN;	/* it lets go just now */
@@ -527,21 +527,21 @@ static int end(struct vcs_user *user, int err)
 }
 
 /* In the order in which they came: see vcs_listener_ops. */
-static const enum vcs_listener_call order[] = {
-	VCS_LISTENER_EVICTED, VCS_LISTENER_START, VCS_LISTENER_FINISH,
-	VCS_LISTENER_MESSAGE, VCS_LISTENER_STOP,
+static const enum vcs_listener_cb order[] = {
+	VCS_LISTENER_CB_EVICTED, VCS_LISTENER_CB_START, VCS_LISTENER_CB_FINISH,
+	VCS_LISTENER_CB_MESSAGE, VCS_LISTENER_CB_STOP,
 };
 
-static enum vcs_listener_call next_locked(const struct vcs_user *user)
+static enum vcs_listener_cb next_locked(const struct vcs_user *user)
 {
 	int i;
 
 	for (i = 0; i < ARRAY_SIZE(order); i++)
 		if (test_bit(order[i], &user->due) &&
-		    (user->step != PROGRAM_FRESH || order[i] == VCS_LISTENER_STOP ||
-		     order[i] == VCS_LISTENER_EVICTED))
+		    (user->step != PROGRAM_FRESH || order[i] == VCS_LISTENER_CB_STOP ||
+		     order[i] == VCS_LISTENER_CB_EVICTED))
 			return order[i];
-	return VCS_LISTENER_NONE;
+	return VCS_LISTENER_CB_NONE;
 }
 
 static void remember_locked(struct vcs_user *user)
@@ -550,7 +550,7 @@ static void remember_locked(struct vcs_user *user)
 	struct vcs_user_past *past = &user->past;
 	u32 i;
 
-	past->round = change->round;
+	past->round = change->recovery_seq;
 	past->nr = min_t(u32, change->nr_members, ARRAY_SIZE(past->members));
 	for (i = 0; i < past->nr; i++)
 		past->members[i] = (struct vcs_departed) {
@@ -581,9 +581,9 @@ static int take_locked(struct vcs_user *user,
 	int err;
 
 	lockdep_assert_held(&user->lock);
-	if (call.call == VCS_LISTENER_START)
-		call.round = user->change->round;
-	else if (call.call == VCS_LISTENER_FINISH)
+	if (call.call == VCS_LISTENER_CB_START)
+		call.round = user->change->recovery_seq;
+	else if (call.call == VCS_LISTENER_CB_FINISH)
 		call.round = user->finished;
 	err = take(&call, arg);
 	if (err) {
@@ -593,7 +593,7 @@ static int take_locked(struct vcs_user *user,
 	user->told = false;
 	user->given = call.call;
 	user->number = call.number;
-	if (call.call == VCS_LISTENER_START) {
+	if (call.call == VCS_LISTENER_CB_START) {
 		user->step = PROGRAM_STARTED;
 		remember_locked(user);
 	}
@@ -604,9 +604,9 @@ static void received_locked(struct vcs_user *user)
 {
 	lockdep_assert_held(&user->lock);
 	__clear_bit(user->given, &user->due);
-	if (user->given == VCS_LISTENER_STOP)
+	if (user->given == VCS_LISTENER_CB_STOP)
 		user->step = PROGRAM_STOPPING;
-	user->given = VCS_LISTENER_NONE;
+	user->given = VCS_LISTENER_CB_NONE;
 }
 
 int vcs_user_next(u64 cookie, u64 received,
@@ -621,12 +621,12 @@ int vcs_user_next(u64 cookie, u64 received,
 		return -ESTALE;
 	mutex_lock(&user->lock);
 	if (received == user->number) {
-		read = user->given == VCS_LISTENER_MESSAGE;
+		read = user->given == VCS_LISTENER_CB_MESSAGE;
 		received_locked(user);
 	}
 	mutex_unlock(&user->lock);
 	if (read)
-		vcs_listener_read(&user->listener);
+		vcs_listener_message_done(&user->listener);
 	mutex_lock(&user->lock);
 	err = take_locked(user, take, arg);
 	mutex_unlock(&user->lock);
@@ -654,10 +654,10 @@ int vcs_user_stopped(u64 cookie)
 	if (!user)
 		return -ESTALE;
 	mutex_lock(&user->lock);
-	if (user->given == VCS_LISTENER_STOP)
+	if (user->given == VCS_LISTENER_CB_STOP)
 		received_locked(user);
 	/* One that it was not told of is still to come. */
-	stopped = user->step == PROGRAM_STOPPING && !test_bit(VCS_LISTENER_STOP, &user->due);
+	stopped = user->step == PROGRAM_STOPPING && !test_bit(VCS_LISTENER_CB_STOP, &user->due);
 	if (stopped)
 		user->step = PROGRAM_STOPPED;
 	mutex_unlock(&user->lock);
@@ -674,8 +674,8 @@ int vcs_user_done(u64 cookie, u64 round)
 	if (!user)
 		return -ESTALE;
 	mutex_lock(&user->lock);
-	if (user->change && user->change->round == round) {
-		__clear_bit(VCS_LISTENER_START, &user->due);
+	if (user->change && user->change->recovery_seq == round) {
+		__clear_bit(VCS_LISTENER_CB_START, &user->due);
 		user->change = NULL;
 	}
 	mutex_unlock(&user->lock);
@@ -725,7 +725,7 @@ int vcs_user_withdraw(u64 cookie)
 	user->holds = false;
 	mutex_lock(&user->lock);
 	user->withdrawn = true;
-	user->due &= BIT(VCS_LISTENER_FINISH) | BIT(VCS_LISTENER_EVICTED);
+	user->due &= BIT(VCS_LISTENER_CB_FINISH) | BIT(VCS_LISTENER_CB_EVICTED);
 	user->change = NULL;
 	mutex_unlock(&user->lock);
 	vcs_listener_withdraw(&user->listener);
@@ -756,17 +756,17 @@ static void program_gone(struct vcs_user *user)
 		swap(sk, user->sk);
 		user->cookie = 0;
 		user->silent = 0;
-		reads = test_bit(VCS_LISTENER_MESSAGE, &user->due);
+		reads = test_bit(VCS_LISTENER_CB_MESSAGE, &user->due);
 		user->due = 0;
 		watch_locked(user);
 	}
 	mutex_unlock(&user->lock);
 	if (user->listener.state && reads)
-		vcs_listener_read(&user->listener);
+		vcs_listener_message_done(&user->listener);
 	if (sk && !has_state(user)) {
 		let_go(user);
 	} else if (sk && user->listener.state) {
-		vcs_listener_program_waits(&user->listener, "program");
+		vcs_listener_program_waits(&user->listener, "client");
 		vcs_log(user->cluster, VCS_LOG_LISTENER, 0, 0,
 			"the program of listener %s has gone; another has %u ms to take its place",
 			user->name, user->timeout_ms);

@@ -20,15 +20,15 @@ struct sock;
 /* What a program says when it takes part. */
 struct vcs_user_options {
 	enum vcs_level level;
-	bool storage_only;		/* see struct vcs_listener */
-	bool cannot_stop;		/* likewise */
+	bool storage_fence_ok;		/* see struct vcs_listener */
+	bool self_fence;		/* likewise */
 	bool holds;			/* from its first start() on; or it says when */
 	u32 timeout_ms;			/* for its next word, or that of another one */
 };
 
 /* What a program is told, and what belongs to it. */
 struct vcs_user_call {
-	enum vcs_listener_call call;
+	enum vcs_listener_cb call;
 	u64 number;
 	u64 round;				/* START, FINISH */
 	const struct vcs_change *change;	/* START */
@@ -47,8 +47,8 @@ struct vcs_user_past {
 /*
  * The program behind the socket @sk, with the port id @port, takes part in a group; if its
  * listener is there and has no program, it takes its place. @cookie is its proof, @past of the
- * program before. -EBUSY a program has that place; -EINVAL it has another level, @storage_only or
- * @cannot_stop; -ENOSPC this node has too many; and what vcs_register_listener() returns.
+ * program before. -EBUSY a program has that place; -EINVAL it has another level, @storage_fence_ok
+ * or @self_fence; -ENOSPC this node has too many; and what vcs_register_listener() returns.
  */
 int vcs_user_listen(struct vcs_cluster *cluster, const char *name,
 		    const struct vcs_user_options *options, struct sock *sk,

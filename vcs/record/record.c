@@ -47,7 +47,7 @@ struct vcs_outbox {
 struct outgoing {
 	struct list_head node;
 	size_t len;
-	u8 data[VCS_RECORD_MAX];
+	u8 data[VCS_MSG_MAX];
 };
 
 static void queue_sender(struct vcs_outbox *outbox, unsigned int delay_ms)
@@ -123,9 +123,9 @@ static void submit_queue(struct vcs_outbox *outbox)
 
 	while ((item = take(outbox, &provider, &views))) {
 		err = provider->ops->submit(cluster, item->data, item->len);
-		trace_vcs_record(cluster->name, 0,
-				 vcs_record_kind_str(item->data[0]),
-				 item->data[1], item->len, err);
+		trace_vcs_msg(cluster->name, 0,
+			      vcs_record_kind_str(item->data[0]),
+			      item->data[1], item->len, err);
 		if (err && err != -EMSGSIZE) {
 			put_back(outbox, item, views);
 			queue_sender(outbox, RETRY_MS);
@@ -270,8 +270,8 @@ int vcs_record_deliver_locked(struct vcs_cluster *cluster, u32 from,
 
 	lockdep_assert_held(&cluster->lock);
 	err = vcs_record_decode(&record, data, len);
-	trace_vcs_record(cluster->name, from, vcs_record_kind_str(record.kind),
-			 record.format, len, err);
+	trace_vcs_msg(cluster->name, from, vcs_record_kind_str(record.kind),
+		      record.format, len, err);
 	if (err) {
 		vcs_log(cluster, VCS_LOG_REFUSED, from, 0,
 			"a record of %zu bytes from node %u makes no sense",

@@ -29,7 +29,7 @@ definitions:
     value: 80
   -
     type: const
-    name: message-max
+    name: group-message-max
     value: 900
   -
     type: const
@@ -49,20 +49,20 @@ definitions:
     value: 32
   -
     type: const
-    name: lifetime-len
+    name: uuid-len
     value: 16
   -
     type: const
-    name: table-nodes-max
+    name: nodelist-max-nodes
     doc: Limit of a nodelist that can be changed online.
     value: 64
   -
     type: const
-    name: notes-max
+    name: user-data-max
     value: 2048
   -
     type: const
-    name: image-max
+    name: nodelist-blob-max
     value: 4096
   -
     type: const
@@ -80,7 +80,7 @@ definitions:
     type: flags
     name: feature
     enum-name:
-    entries: [records, fence-first, nodes]
+    entries: [agreed-msgs, prequorum-fence, nodelist]
   -
     type: enum
     name: cluster-state
@@ -97,7 +97,7 @@ definitions:
         name: member
         doc: The local node is in the view.
       -
-        name: frozen
+        name: suspended
         doc: The provider is lost; it may recover.
       -
         name: leaving
@@ -122,18 +122,18 @@ definitions:
         doc: A member, but its provider doubts it.
   -
     type: enum
-    name: standing
-    name-prefix: vcs-standing-
+    name: nodelist-state
+    name-prefix: vcs-nodelist-
     doc: The state of a node in the nodelist.
     entries:
       -
-        name: in
+        name: active
         doc: May be a member.
       -
         name: removed
         doc: Has no vote and is not let in, but is still fenced.
       -
-        name: gone
+        name: tombstone
         doc: Was removed, and has left.
   -
     type: enum
@@ -161,7 +161,7 @@ definitions:
         name: stopping
         doc: stop() was called and is not complete.
       -
-        name: gates
+        name: blocked
         doc: Stopped; waits for what waiting-for says.
       -
         name: starting
@@ -185,7 +185,7 @@ definitions:
     doc: The recovery phase of a group member.
     entries:
       -
-        name: waits
+        name: joining
         doc: It comes in when the round under way has finished.
       -
         name: stopping
@@ -224,7 +224,7 @@ definitions:
         name: fenced
         doc: Explicit success; the gate is open.
       -
-        name: cut
+        name: storage-fenced
         doc: The same, but it may run, without its storage.
   -
     type: enum
@@ -269,8 +269,7 @@ definitions:
         doc: The method needs no unfencing, or has not started it.
   -
     type: enum
-    name: listener-call
-    name-prefix: vcs-listener-
+    name: listener-cb
     doc: What a listener in user space is told.
     entries:
       -
@@ -293,8 +292,7 @@ definitions:
         doc: Answered by leave.
   -
     type: enum
-    name: listener-word
-    name-prefix: vcs-word-
+    name: listener-op
     doc: The operations of a user-space listener.
     entries:
       -
@@ -313,10 +311,10 @@ definitions:
         name: leave
         doc: Unregisters, leaving nothing to recover.
       -
-        name: hold
+        name: set-dirty
         doc: Sets dirty.
       -
-        name: waits
+        name: set-waiting-for
         doc: Sets waiting-for, up to 31 characters; empty clears it.
   -
     type: enum
@@ -340,7 +338,7 @@ definitions:
         name: absent
         doc: Configured, but not there at formation.
       -
-        name: 'off'
+        name: powered-off
         doc: Not there at formation, and off, as an administrator stated.
       -
         name: withdrawn
@@ -400,9 +398,9 @@ definitions:
       - fence-attempt
       - fence-success
       - fence-result
-      - fence-settled
+      - fence-complete
       - listener
-      - overdue
+      - timeout
       - evicted
       - refused
       - provider
@@ -463,10 +461,10 @@ attribute-sets:
         type: u32
         enum: cluster-state
       -
-        name: lifetime
+        name: uuid
         type: binary
         checks:
-          exact-len: lifetime-len
+          exact-len: uuid-len
       -
         name: generation
         type: u64
@@ -560,7 +558,7 @@ attribute-sets:
         type: string
         doc: What is tried or, once fenced, what settled it.
       -
-        name: tries
+        name: attempts
         type: u32
       -
         name: request
@@ -614,7 +612,7 @@ attribute-sets:
       -
         name: node
         type: nest
-        nested-attributes: table-node
+        nested-attributes: nodelist-entry
         multi-attr: true
         doc: One node of a table.
       -
@@ -636,7 +634,7 @@ attribute-sets:
         type: u32
         enum: group-phase
       -
-        name: round
+        name: recovery-seq
         type: u64
         doc: |
           Of a group: the generation in which it began in the high 32 bits, then its
@@ -649,13 +647,13 @@ attribute-sets:
         doc: One member of a group, with nodeid, incarnation, group-phase,
           round and address.
       -
-        name: call
+        name: callback
         type: u32
-        enum: listener-call
+        enum: listener-cb
       -
-        name: word
+        name: op
         type: u32
-        enum: listener-word
+        enum: listener-op
       -
         name: first
         type: flag
@@ -665,27 +663,27 @@ attribute-sets:
         type: binary
         checks:
           min-len: 1
-          max-len: message-max
+          max-len: group-message-max
       -
-        name: cannot-stop
+        name: self-fence
         type: flag
         doc: What the listener serves writes on from caches when this node is evicted.
       -
-        name: overdue-ms
+        name: callback-timeout-ms
         type: u32
         doc: How long others may keep this node waiting.
       -
-        name: table
+        name: config-version
         type: u64
         doc: The number of a table of nodes; odd while a change is under way.
       -
-        name: stored
+        name: stored-version
         type: u64
         doc: The number of the table on the disk of this node.
       -
-        name: standing
+        name: nodelist-state
         type: u32
-        enum: standing
+        enum: nodelist-state
         doc: Of a node in the table.
       -
         name: has-stored
@@ -703,17 +701,17 @@ attribute-sets:
           min: 1
           max: 2
       -
-        name: notes
+        name: user-data
         type: binary
         doc: They travel with a table, and mean nothing to the kernel.
         checks:
-          max-len: notes-max
+          max-len: user-data-max
       -
-        name: image
+        name: nodelist-blob
         type: binary
         doc: A table, as it is stored; it has secrets.
         checks:
-          max-len: image-max
+          max-len: nodelist-blob-max
       -
         name: power-fence-required
         type: flag
@@ -731,7 +729,7 @@ attribute-sets:
         checks:
           max: 1
       -
-        name: call-seq
+        name: callback-seq
         type: u64
         doc: The sequence number of a call to a user-space listener.
       -
@@ -768,7 +766,7 @@ attribute-sets:
         type: flag
         doc: The node waits for agent-armed.
   -
-    name: table-node
+    name: nodelist-entry
     subset-of: vcs
     attributes:
       -
@@ -780,7 +778,7 @@ attribute-sets:
       -
         name: votes
       -
-        name: standing
+        name: nodelist-state
       -
         name: has-stored
   -
@@ -794,7 +792,7 @@ attribute-sets:
       -
         name: group-phase
       -
-        name: round
+        name: recovery-seq
       -
         name: address
 
@@ -833,7 +831,7 @@ operations:
             - options
             - key
             - node
-            - image
+            - nodelist-blob
     -
       name: leave
       doc: |
@@ -878,7 +876,7 @@ operations:
             - provider
             - state
             - time-ns
-            - lifetime
+            - uuid
             - generation
             - quorate
             - reason
@@ -890,7 +888,7 @@ operations:
             - nr-members
             - error
             - waiting-for
-            - overdue-ms
+            - callback-timeout-ms
             - grace-left-ms
             - agent-unfence-pending
       dump:
@@ -937,7 +935,7 @@ operations:
             - phase
             - waiting-for
             - since-ms
-            - round
+            - recovery-seq
     -
       name: get-fence
       doc: List the pending and completed fences.
@@ -956,7 +954,7 @@ operations:
             - actor
             - method
             - reason
-            - tries
+            - attempts
             - since-ms
             - request
             - time-left-ms
@@ -1097,7 +1095,7 @@ operations:
           - reason
           - generation
           - nr-members
-          - lifetime
+          - uuid
           - quorate
           - nodeid
           - incarnation
@@ -1108,7 +1106,7 @@ operations:
           - listener
           - level
           - phase
-          - round
+          - recovery-seq
           - waiting-for
           - log-seq
           - log-code
@@ -1142,7 +1140,7 @@ operations:
         reply:
           attributes:
             - listener
-            - round
+            - recovery-seq
             - nodeid
             - incarnation
             - group-phase
@@ -1179,11 +1177,11 @@ operations:
             - storage-fence-ok
             - client-timeout-ms
             - dirty
-            - cannot-stop
+            - self-fence
         reply:
           attributes:
             - cookie
-            - round
+            - recovery-seq
             - member
     -
       name: listener-ready
@@ -1214,19 +1212,19 @@ operations:
         request:
           attributes:
             - cookie
-            - call-seq
+            - callback-seq
         reply:
           attributes:
-            - call
-            - call-seq
-            - round
+            - callback
+            - callback-seq
+            - recovery-seq
             - first
             - local-node
             - member
             - nodeid
             - data
     -
-      name: listener-say
+      name: listener-op
       doc: |
         Perform the operation in word, with the attributes that it needs.
 
@@ -1238,13 +1236,13 @@ operations:
         request:
           attributes:
             - cookie
-            - word
-            - round
+            - op
+            - recovery-seq
             - data
             - dirty
             - waiting-for
     -
-      name: get-table
+      name: get-nodelist
       doc: |
         Show the nodelist, including removed nodes. Stored and key are present
         only if they exist. A delay-ms of 0 means the value of the join. If
@@ -1261,18 +1259,18 @@ operations:
             - cluster
         reply:
           attributes:
-            - table
-            - stored
+            - config-version
+            - stored-version
             - local-node
             - two-node
             - delay-ms
             - nr-keys
             - key
-            - notes
+            - user-data
             - node
-            - image
+            - nodelist-blob
     -
-      name: set-table
+      name: set-nodelist
       doc: |
         Propose a new nodelist: send the reply of get-table with the changes,
         new nodes last and without has-stored. Nr-keys 2 generates a new key,
@@ -1289,15 +1287,15 @@ operations:
         request:
           attributes:
             - cluster
-            - table
+            - config-version
             - two-node
             - delay-ms
             - nr-keys
-            - notes
+            - user-data
             - node
             - force
     -
-      name: table-stored
+      name: nodelist-stored
       doc: |
         The image of a nodelist is on the disk of this node, and the sender will
         store the following ones.
@@ -1309,9 +1307,9 @@ operations:
         request:
           attributes:
             - cluster
-            - table
+            - config-version
     -
-      name: agent-armed
+      name: unfence-done
       doc: |
         The fence agents have unfenced this node after this incarnation became a
         member. With unfence_agent=1 the node joins no group before that.

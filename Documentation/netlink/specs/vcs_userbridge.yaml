@@ -97,7 +97,7 @@ attribute-sets:
           min: deadline-min-ms
           max: deadline-max-ms
       -
-        name: lifetime
+        name: uuid
         type: binary
         checks:
           exact-len: 16
@@ -159,7 +159,7 @@ attribute-sets:
         type: u32
         doc: Enum vcs_fence_result of linux/vcs.h.
       -
-        name: settled
+        name: prev-fenced
         type: flag
         doc: It is proved that no earlier incarnation can do I/O.
       -
@@ -172,7 +172,7 @@ attribute-sets:
       -
         name: leave-reason
         type: u32
-        doc: Enum vcs_leave_reason of linux/vcs.h, up to VCS_LEAVE_OFF.
+        doc: Enum vcs_leave_reason of linux/vcs.h, up to VCS_LEAVE_POWERED_OFF.
         checks:
           max: 5
       -
@@ -203,7 +203,7 @@ attribute-sets:
         name: grace-ms
         type: u32
       -
-        name: frozen
+        name: suspended
         type: flag
       -
         name: grace-left-ms
@@ -235,7 +235,7 @@ attribute-sets:
         name: delay-ms
         type: u32
       -
-        name: earlier
+        name: prev-incarnations
         type: binary
         doc: Incarnations of this node that ran on this kernel, u64 in host order.
         checks:
@@ -267,13 +267,13 @@ attribute-sets:
         name: votes
         type: u32
       -
-        name: settled
+        name: prev-fenced
         type: flag
         doc: It is proved that no earlier incarnation can do I/O.
       -
         name: reason
         type: u32
-        doc: Enum vcs_leave_reason of linux/vcs.h, up to VCS_LEAVE_OFF.
+        doc: Enum vcs_leave_reason of linux/vcs.h, up to VCS_LEAVE_POWERED_OFF.
         checks:
           max: 5
       -
@@ -313,12 +313,12 @@ operations:
             - incarnation
             - grace-ms
             - load-id
-            - earlier
+            - prev-incarnations
             - machine-id
             - drained
-            - frozen
+            - suspended
             - state
-            - lifetime
+            - uuid
             - generation
             - expected-votes
             - quorum
@@ -340,7 +340,7 @@ operations:
           attributes:
             - cluster
             - cookie
-            - lifetime
+            - uuid
             - generation
             - quorate
             - reason
@@ -362,7 +362,7 @@ operations:
           attributes:
             - cluster
             - cookie
-            - lifetime
+            - uuid
             - generation
             - expected-votes
             - quorum
@@ -382,7 +382,7 @@ operations:
           attributes:
             - cluster
             - cookie
-            - lifetime
+            - uuid
             - generation
             - quorate
             - reason
@@ -406,7 +406,7 @@ operations:
           attributes:
             - cluster
             - cookie
-            - lifetime
+            - uuid
             - generation
             - position
             - from
@@ -466,7 +466,7 @@ operations:
             - cluster
             - cookie
             - nodeid
-            - settled
+            - prev-fenced
     -
       name: join-failed
       doc: |
@@ -553,7 +553,7 @@ operations:
             - deadline-ms
             - silent-ms
             - grace-ms
-            - frozen
+            - suspended
             - grace-left-ms
             - generation
             - position

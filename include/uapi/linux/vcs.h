@@ -11,22 +11,22 @@
 
 #define VCS_NAME_MAX			31
 #define VCS_LISTENER_NAME_MAX		80
-#define VCS_MESSAGE_MAX			900
+#define VCS_GROUP_MESSAGE_MAX		900
 #define VCS_OPTIONS_MAX			4095
 #define VCS_REASON_MAX			127
 #define VCS_TEXT_MAX			191
 #define VCS_KEY_LEN			32
-#define VCS_LIFETIME_LEN		16
-#define VCS_TABLE_NODES_MAX		64
-#define VCS_NOTES_MAX			2048
-#define VCS_IMAGE_MAX			4096
+#define VCS_UUID_LEN			16
+#define VCS_NODELIST_MAX_NODES		64
+#define VCS_USER_DATA_MAX		2048
+#define VCS_NODELIST_BLOB_MAX		4096
 #define VCS_GROUP_MEMBERS_MAX		64
 #define VCS_FENCE_TIMEOUT_MAX_MS	3600000
 
 enum {
-	VCS_FEATURE_RECORDS = 1,
-	VCS_FEATURE_FENCE_FIRST = 2,
-	VCS_FEATURE_NODES = 4,
+	VCS_FEATURE_AGREED_MSGS = 1,
+	VCS_FEATURE_PREQUORUM_FENCE = 2,
+	VCS_FEATURE_NODELIST = 4,
 };
 
 /**
@@ -34,7 +34,7 @@ enum {
  * @VCS_CLUSTER_LOADING: Waiting for the provider's module.
  * @VCS_CLUSTER_JOINING: The provider is at it; there is no view yet.
  * @VCS_CLUSTER_MEMBER: The local node is in the view.
- * @VCS_CLUSTER_FROZEN: The provider is lost; it may recover.
+ * @VCS_CLUSTER_SUSPENDED: The provider is lost; it may recover.
  * @VCS_CLUSTER_LEAVING: On the way out.
  * @VCS_CLUSTER_EVICTED: Removed by the others; listeners must let go.
  * @VCS_CLUSTER_LEFT: Over.
@@ -43,7 +43,7 @@ enum vcs_cluster_state {
 	VCS_CLUSTER_LOADING,
 	VCS_CLUSTER_JOINING,
 	VCS_CLUSTER_MEMBER,
-	VCS_CLUSTER_FROZEN,
+	VCS_CLUSTER_SUSPENDED,
 	VCS_CLUSTER_LEAVING,
 	VCS_CLUSTER_EVICTED,
 	VCS_CLUSTER_LEFT,
@@ -60,15 +60,15 @@ enum vcs_node_state {
 };
 
 /**
- * enum vcs_standing - The state of a node in the nodelist.
- * @VCS_STANDING_IN: May be a member.
- * @VCS_STANDING_REMOVED: Has no vote and is not let in, but is still fenced.
- * @VCS_STANDING_GONE: Was removed, and has left.
+ * enum vcs_nodelist_state - The state of a node in the nodelist.
+ * @VCS_NODELIST_ACTIVE: May be a member.
+ * @VCS_NODELIST_REMOVED: Has no vote and is not let in, but is still fenced.
+ * @VCS_NODELIST_TOMBSTONE: Was removed, and has left.
  */
-enum vcs_standing {
-	VCS_STANDING_IN,
-	VCS_STANDING_REMOVED,
-	VCS_STANDING_GONE,
+enum vcs_nodelist_state {
+	VCS_NODELIST_ACTIVE,
+	VCS_NODELIST_REMOVED,
+	VCS_NODELIST_TOMBSTONE,
 };
 
 /**
@@ -88,7 +88,7 @@ enum vcs_level {
 /**
  * enum vcs_phase - The recovery phase of a local listener.
  * @VCS_PHASE_STOPPING: stop() was called and is not complete.
- * @VCS_PHASE_GATES: Stopped; waits for what waiting-for says.
+ * @VCS_PHASE_BLOCKED: Stopped; waits for what waiting-for says.
  * @VCS_PHASE_STARTING: start() was called and is not done.
  * @VCS_PHASE_DONE: Done; waits for the others of its group.
  * @VCS_PHASE_RUNNING: Finished; nothing to do.
@@ -98,7 +98,7 @@ enum vcs_level {
  */
 enum vcs_phase {
 	VCS_PHASE_STOPPING,
-	VCS_PHASE_GATES,
+	VCS_PHASE_BLOCKED,
 	VCS_PHASE_STARTING,
 	VCS_PHASE_DONE,
 	VCS_PHASE_RUNNING,
@@ -108,7 +108,7 @@ enum vcs_phase {
 
 /**
  * enum vcs_group_phase - The recovery phase of a group member.
- * @VCS_GROUP_WAITS: It comes in when the round under way has finished.
+ * @VCS_GROUP_JOINING: It comes in when the round under way has finished.
  * @VCS_GROUP_STOPPING: It has not said that it has stopped.
  * @VCS_GROUP_STOPPED: It has stopped. It may have started since, and is not
  *   done.
@@ -121,7 +121,7 @@ enum vcs_phase {
  *   cluster.
  */
 enum vcs_group_phase {
-	VCS_GROUP_WAITS,
+	VCS_GROUP_JOINING,
 	VCS_GROUP_STOPPING,
 	VCS_GROUP_STOPPED,
 	VCS_GROUP_DONE,
@@ -136,13 +136,13 @@ enum vcs_group_phase {
  * @VCS_FENCE_PENDING: Nobody has claimed it.
  * @VCS_FENCE_CLAIMED: The actor is at it.
  * @VCS_FENCE_FENCED: Explicit success; the gate is open.
- * @VCS_FENCE_CUT: The same, but it may run, without its storage.
+ * @VCS_FENCE_STORAGE_FENCED: The same, but it may run, without its storage.
  */
 enum vcs_fence_state {
 	VCS_FENCE_PENDING,
 	VCS_FENCE_CLAIMED,
 	VCS_FENCE_FENCED,
-	VCS_FENCE_CUT,
+	VCS_FENCE_STORAGE_FENCED,
 };
 
 /**
@@ -178,42 +178,44 @@ enum vcs_unfence_state {
 };
 
 /**
- * enum vcs_listener_call - What a listener in user space is told.
- * @VCS_LISTENER_NONE: Nothing; listener-ready will come.
- * @VCS_LISTENER_STOP: Answered by stopped.
- * @VCS_LISTENER_START: Carries round, first, local-node and member; answered
- *   by done.
- * @VCS_LISTENER_FINISH: All members have completed round.
- * @VCS_LISTENER_MESSAGE: Carries nodeid and data.
- * @VCS_LISTENER_EVICTED: Answered by leave.
+ * enum vcs_listener_cb - What a listener in user space is told.
+ * @VCS_LISTENER_CB_NONE: Nothing; listener-ready will come.
+ * @VCS_LISTENER_CB_STOP: Answered by stopped.
+ * @VCS_LISTENER_CB_START: Carries round, first, local-node and member;
+ *   answered by done.
+ * @VCS_LISTENER_CB_FINISH: All members have completed round.
+ * @VCS_LISTENER_CB_MESSAGE: Carries nodeid and data.
+ * @VCS_LISTENER_CB_EVICTED: Answered by leave.
  */
-enum vcs_listener_call {
-	VCS_LISTENER_NONE,
-	VCS_LISTENER_STOP,
-	VCS_LISTENER_START,
-	VCS_LISTENER_FINISH,
-	VCS_LISTENER_MESSAGE,
-	VCS_LISTENER_EVICTED,
+enum vcs_listener_cb {
+	VCS_LISTENER_CB_NONE,
+	VCS_LISTENER_CB_STOP,
+	VCS_LISTENER_CB_START,
+	VCS_LISTENER_CB_FINISH,
+	VCS_LISTENER_CB_MESSAGE,
+	VCS_LISTENER_CB_EVICTED,
 };
 
 /**
- * enum vcs_listener_word - The operations of a user-space listener.
- * @VCS_WORD_STOPPED: Acknowledges stop.
- * @VCS_WORD_DONE: Acknowledges the start of round.
- * @VCS_WORD_SEND: Sends data to the group; with round, as part of that start.
- * @VCS_WORD_WITHDRAW: Like vcs_listener_withdraw().
- * @VCS_WORD_LEAVE: Unregisters, leaving nothing to recover.
- * @VCS_WORD_HOLD: Sets dirty.
- * @VCS_WORD_WAITS: Sets waiting-for, up to 31 characters; empty clears it.
+ * enum vcs_listener_op - The operations of a user-space listener.
+ * @VCS_LISTENER_OP_STOPPED: Acknowledges stop.
+ * @VCS_LISTENER_OP_DONE: Acknowledges the start of round.
+ * @VCS_LISTENER_OP_SEND: Sends data to the group; with round, as part of that
+ *   start.
+ * @VCS_LISTENER_OP_WITHDRAW: Like vcs_listener_withdraw().
+ * @VCS_LISTENER_OP_LEAVE: Unregisters, leaving nothing to recover.
+ * @VCS_LISTENER_OP_SET_DIRTY: Sets dirty.
+ * @VCS_LISTENER_OP_SET_WAITING_FOR: Sets waiting-for, up to 31 characters;
+ *   empty clears it.
  */
-enum vcs_listener_word {
-	VCS_WORD_STOPPED,
-	VCS_WORD_DONE,
-	VCS_WORD_SEND,
-	VCS_WORD_WITHDRAW,
-	VCS_WORD_LEAVE,
-	VCS_WORD_HOLD,
-	VCS_WORD_WAITS,
+enum vcs_listener_op {
+	VCS_LISTENER_OP_STOPPED,
+	VCS_LISTENER_OP_DONE,
+	VCS_LISTENER_OP_SEND,
+	VCS_LISTENER_OP_WITHDRAW,
+	VCS_LISTENER_OP_LEAVE,
+	VCS_LISTENER_OP_SET_DIRTY,
+	VCS_LISTENER_OP_SET_WAITING_FOR,
 };
 
 /**
@@ -224,7 +226,8 @@ enum vcs_listener_word {
  * @VCS_LEAVE_REMOVED: Evicted to keep the rest whole.
  * @VCS_LEAVE_INCONSISTENT: It did not agree with the others.
  * @VCS_LEAVE_ABSENT: Configured, but not there at formation.
- * @VCS_LEAVE_OFF: Not there at formation, and off, as an administrator stated.
+ * @VCS_LEAVE_POWERED_OFF: Not there at formation, and off, as an administrator
+ *   stated.
  * @VCS_LEAVE_WITHDRAWN: Gone from a group alone; the node may still be a
  *   member.
  */
@@ -234,7 +237,7 @@ enum vcs_leave_reason {
 	VCS_LEAVE_REMOVED,
 	VCS_LEAVE_INCONSISTENT,
 	VCS_LEAVE_ABSENT,
-	VCS_LEAVE_OFF,
+	VCS_LEAVE_POWERED_OFF,
 	VCS_LEAVE_WITHDRAWN,
 };
 
@@ -279,9 +282,9 @@ enum vcs_log_code {
 	VCS_LOG_FENCE_ATTEMPT,
 	VCS_LOG_FENCE_SUCCESS,
 	VCS_LOG_FENCE_RESULT,
-	VCS_LOG_FENCE_SETTLED,
+	VCS_LOG_FENCE_COMPLETE,
 	VCS_LOG_LISTENER,
-	VCS_LOG_OVERDUE,
+	VCS_LOG_TIMEOUT,
 	VCS_LOG_EVICTED,
 	VCS_LOG_REFUSED,
 	VCS_LOG_PROVIDER,
@@ -299,7 +302,7 @@ enum vcs_attr {
 	VCS_A_OWNER,
 	VCS_A_IN_USE,
 	VCS_A_STATE,
-	VCS_A_LIFETIME,
+	VCS_A_UUID,
 	VCS_A_GENERATION,
 	VCS_A_QUORATE,
 	VCS_A_REASON,
@@ -321,7 +324,7 @@ enum vcs_attr {
 	VCS_A_FENCE_STATE,
 	VCS_A_ACTOR,
 	VCS_A_METHOD,
-	VCS_A_TRIES,
+	VCS_A_ATTEMPTS,
 	VCS_A_REQUEST,
 	VCS_A_COOKIE,
 	VCS_A_RESULT,
@@ -338,26 +341,26 @@ enum vcs_attr {
 	VCS_A_PORT,
 	VCS_A_DELAY_MS,
 	VCS_A_GROUP_PHASE,
-	VCS_A_ROUND,
+	VCS_A_RECOVERY_SEQ,
 	VCS_A_MEMBER,
-	VCS_A_CALL,
-	VCS_A_WORD,
+	VCS_A_CALLBACK,
+	VCS_A_OP,
 	VCS_A_FIRST,
 	VCS_A_DATA,
-	VCS_A_CANNOT_STOP,
-	VCS_A_OVERDUE_MS,
-	VCS_A_TABLE,
-	VCS_A_STORED,
-	VCS_A_STANDING,
+	VCS_A_SELF_FENCE,
+	VCS_A_CALLBACK_TIMEOUT_MS,
+	VCS_A_CONFIG_VERSION,
+	VCS_A_STORED_VERSION,
+	VCS_A_NODELIST_STATE,
 	VCS_A_HAS_STORED,
 	VCS_A_TWO_NODE,
 	VCS_A_NR_KEYS,
-	VCS_A_NOTES,
-	VCS_A_IMAGE,
+	VCS_A_USER_DATA,
+	VCS_A_NODELIST_BLOB,
 	VCS_A_POWER_FENCE_REQUIRED,
 	VCS_A_STORAGE_FENCE_OK,
 	VCS_A_DIRTY,
-	VCS_A_CALL_SEQ,
+	VCS_A_CALLBACK_SEQ,
 	VCS_A_CLIENT_TIMEOUT_MS,
 	VCS_A_TIME_LEFT_MS,
 	VCS_A_ENDED,
@@ -390,11 +393,11 @@ enum vcs_cmd {
 	VCS_CMD_LISTEN,
 	VCS_CMD_LISTENER_READY,
 	VCS_CMD_LISTENER_NEXT,
-	VCS_CMD_LISTENER_SAY,
-	VCS_CMD_GET_TABLE,
-	VCS_CMD_SET_TABLE,
-	VCS_CMD_TABLE_STORED,
-	VCS_CMD_AGENT_ARMED,
+	VCS_CMD_LISTENER_OP,
+	VCS_CMD_GET_NODELIST,
+	VCS_CMD_SET_NODELIST,
+	VCS_CMD_NODELIST_STORED,
+	VCS_CMD_UNFENCE_DONE,
 	VCS_CMD_GET_FENCE_METHOD,
 
 	__VCS_CMD_MAX,

@@ -140,7 +140,7 @@ class UserbridgeNode(Node):
     def kill_daemon(self):
         since = self.lab.cursor()
         self.daemon.kill()
-        self.wait_event('state', since, state='frozen')
+        self.wait_event('state', since, state='suspended')
 
 
 PROVIDERS = {node.PROVIDER: node for node in (CmanNode, UserbridgeNode)}

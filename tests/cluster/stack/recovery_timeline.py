@@ -19,7 +19,7 @@ from .cluster import Cluster
 STEPS = (
     ('suspected', 'missed heartbeats', r'^suspect()$'),
     ('new view', 'agreement of all survivors', r'^view()$'),
-    ('fenced', 'the fence agent', r'^fence-settled()$'),
+    ('fenced', 'the fence agent', r'^fence-complete()$'),
     ('DLM recovery starts', 'all nodes to stop, and vcs-dlmd', r'dlm: (\w+): dlm_recover \d+$'),
     ('DLM recovery ends', 'sleeps in the DLM', r'dlm: (\w+): dlm_recover \d+ generation \d+ done'),
     ('journal replayed', 'the disk', r'fsid=\w+:(\w+)\.\d+: jid=\d+: Journal replayed'),

@@ -39,11 +39,11 @@ NEEDS = {**san.needs(disks=2), 'software': (san.INITIATOR, add_preload), 'provid
 
 
 def cut_entry(nodeid):
-    return f'fence-settled {nodeid} cut off'
+    return f'fence-complete {nodeid} cut off'
 
 
 def off_entry(nodeid):
-    return f'fence-settled {nodeid} it can no longer write'
+    return f'fence-complete {nodeid} it can no longer write'
 
 
 class ReserveCluster(Filesystems):

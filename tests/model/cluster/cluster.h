@@ -21,7 +21,7 @@ struct cluster_node {
 	bool isolated;			/* from the cluster network; also while off */
 	uint64_t incarnation;		/* 0: the provider has not joined */
 	uint64_t member;		/* its incarnation in the latest view, or 0 */
-	uint64_t lifetime;		/* of the last view that it has seen */
+	uint64_t uuid;			/* of the last view that it has seen */
 };
 
 struct cluster_config {

@@ -31,7 +31,7 @@ struct vcs_group {
 	struct vcs_user_call call;
 	struct vcs_group_change change;
 	struct vcs_group_member members[LIST_MAX], departed[LIST_MAX], failed[LIST_MAX];
-	u8 data[VCS_MESSAGE_MAX];
+	u8 data[VCS_GROUP_MESSAGE_MAX];
 };
 
 uint32_t libvcs_failure_rate;
@@ -104,8 +104,8 @@ struct group_state libvcs_group_state(const char *name)
 static int register_listener(struct vcs_group *group, const struct vcs_group_options *given)
 {
 	const struct vcs_user_options options = {
-		.level = given->level, .storage_only = given->storage_only,
-		.cannot_stop = given->cannot_stop, .holds = !given->start_clean,
+		.level = given->level, .storage_fence_ok = given->storage_fence_ok,
+		.self_fence = given->self_fence, .holds = !given->start_clean,
 		.timeout_ms = given->timeout_ms ?: DEFAULT_TIMEOUT_MS,
 	};
 	struct vcs_cluster *cluster = vcs_cluster_get(group->sock.net, CLUSTER);
@@ -180,16 +180,21 @@ static void copy_change(struct vcs_group *group, const struct vcs_change *change
 	u32 i, j;
 
 	group->change = (struct vcs_group_change){
-		.round = change->round, .local = change->local->nodeid, .first = change->first,
-		.nr_members = change->nr_members, .members = group->members,
-		.nr_left = change->nr_left, .left = group->departed,
-		.nr_failed = change->nr_failed, .failed = group->failed,
+		.recovery_seq = change->recovery_seq,
+		.local = change->local->nodeid,
+		.first = change->first,
+		.nr_members = change->nr_members,
+		.members = group->members,
+		.nr_left = change->nr_left,
+		.left = group->departed,
+		.nr_failed = change->nr_failed,
+		.failed = group->failed,
 	};
 	for (i = 0; i < change->nr_members; i++) {
 		const struct vcs_member *member = &change->members[i];
 
 		group->members[i] = (struct vcs_group_member){
-			.incarnation = member->incarnation, .round = member->joined_round,
+			.incarnation = member->incarnation, .joined_seq = member->joined_seq,
 			.nodeid = member->nodeid, .addr = member->addr,
 		};
 		for (j = 0; j < change->nr_joined; j++)
@@ -204,9 +209,9 @@ static int copy_call(const struct vcs_user_call *call, void *arg)
 	struct vcs_group *group = arg;
 
 	group->call = *call;
-	if (call->call == VCS_LISTENER_START)
+	if (call->call == VCS_LISTENER_CB_START)
 		copy_change(group, call->change);
-	else if (call->call == VCS_LISTENER_MESSAGE)
+	else if (call->call == VCS_LISTENER_CB_MESSAGE)
 		memcpy(group->data, call->data, call->len);
 	return 0;
 }
@@ -216,22 +221,22 @@ static void invoke_callback(struct vcs_group *group)
 	const struct vcs_user_call *call = &group->call;
 	const struct vcs_group_ops *ops = &group->ops;
 
-	if (call->call == VCS_LISTENER_STOP) {
+	if (call->call == VCS_LISTENER_CB_STOP) {
 		group->state.running = false;
 		if (!ops->stop(group, group->arg) && !group->left)
 			group_call(group, vcs_user_stopped(group->cookie));
-	} else if (call->call == VCS_LISTENER_START) {
+	} else if (call->call == VCS_LISTENER_CB_START) {
 		model_log("node %u: %s starts round %llx with %zu members", group->change.local,
 			  group->name, call->round, group->change.nr_members);
 		group->state.round = call->round;
 		if (!ops->start(group, &group->change, group->arg) && !group->left)
 			vcs_group_done(group, call->round);
-	} else if (call->call == VCS_LISTENER_FINISH) {
+	} else if (call->call == VCS_LISTENER_CB_FINISH) {
 		group->state.running = call->round;
 		ops->finish(group, call->round, group->arg);
-	} else if (call->call == VCS_LISTENER_MESSAGE) {
+	} else if (call->call == VCS_LISTENER_CB_MESSAGE) {
 		ops->message(group, call->nodeid, group->data, call->len, group->arg);
-	} else if (call->call == VCS_LISTENER_EVICTED) {
+	} else if (call->call == VCS_LISTENER_CB_EVICTED) {
 		ops->evicted(group, group->arg);
 	}
 }
@@ -257,7 +262,7 @@ int vcs_group_dispatch(struct vcs_group *group)
 			model_fail("node %u: the core dropped the stalled listener %s",
 				   group->process->node->nodeid, group->name);
 		invoke_callback(group);
-	} while (!group->left && group->call.call != VCS_LISTENER_NONE);
+	} while (!group->left && group->call.call != VCS_LISTENER_CB_NONE);
 	group->dispatching = false;
 	return err;
 }
@@ -385,7 +390,7 @@ static int execute_request(struct vcs_client *client)
 		client->replies[ret++] = (struct vcs_message){ .attrs = {
 			[VCS_A_STATE] = cluster->state,
 			[VCS_A_INCARNATION] = cluster->incarnation,
-			[VCS_A_OVERDUE_MS] = cluster->options.overdue_ms,
+			[VCS_A_CALLBACK_TIMEOUT_MS] = cluster->options.overdue_ms,
 			[VCS_A_QUORUM] = view ? view->quorum : 0,
 		} };
 	else if (view)

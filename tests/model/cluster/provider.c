@@ -71,7 +71,7 @@ static u64 reachable_incarnation(const struct cluster_node *node)
 static bool is_same_view(const struct vcs_view_update *a, const struct vcs_view_update *b)
 {
 	return a->generation == b->generation &&
-	       !memcmp(&a->lifetime, &b->lifetime, sizeof(a->lifetime));
+	       !memcmp(&a->uuid, &b->uuid, sizeof(a->uuid));
 }
 
 static void sleep_until(u64 time)
@@ -135,13 +135,13 @@ static void deliver(struct cluster_node *node, const struct packet *packet)
 
 	if (packet->type == PACKET_VIEW) {
 		port->view = *view;
-		memcpy(&node->lifetime, view->lifetime.id, sizeof(node->lifetime));
+		memcpy(&node->uuid, view->uuid.id, sizeof(node->uuid));
 		err = vcs_publish_view(port->cluster, view, &why) ?:
-		      vcs_set_quorate(port->cluster, &view->lifetime, view->generation, true, NULL);
+		      vcs_set_quorate(port->cluster, &view->uuid, view->generation, true, NULL);
 		libvcs_notify_view(node);
 	} else if (packet->type == PACKET_RECORD) {
-		err = vcs_deliver_record(port->cluster, &view->lifetime, view->generation,
-					 packet->sender, packet->data, packet->len);
+		err = vcs_deliver_msg(port->cluster, &view->uuid, view->generation,
+				      packet->sender, packet->data, packet->len);
 	} else {
 		vcs_submit_ready(port->cluster);
 	}
@@ -171,8 +171,11 @@ static struct vcs_member describe_member(const struct cluster_node *node)
 {
 	/* A node joins only after its previous incarnation has stopped. */
 	struct vcs_member member = {
-		.nodeid = node->nodeid, .incarnation = node->member, .votes = 1,
-		.joined_generation = port_of(node)->joined_generation, .flags = VCS_MEMBER_SETTLED,
+		.nodeid = node->nodeid,
+		.incarnation = node->member,
+		.votes = 1,
+		.joined_generation = port_of(node)->joined_generation,
+		.flags = VCS_MEMBER_PREV_FENCED,
 	};
 
 	*(struct sockaddr_in *)&member.addr = (struct sockaddr_in){
@@ -186,7 +189,7 @@ static void decide_view(void)
 	struct vcs_departed *departed = kcalloc(CLUSTER_NODES_MAX, sizeof(*departed), GFP_KERNEL);
 	struct vcs_member *members = kcalloc(CLUSTER_NODES_MAX, sizeof(*members), GFP_KERNEL);
 	struct vcs_view_update view = {
-		.lifetime = latest_view.lifetime, .generation = latest_view.generation + 1,
+		.uuid = latest_view.uuid, .generation = latest_view.generation + 1,
 		.expected_votes = CLUSTER_NODES_MAX, .quorum = 1,
 		.members = members, .departed = departed,
 	};
@@ -196,7 +199,7 @@ static void decide_view(void)
 	for_each_node(node)
 		forming &= !node->member || node->member != reachable_incarnation(node);
 	if (forming) {
-		get_random_bytes(&view.lifetime, sizeof(view.lifetime));
+		get_random_bytes(&view.uuid, sizeof(view.uuid));
 		view.generation = 1;
 	}
 	for_each_node(node) {
@@ -389,7 +392,7 @@ struct attempt {
 	struct vcs_fence_request *request;	/* NULL once it is cancelled */
 	struct cluster_node *target;
 	u64 incarnation;
-	bool storage_only;
+	bool storage_fence_ok;
 };
 
 static DEFINE_MUTEX(attempts_lock);
@@ -403,16 +406,17 @@ static void run_attempt(void *arg)
 	sleep_until(task_now() + config->fence_ns());
 	if (!attempt->request)
 		return;
-	model_cover(attempt->storage_only ? "storage fence" : "power fence", 1);
+	model_cover(attempt->storage_fence_ok ? "storage fence" : "power fence", 1);
 	/* Incarnation 0 stands for a node that was absent when the cluster formed. */
-	if (!attempt->storage_only &&
+	if (!attempt->storage_fence_ok &&
 	    (attempt->incarnation ? attempt->incarnation == target->incarnation : target->isolated))
 		cluster_power_off(target, "fenced");
 	task_enter_kernel();
 	mutex_lock(&attempts_lock);
 	if (attempt->request)
 		vcs_fence_done(attempt->request,
-			       attempt->storage_only ? VCS_FENCE_STORAGE : VCS_FENCE_SUCCESS, NULL);
+			       attempt->storage_fence_ok ? VCS_FENCE_STORAGE : VCS_FENCE_SUCCESS,
+			       NULL);
 	attempt->request = NULL;
 	mutex_unlock(&attempts_lock);
 	task_leave_kernel();
@@ -423,9 +427,11 @@ static int fence_begin(struct vcs_fence_request *request)
 	struct attempt *attempt = kmalloc(sizeof(*attempt), GFP_KERNEL);
 
 	*attempt = (struct attempt){
-		.request = request, .target = &cluster_nodes[request->nodeid - 1],
+		.request = request,
+		.target = &cluster_nodes[request->nodeid - 1],
 		.incarnation = request->incarnation,
-		.storage_only = !request->off && random_chance(config->storage_fences),
+		.storage_fence_ok = !request->need_power_off &&
+				    random_chance(config->storage_fences),
 	};
 	list_add(&attempt->list, &attempts);
 	task_spawn(NULL, run_attempt, attempt);
@@ -457,7 +463,7 @@ void cluster_start(const struct cluster_config *cluster_config, uint64_t seed)
 	};
 	static struct vcs_provider provider = {
 		.name = "model", .api = VCS_PROVIDER_API, .size = sizeof(ops),
-		.features = VCS_FEATURE_RECORDS, .ops = &ops,
+		.features = VCS_FEATURE_AGREED_MSGS, .ops = &ops,
 	};
 	static struct vcs_fence_method method = {
 		.name = "model", .api = VCS_PROVIDER_API, .size = sizeof(method),

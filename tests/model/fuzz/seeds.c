@@ -44,7 +44,7 @@ static size_t batch(u8 *buf, size_t max)
 static size_t view(u8 *buf, size_t max)
 {
 	static const struct cman_state state = {
-		.lifetime = { .id = { 1 } }, .generation = 2, .nr_members = 2,
+		.uuid = { .id = { 1 } }, .generation = 2, .nr_members = 2,
 		.members = {
 			{ .nodeid = 1, .incarnation = 1, .joined_generation = 1 },
 			{ .nodeid = 2, .incarnation = 1, .joined_generation = 2 },
@@ -76,7 +76,7 @@ int main(int argc, char **argv)
 {
 	static u8 value[CMAN_VALUE_MAX], buf[CMAN_MSG_MAX];
 	struct cman_msg msg = {
-		.role = CMAN_ROLE_MEMBER, .code = 1, .lifetime = { .id = { 1 } },
+		.role = CMAN_ROLE_MEMBER, .code = 1, .uuid = { .id = { 1 } },
 		.generation = 2, .slot = 3, .ballot = 9ULL << 32 | 2,
 		.ballot_incarnation = 1, .accepted = 1, .accepted_incarnation = 1,
 		.incarnation = 1, .nonce = 1, .attest = { .load_id = 2 },

@@ -95,8 +95,8 @@ static enum cman_drop step(struct cman_sm *sm, struct cman_event *event)
 /* Node 1 of three, without history; or it has the votes to form by itself. */
 static void start(struct cman_sm *sm, struct cman_config *config, bool alone)
 {
-	struct vcs_attest attest = { .load_id = 1, .drained = 1 };
-	struct vcs_lifetime lifetime = { .id = { 1 } };
+	struct vcs_join_info attest = { .load_id = 1, .drained = 1 };
+	struct vcs_uuid lifetime = { .id = { 1 } };
 	struct cman_event tick = { .type = CMAN_EV_TICK };
 
 	*config = (struct cman_config){

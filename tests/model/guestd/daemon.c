@@ -221,7 +221,7 @@ void __wrap_node_finish(struct node *node)
 	if (!round)
 		return;
 	/* Round numbers repeat when the cluster forms anew. */
-	m->position = (struct position){ round + m->base->lifetime, 0 };
+	m->position = (struct position){ round + m->base->uuid, 0 };
 	m->is_new = false;
 	m->may_restart = m->base->isolated;
 	check_table(m);

@@ -28,7 +28,7 @@ struct program {
 	u32 group;
 	struct sock *sock;
 	u64 cookie;
-	enum vcs_listener_call call;	/* the last one */
+	enum vcs_listener_cb call;	/* the last one */
 	u64 number;
 	u64 earlier;			/* the number of an earlier call */
 	bool took_over;			/* and has not received a call yet */
@@ -79,24 +79,24 @@ static int receive_call(const struct vcs_user_call *call, void *arg)
 	struct program *p = arg;
 	u32 message;
 
-	if (p->took_over && call->call != VCS_LISTENER_NONE) {
-		if (call->call != VCS_LISTENER_STOP && call->call != VCS_LISTENER_EVICTED)
+	if (p->took_over && call->call != VCS_LISTENER_CB_NONE) {
+		if (call->call != VCS_LISTENER_CB_STOP && call->call != VCS_LISTENER_CB_EVICTED)
 			model_fail("node %u: the first call after a takeover of \"%s\" is no stop",
 				   p->node->nodeid, groups[p->group]);
 		p->took_over = false;
 	}
-	p->stop_pending |= call->call == VCS_LISTENER_STOP;
+	p->stop_pending |= call->call == VCS_LISTENER_CB_STOP;
 	if (one_in(4))
 		p->earlier = p->number;
 	p->call = call->call;
 	p->number = call->number;
-	if (call->call == VCS_LISTENER_START) {
+	if (call->call == VCS_LISTENER_CB_START) {
 		p->round = call->round;
 		p->nr_members = call->change->nr_members;
 		p->incarnation = READ_ONCE(p->node->incarnation);
-	} else if (call->call == VCS_LISTENER_FINISH) {
+	} else if (call->call == VCS_LISTENER_CB_FINISH) {
 		WRITE_ONCE(p->finished, call->round);
-	} else if (call->call == VCS_LISTENER_MESSAGE) {
+	} else if (call->call == VCS_LISTENER_CB_MESSAGE) {
 		memcpy(&message, call->data, sizeof(message));
 		p->order[message] = ++p->nr_received;
 	}
@@ -151,15 +151,15 @@ static bool serve_one_call(struct program *p)
 {
 	if (vcs_user_next(p->cookie, p->number, receive_call, p) || (faults_over && p->withdrawn))
 		return false;
-	sleep_up_to(p->call == VCS_LISTENER_NONE ? 200 : 5);
+	sleep_up_to(p->call == VCS_LISTENER_CB_NONE ? 200 : 5);
 	if (!faults_over && p->group == ROGUE && one_in(4))
 		make_invalid_call(p);
 	switch (p->call) {
-	case VCS_LISTENER_STOP:
+	case VCS_LISTENER_CB_STOP:
 		p->running = false;
 		report_stopped(p);
 		break;
-	case VCS_LISTENER_START:
+	case VCS_LISTENER_CB_START:
 		p->running = true;
 		if (p->group != ROGUE)
 			check_start(p);
@@ -167,7 +167,7 @@ static bool serve_one_call(struct program *p)
 			send_message(p);
 		vcs_user_done(p->cookie, p->round);
 		break;
-	case VCS_LISTENER_EVICTED:
+	case VCS_LISTENER_CB_EVICTED:
 		p->running = false;
 		return false;
 	default:

@@ -285,7 +285,7 @@ static bool converged(struct sim *sim)
 		    cman_is_joint(&inc->table) || inc->table.number != sim->newest.number ||
 		    inc->core->view.generation !=
 			    first->core->view.generation ||
-		    inc->lifetime != first->lifetime)
+		    inc->uuid != first->uuid)
 			return false;
 	}
 	return true;

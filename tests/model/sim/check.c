@@ -37,7 +37,7 @@ void sim_say(struct sim *sim, const struct sim_inc *inc, const char *fmt, ...)
 	putchar('\n');
 }
 
-u32 sim_lifetime(struct sim *sim, const struct vcs_lifetime *lifetime)
+u32 sim_lifetime(struct sim *sim, const struct vcs_uuid *lifetime)
 {
 	u32 i;
 
@@ -114,7 +114,7 @@ static struct sim_view *find_view(struct sim *sim, u32 lifetime,
 	struct sim_view *view;
 
 	for (view = sim->views; view; view = view->next)
-		if (view->lifetime == lifetime &&
+		if (view->uuid == lifetime &&
 		    view->generation == generation)
 			return view;
 	return NULL;
@@ -133,7 +133,7 @@ static void check_settled(struct sim *sim, const struct sim_inc *inc,
 		const struct sim_inc *old = sim->incs[i];
 
 		if (old->node == inc->node && old->inflight && !old->fenced &&
-		    !old->dropped && old->lifetime == lifetime)
+		    !old->dropped && old->uuid == lifetime)
 			model_fail("incarnation %u counts as fenced, incarnation %u writes",
 				   inc->id, old->id);
 	}
@@ -154,13 +154,13 @@ static void check_member(struct sim *sim, const struct sim_view *now,
 	/* Cut off, it runs on in a history of its own, and writes nothing. */
 	if (sim->cuts_only && inc->fenced)
 		return;
-	if (inc->departed && (inc->departed->lifetime == now->lifetime ||
-			      (inc->lifetime != ~0U &&
-			       inc->lifetime != now->lifetime)))
+	if (inc->departed && (inc->departed->uuid == now->uuid ||
+			      (inc->uuid != ~0U &&
+			       inc->uuid != now->uuid)))
 		model_fail("incarnation %u is a member again", inc->id);
-	if ((member->flags & VCS_MEMBER_SETTLED) &&
+	if ((member->flags & VCS_MEMBER_PREV_FENCED) &&
 	    member->joined_generation == now->generation)
-		check_settled(sim, inc, now->lifetime);
+		check_settled(sim, inc, now->uuid);
 }
 
 /* Of two, one goes only when it is off, or back and harmless. */
@@ -239,14 +239,14 @@ static struct sim_view *add_view(struct sim *sim, const struct sim_inc *inc, u32
 
 	if (!now)
 		abort();
-	now->lifetime = lifetime;
+	now->uuid = lifetime;
 	now->generation = view->generation;
 	now->nr_members = view->nr_members;
 	for (i = 0; i < view->nr_members; i++) {
 		now->nodes[i] = sim_node(sim, view->members[i].nodeid);
 		now->incarnations[i] = view->members[i].incarnation;
 		if (view->generation == 1 ||
-		    view->members[i].flags & VCS_MEMBER_SETTLED)
+		    view->members[i].flags & VCS_MEMBER_PREV_FENCED)
 			sim->founders[lifetime] |= BIT_ULL(now->nodes[i]);
 	}
 	now->digest = view_digest(view);
@@ -267,7 +267,7 @@ static void forget(struct sim *sim, const struct sim_view *view)
 	for (i = 0; i < sim->nr_incs; i++) {
 		const struct sim_view *in = sim->incs[i]->departed;
 
-		if (in && in->lifetime == view->lifetime &&
+		if (in && in->uuid == view->uuid &&
 		    in->generation >= view->generation)
 			sim->incs[i]->departed = NULL;
 	}
@@ -292,7 +292,7 @@ static struct sim_view *told_late(struct sim_view *newest, const struct cman_vie
 	struct sim_view *old;
 
 	for (old = newest; old; old = old->next)
-		if (old->lifetime == newest->lifetime && old->generation == view->generation &&
+		if (old->uuid == newest->uuid && old->generation == view->generation &&
 		    old->digest == view_digest(view))
 			return old;
 	return newest;
@@ -327,7 +327,7 @@ static void check_step(struct sim_inc *inc, u32 lifetime, const struct cman_view
 		model_fail("incarnation %u is told a view without it", inc->id);
 	if (!inc->core->joined)
 		return;
-	if (inc->lifetime != lifetime ||
+	if (inc->uuid != lifetime ||
 	    view->generation != inc->core->view.generation + 1)
 		model_fail("incarnation %u: generation %llu after %llu", inc->id,
 			   (unsigned long long)view->generation,
@@ -337,7 +337,7 @@ static void check_step(struct sim_inc *inc, u32 lifetime, const struct cman_view
 void sim_check_view(struct sim *sim, struct sim_inc *inc,
 		    const struct cman_view *view)
 {
-	u32 lifetime = sim_lifetime(sim, &view->lifetime), i;
+	u32 lifetime = sim_lifetime(sim, &view->uuid), i;
 	struct sim_view *now = find_view(sim, lifetime, view->generation);
 
 	sim_say(sim, inc, "view %u.%llu of %u", lifetime,
@@ -370,7 +370,7 @@ void sim_check_view(struct sim *sim, struct sim_inc *inc,
 	check_passage(inc, now);
 	if (now->nr_publishers < 32)
 		now->publishers[now->nr_publishers++] = inc->id;
-	inc->lifetime = lifetime;
+	inc->uuid = lifetime;
 	inc->core->info = now;
 }
 
@@ -400,7 +400,7 @@ void sim_check_record(struct sim *sim, struct sim_inc *inc, u64 digest)
 		return;
 	if (n < view->nr_log && delivered(sim, view, inc, n))
 		model_fail("incarnation %u delivered another record %u in %u.%llu",
-			   inc->id, n, view->lifetime,
+			   inc->id, n, view->uuid,
 			   (unsigned long long)view->generation);
 	if (n == view->max_log) {
 		view->max_log = n ? 2 * n : 64;
@@ -419,18 +419,18 @@ static bool is_shut_out(const struct sim *sim, const struct sim_view *view,
 {
 	if (contains(view, inc->node, inc->incarnation))
 		return false;
-	if (view->lifetime == inc->lifetime)
+	if (view->uuid == inc->uuid)
 		return view->generation > generation;
 	/* A founder of a lifetime vouches for its own earlier incarnation. */
-	return view->lifetime > inc->lifetime &&
-	       !(sim->founders[view->lifetime] & BIT_ULL(inc->node));
+	return view->uuid > inc->uuid &&
+	       !(sim->founders[view->uuid] & BIT_ULL(inc->node));
 }
 
 /* Nobody whose gate is open may be left out, whichever lifetime is older. */
 static bool is_left_out(const struct sim_view *view,
 			const struct sim_inc *inc)
 {
-	return view->lifetime != inc->lifetime &&
+	return view->uuid != inc->uuid &&
 	       !contains(view, inc->node, inc->incarnation);
 }
 
@@ -452,7 +452,7 @@ void sim_check_start(struct sim *sim, struct sim_inc *inc)
 	inc->core->info->started = true;
 	inc->core->info->started_at = sim->now;
 	inc->core->info->started_incs = sim->nr_incs;
-	sim_say(sim, inc, "starts to write in %u.%llu", inc->lifetime,
+	sim_say(sim, inc, "starts to write in %u.%llu", inc->uuid,
 		(unsigned long long)inc->core->view.generation);
 }
 
@@ -493,7 +493,7 @@ void sim_check_land(struct sim *sim, struct sim_inc *inc, u64 generation,
 
 	for (view = sim->views; view; view = view->next) {
 		/* Of an older lifetime, while the write was under way. */
-		bool older = view->lifetime < inc->lifetime &&
+		bool older = view->uuid < inc->uuid &&
 			     view->started_at > begun &&
 			     !has_node(view, inc->node);
 
@@ -502,7 +502,7 @@ void sim_check_land(struct sim *sim, struct sim_inc *inc, u64 generation,
 			continue;
 		model_fail("%u of node %u wrote in %u.%llu after others started in %u.%llu",
 			   inc->id, sim->config.nodes.node[inc->node].nodeid,
-			   inc->lifetime, (unsigned long long)generation, view->lifetime,
+			   inc->uuid, (unsigned long long)generation, view->uuid,
 			   (unsigned long long)view->generation);
 	}
 }

@@ -71,7 +71,7 @@ static void post_fenced(struct sim_inc *inc, u32 nodeid, u64 incarnation)
 static void post_sync(struct sim_inc *inc)
 {
 	struct sim_core *core = inc->core;
-	u8 data[VCS_RECORD_MAX];
+	u8 data[VCS_MSG_MAX];
 	struct cman_put w = { .p = data, .max = sizeof(data) };
 	u32 i;
 
@@ -136,7 +136,7 @@ void sim_core_view(struct sim *sim, struct sim_inc *inc,
 	for (i = 0; i < view->nr_departed; i++) {
 		const struct vcs_departed *gone = &view->departed[i];
 
-		if (gone->reason != VCS_LEAVE_CLEAN && gone->reason != VCS_LEAVE_OFF &&
+		if (gone->reason != VCS_LEAVE_CLEAN && gone->reason != VCS_LEAVE_POWERED_OFF &&
 		    holders & BIT_ULL(i))
 			need_fence(core, gone->nodeid, gone->incarnation);
 	}
@@ -155,7 +155,7 @@ void sim_core_view(struct sim *sim, struct sim_inc *inc,
 			if (sim->config.nodes.node[k].nodeid ==
 			    view->members[i].nodeid)
 				core->last_from[k] = 0;
-		if (!(view->members[i].flags & VCS_MEMBER_SETTLED))
+		if (!(view->members[i].flags & VCS_MEMBER_PREV_FENCED))
 			continue;
 		model_cover("rejoin counts as fenced", 1);
 		settle_node(core, view->members[i].nodeid);

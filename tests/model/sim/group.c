@@ -23,7 +23,7 @@ enum word { JOIN, LEAVE, STEP };
 
 static bool is_active(const struct sim_listener *listener)
 {
-	return listener->phase != VCS_PHASE_GATES;
+	return listener->phase != VCS_PHASE_BLOCKED;
 }
 
 /* A node that leaves has let go, but for a write that is under way. */
@@ -82,7 +82,7 @@ static void check_start(struct sim *sim, const struct sim_inc *inc, u32 g)
 		const struct sim_listener *theirs;
 
 		if (!other || other == inc || other->fenced ||
-		    other->lifetime != inc->lifetime || !other->core->joined)
+		    other->uuid != inc->uuid || !other->core->joined)
 			continue;
 		theirs = &other->core->listeners[g];
 		if (is_registered(other, g) && is_active(theirs) &&
@@ -102,7 +102,7 @@ void sim_groups_check_land(struct sim *sim, const struct sim_inc *inc,
 		const struct sim_inc *other = sim_inc_of(sim, i);
 
 		if (other && other != inc && !other->fenced &&
-		    other->core->joined && other->lifetime == inc->lifetime &&
+		    other->core->joined && other->uuid == inc->uuid &&
 		    is_active(&other->core->listeners[SIM_FS]) &&
 		    other->core->listeners[SIM_FS].round > round)
 			model_fail("%u wrote in round %llu.%u, %u is in a later one",
@@ -171,7 +171,7 @@ static void go_on(const struct sim *sim, const struct sim_inc *inc, u32 g)
 	if (sim->now < l->until)
 		return;
 	if (l->phase == VCS_PHASE_STOPPING && (g != SIM_FS || !inc->inflight))
-		l->phase = VCS_PHASE_GATES;
+		l->phase = VCS_PHASE_BLOCKED;
 	else if (l->phase == VCS_PHASE_STARTING)
 		l->phase = VCS_PHASE_DONE;
 }
@@ -189,7 +189,7 @@ static void drive(struct sim *sim, struct sim_inc *inc, u32 g)
 	go_on(sim, inc, g);
 	l->registered = is_registered(inc, g);
 	if (!l->registered)
-		l->phase = VCS_PHASE_GATES;
+		l->phase = VCS_PHASE_BLOCKED;
 	else if (place)
 		switch (vcs_turn_next(l->phase, l->round, group, place)) {
 		case VCS_TURN_WAIT:
@@ -230,7 +230,7 @@ u64 sim_groups_holders(const struct sim_core *core,
 
 	for (i = 0; i < view->nr_departed; i++)
 		if (view->departed[i].reason == VCS_LEAVE_ABSENT ||
-		    view->departed[i].reason == VCS_LEAVE_OFF ||
+		    view->departed[i].reason == VCS_LEAVE_POWERED_OFF ||
 		    vcs_groups_hold_state(&core->groups, view->departed[i].nodeid,
 					  view->departed[i].incarnation))
 			holders |= BIT_ULL(i);
@@ -329,7 +329,7 @@ static void unpack(struct vcs_group *group, u32 listener, struct cman_get *r)
 void sim_groups_take(struct sim_inc *inc, struct cman_get *r)
 {
 	struct vcs_groups *groups = &inc->core->groups;
-	u8 data[VCS_RECORD_MAX];
+	u8 data[VCS_MSG_MAX];
 	struct cman_put w = { .p = data, .max = sizeof(data) };
 	u32 g, i;
 	u8 level;

@@ -53,7 +53,7 @@ void sim_keep_successor(struct sim *sim, struct sim_inc *inc)
 	struct cman_config config = inc->sm->config;
 	u64 stored = inc->sm->change.stored;
 	u32 nr = own->nr_submits, i;
-	struct vcs_lifetime lifetime;
+	struct vcs_uuid lifetime;
 
 	if (!inc->kept_len || inc->sm->role == CMAN_ROLE_ENDED ||
 	    inc->sm->leave.lingering)
@@ -63,7 +63,7 @@ void sim_keep_successor(struct sim *sim, struct sim_inc *inc)
 					  CMAN_SUBMIT_MAX];
 	model_cover("daemon restart", 1);
 	sim_say(sim, inc, "goes on in another process");
-	memcpy(lifetime.id, random, VCS_LIFETIME_LEN);
+	memcpy(lifetime.id, random, VCS_UUID_LEN);
 	if (config.nodes.number)
 		memset(&config.nodes, 0, sizeof(config.nodes));
 	cman_sm_init(inc->sm, &config, inc->incarnation, &inc->attest,

@@ -48,7 +48,7 @@ void sim_leave(struct sim *sim, const struct sim_event *event)
 /* A consumer's record; what it says is how many came before. */
 void sim_app(struct sim *sim, struct sim_inc *inc)
 {
-	u8 data[VCS_RECORD_MAX] = { 1 };
+	u8 data[VCS_MSG_MAX] = { 1 };
 	struct cman_event in = { .type = CMAN_EV_SUBMIT };
 
 	sim_post(sim, SIM_SUBMIT, sim->now + 20 + sim_below(sim, 800))->inc =
@@ -58,7 +58,7 @@ void sim_app(struct sim *sim, struct sim_inc *inc)
 		return;
 	put_unaligned_le64(inc->app_seq + 1, data + 1);
 	in.submit.data = data;
-	in.submit.len = sim_chance(sim, 100) ? VCS_RECORD_MAX :
+	in.submit.len = sim_chance(sim, 100) ? VCS_MSG_MAX :
 					       9 + sim_below(sim, 100);
 	sim_feed(sim, inc, &in);
 	if (inc->up && !sim->actions.result)

@@ -26,7 +26,7 @@ struct sim_inc *sim_inc_of(struct sim *sim, u32 node)
 }
 
 /* What this kernel remembers of the node's incarnations before. */
-static void remember(const struct sim *sim, u32 node, struct vcs_attest *attest)
+static void remember(const struct sim *sim, u32 node, struct vcs_join_info *attest)
 {
 	u32 i;
 
@@ -35,7 +35,7 @@ static void remember(const struct sim *sim, u32 node, struct vcs_attest *attest)
 
 		if (inc->node != node || inc->load_id != attest->load_id)
 			continue;
-		if (inc->lifetime != ~0U)
+		if (inc->uuid != ~0U)
 			attest->earlier[0] = inc->incarnation;
 		attest->earlier[1] = inc->incarnation;
 	}
@@ -44,11 +44,11 @@ static void remember(const struct sim *sim, u32 node, struct vcs_attest *attest)
 void sim_inc_start(struct sim *sim, u32 node)
 {
 	struct sim_machine *machine = &sim->machines[node];
-	struct vcs_attest attest = {
+	struct vcs_join_info attest = {
 		.load_id = machine->load_id,
 		.drained = 1,
 	};
-	struct vcs_lifetime lifetime;
+	struct vcs_uuid lifetime;
 	struct cman_config config = sim->config;
 	struct sim_inc *inc;
 	u64 random[2] = { sim_random(sim), sim_random(sim) };
@@ -63,7 +63,7 @@ void sim_inc_start(struct sim *sim, u32 node)
 	inc->incarnation = sim_random(sim) | 1;
 	inc->load_id = machine->load_id;
 	inc->up = true;
-	inc->lifetime = ~0U;
+	inc->uuid = ~0U;
 	inc->work_tail = &inc->work;
 	inc->sm = zalloc(sizeof(*inc->sm));
 	inc->core = zalloc(sizeof(*inc->core));
@@ -71,7 +71,7 @@ void sim_inc_start(struct sim *sim, u32 node)
 	machine->inc = inc->id;
 	remember(sim, node, &attest);
 	memcpy(attest.machine_id, machine->machine_id, VCS_MACHINE_ID_LEN);
-	memcpy(lifetime.id, random, VCS_LIFETIME_LEN);
+	memcpy(lifetime.id, random, VCS_UUID_LEN);
 	config.nodeid = sim->config.nodes.node[node].nodeid;
 	sim_alone_config(sim, node, &config);
 	cman_sm_init(inc->sm, &config, inc->incarnation, &attest, &lifetime,

@@ -78,7 +78,7 @@ struct sim_heap {
 
 /* A view as published; two versions of one generation are a fork. */
 struct sim_view {
-	u32 lifetime;		/* index */
+	u32 uuid;		/* index */
 	u64 generation;
 	u32 nr_members;
 	u32 nodes[SIM_NODES];	/* indexes */
@@ -140,7 +140,7 @@ struct sim_core {
 	bool agent_busy;
 	u64 agent_retry;
 	u32 outbox_len;
-	u8 outbox[SIM_OUTBOX][VCS_RECORD_MAX];
+	u8 outbox[SIM_OUTBOX][VCS_MSG_MAX];
 	u32 outbox_lens[SIM_OUTBOX];
 };
 
@@ -171,7 +171,7 @@ struct sim_inc {
 	u64 seq;
 	u64 app_seq;		/* records it submitted */
 	u32 inflight;
-	u32 lifetime;		/* index, once joined */
+	u32 uuid;		/* index, once joined */
 	struct cman_sm *sm;
 	struct sim_core *core;
 	struct cman_replay replay[SIM_NODES];
@@ -181,7 +181,7 @@ struct sim_inc {
 	u8 hello[512];		/* its last one, for outsiders */
 	size_t hello_len;
 	u64 returned_ms[SIM_NODES];	/* when that one was sent it last */
-	struct vcs_attest attest;
+	struct vcs_join_info attest;
 	struct sim_work *work, **work_tail;
 	u32 nr_work;
 
@@ -236,7 +236,7 @@ struct sim {
 	u32 nr_incs;
 	struct sim_view *views;
 	struct sim_ballot *ballots[SIM_BALLOTS];	/* by slot */
-	struct vcs_lifetime lifetimes[256];
+	struct vcs_uuid lifetimes[256];
 	u64 founders[256];	/* who vouched for what it did in other lifetimes */
 	u32 nr_lifetimes;
 	struct cman_actions actions;
@@ -358,7 +358,7 @@ void sim_check_start(struct sim *sim, struct sim_inc *inc);
 void sim_check_quorate(struct sim *sim, const struct sim_inc *inc);
 void sim_check_land(struct sim *sim, struct sim_inc *inc, u64 generation,
 		    u64 begun);
-u32 sim_lifetime(struct sim *sim, const struct vcs_lifetime *lifetime);
+u32 sim_lifetime(struct sim *sim, const struct vcs_uuid *lifetime);
 u32 sim_node(const struct sim *sim, u32 nodeid);	/* its index */
 
 /* votes.c */

@@ -214,7 +214,7 @@ static void in_view(struct sim *sim, struct sim_inc *inc,
 
 	if (!inc->view && view->generation > 1)
 		check_first(inc);
-	inc->view = digest(view->lifetime.id, sizeof(view->lifetime.id)) ^
+	inc->view = digest(view->uuid.id, sizeof(view->uuid.id)) ^
 		     view->generation;
 	inc->acceptors = 0;
 	for (i = 0; i < view->nr_members; i++) {

@@ -31,8 +31,8 @@ static void form_test(void **state)
 	assert_int_equal(kernel(0)->view.quorum, 2);
 	assert_int_equal(world.nodes[2]->sm.attest.machine_id[0], 3);
 	assert_int_equal(world.nodes[2]->sm.attest.load_id, 1003);
-	assert_memory_equal(kernel(0)->view.lifetime, kernel(2)->view.lifetime,
-			    VCS_LIFETIME_LEN);
+	assert_memory_equal(kernel(0)->view.uuid, kernel(2)->view.uuid,
+			    VCS_UUID_LEN);
 }
 
 static void record_test(void **state)
@@ -414,7 +414,7 @@ static void promises_lost_test(void **state)
 		k->stored_len = fault == 0 ? 0 : k->stored_len - (fault == 1);
 		k->stored[0] += fault == 2;
 		k->incarnation += fault == 3;
-		k->view.lifetime[0] += fault == 4;
+		k->view.uuid[0] += fault == 4;
 		k->view.generation += fault == 5;
 		k->position += fault == 6 ? 1 : fault == 7 ? -2 : 0;
 		world_daemon(1);
@@ -745,7 +745,7 @@ static void clone_is_not_settled_test(void **state)
 		assert_int_equal(kernel(0)->members[2].incarnation, 302);
 		assert_int_equal(kernel(0)->join_nodeid, 3);
 		assert_false(kernel(0)->join_settled);
-		assert_false(kernel(0)->members[2].settled);
+		assert_false(kernel(0)->members[2].prev_fenced);
 	}
 }
 

@@ -97,11 +97,11 @@ int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
 	memset(belief, 0, sizeof(*belief));
 	belief->incarnation = bridge->incarnation;
 	belief->load_id = 1000 + bridge->nodeid;
-	belief->earlier[0] = bridge->earlier;
+	belief->prev_incarnations[0] = bridge->earlier;
 	belief->machine_id[0] = bridge->nodeid;
 	belief->drained = !bridge->mounted;
 	belief->grace_ms = bridge->grace_ms ?: WORLD_GRACE_MS;
-	belief->frozen = bridge->frozen;
+	belief->suspended = bridge->frozen;
 	belief->view = bridge->view;
 	belief->position = bridge->position;
 	belief->state = bridge->stored_len ? bridge->stored : NULL;
@@ -143,7 +143,7 @@ int vcs_bridge_resume(struct vcs_bridge *bridge, const uint8_t *lifetime,
 	if (err)
 		return err;
 	assert_true(bridge->frozen);
-	assert_memory_equal(lifetime, bridge->view.lifetime, VCS_LIFETIME_LEN);
+	assert_memory_equal(lifetime, bridge->view.uuid, VCS_UUID_LEN);
 	assert_int_equal(generation, bridge->view.generation);
 	bridge->frozen = false;
 	bridge->nr_resumes++;
@@ -190,7 +190,7 @@ int vcs_bridge_quorate(struct vcs_bridge *bridge, const uint8_t *lifetime,
 
 	if (err)
 		return err;
-	assert_memory_equal(lifetime, bridge->view.lifetime, VCS_LIFETIME_LEN);
+	assert_memory_equal(lifetime, bridge->view.uuid, VCS_UUID_LEN);
 	assert_int_equal(generation, bridge->view.generation);
 	set_quorate(bridge, quorate);
 	scnprintf(bridge->why, sizeof(bridge->why), "%s", reason);

@@ -139,7 +139,11 @@ static void test_unknown_journal_is_not_left_to_gfs2(void **state)
 {
 	const struct vcs_group_member member = { .incarnation = 9, .withdrawn = true };
 	const struct vcs_group_change change = {
-		.round = 2, .members = &member, .left = &member, .failed = &member, .nr_failed = 1,
+		.recovery_seq = 2,
+		.members = &member,
+		.left = &member,
+		.failed = &member,
+		.nr_failed = 1,
 	};
 	enum { INTERRUPTED, OUTGROWN, FINISHED } previous_round;
 

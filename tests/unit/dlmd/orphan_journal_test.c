@@ -109,7 +109,7 @@ static void hear(int number, uint64_t replays)
 
 static int begin(void **state)
 {
-	const struct vcs_group_change change = { .round = 1, .nr_members = MEMBERS };
+	const struct vcs_group_change change = { .recovery_seq = 1, .nr_members = MEMBERS };
 
 	withdrawn_elsewhere = false;
 	is_ready = false;
@@ -253,7 +253,7 @@ static void test_slow_replay_is_awaited(void **state)
 /* Does the round end with the word that the filesystem is outgrown? */
 static bool round_of(size_t nr_members)
 {
-	const struct vcs_group_change change = { .round = 1, .nr_members = nr_members };
+	const struct vcs_group_change change = { .recovery_seq = 1, .nr_members = nr_members };
 
 	said_len = 0;
 	orphans_start(&orphans, &change);

@@ -110,7 +110,7 @@ int vcs_group_send(struct vcs_group *group, uint64_t round, const void *data,
 	if (!round && (in_round || node->in_flight == IN_FLIGHT))
 		return -EAGAIN;
 	assert_in_range(nr_messages, 0, MESSAGES - 1);
-	assert_in_range(len, 1, VCS_MESSAGE_MAX);
+	assert_in_range(len, 1, VCS_GROUP_MESSAGE_MAX);
 	*message = (struct message){ .from = node - nodes, .round = round, .len = len };
 	memcpy(message->data, data, len);
 	nr_messages++;
@@ -489,7 +489,7 @@ static void begin_round(void)
 		while (nodes[i].delivered < heard)
 			deliver(&nodes[i]);
 	hear_answers();
-	change.round = ++round_now;
+	change.recovery_seq = ++round_now;
 	in_round = true;
 	for (i = 0; i < NODES; i++) {
 		change.local = i + 1;

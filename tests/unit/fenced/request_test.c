@@ -102,11 +102,11 @@ static void dump_fences(const char *cluster)
 
 static void reply_table(void)
 {
-	struct nl_msg *msg = fake_msg(VCS_CMD_GET_TABLE, true);
+	struct nl_msg *msg = fake_msg(VCS_CMD_GET_NODELIST, true);
 
-	nla_put_u64(msg, VCS_A_TABLE, 2);
-	nla_put_u64(msg, VCS_A_STORED, stored);
-	nla_put(msg, VCS_A_NOTES, strlen(notes), notes);
+	nla_put_u64(msg, VCS_A_CONFIG_VERSION, 2);
+	nla_put_u64(msg, VCS_A_STORED_VERSION, stored);
+	nla_put(msg, VCS_A_USER_DATA, strlen(notes), notes);
 	fake_push(msg);
 }
 
@@ -156,7 +156,7 @@ static void on_sent(void)
 	case VCS_CMD_GET_FENCE:
 		dump_fences(nla_get_string(fake_sent_attr(VCS_A_CLUSTER)));
 		break;
-	case VCS_CMD_GET_TABLE:
+	case VCS_CMD_GET_NODELIST:
 		if (refused(&tables_to_fail, ENOMEM))
 			return;
 		reply_table();

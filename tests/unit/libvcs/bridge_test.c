@@ -10,7 +10,7 @@
 #include "fake_kernel.h"
 #include "test.h"
 
-static const uint8_t lifetime[VCS_LIFETIME_LEN] = "a whole history";
+static const uint8_t lifetime[VCS_UUID_LEN] = "a whole history";
 static char heard[4096];
 static bool nested_dispatch;
 
@@ -220,7 +220,7 @@ static void put_member(struct nl_msg *msg, uint32_t nodeid, bool settled)
 	nla_put_u64(msg, VCS_UB_NODE_A_JOINED_GENERATION, 5);
 	nla_put_u32(msg, VCS_UB_NODE_A_VOTES, 2);
 	if (settled)
-		nla_put_flag(msg, VCS_UB_NODE_A_SETTLED);
+		nla_put_flag(msg, VCS_UB_NODE_A_PREV_FENCED);
 	nla_nest_end(msg, nest);
 }
 
@@ -232,11 +232,11 @@ static void claim_tells_what_the_kernel_believes(void **state)
 	static const uint64_t earlier[] = { 0xab0, 0xab1 };
 
 	nla_put_u64(msg, VCS_UB_A_LOAD_ID, 0x10ad);
-	nla_put(msg, VCS_UB_A_EARLIER, sizeof(earlier), earlier);
+	nla_put(msg, VCS_UB_A_PREV_INCARNATIONS, sizeof(earlier), earlier);
 	nla_put(msg, VCS_UB_A_MACHINE_ID, 16, "machine machine");
-	nla_put_flag(msg, VCS_UB_A_FROZEN);
+	nla_put_flag(msg, VCS_UB_A_SUSPENDED);
 	nla_put(msg, VCS_UB_A_STATE, 5, "state");
-	nla_put(msg, VCS_UB_A_LIFETIME, sizeof(lifetime), lifetime);
+	nla_put(msg, VCS_UB_A_UUID, sizeof(lifetime), lifetime);
 	nla_put_u64(msg, VCS_UB_A_GENERATION, 7);
 	nla_put_u32(msg, VCS_UB_A_EXPECTED_VOTES, 4);
 	nla_put_u32(msg, VCS_UB_A_QUORUM, 3);
@@ -255,14 +255,14 @@ static void claim_tells_what_the_kernel_believes(void **state)
 
 	assert_int_equal(b.incarnation, 0xabc);
 	assert_int_equal(b.load_id, 0x10ad);
-	assert_memory_equal(b.earlier, earlier, sizeof(earlier));
+	assert_memory_equal(b.prev_incarnations, earlier, sizeof(earlier));
 	assert_memory_equal(b.machine_id, "machine machine", 16);
 	assert_int_equal(b.grace_ms, 10000);
-	assert_true(b.frozen);
+	assert_true(b.suspended);
 	assert_false(b.drained);
 	assert_int_equal(b.state_len, 5);
 	assert_memory_equal(b.state, "state", 5);
-	assert_memory_equal(b.view.lifetime, lifetime, sizeof(lifetime));
+	assert_memory_equal(b.view.uuid, lifetime, sizeof(lifetime));
 	assert_int_equal(b.view.generation, 7);
 	assert_int_equal(b.view.expected_votes, 4);
 	assert_int_equal(b.view.quorum, 3);
@@ -272,8 +272,8 @@ static void claim_tells_what_the_kernel_believes(void **state)
 	assert_int_equal(b.view.members[1].incarnation, 144);
 	assert_int_equal(b.view.members[1].joined_generation, 5);
 	assert_int_equal(b.view.members[1].votes, 2);
-	assert_true(b.view.members[1].settled);
-	assert_false(b.view.members[0].settled);
+	assert_true(b.view.members[1].prev_fenced);
+	assert_false(b.view.members[0].prev_fenced);
 
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_ping(bridge), 0);
@@ -287,7 +287,7 @@ static void a_belief_without_sense_is_refused(void **state)
 	struct vcs_bridge *bridge = open_bridge();
 	struct nl_msg *msg = claim_reply(FAKE_COOKIE);
 
-	nla_put(msg, VCS_UB_A_LIFETIME, 3, lifetime);
+	nla_put(msg, VCS_UB_A_UUID, 3, lifetime);
 	fake_push(msg);
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_claim(bridge, 3000, NULL), -EPROTO);
@@ -549,7 +549,7 @@ static void the_longest_view_fits(void **state)
 	unsigned int i, before;
 
 	for (i = 0; i < 2 * VCS_BRIDGE_NODES_MAX; i++)
-		members[i].settled = true;
+		members[i].prev_fenced = true;
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_view(bridge, &view), 0);
 	before = fake_nr_sent();
@@ -567,7 +567,7 @@ static void each_message_says_what_it_means(void **state)
 	};
 	struct vcs_bridge *bridge = claimed();
 
-	memcpy(record.lifetime, lifetime, sizeof(lifetime));
+	memcpy(record.uuid, lifetime, sizeof(lifetime));
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_deliver(bridge, &record), 0);
 	assert_int_equal(fake_sent_cmd(), VCS_UB_CMD_DELIVER);
@@ -602,7 +602,7 @@ static void each_message_says_what_it_means(void **state)
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_may_join(bridge, 3, true), 0);
 	assert_int_equal(fake_sent_cmd(), VCS_UB_CMD_MAY_JOIN);
-	assert_non_null(fake_sent_attr(VCS_UB_A_SETTLED));
+	assert_non_null(fake_sent_attr(VCS_UB_A_PREV_FENCED));
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_suspect(bridge, 3, true, NULL), 0);
 	assert_int_equal(fake_sent_cmd(), VCS_UB_CMD_SUSPECT);
@@ -689,7 +689,7 @@ static void info_says_how_it_fares(void **state)
 	nla_put_u32(msg, VCS_UB_A_OWNER, 123);
 	nla_put_u64(msg, VCS_UB_A_GRACE_LEFT_MS, 4000);
 	nla_put_u32(msg, VCS_UB_A_PENDING, 2);
-	nla_put_flag(msg, VCS_UB_A_FROZEN);
+	nla_put_flag(msg, VCS_UB_A_SUSPENDED);
 	fake_push(msg);
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_info(bridge, &info), 0);
@@ -697,7 +697,7 @@ static void info_says_how_it_fares(void **state)
 	assert_int_equal(info.owner, 123);
 	assert_int_equal(info.grace_left_ms, 4000);
 	assert_int_equal(info.pending, 2);
-	assert_true(info.frozen);
+	assert_true(info.suspended);
 	vcs_bridge_close(bridge);
 }
 
@@ -719,7 +719,7 @@ static void nothing_allocates_after_open(void **state)
 	fake_push_error(0, NULL, 0);
 	push_join(1);
 	fake_push_error(0, NULL, 0);
-	fake_push_error(-ESTALE, "LIFETIME: the kernel is in another", 40);
+	fake_push_error(-ESTALE, "UUID: the kernel is in another", 40);
 	push_submit(2, 2, "x");
 	fake_push_errno(EAGAIN);
 	fake_push_error(0, NULL, 0);
@@ -761,11 +761,11 @@ static void flags_and_failures_are_not_altered(void **state)
 	fake_answer(acknowledge);
 	assert_int_equal(vcs_bridge_view(bridge, &view), 0);
 	assert_int_equal(nla_get_u32(fake_sent_attr(VCS_UB_A_QUORUM)), 3);
-	assert_null(sent_nested(VCS_UB_A_MEMBER, VCS_UB_NODE_A_SETTLED));
+	assert_null(sent_nested(VCS_UB_A_MEMBER, VCS_UB_NODE_A_PREV_FENCED));
 	assert_int_equal(nla_get_u32(sent_nested(VCS_UB_A_DEPARTED, VCS_UB_NODE_A_REASON)),
 			 VCS_LEAVE_FAILED);
 	assert_int_equal(vcs_bridge_may_join(bridge, 3, false), 0);
-	assert_null(fake_sent_attr(VCS_UB_A_SETTLED));
+	assert_null(fake_sent_attr(VCS_UB_A_PREV_FENCED));
 	assert_int_equal(vcs_bridge_resume(bridge, lifetime, 3, false, NULL), 0);
 	assert_int_equal(nla_get_u8(fake_sent_attr(VCS_UB_A_QUORATE)), 0);
 	assert_int_equal(vcs_bridge_fence(bridge, 3, 0xdef, 99, 400), 0);

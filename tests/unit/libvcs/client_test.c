@@ -72,13 +72,13 @@ static void check_values(const struct vcs_message *m, void *arg)
 	assert_string_equal(vcs_message_string(m, VCS_A_CLUSTER), "alpha");
 	assert_true(vcs_message_bool(m, VCS_A_POWER_FENCE_REQUIRED));
 	assert_true(vcs_message_bool(m, VCS_A_QUORATE));
-	data = vcs_message_data(m, VCS_A_LIFETIME, &len);
+	data = vcs_message_data(m, VCS_A_UUID, &len);
 	assert_int_equal(len, 3);
 	assert_memory_equal(data, "abc", 3);
 	/* Not there, or of another length than asked for. */
 	assert_int_equal(vcs_message_u32(m, VCS_A_GENERATION), 0);
 	assert_int_equal(vcs_message_u64(m, VCS_A_STATE), 0);
-	assert_string_equal(vcs_message_string(m, VCS_A_LIFETIME), "");
+	assert_string_equal(vcs_message_string(m, VCS_A_UUID), "");
 	assert_string_equal(vcs_message_string(m, VCS_A_TEXT), "");
 	assert_false(vcs_message_bool(m, VCS_A_ERROR));
 	assert_null(vcs_message_data(m, VCS_A_KEY, &len));
@@ -96,7 +96,7 @@ static void an_answer_has_values(void **state)
 	nla_put_u64(msg, VCS_A_GENERATION, 1ULL << 40);
 	nla_put_flag(msg, VCS_A_POWER_FENCE_REQUIRED);
 	nla_put_u8(msg, VCS_A_QUORATE, 1);
-	nla_put(msg, VCS_A_LIFETIME, 3, "abc");
+	nla_put(msg, VCS_A_UUID, 3, "abc");
 	fake_push(msg);
 	fake_push_error(0, NULL, 0);
 	vcs_client_begin(client, VCS_CMD_GET_CLUSTER);
@@ -315,8 +315,8 @@ static void each_attribute_has_a_name(void **state)
 		assert_non_null(vcs_attr_info(type)->name);
 	}
 	assert_string_equal(vcs_attr_info(VCS_A_LOG_SEQ)->key, "log_seq");
-	assert_string_equal(vcs_enum_name(VCS_A_STATE, VCS_CLUSTER_FROZEN),
-			    "frozen");
+	assert_string_equal(vcs_enum_name(VCS_A_STATE, VCS_CLUSTER_SUSPENDED),
+			    "suspended");
 	assert_string_equal(vcs_enum_name(VCS_A_STATE, 99), "unknown");
 	assert_string_equal(vcs_enum_name(4000, 1), "unknown");
 }

@@ -8,17 +8,17 @@
 #include "test.h"
 
 static char heard[1024];
-static const enum vcs_listener_call *due;	/* VCS_LISTENER_NONE ends it */
+static const enum vcs_listener_cb *due;		/* VCS_LISTENER_CB_NONE ends it */
 static uint64_t number;				/* of the last call */
 static int refusal;				/* of what the program says */
 static int stop_answer, start_answer;
 static const struct vcs_group_options *options;
 
 static const char *const words[] = {
-	[VCS_WORD_STOPPED] = "stopped", [VCS_WORD_DONE] = "done",
-	[VCS_WORD_SEND] = "send", [VCS_WORD_LEAVE] = "leave",
-	[VCS_WORD_WAITS] = "waits for", [VCS_WORD_HOLD] = "hold",
-	[VCS_WORD_WITHDRAW] = "withdraw",
+	[VCS_LISTENER_OP_STOPPED] = "stopped", [VCS_LISTENER_OP_DONE] = "done",
+	[VCS_LISTENER_OP_SEND] = "send", [VCS_LISTENER_OP_LEAVE] = "leave",
+	[VCS_LISTENER_OP_SET_WAITING_FOR] = "waits for", [VCS_LISTENER_OP_SET_DIRTY] = "hold",
+	[VCS_LISTENER_OP_WITHDRAW] = "withdraw",
 };
 
 #define hear(...)							\
@@ -31,7 +31,7 @@ static void put_member(struct nl_msg *msg, uint32_t nodeid, uint32_t phase)
 
 	nla_put_u32(msg, VCS_A_NODEID, nodeid);
 	nla_put_u64(msg, VCS_A_INCARNATION, 100 + nodeid);
-	nla_put_u64(msg, VCS_A_ROUND, 200 + nodeid);
+	nla_put_u64(msg, VCS_A_RECOVERY_SEQ, 200 + nodeid);
 	nla_put_u32(msg, VCS_A_GROUP_PHASE, phase);
 	nla_nest_end(msg, nest);
 }
@@ -40,24 +40,24 @@ static void answer_next(void)
 {
 	struct nl_msg *msg = fake_msg(VCS_CMD_LISTENER_NEXT, true);
 
-	hear("next %d;", (int)nla_get_u64(fake_sent_attr(VCS_A_CALL_SEQ)));
-	nla_put_u32(msg, VCS_A_CALL, *due);
-	nla_put_u64(msg, VCS_A_CALL_SEQ, ++number);
-	if (*due == VCS_LISTENER_START || *due == VCS_LISTENER_FINISH)
-		nla_put_u64(msg, VCS_A_ROUND, 7);
-	if (*due == VCS_LISTENER_START) {
+	hear("next %d;", (int)nla_get_u64(fake_sent_attr(VCS_A_CALLBACK_SEQ)));
+	nla_put_u32(msg, VCS_A_CALLBACK, *due);
+	nla_put_u64(msg, VCS_A_CALLBACK_SEQ, ++number);
+	if (*due == VCS_LISTENER_CB_START || *due == VCS_LISTENER_CB_FINISH)
+		nla_put_u64(msg, VCS_A_RECOVERY_SEQ, 7);
+	if (*due == VCS_LISTENER_CB_START) {
 		nla_put_u32(msg, VCS_A_LOCAL_NODE, 1);
 		put_member(msg, 1, VCS_GROUP_RUNNING);
-		put_member(msg, 2, VCS_GROUP_WAITS);
+		put_member(msg, 2, VCS_GROUP_JOINING);
 		put_member(msg, 3, VCS_GROUP_LEFT);
 		put_member(msg, 4, VCS_GROUP_FAILED);
 		put_member(msg, 5, VCS_GROUP_WITHDRAWN);
 	}
-	if (*due == VCS_LISTENER_MESSAGE) {
+	if (*due == VCS_LISTENER_CB_MESSAGE) {
 		nla_put_u32(msg, VCS_A_NODEID, 2);
 		nla_put(msg, VCS_A_DATA, 5, "words");
 	}
-	if (*due != VCS_LISTENER_NONE)
+	if (*due != VCS_LISTENER_CB_NONE)
 		due++;
 	fake_push(msg);
 	fake_push_error(0, NULL, 0);
@@ -65,7 +65,7 @@ static void answer_next(void)
 
 static void answer(void)
 {
-	struct nlattr *round = fake_sent_attr(VCS_A_ROUND);
+	struct nlattr *round = fake_sent_attr(VCS_A_RECOVERY_SEQ);
 	struct nlattr *waits = fake_sent_attr(VCS_A_WAITING_FOR);
 	struct nl_msg *msg;
 
@@ -75,7 +75,7 @@ static void answer(void)
 	case VCS_CMD_LISTEN:
 		msg = fake_msg(VCS_CMD_LISTEN, true);
 		nla_put_u64(msg, VCS_A_COOKIE, FAKE_COOKIE);
-		nla_put_u64(msg, VCS_A_ROUND, 5);
+		nla_put_u64(msg, VCS_A_RECOVERY_SEQ, 5);
 		put_member(msg, 1, VCS_GROUP_RUNNING);
 		fake_push(msg);
 		fake_push_error(0, NULL, 0);
@@ -84,7 +84,7 @@ static void answer(void)
 		answer_next();
 		break;
 	default:
-		hear("%s ", words[nla_get_u32(fake_sent_attr(VCS_A_WORD))]);
+		hear("%s ", words[nla_get_u32(fake_sent_attr(VCS_A_OP))]);
 		if (waits)
 			hear("\"%s\";", nla_get_string(waits));
 		else
@@ -107,11 +107,11 @@ static int on_start(struct vcs_group *group,
 	assert_int_equal(change->nr_failed, 2);
 	assert_true(!change->failed[0].withdrawn && change->failed[1].withdrawn);
 	assert_int_equal(change->failed[0].incarnation, 104);
-	assert_int_equal(change->members[1].round, 202);
+	assert_int_equal(change->members[1].joined_seq, 202);
 	assert_false(change->first);
 	assert_false(change->members[0].joined);
 	hear("%sstart %d: %u, new %u, left %u, failed %u;", (char *)arg,
-	     (int)change->round, change->members[0].nodeid,
+	     (int)change->recovery_seq, change->members[0].nodeid,
 	     change->members[1].joined ? change->members[1].nodeid : 0,
 	     change->left[0].nodeid, change->failed[0].nodeid);
 	return start_answer;
@@ -136,7 +136,7 @@ static void on_evicted(struct vcs_group *group, void *arg)
 	assert_int_equal(vcs_group_leave(group), 0);
 }
 
-static struct vcs_group *open_group(const enum vcs_listener_call *calls)
+static struct vcs_group *open_group(const enum vcs_listener_cb *calls)
 {
 	static const struct vcs_group_ops ops = {
 		.size = sizeof(ops), .stop = on_stop, .start = on_start,
@@ -161,13 +161,13 @@ static struct vcs_group *open_group(const enum vcs_listener_call *calls)
 
 static void each_call_is_answered(void **state)
 {
-	static const enum vcs_listener_call calls[] = {
-		VCS_LISTENER_STOP, VCS_LISTENER_START, VCS_LISTENER_FINISH,
-		VCS_LISTENER_MESSAGE, VCS_LISTENER_NONE,
+	static const enum vcs_listener_cb calls[] = {
+		VCS_LISTENER_CB_STOP, VCS_LISTENER_CB_START, VCS_LISTENER_CB_FINISH,
+		VCS_LISTENER_CB_MESSAGE, VCS_LISTENER_CB_NONE,
 	};
 	struct vcs_group *group = open_group(calls);
 
-	assert_int_equal(vcs_group_last_change(group)->round, 5);
+	assert_int_equal(vcs_group_last_change(group)->recovery_seq, 5);
 	assert_int_equal(vcs_group_last_change(group)->nr_members, 1);
 	assert_int_equal(vcs_group_dispatch(group), 0);
 	assert_string_equal(heard,
@@ -179,8 +179,8 @@ static void each_call_is_answered(void **state)
 
 static void a_call_may_take_time(void **state)
 {
-	static const enum vcs_listener_call calls[] = {
-		VCS_LISTENER_STOP, VCS_LISTENER_START, VCS_LISTENER_NONE,
+	static const enum vcs_listener_cb calls[] = {
+		VCS_LISTENER_CB_STOP, VCS_LISTENER_CB_START, VCS_LISTENER_CB_NONE,
 	};
 	struct vcs_group *group = open_group(calls);
 
@@ -194,7 +194,7 @@ static void a_call_may_take_time(void **state)
 	assert_int_equal(vcs_group_send(group, 7, "x", 1), 0);
 	assert_int_equal(vcs_group_done(group, 7), 0);
 	assert_int_equal(vcs_group_send(group, 0, "x", 1), 0);
-	assert_int_equal(vcs_group_send(group, 0, heard, VCS_MESSAGE_MAX + 1),
+	assert_int_equal(vcs_group_send(group, 0, heard, VCS_GROUP_MESSAGE_MAX + 1),
 			 -EMSGSIZE);
 	assert_string_equal(heard, "stopped 0;send 7;done 7;send 0;");
 	vcs_group_close(group);
@@ -203,8 +203,8 @@ static void a_call_may_take_time(void **state)
 /* Another round was faster than the answer: that is no error of the program. */
 static void what_is_void_is_no_error(void **state)
 {
-	static const enum vcs_listener_call calls[] = {
-		VCS_LISTENER_START, VCS_LISTENER_FINISH, VCS_LISTENER_NONE,
+	static const enum vcs_listener_cb calls[] = {
+		VCS_LISTENER_CB_START, VCS_LISTENER_CB_FINISH, VCS_LISTENER_CB_NONE,
 	};
 	struct vcs_group *group = open_group(calls);
 
@@ -217,8 +217,8 @@ static void what_is_void_is_no_error(void **state)
 
 static void nothing_follows_the_end(void **state)
 {
-	static const enum vcs_listener_call calls[] = {
-		VCS_LISTENER_EVICTED, VCS_LISTENER_STOP, VCS_LISTENER_NONE,
+	static const enum vcs_listener_cb calls[] = {
+		VCS_LISTENER_CB_EVICTED, VCS_LISTENER_CB_STOP, VCS_LISTENER_CB_NONE,
 	};
 	struct vcs_group *group = open_group(calls);
 
@@ -229,7 +229,7 @@ static void nothing_follows_the_end(void **state)
 
 static void what_it_waits_for_is_shown(void **state)
 {
-	static const enum vcs_listener_call calls[] = { VCS_LISTENER_NONE };
+	static const enum vcs_listener_cb calls[] = { VCS_LISTENER_CB_NONE };
 	struct vcs_group *group = open_group(calls);
 
 	assert_int_equal(vcs_group_set_waiting_for(group, "tcp:2"), 0);
@@ -243,7 +243,7 @@ static void options_reach_the_kernel(void **state)
 {
 	for (unsigned int set = 0; set < 8; set++) {
 		const struct vcs_group_options given = {
-			.size = sizeof(given), .storage_only = set & 1, .cannot_stop = set & 2,
+			.size = sizeof(given), .storage_fence_ok = set & 1, .self_fence = set & 2,
 			.start_clean = set & 4,
 		};
 		struct vcs_group *group;
@@ -251,8 +251,8 @@ static void options_reach_the_kernel(void **state)
 		options = &given;
 		group = open_group(NULL);
 		options = NULL;
-		assert_int_equal(!!fake_sent_attr(VCS_A_STORAGE_FENCE_OK), given.storage_only);
-		assert_int_equal(!!fake_sent_attr(VCS_A_CANNOT_STOP), given.cannot_stop);
+		assert_int_equal(!!fake_sent_attr(VCS_A_STORAGE_FENCE_OK), given.storage_fence_ok);
+		assert_int_equal(!!fake_sent_attr(VCS_A_SELF_FENCE), given.self_fence);
 		assert_int_equal(!!fake_sent_attr(VCS_A_DIRTY), given.start_clean);
 		assert_int_equal(vcs_group_set_dirty(group, given.start_clean), 0);
 		assert_int_equal(nla_get_u32(fake_sent_attr(VCS_A_DIRTY)), given.start_clean);

@@ -102,7 +102,7 @@ static void files_follow(void **state)
 	assert_int_equal(st.st_mode & 0777, 0600);
 
 	table.number = 4;
-	table.nodes[1].standing = VCS_STANDING_GONE;
+	table.nodes[1].standing = VCS_NODELIST_TOMBSTONE;
 	note("{\"2\": {\"fence\": {}, \"at\": 3}}");
 	assert_int_equal(store_files(&conf, &table), 0);
 	assert_true(has(conf.path, "votes = 2\n\n[node 3]"));
@@ -114,7 +114,7 @@ static void joint_table_keeps_fence(void **state)
 {
 	(void)state;
 	table.number = 3;
-	table.nodes[1].standing = VCS_STANDING_GONE;
+	table.nodes[1].standing = VCS_NODELIST_TOMBSTONE;
 	note("{\"2\": {\"fence\": {}, \"at\": 3}}");
 	assert_int_equal(store_files(&conf, &table), 0);
 	assert_true(has(conf.fence_path, "[node 2]\nplug = 2\n"));
@@ -168,9 +168,9 @@ static void old_copy_is_not_trusted(void **state)
 	/* T3: a node that is gone has to store that. One that is removed may still be a member. */
 	put(conf.table_path, "older");
 	table.stored = 0;
-	table.nodes[0].standing = VCS_STANDING_REMOVED;
+	table.nodes[0].standing = VCS_NODELIST_REMOVED;
 	assert_int_equal(store_files(&conf, &table), -1);
-	table.nodes[0].standing = VCS_STANDING_GONE;
+	table.nodes[0].standing = VCS_NODELIST_TOMBSTONE;
 	assert_int_equal(store_files(&conf, &table), 0);
 }
 

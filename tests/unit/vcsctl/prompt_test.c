@@ -111,7 +111,7 @@ static void tell_cluster(const char *name)
 	}
 	nla_put_u32(msg, VCS_A_STATE, world.joining ? VCS_CLUSTER_JOINING :
 		    world.evicted ? VCS_CLUSTER_EVICTED :
-		    world.grace_left_ms ? VCS_CLUSTER_FROZEN :
+		    world.grace_left_ms ? VCS_CLUSTER_SUSPENDED :
 					  VCS_CLUSTER_MEMBER);
 	if (world.grace_left_ms)
 		nla_put_u64(msg, VCS_A_GRACE_LEFT_MS, world.grace_left_ms);
@@ -178,7 +178,7 @@ static void tell_fences(void)
 		nla_put_u32(msg, VCS_A_NODEID, i);
 		nla_put_u64(msg, VCS_A_INCARNATION, world.pending[i]);
 		nla_put_u32(msg, VCS_A_FENCE_STATE, VCS_FENCE_PENDING);
-		nla_put_u32(msg, VCS_A_TRIES, 4);
+		nla_put_u32(msg, VCS_A_ATTEMPTS, 4);
 		nla_put_u64(msg, VCS_A_SINCE_MS, 125000);
 		nla_put_string(msg, VCS_A_REASON, "it failed");
 		fake_push(msg);
@@ -285,7 +285,7 @@ static void on_sent(void)
 	case VCS_CMD_GET_LOG:
 		tell_log();
 		break;
-	case VCS_CMD_GET_TABLE:
+	case VCS_CMD_GET_NODELIST:
 		err = -EOPNOTSUPP;
 		break;
 	case VCS_CMD_FENCE:
@@ -297,7 +297,7 @@ static void on_sent(void)
 		confirmed++;
 		incarnation = named_incarnation();
 		break;
-	case VCS_CMD_AGENT_ARMED:
+	case VCS_CMD_UNFENCE_DONE:
 		world.agent_unfence_pending = false;
 		break;
 	case VCS_CMD_JOIN:
@@ -980,7 +980,7 @@ static void status_counts_down(void **state)
 	assert_null(strstr(said, "grace"));
 	world.grace_left_ms = 7300;
 	assert_int_equal(vcsctl(&cmd_status, "alpha", ""), VCSCTL_INQUORATE);
-	assert_said("alpha: frozen\n");
+	assert_said("alpha: suspended\n");
 	assert_said("grace        7 s left: then whoever needs quorum stops");
 }
 

@@ -25,7 +25,7 @@ struct actor {
 	uint32_t port;			/* of the socket */
 	uint32_t dead_port;		/* of the one that it closed */
 	uint64_t incarnation;		/* of the local node, since the claim */
-	uint8_t lifetime[VCS_LIFETIME_LEN];
+	uint8_t uuid[VCS_UUID_LEN];
 	uint64_t generation;		/* of the last view accepted */
 	uint64_t position;
 	struct asked asked[VCS_UB_CMD_MAX + 1];	/* awaited last, of each kind */

@@ -55,7 +55,7 @@ static void view_head(struct actor *actor, bool generation)
 	struct vcsi_socket *s = &actor->bridge->socket;
 
 	vcsi_bridge_begin(actor->bridge, VCS_UB_CMD_VIEW);
-	vcsi_put(s, VCS_UB_A_LIFETIME, actor->lifetime, VCS_LIFETIME_LEN);
+	vcsi_put(s, VCS_UB_A_UUID, actor->uuid, VCS_UUID_LEN);
 	if (generation)
 		vcsi_put_u64(s, VCS_UB_A_GENERATION, actor->generation + 1);
 	vcsi_put_u32(s, VCS_UB_A_EXPECTED_VOTES, 3);
@@ -76,7 +76,7 @@ static void bad_member(struct actor *actor, const struct step *step)
 	else if (step_word(step, "short_number"))
 		vcsi_put(s, VCS_UB_NODE_A_NODEID, &two, sizeof(two));
 	else if (step_word(step, "hollow"))
-		vcsi_put(s, VCS_UB_NODE_A_SETTLED, NULL, 0);
+		vcsi_put(s, VCS_UB_NODE_A_PREV_FENCED, NULL, 0);
 	else
 		vcsi_put_u32(s, VCS_UB_NODE_A_NODEID, 1);
 	if (step_word(step, "stranger"))

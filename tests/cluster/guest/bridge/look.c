@@ -71,7 +71,7 @@ void look_at(struct look *look, struct actor *actor, const char *cluster)
 
 	vcs_bridge_info(actor->bridge, &info);
 	snprintf(look->bridge, sizeof(look->bridge), "%u %u %u %d %u %llu %llu\n",
-		 info.owner, info.deadline_ms, info.grace_ms, info.frozen,
+		 info.owner, info.deadline_ms, info.grace_ms, info.suspended,
 		 info.pending, (unsigned long long)info.generation,
 		 (unsigned long long)info.position);
 	look->shown[0] = '\0';

@@ -91,8 +91,8 @@ static int do_see(struct actor *actor, const struct step *step)
 	if (owner && info.owner != (strcmp(owner, "nobody") ?
 				    actor_find(owner, cluster)->port : 0))
 		return verdict(step, "another owner");
-	if ((step_word(step, "frozen") && !info.frozen) ||
-	    (step_word(step, "thawed") && info.frozen))
+	if ((step_word(step, "frozen") && !info.suspended) ||
+	    (step_word(step, "thawed") && info.suspended))
 		return verdict(step, "frozen, or not");
 	if (step_number(step, "gen", info.generation) != info.generation)
 		return verdict(step, "another generation");

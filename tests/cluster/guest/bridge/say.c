@@ -28,13 +28,13 @@ static void get_lifetime(uint8_t *lifetime, const struct actor *actor,
 {
 	const char *word = step_word(step, "lifetime");
 
-	memcpy(lifetime, actor->lifetime, VCS_LIFETIME_LEN);
+	memcpy(lifetime, actor->uuid, VCS_UUID_LEN);
 	if (!word && !*lifetime)
 		word = "scripted";
 	if (!word)
 		return;
-	memset(lifetime, 0, VCS_LIFETIME_LEN);
-	memcpy(lifetime, word, strnlen(word, VCS_LIFETIME_LEN));
+	memset(lifetime, 0, VCS_UUID_LEN);
+	memcpy(lifetime, word, strnlen(word, VCS_UUID_LEN));
 }
 
 static int say_claim(struct actor *actor, const struct step *step)
@@ -50,14 +50,14 @@ static int say_claim(struct actor *actor, const struct step *step)
 	actor->incarnation = belief.incarnation;
 	actor->generation = belief.view.generation;
 	actor->position = belief.position;
-	memcpy(actor->lifetime, belief.view.lifetime, VCS_LIFETIME_LEN);
+	memcpy(actor->uuid, belief.view.uuid, VCS_UUID_LEN);
 	return 0;
 }
 
 static int say_about(struct actor *actor, const struct step *step,
 		     typeof(vcs_bridge_resume) *say)
 {
-	uint8_t lifetime[VCS_LIFETIME_LEN];
+	uint8_t lifetime[VCS_UUID_LEN];
 
 	get_lifetime(lifetime, actor, step);
 	return say(actor->bridge, lifetime,
@@ -106,8 +106,8 @@ static size_t get_members(const struct actor *actor, const struct step *step)
 		word = get_node(actor, step, word, &m->nodeid, &m->incarnation,
 				&m->joined_generation);
 		m->votes = 1;
-		m->settled = !strncmp(word, ":s", 2);
-		word += m->settled ? 2 : 0;
+		m->prev_fenced = !strncmp(word, ":s", 2);
+		word += m->prev_fenced ? 2 : 0;
 		word += *word == ',';
 		m++;
 	}
@@ -146,13 +146,13 @@ static int say_view(struct actor *actor, const struct step *step)
 	};
 	int ret;
 
-	get_lifetime(view.lifetime, actor, step);
+	get_lifetime(view.uuid, actor, step);
 	ret = vcs_bridge_view(actor->bridge, &view);
 	if (ret)
 		return ret;
 	actor->generation = view.generation;
 	actor->position = 0;
-	memcpy(actor->lifetime, view.lifetime, VCS_LIFETIME_LEN);
+	memcpy(actor->uuid, view.uuid, VCS_UUID_LEN);
 	return 0;
 }
 
@@ -170,7 +170,7 @@ static int say_deliver(struct actor *actor, const struct step *step)
 	};
 	int ret;
 
-	get_lifetime(record.lifetime, actor, step);
+	get_lifetime(record.uuid, actor, step);
 	ret = vcs_bridge_deliver(actor->bridge, &record);
 	if (!ret)
 		actor->position = record.position;

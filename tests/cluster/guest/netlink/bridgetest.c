@@ -21,7 +21,7 @@
 static unsigned int passed, failed;
 static struct vcs_bridge_member members[NODES + 1];
 static struct vcs_bridge_view view = {
-	.lifetime = "bridgetest", .generation = 1, .expected_votes = NODES,
+	.uuid = "bridgetest", .generation = 1, .expected_votes = NODES,
 	.quorum = NODES / 2 + 1, .nr_members = NODES, .members = members,
 };
 
@@ -74,7 +74,7 @@ static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
 		      void *arg)
 {
 	(void)arg;
-	memcpy(last.lifetime, view.lifetime, sizeof(last.lifetime));
+	memcpy(last.uuid, view.uuid, sizeof(last.uuid));
 	last.generation = generation;
 	last.position++;
 	last.from = 1;
@@ -165,7 +165,7 @@ static void views(struct vcs_bridge *bridge)
 		members[i].incarnation = i ? i : joined;
 		members[i].joined_generation = 1;
 		members[i].votes = 1;
-		members[i].settled = i;
+		members[i].prev_fenced = i;
 	}
 	members[3].nodeid = 0;
 	check_ret("a node 0", vcs_bridge_view(bridge, &view), -ERANGE, e);
@@ -177,7 +177,7 @@ static void views(struct vcs_bridge *bridge)
 		  e);
 	view.nr_members = NODES;
 	check_ret("the longest view", vcs_bridge_view(bridge, &view), 0, e);
-	check_ret("quorate", vcs_bridge_quorate(bridge, view.lifetime, 1, true,
+	check_ret("quorate", vcs_bridge_quorate(bridge, view.uuid, 1, true,
 						"bridgetest"), 0, e);
 	check_ret("the same view again", vcs_bridge_view(bridge, &view),
 		  -ESTALE, e);
@@ -219,24 +219,24 @@ static void successor(struct vcs_bridge *old)
 		  e);
 	vcs_bridge_close(old);
 	check_ret("another daemon", vcs_bridge_claim(bridge, 3000, &b), 0, e);
-	check("it is frozen", b.frozen);
+	check("it is frozen", b.suspended);
 	check("the state is kept",
 	      b.state_len == 4 && !memcmp(b.state, "kept", 4));
 	check("all nodes are told",
 	      b.view.nr_members == NODES &&
 	      b.view.members[NODES - 1].nodeid == NODES &&
 	      b.view.members[0].incarnation == joined &&
-	      b.view.members[1].settled);
+	      b.view.members[1].prev_fenced);
 	check("the position is told", b.position == last.position);
 	check_ret("not before the freeze ends",
-		  vcs_bridge_quorate(bridge, view.lifetime, 1, true, NULL),
+		  vcs_bridge_quorate(bridge, view.uuid, 1, true, NULL),
 		  -EAGAIN, e);
-	check_ret("resume", vcs_bridge_resume(bridge, b.view.lifetime,
+	check_ret("resume", vcs_bridge_resume(bridge, b.view.uuid,
 					      b.view.generation, true, NULL),
 		  0, e);
 	check_ret("info", vcs_bridge_info(bridge, &info), 0, e);
 	check("not frozen",
-	      !info.frozen && info.owner && info.generation == 1);
+	      !info.suspended && info.owner && info.generation == 1);
 	vcs_bridge_close(bridge);
 }
 
@@ -257,7 +257,7 @@ static void silence(void)
 	check_ret("silent for too long", vcs_bridge_ping(bridge), -EPERM, e);
 	check_ret("but it may claim", vcs_bridge_claim(bridge, 10000, &b), 0,
 		  e);
-	check_ret("and resume", vcs_bridge_resume(bridge, b.view.lifetime, 1,
+	check_ret("and resume", vcs_bridge_resume(bridge, b.view.uuid, 1,
 						  true, NULL), 0, e);
 
 	check("leave", !system("vcsctl leave alpha --no-wait"));

@@ -68,7 +68,7 @@ static void tell(struct vcs_group *group, const struct vcs_group_change *change)
 
 	for (i = 0; i < change->nr_members; i++) {
 		m = &change->members[i];
-		if (!m->joined && (!oldest || m->round < oldest->round))
+		if (!m->joined && (!oldest || m->joined_seq < oldest->joined_seq))
 			oldest = m;
 		if (m->nodeid == change->local)
 			knows = !m->joined;
@@ -78,7 +78,7 @@ static void tell(struct vcs_group *group, const struct vcs_group_change *change)
 	if (!oldest || oldest->nodeid != change->local)
 		return;
 	snprintf(text, sizeof(text), COUNT "%lu", count);
-	if (vcs_group_send(group, change->round, text, strlen(text)))
+	if (vcs_group_send(group, change->recovery_seq, text, strlen(text)))
 		warnx("send: %s", vcs_group_error(group)->text);
 }
 
@@ -92,7 +92,7 @@ static int on_start(struct vcs_group *group,
 	for (i = 0; i < change->nr_members; i++)
 		if (change->members[i].joined)
 			joined[nr++] = change->members[i];
-	printf("start %llx%s", (unsigned long long)change->round,
+	printf("start %llx%s", (unsigned long long)change->recovery_seq,
 	       change->first ? " first" : "");
 	print_members("members", change->nr_members, change->members);
 	print_members("joined", nr, joined);
@@ -100,7 +100,7 @@ static int on_start(struct vcs_group *group,
 	print_members("failed", change->nr_failed, change->failed);
 	print_addresses(change);
 	puts("");
-	round_done = change->round;
+	round_done = change->recovery_seq;
 	tell(group, change);
 	/* Who does not know the count is done when it was told. */
 	return by_hand || !knows ? -EINPROGRESS : 0;
@@ -116,7 +116,7 @@ static void on_finish(struct vcs_group *group, uint64_t round, void *arg)
 static void on_message(struct vcs_group *group, uint32_t nodeid,
 		       const void *data, size_t len, void *arg)
 {
-	char text[VCS_MESSAGE_MAX + 1];
+	char text[VCS_GROUP_MESSAGE_MAX + 1];
 
 	(void)arg;
 	memcpy(text, data, len);
@@ -204,7 +204,7 @@ int main(int argc, char **argv)
 	if (vcs_group_open(&group, argv[1], argv[2], &options, &ops, NULL, &e))
 		errx(1, "%s", e.text);
 	before = vcs_group_last_change(group);
-	printf("before %llx", (unsigned long long)before->round);
+	printf("before %llx", (unsigned long long)before->recovery_seq);
 	print_members("members", before->nr_members, before->members);
 	puts("");
 	fds[1].fd = vcs_group_fd(group);

@@ -4,41 +4,41 @@
  * and for the tools: each is the inside of an initializer of strings. Needs
  * <linux/vcs.h>, and nothing else.
  */
-#ifndef _VCS_WORDS_H
-#define _VCS_WORDS_H
+#ifndef _VCS_NAMES_H
+#define _VCS_NAMES_H
 
 /* enum vcs_cluster_state */
-#define VCS_STATE_WORDS \
+#define VCS_STATE_NAMES \
 	[VCS_CLUSTER_LOADING] = "loading", \
 	[VCS_CLUSTER_JOINING] = "joining", \
 	[VCS_CLUSTER_MEMBER] = "member", \
-	[VCS_CLUSTER_FROZEN] = "frozen", \
+	[VCS_CLUSTER_SUSPENDED] = "suspended", \
 	[VCS_CLUSTER_LEAVING] = "leaving", \
 	[VCS_CLUSTER_EVICTED] = "evicted", \
 	[VCS_CLUSTER_LEFT] = "left"
 
 /* enum vcs_node_state */
-#define VCS_NODE_STATE_WORDS \
+#define VCS_NODE_STATE_NAMES \
 	[VCS_NODE_MEMBER] = "member", \
 	[VCS_NODE_SUSPECT] = "suspect"
 
-/* enum vcs_standing */
-#define VCS_STANDING_WORDS \
-	[VCS_STANDING_IN] = "in", \
-	[VCS_STANDING_REMOVED] = "removed", \
-	[VCS_STANDING_GONE] = "gone"
+/* enum vcs_nodelist_state */
+#define VCS_NODELIST_STATE_NAMES \
+	[VCS_NODELIST_ACTIVE] = "active", \
+	[VCS_NODELIST_REMOVED] = "removed", \
+	[VCS_NODELIST_TOMBSTONE] = "tombstone"
 
 /* enum vcs_level */
-#define VCS_LEVEL_WORDS \
+#define VCS_LEVEL_NAMES \
 	[VCS_LEVEL_LOCK] = "lock", \
 	[VCS_LEVEL_FS] = "fs", \
 	[VCS_LEVEL_USER] = "user", \
 	[VCS_LEVEL_OBSERVER] = "observer"
 
 /* enum vcs_phase */
-#define VCS_PHASE_WORDS \
+#define VCS_PHASE_NAMES \
 	[VCS_PHASE_STOPPING] = "stopping", \
-	[VCS_PHASE_GATES] = "gates", \
+	[VCS_PHASE_BLOCKED] = "blocked", \
 	[VCS_PHASE_STARTING] = "starting", \
 	[VCS_PHASE_DONE] = "done", \
 	[VCS_PHASE_RUNNING] = "running", \
@@ -46,8 +46,8 @@
 	[VCS_PHASE_WITHDRAWN] = "withdrawn"
 
 /* enum vcs_group_phase */
-#define VCS_GROUP_WORDS \
-	[VCS_GROUP_WAITS] = "waits", \
+#define VCS_GROUP_PHASE_NAMES \
+	[VCS_GROUP_JOINING] = "joining", \
 	[VCS_GROUP_STOPPING] = "stopping", \
 	[VCS_GROUP_STOPPED] = "stopped", \
 	[VCS_GROUP_DONE] = "done", \
@@ -57,14 +57,14 @@
 	[VCS_GROUP_WITHDRAWN] = "withdrawn"
 
 /* enum vcs_fence_state */
-#define VCS_FENCE_STATE_WORDS \
+#define VCS_FENCE_STATE_NAMES \
 	[VCS_FENCE_PENDING] = "pending", \
 	[VCS_FENCE_CLAIMED] = "claimed", \
 	[VCS_FENCE_FENCED] = "fenced", \
-	[VCS_FENCE_CUT] = "cut"
+	[VCS_FENCE_STORAGE_FENCED] = "storage-fenced"
 
 /* enum vcs_unfence_state */
-#define VCS_UNFENCE_STATE_WORDS \
+#define VCS_UNFENCE_STATE_NAMES \
 	[VCS_UNFENCE_PENDING] = "pending", \
 	[VCS_UNFENCE_COMPLETE] = "complete", \
 	[VCS_UNFENCE_DEGRADED] = "degraded", \
@@ -72,24 +72,24 @@
 	[VCS_UNFENCE_NONE] = "none"
 
 /* enum vcs_leave_reason */
-#define VCS_LEAVE_WORDS \
+#define VCS_LEAVE_REASON_NAMES \
 	[VCS_LEAVE_CLEAN] = "clean", \
 	[VCS_LEAVE_FAILED] = "failed", \
 	[VCS_LEAVE_REMOVED] = "removed", \
 	[VCS_LEAVE_INCONSISTENT] = "inconsistent", \
 	[VCS_LEAVE_ABSENT] = "absent", \
-	[VCS_LEAVE_OFF] = "off", \
+	[VCS_LEAVE_POWERED_OFF] = "powered-off", \
 	[VCS_LEAVE_WITHDRAWN] = "withdrawn"
 
 /* enum vcs_fence_result */
-#define VCS_RESULT_WORDS \
+#define VCS_FENCE_RESULT_NAMES \
 	[VCS_FENCE_UNKNOWN] = "unknown", \
 	[VCS_FENCE_SUCCESS] = "success", \
 	[VCS_FENCE_FAILED] = "failed", \
 	[VCS_FENCE_STORAGE] = "storage"
 
 /* enum vcs_event_kind */
-#define VCS_EVENT_WORDS \
+#define VCS_EVENT_NAMES \
 	[VCS_EVENT_CLUSTER_STATE] = "state", \
 	[VCS_EVENT_VIEW] = "view", \
 	[VCS_EVENT_QUORUM] = "quorum", \
@@ -102,7 +102,7 @@
 	[VCS_EVENT_LOG] = "log"
 
 /* enum vcs_log_code */
-#define VCS_LOG_CODE_WORDS \
+#define VCS_LOG_CODE_NAMES \
 	[VCS_LOG_JOIN] = "join", \
 	[VCS_LOG_LEAVE] = "leave", \
 	[VCS_LOG_STATE] = "state", \
@@ -117,18 +117,18 @@
 	[VCS_LOG_FENCE_ATTEMPT] = "fence-attempt", \
 	[VCS_LOG_FENCE_SUCCESS] = "fence-success", \
 	[VCS_LOG_FENCE_RESULT] = "fence-result", \
-	[VCS_LOG_FENCE_SETTLED] = "fence-settled", \
+	[VCS_LOG_FENCE_COMPLETE] = "fence-complete", \
 	[VCS_LOG_LISTENER] = "listener", \
-	[VCS_LOG_OVERDUE] = "overdue", \
+	[VCS_LOG_TIMEOUT] = "timeout", \
 	[VCS_LOG_EVICTED] = "evicted", \
 	[VCS_LOG_REFUSED] = "refused", \
 	[VCS_LOG_PROVIDER] = "provider", \
 	[VCS_LOG_SYNC] = "sync"
 
 /* VCS_FEATURE_* by the number of the bit */
-#define VCS_FEATURE_WORDS \
-	[0] = "records", \
-	[1] = "fence-first", \
-	[2] = "nodes"
+#define VCS_FEATURE_NAMES \
+	[0] = "agreed-messages", \
+	[1] = "pre-quorum-fence", \
+	[2] = "nodelist"
 
-#endif /* _VCS_WORDS_H */
+#endif /* _VCS_NAMES_H */
