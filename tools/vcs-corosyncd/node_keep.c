@@ -153,7 +153,7 @@ static void believe(struct node *node, const struct vcs_bridge_snapshot *belief)
 	memset(node->addrs, 0, sizeof(node->addrs));
 	node->attest.load_id = belief->load_id;
 	for (i = 0; i < VCS_PREV_INCARNATIONS_MAX; i++)
-		node->attest.earlier[i] = belief->prev_incarnations[i];
+		node->attest.prev_incarnations[i] = belief->prev_incarnations[i];
 	memcpy(node->attest.machine_id, belief->machine_id, VCS_MACHINE_ID_LEN);
 	node->attest.drained = belief->drained;
 	node->incarnation = belief->incarnation;

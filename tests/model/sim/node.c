@@ -36,8 +36,8 @@ static void remember(const struct sim *sim, u32 node, struct vcs_join_info *atte
 		if (inc->node != node || inc->load_id != attest->load_id)
 			continue;
 		if (inc->uuid != ~0U)
-			attest->earlier[0] = inc->incarnation;
-		attest->earlier[1] = inc->incarnation;
+			attest->prev_incarnations[0] = inc->incarnation;
+		attest->prev_incarnations[1] = inc->incarnation;
 	}
 }
 
