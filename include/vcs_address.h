@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* An address as an attribute of netlink: 4 or 16 bytes, in network order. */
+/* Helpers for IP addresses in netlink attributes: 4 or 16 bytes, in network byte order. */
 #ifndef _VCS_ADDRESS_H
 #define _VCS_ADDRESS_H
 
@@ -18,7 +18,7 @@ static inline int vcs_address_check(const struct nlattr *attr,
 	return -EINVAL;
 }
 
-/* @addr is all zero, and @attr was checked. */
+/* @addr must be zeroed, and @attr must have passed vcs_address_check(). */
 static inline void vcs_address_get(struct sockaddr_storage *addr,
 				   const struct nlattr *attr, u16 port)
 {
@@ -36,7 +36,7 @@ static inline void vcs_address_get(struct sockaddr_storage *addr,
 	}
 }
 
-/* One that is not known is left out. */
+/* Adds no attribute if the address is unknown. */
 static inline int vcs_address_put(struct sk_buff *skb, int type,
 				  const struct sockaddr_storage *addr)
 {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* What vcsctl and vcs_reserve agree on. */
+/* Lease parameters shared by vcsctl and vcs_reserve. */
 #ifndef VCS_LEASE_H
 #define VCS_LEASE_H
 
-/* The watchdog that vcsctl hands over resets the machine so long after it was last fed. */
+/* Timeout, in seconds, of the watchdog that vcsctl passes to vcs_reserve. */
 #define VCS_WATCHDOG_S	7
 
 #endif

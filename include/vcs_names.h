@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR LGPL-2.1-or-later */
 /*
- * The words that people read for the numbers of the UAPI, once for the kernel
- * and for the tools: each is the inside of an initializer of strings. Needs
- * <linux/vcs.h>, and nothing else.
+ * Names of the UAPI enum values, shared by the kernel and the tools. Each macro expands to the
+ * initializers of a string array. Include <linux/vcs.h> first.
  */
 #ifndef _VCS_NAMES_H
 #define _VCS_NAMES_H
@@ -125,7 +124,7 @@
 	[VCS_LOG_PROVIDER] = "provider", \
 	[VCS_LOG_SYNC] = "sync"
 
-/* VCS_FEATURE_* by the number of the bit */
+/* VCS_FEATURE_*, indexed by bit number */
 #define VCS_FEATURE_NAMES \
 	[0] = "agreed-messages", \
 	[1] = "pre-quorum-fence", \

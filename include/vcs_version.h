@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR LGPL-2.1-or-later */
-/* The version of the modules, the tools and the library. debian/changelog has the same. */
+/* Version of the modules, the tools and the library. Must match debian/changelog. */
 #ifndef _VCS_VERSION_H
 #define _VCS_VERSION_H
 

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Virtual Cluster Switch: what a kernel consumer of cluster membership calls.
+ * Virtual Cluster Switch: the API for kernel consumers of cluster membership.
  *
- * Look members up without locks, register a listener to be led through
- * membership changes, ask for a node to be fenced. Which provider decides
- * membership cannot be seen from here.
+ * A consumer can look up members without locking, request that a node be fenced, and register a
+ * listener. Listeners with the same name on different nodes form a group. Each change of a group's
+ * membership triggers a recovery, in which all its members go through stop(), start() and finish().
+ * The API does not depend on which provider decides membership.
  */
 #ifndef _LINUX_VCS_H
 #define _LINUX_VCS_H
@@ -22,25 +23,24 @@ struct vcs_listener;
 struct vcs_listener_state;
 
 /**
- * struct vcs_uuid - names one unbroken history of a cluster
- * @id: random, drawn when the cluster forms from nothing
+ * struct vcs_uuid - cluster UUID
+ * @id: generated randomly whenever the cluster forms from scratch
  */
 struct vcs_uuid {
 	u8 id[VCS_UUID_LEN];
 };
 
 /**
- * struct vcs_member - one member of a view
- * @incarnation: random id of one stay of the node in the cluster; compared for
- *		 equality only
- * @joined_generation: generation of the first view with this incarnation
- * @joined_seq: of a member of a group, the first round that it was in, finished or not: the
- *		  oldest member has the lowest, and of several the lowest nodeid; in a view 0
- * @nodeid: > 0, sparse
- * @votes: its weight in quorum; may be 0
- * @flags: VCS_MEMBER_*
- * @addr: where the other nodes reach it: AF_INET or AF_INET6, port 0; AF_UNSPEC when the
- *	  provider does not know
+ * struct vcs_member - a member of a view or of a group
+ * @incarnation: random ID, new each time the node joins; compare only for equality
+ * @joined_generation: generation of the first view that contained this incarnation
+ * @joined_seq: in a group, the sequence number of the member's first recovery, finished or not; 0
+ *              in a view. The oldest member has the lowest value; the lowest node ID breaks a tie.
+ * @nodeid: node ID; nonzero, and not necessarily consecutive
+ * @votes: quorum votes; may be 0
+ * @flags: VCS_MEMBER_* flags
+ * @addr: the node's cluster address (AF_INET or AF_INET6, port 0), or AF_UNSPEC if the provider
+ *        does not know it
  */
 struct vcs_member {
 	u64 incarnation;
@@ -53,21 +53,21 @@ struct vcs_member {
 };
 
 /*
- * The provider proved, by the rules for a node that comes back, that no
- * earlier incarnation of this nodeid can do I/O any more.
+ * The provider has proved, under the rules for a rejoining node, that no earlier incarnation of
+ * this node can still do I/O.
  */
 #define VCS_MEMBER_PREV_FENCED	(1U << 0)
 
 /**
- * struct vcs_view - who is a member: immutable, the same on every node
- * @rcu: for the core
- * @ref: for the core; consumers hold it by vcs_view_get() and vcs_view_put()
- * @uuid: the history this view belongs to
- * @generation: rises by one with each view of a lifetime
- * @expected_votes: votes of all configured nodes
- * @quorum: votes that make a view able to act
- * @nr_members: length of @members
- * @members: sorted by nodeid, no nodeid twice
+ * struct vcs_view - an immutable membership list, identical on every node
+ * @rcu: private to the core
+ * @ref: private to the core; use vcs_view_get() and vcs_view_put()
+ * @uuid: cluster UUID
+ * @generation: increases by one with each view under the same @uuid
+ * @expected_votes: total votes of all configured nodes
+ * @quorum: votes required for quorum
+ * @nr_members: number of entries in @members
+ * @members: sorted by node ID, without duplicates
  */
 struct vcs_view {
 	struct rcu_head rcu;
@@ -85,9 +85,9 @@ struct vcs_view {
 	     (m) < (view)->members + (view)->nr_members; (m)++)
 
 /**
- * struct vcs_departed - a node that is no longer in the view, or in the group
- * @incarnation: which one of the node; 0 stands for every earlier one
- * @nodeid: which node
+ * struct vcs_departed - a node that is no longer in the view or group
+ * @incarnation: the incarnation that departed; 0 means all earlier incarnations
+ * @nodeid: node ID
  * @reason: enum vcs_leave_reason
  */
 struct vcs_departed {
@@ -97,35 +97,34 @@ struct vcs_departed {
 };
 
 /**
- * struct vcs_change - what start() is told
- * @recovery_seq: names this round: the same on all members, never repeated in a lifetime of the
- *	   cluster, and rising
- * @first: no round of this group has finished since it was founded. Nobody knows which nodes used
- *	   what it guards before: recover all that is found, as after a power cut of all nodes.
- *	   Only @members can still write to it. (A group is forgotten with its last member, and
- *	   the next listener of that name founds it again.)
- * @members: the members of the group, sorted by nodeid; an observer's are those of the view
- * @local: the local node in @members
- * @joined: members that are new since the last round that finished, and know nothing of what the
- *	    others do
- * @left: those whose listeners were unregistered, with nothing to recover
- * @failed: those that left something behind, and can no longer do I/O with it. One whose reason is
- *	    VCS_LEAVE_WITHDRAWN may still be a member of the cluster, and even one of @members, if
- *	    it has registered again: recover it all the same
- * @view: the view of this node, which may be newer than the round
- * @nr_members: length of @members
- * @nr_joined: length of @joined
- * @nr_left: length of @left
- * @nr_failed: length of @failed
+ * struct vcs_change - the membership change passed to start()
+ * @recovery_seq: recovery sequence number; the same on all members, and strictly increasing under
+ *                one cluster UUID
+ * @first: no recovery has finished since the group was created. The previous users of the shared
+ *         resource are unknown, so recover everything, as after a power failure of all nodes. Only
+ *         @members can still write to the resource. (A group is destroyed with its last member, and
+ *         the next listener with that name creates it again.)
+ * @members: the group's members, sorted by node ID; for an observer, the members of the view
+ * @local: the local node's entry in @members
+ * @joined: members that are new since the last finished recovery and have no group state yet
+ * @left: members that unregistered cleanly and left nothing to recover
+ * @failed: members whose state needs recovery; they can no longer do I/O on it. A node with the
+ *          reason VCS_LEAVE_WITHDRAWN may still be in the cluster, and even in @members if it has
+ *          registered again. Its old state must be recovered regardless.
+ * @view: the local node's current view, which may be newer than this recovery
+ * @nr_members: number of entries in @members
+ * @nr_joined: number of entries in @joined
+ * @nr_left: number of entries in @left
+ * @nr_failed: number of entries in @failed
  *
- * But for @local and @view it is the same on all members of the group, those that have just
- * joined among them. If the round does not finish, the next one tells all of it again.
+ * Except for @local and @view, the contents are identical on all members, including new ones. If a
+ * recovery is aborted, the next one reports all of its changes again.
  *
- * An observer is told of its own: what has changed since its last finish(), without the nodes
- * that came and went in between. Its @failed may still do I/O.
+ * An observer instead receives the changes since its own last finish(), omitting nodes that both
+ * joined and departed in between. For an observer, the nodes in @failed may still be doing I/O.
  *
- * Owned by the core. Valid until start() returns 0, or vcs_listener_done() is called, or the stop()
- * that makes it void is complete.
+ * The core owns this structure. It is valid until start() returns 0, vcs_listener_done() is called,
+ * or the stop() that aborts the recovery completes.
  */
 struct vcs_change {
 	u64 recovery_seq;
@@ -143,40 +142,40 @@ struct vcs_change {
 };
 
 /**
- * struct vcs_listener_ops - how a consumer is led through the rounds of its group
- * @stop: required. Begin nothing new that relies on the membership. May not wait
- *	  for I/O on cluster state, another listener, a node, a lock grant or a
- *	  fence. 0: stopped. -EINPROGRESS: vcs_listener_stopped() will be called.
- *	  Any other errno is taken as 0 and logged.
- * @start: required. All members have stopped. Recover for @change, then go on. 0: done.
- *	   -EINPROGRESS: vcs_listener_done() will be called with @change->round.
- *	   Any other errno: not done; logged; the group waits for this listener
- *	   until the next round, which it can begin by vcs_listener_withdraw() or by
- *	   unregistering. A stop() may come while start() is in progress: the start
- *	   is void then.
- * @finish: optional. All members are done with @recovery_seq. After vcs_listener_withdraw(): they
- *	    are done with what this listener left, or there are none; @recovery_seq is 0.
- * @message: optional. Member @nodeid, which may be this one, has sent these bytes by
- *	     vcs_listener_send(). All members are called for the same messages in the same order.
- *	     May not wait, as stop() may not, but for memory with GFP_NOIO. 0: read.
- *	     -EINPROGRESS: @data stays, and vcs_listener_message_done() will be called; until then no
- *	     other message comes, and no finish() or stop() that has to come after this one. Any
- *	     other errno is taken as 0 and logged
- * @evicted: required but for observers. The others removed this node
- *	     and recover without it, or the cluster was torn down under it.
- *	     Discard cached state; never write. No phase follows. The listener
- *	     has let go when it has unregistered.
- * @cluster_ended: optional, for observers. The cluster is over; no callback follows but @release.
- * @release: optional. Called exactly once after unregistration, when no
- *	     callback runs or can run any more. Required when the listener
- *	     unregisters from inside a callback: only here may its memory go.
+ * struct vcs_listener_ops - listener callbacks
+ * @stop: Required. Start no new work that depends on the membership. Must not wait for I/O on
+ *        cluster state, another listener, another node, a lock grant or a fence. Return 0 if
+ *        stopped, or -EINPROGRESS and call vcs_listener_stopped() later. Any other error is logged
+ *        and treated as 0.
+ * @start: Required. All members have stopped; recover from @change, then resume. Return 0 if done,
+ *         or -EINPROGRESS and call vcs_listener_done() later. Any other error is logged, and the
+ *         group waits for this listener until the next recovery, which the listener can trigger by
+ *         withdrawing or unregistering. If stop() is called while a start is in progress, that
+ *         start is aborted.
+ * @finish: Optional. All members have completed recovery @recovery_seq. After
+ *          vcs_listener_withdraw(), called with 0 once the other members, if any, have recovered
+ *          this listener's state.
+ * @message: Optional. Member @nodeid, possibly the local node, sent @data with vcs_listener_send().
+ *           All members receive the same messages in the same order. Must not wait for anything
+ *           that @stop must not wait for; GFP_NOIO allocations are allowed. Return 0 if the message
+ *           is processed, or -EINPROGRESS and call vcs_listener_message_done() later. Until then
+ *           @data stays valid, and further messages and any finish() or stop() ordered after this
+ *           message are held back. Any other error is logged and treated as 0.
+ * @evicted: Required except for observers. The other nodes have removed this node and are
+ *           recovering without it, or the cluster was torn down. Discard cached state without
+ *           writing it back, then unregister. No stop(), start() or finish() follows.
+ * @cluster_ended: Optional, for observers. The cluster has ended; only @release follows.
+ * @release: Optional. Called exactly once after unregistration, when no callback is running or can
+ *           run. Required if the listener unregisters from a callback, because its memory must not
+ *           be freed earlier.
  *
- * Context of all: process context on a WQ_MEM_RECLAIM worker, in
- * memalloc_noio scope, no lock of the core held, never two at a time for one
- * listener; @release also in the context of vcs_unregister_listener(). The owner
- * module is pinned during each call. Waiting inside a callback for a fence or
- * for a phase is -EDEADLK. A callback that waits for another node must answer
- * -EINPROGRESS instead: while it blocks, the listener cannot be told to stop.
+ * Callbacks run in process context on a WQ_MEM_RECLAIM workqueue, in a memalloc_noio scope, with no
+ * core lock held and with the owner module pinned. The callbacks of one listener never run
+ * concurrently. @release may also be called directly by vcs_unregister_listener().
+ *
+ * Waiting for a fence or a recovery phase in a callback fails with -EDEADLK. A callback that
+ * depends on another node must return -EINPROGRESS instead of blocking, because a blocked listener
+ * cannot be stopped.
  */
 struct vcs_listener_ops {
 	int (*stop)(struct vcs_listener *listener);
@@ -191,25 +190,25 @@ struct vcs_listener_ops {
 };
 
 /**
- * struct vcs_listener - a consumer's place in a cluster
- * @name: unique on this node, shown to administrators; up to VCS_LISTENER_NAME_MAX
- *	  characters of [A-Za-z0-9._:-]. Listeners of one name on all members are a group
- * @level: enum vcs_level, the same on all members. After a failure a group waits for those
- *	   below it that lost the same node. VCS_LEVEL_OBSERVER: it is in no group, waits for
- *	   nothing and delays nobody. All others are stateful: they hold what others must
- *	   recover
- * @storage_fence_ok: members share storage and nothing else: when one fails, it is enough that it
- *		  is cut off from that. The same on all members. Default: it has to be off
- * @self_fence: what it serves writes on from caches, whatever it is told, as GFS2 does: when this
- *		 node is evicted, the machine restarts. Refused where the join said
- *		 on_eviction=stop, or was not allowed to restart the machine
- * @owner: the module that holds @ops
+ * struct vcs_listener - a consumer's registration with a cluster
+ * @name: group name, shown to administrators and unique on this node; up to VCS_LISTENER_NAME_MAX
+ *        characters from [A-Za-z0-9._:-]
+ * @level: recovery order; must match on all members. After a failure, a group waits for the
+ *         lower-level groups that lost the same node. A VCS_LEVEL_OBSERVER listener belongs to no
+ *         group, and neither waits for nor delays a recovery. All other listeners are stateful:
+ *         they hold state that the surviving members must recover.
+ * @storage_fence_ok: the members share nothing but storage, so storage fencing of a failed member
+ *                    is sufficient; must match on all members. By default, power fencing is
+ *                    required.
+ * @self_fence: reboot this node if it is evicted. For consumers such as GFS2 that cannot stop
+ *              writeback from their caches. Rejected if the cluster was joined with
+ *              on_eviction=stop or without permission to reboot.
+ * @owner: the module that contains @ops
  * @ops: callbacks
- * @state: the core's; NULL before registration
+ * @state: private to the core; must be NULL before registration
  *
- * Memory is the consumer's, and stays valid until vcs_unregister_listener()
- * has returned, or, when that was called from inside a callback, until
- * @ops->release().
+ * The consumer owns this structure. It must stay valid until vcs_unregister_listener() returns or,
+ * if that is called from a callback, until @ops->release() is called.
  */
 struct vcs_listener {
 	const char *name;
@@ -222,261 +221,270 @@ struct vcs_listener {
 };
 
 /**
- * vcs_cluster_get - find a cluster by its name
- * @net: the network namespace; held by the caller
- * @name: its name there
+ * vcs_cluster_get() - look up a cluster by name and take a reference
+ * @net: network namespace; the caller holds a reference
+ * @name: cluster name
  *
- * There is one as soon as a join is asked for. It may still be joining, or already be leaving.
+ * A cluster exists from the moment its join is requested, so it may still be joining or leaving.
  *
- * Context: process context, may sleep.
- * Return: the cluster, to be given back by vcs_cluster_put(), or NULL.
+ * Context: Process context. May sleep.
+ * Return: The cluster, to be released with vcs_cluster_put(), or NULL if there is none.
  */
 struct vcs_cluster *vcs_cluster_get(struct net *net, const char *name);
 
 /**
- * vcs_cluster_put - give back a reference
- * @cluster: from vcs_cluster_get(), or NULL
+ * vcs_cluster_put() - drop a cluster reference
+ * @cluster: a cluster from vcs_cluster_get(), or NULL
  *
- * Context: process context, may sleep.
+ * Context: Process context. May sleep.
  */
 void vcs_cluster_put(struct vcs_cluster *cluster);
 
 /**
- * vcs_register_listener - take part in a cluster
- * @cluster: held by the caller; the listener holds it from here on
- * @listener: filled in by the consumer, whose memory it stays
+ * vcs_register_listener() - register a listener and join its group
+ * @cluster: referenced by the caller; the listener takes its own reference
+ * @listener: initialized and owned by the caller
  *
- * The listener counts as stopped. It joins its group as soon as this node is a member and
- * no round of the group is under way, and is then told to start, with the others: that is its
- * first callback. While a fence of a member of the group is pending, or of any node if the group
- * is new, that start waits. A callback may come before this has returned. After an error, and once
- * it is unregistered, @listener may be registered again.
+ * A new listener is considered stopped, so its first callback is start(). It joins its group once
+ * this node is a member and the group is not recovering. That start() is delayed while a fence is
+ * pending for a member of the group or, if the group is new, for any node. Callbacks may run before
+ * this function returns. @listener may be reused after an error or after unregistration.
  *
- * A group that is full (VCS_GROUP_MEMBERS_MAX), or on another level, may refuse the listener after
- * this has returned 0. Then vcsctl listeners shows that it waits for its "group", and the decision
- * log says why.
+ * A group that is full (VCS_GROUP_MEMBERS_MAX) or has a different level may reject the listener
+ * after this function has returned 0. "vcsctl listeners" then shows the listener waiting for
+ * "group", and the cluster log gives the reason.
  *
- * Context: process context, may sleep; no lock held that a callback takes.
- * Return: 0; -EINVAL a name, level or op that is not right, or the group is on another
- * level, or has another @storage_fence_ok; -EEXIST the name is in use on this node;
- * -ESHUTDOWN it is leaving, evicted or gone,
- * or another incarnation of this node has joined, in another network namespace;
- * -EPERM @self_fence, and the machine may not be restarted; -EOPNOTSUPP the provider has no
- * ordered records, and can only serve observers; -ENOMEM.
+ * Context: Process context. May sleep. Do not hold a lock that a callback takes.
+ * Return: 0 on success, or
+ * -EINVAL if the name, level or ops are invalid, or the group's level or storage_fence_ok differs;
+ * -EEXIST if the name is in use on this node;
+ * -ESHUTDOWN if the cluster is leaving, evicted or has ended, or another incarnation of this node
+ * has joined in another network namespace;
+ * -EPERM if self_fence is set but rebooting is not allowed;
+ * -EOPNOTSUPP if the provider lacks agreed messages and so supports only observers;
+ * -ENOMEM.
  */
 int vcs_register_listener(struct vcs_cluster *cluster,
 			  struct vcs_listener *listener);
 
 /**
- * vcs_unregister_listener - take part no longer
- * @listener: registered
+ * vcs_unregister_listener() - leave the group and unregister a listener
+ * @listener: a registered listener
  *
- * Only after the consumer's last I/O has completed; also in the middle of a start. The others are
- * told that it left nothing to recover; if it did, call vcs_listener_withdraw() first. From outside
- * a callback of @listener this waits for the callback in flight, calls release() and returns. From
- * inside one it returns at once; no further callback is made but release(), exactly once, after the
- * callback has returned.
+ * Call this only after the consumer's last I/O has completed; a start may be in progress. The other
+ * members see a clean leave. If there is state to recover, call vcs_listener_withdraw() first.
  *
- * Context: process context, may sleep; no lock held that a callback takes.
- * Exactly once for each registration, and not at the same time as another function
- * for it; not inside a callback of another listener, which might wait for this one likewise.
+ * Outside a callback of @listener, this waits for any running callback and calls release() before
+ * it returns. Inside one, it returns immediately, and the only further callback is release(),
+ * called once after the current callback has returned.
+ *
+ * Context: Process context. May sleep. Do not hold a lock that a callback takes. Call exactly once
+ * per registration, and not concurrently with another function on @listener. Do not call from
+ * another listener's callback: the two listeners could wait for each other.
  */
 void vcs_unregister_listener(struct vcs_listener *listener);
 
 /**
- * vcs_listener_stopped - what stop() answered -EINPROGRESS to is complete
- * @listener: registered
+ * vcs_listener_stopped() - complete a stop() that returned -EINPROGRESS
+ * @listener: a registered listener
  *
- * Context: process context, may sleep; also inside a callback, and before stop() has returned.
- * Return: 0; -EINVAL when no stop is under way.
+ * Context: Process context. May sleep. Allowed in a callback, and before stop() has returned.
+ * Return: 0 on success, or -EINVAL if no stop is in progress.
  */
 int vcs_listener_stopped(struct vcs_listener *listener);
 
 /**
- * vcs_listener_done - what start() answered -EINPROGRESS to is complete
- * @listener: registered
- * @recovery_seq: of the change that start() was called with
+ * vcs_listener_done() - complete a start() that returned -EINPROGRESS
+ * @listener: a registered listener
+ * @recovery_seq: from the change that was passed to start()
  *
- * Context: process context, may sleep; also inside a callback, and before start() has returned.
- * Return: 0; -ESTALE no start of that round is under way: it is done already, or a stop
- * has overtaken it and it is void.
+ * Context: Process context. May sleep. Allowed in a callback, and before start() has returned.
+ * Return: 0 on success, or -ESTALE if that start is not in progress: it has already completed, or a
+ * stop has aborted it.
  */
 int vcs_listener_done(struct vcs_listener *listener, u64 recovery_seq);
 
 /**
- * vcs_listener_send - tell all members of the group something
- * @listener: registered, no observer
- * @recovery_seq: 0; or, while a start() is in progress, that of its change
- * @data: copied
- * @len: 1 to VCS_GROUP_MESSAGE_MAX
+ * vcs_listener_send() - send a message to all members of the group
+ * @listener: a registered listener, not an observer
+ * @recovery_seq: 0, or the sequence number of the start that is in progress
+ * @data: the message; it is copied
+ * @len: 1 to VCS_GROUP_MESSAGE_MAX bytes
  *
- * All members get the same messages in the same order, each once, this one among them. Those of one
- * member keep the order in which it sent them.
+ * All members, including the sender, receive the same messages exactly once and in the same order.
+ * Messages from one member are delivered in the order in which they were sent.
  *
- * With @recovery_seq 0 a message arrives between two rounds: on all members before the same stop(), or
- * after the same finish(). It is lost only with its sender. With the @recovery_seq of a start that is in
- * progress it arrives in that round, after start() and before finish(). If another round makes this
- * one void, some members may have got it, and others never do.
+ * If @recovery_seq is 0, the message is delivered between two recoveries: on all members before the
+ * same stop(), or after the same finish(). It can be lost only if the sender departs. Otherwise the
+ * message is delivered within that recovery, after start() and before finish(). If that recovery is
+ * aborted, some members may have received the message while others never do.
  *
- * Nothing arrives of a member after the start() that was told of its departure.
+ * No message from a member is delivered after the start() that reports its departure.
  *
- * Context: process context, may sleep; also inside a callback, and with a lock held that
- * callbacks take. Memory is asked for with GFP_NOIO.
- * Return: 0; -EAGAIN eight with @recovery_seq, or eight without, are on their way: one has to come back
- * first; -ESTALE no start of @recovery_seq is in progress; -EINVAL @len is 0; -EMSGSIZE; -EOPNOTSUPP an
- * observer; -ESHUTDOWN it has withdrawn, or is out of the cluster: evicted() comes; -ENOMEM.
+ * Context: Process context. May sleep; allocates with GFP_NOIO. Allowed in a callback, and while
+ * holding a lock that callbacks take.
+ * Return: 0 on success, or
+ * -EAGAIN if eight messages of this kind (with or without @recovery_seq) are in flight; retry after
+ * one of them has been delivered locally;
+ * -ESTALE if no start with @recovery_seq is in progress;
+ * -EINVAL if @len is 0; -EMSGSIZE if it is too large; -EOPNOTSUPP for an observer;
+ * -ESHUTDOWN if the listener has withdrawn, or this node is out of the cluster (evicted() follows);
+ * -ENOMEM.
  */
 int vcs_listener_send(struct vcs_listener *listener, u64 recovery_seq,
 		      const void *data, size_t len);
 
 /**
- * vcs_listener_message_done - what message() answered -EINPROGRESS to is read
- * @listener: registered
+ * vcs_listener_message_done() - complete a message() that returned -EINPROGRESS
+ * @listener: a registered listener
  *
- * Context: process context, may sleep; also inside a callback.
- * Return: 0; -EINVAL there is no such message.
+ * Context: Process context. May sleep. Allowed in a callback.
+ * Return: 0 on success, or -EINVAL if no message is outstanding.
  */
 int vcs_listener_message_done(struct vcs_listener *listener);
 
 /**
- * vcs_listener_withdraw - this node has ended its I/O, and leaves something behind
- * @listener: registered, no observer
+ * vcs_listener_withdraw() - leave the group and have the other members recover local state
+ * @listener: a registered listener, not an observer
  *
- * For a consumer that cannot go on, or is unregistered in the middle of its work. The other
- * members recover what it left, as that of a node that has failed; this one is not fenced and
- * stays a member of the cluster. No stop() or start() follows, but evicted() may. finish() tells
- * that the others are done with it, or that there are none: then it is for whoever founds the group
- * again. The listener may be unregistered then, or before; in a module's exit function do not wait
- * for finish(), which is no longer called.
+ * For a consumer that cannot continue, or must unregister with work unfinished. The other members
+ * recover as if this node had failed, but the node is not fenced and stays in the cluster.
  *
- * Only if no write of this node can reach the storage any more. One that has failed may still be on
- * its way: then the node must leave the cluster by force, and be fenced.
+ * No stop() or start() follows, but evicted() may. finish() is called when the other members have
+ * recovered, or when there are none; in that case recovery is left to the listener that creates the
+ * group again. The listener may be unregistered before or after finish(). Do not wait for finish()
+ * in a module's exit function, where it is no longer called.
  *
- * From outside a callback of @listener this waits for the callback in flight: when it has returned,
- * no start() is under way.
+ * Withdraw only if no write from this node can still reach the storage. A write that has failed may
+ * still be in flight; in that case the node must leave the cluster by force and be fenced.
  *
- * Context: process context, may sleep; no lock held that a callback takes; also inside a callback.
+ * Outside a callback of @listener, this waits for any running callback, so no start() is running
+ * when it returns.
+ *
+ * Context: Process context. May sleep. Allowed in a callback. Do not hold a lock that a callback
+ * takes.
  */
 void vcs_listener_withdraw(struct vcs_listener *listener);
 
 /**
- * vcs_is_member - is a node in the current view?
- * @cluster: held by the caller
- * @nodeid: which
+ * vcs_is_member() - test whether a node is in the current view
+ * @cluster: referenced by the caller
+ * @nodeid: node ID
  *
- * Context: any; takes no lock.
- * Return: true if an incarnation of @nodeid is in the view; false before
- * the first view.
+ * Context: Any context. Takes no lock.
+ * Return: true if any incarnation of @nodeid is in the view; false before the first view.
  */
 bool vcs_is_member(struct vcs_cluster *cluster, u32 nodeid);
 
 /**
- * vcs_is_quorate - may the current view act, as far as this node knows?
- * @cluster: held by the caller
+ * vcs_is_quorate() - test whether the cluster is quorate, as far as this node knows
+ * @cluster: referenced by the caller
  *
- * Advice, not a lease: only the phases of a listener authorise I/O.
+ * The result is advisory, not a lease. Only a listener's callbacks authorize I/O.
  *
- * Context: any; takes no lock.
- * Return: the provider's last word; false while it is lost, and once the end of
- * the cluster has begun.
+ * Context: Any context. Takes no lock.
+ * Return: The quorum state that the provider last reported; false while the cluster is suspended
+ * and once its teardown has begun.
  */
 bool vcs_is_quorate(struct vcs_cluster *cluster);
 
 /**
- * vcs_local_nodeid - this node's id in the cluster
- * @cluster: held by the caller
+ * vcs_local_nodeid() - get the local node ID
+ * @cluster: referenced by the caller
  *
- * Context: any; takes no lock.
- * Return: the nodeid; 0 before the first view.
+ * Context: Any context. Takes no lock.
+ * Return: The node ID, or 0 before the first view.
  */
 u32 vcs_local_nodeid(struct vcs_cluster *cluster);
 
 /**
- * vcs_view_rcu - the current view
- * @cluster: held by the caller
+ * vcs_view_rcu() - get the current view under RCU
+ * @cluster: referenced by the caller
  *
- * Context: inside rcu_read_lock(); the view is valid until rcu_read_unlock().
- * Return: the view, or NULL before the first one.
+ * Context: Under rcu_read_lock(). The view is valid until rcu_read_unlock().
+ * Return: The view, or NULL before the first view.
  */
 const struct vcs_view *vcs_view_rcu(struct vcs_cluster *cluster);
 
 /**
- * vcs_view_get - the current view, to keep
- * @cluster: held by the caller
+ * vcs_view_get() - take a reference to the current view
+ * @cluster: referenced by the caller
  *
- * Context: any.
- * Return: the view, to be given back by vcs_view_put(), or NULL before the
- * first one.
+ * Context: Any context.
+ * Return: The view, to be released with vcs_view_put(), or NULL before the first view.
  */
 const struct vcs_view *vcs_view_get(struct vcs_cluster *cluster);
 
 /**
- * vcs_view_put - give a view back
- * @view: from vcs_view_get(), or NULL
+ * vcs_view_put() - drop a view reference
+ * @view: a view from vcs_view_get(), or NULL
  *
- * Context: any.
+ * Context: Any context.
  */
 void vcs_view_put(const struct vcs_view *view);
 
 /**
- * vcs_view_member - find a member by its nodeid
- * @view: held, or under rcu_read_lock()
- * @nodeid: which
+ * vcs_view_member() - look up a member by node ID
+ * @view: referenced by the caller, or protected by rcu_read_lock()
+ * @nodeid: node ID
  *
- * Context: any.
- * Return: the member, or NULL.
+ * Context: Any context.
+ * Return: The member, or NULL if the node is not in @view.
  */
 const struct vcs_member *vcs_view_member(const struct vcs_view *view,
 					 u32 nodeid);
 
 /**
- * vcs_fence_node() - ask the cluster to fence a member
- * @cluster: held by the caller
- * @nodeid: which node
- * @incarnation: the one that is in the view
- * @reason: for people; NULL none
+ * vcs_fence_node() - request that the cluster fence a member
+ * @cluster: referenced by the caller
+ * @nodeid: node ID of the target
+ * @incarnation: the target's incarnation in the view
+ * @reason: human-readable reason, or NULL
  *
- * Returns at once; vcs_fence_wait() waits. Asking again for the same incarnation is
- * harmless; but one that was only cut off from its storage is then turned off, too. A node
- * that leaves cleanly before the request is known to the others is no longer fenced.
+ * Returns immediately; use vcs_fence_wait() to wait for the result. Repeating a request is
+ * harmless, except that a target that was only storage-fenced is then also powered off. A node that
+ * leaves cleanly before the request reaches the other members is not fenced.
  *
- * Context: process, may sleep, also inside a listener's callback.
- * Return: 0; -ENOENT this incarnation is not a member, nor to be fenced; -EINVAL the
- * local node, which must leave instead; -EOPNOTSUPP the provider has no ordered
- * records; -ENOTCONN not a member of the cluster; -ESHUTDOWN the cluster is
- * being left; -EAGAIN too many requests are under way.
+ * Context: Process context. May sleep. Allowed in a listener callback.
+ * Return: 0 on success, or
+ * -ENOENT if the incarnation is neither a member nor waiting to be fenced;
+ * -EINVAL if the target is the local node, which must leave instead;
+ * -EOPNOTSUPP if the provider lacks agreed messages; -ENOTCONN if this node is not a member;
+ * -ESHUTDOWN if this node is leaving; -EAGAIN if too many requests are in progress.
  */
 int vcs_fence_node(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 		   const char *reason);
 
 /**
- * vcs_fence_wait() - wait until an incarnation of a node is settled
- * @cluster: held by the caller
- * @nodeid: which node
- * @incarnation: which one
+ * vcs_fence_wait() - wait until an incarnation of a node is fenced
+ * @cluster: referenced by the caller
+ * @nodeid: node ID
+ * @incarnation: the incarnation to wait for
  *
- * Settled means off, with each one before it, or never in need of a fence. One that is cut off
- * its storage, and nothing else, is not settled until somebody has asked to fence it again.
+ * An incarnation counts as fenced when it and all earlier incarnations are powered off, or when it
+ * never needed a fence. Storage fencing does not count: the wait then continues until the fence is
+ * requested again and the node is powered off.
  *
- * Context: process, sleeps, killable; no lock held.
- * Return: 0 settled; -ENOENT a member that nobody asked to fence; -EDEADLK
- * inside a listener's callback; -EINTR killed; -EOPNOTSUPP the provider has no
- * ordered records; -ENOTCONN not a member of the cluster; -ESHUTDOWN the
- * cluster is being left.
+ * Context: Process context. Sleeps killably. Do not hold any lock.
+ * Return: 0 once the incarnation is fenced, or
+ * -ENOENT if it is a member and no fence has been requested;
+ * -EDEADLK if called from a listener callback; -EINTR on a fatal signal;
+ * -EOPNOTSUPP if the provider lacks agreed messages; -ENOTCONN if this node is not a member;
+ * -ESHUTDOWN if this node is leaving.
  */
 int vcs_fence_wait(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation);
 
 /**
- * vcs_is_fenced() - is an incarnation of a node settled now?
- * @cluster: held by the caller
- * @nodeid: which node
- * @incarnation: which one
+ * vcs_is_fenced() - test whether an incarnation of a node is fenced
+ * @cluster: referenced by the caller
+ * @nodeid: node ID
+ * @incarnation: the incarnation to test
  *
- * Settled is also a node that failed without a listener in a group: nobody fences it. So the
- * members of a group need not ask: their start() comes when all that it names are fenced.
+ * A node that failed while it belonged to no group needs no fence, and counts as fenced. Group
+ * members do not need this function: start() is called only after the failed members are fenced.
  *
- * Context: process, may sleep, also inside a listener's callback.
- * Return: true when vcs_fence_wait() would return 0 without waiting.
+ * Context: Process context. May sleep. Allowed in a listener callback.
+ * Return: true if vcs_fence_wait() would return 0 without waiting.
  */
 bool vcs_is_fenced(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation);
 

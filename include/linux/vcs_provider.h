@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Virtual Cluster Switch: what a provider of membership, or of a way to
- * fence, fills in and calls. A provider never sees a consumer.
+ * Virtual Cluster Switch: the API for membership providers and fence methods.
+ *
+ * A provider never interacts with consumers directly. It implements struct vcs_provider_ops and
+ * reports to the core through the upcalls below. Unless stated otherwise, a provider may pass its
+ * cluster to these functions from the call of its join op until its leave op returns.
  */
 #ifndef _LINUX_VCS_PROVIDER_H
 #define _LINUX_VCS_PROVIDER_H
@@ -18,12 +21,12 @@ struct seq_file;
 #define VCS_MACHINE_ID_LEN	16
 
 /**
- * struct vcs_nodelist_entry - one node of a table
- * @addr: AF_INET or AF_INET6; port 0 where none was given
- * @nodeid: not 0
- * @votes: for quorum
- * @state: a provider takes each node of a join for VCS_NODELIST_ACTIVE
- * @has_stored: from get_nodelist() alone: a member that has the table on its disk
+ * struct vcs_nodelist_entry - one node in a nodelist
+ * @addr: AF_INET or AF_INET6; the port is 0 if none was given
+ * @nodeid: node ID; nonzero
+ * @votes: quorum votes
+ * @state: nodelist state; in a join, the provider treats every node as VCS_NODELIST_ACTIVE
+ * @has_stored: set only by get_nodelist(): the node is a member and has this nodelist on disk
  */
 struct vcs_nodelist_entry {
 	struct sockaddr_storage addr;
@@ -34,22 +37,24 @@ struct vcs_nodelist_entry {
 };
 
 /**
- * struct vcs_nodelist - a table of nodes that can change while the cluster runs
- * @config_version: 0 as a person wrote it; odd while a change is under way
- * @two_node: each of two nodes may go on alone, after a fence
- * @fence_delay_ms: with @two_node, the head start of the lower nodeid; 0: as the join says
- * @nr_keys: 2 while a new key is accepted beside the old one, else 1
- * @nr_nodes: length of @nodes
+ * struct vcs_nodelist - a nodelist that can be changed while the cluster is running
+ * @config_version: 0 for the nodelist that the administrator wrote; odd during a change
+ * @two_node: either of two nodes may continue alone after fencing the other
+ * @fence_delay_ms: with @two_node, the fence delay that lets the lower node ID win a fence race; 0
+ *                  selects the value given at join
+ * @nr_keys: 2 while both the old and a new key are accepted, otherwise 1
+ * @nr_nodes: number of entries in @nodes
  * @user_data_len: length of @user_data
- * @nodes: that there are, and were; each keeps its place
- * @user_data: user space's messages to each node, which it drops once all have stored them
- * @own: from get_nodelist() alone
- * @own.nodeid: of this node
- * @own.stored: one more than the number of the table on its disk; 0: it stores none
- * @own.has_key: @own.key has taken the place of the key of the join
- * @own.key: secret
- * @own.blob_len: length of @own.image; 0: this table is not to be stored
- * @own.image: secret; a later join gets it back
+ * @nodes: current and former nodes; an entry never changes its index
+ * @user_data: opaque data for user space on every node; user space removes it once all nodes have
+ *             stored it
+ * @local: state of the local node; set only by get_nodelist()
+ * @local.nodeid: local node ID
+ * @local.stored: config_version of the nodelist on disk plus 1, or 0 if this node stores none
+ * @local.has_key: @local.key has replaced the key given at join
+ * @local.key: the cluster key; secret
+ * @local.blob_len: length of @local.blob; 0 if this nodelist is not to be stored
+ * @local.blob: the serialized nodelist, to be passed to a later join; secret
  */
 struct vcs_nodelist {
 	u64 config_version;
@@ -71,16 +76,16 @@ struct vcs_nodelist {
 };
 
 /**
- * struct vcs_join_args - what the administrator asked for
- * @options: comma-separated key=value words that the core did not take for
- *	     itself; never NULL; the provider refuses what it does not know
- * @key: VCS_KEY_LEN secret bytes, or NULL; the core wipes them after @join
- * @nodes: the table of nodes, as it was given: ids and addresses may be there
- *	   twice; only with VCS_FEATURE_NODELIST; valid until @join returns
- * @nr_nodes: length of @nodes; 0: no table was given
- * @blob: the table that was stored last, which takes the place of @nodes; wiped
- *	   like @key. NULL: nobody stores tables
- * @blob_len: length of @blob; 0: @nodes is the one that is stored
+ * struct vcs_join_args - the parameters of a join request
+ * @options: the comma-separated key=value options that the core did not consume; never NULL. The
+ *           provider must reject unknown options.
+ * @key: the VCS_KEY_LEN byte secret key, or NULL; the core wipes it after join()
+ * @nodes: the nodelist as given, which may contain duplicate IDs or addresses; only with
+ *         VCS_FEATURE_NODELIST; valid until join() returns
+ * @nr_nodes: number of entries in @nodes; 0 if no nodelist was given
+ * @blob: the last stored serialized nodelist, which overrides @nodes; wiped like @key. NULL if user
+ *        space does not store nodelists.
+ * @blob_len: length of @blob; 0 means that @nodes is the stored nodelist
  */
 struct vcs_join_args {
 	const char *options;
@@ -94,14 +99,14 @@ struct vcs_join_args {
 #define VCS_PREV_INCARNATIONS_MAX	2
 
 /**
- * struct vcs_join_info - what a node that wants to join states about itself
- * @load_id: drawn when vcs.ko was loaded on it; 0 unknown
- * @prev_incarnations: incarnations of this node that ran on this kernel: the last one that was a
- *	     member, and the last one; 0 none. It vouches for these alone: a copy of the
- *	     machine's memory knows only those from before it was made
- * @machine_id: names the machine; all zero when unknown
- * @drained: no incarnation of it that was a member has a stateful listener on this machine
- * @reserved: zero
+ * struct vcs_join_info - what a joining node reports about its earlier incarnations
+ * @load_id: random ID generated when vcs.ko was loaded; 0 if unknown
+ * @prev_incarnations: of this node's incarnations on the running kernel, the last one that was a
+ *                     member and the most recent one; 0 if none. The report covers only these,
+ *                     because a restored memory snapshot does not know of later incarnations.
+ * @machine_id: identifies the host; all zeroes if unknown
+ * @drained: no earlier incarnation that was a member still has a stateful listener on this host
+ * @reserved: must be zero
  */
 struct vcs_join_info {
 	u64 load_id;
@@ -112,23 +117,22 @@ struct vcs_join_info {
 };
 
 /**
- * struct vcs_view_update - a decided view, as a provider publishes it
- * @uuid: the history it belongs to
- * @generation: the last one published plus one, in the same lifetime; anything
- *		from 1 to U32_MAX for the first view that a node publishes
- * @expected_votes: votes of all configured nodes
- * @quorum: votes needed
- * @members: sorted by nodeid, with the local incarnation among them
- * @departed: every member of the view before that is not in this one by
- *	      (nodeid, incarnation), with the decided reason; at formation also
- *	      each absent configured node, with incarnation 0 and
- *	      VCS_LEAVE_ABSENT, or VCS_LEAVE_POWERED_OFF, which needs no fence
- * @fenced: nodeids, rising, no member among them: vcs_provider_fence() succeeded for
- *	    them before this view was decided, so that no incarnation of theirs
- *	    that departed by now can do I/O; the same list on every node
- * @nr_members: length of @members
- * @nr_departed: length of @departed
- * @nr_fenced: length of @fenced
+ * struct vcs_view_update - a decided view, as published by a provider
+ * @uuid: cluster UUID
+ * @generation: the previous generation plus one, under the same @uuid; any value from 1 to U32_MAX
+ *              in the first view that a node publishes
+ * @expected_votes: total votes of all configured nodes
+ * @quorum: votes required for quorum
+ * @members: sorted by node ID; must include the local incarnation
+ * @departed: every (node ID, incarnation) of the previous view that is not in this one, with the
+ *            decided reason. When the cluster forms, also every absent configured node, with
+ *            incarnation 0 and VCS_LEAVE_ABSENT, or VCS_LEAVE_POWERED_OFF if it needs no fence.
+ * @fenced: ascending IDs of non-members for which vcs_provider_fence() succeeded before this view
+ *          was decided, so that none of their departed incarnations can do I/O; must be identical
+ *          on every node
+ * @nr_members: number of entries in @members
+ * @nr_departed: number of entries in @departed
+ * @nr_fenced: number of entries in @fenced
  */
 struct vcs_view_update {
 	struct vcs_uuid uuid;
@@ -144,57 +148,50 @@ struct vcs_view_update {
 };
 
 enum vcs_leave_how {
-	VCS_LEAVE_HOW_CLEAN,	/* tell the others, wait for their decision */
-	VCS_LEAVE_HOW_FAIL,	/* stateful listeners remain: be seen to fail */
+	VCS_LEAVE_HOW_CLEAN,	/* notify the other nodes and wait for their decision */
+	VCS_LEAVE_HOW_FAIL,	/* stateful listeners remain; appear to have failed */
 };
 
 /**
- * struct vcs_provider_ops - the narrow waist
- * @join: required. Start to join and return at once; the first view with the
- *	  local node means joined, vcs_join_failed() means refused. Process
- *	  context, no core lock held. 0, -EINVAL (an option; first said through
- *	  vcs_join_failed()), -ENOMEM, -EADDRINUSE, or what a socket gives; a
- *	  positive number is refused and taken as -EPROTO. Upcalls may come
- *	  before it has returned; none after it has returned an error, which
- *	  ends the cluster, with an eviction if a view had been published and
- *	  stateful listeners registered.
- * @leave: required. End it: drain the upcalls, free what @join made. Bounded
- *	   in time (two seconds); a clean one to which the others have not
- *	   agreed by then says so through vcs_leave_unacked(). When it has
- *	   returned, no upcall comes. Called exactly once for each @join that
- *	   returned 0. Process context, no core lock held, on a WQ_MEM_RECLAIM
- *	   worker: a workqueue that it flushes is one too.
- * @submit: required with VCS_FEATURE_AGREED_MSGS. Deliver @data to every member
- *	    in the one agreed order, the local node included, through
- *	    vcs_deliver_msg(). @data is the core's; copy it. 0, -EAGAIN (queue
- *	    full; vcs_submit_ready() will be called), -ENOTCONN, -EMSGSIZE.
- *	    Process context, may sleep, no core lock held.
- * @fenced: required with VCS_FEATURE_PREQUORUM_FENCE. The answer to one
- *	    vcs_provider_fence(), exactly once, unless @leave came first.
- *	    Process context.
- * @confirm_off: optional. An administrator states that @nodeid is off, and stays off
- *	       until a cluster has formed: it may form without that node, which is
- *	       VCS_LEAVE_POWERED_OFF then. The statement is void when the node shows itself.
- *	       0, -EINVAL (the local node), -ENOENT (no such node), -EADDRINUSE (it is
- *	       heard, and so not off). Process context, with a lock of the core held:
- *	       make no upcall. Only between @join and the first view.
- * @get_nodelist: optional; with it @set_nodelist and @nodelist_stored are required. Fill in
- *	       @nodelist, which is all zero. Each of the three is called in process
- *	       context, between @join and @leave, with a lock of the core held: make no
- *	       upcall. Write a line into the log whenever there is another table.
- * @set_nodelist: try for a moment to have @nodelist follow the one of its number. @force: an
- *	       administrator states that all machines are off but the nodes that stay.
- *	       0; -ESTALE the table has another number; -EBUSY later; -EINVAL it cannot
- *	       follow; -E2BIG; -EAFNOSUPPORT an address; -ENOKEY there is no key to change;
- *	       -ENOTCONN no quorum; -EPROTONOSUPPORT a member stores no tables; -ENOLINK too
- *	       few of its nodes are there; with @force also -EISCONN a majority is there,
- *	       -EADDRINUSE a machine is heard that should be off, -EIDRM this node was removed.
- * @nodelist_stored: the image of table @config_version is on this node's disk. 0, -ESTALE.
- * @show: optional. Detail for administrators, as "key: value" lines, for the
- *	  file vcs/CLUSTER@NAMESPACE in debugfs. Called after @join has returned
- *	  0 and never during or after @leave, by several readers at a time.
- *	  Process context, may sleep, no core lock held. @leave waits for it: be
- *	  quick.
+ * struct vcs_provider_ops - provider operations
+ * @join: Required. Start joining and return immediately. Report success by publishing a view that
+ *        contains the local node, or failure with vcs_join_failed(). Return 0, -EINVAL (bad option;
+ *        describe it with vcs_join_failed() first), -ENOMEM, -EADDRINUSE or a socket error; a
+ *        positive value is treated as -EPROTO. Upcalls are allowed before this op returns, but not
+ *        after it has failed. An error ends the cluster, as an eviction if a view was published and
+ *        stateful listeners are registered. No core lock is held.
+ * @leave: Required. Drain all upcalls and free what @join allocated; no upcall may follow. Must
+ *         return within two seconds. If a clean leave is not acknowledged by then, call
+ *         vcs_leave_unacked(). Called exactly once per successful @join, with no core lock held, on
+ *         a WQ_MEM_RECLAIM workqueue; any workqueue that it flushes needs that flag too.
+ * @submit: Required with VCS_FEATURE_AGREED_MSGS. Copy @data and deliver it in the agreed order to
+ *          every member, including the local node, with vcs_deliver_msg(). Return 0, -EAGAIN (queue
+ *          full; call vcs_submit_ready() later), -ENOTCONN or -EMSGSIZE. May sleep. No core lock is
+ *          held.
+ * @fenced: Required with VCS_FEATURE_PREQUORUM_FENCE. Reports the result of a vcs_provider_fence()
+ *          call, exactly once, unless @leave is called first.
+ * @confirm_off: Optional. The administrator confirms that @nodeid is powered off and will stay off
+ *               until the cluster has formed. The cluster may then form without it, with the reason
+ *               VCS_LEAVE_POWERED_OFF. Discard the confirmation if the node appears. Return 0,
+ *               -EINVAL (the local node), -ENOENT (unknown node) or -EADDRINUSE (the node is
+ *               reachable). Called only between @join and the first view.
+ * @get_nodelist: Optional; requires @set_nodelist and @nodelist_stored. Fill in the zeroed
+ *                @nodelist. The provider must call vcs_log() whenever the nodelist changes.
+ * @set_nodelist: Propose @nodelist, for a short time, as the successor of the nodelist with the
+ *                same config_version. With @force, the administrator asserts that all nodes are
+ *                powered off except those that remain. Return 0, -ESTALE (config_version is not
+ *                current), -EBUSY (retry later), -EINVAL (not a valid successor), -E2BIG,
+ *                -EAFNOSUPPORT (bad address), -ENOKEY (no key to change), -ENOTCONN (no quorum),
+ *                -EPROTONOSUPPORT (a member does not store nodelists) or -ENOLINK (too few of its
+ *                nodes are present). With @force also -EISCONN (a majority is present), -EADDRINUSE
+ *                (a node that should be off is reachable) or -EIDRM (this node was removed).
+ * @nodelist_stored: The blob of @config_version is on the local disk. Return 0 or -ESTALE.
+ * @show: Optional. Print "key: value" lines for the debugfs file vcs/CLUSTER@NAMESPACE. Called
+ *        after a successful @join and before @leave, possibly concurrently, with no core lock held.
+ *        May sleep, but only briefly, because it delays @leave.
+ *
+ * All ops are called in process context. @confirm_off and the three nodelist ops are called between
+ * @join and @leave with a core lock held, and must not make upcalls.
  */
 struct vcs_provider_ops {
 	int (*join)(struct vcs_cluster *cluster,
@@ -213,11 +210,11 @@ struct vcs_provider_ops {
 };
 
 /**
- * struct vcs_registration - the registry's part of what is found by name
- * @node: on the registry's list while registered
- * @name: under which it is found
- * @owner: the module that is held while somebody uses it
- * @users: who found it and has not put it back
+ * struct vcs_registration - registry entry of a provider or fence method; private to the core
+ * @node: entry in the registry's list
+ * @name: lookup name
+ * @owner: the module that is pinned while the entry is in use
+ * @users: number of references taken by lookups
  */
 struct vcs_registration {
 	struct list_head node;
@@ -227,15 +224,15 @@ struct vcs_registration {
 };
 
 /**
- * struct vcs_provider - a way to decide membership, found by name
- * @name: [a-z0-9_-], up to VCS_NAME_MAX characters; autoloaded by the alias
- *	  "vcs-provider-NAME"
+ * struct vcs_provider - a membership provider
+ * @name: up to VCS_NAME_MAX characters from [a-z0-9_-]; the module is autoloaded by the alias
+ *        "vcs-provider-NAME"
  * @owner: THIS_MODULE
  * @api: VCS_PROVIDER_API
- * @size: sizeof(struct vcs_provider_ops) as the provider was compiled
- * @features: VCS_FEATURE_*
- * @ops: see there
- * @registration: the registry's
+ * @size: sizeof(struct vcs_provider_ops) when the provider was compiled
+ * @features: VCS_FEATURE_* flags
+ * @ops: provider operations
+ * @registration: private to the core
  */
 struct vcs_provider {
 	const char *name;
@@ -250,417 +247,407 @@ struct vcs_provider {
 #define MODULE_ALIAS_VCS_PROVIDER(name) MODULE_ALIAS("vcs-provider-" name)
 
 /**
- * vcs_register_provider - make a provider known by its name
- * @provider: the descriptor; stays the caller's and must not change until it
- *	      has been unregistered
+ * vcs_register_provider() - register a membership provider
+ * @provider: owned by the caller; must not change while it is registered
  *
- * The last step of a provider's module init: a join may come before this has
- * returned.
+ * Call this last in module init, because join() may be called before it returns.
  *
- * Context: process context, may sleep.
- * Return: 0; -EINVAL when the API version or the size of the ops is not this
- * core's, the name is not one, a required op is missing or a feature unknown;
- * -EEXIST when the name is in use.
+ * Context: Process context. May sleep.
+ * Return: 0 on success, or
+ * -EINVAL if the API version or size does not match the core's, the name is invalid, a required op
+ * is missing, or a feature is unknown;
+ * -EEXIST if the name is in use.
  */
 int vcs_register_provider(struct vcs_provider *provider);
 
 /**
- * vcs_unregister_provider - take a provider's name away
- * @provider: was registered
+ * vcs_unregister_provider() - unregister a membership provider
+ * @provider: a registered provider
  *
- * No join finds it from here on. Clusters that use it hold its module, so a
- * module's exit never waits here; without a module this waits until the last
- * cluster has left it.
+ * New joins no longer find the provider. Clusters pin their provider's module, so this never waits
+ * when called from module exit. For a provider without a module, it waits until no cluster uses it.
  *
- * Context: process context, may sleep; not from an op of this provider.
+ * Context: Process context. May sleep. Do not call from an op of @provider.
  */
 void vcs_unregister_provider(struct vcs_provider *provider);
 
-/* What a provider may ask about its cluster; valid from join to leave. */
+/* Accessors */
 
 /**
- * vcs_cluster_name - the name of a cluster
- * @cluster: held, or between join and leave of its provider
+ * vcs_cluster_name() - get the name of a cluster
+ * @cluster: the provider's cluster, or one referenced by the caller
  *
- * Context: any.
- * Return: the name; valid as long as the cluster.
+ * Context: Any context.
+ * Return: The name, which is valid as long as @cluster is.
  */
 const char *vcs_cluster_name(const struct vcs_cluster *cluster);
 
 /**
- * vcs_cluster_net - the network namespace of a cluster
- * @cluster: between join and leave of its provider
+ * vcs_cluster_net() - get the network namespace of a cluster
+ * @cluster: the provider's cluster
  *
- * Context: any.
- * Return: the namespace, without a reference; it outlives the provider's leave.
+ * Context: Any context.
+ * Return: The namespace. No reference is taken, but it outlives the provider's leave op.
  */
 struct net *vcs_cluster_net(const struct vcs_cluster *cluster);
 
 /**
- * vcs_cluster_incarnation - the name of this incarnation of the local node
- * @cluster: held, or between join and leave of its provider
+ * vcs_cluster_incarnation() - get the incarnation of the local node
+ * @cluster: the provider's cluster, or one referenced by the caller
  *
- * Context: any.
- * Return: drawn at random for this join; never 0.
+ * Context: Any context.
+ * Return: A nonzero random ID, generated for this join.
  */
 u64 vcs_cluster_incarnation(const struct vcs_cluster *cluster);
 
 /**
- * vcs_set_local_node - which node this is going to be
- * @cluster: being joined
- * @nodeid: its id; 0 it is not known yet, and this machine is one node only
+ * vcs_set_local_node() - set the node ID with which this node will join
+ * @cluster: the cluster being joined
+ * @nodeid: node ID; 0 if it is not known yet and this host runs only one node
  *
- * To be called from join(), before anybody hears of this node: the others may
- * take its earlier incarnations for harmless from then on. From here on none of
- * these gets a stateful listener on this machine.
+ * Call this from join() before contacting any other node, because the other nodes may then assume
+ * that this node's earlier incarnations can no longer do I/O. After this call, none of those
+ * incarnations can register a stateful listener on this host.
  *
- * Context: process context.
- * Return: 0; -EBUSY an earlier incarnation, in another network namespace, has
- * stateful listeners that have not let go: the join has to fail.
+ * Context: Process context.
+ * Return: 0 on success, or -EBUSY if an earlier incarnation in another network namespace still has
+ * stateful listeners. The join must then fail.
  */
 int vcs_set_local_node(struct vcs_cluster *cluster, u32 nodeid);
 
 /**
- * vcs_cluster_join_info - what this node states about itself when it joins
- * @cluster: between join and leave
- * @info: filled in
+ * vcs_cluster_join_info() - get the join information of the local node
+ * @cluster: the provider's cluster
+ * @info: filled in on return
  *
- * Context: process context.
+ * Context: Process context.
  */
 void vcs_cluster_join_info(struct vcs_cluster *cluster, struct vcs_join_info *info);
 
 /**
- * vcs_set_provider_data - what the provider keeps for a cluster
- * @cluster: being joined
- * @data: the provider's; set in join, before the first upcall
+ * vcs_set_provider_data() - attach the provider's private data to a cluster
+ * @cluster: the cluster being joined
+ * @data: private data; set it in join(), before the first upcall
  *
- * Context: any.
+ * Context: Any context.
  */
 void vcs_set_provider_data(struct vcs_cluster *cluster, void *data);
 
 /**
- * vcs_provider_data - what vcs_set_provider_data() was given
- * @cluster: between join and leave of its provider
+ * vcs_provider_data() - get the provider's private data
+ * @cluster: the provider's cluster
  *
- * Context: any.
- * Return: the provider's; NULL when it was given nothing.
+ * Context: Any context.
+ * Return: The pointer passed to vcs_set_provider_data(), or NULL if none was set.
  */
 void *vcs_provider_data(const struct vcs_cluster *cluster);
 
-/* A module option or a boot script joins without any tool. */
+/* Joining from the kernel, for example from a module parameter */
 
 /**
- * vcs_join_cluster - make this node join a cluster
- * @net: the network namespace; held by the caller
- * @name: of the cluster: [A-Za-z0-9._-], not "providers"
- * @provider: who shall run it; loaded when needed, if the caller has
- *	      CAP_NET_ADMIN in the initial user namespace
- * @options: comma-separated words, the core's and the provider's; may be NULL
- * @key: VCS_KEY_LEN secret bytes, copied; may be NULL
+ * vcs_join_cluster() - start joining a cluster
+ * @net: network namespace; the caller holds a reference
+ * @name: cluster name; characters from [A-Za-z0-9._-], and not "providers"
+ * @provider: provider name; its module is autoloaded if the caller has CAP_NET_ADMIN in the initial
+ *            user namespace
+ * @options: comma-separated options for the core and the provider, or NULL
+ * @key: the VCS_KEY_LEN byte secret key, which is copied, or NULL
  *
- * Accepts the request; the outcome is an event and the state of the cluster.
+ * The join is asynchronous. Its outcome is reported by an event and by the cluster state.
  *
- * Context: process context, may sleep.
- * Return: 0; -EINVAL a name or an option is not right; -EEXIST the name is in
- * use; -EALREADY it is, and was joined by the same words; -EBUSY stateful
- * listeners of an earlier incarnation have not let go; -ESHUTDOWN the namespace
- * goes away; -ENOMEM, or what sysfs gives.
+ * Context: Process context. May sleep.
+ * Return: 0 if the request was accepted, or
+ * -EINVAL if a name or option is invalid;
+ * -EEXIST if @name is in use; -EALREADY if it is in use with the same parameters;
+ * -EBUSY if an earlier incarnation still has stateful listeners;
+ * -ESHUTDOWN if @net is being destroyed; -ENOMEM, or an error from sysfs.
  */
 int vcs_join_cluster(struct net *net, const char *name, const char *provider,
 		     const char *options, const u8 *key);
 
 /**
- * vcs_check_name - what vcs_join_cluster() would say to the name of a cluster
- * @name: the name
+ * vcs_check_name() - validate a cluster name as vcs_join_cluster() does
+ * @name: cluster name
  *
- * Context: any.
- * Return: 0, -EINVAL.
+ * Context: Any context.
+ * Return: 0 if the name is valid, otherwise -EINVAL.
  */
 int vcs_check_name(const char *name);
 
 /**
- * vcs_check_options - what vcs_join_cluster() would say to the core's words
- * @text: comma-separated words, the core's and the provider's
- * @rest: the provider's, to be freed with kfree()
- * @bad: on -EINVAL, the word that is not right; empty when @text is too long
+ * vcs_check_options() - validate the core's options as vcs_join_cluster() does
+ * @text: comma-separated options for the core and the provider
+ * @rest: receives the provider's options; free it with kfree()
+ * @bad: on -EINVAL, receives the invalid option, or "" if @text is too long
  * @bad_len: size of @bad
  *
- * Context: process context, may sleep.
- * Return: 0, -EINVAL, -ENOMEM.
+ * Context: Process context. May sleep.
+ * Return: 0 on success, -EINVAL or -ENOMEM.
  */
 int vcs_check_options(const char *text, char **rest, char *bad, size_t bad_len);
 
-/* From a clean leave. */
-
 /**
- * vcs_leave_unacked - the others have not agreed that this node leaves
- * @cluster: within a clean leave of its provider
+ * vcs_leave_unacked() - report that the other nodes did not acknowledge a clean leave
+ * @cluster: the cluster being left
  *
- * The leave ends all the same, and says so. Where there are no others, nothing
- * is said.
+ * The leave still completes, and is reported as unacknowledged unless there are no other nodes.
  *
- * Context: process context, may sleep.
+ * Context: The provider's leave op, during a clean leave. May sleep.
  */
 void vcs_leave_unacked(struct vcs_cluster *cluster);
 
-/* Upcalls: process context, may sleep. */
+/* Upcalls */
 
 /**
- * vcs_publish_view - a view was decided, and can wait for memory
- * @cluster: between join and leave
- * @update: the view, and the nodes that are gone; the caller's
- * @why: as for vcs_try_publish_view(); may be NULL
+ * vcs_publish_view() - publish a decided view, waiting for memory if necessary
+ * @cluster: the provider's cluster
+ * @update: the view and the departed nodes; owned by the caller
+ * @reason: as for vcs_try_publish_view(); may be NULL
  *
- * Without memory this waits until there is some, or until the cluster is left.
+ * If memory is short, this waits until some is available or the cluster is left.
  *
- * Context: process context, may sleep; not where somebody waits for an answer.
- * Return: as vcs_try_publish_view(), but never -ENOMEM.
+ * Context: Process context. May sleep indefinitely, so do not call it while a reply is awaited.
+ * Return: As for vcs_try_publish_view(), but never -ENOMEM.
  */
 int vcs_publish_view(struct vcs_cluster *cluster,
 		     const struct vcs_view_update *update, const char **reason);
 
 /**
- * vcs_try_publish_view - a view was decided, and if not, why not
- * @cluster: between join and leave
- * @update: the view, and the nodes that are gone; the caller's
- * @why: set when the view is refused: a few words that stay valid
+ * vcs_try_publish_view() - publish a decided view
+ * @cluster: the provider's cluster
+ * @update: the view and the departed nodes; owned by the caller
+ * @reason: if the view is rejected, receives a static string that explains why
  *
- * The first view with the local node in it means joined. When this returns 0
- * the view is what lookups see, and groups that lost a member will be told to stop. They start
- * only after vcs_set_quorate() for this generation. A view that does not follow from the one
- * before changes nothing. With no memory to be had the reserve is used.
+ * The first view that contains the local node completes the join. On success, lookups see the new
+ * view, and groups that lost a member will be stopped. They start again only after
+ * vcs_set_quorate() for this generation. A view that is not a valid successor of the previous one
+ * changes nothing. If allocation fails, a preallocated reserve is used.
  *
- * Context: process context, may sleep.
- * Return: 0; -EINVAL the view is malformed, or the provider lost; -ESTALE an
- * old generation; -EPROTO it contradicts what was published; -ESHUTDOWN the
- * cluster is being left; -ENOMEM nothing was changed, publish the same again.
+ * Context: Process context. May sleep.
+ * Return: 0 on success, or
+ * -EINVAL if the view is malformed or the cluster is suspended; -ESTALE if the generation is old;
+ * -EPROTO if the view contradicts an earlier one; -ESHUTDOWN if this node is leaving;
+ * -ENOMEM, in which case nothing has changed and the same view must be published again.
  */
 int vcs_try_publish_view(struct vcs_cluster *cluster,
 			 const struct vcs_view_update *update, const char **reason);
 
 /**
- * vcs_set_quorate - may the current view act?
- * @cluster: between join and leave
- * @uuid: of the current view
- * @generation: of the current view
- * @quorate: the answer
- * @reason: for people; may be NULL
+ * vcs_set_quorate() - report whether the current view is quorate
+ * @cluster: the provider's cluster
+ * @uuid: cluster UUID of the current view
+ * @generation: generation of the current view
+ * @quorate: the quorum state
+ * @reason: human-readable explanation, or NULL
  *
- * To be called after each view, and whenever the answer changes: what was said
- * of an earlier generation opens no gate. False keeps listeners from starting, and stops none:
- * the fence protects the storage.
+ * Call this after every view and whenever the state changes; a report for an earlier generation
+ * unblocks no listener. Loss of quorum keeps listeners from starting, but does not stop running
+ * ones, because fencing protects the storage.
  *
- * Context: process context, may sleep.
- * Return: 0; -ESTALE this is not the current view; -ESHUTDOWN the cluster is
- * being left.
+ * Context: Process context. May sleep.
+ * Return: 0 on success, -ESTALE if that is not the current view, or -ESHUTDOWN if this node is
+ * leaving.
  */
 int vcs_set_quorate(struct vcs_cluster *cluster,
 		    const struct vcs_uuid *uuid, u64 generation,
 		    bool quorate, const char *reason);
 
 /**
- * vcs_deliver_msg - the next record in the agreed order
- * @cluster: between join and leave; its provider has VCS_FEATURE_AGREED_MSGS
- * @uuid: of the current view
- * @generation: of the current view
- * @from: nodeid of the member that submitted it
- * @data: the caller's
- * @len: 1 to VCS_MSG_MAX
+ * vcs_deliver_msg() - deliver the next agreed message
+ * @cluster: the provider's cluster; requires VCS_FEATURE_AGREED_MSGS
+ * @uuid: cluster UUID of the current view
+ * @generation: generation of the current view
+ * @from: node ID of the member that submitted the message
+ * @data: the message; owned by the caller
+ * @len: 1 to VCS_MSG_MAX bytes
  *
- * What is decided while the provider is lost comes after
- * vcs_provider_recovered(), in its order: a frozen node learns nothing.
- * Without memory this waits until there is some, or until the cluster is left.
+ * A suspended node accepts no messages: deliver those decided in the meantime, in order, after
+ * vcs_provider_recovered(). If memory is short, this waits until some is available or the cluster
+ * is left.
  *
- * Context: process context, may sleep.
- * Return: 0; -EPROTO malformed or not from a member; -EMSGSIZE; -ESTALE this is
- * not the current view; -EINVAL the provider is lost; -EOPNOTSUPP it has no
- * records; -ESHUTDOWN the cluster is being left; -ENOMEM the process was killed
- * while it waited.
+ * Context: Process context. May sleep.
+ * Return: 0 on success, or
+ * -EPROTO if the message is malformed or not from a member; -EMSGSIZE;
+ * -ESTALE if that is not the current view; -EINVAL if the cluster is suspended;
+ * -EOPNOTSUPP without the feature; -ESHUTDOWN if this node is leaving;
+ * -ENOMEM if the task was killed while waiting for memory.
  */
 int vcs_deliver_msg(struct vcs_cluster *cluster,
 		    const struct vcs_uuid *uuid, u64 generation,
 		    u32 from, const void *data, size_t len);
 
 /**
- * vcs_submit_ready - the provider's queue has room again
- * @cluster: between join and leave
+ * vcs_submit_ready() - report that the submit queue has space again
+ * @cluster: the provider's cluster; requires VCS_FEATURE_AGREED_MSGS
  *
- * Due after submit answered -EAGAIN. Refused without VCS_FEATURE_AGREED_MSGS.
+ * Must be called after the submit op has returned -EAGAIN.
  *
- * Context: process context, may sleep.
+ * Context: Process context. May sleep.
  */
 void vcs_submit_ready(struct vcs_cluster *cluster);
 
 /**
- * vcs_provider_fence() - fence a node before the next view can be decided
- * @cluster: with a provider that has VCS_FEATURE_PREQUORUM_FENCE, and a view
- * @nodeid: which node: a member, or with @incarnation 0 any but this one
- * @incarnation: which incarnation of the member; 0 every one of the node that began
- *		 before this call, whether it is a member or not
- * @cookie: comes back in the answer
- * @delay_ms: the head start of the other node, where each may have the other fenced at the
- *	      same time; 0: it cannot fence this one
+ * vcs_provider_fence() - fence a node before the next view is decided (pre-quorum fencing)
+ * @cluster: the provider's cluster; requires VCS_FEATURE_PREQUORUM_FENCE and a view
+ * @nodeid: the target: a member or, if @incarnation is 0, any node but the local one
+ * @incarnation: the member's incarnation, or 0 for all incarnations of the node that started before
+ *               this call, whether members or not
+ * @cookie: passed back to the fenced op
+ * @delay_ms: fence delay that lets the target win a fence race; 0 if it cannot fence this node
  *
- * Makes one pass through the fence methods of this node. Each accepted call is answered
- * exactly once by the provider's fenced(), unless leave came first. A pass ends with the
- * view in which it was asked for, and is no success then; so it does when a member that
- * was suspect is heard again.
+ * Makes one pass through the local fence methods. For each accepted call, the fenced op is called
+ * exactly once, unless the leave op is called first. The pass is aborted, without success, if the
+ * view changes or if a suspect target becomes reachable again.
  *
- * If a member was fenced with success and not heard since, a second call in the same view
- * repeats the answer, without a fence. The view that is decided on a success lists the
- * node in struct vcs_view_update.fenced. A success says nothing about an incarnation that begins
- * after this call. Send that one a new challenge after the success. If it answers, and was not
- * heard before, all earlier incarnations of its node have ended, and the provider may set
- * VCS_MEMBER_PREV_FENCED.
+ * If a member was fenced successfully and has not been reachable since, a second call in the same
+ * view repeats the result without fencing again. A view that relies on a successful fence must list
+ * the node in &vcs_view_update.fenced.
  *
- * Context: process, may sleep; not from fenced() with a lock held that fenced() takes.
- * Return: 0 an answer will come; -EALREADY this cookie waits for its answer already;
- * -EINVAL the local node; -ENOENT this incarnation is not a member, or there is no view
- * yet; -EOPNOTSUPP the provider did not announce it; -EAGAIN a pass for the same is under
- * way, or too many others; -ESHUTDOWN the cluster is being left.
+ * Success proves nothing about an incarnation that starts after this call. Send such an incarnation
+ * a new challenge after the success. If it replies, and had not been seen before, all earlier
+ * incarnations of its node have ended, and the provider may set VCS_MEMBER_PREV_FENCED.
+ *
+ * Context: Process context. May sleep. Do not call from the fenced op with a lock that it takes.
+ * Return: 0 if the result will be reported, or
+ * -EALREADY if a request with @cookie is pending; -EINVAL if the target is the local node;
+ * -ENOENT if the incarnation is not a member or there is no view yet;
+ * -EAGAIN if a pass for the same target, or too many others, are in progress;
+ * -EOPNOTSUPP without the feature; -ESHUTDOWN if this node is leaving.
  */
 int vcs_provider_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 		       u64 cookie, u32 delay_ms);
 
 /**
- * vcs_may_join - may a node with this id be proposed as a member?
- * @cluster: between join and leave
- * @nodeid: the joiner's
- * @prev_fenced: the provider proved that no earlier incarnation can do I/O: by the
- *	     rules for a node that comes back, or by vcs_provider_fence(); it will
- *	     set VCS_MEMBER_PREV_FENCED
+ * vcs_may_join() - check whether a node may be proposed as a member
+ * @cluster: the provider's cluster
+ * @nodeid: node ID of the joining node
+ * @prev_fenced: the provider will set VCS_MEMBER_PREV_FENCED, having proved by the rules for a
+ *               rejoining node or by vcs_provider_fence() that no earlier incarnation can do I/O
  *
- * The answer is about now. A record that is delivered later may say that a
- * member begins to fence the node. Only the view that settles the fence
- * prevents that. So ask again if a record, or another word about quorum, was
- * delivered between the answer and the view.
+ * The result holds only for the moment. A later agreed message may announce that a member has begun
+ * to fence the node, and only the view that completes the fence rules that out. Check again if a
+ * message was delivered, or quorum was reported, between this call and the view.
  *
- * Context: process context, may sleep.
- * Return: 0; -EAGAIN a fence of this nodeid is pending (with @prev_fenced: an agent
- * may be acting on it just now), or may be, because this node has just joined
- * and was not told all yet; or without @prev_fenced an earlier incarnation is still a
- * member, and will have to be fenced: hold the join and ask again;
- * -ESHUTDOWN the cluster is being left.
+ * Context: Process context. May sleep.
+ * Return: 0 if the node may join, -ESHUTDOWN if this node is leaving, or -EAGAIN to delay the join
+ * and retry. -EAGAIN means that a fence of the node is pending (with @prev_fenced: that an agent
+ * may be acting on it now); that this node has just joined and does not have the fence state yet;
+ * or, without @prev_fenced, that an earlier incarnation is still a member and must be fenced first.
  */
 int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced);
 
 /**
- * vcs_report_suspect - a member is doubted, or no longer
- * @cluster: between join and leave
- * @nodeid: which; one that is not a member is ignored
- * @suspect: doubted, or cleared
- * @why: for people; may be NULL
+ * vcs_report_suspect() - mark a member as suspect, or clear the mark
+ * @cluster: the provider's cluster
+ * @nodeid: node ID; ignored if the node is not a member
+ * @suspect: the new state
+ * @reason: human-readable explanation, or NULL
  *
- * Shown to people. When a member is no longer doubted, a fence of that
- * incarnation that vcs_provider_fence() was asked for is taken back, unless
- * another one was a moment ago.
+ * The mark is shown to administrators. Clearing it also cancels a vcs_provider_fence() request for
+ * that incarnation, unless another request was cancelled very recently.
  *
- * Context: process context, may sleep.
+ * Context: Process context. May sleep.
  */
 void vcs_report_suspect(struct vcs_cluster *cluster, u32 nodeid, bool suspect,
 			const char *reason);
 
 /**
- * vcs_report_waiting - what a join waits for
- * @cluster: between join and leave
- * @why: for people; as short as VCS_REASON_MAX, what is longer is cut off
+ * vcs_report_waiting() - report what a join is waiting for
+ * @cluster: the provider's cluster
+ * @reason: human-readable explanation; truncated to VCS_REASON_MAX characters
  *
- * Shown as the reason of the state until the first view. Say it again as it changes:
- * it is neither logged nor an event.
+ * Shown as the reason for the cluster state until the first view. This neither logs nor sends an
+ * event, so call it whenever the reason changes.
  *
- * Context: process context, may sleep.
+ * Context: Process context. May sleep.
  */
 void vcs_report_waiting(struct vcs_cluster *cluster, const char *reason);
 
 /**
- * vcs_join_failed - the join that was begun came to nothing
- * @cluster: between join and leave
+ * vcs_join_failed() - report that the join has failed
+ * @cluster: the provider's cluster
  * @error: negative errno
- * @reason: for people; may be NULL
+ * @reason: human-readable explanation, or NULL
  *
- * Leave is called next, from another context.
+ * The core then calls the leave op from another context.
  *
- * Context: process context, may sleep.
+ * Context: Process context. May sleep.
  */
 void vcs_join_failed(struct vcs_cluster *cluster, int error,
 		     const char *reason);
 
 /**
- * vcs_report_evicted - the others go on without this node
- * @cluster: between join and leave
- * @reason: why it is no longer a member
- * @why: who says so, and what else is known, for people; may be NULL
+ * vcs_report_evicted() - report that the other nodes have evicted this node
+ * @cluster: the provider's cluster
+ * @reason: why this node is no longer a member
+ * @detail: human-readable details, such as which node reported the eviction, or NULL
  *
- * Stateful listeners are told to discard what they have. Leave is called next,
- * from another context. Before the first view it ends the join.
+ * The core calls evicted() on the stateful listeners, and then the leave op from another context.
+ * Before the first view, this aborts the join.
  *
- * Context: process context, may sleep.
+ * Context: Process context. May sleep.
  */
 void vcs_report_evicted(struct vcs_cluster *cluster,
 			enum vcs_leave_reason reason, const char *detail);
 
 /**
- * vcs_provider_lost - the provider can no longer decide, for the time being
- * @cluster: between join and leave
- * @grace_ms: when the provider will say that this node is not quorate, if it has
- *	      not recovered by then; shown to people; 0: it does not know
- * @reason: for people; may be NULL
+ * vcs_provider_lost() - suspend the cluster because the provider temporarily cannot decide
+ * @cluster: the provider's cluster
+ * @grace_ms: time until the provider will report loss of quorum unless it recovers, or 0 if
+ *            unknown; only shown to administrators
+ * @reason: human-readable explanation, or NULL
  *
- * Freezes: nothing starts, lookups say not quorate, listeners that run go on,
- * views and records are refused.
- * Only a member can be frozen; a provider that is lost before the first view
- * calls vcs_join_failed().
- * Before the others may act on its absence the provider calls
- * vcs_provider_recovered(), or vcs_set_quorate() with false.
+ * While the cluster is suspended, no listener starts, vcs_is_quorate() returns false, and views and
+ * agreed messages are rejected. Running listeners continue. Before the other nodes can act on this
+ * node's absence, the provider must call vcs_provider_recovered() or report loss of quorum with
+ * vcs_set_quorate(). Only a member can be suspended; before the first view, use vcs_join_failed().
  *
- * Context: process context, may sleep.
+ * Context: Process context. May sleep.
  */
 void vcs_provider_lost(struct vcs_cluster *cluster, u64 grace_ms,
 		       const char *reason);
 
 /**
- * vcs_provider_recovered - the provider decides again
- * @cluster: between join and leave
+ * vcs_provider_recovered() - resume a suspended cluster
+ * @cluster: the provider's cluster
  *
- * Listeners hear nothing of it when nothing has changed.
+ * Listeners are not notified if nothing has changed.
  *
- * Context: process context, may sleep.
+ * Context: Process context. May sleep.
  */
 void vcs_provider_recovered(struct vcs_cluster *cluster);
 
-/* The decision log; any context. */
-
 /**
- * vcs_log() - write a line into the decision log of a cluster
- * @cluster: whose log
- * @code: what kind of decision
- * @nodeid: the node that it is about; 0 none
- * @incarnation: which one of that node; 0 none
- * @fmt: printf format of the text; what is longer than VCS_TEXT_MAX is cut
+ * vcs_log() - add an entry to the cluster log
+ * @cluster: the cluster
+ * @code: type of the entry
+ * @nodeid: the node that the entry refers to, or 0
+ * @incarnation: the incarnation of that node, or 0
+ * @fmt: printf format; the text is truncated to VCS_TEXT_MAX characters
  *
- * Never a secret: everybody who may dump the log reads it.
+ * Never log a secret: reading the log requires no privilege.
  *
- * Context: any, with any lock held.
+ * Context: Any context, with any lock held.
  */
 __printf(5, 6)
 void vcs_log(struct vcs_cluster *cluster, enum vcs_log_code code, u32 nodeid,
 	     u64 incarnation, const char *fmt, ...);
 
 /**
- * struct vcs_fence_request - one attempt to make a node harmless
- * @list: the method's, while the request is with it
- * @cluster: valid until the attempt is over
- * @nodeid: the target
- * @incarnation: which one of the target; 0 every earlier one
- * @id: unique since vcs.ko was loaded
- * @timeout_ms: after this the core takes the attempt as unknown; @begin may
- *		make it shorter
- * @need_power_off: it is not enough to cut the target off from its storage: it has to be off
- * @delay_ms: the target may be fencing this node, and goes first: unless the target is
- *	      off already, switch it off after that time; 0 for methods without @handles_delay
- * @lease_ms: set by a method before it answers VCS_FENCE_STORAGE: the target is off so long
- *	      after that answer. All members count that time; 0 the target may run on
- * @reason: for people
+ * struct vcs_fence_request - one fence attempt
+ * @list: for use by the method while it holds the request
+ * @cluster: valid until the attempt ends
+ * @nodeid: node ID of the target
+ * @incarnation: the target's incarnation; 0 means all earlier incarnations
+ * @id: request ID, unique since vcs.ko was loaded
+ * @timeout_ms: time after which the core records VCS_FENCE_UNKNOWN; begin() may shorten it
+ * @need_power_off: storage fencing is not sufficient; the target must be powered off
+ * @delay_ms: fence delay. The target may be fencing this node and should win the race, so wait this
+ *            long unless the target is already off. Always 0 for methods without handles_delay.
+ * @lease_ms: set by the method before it reports VCS_FENCE_STORAGE: the target is certain to be
+ *            powered off this long after the report. All members time the lease. 0 if the target
+ *            may keep running.
+ * @reason: human-readable reason for the fence
  */
 struct vcs_fence_request {
 	struct list_head list;
@@ -676,13 +663,13 @@ struct vcs_fence_request {
 };
 
 /**
- * struct vcs_unfence - a method prepares this node for being fenced by it
- * @cluster: of which this node has become a member
- * @disks: the join's disks=, names with '+' between them; NULL: it has named none
- * @may_reboot: the join allows that this machine restarts when it is put out
- * @data: the method's
+ * struct vcs_unfence - the unfencing of the local node by one fence method
+ * @cluster: the cluster that this node has joined
+ * @disks: the disks= join option, as names separated by '+', or NULL if it was not given
+ * @may_reboot: the join permits rebooting this node on eviction
+ * @data: private to the method
  *
- * The core's memory; valid from unfence() until unfence_end() returns.
+ * The core owns this structure. It is valid from unfence() until unfence_end() returns.
  */
 struct vcs_unfence {
 	struct vcs_cluster *cluster;
@@ -692,12 +679,13 @@ struct vcs_unfence {
 };
 
 /**
- * enum vcs_unfence_end - how the membership of this node has ended
- * @VCS_UNFENCE_END_LEFT: the others know that it has left, and will not fence it
- * @VCS_UNFENCE_END_KEEP: it has left and holds nothing, but what it has put on the storage
- *				has to stay. That keeps out a node that has failed and may run, or
- *				the others have not heard of the leave and need it for a fence
- * @VCS_UNFENCE_END_FAILED: the others may yet fence it, and it may still write
+ * enum vcs_unfence_end - how the local node's membership ended
+ * @VCS_UNFENCE_END_LEFT: the other nodes know that this node has left, and will not fence it
+ * @VCS_UNFENCE_END_KEEP: this node has left and holds no state, but its registration on the storage
+ *                     must be kept. Either that registration locks out a failed node that may still
+ *                     be running, or the other nodes missed the leave and need it to fence this
+ *                     node.
+ * @VCS_UNFENCE_END_FAILED: this node may still write, and the other nodes may still fence it
  */
 enum vcs_unfence_end {
 	VCS_UNFENCE_END_LEFT,
@@ -706,30 +694,32 @@ enum vcs_unfence_end {
 };
 
 /**
- * struct vcs_fence_method - a way to fence, found by name
- * @name: as for a provider; autoloaded by the alias "vcs-fence-NAME"
+ * struct vcs_fence_method - a fence method
+ * @name: same syntax as a provider name; the module is autoloaded by the alias "vcs-fence-NAME"
  * @owner: THIS_MODULE
  * @api: VCS_PROVIDER_API
- * @size: sizeof(struct vcs_fence_method) as the method was compiled
- * @begin: required. Start an attempt and return at once: 0, and then exactly
- *	   one vcs_fence_done() unless @cancel came first; or -ESRCH (no agent),
- *	   -EOPNOTSUPP (not for this node), -ENOMEM: this attempt is unknown.
- *	   Process context, no core lock held.
- * @cancel: required. Forget the request: when it has returned, the method
- *	    neither holds nor touches it. Process context.
- * @ready: optional. Could an attempt on this node succeed now? A node where no
- *	   method is ready leaves the fence to others. Absent: yes. Process
- *	   context.
- * @unfence: optional. This node has become a quorate member: begin to make sure that the others can
- *	 fence it, and return at once. It enters no group before vcs_unfence_report(). Process
- *	 context, no core lock held. The cluster holds the method until @unfence_end.
- * @unfence_end: required with @unfence, and called once for each. No attempt is under way. Bounded in
- *	    time (two seconds). Process context, no core lock held, on a WQ_MEM_RECLAIM worker.
- * @resolves_race: of two nodes that cut each other off by it at most one succeeds, and the other
- *		can then fence nobody by it. So with two_node it need not wait until that one is off
- * @handles_delay: @begin sees to @delay_ms of the request; without it the core does, and begins
- *	   later
- * @registration: the registry's
+ * @size: sizeof(struct vcs_fence_method) when the method was compiled
+ * @begin: Required. Start an attempt and return immediately. After returning 0, call
+ *         vcs_fence_done() exactly once unless @cancel is called first. Otherwise return -ESRCH (no
+ *         agent), -EOPNOTSUPP (cannot fence this target) or -ENOMEM; the result is then
+ *         VCS_FENCE_UNKNOWN. No core lock is held.
+ * @cancel: Required. Abandon the request. The method must not hold or access it after returning.
+ * @ready: Optional; the default is true. Return whether an attempt from this node could succeed
+ *         now. A node with no ready method leaves fencing to the other nodes.
+ * @unfence: Optional. This node has become a quorate member. Start preparing it to be fenced by the
+ *           other nodes, and return immediately. The node joins no group until the method calls
+ *           vcs_unfence_report(). The cluster pins the method until @unfence_end. No core lock is
+ *           held.
+ * @unfence_end: Required with @unfence, and called once for each call of it, when no attempt is in
+ *               progress. Must return within two seconds. Runs on a WQ_MEM_RECLAIM workqueue with
+ *               no core lock held.
+ * @resolves_race: if two nodes fence each other with this method, at most one succeeds, and the
+ *                 loser can no longer fence with it. With two_node, the winner therefore need not
+ *                 wait until the loser is powered off.
+ * @handles_delay: the method applies the request's delay_ms; otherwise the core delays @begin
+ * @registration: private to the core
+ *
+ * All ops are called in process context.
  */
 struct vcs_fence_method {
 	const char *name;
@@ -749,80 +739,80 @@ struct vcs_fence_method {
 #define MODULE_ALIAS_VCS_FENCE(name) MODULE_ALIAS("vcs-fence-" name)
 
 /**
- * vcs_register_fence_method - make a way to fence known by its name
- * @method: the descriptor; stays the caller's and must not change until it
- *	    has been unregistered
+ * vcs_register_fence_method() - register a fence method
+ * @method: owned by the caller; must not change while it is registered
  *
- * Context: process context, may sleep.
- * Return: 0; -EINVAL when the API version or the size is not this core's, the
- * name is not one, or a required op is missing; -EEXIST when the name is
- * in use.
+ * Context: Process context. May sleep.
+ * Return: 0 on success, or
+ * -EINVAL if the API version or size does not match the core's, the name is invalid, or a required
+ * op is missing;
+ * -EEXIST if the name is in use.
  */
 int vcs_register_fence_method(struct vcs_fence_method *method);
 
 /**
- * vcs_unregister_fence_method - take a method's name away
- * @method: was registered
+ * vcs_unregister_fence_method() - unregister a fence method
+ * @method: a registered method
  *
- * Waits for the attempts under way with it. A module's exit never waits here:
- * an attempt holds the module.
+ * Waits for the method's attempts in progress. An attempt pins the method's module, so this never
+ * waits when called from module exit.
  *
- * Context: process context, may sleep; not from an op of this method.
+ * Context: Process context. May sleep. Do not call from an op of @method.
  */
 void vcs_unregister_fence_method(struct vcs_fence_method *method);
 
 /**
- * vcs_fence_done() - a method answers an attempt
- * @request: as given to its begin(), and not cancelled yet
- * @result: VCS_FENCE_SUCCESS the target can do nothing any more; VCS_FENCE_STORAGE it no longer
- *	    reaches its storage, which is enough for those that share nothing else; all others are
- *	    no success
- * @text: what the agent said, or NULL; for people
+ * vcs_fence_done() - report the result of a fence attempt
+ * @request: a request that was passed to begin() and has not been cancelled
+ * @result: VCS_FENCE_SUCCESS if the target is powered off; VCS_FENCE_STORAGE if it has lost access
+ *          to its storage, which is sufficient for groups that share nothing else. Any other value
+ *          counts as a failure.
+ * @text: human-readable output of the fence agent, or NULL
  *
- * The first answer counts; later ones, and an answer after the time is over,
- * change nothing. The method does not touch the request afterwards.
+ * Only the first result counts, and only if it arrives before the timeout. The method must not
+ * access @request afterwards.
  *
- * Context: any.
+ * Context: Any context.
  */
 void vcs_fence_done(struct vcs_fence_request *request,
 		    enum vcs_fence_result result, const char *text);
 
 /**
- * vcs_unfence_report() - a method says whether the others can fence this node by it
- * @unfence: between unfence() and unfence_end()
- * @state: any but VCS_UNFENCE_NONE. The node may enter groups unless it is
- *	   VCS_UNFENCE_PENDING; a return to that state does not remove it from any.
- * @text: what it waits for and the remedy, or what is armed; for people; "" nothing yet
+ * vcs_unfence_report() - report whether the other nodes can fence this node with a method
+ * @unfence: as passed to unfence(); valid until unfence_end()
+ * @state: any state but VCS_UNFENCE_NONE. The node may join groups unless the state is
+ *         VCS_UNFENCE_PENDING; returning to that state does not remove it from any group.
+ * @text: human-readable: what is missing and the remedy, or what was unfenced; may be ""
  *
- * Say it again as it changes; the same answer twice is logged once.
+ * Call this whenever the state or text changes. Identical consecutive reports are logged once.
  *
- * Context: process context, may sleep; also inside unfence().
+ * Context: Process context. May sleep. Allowed in unfence().
  */
 void vcs_unfence_report(struct vcs_unfence *unfence, enum vcs_unfence_state state,
 			const char *text);
 
 /**
- * vcs_fence_renew_lease() - have the majority vouch for this node while a disk is silent
- * @unfence: between unfence() and unfence_end()
- * @silent_ms: for how long one of the disks has not answered; 0: all do
+ * vcs_fence_renew_lease() - renew the local lease through the majority while a disk is unresponsive
+ * @unfence: as passed to unfence(); valid until unfence_end()
+ * @silent_ms: how long one of the disks has been unresponsive, or 0 if all respond
  *
- * To be called twice a second. While a disk is silent, each call sends a record. A member that
- * has reached all its own disks for half a minute meanwhile has this node fenced.
+ * Call this twice a second. While a disk is unresponsive, each call sends an agreed message. If
+ * another member can reach all its disks for 30 seconds during that time, it has this node fenced.
  *
- * Context: process context, may sleep.
- * Return: a time of CLOCK_BOOTTIME at which the agreed history had no fence of this node yet;
- * 0 none.
+ * Context: Process context. May sleep.
+ * Return: A CLOCK_BOOTTIME time at which no fence of this node had been agreed, or 0 if there is
+ * none.
  */
 u64 vcs_fence_renew_lease(struct vcs_unfence *unfence, u64 silent_ms);
 
 /**
- * vcs_cluster_has_node() - is a node a member, or in the table of nodes?
- * @cluster: held by the caller
- * @nodeid: which
+ * vcs_cluster_has_node() - test whether a node is a member or is in the nodelist
+ * @cluster: referenced by the caller
+ * @nodeid: node ID
  *
- * Context: process context, may sleep.
- * Return: false also for a node that was removed, and for one that is no member if the provider
- * shows no table or there is no memory for it.
+ * Context: Process context. May sleep.
+ * Return: true if so. false for a removed node, and for a non-member if the provider has no
+ * nodelist or allocation fails.
  */
 bool vcs_cluster_has_node(struct vcs_cluster *cluster, u32 nodeid);
 

@@ -12,10 +12,10 @@ doc: |
 
   Every command acts in the network namespace of the socket. Commands with
   admin-perm need CAP_SYS_ADMIN and CAP_NET_ADMIN in the initial user namespace,
-  because each of them could make a node that still writes count as fenced. An
-  error carries an extended ack that names the attribute and the remedy. Request
-  attributes are required unless described as optional. String limits exclude
-  the terminating zero.
+  because each of them could cause a node that is still writing to be treated as
+  fenced. An error carries an extended ack that names the attribute and the
+  remedy. Request attributes are required unless described as optional. String
+  limits exclude the terminating NUL.
 uapi-header: linux/vcs.h
 
 definitions:
@@ -54,7 +54,7 @@ definitions:
   -
     type: const
     name: nodelist-max-nodes
-    doc: Limit of a nodelist that can be changed online.
+    doc: Maximum size of a nodelist that can be changed online.
     value: 64
   -
     type: const
@@ -71,12 +71,13 @@ definitions:
   -
     type: const
     name: fence-timeout-max-ms
-    doc: The longest time that a fence attempt may take.
+    doc: Maximum duration of a fence attempt.
     value: 3600000
   -
-    # What a provider offers: records are delivered to the members in one agreed
-    # order; fence-first may ask for a fence before a removal; nodes takes a table of
-    # nodes with the join. (The generator takes no doc without an enum-name.)
+    # Provider features. agreed-msgs: delivers messages to all members in one
+    # order. prequorum-fence: may fence a node before its removal is decided.
+    # nodelist: accepts a nodelist with the join. (The generator accepts no doc
+    # without an enum-name.)
     type: flags
     name: feature
     enum-name:
@@ -89,25 +90,25 @@ definitions:
     entries:
       -
         name: loading
-        doc: Waiting for the provider's module.
+        doc: Waiting for the provider module to load.
       -
         name: joining
-        doc: The provider is at it; there is no view yet.
+        doc: The provider is joining; there is no view yet.
       -
         name: member
         doc: The local node is in the view.
       -
         name: suspended
-        doc: The provider is lost; it may recover.
+        doc: The provider is disconnected, and may recover.
       -
         name: leaving
-        doc: On the way out.
+        doc: The local node is leaving.
       -
         name: evicted
-        doc: Removed by the others; listeners must let go.
+        doc: Removed by the other nodes; listeners must unregister.
       -
         name: left
-        doc: Over.
+        doc: The cluster has ended on this node.
   -
     type: enum
     name: node-state
@@ -119,7 +120,7 @@ definitions:
         doc: In the view.
       -
         name: suspect
-        doc: A member, but its provider doubts it.
+        doc: In the view, but the provider suspects that it has failed.
   -
     type: enum
     name: nodelist-state
@@ -128,17 +129,17 @@ definitions:
     entries:
       -
         name: active
-        doc: May be a member.
+        doc: May become a member.
       -
         name: removed
-        doc: Has no vote and is not let in, but is still fenced.
+        doc: Has no vote and may not join, but is still fenced.
       -
         name: tombstone
-        doc: Was removed, and has left.
+        doc: Was removed and has left the cluster.
   -
     type: enum
     name: level
-    doc: After a failure the lower levels recover first.
+    doc: The recovery order of groups; lower levels recover first.
     entries:
       -
         name: lock
@@ -151,7 +152,7 @@ definitions:
         doc: Applications.
       -
         name: observer
-        doc: Receives views only, and is in no group.
+        doc: Receives views only, and belongs to no group.
   -
     type: enum
     name: phase
@@ -159,25 +160,25 @@ definitions:
     entries:
       -
         name: stopping
-        doc: stop() was called and is not complete.
+        doc: stop() was called and has not completed.
       -
         name: blocked
-        doc: Stopped; waits for what waiting-for says.
+        doc: Stopped; waiting-for gives the wait condition.
       -
         name: starting
-        doc: start() was called and is not done.
+        doc: start() was called and has not completed.
       -
         name: done
-        doc: Done; waits for the others of its group.
+        doc: start() has completed; waiting for the other members.
       -
         name: running
-        doc: Finished; nothing to do.
+        doc: No recovery is in progress.
       -
         name: evicted
-        doc: The node was removed; it must let go.
+        doc: The node was evicted; the listener must unregister.
       -
         name: withdrawn
-        doc: It has ended its I/O, and the others recover what it left.
+        doc: Has ended its I/O; the other members recover its state.
   -
     type: enum
     name: group-phase
@@ -186,28 +187,28 @@ definitions:
     entries:
       -
         name: joining
-        doc: It comes in when the round under way has finished.
+        doc: Will join when the current recovery has finished.
       -
         name: stopping
-        doc: It has not said that it has stopped.
+        doc: Has not yet reported that it has stopped.
       -
         name: stopped
-        doc: It has stopped. It may have started since, and is not done.
+        doc: Has stopped, and has not yet completed start().
       -
         name: done
-        doc: It waits for the other members.
+        doc: Has completed start(); waiting for the other members.
       -
         name: running
-        doc: No round is under way.
+        doc: No recovery is in progress.
       -
         name: left
-        doc: It left, and the others are not done with that.
+        doc: Left cleanly; the resulting recovery has not finished.
       -
         name: failed
-        doc: It failed, and the others have not recovered what it left.
+        doc: Failed; its state has not been recovered yet.
       -
         name: withdrawn
-        doc: The same, and the node may still be a member of the cluster.
+        doc: Like failed, but the node may still be a cluster member.
   -
     type: enum
     name: fence-state
@@ -216,16 +217,16 @@ definitions:
     entries:
       -
         name: pending
-        doc: Nobody has claimed it.
+        doc: No node has claimed the fence yet.
       -
         name: claimed
-        doc: The actor is at it.
+        doc: The fence actor is attempting the fence.
       -
         name: fenced
-        doc: Explicit success; the gate is open.
+        doc: The fence succeeded; recovery may proceed.
       -
         name: storage-fenced
-        doc: The same, but it may run, without its storage.
+        doc: The node has lost storage access, but may still be running.
   -
     type: enum
     name: fence-result
@@ -240,7 +241,7 @@ definitions:
         doc: The node is powered off.
       -
         name: failed
-        doc: Treated like unknown.
+        doc: The attempt failed; treated like unknown.
       -
         name: storage
         doc: The node has lost access to its storage, and may still be running.
@@ -252,7 +253,7 @@ definitions:
     entries:
       -
         name: pending
-        doc: Not yet; the node joins no group.
+        doc: Not unfenced yet; the node cannot join a group.
       -
         name: complete
         doc: Unfenced.
@@ -270,26 +271,28 @@ definitions:
   -
     type: enum
     name: listener-cb
-    doc: What a listener in user space is told.
+    doc: The callbacks of a user-space listener.
     entries:
       -
         name: none
-        doc: Nothing; listener-ready will come.
+        doc: No callback is pending; wait for listener-ready.
       -
         name: stop
-        doc: Answered by stopped.
+        doc: Acknowledge with the stopped operation.
       -
         name: start
-        doc: Carries round, first, local-node and member; answered by done.
+        doc: |
+          Carries recovery-seq, first, local-node and member. Acknowledge with
+          the done operation.
       -
         name: finish
-        doc: All members have completed round.
+        doc: All members have completed the recovery in recovery-seq.
       -
         name: message
-        doc: Carries nodeid and data.
+        doc: A group message; carries nodeid and data.
       -
         name: evicted
-        doc: Answered by leave.
+        doc: Acknowledge with the leave operation.
   -
     type: enum
     name: listener-op
@@ -297,13 +300,13 @@ definitions:
     entries:
       -
         name: stopped
-        doc: Acknowledges stop.
+        doc: Acknowledges the stop callback.
       -
         name: done
-        doc: Acknowledges the start of round.
+        doc: Acknowledges the start callback for recovery-seq.
       -
         name: send
-        doc: Sends data to the group; with round, as part of that start.
+        doc: Sends data to the group; with recovery-seq, within that recovery.
       -
         name: withdraw
         doc: Like vcs_listener_withdraw().
@@ -312,7 +315,7 @@ definitions:
         doc: Unregisters, leaving nothing to recover.
       -
         name: set-dirty
-        doc: Sets dirty.
+        doc: Marks the client as dirty or clean, according to dirty.
       -
         name: set-waiting-for
         doc: Sets waiting-for, up to 31 characters; empty clears it.
@@ -320,29 +323,29 @@ definitions:
     type: enum
     name: leave-reason
     name-prefix: vcs-leave-
-    doc: Why a node is no longer a member; in words, it is the reason.
+    doc: Why a node is no longer a member. Events carry its name in reason.
     entries:
       -
         name: clean
-        doc: It said goodbye.
+        doc: It left cleanly.
       -
         name: failed
-        doc: It was no longer heard.
+        doc: It stopped responding.
       -
         name: removed
-        doc: Evicted to keep the rest whole.
+        doc: It was evicted to keep the remaining nodes connected.
       -
         name: inconsistent
-        doc: It did not agree with the others.
+        doc: Its state disagreed with that of the other nodes.
       -
         name: absent
-        doc: Configured, but not there at formation.
+        doc: It is configured, but was absent when the cluster formed.
       -
         name: powered-off
-        doc: Not there at formation, and off, as an administrator stated.
+        doc: Like absent, but an administrator confirmed that it is off.
       -
         name: withdrawn
-        doc: Gone from a group alone; the node may still be a member.
+        doc: It withdrew from a group, and may still be a cluster member.
   -
     type: enum
     name: event
@@ -354,7 +357,7 @@ definitions:
         doc: state, error, reason
       -
         name: view
-        doc: generation, nr-members, lifetime
+        doc: generation, nr-members, uuid
       -
         name: quorum
         doc: quorate, reason
@@ -375,7 +378,7 @@ definitions:
         doc: nodeid, incarnation, fence-state, actor, text
       -
         name: listener
-        doc: listener, level, phase, round, waiting-for
+        doc: listener, level, phase, recovery-seq, waiting-for
       -
         name: log
         doc: log-seq, log-code, nodeid, incarnation, generation, text
@@ -418,19 +421,19 @@ attribute-sets:
       -
         name: cluster
         type: string
-        doc: Letters, digits, '.', '_' and '-'; not 'providers'.
+        doc: Cluster name, from [A-Za-z0-9._-]; not 'providers'.
         checks:
           max-len: name-max
       -
         name: provider
         type: string
-        doc: a-z, 0-9, '_' and '-'.
+        doc: Provider name, from [a-z0-9_-].
         checks:
           max-len: name-max
       -
         name: options
         type: string
-        doc: Comma-separated key=value words.
+        doc: Comma-separated key=value options.
         checks:
           max-len: options-max
       -
@@ -451,7 +454,7 @@ attribute-sets:
       -
         name: owner
         type: string
-        doc: Name of the module.
+        doc: The name of the provider's module.
       -
         name: in-use
         type: u32
@@ -489,7 +492,7 @@ attribute-sets:
       -
         name: local-node
         type: u32
-        doc: 0 before the first view.
+        doc: The local node ID; 0 before the first view.
       -
         name: nodeid
         type: u32
@@ -499,7 +502,7 @@ attribute-sets:
         name: incarnation
         type: u64
         display-hint: hex
-        doc: Compared for equality only; 0 stands for every earlier incarnation.
+        doc: Compare only for equality; 0 means all earlier incarnations.
       -
         name: joined-generation
         type: u64
@@ -514,8 +517,8 @@ attribute-sets:
         name: error
         type: s32
         doc: |
-          Why the cluster ends, as a negative errno, or 0. ENOENT means that
-          there is no such provider.
+          Why the cluster ended, as a negative errno, or 0. ENOENT means that
+          the provider does not exist.
       -
         name: waiting-for
         type: string
@@ -523,10 +526,10 @@ attribute-sets:
           A stable identifier, not a message: empty, or CAUSE[:ARGUMENT], where
           the argument is a node ID or a name. It is a string because the client
           of a listener may define its own causes.
-          Documentation/ABI/testing/sysfs-cluster lists those of a listener. A
-          cluster reports module:ALIAS, view, provider, listeners, quorum,
-          heartbeat:NODEID, sync, arm:METHOD, or the cause of its first waiting
-          listener.
+          Documentation/ABI/testing/sysfs-cluster lists the causes for a
+          listener. A cluster reports module:ALIAS, view, provider, listeners,
+          quorum, heartbeat:NODEID, sync, unfence:METHOD, or the cause of its
+          first waiting listener.
       -
         name: listener
         type: string
@@ -544,7 +547,7 @@ attribute-sets:
       -
         name: since-ms
         type: u64
-        doc: For how long, in milliseconds.
+        doc: The time spent in the current state, in milliseconds.
       -
         name: fence-state
         type: u32
@@ -552,22 +555,22 @@ attribute-sets:
       -
         name: actor
         type: u32
-        doc: Node id of who is at it or, once fenced, was; 0 nobody.
+        doc: The node that is performing or has completed the fence, or 0.
       -
         name: method
         type: string
-        doc: What is tried or, once fenced, what settled it.
+        doc: The fence method being tried, or the one that succeeded.
       -
         name: attempts
         type: u32
       -
         name: request
         type: u64
-        doc: Id of a fence request on this node; 0 when it is not at it.
+        doc: The ID of the local fence request; 0 if there is none.
       -
         name: cookie
         type: u64
-        doc: Proof of having accepted a request.
+        doc: Identifies an accepted fence request, or a listener's client.
       -
         name: result
         type: u32
@@ -598,7 +601,7 @@ attribute-sets:
       -
         name: event-seq
         type: u64
-        doc: Rises by one within a network namespace; a gap means lost events.
+        doc: Consecutive within a network namespace; a gap means lost events.
       -
         name: event
         type: u32
@@ -607,14 +610,14 @@ attribute-sets:
         name: grace-left-ms
         type: u64
         doc: |
-          Without its provider this node acts on its view for so much longer, in
-          milliseconds; only while it does.
+          The time until a suspended node loses quorum, in milliseconds. Present
+          only during that grace period.
       -
         name: node
         type: nest
         nested-attributes: nodelist-entry
         multi-attr: true
-        doc: One node of a table.
+        doc: One nodelist entry.
       -
         name: address
         type: binary
@@ -628,7 +631,7 @@ attribute-sets:
       -
         name: delay-ms
         type: u32
-        doc: The head start of the lower of two nodes, when each fences the other.
+        doc: The fence delay that lets the lower node ID win a fence race.
       -
         name: group-phase
         type: u32
@@ -637,15 +640,15 @@ attribute-sets:
         name: recovery-seq
         type: u64
         doc: |
-          Of a group: the generation in which it began in the high 32 bits, then its
-          number there. An observer is told views, whose number is 0.
+          The recovery sequence number. The high 32 bits are the generation in
+          which the recovery began, and the low 32 bits count recoveries within
+          that generation. For an observer, the low 32 bits are 0.
       -
         name: member
         type: nest
         nested-attributes: group-member
         multi-attr: true
-        doc: One member of a group, with nodeid, incarnation, group-phase,
-          round and address.
+        doc: One member of a group.
       -
         name: callback
         type: u32
@@ -657,7 +660,7 @@ attribute-sets:
       -
         name: first
         type: flag
-        doc: No round of the group has finished.
+        doc: No recovery has finished since the group was created.
       -
         name: data
         type: binary
@@ -667,49 +670,49 @@ attribute-sets:
       -
         name: self-fence
         type: flag
-        doc: What the listener serves writes on from caches when this node is evicted.
+        doc: Reboot this node on eviction, because writeback cannot be stopped.
       -
         name: callback-timeout-ms
         type: u32
-        doc: How long others may keep this node waiting.
+        doc: How long other nodes' callbacks may keep this node waiting.
       -
         name: config-version
         type: u64
-        doc: The number of a table of nodes; odd while a change is under way.
+        doc: The version of the nodelist; odd during a change.
       -
         name: stored-version
         type: u64
-        doc: The number of the table on the disk of this node.
+        doc: The config-version of the nodelist on the local disk.
       -
         name: nodelist-state
         type: u32
         enum: nodelist-state
-        doc: Of a node in the table.
+        doc: The state of a nodelist entry.
       -
         name: has-stored
         type: flag
-        doc: A member that has this table on its disk.
+        doc: The node is a member and has this nodelist on disk.
       -
         name: two-node
         type: flag
-        doc: Each of two nodes may go on alone, after a fence.
+        doc: Either of two nodes may continue alone after fencing the other.
       -
         name: nr-keys
         type: u32
-        doc: 2 while a new key is accepted beside the old one, else 1.
+        doc: 2 while both the old and a new key are accepted, otherwise 1.
         checks:
           min: 1
           max: 2
       -
         name: user-data
         type: binary
-        doc: They travel with a table, and mean nothing to the kernel.
+        doc: Distributed with the nodelist; opaque to the kernel.
         checks:
           max-len: user-data-max
       -
         name: nodelist-blob
         type: binary
-        doc: A table, as it is stored; it has secrets.
+        doc: The serialized nodelist, for storing on disk. Contains secrets.
         checks:
           max-len: nodelist-blob-max
       -
@@ -719,23 +722,23 @@ attribute-sets:
       -
         name: storage-fence-ok
         type: flag
-        doc: The group may recover for a node once it is storage-fenced.
+        doc: Storage fencing of a failed member is sufficient for recovery.
       -
         name: dirty
         type: u32
         doc: |
-          1 if the client has, or is about to have, state that the others would
-          need to recover; otherwise 0.
+          1 if the client has, or is about to have, state that the other members
+          would need to recover; otherwise 0.
         checks:
           max: 1
       -
         name: callback-seq
         type: u64
-        doc: The sequence number of a call to a user-space listener.
+        doc: The sequence number of a callback to a user-space listener.
       -
         name: client-timeout-ms
         type: u32
-        doc: How long the client of a listener may be absent or silent.
+        doc: How long a listener's client may be absent or unresponsive.
         checks:
           min: 1000
           max: fence-timeout-max-ms
@@ -764,7 +767,7 @@ attribute-sets:
       -
         name: agent-unfence-pending
         type: flag
-        doc: The node waits for agent-armed.
+        doc: The node is waiting for unfence-done.
   -
     name: nodelist-entry
     subset-of: vcs
@@ -803,15 +806,15 @@ operations:
     -
       name: join
       doc: |
-        Start to join a cluster. Options, key, node (one for each node; port and
-        votes, default 1, are optional) and image are optional. Image is what
-        get-table last returned for storing, and replaces the nodes; an empty
-        image means that the nodes are stored, as table 0.
+        Start joining a cluster. Optional: options, key, node (one per node; its
+        port and votes, default 1, are optional) and nodelist-blob. The blob is
+        the last one that get-nodelist returned, and overrides the nodes. An
+        empty blob means that the nodes are stored, as config-version 0.
 
-        The command returns at once, because the provider may have to be loaded.
-        The outcome is a cluster-state event: member, or left with error and
-        reason. The get commands keep showing a cluster that was left until its
-        name is joined again, four others have ended after it, or the network
+        The command returns immediately, because the provider may have to be
+        loaded. The outcome is a cluster-state event: member, or left with error
+        and reason. The get commands keep showing a cluster that has ended until
+        its name is joined again, four more clusters have ended, or the network
         namespace is destroyed.
 
         Errors: EEXIST, the name is in use; EALREADY, it is in use with the same
@@ -835,11 +838,11 @@ operations:
     -
       name: leave
       doc: |
-        Start to leave a cluster; force is optional. The outcome is an event, as
+        Start leaving a cluster; force is optional. The outcome is an event, as
         for join.
 
         Errors: EBUSY, a stateful listener is registered; EAGAIN, a recovery is
-        in progress; ESHUTDOWN, the cluster is already being left.
+        in progress; ESHUTDOWN, this node is already leaving.
       attribute-set: vcs
       flags: [admin-perm]
       do:
@@ -961,7 +964,7 @@ operations:
     -
       name: get-log
       doc: |
-        Show the decision log. It continues when the same name is joined again.
+        Dump the cluster log, which is kept when the same name is joined again.
         A fence attempt whose method reported success has the code fence-success
         instead of fence-attempt.
       attribute-set: vcs
@@ -983,14 +986,14 @@ operations:
     -
       name: fence
       doc: |
-        Ask the cluster to fence the current incarnation of a node. Incarnation
-        and reason are optional.
+        Request that the cluster fence the current incarnation of a node.
+        Incarnation and reason are optional.
 
-        Errors: ENOENT, no such member; ESTALE, the member has another
+        Errors: ENOENT, no such member; ESTALE, the member has a different
         incarnation; EINVAL, the local node, which must leave instead;
-        EOPNOTSUPP, the provider carries no records; ENOTCONN, this node is not
-        a member; ESHUTDOWN, the cluster is being left; EAGAIN, too many
-        requests are in progress.
+        EOPNOTSUPP, the provider lacks agreed messages; ENOTCONN, this node is
+        not a member; ESHUTDOWN, this node is leaving; EAGAIN, too many requests
+        are in progress.
       attribute-set: vcs
       flags: [admin-perm]
       do:
@@ -1004,12 +1007,12 @@ operations:
       name: fence-confirm
       doc: |
         Confirm manually that a node can no longer do I/O. This completes all
-        its pending fences or, with the optional incarnation, only that one and
-        the earlier ones.
+        its pending fences or, with the optional incarnation, only those of that
+        and earlier incarnations.
 
-        Errors: ENOENT, no fence of the node is pending; ESTALE, only that of
-        another incarnation is; ENOTCONN, this node is out of the cluster;
-        EAGAIN, too many requests are in progress.
+        Errors: ENOENT, no fence of the node is pending; ESTALE, the pending
+        fence is for a different incarnation; ENOTCONN, this node is not a
+        member; EAGAIN, too many requests are in progress.
       attribute-set: vcs
       flags: [admin-perm]
       do:
@@ -1068,8 +1071,8 @@ operations:
     -
       name: fence-ready
       doc: |
-        A fence request waits for fence-accept. After ENOBUFS, use get-fence.
-        Joining this multicast group needs CAP_SYS_ADMIN.
+        A fence request is waiting for fence-accept. After ENOBUFS, use
+        get-fence. Joining this multicast group needs CAP_SYS_ADMIN.
       attribute-set: vcs
       mcgrp: fence
       event:
@@ -1113,11 +1116,11 @@ operations:
     -
       name: fence-cancelled
       doc: |
-        A fence request has ended without a result, whether accepted or not: the
-        node was fenced in another way, quorum was lost, the time ran out, or
-        the cluster ends. Kill the agent at once, because the node may be
-        admitted again. Check with get-fence that a request still exists before
-        each retry.
+        A fence request, accepted or not, has ended without a result: the node
+        was fenced in another way, quorum was lost, the request timed out, or
+        the cluster is ending. Kill the agent immediately, because the node may
+        be allowed to rejoin. Before each retry, check with get-fence that the
+        request still exists.
       attribute-set: vcs
       mcgrp: fence
       event:
@@ -1128,8 +1131,8 @@ operations:
     -
       name: get-group
       doc: |
-        List the members of each group, on all nodes. Listener is the name of
-        the group. A departed member is listed until the others have recovered.
+        List the members of each group, on all nodes; listener is the group
+        name. A departed member is listed until the group has recovered.
       attribute-set: vcs
       dump:
         pre: vcs-nl-listing-start
@@ -1149,23 +1152,23 @@ operations:
       doc: |
         Join a group, like vcs_register_listener(); only in the initial network
         namespace. Optional: level (default user), client-timeout-ms (default
-        10000), storage-fence-ok, dirty (default 1) and cannot-stop.
+        10000), storage-fence-ok, dirty (default 1) and self-fence.
 
         The listener outlives the socket. Another client must take it over, with
         the same request, within client-timeout-ms; otherwise this node leaves
-        the cluster as failed. The same applies to a client that is silent for
-        that long while a call is pending. A listener that was never started, or
-        is not dirty, is only unregistered.
+        the cluster as failed. The same applies if the client is unresponsive
+        for that long while a callback is pending. A listener that was never
+        started, or is not dirty, is simply unregistered instead.
 
         The reply has the cookie, which identifies the client on any socket, and
-        the round and members of the last start that the previous client
+        the recovery-seq and members of the last start that the previous client
         received.
 
         Errors: EBUSY, another client has the listener; EEXIST, a kernel
-        listener has the name; EINVAL, the group has another level or fencing
-        requirement; EPERM, cannot-stop on a machine that may not be rebooted;
-        ESHUTDOWN, the cluster is being left; EOPNOTSUPP, the provider carries
-        no records; EAGAIN, the listener is being released, so retry.
+        listener has the name; EINVAL, the group has a different level or
+        fencing requirement; EPERM, self-fence is set but rebooting is not
+        allowed; ESHUTDOWN, this node is leaving; EOPNOTSUPP, the provider lacks
+        agreed messages; EAGAIN, the listener is being released, so retry.
       attribute-set: vcs
       flags: [admin-perm]
       do:
@@ -1186,8 +1189,8 @@ operations:
     -
       name: listener-ready
       doc: |
-        A call is pending; fetch it with listener-next. Sent to the socket that
-        sent listen.
+        A callback is pending; fetch it with listener-next. Sent to the socket
+        that sent listen.
       attribute-set: vcs
       event:
         attributes:
@@ -1196,14 +1199,15 @@ operations:
     -
       name: listener-next
       doc: |
-        Fetch the next call. The optional call-seq acknowledges the last call
-        received; a call that was not acknowledged is repeated. A message counts
-        as read once it is acknowledged.
+        Fetch the next callback. The optional callback-seq acknowledges the last
+        one received; an unacknowledged callback is repeated. A message counts
+        as processed once it is acknowledged.
 
-        The group-phase of a member is waits if it has joined since the last
-        finished round, stopped if it was a member then, and left, failed or
-        withdrawn if it has departed. The first two also have the round in which
-        they joined and, if the provider knows it, their address.
+        The group-phase of a member is joining if it is new since the last
+        finished recovery, stopped if it was already a member then, and left,
+        failed or withdrawn if it has departed. Joining and stopped members also
+        carry the recovery-seq at which they joined and, if the provider knows
+        it, their address.
 
         Errors: ESTALE, the cookie is not valid.
       attribute-set: vcs
@@ -1226,9 +1230,9 @@ operations:
     -
       name: listener-op
       doc: |
-        Perform the operation in word, with the attributes that it needs.
+        Perform the listener operation in op, with the attributes that it needs.
 
-        Errors: ESTALE, the cookie is not valid or the round was aborted;
+        Errors: ESTALE, the cookie is not valid or the recovery was aborted;
         EINVAL, no stop is in progress; EAGAIN, eight messages are in flight.
       attribute-set: vcs
       flags: [admin-perm]
@@ -1244,12 +1248,12 @@ operations:
     -
       name: get-nodelist
       doc: |
-        Show the nodelist, including removed nodes. Stored and key are present
-        only if they exist. A delay-ms of 0 means the value of the join. If
-        image is present, write it to a file that only root can read, and send
-        table-stored. Poll after each event, and periodically.
+        Show the nodelist, including removed nodes. Stored-version and key are
+        present only if they exist. A delay-ms of 0 selects the value given at
+        join. If nodelist-blob is present, write it to a file that only root can
+        read, and send nodelist-stored. Poll after each event, and periodically.
 
-        Errors: EOPNOTSUPP, the provider has no nodelist to show; ENOTCONN, it
+        Errors: EOPNOTSUPP, the provider has no nodelist; ENOTCONN, the provider
         is not running.
       attribute-set: vcs
       flags: [admin-perm]
@@ -1272,15 +1276,16 @@ operations:
     -
       name: set-nodelist
       doc: |
-        Propose a new nodelist: send the reply of get-table with the changes,
-        new nodes last and without has-stored. Nr-keys 2 generates a new key,
-        which is accepted beside the old one; 1 then retires the old one. The
-        optional force asserts that there is no majority and that all machines
-        are off except the nodes that remain. Success only means that the change
-        is being attempted: check with get-table, and retry.
+        Propose a new nodelist: send the reply of get-nodelist with the changes,
+        with new nodes last and without has-stored. Setting nr-keys to 2
+        generates a new key, which is accepted along with the old one; setting
+        it back to 1 retires the old key. The optional force asserts that there
+        is no majority and that all nodes are powered off except those that
+        remain. Success only means that the change is being attempted: check
+        with get-nodelist, and retry.
 
-        Errors: those of struct vcs_provider_ops; EAGAIN, a node is to be gone
-        but its fence is pending.
+        Errors: those of set_nodelist in struct vcs_provider_ops; EAGAIN, a node
+        would become a tombstone while its fence is pending.
       attribute-set: vcs
       flags: [admin-perm]
       do:
@@ -1297,10 +1302,10 @@ operations:
     -
       name: nodelist-stored
       doc: |
-        The image of a nodelist is on the disk of this node, and the sender will
-        store the following ones.
+        Report that the blob of config-version is on the local disk, and that
+        the sender will store later versions too.
 
-        Errors: ESTALE, no such nodelist was waiting to be stored.
+        Errors: ESTALE, that version was not waiting to be stored.
       attribute-set: vcs
       flags: [admin-perm]
       do:
@@ -1311,8 +1316,9 @@ operations:
     -
       name: unfence-done
       doc: |
-        The fence agents have unfenced this node after this incarnation became a
-        member. With unfence_agent=1 the node joins no group before that.
+        Report that the fence agents have unfenced this node since this
+        incarnation became a member. With unfence_agent=1, the node joins no
+        group until then.
 
         Errors: ESTALE, the incarnation is not a member.
       attribute-set: vcs

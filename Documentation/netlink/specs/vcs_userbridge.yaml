@@ -13,24 +13,24 @@ doc: |
   A cluster that was joined with the provider "userbridge" waits for a daemon to
   claim it. That daemon owns it until its socket is closed, or until it has been
   silent for longer than its deadline. The owner is the socket itself, not its
-  port ID. Every message of the owner carries the cluster and the cookie of its
-  claim, and acts in the network namespace of the socket. All commands but get
-  need CAP_SYS_ADMIN and CAP_NET_ADMIN in the initial user namespace. A rejected
-  message changes nothing; its extended ack names the attribute and the remedy.
-  Request attributes are required unless described as optional.
+  port ID. Every request from the owner carries the cluster and the cookie of
+  its claim, and acts in the network namespace of the socket. All commands but
+  get need CAP_SYS_ADMIN and CAP_NET_ADMIN in the initial user namespace. A
+  rejected request changes nothing; its extended ack names the attribute and the
+  remedy. Request attributes are required unless described as optional.
 
-  Errors of any message: EINVAL, an attribute is missing, malformed or not of
-  this command; ERANGE, a number or a length is out of range; ENOENT, no such
+  Errors of any command: EINVAL, an attribute is missing, malformed or not valid
+  for the command; ERANGE, a number or a length is out of range; ENOENT, no such
   cluster; EPERM, a capability is missing, or the sender is not the owner and
   must claim again. View, quorate, deliver, fence, may-join and suspect fail
-  with EAGAIN while the kernel is frozen: resume first. These and resume fail
-  with ESHUTDOWN while the cluster is being left.
+  with EAGAIN while the cluster is suspended: resume first. These commands and
+  resume fail with ESHUTDOWN while the node is leaving.
 
   The kernel's requests (join, leave, submit, fenced) carry a seq that increases
   for the life of the cluster, across owners. The seq of fenced is allocated
-  when fence is accepted, so it may arrive out of order. An unanswered request
-  is sent once to each new owner, with its original seq. ENOBUFS on the socket
-  loses nothing: send ping.
+  when fence is accepted, so it may arrive out of order. An outstanding request
+  is sent once to each new owner, with its original seq. No request is lost by
+  ENOBUFS on the socket: send ping to receive the rest.
 uapi-header: linux/vcs_userbridge.h
 
 definitions:
@@ -67,10 +67,10 @@ definitions:
     entries:
       -
         name: clean
-        doc: Tell the others.
+        doc: Notify the other nodes.
       -
         name: fail
-        doc: Be seen to fail; say no goodbye.
+        doc: Leave without notice, so that the node appears to have failed.
 
 attribute-sets:
   -
@@ -161,7 +161,7 @@ attribute-sets:
       -
         name: prev-fenced
         type: flag
-        doc: It is proved that no earlier incarnation can do I/O.
+        doc: The daemon has proved that no earlier incarnation can do I/O.
       -
         name: error
         type: s32
@@ -195,7 +195,7 @@ attribute-sets:
       -
         name: owner
         type: u32
-        doc: Port ID; absent without an owner.
+        doc: The owner's port ID; absent if there is no owner.
       -
         name: silent-ms
         type: u64
@@ -208,11 +208,11 @@ attribute-sets:
       -
         name: grace-left-ms
         type: u64
-        doc: Only while frozen; 0 once quorum is lost.
+        doc: Present only while suspended; 0 once quorum is lost.
       -
         name: pending
         type: u32
-        doc: The number of unanswered requests.
+        doc: The number of outstanding kernel requests.
       -
         name: load-id
         type: u64
@@ -228,7 +228,7 @@ attribute-sets:
         name: fenced
         type: u32
         multi-attr: true
-        doc: A node ID.
+        doc: The ID of a node that was fenced before the view was decided.
         checks:
           min: 1
       -
@@ -237,7 +237,9 @@ attribute-sets:
       -
         name: prev-incarnations
         type: binary
-        doc: Incarnations of this node that ran on this kernel, u64 in host order.
+        doc: |
+          This node's earlier incarnations on the running kernel, as two u64 in
+          host byte order.
         checks:
           exact-len: 16
   -
@@ -246,8 +248,8 @@ attribute-sets:
     enum-name: vcs-ub-node-attr
     doc: |
       A member has nodeid, incarnation, joined-generation and votes, and
-      optionally settled and address. A departed node has nodeid, incarnation
-      and reason.
+      optionally prev-fenced and address. A departed node has nodeid,
+      incarnation and reason.
     attributes:
       -
         name: pad
@@ -269,7 +271,7 @@ attribute-sets:
       -
         name: prev-fenced
         type: flag
-        doc: It is proved that no earlier incarnation can do I/O.
+        doc: The daemon has proved that no earlier incarnation can do I/O.
       -
         name: reason
         type: u32
@@ -280,7 +282,7 @@ attribute-sets:
         name: address
         type: binary
         display-hint: ipv6
-        doc: Where the other nodes reach a member; 4 or 16 bytes.
+        doc: The member's cluster address; 4 or 16 bytes.
 
 operations:
   name-prefix: vcs-ub-cmd-
@@ -289,16 +291,16 @@ operations:
     -
       name: claim
       doc: |
-        Become the owner. The reply has the state of the kernel: incarnation is
-        that of the local node; state is present if one was stored; the last
-        view, with the position of the last record delivered in it, is present
-        if one was ever accepted; frozen means that resume must come first.
-        Unanswered requests follow. A claim on the owner's own socket ends the
-        previous claim, which freezes.
+        Become the owner. The reply describes the kernel's state: incarnation is
+        that of the local node; state is present if it was stored; the last
+        view, with the position of the last agreed message delivered in it, is
+        present if a view was ever accepted; suspended means that resume must be
+        sent first. Outstanding requests follow. A claim on the owner's own
+        socket ends the previous claim, which suspends the cluster.
 
         Errors: EBUSY, there is an owner, so wait until its socket is closed;
-        EAGAIN (no room in the socket) and ENOMEM, claim again; EMSGSIZE, the
-        reply is too large.
+        EAGAIN (the socket buffer is full) and ENOMEM, claim again; EMSGSIZE,
+        the reply is too large.
       attribute-set: bridge
       flags: [admin-perm]
       do:
@@ -327,12 +329,13 @@ operations:
     -
       name: resume
       doc: |
-        End the freeze. The daemon asserts that the kernel's view is still the
-        last one decided for this node, or that the next decided view follows
-        it, and reports whether it is quorate. Consumers are not notified if
-        nothing has changed.
+        Resume a suspended cluster. The daemon asserts that the kernel's view is
+        still the last one decided for this node, or that the next decided view
+        follows it, and reports whether it is quorate. Consumers are not
+        notified if nothing has changed.
 
-        Errors: ESTALE, the kernel has another view; EINVAL, it is not frozen.
+        Errors: ESTALE, the kernel has a different view; EINVAL, the cluster is
+        not suspended.
       attribute-set: bridge
       flags: [admin-perm]
       do:
@@ -350,11 +353,11 @@ operations:
         Install a decided view, which is validated and accepted as a whole.
         Members are sorted by nodeid. Departed is optional, and so is fenced:
         the sorted non-members for which fence succeeded before this view was
-        decided. Answers join, and cancels the submit requests of earlier
+        decided. Completes join, and cancels the submit requests of earlier
         generations.
 
-        Errors: ESTALE, an old generation; EPROTO, it does not follow from the
-        last view; EINVAL, it is malformed; ENOMEM, send it again.
+        Errors: ESTALE, an old generation; EPROTO, not a valid successor of the
+        last view; EINVAL, the view is malformed; ENOMEM, send it again.
       attribute-set: bridge
       flags: [admin-perm]
       do:
@@ -389,16 +392,17 @@ operations:
     -
       name: deliver
       doc: |
-        Deliver the next record in the agreed order. Positions start at 1 in
-        each generation. Seq is given if and only if from is the local node, and
-        answers that submit; local records are delivered in the order of
-        submission. A record that no member understands is accepted and ignored.
+        Deliver the next agreed message. Positions start at 1 in each
+        generation. Seq is given if and only if from is the local node, and
+        completes that submit; local messages are delivered in the order of
+        submission. A message that no member understands is accepted and
+        ignored.
 
-        Errors: EALREADY, the position was delivered; EPROTO, a position was
-        skipped, from is not a member, an earlier submit comes first, or data
-        differs from what was submitted; ESTALE, not the current view, or seq
-        was answered; ENOENT, seq was never requested; EINVAL, seq belongs to
-        another request, or from is not the local node.
+        Errors: EALREADY, the position was already delivered; EPROTO, a position
+        was skipped, from is not a member, an earlier submit comes first, or
+        data differs from what was submitted; ESTALE, not the current view, or
+        seq has already completed; ENOENT, seq was never requested; EINVAL, seq
+        belongs to another request, or from is not the local node.
       attribute-set: bridge
       flags: [admin-perm]
       do:
@@ -417,8 +421,8 @@ operations:
       doc: |
         Acknowledge leave (the other nodes have been notified) or fenced.
 
-        Errors: ENOENT, never requested of this owner; ESTALE, already answered
-        or cancelled; EINVAL, another message answers this request.
+        Errors: ENOENT, the request was never sent to this owner; ESTALE, it has
+        completed or was cancelled; EINVAL, a different command completes it.
       attribute-set: bridge
       flags: [admin-perm]
       do:
@@ -433,13 +437,13 @@ operations:
         Fence a member before its removal is decided or, with incarnation 0,
         every earlier incarnation of a node, member or not. Fence-cookie is any
         number that is not in use. The optional delay-ms lets the other node win
-        a fence race. Answered once, by fenced. A view that relies on the fence
-        lists the node in fenced.
+        a fence race. The result is reported once, by fenced. A view that relies
+        on the fence lists the node in fenced.
 
         Errors: EALREADY, the fence-cookie is in use; ENOENT, no member has this
         incarnation, or there is no view yet; EINVAL, the local node; EAGAIN,
-        too many fences are in progress or, with incarnation 0, an earlier one
-        is.
+        too many fences are in progress or, with incarnation 0, an earlier
+        request is still in progress.
       attribute-set: bridge
       flags: [admin-perm]
       do:
@@ -454,7 +458,8 @@ operations:
     -
       name: may-join
       doc: |
-        Ask whether a node may be proposed as a member. Settled is optional.
+        Check whether a node may be proposed as a member. Prev-fenced is
+        optional.
 
         Errors: EBUSY, a fence of the node is or may be pending; delay its join
         and retry.
@@ -470,8 +475,8 @@ operations:
     -
       name: join-failed
       doc: |
-        Answer join with an error; leave follows. Ignored while the cluster is
-        being left.
+        Complete join with an error; leave follows. Ignored while the node is
+        leaving.
 
         Errors: EINVAL, a view was already accepted.
       attribute-set: bridge
@@ -486,8 +491,8 @@ operations:
     -
       name: evicted
       doc: |
-        The other nodes continue without this one. Consumers discard their
-        state, and leave follows. Ignored while the cluster is being left.
+        Report that the other nodes have evicted this node. Consumers discard
+        their state, and leave follows. Ignored while the node is leaving.
       attribute-set: bridge
       flags: [admin-perm]
       do:
@@ -500,7 +505,7 @@ operations:
     -
       name: suspect
       doc: |
-        Mark a member as suspected, or clear the mark. Advisory only.
+        Mark a member as suspect, or clear the mark. Advisory only.
 
         Errors: ENOENT, not a member.
       attribute-set: bridge
@@ -563,8 +568,8 @@ operations:
     -
       name: join
       doc: |
-        Find the other nodes. Options has the join options that the kernel does
-        not know. Answered by view or join-failed.
+        Find the other nodes. Options has the join options that the kernel did
+        not consume. Reply with view or join-failed.
       attribute-set: bridge
       event:
         attributes:
@@ -576,7 +581,7 @@ operations:
     -
       name: leave
       doc: |
-        Leave the cluster. Answered by result; the kernel waits at most two
+        Leave the cluster. Reply with result; the kernel waits at most two
         seconds for it, and not at all if how is fail.
       attribute-set: bridge
       event:
@@ -588,10 +593,10 @@ operations:
     -
       name: submit
       doc: |
-        Deliver data to every member, in one order, in this generation or not at
-        all. Answered by deliver. Send the incarnation and seq along with it and
-        deliver it only once, because the previous daemon may already have sent
-        it.
+        Deliver data to every member in the agreed order, in this generation or
+        not at all. Reply with deliver. Transmit the incarnation and seq along
+        with the data and discard duplicates, because the previous daemon may
+        already have sent it.
       attribute-set: bridge
       event:
         attributes:
@@ -603,7 +608,7 @@ operations:
     -
       name: fenced
       doc: |
-        The outcome of fence; only VCS_FENCE_SUCCESS is a success. Answered by
+        The result of fence; only VCS_FENCE_SUCCESS is a success. Reply with
         result.
       attribute-set: bridge
       event:

@@ -31,13 +31,13 @@ enum {
 
 /**
  * enum vcs_cluster_state - The state of the local node in a cluster.
- * @VCS_CLUSTER_LOADING: Waiting for the provider's module.
- * @VCS_CLUSTER_JOINING: The provider is at it; there is no view yet.
+ * @VCS_CLUSTER_LOADING: Waiting for the provider module to load.
+ * @VCS_CLUSTER_JOINING: The provider is joining; there is no view yet.
  * @VCS_CLUSTER_MEMBER: The local node is in the view.
- * @VCS_CLUSTER_SUSPENDED: The provider is lost; it may recover.
- * @VCS_CLUSTER_LEAVING: On the way out.
- * @VCS_CLUSTER_EVICTED: Removed by the others; listeners must let go.
- * @VCS_CLUSTER_LEFT: Over.
+ * @VCS_CLUSTER_SUSPENDED: The provider is disconnected, and may recover.
+ * @VCS_CLUSTER_LEAVING: The local node is leaving.
+ * @VCS_CLUSTER_EVICTED: Removed by the other nodes; listeners must unregister.
+ * @VCS_CLUSTER_LEFT: The cluster has ended on this node.
  */
 enum vcs_cluster_state {
 	VCS_CLUSTER_LOADING,
@@ -52,7 +52,8 @@ enum vcs_cluster_state {
 /**
  * enum vcs_node_state - The state of a member.
  * @VCS_NODE_MEMBER: In the view.
- * @VCS_NODE_SUSPECT: A member, but its provider doubts it.
+ * @VCS_NODE_SUSPECT: In the view, but the provider suspects that it has
+ *   failed.
  */
 enum vcs_node_state {
 	VCS_NODE_MEMBER,
@@ -61,9 +62,9 @@ enum vcs_node_state {
 
 /**
  * enum vcs_nodelist_state - The state of a node in the nodelist.
- * @VCS_NODELIST_ACTIVE: May be a member.
- * @VCS_NODELIST_REMOVED: Has no vote and is not let in, but is still fenced.
- * @VCS_NODELIST_TOMBSTONE: Was removed, and has left.
+ * @VCS_NODELIST_ACTIVE: May become a member.
+ * @VCS_NODELIST_REMOVED: Has no vote and may not join, but is still fenced.
+ * @VCS_NODELIST_TOMBSTONE: Was removed and has left the cluster.
  */
 enum vcs_nodelist_state {
 	VCS_NODELIST_ACTIVE,
@@ -72,11 +73,11 @@ enum vcs_nodelist_state {
 };
 
 /**
- * enum vcs_level - After a failure the lower levels recover first.
+ * enum vcs_level - The recovery order of groups; lower levels recover first.
  * @VCS_LEVEL_LOCK: Lock managers.
  * @VCS_LEVEL_FS: Filesystems.
  * @VCS_LEVEL_USER: Applications.
- * @VCS_LEVEL_OBSERVER: Receives views only, and is in no group.
+ * @VCS_LEVEL_OBSERVER: Receives views only, and belongs to no group.
  */
 enum vcs_level {
 	VCS_LEVEL_LOCK,
@@ -87,14 +88,14 @@ enum vcs_level {
 
 /**
  * enum vcs_phase - The recovery phase of a local listener.
- * @VCS_PHASE_STOPPING: stop() was called and is not complete.
- * @VCS_PHASE_BLOCKED: Stopped; waits for what waiting-for says.
- * @VCS_PHASE_STARTING: start() was called and is not done.
- * @VCS_PHASE_DONE: Done; waits for the others of its group.
- * @VCS_PHASE_RUNNING: Finished; nothing to do.
- * @VCS_PHASE_EVICTED: The node was removed; it must let go.
- * @VCS_PHASE_WITHDRAWN: It has ended its I/O, and the others recover what it
- *   left.
+ * @VCS_PHASE_STOPPING: stop() was called and has not completed.
+ * @VCS_PHASE_BLOCKED: Stopped; waiting-for gives the wait condition.
+ * @VCS_PHASE_STARTING: start() was called and has not completed.
+ * @VCS_PHASE_DONE: start() has completed; waiting for the other members.
+ * @VCS_PHASE_RUNNING: No recovery is in progress.
+ * @VCS_PHASE_EVICTED: The node was evicted; the listener must unregister.
+ * @VCS_PHASE_WITHDRAWN: Has ended its I/O; the other members recover its
+ *   state.
  */
 enum vcs_phase {
 	VCS_PHASE_STOPPING,
@@ -108,17 +109,15 @@ enum vcs_phase {
 
 /**
  * enum vcs_group_phase - The recovery phase of a group member.
- * @VCS_GROUP_JOINING: It comes in when the round under way has finished.
- * @VCS_GROUP_STOPPING: It has not said that it has stopped.
- * @VCS_GROUP_STOPPED: It has stopped. It may have started since, and is not
- *   done.
- * @VCS_GROUP_DONE: It waits for the other members.
- * @VCS_GROUP_RUNNING: No round is under way.
- * @VCS_GROUP_LEFT: It left, and the others are not done with that.
- * @VCS_GROUP_FAILED: It failed, and the others have not recovered what it
- *   left.
- * @VCS_GROUP_WITHDRAWN: The same, and the node may still be a member of the
- *   cluster.
+ * @VCS_GROUP_JOINING: Will join when the current recovery has finished.
+ * @VCS_GROUP_STOPPING: Has not yet reported that it has stopped.
+ * @VCS_GROUP_STOPPED: Has stopped, and has not yet completed start().
+ * @VCS_GROUP_DONE: Has completed start(); waiting for the other members.
+ * @VCS_GROUP_RUNNING: No recovery is in progress.
+ * @VCS_GROUP_LEFT: Left cleanly; the resulting recovery has not finished.
+ * @VCS_GROUP_FAILED: Failed; its state has not been recovered yet.
+ * @VCS_GROUP_WITHDRAWN: Like failed, but the node may still be a cluster
+ *   member.
  */
 enum vcs_group_phase {
 	VCS_GROUP_JOINING,
@@ -133,10 +132,11 @@ enum vcs_group_phase {
 
 /**
  * enum vcs_fence_state - The progress of a fence.
- * @VCS_FENCE_PENDING: Nobody has claimed it.
- * @VCS_FENCE_CLAIMED: The actor is at it.
- * @VCS_FENCE_FENCED: Explicit success; the gate is open.
- * @VCS_FENCE_STORAGE_FENCED: The same, but it may run, without its storage.
+ * @VCS_FENCE_PENDING: No node has claimed the fence yet.
+ * @VCS_FENCE_CLAIMED: The fence actor is attempting the fence.
+ * @VCS_FENCE_FENCED: The fence succeeded; recovery may proceed.
+ * @VCS_FENCE_STORAGE_FENCED: The node has lost storage access, but may still
+ *   be running.
  */
 enum vcs_fence_state {
 	VCS_FENCE_PENDING,
@@ -149,7 +149,7 @@ enum vcs_fence_state {
  * enum vcs_fence_result - The outcome of a fence attempt.
  * @VCS_FENCE_UNKNOWN: The node may still be running.
  * @VCS_FENCE_SUCCESS: The node is powered off.
- * @VCS_FENCE_FAILED: Treated like unknown.
+ * @VCS_FENCE_FAILED: The attempt failed; treated like unknown.
  * @VCS_FENCE_STORAGE: The node has lost access to its storage, and may still
  *   be running.
  */
@@ -162,7 +162,7 @@ enum vcs_fence_result {
 
 /**
  * enum vcs_unfence_state - Whether a fence method has unfenced the local node.
- * @VCS_UNFENCE_PENDING: Not yet; the node joins no group.
+ * @VCS_UNFENCE_PENDING: Not unfenced yet; the node cannot join a group.
  * @VCS_UNFENCE_COMPLETE: Unfenced.
  * @VCS_UNFENCE_DEGRADED: Unfenced, but a path or the watchdog is missing.
  * @VCS_UNFENCE_NO_STORAGE: Unfenced, but a disk does not respond, so this node
@@ -178,14 +178,15 @@ enum vcs_unfence_state {
 };
 
 /**
- * enum vcs_listener_cb - What a listener in user space is told.
- * @VCS_LISTENER_CB_NONE: Nothing; listener-ready will come.
- * @VCS_LISTENER_CB_STOP: Answered by stopped.
- * @VCS_LISTENER_CB_START: Carries round, first, local-node and member;
- *   answered by done.
- * @VCS_LISTENER_CB_FINISH: All members have completed round.
- * @VCS_LISTENER_CB_MESSAGE: Carries nodeid and data.
- * @VCS_LISTENER_CB_EVICTED: Answered by leave.
+ * enum vcs_listener_cb - The callbacks of a user-space listener.
+ * @VCS_LISTENER_CB_NONE: No callback is pending; wait for listener-ready.
+ * @VCS_LISTENER_CB_STOP: Acknowledge with the stopped operation.
+ * @VCS_LISTENER_CB_START: Carries recovery-seq, first, local-node and member.
+ *   Acknowledge with the done operation.
+ * @VCS_LISTENER_CB_FINISH: All members have completed the recovery in
+ *   recovery-seq.
+ * @VCS_LISTENER_CB_MESSAGE: A group message; carries nodeid and data.
+ * @VCS_LISTENER_CB_EVICTED: Acknowledge with the leave operation.
  */
 enum vcs_listener_cb {
 	VCS_LISTENER_CB_NONE,
@@ -198,13 +199,14 @@ enum vcs_listener_cb {
 
 /**
  * enum vcs_listener_op - The operations of a user-space listener.
- * @VCS_LISTENER_OP_STOPPED: Acknowledges stop.
- * @VCS_LISTENER_OP_DONE: Acknowledges the start of round.
- * @VCS_LISTENER_OP_SEND: Sends data to the group; with round, as part of that
- *   start.
+ * @VCS_LISTENER_OP_STOPPED: Acknowledges the stop callback.
+ * @VCS_LISTENER_OP_DONE: Acknowledges the start callback for recovery-seq.
+ * @VCS_LISTENER_OP_SEND: Sends data to the group; with recovery-seq, within
+ *   that recovery.
  * @VCS_LISTENER_OP_WITHDRAW: Like vcs_listener_withdraw().
  * @VCS_LISTENER_OP_LEAVE: Unregisters, leaving nothing to recover.
- * @VCS_LISTENER_OP_SET_DIRTY: Sets dirty.
+ * @VCS_LISTENER_OP_SET_DIRTY: Marks the client as dirty or clean, according to
+ *   dirty.
  * @VCS_LISTENER_OP_SET_WAITING_FOR: Sets waiting-for, up to 31 characters;
  *   empty clears it.
  */
@@ -219,16 +221,16 @@ enum vcs_listener_op {
 };
 
 /**
- * enum vcs_leave_reason - Why a node is no longer a member; in words, it is
- *   the reason.
- * @VCS_LEAVE_CLEAN: It said goodbye.
- * @VCS_LEAVE_FAILED: It was no longer heard.
- * @VCS_LEAVE_REMOVED: Evicted to keep the rest whole.
- * @VCS_LEAVE_INCONSISTENT: It did not agree with the others.
- * @VCS_LEAVE_ABSENT: Configured, but not there at formation.
- * @VCS_LEAVE_POWERED_OFF: Not there at formation, and off, as an administrator
- *   stated.
- * @VCS_LEAVE_WITHDRAWN: Gone from a group alone; the node may still be a
+ * enum vcs_leave_reason - Why a node is no longer a member. Events carry its
+ *   name in reason.
+ * @VCS_LEAVE_CLEAN: It left cleanly.
+ * @VCS_LEAVE_FAILED: It stopped responding.
+ * @VCS_LEAVE_REMOVED: It was evicted to keep the remaining nodes connected.
+ * @VCS_LEAVE_INCONSISTENT: Its state disagreed with that of the other nodes.
+ * @VCS_LEAVE_ABSENT: It is configured, but was absent when the cluster formed.
+ * @VCS_LEAVE_POWERED_OFF: Like absent, but an administrator confirmed that it
+ *   is off.
+ * @VCS_LEAVE_WITHDRAWN: It withdrew from a group, and may still be a cluster
  *   member.
  */
 enum vcs_leave_reason {
@@ -244,14 +246,14 @@ enum vcs_leave_reason {
 /**
  * enum vcs_event_kind - The event types, with their attributes.
  * @VCS_EVENT_CLUSTER_STATE: state, error, reason
- * @VCS_EVENT_VIEW: generation, nr-members, lifetime
+ * @VCS_EVENT_VIEW: generation, nr-members, uuid
  * @VCS_EVENT_QUORUM: quorate, reason
  * @VCS_EVENT_NODE_JOINED: nodeid, incarnation
  * @VCS_EVENT_NODE_LEFT: nodeid, incarnation, reason
  * @VCS_EVENT_NODE_FAILED: nodeid, incarnation, reason
  * @VCS_EVENT_SUSPECT: nodeid, node-state, text
  * @VCS_EVENT_FENCE: nodeid, incarnation, fence-state, actor, text
- * @VCS_EVENT_LISTENER: listener, level, phase, round, waiting-for
+ * @VCS_EVENT_LISTENER: listener, level, phase, recovery-seq, waiting-for
  * @VCS_EVENT_LOG: log-seq, log-code, nodeid, incarnation, generation, text
  */
 enum vcs_event_kind {

@@ -18,8 +18,9 @@
 
 /**
  * enum vcs_ub_how - How to leave the cluster.
- * @VCS_UB_HOW_CLEAN: Tell the others.
- * @VCS_UB_HOW_FAIL: Be seen to fail; say no goodbye.
+ * @VCS_UB_HOW_CLEAN: Notify the other nodes.
+ * @VCS_UB_HOW_FAIL: Leave without notice, so that the node appears to have
+ *   failed.
  */
 enum vcs_ub_how {
 	VCS_UB_HOW_CLEAN,
