@@ -23,8 +23,8 @@
 #include <unistd.h>
 #include "log.h"
 #include "fence_agent.h"
-#include "guard.h"
-#include "fence_conf_trust.h"
+#include "subreaper.h"
+#include "fence_conf.h"
 
 #define EXIT_NO_EXEC	127
 /* How long a killed agent may take to end; one that hangs in the kernel cannot. */

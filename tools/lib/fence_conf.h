@@ -131,4 +131,18 @@ struct target *target_build(const struct config *config,
 			    struct build_error *error);
 void device_clear(struct device *device);
 
+/*
+ * What runs as root must be writable by root alone: the file, each directory on
+ * the way to it, and whatever symbolic links lead through. The daemon's own
+ * user, in tests, is as good as root.
+ */
+
+/*
+ * False: somebody else could change what @path names; @why has the file and the
+ * remedy. A file that is not there is for the one who opens it to find out.
+ */
+bool trust_file(const char *path, char *why, size_t len);
+/* The same of a device's agent, and of each file that its options name. */
+bool trust_device(const struct device *device, char *why, size_t len);
+
 #endif

@@ -5,9 +5,13 @@
  */
 #include <ctype.h>
 #include <err.h>
+#include <errno.h>
+#include <fcntl.h>
 #include <linux/vcs.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 #include "ini_file.h"
 #include "text.h"
 #include "agent_output.h"
@@ -437,4 +441,43 @@ struct config *config_parse(FILE *file, const char *name, char *error)
 	snprintf(error, CONFIG_ERROR_MAX, "%s", p.file.error);
 	config_free(config);
 	return NULL;
+}
+
+char *config_path(const char *path)
+{
+	char *dir, *absolute;
+
+	if (*path == '/')
+		dir = strdup("");
+	else
+		dir = getcwd(NULL, 0);
+	if (!dir || asprintf(&absolute, "%s%s%s", dir, *dir ? "/" : "", path) < 0)
+		err(1, "%s", path);
+	free(dir);
+	return absolute;
+}
+
+struct config *config_load(const char *path, char *error)
+{
+	/* A pipe must not keep the daemon waiting. */
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+	FILE *file = fd < 0 ? NULL : fdopen(fd, "r");
+	struct config *config = NULL;
+	struct stat st;
+
+	if (!file || fstat(fd, &st))
+		snprintf(error, CONFIG_ERROR_MAX, "%s: %s", path,
+			 strerror(errno));
+	else if (!S_ISREG(st.st_mode))
+		snprintf(error, CONFIG_ERROR_MAX, "%s: not a regular file",
+			 path);
+	else if (trust_file(path, error, CONFIG_ERROR_MAX))
+		config = config_parse(file, path, error);
+	if (config)
+		config->exposed = st.st_mode & 044;
+	if (file)
+		fclose(file);
+	else if (fd >= 0)
+		close(fd);
+	return config;
 }

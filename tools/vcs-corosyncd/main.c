@@ -17,9 +17,7 @@
 #include <unistd.h>
 #include "lib/clock.h"
 #include "lib/log.h"
-#include "lib/notify.h"
-#include "lib/protect.h"
-#include "lib/signals.h"
+#include "lib/daemon.h"
 #include "corosync.h"
 #include "disk.h"
 

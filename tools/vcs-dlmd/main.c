@@ -18,9 +18,7 @@
 #include <unistd.h>
 #include "lib/clock.h"
 #include "lib/log.h"
-#include "lib/notify.h"
-#include "lib/protect.h"
-#include "lib/signals.h"
+#include "lib/daemon.h"
 #include "dlm.h"
 #include "give_up.h"
 #include "handover.h"

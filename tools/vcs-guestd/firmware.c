@@ -11,8 +11,8 @@
 #include "lib/file.h"
 #include "firmware.h"
 #include "store.h"
-#include "trouble.h"
-#include "xml.h"
+#include "error.h"
+#include "domain_xml.h"
 
 #define NVRAM_DIRECTORY	"/var/lib/libvirt/qemu/nvram"
 #define SWTPM_DIRECTORY	"/var/lib/libvirt/swtpm"

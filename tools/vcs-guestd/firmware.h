@@ -11,8 +11,8 @@
 #ifndef GUESTD_FIRMWARE_H
 #define GUESTD_FIRMWARE_H
 
-#include "shared.h"
-#include "table.h"
+#include "filesystems.h"
+#include "guest_list.h"
 
 enum firmware_kind { FIRMWARE_NVRAM, FIRMWARE_TPM, FIRMWARE_KINDS };
 

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "lib/clock.h"
-#include "lib/guestd.h"
+#include "lib/guestd_client.h"
 #include "lib/json.h"
 #include "hook.h"
 #include "images.h"

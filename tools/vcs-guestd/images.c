@@ -12,12 +12,11 @@
 #include <syslog.h>
 #include <unistd.h>
 #include "lib/log.h"
-#include "disks.h"
+#include "domain_xml.h"
 #include "firmware.h"
 #include "images.h"
 #include "store.h"
-#include "trouble.h"
-#include "xml.h"
+#include "error.h"
 
 #define QCOW2_MAGIC	"QFI\xfb"
 #define QCOW2_NAME_MAX	1023

@@ -9,7 +9,7 @@
 
 #include <stdbool.h>
 #include <time.h>
-#include "shared.h"
+#include "filesystems.h"
 
 /* The files and directories per filesystem that the search for overlays examines. */
 #define IMAGES_SEARCH_MAX	10000

@@ -8,14 +8,13 @@
 #include <sys/param.h>
 #include <syslog.h>
 #include "lib/log.h"
-#include "disks.h"
+#include "domain_xml.h"
 #include "firmware.h"
 #include "images.h"
 #include "job.h"
 #include "store.h"
 #include "virt.h"
-#include "watch.h"
-#include "xml.h"
+#include "events.h"
 
 #define URI_SIZE	256
 #define KEPT_FOR_HOST	10	/* one part in so many of its memory */

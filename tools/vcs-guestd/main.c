@@ -15,17 +15,14 @@
 #include <syslog.h>
 #include <unistd.h>
 #include "lib/clock.h"
-#include "lib/guestd.h"
+#include "lib/guestd_client.h"
 #include "lib/log.h"
-#include "lib/notify.h"
-#include "lib/protect.h"
-#include "lib/signals.h"
-#include "clients.h"
+#include "lib/daemon.h"
+#include "server.h"
 #include "hook.h"
-#include "outside.h"
-#include "show.h"
+#include "node.h"
 #include "threads.h"
-#include "watch.h"
+#include "events.h"
 
 #define SUCCESSOR_MS	30000	/* libvirtd may restart between two daemons */
 

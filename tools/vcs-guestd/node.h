@@ -7,8 +7,7 @@
 #ifndef GUESTD_NODE_H
 #define GUESTD_NODE_H
 
-#include "round.h"
-#include "step.h"
+#include "reconcile.h"
 
 #define JOBS_MAX	16	/* libvirtd has 20 workers */
 #define ASKS_MAX	64
@@ -108,8 +107,34 @@ void node_drain(struct node *node, bool forced);
 /* The name of a guest that keeps this node; "": something else does; NULL: it may leave. */
 const char *node_kept_by(const struct node *node);
 
-/* For ask.c. False: the word was not sent. */
-bool node_say(struct node *node, struct word *word);
 struct local *node_local(struct node *node, const struct guest *guest);
+
+/*
+ * Questions that the table decides: those of libvirt's hook, and those of people. Each becomes a
+ * word, and gets its outside_answer() when that word has come back.
+ */
+
+/* @id: not 0. @kind: WORD_STARTS, WORD_REMOVE, or WORD_PREFER with @prefer. */
+void ask_begin(struct node *node, int id, enum word_kind kind, const char *name, uint32_t prefer);
+/* The next start of this guest is that of an incoming migration. Returns the verdict on it. */
+enum verdict ask_expect(struct node *node, const char *name);
+
+/* What a node needs of the world. The daemon has these functions, and the model has its own. */
+
+enum verdict {
+	VERDICT_YES,
+	VERDICT_NO,
+	VERDICT_UNKNOWN,	/* the table has no such guest */
+};
+
+/* As vcs_group_send() and vcs_group_done(). */
+int outside_send(struct node *node, uint64_t round, const struct word *word);
+void outside_done(struct node *node, uint64_t round);
+/* Copies the job. node_worked() follows later, unless this returns false. */
+bool outside_work(struct node *node, const struct job *job);
+/* To an ask of ask.h. @text says why not. */
+void outside_answer(struct node *node, int id, enum verdict verdict, const char *text);
+/* An entry of the table has changed. One of the two may be a free place. */
+void outside_changed(struct node *node, const struct guest *before, const struct guest *guest);
 
 #endif

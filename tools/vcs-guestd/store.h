@@ -9,7 +9,7 @@
 
 #include <sys/stat.h>
 #include "node.h"
-#include "shared.h"
+#include "filesystems.h"
 
 #define STORE_FOLDER	"vcs-guests"
 

@@ -5,7 +5,7 @@
 
 #include <libvirt/libvirt.h>
 #include <libvirt/virterror.h>
-#include "trouble.h"
+#include "error.h"
 
 #define VIRT_URI	"qemu:///system"
 #define VIRT_FOLDER	"/etc/libvirt/qemu"	/* of its definitions */

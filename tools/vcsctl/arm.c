@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "lib/fence_agent.h"
-#include "lib/fence_conf_trust.h"
+#include "lib/fence_conf.h"
 #include "arm.h"
 #include "conf.h"
 #include "watchdog.h"

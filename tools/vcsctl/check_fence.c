@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "lib/fence_status.h"
-#include "lib/fence_conf_trust.h"
+#include "lib/fence_conf.h"
 #include "lib/file.h"
 #include "check.h"
 #include "trial.h"

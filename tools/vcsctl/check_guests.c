@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
-#include "lib/guestd.h"
+#include "lib/guestd_client.h"
 #include "check.h"
 #include "guest.h"
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "lib/guestd.h"
+#include "lib/guestd_client.h"
 #include "guest.h"
 
 static bool is_in_group(struct vcsctl *ctl, const char *cluster)

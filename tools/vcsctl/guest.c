@@ -7,7 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "lib/clock.h"
-#include "lib/guestd.h"
+#include "lib/guestd_client.h"
 #include "guest.h"
 
 #define SETTLE_MS	30000

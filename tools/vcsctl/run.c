@@ -3,7 +3,7 @@
  * vcsctl run: a command that runs on one node of a group at a time, as flock(1) does it on
  * one machine. The oldest member of the group runs it. The others wait.
  *
- * The command's process is there from the beginning, below a guard (lib/guard.h), and waits to
+ * The command's process is there from the beginning, below a guard (lib/subreaper.h), and waits to
  * be let go. When it has ended, or this program was killed, the guard ends all that the command
  * has started, and leaves the group. Only when the guard is killed, too, does the place wait for
  * another program; and only if the command ran.
@@ -20,8 +20,8 @@
 #include <sys/signalfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "lib/guard.h"
-#include "lib/signals.h"
+#include "lib/subreaper.h"
+#include "lib/daemon.h"
 #include "vcsctl.h"
 
 enum { NOT_EXECUTABLE = 126, NOT_FOUND, SIGNALLED };

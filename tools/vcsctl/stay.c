@@ -9,8 +9,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include "lib/notify.h"
-#include "lib/signals.h"
+#include "lib/daemon.h"
 #include "complete.h"
 #include "joining.h"
 #include "store.h"

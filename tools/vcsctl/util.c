@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "lib/notify.h"
+#include "lib/daemon.h"
 #include "lib/text.h"
 #include "module.h"
 #include "vcsctl.h"

@@ -19,9 +19,7 @@
 #include <unistd.h>
 
 #include "lib/log.h"
-#include "lib/notify.h"
-#include "lib/protect.h"
-#include "lib/signals.h"
+#include "lib/daemon.h"
 #include "process.h"
 
 struct datagram {

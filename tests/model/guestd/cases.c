@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Scripted cases, each for one guarantee of Documentation/guests.rst. */
 #include <string.h>
-#include "vcs-guestd/place.h"
+#include "vcs-guestd/guest_list.h"
 #include "guestd.h"
 
 #define NODE(nodeid)	(&world.machines[(nodeid) - 1])

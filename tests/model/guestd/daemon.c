@@ -6,10 +6,9 @@
  */
 #include <dlfcn.h>
 #include <string.h>
-#include "vcs-guestd/clients.h"
+#include "vcs-guestd/server.h"
 #include "vcs-guestd/hook.h"
-#include "vcs-guestd/show.h"
-#include "vcs-guestd/watch.h"
+#include "vcs-guestd/events.h"
 #include "guestd.h"
 
 #define CHECKSUMS	4096

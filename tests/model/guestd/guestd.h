@@ -10,7 +10,7 @@
 
 #include <signal.h>
 #include "cluster/process.h"
-#include "vcs-guestd/ask.h"
+#include "vcs-guestd/node.h"
 #include "vcs-guestd/threads.h"
 
 #define MACHINES	CLUSTER_NODES_MAX

@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "lib/clock.h"
-#include "lib/notify.h"
+#include "lib/daemon.h"
 #include "vcs-fenced/fenced.h"
 #include "fake_kernel.h"
 #include "test.h"

@@ -9,12 +9,12 @@
 #include <sys/epoll.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "lib/guestd.h"
-#include "vcs-guestd/clients.h"
+#include "lib/guestd_client.h"
+#include "vcs-guestd/server.h"
 #include "vcs-guestd/hook.h"
-#include "vcs-guestd/outside.h"
-#include "vcs-guestd/place.h"
-#include "vcs-guestd/shared.h"
+#include "vcs-guestd/node.h"
+#include "vcs-guestd/guest_list.h"
+#include "vcs-guestd/filesystems.h"
 #include "vcs-guestd/threads.h"
 #include "test.h"
 

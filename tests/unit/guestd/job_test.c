@@ -14,9 +14,9 @@
 #include "vcs-guestd/firmware.h"
 #include "vcs-guestd/images.h"
 #include "vcs-guestd/job.h"
-#include "vcs-guestd/shared.h"
+#include "vcs-guestd/filesystems.h"
 #include "vcs-guestd/virt.h"
-#include "vcs-guestd/watch.h"
+#include "vcs-guestd/events.h"
 #include "test.h"
 
 #define UUID	"11111111-1111-1111-1111-111111111111"

@@ -14,7 +14,7 @@
 #include "vcs-guestd/firmware.h"
 #include "vcs-guestd/threads.h"
 #include "vcs-guestd/virt.h"
-#include "vcs-guestd/watch.h"
+#include "vcs-guestd/events.h"
 #include "test.h"
 
 typeof(inotify_add_watch) __real_inotify_add_watch;

@@ -4,8 +4,8 @@
  * anything that the command started: a fence agent, whose answer nobody takes any more, and
  * which must not switch off a node that is back; or what runs on one node at a time.
  */
-#ifndef LIB_GUARD_H
-#define LIB_GUARD_H
+#ifndef LIB_SUBREAPER_H
+#define LIB_SUBREAPER_H
 
 #include <signal.h>
 #include <sys/types.h>

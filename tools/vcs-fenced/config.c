@@ -7,7 +7,6 @@
 #include <syslog.h>
 #include "lib/log.h"
 #include "fenced.h"
-#include "lib/fence_conf_trust.h"
 
 /* To be called early: when a node is to be fenced, a warning is too late. */
 static void warn_of(const struct fenced *f, const struct section *section, char *last)
@@ -69,14 +68,4 @@ struct target *fenced_load_target(const struct fenced *f, const char *cluster, u
 		target = config_target(config, cluster, nodeid);
 	config_free(config);
 	return target;
-}
-
-void fenced_reload(struct fenced *f)
-{
-	if (fenced_read(f)) {
-		log_text(LOG_INFO, "%s: read again", f->path);
-		fenced_warn(f);
-	}
-	/* A cluster may be ours now that was not before. */
-	kernel_scan(f);
 }

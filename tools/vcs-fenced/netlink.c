@@ -665,3 +665,13 @@ void kernel_stop(struct fenced *f)
 	vcs_watch_close(f->family);
 	f->family = NULL;
 }
+
+void fenced_reload(struct fenced *f)
+{
+	if (fenced_read(f)) {
+		log_text(LOG_INFO, "%s: read again", f->path);
+		fenced_warn(f);
+	}
+	/* A cluster may be ours now that was not before. */
+	kernel_scan(f);
+}

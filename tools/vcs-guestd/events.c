@@ -14,7 +14,7 @@
 #include "hook.h"
 #include "threads.h"
 #include "virt.h"
-#include "watch.h"
+#include "events.h"
 
 #define PROBE		"<domain type='qemu'><name>" HOOK_PROBE "</name>" \
 			"<memory unit='MiB'>8</memory><os><type>hvm</type></os></domain>"

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* What went wrong goes into the table, in TEXT_SIZE bytes. */
-#ifndef GUESTD_TROUBLE_H
-#define GUESTD_TROUBLE_H
+#ifndef GUESTD_ERROR_H
+#define GUESTD_ERROR_H
 
 #include <stdarg.h>
 #include <stdio.h>
 #include "lib/text.h"
-#include "table.h"
+#include "guest_list.h"
 
 /* Returns false, for "return fail(...)". */
 __attribute__((format(printf, 2, 3)))

@@ -13,8 +13,8 @@
  * Only "host" and "other" may have a QEMU of a guest. Each of them keeps that right until it says
  * that its QEMU has ended, or until a round says that it is off.
  */
-#ifndef GUESTD_TABLE_H
-#define GUESTD_TABLE_H
+#ifndef GUESTD_GUEST_LIST_H
+#define GUESTD_GUEST_LIST_H
 
 #include <libvcs.h>
 
@@ -171,7 +171,42 @@ bool table_apply(struct table *table, uint32_t nodeid, const struct word *word);
 void table_depart(struct table *table, uint32_t nodeid, enum guest_why why, uint64_t time);
 void table_admit(struct table *table, uint32_t nodeid);
 
-/* For place.c. */
-void guest_set(struct guest *guest, uint32_t host, enum guest_state state, uint64_t time);
+/* Which host gets a guest that has no QEMU. Pure. */
+
+/* Of each place in table.hosts. People may overbook a host, so it may be negative. */
+void place_free(const struct table *table, int64_t *free_mib);
+/* The host with room that is best for @guest, and not in the set @out; 0: there is none. */
+uint32_t place_pick(const struct table *table, const struct guest *guest, uint64_t out);
+/* After each change of the table. */
+void place_all(struct table *table, uint64_t time);
+
+/*
+ * A round of the group. The oldest member tells the table to those that have joined. A daemon that
+ * has restarted counts as one of these. If all have joined, the table is empty.
+ *
+ * A member that has a table changes it only when the round finishes: a round may become void.
+ */
+
+struct nodeids {
+	size_t nr;
+	uint32_t ids[2 * HOSTS_MAX];
+};
+
+struct round {
+	uint64_t number;	/* 0: none is under way */
+	uint64_t time;
+	bool listens;		/* this member needs the table */
+	bool tells;		/* this member has words left to send */
+	unsigned int place;	/* of the next of them: hosts, then guests */
+	struct nodeids members, left, failed;
+};
+
+void round_start(struct round *round, struct table *table, const struct vcs_group_change *change);
+/* The next word, while round.tells; round_told() when it is sent. */
+void round_word(struct round *round, const struct table *table, struct word *word);
+void round_told(struct round *round, const struct word *word);
+/* True: this member is done. */
+bool round_hear(struct round *round, struct table *table, const struct word *word);
+void round_finish(struct round *round, struct table *table);
 
 #endif

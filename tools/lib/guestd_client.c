@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include "guestd.h"
+#include "guestd_client.h"
 
 const struct sockaddr_un guestd_address = { AF_UNIX, "/run/vcs-guestd.socket" };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* The GFS2 filesystems that this node shares with its cluster. */
-#ifndef GUESTD_SHARED_H
-#define GUESTD_SHARED_H
+#ifndef GUESTD_FILESYSTEMS_H
+#define GUESTD_FILESYSTEMS_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -3,10 +3,10 @@
  * What a host does next for one guest. It follows from the table and from a fresh look at libvirt,
  * so a daemon that has just started goes on where the last one has ended. Pure.
  */
-#ifndef GUESTD_STEP_H
-#define GUESTD_STEP_H
+#ifndef GUESTD_RECONCILE_H
+#define GUESTD_RECONCILE_H
 
-#include "table.h"
+#include "guest_list.h"
 
 enum job_kind {
 	JOB_NONE,

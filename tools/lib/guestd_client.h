@@ -4,8 +4,8 @@
  * question and one answer, both JSON. A question has "command", and perhaps "guest" and "prefer".
  * An answer that says no has "error", and "unknown" if the table has no such guest.
  */
-#ifndef LIB_GUESTD_H
-#define LIB_GUESTD_H
+#ifndef LIB_GUESTD_CLIENT_H
+#define LIB_GUESTD_CLIENT_H
 
 #include <jansson.h>
 #include <sys/un.h>

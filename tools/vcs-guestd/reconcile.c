@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* See step.h. */
 #include <string.h>
-#include "place.h"
-#include "step.h"
+#include "guest_list.h"
+#include "reconcile.h"
 
 #define SHUT_DOWN_MS	120000
 #define BROKEN_MS	30000	/* libvirt has given up the peer of a migration by then */

@@ -17,7 +17,7 @@
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "guard.h"
+#include "subreaper.h"
 
 /* 0: there is no such process. */
 static pid_t parent_of(pid_t pid)

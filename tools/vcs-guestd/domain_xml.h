@@ -1,14 +1,29 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
+/* XPath queries on a libvirt domain definition. A NULL document matches nothing. */
+#ifndef GUESTD_DOMAIN_XML_H
+#define GUESTD_DOMAIN_XML_H
+
+#include <libxml/xpath.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include "filesystems.h"
+
+/* Returns NULL if @text is not well-formed. Free the result with xmlFreeDoc(). */
+xmlDocPtr xml_parse(const char *text);
+/* Returns the text of @doc, which the caller frees, or NULL. */
+char *xml_format(xmlDoc *doc);
+
+/* @node is an xmlNode or an xmlDoc. Returns match number @index, or NULL. */
+xmlNode *xml_node(void *node, const char *xpath, int index);
+/* Returns the string value of @xpath, which the caller frees, or NULL if it is empty. */
+char *xml_string(void *node, const char *xpath);
+/* The same for a definition that has not been parsed. */
+char *xml_query(const char *text, const char *xpath);
+
 /*
  * The disks in a domain definition. @live is the XML of the running domain, which describes what
  * QEMU has open; the persistent definition may differ from it.
  */
-#ifndef GUESTD_DISKS_H
-#define GUESTD_DISKS_H
-
-#include <stdbool.h>
-#include <stdint.h>
-#include "shared.h"
 
 /* The disks that a guest writes to. libvirt discards the overlay of a transient one. */
 #define WRITABLE_DISKS	"/domain/devices/disk[not(readonly | transient)][source]"

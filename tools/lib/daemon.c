@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* See protect.h. */
+#include <err.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <sched.h>
+#include <signal.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <syslog.h>
+#include <unistd.h>
+#include "daemon.h"
+#include "log.h"
+
+void daemon_init(const char *name, bool foreground)
+{
+	/* If stderr is the journal, each message would appear there twice. */
+	bool terminal = foreground && !journal_reads(STDERR_FILENO);
+
+	if (!foreground && daemon(0, 0))
+		err(1, "daemon");
+	log_open(name, LOG_SOCKET, terminal);
+}
+
+/*
+ * Not a real-time policy: a real-time task of equal or higher priority would starve the daemon
+ * completely, because real-time throttling reserves its share of the CPU for normal tasks.
+ * systemd and the kernel's listener timeout run in that share, and would find the daemon stalled.
+ * At nice -20 it runs whenever they do, like the workqueues of vcs.ko.
+ */
+static bool raise_priority(void)
+{
+	static const struct sched_param param;
+
+	return !sched_setscheduler(0, SCHED_OTHER, &param) &&
+	       !setpriority(PRIO_PROCESS, 0, PRIO_MIN);
+}
+
+void protect(void)
+{
+	int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+
+	if (fd < 0 || write(fd, "-1000", 5) != 5)
+		log_text(LOG_WARNING, "the OOM killer may kill this daemon: %m");
+	if (fd >= 0)
+		close(fd);
+	if (mlockall(MCL_CURRENT | MCL_FUTURE))
+		log_text(LOG_WARNING, "memory is not locked: %m");
+	if (prctl(PR_SET_IO_FLUSHER, 1, 0, 0, 0))
+		log_text(LOG_WARNING, "memory may wait for I/O of the cluster: %m");
+	if (!raise_priority())
+		log_text(LOG_WARNING, "a busy machine may keep this daemon waiting: %m");
+}
+
+/* How a daemon hears signals: through a descriptor, between its other work. */
+
+int open_signals(bool hangup)
+{
+	sigset_t set;
+	int fd;
+
+	sigemptyset(&set);
+	if (hangup)
+		sigaddset(&set, SIGHUP);
+	sigaddset(&set, SIGINT);
+	sigaddset(&set, SIGTERM);
+	sigprocmask(SIG_BLOCK, &set, NULL);
+	signal(SIGPIPE, SIG_IGN);
+	fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
+	if (fd < 0)
+		err(1, "signalfd");
+	return fd;
+}
+
+/*
+ * Words with systemd: its notification protocol is one datagram to
+ * $NOTIFY_SOCKET; $JOURNAL_STREAM says which file the journal reads.
+ *
+ * sd_notify() is not used: it looks the socket up again for each message, and
+ * it blocks when the socket is full. See send_text() and notify_alive().
+ */
+
+bool journal_reads(int fd)
+{
+	const char *stream = getenv("JOURNAL_STREAM");
+	char name[48];
+	struct stat st;
+
+	if (!stream || fstat(fd, &st))
+		return false;
+	snprintf(name, sizeof(name), "%ju:%ju", (uintmax_t)st.st_dev,
+		 (uintmax_t)st.st_ino);
+	return !strcmp(stream, name);
+}
+
+static int open_manager(void)
+{
+	struct sockaddr_un to = { .sun_family = AF_UNIX };
+	const char *path = getenv("NOTIFY_SOCKET");
+	size_t len;
+	int fd;
+
+	if (!path || (*path != '/' && *path != '@'))
+		return -1;
+	len = strlen(path);
+	if (len >= sizeof(to.sun_path))
+		return -1;
+	memcpy(to.sun_path, path, len);
+	if (*path == '@')
+		to.sun_path[0] = '\0';
+	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (fd >= 0 && connect(fd, (struct sockaddr *)&to,
+			       offsetof(struct sockaddr_un, sun_path) + len)) {
+		close(fd);
+		return -1;
+	}
+	return fd;
+}
+
+/*
+ * The socket stays open: when somebody has emptied /run, the manager is no longer found there,
+ * and would kill a daemon that it does not hear.
+ */
+static void send_text(const char *text, int flags)
+{
+	static int fd = -1;
+
+	if (fd < 0)
+		fd = open_manager();
+	/* Nobody to tell if this fails: the manager will time out and say so. */
+	if (fd < 0 || send(fd, text, strlen(text), MSG_NOSIGNAL | flags) >= 0 || errno == EAGAIN)
+		return;
+	close(fd);
+	fd = -1;
+}
+
+void notify_manager(const char *text)
+{
+	send_text(text, 0);
+}
+
+void notify_status(const char *text)
+{
+	char line[640];
+
+	snprintf(line, sizeof(line), "STATUS=%s", text);
+	notify_manager(line);
+}
+
+void notify_alive(uint64_t now_ms)
+{
+	static uint64_t next_ms;
+	const char *limit_us = getenv("WATCHDOG_USEC");
+
+	if (!limit_us || now_ms < next_ms)
+		return;
+	next_ms = now_ms + strtoull(limit_us, NULL, 10) / 6000;
+	send_text("WATCHDOG=1", MSG_DONTWAIT);
+}
