@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* The netlink family, and the syntax of its strings. No state, no locks. */
 #include "bridge.h"
-#include "vcs/admin/rights.h"
+#include "vcs/admin/netlink_perm.h"
 
 int vcs_userbridge_nl_validate_string(const struct nlattr *attr, struct netlink_ext_ack *extack)
 {

@@ -14,11 +14,11 @@
 #include "admin/netlink.h"
 #include "admin/notify.h"
 #include "admin/sysfs.h"
-#include "cluster/leave.h"
-#include "cluster/machine.h"
-#include "core/local_io.h"
-#include "core/queues.h"
+#include "core/incarnation.h"
+#include "core/workqueue.h"
 #include "fence/methods.h"
+#include "membership/leave.h"
+#include "membership/pm.h"
 
 static int __net_init vcs_net_init(struct net *net)
 {

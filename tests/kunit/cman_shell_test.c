@@ -12,7 +12,7 @@
 #include "cman_plugin/core/link.h"
 #include "cman_plugin/engine.h"
 #include "vcs/core/cluster.h"
-#include "vcs/cluster/leave.h"
+#include "vcs/membership/leave.h"
 #include "suite.h"
 
 #define PATIENCE_MS	10000

@@ -12,8 +12,7 @@
 
 #include "fake.h"
 #include "vcs/core/cluster.h"
-#include "vcs/cluster/leave.h"
-#include "vcs/cluster/past.h"
+#include "vcs/membership/leave.h"
 #include "vcs/fence/priv.h"
 #include "vcs/listener/registered.h"
 #include "vcs/record/codec.h"

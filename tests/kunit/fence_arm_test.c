@@ -3,7 +3,7 @@
 #include <linux/delay.h>
 
 #include "tests/kunit/fake.h"
-#include "vcs/cluster/leave.h"
+#include "vcs/membership/leave.h"
 #include "vcs/core/cluster.h"
 #include "vcs/record/codec.h"
 #include "vcs/record/sync.h"

@@ -3,7 +3,7 @@
 #include <linux/delay.h>
 
 #include "fencing_world.h"
-#include "vcs/core/part.h"
+#include "vcs/core/subsys.h"
 #include "vcs/core/registry.h"
 #include "vcs/fence/ask.h"
 #include "vcs/fence/job.h"

@@ -8,7 +8,7 @@
 
 #include "vcs/fence/fence.h"
 #include "vcs/fence/upcall.h"
-#include "vcs/core/observer.h"
+#include "vcs/core/admin_ops.h"
 #include "suite.h"
 
 #define NODE	3

@@ -7,7 +7,7 @@
 #include <linux/delay.h>
 
 #include "fencing_world.h"
-#include "vcs/core/part.h"
+#include "vcs/core/subsys.h"
 #include "vcs/fence/job.h"
 #include "vcs/record/record.h"
 #include "vcs/record/codec.h"

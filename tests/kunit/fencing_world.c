@@ -9,9 +9,9 @@
 
 #include "fencing_world.h"
 #include "vcs/core/event.h"
-#include "vcs/core/observer.h"
-#include "vcs/core/part.h"
-#include "vcs/core/queues.h"
+#include "vcs/core/admin_ops.h"
+#include "vcs/core/subsys.h"
+#include "vcs/core/workqueue.h"
 #include "vcs/core/registry.h"
 #include "vcs/fence/methods.h"
 #include "vcs/record/record.h"

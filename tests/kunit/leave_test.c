@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* A clean leave waits until the others know what this node alone knows. */
 #include "tests/kunit/fake.h"
-#include "vcs/cluster/leave.h"
+#include "vcs/membership/leave.h"
 #include "vcs/core/cluster.h"
 #include "suite.h"
 

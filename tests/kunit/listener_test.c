@@ -7,7 +7,7 @@
 
 #include "tests/kunit/fake.h"
 #include "vcs/core/cluster.h"
-#include "vcs/cluster/leave.h"
+#include "vcs/membership/leave.h"
 #include "suite.h"
 
 static struct seat *seat, *other;

@@ -3,8 +3,8 @@
 #include <linux/suspend.h>
 
 #include "tests/kunit/fake.h"
-#include "vcs/cluster/leave.h"
-#include "vcs/cluster/machine.h"
+#include "vcs/membership/leave.h"
+#include "vcs/membership/pm.h"
 #include "suite.h"
 
 static struct seat *seat;

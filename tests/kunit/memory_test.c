@@ -13,7 +13,7 @@
 #include "tests/kunit/fake.h"
 #include "tests/kunit/nl.h"
 #include "vcs/core/cluster.h"
-#include "vcs/core/observer.h"
+#include "vcs/core/admin_ops.h"
 #include "suite.h"
 
 #define POOR_MS 200

@@ -4,7 +4,7 @@
  * each state, and that what does not fit is not sent half. Who waits is a
  * stand-in.
  */
-#include "vcs/cluster/quorum.h"
+#include "vcs/membership/state.h"
 #include "vcs/fence/arm.h"
 #include "vcs/listener/listener.h"
 #include "vcs/admin/netlink.h"

@@ -9,7 +9,7 @@
 #include <net/net_namespace.h>
 
 #include "tests/kunit/fake.h"
-#include "vcs/cluster/leave.h"
+#include "vcs/membership/leave.h"
 #include "vcs/core/cluster.h"
 #include "suite.h"
 

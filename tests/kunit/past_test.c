@@ -2,8 +2,7 @@
 /* What can be asked about a cluster that is over, and for how long. */
 #include "tests/kunit/fake.h"
 #include "tests/kunit/nl.h"
-#include "vcs/cluster/leave.h"
-#include "vcs/cluster/past.h"
+#include "vcs/membership/leave.h"
 #include "suite.h"
 
 static struct nl nl;

@@ -7,7 +7,7 @@
 #include <linux/slab.h>
 
 #include "tests/kunit/fake.h"
-#include "vcs/cluster/leave.h"
+#include "vcs/membership/leave.h"
 #include "vcs/core/cluster.h"
 #include "vcs/fence/priv.h"
 #include "vcs/listener/listener.h"

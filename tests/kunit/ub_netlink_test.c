@@ -5,7 +5,7 @@
 #include <linux/delay.h>
 
 #include "tests/kunit/ub_world.h"
-#include "vcs/cluster/leave.h"
+#include "vcs/membership/leave.h"
 #include "suite.h"
 
 static void two_claim_test(struct kunit *test)

@@ -11,7 +11,7 @@
 #include "userbridge_plugin/bridge.h"
 #include "userbridge_plugin/owner.h"
 #include "userbridge_plugin/request.h"
-#include "vcs/cluster/leave.h"
+#include "vcs/membership/leave.h"
 #include "suite.h"
 
 static void dies_in_join_test(struct kunit *test)

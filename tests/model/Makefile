@@ -29,8 +29,8 @@ user_flags := -Wextra -Wno-unused-parameter -DGUESTS_MAX=64 -I$(top)/include/uap
 objects = $(patsubst $(top)/%.c,$(out)/%.o,$(wildcard $(addprefix $(top)/,$(1))))
 
 # Only vcs/admin and vcs/main.c need the files that are left out.
-core := $(filter-out %/trace.o %/log_print.o %/machine.o, \
-	$(call objects,$(patsubst %,vcs/%/*.c,core record fence listener cluster)))
+core := $(filter-out %/trace.o %/pm.o, \
+	$(call objects,$(patsubst %,vcs/%/*.c,core record fence listener membership)))
 shim := $(call objects,tests/model/kernel/*.c tests/model/driver.c)
 
 all: listeners dlmd guestd kunit

@@ -21,7 +21,7 @@ pytestmark = pytest.mark.slow
 
 # Subdirectories, lowest first. The files beside them are the top layer.
 LAYERS = {
-    'vcs': ['core', 'record', 'fence', 'listener', 'cluster', 'admin'],
+    'vcs': ['core', 'record', 'fence', 'listener', 'membership', 'admin'],
     'cman_plugin': ['core'],
     'userbridge_plugin': [],
     'reserve_plugin': [],

@@ -34,19 +34,7 @@ struct vcs_cluster *vcs_nl_cluster_or_past(struct net *net,
 					   struct nlattr **attrs,
 					   struct netlink_ext_ack *extack);
 
-/* netlink_event.c */
-/* Sends what was stated; returns the kinds of events that there were, as bits. */
-unsigned long vcs_nl_send_facts(struct vcs_cluster *cluster);
-/* Sends and prints the new entries of the decision log. */
-void vcs_nl_send_log(struct vcs_cluster *cluster);
-/* For daemons that fence: see struct vcs_observer. */
-void vcs_nl_fence_ready(struct net *net, const char *cluster, u64 request,
-			u32 nodeid);
-void vcs_nl_fence_cancelled(struct net *net, const char *cluster, u64 request,
-			    u32 nodeid);
-bool vcs_nl_fence_listeners(struct net *net);
-
-/* netlink_table.c */
+/* netlink_nodelist.c */
 /* The NODEs of a request: how many, or an error. @nodes is all zero; NULL: count them. */
 int vcs_nl_nodes(struct genl_info *info, struct vcs_nodelist_entry *nodes, u32 max);
 
@@ -59,7 +47,7 @@ int vcs_nl_fill_cluster_locked(struct sk_buff *skb,
 int vcs_nl_fence_start_notifier(void);
 void vcs_nl_fence_stop_notifier(void);
 
-/* netlink_user.c */
+/* netlink_listener.c */
 int vcs_nl_listener_ready(struct net *net, u32 port, const char *cluster,
 			  const char *listener);
 int vcs_nl_user_start_notifier(void);

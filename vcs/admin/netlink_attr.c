@@ -7,7 +7,7 @@
 #include <linux/ctype.h>
 #include <linux/stringify.h>
 #include "netlink.h"
-#include "cluster/past.h"
+#include "membership/leave.h"
 
 /* What a text attribute may be, and what is said when it is not. */
 struct text_rule {

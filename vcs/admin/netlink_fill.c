@@ -4,10 +4,10 @@
  * Locking: cluster.lock is held by the caller, so that one message is one
  * moment; an entry of the log is a copy and needs none.
  */
-#include "cluster/quorum.h"
 #include "core/view.h"
 #include "fence/arm.h"
 #include "listener/listener.h"
+#include "membership/state.h"
 #include "netlink.h"
 #include "record/sync.h"
 

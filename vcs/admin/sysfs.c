@@ -1,21 +1,276 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * /sys/cluster and the folder of each cluster in it, read-only, one value a
- * file. /sys/cluster is the kobject of a kset, for clusters send uevents, with
- * a type of its own: its children are tagged by network namespace.
+ * /sys/cluster: one directory per cluster, plus providers/. All files are read-only and hold one
+ * value. /sys/cluster is a kset, because clusters send uevents, and has its own kobj_type so that
+ * its children are tagged by network namespace.
  *
- * Locking: show() takes cluster.lock; add and del are called without it, and
- * the folders inside are changed by the cluster's notify work alone. A
- * cluster's kobject holds a reference on the cluster; its release() gives it
- * back.
+ * Directories such as nodes/ and providers/ mirror a listing, with one subdirectory per row. A
+ * subdirectory stores no values. Its files look up the row when they are read, and fail with
+ * -ENODEV if the row no longer exists.
+ *
+ * Locking: each mirrored directory is modified by a single work item, the cluster's notify work or
+ * providers_work. show() takes cluster.lock or the registry lock, so neither may be held across
+ * kobject_del(). nets_lock protects the list of namespaces and their providers/ directories. A
+ * cluster's kobject holds a reference to the cluster until its release().
  */
+#include <linux/mm.h>
 #include <linux/netdevice.h>
+#include <linux/sched/mm.h>
 #include <linux/slab.h>
 #include <linux/sysfs.h>
-#include "cluster/quorum.h"
+
+#include "core/compat.h"
+#include "core/strings.h"
 #include "core/view.h"
 #include "fence/arm.h"
+#include "listing.h"
+#include "membership/state.h"
 #include "sysfs.h"
+
+struct vcs_sysfs_folder {
+	struct kobject *kobj;		/* held; NULL: could not be made */
+	struct list_head items;
+	const struct vcs_listing *listing;
+	struct vcs_cluster *cluster;	/* of the listing */
+};
+
+struct item {
+	struct kobject kobj;		/* it has the name of the row */
+	struct list_head node;
+	const struct vcs_listing *listing;
+	struct vcs_cluster *cluster;	/* outlives the item */
+	bool wanted;
+};
+
+static ssize_t emit(const struct vcs_column *column, const void *row, char *buf)
+{
+	const void *value = row + column->offset;
+
+	switch (column->format) {
+	case VCS_FORMAT_U32:
+		return sysfs_emit(buf, "%u\n", *(const u32 *)value);
+	case VCS_FORMAT_FLAGS:
+		return sysfs_emit(buf, "0x%x\n", *(const u32 *)value);
+	case VCS_FORMAT_NODE_STATE:
+		return sysfs_emit(buf, "%s\n", vcs_node_state_str(*(const u32 *)value));
+	case VCS_FORMAT_LEVEL:
+		return sysfs_emit(buf, "%s\n", vcs_level_str(*(const u32 *)value));
+	case VCS_FORMAT_PHASE:
+		return sysfs_emit(buf, "%s\n", vcs_phase_str(*(const u32 *)value));
+	case VCS_FORMAT_FENCE_STATE:
+		return sysfs_emit(buf, "%s\n", vcs_fence_state_str(*(const u32 *)value));
+	case VCS_FORMAT_UNFENCE_STATE:
+		return sysfs_emit(buf, "%s\n", vcs_unfence_state_str(*(const u32 *)value));
+	case VCS_FORMAT_U64:
+		return sysfs_emit(buf, "%llu\n", *(const u64 *)value);
+	case VCS_FORMAT_HEX64:
+		return sysfs_emit(buf, "%016llx\n", *(const u64 *)value);
+	case VCS_FORMAT_TEXT:
+		return sysfs_emit(buf, "%s\n", (const char *)value);
+	case VCS_FORMAT_ADDRESS:
+		if (((const struct sockaddr_storage *)value)->ss_family)
+			return sysfs_emit(buf, "%pISc\n", value);
+	}
+	return sysfs_emit(buf, "\n");
+}
+
+static ssize_t item_show(struct kobject *kobj, struct attribute *attr, char *buf)
+{
+	const struct vcs_column *column = container_of(attr, struct vcs_column, file);
+	const struct item *item = container_of(kobj, struct item, kobj);
+	char name[VCS_ROW_NAME_SIZE];
+	ssize_t len = -ENODEV;
+	unsigned int noio;
+	void *rows, *row;
+	u32 nr;
+
+	/* kobject_del() waits for this reader: reclaim must not enter a filesystem that waits. */
+	noio = memalloc_noio_save();
+	rows = vcs_listing_rows(item->listing, item->cluster, &nr);
+	memalloc_noio_restore(noio);
+	if (!rows)
+		return -ENOMEM;
+	for (row = rows; len < 0 && nr--; row += item->listing->row_size) {
+		item->listing->name(row, name);
+		if (!strcmp(name, kobject_name(kobj)))
+			len = emit(column, row, buf);
+	}
+	kvfree(rows);
+	return len;
+}
+
+static void item_release(struct kobject *kobj)
+{
+	kfree(container_of(kobj, struct item, kobj));
+}
+
+static const struct sysfs_ops item_ops = {
+	.show = item_show,
+};
+
+static const struct kobj_type item_type = {
+	.sysfs_ops = &item_ops,
+	.release = item_release,
+};
+
+static void item_add(struct vcs_sysfs_folder *folder, const char *name)
+{
+	struct item *item = kzalloc(sizeof(*item), GFP_KERNEL);
+	const struct vcs_column *column;
+	int err;
+
+	if (!item)
+		return;
+	item->listing = folder->listing;
+	item->cluster = folder->cluster;
+	item->wanted = true;
+	err = kobject_init_and_add(&item->kobj, &item_type, folder->kobj, "%s", name);
+	for (column = item->listing->columns; !err && column->attr; column++)
+		if (column->file.name)
+			err = sysfs_create_file(&item->kobj, &column->file);
+	if (err)
+		kobject_put(&item->kobj);
+	else
+		list_add_tail(&item->node, &folder->items);
+}
+
+static void item_want(struct vcs_sysfs_folder *folder, const void *row)
+{
+	char name[VCS_ROW_NAME_SIZE];
+	struct item *item;
+
+	folder->listing->name(row, name);
+	list_for_each_entry(item, &folder->items, node) {
+		if (!strcmp(kobject_name(&item->kobj), name)) {
+			item->wanted = true;
+			return;
+		}
+	}
+	item_add(folder, name);
+}
+
+static void follow(struct vcs_sysfs_folder *folder, const void *row, u32 nr)
+{
+	struct item *item, *next;
+
+	list_for_each_entry(item, &folder->items, node)
+		item->wanted = false;
+	for (; nr--; row += folder->listing->row_size)
+		item_want(folder, row);
+	list_for_each_entry_safe(item, next, &folder->items, node) {
+		if (item->wanted)
+			continue;
+		list_del(&item->node);
+		kobject_del(&item->kobj);
+		kobject_put(&item->kobj);
+	}
+}
+
+static void vcs_sysfs_folder_sync(struct vcs_sysfs_folder *folder)
+{
+	void *rows;
+	u32 nr;
+
+	if (!folder->kobj)
+		return;
+	rows = vcs_listing_rows(folder->listing, folder->cluster, &nr);
+	if (rows)
+		follow(folder, rows, nr);
+	kvfree(rows);
+}
+
+static void vcs_sysfs_folder_del(struct vcs_sysfs_folder *folder)
+{
+	follow(folder, NULL, 0);
+	kobject_del(folder->kobj);
+	kobject_put(folder->kobj);
+}
+
+struct vcs_sysfs_net {
+	struct kobject kobj;		/* "providers" */
+	struct list_head node;		/* nets_lock */
+	struct net *net;		/* no reference; until net_del */
+	struct vcs_sysfs_folder folder;
+};
+
+static DEFINE_MUTEX(nets_lock);
+static LIST_HEAD(nets);
+static struct kset *root;		/* set before the first namespace */
+
+static void net_release(struct kobject *kobj)
+{
+	kfree(container_of(kobj, struct vcs_sysfs_net, kobj));
+}
+
+static vcs_kobj_ns_ptr net_namespace(vcs_kobj_const struct kobject *kobj)
+{
+	return vcs_kobj_ns(container_of(kobj, struct vcs_sysfs_net, kobj)->net);
+}
+
+static const struct kobj_type net_type = {
+	.sysfs_ops = &kobj_sysfs_ops,
+	.release = net_release,
+	.namespace = net_namespace,
+};
+
+static void providers_sync(struct work_struct *work)
+{
+	unsigned int noio = memalloc_noio_save();
+	struct vcs_sysfs_net *sn;
+
+	mutex_lock(&nets_lock);
+	list_for_each_entry(sn, &nets, node)
+		vcs_sysfs_folder_sync(&sn->folder);
+	mutex_unlock(&nets_lock);
+	memalloc_noio_restore(noio);
+}
+
+static DECLARE_WORK(providers_work, providers_sync);
+
+void vcs_sysfs_providers_changed(void)
+{
+	schedule_work(&providers_work);
+}
+
+int vcs_sysfs_net_add(struct net *net)
+{
+	struct vcs_net *vn = vcs_net(net);
+	struct vcs_sysfs_net *sn = kzalloc(sizeof(*sn), GFP_KERNEL);
+	int err;
+
+	if (!sn)
+		return -ENOMEM;
+	sn->net = net;
+	sn->folder.listing = &vcs_provider_listing;
+	INIT_LIST_HEAD(&sn->folder.items);
+	err = kobject_init_and_add(&sn->kobj, &net_type, &root->kobj,
+				   "providers");
+	if (err) {
+		kobject_put(&sn->kobj);
+		return err;
+	}
+	sn->folder.kobj = &sn->kobj;
+	vn->sysfs = sn;
+	mutex_lock(&nets_lock);
+	list_add_tail(&sn->node, &nets);
+	mutex_unlock(&nets_lock);
+	vcs_sysfs_providers_changed();
+	return 0;
+}
+
+void vcs_sysfs_net_del(struct net *net)
+{
+	struct vcs_net *vn = vcs_net(net);
+	struct vcs_sysfs_net *sn = vn->sysfs;
+
+	if (!sn)
+		return;
+	vn->sysfs = NULL;
+	mutex_lock(&nets_lock);
+	list_del(&sn->node);
+	mutex_unlock(&nets_lock);
+	vcs_sysfs_folder_del(&sn->folder);
+}
 
 static const struct {
 	const char *name;
@@ -30,8 +285,6 @@ static const struct {
 struct vcs_sysfs {
 	struct vcs_sysfs_folder folders[ARRAY_SIZE(folders)];
 };
-
-static struct kset *root;
 
 struct cluster_attr {
 	struct attribute attr;
@@ -242,13 +495,12 @@ int vcs_sysfs_start(void)
 		return err;
 	}
 	root = kset;
-	vcs_sysfs_providers_start(root);
 	return 0;
 }
 
 void vcs_sysfs_stop(void)
 {
-	vcs_sysfs_providers_stop();
+	cancel_work_sync(&providers_work);
 	kset_unregister(root);
 	root = NULL;
 }

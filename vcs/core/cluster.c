@@ -12,7 +12,7 @@
 #include <net/netns/generic.h>
 
 #include "cluster.h"
-#include "part.h"
+#include "subsys.h"
 
 unsigned int vcs_net_id;
 

@@ -33,7 +33,7 @@
 #include <net/net_namespace.h>
 #include <linux/vcs_provider.h>
 
-#include "local_io.h"
+#include "incarnation.h"
 #include "log.h"
 #include "options.h"
 #include "strings.h"

@@ -11,8 +11,8 @@
 #include <linux/slab.h>
 
 #include "event.h"
-#include "part.h"
-#include "queues.h"
+#include "subsys.h"
+#include "workqueue.h"
 #include "trace.h"
 
 /* After a failure the processor is needed for the fence first. */

@@ -59,9 +59,4 @@ void vcs_log_add(struct vcs_cluster *cluster, struct vcs_log_entry *entry);
 bool vcs_log_read(struct vcs_cluster *cluster, u64 seq,
 		  struct vcs_log_entry *entry);
 
-/* log_print.c */
-/* To the kernel's log; what is repeated, less and less often. May sleep. */
-void vcs_log_print(const struct vcs_cluster *cluster,
-		   const struct vcs_log_entry *entry);
-
 #endif /* _VCS_LOG_H */

@@ -17,7 +17,7 @@
 #include <linux/string.h>
 #include <linux/wait.h>
 
-#include "observer.h"
+#include "admin_ops.h"
 #include "registry.h"
 
 /* What is found by name, and how the module is called that brings it. */

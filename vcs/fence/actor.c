@@ -14,7 +14,7 @@
 #include <linux/minmax.h>
 #include <linux/sched/mm.h>
 
-#include "core/part.h"
+#include "core/subsys.h"
 #include "record/codec.h"
 #include "record/record.h"
 #include "record/sync.h"

@@ -12,7 +12,7 @@
 #include <linux/mm.h>
 #include <linux/slab.h>
 
-#include "core/part.h"
+#include "core/subsys.h"
 #include "core/registry.h"
 #include "record/codec.h"
 #include "record/record.h"

@@ -11,8 +11,8 @@
 #include <linux/export.h>
 #include <linux/sched/signal.h>
 
-#include "core/part.h"
-#include "core/queues.h"
+#include "core/subsys.h"
+#include "core/workqueue.h"
 #include "ask.h"
 #include "removal.h"
 #include "record/record.h"

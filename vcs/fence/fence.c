@@ -11,7 +11,7 @@
 #include <linux/slab.h>
 
 #include "core/event.h"
-#include "core/part.h"
+#include "core/subsys.h"
 #include "record/codec.h"
 #include "record/record.h"
 #include "record/sync.h"

@@ -23,7 +23,7 @@
 #include <linux/slab.h>
 #include <linux/spinlock.h>
 
-#include "core/observer.h"
+#include "core/admin_ops.h"
 #include "job.h"
 #include "upcall.h"
 

@@ -3,7 +3,7 @@
 #include <linux/mm.h>
 #include <linux/slab.h>
 
-#include "core/part.h"
+#include "core/subsys.h"
 #include "core/view.h"
 #include "fence/fence.h"
 #include "fence/table.h"

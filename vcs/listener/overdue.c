@@ -9,7 +9,7 @@
  * listener is in a phase that can be overdue. It is no longer queued once
  * the cluster has left, so that it can be cancelled for good.
  */
-#include "core/part.h"
+#include "core/subsys.h"
 #include "core/view.h"
 #include "fence/ask.h"
 #include "group_record.h"

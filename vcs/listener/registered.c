@@ -12,7 +12,7 @@
 #include <linux/slab.h>
 
 #include "core/event.h"
-#include "core/part.h"
+#include "core/subsys.h"
 #include "message.h"
 #include "registered.h"
 

@@ -16,10 +16,10 @@
 #include <linux/slab.h>
 #include <net/sock.h>
 
-#include "core/local_io.h"
-#include "core/observer.h"
-#include "core/part.h"
-#include "core/queues.h"
+#include "core/incarnation.h"
+#include "core/admin_ops.h"
+#include "core/subsys.h"
+#include "core/workqueue.h"
 #include "group.h"
 #include "phase.h"
 #include "user.h"

@@ -18,8 +18,8 @@
 #include "record.h"
 #include "codec.h"
 #include "sync.h"
-#include "core/part.h"
-#include "core/queues.h"
+#include "core/subsys.h"
+#include "core/workqueue.h"
 #include "core/trace.h"
 
 #define OUTBOX_MAX	256

@@ -15,7 +15,7 @@
 #include <kunit/visibility.h>
 #include <linux/slab.h>
 
-#include "core/part.h"
+#include "core/subsys.h"
 #include "codec.h"
 #include "record.h"
 #include "sync.h"

@@ -10,7 +10,7 @@
  */
 #include "cluster.h"
 #include "tests/model/kernel/switch.h"
-#include "vcs/cluster/leave.h"
+#include "vcs/membership/leave.h"
 #include "vcs/listener/user.h"
 
 #define QUEUE_FULL_PER_MILLE	20

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* The module initialisation of vcs/main.c, with an observer in place of vcs/admin. */
 #include "core/cluster.h"
-#include "core/local_io.h"
-#include "core/observer.h"
-#include "core/queues.h"
+#include "core/incarnation.h"
+#include "core/admin_ops.h"
+#include "core/workqueue.h"
 #include "fence/methods.h"
 #include "kernel.h"
 #include "switch.h"

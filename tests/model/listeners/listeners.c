@@ -6,7 +6,7 @@
  * Unlike the daemon models, this one calls the core from concurrent tasks.
  */
 #include "tests/model/cluster/cluster.h"
-#include "vcs/cluster/leave.h"
+#include "vcs/membership/leave.h"
 #include "vcs/listener/user.h"
 
 #define NODES		3

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* The provider's own words in debugfs, between its join and its leave. */
-#ifndef _VCS_DEBUG_H
-#define _VCS_DEBUG_H
+#ifndef _VCS_DEBUGFS_H
+#define _VCS_DEBUGFS_H
 
 struct vcs_cluster;
 
@@ -12,4 +12,4 @@ void vcs_debug_add(struct vcs_cluster *cluster);
 /* Waits for those who are asking the provider. */
 void vcs_debug_del(struct vcs_cluster *cluster);
 
-#endif /* _VCS_DEBUG_H */
+#endif /* _VCS_DEBUGFS_H */

@@ -3,8 +3,8 @@
  * The workqueues. All are unbound and have a rescuer: a filesystem that waits
  * for a view may be what memory waits for.
  */
-#ifndef _VCS_QUEUES_H
-#define _VCS_QUEUES_H
+#ifndef _VCS_WORKQUEUE_H
+#define _VCS_WORKQUEUE_H
 
 #include <linux/workqueue.h>
 
@@ -29,4 +29,4 @@ void vcs_call_work_init(struct vcs_call_work *call,
 /* Does the current task make a listener's callback? Any context. */
 bool vcs_in_listener_callback(void);
 
-#endif /* _VCS_QUEUES_H */
+#endif /* _VCS_WORKQUEUE_H */

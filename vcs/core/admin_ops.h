@@ -3,8 +3,8 @@
  * What admin/ does for the floors below. It registers once, before there is a
  * network namespace, and goes after the last.
  */
-#ifndef _VCS_OBSERVER_H
-#define _VCS_OBSERVER_H
+#ifndef _VCS_ADMIN_OPS_H
+#define _VCS_ADMIN_OPS_H
 
 #include <linux/types.h>
 
@@ -53,4 +53,4 @@ int vcs_event_listener_ready(struct net *net, u32 port, const char *cluster,
 /* Would a daemon in @net hear of a request? Any context. */
 bool vcs_event_fence_listeners(struct net *net);
 
-#endif /* _VCS_OBSERVER_H */
+#endif /* _VCS_ADMIN_OPS_H */

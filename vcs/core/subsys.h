@@ -4,8 +4,8 @@
  * Each adds its part when the cluster is set up. Nobody says what has changed:
  * a part compares what is with what should be.
  */
-#ifndef _VCS_PART_H
-#define _VCS_PART_H
+#ifndef _VCS_SUBSYS_H
+#define _VCS_SUBSYS_H
 
 struct vcs_cluster;
 
@@ -22,4 +22,4 @@ void vcs_parts_destroy(struct vcs_cluster *cluster);
 /* Any context that holds cluster.lock. */
 void vcs_changed_locked(struct vcs_cluster *cluster);
 
-#endif /* _VCS_PART_H */
+#endif /* _VCS_SUBSYS_H */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Reboot, suspend, and a machine continued from a saved state. See machine.c. */
-#ifndef _VCS_MACHINE_H
-#define _VCS_MACHINE_H
+#ifndef _VCS_PM_H
+#define _VCS_PM_H
 
 #include "core/cluster.h"
 
@@ -14,4 +14,4 @@ extern struct notifier_block vcs_suspend_notifier;
 extern struct notifier_block vcs_continued_notifier;
 #endif
 
-#endif /* _VCS_MACHINE_H */
+#endif /* _VCS_PM_H */

@@ -2,7 +2,7 @@
 #include <linux/errno.h>
 #include <linux/kernel.h>
 
-#include "queues.h"
+#include "workqueue.h"
 
 struct workqueue_struct *vcs_call_wq;
 struct workqueue_struct *vcs_wq;

@@ -1,51 +1,133 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * How clusters end: clean leave, forced leave, failed join, eviction, giving
- * up, exit of the namespace.
+ * Cluster teardown: clean leave, forced leave, failed join, eviction and namespace exit.
  *
- * All take the same way. vcs_cluster_end_locked() closes the cluster for
- * upcalls and new listeners, in one step with the veto of stateful listeners.
- * leave_work ends what the core has under way, calls the provider's leave and
- * gives the provider back; then, as soon as no stateful listener is left, the
- * cluster is over: LEFT, off the list, out of sysfs. With stateful listeners
- * the provider leaves first, so that the others see this node fail, and the
- * name stays taken until they have let go.
+ * All of these take the same path. vcs_cluster_end_locked() blocks upcalls and new listeners,
+ * atomically with the check for stateful listeners. leave_work then shuts down the subsystems,
+ * calls the provider's leave() and releases the provider. Once no stateful listener remains, the
+ * cluster becomes VCS_CLUSTER_LEFT and is removed from the namespace's list and from sysfs. If
+ * there are stateful listeners, the provider leaves first, so that the other members see this node
+ * fail, and the cluster name stays in use until those listeners have unregistered.
  *
- * A clean leave waits for up to LEAVE_SYNC_MS while this node alone knows something:
- * the state that a new member has not received yet, or that a listener has withdrawn.
- * Meanwhile this node stays a member, takes no new listener and lets nobody in.
+ * A clean leave is deferred by up to LEAVE_SYNC_MS while the other members lack state that only
+ * this node has: the state transfer for a new member, or the withdrawal of a listener. Meanwhile
+ * this node remains a member, but accepts neither new listeners nor joining nodes.
  *
- * Locking: flags and states under cluster.lock, the list under vcs_net.lock,
- * which is taken first. The provider is called with neither. leave_work never
- * runs twice at a time, and has a workqueue of its own, because it waits for
- * work on the others; provider, provider_joined and leave_how do not change
- * once the end has begun and the join has returned.
+ * An ended cluster is kept with its log, so that an administrator can investigate an eviction. It
+ * is dropped when its name is joined again, when newer ones fill the list, or with its namespace.
+ * Only queries find it, and it does not pin the module.
+ *
+ * Locking: cluster.lock protects the flags and the state. vcs_net.lock, taken first, protects the
+ * lists, which hold a reference to each cluster. The provider is called with neither lock held.
+ * leave_work never runs concurrently with itself, and has its own workqueue because it waits for
+ * work on the other queues. provider, provider_joined and leave_how are stable once teardown has
+ * begun and join() has returned.
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
 #include <kunit/visibility.h>
+#include <linux/jiffies.h>
 #include <linux/module.h>
 #include <linux/panic.h>
 #include <linux/reboot.h>
 #include <linux/sched/mm.h>
+#include <linux/wait.h>
 #include <linux/wait_bit.h>
 
-#include "core/observer.h"
-#include "core/part.h"
-#include "core/queues.h"
+#include "core/admin_ops.h"
 #include "core/registry.h"
-#include "core/state.h"
+#include "core/subsys.h"
+#include "core/workqueue.h"
 #include "fence/arm.h"
 #include "fence/fence.h"
 #include "leave.h"
 #include "listener/group_record.h"
 #include "listener/listener.h"
-#include "past.h"
 #include "record/record.h"
 #include "record/sync.h"
-#include "retire.h"
+#include "state.h"
 
 #define LEAVE_SYNC_MS	3000
+#define VCS_PAST_MAX	4
+
+static atomic_t nr_retiring;
+static DECLARE_WAIT_QUEUE_HEAD(retired);
+
+struct vcs_cluster *vcs_past_find_locked(struct vcs_net *vn, const char *name)
+{
+	struct vcs_cluster *cluster;
+
+	lockdep_assert_held(&vn->lock);
+	list_for_each_entry(cluster, &vn->past, node)
+		if (!strcmp(cluster->name, name))
+			return cluster;
+	return NULL;
+}
+
+void vcs_past_drop_locked(struct vcs_net *vn, struct vcs_cluster *cluster)
+{
+	lockdep_assert_held(&vn->lock);
+	list_del_init(&cluster->node);
+	vn->nr_past--;
+	vcs_cluster_put(cluster);
+}
+
+static void vcs_past_add_locked(struct vcs_net *vn, struct vcs_cluster *cluster)
+{
+	lockdep_assert_held(&vn->lock);
+	list_add_tail(&cluster->node, &vn->past);
+	if (++vn->nr_past > VCS_PAST_MAX)
+		vcs_past_drop_locked(vn, list_first_entry(&vn->past,
+							  struct vcs_cluster,
+							  node));
+}
+
+struct vcs_cluster *vcs_past_get(struct net *net, const char *name)
+{
+	struct vcs_net *vn = vcs_net(net);
+	struct vcs_cluster *cluster;
+
+	mutex_lock(&vn->lock);
+	cluster = vcs_cluster_find_locked(vn, name) ?:
+		  vcs_past_find_locked(vn, name);
+	if (cluster)
+		vcs_cluster_hold(cluster);
+	mutex_unlock(&vn->lock);
+	return cluster;
+}
+EXPORT_SYMBOL_IF_KUNIT(vcs_past_get);
+
+void vcs_past_drop_all(struct vcs_net *vn)
+{
+	struct vcs_cluster *cluster, *next;
+
+	mutex_lock(&vn->lock);
+	list_for_each_entry_safe(cluster, next, &vn->past, node)
+		vcs_past_drop_locked(vn, cluster);
+	mutex_unlock(&vn->lock);
+}
+EXPORT_SYMBOL_IF_KUNIT(vcs_past_drop_all);
+
+bool vcs_retire(struct vcs_cluster *cluster)
+{
+	if (atomic_xchg(&cluster->retiring, 1))
+		return false;
+	atomic_inc(&nr_retiring);
+	return true;
+}
+
+void vcs_retired(struct vcs_cluster *cluster)
+{
+	if (atomic_xchg(&cluster->retiring, 0) &&
+	    atomic_dec_and_test(&nr_retiring))
+		wake_up_all(&retired);
+}
+
+void vcs_retire_wait(unsigned int timeout_ms)
+{
+	wait_event_killable_timeout(retired, !atomic_read(&nr_retiring),
+				    msecs_to_jiffies(timeout_ms));
+}
 
 void vcs_cluster_queue_leave(struct vcs_cluster *cluster)
 {

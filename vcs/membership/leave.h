@@ -1,9 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* How clusters end; for the files that can end one. */
+/* Cluster teardown, and the list of ended clusters. */
 #ifndef _VCS_LEAVE_H
 #define _VCS_LEAVE_H
 
 #include "core/cluster.h"
+
+/* The one of this name that ended last, without a reference; or NULL. */
+struct vcs_cluster *vcs_past_find_locked(struct vcs_net *vn, const char *name);
+/* Shown no longer. */
+void vcs_past_drop_locked(struct vcs_net *vn, struct vcs_cluster *cluster);
+/* The cluster of this name, or else the one that ended last, held; or NULL. */
+struct vcs_cluster *vcs_past_get(struct net *net, const char *name);
+void vcs_past_drop_all(struct vcs_net *vn);
+
+/* False: it is waited for already. */
+bool vcs_retire(struct vcs_cluster *cluster);
+/* It need not be waited for any more: it is over, or cannot be left. */
+void vcs_retired(struct vcs_cluster *cluster);
+void vcs_retire_wait(unsigned int timeout_ms);
 
 /* A leave goes on by itself when what it waits for has come. */
 void vcs_leave_setup(struct vcs_cluster *cluster);

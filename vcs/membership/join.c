@@ -21,19 +21,18 @@
 #include <linux/siphash.h>
 #include <linux/slab.h>
 
+#include "core/admin_ops.h"
 #include "core/event.h"
-#include "core/observer.h"
-#include "core/queues.h"
 #include "core/registry.h"
-#include "core/state.h"
+#include "core/workqueue.h"
 #include "fence/fence.h"
 #include "join.h"
 #include "leave.h"
 #include "listener/group_record.h"
 #include "listener/listener.h"
-#include "past.h"
 #include "record/record.h"
 #include "record/sync.h"
+#include "state.h"
 
 /* The provider is there: call it, unless the cluster has ended meanwhile. */
 static bool join_begin(struct vcs_cluster *cluster,

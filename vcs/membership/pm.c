@@ -17,8 +17,7 @@
 #include <linux/suspend.h>
 
 #include "leave.h"
-#include "machine.h"
-#include "retire.h"
+#include "pm.h"
 
 #define RETIRE_TIMEOUT_MS	1000
 

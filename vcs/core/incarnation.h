@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* The incarnations that nodes have on this machine, and whether they do I/O. */
-#ifndef _VCS_LOCAL_IO_H
-#define _VCS_LOCAL_IO_H
+#ifndef _VCS_INCARNATION_H
+#define _VCS_INCARNATION_H
 
 #include <linux/list.h>
 #include <linux/vcs_provider.h>
@@ -32,4 +32,4 @@ void vcs_local_io_doubt(struct vcs_cluster *cluster);
 void vcs_local_io_joined(struct vcs_cluster *cluster);
 void vcs_local_io_over(struct vcs_cluster *cluster);
 
-#endif /* _VCS_LOCAL_IO_H */
+#endif /* _VCS_INCARNATION_H */

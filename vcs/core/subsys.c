@@ -3,7 +3,7 @@
 #include <linux/bug.h>
 
 #include "cluster.h"
-#include "part.h"
+#include "subsys.h"
 
 void vcs_part_add(struct vcs_cluster *cluster, const struct vcs_part *part)
 {

@@ -3,7 +3,7 @@
 #include <kunit/visibility.h>
 #include <linux/export.h>
 
-#include "observer.h"
+#include "admin_ops.h"
 
 static const struct vcs_observer *the_observer;
 

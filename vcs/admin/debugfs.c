@@ -16,7 +16,7 @@
 #include <linux/seq_file.h>
 
 #include "core/cluster.h"
-#include "debug.h"
+#include "debugfs.h"
 
 static struct dentry *folder;
 

@@ -4,8 +4,8 @@
  * counted as harmless that still writes, and containers on the host's network
  * are often given CAP_NET_ADMIN: so CAP_SYS_ADMIN is asked for as well.
  */
-#ifndef _VCS_RIGHTS_H
-#define _VCS_RIGHTS_H
+#ifndef _VCS_NETLINK_PERM_H
+#define _VCS_NETLINK_PERM_H
 
 #include <linux/capability.h>
 #include <linux/netlink.h>
@@ -24,4 +24,4 @@ static inline int vcs_nl_check_rights(const struct vcs_genl_op *op,
 	return -EPERM;
 }
 
-#endif /* _VCS_RIGHTS_H */
+#endif /* _VCS_NETLINK_PERM_H */
