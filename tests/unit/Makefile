@@ -52,7 +52,7 @@ $(unit)/fenced/agent_test: mocked += kill distrust_lookup
 $(unit)/fenced/config_test: mocked += lstat
 $(unit)/fenced/request_test: mocked += syslog distrust_exchange
 $(unit)/vcsctl/journal_activity_test: mocked += glob poll disk_open layout_read \
-	layout_open layout_find
+	layout_open_journal layout_map_block
 $(unit)/vcsctl/journals_test: mocked += glob fopen stat fsopen fsconfig \
 	fsmount disk_open vcsctl_fail
 $(unit)/vcsctl/monitor_test: mocked += vcsctl_watch vcsctl_subscribe \

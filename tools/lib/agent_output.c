@@ -11,20 +11,20 @@
 #define LINES_MAX	64
 #define BETWEEN		" | "
 
-void words_add(struct words *words, const char *data, size_t len)
+void agent_output_append(struct agent_output *words, const char *data, size_t len)
 {
-	const size_t drop = (WORDS_MAX - WORDS_HEAD) / 2;
+	const size_t drop = (AGENT_OUTPUT_MAX - AGENT_OUTPUT_HEAD) / 2;
 	size_t part;
 
 	while (len) {
-		if (words->len == WORDS_MAX) {
+		if (words->len == AGENT_OUTPUT_MAX) {
 			words->len -= drop;
-			memmove(words->text + WORDS_HEAD,
-				words->text + WORDS_HEAD + drop,
-				words->len - WORDS_HEAD);
+			memmove(words->text + AGENT_OUTPUT_HEAD,
+				words->text + AGENT_OUTPUT_HEAD + drop,
+				words->len - AGENT_OUTPUT_HEAD);
 			words->cut = true;
 		}
-		part = WORDS_MAX - words->len;
+		part = AGENT_OUTPUT_MAX - words->len;
 		if (part > len)
 			part = len;
 		memcpy(words->text + words->len, data, part);
@@ -35,9 +35,9 @@ void words_add(struct words *words, const char *data, size_t len)
 }
 
 /* Half a line may hold half a secret, which nobody would know as one. */
-static void drop_halves(struct words *words)
+static void drop_halves(struct agent_output *words)
 {
-	char *head = words->text + WORDS_HEAD, *rest = head;
+	char *head = words->text + AGENT_OUTPUT_HEAD, *rest = head;
 	char *end = words->text + words->len;
 
 	while (head > words->text && head[-1] != '\n')
@@ -73,7 +73,7 @@ static char *trimmed(char *line)
 	return line;
 }
 
-void words_clean(struct words *words, const struct device *device)
+void agent_output_sanitize(struct agent_output *words, const struct device *device)
 {
 	char *rest = words->text, *to = words->text, *line;
 	const char *last = "";
@@ -85,7 +85,7 @@ void words_clean(struct words *words, const struct device *device)
 		if (!words->text[i])
 			words->text[i] = '?';
 	words->text[words->len] = '\0';
-	secrets_remove(words->text, device);
+	redact_secrets(words->text, device);
 	while ((line = strsep(&rest, "\r\n"))) {
 		line = trimmed(after_time(trimmed(line)));
 		text_clean(line);
@@ -136,7 +136,7 @@ static size_t choose(const char *const lines[], size_t nr, size_t room,
 	return count;
 }
 
-void words_summary(const struct words *words, char *line, size_t size)
+void agent_output_summarize(const struct agent_output *words, char *line, size_t size)
 {
 	const char *lines[LINES_MAX] = { NULL }, *at;
 	bool chosen[LINES_MAX];
@@ -169,7 +169,7 @@ void words_summary(const struct words *words, char *line, size_t size)
 #define BASE64_MIN	5
 
 /* A name that holds one of these is that of a secret, but for a file's. */
-bool secret_name(const char *name)
+bool is_secret_name(const char *name)
 {
 	static const char *const words[] = {
 		"pass", "pwd", "secret", "token", "key", "community",
@@ -345,7 +345,7 @@ static bool ends_with_name(const char *text, size_t at)
 	while (start && (is_word(text[start - 1]) || text[start - 1] == '-'))
 		start--;
 	snprintf(name, sizeof(name), "%.*s", (int)(end - start), text + start);
-	return secret_name(name);
+	return is_secret_name(name);
 }
 
 /*
@@ -380,7 +380,7 @@ static size_t hide(char *text, size_t to, size_t len)
 	return to;
 }
 
-void secrets_remove(char *text, const struct device *device)
+void redact_secrets(char *text, const struct device *device)
 {
 	size_t from = 0, to = 0, len, value;
 	struct match match;

@@ -25,7 +25,7 @@
 void daemon_init(const char *name, bool foreground)
 {
 	/* If stderr is the journal, each message would appear there twice. */
-	bool terminal = foreground && !journal_reads(STDERR_FILENO);
+	bool terminal = foreground && !fd_is_journal(STDERR_FILENO);
 
 	if (!foreground && daemon(0, 0))
 		err(1, "daemon");
@@ -46,7 +46,7 @@ static bool raise_priority(void)
 	       !setpriority(PRIO_PROCESS, 0, PRIO_MIN);
 }
 
-void protect(void)
+void daemon_protect(void)
 {
 	int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 
@@ -64,7 +64,7 @@ void protect(void)
 
 /* How a daemon hears signals: through a descriptor, between its other work. */
 
-int open_signals(bool hangup)
+int daemon_open_signalfd(bool hangup)
 {
 	sigset_t set;
 	int fd;
@@ -87,10 +87,10 @@ int open_signals(bool hangup)
  * $NOTIFY_SOCKET; $JOURNAL_STREAM says which file the journal reads.
  *
  * sd_notify() is not used: it looks the socket up again for each message, and
- * it blocks when the socket is full. See send_text() and notify_alive().
+ * it blocks when the socket is full. See send_text() and notify_watchdog().
  */
 
-bool journal_reads(int fd)
+bool fd_is_journal(int fd)
 {
 	const char *stream = getenv("JOURNAL_STREAM");
 	char name[48];
@@ -144,7 +144,7 @@ static void send_text(const char *text, int flags)
 	fd = -1;
 }
 
-void notify_manager(const char *text)
+void notify_systemd(const char *text)
 {
 	send_text(text, 0);
 }
@@ -154,10 +154,10 @@ void notify_status(const char *text)
 	char line[640];
 
 	snprintf(line, sizeof(line), "STATUS=%s", text);
-	notify_manager(line);
+	notify_systemd(line);
 }
 
-void notify_alive(uint64_t now_ms)
+void notify_watchdog(uint64_t now_ms)
 {
 	static uint64_t next_ms;
 	const char *limit_us = getenv("WATCHDOG_USEC");

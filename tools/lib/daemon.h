@@ -14,7 +14,7 @@ void daemon_init(const char *name, bool foreground);
  * OOM killer and set nice -20. Failures are logged. Threads and processes that it creates later
  * inherit the nice value; those that run other programs choose their own.
  */
-void protect(void);
+void daemon_protect(void);
 
 /* Signals of a daemon. */
 
@@ -22,20 +22,20 @@ void protect(void);
  * A signalfd for SIGINT and SIGTERM, with @hangup for SIGHUP, too; SIGPIPE is
  * ignored. Ends the program if there is no descriptor.
  */
-int open_signals(bool hangup);
+int daemon_open_signalfd(bool hangup);
 
 /* Words with systemd. */
 
 /* "READY=1" and the like; nothing happens without a manager. */
-void notify_manager(const char *text);
+void notify_systemd(const char *text);
 /* What "systemctl status" shows, also after the end of the program. */
 void notify_status(const char *text);
 /*
  * To be called all the time, by the loop that must not stand still: a manager
  * that watches it (WatchdogSec=) is told six times within its limit.
  */
-void notify_alive(uint64_t now_ms);
+void notify_watchdog(uint64_t now_ms);
 /* Whether what is written there is in the system's log already. */
-bool journal_reads(int fd);
+bool fd_is_journal(int fd);
 
 #endif

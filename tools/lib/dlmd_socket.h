@@ -6,9 +6,9 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
-static const struct sockaddr_un show_address = { AF_UNIX, "/run/vcs-dlmd.socket" };
+static const struct sockaddr_un dlmd_socket_address = { AF_UNIX, "/run/vcs-dlmd.socket" };
 
 /* How long a client waits. Real-time throttling can delay a healthy daemon by a second. */
-#define SHOW_REPLY_MS	2000
+#define DLMD_REPLY_TIMEOUT_MS	2000
 
 #endif

@@ -35,7 +35,7 @@
 struct agent {
 	struct loop *loop;
 	struct watch process;	/* pidfd */
-	struct watch output;
+	struct watch pipe;
 	struct watch timer;
 	pid_t pid;		/* of its guard */
 	bool late;		/* the time limit has passed */
@@ -44,7 +44,7 @@ struct agent {
 	const struct device *device;
 	agent_done done;	/* NULL: nobody wants to know any more */
 	void *arg;
-	struct words words;
+	struct agent_output output;
 };
 
 #define agent_of(watch, member) \
@@ -103,15 +103,15 @@ static int input_file(const struct device *device, const char *action)
 static void child(const struct agent *agent, int in, int out, pid_t daemon)
 {
 	const struct device *device = agent->device;
-	static const struct guard guard = { .name = "fence-guard" };
+	static const struct subreaper guard = { .name = "fence-guard" };
 	char *const argv[] = { device->agent, NULL };
 	char why[CONFIG_ERROR_MAX];
 
 	if (dup2(in, 0) != 0 || dup2(out, 1) != 1 || dup2(out, 2) != 2 ||
-	    chdir("/") || guard_fork(daemon, &guard)) {
+	    chdir("/") || subreaper_fork(daemon, &guard)) {
 		dprintf(2, "cannot run %s: %s\n", device->agent,
 			strerror(errno));
-	} else if (!trust_device(device, why, sizeof(why))) {
+	} else if (!device_files_are_root_only(device, why, sizeof(why))) {
 		dprintf(2, "refused: %s\n", why);
 	} else {
 		/*
@@ -130,18 +130,18 @@ static void child(const struct agent *agent, int in, int out, pid_t daemon)
 static bool read_output(struct agent *agent)
 {
 	char buf[4096];
-	ssize_t len = read(agent->output.fd, buf, sizeof(buf));
+	ssize_t len = read(agent->pipe.fd, buf, sizeof(buf));
 
 	if (len > 0)
-		words_add(&agent->words, buf, len);
+		agent_output_append(&agent->output, buf, len);
 	else if (!len || (errno != EAGAIN && errno != EINTR))
-		loop_close(agent->loop, &agent->output);
+		loop_close(agent->loop, &agent->pipe);
 	return len > 0;
 }
 
 static void output_ready(struct watch *watch)
 {
-	read_output(agent_of(watch, output));
+	read_output(agent_of(watch, pipe));
 }
 
 static void report(struct agent *agent, struct agent_result *result)
@@ -149,18 +149,18 @@ static void report(struct agent *agent, struct agent_result *result)
 	/* 2 is the status "off". */
 	if (!agent->background)
 		last_failed = result->end != AGENT_EXITED || (result->code && result->code != 2);
-	words_clean(&agent->words, agent->device);
-	words_summary(&agent->words, result->said, sizeof(result->said));
-	result->words = &agent->words;
+	agent_output_sanitize(&agent->output, agent->device);
+	agent_output_summarize(&agent->output, result->summary, sizeof(result->summary));
+	result->output = &agent->output;
 	agent->done(agent->arg, result);
 }
 
 static void agent_free(struct agent *agent)
 {
 	loop_close(agent->loop, &agent->process);
-	loop_close(agent->loop, &agent->output);
+	loop_close(agent->loop, &agent->pipe);
 	loop_close(agent->loop, &agent->timer);
-	explicit_bzero(&agent->words, sizeof(agent->words));
+	explicit_bzero(&agent->output, sizeof(agent->output));
 	free(agent);
 }
 
@@ -172,7 +172,7 @@ static void process_ready(struct watch *watch)
 	int reads = 64;
 
 	waitid(P_PID, agent->pid, &info, WEXITED);
-	while (reads-- && agent->output.fd >= 0 && read_output(agent))
+	while (reads-- && agent->pipe.fd >= 0 && read_output(agent))
 		;
 	result.code = info.si_status;
 	if (agent->late)
@@ -213,7 +213,7 @@ static void kill_late(struct watch *watch);
 static void kill_now(struct agent *agent)
 {
 	agent->killed = true;
-	kill(agent->pid, GUARD_KILL);
+	kill(agent->pid, SUBREAPER_SIGKILL);
 	loop_timer(agent->loop, &agent->timer, AGENT_GRACE_MS, kill_late);
 }
 
@@ -267,7 +267,7 @@ static int spawn(struct agent *agent, const char *action)
 		return -1;
 	}
 	fcntl(out[0], F_SETFL, O_NONBLOCK);
-	loop_watch(agent->loop, &agent->output, out[0], output_ready);
+	loop_watch(agent->loop, &agent->pipe, out[0], output_ready);
 	pidfd = pidfd_open(agent->pid, 0);
 	if (pidfd < 0)
 		err(1, "pidfd_open");
@@ -275,10 +275,10 @@ static int spawn(struct agent *agent, const char *action)
 	return 0;
 }
 
-const char *describe_end(const struct agent_result *result, char *buf,
-			 size_t len)
+const char *agent_describe_result(const struct agent_result *result, char *buf,
+				  size_t len)
 {
-	const char *said = result->said;
+	const char *said = result->summary;
 	const char *colon = *said ? ": " : "";
 
 	switch (result->end) {
@@ -330,7 +330,7 @@ static struct agent *agent_new(struct loop *loop, const struct device *device, c
 		err(1, "agent");
 	agent->loop = loop;
 	agent->process.fd = -1;
-	agent->output.fd = -1;
+	agent->pipe.fd = -1;
 	agent->timer.fd = -1;
 	agent->background = background;
 	agent->device = device;
@@ -341,7 +341,7 @@ static struct agent *agent_new(struct loop *loop, const struct device *device, c
 		return agent;
 	}
 	why = strerror(errno);
-	words_add(&agent->words, why, strlen(why));
+	agent_output_append(&agent->output, why, strlen(why));
 	loop_timer(loop, &agent->timer, 0, no_start);
 	return agent;
 }
@@ -369,7 +369,7 @@ static void agent_call_done(void *arg, const struct agent_result *result)
 	struct agent_call *call = arg;
 
 	call->result = *result;
-	call->result.words = NULL;
+	call->result.output = NULL;
 	loop_stop(call->loop);
 }
 

@@ -23,13 +23,13 @@ enum agent_end {
 struct agent_result {
 	enum agent_end end;
 	int code;		/* exit code or signal */
-	char said[AGENT_TEXT_MAX + 1];	/* its words, the ones that say why */
-	const struct words *words;	/* all of them, until the callback returns */
+	char summary[AGENT_TEXT_MAX + 1];	/* its words, the ones that say why */
+	const struct agent_output *output;	/* all of them, until the callback returns */
 };
 
 /* "exit 1: Connection timed out" */
-const char *describe_end(const struct agent_result *result, char *buf,
-			 size_t len);
+const char *agent_describe_result(const struct agent_result *result, char *buf,
+				  size_t len);
 /*
  * The same device, for a second run after a failure: agents say why only when they are asked to.
  * It may be in @copy.

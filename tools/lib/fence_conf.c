@@ -180,7 +180,7 @@ struct target *config_target(const struct config *config, const char *cluster,
 
 		if (other != section && other == section_for(config, cluster, other->nodeid) &&
 		    are_twins(section, other))
-			target->twin = other->nodeid;
+			target->duplicate_nodeid = other->nodeid;
 	}
 	return target;
 }
@@ -298,7 +298,7 @@ static const char *agent_name(const struct device *device)
 	return strrchr(device->agent, '/') + 1;
 }
 
-bool device_restarts(const struct device *device)
+bool device_is_reboot_only(const struct device *device)
 {
 	return !strcmp(agent_name(device), "fence_sbd");
 }
@@ -390,7 +390,7 @@ static bool complete(struct device *device, const struct section *section,
 			      nodeid, device->name ?: "", device->name ? "." : "");
 	snprintf(plug, sizeof(plug), "%u", nodeid);
 	inherit_word(&device->plug, plug);
-	return !device_restarts(device) || prepare_sbd(device, error);
+	return !device_is_reboot_only(device) || prepare_sbd(device, error);
 }
 
 static bool add_named(struct target *target, unsigned int level,
@@ -509,11 +509,11 @@ static bool check(const struct target *target, const struct section *section,
 
 	for (i = 0; i < target->nr_devices; i++) {
 		device = &target->devices[i];
-		if (device->verify && device_restarts(device))
+		if (device->verify && device_is_reboot_only(device))
 			return refuse(error, device->line,
 				      "verify=1 asks whether the node is off, and fence_sbd restarts it");
 	}
-	if (target_try_ms(target) > VCS_FENCE_TIMEOUT_MAX_MS)
+	if (target_attempt_ms(target) > VCS_FENCE_TIMEOUT_MAX_MS)
 		return refuse(error, target->devices->line,
 			      "the time limits of all devices together are longer than an hour");
 	return true;
@@ -542,7 +542,7 @@ struct target *target_build(const struct config *config,
 	return NULL;
 }
 
-bool target_cuts_storage(const struct target *target, size_t device)
+bool target_level_is_storage(const struct target *target, size_t device)
 {
 	unsigned int level = target->devices[device].level;
 	size_t i;
@@ -556,10 +556,10 @@ bool target_cuts_storage(const struct target *target, size_t device)
 
 const char *target_action(const struct target *target, size_t i)
 {
-	return device_restarts(&target->devices[i]) ? "reboot" : "off";
+	return device_is_reboot_only(&target->devices[i]) ? "reboot" : "off";
 }
 
-uint64_t target_try_ms(const struct target *target)
+uint64_t target_attempt_ms(const struct target *target)
 {
 	const struct device *device;
 	uint64_t ms = 0;
@@ -668,7 +668,7 @@ static bool enter(struct walk *walk, const char *part)
 	return true;
 }
 
-bool trust_file(const char *path, char *why, size_t len)
+bool path_is_root_only(const char *path, char *why, size_t len)
 {
 	struct walk walk = { .done = "" };
 	char part[NAME_MAX + 1] = ".";
@@ -709,16 +709,16 @@ static bool names_file(const char *value, char *path)
 	return !stat(path, &st) && S_ISREG(st.st_mode);
 }
 
-bool trust_device(const struct device *device, char *why, size_t len)
+bool device_files_are_root_only(const struct device *device, char *why, size_t len)
 {
 	char path[PATH_MAX];
 	size_t i;
 
-	if (!trust_file(device->agent, why, len))
+	if (!path_is_root_only(device->agent, why, len))
 		return false;
 	for (i = 0; i < device->nr_options; i++)
 		if (names_file(device->options[i].value, path) &&
-		    !trust_file(path, why, len))
+		    !path_is_root_only(path, why, len))
 			return false;
 	return true;
 }

@@ -55,10 +55,10 @@ struct section {
 };
 
 struct config {
-	bool exposed;		/* others may read the file */
-	bool cycles;		/* method=cycle was left out */
-	int parallel;		/* nodes at a time */
-	size_t nr_clusters;	/* 0: every cluster */
+	bool readable_by_others;	/* others may read the file */
+	bool cycle_ignored;		/* method=cycle was left out */
+	int parallel;			/* nodes at a time */
+	size_t nr_clusters;		/* 0: every cluster */
 	char **clusters;
 	struct section defaults;
 	size_t nr_nodes;
@@ -70,17 +70,17 @@ struct config {
 /* How to fence one node, complete. */
 struct target {
 	uint32_t nodeid;
-	char *cluster;		/* as in struct section */
-	uint32_t twin;		/* a node whose section names the same machine; 0: none */
+	char *cluster;			/* as in struct section */
+	uint32_t duplicate_nodeid;	/* a node whose section names the same machine; 0: none */
 	int retries;
 	int retry_delay;	/* seconds */
 	size_t nr_devices;
 	struct device *devices;	/* level by level */
 };
 
-#define CONFIG_EXPOSED	"others may read it, and the passwords in it; chmod 600 it"
-#define CONFIG_TWIN	"node %u has the same device: give each its own address or plug"
-#define CONFIG_CYCLES	"method=cycle is ignored: with it an agent does not see whether the node went off"
+#define CONFIG_MSG_READABLE	"others may read it, and the passwords in it; chmod 600 it"
+#define CONFIG_MSG_DUPLICATE	"node %u has the same device: give each its own address or plug"
+#define CONFIG_MSG_CYCLE	"method=cycle is ignored: with it an agent does not see whether the node went off"
 
 /* The path of the same file from anywhere; to be freed. */
 char *config_path(const char *path);
@@ -110,11 +110,11 @@ uint64_t device_digest(const struct device *device);
 /* Likewise, but regardless of all options that do not select a machine. */
 uint64_t device_address_digest(const struct device *device);
 /* Does the agent of this device restart the node by itself, because it knows no "on"? */
-bool device_restarts(const struct device *device);
+bool device_is_reboot_only(const struct device *device);
 /* Does the level of this device leave the node running? */
-bool target_cuts_storage(const struct target *target, size_t device);
+bool target_level_is_storage(const struct target *target, size_t device);
 /* The longest that one try may take, through all levels. */
-uint64_t target_try_ms(const struct target *target);
+uint64_t target_attempt_ms(const struct target *target);
 
 /* fence_conf_parse.c */
 struct config *config_parse(FILE *file, const char *name, char *error);
@@ -141,8 +141,8 @@ void device_clear(struct device *device);
  * False: somebody else could change what @path names; @why has the file and the
  * remedy. A file that is not there is for the one who opens it to find out.
  */
-bool trust_file(const char *path, char *why, size_t len);
+bool path_is_root_only(const char *path, char *why, size_t len);
 /* The same of a device's agent, and of each file that its options name. */
-bool trust_device(const struct device *device, char *why, size_t len);
+bool device_files_are_root_only(const struct device *device, char *why, size_t len);
 
 #endif

@@ -68,7 +68,7 @@ static int set_string(struct parser *p, char **to, const char *key,
 		      const char *value)
 {
 	if (*to)
-		return ini_file_twice(&p->file, key);
+		return ini_file_duplicate_key(&p->file, key);
 	if (!*value)
 		return fail(p, "\"%s\" has no value", key);
 	*to = copy(value);
@@ -81,7 +81,7 @@ static int set_number(struct parser *p, int *to, const char *key,
 	uint32_t number;
 
 	if (*to != CONFIG_UNSET)
-		return ini_file_twice(&p->file, key);
+		return ini_file_duplicate_key(&p->file, key);
 	if (ini_file_number(&p->file, key, value, min, max, &number))
 		return -1;
 	*to = number;
@@ -111,7 +111,7 @@ static int set_action(struct parser *p, struct device *device,
 static int set_cuts(struct parser *p, struct device *device, const char *value)
 {
 	if (device->storage != CONFIG_UNSET)
-		return ini_file_twice(&p->file, "type");
+		return ini_file_duplicate_key(&p->file, "type");
 	if (strcmp(value, "power") && strcmp(value, "storage"))
 		return fail(p, "type: write power or storage");
 	device->storage = !strcmp(value, "storage");
@@ -134,25 +134,25 @@ static int set_option(struct parser *p, struct device *device, const char *key,
 	if (!*name || *c)
 		return fail(p,
 			    "\"%s\" is no name of an option: it may have letters, digits, _ and -",
-			    ini_file_shown(key));
+			    ini_file_safe_name(key));
 	for (i = 0; i < sizeof(ours) / sizeof(*ours); i++)
 		if (!strcmp(name, ours[i]))
 			return fail(p, "\"%s\" is set by the daemon: use action and plug",
 				    key);
 	for (i = 0; i < device->nr_options; i++)
 		if (!strcmp(name, device->options[i].name))
-			return ini_file_twice(&p->file, key);
+			return ini_file_duplicate_key(&p->file, key);
 	if (device->nr_options == CONFIG_OPTIONS_MAX)
 		return fail(p, "more than %d options", CONFIG_OPTIONS_MAX);
 	if (!device->name && !device->nr_options)
 		device->line = p->file.line;
 	if (!strcmp(name, "method") && !strcmp(value, "cycle")) {
-		p->config->cycles = true;
+		p->config->cycle_ignored = true;
 		return 0;
 	}
 	device->options[device->nr_options++] = (struct option_pair){
 		.name = copy(name), .value = copy(value),
-		.secret = *key == 's' || secret_name(name),
+		.secret = *key == 's' || is_secret_name(name),
 	};
 	return 0;
 }
@@ -169,7 +169,7 @@ static int no_word(struct parser *p, const char *key)
 	else if (!p->device)
 		words = "clusters and parallel";
 	return fail(p, "\"%s\" is no word of [%s]: there are %s%s",
-		    ini_file_shown(key), p->file.section, more, words);
+		    ini_file_safe_name(key), p->file.section, more, words);
 }
 
 /* @all: what is said holds for several nodes, which have plugs of their own. */
@@ -213,7 +213,7 @@ static int named_key(struct parser *p, const char *key, const char *value)
 
 	if (!section->nodeid)
 		return fail(p, "\"%s\": what holds for all nodes belongs in [device NAME]",
-			    ini_file_shown(key));
+			    ini_file_safe_name(key));
 	if (!device) {
 		section->devices = grow(section->devices, &section->nr_devices,
 					sizeof(*device));
@@ -283,7 +283,7 @@ static int daemon_key(struct parser *p, const char *key, const char *value)
 	if (strcmp(key, "clusters"))
 		return no_word(p, key);
 	if (p->config->nr_clusters)
-		return ini_file_twice(&p->file, key);
+		return ini_file_duplicate_key(&p->file, key);
 	words = copy(value);
 	for (word = strtok_r(words, " ", &rest); word && !ret;
 	     word = strtok_r(NULL, " ", &rest))
@@ -365,7 +365,7 @@ static int enter(struct ini_file *file, const char *title)
 		return enter_node(p, title + 5);
 	if (!strncmp(title, "device ", 7))
 		return enter_device(p, title + 7);
-	return ini_file_no_section(file, title);
+	return ini_file_unknown_section(file, title);
 }
 
 static int on_word(struct ini_file *file, const char *key, const char *value)
@@ -427,8 +427,8 @@ struct config *config_parse(FILE *file, const char *name, char *error)
 	struct config *config = checked(calloc(1, sizeof(*config)));
 	struct parser p = {
 		.file = {
-			.name = name, .file = file, .enter = enter,
-			.word = on_word,
+			.name = name, .file = file, .on_section = enter,
+			.on_key = on_word,
 			.sections = "[daemon], [default], [device NAME] and [node N]",
 		},
 		.config = config,
@@ -471,10 +471,10 @@ struct config *config_load(const char *path, char *error)
 	else if (!S_ISREG(st.st_mode))
 		snprintf(error, CONFIG_ERROR_MAX, "%s: not a regular file",
 			 path);
-	else if (trust_file(path, error, CONFIG_ERROR_MAX))
+	else if (path_is_root_only(path, error, CONFIG_ERROR_MAX))
 		config = config_parse(file, path, error);
 	if (config)
-		config->exposed = st.st_mode & 044;
+		config->readable_by_others = st.st_mode & 044;
 	if (file)
 		fclose(file);
 	else if (fd >= 0)

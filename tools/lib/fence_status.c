@@ -27,9 +27,9 @@ struct question {
 	struct device verbose;	/* the same, for the second run */
 	enum phase phase;
 	bool is_off;		/* by the first run */
-	const char *good;	/* NULL: it has failed, with this: */
+	const char *ok;		/* NULL: it has failed, with this: */
 	char failure[2 * AGENT_TEXT_MAX];
-	struct words words;
+	struct agent_output output;
 };
 
 struct questions {
@@ -37,7 +37,7 @@ struct questions {
 	struct question *list;
 	size_t nr;
 	size_t told;		/* so many of them */
-	answer_tell tell;
+	device_status_fn tell;
 	void *arg;
 };
 
@@ -80,11 +80,12 @@ static const char *mistake(const struct question *q)
 {
 	static char text[128];
 
-	if (q->good && q->target->twin) {
-		snprintf(text, sizeof(text), "WRONG: " CONFIG_TWIN, q->target->twin);
+	if (q->ok && q->target->duplicate_nodeid) {
+		snprintf(text, sizeof(text), "WRONG: " CONFIG_MSG_DUPLICATE,
+			 q->target->duplicate_nodeid);
 		return text;
 	}
-	if (!q->good || strcmp(q->good, OFF) || !is_heard(q->target))
+	if (!q->ok || strcmp(q->ok, OFF) || !is_heard(q->target))
 		return distrust_lookup(q->target->cluster, q->target->nodeid, q->device) ?
 		       "WRONG: not used, because it " DISTRUST_REASON "; " DISTRUST_REMEDY : NULL;
 	if (q->device->storage)
@@ -95,12 +96,12 @@ static const char *mistake(const struct question *q)
 static void tell(struct questions *all, const struct question *q)
 {
 	const char *wrong = mistake(q);
-	const struct answer answer = {
+	const struct device_status answer = {
 		.target = q->target,
 		.device = q->device,
-		.good = q->good && !wrong,
-		.text = wrong ?: q->good ?: q->failure,
-		.more = q->good ? "" : q->words.text,
+		.ok = q->ok && !wrong,
+		.text = wrong ?: q->ok ?: q->failure,
+		.details = q->ok ? "" : q->output.text,
 	};
 
 	all->tell(all->arg, &answer);
@@ -129,12 +130,12 @@ static void answered(struct question *q, const char *good,
 		     const struct agent_result *result)
 {
 	q->phase = ANSWERED;
-	q->good = good;
+	q->ok = good;
 	if (!good) {
-		describe_end(result, q->failure, sizeof(q->failure));
+		agent_describe_result(result, q->failure, sizeof(q->failure));
 		/* One line is all there in the description. */
-		if (strcmp(result->words->text, result->said))
-			q->words = *result->words;
+		if (strcmp(result->output->text, result->summary))
+			q->output = *result->output;
 	}
 	go_on(q->all);
 }
@@ -210,8 +211,8 @@ static void add(struct questions *all, const struct target *target)
 	}
 }
 
-void ask_devices(struct target *const *targets, size_t nr, answer_tell tell,
-		 void *arg)
+void fence_query_devices(struct target *const *targets, size_t nr, device_status_fn tell,
+			 void *arg)
 {
 	struct questions all = { .loop = loop_new(), .tell = tell, .arg = arg };
 	size_t i;

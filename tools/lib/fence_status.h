@@ -5,21 +5,21 @@
 
 #include "fence_agent.h"
 
-struct answer {
+struct device_status {
 	const struct target *target;
 	const struct device *device;
-	bool good;
+	bool ok;
 	const char *text;	/* "ok, the node is on", or what is wrong */
-	const char *more;	/* lines of the agent that have no room in it; as in struct words */
+	const char *details;	/* lines of the agent that have no room in it; as in struct words */
 };
 
-typedef void (*answer_tell)(void *arg, const struct answer *answer);
+typedef void (*device_status_fn)(void *arg, const struct device_status *answer);
 
 /*
  * One call of @tell for each device of each target, in their order. Devices are asked at the
  * same time, but one after the other where several nodes have the same.
  */
-void ask_devices(struct target *const *targets, size_t nr, answer_tell tell,
-		 void *arg);
+void fence_query_devices(struct target *const *targets, size_t nr, device_status_fn tell,
+			 void *arg);
 
 #endif

@@ -29,7 +29,7 @@ struct disk {
 	/* All that was written is on the disk, and not in a cache of it. */
 	bool (*sync)(struct disk *disk);
 	/* For whoever uses it for long, and has to say now and then that this goes on. */
-	void (*goes_on)(void *arg);
+	void (*progress)(void *arg);
 	void *arg;
 };
 

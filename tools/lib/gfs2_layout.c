@@ -11,7 +11,7 @@
 #define JOURNAL_MIN	(8u << 20)
 #define JOURNAL_MAX	(1u << 30)
 
-bool layout_is(const void *block, uint32_t type)
+bool layout_block_has_type(const void *block, uint32_t type)
 {
 	const struct gfs2_meta_header *header = block;
 
@@ -32,7 +32,7 @@ static bool read_block(struct layout *layout, uint64_t at, void *data,
 {
 	return at && at < layout->blocks &&
 	       read_disk(layout, at * layout->block_size, data, layout->block_size) &&
-	       layout_is(data, type);
+	       layout_block_has_type(data, type);
 }
 
 static const char *read_super(struct layout *layout, uint64_t *master)
@@ -45,7 +45,7 @@ static const char *read_super(struct layout *layout, uint64_t *master)
 	if (!read_disk(layout, at, data, sizeof(data)))
 		return "the superblock cannot be read";
 	size = be32toh(sb->sb_bsize);
-	if (!layout_is(data, GFS2_METATYPE_SB) ||
+	if (!layout_block_has_type(data, GFS2_METATYPE_SB) ||
 	    be32toh(sb->sb_multihost_format) != GFS2_FORMAT_MULTI ||
 	    size < GFS2_BASIC_BLOCK || size > LAYOUT_BLOCK_MAX ||
 	    size & (size - 1))
@@ -138,8 +138,8 @@ const char *layout_read(struct layout *layout, struct disk *disk)
 	return layout->nr_journals ? NULL : "there is no journal";
 }
 
-const char *layout_open(struct layout_journal *journal, struct layout *layout,
-			unsigned int number)
+const char *layout_open_journal(struct layout_journal *journal, struct layout *layout,
+				unsigned int number)
 {
 	const struct gfs2_dinode *inode = (const void *)journal->levels[0];
 	uint64_t size;
@@ -160,7 +160,7 @@ const char *layout_open(struct layout_journal *journal, struct layout *layout,
 	return NULL;
 }
 
-uint64_t layout_find(struct layout_journal *journal, uint32_t number)
+uint64_t layout_map_block(struct layout_journal *journal, uint32_t number)
 {
 	struct layout *layout = journal->layout;
 	uint32_t in_block = (layout->block_size - sizeof(struct gfs2_meta_header)) / 8;

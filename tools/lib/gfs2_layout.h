@@ -31,12 +31,12 @@ struct layout_journal {
 };
 
 /* Metadata of GFS2 of this type, GFS2_METATYPE_? */
-bool layout_is(const void *block, uint32_t type);
+bool layout_block_has_type(const void *block, uint32_t type);
 /* Each returns NULL, or what is wrong. */
 const char *layout_read(struct layout *layout, struct disk *disk);
-const char *layout_open(struct layout_journal *journal, struct layout *layout,
-			unsigned int number);
+const char *layout_open_journal(struct layout_journal *journal, struct layout *layout,
+				unsigned int number);
 /* The block of the disk with block @number of a journal; 0: it cannot be known. */
-uint64_t layout_find(struct layout_journal *journal, uint32_t number);
+uint64_t layout_map_block(struct layout_journal *journal, uint32_t number);
 
 #endif

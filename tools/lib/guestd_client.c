@@ -15,7 +15,7 @@ static size_t receive(void *buffer, size_t size, void *fd)
 	return read(*(int *)fd, buffer, size);
 }
 
-json_t *guestd_ask(const char *verb, const char *guest, unsigned int prefer)
+json_t *guestd_request(const char *verb, const char *guest, unsigned int prefer)
 {
 	/* The daemon gives up a question after 30 s. */
 	static const struct timeval limit = { .tv_sec = 60 };

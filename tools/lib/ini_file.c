@@ -27,20 +27,20 @@ int ini_file_fail(struct ini_file *ini, const char *fmt, ...)
 	return -1;
 }
 
-const char *ini_file_shown(const char *text)
+const char *ini_file_safe_name(const char *text)
 {
 	size_t len = strspn(text, "abcdefghijklmnopqrstuvwxyz_.");
 
 	return text[len] || len > 40 ? "***" : text;
 }
 
-int ini_file_no_section(struct ini_file *ini, const char *title)
+int ini_file_unknown_section(struct ini_file *ini, const char *title)
 {
 	return ini_file_fail(ini, "[%s] is no section: there are %s",
-			     ini_file_shown(title), ini->sections);
+			     ini_file_safe_name(title), ini->sections);
 }
 
-int ini_file_twice(struct ini_file *ini, const char *key)
+int ini_file_duplicate_key(struct ini_file *ini, const char *key)
 {
 	return ini_file_fail(ini, "\"%.60s\" is there twice in [%s]: leave one out",
 			     key, ini->section);
@@ -67,12 +67,12 @@ static int on_word(void *arg, const char *section, const char *key,
 		return 0;
 	if (!*ini->section)
 		ini_file_fail(ini, "\"%s\" stands in no section: there are %s",
-			      ini_file_shown(key), ini->sections);
+			      ini_file_safe_name(key), ini->sections);
 	for (c = value; *c; c++)
 		if (iscntrl((unsigned char)*c))
 			ini_file_fail(ini, "\"%s\": a control character in its value",
-				      ini_file_shown(key));
-	return !ini->failed && !ini->word(ini, key, value);
+				      ini_file_safe_name(key));
+	return !ini->failed && !ini->on_key(ini, key, value);
 }
 
 static void section_line(struct ini_file *ini, const char *line)
@@ -86,11 +86,11 @@ static void section_line(struct ini_file *ini, const char *line)
 	}
 	snprintf(title, sizeof(title), "%.*s", (int)len, line + 1);
 	if (!len || len >= sizeof(title)) {
-		ini_file_no_section(ini, title);
+		ini_file_unknown_section(ini, title);
 		return;
 	}
 	strcpy(ini->section, title);
-	ini->enter(ini, ini->section);
+	ini->on_section(ini, ini->section);
 }
 
 static char *read_line(char *line, int size, void *arg)

@@ -17,8 +17,8 @@ struct ini_file {
 	FILE *file;
 	const char *sections;	/* those that there are, for errors */
 	/* Each returns 0, or what ini_file_fail() returned. */
-	int (*enter)(struct ini_file *ini, const char *section);
-	int (*word)(struct ini_file *ini, const char *key, const char *value);
+	int (*on_section)(struct ini_file *ini, const char *section);
+	int (*on_key)(struct ini_file *ini, const char *key, const char *value);
 
 	int line;		/* that is being read; to be set for later checks */
 	bool failed;
@@ -35,10 +35,10 @@ int ini_file_read(struct ini_file *ini);
 int ini_file_fail(struct ini_file *ini, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 /* A word that is not known, if it looks like a word; otherwise "***". */
-const char *ini_file_shown(const char *text);
+const char *ini_file_safe_name(const char *text);
 /* The same for mistakes that every file can have. */
-int ini_file_no_section(struct ini_file *ini, const char *title);
-int ini_file_twice(struct ini_file *ini, const char *key);
+int ini_file_unknown_section(struct ini_file *ini, const char *title);
+int ini_file_duplicate_key(struct ini_file *ini, const char *key);
 /* A number from @min to @max; refuses all else. */
 int ini_file_number(struct ini_file *ini, const char *key, const char *value,
 		    uint32_t min, uint32_t max, uint32_t *number);

@@ -57,7 +57,7 @@ void loop_watch(struct loop *loop, struct watch *watch, int fd,
 		err(1, "epoll");
 }
 
-void loop_forget(struct loop *loop, struct watch *watch)
+void loop_unwatch(struct loop *loop, struct watch *watch)
 {
 	int i;
 
@@ -74,7 +74,7 @@ void loop_close(struct loop *loop, struct watch *watch)
 {
 	int fd = watch->fd;
 
-	loop_forget(loop, watch);
+	loop_unwatch(loop, watch);
 	if (fd >= 0)
 		close(fd);
 }

@@ -25,7 +25,7 @@ void loop_stop(struct loop *loop);
 void loop_watch(struct loop *loop, struct watch *watch, int fd,
 		void (*ready)(struct watch *watch));
 /* No longer waits for the descriptor; it stays open. */
-void loop_forget(struct loop *loop, struct watch *watch);
+void loop_unwatch(struct loop *loop, struct watch *watch);
 /* The same, and closes it. */
 void loop_close(struct loop *loop, struct watch *watch);
 

@@ -66,7 +66,7 @@ static bool disk_is_listed(const struct walk *walk, const char *folder)
 		return true;
 	if (!file_read_line(wwid, sizeof(wwid), "%s/%s", folder,
 			    is_nvme ? "wwid" : "device/wwid")) {
-		snprintf(walk->why, LISTED_WHY_MAX,
+		snprintf(walk->why, DISK_REASON_MAX,
 			 "%.40s is no SCSI or NVMe disk with a wwid, and reservations cannot guard it",
 			 device);
 		return false;
@@ -74,7 +74,7 @@ static bool disk_is_listed(const struct walk *walk, const char *folder)
 	len = snprintf(name, sizeof(name), "+%s%s+", is_nvme ? "nvme-" : "", wwid);
 	if (strstr(walk->list, name))
 		return true;
-	snprintf(walk->why, LISTED_WHY_MAX,
+	snprintf(walk->why, DISK_REASON_MAX,
 		 "%.40s is not among the disks of the cluster: write \"disk = %.*s\" into /etc/vcs/%.32s.conf, see reserve.rst",
 		 device, len - 2, name + 1, walk->cluster);
 	return false;
@@ -88,7 +88,7 @@ static bool all_are_listed(const struct walk *walk, const char *path)
 	size_t i;
 	int ret;
 
-	snprintf(walk->why, LISTED_WHY_MAX, "%.200s cannot be read", path);
+	snprintf(walk->why, DISK_REASON_MAX, "%.200s cannot be read", path);
 	if (!realpath(path, folder))
 		return !walk->list[1];
 	if (file_read_line(number, sizeof(number), "%s/partition", folder))
@@ -111,7 +111,7 @@ bool disks_are_listed(const char *cluster, dev_t device, char *why)
 	snprintf(path, sizeof(path), "/sys/cluster/%s", cluster);
 	errno = 0;
 	if (!file_read_line(walk.list + 1, VCS_OPTIONS_MAX + 1, "%s/disks", path)) {
-		snprintf(why, LISTED_WHY_MAX, "%s/disks: %m", path);
+		snprintf(why, DISK_REASON_MAX, "%s/disks: %m", path);
 		return errno == ENOENT;
 	}
 	if (walk.list[1])

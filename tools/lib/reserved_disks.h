@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-#define LISTED_WHY_MAX	320
+#define DISK_REASON_MAX	320
 
 /* Is each disk below @device named that has to be? If not, @why has the remedy. */
 bool disks_are_listed(const char *cluster, dev_t device, char *why);

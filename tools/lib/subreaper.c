@@ -90,7 +90,7 @@ static bool has_ended(pid_t command, siginfo_t *info)
 }
 
 /* Again and again, for a new process may have appeared. */
-void guard_end_all(void)
+void subreaper_kill_all(void)
 {
 	do
 		kill_below();
@@ -98,10 +98,10 @@ void guard_end_all(void)
 }
 
 /* The program is gone. */
-static _Noreturn void end_all(pid_t command, const struct guard *guard)
+static _Noreturn void end_all(pid_t command, const struct subreaper *guard)
 {
 	kill_all(command);
-	guard_end_all();
+	subreaper_kill_all();
 	if (guard->ended)
 		guard->ended(guard->arg);
 	_exit(0);
@@ -125,7 +125,7 @@ static _Noreturn void end_like(const siginfo_t *info)
 }
 
 static _Noreturn void watch_over(pid_t command, pid_t program,
-				 const struct guard *guard, const sigset_t *all)
+				 const struct subreaper *guard, const sigset_t *all)
 {
 	bool unwanted = false;
 	siginfo_t info;
@@ -135,11 +135,11 @@ static _Noreturn void watch_over(pid_t command, pid_t program,
 		sig = sigwaitinfo(all, NULL);
 		if (getppid() != program)
 			end_all(command, guard);
-		if (sig == GUARD_KILL)
+		if (sig == SUBREAPER_SIGKILL)
 			kill_all(command);
 		else if (sig == SIGTERM)
 			kill(-command, SIGTERM);
-		unwanted |= sig == GUARD_KILL || sig == SIGTERM;
+		unwanted |= sig == SUBREAPER_SIGKILL || sig == SIGTERM;
 	}
 	kill(-command, SIGKILL);
 	/* What is left of a fence agent could switch off a node that is back. */
@@ -147,7 +147,7 @@ static _Noreturn void watch_over(pid_t command, pid_t program,
 		kill_below();
 	waitpid(command, NULL, 0);
 	if (guard->ended) {
-		guard_end_all();
+		subreaper_kill_all();
 		guard->ended(guard->arg);
 	}
 	end_like(&info);
@@ -177,7 +177,7 @@ static int begin(pid_t guard, int alive)
 	return 0;
 }
 
-int guard_fork(pid_t program, const struct guard *guard)
+int subreaper_fork(pid_t program, const struct subreaper *guard)
 {
 	pid_t self = getpid(), command;
 	sigset_t all;
@@ -186,7 +186,7 @@ int guard_fork(pid_t program, const struct guard *guard)
 	sigfillset(&all);
 	sigprocmask(SIG_SETMASK, &all, NULL);
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
-	prctl(PR_SET_PDEATHSIG, GUARD_KILL);
+	prctl(PR_SET_PDEATHSIG, SUBREAPER_SIGKILL);
 	/* Not on the program's terminal. */
 	setsid();
 	command = getppid() != program || pipe(alive) ? -1 : fork();

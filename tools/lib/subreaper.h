@@ -11,9 +11,9 @@
 #include <sys/types.h>
 
 /* What a guard obeys: SIGTERM goes on to the command's group, and */
-#define GUARD_KILL	SIGUSR1	/* kills the command and all that it started */
+#define SUBREAPER_SIGKILL	SIGUSR1	/* kills the command and all that it started */
 
-struct guard {
+struct subreaper {
 	const char *name;	/* for ps: hidden from killall with the program's */
 	/*
 	 * Nothing of the command is left, whether it has ended, or the program was killed. With
@@ -28,8 +28,8 @@ struct guard {
  * in the command's process, the leader of a session of its own, or -1 with errno
  * where there is none. The guard ends when the command does, and as it did.
  */
-int guard_fork(pid_t program, const struct guard *guard);
+int subreaper_fork(pid_t program, const struct subreaper *guard);
 /* Kills all processes below this one, until there are none. */
-void guard_end_all(void);
+void subreaper_kill_all(void);
 
 #endif

@@ -52,8 +52,8 @@ static uint16_t *port_of(struct sockaddr_storage *addr)
 	return &((struct sockaddr_in *)addr)->sin_port;
 }
 
-bool reach_is_same(const struct sockaddr_storage *a,
-		   const struct sockaddr_storage *b)
+bool ip_address_equal(const struct sockaddr_storage *a,
+		      const struct sockaddr_storage *b)
 {
 	const struct sockaddr_in6 *a6 = (const void *)a, *b6 = (const void *)b;
 	const struct sockaddr_in *a4 = (const void *)a, *b4 = (const void *)b;
@@ -124,7 +124,7 @@ static void send_first(struct trial *trial, size_t i)
 {
 	static const unsigned char zeros[PACKET_MAX];
 	struct reach_node *node = &trial->nodes[i];
-	int size = node->reach == REACH_NOT ? SMALL : FULL;
+	int size = node->reach == REACH_NONE ? SMALL : FULL;
 	struct tcphdr header = {
 		.th_sport = trial->ports[size],
 		.th_dport = htons(REACH_PORT),
@@ -181,14 +181,14 @@ static void take_answer(struct trial *trial, const struct sockaddr_storage *from
 	flags = header->th_flags & (TH_SYN | TH_ACK | TH_RST);
 	for (i = 0; i < trial->nr; i++) {
 		node = &trial->nodes[i];
-		if (!reach_is_same(&node->addr, from))
+		if (!ip_address_equal(&node->addr, from))
 			continue;
 		node->refused |= flags == (TH_RST | TH_ACK);
 		if (flags != (TH_SYN | TH_ACK))
 			continue;
 		if (header->th_dport == trial->ports[FULL]) {
 			node->reach = REACH_ALL;
-		} else if (node->reach == REACH_NOT) {
+		} else if (node->reach == REACH_NONE) {
 			node->reach = REACH_SMALL;
 			trial->mss[i] = read_mss(header, len);
 			trial->first_ms[i] = now_ms();
@@ -340,8 +340,8 @@ static void await_answers(struct trial *trial, unsigned int ms)
 	} while (now < until && !is_over(trial));
 }
 
-int reach_try(const struct sockaddr_storage *from, struct reach_node *nodes,
-	      size_t nr, unsigned int ms)
+int reach_probe(const struct sockaddr_storage *from, struct reach_node *nodes,
+		size_t nr, unsigned int ms)
 {
 	struct trial trial = {
 		.from = from,
@@ -356,8 +356,8 @@ int reach_try(const struct sockaddr_storage *from, struct reach_node *nodes,
 	size_t i;
 
 	for (i = 0; i < trial.nr; i++) {
-		nodes[i].reach = reach_is_same(&nodes[i].addr, from) ? REACH_ALL :
-								      REACH_NOT;
+		nodes[i].reach = ip_address_equal(&nodes[i].addr, from) ? REACH_ALL :
+								      REACH_NONE;
 		nodes[i].refused = false;
 		*port_of(&nodes[i].addr) = 0;	/* IPv6 would take it for a protocol */
 	}
@@ -405,7 +405,7 @@ static void note_loss_reply(struct trial *trial, const struct sockaddr_storage *
 		return;
 	probe = ntohs(header->th_dport) - LOSS_PORT;
 	for (size_t i = 0; i < trial->nr && probe < LOSS_PROBES; i++)
-		if (reach_is_same(&trial->nodes[i].addr, from))
+		if (ip_address_equal(&trial->nodes[i].addr, from))
 			trial->replies[i] |= 1ull << probe;
 }
 

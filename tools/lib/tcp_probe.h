@@ -17,30 +17,30 @@
 #define REACH_LOSS_UNKNOWN	(-1)
 
 enum reach {
-	REACH_NOT,
+	REACH_NONE,
 	REACH_SMALL,	/* but packets of full size get lost on the way */
 	REACH_ALL,
 };
 
 struct reach_node {
 	struct sockaddr_storage addr;
-	/* Set by reach_try(): */
+	/* Set by reach_probe(): */
 	enum reach reach;
-	bool refused;		/* with REACH_NOT: its kernel answers that nobody listens */
+	bool refused;		/* with REACH_NONE: its kernel answers that nobody listens */
 	/* Set by reach_measure_loss(): */
 	int loss;		/* percent of round trips, or REACH_LOSS_UNKNOWN */
 };
 
 /* Whatever the ports are. */
-bool reach_is_same(const struct sockaddr_storage *a,
-		   const struct sockaddr_storage *b);
+bool ip_address_equal(const struct sockaddr_storage *a,
+		      const struct sockaddr_storage *b);
 /*
  * @from: the address that the DLM of this node uses; it counts as reached. @ms: after so long a
  * node without an answer is not reached. Returns 0, or a negative errno: it is not known, as
  * -EADDRNOTAVAIL if this machine does not have that address.
  */
-int reach_try(const struct sockaddr_storage *from, struct reach_node *nodes,
-	      size_t nr, unsigned int ms);
+int reach_probe(const struct sockaddr_storage *from, struct reach_node *nodes,
+		size_t nr, unsigned int ms);
 /*
  * Measure the packet loss to each node, whether or not its DLM listens. This takes 64 round trips
  * if nothing is lost, and otherwise up to 0.3 s plus @late_ms, the time allowed for late replies.

@@ -161,7 +161,7 @@ static void on_timer(int fd)
 
 	if (read(fd, &times, sizeof(times)) != sizeof(times))
 		return;
-	notify_alive(now);
+	notify_watchdog(now);
 	corosync_keep_up(&corosync);
 	node_tick(&node, due && now > due ? (u32)(now - due) : 0);
 	due = now + TABLE_HEARTBEAT_MS;
@@ -172,9 +172,9 @@ static void serve(void)
 	struct pollfd fds[FD_COUNT] = { 0 };
 	int wait_ms;
 
-	fds[FD_SIGNALS].fd = open_signals(false);
+	fds[FD_SIGNALS].fd = daemon_open_signalfd(false);
 	fds[FD_TIMER].fd = open_timer();
-	notify_manager("READY=1");
+	notify_systemd("READY=1");
 	while (!fds[FD_SIGNALS].revents) {
 		if (fds[FD_BRIDGE].revents)
 			node_dispatch(&node);
@@ -197,7 +197,7 @@ static void serve(void)
 		}
 		poll(fds, FD_COUNT, wait_ms);
 	}
-	notify_manager("STOPPING=1");
+	notify_systemd("STOPPING=1");
 	/* The others see a daemon die, and wait for the next. */
 	if (node_talks(&node))
 		log_text(LOG_WARNING,
@@ -253,7 +253,7 @@ static int run(const char *given, bool foreground)
 		return 1;
 	}
 	corosync_init(&corosync, &node, name, corosync_says);
-	protect();
+	daemon_protect();
 	touch_heap();
 	touch_stack();
 	log_text(LOG_NOTICE, "serves the cluster %s", name);

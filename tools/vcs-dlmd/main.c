@@ -66,7 +66,7 @@ static void follow_view(void)
 	if (!nodes_follow() || ready)
 		return;
 	log_text(LOG_NOTICE, "%s: filesystems can be mounted", cluster);
-	notify_manager("READY=1");
+	notify_systemd("READY=1");
 	ready = true;
 }
 
@@ -119,9 +119,9 @@ static void hear_signals(int fd)
 		}
 		/* "systemctl restart" sends SIGINT, and is not to wait for an unmount. */
 		if (!ends && info.ssi_signo == SIGTERM)
-			notify_manager("EXTEND_TIMEOUT_USEC=" UNMOUNT_US);
+			notify_systemd("EXTEND_TIMEOUT_USEC=" UNMOUNT_US);
 		ends = true;
-		notify_manager("STOPPING=1");
+		notify_systemd("STOPPING=1");
 		if (dlm_has_spaces())
 			log_text(LOG_NOTICE, "ends when all filesystems are unmounted");
 	}
@@ -192,7 +192,7 @@ static void serve(int signals)
 			show_answer(fds[FD_SHOW].fd);
 		if (hands_over)
 			hand_over();
-		notify_alive(now_ms());
+		notify_watchdog(now_ms());
 	}
 }
 
@@ -228,7 +228,7 @@ static bool give_to_unit(pid_t pid)
 		return false;
 	}
 	snprintf(text, sizeof(text), "MAINPID=%d", pid);
-	notify_manager(text);
+	notify_systemd(text);
 	return !kill(pid, SIGHUP);
 }
 
@@ -282,7 +282,7 @@ static int run(bool foreground, int state)
 
 	daemon_init("vcs-dlmd", foreground);
 	/* Before there is another thread: a signal would end the program there. */
-	signals = open_signals(true);
+	signals = daemon_open_signalfd(true);
 	handover_start();
 	if (state >= 0 && !read_state(state))
 		give_up(cluster, "the state of the program before is broken");
@@ -295,7 +295,7 @@ static int run(bool foreground, int state)
 		return 1;
 	/* The threads share one heap, all of it locked. */
 	mallopt(M_ARENA_MAX, 1);
-	protect();
+	daemon_protect();
 	if (!paths_start(cluster, spaces_list, spaces_stall))
 		return 1;
 	posix_use_device(kernel.locks);

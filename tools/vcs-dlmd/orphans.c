@@ -75,7 +75,7 @@ static const char *replay_disk(const struct orphans *orphans)
 
 	if (!disk_open(&disk, dlm_device(orphans->cluster, orphans->space), true))
 		return "its disk cannot be opened for writing";
-	disk.goes_on = say_replays;
+	disk.progress = say_replays;
 	disk.arg = orphans->group;
 	wrong = replay(&disk, orphans->used, &replayed);
 	disk_close(&disk);

@@ -63,7 +63,7 @@ static bool write_all(struct work *work)
 
 	work->nr_writes = 0;
 	work->done.blocks += nr;
-	disk->goes_on(disk->arg);
+	disk->progress(disk->arg);
 	return !nr || disk->write(disk, work->writes, nr, work->layout.block_size);
 }
 
@@ -71,7 +71,7 @@ static bool write_all(struct work *work)
 static bool read_window(struct work *work, uint32_t at, size_t most)
 {
 	uint32_t size = work->layout.block_size;
-	uint64_t first = layout_find(&work->journal, at);
+	uint64_t first = layout_map_block(&work->journal, at);
 
 	/* They are written from there. */
 	if (!first || !write_all(work))
@@ -79,7 +79,7 @@ static bool read_window(struct work *work, uint32_t at, size_t most)
 	work->first = at;
 	work->nr = 1;
 	while (work->nr < most / size &&
-	       layout_find(&work->journal, at + work->nr) == first + work->nr)
+	       layout_map_block(&work->journal, at + work->nr) == first + work->nr)
 		work->nr++;
 	if (work->layout.disk->read(work->layout.disk, first * size, work->window,
 				    (size_t)work->nr * size))
@@ -135,7 +135,7 @@ static bool is_header(const struct work *work, uint32_t at, const void *block)
 {
 	const struct gfs2_log_header *header = block;
 
-	return layout_is(block, GFS2_METATYPE_LH) &&
+	return layout_block_has_type(block, GFS2_METATYPE_LH) &&
 	       be32toh(header->lh_blkno) == at &&
 	       be32toh(header->lh_hash) == hash_of(header) &&
 	       (!header->lh_crc || be32toh(header->lh_crc) ==
@@ -279,7 +279,7 @@ static const char *pass_revokes(struct work *work, const struct pass *pass,
 		data = get_block(work, at, WINDOW);
 		if (!data)
 			return "it cannot be read";
-		if (!layout_is(data, GFS2_METATYPE_LB))
+		if (!layout_block_has_type(data, GFS2_METATYPE_LB))
 			break;
 		place = sizeof(struct gfs2_meta_header);
 	}
@@ -326,7 +326,7 @@ static const char *pass_log(struct work *work, const struct pass *pass)
 		}
 		memcpy(work->descriptor, data, work->layout.block_size);
 		length = be32toh(descriptor->ld_length);
-		if (!layout_is(descriptor, GFS2_METATYPE_LD) || !length ||
+		if (!layout_block_has_type(descriptor, GFS2_METATYPE_LD) || !length ||
 		    length > distance(work, at, work->head.at))
 			return "a descriptor is damaged";
 		wrong = pass_descriptor(work, pass, at);
@@ -396,7 +396,7 @@ static const char *write_head(struct work *work, unsigned int number)
 {
 	struct gfs2_log_header *header = (void *)work->window;
 	uint32_t at = next(work, work->head.at);
-	uint64_t block = layout_find(&work->journal, at);
+	uint64_t block = layout_map_block(&work->journal, at);
 	struct disk *disk = work->layout.disk;
 	struct disk_write write = { block * work->layout.block_size, header };
 	struct timespec now;
@@ -424,7 +424,7 @@ static const char *write_head(struct work *work, unsigned int number)
 
 static const char *replay_journal(struct work *work, unsigned int number)
 {
-	const char *wrong = layout_open(&work->journal, &work->layout, number);
+	const char *wrong = layout_open_journal(&work->journal, &work->layout, number);
 	const struct head *head = &work->head;
 
 	if (!wrong)

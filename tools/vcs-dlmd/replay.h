@@ -19,7 +19,7 @@ struct replayed {
 };
 
 /*
- * All journals but those in @used, a bit for each. Calls @disk->goes_on after each piece of work.
+ * All journals but those in @used, a bit for each. Calls @disk->progress after each piece of work.
  * NULL; or what is wrong with one, and nothing was written of that, unless the disk failed
  * meanwhile: then it may be done again.
  */

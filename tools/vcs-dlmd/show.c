@@ -14,12 +14,12 @@ int show_open(void)
 
 	if (fd < 0)
 		return -1;
-	unlink(show_address.sun_path);
-	if (!bind(fd, (const struct sockaddr *)&show_address, sizeof(show_address)) &&
+	unlink(dlmd_socket_address.sun_path);
+	if (!bind(fd, (const struct sockaddr *)&dlmd_socket_address, sizeof(dlmd_socket_address)) &&
 	    !listen(fd, 8))
 		return fd;
 	log_text(LOG_WARNING, "%s: %m: vcsctl cannot query POSIX locks or journal IDs",
-		 show_address.sun_path);
+		 dlmd_socket_address.sun_path);
 	close(fd);
 	return -1;
 }

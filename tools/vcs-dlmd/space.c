@@ -402,7 +402,7 @@ static int enter(struct space *space)
 		.storage_fence_ok = true,
 		.self_fence = true,
 	};
-	char name[sizeof(PREFIX) + DLM_NAME_MAX], why[LISTED_WHY_MAX];
+	char name[sizeof(PREFIX) + DLM_NAME_MAX], why[DISK_REASON_MAX];
 	struct vcs_error e;
 	int ret;
 

@@ -47,7 +47,7 @@ void watch_try(struct path *paths, size_t nr, size_t local, uint64_t who)
 	for (i = 0; i < nr; i++)
 		if (who & BIT(i))
 			nodes[nr_tried++].addr = paths[i].addr;
-	err = reach_try(&paths[local].addr, nodes, nr_tried, TRIAL_MS);
+	err = reach_probe(&paths[local].addr, nodes, nr_tried, TRIAL_MS);
 	has_address = err != -EADDRNOTAVAIL;
 	for (i = 0, nr_tried = 0; i < nr; i++)
 		if (who & BIT(i))
@@ -96,7 +96,7 @@ const char *watch_why(const struct path *path)
 		return "heavy packet loss: check the cables, switch ports and network cards";
 	if (!has_address)
 		return "this machine no longer has the address that its DLM uses";
-	return path->reach == REACH_NOT ?
+	return path->reach == REACH_NONE ?
 	       "no answer: is there a firewall, here, there, or on the way?" :
 	       "packets of full size get lost: is the MTU the same everywhere?";
 }
@@ -120,7 +120,7 @@ static bool is_stuck(const struct path *path, int nr_links)
 	int j;
 
 	for (j = 0; j < nr_links; j++) {
-		if (!reach_is_same(&links[j].peer, &path->addr))
+		if (!ip_address_equal(&links[j].peer, &path->addr))
 			continue;
 		if (links[j].stands)
 			return true;
@@ -132,7 +132,7 @@ static bool is_stuck(const struct path *path, int nr_links)
 static bool is_retransmitting(const struct path *path, int nr_links)
 {
 	for (int j = 0; j < nr_links; j++)
-		if (links[j].retransmits && reach_is_same(&links[j].peer, &path->addr))
+		if (links[j].retransmits && ip_address_equal(&links[j].peer, &path->addr))
 			return true;
 	return false;
 }
@@ -161,7 +161,7 @@ static const char *judge_links(struct path *path, int nr_links)
 	int j;
 
 	for (j = 0; j < nr_links; j++) {
-		if (!links[j].stands || !reach_is_same(&links[j].peer, &path->addr))
+		if (!links[j].stands || !ip_address_equal(&links[j].peer, &path->addr))
 			continue;
 		/* TCP finds a smaller size by itself, if it has the time. */
 		if (path->reach == REACH_SMALL)
@@ -239,7 +239,7 @@ void watch_judge(struct path *paths, size_t nr, size_t local, bool loss_delays_d
 		if (path == &paths[local])
 			continue;
 		path->zero_window = false;
-		why = path->reach == REACH_NOT ? watch_why(path) : judge_links(path, nr_links);
+		why = path->reach == REACH_NONE ? watch_why(path) : judge_links(path, nr_links);
 		path->delayed_by_loss = severe && (why || is_retransmitting(path, nr_links));
 		/*
 		 * Under loss, short stalls move from one connection to the next and add up. So
@@ -302,7 +302,7 @@ static bool end_links(const struct path *path, int nr_links)
 	bool any = false;
 
 	for (link = links; link < links + nr_links; link++) {
-		if (!reach_is_same(&link->peer, &path->addr))
+		if (!ip_address_equal(&link->peer, &path->addr))
 			continue;
 		if (link->stands ? !link->full && path->reach == REACH_ALL : is_missing(path))
 			links_end(link);

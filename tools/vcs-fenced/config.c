@@ -16,11 +16,11 @@ static void warn_of(const struct fenced *f, const struct section *section, char 
 	char why[CONFIG_ERROR_MAX];
 	size_t i;
 
-	if (target && target->twin)
-		log_text(LOG_ERR, "node %u will not be fenced: " CONFIG_TWIN, target->nodeid,
-			 target->twin);
+	if (target && target->duplicate_nodeid)
+		log_text(LOG_ERR, "node %u will not be fenced: " CONFIG_MSG_DUPLICATE,
+			 target->nodeid, target->duplicate_nodeid);
 	for (i = 0; target && i < target->nr_devices; i++) {
-		if (trust_device(&target->devices[i], why, sizeof(why)) ||
+		if (device_files_are_root_only(&target->devices[i], why, sizeof(why)) ||
 		    !strcmp(why, last))
 			continue;
 		log_text(LOG_ERR, "%s will not be run: %s",
@@ -35,10 +35,10 @@ void fenced_warn(const struct fenced *f)
 	char last[CONFIG_ERROR_MAX] = "";	/* many nodes have the same agent */
 	size_t i;
 
-	if (f->config->exposed)
-		log_text(LOG_WARNING, "%s: " CONFIG_EXPOSED, f->path);
-	if (f->config->cycles)
-		log_text(LOG_WARNING, "%s: " CONFIG_CYCLES, f->path);
+	if (f->config->readable_by_others)
+		log_text(LOG_WARNING, "%s: " CONFIG_MSG_READABLE, f->path);
+	if (f->config->cycle_ignored)
+		log_text(LOG_WARNING, "%s: " CONFIG_MSG_CYCLE, f->path);
 	for (i = 0; i < f->config->nr_nodes; i++)
 		warn_of(f, &f->config->nodes[i], last);
 	warn_of(f, &f->config->defaults, last);

@@ -70,7 +70,7 @@ static void leave_group(struct announcement *announcement)
 {
 	if (!announcement->group)
 		return;
-	loop_forget(announcement->loop, &announcement->watch);
+	loop_unwatch(announcement->loop, &announcement->watch);
 	vcs_group_leave(announcement->group);
 	vcs_group_close(announcement->group);
 	announcement->group = NULL;

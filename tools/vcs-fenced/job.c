@@ -70,7 +70,7 @@ enum vcs_fence_result judge_status(const struct agent_result *result)
 
 uint32_t job_time_ms(const struct target *target)
 {
-	uint64_t ms = target_try_ms(target) + target->retry_delay * 1000ULL;
+	uint64_t ms = target_attempt_ms(target) + target->retry_delay * 1000ULL;
 
 	ms = ms * (target->retries + 1) + MARGIN_MS;
 	return ms < VCS_FENCE_TIMEOUT_MAX_MS ? ms : VCS_FENCE_TIMEOUT_MAX_MS;
@@ -101,9 +101,9 @@ static void finish(struct job *job, enum vcs_fence_result result)
 /* Everything that it said, where the summary has no room for it. */
 static void log_words(const struct job *job, const struct agent_result *end)
 {
-	const char *line = end->words->text;
+	const char *line = end->output->text;
 
-	if (!*line || !strcmp(line, end->said))
+	if (!*line || !strcmp(line, end->summary))
 		return;
 	for (; *line; line += strlen(line) + 1)
 		log_text(LOG_INFO, "%s: node %u: the agent said: %s",
@@ -140,7 +140,7 @@ static void note(struct job *job, enum vcs_fence_result result,
 	snprintf(buf, sizeof(buf), "%s%s%s%s %s",
 		 job->cancelled ? "cancelled: " : "", device->name ?: "",
 		 device->name ? ": " : "", what,
-		 describe_end(end, said, sizeof(said)));
+		 agent_describe_result(end, said, sizeof(said)));
 	add_text(job, buf);
 	log_text(result == VCS_FENCE_SUCCESS ? LOG_NOTICE : LOG_WARNING,
 		 "%s: node %u: try %d: %s", job->ticket.cluster,
@@ -186,7 +186,7 @@ static void spare(struct job *job, enum vcs_fence_result result)
 static void again(struct job *job, enum vcs_fence_result result)
 {
 	uint64_t delay = job->target->retry_delay * 1000ULL;
-	uint64_t longest = job->ticket.delay_ms + target_try_ms(job->target);
+	uint64_t longest = job->ticket.delay_ms + target_attempt_ms(job->target);
 
 	job->last = result;
 	if (job->cancelled) {
@@ -204,7 +204,7 @@ static void again(struct job *job, enum vcs_fence_result result)
 static bool skip_useless(struct job *job, size_t *at)
 {
 	while (*at < job->target->nr_devices && job->ticket.need_power_off &&
-	       target_cuts_storage(job->target, *at))
+	       target_level_is_storage(job->target, *at))
 		++*at;
 	return *at < job->target->nr_devices;
 }
@@ -240,7 +240,7 @@ static void turned_on(void *arg, const struct agent_result *end)
 			 "%s: node %u is fenced; turn it on by hand, for %s did not: %s",
 			 job->ticket.cluster, job->ticket.nodeid,
 			 job->target->devices[job->at].agent,
-			 describe_end(end, buf, sizeof(buf)));
+			 agent_describe_result(end, buf, sizeof(buf)));
 		log_words(job, end);
 		end_job(job);
 	} else if (next(job, true)) {
@@ -262,7 +262,7 @@ static void turn_on(struct job *job)
 	do {
 		device = &job->target->devices[job->at];
 		if (!device->storage && !strcmp(device->action, "reboot") &&
-		    !device_restarts(device)) {
+		    !device_is_reboot_only(device)) {
 			run(job, "on", turned_on);
 			return;
 		}
@@ -275,7 +275,7 @@ static void fenced(struct job *job)
 {
 	const struct device *devices = job->target->devices;
 	unsigned int level = devices[job->at].level;
-	bool storage = target_cuts_storage(job->target, job->at);
+	bool storage = target_level_is_storage(job->target, job->at);
 	size_t first = job->at;
 
 	while (first && devices[first - 1].level == level)

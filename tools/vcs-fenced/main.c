@@ -43,7 +43,7 @@ static const char usage_text[] =
  * without a section of their own stand in the files of clusters, beside that of the daemon.
  */
 
-static void print(void *arg, const struct answer *answer)
+static void print(void *arg, const struct device_status *answer)
 {
 	const struct target *target = answer->target;
 	const struct device *device = answer->device;
@@ -55,10 +55,10 @@ static void print(void *arg, const struct answer *answer)
 	if (device->name)
 		printf("level %u: %s: ", device->level, device->name);
 	printf("%s: %s\n", device->agent, answer->text);
-	for (line = answer->more; *line; line += strlen(line) + 1)
+	for (line = answer->details; *line; line += strlen(line) + 1)
 		printf("  it said: %s\n", line);
 	fflush(stdout);
-	*failed |= !answer->good;
+	*failed |= !answer->ok;
 }
 
 struct asked {
@@ -137,7 +137,7 @@ int check_config(const char *path, const struct config *config)
 	for (i = 0; i < config->nr_nodes; i++)
 		add(&asked, config->nodes[i].cluster, config->nodes[i].nodeid);
 	add_files(&asked, path);
-	ask_devices(asked.targets, asked.nr, print, &failed);
+	fence_query_devices(asked.targets, asked.nr, print, &failed);
 	print_others(config);
 	if (!asked.nr)
 		warnx("nothing was asked: neither %s nor a cluster's file beside it names a node",
@@ -177,16 +177,16 @@ static void on_signal(struct watch *watch)
 static int serve(bool foreground)
 {
 	daemon_init("vcs-fenced", foreground);
-	protect();
+	daemon_protect();
 	fenced_warn(&fenced);
 	fenced.loop = loop_new();
-	loop_watch(fenced.loop, &signals, open_signals(true), on_signal);
+	loop_watch(fenced.loop, &signals, daemon_open_signalfd(true), on_signal);
 	if (kernel_start(&fenced))
 		return 1;
 	device_monitor_start(&fenced);
-	notify_manager("READY=1");
+	notify_systemd("READY=1");
 	loop_run(fenced.loop);
-	notify_manager("STOPPING=1");
+	notify_systemd("STOPPING=1");
 	device_monitor_stop();
 	kernel_stop(&fenced);
 	loop_close(fenced.loop, &signals);
@@ -243,7 +243,7 @@ int main(int argc, char **argv)
 		errx(1, "%s; vcs-fence.conf(5) says how it is written", error);
 	if (!test)
 		return serve(foreground);
-	if (fenced.config->exposed)
-		warnx("%s: " CONFIG_EXPOSED, fenced.path);
+	if (fenced.config->readable_by_others)
+		warnx("%s: " CONFIG_MSG_READABLE, fenced.path);
 	return check_config(fenced.path, fenced.config);
 }

@@ -335,7 +335,7 @@ static const char *refusal(struct fenced *f, const char *cluster, const struct t
 {
 	if (!target)
 		return "no agent is configured for this node";
-	if (target->twin)
+	if (target->duplicate_nodeid)
 		return "fence.conf has the same device for another node: see vcs-fenced -t";
 	if (!means(f, target, cluster))
 		return "fence.conf may mean another cluster: write [node CLUSTER/N], or clusters=";
@@ -581,7 +581,7 @@ static void disconnect(struct fenced *f)
 	}
 	loop_close(f->loop, &f->rescan_watch);
 	f->more = false;
-	loop_forget(f->loop, &f->events_watch);
+	loop_unwatch(f->loop, &f->events_watch);
 	vcs_client_close(f->client);
 	f->client = NULL;
 }
@@ -661,7 +661,7 @@ int kernel_start(struct fenced *f)
 void kernel_stop(struct fenced *f)
 {
 	disconnect(f);
-	loop_forget(f->loop, &f->family_watch);
+	loop_unwatch(f->loop, &f->family_watch);
 	vcs_watch_close(f->family);
 	f->family = NULL;
 }

@@ -66,14 +66,14 @@ int hook_run(const char *name, const char *operation)
 	if (!strcmp(name, HOOK_PROBE))
 		return refuse(HOOK_PROBE_ANSWER);
 	for (;; usleep(PAUSE_US)) {
-		answer = guestd_ask(verb, name, 0);
+		answer = guestd_request(verb, name, 0);
 		/* Only the daemon can tell a boot from an incoming migration. */
 		if (vcs_json_true(answer, "needs_check")) {
 			json_decref(answer);
 			if (!check_boot(name, trouble))
 				return refuse(trouble);
 			verb = "start-checked";
-			answer = guestd_ask(verb, name, 0);
+			answer = guestd_request(verb, name, 0);
 		}
 		if (answer && !vcs_json_true(answer, "unknown"))
 			break;

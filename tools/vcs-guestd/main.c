@@ -240,7 +240,7 @@ static int serve(struct pollfd *fds)
 			clients_serve(&node, &common);
 		wait_ms = node_run(&node, now_ms(), time(NULL));
 		tell_done();
-		notify_alive(now_ms());
+		notify_watchdog(now_ms());
 	}
 	log_text(LOG_NOTICE, "this host has no guests any longer");
 	return 0;
@@ -253,14 +253,14 @@ static int run(bool foreground)
 
 	daemon_init("vcs-guestd", foreground);
 	/* Before there is another thread: a signal would end the program there. */
-	fds[FD_SIGNALS].fd = open_signals(true);
+	fds[FD_SIGNALS].fd = daemon_open_signalfd(true);
 	fds[FD_NEWS].fd = threads_open();
 	fds[FD_CLIENTS].fd = clients_open();
 	if (fds[FD_CLIENTS].fd < 0)
 		return 1;
 	/* The threads share one heap, all of it locked. */
 	mallopt(M_ARENA_MAX, 1);
-	protect();
+	daemon_protect();
 	if (!watch_start()) {
 		log_text(LOG_ERR, "cannot watch libvirt: %m");
 		return 1;
@@ -271,7 +271,7 @@ static int run(bool foreground)
 	for (i = 0; i < FD_COUNT; i++)
 		fds[i].events = POLLIN;
 	node_begin(&node, now_ms() << 20, now_ms());
-	notify_manager("READY=1");
+	notify_systemd("READY=1");
 	return serve(fds);
 }
 

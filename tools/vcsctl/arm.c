@@ -86,11 +86,11 @@ static int turn_on(const struct device *device)
 	char failure[CONFIG_ERROR_MAX];
 	struct agent_result result;
 
-	if (trust_device(device, failure, sizeof(failure))) {
+	if (device_files_are_root_only(device, failure, sizeof(failure))) {
 		result = agent_run(device, "on");
 		if (result.end == AGENT_EXITED && !result.code)
 			return VCSCTL_OK;
-		describe_end(&result, failure, sizeof(failure));
+		agent_describe_result(&result, failure, sizeof(failure));
 	}
 	return vcsctl_fail(VCSCTL_ERROR,
 			   "%s does not give this node its storage: %s; the node is a member, and mounts nothing until the same command succeeds",

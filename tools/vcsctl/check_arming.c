@@ -19,7 +19,7 @@ static void report_method(void *check, const char *state, const char *line)
 /* A volume may have grown onto another disk since it was mounted. */
 static void check_filesystem(struct check *check, const char *path)
 {
-	char why[LISTED_WHY_MAX];
+	char why[DISK_REASON_MAX];
 	dev_t device;
 
 	if (file_read_device(&device, path) && !disks_are_listed(check->conf->cluster, device, why))

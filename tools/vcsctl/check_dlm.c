@@ -33,7 +33,7 @@ static void judge(struct check *check, const struct ways *ways)
 
 	for (i = 0; i < ways->nr; i++) {
 		snprintf(what, sizeof(what), "node %u", ways->nodeids[i]);
-		if (ways->nodes[i].reach == REACH_NOT && !ways->nodes[i].refused)
+		if (ways->nodes[i].reach == REACH_NONE && !ways->nodes[i].refused)
 			say_closed(check, what, &ways->nodes[i].addr, "does not answer");
 		else if (ways->back[i] == WAY_CLOSED)
 			say_closed(check, what, &ways->from, "is not reached from there");
@@ -83,7 +83,7 @@ void check_dlm(struct check *check)
 		return;
 	if (!ways_find(&ways, check->ctl->client, check->conf->cluster))
 		return;
-	err = reach_try(&ways.from, ways.nodes, ways.nr, TRIAL_MS);
+	err = reach_probe(&ways.from, ways.nodes, ways.nr, TRIAL_MS);
 	if (err) {
 		check_say(check, CHECK_LOOK, "GFS2", "TCP port %d was not tried: %s%s",
 			  REACH_PORT, strerror(-err), err == -EPERM ? "; root may" : "");

@@ -28,7 +28,7 @@ static void find_mistake(const struct target *target, char *why, size_t len)
 				 "the fence agent %.100s cannot be run: apt-get install fence-agents, or correct %.200s",
 				 device->agent, path);
 		else
-			trust_device(device, why, len);
+			device_files_are_root_only(device, why, len);
 	}
 }
 
@@ -74,14 +74,14 @@ static void check_clusters(struct check *check, const struct config *config)
 }
 
 /* Two devices that were exchanged answer well, too. Only a trial tells. */
-static enum verdict judge(const char *cluster, const struct answer *answer,
+static enum verdict judge(const char *cluster, const struct device_status *answer,
 			  char *advice, size_t len)
 {
 	uint32_t nodeid = answer->target->nodeid;
 	time_t when = tried_when(cluster, nodeid, answer->device);
 
 	*advice = '\0';
-	if (!answer->good) {
+	if (!answer->ok) {
 		snprintf(advice, len,
 			 "; correct fence.conf until \"vcs-fenced -t\" has no complaint");
 		return CHECK_BAD;
@@ -95,7 +95,7 @@ static enum verdict judge(const char *cluster, const struct answer *answer,
 	return CHECK_OK;
 }
 
-static void say_answer(void *arg, const struct answer *answer)
+static void say_answer(void *arg, const struct device_status *answer)
 {
 	const char *name = answer->device->name;
 	struct check *check = arg;
@@ -162,7 +162,7 @@ static void check_nodes(struct check *check, const struct config *config)
 			  path);
 	else
 		say_digest(check, config);
-	ask_devices(targets, nr, say_answer, check);
+	fence_query_devices(targets, nr, say_answer, check);
 	while (nr--)
 		target_free(targets[nr]);
 	free(targets);
@@ -186,12 +186,12 @@ void check_fence(struct check *check)
 		check_say(check, CHECK_BAD, "fencing", "%s", error);
 		return;
 	}
-	if (config->exposed)
+	if (config->readable_by_others)
 		check_say(check, CHECK_LOOK, "fencing", "%s: %s", path,
-			  CONFIG_EXPOSED);
-	if (config->cycles)
+			  CONFIG_MSG_READABLE);
+	if (config->cycle_ignored)
 		check_say(check, CHECK_LOOK, "fencing", "%s: %s", path,
-			  CONFIG_CYCLES);
+			  CONFIG_MSG_CYCLE);
 	check_daemon(check);
 	check_clusters(check, config);
 	if (config_serves(config, check->conf->cluster))

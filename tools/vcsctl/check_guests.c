@@ -52,7 +52,7 @@ void check_guests(struct check *check)
 
 	if (!check->cluster)
 		return;
-	table = guestd_ask("list", "", 0);
+	table = guestd_request("list", "", 0);
 	/* A daemon leaves its socket behind: without one, none has run since the boot. */
 	if (!table && errno != ENOENT)
 		check_say(check, CHECK_LOOK, "guests", "vcs-guestd does not answer: %m");

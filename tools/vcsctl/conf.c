@@ -54,7 +54,7 @@ static int enter(struct ini_file *file, const char *section)
 		return 0;
 	}
 	if (strncmp(section, "node ", 5))
-		return ini_file_no_section(file, section);
+		return ini_file_unknown_section(file, section);
 	if (!text_number(section + 5, 1, UINT32_MAX, &nodeid))
 		return ini_file_fail(file, "[%s]: write a number from 1, as in [node 1]",
 				     section);
@@ -95,7 +95,7 @@ static int node_word(struct ini_file *file, struct conf_node *node,
 
 	if (!strcmp(key, "name")) {
 		if (*node->name)
-			return ini_file_twice(file, key);
+			return ini_file_duplicate_key(file, key);
 		if (!*value || strlen(value) >= sizeof(node->name) ||
 		    strpbrk(value, " \t,"))
 			return ini_file_fail(file,
@@ -104,14 +104,14 @@ static int node_word(struct ini_file *file, struct conf_node *node,
 		return 0;
 	}
 	if (!strcmp(key, "address"))
-		return node->family ? ini_file_twice(file, key) :
+		return node->family ? ini_file_duplicate_key(file, key) :
 				      set_address(file, node, value);
 	if (!strcmp(key, "votes"))
-		return node->votes != UINT32_MAX ? ini_file_twice(file, key) :
+		return node->votes != UINT32_MAX ? ini_file_duplicate_key(file, key) :
 			ini_file_number(file, key, value, 0, 1000, &node->votes);
 	if (!strcmp(key, "port")) {
 		if (node->port)
-			return ini_file_twice(file, key);
+			return ini_file_duplicate_key(file, key);
 		if (ini_file_number(file, key, value, 1, UINT16_MAX, &port))
 			return -1;
 		node->port = port;
@@ -119,7 +119,7 @@ static int node_word(struct ini_file *file, struct conf_node *node,
 	}
 	return ini_file_fail(file,
 			     "\"%s\" is no word of [%s]: there are name, address, port and votes",
-			     ini_file_shown(key), file->section);
+			     ini_file_safe_name(key), file->section);
 }
 
 static bool is_same_key(const char *word, const char *key)
@@ -160,19 +160,19 @@ static int cluster_word(struct ini_file *file, struct conf *conf,
 	if (!strcmp(key, "peers"))
 		return ini_file_fail(file, "\"peers\": each node has a section here, [node N]");
 	/* Everybody may read this file, and the kernel logs an option that it does not know. */
-	if (secret_name(key))
+	if (is_secret_name(key))
 		return ini_file_fail(file, "the key stands in a file of its own, %s",
 				     conf->key_path);
 	if (!*value || strpbrk(value, ","))
 		return ini_file_fail(file, "\"%s\" has no value, or a comma in it",
-				     ini_file_shown(key));
+				     ini_file_safe_name(key));
 	if (!strcmp(key, "disk"))
 		return add_disk(file, conf, value);
 	if (!strcmp(key, "disks"))
 		return ini_file_fail(file, "\"disks\": write a line \"disk =\" for each");
 	if (!strcmp(key, "provider")) {
 		if (*conf->provider)
-			return ini_file_twice(file, key);
+			return ini_file_duplicate_key(file, key);
 		if (strlen(value) >= sizeof(conf->provider))
 			return ini_file_fail(file, "provider: \"%.40s\" is too long",
 					     value);
@@ -181,14 +181,14 @@ static int cluster_word(struct ini_file *file, struct conf *conf,
 	}
 	for (i = 0; i < conf->nr_words; i++)
 		if (is_same_key(conf->words[i].text, key))
-			return ini_file_twice(file, key);
+			return ini_file_duplicate_key(file, key);
 	conf->words = grow(conf->words, conf->nr_words, sizeof(*conf->words));
 	word = &conf->words[conf->nr_words++];
 	word->line = file->line;
 	if (snprintf(word->text, sizeof(word->text), "%s=%s", key, value) >=
 	    (int)sizeof(word->text))
 		return ini_file_fail(file, "\"%s\": the value is too long",
-				     ini_file_shown(key));
+				     ini_file_safe_name(key));
 	if (!strcmp(word->text, "auth=none"))
 		conf->no_key = true;
 	return 0;
@@ -256,7 +256,7 @@ int conf_parse(struct conf *conf, FILE *stream, char *error, size_t len)
 		.file = {
 			.name = conf->path, .file = stream,
 			.sections = "[cluster] and [node N]",
-			.enter = enter, .word = on_word,
+			.on_section = enter, .on_key = on_word,
 		},
 		.conf = conf,
 	};

@@ -77,7 +77,7 @@ static int find_immobile_guests(json_t *immobile)
 		if (ret || vcs_json_int(guest, "host") != vcs_json_int(table, "local_node"))
 			continue;
 		name = vcs_json_str(guest, "guest");
-		answer = guestd_ask("check-migration", name, 0);
+		answer = guestd_request("check-migration", name, 0);
 		if (!answer)
 			ret = vcsctl_fail(VCSCTL_ERROR,
 					  "not drained: vcs-guestd could not check whether %s can migrate: %m",
@@ -142,7 +142,7 @@ static int move_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 	before = json_incref(first);
 	while (!ret && is_in_group(ctl, cluster)) {
 		usleep(GUEST_PAUSE_US);
-		now = guestd_ask("list", "", 0);
+		now = guestd_request("list", "", 0);
 		if (!now)
 			continue;
 		if (!vcs_json_true(now, "draining"))

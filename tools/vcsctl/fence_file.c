@@ -93,14 +93,14 @@ int fence_file_get(const struct conf *conf, uint32_t nodeid, json_t **part)
 		struct target *target = config_target(config, conf->cluster, nodeid);
 
 		*part = pack(target, text, body);
-		twin = target ? target->twin : 0;
+		twin = target ? target->duplicate_nodeid : 0;
 		target_free(target);
 	}
 	if (!config)
 		ret = vcsctl_fail(VCSCTL_USAGE, "%s", error);
 	else if (twin)
-		ret = vcsctl_fail(VCSCTL_USAGE, "%s, node %u: " CONFIG_TWIN, conf->fence_path,
-				  nodeid, twin);
+		ret = vcsctl_fail(VCSCTL_USAGE, "%s, node %u: " CONFIG_MSG_DUPLICATE,
+				  conf->fence_path, nodeid, twin);
 	else if (body && !*part)
 		ret = vcsctl_fail(VCSCTL_USAGE, "%s is not in UTF-8", conf->fence_path);
 	else if (body && find_unfenced(conf, config))

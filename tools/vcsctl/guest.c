@@ -14,7 +14,7 @@
 
 int guest_ask(const char *verb, const char *name, uint32_t prefer, json_t **answer)
 {
-	json_t *said = guestd_ask(verb, name, prefer);
+	json_t *said = guestd_request(verb, name, prefer);
 	int ret = VCSCTL_OK;
 
 	if (!said && errno == EACCES)

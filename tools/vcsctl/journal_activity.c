@@ -48,11 +48,11 @@ static struct log_header next_log_header(struct layout_journal *journal, uint32_
 	uint64_t address;
 
 	for (; *block < end; ++*block) {
-		address = layout_find(journal, *block);
+		address = layout_map_block(journal, *block);
 		if (!address || !layout->disk->read(layout->disk, address * layout->block_size,
 						    data, layout->block_size))
 			break;
-		if (layout_is(data, GFS2_METATYPE_LH))
+		if (layout_block_has_type(data, GFS2_METATYPE_LH))
 			return (struct log_header){
 				.position = be64toh(header->lh_sequence) + 1,
 				.unclean = !(be32toh(header->lh_flags) & GFS2_LOG_HEAD_UNMOUNT),
@@ -68,7 +68,7 @@ static struct log_header find_head(struct layout *layout, unsigned int number)
 	uint32_t low = 0, high, middle, block;
 	struct log_header highest = { 0 }, header;
 
-	if (layout_open(&journal, layout, number))
+	if (layout_open_journal(&journal, layout, number))
 		return highest;
 	high = journal.blocks;
 	highest = next_log_header(&journal, &low, high);
@@ -93,7 +93,7 @@ static bool read_lock_table(struct disk *disk, const char *cluster, char *lock_t
 	size_t len = strlen(cluster);
 
 	if (!disk->read(disk, GFS2_SB_ADDR * GFS2_BASIC_BLOCK, data, sizeof(data)) ||
-	    !layout_is(data, GFS2_METATYPE_SB))
+	    !layout_block_has_type(data, GFS2_METATYPE_SB))
 		return false;
 	snprintf(lock_table, GFS2_LOCKNAME_LEN, "%.*s", GFS2_LOCKNAME_LEN - 1, sb->sb_locktable);
 	return !strncmp(lock_table, cluster, len) && lock_table[len] == ':';

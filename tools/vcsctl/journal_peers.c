@@ -19,7 +19,8 @@
 
 static FILE *connect_dlmd(void)
 {
-	const struct timeval timeout = { SHOW_REPLY_MS / 1000, SHOW_REPLY_MS % 1000 * 1000 };
+	const struct timeval timeout = { DLMD_REPLY_TIMEOUT_MS / 1000,
+					 DLMD_REPLY_TIMEOUT_MS % 1000 * 1000 };
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	FILE *reply = NULL;
 
@@ -27,7 +28,8 @@ static FILE *connect_dlmd(void)
 		return NULL;
 	if (!setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)) &&
 	    !setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) &&
-	    !connect(fd, (const struct sockaddr *)&show_address, sizeof(show_address)))
+	    !connect(fd, (const struct sockaddr *)&dlmd_socket_address,
+		     sizeof(dlmd_socket_address)))
 		reply = fdopen(fd, "r");
 	if (!reply)
 		close(fd);

@@ -143,7 +143,7 @@ static const char *measure(const struct filesystem *fs, unsigned int *mb)
 
 	if (!disk_open(&disk, fs->device, false))
 		return strerror(errno);
-	wrong = layout_read(&layout, &disk) ?: layout_open(&journal, &layout, 0);
+	wrong = layout_read(&layout, &disk) ?: layout_open_journal(&journal, &layout, 0);
 	disk_close(&disk);
 	if (wrong)
 		return wrong;

@@ -54,9 +54,10 @@ void locks_of_posix(const struct locks *locks)
 	char line[256];
 	FILE *file;
 
-	if (connect(fd, (const struct sockaddr *)&show_address, sizeof(show_address))) {
+	if (connect(fd, (const struct sockaddr *)&dlmd_socket_address,
+		    sizeof(dlmd_socket_address))) {
 		fprintf(stderr, "vcsctl: no POSIX locks are shown: %s: %m\n",
-			show_address.sun_path);
+			dlmd_socket_address.sun_path);
 		close(fd);
 		return;
 	}

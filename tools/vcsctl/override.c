@@ -201,7 +201,7 @@ static enum power_state fence_with_device(const struct override *override,
 	if (result.end == AGENT_EXITED && !result.code)
 		fputs("done\n", stderr);
 	else
-		fprintf(stderr, "failed: %s\n", describe_end(&result, text, sizeof(text)));
+		fprintf(stderr, "failed: %s\n", agent_describe_result(&result, text, sizeof(text)));
 	return query_device(device);
 }
 
@@ -239,7 +239,7 @@ static int fence_node(struct override *override, size_t index)
 static const char *target_ambiguity(const struct override *override, const struct config *config,
 				    const struct target *target)
 {
-	if (target->twin)
+	if (target->duplicate_nodeid)
 		return "another node has the same device";
 	if (override->several_clusters && !target->cluster && !config->nr_clusters)
 		return "its section may be for another cluster";

@@ -121,14 +121,14 @@ static void remove_secrets(char *text, const struct config *config)
 	size_t i, j;
 
 	/* What is called a password is one, also where the file cannot be read. */
-	secrets_remove(text, &unknown);
+	redact_secrets(text, &unknown);
 	/* Number 0 has what [default] says. */
 	for (i = 0; config && i <= config->nr_nodes; i++) {
 		target = config_target(config,
 				       i ? config->nodes[i - 1].cluster : NULL,
 				       i ? config->nodes[i - 1].nodeid : 0);
 		for (j = 0; target && j < target->nr_devices; j++)
-			secrets_remove(text, &target->devices[j]);
+			redact_secrets(text, &target->devices[j]);
 		target_free(target);
 	}
 }

@@ -80,7 +80,7 @@ static void on_evicted(struct vcs_group *group, void *arg)
 
 	(void)group;
 	run->evicted = true;
-	kill(run->guard, GUARD_KILL);
+	kill(run->guard, SUBREAPER_SIGKILL);
 }
 
 static void leave(void *arg)
@@ -103,7 +103,7 @@ static _Noreturn void execute(const struct run *run, int go)
 
 static int begin(struct run *run)
 {
-	const struct guard guard = {
+	const struct subreaper guard = {
 		.name = "vcs-guard", .ended = leave, .arg = run->group,
 	};
 	pid_t self = getpid();
@@ -120,7 +120,7 @@ static int begin(struct run *run)
 		return -errno;
 	if (!run->guard) {
 		close(ends[1]);
-		if (!guard_fork(self, &guard))
+		if (!subreaper_fork(self, &guard))
 			execute(run, ends[0]);
 		fprintf(stderr, "vcsctl run: no process for the command: %s\n",
 			strerror(errno));
@@ -170,7 +170,7 @@ static void serve(struct run *run, int signals, int ended)
 			fprintf(stderr, "%s: %s\n", run->name,
 				vcs_group_error(run->group)->text);
 			fds[0].fd = -1;
-			kill(run->guard, GUARD_KILL);
+			kill(run->guard, SUBREAPER_SIGKILL);
 		}
 		if (poll(fds, 3, -1) > 0 && fds[1].revents)
 			on_signal(run, signals);
@@ -196,20 +196,20 @@ static int run_command(struct run *run)
 	signal(SIGTSTP, SIG_IGN);
 	signal(SIGTTIN, SIG_IGN);
 	signal(SIGTTOU, SIG_IGN);
-	signals = open_signals(true);
+	signals = daemon_open_signalfd(true);
 	ret = begin(run);
 	ended = ret ? -1 : pidfd_open(run->guard, 0);
 	if (ended < 0) {
 		ret = ret ?: -errno;
 		if (run->guard > 0)
-			kill(run->guard, GUARD_KILL);
+			kill(run->guard, SUBREAPER_SIGKILL);
 		vcs_group_leave(run->group);
 		return vcsctl_fail(VCSCTL_ERROR, "no process for the command: %s",
 				   strerror(-ret));
 	}
 	serve(run, signals, ended);
 	ret = status_of(run);
-	guard_end_all();
+	subreaper_kill_all();
 	vcs_group_leave(run->group);
 	if (run->evicted)
 		return vcsctl_fail(VCSCTL_ERROR,

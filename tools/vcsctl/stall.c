@@ -102,10 +102,11 @@ static bool dlmd_is_hung(void)
 	if (reply.fd < 0)
 		return false;
 	/* EAGAIN: the backlog is full of connections that it has not accepted. */
-	if (connect(reply.fd, (const struct sockaddr *)&show_address, sizeof(show_address)))
+	if (connect(reply.fd, (const struct sockaddr *)&dlmd_socket_address,
+		    sizeof(dlmd_socket_address)))
 		hung = errno == EAGAIN;
 	else
-		hung = !poll(&reply, 1, SHOW_REPLY_MS);
+		hung = !poll(&reply, 1, DLMD_REPLY_TIMEOUT_MS);
 	close(reply.fd);
 	return hung;
 }

@@ -96,7 +96,7 @@ static bool keep_table(struct vcsctl *ctl, const void *arg)
 
 static int leave(struct vcsctl *ctl, const char *cluster)
 {
-	notify_manager("STOPPING=1\nSTATUS=leaving");
+	notify_systemd("STOPPING=1\nSTATUS=leaving");
 	return vcsctl_leave(ctl, cluster);
 }
 
@@ -108,7 +108,7 @@ int joining_stay(struct vcsctl *ctl, struct joining *joining)
 		.arg = joining,
 		.woken = joining->conf->nr_nodes ? keep_table : NULL,
 		.ask_s = ASK_S,
-		.signals = open_signals(false),
+		.signals = daemon_open_signalfd(false),
 		.there = true,
 	};
 	int ret;
@@ -122,7 +122,7 @@ int joining_stay(struct vcsctl *ctl, struct joining *joining)
 	ret = joining_run(ctl, joining);
 	if (!ret) {
 		ways_serve(joining->cluster);
-		notify_manager("READY=1");
+		notify_systemd("READY=1");
 		ret = vcsctl_wait(ctl, &goal);
 	}
 	return ret == VCSCTL_SIGNALLED ? leave(ctl, joining->cluster) : ret;

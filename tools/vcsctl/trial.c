@@ -126,7 +126,7 @@ static int run_agent(struct trial *trial, const struct device *device,
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR, "%s: %s failed: %s; \"vcs-fenced -t\" says more",
 			   device->name ?: device->agent, action,
-			   describe_end(&result, said, sizeof(said)));
+			   agent_describe_result(&result, said, sizeof(said)));
 }
 
 static int edit_head_start(struct change *change, struct agreed *table, void *ms)
@@ -203,7 +203,7 @@ static int await_return(const struct trial *trial)
 static int undo(struct trial *trial, const struct device *device)
 {
 	if (!device->storage)
-		return device_restarts(device) ? VCSCTL_OK : run_agent(trial, device, "on");
+		return device_is_reboot_only(device) ? VCSCTL_OK : run_agent(trial, device, "on");
 	/* Here the "on" of fence_scsi would give that node's key to this machine. */
 	printf("%s, plug %s, stays off.\n"
 	       "Run that agent with \"-o on\" on the node that has lost its disks.\n"
@@ -409,8 +409,9 @@ static int prepare(struct trial *trial, uint32_t nodeid)
 	if (!trial->config)
 		return vcsctl_fail(VCSCTL_ERROR, "%s", error);
 	trial->target = config_target(trial->config, trial->cluster, nodeid);
-	if (trial->target && trial->target->twin)
-		return vcsctl_fail(VCSCTL_ERROR, FENCE_CONF ": " CONFIG_TWIN, trial->target->twin);
+	if (trial->target && trial->target->duplicate_nodeid)
+		return vcsctl_fail(VCSCTL_ERROR, FENCE_CONF ": " CONFIG_MSG_DUPLICATE,
+				   trial->target->duplicate_nodeid);
 	return trial->target ? VCSCTL_OK :
 		vcsctl_fail(VCSCTL_UNKNOWN, FENCE_CONF " has no agent for node %u",
 			    nodeid);

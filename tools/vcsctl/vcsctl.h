@@ -160,7 +160,7 @@ struct vcsctl_goal {
 	bool (*woken)(struct vcsctl *ctl, const void *arg);
 	unsigned int seconds;	/* 0: without end */
 	unsigned int ask_s;	/* how often the state is asked for; 0: 2 */
-	int signals;		/* of open_signals(): ends it; 0: none */
+	int signals;		/* of daemon_open_signalfd(): ends it; 0: none */
 	bool begins;		/* an incarnation begins with it */
 	bool there;		/* it may be reached already */
 };

@@ -93,7 +93,7 @@ static void note(struct ways *ways, const struct sockaddr_storage *from, enum wa
 	size_t i;
 
 	for (i = 0; i < ways->nr; i++)
-		if (reach_is_same(&ways->nodes[i].addr, from) && ways->back[i] < back)
+		if (ip_address_equal(&ways->nodes[i].addr, from) && ways->back[i] < back)
 			ways->back[i] = back;
 }
 
@@ -154,8 +154,8 @@ static void answer(int fd, const char *cluster)
 	ways_find(&ways, client, cluster);
 	vcs_client_close(client);
 	for (i = 0; i < ways.nr; i++)
-		if (reach_is_same(&ways.nodes[i].addr, &from) &&
-		    !reach_try(&ways.from, &ways.nodes[i], 1, 1))
+		if (ip_address_equal(&ways.nodes[i].addr, &from) &&
+		    !reach_probe(&ways.from, &ways.nodes[i], 1, 1))
 			ping(&ways, i, SENT);
 }
 

@@ -250,7 +250,7 @@ time_t __wrap_time(time_t *unused)
 
 /* tools/lib */
 
-int open_signals(bool hangup)
+int daemon_open_signalfd(bool hangup)
 {
 	return process_open(&process_current()->signals);
 }
@@ -267,7 +267,7 @@ void log_text(int priority, const char *fmt, ...)
 }
 
 void daemon_init(const char *name, bool foreground) { }
-void notify_manager(const char *text) { }
+void notify_systemd(const char *text) { }
 void notify_status(const char *text) { }
-void notify_alive(uint64_t now_ms) { }
-void protect(void) { }
+void notify_watchdog(uint64_t now_ms) { }
+void daemon_protect(void) { }

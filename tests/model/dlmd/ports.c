@@ -97,8 +97,8 @@ void callers_let_in(const struct sockaddr_storage *node)
 	let_in[current_node() - nodes][node_at(node) - nodes] = true;
 }
 
-int reach_try(const struct sockaddr_storage *from, struct reach_node *to,
-	      size_t nr, unsigned int ms)
+int reach_probe(const struct sockaddr_storage *from, struct reach_node *to,
+		size_t nr, unsigned int ms)
 {
 	const struct node *node = current_node();
 	uint64_t end = task_now() + ms * MS;
@@ -109,7 +109,7 @@ int reach_try(const struct sockaddr_storage *from, struct reach_node *to,
 		for (i = 0, nr_reached = 0; i < nr; i++) {
 			to[i].reach = node_at(&to[i].addr) == node ||
 				      is_listening(node, node_at(&to[i].addr)) ?
-				      REACH_ALL : REACH_NOT;
+				      REACH_ALL : REACH_NONE;
 			nr_reached += to[i].reach == REACH_ALL;
 		}
 		if (nr_reached < nr)
@@ -128,7 +128,7 @@ void reach_measure_loss(const struct sockaddr_storage *from, struct reach_node *
 			   REACH_LOSS_UNKNOWN : 0;
 }
 
-bool reach_is_same(const struct sockaddr_storage *a, const struct sockaddr_storage *b)
+bool ip_address_equal(const struct sockaddr_storage *a, const struct sockaddr_storage *b)
 {
 	return node_at(a) == node_at(b);
 }

@@ -30,7 +30,7 @@ const char *replay(struct disk *disk, uint64_t used, struct replayed *replayed)
 	*replayed = (struct replayed){ 0 };
 	while (seconds--) {
 		task_sleep(SECOND);
-		disk->goes_on(disk->arg);
+		disk->progress(disk->arg);
 	}
 	model_cover("journal recovery by the daemon", 1);
 	gfs2_replay_others(&current_node()->gfs2[disk->fd], used);

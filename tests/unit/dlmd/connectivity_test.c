@@ -85,7 +85,7 @@ static enum reach try(const char *from, const char *to)
 	struct reach_node node = { .addr = address(to, 1234) };
 	struct sockaddr_storage local = address(from, 1234);
 
-	assert_int_equal(reach_try(&local, &node, 1, TRIAL_MS), 0);
+	assert_int_equal(reach_probe(&local, &node, 1, TRIAL_MS), 0);
 	refused = node.refused;
 	return node.reach;
 }
@@ -131,7 +131,7 @@ static void test_nobody_listens(void **state)
 	struct timespec from, to;
 
 	clock_gettime(CLOCK_MONOTONIC, &from);
-	assert_int_equal(try(HERE, THERE), REACH_NOT);
+	assert_int_equal(try(HERE, THERE), REACH_NONE);
 	clock_gettime(CLOCK_MONOTONIC, &to);
 	assert_true((to.tv_sec - from.tv_sec) * 1000 +
 		    (to.tv_nsec - from.tv_nsec) / 1000000 >= TRIAL_MS - 100);
@@ -143,7 +143,7 @@ static void test_one_way(void **state)
 {
 	listen_there(THERE);
 	run(there, "ip rule add pref 5 ipproto tcp sport 21064 blackhole");
-	assert_int_equal(try(HERE, THERE), REACH_NOT);
+	assert_int_equal(try(HERE, THERE), REACH_NONE);
 	assert_false(refused);
 	run(there, "ip rule del pref 5");
 	assert_int_equal(try(HERE, THERE), REACH_ALL);
@@ -179,9 +179,9 @@ static void test_many_at_once(void **state)
 	for (i = 0; i < REACH_MAX; i++)
 		nodes[i].addr = address(i % 2 ? THERE : "10.9.0.3", 0);
 	listen_there(THERE);
-	assert_int_equal(reach_try(&from, nodes, REACH_MAX, TRIAL_MS), 0);
+	assert_int_equal(reach_probe(&from, nodes, REACH_MAX, TRIAL_MS), 0);
 	for (i = 0; i < REACH_MAX; i++)
-		assert_int_equal(nodes[i].reach, i % 2 ? REACH_ALL : REACH_NOT);
+		assert_int_equal(nodes[i].reach, i % 2 ? REACH_ALL : REACH_NONE);
 }
 
 static void test_address_is_gone(void **state)
@@ -189,7 +189,7 @@ static void test_address_is_gone(void **state)
 	struct reach_node node = { .addr = address(THERE, 0) };
 	struct sockaddr_storage from = address("10.9.0.77", 0);
 
-	assert_int_equal(reach_try(&from, &node, 1, TRIAL_MS), -EADDRNOTAVAIL);
+	assert_int_equal(reach_probe(&from, &node, 1, TRIAL_MS), -EADDRNOTAVAIL);
 }
 
 static int connect_there(void)
@@ -467,7 +467,7 @@ static void test_only_nodes_may_call(void **state)
 		setns(there, CLONE_NEWNET);
 		callers_refuse_strangers();
 		setns(here, CLONE_NEWNET);
-		if (try(HERE, THERE) != REACH_NOT)
+		if (try(HERE, THERE) != REACH_NONE)
 			_exit(1);
 		callers_let_in(&node);
 		_exit(try(HERE, THERE) == REACH_ALL ? 0 : 2);

@@ -56,7 +56,7 @@ static void test_every_disk_must_be_listed(void **state)
 		{ "naa.b", 2, true, false }, { "naa.a", 3, true, false },
 		{ "naa.a", 4, true, false }, { "", 1, false, true }, { "", 1, true, false },
 	}, *c;
-	char dir[] = "/tmp/disk_list_test.XXXXXX", text[LISTED_WHY_MAX];
+	char dir[] = "/tmp/disk_list_test.XXXXXX", text[DISK_REASON_MAX];
 
 	assert_false(!mkdtemp(dir) || chdir(dir) || system(make_sysfs));
 	for (c = cases; c < cases + ARRAY_SIZE(cases); c++) {

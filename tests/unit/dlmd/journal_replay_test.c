@@ -56,7 +56,7 @@ static bool disk_write(struct disk *disk, const struct disk_write *writes,
 			return false;
 		assert_in_range(writes->at + len, len, sizeof(disk_data));
 		/* A journal is clean when all of it is safe. */
-		assert_false(cached && layout_is(writes->data, GFS2_METATYPE_LH));
+		assert_false(cached && layout_block_has_type(writes->data, GFS2_METATYPE_LH));
 		cached = true;
 		memcpy(disk_data[0] + writes->at, writes->data, len);
 	}
@@ -80,7 +80,7 @@ static const char *run(uint64_t used)
 {
 	struct disk disk = { .size = sizeof(disk_data), .read = disk_read,
 			     .write = disk_write, .sync = disk_sync,
-			     .goes_on = hear, .arg = &silent };
+			     .progress = hear, .arg = &silent };
 	struct replayed replayed;
 	const char *wrong;
 

@@ -16,16 +16,16 @@ static struct device device = {
 	},
 };
 
-static struct words words;
+static struct agent_output words;
 
 static const char *summary(const char *said)
 {
 	static char line[192];
 
-	words = (struct words){ 0 };
-	words_add(&words, said, strlen(said));
-	words_clean(&words, &device);
-	words_summary(&words, line, sizeof(line));
+	words = (struct agent_output){ 0 };
+	agent_output_append(&words, said, strlen(said));
+	agent_output_sanitize(&words, &device);
+	agent_output_summarize(&words, line, sizeof(line));
 	return line;
 }
 
@@ -55,23 +55,23 @@ static void much_is_cut_between_lines(void **state)
 	char line[64];
 	int i;
 
-	words = (struct words){ 0 };
-	words_add(&words, "first\n", 6);
+	words = (struct agent_output){ 0 };
+	agent_output_append(&words, "first\n", 6);
 	for (i = 0; i < 100000; i++) {
 		snprintf(line, sizeof(line), "line %d\n", i);
-		words_add(&words, line, strlen(line));
+		agent_output_append(&words, line, strlen(line));
 	}
-	words_clean(&words, &device);
+	agent_output_sanitize(&words, &device);
 	assert_string_equal(words.text, "first");
 	for (i = 0; words.text[i]; i += strlen(words.text + i) + 1)
 		snprintf(line, sizeof(line), "%s", words.text + i);
 	assert_string_equal(line, "line 99999");
 
 	/* Half a secret would be left of this. */
-	words = (struct words){ 0 };
+	words = (struct agent_output){ 0 };
 	for (i = 0; i < 10000; i++)
-		words_add(&words, "hunter22", 8);
-	words_clean(&words, &device);
+		agent_output_append(&words, "hunter22", 8);
+	agent_output_sanitize(&words, &device);
 	assert_string_equal(words.text, "");
 }
 

@@ -75,9 +75,9 @@ static void goes_first_unless_one_has_failed(void **state)
 	if (geteuid())
 		skip();
 	run("exit 0", 5000);
-	assert_string_equal(run("nice; exit 1", 5000).said, "-20");
-	assert_string_equal(run("nice; exit 2", 5000).said, "0");
-	assert_string_equal(run("nice", 5000).said, "-20");
+	assert_string_equal(run("nice; exit 1", 5000).summary, "-20");
+	assert_string_equal(run("nice; exit 2", 5000).summary, "0");
+	assert_string_equal(run("nice", 5000).summary, "-20");
 }
 
 static void input_is_key_value(void **state)
@@ -103,7 +103,7 @@ static void exit_code_and_words(void **state)
 
 	assert_int_equal(r.end, AGENT_EXITED);
 	assert_int_equal(r.code, 7);
-	assert_string_equal(r.said, "one | two? three");
+	assert_string_equal(r.summary, "one | two? three");
 }
 
 static void crash(void **state)
@@ -122,7 +122,7 @@ static void garbage_is_bounded(void **state)
 
 	assert_int_equal(r.end, AGENT_EXITED);
 	assert_int_equal(r.code, 1);
-	assert_true(strlen(r.said) <= AGENT_TEXT_MAX);
+	assert_true(strlen(r.summary) <= AGENT_TEXT_MAX);
 	assert_int_equal(judge_action(&r), VCS_FENCE_FAILED);
 }
 
@@ -185,7 +185,7 @@ static void grandchild_keeps_output(void **state)
 	assert_true(now_ms() - start < 8000);
 	assert_int_equal(r.end, AGENT_EXITED);
 	assert_int_equal(r.code, 3);
-	assert_string_equal(r.said, "done");
+	assert_string_equal(r.summary, "done");
 	pid = read_number("child");
 	kill(pid, SIGKILL);
 }
@@ -310,7 +310,7 @@ static void missing_agent(void **state)
 	agent_start(loop, &device, "off", 5000, on_agent, &r);
 	loop_run(loop);
 	assert_int_equal(r.end, AGENT_NO_START);
-	assert_non_null(strstr(r.said, "No such file"));
+	assert_non_null(strstr(r.summary, "No such file"));
 	assert_int_equal(judge_action(&r), VCS_FENCE_UNKNOWN);
 }
 
@@ -322,8 +322,8 @@ static void refused_for(const char *name, mode_t bad, mode_t good)
 	agent_start(loop, &device, "off", 5000, on_agent, &r);
 	loop_run(loop);
 	assert_int_equal(r.end, AGENT_NO_START);
-	assert_non_null(strstr(r.said, name));
-	assert_non_null(strstr(r.said, "others may write it; chmod go-w it"));
+	assert_non_null(strstr(r.summary, name));
+	assert_non_null(strstr(r.summary, "others may write it; chmod go-w it"));
 	chmod(name, good);
 	agent_start(loop, &device, "off", 5000, on_agent, &r);
 	loop_run(loop);

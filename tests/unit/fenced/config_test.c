@@ -108,7 +108,7 @@ static void cycle_is_left_out(void **state)
 				     "option.method=cycle\noption.ip=x\n");
 	struct target *t = config_target(config, "x", 3);
 
-	assert_true(config->cycles);
+	assert_true(config->cycle_ignored);
 	assert_int_equal(t->devices->nr_options, 1);
 	target_free(t);
 	config_free(config);
@@ -333,12 +333,12 @@ static void writable_file_is_refused(void **state)
 	assert_non_null(strstr(error, "belongs to somebody else"));
 	config = config_load(path, error);
 	assert_non_null(config);
-	assert_false(config->exposed);
+	assert_false(config->readable_by_others);
 	config_free(config);
 	fchmod(fd, 0640);
 	config = config_load(path, error);
 	assert_non_null(config);
-	assert_true(config->exposed);
+	assert_true(config->readable_by_others);
 	config_free(config);
 	close(fd);
 	unlink(path);

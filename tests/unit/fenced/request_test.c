@@ -640,13 +640,13 @@ static void journal_is_known(void **state)
 	struct stat st;
 
 	unsetenv("JOURNAL_STREAM");
-	assert_false(journal_reads(fileno(file)));
+	assert_false(fd_is_journal(fileno(file)));
 	fstat(fileno(file), &st);
 	snprintf(name, sizeof(name), "%ju:%ju", (uintmax_t)st.st_dev,
 		 (uintmax_t)st.st_ino);
 	setenv("JOURNAL_STREAM", name, 1);
-	assert_true(journal_reads(fileno(file)));
-	assert_false(journal_reads(fileno(other)));
+	assert_true(fd_is_journal(fileno(file)));
+	assert_false(fd_is_journal(fileno(other)));
 	unsetenv("JOURNAL_STREAM");
 	fclose(file);
 	fclose(other);

@@ -80,7 +80,7 @@ bool threads_work(const struct job_order *order)
 	return false;
 }
 
-json_t *guestd_ask(const char *verb, const char *guest, unsigned int prefer)
+json_t *guestd_request(const char *verb, const char *guest, unsigned int prefer)
 {
 	char reply[1024];
 	ssize_t len;

@@ -61,14 +61,14 @@ const char *__wrap_layout_read(struct layout *layout, struct disk *disk)
 	return NULL;
 }
 
-const char *__wrap_layout_open(struct layout_journal *journal, struct layout *layout,
-			       unsigned int number)
+const char *__wrap_layout_open_journal(struct layout_journal *journal, struct layout *layout,
+				       unsigned int number)
 {
 	*journal = (struct layout_journal){ layout, .inode = number, .blocks = 1 };
 	return NULL;
 }
 
-uint64_t __wrap_layout_find(struct layout_journal *journal, uint32_t number)
+uint64_t __wrap_layout_map_block(struct layout_journal *journal, uint32_t number)
 {
 	return FIRST_JOURNAL + journal->inode;
 }
