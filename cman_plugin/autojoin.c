@@ -16,8 +16,8 @@
 #include <net/net_namespace.h>
 
 #include "autojoin.h"
-#include "config.h"
-#include "shell.h"
+#include "options.h"
+#include "timer.h"
 
 static char *join;
 

@@ -14,10 +14,15 @@
 #include <crypto/chacha20poly1305.h>
 #include <kunit/visibility.h>
 #include <linux/errno.h>
+#include <linux/firmware.h>
+#include <linux/highmem.h>
 #include <linux/kernel.h>
+#include <linux/mm.h>
+#include <linux/mutex.h>
 #include <linux/random.h>
 #include <linux/siphash.h>
 #include <linux/string.h>
+#include <linux/vmalloc.h>
 
 #include "compat.h"
 #include "core/link.h"
@@ -138,4 +143,139 @@ enum cman_drop cman_open(const struct cman_key *key,
 		return CMAN_DROP_AUTH;
 	*len = packet_len - CMAN_OUTER_LEN - CMAN_TAG_LEN;
 	return CMAN_DROP_NONE;
+}
+
+void cman_keys_init(struct cman_keys *keys, const struct cman_key *key)
+{
+	seqlock_init(&keys->lock);
+	keys->key[0] = *key;
+	keys->nr = 1;
+}
+
+void cman_keys_take(struct cman_keys *keys, const struct cman_nodes *nodes, u64 quiet_until_ms)
+{
+	if (!nodes->nr_keys)
+		return;
+	if (nodes->nr_keys < keys->nr)
+		WRITE_ONCE(keys->quiet_until_ms, quiet_until_ms);
+	write_seqlock(&keys->lock);
+	memcpy(keys->key, nodes->keys, sizeof(keys->key));
+	keys->nr = nodes->nr_keys;
+	keys->seals = 0;
+	write_sequnlock(&keys->lock);
+}
+
+void cman_keys_use_next(struct cman_keys *keys)
+{
+	write_seqlock(&keys->lock);
+	keys->seals = keys->nr - 1;
+	write_sequnlock(&keys->lock);
+}
+
+void cman_keys_seal(struct cman_keys *keys, struct cman_outer *outer, u8 *packet, size_t len)
+{
+	struct cman_key key;
+	unsigned int seq;
+
+	do {
+		seq = read_seqbegin(&keys->lock);
+		key = keys->key[keys->seals];
+	} while (read_seqretry(&keys->lock, seq));
+	cman_seal(&key, outer, packet, len);
+	cman_key_wipe(&key);
+}
+
+static unsigned int copy_keys(struct cman_keys *keys, struct cman_key *copy)
+{
+	unsigned int seq, nr;
+
+	do {
+		seq = read_seqbegin(&keys->lock);
+		memcpy(copy, keys->key, sizeof(keys->key));
+		nr = keys->nr;
+	} while (read_seqretry(&keys->lock, seq));
+	return nr;
+}
+
+enum cman_drop cman_keys_open(struct cman_keys *keys, const struct cman_outer *outer, u8 *packet,
+			      size_t packet_len, size_t *len, bool *next)
+{
+	struct cman_key key[ARRAY_SIZE(keys->key)];
+	unsigned int nr = copy_keys(keys, key);
+	enum cman_drop drop;
+
+	/* A packet that does not open stays as it is. */
+	drop = cman_open(&key[0], outer, packet, packet_len, len);
+	*next = drop && nr > 1;
+	if (*next)
+		drop = cman_open(&key[1], outer, packet, packet_len, len);
+	memzero_explicit(key, sizeof(key));
+	return drop;
+}
+
+bool cman_keys_prove(struct cman_keys *keys, u64 cluster, u32 nodeid,
+		     const struct cman_notice *notice)
+{
+	struct cman_key key[ARRAY_SIZE(keys->key)];
+	unsigned int nr = copy_keys(keys, key);
+	bool good = false;
+
+	while (nr--)
+		good |= notice->proof ==
+			cman_notice_proof(&key[nr], cluster, nodeid, notice->number);
+	memzero_explicit(key, sizeof(key));
+	return good;
+}
+
+static DEFINE_MUTEX(key_lock);
+
+/*
+ * The loader may have mapped its pages read-only (of a compressed file it
+ * does); they go back to the system, so they are wiped by another way. What
+ * was built into the kernel stays there.
+ */
+static void wipe(const struct firmware *file)
+{
+	const u8 *data = file->data, *end = file->data + file->size;
+	size_t len;
+	void *page;
+
+	/* No priv: built in, which may lie among vmalloc's addresses too. */
+	if (!file->priv || !is_vmalloc_addr(data))
+		return;
+	for (; data < end; data += len) {
+		len = min_t(size_t, end - data, PAGE_SIZE - offset_in_page(data));
+		page = kmap_local_page(vmalloc_to_page(data));
+		memzero_explicit(page + offset_in_page(data), len);
+		kunmap_local(page);
+	}
+}
+
+/**
+ * cman_key_load() - read vcs/NAME.key
+ * @cluster: NAME
+ * @key: filled in; zero unless it succeeds
+ * @why: what is wrong with the file, or NULL
+ *
+ * Context: process context, may sleep.
+ * Return: 0, -EINVAL when the file holds no key, or what the loader says.
+ */
+int cman_key_load(const char *cluster, struct cman_key *key, const char **why)
+{
+	char name[sizeof("vcs/.key") + VCS_NAME_MAX];
+	const struct firmware *file;
+	int err;
+
+	cman_key_wipe(key);
+	*why = NULL;
+	scnprintf(name, sizeof(name), "vcs/%s.key", cluster);
+	mutex_lock(&key_lock);
+	err = firmware_request_nowarn(&file, name, NULL);
+	if (!err) {
+		*why = cman_key_parse(key, file->data, file->size);
+		wipe(file);
+		release_firmware(file);
+	}
+	mutex_unlock(&key_lock);
+	return *why ? -EINVAL : err;
 }

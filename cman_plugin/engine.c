@@ -17,10 +17,9 @@
 
 #include "core/members.h"
 #include "engine.h"
-#include "liveness.h"
-#include "outgoing.h"
-#include "shell.h"
-#include "table.h"
+#include "nodelist.h"
+#include "send.h"
+#include "timer.h"
 
 static_assert(CMAN_QUEUE_SIZE >= 2 * CMAN_ACTIONS_ROOM);
 

@@ -8,8 +8,8 @@
 #include <linux/skbuff.h>
 #include <net/dst_cache.h>
 
-#include "config.h"
 #include "core/wire.h"
+#include "options.h"
 
 struct net;
 struct socket;

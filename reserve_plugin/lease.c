@@ -4,17 +4,15 @@
  * opens it, and hands it over by writing its descriptor to the parameter "watchdog". From then on
  * no process is needed, and no other can open it.
  */
-#define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
-
 #include <linux/file.h>
 #include <linux/fs.h>
 #include <linux/module.h>
-#include <linux/reboot.h>
 #include <linux/watchdog.h>
 
-#include "guard.h"
 #include "lease.h"
 #include "path.h"
+#include "register.h"
+#include "worker.h"
 
 #define TICK_MS		500
 /* A question has had its time. */
@@ -29,30 +27,6 @@ static DECLARE_DELAYED_WORK(tick_work, tick);
 static int feed(struct file *file)
 {
 	return file->f_op->unlocked_ioctl(file, WDIOC_KEEPALIVE, 0);
-}
-
-static void restart(const struct reserve_guard *guard, const char *why, const char *disk)
-{
-	pr_emerg("%s: restarting: %s%s\n", guard->cluster, why, disk);
-	emergency_restart();
-}
-
-int reserve_lease_lost_locked(struct reserve_disk *disk)
-{
-	if (disk->guard->stage < RESERVE_ENDS)
-		restart(disk->guard, "this node was fenced: its key is gone from ", disk->name);
-	return -ESHUTDOWN;
-}
-
-const struct reserve_disk *reserve_lease_silent_locked(const struct reserve_guard *guard, u64 ms)
-{
-	const struct reserve_disk *disk, *longest = NULL;
-
-	reserve_for_each_disk(disk, guard)
-		if (disk->waits_since_ms && reserve_now_ms() - disk->waits_since_ms >= ms &&
-		    (!longest || disk->waits_since_ms < longest->waits_since_ms))
-			longest = disk;
-	return longest;
 }
 
 /* An array has other work than questions: one disk a tick, in turn, as long as all answer. */
@@ -99,7 +73,7 @@ static bool enforce_locked(const struct reserve_guard *guard)
 	if (!has_promised(guard))
 		return true;
 	if (age_ms >= RESERVE_LEASE_MS)
-		restart(guard, "neither a disk nor a majority answers", "");
+		reserve_reboot(guard, "neither a disk nor a majority answers", "");
 	return age_ms <= RESERVE_FRESH_MS;
 }
 
@@ -113,7 +87,8 @@ static void tick(struct work_struct *work)
 		if (guard->arming && is_on_all_disks(guard))
 			vouch_locked(guard);
 		ask_locked(guard);
-		reserve_guard_look_locked(guard);
+		reserve_scan_if_needed_locked(guard);
+		reserve_report_status_locked(guard);
 	}
 	/* Nothing that sleeps comes between the look at the clock and the watchdog. */
 	list_for_each_entry(guard, &reserve_guards, node)
@@ -121,7 +96,7 @@ static void tick(struct work_struct *work)
 	if (feeds && watchdog && feed(watchdog))
 		list_for_each_entry(guard, &reserve_guards, node)
 			if (has_promised(guard))
-				restart(guard, "the watchdog has failed", "");
+				reserve_reboot(guard, "the watchdog has failed", "");
 	if (watchdog || !list_empty(&reserve_guards))
 		queue_delayed_work(lease_wq, &tick_work, msecs_to_jiffies(TICK_MS));
 	mutex_unlock(&reserve_lock);

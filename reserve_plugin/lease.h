@@ -21,14 +21,10 @@
 #define RESERVE_OFF_MS		(RESERVE_FRESH_MS + RESERVE_LEASE_MS + 1000)
 
 bool reserve_lease_has_watchdog_locked(void);
-/* The disk that has been silent for longest, and for at least @ms; or NULL. */
-const struct reserve_disk *reserve_lease_silent_locked(const struct reserve_guard *guard, u64 ms);
 /* There is a guard, and its lease begins. */
 void reserve_lease_begin(void);
 /* A guard has ended. After the last one the watchdog stops. */
 void reserve_lease_end_locked(void);
-/* The key is gone. Restarts the machine; returns an errno only if the guard has ended. */
-int reserve_lease_lost_locked(struct reserve_disk *disk);
 int reserve_lease_start(void);
 void reserve_lease_stop(void);
 

@@ -6,13 +6,11 @@
 #include <linux/module.h>
 #include <vcs_version.h>
 
-#include "enrol.h"
+#include "context.h"
 #include "fence.h"
-#include "guard.h"
 #include "lease.h"
-#include "scsi.h"
-
-struct workqueue_struct *reserve_wq;
+#include "register.h"
+#include "worker.h"
 
 static struct vcs_fence_method method = {
 	.name = "reserve",

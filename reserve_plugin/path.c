@@ -1,26 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The work of a path takes one step after the other, until none is due: the path gets the key
- * (enrol.c), cuts other nodes off (fence.c), asks for the lease, and ends.
- *
- * A survivor that is short of memory may be waiting for this very fence. So the buffers come with
- * the path, and the block layer gets the little that it needs from the reserves.
+ * Basic operations on disks and paths: send a reservation command, wake a path worker, block I/O,
+ * and reboot the node when a disk shows that the node has been fenced.
  */
-#include <linux/sched/mm.h>
-#include <linux/slab.h>
+#define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
-#include "enrol.h"
-#include "fence.h"
-#include "guard.h"
-#include "lease.h"
+#include <linux/reboot.h>
+
 #include "path.h"
 
-/* Nobody tells when a link is back, and multipathd will use it soon. */
-#define LINK_POLL_MS	20
-/* A device is found before its driver has it, and udev comes right after that. */
-#define NEW_MS		2000
-#define RETRY_MS	100
-#define RETRY_ENROL_MS	500
+DEFINE_MUTEX(reserve_lock);	/* see reserve.h */
+LIST_HEAD(reserve_guards);
+struct workqueue_struct *reserve_wq;
 
 /* One command of the transport. */
 #define unlocked(command)			\
@@ -32,6 +23,31 @@
 	mutex_lock(&reserve_lock);		\
 	__err;					\
 })
+
+void reserve_reboot(const struct reserve_guard *guard, const char *why, const char *disk)
+{
+	pr_emerg("%s: restarting: %s%s\n", guard->cluster, why, disk);
+	emergency_restart();
+}
+
+int reserve_lease_lost_locked(struct reserve_disk *disk)
+{
+	if (disk->guard->stage < RESERVE_ENDS)
+		reserve_reboot(disk->guard, "this node was fenced: its key is gone from ",
+			       disk->name);
+	return -ESHUTDOWN;
+}
+
+const struct reserve_disk *reserve_lease_silent_locked(const struct reserve_guard *guard, u64 ms)
+{
+	const struct reserve_disk *disk, *longest = NULL;
+
+	reserve_for_each_disk(disk, guard)
+		if (disk->waits_since_ms && reserve_now_ms() - disk->waits_since_ms >= ms &&
+		    (!longest || disk->waits_since_ms < longest->waits_since_ms))
+			longest = disk;
+	return longest;
+}
 
 void reserve_path_wake_locked(struct reserve_disk *disk)
 {
@@ -89,164 +105,4 @@ int reserve_path_change_relock(struct reserve_path *path, u64 old, u64 new)
 int reserve_path_take_over_relock(struct reserve_path *path)
 {
 	return unlocked(path->transport->take_over(path->device, path->disk->guard->key));
-}
-
-/* R6. The answer is about some moment after the question was sent, and only that is certain. */
-static int ask_relock(struct reserve_path *path)
-{
-	struct reserve_disk *disk = path->disk;
-	u64 asked_ns = ktime_get_boottime_ns();
-	int err;
-
-	path->asks = false;
-	err = reserve_path_reserve_relock(path);
-	if (err == RESERVE_CONFLICT)
-		return reserve_lease_lost_locked(disk);
-	/* Without a reservation some disks call a missing key another error. */
-	if (err)
-		return reserve_path_read_keys_relock(path) ?: err;
-	disk->waits_since_ms = 0;
-	disk->asked_ns = max(disk->asked_ns, asked_ns);
-	disk->guard->answered_ms = max(disk->guard->answered_ms, div_u64(asked_ns, NSEC_PER_MSEC));
-	/* A new path may be waiting for this answer. */
-	reserve_path_wake_locked(disk);
-	return 0;
-}
-
-/* 0: a step was taken. -ENODATA: none is due. */
-static int step_relock(struct reserve_path *path)
-{
-	int err;
-
-	if (!path->keyed)
-		return reserve_enrol_relock(path);
-	if (path->asks)
-		return ask_relock(path);
-	err = reserve_fence_step_relock(path);
-	path->asks |= err == RESERVE_CONFLICT;
-	return err;
-}
-
-static void end_relock(struct reserve_path *path)
-{
-	struct reserve_guard *guard = path->disk->guard;
-
-	if (guard->stage == RESERVE_ENDS_KEYLESS && path->disk->armed &&
-	    path->transport->link(path->device) == RESERVE_LINK_UP)
-		reserve_path_change_relock(path, guard->key, 0);
-	reserve_path_hold_locked(path, false);
-	list_del(&path->node);
-	cancel_delayed_work(&path->work);
-	guard->searches = true;
-}
-
-/* When to look again; 0: when it is woken; -1: the path has ended. */
-static long run_relock(struct reserve_path *path)
-{
-	enum reserve_link link;
-	bool doubted;
-	u64 now;
-	int err;
-
-	for (;;) {
-		link = path->transport->link(path->device);
-		now = reserve_now_ms();
-		doubted = reserve_enrol_doubts_locked(path);
-		if ((link == RESERVE_LINK_GONE && !doubted) ||
-		    path->disk->guard->stage >= RESERVE_ENDS) {
-			end_relock(path);
-			return -1;
-		}
-		if (link == RESERVE_LINK_GONE)
-			reserve_enrol_witness_locked(path);
-		if (link != RESERVE_LINK_UP) {
-			/* No write reaches a device that is gone, and its removal must not wait. */
-			reserve_path_hold_locked(path, doubted && link == RESERVE_LINK_DOWN);
-			return path->keyed ? 0 : now - path->found_ms < NEW_MS ? 1 : LINK_POLL_MS;
-		}
-		if (now < path->pauses_until_ms)
-			return path->pauses_until_ms - now;
-		err = step_relock(path);
-		if (err == -ENODATA)
-			return 0;
-		if (err)
-			path->pauses_until_ms = reserve_now_ms() +
-						(path->keyed ? RETRY_MS : RETRY_ENROL_MS);
-	}
-}
-
-static void path_free(struct reserve_path *path)
-{
-	if (path)
-		kfree(path->keys);
-	kfree(path);
-}
-
-static void path_work(struct work_struct *work)
-{
-	struct reserve_path *path = container_of(to_delayed_work(work), struct reserve_path, work);
-	struct reserve_guard *guard = path->disk->guard;
-	unsigned int flags = memalloc_noreclaim_save();
-	long ms;
-
-	mutex_lock(&reserve_lock);
-	ms = run_relock(path);
-	if (ms > 0)
-		queue_delayed_work(reserve_wq, &path->work, msecs_to_jiffies(ms));
-	mutex_unlock(&reserve_lock);
-	memalloc_noreclaim_restore(flags);
-	if (ms >= 0)
-		return;
-	path->transport->put(path->device);
-	path_free(path);
-	reserve_guard_put(guard);
-}
-
-/* The disk that this device would be a new path to; or NULL. */
-static struct reserve_disk *wants_locked(struct reserve_guard *guard, const char *name,
-					 const void *device)
-{
-	struct reserve_disk *disk;
-	struct reserve_path *path;
-
-	reserve_for_each_disk(disk, guard) {
-		if (guard->stage >= RESERVE_ENDS || strcmp(disk->name, name))
-			continue;
-		list_for_each_entry(path, &disk->paths, node)
-			if (path->device == device)
-				return NULL;
-		return disk;
-	}
-	return NULL;
-}
-
-bool reserve_path_found(void *arg, const char *name, const struct reserve_transport *transport,
-			void *device)
-{
-	struct reserve_path *path = kzalloc(sizeof(*path), GFP_NOIO);
-	struct reserve_guard *guard = arg;
-	struct reserve_disk *disk;
-
-	if (path)
-		path->keys = kmalloc(sizeof(*path->keys), GFP_NOIO);
-	mutex_lock(&reserve_lock);
-	disk = wants_locked(guard, name, device);
-	if (disk && (!path || !path->keys)) {
-		guard->searches = true;
-		disk = NULL;
-	}
-	if (disk) {
-		kref_get(&guard->ref);
-		path->disk = disk;
-		path->transport = transport;
-		path->device = device;
-		path->found_ms = reserve_now_ms();
-		INIT_DELAYED_WORK(&path->work, path_work);
-		list_add_tail(&path->node, &disk->paths);
-		queue_delayed_work(reserve_wq, &path->work, 0);
-	}
-	mutex_unlock(&reserve_lock);
-	if (!disk)
-		path_free(path);
-	return disk;
 }

@@ -5,9 +5,12 @@
 
 #include "reserve.h"
 
-/* A reserve_found_fn; @guard is held. */
-bool reserve_path_found(void *guard, const char *name,
-			const struct reserve_transport *transport, void *device);
+void reserve_reboot(const struct reserve_guard *guard, const char *why, const char *disk);
+/* The key is gone. Restarts the machine; returns an errno only if the guard has ended. */
+int reserve_lease_lost_locked(struct reserve_disk *disk);
+/* The disk that has been silent for longest, and for at least @ms; or NULL. */
+const struct reserve_disk *reserve_lease_silent_locked(const struct reserve_guard *guard, u64 ms);
+
 /* Something may be due on the paths of this disk. */
 void reserve_path_wake_locked(struct reserve_disk *disk);
 /* Each path that has the key is to ask whether it still has. */

@@ -20,7 +20,7 @@
 #include <linux/vcs_provider.h>
 #include <linux/workqueue.h>
 
-#include "cut.h"
+#include "preempt.h"
 #include "transport.h"
 
 #define RESERVE_FENCES	16	/* as many as the switch has turns */
@@ -105,6 +105,11 @@ extern struct workqueue_struct *reserve_wq;
 static inline u64 reserve_now_ms(void)
 {
 	return ktime_to_ms(ktime_get_boottime());
+}
+
+static inline bool is_nvme(const struct reserve_disk *disk)
+{
+	return str_has_prefix(disk->name, RESERVE_NVME_PREFIX);
 }
 
 #endif

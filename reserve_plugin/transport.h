@@ -51,4 +51,15 @@ struct reserve_transport {
 typedef bool (*reserve_found_fn)(void *arg, const char *disk,
 				 const struct reserve_transport *transport, void *device);
 
+/* For each new device. Nobody can use it before @appears has returned. */
+int reserve_scsi_start(void (*appears)(const char *disk), void (*appeared)(void));
+void reserve_scsi_stop(void);
+/* Each path to each disk of this machine. */
+void reserve_scsi_find(reserve_found_fn found, void *arg);
+
+#define RESERVE_NVME_PREFIX	"nvme-"
+
+/* The one path to @disk, if it is there. -EOPNOTSUPP: not with this kernel. */
+int reserve_nvme_find(const char *disk, reserve_found_fn found, void *arg);
+
 #endif

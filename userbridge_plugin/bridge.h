@@ -63,7 +63,6 @@ struct ub_bridge {
 extern struct genl_family ub_genl_family;
 extern struct workqueue_struct *ub_wq;
 
-/* bridge.c */
 int ub_bridge_start(struct vcs_cluster *cluster, const char *options);
 void ub_bridge_stop(struct ub_bridge *bridge, enum vcs_leave_how how);
 struct ub_bridge *ub_bridge_get(struct net *net, const char *cluster);
@@ -79,6 +78,7 @@ void ub_bridges_wake(void);
 void ub_bridge_settle(struct ub_bridge *bridge);
 void ub_bridge_rearm_locked(struct ub_bridge *bridge);
 void ub_bridge_drop_locked(struct ub_bridge *bridge, const char *why);
+void ub_flush_locked(struct ub_bridge *bridge);
 u64 ub_now_ms(void);
 
 static inline int ub_put_u64(struct sk_buff *skb, int attr, u64 value)

@@ -15,11 +15,6 @@
 #include <vcs_version.h>
 
 #include "bridge.h"
-#include "owner.h"
-#include "request.h"
-#include "send.h"
-
-struct workqueue_struct *ub_wq;
 
 static int bridge_join(struct vcs_cluster *cluster,
 		       const struct vcs_join_args *args)

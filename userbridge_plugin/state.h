@@ -66,6 +66,42 @@ struct ub_state {
 #define UB_STALLED	(1U << 0)
 #define UB_GRACE_OVER	(1U << 1)
 
+void ub_init(struct ub_state *state, u32 grace_ms);
+int ub_claim(struct ub_state *state, u64 owner, u64 cookie, u32 deadline_ms,
+	     u64 now, struct ub_refusal *refusal);
+int ub_check_owner(struct ub_state *state, u64 owner, u64 cookie, u64 now,
+		   struct ub_refusal *refusal);
+int ub_check_resumed(const struct ub_state *state, struct ub_refusal *refusal);
+/* The owner is gone, whatever way; true: the kernel's view must be frozen. */
+bool ub_drop_owner(struct ub_state *state, u64 now);
+int ub_check_resume(const struct ub_state *state,
+		    const struct vcs_uuid *lifetime, u64 generation,
+		    struct ub_refusal *refusal);
+void ub_resumed(struct ub_state *state);
+unsigned int ub_tick(struct ub_state *state, u64 now);
+/* When ub_tick() has something to say next; U64_MAX never. */
+u64 ub_next_tick(const struct ub_state *state);
+u64 ub_grace_left(const struct ub_state *state, u64 now);
+
+int ub_ask(struct ub_state *state, enum vcs_ub_cmd cmd, u32 value);
+/* LEAVE, in place of all that may be forgotten; @how: enum vcs_ub_how */
+void ub_leave(struct ub_state *state, u32 how);
+/* It was asked for, and has no answer. */
+bool ub_leave_waits(const struct ub_state *state);
+int ub_submit(struct ub_state *state, const void *data, size_t len);
+/* True once: there is room again for somebody who was turned away. */
+bool ub_has_room(struct ub_state *state);
+int ub_fence_begin(struct ub_state *state, u32 nodeid, u64 incarnation,
+		   u64 fence_cookie, struct ub_refusal *refusal);
+/* The core did not take it. */
+void ub_fence_undo(struct ub_state *state, u64 fence_cookie);
+bool ub_fence_result(struct ub_state *state, u64 fence_cookie, u32 result);
+/* RESULT; @cmd: what it answered */
+int ub_answer(struct ub_state *state, u64 seq, enum vcs_ub_cmd *cmd,
+	      struct ub_refusal *refusal);
+struct ub_request *ub_next_unsent(struct ub_state *state);
+u32 ub_pending(const struct ub_state *state);
+
 /* state.c: views and records. Between begin and end nothing is to be sent. */
 void ub_view_begin(struct ub_state *state, u64 generation);
 void ub_view_end(struct ub_state *state, const struct vcs_uuid *lifetime,

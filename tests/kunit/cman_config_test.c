@@ -3,7 +3,7 @@
 #include <linux/inet.h>
 #include <linux/slab.h>
 
-#include "cman_plugin/config.h"
+#include "cman_plugin/options.h"
 #include "suite.h"
 
 static int parse_text(struct cman_join *join, const char *text, char *why,

@@ -6,8 +6,8 @@
 
 #include "cman_plugin/core/members.h"
 #include "cman_plugin/engine.h"
-#include "cman_plugin/outgoing.h"
-#include "cman_plugin/where.h"
+#include "cman_plugin/send.h"
+#include "cman_plugin/addr.h"
 #include "suite.h"
 
 #define MANY	10000

@@ -5,7 +5,7 @@
  */
 #include <linux/string.h>
 
-#include "cman_plugin/keys.h"
+#include "cman_plugin/crypto.h"
 #include "suite.h"
 
 #define MESSAGE "a message of some length, to be kept as it is"

@@ -3,7 +3,7 @@
 #include <linux/completion.h>
 #include <linux/ktime.h>
 
-#include "cman_plugin/kick.h"
+#include "cman_plugin/timer.h"
 #include "suite.h"
 
 #define MS NSEC_PER_MSEC

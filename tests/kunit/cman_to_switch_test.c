@@ -8,7 +8,7 @@
 #include <linux/slab.h>
 
 #include "cman_plugin/engine.h"
-#include "cman_plugin/to_switch.h"
+#include "cman_plugin/upcall.h"
 #include "suite.h"
 
 /* The core. One test at a time, one thread: no lock. */

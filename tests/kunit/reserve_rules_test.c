@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* The pure files of vcs_reserve: whose a key is, and when a cut is proved. */
-#include "reserve_plugin/cut.h"
+#include "reserve_plugin/preempt.h"
 #include "suite.h"
 
 static u64 key_of(const char *cluster, u32 nodeid, u8 machine, u64 incarnation, u32 nr_disks)

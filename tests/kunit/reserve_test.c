@@ -11,10 +11,11 @@
 #include <scsi/scsi_driver.h>
 
 #include "reserve_plugin/compat.h"
-#include "reserve_plugin/enrol.h"
+#include "reserve_plugin/register.h"
 #include "reserve_plugin/fence.h"
-#include "reserve_plugin/guard.h"
+#include "reserve_plugin/context.h"
 #include "reserve_plugin/lease.h"
+#include "reserve_plugin/worker.h"
 #include "suite.h"
 
 /* The kernel functions behind these differ between versions, so replace the calls. */
@@ -25,7 +26,7 @@ static void array_for_each(void *data, int (*fn)(struct device *dev, void *data)
 #define reserve_scsi_execute array_execute
 #define reserve_drain array_drain
 #define class_for_each_device(class, start, data, fn) array_for_each(data, fn)
-#include "reserve_plugin/scsi.c"
+#include "reserve_plugin/transport_scsi.c"
 
 /* The limits that the documentation promises, independent of lease.h. */
 #define LAST_FEED_MS	1500
@@ -80,8 +81,6 @@ static struct {
 
 static struct fake_path path_a, path_b, new_path;
 static struct fake_path *const paths[] = { &path_a, &path_b, &new_path };
-
-struct workqueue_struct *reserve_wq;
 
 static void run_for(u32 ms)
 {

@@ -9,8 +9,7 @@
 
 #include "tests/kunit/ub_world.h"
 #include "userbridge_plugin/bridge.h"
-#include "userbridge_plugin/owner.h"
-#include "userbridge_plugin/request.h"
+#include "userbridge_plugin/state.h"
 #include "vcs/membership/leave.h"
 #include "suite.h"
 

@@ -4,8 +4,7 @@
  */
 #include <linux/slab.h>
 
-#include "userbridge_plugin/owner.h"
-#include "userbridge_plugin/request.h"
+#include "userbridge_plugin/state.h"
 #include "suite.h"
 
 #define GRACE	10000

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* An address as sockets have it, and as messages and tables have it. */
+#ifndef _CMAN_ADDR_H
+#define _CMAN_ADDR_H
+
+#include <net/ipv6.h>
+
+#include "options.h"
+
+static inline bool cman_same_addr(const union cman_addr *a, const union cman_addr *b)
+{
+	return !memcmp(a, b, sizeof(*a));
+}
+
+/* One machine's, and not in need of an interface beside it. */
+static inline bool cman_is_unicast(const union cman_addr *addr)
+{
+	__be32 v4 = addr->in.sin_addr.s_addr;
+
+	if (addr->sa.sa_family == AF_INET6)
+		return (ipv6_addr_type(&addr->in6.sin6_addr) &
+			(IPV6_ADDR_UNICAST | IPV6_ADDR_LINKLOCAL |
+			 IPV6_ADDR_MAPPED)) == IPV6_ADDR_UNICAST;
+	return !ipv4_is_zeronet(v4) && !ipv4_is_multicast(v4) &&
+	       !ipv4_is_lbcast(v4);
+}
+
+/* One that is not known has port 0. */
+static inline void cman_where_write(struct cman_where *where, const union cman_addr *addr)
+{
+	struct in6_addr ip;
+
+	if (addr->sa.sa_family == AF_INET6)
+		ip = addr->in6.sin6_addr;
+	else
+		ipv6_addr_set_v4mapped(addr->in.sin_addr.s_addr, &ip);
+	memcpy(where->ip, &ip, sizeof(where->ip));
+	where->port = ntohs(addr->in.sin_port);
+}
+
+static inline void cman_where_read(union cman_addr *addr, const struct cman_where *where)
+{
+	struct in6_addr ip;
+
+	memcpy(&ip, where->ip, sizeof(ip));
+	memset(addr, 0, sizeof(*addr));
+	if (!where->port)
+		return;
+	if (ipv6_addr_v4mapped(&ip)) {
+		addr->in.sin_family = AF_INET;
+		addr->in.sin_addr.s_addr = ip.s6_addr32[3];
+	} else {
+		addr->in6.sin6_family = AF_INET6;
+		addr->in6.sin6_addr = ip;
+	}
+	addr->in.sin_port = htons(where->port);
+}
+
+#endif /* _CMAN_ADDR_H */

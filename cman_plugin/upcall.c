@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The one work item that tells the core, in order, what the state machine
+ * decided. It takes one action at a time out of the queue, under engine.lock,
+ * and acts on its copy without any lock; the core may take its time.
+ */
+#include <linux/ktime.h>
+#include <linux/log2.h>
+
+#include "core/text.h"
+#include "engine.h"
+#include "upcall.h"
+
+/* The next action and what belongs to it, out of the queue. */
+static bool take_action(struct cman_engine *engine)
+{
+	struct cman_action *action = &engine->action;
+	bool found;
+
+	spin_lock_bh(&engine->lock);
+	found = engine->running &&
+		kfifo_out(&engine->queue, (u8 *)action, sizeof(*action));
+	if (found && action->type == CMAN_ACT_VIEW)
+		found = kfifo_out(&engine->queue, (u8 *)&engine->payload.view,
+				  sizeof(engine->payload.view));
+	else if (found && action->type == CMAN_ACT_RECORD)
+		found = kfifo_out(&engine->queue, engine->payload.data,
+				  action->record.len);
+	spin_unlock_bh(&engine->lock);
+	return found;
+}
+
+/*
+ * The core and the state machine disagree, and only one of them is right. The
+ * others see this node fall silent, and will act on it. So every listener that
+ * needs quorum stops, and a member freezes; a node that joins does not become one.
+ */
+static void stand_still(struct cman_engine *engine, const char *why, int err)
+{
+	spin_lock_bh(&engine->lock);
+	engine->running = false;
+	spin_unlock_bh(&engine->lock);
+	vcs_log(engine->cluster, VCS_LOG_PROVIDER, 0, 0, "%s (%d)", why, err);
+	if (engine->generation) {
+		vcs_set_quorate(engine->cluster, &engine->uuid,
+				engine->generation, false, why);
+		vcs_provider_lost(engine->cluster, 0, why);
+	} else {
+		vcs_join_failed(engine->cluster, err, why);
+	}
+	complete_all(&engine->left);
+}
+
+/* The port is this provider's, and means nothing to others. */
+static void fill_addresses(struct cman_engine *engine, struct cman_view *view)
+{
+	union cman_addr addr;
+	struct vcs_member *m;
+
+	spin_lock_bh(&engine->lock);
+	for (m = view->members; m < view->members + view->nr_members; m++) {
+		addr = *cman_contact_address_locked(engine, m->nodeid, m->incarnation);
+		addr.in.sin_port = 0;
+		memcpy(&m->addr, &addr, sizeof(addr));
+	}
+	spin_unlock_bh(&engine->lock);
+}
+
+static void publish_view(struct cman_engine *engine)
+{
+	struct cman_view *view = &engine->payload.view;
+	struct vcs_view_update update = {
+		.uuid = view->uuid,
+		.generation = view->generation,
+		.expected_votes = view->expected_votes,
+		.quorum = view->quorum,
+		.members = view->members,
+		.departed = view->departed,
+		.fenced = view->fenced,
+		.nr_members = view->nr_members,
+		.nr_departed = view->nr_departed,
+		.nr_fenced = view->nr_fenced,
+	};
+	char text[VCS_REASON_MAX + 1];
+	const char *why;
+	int err;
+
+	fill_addresses(engine, view);
+	err = vcs_publish_view(engine->cluster, &update, &why);
+	if (!err) {
+		engine->uuid = view->uuid;
+		engine->generation = view->generation;
+	} else if (err != -ESHUTDOWN) {
+		scnprintf(text, sizeof(text), "the core refused a view: %s",
+			  why);
+		stand_still(engine, text, err);
+	}
+}
+
+static void deliver_record(struct cman_engine *engine)
+{
+	const struct cman_action *action = &engine->action;
+	int err;
+
+	err = vcs_deliver_msg(engine->cluster, &engine->uuid,
+			      action->record.generation, action->record.from,
+			      engine->payload.data, action->record.len);
+	/* A record that the core cannot read is void on every node alike. */
+	if (err && err != -ESHUTDOWN)
+		vcs_log(engine->cluster, VCS_LOG_PROVIDER, action->record.from,
+			0, "the core refused a record (%d)", err);
+}
+
+static void set_quorate(struct cman_engine *engine)
+{
+	const struct cman_action *action = &engine->action;
+	char reason[VCS_REASON_MAX + 1];
+	int err;
+
+	spin_lock_bh(&engine->lock);
+	cman_quorum_text(&engine->sm->config, action, reason, sizeof(reason));
+	spin_unlock_bh(&engine->lock);
+	err = vcs_set_quorate(engine->cluster, &engine->uuid,
+			      action->quorate.generation,
+			      action->quorate.quorate, reason);
+	if (err && err != -ESHUTDOWN)
+		stand_still(engine, "the core refused the quorum", err);
+}
+
+static void ask_fence(struct cman_engine *engine)
+{
+	const struct cman_action *action = &engine->action;
+
+	if (vcs_provider_fence(engine->cluster, action->fence.nodeid,
+			       action->fence.incarnation,
+			       action->fence.cookie, action->fence.delay_ms))
+		cman_engine_fenced(engine, action->fence.cookie, false);
+}
+
+static void ask_admit(struct cman_engine *engine)
+{
+	const struct cman_action *action = &engine->action;
+
+	cman_engine_admit(engine, action->ask_admit.cookie,
+			  !vcs_may_join(engine->cluster,
+					action->ask_admit.nodeid,
+					action->ask_admit.settled));
+}
+
+static void report_evicted(struct cman_engine *engine)
+{
+	const struct cman_action *action = &engine->action;
+	char why[VCS_REASON_MAX + 1];
+
+	cman_evicted_text(action, why, sizeof(why));
+	vcs_report_evicted(engine->cluster, action->evicted.reason, why);
+}
+
+static void join_refused(struct cman_engine *engine)
+{
+	const struct cman_action *action = &engine->action;
+	char reason[VCS_REASON_MAX + 1];
+	int err = cman_refusal_text(action, reason, sizeof(reason));
+
+	vcs_join_failed(engine->cluster, err, reason);
+	complete_all(&engine->left);
+}
+
+/* A mistake that shows now says more than what it leads to. False: none does. */
+static bool mistake_text(struct cman_engine *engine, char *text, size_t len)
+{
+	const struct cman_action *action = &engine->action;
+	u32 outsider = action->waits.outsider;
+	char mistake[VCS_TEXT_MAX + 1], missing[128] = "no cluster yet";
+
+	if (!cman_mistake_text(engine, outsider, mistake, sizeof(mistake)))
+		return false;
+	spin_lock_bh(&engine->lock);
+	if (!outsider)
+		cman_set_text(&engine->sm->config, action->waits.missing, missing,
+			      sizeof(missing));
+	spin_unlock_bh(&engine->lock);
+	scnprintf(text, len, "%s%s; %s", outsider ? "" : "missing: ", missing,
+		  mistake);
+	return true;
+}
+
+static void report_waiting(struct cman_engine *engine)
+{
+	const struct cman_action *action = &engine->action;
+	char why[VCS_REASON_MAX + 1];
+	size_t len;
+
+	if (action->waits.what == CMAN_FORM_REMOVED || !mistake_text(engine, why, sizeof(why))) {
+		spin_lock_bh(&engine->lock);
+		cman_waits_text(&engine->sm->config, &action->waits, why, sizeof(why));
+		spin_unlock_bh(&engine->lock);
+		len = strlen(why);
+		if (action->waits.what == CMAN_FORM_ALL)
+			scnprintf(why + len, sizeof(why) - len,
+				  "; vcsctl confirm, if one is off for good");
+	}
+	vcs_report_waiting(engine->cluster, why);
+}
+
+/* What is said over and over is written the 1st, 2nd, 4th, 8th time. */
+static void write_log(struct cman_engine *engine)
+{
+	const struct cman_action *action = &engine->action;
+	char text[VCS_TEXT_MAX + 1];
+	u32 times;
+
+	times = cman_repeats_count(&engine->repeats, action,
+				   cman_now_ms());
+	if (!is_power_of_2(times))
+		return;
+	spin_lock_bh(&engine->lock);
+	cman_log_text(&engine->sm->config, action, text, sizeof(text));
+	spin_unlock_bh(&engine->lock);
+	if (times == 1)
+		vcs_log(engine->cluster, VCS_LOG_PROVIDER, action->log.nodeid,
+			action->log.incarnation, "%s", text);
+	else
+		vcs_log(engine->cluster, VCS_LOG_PROVIDER, action->log.nodeid,
+			action->log.incarnation, "%s (%u times)", text, times);
+}
+
+static void perform(struct cman_engine *engine)
+{
+	const struct cman_action *action = &engine->action;
+
+	switch (action->type) {
+	case CMAN_ACT_VIEW:
+		publish_view(engine);
+		break;
+	case CMAN_ACT_RECORD:
+		deliver_record(engine);
+		break;
+	case CMAN_ACT_QUORATE:
+		set_quorate(engine);
+		break;
+	case CMAN_ACT_FENCE:
+		ask_fence(engine);
+		break;
+	case CMAN_ACT_ASK_ADMIT:
+		ask_admit(engine);
+		break;
+	case CMAN_ACT_SUSPECT:
+		vcs_report_suspect(engine->cluster, action->suspect.nodeid,
+				   action->suspect.suspect,
+				   cman_suspect_text(action->suspect.why));
+		break;
+	case CMAN_ACT_EVICTED:
+		report_evicted(engine);
+		complete_all(&engine->left);
+		break;
+	case CMAN_ACT_LEFT:
+		engine->agreed = true;
+		complete_all(&engine->left);
+		break;
+	case CMAN_ACT_JOIN_REFUSED:
+		join_refused(engine);
+		break;
+	case CMAN_ACT_SUBMIT_READY:
+		vcs_submit_ready(engine->cluster);
+		break;
+	case CMAN_ACT_WAITS:
+		report_waiting(engine);
+		break;
+	case CMAN_ACT_LOG:
+		write_log(engine);
+		break;
+	case CMAN_ACT_SEND:
+	case CMAN_ACT_TABLE:
+		break;
+	}
+}
+
+void cman_upcalls_run(struct work_struct *work)
+{
+	struct cman_engine *engine = container_of(work, struct cman_engine,
+						  upcalls);
+
+	while (take_action(engine))
+		perform(engine);
+	if (READ_ONCE(engine->broken) && !engine->told_broken) {
+		engine->told_broken = true;
+		stand_still(engine, "internal error: a decision did not fit",
+			    -EOVERFLOW);
+	}
+}

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Commands go through the pr_ops of the namespace. NVMe registers a host and not a path, and its
+ * driver chooses among the paths: so here a disk has one path.
+ */
+#include <linux/blkdev.h>
+#include <linux/file.h>
+#include <linux/pr.h>
+
+#include "compat.h"
+#include "transport.h"
+
+#if RESERVE_HAS_NVME
+
+#define TYPE	PR_WRITE_EXCLUSIVE_ALL_REGS
+
+static const struct pr_ops *ops(struct file *file)
+{
+	return file_bdev(file)->bd_disk->fops->pr_ops;
+}
+
+static int outcome(int status)
+{
+	if (status == PR_STS_RESERVATION_CONFLICT)
+		return RESERVE_CONFLICT;
+	return status > 0 ? -EIO : status;
+}
+
+static int read_keys(void *file, struct reserve_keys *keys)
+{
+	struct pr_keys *list = (void *)keys;
+	u32 i, room, nr = 1, kept = 0;
+	int err;
+
+	BUILD_BUG_ON(offsetof(struct pr_keys, keys) != offsetof(struct reserve_keys, keys));
+	/* The driver allocates 64 bytes for each key, so it gets no more room than it needs. */
+	do {
+		room = nr;
+		list->num_keys = room;
+		err = outcome(ops(file)->pr_read_keys(file_bdev(file), list));
+		nr = list->num_keys;
+		if (err || nr > RESERVE_KEYS_MAX)
+			return err ?: -E2BIG;
+	} while (nr > room);
+	/* Linux cannot unregister a host: one that has left has the key 0. */
+	for (i = 0; i < nr; i++)
+		if (keys->keys[i])
+			keys->keys[kept++] = keys->keys[i];
+	keys->nr = kept;
+	return 0;
+}
+
+static int change(void *file, u64 old, u64 new)
+{
+	return outcome(ops(file)->pr_register(file_bdev(file), old, new, 0));
+}
+
+/* Any old key but 0 makes the driver replace. */
+static int take_over(void *file, u64 key)
+{
+	int err = change(file, 0, key);
+
+	if (err != RESERVE_CONFLICT)
+		return err;
+	return outcome(ops(file)->pr_register(file_bdev(file), key, key, PR_FL_IGNORE_KEY));
+}
+
+/* Some controllers refuse all hosts but the first, though all hold the reservation. */
+static int reserve(void *file, u64 key, struct reserve_keys *keys)
+{
+	int err = outcome(ops(file)->pr_reserve(file_bdev(file), key, TYPE, 0));
+	struct pr_held_reservation held = { 0 };
+
+	if (err != RESERVE_CONFLICT)
+		return err;
+	err = outcome(ops(file)->pr_read_reservation(file_bdev(file), &held)) ?:
+	      read_keys(file, keys);
+	return err ?: held.type == TYPE && reserve_keys_have(keys, key) ? 0 : RESERVE_CONFLICT;
+}
+
+static int preempt(void *file, u64 key, u64 victim)
+{
+	return outcome(ops(file)->pr_preempt(file_bdev(file), key, victim, TYPE, true));
+}
+
+static enum reserve_link link(void *file)
+{
+	return disk_live(file_bdev(file)->bd_disk) ? RESERVE_LINK_UP : RESERVE_LINK_GONE;
+}
+
+static const char *name(void *file)
+{
+	return file_bdev(file)->bd_disk->disk_name;
+}
+
+/* The device mapper has pr_ops, too, but drops the "abort". */
+static const char *flaw(void *file)
+{
+	if (str_has_prefix(name(file), "nvme") && ops(file) && ops(file)->pr_read_keys)
+		return NULL;
+	return "its name in /dev/disk/by-id leads to no NVMe namespace";
+}
+
+static void put(void *file)
+{
+	fput(file);
+}
+
+static const struct reserve_transport nvme = {
+	.link = link,
+	.name = name,
+	.flaw = flaw,
+	.read_keys = read_keys,
+	.take_over = take_over,
+	.change = change,
+	.reserve = reserve,
+	.preempt = preempt,
+	.put = put,
+};
+
+int reserve_nvme_find(const char *disk, reserve_found_fn found, void *arg)
+{
+	char path[sizeof("/dev/disk/by-id/") + RESERVE_NAME_MAX];
+	struct file *file;
+
+	snprintf(path, sizeof(path), "/dev/disk/by-id/%s", disk);
+	file = bdev_file_open_by_path(path, BLK_OPEN_READ, NULL, NULL);
+	if (IS_ERR(file))
+		return PTR_ERR(file);
+	if (!found(arg, disk, &nvme, file))
+		fput(file);
+	return 0;
+}
+
+#else
+
+int reserve_nvme_find(const char *disk, reserve_found_fn found, void *arg)
+{
+	return -EOPNOTSUPP;
+}
+
+#endif

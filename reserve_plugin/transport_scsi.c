@@ -1,0 +1,264 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Commands go to the SCSI device of one path, and not through pr_ops. The device mapper drops the
+ * "abort" of a preempt, and registers no path if one is dead. The pr_ops of a path cannot read keys
+ * before Linux 6.5, and cannot pass while other I/O is held.
+ */
+#include <linux/blk-mq.h>
+#include <linux/blk-pm.h>
+#include <linux/module.h>
+#include <scsi/scsi.h>
+#include <scsi/scsi_cmnd.h>
+#include <scsi/scsi_device.h>
+#include <scsi/scsi_driver.h>
+
+#include "compat.h"
+#include "transport.h"
+
+/* Service actions of PERSISTENT RESERVE IN and OUT, SPC-4 6.15 and 6.16. */
+#define READ_KEYS		0x00
+#define REGISTER		0x00
+#define RESERVE_ACTION		0x01
+#define PREEMPT_AND_ABORT	0x05
+#define REGISTER_AND_IGNORE	0x06
+
+#define WRITE_EXCLUSIVE_ALL	0x07
+#define PERSISTS		0x01	/* APTPL */
+
+#define TIMEOUT			(30 * HZ)
+#define ATTENTIONS_MAX		8
+
+static bool trust_lio;
+module_param(trust_lio, bool, 0644);
+MODULE_PARM_DESC(trust_lio, "Take disks of a LIO target, whose kernel has been mended to abort");
+
+struct parameters {
+	__be64 key;
+	__be64 other;
+	u8 obsolete[4];
+	u8 flags;
+	u8 reserved[3];
+};
+
+struct key_list {
+	__be32 generation;
+	__be32 len;
+	__be64 keys[RESERVE_KEYS_MAX];
+};
+
+/* @resid: so many bytes were not transferred. */
+static int execute(struct scsi_device *sdev, const u8 *cdb, bool writes, void *data, size_t len,
+		   int *resid)
+{
+	struct scsi_sense_hdr sense;
+	int result, tries = 0;
+
+	do {
+		result = reserve_scsi_execute(sdev, cdb, writes, data, len, &sense, TIMEOUT, resid);
+		if (result <= 0)
+			return result;
+		if ((result & 0xff) == SAM_STAT_RESERVATION_CONFLICT)
+			return RESERVE_CONFLICT;
+		if (!scsi_sense_valid(&sense))
+			return -EIO;
+	} while (sense.sense_key == UNIT_ATTENTION && ++tries < ATTENTIONS_MAX);
+	return sense.sense_key == ILLEGAL_REQUEST ? -EOPNOTSUPP : -EIO;
+}
+
+static int reserve_out(struct scsi_device *sdev, u8 action, u8 type, u64 key, u64 other, u8 flags)
+{
+	struct parameters data = { cpu_to_be64(key), cpu_to_be64(other), .flags = flags };
+	const u8 cdb[10] = { PERSISTENT_RESERVE_OUT, action, type, [8] = sizeof(data) };
+
+	return execute(sdev, cdb, true, &data, sizeof(data), NULL);
+}
+
+/* Where the disk can, it keeps the keys through a loss of its power. */
+static int enrol(struct scsi_device *sdev, u8 action, u64 old, u64 new)
+{
+	int err = reserve_out(sdev, action, 0, old, new, PERSISTS);
+
+	return err == -EOPNOTSUPP ? reserve_out(sdev, action, 0, old, new, 0) : err;
+}
+
+static int read_keys(void *sdev, struct reserve_keys *keys)
+{
+	const u8 cdb[10] = {
+		PERSISTENT_RESERVE_IN, READ_KEYS, [7] = sizeof(struct key_list) >> 8,
+	};
+	struct key_list *list = (void *)keys;
+	int err, resid = 0;
+	u32 i, nr;
+
+	BUILD_BUG_ON(sizeof(*list) != sizeof(*keys) || sizeof(*list) & 0xff);
+	memset(list, 0, sizeof(*list));
+	err = execute(sdev, cdb, false, list, sizeof(*list), &resid);
+	nr = be32_to_cpu(list->len) / sizeof(*list->keys);
+	if (err || nr > RESERVE_KEYS_MAX)
+		return err ?: -E2BIG;
+	/* A list that was cut short would say that a key is gone. */
+	if (resid > (RESERVE_KEYS_MAX - nr) * sizeof(*list->keys))
+		return -EIO;
+	for (i = 0; i < nr; i++)
+		keys->keys[i] = be64_to_cpu(list->keys[i]);
+	keys->nr = nr;
+	return 0;
+}
+
+static int take_over(void *sdev, u64 key)
+{
+	return enrol(sdev, REGISTER_AND_IGNORE, 0, key);
+}
+
+static int change(void *sdev, u64 old, u64 new)
+{
+	return enrol(sdev, REGISTER, old, new);
+}
+
+static int reserve(void *sdev, u64 key, struct reserve_keys *keys)
+{
+	return reserve_out(sdev, RESERVE_ACTION, WRITE_EXCLUSIVE_ALL, key, 0, 0);
+}
+
+static int preempt(void *sdev, u64 key, u64 victim)
+{
+	return reserve_out(sdev, PREEMPT_AND_ABORT, WRITE_EXCLUSIVE_ALL, key, victim, 0);
+}
+
+static enum reserve_link link(void *device)
+{
+	struct scsi_device *sdev = device;
+	enum scsi_device_state state = READ_ONCE(sdev->sdev_state);
+
+	if (state == SDEV_CANCEL || state == SDEV_DEL)
+		return RESERVE_LINK_GONE;
+	/* sd sets @dev before it adds the disk. Without @dev, I/O that is held would spin. */
+	return state == SDEV_RUNNING && READ_ONCE(sdev->request_queue->dev) ? RESERVE_LINK_UP :
+									      RESERVE_LINK_DOWN;
+}
+
+static const char *name(void *device)
+{
+	struct scsi_device *sdev = device;
+
+	return dev_name(&sdev->sdev_gendev);
+}
+
+/* LIO labels each command with the key of the holder, and so finds none of another node. */
+static const char *flaw(void *device)
+{
+	struct scsi_device *sdev = device;
+
+	if (strncmp(sdev->vendor, "LIO-ORG", 7) || READ_ONCE(trust_lio))
+		return NULL;
+	return "a LIO target does not abort the writes of a fenced node: see reserve.rst";
+}
+
+/* As scsi_device_quiesce(), but the transport keeps the state of the device, and holds may nest. */
+static void hold(void *device, bool held)
+{
+	struct scsi_device *sdev = device;
+
+	if (held)
+		blk_set_pm_only(sdev->request_queue);
+	else
+		blk_clear_pm_only(sdev->request_queue);
+}
+
+static void drain(void *device)
+{
+	struct scsi_device *sdev = device;
+
+	reserve_drain(sdev->request_queue);
+}
+
+static void put(void *sdev)
+{
+	scsi_device_put(sdev);
+}
+
+static const struct reserve_transport scsi = {
+	.link = link,
+	.name = name,
+	.flaw = flaw,
+	.hold = hold,
+	.drain = drain,
+	.read_keys = read_keys,
+	.take_over = take_over,
+	.change = change,
+	.reserve = reserve,
+	.preempt = preempt,
+	.put = put,
+};
+
+static void (*tell)(void);
+static void (*delay)(const char *disk);
+static typeof_member(struct device, bus) bus;	/* the lock of the class */
+
+/* Of a new device, before sd has it. No hold is possible so early: sd itself would spin. */
+static int comes(struct notifier_block *notifier, unsigned long action, void *dev)
+{
+	char disk[RESERVE_NAME_MAX + 1];
+
+	if (action == BUS_NOTIFY_ADD_DEVICE && scsi_is_sdev_device(dev) &&
+	    scsi_vpd_lun_id(to_scsi_device(dev), disk, sizeof(disk)) > 0)
+		delay(disk);
+	return NOTIFY_DONE;
+}
+
+static struct notifier_block notifier = {
+	.notifier_call = comes,
+};
+
+static int added(RESERVE_ADD_DEV_ARGS)
+{
+	/* Linux does not export the bus, so the first device names it. */
+	if (!bus && !bus_register_notifier(dev->parent->bus, &notifier))
+		bus = dev->parent->bus;
+	tell();
+	return 0;
+}
+
+static struct class_interface interface = {
+	.add_dev = added,
+};
+
+struct search {
+	reserve_found_fn found;
+	void *arg;
+};
+
+static int offer(struct device *dev, void *data)
+{
+	struct scsi_device *sdev = to_scsi_device(dev->parent);
+	char disk[RESERVE_NAME_MAX + 1];
+	struct search *search = data;
+
+	if (sdev->type != TYPE_DISK || scsi_device_get(sdev))
+		return 0;
+	if (scsi_vpd_lun_id(sdev, disk, sizeof(disk)) <= 0 ||
+	    !search->found(search->arg, disk, &scsi, sdev))
+		scsi_device_put(sdev);
+	return 0;
+}
+
+void reserve_scsi_find(reserve_found_fn found, void *arg)
+{
+	struct search search = { found, arg };
+
+	class_for_each_device(interface.class, NULL, &search, offer);
+}
+
+int reserve_scsi_start(void (*appears)(const char *disk), void (*appeared)(void))
+{
+	delay = appears;
+	tell = appeared;
+	return scsi_register_interface(&interface);
+}
+
+void reserve_scsi_stop(void)
+{
+	scsi_unregister_interface(&interface);
+	if (bus)
+		bus_unregister_notifier(bus, &notifier);
+}

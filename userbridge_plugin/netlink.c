@@ -1,0 +1,957 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * What is common to all that an owner says: which attributes each command cannot
+ * do without, which bridge it means, whether it comes from the owner, and what
+ * follows.
+ *
+ * Locking: each command runs under bridge.order; see bridge.h.
+ */
+#include <linux/mm.h>
+#include <linux/random.h>
+#include <linux/slab.h>
+#include <net/sock.h>
+
+#include "bridge.h"
+#include "vcs/admin/netlink_perm.h"
+#include "vcs_address.h"
+
+#define UB_A(name)	BIT_ULL(VCS_UB_A_##name)
+
+static u32 ub_get_u32(struct genl_info *info, enum vcs_ub_attr attr)
+{
+	return nla_get_u32(info->attrs[attr]);
+}
+
+static u64 ub_get_u64(struct genl_info *info, enum vcs_ub_attr attr)
+{
+	return nla_get_u64(info->attrs[attr]);
+}
+
+static const struct vcs_uuid *ub_get_lifetime(struct genl_info *info)
+{
+	return nla_data(info->attrs[VCS_UB_A_UUID]);
+}
+
+static const char *ub_get_reason(struct genl_info *info)
+{
+	struct nlattr *attr = info->attrs[VCS_UB_A_REASON];
+
+	return attr ? nla_data(attr) : "";
+}
+
+static const char * const missing[VCS_UB_A_MAX + 1] = {
+	[VCS_UB_A_CLUSTER] = "CLUSTER is missing: give the name of the cluster",
+	[VCS_UB_A_COOKIE] = "COOKIE is missing: give what CLAIM returned",
+	[VCS_UB_A_SEQ] = "SEQ is missing: give the number of the request",
+	[VCS_UB_A_DEADLINE_MS] = "DEADLINE_MS is missing: say how long silence is normal",
+	[VCS_UB_A_UUID] = "UUID is missing: say which history",
+	[VCS_UB_A_GENERATION] = "GENERATION is missing: say which view",
+	[VCS_UB_A_EXPECTED_VOTES] = "EXPECTED_VOTES is missing: say how many votes are configured",
+	[VCS_UB_A_QUORUM] = "QUORUM is missing: say how many votes are needed",
+	[VCS_UB_A_MEMBER] = "MEMBER is missing: a view has at least the local node",
+	[VCS_UB_A_QUORATE] = "QUORATE is missing: say whether the view may act",
+	[VCS_UB_A_POSITION] = "POSITION is missing: number the records from 1",
+	[VCS_UB_A_FROM] = "FROM is missing: say which member submitted it",
+	[VCS_UB_A_DATA] = "DATA is missing: give the record",
+	[VCS_UB_A_NODEID] = "NODEID is missing: say which node",
+	[VCS_UB_A_INCARNATION] = "INCARNATION is missing: say which incarnation of the node",
+	[VCS_UB_A_FENCE_COOKIE] = "FENCE_COOKIE is missing: choose a number for the answer",
+	[VCS_UB_A_ERROR] = "ERROR is missing: give a negative errno",
+	[VCS_UB_A_LEAVE_REASON] = "LEAVE_REASON is missing: say why",
+	[VCS_UB_A_SUSPECT] = "SUSPECT is missing: say doubted or not",
+	[VCS_UB_A_STATE] = "STATE is missing: give what is to be kept",
+};
+
+static int ub_nl_refuse_at(struct genl_info *info, const struct nlattr *attr, int err,
+			   const char *text)
+{
+	if (info->extack) {
+		info->extack->_msg = text;
+		info->extack->bad_attr = attr;
+	}
+	return err;
+}
+
+static int ub_nl_refuse(struct genl_info *info, enum vcs_ub_attr attr, int err, const char *text)
+{
+	return ub_nl_refuse_at(info, info->attrs[attr], err, text);
+}
+
+static int ub_nl_need(struct genl_info *info, enum vcs_ub_attr attr)
+{
+	if (info->attrs[attr])
+		return 0;
+	NL_SET_ERR_ATTR_MISS(info->extack, NULL, attr);
+	return ub_nl_refuse(info, attr, -EINVAL, missing[attr] ?:
+			    "a required attribute is missing");
+}
+
+static int ub_nl_refusal(struct genl_info *info, int err, const struct ub_refusal *refusal)
+{
+	return refusal->text ? ub_nl_refuse(info, refusal->attr, err,
+					    refusal->text) : err;
+}
+
+static int ub_nl_core(struct genl_info *info, enum vcs_ub_attr attr, int err)
+{
+	switch (err) {
+	case -ESTALE:
+		return ub_nl_refuse(info, attr, err,
+				    "not of the current view; GET says which that is");
+	case -ESHUTDOWN:
+		return ub_nl_refuse(info, VCS_UB_A_CLUSTER, err,
+				    "CLUSTER: it is being left; answer LEAVE");
+	default:
+		return err;
+	}
+}
+
+static int ub_need_attrs(struct genl_info *info, u64 need)
+{
+	int i, err = 0;
+
+	for (i = 1; i <= VCS_UB_A_MAX && !err; i++)
+		if (need & BIT_ULL(i))
+			err = ub_nl_need(info, i);
+	return err;
+}
+
+static struct ub_bridge *ub_find_bridge(struct genl_info *info)
+{
+	struct ub_bridge *bridge;
+
+	bridge = ub_bridge_get(genl_info_net(info),
+			       nla_data(info->attrs[VCS_UB_A_CLUSTER]));
+	if (!bridge)
+		ub_nl_refuse(info, VCS_UB_A_CLUSTER, -ENOENT,
+			     "CLUSTER: none of this name waits for a daemon here; join it with the provider userbridge");
+	return bridge;
+}
+
+/* Stands for a socket: its address, while the owner holds it. */
+static u64 ub_owner_of(const struct sock *sk)
+{
+	return (unsigned long)sk;
+}
+
+/* Sends what waits, and waits for the next deadline. */
+static void ub_go_on(struct ub_bridge *bridge)
+{
+	bool room;
+
+	lockdep_assert_held(&bridge->order);
+	mutex_lock(&bridge->lock);
+	ub_flush_locked(bridge);
+	ub_bridge_rearm_locked(bridge);
+	room = ub_has_room(&bridge->state);
+	mutex_unlock(&bridge->lock);
+	/* A record was delivered, or a view has made them void. */
+	if (room)
+		vcs_submit_ready(bridge->cluster);
+}
+
+static int put_member(struct sk_buff *skb, const struct vcs_member *m)
+{
+	struct nlattr *nest = nla_nest_start(skb, VCS_UB_A_MEMBER);
+
+	if (!nest || nla_put_u32(skb, VCS_UB_NODE_A_NODEID, m->nodeid) ||
+	    nla_put_u64_64bit(skb, VCS_UB_NODE_A_INCARNATION, m->incarnation,
+			      VCS_UB_NODE_A_PAD) ||
+	    nla_put_u64_64bit(skb, VCS_UB_NODE_A_JOINED_GENERATION,
+			      m->joined_generation, VCS_UB_NODE_A_PAD) ||
+	    nla_put_u32(skb, VCS_UB_NODE_A_VOTES, m->votes) ||
+	    (m->flags & VCS_MEMBER_PREV_FENCED &&
+	     nla_put_flag(skb, VCS_UB_NODE_A_PREV_FENCED)) ||
+	    vcs_address_put(skb, VCS_UB_NODE_A_ADDRESS, &m->addr))
+		return -EMSGSIZE;
+	nla_nest_end(skb, nest);
+	return 0;
+}
+
+static int put_view(struct sk_buff *skb, const struct vcs_view *view,
+		    u64 position)
+{
+	const struct vcs_member *m;
+
+	if (nla_put(skb, VCS_UB_A_UUID, VCS_UUID_LEN,
+		    view->uuid.id) ||
+	    ub_put_u64(skb, VCS_UB_A_GENERATION, view->generation) ||
+	    nla_put_u32(skb, VCS_UB_A_EXPECTED_VOTES, view->expected_votes) ||
+	    nla_put_u32(skb, VCS_UB_A_QUORUM, view->quorum) ||
+	    ub_put_u64(skb, VCS_UB_A_POSITION, position))
+		return -EMSGSIZE;
+	vcs_view_for_each(m, view)
+		if (put_member(skb, m))
+			return -EMSGSIZE;
+	return 0;
+}
+
+static int put_attest(struct sk_buff *skb, struct ub_bridge *bridge)
+{
+	struct vcs_join_info attest;
+
+	vcs_cluster_join_info(bridge->cluster, &attest);
+	if (ub_put_u64(skb, VCS_UB_A_LOAD_ID, attest.load_id) ||
+	    nla_put(skb, VCS_UB_A_PREV_INCARNATIONS, sizeof(attest.prev_incarnations),
+		    attest.prev_incarnations) ||
+	    nla_put(skb, VCS_UB_A_MACHINE_ID, sizeof(attest.machine_id),
+		    attest.machine_id) ||
+	    (attest.drained && nla_put_flag(skb, VCS_UB_A_DRAINED)))
+		return -EMSGSIZE;
+	return 0;
+}
+
+/*
+ * A daemon most often comes back when the machine is short of memory, so this is
+ * what is needed and no more. Only STORE changes stored_len, under order as well.
+ */
+static size_t ub_claim_size(const struct ub_bridge *bridge, const struct vcs_view *view)
+{
+	lockdep_assert_held(&bridge->order);
+	/* A member is 80 bytes with all padding. */
+	return 1024 + nla_total_size(bridge->stored_len) +
+	       (view ? view->nr_members * 80 : 0);
+}
+
+static int ub_fill_claim(struct sk_buff *skb, struct ub_bridge *bridge, const struct vcs_view *view)
+{
+	const struct ub_state *state = &bridge->state;
+
+	lockdep_assert_held(&bridge->lock);
+	if (nla_put_string(skb, VCS_UB_A_CLUSTER,
+			   vcs_cluster_name(bridge->cluster)) ||
+	    ub_put_u64(skb, VCS_UB_A_COOKIE, state->cookie) ||
+	    ub_put_u64(skb, VCS_UB_A_INCARNATION,
+		       vcs_cluster_incarnation(bridge->cluster)) ||
+	    nla_put_u32(skb, VCS_UB_A_GRACE_MS, state->grace_ms) ||
+	    put_attest(skb, bridge) ||
+	    (state->frozen && nla_put_flag(skb, VCS_UB_A_SUSPENDED)) ||
+	    (bridge->stored_len &&
+	     nla_put(skb, VCS_UB_A_STATE, bridge->stored_len, bridge->stored)))
+		return -EMSGSIZE;
+	return view ? put_view(skb, view, state->position) : 0;
+}
+
+static int ub_fill_info(struct sk_buff *skb, struct ub_bridge *bridge)
+{
+	const struct ub_state *state = &bridge->state;
+	u64 now = ub_now_ms();
+
+	lockdep_assert_held(&bridge->lock);
+	if (nla_put_string(skb, VCS_UB_A_CLUSTER,
+			   vcs_cluster_name(bridge->cluster)) ||
+	    nla_put_u32(skb, VCS_UB_A_GRACE_MS, state->grace_ms) ||
+	    ub_put_u64(skb, VCS_UB_A_GENERATION, state->generation) ||
+	    ub_put_u64(skb, VCS_UB_A_POSITION, state->position) ||
+	    nla_put_u32(skb, VCS_UB_A_PENDING, ub_pending(state)))
+		return -EMSGSIZE;
+	if (bridge->sk &&
+	    (nla_put_u32(skb, VCS_UB_A_OWNER, bridge->portid) ||
+	     nla_put_u32(skb, VCS_UB_A_DEADLINE_MS, state->deadline_ms) ||
+	     ub_put_u64(skb, VCS_UB_A_SILENT_MS, now - state->heard_ms)))
+		return -EMSGSIZE;
+	if (state->frozen &&
+	    (nla_put_flag(skb, VCS_UB_A_SUSPENDED) ||
+	     ub_put_u64(skb, VCS_UB_A_GRACE_LEFT_MS,
+			ub_grace_left(state, now))))
+		return -EMSGSIZE;
+	return 0;
+}
+
+/* @cb: of a dump; NULL none */
+static int fill_get(struct sk_buff *skb, struct ub_bridge *bridge, u32 portid,
+		    u32 seq, struct netlink_callback *cb)
+{
+	void *hdr = genlmsg_put(skb, portid, seq, &ub_genl_family,
+				cb ? NLM_F_MULTI : 0, VCS_UB_CMD_GET);
+	int err = -ENOENT;
+
+	if (!hdr)
+		return -EMSGSIZE;
+	if (cb)
+		genl_dump_check_consistent(cb, hdr);
+	mutex_lock(&bridge->lock);
+	if (!bridge->dead)
+		err = ub_fill_info(skb, bridge);
+	mutex_unlock(&bridge->lock);
+	if (err)
+		genlmsg_cancel(skb, hdr);
+	else
+		genlmsg_end(skb, hdr);
+	return err;
+}
+
+int vcs_userbridge_nl_get_doit(struct sk_buff *skb, struct genl_info *info)
+{
+	struct ub_bridge *bridge;
+	struct sk_buff *reply;
+	int err;
+
+	err = ub_need_attrs(info, UB_A(CLUSTER));
+	if (err)
+		return err;
+	bridge = ub_find_bridge(info);
+	if (!bridge)
+		return -ENOENT;
+	err = -ENOMEM;
+	reply = genlmsg_new(GENLMSG_DEFAULT_SIZE, GFP_KERNEL);
+	if (reply)
+		err = fill_get(reply, bridge, info->snd_portid, info->snd_seq,
+			       NULL);
+	ub_bridge_put(bridge);
+	if (!err)
+		return genlmsg_reply(reply, info);
+	nlmsg_free(reply);
+	return err == -ENOENT ? ub_nl_refuse(info, VCS_UB_A_CLUSTER, err,
+					     "CLUSTER: it has just been left") :
+				err;
+}
+
+int vcs_userbridge_nl_get_dumpit(struct sk_buff *skb, struct netlink_callback *cb)
+{
+	const struct nlattr *cluster =
+		nlmsg_find_attr(cb->nlh, GENL_HDRLEN, VCS_UB_A_CLUSTER);
+	struct ub_bridge *bridge;
+	int err = 0;
+
+	if (cluster) {
+		NL_SET_ERR_MSG_ATTR(cb->extack, cluster,
+				    "CLUSTER: a dump shows all; for one, leave NLM_F_DUMP out");
+		return -EINVAL;
+	}
+	while (!err && (bridge = ub_bridge_nth(sock_net(skb->sk), cb->args[0],
+					       &cb->seq))) {
+		err = fill_get(skb, bridge, NETLINK_CB(cb->skb).portid,
+			       cb->nlh->nlmsg_seq, cb);
+		ub_bridge_put(bridge);
+		/* One that has just gone has nothing to show. */
+		if (err == -ENOENT)
+			err = 0;
+		if (!err)
+			cb->args[0]++;
+	}
+	return skb->len;
+}
+
+static int claim_locked(struct ub_bridge *bridge, struct sk_buff *skb,
+			struct genl_info *info, struct sk_buff *reply,
+			const struct vcs_view *view)
+{
+	struct sock *sk = NETLINK_CB(skb).sk;
+	struct ub_refusal refusal = { 0 };
+	void *hdr;
+	int err;
+
+	lockdep_assert_held(&bridge->lock);
+	err = ub_claim(&bridge->state, ub_owner_of(sk), get_random_u64(),
+		       ub_get_u32(info, VCS_UB_A_DEADLINE_MS), ub_now_ms(),
+		       &refusal);
+	if (err)
+		return ub_nl_refusal(info, err, &refusal);
+	sock_hold(sk);
+	bridge->sk = sk;
+	bridge->portid = info->snd_portid;
+	hdr = genlmsg_put_reply(reply, info, &ub_genl_family, 0,
+				VCS_UB_CMD_CLAIM);
+	if (!hdr || ub_fill_claim(reply, bridge, view)) {
+		ub_bridge_drop_locked(bridge, "the daemon could not be answered");
+		return ub_nl_refuse(info, VCS_UB_A_CLUSTER, -EMSGSIZE,
+				    "CLUSTER: what the kernel believes does not fit into a reply");
+	}
+	genlmsg_end(reply, hdr);
+	vcs_log(bridge->cluster, VCS_LOG_PROVIDER, 0, 0,
+		"claimed by the daemon at port %u", bridge->portid);
+	return 0;
+}
+
+/* Under one hold of the lock, so that no request comes before the reply. */
+static int try_claim(struct ub_bridge *bridge, struct sk_buff *skb,
+		     struct genl_info *info)
+{
+	const struct vcs_view *view = vcs_view_get(bridge->cluster);
+	struct sk_buff *reply;
+	int err = -ENOMEM;
+
+	reply = genlmsg_new(ub_claim_size(bridge, view), UB_GFP);
+	if (!reply) {
+		GENL_SET_ERR_MSG(info, "there is no memory for the reply: claim again");
+		goto put_view;
+	}
+	mutex_lock(&bridge->lock);
+	err = claim_locked(bridge, skb, info, reply, view);
+	if (err) {
+		nlmsg_free(reply);
+		goto unlock;
+	}
+	err = genlmsg_reply(reply, info);
+	/* Who was not told the cookie must not keep others away. */
+	if (err) {
+		ub_bridge_drop_locked(bridge, "the daemon could not be answered");
+		ub_nl_refuse(info, VCS_UB_A_CLUSTER, err,
+			     "CLUSTER: no room for the reply; read what is in the socket and claim again");
+	}
+unlock:
+	mutex_unlock(&bridge->lock);
+put_view:
+	vcs_view_put(view);
+	return err;
+}
+
+/* A daemon that has lost its way begins anew, on the socket that it has. */
+static void drop_own(struct ub_bridge *bridge, struct sk_buff *skb)
+{
+	mutex_lock(&bridge->lock);
+	if (bridge->sk && bridge->sk == NETLINK_CB(skb).sk)
+		ub_bridge_drop_locked(bridge, "the daemon begins anew");
+	mutex_unlock(&bridge->lock);
+}
+
+int vcs_userbridge_nl_claim_doit(struct sk_buff *skb, struct genl_info *info)
+{
+	struct ub_bridge *bridge;
+	int err;
+
+	err = ub_need_attrs(info, UB_A(CLUSTER) | UB_A(DEADLINE_MS));
+	if (err)
+		return err;
+	bridge = ub_find_bridge(info);
+	if (!bridge)
+		return -ENOENT;
+	err = mutex_lock_killable(&bridge->order);
+	if (err)
+		goto put_bridge;
+	if (bridge->dead) {
+		err = ub_nl_refuse(info, VCS_UB_A_CLUSTER, -ENOENT,
+				   "CLUSTER: it has just been left");
+	} else {
+		drop_own(bridge, skb);
+		ub_bridge_settle(bridge);
+		err = try_claim(bridge, skb, info);
+		ub_go_on(bridge);
+	}
+	mutex_unlock(&bridge->order);
+put_bridge:
+	ub_bridge_put(bridge);
+	return err;
+}
+
+struct ub_view {
+	struct vcs_view_update update;
+	struct vcs_member *members;
+	struct vcs_departed *departed;
+	u32 *fenced;
+};
+
+#define NODE_A(name)	BIT(VCS_UB_NODE_A_##name)
+
+/* What every node has: @need, and of the rest only what is in @may. */
+static int parse_node(struct nlattr **tb, const struct nlattr *attr, u32 need,
+		      u32 may, const char *words, struct genl_info *info)
+{
+	int i, err;
+
+	err = nla_parse_nested(tb, VCS_UB_NODE_A_MAX, attr, vcs_userbridge_node_nl_policy,
+			       info->extack);
+	if (err)
+		return err;
+	for (i = VCS_UB_NODE_A_NODEID; i <= VCS_UB_NODE_A_MAX; i++) {
+		if (need & BIT(i) && !tb[i])
+			return ub_nl_refuse_at(info, attr, -EINVAL, words);
+		if (tb[i] && !((need | may) & BIT(i)))
+			return ub_nl_refuse_at(info, tb[i], -EINVAL, words);
+	}
+	return 0;
+}
+
+static int parse_member(struct vcs_member *m, const struct nlattr *attr,
+			struct genl_info *info)
+{
+	struct nlattr *tb[VCS_UB_NODE_A_MAX + 1];
+	int err;
+
+	err = parse_node(tb, attr,
+			 NODE_A(NODEID) | NODE_A(INCARNATION) | NODE_A(JOINED_GENERATION) |
+				 NODE_A(VOTES),
+			 NODE_A(PREV_FENCED) | NODE_A(ADDRESS),
+			 "MEMBER: needs NODEID, INCARNATION, JOINED_GENERATION and VOTES, may be PREV_FENCED, and may have an ADDRESS",
+			 info);
+	if (err)
+		return err;
+	m->nodeid = nla_get_u32(tb[VCS_UB_NODE_A_NODEID]);
+	m->incarnation = nla_get_u64(tb[VCS_UB_NODE_A_INCARNATION]);
+	m->joined_generation =
+		nla_get_u64(tb[VCS_UB_NODE_A_JOINED_GENERATION]);
+	m->votes = nla_get_u32(tb[VCS_UB_NODE_A_VOTES]);
+	m->flags = nla_get_flag(tb[VCS_UB_NODE_A_PREV_FENCED]) ?
+		   VCS_MEMBER_PREV_FENCED : 0;
+	if (tb[VCS_UB_NODE_A_ADDRESS])
+		vcs_address_get(&m->addr, tb[VCS_UB_NODE_A_ADDRESS], 0);
+	return 0;
+}
+
+static int parse_departed(struct vcs_departed *d, const struct nlattr *attr,
+			  struct genl_info *info)
+{
+	struct nlattr *tb[VCS_UB_NODE_A_MAX + 1];
+	int err;
+
+	err = parse_node(tb, attr, NODE_A(NODEID) | NODE_A(INCARNATION) | NODE_A(REASON), 0,
+			 "DEPARTED: needs NODEID, INCARNATION and REASON, and has nothing else",
+			 info);
+	if (err)
+		return err;
+	d->nodeid = nla_get_u32(tb[VCS_UB_NODE_A_NODEID]);
+	d->incarnation = nla_get_u64(tb[VCS_UB_NODE_A_INCARNATION]);
+	d->reason = nla_get_u32(tb[VCS_UB_NODE_A_REASON]);
+	return 0;
+}
+
+static int count_nodes(struct ub_view *view, struct genl_info *info)
+{
+	struct vcs_view_update *update = &view->update;
+	const struct nlattr *attr;
+	u32 *nr;
+	int rem;
+
+	nlmsg_for_each_attr(attr, info->nlhdr, GENL_HDRLEN, rem) {
+		if (nla_type(attr) == VCS_UB_A_MEMBER)
+			nr = &update->nr_members;
+		else if (nla_type(attr) == VCS_UB_A_DEPARTED)
+			nr = &update->nr_departed;
+		else if (nla_type(attr) == VCS_UB_A_FENCED)
+			nr = &update->nr_fenced;
+		else
+			continue;
+		if (++*nr > VCS_MEMBERS_MAX)
+			return ub_nl_refuse_at(info, attr, -EINVAL,
+					       "MEMBER, DEPARTED, FENCED: at most 1024 of each");
+	}
+	return 0;
+}
+
+static int parse_nodes(struct ub_view *view, struct genl_info *info)
+{
+	struct vcs_departed *d = view->departed;
+	struct vcs_member *m = view->members;
+	u32 *fenced = view->fenced;
+	const struct nlattr *attr;
+	int rem, err = 0;
+
+	nlmsg_for_each_attr(attr, info->nlhdr, GENL_HDRLEN, rem) {
+		if (nla_type(attr) == VCS_UB_A_MEMBER)
+			err = parse_member(m++, attr, info);
+		else if (nla_type(attr) == VCS_UB_A_DEPARTED)
+			err = parse_departed(d++, attr, info);
+		else if (nla_type(attr) == VCS_UB_A_FENCED)
+			*fenced++ = nla_get_u32(attr);
+		if (err)
+			break;
+	}
+	return err;
+}
+
+/**
+ * ub_view_parse() - take a VIEW apart
+ * @view: filled in; to be freed, whatever is returned
+ * @info: with all that VIEW needs
+ *
+ * Return: 0, -ENOMEM, or -EINVAL with an extended ack.
+ */
+static int ub_view_parse(struct ub_view *view, struct genl_info *info)
+{
+	struct vcs_view_update *update = &view->update;
+	struct nlattr **attrs = info->attrs;
+	int err;
+
+	memset(view, 0, sizeof(*view));
+	err = count_nodes(view, info);
+	if (err)
+		return err;
+	view->members = kvcalloc(update->nr_members, sizeof(*view->members),
+				 UB_GFP);
+	view->departed = kvcalloc(update->nr_departed + 1,
+				  sizeof(*view->departed), UB_GFP);
+	view->fenced = kvcalloc(update->nr_fenced + 1, sizeof(*view->fenced),
+				UB_GFP);
+	if (!view->members || !view->departed || !view->fenced) {
+		GENL_SET_ERR_MSG(info, "there is no memory for it: send the same VIEW again");
+		return -ENOMEM;
+	}
+	memcpy(&update->uuid, nla_data(attrs[VCS_UB_A_UUID]),
+	       sizeof(update->uuid));
+	update->generation = nla_get_u64(attrs[VCS_UB_A_GENERATION]);
+	update->expected_votes = nla_get_u32(attrs[VCS_UB_A_EXPECTED_VOTES]);
+	update->quorum = nla_get_u32(attrs[VCS_UB_A_QUORUM]);
+	update->members = view->members;
+	update->departed = view->departed;
+	update->fenced = view->fenced;
+	return parse_nodes(view, info);
+}
+
+static void ub_view_free(struct ub_view *view)
+{
+	kvfree(view->members);
+	kvfree(view->departed);
+	kvfree(view->fenced);
+}
+
+static int ub_run_resume(struct ub_bridge *bridge, struct genl_info *info)
+{
+	struct ub_refusal refusal = { 0 };
+	int err;
+
+	mutex_lock(&bridge->lock);
+	err = ub_check_resume(&bridge->state, ub_get_lifetime(info),
+			      ub_get_u64(info, VCS_UB_A_GENERATION), &refusal);
+	mutex_unlock(&bridge->lock);
+	if (err)
+		return ub_nl_refusal(info, err, &refusal);
+	/* The word of the dead daemon must not come to life again. */
+	err = vcs_set_quorate(bridge->cluster, ub_get_lifetime(info),
+			      ub_get_u64(info, VCS_UB_A_GENERATION),
+			      nla_get_u8(info->attrs[VCS_UB_A_QUORATE]),
+			      ub_get_reason(info));
+	if (err)
+		return ub_nl_core(info, VCS_UB_A_GENERATION, err);
+	/* In this order: an owner lost from here on freezes the core again. */
+	mutex_lock(&bridge->lock);
+	ub_resumed(&bridge->state);
+	mutex_unlock(&bridge->lock);
+	vcs_provider_recovered(bridge->cluster);
+	return 0;
+}
+
+/* The core's words say what is wrong, but not where, in most cases. */
+static enum vcs_ub_attr view_attr(int err)
+{
+	switch (err) {
+	case -ESTALE:
+		return VCS_UB_A_GENERATION;
+	case -ESHUTDOWN:
+		return VCS_UB_A_CLUSTER;
+	default:
+		return 0;
+	}
+}
+
+static int ub_run_view(struct ub_bridge *bridge, struct genl_info *info)
+{
+	const char *why = NULL;
+	struct ub_view view;
+	int err;
+
+	err = ub_view_parse(&view, info);
+	if (err)
+		goto free_view;
+	mutex_lock(&bridge->lock);
+	ub_view_begin(&bridge->state, view.update.generation);
+	mutex_unlock(&bridge->lock);
+	err = vcs_try_publish_view(bridge->cluster, &view.update, &why);
+	mutex_lock(&bridge->lock);
+	ub_view_end(&bridge->state, &view.update.uuid, !err);
+	mutex_unlock(&bridge->lock);
+	if (err)
+		ub_nl_refuse(info, view_attr(err), err, why);
+free_view:
+	ub_view_free(&view);
+	return err;
+}
+
+static int ub_run_quorate(struct ub_bridge *bridge, struct genl_info *info)
+{
+	int err;
+
+	err = vcs_set_quorate(bridge->cluster, ub_get_lifetime(info),
+			      ub_get_u64(info, VCS_UB_A_GENERATION),
+			      nla_get_u8(info->attrs[VCS_UB_A_QUORATE]),
+			      ub_get_reason(info));
+	return err ? ub_nl_core(info, VCS_UB_A_GENERATION, err) : 0;
+}
+
+static int ub_run_join_failed(struct ub_bridge *bridge, struct genl_info *info)
+{
+	bool joined;
+
+	mutex_lock(&bridge->lock);
+	joined = bridge->state.generation;
+	mutex_unlock(&bridge->lock);
+	if (joined)
+		return ub_nl_refuse(info, VCS_UB_A_ERROR, -EINVAL,
+				    "ERROR: the join has succeeded; if the others go on without this node, say EVICTED");
+	vcs_join_failed(bridge->cluster,
+			nla_get_s32(info->attrs[VCS_UB_A_ERROR]),
+			ub_get_reason(info));
+	return 0;
+}
+
+static int ub_run_evicted(struct ub_bridge *bridge, struct genl_info *info)
+{
+	vcs_report_evicted(bridge->cluster,
+			   ub_get_u32(info, VCS_UB_A_LEAVE_REASON),
+			   ub_get_reason(info));
+	return 0;
+}
+
+static int ub_run_suspect(struct ub_bridge *bridge, struct genl_info *info)
+{
+	if (!vcs_is_member(bridge->cluster, ub_get_u32(info, VCS_UB_A_NODEID)))
+		return ub_nl_refuse(info, VCS_UB_A_NODEID, -ENOENT,
+				    "NODEID: not a member of the current view");
+	vcs_report_suspect(bridge->cluster, ub_get_u32(info, VCS_UB_A_NODEID),
+			   nla_get_u8(info->attrs[VCS_UB_A_SUSPECT]),
+			   ub_get_reason(info));
+	return 0;
+}
+
+/* The number of an own record; 0 of another's. */
+static int get_own(struct ub_bridge *bridge, struct genl_info *info, u64 *seq)
+{
+	bool own = ub_get_u32(info, VCS_UB_A_FROM) ==
+		   vcs_local_nodeid(bridge->cluster);
+
+	*seq = 0;
+	if (!own && info->attrs[VCS_UB_A_SEQ])
+		return ub_nl_refuse(info, VCS_UB_A_SEQ, -EINVAL,
+				    "SEQ: only with a record FROM the local node");
+	if (!own)
+		return 0;
+	if (!info->attrs[VCS_UB_A_SEQ])
+		return ub_nl_need(info, VCS_UB_A_SEQ);
+	*seq = ub_get_u64(info, VCS_UB_A_SEQ);
+	return 0;
+}
+
+static int check_record(struct ub_bridge *bridge, struct genl_info *info,
+			u64 *seq)
+{
+	const struct nlattr *data = info->attrs[VCS_UB_A_DATA];
+	const struct ub_state *state = &bridge->state;
+	struct ub_refusal refusal = { 0 };
+	int err;
+
+	err = get_own(bridge, info, seq);
+	if (err)
+		return err;
+	mutex_lock(&bridge->lock);
+	err = ub_check_record(state, ub_get_u64(info, VCS_UB_A_GENERATION),
+			      ub_get_u64(info, VCS_UB_A_POSITION), &refusal);
+	if (!err && info->attrs[VCS_UB_A_SEQ])
+		err = ub_check_own(state, *seq, nla_data(data), nla_len(data),
+				   &refusal);
+	mutex_unlock(&bridge->lock);
+	return err ? ub_nl_refusal(info, err, &refusal) : 0;
+}
+
+static int ub_run_deliver(struct ub_bridge *bridge, struct genl_info *info)
+{
+	const struct nlattr *data = info->attrs[VCS_UB_A_DATA];
+	u64 seq;
+	int err;
+
+	err = check_record(bridge, info, &seq);
+	if (err)
+		return err;
+	if (!vcs_is_member(bridge->cluster, ub_get_u32(info, VCS_UB_A_FROM)))
+		return ub_nl_refuse(info, VCS_UB_A_FROM, -EPROTO,
+				    "FROM: not a member of this view");
+	err = vcs_deliver_msg(bridge->cluster, ub_get_lifetime(info),
+			      ub_get_u64(info, VCS_UB_A_GENERATION),
+			      ub_get_u32(info, VCS_UB_A_FROM), nla_data(data),
+			      nla_len(data));
+	/* What the core cannot read is void on every node alike: it is taken. */
+	if (err && err != -EPROTO)
+		return ub_nl_core(info, VCS_UB_A_GENERATION, err);
+	mutex_lock(&bridge->lock);
+	ub_record_taken(&bridge->state, seq);
+	mutex_unlock(&bridge->lock);
+	return 0;
+}
+
+static int ub_run_result(struct ub_bridge *bridge, struct genl_info *info)
+{
+	struct ub_refusal refusal = { 0 };
+	enum vcs_ub_cmd cmd;
+	int err;
+
+	mutex_lock(&bridge->lock);
+	err = ub_answer(&bridge->state, ub_get_u64(info, VCS_UB_A_SEQ), &cmd,
+			&refusal);
+	if (!err && cmd == VCS_UB_CMD_LEAVE)
+		complete_all(&bridge->left);
+	mutex_unlock(&bridge->lock);
+	return err ? ub_nl_refusal(info, err, &refusal) : 0;
+}
+
+static int fence_errno(struct genl_info *info, int err)
+{
+	switch (err) {
+	case -EINVAL:
+		return ub_nl_refuse(info, VCS_UB_A_NODEID, err,
+				    "NODEID: the local node, for which EVICTED is the word");
+	case -ENOENT:
+		return ub_nl_refuse(info, VCS_UB_A_NODEID, err,
+				    "NODEID: no member with this INCARNATION");
+	case -EAGAIN:
+		return ub_nl_refuse(info, VCS_UB_A_FENCE_COOKIE, err,
+				    "FENCE_COOKIE: too many are under way; ask again later");
+	default:
+		return ub_nl_core(info, VCS_UB_A_CLUSTER, err);
+	}
+}
+
+static int ub_run_fence(struct ub_bridge *bridge, struct genl_info *info)
+{
+	u64 incarnation = ub_get_u64(info, VCS_UB_A_INCARNATION);
+	u64 cookie = ub_get_u64(info, VCS_UB_A_FENCE_COOKIE);
+	u32 nodeid = ub_get_u32(info, VCS_UB_A_NODEID);
+	struct nlattr *delay = info->attrs[VCS_UB_A_DELAY_MS];
+	struct ub_refusal refusal = { 0 };
+	int err;
+
+	/* The answer may come before the call returns: make its place first. */
+	mutex_lock(&bridge->lock);
+	err = ub_fence_begin(&bridge->state, nodeid, incarnation, cookie,
+			     &refusal);
+	mutex_unlock(&bridge->lock);
+	if (err)
+		return ub_nl_refusal(info, err, &refusal);
+	err = vcs_provider_fence(bridge->cluster, nodeid, incarnation, cookie,
+				 delay ? nla_get_u32(delay) : 0);
+	if (!err)
+		return 0;
+	mutex_lock(&bridge->lock);
+	ub_fence_undo(&bridge->state, cookie);
+	mutex_unlock(&bridge->lock);
+	return fence_errno(info, err);
+}
+
+static int ub_run_may_join(struct ub_bridge *bridge, struct genl_info *info)
+{
+	int err;
+
+	err = vcs_may_join(bridge->cluster, ub_get_u32(info, VCS_UB_A_NODEID),
+			   nla_get_flag(info->attrs[VCS_UB_A_PREV_FENCED]));
+	if (err != -EAGAIN)
+		return err ? ub_nl_core(info, VCS_UB_A_CLUSTER, err) : 0;
+	return ub_nl_refuse(info, VCS_UB_A_NODEID, -EBUSY,
+			    "NODEID: a fence of it is pending; hold its join and ask again");
+}
+
+static int run_store(struct ub_bridge *bridge, struct genl_info *info)
+{
+	const struct nlattr *attr = info->attrs[VCS_UB_A_STATE];
+
+	mutex_lock(&bridge->lock);
+	bridge->stored_len = nla_len(attr);
+	memcpy(bridge->stored, nla_data(attr), nla_len(attr));
+	mutex_unlock(&bridge->lock);
+	return 0;
+}
+
+static int run_ping(struct ub_bridge *bridge, struct genl_info *info)
+{
+	return 0;
+}
+
+static int check_owner(struct ub_bridge *bridge, struct sk_buff *skb,
+		       struct genl_info *info, bool frozen_too)
+{
+	struct ub_refusal refusal = { 0 };
+	int err;
+
+	mutex_lock(&bridge->lock);
+	err = ub_check_owner(&bridge->state, ub_owner_of(NETLINK_CB(skb).sk),
+			     ub_get_u64(info, VCS_UB_A_COOKIE), ub_now_ms(),
+			     &refusal);
+	if (!err && !frozen_too)
+		err = ub_check_resumed(&bridge->state, &refusal);
+	mutex_unlock(&bridge->lock);
+	return err ? ub_nl_refusal(info, err, &refusal) : 0;
+}
+
+/* @need: the required attributes. @frozen_too: the command is allowed before RESUME. */
+static int owner_doit(struct sk_buff *skb, struct genl_info *info, u64 need, bool frozen_too,
+		      int (*run)(struct ub_bridge *bridge, struct genl_info *info))
+{
+	struct ub_bridge *bridge;
+	int err;
+
+	err = ub_need_attrs(info, UB_A(CLUSTER) | UB_A(COOKIE) | need);
+	if (err)
+		return err;
+	bridge = ub_find_bridge(info);
+	if (!bridge)
+		return -ENOENT;
+	/* It is held while the core takes a view, and has listeners stop. */
+	err = mutex_lock_killable(&bridge->order);
+	if (err)
+		goto put_bridge;
+	if (bridge->dead) {
+		err = ub_nl_refuse(info, VCS_UB_A_CLUSTER, -ENOENT,
+				   "CLUSTER: it has just been left");
+	} else {
+		ub_bridge_settle(bridge);
+		err = check_owner(bridge, skb, info, frozen_too);
+		if (!err) {
+			err = run(bridge, info);
+			ub_go_on(bridge);
+		}
+	}
+	mutex_unlock(&bridge->order);
+put_bridge:
+	ub_bridge_put(bridge);
+	return err;
+}
+
+#define OWNER_DOIT(op, need, frozen_too, run)					\
+int vcs_userbridge_nl_##op##_doit(struct sk_buff *skb, struct genl_info *info)	\
+{										\
+	return owner_doit(skb, info, need, frozen_too, run);			\
+}
+
+#define VIEW_ID		(UB_A(UUID) | UB_A(GENERATION))
+
+OWNER_DOIT(resume, VIEW_ID | UB_A(QUORATE), true, ub_run_resume)
+OWNER_DOIT(view, VIEW_ID | UB_A(EXPECTED_VOTES) | UB_A(QUORUM) | UB_A(MEMBER), false, ub_run_view)
+OWNER_DOIT(quorate, VIEW_ID | UB_A(QUORATE), false, ub_run_quorate)
+OWNER_DOIT(deliver, VIEW_ID | UB_A(POSITION) | UB_A(FROM) | UB_A(DATA), false, ub_run_deliver)
+OWNER_DOIT(result, UB_A(SEQ), true, ub_run_result)
+OWNER_DOIT(fence, UB_A(NODEID) | UB_A(INCARNATION) | UB_A(FENCE_COOKIE), false, ub_run_fence)
+OWNER_DOIT(may_join, UB_A(NODEID), false, ub_run_may_join)
+OWNER_DOIT(join_failed, UB_A(ERROR), true, ub_run_join_failed)
+OWNER_DOIT(evicted, UB_A(LEAVE_REASON), true, ub_run_evicted)
+OWNER_DOIT(suspect, UB_A(NODEID) | UB_A(SUSPECT), false, ub_run_suspect)
+OWNER_DOIT(store, UB_A(STATE), true, run_store)
+OWNER_DOIT(ping, 0, true, run_ping)
+
+int vcs_userbridge_nl_validate_string(const struct nlattr *attr, struct netlink_ext_ack *extack)
+{
+	const char *text = nla_data(attr);
+	size_t i, len = strnlen(text, nla_len(attr));
+
+	if (len + 1 != nla_len(attr)) {
+		NL_SET_ERR_MSG_ATTR(extack, attr, "a string must end with its only zero byte");
+		return -EINVAL;
+	}
+	for (i = 0; i < len; i++) {
+		if ((unsigned char)text[i] < ' ' || text[i] == 0x7f) {
+			NL_SET_ERR_MSG_ATTR(extack, attr, "control characters are not allowed");
+			return -EINVAL;
+		}
+	}
+	if (len <= VCS_REASON_MAX)
+		return 0;
+	NL_SET_ERR_MSG_ATTR(extack, attr, "a string must be at most 127 bytes long");
+	return -EINVAL;
+}
+
+struct genl_family ub_genl_family __ro_after_init = {
+	.name = VCS_UB_GENL_NAME,
+	.version = VCS_UB_GENL_VERSION,
+	.netnsok = true,
+	.parallel_ops = true,
+	.module = THIS_MODULE,
+	.pre_doit = vcs_nl_check_rights,
+	.ops = vcs_userbridge_nl_ops,
+	.n_ops = ARRAY_SIZE(vcs_userbridge_nl_ops),
+};
