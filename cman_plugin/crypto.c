@@ -25,7 +25,7 @@
 #include <linux/vmalloc.h>
 
 #include "compat.h"
-#include "core/link.h"
+#include "proto/wire.h"
 #include "crypto.h"
 
 static_assert(CHACHA20POLY1305_KEY_SIZE == VCS_KEY_LEN);

@@ -9,7 +9,7 @@
 #include <linux/seqlock.h>
 #include <uapi/linux/vcs.h>
 
-#include "core/wire.h"
+#include "proto/wire.h"
 
 struct cman_key {
 	u8 bytes[VCS_KEY_LEN];

@@ -15,7 +15,7 @@
  */
 #include <linux/random.h>
 
-#include "core/members.h"
+#include "proto/members.h"
 #include "engine.h"
 #include "nodelist.h"
 #include "send.h"

@@ -14,8 +14,8 @@
 
 #include "addr.h"
 #include "autojoin.h"
-#include "core/check.h"
-#include "core/text.h"
+#include "proto/sm.h"
+#include "proto/text.h"
 #include "engine.h"
 #include "nodelist.h"
 #include "upcall.h"

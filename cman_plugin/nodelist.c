@@ -13,8 +13,8 @@
 #include <linux/siphash.h>
 
 #include "addr.h"
-#include "core/change.h"
-#include "core/members.h"
+#include "proto/reconfig.h"
+#include "proto/members.h"
 #include "nodelist.h"
 
 /* Not CMAN_VERSION: a release with another protocol still has to read the stored table. */

@@ -13,7 +13,7 @@
 #include <linux/string.h>
 
 #include "addr.h"
-#include "core/profile.h"
+#include "proto/profile.h"
 #include "options.h"
 
 enum cman_word {

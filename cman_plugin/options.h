@@ -31,7 +31,7 @@
 #include <linux/in6.h>
 #include <linux/types.h>
 
-#include "core/types.h"
+#include "proto/types.h"
 
 /*
  * Of no assigned service, and apart from corosync's 5404 to 5412 and the

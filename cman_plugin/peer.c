@@ -15,7 +15,7 @@
 #include <linux/siphash.h>
 
 #include "addr.h"
-#include "core/members.h"
+#include "proto/members.h"
 #include "engine.h"
 #include "send.h"
 

@@ -3,8 +3,8 @@
 #ifndef _CMAN_PEER_H
 #define _CMAN_PEER_H
 
-#include "core/link.h"
-#include "core/replay.h"
+#include "proto/wire.h"
+#include "proto/replay.h"
 #include "options.h"
 #include "transport.h"
 

@@ -8,7 +8,7 @@
 #include <linux/skbuff.h>
 #include <net/dst_cache.h>
 
-#include "core/wire.h"
+#include "proto/wire.h"
 #include "options.h"
 
 struct net;

@@ -7,7 +7,7 @@
 #include <linux/ktime.h>
 #include <linux/log2.h>
 
-#include "core/text.h"
+#include "proto/text.h"
 #include "engine.h"
 #include "upcall.h"
 

@@ -68,8 +68,8 @@ $(addprefix $(out)/,$(programs)): $$(call objects_in,tools/$$(@F)) $(libraries)
 	$(link)
 
 # vcs-corosyncd runs the same state machine as vcs_cman.ko.
-include $(top)/cman_plugin/core/Makefile
-cman_objects := $(patsubst %,$(out)/obj/cman_plugin/core/%.o,$(cman_core) keep)
+include $(top)/cman_plugin/proto/Makefile
+cman_objects := $(patsubst %,$(out)/obj/cman_plugin/proto/%.o,$(cman_proto) checkpoint)
 $(out)/vcs-corosyncd: $(cman_objects)
 
 $(out)/lone: $(call objects_in,samples/bridge)
@@ -110,7 +110,7 @@ $(out)/include/libvcs.h: $(here)/libvcs/libvcs.h
 	@mkdir -p $(@D)
 	@cp $< $@
 
-# The name by which cman_plugin/core includes it.
+# The name by which cman_plugin/proto includes it.
 $(out)/include/uapi/linux/vcs.h:
 	@mkdir -p $(@D)
 	@echo '#include <linux/vcs.h>' >$@

@@ -7,7 +7,7 @@
 top := $(abspath ../..)
 out := $(top)/build/cluster
 tools := $(top)/build/tools
-cman := $(top)/cman_plugin/core
+cman := $(top)/cman_plugin/proto
 
 CFLAGS := -std=gnu11 -O2 -Wall -Wextra -Werror -pthread
 libvcs_flags := -D_GNU_SOURCE -I$(tools)/include $(shell pkg-config --cflags libnl-genl-3.0)
@@ -35,7 +35,7 @@ $(out)/hardware_watchdog.so: FLAGS := -fPIC -shared
 
 $(simple:%=$(out)/guest/%): $(out)/guest/%: guest/%.c
 # It uses the project's packet decoder and an independent cipher library.
-$(out)/guest/badpackets: $(cman)/link.c $(cman)/wire.c $(wildcard $(cman)/*.h)
+$(out)/guest/badpackets: $(cman)/wire.c $(wildcard $(cman)/*.h)
 $(out)/guest/badpackets: FLAGS := -I$(cman) -I$(top)/include -lsodium
 
 $(out)/guest/nltest: guest/netlink/nltest.c guest/netlink/nl.c guest/netlink/nl.h

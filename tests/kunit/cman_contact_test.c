@@ -4,7 +4,7 @@
 #include <linux/in.h>
 #include <linux/mm.h>
 
-#include "cman_plugin/core/members.h"
+#include "cman_plugin/proto/members.h"
 #include "cman_plugin/engine.h"
 #include "cman_plugin/send.h"
 #include "cman_plugin/addr.h"

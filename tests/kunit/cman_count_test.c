@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Votes and evidence: tables of cases. */
-#include "../../cman_plugin/core/evict.h"
-#include "../../cman_plugin/core/quorum.h"
+#include "../../cman_plugin/proto/detect.h"
+#include "../../cman_plugin/proto/quorum.h"
 #include "suite.h"
 
 /* Nodes 1, 2, ... of the votes given. */

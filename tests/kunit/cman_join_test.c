@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Nodes that leave, come back, or are not let in. */
-#include "cman_plugin/core/heard.h"
-#include "cman_plugin/core/joiners.h"
+#include "cman_plugin/proto/liveness.h"
+#include "cman_plugin/proto/admit.h"
 #include "sm_world.h"
 #include "suite.h"
 

@@ -2,7 +2,7 @@
 /* What a process writes down of its node's incarnation, and another one reads. */
 #include <linux/slab.h>
 
-#include "../../cman_plugin/core/keep.h"
+#include "../../cman_plugin/proto/checkpoint.h"
 #include "sm_world.h"
 #include "suite.h"
 

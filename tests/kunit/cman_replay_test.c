@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Which packets are news, and messages in pieces. */
-#include "../../cman_plugin/core/pieces.h"
-#include "../../cman_plugin/core/replay.h"
+#include "../../cman_plugin/proto/wire.h"
+#include "../../cman_plugin/proto/replay.h"
 #include "suite.h"
 
 #define BEAT	100

@@ -9,7 +9,7 @@
 #include <linux/net.h>
 #include <linux/slab.h>
 
-#include "cman_plugin/core/link.h"
+#include "cman_plugin/proto/wire.h"
 #include "cman_plugin/engine.h"
 #include "vcs/core/cluster.h"
 #include "vcs/membership/leave.h"

@@ -5,10 +5,9 @@
  */
 #include <linux/slab.h>
 
-#include "../../cman_plugin/core/cursor.h"
-#include "../../cman_plugin/core/link.h"
-#include "../../cman_plugin/core/value.h"
-#include "../../cman_plugin/core/wire.h"
+#include "../../cman_plugin/proto/cursor.h"
+#include "../../cman_plugin/proto/wire.h"
+#include "../../cman_plugin/proto/value.h"
 #include "suite.h"
 
 static const u8 some_bytes[] = { 1, 2, 3, 4, 5 };

@@ -2,7 +2,7 @@
 /* See sm_world.h. */
 #include <linux/slab.h>
 
-#include "../../cman_plugin/core/invariants.h"
+#include "../../cman_plugin/proto/invariants.h"
 #include "sm_world.h"
 
 static void remember(struct sm_node *node, const struct cman_action *action)

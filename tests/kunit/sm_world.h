@@ -8,9 +8,8 @@
 
 #include <kunit/test.h>
 
-#include "../../cman_plugin/core/check.h"
-#include "../../cman_plugin/core/members.h"
-#include "../../cman_plugin/core/sm.h"
+#include "../../cman_plugin/proto/sm.h"
+#include "../../cman_plugin/proto/members.h"
 
 #define SM_NODES 5
 #define SM_COPY SM_NODES	/* index of a second machine with one's nodeid */

@@ -13,8 +13,8 @@ from support import TOP
 
 pytestmark = pytest.mark.slow
 
-INCLUDES = 'include/uapi include tools tools/libvcs cman_plugin/core'.split()
-SIMULATOR_INCLUDES = '. tests/model/sim tests/model/sim/kernel include vcs cman_plugin/core'.split()
+INCLUDES = 'include/uapi include tools tools/libvcs cman_plugin/proto'.split()
+SIMULATOR_INCLUDES = '. tests/model/sim tests/model/sim/kernel include vcs cman_plugin/proto'.split()
 # What Kbuild turns off with W=1.
 KERNEL_EXEMPTIONS = ['-Wno-unused-parameter', '-Wno-missing-field-initializers']
 LIBRARIES = 'libnl-3.0 libnl-genl-3.0 jansson inih mount cmocka libxml-2.0'.split()
@@ -64,7 +64,7 @@ def test_userspace_with_clang(tree=TOP):
         ['clang', '-std=gnu11', '-O1', '-Wall', '-Wextra', '-fsyntax-only', name,
          *special.get(name, [f'-I{os.path.dirname(name)}/..', *default])]
         for name in tracked(tree, '*.c')
-        if is_userspace(tree, name) or name.startswith('cman_plugin/core/'))))
+        if is_userspace(tree, name) or name.startswith('cman_plugin/proto/'))))
 
 
 @pytest.mark.parametrize('suite', [

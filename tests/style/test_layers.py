@@ -22,7 +22,7 @@ pytestmark = pytest.mark.slow
 # Subdirectories, lowest first. The files beside them are the top layer.
 LAYERS = {
     'vcs': ['core', 'record', 'fence', 'listener', 'membership', 'admin'],
-    'cman_plugin': ['core'],
+    'cman_plugin': ['proto'],
     'userbridge_plugin': [],
     'reserve_plugin': [],
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* See frame.h. Pure. */
-#include "../../cman_plugin/core/cursor.h"
+#include "../../cman_plugin/proto/cursor.h"
 #include "frame.h"
 
 void frame_head(const struct frame *frame, u8 *buf)

@@ -6,7 +6,7 @@
 #ifndef COROSYNCD_FRAME_H
 #define COROSYNCD_FRAME_H
 
-#include "../../cman_plugin/core/wire.h"
+#include "../../cman_plugin/proto/wire.h"
 
 #define FRAME_MAGIC	0x67637376U	/* "vscg" */
 #define FRAME_VERSION	3

@@ -9,7 +9,7 @@
  * they are waited for: no longer than that decision took, for by then their
  * answer to it is here.
  */
-#include "../../cman_plugin/core/members.h"
+#include "../../cman_plugin/proto/members.h"
 #include "node_int.h"
 
 /* Whatever the last decision had to wait for. */

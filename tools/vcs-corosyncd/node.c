@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Events to the state machine, and the order in which things are done. */
 #include <stdarg.h>
-#include "../../cman_plugin/core/members.h"
+#include "../../cman_plugin/proto/members.h"
 #include "node_int.h"
 
 /* A node that is back in the ring within this time is not dead. */

@@ -3,8 +3,8 @@
 #ifndef COROSYNCD_NODE_INT_H
 #define COROSYNCD_NODE_INT_H
 
-#include "../../cman_plugin/core/sm.h"
-#include "../../cman_plugin/core/text.h"
+#include "../../cman_plugin/proto/sm.h"
+#include "../../cman_plugin/proto/text.h"
 #include "frame.h"
 #include "node.h"
 

@@ -4,8 +4,8 @@
  * records stood, and what keep.h says. And the beginning of a successor: what
  * the kernel lacks of the last decision, and when its freeze may end.
  */
-#include "../../cman_plugin/core/check.h"
-#include "../../cman_plugin/core/cursor.h"
+#include "../../cman_plugin/proto/sm.h"
+#include "../../cman_plugin/proto/cursor.h"
 #include "node_int.h"
 
 #define STORE_VERSION	3

@@ -5,7 +5,7 @@
  * so nodes with different nodelists cannot turn the table back and forth.
  */
 #include <stdarg.h>
-#include "../../cman_plugin/core/members.h"
+#include "../../cman_plugin/proto/members.h"
 #include "node_int.h"
 
 /* A wish holds for so long, and so old is a nodelist before it is used: a reload has many steps. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* What the state machine wants done, said to the kernel in order. */
-#include "../../cman_plugin/core/members.h"
-#include "../../cman_plugin/core/quorate.h"
+#include "../../cman_plugin/proto/members.h"
+#include "../../cman_plugin/proto/quorum.h"
 #include "node_int.h"
 
 void node_evict(struct node *node, enum vcs_leave_reason reason,

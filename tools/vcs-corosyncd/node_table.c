@@ -4,7 +4,7 @@
  * on, whatever corosync's nodelist says. A node without that file is blank: it begins with the
  * nodelist as table 0, and takes the table of the others if they have one that names it.
  */
-#include "../../cman_plugin/core/members.h"
+#include "../../cman_plugin/proto/members.h"
 #include "node_int.h"
 
 #define RETRY_MS	1000

@@ -7,7 +7,7 @@
 #ifndef COROSYNCD_PULSE_H
 #define COROSYNCD_PULSE_H
 
-#include "../../cman_plugin/core/types.h"
+#include "../../cman_plugin/proto/types.h"
 
 struct pulse {
 	u64 sent;		/* own messages, since the group was joined */

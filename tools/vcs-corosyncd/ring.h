@@ -7,7 +7,7 @@
 #ifndef COROSYNCD_RING_H
 #define COROSYNCD_RING_H
 
-#include "../../cman_plugin/core/types.h"
+#include "../../cman_plugin/proto/types.h"
 
 /* How a daemon left the group. */
 enum ring_why {

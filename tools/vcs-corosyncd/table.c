@@ -2,7 +2,7 @@
 /* See table.h. Pure. */
 #include <stdlib.h>
 #include "../../include/vcs_fnv.h"
-#include "../../cman_plugin/core/check.h"
+#include "../../cman_plugin/proto/sm.h"
 #include "table.h"
 
 #define FILE_MAGIC	0x31747376U	/* "vst1" */

@@ -6,7 +6,7 @@
 #ifndef COROSYNCD_TABLE_H
 #define COROSYNCD_TABLE_H
 
-#include "../../cman_plugin/core/keep.h"
+#include "../../cman_plugin/proto/checkpoint.h"
 
 /* The period of everything, and what depends on it. */
 #define TABLE_HEARTBEAT_MS	200

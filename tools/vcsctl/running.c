@@ -12,7 +12,7 @@
 #include "running.h"
 
 #define LISTENS_MS	1000		/* several heartbeats */
-#define MAGIC		0x636d616e	/* "cman": see cman_plugin/core/wire.h */
+#define MAGIC		0x636d616e	/* "cman": see cman_plugin/proto/wire.h */
 
 /* It gets the packets of cman alone. */
 static int open_raw(int family)

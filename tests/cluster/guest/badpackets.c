@@ -21,7 +21,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "link.h"
+#include "wire.h"
 
 /* A number and its proposer. */
 #define FIRST_BALLOT (1ULL << 32 | 1)

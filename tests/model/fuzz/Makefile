@@ -4,13 +4,13 @@
 
 top := ../../..
 out := $(top)/build/fuzz
-core := $(top)/cman_plugin/core
-compile = clang -std=gnu11 -O1 -g -Wall -Wextra -I$(top)/include -I$(core) -o $@ $(filter %.c,$^)
+proto := $(top)/cman_plugin/proto
+compile = clang -std=gnu11 -O1 -g -Wall -Wextra -I$(top)/include -I$(proto) -o $@ $(filter %.c,$^)
 
-$(out)/wire_fuzz: wire_fuzz.c $(wildcard $(core)/*.[ch]) $(out)/make-seeds
+$(out)/wire_fuzz: wire_fuzz.c $(wildcard $(proto)/*.[ch]) $(out)/make-seeds
 	$(out)/make-seeds $(out)/seeds
 	$(compile) -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all
 
-$(out)/make-seeds: seeds.c $(wildcard $(core)/*.h) $(addprefix $(core)/,nodes.c value.c wire.c)
+$(out)/make-seeds: seeds.c $(wildcard $(proto)/*.h) $(addprefix $(proto)/,nodelist.c value.c wire.c)
 	mkdir -p $(out)/seeds $(out)/corpus
 	$(compile)

@@ -7,10 +7,9 @@
  */
 #include <stdio.h>
 #include <stdlib.h>
-#include "link.h"
 #include "members.h"
-#include "pieces.h"
 #include "sm.h"
+#include "wire.h"
 
 #define TICK_MS		100
 #define FORMED_MS	3000

@@ -6,8 +6,8 @@
 top := ../../..
 out := $(top)/build/sim$(if $(SANITIZE),-sanitized)
 
-include $(top)/cman_plugin/core/Makefile
-sources := $(addprefix cman_plugin/core/,$(cman_core) invariants keep) \
+include $(top)/cman_plugin/proto/Makefile
+sources := $(addprefix cman_plugin/proto/,$(cman_proto) invariants checkpoint) \
 	$(addprefix vcs/,listener/group listener/start listener/turn fence/table) \
 	$(addprefix tests/model/sim/,$(filter-out search,$(basename $(wildcard *.c)))) \
 	tests/model/driver
@@ -20,7 +20,7 @@ CFLAGS := -std=gnu11 -O1 -g1 -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissin
 
 all: $(out)/sim $(out)/search
 $(out)/sim: $(sources:%=$(out)/%.o)
-$(out)/search: $(out)/tests/model/sim/search.o $(out)/cman_plugin/core/paxos.o
+$(out)/search: $(out)/tests/model/sim/search.o $(out)/cman_plugin/proto/paxos.o
 $(out)/tests/model/sim/search.o: CFLAGS += -O2
 
 $(out)/sim $(out)/search:

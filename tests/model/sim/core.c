@@ -4,7 +4,7 @@
  * table of fences from views and records, the state transfer to nodes that
  * join, and one actor. Its listeners are in group.c.
  */
-#include "cman_plugin/core/cursor.h"
+#include "cman_plugin/proto/cursor.h"
 #include "sim.h"
 
 static struct sim_fence *find(struct sim_core *core, u32 nodeid,

@@ -6,7 +6,7 @@
  *
  * S1 and S2 are looked at whenever one starts, and whenever a write reaches the disk.
  */
-#include "cman_plugin/core/cursor.h"
+#include "cman_plugin/proto/cursor.h"
 #include "vcs/listener/start.h"
 #include "vcs/listener/turn.h"
 #include "sim.h"

@@ -4,7 +4,7 @@
  * comes out, ordered actions through a queue with a delay of its own.
  */
 #include <stdlib.h>
-#include "cman_plugin/core/invariants.h"
+#include "cman_plugin/proto/invariants.h"
 #include "sim.h"
 
 #define BUSY_WORK 200	/* ordered actions that wait before it says busy */

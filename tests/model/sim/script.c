@@ -20,7 +20,7 @@
  *    nobody knows what 5 was told?
  */
 #include "sim.h"
-#include "cman_plugin/core/state.h"
+#include "cman_plugin/proto/state.h"
 
 #define N(n) BIT_ULL((n) - 1)
 #define EVERY 40

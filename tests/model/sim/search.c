@@ -7,11 +7,11 @@
  *
  * A refusal is left out: it makes a node give up its ballot, and here a node may
  * begin another one at any time. A node that restarts keeps what it accepted, as with
- * keep.c. One that does not is no longer an acceptor, as if nobody heard it.
+ * checkpoint.c. One that does not is no longer an acceptor, as if nobody heard it.
  */
 #include <stdio.h>
 #include <stdlib.h>
-#include "cman_plugin/core/paxos.h"
+#include "cman_plugin/proto/paxos.h"
 
 #define NODES 3
 #define SLOTS 2

@@ -8,10 +8,10 @@
 #define _SIM_H
 
 #include <stdio.h>
-#include "cman_plugin/core/keep.h"
-#include "cman_plugin/core/members.h"
-#include "cman_plugin/core/replay.h"
-#include "cman_plugin/core/sm.h"
+#include "cman_plugin/proto/checkpoint.h"
+#include "cman_plugin/proto/members.h"
+#include "cman_plugin/proto/replay.h"
+#include "cman_plugin/proto/sm.h"
 #include "vcs/listener/group.h"
 #include "../driver.h"
 

@@ -6,7 +6,7 @@
  * Some seeds are calm instead: of 15 nodes one is off while the table changes, and then starts 100
  * times with the old one.
  */
-#include "cman_plugin/core/link.h"
+#include "cman_plugin/proto/wire.h"
 #include "sim.h"
 
 #define MACHINES	8

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* The callbacks and the configuration that node 1 gets from corosync's libraries. */
 #include "vcs-corosyncd/corosync.c"
-#include "../cman_plugin/core/members.h"
+#include "../cman_plugin/proto/members.h"
 #include "world.h"
 #include "test.h"
 

@@ -3,7 +3,7 @@
 #ifndef _SIM_VCS_PROVIDER_H
 #define _SIM_VCS_PROVIDER_H
 
-#include "cman_plugin/core/pure.h"
+#include "cman_plugin/proto/portability.h"
 
 #define VCS_MEMBERS_MAX 64
 #define U64_MAX (~0ULL)

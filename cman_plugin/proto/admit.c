@@ -1,0 +1,533 @@
+// SPDX-License-Identifier: GPL-2.0-only
+#include "liveness.h"
+#include "admit.h"
+#include "emit.h"
+
+cman_set cman_joiners_answered(const struct cman_sm *sm)
+{
+	cman_set answered = 0;
+	u32 i;
+
+	cman_for_each(i, sm->all) {
+		const struct cman_joiner *joiner = &sm->admit.joiners[i];
+
+		if (joiner->answered && joiner->incarnation &&
+		    sm->now - joiner->heard_ms < cman_dead_ms(sm))
+			answered |= cman_bit(i);
+	}
+	return answered;
+}
+
+cman_set cman_joiners_present(const struct cman_sm *sm)
+{
+	cman_set present = 0;
+	u32 i;
+
+	cman_for_each(i, cman_joiners_answered(sm))
+		if (sm->admit.joiners[i].fresh)
+			present |= cman_bit(i);
+	return present;
+}
+
+cman_set cman_joiners_bound(const struct cman_sm *sm)
+{
+	cman_set bound = 0;
+	u32 i;
+
+	cman_for_each(i, cman_joiners_answered(sm))
+		if (sm->admit.joiners[i].bound)
+			bound |= cman_bit(i);
+	return bound;
+}
+
+cman_set cman_joiners_held(const struct cman_sm *sm)
+{
+	cman_set held = 0;
+	u32 i;
+
+	cman_for_each(i, cman_joiners_answered(sm))
+		if (sm->admit.joiners[i].held)
+			held |= cman_bit(i);
+	return held;
+}
+
+/*
+ * P6: a record decided since may say that a member begins to fence the joiner.
+ * Only the core above can read it.
+ */
+bool cman_joiner_is_current(const struct cman_sm *sm, u32 index)
+{
+	const struct cman_joiner *joiner = &sm->admit.joiners[index];
+
+	return joiner->admitted && !joiner->admit_cookie &&
+	       joiner->ask_words == sm->quorate.words &&
+	       joiner->ask_slot == sm->paxos.slot;
+}
+
+/* Does another node that runs have this machine id? Clones of one image do. */
+static bool is_shared_id(const struct cman_sm *sm, u32 index)
+{
+	const struct vcs_join_info *attest = &sm->admit.joiners[index].attest;
+	cman_set set = sm->members & ~sm->detect.unheard & ~cman_bit(index);
+	u32 i;
+
+	cman_for_each(i, set) {
+		const struct cman_entry *entry =
+			&sm->state.members[sm->entry_of[i]];
+
+		/* One kernel may be several nodes. */
+		if (entry->load_id != attest->load_id &&
+		    !memcmp(entry->machine_id, attest->machine_id,
+			    VCS_MACHINE_ID_LEN))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * A copy of a machine's memory is the same kernel, too. It does not know an incarnation
+ * that began after the copy was made (S5).
+ */
+static bool remembers(const struct vcs_join_info *attest, u64 incarnation)
+{
+	u32 i;
+
+	for (i = 0; i < VCS_PREV_INCARNATIONS_MAX; i++)
+		if (attest->prev_incarnations[i] == incarnation)
+			return true;
+	return false;
+}
+
+/* The same kernel, and nothing is mounted; or the same machine, restarted. */
+static bool has_let_go(const struct cman_sm *sm, u32 index, u64 incarnation,
+		       u64 load_id, const u8 *machine_id)
+{
+	const struct vcs_join_info *now = &sm->admit.joiners[index].attest;
+	static const u8 unknown[VCS_MACHINE_ID_LEN];
+
+	if (!now->load_id || !load_id)
+		return false;
+	if (now->load_id == load_id)
+		return now->drained && remembers(now, incarnation);
+	return sm->config.reboot_fences &&
+	       !memcmp(now->machine_id, machine_id, VCS_MACHINE_ID_LEN) &&
+	       memcmp(machine_id, unknown, VCS_MACHINE_ID_LEN) &&
+	       !is_shared_id(sm, index);
+}
+
+const struct cman_known *cman_known(const struct cman_sm *sm, u32 nodeid)
+{
+	u32 i;
+
+	for (i = 0; i < sm->state.nr_known; i++)
+		if (sm->state.known[i].nodeid == nodeid)
+			return &sm->state.known[i];
+	return NULL;
+}
+
+/*
+ * Of a node that was never a member nothing is known to compare with. It
+ * vouches if none of its incarnations has a stateful listener on its machine.
+ */
+bool cman_joiner_vouches(const struct cman_sm *sm, u32 index)
+{
+	const struct cman_known *known;
+	const struct cman_entry *entry;
+
+	if (sm->members & cman_bit(index)) {
+		entry = &sm->state.members[sm->entry_of[index]];
+		return has_let_go(sm, index, entry->incarnation, entry->load_id,
+				  entry->machine_id);
+	}
+	known = cman_known(sm, cman_nodeid(sm, index));
+	if (!known)
+		return sm->admit.joiners[index].attest.drained;
+	return !known->clean &&
+	       has_let_go(sm, index, known->incarnation, known->load_id,
+			  known->machine_id);
+}
+
+/* They were fenced; or the node vouches for them, and none of them is heard. */
+bool cman_joiner_is_settled(const struct cman_sm *sm, u32 index)
+{
+	if (sm->recover.fenced & cman_bit(index))
+		return true;
+	return cman_joiner_vouches(sm, index) && cman_is_replaced(sm, index);
+}
+
+/* A joiner is left to another node for at most 2 to this power detection times. */
+#define LOST_MAX	6
+
+static void ask(struct cman_sm *sm, u32 index);
+
+/*
+ * Only the leader challenges, so that a joiner answers one node. But a coordinator
+ * that cannot lead without the joiners needs their answers first.
+ */
+static bool leads(const struct cman_sm *sm)
+{
+	cman_set gone = sm->detect.unheard | cman_ended(sm);
+
+	if (sm->role != CMAN_ROLE_MEMBER || sm->leave.lingering ||
+	    cman_coordinator(sm) != sm->self)
+		return false;
+	return sm->paxos.leader.phase == CMAN_LEADING ||
+	       (sm->paxos.leader.phase == CMAN_PREPARING &&
+		!cman_is_majority(sm, sm->members & ~gone));
+}
+
+void cman_admit_view(struct cman_sm *sm)
+{
+	u32 i;
+
+	cman_for_each(i, sm->all) {
+		struct cman_joiner *joiner = &sm->admit.joiners[i];
+
+		if (cman_is_member(sm, i, joiner->incarnation))
+			memset(joiner, 0, sizeof(*joiner));
+		joiner->admitted = false;
+		joiner->held = false;
+		joiner->admit_cookie = 0;
+		joiner->ask_ms = sm->now;
+	}
+}
+
+void cman_admit_renew(struct cman_sm *sm, cman_set set)
+{
+	u32 i;
+
+	cman_for_each(i, set) {
+		struct cman_joiner *joiner = &sm->admit.joiners[i];
+
+		joiner->fresh = false;
+		if (joiner->nonce)
+			joiner->nonce_before = joiner->nonce;
+		joiner->nonce = 0;
+		joiner->admitted = false;
+		joiner->admit_cookie = 0;
+		joiner->ask_ms = sm->now;
+	}
+}
+
+void cman_admit_lost(struct cman_sm *sm, cman_set set)
+{
+	u32 i;
+
+	cman_for_each(i, set & cman_watched(sm))
+		memset(&sm->admit.joiners[i], 0, sizeof(struct cman_joiner));
+}
+
+static void refuse(struct cman_sm *sm, const struct cman_from *from,
+		   enum cman_option option)
+{
+	struct cman_msg msg;
+
+	cman_log(sm, CMAN_LOG_REFUSED, from->index, option,
+		 cman_pace(&sm->detect.peers[from->index].other));
+	cman_msg_start(sm, &msg, CMAN_MSG_REFUSED);
+	msg.incarnation = from->incarnation;
+	msg.code = (u8)option;
+	cman_send(sm, cman_bit(from->index), &msg);
+}
+
+/* P5: an incarnation that was a member is never one again. */
+static bool was_member(const struct cman_sm *sm, const struct cman_from *from)
+{
+	const struct cman_known *known =
+		cman_known(sm, cman_nodeid(sm, from->index));
+
+	return known && known->incarnation == from->incarnation;
+}
+
+/* NULL while another incarnation of that node asks, too. */
+static struct cman_joiner *find_joiner(struct cman_sm *sm,
+				       const struct cman_from *from)
+{
+	struct cman_joiner *joiner = &sm->admit.joiners[from->index];
+
+	if (joiner->incarnation == from->incarnation)
+		return joiner;
+	if (joiner->answered &&
+	    sm->now - joiner->heard_ms < 3 * sm->config.heartbeat_ms)
+		return NULL;
+	memset(joiner, 0, sizeof(*joiner));
+	joiner->incarnation = from->incarnation;
+	joiner->since_ms = sm->now;
+	return joiner;
+}
+
+static void challenge(struct cman_sm *sm, const struct cman_from *from,
+		      struct cman_joiner *joiner, u32 answers)
+{
+	struct cman_msg msg;
+
+	if (!joiner->nonce)
+		joiner->nonce = sm->random ? sm->random : 1;
+	cman_msg_start(sm, &msg, CMAN_MSG_CHALLENGE);
+	msg.incarnation = from->incarnation;
+	msg.nonce = joiner->nonce;
+	msg.answers = answers;
+	cman_send(sm, cman_bit(from->index), &msg);
+}
+
+/* The member that has this nodeid went on talking since the joiner came. */
+static bool in_use(const struct cman_sm *sm, u32 index)
+{
+	return (sm->members & cman_bit(index)) &&
+	       sm->detect.peers[index].member.heard_ms >
+		       sm->admit.joiners[index].since_ms + cman_dead_ms(sm);
+}
+
+/*
+ * Two coordinators that hear the joiner, and not each other, would take it from
+ * each other with each of its packets. Neither could rely on it for as long as a
+ * fence takes. So this one leaves it to the other for a while, longer each time.
+ */
+static void leave_to_other(struct cman_sm *sm, struct cman_joiner *joiner)
+{
+	u64 times = 1 + (sm->random & (BIT_ULL(joiner->lost) - 1));
+
+	joiner->wait_ms = sm->now + times * cman_dead_ms(sm);
+	if (joiner->lost < LOST_MAX)
+		joiner->lost++;
+}
+
+/*
+ * Each JOIN says how many challenges the joiner has answered, and which one last.
+ * It answers a challenge only if that knows of all answers before. If the last
+ * answer was to another node, that node may let it in: all that it answered here
+ * is void.
+ */
+static void notice_answers(struct cman_sm *sm, const struct cman_from *from,
+			   const struct cman_msg *msg)
+{
+	struct cman_joiner *joiner = &sm->admit.joiners[from->index];
+
+	if (msg->answers == joiner->answers)
+		return;
+	joiner->answers = msg->answers;
+	if (msg->nonce && (msg->nonce == joiner->nonce ||
+			   msg->nonce == joiner->nonce_before))
+		return;
+	if (joiner->bound && msg->nonce)
+		leave_to_other(sm, joiner);
+	joiner->bound = false;
+	joiner->fresh = false;
+	joiner->nonce = 0;
+	joiner->nonce_before = 0;
+	sm->admit.strayed = cman_bit(from->index);
+}
+
+/* It answered the newest challenge. */
+static void take_answer(struct cman_sm *sm, u32 index,
+			const struct vcs_join_info *attest)
+{
+	struct cman_joiner *joiner = &sm->admit.joiners[index];
+
+	if (!joiner->answered) {
+		cman_log(sm, CMAN_LOG_JOIN_READY, index, 0, 0);
+		/* Another incarnation was here before. */
+		sm->admit.strayed = cman_bit(index);
+	}
+	joiner->bound = true;
+	joiner->answered = true;
+	joiner->fresh = true;
+	joiner->attest = *attest;
+}
+
+static enum cman_drop hear(struct cman_sm *sm, const struct cman_from *from,
+			   const struct cman_msg *msg)
+{
+	const struct cman_peer *peer = &sm->detect.peers[from->index];
+	struct cman_joiner *joiner = find_joiner(sm, from);
+
+	if (!joiner)
+		return CMAN_DROP_STALE;
+	joiner->heard_ms = sm->now;
+	notice_answers(sm, from, msg);
+	if (peer->other.incarnation != from->incarnation)
+		return CMAN_DROP_STATE;
+	/* T2: it waits until one of the two has the table of the other. */
+	if (peer->other.disagrees == CMAN_OPT_NODES && cman_is_kin(sm, &peer->other)) {
+		if (sm->now - joiner->since_ms >= 2 * cman_dead_ms(sm) && !joiner->other_table)
+			cman_log(sm, CMAN_LOG_JOIN_TABLE, from->index, peer->other.number, 0);
+		joiner->other_table = sm->now - joiner->since_ms >= 2 * cman_dead_ms(sm);
+		joiner->fresh = false;
+		return CMAN_DROP_STATE;
+	}
+	if (peer->other.disagrees || in_use(sm, from->index)) {
+		joiner->fresh = false;
+		refuse(sm, from, peer->other.disagrees ?
+		       peer->other.disagrees : CMAN_OPT_NODEID_IN_USE);
+		return CMAN_DROP_OPTIONS;
+	}
+	if (!joiner->nonce || msg->nonce != joiner->nonce) {
+		joiner->fresh = false;
+		if (!msg->nonce || sm->now >= joiner->wait_ms)
+			challenge(sm, from, joiner, msg->answers);
+		return CMAN_DROP_NONE;
+	}
+	take_answer(sm, from->index, &msg->attest);
+	ask(sm, from->index);
+	return CMAN_DROP_NONE;
+}
+
+enum cman_drop cman_admit_join(struct cman_sm *sm,
+			       const struct cman_from *from,
+			       const struct cman_msg *msg)
+{
+	struct cman_joiner *joiner = &sm->admit.joiners[from->index];
+
+	sm->admit.strayed = 0;
+	if (joiner->incarnation == from->incarnation) {
+		if (msg->answers < joiner->answers)
+			return CMAN_DROP_STALE;
+		notice_answers(sm, from, msg);
+	}
+	if (!leads(sm)) {
+		/* The challenge of another node counts now. */
+		joiner->fresh = false;
+		return CMAN_DROP_STATE;
+	}
+	if (from->member) {
+		cman_tell_decisions(sm, cman_bit(from->index),
+				    sm->view_slot - 1);
+		return CMAN_DROP_NONE;
+	}
+	if (was_member(sm, from)) {
+		cman_tell_evicted(sm, from);
+		return CMAN_DROP_STALE;
+	}
+	return hear(sm, from, msg);
+}
+
+/*
+ * Members that do not hear the joiner, or that it does not hear. If it were let
+ * in, one of the two would be fenced for the broken link, and again after each
+ * boot.
+ *
+ * There is no answer in two cases. Without a quorum the vote of the joiner
+ * counts more than a link. And while an earlier incarnation is in the view,
+ * what the members say is about that one.
+ */
+static cman_set out_of_touch(const struct cman_sm *sm, u32 index)
+{
+	cman_set gone = sm->detect.unheard | sm->detect.dead | sm->detect.evict |
+		   sm->leave.leavers;
+	cman_set stay = sm->members & ~gone, bit = cman_bit(index);
+	cman_set apart = sm->detect.peers[index].other.unheard & stay;
+	u32 i;
+
+	if ((sm->members & bit) || !cman_is_majority(sm, stay))
+		return 0;
+	cman_for_each(i, stay & ~cman_self(sm)) {
+		const struct cman_track *track = &sm->detect.peers[i].member;
+
+		/* An old HELLO may be from before the joiner came. */
+		if (track->unheard & bit &&
+		    sm->now - track->heard_ms < 3 * sm->config.heartbeat_ms)
+			apart |= cman_bit(i);
+	}
+	return apart;
+}
+
+/* Logged when it lasts longer than it takes to be heard. */
+static bool is_apart(struct cman_sm *sm, u32 index)
+{
+	struct cman_joiner *joiner = &sm->admit.joiners[index];
+	cman_set members = out_of_touch(sm, index);
+
+	if (!members) {
+		joiner->apart = false;
+	} else if (!joiner->apart &&
+		   sm->now - joiner->since_ms >= cman_dead_ms(sm)) {
+		joiner->apart = true;
+		cman_log(sm, CMAN_LOG_JOIN_APART, index,
+			 cman_number(members), 0);
+	}
+	return members;
+}
+
+/*
+ * A joiner waits while an earlier incarnation is in the view: that is removed
+ * first, unless it has ended or counts as fenced. A joiner that vouches also
+ * waits while an earlier incarnation is heard: when that falls silent, no fence
+ * is needed.
+ */
+static bool is_its_turn(struct cman_sm *sm, u32 index)
+{
+	struct cman_joiner *joiner = &sm->admit.joiners[index];
+	bool in_view = sm->members & ~sm->recover.ended & cman_bit(index);
+
+	if (cman_joiner_is_settled(sm, index))
+		return true;
+	if (!in_view && !cman_joiner_vouches(sm, index))
+		return true;
+	if (!joiner->rival && !cman_is_replaced(sm, index) &&
+	    sm->now - joiner->since_ms >= 2 * cman_hold_ms(sm)) {
+		joiner->rival = true;
+		cman_log(sm, CMAN_LOG_JOIN_RIVAL, index, 0, 0);
+	}
+	return false;
+}
+
+/* May it join? The core above says no while a fence of it is pending. */
+static void ask(struct cman_sm *sm, u32 index)
+{
+	struct cman_joiner *joiner = &sm->admit.joiners[index];
+	struct cman_action *action;
+
+	if (!joiner->fresh || joiner->admit_cookie)
+		return;
+	if (is_apart(sm, index)) {
+		joiner->admitted = false;
+		return;
+	}
+	if (cman_joiner_is_current(sm, index) ||
+	    (!joiner->admitted && sm->now < joiner->ask_ms))
+		return;
+	if (!is_its_turn(sm, index)) {
+		joiner->admitted = false;
+		return;
+	}
+	action = cman_emit(sm, CMAN_ACT_ASK_ADMIT);
+	if (!action)
+		return;
+	joiner->settled = cman_joiner_is_settled(sm, index);
+	joiner->admit_cookie = ++sm->cookie;
+	joiner->ask_slot = sm->paxos.slot;
+	joiner->ask_words = sm->quorate.words;
+	action->ask_admit.nodeid = cman_nodeid(sm, index);
+	action->ask_admit.incarnation = joiner->incarnation;
+	action->ask_admit.settled = joiner->settled;
+	action->ask_admit.cookie = joiner->admit_cookie;
+}
+
+void cman_admit_tick(struct cman_sm *sm)
+{
+	u32 i;
+
+	if (!leads(sm))
+		return;
+	cman_for_each(i, cman_joiners_present(sm))
+		ask(sm, i);
+}
+
+void cman_admit_answer(struct cman_sm *sm, u64 cookie, bool yes)
+{
+	u32 i;
+
+	cman_for_each(i, sm->all) {
+		struct cman_joiner *joiner = &sm->admit.joiners[i];
+
+		if (!cookie || joiner->admit_cookie != cookie)
+			continue;
+		joiner->admit_cookie = 0;
+		joiner->admitted = yes;
+		joiner->admit_ms = sm->now;
+		joiner->held = !yes;
+		joiner->ask_ms = sm->now + 5 * sm->config.heartbeat_ms;
+		if (!yes)
+			cman_log(sm, CMAN_LOG_JOIN_HELD, i, 0, 0);
+	}
+}

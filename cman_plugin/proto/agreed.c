@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* See record.h. Pure. */
+#include "liveness.h"
+#include "emit.h"
+#include "agreed.h"
+
+static struct cman_submit *submit_at(struct cman_sm *sm, u32 n)
+{
+	struct cman_records *own = &sm->record;
+
+	return &own->submits[(own->first_submit + n) % CMAN_SUBMIT_MAX];
+}
+
+/* As many of this node's own records as a batch holds; 0 if there are none. */
+static u32 own_batch(struct cman_sm *sm, u8 *buf)
+{
+	size_t len = cman_batch_start(buf);
+	u32 n;
+
+	for (n = 0; n < sm->record.nr_submits; n++) {
+		const struct cman_submit *submit = submit_at(sm, n);
+		struct cman_record record = {
+			.nodeid = sm->config.nodeid,
+			.seq = submit->seq,
+			.data = submit->data,
+			.len = submit->len,
+		};
+
+		if (!cman_batch_add(buf, &len, CMAN_BATCH_MAX, &record))
+			break;
+	}
+	return n ? (u32)len : 0;
+}
+
+/* To the coordinator. If that is this node, to where it looks for them. */
+static void send(struct cman_sm *sm)
+{
+	u32 coordinator = cman_coordinator(sm);
+	struct cman_msg msg;
+
+	if (!sm->record.nr_submits || coordinator == CMAN_NOBODY)
+		return;
+	if (coordinator == sm->self) {
+		struct cman_batch *batch = &sm->record.batches[sm->self];
+
+		batch->len = own_batch(sm, batch->data);
+		return;
+	}
+	cman_msg_start(sm, &msg, CMAN_MSG_SUBMIT);
+	msg.value_len = own_batch(sm, sm->buf);
+	msg.value = sm->buf;
+	cman_send(sm, cman_bit(coordinator), &msg);
+}
+
+int cman_record_submit(struct cman_sm *sm, const u8 *data, size_t len)
+{
+	struct cman_submit *submit;
+
+	if (sm->role != CMAN_ROLE_MEMBER || sm->leave.lingering)
+		return -ENOTCONN;
+	if (!len || len > VCS_MSG_MAX)
+		return -EMSGSIZE;
+	if (sm->record.nr_submits == CMAN_SUBMIT_MAX) {
+		sm->record.submit_full = true;
+		return -EAGAIN;
+	}
+	submit = submit_at(sm, sm->record.nr_submits++);
+	submit->seq = sm->record.next_seq++;
+	submit->len = (u32)len;
+	memcpy(submit->data, data, len);
+	send(sm);
+	return 0;
+}
+
+void cman_record_tick(struct cman_sm *sm)
+{
+	send(sm);
+	if (sm->record.submit_full && sm->record.nr_submits < CMAN_SUBMIT_MAX &&
+	    cman_emit(sm, CMAN_ACT_SUBMIT_READY))
+		sm->record.submit_full = false;
+}
+
+/*
+ * What waited at the coordinator is sent again. Or, with void_records, it is void:
+ * nothing of the old view can be decided any more, so its numbers are free.
+ */
+void cman_record_view(struct cman_sm *sm)
+{
+	u32 i;
+
+	cman_for_each(i, sm->all)
+		sm->record.batches[i].len = 0;
+	if (sm->config.void_records) {
+		sm->record.next_seq -= sm->record.nr_submits;
+		sm->record.nr_submits = 0;
+		sm->record.submit_full = false;
+	}
+	send(sm);
+}
+
+/* Add what comes next of one origin; its batch is used up. */
+static void add_batch(struct cman_sm *sm, u32 index, u8 *buf, size_t *len,
+		      size_t max)
+{
+	struct cman_batch *batch = &sm->record.batches[index];
+	u64 seq = cman_entry(sm, index)->rec_seq;
+	struct cman_record record;
+	size_t pos = 0;
+
+	while (cman_batch_next(batch->data, batch->len, &pos, &record)) {
+		if (record.seq != seq + 1)
+			continue;
+		if (!cman_batch_add(buf, len, max, &record))
+			return;
+		seq++;
+	}
+	batch->len = 0;
+}
+
+u32 cman_record_next(struct cman_sm *sm, u8 *buf, size_t max)
+{
+	size_t len = cman_batch_start(buf), empty = len;
+	cman_set first = ~cman_below((u32)sm->paxos.slot % sm->config.nodes.nr);
+	u32 i;
+
+	/* The longest record must fit. */
+	if (max < CMAN_BATCH_MAX)
+		return 0;
+	max = min_t(size_t, max, sm->config.large ? CMAN_LARGE_MAX :
+						    CMAN_BATCH_MAX);
+	/* Each slot begins with another origin. */
+	cman_for_each(i, sm->members & first)
+		add_batch(sm, i, buf, &len, max);
+	cman_for_each(i, sm->members & ~first)
+		add_batch(sm, i, buf, &len, max);
+	return len > empty ? (u32)len : 0;
+}
+
+static void deliver(struct cman_sm *sm, const struct cman_record *record)
+{
+	struct cman_action *action = cman_emit(sm, CMAN_ACT_RECORD);
+
+	if (!action)
+		return;
+	action->record.from = record->nodeid;
+	action->record.generation = sm->state.generation;
+	action->record.data = record->data;
+	action->record.len = record->len;
+}
+
+/* A record of this node is delivered. */
+static void own_done(struct cman_sm *sm, u64 seq)
+{
+	struct cman_records *own = &sm->record;
+
+	while (own->nr_submits && submit_at(sm, 0)->seq <= seq) {
+		own->first_submit = (own->first_submit + 1) % CMAN_SUBMIT_MAX;
+		own->nr_submits--;
+	}
+	/* A predecessor of this process may have submitted it. */
+	own->next_seq = max_t(u64, own->next_seq, seq + 1);
+}
+
+void cman_record_apply(struct cman_sm *sm, const u8 *value, u32 len)
+{
+	struct cman_record record;
+	bool own = false;
+	size_t pos = 0;
+
+	while (cman_batch_next(value, len, &pos, &record)) {
+		u32 index = cman_index(&sm->config.nodes, record.nodeid);
+		struct cman_entry *entry;
+
+		if (index == CMAN_NOBODY || !(sm->members & cman_bit(index)))
+			continue;
+		entry = cman_entry(sm, index);
+		if (record.seq != entry->rec_seq + 1)
+			continue;
+		entry->rec_seq = record.seq;
+		deliver(sm, &record);
+		if (index == sm->self) {
+			own_done(sm, record.seq);
+			own = true;
+		}
+	}
+	if (own)
+		cman_record_tick(sm);
+}
+
+enum cman_drop cman_record_submitted(struct cman_sm *sm, u32 index,
+				     const struct cman_msg *msg)
+{
+	struct cman_batch *batch = &sm->record.batches[index];
+	enum cman_drop drop = cman_batch_check(msg->value, msg->value_len);
+	struct cman_record record;
+	size_t pos = 0;
+
+	if (drop)
+		return drop;
+	if (msg->value_len > CMAN_BATCH_MAX)
+		return CMAN_DROP_LONG;
+	while (cman_batch_next(msg->value, msg->value_len, &pos, &record))
+		if (record.nodeid != cman_nodeid(sm, index))
+			return CMAN_DROP_RANGE;
+	batch->len = (u32)msg->value_len;
+	memcpy(batch->data, msg->value, msg->value_len);
+	return CMAN_DROP_NONE;
+}

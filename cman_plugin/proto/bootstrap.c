@@ -1,0 +1,651 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* See form.h. Pure. */
+#include "emit.h"
+#include "bootstrap.h"
+#include "liveness.h"
+
+#define SAY_MS 1000	/* how often it says for how long it waits */
+
+static int compare(const struct cman_fballot *a, const struct cman_fballot *b)
+{
+	if (a->ballot != b->ballot)
+		return a->ballot < b->ballot ? -1 : 1;
+	if (a->incarnation != b->incarnation)
+		return a->incarnation < b->incarnation ? -1 : 1;
+	return 0;
+}
+
+static bool promise(struct cman_sm *sm, const struct cman_fballot *ballot)
+{
+	if (compare(ballot, &sm->form.promised) < 0)
+		return false;
+	sm->form.promised = *ballot;
+	if (ballot->incarnation != sm->incarnation)
+		sm->form.phase = CMAN_IDLE;
+	return true;
+}
+
+static bool accept(struct cman_sm *sm, const struct cman_fballot *ballot,
+		   const u8 *value, u32 len)
+{
+	if (!promise(sm, ballot))
+		return false;
+	sm->form.accepted = *ballot;
+	sm->form.len = len;
+	memcpy(sm->form.value, value, len);
+	return true;
+}
+
+/*
+ * A node that talks and does not hear this one would keep all waiting for it, were
+ * it the lowest.
+ */
+static bool is_seeking(const struct cman_sm *sm, u32 index)
+{
+	const struct cman_track *other = &sm->detect.peers[index].other;
+
+	if (index == sm->self)
+		return true;
+	return other->heard_ms && other->role == CMAN_ROLE_SEEKING &&
+	       !other->disagrees && !(other->unheard & cman_self(sm)) &&
+	       sm->now - other->heard_ms < cman_dead_ms(sm);
+}
+
+/*
+ * The nodes that look for a cluster and could be founders. Not a node of which any
+ * node hears another incarnation (S5).
+ */
+static cman_set seekers(const struct cman_sm *sm)
+{
+	cman_set found = 0;
+	u32 i;
+
+	cman_for_each(i, sm->welcome) {
+		if (is_seeking(sm, i) && cman_is_replaced(sm, i))
+			found |= cman_bit(i);
+	}
+	return found;
+}
+
+/* Those of @nodes that another one of them does not hear. */
+static cman_set apart(const struct cman_sm *sm, cman_set nodes)
+{
+	cman_set found = 0;
+	u32 i;
+
+	cman_for_each(i, nodes & ~cman_self(sm))
+		found |= sm->detect.peers[i].other.unheard & nodes;
+	return found;
+}
+
+/* The table names nobody else. It may be wrong, and the link of this node may come up late. */
+static bool is_only(const struct cman_sm *sm)
+{
+	return sm->all == cman_self(sm) && !sm->config.nodes.number;
+}
+
+/* The nodes that could be founders, and are neither in @set nor off for certain. */
+static cman_set lacking(const struct cman_sm *sm, cman_set set)
+{
+	return sm->welcome & ~set & ~sm->form.off;
+}
+
+/*
+ * All nodes: those that are not in @set are off for certain. If two of them do not hear
+ * each other, one would be removed at once, and fenced: their link may come up late.
+ */
+static bool is_all(const struct cman_sm *sm, cman_set set)
+{
+	return !lacking(sm, set) && !is_only(sm) && !apart(sm, set) && cman_is_enough(sm, set);
+}
+
+/* Does a node go by another joint table of the same number? */
+static bool is_tie(const struct cman_sm *sm)
+{
+	u32 i;
+
+	cman_for_each(i, cman_is_joint(&sm->config.nodes) ? cman_watched(sm) : 0) {
+		const struct cman_track *other = &sm->detect.peers[i].other;
+
+		if (cman_heard_lately(sm, other->heard_ms) && cman_is_kin(sm, other) &&
+		    other->number == sm->config.nodes.number &&
+		    other->table_digest != sm->options.table_digest)
+			return true;
+	}
+	return false;
+}
+
+static enum cman_form_wait waits_for(const struct cman_sm *sm, cman_set set)
+{
+	if (!(set & cman_self(sm)))
+		return CMAN_FORM_ALONE;
+	if (is_only(sm))
+		return CMAN_FORM_ONLY;
+	if (!cman_is_majority(sm, set) && is_tie(sm))
+		return CMAN_FORM_TIE;
+	if (!lacking(sm, set) && apart(sm, set))
+		return CMAN_FORM_APART;
+	if (sm->config.wait_for_all || sm->config.two_node)
+		return CMAN_FORM_ALL;
+	return cman_is_majority(sm, set) ? CMAN_FORM_LATE : CMAN_FORM_VOTES;
+}
+
+static u64 late_ms(const struct cman_sm *sm)
+{
+	return sm->form.enough_ms + sm->config.wait_for_late_ms;
+}
+
+/* A majority does not wait for ever for what @what says. */
+static bool is_limited(const struct cman_sm *sm, enum cman_form_wait what)
+{
+	return what == CMAN_FORM_LATE || what == CMAN_FORM_ONLY ||
+	       (what == CMAN_FORM_APART && !sm->config.wait_for_all &&
+		!sm->config.two_node);
+}
+
+/*
+ * After a power cut the machines boot one after the other. A node that is absent from
+ * the first view is fenced, so a majority gives the others time. P9: this needs a view that
+ * names all who may write.
+ */
+static bool may_form(const struct cman_sm *sm, cman_set set)
+{
+	if (cman_outsider(sm) || !(sm->welcome & cman_self(sm)))
+		return false;
+	return is_all(sm, set) ||
+	       (is_limited(sm, waits_for(sm, set)) && sm->form.enough_ms &&
+		sm->now >= late_ms(sm));
+}
+
+static void send_ballot(struct cman_sm *sm, cman_set dst, u8 type)
+{
+	struct cman_msg msg;
+
+	cman_msg_start(sm, &msg, type);
+	msg.ballot = sm->form.ballot;
+	msg.ballot_incarnation = sm->incarnation;
+	if (type == CMAN_MSG_FORM_ACCEPT) {
+		msg.value = sm->form.prop;
+		msg.value_len = sm->form.prop_len;
+	}
+	cman_send(sm, dst, &msg);
+}
+
+/*
+ * An incarnation is no founder before its HELLO came, and the options in it were
+ * compared; nor while another incarnation of its node is heard.
+ */
+static enum cman_drop compared(const struct cman_sm *sm,
+			       const struct cman_from *from)
+{
+	const struct cman_track *other = &sm->detect.peers[from->index].other;
+
+	if (other->incarnation != from->incarnation ||
+	    !cman_is_replaced(sm, from->index) ||
+	    ((cman_bit(from->index) | cman_self(sm)) & ~sm->welcome))
+		return CMAN_DROP_STATE;
+	return other->disagrees ? CMAN_DROP_OPTIONS : CMAN_DROP_NONE;
+}
+
+static struct cman_fballot own_ballot(const struct cman_sm *sm)
+{
+	return (struct cman_fballot){
+		.ballot = sm->form.ballot,
+		.incarnation = sm->incarnation,
+	};
+}
+
+static void prepare(struct cman_sm *sm)
+{
+	struct cman_form *form = &sm->form;
+	struct cman_fballot ballot;
+
+	form->number++;
+	form->ballot = (u64)form->number << 32 | sm->config.nodeid;
+	ballot = own_ballot(sm);
+	if (!promise(sm, &ballot))
+		return;
+	cman_log(sm, CMAN_LOG_FORM_PROPOSE, sm->self,
+		 cman_number(seekers(sm)), form->ballot);
+	form->phase = CMAN_PREPARING;
+	form->started_ms = sm->now;
+	form->answered = cman_self(sm);
+	form->attest[sm->self] = sm->attest;
+	form->incarnation[sm->self] = sm->incarnation;
+	form->best = form->accepted;
+	form->prop_len = form->len;
+	memcpy(form->prop, form->value, form->len);
+	send_ballot(sm, sm->all, CMAN_MSG_FORM_PREPARE);
+}
+
+static void add_founder(struct cman_sm *sm, u32 index)
+{
+	const struct vcs_join_info *attest = &sm->form.attest[index];
+	struct cman_entry *entry = &sm->next.members[sm->next.nr_members++];
+
+	memset(entry, 0, sizeof(*entry));
+	entry->nodeid = cman_nodeid(sm, index);
+	entry->incarnation = sm->form.incarnation[index];
+	entry->joined_generation = 1;
+	entry->load_id = attest->load_id;
+	memcpy(entry->machine_id, attest->machine_id, VCS_MACHINE_ID_LEN);
+}
+
+/* P8: the nodes that promised are the founders; all others must be fenced. */
+static void build(struct cman_sm *sm)
+{
+	struct vcs_departed *gone;
+	u32 i;
+
+	sm->next.uuid = sm->candidate;
+	/* No two proposals may share a lifetime. */
+	for (i = 0; i < 8; i++)
+		sm->next.uuid.id[i] ^= (u8)(sm->random >> (8 * i));
+	sm->next.generation = 1;
+	sm->next.nodes = sm->config.nodes;
+	sm->next.fenced = 0;
+	sm->next.nr_members = 0;
+	sm->next.nr_departed = 0;
+	sm->next.nr_known = 0;
+	cman_for_each_by_nodeid(i, &sm->config.nodes, sm->all) {
+		if (sm->form.answered & cman_bit(i)) {
+			add_founder(sm, i);
+			continue;
+		}
+		gone = &sm->next.departed[sm->next.nr_departed++];
+		gone->nodeid = cman_nodeid(sm, i);
+		gone->incarnation = 0;
+		gone->reason = sm->form.off & cman_bit(i) ? VCS_LEAVE_POWERED_OFF :
+							   VCS_LEAVE_ABSENT;
+	}
+	sm->form.prop_len = (u32)cman_state_encode(&sm->next, sm->form.prop,
+						   CMAN_VALUE_MAX);
+}
+
+/* Is this incarnation a founder in sm->next? */
+static bool is_founder(const struct cman_sm *sm)
+{
+	u32 i;
+
+	for (i = 0; i < sm->next.nr_members; i++)
+		if (sm->next.members[i].incarnation == sm->incarnation)
+			return true;
+	return false;
+}
+
+/* The founders in sm->next that promised, by exact incarnation. */
+static cman_set founders_here(const struct cman_sm *sm)
+{
+	cman_set here = 0;
+	u32 i;
+
+	for (i = 0; i < sm->next.nr_members; i++) {
+		const struct cman_entry *entry = &sm->next.members[i];
+		u32 index = cman_index(&sm->config.nodes, entry->nodeid);
+
+		if ((sm->form.answered & cman_bit(index)) &&
+		    sm->form.incarnation[index] == entry->incarnation)
+			here |= cman_bit(index);
+	}
+	return here;
+}
+
+/* Is there a formation accepted before that can still be finished? */
+static bool can_finish(struct cman_sm *sm)
+{
+	if (!sm->form.best.ballot ||
+	    cman_value_check(sm, 0, sm->form.prop, sm->form.prop_len) || !cman_has_own_table(sm))
+		return false;
+	return cman_is_majority(sm, founders_here(sm));
+}
+
+static void propose(struct cman_sm *sm)
+{
+	struct cman_form *form = &sm->form;
+	struct cman_fballot ballot = own_ballot(sm);
+
+	if (can_finish(sm))
+		cman_log(sm, CMAN_LOG_FORM_RECOVERED, sm->self, 0,
+			 form->best.ballot);
+	else
+		build(sm);
+	/* Of two, one is enough when the other is off. */
+	form->need = form->off ? sm->need : sm->quorum;
+	form->answered = 0;
+	if (is_founder(sm)) {
+		if (!accept(sm, &ballot, form->prop, form->prop_len))
+			return;
+		form->answered = cman_self(sm);
+	}
+	form->phase = CMAN_LEADING;
+	form->started_ms = sm->now;
+	send_ballot(sm, sm->all, CMAN_MSG_FORM_ACCEPT);
+}
+
+static void decide(struct cman_sm *sm, struct cman_msg *msg)
+{
+	cman_msg_start(sm, msg, CMAN_MSG_DECIDE);
+	msg->slot = 1;
+	msg->value = sm->form.prop;
+	msg->value_len = sm->form.prop_len;
+	cman_send(sm, sm->all, msg);
+	sm->form.phase = CMAN_IDLE;
+	sm->form.not_before_ms = sm->now + cman_dead_ms(sm);
+}
+
+/* Many that try again at once disturb each other for ever: the lower a node, the sooner it does. */
+static void back_off(struct cman_sm *sm)
+{
+	u32 before = cman_size(seekers(sm) & cman_below(sm->self));
+
+	sm->form.phase = CMAN_IDLE;
+	sm->form.not_before_ms = sm->now + (1 + (u32)(sm->random & 7)) *
+				 (1 + before) * sm->config.heartbeat_ms;
+}
+
+bool cman_form_drive(struct cman_sm *sm, struct cman_msg *decision)
+{
+	struct cman_form *form = &sm->form;
+	cman_set missing = seekers(sm) & ~form->answered;
+	u64 age = sm->now - form->started_ms;
+
+	if (form->phase == CMAN_PREPARING && may_form(sm, form->answered) &&
+	    (!missing || age > 3 * sm->config.heartbeat_ms))
+		propose(sm);
+	if (form->phase != CMAN_LEADING ||
+	    !cman_has_votes(&sm->config.nodes, form->answered, form->need))
+		return false;
+	decide(sm, decision);
+	return true;
+}
+
+void cman_form_stop(struct cman_sm *sm)
+{
+	sm->form.phase = CMAN_IDLE;
+}
+
+/* The nodes that are not heard here, or do not hear this one. */
+static cman_set without_link(const struct cman_sm *sm)
+{
+	cman_set heard = cman_heard(sm), found = sm->all & ~heard;
+	u32 i;
+
+	cman_for_each(i, heard & ~cman_self(sm))
+		if (sm->detect.peers[i].other.unheard & cman_self(sm))
+			found |= cman_bit(i);
+	return found;
+}
+
+static struct cman_waits find_waits(const struct cman_sm *sm, cman_set found)
+{
+	struct cman_waits waits = { .outsider = cman_outsider(sm) };
+
+	if (cman_is_removed(sm) || cman_has_notice(sm))
+		return (struct cman_waits){ .what = CMAN_FORM_REMOVED };
+	waits.what = waits.outsider ? CMAN_FORM_OUTSIDER :
+		     sm->join.unanswered ? CMAN_FORM_UNANSWERED : waits_for(sm, found);
+	if (waits.what == CMAN_FORM_UNANSWERED)
+		waits.missing = without_link(sm);
+	else if (waits.what == CMAN_FORM_APART)
+		waits.missing = apart(sm, found);
+	else if (waits.what == CMAN_FORM_ALL)
+		waits.missing = lacking(sm, found);
+	else if (!waits.outsider)
+		waits.missing = sm->all & ~found;
+	if (is_limited(sm, waits.what) && late_ms(sm) > sm->now)
+		waits.left_ms = (u32)(late_ms(sm) - sm->now);
+	return waits;
+}
+
+/* Nobody waits in silence. */
+static void say_waits(struct cman_sm *sm, cman_set found)
+{
+	struct cman_waits waits = find_waits(sm, found), *said = &sm->form.said;
+	bool news = said->what != waits.what || said->missing != waits.missing ||
+		    said->outsider != waits.outsider;
+	struct cman_action *action;
+
+	if (may_form(sm, found) ||
+	    (!news && sm->now - sm->form.said_ms < SAY_MS))
+		return;
+	*said = waits;
+	sm->form.said_ms = sm->now;
+	if (news)
+		cman_log(sm, CMAN_LOG_FORM_WAITS, sm->self,
+			 waits.outsider ?: cman_number(waits.missing), waits.what);
+	action = cman_emit(sm, CMAN_ACT_WAITS);
+	if (action)
+		action->waits = waits;
+}
+
+static void mark(u64 *since_ms, bool yes, u64 now)
+{
+	if (!yes)
+		*since_ms = 0;
+	else if (!*since_ms)
+		*since_ms = now;
+}
+
+/*
+ * How long a node looks for a living cluster. If every node is there, none is left to be
+ * found, and it listens only for other machines that have these nodeids (S5).
+ */
+static u64 listen_ms(const struct cman_sm *sm, cman_set found)
+{
+	return found == sm->all ? cman_dead_ms(sm) :
+				  sm->config.formation_wait_ms;
+}
+
+/*
+ * The lowest of @found proposes. If it does not, the next one does, for it may have
+ * come later than the others, or be the only one that hears nobody.
+ */
+static bool is_its_turn(const struct cman_sm *sm, cman_set found)
+{
+	u64 since = is_all(sm, found) ? sm->form.all_ms : late_ms(sm);
+	u32 before = 0;
+	u32 i;
+
+	/* No other node knows that one is off. */
+	if (sm->form.off)
+		return true;
+	cman_for_each(i, found & cman_below(sm->self))
+		if (sm->now - sm->detect.peers[i].other.since_ms >=
+		    listen_ms(sm, found))
+			before++;
+	return sm->now - since >= before * cman_dead_ms(sm);
+}
+
+int cman_form_off(struct cman_sm *sm, u32 nodeid)
+{
+	u32 index = cman_index(&sm->config.nodes, nodeid);
+
+	if (index == CMAN_NOBODY)
+		return -ENOENT;
+	if (index == sm->self)
+		return -EINVAL;
+	if (cman_heard(sm) & cman_bit(index))
+		return -EADDRINUSE;
+	if (sm->role != CMAN_ROLE_MEMBER)
+		sm->form.off |= cman_bit(index);
+	return 0;
+}
+
+void cman_form_table(struct cman_sm *sm, cman_set off)
+{
+	sm->form.phase = CMAN_IDLE;
+	sm->form.accepted = (struct cman_fballot){ 0 };
+	sm->form.len = 0;
+	sm->form.off = off;
+	sm->form.enough_ms = 0;
+	sm->form.all_ms = 0;
+}
+
+void cman_form_heard(struct cman_sm *sm, u32 index)
+{
+	sm->form.off &= ~cman_bit(index);
+}
+
+void cman_form_late(struct cman_sm *sm, u32 late_ms)
+{
+	sm->form.enough_ms = cman_postpone(sm, sm->form.enough_ms, late_ms);
+	sm->form.all_ms = cman_postpone(sm, sm->form.all_ms, late_ms);
+}
+
+void cman_form_tick(struct cman_sm *sm)
+{
+	struct cman_form *form = &sm->form;
+	cman_set found;
+	bool enough;
+
+	if (sm->role != CMAN_ROLE_SEEKING)
+		return;
+	found = seekers(sm);
+	/* An outsider whose table was corrected gets the full time to come. */
+	enough = cman_is_majority(sm, found) && !cman_outsider(sm);
+	mark(&form->enough_ms, enough, sm->now);
+	mark(&form->all_ms, is_all(sm, found), sm->now);
+	if (form->phase != CMAN_IDLE) {
+		if (sm->now - form->started_ms > cman_dead_ms(sm))
+			back_off(sm);
+		else if (form->phase == CMAN_PREPARING)
+			send_ballot(sm, sm->all & ~form->answered,
+				    CMAN_MSG_FORM_PREPARE);
+		else
+			send_ballot(sm, sm->all & ~form->answered,
+				    CMAN_MSG_FORM_ACCEPT);
+		return;
+	}
+	if (sm->now < form->not_before_ms ||
+	    sm->now - sm->join.seek_since_ms < listen_ms(sm, found))
+		return;
+	if (may_form(sm, found) && is_its_turn(sm, found))
+		prepare(sm);
+	else
+		say_waits(sm, found);
+}
+
+static void answer(struct cman_sm *sm, const struct cman_from *from, u8 type,
+		   const struct cman_fballot *ballot)
+{
+	struct cman_msg msg;
+
+	cman_msg_start(sm, &msg, type);
+	msg.ballot = ballot->ballot;
+	msg.ballot_incarnation = ballot->incarnation;
+	if (type == CMAN_MSG_FORM_PROMISE) {
+		msg.accepted = sm->form.accepted.ballot;
+		msg.accepted_incarnation = sm->form.accepted.incarnation;
+		msg.attest = sm->attest;
+		msg.value = sm->form.value;
+		msg.value_len = sm->form.len;
+	}
+	cman_send(sm, cman_bit(from->index), &msg);
+}
+
+static enum cman_drop asked(struct cman_sm *sm, const struct cman_from *from,
+			    const struct cman_msg *msg,
+			    const struct cman_fballot *ballot)
+{
+	bool prepares = msg->type == CMAN_MSG_FORM_PREPARE;
+	enum cman_drop drop;
+	bool good;
+
+	if (msg->ballot_incarnation != from->incarnation ||
+	    (u32)msg->ballot != cman_nodeid(sm, from->index))
+		return CMAN_DROP_RANGE;
+	drop = compared(sm, from);
+	if (drop)
+		return drop;
+	if (cman_outsider(sm))
+		return CMAN_DROP_STATE;
+	sm->form.number = max_t(u32, sm->form.number, msg->ballot >> 32);
+	if (prepares) {
+		good = promise(sm, ballot);
+	} else {
+		drop = cman_value_check(sm, 0, msg->value, msg->value_len);
+		if (drop || msg->value[0] != CMAN_VALUE_VIEW)
+			return drop ? drop : CMAN_DROP_RANGE;
+		if (!is_founder(sm) || !cman_has_own_table(sm))
+			return CMAN_DROP_STATE;
+		good = accept(sm, ballot, msg->value, (u32)msg->value_len);
+	}
+	if (!good)
+		answer(sm, from, CMAN_MSG_FORM_NACK, &sm->form.promised);
+	else
+		answer(sm, from, prepares ? CMAN_MSG_FORM_PROMISE :
+		       CMAN_MSG_FORM_ACCEPTED, ballot);
+	return good ? CMAN_DROP_NONE : CMAN_DROP_STALE;
+}
+
+static enum cman_drop promised(struct cman_sm *sm,
+			       const struct cman_from *from,
+			       const struct cman_msg *msg)
+{
+	struct cman_form *form = &sm->form;
+	struct cman_fballot accepted = {
+		.ballot = msg->accepted,
+		.incarnation = msg->accepted_incarnation,
+	};
+	enum cman_drop drop = compared(sm, from);
+
+	if (drop)
+		return drop;
+	if (form->phase != CMAN_PREPARING)
+		return CMAN_DROP_STALE;
+	if (msg->accepted && compare(&accepted, &form->best) > 0) {
+		drop = cman_value_check(sm, 0, msg->value, msg->value_len);
+		if (drop || msg->value[0] != CMAN_VALUE_VIEW)
+			return drop ? drop : CMAN_DROP_RANGE;
+		form->best = accepted;
+		form->prop_len = (u32)msg->value_len;
+		memcpy(form->prop, msg->value, msg->value_len);
+	}
+	form->answered |= cman_bit(from->index);
+	form->attest[from->index] = msg->attest;
+	form->incarnation[from->index] = from->incarnation;
+	return CMAN_DROP_NONE;
+}
+
+static enum cman_drop answered(struct cman_sm *sm,
+			       const struct cman_from *from,
+			       const struct cman_msg *msg,
+			       const struct cman_fballot *ballot)
+{
+	struct cman_form *form = &sm->form;
+	struct cman_fballot own = own_ballot(sm);
+
+	if (msg->type == CMAN_MSG_FORM_NACK) {
+		form->number = max_t(u32, form->number, msg->ballot >> 32);
+		/* One that is late is about an earlier ballot. */
+		if (form->phase != CMAN_IDLE && compare(ballot, &own) > 0)
+			back_off(sm);
+		return CMAN_DROP_NONE;
+	}
+	if (msg->ballot != form->ballot ||
+	    msg->ballot_incarnation != sm->incarnation)
+		return CMAN_DROP_STALE;
+	if (msg->type == CMAN_MSG_FORM_PROMISE)
+		return promised(sm, from, msg);
+	if (form->phase != CMAN_LEADING)
+		return CMAN_DROP_STALE;
+	form->answered |= cman_bit(from->index);
+	return CMAN_DROP_NONE;
+}
+
+enum cman_drop cman_form_packet(struct cman_sm *sm,
+				const struct cman_from *from,
+				const struct cman_msg *msg)
+{
+	struct cman_fballot ballot = {
+		.ballot = msg->ballot,
+		.incarnation = msg->ballot_incarnation,
+	};
+
+	if (sm->role != CMAN_ROLE_SEEKING)
+		return CMAN_DROP_STATE;
+	if (msg->type == CMAN_MSG_FORM_PREPARE ||
+	    msg->type == CMAN_MSG_FORM_ACCEPT)
+		return asked(sm, from, msg, &ballot);
+	return answered(sm, from, msg, &ballot);
+}

@@ -1,0 +1,634 @@
+// SPDX-License-Identifier: GPL-2.0-only
+#include "detect.h"
+#include "emit.h"
+#include "liveness.h"
+
+/* See evict.h. Pure; the same evidence gives the same answer on every node. */
+
+/* Up to here the smallest set is found exactly; 2^N sets are tried. */
+#define EXACT_MAX 8
+
+cman_set cman_dead(const struct cman_evidence *evidence)
+{
+	cman_set dead = 0;
+	u32 i, k;
+
+	cman_for_each(i, evidence->members) {
+		cman_set observers = evidence->observers & ~cman_bit(i);
+		u32 accusers = 0;
+
+		cman_for_each(k, observers)
+			if (evidence->unheard[k] & cman_bit(i))
+				accusers++;
+		if (accusers * 2 > cman_size(observers))
+			dead |= cman_bit(i);
+	}
+	return dead;
+}
+
+/* For each of @nodes, the others to or from which its link is broken. */
+static void find_links(const struct cman_evidence *evidence, cman_set nodes,
+		       cman_set *links)
+{
+	cman_set set;
+	u32 i, k;
+
+	cman_for_each(i, nodes)
+		links[i] = 0;
+	cman_for_each(i, nodes & evidence->observers) {
+		set = evidence->unheard[i] & nodes & ~cman_bit(i);
+		links[i] |= set;
+		cman_for_each(k, set)
+			links[k] |= cman_bit(i);
+	}
+}
+
+/* Some broken link among @nodes, or false. */
+static bool find_broken(const cman_set *links, cman_set nodes, u32 *a, u32 *b)
+{
+	u32 i;
+
+	cman_for_each(i, nodes) {
+		*a = i;
+		if (links[*a] & nodes) {
+			*b = cman_first(links[*a] & nodes);
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Fewer nodes, then fewer votes, then the higher nodeids. */
+static bool better(const struct cman_nodes *table, cman_set a, cman_set b)
+{
+	u32 na = cman_size(a), nb = cman_size(b);
+	u32 va = cman_votes(table, a), vb = cman_votes(table, b);
+
+	if (na != nb)
+		return na < nb;
+	if (va != vb)
+		return va < vb;
+	return cman_number(a) > cman_number(b);
+}
+
+/* Of each broken link one end must go: bit n of @path says which, the nth time. */
+static cman_set follow(const cman_set *links, cman_set nodes, u32 path)
+{
+	cman_set gone = 0;
+	u32 a, b, n;
+
+	for (n = 0; find_broken(links, nodes & ~gone, &a, &b); n++) {
+		if (n == EXACT_MAX)
+			return 0;
+		gone |= cman_bit(path & (1U << n) ? a : b);
+	}
+	return gone;
+}
+
+/* Too many to try: again and again the one with most broken links. */
+static cman_set greedy(const struct cman_nodes *table, const cman_set *links, cman_set nodes)
+{
+	cman_set gone = 0;
+	u32 a, b, i;
+
+	while (find_broken(links, nodes & ~gone, &a, &b)) {
+		u32 most = 0, worst = a;
+
+		cman_for_each(i, nodes & ~gone) {
+			u32 nr = cman_size(links[i] & nodes & ~gone);
+
+			if (nr > most ||
+			    (nr == most &&
+			     better(table, cman_bit(i), cman_bit(worst)))) {
+				most = nr;
+				worst = i;
+			}
+		}
+		gone |= cman_bit(worst);
+	}
+	return gone;
+}
+
+cman_set cman_evict(const struct cman_nodes *table,
+		    const struct cman_evidence *evidence, cman_set dead)
+{
+	cman_set nodes = evidence->members & ~dead, best = 0, gone;
+	cman_set links[CMAN_NODES_MAX];
+	u32 a, b, path;
+
+	find_links(evidence, nodes, links);
+	if (!find_broken(links, nodes, &a, &b))
+		return 0;
+	for (path = 0; path < 1U << EXACT_MAX; path++) {
+		gone = follow(links, nodes, path);
+		if (gone && (!best || better(table, gone, best)))
+			best = gone;
+	}
+	return best ? best : greedy(table, links, nodes);
+}
+
+/*
+ * When a quorum meets again, nobody is removed for this long: a host lets its machines go on
+ * one after the other, and a node that is back does not have all its links at once.
+ */
+#define REUNION_MS	3000
+
+static void track(struct cman_sm *sm, u32 index, struct cman_track *track,
+		  u64 incarnation, const struct cman_msg *msg)
+{
+	enum cman_option disagrees;
+
+	if (track->incarnation != incarnation) {
+		memset(track, 0, sizeof(*track));
+		track->incarnation = incarnation;
+		track->since_ms = sm->now;
+	}
+	track->heard_ms = sm->now;
+	track->deadline_ms = sm->now + cman_hold_ms(sm);
+	track->uuid = msg->uuid;
+	track->generation = msg->generation;
+	if (cman_same_lifetime(&msg->uuid, &sm->state.uuid))
+		track->slot = max_t(u64, track->slot, msg->slot);
+	track->unheard = msg->unheard;
+	track->rivals = msg->rivals;
+	track->lowest = msg->lowest;
+	track->outsider = msg->outsider;
+	track->awaited = msg->awaited;
+	track->role = msg->role;
+	track->stalled = msg->progress_age_ms > sm->config.stall_ms;
+	track->heartbeat_ms = msg->options.heartbeat_ms;
+	track->dead_after = msg->options.dead_after;
+	track->table_digest = msg->options.table_digest;
+	track->origin = msg->origin;
+	track->number = msg->number;
+	track->stored = msg->stored;
+	disagrees = cman_options_compare(&sm->options, &msg->options);
+	/* Two tables of one origin are nobody's mistake, and have the same indexes. */
+	if (disagrees == CMAN_OPT_NODES && cman_is_kin(sm, track)) {
+		track->disagrees = disagrees;
+		return;
+	}
+	if (disagrees && disagrees != track->disagrees)
+		cman_log(sm, CMAN_LOG_REFUSED, index, disagrees,
+			 cman_pace(track));
+	track->disagrees = disagrees;
+	/* Sets mean other nodes there. */
+	if (disagrees == CMAN_OPT_NODES) {
+		track->unheard = 0;
+		track->rivals = 0;
+		track->awaited = 0;
+	}
+}
+
+static void forget_outsider(struct cman_outsiders *outsiders, u32 nodeid)
+{
+	u32 i, nr = 0;
+
+	for (i = 0; i < outsiders->nr_members; i++)
+		if (outsiders->members[i] != nodeid)
+			outsiders->members[nr++] = outsiders->members[i];
+	outsiders->nr_members = nr;
+	if (outsiders->seeker == nodeid)
+		outsiders->seeker = 0;
+}
+
+static void note_outsider(struct cman_sm *sm, u32 nodeid, enum cman_role role)
+{
+	struct cman_outsiders *outsiders = &sm->detect.outsiders;
+
+	forget_outsider(outsiders, nodeid);
+	if (role != CMAN_ROLE_MEMBER) {
+		outsiders->seeker = nodeid;
+		outsiders->seeker_ms = sm->now;
+	} else if (outsiders->nr_members < CMAN_NODES_MAX) {
+		outsiders->members[outsiders->nr_members++] = nodeid;
+	}
+}
+
+void cman_detect_outsider(struct cman_sm *sm, u32 nodeid, enum cman_role role)
+{
+	sm->detect.outsiders.stranger_ms = sm->now;
+	note_outsider(sm, nodeid, role);
+}
+
+void cman_detect_gone(struct cman_sm *sm, u32 nodeid, enum cman_role role)
+{
+	if (role == CMAN_ROLE_MEMBER)
+		cman_detect_outsider(sm, nodeid, role);
+	else
+		forget_outsider(&sm->detect.outsiders, nodeid);
+}
+
+int cman_detect_off(struct cman_sm *sm, u32 nodeid)
+{
+	if (cman_heard_lately(sm, sm->detect.outsiders.stranger_ms))
+		return -EADDRINUSE;
+	forget_outsider(&sm->detect.outsiders, nodeid);
+	return 0;
+}
+
+/* A node of the table is none, once its own table is the same, or an older one. */
+static void note_table(struct cman_sm *sm, u32 index, const struct cman_msg *msg)
+{
+	u32 nodeid = cman_nodeid(sm, index);
+	const struct cman_nodes *own = &sm->config.nodes;
+	/* Two people have forced a table each. */
+	bool rival = msg->number == own->number && !cman_is_joint(own) &&
+		     msg->options.table_digest != sm->options.table_digest;
+
+	if (msg->origin != cman_origin(sm) || msg->number > own->number || rival)
+		note_outsider(sm, nodeid, msg->role);
+	else
+		forget_outsider(&sm->detect.outsiders, nodeid);
+}
+
+void cman_detect_hello(struct cman_sm *sm, const struct cman_from *from,
+		       const struct cman_msg *msg)
+{
+	struct cman_peer *peer = &sm->detect.peers[from->index];
+
+	if (!from->member && peer->other.incarnation != from->incarnation)
+		peer->before_ms = peer->other.heard_ms;
+	track(sm, from->index, from->member ? &peer->member : &peer->other,
+	      from->incarnation, msg);
+	note_table(sm, from->index, msg);
+	/* Another incarnation does not bring back the member that was lost. */
+	if (from->member || !(sm->members & cman_bit(from->index)))
+		sm->detect.lost &= ~cman_bit(from->index);
+}
+
+void cman_detect_table(struct cman_sm *sm, cman_set anew)
+{
+	struct cman_outsiders *outsiders = &sm->detect.outsiders;
+	u32 i;
+
+	/* P9 waits for silent ones, too. But a person has said that they are off. */
+	if (sm->config.nodes.forced && !cman_heard_lately(sm, outsiders->stranger_ms))
+		outsiders->nr_members = 0;
+	cman_for_each(i, anew)
+		memset(&sm->detect.peers[i], 0, sizeof(sm->detect.peers[i]));
+	sm->detect.unheard = (sm->detect.unheard | anew) & cman_watched(sm);
+	cman_for_each(i, cman_below(sm->config.nodes.nr)) {
+		struct cman_track *other = &sm->detect.peers[i].other;
+
+		/* Its next HELLO says more. */
+		if (other->table_digest != sm->options.table_digest)
+			other->disagrees = CMAN_OPT_NODES;
+		/* P8 covers it now. */
+		if (sm->all & cman_bit(i))
+			forget_outsider(outsiders, cman_nodeid(sm, i));
+	}
+}
+
+void cman_detect_slot(struct cman_sm *sm, u32 index, u64 slot)
+{
+	struct cman_track *member = &sm->detect.peers[index].member;
+
+	member->slot = max_t(u64, member->slot, slot);
+}
+
+void cman_detect_view(struct cman_sm *sm)
+{
+	u32 i;
+
+	cman_for_each(i, sm->members) {
+		struct cman_peer *peer = &sm->detect.peers[i];
+		struct cman_entry *entry = cman_entry(sm, i);
+		struct cman_track *member = &peer->member;
+
+		if (member->incarnation != entry->incarnation) {
+			memset(member, 0, sizeof(*member));
+			if (peer->other.incarnation == entry->incarnation) {
+				*member = peer->other;
+				memset(&peer->other, 0, sizeof(peer->other));
+			}
+			/* It was heard since, before it was a member. */
+			if (member->heard_ms)
+				sm->detect.lost &= ~cman_bit(i);
+			peer->suspect = false;
+			sm->detect.missed &= ~cman_bit(i);
+			member->incarnation = entry->incarnation;
+			member->slot = sm->view_slot - 1;
+		}
+		member->deadline_ms = max_t(u64, member->deadline_ms,
+					    sm->now + cman_hold_ms(sm));
+		peer->bad_since_ms = 0;
+	}
+	sm->detect.missed &= sm->members;
+	sm->detect.unheard &= ~sm->members;
+	sm->detect.dead = 0;
+	sm->detect.evict = 0;
+}
+
+void cman_detect_lost(struct cman_sm *sm, cman_set nodes)
+{
+	u32 i;
+
+	nodes &= cman_watched(sm);
+	sm->detect.lost |= nodes;
+	cman_for_each(i, nodes) {
+		struct cman_peer *peer = &sm->detect.peers[i];
+
+		peer->member.heard_ms = 0;
+		peer->other.heard_ms = 0;
+		peer->before_ms = 0;
+	}
+}
+
+/*
+ * All others get that time in addition, to be heard and to come back. What this
+ * node held against them before begins anew, so that there is a heartbeat to hear
+ * better. But only once: a node that is late all the time must still be able to
+ * remove the dead.
+ */
+void cman_detect_late(struct cman_sm *sm, u32 late_ms)
+{
+	bool first = sm->now - sm->detect.starved_ms > cman_dead_ms(sm);
+	u32 i;
+
+	cman_for_each(i, cman_watched(sm)) {
+		struct cman_peer *peer = &sm->detect.peers[i];
+
+		peer->member.deadline_ms += late_ms;
+		peer->other.deadline_ms += late_ms;
+		if (first)
+			peer->bad_since_ms = 0;
+	}
+	sm->detect.apart_ms = cman_postpone(sm, sm->detect.apart_ms, late_ms);
+	if (first)
+		cman_log(sm, CMAN_LOG_STARVED, sm->self, late_ms, 0);
+	sm->detect.starved_ms = sm->now;
+}
+
+static cman_set find_unheard(const struct cman_sm *sm)
+{
+	cman_set unheard = 0;
+	u32 i;
+
+	cman_for_each(i, cman_watched(sm)) {
+		bool member = sm->members & cman_bit(i);
+		const struct cman_track *track = &sm->detect.peers[i].other;
+
+		if (member)
+			track = &sm->detect.peers[i].member;
+		if ((member && cman_is_elsewhere(sm, track)) ||
+		    !track->deadline_ms || sm->now >= track->deadline_ms ||
+		    track->stalled || (sm->detect.lost & cman_bit(i)))
+			unheard |= cman_bit(i);
+	}
+	return unheard;
+}
+
+/* Two machines with one nodeid, or one that restarted a moment ago. */
+static cman_set find_rivals(const struct cman_sm *sm)
+{
+	cman_set rivals = 0;
+	u32 i;
+
+	cman_for_each(i, cman_watched(sm)) {
+		if (cman_heard_lately(sm, sm->detect.peers[i].other.heard_ms) &&
+		    cman_hears_earlier(sm, i))
+			rivals |= cman_bit(i);
+	}
+	return rivals;
+}
+
+static void report(struct cman_sm *sm)
+{
+	u32 i;
+
+	cman_for_each(i, sm->members & cman_watched(sm)) {
+		struct cman_peer *peer = &sm->detect.peers[i];
+		bool suspect = sm->detect.unheard & cman_bit(i);
+		struct cman_action *action;
+
+		if (suspect == peer->suspect &&
+		    !(peer->unreported && peer->member.heard_ms))
+			continue;
+		action = cman_emit(sm, CMAN_ACT_SUSPECT);
+		if (!action)
+			return;
+		peer->suspect = suspect;
+		peer->unreported = false;
+		action->suspect.nodeid = cman_nodeid(sm, i);
+		action->suspect.suspect = suspect;
+		action->suspect.why = !suspect ? CMAN_SUSPECT_NONE :
+			sm->detect.lost & cman_bit(i) ? CMAN_SUSPECT_LOST :
+			peer->member.stalled ? CMAN_SUSPECT_STALLED :
+					       CMAN_SUSPECT_SILENT;
+	}
+}
+
+/* The word of each member that is about the view of this node. */
+static void gather(const struct cman_sm *sm, struct cman_evidence *evidence)
+{
+	u32 i;
+
+	evidence->members = sm->members;
+	evidence->observers = cman_self(sm);
+	evidence->unheard[sm->self] = sm->detect.unheard & sm->members;
+	cman_for_each(i, cman_hears(sm)) {
+		const struct cman_track *track = &sm->detect.peers[i].member;
+
+		if (!cman_is_in_view(sm, track))
+			continue;
+		evidence->observers |= cman_bit(i);
+		evidence->unheard[i] = track->unheard & sm->members;
+	}
+}
+
+/* Are enough members heard to decide? */
+static bool is_together(const struct cman_sm *sm)
+{
+	cman_set here = sm->members & ~sm->detect.unheard;
+
+	return cman_is_majority(sm, here);
+}
+
+/* Did a quorum meet again, or a node come back to it, less than @ms ago? */
+static bool met_within(const struct cman_sm *sm, u64 ms)
+{
+	return sm->detect.apart_ms &&
+	       sm->now - sm->detect.apart_ms < max_t(u64, ms, cman_dead_ms(sm));
+}
+
+/*
+ * A switch that restarts brings its ports up one after the other, so members that were
+ * unreachable during a loss of quorum get a grace period to return. A long outage suggests
+ * a restart, and a short one a failover; meanwhile a node that has really failed blocks
+ * all others. The grace period is therefore twice as long as the outage so far.
+ */
+static u32 grace_period_ms(const struct cman_sm *sm)
+{
+	u64 ms = max_t(u64, 2 * (sm->now - sm->detect.outage_start_ms), REUNION_MS);
+
+	return (u32)min_t(u64, ms, REUNION_MS + sm->config.wait_for_late_ms);
+}
+
+/* Members in their grace period. One that has certainly ended, or has restarted, has none. */
+static cman_set find_awaited(const struct cman_sm *sm)
+{
+	cman_set found = 0;
+	u32 i;
+
+	if (!met_within(sm, sm->detect.grace_ms))
+		return 0;
+	cman_for_each(i, sm->detect.missed & sm->members)
+		if (!cman_heard_lately(sm, sm->detect.peers[i].other.heard_ms))
+			found |= cman_bit(i);
+	return found & ~cman_ended(sm);
+}
+
+/* With each one that comes back the others get their full time again. */
+static void note_reunion(struct cman_sm *sm)
+{
+	struct cman_detect *detect = &sm->detect;
+	bool together = is_together(sm);
+
+	/* Another loss of quorum within the grace period belongs to the same outage. */
+	if (!together && !met_within(sm, detect->grace_ms))
+		detect->outage_start_ms = sm->now;
+	if (!together)
+		detect->missed = sm->members;
+	if (!together || (detect->missed & ~detect->unheard)) {
+		detect->missed &= detect->unheard;
+		detect->apart_ms = sm->now;
+		detect->grace_ms = grace_period_ms(sm);
+		detect->awaited = 0;
+	}
+	if (!together)
+		return;
+	if (!detect->awaited && find_awaited(sm))
+		cman_log(sm, CMAN_LOG_AWAITED, sm->self,
+			 max_t(u64, detect->grace_ms, cman_dead_ms(sm)) / 1000,
+			 cman_number(find_awaited(sm)));
+	detect->awaited = find_awaited(sm);
+}
+
+/*
+ * Members that have time to come back, by the word of any: this node may be new, or have
+ * stood still.
+ */
+static cman_set spared(const struct cman_sm *sm)
+{
+	cman_set awaited = sm->detect.awaited;
+	u32 i;
+
+	if (!is_together(sm))
+		return 0;
+	cman_for_each(i, cman_hears(sm)) {
+		const struct cman_track *track = &sm->detect.peers[i].member;
+
+		if (cman_is_in_view(sm, track))
+			awaited |= track->awaited;
+	}
+	return awaited;
+}
+
+static cman_set not_heard_by(const struct cman_evidence *evidence, u32 i)
+{
+	cman_set set = 0;
+	u32 k;
+
+	cman_for_each(k, evidence->observers)
+		if (evidence->unheard[k] & cman_bit(i))
+			set |= cman_bit(k);
+	return set;
+}
+
+/* For a heartbeat or two a death looks like a broken link: not all have noticed it. */
+static void log_bad(struct cman_sm *sm, u32 i, bool silent,
+		    const struct cman_evidence *evidence)
+{
+	struct cman_peer *peer = &sm->detect.peers[i];
+
+	if (peer->bad_logged)
+		return;
+	if (silent)
+		cman_log(sm, CMAN_LOG_DEAD, i,
+			 cman_number(not_heard_by(evidence, i)), 0);
+	else if ((sm->detect.evict & cman_bit(i)) &&
+		 sm->now - peer->bad_since_ms >= 2 * sm->config.heartbeat_ms)
+		cman_log(sm, CMAN_LOG_EVICT, i,
+			 cman_number(sm->detect.unheard), 0);
+	else
+		return;
+	peer->bad_logged = true;
+}
+
+static void judge(struct cman_sm *sm)
+{
+	struct cman_detect *detect = &sm->detect;
+	cman_set ended = cman_ended(sm);
+	cman_set bad, silent, was_dead = detect->dead;
+	struct cman_evidence evidence;
+	u32 i;
+
+	note_reunion(sm);
+	gather(sm, &evidence);
+	silent = cman_dead(&evidence);
+	detect->dead = silent | (sm->members & ended);
+	/* A link is not broken while the node at its other end has time to come back. */
+	detect->evict = cman_evict(&sm->config.nodes, &evidence,
+				   detect->dead | spared(sm));
+	bad = detect->dead | detect->evict;
+	cman_for_each(i, sm->members) {
+		struct cman_peer *peer = &detect->peers[i];
+
+		/* A node that is heard again is given the time of a broken link. */
+		if (!(bad & cman_bit(i)) ||
+		    (was_dead & ~detect->dead & cman_bit(i)))
+			peer->bad_since_ms = 0;
+		if ((bad & cman_bit(i)) && !peer->bad_since_ms) {
+			peer->bad_since_ms = sm->now;
+			peer->bad_logged = false;
+		}
+		if (bad & cman_bit(i))
+			log_bad(sm, i, silent & cman_bit(i), &evidence);
+	}
+}
+
+void cman_detect_tick(struct cman_sm *sm)
+{
+	sm->detect.unheard = find_unheard(sm);
+	sm->detect.rivals = find_rivals(sm);
+	if (sm->role != CMAN_ROLE_MEMBER)
+		return;
+	report(sm);
+	judge(sm);
+}
+
+static bool any_older(const struct cman_sm *sm, cman_set set, u64 age_ms)
+{
+	u32 i;
+
+	cman_for_each(i, set) {
+		u64 since = sm->detect.peers[i].bad_since_ms;
+
+		if (since && sm->now - since >= age_ms)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * One heartbeat after the first member is known to be dead, all that are dead go
+ * together. A broken link is given longer: it may turn out as a death that others
+ * have not noticed yet, or heal. While there is no quorum, each of them has to end or
+ * come back in any case.
+ */
+cman_set cman_detect_remove(const struct cman_sm *sm)
+{
+	const struct cman_detect *detect = &sm->detect;
+	u32 beat = sm->config.heartbeat_ms;
+	u64 link_ms = (u64)beat * (sm->config.dead_after / 2 + 3);
+	cman_set dead = detect->dead & ~spared(sm), remove = 0;
+
+	if (is_together(sm) && (sm->unsure || met_within(sm, REUNION_MS)))
+		return 0;
+	if (any_older(sm, dead, beat))
+		remove |= dead;
+	if (any_older(sm, detect->evict, link_ms))
+		remove |= detect->evict;
+	return remove;
+}

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* See join.h. Pure. */
+#include "emit.h"
+#include "liveness.h"
+#include "join.h"
+
+static void begin_join(struct cman_sm *sm, u32 index)
+{
+	struct cman_action *action = cman_emit(sm, CMAN_ACT_WAITS);
+
+	if (action) {
+		action->waits.what = CMAN_FORM_JOINS;
+		action->waits.missing = cman_bit(index);
+	}
+	cman_log(sm, CMAN_LOG_HISTORY_FOUND, index, 0, 0);
+	sm->role = CMAN_ROLE_JOINING;
+	sm->join.since_ms = sm->now;
+	sm->join.unanswered = false;
+}
+
+void cman_join_history(struct cman_sm *sm, u32 index)
+{
+	sm->join.history_ms = sm->now;
+	if (sm->role == CMAN_ROLE_SEEKING && !sm->join.unanswered)
+		begin_join(sm, index);
+}
+
+static void send_join(struct cman_sm *sm, cman_set dst)
+{
+	struct cman_msg msg;
+
+	cman_msg_start(sm, &msg, CMAN_MSG_JOIN);
+	msg.nonce = sm->join.bound;
+	msg.answers = sm->join.answers;
+	msg.attest = sm->attest;
+	cman_send(sm, dst, &msg);
+}
+
+/*
+ * A living cluster challenges every node that asks, at the latest when it has
+ * noticed that its coordinator is gone. A member that talks and hears nobody does
+ * not, nor does a recording of one: neither may keep this node waiting.
+ */
+static bool is_ignored(const struct cman_sm *sm)
+{
+	return !sm->join.bound &&
+	       sm->now - sm->join.since_ms >= 3 * cman_hold_ms(sm);
+}
+
+static void seek_again(struct cman_sm *sm)
+{
+	sm->role = CMAN_ROLE_SEEKING;
+	sm->join.seek_since_ms = sm->now;
+	/* A view that the cluster has decided meanwhile is not taken. */
+	if (sm->join.bound)
+		sm->join.answers++;
+	sm->join.bound = 0;
+}
+
+void cman_join_tick(struct cman_sm *sm)
+{
+	bool history = sm->now - sm->join.history_ms < 2 * cman_dead_ms(sm);
+
+	if (sm->leave.wanted) {
+		cman_end(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
+		return;
+	}
+	if (sm->role == CMAN_ROLE_JOINING && (!history || is_ignored(sm))) {
+		if (history)
+			cman_log(sm, CMAN_LOG_UNANSWERED, sm->self, 0, 0);
+		sm->join.unanswered = history;
+		seek_again(sm);
+	}
+	if (!history)
+		sm->join.unanswered = false;
+	/* It goes on to ask while it looks for others: a link may become whole. */
+	if (sm->role == CMAN_ROLE_JOINING || sm->join.unanswered)
+		send_join(sm, sm->all);
+}
+
+/*
+ * A challenge is answered only if it was made for what this node said last. So the
+ * node never goes back to a challenge that it has left, and the coordinator that
+ * challenges it knows of all its answers before.
+ */
+static enum cman_drop on_challenge(struct cman_sm *sm,
+				   const struct cman_from *from,
+				   const struct cman_msg *msg)
+{
+	if (sm->role != CMAN_ROLE_JOINING &&
+	    !(sm->role == CMAN_ROLE_SEEKING && sm->join.unanswered))
+		return CMAN_DROP_STATE;
+	if (!msg->nonce)
+		return CMAN_DROP_RANGE;
+	if (msg->answers != sm->join.answers)
+		return CMAN_DROP_STALE;
+	if (sm->role != CMAN_ROLE_JOINING)
+		begin_join(sm, from->index);
+	sm->join.bound = msg->nonce;
+	sm->join.answers++;
+	send_join(sm, cman_bit(from->index));
+	return CMAN_DROP_NONE;
+}
+
+enum cman_drop cman_join_packet(struct cman_sm *sm,
+				const struct cman_from *from,
+				const struct cman_msg *msg)
+{
+	if (msg->incarnation != sm->incarnation)
+		return CMAN_DROP_STALE;
+	if (msg->type == CMAN_MSG_CHALLENGE)
+		return on_challenge(sm, from, msg);
+	if (sm->role == CMAN_ROLE_MEMBER)
+		return CMAN_DROP_STATE;
+	if (!msg->code || msg->code >= CMAN_OPT_COUNT)
+		return CMAN_DROP_RANGE;
+	cman_end_refused(sm, msg->code, from->index);
+	return CMAN_DROP_NONE;
+}
+
+static const struct cman_entry *find_self(const struct cman_sm *sm,
+					  const struct cman_state *state)
+{
+	u32 i;
+
+	for (i = 0; i < state->nr_members; i++) {
+		const struct cman_entry *entry = &state->members[i];
+
+		if (entry->nodeid == sm->config.nodeid &&
+		    entry->incarnation == sm->incarnation)
+			return entry;
+	}
+	return NULL;
+}
+
+/*
+ * P5: only if this node has answered no other challenge since the one that this view
+ * was proposed on: the coordinator that made the other one relies on the answer. T2: and
+ * only if it has taken no newer table since.
+ */
+enum cman_drop cman_join_decision(struct cman_sm *sm,
+				  const struct cman_msg *msg)
+{
+	enum cman_drop drop = cman_value_check(sm, msg->generation, msg->value,
+					       msg->value_len);
+	const struct cman_entry *entry;
+
+	if (drop || msg->value[0] != CMAN_VALUE_VIEW)
+		return drop ? drop : CMAN_DROP_STATE;
+	entry = find_self(sm, &sm->next);
+	if (!entry)
+		return CMAN_DROP_STATE;
+	if (entry->nonce != sm->join.bound ||
+	    (sm->next.nodes.number <= sm->config.nodes.number && !cman_has_own_table(sm))) {
+		cman_end_refused(sm, CMAN_OPT_INCARNATION_ENDED, CMAN_NOBODY);
+		return CMAN_DROP_STALE;
+	}
+	return CMAN_DROP_NONE;
+}

@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: GPL-2.0-only
+#include "quorum.h"
+#include "admit.h"
+#include "emit.h"
+#include "liveness.h"
+
+/*
+ * P2: acceptors with a majority of all configured votes decide. Two such sets share
+ * an acceptor.
+ *
+ * P7: fewer may decide if nobody else can know, or learn, what the others decided.
+ *
+ *  - Each acceptor that did not answer has ended.
+ *  - What these decided is then known only to nodes that they let in. So after that,
+ *    each node that did not answer has shown that it has no history, or every
+ *    incarnation of it is fenced. That includes later incarnations of acceptors.
+ *  - The nodes that are here have a majority of the votes, so that the rest of the
+ *    cluster cannot do the same. And they are here since before the first of those
+ *    fences was asked for: else others may have let in a node after its fence.
+ *
+ * With two_node the other node is all there is, and one vote is enough. See
+ * Documentation/protocol.rst for why this is safe. Pure.
+ */
+
+bool cman_may_decide(const struct cman_config *config,
+		     const struct cman_count *count)
+{
+	cman_set answered = count->answered & count->acceptors;
+	cman_set silent = count->acceptors & ~answered;
+	cman_set outside = count->all & ~answered;
+	cman_set here = answered | count->present;
+
+	if (cman_has_votes(&config->nodes, answered, count->quorum))
+		return true;
+	if (silent & ~count->ended)
+		return false;
+	if (silent && !config->two_node) {
+		if (outside & ~count->present & ~count->fenced_all)
+			return false;
+		here &= count->base;
+	}
+	return cman_has_votes(&config->nodes, here, count->need);
+}
+
+bool cman_accounts_suffice(const struct cman_sm *sm, cman_set answered)
+{
+	struct cman_count count = {
+		.all = sm->all,
+		.acceptors = sm->members,
+		.answered = answered,
+		.ended = sm->recover.ended,
+		.present = cman_joiners_present(sm),
+		.fenced_all = sm->recover.fenced_all,
+		.base = sm->recover.base,
+		.quorum = sm->quorum,
+		.need = sm->need,
+	};
+
+	return cman_may_decide(&sm->config, &count);
+}
+
+/*
+ * A node that accepted a value which is decided without some acceptors must not
+ * learn any more what these decided, from them or from nodes that they let in.
+ * What it accepted itself may come from anybody.
+ */
+bool cman_accounts_void(const struct cman_sm *sm, const struct cman_from *from,
+			const struct cman_msg *msg)
+{
+	const struct cman_acceptor *acceptor = &sm->paxos.acceptor;
+
+	if (!sm->decide.ended)
+		return false;
+	if (from->member)
+		return sm->decide.ended & cman_bit(from->index);
+	return !acceptor->ballot || acceptor->len != msg->value_len ||
+	       memcmp(acceptor->value, msg->value, msg->value_len);
+}
+
+static bool in_history(const struct cman_sm *sm,
+		       const struct cman_track *track)
+{
+	return cman_heard_lately(sm, track->heard_ms) &&
+	       track->role == CMAN_ROLE_MEMBER &&
+	       cman_same_lifetime(&track->uuid, &sm->state.uuid);
+}
+
+/* Members that were heard lately, and know that they are members. */
+static cman_set with_us(const struct cman_sm *sm)
+{
+	cman_set here = cman_self(sm);
+	u32 i;
+
+	cman_for_each(i, sm->members) {
+		const struct cman_track *track = &sm->detect.peers[i].member;
+
+		if (in_history(sm, track) && !track->stalled)
+			here |= cman_bit(i);
+	}
+	return here;
+}
+
+bool cman_is_behind(const struct cman_sm *sm)
+{
+	u32 i;
+
+	cman_for_each(i, sm->all) {
+		const struct cman_peer *peer = &sm->detect.peers[i];
+
+		if ((in_history(sm, &peer->member) &&
+		     peer->member.generation > sm->state.generation) ||
+		    (in_history(sm, &peer->other) &&
+		     peer->other.generation > sm->state.generation))
+			return true;
+	}
+	return false;
+}
+
+static enum cman_quorum_why find_why(const struct cman_sm *sm, cman_set here)
+{
+	if (cman_is_behind(sm))
+		return CMAN_Q_BEHIND;
+	/* Of two, each goes on without the other only after a fence. */
+	if (sm->config.two_node)
+		return here == sm->members ? CMAN_Q_OK : CMAN_Q_WAIT_FENCE;
+	return cman_is_majority(sm, here) ? CMAN_Q_OK : CMAN_Q_VOTES;
+}
+
+bool cman_quorate_now(const struct cman_sm *sm)
+{
+	return find_why(sm, with_us(sm)) == CMAN_Q_OK;
+}
+
+static void say(struct cman_sm *sm, enum cman_quorum_why why, cman_set here)
+{
+	struct cman_action *action;
+	cman_set missing = sm->members & ~here;
+
+	if (sm->quorate.why == why &&
+	    sm->quorate.generation == sm->state.generation)
+		return;
+	action = cman_emit(sm, CMAN_ACT_QUORATE);
+	if (!action)
+		return;
+	sm->quorate.yes = why == CMAN_Q_OK;
+	sm->quorate.why = why;
+	sm->quorate.generation = sm->state.generation;
+	sm->quorate.words++;
+	action->quorate.quorate = sm->quorate.yes;
+	action->quorate.why = why;
+	action->quorate.generation = sm->state.generation;
+	action->quorate.have = cman_votes(&sm->config.nodes, here);
+	action->quorate.need = sm->need;
+	action->quorate.silent = missing;
+	if (why == CMAN_Q_WAIT_FENCE && missing)
+		action->quorate.nodeid = cman_nodeid(sm, cman_first(missing));
+}
+
+void cman_quorate_update(struct cman_sm *sm)
+{
+	cman_set here = with_us(sm);
+
+	sm->quorate.votes = cman_votes(&sm->config.nodes, here);
+	say(sm, find_why(sm, here), here);
+	if (sm->quorate.yes)
+		sm->quorate.last_ms = sm->now;
+}
+
+void cman_quorate_said(struct cman_sm *sm)
+{
+	sm->quorate.words++;
+}
+
+void cman_quorate_late(struct cman_sm *sm, u32 late_ms)
+{
+	sm->quorate.last_ms = cman_postpone(sm, sm->quorate.last_ms, late_ms);
+}

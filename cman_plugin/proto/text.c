@@ -1,0 +1,443 @@
+// SPDX-License-Identifier: GPL-2.0-only
+#include "profile.h"
+#include "text.h"
+
+/*
+ * Words for what the state machine says in numbers. No state, no lock; any
+ * context. For shells in the kernel and in user space.
+ */
+
+const char *cman_suspect_text(enum cman_suspect_why why)
+{
+	switch (why) {
+	case CMAN_SUSPECT_NONE:
+		return "heard again";
+	case CMAN_SUSPECT_SILENT:
+		return "no heartbeat";
+	case CMAN_SUSPECT_STALLED:
+		return "its processes stand still";
+	case CMAN_SUSPECT_LOST:
+		return "out of reach";
+	}
+	return "?";
+}
+
+const char *cman_role_text(enum cman_role role)
+{
+	switch (role) {
+	case CMAN_ROLE_SEEKING:
+		return "seeking";
+	case CMAN_ROLE_JOINING:
+		return "joining";
+	case CMAN_ROLE_MEMBER:
+		return "member";
+	case CMAN_ROLE_ENDED:
+		return "ended";
+	}
+	return "?";
+}
+
+const char *cman_drop_text(enum cman_drop drop)
+{
+	static const char * const words[CMAN_DROP_COUNT] = {
+		[CMAN_DROP_NONE] = "none",
+		[CMAN_DROP_SHORT] = "short",
+		[CMAN_DROP_LONG] = "long",
+		[CMAN_DROP_TYPE] = "type",
+		[CMAN_DROP_RANGE] = "range",
+		[CMAN_DROP_SENDER] = "sender",
+		[CMAN_DROP_LIFETIME] = "lifetime",
+		[CMAN_DROP_STALE] = "stale",
+		[CMAN_DROP_STATE] = "state",
+		[CMAN_DROP_OPTIONS] = "options",
+		[CMAN_DROP_MAGIC] = "magic",
+		[CMAN_DROP_VERSION] = "version",
+		[CMAN_DROP_CLUSTER] = "cluster",
+		[CMAN_DROP_AUTH] = "auth",
+		[CMAN_DROP_REPLAY] = "replay",
+		[CMAN_DROP_MEMORY] = "memory",
+	};
+
+	return drop < CMAN_DROP_COUNT && words[drop] ? words[drop] : "?";
+}
+
+void cman_set_text(const struct cman_config *config, cman_set set, char *text,
+		   size_t len)
+{
+	size_t used = 0;
+	u32 i;
+
+	cman_for_each(i, set & cman_all(&config->nodes))
+		used += scnprintf(text + used, len - used, "%s%u", used ? "," : "",
+				  config->nodes.node[i].nodeid);
+	if (!used)
+		scnprintf(text, len, "none");
+}
+
+void cman_quorum_text(const struct cman_config *config,
+		      const struct cman_action *action, char *text, size_t len)
+{
+	u32 have = action->quorate.have, need = action->quorate.need;
+	char silent[128];
+
+	switch (action->quorate.why) {
+	case CMAN_Q_OK:
+		scnprintf(text, len, "enough votes within reach");
+		break;
+	case CMAN_Q_VOTES:
+		cman_set_text(config, action->quorate.silent, silent, sizeof(silent));
+		scnprintf(text, len, "%u of %u needed votes are here%s%s", have, need,
+			  action->quorate.silent ? "; silent: " : "",
+			  action->quorate.silent ? silent : "");
+		break;
+	case CMAN_Q_BEHIND:
+		scnprintf(text, len, "others know a newer view, waits to learn it");
+		break;
+	case CMAN_Q_WAIT_FENCE:
+		scnprintf(text, len, "waits until node %u, which is silent, is fenced or back",
+			  action->quorate.nodeid);
+		break;
+	}
+}
+
+void cman_waits_text(const struct cman_config *config,
+		     const struct cman_waits *waits, char *text, size_t len)
+{
+	u32 left = (waits->left_ms + 999) / 1000;
+	char set[128];
+
+	cman_set_text(config, waits->missing, set, sizeof(set));
+	switch (waits->what) {
+	case CMAN_FORM_VOTES:
+		scnprintf(text, len,
+			  "no cluster yet: more than half of the votes are needed, missing: %s",
+			  set);
+		break;
+	case CMAN_FORM_ALL:
+		scnprintf(text, len,
+			  "no cluster yet: every node is needed, missing: %s",
+			  set);
+		break;
+	case CMAN_FORM_LATE:
+		scnprintf(text, len,
+			  "no cluster yet: in %u s one forms without %s, and has them fenced",
+			  left, set);
+		break;
+	case CMAN_FORM_ONLY:
+		scnprintf(text, len,
+			  "no cluster yet: the table names no other node; listens for others, and forms alone in %u s",
+			  left);
+		break;
+	case CMAN_FORM_ALONE:
+		scnprintf(text, len,
+			  "no cluster yet: another machine, or an earlier incarnation, is heard by this node's id");
+		break;
+	case CMAN_FORM_APART:
+		scnprintf(text, len,
+			  "no cluster yet: nodes %s do not all hear each other; check their links",
+			  set);
+		break;
+	case CMAN_FORM_UNANSWERED:
+		scnprintf(text, len,
+			  "there is a cluster, and it does not answer; check the link to node %s",
+			  set);
+		break;
+	case CMAN_FORM_OUTSIDER:
+		if (cman_is_gone(&config->nodes, waits->outsider))
+			scnprintf(text, len,
+				  "no cluster yet: node %u was removed, and may be in a cluster of its own: switch it off, then vcsctl confirm",
+				  waits->outsider);
+		else
+			scnprintf(text, len,
+				  "no cluster yet: node %u has this cluster's key and another table of nodes: make the tables the same",
+				  waits->outsider);
+		break;
+	case CMAN_FORM_TIE:
+		scnprintf(text, len,
+			  "no cluster yet: power cuts broke off two changes of the table; force one of them");
+		break;
+	case CMAN_FORM_REMOVED:
+		scnprintf(text, len,
+			  "this node was removed from the cluster, and does not join; if that was meant, stop it and delete its files in /etc/vcs");
+		break;
+	case CMAN_FORM_JOINS:
+		scnprintf(text, len,
+			  "node %s is in a cluster, which is to let this one in; the log of its members says why it waits",
+			  set);
+		break;
+	}
+}
+
+static const char *option_text(enum cman_option option)
+{
+	switch (option) {
+	case CMAN_OPT_NODES:
+		return "the table of nodes (ids and votes)";
+	case CMAN_OPT_HEARTBEAT:
+		return "heartbeat=";
+	case CMAN_OPT_DEAD_AFTER:
+		return "dead_threshold=";
+	case CMAN_OPT_STALL:
+		return "stall_timeout=";
+	case CMAN_OPT_FORMATION_WAIT:
+		return "heartbeat= and dead_threshold=";
+	case CMAN_OPT_TWO_NODE:
+		return "two_node=";
+	case CMAN_OPT_WAIT_FOR_ALL:
+		return "wait_for_all=";
+	case CMAN_OPT_REBOOT_FENCES:
+		return "reboot_fences=";
+	default:
+		return "an option";
+	}
+}
+
+/* What sets the time of detection, as a node has it. False: it is not about that. */
+static bool pace_text(enum cman_option option, u64 pace, char *text, size_t len)
+{
+	u32 heartbeat_ms = pace >> 32, dead = (u32)pace, i;
+
+	if (!pace || (option != CMAN_OPT_HEARTBEAT &&
+		      option != CMAN_OPT_DEAD_AFTER &&
+		      option != CMAN_OPT_FORMATION_WAIT))
+		return false;
+	scnprintf(text, len, "heartbeat=%u,dead_threshold=%u", heartbeat_ms, dead);
+	for (i = 0; i < ARRAY_SIZE(cman_profiles); i++)
+		if (cman_profiles[i].heartbeat_ms == heartbeat_ms &&
+		    cman_profiles[i].dead == dead)
+			scnprintf(text, len, "profile=%s", cman_profiles[i].name);
+	return true;
+}
+
+void cman_evicted_text(const struct cman_action *action, char *text, size_t len)
+{
+	if (action->evicted.by)
+		scnprintf(text, len, "says node %u, whose log has the evidence",
+			  action->evicted.by);
+	else
+		scnprintf(text, len, "the log of a member has the evidence");
+}
+
+int cman_refusal_text(const struct cman_action *action, char *text, size_t len)
+{
+	char pace[48];
+
+	switch (action->refused.option) {
+	case CMAN_OPT_NODEID_IN_USE:
+		scnprintf(text, len,
+			  "another machine that runs has this node's id (says node %u): give each its own",
+			  action->refused.by);
+		return -EADDRINUSE;
+	case CMAN_OPT_INCARNATION_ENDED:
+		scnprintf(text, len, "the cluster moved on (says node %u): join again",
+			  action->refused.by);
+		return -ESTALE;
+	default:
+		if (pace_text(action->refused.option, action->refused.pace, pace,
+			      sizeof(pace)))
+			scnprintf(text, len,
+				  "%s differs: node %u has %s, give every node the same",
+				  option_text(action->refused.option),
+				  action->refused.by, pace);
+		else
+			scnprintf(text, len, "%s differs from node %u's: make them the same",
+				  option_text(action->refused.option),
+				  action->refused.by);
+		return -EINVAL;
+	}
+}
+
+static void quorum_lost_text(const struct cman_config *config, cman_set silent,
+			     char *text, size_t len)
+{
+	char set[128];
+
+	if (!silent) {
+		scnprintf(text, len,
+			  "too few members are left for a majority: all of them must agree");
+		return;
+	}
+	cman_set_text(config, silent, set, sizeof(set));
+	scnprintf(text, len,
+		  "too few members answer for a majority: each silent one must be fenced or come back: %s",
+		  set);
+}
+
+static void refused_text(const struct cman_action *action, char *text, size_t len)
+{
+	u32 nodeid = action->log.nodeid;
+	u64 option = action->log.a;
+	char pace[48];
+
+	if (option == CMAN_OPT_NODEID_IN_USE)
+		scnprintf(text, len,
+			  "refused another node %u: that one runs, give each machine its own nodeid=",
+			  nodeid);
+	else if (pace_text(option, action->log.b, pace, sizeof(pace)))
+		scnprintf(text, len,
+			  "refused node %u: %s differs, it has %s, give every node the same",
+			  nodeid, option_text(option), pace);
+	else
+		scnprintf(text, len, "refused node %u: %s differs, make them the same",
+			  nodeid, option_text(option));
+}
+
+/*
+ * $n: the node; $a: the number a; $A and $B: the nodes in the set a or b; $b: the
+ * ballot b. Codes without a line here have a function above.
+ */
+static const char * const log_lines[] = {
+	[CMAN_LOG_HISTORY_FOUND] =
+		"node $n is in a cluster: asks to be taken in",
+	[CMAN_LOG_FORM_PROPOSE] = "proposes to form with $A, $b",
+	[CMAN_LOG_FORM_RECOVERED] =
+		"finishes the formation accepted before, $b",
+	[CMAN_LOG_PREPARE] = "coordinates generation $a, $b",
+	[CMAN_LOG_RECOVERED] = "recovered value: finishes decision $a of $b",
+	[CMAN_LOG_PROPOSE_VIEW] = "proposes view $a, which removes $B",
+	[CMAN_LOG_DEAD] =
+		"node $n is not heard by $A",
+	[CMAN_LOG_AWAITED] =
+		"quorum is back after an outage: grace period of $a s for $B to return",
+	[CMAN_LOG_EVICT] =
+		"node $n has to go: not all members hear it, or it does not hear all of them; silent here: $A",
+	[CMAN_LOG_FENCE_BEFORE_REMOVAL] =
+		"node $n must be fenced before a decision",
+	[CMAN_LOG_SUPERSEDED] = "node $n came back and counts as fenced",
+	[CMAN_LOG_JOIN_HELD] =
+		"node $n may not join yet: a fence of it is due, or may be",
+	[CMAN_LOG_JOIN_APART] =
+		"node $n may not join yet: it has no link with $A",
+	[CMAN_LOG_JOIN_RIVAL] =
+		"node $n may not join yet: another machine, or an earlier incarnation, is still heard by that id",
+	[CMAN_LOG_JOIN_READY] = "node $n answered the challenge",
+	[CMAN_LOG_STARVED] = "this node was starved for $a ms: accuses nobody",
+	[CMAN_LOG_UNANSWERED] =
+		"hears members, and none answers: looks for others, too",
+	[CMAN_LOG_GIVES_UP] =
+		"others with another history are quorate: this one has ended",
+	[CMAN_LOG_TABLE] = "takes table $a of nodes, which lets in $B",
+	[CMAN_LOG_JOIN_TABLE] =
+		"node $n may not join yet: it has table $a of nodes, and this cluster has another",
+	[CMAN_LOG_FORCED_IN_VAIN] =
+		"somebody has forced table $a of nodes, and this cluster runs: switch that node off",
+	[CMAN_LOG_OUTDATED] =
+		"has no quorum, and the nodes that are back have a newer table: this one has ended",
+};
+
+static void value_text(const struct cman_config *config,
+		       const struct cman_action *action, char what, char *text,
+		       size_t len)
+{
+	u64 a = action->log.a, b = action->log.b;
+
+	switch (what) {
+	case 'n':
+		scnprintf(text, len, "%u", action->log.nodeid);
+		break;
+	case 'a':
+		scnprintf(text, len, "%llu", a);
+		break;
+	case 'b':
+		scnprintf(text, len, "ballot %u of node %u", (u32)(b >> 32),
+			  (u32)b);
+		break;
+	default:
+		cman_set_text(config, cman_set_of(what == 'A' ? a : b), text,
+			      len);
+	}
+}
+
+void cman_log_text(const struct cman_config *config,
+		   const struct cman_action *action, char *text, size_t len)
+{
+	enum cman_log_code code = action->log.code;
+	const char *line = "?";
+	size_t used = 0;
+
+	if (code == CMAN_LOG_FORM_WAITS) {
+		const struct cman_waits waits = {
+			.what = action->log.b,
+			.missing = cman_set_of(action->log.a),
+			.outsider = (u32)action->log.a,
+			.left_ms = config->wait_for_late_ms,
+		};
+
+		cman_waits_text(config, &waits, text, len);
+		return;
+	}
+	if (code == CMAN_LOG_QUORUM_LOST) {
+		quorum_lost_text(config, cman_set_of(action->log.a), text, len);
+		return;
+	}
+	if (code == CMAN_LOG_REFUSED) {
+		refused_text(action, text, len);
+		return;
+	}
+	if (code < ARRAY_SIZE(log_lines) && log_lines[code])
+		line = log_lines[code];
+	for (; *line && used + 1 < len; line++) {
+		if (*line != '$') {
+			text[used++] = *line;
+			continue;
+		}
+		value_text(config, action, *++line, text + used, len - used);
+		used += strlen(text + used);
+	}
+	text[used] = '\0';
+}
+
+/* Counts lines of the decision log that are said again. See repeat.h. */
+
+/* Each attempt has another ballot; it is no news for that. */
+static bool has_ballot(enum cman_log_code code)
+{
+	return code == CMAN_LOG_PREPARE || code == CMAN_LOG_RECOVERED ||
+	       code == CMAN_LOG_FORM_PROPOSE || code == CMAN_LOG_FORM_RECOVERED;
+}
+
+static bool same(const struct cman_action *x, const struct cman_action *y)
+{
+	return x->log.code == y->log.code && x->log.nodeid == y->log.nodeid &&
+	       x->log.incarnation == y->log.incarnation &&
+	       x->log.a == y->log.a &&
+	       (x->log.b == y->log.b || has_ballot(x->log.code));
+}
+
+/* Its place, or the one to take: not heard for the longest time. */
+static struct cman_repeat *find(struct cman_repeats *repeats,
+				const struct cman_action *line)
+{
+	struct cman_repeat *repeat, *oldest = repeats->list;
+
+	for (repeat = repeats->list;
+	     repeat < repeats->list + ARRAY_SIZE(repeats->list); repeat++) {
+		if (repeat->times && same(&repeat->line, line))
+			return repeat;
+		if (repeat->heard_ms < oldest->heard_ms)
+			oldest = repeat;
+	}
+	oldest->times = 0;
+	return oldest;
+}
+
+/**
+ * cman_repeats_count() - how often was this said
+ * @repeats: zeroed before its first use
+ * @line: a CMAN_ACT_LOG
+ * @now_ms: monotonic
+ *
+ * Context: any.
+ * Return: 1 for news, and one more for each time since.
+ */
+u32 cman_repeats_count(struct cman_repeats *repeats,
+		       const struct cman_action *line, u64 now_ms)
+{
+	struct cman_repeat *repeat = find(repeats, line);
+
+	if (now_ms - repeat->heard_ms >= CMAN_REPEAT_FORGET_MS)
+		repeat->times = 0;
+	repeat->line = *line;
+	repeat->heard_ms = now_ms;
+	return ++repeat->times;
+}

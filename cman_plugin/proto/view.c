@@ -1,0 +1,246 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* See view.h. Pure. */
+#include "quorum.h"
+#include "emit.h"
+#include "liveness.h"
+#include "admit.h"
+#include "view.h"
+
+/* Removed with this reason. */
+static u32 reason_for(const struct cman_sm *sm, u32 index)
+{
+	if (sm->leave.leavers & cman_bit(index))
+		return VCS_LEAVE_CLEAN;
+	if (sm->detect.evict & cman_bit(index) & ~sm->recover.ended)
+		return VCS_LEAVE_REMOVED;
+	return VCS_LEAVE_FAILED;
+}
+
+/*
+ * The core above said that they may join, and they were heard since: the fence
+ * that a join waited for may have switched the joiner off.
+ */
+static cman_set admitted(const struct cman_sm *sm)
+{
+	cman_set ready = 0;
+	u32 i;
+
+	cman_for_each(i, cman_joiners_present(sm) & sm->welcome) {
+		const struct cman_joiner *joiner = &sm->admit.joiners[i];
+
+		if (cman_joiner_is_current(sm, i) &&
+		    joiner->heard_ms > joiner->admit_ms &&
+		    (!joiner->settled || cman_joiner_is_settled(sm, i)))
+			ready |= cman_bit(i);
+	}
+	return ready;
+}
+
+/* The core must be asked again about a joiner: decide nothing in between. */
+static bool is_outdated(const struct cman_sm *sm)
+{
+	u32 i;
+
+	cman_for_each(i, cman_joiners_present(sm) & sm->welcome)
+		if (sm->admit.joiners[i].admitted)
+			return true;
+	return false;
+}
+
+/*
+ * Members that are back with a new incarnation before their death was noticed, and
+ * count as fenced. The new one takes the place of the old one in one view, so that
+ * no member begins to fence a node that runs.
+ */
+static cman_set superseded(const struct cman_sm *sm)
+{
+	cman_set found = 0;
+	u32 i;
+
+	cman_for_each(i, admitted(sm) & sm->members)
+		if (sm->admit.joiners[i].settled)
+			found |= cman_bit(i);
+	return found;
+}
+
+/*
+ * Members that fell silent and are back, and that would be fenced while they run if
+ * they were removed first. They have one more detection time for the view that does
+ * both.
+ */
+static cman_set returning(const struct cman_sm *sm)
+{
+	cman_set set, back = 0;
+	u32 i;
+
+	set = cman_joiners_present(sm) & sm->members;
+	cman_for_each(i, set) {
+		u64 since = sm->detect.peers[i].bad_since_ms;
+
+		if (!sm->admit.joiners[i].held && cman_joiner_vouches(sm, i) &&
+		    sm->now - since < cman_dead_ms(sm))
+			back |= cman_bit(i);
+	}
+	return back;
+}
+
+/*
+ * While an earlier incarnation is a member, its removal needs a view of its
+ * own. Not if that incarnation has certainly ended: then one view does both.
+ */
+static cman_set joiners(const struct cman_sm *sm)
+{
+	return admitted(sm) &
+	       ~(sm->members & ~sm->recover.ended & ~superseded(sm));
+}
+
+/* The members that go, if those in @failed do. */
+static cman_set leaving(const struct cman_sm *sm, cman_set failed)
+{
+	cman_set remove = failed | sm->recover.ended | sm->leave.leavers |
+		     superseded(sm);
+
+	remove &= sm->members;
+	/* If all leave together, this node leaves last, alone. */
+	if (!(sm->members & ~remove))
+		remove &= ~cman_self(sm);
+	return remove;
+}
+
+/* P3: each member that stays has learned everything up to here. */
+static bool caught_up(const struct cman_sm *sm, cman_set kept)
+{
+	u32 i;
+
+	cman_for_each(i, kept & ~cman_self(sm))
+		if (cman_slot_of(sm, i) < sm->paxos.slot)
+			return false;
+	return true;
+}
+
+static void add_joiner(struct cman_sm *sm, u32 index)
+{
+	const struct cman_joiner *joiner = &sm->admit.joiners[index];
+	struct cman_entry *entry = &sm->next.members[sm->next.nr_members++];
+
+	memset(entry, 0, sizeof(*entry));
+	entry->nodeid = cman_nodeid(sm, index);
+	entry->flags = joiner->settled ? VCS_MEMBER_PREV_FENCED : 0;
+	entry->incarnation = joiner->incarnation;
+	entry->joined_generation = sm->next.generation;
+	entry->nonce = joiner->nonce;
+	entry->load_id = joiner->attest.load_id;
+	memcpy(entry->machine_id, joiner->attest.machine_id, VCS_MACHINE_ID_LEN);
+}
+
+static void add_departed(struct cman_sm *sm, u32 index)
+{
+	struct vcs_departed *gone = &sm->next.departed[sm->next.nr_departed++];
+
+	gone->nodeid = cman_nodeid(sm, index);
+	gone->incarnation = cman_entry(sm, index)->incarnation;
+	gone->reason = reason_for(sm, index);
+}
+
+/* Remember the incarnation that goes now, or the one that went before. */
+static void add_known(struct cman_sm *sm, u32 index, bool goes)
+{
+	struct cman_known *known = &sm->next.known[sm->next.nr_known];
+	const struct cman_entry *entry;
+	u32 i;
+
+	if (goes) {
+		entry = cman_entry(sm, index);
+		known->nodeid = entry->nodeid;
+		known->clean = reason_for(sm, index) == VCS_LEAVE_CLEAN;
+		known->incarnation = entry->incarnation;
+		known->load_id = entry->load_id;
+		memcpy(known->machine_id, entry->machine_id,
+		       VCS_MACHINE_ID_LEN);
+		sm->next.nr_known++;
+		return;
+	}
+	for (i = 0; i < sm->state.nr_known; i++)
+		if (sm->state.known[i].nodeid == cman_nodeid(sm, index))
+			sm->next.known[sm->next.nr_known++] =
+				sm->state.known[i];
+}
+
+static void build(struct cman_sm *sm, cman_set kept, cman_set join,
+		  const struct cman_nodes *nodes)
+{
+	u32 i;
+
+	sm->next.nodes = *nodes;
+	sm->next.uuid = sm->state.uuid;
+	sm->next.generation = sm->state.generation + 1;
+	sm->next.fenced = sm->recover.fenced & cman_all(nodes) & ~kept & ~join;
+	sm->next.nr_members = 0;
+	sm->next.nr_departed = 0;
+	sm->next.nr_known = 0;
+	/* P5 holds for a node that is gone, too: it may be added again. */
+	cman_for_each_by_nodeid(i, nodes, cman_below(sm->config.nodes.nr)) {
+		cman_set bit = cman_bit(i);
+		bool goes = sm->members & ~kept & bit;
+
+		if (goes)
+			add_departed(sm, i);
+		if (join & bit)
+			add_joiner(sm, i);
+		else if (kept & bit)
+			sm->next.members[sm->next.nr_members++] =
+				*cman_entry(sm, i);
+		else
+			add_known(sm, i, goes);
+	}
+}
+
+/* Would it be decided, and could its members then go on? */
+static bool allowed(const struct cman_sm *sm, cman_set remove, cman_set join)
+{
+	cman_set forced = remove & ~sm->leave.leavers;
+	cman_set answer = sm->members & ~sm->detect.unheard & ~forced;
+
+	if (!forced)
+		return true;
+	return cman_accounts_suffice(sm, answer) &&
+	       cman_is_enough(sm, (sm->members & ~remove) | join);
+}
+
+/*
+ * A removal that is not allowed waits, perhaps until a link is whole again. As long
+ * as the members that are heard can decide, everything else goes on with the members
+ * as they are.
+ */
+static cman_set choose(const struct cman_sm *sm, cman_set failed, cman_set join)
+{
+	cman_set remove = leaving(sm, failed & ~returning(sm));
+	cman_set here = sm->members & ~sm->detect.unheard;
+
+	if (allowed(sm, remove, join) || !cman_is_majority(sm, here))
+		return remove;
+	return leaving(sm, 0);
+}
+
+bool cman_view_next(struct cman_sm *sm, cman_set failed, const struct cman_nodes *table,
+		    bool *wanted)
+{
+	struct cman_leader *leader = &sm->paxos.leader;
+	cman_set join = joiners(sm), remove = choose(sm, failed, join);
+	cman_set kept = sm->members & ~remove;
+
+	/* The members come first. Records must not wait for a table that waits for a member. */
+	if (remove || join || (sm->members & sm->detect.unheard))
+		table = NULL;
+	*wanted = remove || join || table || is_outdated(sm);
+	if (!remove && !join && !table)
+		return false;
+	if (!allowed(sm, remove, join) || !caught_up(sm, kept))
+		return false;
+	build(sm, kept, join, table ?: &sm->config.nodes);
+	leader->len = (u32)cman_state_encode(&sm->next, leader->value,
+					     CMAN_VALUE_MAX);
+	cman_log(sm, CMAN_LOG_PROPOSE_VIEW, sm->self, sm->next.generation,
+		 cman_number(remove));
+	return leader->len;
+}
