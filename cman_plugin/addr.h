@@ -26,7 +26,7 @@ static inline bool cman_is_unicast(const union cman_addr *addr)
 }
 
 /* One that is not known has port 0. */
-static inline void cman_where_write(struct cman_where *where, const union cman_addr *addr)
+static inline void cman_where_write(struct cman_endpoint *where, const union cman_addr *addr)
 {
 	struct in6_addr ip;
 
@@ -38,7 +38,7 @@ static inline void cman_where_write(struct cman_where *where, const union cman_a
 	where->port = ntohs(addr->in.sin_port);
 }
 
-static inline void cman_where_read(union cman_addr *addr, const struct cman_where *where)
+static inline void cman_where_read(union cman_addr *addr, const struct cman_endpoint *where)
 {
 	struct in6_addr ip;
 

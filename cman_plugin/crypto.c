@@ -92,7 +92,7 @@ static void keyed_hash(const u8 *key, const void *data, size_t len, u8 *hash,
 u64 cman_notice_proof(const struct cman_key *key, u64 cluster, u32 nodeid, u64 number)
 {
 	const __le64 facts[] = {
-		cpu_to_le64(CMAN_NOTICE_MAGIC), cpu_to_le64(cluster), cpu_to_le64(nodeid),
+		cpu_to_le64(CMAN_REMOVAL_NOTICE_MAGIC), cpu_to_le64(cluster), cpu_to_le64(nodeid),
 		cpu_to_le64(number),
 	};
 	__le64 proof;
@@ -152,7 +152,7 @@ void cman_keys_init(struct cman_keys *keys, const struct cman_key *key)
 	keys->nr = 1;
 }
 
-void cman_keys_take(struct cman_keys *keys, const struct cman_nodes *nodes, u64 quiet_until_ms)
+void cman_keys_take(struct cman_keys *keys, const struct cman_nodelist *nodes, u64 quiet_until_ms)
 {
 	if (!nodes->nr_keys)
 		return;
@@ -214,7 +214,7 @@ enum cman_drop cman_keys_open(struct cman_keys *keys, const struct cman_outer *o
 }
 
 bool cman_keys_prove(struct cman_keys *keys, u64 cluster, u32 nodeid,
-		     const struct cman_notice *notice)
+		     const struct cman_removal_notice *notice)
 {
 	struct cman_key key[ARRAY_SIZE(keys->key)];
 	unsigned int nr = copy_keys(keys, key);
@@ -222,7 +222,7 @@ bool cman_keys_prove(struct cman_keys *keys, u64 cluster, u32 nodeid,
 
 	while (nr--)
 		good |= notice->proof ==
-			cman_notice_proof(&key[nr], cluster, nodeid, notice->number);
+			cman_notice_proof(&key[nr], cluster, nodeid, notice->version);
 	memzero_explicit(key, sizeof(key));
 	return good;
 }

@@ -66,7 +66,7 @@ struct cman_keys {
 
 void cman_keys_init(struct cman_keys *keys, const struct cman_key *key);
 /* Those of a table, if it has any. */
-void cman_keys_take(struct cman_keys *keys, const struct cman_nodes *nodes, u64 quiet_until_ms);
+void cman_keys_take(struct cman_keys *keys, const struct cman_nodelist *nodes, u64 quiet_until_ms);
 void cman_keys_use_next(struct cman_keys *keys);
 /* As cman_seal() and cman_open(). @next: the second key has opened it. */
 void cman_keys_seal(struct cman_keys *keys, struct cman_outer *outer, u8 *packet, size_t len);
@@ -74,7 +74,7 @@ enum cman_drop cman_keys_open(struct cman_keys *keys, const struct cman_outer *o
 			      size_t packet_len, size_t *len, bool *next);
 /* Was the notice made for that node, with one of these keys? */
 bool cman_keys_prove(struct cman_keys *keys, u64 cluster, u32 nodeid,
-		     const struct cman_notice *notice);
+		     const struct cman_removal_notice *notice);
 
 /* Process context; reads vcs/NAME.key. -EINVAL: @why says what is wrong with the file. */
 int cman_key_load(const char *cluster, struct cman_key *key, const char **why);

@@ -21,7 +21,7 @@
 #include "send.h"
 #include "timer.h"
 
-static_assert(CMAN_QUEUE_SIZE >= 2 * CMAN_ACTIONS_ROOM);
+static_assert(CMAN_QUEUE_SIZE >= 2 * CMAN_ACTIONS_SPACE);
 
 /* What does not lie in the action itself. */
 static size_t payload_of(const struct cman_action *action, const void **data)
@@ -30,9 +30,9 @@ static size_t payload_of(const struct cman_action *action, const void **data)
 	case CMAN_ACT_VIEW:
 		*data = action->view;
 		return sizeof(*action->view);
-	case CMAN_ACT_RECORD:
-		*data = action->record.data;
-		return action->record.len;
+	case CMAN_ACT_DELIVER:
+		*data = action->agreed.data;
+		return action->agreed.len;
 	default:
 		*data = NULL;
 		return 0;
@@ -64,7 +64,7 @@ static void emit_ordered_locked(struct cman_engine *engine,
 static void emit_log_locked(struct cman_engine *engine,
 			    const struct cman_action *action)
 {
-	if (kfifo_avail(&engine->queue) < CMAN_ACTIONS_ROOM + sizeof(*action))
+	if (kfifo_avail(&engine->queue) < CMAN_ACTIONS_SPACE + sizeof(*action))
 		atomic_long_inc(&engine->stats.log_dropped);
 	else
 		emit_ordered_locked(engine, action);
@@ -76,7 +76,7 @@ static void step_locked(struct cman_engine *engine, struct cman_event *event)
 	const struct cman_action *action;
 
 	lockdep_assert_held(&engine->lock);
-	event->busy = kfifo_avail(&engine->queue) < CMAN_ACTIONS_ROOM;
+	event->busy = kfifo_avail(&engine->queue) < CMAN_ACTIONS_SPACE;
 	event->now_ms = cman_now_ms();
 	event->random = get_random_u64();
 	cman_sm_step(engine->sm, event, actions);
@@ -90,7 +90,7 @@ static void step_locked(struct cman_engine *engine, struct cman_event *event)
 			cman_outgoing_add_locked(engine, action);
 		else if (action->type == CMAN_ACT_LOG)
 			emit_log_locked(engine, action);
-		else if (action->type == CMAN_ACT_TABLE)
+		else if (action->type == CMAN_ACT_STORE_NODELIST)
 			cman_table_due_locked(engine);
 		else
 			emit_ordered_locked(engine, action);
@@ -163,7 +163,7 @@ void cman_engine_fenced(struct cman_engine *engine, u64 cookie, bool success)
  * cman_engine_admit() - the answer to a CMAN_ACT_ASK_ADMIT
  * @engine: started
  * @cookie: the question's
- * @yes: the node may join
+ * @granted: the node may join
  *
  * Context: process context.
  */
@@ -171,7 +171,7 @@ void cman_engine_admit(struct cman_engine *engine, u64 cookie, bool yes)
 {
 	struct cman_event event = {
 		.type = CMAN_EV_ADMIT,
-		.admit = { .cookie = cookie, .yes = yes },
+		.admit = { .cookie = cookie, .granted = yes },
 	};
 
 	give_event(engine, &event, NULL);
@@ -189,8 +189,8 @@ void cman_engine_admit(struct cman_engine *engine, u64 cookie, bool yes)
 int cman_engine_off(struct cman_engine *engine, u32 nodeid)
 {
 	struct cman_event event = {
-		.type = CMAN_EV_OFF,
-		.off = { .nodeid = nodeid },
+		.type = CMAN_EV_CONFIRM_OFF,
+		.powered_off = { .nodeid = nodeid },
 	};
 	int result;
 
@@ -209,8 +209,8 @@ int cman_engine_off(struct cman_engine *engine, u32 nodeid)
 int cman_engine_change(struct cman_engine *engine, const struct vcs_nodelist *table, bool force)
 {
 	struct cman_event event = {
-		.type = CMAN_EV_CHANGE,
-		.change = { .nodes = &engine->wanted, .force = force },
+		.type = CMAN_EV_RECONFIG,
+		.reconfig = { .nodes = &engine->wanted, .force = force },
 	};
 	int result = cman_table_wanted(engine, table);
 
@@ -231,7 +231,7 @@ int cman_engine_stored(struct cman_engine *engine, u64 number)
 {
 	struct cman_event event = {
 		.type = CMAN_EV_STORED,
-		.stored = { .number = number },
+		.stored = { .version = number },
 	};
 	bool was_due;
 
@@ -295,7 +295,7 @@ static u32 index_of(const struct cman_engine *engine, u32 nodeid)
 {
 	u32 index = 0;
 
-	while (index < CMAN_NOBODY && READ_ONCE(engine->remotes[index].nodeid) != nodeid)
+	while (index < CMAN_NO_INDEX && READ_ONCE(engine->remotes[index].nodeid) != nodeid)
 		index++;
 	return index;
 }
@@ -305,24 +305,24 @@ static const u8 *message_in_locked(struct cman_engine *engine,
 				   const struct cman_packet *packet, size_t *len)
 {
 	*len = packet->len;
-	if (packet->data[0] != CMAN_LINK_PIECE)
+	if (packet->data[0] != CMAN_LINK_FRAGMENT)
 		return packet->data;
-	return cman_pieces_add(&engine->pieces[packet->index], &packet->outer,
-			       packet->data, packet->len, len);
+	return cman_frag_reassemble(&engine->pieces[packet->index], &packet->outer,
+				    packet->data, packet->len, len);
 }
 
 static enum cman_drop receive_locked(struct cman_engine *engine,
 				     const struct cman_packet *packet)
 {
 	struct cman_remote *remote = &engine->remotes[packet->index];
-	bool outside = packet->index == CMAN_NOBODY;
+	bool outside = packet->index == CMAN_NO_INDEX;
 	u8 type = packet->data[0];
 	struct cman_event event = {
 		.type = CMAN_EV_PACKET,
 		.packet = {
 			.nodeid = packet->outer.nodeid,
 			.incarnation = packet->outer.incarnation,
-			.outside = outside,
+			.other_cluster = outside,
 		},
 	};
 
@@ -333,14 +333,14 @@ static enum cman_drop receive_locked(struct cman_engine *engine,
 	/* Before any question, which nobody could open. A recording proves as much. */
 	if (packet->next_key && !packet->foreign)
 		cman_keys_use_next(&engine->keys);
-	if (type == CMAN_LINK_ASK || type == CMAN_LINK_ANSWER)
+	if (type == CMAN_LINK_PROBE || type == CMAN_LINK_PROBE_REPLY)
 		return cman_contact_link_locked(engine, packet);
-	switch (cman_replay_judge(&remote->replay, &packet->outer,
-				  cman_is_about_now(type), cman_now_ms(),
+	switch (cman_replay_check(&remote->replay, &packet->outer,
+				  cman_msg_is_time_sensitive(type), cman_now_ms(),
 				  cman_late_ms(engine))) {
-	case CMAN_NEWS:
+	case CMAN_REPLAY_ACCEPT:
 		break;
-	case CMAN_NEWS_UNSURE:
+	case CMAN_REPLAY_PROBE:
 		cman_contact_ask_locked(engine, packet);
 		return CMAN_DROP_REPLAY;
 	default:
@@ -366,9 +366,9 @@ static void receive_outsider(struct cman_engine *engine,
 			     const struct cman_packet *packet)
 {
 	u8 type = packet->data[0];
-	bool of_table = type == CMAN_MSG_TABLE || type == CMAN_LINK_PIECE;
+	bool of_table = type == CMAN_MSG_NODELIST || type == CMAN_LINK_FRAGMENT;
 
-	if (type != CMAN_MSG_HELLO && type != CMAN_LINK_ASK && type != CMAN_LINK_ANSWER &&
+	if (type != CMAN_MSG_HELLO && type != CMAN_LINK_PROBE && type != CMAN_LINK_PROBE_REPLY &&
 	    (!of_table || packet->foreign))
 		return;
 	spin_lock(&engine->lock);
@@ -385,13 +385,13 @@ static enum cman_drop receive_peer(struct cman_engine *engine,
 	enum cman_drop drop;
 	bool is_shared;
 
-	if (packet->data[0] == CMAN_LINK_MISTAKE)
+	if (packet->data[0] == CMAN_LINK_MISMATCH)
 		return cman_mistake_told(engine, packet);
 	spin_lock(&engine->lock);
 	drop = receive_locked(engine, packet);
 	is_shared = (drop == CMAN_DROP_SENDER && packet->outer.nodeid == engine->config.nodeid) ||
-		    cman_replay_is_shared(&remote->replay, cman_now_ms(),
-					  2 * cman_late_ms(engine));
+		    cman_replay_is_duplicate_nodeid(&remote->replay, cman_now_ms(),
+						    2 * cman_late_ms(engine));
 	spin_unlock(&engine->lock);
 	cman_outgoing_flush(engine);
 	if (is_shared)
@@ -404,9 +404,9 @@ static enum cman_drop receive_peer(struct cman_engine *engine,
  * the disk. Each notice is answered, for recordings could use up a limit.
  */
 static enum cman_drop receive_notice(struct cman_engine *engine, const struct cman_packet *packet,
-				     const struct cman_notice *notice)
+				     const struct cman_removal_notice *notice)
 {
-	struct cman_event event = { .type = CMAN_EV_NOTICE, .notice = *notice };
+	struct cman_event event = { .type = CMAN_EV_REMOVAL_NOTICE, .notice = *notice };
 	const struct cman_config *config = &engine->config;
 	enum cman_drop drop = CMAN_DROP_STATE;
 	bool knew;
@@ -415,7 +415,7 @@ static enum cman_drop receive_notice(struct cman_engine *engine, const struct cm
 	if (!cman_keys_prove(&engine->keys, cman_identity(engine), config->nodeid, notice))
 		return CMAN_DROP_STALE;
 	spin_lock(&engine->lock);
-	knew = cman_has_notice(engine->sm);
+	knew = cman_has_removal_notice(engine->sm);
 	if (engine->running) {
 		step_locked(engine, &event);
 		drop = engine->actions->drop;
@@ -446,7 +446,7 @@ static enum cman_mistake mistake_in(const struct cman_engine *engine,
 	case CMAN_DROP_CLUSTER:
 		return CMAN_MISTAKE_NAME;
 	case CMAN_DROP_AUTH:
-		if (packet->index != CMAN_NOBODY &&
+		if (packet->index != CMAN_NO_INDEX &&
 		    /* It only chooses the words, so it needs no lock. */
 		    !(data_race(engine->sm->all) & cman_bit(packet->index)))
 			return CMAN_MISTAKE_GONE;
@@ -483,17 +483,17 @@ void cman_engine_receive(struct cman_transport *transport,
 	struct cman_packet packet = {
 		.from = from,
 		.to = to,
-		.index = CMAN_NOBODY,
+		.index = CMAN_NO_INDEX,
 		.data = data + CMAN_OUTER_LEN,
 	};
 	enum cman_drop drop, seal = CMAN_DROP_AUTH;
 	enum cman_mistake mistake;
-	struct cman_notice notice;
+	struct cman_removal_notice notice;
 
 	/* The sockets are open a moment before there is a table. */
 	if (!READ_ONCE(engine->followed))
 		return;
-	if (cman_notice_decode(&notice, data, len)) {
+	if (cman_removal_notice_decode(&notice, data, len)) {
 		count(engine, receive_notice(engine, &packet, &notice));
 		return;
 	}
@@ -506,7 +506,7 @@ void cman_engine_receive(struct cman_transport *transport,
 				      &packet.next_key);
 	packet.authentic = !seal;
 	drop = drop ?: seal;
-	if (is_other(engine, &packet) && packet.index != CMAN_NOBODY) {
+	if (is_other(engine, &packet) && packet.index != CMAN_NO_INDEX) {
 		drop = receive_peer(engine, &packet);
 	} else {
 		if (is_other(engine, &packet))
@@ -515,7 +515,7 @@ void cman_engine_receive(struct cman_transport *transport,
 		if (mistake)
 			cman_mistake_note(engine, mistake, &packet);
 		if (!drop || (drop == CMAN_DROP_AUTH &&
-			      packet.index == CMAN_NOBODY))
+			      packet.index == CMAN_NO_INDEX))
 			drop = CMAN_DROP_SENDER;
 	}
 	count(engine, drop);

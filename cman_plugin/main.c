@@ -38,13 +38,13 @@ static void run_upkeep(struct work_struct *work)
 }
 
 /* Not cman_nodes_digest(): every module of this CMAN_VERSION has to get the same number. */
-static u64 table_digest(const struct cman_nodes *nodes)
+static u64 table_digest(const struct cman_nodelist *nodes)
 {
 	static const siphash_key_t digest_key;
 	u64 digest = nodes->nr;
 	u32 i;
 
-	cman_for_each(i, cman_all(nodes))
+	cman_for_each(i, cman_configured_nodes(nodes))
 		digest = siphash_3u64(digest, nodes->node[i].nodeid, nodes->node[i].votes,
 				      &digest_key);
 	return digest;
@@ -57,19 +57,19 @@ static const char *fill_config(struct cman_config *config, const struct cman_joi
 
 	config->nodeid = join->nodeid;
 	for (i = 0; i < join->nr_peers; i++) {
-		cman_nodes_add(&config->nodes, join->peers[i].nodeid, join->peers[i].votes);
-		cman_where_write(&config->nodes.node[i].where, &join->peers[i].addr);
+		cman_nodelist_add(&config->nodes, join->peers[i].nodeid, join->peers[i].votes);
+		cman_where_write(&config->nodes.node[i].addr, &join->peers[i].addr);
 	}
-	config->table_digest = table_digest(&config->nodes);
+	config->nodelist_digest = table_digest(&config->nodes);
 	config->heartbeat_ms = join->heartbeat_ms;
-	config->at_once = true;
-	config->tells_all = true;
-	config->dead_after = join->dead;
+	config->early_delivery = true;
+	config->always_send_decide = true;
+	config->dead_threshold = join->dead;
 	config->stall_ms = join->stall_ms;
 	config->fence_delay_ms = join->fence_delay_ms;
 	/* Longer than it takes to find a death and to decide on it. */
 	config->formation_wait_ms = join->heartbeat_ms * (join->dead + 5);
-	config->wait_for_late_ms = join->join_wait * MSEC_PER_SEC;
+	config->join_wait_ms = join->join_wait * MSEC_PER_SEC;
 	config->two_node = join->two_node;
 	config->wait_for_all = join->wait_for_all;
 	config->reboot_fences = join->reboot_fences;
@@ -135,7 +135,7 @@ static void start_sm(struct cman_engine *engine, bool is_stored)
 	cman_table_follow_locked(engine);
 	cman_table_due_locked(engine);
 	if (is_stored)
-		engine->sm->change.stored = engine->due_number + 1;
+		engine->sm->reconfig.stored = engine->due_number + 1;
 	engine->running = true;
 	spin_unlock_bh(&engine->lock);
 }
@@ -303,8 +303,8 @@ static void show_status(struct cman_engine *engine, struct seq_file *seq)
 	seq_printf(seq, "generation: %llu\n", status.generation);
 	seq_printf(seq, "decisions: %llu\n", status.slot);
 	show_set(engine, seq, "members", status.members);
-	show_set(engine, seq, "heard", status.heard);
-	show_set(engine, seq, "not_heard", status.unheard);
+	show_set(engine, seq, "heard", status.live);
+	show_set(engine, seq, "not_heard", status.unreachable);
 	show_set(engine, seq, "joining", status.joining);
 }
 
@@ -338,7 +338,7 @@ static void cman_engine_show(struct cman_engine *engine, struct seq_file *seq)
 
 	show_status(engine, seq);
 	seq_printf(seq, "heartbeat_ms: %u\n", engine->config.heartbeat_ms);
-	seq_printf(seq, "dead_after: %u\n", engine->config.dead_after);
+	seq_printf(seq, "dead_after: %u\n", engine->config.dead_threshold);
 	seq_printf(seq, "degraded: %s\n", degraded ?: "no");
 	show_stats(engine, seq);
 }

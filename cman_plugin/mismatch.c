@@ -192,8 +192,8 @@ void cman_mistake_note(struct cman_engine *engine, enum cman_mistake what,
 		       const struct cman_packet *packet)
 {
 	struct cman_link link = {
-		.type = CMAN_LINK_MISTAKE,
-		.mistake = what,
+		.type = CMAN_LINK_MISMATCH,
+		.mismatch = what,
 		.incarnation = packet->outer.incarnation,
 	};
 	u32 peer = find_peer(engine, packet->from);
@@ -204,7 +204,7 @@ void cman_mistake_note(struct cman_engine *engine, enum cman_mistake what,
 		what = CMAN_MISTAKE_KEY;
 	if (!note(engine, what, false, packet,
 		  packet->authentic ? packet->outer.nodeid : peer, room) ||
-	    (packet->outer.flags & CMAN_OUTER_MISTAKE))
+	    (packet->outer.flags & CMAN_OUTER_MISMATCH))
 		return;
 	/* A node of peers= gets heartbeats, and sees the mistake in these. */
 	if (peer && !words[what].told)
@@ -219,7 +219,7 @@ void cman_mistake_note(struct cman_engine *engine, enum cman_mistake what,
 /**
  * cman_mistake_told() - another node tells this one of its mistake
  * @engine: started
- * @packet: authentic, a CMAN_LINK_MISTAKE
+ * @packet: authentic, a CMAN_LINK_MISMATCH
  *
  * Return: NONE, or why it says nothing.
  */
@@ -233,9 +233,9 @@ enum cman_drop cman_mistake_told(struct cman_engine *engine,
 		return drop;
 	if (link.incarnation != engine->incarnation)
 		return CMAN_DROP_STALE;
-	if (link.mistake >= CMAN_MISTAKE_COUNT || !words[link.mistake].told)
+	if (link.mismatch >= CMAN_MISTAKE_COUNT || !words[link.mismatch].told)
 		return CMAN_DROP_RANGE;
-	note(engine, link.mistake, true, packet, packet->outer.nodeid,
+	note(engine, link.mismatch, true, packet, packet->outer.nodeid,
 	     CMAN_MISTAKES_MAX);
 	return CMAN_DROP_NONE;
 }

@@ -15,6 +15,6 @@ void cman_table_get(struct cman_engine *engine, struct vcs_nodelist *table);
 /* Into engine->wanted: 0, or an error of vcs_provider_ops.set_table. */
 int cman_table_wanted(struct cman_engine *engine, const struct vcs_nodelist *table);
 /* The image that cman_table_get() gave. False: it is damaged. */
-bool cman_table_read(struct cman_nodes *nodes, const u8 *image, size_t len);
+bool cman_table_read(struct cman_nodelist *nodes, const u8 *image, size_t len);
 
 #endif /* _CMAN_NODELIST_H */

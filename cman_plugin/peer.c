@@ -51,12 +51,12 @@ static void ask_at(struct cman_engine *engine, u64 incarnation,
 		   const union cman_addr *addr, bool is_named)
 {
 	struct cman_link link = {
-		.type = CMAN_LINK_ASK,
+		.type = CMAN_LINK_PROBE,
 		.incarnation = incarnation,
 	};
 
 	if (is_named)
-		cman_where_write(&link.where, addr);
+		cman_where_write(&link.addr, addr);
 	if (was_said(is_named ? &engine->asked_away : &engine->asked_home,
 		     mac_of(engine, &link)))
 		return;
@@ -168,21 +168,21 @@ static enum cman_drop on_ask(struct cman_engine *engine,
 			     const struct cman_packet *packet,
 			     struct cman_link *link)
 {
-	static const struct cman_where home;
-	struct cman_where here;
+	static const struct cman_endpoint home;
+	struct cman_endpoint here;
 
 	if (link->incarnation != engine->incarnation)
 		return CMAN_DROP_STALE;
 	cman_where_write(&here, packet->to);
-	if (memcmp(&link->where, &home, sizeof(home)) &&
-	    memcmp(&link->where, &here, sizeof(here)))
+	if (memcmp(&link->addr, &home, sizeof(home)) &&
+	    memcmp(&link->addr, &here, sizeof(here)))
 		return CMAN_DROP_STATE;
 	if (was_said(&engine->answered, link->mac))
 		return CMAN_DROP_REPLAY;
-	link->type = CMAN_LINK_ANSWER;
+	link->type = CMAN_LINK_PROBE_REPLY;
 	cman_outgoing_link_locked(engine, packet->from, link);
 	/* The node that asks has ignored the last HELLO. */
-	if (packet->index != CMAN_NOBODY)
+	if (packet->index != CMAN_NO_INDEX)
 		cman_outgoing_hello_locked(engine, cman_bit(packet->index));
 	return CMAN_DROP_NONE;
 }
@@ -201,12 +201,12 @@ static enum cman_drop on_answer(struct cman_engine *engine,
 	    link->mac != mac_of(engine, link) ||
 	    (u32)now_ms - link->time_ms > cman_late_ms(engine))
 		return CMAN_DROP_STALE;
-	i = cman_replay_meet(&remote->replay,
-			     cman_member_incarnation(engine->sm,
-						     packet->outer.nodeid),
-			     &packet->outer, now_ms);
+	i = cman_replay_add_sender(&remote->replay,
+				   cman_member_incarnation(engine->sm,
+							   packet->outer.nodeid),
+				   &packet->outer, now_ms);
 	place = &remote->places[i];
-	cman_where_read(&addr, &link->where);
+	cman_where_read(&addr, &link->addr);
 	if (!cman_same_addr(&place->addr, &addr)) {
 		place->addr = addr;
 		place->moved = true;
@@ -231,9 +231,9 @@ enum cman_drop cman_contact_link_locked(struct cman_engine *engine,
 	if (drop)
 		return drop;
 	switch (link.type) {
-	case CMAN_LINK_ASK:
+	case CMAN_LINK_PROBE:
 		return on_ask(engine, packet, &link);
-	case CMAN_LINK_ANSWER:
+	case CMAN_LINK_PROBE_REPLY:
 		return on_answer(engine, packet, &link);
 	default:
 		return CMAN_DROP_TYPE;

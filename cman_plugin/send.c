@@ -69,14 +69,14 @@ static struct cman_path *next_path(struct cman_engine *engine,
 	u32 i, node;
 
 	if (to->home) {
-		node = cman_first(to->home);
+		node = cman_set_first(to->home);
 		to->home &= ~cman_bit(node);
 		return &engine->remotes[node].home_path;
 	}
 	for (i = 0; i < CMAN_SENDERS; i++) {
 		if (!to->places[i])
 			continue;
-		node = cman_first(to->places[i]);
+		node = cman_set_first(to->places[i]);
 		to->places[i] &= ~cman_bit(node);
 		return &engine->remotes[node].places[i].path;
 	}
@@ -131,7 +131,7 @@ static void update_paths(struct cman_engine *engine)
 
 	spin_lock(&engine->lock);
 	engine->transport.home = engine->remotes[engine->sm->self].home;
-	cman_for_each(i, cman_below(engine->sm->config.nodes.nr)) {
+	cman_for_each(i, cman_set_below(engine->sm->config.nodes.nr)) {
 		remote = &engine->remotes[i];
 		if (remote->moved)
 			cman_path_set(&remote->home_path, &remote->home, GFP_ATOMIC);
@@ -227,7 +227,7 @@ static struct cman_targets targets_locked(const struct cman_engine *engine, cman
 			if (remote->places[i].addr.sa.sa_family)
 				away |= BIT(i);
 			if (remote->replay.senders[i].incarnation &&
-			    now_ms - remote->replay.senders[i].heard_ms <
+			    now_ms - remote->replay.senders[i].last_rx_ms <
 			    2 * cman_late_ms(engine))
 				heard |= BIT(i);
 		}
@@ -243,7 +243,7 @@ static struct cman_targets targets_locked(const struct cman_engine *engine, cman
 static void send_message_locked(struct cman_engine *engine, cman_set nodes,
 				const u8 *data, size_t len)
 {
-	u32 nr, of = cman_pieces_of(len);
+	u32 nr, of = cman_frag_count(len);
 	struct cman_targets to = targets_locked(engine, nodes);
 	struct sk_buff *skb;
 
@@ -256,8 +256,8 @@ static void send_message_locked(struct cman_engine *engine, cman_set nodes,
 		if (of == 1)
 			skb_put_data(skb, data, len);
 		else
-			skb_put(skb, cman_piece_cut(data, len, nr,
-						    skb_tail_pointer(skb)));
+			skb_put(skb, cman_frag_build(data, len, nr,
+						     skb_tail_pointer(skb)));
 		outgoing_cb(skb)->to = to;
 		skb_queue_tail(&engine->outgoing, skb);
 	}
@@ -298,14 +298,14 @@ void cman_outgoing_return_locked(struct cman_engine *engine,
 	struct sk_buff *skb;
 
 	/* Two would go on for ever. */
-	if (!engine->hello_len || packet->outer.flags & CMAN_OUTER_MISTAKE)
+	if (!engine->hello_len || packet->outer.flags & CMAN_OUTER_MISMATCH)
 		return;
 	skb = new_packet_locked(engine, false);
 	if (!skb)
 		return;
 	outgoing_cb(skb)->to_addr = true;
 	outgoing_cb(skb)->addr = *packet->from;
-	outgoing_cb(skb)->flags = CMAN_OUTER_MISTAKE;
+	outgoing_cb(skb)->flags = CMAN_OUTER_MISMATCH;
 	skb_put_data(skb, engine->hello, engine->hello_len);
 	skb_queue_tail(&engine->outgoing, skb);
 }
@@ -348,8 +348,8 @@ void cman_outgoing_link_locked(struct cman_engine *engine,
 		return;
 	outgoing_cb(skb)->to_addr = true;
 	outgoing_cb(skb)->addr = *addr;
-	if (link->type == CMAN_LINK_MISTAKE)
-		outgoing_cb(skb)->flags = CMAN_OUTER_MISTAKE;
+	if (link->type == CMAN_LINK_MISMATCH)
+		outgoing_cb(skb)->flags = CMAN_OUTER_MISMATCH;
 	cman_link_encode(link, skb_put(skb, CMAN_LINK_LEN));
 	skb_queue_tail(&engine->outgoing, skb);
 }
@@ -365,22 +365,23 @@ void cman_outgoing_link_locked(struct cman_engine *engine,
  */
 void cman_outgoing_notices_locked(struct cman_engine *engine)
 {
-	const struct cman_nodes *nodes = &engine->sm->config.nodes;
+	const struct cman_nodelist *nodes = &engine->sm->config.nodes;
 	struct sk_buff *skb;
 	u32 i;
 
 	if (cman_now_ms() - engine->notices_ms < cman_late_ms(engine) / 2)
 		return;
 	engine->notices_ms = cman_now_ms();
-	cman_for_each(i, cman_below(nodes->nr) & ~engine->sm->all) {
-		if (!nodes->node[i].notice.number)
+	cman_for_each(i, cman_set_below(nodes->nr) & ~engine->sm->all) {
+		if (!nodes->node[i].notice.version)
 			continue;
 		skb = new_packet_locked(engine, false);
 		if (!skb)
 			return;
 		outgoing_cb(skb)->notice = true;
 		outgoing_cb(skb)->to.home = cman_bit(i);
-		cman_notice_encode(&nodes->node[i].notice, skb_put(skb, CMAN_NOTICE_LEN));
+		cman_removal_notice_encode(&nodes->node[i].notice,
+					   skb_put(skb, CMAN_REMOVAL_NOTICE_LEN));
 		skb_queue_tail(&engine->outgoing, skb);
 	}
 }

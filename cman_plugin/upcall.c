@@ -23,9 +23,9 @@ static bool take_action(struct cman_engine *engine)
 	if (found && action->type == CMAN_ACT_VIEW)
 		found = kfifo_out(&engine->queue, (u8 *)&engine->payload.view,
 				  sizeof(engine->payload.view));
-	else if (found && action->type == CMAN_ACT_RECORD)
+	else if (found && action->type == CMAN_ACT_DELIVER)
 		found = kfifo_out(&engine->queue, engine->payload.data,
-				  action->record.len);
+				  action->agreed.len);
 	spin_unlock_bh(&engine->lock);
 	return found;
 }
@@ -103,11 +103,11 @@ static void deliver_record(struct cman_engine *engine)
 	int err;
 
 	err = vcs_deliver_msg(engine->cluster, &engine->uuid,
-			      action->record.generation, action->record.from,
-			      engine->payload.data, action->record.len);
+			      action->agreed.generation, action->agreed.from,
+			      engine->payload.data, action->agreed.len);
 	/* A record that the core cannot read is void on every node alike. */
 	if (err && err != -ESHUTDOWN)
-		vcs_log(engine->cluster, VCS_LOG_PROVIDER, action->record.from,
+		vcs_log(engine->cluster, VCS_LOG_PROVIDER, action->agreed.from,
 			0, "the core refused a record (%d)", err);
 }
 
@@ -141,10 +141,10 @@ static void ask_admit(struct cman_engine *engine)
 {
 	const struct cman_action *action = &engine->action;
 
-	cman_engine_admit(engine, action->ask_admit.cookie,
+	cman_engine_admit(engine, action->query_admit.cookie,
 			  !vcs_may_join(engine->cluster,
-					action->ask_admit.nodeid,
-					action->ask_admit.settled));
+					action->query_admit.nodeid,
+					action->query_admit.prev_fenced));
 }
 
 static void report_evicted(struct cman_engine *engine)
@@ -170,14 +170,14 @@ static void join_refused(struct cman_engine *engine)
 static bool mistake_text(struct cman_engine *engine, char *text, size_t len)
 {
 	const struct cman_action *action = &engine->action;
-	u32 outsider = action->waits.outsider;
+	u32 outsider = action->wait.unknown_nodeid;
 	char mistake[VCS_TEXT_MAX + 1], missing[128] = "no cluster yet";
 
 	if (!cman_mistake_text(engine, outsider, mistake, sizeof(mistake)))
 		return false;
 	spin_lock_bh(&engine->lock);
 	if (!outsider)
-		cman_set_text(&engine->sm->config, action->waits.missing, missing,
+		cman_set_text(&engine->sm->config, action->wait.missing, missing,
 			      sizeof(missing));
 	spin_unlock_bh(&engine->lock);
 	scnprintf(text, len, "%s%s; %s", outsider ? "" : "missing: ", missing,
@@ -191,12 +191,12 @@ static void report_waiting(struct cman_engine *engine)
 	char why[VCS_REASON_MAX + 1];
 	size_t len;
 
-	if (action->waits.what == CMAN_FORM_REMOVED || !mistake_text(engine, why, sizeof(why))) {
+	if (action->wait.reason == CMAN_FORM_REMOVED || !mistake_text(engine, why, sizeof(why))) {
 		spin_lock_bh(&engine->lock);
-		cman_waits_text(&engine->sm->config, &action->waits, why, sizeof(why));
+		cman_wait_status_text(&engine->sm->config, &action->wait, why, sizeof(why));
 		spin_unlock_bh(&engine->lock);
 		len = strlen(why);
-		if (action->waits.what == CMAN_FORM_ALL)
+		if (action->wait.reason == CMAN_FORM_ALL)
 			scnprintf(why + len, sizeof(why) - len,
 				  "; vcsctl confirm, if one is off for good");
 	}
@@ -233,7 +233,7 @@ static void perform(struct cman_engine *engine)
 	case CMAN_ACT_VIEW:
 		publish_view(engine);
 		break;
-	case CMAN_ACT_RECORD:
+	case CMAN_ACT_DELIVER:
 		deliver_record(engine);
 		break;
 	case CMAN_ACT_QUORATE:
@@ -242,13 +242,13 @@ static void perform(struct cman_engine *engine)
 	case CMAN_ACT_FENCE:
 		ask_fence(engine);
 		break;
-	case CMAN_ACT_ASK_ADMIT:
+	case CMAN_ACT_QUERY_ADMIT:
 		ask_admit(engine);
 		break;
 	case CMAN_ACT_SUSPECT:
 		vcs_report_suspect(engine->cluster, action->suspect.nodeid,
 				   action->suspect.suspect,
-				   cman_suspect_text(action->suspect.why));
+				   cman_suspect_text(action->suspect.reason));
 		break;
 	case CMAN_ACT_EVICTED:
 		report_evicted(engine);
@@ -264,14 +264,14 @@ static void perform(struct cman_engine *engine)
 	case CMAN_ACT_SUBMIT_READY:
 		vcs_submit_ready(engine->cluster);
 		break;
-	case CMAN_ACT_WAITS:
+	case CMAN_ACT_WAITING:
 		report_waiting(engine);
 		break;
 	case CMAN_ACT_LOG:
 		write_log(engine);
 		break;
 	case CMAN_ACT_SEND:
-	case CMAN_ACT_TABLE:
+	case CMAN_ACT_STORE_NODELIST:
 		break;
 	}
 }

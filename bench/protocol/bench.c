@@ -117,11 +117,11 @@ static void step(u32 n, struct cman_event *in)
 		case CMAN_ACT_VIEW:
 			viewed(node, action->view);
 			break;
-		case CMAN_ACT_ASK_ADMIT:
+		case CMAN_ACT_QUERY_ADMIT:
 			event = sim_post(&bench->sim, SIM_ADMIT,
 					 bench->sim.now + 1);
 			event->node = n;
-			event->a = action->ask_admit.cookie;
+			event->a = action->query_admit.cookie;
 			break;
 		case CMAN_ACT_SUBMIT_READY:
 			sim_post(&bench->sim, SIM_SUBMIT,
@@ -183,7 +183,7 @@ static void happen(const struct sim_event *event)
 	} else if (event->type == SIM_ADMIT) {
 		in.type = CMAN_EV_ADMIT;
 		in.admit.cookie = event->a;
-		in.admit.yes = true;
+		in.admit.granted = true;
 		step(event->node, &in);
 	} else {
 		in.packet.nodeid = bench->config.nodes.node[event->from].nodeid;
@@ -252,10 +252,10 @@ static u64 form(u64 seed, u32 nr, u32 heartbeat_ms, u32 dead_after)
 		config->nodes.node[i].votes = 1;
 	}
 	config->heartbeat_ms = heartbeat_ms;
-	config->dead_after = dead_after;
+	config->dead_threshold = dead_after;
 	config->stall_ms = 30000;
 	config->formation_wait_ms = heartbeat_ms * (dead_after + 5);
-	config->wait_for_late_ms = 60000;
+	config->join_wait_ms = 60000;
 	config->wait_for_all = true;
 	for (i = 0; i < nr; i++)
 		start(i);
@@ -353,7 +353,7 @@ static u32 removals(const struct profile *profile, void (*strike)(void))
 	u32 i, nr = 0;
 
 	for (i = 0; i < TRIALS; i++) {
-		form(i, NODES, profile->heartbeat_ms, profile->dead_after);
+		form(i, NODES, profile->heartbeat_ms, profile->dead_threshold);
 		strike();
 		run_until(bench->sim.now + RUN_MS);
 		nr += bench->removed > 0;
@@ -374,7 +374,7 @@ static void formation(const struct profile *profile, u64 *ms)
 	u32 i;
 
 	for (i = 0; i < TRIALS; i++)
-		ms[i] = form(i, NODES, profile->heartbeat_ms, profile->dead_after);
+		ms[i] = form(i, NODES, profile->heartbeat_ms, profile->dead_threshold);
 }
 
 /* From the death of a machine until the others have a view without it. */
@@ -386,7 +386,7 @@ static void detection(const struct profile *profile, u64 *ms)
 		u32 n = i % NODES;
 		u64 since;
 
-		form(i, NODES, profile->heartbeat_ms, profile->dead_after);
+		form(i, NODES, profile->heartbeat_ms, profile->dead_threshold);
 		since = bench->sim.now;
 		bench->nodes[n].up = false;
 		bench->dead = n + 1;
@@ -415,7 +415,7 @@ static void profiles(const struct profile *list, u32 nr)
 
 	printf("%-40s", "heartbeat, missed");
 	for (i = 0; i < nr; i++)
-		printf("%7u x %-2u", list[i].heartbeat_ms, list[i].dead_after);
+		printf("%7u x %-2u", list[i].heartbeat_ms, list[i].dead_threshold);
 	times("all start, formed after ms", list, nr, formation);
 	times("a death is decided after ms", list, nr, detection);
 	for (k = 0; k < ARRAY_SIZE(faults); k++) {

@@ -3,7 +3,7 @@
 #include "admit.h"
 #include "emit.h"
 
-cman_set cman_joiners_answered(const struct cman_sm *sm)
+cman_set cman_joiners_verified(const struct cman_sm *sm)
 {
 	cman_set answered = 0;
 	u32 i;
@@ -12,7 +12,7 @@ cman_set cman_joiners_answered(const struct cman_sm *sm)
 		const struct cman_joiner *joiner = &sm->admit.joiners[i];
 
 		if (joiner->answered && joiner->incarnation &&
-		    sm->now - joiner->heard_ms < cman_dead_ms(sm))
+		    sm->now - joiner->last_rx_ms < cman_detection_ms(sm))
 			answered |= cman_bit(i);
 	}
 	return answered;
@@ -23,7 +23,7 @@ cman_set cman_joiners_present(const struct cman_sm *sm)
 	cman_set present = 0;
 	u32 i;
 
-	cman_for_each(i, cman_joiners_answered(sm))
+	cman_for_each(i, cman_joiners_verified(sm))
 		if (sm->admit.joiners[i].fresh)
 			present |= cman_bit(i);
 	return present;
@@ -34,19 +34,19 @@ cman_set cman_joiners_bound(const struct cman_sm *sm)
 	cman_set bound = 0;
 	u32 i;
 
-	cman_for_each(i, cman_joiners_answered(sm))
+	cman_for_each(i, cman_joiners_verified(sm))
 		if (sm->admit.joiners[i].bound)
 			bound |= cman_bit(i);
 	return bound;
 }
 
-cman_set cman_joiners_held(const struct cman_sm *sm)
+cman_set cman_joiners_blocked(const struct cman_sm *sm)
 {
 	cman_set held = 0;
 	u32 i;
 
-	cman_for_each(i, cman_joiners_answered(sm))
-		if (sm->admit.joiners[i].held)
+	cman_for_each(i, cman_joiners_verified(sm))
+		if (sm->admit.joiners[i].blocked)
 			held |= cman_bit(i);
 	return held;
 }
@@ -55,20 +55,20 @@ cman_set cman_joiners_held(const struct cman_sm *sm)
  * P6: a record decided since may say that a member begins to fence the joiner.
  * Only the core above can read it.
  */
-bool cman_joiner_is_current(const struct cman_sm *sm, u32 index)
+bool cman_joiner_is_admitted(const struct cman_sm *sm, u32 index)
 {
 	const struct cman_joiner *joiner = &sm->admit.joiners[index];
 
 	return joiner->admitted && !joiner->admit_cookie &&
-	       joiner->ask_words == sm->quorate.words &&
-	       joiner->ask_slot == sm->paxos.slot;
+	       joiner->query_quorate_seq == sm->quorate.seq &&
+	       joiner->query_slot == sm->paxos.slot;
 }
 
 /* Does another node that runs have this machine id? Clones of one image do. */
 static bool is_shared_id(const struct cman_sm *sm, u32 index)
 {
-	const struct vcs_join_info *attest = &sm->admit.joiners[index].attest;
-	cman_set set = sm->members & ~sm->detect.unheard & ~cman_bit(index);
+	const struct vcs_join_info *attest = &sm->admit.joiners[index].join_info;
+	cman_set set = sm->members & ~sm->detect.unreachable & ~cman_bit(index);
 	u32 i;
 
 	cman_for_each(i, set) {
@@ -102,7 +102,7 @@ static bool remembers(const struct vcs_join_info *attest, u64 incarnation)
 static bool has_let_go(const struct cman_sm *sm, u32 index, u64 incarnation,
 		       u64 load_id, const u8 *machine_id)
 {
-	const struct vcs_join_info *now = &sm->admit.joiners[index].attest;
+	const struct vcs_join_info *now = &sm->admit.joiners[index].join_info;
 	static const u8 unknown[VCS_MACHINE_ID_LEN];
 
 	if (!now->load_id || !load_id)
@@ -115,13 +115,13 @@ static bool has_let_go(const struct cman_sm *sm, u32 index, u64 incarnation,
 	       !is_shared_id(sm, index);
 }
 
-const struct cman_known *cman_known(const struct cman_sm *sm, u32 nodeid)
+const struct cman_former_member *cman_find_former_member(const struct cman_sm *sm, u32 nodeid)
 {
 	u32 i;
 
-	for (i = 0; i < sm->state.nr_known; i++)
-		if (sm->state.known[i].nodeid == nodeid)
-			return &sm->state.known[i];
+	for (i = 0; i < sm->state.nr_former; i++)
+		if (sm->state.former[i].nodeid == nodeid)
+			return &sm->state.former[i];
 	return NULL;
 }
 
@@ -129,9 +129,9 @@ const struct cman_known *cman_known(const struct cman_sm *sm, u32 nodeid)
  * Of a node that was never a member nothing is known to compare with. It
  * vouches if none of its incarnations has a stateful listener on its machine.
  */
-bool cman_joiner_vouches(const struct cman_sm *sm, u32 index)
+bool cman_joiner_asserts_no_io(const struct cman_sm *sm, u32 index)
 {
-	const struct cman_known *known;
+	const struct cman_former_member *known;
 	const struct cman_entry *entry;
 
 	if (sm->members & cman_bit(index)) {
@@ -139,20 +139,20 @@ bool cman_joiner_vouches(const struct cman_sm *sm, u32 index)
 		return has_let_go(sm, index, entry->incarnation, entry->load_id,
 				  entry->machine_id);
 	}
-	known = cman_known(sm, cman_nodeid(sm, index));
+	known = cman_find_former_member(sm, cman_nodeid(sm, index));
 	if (!known)
-		return sm->admit.joiners[index].attest.drained;
+		return sm->admit.joiners[index].join_info.drained;
 	return !known->clean &&
 	       has_let_go(sm, index, known->incarnation, known->load_id,
 			  known->machine_id);
 }
 
 /* They were fenced; or the node vouches for them, and none of them is heard. */
-bool cman_joiner_is_settled(const struct cman_sm *sm, u32 index)
+bool cman_joiner_prev_fenced(const struct cman_sm *sm, u32 index)
 {
 	if (sm->recover.fenced & cman_bit(index))
 		return true;
-	return cman_joiner_vouches(sm, index) && cman_is_replaced(sm, index);
+	return cman_joiner_asserts_no_io(sm, index) && cman_prev_incarnation_silent(sm, index);
 }
 
 /* A joiner is left to another node for at most 2 to this power detection times. */
@@ -166,7 +166,7 @@ static void ask(struct cman_sm *sm, u32 index);
  */
 static bool leads(const struct cman_sm *sm)
 {
-	cman_set gone = sm->detect.unheard | cman_ended(sm);
+	cman_set gone = sm->detect.unreachable | cman_ended_acceptors(sm);
 
 	if (sm->role != CMAN_ROLE_MEMBER || sm->leave.lingering ||
 	    cman_coordinator(sm) != sm->self)
@@ -176,7 +176,7 @@ static bool leads(const struct cman_sm *sm)
 		!cman_is_majority(sm, sm->members & ~gone));
 }
 
-void cman_admit_view(struct cman_sm *sm)
+void cman_admit_view_changed(struct cman_sm *sm)
 {
 	u32 i;
 
@@ -186,13 +186,13 @@ void cman_admit_view(struct cman_sm *sm)
 		if (cman_is_member(sm, i, joiner->incarnation))
 			memset(joiner, 0, sizeof(*joiner));
 		joiner->admitted = false;
-		joiner->held = false;
+		joiner->blocked = false;
 		joiner->admit_cookie = 0;
-		joiner->ask_ms = sm->now;
+		joiner->next_query_ms = sm->now;
 	}
 }
 
-void cman_admit_renew(struct cman_sm *sm, cman_set set)
+void cman_admit_rechallenge(struct cman_sm *sm, cman_set set)
 {
 	u32 i;
 
@@ -201,19 +201,19 @@ void cman_admit_renew(struct cman_sm *sm, cman_set set)
 
 		joiner->fresh = false;
 		if (joiner->nonce)
-			joiner->nonce_before = joiner->nonce;
+			joiner->prev_nonce = joiner->nonce;
 		joiner->nonce = 0;
 		joiner->admitted = false;
 		joiner->admit_cookie = 0;
-		joiner->ask_ms = sm->now;
+		joiner->next_query_ms = sm->now;
 	}
 }
 
-void cman_admit_lost(struct cman_sm *sm, cman_set set)
+void cman_admit_forget_joiners(struct cman_sm *sm, cman_set set)
 {
 	u32 i;
 
-	cman_for_each(i, set & cman_watched(sm))
+	cman_for_each(i, set & cman_monitored_nodes(sm))
 		memset(&sm->admit.joiners[i], 0, sizeof(struct cman_joiner));
 }
 
@@ -223,8 +223,8 @@ static void refuse(struct cman_sm *sm, const struct cman_from *from,
 	struct cman_msg msg;
 
 	cman_log(sm, CMAN_LOG_REFUSED, from->index, option,
-		 cman_pace(&sm->detect.peers[from->index].other));
-	cman_msg_start(sm, &msg, CMAN_MSG_REFUSED);
+		 cman_pack_timing(&sm->detect.peers[from->index].other));
+	cman_msg_init(sm, &msg, CMAN_MSG_REFUSED);
 	msg.incarnation = from->incarnation;
 	msg.code = (u8)option;
 	cman_send(sm, cman_bit(from->index), &msg);
@@ -233,8 +233,8 @@ static void refuse(struct cman_sm *sm, const struct cman_from *from,
 /* P5: an incarnation that was a member is never one again. */
 static bool was_member(const struct cman_sm *sm, const struct cman_from *from)
 {
-	const struct cman_known *known =
-		cman_known(sm, cman_nodeid(sm, from->index));
+	const struct cman_former_member *known =
+		cman_find_former_member(sm, cman_nodeid(sm, from->index));
 
 	return known && known->incarnation == from->incarnation;
 }
@@ -248,7 +248,7 @@ static struct cman_joiner *find_joiner(struct cman_sm *sm,
 	if (joiner->incarnation == from->incarnation)
 		return joiner;
 	if (joiner->answered &&
-	    sm->now - joiner->heard_ms < 3 * sm->config.heartbeat_ms)
+	    sm->now - joiner->last_rx_ms < 3 * sm->config.heartbeat_ms)
 		return NULL;
 	memset(joiner, 0, sizeof(*joiner));
 	joiner->incarnation = from->incarnation;
@@ -263,10 +263,10 @@ static void challenge(struct cman_sm *sm, const struct cman_from *from,
 
 	if (!joiner->nonce)
 		joiner->nonce = sm->random ? sm->random : 1;
-	cman_msg_start(sm, &msg, CMAN_MSG_CHALLENGE);
+	cman_msg_init(sm, &msg, CMAN_MSG_CHALLENGE);
 	msg.incarnation = from->incarnation;
 	msg.nonce = joiner->nonce;
-	msg.answers = answers;
+	msg.nr_responses = answers;
 	cman_send(sm, cman_bit(from->index), &msg);
 }
 
@@ -274,8 +274,8 @@ static void challenge(struct cman_sm *sm, const struct cman_from *from,
 static bool in_use(const struct cman_sm *sm, u32 index)
 {
 	return (sm->members & cman_bit(index)) &&
-	       sm->detect.peers[index].member.heard_ms >
-		       sm->admit.joiners[index].since_ms + cman_dead_ms(sm);
+	       sm->detect.peers[index].member.last_rx_ms >
+		       sm->admit.joiners[index].since_ms + cman_detection_ms(sm);
 }
 
 /*
@@ -287,7 +287,7 @@ static void leave_to_other(struct cman_sm *sm, struct cman_joiner *joiner)
 {
 	u64 times = 1 + (sm->random & (BIT_ULL(joiner->lost) - 1));
 
-	joiner->wait_ms = sm->now + times * cman_dead_ms(sm);
+	joiner->wait_ms = sm->now + times * cman_detection_ms(sm);
 	if (joiner->lost < LOST_MAX)
 		joiner->lost++;
 }
@@ -303,19 +303,19 @@ static void notice_answers(struct cman_sm *sm, const struct cman_from *from,
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[from->index];
 
-	if (msg->answers == joiner->answers)
+	if (msg->nr_responses == joiner->nr_responses)
 		return;
-	joiner->answers = msg->answers;
+	joiner->nr_responses = msg->nr_responses;
 	if (msg->nonce && (msg->nonce == joiner->nonce ||
-			   msg->nonce == joiner->nonce_before))
+			   msg->nonce == joiner->prev_nonce))
 		return;
 	if (joiner->bound && msg->nonce)
 		leave_to_other(sm, joiner);
 	joiner->bound = false;
 	joiner->fresh = false;
 	joiner->nonce = 0;
-	joiner->nonce_before = 0;
-	sm->admit.strayed = cman_bit(from->index);
+	joiner->prev_nonce = 0;
+	sm->admit.unbound = cman_bit(from->index);
 }
 
 /* It answered the newest challenge. */
@@ -327,12 +327,12 @@ static void take_answer(struct cman_sm *sm, u32 index,
 	if (!joiner->answered) {
 		cman_log(sm, CMAN_LOG_JOIN_READY, index, 0, 0);
 		/* Another incarnation was here before. */
-		sm->admit.strayed = cman_bit(index);
+		sm->admit.unbound = cman_bit(index);
 	}
 	joiner->bound = true;
 	joiner->answered = true;
 	joiner->fresh = true;
-	joiner->attest = *attest;
+	joiner->join_info = *attest;
 }
 
 static enum cman_drop hear(struct cman_sm *sm, const struct cman_from *from,
@@ -343,44 +343,45 @@ static enum cman_drop hear(struct cman_sm *sm, const struct cman_from *from,
 
 	if (!joiner)
 		return CMAN_DROP_STALE;
-	joiner->heard_ms = sm->now;
+	joiner->last_rx_ms = sm->now;
 	notice_answers(sm, from, msg);
 	if (peer->other.incarnation != from->incarnation)
 		return CMAN_DROP_STATE;
 	/* T2: it waits until one of the two has the table of the other. */
-	if (peer->other.disagrees == CMAN_OPT_NODES && cman_is_kin(sm, &peer->other)) {
-		if (sm->now - joiner->since_ms >= 2 * cman_dead_ms(sm) && !joiner->other_table)
-			cman_log(sm, CMAN_LOG_JOIN_TABLE, from->index, peer->other.number, 0);
-		joiner->other_table = sm->now - joiner->since_ms >= 2 * cman_dead_ms(sm);
+	if (peer->other.mismatch == CMAN_OPT_NODELIST && cman_has_same_origin(sm, &peer->other)) {
+		if (sm->now - joiner->since_ms >= 2 * cman_detection_ms(sm) &&
+		    !joiner->nodelist_logged)
+			cman_log(sm, CMAN_LOG_JOIN_NODELIST, from->index, peer->other.version, 0);
+		joiner->nodelist_logged = sm->now - joiner->since_ms >= 2 * cman_detection_ms(sm);
 		joiner->fresh = false;
 		return CMAN_DROP_STATE;
 	}
-	if (peer->other.disagrees || in_use(sm, from->index)) {
+	if (peer->other.mismatch || in_use(sm, from->index)) {
 		joiner->fresh = false;
-		refuse(sm, from, peer->other.disagrees ?
-		       peer->other.disagrees : CMAN_OPT_NODEID_IN_USE);
+		refuse(sm, from, peer->other.mismatch ?
+		       peer->other.mismatch : CMAN_OPT_NODEID_IN_USE);
 		return CMAN_DROP_OPTIONS;
 	}
 	if (!joiner->nonce || msg->nonce != joiner->nonce) {
 		joiner->fresh = false;
 		if (!msg->nonce || sm->now >= joiner->wait_ms)
-			challenge(sm, from, joiner, msg->answers);
+			challenge(sm, from, joiner, msg->nr_responses);
 		return CMAN_DROP_NONE;
 	}
-	take_answer(sm, from->index, &msg->attest);
+	take_answer(sm, from->index, &msg->join_info);
 	ask(sm, from->index);
 	return CMAN_DROP_NONE;
 }
 
-enum cman_drop cman_admit_join(struct cman_sm *sm,
-			       const struct cman_from *from,
-			       const struct cman_msg *msg)
+enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
+				    const struct cman_from *from,
+				    const struct cman_msg *msg)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[from->index];
 
-	sm->admit.strayed = 0;
+	sm->admit.unbound = 0;
 	if (joiner->incarnation == from->incarnation) {
-		if (msg->answers < joiner->answers)
+		if (msg->nr_responses < joiner->nr_responses)
 			return CMAN_DROP_STALE;
 		notice_answers(sm, from, msg);
 	}
@@ -390,12 +391,12 @@ enum cman_drop cman_admit_join(struct cman_sm *sm,
 		return CMAN_DROP_STATE;
 	}
 	if (from->member) {
-		cman_tell_decisions(sm, cman_bit(from->index),
+		cman_send_decisions(sm, cman_bit(from->index),
 				    sm->view_slot - 1);
 		return CMAN_DROP_NONE;
 	}
 	if (was_member(sm, from)) {
-		cman_tell_evicted(sm, from);
+		cman_send_evicted(sm, from);
 		return CMAN_DROP_STALE;
 	}
 	return hear(sm, from, msg);
@@ -412,10 +413,10 @@ enum cman_drop cman_admit_join(struct cman_sm *sm,
  */
 static cman_set out_of_touch(const struct cman_sm *sm, u32 index)
 {
-	cman_set gone = sm->detect.unheard | sm->detect.dead | sm->detect.evict |
+	cman_set gone = sm->detect.unreachable | sm->detect.dead | sm->detect.evict |
 		   sm->leave.leavers;
 	cman_set stay = sm->members & ~gone, bit = cman_bit(index);
-	cman_set apart = sm->detect.peers[index].other.unheard & stay;
+	cman_set apart = sm->detect.peers[index].other.unreachable & stay;
 	u32 i;
 
 	if ((sm->members & bit) || !cman_is_majority(sm, stay))
@@ -424,8 +425,8 @@ static cman_set out_of_touch(const struct cman_sm *sm, u32 index)
 		const struct cman_track *track = &sm->detect.peers[i].member;
 
 		/* An old HELLO may be from before the joiner came. */
-		if (track->unheard & bit &&
-		    sm->now - track->heard_ms < 3 * sm->config.heartbeat_ms)
+		if (track->unreachable & bit &&
+		    sm->now - track->last_rx_ms < 3 * sm->config.heartbeat_ms)
 			apart |= cman_bit(i);
 	}
 	return apart;
@@ -438,12 +439,12 @@ static bool is_apart(struct cman_sm *sm, u32 index)
 	cman_set members = out_of_touch(sm, index);
 
 	if (!members) {
-		joiner->apart = false;
-	} else if (!joiner->apart &&
-		   sm->now - joiner->since_ms >= cman_dead_ms(sm)) {
-		joiner->apart = true;
-		cman_log(sm, CMAN_LOG_JOIN_APART, index,
-			 cman_number(members), 0);
+		joiner->partition_logged = false;
+	} else if (!joiner->partition_logged &&
+		   sm->now - joiner->since_ms >= cman_detection_ms(sm)) {
+		joiner->partition_logged = true;
+		cman_log(sm, CMAN_LOG_JOIN_PARTITIONED, index,
+			 cman_set_to_u64(members), 0);
 	}
 	return members;
 }
@@ -459,14 +460,14 @@ static bool is_its_turn(struct cman_sm *sm, u32 index)
 	struct cman_joiner *joiner = &sm->admit.joiners[index];
 	bool in_view = sm->members & ~sm->recover.ended & cman_bit(index);
 
-	if (cman_joiner_is_settled(sm, index))
+	if (cman_joiner_prev_fenced(sm, index))
 		return true;
-	if (!in_view && !cman_joiner_vouches(sm, index))
+	if (!in_view && !cman_joiner_asserts_no_io(sm, index))
 		return true;
-	if (!joiner->rival && !cman_is_replaced(sm, index) &&
+	if (!joiner->duplicate_logged && !cman_prev_incarnation_silent(sm, index) &&
 	    sm->now - joiner->since_ms >= 2 * cman_hold_ms(sm)) {
-		joiner->rival = true;
-		cman_log(sm, CMAN_LOG_JOIN_RIVAL, index, 0, 0);
+		joiner->duplicate_logged = true;
+		cman_log(sm, CMAN_LOG_JOIN_DUPLICATE, index, 0, 0);
 	}
 	return false;
 }
@@ -483,24 +484,24 @@ static void ask(struct cman_sm *sm, u32 index)
 		joiner->admitted = false;
 		return;
 	}
-	if (cman_joiner_is_current(sm, index) ||
-	    (!joiner->admitted && sm->now < joiner->ask_ms))
+	if (cman_joiner_is_admitted(sm, index) ||
+	    (!joiner->admitted && sm->now < joiner->next_query_ms))
 		return;
 	if (!is_its_turn(sm, index)) {
 		joiner->admitted = false;
 		return;
 	}
-	action = cman_emit(sm, CMAN_ACT_ASK_ADMIT);
+	action = cman_emit(sm, CMAN_ACT_QUERY_ADMIT);
 	if (!action)
 		return;
-	joiner->settled = cman_joiner_is_settled(sm, index);
+	joiner->prev_fenced = cman_joiner_prev_fenced(sm, index);
 	joiner->admit_cookie = ++sm->cookie;
-	joiner->ask_slot = sm->paxos.slot;
-	joiner->ask_words = sm->quorate.words;
-	action->ask_admit.nodeid = cman_nodeid(sm, index);
-	action->ask_admit.incarnation = joiner->incarnation;
-	action->ask_admit.settled = joiner->settled;
-	action->ask_admit.cookie = joiner->admit_cookie;
+	joiner->query_slot = sm->paxos.slot;
+	joiner->query_quorate_seq = sm->quorate.seq;
+	action->query_admit.nodeid = cman_nodeid(sm, index);
+	action->query_admit.incarnation = joiner->incarnation;
+	action->query_admit.prev_fenced = joiner->prev_fenced;
+	action->query_admit.cookie = joiner->admit_cookie;
 }
 
 void cman_admit_tick(struct cman_sm *sm)
@@ -513,7 +514,7 @@ void cman_admit_tick(struct cman_sm *sm)
 		ask(sm, i);
 }
 
-void cman_admit_answer(struct cman_sm *sm, u64 cookie, bool yes)
+void cman_admit_handle_result(struct cman_sm *sm, u64 cookie, bool yes)
 {
 	u32 i;
 
@@ -525,9 +526,9 @@ void cman_admit_answer(struct cman_sm *sm, u64 cookie, bool yes)
 		joiner->admit_cookie = 0;
 		joiner->admitted = yes;
 		joiner->admit_ms = sm->now;
-		joiner->held = !yes;
-		joiner->ask_ms = sm->now + 5 * sm->config.heartbeat_ms;
+		joiner->blocked = !yes;
+		joiner->next_query_ms = sm->now + 5 * sm->config.heartbeat_ms;
 		if (!yes)
-			cman_log(sm, CMAN_LOG_JOIN_HELD, i, 0, 0);
+			cman_log(sm, CMAN_LOG_JOIN_BLOCKED, i, 0, 0);
 	}
 }

@@ -6,7 +6,7 @@
 
 static struct cman_submit *submit_at(struct cman_sm *sm, u32 n)
 {
-	struct cman_records *own = &sm->record;
+	struct cman_agreed *own = &sm->agreed;
 
 	return &own->submits[(own->first_submit + n) % CMAN_SUBMIT_MAX];
 }
@@ -17,9 +17,9 @@ static u32 own_batch(struct cman_sm *sm, u8 *buf)
 	size_t len = cman_batch_start(buf);
 	u32 n;
 
-	for (n = 0; n < sm->record.nr_submits; n++) {
+	for (n = 0; n < sm->agreed.nr_submits; n++) {
 		const struct cman_submit *submit = submit_at(sm, n);
-		struct cman_record record = {
+		struct cman_agreed_msg record = {
 			.nodeid = sm->config.nodeid,
 			.seq = submit->seq,
 			.data = submit->data,
@@ -38,21 +38,21 @@ static void send(struct cman_sm *sm)
 	u32 coordinator = cman_coordinator(sm);
 	struct cman_msg msg;
 
-	if (!sm->record.nr_submits || coordinator == CMAN_NOBODY)
+	if (!sm->agreed.nr_submits || coordinator == CMAN_NO_INDEX)
 		return;
 	if (coordinator == sm->self) {
-		struct cman_batch *batch = &sm->record.batches[sm->self];
+		struct cman_batch *batch = &sm->agreed.batches[sm->self];
 
 		batch->len = own_batch(sm, batch->data);
 		return;
 	}
-	cman_msg_start(sm, &msg, CMAN_MSG_SUBMIT);
+	cman_msg_init(sm, &msg, CMAN_MSG_SUBMIT);
 	msg.value_len = own_batch(sm, sm->buf);
 	msg.value = sm->buf;
 	cman_send(sm, cman_bit(coordinator), &msg);
 }
 
-int cman_record_submit(struct cman_sm *sm, const u8 *data, size_t len)
+int cman_agreed_submit(struct cman_sm *sm, const u8 *data, size_t len)
 {
 	struct cman_submit *submit;
 
@@ -60,40 +60,40 @@ int cman_record_submit(struct cman_sm *sm, const u8 *data, size_t len)
 		return -ENOTCONN;
 	if (!len || len > VCS_MSG_MAX)
 		return -EMSGSIZE;
-	if (sm->record.nr_submits == CMAN_SUBMIT_MAX) {
-		sm->record.submit_full = true;
+	if (sm->agreed.nr_submits == CMAN_SUBMIT_MAX) {
+		sm->agreed.submit_full = true;
 		return -EAGAIN;
 	}
-	submit = submit_at(sm, sm->record.nr_submits++);
-	submit->seq = sm->record.next_seq++;
+	submit = submit_at(sm, sm->agreed.nr_submits++);
+	submit->seq = sm->agreed.next_seq++;
 	submit->len = (u32)len;
 	memcpy(submit->data, data, len);
 	send(sm);
 	return 0;
 }
 
-void cman_record_tick(struct cman_sm *sm)
+void cman_agreed_tick(struct cman_sm *sm)
 {
 	send(sm);
-	if (sm->record.submit_full && sm->record.nr_submits < CMAN_SUBMIT_MAX &&
+	if (sm->agreed.submit_full && sm->agreed.nr_submits < CMAN_SUBMIT_MAX &&
 	    cman_emit(sm, CMAN_ACT_SUBMIT_READY))
-		sm->record.submit_full = false;
+		sm->agreed.submit_full = false;
 }
 
 /*
- * What waited at the coordinator is sent again. Or, with void_records, it is void:
+ * What waited at the coordinator is sent again. Or, with discard_on_view_change, it is void:
  * nothing of the old view can be decided any more, so its numbers are free.
  */
-void cman_record_view(struct cman_sm *sm)
+void cman_agreed_view_changed(struct cman_sm *sm)
 {
 	u32 i;
 
 	cman_for_each(i, sm->all)
-		sm->record.batches[i].len = 0;
-	if (sm->config.void_records) {
-		sm->record.next_seq -= sm->record.nr_submits;
-		sm->record.nr_submits = 0;
-		sm->record.submit_full = false;
+		sm->agreed.batches[i].len = 0;
+	if (sm->config.discard_on_view_change) {
+		sm->agreed.next_seq -= sm->agreed.nr_submits;
+		sm->agreed.nr_submits = 0;
+		sm->agreed.submit_full = false;
 	}
 	send(sm);
 }
@@ -102,9 +102,9 @@ void cman_record_view(struct cman_sm *sm)
 static void add_batch(struct cman_sm *sm, u32 index, u8 *buf, size_t *len,
 		      size_t max)
 {
-	struct cman_batch *batch = &sm->record.batches[index];
-	u64 seq = cman_entry(sm, index)->rec_seq;
-	struct cman_record record;
+	struct cman_batch *batch = &sm->agreed.batches[index];
+	u64 seq = cman_member_entry(sm, index)->msg_seq;
+	struct cman_agreed_msg record;
 	size_t pos = 0;
 
 	while (cman_batch_next(batch->data, batch->len, &pos, &record)) {
@@ -117,17 +117,17 @@ static void add_batch(struct cman_sm *sm, u32 index, u8 *buf, size_t *len,
 	batch->len = 0;
 }
 
-u32 cman_record_next(struct cman_sm *sm, u8 *buf, size_t max)
+u32 cman_agreed_next_batch(struct cman_sm *sm, u8 *buf, size_t max)
 {
 	size_t len = cman_batch_start(buf), empty = len;
-	cman_set first = ~cman_below((u32)sm->paxos.slot % sm->config.nodes.nr);
+	cman_set first = ~cman_set_below((u32)sm->paxos.slot % sm->config.nodes.nr);
 	u32 i;
 
 	/* The longest record must fit. */
 	if (max < CMAN_BATCH_MAX)
 		return 0;
-	max = min_t(size_t, max, sm->config.large ? CMAN_LARGE_MAX :
-						    CMAN_BATCH_MAX);
+	max = min_t(size_t, max, sm->config.large_batches ? CMAN_LARGE_BATCH_MAX :
+							    CMAN_BATCH_MAX);
 	/* Each slot begins with another origin. */
 	cman_for_each(i, sm->members & first)
 		add_batch(sm, i, buf, &len, max);
@@ -136,22 +136,22 @@ u32 cman_record_next(struct cman_sm *sm, u8 *buf, size_t max)
 	return len > empty ? (u32)len : 0;
 }
 
-static void deliver(struct cman_sm *sm, const struct cman_record *record)
+static void deliver(struct cman_sm *sm, const struct cman_agreed_msg *record)
 {
-	struct cman_action *action = cman_emit(sm, CMAN_ACT_RECORD);
+	struct cman_action *action = cman_emit(sm, CMAN_ACT_DELIVER);
 
 	if (!action)
 		return;
-	action->record.from = record->nodeid;
-	action->record.generation = sm->state.generation;
-	action->record.data = record->data;
-	action->record.len = record->len;
+	action->agreed.from = record->nodeid;
+	action->agreed.generation = sm->state.generation;
+	action->agreed.data = record->data;
+	action->agreed.len = record->len;
 }
 
 /* A record of this node is delivered. */
 static void own_done(struct cman_sm *sm, u64 seq)
 {
-	struct cman_records *own = &sm->record;
+	struct cman_agreed *own = &sm->agreed;
 
 	while (own->nr_submits && submit_at(sm, 0)->seq <= seq) {
 		own->first_submit = (own->first_submit + 1) % CMAN_SUBMIT_MAX;
@@ -161,9 +161,9 @@ static void own_done(struct cman_sm *sm, u64 seq)
 	own->next_seq = max_t(u64, own->next_seq, seq + 1);
 }
 
-void cman_record_apply(struct cman_sm *sm, const u8 *value, u32 len)
+void cman_agreed_deliver_batch(struct cman_sm *sm, const u8 *value, u32 len)
 {
-	struct cman_record record;
+	struct cman_agreed_msg record;
 	bool own = false;
 	size_t pos = 0;
 
@@ -171,12 +171,12 @@ void cman_record_apply(struct cman_sm *sm, const u8 *value, u32 len)
 		u32 index = cman_index(&sm->config.nodes, record.nodeid);
 		struct cman_entry *entry;
 
-		if (index == CMAN_NOBODY || !(sm->members & cman_bit(index)))
+		if (index == CMAN_NO_INDEX || !(sm->members & cman_bit(index)))
 			continue;
-		entry = cman_entry(sm, index);
-		if (record.seq != entry->rec_seq + 1)
+		entry = cman_member_entry(sm, index);
+		if (record.seq != entry->msg_seq + 1)
 			continue;
-		entry->rec_seq = record.seq;
+		entry->msg_seq = record.seq;
 		deliver(sm, &record);
 		if (index == sm->self) {
 			own_done(sm, record.seq);
@@ -184,15 +184,15 @@ void cman_record_apply(struct cman_sm *sm, const u8 *value, u32 len)
 		}
 	}
 	if (own)
-		cman_record_tick(sm);
+		cman_agreed_tick(sm);
 }
 
-enum cman_drop cman_record_submitted(struct cman_sm *sm, u32 index,
-				     const struct cman_msg *msg)
+enum cman_drop cman_agreed_recv_submit(struct cman_sm *sm, u32 index,
+				       const struct cman_msg *msg)
 {
-	struct cman_batch *batch = &sm->record.batches[index];
+	struct cman_batch *batch = &sm->agreed.batches[index];
 	enum cman_drop drop = cman_batch_check(msg->value, msg->value_len);
-	struct cman_record record;
+	struct cman_agreed_msg record;
 	size_t pos = 0;
 
 	if (drop)

@@ -11,15 +11,15 @@
 #include "state.h"
 
 /* 0, -EAGAIN, -ENOTCONN or -EMSGSIZE; see cman_actions.result. */
-int cman_record_submit(struct cman_sm *sm, const u8 *data, size_t len);
-void cman_record_tick(struct cman_sm *sm);
+int cman_agreed_submit(struct cman_sm *sm, const u8 *data, size_t len);
+void cman_agreed_tick(struct cman_sm *sm);
 /* A SUBMIT reaches the coordinator. */
-enum cman_drop cman_record_submitted(struct cman_sm *sm, u32 index,
-				     const struct cman_msg *msg);
+enum cman_drop cman_agreed_recv_submit(struct cman_sm *sm, u32 index,
+				       const struct cman_msg *msg);
 /* The next batch to propose, in @buf; 0 if there is nothing, or no room. */
-u32 cman_record_next(struct cman_sm *sm, u8 *buf, size_t max);
+u32 cman_agreed_next_batch(struct cman_sm *sm, u8 *buf, size_t max);
 /* A batch is decided. It must stay where it is for this event. */
-void cman_record_apply(struct cman_sm *sm, const u8 *value, u32 len);
-void cman_record_view(struct cman_sm *sm);
+void cman_agreed_deliver_batch(struct cman_sm *sm, const u8 *value, u32 len);
+void cman_agreed_view_changed(struct cman_sm *sm);
 
 #endif /* _CMAN_RECORD_H */

@@ -6,7 +6,7 @@
 
 #define SAY_MS 1000	/* how often it says for how long it waits */
 
-static int compare(const struct cman_fballot *a, const struct cman_fballot *b)
+static int compare(const struct cman_form_ballot *a, const struct cman_form_ballot *b)
 {
 	if (a->ballot != b->ballot)
 		return a->ballot < b->ballot ? -1 : 1;
@@ -15,24 +15,24 @@ static int compare(const struct cman_fballot *a, const struct cman_fballot *b)
 	return 0;
 }
 
-static bool promise(struct cman_sm *sm, const struct cman_fballot *ballot)
+static bool promise(struct cman_sm *sm, const struct cman_form_ballot *ballot)
 {
-	if (compare(ballot, &sm->form.promised) < 0)
+	if (compare(ballot, &sm->bootstrap.promised) < 0)
 		return false;
-	sm->form.promised = *ballot;
+	sm->bootstrap.promised = *ballot;
 	if (ballot->incarnation != sm->incarnation)
-		sm->form.phase = CMAN_IDLE;
+		sm->bootstrap.phase = CMAN_IDLE;
 	return true;
 }
 
-static bool accept(struct cman_sm *sm, const struct cman_fballot *ballot,
+static bool accept(struct cman_sm *sm, const struct cman_form_ballot *ballot,
 		   const u8 *value, u32 len)
 {
 	if (!promise(sm, ballot))
 		return false;
-	sm->form.accepted = *ballot;
-	sm->form.len = len;
-	memcpy(sm->form.value, value, len);
+	sm->bootstrap.accepted = *ballot;
+	sm->bootstrap.len = len;
+	memcpy(sm->bootstrap.value, value, len);
 	return true;
 }
 
@@ -46,9 +46,9 @@ static bool is_seeking(const struct cman_sm *sm, u32 index)
 
 	if (index == sm->self)
 		return true;
-	return other->heard_ms && other->role == CMAN_ROLE_SEEKING &&
-	       !other->disagrees && !(other->unheard & cman_self(sm)) &&
-	       sm->now - other->heard_ms < cman_dead_ms(sm);
+	return other->last_rx_ms && other->role == CMAN_ROLE_DISCOVERING &&
+	       !other->mismatch && !(other->unreachable & cman_self(sm)) &&
+	       sm->now - other->last_rx_ms < cman_detection_ms(sm);
 }
 
 /*
@@ -60,8 +60,8 @@ static cman_set seekers(const struct cman_sm *sm)
 	cman_set found = 0;
 	u32 i;
 
-	cman_for_each(i, sm->welcome) {
-		if (is_seeking(sm, i) && cman_is_replaced(sm, i))
+	cman_for_each(i, sm->eligible) {
+		if (is_seeking(sm, i) && cman_prev_incarnation_silent(sm, i))
 			found |= cman_bit(i);
 	}
 	return found;
@@ -74,20 +74,20 @@ static cman_set apart(const struct cman_sm *sm, cman_set nodes)
 	u32 i;
 
 	cman_for_each(i, nodes & ~cman_self(sm))
-		found |= sm->detect.peers[i].other.unheard & nodes;
+		found |= sm->detect.peers[i].other.unreachable & nodes;
 	return found;
 }
 
 /* The table names nobody else. It may be wrong, and the link of this node may come up late. */
 static bool is_only(const struct cman_sm *sm)
 {
-	return sm->all == cman_self(sm) && !sm->config.nodes.number;
+	return sm->all == cman_self(sm) && !sm->config.nodes.version;
 }
 
 /* The nodes that could be founders, and are neither in @set nor off for certain. */
 static cman_set lacking(const struct cman_sm *sm, cman_set set)
 {
-	return sm->welcome & ~set & ~sm->form.off;
+	return sm->eligible & ~set & ~sm->bootstrap.powered_off;
 }
 
 /*
@@ -96,7 +96,8 @@ static cman_set lacking(const struct cman_sm *sm, cman_set set)
  */
 static bool is_all(const struct cman_sm *sm, cman_set set)
 {
-	return !lacking(sm, set) && !is_only(sm) && !apart(sm, set) && cman_is_enough(sm, set);
+	return !lacking(sm, set) && !is_only(sm) && !apart(sm, set) &&
+	       cman_has_needed_votes(sm, set);
 }
 
 /* Does a node go by another joint table of the same number? */
@@ -104,12 +105,12 @@ static bool is_tie(const struct cman_sm *sm)
 {
 	u32 i;
 
-	cman_for_each(i, cman_is_joint(&sm->config.nodes) ? cman_watched(sm) : 0) {
+	cman_for_each(i, cman_is_joint(&sm->config.nodes) ? cman_monitored_nodes(sm) : 0) {
 		const struct cman_track *other = &sm->detect.peers[i].other;
 
-		if (cman_heard_lately(sm, other->heard_ms) && cman_is_kin(sm, other) &&
-		    other->number == sm->config.nodes.number &&
-		    other->table_digest != sm->options.table_digest)
+		if (cman_is_recent(sm, other->last_rx_ms) && cman_has_same_origin(sm, other) &&
+		    other->version == sm->config.nodes.version &&
+		    other->nodelist_digest != sm->options.nodelist_digest)
 			return true;
 	}
 	return false;
@@ -118,13 +119,13 @@ static bool is_tie(const struct cman_sm *sm)
 static enum cman_form_wait waits_for(const struct cman_sm *sm, cman_set set)
 {
 	if (!(set & cman_self(sm)))
-		return CMAN_FORM_ALONE;
+		return CMAN_FORM_DUPLICATE;
 	if (is_only(sm))
-		return CMAN_FORM_ONLY;
+		return CMAN_FORM_SINGLE_NODE;
 	if (!cman_is_majority(sm, set) && is_tie(sm))
 		return CMAN_FORM_TIE;
 	if (!lacking(sm, set) && apart(sm, set))
-		return CMAN_FORM_APART;
+		return CMAN_FORM_PARTITIONED;
 	if (sm->config.wait_for_all || sm->config.two_node)
 		return CMAN_FORM_ALL;
 	return cman_is_majority(sm, set) ? CMAN_FORM_LATE : CMAN_FORM_VOTES;
@@ -132,14 +133,14 @@ static enum cman_form_wait waits_for(const struct cman_sm *sm, cman_set set)
 
 static u64 late_ms(const struct cman_sm *sm)
 {
-	return sm->form.enough_ms + sm->config.wait_for_late_ms;
+	return sm->bootstrap.majority_ms + sm->config.join_wait_ms;
 }
 
-/* A majority does not wait for ever for what @what says. */
+/* A majority does not wait for ever for what @reason says. */
 static bool is_limited(const struct cman_sm *sm, enum cman_form_wait what)
 {
-	return what == CMAN_FORM_LATE || what == CMAN_FORM_ONLY ||
-	       (what == CMAN_FORM_APART && !sm->config.wait_for_all &&
+	return what == CMAN_FORM_LATE || what == CMAN_FORM_SINGLE_NODE ||
+	       (what == CMAN_FORM_PARTITIONED && !sm->config.wait_for_all &&
 		!sm->config.two_node);
 }
 
@@ -150,10 +151,10 @@ static bool is_limited(const struct cman_sm *sm, enum cman_form_wait what)
  */
 static bool may_form(const struct cman_sm *sm, cman_set set)
 {
-	if (cman_outsider(sm) || !(sm->welcome & cman_self(sm)))
+	if (cman_any_unknown_node(sm) || !(sm->eligible & cman_self(sm)))
 		return false;
 	return is_all(sm, set) ||
-	       (is_limited(sm, waits_for(sm, set)) && sm->form.enough_ms &&
+	       (is_limited(sm, waits_for(sm, set)) && sm->bootstrap.majority_ms &&
 		sm->now >= late_ms(sm));
 }
 
@@ -161,12 +162,12 @@ static void send_ballot(struct cman_sm *sm, cman_set dst, u8 type)
 {
 	struct cman_msg msg;
 
-	cman_msg_start(sm, &msg, type);
-	msg.ballot = sm->form.ballot;
+	cman_msg_init(sm, &msg, type);
+	msg.ballot = sm->bootstrap.ballot;
 	msg.ballot_incarnation = sm->incarnation;
 	if (type == CMAN_MSG_FORM_ACCEPT) {
-		msg.value = sm->form.prop;
-		msg.value_len = sm->form.prop_len;
+		msg.value = sm->bootstrap.proposal;
+		msg.value_len = sm->bootstrap.proposal_len;
 	}
 	cman_send(sm, dst, &msg);
 }
@@ -181,51 +182,51 @@ static enum cman_drop compared(const struct cman_sm *sm,
 	const struct cman_track *other = &sm->detect.peers[from->index].other;
 
 	if (other->incarnation != from->incarnation ||
-	    !cman_is_replaced(sm, from->index) ||
-	    ((cman_bit(from->index) | cman_self(sm)) & ~sm->welcome))
+	    !cman_prev_incarnation_silent(sm, from->index) ||
+	    ((cman_bit(from->index) | cman_self(sm)) & ~sm->eligible))
 		return CMAN_DROP_STATE;
-	return other->disagrees ? CMAN_DROP_OPTIONS : CMAN_DROP_NONE;
+	return other->mismatch ? CMAN_DROP_OPTIONS : CMAN_DROP_NONE;
 }
 
-static struct cman_fballot own_ballot(const struct cman_sm *sm)
+static struct cman_form_ballot own_ballot(const struct cman_sm *sm)
 {
-	return (struct cman_fballot){
-		.ballot = sm->form.ballot,
+	return (struct cman_form_ballot){
+		.ballot = sm->bootstrap.ballot,
 		.incarnation = sm->incarnation,
 	};
 }
 
 static void prepare(struct cman_sm *sm)
 {
-	struct cman_form *form = &sm->form;
-	struct cman_fballot ballot;
+	struct cman_bootstrap *form = &sm->bootstrap;
+	struct cman_form_ballot ballot;
 
-	form->number++;
-	form->ballot = (u64)form->number << 32 | sm->config.nodeid;
+	form->ballot_nr++;
+	form->ballot = (u64)form->ballot_nr << 32 | sm->config.nodeid;
 	ballot = own_ballot(sm);
 	if (!promise(sm, &ballot))
 		return;
 	cman_log(sm, CMAN_LOG_FORM_PROPOSE, sm->self,
-		 cman_number(seekers(sm)), form->ballot);
+		 cman_set_to_u64(seekers(sm)), form->ballot);
 	form->phase = CMAN_PREPARING;
 	form->started_ms = sm->now;
 	form->answered = cman_self(sm);
-	form->attest[sm->self] = sm->attest;
+	form->join_info[sm->self] = sm->join_info;
 	form->incarnation[sm->self] = sm->incarnation;
 	form->best = form->accepted;
-	form->prop_len = form->len;
-	memcpy(form->prop, form->value, form->len);
+	form->proposal_len = form->len;
+	memcpy(form->proposal, form->value, form->len);
 	send_ballot(sm, sm->all, CMAN_MSG_FORM_PREPARE);
 }
 
 static void add_founder(struct cman_sm *sm, u32 index)
 {
-	const struct vcs_join_info *attest = &sm->form.attest[index];
+	const struct vcs_join_info *attest = &sm->bootstrap.join_info[index];
 	struct cman_entry *entry = &sm->next.members[sm->next.nr_members++];
 
 	memset(entry, 0, sizeof(*entry));
 	entry->nodeid = cman_nodeid(sm, index);
-	entry->incarnation = sm->form.incarnation[index];
+	entry->incarnation = sm->bootstrap.incarnation[index];
 	entry->joined_generation = 1;
 	entry->load_id = attest->load_id;
 	memcpy(entry->machine_id, attest->machine_id, VCS_MACHINE_ID_LEN);
@@ -237,7 +238,7 @@ static void build(struct cman_sm *sm)
 	struct vcs_departed *gone;
 	u32 i;
 
-	sm->next.uuid = sm->candidate;
+	sm->next.uuid = sm->new_uuid;
 	/* No two proposals may share a lifetime. */
 	for (i = 0; i < 8; i++)
 		sm->next.uuid.id[i] ^= (u8)(sm->random >> (8 * i));
@@ -246,20 +247,20 @@ static void build(struct cman_sm *sm)
 	sm->next.fenced = 0;
 	sm->next.nr_members = 0;
 	sm->next.nr_departed = 0;
-	sm->next.nr_known = 0;
+	sm->next.nr_former = 0;
 	cman_for_each_by_nodeid(i, &sm->config.nodes, sm->all) {
-		if (sm->form.answered & cman_bit(i)) {
+		if (sm->bootstrap.answered & cman_bit(i)) {
 			add_founder(sm, i);
 			continue;
 		}
 		gone = &sm->next.departed[sm->next.nr_departed++];
 		gone->nodeid = cman_nodeid(sm, i);
 		gone->incarnation = 0;
-		gone->reason = sm->form.off & cman_bit(i) ? VCS_LEAVE_POWERED_OFF :
+		gone->reason = sm->bootstrap.powered_off & cman_bit(i) ? VCS_LEAVE_POWERED_OFF :
 							   VCS_LEAVE_ABSENT;
 	}
-	sm->form.prop_len = (u32)cman_state_encode(&sm->next, sm->form.prop,
-						   CMAN_VALUE_MAX);
+	sm->bootstrap.proposal_len = (u32)cman_state_encode(&sm->next, sm->bootstrap.proposal,
+							    CMAN_VALUE_MAX);
 }
 
 /* Is this incarnation a founder in sm->next? */
@@ -283,8 +284,8 @@ static cman_set founders_here(const struct cman_sm *sm)
 		const struct cman_entry *entry = &sm->next.members[i];
 		u32 index = cman_index(&sm->config.nodes, entry->nodeid);
 
-		if ((sm->form.answered & cman_bit(index)) &&
-		    sm->form.incarnation[index] == entry->incarnation)
+		if ((sm->bootstrap.answered & cman_bit(index)) &&
+		    sm->bootstrap.incarnation[index] == entry->incarnation)
 			here |= cman_bit(index);
 	}
 	return here;
@@ -293,16 +294,17 @@ static cman_set founders_here(const struct cman_sm *sm)
 /* Is there a formation accepted before that can still be finished? */
 static bool can_finish(struct cman_sm *sm)
 {
-	if (!sm->form.best.ballot ||
-	    cman_value_check(sm, 0, sm->form.prop, sm->form.prop_len) || !cman_has_own_table(sm))
+	if (!sm->bootstrap.best.ballot ||
+	    cman_value_check(sm, 0, sm->bootstrap.proposal, sm->bootstrap.proposal_len) ||
+	    !cman_next_has_our_nodelist(sm))
 		return false;
 	return cman_is_majority(sm, founders_here(sm));
 }
 
 static void propose(struct cman_sm *sm)
 {
-	struct cman_form *form = &sm->form;
-	struct cman_fballot ballot = own_ballot(sm);
+	struct cman_bootstrap *form = &sm->bootstrap;
+	struct cman_form_ballot ballot = own_ballot(sm);
 
 	if (can_finish(sm))
 		cman_log(sm, CMAN_LOG_FORM_RECOVERED, sm->self, 0,
@@ -310,10 +312,10 @@ static void propose(struct cman_sm *sm)
 	else
 		build(sm);
 	/* Of two, one is enough when the other is off. */
-	form->need = form->off ? sm->need : sm->quorum;
+	form->need = form->powered_off ? sm->need : sm->quorum;
 	form->answered = 0;
 	if (is_founder(sm)) {
-		if (!accept(sm, &ballot, form->prop, form->prop_len))
+		if (!accept(sm, &ballot, form->proposal, form->proposal_len))
 			return;
 		form->answered = cman_self(sm);
 	}
@@ -324,28 +326,28 @@ static void propose(struct cman_sm *sm)
 
 static void decide(struct cman_sm *sm, struct cman_msg *msg)
 {
-	cman_msg_start(sm, msg, CMAN_MSG_DECIDE);
+	cman_msg_init(sm, msg, CMAN_MSG_DECIDE);
 	msg->slot = 1;
-	msg->value = sm->form.prop;
-	msg->value_len = sm->form.prop_len;
+	msg->value = sm->bootstrap.proposal;
+	msg->value_len = sm->bootstrap.proposal_len;
 	cman_send(sm, sm->all, msg);
-	sm->form.phase = CMAN_IDLE;
-	sm->form.not_before_ms = sm->now + cman_dead_ms(sm);
+	sm->bootstrap.phase = CMAN_IDLE;
+	sm->bootstrap.not_before_ms = sm->now + cman_detection_ms(sm);
 }
 
 /* Many that try again at once disturb each other for ever: the lower a node, the sooner it does. */
 static void back_off(struct cman_sm *sm)
 {
-	u32 before = cman_size(seekers(sm) & cman_below(sm->self));
+	u32 before = cman_set_weight(seekers(sm) & cman_set_below(sm->self));
 
-	sm->form.phase = CMAN_IDLE;
-	sm->form.not_before_ms = sm->now + (1 + (u32)(sm->random & 7)) *
-				 (1 + before) * sm->config.heartbeat_ms;
+	sm->bootstrap.phase = CMAN_IDLE;
+	sm->bootstrap.not_before_ms = sm->now + (1 + (u32)(sm->random & 7)) *
+				      (1 + before) * sm->config.heartbeat_ms;
 }
 
-bool cman_form_drive(struct cman_sm *sm, struct cman_msg *decision)
+bool cman_bootstrap_advance(struct cman_sm *sm, struct cman_msg *decision)
 {
-	struct cman_form *form = &sm->form;
+	struct cman_bootstrap *form = &sm->bootstrap;
 	cman_set missing = seekers(sm) & ~form->answered;
 	u64 age = sm->now - form->started_ms;
 
@@ -359,40 +361,40 @@ bool cman_form_drive(struct cman_sm *sm, struct cman_msg *decision)
 	return true;
 }
 
-void cman_form_stop(struct cman_sm *sm)
+void cman_bootstrap_abort(struct cman_sm *sm)
 {
-	sm->form.phase = CMAN_IDLE;
+	sm->bootstrap.phase = CMAN_IDLE;
 }
 
 /* The nodes that are not heard here, or do not hear this one. */
 static cman_set without_link(const struct cman_sm *sm)
 {
-	cman_set heard = cman_heard(sm), found = sm->all & ~heard;
+	cman_set heard = cman_live_nodes(sm), found = sm->all & ~heard;
 	u32 i;
 
 	cman_for_each(i, heard & ~cman_self(sm))
-		if (sm->detect.peers[i].other.unheard & cman_self(sm))
+		if (sm->detect.peers[i].other.unreachable & cman_self(sm))
 			found |= cman_bit(i);
 	return found;
 }
 
-static struct cman_waits find_waits(const struct cman_sm *sm, cman_set found)
+static struct cman_wait_status find_waits(const struct cman_sm *sm, cman_set found)
 {
-	struct cman_waits waits = { .outsider = cman_outsider(sm) };
+	struct cman_wait_status waits = { .unknown_nodeid = cman_any_unknown_node(sm) };
 
-	if (cman_is_removed(sm) || cman_has_notice(sm))
-		return (struct cman_waits){ .what = CMAN_FORM_REMOVED };
-	waits.what = waits.outsider ? CMAN_FORM_OUTSIDER :
-		     sm->join.unanswered ? CMAN_FORM_UNANSWERED : waits_for(sm, found);
-	if (waits.what == CMAN_FORM_UNANSWERED)
+	if (cman_is_removed(sm) || cman_has_removal_notice(sm))
+		return (struct cman_wait_status){ .reason = CMAN_FORM_REMOVED };
+	waits.reason = waits.unknown_nodeid ? CMAN_FORM_UNKNOWN_NODE :
+		       sm->join.no_reply ? CMAN_FORM_NO_REPLY : waits_for(sm, found);
+	if (waits.reason == CMAN_FORM_NO_REPLY)
 		waits.missing = without_link(sm);
-	else if (waits.what == CMAN_FORM_APART)
+	else if (waits.reason == CMAN_FORM_PARTITIONED)
 		waits.missing = apart(sm, found);
-	else if (waits.what == CMAN_FORM_ALL)
+	else if (waits.reason == CMAN_FORM_ALL)
 		waits.missing = lacking(sm, found);
-	else if (!waits.outsider)
+	else if (!waits.unknown_nodeid)
 		waits.missing = sm->all & ~found;
-	if (is_limited(sm, waits.what) && late_ms(sm) > sm->now)
+	if (is_limited(sm, waits.reason) && late_ms(sm) > sm->now)
 		waits.left_ms = (u32)(late_ms(sm) - sm->now);
 	return waits;
 }
@@ -400,22 +402,22 @@ static struct cman_waits find_waits(const struct cman_sm *sm, cman_set found)
 /* Nobody waits in silence. */
 static void say_waits(struct cman_sm *sm, cman_set found)
 {
-	struct cman_waits waits = find_waits(sm, found), *said = &sm->form.said;
-	bool news = said->what != waits.what || said->missing != waits.missing ||
-		    said->outsider != waits.outsider;
+	struct cman_wait_status waits = find_waits(sm, found), *said = &sm->bootstrap.reported;
+	bool news = said->reason != waits.reason || said->missing != waits.missing ||
+		    said->unknown_nodeid != waits.unknown_nodeid;
 	struct cman_action *action;
 
 	if (may_form(sm, found) ||
-	    (!news && sm->now - sm->form.said_ms < SAY_MS))
+	    (!news && sm->now - sm->bootstrap.reported_ms < SAY_MS))
 		return;
 	*said = waits;
-	sm->form.said_ms = sm->now;
+	sm->bootstrap.reported_ms = sm->now;
 	if (news)
-		cman_log(sm, CMAN_LOG_FORM_WAITS, sm->self,
-			 waits.outsider ?: cman_number(waits.missing), waits.what);
-	action = cman_emit(sm, CMAN_ACT_WAITS);
+		cman_log(sm, CMAN_LOG_FORM_WAITING, sm->self,
+			 waits.unknown_nodeid ?: cman_set_to_u64(waits.missing), waits.reason);
+	action = cman_emit(sm, CMAN_ACT_WAITING);
 	if (action)
-		action->waits = waits;
+		action->wait = waits;
 }
 
 static void mark(u64 *since_ms, bool yes, u64 now)
@@ -432,7 +434,7 @@ static void mark(u64 *since_ms, bool yes, u64 now)
  */
 static u64 listen_ms(const struct cman_sm *sm, cman_set found)
 {
-	return found == sm->all ? cman_dead_ms(sm) :
+	return found == sm->all ? cman_detection_ms(sm) :
 				  sm->config.formation_wait_ms;
 }
 
@@ -442,71 +444,71 @@ static u64 listen_ms(const struct cman_sm *sm, cman_set found)
  */
 static bool is_its_turn(const struct cman_sm *sm, cman_set found)
 {
-	u64 since = is_all(sm, found) ? sm->form.all_ms : late_ms(sm);
+	u64 since = is_all(sm, found) ? sm->bootstrap.all_ms : late_ms(sm);
 	u32 before = 0;
 	u32 i;
 
 	/* No other node knows that one is off. */
-	if (sm->form.off)
+	if (sm->bootstrap.powered_off)
 		return true;
-	cman_for_each(i, found & cman_below(sm->self))
+	cman_for_each(i, found & cman_set_below(sm->self))
 		if (sm->now - sm->detect.peers[i].other.since_ms >=
 		    listen_ms(sm, found))
 			before++;
-	return sm->now - since >= before * cman_dead_ms(sm);
+	return sm->now - since >= before * cman_detection_ms(sm);
 }
 
-int cman_form_off(struct cman_sm *sm, u32 nodeid)
+int cman_bootstrap_confirm_off(struct cman_sm *sm, u32 nodeid)
 {
 	u32 index = cman_index(&sm->config.nodes, nodeid);
 
-	if (index == CMAN_NOBODY)
+	if (index == CMAN_NO_INDEX)
 		return -ENOENT;
 	if (index == sm->self)
 		return -EINVAL;
-	if (cman_heard(sm) & cman_bit(index))
+	if (cman_live_nodes(sm) & cman_bit(index))
 		return -EADDRINUSE;
 	if (sm->role != CMAN_ROLE_MEMBER)
-		sm->form.off |= cman_bit(index);
+		sm->bootstrap.powered_off |= cman_bit(index);
 	return 0;
 }
 
-void cman_form_table(struct cman_sm *sm, cman_set off)
+void cman_bootstrap_reset(struct cman_sm *sm, cman_set off)
 {
-	sm->form.phase = CMAN_IDLE;
-	sm->form.accepted = (struct cman_fballot){ 0 };
-	sm->form.len = 0;
-	sm->form.off = off;
-	sm->form.enough_ms = 0;
-	sm->form.all_ms = 0;
+	sm->bootstrap.phase = CMAN_IDLE;
+	sm->bootstrap.accepted = (struct cman_form_ballot){ 0 };
+	sm->bootstrap.len = 0;
+	sm->bootstrap.powered_off = off;
+	sm->bootstrap.majority_ms = 0;
+	sm->bootstrap.all_ms = 0;
 }
 
-void cman_form_heard(struct cman_sm *sm, u32 index)
+void cman_bootstrap_node_alive(struct cman_sm *sm, u32 index)
 {
-	sm->form.off &= ~cman_bit(index);
+	sm->bootstrap.powered_off &= ~cman_bit(index);
 }
 
-void cman_form_late(struct cman_sm *sm, u32 late_ms)
+void cman_bootstrap_after_pause(struct cman_sm *sm, u32 late_ms)
 {
-	sm->form.enough_ms = cman_postpone(sm, sm->form.enough_ms, late_ms);
-	sm->form.all_ms = cman_postpone(sm, sm->form.all_ms, late_ms);
+	sm->bootstrap.majority_ms = cman_postpone(sm, sm->bootstrap.majority_ms, late_ms);
+	sm->bootstrap.all_ms = cman_postpone(sm, sm->bootstrap.all_ms, late_ms);
 }
 
-void cman_form_tick(struct cman_sm *sm)
+void cman_bootstrap_tick(struct cman_sm *sm)
 {
-	struct cman_form *form = &sm->form;
+	struct cman_bootstrap *form = &sm->bootstrap;
 	cman_set found;
 	bool enough;
 
-	if (sm->role != CMAN_ROLE_SEEKING)
+	if (sm->role != CMAN_ROLE_DISCOVERING)
 		return;
 	found = seekers(sm);
 	/* An outsider whose table was corrected gets the full time to come. */
-	enough = cman_is_majority(sm, found) && !cman_outsider(sm);
-	mark(&form->enough_ms, enough, sm->now);
+	enough = cman_is_majority(sm, found) && !cman_any_unknown_node(sm);
+	mark(&form->majority_ms, enough, sm->now);
 	mark(&form->all_ms, is_all(sm, found), sm->now);
 	if (form->phase != CMAN_IDLE) {
-		if (sm->now - form->started_ms > cman_dead_ms(sm))
+		if (sm->now - form->started_ms > cman_detection_ms(sm))
 			back_off(sm);
 		else if (form->phase == CMAN_PREPARING)
 			send_ballot(sm, sm->all & ~form->answered,
@@ -517,7 +519,7 @@ void cman_form_tick(struct cman_sm *sm)
 		return;
 	}
 	if (sm->now < form->not_before_ms ||
-	    sm->now - sm->join.seek_since_ms < listen_ms(sm, found))
+	    sm->now - sm->join.discovery_start_ms < listen_ms(sm, found))
 		return;
 	if (may_form(sm, found) && is_its_turn(sm, found))
 		prepare(sm);
@@ -526,26 +528,26 @@ void cman_form_tick(struct cman_sm *sm)
 }
 
 static void answer(struct cman_sm *sm, const struct cman_from *from, u8 type,
-		   const struct cman_fballot *ballot)
+		   const struct cman_form_ballot *ballot)
 {
 	struct cman_msg msg;
 
-	cman_msg_start(sm, &msg, type);
+	cman_msg_init(sm, &msg, type);
 	msg.ballot = ballot->ballot;
 	msg.ballot_incarnation = ballot->incarnation;
 	if (type == CMAN_MSG_FORM_PROMISE) {
-		msg.accepted = sm->form.accepted.ballot;
-		msg.accepted_incarnation = sm->form.accepted.incarnation;
-		msg.attest = sm->attest;
-		msg.value = sm->form.value;
-		msg.value_len = sm->form.len;
+		msg.accepted = sm->bootstrap.accepted.ballot;
+		msg.accepted_incarnation = sm->bootstrap.accepted.incarnation;
+		msg.join_info = sm->join_info;
+		msg.value = sm->bootstrap.value;
+		msg.value_len = sm->bootstrap.len;
 	}
 	cman_send(sm, cman_bit(from->index), &msg);
 }
 
 static enum cman_drop asked(struct cman_sm *sm, const struct cman_from *from,
 			    const struct cman_msg *msg,
-			    const struct cman_fballot *ballot)
+			    const struct cman_form_ballot *ballot)
 {
 	bool prepares = msg->type == CMAN_MSG_FORM_PREPARE;
 	enum cman_drop drop;
@@ -557,21 +559,21 @@ static enum cman_drop asked(struct cman_sm *sm, const struct cman_from *from,
 	drop = compared(sm, from);
 	if (drop)
 		return drop;
-	if (cman_outsider(sm))
+	if (cman_any_unknown_node(sm))
 		return CMAN_DROP_STATE;
-	sm->form.number = max_t(u32, sm->form.number, msg->ballot >> 32);
+	sm->bootstrap.ballot_nr = max_t(u32, sm->bootstrap.ballot_nr, msg->ballot >> 32);
 	if (prepares) {
 		good = promise(sm, ballot);
 	} else {
 		drop = cman_value_check(sm, 0, msg->value, msg->value_len);
 		if (drop || msg->value[0] != CMAN_VALUE_VIEW)
 			return drop ? drop : CMAN_DROP_RANGE;
-		if (!is_founder(sm) || !cman_has_own_table(sm))
+		if (!is_founder(sm) || !cman_next_has_our_nodelist(sm))
 			return CMAN_DROP_STATE;
 		good = accept(sm, ballot, msg->value, (u32)msg->value_len);
 	}
 	if (!good)
-		answer(sm, from, CMAN_MSG_FORM_NACK, &sm->form.promised);
+		answer(sm, from, CMAN_MSG_FORM_NACK, &sm->bootstrap.promised);
 	else
 		answer(sm, from, prepares ? CMAN_MSG_FORM_PROMISE :
 		       CMAN_MSG_FORM_ACCEPTED, ballot);
@@ -582,8 +584,8 @@ static enum cman_drop promised(struct cman_sm *sm,
 			       const struct cman_from *from,
 			       const struct cman_msg *msg)
 {
-	struct cman_form *form = &sm->form;
-	struct cman_fballot accepted = {
+	struct cman_bootstrap *form = &sm->bootstrap;
+	struct cman_form_ballot accepted = {
 		.ballot = msg->accepted,
 		.incarnation = msg->accepted_incarnation,
 	};
@@ -598,11 +600,11 @@ static enum cman_drop promised(struct cman_sm *sm,
 		if (drop || msg->value[0] != CMAN_VALUE_VIEW)
 			return drop ? drop : CMAN_DROP_RANGE;
 		form->best = accepted;
-		form->prop_len = (u32)msg->value_len;
-		memcpy(form->prop, msg->value, msg->value_len);
+		form->proposal_len = (u32)msg->value_len;
+		memcpy(form->proposal, msg->value, msg->value_len);
 	}
 	form->answered |= cman_bit(from->index);
-	form->attest[from->index] = msg->attest;
+	form->join_info[from->index] = msg->join_info;
 	form->incarnation[from->index] = from->incarnation;
 	return CMAN_DROP_NONE;
 }
@@ -610,13 +612,13 @@ static enum cman_drop promised(struct cman_sm *sm,
 static enum cman_drop answered(struct cman_sm *sm,
 			       const struct cman_from *from,
 			       const struct cman_msg *msg,
-			       const struct cman_fballot *ballot)
+			       const struct cman_form_ballot *ballot)
 {
-	struct cman_form *form = &sm->form;
-	struct cman_fballot own = own_ballot(sm);
+	struct cman_bootstrap *form = &sm->bootstrap;
+	struct cman_form_ballot own = own_ballot(sm);
 
 	if (msg->type == CMAN_MSG_FORM_NACK) {
-		form->number = max_t(u32, form->number, msg->ballot >> 32);
+		form->ballot_nr = max_t(u32, form->ballot_nr, msg->ballot >> 32);
 		/* One that is late is about an earlier ballot. */
 		if (form->phase != CMAN_IDLE && compare(ballot, &own) > 0)
 			back_off(sm);
@@ -633,16 +635,16 @@ static enum cman_drop answered(struct cman_sm *sm,
 	return CMAN_DROP_NONE;
 }
 
-enum cman_drop cman_form_packet(struct cman_sm *sm,
-				const struct cman_from *from,
-				const struct cman_msg *msg)
+enum cman_drop cman_bootstrap_recv(struct cman_sm *sm,
+				   const struct cman_from *from,
+				   const struct cman_msg *msg)
 {
-	struct cman_fballot ballot = {
+	struct cman_form_ballot ballot = {
 		.ballot = msg->ballot,
 		.incarnation = msg->ballot_incarnation,
 	};
 
-	if (sm->role != CMAN_ROLE_SEEKING)
+	if (sm->role != CMAN_ROLE_DISCOVERING)
 		return CMAN_DROP_STATE;
 	if (msg->type == CMAN_MSG_FORM_PREPARE ||
 	    msg->type == CMAN_MSG_FORM_ACCEPT)

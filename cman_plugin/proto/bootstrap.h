@@ -14,21 +14,21 @@
 
 #include "state.h"
 
-void cman_form_tick(struct cman_sm *sm);
+void cman_bootstrap_tick(struct cman_sm *sm);
 /* This node stood still for so long. */
-void cman_form_late(struct cman_sm *sm, u32 late_ms);
+void cman_bootstrap_after_pause(struct cman_sm *sm, u32 late_ms);
 /* True: the first view is decided, and @decision was sent to all. */
-bool cman_form_drive(struct cman_sm *sm, struct cman_msg *decision);
-enum cman_drop cman_form_packet(struct cman_sm *sm,
-				const struct cman_from *from,
-				const struct cman_msg *msg);
+bool cman_bootstrap_advance(struct cman_sm *sm, struct cman_msg *decision);
+enum cman_drop cman_bootstrap_recv(struct cman_sm *sm,
+				   const struct cman_from *from,
+				   const struct cman_msg *msg);
 /* There is a cluster: this node does not form one. */
-void cman_form_stop(struct cman_sm *sm);
+void cman_bootstrap_abort(struct cman_sm *sm);
 /* An administrator says that a node is off. As cman_actions.result. */
-int cman_form_off(struct cman_sm *sm, u32 nodeid);
+int cman_bootstrap_confirm_off(struct cman_sm *sm, u32 nodeid);
 /* Begins anew with another table. @off: the nodes that are off, by an administrator's word. */
-void cman_form_table(struct cman_sm *sm, cman_set off);
+void cman_bootstrap_reset(struct cman_sm *sm, cman_set off);
 /* A node is not off: it was heard. */
-void cman_form_heard(struct cman_sm *sm, u32 index);
+void cman_bootstrap_node_alive(struct cman_sm *sm, u32 index);
 
 #endif /* _CMAN_FORM_H */

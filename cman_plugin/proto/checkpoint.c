@@ -14,48 +14,48 @@ static bool is_member(const struct cman_sm *sm)
 	return sm->role == CMAN_ROLE_MEMBER;
 }
 
-void cman_keep_mark(const struct cman_sm *sm, struct cman_keep_mark *mark)
+void cman_checkpoint_set_mark(const struct cman_sm *sm, struct cman_checkpoint_mark *mark)
 {
 	memset(mark, 0, sizeof(*mark));
 	mark->role = sm->role;
 	mark->slot = sm->paxos.slot;
-	mark->table = sm->config.nodes.number;
-	mark->stores = sm->change.stored;
-	mark->answers = sm->join.answers;
+	mark->nodelist = sm->config.nodes.version;
+	mark->can_store = sm->reconfig.stored;
+	mark->nr_responses = sm->join.nr_responses;
 	mark->promised = sm->paxos.acceptor.promised;
 	mark->accepted = sm->paxos.acceptor.ballot;
-	mark->ended = sm->decide.ended;
-	mark->form_promised = sm->form.promised;
-	mark->form_accepted = sm->form.accepted;
+	mark->ended = sm->consensus.ended;
+	mark->form_promised = sm->bootstrap.promised;
+	mark->form_accepted = sm->bootstrap.accepted;
 }
 
-static bool same_fballot(const struct cman_fballot *a,
-			 const struct cman_fballot *b)
+static bool same_fballot(const struct cman_form_ballot *a,
+			 const struct cman_form_ballot *b)
 {
 	return a->ballot == b->ballot && a->incarnation == b->incarnation;
 }
 
-bool cman_keep_changed(const struct cman_sm *sm,
-		       const struct cman_keep_mark *mark)
+bool cman_checkpoint_needed(const struct cman_sm *sm,
+			    const struct cman_checkpoint_mark *mark)
 {
 	/* An incarnation that has ended needs no successor. */
 	if (sm->role == CMAN_ROLE_ENDED || sm->leave.lingering)
 		return false;
 	return mark->role != sm->role || mark->slot != sm->paxos.slot ||
-	       mark->table != sm->config.nodes.number ||
-	       mark->stores != !!sm->change.stored ||
-	       mark->answers != sm->join.answers ||
+	       mark->nodelist != sm->config.nodes.version ||
+	       mark->can_store != !!sm->reconfig.stored ||
+	       mark->nr_responses != sm->join.nr_responses ||
 	       mark->promised != sm->paxos.acceptor.promised ||
 	       mark->accepted != sm->paxos.acceptor.ballot ||
-	       mark->ended != sm->decide.ended ||
-	       !same_fballot(&mark->form_promised, &sm->form.promised) ||
-	       !same_fballot(&mark->form_accepted, &sm->form.accepted);
+	       mark->ended != sm->consensus.ended ||
+	       !same_fballot(&mark->form_promised, &sm->bootstrap.promised) ||
+	       !same_fballot(&mark->form_accepted, &sm->bootstrap.accepted);
 }
 
-const u8 *cman_keep_last(const struct cman_sm *sm, u32 *len)
+const u8 *cman_checkpoint_last_decision(const struct cman_sm *sm, u32 *len)
 {
-	const struct cman_decided *last =
-		cman_paxos_decided(&sm->paxos, sm->paxos.slot);
+	const struct cman_decision *last =
+		cman_paxos_get_decision(&sm->paxos, sm->paxos.slot);
 
 	if (!last)
 		return NULL;
@@ -63,33 +63,33 @@ const u8 *cman_keep_last(const struct cman_sm *sm, u32 *len)
 	return last->value;
 }
 
-void cman_keep_view(const struct cman_sm *sm, struct cman_view *view)
+void cman_checkpoint_get_view(const struct cman_sm *sm, struct cman_view *view)
 {
 	cman_view_fill(sm, view);
 }
 
-bool cman_keep_quorate(const struct cman_sm *sm)
+bool cman_checkpoint_is_quorate(const struct cman_sm *sm)
 {
-	return is_member(sm) && !sm->leave.lingering && cman_quorate_now(sm);
+	return is_member(sm) && !sm->leave.lingering && cman_is_quorate(sm);
 }
 
-bool cman_keep_is_behind(const struct cman_sm *sm)
+bool cman_checkpoint_is_behind(const struct cman_sm *sm)
 {
 	return is_member(sm) && cman_is_behind(sm);
 }
 
-static void put_value(struct cman_put *w, const u8 *value, u32 len)
+static void put_value(struct cman_writer *w, const u8 *value, u32 len)
 {
 	cman_put_u16(w, (u16)len);
 	cman_put_bytes(w, value, len);
 }
 
-static void put_seeking(struct cman_put *w, const struct cman_sm *sm)
+static void put_seeking(struct cman_writer *w, const struct cman_sm *sm)
 {
-	const struct cman_form *form = &sm->form;
+	const struct cman_bootstrap *form = &sm->bootstrap;
 
 	cman_put_u64(w, sm->join.bound);
-	cman_put_u32(w, sm->join.answers);
+	cman_put_u32(w, sm->join.nr_responses);
 	cman_put_u64(w, form->promised.ballot);
 	cman_put_u64(w, form->promised.incarnation);
 	cman_put_u64(w, form->accepted.ballot);
@@ -107,8 +107,8 @@ static u64 base_slot(const struct cman_sm *sm)
 	u64 slot;
 
 	for (slot = sm->paxos.slot; slot > sm->view_slot; slot--) {
-		const struct cman_decided *decided =
-			cman_paxos_decided(&sm->paxos, slot);
+		const struct cman_decision *decided =
+			cman_paxos_get_decision(&sm->paxos, slot);
 
 		if (!decided || used + decided->len > CMAN_RING_BYTES)
 			break;
@@ -129,16 +129,16 @@ static struct cman_entry *find_entry(struct cman_state *state, u32 nodeid)
 
 /* The records of a batch, as if they were not delivered yet. */
 static void take_back(struct cman_state *state,
-		      const struct cman_decided *batch)
+		      const struct cman_decision *batch)
 {
-	struct cman_record record;
+	struct cman_agreed_msg record;
 	struct cman_entry *entry;
 	size_t pos = 0;
 
 	while (cman_batch_next(batch->value, batch->len, &pos, &record)) {
 		entry = find_entry(state, record.nodeid);
 		if (entry)
-			entry->rec_seq = min_t(u64, entry->rec_seq,
+			entry->msg_seq = min_t(u64, entry->msg_seq,
 					       record.seq - 1);
 	}
 }
@@ -150,29 +150,29 @@ static void go_back(struct cman_sm *sm, u64 base)
 
 	sm->next = sm->state;
 	for (slot = sm->paxos.slot; slot > base; slot--)
-		take_back(&sm->next, cman_paxos_decided(&sm->paxos, slot));
+		take_back(&sm->next, cman_paxos_get_decision(&sm->paxos, slot));
 }
 
-static void put_view(struct cman_put *w, const struct cman_state *state)
+static void put_view(struct cman_writer *w, const struct cman_state *state)
 {
-	u8 *len = cman_put_room(w, 2);
+	u8 *len = cman_put_reserve(w, 2);
 	size_t view = 0;
 
 	if (len)
 		view = cman_state_encode(state, w->p + w->len,
 					 w->max - w->len);
 	if (!view) {
-		w->bad = true;
+		w->error = true;
 		return;
 	}
 	put_unaligned_le16((u16)view, len);
 	w->len += view;
 }
 
-static void put_member(struct cman_put *w, struct cman_sm *sm)
+static void put_member(struct cman_writer *w, struct cman_sm *sm)
 {
 	const struct cman_acceptor *acceptor = &sm->paxos.acceptor;
-	const struct cman_decided *batch;
+	const struct cman_decision *batch;
 	u64 slot = base_slot(sm);
 
 	go_back(sm, slot);
@@ -181,42 +181,42 @@ static void put_member(struct cman_put *w, struct cman_sm *sm)
 	cman_put_u64(w, slot);
 	cman_put_u8(w, (u8)(sm->paxos.slot - slot));
 	while (slot < sm->paxos.slot) {
-		batch = cman_paxos_decided(&sm->paxos, ++slot);
+		batch = cman_paxos_get_decision(&sm->paxos, ++slot);
 		put_value(w, batch->value, batch->len);
 	}
 	cman_put_u64(w, acceptor->promised);
 	cman_put_u64(w, acceptor->ballot);
 	put_value(w, acceptor->value, acceptor->ballot ? acceptor->len : 0);
-	cman_put_u64(w, cman_number(sm->decide.ended));
+	cman_put_u64(w, cman_set_to_u64(sm->consensus.ended));
 }
 
-size_t cman_keep_write(struct cman_sm *sm, u8 *buf, size_t max)
+size_t cman_checkpoint_save(struct cman_sm *sm, u8 *buf, size_t max)
 {
-	struct cman_put w = { .p = buf, .max = max };
-	bool table = sm->config.nodes.number != sm->state.nodes.number;
+	struct cman_writer w = { .p = buf, .max = max };
+	bool table = sm->config.nodes.version != sm->state.nodes.version;
 
 	cman_put_u8(&w, KEEP_VERSION);
 	cman_put_u8(&w, sm->role | (table ? KEEP_TABLE : 0));
 	cman_put_u64(&w, sm->incarnation);
 	if (table)
-		cman_nodes_put(&w, &sm->config.nodes);
+		cman_nodelist_encode(&w, &sm->config.nodes);
 	if (is_member(sm))
 		put_member(&w, sm);
 	else
 		put_seeking(&w, sm);
-	return w.bad ? 0 : w.len;
+	return w.error ? 0 : w.len;
 }
 
-static const u8 *get_value(struct cman_get *r, u32 *len)
+static const u8 *get_value(struct cman_reader *r, u32 *len)
 {
 	*len = cman_get_u16(r);
 	if (*len > CMAN_VALUE_MAX)
-		r->bad = true;
-	return cman_get_room(r, *len);
+		r->error = true;
+	return cman_get_ptr(r, *len);
 }
 
 /* A value as an acceptor took it; NULL if it never can have. */
-static bool take_value(struct cman_sm *sm, struct cman_get *r, u64 generation,
+static bool take_value(struct cman_sm *sm, struct cman_reader *r, u64 generation,
 		       u64 ballot, u8 *value, u32 *len)
 {
 	const u8 *from = get_value(r, len);
@@ -231,12 +231,12 @@ static bool take_value(struct cman_sm *sm, struct cman_get *r, u64 generation,
 	return true;
 }
 
-static enum cman_drop get_seeking(struct cman_sm *sm, struct cman_get *r)
+static enum cman_drop get_seeking(struct cman_sm *sm, struct cman_reader *r)
 {
-	struct cman_form *form = &sm->form;
+	struct cman_bootstrap *form = &sm->bootstrap;
 
 	sm->join.bound = cman_get_u64(r);
-	sm->join.answers = cman_get_u32(r);
+	sm->join.nr_responses = cman_get_u32(r);
 	form->promised.ballot = cman_get_u64(r);
 	form->promised.incarnation = cman_get_u64(r);
 	form->accepted.ballot = cman_get_u64(r);
@@ -244,9 +244,9 @@ static enum cman_drop get_seeking(struct cman_sm *sm, struct cman_get *r)
 	if (!take_value(sm, r, 0, form->accepted.ballot, form->value,
 			&form->len))
 		return CMAN_DROP_RANGE;
-	form->number = form->promised.ballot >> 32;
+	form->ballot_nr = form->promised.ballot >> 32;
 	/* The cluster that it asked to be let in may yet do so. */
-	sm->join.history_ms = sm->now;
+	sm->join.cluster_rx_ms = sm->now;
 	sm->join.since_ms = sm->now;
 	return CMAN_DROP_NONE;
 }
@@ -261,9 +261,9 @@ static void remember_view(struct cman_sm *sm)
 				 sm->state.generation - 1, sm->buf, (u32)len);
 }
 
-static enum cman_drop get_batch(struct cman_sm *sm, struct cman_get *r)
+static enum cman_drop get_batch(struct cman_sm *sm, struct cman_reader *r)
 {
-	struct cman_record record;
+	struct cman_agreed_msg record;
 	struct cman_entry *entry;
 	const u8 *batch;
 	size_t pos = 0;
@@ -277,13 +277,13 @@ static enum cman_drop get_batch(struct cman_sm *sm, struct cman_get *r)
 	while (cman_batch_next(batch, len, &pos, &record)) {
 		entry = find_entry(&sm->state, record.nodeid);
 		if (entry)
-			entry->rec_seq = record.seq;
+			entry->msg_seq = record.seq;
 	}
 	return CMAN_DROP_NONE;
 }
 
 /* The last decisions, so that others can be told. */
-static enum cman_drop get_decided(struct cman_sm *sm, struct cman_get *r)
+static enum cman_drop get_decided(struct cman_sm *sm, struct cman_reader *r)
 {
 	enum cman_drop drop = CMAN_DROP_NONE;
 	u8 nr;
@@ -303,12 +303,12 @@ static enum cman_drop get_decided(struct cman_sm *sm, struct cman_get *r)
 /* The table in sm->next, if it is newer. False: this node is not in it. */
 static bool take_table(struct cman_sm *sm)
 {
-	if (sm->next.nodes.number > sm->config.nodes.number)
-		cman_members_table(sm, &sm->next.nodes);
-	return sm->self != CMAN_NOBODY;
+	if (sm->next.nodes.version > sm->config.nodes.version)
+		cman_members_set_nodelist(sm, &sm->next.nodes);
+	return sm->self != CMAN_NO_INDEX;
 }
 
-static enum cman_drop get_view(struct cman_sm *sm, struct cman_get *r)
+static enum cman_drop get_view(struct cman_sm *sm, struct cman_reader *r)
 {
 	const u8 *view;
 	u32 len;
@@ -316,15 +316,15 @@ static enum cman_drop get_view(struct cman_sm *sm, struct cman_get *r)
 	view = get_value(r, &len);
 	if (!view)
 		return CMAN_DROP_SHORT;
-	if (cman_state_decode(&sm->next, view, len) || !take_table(sm) || cman_next_check(sm))
+	if (cman_state_decode(&sm->next, view, len) || !take_table(sm) || cman_next_view_check(sm))
 		return CMAN_DROP_RANGE;
-	cman_members_take(sm);
+	cman_members_install_view(sm);
 	if (!cman_is_member(sm, sm->self, sm->incarnation))
 		return CMAN_DROP_RANGE;
 	return CMAN_DROP_NONE;
 }
 
-static enum cman_drop get_member(struct cman_sm *sm, struct cman_get *r)
+static enum cman_drop get_member(struct cman_sm *sm, struct cman_reader *r)
 {
 	struct cman_acceptor *acceptor = &sm->paxos.acceptor;
 	enum cman_drop drop = get_view(sm, r);
@@ -341,21 +341,21 @@ static enum cman_drop get_member(struct cman_sm *sm, struct cman_get *r)
 			acceptor->value, &acceptor->len) ||
 	    acceptor->ballot > acceptor->promised)
 		return CMAN_DROP_RANGE;
-	sm->decide.ended = cman_set_of(cman_get_u64(r)) & sm->members & ~cman_self(sm);
+	sm->consensus.ended = cman_set_from_u64(cman_get_u64(r)) & sm->members & ~cman_self(sm);
 	/* Never its own ballot again: what it proposed by it is forgotten. */
-	sm->paxos.leader.number = acceptor->promised >> 32;
-	sm->record.next_seq = cman_entry(sm, sm->self)->rec_seq + 1;
+	sm->paxos.leader.ballot_nr = acceptor->promised >> 32;
+	sm->agreed.next_seq = cman_member_entry(sm, sm->self)->msg_seq + 1;
 	sm->quorate.last_ms = sm->now;
-	cman_detect_view(sm);
+	cman_detect_view_changed(sm);
 	cman_for_each(i, sm->all)
 		sm->detect.peers[i].unreported = true;
 	return CMAN_DROP_NONE;
 }
 
-enum cman_drop cman_keep_read(struct cman_sm *sm, const u8 *buf, size_t len,
-			      u64 now_ms, u64 random)
+enum cman_drop cman_checkpoint_restore(struct cman_sm *sm, const u8 *buf, size_t len,
+				       u64 now_ms, u64 random)
 {
-	struct cman_get r = { .p = buf, .len = len };
+	struct cman_reader r = { .p = buf, .len = len };
 	enum cman_drop drop;
 	u8 role;
 
@@ -364,10 +364,10 @@ enum cman_drop cman_keep_read(struct cman_sm *sm, const u8 *buf, size_t len,
 	role = cman_get_u8(&r);
 	if (cman_get_u64(&r) != sm->incarnation)
 		return CMAN_DROP_RANGE;
-	if ((role & KEEP_TABLE) && !(cman_nodes_get(&r, &sm->next.nodes) && take_table(sm)))
+	if ((role & KEEP_TABLE) && !(cman_nodelist_decode(&r, &sm->next.nodes) && take_table(sm)))
 		return CMAN_DROP_RANGE;
 	role &= ~KEEP_TABLE;
-	if (role > CMAN_ROLE_MEMBER || (role != CMAN_ROLE_MEMBER && sm->self == CMAN_NOBODY))
+	if (role > CMAN_ROLE_MEMBER || (role != CMAN_ROLE_MEMBER && sm->self == CMAN_NO_INDEX))
 		return CMAN_DROP_RANGE;
 	sm->now = now_ms;
 	sm->cookie = random;
@@ -376,7 +376,7 @@ enum cman_drop cman_keep_read(struct cman_sm *sm, const u8 *buf, size_t len,
 					  get_seeking(sm, &r);
 	if (drop)
 		return drop;
-	if (r.bad)
+	if (r.error)
 		return CMAN_DROP_SHORT;
 	return r.len ? CMAN_DROP_LONG : CMAN_DROP_NONE;
 }

@@ -9,7 +9,7 @@ static void send_ballot(struct cman_sm *sm, cman_set dst, u8 type)
 	const struct cman_leader *leader = &sm->paxos.leader;
 	struct cman_msg msg;
 
-	cman_msg_start(sm, &msg, type);
+	cman_msg_init(sm, &msg, type);
 	msg.slot = sm->paxos.slot + 1;
 	msg.ballot = leader->ballot;
 	if (type == CMAN_MSG_ACCEPT) {
@@ -27,16 +27,16 @@ static void prepare(struct cman_sm *sm)
 		return;
 	cman_log(sm, CMAN_LOG_PREPARE, sm->self, sm->state.generation,
 		 sm->paxos.leader.ballot);
-	sm->decide.started_ms = sm->now;
+	sm->consensus.started_ms = sm->now;
 	send_ballot(sm, sm->members, CMAN_MSG_PREPARE);
 }
 
-void cman_decide_propose(struct cman_sm *sm)
+void cman_consensus_propose(struct cman_sm *sm)
 {
 	if (!cman_paxos_propose(&sm->paxos))
 		return;
-	sm->decide.ended |= sm->recover.ended;
-	sm->decide.started_ms = sm->now;
+	sm->consensus.ended |= sm->recover.ended;
+	sm->consensus.started_ms = sm->now;
 	send_ballot(sm, sm->members, CMAN_MSG_ACCEPT);
 }
 
@@ -48,36 +48,36 @@ static void lead(struct cman_sm *sm)
 	if (!ballot)
 		return;
 	cman_log(sm, CMAN_LOG_RECOVERED, sm->self, sm->paxos.slot + 1, ballot);
-	cman_decide_propose(sm);
+	cman_consensus_propose(sm);
 }
 
-void cman_decide_lead(struct cman_sm *sm)
+void cman_consensus_try_lead(struct cman_sm *sm)
 {
 	const struct cman_leader *leader = &sm->paxos.leader;
 
 	if (leader->phase == CMAN_IDLE && cman_coordinator(sm) == sm->self &&
-	    sm->now >= sm->decide.not_before_ms)
+	    sm->now >= sm->consensus.not_before_ms)
 		prepare(sm);
 	if (leader->phase == CMAN_PREPARING &&
-	    cman_accounts_suffice(sm, leader->answered))
+	    cman_quorum_reached(sm, leader->answered))
 		lead(sm);
 }
 
-bool cman_decide_is_free(const struct cman_sm *sm)
+bool cman_consensus_can_propose(const struct cman_sm *sm)
 {
 	return sm->paxos.leader.phase == CMAN_LEADING &&
 	       !sm->paxos.leader.proposing && cman_coordinator(sm) == sm->self;
 }
 
 /* What is kept of the last decisions must reach to the member furthest behind. */
-size_t cman_decide_room(const struct cman_sm *sm)
+size_t cman_consensus_max_batch_len(const struct cman_sm *sm)
 {
 	u64 slot = sm->paxos.slot;
 	size_t used = 0;
 	u32 i;
 
 	cman_for_each(i, sm->members & ~cman_self(sm))
-		slot = min_t(u64, slot, cman_slot_of(sm, i));
+		slot = min_t(u64, slot, cman_member_slot(sm, i));
 	if (slot + CMAN_RING <= sm->paxos.slot)
 		return 0;
 	slot = max_t(u64, slot, sm->view_slot);
@@ -95,8 +95,8 @@ static bool two_decide(const struct cman_sm *sm, u32 index, const u8 *value)
 {
 	cman_set both = cman_self(sm) | cman_bit(index);
 
-	if (!sm->config.at_once || value[0] != CMAN_VALUE_RECORDS ||
-	    sm->decide.ended)
+	if (!sm->config.early_delivery || value[0] != CMAN_VALUE_BATCH ||
+	    sm->consensus.ended)
 		return false;
 	return cman_is_majority(sm, both);
 }
@@ -117,45 +117,45 @@ static cman_set to_be_told(const struct cman_sm *sm)
 	return told;
 }
 
-bool cman_decide_finish(struct cman_sm *sm)
+bool cman_consensus_try_decide(struct cman_sm *sm)
 {
 	const struct cman_leader *leader = &sm->paxos.leader;
 	struct cman_msg msg;
 	cman_set told;
 
 	if (leader->phase != CMAN_LEADING || !leader->proposing ||
-	    !cman_accounts_suffice(sm, leader->answered))
+	    !cman_quorum_reached(sm, leader->answered))
 		return false;
 	told = to_be_told(sm);
-	cman_msg_start(sm, &msg, CMAN_MSG_DECIDE);
+	cman_msg_init(sm, &msg, CMAN_MSG_DECIDE);
 	msg.slot = sm->paxos.slot + 1;
 	msg.value = leader->value;
 	msg.value_len = leader->len;
 	cman_send(sm, told, &msg);
-	if (sm->config.tells_all)
-		sm->decide.untold = sm->members & ~cman_self(sm) & ~told;
+	if (sm->config.always_send_decide)
+		sm->consensus.unnotified = sm->members & ~cman_self(sm) & ~told;
 	return true;
 }
 
-void cman_decide_tell(struct cman_sm *sm)
+void cman_consensus_flush_decision(struct cman_sm *sm)
 {
-	if (sm->decide.untold && !sm->paxos.leader.proposing)
-		cman_tell_decisions(sm, sm->decide.untold, sm->paxos.slot - 1);
-	sm->decide.untold = 0;
+	if (sm->consensus.unnotified && !sm->paxos.leader.proposing)
+		cman_send_decisions(sm, sm->consensus.unnotified, sm->paxos.slot - 1);
+	sm->consensus.unnotified = 0;
 }
 
 /* Asks again those who did not answer. */
-void cman_decide_tick(struct cman_sm *sm)
+void cman_consensus_tick(struct cman_sm *sm)
 {
 	const struct cman_leader *leader = &sm->paxos.leader;
 	cman_set missing;
 	/* Who took the ACCEPT has moved on, and would answer a repeat with the decision. */
-	bool on_its_way = sm->config.at_once && !sm->config.tells_all &&
-			  sm->now - sm->decide.started_ms <
+	bool on_its_way = sm->config.early_delivery && !sm->config.always_send_decide &&
+			  sm->now - sm->consensus.started_ms <
 				  sm->config.heartbeat_ms;
 
 	if (leader->phase == CMAN_PREPARING && cman_coordinator(sm) != sm->self)
-		cman_paxos_resign(&sm->paxos);
+		cman_paxos_step_down(&sm->paxos);
 	missing = sm->members & ~leader->answered;
 	if (leader->phase == CMAN_PREPARING)
 		send_ballot(sm, missing, CMAN_MSG_PREPARE);
@@ -168,7 +168,7 @@ static enum cman_drop refuse(struct cman_sm *sm, u32 index)
 {
 	struct cman_msg msg;
 
-	cman_msg_start(sm, &msg, CMAN_MSG_NACK);
+	cman_msg_init(sm, &msg, CMAN_MSG_NACK);
 	msg.slot = sm->paxos.slot + 1;
 	msg.ballot = sm->paxos.acceptor.promised;
 	cman_send(sm, cman_bit(index), &msg);
@@ -182,10 +182,10 @@ static enum cman_drop on_prepare(struct cman_sm *sm,
 	const struct cman_acceptor *acceptor = &sm->paxos.acceptor;
 	struct cman_msg msg;
 
-	cman_paxos_notice(&sm->paxos, in->ballot);
+	cman_paxos_observe_ballot(&sm->paxos, in->ballot);
 	if (!cman_paxos_promise(&sm->paxos, in->ballot))
 		return refuse(sm, from->index);
-	cman_msg_start(sm, &msg, CMAN_MSG_PROMISE);
+	cman_msg_init(sm, &msg, CMAN_MSG_PROMISE);
 	msg.slot = in->slot;
 	msg.ballot = in->ballot;
 	msg.accepted = acceptor->ballot;
@@ -208,8 +208,8 @@ static enum cman_drop on_accept(struct cman_sm *sm,
 	if (!cman_paxos_accept(&sm->paxos, in->ballot, in->value,
 			       (u32)in->value_len))
 		return refuse(sm, from->index);
-	sm->decide.ended |= in->ended & sm->members & ~cman_self(sm);
-	cman_msg_start(sm, &msg, CMAN_MSG_ACCEPTED);
+	sm->consensus.ended |= in->ended & sm->members & ~cman_self(sm);
+	cman_msg_init(sm, &msg, CMAN_MSG_ACCEPTED);
 	msg.slot = in->slot;
 	msg.ballot = in->ballot;
 	cman_send(sm, cman_bit(from->index), &msg);
@@ -227,9 +227,9 @@ static enum cman_drop on_promise(struct cman_sm *sm,
 					in->value_len);
 	if (drop)
 		return drop;
-	return cman_paxos_promised(&sm->paxos, from->index, in->ballot,
-				   in->accepted, in->value,
-				   (u32)in->value_len) ?
+	return cman_paxos_recv_promise(&sm->paxos, from->index, in->ballot,
+				       in->accepted, in->value,
+				       (u32)in->value_len) ?
 	       CMAN_DROP_NONE : CMAN_DROP_STALE;
 }
 
@@ -243,19 +243,19 @@ static enum cman_drop to_this_slot(struct cman_sm *sm,
 
 	if (msg->slot <= sm->paxos.slot) {
 		if (asks && from->member)
-			cman_tell_decisions(sm, cman_bit(from->index),
+			cman_send_decisions(sm, cman_bit(from->index),
 					    msg->slot - 1);
 		else if (asks)
-			cman_tell_evicted(sm, from);
+			cman_send_evicted(sm, from);
 		return CMAN_DROP_STALE;
 	}
 	if (msg->slot > sm->paxos.slot + 1 ||
 	    msg->generation > sm->state.generation) {
-		cman_ask_decisions(sm, from->index);
+		cman_request_decisions(sm, from->index);
 		return CMAN_DROP_STALE;
 	}
 	if (!from->member || msg->generation != sm->state.generation ||
-	    cman_accounts_void(sm, from, msg))
+	    cman_quorum_rejects_msg(sm, from, msg))
 		return CMAN_DROP_STALE;
 	if (asks && (u32)msg->ballot != cman_nodeid(sm, from->index))
 		return CMAN_DROP_RANGE;
@@ -273,11 +273,11 @@ static enum cman_drop take(struct cman_sm *sm, const struct cman_from *from,
 	case CMAN_MSG_PROMISE:
 		return on_promise(sm, from, msg);
 	case CMAN_MSG_ACCEPTED:
-		return cman_paxos_accepted(&sm->paxos, from->index,
-					   msg->ballot) ?
+		return cman_paxos_recv_accepted(&sm->paxos, from->index,
+						msg->ballot) ?
 		       CMAN_DROP_NONE : CMAN_DROP_STALE;
 	default:
-		return cman_paxos_refused(&sm->paxos, msg->ballot) ?
+		return cman_paxos_recv_nack(&sm->paxos, msg->ballot) ?
 		       CMAN_DROP_NONE : CMAN_DROP_STALE;
 	}
 }
@@ -287,28 +287,28 @@ static bool is_fellow(const struct cman_sm *sm, const struct cman_from *from,
 		      const struct cman_msg *msg)
 {
 	return sm->role == CMAN_ROLE_MEMBER && from->member &&
-	       cman_same_lifetime(&msg->uuid, &sm->state.uuid) &&
+	       cman_uuid_equal(&msg->uuid, &sm->state.uuid) &&
 	       msg->generation == sm->state.generation;
 }
 
-enum cman_drop cman_decide_packet(struct cman_sm *sm,
-				  const struct cman_from *from,
-				  const struct cman_msg *msg)
+enum cman_drop cman_consensus_recv(struct cman_sm *sm,
+				   const struct cman_from *from,
+				   const struct cman_msg *msg)
 {
 	bool led = sm->paxos.leader.phase != CMAN_IDLE;
 	enum cman_drop drop;
 
 	if (sm->role != CMAN_ROLE_MEMBER)
 		return CMAN_DROP_STATE;
-	if (!cman_same_lifetime(&msg->uuid, &sm->state.uuid))
-		return CMAN_DROP_LIFETIME;
+	if (!cman_uuid_equal(&msg->uuid, &sm->state.uuid))
+		return CMAN_DROP_UUID;
 	drop = to_this_slot(sm, from, msg);
 	if (drop)
 		return drop;
 	drop = take(sm, from, msg);
 	/* Another node leads, or tries to: two must not chase each other. */
 	if (led && sm->paxos.leader.phase == CMAN_IDLE)
-		sm->decide.not_before_ms = sm->now +
+		sm->consensus.not_before_ms = sm->now +
 			(1 + (u32)(sm->random & 3)) * sm->config.heartbeat_ms;
 	return drop;
 }
@@ -317,31 +317,31 @@ enum cman_drop cman_decide_packet(struct cman_sm *sm,
  * An ACCEPT may arrive before the DECIDE of the slot before. It names the last slot that
  * its ballot has decided. Where the decision itself would not be taken, neither is this.
  */
-bool cman_decide_is_overtaken(const struct cman_sm *sm,
-			      const struct cman_from *from,
-			      const struct cman_msg *msg)
+bool cman_consensus_implies_decision(const struct cman_sm *sm,
+				     const struct cman_from *from,
+				     const struct cman_msg *msg)
 {
 	if (msg->type != CMAN_MSG_ACCEPT || !is_fellow(sm, from, msg) ||
-	    !cman_paxos_is_overtaken(&sm->paxos, msg->ballot, msg->decided) ||
+	    !cman_paxos_implies_decision(&sm->paxos, msg->ballot, msg->decided) ||
 	    (u32)msg->ballot != cman_nodeid(sm, from->index))
 		return false;
 	/* After a view comes another ballot, so it can only be records. */
-	return sm->paxos.acceptor.value[0] == CMAN_VALUE_RECORDS &&
-	       !cman_accounts_void(sm, from, msg) && !sm->busy &&
-	       !sm->config.one_by_one;
+	return sm->paxos.acceptor.value[0] == CMAN_VALUE_BATCH &&
+	       !cman_quorum_rejects_msg(sm, from, msg) && !sm->busy &&
+	       !sm->config.single_decision;
 }
 
 /*
  * A node that accepts a slot has all before it. That counts also when the slot was
  * decided without its answer: a node that always answers last would seem not to move.
  */
-bool cman_decide_shows_slot(const struct cman_sm *sm,
-			    const struct cman_from *from,
-			    const struct cman_msg *msg)
+bool cman_consensus_proves_progress(const struct cman_sm *sm,
+				    const struct cman_from *from,
+				    const struct cman_msg *msg)
 {
 	const struct cman_leader *leader = &sm->paxos.leader;
 
-	if (!is_fellow(sm, from, msg) || cman_accounts_void(sm, from, msg))
+	if (!is_fellow(sm, from, msg) || cman_quorum_rejects_msg(sm, from, msg))
 		return false;
 	if (msg->slot <= sm->paxos.slot)
 		return msg->type == CMAN_MSG_ACCEPTED &&
@@ -350,24 +350,24 @@ bool cman_decide_shows_slot(const struct cman_sm *sm,
 	return msg->slot == sm->paxos.slot + 1;
 }
 
-bool cman_decide_is_at_once(const struct cman_sm *sm,
-			    const struct cman_from *from,
-			    const struct cman_msg *msg)
+bool cman_consensus_can_deliver_early(const struct cman_sm *sm,
+				      const struct cman_from *from,
+				      const struct cman_msg *msg)
 {
 	return msg->type == CMAN_MSG_ACCEPT && !sm->busy &&
 	       two_decide(sm, from->index, msg->value);
 }
 
-void cman_decide_off(struct cman_sm *sm, cman_set members)
+void cman_consensus_mark_ended(struct cman_sm *sm, cman_set members)
 {
-	sm->decide.ended |= members;
+	sm->consensus.ended |= members;
 }
 
-void cman_decide_view(struct cman_sm *sm)
+void cman_consensus_view_changed(struct cman_sm *sm)
 {
-	cman_paxos_begin(&sm->paxos);
-	sm->decide.not_before_ms = 0;
-	sm->decide.ended = 0;
+	cman_paxos_new_generation(&sm->paxos);
+	sm->consensus.not_before_ms = 0;
+	sm->consensus.ended = 0;
 }
 
 /*
@@ -390,59 +390,59 @@ static void tell_first_view(struct cman_sm *sm, const struct cman_from *from)
 
 	if (from->member &&
 	    (coordinator == sm->self || coordinator == from->index))
-		cman_tell_decisions(sm, cman_bit(from->index),
+		cman_send_decisions(sm, cman_bit(from->index),
 				    sm->view_slot - 1);
 }
 
-bool cman_learn_hello(struct cman_sm *sm, const struct cman_from *from,
-		      const struct cman_msg *msg)
+bool cman_learn_recv_hello(struct cman_sm *sm, const struct cman_from *from,
+			   const struct cman_msg *msg)
 {
-	cman_set ended = cman_ended(sm);
+	cman_set ended = cman_ended_acceptors(sm);
 	bool in_generation = msg->generation == sm->state.generation;
 
 	if (msg->role != CMAN_ROLE_MEMBER) {
 		tell_first_view(sm, from);
 		return false;
 	}
-	if (!cman_same_lifetime(&msg->uuid, &sm->state.uuid) ||
+	if (!cman_uuid_equal(&msg->uuid, &sm->state.uuid) ||
 	    (!sm->config.two_node && !from->member && in_generation)) {
 		/*
 		 * Another lifetime, or another version of this generation, made
 		 * by fences: one side must go. It is told so by its incarnation,
 		 * so that no old packet says it.
 		 */
-		if (sm->quorate.yes && !(msg->flags & CMAN_HELLO_QUORATE))
-			cman_tell_evicted(sm, from);
+		if (sm->quorate.is_quorate && !(msg->flags & CMAN_HELLO_QUORATE))
+			cman_send_evicted(sm, from);
 	} else if (is_cut_off(sm, from, msg)) {
-		cman_tell_evicted(sm, from);
+		cman_send_evicted(sm, from);
 		return true;
 	} else if (from->member && (ended & cman_bit(from->index))) {
 		/* It was fenced, and runs: nobody else answers it. */
-		cman_tell_evicted(sm, from);
+		cman_send_evicted(sm, from);
 	} else if (msg->slot > sm->paxos.slot) {
-		cman_ask_decisions(sm, from->index);
+		cman_request_decisions(sm, from->index);
 	} else if (!from->member) {
-		cman_tell_evicted(sm, from);
+		cman_send_evicted(sm, from);
 	} else if (in_generation && sm->paxos.leader.phase == CMAN_LEADING &&
 		   msg->ballot > sm->paxos.leader.ballot) {
 		/* Another node has taken the lead, and has stopped. */
-		cman_paxos_resign(&sm->paxos);
+		cman_paxos_step_down(&sm->paxos);
 	}
 	return false;
 }
 
-enum cman_drop cman_learn_asked(struct cman_sm *sm,
-				const struct cman_from *from,
-				const struct cman_msg *msg)
+enum cman_drop cman_learn_recv_request(struct cman_sm *sm,
+				       const struct cman_from *from,
+				       const struct cman_msg *msg)
 {
 	if (sm->role != CMAN_ROLE_MEMBER)
 		return CMAN_DROP_STATE;
-	if (!cman_same_lifetime(&msg->uuid, &sm->state.uuid))
-		return CMAN_DROP_LIFETIME;
+	if (!cman_uuid_equal(&msg->uuid, &sm->state.uuid))
+		return CMAN_DROP_UUID;
 	if (from->member)
-		cman_tell_decisions(sm, cman_bit(from->index), msg->slot);
+		cman_send_decisions(sm, cman_bit(from->index), msg->slot);
 	else if (msg->slot < sm->paxos.slot)
-		cman_tell_evicted(sm, from);
+		cman_send_evicted(sm, from);
 	return CMAN_DROP_NONE;
 }
 
@@ -450,7 +450,7 @@ static bool is_member(struct cman_sm *sm, u32 nodeid, u64 incarnation)
 {
 	u32 index = cman_index(&sm->config.nodes, nodeid);
 
-	return index != CMAN_NOBODY && cman_is_member(sm, index, incarnation);
+	return index != CMAN_NO_INDEX && cman_is_member(sm, index, incarnation);
 }
 
 /*
@@ -466,7 +466,7 @@ static bool follows(struct cman_sm *sm, const struct cman_from *from,
 	const struct cman_state *next = &sm->next;
 	u32 known = next->nr_departed, i;
 
-	if (msg->value[0] == CMAN_VALUE_RECORDS)
+	if (msg->value[0] == CMAN_VALUE_BATCH)
 		return from->member;
 	for (i = 0; i < next->nr_members; i++) {
 		const struct cman_entry *entry = &next->members[i];
@@ -484,21 +484,21 @@ static bool follows(struct cman_sm *sm, const struct cman_from *from,
 	return known == sm->state.nr_members;
 }
 
-enum cman_drop cman_learn_decision(struct cman_sm *sm,
-				   const struct cman_from *from,
-				   const struct cman_msg *msg)
+enum cman_drop cman_learn_check_decision(struct cman_sm *sm,
+					 const struct cman_from *from,
+					 const struct cman_msg *msg)
 {
 	enum cman_drop drop;
 
-	if (!cman_same_lifetime(&msg->uuid, &sm->state.uuid))
-		return CMAN_DROP_LIFETIME;
+	if (!cman_uuid_equal(&msg->uuid, &sm->state.uuid))
+		return CMAN_DROP_UUID;
 	if (sm->busy)
 		return CMAN_DROP_STATE;
 	if (msg->slot > sm->paxos.slot + 1)
-		cman_ask_decisions(sm, from->index);
+		cman_request_decisions(sm, from->index);
 	if (msg->slot != sm->paxos.slot + 1 ||
 	    msg->generation != sm->state.generation ||
-	    cman_accounts_void(sm, from, msg))
+	    cman_quorum_rejects_msg(sm, from, msg))
 		return CMAN_DROP_STALE;
 	drop = cman_value_check(sm, msg->generation, msg->value,
 				msg->value_len);

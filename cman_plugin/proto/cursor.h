@@ -9,26 +9,26 @@
 
 #include "portability.h"
 
-struct cman_put {
+struct cman_writer {
 	u8 *p;
 	size_t len;
 	size_t max;
-	bool bad;
+	bool error;
 };
 
-struct cman_get {
+struct cman_reader {
 	const u8 *p;
 	size_t len;	/* what is left */
-	bool bad;
-	bool range;	/* it is bad for a number that cannot be */
+	bool error;
+	bool out_of_range;	/* it is bad for a number that cannot be */
 };
 
-static inline u8 *cman_put_room(struct cman_put *w, size_t n)
+static inline u8 *cman_put_reserve(struct cman_writer *w, size_t n)
 {
 	u8 *p;
 
-	if (w->bad || n > w->max - w->len) {
-		w->bad = true;
+	if (w->error || n > w->max - w->len) {
+		w->error = true;
 		return NULL;
 	}
 	p = w->p + w->len;
@@ -36,58 +36,58 @@ static inline u8 *cman_put_room(struct cman_put *w, size_t n)
 	return p;
 }
 
-static inline void cman_put_bytes(struct cman_put *w, const void *data,
+static inline void cman_put_bytes(struct cman_writer *w, const void *data,
 				  size_t n)
 {
-	u8 *p = cman_put_room(w, n);
+	u8 *p = cman_put_reserve(w, n);
 
 	if (p && n)
 		memcpy(p, data, n);
 }
 
-static inline void cman_put_u8(struct cman_put *w, u8 v)
+static inline void cman_put_u8(struct cman_writer *w, u8 v)
 {
 	cman_put_bytes(w, &v, 1);
 }
 
-static inline void cman_put_u16(struct cman_put *w, u16 v)
+static inline void cman_put_u16(struct cman_writer *w, u16 v)
 {
-	u8 *p = cman_put_room(w, 2);
+	u8 *p = cman_put_reserve(w, 2);
 
 	if (p)
 		put_unaligned_le16(v, p);
 }
 
-static inline void cman_put_u32(struct cman_put *w, u32 v)
+static inline void cman_put_u32(struct cman_writer *w, u32 v)
 {
-	u8 *p = cman_put_room(w, 4);
+	u8 *p = cman_put_reserve(w, 4);
 
 	if (p)
 		put_unaligned_le32(v, p);
 }
 
-static inline void cman_put_u64(struct cman_put *w, u64 v)
+static inline void cman_put_u64(struct cman_writer *w, u64 v)
 {
-	u8 *p = cman_put_room(w, 8);
+	u8 *p = cman_put_reserve(w, 8);
 
 	if (p)
 		put_unaligned_le64(v, p);
 }
 
 /* Seven bits a byte, the lowest first; the eighth says that more follow. */
-static inline void cman_put_number(struct cman_put *w, u64 v)
+static inline void cman_put_varint(struct cman_writer *w, u64 v)
 {
 	for (; v > 0x7f; v >>= 7)
 		cman_put_u8(w, (u8)(v | 0x80));
 	cman_put_u8(w, (u8)v);
 }
 
-static inline const u8 *cman_get_room(struct cman_get *r, size_t n)
+static inline const u8 *cman_get_ptr(struct cman_reader *r, size_t n)
 {
 	const u8 *p = r->p;
 
-	if (r->bad || n > r->len) {
-		r->bad = true;
+	if (r->error || n > r->len) {
+		r->error = true;
 		return NULL;
 	}
 	r->p += n;
@@ -95,9 +95,9 @@ static inline const u8 *cman_get_room(struct cman_get *r, size_t n)
 	return p;
 }
 
-static inline void cman_get_bytes(struct cman_get *r, void *data, size_t n)
+static inline void cman_get_bytes(struct cman_reader *r, void *data, size_t n)
 {
-	const u8 *p = cman_get_room(r, n);
+	const u8 *p = cman_get_ptr(r, n);
 
 	if (p)
 		memcpy(data, p, n);
@@ -105,36 +105,36 @@ static inline void cman_get_bytes(struct cman_get *r, void *data, size_t n)
 		memset(data, 0, n);
 }
 
-static inline u8 cman_get_u8(struct cman_get *r)
+static inline u8 cman_get_u8(struct cman_reader *r)
 {
-	const u8 *p = cman_get_room(r, 1);
+	const u8 *p = cman_get_ptr(r, 1);
 
 	return p ? *p : 0;
 }
 
-static inline u16 cman_get_u16(struct cman_get *r)
+static inline u16 cman_get_u16(struct cman_reader *r)
 {
-	const u8 *p = cman_get_room(r, 2);
+	const u8 *p = cman_get_ptr(r, 2);
 
 	return p ? get_unaligned_le16(p) : 0;
 }
 
-static inline u32 cman_get_u32(struct cman_get *r)
+static inline u32 cman_get_u32(struct cman_reader *r)
 {
-	const u8 *p = cman_get_room(r, 4);
+	const u8 *p = cman_get_ptr(r, 4);
 
 	return p ? get_unaligned_le32(p) : 0;
 }
 
-static inline u64 cman_get_u64(struct cman_get *r)
+static inline u64 cman_get_u64(struct cman_reader *r)
 {
-	const u8 *p = cman_get_room(r, 8);
+	const u8 *p = cman_get_ptr(r, 8);
 
 	return p ? get_unaligned_le64(p) : 0;
 }
 
 /* Cannot be above @max, nor in more bytes than it needs: it has one encoding. */
-static inline u64 cman_get_number(struct cman_get *r, u64 max)
+static inline u64 cman_get_varint(struct cman_reader *r, u64 max)
 {
 	u64 v = 0, part;
 	u32 shift;
@@ -149,8 +149,8 @@ static inline u64 cman_get_number(struct cman_get *r, u64 max)
 		if (part == byte)
 			return v;
 	}
-	r->range = !r->bad;
-	r->bad = true;
+	r->out_of_range = !r->error;
+	r->error = true;
 	return 0;
 }
 

@@ -8,19 +8,19 @@
 /* Up to here the smallest set is found exactly; 2^N sets are tried. */
 #define EXACT_MAX 8
 
-cman_set cman_dead(const struct cman_evidence *evidence)
+cman_set cman_find_dead(const struct cman_evidence *evidence)
 {
 	cman_set dead = 0;
 	u32 i, k;
 
 	cman_for_each(i, evidence->members) {
-		cman_set observers = evidence->observers & ~cman_bit(i);
+		cman_set observers = evidence->reporters & ~cman_bit(i);
 		u32 accusers = 0;
 
 		cman_for_each(k, observers)
-			if (evidence->unheard[k] & cman_bit(i))
+			if (evidence->unreachable[k] & cman_bit(i))
 				accusers++;
-		if (accusers * 2 > cman_size(observers))
+		if (accusers * 2 > cman_set_weight(observers))
 			dead |= cman_bit(i);
 	}
 	return dead;
@@ -35,8 +35,8 @@ static void find_links(const struct cman_evidence *evidence, cman_set nodes,
 
 	cman_for_each(i, nodes)
 		links[i] = 0;
-	cman_for_each(i, nodes & evidence->observers) {
-		set = evidence->unheard[i] & nodes & ~cman_bit(i);
+	cman_for_each(i, nodes & evidence->reporters) {
+		set = evidence->unreachable[i] & nodes & ~cman_bit(i);
 		links[i] |= set;
 		cman_for_each(k, set)
 			links[k] |= cman_bit(i);
@@ -51,7 +51,7 @@ static bool find_broken(const cman_set *links, cman_set nodes, u32 *a, u32 *b)
 	cman_for_each(i, nodes) {
 		*a = i;
 		if (links[*a] & nodes) {
-			*b = cman_first(links[*a] & nodes);
+			*b = cman_set_first(links[*a] & nodes);
 			return true;
 		}
 	}
@@ -59,16 +59,16 @@ static bool find_broken(const cman_set *links, cman_set nodes, u32 *a, u32 *b)
 }
 
 /* Fewer nodes, then fewer votes, then the higher nodeids. */
-static bool better(const struct cman_nodes *table, cman_set a, cman_set b)
+static bool better(const struct cman_nodelist *table, cman_set a, cman_set b)
 {
-	u32 na = cman_size(a), nb = cman_size(b);
+	u32 na = cman_set_weight(a), nb = cman_set_weight(b);
 	u32 va = cman_votes(table, a), vb = cman_votes(table, b);
 
 	if (na != nb)
 		return na < nb;
 	if (va != vb)
 		return va < vb;
-	return cman_number(a) > cman_number(b);
+	return cman_set_to_u64(a) > cman_set_to_u64(b);
 }
 
 /* Of each broken link one end must go: bit n of @path says which, the nth time. */
@@ -86,7 +86,7 @@ static cman_set follow(const cman_set *links, cman_set nodes, u32 path)
 }
 
 /* Too many to try: again and again the one with most broken links. */
-static cman_set greedy(const struct cman_nodes *table, const cman_set *links, cman_set nodes)
+static cman_set greedy(const struct cman_nodelist *table, const cman_set *links, cman_set nodes)
 {
 	cman_set gone = 0;
 	u32 a, b, i;
@@ -95,7 +95,7 @@ static cman_set greedy(const struct cman_nodes *table, const cman_set *links, cm
 		u32 most = 0, worst = a;
 
 		cman_for_each(i, nodes & ~gone) {
-			u32 nr = cman_size(links[i] & nodes & ~gone);
+			u32 nr = cman_set_weight(links[i] & nodes & ~gone);
 
 			if (nr > most ||
 			    (nr == most &&
@@ -109,8 +109,8 @@ static cman_set greedy(const struct cman_nodes *table, const cman_set *links, cm
 	return gone;
 }
 
-cman_set cman_evict(const struct cman_nodes *table,
-		    const struct cman_evidence *evidence, cman_set dead)
+cman_set cman_choose_evictions(const struct cman_nodelist *table,
+			       const struct cman_evidence *evidence, cman_set dead)
 {
 	cman_set nodes = evidence->members & ~dead, best = 0, gone;
 	cman_set links[CMAN_NODES_MAX];
@@ -143,44 +143,44 @@ static void track(struct cman_sm *sm, u32 index, struct cman_track *track,
 		track->incarnation = incarnation;
 		track->since_ms = sm->now;
 	}
-	track->heard_ms = sm->now;
+	track->last_rx_ms = sm->now;
 	track->deadline_ms = sm->now + cman_hold_ms(sm);
 	track->uuid = msg->uuid;
 	track->generation = msg->generation;
-	if (cman_same_lifetime(&msg->uuid, &sm->state.uuid))
+	if (cman_uuid_equal(&msg->uuid, &sm->state.uuid))
 		track->slot = max_t(u64, track->slot, msg->slot);
-	track->unheard = msg->unheard;
-	track->rivals = msg->rivals;
-	track->lowest = msg->lowest;
-	track->outsider = msg->outsider;
-	track->awaited = msg->awaited;
+	track->unreachable = msg->unreachable;
+	track->duplicates = msg->duplicates;
+	track->min_slot = msg->min_slot;
+	track->unknown_nodeid = msg->unknown_nodeid;
+	track->in_grace = msg->in_grace;
 	track->role = msg->role;
 	track->stalled = msg->progress_age_ms > sm->config.stall_ms;
 	track->heartbeat_ms = msg->options.heartbeat_ms;
-	track->dead_after = msg->options.dead_after;
-	track->table_digest = msg->options.table_digest;
+	track->dead_threshold = msg->options.dead_threshold;
+	track->nodelist_digest = msg->options.nodelist_digest;
 	track->origin = msg->origin;
-	track->number = msg->number;
+	track->version = msg->version;
 	track->stored = msg->stored;
 	disagrees = cman_options_compare(&sm->options, &msg->options);
 	/* Two tables of one origin are nobody's mistake, and have the same indexes. */
-	if (disagrees == CMAN_OPT_NODES && cman_is_kin(sm, track)) {
-		track->disagrees = disagrees;
+	if (disagrees == CMAN_OPT_NODELIST && cman_has_same_origin(sm, track)) {
+		track->mismatch = disagrees;
 		return;
 	}
-	if (disagrees && disagrees != track->disagrees)
+	if (disagrees && disagrees != track->mismatch)
 		cman_log(sm, CMAN_LOG_REFUSED, index, disagrees,
-			 cman_pace(track));
-	track->disagrees = disagrees;
+			 cman_pack_timing(track));
+	track->mismatch = disagrees;
 	/* Sets mean other nodes there. */
-	if (disagrees == CMAN_OPT_NODES) {
-		track->unheard = 0;
-		track->rivals = 0;
-		track->awaited = 0;
+	if (disagrees == CMAN_OPT_NODELIST) {
+		track->unreachable = 0;
+		track->duplicates = 0;
+		track->in_grace = 0;
 	}
 }
 
-static void forget_outsider(struct cman_outsiders *outsiders, u32 nodeid)
+static void forget_outsider(struct cman_unknown_nodes *outsiders, u32 nodeid)
 {
 	u32 i, nr = 0;
 
@@ -188,42 +188,42 @@ static void forget_outsider(struct cman_outsiders *outsiders, u32 nodeid)
 		if (outsiders->members[i] != nodeid)
 			outsiders->members[nr++] = outsiders->members[i];
 	outsiders->nr_members = nr;
-	if (outsiders->seeker == nodeid)
-		outsiders->seeker = 0;
+	if (outsiders->discovering == nodeid)
+		outsiders->discovering = 0;
 }
 
 static void note_outsider(struct cman_sm *sm, u32 nodeid, enum cman_role role)
 {
-	struct cman_outsiders *outsiders = &sm->detect.outsiders;
+	struct cman_unknown_nodes *outsiders = &sm->detect.unknown;
 
 	forget_outsider(outsiders, nodeid);
 	if (role != CMAN_ROLE_MEMBER) {
-		outsiders->seeker = nodeid;
-		outsiders->seeker_ms = sm->now;
+		outsiders->discovering = nodeid;
+		outsiders->discovering_ms = sm->now;
 	} else if (outsiders->nr_members < CMAN_NODES_MAX) {
 		outsiders->members[outsiders->nr_members++] = nodeid;
 	}
 }
 
-void cman_detect_outsider(struct cman_sm *sm, u32 nodeid, enum cman_role role)
+void cman_detect_unknown_node(struct cman_sm *sm, u32 nodeid, enum cman_role role)
 {
-	sm->detect.outsiders.stranger_ms = sm->now;
+	sm->detect.unknown.unlisted_ms = sm->now;
 	note_outsider(sm, nodeid, role);
 }
 
-void cman_detect_gone(struct cman_sm *sm, u32 nodeid, enum cman_role role)
+void cman_detect_tombstoned_node(struct cman_sm *sm, u32 nodeid, enum cman_role role)
 {
 	if (role == CMAN_ROLE_MEMBER)
-		cman_detect_outsider(sm, nodeid, role);
+		cman_detect_unknown_node(sm, nodeid, role);
 	else
-		forget_outsider(&sm->detect.outsiders, nodeid);
+		forget_outsider(&sm->detect.unknown, nodeid);
 }
 
-int cman_detect_off(struct cman_sm *sm, u32 nodeid)
+int cman_detect_confirm_off(struct cman_sm *sm, u32 nodeid)
 {
-	if (cman_heard_lately(sm, sm->detect.outsiders.stranger_ms))
+	if (cman_is_recent(sm, sm->detect.unknown.unlisted_ms))
 		return -EADDRINUSE;
-	forget_outsider(&sm->detect.outsiders, nodeid);
+	forget_outsider(&sm->detect.unknown, nodeid);
 	return 0;
 }
 
@@ -231,24 +231,24 @@ int cman_detect_off(struct cman_sm *sm, u32 nodeid)
 static void note_table(struct cman_sm *sm, u32 index, const struct cman_msg *msg)
 {
 	u32 nodeid = cman_nodeid(sm, index);
-	const struct cman_nodes *own = &sm->config.nodes;
+	const struct cman_nodelist *own = &sm->config.nodes;
 	/* Two people have forced a table each. */
-	bool rival = msg->number == own->number && !cman_is_joint(own) &&
-		     msg->options.table_digest != sm->options.table_digest;
+	bool rival = msg->version == own->version && !cman_is_joint(own) &&
+		     msg->options.nodelist_digest != sm->options.nodelist_digest;
 
-	if (msg->origin != cman_origin(sm) || msg->number > own->number || rival)
+	if (msg->origin != cman_origin(sm) || msg->version > own->version || rival)
 		note_outsider(sm, nodeid, msg->role);
 	else
-		forget_outsider(&sm->detect.outsiders, nodeid);
+		forget_outsider(&sm->detect.unknown, nodeid);
 }
 
-void cman_detect_hello(struct cman_sm *sm, const struct cman_from *from,
-		       const struct cman_msg *msg)
+void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
+			    const struct cman_msg *msg)
 {
 	struct cman_peer *peer = &sm->detect.peers[from->index];
 
 	if (!from->member && peer->other.incarnation != from->incarnation)
-		peer->before_ms = peer->other.heard_ms;
+		peer->prev_other_rx_ms = peer->other.last_rx_ms;
 	track(sm, from->index, from->member ? &peer->member : &peer->other,
 	      from->incarnation, msg);
 	note_table(sm, from->index, msg);
@@ -257,43 +257,43 @@ void cman_detect_hello(struct cman_sm *sm, const struct cman_from *from,
 		sm->detect.lost &= ~cman_bit(from->index);
 }
 
-void cman_detect_table(struct cman_sm *sm, cman_set anew)
+void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set anew)
 {
-	struct cman_outsiders *outsiders = &sm->detect.outsiders;
+	struct cman_unknown_nodes *outsiders = &sm->detect.unknown;
 	u32 i;
 
 	/* P9 waits for silent ones, too. But a person has said that they are off. */
-	if (sm->config.nodes.forced && !cman_heard_lately(sm, outsiders->stranger_ms))
+	if (sm->config.nodes.forced && !cman_is_recent(sm, outsiders->unlisted_ms))
 		outsiders->nr_members = 0;
 	cman_for_each(i, anew)
 		memset(&sm->detect.peers[i], 0, sizeof(sm->detect.peers[i]));
-	sm->detect.unheard = (sm->detect.unheard | anew) & cman_watched(sm);
-	cman_for_each(i, cman_below(sm->config.nodes.nr)) {
+	sm->detect.unreachable = (sm->detect.unreachable | anew) & cman_monitored_nodes(sm);
+	cman_for_each(i, cman_set_below(sm->config.nodes.nr)) {
 		struct cman_track *other = &sm->detect.peers[i].other;
 
 		/* Its next HELLO says more. */
-		if (other->table_digest != sm->options.table_digest)
-			other->disagrees = CMAN_OPT_NODES;
+		if (other->nodelist_digest != sm->options.nodelist_digest)
+			other->mismatch = CMAN_OPT_NODELIST;
 		/* P8 covers it now. */
 		if (sm->all & cman_bit(i))
 			forget_outsider(outsiders, cman_nodeid(sm, i));
 	}
 }
 
-void cman_detect_slot(struct cman_sm *sm, u32 index, u64 slot)
+void cman_detect_update_slot(struct cman_sm *sm, u32 index, u64 slot)
 {
 	struct cman_track *member = &sm->detect.peers[index].member;
 
 	member->slot = max_t(u64, member->slot, slot);
 }
 
-void cman_detect_view(struct cman_sm *sm)
+void cman_detect_view_changed(struct cman_sm *sm)
 {
 	u32 i;
 
 	cman_for_each(i, sm->members) {
 		struct cman_peer *peer = &sm->detect.peers[i];
-		struct cman_entry *entry = cman_entry(sm, i);
+		struct cman_entry *entry = cman_member_entry(sm, i);
 		struct cman_track *member = &peer->member;
 
 		if (member->incarnation != entry->incarnation) {
@@ -303,7 +303,7 @@ void cman_detect_view(struct cman_sm *sm)
 				memset(&peer->other, 0, sizeof(peer->other));
 			}
 			/* It was heard since, before it was a member. */
-			if (member->heard_ms)
+			if (member->last_rx_ms)
 				sm->detect.lost &= ~cman_bit(i);
 			peer->suspect = false;
 			sm->detect.missed &= ~cman_bit(i);
@@ -315,23 +315,23 @@ void cman_detect_view(struct cman_sm *sm)
 		peer->bad_since_ms = 0;
 	}
 	sm->detect.missed &= sm->members;
-	sm->detect.unheard &= ~sm->members;
+	sm->detect.unreachable &= ~sm->members;
 	sm->detect.dead = 0;
 	sm->detect.evict = 0;
 }
 
-void cman_detect_lost(struct cman_sm *sm, cman_set nodes)
+void cman_detect_nodes_lost(struct cman_sm *sm, cman_set nodes)
 {
 	u32 i;
 
-	nodes &= cman_watched(sm);
+	nodes &= cman_monitored_nodes(sm);
 	sm->detect.lost |= nodes;
 	cman_for_each(i, nodes) {
 		struct cman_peer *peer = &sm->detect.peers[i];
 
-		peer->member.heard_ms = 0;
-		peer->other.heard_ms = 0;
-		peer->before_ms = 0;
+		peer->member.last_rx_ms = 0;
+		peer->other.last_rx_ms = 0;
+		peer->prev_other_rx_ms = 0;
 	}
 }
 
@@ -341,12 +341,12 @@ void cman_detect_lost(struct cman_sm *sm, cman_set nodes)
  * better. But only once: a node that is late all the time must still be able to
  * remove the dead.
  */
-void cman_detect_late(struct cman_sm *sm, u32 late_ms)
+void cman_detect_after_pause(struct cman_sm *sm, u32 late_ms)
 {
-	bool first = sm->now - sm->detect.starved_ms > cman_dead_ms(sm);
+	bool first = sm->now - sm->detect.starved_ms > cman_detection_ms(sm);
 	u32 i;
 
-	cman_for_each(i, cman_watched(sm)) {
+	cman_for_each(i, cman_monitored_nodes(sm)) {
 		struct cman_peer *peer = &sm->detect.peers[i];
 
 		peer->member.deadline_ms += late_ms;
@@ -354,7 +354,7 @@ void cman_detect_late(struct cman_sm *sm, u32 late_ms)
 		if (first)
 			peer->bad_since_ms = 0;
 	}
-	sm->detect.apart_ms = cman_postpone(sm, sm->detect.apart_ms, late_ms);
+	sm->detect.regained_ms = cman_postpone(sm, sm->detect.regained_ms, late_ms);
 	if (first)
 		cman_log(sm, CMAN_LOG_STARVED, sm->self, late_ms, 0);
 	sm->detect.starved_ms = sm->now;
@@ -365,13 +365,13 @@ static cman_set find_unheard(const struct cman_sm *sm)
 	cman_set unheard = 0;
 	u32 i;
 
-	cman_for_each(i, cman_watched(sm)) {
+	cman_for_each(i, cman_monitored_nodes(sm)) {
 		bool member = sm->members & cman_bit(i);
 		const struct cman_track *track = &sm->detect.peers[i].other;
 
 		if (member)
 			track = &sm->detect.peers[i].member;
-		if ((member && cman_is_elsewhere(sm, track)) ||
+		if ((member && cman_in_other_cluster(sm, track)) ||
 		    !track->deadline_ms || sm->now >= track->deadline_ms ||
 		    track->stalled || (sm->detect.lost & cman_bit(i)))
 			unheard |= cman_bit(i);
@@ -385,9 +385,9 @@ static cman_set find_rivals(const struct cman_sm *sm)
 	cman_set rivals = 0;
 	u32 i;
 
-	cman_for_each(i, cman_watched(sm)) {
-		if (cman_heard_lately(sm, sm->detect.peers[i].other.heard_ms) &&
-		    cman_hears_earlier(sm, i))
+	cman_for_each(i, cman_monitored_nodes(sm)) {
+		if (cman_is_recent(sm, sm->detect.peers[i].other.last_rx_ms) &&
+		    cman_prev_incarnation_alive(sm, i))
 			rivals |= cman_bit(i);
 	}
 	return rivals;
@@ -397,13 +397,13 @@ static void report(struct cman_sm *sm)
 {
 	u32 i;
 
-	cman_for_each(i, sm->members & cman_watched(sm)) {
+	cman_for_each(i, sm->members & cman_monitored_nodes(sm)) {
 		struct cman_peer *peer = &sm->detect.peers[i];
-		bool suspect = sm->detect.unheard & cman_bit(i);
+		bool suspect = sm->detect.unreachable & cman_bit(i);
 		struct cman_action *action;
 
 		if (suspect == peer->suspect &&
-		    !(peer->unreported && peer->member.heard_ms))
+		    !(peer->unreported && peer->member.last_rx_ms))
 			continue;
 		action = cman_emit(sm, CMAN_ACT_SUSPECT);
 		if (!action)
@@ -412,7 +412,7 @@ static void report(struct cman_sm *sm)
 		peer->unreported = false;
 		action->suspect.nodeid = cman_nodeid(sm, i);
 		action->suspect.suspect = suspect;
-		action->suspect.why = !suspect ? CMAN_SUSPECT_NONE :
+		action->suspect.reason = !suspect ? CMAN_SUSPECT_NONE :
 			sm->detect.lost & cman_bit(i) ? CMAN_SUSPECT_LOST :
 			peer->member.stalled ? CMAN_SUSPECT_STALLED :
 					       CMAN_SUSPECT_SILENT;
@@ -425,22 +425,22 @@ static void gather(const struct cman_sm *sm, struct cman_evidence *evidence)
 	u32 i;
 
 	evidence->members = sm->members;
-	evidence->observers = cman_self(sm);
-	evidence->unheard[sm->self] = sm->detect.unheard & sm->members;
-	cman_for_each(i, cman_hears(sm)) {
+	evidence->reporters = cman_self(sm);
+	evidence->unreachable[sm->self] = sm->detect.unreachable & sm->members;
+	cman_for_each(i, cman_reachable_members(sm)) {
 		const struct cman_track *track = &sm->detect.peers[i].member;
 
-		if (!cman_is_in_view(sm, track))
+		if (!cman_in_same_view(sm, track))
 			continue;
-		evidence->observers |= cman_bit(i);
-		evidence->unheard[i] = track->unheard & sm->members;
+		evidence->reporters |= cman_bit(i);
+		evidence->unreachable[i] = track->unreachable & sm->members;
 	}
 }
 
 /* Are enough members heard to decide? */
 static bool is_together(const struct cman_sm *sm)
 {
-	cman_set here = sm->members & ~sm->detect.unheard;
+	cman_set here = sm->members & ~sm->detect.unreachable;
 
 	return cman_is_majority(sm, here);
 }
@@ -448,8 +448,8 @@ static bool is_together(const struct cman_sm *sm)
 /* Did a quorum meet again, or a node come back to it, less than @ms ago? */
 static bool met_within(const struct cman_sm *sm, u64 ms)
 {
-	return sm->detect.apart_ms &&
-	       sm->now - sm->detect.apart_ms < max_t(u64, ms, cman_dead_ms(sm));
+	return sm->detect.regained_ms &&
+	       sm->now - sm->detect.regained_ms < max_t(u64, ms, cman_detection_ms(sm));
 }
 
 /*
@@ -462,7 +462,7 @@ static u32 grace_period_ms(const struct cman_sm *sm)
 {
 	u64 ms = max_t(u64, 2 * (sm->now - sm->detect.outage_start_ms), REUNION_MS);
 
-	return (u32)min_t(u64, ms, REUNION_MS + sm->config.wait_for_late_ms);
+	return (u32)min_t(u64, ms, REUNION_MS + sm->config.join_wait_ms);
 }
 
 /* Members in their grace period. One that has certainly ended, or has restarted, has none. */
@@ -474,9 +474,9 @@ static cman_set find_awaited(const struct cman_sm *sm)
 	if (!met_within(sm, sm->detect.grace_ms))
 		return 0;
 	cman_for_each(i, sm->detect.missed & sm->members)
-		if (!cman_heard_lately(sm, sm->detect.peers[i].other.heard_ms))
+		if (!cman_is_recent(sm, sm->detect.peers[i].other.last_rx_ms))
 			found |= cman_bit(i);
-	return found & ~cman_ended(sm);
+	return found & ~cman_ended_acceptors(sm);
 }
 
 /* With each one that comes back the others get their full time again. */
@@ -490,19 +490,19 @@ static void note_reunion(struct cman_sm *sm)
 		detect->outage_start_ms = sm->now;
 	if (!together)
 		detect->missed = sm->members;
-	if (!together || (detect->missed & ~detect->unheard)) {
-		detect->missed &= detect->unheard;
-		detect->apart_ms = sm->now;
+	if (!together || (detect->missed & ~detect->unreachable)) {
+		detect->missed &= detect->unreachable;
+		detect->regained_ms = sm->now;
 		detect->grace_ms = grace_period_ms(sm);
-		detect->awaited = 0;
+		detect->in_grace = 0;
 	}
 	if (!together)
 		return;
-	if (!detect->awaited && find_awaited(sm))
-		cman_log(sm, CMAN_LOG_AWAITED, sm->self,
-			 max_t(u64, detect->grace_ms, cman_dead_ms(sm)) / 1000,
-			 cman_number(find_awaited(sm)));
-	detect->awaited = find_awaited(sm);
+	if (!detect->in_grace && find_awaited(sm))
+		cman_log(sm, CMAN_LOG_GRACE_PERIOD, sm->self,
+			 max_t(u64, detect->grace_ms, cman_detection_ms(sm)) / 1000,
+			 cman_set_to_u64(find_awaited(sm)));
+	detect->in_grace = find_awaited(sm);
 }
 
 /*
@@ -511,16 +511,16 @@ static void note_reunion(struct cman_sm *sm)
  */
 static cman_set spared(const struct cman_sm *sm)
 {
-	cman_set awaited = sm->detect.awaited;
+	cman_set awaited = sm->detect.in_grace;
 	u32 i;
 
 	if (!is_together(sm))
 		return 0;
-	cman_for_each(i, cman_hears(sm)) {
+	cman_for_each(i, cman_reachable_members(sm)) {
 		const struct cman_track *track = &sm->detect.peers[i].member;
 
-		if (cman_is_in_view(sm, track))
-			awaited |= track->awaited;
+		if (cman_in_same_view(sm, track))
+			awaited |= track->in_grace;
 	}
 	return awaited;
 }
@@ -530,8 +530,8 @@ static cman_set not_heard_by(const struct cman_evidence *evidence, u32 i)
 	cman_set set = 0;
 	u32 k;
 
-	cman_for_each(k, evidence->observers)
-		if (evidence->unheard[k] & cman_bit(i))
+	cman_for_each(k, evidence->reporters)
+		if (evidence->unreachable[k] & cman_bit(i))
 			set |= cman_bit(k);
 	return set;
 }
@@ -546,11 +546,11 @@ static void log_bad(struct cman_sm *sm, u32 i, bool silent,
 		return;
 	if (silent)
 		cman_log(sm, CMAN_LOG_DEAD, i,
-			 cman_number(not_heard_by(evidence, i)), 0);
+			 cman_set_to_u64(not_heard_by(evidence, i)), 0);
 	else if ((sm->detect.evict & cman_bit(i)) &&
 		 sm->now - peer->bad_since_ms >= 2 * sm->config.heartbeat_ms)
 		cman_log(sm, CMAN_LOG_EVICT, i,
-			 cman_number(sm->detect.unheard), 0);
+			 cman_set_to_u64(sm->detect.unreachable), 0);
 	else
 		return;
 	peer->bad_logged = true;
@@ -559,18 +559,18 @@ static void log_bad(struct cman_sm *sm, u32 i, bool silent,
 static void judge(struct cman_sm *sm)
 {
 	struct cman_detect *detect = &sm->detect;
-	cman_set ended = cman_ended(sm);
+	cman_set ended = cman_ended_acceptors(sm);
 	cman_set bad, silent, was_dead = detect->dead;
 	struct cman_evidence evidence;
 	u32 i;
 
 	note_reunion(sm);
 	gather(sm, &evidence);
-	silent = cman_dead(&evidence);
+	silent = cman_find_dead(&evidence);
 	detect->dead = silent | (sm->members & ended);
 	/* A link is not broken while the node at its other end has time to come back. */
-	detect->evict = cman_evict(&sm->config.nodes, &evidence,
-				   detect->dead | spared(sm));
+	detect->evict = cman_choose_evictions(&sm->config.nodes, &evidence,
+					      detect->dead | spared(sm));
 	bad = detect->dead | detect->evict;
 	cman_for_each(i, sm->members) {
 		struct cman_peer *peer = &detect->peers[i];
@@ -590,8 +590,8 @@ static void judge(struct cman_sm *sm)
 
 void cman_detect_tick(struct cman_sm *sm)
 {
-	sm->detect.unheard = find_unheard(sm);
-	sm->detect.rivals = find_rivals(sm);
+	sm->detect.unreachable = find_unheard(sm);
+	sm->detect.duplicates = find_rivals(sm);
 	if (sm->role != CMAN_ROLE_MEMBER)
 		return;
 	report(sm);
@@ -617,14 +617,14 @@ static bool any_older(const struct cman_sm *sm, cman_set set, u64 age_ms)
  * have not noticed yet, or heal. While there is no quorum, each of them has to end or
  * come back in any case.
  */
-cman_set cman_detect_remove(const struct cman_sm *sm)
+cman_set cman_detect_members_to_remove(const struct cman_sm *sm)
 {
 	const struct cman_detect *detect = &sm->detect;
 	u32 beat = sm->config.heartbeat_ms;
-	u64 link_ms = (u64)beat * (sm->config.dead_after / 2 + 3);
+	u64 link_ms = (u64)beat * (sm->config.dead_threshold / 2 + 3);
 	cman_set dead = detect->dead & ~spared(sm), remove = 0;
 
-	if (is_together(sm) && (sm->unsure || met_within(sm, REUNION_MS)))
+	if (is_together(sm) && (sm->link_unstable || met_within(sm, REUNION_MS)))
 		return 0;
 	if (any_older(sm, dead, beat))
 		remove |= dead;

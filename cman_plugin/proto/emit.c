@@ -29,7 +29,7 @@ void cman_log(struct cman_sm *sm, enum cman_log_code code, u32 index, u64 a,
 	if (!action)
 		return;
 	action->log.code = code;
-	if (index != CMAN_NOBODY) {
+	if (index != CMAN_NO_INDEX) {
 		action->log.nodeid = cman_nodeid(sm, index);
 		action->log.incarnation = sm->detect.peers[index].member.incarnation;
 	}
@@ -37,7 +37,7 @@ void cman_log(struct cman_sm *sm, enum cman_log_code code, u32 index, u64 a,
 	action->log.b = b;
 }
 
-void cman_msg_start(struct cman_sm *sm, struct cman_msg *msg, u8 type)
+void cman_msg_init(struct cman_sm *sm, struct cman_msg *msg, u8 type)
 {
 	memset(msg, 0, sizeof(*msg));
 	msg->type = type;
@@ -55,7 +55,7 @@ void cman_send(struct cman_sm *sm, cman_set dst, const struct cman_msg *msg)
 	size_t len;
 
 	/* T3: a node that is gone is told so, and nothing else. */
-	if (msg->type != CMAN_MSG_TABLE && msg->type != CMAN_MSG_EVICTED)
+	if (msg->type != CMAN_MSG_NODELIST && msg->type != CMAN_MSG_EVICTED)
 		dst &= sm->all & ~cman_self(sm);
 	/* The shell may have to repeat a HELLO to somebody who is not in the table. */
 	if (!dst && msg->type != CMAN_MSG_HELLO)
@@ -75,8 +75,8 @@ void cman_send(struct cman_sm *sm, cman_set dst, const struct cman_msg *msg)
 	out->used += len;
 }
 
-void cman_end(struct cman_sm *sm, enum cman_action_type type,
-	      enum vcs_leave_reason reason)
+void cman_terminate(struct cman_sm *sm, enum cman_action_type type,
+		    enum vcs_leave_reason reason)
 {
 	struct cman_action *action = cman_emit(sm, type);
 
@@ -84,52 +84,52 @@ void cman_end(struct cman_sm *sm, enum cman_action_type type,
 		return;
 	if (type == CMAN_ACT_EVICTED) {
 		action->evicted.reason = reason;
-		action->evicted.by = sm->leave.told_by;
+		action->evicted.by = sm->leave.evicted_by;
 	}
 	sm->role = CMAN_ROLE_ENDED;
 	sm->leave.lingering = false;
-	sm->quorate.yes = false;
+	sm->quorate.is_quorate = false;
 }
 
-void cman_end_refused(struct cman_sm *sm, enum cman_option option, u32 index)
+void cman_terminate_refused(struct cman_sm *sm, enum cman_option option, u32 index)
 {
 	struct cman_action *action = cman_emit(sm, CMAN_ACT_JOIN_REFUSED);
 
 	if (!action)
 		return;
 	action->refused.option = option;
-	if (index != CMAN_NOBODY) {
+	if (index != CMAN_NO_INDEX) {
 		action->refused.by = cman_nodeid(sm, index);
-		action->refused.pace = cman_pace(&sm->detect.peers[index].other);
+		action->refused.timing = cman_pack_timing(&sm->detect.peers[index].other);
 	}
 	sm->role = CMAN_ROLE_ENDED;
 }
 
-void cman_ask_decisions(struct cman_sm *sm, u32 index)
+void cman_request_decisions(struct cman_sm *sm, u32 index)
 {
 	struct cman_msg msg;
 
-	if (sm->now - sm->asked_ms < sm->config.heartbeat_ms / 4)
+	if (sm->now - sm->learn_request_ms < sm->config.heartbeat_ms / 4)
 		return;
-	sm->asked_ms = sm->now;
-	cman_msg_start(sm, &msg, CMAN_MSG_LEARN);
+	sm->learn_request_ms = sm->now;
+	cman_msg_init(sm, &msg, CMAN_MSG_LEARN);
 	cman_send(sm, cman_bit(index), &msg);
 }
 
-void cman_tell_decisions(struct cman_sm *sm, cman_set dst, u64 slot)
+void cman_send_decisions(struct cman_sm *sm, cman_set dst, u64 slot)
 {
 	size_t bytes = 0;
 	u64 next;
 
 	for (next = slot + 1; next <= sm->paxos.slot && bytes < CMAN_VALUE_MAX;
 	     next++) {
-		const struct cman_decided *decided =
-			cman_paxos_decided(&sm->paxos, next);
+		const struct cman_decision *decided =
+			cman_paxos_get_decision(&sm->paxos, next);
 		struct cman_msg msg;
 
 		if (!decided)
 			return;
-		cman_msg_start(sm, &msg, CMAN_MSG_DECIDE);
+		cman_msg_init(sm, &msg, CMAN_MSG_DECIDE);
 		msg.generation = decided->generation;
 		msg.slot = next;
 		msg.value = decided->value;
@@ -139,12 +139,12 @@ void cman_tell_decisions(struct cman_sm *sm, cman_set dst, u64 slot)
 	}
 }
 
-void cman_tell_evicted(struct cman_sm *sm, const struct cman_from *from)
+void cman_send_evicted(struct cman_sm *sm, const struct cman_from *from)
 {
 	u32 nodeid = cman_nodeid(sm, from->index), i;
 	struct cman_msg msg;
 
-	cman_msg_start(sm, &msg, CMAN_MSG_EVICTED);
+	cman_msg_init(sm, &msg, CMAN_MSG_EVICTED);
 	msg.incarnation = from->incarnation;
 	msg.code = VCS_LEAVE_FAILED;
 	for (i = 0; i < sm->state.nr_departed; i++)

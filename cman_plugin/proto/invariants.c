@@ -15,9 +15,9 @@ static const char *check_ended(const struct cman_sm *sm)
 
 	if (recover->ended & ~others)
 		return "a node has ended that is no other member";
-	if (sm->decide.ended & ~others)
+	if (sm->consensus.ended & ~others)
 		return "a proposal names a node that is no other member";
-	if (sm->paxos.leader.proposing && (recover->ended & ~sm->decide.ended))
+	if (sm->paxos.leader.proposing && (recover->ended & ~sm->consensus.ended))
 		return "a proposal goes on, and does not name all that have ended";
 	return NULL;
 }
@@ -35,7 +35,7 @@ static const char *check_fenced(const struct cman_sm *sm)
 	     recover->base))
 		return "fences of a time without a majority are kept";
 	cman_for_each(i, sm->all)
-		if (recover->fences[i].counts && recover->fences[i].incarnation)
+		if (recover->fences[i].covers_all && recover->fences[i].incarnation)
 			return "the fence of one incarnation counts for all";
 	return NULL;
 }
@@ -54,7 +54,7 @@ static const char *check_present(const struct cman_sm *sm)
 	return NULL;
 }
 
-const char *cman_invariants(const struct cman_sm *sm)
+const char *cman_check_invariants(const struct cman_sm *sm)
 {
 	const char *broken;
 

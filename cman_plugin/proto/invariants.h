@@ -5,6 +5,6 @@
 #include "state.h"
 
 /* After each event: NULL, or which rule between the sets of nodes is broken. */
-const char *cman_invariants(const struct cman_sm *sm);
+const char *cman_check_invariants(const struct cman_sm *sm);
 
 #endif /* _CMAN_INVARIANTS_H */

@@ -6,22 +6,22 @@
 
 static void begin_join(struct cman_sm *sm, u32 index)
 {
-	struct cman_action *action = cman_emit(sm, CMAN_ACT_WAITS);
+	struct cman_action *action = cman_emit(sm, CMAN_ACT_WAITING);
 
 	if (action) {
-		action->waits.what = CMAN_FORM_JOINS;
-		action->waits.missing = cman_bit(index);
+		action->wait.reason = CMAN_FORM_JOINING;
+		action->wait.missing = cman_bit(index);
 	}
-	cman_log(sm, CMAN_LOG_HISTORY_FOUND, index, 0, 0);
+	cman_log(sm, CMAN_LOG_CLUSTER_FOUND, index, 0, 0);
 	sm->role = CMAN_ROLE_JOINING;
 	sm->join.since_ms = sm->now;
-	sm->join.unanswered = false;
+	sm->join.no_reply = false;
 }
 
-void cman_join_history(struct cman_sm *sm, u32 index)
+void cman_join_cluster_found(struct cman_sm *sm, u32 index)
 {
-	sm->join.history_ms = sm->now;
-	if (sm->role == CMAN_ROLE_SEEKING && !sm->join.unanswered)
+	sm->join.cluster_rx_ms = sm->now;
+	if (sm->role == CMAN_ROLE_DISCOVERING && !sm->join.no_reply)
 		begin_join(sm, index);
 }
 
@@ -29,10 +29,10 @@ static void send_join(struct cman_sm *sm, cman_set dst)
 {
 	struct cman_msg msg;
 
-	cman_msg_start(sm, &msg, CMAN_MSG_JOIN);
+	cman_msg_init(sm, &msg, CMAN_MSG_JOIN);
 	msg.nonce = sm->join.bound;
-	msg.answers = sm->join.answers;
-	msg.attest = sm->attest;
+	msg.nr_responses = sm->join.nr_responses;
+	msg.join_info = sm->join_info;
 	cman_send(sm, dst, &msg);
 }
 
@@ -49,32 +49,32 @@ static bool is_ignored(const struct cman_sm *sm)
 
 static void seek_again(struct cman_sm *sm)
 {
-	sm->role = CMAN_ROLE_SEEKING;
-	sm->join.seek_since_ms = sm->now;
+	sm->role = CMAN_ROLE_DISCOVERING;
+	sm->join.discovery_start_ms = sm->now;
 	/* A view that the cluster has decided meanwhile is not taken. */
 	if (sm->join.bound)
-		sm->join.answers++;
+		sm->join.nr_responses++;
 	sm->join.bound = 0;
 }
 
 void cman_join_tick(struct cman_sm *sm)
 {
-	bool history = sm->now - sm->join.history_ms < 2 * cman_dead_ms(sm);
+	bool history = sm->now - sm->join.cluster_rx_ms < 2 * cman_detection_ms(sm);
 
-	if (sm->leave.wanted) {
-		cman_end(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
+	if (sm->leave.requested) {
+		cman_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
 		return;
 	}
 	if (sm->role == CMAN_ROLE_JOINING && (!history || is_ignored(sm))) {
 		if (history)
-			cman_log(sm, CMAN_LOG_UNANSWERED, sm->self, 0, 0);
-		sm->join.unanswered = history;
+			cman_log(sm, CMAN_LOG_JOIN_NO_REPLY, sm->self, 0, 0);
+		sm->join.no_reply = history;
 		seek_again(sm);
 	}
 	if (!history)
-		sm->join.unanswered = false;
+		sm->join.no_reply = false;
 	/* It goes on to ask while it looks for others: a link may become whole. */
-	if (sm->role == CMAN_ROLE_JOINING || sm->join.unanswered)
+	if (sm->role == CMAN_ROLE_JOINING || sm->join.no_reply)
 		send_join(sm, sm->all);
 }
 
@@ -88,23 +88,23 @@ static enum cman_drop on_challenge(struct cman_sm *sm,
 				   const struct cman_msg *msg)
 {
 	if (sm->role != CMAN_ROLE_JOINING &&
-	    !(sm->role == CMAN_ROLE_SEEKING && sm->join.unanswered))
+	    !(sm->role == CMAN_ROLE_DISCOVERING && sm->join.no_reply))
 		return CMAN_DROP_STATE;
 	if (!msg->nonce)
 		return CMAN_DROP_RANGE;
-	if (msg->answers != sm->join.answers)
+	if (msg->nr_responses != sm->join.nr_responses)
 		return CMAN_DROP_STALE;
 	if (sm->role != CMAN_ROLE_JOINING)
 		begin_join(sm, from->index);
 	sm->join.bound = msg->nonce;
-	sm->join.answers++;
+	sm->join.nr_responses++;
 	send_join(sm, cman_bit(from->index));
 	return CMAN_DROP_NONE;
 }
 
-enum cman_drop cman_join_packet(struct cman_sm *sm,
-				const struct cman_from *from,
-				const struct cman_msg *msg)
+enum cman_drop cman_join_recv(struct cman_sm *sm,
+			      const struct cman_from *from,
+			      const struct cman_msg *msg)
 {
 	if (msg->incarnation != sm->incarnation)
 		return CMAN_DROP_STALE;
@@ -114,7 +114,7 @@ enum cman_drop cman_join_packet(struct cman_sm *sm,
 		return CMAN_DROP_STATE;
 	if (!msg->code || msg->code >= CMAN_OPT_COUNT)
 		return CMAN_DROP_RANGE;
-	cman_end_refused(sm, msg->code, from->index);
+	cman_terminate_refused(sm, msg->code, from->index);
 	return CMAN_DROP_NONE;
 }
 
@@ -138,8 +138,8 @@ static const struct cman_entry *find_self(const struct cman_sm *sm,
  * was proposed on: the coordinator that made the other one relies on the answer. T2: and
  * only if it has taken no newer table since.
  */
-enum cman_drop cman_join_decision(struct cman_sm *sm,
-				  const struct cman_msg *msg)
+enum cman_drop cman_join_check_first_view(struct cman_sm *sm,
+					  const struct cman_msg *msg)
 {
 	enum cman_drop drop = cman_value_check(sm, msg->generation, msg->value,
 					       msg->value_len);
@@ -150,9 +150,9 @@ enum cman_drop cman_join_decision(struct cman_sm *sm,
 	entry = find_self(sm, &sm->next);
 	if (!entry)
 		return CMAN_DROP_STATE;
-	if (entry->nonce != sm->join.bound ||
-	    (sm->next.nodes.number <= sm->config.nodes.number && !cman_has_own_table(sm))) {
-		cman_end_refused(sm, CMAN_OPT_INCARNATION_ENDED, CMAN_NOBODY);
+	if (entry->nonce != sm->join.bound || (sm->next.nodes.version <= sm->config.nodes.version &&
+					       !cman_next_has_our_nodelist(sm))) {
+		cman_terminate_refused(sm, CMAN_OPT_INCARNATION_ENDED, CMAN_NO_INDEX);
 		return CMAN_DROP_STALE;
 	}
 	return CMAN_DROP_NONE;

@@ -9,14 +9,14 @@
 #include "state.h"
 
 /* A node with history was heard. */
-void cman_join_history(struct cman_sm *sm, u32 index);
+void cman_join_cluster_found(struct cman_sm *sm, u32 index);
 void cman_join_tick(struct cman_sm *sm);
 /* CHALLENGE, REFUSED. */
-enum cman_drop cman_join_packet(struct cman_sm *sm,
-				const struct cman_from *from,
-				const struct cman_msg *msg);
+enum cman_drop cman_join_recv(struct cman_sm *sm,
+			      const struct cman_from *from,
+			      const struct cman_msg *msg);
 /* NONE: this is the first view of this node. It is in sm->next then. */
-enum cman_drop cman_join_decision(struct cman_sm *sm,
-				  const struct cman_msg *msg);
+enum cman_drop cman_join_check_first_view(struct cman_sm *sm,
+					  const struct cman_msg *msg);
 
 #endif /* _CMAN_JOIN_H */

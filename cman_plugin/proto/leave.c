@@ -7,13 +7,13 @@
 /* No longer, that a leave may take two seconds. */
 #define LINGER_MS 1200
 
-void cman_leave_event(struct cman_sm *sm)
+void cman_leave_start(struct cman_sm *sm)
 {
-	sm->leave.wanted = true;
+	sm->leave.requested = true;
 	if (sm->role == CMAN_ROLE_MEMBER)
 		cman_leave_tick(sm);
 	else
-		cman_end(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
+		cman_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
 }
 
 /* Asks the coordinator to let this node go, again with each tick. */
@@ -22,19 +22,19 @@ void cman_leave_tick(struct cman_sm *sm)
 	u32 coordinator = cman_coordinator(sm);
 	struct cman_msg msg;
 
-	if (!sm->leave.wanted || sm->leave.lingering)
+	if (!sm->leave.requested || sm->leave.lingering)
 		return;
 	if (sm->members == cman_self(sm)) {
-		cman_end(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
+		cman_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
 	} else if (coordinator == sm->self) {
-		cman_leave_asked(sm, sm->self);
-	} else if (coordinator != CMAN_NOBODY) {
-		cman_msg_start(sm, &msg, CMAN_MSG_LEAVE);
+		cman_leave_recv_request(sm, sm->self);
+	} else if (coordinator != CMAN_NO_INDEX) {
+		cman_msg_init(sm, &msg, CMAN_MSG_LEAVE);
 		cman_send(sm, cman_bit(coordinator), &msg);
 	}
 }
 
-void cman_leave_asked(struct cman_sm *sm, u32 index)
+void cman_leave_recv_request(struct cman_sm *sm, u32 index)
 {
 	sm->leave.leavers |= cman_bit(index);
 }
@@ -45,42 +45,42 @@ void cman_leave_asked(struct cman_sm *sm, u32 index)
  */
 static enum cman_drop give_up(struct cman_sm *sm)
 {
-	if (sm->quorate.yes ||
-	    sm->now - sm->quorate.last_ms < 2 * cman_dead_ms(sm))
-		return CMAN_DROP_LIFETIME;
-	cman_log(sm, CMAN_LOG_GIVES_UP, sm->self, 0, 0);
-	cman_end(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
+	if (sm->quorate.is_quorate ||
+	    sm->now - sm->quorate.last_ms < 2 * cman_detection_ms(sm))
+		return CMAN_DROP_UUID;
+	cman_log(sm, CMAN_LOG_SELF_EVICT, sm->self, 0, 0);
+	cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
 	return CMAN_DROP_NONE;
 }
 
-enum cman_drop cman_leave_told(struct cman_sm *sm, const struct cman_from *from,
-			       const struct cman_msg *msg)
+enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_from *from,
+				       const struct cman_msg *msg)
 {
 	if (msg->incarnation != sm->incarnation)
 		return CMAN_DROP_STALE;
 	if (msg->code > VCS_LEAVE_POWERED_OFF)
 		return CMAN_DROP_RANGE;
 	if (sm->role != CMAN_ROLE_MEMBER) {
-		cman_end_refused(sm, CMAN_OPT_INCARNATION_ENDED, from->index);
+		cman_terminate_refused(sm, CMAN_OPT_INCARNATION_ENDED, from->index);
 		return CMAN_DROP_NONE;
 	}
-	sm->leave.told_by = cman_nodeid(sm, from->index);
-	if (!cman_same_lifetime(&msg->uuid, &sm->state.uuid))
+	sm->leave.evicted_by = cman_nodeid(sm, from->index);
+	if (!cman_uuid_equal(&msg->uuid, &sm->state.uuid))
 		return give_up(sm);
 	if (!from->member && msg->generation == sm->state.generation) {
 		/* Each had the other fenced, and knows another view. */
 		if (!sm->config.two_node)
 			return give_up(sm);
-		sm->leave.cut_off = true;
+		sm->leave.mutually_fenced = true;
 		return CMAN_DROP_NONE;
 	}
 	/* A member of this view says it of a node that was fenced for the next. */
 	if (msg->generation < sm->state.generation)
 		return CMAN_DROP_STALE;
-	if (sm->leave.wanted && msg->code == VCS_LEAVE_CLEAN)
-		cman_end(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
+	if (sm->leave.requested && msg->code == VCS_LEAVE_CLEAN)
+		cman_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
 	else
-		cman_end(sm, CMAN_ACT_EVICTED, msg->code);
+		cman_terminate(sm, CMAN_ACT_EVICTED, msg->code);
 	return CMAN_DROP_NONE;
 }
 
@@ -89,7 +89,7 @@ static bool is_larger(const struct cman_sm *sm, const struct cman_msg *msg)
 {
 	bool quorate = msg->flags & CMAN_HELLO_QUORATE;
 
-	if (quorate != sm->quorate.yes)
+	if (quorate != sm->quorate.is_quorate)
 		return quorate;
 	/* An earlier release says no votes, and never gives way. */
 	if (quorate && !msg->votes)
@@ -106,25 +106,25 @@ static bool is_larger(const struct cman_sm *sm, const struct cman_msg *msg)
  * that stood still believes for one detection time that its old cluster is quorate: nobody
  * gives way to that.
  */
-void cman_leave_meets(struct cman_sm *sm, const struct cman_msg *msg)
+void cman_leave_if_weaker_cluster(struct cman_sm *sm, const struct cman_msg *msg)
 {
 	struct cman_leave *leave = &sm->leave;
 
 	if (sm->role != CMAN_ROLE_MEMBER || leave->lingering ||
 	    msg->role != CMAN_ROLE_MEMBER ||
-	    cman_same_lifetime(&msg->uuid, &sm->state.uuid) ||
+	    cman_uuid_equal(&msg->uuid, &sm->state.uuid) ||
 	    !is_larger(sm, msg))
 		return;
-	if (sm->now - leave->larger_ms >= cman_hold_ms(sm))
-		leave->larger_since_ms = sm->now;
-	leave->larger_ms = sm->now;
-	if (sm->now - leave->larger_since_ms < 2 * cman_hold_ms(sm))
+	if (sm->now - leave->stronger_rx_ms >= cman_hold_ms(sm))
+		leave->stronger_since_ms = sm->now;
+	leave->stronger_rx_ms = sm->now;
+	if (sm->now - leave->stronger_since_ms < 2 * cman_hold_ms(sm))
 		return;
-	cman_log(sm, CMAN_LOG_GIVES_UP, sm->self, 0, 0);
-	cman_end(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
+	cman_log(sm, CMAN_LOG_SELF_EVICT, sm->self, 0, 0);
+	cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
 }
 
-void cman_leave_departed(struct cman_sm *sm)
+void cman_leave_handle_removal(struct cman_sm *sm)
 {
 	enum vcs_leave_reason reason = VCS_LEAVE_FAILED;
 	u32 i;
@@ -132,13 +132,13 @@ void cman_leave_departed(struct cman_sm *sm)
 	for (i = 0; i < sm->state.nr_departed; i++)
 		if (sm->state.departed[i].nodeid == sm->config.nodeid)
 			reason = sm->state.departed[i].reason;
-	if (sm->leave.wanted && reason == VCS_LEAVE_CLEAN) {
+	if (sm->leave.requested && reason == VCS_LEAVE_CLEAN) {
 		sm->leave.lingering = true;
 		sm->leave.until_ms = sm->now +
-			min_t(u64, cman_dead_ms(sm), LINGER_MS);
+			min_t(u64, cman_detection_ms(sm), LINGER_MS);
 		return;
 	}
-	cman_end(sm, CMAN_ACT_EVICTED, reason);
+	cman_terminate(sm, CMAN_ACT_EVICTED, reason);
 }
 
 void cman_leave_linger(struct cman_sm *sm)
@@ -150,13 +150,13 @@ void cman_leave_linger(struct cman_sm *sm)
 		if (sm->detect.peers[i].member.slot < sm->paxos.slot)
 			behind |= cman_bit(i);
 	if (!behind || sm->now >= sm->leave.until_ms) {
-		cman_end(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
+		cman_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
 		return;
 	}
-	cman_tell_decisions(sm, behind, sm->paxos.slot - 1);
+	cman_send_decisions(sm, behind, sm->paxos.slot - 1);
 }
 
-void cman_leave_view(struct cman_sm *sm)
+void cman_leave_view_changed(struct cman_sm *sm)
 {
 	sm->leave.leavers = 0;
 }

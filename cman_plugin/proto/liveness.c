@@ -5,46 +5,46 @@
  * A view may let in an incarnation that never hears of it, and that forms
  * another cluster with others. Such a node never acts as a member of this one.
  */
-bool cman_is_elsewhere(const struct cman_sm *sm, const struct cman_track *track)
+bool cman_in_other_cluster(const struct cman_sm *sm, const struct cman_track *track)
 {
 	return track->role == CMAN_ROLE_MEMBER &&
-	       !cman_same_lifetime(&track->uuid, &sm->state.uuid);
+	       !cman_uuid_equal(&track->uuid, &sm->state.uuid);
 }
 
-bool cman_is_in_view(const struct cman_sm *sm, const struct cman_track *track)
+bool cman_in_same_view(const struct cman_sm *sm, const struct cman_track *track)
 {
 	return track->role == CMAN_ROLE_MEMBER &&
-	       !cman_is_elsewhere(sm, track) &&
+	       !cman_in_other_cluster(sm, track) &&
 	       track->generation == sm->state.generation;
 }
 
-cman_set cman_heard(const struct cman_sm *sm)
+cman_set cman_live_nodes(const struct cman_sm *sm)
 {
 	cman_set heard = cman_self(sm);
 	u32 i;
 
-	cman_for_each(i, cman_watched(sm)) {
+	cman_for_each(i, cman_monitored_nodes(sm)) {
 		const struct cman_peer *peer = &sm->detect.peers[i];
 
-		if (cman_heard_lately(sm, peer->member.heard_ms) ||
-		    cman_heard_lately(sm, peer->other.heard_ms))
+		if (cman_is_recent(sm, peer->member.last_rx_ms) ||
+		    cman_is_recent(sm, peer->other.last_rx_ms))
 			heard |= cman_bit(i);
 	}
 	return heard;
 }
 
 /* Not detect.unheard: a member that is stalled, or elsewhere, runs. */
-bool cman_hears_earlier(const struct cman_sm *sm, u32 index)
+bool cman_prev_incarnation_alive(const struct cman_sm *sm, u32 index)
 {
 	const struct cman_peer *peer = &sm->detect.peers[index];
 	cman_set bit = cman_bit(index);
 
-	if (cman_heard_lately(sm, peer->before_ms))
+	if (cman_is_recent(sm, peer->prev_other_rx_ms))
 		return true;
 	if (sm->members & bit)
 		return !(sm->detect.lost & bit) &&
 		       sm->now < peer->member.deadline_ms;
-	return cman_heard_lately(sm, peer->member.heard_ms);
+	return cman_is_recent(sm, peer->member.last_rx_ms);
 }
 
 /*
@@ -52,62 +52,62 @@ bool cman_hears_earlier(const struct cman_sm *sm, u32 index)
  * machine may have the same nodeid. The one before must at least be silent for
  * longer than detection, here and at every node that is heard.
  */
-bool cman_is_replaced(const struct cman_sm *sm, u32 index)
+bool cman_prev_incarnation_silent(const struct cman_sm *sm, u32 index)
 {
 	cman_set bit = cman_bit(index), set;
 	u32 i;
 
-	if (cman_hears_earlier(sm, index))
+	if (cman_prev_incarnation_alive(sm, index))
 		return false;
-	set = cman_watched(sm) & ~sm->detect.unheard & ~bit;
+	set = cman_monitored_nodes(sm) & ~sm->detect.unreachable & ~bit;
 	cman_for_each(i, set) {
 		const struct cman_peer *peer = &sm->detect.peers[i];
 		const struct cman_track *track = sm->members & cman_bit(i) ?
 						 &peer->member : &peer->other;
 
-		if (track->rivals & bit)
+		if (track->duplicates & bit)
 			return false;
-		if ((sm->members & bit) && cman_is_in_view(sm, track) &&
-		    !(track->unheard & bit))
+		if ((sm->members & bit) && cman_in_same_view(sm, track) &&
+		    !(track->unreachable & bit))
 			return false;
 	}
 	return true;
 }
 
 /* A member of a cluster may go on to write when it falls silent. */
-u32 cman_outsider_here(const struct cman_sm *sm)
+u32 cman_local_unknown_node(const struct cman_sm *sm)
 {
-	const struct cman_outsiders *outsiders = &sm->detect.outsiders;
+	const struct cman_unknown_nodes *outsiders = &sm->detect.unknown;
 
 	/* The other nodes of its old table form no cluster either. */
-	if (cman_has_notice(sm) && !cman_is_removed(sm))
+	if (cman_has_removal_notice(sm) && !cman_is_removed(sm))
 		return sm->config.nodeid;
 	if (outsiders->nr_members)
 		return outsiders->members[outsiders->nr_members - 1];
-	return sm->now - outsiders->seeker_ms < sm->config.formation_wait_ms ?
-	       outsiders->seeker : 0;
+	return sm->now - outsiders->discovering_ms < sm->config.formation_wait_ms ?
+	       outsiders->discovering : 0;
 }
 
-u32 cman_outsider(const struct cman_sm *sm)
+u32 cman_any_unknown_node(const struct cman_sm *sm)
 {
-	u32 nodeid = cman_outsider_here(sm), i;
+	u32 nodeid = cman_local_unknown_node(sm), i;
 
-	cman_for_each(i, cman_watched(sm)) {
+	cman_for_each(i, cman_monitored_nodes(sm)) {
 		const struct cman_track *track = &sm->detect.peers[i].other;
 
-		if (!nodeid && cman_heard_lately(sm, track->heard_ms) &&
-		    track->role == CMAN_ROLE_SEEKING)
-			nodeid = track->outsider;
+		if (!nodeid && cman_is_recent(sm, track->last_rx_ms) &&
+		    track->role == CMAN_ROLE_DISCOVERING)
+			nodeid = track->unknown_nodeid;
 	}
 	return nodeid;
 }
 
-u64 cman_lowest(const struct cman_sm *sm)
+u64 cman_min_reachable_slot(const struct cman_sm *sm)
 {
 	u64 lowest = sm->paxos.slot;
 	u32 i;
 
-	cman_for_each(i, cman_hears(sm))
+	cman_for_each(i, cman_reachable_members(sm))
 		lowest = min_t(u64, lowest, sm->detect.peers[i].member.slot);
 	return lowest;
 }
@@ -116,17 +116,17 @@ u64 cman_lowest(const struct cman_sm *sm)
  * If the link to a member is broken, the members that hear it say how far it
  * is: one broken link must not stop all nodes.
  */
-u64 cman_slot_of(const struct cman_sm *sm, u32 index)
+u64 cman_member_slot(const struct cman_sm *sm, u32 index)
 {
 	u64 slot = sm->detect.peers[index].member.slot;
 	u32 i;
 
-	cman_for_each(i, sm->members & cman_watched(sm)) {
+	cman_for_each(i, sm->members & cman_monitored_nodes(sm)) {
 		const struct cman_track *track = &sm->detect.peers[i].member;
 
-		if (cman_is_in_view(sm, track) &&
-		    !(track->unheard & cman_bit(index)))
-			slot = max_t(u64, slot, track->lowest);
+		if (cman_in_same_view(sm, track) &&
+		    !(track->unreachable & cman_bit(index)))
+			slot = max_t(u64, slot, track->min_slot);
 	}
 	return slot;
 }
@@ -138,12 +138,12 @@ u64 cman_slot_of(const struct cman_sm *sm, u32 index)
 static cman_set silent(const struct cman_sm *sm)
 {
 	cman_set found = 0;
-	u64 grace = cman_hold_ms(sm) - cman_dead_ms(sm);
+	u64 grace = cman_hold_ms(sm) - cman_detection_ms(sm);
 	u32 i;
 
 	if (!grace)
 		return 0;
-	cman_for_each(i, sm->members & cman_watched(sm)) {
+	cman_for_each(i, sm->members & cman_monitored_nodes(sm)) {
 		if (sm->now + grace >= sm->detect.peers[i].member.deadline_ms)
 			found |= cman_bit(i);
 	}
@@ -157,5 +157,5 @@ u32 cman_coordinator(const struct cman_sm *sm)
 
 	if (sm->progress_age_ms > sm->config.stall_ms)
 		good &= ~cman_self(sm);
-	return good ? cman_first(good) : CMAN_NOBODY;
+	return good ? cman_set_first(good) : CMAN_NO_INDEX;
 }

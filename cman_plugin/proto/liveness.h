@@ -11,18 +11,18 @@
  */
 
 /* A node that is silent for so long is suspect. */
-static inline u64 cman_dead_ms(const struct cman_sm *sm)
+static inline u64 cman_detection_ms(const struct cman_sm *sm)
 {
-	return (u64)sm->config.heartbeat_ms * sm->config.dead_after;
+	return (u64)sm->config.heartbeat_ms * sm->config.dead_threshold;
 }
 
 /* The same, or longer where the transport says at once which nodes are lost. */
 static inline u64 cman_hold_ms(const struct cman_sm *sm)
 {
-	return max_t(u64, sm->config.hold_ms, cman_dead_ms(sm));
+	return max_t(u64, sm->config.hold_ms, cman_detection_ms(sm));
 }
 
-static inline bool cman_heard_lately(const struct cman_sm *sm, u64 heard_ms)
+static inline bool cman_is_recent(const struct cman_sm *sm, u64 heard_ms)
 {
 	return heard_ms && sm->now - heard_ms < cman_hold_ms(sm);
 }
@@ -35,41 +35,41 @@ static inline u64 cman_postpone(const struct cman_sm *sm, u64 since_ms,
 }
 
 /* Whose heartbeats this node watches: everybody's. */
-static inline cman_set cman_watched(const struct cman_sm *sm)
+static inline cman_set cman_monitored_nodes(const struct cman_sm *sm)
 {
 	return sm->all & ~cman_self(sm);
 }
 
 /* The other members that this node hears. */
-static inline cman_set cman_hears(const struct cman_sm *sm)
+static inline cman_set cman_reachable_members(const struct cman_sm *sm)
 {
-	return sm->members & cman_watched(sm) & ~sm->detect.unheard;
+	return sm->members & cman_monitored_nodes(sm) & ~sm->detect.unreachable;
 }
 
 /* Do its table and that of this node come from the same table 0? */
-static inline bool cman_is_kin(const struct cman_sm *sm, const struct cman_track *track)
+static inline bool cman_has_same_origin(const struct cman_sm *sm, const struct cman_track *track)
 {
 	return track->origin == cman_origin(sm);
 }
 
 /* Is it a member of another lifetime? */
-bool cman_is_elsewhere(const struct cman_sm *sm, const struct cman_track *track);
+bool cman_in_other_cluster(const struct cman_sm *sm, const struct cman_track *track);
 /* Is its word about the view that this node has? */
-bool cman_is_in_view(const struct cman_sm *sm, const struct cman_track *track);
+bool cman_in_same_view(const struct cman_sm *sm, const struct cman_track *track);
 /* The nodes that were heard lately, whichever incarnation. */
-cman_set cman_heard(const struct cman_sm *sm);
+cman_set cman_live_nodes(const struct cman_sm *sm);
 /* Is an incarnation heard that came before the newest one of that node? */
-bool cman_hears_earlier(const struct cman_sm *sm, u32 index);
+bool cman_prev_incarnation_alive(const struct cman_sm *sm, u32 index);
 /* P9: for whom does this node form no cluster, by what it heard itself? A nodeid; 0 nobody. */
-u32 cman_outsider_here(const struct cman_sm *sm);
+u32 cman_local_unknown_node(const struct cman_sm *sm);
 /* The same, also by the word of other nodes that look for a cluster. */
-u32 cman_outsider(const struct cman_sm *sm);
+u32 cman_any_unknown_node(const struct cman_sm *sm);
 /* S5: were these silent for long enough, here and at each node heard? */
-bool cman_is_replaced(const struct cman_sm *sm, u32 index);
+bool cman_prev_incarnation_silent(const struct cman_sm *sm, u32 index);
 /* All members that this node hears know what is decided up to here. */
-u64 cman_lowest(const struct cman_sm *sm);
+u64 cman_min_reachable_slot(const struct cman_sm *sm);
 /* The last decision that a member knows, as far as others can tell. */
-u64 cman_slot_of(const struct cman_sm *sm, u32 index);
+u64 cman_member_slot(const struct cman_sm *sm, u32 index);
 
 /* Which member proposes views and records: each node finds it by what it hears. */
 

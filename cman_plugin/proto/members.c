@@ -6,46 +6,47 @@ bool cman_is_member(struct cman_sm *sm, u32 index, u64 incarnation)
 {
 	if (!(sm->members & cman_bit(index)))
 		return false;
-	return cman_entry(sm, index)->incarnation == incarnation;
+	return cman_member_entry(sm, index)->incarnation == incarnation;
 }
 
 u64 cman_member_incarnation(const struct cman_sm *sm, u32 nodeid)
 {
 	u32 index = cman_index(&sm->config.nodes, nodeid);
 
-	if (index == CMAN_NOBODY || !(sm->members & cman_bit(index)))
+	if (index == CMAN_NO_INDEX || !(sm->members & cman_bit(index)))
 		return 0;
 	return sm->state.members[sm->entry_of[index]].incarnation;
 }
 
-void cman_members_table(struct cman_sm *sm, const struct cman_nodes *nodes)
+void cman_members_set_nodelist(struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
 	struct cman_config *config = &sm->config;
 
 	config->nodes = *nodes;
-	if (nodes->number) {
-		config->table_digest = cman_nodes_digest(nodes, nodes->origin);
+	if (nodes->version) {
+		config->nodelist_digest = cman_nodelist_digest(nodes, nodes->origin);
 		config->two_node = nodes->two_node && !cman_is_joint(nodes);
 	}
-	cman_options_from(&sm->options, config);
+	cman_options_from_config(&sm->options, config);
 	sm->self = cman_index(nodes, config->nodeid);
 	sm->paxos.self = sm->self;
-	sm->all = cman_all(nodes);
-	sm->welcome = cman_welcome(nodes);
+	sm->all = cman_configured_nodes(nodes);
+	sm->eligible = cman_eligible_nodes(nodes);
 	sm->quorum = cman_majority(nodes, sm->all);
 	sm->need = config->two_node ? 1 : sm->quorum;
 }
 
-bool cman_has_own_table(const struct cman_sm *sm)
+bool cman_next_has_our_nodelist(const struct cman_sm *sm)
 {
-	const struct cman_nodes *nodes = &sm->next.nodes;
+	const struct cman_nodelist *nodes = &sm->next.nodes;
 
-	return nodes->number ? cman_nodes_digest(nodes, nodes->origin) == sm->config.table_digest :
-			       !sm->config.nodes.number;
+	return nodes->version ?
+		       cman_nodelist_digest(nodes, nodes->origin) == sm->config.nodelist_digest :
+		       !sm->config.nodes.version;
 }
 
 /* The decoded view in sm->next becomes the state. */
-void cman_members_take(struct cman_sm *sm)
+void cman_members_install_view(struct cman_sm *sm)
 {
 	u32 i;
 
@@ -96,35 +97,36 @@ enum cman_drop cman_value_check(struct cman_sm *sm, u64 generation,
 {
 	enum cman_drop drop;
 
-	if (value[0] == CMAN_VALUE_RECORDS)
+	if (value[0] == CMAN_VALUE_BATCH)
 		return cman_batch_check(value, len);
 	drop = cman_state_decode(&sm->next, value, len);
 	if (drop)
 		return drop;
-	return sm->next.generation == generation + 1 ? cman_next_check(sm) : CMAN_DROP_RANGE;
+	return sm->next.generation == generation + 1 ? cman_next_view_check(sm) : CMAN_DROP_RANGE;
 }
 
-enum cman_drop cman_next_check(const struct cman_sm *sm)
+enum cman_drop cman_next_view_check(const struct cman_sm *sm)
 {
-	const struct cman_nodes *nodes = &sm->config.nodes;
+	const struct cman_nodelist *nodes = &sm->config.nodes;
 	cman_set all;
 	u32 i;
 
-	if (sm->next.nodes.number > nodes->number) {
+	if (sm->next.nodes.version > nodes->version) {
 		nodes = &sm->next.nodes;
 		/* A shell that stores no tables is not made for another one. */
-		if (!sm->change.stored || nodes->origin != cman_origin(sm) ||
-		    cman_index(nodes, sm->config.nodeid) == CMAN_NOBODY ||
-		    (sm->role == CMAN_ROLE_MEMBER && !cman_keeps_indexes(nodes, &sm->config.nodes)))
+		if (!sm->reconfig.stored || nodes->origin != cman_origin(sm) ||
+		    cman_index(nodes, sm->config.nodeid) == CMAN_NO_INDEX ||
+		    (sm->role == CMAN_ROLE_MEMBER &&
+		     !cman_preserves_indexes(nodes, &sm->config.nodes)))
 			return CMAN_DROP_RANGE;
 	}
-	all = cman_all(nodes);
+	all = cman_configured_nodes(nodes);
 	if (sm->next.fenced & ~all)
 		return CMAN_DROP_RANGE;
 	for (i = 0; i < sm->next.nr_members; i++) {
 		u32 index = cman_index(nodes, sm->next.members[i].nodeid);
 
-		if (index == CMAN_NOBODY || !(all & ~sm->next.fenced & cman_bit(index)))
+		if (index == CMAN_NO_INDEX || !(all & ~sm->next.fenced & cman_bit(index)))
 			return CMAN_DROP_RANGE;
 	}
 	return CMAN_DROP_NONE;

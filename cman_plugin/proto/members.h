@@ -18,7 +18,7 @@ static inline u32 cman_nodeid(const struct cman_sm *sm, u32 index)
 /* The digest of the table that a person wrote. */
 static inline u64 cman_config_origin(const struct cman_config *config)
 {
-	return config->nodes.number ? config->nodes.origin : config->table_digest;
+	return config->nodes.version ? config->nodes.origin : config->nodelist_digest;
 }
 
 static inline u64 cman_origin(const struct cman_sm *sm)
@@ -29,18 +29,18 @@ static inline u64 cman_origin(const struct cman_sm *sm)
 /* T3: was this node removed, by a change that is over? */
 static inline bool cman_is_removed(const struct cman_sm *sm)
 {
-	const struct cman_nodes *nodes = &sm->config.nodes;
+	const struct cman_nodelist *nodes = &sm->config.nodes;
 
-	return !cman_is_joint(nodes) && nodes->node[sm->self].standing != CMAN_IN;
+	return !cman_is_joint(nodes) && nodes->node[sm->self].state != CMAN_NODE_ACTIVE;
 }
 
 /*
  * T3: has a notice said so, which the table of this node does not know? The number of that table
  * says nothing: this node may have forced it.
  */
-static inline bool cman_has_notice(const struct cman_sm *sm)
+static inline bool cman_has_removal_notice(const struct cman_sm *sm)
 {
-	return sm->change.removed_in > sm->config.nodes.node[sm->self].notice.number;
+	return sm->reconfig.removed_in > sm->config.nodes.node[sm->self].notice.version;
 }
 
 /* Do these nodes have more than half of all votes? */
@@ -50,25 +50,25 @@ static inline bool cman_is_majority(const struct cman_sm *sm, cman_set set)
 }
 
 /* May they go on alone? A majority may, and with two_node either node. */
-static inline bool cman_is_enough(const struct cman_sm *sm, cman_set set)
+static inline bool cman_has_needed_votes(const struct cman_sm *sm, cman_set set)
 {
 	return cman_has_votes(&sm->config.nodes, set, sm->need);
 }
 
 /* Acceptors that have ended: this node found that itself, or accepted a proposal that says so. */
-static inline cman_set cman_ended(const struct cman_sm *sm)
+static inline cman_set cman_ended_acceptors(const struct cman_sm *sm)
 {
-	return sm->recover.ended | sm->decide.ended;
+	return sm->recover.ended | sm->consensus.ended;
 }
 
 /* Only for an index in sm->members. */
-static inline struct cman_entry *cman_entry(struct cman_sm *sm, u32 index)
+static inline struct cman_entry *cman_member_entry(struct cman_sm *sm, u32 index)
 {
 	return &sm->state.members[sm->entry_of[index]];
 }
 
-static inline bool cman_same_lifetime(const struct vcs_uuid *a,
-				      const struct vcs_uuid *b)
+static inline bool cman_uuid_equal(const struct vcs_uuid *a,
+				   const struct vcs_uuid *b)
 {
 	return !memcmp(a, b, sizeof(*a));
 }
@@ -85,13 +85,13 @@ u64 cman_member_incarnation(const struct cman_sm *sm, u32 nodeid);
 enum cman_drop cman_value_check(struct cman_sm *sm, u64 generation,
 				const u8 *value, size_t len);
 /* Does the view in sm->next fit the table? */
-enum cman_drop cman_next_check(const struct cman_sm *sm);
+enum cman_drop cman_next_view_check(const struct cman_sm *sm);
 /* @nodes becomes the table of this node, which is in it. */
-void cman_members_table(struct cman_sm *sm, const struct cman_nodes *nodes);
+void cman_members_set_nodelist(struct cman_sm *sm, const struct cman_nodelist *nodes);
 /* Has the view in sm->next the table that this node has? */
-bool cman_has_own_table(const struct cman_sm *sm);
+bool cman_next_has_our_nodelist(const struct cman_sm *sm);
 /* The view in sm->next becomes the one that this node is in. */
-void cman_members_take(struct cman_sm *sm);
+void cman_members_install_view(struct cman_sm *sm);
 /* The view, as the shell publishes it. */
 void cman_view_fill(const struct cman_sm *sm, struct cman_view *view);
 

@@ -5,7 +5,7 @@
 
 #define HAS_NOTICE	0x80	/* in the byte of a node's standing */
 
-bool cman_nodes_add(struct cman_nodes *nodes, u32 nodeid, u32 votes)
+bool cman_nodelist_add(struct cman_nodelist *nodes, u32 nodeid, u32 votes)
 {
 	u32 i = nodes->nr;
 
@@ -18,12 +18,12 @@ bool cman_nodes_add(struct cman_nodes *nodes, u32 nodeid, u32 votes)
 	return true;
 }
 
-static u32 votes_before(const struct cman_nodes *nodes, cman_set set)
+static u32 votes_before(const struct cman_nodelist *nodes, cman_set set)
 {
 	u32 votes = 0, i;
 
 	cman_for_each(i, set)
-		votes += nodes->node[i].votes_before;
+		votes += nodes->node[i].old_votes;
 	return votes;
 }
 
@@ -31,46 +31,46 @@ static const char *check_vote(u32 votes, u8 standing)
 {
 	if (votes > CMAN_VOTES_MAX)
 		return "votes: more than 1000";
-	if (standing > CMAN_GONE || (standing != CMAN_IN && votes))
+	if (standing > CMAN_NODE_TOMBSTONE || (standing != CMAN_NODE_ACTIVE && votes))
 		return "votes: a node that was removed has none";
 	return NULL;
 }
 
-static const char *check_node(const struct cman_nodes *nodes, u32 i)
+static const char *check_node(const struct cman_nodelist *nodes, u32 i)
 {
 	const struct cman_node *node = &nodes->node[i];
 
 	if (!node->nodeid)
 		return "nodes: 0 is not a node id";
 	if (cman_index(nodes, node->nodeid) != i ||
-	    (!nodes->number && i && node->nodeid < node[-1].nodeid))
+	    (!nodes->version && i && node->nodeid < node[-1].nodeid))
 		return "nodes: not sorted, or one twice";
-	if (!cman_is_joint(nodes) && (node->votes_before || node->standing_before))
+	if (!cman_is_joint(nodes) && (node->old_votes || node->old_state))
 		return "nodes: a change is half written";
-	return check_vote(node->votes, node->standing) ?:
-	       check_vote(node->votes_before, node->standing_before);
+	return check_vote(node->votes, node->state) ?:
+	       check_vote(node->old_votes, node->old_state);
 }
 
 /* By the table that holds once a change is over. */
-const char *cman_two_node_check(const struct cman_nodes *nodes)
+const char *cman_two_node_check(const struct cman_nodelist *nodes)
 {
 	u32 nr = 0, ones = 0, i;
 
-	cman_for_each(i, cman_below(nodes->nr)) {
-		nr += nodes->node[i].standing != CMAN_GONE;
+	cman_for_each(i, cman_set_below(nodes->nr)) {
+		nr += nodes->node[i].state != CMAN_NODE_TOMBSTONE;
 		ones += nodes->node[i].votes == 1;
 	}
 	return nr == 2 && ones == 2 ? NULL : "two_node: needs two nodes of one vote each";
 }
 
-const char *cman_nodes_check(const struct cman_nodes *nodes)
+const char *cman_nodelist_check(const struct cman_nodelist *nodes)
 {
 	const char *bad;
 	u32 i;
 
 	if (!nodes->nr || nodes->nr > CMAN_NODES_MAX)
 		return "nodes: 1 to 64 of them";
-	cman_for_each(i, cman_below(nodes->nr)) {
+	cman_for_each(i, cman_set_below(nodes->nr)) {
 		bad = check_node(nodes, i);
 		if (bad)
 			return bad;
@@ -79,7 +79,7 @@ const char *cman_nodes_check(const struct cman_nodes *nodes)
 		return "fence_delay: a minute at most, and only with two_node";
 	if (nodes->two_node)
 		return cman_two_node_check(nodes);
-	return cman_votes(nodes, cman_all(nodes)) ? NULL : "votes: nobody has any";
+	return cman_votes(nodes, cman_configured_nodes(nodes)) ? NULL : "votes: nobody has any";
 }
 
 /* The digest detects misconfiguration; authentication is by the cluster key. */
@@ -102,7 +102,7 @@ static u64 mix_bytes(u64 digest, const void *data, size_t len)
 	return digest;
 }
 
-u64 cman_nodes_digest(const struct cman_nodes *nodes, u64 seed)
+u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed)
 {
 	u64 digest = mix(FNV64_BASIS, nodes->nr);
 	const struct cman_node *node;
@@ -110,139 +110,139 @@ u64 cman_nodes_digest(const struct cman_nodes *nodes, u64 seed)
 	for (node = nodes->node; node < nodes->node + nodes->nr; node++) {
 		digest = mix(mix(digest, node->nodeid), node->votes);
 		/* Table 0 may have other addresses on each node. */
-		if (!nodes->number)
+		if (!nodes->version)
 			continue;
-		digest = mix(digest, node->standing << 16 | node->where.port);
-		digest = mix(digest, get_unaligned_le64(node->where.ip));
-		digest = mix(digest, get_unaligned_le64(node->where.ip + 8));
+		digest = mix(digest, node->state << 16 | node->addr.port);
+		digest = mix(digest, get_unaligned_le64(node->addr.ip));
+		digest = mix(digest, get_unaligned_le64(node->addr.ip + 8));
 	}
-	if (nodes->number) {
-		digest = mix(digest, nodes->number << 1 | nodes->two_node);
+	if (nodes->version) {
+		digest = mix(digest, nodes->version << 1 | nodes->two_node);
 		digest = mix_bytes(digest, nodes->keys, nodes->nr_keys * VCS_KEY_LEN);
-		digest = mix_bytes(digest, nodes->notes, nodes->notes_len);
+		digest = mix_bytes(digest, nodes->user_data, nodes->user_data_len);
 	}
 	return mix(digest, seed + nodes->fence_delay_ms);
 }
 
-void cman_nodes_put(struct cman_put *w, const struct cman_nodes *nodes)
+void cman_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nodes)
 {
 	const struct cman_node *node;
 
-	cman_put_number(w, nodes->number);
+	cman_put_varint(w, nodes->version);
 	cman_put_u64(w, nodes->origin);
-	cman_put_number(w, nodes->fence_delay_ms << 1 | nodes->two_node);
-	cman_put_number(w, nodes->forced);
-	cman_put_number(w, nodes->nr);
+	cman_put_varint(w, nodes->fence_delay_ms << 1 | nodes->two_node);
+	cman_put_varint(w, nodes->forced);
+	cman_put_varint(w, nodes->nr);
 	for (node = nodes->node; node < nodes->node + nodes->nr; node++) {
-		cman_put_number(w, node->nodeid);
-		cman_put_number(w, node->votes);
-		cman_put_number(w, node->votes_before);
-		cman_put_u8(w, node->standing | (node->notice.number ? HAS_NOTICE : 0));
-		cman_put_u8(w, node->standing_before);
-		cman_put_bytes(w, node->where.ip, sizeof(node->where.ip));
-		cman_put_u16(w, node->where.port);
-		if (!node->notice.number)
+		cman_put_varint(w, node->nodeid);
+		cman_put_varint(w, node->votes);
+		cman_put_varint(w, node->old_votes);
+		cman_put_u8(w, node->state | (node->notice.version ? HAS_NOTICE : 0));
+		cman_put_u8(w, node->old_state);
+		cman_put_bytes(w, node->addr.ip, sizeof(node->addr.ip));
+		cman_put_u16(w, node->addr.port);
+		if (!node->notice.version)
 			continue;
-		cman_put_number(w, node->notice.number);
+		cman_put_varint(w, node->notice.version);
 		cman_put_u64(w, node->notice.proof);
 	}
-	cman_put_number(w, nodes->nr_keys);
+	cman_put_varint(w, nodes->nr_keys);
 	cman_put_bytes(w, nodes->keys, nodes->nr_keys * VCS_KEY_LEN);
-	cman_put_number(w, nodes->notes_len);
-	cman_put_bytes(w, nodes->notes, nodes->notes_len);
+	cman_put_varint(w, nodes->user_data_len);
+	cman_put_bytes(w, nodes->user_data, nodes->user_data_len);
 }
 
-bool cman_nodes_get(struct cman_get *r, struct cman_nodes *nodes)
+bool cman_nodelist_decode(struct cman_reader *r, struct cman_nodelist *nodes)
 {
 	struct cman_node *node;
 	u32 both;
 
 	memset(nodes, 0, sizeof(*nodes));
-	nodes->number = cman_get_number(r, U64_MAX >> 2);
+	nodes->version = cman_get_varint(r, U64_MAX >> 2);
 	nodes->origin = cman_get_u64(r);
-	both = cman_get_number(r, U32_MAX);
+	both = cman_get_varint(r, U32_MAX);
 	nodes->two_node = both & 1;
 	nodes->fence_delay_ms = both >> 1;
-	nodes->forced = cman_get_number(r, 1);
-	nodes->nr = cman_get_number(r, CMAN_NODES_MAX);
+	nodes->forced = cman_get_varint(r, 1);
+	nodes->nr = cman_get_varint(r, CMAN_NODES_MAX);
 	for (node = nodes->node; node < nodes->node + nodes->nr; node++) {
-		node->nodeid = cman_get_number(r, U32_MAX);
-		node->votes = cman_get_number(r, U32_MAX);
-		node->votes_before = cman_get_number(r, U32_MAX);
-		node->standing = cman_get_u8(r);
-		node->standing_before = cman_get_u8(r);
-		cman_get_bytes(r, node->where.ip, sizeof(node->where.ip));
-		node->where.port = cman_get_u16(r);
-		if (!(node->standing & HAS_NOTICE))
+		node->nodeid = cman_get_varint(r, U32_MAX);
+		node->votes = cman_get_varint(r, U32_MAX);
+		node->old_votes = cman_get_varint(r, U32_MAX);
+		node->state = cman_get_u8(r);
+		node->old_state = cman_get_u8(r);
+		cman_get_bytes(r, node->addr.ip, sizeof(node->addr.ip));
+		node->addr.port = cman_get_u16(r);
+		if (!(node->state & HAS_NOTICE))
 			continue;
-		node->standing &= ~HAS_NOTICE;
-		node->notice.number = cman_get_number(r, nodes->number);
+		node->state &= ~HAS_NOTICE;
+		node->notice.version = cman_get_varint(r, nodes->version);
 		node->notice.proof = cman_get_u64(r);
-		r->bad |= !node->notice.number;
+		r->error |= !node->notice.version;
 	}
-	nodes->nr_keys = cman_get_number(r, ARRAY_SIZE(nodes->keys));
+	nodes->nr_keys = cman_get_varint(r, ARRAY_SIZE(nodes->keys));
 	cman_get_bytes(r, nodes->keys, nodes->nr_keys * VCS_KEY_LEN);
-	nodes->notes_len = cman_get_number(r, VCS_USER_DATA_MAX);
-	cman_get_bytes(r, nodes->notes, nodes->notes_len);
-	return !r->bad && nodes->number && !cman_nodes_check(nodes);
+	nodes->user_data_len = cman_get_varint(r, VCS_USER_DATA_MAX);
+	cman_get_bytes(r, nodes->user_data, nodes->user_data_len);
+	return !r->error && nodes->version && !cman_nodelist_check(nodes);
 }
 
-u32 cman_index(const struct cman_nodes *nodes, u32 nodeid)
+u32 cman_index(const struct cman_nodelist *nodes, u32 nodeid)
 {
 	u32 i;
 
-	cman_for_each(i, cman_below(nodes->nr))
+	cman_for_each(i, cman_set_below(nodes->nr))
 		if (nodes->node[i].nodeid == nodeid)
 			return i;
-	return CMAN_NOBODY;
+	return CMAN_NO_INDEX;
 }
 
-cman_set cman_all(const struct cman_nodes *nodes)
+cman_set cman_configured_nodes(const struct cman_nodelist *nodes)
 {
 	cman_set all = 0;
 	u32 i;
 
-	cman_for_each(i, cman_below(nodes->nr))
-		if (nodes->node[i].standing != CMAN_GONE ||
-		    (cman_is_joint(nodes) && nodes->node[i].standing_before != CMAN_GONE))
+	cman_for_each(i, cman_set_below(nodes->nr))
+		if (nodes->node[i].state != CMAN_NODE_TOMBSTONE ||
+		    (cman_is_joint(nodes) && nodes->node[i].old_state != CMAN_NODE_TOMBSTONE))
 			all |= cman_bit(i);
 	return all;
 }
 
-bool cman_is_gone(const struct cman_nodes *nodes, u32 nodeid)
+bool cman_is_tombstone(const struct cman_nodelist *nodes, u32 nodeid)
 {
 	u32 index = cman_index(nodes, nodeid);
 
-	return index != CMAN_NOBODY && !(cman_all(nodes) & cman_bit(index));
+	return index != CMAN_NO_INDEX && !(cman_configured_nodes(nodes) & cman_bit(index));
 }
 
-cman_set cman_welcome(const struct cman_nodes *nodes)
+cman_set cman_eligible_nodes(const struct cman_nodelist *nodes)
 {
 	bool before = cman_is_joint(nodes);
 	cman_set welcome = 0;
 	u32 i;
 
-	cman_for_each(i, cman_below(nodes->nr))
-		if ((before ? nodes->node[i].standing_before : nodes->node[i].standing) == CMAN_IN)
+	cman_for_each(i, cman_set_below(nodes->nr))
+		if ((before ? nodes->node[i].old_state : nodes->node[i].state) == CMAN_NODE_ACTIVE)
 			welcome |= cman_bit(i);
 	return welcome;
 }
 
-bool cman_keeps_indexes(const struct cman_nodes *next, const struct cman_nodes *nodes)
+bool cman_preserves_indexes(const struct cman_nodelist *next, const struct cman_nodelist *nodes)
 {
 	u32 i;
 
 	if (next->nr < nodes->nr)
 		return false;
-	cman_for_each(i, cman_below(nodes->nr))
+	cman_for_each(i, cman_set_below(nodes->nr))
 		if (next->node[i].nodeid != nodes->node[i].nodeid)
 			return false;
 	return true;
 }
 
-u32 cman_lowest_nodeid(const struct cman_nodes *nodes, cman_set set)
+u32 cman_lowest_nodeid(const struct cman_nodelist *nodes, cman_set set)
 {
-	u32 lowest = cman_first(set), i;
+	u32 lowest = cman_set_first(set), i;
 
 	cman_for_each(i, set)
 		if (nodes->node[i].nodeid < nodes->node[lowest].nodeid)
@@ -250,7 +250,7 @@ u32 cman_lowest_nodeid(const struct cman_nodes *nodes, cman_set set)
 	return lowest;
 }
 
-u32 cman_votes(const struct cman_nodes *nodes, cman_set set)
+u32 cman_votes(const struct cman_nodelist *nodes, cman_set set)
 {
 	u32 votes = 0, i;
 
@@ -259,15 +259,15 @@ u32 cman_votes(const struct cman_nodes *nodes, cman_set set)
 	return votes;
 }
 
-u32 cman_majority(const struct cman_nodes *nodes, cman_set set)
+u32 cman_majority(const struct cman_nodelist *nodes, cman_set set)
 {
 	return cman_votes(nodes, set) / 2 + 1;
 }
 
-bool cman_has_votes(const struct cman_nodes *nodes, cman_set set, u32 need)
+bool cman_has_votes(const struct cman_nodelist *nodes, cman_set set, u32 need)
 {
 	if (cman_is_joint(nodes) &&
-	    2 * votes_before(nodes, set) <= votes_before(nodes, cman_below(nodes->nr)))
+	    2 * votes_before(nodes, set) <= votes_before(nodes, cman_set_below(nodes->nr)))
 		return false;
 	return cman_votes(nodes, set) >= need;
 }

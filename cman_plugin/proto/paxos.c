@@ -8,7 +8,7 @@ bool cman_paxos_promise(struct cman_paxos *paxos, u64 ballot)
 		return false;
 	paxos->acceptor.promised = ballot;
 	if (ballot != paxos->leader.ballot)
-		cman_paxos_resign(paxos);
+		cman_paxos_step_down(paxos);
 	return true;
 }
 
@@ -26,8 +26,8 @@ bool cman_paxos_accept(struct cman_paxos *paxos, u64 ballot, const u8 *value,
 }
 
 /* A ballot proposes one value for a slot. */
-bool cman_paxos_is_overtaken(const struct cman_paxos *paxos, u64 ballot,
-			     u64 slot)
+bool cman_paxos_implies_decision(const struct cman_paxos *paxos, u64 ballot,
+				 u64 slot)
 {
 	return slot == paxos->slot + 1 && ballot == paxos->acceptor.ballot;
 }
@@ -37,8 +37,8 @@ bool cman_paxos_prepare(struct cman_paxos *paxos)
 	const struct cman_acceptor *acceptor = &paxos->acceptor;
 	struct cman_leader *leader = &paxos->leader;
 
-	leader->number++;
-	leader->ballot = (u64)leader->number << 32 | paxos->nodeid;
+	leader->ballot_nr++;
+	leader->ballot = (u64)leader->ballot_nr << 32 | paxos->nodeid;
 	if (!cman_paxos_promise(paxos, leader->ballot))
 		return false;
 	leader->phase = CMAN_PREPARING;
@@ -51,8 +51,8 @@ bool cman_paxos_prepare(struct cman_paxos *paxos)
 	return true;
 }
 
-bool cman_paxos_promised(struct cman_paxos *paxos, u32 index, u64 ballot,
-			 u64 accepted, const u8 *value, u32 len)
+bool cman_paxos_recv_promise(struct cman_paxos *paxos, u32 index, u64 ballot,
+			     u64 accepted, const u8 *value, u32 len)
 {
 	struct cman_leader *leader = &paxos->leader;
 
@@ -88,7 +88,7 @@ bool cman_paxos_propose(struct cman_paxos *paxos)
 	return true;
 }
 
-bool cman_paxos_accepted(struct cman_paxos *paxos, u32 index, u64 ballot)
+bool cman_paxos_recv_accepted(struct cman_paxos *paxos, u32 index, u64 ballot)
 {
 	struct cman_leader *leader = &paxos->leader;
 
@@ -99,29 +99,29 @@ bool cman_paxos_accepted(struct cman_paxos *paxos, u32 index, u64 ballot)
 	return true;
 }
 
-bool cman_paxos_refused(struct cman_paxos *paxos, u64 ballot)
+bool cman_paxos_recv_nack(struct cman_paxos *paxos, u64 ballot)
 {
-	cman_paxos_notice(paxos, ballot);
+	cman_paxos_observe_ballot(paxos, ballot);
 	if (paxos->leader.phase == CMAN_IDLE || ballot <= paxos->leader.ballot)
 		return false;
-	cman_paxos_resign(paxos);
+	cman_paxos_step_down(paxos);
 	return true;
 }
 
-void cman_paxos_notice(struct cman_paxos *paxos, u64 ballot)
+void cman_paxos_observe_ballot(struct cman_paxos *paxos, u64 ballot)
 {
-	paxos->leader.number = max_t(u32, paxos->leader.number, ballot >> 32);
+	paxos->leader.ballot_nr = max_t(u32, paxos->leader.ballot_nr, ballot >> 32);
 }
 
-void cman_paxos_resign(struct cman_paxos *paxos)
+void cman_paxos_step_down(struct cman_paxos *paxos)
 {
 	paxos->leader.phase = CMAN_IDLE;
 	paxos->leader.proposing = false;
 	paxos->leader.answered = 0;
 }
 
-const struct cman_decided *cman_paxos_conclude(struct cman_paxos *paxos,
-					       u64 generation)
+const struct cman_decision *cman_paxos_decide_proposal(struct cman_paxos *paxos,
+						       u64 generation)
 {
 	struct cman_leader *leader = &paxos->leader;
 
@@ -129,11 +129,11 @@ const struct cman_decided *cman_paxos_conclude(struct cman_paxos *paxos,
 	return cman_paxos_decide(paxos, generation, leader->value, leader->len);
 }
 
-const struct cman_decided *cman_paxos_decide(struct cman_paxos *paxos,
-					     u64 generation, const u8 *value,
-					     u32 len)
+const struct cman_decision *cman_paxos_decide(struct cman_paxos *paxos,
+					      u64 generation, const u8 *value,
+					      u32 len)
 {
-	const struct cman_decided *decided =
+	const struct cman_decision *decided =
 		cman_paxos_learn(paxos, paxos->slot + 1, generation, value, len);
 
 	paxos->acceptor.ballot = 0;
@@ -141,23 +141,23 @@ const struct cman_decided *cman_paxos_decide(struct cman_paxos *paxos,
 	paxos->leader.proposing = false;
 	/* The promises gathered so far are about this slot, not the next one. */
 	if (paxos->leader.phase == CMAN_PREPARING)
-		cman_paxos_resign(paxos);
+		cman_paxos_step_down(paxos);
 	return decided;
 }
 
-const struct cman_decided *cman_paxos_decided(const struct cman_paxos *paxos,
-					      u64 slot)
+const struct cman_decision *cman_paxos_get_decision(const struct cman_paxos *paxos,
+						    u64 slot)
 {
-	const struct cman_decided *decided = &paxos->ring[slot % CMAN_RING];
+	const struct cman_decision *decided = &paxos->ring[slot % CMAN_RING];
 
 	return slot && decided->slot == slot ? decided : NULL;
 }
 
-const struct cman_decided *cman_paxos_learn(struct cman_paxos *paxos, u64 slot,
-					    u64 generation, const u8 *value,
-					    u32 len)
+const struct cman_decision *cman_paxos_learn(struct cman_paxos *paxos, u64 slot,
+					     u64 generation, const u8 *value,
+					     u32 len)
 {
-	struct cman_decided *decided = &paxos->ring[slot % CMAN_RING];
+	struct cman_decision *decided = &paxos->ring[slot % CMAN_RING];
 
 	paxos->slot = slot;
 	decided->slot = slot;
@@ -167,11 +167,11 @@ const struct cman_decided *cman_paxos_learn(struct cman_paxos *paxos, u64 slot,
 	return decided;
 }
 
-void cman_paxos_begin(struct cman_paxos *paxos)
+void cman_paxos_new_generation(struct cman_paxos *paxos)
 {
-	cman_paxos_resign(paxos);
+	cman_paxos_step_down(paxos);
 	paxos->acceptor.promised = 0;
-	paxos->leader.number = 0;
+	paxos->leader.ballot_nr = 0;
 	paxos->leader.ballot = 0;
 	paxos->leader.best = 0;
 }

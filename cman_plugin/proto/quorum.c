@@ -23,7 +23,7 @@
  */
 
 bool cman_may_decide(const struct cman_config *config,
-		     const struct cman_count *count)
+		     const struct cman_vote_count *count)
 {
 	cman_set answered = count->answered & count->acceptors;
 	cman_set silent = count->acceptors & ~answered;
@@ -42,9 +42,9 @@ bool cman_may_decide(const struct cman_config *config,
 	return cman_has_votes(&config->nodes, here, count->need);
 }
 
-bool cman_accounts_suffice(const struct cman_sm *sm, cman_set answered)
+bool cman_quorum_reached(const struct cman_sm *sm, cman_set answered)
 {
-	struct cman_count count = {
+	struct cman_vote_count count = {
 		.all = sm->all,
 		.acceptors = sm->members,
 		.answered = answered,
@@ -64,15 +64,15 @@ bool cman_accounts_suffice(const struct cman_sm *sm, cman_set answered)
  * learn any more what these decided, from them or from nodes that they let in.
  * What it accepted itself may come from anybody.
  */
-bool cman_accounts_void(const struct cman_sm *sm, const struct cman_from *from,
-			const struct cman_msg *msg)
+bool cman_quorum_rejects_msg(const struct cman_sm *sm, const struct cman_from *from,
+			     const struct cman_msg *msg)
 {
 	const struct cman_acceptor *acceptor = &sm->paxos.acceptor;
 
-	if (!sm->decide.ended)
+	if (!sm->consensus.ended)
 		return false;
 	if (from->member)
-		return sm->decide.ended & cman_bit(from->index);
+		return sm->consensus.ended & cman_bit(from->index);
 	return !acceptor->ballot || acceptor->len != msg->value_len ||
 	       memcmp(acceptor->value, msg->value, msg->value_len);
 }
@@ -80,9 +80,9 @@ bool cman_accounts_void(const struct cman_sm *sm, const struct cman_from *from,
 static bool in_history(const struct cman_sm *sm,
 		       const struct cman_track *track)
 {
-	return cman_heard_lately(sm, track->heard_ms) &&
+	return cman_is_recent(sm, track->last_rx_ms) &&
 	       track->role == CMAN_ROLE_MEMBER &&
-	       cman_same_lifetime(&track->uuid, &sm->state.uuid);
+	       cman_uuid_equal(&track->uuid, &sm->state.uuid);
 }
 
 /* Members that were heard lately, and know that they are members. */
@@ -116,7 +116,7 @@ bool cman_is_behind(const struct cman_sm *sm)
 	return false;
 }
 
-static enum cman_quorum_why find_why(const struct cman_sm *sm, cman_set here)
+static enum cman_quorum_reason find_why(const struct cman_sm *sm, cman_set here)
 {
 	if (cman_is_behind(sm))
 		return CMAN_Q_BEHIND;
@@ -126,34 +126,34 @@ static enum cman_quorum_why find_why(const struct cman_sm *sm, cman_set here)
 	return cman_is_majority(sm, here) ? CMAN_Q_OK : CMAN_Q_VOTES;
 }
 
-bool cman_quorate_now(const struct cman_sm *sm)
+bool cman_is_quorate(const struct cman_sm *sm)
 {
 	return find_why(sm, with_us(sm)) == CMAN_Q_OK;
 }
 
-static void say(struct cman_sm *sm, enum cman_quorum_why why, cman_set here)
+static void say(struct cman_sm *sm, enum cman_quorum_reason why, cman_set here)
 {
 	struct cman_action *action;
 	cman_set missing = sm->members & ~here;
 
-	if (sm->quorate.why == why &&
+	if (sm->quorate.reason == why &&
 	    sm->quorate.generation == sm->state.generation)
 		return;
 	action = cman_emit(sm, CMAN_ACT_QUORATE);
 	if (!action)
 		return;
-	sm->quorate.yes = why == CMAN_Q_OK;
-	sm->quorate.why = why;
+	sm->quorate.is_quorate = why == CMAN_Q_OK;
+	sm->quorate.reason = why;
 	sm->quorate.generation = sm->state.generation;
-	sm->quorate.words++;
-	action->quorate.quorate = sm->quorate.yes;
-	action->quorate.why = why;
+	sm->quorate.seq++;
+	action->quorate.quorate = sm->quorate.is_quorate;
+	action->quorate.reason = why;
 	action->quorate.generation = sm->state.generation;
 	action->quorate.have = cman_votes(&sm->config.nodes, here);
 	action->quorate.need = sm->need;
 	action->quorate.silent = missing;
 	if (why == CMAN_Q_WAIT_FENCE && missing)
-		action->quorate.nodeid = cman_nodeid(sm, cman_first(missing));
+		action->quorate.nodeid = cman_nodeid(sm, cman_set_first(missing));
 }
 
 void cman_quorate_update(struct cman_sm *sm)
@@ -162,16 +162,16 @@ void cman_quorate_update(struct cman_sm *sm)
 
 	sm->quorate.votes = cman_votes(&sm->config.nodes, here);
 	say(sm, find_why(sm, here), here);
-	if (sm->quorate.yes)
+	if (sm->quorate.is_quorate)
 		sm->quorate.last_ms = sm->now;
 }
 
-void cman_quorate_said(struct cman_sm *sm)
+void cman_quorate_invalidate(struct cman_sm *sm)
 {
-	sm->quorate.words++;
+	sm->quorate.seq++;
 }
 
-void cman_quorate_late(struct cman_sm *sm, u32 late_ms)
+void cman_quorate_after_pause(struct cman_sm *sm, u32 late_ms)
 {
 	sm->quorate.last_ms = cman_postpone(sm, sm->quorate.last_ms, late_ms);
 }

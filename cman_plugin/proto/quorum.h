@@ -8,7 +8,7 @@
 /* May the acceptors that answered decide? */
 
 /**
- * struct cman_count - sets of nodes, and the votes that are needed
+ * struct cman_vote_count - sets of nodes, and the votes that are needed
  * @all: the configured nodes
  * @acceptors: members of the current view, by exact incarnation
  * @answered: acceptors that answered this ballot
@@ -22,7 +22,7 @@
  * @quorum: votes of acceptors that decide
  * @need: votes that must at least be present
  */
-struct cman_count {
+struct cman_vote_count {
 	cman_set all;
 	cman_set acceptors;
 	cman_set answered;
@@ -35,7 +35,7 @@ struct cman_count {
 };
 
 bool cman_may_decide(const struct cman_config *config,
-		     const struct cman_count *count);
+		     const struct cman_vote_count *count);
 
 /*
  * May fewer than a majority of the acceptors decide? Only if each of the others
@@ -43,21 +43,21 @@ bool cman_may_decide(const struct cman_config *config,
  */
 
 /* Would these answers decide? */
-bool cman_accounts_suffice(const struct cman_sm *sm, cman_set answered);
+bool cman_quorum_reached(const struct cman_sm *sm, cman_set answered);
 /* Is it void what this message decides, or wants to have decided? */
-bool cman_accounts_void(const struct cman_sm *sm, const struct cman_from *from,
-			const struct cman_msg *msg);
+bool cman_quorum_rejects_msg(const struct cman_sm *sm, const struct cman_from *from,
+			     const struct cman_msg *msg);
 
 /* May the view of this node act now, as far as it can tell? Advice, no lease. */
 
 /* Tells the shell, if the answer is another one than last time. */
 void cman_quorate_update(struct cman_sm *sm);
 /* The shell has said otherwise meanwhile: what the core answered before that no longer holds. */
-void cman_quorate_said(struct cman_sm *sm);
+void cman_quorate_invalidate(struct cman_sm *sm);
 /* This node stood still for so long. */
-void cman_quorate_late(struct cman_sm *sm, u32 late_ms);
+void cman_quorate_after_pause(struct cman_sm *sm, u32 late_ms);
 /* The answer as it is now, whatever was said last. */
-bool cman_quorate_now(const struct cman_sm *sm);
+bool cman_is_quorate(const struct cman_sm *sm);
 /* Does a node that was heard know a newer view? */
 bool cman_is_behind(const struct cman_sm *sm);
 

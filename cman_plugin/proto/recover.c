@@ -7,8 +7,8 @@
 
 static bool is_superseded(struct cman_sm *sm, u32 index)
 {
-	return (cman_joiners_answered(sm) & cman_bit(index)) &&
-	       cman_joiner_is_settled(sm, index);
+	return (cman_joiners_verified(sm) & cman_bit(index)) &&
+	       cman_joiner_prev_fenced(sm, index);
 }
 
 /* Others may have let in a new incarnation of a node that was fenced. */
@@ -17,7 +17,7 @@ static void void_fenced_all(struct cman_sm *sm)
 	u32 i;
 
 	cman_for_each(i, sm->all)
-		sm->recover.fences[i].counts = false;
+		sm->recover.fences[i].covers_all = false;
 	sm->recover.fenced_all = 0;
 }
 
@@ -27,11 +27,11 @@ static void forget_fences(struct cman_sm *sm)
 	u32 i;
 
 	cman_for_each(i, sm->all) {
-		struct cman_fence_before_removal *fence =
+		struct cman_prequorum_fence *fence =
 			&sm->recover.fences[i];
 
 		if (fence->cookie)
-			fence->retry_ms = sm->now + 2 * cman_dead_ms(sm);
+			fence->retry_ms = sm->now + 2 * cman_detection_ms(sm);
 		fence->cookie = 0;
 	}
 	void_fenced_all(sm);
@@ -46,7 +46,7 @@ static bool rests_on_base(const struct cman_sm *sm)
 
 	cman_for_each(i, sm->all)
 		if (sm->recover.fences[i].cookie &&
-		    sm->recover.fences[i].counts)
+		    sm->recover.fences[i].covers_all)
 			return true;
 	return sm->recover.fenced_all;
 }
@@ -68,12 +68,12 @@ static void keep_base(struct cman_sm *sm, cman_set silent)
 		return;
 	}
 	recover->base &= here;
-	if (!cman_is_enough(sm, recover->base))
+	if (!cman_has_needed_votes(sm, recover->base))
 		void_fenced_all(sm);
 	/* As long as nothing rests on it, it may grow. */
 	if (!rests_on_base(sm))
 		recover->base = here;
-	if (!cman_is_enough(sm, recover->base))
+	if (!cman_has_needed_votes(sm, recover->base))
 		recover->base = 0;
 }
 
@@ -89,7 +89,7 @@ static cman_set account(struct cman_sm *sm, cman_set silent)
 	u32 i;
 
 	cman_for_each(i, silent & ~recover->ended) {
-		if ((recover->fenced | sm->decide.ended) & cman_bit(i)) {
+		if ((recover->fenced | sm->consensus.ended) & cman_bit(i)) {
 			more |= cman_bit(i);
 		} else if (is_superseded(sm, i)) {
 			cman_log(sm, CMAN_LOG_SUPERSEDED, i, 0, 0);
@@ -102,7 +102,7 @@ static cman_set account(struct cman_sm *sm, cman_set silent)
 	recover->ended_ms = sm->now;
 	/* A proposal names them. Those who have accepted one must do so again. */
 	if (sm->paxos.leader.proposing)
-		cman_paxos_resign(&sm->paxos);
+		cman_paxos_step_down(&sm->paxos);
 	void_fenced_all(sm);
 	return sm->all;
 }
@@ -120,7 +120,7 @@ static u32 head_start_ms(const struct cman_sm *sm)
 
 static void fence_before_removal(struct cman_sm *sm, u32 index, u64 incarnation)
 {
-	struct cman_fence_before_removal *fence = &sm->recover.fences[index];
+	struct cman_prequorum_fence *fence = &sm->recover.fences[index];
 	struct cman_action *action;
 
 	if (fence->incarnation != incarnation)
@@ -131,13 +131,13 @@ static void fence_before_removal(struct cman_sm *sm, u32 index, u64 incarnation)
 	action = cman_emit(sm, CMAN_ACT_FENCE);
 	if (!action)
 		return;
-	fence->counts = !incarnation;
+	fence->covers_all = !incarnation;
 	fence->cookie = ++sm->cookie;
 	action->fence.nodeid = cman_nodeid(sm, index);
 	action->fence.incarnation = incarnation;
 	action->fence.cookie = fence->cookie;
 	action->fence.delay_ms = head_start_ms(sm);
-	cman_log(sm, CMAN_LOG_FENCE_BEFORE_REMOVAL, index, incarnation, 0);
+	cman_log(sm, CMAN_LOG_PREQUORUM_FENCE, index, incarnation, 0);
 }
 
 /*
@@ -147,7 +147,7 @@ static void fence_before_removal(struct cman_sm *sm, u32 index, u64 incarnation)
 static bool time_to_fence(const struct cman_sm *sm)
 {
 	return sm->config.two_node ||
-	       sm->now - sm->recover.lost_since_ms >= 2 * cman_dead_ms(sm);
+	       sm->now - sm->recover.lost_since_ms >= 2 * cman_detection_ms(sm);
 }
 
 static void fence_members(struct cman_sm *sm, cman_set set)
@@ -155,7 +155,7 @@ static void fence_members(struct cman_sm *sm, cman_set set)
 	u32 i;
 
 	cman_for_each(i, set)
-		fence_before_removal(sm, i, cman_entry(sm, i)->incarnation);
+		fence_before_removal(sm, i, cman_member_entry(sm, i)->incarnation);
 }
 
 static void fence_earlier(struct cman_sm *sm, cman_set set)
@@ -172,9 +172,9 @@ static void fence_earlier(struct cman_sm *sm, cman_set set)
  */
 static cman_set needed_and_held(const struct cman_sm *sm, cman_set here)
 {
-	cman_set held = cman_joiners_held(sm) & sm->welcome;
+	cman_set held = cman_joiners_blocked(sm) & sm->eligible;
 
-	if (cman_is_enough(sm, here & (sm->members | sm->welcome) & ~held))
+	if (cman_has_needed_votes(sm, here & (sm->members | sm->eligible) & ~held))
 		return 0;
 	return held & ~sm->recover.fenced;
 }
@@ -191,12 +191,12 @@ static cman_set needed_and_held(const struct cman_sm *sm, cman_set here)
  */
 static void fence_silent(struct cman_sm *sm, cman_set silent)
 {
-	cman_set answered = cman_joiners_answered(sm);
+	cman_set answered = cman_joiners_verified(sm);
 	cman_set here = (sm->members & ~silent) | answered;
 	cman_set set = silent & ~sm->recover.ended;
 	cman_set held;
 
-	if (sm->unsure || !time_to_fence(sm) || !cman_is_enough(sm, here))
+	if (sm->link_unstable || !time_to_fence(sm) || !cman_has_needed_votes(sm, here))
 		return;
 	if (set) {
 		fence_members(sm, set & ~answered ? set & ~answered : set);
@@ -209,14 +209,14 @@ static void fence_silent(struct cman_sm *sm, cman_set silent)
 	}
 	/* Where that matters, and they had time to answer. */
 	if (silent && !sm->config.two_node &&
-	    sm->now - sm->recover.ended_ms >= 2 * cman_dead_ms(sm))
+	    sm->now - sm->recover.ended_ms >= 2 * cman_detection_ms(sm))
 		fence_earlier(sm, sm->all & ~here & ~sm->recover.fenced_all);
 }
 
 cman_set cman_recover_tick(struct cman_sm *sm)
 {
 	struct cman_recover *recover = &sm->recover;
-	cman_set silent = sm->members & (sm->detect.unheard | cman_ended(sm)), renew;
+	cman_set silent = sm->members & (sm->detect.unreachable | cman_ended_acceptors(sm)), renew;
 
 	if (cman_coordinator(sm) != sm->self ||
 	    (sm->config.two_node && !silent) ||
@@ -231,7 +231,7 @@ cman_set cman_recover_tick(struct cman_sm *sm)
 		/* After clean leaves @silent may be empty. */
 		recover->lost_since_ms = sm->now;
 		cman_log(sm, CMAN_LOG_QUORUM_LOST, sm->self,
-			 cman_number(silent), 0);
+			 cman_set_to_u64(silent), 0);
 	}
 	renew = account(sm, silent);
 	keep_base(sm, silent);
@@ -240,26 +240,26 @@ cman_set cman_recover_tick(struct cman_sm *sm)
 	return renew;
 }
 
-cman_set cman_recover_fenced(struct cman_sm *sm, u64 cookie, bool success)
+cman_set cman_recover_fence_result(struct cman_sm *sm, u64 cookie, bool success)
 {
 	cman_set renew = 0;
 	u32 i;
 
 	cman_for_each(i, sm->all) {
-		struct cman_fence_before_removal *fence =
+		struct cman_prequorum_fence *fence =
 			&sm->recover.fences[i];
 
 		if (!cookie || fence->cookie != cookie)
 			continue;
 		fence->cookie = 0;
 		fence->retry_ms = sm->now +
-				  (success ? 2 : 5) * cman_dead_ms(sm);
+				  (success ? 2 : 5) * cman_detection_ms(sm);
 		if (!success)
 			continue;
 		/* If it comes back, it must answer a new challenge. */
 		renew |= cman_bit(i);
 		sm->recover.fenced |= cman_bit(i);
-		if (!fence->counts)
+		if (!fence->covers_all)
 			continue;
 		/* All other nodes must answer one, too: were they here all the time? */
 		renew = sm->all;
@@ -268,19 +268,19 @@ cman_set cman_recover_fenced(struct cman_sm *sm, u64 cookie, bool success)
 	return renew;
 }
 
-void cman_recover_strayed(struct cman_sm *sm, cman_set set)
+void cman_recover_remove_from_base(struct cman_sm *sm, cman_set set)
 {
 	sm->recover.base &= ~set;
 }
 
-void cman_recover_off(struct cman_sm *sm, cman_set members)
+void cman_recover_mark_ended(struct cman_sm *sm, cman_set members)
 {
 	sm->recover.ended |= members;
 	if (members && sm->paxos.leader.proposing)
-		cman_paxos_resign(&sm->paxos);
+		cman_paxos_step_down(&sm->paxos);
 }
 
-void cman_recover_late(struct cman_sm *sm, u32 late_ms)
+void cman_recover_after_pause(struct cman_sm *sm, u32 late_ms)
 {
 	struct cman_recover *recover = &sm->recover;
 
@@ -294,13 +294,13 @@ void cman_recover_late(struct cman_sm *sm, u32 late_ms)
  * by mistake. The fence no longer counts, unless this node has acted on it
  * already.
  */
-void cman_recover_heard(struct cman_sm *sm, u32 index)
+void cman_recover_member_alive(struct cman_sm *sm, u32 index)
 {
-	sm->recover.fenced &= ~cman_bit(index) | cman_ended(sm);
+	sm->recover.fenced &= ~cman_bit(index) | cman_ended_acceptors(sm);
 	sm->recover.fenced_all &= sm->recover.fenced;
 }
 
-void cman_recover_view(struct cman_sm *sm)
+void cman_recover_view_changed(struct cman_sm *sm)
 {
 	sm->recover.ended = 0;
 	sm->recover.ended_ms = 0;

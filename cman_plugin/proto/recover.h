@@ -12,15 +12,15 @@
 
 /* Both return the nodes that must answer a new challenge: cman_admit_renew(). */
 cman_set cman_recover_tick(struct cman_sm *sm);
-cman_set cman_recover_fenced(struct cman_sm *sm, u64 cookie, bool success);
+cman_set cman_recover_fence_result(struct cman_sm *sm, u64 cookie, bool success);
 /* A member is heard, though its fence was reported as done. */
-void cman_recover_heard(struct cman_sm *sm, u32 index);
+void cman_recover_member_alive(struct cman_sm *sm, u32 index);
 /* These nodes were not here all the time. */
-void cman_recover_strayed(struct cman_sm *sm, cman_set set);
+void cman_recover_remove_from_base(struct cman_sm *sm, cman_set set);
 /* This node stood still for so long: that counts for no time limit. */
-void cman_recover_late(struct cman_sm *sm, u32 late_ms);
-void cman_recover_view(struct cman_sm *sm);
+void cman_recover_after_pause(struct cman_sm *sm, u32 late_ms);
+void cman_recover_view_changed(struct cman_sm *sm);
 /* These members have ended, by an administrator's word. */
-void cman_recover_off(struct cman_sm *sm, cman_set members);
+void cman_recover_mark_ended(struct cman_sm *sm, cman_set members);
 
 #endif /* _CMAN_RECOVER_H */

@@ -62,36 +62,36 @@ static bool is_late(struct cman_sender *sender, u32 sent_ms, u64 now_ms,
 		    u32 late_ms)
 {
 	u32 ahead = (u32)now_ms - sent_ms;
-	s32 more = (s32)(ahead - sender->ahead_ms);
+	s32 more = (s32)(ahead - sender->clock_offset_ms);
 
 	if (more > 0 && (u32)more > late_ms)
 		return true;
 	if (more < 0)
-		sender->ahead_ms = ahead;
+		sender->clock_offset_ms = ahead;
 	else if (more > 0)
-		sender->ahead_ms++;
+		sender->clock_offset_ms++;
 	return false;
 }
 
-enum cman_news cman_replay_judge(struct cman_replay *replay,
-				 const struct cman_outer *outer, bool about_now,
-				 u64 now_ms, u32 late_ms)
+enum cman_replay_verdict cman_replay_check(struct cman_replay *replay,
+					   const struct cman_outer *outer, bool about_now,
+					   u64 now_ms, u32 late_ms)
 {
 	struct cman_sender *sender = find(replay, outer->incarnation);
 
 	if (!sender)
-		return CMAN_NEWS_UNSURE;
+		return CMAN_REPLAY_PROBE;
 	if (!accept_seq(sender, outer->seq))
-		return CMAN_NO_NEWS;
+		return CMAN_REPLAY_DROP;
 	if (about_now) {
-		if (outer->seq < sender->now_seq)
-			return CMAN_NO_NEWS;
+		if (outer->seq < sender->latest_seq)
+			return CMAN_REPLAY_DROP;
 		if (is_late(sender, outer->sent_ms, now_ms, late_ms))
-			return CMAN_NEWS_UNSURE;
-		sender->now_seq = outer->seq;
+			return CMAN_REPLAY_PROBE;
+		sender->latest_seq = outer->seq;
 	}
-	sender->heard_ms = now_ms;
-	return CMAN_NEWS;
+	sender->last_rx_ms = now_ms;
+	return CMAN_REPLAY_ACCEPT;
 }
 
 static struct cman_sender *begin(struct cman_replay *replay, u64 member,
@@ -105,35 +105,35 @@ static struct cman_sender *begin(struct cman_replay *replay, u64 member,
 	replay->next ^= 1;
 	memset(sender, 0, sizeof(*sender));
 	sender->incarnation = incarnation;
-	sender->met_ms = now_ms;
+	sender->verified_ms = now_ms;
 	return sender;
 }
 
-u32 cman_replay_meet(struct cman_replay *replay, u64 member,
-		     const struct cman_outer *outer, u64 now_ms)
+u32 cman_replay_add_sender(struct cman_replay *replay, u64 member,
+			   const struct cman_outer *outer, u64 now_ms)
 {
 	struct cman_sender *sender = find(replay, outer->incarnation);
 
 	if (!sender)
 		sender = begin(replay, member, outer->incarnation, now_ms);
-	if (accept_seq(sender, outer->seq) && outer->seq >= sender->now_seq) {
-		if (!sender->now_seq)
+	if (accept_seq(sender, outer->seq) && outer->seq >= sender->latest_seq) {
+		if (!sender->latest_seq)
 			memset(sender->seen, 0xff, sizeof(sender->seen));
-		sender->now_seq = outer->seq;
-		sender->ahead_ms = (u32)now_ms - outer->sent_ms;
-		sender->heard_ms = now_ms;
+		sender->latest_seq = outer->seq;
+		sender->clock_offset_ms = (u32)now_ms - outer->sent_ms;
+		sender->last_rx_ms = now_ms;
 	}
 	return sender - replay->senders;
 }
 
-bool cman_replay_is_shared(const struct cman_replay *replay, u64 now_ms,
-			   u32 dead_ms)
+bool cman_replay_is_duplicate_nodeid(const struct cman_replay *replay, u64 now_ms,
+				     u32 dead_ms)
 {
 	const struct cman_sender *a = &replay->senders[0];
 	const struct cman_sender *b = &replay->senders[1];
 
 	return a->incarnation && b->incarnation &&
-	       now_ms - a->heard_ms < dead_ms && now_ms - b->heard_ms < dead_ms &&
-	       a->heard_ms > b->met_ms + dead_ms &&
-	       b->heard_ms > a->met_ms + dead_ms;
+	       now_ms - a->last_rx_ms < dead_ms && now_ms - b->last_rx_ms < dead_ms &&
+	       a->last_rx_ms > b->verified_ms + dead_ms &&
+	       b->last_rx_ms > a->verified_ms + dead_ms;
 }

@@ -24,10 +24,10 @@ struct cman_sender {
 	u64 incarnation;	/* 0: unused */
 	u64 top;		/* highest sequence seen */
 	u64 seen[CMAN_REPLAY_BITS / 64];	/* top - n is bit n */
-	u64 now_seq;		/* newest packet about now */
-	u32 ahead_ms;		/* this clock less the sender's, at the least */
-	u64 met_ms;		/* when it answered first */
-	u64 heard_ms;
+	u64 latest_seq;		/* newest packet about now */
+	u32 clock_offset_ms;	/* this clock less the sender's, at the least */
+	u64 verified_ms;	/* when it answered first */
+	u64 last_rx_ms;
 };
 
 #define CMAN_SENDERS 2
@@ -38,26 +38,26 @@ struct cman_replay {
 	u32 next;		/* the one to give up for a third */
 };
 
-enum cman_news {
-	CMAN_NEWS,
-	CMAN_NO_NEWS,		/* seen before, or overtaken */
-	CMAN_NEWS_UNSURE,	/* ask the sender whether it is there */
+enum cman_replay_verdict {
+	CMAN_REPLAY_ACCEPT,
+	CMAN_REPLAY_DROP,	/* seen before, or overtaken */
+	CMAN_REPLAY_PROBE,	/* ask the sender whether it is there */
 };
 
 /**
- * cman_replay_judge() - take a packet, once
+ * cman_replay_check() - take a packet, once
  * @replay: of its sender
  * @outer: the packet's
  * @about_now: cman_is_about_now() of its message
  * @now_ms: monotonic
  * @late_ms: a packet about now that needs so much longer than others is not
  */
-enum cman_news cman_replay_judge(struct cman_replay *replay,
-				 const struct cman_outer *outer, bool about_now,
-				 u64 now_ms, u32 late_ms);
+enum cman_replay_verdict cman_replay_check(struct cman_replay *replay,
+					   const struct cman_outer *outer, bool about_now,
+					   u64 now_ms, u32 late_ms);
 
 /**
- * cman_replay_meet() - an incarnation has answered
+ * cman_replay_add_sender() - an incarnation has answered
  * @replay: of the node
  * @member: its incarnation that is a member, which is never forgotten; 0 none
  * @outer: of the answer; what was sent before it is old
@@ -65,14 +65,14 @@ enum cman_news cman_replay_judge(struct cman_replay *replay,
  *
  * Return: its place in @replay->senders.
  */
-u32 cman_replay_meet(struct cman_replay *replay, u64 member,
-		     const struct cman_outer *outer, u64 now_ms);
+u32 cman_replay_add_sender(struct cman_replay *replay, u64 member,
+			   const struct cman_outer *outer, u64 now_ms);
 
 /*
  * Two machines say that they are this node: both are heard, and each went on for
  * longer than @dead_ms after the other came.
  */
-bool cman_replay_is_shared(const struct cman_replay *replay, u64 now_ms,
-			   u32 dead_ms);
+bool cman_replay_is_duplicate_nodeid(const struct cman_replay *replay, u64 now_ms,
+				     u32 dead_ms);
 
 #endif /* _CMAN_REPLAY_H */

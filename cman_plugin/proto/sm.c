@@ -45,14 +45,14 @@ void cman_sm_init(struct cman_sm *sm, const struct cman_config *config,
 {
 	memset(sm, 0, sizeof(*sm));
 	sm->config = *config;
-	cman_members_table(sm, &config->nodes);
-	sm->attest = *attest;
-	sm->candidate = *lifetime;
+	cman_members_set_nodelist(sm, &config->nodes);
+	sm->join_info = *attest;
+	sm->new_uuid = *lifetime;
 	sm->incarnation = incarnation;
 	sm->paxos.nodeid = config->nodeid;
-	sm->role = CMAN_ROLE_SEEKING;
-	sm->join.seek_since_ms = now_ms;
-	sm->record.next_seq = 1;
+	sm->role = CMAN_ROLE_DISCOVERING;
+	sm->join.discovery_start_ms = now_ms;
+	sm->agreed.next_seq = 1;
 }
 
 static bool is_active_member(const struct cman_sm *sm)
@@ -75,34 +75,34 @@ static void publish(struct cman_sm *sm)
 }
 
 /* The indexes that stand for another node in @nodes than they do now, or for none. */
-static cman_set renumbered(const struct cman_sm *sm, const struct cman_nodes *nodes)
+static cman_set renumbered(const struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
 	cman_set same = 0;
 	u32 i;
 
-	cman_for_each(i, sm->all & cman_all(nodes))
+	cman_for_each(i, sm->all & cman_configured_nodes(nodes))
 		if (nodes->node[i].nodeid == cman_nodeid(sm, i))
 			same |= cman_bit(i);
-	return (sm->all | cman_all(nodes)) & ~same;
+	return (sm->all | cman_configured_nodes(nodes)) & ~same;
 }
 
-static void take_table(struct cman_sm *sm, const struct cman_nodes *nodes)
+static void take_table(struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
 	cman_set anew = renumbered(sm, nodes);
 
-	cman_admit_lost(sm, anew);
-	cman_members_table(sm, nodes);
-	cman_detect_table(sm, anew);
-	cman_form_table(sm, 0);
-	cman_log(sm, CMAN_LOG_TABLE, sm->self, nodes->number, cman_number(sm->welcome));
+	cman_admit_forget_joiners(sm, anew);
+	cman_members_set_nodelist(sm, nodes);
+	cman_detect_nodelist_changed(sm, anew);
+	cman_bootstrap_reset(sm, 0);
+	cman_log(sm, CMAN_LOG_NODELIST, sm->self, nodes->version, cman_set_to_u64(sm->eligible));
 }
 
 static void store_table(struct cman_sm *sm)
 {
-	struct cman_action *action = cman_emit(sm, CMAN_ACT_TABLE);
+	struct cman_action *action = cman_emit(sm, CMAN_ACT_STORE_NODELIST);
 
 	if (action)
-		action->table = &sm->config.nodes;
+		action->nodelist = &sm->config.nodes;
 }
 
 /*
@@ -110,69 +110,69 @@ static void store_table(struct cman_sm *sm)
  * only tables that were decided get on disks. T3: but it stores at once that it was removed.
  * Returns the nodes that were welcome until now: of a forced table, those that are off.
  */
-static cman_set adopt(struct cman_sm *sm, const struct cman_nodes *nodes)
+static cman_set adopt(struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
 	cman_set off;
 
 	if (!nodes)
 		return 0;
-	off = sm->welcome & ~cman_welcome(nodes);
+	off = sm->eligible & ~cman_eligible_nodes(nodes);
 	take_table(sm, nodes);
 	/* As in P7: what they decided may still be under way. */
-	cman_recover_off(sm, off & sm->members & ~cman_self(sm));
-	cman_decide_off(sm, off & sm->members & ~cman_self(sm));
+	cman_recover_mark_ended(sm, off & sm->members & ~cman_self(sm));
+	cman_consensus_mark_ended(sm, off & sm->members & ~cman_self(sm));
 	if (nodes->forced || cman_is_removed(sm))
 		store_table(sm);
 	if (cman_is_removed(sm) && sm->role == CMAN_ROLE_MEMBER)
-		cman_end(sm, CMAN_ACT_EVICTED, VCS_LEAVE_REMOVED);
+		cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_REMOVED);
 	return off;
 }
 
 static void change(struct cman_sm *sm, const struct cman_event *event)
 {
-	const struct cman_nodes *forced;
+	const struct cman_nodelist *forced;
 
 	if (sm->busy || sm->leave.lingering) {
 		sm->out->result = -EBUSY;
 		return;
 	}
-	forced = cman_change_asked(sm, event->change.nodes, event->change.force);
+	forced = cman_reconfig_request(sm, event->reconfig.nodes, event->reconfig.force);
 	if (forced)
-		cman_form_table(sm, adopt(sm, forced));
+		cman_bootstrap_reset(sm, adopt(sm, forced));
 }
 
 /* The view in sm->next is decided. */
 static void install(struct cman_sm *sm)
 {
-	u64 number = sm->next.nodes.number;
+	u64 number = sm->next.nodes.version;
 
-	if (number > sm->config.nodes.number)
+	if (number > sm->config.nodes.version)
 		take_table(sm, &sm->next.nodes);
-	if (number != sm->state.nodes.number)
+	if (number != sm->state.nodes.version)
 		store_table(sm);
-	cman_members_take(sm);
+	cman_members_install_view(sm);
 	sm->view_slot = sm->paxos.slot;
-	cman_decide_view(sm);
-	cman_leave_view(sm);
-	cman_recover_view(sm);
-	cman_detect_view(sm);
-	cman_admit_view(sm);
-	cman_record_view(sm);
+	cman_consensus_view_changed(sm);
+	cman_leave_view_changed(sm);
+	cman_recover_view_changed(sm);
+	cman_detect_view_changed(sm);
+	cman_admit_view_changed(sm);
+	cman_agreed_view_changed(sm);
 	if (cman_is_member(sm, sm->self, sm->incarnation))
 		publish(sm);
 	else
-		cman_leave_departed(sm);
+		cman_leave_handle_removal(sm);
 }
 
 /* The next slot is decided: a batch of records, or a view. */
-static void apply(struct cman_sm *sm, const struct cman_decided *decided)
+static void apply(struct cman_sm *sm, const struct cman_decision *decided)
 {
-	if (decided->value[0] == CMAN_VALUE_RECORDS)
-		cman_record_apply(sm, decided->value, decided->len);
+	if (decided->value[0] == CMAN_VALUE_BATCH)
+		cman_agreed_deliver_batch(sm, decided->value, decided->len);
 	else if (!cman_value_check(sm, decided->generation, decided->value, decided->len))
 		install(sm);
 	else	/* It names a node that a forced table does not know. */
-		cman_end(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
+		cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
 }
 
 static void decide(struct cman_sm *sm, const u8 *value, size_t len)
@@ -184,7 +184,8 @@ static void decide(struct cman_sm *sm, const u8 *value, size_t len)
 /* A node without history becomes a member, if the decision is a view with it. */
 static enum cman_drop begin(struct cman_sm *sm, const struct cman_msg *msg)
 {
-	enum cman_drop drop = cman_has_notice(sm) ? CMAN_DROP_STATE : cman_join_decision(sm, msg);
+	enum cman_drop drop = cman_has_removal_notice(sm) ? CMAN_DROP_STATE :
+							    cman_join_check_first_view(sm, msg);
 
 	if (drop)
 		return drop;
@@ -199,18 +200,19 @@ static enum cman_drop begin(struct cman_sm *sm, const struct cman_msg *msg)
 static enum cman_drop on_hello(struct cman_sm *sm, const struct cman_from *from,
 			       const struct cman_msg *msg)
 {
-	cman_detect_hello(sm, from, msg);
-	cman_form_heard(sm, from->index);
+	cman_detect_recv_hello(sm, from, msg);
+	cman_bootstrap_node_alive(sm, from->index);
 	if (from->member)
-		cman_recover_heard(sm, from->index);
-	cman_paxos_notice(&sm->paxos, msg->ballot);
+		cman_recover_member_alive(sm, from->index);
+	cman_paxos_observe_ballot(&sm->paxos, msg->ballot);
 	if (sm->role != CMAN_ROLE_MEMBER) {
-		if (msg->role == CMAN_ROLE_MEMBER && !cman_is_removed(sm) && !cman_has_notice(sm))
-			cman_join_history(sm, from->index);
-	} else if (cman_learn_hello(sm, from, msg)) {
-		sm->leave.cut_off = true;
+		if (msg->role == CMAN_ROLE_MEMBER && !cman_is_removed(sm) &&
+		    !cman_has_removal_notice(sm))
+			cman_join_cluster_found(sm, from->index);
+	} else if (cman_learn_recv_hello(sm, from, msg)) {
+		sm->leave.mutually_fenced = true;
 	} else {
-		cman_leave_meets(sm, msg);
+		cman_leave_if_weaker_cluster(sm, msg);
 	}
 	return CMAN_DROP_NONE;
 }
@@ -220,8 +222,8 @@ static enum cman_drop on_outsider(struct cman_sm *sm, u32 nodeid,
 				  const struct cman_msg *msg)
 {
 	if (msg->type == CMAN_MSG_HELLO) {
-		cman_detect_outsider(sm, nodeid, msg->role);
-		cman_leave_meets(sm, msg);
+		cman_detect_unknown_node(sm, nodeid, msg->role);
+		cman_leave_if_weaker_cluster(sm, msg);
 	}
 	return CMAN_DROP_SENDER;
 }
@@ -233,29 +235,29 @@ static enum cman_drop on_gone(struct cman_sm *sm, const struct cman_from *from,
 	u32 nodeid = cman_nodeid(sm, from->index);
 
 	if (msg->type != CMAN_MSG_HELLO || msg->origin != cman_origin(sm) ||
-	    msg->number > sm->config.nodes.number)
+	    msg->version > sm->config.nodes.version)
 		return on_outsider(sm, nodeid, msg);
-	cman_detect_gone(sm, nodeid, msg->role);
-	if (msg->role == CMAN_ROLE_MEMBER && sm->quorate.yes)
-		cman_tell_evicted(sm, from);
+	cman_detect_tombstoned_node(sm, nodeid, msg->role);
+	if (msg->role == CMAN_ROLE_MEMBER && sm->quorate.is_quorate)
+		cman_send_evicted(sm, from);
 	return CMAN_DROP_SENDER;
 }
 
 /* T3 */
-static enum cman_drop on_notice(struct cman_sm *sm, const struct cman_notice *notice)
+static enum cman_drop on_notice(struct cman_sm *sm, const struct cman_removal_notice *notice)
 {
-	sm->change.removed_in = max_t(u64, sm->change.removed_in, notice->number);
-	if (!cman_has_notice(sm) || cman_is_removed(sm))
+	sm->reconfig.removed_in = max_t(u64, sm->reconfig.removed_in, notice->version);
+	if (!cman_has_removal_notice(sm) || cman_is_removed(sm))
 		return CMAN_DROP_STALE;
 	if (is_active_member(sm))
-		cman_end(sm, CMAN_ACT_EVICTED, VCS_LEAVE_REMOVED);
+		cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_REMOVED);
 	return CMAN_DROP_NONE;
 }
 
 static enum cman_drop on_table(struct cman_sm *sm, const struct cman_msg *msg)
 {
-	const struct cman_nodes *nodes = NULL;
-	enum cman_drop drop = cman_change_offered(sm, msg, &nodes);
+	const struct cman_nodelist *nodes = NULL;
+	enum cman_drop drop = cman_reconfig_recv_nodelist(sm, msg, &nodes);
 
 	adopt(sm, nodes);
 	return drop;
@@ -268,12 +270,12 @@ static enum cman_drop on_ballot(struct cman_sm *sm,
 	const struct cman_acceptor *acceptor = &sm->paxos.acceptor;
 	enum cman_drop drop;
 
-	if (cman_decide_is_overtaken(sm, from, msg))
+	if (cman_consensus_implies_decision(sm, from, msg))
 		decide(sm, acceptor->value, acceptor->len);
-	if (cman_decide_shows_slot(sm, from, msg))
-		cman_detect_slot(sm, from->index, msg->slot - 1);
-	drop = cman_decide_packet(sm, from, msg);
-	if (!drop && cman_decide_is_at_once(sm, from, msg))
+	if (cman_consensus_proves_progress(sm, from, msg))
+		cman_detect_update_slot(sm, from->index, msg->slot - 1);
+	drop = cman_consensus_recv(sm, from, msg);
+	if (!drop && cman_consensus_can_deliver_early(sm, from, msg))
 		decide(sm, msg->value, msg->value_len);
 	return drop;
 }
@@ -286,7 +288,7 @@ static enum cman_drop on_decision(struct cman_sm *sm,
 
 	if (sm->role != CMAN_ROLE_MEMBER)
 		return sm->busy ? CMAN_DROP_STATE : begin(sm, msg);
-	drop = cman_learn_decision(sm, from, msg);
+	drop = cman_learn_check_decision(sm, from, msg);
 	if (!drop)
 		decide(sm, msg->value, msg->value_len);
 	return drop;
@@ -295,9 +297,9 @@ static enum cman_drop on_decision(struct cman_sm *sm,
 static enum cman_drop on_join(struct cman_sm *sm, const struct cman_from *from,
 			      const struct cman_msg *msg)
 {
-	enum cman_drop drop = cman_admit_join(sm, from, msg);
+	enum cman_drop drop = cman_admit_recv_join(sm, from, msg);
 
-	cman_recover_strayed(sm, sm->admit.strayed);
+	cman_recover_remove_from_base(sm, sm->admit.unbound);
 	return drop;
 }
 
@@ -308,15 +310,15 @@ static enum cman_drop on_request(struct cman_sm *sm,
 {
 	if (sm->role != CMAN_ROLE_MEMBER || !from->member)
 		return CMAN_DROP_STATE;
-	if (!cman_same_lifetime(&msg->uuid, &sm->state.uuid))
-		return CMAN_DROP_LIFETIME;
+	if (!cman_uuid_equal(&msg->uuid, &sm->state.uuid))
+		return CMAN_DROP_UUID;
 	if (msg->generation != sm->state.generation)
 		return CMAN_DROP_STALE;
 	if (cman_coordinator(sm) != sm->self)
 		return CMAN_DROP_STATE;
 	if (msg->type == CMAN_MSG_SUBMIT)
-		return cman_record_submitted(sm, from->index, msg);
-	cman_leave_asked(sm, from->index);
+		return cman_agreed_recv_submit(sm, from->index, msg);
+	cman_leave_recv_request(sm, from->index);
 	return CMAN_DROP_NONE;
 }
 
@@ -336,19 +338,19 @@ static enum cman_drop dispatch(struct cman_sm *sm,
 	case CMAN_MSG_DECIDE:
 		return on_decision(sm, from, msg);
 	case CMAN_MSG_LEARN:
-		return cman_learn_asked(sm, from, msg);
+		return cman_learn_recv_request(sm, from, msg);
 	case CMAN_MSG_JOIN:
 		return on_join(sm, from, msg);
 	case CMAN_MSG_CHALLENGE:
 	case CMAN_MSG_REFUSED:
-		return cman_join_packet(sm, from, msg);
+		return cman_join_recv(sm, from, msg);
 	case CMAN_MSG_EVICTED:
-		return cman_leave_told(sm, from, msg);
+		return cman_leave_recv_evicted(sm, from, msg);
 	case CMAN_MSG_LEAVE:
 	case CMAN_MSG_SUBMIT:
 		return on_request(sm, from, msg);
 	default:
-		return cman_form_packet(sm, from, msg);
+		return cman_bootstrap_recv(sm, from, msg);
 	}
 }
 
@@ -358,19 +360,19 @@ static enum cman_drop packet(struct cman_sm *sm, const struct cman_event *event)
 	enum cman_drop drop;
 	struct cman_msg msg;
 
-	from.index = event->packet.outside ? CMAN_NOBODY :
+	from.index = event->packet.other_cluster ? CMAN_NO_INDEX :
 		     cman_index(&sm->config.nodes, event->packet.nodeid);
 	if (from.index == sm->self)
 		return CMAN_DROP_SENDER;
 	drop = cman_msg_decode(&msg, event->packet.data, event->packet.len);
 	if (drop)
 		return drop;
-	if (msg.type == CMAN_MSG_TABLE || msg.type == CMAN_MSG_CHANGE)
+	if (msg.type == CMAN_MSG_NODELIST || msg.type == CMAN_MSG_RECONFIG)
 		return on_table(sm, &msg);
-	if (from.index == CMAN_NOBODY)
+	if (from.index == CMAN_NO_INDEX)
 		return on_outsider(sm, event->packet.nodeid, &msg);
 	if (msg.type == CMAN_MSG_HELLO)
-		cman_change_hello(sm, from.index, &msg);
+		cman_reconfig_recv_hello(sm, from.index, &msg);
 	if (!(sm->all & cman_bit(from.index)))
 		return on_gone(sm, &from, &msg);
 	from.member = sm->role == CMAN_ROLE_MEMBER &&
@@ -385,20 +387,20 @@ static void excuse(struct cman_sm *sm, u32 late_ms)
 {
 	if (late_ms <= 2 * sm->config.heartbeat_ms)
 		return;
-	cman_detect_late(sm, late_ms);
-	cman_recover_late(sm, late_ms);
-	cman_quorate_late(sm, late_ms);
-	cman_form_late(sm, late_ms);
+	cman_detect_after_pause(sm, late_ms);
+	cman_recover_after_pause(sm, late_ms);
+	cman_quorate_after_pause(sm, late_ms);
+	cman_bootstrap_after_pause(sm, late_ms);
 }
 
 /* While the whole machine stood still there was no progress to make. */
 static void note_progress(struct cman_sm *sm, u32 age_ms, u32 late_ms)
 {
-	if (age_ms < sm->progress_said_ms)
-		sm->stood_still_ms = 0;
-	sm->progress_said_ms = age_ms;
-	sm->stood_still_ms = min_t(u32, sm->stood_still_ms + late_ms, age_ms);
-	sm->progress_age_ms = age_ms - sm->stood_still_ms;
+	if (age_ms < sm->last_progress_age_ms)
+		sm->paused_ms = 0;
+	sm->last_progress_age_ms = age_ms;
+	sm->paused_ms = min_t(u32, sm->paused_ms + late_ms, age_ms);
+	sm->progress_age_ms = age_ms - sm->paused_ms;
 }
 
 static void tick(struct cman_sm *sm, const struct cman_event *event)
@@ -413,26 +415,26 @@ static void tick(struct cman_sm *sm, const struct cman_event *event)
 	excuse(sm, late_ms);
 	cman_detect_tick(sm);
 	if (sm->role == CMAN_ROLE_MEMBER) {
-		cman_admit_renew(sm, cman_recover_tick(sm));
+		cman_admit_rechallenge(sm, cman_recover_tick(sm));
 		cman_admit_tick(sm);
-		cman_decide_tick(sm);
-		cman_record_tick(sm);
+		cman_consensus_tick(sm);
+		cman_agreed_tick(sm);
 		cman_leave_tick(sm);
-		if (cman_change_is_outdated(sm)) {
+		if (cman_reconfig_is_outdated(sm)) {
 			cman_log(sm, CMAN_LOG_OUTDATED, sm->self, 0, 0);
-			cman_end(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
+			cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
 		}
 	} else {
 		cman_join_tick(sm);
-		cman_form_tick(sm);
+		cman_bootstrap_tick(sm);
 	}
 }
 
 static void fenced(struct cman_sm *sm, u64 cookie, bool success)
 {
-	cman_admit_renew(sm, cman_recover_fenced(sm, cookie, success));
+	cman_admit_rechallenge(sm, cman_recover_fence_result(sm, cookie, success));
 	if (is_active_member(sm))
-		cman_admit_renew(sm, cman_recover_tick(sm));
+		cman_admit_rechallenge(sm, cman_recover_tick(sm));
 }
 
 static void take(struct cman_sm *sm, const struct cman_event *event)
@@ -445,34 +447,34 @@ static void take(struct cman_sm *sm, const struct cman_event *event)
 		sm->out->drop = packet(sm, event);
 		break;
 	case CMAN_EV_SUBMIT:
-		sm->out->result = cman_record_submit(sm, event->submit.data,
+		sm->out->result = cman_agreed_submit(sm, event->submit.data,
 						     event->submit.len);
 		break;
 	case CMAN_EV_LEAVE:
-		cman_leave_event(sm);
+		cman_leave_start(sm);
 		break;
 	case CMAN_EV_FENCED:
 		fenced(sm, event->fenced.cookie, event->fenced.success);
 		break;
 	case CMAN_EV_ADMIT:
-		cman_admit_answer(sm, event->admit.cookie, event->admit.yes);
+		cman_admit_handle_result(sm, event->admit.cookie, event->admit.granted);
 		break;
 	case CMAN_EV_LOST:
-		cman_detect_lost(sm, event->lost.nodes);
-		cman_admit_lost(sm, event->lost.nodes);
+		cman_detect_nodes_lost(sm, event->lost.nodes);
+		cman_admit_forget_joiners(sm, event->lost.nodes);
 		break;
-	case CMAN_EV_OFF:
-		sm->out->result = cman_is_gone(&sm->config.nodes, event->off.nodeid) ?
-				  cman_detect_off(sm, event->off.nodeid) :
-				  cman_form_off(sm, event->off.nodeid);
+	case CMAN_EV_CONFIRM_OFF:
+		sm->out->result = cman_is_tombstone(&sm->config.nodes, event->powered_off.nodeid) ?
+				  cman_detect_confirm_off(sm, event->powered_off.nodeid) :
+				  cman_bootstrap_confirm_off(sm, event->powered_off.nodeid);
 		break;
-	case CMAN_EV_CHANGE:
+	case CMAN_EV_RECONFIG:
 		change(sm, event);
 		break;
 	case CMAN_EV_STORED:
-		sm->change.stored = max_t(u64, sm->change.stored, event->stored.number + 1);
+		sm->reconfig.stored = max_t(u64, sm->reconfig.stored, event->stored.version + 1);
 		break;
-	case CMAN_EV_NOTICE:
+	case CMAN_EV_REMOVAL_NOTICE:
 		sm->out->drop = on_notice(sm, &event->notice);
 		break;
 	}
@@ -484,33 +486,34 @@ static void propose(struct cman_sm *sm)
 	struct cman_leader *leader = &sm->paxos.leader;
 	bool wanted = false;
 
-	if (!cman_view_next(sm, cman_detect_remove(sm), cman_change_next(sm), &wanted)) {
+	if (!cman_view_build_next(sm, cman_detect_members_to_remove(sm),
+				  cman_reconfig_next_nodelist(sm), &wanted)) {
 		if (wanted)
 			return;
-		leader->len = cman_record_next(sm, leader->value,
-					       cman_decide_room(sm));
+		leader->len = cman_agreed_next_batch(sm, leader->value,
+						     cman_consensus_max_batch_len(sm));
 		if (!leader->len)
 			return;
 	}
-	cman_decide_propose(sm);
+	cman_consensus_propose(sm);
 }
 
 static void drive_member(struct cman_sm *sm)
 {
-	cman_decide_lead(sm);
-	if (cman_decide_is_free(sm) && !sm->more)
+	cman_consensus_try_lead(sm);
+	if (cman_consensus_can_propose(sm) && !sm->more_events)
 		propose(sm);
-	if (cman_decide_finish(sm))
-		apply(sm, cman_paxos_conclude(&sm->paxos,
-					      sm->state.generation));
+	if (cman_consensus_try_decide(sm))
+		apply(sm, cman_paxos_decide_proposal(&sm->paxos,
+						     sm->state.generation));
 }
 
 static void update_quorate(struct cman_sm *sm)
 {
 	if (!is_active_member(sm))
 		return;
-	if (sm->leave.cut_off)
-		cman_end(sm, CMAN_ACT_EVICTED, VCS_LEAVE_FAILED);
+	if (sm->leave.mutually_fenced)
+		cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_FAILED);
 	else
 		cman_quorate_update(sm);
 }
@@ -521,25 +524,25 @@ static void drive(struct cman_sm *sm, u64 first)
 	struct cman_msg decision;
 	u32 i;
 
-	if (sm->role == CMAN_ROLE_JOINING || cman_outsider(sm))
-		cman_form_stop(sm);
+	if (sm->role == CMAN_ROLE_JOINING || cman_any_unknown_node(sm))
+		cman_bootstrap_abort(sm);
 	for (i = 0; i < DRIVE_MAX && !sm->busy; i++) {
 		u64 slot = sm->paxos.slot;
 
-		if (sm->config.one_by_one && slot != first)
+		if (sm->config.single_decision && slot != first)
 			break;
 		/* Said before anything rests on what was said before. */
 		update_quorate(sm);
 		if (is_active_member(sm))
 			drive_member(sm);
-		else if (sm->role == CMAN_ROLE_SEEKING &&
-			 cman_form_drive(sm, &decision))
+		else if (sm->role == CMAN_ROLE_DISCOVERING &&
+			 cman_bootstrap_advance(sm, &decision))
 			begin(sm, &decision);
 		if (sm->paxos.slot == slot ||
 		    sm->out->nr_views == CMAN_VIEWS_PER_EVENT)
 			break;
 	}
-	cman_decide_tell(sm);
+	cman_consensus_flush_decision(sm);
 	update_quorate(sm);
 }
 
@@ -547,20 +550,20 @@ static void send_hello(struct cman_sm *sm)
 {
 	struct cman_msg msg;
 
-	cman_msg_start(sm, &msg, CMAN_MSG_HELLO);
+	cman_msg_init(sm, &msg, CMAN_MSG_HELLO);
 	msg.role = sm->role;
-	msg.flags = sm->quorate.yes ? CMAN_HELLO_QUORATE : 0;
+	msg.flags = sm->quorate.is_quorate ? CMAN_HELLO_QUORATE : 0;
 	msg.ballot = sm->paxos.acceptor.promised;
-	msg.unheard = sm->detect.unheard;
-	msg.rivals = sm->detect.rivals;
-	msg.lowest = cman_lowest(sm);
+	msg.unreachable = sm->detect.unreachable;
+	msg.duplicates = sm->detect.duplicates;
+	msg.min_slot = cman_min_reachable_slot(sm);
 	msg.votes = sm->quorate.votes;
-	msg.awaited = sm->detect.awaited;
-	msg.outsider = sm->role == CMAN_ROLE_MEMBER ? 0 : cman_outsider_here(sm);
+	msg.in_grace = sm->detect.in_grace;
+	msg.unknown_nodeid = sm->role == CMAN_ROLE_MEMBER ? 0 : cman_local_unknown_node(sm);
 	msg.progress_age_ms = (u32)min_t(u64, sm->progress_age_ms, ~0U);
 	msg.options = sm->options;
-	msg.stored = sm->change.stored;
-	msg.number = sm->config.nodes.number;
+	msg.stored = sm->reconfig.stored;
+	msg.version = sm->config.nodes.version;
 	msg.origin = cman_origin(sm);
 	cman_send(sm, sm->all, &msg);
 }
@@ -580,10 +583,10 @@ void cman_sm_step(struct cman_sm *sm, const struct cman_event *event,
 	sm->now = event->now_ms;
 	sm->random = event->random;
 	sm->busy = event->busy;
-	sm->more = event->more;
-	sm->unsure = event->unsure;
+	sm->more_events = event->more_events;
+	sm->link_unstable = event->link_unstable;
 	if (sm->role == CMAN_ROLE_ENDED) {
-		if (event->type == CMAN_EV_SUBMIT || event->type == CMAN_EV_CHANGE)
+		if (event->type == CMAN_EV_SUBMIT || event->type == CMAN_EV_RECONFIG)
 			actions->result = -ENOTCONN;
 		actions->drop = CMAN_DROP_STATE;
 		return;
@@ -602,37 +605,37 @@ void cman_sm_status(const struct cman_sm *sm, struct cman_status *status)
 
 	memset(status, 0, sizeof(*status));
 	status->role = sm->role;
-	status->quorate = sm->quorate.yes;
+	status->quorate = sm->quorate.is_quorate;
 	status->leading = sm->paxos.leader.phase == CMAN_LEADING;
-	status->leaving = sm->leave.wanted;
-	if (coordinator != CMAN_NOBODY)
+	status->leaving = sm->leave.requested;
+	if (coordinator != CMAN_NO_INDEX)
 		status->coordinator = cman_nodeid(sm, coordinator);
 	status->uuid = sm->state.uuid;
 	status->generation = sm->state.generation;
 	status->slot = sm->paxos.slot;
 	status->members = sm->members;
-	status->unheard = sm->detect.unheard;
-	status->heard = cman_heard(sm);
-	status->joining = cman_joiners_answered(sm);
+	status->unreachable = sm->detect.unreachable;
+	status->live = cman_live_nodes(sm);
+	status->joining = cman_joiners_verified(sm);
 }
 
 const char *cman_config_check(const struct cman_config *config)
 {
-	const struct cman_nodes *nodes = &config->nodes;
-	const char *bad = cman_nodes_check(nodes);
+	const struct cman_nodelist *nodes = &config->nodes;
+	const char *bad = cman_nodelist_check(nodes);
 
 	if (bad)
 		return bad;
-	if (cman_index(nodes, config->nodeid) == CMAN_NOBODY)
+	if (cman_index(nodes, config->nodeid) == CMAN_NO_INDEX)
 		return "nodeid: not among the nodes";
 	if (config->heartbeat_ms < 5 || config->heartbeat_ms > 10000)
 		return "heartbeat: not in 5..10000 ms";
-	if (config->dead_after < 3 || config->dead_after > 1000)
+	if (config->dead_threshold < 3 || config->dead_threshold > 1000)
 		return "dead_after: not in 3..1000 heartbeats";
 	if (config->stall_ms < config->heartbeat_ms)
 		return "stall_timeout: shorter than a heartbeat";
-	if (config->formation_wait_ms / config->dead_after <
+	if (config->formation_wait_ms / config->dead_threshold <
 	    config->heartbeat_ms)
 		return "formation_wait: shorter than detection";
-	return config->two_node && !nodes->number ? cman_two_node_check(nodes) : NULL;
+	return config->two_node && !nodes->version ? cman_two_node_check(nodes) : NULL;
 }

@@ -50,8 +50,8 @@ struct cman_status {
 	u64 generation;
 	u64 slot;		/* last decided */
 	cman_set members;
-	cman_set unheard;
-	cman_set heard;		/* any incarnation of theirs, lately */
+	cman_set unreachable;
+	cman_set live;		/* any incarnation of theirs, lately */
 	cman_set joining;	/* verified joiners */
 };
 

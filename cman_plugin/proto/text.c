@@ -7,7 +7,7 @@
  * context. For shells in the kernel and in user space.
  */
 
-const char *cman_suspect_text(enum cman_suspect_why why)
+const char *cman_suspect_text(enum cman_suspect_reason why)
 {
 	switch (why) {
 	case CMAN_SUSPECT_NONE:
@@ -25,7 +25,7 @@ const char *cman_suspect_text(enum cman_suspect_why why)
 const char *cman_role_text(enum cman_role role)
 {
 	switch (role) {
-	case CMAN_ROLE_SEEKING:
+	case CMAN_ROLE_DISCOVERING:
 		return "seeking";
 	case CMAN_ROLE_JOINING:
 		return "joining";
@@ -46,7 +46,7 @@ const char *cman_drop_text(enum cman_drop drop)
 		[CMAN_DROP_TYPE] = "type",
 		[CMAN_DROP_RANGE] = "range",
 		[CMAN_DROP_SENDER] = "sender",
-		[CMAN_DROP_LIFETIME] = "lifetime",
+		[CMAN_DROP_UUID] = "lifetime",
 		[CMAN_DROP_STALE] = "stale",
 		[CMAN_DROP_STATE] = "state",
 		[CMAN_DROP_OPTIONS] = "options",
@@ -67,7 +67,7 @@ void cman_set_text(const struct cman_config *config, cman_set set, char *text,
 	size_t used = 0;
 	u32 i;
 
-	cman_for_each(i, set & cman_all(&config->nodes))
+	cman_for_each(i, set & cman_configured_nodes(&config->nodes))
 		used += scnprintf(text + used, len - used, "%s%u", used ? "," : "",
 				  config->nodes.node[i].nodeid);
 	if (!used)
@@ -80,7 +80,7 @@ void cman_quorum_text(const struct cman_config *config,
 	u32 have = action->quorate.have, need = action->quorate.need;
 	char silent[128];
 
-	switch (action->quorate.why) {
+	switch (action->quorate.reason) {
 	case CMAN_Q_OK:
 		scnprintf(text, len, "enough votes within reach");
 		break;
@@ -100,14 +100,14 @@ void cman_quorum_text(const struct cman_config *config,
 	}
 }
 
-void cman_waits_text(const struct cman_config *config,
-		     const struct cman_waits *waits, char *text, size_t len)
+void cman_wait_status_text(const struct cman_config *config,
+			   const struct cman_wait_status *waits, char *text, size_t len)
 {
 	u32 left = (waits->left_ms + 999) / 1000;
 	char set[128];
 
 	cman_set_text(config, waits->missing, set, sizeof(set));
-	switch (waits->what) {
+	switch (waits->reason) {
 	case CMAN_FORM_VOTES:
 		scnprintf(text, len,
 			  "no cluster yet: more than half of the votes are needed, missing: %s",
@@ -123,34 +123,34 @@ void cman_waits_text(const struct cman_config *config,
 			  "no cluster yet: in %u s one forms without %s, and has them fenced",
 			  left, set);
 		break;
-	case CMAN_FORM_ONLY:
+	case CMAN_FORM_SINGLE_NODE:
 		scnprintf(text, len,
 			  "no cluster yet: the table names no other node; listens for others, and forms alone in %u s",
 			  left);
 		break;
-	case CMAN_FORM_ALONE:
+	case CMAN_FORM_DUPLICATE:
 		scnprintf(text, len,
 			  "no cluster yet: another machine, or an earlier incarnation, is heard by this node's id");
 		break;
-	case CMAN_FORM_APART:
+	case CMAN_FORM_PARTITIONED:
 		scnprintf(text, len,
 			  "no cluster yet: nodes %s do not all hear each other; check their links",
 			  set);
 		break;
-	case CMAN_FORM_UNANSWERED:
+	case CMAN_FORM_NO_REPLY:
 		scnprintf(text, len,
 			  "there is a cluster, and it does not answer; check the link to node %s",
 			  set);
 		break;
-	case CMAN_FORM_OUTSIDER:
-		if (cman_is_gone(&config->nodes, waits->outsider))
+	case CMAN_FORM_UNKNOWN_NODE:
+		if (cman_is_tombstone(&config->nodes, waits->unknown_nodeid))
 			scnprintf(text, len,
 				  "no cluster yet: node %u was removed, and may be in a cluster of its own: switch it off, then vcsctl confirm",
-				  waits->outsider);
+				  waits->unknown_nodeid);
 		else
 			scnprintf(text, len,
 				  "no cluster yet: node %u has this cluster's key and another table of nodes: make the tables the same",
-				  waits->outsider);
+				  waits->unknown_nodeid);
 		break;
 	case CMAN_FORM_TIE:
 		scnprintf(text, len,
@@ -160,7 +160,7 @@ void cman_waits_text(const struct cman_config *config,
 		scnprintf(text, len,
 			  "this node was removed from the cluster, and does not join; if that was meant, stop it and delete its files in /etc/vcs");
 		break;
-	case CMAN_FORM_JOINS:
+	case CMAN_FORM_JOINING:
 		scnprintf(text, len,
 			  "node %s is in a cluster, which is to let this one in; the log of its members says why it waits",
 			  set);
@@ -171,11 +171,11 @@ void cman_waits_text(const struct cman_config *config,
 static const char *option_text(enum cman_option option)
 {
 	switch (option) {
-	case CMAN_OPT_NODES:
+	case CMAN_OPT_NODELIST:
 		return "the table of nodes (ids and votes)";
 	case CMAN_OPT_HEARTBEAT:
 		return "heartbeat=";
-	case CMAN_OPT_DEAD_AFTER:
+	case CMAN_OPT_DEAD_THRESHOLD:
 		return "dead_threshold=";
 	case CMAN_OPT_STALL:
 		return "stall_timeout=";
@@ -198,7 +198,7 @@ static bool pace_text(enum cman_option option, u64 pace, char *text, size_t len)
 	u32 heartbeat_ms = pace >> 32, dead = (u32)pace, i;
 
 	if (!pace || (option != CMAN_OPT_HEARTBEAT &&
-		      option != CMAN_OPT_DEAD_AFTER &&
+		      option != CMAN_OPT_DEAD_THRESHOLD &&
 		      option != CMAN_OPT_FORMATION_WAIT))
 		return false;
 	scnprintf(text, len, "heartbeat=%u,dead_threshold=%u", heartbeat_ms, dead);
@@ -233,7 +233,7 @@ int cman_refusal_text(const struct cman_action *action, char *text, size_t len)
 			  action->refused.by);
 		return -ESTALE;
 	default:
-		if (pace_text(action->refused.option, action->refused.pace, pace,
+		if (pace_text(action->refused.option, action->refused.timing, pace,
 			      sizeof(pace)))
 			scnprintf(text, len,
 				  "%s differs: node %u has %s, give every node the same",
@@ -287,7 +287,7 @@ static void refused_text(const struct cman_action *action, char *text, size_t le
  * ballot b. Codes without a line here have a function above.
  */
 static const char * const log_lines[] = {
-	[CMAN_LOG_HISTORY_FOUND] =
+	[CMAN_LOG_CLUSTER_FOUND] =
 		"node $n is in a cluster: asks to be taken in",
 	[CMAN_LOG_FORM_PROPOSE] = "proposes to form with $A, $b",
 	[CMAN_LOG_FORM_RECOVERED] =
@@ -297,29 +297,29 @@ static const char * const log_lines[] = {
 	[CMAN_LOG_PROPOSE_VIEW] = "proposes view $a, which removes $B",
 	[CMAN_LOG_DEAD] =
 		"node $n is not heard by $A",
-	[CMAN_LOG_AWAITED] =
+	[CMAN_LOG_GRACE_PERIOD] =
 		"quorum is back after an outage: grace period of $a s for $B to return",
 	[CMAN_LOG_EVICT] =
 		"node $n has to go: not all members hear it, or it does not hear all of them; silent here: $A",
-	[CMAN_LOG_FENCE_BEFORE_REMOVAL] =
+	[CMAN_LOG_PREQUORUM_FENCE] =
 		"node $n must be fenced before a decision",
 	[CMAN_LOG_SUPERSEDED] = "node $n came back and counts as fenced",
-	[CMAN_LOG_JOIN_HELD] =
+	[CMAN_LOG_JOIN_BLOCKED] =
 		"node $n may not join yet: a fence of it is due, or may be",
-	[CMAN_LOG_JOIN_APART] =
+	[CMAN_LOG_JOIN_PARTITIONED] =
 		"node $n may not join yet: it has no link with $A",
-	[CMAN_LOG_JOIN_RIVAL] =
+	[CMAN_LOG_JOIN_DUPLICATE] =
 		"node $n may not join yet: another machine, or an earlier incarnation, is still heard by that id",
 	[CMAN_LOG_JOIN_READY] = "node $n answered the challenge",
 	[CMAN_LOG_STARVED] = "this node was starved for $a ms: accuses nobody",
-	[CMAN_LOG_UNANSWERED] =
+	[CMAN_LOG_JOIN_NO_REPLY] =
 		"hears members, and none answers: looks for others, too",
-	[CMAN_LOG_GIVES_UP] =
+	[CMAN_LOG_SELF_EVICT] =
 		"others with another history are quorate: this one has ended",
-	[CMAN_LOG_TABLE] = "takes table $a of nodes, which lets in $B",
-	[CMAN_LOG_JOIN_TABLE] =
+	[CMAN_LOG_NODELIST] = "takes table $a of nodes, which lets in $B",
+	[CMAN_LOG_JOIN_NODELIST] =
 		"node $n may not join yet: it has table $a of nodes, and this cluster has another",
-	[CMAN_LOG_FORCED_IN_VAIN] =
+	[CMAN_LOG_FORCE_IGNORED] =
 		"somebody has forced table $a of nodes, and this cluster runs: switch that node off",
 	[CMAN_LOG_OUTDATED] =
 		"has no quorum, and the nodes that are back have a newer table: this one has ended",
@@ -343,7 +343,7 @@ static void value_text(const struct cman_config *config,
 			  (u32)b);
 		break;
 	default:
-		cman_set_text(config, cman_set_of(what == 'A' ? a : b), text,
+		cman_set_text(config, cman_set_from_u64(what == 'A' ? a : b), text,
 			      len);
 	}
 }
@@ -355,19 +355,19 @@ void cman_log_text(const struct cman_config *config,
 	const char *line = "?";
 	size_t used = 0;
 
-	if (code == CMAN_LOG_FORM_WAITS) {
-		const struct cman_waits waits = {
-			.what = action->log.b,
-			.missing = cman_set_of(action->log.a),
-			.outsider = (u32)action->log.a,
-			.left_ms = config->wait_for_late_ms,
+	if (code == CMAN_LOG_FORM_WAITING) {
+		const struct cman_wait_status waits = {
+			.reason = action->log.b,
+			.missing = cman_set_from_u64(action->log.a),
+			.unknown_nodeid = (u32)action->log.a,
+			.left_ms = config->join_wait_ms,
 		};
 
-		cman_waits_text(config, &waits, text, len);
+		cman_wait_status_text(config, &waits, text, len);
 		return;
 	}
 	if (code == CMAN_LOG_QUORUM_LOST) {
-		quorum_lost_text(config, cman_set_of(action->log.a), text, len);
+		quorum_lost_text(config, cman_set_from_u64(action->log.a), text, len);
 		return;
 	}
 	if (code == CMAN_LOG_REFUSED) {
@@ -412,12 +412,12 @@ static struct cman_repeat *find(struct cman_repeats *repeats,
 
 	for (repeat = repeats->list;
 	     repeat < repeats->list + ARRAY_SIZE(repeats->list); repeat++) {
-		if (repeat->times && same(&repeat->line, line))
+		if (repeat->count && same(&repeat->line, line))
 			return repeat;
-		if (repeat->heard_ms < oldest->heard_ms)
+		if (repeat->last_rx_ms < oldest->last_rx_ms)
 			oldest = repeat;
 	}
-	oldest->times = 0;
+	oldest->count = 0;
 	return oldest;
 }
 
@@ -435,9 +435,9 @@ u32 cman_repeats_count(struct cman_repeats *repeats,
 {
 	struct cman_repeat *repeat = find(repeats, line);
 
-	if (now_ms - repeat->heard_ms >= CMAN_REPEAT_FORGET_MS)
-		repeat->times = 0;
+	if (now_ms - repeat->last_rx_ms >= CMAN_REPEAT_FORGET_MS)
+		repeat->count = 0;
 	repeat->line = *line;
-	repeat->heard_ms = now_ms;
-	return ++repeat->times;
+	repeat->last_rx_ms = now_ms;
+	return ++repeat->count;
 }

@@ -7,7 +7,7 @@
 
 /* The state machine's answers in words, for administrators. */
 
-const char *cman_suspect_text(enum cman_suspect_why why);
+const char *cman_suspect_text(enum cman_suspect_reason why);
 const char *cman_role_text(enum cman_role role);
 const char *cman_drop_text(enum cman_drop drop);
 void cman_quorum_text(const struct cman_config *config,
@@ -15,8 +15,8 @@ void cman_quorum_text(const struct cman_config *config,
 /* What vcs_report_evicted() is to add to the reason. */
 void cman_evicted_text(const struct cman_action *action, char *text, size_t len);
 /* What a node waits for that is in no cluster yet. */
-void cman_waits_text(const struct cman_config *config,
-		     const struct cman_waits *waits, char *text, size_t len);
+void cman_wait_status_text(const struct cman_config *config,
+			   const struct cman_wait_status *waits, char *text, size_t len);
 /* Also the errno that vcs_join_failed() is to be given. */
 int cman_refusal_text(const struct cman_action *action, char *text, size_t len);
 void cman_log_text(const struct cman_config *config,
@@ -38,8 +38,8 @@ void cman_set_text(const struct cman_config *config, cman_set set, char *text,
 
 struct cman_repeat {
 	struct cman_action line;	/* a CMAN_ACT_LOG */
-	u64 heard_ms;			/* the last time */
-	u32 times;			/* 0: free */
+	u64 last_rx_ms;			/* the last time */
+	u32 count;			/* 0: free */
 };
 
 struct cman_repeats {

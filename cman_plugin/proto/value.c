@@ -7,25 +7,25 @@
 #define BATCH_HEAD 3
 #define RECORD_HEAD 14
 
-static void put_entry(struct cman_put *w, const struct cman_entry *entry)
+static void put_entry(struct cman_writer *w, const struct cman_entry *entry)
 {
 	cman_put_u32(w, entry->nodeid);
 	cman_put_u32(w, entry->flags);
 	cman_put_u64(w, entry->incarnation);
 	cman_put_u64(w, entry->joined_generation);
-	cman_put_u64(w, entry->rec_seq);
+	cman_put_u64(w, entry->msg_seq);
 	cman_put_u64(w, entry->nonce);
 	cman_put_u64(w, entry->load_id);
 	cman_put_bytes(w, entry->machine_id, VCS_MACHINE_ID_LEN);
 }
 
-static bool get_entry(struct cman_get *r, struct cman_entry *entry)
+static bool get_entry(struct cman_reader *r, struct cman_entry *entry)
 {
 	entry->nodeid = cman_get_u32(r);
 	entry->flags = cman_get_u32(r);
 	entry->incarnation = cman_get_u64(r);
 	entry->joined_generation = cman_get_u64(r);
-	entry->rec_seq = cman_get_u64(r);
+	entry->msg_seq = cman_get_u64(r);
 	entry->nonce = cman_get_u64(r);
 	entry->load_id = cman_get_u64(r);
 	cman_get_bytes(r, entry->machine_id, VCS_MACHINE_ID_LEN);
@@ -33,7 +33,7 @@ static bool get_entry(struct cman_get *r, struct cman_entry *entry)
 	       !(entry->flags & ~VCS_MEMBER_PREV_FENCED);
 }
 
-static void put_known(struct cman_put *w, const struct cman_known *known)
+static void put_known(struct cman_writer *w, const struct cman_former_member *known)
 {
 	cman_put_u32(w, known->nodeid);
 	cman_put_u64(w, known->incarnation);
@@ -42,7 +42,7 @@ static void put_known(struct cman_put *w, const struct cman_known *known)
 	cman_put_u8(w, known->clean);
 }
 
-static bool get_known(struct cman_get *r, struct cman_known *known)
+static bool get_known(struct cman_reader *r, struct cman_former_member *known)
 {
 	u8 clean;
 
@@ -57,16 +57,16 @@ static bool get_known(struct cman_get *r, struct cman_known *known)
 
 size_t cman_state_encode(const struct cman_state *state, u8 *buf, size_t max)
 {
-	struct cman_put w = { .p = buf, .max = max };
+	struct cman_writer w = { .p = buf, .max = max };
 	u32 i;
 
 	cman_put_u8(&w, CMAN_VALUE_VIEW);
 	cman_put_bytes(&w, state->uuid.id, VCS_UUID_LEN);
 	cman_put_u64(&w, state->generation);
-	cman_put_u64(&w, cman_number(state->fenced));
+	cman_put_u64(&w, cman_set_to_u64(state->fenced));
 	cman_put_u8(&w, (u8)state->nr_members);
 	cman_put_u8(&w, (u8)state->nr_departed);
-	cman_put_u8(&w, (u8)state->nr_known);
+	cman_put_u8(&w, (u8)state->nr_former);
 	for (i = 0; i < state->nr_members; i++)
 		put_entry(&w, &state->members[i]);
 	for (i = 0; i < state->nr_departed; i++) {
@@ -74,15 +74,15 @@ size_t cman_state_encode(const struct cman_state *state, u8 *buf, size_t max)
 		cman_put_u32(&w, state->departed[i].reason);
 		cman_put_u64(&w, state->departed[i].incarnation);
 	}
-	for (i = 0; i < state->nr_known; i++)
-		put_known(&w, &state->known[i]);
-	if (state->nodes.number)
-		cman_nodes_put(&w, &state->nodes);
-	return w.bad ? 0 : w.len;
+	for (i = 0; i < state->nr_former; i++)
+		put_known(&w, &state->former[i]);
+	if (state->nodes.version)
+		cman_nodelist_encode(&w, &state->nodes);
+	return w.error ? 0 : w.len;
 }
 
 /* Every list is sorted by nodeid, none twice. */
-static bool get_lists(struct cman_get *r, struct cman_state *state)
+static bool get_lists(struct cman_reader *r, struct cman_state *state)
 {
 	u32 last, i;
 
@@ -102,11 +102,11 @@ static bool get_lists(struct cman_get *r, struct cman_state *state)
 			return false;
 		last = gone->nodeid;
 	}
-	for (i = 0, last = 0; i < state->nr_known; i++) {
-		if (!get_known(r, &state->known[i]) ||
-		    state->known[i].nodeid <= last)
+	for (i = 0, last = 0; i < state->nr_former; i++) {
+		if (!get_known(r, &state->former[i]) ||
+		    state->former[i].nodeid <= last)
 			return false;
-		last = state->known[i].nodeid;
+		last = state->former[i].nodeid;
 	}
 	return true;
 }
@@ -114,49 +114,49 @@ static bool get_lists(struct cman_get *r, struct cman_state *state)
 enum cman_drop cman_state_decode(struct cman_state *state, const u8 *buf,
 				 size_t len)
 {
-	struct cman_get r = { .p = buf, .len = len };
+	struct cman_reader r = { .p = buf, .len = len };
 	bool good;
 
 	if (cman_get_u8(&r) != CMAN_VALUE_VIEW)
 		return CMAN_DROP_TYPE;
 	cman_get_bytes(&r, state->uuid.id, VCS_UUID_LEN);
 	state->generation = cman_get_u64(&r);
-	state->fenced = cman_set_of(cman_get_u64(&r));
+	state->fenced = cman_set_from_u64(cman_get_u64(&r));
 	state->nr_members = cman_get_u8(&r);
 	state->nr_departed = cman_get_u8(&r);
-	state->nr_known = cman_get_u8(&r);
-	if (r.bad)
+	state->nr_former = cman_get_u8(&r);
+	if (r.error)
 		return CMAN_DROP_SHORT;
 	if (!state->generation || !state->nr_members ||
 	    state->nr_members > CMAN_NODES_MAX ||
 	    state->nr_departed > CMAN_NODES_MAX ||
-	    state->nr_known > CMAN_NODES_MAX)
+	    state->nr_former > CMAN_NODES_MAX)
 		return CMAN_DROP_RANGE;
 	good = get_lists(&r, state);
-	if (r.bad)
+	if (r.error)
 		return CMAN_DROP_SHORT;
 	if (!good)
 		return CMAN_DROP_RANGE;
-	state->nodes.number = 0;
-	if (r.len && !cman_nodes_get(&r, &state->nodes))
+	state->nodes.version = 0;
+	if (r.len && !cman_nodelist_decode(&r, &state->nodes))
 		return CMAN_DROP_LONG;
 	return r.len ? CMAN_DROP_LONG : CMAN_DROP_NONE;
 }
 
 size_t cman_batch_start(u8 *buf)
 {
-	buf[0] = CMAN_VALUE_RECORDS;
+	buf[0] = CMAN_VALUE_BATCH;
 	put_unaligned_le16(0, buf + 1);
 	return BATCH_HEAD;
 }
 
 bool cman_batch_add(u8 *buf, size_t *len, size_t max,
-		    const struct cman_record *record)
+		    const struct cman_agreed_msg *record)
 {
 	u16 nr = get_unaligned_le16(buf + 1);
 	u8 *p = buf + *len;
 
-	if (nr >= CMAN_BATCH_RECORDS || max - *len < RECORD_HEAD + record->len)
+	if (nr >= CMAN_BATCH_MAX_MSGS || max - *len < RECORD_HEAD + record->len)
 		return false;
 	put_unaligned_le32(record->nodeid, p);
 	put_unaligned_le64(record->seq, p + 4);
@@ -168,20 +168,20 @@ bool cman_batch_add(u8 *buf, size_t *len, size_t max,
 }
 
 bool cman_batch_next(const u8 *buf, size_t len, size_t *pos,
-		     struct cman_record *record)
+		     struct cman_agreed_msg *record)
 {
-	struct cman_get r;
+	struct cman_reader r;
 
 	if (!*pos)
 		*pos = BATCH_HEAD;
 	if (*pos >= len)
 		return false;
-	r = (struct cman_get){ .p = buf + *pos, .len = len - *pos };
+	r = (struct cman_reader){ .p = buf + *pos, .len = len - *pos };
 	record->nodeid = cman_get_u32(&r);
 	record->seq = cman_get_u64(&r);
 	record->len = cman_get_u16(&r);
-	record->data = cman_get_room(&r, record->len);
-	if (r.bad)
+	record->data = cman_get_ptr(&r, record->len);
+	if (r.error)
 		return false;
 	*pos = len - r.len;
 	return true;
@@ -189,15 +189,15 @@ bool cman_batch_next(const u8 *buf, size_t len, size_t *pos,
 
 enum cman_drop cman_batch_check(const u8 *buf, size_t len)
 {
-	struct cman_record record;
+	struct cman_agreed_msg record;
 	size_t pos = 0;
 	u16 nr = 0;
 
 	if (len < BATCH_HEAD)
 		return CMAN_DROP_SHORT;
-	if (len > CMAN_LARGE_MAX)
+	if (len > CMAN_LARGE_BATCH_MAX)
 		return CMAN_DROP_LONG;
-	if (buf[0] != CMAN_VALUE_RECORDS)
+	if (buf[0] != CMAN_VALUE_BATCH)
 		return CMAN_DROP_TYPE;
 	while (cman_batch_next(buf, len, &pos, &record)) {
 		if (!record.nodeid || !record.seq || !record.len ||
@@ -208,7 +208,7 @@ enum cman_drop cman_batch_check(const u8 *buf, size_t len)
 	if (pos != len)
 		return CMAN_DROP_SHORT;
 	if (nr != get_unaligned_le16(buf + 1) || !nr ||
-	    nr > CMAN_BATCH_RECORDS)
+	    nr > CMAN_BATCH_MAX_MSGS)
 		return CMAN_DROP_RANGE;
 	return CMAN_DROP_NONE;
 }

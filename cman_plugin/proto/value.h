@@ -10,11 +10,11 @@
 
 /* A decision is a view or a batch of records. */
 #define CMAN_VALUE_VIEW		1
-#define CMAN_VALUE_RECORDS	2
+#define CMAN_VALUE_BATCH	2
 
 /*
  * struct cman_entry - a member, with what every coordinator must know of it
- * @rec_seq: its last record that was decided
+ * @msg_seq: its last record that was decided
  * @nonce: the challenge it answered; it takes this view as its first only if
  *	   that was the last one it answered; 0 at formation
  */
@@ -23,14 +23,14 @@ struct cman_entry {
 	u32 flags;		/* VCS_MEMBER_* */
 	u64 incarnation;
 	u64 joined_generation;
-	u64 rec_seq;
+	u64 msg_seq;
 	u64 nonce;
 	u64 load_id;
 	u8 machine_id[VCS_MACHINE_ID_LEN];
 };
 
 /* The last incarnation of a node that was a member and is not. */
-struct cman_known {
+struct cman_former_member {
 	u32 nodeid;
 	bool clean;		/* it left by itself: harmless */
 	u64 incarnation;
@@ -46,7 +46,7 @@ struct cman_known {
  * @departed: since the view before
  * @fenced: set of indexes, no member in it: fenced before this view, so that no
  *	    incarnation of theirs that departed by now can do I/O
- * @known: sorted by nodeid; never a member
+ * @former: sorted by nodeid; never a member
  * @nodes: the table; only its number if that is 0, as in an earlier release
  */
 struct cman_state {
@@ -55,18 +55,18 @@ struct cman_state {
 	cman_set fenced;
 	u32 nr_members;
 	u32 nr_departed;
-	u32 nr_known;
+	u32 nr_former;
 	struct cman_entry members[CMAN_NODES_MAX];
 	struct vcs_departed departed[CMAN_NODES_MAX];
-	struct cman_known known[CMAN_NODES_MAX];
-	struct cman_nodes nodes;
+	struct cman_former_member former[CMAN_NODES_MAX];
+	struct cman_nodelist nodes;
 };
 
 size_t cman_state_encode(const struct cman_state *state, u8 *buf, size_t max);
 enum cman_drop cman_state_decode(struct cman_state *state, const u8 *buf,
 				 size_t len);
 
-struct cman_record {
+struct cman_agreed_msg {
 	u32 nodeid;		/* whose */
 	u64 seq;
 	const u8 *data;
@@ -79,10 +79,10 @@ struct cman_record {
  */
 size_t cman_batch_start(u8 *buf);
 bool cman_batch_add(u8 *buf, size_t *len, size_t max,
-		    const struct cman_record *record);
+		    const struct cman_agreed_msg *record);
 /* The whole batch is well formed: NONE. Then walk it with next(). */
 enum cman_drop cman_batch_check(const u8 *buf, size_t len);
 bool cman_batch_next(const u8 *buf, size_t len, size_t *pos,
-		     struct cman_record *record);
+		     struct cman_agreed_msg *record);
 
 #endif /* _CMAN_VALUE_H */

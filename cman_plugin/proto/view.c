@@ -25,12 +25,12 @@ static cman_set admitted(const struct cman_sm *sm)
 	cman_set ready = 0;
 	u32 i;
 
-	cman_for_each(i, cman_joiners_present(sm) & sm->welcome) {
+	cman_for_each(i, cman_joiners_present(sm) & sm->eligible) {
 		const struct cman_joiner *joiner = &sm->admit.joiners[i];
 
-		if (cman_joiner_is_current(sm, i) &&
-		    joiner->heard_ms > joiner->admit_ms &&
-		    (!joiner->settled || cman_joiner_is_settled(sm, i)))
+		if (cman_joiner_is_admitted(sm, i) &&
+		    joiner->last_rx_ms > joiner->admit_ms &&
+		    (!joiner->prev_fenced || cman_joiner_prev_fenced(sm, i)))
 			ready |= cman_bit(i);
 	}
 	return ready;
@@ -41,7 +41,7 @@ static bool is_outdated(const struct cman_sm *sm)
 {
 	u32 i;
 
-	cman_for_each(i, cman_joiners_present(sm) & sm->welcome)
+	cman_for_each(i, cman_joiners_present(sm) & sm->eligible)
 		if (sm->admit.joiners[i].admitted)
 			return true;
 	return false;
@@ -58,7 +58,7 @@ static cman_set superseded(const struct cman_sm *sm)
 	u32 i;
 
 	cman_for_each(i, admitted(sm) & sm->members)
-		if (sm->admit.joiners[i].settled)
+		if (sm->admit.joiners[i].prev_fenced)
 			found |= cman_bit(i);
 	return found;
 }
@@ -77,8 +77,8 @@ static cman_set returning(const struct cman_sm *sm)
 	cman_for_each(i, set) {
 		u64 since = sm->detect.peers[i].bad_since_ms;
 
-		if (!sm->admit.joiners[i].held && cman_joiner_vouches(sm, i) &&
-		    sm->now - since < cman_dead_ms(sm))
+		if (!sm->admit.joiners[i].blocked && cman_joiner_asserts_no_io(sm, i) &&
+		    sm->now - since < cman_detection_ms(sm))
 			back |= cman_bit(i);
 	}
 	return back;
@@ -113,7 +113,7 @@ static bool caught_up(const struct cman_sm *sm, cman_set kept)
 	u32 i;
 
 	cman_for_each(i, kept & ~cman_self(sm))
-		if (cman_slot_of(sm, i) < sm->paxos.slot)
+		if (cman_member_slot(sm, i) < sm->paxos.slot)
 			return false;
 	return true;
 }
@@ -125,12 +125,12 @@ static void add_joiner(struct cman_sm *sm, u32 index)
 
 	memset(entry, 0, sizeof(*entry));
 	entry->nodeid = cman_nodeid(sm, index);
-	entry->flags = joiner->settled ? VCS_MEMBER_PREV_FENCED : 0;
+	entry->flags = joiner->prev_fenced ? VCS_MEMBER_PREV_FENCED : 0;
 	entry->incarnation = joiner->incarnation;
 	entry->joined_generation = sm->next.generation;
 	entry->nonce = joiner->nonce;
-	entry->load_id = joiner->attest.load_id;
-	memcpy(entry->machine_id, joiner->attest.machine_id, VCS_MACHINE_ID_LEN);
+	entry->load_id = joiner->join_info.load_id;
+	memcpy(entry->machine_id, joiner->join_info.machine_id, VCS_MACHINE_ID_LEN);
 }
 
 static void add_departed(struct cman_sm *sm, u32 index)
@@ -138,48 +138,48 @@ static void add_departed(struct cman_sm *sm, u32 index)
 	struct vcs_departed *gone = &sm->next.departed[sm->next.nr_departed++];
 
 	gone->nodeid = cman_nodeid(sm, index);
-	gone->incarnation = cman_entry(sm, index)->incarnation;
+	gone->incarnation = cman_member_entry(sm, index)->incarnation;
 	gone->reason = reason_for(sm, index);
 }
 
 /* Remember the incarnation that goes now, or the one that went before. */
 static void add_known(struct cman_sm *sm, u32 index, bool goes)
 {
-	struct cman_known *known = &sm->next.known[sm->next.nr_known];
+	struct cman_former_member *known = &sm->next.former[sm->next.nr_former];
 	const struct cman_entry *entry;
 	u32 i;
 
 	if (goes) {
-		entry = cman_entry(sm, index);
+		entry = cman_member_entry(sm, index);
 		known->nodeid = entry->nodeid;
 		known->clean = reason_for(sm, index) == VCS_LEAVE_CLEAN;
 		known->incarnation = entry->incarnation;
 		known->load_id = entry->load_id;
 		memcpy(known->machine_id, entry->machine_id,
 		       VCS_MACHINE_ID_LEN);
-		sm->next.nr_known++;
+		sm->next.nr_former++;
 		return;
 	}
-	for (i = 0; i < sm->state.nr_known; i++)
-		if (sm->state.known[i].nodeid == cman_nodeid(sm, index))
-			sm->next.known[sm->next.nr_known++] =
-				sm->state.known[i];
+	for (i = 0; i < sm->state.nr_former; i++)
+		if (sm->state.former[i].nodeid == cman_nodeid(sm, index))
+			sm->next.former[sm->next.nr_former++] =
+				sm->state.former[i];
 }
 
 static void build(struct cman_sm *sm, cman_set kept, cman_set join,
-		  const struct cman_nodes *nodes)
+		  const struct cman_nodelist *nodes)
 {
 	u32 i;
 
 	sm->next.nodes = *nodes;
 	sm->next.uuid = sm->state.uuid;
 	sm->next.generation = sm->state.generation + 1;
-	sm->next.fenced = sm->recover.fenced & cman_all(nodes) & ~kept & ~join;
+	sm->next.fenced = sm->recover.fenced & cman_configured_nodes(nodes) & ~kept & ~join;
 	sm->next.nr_members = 0;
 	sm->next.nr_departed = 0;
-	sm->next.nr_known = 0;
+	sm->next.nr_former = 0;
 	/* P5 holds for a node that is gone, too: it may be added again. */
-	cman_for_each_by_nodeid(i, nodes, cman_below(sm->config.nodes.nr)) {
+	cman_for_each_by_nodeid(i, nodes, cman_set_below(sm->config.nodes.nr)) {
 		cman_set bit = cman_bit(i);
 		bool goes = sm->members & ~kept & bit;
 
@@ -189,7 +189,7 @@ static void build(struct cman_sm *sm, cman_set kept, cman_set join,
 			add_joiner(sm, i);
 		else if (kept & bit)
 			sm->next.members[sm->next.nr_members++] =
-				*cman_entry(sm, i);
+				*cman_member_entry(sm, i);
 		else
 			add_known(sm, i, goes);
 	}
@@ -199,12 +199,12 @@ static void build(struct cman_sm *sm, cman_set kept, cman_set join,
 static bool allowed(const struct cman_sm *sm, cman_set remove, cman_set join)
 {
 	cman_set forced = remove & ~sm->leave.leavers;
-	cman_set answer = sm->members & ~sm->detect.unheard & ~forced;
+	cman_set answer = sm->members & ~sm->detect.unreachable & ~forced;
 
 	if (!forced)
 		return true;
-	return cman_accounts_suffice(sm, answer) &&
-	       cman_is_enough(sm, (sm->members & ~remove) | join);
+	return cman_quorum_reached(sm, answer) &&
+	       cman_has_needed_votes(sm, (sm->members & ~remove) | join);
 }
 
 /*
@@ -215,22 +215,22 @@ static bool allowed(const struct cman_sm *sm, cman_set remove, cman_set join)
 static cman_set choose(const struct cman_sm *sm, cman_set failed, cman_set join)
 {
 	cman_set remove = leaving(sm, failed & ~returning(sm));
-	cman_set here = sm->members & ~sm->detect.unheard;
+	cman_set here = sm->members & ~sm->detect.unreachable;
 
 	if (allowed(sm, remove, join) || !cman_is_majority(sm, here))
 		return remove;
 	return leaving(sm, 0);
 }
 
-bool cman_view_next(struct cman_sm *sm, cman_set failed, const struct cman_nodes *table,
-		    bool *wanted)
+bool cman_view_build_next(struct cman_sm *sm, cman_set failed, const struct cman_nodelist *table,
+			  bool *wanted)
 {
 	struct cman_leader *leader = &sm->paxos.leader;
 	cman_set join = joiners(sm), remove = choose(sm, failed, join);
 	cman_set kept = sm->members & ~remove;
 
 	/* The members come first. Records must not wait for a table that waits for a member. */
-	if (remove || join || (sm->members & sm->detect.unheard))
+	if (remove || join || (sm->members & sm->detect.unreachable))
 		table = NULL;
 	*wanted = remove || join || table || is_outdated(sm);
 	if (!remove && !join && !table)
@@ -241,6 +241,6 @@ bool cman_view_next(struct cman_sm *sm, cman_set failed, const struct cman_nodes
 	leader->len = (u32)cman_state_encode(&sm->next, leader->value,
 					     CMAN_VALUE_MAX);
 	cman_log(sm, CMAN_LOG_PROPOSE_VIEW, sm->self, sm->next.generation,
-		 cman_number(remove));
+		 cman_set_to_u64(remove));
 	return leader->len;
 }

@@ -10,7 +10,7 @@
  * that is allowed. @table: the next one, or NULL. @wanted: there should be a new view
  * soon; nothing else is to be proposed, so that all can catch up.
  */
-bool cman_view_next(struct cman_sm *sm, cman_set failed, const struct cman_nodes *table,
-		    bool *wanted);
+bool cman_view_build_next(struct cman_sm *sm, cman_set failed, const struct cman_nodelist *table,
+			  bool *wanted);
 
 #endif /* _CMAN_VIEW_H */

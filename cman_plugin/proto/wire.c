@@ -54,13 +54,13 @@ static const u16 parts_of[CMAN_MSG_END] = {
 	[CMAN_MSG_FORM_ACCEPT] = P_FBALLOT | P_VALUE,
 	[CMAN_MSG_FORM_ACCEPTED] = P_FBALLOT,
 	[CMAN_MSG_FORM_NACK] = P_FBALLOT,
-	[CMAN_MSG_TABLE] = P_VALUE,
-	[CMAN_MSG_CHANGE] = P_VALUE,
+	[CMAN_MSG_NODELIST] = P_VALUE,
+	[CMAN_MSG_RECONFIG] = P_VALUE,
 };
 
 void cman_outer_encode(const struct cman_outer *outer, u8 *buf)
 {
-	struct cman_put w = { .p = buf, .max = CMAN_OUTER_LEN };
+	struct cman_writer w = { .p = buf, .max = CMAN_OUTER_LEN };
 
 	cman_put_u32(&w, CMAN_MAGIC);
 	cman_put_u8(&w, CMAN_VERSION);
@@ -77,7 +77,7 @@ void cman_outer_encode(const struct cman_outer *outer, u8 *buf)
 enum cman_drop cman_outer_decode(struct cman_outer *outer, u64 cluster,
 				 const u8 *buf, size_t len)
 {
-	struct cman_get r = { .p = buf, .len = len };
+	struct cman_reader r = { .p = buf, .len = len };
 	u16 reserved;
 
 	if (len < CMAN_OUTER_LEN + CMAN_TAG_LEN + 1)
@@ -99,18 +99,18 @@ enum cman_drop cman_outer_decode(struct cman_outer *outer, u64 cluster,
 		return CMAN_DROP_VERSION;
 	if (outer->cluster != cluster)
 		return CMAN_DROP_CLUSTER;
-	if (reserved || outer->flags & ~CMAN_OUTER_MISTAKE || !outer->nodeid ||
+	if (reserved || outer->flags & ~CMAN_OUTER_MISMATCH || !outer->nodeid ||
 	    !outer->incarnation || !outer->seq)
 		return CMAN_DROP_RANGE;
 	return CMAN_DROP_NONE;
 }
 
-void cman_options_from(struct cman_options *options,
-		       const struct cman_config *config)
+void cman_options_from_config(struct cman_options *options,
+			      const struct cman_config *config)
 {
-	options->table_digest = config->table_digest;
+	options->nodelist_digest = config->nodelist_digest;
 	options->heartbeat_ms = config->heartbeat_ms;
-	options->dead_after = config->dead_after;
+	options->dead_threshold = config->dead_threshold;
 	options->stall_ms = config->stall_ms;
 	options->formation_wait_ms = config->formation_wait_ms;
 	options->flags = (config->two_node ? CMAN_OPTF_TWO_NODE : 0) |
@@ -124,12 +124,12 @@ enum cman_option cman_options_compare(const struct cman_options *a,
 {
 	u32 flags = a->flags ^ b->flags;
 
-	if (a->table_digest != b->table_digest)
-		return CMAN_OPT_NODES;
+	if (a->nodelist_digest != b->nodelist_digest)
+		return CMAN_OPT_NODELIST;
 	if (a->heartbeat_ms != b->heartbeat_ms)
 		return CMAN_OPT_HEARTBEAT;
-	if (a->dead_after != b->dead_after)
-		return CMAN_OPT_DEAD_AFTER;
+	if (a->dead_threshold != b->dead_threshold)
+		return CMAN_OPT_DEAD_THRESHOLD;
 	if (a->stall_ms != b->stall_ms)
 		return CMAN_OPT_STALL;
 	if (a->formation_wait_ms != b->formation_wait_ms)
@@ -142,61 +142,62 @@ enum cman_option cman_options_compare(const struct cman_options *a,
 }
 
 /* An earlier release says none of this, and ignores it. So zeros at the end are left out. */
-static void put_later(struct cman_put *w, const struct cman_msg *msg)
+static void put_later(struct cman_writer *w, const struct cman_msg *msg)
 {
 	const u64 later[] = {
-		msg->votes, msg->outsider, cman_number(msg->awaited), msg->stored, msg->number,
+		msg->votes,  msg->unknown_nodeid, cman_set_to_u64(msg->in_grace),
+		msg->stored, msg->version,
 	};
 	u32 nr = ARRAY_SIZE(later), i;
 
 	while (nr && !later[nr - 1])
 		nr--;
 	for (i = 0; i < nr; i++)
-		cman_put_number(w, later[i]);
-	if (msg->number)
+		cman_put_varint(w, later[i]);
+	if (msg->version)
 		cman_put_u64(w, msg->origin);
 }
 
-static void put_hello(struct cman_put *w, const struct cman_msg *msg)
+static void put_hello(struct cman_writer *w, const struct cman_msg *msg)
 {
 	cman_put_u8(w, msg->role);
 	cman_put_u8(w, msg->flags);
-	cman_put_number(w, msg->progress_age_ms);
-	cman_put_number(w, cman_number(msg->unheard));
-	cman_put_number(w, cman_number(msg->rivals));
-	cman_put_number(w, msg->lowest);
-	cman_put_u64(w, msg->options.table_digest);
-	cman_put_number(w, msg->options.heartbeat_ms);
-	cman_put_number(w, msg->options.dead_after);
-	cman_put_number(w, msg->options.stall_ms);
-	cman_put_number(w, msg->options.formation_wait_ms);
-	cman_put_number(w, msg->options.flags);
+	cman_put_varint(w, msg->progress_age_ms);
+	cman_put_varint(w, cman_set_to_u64(msg->unreachable));
+	cman_put_varint(w, cman_set_to_u64(msg->duplicates));
+	cman_put_varint(w, msg->min_slot);
+	cman_put_u64(w, msg->options.nodelist_digest);
+	cman_put_varint(w, msg->options.heartbeat_ms);
+	cman_put_varint(w, msg->options.dead_threshold);
+	cman_put_varint(w, msg->options.stall_ms);
+	cman_put_varint(w, msg->options.formation_wait_ms);
+	cman_put_varint(w, msg->options.flags);
 	put_later(w, msg);
 }
 
-static void get_hello(struct cman_get *r, struct cman_msg *msg)
+static void get_hello(struct cman_reader *r, struct cman_msg *msg)
 {
 	msg->role = cman_get_u8(r);
 	msg->flags = cman_get_u8(r);
-	msg->progress_age_ms = cman_get_number(r, U32_MAX);
-	msg->unheard = cman_set_of(cman_get_number(r, U64_MAX));
-	msg->rivals = cman_set_of(cman_get_number(r, U64_MAX));
-	msg->lowest = cman_get_number(r, U64_MAX);
-	msg->options.table_digest = cman_get_u64(r);
-	msg->options.heartbeat_ms = cman_get_number(r, U32_MAX);
-	msg->options.dead_after = cman_get_number(r, U32_MAX);
-	msg->options.stall_ms = cman_get_number(r, U32_MAX);
-	msg->options.formation_wait_ms = cman_get_number(r, U32_MAX);
-	msg->options.flags = cman_get_number(r, U32_MAX);
-	msg->votes = r->len ? cman_get_number(r, U32_MAX) : 0;
-	msg->outsider = r->len ? cman_get_number(r, U32_MAX) : 0;
-	msg->awaited = cman_set_of(r->len ? cman_get_number(r, U64_MAX) : 0);
-	msg->stored = r->len ? cman_get_number(r, U64_MAX) : 0;
-	msg->number = r->len ? cman_get_number(r, U64_MAX) : 0;
-	msg->origin = msg->number ? cman_get_u64(r) : msg->options.table_digest;
+	msg->progress_age_ms = cman_get_varint(r, U32_MAX);
+	msg->unreachable = cman_set_from_u64(cman_get_varint(r, U64_MAX));
+	msg->duplicates = cman_set_from_u64(cman_get_varint(r, U64_MAX));
+	msg->min_slot = cman_get_varint(r, U64_MAX);
+	msg->options.nodelist_digest = cman_get_u64(r);
+	msg->options.heartbeat_ms = cman_get_varint(r, U32_MAX);
+	msg->options.dead_threshold = cman_get_varint(r, U32_MAX);
+	msg->options.stall_ms = cman_get_varint(r, U32_MAX);
+	msg->options.formation_wait_ms = cman_get_varint(r, U32_MAX);
+	msg->options.flags = cman_get_varint(r, U32_MAX);
+	msg->votes = r->len ? cman_get_varint(r, U32_MAX) : 0;
+	msg->unknown_nodeid = r->len ? cman_get_varint(r, U32_MAX) : 0;
+	msg->in_grace = cman_set_from_u64(r->len ? cman_get_varint(r, U64_MAX) : 0);
+	msg->stored = r->len ? cman_get_varint(r, U64_MAX) : 0;
+	msg->version = r->len ? cman_get_varint(r, U64_MAX) : 0;
+	msg->origin = msg->version ? cman_get_u64(r) : msg->options.nodelist_digest;
 }
 
-static void put_attest(struct cman_put *w, const struct vcs_join_info *attest)
+static void put_attest(struct cman_writer *w, const struct vcs_join_info *attest)
 {
 	u32 i;
 
@@ -207,7 +208,7 @@ static void put_attest(struct cman_put *w, const struct vcs_join_info *attest)
 	cman_put_u8(w, attest->drained);
 }
 
-static void get_attest(struct cman_get *r, struct vcs_join_info *attest)
+static void get_attest(struct cman_reader *r, struct vcs_join_info *attest)
 {
 	u32 i;
 
@@ -220,7 +221,7 @@ static void get_attest(struct cman_get *r, struct vcs_join_info *attest)
 
 size_t cman_msg_encode(const struct cman_msg *msg, u8 *buf, size_t max)
 {
-	struct cman_put w = { .p = buf, .max = max };
+	struct cman_writer w = { .p = buf, .max = max };
 	u16 parts = msg->type < CMAN_MSG_END ? parts_of[msg->type] : 0;
 
 	if (!parts)
@@ -229,15 +230,15 @@ size_t cman_msg_encode(const struct cman_msg *msg, u8 *buf, size_t max)
 	if (parts & P_LIFETIME)
 		cman_put_bytes(&w, msg->uuid.id, VCS_UUID_LEN);
 	if (parts & P_GENERATION)
-		cman_put_number(&w, msg->generation);
+		cman_put_varint(&w, msg->generation);
 	if (parts & P_SLOT)
-		cman_put_number(&w, msg->slot);
+		cman_put_varint(&w, msg->slot);
 	if (parts & P_BALLOT)
-		cman_put_number(&w, msg->ballot);
+		cman_put_varint(&w, msg->ballot);
 	if (parts & P_BALLOT_INC)
 		cman_put_u64(&w, msg->ballot_incarnation);
 	if (parts & P_ACCEPTED)
-		cman_put_number(&w, msg->accepted);
+		cman_put_varint(&w, msg->accepted);
 	if (parts & P_ACCEPTED_INC)
 		cman_put_u64(&w, msg->accepted_incarnation);
 	if (parts & P_INCARNATION)
@@ -245,38 +246,38 @@ size_t cman_msg_encode(const struct cman_msg *msg, u8 *buf, size_t max)
 	if (parts & P_NONCE)
 		cman_put_u64(&w, msg->nonce);
 	if (parts & P_ANSWERS)
-		cman_put_number(&w, msg->answers);
+		cman_put_varint(&w, msg->nr_responses);
 	if (parts & P_CODE)
 		cman_put_u8(&w, msg->code);
 	if (parts & P_HELLO)
 		put_hello(&w, msg);
 	if (parts & P_ATTEST)
-		put_attest(&w, &msg->attest);
+		put_attest(&w, &msg->join_info);
 	if (parts & P_OVER)
-		cman_put_number(&w, cman_number(msg->ended));
+		cman_put_varint(&w, cman_set_to_u64(msg->ended));
 	if (parts & P_DECIDED)
-		cman_put_number(&w, msg->decided);
+		cman_put_varint(&w, msg->decided);
 	if (parts & P_VALUE) {
-		cman_put_number(&w, msg->value_len);
+		cman_put_varint(&w, msg->value_len);
 		cman_put_bytes(&w, msg->value, msg->value_len);
 	}
-	return w.bad ? 0 : w.len;
+	return w.error ? 0 : w.len;
 }
 
-static void get_parts(struct cman_get *r, u16 parts, struct cman_msg *msg)
+static void get_parts(struct cman_reader *r, u16 parts, struct cman_msg *msg)
 {
 	if (parts & P_LIFETIME)
 		cman_get_bytes(r, msg->uuid.id, VCS_UUID_LEN);
 	if (parts & P_GENERATION)
-		msg->generation = cman_get_number(r, U64_MAX);
+		msg->generation = cman_get_varint(r, U64_MAX);
 	if (parts & P_SLOT)
-		msg->slot = cman_get_number(r, U64_MAX);
+		msg->slot = cman_get_varint(r, U64_MAX);
 	if (parts & P_BALLOT)
-		msg->ballot = cman_get_number(r, U64_MAX);
+		msg->ballot = cman_get_varint(r, U64_MAX);
 	if (parts & P_BALLOT_INC)
 		msg->ballot_incarnation = cman_get_u64(r);
 	if (parts & P_ACCEPTED)
-		msg->accepted = cman_get_number(r, U64_MAX);
+		msg->accepted = cman_get_varint(r, U64_MAX);
 	if (parts & P_ACCEPTED_INC)
 		msg->accepted_incarnation = cman_get_u64(r);
 	if (parts & P_INCARNATION)
@@ -284,20 +285,20 @@ static void get_parts(struct cman_get *r, u16 parts, struct cman_msg *msg)
 	if (parts & P_NONCE)
 		msg->nonce = cman_get_u64(r);
 	if (parts & P_ANSWERS)
-		msg->answers = cman_get_number(r, U32_MAX);
+		msg->nr_responses = cman_get_varint(r, U32_MAX);
 	if (parts & P_CODE)
 		msg->code = cman_get_u8(r);
 	if (parts & P_HELLO)
 		get_hello(r, msg);
 	if (parts & P_ATTEST)
-		get_attest(r, &msg->attest);
+		get_attest(r, &msg->join_info);
 	if (parts & P_OVER)
-		msg->ended = cman_set_of(cman_get_number(r, U64_MAX));
+		msg->ended = cman_set_from_u64(cman_get_varint(r, U64_MAX));
 	if (parts & P_DECIDED)
-		msg->decided = cman_get_number(r, U64_MAX);
+		msg->decided = cman_get_varint(r, U64_MAX);
 	if (parts & P_VALUE) {
-		msg->value_len = cman_get_number(r, U32_MAX);
-		msg->value = cman_get_room(r, msg->value_len);
+		msg->value_len = cman_get_varint(r, U32_MAX);
+		msg->value = cman_get_ptr(r, msg->value_len);
 	}
 }
 
@@ -331,7 +332,7 @@ static bool out_of_range(u16 parts, const struct cman_msg *msg)
 	if ((parts & P_HELLO) && (msg->role > CMAN_ROLE_MEMBER ||
 				  msg->flags & ~CMAN_HELLO_QUORATE))
 		return true;
-	if ((parts & P_ATTEST) && msg->attest.drained > 1)
+	if ((parts & P_ATTEST) && msg->join_info.drained > 1)
 		return true;
 	if (!(parts & P_VALUE))
 		return false;
@@ -344,19 +345,19 @@ static bool out_of_range(u16 parts, const struct cman_msg *msg)
 
 enum cman_drop cman_msg_decode(struct cman_msg *msg, const u8 *buf, size_t len)
 {
-	struct cman_get r = { .p = buf, .len = len };
+	struct cman_reader r = { .p = buf, .len = len };
 	u16 parts;
 
 	memset(msg, 0, sizeof(*msg));
 	msg->type = cman_get_u8(&r);
-	if (r.bad)
+	if (r.error)
 		return CMAN_DROP_SHORT;
 	parts = msg->type < CMAN_MSG_END ? parts_of[msg->type] : 0;
 	if (!parts)
 		return CMAN_DROP_TYPE;
 	get_parts(&r, parts, msg);
-	if (r.bad)
-		return r.range ? CMAN_DROP_RANGE : CMAN_DROP_SHORT;
+	if (r.error)
+		return r.out_of_range ? CMAN_DROP_RANGE : CMAN_DROP_SHORT;
 	/* A later release may say more at the end of a HELLO. */
 	if (r.len && msg->type != CMAN_MSG_HELLO)
 		return CMAN_DROP_LONG;
@@ -367,13 +368,13 @@ enum cman_drop cman_msg_decode(struct cman_msg *msg, const u8 *buf, size_t len)
 
 void cman_link_encode(const struct cman_link *link, u8 *buf)
 {
-	struct cman_put w = { .p = buf, .max = CMAN_LINK_LEN };
+	struct cman_writer w = { .p = buf, .max = CMAN_LINK_LEN };
 
 	cman_put_u8(&w, link->type);
-	cman_put_u8(&w, link->mistake);
+	cman_put_u8(&w, link->mismatch);
 	cman_put_u64(&w, link->incarnation);
-	cman_put_bytes(&w, link->where.ip, sizeof(link->where.ip));
-	cman_put_u16(&w, link->where.port);
+	cman_put_bytes(&w, link->addr.ip, sizeof(link->addr.ip));
+	cman_put_u16(&w, link->addr.port);
 	cman_put_u32(&w, link->time_ms);
 	cman_put_u64(&w, link->mac);
 }
@@ -381,109 +382,109 @@ void cman_link_encode(const struct cman_link *link, u8 *buf)
 enum cman_drop cman_link_decode(struct cman_link *link, const u8 *buf,
 				size_t len)
 {
-	struct cman_get r = { .p = buf, .len = len };
+	struct cman_reader r = { .p = buf, .len = len };
 
 	link->type = cman_get_u8(&r);
-	link->mistake = cman_get_u8(&r);
+	link->mismatch = cman_get_u8(&r);
 	link->incarnation = cman_get_u64(&r);
-	cman_get_bytes(&r, link->where.ip, sizeof(link->where.ip));
-	link->where.port = cman_get_u16(&r);
+	cman_get_bytes(&r, link->addr.ip, sizeof(link->addr.ip));
+	link->addr.port = cman_get_u16(&r);
 	link->time_ms = cman_get_u32(&r);
 	link->mac = cman_get_u64(&r);
-	if (r.bad)
+	if (r.error)
 		return CMAN_DROP_SHORT;
 	return r.len ? CMAN_DROP_LONG : CMAN_DROP_NONE;
 }
 
-void cman_notice_encode(const struct cman_notice *notice, u8 *buf)
+void cman_removal_notice_encode(const struct cman_removal_notice *notice, u8 *buf)
 {
-	struct cman_put w = { .p = buf, .max = CMAN_NOTICE_LEN };
+	struct cman_writer w = { .p = buf, .max = CMAN_REMOVAL_NOTICE_LEN };
 
-	memset(buf, 0, CMAN_NOTICE_LEN);
-	cman_put_u32(&w, CMAN_NOTICE_MAGIC);
-	cman_put_u64(&w, notice->number);
+	memset(buf, 0, CMAN_REMOVAL_NOTICE_LEN);
+	cman_put_u32(&w, CMAN_REMOVAL_NOTICE_MAGIC);
+	cman_put_u64(&w, notice->version);
 	cman_put_u64(&w, notice->proof);
 }
 
-bool cman_notice_decode(struct cman_notice *notice, const u8 *buf, size_t len)
+bool cman_removal_notice_decode(struct cman_removal_notice *notice, const u8 *buf, size_t len)
 {
-	struct cman_get r = { .p = buf, .len = len };
+	struct cman_reader r = { .p = buf, .len = len };
 
-	if (len != CMAN_NOTICE_LEN || cman_get_u32(&r) != CMAN_NOTICE_MAGIC)
+	if (len != CMAN_REMOVAL_NOTICE_LEN || cman_get_u32(&r) != CMAN_REMOVAL_NOTICE_MAGIC)
 		return false;
-	notice->number = cman_get_u64(&r);
+	notice->version = cman_get_u64(&r);
 	notice->proof = cman_get_u64(&r);
 	return true;
 }
 
 /* Messages in pieces; see pieces.h. Pure. */
 
-u32 cman_pieces_of(size_t len)
+u32 cman_frag_count(size_t len)
 {
 	if (len <= CMAN_PACKET_MAX - CMAN_OUTER_LEN - CMAN_TAG_LEN)
 		return 1;
-	return (u32)((len + CMAN_PIECE_LEN - 1) / CMAN_PIECE_LEN);
+	return (u32)((len + CMAN_FRAG_LEN - 1) / CMAN_FRAG_LEN);
 }
 
-size_t cman_piece_cut(const u8 *data, size_t len, u32 nr, u8 *piece)
+size_t cman_frag_build(const u8 *data, size_t len, u32 nr, u8 *piece)
 {
-	size_t at = (size_t)nr * CMAN_PIECE_LEN;
-	size_t part = min_t(size_t, len - at, CMAN_PIECE_LEN);
+	size_t at = (size_t)nr * CMAN_FRAG_LEN;
+	size_t part = min_t(size_t, len - at, CMAN_FRAG_LEN);
 
-	piece[0] = CMAN_LINK_PIECE;
+	piece[0] = CMAN_LINK_FRAGMENT;
 	piece[1] = (u8)nr;
-	piece[2] = (u8)cman_pieces_of(len);
-	memcpy(piece + CMAN_PIECE_HEAD, data + at, part);
-	return CMAN_PIECE_HEAD + part;
+	piece[2] = (u8)cman_frag_count(len);
+	memcpy(piece + CMAN_FRAG_HDR_LEN, data + at, part);
+	return CMAN_FRAG_HDR_LEN + part;
 }
 
-static struct cman_part *find(struct cman_pieces *pieces, u64 incarnation,
-			      u64 first)
+static struct cman_frag_buf *find(struct cman_reassembly *pieces, u64 incarnation,
+				  u64 first)
 {
-	struct cman_part *part;
+	struct cman_frag_buf *part;
 	u32 i;
 
-	for (i = 0; i < ARRAY_SIZE(pieces->parts); i++) {
-		part = &pieces->parts[i];
+	for (i = 0; i < ARRAY_SIZE(pieces->bufs); i++) {
+		part = &pieces->bufs[i];
 		if (part->incarnation == incarnation && part->first == first)
 			return part;
 	}
-	if (pieces->parts[pieces->next].incarnation &&
-	    !pieces->parts[!pieces->next].incarnation)
+	if (pieces->bufs[pieces->next].incarnation &&
+	    !pieces->bufs[!pieces->next].incarnation)
 		pieces->next ^= 1;
-	part = &pieces->parts[pieces->next];
+	part = &pieces->bufs[pieces->next];
 	pieces->next ^= 1;
 	part->incarnation = incarnation;
 	part->first = first;
-	part->got = 0;
+	part->received = 0;
 	part->len = 0;
 	return part;
 }
 
-const u8 *cman_pieces_add(struct cman_pieces *pieces,
-			  const struct cman_outer *outer, const u8 *piece,
-			  size_t piece_len, size_t *len)
+const u8 *cman_frag_reassemble(struct cman_reassembly *pieces,
+			       const struct cman_outer *outer, const u8 *piece,
+			       size_t piece_len, size_t *len)
 {
-	struct cman_part *part;
+	struct cman_frag_buf *part;
 	size_t at;
 	u32 nr, of;
 
-	if (piece_len <= CMAN_PIECE_HEAD)
+	if (piece_len <= CMAN_FRAG_HDR_LEN)
 		return NULL;
 	nr = piece[1];
 	of = piece[2];
-	piece_len -= CMAN_PIECE_HEAD;
-	at = (size_t)nr * CMAN_PIECE_LEN;
-	if (nr >= of || of > CMAN_PIECES_MAX || nr >= outer->seq ||
-	    piece_len > CMAN_PIECE_LEN || at + piece_len > CMAN_MSG_MAX ||
-	    (nr < of - 1 && piece_len != CMAN_PIECE_LEN))
+	piece_len -= CMAN_FRAG_HDR_LEN;
+	at = (size_t)nr * CMAN_FRAG_LEN;
+	if (nr >= of || of > CMAN_FRAGS_MAX || nr >= outer->seq ||
+	    piece_len > CMAN_FRAG_LEN || at + piece_len > CMAN_MSG_MAX ||
+	    (nr < of - 1 && piece_len != CMAN_FRAG_LEN))
 		return NULL;
 	part = find(pieces, outer->incarnation, outer->seq - nr);
-	memcpy(part->data + at, piece + CMAN_PIECE_HEAD, piece_len);
-	part->got |= 1U << nr;
+	memcpy(part->data + at, piece + CMAN_FRAG_HDR_LEN, piece_len);
+	part->received |= 1U << nr;
 	if (nr == of - 1)
 		part->len = at + piece_len;
-	if (!part->len || part->got != (1U << of) - 1)
+	if (!part->len || part->received != (1U << of) - 1)
 		return NULL;
 	part->incarnation = 0;
 	*len = part->len;

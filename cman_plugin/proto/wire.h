@@ -48,7 +48,7 @@ struct cman_outer {
 };
 
 /* It tells of a mistake: a node that cannot read it does not answer with another. */
-#define CMAN_OUTER_MISTAKE	(1U << 0)
+#define CMAN_OUTER_MISMATCH	(1U << 0)
 
 /* Writes CMAN_OUTER_LEN bytes, of this version. */
 void cman_outer_encode(const struct cman_outer *outer, u8 *buf);
@@ -82,17 +82,17 @@ enum cman_msg_type {
 	CMAN_MSG_FORM_ACCEPT,
 	CMAN_MSG_FORM_ACCEPTED,
 	CMAN_MSG_FORM_NACK,
-	CMAN_MSG_TABLE,
-	CMAN_MSG_CHANGE,
+	CMAN_MSG_NODELIST,
+	CMAN_MSG_RECONFIG,
 	CMAN_MSG_END
 };
 
 /* Below the state machine, which never sees them: link.h, pieces.h. */
 enum cman_link_type {
-	CMAN_LINK_ASK = 0x80,
-	CMAN_LINK_ANSWER,
-	CMAN_LINK_MISTAKE,
-	CMAN_LINK_PIECE,
+	CMAN_LINK_PROBE = 0x80,
+	CMAN_LINK_PROBE_REPLY,
+	CMAN_LINK_MISMATCH,
+	CMAN_LINK_FRAGMENT,
 };
 
 /*
@@ -100,7 +100,7 @@ enum cman_link_type {
  * mislead? All others are about a ballot, a decision or an incarnation, and are
  * true or void whenever they come.
  */
-static inline bool cman_is_about_now(u8 type)
+static inline bool cman_msg_is_time_sensitive(u8 type)
 {
 	return type == CMAN_MSG_HELLO || type == CMAN_MSG_JOIN ||
 	       type == CMAN_MSG_REFUSED || type == CMAN_MSG_EVICTED;
@@ -108,7 +108,7 @@ static inline bool cman_is_about_now(u8 type)
 
 /* What a node says it is; in HELLO. */
 enum cman_role {
-	CMAN_ROLE_SEEKING,	/* no history */
+	CMAN_ROLE_DISCOVERING,	/* no history */
 	CMAN_ROLE_JOINING,	/* no history, asks a lifetime to take it in */
 	CMAN_ROLE_MEMBER,
 	CMAN_ROLE_ENDED,		/* left or evicted; says nothing any more */
@@ -118,9 +118,9 @@ enum cman_role {
 
 /* The options that must agree, as each HELLO carries them. */
 struct cman_options {
-	u64 table_digest;
+	u64 nodelist_digest;
 	u32 heartbeat_ms;
-	u32 dead_after;
+	u32 dead_threshold;
 	u32 stall_ms;
 	u32 formation_wait_ms;
 	u32 flags;
@@ -130,8 +130,8 @@ struct cman_options {
 #define CMAN_OPTF_WAIT_FOR_ALL	(1U << 1)
 #define CMAN_OPTF_REBOOT_FENCES	(1U << 2)
 
-void cman_options_from(struct cman_options *options,
-		       const struct cman_config *config);
+void cman_options_from_config(struct cman_options *options,
+			      const struct cman_config *config);
 /* The first option that differs. */
 enum cman_option cman_options_compare(const struct cman_options *a,
 				      const struct cman_options *b);
@@ -149,25 +149,25 @@ enum cman_option cman_options_compare(const struct cman_options *a,
  * @accepted_incarnation: FORM_PROMISE: the same for @accepted
  * @incarnation: CHALLENGE, REFUSED, EVICTED: the one that it is for
  * @nonce: CHALLENGE; JOIN: the echo, 0 none
- * @answers: JOIN: how often it answered a challenge, or gave that up;
+ * @nr_responses: JOIN: how often it answered a challenge, or gave that up;
  *	     CHALLENGE: the same as in the JOIN that led to it
- * @unheard: HELLO: set of nodes that the sender does not hear
- * @rivals: HELLO: set of nodes of which the sender hears two incarnations
- * @lowest: HELLO: all members that it does hear have decided up to here
+ * @unreachable: HELLO: set of nodes that the sender does not hear
+ * @duplicates: HELLO: set of nodes of which the sender hears two incarnations
+ * @min_slot: HELLO: all members that it does hear have decided up to here
  * @ended: ACCEPT: set of acceptors whose incarnations have certainly ended
  * @decided: ACCEPT: the last slot that its ballot has decided; 0 none
  * @votes: HELLO: of the members that it hears, and its own; from an earlier release 0
- * @awaited: HELLO: set of members that have time to come back, for there was no quorum
- * @outsider: HELLO: nodeid of somebody for whom the sender forms no cluster; 0 nobody
+ * @in_grace: HELLO: set of members that have time to come back, for there was no quorum
+ * @unknown_nodeid: HELLO: nodeid of somebody for whom the sender forms no cluster; 0 nobody
  * @stored: HELLO: one more than the number of the table on its disk; 0: it stores none
- * @number: HELLO: of its table
- * @origin: HELLO: of its table; the digest, if @number is 0
+ * @version: HELLO: of its table
+ * @origin: HELLO: of its table; the digest, if @version is 0
  * @progress_age_ms: HELLO
  * @role: HELLO
  * @flags: HELLO: CMAN_HELLO_*
  * @code: REFUSED: enum cman_option; EVICTED: enum vcs_leave_reason
  * @options: HELLO
- * @attest: JOIN, FORM_PROMISE
+ * @join_info: JOIN, FORM_PROMISE
  * @value: PROMISE, ACCEPT, DECIDE, FORM_PROMISE, FORM_ACCEPT: an encoded
  *	   decision; SUBMIT: encoded records; TABLE: that of the sender; CHANGE: a joint
  *	   one that it wants; points into the packet
@@ -188,20 +188,20 @@ struct cman_msg {
 	u64 accepted_incarnation;
 	u64 incarnation;
 	u64 nonce;
-	u32 answers;
-	cman_set unheard;
-	cman_set rivals;
-	u64 lowest;
+	u32 nr_responses;
+	cman_set unreachable;
+	cman_set duplicates;
+	u64 min_slot;
 	u32 votes;
-	u32 outsider;
-	cman_set awaited;
+	u32 unknown_nodeid;
+	cman_set in_grace;
 	u64 stored;
-	u64 number;
+	u64 version;
 	u64 origin;
 	cman_set ended;
 	u64 decided;
 	struct cman_options options;
-	struct vcs_join_info attest;
+	struct vcs_join_info join_info;
 	const u8 *value;
 	size_t value_len;
 };
@@ -218,24 +218,24 @@ enum cman_drop cman_msg_decode(struct cman_msg *msg, const u8 *buf, size_t len);
  * of its own: a machine that has got the address since then sees no cluster in it. Pure.
  */
 
-#define CMAN_LINK_LEN		40
-#define CMAN_NOTICE_LEN		320	/* mostly zeros: the heartbeat that answers is shorter */
-#define CMAN_NOTICE_MAGIC	0x656e6f67U	/* "gone" */
+#define CMAN_LINK_LEN			40
+#define CMAN_REMOVAL_NOTICE_LEN	320	/* mostly zeros: the heartbeat that answers is shorter */
+#define CMAN_REMOVAL_NOTICE_MAGIC	0x656e6f67U	/* "gone" */
 
 /*
  * struct cman_link - one such message
  * @type: ASK, ANSWER or MISTAKE
- * @mistake: MISTAKE: enum cman_mistake; else 0
+ * @mismatch: MISTAKE: enum cman_mistake; else 0
  * @incarnation: the one that it was made for
- * @where: ASK: where it was sent to; all zero: to the address in the table
+ * @addr: ASK: where it was sent to; all zero: to the address in the table
  * @time_ms: ASK: when it was sent, by the sender's clock
  * @mac: ASK: of all this, by a key of the sender's; ANSWER repeats it all
  */
 struct cman_link {
 	u8 type;
-	u8 mistake;
+	u8 mismatch;
 	u64 incarnation;
-	struct cman_where where;
+	struct cman_endpoint addr;
 	u32 time_ms;
 	u64 mac;
 };
@@ -244,9 +244,9 @@ struct cman_link {
 void cman_link_encode(const struct cman_link *link, u8 *buf);
 enum cman_drop cman_link_decode(struct cman_link *link, const u8 *buf,
 				size_t len);
-/* CMAN_NOTICE_LEN bytes. False: the packet is something else. */
-void cman_notice_encode(const struct cman_notice *notice, u8 *buf);
-bool cman_notice_decode(struct cman_notice *notice, const u8 *buf, size_t len);
+/* CMAN_REMOVAL_NOTICE_LEN bytes. False: the packet is something else. */
+void cman_removal_notice_encode(const struct cman_removal_notice *notice, u8 *buf);
+bool cman_removal_notice_decode(struct cman_removal_notice *notice, const u8 *buf, size_t len);
 
 /*
  * Messages that are larger than a packet. IP would cut them into fragments,
@@ -255,38 +255,38 @@ bool cman_notice_decode(struct cman_notice *notice, const u8 *buf, size_t len);
  * each by itself: the packets of one message have successive sequence numbers,
  * and each piece but the last is full.
  *
- * Pure. One struct cman_pieces for each node that is heard, zeroed to begin
+ * Pure. One struct cman_reassembly for each node that is heard, zeroed to begin
  * with, under the caller's lock; only for packets that are news (replay.h).
  */
 
-#define CMAN_PIECE_HEAD		3
-#define CMAN_PIECE_LEN		(CMAN_PACKET_MAX - CMAN_OUTER_LEN - \
-				 CMAN_TAG_LEN - CMAN_PIECE_HEAD)
-#define CMAN_PIECES_MAX		((CMAN_MSG_MAX + CMAN_PIECE_LEN - 1) / \
-				 CMAN_PIECE_LEN)
+#define CMAN_FRAG_HDR_LEN	3
+#define CMAN_FRAG_LEN		(CMAN_PACKET_MAX - CMAN_OUTER_LEN - \
+				 CMAN_TAG_LEN - CMAN_FRAG_HDR_LEN)
+#define CMAN_FRAGS_MAX		((CMAN_MSG_MAX + CMAN_FRAG_LEN - 1) / \
+				 CMAN_FRAG_LEN)
 
 /* A message of which something is missing. */
-struct cman_part {
+struct cman_frag_buf {
 	u64 incarnation;	/* of the sender; 0: unused */
 	u64 first;		/* sequence number of its first piece */
-	u32 got;		/* set of pieces */
+	u32 received;		/* set of pieces */
 	size_t len;		/* of the whole; 0: the last one is missing */
 	u8 data[CMAN_MSG_MAX];
 };
 
 /* Two, since packets change places. */
-struct cman_pieces {
-	struct cman_part parts[2];
+struct cman_reassembly {
+	struct cman_frag_buf bufs[2];
 	u32 next;		/* the one to give up for a third */
 };
 
 /* How many packets a message takes; 1: it is sent as it is. */
-u32 cman_pieces_of(size_t len);
+u32 cman_frag_count(size_t len);
 /* The piece @nr of a message, as a message of its own; how long that is. */
-size_t cman_piece_cut(const u8 *data, size_t len, u32 nr, u8 *piece);
+size_t cman_frag_build(const u8 *data, size_t len, u32 nr, u8 *piece);
 
 /**
- * cman_pieces_add() - a piece has come
+ * cman_frag_reassemble() - a piece has come
  * @pieces: of its sender
  * @outer: its packet's
  * @piece: what was in the packet
@@ -296,8 +296,8 @@ size_t cman_piece_cut(const u8 *data, size_t len, u32 nr, u8 *piece);
  * Return: the message, which holds until the next call; NULL: not yet, or
  * nobody cuts a message so.
  */
-const u8 *cman_pieces_add(struct cman_pieces *pieces,
-			  const struct cman_outer *outer, const u8 *piece,
-			  size_t piece_len, size_t *len);
+const u8 *cman_frag_reassemble(struct cman_reassembly *pieces,
+			       const struct cman_outer *outer, const u8 *piece,
+			       size_t piece_len, size_t *len);
 
 #endif

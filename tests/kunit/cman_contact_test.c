@@ -35,7 +35,7 @@ void cman_outgoing_hello_locked(struct cman_engine *engine, cman_set nodes)
 {
 }
 
-u32 cman_index(const struct cman_nodes *nodes, u32 nodeid)
+u32 cman_index(const struct cman_nodelist *nodes, u32 nodeid)
 {
 	return 0;
 }
@@ -119,7 +119,7 @@ static enum cman_drop receive_link(struct cman_engine *engine, const struct cman
 
 static enum cman_drop be_asked(struct cman_engine *engine, u64 mac)
 {
-	struct cman_link link = { .type = CMAN_LINK_ASK, .incarnation = 77, .mac = mac };
+	struct cman_link link = { .type = CMAN_LINK_PROBE, .incarnation = 77, .mac = mac };
 
 	return receive_link(engine, &link, 5);
 }
@@ -133,18 +133,18 @@ static void recorded_question_test(struct kunit *test)
 		be_asked(engine, 1);
 	KUNIT_EXPECT_LT(test, said.to_peer, MANY / 2);
 	KUNIT_EXPECT_EQ(test, be_asked(engine, 2), CMAN_DROP_NONE);
-	KUNIT_EXPECT_EQ(test, said.link.type, CMAN_LINK_ANSWER);
+	KUNIT_EXPECT_EQ(test, said.link.type, CMAN_LINK_PROBE_REPLY);
 }
 
 /* A question for another incarnation or another address was replayed or forwarded. */
 static void misdirected_question_test(struct kunit *test)
 {
-	struct cman_link link = { .type = CMAN_LINK_ASK, .incarnation = 76 };
+	struct cman_link link = { .type = CMAN_LINK_PROBE, .incarnation = 76 };
 	union cman_addr elsewhere = address(OTHERS);
 
 	KUNIT_EXPECT_EQ(test, receive_link(test->priv, &link, 5), CMAN_DROP_STALE);
 	link.incarnation = 77;
-	cman_where_write(&link.where, &elsewhere);
+	cman_where_write(&link.addr, &elsewhere);
 	KUNIT_EXPECT_EQ(test, receive_link(test->priv, &link, 5), CMAN_DROP_STATE);
 }
 
@@ -155,10 +155,10 @@ static void replayed_answer_test(struct kunit *test)
 	struct cman_link answer;
 
 	engine->config.heartbeat_ms = 1000;
-	engine->config.dead_after = 10;
+	engine->config.dead_threshold = 10;
 	hear(engine, 5, PEER);
 	answer = said.link;
-	answer.type = CMAN_LINK_ANSWER;
+	answer.type = CMAN_LINK_PROBE_REPLY;
 	KUNIT_EXPECT_EQ(test, receive_link(engine, &answer, 6), CMAN_DROP_STALE);
 	answer.mac++;
 	KUNIT_EXPECT_EQ(test, receive_link(engine, &answer, 5), CMAN_DROP_STALE);

@@ -11,49 +11,49 @@ static struct cman_config *table(struct kunit *test, const char *votes)
 
 	config = test_alloc(test, sizeof(*config));
 	for (; *votes; votes++)
-		cman_nodes_add(&config->nodes, config->nodes.nr + 1, *votes - '0');
+		cman_nodelist_add(&config->nodes, config->nodes.nr + 1, *votes - '0');
 	return config;
 }
 
 static void majority_test(struct kunit *test)
 {
-	const struct cman_nodes *nodes = &table(test, "1203")->nodes;
+	const struct cman_nodelist *nodes = &table(test, "1203")->nodes;
 
 	KUNIT_EXPECT_EQ(test, cman_majority(nodes, 0x1), 1);
 	KUNIT_EXPECT_EQ(test, cman_majority(nodes, 0x2), 2);
 	KUNIT_EXPECT_EQ(test, cman_majority(nodes, 0x3), 2);
 	KUNIT_EXPECT_EQ(test, cman_majority(nodes, 0x9), 3);
-	KUNIT_EXPECT_EQ(test, cman_votes(nodes, cman_all(nodes)), 6);
+	KUNIT_EXPECT_EQ(test, cman_votes(nodes, cman_configured_nodes(nodes)), 6);
 	KUNIT_EXPECT_EQ(test, cman_votes(nodes, 0xa), 5);
 	KUNIT_EXPECT_EQ(test, cman_votes(nodes, 0), 0);
 }
 
 static void full_table_test(struct kunit *test)
 {
-	struct cman_nodes *nodes = &table(test, "")->nodes;
+	struct cman_nodelist *nodes = &table(test, "")->nodes;
 	u32 nodeid;
 
 	for (nodeid = CMAN_NODES_MAX; nodeid; nodeid--)
-		KUNIT_ASSERT_TRUE(test, cman_nodes_add(nodes, 2 * nodeid, 1));
-	KUNIT_EXPECT_FALSE(test, cman_nodes_add(nodes, 1, 1));
-	KUNIT_EXPECT_NULL(test, cman_nodes_check(nodes));
-	KUNIT_EXPECT_EQ(test, cman_size(cman_all(nodes)), CMAN_NODES_MAX);
+		KUNIT_ASSERT_TRUE(test, cman_nodelist_add(nodes, 2 * nodeid, 1));
+	KUNIT_EXPECT_FALSE(test, cman_nodelist_add(nodes, 1, 1));
+	KUNIT_EXPECT_NULL(test, cman_nodelist_check(nodes));
+	KUNIT_EXPECT_EQ(test, cman_set_weight(cman_configured_nodes(nodes)), CMAN_NODES_MAX);
 	KUNIT_EXPECT_EQ(test, cman_index(nodes, 2), 0);
 	KUNIT_EXPECT_EQ(test, cman_index(nodes, 2 * CMAN_NODES_MAX), CMAN_NODES_MAX - 1);
-	KUNIT_EXPECT_EQ(test, cman_index(nodes, 1), CMAN_NOBODY);
+	KUNIT_EXPECT_EQ(test, cman_index(nodes, 1), CMAN_NO_INDEX);
 }
 
 static void digest_test(struct kunit *test)
 {
-	struct cman_nodes *nodes = &table(test, "121")->nodes;
-	u64 digest = cman_nodes_digest(nodes, 0);
+	struct cman_nodelist *nodes = &table(test, "121")->nodes;
+	u64 digest = cman_nodelist_digest(nodes, 0);
 
-	KUNIT_EXPECT_EQ(test, cman_nodes_digest(&table(test, "121")->nodes, 0), digest);
-	KUNIT_EXPECT_NE(test, cman_nodes_digest(&table(test, "112")->nodes, 0), digest);
-	KUNIT_EXPECT_NE(test, cman_nodes_digest(&table(test, "1210")->nodes, 0), digest);
-	KUNIT_EXPECT_NE(test, cman_nodes_digest(nodes, 1), digest);
+	KUNIT_EXPECT_EQ(test, cman_nodelist_digest(&table(test, "121")->nodes, 0), digest);
+	KUNIT_EXPECT_NE(test, cman_nodelist_digest(&table(test, "112")->nodes, 0), digest);
+	KUNIT_EXPECT_NE(test, cman_nodelist_digest(&table(test, "1210")->nodes, 0), digest);
+	KUNIT_EXPECT_NE(test, cman_nodelist_digest(nodes, 1), digest);
 	nodes->node[2].nodeid++;
-	KUNIT_EXPECT_NE(test, cman_nodes_digest(nodes, 0), digest);
+	KUNIT_EXPECT_NE(test, cman_nodelist_digest(nodes, 0), digest);
 }
 
 struct decide_case {
@@ -95,9 +95,9 @@ static void decide_test(struct kunit *test)
 
 	for (; c < decide_cases + ARRAY_SIZE(decide_cases); c++) {
 		struct cman_config *config = table(test, c->votes);
-		cman_set all = cman_all(&config->nodes);
+		cman_set all = cman_configured_nodes(&config->nodes);
 		u32 quorum = cman_majority(&config->nodes, all);
-		struct cman_count count = {
+		struct cman_vote_count count = {
 			.all = all,
 			.acceptors = c->acceptors,
 			.answered = c->answered,
@@ -120,7 +120,7 @@ static void decide_test(struct kunit *test)
 static void base_test(struct kunit *test)
 {
 	struct cman_config *config = table(test, "11111");
-	struct cman_count count = {
+	struct cman_vote_count count = {
 		.all = 0x1f,
 		.acceptors = 0x1f,
 		.answered = 0x04,
@@ -177,16 +177,16 @@ static void evict_test(struct kunit *test)
 	for (; c < evict_cases + ARRAY_SIZE(evict_cases); c++) {
 		struct cman_config *config = table(test, c->votes);
 		struct cman_evidence evidence = {
-			.members = cman_all(&config->nodes),
-			.observers = c->observers,
+			.members = cman_configured_nodes(&config->nodes),
+			.reporters = c->observers,
 		};
 		u64 dead;
 
-		memcpy(evidence.unheard, c->unheard, sizeof(c->unheard));
-		dead = cman_dead(&evidence);
+		memcpy(evidence.unreachable, c->unheard, sizeof(c->unheard));
+		dead = cman_find_dead(&evidence);
 		KUNIT_EXPECT_EQ_MSG(test, c->dead, dead, "%s", c->what);
 		KUNIT_EXPECT_EQ_MSG(test, c->evict,
-				    cman_evict(&config->nodes, &evidence, dead), "%s",
+				    cman_choose_evictions(&config->nodes, &evidence, dead), "%s",
 				    c->what);
 	}
 }
@@ -197,7 +197,7 @@ static void evict_many_test(struct kunit *test)
 	struct cman_config *config = table(test, "");
 	struct cman_evidence evidence = {
 		.members = ~0ULL,
-		.observers = ~0ULL,
+		.reporters = ~0ULL,
 	};
 	u64 gone, set;
 	u32 i;
@@ -206,12 +206,12 @@ static void evict_many_test(struct kunit *test)
 	for (i = 0; i < CMAN_NODES_MAX; i++) {
 		config->nodes.node[i].nodeid = i + 1;
 		config->nodes.node[i].votes = 1;
-		evidence.unheard[i] = i % 2 ? 0 : BIT_ULL(i + 1);
+		evidence.unreachable[i] = i % 2 ? 0 : BIT_ULL(i + 1);
 	}
-	gone = cman_evict(&config->nodes, &evidence, 0);
+	gone = cman_choose_evictions(&config->nodes, &evidence, 0);
 	KUNIT_EXPECT_EQ(test, hweight64(gone), CMAN_NODES_MAX / 2);
 	for (set = ~gone; set; set &= set - 1)
-		KUNIT_EXPECT_EQ(test, 0, evidence.unheard[__ffs64(set)] & ~gone);
+		KUNIT_EXPECT_EQ(test, 0, evidence.unreachable[__ffs64(set)] & ~gone);
 }
 
 static struct kunit_case cman_count_cases[] = {

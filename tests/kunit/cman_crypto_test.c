@@ -274,7 +274,7 @@ static bool passes(struct cman_keys *from, struct cman_keys *to)
 static void take_keys(struct kunit *test, struct cman_keys *keys, const struct cman_key *first,
 		      const struct cman_key *next)
 {
-	struct cman_nodes *nodes = test_alloc(test, sizeof(*nodes));
+	struct cman_nodelist *nodes = test_alloc(test, sizeof(*nodes));
 
 	memcpy(nodes->keys[nodes->nr_keys++], first->bytes, VCS_KEY_LEN);
 	if (next)
@@ -302,7 +302,8 @@ static void next_key_test(struct kunit *test)
 
 static void notice_test(struct kunit *test)
 {
-	struct cman_notice notice = { .number = 4, .proof = cman_notice_proof(&key_a, 9, 3, 4) };
+	struct cman_removal_notice notice = { .version = 4,
+					      .proof = cman_notice_proof(&key_a, 9, 3, 4) };
 	struct cman_keys keys;
 
 	cman_keys_init(&keys, &key_b);
@@ -314,7 +315,7 @@ static void notice_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, cman_keys_prove(&keys, 9, 3, &notice));
 	KUNIT_EXPECT_FALSE(test, cman_keys_prove(&keys, 8, 3, &notice));
 	KUNIT_EXPECT_FALSE(test, cman_keys_prove(&keys, 9, 2, &notice));
-	notice.number = 6;
+	notice.version = 6;
 	KUNIT_EXPECT_FALSE(test, cman_keys_prove(&keys, 9, 3, &notice));
 }
 

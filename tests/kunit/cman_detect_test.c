@@ -45,13 +45,13 @@ static void elsewhere_test(struct kunit *test)
 		.uuid = { .id = { 99 } },
 		.generation = 1,
 		.slot = 1000,
-		.lowest = 1000,
+		.min_slot = 1000,
 		.ballot = 1ULL << 32 | 1,
 	};
 	const struct cman_sm *sm = w->nodes[0].sm;
 	u32 n, beat;
 
-	cman_options_from(&hello.options, &w->config);
+	cman_options_from_config(&hello.options, &w->config);
 	w->nodes[3].off = true;
 	for (beat = 0; beat < 5; beat++) {
 		for (n = 0; n < 3; n++) {
@@ -132,7 +132,7 @@ static u32 records_of(const struct sm_node *node)
 {
 	u32 nr = 0;
 
-	while (sm_find(node, CMAN_ACT_RECORD, nr))
+	while (sm_find(node, CMAN_ACT_DELIVER, nr))
 		nr++;
 	return nr;
 }
@@ -274,10 +274,10 @@ static void link_by_link_test(struct kunit *test)
 	sm_beats(w, 30);
 	w->cut[0] = BIT_ULL(2);
 	w->cut[1] = BIT_ULL(2);
-	sm_beats(w, w->config.dead_after - 1);
+	sm_beats(w, w->config.dead_threshold - 1);
 	w->cut[0] = 0;
 	w->cut[2] = BIT_ULL(1);
-	sm_beats(w, w->config.dead_after / 2);
+	sm_beats(w, w->config.dead_threshold / 2);
 	/* Node 2 and node 3 do not hear each other yet: neither has to go for that. */
 	KUNIT_EXPECT_FALSE(test, sm_logged(&w->nodes[0], CMAN_LOG_EVICT));
 	w->cut[1] = 0;
@@ -303,7 +303,7 @@ static struct sm_world *after_outage(struct kunit *test, u32 beats)
 {
 	struct sm_world *w = sm_world_make(test, 3, false);
 
-	w->config.wait_for_late_ms = 10000;
+	w->config.join_wait_ms = 10000;
 	sm_start_nodes(w, 3, 100);
 	sm_beats(w, 100);
 	outage(w, beats);
@@ -315,7 +315,7 @@ static void expect_grace(struct kunit *test, struct sm_world *w, u32 beats)
 {
 	sm_beats(w, beats - 3);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
-	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[0], CMAN_LOG_AWAITED));
+	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[0], CMAN_LOG_GRACE_PERIOD));
 	KUNIT_EXPECT_EQ_MSG(test, sm_status_of(&w->nodes[0]).members, 7, "%u beats", beats);
 	sm_beats(w, 13);
 	KUNIT_EXPECT_EQ_MSG(test, sm_status_of(&w->nodes[0]).members, 3, "%u beats", beats);

@@ -20,7 +20,7 @@ static void config_test(struct kunit *test)
 	REFUSED(bad->nodes.node[0].nodeid = 0);
 	REFUSED(bad->nodes.node[0].votes = 1001);
 	REFUSED(bad->heartbeat_ms = 1);
-	REFUSED(bad->dead_after = 2);
+	REFUSED(bad->dead_threshold = 2);
 	REFUSED(bad->stall_ms = 50);
 	REFUSED(bad->formation_wait_ms = 900);
 	REFUSED(bad->two_node = true);
@@ -39,7 +39,7 @@ static void forms_late_test(struct kunit *test)
 
 	sm_start_nodes(w, 2, 1);
 	sm_beats(w, 18);
-	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_SEEKING);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_DISCOVERING);
 	sm_beats(w, 10);
 	view = sm_require(test, &w->nodes[1], CMAN_ACT_VIEW, 0);
 	KUNIT_EXPECT_EQ(test, view->nr_members, 2);
@@ -53,7 +53,7 @@ static void forms_at_once_test(struct kunit *test)
 	struct sm_world *w = sm_world_make(test, 3, false);
 	const struct sm_seen *view;
 
-	w->config.wait_for_late_ms = 60000;
+	w->config.join_wait_ms = 60000;
 	sm_start(w, 1, 2);
 	sm_start(w, 2, 3);
 	sm_beats(w, 30);
@@ -71,7 +71,7 @@ static void forms_soon_test(struct kunit *test)
 	struct sm_world *w = sm_world_make(test, 3, false);
 
 	sm_start_nodes(w, 3, 1);
-	sm_beats(w, w->config.dead_after - 1);
+	sm_beats(w, w->config.dead_threshold - 1);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_VIEW, 0));
 	sm_beats(w, 2);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_VIEW, 0));
@@ -83,7 +83,7 @@ static void stood_still_test(struct kunit *test)
 	struct sm_world *w = sm_world_make(test, 3, false);
 	u32 n;
 
-	w->config.wait_for_late_ms = 5000;
+	w->config.join_wait_ms = 5000;
 	sm_start_nodes(w, 2, 1);
 	sm_beats(w, 20);
 	w->now += 6000;
@@ -104,19 +104,19 @@ static void says_for_whom_test(struct kunit *test)
 	struct sm_world *w = sm_world_make(test, 3, false);
 	const struct sm_seen *waits;
 
-	w->config.wait_for_late_ms = 5000;
+	w->config.join_wait_ms = 5000;
 	sm_start(w, 0, 1);
 	sm_beats(w, 30);
-	waits = sm_require(test, &w->nodes[0], CMAN_ACT_WAITS, 0);
-	KUNIT_EXPECT_EQ(test, waits->action.waits.missing, 6);
-	KUNIT_EXPECT_EQ(test, waits->action.waits.what, CMAN_FORM_VOTES);
+	waits = sm_require(test, &w->nodes[0], CMAN_ACT_WAITING, 0);
+	KUNIT_EXPECT_EQ(test, waits->action.wait.missing, 6);
+	KUNIT_EXPECT_EQ(test, waits->action.wait.reason, CMAN_FORM_VOTES);
 	w->nodes[0].nr_seen = 0;
 	sm_start(w, 1, 2);
 	sm_beats(w, 20);
-	waits = sm_require(test, &w->nodes[0], CMAN_ACT_WAITS, 1);
-	KUNIT_EXPECT_EQ(test, waits->action.waits.missing, 4);
-	KUNIT_EXPECT_EQ(test, waits->action.waits.what, CMAN_FORM_LATE);
-	KUNIT_EXPECT_EQ(test, waits->action.waits.left_ms, 4000);
+	waits = sm_require(test, &w->nodes[0], CMAN_ACT_WAITING, 1);
+	KUNIT_EXPECT_EQ(test, waits->action.wait.missing, 4);
+	KUNIT_EXPECT_EQ(test, waits->action.wait.reason, CMAN_FORM_LATE);
+	KUNIT_EXPECT_EQ(test, waits->action.wait.left_ms, 4000);
 }
 
 /* Two nodes do not hear each other yet: one would be removed at once, and fenced. */
@@ -125,7 +125,7 @@ static void link_is_late_test(struct kunit *test)
 	struct sm_world *w = sm_world_make(test, 3, false);
 	const struct sm_seen *seen;
 
-	w->config.wait_for_late_ms = 5000;
+	w->config.join_wait_ms = 5000;
 	w->cut[0] = BIT_ULL(1);
 	w->cut[1] = BIT_ULL(0);
 	sm_start_nodes(w, 3, 1);
@@ -133,9 +133,9 @@ static void link_is_late_test(struct kunit *test)
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_VIEW, 0));
 	w->nodes[2].nr_seen = 0;
 	sm_beats(w, 12);
-	seen = sm_require(test, &w->nodes[2], CMAN_ACT_WAITS, 0);
-	KUNIT_EXPECT_EQ(test, seen->action.waits.what, CMAN_FORM_APART);
-	KUNIT_EXPECT_EQ(test, seen->action.waits.missing, 3);
+	seen = sm_require(test, &w->nodes[2], CMAN_ACT_WAITING, 0);
+	KUNIT_EXPECT_EQ(test, seen->action.wait.reason, CMAN_FORM_PARTITIONED);
+	KUNIT_EXPECT_EQ(test, seen->action.wait.missing, 3);
 	memset(w->cut, 0, sizeof(w->cut));
 	sm_beats(w, 10);
 	seen = sm_require(test, &w->nodes[2], CMAN_ACT_VIEW, 0);
@@ -153,14 +153,14 @@ static void comes_before_its_fence_test(struct kunit *test)
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
 	sm_start(w, 2, 3);
 	sm_beats(w, 10);
-	ask = sm_require(test, &w->nodes[0], CMAN_ACT_ASK_ADMIT, 0);
-	KUNIT_EXPECT_TRUE(test, ask->action.ask_admit.settled);
+	ask = sm_require(test, &w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0);
+	KUNIT_EXPECT_TRUE(test, ask->action.query_admit.prev_fenced);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).members, 7);
 }
 
 static void say_off(struct sm_world *w, u32 n, u32 nodeid)
 {
-	struct cman_event off = { .type = CMAN_EV_OFF, .off.nodeid = nodeid };
+	struct cman_event off = { .type = CMAN_EV_CONFIRM_OFF, .powered_off.nodeid = nodeid };
 
 	sm_give(w, n, &off);
 }
@@ -224,7 +224,7 @@ static void is_not_off_test(struct kunit *test)
 	sm_start(w, 2, 3);
 	sm_beats(w, 60);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role,
-			CMAN_ROLE_SEEKING);
+			CMAN_ROLE_DISCOVERING);
 	say_off(w, 0, 3);
 	KUNIT_EXPECT_EQ(test, w->actions.result, -EADDRINUSE);
 	say_off(w, 0, 4);
@@ -237,7 +237,7 @@ static void is_not_off_test(struct kunit *test)
 static void cut_table(struct sm_world *w, u32 nr)
 {
 	w->config.nodes.nr = nr;
-	w->config.table_digest = nr;
+	w->config.nodelist_digest = nr;
 }
 
 static void expect_outsider(struct sm_world *w, u32 n, u32 nodeid)
@@ -247,9 +247,9 @@ static void expect_outsider(struct sm_world *w, u32 n, u32 nodeid)
 	KUNIT_EXPECT_NULL(w->test, sm_find(&w->nodes[n], CMAN_ACT_VIEW, 0));
 	w->nodes[n].nr_seen = 0;
 	sm_beats(w, 12);
-	waits = sm_require(w->test, &w->nodes[n], CMAN_ACT_WAITS, 0);
-	KUNIT_EXPECT_EQ(w->test, waits->action.waits.what, CMAN_FORM_OUTSIDER);
-	KUNIT_EXPECT_EQ(w->test, waits->action.waits.outsider, nodeid);
+	waits = sm_require(w->test, &w->nodes[n], CMAN_ACT_WAITING, 0);
+	KUNIT_EXPECT_EQ(w->test, waits->action.wait.reason, CMAN_FORM_UNKNOWN_NODE);
+	KUNIT_EXPECT_EQ(w->test, waits->action.wait.unknown_nodeid, nodeid);
 }
 
 /* P9: the last of three is to go on alone, and the other two run. */
@@ -358,7 +358,7 @@ static void forms_not_test(struct kunit *test)
 	sm_start(w, 2, 1);
 	sm_beats(w, 100);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_VIEW, 0));
-	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[2], CMAN_LOG_FORM_WAITS));
+	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[2], CMAN_LOG_FORM_WAITING));
 }
 
 /* It talks to the others and hears none: they do not wait for it. */
@@ -522,7 +522,7 @@ static void highest_ballot_wins_test(struct kunit *test)
 	for (first = 1; first <= 2; first++) {
 		struct sm_world *w = seeking_world(test);
 
-		w->nodes[0].sm->form.number = 9;
+		w->nodes[0].sm->bootstrap.ballot_nr = 9;
 		w->drop_type = CMAN_MSG_FORM_PREPARE;
 		sm_beats(w, 10);
 		KUNIT_EXPECT_EQ(test, send_promise(w, first, 9, 3), CMAN_DROP_STALE);
@@ -575,10 +575,10 @@ static void acceptor_checks_first_view_test(struct kunit *test)
 
 	KUNIT_EXPECT_EQ(test, send_request(w, 1, 1, first_view(w, 1, 1)), CMAN_DROP_STATE);
 	/* T2: the view has a node table other than the acceptor's. */
-	w->nodes[1].sm->change.stored = 1;
+	w->nodes[1].sm->reconfig.stored = 1;
 	view->nodes = w->config.nodes;
-	view->nodes.number = 2;
-	view->nodes.origin = w->config.table_digest;
+	view->nodes.version = 2;
+	view->nodes.origin = w->config.nodelist_digest;
 	KUNIT_EXPECT_EQ(test, send_request(w, 1, 1, view), CMAN_DROP_STATE);
 }
 
@@ -600,7 +600,7 @@ static void acceptor_checks_proposer_test(struct kunit *test)
 
 	/* Heartbeats of the proposer with other options. */
 	w = seeking_world(test);
-	w->nodes[2].sm->options.dead_after++;
+	w->nodes[2].sm->options.dead_threshold++;
 	sm_beats(w, 1);
 	KUNIT_EXPECT_EQ(test, send_request(w, 1, 1, NULL), CMAN_DROP_OPTIONS);
 }

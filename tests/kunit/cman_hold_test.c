@@ -14,8 +14,8 @@ static void reinit(struct sm_world *w)
 	u32 n;
 
 	w->config.hold_ms = HOLD_BEATS * w->config.heartbeat_ms;
-	w->config.void_records = true;
-	w->config.one_by_one = true;
+	w->config.discard_on_view_change = true;
+	w->config.single_decision = true;
 	sm_start_nodes(w, w->config.nodes.nr, 100);
 	sm_beats(w, 30);
 	for (n = 0; n < w->config.nodes.nr; n++) {
@@ -77,11 +77,11 @@ static void silent_coordinator_test(struct kunit *test)
 
 	/* Nobody removes it, and yet somebody leads. */
 	w->nodes[0].off = true;
-	sm_beats(w, w->config.dead_after + 5);
+	sm_beats(w, w->config.dead_threshold + 5);
 	sm_submit(w, 1, 'x', 0);
 	sm_settle(w);
 	sm_beats(w, 5);
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_RECORD, 0));
+	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_DELIVER, 0));
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, 7);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).coordinator, 2);
 }
@@ -96,7 +96,7 @@ static void lost_test(struct kunit *test)
 	sm_beats(w, 4);
 	KUNIT_ASSERT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_SUSPECT, 0));
 	KUNIT_EXPECT_EQ(test, sm_find(&w->nodes[0], CMAN_ACT_SUSPECT, 0)->
-			action.suspect.why, CMAN_SUSPECT_LOST);
+			action.suspect.reason, CMAN_SUSPECT_LOST);
 	KUNIT_ASSERT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_VIEW, 0));
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
 }
@@ -123,7 +123,7 @@ static void lost_and_heard_test(struct kunit *test)
 	sm_beats(w, 10);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_VIEW, 0));
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
-	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).unheard, 0);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).unreachable, 0);
 }
 
 static void void_records_test(struct kunit *test)
@@ -141,13 +141,13 @@ static void void_records_test(struct kunit *test)
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[1]).members, 3);
 	w->drop_type = 0;
 	sm_beats(w, 5);
-	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_RECORD, 0));
+	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_DELIVER, 0));
 	/* Its number is free for the next. */
 	sm_submit(w, 1, 'y', 0);
 	sm_settle(w);
 	sm_beats(w, 2);
-	KUNIT_ASSERT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_RECORD, 0));
-	KUNIT_EXPECT_EQ(test, sm_find(&w->nodes[0], CMAN_ACT_RECORD, 0)->byte,
+	KUNIT_ASSERT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER, 0));
+	KUNIT_EXPECT_EQ(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER, 0)->byte,
 			'y');
 }
 
@@ -167,7 +167,7 @@ static void one_by_one_test(struct kunit *test)
 	}
 	for (i = 0; i < CMAN_SUBMIT_MAX; i++)
 		lose(w, 0, 0);
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_RECORD,
+	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER,
 					    CMAN_SUBMIT_MAX - 1));
 }
 
@@ -176,12 +176,12 @@ static struct sm_world *proposed_only(struct kunit *test, u32 nr)
 {
 	struct sm_world *w = sm_world_make(test, nr, false);
 
-	w->config.at_once = true;
+	w->config.early_delivery = true;
 	reinit(w);
 	w->drop_type = CMAN_MSG_ACCEPTED;
 	sm_submit(w, 0, 'x', 0);
 	sm_settle(w);
-	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_RECORD, 0));
+	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER, 0));
 	return w;
 }
 
@@ -193,21 +193,21 @@ static void at_once_test(struct kunit *test)
 	/* Two of three have it: that is decided, and node 1 will learn it. */
 	for (n = 1; n < 3; n++)
 		KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[n],
-						    CMAN_ACT_RECORD, 0));
+						    CMAN_ACT_DELIVER, 0));
 	w->drop_type = 0;
 	sm_beats(w, 2);
 	for (n = 0; n < 3; n++) {
 		KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[n],
-						    CMAN_ACT_RECORD, 0));
-		KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[n], CMAN_ACT_RECORD,
+						    CMAN_ACT_DELIVER, 0));
+		KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[n], CMAN_ACT_DELIVER,
 						1));
 	}
 	/* P7: once an acceptor has ended, only the proposer can decide. */
-	w->nodes[1].sm->decide.ended = BIT_ULL(2);
+	w->nodes[1].sm->consensus.ended = BIT_ULL(2);
 	w->drop_type = CMAN_MSG_ACCEPTED;
 	sm_submit(w, 0, 'y', 0);
 	sm_settle(w);
-	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_RECORD, 1));
+	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_DELIVER, 1));
 }
 
 static void not_at_once_test(struct kunit *test)
@@ -217,13 +217,13 @@ static void not_at_once_test(struct kunit *test)
 
 	/* Two of five are not enough, and each knows of no more. */
 	for (n = 1; n < 5; n++)
-		KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[n], CMAN_ACT_RECORD,
+		KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[n], CMAN_ACT_DELIVER,
 						0));
 	w->drop_type = 0;
 	sm_beats(w, 2);
 	for (n = 0; n < 5; n++)
 		KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[n],
-						    CMAN_ACT_RECORD, 0));
+						    CMAN_ACT_DELIVER, 0));
 }
 
 /* Only the proposer decides a view, even if it and one acceptor are a majority. */

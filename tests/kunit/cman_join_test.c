@@ -37,15 +37,15 @@ static void comes_back_test(struct kunit *test)
 	sm_start(w, 2, 102);
 	sm_beats(w, 30);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_MEMBER);
-	ask = sm_require(test, &w->nodes[0], CMAN_ACT_ASK_ADMIT, 0);
-	KUNIT_EXPECT_TRUE(test, ask->action.ask_admit.settled);
+	ask = sm_require(test, &w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0);
+	KUNIT_EXPECT_TRUE(test, ask->action.query_admit.prev_fenced);
 	w->nodes[0].nr_seen = 0;
 
 	/* Another kernel, and nothing says what storage does then. */
 	sm_start(w, 2, 555);
 	sm_beats(w, 30);
-	ask = sm_require(test, &w->nodes[0], CMAN_ACT_ASK_ADMIT, 0);
-	KUNIT_EXPECT_FALSE(test, ask->action.ask_admit.settled);
+	ask = sm_require(test, &w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0);
+	KUNIT_EXPECT_FALSE(test, ask->action.query_admit.prev_fenced);
 }
 
 static void held_test(struct kunit *test)
@@ -56,7 +56,7 @@ static void held_test(struct kunit *test)
 	sm_start(w, 2, 555);
 	sm_beats(w, 60);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_JOINING);
-	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[0], CMAN_LOG_JOIN_HELD));
+	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[0], CMAN_LOG_JOIN_BLOCKED));
 	/* P6: an answer to an earlier request admits nobody. */
 	w->nodes[0].sm->admit.joiners[2].admit_cookie = 5;
 	sm_give(w, 0, &(struct cman_event){ .type = CMAN_EV_ADMIT, .admit = { 4, true } });
@@ -72,7 +72,7 @@ static u32 asked(const struct sm_node *node)
 {
 	u32 nr = 0;
 
-	while (sm_find(node, CMAN_ACT_ASK_ADMIT, nr))
+	while (sm_find(node, CMAN_ACT_QUERY_ADMIT, nr))
 		nr++;
 	return nr;
 }
@@ -93,7 +93,7 @@ static void asked_again_test(struct kunit *test)
 	w->nodes[0].refuse = true;
 	w->drop_type = 0;
 	sm_beats(w, 20);
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_RECORD, 0));
+	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER, 0));
 	KUNIT_EXPECT_GT(test, asked(&w->nodes[0]), before);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_JOINING);
 
@@ -130,7 +130,7 @@ static void asked_without_quorum_test(struct kunit *test)
 		sm_beats(w, 1);
 	KUNIT_ASSERT_LT(test, n, 14);
 	sm_beats(w, 3);
-	KUNIT_ASSERT_FALSE(test, sm_status_of(&w->nodes[0]).unheard & BIT_ULL(1));
+	KUNIT_ASSERT_FALSE(test, sm_status_of(&w->nodes[0]).unreachable & BIT_ULL(1));
 	KUNIT_ASSERT_TRUE(test, w->nodes[0].sm->admit.joiners[2].admitted);
 	w->nodes[0].refuse = true;
 	w->cut[1] = 0;
@@ -189,8 +189,8 @@ static void memory_copy_test(struct kunit *test)
 	w->nodes[0].nr_seen = 0;
 	sm_start_copy(w, 2, 102);
 	sm_beats(w, 20);
-	ask = sm_require(test, &w->nodes[0], CMAN_ACT_ASK_ADMIT, 0);
-	KUNIT_EXPECT_FALSE(test, ask->action.ask_admit.settled);
+	ask = sm_require(test, &w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0);
+	KUNIT_EXPECT_FALSE(test, ask->action.query_admit.prev_fenced);
 }
 
 /* It restarts sooner than anybody notices: one view does both, without a fence. */
@@ -222,8 +222,8 @@ static void one_image_test(struct kunit *test)
 	sm_beats(w, 30);
 	sm_start(w, 2, 555);
 	sm_beats(w, 30);
-	ask = sm_require(test, &w->nodes[0], CMAN_ACT_ASK_ADMIT, 0);
-	KUNIT_EXPECT_FALSE(test, ask->action.ask_admit.settled);
+	ask = sm_require(test, &w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0);
+	KUNIT_EXPECT_FALSE(test, ask->action.query_admit.prev_fenced);
 }
 
 static void disagrees_test(struct kunit *test)
@@ -252,7 +252,7 @@ static void replayed_join_test(struct kunit *test)
 		sm_settle(w);
 		sm_beats(w, 1);
 	}
-	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_ASK_ADMIT, 0));
+	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0));
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
 }
 
@@ -269,7 +269,7 @@ static void old_challenge_test(struct kunit *test)
 	sm_start(w, 2, 555);
 	sm_beats(w, 20);
 	KUNIT_ASSERT_EQ(test, sm->role, CMAN_ROLE_JOINING);
-	KUNIT_ASSERT_EQ(test, sm->join.answers, 1);
+	KUNIT_ASSERT_EQ(test, sm->join.nr_responses, 1);
 	first = sm->join.bound;
 
 	/* Made before it answered that, and late. */
@@ -280,12 +280,12 @@ static void old_challenge_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm->join.bound, first);
 
 	/* Made since; and the node that was left makes a new one, after a while. */
-	msg.answers = 1;
+	msg.nr_responses = 1;
 	sm_inject(w, 1, 2, &msg);
 	sm_settle(w);
 	KUNIT_EXPECT_EQ(test, sm->join.bound, 4711);
 	sm_beats(w, 15);
-	KUNIT_EXPECT_EQ(test, sm->join.answers, 3);
+	KUNIT_EXPECT_EQ(test, sm->join.nr_responses, 3);
 	KUNIT_EXPECT_NE(test, sm->join.bound, 4711);
 	KUNIT_EXPECT_NE(test, sm->join.bound, first);
 	w->nodes[0].refuse = false;
@@ -309,12 +309,12 @@ static void broken_link_test(struct kunit *test)
 	sm_beats(w, 60);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[3]).role, CMAN_ROLE_JOINING);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, generation);
-	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[0], CMAN_LOG_JOIN_APART));
+	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[0], CMAN_LOG_JOIN_PARTITIONED));
 
 	/* Nor does it hold up what the members do. */
 	sm_submit(w, 1, 'x', 0);
 	sm_beats(w, 1);
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_RECORD, 0));
+	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER, 0));
 
 	w->cut[3] = 0;
 	sm_beats(w, 10);
@@ -348,8 +348,8 @@ static void unanswered_test(struct kunit *test)
 	w->cut[2] = BIT_ULL(0) | BIT_ULL(1);
 	sm_start(w, 2, 102);
 	sm_beats(w, 80);
-	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_SEEKING);
-	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[2], CMAN_LOG_UNANSWERED));
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_DISCOVERING);
+	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[2], CMAN_LOG_JOIN_NO_REPLY));
 	w->cut[2] = 0;
 	sm_beats(w, 10);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_MEMBER);
@@ -361,30 +361,30 @@ static void vouching_conditions_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
 	struct cman_sm *sm = w->nodes[0].sm;
-	struct vcs_join_info *attest = &sm->admit.joiners[2].attest;
+	struct vcs_join_info *attest = &sm->admit.joiners[2].join_info;
 
 	/* The same kernel, with and without a mounted filesystem. */
 	*attest = (struct vcs_join_info){ .load_id = 102,
 					  .prev_incarnations = { w->nodes[2].incarnation } };
-	KUNIT_EXPECT_FALSE(test, cman_joiner_vouches(sm, 2));
+	KUNIT_EXPECT_FALSE(test, cman_joiner_asserts_no_io(sm, 2));
 	attest->drained = 1;
-	KUNIT_EXPECT_TRUE(test, cman_joiner_vouches(sm, 2));
+	KUNIT_EXPECT_TRUE(test, cman_joiner_asserts_no_io(sm, 2));
 
 	/* After a reboot: the same machine, another one, and two without an id. */
 	sm->config.reboot_fences = true;
 	*attest = (struct vcs_join_info){ .load_id = 555, .machine_id = { 3 } };
-	KUNIT_EXPECT_TRUE(test, cman_joiner_vouches(sm, 2));
+	KUNIT_EXPECT_TRUE(test, cman_joiner_asserts_no_io(sm, 2));
 	attest->machine_id[0] = 9;
-	KUNIT_EXPECT_FALSE(test, cman_joiner_vouches(sm, 2));
+	KUNIT_EXPECT_FALSE(test, cman_joiner_asserts_no_io(sm, 2));
 	attest->machine_id[0] = 0;
-	cman_entry(sm, 2)->machine_id[0] = 0;
-	KUNIT_EXPECT_FALSE(test, cman_joiner_vouches(sm, 2));
+	cman_member_entry(sm, 2)->machine_id[0] = 0;
+	KUNIT_EXPECT_FALSE(test, cman_joiner_asserts_no_io(sm, 2));
 
 	/* A node that has never been a member of this cluster. */
 	sm->members &= ~BIT(2);
-	KUNIT_EXPECT_FALSE(test, cman_joiner_vouches(sm, 2));
+	KUNIT_EXPECT_FALSE(test, cman_joiner_asserts_no_io(sm, 2));
 	attest->drained = 1;
-	KUNIT_EXPECT_TRUE(test, cman_joiner_vouches(sm, 2));
+	KUNIT_EXPECT_TRUE(test, cman_joiner_asserts_no_io(sm, 2));
 }
 
 /* S5: an incarnation is silent only if no member hears it. */
@@ -395,8 +395,8 @@ static void heard_by_another_member_test(struct kunit *test)
 	w->cut[2] = BIT(0);
 	sm_beats(w, 13);
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[0]).members, 7);
-	KUNIT_ASSERT_FALSE(test, cman_hears_earlier(w->nodes[0].sm, 2));
-	KUNIT_EXPECT_FALSE(test, cman_is_replaced(w->nodes[0].sm, 2));
+	KUNIT_ASSERT_FALSE(test, cman_prev_incarnation_alive(w->nodes[0].sm, 2));
+	KUNIT_EXPECT_FALSE(test, cman_prev_incarnation_silent(w->nodes[0].sm, 2));
 }
 
 /* S5: the earlier incarnation is heard between the admission and the view. */
@@ -409,8 +409,8 @@ static void heard_after_admission_test(struct kunit *test)
 	sm_start(w, 2, 102);
 	for (i = 0; i < 30 && !sm->admit.joiners[2].admitted; i++)
 		sm_beats(w, 1);
-	KUNIT_ASSERT_TRUE(test, sm->admit.joiners[2].settled);
-	sm->detect.peers[2].before_ms = w->now;
+	KUNIT_ASSERT_TRUE(test, sm->admit.joiners[2].prev_fenced);
+	sm->detect.peers[2].prev_other_rx_ms = w->now;
 	sm_beats(w, 3);
 	KUNIT_EXPECT_NE(test, cman_member_incarnation(sm, 3), w->nodes[2].incarnation);
 }

@@ -14,11 +14,11 @@ struct kept {
 static struct kept write_down(struct sm_world *w, u32 n)
 {
 	struct kept kept = {
-		.bytes = kunit_kzalloc(w->test, CMAN_KEEP_MAX, GFP_KERNEL),
+		.bytes = kunit_kzalloc(w->test, CMAN_CHECKPOINT_MAX, GFP_KERNEL),
 	};
 
 	KUNIT_ASSERT_NOT_NULL(w->test, kept.bytes);
-	kept.len = cman_keep_write(w->nodes[n].sm, kept.bytes, CMAN_KEEP_MAX);
+	kept.len = cman_checkpoint_save(w->nodes[n].sm, kept.bytes, CMAN_CHECKPOINT_MAX);
 	KUNIT_ASSERT_GT(w->test, kept.len, 0);
 	return kept;
 }
@@ -33,7 +33,7 @@ static enum cman_drop go_on(struct sm_world *w, u32 n, u64 incarnation,
 	w->config.nodeid = n + 1;
 	cman_sm_init(w->nodes[n].sm, &w->config, incarnation, &attest, &lifetime,
 		     w->now);
-	return cman_keep_read(w->nodes[n].sm, bytes, len, w->now, 4711);
+	return cman_checkpoint_restore(w->nodes[n].sm, bytes, len, w->now, 4711);
 }
 
 static void successor_test(struct kunit *test)
@@ -61,8 +61,8 @@ static void successor_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, sm_status_of(node).quorate);
 	/* Its predecessor may have said that they are suspect. */
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(node, CMAN_ACT_SUSPECT, 1));
-	KUNIT_ASSERT_NOT_NULL(test, sm_find(node, CMAN_ACT_RECORD, 0));
-	KUNIT_EXPECT_EQ(test, sm_find(node, CMAN_ACT_RECORD, 0)->byte, 'y');
+	KUNIT_ASSERT_NOT_NULL(test, sm_find(node, CMAN_ACT_DELIVER, 0));
+	KUNIT_EXPECT_EQ(test, sm_find(node, CMAN_ACT_DELIVER, 0)->byte, 'y');
 }
 
 /* P1: a change of this field alone causes a write, and survives a restart of node 2. */
@@ -71,13 +71,13 @@ static void successor_test(struct kunit *test)
 static void expect_stored(struct sm_world *w, u8 *field, const char *name)
 {
 	struct sm_node *node = &w->nodes[1];
-	struct cman_keep_mark mark;
+	struct cman_checkpoint_mark mark;
 	u8 value = *field ^ BIT(2);
 	struct kept kept;
 
-	cman_keep_mark(node->sm, &mark);
+	cman_checkpoint_set_mark(node->sm, &mark);
 	*field = value;
-	KUNIT_EXPECT_TRUE_MSG(w->test, cman_keep_changed(node->sm, &mark), "%s", name);
+	KUNIT_EXPECT_TRUE_MSG(w->test, cman_checkpoint_needed(node->sm, &mark), "%s", name);
 	kept = write_down(w, 1);
 	KUNIT_EXPECT_EQ(w->test, go_on(w, 1, node->incarnation, kept.bytes, kept.len), 0);
 	KUNIT_EXPECT_EQ_MSG(w->test, *field, value, "%s", name);
@@ -106,8 +106,8 @@ static void acceptor_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, memcmp(now->value, before->value, now->len));
 	EXPECT_STORED(w, now->promised);
 	EXPECT_STORED(w, now->ballot);
-	EXPECT_STORED(w, w->nodes[1].sm->decide.ended);
-	KUNIT_EXPECT_EQ(test, w->nodes[1].sm->paxos.leader.number, now->promised >> 32);
+	EXPECT_STORED(w, w->nodes[1].sm->consensus.ended);
+	KUNIT_EXPECT_EQ(test, w->nodes[1].sm->paxos.leader.ballot_nr, now->promised >> 32);
 }
 
 static void formation_state_test(struct kunit *test)
@@ -118,33 +118,33 @@ static void formation_state_test(struct kunit *test)
 	w->drop_type = CMAN_MSG_FORM_ACCEPTED;
 	sm_start_nodes(w, 2, 100);
 	sm_beats(w, 15);
-	KUNIT_ASSERT_NE(test, sm->form.accepted.ballot, 0);
+	KUNIT_ASSERT_NE(test, sm->bootstrap.accepted.ballot, 0);
 	sm->join.bound = 77;
-	EXPECT_STORED(w, sm->join.answers);
-	EXPECT_STORED(w, sm->form.promised.ballot);
-	EXPECT_STORED(w, sm->form.promised.incarnation);
-	EXPECT_STORED(w, sm->form.accepted.ballot);
-	EXPECT_STORED(w, sm->form.accepted.incarnation);
+	EXPECT_STORED(w, sm->join.nr_responses);
+	EXPECT_STORED(w, sm->bootstrap.promised.ballot);
+	EXPECT_STORED(w, sm->bootstrap.promised.incarnation);
+	EXPECT_STORED(w, sm->bootstrap.accepted.ballot);
+	EXPECT_STORED(w, sm->bootstrap.accepted.incarnation);
 	KUNIT_EXPECT_EQ(test, sm->join.bound, 77);
-	KUNIT_EXPECT_EQ(test, sm->form.number, sm->form.promised.ballot >> 32);
+	KUNIT_EXPECT_EQ(test, sm->bootstrap.ballot_nr, sm->bootstrap.promised.ballot >> 32);
 }
 
 /* Each of these causes a write, even if no other field changes with it. */
 static void write_triggers_test(struct kunit *test)
 {
 	struct cman_sm *sm = sm_world_formed(test, 3, false)->nodes[1].sm;
-	struct cman_keep_mark mark;
+	struct cman_checkpoint_mark mark;
 
-	cman_keep_mark(sm, &mark);
-	KUNIT_EXPECT_FALSE(test, cman_keep_changed(sm, &mark));
+	cman_checkpoint_set_mark(sm, &mark);
+	KUNIT_EXPECT_FALSE(test, cman_checkpoint_needed(sm, &mark));
 	sm->paxos.slot++;
-	KUNIT_EXPECT_TRUE(test, cman_keep_changed(sm, &mark));
-	cman_keep_mark(sm, &mark);
-	sm->config.nodes.number++;
-	KUNIT_EXPECT_TRUE(test, cman_keep_changed(sm, &mark));
-	cman_keep_mark(sm, &mark);
-	sm->change.stored = 1;
-	KUNIT_EXPECT_TRUE(test, cman_keep_changed(sm, &mark));
+	KUNIT_EXPECT_TRUE(test, cman_checkpoint_needed(sm, &mark));
+	cman_checkpoint_set_mark(sm, &mark);
+	sm->config.nodes.version++;
+	KUNIT_EXPECT_TRUE(test, cman_checkpoint_needed(sm, &mark));
+	cman_checkpoint_set_mark(sm, &mark);
+	sm->reconfig.stored = 1;
+	KUNIT_EXPECT_TRUE(test, cman_checkpoint_needed(sm, &mark));
 }
 
 static void refused_test(struct kunit *test)

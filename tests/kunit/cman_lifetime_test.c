@@ -27,11 +27,11 @@ static void say_hello(struct sm_world *w, const struct vcs_uuid *lifetime,
 		.uuid = *lifetime,
 		.generation = 1,
 		.slot = 10,
-		.lowest = 10,
+		.min_slot = 10,
 		.ballot = 1ULL << 32 | 1,
 	};
 
-	cman_options_from(&hello.options, config);
+	cman_options_from_config(&hello.options, config);
 	say(w, 0, &hello);
 }
 
@@ -99,7 +99,7 @@ static void gives_up_test(struct kunit *test)
 	gone = sm_require(test, &w->nodes[0], CMAN_ACT_EVICTED, 0);
 	KUNIT_EXPECT_EQ(test, gone->action.evicted.reason,
 			VCS_LEAVE_INCONSISTENT);
-	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[0], CMAN_LOG_GIVES_UP));
+	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[0], CMAN_LOG_SELF_EVICT));
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_ENDED);
 }
 
@@ -120,12 +120,12 @@ static void quorate_lately_test(struct kunit *test)
 	struct sm_world *w = sm_world_formed(test, 3, false);
 
 	say_over(w, &other, w->nodes[0].incarnation);
-	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_LIFETIME);
+	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_UUID);
 	expect_member(w);
 
 	w = lose_quorum(test);
 	say_over(w, &other, w->nodes[0].incarnation);
-	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_LIFETIME);
+	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_UUID);
 	expect_member(w);
 }
 
@@ -198,7 +198,7 @@ static void other_decisions_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
 	const struct cman_sm *sm = w->nodes[0].sm;
-	const struct cman_record record = {
+	const struct cman_agreed_msg record = {
 		.nodeid = 3, .seq = 1, .data = "x", .len = 1,
 	};
 	u8 value[512];
@@ -217,7 +217,7 @@ static void other_decisions_test(struct kunit *test)
 					       sizeof(value), &record));
 	say(w, 0, &decide);
 	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_STALE);
-	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_RECORD, 0));
+	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER, 0));
 
 	/* A view that says nothing of one of this node's members. */
 	*next = sm->state;
@@ -362,7 +362,7 @@ static void foreign_ballot_test(struct kunit *test)
 		.slot = w->nodes[1].sm->paxos.slot + 1,
 	};
 
-	KUNIT_EXPECT_EQ(test, sm_inject(w, 2, 1, &msg), CMAN_DROP_LIFETIME);
+	KUNIT_EXPECT_EQ(test, sm_inject(w, 2, 1, &msg), CMAN_DROP_UUID);
 	msg.uuid = w->nodes[1].sm->state.uuid;
 	w->nodes[2].incarnation++;
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 2, 1, &msg), CMAN_DROP_STALE);
@@ -370,7 +370,7 @@ static void foreign_ballot_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 2, 1, &msg), CMAN_DROP_NONE);
 	sm_settle(w);
 	/* P7: nor does a member count that an accepted proposal names as ended. */
-	w->nodes[1].sm->decide.ended = BIT_ULL(2);
+	w->nodes[1].sm->consensus.ended = BIT_ULL(2);
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 2, 1, &msg), CMAN_DROP_STALE);
 }
 
@@ -392,12 +392,13 @@ static void reply_to_earlier_ballot_test(struct kunit *test)
 	u64 earlier = paxos->leader.ballot;
 
 	KUNIT_ASSERT_TRUE(test, cman_paxos_prepare(paxos));
-	KUNIT_EXPECT_FALSE(test, cman_paxos_promised(paxos, 1, earlier, 0, NULL, 0));
-	KUNIT_EXPECT_TRUE(test, cman_paxos_promised(paxos, 1, paxos->leader.ballot, 0, NULL, 0));
+	KUNIT_EXPECT_FALSE(test, cman_paxos_recv_promise(paxos, 1, earlier, 0, NULL, 0));
+	KUNIT_EXPECT_TRUE(test,
+			  cman_paxos_recv_promise(paxos, 1, paxos->leader.ballot, 0, NULL, 0));
 	cman_paxos_lead(paxos);
 	KUNIT_ASSERT_TRUE(test, cman_paxos_propose(paxos));
-	KUNIT_EXPECT_FALSE(test, cman_paxos_accepted(paxos, 1, earlier));
-	KUNIT_EXPECT_TRUE(test, cman_paxos_accepted(paxos, 1, paxos->leader.ballot));
+	KUNIT_EXPECT_FALSE(test, cman_paxos_recv_accepted(paxos, 1, earlier));
+	KUNIT_EXPECT_TRUE(test, cman_paxos_recv_accepted(paxos, 1, paxos->leader.ballot));
 }
 
 static struct kunit_case cman_lifetime_cases[] = {

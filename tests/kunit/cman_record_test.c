@@ -13,21 +13,21 @@ static void records_test(struct kunit *test)
 	sm_settle(w);
 	sm_beats(w, 3);
 	for (i = 0; i < 12; i++) {
-		const struct sm_seen *first = sm_find(&w->nodes[0], CMAN_ACT_RECORD,
+		const struct sm_seen *first = sm_find(&w->nodes[0], CMAN_ACT_DELIVER,
 						      i);
 
 		KUNIT_ASSERT_NOT_NULL(test, first);
 		for (n = 1; n < 3; n++) {
 			const struct sm_seen *other = sm_find(&w->nodes[n],
-							      CMAN_ACT_RECORD, i);
+							      CMAN_ACT_DELIVER, i);
 
 			KUNIT_ASSERT_NOT_NULL(test, other);
 			KUNIT_EXPECT_EQ(test, first->byte, other->byte);
-			KUNIT_EXPECT_EQ(test, first->action.record.from,
-					other->action.record.from);
+			KUNIT_EXPECT_EQ(test, first->action.agreed.from,
+					other->action.agreed.from);
 		}
 	}
-	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_RECORD, 12));
+	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_DELIVER, 12));
 }
 
 /*
@@ -44,10 +44,10 @@ static void overtaken_test(struct kunit *test)
 		sm_submit(w, 0, 'a' + i, 0);
 		sm_settle(w);
 	}
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_RECORD, 4));
+	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER, 4));
 	for (n = 1; n < 3; n++)
 		KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[n],
-						    CMAN_ACT_RECORD, 3));
+						    CMAN_ACT_DELIVER, 3));
 }
 
 static void full_test(struct kunit *test)
@@ -65,7 +65,7 @@ static void full_test(struct kunit *test)
 	sm_beats(w, 5);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_SUBMIT_READY,
 					    0));
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_RECORD,
+	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER,
 					    CMAN_SUBMIT_MAX - 1));
 	sm_give(w, 1, &none);
 	KUNIT_EXPECT_EQ(test, w->actions.result, -EMSGSIZE);
@@ -79,14 +79,14 @@ static void forgotten_test(struct kunit *test)
 	const struct sm_seen *second;
 
 	sm_submit(w, 1, 'a', 0);
-	sm->record.nr_submits = 0;
-	sm->record.next_seq--;
+	sm->agreed.nr_submits = 0;
+	sm->agreed.next_seq--;
 	sm_settle(w);
 	sm_submit(w, 1, 'b', 0);
 	sm_settle(w);
 	sm_beats(w, 2);
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_RECORD, 0));
-	second = sm_require(test, &w->nodes[1], CMAN_ACT_RECORD, 1);
+	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_DELIVER, 0));
+	second = sm_require(test, &w->nodes[1], CMAN_ACT_DELIVER, 1);
 	KUNIT_EXPECT_EQ(test, second->byte, 'b');
 }
 
@@ -104,7 +104,7 @@ static void late_answers_test(struct kunit *test)
 		sm_settle(w);
 	}
 	for (n = 0; n < 3; n++)
-		KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[n], CMAN_ACT_RECORD,
+		KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[n], CMAN_ACT_DELIVER,
 						    3 * CMAN_RING - 1));
 }
 
@@ -163,11 +163,11 @@ static void busy_test(struct kunit *test)
 	sm_submit(w, 0, 'x', 0);
 	sm_settle(w);
 	sm_beats(w, 3);
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_RECORD, 0));
-	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_RECORD, 0));
+	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER, 0));
+	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_DELIVER, 0));
 	w->nodes[2].busy = false;
 	sm_beats(w, 3);
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_RECORD, 0));
+	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_DELIVER, 0));
 }
 
 static void recovered_test(struct kunit *test)
@@ -178,13 +178,13 @@ static void recovered_test(struct kunit *test)
 	w->drop_type = CMAN_MSG_ACCEPTED;
 	sm_submit(w, 0, 'x', 0);
 	sm_settle(w);
-	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_RECORD, 0));
+	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER, 0));
 	w->drop_type = 0;
 	sm_crash(w, 0, 30);
 	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[1], CMAN_LOG_RECOVERED));
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_RECORD, 0));
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_RECORD, 0));
-	KUNIT_EXPECT_TRUE(test, sm_find(&w->nodes[2], CMAN_ACT_RECORD, 0) <
+	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_DELIVER, 0));
+	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_DELIVER, 0));
+	KUNIT_EXPECT_TRUE(test, sm_find(&w->nodes[2], CMAN_ACT_DELIVER, 0) <
 				sm_find(&w->nodes[2], CMAN_ACT_VIEW, 0));
 }
 

@@ -130,7 +130,7 @@ static void most_restart_test(struct kunit *test)
 }
 
 /* A decision of nodes that have ended, as it was sent to node 5, arrives there. */
-static void arrives_late(struct sm_world *w, const struct cman_decided *decided,
+static void arrives_late(struct sm_world *w, const struct cman_decision *decided,
 			 u64 incarnation)
 {
 	struct cman_msg msg = { .type = CMAN_MSG_DECIDE };
@@ -153,7 +153,7 @@ static void void_decision_test(struct kunit *test)
 	struct sm_world *w = sm_world_formed(test, 5, false);
 	const struct cman_paxos *paxos = &w->nodes[0].sm->paxos;
 	u64 incarnation = w->nodes[0].incarnation;
-	struct cman_decided *decided;
+	struct cman_decision *decided;
 	u32 n;
 
 	decided = test_alloc(test, sizeof(*decided));
@@ -161,8 +161,8 @@ static void void_decision_test(struct kunit *test)
 		w->cut[n] = BIT_ULL(3) | BIT_ULL(4);
 	sm_submit(w, 0, 'x', 0);
 	sm_settle(w);
-	KUNIT_ASSERT_NOT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_RECORD, 0));
-	*decided = *cman_paxos_decided(paxos, paxos->slot);
+	KUNIT_ASSERT_NOT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_DELIVER, 0));
+	*decided = *cman_paxos_get_decision(paxos, paxos->slot);
 	for (n = 0; n < 3; n++) {
 		w->cut[n] = 0;
 		sm_start(w, n, n + 100);
@@ -175,10 +175,10 @@ static void void_decision_test(struct kunit *test)
 	arrives_late(w, decided, incarnation);
 	/* Nor by way of one that they had let in. */
 	arrives_late(w, decided, 4711);
-	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[4], CMAN_ACT_RECORD, 0));
+	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[4], CMAN_ACT_DELIVER, 0));
 	w->drop_type = 0;
 	sm_beats(w, 20);
-	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[4], CMAN_ACT_RECORD, 0));
+	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[4], CMAN_ACT_DELIVER, 0));
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).members, 31);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).generation,
 			sm_status_of(&w->nodes[3]).generation);
@@ -250,8 +250,8 @@ static void fenced_outside_test(struct kunit *test)
 	fence_all(w, 0);
 	KUNIT_EXPECT_FALSE(test, w->nodes[2].off);
 	sm_beats(w, 10);
-	ask = sm_require(test, &w->nodes[0], CMAN_ACT_ASK_ADMIT, 0);
-	KUNIT_EXPECT_TRUE(test, ask->action.ask_admit.settled);
+	ask = sm_require(test, &w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0);
+	KUNIT_EXPECT_TRUE(test, ask->action.query_admit.prev_fenced);
 	view = sm_require(test, &w->nodes[0], CMAN_ACT_VIEW, 0);
 	KUNIT_EXPECT_TRUE(test, view->flags & VCS_MEMBER_PREV_FENCED);
 }
@@ -413,7 +413,7 @@ static void base_bound_elsewhere_test(struct kunit *test)
 	struct sm_world *w = relies_on_two(test);
 
 	w->nodes[1].sm->join.bound ^= 1;
-	w->nodes[1].sm->join.answers++;
+	w->nodes[1].sm->join.nr_responses++;
 	base_is_void(w);
 }
 
@@ -425,7 +425,7 @@ static void base_gave_up_test(struct kunit *test)
 	report_fence(w, 2, sm_find(&w->nodes[2], CMAN_ACT_FENCE, 0)->action.fence.cookie, true);
 	KUNIT_ASSERT_EQ(test, w->nodes[2].sm->admit.joiners[1].nonce, 0);
 	w->nodes[1].sm->join.bound = 0;
-	w->nodes[1].sm->join.answers++;
+	w->nodes[1].sm->join.nr_responses++;
 	base_is_void(w);
 }
 
@@ -442,12 +442,12 @@ static void base_answers_late_test(struct kunit *test)
 
 	/* Node 2 hears the new challenge; its answer is slow. */
 	msg.nonce = w->nodes[1].sm->join.bound;
-	msg.answers = w->nodes[1].sm->join.answers;
+	msg.nr_responses = w->nodes[1].sm->join.nr_responses;
 	sm_inject(w, 1, 2, &msg);
 	w->cut[1] = ~0ULL;
 	sm_settle(w);
 	w->cut[1] = 0;
-	KUNIT_ASSERT_EQ(test, w->nodes[1].sm->join.answers, msg.answers + 1);
+	KUNIT_ASSERT_EQ(test, w->nodes[1].sm->join.nr_responses, msg.nr_responses + 1);
 
 	report_fence(w, 2, second, true);
 	sm_beats(w, 5);
@@ -489,7 +489,7 @@ static void over_is_told_test(struct kunit *test)
 	struct sm_world *w = sm_world_formed(test, 3, false);
 	const struct sm_seen *gone;
 
-	w->nodes[1].sm->decide.ended = BIT_ULL(0);
+	w->nodes[1].sm->consensus.ended = BIT_ULL(0);
 	sm_beats(w, 1);
 	gone = sm_require(test, &w->nodes[0], CMAN_ACT_EVICTED, 0);
 	KUNIT_EXPECT_EQ(test, gone->action.evicted.reason, VCS_LEAVE_FAILED);
@@ -509,7 +509,7 @@ static void left_to_other_test(struct kunit *test)
 	u32 beats;
 
 	sm->join.bound = theirs;
-	sm->join.answers++;
+	sm->join.nr_responses++;
 	sm_beats(w, 5);
 	KUNIT_EXPECT_EQ(test, sm->join.bound, theirs);
 	for (beats = 0; sm->join.bound == theirs && beats < 100; beats++)

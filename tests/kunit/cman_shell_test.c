@@ -285,10 +285,11 @@ static void forged_notice_is_ignored_test(struct kunit *test)
 {
 	union cman_addr addr = { .in.sin_family = AF_INET };
 	struct cman_engine *node[2];
-	u8 packet[CMAN_NOTICE_LEN];
+	u8 packet[CMAN_REMOVAL_NOTICE_LEN];
 
 	start_pair(test, node, key_a);
-	cman_notice_encode(&(struct cman_notice){ .number = 2, .proof = 1 }, packet);
+	cman_removal_notice_encode(&(struct cman_removal_notice){ .version = 2, .proof = 1 },
+				   packet);
 	local_bh_disable();
 	node[0]->transport.receive(&node[0]->transport, &addr, &addr, packet, sizeof(packet));
 	local_bh_enable();
@@ -303,7 +304,7 @@ static bool store_tables(struct cman_engine **node, u64 number)
 
 	for (i = 0; i < 2; i++)
 		pair[i]->provider->ops->nodelist_stored(pair[i], READ_ONCE(node[i]->due_number));
-	return node[0]->sm->change.stored > number && node[1]->sm->change.stored > number;
+	return node[0]->sm->reconfig.stored > number && node[1]->sm->reconfig.stored > number;
 }
 
 static void key_rotation_test(struct kunit *test)
@@ -317,7 +318,7 @@ static void key_rotation_test(struct kunit *test)
 	ops = pair[0]->provider->ops;
 	/* Defaults that S5 and T2 depend on. */
 	KUNIT_EXPECT_FALSE(test, node[0]->sm->config.reboot_fences);
-	KUNIT_EXPECT_EQ(test, node[0]->sm->change.stored, 0);
+	KUNIT_EXPECT_EQ(test, node[0]->sm->reconfig.stored, 0);
 	/* T2: a table that does not exist yet cannot be on the disk. */
 	KUNIT_EXPECT_EQ(test, ops->nodelist_stored(pair[0], 1), -ESTALE);
 	EXPECT_EVENTUALLY(test, store_tables(node, 0));

@@ -87,7 +87,7 @@ static void fill(struct solo *s, u8 type)
 	msg->nonce = 5;
 	msg->role = CMAN_ROLE_MEMBER;
 	msg->code = 1;
-	cman_options_from(&msg->options, &s->config);
+	cman_options_from_config(&msg->options, &s->config);
 	fill_view(s, type >= CMAN_MSG_FORM_PREPARE ? 1 : 2, true);
 	msg->value = s->value;
 	msg->value_len = cman_state_encode(&s->view, s->value,
@@ -142,7 +142,7 @@ static struct solo *make(struct kunit *test, u32 nodes)
 	s->config.nodeid = 2;
 	s->config.nodes.nr = nodes;
 	s->config.heartbeat_ms = 100;
-	s->config.dead_after = 10;
+	s->config.dead_threshold = 10;
 	s->config.stall_ms = 1000;
 	s->config.formation_wait_ms = 2000;
 	for (i = 0; i < nodes; i++) {
@@ -158,7 +158,7 @@ static enum state state_of(const struct solo *s)
 	struct cman_status status;
 
 	cman_sm_status(s->sm, &status);
-	if (status.role == CMAN_ROLE_SEEKING)
+	if (status.role == CMAN_ROLE_DISCOVERING)
 		return SEEKING;
 	if (status.role == CMAN_ROLE_JOINING)
 		return JOINING;
@@ -204,8 +204,8 @@ static const struct {
 	ROW(FORM_ACCEPTED, ALL(STALE), ALL(STATE), ALL(STATE), ALL(STATE)),
 	ROW(FORM_NACK, ALL(NONE), ALL(STATE), ALL(STATE), ALL(STATE)),
 	/* Its shell stores no tables. */
-	ROW(TABLE, ALL(STATE), ALL(STATE), ALL(STATE), ALL(STATE)),
-	ROW(CHANGE, ALL(STATE), ALL(STATE), ALL(STATE), ALL(STATE)),
+	ROW(NODELIST, ALL(STATE), ALL(STATE), ALL(STATE), ALL(STATE)),
+	ROW(RECONFIG, ALL(STATE), ALL(STATE), ALL(STATE), ALL(STATE)),
 };
 
 static void packets_test(struct kunit *test)

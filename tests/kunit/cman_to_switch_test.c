@@ -313,7 +313,7 @@ static struct cman_action log_line(enum cman_log_code code, u32 nodeid, u64 a,
 /* Lines that come in turn repeat as well as one that comes alone. */
 static void alternating_lines_test(struct kunit *test)
 {
-	struct cman_action held = log_line(CMAN_LOG_JOIN_HELD, 3, 0, 0);
+	struct cman_action held = log_line(CMAN_LOG_JOIN_BLOCKED, 3, 0, 0);
 	struct cman_engine *engine = test->priv;
 	u32 i;
 
@@ -349,7 +349,7 @@ static void different_lines_test(struct kunit *test)
 static void forgotten_line_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
-	struct cman_action line = log_line(CMAN_LOG_JOIN_HELD, 3, 0, 0);
+	struct cman_action line = log_line(CMAN_LOG_JOIN_BLOCKED, 3, 0, 0);
 	u64 now = 5;
 
 	KUNIT_EXPECT_EQ(test, cman_repeats_count(&engine->repeats, &line, now), 1);
@@ -367,13 +367,13 @@ static void many_lines_test(struct kunit *test)
 	u32 i;
 
 	for (i = 0; i <= CMAN_REPEATS_MAX; i++) {
-		line = log_line(CMAN_LOG_JOIN_HELD, i + 1, 0, 0);
+		line = log_line(CMAN_LOG_JOIN_BLOCKED, i + 1, 0, 0);
 		cman_repeats_count(&engine->repeats, &line, i + 1);
 	}
 	KUNIT_EXPECT_EQ(test, cman_repeats_count(&engine->repeats, &line, 1000), 2);
-	line = log_line(CMAN_LOG_JOIN_HELD, 2, 0, 0);
+	line = log_line(CMAN_LOG_JOIN_BLOCKED, 2, 0, 0);
 	KUNIT_EXPECT_EQ(test, cman_repeats_count(&engine->repeats, &line, 1000), 2);
-	line = log_line(CMAN_LOG_JOIN_HELD, 1, 0, 0);
+	line = log_line(CMAN_LOG_JOIN_BLOCKED, 1, 0, 0);
 	KUNIT_EXPECT_EQ(test, cman_repeats_count(&engine->repeats, &line, 1000), 1);
 }
 
@@ -407,7 +407,7 @@ static void rejected_request_test(struct kunit *test)
 {
 	core.request_error = -EBUSY;
 	put(test->priv, &(struct cman_action){ .type = CMAN_ACT_FENCE });
-	put(test->priv, &(struct cman_action){ .type = CMAN_ACT_ASK_ADMIT });
+	put(test->priv, &(struct cman_action){ .type = CMAN_ACT_QUERY_ADMIT });
 	run(test->priv);
 	KUNIT_EXPECT_EQ(test, core.granted, 0);
 	KUNIT_EXPECT_EQ(test, core.refused, 2);

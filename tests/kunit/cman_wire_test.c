@@ -14,9 +14,9 @@ static const u8 some_bytes[] = { 1, 2, 3, 4, 5 };
 
 static bool cannot_be(const u8 *buf, size_t len, u64 max)
 {
-	struct cman_get r = { .p = buf, .len = len };
+	struct cman_reader r = { .p = buf, .len = len };
 
-	return !cman_get_number(&r, max) && r.bad && r.range;
+	return !cman_get_varint(&r, max) && r.error && r.out_of_range;
 }
 
 /* On both sides of where a byte more is needed. */
@@ -33,13 +33,13 @@ static void number_test(struct kunit *test)
 
 	for (i = 0; i < ARRAY_SIZE(some); i++) {
 		u8 buf[11] = { 0 };
-		struct cman_put w = { .p = buf, .max = sizeof(buf) };
-		struct cman_get r = { .p = buf, .len = some[i].len };
+		struct cman_writer w = { .p = buf, .max = sizeof(buf) };
+		struct cman_reader r = { .p = buf, .len = some[i].len };
 
-		cman_put_number(&w, some[i].v);
+		cman_put_varint(&w, some[i].v);
 		KUNIT_EXPECT_EQ(test, w.len, some[i].len);
-		KUNIT_EXPECT_EQ(test, cman_get_number(&r, some[i].v), some[i].v);
-		KUNIT_EXPECT_FALSE(test, r.bad);
+		KUNIT_EXPECT_EQ(test, cman_get_varint(&r, some[i].v), some[i].v);
+		KUNIT_EXPECT_FALSE(test, r.error);
 		if (some[i].v)
 			KUNIT_EXPECT_TRUE(test, cannot_be(buf, w.len,
 							  some[i].v - 1));
@@ -71,18 +71,18 @@ static void fill(struct cman_msg *msg, u8 type)
 	msg->accepted_incarnation = 16;
 	msg->incarnation = 17;
 	msg->nonce = 18;
-	msg->answers = 24;
-	msg->unheard = 19;
-	msg->lowest = 12;
+	msg->nr_responses = 24;
+	msg->unreachable = 19;
+	msg->min_slot = 12;
 	msg->votes = 25;
-	msg->outsider = 26;
-	msg->awaited = 27;
+	msg->unknown_nodeid = 26;
+	msg->in_grace = 27;
 	msg->ended = 23;
 	msg->decided = 24;
-	msg->options.table_digest = 20;
+	msg->options.nodelist_digest = 20;
 	msg->options.flags = 21;
-	msg->attest.load_id = 22;
-	msg->attest.drained = 1;
+	msg->join_info.load_id = 22;
+	msg->join_info.drained = 1;
 	msg->value = some_bytes;
 	msg->value_len = sizeof(some_bytes);
 }
@@ -148,7 +148,7 @@ static void longest_test(struct kunit *test)
 		in.flags = CMAN_HELLO_QUORATE;
 		in.ballot = (u64)CMAN_BALLOT_MAX << 32 | U32_MAX;
 		in.accepted = in.ballot;
-		in.attest.drained = 1;
+		in.join_info.drained = 1;
 		in.value = l->value;
 		in.value_len = CMAN_VALUE_MAX;
 		len = cman_msg_encode(&in, l->buf, sizeof(l->buf));
@@ -160,7 +160,8 @@ static void longest_test(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, 0, memcmp(l->buf, l->again, len));
 		/* A heartbeat is never in pieces, and does not amplify a flood of notices. */
 		if (type == CMAN_MSG_HELLO)
-			KUNIT_EXPECT_LE(test, CMAN_OUTER_LEN + len + CMAN_TAG_LEN, CMAN_NOTICE_LEN);
+			KUNIT_EXPECT_LE(test, CMAN_OUTER_LEN + len + CMAN_TAG_LEN,
+					CMAN_REMOVAL_NOTICE_LEN);
 		found += refuse_more(test, l->buf, len);
 	}
 	/* Eight of HELLO, and what JOIN and CHALLENGE count. */
@@ -176,8 +177,8 @@ static void cut_off_test(struct kunit *test)
 	for (type = CMAN_MSG_HELLO; type < CMAN_MSG_END; type++) {
 		fill(&in, type);
 		in.votes = 0;
-		in.outsider = 0;
-		in.awaited = 0;
+		in.unknown_nodeid = 0;
+		in.in_grace = 0;
 		len = cman_msg_encode(&in, buf, sizeof(buf));
 		for (cut = 0; cut < len; cut++)
 			KUNIT_EXPECT_EQ_MSG(test,
@@ -203,8 +204,8 @@ static void earlier_release_test(struct kunit *test)
 	fill(&in, CMAN_MSG_HELLO);
 	len = cman_msg_encode(&in, buf, sizeof(buf));
 	KUNIT_EXPECT_EQ(test, cman_msg_decode(&out, buf, len - 1), CMAN_DROP_NONE);
-	KUNIT_EXPECT_EQ(test, out.outsider, in.outsider);
-	KUNIT_EXPECT_EQ(test, out.awaited, 0);
+	KUNIT_EXPECT_EQ(test, out.unknown_nodeid, in.unknown_nodeid);
+	KUNIT_EXPECT_EQ(test, out.in_grace, 0);
 	KUNIT_EXPECT_EQ(test, cman_msg_decode(&out, buf, len - 3), CMAN_DROP_NONE);
 	KUNIT_EXPECT_EQ(test, out.votes, 0);
 	KUNIT_EXPECT_EQ(test, cman_msg_decode(&out, buf, len - 4), CMAN_DROP_SHORT);
@@ -244,7 +245,7 @@ static void out_of_range_test(struct kunit *test)
 	msg.flags = 2;
 	KUNIT_EXPECT_EQ(test, there(&msg), CMAN_DROP_RANGE);
 	fill(&msg, CMAN_MSG_JOIN);
-	msg.attest.drained = 2;
+	msg.join_info.drained = 2;
 	KUNIT_EXPECT_EQ(test, there(&msg), CMAN_DROP_RANGE);
 	for (type = CMAN_MSG_PREPARE; type < CMAN_MSG_END; type++) {
 		fill(&msg, type);
@@ -359,13 +360,13 @@ static void options_test(struct kunit *test)
 			CMAN_OPT_FORMATION_WAIT);
 	b.stall_ms = 1;
 	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b), CMAN_OPT_STALL);
-	b.dead_after = 1;
+	b.dead_threshold = 1;
 	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b),
-			CMAN_OPT_DEAD_AFTER);
+			CMAN_OPT_DEAD_THRESHOLD);
 	b.heartbeat_ms = 1;
 	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b), CMAN_OPT_HEARTBEAT);
-	b.table_digest = 1;
-	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b), CMAN_OPT_NODES);
+	b.nodelist_digest = 1;
+	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b), CMAN_OPT_NODELIST);
 }
 
 #define PACKET_MIN (CMAN_OUTER_LEN + CMAN_TAG_LEN + 1)
@@ -430,11 +431,11 @@ static void fill_state(struct cman_state *state, u32 nr)
 		state->departed[i].nodeid = 3 * i + 1;
 		state->departed[i].reason = i % (VCS_LEAVE_POWERED_OFF + 1);
 	}
-	state->nr_known = CMAN_NODES_MAX - nr;
-	for (i = 0; i < state->nr_known; i++) {
-		state->known[i].nodeid = 1000 + i;
-		state->known[i].incarnation = 1;
-		state->known[i].clean = i % 2;
+	state->nr_former = CMAN_NODES_MAX - nr;
+	for (i = 0; i < state->nr_former; i++) {
+		state->former[i].nodeid = 1000 + i;
+		state->former[i].incarnation = 1;
+		state->former[i].clean = i % 2;
 	}
 }
 
@@ -485,7 +486,7 @@ static void bad_state_test(struct kunit *test)
 	s->a.departed[2].reason = VCS_LEAVE_POWERED_OFF + 1;
 	KUNIT_EXPECT_EQ(test, state_there(s), CMAN_DROP_RANGE);
 	fill_state(&s->a, 4);
-	s->a.known[2].nodeid = 1;
+	s->a.former[2].nodeid = 1;
 	KUNIT_EXPECT_EQ(test, state_there(s), CMAN_DROP_RANGE);
 	fill_state(&s->a, 4);
 	s->a.generation = 0;
@@ -508,7 +509,7 @@ static void batch_test(struct kunit *test)
 {
 	u8 *buf = test_alloc(test, CMAN_BATCH_MAX);
 	u8 *data = test_alloc(test, VCS_MSG_MAX);
-	struct cman_record record = { .nodeid = 1, .seq = 1, .data = data };
+	struct cman_agreed_msg record = { .nodeid = 1, .seq = 1, .data = data };
 	size_t len = cman_batch_start(buf), pos = 0;
 	u32 n = 0;
 
@@ -529,18 +530,18 @@ static void batch_test(struct kunit *test)
 		record.seq++;
 		n++;
 	}
-	KUNIT_EXPECT_EQ(test, n, CMAN_BATCH_RECORDS);
+	KUNIT_EXPECT_EQ(test, n, CMAN_BATCH_MAX_MSGS);
 	KUNIT_EXPECT_EQ(test, CMAN_DROP_NONE, cman_batch_check(buf, len));
 	for (n = 0; cman_batch_next(buf, len, &pos, &record); n++) {
 		KUNIT_EXPECT_EQ(test, record.seq, n + 1);
 		KUNIT_EXPECT_EQ(test, record.data[0], n);
 	}
-	KUNIT_EXPECT_EQ(test, n, CMAN_BATCH_RECORDS);
+	KUNIT_EXPECT_EQ(test, n, CMAN_BATCH_MAX_MSGS);
 }
 
 static void bad_batch_test(struct kunit *test)
 {
-	struct cman_record record = {
+	struct cman_agreed_msg record = {
 		.nodeid = 1, .seq = 1, .data = some_bytes, .len = 5,
 	};
 	size_t len;
@@ -554,7 +555,7 @@ static void bad_batch_test(struct kunit *test)
 	buf[1]--;
 	buf[0] = CMAN_VALUE_VIEW;
 	KUNIT_EXPECT_EQ(test, cman_batch_check(buf, len), CMAN_DROP_TYPE);
-	buf[0] = CMAN_VALUE_RECORDS;
+	buf[0] = CMAN_VALUE_BATCH;
 	buf[3] = 0;	/* the nodeid */
 	KUNIT_EXPECT_EQ(test, cman_batch_check(buf, len), CMAN_DROP_RANGE);
 	buf[3] = 1;

@@ -13,8 +13,8 @@ static void remember(struct sm_node *node, const struct cman_action *action)
 	memset(seen, 0, sizeof(*seen));
 	seen->type = action->type;
 	seen->action = *action;
-	if (action->type == CMAN_ACT_RECORD)
-		seen->byte = action->record.data[0];
+	if (action->type == CMAN_ACT_DELIVER)
+		seen->byte = action->agreed.data[0];
 	if (action->type != CMAN_ACT_VIEW)
 		return;
 	seen->generation = action->view->generation;
@@ -52,7 +52,7 @@ void sm_give(struct sm_world *w, u32 n, struct cman_event *event)
 	event->busy = node->busy;
 	cman_sm_step(node->sm, event, &w->actions);
 	KUNIT_EXPECT_FALSE(w->test, w->actions.overflow);
-	KUNIT_EXPECT_NULL(w->test, cman_invariants(node->sm));
+	KUNIT_EXPECT_NULL(w->test, cman_check_invariants(node->sm));
 	for (i = 0; i < w->actions.nr; i++) {
 		const struct cman_action *action = &w->actions.list[i];
 
@@ -60,12 +60,12 @@ void sm_give(struct sm_world *w, u32 n, struct cman_event *event)
 			put_on_wire(w, n, action);
 		else
 			remember(node, action);
-		if (action->type == CMAN_ACT_ASK_ADMIT)
-			admit.admit.cookie = action->ask_admit.cookie;
+		if (action->type == CMAN_ACT_QUERY_ADMIT)
+			admit.admit.cookie = action->query_admit.cookie;
 	}
 	if (!admit.admit.cookie)
 		return;
-	admit.admit.yes = !node->refuse;
+	admit.admit.granted = !node->refuse;
 	sm_give(w, n, &admit);
 }
 
@@ -198,11 +198,11 @@ struct sm_world *sm_world_make(struct kunit *test, u32 nr, bool two_node)
 	w->now = 1000;
 	w->config.nodes.nr = nr;
 	w->config.heartbeat_ms = 100;
-	w->config.dead_after = 10;
+	w->config.dead_threshold = 10;
 	w->config.stall_ms = 1000;
 	w->config.fence_delay_ms = 500;
 	w->config.formation_wait_ms = 2000;
-	w->config.wait_for_late_ms = 2000;
+	w->config.join_wait_ms = 2000;
 	w->config.two_node = two_node;
 	for (n = 0; n < nr; n++) {
 		w->config.nodes.node[n].nodeid = n + 1;

@@ -265,7 +265,7 @@ static void be_in_group(struct corosync *corosync)
 static void watch_pulse(struct corosync *corosync)
 {
 	/* A node that is alone sends nothing. */
-	if (cman_size(corosync->node->sm.all) == 1)
+	if (cman_set_weight(corosync->node->sm.all) == 1)
 		return;
 	if (!corosync->joined || !node_talks(corosync->node) ||
 	    !pulse_beat(&corosync->pulse))

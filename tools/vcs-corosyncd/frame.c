@@ -5,39 +5,39 @@
 
 void frame_head(const struct frame *frame, u8 *buf)
 {
-	struct cman_put w = { .p = buf, .max = FRAME_HEAD };
+	struct cman_writer w = { .p = buf, .max = FRAME_HEAD };
 
 	cman_put_u32(&w, FRAME_MAGIC);
 	cman_put_u8(&w, FRAME_VERSION);
 	cman_put_u8(&w, 0);
 	cman_put_u16(&w, 0);
-	cman_put_u64(&w, cman_number(frame->dst));
+	cman_put_u64(&w, cman_set_to_u64(frame->dst));
 	cman_put_u64(&w, frame->digest);
 	cman_put_u64(&w, frame->incarnation);
 }
 
 bool frame_decode(struct frame *frame, const u8 *buf, size_t len)
 {
-	struct cman_get r = { .p = buf, .len = len };
+	struct cman_reader r = { .p = buf, .len = len };
 	bool good;
 
 	good = cman_get_u32(&r) == FRAME_MAGIC;
 	good &= cman_get_u8(&r) == FRAME_VERSION;
 	good &= !cman_get_u8(&r);
 	good &= !cman_get_u16(&r);
-	frame->dst = cman_set_of(cman_get_u64(&r));
+	frame->dst = cman_set_from_u64(cman_get_u64(&r));
 	frame->digest = cman_get_u64(&r);
 	frame->incarnation = cman_get_u64(&r);
 	frame->data = r.p;
 	frame->len = r.len;
-	return good && !r.bad && r.len && r.len <= CMAN_MSG_MAX &&
+	return good && !r.error && r.len && r.len <= CMAN_MSG_MAX &&
 	       frame->incarnation;
 }
 
 /* The digest of table 0 has the grace period in it. An origin may have an earlier one. */
 u64 frame_digest(const struct cman_config *config, u32 grace_ms)
 {
-	return config->nodes.number ? config->nodes.origin + grace_ms : config->table_digest;
+	return config->nodes.version ? config->nodes.origin + grace_ms : config->nodelist_digest;
 }
 
 bool frame_is_kin(const struct frame *frame, u64 origin, u32 grace_ms)
@@ -48,7 +48,7 @@ bool frame_is_kin(const struct frame *frame, u64 origin, u32 grace_ms)
 /* A HELLO and a table are for all, also for nodes to which the set means nothing. */
 bool frame_is_for(const struct frame *frame, u32 index, bool kin)
 {
-	if (frame->data[0] == CMAN_MSG_HELLO || frame->data[0] == CMAN_MSG_TABLE)
+	if (frame->data[0] == CMAN_MSG_HELLO || frame->data[0] == CMAN_MSG_NODELIST)
 		return true;
 	return kin && (frame->dst & cman_bit(index));
 }

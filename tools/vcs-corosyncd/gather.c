@@ -18,7 +18,7 @@
 void node_gather(struct node *node)
 {
 	u64 now = node->env.now_ms(node->env.arg);
-	u64 took = now - node->sm.decide.started_ms;
+	u64 took = now - node->sm.consensus.started_ms;
 	u32 i;
 
 	node->gather = 0;
@@ -38,7 +38,7 @@ int node_gather_ms(const struct node *node)
 	    now >= node->gather_until_ms)
 		return 0;
 	cman_for_each(i, node->sm.all)
-		if (node->sm.record.batches[i].len)
+		if (node->sm.agreed.batches[i].len)
 			here |= cman_bit(i);
 	if (node->nr_given < node->nr_submits)
 		here |= cman_bit(node->sm.self);

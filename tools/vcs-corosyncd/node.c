@@ -93,7 +93,7 @@ static u64 position_after(const struct node *node)
 	for (i = 0; i < node->actions.nr; i++) {
 		if (node->actions.list[i].type == CMAN_ACT_VIEW)
 			position = 0;
-		else if (node->actions.list[i].type == CMAN_ACT_RECORD)
+		else if (node->actions.list[i].type == CMAN_ACT_DELIVER)
 			position++;
 	}
 	return position;
@@ -128,19 +128,19 @@ static void own_returned(struct node *node)
 /* The result is that of a SUBMIT. */
 static int step_once(struct node *node, struct cman_event *event)
 {
-	struct cman_keep_mark mark;
+	struct cman_checkpoint_mark mark;
 
 	event->now_ms = node->env.now_ms(node->env.arg);
 	event->random = node->env.random(node->env.arg);
 	event->busy = node->frozen;
-	event->unsure = is_unsure(node, event->now_ms);
-	cman_keep_mark(&node->sm, &mark);
+	event->link_unstable = is_unsure(node, event->now_ms);
+	cman_checkpoint_set_mark(&node->sm, &mark);
 	cman_sm_step(&node->sm, event, &node->actions);
 	if (node->actions.overflow) {
 		node_give_up(node, "a decision did not fit");
 		return -EOVERFLOW;
 	}
-	if (cman_keep_changed(&node->sm, &mark) &&
+	if (cman_checkpoint_needed(&node->sm, &mark) &&
 	    !node_store(node, position_after(node)))
 		return -EPERM;
 	node_perform(node);
@@ -155,13 +155,13 @@ static void thaw_in_time(struct node *node)
 {
 	if (!node->frozen)
 		return;
-	if ((node->corosync_quorate && cman_keep_quorate(&node->sm)) ||
-	    cman_keep_is_behind(&node->sm) ||
+	if ((node->corosync_quorate && cman_checkpoint_is_quorate(&node->sm)) ||
+	    cman_checkpoint_is_behind(&node->sm) ||
 	    node->env.now_ms(node->env.arg) >= node->frozen_until_ms)
 		node_thaw(node);
 }
 
-/* An event, and the answers that it leads to; @more: node_rest() is to come. */
+/* An event, and the answers that it leads to; @more_events: node_rest() is to come. */
 static int step(struct node *node, struct cman_event *event, bool more)
 {
 	int result;
@@ -169,12 +169,12 @@ static int step(struct node *node, struct cman_event *event, bool more)
 
 	if (node->phase != NODE_ON)
 		return -ENOTCONN;
-	event->more = more;
+	event->more_events = more;
 	result = step_once(node, event);
 	for (i = 0; i < node->nr_answers && node->phase == NODE_ON; i++) {
 		struct cman_event answer = node->answers[i];
 
-		answer.more = more;
+		answer.more_events = more;
 		step_once(node, &answer);
 	}
 	node->nr_answers = 0;
@@ -317,7 +317,7 @@ void node_start(struct node *node)
 	if (!node_load_table(node, &config))
 		return;
 	node->phase = NODE_ON;
-	node_log(node, "joins as node %u of %u", config.nodeid, cman_size(node->sm.all));
+	node_log(node, "joins as node %u of %u", config.nodeid, cman_set_weight(node->sm.all));
 }
 
 void node_tick(struct node *node, u32 late_ms)

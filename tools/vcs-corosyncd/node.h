@@ -138,7 +138,7 @@ struct node {
 	u32 nr_given;
 
 	/* Delivered, and told to the kernel all together. */
-	struct vcs_bridge_msg records[CMAN_BATCH_RECORDS];
+	struct vcs_bridge_msg records[CMAN_BATCH_MAX_MSGS];
 	u32 nr_records;
 
 	/* Whose records the next decision waits for, and until when. */

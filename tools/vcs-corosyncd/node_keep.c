@@ -12,7 +12,7 @@
 /* And the nodes of table 0. They take less room than the table that the view then lacks. */
 #define STORE_HEAD	30
 
-_Static_assert(STORE_HEAD + CMAN_KEEP_MAX <= VCS_USERBRIDGE_STATE_MAX,
+_Static_assert(STORE_HEAD + CMAN_CHECKPOINT_MAX <= VCS_USERBRIDGE_STATE_MAX,
 	       "the kernel has no room for it");
 
 enum {
@@ -22,18 +22,18 @@ enum {
 	STORE_TABLES		= 1 << 3,	/* it has said that it stores them */
 };
 
-static void put_head(struct cman_put *w, const struct node *node, u64 position)
+static void put_head(struct cman_writer *w, const struct node *node, u64 position)
 {
 	const struct cman_config *config = &node->sm.config;
-	u32 nr = config->nodes.number ? 0 : config->nodes.nr, i;
+	u32 nr = config->nodes.version ? 0 : config->nodes.nr, i;
 
 	cman_put_u8(w, STORE_VERSION);
 	cman_put_u8(w, (config->two_node ? STORE_TWO_NODE : 0) |
 		    (config->wait_for_all ? STORE_WAIT_FOR_ALL : 0) |
 		    (config->reboot_fences ? STORE_REBOOT_FENCES : 0) |
-		    (node->sm.change.stored ? STORE_TABLES : 0));
+		    (node->sm.reconfig.stored ? STORE_TABLES : 0));
 	cman_put_u32(w, config->fence_delay_ms);
-	cman_put_u32(w, config->wait_for_late_ms);
+	cman_put_u32(w, config->join_wait_ms);
 	cman_put_u32(w, config->hold_ms);
 	cman_put_u32(w, config->nodeid);
 	cman_put_u32(w, nr);
@@ -47,12 +47,12 @@ static void put_head(struct cman_put *w, const struct node *node, u64 position)
 /* @position: where the records will stand when what was decided is done. */
 bool node_store(struct node *node, u64 position)
 {
-	struct cman_put w = { .p = node->kept, .max = sizeof(node->kept) };
+	struct cman_writer w = { .p = node->kept, .max = sizeof(node->kept) };
 	size_t len;
 
 	put_head(&w, node, position);
-	len = cman_keep_write(&node->sm, w.p + w.len, w.max - w.len);
-	if (w.bad || !len) {
+	len = cman_checkpoint_save(&node->sm, w.p + w.len, w.max - w.len);
+	if (w.error || !len) {
 		node_give_up(node, "the state does not fit");
 		return false;
 	}
@@ -62,7 +62,7 @@ bool node_store(struct node *node, u64 position)
 	       node->phase == NODE_ON;
 }
 
-static bool get_head(struct cman_get *r, struct cman_config *config,
+static bool get_head(struct cman_reader *r, struct cman_config *config,
 		     u32 grace_ms, u64 *position, bool *stores)
 {
 	u8 version = cman_get_u8(r), flags = cman_get_u8(r);
@@ -74,7 +74,7 @@ static bool get_head(struct cman_get *r, struct cman_config *config,
 	config->reboot_fences = flags & STORE_REBOOT_FENCES;
 	*stores = flags & STORE_TABLES;
 	config->fence_delay_ms = cman_get_u32(r);
-	config->wait_for_late_ms = cman_get_u32(r);
+	config->join_wait_ms = cman_get_u32(r);
 	hold_ms = cman_get_u32(r);
 	config->nodeid = cman_get_u32(r);
 	config->nodes.nr = cman_get_u32(r);
@@ -87,13 +87,13 @@ static bool get_head(struct cman_get *r, struct cman_config *config,
 	*position = cman_get_u64(r);
 	table_derive(config, grace_ms);
 	config->hold_ms = hold_ms;
-	/* Without nodes here, cman_keep_read() finds the table. */
-	return !r->bad && (!config->nodes.nr || !cman_config_check(config));
+	/* Without nodes here, cman_checkpoint_restore() finds the table. */
+	return !r->error && (!config->nodes.nr || !cman_config_check(config));
 }
 
 static u32 records_in(const u8 *batch, u32 len)
 {
-	struct cman_record record;
+	struct cman_agreed_msg record;
 	size_t pos = 0;
 	u32 nr = 0;
 
@@ -107,7 +107,7 @@ static bool find_missing(struct node *node, u64 position)
 {
 	const struct cman_state *state = &node->sm.state;
 	u32 len = 0;
-	const u8 *last = cman_keep_last(&node->sm, &len);
+	const u8 *last = cman_checkpoint_last_decision(&node->sm, &len);
 
 	node->missing = 0;
 	node->missing_view = false;
@@ -130,7 +130,7 @@ static bool find_missing(struct node *node, u64 position)
 
 static bool go_on_with(struct node *node, const u8 *kept, size_t len)
 {
-	struct cman_get r = { .p = kept, .len = len };
+	struct cman_reader r = { .p = kept, .len = len };
 	u64 now = node->env.now_ms(node->env.arg), position;
 	struct cman_config config;
 	bool stores;
@@ -139,9 +139,9 @@ static bool go_on_with(struct node *node, const u8 *kept, size_t len)
 		return false;
 	node_init_sm(node, &config);
 	/* Which table is on the disk is known when it was written again. */
-	node->sm.change.stored = stores;
-	return !cman_keep_read(&node->sm, r.p, r.len, now,
-			       node->env.random(node->env.arg)) &&
+	node->sm.reconfig.stored = stores;
+	return !cman_checkpoint_restore(&node->sm, r.p, r.len, now,
+					node->env.random(node->env.arg)) &&
 	       find_missing(node, position);
 }
 
@@ -229,8 +229,8 @@ void node_claim(struct node *node)
 static void say_missing_records(struct node *node)
 {
 	u32 len = 0, skip;
-	const u8 *last = cman_keep_last(&node->sm, &len);
-	struct cman_record record;
+	const u8 *last = cman_checkpoint_last_decision(&node->sm, &len);
+	struct cman_agreed_msg record;
 	size_t pos = 0;
 
 	if (!node->missing)
@@ -252,7 +252,7 @@ static void say_missing_records(struct node *node)
 void node_thaw(struct node *node)
 {
 	bool quorate = node->corosync_quorate && !node->missing_view &&
-		       cman_keep_quorate(&node->sm);
+		       cman_checkpoint_is_quorate(&node->sm);
 
 	if (node->frozen) {
 		node->frozen = false;
@@ -270,7 +270,7 @@ void node_thaw(struct node *node)
 	}
 	if (node->missing_view) {
 		node->missing_view = false;
-		cman_keep_view(&node->sm, &node->view);
+		cman_checkpoint_get_view(&node->sm, &node->view);
 		node_say_view(node, &node->view);
 	}
 	say_missing_records(node);

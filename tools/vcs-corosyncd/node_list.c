@@ -62,11 +62,11 @@ void node_hear_wish(struct node *node, u32 nodeid, const struct frame *frame)
 	if (frame->len != 9)
 		return;
 	digest = get_unaligned_le64(frame->data + 1);
-	if (list->refuse_ms && !node->sm.change.stored && digest == table_wish(&list->facts)) {
+	if (list->refuse_ms && !node->sm.reconfig.stored && digest == table_wish(&list->facts)) {
 		list->refuse_ms = now + 2 * PERIOD_MS;
 		node_waits(node, "waits to be added to the table of nodes; see a member's log");
 	}
-	if (index == CMAN_NOBODY ||
+	if (index == CMAN_NO_INDEX ||
 	    cman_member_incarnation(&node->sm, nodeid) != frame->incarnation)
 		return;
 	list->wishes[index].digest = digest;
@@ -94,7 +94,7 @@ static cman_set not_stored(const struct cman_sm *sm, u64 number)
 	u32 i;
 
 	cman_for_each(i, sm->members)
-		if ((i == sm->self ? sm->change.stored :
+		if ((i == sm->self ? sm->reconfig.stored :
 				     sm->detect.peers[i].member.stored) <= number)
 			set |= cman_bit(i);
 	return set;
@@ -102,7 +102,7 @@ static cman_set not_stored(const struct cman_sm *sm, u64 number)
 
 static cman_set removed(const struct cman_sm *sm)
 {
-	return sm->all & ~cman_welcome(&sm->config.nodes);
+	return sm->all & ~cman_eligible_nodes(&sm->config.nodes);
 }
 
 /* T3: the kernel would let them in, so no fence of them is pending. */
@@ -118,9 +118,9 @@ static cman_set may_go(struct node *node)
 	return set;
 }
 
-static int ask(struct node *node, const struct cman_nodes *next)
+static int ask(struct node *node, const struct cman_nodelist *next)
 {
-	struct cman_event event = { .type = CMAN_EV_CHANGE, .change.nodes = next };
+	struct cman_event event = { .type = CMAN_EV_RECONFIG, .reconfig.nodes = next };
 
 	return node_step(node, &event);
 }
@@ -131,12 +131,12 @@ static void say_answer(struct node *node, int err)
 
 	if (!err)
 		node_waits(node, "asks for table %llu of nodes, to follow corosync's nodelist",
-			   (sm->config.nodes.number | 1) + 1);
+			   (sm->config.nodes.version | 1) + 1);
 	else if (err == -EPROTONOSUPPORT)
 		waits_for(node, not_stored(sm, 0), "to store it: check its disk and version");
 	else if (err == -EBUSY)
-		waits_for(node, not_stored(sm, sm->config.nodes.number), "to store it");
-	else if (err == -ENOLINK && sm->config.two_node && cman_size(sm->members) == 1)
+		waits_for(node, not_stored(sm, sm->config.nodes.version), "to store it");
+	else if (err == -ENOLINK && sm->config.two_node && cman_set_weight(sm->members) == 1)
 		node_waits(node, "the table of nodes waits for the other of the two; %s",
 			   "if it is gone for good, see FILES in vcs-corosyncd(8)");
 	else if (err == -ENOLINK)
@@ -151,7 +151,7 @@ static void say_answer(struct node *node, int err)
 static void change(struct node *node)
 {
 	const struct cman_sm *sm = &node->sm;
-	struct cman_nodes next;
+	struct cman_nodelist next;
 	int err;
 
 	table_next(&next, &sm->config.nodes, &node->list.facts, may_go(node));
@@ -173,7 +173,7 @@ static void change(struct node *node)
 static bool has_wish(struct node *node)
 {
 	const struct cman_config *config = &node->sm.config;
-	struct cman_nodes next;
+	struct cman_nodelist next;
 	char why[TABLE_WHY_MAX];
 
 	if (!table_check(&node->list.facts, why))
@@ -185,7 +185,7 @@ static bool has_wish(struct node *node)
 		return true;
 	else if (node->waits[0])
 		node_waits(node, "table %llu of nodes is corosync's nodelist",
-			   config->nodes.number);
+			   config->nodes.version);
 	return false;
 }
 
@@ -193,10 +193,10 @@ static void look(struct node *node)
 {
 	const struct cman_sm *sm = &node->sm;
 
-	if (!sm->quorate.yes)
+	if (!sm->quorate.is_quorate)
 		node_waits(node, "the table of nodes waits for quorum");
 	else if (cman_is_joint(&sm->config.nodes))
-		waits_for(node, not_stored(sm, sm->config.nodes.number), "to store it");
+		waits_for(node, not_stored(sm, sm->config.nodes.version), "to store it");
 	else if (!node->disk.done)
 		waits_for(node, cman_self(sm), "to store it");
 	else if (!waits_for(node, others_differ(node),

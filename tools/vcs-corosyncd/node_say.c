@@ -165,7 +165,7 @@ void node_say_quorate(struct node *node)
 	    (quorate || !strcmp(node->said_reason, reason)))
 		return;
 	if (node->said_quorate != quorate)
-		cman_quorate_said(&node->sm);
+		cman_quorate_invalidate(&node->sm);
 	node->said_generation = node->generation;
 	node->said_quorate = quorate;
 	scnprintf(node->said_reason, sizeof(node->said_reason), "%s", reason);
@@ -203,17 +203,17 @@ static void ask_admit(struct node *node, const struct cman_action *action)
 {
 	struct cman_event event = {
 		.type = CMAN_EV_ADMIT,
-		.admit = { .cookie = action->ask_admit.cookie },
+		.admit = { .cookie = action->query_admit.cookie },
 	};
-	int ret = vcs_bridge_may_join(node->bridge, action->ask_admit.nodeid,
-				      action->ask_admit.settled);
+	int ret = vcs_bridge_may_join(node->bridge, action->query_admit.nodeid,
+				      action->query_admit.prev_fenced);
 
 	/* These are answers: a node that is about to leave lets nobody in. */
 	if (ret && ret != -EBUSY && ret != -ESHUTDOWN) {
 		node_said(node, ret, "MAY_JOIN");
 		return;
 	}
-	event.admit.yes = !ret;
+	event.admit.granted = !ret;
 	node_answer(node, &event);
 }
 
@@ -247,7 +247,7 @@ static void say_suspect(struct node *node, const struct cman_action *action)
 {
 	int ret = vcs_bridge_suspect(node->bridge, action->suspect.nodeid,
 				     action->suspect.suspect,
-				     cman_suspect_text(action->suspect.why));
+				     cman_suspect_text(action->suspect.reason));
 
 	if (ret == -EPERM)
 		node_give_up(node, "SUSPECT");
@@ -266,7 +266,7 @@ static void write_log(struct node *node, const struct cman_action *action)
 		return;
 	node->last_log = *action;
 	if (action->log.code == CMAN_LOG_REFUSED &&
-	    action->log.a == CMAN_OPT_NODES)
+	    action->log.a == CMAN_OPT_NODELIST)
 		scnprintf(text, sizeof(text),
 			  "node %u has another table of nodes, or another grace=",
 			  action->log.nodeid);
@@ -294,7 +294,7 @@ static void send_message(struct node *node, const struct cman_action *action)
 
 void node_send_held(struct node *node)
 {
-	if (!node->sm.record.nr_submits)
+	if (!node->sm.agreed.nr_submits)
 		node->held_len = 0;
 	if (node->phase != NODE_ON || !node->held_len || node->submitted)
 		return;
@@ -321,9 +321,9 @@ static void perform(struct node *node, const struct cman_action *action)
 	case CMAN_ACT_VIEW:
 		node_say_view(node, action->view);
 		break;
-	case CMAN_ACT_RECORD:
-		node_add_record(node, action->record.from, action->record.data,
-				action->record.len);
+	case CMAN_ACT_DELIVER:
+		node_add_record(node, action->agreed.from, action->agreed.data,
+				action->agreed.len);
 		break;
 	case CMAN_ACT_QUORATE:
 		set_quorate(node, action);
@@ -331,7 +331,7 @@ static void perform(struct node *node, const struct cman_action *action)
 	case CMAN_ACT_FENCE:
 		ask_fence(node, action);
 		break;
-	case CMAN_ACT_ASK_ADMIT:
+	case CMAN_ACT_QUERY_ADMIT:
 		ask_admit(node, action);
 		break;
 	case CMAN_ACT_SUSPECT:
@@ -349,11 +349,11 @@ static void perform(struct node *node, const struct cman_action *action)
 	case CMAN_ACT_LOG:
 		write_log(node, action);
 		break;
-	case CMAN_ACT_TABLE:
+	case CMAN_ACT_STORE_NODELIST:
 		forget_addresses(node);
 		/* The next tick stores it. */
 		break;
-	case CMAN_ACT_WAITS:
+	case CMAN_ACT_WAITING:
 		/* The log has it, too. */
 		break;
 	case CMAN_ACT_SUBMIT_READY:
@@ -369,7 +369,7 @@ void node_perform(struct node *node)
 	const struct cman_action *end = action + node->actions.nr;
 
 	for (; action < end && node->phase == NODE_ON; action++) {
-		if (action->type != CMAN_ACT_RECORD)
+		if (action->type != CMAN_ACT_DELIVER)
 			node_say_records(node);
 		if (node->phase == NODE_ON)
 			perform(node, action);

@@ -13,7 +13,7 @@
 
 static void say_stored(struct node *node, u64 number)
 {
-	struct cman_event event = { .type = CMAN_EV_STORED, .stored.number = number };
+	struct cman_event event = { .type = CMAN_EV_STORED, .stored.version = number };
 
 	node_step(node, &event);
 }
@@ -41,12 +41,12 @@ bool node_load_table(struct node *node, struct cman_config *config)
 		return refuse_file(node, -EIO, strerror(-len));
 	if (!table_decode(config, file, len, node->grace_ms))
 		return refuse_file(node, -EINVAL, "it is damaged");
-	if (cman_index(&config->nodes, config->nodeid) == CMAN_NOBODY)
+	if (cman_index(&config->nodes, config->nodeid) == CMAN_NO_INDEX)
 		return refuse_file(node, -EINVAL, "this nodeid is not in it");
 	node_init_sm(node, config);
 	/* The last write may not have been finished: a member writes it again. */
-	node->sm.change.stored = 1;
-	node_log(node, "begins with table %llu of nodes, from %s", config->nodes.number,
+	node->sm.reconfig.stored = 1;
+	node_log(node, "begins with table %llu of nodes, from %s", config->nodes.version,
 		 node->env.file);
 	return true;
 }
@@ -61,11 +61,11 @@ static void end_write(struct node *node, int err)
 	disk->writes = false;
 	disk->err = err;
 	disk->retry_ms = err ? node->sm.now + RETRY_MS : 0;
-	disk->done = !err && disk->digest == node->sm.config.table_digest;
+	disk->done = !err && disk->digest == node->sm.config.nodelist_digest;
 	if (!disk->done)
 		return;
-	node_log(node, "has stored table %llu of nodes", node->sm.config.nodes.number);
-	say_stored(node, node->sm.config.nodes.number);
+	node_log(node, "has stored table %llu of nodes", node->sm.config.nodes.version);
+	say_stored(node, node->sm.config.nodes.version);
 }
 
 /* Each heartbeat. Only what a view has brought gets on the disk, and (T3) a removal. */
@@ -85,10 +85,10 @@ void node_save_table(struct node *node)
 		end_write(node, err);
 	}
 	if ((sm->role != CMAN_ROLE_MEMBER && !cman_is_removed(sm)) || sm->now < disk->retry_ms ||
-	    (disk->done && disk->digest == sm->config.table_digest))
+	    (disk->done && disk->digest == sm->config.nodelist_digest))
 		return;
 	disk->writes = true;
-	disk->digest = sm->config.table_digest;
+	disk->digest = sm->config.nodelist_digest;
 	node->env.save(node->env.arg, file, table_encode(&sm->config, file));
 }
 
@@ -96,7 +96,7 @@ static cman_set bit_of(const struct node *node, u32 nodeid)
 {
 	u32 index = cman_index(&node->sm.config.nodes, nodeid);
 
-	return index == CMAN_NOBODY ? 0 : cman_bit(index);
+	return index == CMAN_NO_INDEX ? 0 : cman_bit(index);
 }
 
 static void note_quorate(struct node *node, u32 nodeid, bool quorate)
@@ -111,9 +111,9 @@ static void note_quorate(struct node *node, u32 nodeid, bool quorate)
  * A node without a quorum may have an old table. If that lacks a node of the nodelist, a
  * cluster that forms by it might not fence that node.
  */
-static bool may_take(struct node *node, u32 nodeid, const struct cman_nodes *nodes)
+static bool may_take(struct node *node, u32 nodeid, const struct cman_nodelist *nodes)
 {
-	if (cman_index(nodes, node->sm.config.nodeid) == CMAN_NOBODY)
+	if (cman_index(nodes, node->sm.config.nodeid) == CMAN_NO_INDEX)
 		return false;
 	if ((node->list.quorate & bit_of(node, nodeid)) ||
 	    !table_lacks_any(nodes, &node->list.facts))
@@ -126,17 +126,17 @@ static bool may_take(struct node *node, u32 nodeid, const struct cman_nodes *nod
 /* A blank node is offered a table. The state machine itself takes one of its own origin. */
 static void take_table(struct node *node, u32 nodeid, const struct cman_msg *msg)
 {
-	struct cman_get r = { .p = msg->value, .len = msg->value_len };
+	struct cman_reader r = { .p = msg->value, .len = msg->value_len };
 	struct cman_config config = node->sm.config;
 
-	if (!cman_nodes_get(&r, &config.nodes) || !may_take(node, nodeid, &config.nodes))
+	if (!cman_nodelist_decode(&r, &config.nodes) || !may_take(node, nodeid, &config.nodes))
 		return;
 	if (config.nodes.origin != cman_origin(&node->sm)) {
 		/* P5: a cluster may rely on an answer. */
-		if (node->sm.join.answers)
+		if (node->sm.join.nr_responses)
 			return;
 		node_init_sm(node, &config);
-		node_log(node, "takes table %llu of nodes from node %u", config.nodes.number,
+		node_log(node, "takes table %llu of nodes from node %u", config.nodes.version,
 			 nodeid);
 	}
 	node->list.refuse_ms = 0;
@@ -146,10 +146,10 @@ static void take_table(struct node *node, u32 nodeid, const struct cman_msg *msg
 static void send_table(struct node *node)
 {
 	u8 value[CMAN_VALUE_MAX], buf[CMAN_MSG_MAX];
-	struct cman_put w = { .p = value, .max = sizeof(value) };
-	struct cman_msg msg = { .type = CMAN_MSG_TABLE, .value = value };
+	struct cman_writer w = { .p = value, .max = sizeof(value) };
+	struct cman_msg msg = { .type = CMAN_MSG_NODELIST, .value = value };
 
-	cman_nodes_put(&w, &node->sm.config.nodes);
+	cman_nodelist_encode(&w, &node->sm.config.nodes);
 	msg.value_len = w.len;
 	node->env.send(node->env.arg, node, 0, buf, cman_msg_encode(&msg, buf, sizeof(buf)));
 }
@@ -160,15 +160,15 @@ static void send_table(struct node *node)
  */
 static bool meet_blank(struct node *node, u32 nodeid)
 {
-	const struct cman_nodes *nodes = &node->sm.config.nodes;
+	const struct cman_nodelist *nodes = &node->sm.config.nodes;
 	u32 index = cman_index(nodes, nodeid);
 
-	if (index == CMAN_NOBODY)
+	if (index == CMAN_NO_INDEX)
 		return false;
-	if (nodes->number)
+	if (nodes->version)
 		send_table(node);
 	/* A member would refuse it for the table that it is about to give up. */
-	return node->sm.role != CMAN_ROLE_MEMBER && (cman_welcome(nodes) & cman_bit(index));
+	return node->sm.role != CMAN_ROLE_MEMBER && (cman_eligible_nodes(nodes) & cman_bit(index));
 }
 
 /* Members that are quorate will not let this node in, and may not even know it. */
@@ -181,7 +181,7 @@ static void meet_members(struct node *node, u32 nodeid)
 		node->list.refuse_ms = now + REFUSE_MS;
 	if (now < node->list.refuse_ms)
 		return;
-	if (node->sm.change.stored)
+	if (node->sm.reconfig.stored)
 		scnprintf(why, sizeof(why), "grace= differs from node %u's, or %s is %s", nodeid,
 			  node->env.file, "of another cluster");
 	else
@@ -203,8 +203,8 @@ static bool meet_other_grace(struct node *node, u32 nodeid)
 /* What the state machine cannot know about a node with another table. */
 bool node_meet(struct node *node, u32 nodeid, const struct frame *frame, bool kin)
 {
-	bool member = node->sm.role == CMAN_ROLE_MEMBER, blank = !node->sm.change.stored;
-	bool table = frame->data[0] == CMAN_MSG_TABLE;
+	bool member = node->sm.role == CMAN_ROLE_MEMBER, blank = !node->sm.reconfig.stored;
+	bool table = frame->data[0] == CMAN_MSG_NODELIST;
 	struct cman_msg msg;
 
 	if ((!blank && (table || kin)) || (table && member) ||
@@ -222,7 +222,7 @@ bool node_meet(struct node *node, u32 nodeid, const struct frame *frame, bool ki
 		meet_members(node, nodeid);
 	else if (!member && msg.origin == cman_origin(&node->sm))
 		return meet_other_grace(node, nodeid);
-	else if (!member && blank && msg.stored && !msg.number)
+	else if (!member && blank && msg.stored && !msg.version)
 		node_waits(node, "other nodes have stored another table than this nodelist: %s",
 			   "leave until they have formed a cluster");
 	return true;

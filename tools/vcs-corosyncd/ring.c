@@ -17,7 +17,7 @@ cman_set ring_outside(const struct cman_config *config, const u32 *ring, size_t 
 	cman_set outside = 0;
 	u32 i;
 
-	cman_for_each(i, cman_all(&config->nodes))
+	cman_for_each(i, cman_configured_nodes(&config->nodes))
 		if (config->nodes.node[i].nodeid != config->nodeid &&
 		    !is_in(config->nodes.node[i].nodeid, ring, nr))
 			outside |= cman_bit(i);
@@ -34,7 +34,7 @@ cman_set ring_lost(const struct cman_config *config, const u32 *here, size_t nr_
 	for (n = 0; n < nr_gone; n++) {
 		u32 index = cman_index(&config->nodes, gone[n].nodeid);
 
-		if (index != CMAN_NOBODY && gone[n].why != RING_DIED &&
+		if (index != CMAN_NO_INDEX && gone[n].why != RING_DIED &&
 		    gone[n].nodeid != config->nodeid &&
 		    !is_in(gone[n].nodeid, here, nr_here))
 			lost |= cman_bit(index);

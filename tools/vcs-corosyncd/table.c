@@ -16,29 +16,29 @@ void table_add(struct corosync_facts *facts, u32 nodeid, u32 votes)
 {
 	if (!nodeid)
 		facts->without_id = true;
-	else if (!cman_nodes_add(&facts->nodes, nodeid, votes))
+	else if (!cman_nodelist_add(&facts->nodes, nodeid, votes))
 		facts->too_many = true;
 }
 
 void table_derive(struct cman_config *config, u32 grace_ms)
 {
 	config->heartbeat_ms = TABLE_HEARTBEAT_MS;
-	config->dead_after = TABLE_DEAD_AFTER;
+	config->dead_threshold = TABLE_DEAD_AFTER;
 	/* A daemon that speaks makes progress. */
 	config->stall_ms = TABLE_HEARTBEAT_MS * TABLE_DEAD_AFTER;
 	config->formation_wait_ms = TABLE_HEARTBEAT_MS * (TABLE_DEAD_AFTER + 5);
 	config->hold_ms = TABLE_DEADLINE_MS + grace_ms + TABLE_MARGIN_MS;
-	config->one_by_one = true;
-	config->void_records = true;
-	config->at_once = true;
-	config->large = true;
+	config->single_decision = true;
+	config->discard_on_view_change = true;
+	config->early_delivery = true;
+	config->large_batches = true;
 	/* Nodes that differ in the grace period may not wait for each other, either. */
-	config->table_digest = cman_nodes_digest(&config->nodes, grace_ms);
+	config->nodelist_digest = cman_nodelist_digest(&config->nodes, grace_ms);
 }
 
 bool table_check(const struct corosync_facts *facts, char *why)
 {
-	u32 votes = cman_votes(&facts->nodes, cman_all(&facts->nodes));
+	u32 votes = cman_votes(&facts->nodes, cman_configured_nodes(&facts->nodes));
 
 	if (facts->broken)
 		scnprintf(why, TABLE_WHY_MAX,
@@ -108,7 +108,7 @@ static bool take_word(struct cman_config *config, const char *word, size_t len,
 	}
 	if (number(word, len, "join_wait=", &value) &&
 	    value <= WAIT_FOR_LATE_MAX) {
-		config->wait_for_late_ms = value * 1000;
+		config->join_wait_ms = value * 1000;
 		return true;
 	}
 	if (number(word, len, "reboot_fences=", &value) && value <= 1) {
@@ -135,7 +135,7 @@ bool table_config(struct cman_config *config,
 	config->two_node = facts->two_node;
 	config->wait_for_all = facts->wait_for_all;
 	config->fence_delay_ms = FENCE_DELAY_MS;
-	config->wait_for_late_ms = WAIT_FOR_LATE * 1000;
+	config->join_wait_ms = WAIT_FOR_LATE * 1000;
 	for (; *options; options = *end ? end + 1 : end) {
 		end = options + strcspn(options, ",");
 		if (!take_word(config, options, end - options, why))
@@ -152,50 +152,52 @@ bool table_config(struct cman_config *config,
 
 u64 table_wish(const struct corosync_facts *facts)
 {
-	return cman_nodes_digest(&facts->nodes, facts->two_node);
+	return cman_nodelist_digest(&facts->nodes, facts->two_node);
 }
 
-bool table_lacks_any(const struct cman_nodes *nodes, const struct corosync_facts *facts)
+bool table_lacks_any(const struct cman_nodelist *nodes, const struct corosync_facts *facts)
 {
 	u32 i, index;
 
-	cman_for_each(i, cman_below(facts->nodes.nr)) {
+	cman_for_each(i, cman_set_below(facts->nodes.nr)) {
 		index = cman_index(nodes, facts->nodes.node[i].nodeid);
-		if (index == CMAN_NOBODY || nodes->node[index].standing != CMAN_IN)
+		if (index == CMAN_NO_INDEX || nodes->node[index].state != CMAN_NODE_ACTIVE)
 			return true;
 	}
 	return false;
 }
 
-bool table_next(struct cman_nodes *next, const struct cman_nodes *own,
+bool table_next(struct cman_nodelist *next, const struct cman_nodelist *own,
 		const struct corosync_facts *facts, cman_set may_go)
 {
 	u32 i, index;
 
 	*next = *own;
-	cman_for_each(i, cman_all(own)) {
-		next->node[i].standing = may_go & cman_bit(i) ? CMAN_GONE : CMAN_REMOVED;
+	cman_for_each(i, cman_configured_nodes(own)) {
+		next->node[i].state = may_go & cman_bit(i) ? CMAN_NODE_TOMBSTONE :
+							     CMAN_NODE_REMOVED;
 		next->node[i].votes = 0;
 	}
-	cman_for_each(i, cman_below(facts->nodes.nr)) {
+	cman_for_each(i, cman_set_below(facts->nodes.nr)) {
 		index = cman_index(next, facts->nodes.node[i].nodeid);
-		if (index == CMAN_NOBODY && next->nr == CMAN_NODES_MAX)
+		if (index == CMAN_NO_INDEX && next->nr == CMAN_NODES_MAX)
 			return false;
-		if (index == CMAN_NOBODY)
+		if (index == CMAN_NO_INDEX)
 			index = next->nr++;
 		next->node[index] = facts->nodes.node[i];
 	}
 	/* Not before the third node is gone. */
-	next->two_node = facts->two_node && cman_all(next) == cman_welcome(next);
+	next->two_node = facts->two_node &&
+			 cman_configured_nodes(next) == cman_eligible_nodes(next);
 	return true;
 }
 
-void table_without_votes(struct cman_nodes *next, const struct cman_nodes *own)
+void table_without_votes(struct cman_nodelist *next, const struct cman_nodelist *own)
 {
 	u32 i;
 
-	cman_for_each(i, cman_below(next->nr)) {
-		if (i < own->nr && own->node[i].standing == CMAN_IN)
+	cman_for_each(i, cman_set_below(next->nr)) {
+		if (i < own->nr && own->node[i].state == CMAN_NODE_ACTIVE)
 			next->node[i] = own->node[i];
 		else
 			next->node[i].votes = 0;
@@ -203,13 +205,13 @@ void table_without_votes(struct cman_nodes *next, const struct cman_nodes *own)
 	next->two_node = false;
 }
 
-bool table_differs(const struct cman_nodes *next, const struct cman_config *config)
+bool table_differs(const struct cman_nodelist *next, const struct cman_config *config)
 {
-	const struct cman_nodes *own = &config->nodes;
+	const struct cman_nodelist *own = &config->nodes;
 	u32 i;
 
-	cman_for_each(i, cman_below(own->nr))
-		if (next->node[i].standing != own->node[i].standing ||
+	cman_for_each(i, cman_set_below(own->nr))
+		if (next->node[i].state != own->node[i].state ||
 		    next->node[i].votes != own->node[i].votes)
 			return true;
 	return next->nr != own->nr || next->two_node != config->two_node;
@@ -217,27 +219,27 @@ bool table_differs(const struct cman_nodes *next, const struct cman_config *conf
 
 size_t table_encode(const struct cman_config *config, u8 *buf)
 {
-	struct cman_put w = { .p = buf, .max = TABLE_FILE_MAX };
+	struct cman_writer w = { .p = buf, .max = TABLE_FILE_MAX };
 
 	cman_put_u32(&w, FILE_MAGIC);
 	cman_put_u8(&w, config->two_node);
-	cman_nodes_put(&w, &config->nodes);
+	cman_nodelist_encode(&w, &config->nodes);
 	cman_put_u32(&w, fnv1a_32(FNV32_BASIS, buf, w.len));
 	return w.len;
 }
 
 bool table_decode(struct cman_config *config, const u8 *buf, size_t len, u32 grace_ms)
 {
-	struct cman_get r = { .p = buf, .len = len };
+	struct cman_reader r = { .p = buf, .len = len };
 	u32 magic = cman_get_u32(&r), sum;
 
 	config->two_node = cman_get_u8(&r);
 	/* It says no to table 0, which is stored, too. */
-	cman_nodes_get(&r, &config->nodes);
+	cman_nodelist_decode(&r, &config->nodes);
 	sum = fnv1a_32(FNV32_BASIS, buf, len - r.len);
-	if (magic != FILE_MAGIC || cman_get_u32(&r) != sum || r.bad || r.len ||
-	    cman_nodes_check(&config->nodes))
+	if (magic != FILE_MAGIC || cman_get_u32(&r) != sum || r.error || r.len ||
+	    cman_nodelist_check(&config->nodes))
 		return false;
-	config->table_digest = cman_nodes_digest(&config->nodes, grace_ms);
+	config->nodelist_digest = cman_nodelist_digest(&config->nodes, grace_ms);
 	return true;
 }

@@ -38,7 +38,7 @@ struct corosync_facts {
 	bool broken;
 	bool too_many;
 	bool without_id;
-	struct cman_nodes nodes;
+	struct cman_nodelist nodes;
 	bool two_node;
 	bool wait_for_all;
 	u32 expected_votes;
@@ -68,7 +68,7 @@ bool table_check(const struct corosync_facts *facts, char *why);
 /* Of the nodelist: the same on nodes that want the same table. */
 u64 table_wish(const struct corosync_facts *facts);
 /* Has the nodelist a node that the table does not let in? */
-bool table_lacks_any(const struct cman_nodes *nodes, const struct corosync_facts *facts);
+bool table_lacks_any(const struct cman_nodelist *nodes, const struct corosync_facts *facts);
 
 /**
  * table_next() - the next table on the way to the nodelist
@@ -79,12 +79,12 @@ bool table_lacks_any(const struct cman_nodes *nodes, const struct corosync_facts
  *
  * Return: false if the table has no room for the new nodes.
  */
-bool table_next(struct cman_nodes *next, const struct cman_nodes *own,
+bool table_next(struct cman_nodelist *next, const struct cman_nodelist *own,
 		const struct corosync_facts *facts, cman_set may_go);
 /* The same, but it only lets the new nodes in, without votes. */
-void table_without_votes(struct cman_nodes *next, const struct cman_nodes *own);
+void table_without_votes(struct cman_nodelist *next, const struct cman_nodelist *own);
 /* Does @next say something else than the table of @config? */
-bool table_differs(const struct cman_nodes *next, const struct cman_config *config);
+bool table_differs(const struct cman_nodelist *next, const struct cman_config *config);
 
 /* The table of @config as a file of up to TABLE_FILE_MAX bytes; its length. */
 size_t table_encode(const struct cman_config *config, u8 *buf);

@@ -196,7 +196,7 @@ static bool read_question(struct cman_link *link, u8 *packet, size_t len)
 		return false;
 	return !cman_link_decode(link, message,
 				 len - CMAN_OUTER_LEN - CMAN_TAG_LEN) &&
-	       link->type == CMAN_LINK_ASK;
+	       link->type == CMAN_LINK_PROBE;
 }
 
 /* Says something, is asked whether it is there, and answers. */
@@ -214,7 +214,7 @@ static void introduce(const struct caught *c)
 		if (len < 0)
 			err(1, "no question came");
 	} while (!read_question(&link, packet, len));
-	link.type = CMAN_LINK_ANSWER;
+	link.type = CMAN_LINK_PROBE_REPLY;
 	cman_link_encode(&link, buf + CMAN_OUTER_LEN);
 	send_sealed(c, CMAN_LINK_LEN);
 }

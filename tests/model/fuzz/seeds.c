@@ -31,7 +31,7 @@ static void save(const char *name, int type, u8 way, bool framed, const u8 *data
 
 static size_t batch(u8 *buf, size_t max)
 {
-	const struct cman_record record = {
+	const struct cman_agreed_msg record = {
 		.nodeid = 2, .seq = 1, .data = (const u8 *)"seed", .len = 4,
 	};
 	size_t len = cman_batch_start(buf);
@@ -57,18 +57,18 @@ static size_t view(u8 *buf, size_t max)
 /* A joint one, which adds a node to the table of the member. */
 static size_t table(u8 *buf, size_t max)
 {
-	static const struct cman_nodes nodes = {
-		.number = 1, .nr = 4,
+	static const struct cman_nodelist nodes = {
+		.version = 1, .nr = 4,
 		.node = {
-			{ .nodeid = 1, .votes = 3, .votes_before = 3 },
-			{ .nodeid = 2, .votes = 1, .votes_before = 1 },
-			{ .nodeid = 3, .votes = 1, .votes_before = 1 },
-			{ .nodeid = 4, .votes = 1, .standing_before = CMAN_GONE },
+			{ .nodeid = 1, .votes = 3, .old_votes = 3 },
+			{ .nodeid = 2, .votes = 1, .old_votes = 1 },
+			{ .nodeid = 3, .votes = 1, .old_votes = 1 },
+			{ .nodeid = 4, .votes = 1, .old_state = CMAN_NODE_TOMBSTONE },
 		},
 	};
-	struct cman_put w = { .p = buf, .max = max };
+	struct cman_writer w = { .p = buf, .max = max };
 
-	cman_nodes_put(&w, &nodes);
+	cman_nodelist_encode(&w, &nodes);
 	return w.len;
 }
 
@@ -79,7 +79,7 @@ int main(int argc, char **argv)
 		.role = CMAN_ROLE_MEMBER, .code = 1, .uuid = { .id = { 1 } },
 		.generation = 2, .slot = 3, .ballot = 9ULL << 32 | 2,
 		.ballot_incarnation = 1, .accepted = 1, .accepted_incarnation = 1,
-		.incarnation = 1, .nonce = 1, .attest = { .load_id = 2 },
+		.incarnation = 1, .nonce = 1, .join_info = { .load_id = 2 },
 		.value = value,
 	};
 	size_t len;
@@ -90,7 +90,7 @@ int main(int argc, char **argv)
 	msg.value_len = batch(value, sizeof(value));
 	save("batch", 0, 1, false, value, msg.value_len);
 	for (msg.type = 1; msg.type < CMAN_MSG_END; msg.type++) {
-		if (msg.type == CMAN_MSG_TABLE)
+		if (msg.type == CMAN_MSG_NODELIST)
 			msg.value_len = table(value, sizeof(value));
 		len = cman_msg_encode(&msg, buf, sizeof(buf));
 		save("message", msg.type, 0, false, buf, len);

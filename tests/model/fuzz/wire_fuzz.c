@@ -23,10 +23,10 @@ static unsigned long inputs[WAYS], taken[WAYS];
 /* As a piece, among those of the inputs before. */
 static void pieces(const u8 *data, size_t len)
 {
-	static struct cman_pieces parts;
+	static struct cman_reassembly parts;
 	struct cman_outer outer = { .incarnation = 1, .seq = len % 32 + 1 };
 	size_t whole = 0, sum = 0;
-	const u8 *message = cman_pieces_add(&parts, &outer, data, len, &whole);
+	const u8 *message = cman_frag_reassemble(&parts, &outer, data, len, &whole);
 
 	while (message && whole--)
 		sum += message[whole];
@@ -60,7 +60,7 @@ static void values(const u8 *data, size_t len)
 {
 	static struct cman_state state;
 	static u8 buf[2 * CMAN_VALUE_MAX];
-	struct cman_record record;
+	struct cman_agreed_msg record;
 	size_t pos = 0, sum = 0;
 
 	if (!cman_state_decode(&state, data, len)) {
@@ -73,7 +73,7 @@ static void values(const u8 *data, size_t len)
 		return;
 	while (cman_batch_next(data, len, &pos, &record))
 		sum += record.data[record.len - 1];
-	if (pos != len || sum > 255 * CMAN_BATCH_RECORDS)
+	if (pos != len || sum > 255 * CMAN_BATCH_MAX_MSGS)
 		abort();
 	taken[VALUES]++;
 }
@@ -100,11 +100,11 @@ static void start(struct cman_sm *sm, struct cman_config *config, bool alone)
 
 	*config = (struct cman_config){
 		.nodeid = 1, .heartbeat_ms = TICK_MS,
-		.dead_after = 10, .stall_ms = 1000, .formation_wait_ms = 2000,
+		.dead_threshold = 10, .stall_ms = 1000, .formation_wait_ms = 2000,
 	};
-	cman_nodes_add(&config->nodes, 1, alone ? 3 : 1);
-	cman_nodes_add(&config->nodes, 2, 1);
-	cman_nodes_add(&config->nodes, 3, 1);
+	cman_nodelist_add(&config->nodes, 1, alone ? 3 : 1);
+	cman_nodelist_add(&config->nodes, 2, 1);
+	cman_nodelist_add(&config->nodes, 3, 1);
 	cman_sm_init(sm, config, 1, &attest, &lifetime, 0);
 	step(sm, &(struct cman_event){ .type = CMAN_EV_STORED });
 	while (alone && tick.now_ms < FORMED_MS) {
@@ -141,15 +141,15 @@ static void hear(struct cman_sm *sm, const struct cman_msg *msg)
 static void admit(struct cman_sm *sm, const struct cman_config *config)
 {
 	struct cman_msg hello = { .type = CMAN_MSG_HELLO };
-	struct cman_msg join = { .type = CMAN_MSG_JOIN, .attest.load_id = 2 };
+	struct cman_msg join = { .type = CMAN_MSG_JOIN, .join_info.load_id = 2 };
 	struct cman_event answer = {
-		.type = CMAN_EV_ADMIT, .now_ms = sm->now, .admit.yes = true,
+		.type = CMAN_EV_ADMIT, .now_ms = sm->now, .admit.granted = true,
 	};
 	struct cman_event tick = { .type = CMAN_EV_TICK };
 	const struct cman_action *sent;
 	struct cman_msg challenge;
 
-	cman_options_from(&hello.options, config);
+	cman_options_from_config(&hello.options, config);
 	hear(sm, &hello);
 	hear(sm, &join);
 	sent = action(CMAN_ACT_SEND);
@@ -157,9 +157,9 @@ static void admit(struct cman_sm *sm, const struct cman_config *config)
 	    challenge.type != CMAN_MSG_CHALLENGE)
 		abort();
 	join.nonce = challenge.nonce;
-	join.answers = challenge.answers + 1;
+	join.nr_responses = challenge.nr_responses + 1;
 	hear(sm, &join);
-	answer.admit.cookie = action(CMAN_ACT_ASK_ADMIT)->ask_admit.cookie;
+	answer.admit.cookie = action(CMAN_ACT_QUERY_ADMIT)->query_admit.cookie;
 	step(sm, &answer);
 	tick.now_ms = sm->now + TICK_MS;
 	step(sm, &tick);

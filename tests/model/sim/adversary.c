@@ -20,7 +20,7 @@
 
 static u32 detection_ms(const struct sim *sim)
 {
-	return sim->config.heartbeat_ms * sim->config.dead_after;
+	return sim->config.heartbeat_ms * sim->config.dead_threshold;
 }
 
 /*
@@ -48,7 +48,7 @@ void sim_adversary_setup(struct sim *sim)
 {
 	struct cman_config *config = &sim->config;
 
-	config->dead_after = 3 + sim_below(sim, 3);
+	config->dead_threshold = 3 + sim_below(sim, 3);
 	config->formation_wait_ms = detection_ms(sim) +
 				    5 * config->heartbeat_ms;
 	config->reboot_fences = true;

@@ -36,8 +36,8 @@ void sim_alone_setup(struct sim *sim)
 	}
 	config->two_node = false;
 	config->wait_for_all = false;
-	config->wait_for_late_ms = 3000;
-	config->table_digest = sim->n;
+	config->join_wait_ms = 3000;
+	config->nodelist_digest = sim->n;
 	sim->loss = sim_below(sim, 50);
 	sim->slow_io = 0;
 	sim->alone = BIT_ULL(sim_below(sim, sim->n));
@@ -74,7 +74,7 @@ void sim_alone_config(const struct sim *sim, u32 node, struct cman_config *confi
 		return;
 	config->nodes.nr = 1;
 	config->nodes.node[0] = sim->config.nodes.node[node];
-	config->table_digest = 0;
+	config->nodelist_digest = 0;
 }
 
 /* A node sends its last HELLO to an outsider that it hears. */

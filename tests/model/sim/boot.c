@@ -30,8 +30,8 @@ void sim_cold_setup(struct sim *sim)
 	}
 	config->two_node = false;
 	config->wait_for_all = false;
-	config->wait_for_late_ms = 60000;
-	config->table_digest = sim->n;
+	config->join_wait_ms = 60000;
+	config->nodelist_digest = sim->n;
 	sim->loss = sim_below(sim, 50);
 	sim->slow_io = 0;
 }

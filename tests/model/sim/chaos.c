@@ -30,7 +30,7 @@ static void choose_nodes(struct sim *sim)
 	if (sim->n > 2 && sim_chance(sim, 150))
 		config->nodes.node[sim_below(sim, sim->n)].votes =
 			sim_below(sim, 3);
-	config->table_digest = sim->n;
+	config->nodelist_digest = sim->n;
 }
 
 static void choose_options(struct sim *sim)
@@ -38,20 +38,20 @@ static void choose_options(struct sim *sim)
 	struct cman_config *config = &sim->config;
 
 	config->heartbeat_ms = 100;
-	config->dead_after = 10;
+	config->dead_threshold = 10;
 	config->stall_ms = 1500;
 	config->fence_delay_ms = 500;
 	config->formation_wait_ms = 2500;
-	config->wait_for_late_ms = (u32)(sim->seed % 4 * 1000);
+	config->join_wait_ms = (u32)(sim->seed % 4 * 1000);
 	sim->cuts_only = config->two_node ? sim_chance(sim, 400) :
 			 sim->seed % 5 == 3;
 	config->wait_for_all = config->two_node || sim_chance(sim, 200);
 	config->reboot_fences = sim_chance(sim, 600);
 	config->nodeid = config->nodes.node[0].nodeid;
-	config->one_by_one = sim->keep;
-	config->at_once = sim->keep || sim->seed % 4;
-	config->tells_all = !sim->keep && sim->seed % 4 > 1;
-	config->large = sim->keep;
+	config->single_decision = sim->keep;
+	config->early_delivery = sim->keep || sim->seed % 4;
+	config->always_send_decide = !sim->keep && sim->seed % 4 > 1;
+	config->large_batches = sim->keep;
 }
 
 static void choose_faults(struct sim *sim)
@@ -282,7 +282,7 @@ static bool converged(struct sim *sim)
 		if (!inc || !first || !inc->core->joined ||
 		    !inc->core->gate ||
 		    inc->core->view.nr_members != hweight64(expected(sim)) ||
-		    cman_is_joint(&inc->table) || inc->table.number != sim->newest.number ||
+		    cman_is_joint(&inc->table) || inc->table.version != sim->newest.version ||
 		    inc->core->view.generation !=
 			    first->core->view.generation ||
 		    inc->uuid != first->uuid)
@@ -351,14 +351,14 @@ static void describe(struct sim *sim)
 			status.coordinator, NUM(status.generation),
 			NUM(status.slot));
 		sim_say(sim, inc, "    members %llx unheard %llx joining %llx",
-			NUM(status.members), NUM(status.unheard),
+			NUM(status.members), NUM(status.unreachable),
 			NUM(status.joining));
 		sim_say(sim, inc, "    phase %d proposing %d answered %llx ended %llx",
 			leader->phase, leader->proposing,
 			NUM(leader->answered),
 			NUM(inc->sm->recover.ended));
 		sim_say(sim, inc, "    table %llu, on its disk %llu",
-			NUM(inc->sm->config.nodes.number), NUM(sim->machines[i].disk.number));
+			NUM(inc->sm->config.nodes.version), NUM(sim->machines[i].disk.version));
 		describe_core(sim, inc);
 	}
 }

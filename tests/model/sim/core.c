@@ -72,7 +72,7 @@ static void post_sync(struct sim_inc *inc)
 {
 	struct sim_core *core = inc->core;
 	u8 data[VCS_MSG_MAX];
-	struct cman_put w = { .p = data, .max = sizeof(data) };
+	struct cman_writer w = { .p = data, .max = sizeof(data) };
 	u32 i;
 
 	cman_put_u8(&w, SIM_REC_SYNC);
@@ -87,7 +87,7 @@ static void post_sync(struct sim_inc *inc)
 		cman_put_u32(&w, fence->nodeid);
 		cman_put_u64(&w, fence->incarnation);
 	}
-	if (!w.bad)
+	if (!w.error)
 		sim_core_post(inc, data, w.len);
 }
 
@@ -176,7 +176,7 @@ void sim_core_quorate(struct sim *sim, struct sim_inc *inc, bool quorate)
 	sim_groups_drive(sim, inc);
 }
 
-static bool is_listed(const struct sim_fence *fence, struct cman_get r)
+static bool is_listed(const struct sim_fence *fence, struct cman_reader r)
 {
 	while (r.len) {
 		u32 nodeid = cman_get_u32(&r);
@@ -205,7 +205,7 @@ static void give_up(struct sim *sim, struct sim_inc *inc)
 static void on_sync(struct sim *sim, struct sim_inc *inc, const u8 *data,
 		    size_t len)
 {
-	struct cman_get r = { .p = data + 1, .len = len - 1 };
+	struct cman_reader r = { .p = data + 1, .len = len - 1 };
 
 	struct sim_core *core = inc->core;
 	u32 known = core->nr_fences, i;

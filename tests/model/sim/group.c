@@ -279,7 +279,7 @@ void sim_groups_record(struct sim_inc *inc, u32 from, const u8 *data)
 	}
 }
 
-void sim_groups_pack(const struct sim_core *core, struct cman_put *w)
+void sim_groups_pack(const struct sim_core *core, struct cman_writer *w)
 {
 	const struct vcs_place *place;
 	u32 g;
@@ -304,7 +304,7 @@ void sim_groups_pack(const struct sim_core *core, struct cman_put *w)
 	}
 }
 
-static void unpack(struct vcs_group *group, u32 listener, struct cman_get *r)
+static void unpack(struct vcs_group *group, u32 listener, struct cman_reader *r)
 {
 	struct vcs_place *place;
 	u8 flags;
@@ -326,11 +326,11 @@ static void unpack(struct vcs_group *group, u32 listener, struct cman_get *r)
 }
 
 /* A member that knows all must know the same. */
-void sim_groups_take(struct sim_inc *inc, struct cman_get *r)
+void sim_groups_take(struct sim_inc *inc, struct cman_reader *r)
 {
 	struct vcs_groups *groups = &inc->core->groups;
 	u8 data[VCS_MSG_MAX];
-	struct cman_put w = { .p = data, .max = sizeof(data) };
+	struct cman_writer w = { .p = data, .max = sizeof(data) };
 	u32 g, i;
 	u8 level;
 

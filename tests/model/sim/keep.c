@@ -7,16 +7,16 @@
  */
 #include "sim.h"
 
-void sim_keep_note(struct sim_inc *inc, const struct cman_keep_mark *mark)
+void sim_keep_note(struct sim_inc *inc, const struct cman_checkpoint_mark *mark)
 {
 	if (inc->sm->paxos.slot > mark->slot + 1 &&
 	    mark->role == CMAN_ROLE_MEMBER)
 		model_fail("incarnation %u: two decisions at once", inc->id);
-	inc->kept_anew = cman_keep_changed(inc->sm, mark);
+	inc->kept_anew = cman_checkpoint_needed(inc->sm, mark);
 	if (!inc->kept_anew)
 		return;
-	inc->kept_len = cman_keep_write(inc->sm, inc->kept,
-					sizeof(inc->kept));
+	inc->kept_len = cman_checkpoint_save(inc->sm, inc->kept,
+					     sizeof(inc->kept));
 	if (!inc->kept_len)
 		model_fail("incarnation %u: its state does not fit", inc->id);
 }
@@ -47,11 +47,11 @@ static void submit_again(struct sim *sim, struct sim_inc *inc,
 
 void sim_keep_successor(struct sim *sim, struct sim_inc *inc)
 {
-	const struct cman_records *own = &inc->sm->record;
+	const struct cman_agreed *own = &inc->sm->agreed;
 	struct cman_submit submits[CMAN_SUBMIT_MAX];
 	u64 random[3] = { sim_random(sim), sim_random(sim), sim_random(sim) };
 	struct cman_config config = inc->sm->config;
-	u64 stored = inc->sm->change.stored;
+	u64 stored = inc->sm->reconfig.stored;
 	u32 nr = own->nr_submits, i;
 	struct vcs_uuid lifetime;
 
@@ -64,13 +64,13 @@ void sim_keep_successor(struct sim *sim, struct sim_inc *inc)
 	model_cover("daemon restart", 1);
 	sim_say(sim, inc, "goes on in another process");
 	memcpy(lifetime.id, random, VCS_UUID_LEN);
-	if (config.nodes.number)
+	if (config.nodes.version)
 		memset(&config.nodes, 0, sizeof(config.nodes));
 	cman_sm_init(inc->sm, &config, inc->incarnation, &inc->attest,
 		     &lifetime, sim->now);
-	inc->sm->change.stored = stored;
-	if (cman_keep_read(inc->sm, inc->kept, inc->kept_len, sim->now,
-			   random[2]))
+	inc->sm->reconfig.stored = stored;
+	if (cman_checkpoint_restore(inc->sm, inc->kept, inc->kept_len, sim->now,
+				    random[2]))
 		model_fail("incarnation %u: its state makes no sense", inc->id);
 	submit_again(sim, inc, submits, nr);
 }

@@ -70,7 +70,7 @@ static void admit(struct sim *sim, const struct sim_event *event)
 	struct cman_event in = { .type = CMAN_EV_ADMIT };
 
 	in.admit.cookie = event->a;
-	in.admit.yes = event->b;
+	in.admit.granted = event->b;
 	sim_feed(sim, sim->incs[event->inc], &in);
 }
 

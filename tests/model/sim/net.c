@@ -93,26 +93,26 @@ static bool is_news(const struct sim *sim, struct sim_inc *inc,
 {
 	struct cman_replay *replay = &inc->replay[event->from];
 	u32 nodeid = sim->config.nodes.node[event->from].nodeid;
-	u32 late_ms = sim->config.heartbeat_ms * sim->config.dead_after / 2;
-	bool about_now = cman_is_about_now(event->data[0]);
+	u32 late_ms = sim->config.heartbeat_ms * sim->config.dead_threshold / 2;
+	bool about_now = cman_msg_is_time_sensitive(event->data[0]);
 	struct cman_outer outer = {
 		.incarnation = event->incarnation,
 		.seq = event->a,
 		.sent_ms = (u32)event->b,
 	};
-	enum cman_news news;
+	enum cman_replay_verdict news;
 
-	news = cman_replay_judge(replay, &outer, about_now, sim->now, late_ms);
-	if (news == CMAN_NEWS_UNSURE) {
+	news = cman_replay_check(replay, &outer, about_now, sim->now, late_ms);
+	if (news == CMAN_REPLAY_PROBE) {
 		outer.seq--;
-		cman_replay_meet(replay,
-				 cman_member_incarnation(inc->sm, nodeid),
-				 &outer, sim->now);
+		cman_replay_add_sender(replay,
+				       cman_member_incarnation(inc->sm, nodeid),
+				       &outer, sim->now);
 		outer.seq++;
-		news = cman_replay_judge(replay, &outer, about_now, sim->now,
+		news = cman_replay_check(replay, &outer, about_now, sim->now,
 					 late_ms);
 	}
-	return news == CMAN_NEWS;
+	return news == CMAN_REPLAY_ACCEPT;
 }
 
 void sim_arrive(struct sim *sim, const struct sim_event *event)

@@ -191,13 +191,13 @@ static void cover_log(struct sim *sim, const struct cman_action *action)
 	case CMAN_LOG_SUPERSEDED:
 		model_cover("decision without a majority", 1);
 		break;
-	case CMAN_LOG_JOIN_HELD:
+	case CMAN_LOG_JOIN_BLOCKED:
 		model_cover("join held for a fence", 1);
 		break;
 	case CMAN_LOG_STARVED:
 		model_cover("starved node", 1);
 		break;
-	case CMAN_LOG_GIVES_UP:
+	case CMAN_LOG_SELF_EVICT:
 		model_cover("lifetime abandoned", 1);
 		break;
 	case CMAN_LOG_OUTDATED:
@@ -230,9 +230,9 @@ static void queue(struct sim *sim, struct sim_inc *inc,
 		work->is_majority = sim_is_majority(sim, &inc->table,
 						    machines_of(sim, action->view));
 	}
-	if (action->type == CMAN_ACT_RECORD) {
-		work->data = zalloc(action->record.len);
-		memcpy(work->data, action->record.data, action->record.len);
+	if (action->type == CMAN_ACT_DELIVER) {
+		work->data = zalloc(action->agreed.len);
+		memcpy(work->data, action->agreed.data, action->agreed.len);
 	}
 	*inc->work_tail = work;
 	inc->work_tail = &work->next;
@@ -243,7 +243,7 @@ static void queue(struct sim *sim, struct sim_inc *inc,
 void sim_feed(struct sim *sim, struct sim_inc *inc, struct cman_event *event)
 {
 	struct cman_actions *actions = &sim->actions;
-	struct cman_keep_mark mark;
+	struct cman_checkpoint_mark mark;
 	bool proposes = false;
 	const char *broken;
 	u64 number;
@@ -253,23 +253,23 @@ void sim_feed(struct sim *sim, struct sim_inc *inc, struct cman_event *event)
 	if (sim->keep && !sim->healed &&
 	    sim_chance(sim, inc->kept_anew ? 300 : 2))
 		sim_keep_successor(sim, inc);
-	cman_keep_mark(inc->sm, &mark);
-	number = inc->sm->config.nodes.number;
+	cman_checkpoint_set_mark(inc->sm, &mark);
+	number = inc->sm->config.nodes.version;
 	event->now_ms = sim->now;
 	event->random = sim_random(sim);
 	event->busy = inc->nr_work > BUSY_WORK;
-	event->more = sim->keep && event->type != CMAN_EV_TICK &&
-		      sim_chance(sim, 300);
-	event->unsure = sim->keep && !sim->healed && sim_chance(sim, 300);
+	event->more_events = sim->keep && event->type != CMAN_EV_TICK &&
+			     sim_chance(sim, 300);
+	event->link_unstable = sim->keep && !sim->healed && sim_chance(sim, 300);
 	cman_sm_step(inc->sm, event, actions);
 	sim->steps++;
-	if (inc->sm->role != CMAN_ROLE_MEMBER && inc->sm->config.nodes.number != number)
+	if (inc->sm->role != CMAN_ROLE_MEMBER && inc->sm->config.nodes.version != number)
 		model_cover("newer table adopted", 1);
 	if (sim->keep)
 		sim_keep_note(inc, &mark);
 	if (actions->overflow)
 		model_fail("the list of actions overflows");
-	broken = cman_invariants(inc->sm);
+	broken = cman_check_invariants(inc->sm);
 	if (broken)
 		model_fail("incarnation %u: %s", inc->id, broken);
 	for (i = 0; i < actions->nr; i++) {
@@ -295,7 +295,7 @@ void sim_feed(struct sim *sim, struct sim_inc *inc, struct cman_event *event)
 				(unsigned long long)action->log.a,
 				(unsigned long long)action->log.b);
 			break;
-		case CMAN_ACT_TABLE:
+		case CMAN_ACT_STORE_NODELIST:
 			sim_post(sim, SIM_STORE, sim->now + 1 +
 				 sim_below(sim, sim_chance(sim, 150) ? 3000 : 30))->inc = inc->id;
 			break;
@@ -361,10 +361,10 @@ static void perform(struct sim *sim, struct sim_inc *inc,
 		inc->is_majority = work->is_majority;
 		sim_core_view(sim, inc, &work->view);
 		break;
-	case CMAN_ACT_RECORD:
-		sim_core_record(sim, inc, action->record.from,
-				action->record.generation, work->data,
-				action->record.len);
+	case CMAN_ACT_DELIVER:
+		sim_core_record(sim, inc, action->agreed.from,
+				action->agreed.generation, work->data,
+				action->agreed.len);
 		break;
 	case CMAN_ACT_QUORATE:
 		sim_core_quorate(sim, inc, action->quorate.quorate);
@@ -377,21 +377,21 @@ static void perform(struct sim *sim, struct sim_inc *inc,
 				action->fence.nodeid, action->fence.incarnation,
 				action->fence.cookie, action->fence.delay_ms);
 		break;
-	case CMAN_ACT_ASK_ADMIT:
+	case CMAN_ACT_QUERY_ADMIT:
 		event = sim_post(sim, SIM_ADMIT,
 				 sim->now + sim_below(sim, 10));
 		event->inc = inc->id;
-		event->a = action->ask_admit.cookie;
+		event->a = action->query_admit.cookie;
 		event->b = sim_core_may_join(sim, inc,
-					     action->ask_admit.nodeid,
-					     action->ask_admit.settled);
+					     action->query_admit.nodeid,
+					     action->query_admit.prev_fenced);
 		break;
 	case CMAN_ACT_EVICTED:
 		model_cover("eviction", 1);
 		if (sim->calm && !inc->leaving)
 			model_fail("incarnation %u ends, and nothing is wrong with it",
 				   inc->id);
-		model_cover("mutual storage fence", inc->fenced && inc->sm->leave.cut_off);
+		model_cover("mutual storage fence", inc->fenced && inc->sm->leave.mutually_fenced);
 		sim_say(sim, inc, "is evicted, reason %u",
 			action->evicted.reason);
 		again(sim, inc, 50 + sim_below(sim, sim->back_ms));

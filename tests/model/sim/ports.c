@@ -31,8 +31,8 @@ void sim_ports_setup(struct sim *sim)
 		sim_post(sim, SIM_START, sim_below(sim, 500))->node = i;
 	}
 	config->two_node = false;
-	config->wait_for_late_ms = LATE_MS;
-	config->table_digest = sim->n;
+	config->join_wait_ms = LATE_MS;
+	config->nodelist_digest = sim->n;
 	sim->loss = sim_below(sim, 50);
 	sim->slow_io = 0;
 	sim_post(sim, SIM_PORTS, FORMED_MS);

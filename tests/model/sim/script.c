@@ -48,7 +48,7 @@ void sim_script_setup(struct sim *sim)
 	config->two_node = false;
 	config->wait_for_all = false;
 	config->reboot_fences = true;
-	config->table_digest = sim->n;
+	config->nodelist_digest = sim->n;
 	sim->cuts_only = false;
 	sim->loss = 0;
 	sim->dup = 0;
@@ -90,7 +90,7 @@ static bool in(struct sim *sim, u32 n, u32 nr_members)
 /* Is an agent at work against all its earlier incarnations? */
 static bool asked_again(const struct sim_inc *inc, u32 n)
 {
-	const struct cman_fence_before_removal *fence =
+	const struct cman_prequorum_fence *fence =
 		&inc->sm->recover.fences[n - 1];
 
 	return fence->cookie && !fence->incarnation &&

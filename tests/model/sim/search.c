@@ -98,7 +98,7 @@ static void load(const struct node *node, u32 n)
 	paxos.acceptor.ballot = unpack_ballot(node->accepted);
 	paxos.acceptor.len = node->accepted ? 1 : 0;
 	paxos.acceptor.value[0] = node->value;
-	leader->number = node->number;
+	leader->ballot_nr = node->number;
 	leader->phase = node->phase;
 	leader->proposing = node->proposing;
 	leader->ballot = unpack_ballot(node->ballot);
@@ -123,7 +123,7 @@ static void store(struct node *node, bool may_begin)
 	if (node->accepted)
 		node->value = paxos.acceptor.value[0];
 	if (may_begin)
-		node->number = (u8)leader->number;
+		node->number = (u8)leader->ballot_nr;
 	if (leader->phase == CMAN_IDLE)
 		return;
 	node->phase = (u8)leader->phase;
@@ -226,7 +226,7 @@ static void drive(struct state *state)
 			.slot = (u8)(paxos.slot + 1),
 			.value = leader->value[0],
 		});
-		cman_paxos_conclude(&paxos, 1);
+		cman_paxos_decide_proposal(&paxos, 1);
 	}
 	if (leader->phase == CMAN_LEADING && !leader->proposing &&
 	    paxos.slot < SLOTS) {
@@ -244,13 +244,13 @@ static void take(struct state *state, const struct message *msg)
 	u64 ballot = unpack_ballot(msg->ballot);
 
 	if (msg->type == ACCEPT &&
-	    cman_paxos_is_overtaken(&paxos, ballot, msg->decided))
+	    cman_paxos_implies_decision(&paxos, ballot, msg->decided))
 		cman_paxos_decide(&paxos, 1, acceptor->value, acceptor->len);
 	if (msg->slot != paxos.slot + 1)
 		return;
 	switch (msg->type) {
 	case PREPARE:
-		cman_paxos_notice(&paxos, ballot);
+		cman_paxos_observe_ballot(&paxos, ballot);
 		if (cman_paxos_promise(&paxos, ballot))
 			post(state, (struct message){
 				.type = PROMISE,
@@ -263,9 +263,9 @@ static void take(struct state *state, const struct message *msg)
 			});
 		break;
 	case PROMISE:
-		cman_paxos_promised(&paxos, msg->from, ballot,
-				    unpack_ballot(msg->accepted), &msg->value,
-				    1);
+		cman_paxos_recv_promise(&paxos, msg->from, ballot,
+					unpack_ballot(msg->accepted), &msg->value,
+					1);
 		break;
 	case ACCEPT:
 		if (cman_paxos_accept(&paxos, ballot, &msg->value, 1))
@@ -277,7 +277,7 @@ static void take(struct state *state, const struct message *msg)
 			});
 		break;
 	case ACCEPTED:
-		cman_paxos_accepted(&paxos, msg->from, ballot);
+		cman_paxos_recv_accepted(&paxos, msg->from, ballot);
 		break;
 	case DECIDE:
 		cman_paxos_decide(&paxos, 1, &msg->value, 1);
@@ -410,8 +410,8 @@ static void restart(const struct state *state, u32 n)
 
 	next.restarts--;
 	load(&state->nodes[n], n);
-	cman_paxos_resign(&paxos);
-	paxos.leader.number = paxos.acceptor.promised >> 32;
+	cman_paxos_step_down(&paxos);
+	paxos.leader.ballot_nr = paxos.acceptor.promised >> 32;
 	path[depth].message = NULL;
 	path[depth].restarts = true;
 	go_on(&next, n);

@@ -175,7 +175,7 @@ struct sim_inc {
 	struct cman_sm *sm;
 	struct sim_core *core;
 	struct cman_replay replay[SIM_NODES];
-	u8 kept[CMAN_KEEP_MAX];	/* for its next process */
+	u8 kept[CMAN_CHECKPOINT_MAX];	/* for its next process */
 	size_t kept_len;
 	bool kept_anew;		/* by the event before */
 	u8 hello[512];		/* its last one, for outsiders */
@@ -185,7 +185,7 @@ struct sim_inc {
 	struct sim_work *work, **work_tail;
 	u32 nr_work;
 
-	struct cman_nodes table;	/* the last one that it has to store */
+	struct cman_nodelist table;	/* the last one that it has to store */
 	bool is_majority;	/* the view that its core is given */
 
 	/* votes.c: by what it said, in the order in which it said it. */
@@ -201,8 +201,8 @@ struct sim_machine {
 	u32 inc;		/* ~0 none */
 	u64 load_id;
 	u8 machine_id[VCS_MACHINE_ID_LEN];
-	struct cman_nodes disk;	/* with --tables; empty: it is not set up */
-	bool is_away;		/* nobody switches it on */
+	struct cman_nodelist disk;	/* with --tables; empty: it is not set up */
+	bool is_away;			/* nobody switches it on */
 };
 
 struct sim_packet {
@@ -224,7 +224,7 @@ struct sim {
 	u32 force_nodes;
 	bool keep;		/* processes die, and others go on for their nodes */
 	bool tables;		/* the table changes; @config.nodes has all machines */
-	struct cman_nodes newest;	/* on any disk */
+	struct cman_nodelist newest;	/* on any disk */
 	u64 stored_most;	/* one more than the number of the last table on most disks */
 	u64 away_ms;		/* most machines are gone; when that was, or the last forcing */
 	u64 forced;		/* the number of a forced table that is on no disk yet */
@@ -310,7 +310,7 @@ void sim_tick(struct sim *sim, const struct sim_event *event);
 void sim_work_run(struct sim *sim, struct sim_inc *inc);
 
 /* keep.c */
-void sim_keep_note(struct sim_inc *inc, const struct cman_keep_mark *mark);
+void sim_keep_note(struct sim_inc *inc, const struct cman_checkpoint_mark *mark);
 void sim_keep_successor(struct sim *sim, struct sim_inc *inc);
 
 /* core.c */
@@ -327,16 +327,16 @@ bool sim_core_post(struct sim_inc *inc, const u8 *data, size_t len);
 void sim_core_fenced(struct sim_inc *inc, u32 nodeid);
 
 /* group.c */
-struct cman_put;
-struct cman_get;
+struct cman_writer;
+struct cman_reader;
 /* Those who held state, by index in view->departed. */
 u64 sim_groups_holders(const struct sim_core *core,
 		       const struct cman_view *view);
 void sim_groups_view(struct sim_inc *inc, const struct cman_view *view);
 void sim_groups_record(struct sim_inc *inc, u32 from, const u8 *data);
 void sim_groups_drive(struct sim *sim, struct sim_inc *inc);
-void sim_groups_pack(const struct sim_core *core, struct cman_put *w);
-void sim_groups_take(struct sim_inc *inc, struct cman_get *r);
+void sim_groups_pack(const struct sim_core *core, struct cman_writer *w);
+void sim_groups_take(struct sim_inc *inc, struct cman_reader *r);
 void sim_groups_check_land(struct sim *sim, const struct sim_inc *inc,
 			   u64 round);
 
@@ -411,11 +411,11 @@ void sim_tables_admin(struct sim *sim);
 void sim_tables_store(struct sim *sim, struct sim_inc *inc);
 void sim_tables_stored(struct sim *sim, struct sim_inc *inc);
 u64 sim_tables_welcome(const struct sim *sim);
-u64 sim_machines(const struct sim *sim, const struct cman_nodes *table, u64 indexes);
+u64 sim_machines(const struct sim *sim, const struct cman_nodelist *table, u64 indexes);
 
 /* tables_check.c */
-bool sim_is_majority(const struct sim *sim, const struct cman_nodes *table, u64 machines);
-void sim_check_table(struct sim *sim, const struct sim_inc *inc, const struct cman_nodes *table);
+bool sim_is_majority(const struct sim *sim, const struct cman_nodelist *table, u64 machines);
+void sim_check_table(struct sim *sim, const struct sim_inc *inc, const struct cman_nodelist *table);
 void sim_check_disks(struct sim *sim);
 void sim_check_members(const struct sim_inc *inc, const struct cman_view *view);
 

@@ -25,35 +25,35 @@ static u32 nodeid_of(const struct sim *sim, u32 machine)
 	return sim->config.nodes.node[machine].nodeid;
 }
 
-u64 sim_machines(const struct sim *sim, const struct cman_nodes *table, u64 indexes)
+u64 sim_machines(const struct sim *sim, const struct cman_nodelist *table, u64 indexes)
 {
 	u64 machines = 0;
 	u32 i;
 
-	cman_for_each(i, indexes & cman_below(table->nr))
+	cman_for_each(i, indexes & cman_set_below(table->nr))
 		machines |= BIT_ULL(sim_node(sim, table->node[i].nodeid));
 	return machines;
 }
 
 u64 sim_tables_welcome(const struct sim *sim)
 {
-	return sim_machines(sim, &sim->newest, cman_welcome(&sim->newest));
+	return sim_machines(sim, &sim->newest, cman_eligible_nodes(&sim->newest));
 }
 
 void sim_tables_setup(struct sim *sim)
 {
 	struct cman_config *config = &sim->config;
-	struct cman_nodes *first = &sim->newest;
+	struct cman_nodelist *first = &sim->newest;
 	u32 nr = is_calm(sim) ? MANY : 2 + sim_below(sim, 4), i;
 
 	sim->n = is_calm(sim) ? MANY + 1 : MACHINES;
 	memset(&config->nodes, 0, sizeof(config->nodes));
 	for (i = 0; i < sim->n; i++)
-		cman_nodes_add(&config->nodes, 1 + i, 1);
+		cman_nodelist_add(&config->nodes, 1 + i, 1);
 	while (first->nr < nr) {
 		i = 1 + sim_below(sim, is_calm(sim) ? MANY : MACHINES);
-		if (cman_index(first, i) == CMAN_NOBODY)
-			cman_nodes_add(first, i, 1);
+		if (cman_index(first, i) == CMAN_NO_INDEX)
+			cman_nodelist_add(first, i, 1);
 	}
 	cman_for_each(i, sim_tables_welcome(sim))
 		sim->machines[i].disk = *first;
@@ -76,9 +76,10 @@ void sim_tables_setup(struct sim *sim)
 		sim_post(sim, SIM_START, 0)->node = i;
 }
 
-static bool is_removed(const struct cman_nodes *table, u32 nodeid)
+static bool is_removed(const struct cman_nodelist *table, u32 nodeid)
 {
-	return !cman_is_joint(table) && table->node[cman_index(table, nodeid)].standing != CMAN_IN;
+	return !cman_is_joint(table) &&
+	       table->node[cman_index(table, nodeid)].state != CMAN_NODE_ACTIVE;
 }
 
 /* False: this machine has no table. */
@@ -92,7 +93,7 @@ void sim_tables_stored(struct sim *sim, struct sim_inc *inc)
 {
 	struct cman_event event = {
 		.type = CMAN_EV_STORED,
-		.stored.number = sim->machines[inc->node].disk.number,
+		.stored.version = sim->machines[inc->node].disk.version,
 	};
 
 	sim_feed(sim, inc, &event);
@@ -101,14 +102,14 @@ void sim_tables_stored(struct sim *sim, struct sim_inc *inc)
 /* As the shell does, with some of its ticks. Here the proof of a notice is the nodeid. */
 void sim_tables_notify(struct sim *sim, struct sim_inc *inc)
 {
-	const struct cman_nodes *table = &inc->sm->config.nodes;
-	u8 packet[CMAN_NOTICE_LEN];
+	const struct cman_nodelist *table = &inc->sm->config.nodes;
+	u8 packet[CMAN_REMOVAL_NOTICE_LEN];
 	u32 i;
 
 	if (inc->last_tick / sim->config.heartbeat_ms % 3)
 		return;
-	cman_for_each(i, cman_below(table->nr) & ~inc->sm->all) {
-		cman_notice_encode(&table->node[i].notice, packet);
+	cman_for_each(i, cman_set_below(table->nr) & ~inc->sm->all) {
+		cman_removal_notice_encode(&table->node[i].notice, packet);
 		sim_transmit(sim, inc, sim_machines(sim, table, cman_bit(i)), packet,
 			     sizeof(packet));
 	}
@@ -117,9 +118,9 @@ void sim_tables_notify(struct sim *sim, struct sim_inc *inc)
 /* False: the packet is no notice. */
 bool sim_tables_notice(struct sim *sim, struct sim_inc *inc, const struct sim_event *packet)
 {
-	struct cman_event event = { .type = CMAN_EV_NOTICE };
+	struct cman_event event = { .type = CMAN_EV_REMOVAL_NOTICE };
 
-	if (!cman_notice_decode(&event.notice, packet->data, packet->len))
+	if (!cman_removal_notice_decode(&event.notice, packet->data, packet->len))
 		return false;
 	if (event.notice.proof != nodeid_of(sim, inc->node))
 		return true;
@@ -133,18 +134,18 @@ bool sim_tables_notice(struct sim *sim, struct sim_inc *inc, const struct sim_ev
 
 static void note_newest(struct sim *sim, const struct sim_inc *inc)
 {
-	const struct cman_nodes *table = &inc->table;
+	const struct cman_nodelist *table = &inc->table;
 	u32 i;
 
-	if (table->number <= sim->newest.number)
+	if (table->version <= sim->newest.version)
 		return;
 	sim->newest = *table;
-	model_cover("table change", table->number % 2 == 0);
-	sim_say(sim, inc, "table %llu%s", (unsigned long long)table->number,
+	model_cover("table change", table->version % 2 == 0);
+	sim_say(sim, inc, "table %llu%s", (unsigned long long)table->version,
 		table->two_node ? ", two_node" : "");
 	for (i = 0; i < table->nr; i++)
 		sim_say(sim, inc, "    node %u: standing %u, %u votes", table->node[i].nodeid,
-			table->node[i].standing, table->node[i].votes);
+			table->node[i].state, table->node[i].votes);
 }
 
 /* The forced table is on a disk. A table that it does not come from must never run again. */
@@ -161,7 +162,7 @@ static void end_forcing(struct sim *sim)
 		machine->is_away = false;
 		sim_boot(sim, i);
 	}
-	sim->newest.number = 0;
+	sim->newest.version = 0;
 	sim->stored_most = 0;
 	sim->away_ms = 0;
 	sim->forced = 0;
@@ -169,7 +170,7 @@ static void end_forcing(struct sim *sim)
 
 void sim_tables_store(struct sim *sim, struct sim_inc *inc)
 {
-	if (sim->forced && inc->table.forced && inc->table.number >= sim->forced)
+	if (sim->forced && inc->table.forced && inc->table.version >= sim->forced)
 		end_forcing(sim);
 	sim->machines[inc->node].disk = inc->table;
 	sim_check_disks(sim);
@@ -182,26 +183,26 @@ void sim_tables_store(struct sim *sim, struct sim_inc *inc)
 	sim_tables_stored(sim, inc);
 }
 
-static int ask(struct sim *sim, struct sim_inc *inc, struct cman_nodes *table, bool force)
+static int ask(struct sim *sim, struct sim_inc *inc, struct cman_nodelist *table, bool force)
 {
-	struct cman_event event = { .type = CMAN_EV_CHANGE, .change = { table, force } };
+	struct cman_event event = { .type = CMAN_EV_RECONFIG, .reconfig = { table, force } };
 	u64 left = 0;
 	u32 i;
 
 	for (i = 0; i < table->nr; i++)
-		if (table->node[i].standing != CMAN_GONE)
+		if (table->node[i].state != CMAN_NODE_TOMBSTONE)
 			left |= cman_bit(i);
-	table->two_node = cman_size(left) == 2 && cman_votes(table, left) == 2 &&
-			  table->node[cman_first(left)].votes == 1 && sim->seed % 3;
+	table->two_node = cman_set_weight(left) == 2 && cman_votes(table, left) == 2 &&
+			  table->node[cman_set_first(left)].votes == 1 && sim->seed % 3;
 	sim_feed(sim, inc, &event);
 	return sim->actions.result;
 }
 
-static void add(struct cman_nodes *table, u32 nodeid, u32 votes)
+static void add(struct cman_nodelist *table, u32 nodeid, u32 votes)
 {
 	u32 i = cman_index(table, nodeid);
 
-	if (i == CMAN_NOBODY)
+	if (i == CMAN_NO_INDEX)
 		i = table->nr++;
 	table->node[i] = (struct cman_node){
 		.nodeid = nodeid, .votes = votes, .notice = table->node[i].notice,
@@ -215,31 +216,32 @@ static bool may_go(struct sim *sim, struct sim_inc *inc, u32 nodeid)
 	       sim_core_may_join(sim, inc, nodeid, false);
 }
 
-static void edit(struct sim *sim, struct sim_inc *inc, struct cman_nodes *table)
+static void edit(struct sim *sim, struct sim_inc *inc, struct cman_nodelist *table)
 {
 	u32 nodeid = nodeid_of(sim, sim_below(sim, sim->n)), i = cman_index(table, nodeid);
 	struct cman_node *node = &table->node[i % CMAN_NODES_MAX];
 
-	if (i == CMAN_NOBODY || node->standing == CMAN_GONE) {
-		add(table, nodeid, cman_size(cman_all(table)) > 1);
-	} else if (node->standing == CMAN_REMOVED) {
+	if (i == CMAN_NO_INDEX || node->state == CMAN_NODE_TOMBSTONE) {
+		add(table, nodeid, cman_set_weight(cman_configured_nodes(table)) > 1);
+	} else if (node->state == CMAN_NODE_REMOVED) {
 		if (!may_go(sim, inc, nodeid))
 			return;
-		node->standing = CMAN_GONE;
-		node->notice = (struct cman_notice){ .number = table->number, .proof = nodeid };
+		node->state = CMAN_NODE_TOMBSTONE;
+		node->notice = (struct cman_removal_notice){ .version = table->version,
+							     .proof = nodeid };
 	} else if (sim_chance(sim, 600)) {
-		node->standing = CMAN_REMOVED;
+		node->state = CMAN_NODE_REMOVED;
 		node->votes = 0;
 	} else if (sim_chance(sim, 500)) {
 		node->votes = sim_below(sim, 4);
 	} else {
-		node->where.port++;
+		node->addr.port++;
 	}
 }
 
 static void change(struct sim *sim, struct sim_inc *inc)
 {
-	struct cman_nodes table = inc->sm->config.nodes;
+	struct cman_nodelist table = inc->sm->config.nodes;
 
 	do {
 		edit(sim, inc, &table);
@@ -301,7 +303,7 @@ static void lose_most(struct sim *sim)
 /* False: the table of @inc lacks one of those machines, or it refuses. */
 static bool force(struct sim *sim, struct sim_inc *inc, u64 stay)
 {
-	struct cman_nodes table = inc->sm->config.nodes;
+	struct cman_nodelist table = inc->sm->config.nodes;
 	u32 i;
 
 	if (stay & ~sim_machines(sim, &table, inc->sm->all))
@@ -310,10 +312,10 @@ static bool force(struct sim *sim, struct sim_inc *inc, u64 stay)
 		struct cman_node *node = &table.node[i];
 
 		if (stay & sim_machines(sim, &table, cman_bit(i)))
-			node->standing = CMAN_IN;
-		else if (node->standing == CMAN_IN)
-			node->standing = CMAN_REMOVED;
-		node->votes = node->standing == CMAN_IN;
+			node->state = CMAN_NODE_ACTIVE;
+		else if (node->state == CMAN_NODE_ACTIVE)
+			node->state = CMAN_NODE_REMOVED;
+		node->votes = node->state == CMAN_NODE_ACTIVE;
 	}
 	return !ask(sim, inc, &table, true);
 }
@@ -321,24 +323,24 @@ static bool force(struct sim *sim, struct sim_inc *inc, u64 stay)
 /* The person has looked: no other machine runs, and what they had queued has landed. */
 static void save_rest(struct sim *sim, struct sim_inc *inc)
 {
-	u64 number = inc->sm->config.nodes.number;
+	u64 number = inc->sm->config.nodes.version;
 
 	if (!force(sim, inc, in_service(sim)))
 		return;
 	model_cover("forced table", 1);
-	model_cover("outdated table forced", number < sim->newest.number);
+	model_cover("outdated table forced", number < sim->newest.version);
 	model_cover("joint table forced", number % 2);
-	sim->wipes |= number < sim->newest.number;
+	sim->wipes |= number < sim->newest.version;
 	sim->away_ms = sim->now;
-	if (!sim->forced || inc->table.number < sim->forced)
-		sim->forced = inc->table.number;
+	if (!sim->forced || inc->table.version < sim->forced)
+		sim->forced = inc->table.version;
 }
 
 static void break_tie(struct sim *sim, struct sim_inc *inc)
 {
-	const struct cman_nodes *table = &inc->sm->config.nodes;
+	const struct cman_nodelist *table = &inc->sm->config.nodes;
 
-	if (force(sim, inc, sim_machines(sim, table, cman_welcome(table))))
+	if (force(sim, inc, sim_machines(sim, table, cman_eligible_nodes(table))))
 		model_cover("tie of joint tables", 1);
 }
 
@@ -350,7 +352,7 @@ static bool waits_for_itself(const struct sim *sim, const struct sim_inc *inc)
 
 	for (i = 0; i < core->nr_fences; i++)
 		if (core->fences[i].nodeid == nodeid_of(sim, inc->node) && !core->fences[i].fenced)
-			return inc->sm->welcome == cman_self(inc->sm);
+			return inc->sm->eligible == cman_self(inc->sm);
 	return false;
 }
 
@@ -359,7 +361,8 @@ static void help(struct sim *sim, struct sim_inc *inc)
 {
 	u32 node = inc->node;
 
-	if (inc->sm->role == CMAN_ROLE_SEEKING && inc->sm->form.said.what == CMAN_FORM_TIE) {
+	if (inc->sm->role == CMAN_ROLE_DISCOVERING &&
+	    inc->sm->bootstrap.reported.reason == CMAN_FORM_TIE) {
 		break_tie(sim, inc);
 	} else if (waits_for_itself(sim, inc)) {
 		model_cover("last node restarted by hand", 1);
@@ -371,11 +374,11 @@ static void help(struct sim *sim, struct sim_inc *inc)
 /* A person calls all others off, on a node that cannot know better yet. */
 static void force_blindly(struct sim *sim, struct sim_inc *inc)
 {
-	struct cman_nodes table = inc->sm->config.nodes;
+	struct cman_nodelist table = inc->sm->config.nodes;
 	u32 i;
 
 	cman_for_each(i, inc->sm->all) {
-		table.node[i].standing = i == inc->sm->self ? CMAN_IN : CMAN_REMOVED;
+		table.node[i].state = i == inc->sm->self ? CMAN_NODE_ACTIVE : CMAN_NODE_REMOVED;
 		table.node[i].votes = i == inc->sm->self;
 	}
 	if (!ask(sim, inc, &table, true))
@@ -409,7 +412,7 @@ static bool is_at_work(const struct sim_inc *inc)
 /* The last of 15 leaves, and is switched off. Then a 16th is added. */
 static void add_without_last(struct sim *sim, struct sim_inc *first, struct sim_inc *last)
 {
-	struct cman_nodes table = first->sm->config.nodes;
+	struct cman_nodelist table = first->sm->config.nodes;
 
 	if (is_at_work(last))
 		sim_post(sim, SIM_LEAVE, sim->now)->inc = last->id;
@@ -422,12 +425,12 @@ static void add_without_last(struct sim *sim, struct sim_inc *first, struct sim_
 
 static void start_with_first_table(struct sim *sim, u32 node)
 {
-	struct cman_nodes *disk = &sim->machines[node].disk;
+	struct cman_nodelist *disk = &sim->machines[node].disk;
 	u32 i;
 
 	memset(disk, 0, sizeof(*disk));
 	for (i = 0; i < MANY; i++)
-		cman_nodes_add(disk, nodeid_of(sim, i), 1);
+		cman_nodelist_add(disk, nodeid_of(sim, i), 1);
 	sim_boot(sim, node);
 	sim_rejoin(sim, node);
 }
@@ -451,11 +454,11 @@ static void come_back(struct sim *sim, struct sim_inc *last)
 static void late_comer(struct sim *sim)
 {
 	struct sim_inc *first = sim_inc_of(sim, 0), *last = sim_inc_of(sim, MANY - 1);
-	u64 number = first->sm->config.nodes.number;
+	u64 number = first->sm->config.nodes.version;
 	u32 i;
 
 	for (i = 0; i < MANY - 1 && number; i++)
-		if (sim_inc_of(sim, i)->sm->quorate.why == CMAN_Q_VOTES)
+		if (sim_inc_of(sim, i)->sm->quorate.reason == CMAN_Q_VOTES)
 			model_fail("node %u has lost its quorum", nodeid_of(sim, i));
 	if (!number)
 		add_without_last(sim, first, last);
@@ -477,7 +480,8 @@ void sim_tables_admin(struct sim *sim)
 		repair(sim);
 	if (!inc || !inc->up || inc->paused_until > sim->now)
 		return;
-	if (sim->now < inc->sm->join.seek_since_ms + 500 && inc->sm->role != CMAN_ROLE_MEMBER) {
+	if (sim->now < inc->sm->join.discovery_start_ms + 500 &&
+	    inc->sm->role != CMAN_ROLE_MEMBER) {
 		force_blindly(sim, inc);
 	} else if (sim->healed) {
 		if (sim->now > sim->heal_at + 30000)

@@ -24,7 +24,7 @@ struct sim_ballot {
 	u64 value;		/* digest */
 	u64 acceptors;		/* sets of nodes */
 	u64 accepted;
-	struct cman_nodes table;	/* by which they count */
+	struct cman_nodelist table;	/* by which they count */
 	u64 ended;		/* the proposer knows that these acceptors have ended */
 	struct sim_ballot *next;
 };
@@ -78,7 +78,7 @@ static void check_later(struct sim *sim, const struct sim_ballot *first,
 {
 	if (first->view != later->view || first->slot != later->slot ||
 	    first->ballot >= later->ballot || later->ended ||
-	    first->value == later->value || later->table.number != first->table.number ||
+	    first->value == later->value || later->table.version != first->table.version ||
 	    !is_chosen(sim, first))
 		return;
 	model_fail("slot %llu is decided, and another value is proposed for it",
@@ -249,7 +249,8 @@ static void sent(struct sim *sim, struct sim_inc *inc,
 }
 
 /* A forced table holds for the proposals that are under way. */
-static void count_anew(struct sim *sim, const struct sim_inc *inc, const struct cman_nodes *table)
+static void count_anew(struct sim *sim, const struct sim_inc *inc,
+		       const struct cman_nodelist *table)
 {
 	struct sim_ballot *ballot;
 	u32 i;
@@ -268,11 +269,11 @@ void sim_votes(struct sim *sim, struct sim_inc *inc,
 	case CMAN_ACT_SEND:
 		sent(sim, inc, action);
 		break;
-	case CMAN_ACT_TABLE:
-		if (action->table->forced)
-			count_anew(sim, inc, action->table);
-		sim_check_table(sim, inc, action->table);
-		inc->table = *action->table;
+	case CMAN_ACT_STORE_NODELIST:
+		if (action->nodelist->forced)
+			count_anew(sim, inc, action->nodelist);
+		sim_check_table(sim, inc, action->nodelist);
+		inc->table = *action->nodelist;
 		break;
 	case CMAN_ACT_VIEW:
 		if (sim->tables)
@@ -280,11 +281,11 @@ void sim_votes(struct sim *sim, struct sim_inc *inc,
 		in_view(sim, inc, action->view);
 		inc->told++;
 		break;
-	case CMAN_ACT_RECORD:
+	case CMAN_ACT_DELIVER:
 		inc->told++;
 		break;
-	case CMAN_ACT_ASK_ADMIT:
-		inc->asked[sim_node(sim, action->ask_admit.nodeid)] = inc->told;
+	case CMAN_ACT_QUERY_ADMIT:
+		inc->asked[sim_node(sim, action->query_admit.nodeid)] = inc->told;
 		break;
 	default:
 		break;

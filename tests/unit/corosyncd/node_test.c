@@ -29,8 +29,8 @@ static void form_test(void **state)
 	assert_int_equal(kernel(0)->members[2].incarnation, 102);
 	assert_int_equal(kernel(0)->view.expected_votes, 3);
 	assert_int_equal(kernel(0)->view.quorum, 2);
-	assert_int_equal(world.nodes[2]->sm.attest.machine_id[0], 3);
-	assert_int_equal(world.nodes[2]->sm.attest.load_id, 1003);
+	assert_int_equal(world.nodes[2]->sm.join_info.machine_id[0], 3);
+	assert_int_equal(world.nodes[2]->sm.join_info.load_id, 1003);
 	assert_memory_equal(kernel(0)->view.uuid, kernel(2)->view.uuid,
 			    VCS_UUID_LEN);
 }
@@ -567,9 +567,9 @@ static void corosync_inquorate_test(void **state)
 	u64 words;
 
 	world_form(3, false);
-	words = world.nodes[0]->sm.quorate.words;
+	words = world.nodes[0]->sm.quorate.seq;
 	node_corosync_quorate(world.nodes[0], false);
-	assert_int_not_equal(world.nodes[0]->sm.quorate.words, words);
+	assert_int_not_equal(world.nodes[0]->sm.quorate.seq, words);
 	assert_false(kernel(0)->quorate);
 	world_beats(3);
 	assert_false(kernel(0)->quorate);

@@ -18,7 +18,7 @@ static struct world_host *host(u32 n)
 
 static u64 number(u32 n)
 {
-	return world.nodes[n]->sm.config.nodes.number;
+	return world.nodes[n]->sm.config.nodes.version;
 }
 
 static u64 number_on_disk(u32 n)
@@ -28,7 +28,7 @@ static u64 number_on_disk(u32 n)
 	assert_true(table_decode(&config, host(n)->file, host(n)->len, WORLD_GRACE_MS));
 	/* The file overrides two_node of corosync.conf. */
 	assert_false(config.two_node);
-	return config.nodes.number;
+	return config.nodes.version;
 }
 
 static void has_said(u32 n, const char *text)
@@ -81,7 +81,7 @@ static void runs(u64 members, u32 expected_votes)
 
 	cman_for_each(n, members) {
 		assert_int_equal(kernel(n)->evicted, 0);
-		assert_int_equal(kernel(n)->view.nr_members, cman_size(members));
+		assert_int_equal(kernel(n)->view.nr_members, cman_set_weight(members));
 		assert_int_equal(kernel(n)->view.expected_votes, expected_votes);
 		assert_true(kernel(n)->quorate);
 	}
@@ -287,7 +287,7 @@ static void late_write_test(void **state)
 	host(2)->disk_err = 0;
 	world_beats(1);
 	assert_int_equal(number_on_disk(2), 1);
-	assert_true(world.nodes[2]->sm.change.stored <= 2);
+	assert_true(world.nodes[2]->sm.reconfig.stored <= 2);
 	world_beats(1);
 	assert_int_equal(number_on_disk(2), 2);
 }
@@ -354,7 +354,7 @@ static void node_that_has_answered_keeps_its_table_test(void **state)
 	switch_on(3);
 	node_tick(world.nodes[3], 0);
 	node_dispatch(world.nodes[3]);
-	world.nodes[3]->sm.join.answers = 1;
+	world.nodes[3]->sm.join.nr_responses = 1;
 	world_beats(ENOUGH);
 	assert_int_equal(number(3), 0);
 }

@@ -47,14 +47,14 @@ static void good_test(void **state)
 	assert_false(config.reboot_fences);
 	/* The others must wait longer than this node takes to stop. */
 	assert_true(config.hold_ms > TABLE_DEADLINE_MS + GRACE_MS);
-	assert_true(config.one_by_one);
-	assert_true(config.void_records);
-	assert_true(config.at_once);
+	assert_true(config.single_decision);
+	assert_true(config.discard_on_view_change);
+	assert_true(config.early_delivery);
 	assert_true(table_config(&config, &facts, "", GRACE_MS, why));
-	assert_int_equal(config.wait_for_late_ms, 60000);
+	assert_int_equal(config.join_wait_ms, 60000);
 	assert_true(table_config(&config, &facts, "join_wait=5", GRACE_MS,
 				 why));
-	assert_int_equal(config.wait_for_late_ms, 5000);
+	assert_int_equal(config.join_wait_ms, 5000);
 	assert_true(table_config(&config, &facts, "reboot_fences=1", GRACE_MS,
 				 why));
 	assert_true(config.reboot_fences);
@@ -66,18 +66,18 @@ static void digest_test(void **state)
 	u64 digest;
 
 	assert_true(table_config(&config, &facts, "", GRACE_MS, why));
-	digest = config.table_digest;
+	digest = config.nodelist_digest;
 	facts.nodeid = 9;
 	assert_true(table_config(&config, &facts, "", GRACE_MS, why));
-	assert_true(config.table_digest == digest);
+	assert_true(config.nodelist_digest == digest);
 	assert_true(table_config(&config, &facts, "", GRACE_MS + 1, why));
-	assert_false(config.table_digest == digest);
+	assert_false(config.nodelist_digest == digest);
 	other.nodes.node[1].votes = 3;
 	assert_true(table_config(&config, &other, "", GRACE_MS, why));
-	assert_false(config.table_digest == digest);
+	assert_false(config.nodelist_digest == digest);
 	table_add(&facts, 11, 1);
 	assert_true(table_config(&config, &facts, "", GRACE_MS, why));
-	assert_false(config.table_digest == digest);
+	assert_false(config.nodelist_digest == digest);
 }
 
 static void refusals_test(void **state)

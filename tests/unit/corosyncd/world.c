@@ -128,7 +128,7 @@ static void set_quorate(struct vcs_bridge *bridge, bool quorate)
 	const struct node *node = world.nodes[index_of(bridge)];
 
 	/* Only the newest view is quorate, and only if corosync and the members agree. */
-	assert_true(!quorate || (node->corosync_quorate && cman_keep_quorate(&node->sm) &&
+	assert_true(!quorate || (node->corosync_quorate && cman_checkpoint_is_quorate(&node->sm) &&
 				 bridge->view.generation == node->sm.state.generation));
 	if (quorate != bridge->quorate)
 		bridge->nr_changes++;
@@ -388,7 +388,7 @@ static bool env_facts(void *arg, struct corosync_facts *facts)
 	memset(facts, 0, sizeof(*facts));
 	facts->nodeid = kernel->nodeid;
 	facts->two_node = host->nodelist ? host->two_node : world.two_node;
-	cman_for_each(n, host->nodelist ?: cman_below(world.nr))
+	cman_for_each(n, host->nodelist ?: cman_set_below(world.nr))
 		table_add(facts, n + 1, 1 + host->more_votes[n]);
 	return true;
 }
