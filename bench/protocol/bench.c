@@ -232,7 +232,7 @@ static bool is_formed(void)
 }
 
 /* A cluster of so many, in which all are members. Returns after how many ms they were. */
-static u64 form(u64 seed, u32 nr, u32 heartbeat_ms, u32 dead_after)
+static u64 form(u64 seed, u32 nr, u32 heartbeat_ms, u32 dead_threshold)
 {
 	struct node *nodes = bench->nodes;
 	struct cman_config *config;
@@ -252,9 +252,9 @@ static u64 form(u64 seed, u32 nr, u32 heartbeat_ms, u32 dead_after)
 		config->nodes.node[i].votes = 1;
 	}
 	config->heartbeat_ms = heartbeat_ms;
-	config->dead_threshold = dead_after;
+	config->dead_threshold = dead_threshold;
 	config->stall_ms = 30000;
-	config->formation_wait_ms = heartbeat_ms * (dead_after + 5);
+	config->formation_wait_ms = heartbeat_ms * (dead_threshold + 5);
 	config->join_wait_ms = 60000;
 	config->wait_for_all = true;
 	for (i = 0; i < nr; i++)
@@ -344,7 +344,7 @@ static const struct {
 
 struct profile {
 	u32 heartbeat_ms;
-	u32 dead_after;
+	u32 dead_threshold;
 };
 
 /* In how many of the trials a healthy node was put out. */
