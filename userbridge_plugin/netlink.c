@@ -951,7 +951,7 @@ struct genl_family ub_genl_family __ro_after_init = {
 	.netnsok = true,
 	.parallel_ops = true,
 	.module = THIS_MODULE,
-	.pre_doit = vcs_nl_check_rights,
+	.pre_doit = vcs_nl_check_perm,
 	.ops = vcs_userbridge_nl_ops,
 	.n_ops = ARRAY_SIZE(vcs_userbridge_nl_ops),
 };

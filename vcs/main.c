@@ -27,7 +27,7 @@ static int __net_init vcs_net_init(struct net *net)
 	mutex_init(&vn->lock);
 	mutex_init(&vn->event_lock);
 	INIT_LIST_HEAD(&vn->clusters);
-	INIT_LIST_HEAD(&vn->past);
+	INIT_LIST_HEAD(&vn->ended);
 	return vcs_sysfs_net_add(net);
 }
 
@@ -54,48 +54,48 @@ static int __init vcs_module_init(void)
 {
 	int err;
 
-	vcs_load_id_draw();
-	err = vcs_queues_start();
+	vcs_load_id_generate();
+	err = vcs_workqueues_init();
 	if (err)
 		return err;
-	err = vcs_notify_start();
+	err = vcs_notify_init();
 	if (err)
-		goto stop_queues;
+		goto err_workqueues;
 	err = register_pernet_device(&vcs_net_ops);
 	if (err)
-		goto stop_notify;
+		goto err_notify;
 	err = vcs_fence_methods_start();
 	if (err)
-		goto unregister_pernet;
-	err = vcs_machine_start();
+		goto err_pernet;
+	err = vcs_pm_init();
 	if (err)
-		goto stop_methods;
-	err = vcs_netlink_start();
+		goto err_methods;
+	err = vcs_netlink_init();
 	if (err)
-		goto stop_machine;
+		goto err_pm;
 	return 0;
 
-stop_machine:
-	vcs_machine_stop();
-stop_methods:
+err_pm:
+	vcs_pm_exit();
+err_methods:
 	vcs_fence_methods_stop();
-unregister_pernet:
+err_pernet:
 	unregister_pernet_device(&vcs_net_ops);
-stop_notify:
-	vcs_notify_stop();
-stop_queues:
-	vcs_queues_stop();
+err_notify:
+	vcs_notify_exit();
+err_workqueues:
+	vcs_workqueues_exit();
 	return err;
 }
 
 static void __exit vcs_module_exit(void)
 {
-	vcs_netlink_stop();
-	vcs_machine_stop();
+	vcs_netlink_exit();
+	vcs_pm_exit();
 	vcs_fence_methods_stop();
 	unregister_pernet_device(&vcs_net_ops);
-	vcs_notify_stop();
-	vcs_queues_stop();
+	vcs_notify_exit();
+	vcs_workqueues_exit();
 	rcu_barrier();
 }
 

@@ -438,7 +438,7 @@ static void absent_test(struct kunit *test)
 		};
 	fake.nr_departed = FAKE_MEMBERS;
 	fake_step(test);
-	KUNIT_EXPECT_EQ(test, cluster->nr_gone, 0);
+	KUNIT_EXPECT_EQ(test, cluster->nr_departed, 0);
 	fake_end(test, cluster);
 }
 

@@ -162,7 +162,7 @@ int fake_provider_register_with(u32 features)
 	INIT_WORK(&fake.deliver, deliver_work);
 	fake_provider.features = features;
 	/* What an earlier test has left behind is not this one's log. */
-	vcs_past_drop_all(vcs_net(&init_net));
+	vcs_ended_drop_all(vcs_net(&init_net));
 	return vcs_register_provider(&fake_provider);
 }
 
@@ -405,7 +405,7 @@ static void newest_entry(struct vcs_cluster *cluster,
 	int i;
 
 	spin_lock_irq(&ring->lock);
-	for (i = 0; i < VCS_LOG_PARTS * VCS_LOG_ENTRIES; i++)
+	for (i = 0; i < VCS_LOG_CATEGORIES * VCS_LOG_ENTRIES; i++)
 		if (ring->entries[i].seq == ring->next - 1)
 			*entry = ring->entries[i];
 	spin_unlock_irq(&ring->lock);

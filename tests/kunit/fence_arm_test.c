@@ -264,7 +264,7 @@ static void unprivileged_join_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_joining(test, "fence=kunit,disks=a,on_eviction=reboot");
 
-	cluster->may_end_machine = false;
+	cluster->may_reboot = false;
 	fake_step_add(test, 1);
 	msleep(SETTLE_MS);
 	KUNIT_EXPECT_TRUE(test, arming && !arming->may_reboot);

@@ -30,7 +30,7 @@ static struct {
 
 static struct vcs_cluster cluster = { .name = "alpha" };
 
-bool vcs_event_fence_listeners(struct net *net)
+bool vcs_event_fence_has_daemon(struct net *net)
 {
 	if (seen.dies) {
 		seen.dies = false;

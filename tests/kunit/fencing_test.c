@@ -336,7 +336,7 @@ static bool gives_up(struct world *world, u32 nodeid)
 	bool gives_up;
 
 	mutex_lock(&cluster->lock);
-	gives_up = cluster->gives_up;
+	gives_up = cluster->self_evict_reason;
 	mutex_unlock(&cluster->lock);
 	return gives_up;
 }

@@ -77,7 +77,7 @@ static void world_changed_locked(struct vcs_cluster *cluster)
 	tell(node_of(cluster)->world);
 }
 
-static const struct vcs_part world_part = {
+static const struct vcs_subsys world_part = {
 	.changed_locked = world_changed_locked,
 };
 
@@ -104,7 +104,7 @@ void vcs_event_fence_cancelled(struct net *net, const char *cluster,
 {
 }
 
-bool vcs_event_fence_listeners(struct net *net)
+bool vcs_event_fence_has_daemon(struct net *net)
 {
 	return false;
 }
@@ -469,7 +469,7 @@ static void setup_node(struct world *world, u32 nodeid)
 	KUNIT_ASSERT_EQ(test, 0, vcs_outbox_setup(cluster));
 	KUNIT_ASSERT_EQ(test, 0, vcs_sync_setup(cluster));
 	KUNIT_ASSERT_EQ(test, 0, vcs_fence_setup(cluster));
-	vcs_part_add(cluster, &world_part);
+	vcs_subsys_add(cluster, &world_part);
 	node->alive = true;
 }
 
@@ -499,7 +499,7 @@ void world_exit(struct kunit *test)
 
 	for (n = world->nodes; n < world->nodes + WORLD_NODES; n++) {
 		stop_node(n);
-		vcs_parts_destroy(&n->cluster);
+		vcs_subsys_destroy_all(&n->cluster);
 		vcs_log_destroy(&n->cluster);
 	}
 	lose_messages(world);
@@ -597,7 +597,7 @@ u32 world_logged(struct vcs_cluster *cluster, const char *words)
 	u32 i, nr = 0;
 
 	spin_lock_irqsave(&log->lock, flags);
-	for (i = 0; i < VCS_LOG_PARTS * VCS_LOG_ENTRIES; i++)
+	for (i = 0; i < VCS_LOG_CATEGORIES * VCS_LOG_ENTRIES; i++)
 		nr += !!strstr(log->entries[i].text, words);
 	spin_unlock_irqrestore(&log->lock, flags);
 	return nr;

@@ -355,14 +355,14 @@ static void note_end(enum vcs_on_eviction policy, const char *cluster,
 
 static void note_ends(struct kunit *test, bool note)
 {
-	static typeof(vcs_end_machine) saved;
+	static typeof(vcs_self_fence) saved;
 
 	if (note) {
-		saved = vcs_end_machine;
-		vcs_end_machine = note_end;
+		saved = vcs_self_fence;
+		vcs_self_fence = note_end;
 		ends = 0;
 	} else {
-		vcs_end_machine = saved;
+		vcs_self_fence = saved;
 	}
 }
 
@@ -395,7 +395,7 @@ static void policy_test(struct kunit *test)
 		unsigned int ends;
 		enum vcs_on_eviction by;
 	} policies[] = {
-		{ "on_eviction=stop", 0, VCS_ON_EVICTION_FREEZE },
+		{ "on_eviction=stop", 0, VCS_ON_EVICTION_STOP },
 		{ "on_eviction=reboot", 1, VCS_ON_EVICTION_REBOOT },
 		{ "on_eviction=panic", 1, VCS_ON_EVICTION_PANIC },
 	};
@@ -438,7 +438,7 @@ static void cannot_stop_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EPERM,
 			vcs_register_listener(cluster, &seat->listener));
 	cluster->options.on_eviction = VCS_ON_EVICTION_DEFAULT;
-	cluster->may_end_machine = false;
+	cluster->may_reboot = false;
 	KUNIT_EXPECT_EQ(test, -EPERM, vcs_register_listener(cluster, &seat->listener));
 	fake_end(test, cluster);
 	note_ends(test, false);
@@ -470,9 +470,9 @@ static void policy_right_test(struct kunit *test)
 	const struct cred *old;
 	struct cred *poor;
 
-	KUNIT_EXPECT_TRUE(test, vcs_may_end_machine(&init_net, true));
-	KUNIT_EXPECT_FALSE(test, vcs_may_end_machine(other_net, true));
-	KUNIT_EXPECT_FALSE(test, vcs_may_end_machine(&init_net, false));
+	KUNIT_EXPECT_TRUE(test, vcs_may_reboot(&init_net, true));
+	KUNIT_EXPECT_FALSE(test, vcs_may_reboot(other_net, true));
+	KUNIT_EXPECT_FALSE(test, vcs_may_reboot(&init_net, false));
 	poor = prepare_creds();
 	KUNIT_ASSERT_NOT_NULL(test, poor);
 	cap_lower(poor->cap_effective, CAP_SYS_BOOT);

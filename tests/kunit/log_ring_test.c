@@ -131,7 +131,7 @@ static u32 times(struct kunit *test, enum vcs_log_code code, const char *text,
 
 	strscpy(entry.text, text, sizeof(entry.text));
 	vcs_log_add(test->priv, &entry);
-	return entry.times;
+	return entry.count;
 }
 
 /* The kernel's log needs to have what is said in a loop only now and then. */

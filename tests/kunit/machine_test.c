@@ -24,13 +24,13 @@ static void note_end(enum vcs_on_eviction how, const char *cluster,
 
 static int tell(struct notifier_block *nb, unsigned long action)
 {
-	typeof(vcs_end_machine) saved = vcs_end_machine;
+	typeof(vcs_self_fence) saved = vcs_self_fence;
 	int ret;
 
 	memset(&end, 0, sizeof(end));
-	vcs_end_machine = note_end;
+	vcs_self_fence = note_end;
 	ret = nb->notifier_call(nb, action, NULL);
-	vcs_end_machine = saved;
+	vcs_self_fence = saved;
 	return ret;
 }
 
@@ -103,7 +103,7 @@ static void continued_test(struct kunit *test)
 
 	for (i = 0; i < ARRAY_SIZE(cases); i++) {
 		cluster = stateful_member(test, cases[i].options);
-		tell(&vcs_continued_notifier, 0);
+		tell(&vcs_vmfork_notifier, 0);
 		KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_EVICTED);
 		KUNIT_EXPECT_EQ(test, end.times, cases[i].times);
 		KUNIT_EXPECT_EQ(test, end.how, cases[i].how);
@@ -121,7 +121,7 @@ static void evicted_continued_test(struct kunit *test)
 
 	vcs_report_evicted(cluster, VCS_LEAVE_REMOVED, NULL);
 	seat_expect(test, seat, "evicted;");
-	tell(&vcs_continued_notifier, 0);
+	tell(&vcs_vmfork_notifier, 0);
 	KUNIT_EXPECT_EQ(test, end.times, 1);
 	let_go(test, cluster);
 }
@@ -141,7 +141,7 @@ static void earlier_test(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, attest.prev_incarnations[1], expected);
 		expected = cluster->incarnation;
 		if (i == 1) {
-			tell(&vcs_continued_notifier, 0);
+			tell(&vcs_vmfork_notifier, 0);
 			expected = 0;
 		}
 		fake_end(test, cluster);
@@ -155,7 +155,7 @@ static void continued_idle_test(struct kunit *test)
 	struct vcs_join_info before, after;
 
 	vcs_cluster_join_info(cluster, &before);
-	tell(&vcs_continued_notifier, 0);
+	tell(&vcs_vmfork_notifier, 0);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	fake_end(test, cluster);
 	KUNIT_EXPECT_EQ(test, end.times, 0);

@@ -268,12 +268,12 @@ static void tried_test(struct kunit *test)
 static int netlink_fence_init(struct kunit *test)
 {
 	memset(&seen, 0, sizeof(seen));
-	return vcs_nl_fence_start_notifier();
+	return vcs_nl_fence_init();
 }
 
 static void netlink_fence_exit(struct kunit *test)
 {
-	vcs_nl_fence_stop_notifier();
+	vcs_nl_fence_exit();
 }
 
 static struct kunit_case cases[] = {

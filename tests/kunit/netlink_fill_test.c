@@ -166,7 +166,7 @@ static void view_test(struct kunit *test)
 	struct vcs_view *view = new_view(test);
 
 	cluster->error = -ECANCELED;
-	cluster->options.overdue_ms = 30000;
+	cluster->options.callback_timeout_ms = 30000;
 	cluster->local_nodeid = 7;
 	cluster->incarnation = 0x8877665544332211;
 	fill(test);

@@ -287,13 +287,13 @@ static void missing_test(struct kunit *test)
 	for (i = 0; i < ARRAY_SIZE(table); i++) {
 		memset(&extack, 0, sizeof(extack));
 		KUNIT_EXPECT_EQ(test, -EINVAL,
-				vcs_nl_need(attrs, &extack, table[i].type));
+				vcs_nl_require(attrs, &extack, table[i].type));
 		KUNIT_EXPECT_NOT_NULL(test, strstr(extack._msg ?: "",
 						   table[i].word));
 	}
 	/* A dump without any attribute has no table of them. */
 	KUNIT_EXPECT_EQ(test, -EINVAL,
-			vcs_nl_need(NULL, &extack, VCS_A_CLUSTER));
+			vcs_nl_require(NULL, &extack, VCS_A_CLUSTER));
 }
 
 static void lookup_test(struct kunit *test)

@@ -13,8 +13,8 @@ static void defaults_test(struct kunit *test)
 	KUNIT_ASSERT_EQ(test, 0, vcs_options_parse(&options, NULL, &rest, bad,
 						   sizeof(bad)));
 	KUNIT_EXPECT_EQ(test, options.on_eviction, VCS_ON_EVICTION_DEFAULT);
-	KUNIT_EXPECT_EQ(test, options.overdue_ms, 30000);
-	KUNIT_EXPECT_EQ(test, options.overdue_policy, VCS_OVERDUE_REPORT);
+	KUNIT_EXPECT_EQ(test, options.callback_timeout_ms, 30000);
+	KUNIT_EXPECT_EQ(test, options.timeout_policy, VCS_TIMEOUT_POLICY_REPORT);
 	KUNIT_EXPECT_EQ(test, options.nr_methods, 2);
 	KUNIT_EXPECT_STREQ(test, options.methods[0], "upcall");
 	KUNIT_EXPECT_STREQ(test, options.methods[1], "manual");
@@ -37,8 +37,8 @@ static void words_test(struct kunit *test)
 					  &rest, NULL, 0));
 	KUNIT_EXPECT_EQ(test, options.on_eviction, VCS_ON_EVICTION_PANIC);
 	KUNIT_EXPECT_EQ(test, options.fence_timeout_ms, 7000);
-	KUNIT_EXPECT_EQ(test, options.overdue_ms, 5000);
-	KUNIT_EXPECT_EQ(test, options.overdue_policy, VCS_OVERDUE_EVICT);
+	KUNIT_EXPECT_EQ(test, options.callback_timeout_ms, 5000);
+	KUNIT_EXPECT_EQ(test, options.timeout_policy, VCS_TIMEOUT_POLICY_EVICT);
 	KUNIT_EXPECT_EQ(test, options.nr_methods, 2);
 	KUNIT_EXPECT_STREQ(test, options.methods[0], "manual");
 	KUNIT_EXPECT_STREQ(test, options.methods[1], "ipmi_2");

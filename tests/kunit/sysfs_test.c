@@ -102,7 +102,7 @@ static u32 in_decision_log(struct vcs_cluster *cluster, const char *words)
 	u32 i, nr = 0;
 
 	spin_lock_irqsave(&log->lock, flags);
-	for (i = 0; i < VCS_LOG_PARTS * VCS_LOG_ENTRIES; i++)
+	for (i = 0; i < VCS_LOG_CATEGORIES * VCS_LOG_ENTRIES; i++)
 		nr += !!strstr(log->entries[i].text, words);
 	spin_unlock_irqrestore(&log->lock, flags);
 	return nr;

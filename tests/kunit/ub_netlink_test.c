@@ -219,10 +219,10 @@ static void claim_test(struct kunit *test)
 	struct vcs_join_info attest;
 
 	world_member(test, 60000);
-	bridged->local_io.does_io = true;
+	bridged->local.may_do_io = true;
 	KUNIT_EXPECT_EQ(test, daemon_claim(&one, 60000), 0);
 	vcs_cluster_join_info(bridged, &attest);
-	bridged->local_io.does_io = false;
+	bridged->local.may_do_io = false;
 	KUNIT_EXPECT_FALSE(test, attest.drained || one.attrs[VCS_UB_A_DRAINED]);
 	KUNIT_EXPECT_EQ(test, one.attrs[VCS_UB_A_LOAD_ID], attest.load_id);
 	KUNIT_EXPECT_EQ(test, one.attrs[VCS_UB_A_PREV_INCARNATIONS], attest.prev_incarnations[0]);
@@ -258,7 +258,7 @@ static void view_is_passed_on_test(struct kunit *test)
 	nla_put_u32(daemon_out, VCS_UB_NODE_A_REASON, VCS_LEAVE_FAILED);
 	nla_nest_end(daemon_out, nest);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), 0);
-	KUNIT_EXPECT_EQ(test, bridged->gone[0].reason, (u32)VCS_LEAVE_FAILED);
+	KUNIT_EXPECT_EQ(test, bridged->departed[0].reason, (u32)VCS_LEAVE_FAILED);
 }
 
 /* The others will fence a node whose leave they have not heard, so it must keep its keys. */

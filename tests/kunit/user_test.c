@@ -321,7 +321,7 @@ static void successor_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EINVAL, listen(other, &another_level));
 	KUNIT_EXPECT_EQ(test, -EINVAL, listen(other, &another_fence));
 	KUNIT_EXPECT_EQ(test, -EINVAL, listen(other, &self_fence));
-	cluster->may_end_machine = false;
+	cluster->may_reboot = false;
 	KUNIT_EXPECT_EQ(test, -EPERM, vcs_user_listen(cluster, "b", &self_fence, other->sock->sk,
 						      PORT, &other->cookie, &other->past));
 	KUNIT_EXPECT_EQ(test, 0, take_part(test, other, true));

@@ -18,7 +18,7 @@
 #include "core/cluster.h"
 #include "debugfs.h"
 
-static struct dentry *folder;
+static struct dentry *debugfs_root;
 
 static int provider_show(struct seq_file *seq, void *unused)
 {
@@ -35,7 +35,7 @@ static int provider_show(struct seq_file *seq, void *unused)
 }
 DEFINE_SHOW_ATTRIBUTE(provider);
 
-void vcs_debug_add(struct vcs_cluster *cluster)
+void vcs_debugfs_add(struct vcs_cluster *cluster)
 {
 	char name[VCS_NAME_MAX + 16];
 
@@ -43,22 +43,22 @@ void vcs_debug_add(struct vcs_cluster *cluster)
 		return;
 	scnprintf(name, sizeof(name), "%s@%u", cluster->name,
 		  vcs_cluster_net(cluster)->ns.inum);
-	cluster->debug = debugfs_create_file_unsafe(name, 0400, folder, cluster,
+	cluster->debug = debugfs_create_file_unsafe(name, 0400, debugfs_root, cluster,
 						    &provider_fops);
 }
 
-void vcs_debug_del(struct vcs_cluster *cluster)
+void vcs_debugfs_del(struct vcs_cluster *cluster)
 {
 	debugfs_remove(cluster->debug);
 	cluster->debug = NULL;
 }
 
-void vcs_debug_start(void)
+void vcs_debugfs_init(void)
 {
-	folder = debugfs_create_dir("vcs", NULL);
+	debugfs_root = debugfs_create_dir("vcs", NULL);
 }
 
-void vcs_debug_stop(void)
+void vcs_debugfs_exit(void)
 {
-	debugfs_remove(folder);
+	debugfs_remove(debugfs_root);
 }

@@ -5,11 +5,11 @@
 
 struct vcs_cluster;
 
-void vcs_debug_start(void);
-void vcs_debug_stop(void);
+void vcs_debugfs_init(void);
+void vcs_debugfs_exit(void);
 /* Best effort. */
-void vcs_debug_add(struct vcs_cluster *cluster);
+void vcs_debugfs_add(struct vcs_cluster *cluster);
 /* Waits for those who are asking the provider. */
-void vcs_debug_del(struct vcs_cluster *cluster);
+void vcs_debugfs_del(struct vcs_cluster *cluster);
 
 #endif /* _VCS_DEBUGFS_H */

@@ -13,7 +13,7 @@
 #include "listing.h"
 
 /* Room for rows that come between counting and copying. */
-#define SLACK	8
+#define SPARE_ROWS	8
 
 #define COLUMN(_row, _member, _attr, _format, _file)			\
 	.file = { .name = (_file), .mode = 0444 },			\
@@ -25,15 +25,15 @@
 void *vcs_listing_rows(const struct vcs_listing *listing, struct vcs_cluster *cluster, u32 *nr)
 {
 	void *rows;
-	u32 room;
+	u32 capacity;
 
 	for (;;) {
-		room = listing->copy(cluster, NULL, 0) + SLACK;
-		rows = kvcalloc(room, listing->row_size, GFP_KERNEL);
+		capacity = listing->copy(cluster, NULL, 0) + SPARE_ROWS;
+		rows = kvcalloc(capacity, listing->row_size, GFP_KERNEL);
 		if (!rows)
 			return NULL;
-		*nr = listing->copy(cluster, rows, room);
-		if (*nr <= room)
+		*nr = listing->copy(cluster, rows, capacity);
+		if (*nr <= capacity)
 			return rows;
 		kvfree(rows);
 	}
@@ -42,7 +42,7 @@ EXPORT_SYMBOL_IF_KUNIT(vcs_listing_rows);
 
 struct provider_copy {
 	struct vcs_provider_info *rows;
-	u32 room;
+	u32 capacity;
 	u32 nr;
 };
 
@@ -51,7 +51,7 @@ static int copy_provider(const struct vcs_provider *provider, u32 in_use, void *
 	struct provider_copy *copy = data;
 	struct vcs_provider_info *to;
 
-	if (copy->nr++ < copy->room) {
+	if (copy->nr++ < copy->capacity) {
 		to = &copy->rows[copy->nr - 1];
 		strscpy(to->name, provider->name, sizeof(to->name));
 		strscpy(to->owner, module_name(provider->owner), sizeof(to->owner));
@@ -61,15 +61,15 @@ static int copy_provider(const struct vcs_provider *provider, u32 in_use, void *
 	return 0;
 }
 
-static u32 copy_providers(struct vcs_cluster *none, void *rows, u32 room)
+static u32 copy_providers(struct vcs_cluster *unused, void *rows, u32 capacity)
 {
-	struct provider_copy copy = { .rows = rows, .room = room };
+	struct provider_copy copy = { .rows = rows, .capacity = capacity };
 
 	vcs_provider_for_each(copy_provider, &copy);
 	return copy.nr;
 }
 
-static void name_provider(const void *row, char *name)
+static void provider_row_name(const void *row, char *name)
 {
 	const struct vcs_provider_info *info = row;
 
@@ -87,7 +87,7 @@ static const struct vcs_column provider_columns[] = {
 const struct vcs_listing vcs_provider_listing = {
 	.row_size = sizeof(struct vcs_provider_info),
 	.copy = copy_providers,
-	.name = name_provider,
+	.name = provider_row_name,
 	.columns = provider_columns,
 };
 EXPORT_SYMBOL_IF_KUNIT(vcs_provider_listing);
@@ -97,7 +97,7 @@ struct node_info {
 	enum vcs_node_state state;
 };
 
-static u32 copy_nodes(struct vcs_cluster *cluster, void *rows, u32 room)
+static u32 copy_nodes(struct vcs_cluster *cluster, void *rows, u32 capacity)
 {
 	struct node_info *to = rows;
 	const struct vcs_view *view;
@@ -106,7 +106,7 @@ static u32 copy_nodes(struct vcs_cluster *cluster, void *rows, u32 room)
 	mutex_lock(&cluster->lock);
 	view = vcs_view_locked(cluster);
 	nr = view ? view->nr_members : 0;
-	for (i = 0; i < min(nr, room); i++) {
+	for (i = 0; i < min(nr, capacity); i++) {
 		to[i].member = view->members[i];
 		to[i].state = cluster->suspects && test_bit(i, cluster->suspects) ?
 			      VCS_NODE_SUSPECT : VCS_NODE_MEMBER;
@@ -116,7 +116,7 @@ static u32 copy_nodes(struct vcs_cluster *cluster, void *rows, u32 room)
 }
 
 /* A node that went and came back keeps its folder. */
-static void name_node(const void *row, char *name)
+static void node_row_name(const void *row, char *name)
 {
 	const struct node_info *info = row;
 
@@ -137,24 +137,24 @@ static const struct vcs_column node_columns[] = {
 const struct vcs_listing vcs_node_listing = {
 	.row_size = sizeof(struct node_info),
 	.copy = copy_nodes,
-	.name = name_node,
+	.name = node_row_name,
 	.columns = node_columns,
 };
 
-static u32 copy_listeners(struct vcs_cluster *cluster, void *rows, u32 room)
+static u32 copy_listeners(struct vcs_cluster *cluster, void *rows, u32 capacity)
 {
 	struct vcs_listener_info *to = rows, info;
 	u32 i;
 
 	mutex_lock(&cluster->lock);
 	for (i = 0; !vcs_listener_info_locked(cluster, i, &info); i++)
-		if (i < room)
+		if (i < capacity)
 			to[i] = info;
 	mutex_unlock(&cluster->lock);
 	return i;
 }
 
-static void name_listener(const void *row, char *name)
+static void listener_row_name(const void *row, char *name)
 {
 	const struct vcs_listener_info *info = row;
 
@@ -174,17 +174,17 @@ static const struct vcs_column listener_columns[] = {
 const struct vcs_listing vcs_listener_listing = {
 	.row_size = sizeof(struct vcs_listener_info),
 	.copy = copy_listeners,
-	.name = name_listener,
+	.name = listener_row_name,
 	.columns = listener_columns,
 };
 EXPORT_SYMBOL_IF_KUNIT(vcs_listener_listing);
 
-static u32 copy_groups(struct vcs_cluster *cluster, void *rows, u32 room)
+static u32 copy_groups(struct vcs_cluster *cluster, void *rows, u32 capacity)
 {
 	u32 nr;
 
 	mutex_lock(&cluster->lock);
-	nr = vcs_groups_info_locked(cluster, rows, room);
+	nr = vcs_groups_info_locked(cluster, rows, capacity);
 	mutex_unlock(&cluster->lock);
 	return nr;
 }
@@ -204,20 +204,20 @@ const struct vcs_listing vcs_group_listing = {
 	.columns = group_columns,
 };
 
-static u32 copy_fences(struct vcs_cluster *cluster, void *rows, u32 room)
+static u32 copy_fences(struct vcs_cluster *cluster, void *rows, u32 capacity)
 {
 	struct vcs_fence_info *to = rows, info;
 	u32 i;
 
 	mutex_lock(&cluster->lock);
 	for (i = 0; !vcs_fence_show_locked(cluster, i, &info); i++)
-		if (i < room)
+		if (i < capacity)
 			to[i] = info;
 	mutex_unlock(&cluster->lock);
 	return i;
 }
 
-static void name_fence(const void *row, char *name)
+static void fence_row_name(const void *row, char *name)
 {
 	const struct vcs_fence_info *info = row;
 
@@ -241,24 +241,24 @@ static const struct vcs_column fence_columns[] = {
 const struct vcs_listing vcs_fence_listing = {
 	.row_size = sizeof(struct vcs_fence_info),
 	.copy = copy_fences,
-	.name = name_fence,
+	.name = fence_row_name,
 	.columns = fence_columns,
 };
 EXPORT_SYMBOL_IF_KUNIT(vcs_fence_listing);
 
-static u32 copy_fence_methods(struct vcs_cluster *cluster, void *rows, u32 room)
+static u32 copy_fence_methods(struct vcs_cluster *cluster, void *rows, u32 capacity)
 {
 	struct vcs_fence_method_info *to = rows;
 	u32 nr = cluster->options.nr_methods, i;
 
 	mutex_lock(&cluster->lock);
-	for (i = 0; i < min(nr, room); i++)
+	for (i = 0; i < min(nr, capacity); i++)
 		vcs_fence_method_info_locked(cluster, i, &to[i]);
 	mutex_unlock(&cluster->lock);
 	return nr;
 }
 
-static void name_fence_method(const void *row, char *name)
+static void fence_method_row_name(const void *row, char *name)
 {
 	const struct vcs_fence_method_info *info = row;
 
@@ -278,6 +278,6 @@ static const struct vcs_column fence_method_columns[] = {
 const struct vcs_listing vcs_fence_method_listing = {
 	.row_size = sizeof(struct vcs_fence_method_info),
 	.copy = copy_fence_methods,
-	.name = name_fence_method,
+	.name = fence_method_row_name,
 	.columns = fence_method_columns,
 };

@@ -37,8 +37,8 @@ struct vcs_column {
 
 struct vcs_listing {
 	size_t row_size;
-	/* Copies at most @room rows, and returns how many there are. */
-	u32 (*copy)(struct vcs_cluster *cluster, void *rows, u32 room);
+	/* Copies at most @capacity rows, and returns how many there are. */
+	u32 (*copy)(struct vcs_cluster *cluster, void *rows, u32 capacity);
 	/* Of the row's folder, in VCS_ROW_NAME_SIZE bytes. */
 	void (*name)(const void *row, char *name);
 	const struct vcs_column *columns;	/* until one without @attr */

@@ -35,50 +35,50 @@
 static char quotes[QUOTE_SLOTS][QUOTE_LEN];
 static atomic_t next_quote;
 
-static const char *quote(const char *before, const char *word,
-			 const char *after)
+static const char *extack_quote(const char *prefix, const char *str,
+				const char *suffix)
 {
 	unsigned int slot = atomic_inc_return(&next_quote);
 	char *to = quotes[slot % QUOTE_SLOTS];
 	char text[QUOTE_LEN];
 
-	snprintf(text, sizeof(text), "%s'%.48s'%s", before, word, after);
+	snprintf(text, sizeof(text), "%s'%.48s'%s", prefix, str, suffix);
 	snprintf(to, QUOTE_LEN, "%-*s", QUOTE_LEN - 1, text);
 	return to;
 }
 
-/* @bad: the word among the options that the core refused, or "" */
-static int join_errno(struct genl_info *info, int err, const char *bad)
+/* @bad_opt: the word among the options that the core refused, or "" */
+static int join_error(struct genl_info *info, int err, const char *bad_opt)
 {
 	struct nlattr *cluster = info->attrs[VCS_A_CLUSTER];
 
 	switch (err) {
 	case -EEXIST:
-		return vcs_nl_refuse(info->extack, cluster, err,
-				     "CLUSTER: this name is in use in this network namespace; leave it first");
+		return vcs_nl_error(info->extack, cluster, err,
+				    "CLUSTER: this name is in use in this network namespace; leave it first");
 	case -EALREADY:
-		return vcs_nl_refuse(info->extack, cluster, err,
-				     "CLUSTER: this node has joined it by the same words already");
+		return vcs_nl_error(info->extack, cluster, err,
+				    "CLUSTER: this node has joined it by the same words already");
 	case -EBUSY:
-		return vcs_nl_refuse(info->extack, cluster, err,
-				     "CLUSTER: stateful listeners of an earlier incarnation have not let go; unmount or stop them");
+		return vcs_nl_error(info->extack, cluster, err,
+				    "CLUSTER: stateful listeners of an earlier incarnation have not let go; unmount or stop them");
 	case -EINVAL:
-		return vcs_nl_refuse(info->extack,
-				     info->attrs[VCS_A_OPTIONS], err,
-				     quote("OPTIONS: ", bad,
-					   " is refused; see vcsctl(8)"));
+		return vcs_nl_error(info->extack,
+				    info->attrs[VCS_A_OPTIONS], err,
+				    extack_quote("OPTIONS: ", bad_opt,
+						 " is refused; see vcsctl(8)"));
 	case -ESHUTDOWN:
-		return vcs_nl_refuse(info->extack, cluster, err,
-				     "CLUSTER: the network namespace is going away; join from another");
+		return vcs_nl_error(info->extack, cluster, err,
+				    "CLUSTER: the network namespace is going away; join from another");
 	default:
 		return err;
 	}
 }
 
 /* request->nodes is to be freed with kvfree(). */
-static int parse_nodes(struct genl_info *info, struct vcs_join_request *request)
+static int join_parse_nodes(struct genl_info *info, struct vcs_join_request *request)
 {
-	int count = vcs_nl_nodes(info, NULL, VCS_MEMBERS_MAX);
+	int count = vcs_nl_parse_nodes(info, NULL, VCS_MEMBERS_MAX);
 	struct vcs_nodelist_entry *nodes;
 
 	if (count <= 0)
@@ -88,20 +88,20 @@ static int parse_nodes(struct genl_info *info, struct vcs_join_request *request)
 		return -ENOMEM;
 	request->nodes = nodes;
 	request->nr_nodes = count;
-	count = vcs_nl_nodes(info, nodes, count);
+	count = vcs_nl_parse_nodes(info, nodes, count);
 	return count < 0 ? count : 0;
 }
 
-static int join_parsed(struct sk_buff *skb, struct genl_info *info)
+static int join_submit(struct sk_buff *skb, struct genl_info *info)
 {
 	struct vcs_join_request request = { 0 };
 	struct nlattr **attrs = info->attrs;
-	char bad[48];
+	char bad_opt[48];
 	int err;
 
-	err = vcs_nl_need(attrs, info->extack, VCS_A_CLUSTER);
+	err = vcs_nl_require(attrs, info->extack, VCS_A_CLUSTER);
 	if (!err)
-		err = vcs_nl_need(attrs, info->extack, VCS_A_PROVIDER);
+		err = vcs_nl_require(attrs, info->extack, VCS_A_PROVIDER);
 	if (err)
 		return err;
 	request.name = nla_data(attrs[VCS_A_CLUSTER]);
@@ -111,16 +111,16 @@ static int join_parsed(struct sk_buff *skb, struct genl_info *info)
 	if (attrs[VCS_A_KEY])
 		request.key = nla_data(attrs[VCS_A_KEY]);
 	if (attrs[VCS_A_NODELIST_BLOB]) {
-		request.image = nla_data(attrs[VCS_A_NODELIST_BLOB]);
-		request.image_len = nla_len(attrs[VCS_A_NODELIST_BLOB]);
+		request.blob = nla_data(attrs[VCS_A_NODELIST_BLOB]);
+		request.blob_len = nla_len(attrs[VCS_A_NODELIST_BLOB]);
 	}
 	/* Of the opener too: a program with more rights may have been handed the socket. */
-	request.sys_boot = netlink_capable(skb, CAP_SYS_BOOT);
+	request.cap_sys_boot = netlink_capable(skb, CAP_SYS_BOOT);
 
-	err = parse_nodes(info, &request);
+	err = join_parse_nodes(info, &request);
 	if (!err) {
-		err = vcs_cluster_join(genl_info_net(info), &request, bad, sizeof(bad));
-		err = join_errno(info, err, bad);
+		err = vcs_cluster_join(genl_info_net(info), &request, bad_opt, sizeof(bad_opt));
+		err = join_error(info, err, bad_opt);
 	}
 	kvfree(request.nodes);
 	return err;
@@ -137,36 +137,36 @@ int vcs_nl_join_doit(struct sk_buff *skb, struct genl_info *info)
 	int err;
 
 	if (info->genlhdr->reserved)
-		err = vcs_nl_refuse(info->extack, NULL, -EINVAL,
-				    "the reserved field of the header must be 0");
+		err = vcs_nl_error(info->extack, NULL, -EINVAL,
+				   "the reserved field of the header must be 0");
 	else
 		err = genlmsg_parse(info->nlhdr, &vcs_genl_family,
 				    info->attrs, VCS_A_MAX, vcs_join_nl_policy,
 				    info->extack);
 	if (!err)
-		err = join_parsed(skb, info);
+		err = join_submit(skb, info);
 	memzero_explicit(genlmsg_data(info->genlhdr),
 			 nlmsg_len(info->nlhdr) - GENL_HDRLEN);
 	return err;
 }
 
-static int leave_errno(struct genl_info *info, int err, bool evicted)
+static int leave_error(struct genl_info *info, int err, bool evicted)
 {
 	struct nlattr *cluster = info->attrs[VCS_A_CLUSTER];
 
 	switch (err) {
 	case -EBUSY:
 		if (evicted)
-			return vcs_nl_refuse(info->extack, cluster, err,
-					     "CLUSTER: this node is out of it already, but a stateful listener has not let go; unmount or stop it");
-		return vcs_nl_refuse(info->extack, cluster, err,
-				     "CLUSTER: something uses it, see vcsctl listeners: unmount or stop that, or use FORCE: then the others fence this node");
+			return vcs_nl_error(info->extack, cluster, err,
+					    "CLUSTER: this node is out of it already, but a stateful listener has not let go; unmount or stop it");
+		return vcs_nl_error(info->extack, cluster, err,
+				    "CLUSTER: something uses it, see vcsctl listeners: unmount or stop that, or use FORCE: then the others fence this node");
 	case -EAGAIN:
-		return vcs_nl_refuse(info->extack, cluster, err,
-				     "CLUSTER: a recovery is under way; try again when it is over, or use FORCE");
+		return vcs_nl_error(info->extack, cluster, err,
+				    "CLUSTER: a recovery is under way; try again when it is over, or use FORCE");
 	case -ESHUTDOWN:
-		return vcs_nl_refuse(info->extack, cluster, err,
-				     "CLUSTER: it is being left already");
+		return vcs_nl_error(info->extack, cluster, err,
+				    "CLUSTER: it is being left already");
 	default:
 		return err;
 	}
@@ -189,40 +189,40 @@ int vcs_nl_leave_doit(struct sk_buff *skb, struct genl_info *info)
 		err = 0;
 	evicted = READ_ONCE(cluster->state) == VCS_CLUSTER_EVICTED;
 	vcs_cluster_put(cluster);
-	return err ? leave_errno(info, err, evicted) : 0;
+	return err ? leave_error(info, err, evicted) : 0;
 }
 
-static int fence_errno(struct genl_info *info, int err)
+static int fence_error(struct genl_info *info, int err)
 {
 	struct nlattr *nodeid = info->attrs[VCS_A_NODEID];
 	struct nlattr *cluster = info->attrs[VCS_A_CLUSTER];
 
 	switch (err) {
 	case -ENOENT:
-		return vcs_nl_refuse(info->extack, nodeid, err,
-				     "NODEID: no such member; GET_NODE lists them");
+		return vcs_nl_error(info->extack, nodeid, err,
+				    "NODEID: no such member; GET_NODE lists them");
 	case -EOPNOTSUPP:
-		return vcs_nl_refuse(info->extack, cluster, err,
-				     "CLUSTER: its provider carries no records, so it cannot fence");
+		return vcs_nl_error(info->extack, cluster, err,
+				    "CLUSTER: its provider carries no records, so it cannot fence");
 	case -ENOTCONN:
-		return vcs_nl_refuse(info->extack, cluster, err,
-				     "CLUSTER: this node is not a member; ask on one that is");
+		return vcs_nl_error(info->extack, cluster, err,
+				    "CLUSTER: this node is not a member; ask on one that is");
 	case -EINVAL:
-		return vcs_nl_refuse(info->extack, nodeid, err,
-				     "NODEID: this is the local node; let it leave, or ask on another member");
+		return vcs_nl_error(info->extack, nodeid, err,
+				    "NODEID: this is the local node; let it leave, or ask on another member");
 	case -EAGAIN:
-		return vcs_nl_refuse(info->extack, nodeid, err,
-				     "NODEID: too many requests are under way; ask again later");
+		return vcs_nl_error(info->extack, nodeid, err,
+				    "NODEID: too many requests are under way; ask again later");
 	case -ESHUTDOWN:
-		return vcs_nl_refuse(info->extack, cluster, err,
-				     "CLUSTER: it is being left; ask on another member");
+		return vcs_nl_error(info->extack, cluster, err,
+				    "CLUSTER: it is being left; ask on another member");
 	default:
 		return err;
 	}
 }
 
 /* The incarnation that the caller means; NULL: it did not say. */
-static const u64 *meant_incarnation(struct genl_info *info, u64 *incarnation)
+static const u64 *optional_incarnation(struct genl_info *info, u64 *incarnation)
 {
 	struct nlattr *attr = info->attrs[VCS_A_INCARNATION];
 
@@ -239,7 +239,7 @@ int vcs_nl_fence_doit(struct sk_buff *skb, struct genl_info *info)
 	u64 incarnation;
 	int err;
 
-	err = vcs_nl_need(info->attrs, info->extack, VCS_A_NODEID);
+	err = vcs_nl_require(info->attrs, info->extack, VCS_A_NODEID);
 	if (err)
 		return err;
 	cluster = vcs_nl_cluster(genl_info_net(info), info->attrs,
@@ -249,41 +249,41 @@ int vcs_nl_fence_doit(struct sk_buff *skb, struct genl_info *info)
 	mutex_lock(&cluster->lock);
 	err = vcs_fence_member_locked(cluster,
 				      nla_get_u32(info->attrs[VCS_A_NODEID]),
-				      meant_incarnation(info, &incarnation),
+				      optional_incarnation(info, &incarnation),
 				      reason ? nla_data(reason) :
 					       "asked for by an administrator");
 	mutex_unlock(&cluster->lock);
 	vcs_cluster_put(cluster);
 	if (err == -ESTALE)
-		return vcs_nl_refuse(info->extack,
-				     info->attrs[VCS_A_INCARNATION], err,
-				     "INCARNATION: another incarnation of this node is the member; GET_NODE lists it");
-	return err ? fence_errno(info, err) : 0;
+		return vcs_nl_error(info->extack,
+				    info->attrs[VCS_A_INCARNATION], err,
+				    "INCARNATION: another incarnation of this node is the member; GET_NODE lists it");
+	return err ? fence_error(info, err) : 0;
 }
 
-static int confirm_errno(struct genl_info *info, int err)
+static int confirm_error(struct genl_info *info, int err)
 {
 	switch (err) {
 	case -EOPNOTSUPP:
-		return vcs_nl_refuse(info->extack, NULL, err,
-				     "the provider cannot form a cluster without a node: take the node out of its configuration");
+		return vcs_nl_error(info->extack, NULL, err,
+				    "the provider cannot form a cluster without a node: take the node out of its configuration");
 	case -EINVAL:
-		return vcs_nl_refuse(info->extack, info->attrs[VCS_A_NODEID],
-				     err, "NODEID: the local node, which is on");
+		return vcs_nl_error(info->extack, info->attrs[VCS_A_NODEID],
+				    err, "NODEID: the local node, which is on");
 	case -EADDRINUSE:
-		return vcs_nl_refuse(info->extack, info->attrs[VCS_A_NODEID],
-				     err,
-				     "NODEID: it speaks, so it is not off; GET_CLUSTER says what is wrong with it");
+		return vcs_nl_error(info->extack, info->attrs[VCS_A_NODEID],
+				    err,
+				    "NODEID: it speaks, so it is not off; GET_CLUSTER says what is wrong with it");
 	case -ENOENT:
-		return vcs_nl_refuse(info->extack, info->attrs[VCS_A_NODEID],
-				     err,
-				     "NODEID: no fence of this node is pending, nor does a join wait for it; GET_FENCE lists them");
+		return vcs_nl_error(info->extack, info->attrs[VCS_A_NODEID],
+				    err,
+				    "NODEID: no fence of this node is pending, nor does a join wait for it; GET_FENCE lists them");
 	case -ESTALE:
-		return vcs_nl_refuse(info->extack,
-				     info->attrs[VCS_A_INCARNATION], err,
-				     "INCARNATION: no fence of this incarnation is pending, but of another one; GET_FENCE lists them");
+		return vcs_nl_error(info->extack,
+				    info->attrs[VCS_A_INCARNATION], err,
+				    "INCARNATION: no fence of this incarnation is pending, but of another one; GET_FENCE lists them");
 	default:
-		return fence_errno(info, err);
+		return fence_error(info, err);
 	}
 }
 
@@ -294,7 +294,7 @@ int vcs_nl_fence_confirm_doit(struct sk_buff *skb, struct genl_info *info)
 	u64 incarnation;
 	int err;
 
-	err = vcs_nl_need(attrs, info->extack, VCS_A_NODEID);
+	err = vcs_nl_require(attrs, info->extack, VCS_A_NODEID);
 	if (err)
 		return err;
 	cluster = vcs_nl_cluster(genl_info_net(info), attrs, info->extack);
@@ -303,10 +303,10 @@ int vcs_nl_fence_confirm_doit(struct sk_buff *skb, struct genl_info *info)
 	mutex_lock(&cluster->lock);
 	err = vcs_fence_confirm_locked(cluster,
 				       nla_get_u32(attrs[VCS_A_NODEID]),
-				       meant_incarnation(info, &incarnation));
+				       optional_incarnation(info, &incarnation));
 	mutex_unlock(&cluster->lock);
 	vcs_cluster_put(cluster);
-	return err ? confirm_errno(info, err) : 0;
+	return err ? confirm_error(info, err) : 0;
 }
 
 int vcs_nl_unfence_done_doit(struct sk_buff *skb, struct genl_info *info)
@@ -315,7 +315,7 @@ int vcs_nl_unfence_done_doit(struct sk_buff *skb, struct genl_info *info)
 	struct vcs_cluster *cluster;
 	int err;
 
-	err = vcs_nl_need(attrs, info->extack, VCS_A_INCARNATION);
+	err = vcs_nl_require(attrs, info->extack, VCS_A_INCARNATION);
 	if (err)
 		return err;
 	cluster = vcs_nl_cluster(genl_info_net(info), attrs, info->extack);
@@ -326,8 +326,8 @@ int vcs_nl_unfence_done_doit(struct sk_buff *skb, struct genl_info *info)
 	mutex_unlock(&cluster->lock);
 	vcs_cluster_put(cluster);
 	if (err)
-		return vcs_nl_refuse(info->extack, attrs[VCS_A_INCARNATION], err,
-				     "INCARNATION: this one is no member");
+		return vcs_nl_error(info->extack, attrs[VCS_A_INCARNATION], err,
+				    "INCARNATION: this one is no member");
 	return 0;
 }
 
@@ -346,7 +346,7 @@ struct genl_family vcs_genl_family __ro_after_init = {
 	.netnsok = true,
 	.parallel_ops = true,
 	.module = THIS_MODULE,
-	.pre_doit = vcs_nl_check_rights,
+	.pre_doit = vcs_nl_check_perm,
 	.resv_start_op = VCS_CMD_JOIN + 1,	/* JOIN is strict by itself */
 	.ops = vcs_nl_ops,
 	.n_ops = ARRAY_SIZE(vcs_nl_ops),
@@ -354,33 +354,33 @@ struct genl_family vcs_genl_family __ro_after_init = {
 	.n_mcgrps = ARRAY_SIZE(vcs_genl_groups),
 };
 
-int vcs_netlink_start(void)
+int vcs_netlink_init(void)
 {
 	int err;
 
-	err = vcs_nl_fence_start_notifier();
+	err = vcs_nl_fence_init();
 	if (err)
 		return err;
-	err = vcs_nl_user_start_notifier();
+	err = vcs_nl_listener_init();
 	if (err)
-		goto stop_fence;
+		goto err_fence;
 	err = genl_register_family(&vcs_genl_family);
 	if (err)
-		goto stop_user;
+		goto err_listener;
 	return 0;
 
-stop_user:
-	vcs_nl_user_stop_notifier();
-stop_fence:
-	vcs_nl_fence_stop_notifier();
+err_listener:
+	vcs_nl_listener_exit();
+err_fence:
+	vcs_nl_fence_exit();
 	return err;
 }
 
-void vcs_netlink_stop(void)
+void vcs_netlink_exit(void)
 {
 	genl_unregister_family(&vcs_genl_family);
-	vcs_nl_user_stop_notifier();
-	vcs_nl_fence_stop_notifier();
+	vcs_nl_listener_exit();
+	vcs_nl_fence_exit();
 }
 
 /* Opening the family by name loads the module. */

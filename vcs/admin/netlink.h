@@ -16,27 +16,27 @@ enum vcs_nl_group {
 
 extern struct genl_family vcs_genl_family;
 
-int vcs_netlink_start(void);
-void vcs_netlink_stop(void);
+int vcs_netlink_init(void);
+void vcs_netlink_exit(void);
 
 /* netlink_attr.c */
 /* Sets the text and the attribute it is about; returns @err. */
-int vcs_nl_refuse(struct netlink_ext_ack *extack, const struct nlattr *attr,
-		  int err, const char *text);
+int vcs_nl_error(struct netlink_ext_ack *extack, const struct nlattr *attr,
+		 int err, const char *text);
 /* -EINVAL and a text that names @type when it is not in @attrs. */
-int vcs_nl_need(struct nlattr **attrs, struct netlink_ext_ack *extack,
-		enum vcs_attr type);
+int vcs_nl_require(struct nlattr **attrs, struct netlink_ext_ack *extack,
+		   enum vcs_attr type);
 /* The cluster that VCS_A_CLUSTER names, held; an ERR_PTR with its text. */
 struct vcs_cluster *vcs_nl_cluster(struct net *net, struct nlattr **attrs,
 				   struct netlink_ext_ack *extack);
 /* The same, to be shown: where there is none, the one that ended last. */
-struct vcs_cluster *vcs_nl_cluster_or_past(struct net *net,
-					   struct nlattr **attrs,
-					   struct netlink_ext_ack *extack);
+struct vcs_cluster *vcs_nl_cluster_or_ended(struct net *net,
+					    struct nlattr **attrs,
+					    struct netlink_ext_ack *extack);
 
 /* netlink_nodelist.c */
 /* The NODEs of a request: how many, or an error. @nodes is all zero; NULL: count them. */
-int vcs_nl_nodes(struct genl_info *info, struct vcs_nodelist_entry *nodes, u32 max);
+int vcs_nl_parse_nodes(struct genl_info *info, struct vcs_nodelist_entry *nodes, u32 max);
 
 /* netlink_fill.c */
 int vcs_nl_fill_log(struct sk_buff *skb, const struct vcs_log_entry *entry);
@@ -44,13 +44,13 @@ int vcs_nl_fill_cluster_locked(struct sk_buff *skb,
 			       struct vcs_cluster *cluster);
 
 /* netlink_fence.c */
-int vcs_nl_fence_start_notifier(void);
-void vcs_nl_fence_stop_notifier(void);
+int vcs_nl_fence_init(void);
+void vcs_nl_fence_exit(void);
 
 /* netlink_listener.c */
 int vcs_nl_listener_ready(struct net *net, u32 port, const char *cluster,
 			  const char *listener);
-int vcs_nl_user_start_notifier(void);
-void vcs_nl_user_stop_notifier(void);
+int vcs_nl_listener_init(void);
+void vcs_nl_listener_exit(void);
 
 #endif /* _VCS_NETLINK_H */

@@ -10,7 +10,7 @@
 #include "membership/leave.h"
 
 /* What a text attribute may be, and what is said when it is not. */
-struct text_rule {
+struct string_rule {
 	size_t max;
 	bool (*allowed)(char c);
 	const char *bad_length;
@@ -18,68 +18,68 @@ struct text_rule {
 	bool nonempty;
 };
 
-static bool name_char(char c)
+static bool is_name_char(char c)
 {
 	return isascii(c) && (isalnum(c) || strchr("._-", c));
 }
 
-static bool listener_char(char c)
+static bool is_listener_char(char c)
 {
-	return name_char(c) || c == ':';
+	return is_name_char(c) || c == ':';
 }
 
-static bool provider_char(char c)
+static bool is_provider_char(char c)
 {
 	return isascii(c) && (islower(c) || isdigit(c) || strchr("_-", c));
 }
 
 /* Bytes above 127 may be UTF-8 and go through. */
-static bool text_char(char c)
+static bool is_text_char(char c)
 {
 	return (unsigned char)c >= ' ' && c != 0x7f;
 }
 
-static const struct text_rule text_rules[VCS_A_MAX + 1] = {
+static const struct string_rule string_rules[VCS_A_MAX + 1] = {
 	[VCS_A_CLUSTER] = {
-		VCS_NAME_MAX, name_char,
+		VCS_NAME_MAX, is_name_char,
 		"CLUSTER must be 1 to 31 characters",
 		"CLUSTER: use letters, digits, '.', '_' and '-' only", .nonempty = true,
 	},
 	[VCS_A_PROVIDER] = {
-		VCS_NAME_MAX, provider_char,
+		VCS_NAME_MAX, is_provider_char,
 		"PROVIDER must be 1 to 31 characters",
 		"PROVIDER: use a-z, 0-9, '_' and '-' only", .nonempty = true,
 	},
 	[VCS_A_OPTIONS] = {
-		VCS_OPTIONS_MAX, text_char,
+		VCS_OPTIONS_MAX, is_text_char,
 		"OPTIONS must be at most " __stringify(VCS_OPTIONS_MAX)
 		" characters",
 		"OPTIONS: control characters are refused",
 	},
 	[VCS_A_LISTENER] = {
-		VCS_LISTENER_NAME_MAX, listener_char,
+		VCS_LISTENER_NAME_MAX, is_listener_char,
 		"LISTENER must be 1 to 80 characters",
 		"LISTENER: use letters, digits, '.', '_', ':' and '-' only", .nonempty = true,
 	},
 	[VCS_A_WAITING_FOR] = {
-		VCS_NAME_MAX, listener_char,
+		VCS_NAME_MAX, is_listener_char,
 		"WAITING_FOR must be at most 31 characters",
 		"WAITING_FOR: use letters, digits, '.', '_', ':' and '-' only",
 	},
 	[VCS_A_REASON] = {
-		VCS_REASON_MAX, text_char,
+		VCS_REASON_MAX, is_text_char,
 		"REASON must be at most 127 characters",
 		"REASON: control characters are refused",
 	},
 	[VCS_A_TEXT] = {
-		VCS_TEXT_MAX, text_char,
+		VCS_TEXT_MAX, is_text_char,
 		"TEXT must be at most 191 characters",
 		"TEXT: control characters are refused",
 	},
 };
 
-int vcs_nl_refuse(struct netlink_ext_ack *extack, const struct nlattr *attr,
-		  int err, const char *text)
+int vcs_nl_error(struct netlink_ext_ack *extack, const struct nlattr *attr,
+		 int err, const char *text)
 {
 	if (extack) {
 		extack->_msg = text;
@@ -90,28 +90,28 @@ int vcs_nl_refuse(struct netlink_ext_ack *extack, const struct nlattr *attr,
 
 int vcs_nl_validate_string(const struct nlattr *attr, struct netlink_ext_ack *extack)
 {
-	const struct text_rule *rule = &text_rules[nla_type(attr)];
+	const struct string_rule *rule = &string_rules[nla_type(attr)];
 	const char *text = nla_data(attr);
 	size_t len = strnlen(text, nla_len(attr));
 	size_t i;
 
 	if (len + 1 != nla_len(attr))
-		return vcs_nl_refuse(extack, attr, -EINVAL,
-				     "a string must end with its only zero byte");
+		return vcs_nl_error(extack, attr, -EINVAL,
+				    "a string must end with its only zero byte");
 	if (len > rule->max || (rule->nonempty && !len))
-		return vcs_nl_refuse(extack, attr, -EINVAL, rule->bad_length);
+		return vcs_nl_error(extack, attr, -EINVAL, rule->bad_length);
 	for (i = 0; i < len; i++)
 		if (!rule->allowed(text[i]))
-			return vcs_nl_refuse(extack, attr, -EINVAL,
-					     rule->bad_char);
+			return vcs_nl_error(extack, attr, -EINVAL,
+					    rule->bad_char);
 	if (nla_type(attr) == VCS_A_CLUSTER &&
 	    (!strcmp(text, ".") || !strcmp(text, "..") || !strcmp(text, "providers")))
-		return vcs_nl_refuse(extack, attr, -EINVAL,
-				     "CLUSTER: '.', '..' and 'providers' are reserved; choose another name");
+		return vcs_nl_error(extack, attr, -EINVAL,
+				    "CLUSTER: '.', '..' and 'providers' are reserved; choose another name");
 	return 0;
 }
 
-static const char *const missing_texts[VCS_A_MAX + 1] = {
+static const char *const missing_attr_msgs[VCS_A_MAX + 1] = {
 	[VCS_A_CLUSTER] = "CLUSTER is missing: give the name of the cluster",
 	[VCS_A_PROVIDER] = "PROVIDER is missing: give the name of a provider",
 	[VCS_A_NODEID] = "NODEID is missing: say which node",
@@ -131,14 +131,14 @@ static const char *const missing_texts[VCS_A_MAX + 1] = {
 	[VCS_A_RESULT] = "RESULT is missing: say what the agent achieved",
 };
 
-int vcs_nl_need(struct nlattr **attrs, struct netlink_ext_ack *extack,
-		enum vcs_attr type)
+int vcs_nl_require(struct nlattr **attrs, struct netlink_ext_ack *extack,
+		   enum vcs_attr type)
 {
 	if (attrs && attrs[type])
 		return 0;
 	NL_SET_ERR_ATTR_MISS(extack, NULL, type);
-	return vcs_nl_refuse(extack, NULL, -EINVAL,
-			     missing_texts[type] ?: "a required attribute is missing");
+	return vcs_nl_error(extack, NULL, -EINVAL,
+			    missing_attr_msgs[type] ?: "a required attribute is missing");
 }
 
 typedef struct vcs_cluster *(*get_fn)(struct net *net, const char *name);
@@ -150,14 +150,14 @@ static struct vcs_cluster *find_cluster(struct net *net, struct nlattr **attrs,
 	struct vcs_cluster *cluster;
 	int err;
 
-	err = vcs_nl_need(attrs, extack, VCS_A_CLUSTER);
+	err = vcs_nl_require(attrs, extack, VCS_A_CLUSTER);
 	if (err)
 		return ERR_PTR(err);
 	cluster = get(net, nla_data(attrs[VCS_A_CLUSTER]));
 	if (cluster)
 		return cluster;
-	vcs_nl_refuse(extack, attrs[VCS_A_CLUSTER], -ENOENT,
-		      "CLUSTER: no cluster of this name in this network namespace; GET_CLUSTER lists them");
+	vcs_nl_error(extack, attrs[VCS_A_CLUSTER], -ENOENT,
+		     "CLUSTER: no cluster of this name in this network namespace; GET_CLUSTER lists them");
 	return ERR_PTR(-ENOENT);
 }
 
@@ -167,9 +167,9 @@ struct vcs_cluster *vcs_nl_cluster(struct net *net, struct nlattr **attrs,
 	return find_cluster(net, attrs, extack, vcs_cluster_get);
 }
 
-struct vcs_cluster *vcs_nl_cluster_or_past(struct net *net,
-					   struct nlattr **attrs,
-					   struct netlink_ext_ack *extack)
+struct vcs_cluster *vcs_nl_cluster_or_ended(struct net *net,
+					    struct nlattr **attrs,
+					    struct netlink_ext_ack *extack)
 {
-	return find_cluster(net, attrs, extack, vcs_past_get);
+	return find_cluster(net, attrs, extack, vcs_cluster_get_or_ended);
 }

@@ -30,10 +30,10 @@ struct dump {
 	u64 log_next;
 	u64 log_end;
 	int err;			/* why there is nothing to show */
-	const char *refusal;
+	const char *errmsg;
 };
 
-static struct dump *dump_of(struct netlink_callback *cb)
+static struct dump *dump_ctx(struct netlink_callback *cb)
 {
 	return (struct dump *)cb->args[0];
 }
@@ -54,13 +54,13 @@ static void dump_free(struct dump *dump)
 
 int vcs_nl_dump_done(struct netlink_callback *cb)
 {
-	if (dump_of(cb))
-		dump_free(dump_of(cb));
+	if (dump_ctx(cb))
+		dump_free(dump_ctx(cb));
 	cb->args[0] = 0;
 	return 0;
 }
 
-static enum vcs_cmd command_of(const struct netlink_callback *cb)
+static enum vcs_cmd dump_cmd(const struct netlink_callback *cb)
 {
 	return ((const struct genlmsghdr *)nlmsg_data(cb->nlh))->cmd;
 }
@@ -82,27 +82,27 @@ static struct dump *dump_begin_cluster(struct netlink_callback *cb)
 
 	if (IS_ERR(dump))
 		return dump;
-	cluster = vcs_nl_cluster_or_past(sock_net(cb->skb->sk),
-					 vcs_dump_attrs(cb), &extack);
+	cluster = vcs_nl_cluster_or_ended(sock_net(cb->skb->sk),
+					  vcs_dump_attrs(cb), &extack);
 	if (!IS_ERR(cluster)) {
 		dump->cluster = cluster;
 		return dump;
 	}
 	dump->err = PTR_ERR(cluster);
-	dump->refusal = extack._msg;
+	dump->errmsg = extack._msg;
 	return dump;
 }
 
-static int dump_refuse(struct netlink_callback *cb)
+static int dump_error(struct netlink_callback *cb)
 {
-	return vcs_nl_refuse(cb->extack, NULL, dump_of(cb)->err,
-			     dump_of(cb)->refusal);
+	return vcs_nl_error(cb->extack, NULL, dump_ctx(cb)->err,
+			    dump_ctx(cb)->errmsg);
 }
 
 /* A start that fails is not followed by done. */
-static int dump_begun(struct netlink_callback *cb, bool good)
+static int dump_start_result(struct netlink_callback *cb, bool allocated)
 {
-	if (good)
+	if (allocated)
 		return 0;
 	vcs_nl_dump_done(cb);
 	return -ENOMEM;
@@ -116,10 +116,10 @@ static int dump_one(struct sk_buff *skb, struct netlink_callback *cb, fill_fn fi
 	int err;
 
 	hdr = genlmsg_put(skb, NETLINK_CB(cb->skb).portid, cb->nlh->nlmsg_seq,
-			  &vcs_genl_family, NLM_F_MULTI, command_of(cb));
+			  &vcs_genl_family, NLM_F_MULTI, dump_cmd(cb));
 	if (!hdr)
 		return -EMSGSIZE;
-	err = fill(skb, dump_of(cb), index);
+	err = fill(skb, dump_ctx(cb), index);
 	if (err)
 		genlmsg_cancel(skb, hdr);
 	else
@@ -129,11 +129,11 @@ static int dump_one(struct sk_buff *skb, struct netlink_callback *cb, fill_fn fi
 
 static int dump_all(struct sk_buff *skb, struct netlink_callback *cb, fill_fn fill)
 {
-	struct dump *dump = dump_of(cb);
+	struct dump *dump = dump_ctx(cb);
 	int err;
 
 	if (dump->err)
-		return dump_refuse(cb);
+		return dump_error(cb);
 	for (; dump->next < dump->nr; dump->next++) {
 		err = dump_one(skb, cb, fill, dump->next);
 		if (err)
@@ -155,16 +155,16 @@ static const struct vcs_listing *const listings[] = {
 
 int vcs_nl_listing_start(struct netlink_callback *cb)
 {
-	struct dump *dump = command_of(cb) == VCS_CMD_GET_PROVIDER ?
+	struct dump *dump = dump_cmd(cb) == VCS_CMD_GET_PROVIDER ?
 			    dump_begin(cb) : dump_begin_cluster(cb);
 
 	if (IS_ERR(dump))
 		return PTR_ERR(dump);
 	if (dump->err)
 		return 0;
-	dump->listing = listings[command_of(cb)];
+	dump->listing = listings[dump_cmd(cb)];
 	dump->rows = vcs_listing_rows(dump->listing, dump->cluster, &dump->nr);
-	return dump_begun(cb, dump->rows);
+	return dump_start_result(cb, dump->rows);
 }
 
 static int put_column(struct sk_buff *skb, const struct vcs_column *column, const void *row)
@@ -223,8 +223,8 @@ int vcs_nl_get_cluster_doit(struct sk_buff *skb, struct genl_info *info)
 	void *hdr;
 	int err;
 
-	cluster = vcs_nl_cluster_or_past(genl_info_net(info), info->attrs,
-					 info->extack);
+	cluster = vcs_nl_cluster_or_ended(genl_info_net(info), info->attrs,
+					  info->extack);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 
@@ -272,27 +272,27 @@ int vcs_nl_cluster_start(struct netlink_callback *cb)
 	struct list_head *list = &vn->clusters;
 	struct vcs_cluster *cluster;
 	struct dump *dump;
-	u32 room;
+	u32 capacity;
 
 	dump = dump_begin(cb);
 	if (IS_ERR(dump))
 		return PTR_ERR(dump);
 	if (attrs && attrs[VCS_A_CLUSTER]) {
 		dump->err = -EINVAL;
-		dump->refusal = "CLUSTER: a dump shows all; for one, leave NLM_F_DUMP out";
+		dump->errmsg = "CLUSTER: a dump shows all; for one, leave NLM_F_DUMP out";
 		return 0;
 	}
 	if (attrs && attrs[VCS_A_ENDED])
-		list = &vn->past;
-	room = count_clusters(vn, list);
-	dump->clusters = kvcalloc(room + 1, sizeof(*dump->clusters),
+		list = &vn->ended;
+	capacity = count_clusters(vn, list);
+	dump->clusters = kvcalloc(capacity + 1, sizeof(*dump->clusters),
 				  GFP_KERNEL);
 	if (!dump->clusters)
-		return dump_begun(cb, false);
+		return dump_start_result(cb, false);
 
 	mutex_lock(&vn->lock);
 	list_for_each_entry(cluster, list, node)
-		if (dump->nr <= room)
+		if (dump->nr <= capacity)
 			dump->clusters[dump->nr++] = vcs_cluster_hold(cluster);
 	mutex_unlock(&vn->lock);
 	return 0;
@@ -335,12 +335,12 @@ int vcs_nl_log_start(struct netlink_callback *cb)
 
 int vcs_nl_get_log_dumpit(struct sk_buff *skb, struct netlink_callback *cb)
 {
-	struct dump *dump = dump_of(cb);
+	struct dump *dump = dump_ctx(cb);
 	struct vcs_log_entry entry;
 	void *hdr;
 
 	if (dump->err)
-		return dump_refuse(cb);
+		return dump_error(cb);
 	while (vcs_log_read(dump->cluster, dump->log_next, &entry) &&
 	       entry.seq < dump->log_end) {
 		hdr = genlmsg_put(skb, NETLINK_CB(cb->skb).portid,

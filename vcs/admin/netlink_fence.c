@@ -106,17 +106,17 @@ static int fill_ticket(struct sk_buff *skb, const char *cluster,
 	return 0;
 }
 
-static int accept_errno(struct genl_info *info, int err)
+static int accept_error(struct genl_info *info, int err)
 {
 	struct nlattr *attr = info->attrs[VCS_A_REQUEST];
 
 	switch (err) {
 	case -ENOENT:
-		return vcs_nl_refuse(info->extack, attr, err,
-				     "REQUEST: nothing to do; the request is over or was never announced here");
+		return vcs_nl_error(info->extack, attr, err,
+				    "REQUEST: nothing to do; the request is over or was never announced here");
 	case -EBUSY:
-		return vcs_nl_refuse(info->extack, attr, err,
-				     "REQUEST: another daemon has it; wait for the next FENCE_READY");
+		return vcs_nl_error(info->extack, attr, err,
+				    "REQUEST: another daemon has it; wait for the next FENCE_READY");
 	default:
 		return err;
 	}
@@ -135,7 +135,7 @@ static void accept_undo(struct net *net, const char *cluster, u32 owner,
 }
 
 static void log_attempt(struct genl_info *info, u32 nodeid, u64 incarnation,
-			const char *words)
+			const char *text)
 {
 	const struct nlattr *result = info->attrs[VCS_A_RESULT];
 	bool success = result && nla_get_u32(result) == VCS_FENCE_SUCCESS;
@@ -146,7 +146,7 @@ static void log_attempt(struct genl_info *info, u32 nodeid, u64 incarnation,
 	if (!cluster)
 		return;
 	vcs_log(cluster, success ? VCS_LOG_FENCE_SUCCESS : VCS_LOG_FENCE_ATTEMPT, nodeid,
-		incarnation, "upcall: %s", words);
+		incarnation, "upcall: %s", text);
 	vcs_cluster_put(cluster);
 }
 
@@ -160,9 +160,9 @@ int vcs_nl_fence_accept_doit(struct sk_buff *skb, struct genl_info *info)
 	u32 owner;
 	int err;
 
-	err = vcs_nl_need(info->attrs, info->extack, VCS_A_CLUSTER);
+	err = vcs_nl_require(info->attrs, info->extack, VCS_A_CLUSTER);
 	if (!err)
-		err = vcs_nl_need(info->attrs, info->extack, VCS_A_REQUEST);
+		err = vcs_nl_require(info->attrs, info->extack, VCS_A_REQUEST);
 	if (err)
 		return err;
 	cluster = nla_data(info->attrs[VCS_A_CLUSTER]);
@@ -184,7 +184,7 @@ int vcs_nl_fence_accept_doit(struct sk_buff *skb, struct genl_info *info)
 				      timeout ? nla_get_u32(timeout) : 0,
 				      &ticket);
 	if (err) {
-		err = accept_errno(info, err);
+		err = accept_error(info, err);
 		goto free_reply;
 	}
 	err = fill_ticket(reply, cluster, &ticket);
@@ -207,28 +207,28 @@ free_reply:
 	return err;
 }
 
-static int done_errno(struct genl_info *info, int err)
+static int done_error(struct genl_info *info, int err)
 {
 	switch (err) {
 	case -ENOENT:
 	case -ESTALE:
-		return vcs_nl_refuse(info->extack, info->attrs[VCS_A_REQUEST],
-				     -ESTALE,
-				     "REQUEST: it is over; the answer came too late and was not used");
+		return vcs_nl_error(info->extack, info->attrs[VCS_A_REQUEST],
+				    -ESTALE,
+				    "REQUEST: it is over; the answer came too late and was not used");
 	case -EPERM:
-		return vcs_nl_refuse(info->extack, info->attrs[VCS_A_COOKIE],
-				     err,
-				     "COOKIE: answer from the socket that accepted, with the cookie it got");
+		return vcs_nl_error(info->extack, info->attrs[VCS_A_COOKIE],
+				    err,
+				    "COOKIE: answer from the socket that accepted, with the cookie it got");
 	default:
 		return err;
 	}
 }
 
 /* What an agent did after all must be found when somebody asks why. */
-static void log_late(struct genl_info *info, u32 owner, const char *text)
+static void log_late_result(struct genl_info *info, u32 owner, const char *text)
 {
 	struct nlattr **attrs = info->attrs;
-	char words[VCS_TEXT_MAX + 1];
+	char msg[VCS_TEXT_MAX + 1];
 	u64 incarnation;
 	u32 nodeid;
 
@@ -237,13 +237,13 @@ static void log_late(struct genl_info *info, u32 owner, const char *text)
 				   nla_get_u64(attrs[VCS_A_COOKIE]), owner,
 				   &nodeid, &incarnation))
 		return;
-	snprintf(words, sizeof(words), "no longer wanted, not used: %s: %s",
+	snprintf(msg, sizeof(msg), "no longer wanted, not used: %s: %s",
 		 vcs_fence_result_str(nla_get_u32(attrs[VCS_A_RESULT])), text);
-	log_attempt(info, nodeid, incarnation, words);
+	log_attempt(info, nodeid, incarnation, msg);
 }
 
 /* The request goes on: people see already now why it takes so long. */
-static int log_try(struct genl_info *info, u32 owner)
+static int log_progress(struct genl_info *info, u32 owner)
 {
 	struct nlattr **attrs = info->attrs;
 	u64 incarnation;
@@ -251,21 +251,21 @@ static int log_try(struct genl_info *info, u32 owner)
 	int err;
 
 	if (!attrs[VCS_A_TEXT])
-		return vcs_nl_need(attrs, info->extack, VCS_A_RESULT);
+		return vcs_nl_require(attrs, info->extack, VCS_A_RESULT);
 	err = vcs_fence_upcall_tried(genl_info_net(info),
 				     nla_data(attrs[VCS_A_CLUSTER]),
 				     nla_get_u64(attrs[VCS_A_REQUEST]),
 				     nla_get_u64(attrs[VCS_A_COOKIE]), owner,
 				     &nodeid, &incarnation);
 	if (err)
-		return done_errno(info, err);
+		return done_error(info, err);
 	log_attempt(info, nodeid, incarnation, nla_data(attrs[VCS_A_TEXT]));
 	return 0;
 }
 
 int vcs_nl_fence_done_doit(struct sk_buff *skb, struct genl_info *info)
 {
-	static const enum vcs_attr needed[] = {
+	static const enum vcs_attr required[] = {
 		VCS_A_CLUSTER, VCS_A_REQUEST, VCS_A_COOKIE,
 	};
 	struct nlattr **attrs = info->attrs;
@@ -273,15 +273,15 @@ int vcs_nl_fence_done_doit(struct sk_buff *skb, struct genl_info *info)
 	const char *text = "";
 	int i, err;
 
-	for (i = 0; i < ARRAY_SIZE(needed); i++) {
-		err = vcs_nl_need(attrs, info->extack, needed[i]);
+	for (i = 0; i < ARRAY_SIZE(required); i++) {
+		err = vcs_nl_require(attrs, info->extack, required[i]);
 		if (err)
 			return err;
 	}
 	if (!owner)
-		return done_errno(info, -EPERM);
+		return done_error(info, -EPERM);
 	if (!attrs[VCS_A_RESULT])
-		return log_try(info, owner);
+		return log_progress(info, owner);
 	if (attrs[VCS_A_TEXT])
 		text = nla_data(attrs[VCS_A_TEXT]);
 	err = vcs_fence_upcall_done(genl_info_net(info),
@@ -290,12 +290,12 @@ int vcs_nl_fence_done_doit(struct sk_buff *skb, struct genl_info *info)
 				    nla_get_u64(attrs[VCS_A_COOKIE]), owner,
 				    nla_get_u32(attrs[VCS_A_RESULT]), text);
 	if (err == -ESTALE)
-		log_late(info, owner, text);
-	return err ? done_errno(info, err) : 0;
+		log_late_result(info, owner, text);
+	return err ? done_error(info, err) : 0;
 }
 
 /* The next acceptor in @net whose socket is dead, taken off the list. */
-static struct acceptor *acceptor_take_dead(struct net *net)
+static struct acceptor *acceptor_unlink_dead(struct net *net)
 {
 	struct acceptor *a;
 
@@ -318,15 +318,15 @@ static void acceptor_free(struct acceptor *a)
 	kfree(a);
 }
 
-static int netlink_event(struct notifier_block *nb, unsigned long event,
-			 void *data)
+static int fence_netlink_notify(struct notifier_block *nb, unsigned long event,
+				void *data)
 {
 	const struct netlink_notify *notify = data;
 	struct acceptor *a;
 
 	if (event != NETLINK_URELEASE || notify->protocol != NETLINK_GENERIC)
 		return NOTIFY_DONE;
-	while ((a = acceptor_take_dead(notify->net))) {
+	while ((a = acceptor_unlink_dead(notify->net))) {
 		vcs_fence_upcall_release(notify->net, a->owner);
 		acceptor_free(a);
 	}
@@ -335,16 +335,16 @@ static int netlink_event(struct notifier_block *nb, unsigned long event,
 }
 
 static struct notifier_block netlink_notifier = {
-	.notifier_call = netlink_event,
+	.notifier_call = fence_netlink_notify,
 };
 
-int vcs_nl_fence_start_notifier(void)
+int vcs_nl_fence_init(void)
 {
 	return netlink_register_notifier(&netlink_notifier);
 }
 
 /* After the family is gone: no ACCEPT can come any more. */
-void vcs_nl_fence_stop_notifier(void)
+void vcs_nl_fence_exit(void)
 {
 	struct acceptor *a, *next;
 

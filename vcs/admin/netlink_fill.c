@@ -13,7 +13,7 @@
 
 #define WAITING_LEN (VCS_LISTENER_NAME_MAX + 16)
 
-static void first_listener_waits(struct vcs_cluster *cluster, char *text)
+static void first_listener_wait_cause(struct vcs_cluster *cluster, char *text)
 {
 	struct vcs_listener_info info;
 	u32 i;
@@ -39,7 +39,7 @@ static u32 first_suspect_locked(struct vcs_cluster *cluster)
 }
 
 /* What keeps the cluster as a whole from going on; "" when nothing does. */
-static void waiting_for_locked(struct vcs_cluster *cluster, char *text)
+static void cluster_wait_cause_locked(struct vcs_cluster *cluster, char *text)
 {
 	u32 suspect = first_suspect_locked(cluster);
 
@@ -71,7 +71,7 @@ static void waiting_for_locked(struct vcs_cluster *cluster, char *text)
 			snprintf(text, WAITING_LEN, "unfence:%s",
 				 vcs_fence_unarmed_locked(cluster));
 		else
-			first_listener_waits(cluster, text);
+			first_listener_wait_cause(cluster, text);
 		break;
 	case VCS_CLUSTER_LEFT:
 		break;
@@ -92,7 +92,7 @@ static int fill_view(struct sk_buff *skb, const struct vcs_view *view)
 }
 
 /* While it runs, REASON is about quorum; otherwise about the state. */
-static const char *reason_locked(const struct vcs_cluster *cluster)
+static const char *cluster_reason_locked(const struct vcs_cluster *cluster)
 {
 	if (cluster->state == VCS_CLUSTER_MEMBER && cluster->quorum_reason[0])
 		return cluster->quorum_reason;
@@ -106,20 +106,20 @@ int vcs_nl_fill_cluster_locked(struct sk_buff *skb,
 	u64 left = vcs_grace_left_locked(cluster);
 	char waiting[WAITING_LEN];
 
-	waiting_for_locked(cluster, waiting);
+	cluster_wait_cause_locked(cluster, waiting);
 	if (nla_put_string(skb, VCS_A_CLUSTER, cluster->name) ||
 	    nla_put_string(skb, VCS_A_PROVIDER, cluster->provider_name) ||
 	    nla_put_u32(skb, VCS_A_STATE, cluster->state) ||
 	    nla_put_u64_64bit(skb, VCS_A_TIME_NS, cluster->state_time_ns,
 			      VCS_A_PAD) ||
 	    nla_put_u8(skb, VCS_A_QUORATE, cluster->quorate) ||
-	    nla_put_string(skb, VCS_A_REASON, reason_locked(cluster)) ||
+	    nla_put_string(skb, VCS_A_REASON, cluster_reason_locked(cluster)) ||
 	    nla_put_u32(skb, VCS_A_LOCAL_NODE, cluster->local_nodeid) ||
 	    nla_put_u64_64bit(skb, VCS_A_INCARNATION, cluster->incarnation,
 			      VCS_A_PAD) ||
 	    nla_put_s32(skb, VCS_A_ERROR, cluster->error) ||
 	    nla_put_string(skb, VCS_A_WAITING_FOR, waiting) ||
-	    nla_put_u32(skb, VCS_A_CALLBACK_TIMEOUT_MS, cluster->options.overdue_ms) ||
+	    nla_put_u32(skb, VCS_A_CALLBACK_TIMEOUT_MS, cluster->options.callback_timeout_ms) ||
 	    (vcs_agent_unfence_pending_locked(cluster) &&
 	     nla_put_flag(skb, VCS_A_AGENT_UNFENCE_PENDING)) ||
 	    (left && nla_put_u64_64bit(skb, VCS_A_GRACE_LEFT_MS, left,

@@ -15,7 +15,7 @@
 #include "netlink.h"
 #include "vcs_address.h"
 
-#define TIMEOUT_MS	10000	/* for another program, when this one has gone */
+#define DEFAULT_CLIENT_TIMEOUT_MS	10000	/* for another program, when this one has gone */
 /* A change with as many members as a group has, and as many that have departed. */
 #define REPLY_MAX	(32 * 1024)
 
@@ -78,79 +78,80 @@ static int put_change(struct sk_buff *skb, const struct vcs_change *change)
 	return err;
 }
 
-static int put_past(struct sk_buff *skb, const struct vcs_user_past *past)
+static int put_last_recovery(struct sk_buff *skb, const struct vcs_user_past *last)
 {
-	int err = put_u64(skb, VCS_A_RECOVERY_SEQ, past->round);
+	int err = put_u64(skb, VCS_A_RECOVERY_SEQ, last->round);
 	u32 i;
 
-	for (i = 0; i < past->nr && !err; i++)
-		err = put_member(skb, past->members[i].nodeid,
-				 past->members[i].incarnation,
+	for (i = 0; i < last->nr && !err; i++)
+		err = put_member(skb, last->members[i].nodeid,
+				 last->members[i].incarnation,
 				 VCS_GROUP_STOPPED, NULL);
 	return err;
 }
 
-static int listen_errno(struct genl_info *info, int err)
+static int listen_error(struct genl_info *info, int err)
 {
 	struct nlattr *cluster = info->attrs[VCS_A_CLUSTER];
 	struct nlattr *listener = info->attrs[VCS_A_LISTENER];
 
 	switch (err) {
 	case -EBUSY:
-		return vcs_nl_refuse(info->extack, listener, err,
-				     "LISTENER: another program of this node takes part under this name");
+		return vcs_nl_error(info->extack, listener, err,
+				    "LISTENER: another program of this node takes part under this name");
 	case -EEXIST:
-		return vcs_nl_refuse(info->extack, listener, err,
-				     "LISTENER: the kernel of this node takes part under this name");
+		return vcs_nl_error(info->extack, listener, err,
+				    "LISTENER: the kernel of this node takes part under this name");
 	case -EINVAL:
-		return vcs_nl_refuse(info->extack, info->attrs[VCS_A_LEVEL] ?: listener,
-				     err, "LEVEL, STORAGE_FENCE_OK: the group has another one");
+		return vcs_nl_error(info->extack, info->attrs[VCS_A_LEVEL] ?: listener,
+				    err, "LEVEL, STORAGE_FENCE_OK: the group has another one");
 	case -EPERM:
-		return vcs_nl_refuse(info->extack, info->attrs[VCS_A_SELF_FENCE],
-				     err,
-				     "SELF_FENCE: the cluster was joined with on_eviction=stop, or without the right to restart the machine");
+		return vcs_nl_error(info->extack, info->attrs[VCS_A_SELF_FENCE],
+				    err,
+				    "SELF_FENCE: the cluster was joined with on_eviction=stop, or without the right to restart the machine");
 	case -ESHUTDOWN:
-		return vcs_nl_refuse(info->extack, cluster, err,
-				     "CLUSTER: this node is out of it, or leaves it");
+		return vcs_nl_error(info->extack, cluster, err,
+				    "CLUSTER: this node is out of it, or leaves it");
 	case -ENOSPC:
-		return vcs_nl_refuse(info->extack, listener, err,
-				     "LISTENER: this node has as many as it may have: see vcsctl listeners");
+		return vcs_nl_error(info->extack, listener, err,
+				    "LISTENER: this node has as many as it may have: see vcsctl listeners");
 	case -EOPNOTSUPP:
-		return vcs_nl_refuse(info->extack, cluster, err,
-				     "CLUSTER: its provider carries no records, so it has no groups");
+		return vcs_nl_error(info->extack, cluster, err,
+				    "CLUSTER: its provider carries no records, so it has no groups");
 	default:
 		return err;
 	}
 }
 
-static u32 number(struct genl_info *info, enum vcs_attr type, u32 otherwise)
+static u32 attr_u32_default(struct genl_info *info, enum vcs_attr type, u32 def)
 {
-	return info->attrs[type] ? nla_get_u32(info->attrs[type]) : otherwise;
+	return info->attrs[type] ? nla_get_u32(info->attrs[type]) : def;
 }
 
-static int listen(struct vcs_cluster *cluster, struct sk_buff *skb,
-		  struct genl_info *info, struct sk_buff *reply, void *hdr,
-		  struct vcs_user_past *past)
+static int listener_attach(struct vcs_cluster *cluster, struct sk_buff *skb,
+			   struct genl_info *info, struct sk_buff *reply, void *hdr,
+			   struct vcs_user_past *last)
 {
 	const struct vcs_user_options options = {
-		.level = number(info, VCS_A_LEVEL, VCS_LEVEL_USER),
+		.level = attr_u32_default(info, VCS_A_LEVEL, VCS_LEVEL_USER),
 		.storage_fence_ok = nla_get_flag(info->attrs[VCS_A_STORAGE_FENCE_OK]),
 		.self_fence = nla_get_flag(info->attrs[VCS_A_SELF_FENCE]),
-		.holds = number(info, VCS_A_DIRTY, 1),
-		.timeout_ms = number(info, VCS_A_CLIENT_TIMEOUT_MS, TIMEOUT_MS),
+		.holds = attr_u32_default(info, VCS_A_DIRTY, 1),
+		.timeout_ms = attr_u32_default(info, VCS_A_CLIENT_TIMEOUT_MS,
+					       DEFAULT_CLIENT_TIMEOUT_MS),
 	};
 	u64 cookie;
 	int err;
 
 	err = vcs_user_listen(cluster, nla_data(info->attrs[VCS_A_LISTENER]),
 			      &options, NETLINK_CB(skb).sk, info->snd_portid,
-			      &cookie, past);
+			      &cookie, last);
 	if (err)
-		return listen_errno(info, err);
+		return listen_error(info, err);
 	/* The reply has room for all of it. */
 	err = put_u64(reply, VCS_A_COOKIE, cookie);
 	if (!err)
-		err = put_past(reply, past);
+		err = put_last_recovery(reply, last);
 	genlmsg_end(reply, hdr);
 	return err;
 }
@@ -158,38 +159,38 @@ static int listen(struct vcs_cluster *cluster, struct sk_buff *skb,
 int vcs_nl_listen_doit(struct sk_buff *skb, struct genl_info *info)
 {
 	struct vcs_cluster *cluster;
-	struct vcs_user_past *past;
+	struct vcs_user_past *last;
 	struct sk_buff *reply;
 	void *hdr;
 	int err;
 
-	err = vcs_nl_need(info->attrs, info->extack, VCS_A_LISTENER);
+	err = vcs_nl_require(info->attrs, info->extack, VCS_A_LISTENER);
 	if (err)
 		return err;
 	if (!net_eq(genl_info_net(info), &init_net))
-		return vcs_nl_refuse(info->extack, NULL, -EPERM,
-				     "only in the initial network namespace");
+		return vcs_nl_error(info->extack, NULL, -EPERM,
+				    "only in the initial network namespace");
 	cluster = vcs_nl_cluster(genl_info_net(info), info->attrs,
 				 info->extack);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 	/* All that can fail for want of memory comes first. */
-	past = kzalloc(sizeof(*past), GFP_KERNEL);
+	last = kzalloc(sizeof(*last), GFP_KERNEL);
 	reply = genlmsg_new(NLMSG_GOODSIZE, GFP_KERNEL);
 	hdr = reply ? genlmsg_put_reply(reply, info, &vcs_genl_family, 0,
 					VCS_CMD_LISTEN) : NULL;
-	err = past && hdr ? listen(cluster, skb, info, reply, hdr, past) :
+	err = last && hdr ? listener_attach(cluster, skb, info, reply, hdr, last) :
 			    -ENOMEM;
 	if (err)
 		nlmsg_free(reply);
 	else
 		err = genlmsg_reply(reply, info);
-	kfree(past);
+	kfree(last);
 	vcs_cluster_put(cluster);
 	return err;
 }
 
-static int put_call(const struct vcs_user_call *call, void *arg)
+static int put_callback(const struct vcs_user_call *call, void *arg)
 {
 	struct sk_buff *skb = arg;
 
@@ -207,10 +208,10 @@ static int put_call(const struct vcs_user_call *call, void *arg)
 	return 0;
 }
 
-static int stale(struct genl_info *info)
+static int stale_cookie_error(struct genl_info *info)
 {
-	return vcs_nl_refuse(info->extack, info->attrs[VCS_A_COOKIE], -ESTALE,
-			     "COOKIE: no program of a listener has it: it has left, or stood still for too long");
+	return vcs_nl_error(info->extack, info->attrs[VCS_A_COOKIE], -ESTALE,
+			    "COOKIE: no program of a listener has it: it has left, or stood still for too long");
 }
 
 static int reply_next(struct genl_info *info, u64 cookie, size_t size)
@@ -225,7 +226,7 @@ static int reply_next(struct genl_info *info, u64 cookie, size_t size)
 	hdr = genlmsg_put_reply(reply, info, &vcs_genl_family, 0,
 				VCS_CMD_LISTENER_NEXT);
 	err = hdr ? vcs_user_next(cookie, received ? nla_get_u64(received) : 0,
-				  put_call, reply) : -EMSGSIZE;
+				  put_callback, reply) : -EMSGSIZE;
 	if (err) {
 		nlmsg_free(reply);
 		return err;
@@ -242,19 +243,19 @@ int vcs_nl_listener_next_doit(struct sk_buff *skb, struct genl_info *info)
 	u64 cookie;
 	int err;
 
-	err = vcs_nl_need(info->attrs, info->extack, VCS_A_COOKIE);
+	err = vcs_nl_require(info->attrs, info->extack, VCS_A_COOKIE);
 	if (err)
 		return err;
 	cookie = nla_get_u64(info->attrs[VCS_A_COOKIE]);
 	err = reply_next(info, cookie, NLMSG_GOODSIZE);
 	if (err == -EMSGSIZE)
 		err = reply_next(info, cookie, REPLY_MAX);
-	return err == -ESTALE ? stale(info) : err;
+	return err == -ESTALE ? stale_cookie_error(info) : err;
 }
 
-static int say(struct nlattr **attrs, u64 cookie, enum vcs_listener_op word)
+static int listener_op_dispatch(struct nlattr **attrs, u64 cookie, enum vcs_listener_op op)
 {
-	switch (word) {
+	switch (op) {
 	case VCS_LISTENER_OP_STOPPED:
 		return vcs_user_stopped(cookie);
 	case VCS_LISTENER_OP_DONE:
@@ -277,26 +278,26 @@ static int say(struct nlattr **attrs, u64 cookie, enum vcs_listener_op word)
 	return -EINVAL;
 }
 
-static int say_errno(struct genl_info *info, int err)
+static int listener_op_error(struct genl_info *info, int err)
 {
 	struct nlattr **attrs = info->attrs;
 
 	switch (err) {
 	case -ESTALE:
 		if (attrs[VCS_A_RECOVERY_SEQ])
-			return vcs_nl_refuse(info->extack, attrs[VCS_A_RECOVERY_SEQ],
-					     err,
-					     "RECOVERY_SEQ: no start of it is under way: it is over, or void");
-		return stale(info);
+			return vcs_nl_error(info->extack, attrs[VCS_A_RECOVERY_SEQ],
+					    err,
+					    "RECOVERY_SEQ: no start of it is under way: it is over, or void");
+		return stale_cookie_error(info);
 	case -EAGAIN:
-		return vcs_nl_refuse(info->extack, attrs[VCS_A_DATA], err,
-				     "DATA: eight messages are on their way: one has to come back first");
+		return vcs_nl_error(info->extack, attrs[VCS_A_DATA], err,
+				    "DATA: eight messages are on their way: one has to come back first");
 	case -ESHUTDOWN:
-		return vcs_nl_refuse(info->extack, attrs[VCS_A_OP], err,
-				     "OP: the listener has withdrawn, or its node is out of the cluster");
+		return vcs_nl_error(info->extack, attrs[VCS_A_OP], err,
+				    "OP: the listener has withdrawn, or its node is out of the cluster");
 	case -EINVAL:
-		return vcs_nl_refuse(info->extack, attrs[VCS_A_OP], err,
-				     "OP: no stop is under way");
+		return vcs_nl_error(info->extack, attrs[VCS_A_OP], err,
+				    "OP: no stop is under way");
 	default:
 		return err;
 	}
@@ -305,27 +306,27 @@ static int say_errno(struct genl_info *info, int err)
 int vcs_nl_listener_op_doit(struct sk_buff *skb, struct genl_info *info)
 {
 	struct nlattr **attrs = info->attrs;
-	enum vcs_listener_op word;
+	enum vcs_listener_op op;
 	int err;
 
-	err = vcs_nl_need(attrs, info->extack, VCS_A_COOKIE);
+	err = vcs_nl_require(attrs, info->extack, VCS_A_COOKIE);
 	if (!err)
-		err = vcs_nl_need(attrs, info->extack, VCS_A_OP);
+		err = vcs_nl_require(attrs, info->extack, VCS_A_OP);
 	if (err)
 		return err;
-	word = nla_get_u32(attrs[VCS_A_OP]);
-	if (word == VCS_LISTENER_OP_DONE)
-		err = vcs_nl_need(attrs, info->extack, VCS_A_RECOVERY_SEQ);
-	else if (word == VCS_LISTENER_OP_SEND)
-		err = vcs_nl_need(attrs, info->extack, VCS_A_DATA);
-	else if (word == VCS_LISTENER_OP_SET_DIRTY)
-		err = vcs_nl_need(attrs, info->extack, VCS_A_DIRTY);
-	else if (word == VCS_LISTENER_OP_SET_WAITING_FOR)
-		err = vcs_nl_need(attrs, info->extack, VCS_A_WAITING_FOR);
+	op = nla_get_u32(attrs[VCS_A_OP]);
+	if (op == VCS_LISTENER_OP_DONE)
+		err = vcs_nl_require(attrs, info->extack, VCS_A_RECOVERY_SEQ);
+	else if (op == VCS_LISTENER_OP_SEND)
+		err = vcs_nl_require(attrs, info->extack, VCS_A_DATA);
+	else if (op == VCS_LISTENER_OP_SET_DIRTY)
+		err = vcs_nl_require(attrs, info->extack, VCS_A_DIRTY);
+	else if (op == VCS_LISTENER_OP_SET_WAITING_FOR)
+		err = vcs_nl_require(attrs, info->extack, VCS_A_WAITING_FOR);
 	if (err)
 		return err;
-	err = say(attrs, nla_get_u64(attrs[VCS_A_COOKIE]), word);
-	return err ? say_errno(info, err) : 0;
+	err = listener_op_dispatch(attrs, nla_get_u64(attrs[VCS_A_COOKIE]), op);
+	return err ? listener_op_error(info, err) : 0;
 }
 
 int vcs_nl_listener_ready(struct net *net, u32 port, const char *cluster,
@@ -347,8 +348,8 @@ int vcs_nl_listener_ready(struct net *net, u32 port, const char *cluster,
 	return genlmsg_unicast(net, skb, port);
 }
 
-static int netlink_event(struct notifier_block *nb, unsigned long event,
-			 void *data)
+static int listener_netlink_notify(struct notifier_block *nb, unsigned long event,
+				   void *data)
 {
 	const struct netlink_notify *notify = data;
 
@@ -358,15 +359,15 @@ static int netlink_event(struct notifier_block *nb, unsigned long event,
 }
 
 static struct notifier_block netlink_notifier = {
-	.notifier_call = netlink_event,
+	.notifier_call = listener_netlink_notify,
 };
 
-int vcs_nl_user_start_notifier(void)
+int vcs_nl_listener_init(void)
 {
 	return netlink_register_notifier(&netlink_notifier);
 }
 
-void vcs_nl_user_stop_notifier(void)
+void vcs_nl_listener_exit(void)
 {
 	netlink_unregister_notifier(&netlink_notifier);
 }

@@ -18,7 +18,7 @@
 static const struct {
 	int err;
 	const char *text;
-} refusals[] = {
+} nodelist_errors[] = {
 	{ -EOPNOTSUPP, "CLUSTER: its provider has a table of its own; change that one" },
 	{ -ENOTCONN, "CLUSTER: this node is no quorate member; ask on one that is" },
 	{ -ESTALE, "CONFIG_VERSION: there is another one by now; GET_NODELIST has it" },
@@ -35,13 +35,13 @@ static const struct {
 	{ -EIDRM, "this node was removed from the cluster: type the command on one that stays" },
 };
 
-static int refuse(struct genl_info *info, int err)
+static int nodelist_error(struct genl_info *info, int err)
 {
 	size_t i;
 
-	for (i = 0; i < ARRAY_SIZE(refusals); i++)
-		if (refusals[i].err == err)
-			vcs_nl_refuse(info->extack, NULL, err, refusals[i].text);
+	for (i = 0; i < ARRAY_SIZE(nodelist_errors); i++)
+		if (nodelist_errors[i].err == err)
+			vcs_nl_error(info->extack, NULL, err, nodelist_errors[i].text);
 	return err;
 }
 
@@ -53,12 +53,12 @@ static int parse_node(const struct nlattr *nest, struct vcs_nodelist_entry *node
 
 	err = nla_parse_nested(attrs, VCS_A_MAX, nest, vcs_nodelist_entry_nl_policy, extack);
 	if (!err && attrs[VCS_A_HAS_STORED])
-		err = vcs_nl_refuse(extack, attrs[VCS_A_HAS_STORED], -EINVAL,
-				    "HAS_STORED is valid only in a reply");
+		err = vcs_nl_error(extack, attrs[VCS_A_HAS_STORED], -EINVAL,
+				   "HAS_STORED is valid only in a reply");
 	if (!err)
-		err = vcs_nl_need(attrs, extack, VCS_A_NODEID);
+		err = vcs_nl_require(attrs, extack, VCS_A_NODEID);
 	if (!err)
-		err = vcs_nl_need(attrs, extack, VCS_A_ADDRESS);
+		err = vcs_nl_require(attrs, extack, VCS_A_ADDRESS);
 	if (err)
 		return err;
 	node->nodeid = nla_get_u32(attrs[VCS_A_NODEID]);
@@ -70,7 +70,7 @@ static int parse_node(const struct nlattr *nest, struct vcs_nodelist_entry *node
 	return 0;
 }
 
-int vcs_nl_nodes(struct genl_info *info, struct vcs_nodelist_entry *nodes, u32 max)
+int vcs_nl_parse_nodes(struct genl_info *info, struct vcs_nodelist_entry *nodes, u32 max)
 {
 	const struct nlattr *attr;
 	int count = 0, rem, err;
@@ -79,8 +79,8 @@ int vcs_nl_nodes(struct genl_info *info, struct vcs_nodelist_entry *nodes, u32 m
 		if (nla_type(attr) != VCS_A_NODE)
 			continue;
 		if (count == max)
-			return vcs_nl_refuse(info->extack, NULL, -EINVAL,
-					     "NODE: there are more than 1024, or than 64 for a change");
+			return vcs_nl_error(info->extack, NULL, -EINVAL,
+					    "NODE: there are more than 1024, or than 64 for a change");
 		err = nodes ? parse_node(attr, &nodes[count], info->extack) : 0;
 		if (err)
 			return err;
@@ -107,7 +107,7 @@ static struct vcs_cluster *lock_cluster(struct genl_info *info)
 		return cluster;
 	mutex_unlock(&cluster->lock);
 	vcs_cluster_put(cluster);
-	return ERR_PTR(refuse(info, err));
+	return ERR_PTR(nodelist_error(info, err));
 }
 
 static void unlock_cluster(struct vcs_cluster *cluster)
@@ -132,29 +132,30 @@ static bool put_node(struct sk_buff *skb, const struct vcs_nodelist_entry *node)
 	return true;
 }
 
-static bool put_table(struct sk_buff *skb, const struct vcs_nodelist *table)
+static bool put_nodelist(struct sk_buff *skb, const struct vcs_nodelist *nodelist)
 {
-	u64 stored = table->local.stored;
+	u64 stored = nodelist->local.stored;
 	u32 i;
 
-	if (nla_put_u64_64bit(skb, VCS_A_CONFIG_VERSION, table->config_version, VCS_A_PAD) ||
+	if (nla_put_u64_64bit(skb, VCS_A_CONFIG_VERSION, nodelist->config_version, VCS_A_PAD) ||
 	    (stored && nla_put_u64_64bit(skb, VCS_A_STORED_VERSION, stored - 1, VCS_A_PAD)) ||
-	    nla_put_u32(skb, VCS_A_LOCAL_NODE, table->local.nodeid) ||
-	    (table->two_node && nla_put_flag(skb, VCS_A_TWO_NODE)) ||
-	    nla_put_u32(skb, VCS_A_DELAY_MS, table->fence_delay_ms) ||
-	    nla_put_u32(skb, VCS_A_NR_KEYS, table->nr_keys) ||
-	    (table->local.has_key && nla_put(skb, VCS_A_KEY, VCS_KEY_LEN, table->local.key)) ||
-	    nla_put(skb, VCS_A_USER_DATA, table->user_data_len, table->user_data) ||
-	    (table->local.blob_len &&
-	     nla_put(skb, VCS_A_NODELIST_BLOB, table->local.blob_len, table->local.blob)))
+	    nla_put_u32(skb, VCS_A_LOCAL_NODE, nodelist->local.nodeid) ||
+	    (nodelist->two_node && nla_put_flag(skb, VCS_A_TWO_NODE)) ||
+	    nla_put_u32(skb, VCS_A_DELAY_MS, nodelist->fence_delay_ms) ||
+	    nla_put_u32(skb, VCS_A_NR_KEYS, nodelist->nr_keys) ||
+	    (nodelist->local.has_key &&
+	     nla_put(skb, VCS_A_KEY, VCS_KEY_LEN, nodelist->local.key)) ||
+	    nla_put(skb, VCS_A_USER_DATA, nodelist->user_data_len, nodelist->user_data) ||
+	    (nodelist->local.blob_len &&
+	     nla_put(skb, VCS_A_NODELIST_BLOB, nodelist->local.blob_len, nodelist->local.blob)))
 		return false;
-	for (i = 0; i < table->nr_nodes; i++)
-		if (!put_node(skb, &table->nodes[i]))
+	for (i = 0; i < nodelist->nr_nodes; i++)
+		if (!put_node(skb, &nodelist->nodes[i]))
 			return false;
 	return true;
 }
 
-static int reply(struct genl_info *info, const struct vcs_nodelist *table)
+static int nodelist_reply(struct genl_info *info, const struct vcs_nodelist *nodelist)
 {
 	struct sk_buff *skb = genlmsg_new(REPLY_SIZE, GFP_KERNEL);
 	void *hdr;
@@ -162,7 +163,7 @@ static int reply(struct genl_info *info, const struct vcs_nodelist *table)
 	if (!skb)
 		return -ENOMEM;
 	hdr = genlmsg_put_reply(skb, info, &vcs_genl_family, 0, VCS_CMD_GET_NODELIST);
-	if (!hdr || !put_table(skb, table)) {
+	if (!hdr || !put_nodelist(skb, nodelist)) {
 		nlmsg_free(skb);
 		return -EMSGSIZE;
 	}
@@ -170,95 +171,97 @@ static int reply(struct genl_info *info, const struct vcs_nodelist *table)
 	return genlmsg_reply(skb, info);
 }
 
-static int get_table(struct genl_info *info, struct vcs_nodelist *table)
+static int nodelist_get(struct genl_info *info, struct vcs_nodelist *nodelist)
 {
 	struct vcs_cluster *cluster = lock_cluster(info);
 
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
-	cluster->provider->ops->get_nodelist(cluster, table);
+	cluster->provider->ops->get_nodelist(cluster, nodelist);
 	unlock_cluster(cluster);
-	return reply(info, table);
+	return nodelist_reply(info, nodelist);
 }
 
-static int parse_table(struct genl_info *info, struct vcs_nodelist *table)
+static int nodelist_from_attrs(struct genl_info *info, struct vcs_nodelist *nodelist)
 {
 	struct nlattr **attrs = info->attrs;
 	int ret;
 
-	ret = vcs_nl_need(attrs, info->extack, VCS_A_CONFIG_VERSION) ?:
-	      vcs_nl_need(attrs, info->extack, VCS_A_NR_KEYS) ?:
-	      vcs_nl_nodes(info, table->nodes, ARRAY_SIZE(table->nodes));
+	ret = vcs_nl_require(attrs, info->extack, VCS_A_CONFIG_VERSION) ?:
+	      vcs_nl_require(attrs, info->extack, VCS_A_NR_KEYS) ?:
+	      vcs_nl_parse_nodes(info, nodelist->nodes, ARRAY_SIZE(nodelist->nodes));
 	if (ret < 0)
 		return ret;
-	table->nr_nodes = ret;
-	table->config_version = nla_get_u64(attrs[VCS_A_CONFIG_VERSION]);
-	table->two_node = nla_get_flag(attrs[VCS_A_TWO_NODE]);
-	table->nr_keys = nla_get_u32(attrs[VCS_A_NR_KEYS]);
+	nodelist->nr_nodes = ret;
+	nodelist->config_version = nla_get_u64(attrs[VCS_A_CONFIG_VERSION]);
+	nodelist->two_node = nla_get_flag(attrs[VCS_A_TWO_NODE]);
+	nodelist->nr_keys = nla_get_u32(attrs[VCS_A_NR_KEYS]);
 	if (attrs[VCS_A_DELAY_MS])
-		table->fence_delay_ms = nla_get_u32(attrs[VCS_A_DELAY_MS]);
+		nodelist->fence_delay_ms = nla_get_u32(attrs[VCS_A_DELAY_MS]);
 	if (attrs[VCS_A_USER_DATA])
-		table->user_data_len = nla_memcpy(table->user_data, attrs[VCS_A_USER_DATA],
-						  sizeof(table->user_data));
+		nodelist->user_data_len = nla_memcpy(nodelist->user_data, attrs[VCS_A_USER_DATA],
+						     sizeof(nodelist->user_data));
 	return 0;
 }
 
 /* T3: a node that is gone is not fenced at the next formation. */
-static bool forgets_fence_locked(struct vcs_cluster *cluster, const struct vcs_nodelist *table)
+static bool drops_pending_fence_locked(struct vcs_cluster *cluster,
+				       const struct vcs_nodelist *nodelist)
 {
 	const struct vcs_nodelist_entry *node;
 
-	for (node = table->nodes; node < table->nodes + table->nr_nodes; node++)
+	for (node = nodelist->nodes; node < nodelist->nodes + nodelist->nr_nodes; node++)
 		if (node->state == VCS_NODELIST_TOMBSTONE &&
 		    vcs_fence_pending_locked(cluster, node->nodeid))
 			return true;
 	return false;
 }
 
-static int set_table(struct genl_info *info, struct vcs_nodelist *table)
+static int nodelist_set(struct genl_info *info, struct vcs_nodelist *nodelist)
 {
 	bool force = nla_get_flag(info->attrs[VCS_A_FORCE]);
 	struct vcs_cluster *cluster;
 	int err;
 
-	err = parse_table(info, table);
+	err = nodelist_from_attrs(info, nodelist);
 	if (err)
 		return err;
 	cluster = lock_cluster(info);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
-	if (!force && forgets_fence_locked(cluster, table))
+	if (!force && drops_pending_fence_locked(cluster, nodelist))
 		err = -EAGAIN;
 	else
-		err = cluster->provider->ops->set_nodelist(cluster, table, force);
+		err = cluster->provider->ops->set_nodelist(cluster, nodelist, force);
 	if (force && !err)
 		vcs_log(cluster, VCS_LOG_QUORUM, 0, 0,
 			"an administrator of this node states that the nodes which it removes are off");
 	unlock_cluster(cluster);
-	return refuse(info, err);
+	return nodelist_error(info, err);
 }
 
 /* A table is too large for the stack, and has secrets. */
-static int with_table(struct genl_info *info, int (*fn)(struct genl_info *, struct vcs_nodelist *))
+static int with_nodelist_buffer(struct genl_info *info,
+				int (*fn)(struct genl_info *, struct vcs_nodelist *))
 {
-	struct vcs_nodelist *table = kvzalloc(sizeof(*table), GFP_KERNEL);
+	struct vcs_nodelist *nodelist = kvzalloc(sizeof(*nodelist), GFP_KERNEL);
 	int err;
 
-	if (!table)
+	if (!nodelist)
 		return -ENOMEM;
-	err = fn(info, table);
-	kvfree_sensitive(table, sizeof(*table));
+	err = fn(info, nodelist);
+	kvfree_sensitive(nodelist, sizeof(*nodelist));
 	return err;
 }
 
 int vcs_nl_get_nodelist_doit(struct sk_buff *skb, struct genl_info *info)
 {
-	return with_table(info, get_table);
+	return with_nodelist_buffer(info, nodelist_get);
 }
 
 int vcs_nl_set_nodelist_doit(struct sk_buff *skb, struct genl_info *info)
 {
-	return with_table(info, set_table);
+	return with_nodelist_buffer(info, nodelist_set);
 }
 
 int vcs_nl_nodelist_stored_doit(struct sk_buff *skb, struct genl_info *info)
@@ -266,7 +269,7 @@ int vcs_nl_nodelist_stored_doit(struct sk_buff *skb, struct genl_info *info)
 	struct vcs_cluster *cluster;
 	int err;
 
-	err = vcs_nl_need(info->attrs, info->extack, VCS_A_CONFIG_VERSION);
+	err = vcs_nl_require(info->attrs, info->extack, VCS_A_CONFIG_VERSION);
 	if (err)
 		return err;
 	cluster = lock_cluster(info);
@@ -276,5 +279,5 @@ int vcs_nl_nodelist_stored_doit(struct sk_buff *skb, struct genl_info *info)
 						      nla_get_u64(
 							      info->attrs[VCS_A_CONFIG_VERSION]));
 	unlock_cluster(cluster);
-	return refuse(info, err);
+	return nodelist_error(info, err);
 }

@@ -12,9 +12,9 @@
 #include "core/compat.h"
 
 /* The pre_doit of both families; genetlink has checked CAP_NET_ADMIN before. */
-static inline int vcs_nl_check_rights(const struct vcs_genl_op *op,
-				      struct sk_buff *skb,
-				      struct genl_info *info)
+static inline int vcs_nl_check_perm(const struct vcs_genl_op *op,
+				    struct sk_buff *skb,
+				    struct genl_info *info)
 {
 	if (!(op->flags & GENL_ADMIN_PERM) ||
 	    netlink_capable(skb, CAP_SYS_ADMIN))

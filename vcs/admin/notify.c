@@ -13,7 +13,7 @@
  * ring keeps every entry, so printing backs off for repeated messages and is rate-limited per
  * category.
  *
- * Locking: the work does not run after cluster_del(), and the network namespace exists until then.
+ * Locking: the work does not run after notify_cluster_del(), and the network namespace exists until then.
  * vcs_net.event_lock ensures that events are delivered in the order of their sequence numbers.
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
@@ -33,43 +33,43 @@
 #include "notify.h"
 #include "sysfs.h"
 
-#define PERIOD	(10 * HZ)
+#define PRINT_INTERVAL	(10 * HZ)
 
 /* A view of 64 nodes, each of which is fenced, is 200 lines of facts. */
-static struct ratelimit_state limits[VCS_LOG_PARTS] = {
-	[VCS_LOG_PART_FACTS] = RATELIMIT_STATE_INIT(facts, PERIOD, 300),
-	[VCS_LOG_PART_FENCING] = RATELIMIT_STATE_INIT(fencing, PERIOD, 100),
-	[VCS_LOG_PART_JOINS] = RATELIMIT_STATE_INIT(joins, PERIOD, 30),
-	[VCS_LOG_PART_REFUSED] = RATELIMIT_STATE_INIT(refused, PERIOD, 10),
-	[VCS_LOG_PART_REST] = RATELIMIT_STATE_INIT(rest, PERIOD, 100),
+static struct ratelimit_state print_limits[VCS_LOG_CATEGORIES] = {
+	[VCS_LOG_CAT_MEMBERSHIP] = RATELIMIT_STATE_INIT(membership, PRINT_INTERVAL, 300),
+	[VCS_LOG_CAT_FENCING] = RATELIMIT_STATE_INIT(fencing, PRINT_INTERVAL, 100),
+	[VCS_LOG_CAT_LIFECYCLE] = RATELIMIT_STATE_INIT(lifecycle, PRINT_INTERVAL, 30),
+	[VCS_LOG_CAT_REFUSED] = RATELIMIT_STATE_INIT(refused, PRINT_INTERVAL, 10),
+	[VCS_LOG_CAT_OTHER] = RATELIMIT_STATE_INIT(other, PRINT_INTERVAL, 100),
 };
 
-static bool is_bad(enum vcs_log_code code)
+static bool log_code_is_warning(enum vcs_log_code code)
 {
 	return code == VCS_LOG_MEMBER_FAILED || code == VCS_LOG_EVICTED ||
 	       code == VCS_LOG_FENCE_REQUEST || code == VCS_LOG_REFUSED ||
 	       code == VCS_LOG_TIMEOUT;
 }
 
-static void vcs_log_print(const struct vcs_cluster *cluster, const struct vcs_log_entry *entry)
+static void log_entry_print(const struct vcs_cluster *cluster, const struct vcs_log_entry *entry)
 {
-	char node[24] = "", times[24] = "";
+	char node[24] = "", repeats[24] = "";
 
-	if (!is_power_of_2(entry->times) ||
-	    !__ratelimit(&limits[vcs_log_part_of(entry->code)]))
+	if (!is_power_of_2(entry->count) ||
+	    !__ratelimit(&print_limits[vcs_log_code_category(entry->code)]))
 		return;
 	if (entry->nodeid)
 		scnprintf(node, sizeof(node), ", node %u", entry->nodeid);
-	if (entry->times > 1)
-		scnprintf(times, sizeof(times), " (%u times)", entry->times);
-	if (is_bad(entry->code))
+	if (entry->count > 1)
+		scnprintf(repeats, sizeof(repeats), " (%u times)", entry->count);
+	if (log_code_is_warning(entry->code))
 		pr_warn("%s: %s%s: %s%s\n", cluster->name,
 			vcs_log_code_str(entry->code), node, entry->text,
-			times);
+			repeats);
 	else
 		pr_notice("%s: %s%s: %s%s\n", cluster->name,
 			  vcs_log_code_str(entry->code), node, entry->text,
-			  times);
+			  repeats);
 }
 
 /* People wait for nothing here that a leave would have to wait for, too. */
@@ -96,8 +96,8 @@ static int put_u64(struct sk_buff *skb, enum vcs_attr type, u64 value)
 	return nla_put_u64_64bit(skb, type, value, VCS_A_PAD);
 }
 
-static int event_head(struct event *event, struct vcs_cluster *cluster,
-		      enum vcs_event_kind kind, u64 time_ns)
+static int event_put_header(struct event *event, struct vcs_cluster *cluster,
+			    enum vcs_event_kind kind, u64 time_ns)
 {
 	struct sk_buff *skb = event->skb;
 	struct nlattr *attr;
@@ -118,7 +118,7 @@ static int event_head(struct event *event, struct vcs_cluster *cluster,
 }
 
 /* Nobody misses what nobody could hear. */
-static bool has_listeners(struct vcs_cluster *cluster)
+static bool events_have_subscribers(struct vcs_cluster *cluster)
 {
 	return genl_has_listeners(&vcs_genl_family, read_pnet(&cluster->net),
 				  VCS_NL_GROUP_EVENTS);
@@ -128,7 +128,7 @@ static bool has_listeners(struct vcs_cluster *cluster)
 static bool event_begin(struct event *event, struct vcs_cluster *cluster,
 			enum vcs_event_kind kind, u64 time_ns)
 {
-	if (!has_listeners(cluster))
+	if (!events_have_subscribers(cluster))
 		return false;
 	event->net = read_pnet(&cluster->net);
 	event->vn = vcs_net(event->net);
@@ -137,7 +137,7 @@ static bool event_begin(struct event *event, struct vcs_cluster *cluster,
 		events_lost(event->vn, 1);
 		return false;
 	}
-	event->err = event_head(event, cluster, kind, time_ns);
+	event->err = event_put_header(event, cluster, kind, time_ns);
 	return true;
 }
 
@@ -185,74 +185,74 @@ static void event_s32(struct event *event, enum vcs_attr type, s32 value)
 }
 
 /* What belongs to each kind of event: see enum vcs_event_kind. */
-static void put_fact(struct event *event, const struct vcs_fact *fact)
+static void event_put_payload(struct event *event, const struct vcs_queued_event *ev)
 {
-	switch (fact->kind) {
+	switch (ev->kind) {
 	case VCS_EVENT_CLUSTER_STATE:
-		event_u32(event, VCS_A_STATE, fact->state);
-		event_s32(event, VCS_A_ERROR, fact->error);
-		event_string(event, VCS_A_REASON, fact->text);
+		event_u32(event, VCS_A_STATE, ev->state);
+		event_s32(event, VCS_A_ERROR, ev->error);
+		event_string(event, VCS_A_REASON, ev->text);
 		break;
 	case VCS_EVENT_VIEW:
-		event_u64(event, VCS_A_GENERATION, fact->generation);
-		event_u32(event, VCS_A_NR_MEMBERS, fact->nr_members);
+		event_u64(event, VCS_A_GENERATION, ev->generation);
+		event_u32(event, VCS_A_NR_MEMBERS, ev->nr_members);
 		if (!event->err)
 			event->err = nla_put(event->skb, VCS_A_UUID,
 					     VCS_UUID_LEN,
-					     fact->uuid.id);
+					     ev->uuid.id);
 		break;
 	case VCS_EVENT_QUORUM:
 		if (!event->err)
 			event->err = nla_put_u8(event->skb, VCS_A_QUORATE,
-						fact->quorate);
-		event_string(event, VCS_A_REASON, fact->text);
+						ev->quorate);
+		event_string(event, VCS_A_REASON, ev->text);
 		break;
 	case VCS_EVENT_NODE_JOINED:
 	case VCS_EVENT_NODE_LEFT:
 	case VCS_EVENT_NODE_FAILED:
-		event_u32(event, VCS_A_NODEID, fact->nodeid);
-		event_u64(event, VCS_A_INCARNATION, fact->incarnation);
-		event_string(event, VCS_A_REASON, fact->text);
+		event_u32(event, VCS_A_NODEID, ev->nodeid);
+		event_u64(event, VCS_A_INCARNATION, ev->incarnation);
+		event_string(event, VCS_A_REASON, ev->text);
 		break;
 	case VCS_EVENT_SUSPECT:
-		event_u32(event, VCS_A_NODEID, fact->nodeid);
-		event_u32(event, VCS_A_NODE_STATE, fact->node_state);
-		event_string(event, VCS_A_TEXT, fact->text);
+		event_u32(event, VCS_A_NODEID, ev->nodeid);
+		event_u32(event, VCS_A_NODE_STATE, ev->node_state);
+		event_string(event, VCS_A_TEXT, ev->text);
 		break;
 	case VCS_EVENT_FENCE:
-		event_u32(event, VCS_A_NODEID, fact->nodeid);
-		event_u64(event, VCS_A_INCARNATION, fact->incarnation);
-		event_u32(event, VCS_A_FENCE_STATE, fact->fence_state);
-		event_u32(event, VCS_A_ACTOR, fact->actor);
-		event_string(event, VCS_A_TEXT, fact->text);
+		event_u32(event, VCS_A_NODEID, ev->nodeid);
+		event_u64(event, VCS_A_INCARNATION, ev->incarnation);
+		event_u32(event, VCS_A_FENCE_STATE, ev->fence_state);
+		event_u32(event, VCS_A_ACTOR, ev->actor);
+		event_string(event, VCS_A_TEXT, ev->text);
 		break;
 	case VCS_EVENT_LISTENER:
-		event_string(event, VCS_A_LISTENER, fact->listener);
-		event_u32(event, VCS_A_LEVEL, fact->level);
-		event_u32(event, VCS_A_PHASE, fact->phase);
-		event_u64(event, VCS_A_RECOVERY_SEQ, fact->round);
-		event_string(event, VCS_A_WAITING_FOR, fact->text);
+		event_string(event, VCS_A_LISTENER, ev->listener);
+		event_u32(event, VCS_A_LEVEL, ev->level);
+		event_u32(event, VCS_A_PHASE, ev->phase);
+		event_u64(event, VCS_A_RECOVERY_SEQ, ev->recovery_seq);
+		event_string(event, VCS_A_WAITING_FOR, ev->text);
 		break;
 	case VCS_EVENT_LOG:
 		break;
 	}
 }
 
-static unsigned long vcs_nl_send_facts(struct vcs_cluster *cluster)
+static unsigned long send_queued_events(struct vcs_cluster *cluster)
 {
-	struct vcs_fact fact;
+	struct vcs_queued_event ev;
 	unsigned long kinds = 0;
 	struct event event;
 	u64 lost;
 
-	while (vcs_fact_read(cluster, &fact, &lost)) {
-		if (lost && has_listeners(cluster))
+	while (vcs_event_dequeue(cluster, &ev, &lost)) {
+		if (lost && events_have_subscribers(cluster))
 			events_lost(vcs_net(read_pnet(&cluster->net)), lost);
 		/* Any kind may have been among them. */
-		kinds |= lost ? ~0UL : BIT(fact.kind);
-		if (!event_begin(&event, cluster, fact.kind, fact.time_ns))
+		kinds |= lost ? ~0UL : BIT(ev.kind);
+		if (!event_begin(&event, cluster, ev.kind, ev.time_ns))
 			continue;
-		put_fact(&event, &fact);
+		event_put_payload(&event, &ev);
 		event_end(&event);
 	}
 	return kinds;
@@ -274,25 +274,25 @@ static void send_log_entry(struct vcs_cluster *cluster,
 	event_end(&event);
 }
 
-static void vcs_nl_send_log(struct vcs_cluster *cluster)
+static void send_new_log_entries(struct vcs_cluster *cluster)
 {
 	u64 *sent = &cluster->notify.log_sent;
 	struct vcs_log_entry entry;
 
 	while (vcs_log_read(cluster, *sent + 1, &entry)) {
 		/* Others were overwritten first. */
-		if (entry.seq != *sent + 1 && has_listeners(cluster))
+		if (entry.seq != *sent + 1 && events_have_subscribers(cluster))
 			events_lost(vcs_net(read_pnet(&cluster->net)), 1);
 		send_log_entry(cluster, &entry);
-		vcs_log_print(cluster, &entry);
+		log_entry_print(cluster, &entry);
 		*sent = entry.seq;
 		cond_resched();
 	}
 }
 
 /* To the group "fence". A daemon that cannot be sent this reads that a message was lost. */
-static void tell_daemons(struct net *net, enum vcs_cmd cmd,
-			 const char *cluster, u64 request, u32 nodeid)
+static void fence_multicast(struct net *net, enum vcs_cmd cmd,
+			    const char *cluster, u64 request, u32 nodeid)
 {
 	struct sk_buff *skb;
 	void *hdr;
@@ -317,22 +317,22 @@ static void tell_daemons(struct net *net, enum vcs_cmd cmd,
 
 static void vcs_nl_fence_ready(struct net *net, const char *cluster, u64 request, u32 nodeid)
 {
-	tell_daemons(net, VCS_CMD_FENCE_READY, cluster, request, nodeid);
+	fence_multicast(net, VCS_CMD_FENCE_READY, cluster, request, nodeid);
 }
 
 static void vcs_nl_fence_cancelled(struct net *net, const char *cluster, u64 request, u32 nodeid)
 {
-	tell_daemons(net, VCS_CMD_FENCE_CANCELLED, cluster, request, nodeid);
+	fence_multicast(net, VCS_CMD_FENCE_CANCELLED, cluster, request, nodeid);
 }
 
-static bool vcs_nl_fence_listeners(struct net *net)
+static bool vcs_nl_fence_has_daemon(struct net *net)
 {
 	return genl_has_listeners(&vcs_genl_family, net,
 				  VCS_NL_GROUP_FENCE) > 0;
 }
 
-static void uevent(struct vcs_cluster *cluster, const char *event,
-		   const char *value)
+static void send_uevent(struct vcs_cluster *cluster, const char *event,
+			const char *value)
 {
 	char event_env[32], cluster_env[VCS_NAME_MAX + 16], value_env[48];
 	char *env[4] = { event_env, cluster_env, value_env, NULL };
@@ -345,7 +345,7 @@ static void uevent(struct vcs_cluster *cluster, const char *event,
 }
 
 /* @kinds: of the events that there were, as bits */
-static void uevents(struct vcs_cluster *cluster, unsigned long kinds)
+static void send_uevents(struct vcs_cluster *cluster, unsigned long kinds)
 {
 	char state[48], generation[48] = "VCS_GENERATION=0", quorate[48];
 	const struct vcs_view *view;
@@ -362,11 +362,11 @@ static void uevents(struct vcs_cluster *cluster, unsigned long kinds)
 	mutex_unlock(&cluster->lock);
 
 	if (test_bit(VCS_EVENT_CLUSTER_STATE, &kinds))
-		uevent(cluster, "state", state);
+		send_uevent(cluster, "state", state);
 	if (test_bit(VCS_EVENT_VIEW, &kinds))
-		uevent(cluster, "view", generation);
+		send_uevent(cluster, "view", generation);
 	if (test_bit(VCS_EVENT_QUORUM, &kinds))
-		uevent(cluster, "quorum", quorate);
+		send_uevent(cluster, "quorum", quorate);
 }
 
 static void notify_work(struct work_struct *work)
@@ -375,79 +375,79 @@ static void notify_work(struct work_struct *work)
 						   struct vcs_cluster,
 						   notify.work);
 	unsigned int noio = memalloc_noio_save();
-	unsigned long pending = vcs_events_take(cluster), kinds = 0;
+	unsigned long pending = vcs_events_take_pending(cluster), kinds = 0;
 
-	if (test_bit(VCS_PENDING_FACTS, &pending))
-		kinds = vcs_nl_send_facts(cluster);
+	if (test_bit(VCS_PENDING_EVENTS, &pending))
+		kinds = send_queued_events(cluster);
 	if (test_bit(VCS_PENDING_LOG, &pending))
-		vcs_nl_send_log(cluster);
+		send_new_log_entries(cluster);
 	if (test_bit(VCS_PENDING_SYSFS, &pending))
 		vcs_sysfs_sync(cluster);
 	if (kinds)
-		uevents(cluster, kinds);
+		send_uevents(cluster, kinds);
 
 	memalloc_noio_restore(noio);
 	vcs_cluster_put(cluster);
 }
 
-static void set_open(struct vcs_notify *notify, bool open)
+static void notify_set_enabled(struct vcs_notify *notify, bool enabled)
 {
 	spin_lock_irq(&notify->lock);
-	WRITE_ONCE(notify->open, open);
+	WRITE_ONCE(notify->enabled, enabled);
 	spin_unlock_irq(&notify->lock);
 }
 
-static void cluster_init(struct vcs_cluster *cluster)
+static void notify_cluster_init(struct vcs_cluster *cluster)
 {
 	spin_lock_init(&cluster->notify.lock);
 	INIT_DELAYED_WORK(&cluster->notify.work, notify_work);
 	vcs_sysfs_cluster_init(cluster);
 }
 
-static int cluster_add(struct vcs_cluster *cluster)
+static int notify_cluster_add(struct vcs_cluster *cluster)
 {
 	int err = vcs_sysfs_cluster_add(cluster);
 
 	if (!err)
-		set_open(&cluster->notify, true);
+		notify_set_enabled(&cluster->notify, true);
 	return err;
 }
 
-static void cluster_del(struct vcs_cluster *cluster)
+static void notify_cluster_del(struct vcs_cluster *cluster)
 {
 	flush_delayed_work(&cluster->notify.work);
-	set_open(&cluster->notify, false);
+	notify_set_enabled(&cluster->notify, false);
 	if (cancel_delayed_work_sync(&cluster->notify.work))
 		vcs_cluster_put(cluster);
 	vcs_sysfs_cluster_del(cluster);
 }
 
-static const struct vcs_observer observer = {
-	.cluster_init = cluster_init,
-	.cluster_add = cluster_add,
-	.cluster_del = cluster_del,
-	.provider_joined = vcs_debug_add,
-	.provider_leaves = vcs_debug_del,
+static const struct vcs_admin_ops admin_ops = {
+	.cluster_init = notify_cluster_init,
+	.cluster_add = notify_cluster_add,
+	.cluster_del = notify_cluster_del,
+	.provider_joined = vcs_debugfs_add,
+	.provider_leaving = vcs_debugfs_del,
 	.providers_changed = vcs_sysfs_providers_changed,
 	.fence_ready = vcs_nl_fence_ready,
 	.fence_cancelled = vcs_nl_fence_cancelled,
-	.fence_listeners = vcs_nl_fence_listeners,
+	.fence_has_daemon = vcs_nl_fence_has_daemon,
 	.listener_ready = vcs_nl_listener_ready,
 };
 
-int vcs_notify_start(void)
+int vcs_notify_init(void)
 {
-	int err = vcs_sysfs_start();
+	int err = vcs_sysfs_init();
 
 	if (err)
 		return err;
-	vcs_debug_start();
-	vcs_observer_set(&observer);
+	vcs_debugfs_init();
+	vcs_admin_ops_set(&admin_ops);
 	return 0;
 }
 
-void vcs_notify_stop(void)
+void vcs_notify_exit(void)
 {
-	vcs_debug_stop();
-	vcs_sysfs_stop();
+	vcs_debugfs_exit();
+	vcs_sysfs_exit();
 }

@@ -7,7 +7,7 @@
 #define _VCS_NOTIFY_H
 
 /* From before everything that could tell, until after it. */
-int vcs_notify_start(void);
-void vcs_notify_stop(void);
+int vcs_notify_init(void);
+void vcs_notify_exit(void);
 
 #endif /* _VCS_NOTIFY_H */

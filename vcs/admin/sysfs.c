@@ -27,22 +27,22 @@
 #include "membership/state.h"
 #include "sysfs.h"
 
-struct vcs_sysfs_folder {
+struct listing_dir {
 	struct kobject *kobj;		/* held; NULL: could not be made */
 	struct list_head items;
 	const struct vcs_listing *listing;
 	struct vcs_cluster *cluster;	/* of the listing */
 };
 
-struct item {
+struct row_dir {
 	struct kobject kobj;		/* it has the name of the row */
 	struct list_head node;
 	const struct vcs_listing *listing;
 	struct vcs_cluster *cluster;	/* outlives the item */
-	bool wanted;
+	bool present;
 };
 
-static ssize_t emit(const struct vcs_column *column, const void *row, char *buf)
+static ssize_t column_emit(const struct vcs_column *column, const void *row, char *buf)
 {
 	const void *value = row + column->offset;
 
@@ -74,10 +74,10 @@ static ssize_t emit(const struct vcs_column *column, const void *row, char *buf)
 	return sysfs_emit(buf, "\n");
 }
 
-static ssize_t item_show(struct kobject *kobj, struct attribute *attr, char *buf)
+static ssize_t row_dir_show(struct kobject *kobj, struct attribute *attr, char *buf)
 {
 	const struct vcs_column *column = container_of(attr, struct vcs_column, file);
-	const struct item *item = container_of(kobj, struct item, kobj);
+	const struct row_dir *item = container_of(kobj, struct row_dir, kobj);
 	char name[VCS_ROW_NAME_SIZE];
 	ssize_t len = -ENODEV;
 	unsigned int noio;
@@ -93,72 +93,72 @@ static ssize_t item_show(struct kobject *kobj, struct attribute *attr, char *buf
 	for (row = rows; len < 0 && nr--; row += item->listing->row_size) {
 		item->listing->name(row, name);
 		if (!strcmp(name, kobject_name(kobj)))
-			len = emit(column, row, buf);
+			len = column_emit(column, row, buf);
 	}
 	kvfree(rows);
 	return len;
 }
 
-static void item_release(struct kobject *kobj)
+static void row_dir_release(struct kobject *kobj)
 {
-	kfree(container_of(kobj, struct item, kobj));
+	kfree(container_of(kobj, struct row_dir, kobj));
 }
 
-static const struct sysfs_ops item_ops = {
-	.show = item_show,
+static const struct sysfs_ops row_dir_ops = {
+	.show = row_dir_show,
 };
 
-static const struct kobj_type item_type = {
-	.sysfs_ops = &item_ops,
-	.release = item_release,
+static const struct kobj_type row_dir_type = {
+	.sysfs_ops = &row_dir_ops,
+	.release = row_dir_release,
 };
 
-static void item_add(struct vcs_sysfs_folder *folder, const char *name)
+static void row_dir_add(struct listing_dir *dir, const char *name)
 {
-	struct item *item = kzalloc(sizeof(*item), GFP_KERNEL);
+	struct row_dir *item = kzalloc(sizeof(*item), GFP_KERNEL);
 	const struct vcs_column *column;
 	int err;
 
 	if (!item)
 		return;
-	item->listing = folder->listing;
-	item->cluster = folder->cluster;
-	item->wanted = true;
-	err = kobject_init_and_add(&item->kobj, &item_type, folder->kobj, "%s", name);
+	item->listing = dir->listing;
+	item->cluster = dir->cluster;
+	item->present = true;
+	err = kobject_init_and_add(&item->kobj, &row_dir_type, dir->kobj, "%s", name);
 	for (column = item->listing->columns; !err && column->attr; column++)
 		if (column->file.name)
 			err = sysfs_create_file(&item->kobj, &column->file);
 	if (err)
 		kobject_put(&item->kobj);
 	else
-		list_add_tail(&item->node, &folder->items);
+		list_add_tail(&item->node, &dir->items);
 }
 
-static void item_want(struct vcs_sysfs_folder *folder, const void *row)
+static void row_dir_mark_or_add(struct listing_dir *dir, const void *row)
 {
 	char name[VCS_ROW_NAME_SIZE];
-	struct item *item;
+	struct row_dir *item;
 
-	folder->listing->name(row, name);
-	list_for_each_entry(item, &folder->items, node) {
+	dir->listing->name(row, name);
+	list_for_each_entry(item, &dir->items, node) {
 		if (!strcmp(kobject_name(&item->kobj), name)) {
-			item->wanted = true;
+			item->present = true;
 			return;
 		}
 	}
-	item_add(folder, name);
+	row_dir_add(dir, name);
 }
 
-static void follow(struct vcs_sysfs_folder *folder, const void *row, u32 nr)
+static void listing_dir_update(struct listing_dir *dir, const void *row, u32 nr)
 {
-	struct item *item, *next;
+	struct row_dir *item, *next;
 
-	list_for_each_entry(item, &folder->items, node)
-		item->wanted = false;
-	for (; nr--; row += folder->listing->row_size)
-		item_want(folder, row);
-	list_for_each_entry_safe(item, next, &folder->items, node) {
-		if (item->wanted)
+	list_for_each_entry(item, &dir->items, node)
+		item->present = false;
+	for (; nr--; row += dir->listing->row_size)
+		row_dir_mark_or_add(dir, row);
+	list_for_each_entry_safe(item, next, &dir->items, node) {
+		if (item->present)
 			continue;
 		list_del(&item->node);
 		kobject_del(&item->kobj);
@@ -166,31 +166,31 @@ static void follow(struct vcs_sysfs_folder *folder, const void *row, u32 nr)
 	}
 }
 
-static void vcs_sysfs_folder_sync(struct vcs_sysfs_folder *folder)
+static void listing_dir_sync(struct listing_dir *dir)
 {
 	void *rows;
 	u32 nr;
 
-	if (!folder->kobj)
+	if (!dir->kobj)
 		return;
-	rows = vcs_listing_rows(folder->listing, folder->cluster, &nr);
+	rows = vcs_listing_rows(dir->listing, dir->cluster, &nr);
 	if (rows)
-		follow(folder, rows, nr);
+		listing_dir_update(dir, rows, nr);
 	kvfree(rows);
 }
 
-static void vcs_sysfs_folder_del(struct vcs_sysfs_folder *folder)
+static void listing_dir_del(struct listing_dir *dir)
 {
-	follow(folder, NULL, 0);
-	kobject_del(folder->kobj);
-	kobject_put(folder->kobj);
+	listing_dir_update(dir, NULL, 0);
+	kobject_del(dir->kobj);
+	kobject_put(dir->kobj);
 }
 
 struct vcs_sysfs_net {
 	struct kobject kobj;		/* "providers" */
 	struct list_head node;		/* nets_lock */
 	struct net *net;		/* no reference; until net_del */
-	struct vcs_sysfs_folder folder;
+	struct listing_dir dir;
 };
 
 static DEFINE_MUTEX(nets_lock);
@@ -220,7 +220,7 @@ static void providers_sync(struct work_struct *work)
 
 	mutex_lock(&nets_lock);
 	list_for_each_entry(sn, &nets, node)
-		vcs_sysfs_folder_sync(&sn->folder);
+		listing_dir_sync(&sn->dir);
 	mutex_unlock(&nets_lock);
 	memalloc_noio_restore(noio);
 }
@@ -241,15 +241,15 @@ int vcs_sysfs_net_add(struct net *net)
 	if (!sn)
 		return -ENOMEM;
 	sn->net = net;
-	sn->folder.listing = &vcs_provider_listing;
-	INIT_LIST_HEAD(&sn->folder.items);
+	sn->dir.listing = &vcs_provider_listing;
+	INIT_LIST_HEAD(&sn->dir.items);
 	err = kobject_init_and_add(&sn->kobj, &net_type, &root->kobj,
 				   "providers");
 	if (err) {
 		kobject_put(&sn->kobj);
 		return err;
 	}
-	sn->folder.kobj = &sn->kobj;
+	sn->dir.kobj = &sn->kobj;
 	vn->sysfs = sn;
 	mutex_lock(&nets_lock);
 	list_add_tail(&sn->node, &nets);
@@ -269,13 +269,13 @@ void vcs_sysfs_net_del(struct net *net)
 	mutex_lock(&nets_lock);
 	list_del(&sn->node);
 	mutex_unlock(&nets_lock);
-	vcs_sysfs_folder_del(&sn->folder);
+	listing_dir_del(&sn->dir);
 }
 
 static const struct {
 	const char *name;
 	const struct vcs_listing *listing;
-} folders[] = {
+} cluster_dirs[] = {
 	{ "nodes", &vcs_node_listing },
 	{ "listeners", &vcs_listener_listing },
 	{ "fence", &vcs_fence_listing },
@@ -283,7 +283,7 @@ static const struct {
 };
 
 struct vcs_sysfs {
-	struct vcs_sysfs_folder folders[ARRAY_SIZE(folders)];
+	struct listing_dir dirs[ARRAY_SIZE(cluster_dirs)];
 };
 
 struct cluster_attr {
@@ -307,21 +307,21 @@ static ssize_t _name##_show(struct vcs_cluster *cluster, char *buf)	\
 CLUSTER_ATTR(_name)
 
 /* Before the first view all its numbers are 0. */
-static const struct vcs_view *view_locked(struct vcs_cluster *cluster)
+static const struct vcs_view *view_or_empty_locked(struct vcs_cluster *cluster)
 {
-	static const struct vcs_view none;
+	static const struct vcs_view empty;
 
-	return vcs_view_locked(cluster) ?: &none;
+	return vcs_view_locked(cluster) ?: &empty;
 }
 
 CLUSTER_VALUE(provider, "%s", cluster->provider_name);
 CLUSTER_VALUE(state, "%s", vcs_state_str(cluster->state));
-CLUSTER_VALUE(generation, "%llu", view_locked(cluster)->generation);
+CLUSTER_VALUE(generation, "%llu", view_or_empty_locked(cluster)->generation);
 CLUSTER_VALUE(quorate, "%d", cluster->quorate);
 CLUSTER_VALUE(quorum_reason, "%s", vcs_quorum_reason_locked(cluster));
-CLUSTER_VALUE(votes, "%u", vcs_view_votes(view_locked(cluster)));
-CLUSTER_VALUE(expected_votes, "%u", view_locked(cluster)->expected_votes);
-CLUSTER_VALUE(quorum, "%u", view_locked(cluster)->quorum);
+CLUSTER_VALUE(votes, "%u", vcs_view_votes(view_or_empty_locked(cluster)));
+CLUSTER_VALUE(expected_votes, "%u", view_or_empty_locked(cluster)->expected_votes);
+CLUSTER_VALUE(quorum, "%u", view_or_empty_locked(cluster)->quorum);
 CLUSTER_VALUE(local_node, "%u", cluster->local_nodeid);
 CLUSTER_VALUE(incarnation, "%016llx", cluster->incarnation);
 
@@ -399,19 +399,19 @@ void vcs_sysfs_cluster_init(struct vcs_cluster *cluster)
 	kobject_init(&cluster->kobj, &cluster_type);
 }
 
-static void folders_add(struct vcs_cluster *cluster)
+static void cluster_dirs_add(struct vcs_cluster *cluster)
 {
 	struct vcs_sysfs *sysfs = cluster->notify.sysfs;
 	int i;
 
-	for (i = 0; i < ARRAY_SIZE(folders); i++) {
-		struct vcs_sysfs_folder *folder = &sysfs->folders[i];
+	for (i = 0; i < ARRAY_SIZE(cluster_dirs); i++) {
+		struct listing_dir *dir = &sysfs->dirs[i];
 
-		INIT_LIST_HEAD(&folder->items);
-		folder->listing = folders[i].listing;
-		folder->cluster = cluster;
-		folder->kobj = kobject_create_and_add(folders[i].name,
-						      &cluster->kobj);
+		INIT_LIST_HEAD(&dir->items);
+		dir->listing = cluster_dirs[i].listing;
+		dir->cluster = cluster;
+		dir->kobj = kobject_create_and_add(cluster_dirs[i].name,
+						   &cluster->kobj);
 	}
 }
 
@@ -429,7 +429,7 @@ int vcs_sysfs_cluster_add(struct vcs_cluster *cluster)
 	}
 	cluster->kobj_added = true;
 	cluster->notify.sysfs = sysfs;
-	folders_add(cluster);
+	cluster_dirs_add(cluster);
 	kobject_uevent(&cluster->kobj, KOBJ_ADD);
 	return 0;
 }
@@ -439,8 +439,8 @@ void vcs_sysfs_cluster_del(struct vcs_cluster *cluster)
 	int i;
 
 	if (cluster->kobj_added) {
-		for (i = 0; i < ARRAY_SIZE(folders); i++)
-			vcs_sysfs_folder_del(&cluster->notify.sysfs->folders[i]);
+		for (i = 0; i < ARRAY_SIZE(cluster_dirs); i++)
+			listing_dir_del(&cluster->notify.sysfs->dirs[i]);
 		kfree(cluster->notify.sysfs);
 		cluster->notify.sysfs = NULL;
 		kobject_del(&cluster->kobj);
@@ -455,8 +455,8 @@ void vcs_sysfs_sync(struct vcs_cluster *cluster)
 	struct vcs_sysfs *sysfs = cluster->notify.sysfs;
 	int i;
 
-	for (i = 0; i < ARRAY_SIZE(folders); i++)
-		vcs_sysfs_folder_sync(&sysfs->folders[i]);
+	for (i = 0; i < ARRAY_SIZE(cluster_dirs); i++)
+		listing_dir_sync(&sysfs->dirs[i]);
 }
 
 static const struct kobj_ns_type_operations *
@@ -476,7 +476,7 @@ static const struct kobj_type root_type = {
 	.child_ns_type = root_child_ns_type,
 };
 
-int vcs_sysfs_start(void)
+int vcs_sysfs_init(void)
 {
 	struct kset *kset = kzalloc(sizeof(*kset), GFP_KERNEL);
 	int err;
@@ -498,7 +498,7 @@ int vcs_sysfs_start(void)
 	return 0;
 }
 
-void vcs_sysfs_stop(void)
+void vcs_sysfs_exit(void)
 {
 	cancel_work_sync(&providers_work);
 	kset_unregister(root);

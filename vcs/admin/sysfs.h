@@ -5,10 +5,10 @@
 
 #include "core/cluster.h"
 
-int vcs_sysfs_start(void);
-void vcs_sysfs_stop(void);
+int vcs_sysfs_init(void);
+void vcs_sysfs_exit(void);
 
-/* The directory of a cluster. The calling rules are those of struct vcs_observer. */
+/* The directory of a cluster. The calling rules are those of struct vcs_admin_ops. */
 void vcs_sysfs_cluster_init(struct vcs_cluster *cluster);
 int vcs_sysfs_cluster_add(struct vcs_cluster *cluster);
 void vcs_sysfs_cluster_del(struct vcs_cluster *cluster);

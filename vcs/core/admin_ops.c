@@ -5,38 +5,38 @@
 
 #include "admin_ops.h"
 
-static const struct vcs_observer *the_observer;
+static const struct vcs_admin_ops *admin_ops;
 
-void vcs_observer_set(const struct vcs_observer *observer)
+void vcs_admin_ops_set(const struct vcs_admin_ops *ops)
 {
-	the_observer = observer;
+	admin_ops = ops;
 }
 
-const struct vcs_observer *vcs_observer(void)
+const struct vcs_admin_ops *vcs_admin_ops(void)
 {
-	return the_observer;
+	return admin_ops;
 }
 
 void vcs_event_fence_ready(struct net *net, const char *cluster, u64 request,
 			   u32 nodeid)
 {
-	the_observer->fence_ready(net, cluster, request, nodeid);
+	admin_ops->fence_ready(net, cluster, request, nodeid);
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_event_fence_ready);
 
 void vcs_event_fence_cancelled(struct net *net, const char *cluster,
 			       u64 request, u32 nodeid)
 {
-	the_observer->fence_cancelled(net, cluster, request, nodeid);
+	admin_ops->fence_cancelled(net, cluster, request, nodeid);
 }
 
-bool vcs_event_fence_listeners(struct net *net)
+bool vcs_event_fence_has_daemon(struct net *net)
 {
-	return the_observer->fence_listeners(net);
+	return admin_ops->fence_has_daemon(net);
 }
 
 int vcs_event_listener_ready(struct net *net, u32 port, const char *cluster,
 			     const char *listener)
 {
-	return the_observer->listener_ready(net, port, cluster, listener);
+	return admin_ops->listener_ready(net, port, cluster, listener);
 }

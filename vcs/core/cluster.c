@@ -22,19 +22,19 @@ struct vcs_net *vcs_net(struct net *net)
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_net);
 
-bool vcs_name_ok(const char *name)
+bool vcs_name_valid(const char *name)
 {
-	static const char letters[] =
+	static const char valid_chars[] =
 		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-";
 	size_t len = strnlen(name, VCS_NAME_MAX + 1);
 
-	return len && len <= VCS_NAME_MAX && strspn(name, letters) == len &&
+	return len && len <= VCS_NAME_MAX && strspn(name, valid_chars) == len &&
 	       strcmp(name, ".") && strcmp(name, "..");
 }
 
 int vcs_check_name(const char *name)
 {
-	return vcs_name_ok(name) && strcmp(name, "providers") ? 0 : -EINVAL;
+	return vcs_name_valid(name) && strcmp(name, "providers") ? 0 : -EINVAL;
 }
 EXPORT_SYMBOL_GPL(vcs_check_name);
 
@@ -43,15 +43,15 @@ static void cluster_free(struct kref *ref)
 	struct vcs_cluster *cluster =
 		container_of(ref, struct vcs_cluster, ref);
 
-	vcs_parts_destroy(cluster);
+	vcs_subsys_destroy_all(cluster);
 	vcs_log_destroy(cluster);
 	vcs_view_put(rcu_dereference_protected(cluster->view, true));
 	vcs_view_put(cluster->spare_view);
 	bitmap_free(cluster->suspects);
-	kvfree(cluster->gone);
+	kvfree(cluster->departed);
 	kfree(cluster->join_options);
 	kvfree(cluster->join_nodes);
-	kfree_sensitive(cluster->image);
+	kfree_sensitive(cluster->blob);
 	kfree_sensitive(cluster->key);
 	mutex_destroy(&cluster->lock);
 	kfree_rcu(cluster, rcu);
@@ -66,13 +66,13 @@ struct vcs_cluster *vcs_cluster_alloc(struct net *net, const char *name,
 		return NULL;
 	kref_init(&cluster->ref);
 	mutex_init(&cluster->lock);
-	init_completion(&cluster->ending);
+	init_completion(&cluster->leave_ready);
 	INIT_LIST_HEAD(&cluster->node);
-	INIT_LIST_HEAD(&cluster->local_io.node);
+	INIT_LIST_HEAD(&cluster->local.node);
 	cluster->suspects = bitmap_zalloc(VCS_MEMBERS_MAX, GFP_KERNEL);
-	cluster->gone = kvcalloc(VCS_GONE_MAX, sizeof(*cluster->gone),
+	cluster->departed = kvcalloc(VCS_DEPARTED_MAX, sizeof(*cluster->departed),
 				 GFP_KERNEL);
-	if (!cluster->suspects || !cluster->gone) {
+	if (!cluster->suspects || !cluster->departed) {
 		vcs_cluster_put(cluster);
 		return NULL;
 	}

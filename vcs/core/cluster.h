@@ -44,19 +44,19 @@
  * filesystem that waits for a view, and so for the lock.
  */
 #define VCS_GFP_LOCKED	(GFP_KERNEL | __GFP_NORETRY | __GFP_NOWARN)
-#define VCS_MEMORY_WAIT_MS 20	/* work waits without the lock, and tries again */
+#define VCS_NOMEM_RETRY_MS 20	/* work waits without the lock, and tries again */
 
-#define VCS_GONE_MAX VCS_MEMBERS_MAX	/* one view may drop as many */
-#define VCS_PARTS_MAX	8	/* one for each that calls vcs_part_add() */
+#define VCS_DEPARTED_MAX VCS_MEMBERS_MAX	/* one view may drop as many */
+#define VCS_SUBSYS_MAX	8	/* one for each that calls vcs_subsys_add() */
 
 /* Facts on their way to people; see event.h. All zero: nothing is told. */
 struct vcs_notify {
 	spinlock_t lock;		/* any context; no word: this one */
-	bool open;
-	unsigned long pending;		/* enum vcs_pending */
-	struct vcs_fact *facts;		/* a ring */
-	u64 nr_facts;			/* ever */
-	u64 nr_told;			/* facts that were read, or lost */
+	bool enabled;
+	unsigned long pending;			/* enum vcs_pending */
+	struct vcs_queued_event *events;	/* a ring */
+	u64 nr_queued;				/* ever */
+	u64 nr_dequeued;			/* facts that were read, or lost */
 
 	struct delayed_work work;	/* the observer's, and below its own */
 	struct vcs_sysfs *sysfs;
@@ -69,10 +69,10 @@ struct vcs_cluster {
 	char provider_name[VCS_NAME_MAX + 1];
 	u64 incarnation;		/* of the local node */
 	struct vcs_options options;
-	const struct vcs_part *parts[VCS_PARTS_MAX];
-	u32 nr_parts;
+	const struct vcs_subsys *subsys[VCS_SUBSYS_MAX];
+	u32 nr_subsys;
 	bool may_load;			/* the provider's module */
-	bool may_end_machine;		/* who joined could reboot it */
+	bool may_reboot;		/* who joined could reboot it */
 
 	struct kref ref;
 	struct rcu_head rcu;
@@ -89,7 +89,7 @@ struct vcs_cluster {
 	struct vcs_view *spare_view;	/* reserve for one change without memory */
 	u32 spare_members;		/* how many fit in spare_view */
 	u32 local_nodeid;		/* 0 before the first view; read anywhere */
-	struct vcs_local_io local_io;
+	struct vcs_incarnation local;
 	struct vcs_log_ring *log;
 	struct vcs_notify notify;
 
@@ -102,13 +102,13 @@ struct vcs_cluster {
 
 	/* cluster/join.c */
 	struct work_struct join_work;	/* loads the provider, calls join */
-	u64 asked;			/* vcs_net.lock; digest of the request */
+	u64 request_digest;		/* vcs_net.lock; digest of the request */
 	u8 *key;			/* until join has run; kfree_sensitive() */
 	char *join_options;		/* what is left for the provider */
 	struct vcs_nodelist_entry *join_nodes;
 	u32 nr_join_nodes;
-	u8 *image;			/* like @key */
-	u32 image_len;
+	u8 *blob;			/* like @key */
+	u32 blob_len;
 	struct vcs_provider *provider;	/* module reference; NULL while loading */
 	void *provider_data;		/* constant from join to leave */
 	bool joining;			/* ops->join is being called */
@@ -116,8 +116,8 @@ struct vcs_cluster {
 
 	/* cluster/publish.c, cluster/from_provider.c */
 	unsigned long *suspects;	/* bit per index in view->members */
-	struct vcs_departed *gone;	/* the last VCS_GONE_MAX, with incarnation */
-	u32 nr_gone;			/* counts all; the index is modulo */
+	struct vcs_departed *departed;	/* the last VCS_DEPARTED_MAX, with incarnation */
+	u32 nr_departed;		/* counts all; the index is modulo */
 
 	/* cluster/quorum.c */
 	bool quorate;			/* written under lock, read anywhere */
@@ -129,13 +129,13 @@ struct vcs_cluster {
 
 	/* cluster/leave.c */
 	struct work_struct leave_work;	/* begins the end, calls leave */
-	struct completion ending;	/* wakes leave_work: perhaps the leave can begin */
+	struct completion leave_ready;	/* wakes leave_work: perhaps the leave can begin */
 	enum vcs_leave_how leave_how;
-	const char *gives_up;		/* why this node must go; NULL it need not */
-	bool leave_waits;		/* was asked for; first the others are told all */
+	const char *self_evict_reason;	/* why this node must go; NULL it need not */
+	bool leave_deferred;		/* was asked for; first the others are told all */
 	bool leaving;			/* the end has begun; no new listeners */
 	bool upcalls_closed;		/* the end has begun; no upcalls */
-	atomic_t retiring;		/* retire.c: the machine waits for the end */
+	atomic_t reboot_waiting;	/* retire.c: the machine waits for the end */
 
 	/* admin/ */
 	struct kobject kobj;
@@ -146,8 +146,8 @@ struct vcs_cluster {
 struct vcs_net {
 	struct mutex lock;		/* names; before cluster.lock */
 	struct list_head clusters;	/* lock */
-	struct list_head past;		/* lock; see past.c */
-	u32 nr_past;			/* lock */
+	struct list_head ended;		/* lock; see past.c */
+	u32 nr_ended;			/* lock */
 	bool dead;			/* lock; pre_exit has run */
 	atomic_t leaving;		/* leave_work that may touch this */
 	struct mutex event_lock;	/* order of netlink events; innermost */
@@ -164,9 +164,9 @@ struct vcs_cluster *vcs_cluster_alloc(struct net *net, const char *name,
 struct vcs_cluster *vcs_cluster_hold(struct vcs_cluster *cluster);
 struct vcs_cluster *vcs_cluster_find_locked(struct vcs_net *vn,
 					    const char *name);
-bool vcs_name_ok(const char *name);
+bool vcs_name_valid(const char *name);
 
-static inline bool vcs_has_records(const struct vcs_cluster *cluster)
+static inline bool vcs_has_agreed_msgs(const struct vcs_cluster *cluster)
 {
 	return cluster->provider &&
 	       (cluster->provider->features & VCS_FEATURE_AGREED_MSGS);

@@ -17,42 +17,42 @@
 
 /* After a failure the processor is needed for the fence first. */
 #define NOTIFY_DELAY_MS	25
-#define FACTS		512
+#define EVENT_RING_SIZE	512
 
-static void destroy(struct vcs_cluster *cluster)
+static void events_destroy(struct vcs_cluster *cluster)
 {
-	kvfree(cluster->notify.facts);
-	cluster->notify.facts = NULL;
+	kvfree(cluster->notify.events);
+	cluster->notify.events = NULL;
 }
 
-static const struct vcs_part event_part = {
-	.destroy = destroy,
+static const struct vcs_subsys event_subsys = {
+	.destroy = events_destroy,
 };
 
 int vcs_events_setup(struct vcs_cluster *cluster)
 {
-	cluster->notify.facts = kvcalloc(FACTS, sizeof(struct vcs_fact),
-					 GFP_KERNEL);
-	if (!cluster->notify.facts)
+	cluster->notify.events = kvcalloc(EVENT_RING_SIZE, sizeof(struct vcs_queued_event),
+					  GFP_KERNEL);
+	if (!cluster->notify.events)
 		return -ENOMEM;
-	vcs_part_add(cluster, &event_part);
+	vcs_subsys_add(cluster, &event_subsys);
 	return 0;
 }
 
-static void tell(struct vcs_cluster *cluster, enum vcs_pending what,
-		 const struct vcs_fact *fact)
+static void notify_schedule(struct vcs_cluster *cluster, enum vcs_pending what,
+			    const struct vcs_queued_event *ev)
 {
 	struct vcs_notify *notify = &cluster->notify;
 	bool queued = false;
 	unsigned long flags;
 
-	if (!READ_ONCE(notify->open))
+	if (!READ_ONCE(notify->enabled))
 		return;
 	vcs_cluster_hold(cluster);
 	spin_lock_irqsave(&notify->lock, flags);
-	if (notify->open) {
-		if (fact)
-			notify->facts[notify->nr_facts++ % FACTS] = *fact;
+	if (notify->enabled) {
+		if (ev)
+			notify->events[notify->nr_queued++ % EVENT_RING_SIZE] = *ev;
 		__set_bit(what, &notify->pending);
 		queued = queue_delayed_work(vcs_notify_wq, &notify->work,
 					    msecs_to_jiffies(NOTIFY_DELAY_MS));
@@ -64,15 +64,15 @@ static void tell(struct vcs_cluster *cluster, enum vcs_pending what,
 
 void vcs_event_log(struct vcs_cluster *cluster)
 {
-	tell(cluster, VCS_PENDING_LOG, NULL);
+	notify_schedule(cluster, VCS_PENDING_LOG, NULL);
 }
 
 void vcs_sysfs_refresh(struct vcs_cluster *cluster)
 {
-	tell(cluster, VCS_PENDING_SYSFS, NULL);
+	notify_schedule(cluster, VCS_PENDING_SYSFS, NULL);
 }
 
-unsigned long vcs_events_take(struct vcs_cluster *cluster)
+unsigned long vcs_events_take_pending(struct vcs_cluster *cluster)
 {
 	struct vcs_notify *notify = &cluster->notify;
 	unsigned long pending;
@@ -84,47 +84,47 @@ unsigned long vcs_events_take(struct vcs_cluster *cluster)
 	return pending;
 }
 
-bool vcs_fact_read(struct vcs_cluster *cluster, struct vcs_fact *fact,
-		   u64 *lost)
+bool vcs_event_dequeue(struct vcs_cluster *cluster, struct vcs_queued_event *ev,
+		       u64 *lost)
 {
 	struct vcs_notify *notify = &cluster->notify;
 	bool found;
 
 	spin_lock_irq(&notify->lock);
 	*lost = 0;
-	if (notify->nr_facts - notify->nr_told > FACTS)
-		*lost = notify->nr_facts - notify->nr_told - FACTS;
-	notify->nr_told += *lost;
-	found = notify->nr_told != notify->nr_facts;
+	if (notify->nr_queued - notify->nr_dequeued > EVENT_RING_SIZE)
+		*lost = notify->nr_queued - notify->nr_dequeued - EVENT_RING_SIZE;
+	notify->nr_dequeued += *lost;
+	found = notify->nr_dequeued != notify->nr_queued;
 	if (found)
-		*fact = notify->facts[notify->nr_told++ % FACTS];
+		*ev = notify->events[notify->nr_dequeued++ % EVENT_RING_SIZE];
 	spin_unlock_irq(&notify->lock);
 	return found;
 }
 
-static void state(struct vcs_cluster *cluster, struct vcs_fact *fact,
-		  const char *text)
+static void event_enqueue(struct vcs_cluster *cluster, struct vcs_queued_event *ev,
+			  const char *text)
 {
 	lockdep_assert_held(&cluster->lock);
-	fact->time_ns = ktime_get_real_ns();
-	strscpy(fact->text, text ?: "", sizeof(fact->text));
-	tell(cluster, VCS_PENDING_FACTS, fact);
+	ev->time_ns = ktime_get_real_ns();
+	strscpy(ev->text, text ?: "", sizeof(ev->text));
+	notify_schedule(cluster, VCS_PENDING_EVENTS, ev);
 }
 
 void vcs_event_state(struct vcs_cluster *cluster)
 {
-	struct vcs_fact fact = {
+	struct vcs_queued_event ev = {
 		.kind = VCS_EVENT_CLUSTER_STATE,
 		.state = cluster->state,
 		.error = cluster->error,
 	};
 
-	state(cluster, &fact, cluster->state_reason);
+	event_enqueue(cluster, &ev, cluster->state_reason);
 }
 
 void vcs_event_view(struct vcs_cluster *cluster, const struct vcs_view *view)
 {
-	struct vcs_fact fact = {
+	struct vcs_queued_event ev = {
 		.kind = VCS_EVENT_VIEW,
 		.generation = view->generation,
 		.nr_members = view->nr_members,
@@ -132,22 +132,22 @@ void vcs_event_view(struct vcs_cluster *cluster, const struct vcs_view *view)
 	};
 
 	trace_vcs_view(cluster->name, view);
-	state(cluster, &fact, NULL);
+	event_enqueue(cluster, &ev, NULL);
 }
 
 void vcs_event_quorum(struct vcs_cluster *cluster, const char *reason)
 {
-	struct vcs_fact fact = {
+	struct vcs_queued_event ev = {
 		.kind = VCS_EVENT_QUORUM,
 		.quorate = cluster->quorate,
 	};
 
 	trace_vcs_quorum(cluster->name, cluster->quorate_generation,
 			 cluster->quorate, reason);
-	state(cluster, &fact, reason);
+	event_enqueue(cluster, &ev, reason);
 }
 
-static const char *member_word(enum vcs_event_kind kind)
+static const char *member_event_name(enum vcs_event_kind kind)
 {
 	switch (kind) {
 	case VCS_EVENT_NODE_JOINED:
@@ -162,35 +162,35 @@ static const char *member_word(enum vcs_event_kind kind)
 void vcs_event_member(struct vcs_cluster *cluster, enum vcs_event_kind kind,
 		      u32 nodeid, u64 incarnation, const char *reason)
 {
-	struct vcs_fact fact = {
+	struct vcs_queued_event ev = {
 		.kind = kind,
 		.nodeid = nodeid,
 		.incarnation = incarnation,
 	};
 
-	trace_vcs_member(cluster->name, nodeid, incarnation, member_word(kind),
+	trace_vcs_member(cluster->name, nodeid, incarnation, member_event_name(kind),
 			 reason);
-	state(cluster, &fact, reason);
+	event_enqueue(cluster, &ev, reason);
 }
 
 void vcs_event_suspect(struct vcs_cluster *cluster, u32 nodeid,
-		       u64 incarnation, bool suspect, const char *why)
+		       u64 incarnation, bool suspect, const char *reason)
 {
-	struct vcs_fact fact = {
+	struct vcs_queued_event ev = {
 		.kind = VCS_EVENT_SUSPECT,
 		.nodeid = nodeid,
 		.node_state = suspect ? VCS_NODE_SUSPECT : VCS_NODE_MEMBER,
 	};
 
 	trace_vcs_member(cluster->name, nodeid, incarnation,
-			 suspect ? "suspected" : "cleared", why);
-	state(cluster, &fact, why);
+			 suspect ? "suspected" : "cleared", reason);
+	event_enqueue(cluster, &ev, reason);
 }
 
 void vcs_event_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 		     enum vcs_fence_state fence, u32 actor, const char *text)
 {
-	struct vcs_fact fact = {
+	struct vcs_queued_event ev = {
 		.kind = VCS_EVENT_FENCE,
 		.nodeid = nodeid,
 		.incarnation = incarnation,
@@ -200,22 +200,22 @@ void vcs_event_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 
 	trace_vcs_fence(cluster->name, nodeid, incarnation,
 			vcs_fence_state_str(fence), actor, text);
-	state(cluster, &fact, text);
+	event_enqueue(cluster, &ev, text);
 }
 
 void vcs_event_listener(struct vcs_cluster *cluster, const char *name,
 			enum vcs_level level, enum vcs_phase phase,
-			u64 round, const char *waiting_for)
+			u64 recovery_seq, const char *waiting_for)
 {
-	struct vcs_fact fact = {
+	struct vcs_queued_event ev = {
 		.kind = VCS_EVENT_LISTENER,
-		.round = round,
+		.recovery_seq = recovery_seq,
 		.phase = phase,
 		.level = level,
 	};
 
-	strscpy(fact.listener, name, sizeof(fact.listener));
-	trace_vcs_listener_phase(cluster->name, name, phase, round,
+	strscpy(ev.listener, name, sizeof(ev.listener));
+	trace_vcs_listener_phase(cluster->name, name, phase, recovery_seq,
 				 waiting_for);
-	state(cluster, &fact, waiting_for);
+	event_enqueue(cluster, &ev, waiting_for);
 }

@@ -16,11 +16,11 @@
 #include "cluster.h"
 
 /* What comes with a fact depends on its kind; see enum vcs_event_kind. */
-struct vcs_fact {
+struct vcs_queued_event {
 	u64 time_ns;			/* CLOCK_REALTIME */
 	union {
 		u64 generation;
-		u64 round;
+		u64 recovery_seq;
 	};
 	u64 incarnation;
 	enum vcs_event_kind kind;
@@ -53,12 +53,12 @@ void vcs_event_quorum(struct vcs_cluster *cluster, const char *reason);
 void vcs_event_member(struct vcs_cluster *cluster, enum vcs_event_kind kind,
 		      u32 nodeid, u64 incarnation, const char *reason);
 void vcs_event_suspect(struct vcs_cluster *cluster, u32 nodeid,
-		       u64 incarnation, bool suspect, const char *why);
+		       u64 incarnation, bool suspect, const char *reason);
 void vcs_event_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 		     enum vcs_fence_state fence, u32 actor, const char *text);
 void vcs_event_listener(struct vcs_cluster *cluster, const char *name,
 			enum vcs_level level, enum vcs_phase phase,
-			u64 round, const char *waiting_for);
+			u64 recovery_seq, const char *waiting_for);
 
 /* Any context; the caller holds the cluster. */
 /* The decision log has a new entry. */
@@ -68,16 +68,16 @@ void vcs_sysfs_refresh(struct vcs_cluster *cluster);
 
 /* For the observer, whose work reads what is pending. */
 enum vcs_pending {
-	VCS_PENDING_FACTS,
+	VCS_PENDING_EVENTS,
 	VCS_PENDING_LOG,
 	VCS_PENDING_SYSFS,
 };
 
 int vcs_events_setup(struct vcs_cluster *cluster);
 /* What was pending, as bits; nothing is any more. */
-unsigned long vcs_events_take(struct vcs_cluster *cluster);
+unsigned long vcs_events_take_pending(struct vcs_cluster *cluster);
 /* The next fact; @lost: how many before it were overwritten. False: none. */
-bool vcs_fact_read(struct vcs_cluster *cluster, struct vcs_fact *fact,
-		   u64 *lost);
+bool vcs_event_dequeue(struct vcs_cluster *cluster, struct vcs_queued_event *ev,
+		       u64 *lost);
 
 #endif /* _VCS_EVENT_H */

@@ -7,7 +7,7 @@
  * take its address, and use the same storage.
  *
  * Locking: incarnations_lock, a leaf spinlock, guards load_id and the list of all
- * incarnations on this machine (struct vcs_local_io), in every network namespace.
+ * incarnations on this machine (struct vcs_incarnation), in every network namespace.
  */
 #include <linux/random.h>
 #include <linux/spinlock.h>
@@ -19,17 +19,17 @@ static LIST_HEAD(incarnations);
 static u64 load_id;	/* names this running kernel; never 0 */
 
 /* What this kernel remembers of the incarnations of a node; the oldest are forgotten. */
-#define PAST_MAX	128
+#define HISTORY_MAX	128
 
-static struct past {
+static struct node_history {
 	char cluster[VCS_NAME_MAX + 1];
 	u32 nodeid;		/* 0: it was not known */
-	u64 member;		/* the last one that was a member */
+	u64 last_member;	/* the last one that was a member */
 	u64 last;		/* the last one that was a member, or wanted to be */
-} past[PAST_MAX];
-static u32 nr_past;		/* ever */
+} history[HISTORY_MAX];
+static u32 nr_history;		/* ever */
 
-void vcs_load_id_draw(void)
+void vcs_load_id_generate(void)
 {
 	u64 id;
 
@@ -39,39 +39,39 @@ void vcs_load_id_draw(void)
 	spin_lock(&incarnations_lock);
 	load_id = id;
 	/* S6: they were those of another machine. */
-	memset(past, 0, sizeof(past));
+	memset(history, 0, sizeof(history));
 	spin_unlock(&incarnations_lock);
 }
 
-static struct past *past_of_locked(const struct vcs_cluster *cluster)
+static struct node_history *history_get_locked(const struct vcs_cluster *cluster)
 {
-	struct past *p;
+	struct node_history *p;
 
-	for (p = past; p < past + PAST_MAX; p++)
-		if (p->nodeid == cluster->local_io.nodeid &&
+	for (p = history; p < history + HISTORY_MAX; p++)
+		if (p->nodeid == cluster->local.nodeid &&
 		    !strcmp(p->cluster, cluster->name))
 			return p;
-	p = &past[nr_past++ % PAST_MAX];
+	p = &history[nr_history++ % HISTORY_MAX];
 	memset(p, 0, sizeof(*p));
 	strscpy(p->cluster, cluster->name, sizeof(p->cluster));
-	p->nodeid = cluster->local_io.nodeid;
+	p->nodeid = cluster->local.nodeid;
 	return p;
 }
 
-static void remember_locked(struct vcs_cluster *cluster)
+static void history_record_locked(struct vcs_cluster *cluster)
 {
-	struct past *p = past_of_locked(cluster);
+	struct node_history *p = history_get_locked(cluster);
 
-	cluster->local_io.earlier[0] = p->member;
-	cluster->local_io.earlier[1] = p->last;
+	cluster->local.prev_incarnations[0] = p->last_member;
+	cluster->local.prev_incarnations[1] = p->last;
 	p->last = cluster->incarnation;
 }
 
-void vcs_local_io_joined(struct vcs_cluster *cluster)
+void vcs_incarnation_joined(struct vcs_cluster *cluster)
 {
 	spin_lock(&incarnations_lock);
-	past_of_locked(cluster)->member = cluster->incarnation;
-	cluster->local_io.joined = true;
+	history_get_locked(cluster)->last_member = cluster->incarnation;
+	cluster->local.joined = true;
 	spin_unlock(&incarnations_lock);
 }
 
@@ -80,17 +80,17 @@ static bool is_other_incarnation(const struct vcs_cluster *other,
 				 const struct vcs_cluster *cluster)
 {
 	return other != cluster && !strcmp(other->name, cluster->name) &&
-	       (!other->local_io.nodeid || !cluster->local_io.nodeid ||
-		other->local_io.nodeid == cluster->local_io.nodeid);
+	       (!other->local.nodeid || !cluster->local.nodeid ||
+		other->local.nodeid == cluster->local.nodeid);
 }
 
 /* S5: then this node may not state that its earlier incarnations have ended. */
-static bool others_do_io_locked(const struct vcs_cluster *cluster)
+static bool other_incarnation_has_io_locked(const struct vcs_cluster *cluster)
 {
 	const struct vcs_cluster *other;
 
-	list_for_each_entry(other, &incarnations, local_io.node)
-		if (other->local_io.does_io && is_other_incarnation(other, cluster))
+	list_for_each_entry(other, &incarnations, local.node)
+		if (other->local.may_do_io && is_other_incarnation(other, cluster))
 			return true;
 	return false;
 }
@@ -99,9 +99,9 @@ static void supersede_others_locked(const struct vcs_cluster *cluster)
 {
 	struct vcs_cluster *other;
 
-	list_for_each_entry(other, &incarnations, local_io.node)
+	list_for_each_entry(other, &incarnations, local.node)
 		if (is_other_incarnation(other, cluster))
-			other->local_io.superseded = true;
+			other->local.superseded = true;
 }
 
 int vcs_set_local_node(struct vcs_cluster *cluster, u32 nodeid)
@@ -109,54 +109,54 @@ int vcs_set_local_node(struct vcs_cluster *cluster, u32 nodeid)
 	int err = 0;
 
 	spin_lock(&incarnations_lock);
-	cluster->local_io.nodeid = nodeid;
-	if (others_do_io_locked(cluster)) {
+	cluster->local.nodeid = nodeid;
+	if (other_incarnation_has_io_locked(cluster)) {
 		err = -EBUSY;
 	} else {
 		supersede_others_locked(cluster);
-		remember_locked(cluster);
-		list_move(&cluster->local_io.node, &incarnations);
+		history_record_locked(cluster);
+		list_move(&cluster->local.node, &incarnations);
 	}
 	spin_unlock(&incarnations_lock);
 	return err;
 }
 EXPORT_SYMBOL_GPL(vcs_set_local_node);
 
-int vcs_local_io_begin(struct vcs_cluster *cluster)
+int vcs_incarnation_io_begin(struct vcs_cluster *cluster)
 {
 	int err = 0;
 
 	spin_lock(&incarnations_lock);
-	if (cluster->local_io.superseded)
+	if (cluster->local.superseded)
 		err = -ESHUTDOWN;
 	else
-		cluster->local_io.does_io = true;
+		cluster->local.may_do_io = true;
 	spin_unlock(&incarnations_lock);
 	return err;
 }
 
-void vcs_local_io_end(struct vcs_cluster *cluster)
+void vcs_incarnation_io_end(struct vcs_cluster *cluster)
 {
 	spin_lock(&incarnations_lock);
-	cluster->local_io.does_io = false;
+	cluster->local.may_do_io = false;
 	spin_unlock(&incarnations_lock);
 }
 
-void vcs_local_io_doubt(struct vcs_cluster *cluster)
+void vcs_incarnation_mark_unsafe(struct vcs_cluster *cluster)
 {
-	struct past *p;
+	struct node_history *p;
 
 	spin_lock(&incarnations_lock);
-	p = past_of_locked(cluster);
-	p->member = 0;
+	p = history_get_locked(cluster);
+	p->last_member = 0;
 	p->last = 0;
 	spin_unlock(&incarnations_lock);
 }
 
-void vcs_local_io_over(struct vcs_cluster *cluster)
+void vcs_incarnation_del(struct vcs_cluster *cluster)
 {
 	spin_lock(&incarnations_lock);
-	list_del_init(&cluster->local_io.node);
+	list_del_init(&cluster->local.node);
 	spin_unlock(&incarnations_lock);
 }
 
@@ -167,11 +167,11 @@ void vcs_cluster_join_info(struct vcs_cluster *cluster, struct vcs_join_info *in
 	       sizeof(info->machine_id));
 	spin_lock(&incarnations_lock);
 	info->load_id = load_id;
-	memcpy(info->prev_incarnations, cluster->local_io.earlier,
+	memcpy(info->prev_incarnations, cluster->local.prev_incarnations,
 	       sizeof(info->prev_incarnations));
-	info->drained = !(cluster->local_io.does_io &&
-			  cluster->local_io.joined) &&
-			  !others_do_io_locked(cluster);
+	info->drained = !(cluster->local.may_do_io &&
+			  cluster->local.joined) &&
+			  !other_incarnation_has_io_locked(cluster);
 	spin_unlock(&incarnations_lock);
 }
 EXPORT_SYMBOL_GPL(vcs_cluster_join_info);

@@ -47,10 +47,10 @@ void vcs_log(struct vcs_cluster *cluster, enum vcs_log_code code, u32 nodeid,
 }
 EXPORT_SYMBOL_GPL(vcs_log);
 
-int vcs_refused(struct vcs_cluster *cluster, const char *upcall,
-		const char *why, int err)
+int vcs_upcall_reject(struct vcs_cluster *cluster, const char *upcall,
+		      const char *reason, int err)
 {
-	vcs_log(cluster, VCS_LOG_REFUSED, 0, 0, "%s: %s (%d)", upcall, why,
+	vcs_log(cluster, VCS_LOG_REFUSED, 0, 0, "%s: %s (%d)", upcall, reason,
 		err);
 	return err;
 }

@@ -19,40 +19,40 @@ struct vcs_log_entry {
 	u64 generation;
 	u32 nodeid;
 	u32 code;		/* enum vcs_log_code */
-	u32 times;		/* said lately, this one included */
+	u32 count;		/* said lately, this one included */
 	char text[VCS_TEXT_MAX + 1];
 };
 
 /* What one part has too much of pushes nothing out of the others. */
-enum vcs_log_part {
-	VCS_LOG_PART_FACTS,	/* members, and why a node must be fenced */
-	VCS_LOG_PART_FENCING,	/* how that was tried */
-	VCS_LOG_PART_JOINS,	/* this node's way in and out */
-	VCS_LOG_PART_REFUSED,
-	VCS_LOG_PART_REST,
-	VCS_LOG_PARTS
+enum vcs_log_category {
+	VCS_LOG_CAT_MEMBERSHIP,	/* members, and why a node must be fenced */
+	VCS_LOG_CAT_FENCING,	/* how that was tried */
+	VCS_LOG_CAT_LIFECYCLE,	/* this node's way in and out */
+	VCS_LOG_CAT_REFUSED,
+	VCS_LOG_CAT_OTHER,
+	VCS_LOG_CATEGORIES
 };
 
 /* Clusters of one name, one after the other, write into the same one. */
 struct vcs_log_ring {
 	struct kref ref;
-	spinlock_t lock;	/* innermost; any context */
-	u64 next;		/* seq of the next entry; the first is 1 */
-	u64 nr[VCS_LOG_PARTS];	/* entries that each part ever had */
-	struct vcs_log_entry entries[VCS_LOG_PARTS * VCS_LOG_ENTRIES];
+	spinlock_t lock;		/* innermost; any context */
+	u64 next;			/* seq of the next entry; the first is 1 */
+	u64 nr[VCS_LOG_CATEGORIES];	/* entries that each part ever had */
+	struct vcs_log_entry entries[VCS_LOG_CATEGORIES * VCS_LOG_ENTRIES];
 };
 
 /* An upcall that does not fit: logged; returns @err. */
-int vcs_refused(struct vcs_cluster *cluster, const char *upcall,
-		const char *why, int err);
+int vcs_upcall_reject(struct vcs_cluster *cluster, const char *upcall,
+		      const char *reason, int err);
 
 /* log_ring.c */
 int vcs_log_setup(struct vcs_cluster *cluster);
 /* @cluster, which nobody sees yet, goes on with the log of the one before it. */
-void vcs_log_continue(struct vcs_cluster *cluster,
-		      const struct vcs_cluster *before);
+void vcs_log_inherit(struct vcs_cluster *cluster,
+		     const struct vcs_cluster *prev);
 void vcs_log_destroy(struct vcs_cluster *cluster);
-enum vcs_log_part vcs_log_part_of(enum vcs_log_code code);
+enum vcs_log_category vcs_log_code_category(enum vcs_log_code code);
 /* Fills in the number of @entry, and how often it was said. */
 void vcs_log_add(struct vcs_cluster *cluster, struct vcs_log_entry *entry);
 /* Copies the first entry with seq >= @seq; false when there is none. */

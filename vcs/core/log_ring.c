@@ -14,8 +14,8 @@
 #include "cluster.h"
 
 /* An entry repeats another one if that is no older, and among so many. */
-#define AGAIN_NS	(10ULL * 60 * NSEC_PER_SEC)
-#define AGAIN_ENTRIES	64
+#define REPEAT_WINDOW_NS	(10ULL * 60 * NSEC_PER_SEC)
+#define REPEAT_WINDOW_ENTRIES	64
 
 int vcs_log_setup(struct vcs_cluster *cluster)
 {
@@ -42,10 +42,10 @@ void vcs_log_destroy(struct vcs_cluster *cluster)
 	cluster->log = NULL;
 }
 
-void vcs_log_continue(struct vcs_cluster *cluster,
-		      const struct vcs_cluster *before)
+void vcs_log_inherit(struct vcs_cluster *cluster,
+		     const struct vcs_cluster *prev)
 {
-	struct vcs_log_ring *ring = before->log;
+	struct vcs_log_ring *ring = prev->log;
 
 	kref_get(&ring->ref);
 	vcs_log_destroy(cluster);
@@ -55,7 +55,7 @@ void vcs_log_continue(struct vcs_cluster *cluster,
 	spin_unlock_irq(&ring->lock);
 }
 
-enum vcs_log_part vcs_log_part_of(enum vcs_log_code code)
+enum vcs_log_category vcs_log_code_category(enum vcs_log_code code)
 {
 	switch (code) {
 	case VCS_LOG_VIEW:
@@ -66,50 +66,50 @@ enum vcs_log_part vcs_log_part_of(enum vcs_log_code code)
 	case VCS_LOG_FENCE_COMPLETE:
 	case VCS_LOG_EVICTED:
 	case VCS_LOG_LEAVE:
-		return VCS_LOG_PART_FACTS;
+		return VCS_LOG_CAT_MEMBERSHIP;
 	case VCS_LOG_FENCE_CLAIM:
 	case VCS_LOG_FENCE_ATTEMPT:
 	case VCS_LOG_FENCE_SUCCESS:
 	case VCS_LOG_FENCE_RESULT:
-		return VCS_LOG_PART_FENCING;
+		return VCS_LOG_CAT_FENCING;
 	case VCS_LOG_JOIN:
 	case VCS_LOG_STATE:
-		return VCS_LOG_PART_JOINS;
+		return VCS_LOG_CAT_LIFECYCLE;
 	case VCS_LOG_REFUSED:
-		return VCS_LOG_PART_REFUSED;
+		return VCS_LOG_CAT_REFUSED;
 	default:
-		return VCS_LOG_PART_REST;
+		return VCS_LOG_CAT_OTHER;
 	}
 }
 
-static struct vcs_log_entry *entry_at(struct vcs_log_ring *ring, int part,
+static struct vcs_log_entry *entry_at(struct vcs_log_ring *ring, int category,
 				      u64 nr)
 {
-	return &ring->entries[part * VCS_LOG_ENTRIES + nr % VCS_LOG_ENTRIES];
+	return &ring->entries[category * VCS_LOG_ENTRIES + nr % VCS_LOG_ENTRIES];
 }
 
-static bool is_again(const struct vcs_log_entry *before,
-		     const struct vcs_log_entry *entry)
+static bool entry_is_repeat(const struct vcs_log_entry *prev,
+			    const struct vcs_log_entry *entry)
 {
-	return before->code == entry->code && before->nodeid == entry->nodeid &&
-	       before->incarnation == entry->incarnation &&
-	       entry->time_ns - before->time_ns < AGAIN_NS &&
-	       !strcmp(before->text, entry->text);
+	return prev->code == entry->code && prev->nodeid == entry->nodeid &&
+	       prev->incarnation == entry->incarnation &&
+	       entry->time_ns - prev->time_ns < REPEAT_WINDOW_NS &&
+	       !strcmp(prev->text, entry->text);
 }
 
 /* How often, without a pause; only of what is tried or refused in a loop. */
-static u32 said_before_locked(struct vcs_log_ring *ring, enum vcs_log_part part,
-			      const struct vcs_log_entry *entry)
+static u32 repeat_count_locked(struct vcs_log_ring *ring, enum vcs_log_category category,
+			       const struct vcs_log_entry *entry)
 {
-	const struct vcs_log_entry *before;
-	u64 nr = ring->nr[part], back;
+	const struct vcs_log_entry *prev;
+	u64 nr = ring->nr[category], back;
 
-	if (part != VCS_LOG_PART_FENCING && part != VCS_LOG_PART_REFUSED)
+	if (category != VCS_LOG_CAT_FENCING && category != VCS_LOG_CAT_REFUSED)
 		return 0;
-	for (back = 1; back <= min_t(u64, nr, AGAIN_ENTRIES); back++) {
-		before = entry_at(ring, part, nr - back);
-		if (is_again(before, entry))
-			return before->times;
+	for (back = 1; back <= min_t(u64, nr, REPEAT_WINDOW_ENTRIES); back++) {
+		prev = entry_at(ring, category, nr - back);
+		if (entry_is_repeat(prev, entry))
+			return prev->count;
 	}
 	return 0;
 }
@@ -117,31 +117,31 @@ static u32 said_before_locked(struct vcs_log_ring *ring, enum vcs_log_part part,
 void vcs_log_add(struct vcs_cluster *cluster, struct vcs_log_entry *entry)
 {
 	struct vcs_log_ring *ring = cluster->log;
-	enum vcs_log_part part = vcs_log_part_of(entry->code);
+	enum vcs_log_category category = vcs_log_code_category(entry->code);
 	unsigned long flags;
 
 	spin_lock_irqsave(&ring->lock, flags);
 	entry->seq = ring->next++;
-	entry->times = 1 + said_before_locked(ring, part, entry);
-	*entry_at(ring, part, ring->nr[part]++) = *entry;
+	entry->count = 1 + repeat_count_locked(ring, category, entry);
+	*entry_at(ring, category, ring->nr[category]++) = *entry;
 	spin_unlock_irqrestore(&ring->lock, flags);
 }
 
 /* The first one of a part that is not older than @seq; NULL there is none. */
-static const struct vcs_log_entry *find_locked(struct vcs_log_ring *ring,
-					       int part, u64 seq)
+static const struct vcs_log_entry *entry_find_locked(struct vcs_log_ring *ring,
+						     int category, u64 seq)
 {
-	u64 end = ring->nr[part], high = end, middle;
+	u64 end = ring->nr[category], high = end, middle;
 	u64 low = end > VCS_LOG_ENTRIES ? end - VCS_LOG_ENTRIES : 0;
 
 	while (low < high) {
 		middle = low + (high - low) / 2;
-		if (entry_at(ring, part, middle)->seq < seq)
+		if (entry_at(ring, category, middle)->seq < seq)
 			low = middle + 1;
 		else
 			high = middle;
 	}
-	return low < end ? entry_at(ring, part, low) : NULL;
+	return low < end ? entry_at(ring, category, low) : NULL;
 }
 
 bool vcs_log_read(struct vcs_cluster *cluster, u64 seq,
@@ -150,11 +150,11 @@ bool vcs_log_read(struct vcs_cluster *cluster, u64 seq,
 	const struct vcs_log_entry *first = NULL, *found;
 	struct vcs_log_ring *ring = cluster->log;
 	unsigned long flags;
-	int part;
+	int category;
 
 	spin_lock_irqsave(&ring->lock, flags);
-	for (part = 0; part < VCS_LOG_PARTS; part++) {
-		found = find_locked(ring, part, seq);
+	for (category = 0; category < VCS_LOG_CATEGORIES; category++) {
+		found = entry_find_locked(ring, category, seq);
 		if (found && (!first || found->seq < first->seq))
 			first = found;
 	}

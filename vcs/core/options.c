@@ -14,20 +14,20 @@
 #include "options.h"
 #include "registry.h"
 
-#define DEFAULT_FENCE_TIMEOUT_S	60
-#define DEFAULT_OVERDUE_S	30
-#define SECONDS_MAX		86400
+#define DEFAULT_FENCE_TIMEOUT_S		60
+#define DEFAULT_CALLBACK_TIMEOUT_S	30
+#define SECONDS_MAX			86400
 
-static const char * const eviction_words[] = {
-	[VCS_ON_EVICTION_FREEZE] = "stop",
+static const char * const on_eviction_names[] = {
+	[VCS_ON_EVICTION_STOP] = "stop",
 	[VCS_ON_EVICTION_REBOOT] = "reboot",
 	[VCS_ON_EVICTION_PANIC] = "panic",
 };
 
-static const char * const overdue_words[] = {
-	[VCS_OVERDUE_REPORT] = "report",
-	[VCS_OVERDUE_EVICT] = "evict",
-	[VCS_OVERDUE_FENCE] = "fence",
+static const char * const timeout_policy_names[] = {
+	[VCS_TIMEOUT_POLICY_REPORT] = "report",
+	[VCS_TIMEOUT_POLICY_EVICT] = "evict",
+	[VCS_TIMEOUT_POLICY_FENCE] = "fence",
 };
 
 static int parse_seconds(const char *value, u32 *ms)
@@ -57,7 +57,7 @@ static int parse_methods(struct vcs_options *options, const char *value)
 			return -EINVAL;
 		method = options->methods[options->nr_methods];
 		strscpy(method, value, len + 1);
-		if (!vcs_part_name_ok(method))
+		if (!vcs_plugin_name_valid(method))
 			return -EINVAL;
 		for (i = 0; i < options->nr_methods; i++)
 			if (!strcmp(options->methods[i], method))
@@ -83,31 +83,31 @@ static int parse_disks(struct vcs_options *options, const char *value)
 	return 0;
 }
 
-static int parse_arm_agent(struct vcs_options *options, const char *value)
+static int parse_unfence_agent(struct vcs_options *options, const char *value)
 {
-	options->arm_agent = !strcmp(value, "1");
-	return options->arm_agent || !strcmp(value, "0") ? 0 : -EINVAL;
+	options->unfence_agent = !strcmp(value, "1");
+	return options->unfence_agent || !strcmp(value, "0") ? 0 : -EINVAL;
 }
 
 static int parse_on_eviction(struct vcs_options *options, const char *value)
 {
-	int which = match_string(eviction_words, ARRAY_SIZE(eviction_words),
+	int index = match_string(on_eviction_names, ARRAY_SIZE(on_eviction_names),
 				 value);
 
-	if (which < 0)
-		return which;
-	options->on_eviction = which;
+	if (index < 0)
+		return index;
+	options->on_eviction = index;
 	return 0;
 }
 
-static int parse_overdue_policy(struct vcs_options *options, const char *value)
+static int parse_timeout_policy(struct vcs_options *options, const char *value)
 {
-	int which = match_string(overdue_words, ARRAY_SIZE(overdue_words),
+	int index = match_string(timeout_policy_names, ARRAY_SIZE(timeout_policy_names),
 				 value);
 
-	if (which < 0)
-		return which;
-	options->overdue_policy = which;
+	if (index < 0)
+		return index;
+	options->timeout_policy = index;
 	return 0;
 }
 
@@ -116,31 +116,31 @@ static int parse_fence_timeout(struct vcs_options *options, const char *value)
 	return parse_seconds(value, &options->fence_timeout_ms);
 }
 
-static int parse_overdue(struct vcs_options *options, const char *value)
+static int parse_callback_timeout(struct vcs_options *options, const char *value)
 {
-	return parse_seconds(value, &options->overdue_ms);
+	return parse_seconds(value, &options->callback_timeout_ms);
 }
 
 static const struct option {
-	const char *word;
+	const char *prefix;
 	int (*parse)(struct vcs_options *options, const char *value);
-} known[] = {
+} core_options[] = {
 	{ "on_eviction=",	parse_on_eviction },
 	{ "fence=",		parse_methods },
 	{ "fence_timeout=",	parse_fence_timeout },
 	{ "disks=",		parse_disks },
-	{ "unfence_agent=",	parse_arm_agent },
-	{ "callback_timeout=",	parse_overdue },
-	{ "timeout_policy=",	parse_overdue_policy },
+	{ "unfence_agent=",	parse_unfence_agent },
+	{ "callback_timeout=",	parse_callback_timeout },
+	{ "timeout_policy=",	parse_timeout_policy },
 	{ "machine_id=",	parse_machine_id },
 };
 
-static const struct option *find_option(const char *word)
+static const struct option *find_option(const char *opt)
 {
 	const struct option *option;
 
-	for (option = known; option < known + ARRAY_SIZE(known); option++)
-		if (str_has_prefix(word, option->word))
+	for (option = core_options; option < core_options + ARRAY_SIZE(core_options); option++)
+		if (str_has_prefix(opt, option->prefix))
 			return option;
 	return NULL;
 }
@@ -150,30 +150,30 @@ static void set_defaults(struct vcs_options *options)
 	memset(options, 0, sizeof(*options));
 	options->on_eviction = VCS_ON_EVICTION_DEFAULT;
 	options->fence_timeout_ms = DEFAULT_FENCE_TIMEOUT_S * MSEC_PER_SEC;
-	options->overdue_ms = DEFAULT_OVERDUE_S * MSEC_PER_SEC;
+	options->callback_timeout_ms = DEFAULT_CALLBACK_TIMEOUT_S * MSEC_PER_SEC;
 	strscpy(options->methods[0], "upcall", sizeof(options->methods[0]));
 	strscpy(options->methods[1], "manual", sizeof(options->methods[1]));
 	options->nr_methods = 2;
 }
 
 /* Takes the core's words out of @text; appends the others to @rest. */
-static int parse_words(struct vcs_options *options, char *text, char *rest,
-		       char *bad, size_t bad_len)
+static int parse_options(struct vcs_options *options, char *text, char *rest,
+			 char *bad_opt, size_t bad_opt_len)
 {
 	const struct option *option;
-	char *word, *end = rest;
+	char *opt, *end = rest;
 
-	while ((word = strsep(&text, ","))) {
-		if (!*word)
+	while ((opt = strsep(&text, ","))) {
+		if (!*opt)
 			continue;
-		option = find_option(word);
+		option = find_option(opt);
 		if (!option) {
 			end += sprintf(end, "%s%s", end == rest ? "" : ",",
-				       word);
+				       opt);
 		} else if (option->parse(options,
-					 word + strlen(option->word))) {
-			if (bad)
-				strscpy(bad, word, bad_len);
+					 opt + strlen(option->prefix))) {
+			if (bad_opt)
+				strscpy(bad_opt, opt, bad_opt_len);
 			return -EINVAL;
 		}
 	}
@@ -185,39 +185,39 @@ static int parse_words(struct vcs_options *options, char *text, char *rest,
 }
 
 int vcs_options_parse(struct vcs_options *options, const char *text,
-		      char **rest, char *bad, size_t bad_len)
+		      char **rest, char *bad_opt, size_t bad_opt_len)
 {
-	char *copy, *others;
+	char *copy, *unparsed;
 	int err = -ENOMEM;
 
 	set_defaults(options);
-	if (bad_len)
-		*bad = '\0';
+	if (bad_opt_len)
+		*bad_opt = '\0';
 	if (!text)
 		text = "";
 	if (strlen(text) > VCS_OPTIONS_MAX)
 		return -EINVAL;
 	copy = kstrdup(text, GFP_KERNEL);
-	others = kmalloc(strlen(text) + 1, GFP_KERNEL);
-	if (!copy || !others)
-		goto free_others;
-	err = parse_words(options, copy, others, bad, bad_len);
+	unparsed = kmalloc(strlen(text) + 1, GFP_KERNEL);
+	if (!copy || !unparsed)
+		goto err_free;
+	err = parse_options(options, copy, unparsed, bad_opt, bad_opt_len);
 	if (err)
-		goto free_others;
-	*rest = others;
+		goto err_free;
+	*rest = unparsed;
 	kfree(copy);
 	return 0;
 
-free_others:
-	kfree(others);
+err_free:
+	kfree(unparsed);
 	kfree(copy);
 	return err;
 }
 
-int vcs_check_options(const char *text, char **rest, char *bad, size_t bad_len)
+int vcs_check_options(const char *text, char **rest, char *bad_opt, size_t bad_opt_len)
 {
 	struct vcs_options options;
 
-	return vcs_options_parse(&options, text, rest, bad, bad_len);
+	return vcs_options_parse(&options, text, rest, bad_opt, bad_opt_len);
 }
 EXPORT_SYMBOL_GPL(vcs_check_options);

@@ -21,70 +21,70 @@
 #include "registry.h"
 
 /* What is found by name, and how the module is called that brings it. */
-struct kind {
+struct registry {
 	struct list_head list;
-	const char *alias;
+	const char *alias_prefix;
 };
 
 static DEFINE_MUTEX(registry_lock);
-static DECLARE_WAIT_QUEUE_HEAD(unused);
-static struct kind providers = {
+static DECLARE_WAIT_QUEUE_HEAD(unregister_wait);
+static struct registry providers = {
 	.list = LIST_HEAD_INIT(providers.list),
-	.alias = "vcs-provider-",
+	.alias_prefix = "vcs-provider-",
 };
 
-static struct kind methods = {
+static struct registry methods = {
 	.list = LIST_HEAD_INIT(methods.list),
-	.alias = "vcs-fence-",
+	.alias_prefix = "vcs-fence-",
 };
 
-static struct vcs_registration *lookup_locked(const struct kind *kind,
-					      const char *name)
+static struct vcs_registration *registry_lookup_locked(const struct registry *registry,
+						       const char *name)
 {
 	struct vcs_registration *r;
 
 	lockdep_assert_held(&registry_lock);
-	list_for_each_entry(r, &kind->list, node)
+	list_for_each_entry(r, &registry->list, node)
 		if (!strcmp(r->name, name))
 			return r;
 	return NULL;
 }
 
-static int add(struct kind *kind, struct vcs_registration *r, const char *name,
-	       struct module *owner)
+static int registry_add(struct registry *registry, struct vcs_registration *r, const char *name,
+			struct module *owner)
 {
 	int err = 0;
 
 	mutex_lock(&registry_lock);
-	if (lookup_locked(kind, name)) {
+	if (registry_lookup_locked(registry, name)) {
 		err = -EEXIST;
 	} else {
 		r->name = name;
 		r->owner = owner;
 		r->users = 0;
-		list_add_tail(&r->node, &kind->list);
+		list_add_tail(&r->node, &registry->list);
 	}
 	mutex_unlock(&registry_lock);
 	return err;
 }
 
-static void remove(struct vcs_registration *r)
+static void registry_remove(struct vcs_registration *r)
 {
 	mutex_lock(&registry_lock);
 	list_del_init(&r->node);
 	mutex_unlock(&registry_lock);
-	wait_event(unused, !READ_ONCE(r->users));
+	wait_event(unregister_wait, !READ_ONCE(r->users));
 	/* The last user may still be waking us. */
 	mutex_lock(&registry_lock);
 	mutex_unlock(&registry_lock);
 }
 
-static struct vcs_registration *use(const struct kind *kind, const char *name)
+static struct vcs_registration *registry_get(const struct registry *registry, const char *name)
 {
 	struct vcs_registration *r;
 
 	mutex_lock(&registry_lock);
-	r = lookup_locked(kind, name);
+	r = registry_lookup_locked(registry, name);
 	if (r && try_module_get(r->owner))
 		r->users++;
 	else
@@ -93,26 +93,26 @@ static struct vcs_registration *use(const struct kind *kind, const char *name)
 	return r;
 }
 
-static struct vcs_registration *find(const struct kind *kind, const char *name,
-				     bool load)
+static struct vcs_registration *registry_get_or_load(const struct registry *registry,
+						     const char *name, bool load)
 {
-	struct vcs_registration *r = use(kind, name);
+	struct vcs_registration *r = registry_get(registry, name);
 
-	if (!r && load && vcs_part_name_ok(name)) {
-		request_module("%s%s", kind->alias, name);
-		r = use(kind, name);
+	if (!r && load && vcs_plugin_name_valid(name)) {
+		request_module("%s%s", registry->alias_prefix, name);
+		r = registry_get(registry, name);
 	}
 	return r;
 }
 
-static void put(struct vcs_registration *r)
+static void registry_put(struct vcs_registration *r)
 {
 	struct module *owner = r->owner;
 
 	mutex_lock(&registry_lock);
 	WRITE_ONCE(r->users, r->users - 1);
 	if (!r->users)
-		wake_up_all(&unused);
+		wake_up_all(&unregister_wait);
 	mutex_unlock(&registry_lock);
 	module_put(owner);
 }
@@ -122,7 +122,7 @@ static int provider_check(const struct vcs_provider *provider)
 	const struct vcs_provider_ops *ops = provider->ops;
 
 	if (provider->api != VCS_PROVIDER_API ||
-	    provider->size != sizeof(*ops) || !vcs_part_name_ok(provider->name))
+	    provider->size != sizeof(*ops) || !vcs_plugin_name_valid(provider->name))
 		return -EINVAL;
 	if (!ops || !ops->join || !ops->leave)
 		return -EINVAL;
@@ -143,24 +143,24 @@ int vcs_register_provider(struct vcs_provider *provider)
 	int err = provider_check(provider);
 
 	if (!err)
-		err = add(&providers, &provider->registration, provider->name,
-			  provider->owner);
+		err = registry_add(&providers, &provider->registration, provider->name,
+				   provider->owner);
 	if (!err)
-		vcs_observer()->providers_changed();
+		vcs_admin_ops()->providers_changed();
 	return err;
 }
 EXPORT_SYMBOL_GPL(vcs_register_provider);
 
 void vcs_unregister_provider(struct vcs_provider *provider)
 {
-	remove(&provider->registration);
-	vcs_observer()->providers_changed();
+	registry_remove(&provider->registration);
+	vcs_admin_ops()->providers_changed();
 }
 EXPORT_SYMBOL_GPL(vcs_unregister_provider);
 
 struct vcs_provider *vcs_provider_find(const char *name, bool load)
 {
-	struct vcs_registration *r = find(&providers, name, load);
+	struct vcs_registration *r = registry_get_or_load(&providers, name, load);
 
 	return r ? container_of(r, struct vcs_provider, registration) : NULL;
 }
@@ -169,7 +169,7 @@ EXPORT_SYMBOL_IF_KUNIT(vcs_provider_find);
 void vcs_provider_put(struct vcs_provider *provider)
 {
 	if (provider)
-		put(&provider->registration);
+		registry_put(&provider->registration);
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_provider_put);
 
@@ -193,23 +193,23 @@ EXPORT_SYMBOL_IF_KUNIT(vcs_provider_for_each);
 int vcs_register_fence_method(struct vcs_fence_method *method)
 {
 	if (method->api != VCS_PROVIDER_API || method->size != sizeof(*method) ||
-	    !vcs_part_name_ok(method->name) || !method->begin || !method->cancel ||
+	    !vcs_plugin_name_valid(method->name) || !method->begin || !method->cancel ||
 	    (method->unfence && !method->unfence_end))
 		return -EINVAL;
-	return add(&methods, &method->registration, method->name,
-		   method->owner);
+	return registry_add(&methods, &method->registration, method->name,
+			    method->owner);
 }
 EXPORT_SYMBOL_GPL(vcs_register_fence_method);
 
 void vcs_unregister_fence_method(struct vcs_fence_method *method)
 {
-	remove(&method->registration);
+	registry_remove(&method->registration);
 }
 EXPORT_SYMBOL_GPL(vcs_unregister_fence_method);
 
 struct vcs_fence_method *vcs_fence_method_find(const char *name, bool load)
 {
-	struct vcs_registration *r = find(&methods, name, load);
+	struct vcs_registration *r = registry_get_or_load(&methods, name, load);
 
 	return r ? container_of(r, struct vcs_fence_method, registration) : NULL;
 }
@@ -218,6 +218,6 @@ EXPORT_SYMBOL_IF_KUNIT(vcs_fence_method_find);
 void vcs_fence_method_put(struct vcs_fence_method *method)
 {
 	if (method)
-		put(&method->registration);
+		registry_put(&method->registration);
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_fence_method_put);

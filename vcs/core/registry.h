@@ -7,7 +7,7 @@
 #include <linux/vcs_provider.h>
 
 /* Names of kernel parts become module aliases: no capitals, no dots. */
-static inline bool vcs_part_name_ok(const char *name)
+static inline bool vcs_plugin_name_valid(const char *name)
 {
 	size_t len = name ? strnlen(name, VCS_NAME_MAX + 1) : 0;
 

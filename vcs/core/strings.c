@@ -5,53 +5,53 @@
 
 #include "strings.h"
 
-static const char *word(const char *const *words, size_t nr, u32 value)
+static const char *enum_name(const char *const *names, size_t nr, u32 value)
 {
-	return value < nr && words[value] ? words[value] : "unknown";
+	return value < nr && names[value] ? names[value] : "unknown";
 }
 
-#define WORD(words, value) word(words, ARRAY_SIZE(words), value)
+#define ENUM_NAME(names, value) enum_name(names, ARRAY_SIZE(names), value)
 
 const char *vcs_state_str(enum vcs_cluster_state state)
 {
-	static const char *const words[] = { VCS_STATE_NAMES };
+	static const char *const names[] = { VCS_STATE_NAMES };
 
-	return WORD(words, state);
+	return ENUM_NAME(names, state);
 }
 
 const char *vcs_node_state_str(enum vcs_node_state state)
 {
-	static const char *const words[] = { VCS_NODE_STATE_NAMES };
+	static const char *const names[] = { VCS_NODE_STATE_NAMES };
 
-	return WORD(words, state);
+	return ENUM_NAME(names, state);
 }
 
 const char *vcs_unfence_state_str(enum vcs_unfence_state state)
 {
-	static const char *const words[] = { VCS_UNFENCE_STATE_NAMES };
+	static const char *const names[] = { VCS_UNFENCE_STATE_NAMES };
 
-	return WORD(words, state);
+	return ENUM_NAME(names, state);
 }
 
 const char *vcs_phase_str(enum vcs_phase phase)
 {
-	static const char *const words[] = { VCS_PHASE_NAMES };
+	static const char *const names[] = { VCS_PHASE_NAMES };
 
-	return WORD(words, phase);
+	return ENUM_NAME(names, phase);
 }
 
 const char *vcs_level_str(enum vcs_level level)
 {
-	static const char *const words[] = { VCS_LEVEL_NAMES };
+	static const char *const names[] = { VCS_LEVEL_NAMES };
 
-	return WORD(words, level);
+	return ENUM_NAME(names, level);
 }
 
 const char *vcs_leave_str(enum vcs_leave_reason reason)
 {
-	static const char *const words[] = { VCS_LEAVE_REASON_NAMES };
+	static const char *const names[] = { VCS_LEAVE_REASON_NAMES };
 
-	return WORD(words, reason);
+	return ENUM_NAME(names, reason);
 }
 
 const char *vcs_leave_text(enum vcs_leave_reason reason)
@@ -77,16 +77,16 @@ const char *vcs_leave_text(enum vcs_leave_reason reason)
 
 const char *vcs_fence_state_str(enum vcs_fence_state state)
 {
-	static const char *const words[] = { VCS_FENCE_STATE_NAMES };
+	static const char *const names[] = { VCS_FENCE_STATE_NAMES };
 
-	return WORD(words, state);
+	return ENUM_NAME(names, state);
 }
 
 const char *vcs_fence_result_str(enum vcs_fence_result result)
 {
-	static const char *const words[] = { VCS_FENCE_RESULT_NAMES };
+	static const char *const names[] = { VCS_FENCE_RESULT_NAMES };
 
-	return WORD(words, result);
+	return ENUM_NAME(names, result);
 }
 
 const char *vcs_fence_result_text(enum vcs_fence_result result)
@@ -105,7 +105,7 @@ const char *vcs_fence_result_text(enum vcs_fence_result result)
 
 const char *vcs_log_code_str(enum vcs_log_code code)
 {
-	static const char *const words[] = { VCS_LOG_CODE_NAMES };
+	static const char *const names[] = { VCS_LOG_CODE_NAMES };
 
-	return WORD(words, code);
+	return ENUM_NAME(names, code);
 }

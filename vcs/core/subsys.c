@@ -5,33 +5,33 @@
 #include "cluster.h"
 #include "subsys.h"
 
-void vcs_part_add(struct vcs_cluster *cluster, const struct vcs_part *part)
+void vcs_subsys_add(struct vcs_cluster *cluster, const struct vcs_subsys *subsys)
 {
-	if (WARN_ON(cluster->nr_parts == VCS_PARTS_MAX))
+	if (WARN_ON(cluster->nr_subsys == VCS_SUBSYS_MAX))
 		return;
-	cluster->parts[cluster->nr_parts++] = part;
+	cluster->subsys[cluster->nr_subsys++] = subsys;
 }
 
-void vcs_parts_destroy(struct vcs_cluster *cluster)
+void vcs_subsys_destroy_all(struct vcs_cluster *cluster)
 {
-	const struct vcs_part *part;
+	const struct vcs_subsys *subsys;
 
-	while (cluster->nr_parts) {
-		part = cluster->parts[--cluster->nr_parts];
-		if (part->destroy)
-			part->destroy(cluster);
+	while (cluster->nr_subsys) {
+		subsys = cluster->subsys[--cluster->nr_subsys];
+		if (subsys->destroy)
+			subsys->destroy(cluster);
 	}
 }
 
 void vcs_changed_locked(struct vcs_cluster *cluster)
 {
-	const struct vcs_part *part;
+	const struct vcs_subsys *subsys;
 	u32 i;
 
 	lockdep_assert_held(&cluster->lock);
-	for (i = 0; i < cluster->nr_parts; i++) {
-		part = cluster->parts[i];
-		if (part->changed_locked)
-			part->changed_locked(cluster);
+	for (i = 0; i < cluster->nr_subsys; i++) {
+		subsys = cluster->subsys[i];
+		if (subsys->changed_locked)
+			subsys->changed_locked(cluster);
 	}
 }

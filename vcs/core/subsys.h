@@ -9,7 +9,7 @@
 
 struct vcs_cluster;
 
-struct vcs_part {
+struct vcs_subsys {
 	/* Looks, or queues the work that does; changes nothing that others see. */
 	void (*changed_locked)(struct vcs_cluster *cluster);
 	/* With the last reference; the part that was added last goes first. */
@@ -17,8 +17,8 @@ struct vcs_part {
 };
 
 /* Before anybody sees @cluster. */
-void vcs_part_add(struct vcs_cluster *cluster, const struct vcs_part *part);
-void vcs_parts_destroy(struct vcs_cluster *cluster);
+void vcs_subsys_add(struct vcs_cluster *cluster, const struct vcs_subsys *subsys);
+void vcs_subsys_destroy_all(struct vcs_cluster *cluster);
 /* Any context that holds cluster.lock. */
 void vcs_changed_locked(struct vcs_cluster *cluster);
 

@@ -145,46 +145,46 @@ u32 vcs_local_nodeid(struct vcs_cluster *cluster)
 }
 EXPORT_SYMBOL_GPL(vcs_local_nodeid);
 
-static int refuse(const char **why, const char *words, int err)
+static int view_reject(const char **reason, const char *text, int err)
 {
-	*why = words;
+	*reason = text;
 	return err;
 }
 
 /* What can be said of the members alone. */
 static int check_members(const struct vcs_view_update *update,
-			 const char **why)
+			 const char **reason)
 {
 	const struct vcs_member *m;
 	u32 i, last = 0;
 
 	if (!update->nr_members || update->nr_members > VCS_MEMBERS_MAX)
-		return refuse(why, "number of members", -EINVAL);
+		return view_reject(reason, "number of members", -EINVAL);
 	if (!update->generation || update->generation > VCS_GENERATION_MAX)
-		return refuse(why, "generation out of range", -EINVAL);
+		return view_reject(reason, "generation out of range", -EINVAL);
 	if (update->quorum > update->expected_votes)
-		return refuse(why, "quorum above expected votes", -EINVAL);
+		return view_reject(reason, "quorum above expected votes", -EINVAL);
 	for (i = 0; i < update->nr_members; i++) {
 		m = &update->members[i];
 		if (m->nodeid <= last)
-			return refuse(why, "nodeids not rising", -EINVAL);
+			return view_reject(reason, "nodeids not rising", -EINVAL);
 		last = m->nodeid;
 		if (!m->incarnation)
-			return refuse(why, "incarnation 0", -EINVAL);
+			return view_reject(reason, "incarnation 0", -EINVAL);
 		if (m->flags & ~VCS_MEMBER_PREV_FENCED)
-			return refuse(why, "unknown member flags", -EINVAL);
+			return view_reject(reason, "unknown member flags", -EINVAL);
 		if (m->addr.ss_family != AF_UNSPEC &&
 		    m->addr.ss_family != AF_INET &&
 		    m->addr.ss_family != AF_INET6)
-			return refuse(why, "unknown family of address", -EINVAL);
+			return view_reject(reason, "unknown family of address", -EINVAL);
 		if (!m->joined_generation ||
 		    m->joined_generation > update->generation)
-			return refuse(why, "joined generation", -EINVAL);
+			return view_reject(reason, "joined generation", -EINVAL);
 	}
 	return 0;
 }
 
-static bool twice_in_update(const struct vcs_view_update *update, u32 index)
+static bool incarnation_is_duplicate(const struct vcs_view_update *update, u32 index)
 {
 	u64 incarnation = update->members[index].incarnation;
 	u32 i;
@@ -198,35 +198,35 @@ static bool twice_in_update(const struct vcs_view_update *update, u32 index)
 /* Those that stay keep what they had; those that come are new. */
 static int check_continuity(const struct vcs_view *old,
 			    const struct vcs_view_update *update,
-			    const char **why)
+			    const char **reason)
 {
-	const struct vcs_member *m, *was;
+	const struct vcs_member *m, *old_member;
 	u32 i;
 
 	for (i = 0; i < update->nr_members; i++) {
 		m = &update->members[i];
-		was = old ? vcs_view_member(old, m->nodeid) : NULL;
-		if (was && was->incarnation == m->incarnation) {
-			if (was->joined_generation != m->joined_generation)
-				return refuse(why, "joined generation changed",
-					      -EPROTO);
+		old_member = old ? vcs_view_member(old, m->nodeid) : NULL;
+		if (old_member && old_member->incarnation == m->incarnation) {
+			if (old_member->joined_generation != m->joined_generation)
+				return view_reject(reason, "joined generation changed",
+						   -EPROTO);
 			continue;
 		}
-		if (twice_in_update(update, i))
-			return refuse(why, "incarnation twice", -EINVAL);
+		if (incarnation_is_duplicate(update, i))
+			return view_reject(reason, "incarnation twice", -EINVAL);
 		if (!old)
 			continue;
 		if (m->joined_generation != update->generation)
-			return refuse(why, "joiner not of this generation",
-				      -EPROTO);
+			return view_reject(reason, "joiner not of this generation",
+					   -EPROTO);
 		if (vcs_view_incarnation(old, m->incarnation))
-			return refuse(why, "incarnation changed its nodeid",
-				      -EPROTO);
+			return view_reject(reason, "incarnation changed its nodeid",
+					   -EPROTO);
 	}
 	return 0;
 }
 
-static bool departed_twice(const struct vcs_view_update *update, u32 index)
+static bool departed_is_duplicate(const struct vcs_view_update *update, u32 index)
 {
 	const struct vcs_departed *d = &update->departed[index];
 	u32 i;
@@ -240,24 +240,24 @@ static bool departed_twice(const struct vcs_view_update *update, u32 index)
 
 static int check_departed_one(const struct vcs_view *old,
 			      const struct vcs_view_update *update,
-			      const struct vcs_departed *d, const char **why)
+			      const struct vcs_departed *d, const char **reason)
 {
-	const struct vcs_member *now;
+	const struct vcs_member *member;
 
-	now = member_find(update->members, update->nr_members, d->nodeid);
+	member = member_find(update->members, update->nr_members, d->nodeid);
 	if (!d->nodeid || d->reason > VCS_LEAVE_POWERED_OFF)
-		return refuse(why, "departed node malformed", -EINVAL);
-	if (now && now->incarnation == d->incarnation)
-		return refuse(why, "departed node is a member", -EPROTO);
+		return view_reject(reason, "departed node malformed", -EINVAL);
+	if (member && member->incarnation == d->incarnation)
+		return view_reject(reason, "departed node is a member", -EPROTO);
 	if (old) {
 		if (!vcs_view_has(old, d->nodeid, d->incarnation))
-			return refuse(why, "departed node was no member",
-				      -EPROTO);
+			return view_reject(reason, "departed node was no member",
+					   -EPROTO);
 		return 0;
 	}
-	if (!d->incarnation && (d->reason < VCS_LEAVE_ABSENT || now))
-		return refuse(why, "departed node without incarnation",
-			      -EINVAL);
+	if (!d->incarnation && (d->reason < VCS_LEAVE_ABSENT || member))
+		return view_reject(reason, "departed node without incarnation",
+				   -EINVAL);
 	return 0;
 }
 
@@ -267,131 +267,131 @@ static int check_departed_one(const struct vcs_view *old,
  */
 static int check_departed(const struct vcs_view *old,
 			  const struct vcs_view_update *update,
-			  const char **why)
+			  const char **reason)
 {
-	const struct vcs_member *m, *now;
+	const struct vcs_member *m, *member;
 	u32 i, missing = 0;
 	int err;
 
 	if (update->nr_departed > VCS_MEMBERS_MAX)
-		return refuse(why, "number of departed nodes", -EINVAL);
+		return view_reject(reason, "number of departed nodes", -EINVAL);
 	for (i = 0; i < update->nr_departed; i++) {
-		err = check_departed_one(old, update, &update->departed[i], why);
+		err = check_departed_one(old, update, &update->departed[i], reason);
 		if (err)
 			return err;
-		if (departed_twice(update, i))
-			return refuse(why, "departed node twice", -EINVAL);
+		if (departed_is_duplicate(update, i))
+			return view_reject(reason, "departed node twice", -EINVAL);
 	}
 	if (!old)
 		return 0;
 	vcs_view_for_each(m, old) {
-		now = member_find(update->members, update->nr_members,
-				  m->nodeid);
-		if (!now || now->incarnation != m->incarnation)
+		member = member_find(update->members, update->nr_members,
+				     m->nodeid);
+		if (!member || member->incarnation != m->incarnation)
 			missing++;
 	}
 	if (missing != update->nr_departed)
-		return refuse(why, "no reason for a departed node", -EPROTO);
+		return view_reject(reason, "no reason for a departed node", -EPROTO);
 	return 0;
 }
 
 /* A member can do I/O, whatever was done to its earlier incarnations. */
-static int check_fenced(const struct vcs_view_update *update, const char **why)
+static int check_fenced(const struct vcs_view_update *update, const char **reason)
 {
 	u32 i, last = 0;
 
 	if (update->nr_fenced > VCS_MEMBERS_MAX)
-		return refuse(why, "number of fenced nodes", -EINVAL);
+		return view_reject(reason, "number of fenced nodes", -EINVAL);
 	for (i = 0; i < update->nr_fenced; i++) {
 		if (update->fenced[i] <= last)
-			return refuse(why, "fenced nodes not rising", -EINVAL);
+			return view_reject(reason, "fenced nodes not rising", -EINVAL);
 		last = update->fenced[i];
 		if (member_find(update->members, update->nr_members, last))
-			return refuse(why, "fenced node is a member", -EINVAL);
+			return view_reject(reason, "fenced node is a member", -EINVAL);
 	}
 	return 0;
 }
 
 static int check_order(const struct vcs_view *old,
-		       const struct vcs_view_update *update, const char **why)
+		       const struct vcs_view_update *update, const char **reason)
 {
 	if (!old)
 		return 0;
 	if (memcmp(&old->uuid, &update->uuid, sizeof(old->uuid)))
-		return refuse(why, "another lifetime", -EPROTO);
+		return view_reject(reason, "another lifetime", -EPROTO);
 	if (update->generation <= old->generation)
-		return refuse(why, "old generation", -ESTALE);
+		return view_reject(reason, "old generation", -ESTALE);
 	if (update->generation != old->generation + 1)
-		return refuse(why, "generation left out", -EPROTO);
+		return view_reject(reason, "generation left out", -EPROTO);
 	return 0;
 }
 
 /* This node must be there, as it was. */
 static int check_local(const struct vcs_view *old,
 		       const struct vcs_view_update *update, u64 incarnation,
-		       const char **why)
+		       const char **reason)
 {
-	const struct vcs_member *was;
+	const struct vcs_member *old_member;
 	u32 i;
 
 	for (i = 0; i < update->nr_members; i++)
 		if (update->members[i].incarnation == incarnation)
 			break;
 	if (i == update->nr_members)
-		return refuse(why, "local node missing", -EPROTO);
-	was = old ? vcs_view_incarnation(old, incarnation) : NULL;
-	if (was && was->nodeid != update->members[i].nodeid)
-		return refuse(why, "local nodeid changed", -EPROTO);
+		return view_reject(reason, "local node missing", -EPROTO);
+	old_member = old ? vcs_view_incarnation(old, incarnation) : NULL;
+	if (old_member && old_member->nodeid != update->members[i].nodeid)
+		return view_reject(reason, "local nodeid changed", -EPROTO);
 	return 0;
 }
 
 int vcs_view_check(const struct vcs_view *old,
 		   const struct vcs_view_update *update, u64 incarnation,
-		   const char **why)
+		   const char **reason)
 {
 	int err;
 
-	err = check_members(update, why);
+	err = check_members(update, reason);
 	if (!err)
-		err = check_order(old, update, why);
+		err = check_order(old, update, reason);
 	if (!err)
-		err = check_local(old, update, incarnation, why);
+		err = check_local(old, update, incarnation, reason);
 	if (!err)
-		err = check_continuity(old, update, why);
+		err = check_continuity(old, update, reason);
 	if (!err)
-		err = check_departed(old, update, why);
+		err = check_departed(old, update, reason);
 	if (!err)
-		err = check_fenced(update, why);
+		err = check_fenced(update, reason);
 	return err;
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_view_check);
 
 int vcs_view_reserve(struct vcs_cluster *cluster, u32 nr_members)
 {
-	u32 room = clamp(nr_members + nr_members / 4, SPARE_MEMBERS_MIN,
-			 VCS_MEMBERS_MAX);
+	u32 capacity = clamp(nr_members + nr_members / 4, SPARE_MEMBERS_MIN,
+			     VCS_MEMBERS_MAX);
 	struct vcs_view *view;
 
 	mutex_lock(&cluster->lock);
-	if (cluster->spare_view && cluster->spare_members >= room)
-		room = 0;
+	if (cluster->spare_view && cluster->spare_members >= capacity)
+		capacity = 0;
 	mutex_unlock(&cluster->lock);
-	if (!room)
+	if (!capacity)
 		return 0;
-	view = vcs_view_alloc(room);
+	view = vcs_view_alloc(capacity);
 	if (!view)
 		return -ENOMEM;
 	mutex_lock(&cluster->lock);
 	swap(view, cluster->spare_view);
-	cluster->spare_members = room;
+	cluster->spare_members = capacity;
 	mutex_unlock(&cluster->lock);
 	vcs_view_put(view);
 	return 0;
 }
 
-struct vcs_view *vcs_view_take_locked(struct vcs_cluster *cluster,
-				      const struct vcs_view_update *update,
-				      struct vcs_view **fresh)
+struct vcs_view *vcs_view_build_locked(struct vcs_cluster *cluster,
+				       const struct vcs_view_update *update,
+				       struct vcs_view **fresh)
 {
 	struct vcs_view *view = NULL;
 

@@ -13,12 +13,12 @@ struct vcs_view *vcs_view_alloc(u32 nr_members);
 
 /*
  * Is @update one that may follow @old (NULL: none yet)? -EINVAL malformed,
- * -ESTALE an old generation, -EPROTO it contradicts what was published. *@why
+ * -ESTALE an old generation, -EPROTO it contradicts what was published. *@reason
  * is set with each.
  */
 int vcs_view_check(const struct vcs_view *old,
 		   const struct vcs_view_update *update, u64 incarnation,
-		   const char **why);
+		   const char **reason);
 
 const struct vcs_member *vcs_view_incarnation(const struct vcs_view *view,
 					      u64 incarnation);
@@ -48,9 +48,9 @@ bool vcs_view_is_current_locked(struct vcs_cluster *cluster,
  */
 int vcs_view_reserve(struct vcs_cluster *cluster, u32 nr_members);
 /* A view filled from @update: @fresh, or the reserve, or NULL. */
-struct vcs_view *vcs_view_take_locked(struct vcs_cluster *cluster,
-				      const struct vcs_view_update *update,
-				      struct vcs_view **fresh);
+struct vcs_view *vcs_view_build_locked(struct vcs_cluster *cluster,
+				       const struct vcs_view_update *update,
+				       struct vcs_view **fresh);
 /* Makes @new current; returns the old one, whose reference is the caller's. */
 struct vcs_view *vcs_view_replace_locked(struct vcs_cluster *cluster,
 					 struct vcs_view *new);

@@ -4,7 +4,7 @@
 
 #include "workqueue.h"
 
-struct workqueue_struct *vcs_call_wq;
+struct workqueue_struct *vcs_callback_wq;
 struct workqueue_struct *vcs_wq;
 struct workqueue_struct *vcs_notify_wq;
 struct workqueue_struct *vcs_join_wq;
@@ -15,14 +15,14 @@ static const struct {
 	const char *name;
 	unsigned int flags;
 } queues[] = {
-	{ &vcs_call_wq,		"vcs_listeners",	WQ_HIGHPRI },
+	{ &vcs_callback_wq,	"vcs_listeners",	WQ_HIGHPRI },
 	{ &vcs_wq,		"vcs",			WQ_HIGHPRI },
 	{ &vcs_notify_wq,	"vcs_notify",		0 },
 	{ &vcs_join_wq,		"vcs_join",		0 },
 	{ &vcs_leave_wq,	"vcs_leave",		0 },
 };
 
-void vcs_queues_stop(void)
+void vcs_workqueues_exit(void)
 {
 	int i;
 
@@ -31,7 +31,7 @@ void vcs_queues_stop(void)
 			destroy_workqueue(*queues[i].wq);
 }
 
-int vcs_queues_start(void)
+int vcs_workqueues_init(void)
 {
 	int i;
 
@@ -41,31 +41,31 @@ int vcs_queues_start(void)
 						queues[i].flags, 0,
 						queues[i].name);
 		if (!*queues[i].wq) {
-			vcs_queues_stop();
+			vcs_workqueues_exit();
 			return -ENOMEM;
 		}
 	}
 	return 0;
 }
 
-static void make_calls(struct work_struct *work)
+static void callback_work_fn(struct work_struct *work)
 {
-	struct vcs_call_work *call = container_of(work, struct vcs_call_work,
-						  work);
+	struct vcs_callback_work *cb = container_of(work, struct vcs_callback_work,
+						    work);
 
-	call->make(call);
+	cb->fn(cb);
 }
 
-void vcs_call_work_init(struct vcs_call_work *call,
-			void (*make)(struct vcs_call_work *call))
+void vcs_callback_work_init(struct vcs_callback_work *cb,
+			    void (*fn)(struct vcs_callback_work *cb))
 {
-	INIT_WORK(&call->work, make_calls);
-	call->make = make;
+	INIT_WORK(&cb->work, callback_work_fn);
+	cb->fn = fn;
 }
 
 bool vcs_in_listener_callback(void)
 {
 	struct work_struct *work = current_work();
 
-	return work && work->func == make_calls;
+	return work && work->func == callback_work_fn;
 }

@@ -381,7 +381,7 @@ static u64 review_locked(struct vcs_fencing *fencing, bool able)
 	u64 next = POLL_IDLE_MS;
 	u32 i;
 
-	if (fencing->stopped || !vcs_has_records(cluster))
+	if (fencing->stopped || !vcs_has_agreed_msgs(cluster))
 		return 0;
 	if (!may_act_locked(cluster))
 		fencing->acts_since_ms = 0;

@@ -55,8 +55,8 @@ static void arm_one(struct vcs_cluster *cluster, u32 index)
 		arming->shared = (struct vcs_unfence){
 			.cluster = cluster,
 			.disks = cluster->options.disks,
-			.may_reboot = cluster->may_end_machine &&
-				      cluster->options.on_eviction != VCS_ON_EVICTION_FREEZE,
+			.may_reboot = cluster->may_reboot &&
+				      cluster->options.on_eviction != VCS_ON_EVICTION_STOP,
 		};
 		say_locked(cluster, index, VCS_UNFENCE_PENDING, "");
 	} else if (cluster->options.disks) {
@@ -126,7 +126,7 @@ static bool is_unarmed(const struct vcs_cluster *cluster, u32 index)
 
 bool vcs_agent_unfence_pending_locked(const struct vcs_cluster *cluster)
 {
-	return cluster->options.arm_agent && !cluster->fences->armings.agent_armed;
+	return cluster->options.unfence_agent && !cluster->fences->armings.agent_armed;
 }
 
 const char *vcs_fence_unarmed_locked(struct vcs_cluster *cluster)

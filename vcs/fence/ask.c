@@ -65,13 +65,13 @@ static bool is_member(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
 /* Is it gone, and not by a clean leave? Then it may still write. */
 static bool has_failed(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
 {
-	u32 i, nr = min(cluster->nr_gone, VCS_GONE_MAX);
+	u32 i, nr = min(cluster->nr_departed, VCS_DEPARTED_MAX);
 
 	if (vcs_view_member(vcs_view_locked(cluster), nodeid))
 		return false;
 	for (i = 0; i < nr; i++)
-		if (cluster->gone[i].incarnation == incarnation)
-			return cluster->gone[i].reason != VCS_LEAVE_CLEAN;
+		if (cluster->departed[i].incarnation == incarnation)
+			return cluster->departed[i].reason != VCS_LEAVE_CLEAN;
 	return false;
 }
 
@@ -165,7 +165,7 @@ static int reachable_locked(struct vcs_cluster *cluster)
 	    (cluster->state != VCS_CLUSTER_MEMBER &&
 	     cluster->state != VCS_CLUSTER_SUSPENDED))
 		return -ENOTCONN;
-	return vcs_has_records(cluster) ? 0 : -EOPNOTSUPP;
+	return vcs_has_agreed_msgs(cluster) ? 0 : -EOPNOTSUPP;
 }
 
 /* Submits a record, again with each view until it was delivered. */

@@ -37,7 +37,7 @@ static void destroy(struct vcs_cluster *cluster)
 	cluster->fences = NULL;
 }
 
-static const struct vcs_part fence_part = {
+static const struct vcs_subsys fence_part = {
 	.changed_locked = changed_locked,
 	.destroy = destroy,
 };
@@ -79,7 +79,7 @@ static void publish_entry_locked(struct vcs_cluster *cluster,
 	if (entry->state == VCS_FENCE_FENCED &&
 	    entry->nodeid == cluster->local_nodeid &&
 	    entry->incarnation == cluster->incarnation)
-		cluster->gives_up = "it was fenced";
+		cluster->self_evict_reason = "it was fenced";
 	vcs_event_fence(cluster, entry->nodeid, entry->incarnation,
 			shown_state(entry), entry->actor,
 			entry->state == VCS_FENCE_FENCED ? entry->method :
@@ -175,7 +175,7 @@ void vcs_fence_view_locked(struct vcs_cluster *cluster,
 
 	lockdep_assert_held(&cluster->lock);
 	vcs_fence_table_view(table, new);
-	if (!vcs_has_records(cluster)) {
+	if (!vcs_has_agreed_msgs(cluster)) {
 		vcs_changed_locked(cluster);
 		return;
 	}
@@ -424,7 +424,7 @@ int vcs_fence_setup(struct vcs_cluster *cluster)
 	vcs_fence_removals_init(fencing);
 	cluster->fences = fencing;
 	vcs_record_own(cluster, &fence_records);
-	vcs_part_add(cluster, &fence_part);
+	vcs_subsys_add(cluster, &fence_part);
 	return 0;
 }
 

@@ -375,20 +375,20 @@ static int check_locked(struct vcs_cluster *cluster, u32 nodeid,
 	const struct vcs_member *m = member(cluster, nodeid);
 
 	lockdep_assert_held(&cluster->lock);
-	if (cluster->upcalls_closed || cluster->leave_waits ||
+	if (cluster->upcalls_closed || cluster->leave_deferred ||
 	    cluster->fences->stopped)
 		return -ESHUTDOWN;
 	if (!cluster->provider ||
 	    !(cluster->provider->features & VCS_FEATURE_PREQUORUM_FENCE))
-		return vcs_refused(cluster, "fence", "not a feature",
-				   -EOPNOTSUPP);
+		return vcs_upcall_reject(cluster, "fence", "not a feature",
+					 -EOPNOTSUPP);
 	if (!vcs_view_locked(cluster))
-		return vcs_refused(cluster, "fence", "no view yet", -ENOENT);
+		return vcs_upcall_reject(cluster, "fence", "no view yet", -ENOENT);
 	if (!nodeid || nodeid == cluster->local_nodeid)
-		return vcs_refused(cluster, "fence", "not another node",
-				   -EINVAL);
+		return vcs_upcall_reject(cluster, "fence", "not another node",
+					 -EINVAL);
 	if (incarnation && (!m || m->incarnation != incarnation))
-		return vcs_refused(cluster, "fence", "not a member", -ENOENT);
+		return vcs_upcall_reject(cluster, "fence", "not a member", -ENOENT);
 	return 0;
 }
 

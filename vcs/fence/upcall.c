@@ -112,7 +112,7 @@ static int upcall_begin(struct vcs_fence_request *request)
 	u32 nodeid = request->nodeid;
 	struct upcall *upcall;
 
-	if (!vcs_event_fence_listeners(net))
+	if (!vcs_event_fence_has_daemon(net))
 		return -ESRCH;
 	upcall = mempool_alloc(pool, GFP_NOWAIT);
 	if (!upcall)
@@ -129,7 +129,7 @@ static int upcall_begin(struct vcs_fence_request *request)
 	vcs_event_fence_ready(net, vcs_cluster_name(request->cluster), id,
 			      nodeid);
 	/* The last one may have gone before this was on the list. */
-	if (!vcs_event_fence_listeners(net))
+	if (!vcs_event_fence_has_daemon(net))
 		give_up(net, vcs_cluster_name(request->cluster), id);
 	return 0;
 }
@@ -172,7 +172,7 @@ static void upcall_cancel(struct vcs_fence_request *request)
 
 static bool upcall_ready(struct vcs_cluster *cluster)
 {
-	return vcs_event_fence_listeners(vcs_cluster_net(cluster));
+	return vcs_event_fence_has_daemon(vcs_cluster_net(cluster));
 }
 
 struct vcs_fence_method vcs_fence_upcall = {
@@ -343,7 +343,7 @@ void vcs_fence_upcall_release(struct net *net, u32 owner)
 		spin_unlock_bh(&upcalls_lock);
 		if (!found)
 			return;
-		if (vcs_event_fence_listeners(net))
+		if (vcs_event_fence_has_daemon(net))
 			vcs_event_fence_ready(net, cluster, id, nodeid);
 		else
 			give_up(net, cluster, id);
@@ -356,7 +356,7 @@ void vcs_fence_upcall_abandon(struct net *net)
 	u32 nodeid;
 	u64 id = 0;
 
-	while (!vcs_event_fence_listeners(net) &&
+	while (!vcs_event_fence_has_daemon(net) &&
 	       vcs_fence_upcall_waiting(net, id, cluster, &id, &nodeid))
 		give_up(net, cluster, id);
 }

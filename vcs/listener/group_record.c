@@ -582,7 +582,7 @@ static void destroy(struct vcs_cluster *cluster)
 	cluster->groups = NULL;
 }
 
-static const struct vcs_part group_part = {
+static const struct vcs_subsys group_part = {
 	.destroy = destroy,
 };
 
@@ -592,6 +592,6 @@ int vcs_groups_setup(struct vcs_cluster *cluster)
 	if (!cluster->groups)
 		return -ENOMEM;
 	vcs_record_own(cluster, &group_records);
-	vcs_part_add(cluster, &group_part);
+	vcs_subsys_add(cluster, &group_part);
 	return 0;
 }

@@ -25,7 +25,7 @@ static bool is_called(const struct vcs_listener_state *st)
 bool vcs_overdue_possible_locked(const struct vcs_listener_state *st)
 {
 	return is_called(st) ||
-	       (st->cluster->options.overdue_policy == VCS_OVERDUE_FENCE &&
+	       (st->cluster->options.timeout_policy == VCS_TIMEOUT_POLICY_FENCE &&
 		!vcs_is_observer(st) && st->phase == VCS_PHASE_BLOCKED);
 }
 
@@ -74,7 +74,7 @@ static s64 remaining_ms(const struct vcs_listener_state *st)
 
 	if (!is_called(st))
 		since = max3(since, st->seen_since, st->cluster->quorate_since);
-	return st->cluster->options.overdue_ms -
+	return st->cluster->options.callback_timeout_ms -
 	       ktime_ms_delta(ktime_get(), since);
 }
 
@@ -85,7 +85,7 @@ void vcs_overdue_watch_locked(struct vcs_cluster *cluster)
 		return;
 	vcs_cluster_hold(cluster);
 	if (!queue_delayed_work(vcs_wq, &cluster->listeners->overdue,
-				msecs_to_jiffies(cluster->options.overdue_ms) + 1))
+				msecs_to_jiffies(cluster->options.callback_timeout_ms) + 1))
 		vcs_cluster_put(cluster);
 }
 
@@ -105,7 +105,7 @@ static void say_overdue_locked(struct vcs_listener_state *st)
 	st->overdue = true;
 	vcs_log(cluster, VCS_LOG_TIMEOUT, 0, 0,
 		"listener %s is %s for more than %u s", st->name,
-		vcs_phase_str(st->phase), cluster->options.overdue_ms / 1000);
+		vcs_phase_str(st->phase), cluster->options.callback_timeout_ms / 1000);
 	vcs_listener_announce_locked(st);
 }
 
@@ -154,8 +154,8 @@ void vcs_overdue_work(struct work_struct *work)
 	mutex_lock(&cluster->lock);
 	if (cluster->state != VCS_CLUSTER_LEFT)
 		next = look_locked(cluster, &delays);
-	if (delays && cluster->options.overdue_policy != VCS_OVERDUE_REPORT) {
-		cluster->gives_up = "a listener is overdue";
+	if (delays && cluster->options.timeout_policy != VCS_TIMEOUT_POLICY_REPORT) {
+		cluster->self_evict_reason = "a listener is overdue";
 		vcs_changed_locked(cluster);
 	}
 	if (next)

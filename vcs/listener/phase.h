@@ -6,7 +6,7 @@
 #include "registered.h"
 
 /* Makes the callbacks of one listener. */
-void vcs_listener_work(struct vcs_call_work *work);
+void vcs_listener_work(struct vcs_callback_work *work);
 /* Another program stands for it: it is told to stop, and then of a new round. */
 void vcs_listener_renew(struct vcs_listener *listener);
 /* For people: what its program waits for; "": nothing. */

@@ -90,7 +90,7 @@ void vcs_listener_wake_locked(struct vcs_listener_state *st)
 	if (st->dead)
 		return;
 	kref_get(&st->ref);
-	if (!queue_work(vcs_call_wq, &st->work.work))
+	if (!queue_work(vcs_callback_wq, &st->work.work))
 		vcs_listener_state_put(st);
 }
 
@@ -175,7 +175,7 @@ void vcs_listener_let_go(struct vcs_listener_state *st)
 		vcs_sysfs_refresh(cluster);
 	}
 	if (!vcs_is_observer(st) && !--cluster->listeners->nr_stateful)
-		vcs_local_io_end(cluster);
+		vcs_incarnation_io_end(cluster);
 	vcs_changed_locked(cluster);
 	mutex_unlock(&cluster->lock);
 	if (st->net)

@@ -281,7 +281,7 @@ static void give_up(struct vcs_user *user)
 		return;
 	}
 	mutex_lock(&cluster->lock);
-	cluster->gives_up = alone ?
+	cluster->self_evict_reason = alone ?
 		"the program of a listener has gone, and none has taken its place" :
 		"the program of a listener stands still";
 	vcs_changed_locked(cluster);
@@ -796,7 +796,7 @@ u32 vcs_users_abandon(struct vcs_cluster *cluster)
 		mutex_lock(&user->program);
 		if (is_alone(user)) {
 			/* S5: what it left may still be at work. */
-			vcs_local_io_doubt(cluster);
+			vcs_incarnation_mark_unsafe(cluster);
 			let_go(user);
 			nr++;
 		}

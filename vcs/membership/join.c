@@ -38,22 +38,22 @@
 static bool join_begin(struct vcs_cluster *cluster,
 		       struct vcs_provider *provider)
 {
-	bool go;
+	bool proceed;
 
 	mutex_lock(&cluster->lock);
-	go = cluster->state == VCS_CLUSTER_LOADING;
-	if (go && !provider) {
-		vcs_cluster_end_locked(cluster, VCS_LEAVE_HOW_CLEAN, -ENOENT,
-				       "no such provider");
-		go = false;
-	} else if (go) {
+	proceed = cluster->state == VCS_CLUSTER_LOADING;
+	if (proceed && !provider) {
+		vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, -ENOENT,
+					    "no such provider");
+		proceed = false;
+	} else if (proceed) {
 		cluster->provider = provider;
 		cluster->joining = true;
 		vcs_cluster_set_state_locked(cluster, VCS_CLUSTER_JOINING, 0,
 					     NULL);
 	}
 	mutex_unlock(&cluster->lock);
-	return go;
+	return proceed;
 }
 
 static void join_end(struct vcs_cluster *cluster, int err)
@@ -64,13 +64,13 @@ static void join_end(struct vcs_cluster *cluster, int err)
 	if (cluster->leaving)
 		vcs_cluster_queue_leave(cluster);
 	else if (err)
-		vcs_cluster_end_locked(cluster, VCS_LEAVE_HOW_CLEAN, err,
-				       "the provider refused to join");
+		vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, err,
+					    "the provider refused to join");
 	mutex_unlock(&cluster->lock);
 }
 
-static int call_join(struct vcs_cluster *cluster,
-		     const struct vcs_join_args *args)
+static int provider_join(struct vcs_cluster *cluster,
+			 const struct vcs_join_args *args)
 {
 	int err;
 
@@ -80,7 +80,7 @@ static int call_join(struct vcs_cluster *cluster,
 				"this provider takes no table of nodes: leave the table out");
 		return -EOPNOTSUPP;
 	}
-	if (!vcs_has_records(cluster) && vcs_cluster_is_stateful(cluster)) {
+	if (!vcs_has_agreed_msgs(cluster) && vcs_cluster_is_stateful(cluster)) {
 		vcs_join_failed(cluster, -EOPNOTSUPP,
 				"this provider carries no records, which a listener needs that is registered already");
 		return -EOPNOTSUPP;
@@ -97,7 +97,7 @@ static int call_join(struct vcs_cluster *cluster,
  * Methods come and go with their modules, so one that is not there is no error;
  * but a wrong name would show itself only at the first fence. May load modules.
  */
-static void check_methods(struct vcs_cluster *cluster)
+static void check_fence_methods(struct vcs_cluster *cluster)
 {
 	const struct vcs_options *options = &cluster->options;
 	struct vcs_fence_method *method;
@@ -125,33 +125,33 @@ static void join_work(struct work_struct *work)
 		.key = cluster->key,
 		.nodes = cluster->join_nodes,
 		.nr_nodes = cluster->nr_join_nodes,
-		.blob = cluster->image,
-		.blob_len = cluster->image_len,
+		.blob = cluster->blob,
+		.blob_len = cluster->blob_len,
 	};
 	struct vcs_provider *provider;
 	int err;
 
 	provider = vcs_provider_find(cluster->provider_name, cluster->may_load);
 	if (provider)
-		check_methods(cluster);
+		check_fence_methods(cluster);
 	if (join_begin(cluster, provider)) {
 		provider = NULL;
-		err = call_join(cluster, &args);
+		err = provider_join(cluster, &args);
 		/* Leave waits for join_end(). */
 		if (!err)
-			vcs_observer()->provider_joined(cluster);
+			vcs_admin_ops()->provider_joined(cluster);
 		join_end(cluster, err);
 	}
 	kfree_sensitive(cluster->key);
 	cluster->key = NULL;
-	kfree_sensitive(cluster->image);
-	cluster->image = NULL;
+	kfree_sensitive(cluster->blob);
+	cluster->blob = NULL;
 	vcs_provider_put(provider);
 	vcs_cluster_put(cluster);
 }
 
 /* All parts, or none: the last put frees what there is. */
-static int setup_parts(struct vcs_cluster *cluster)
+static int cluster_setup_subsys(struct vcs_cluster *cluster)
 {
 	int err;
 
@@ -182,25 +182,25 @@ static struct vcs_cluster *cluster_alloc(struct net *net, const char *name,
 
 	if (!cluster)
 		return NULL;
-	vcs_observer()->cluster_init(cluster);
+	vcs_admin_ops()->cluster_init(cluster);
 	INIT_WORK(&cluster->join_work, join_work);
 	INIT_WORK(&cluster->leave_work, vcs_cluster_leave_work);
 	cluster->may_load = capable(CAP_NET_ADMIN);
 	return cluster;
 }
 
-static int check_eviction(struct vcs_cluster *cluster, bool sys_boot, char *bad,
-			  size_t bad_len)
+static int check_eviction_policy(struct vcs_cluster *cluster, bool cap_sys_boot, char *bad_opt,
+				 size_t bad_opt_len)
 {
 	enum vcs_on_eviction policy = cluster->options.on_eviction;
 
-	cluster->may_end_machine =
-		vcs_may_end_machine(read_pnet(&cluster->net), sys_boot);
-	if (cluster->may_end_machine || policy == VCS_ON_EVICTION_DEFAULT ||
-	    policy == VCS_ON_EVICTION_FREEZE)
+	cluster->may_reboot =
+		vcs_may_reboot(read_pnet(&cluster->net), cap_sys_boot);
+	if (cluster->may_reboot || policy == VCS_ON_EVICTION_DEFAULT ||
+	    policy == VCS_ON_EVICTION_STOP)
 		return 0;
-	if (bad_len)
-		strscpy(bad, "on_eviction", bad_len);
+	if (bad_opt_len)
+		strscpy(bad_opt, "on_eviction", bad_opt_len);
 	return -EINVAL;
 }
 
@@ -240,16 +240,16 @@ static int copy_nodes(struct vcs_cluster *cluster,
 }
 
 static int cluster_configure(struct vcs_cluster *cluster,
-			     const struct vcs_join_request *request, char *bad,
-			     size_t bad_len)
+			     const struct vcs_join_request *request, char *bad_opt,
+			     size_t bad_opt_len)
 {
 	int err;
 
 	err = vcs_options_parse(&cluster->options, request->options,
-				&cluster->join_options, bad, bad_len);
+				&cluster->join_options, bad_opt, bad_opt_len);
 	if (err)
 		return err;
-	err = check_eviction(cluster, request->sys_boot, bad, bad_len);
+	err = check_eviction_policy(cluster, request->cap_sys_boot, bad_opt, bad_opt_len);
 	if (err)
 		return err;
 	if (request->key) {
@@ -257,22 +257,22 @@ static int cluster_configure(struct vcs_cluster *cluster,
 		if (!cluster->key)
 			return -ENOMEM;
 	}
-	if (request->image) {
-		cluster->image = kmemdup(request->image, request->image_len, GFP_KERNEL);
-		if (!cluster->image)
+	if (request->blob) {
+		cluster->blob = kmemdup(request->blob, request->blob_len, GFP_KERNEL);
+		if (!cluster->blob)
 			return -ENOMEM;
-		cluster->image_len = request->image_len;
+		cluster->blob_len = request->blob_len;
 	}
 	err = copy_nodes(cluster, request);
 	if (err)
 		return err;
-	cluster->asked = request_digest(request);
-	return setup_parts(cluster);
+	cluster->request_digest = request_digest(request);
+	return cluster_setup_subsys(cluster);
 }
 
 /* Why @cluster cannot have the name that @other has. */
-static int taken(const struct vcs_cluster *cluster,
-		 const struct vcs_cluster *other)
+static int name_conflict_errno(const struct vcs_cluster *cluster,
+			       const struct vcs_cluster *other)
 {
 	switch (READ_ONCE(other->state)) {
 	case VCS_CLUSTER_EVICTED:
@@ -280,15 +280,15 @@ static int taken(const struct vcs_cluster *cluster,
 	case VCS_CLUSTER_LEAVING:
 		return -EEXIST;
 	default:
-		return other->asked == cluster->asked ? -EALREADY : -EEXIST;
+		return other->request_digest == cluster->request_digest ? -EALREADY : -EEXIST;
 	}
 }
 
 /* From here on the cluster is seen, pins this module, and will end by itself. */
-static int cluster_announce_locked(struct vcs_net *vn,
+static int cluster_register_locked(struct vcs_net *vn,
 				   struct vcs_cluster *cluster)
 {
-	struct vcs_cluster *other, *past;
+	struct vcs_cluster *other, *ended;
 	int err;
 
 	lockdep_assert_held(&vn->lock);
@@ -296,19 +296,19 @@ static int cluster_announce_locked(struct vcs_net *vn,
 		return -ESHUTDOWN;
 	other = vcs_cluster_find_locked(vn, cluster->name);
 	if (other)
-		return taken(cluster, other);
+		return name_conflict_errno(cluster, other);
 	if (!try_module_get(THIS_MODULE))
 		return -ESHUTDOWN;
-	past = vcs_past_find_locked(vn, cluster->name);
-	if (past)
-		vcs_log_continue(cluster, past);
-	err = vcs_observer()->cluster_add(cluster);
+	ended = vcs_ended_find_locked(vn, cluster->name);
+	if (ended)
+		vcs_log_inherit(cluster, ended);
+	err = vcs_admin_ops()->cluster_add(cluster);
 	if (err) {
 		module_put(THIS_MODULE);
 		return err;
 	}
-	if (past)
-		vcs_past_drop_locked(vn, past);
+	if (ended)
+		vcs_ended_drop_locked(vn, ended);
 	vcs_log(cluster, VCS_LOG_JOIN, 0, cluster->incarnation,
 		"join through %s", cluster->provider_name);
 	list_add_tail(&vcs_cluster_hold(cluster)->node, &vn->clusters);
@@ -318,7 +318,7 @@ static int cluster_announce_locked(struct vcs_net *vn,
 }
 
 int vcs_cluster_join(struct net *net, const struct vcs_join_request *request,
-		     char *bad, size_t bad_len)
+		     char *bad_opt, size_t bad_opt_len)
 {
 	const char *provider = request->provider, *name = request->name;
 	struct vcs_net *vn = vcs_net(net);
@@ -326,24 +326,24 @@ int vcs_cluster_join(struct net *net, const struct vcs_join_request *request,
 	unsigned int noio;
 	int err;
 
-	if (bad_len)
-		*bad = '\0';
-	if (vcs_check_name(name) || !vcs_name_ok(provider))
+	if (bad_opt_len)
+		*bad_opt = '\0';
+	if (vcs_check_name(name) || !vcs_name_valid(provider))
 		return -EINVAL;
 	cluster = cluster_alloc(net, name, provider);
 	if (!cluster)
 		return -ENOMEM;
-	err = cluster_configure(cluster, request, bad, bad_len);
+	err = cluster_configure(cluster, request, bad_opt, bad_opt_len);
 	if (!err) {
 		/* Who fences for another cluster takes this lock, too. */
 		noio = memalloc_noio_save();
 		mutex_lock(&vn->lock);
-		err = cluster_announce_locked(vn, cluster);
+		err = cluster_register_locked(vn, cluster);
 		mutex_unlock(&vn->lock);
 		memalloc_noio_restore(noio);
 	}
 	if (err)
-		vcs_observer()->cluster_del(cluster);
+		vcs_admin_ops()->cluster_del(cluster);
 	vcs_cluster_put(cluster);
 	return err;
 }
@@ -356,7 +356,7 @@ int vcs_join_cluster(struct net *net, const char *name, const char *provider,
 		.provider = provider,
 		.options = options,
 		.key = key,
-		.sys_boot = capable(CAP_SYS_BOOT),
+		.cap_sys_boot = capable(CAP_SYS_BOOT),
 	};
 
 	return vcs_cluster_join(net, &request, NULL, 0);

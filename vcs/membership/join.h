@@ -12,13 +12,13 @@ struct vcs_join_request {
 	const u8 *key;			/* may be NULL */
 	const struct vcs_nodelist_entry *nodes;
 	u32 nr_nodes;
-	const u8 *image;		/* may be NULL */
-	u32 image_len;
-	bool sys_boot;			/* has CAP_SYS_BOOT */
+	const u8 *blob;			/* may be NULL */
+	u32 blob_len;
+	bool cap_sys_boot;		/* has CAP_SYS_BOOT */
 };
 
 /* vcs_join_cluster(), which also says which word it did not like. */
 int vcs_cluster_join(struct net *net, const struct vcs_join_request *request,
-		     char *bad, size_t bad_len);
+		     char *bad_opt, size_t bad_opt_len);
 
 #endif /* _VCS_JOIN_H */

@@ -2,9 +2,9 @@
 /*
  * Cluster teardown: clean leave, forced leave, failed join, eviction and namespace exit.
  *
- * All of these take the same path. vcs_cluster_end_locked() blocks upcalls and new listeners,
+ * All of these take the same path. vcs_cluster_teardown_locked() blocks upcalls and new listeners,
  * atomically with the check for stateful listeners. leave_work then shuts down the subsystems,
- * calls the provider's leave() and releases the provider. Once no stateful listener remains, the
+ * calls the provider's teardown_run() and releases the provider. Once no stateful listener remains, the
  * cluster becomes VCS_CLUSTER_LEFT and is removed from the namespace's list and from sysfs. If
  * there are stateful listeners, the provider leaves first, so that the other members see this node
  * fail, and the cluster name stays in use until those listeners have unregistered.
@@ -48,84 +48,84 @@
 #include "state.h"
 
 #define LEAVE_SYNC_MS	3000
-#define VCS_PAST_MAX	4
+#define ENDED_MAX	4
 
-static atomic_t nr_retiring;
-static DECLARE_WAIT_QUEUE_HEAD(retired);
+static atomic_t nr_reboot_waiting;
+static DECLARE_WAIT_QUEUE_HEAD(reboot_waitq);
 
-struct vcs_cluster *vcs_past_find_locked(struct vcs_net *vn, const char *name)
+struct vcs_cluster *vcs_ended_find_locked(struct vcs_net *vn, const char *name)
 {
 	struct vcs_cluster *cluster;
 
 	lockdep_assert_held(&vn->lock);
-	list_for_each_entry(cluster, &vn->past, node)
+	list_for_each_entry(cluster, &vn->ended, node)
 		if (!strcmp(cluster->name, name))
 			return cluster;
 	return NULL;
 }
 
-void vcs_past_drop_locked(struct vcs_net *vn, struct vcs_cluster *cluster)
+void vcs_ended_drop_locked(struct vcs_net *vn, struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&vn->lock);
 	list_del_init(&cluster->node);
-	vn->nr_past--;
+	vn->nr_ended--;
 	vcs_cluster_put(cluster);
 }
 
-static void vcs_past_add_locked(struct vcs_net *vn, struct vcs_cluster *cluster)
+static void ended_add_locked(struct vcs_net *vn, struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&vn->lock);
-	list_add_tail(&cluster->node, &vn->past);
-	if (++vn->nr_past > VCS_PAST_MAX)
-		vcs_past_drop_locked(vn, list_first_entry(&vn->past,
-							  struct vcs_cluster,
-							  node));
+	list_add_tail(&cluster->node, &vn->ended);
+	if (++vn->nr_ended > ENDED_MAX)
+		vcs_ended_drop_locked(vn, list_first_entry(&vn->ended,
+							   struct vcs_cluster,
+							   node));
 }
 
-struct vcs_cluster *vcs_past_get(struct net *net, const char *name)
+struct vcs_cluster *vcs_cluster_get_or_ended(struct net *net, const char *name)
 {
 	struct vcs_net *vn = vcs_net(net);
 	struct vcs_cluster *cluster;
 
 	mutex_lock(&vn->lock);
 	cluster = vcs_cluster_find_locked(vn, name) ?:
-		  vcs_past_find_locked(vn, name);
+		  vcs_ended_find_locked(vn, name);
 	if (cluster)
 		vcs_cluster_hold(cluster);
 	mutex_unlock(&vn->lock);
 	return cluster;
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_past_get);
+EXPORT_SYMBOL_IF_KUNIT(vcs_cluster_get_or_ended);
 
-void vcs_past_drop_all(struct vcs_net *vn)
+void vcs_ended_drop_all(struct vcs_net *vn)
 {
 	struct vcs_cluster *cluster, *next;
 
 	mutex_lock(&vn->lock);
-	list_for_each_entry_safe(cluster, next, &vn->past, node)
-		vcs_past_drop_locked(vn, cluster);
+	list_for_each_entry_safe(cluster, next, &vn->ended, node)
+		vcs_ended_drop_locked(vn, cluster);
 	mutex_unlock(&vn->lock);
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_past_drop_all);
+EXPORT_SYMBOL_IF_KUNIT(vcs_ended_drop_all);
 
-bool vcs_retire(struct vcs_cluster *cluster)
+bool vcs_reboot_wait_add(struct vcs_cluster *cluster)
 {
-	if (atomic_xchg(&cluster->retiring, 1))
+	if (atomic_xchg(&cluster->reboot_waiting, 1))
 		return false;
-	atomic_inc(&nr_retiring);
+	atomic_inc(&nr_reboot_waiting);
 	return true;
 }
 
-void vcs_retired(struct vcs_cluster *cluster)
+void vcs_reboot_wait_del(struct vcs_cluster *cluster)
 {
-	if (atomic_xchg(&cluster->retiring, 0) &&
-	    atomic_dec_and_test(&nr_retiring))
-		wake_up_all(&retired);
+	if (atomic_xchg(&cluster->reboot_waiting, 0) &&
+	    atomic_dec_and_test(&nr_reboot_waiting))
+		wake_up_all(&reboot_waitq);
 }
 
-void vcs_retire_wait(unsigned int timeout_ms)
+void vcs_reboot_wait(unsigned int timeout_ms)
 {
-	wait_event_killable_timeout(retired, !atomic_read(&nr_retiring),
+	wait_event_killable_timeout(reboot_waitq, !atomic_read(&nr_reboot_waiting),
 				    msecs_to_jiffies(timeout_ms));
 }
 
@@ -138,14 +138,14 @@ void vcs_cluster_queue_leave(struct vcs_cluster *cluster)
 }
 
 /* Does this node alone know something that the others need? */
-static bool owes_locked(struct vcs_cluster *cluster)
+static bool has_unsent_state_locked(struct vcs_cluster *cluster)
 {
 	return vcs_sync_owes_locked(cluster) || vcs_groups_owe_locked(cluster);
 }
 
-void vcs_cluster_end_locked(struct vcs_cluster *cluster,
-			    enum vcs_leave_how how, int error,
-			    const char *reason)
+void vcs_cluster_teardown_locked(struct vcs_cluster *cluster,
+				 enum vcs_leave_how how, int error,
+				 const char *reason)
 {
 	bool stateful = vcs_listeners_stateful_locked(cluster);
 
@@ -153,7 +153,7 @@ void vcs_cluster_end_locked(struct vcs_cluster *cluster,
 	if (cluster->leaving)
 		return;
 	cluster->leaving = true;
-	complete(&cluster->ending);
+	complete(&cluster->leave_ready);
 	cluster->upcalls_closed = true;
 	/* G6: the others must see this node fail, and recover what it holds. */
 	cluster->leave_how = stateful || vcs_groups_owe_locked(cluster) ?
@@ -175,40 +175,40 @@ static void leave_cleanly_locked(struct vcs_cluster *cluster, bool force)
 {
 	/* While a join is under way its end is what queues leave_work. */
 	if (!force && !cluster->joining &&
-	    cluster->state == VCS_CLUSTER_MEMBER && owes_locked(cluster)) {
+	    cluster->state == VCS_CLUSTER_MEMBER && has_unsent_state_locked(cluster)) {
 		vcs_log(cluster, VCS_LOG_LEAVE, 0, 0,
 			"asked for; first the others must be told what this node alone knows");
-		cluster->leave_waits = true;
+		cluster->leave_deferred = true;
 		vcs_cluster_queue_leave(cluster);
 		return;
 	}
 	vcs_log(cluster, VCS_LOG_LEAVE, 0, 0, "asked for");
-	vcs_cluster_end_locked(cluster, VCS_LEAVE_HOW_CLEAN, 0, "leave");
+	vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, 0, "leave");
 }
 
 /*
  * What leave_work comes for, or waits for: the node gives itself up, all members
  * know what it knows, or the last stateful listener has let go.
  */
-static void changed_locked(struct vcs_cluster *cluster)
+static void leave_changed_locked(struct vcs_cluster *cluster)
 {
-	if (!cluster->leaving && cluster->gives_up)
+	if (!cluster->leaving && cluster->self_evict_reason)
 		vcs_cluster_queue_leave(cluster);
-	if (!cluster->leaving && cluster->leave_waits &&
-	    (cluster->gives_up || !owes_locked(cluster)))
-		complete(&cluster->ending);
+	if (!cluster->leaving && cluster->leave_deferred &&
+	    (cluster->self_evict_reason || !has_unsent_state_locked(cluster)))
+		complete(&cluster->leave_ready);
 	if (cluster->state == VCS_CLUSTER_EVICTED && !cluster->joining &&
 	    !vcs_listeners_stateful_locked(cluster))
 		vcs_cluster_queue_leave(cluster);
 }
 
-static const struct vcs_part leave_part = {
-	.changed_locked = changed_locked,
+static const struct vcs_subsys leave_subsys = {
+	.changed_locked = leave_changed_locked,
 };
 
 void vcs_leave_setup(struct vcs_cluster *cluster)
 {
-	vcs_part_add(cluster, &leave_part);
+	vcs_subsys_add(cluster, &leave_subsys);
 }
 
 int vcs_cluster_leave(struct vcs_cluster *cluster, bool force)
@@ -220,7 +220,7 @@ int vcs_cluster_leave(struct vcs_cluster *cluster, bool force)
 	stateful = vcs_listeners_stateful_locked(cluster);
 	if (cluster->leaving) {
 		err = stateful ? -EBUSY : -ESHUTDOWN;
-	} else if (cluster->leave_waits && !force) {
+	} else if (cluster->leave_deferred && !force) {
 		/* It was asked for, and comes. */
 	} else if (stateful && !force) {
 		err = vcs_listeners_recovering_locked(cluster) ? -EAGAIN :
@@ -228,8 +228,8 @@ int vcs_cluster_leave(struct vcs_cluster *cluster, bool force)
 	} else if (stateful) {
 		vcs_log(cluster, VCS_LOG_LEAVE, 0, 0,
 			"forced, with %u stateful listeners", stateful);
-		vcs_cluster_end_locked(cluster, VCS_LEAVE_HOW_FAIL, -ECANCELED,
-				       "forced leave");
+		vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_FAIL, -ECANCELED,
+					    "forced leave");
 	} else {
 		leave_cleanly_locked(cluster, force);
 	}
@@ -250,25 +250,25 @@ bool vcs_cluster_is_stateful(struct vcs_cluster *cluster)
 EXPORT_SYMBOL_IF_KUNIT(vcs_cluster_is_stateful);
 
 /* Nobody flushes a log any more: the reason goes to the console. */
-static void end_machine(enum vcs_on_eviction policy, const char *cluster,
-			const char *why)
+static void self_fence(enum vcs_on_eviction policy, const char *cluster,
+		       const char *reason)
 {
 	if (policy == VCS_ON_EVICTION_PANIC)
-		panic("vcs: evicted from cluster %s: %s\n", cluster, why);
-	pr_emerg("evicted from cluster %s: restarting: %s\n", cluster, why);
+		panic("vcs: evicted from cluster %s: %s\n", cluster, reason);
+	pr_emerg("evicted from cluster %s: restarting: %s\n", cluster, reason);
 	emergency_restart();
 }
 
-VISIBLE_IF_KUNIT typeof(end_machine) *vcs_end_machine = end_machine;
-EXPORT_SYMBOL_IF_KUNIT(vcs_end_machine);
+VISIBLE_IF_KUNIT typeof(self_fence) *vcs_self_fence = self_fence;
+EXPORT_SYMBOL_IF_KUNIT(vcs_self_fence);
 
-bool vcs_may_end_machine(const struct net *net, bool sys_boot)
+bool vcs_may_reboot(const struct net *net, bool cap_sys_boot)
 {
-	return net_eq(net, &init_net) && sys_boot;
+	return net_eq(net, &init_net) && cap_sys_boot;
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_may_end_machine);
+EXPORT_SYMBOL_IF_KUNIT(vcs_may_reboot);
 
-static void evict_locked(struct vcs_cluster *cluster, const char *why,
+static void evict_locked(struct vcs_cluster *cluster, const char *reason,
 			 enum vcs_on_eviction policy)
 {
 	u32 stateful;
@@ -278,22 +278,22 @@ static void evict_locked(struct vcs_cluster *cluster, const char *why,
 		return;
 	stateful = vcs_listeners_stateful_locked(cluster);
 	vcs_log(cluster, VCS_LOG_EVICTED, cluster->local_nodeid,
-		cluster->incarnation, "%s, with %u stateful listeners", why,
+		cluster->incarnation, "%s, with %u stateful listeners", reason,
 		stateful);
-	vcs_cluster_end_locked(cluster, VCS_LEAVE_HOW_FAIL, -ECANCELED, why);
-	if (stateful && policy != VCS_ON_EVICTION_FREEZE)
-		vcs_end_machine(policy, cluster->name, why);
+	vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_FAIL, -ECANCELED, reason);
+	if (stateful && policy != VCS_ON_EVICTION_STOP)
+		vcs_self_fence(policy, cluster->name, reason);
 }
 
 /* S7: else the machine ends only if its administrator chose that when joining. */
-void vcs_cluster_evict_locked(struct vcs_cluster *cluster, const char *why)
+void vcs_cluster_evict_locked(struct vcs_cluster *cluster, const char *reason)
 {
 	enum vcs_on_eviction policy = cluster->options.on_eviction;
 
 	if (policy == VCS_ON_EVICTION_DEFAULT)
 		policy = vcs_listeners_cannot_stop_locked(cluster) ?
-			 VCS_ON_EVICTION_REBOOT : VCS_ON_EVICTION_FREEZE;
-	evict_locked(cluster, why, policy);
+			 VCS_ON_EVICTION_REBOOT : VCS_ON_EVICTION_STOP;
+	evict_locked(cluster, reason, policy);
 }
 
 /*
@@ -301,24 +301,24 @@ void vcs_cluster_evict_locked(struct vcs_cluster *cluster, const char *why)
  * they are those of a machine that was fenced, or that runs elsewhere: so the
  * machine restarts, unless its administrator wrote another word.
  */
-void vcs_cluster_continued_locked(struct vcs_cluster *cluster)
+void vcs_cluster_vmfork_locked(struct vcs_cluster *cluster)
 {
 	enum vcs_on_eviction policy = cluster->options.on_eviction;
 
 	if (policy == VCS_ON_EVICTION_DEFAULT)
-		policy = cluster->may_end_machine ? VCS_ON_EVICTION_REBOOT :
-						    VCS_ON_EVICTION_FREEZE;
+		policy = cluster->may_reboot ? VCS_ON_EVICTION_REBOOT :
+					       VCS_ON_EVICTION_STOP;
 	/* Evicted before it was saved, and a listener has not let go: the caches are there. */
-	if (cluster->leaving && policy != VCS_ON_EVICTION_FREEZE &&
+	if (cluster->leaving && policy != VCS_ON_EVICTION_STOP &&
 	    vcs_listeners_stateful_locked(cluster))
-		vcs_end_machine(policy, cluster->name,
-				"this machine was continued from a saved state");
+		vcs_self_fence(policy, cluster->name,
+			       "this machine was continued from a saved state");
 	evict_locked(cluster,
 		     "this machine was continued from a saved state, and is not the one that was a member",
 		     policy);
 }
 
-static void call_leave(struct vcs_cluster *cluster)
+static void provider_leave(struct vcs_cluster *cluster)
 {
 	struct vcs_provider *provider;
 	bool joined;
@@ -331,7 +331,7 @@ static void call_leave(struct vcs_cluster *cluster)
 	vcs_fence_shutdown(cluster);
 	vcs_outbox_shutdown(cluster);
 	if (joined) {
-		vcs_observer()->provider_leaves(cluster);
+		vcs_admin_ops()->provider_leaving(cluster);
 		provider->ops->leave(cluster, cluster->leave_how);
 	}
 	vcs_fence_disarm(cluster);
@@ -344,13 +344,13 @@ static void call_leave(struct vcs_cluster *cluster)
 }
 
 /* False: stateful listeners have not let go, or it is over already. */
-static bool set_left(struct vcs_cluster *cluster, bool orphan)
+static bool cluster_set_left(struct vcs_cluster *cluster, bool net_exiting)
 {
 	bool left;
 
 	mutex_lock(&cluster->lock);
 	left = cluster->state != VCS_CLUSTER_LEFT &&
-	       (orphan || !vcs_listeners_stateful_locked(cluster));
+	       (net_exiting || !vcs_listeners_stateful_locked(cluster));
 	if (left) {
 		vcs_cluster_set_state_locked(cluster, VCS_CLUSTER_LEFT,
 					     cluster->error,
@@ -362,24 +362,24 @@ static bool set_left(struct vcs_cluster *cluster, bool orphan)
 }
 
 /* A join after the event of LEFT waits for the lock, and finds no cluster. */
-static void cluster_over(struct vcs_net *vn, struct vcs_cluster *cluster,
-			 bool orphan)
+static void cluster_unregister(struct vcs_net *vn, struct vcs_cluster *cluster,
+			       bool net_exiting)
 {
 	unsigned int noio = memalloc_noio_save();
 	bool left;
 
 	mutex_lock(&vn->lock);
-	left = set_left(cluster, orphan);
+	left = cluster_set_left(cluster, net_exiting);
 	if (left) {
 		vcs_listeners_shutdown(cluster);
-		vcs_observer()->cluster_del(cluster);
+		vcs_admin_ops()->cluster_del(cluster);
 		list_del_init(&cluster->node);
-		vcs_local_io_over(cluster);
+		vcs_incarnation_del(cluster);
 		mutex_lock(&cluster->lock);
 		write_pnet(&cluster->net, NULL);
 		mutex_unlock(&cluster->lock);
-		vcs_retired(cluster);
-		vcs_past_add_locked(vn, cluster);
+		vcs_reboot_wait_del(cluster);
+		ended_add_locked(vn, cluster);
 	}
 	mutex_unlock(&vn->lock);
 	memalloc_noio_restore(noio);
@@ -388,40 +388,40 @@ static void cluster_over(struct vcs_net *vn, struct vcs_cluster *cluster,
 }
 
 /* True when the end has begun; it queues the work again. */
-static bool try_end_locked(struct vcs_cluster *cluster, bool late)
+static bool teardown_try_begin_locked(struct vcs_cluster *cluster, bool timed_out)
 {
-	bool owes = !cluster->leaving && owes_locked(cluster);
+	bool unsent = !cluster->leaving && has_unsent_state_locked(cluster);
 
-	if (cluster->gives_up) {
-		vcs_cluster_evict_locked(cluster, cluster->gives_up);
+	if (cluster->self_evict_reason) {
+		vcs_cluster_evict_locked(cluster, cluster->self_evict_reason);
 		return true;
 	}
-	if (owes && !late)
+	if (unsent && !timed_out)
 		return false;
-	if (owes)
+	if (unsent)
 		vcs_log(cluster, VCS_LOG_LEAVE, 0, 0,
 			"the others could not be told in %u ms",
 			LEAVE_SYNC_MS);
-	vcs_cluster_end_locked(cluster, VCS_LEAVE_HOW_CLEAN, 0, "leave");
+	vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, 0, "leave");
 	return true;
 }
 
-static void await_end(struct vcs_cluster *cluster)
+static void teardown_wait_and_begin(struct vcs_cluster *cluster)
 {
-	unsigned long left = msecs_to_jiffies(LEAVE_SYNC_MS);
-	bool ends;
+	unsigned long timeout = msecs_to_jiffies(LEAVE_SYNC_MS);
+	bool begun;
 
 	for (;;) {
 		mutex_lock(&cluster->lock);
-		ends = try_end_locked(cluster, !left);
+		begun = teardown_try_begin_locked(cluster, !timeout);
 		mutex_unlock(&cluster->lock);
-		if (ends)
+		if (begun)
 			return;
-		left = wait_for_completion_timeout(&cluster->ending, left);
+		timeout = wait_for_completion_timeout(&cluster->leave_ready, timeout);
 	}
 }
 
-static void leave(struct vcs_cluster *cluster)
+static void teardown_run(struct vcs_cluster *cluster)
 {
 	struct vcs_net *vn = NULL;
 
@@ -433,8 +433,8 @@ static void leave(struct vcs_cluster *cluster)
 	mutex_unlock(&cluster->lock);
 	/* The exit of the namespace waits for this work. */
 	if (vn) {
-		call_leave(cluster);
-		cluster_over(vn, cluster, false);
+		provider_leave(cluster);
+		cluster_unregister(vn, cluster, false);
 		/* Of what is gone after the last only the address is used. */
 		if (atomic_dec_and_test(&vn->leaving))
 			wake_up_var(&vn->leaving);
@@ -452,9 +452,9 @@ void vcs_cluster_leave_work(struct work_struct *work)
 	joining = cluster->joining;
 	mutex_unlock(&cluster->lock);
 	if (!leaving)
-		await_end(cluster);
+		teardown_wait_and_begin(cluster);
 	else if (!joining) /* else the end of the join queues this work again */
-		leave(cluster);
+		teardown_run(cluster);
 	vcs_cluster_put(cluster);
 }
 
@@ -466,15 +466,15 @@ void vcs_clusters_net_pre_exit(struct vcs_net *vn)
 	vn->dead = true;
 	list_for_each_entry(cluster, &vn->clusters, node) {
 		mutex_lock(&cluster->lock);
-		vcs_cluster_end_locked(cluster, VCS_LEAVE_HOW_CLEAN, -ENETDOWN,
-				       "the network namespace goes away");
+		vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, -ENETDOWN,
+					    "the network namespace goes away");
 		mutex_unlock(&cluster->lock);
 	}
 	mutex_unlock(&vn->lock);
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_clusters_net_pre_exit);
 
-static struct vcs_cluster *first_cluster(struct vcs_net *vn)
+static struct vcs_cluster *cluster_get_first(struct vcs_net *vn)
 {
 	struct vcs_cluster *cluster;
 
@@ -496,18 +496,18 @@ void vcs_clusters_net_exit(struct vcs_net *vn)
 	struct vcs_cluster *cluster;
 	bool joining;
 
-	while ((cluster = first_cluster(vn))) {
+	while ((cluster = cluster_get_first(vn))) {
 		mutex_lock(&cluster->lock);
 		joining = cluster->joining;
 		mutex_unlock(&cluster->lock);
 		if (joining)
 			flush_work(&cluster->join_work);
 		flush_work(&cluster->leave_work);
-		cluster_over(vn, cluster, true);
+		cluster_unregister(vn, cluster, true);
 		vcs_cluster_put(cluster);
 	}
 	/* Who took the last one off the list may still be unlocking vn->lock. */
 	wait_var_event(&vn->leaving, !atomic_read(&vn->leaving));
-	vcs_past_drop_all(vn);
+	vcs_ended_drop_all(vn);
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_clusters_net_exit);

@@ -6,18 +6,18 @@
 #include "core/cluster.h"
 
 /* The one of this name that ended last, without a reference; or NULL. */
-struct vcs_cluster *vcs_past_find_locked(struct vcs_net *vn, const char *name);
+struct vcs_cluster *vcs_ended_find_locked(struct vcs_net *vn, const char *name);
 /* Shown no longer. */
-void vcs_past_drop_locked(struct vcs_net *vn, struct vcs_cluster *cluster);
+void vcs_ended_drop_locked(struct vcs_net *vn, struct vcs_cluster *cluster);
 /* The cluster of this name, or else the one that ended last, held; or NULL. */
-struct vcs_cluster *vcs_past_get(struct net *net, const char *name);
-void vcs_past_drop_all(struct vcs_net *vn);
+struct vcs_cluster *vcs_cluster_get_or_ended(struct net *net, const char *name);
+void vcs_ended_drop_all(struct vcs_net *vn);
 
 /* False: it is waited for already. */
-bool vcs_retire(struct vcs_cluster *cluster);
+bool vcs_reboot_wait_add(struct vcs_cluster *cluster);
 /* It need not be waited for any more: it is over, or cannot be left. */
-void vcs_retired(struct vcs_cluster *cluster);
-void vcs_retire_wait(unsigned int timeout_ms);
+void vcs_reboot_wait_del(struct vcs_cluster *cluster);
+void vcs_reboot_wait(unsigned int timeout_ms);
 
 /* A leave goes on by itself when what it waits for has come. */
 void vcs_leave_setup(struct vcs_cluster *cluster);
@@ -34,22 +34,22 @@ int vcs_cluster_leave(struct vcs_cluster *cluster, bool force);
  * fail, whatever @how says; without them it is LEAVING. The rest happens in
  * leave_work. A second call does nothing.
  */
-void vcs_cluster_end_locked(struct vcs_cluster *cluster,
-			    enum vcs_leave_how how, int error,
-			    const char *reason);
+void vcs_cluster_teardown_locked(struct vcs_cluster *cluster,
+				 enum vcs_leave_how how, int error,
+				 const char *reason);
 /*
  * Resets the machine or panics; a test puts its own in place. It is not the
  * right of who may only configure a network.
  */
 #if IS_ENABLED(CONFIG_KUNIT)
-extern void (*vcs_end_machine)(enum vcs_on_eviction policy,
-			       const char *cluster, const char *why);
+extern void (*vcs_self_fence)(enum vcs_on_eviction policy,
+			      const char *cluster, const char *reason);
 #endif
-bool vcs_may_end_machine(const struct net *net, bool sys_boot);
+bool vcs_may_reboot(const struct net *net, bool cap_sys_boot);
 /* The others go on without this node; applies the policy on_eviction. */
-void vcs_cluster_evict_locked(struct vcs_cluster *cluster, const char *why);
+void vcs_cluster_evict_locked(struct vcs_cluster *cluster, const char *reason);
 /* The same, because this machine is not the one that was a member. */
-void vcs_cluster_continued_locked(struct vcs_cluster *cluster);
+void vcs_cluster_vmfork_locked(struct vcs_cluster *cluster);
 bool vcs_cluster_is_stateful(struct vcs_cluster *cluster);
 void vcs_cluster_queue_leave(struct vcs_cluster *cluster);
 void vcs_cluster_leave_work(struct work_struct *work);

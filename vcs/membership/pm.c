@@ -19,11 +19,11 @@
 #include "leave.h"
 #include "pm.h"
 
-#define RETIRE_TIMEOUT_MS	1000
+#define REBOOT_LEAVE_TIMEOUT_MS	1000
 
 typedef void (*cluster_fn)(struct vcs_cluster *cluster, void *arg);
 
-static void with_clusters(cluster_fn fn, void *arg)
+static void for_all_clusters(cluster_fn fn, void *arg)
 {
 	struct vcs_cluster *cluster;
 	struct vcs_net *vn;
@@ -41,36 +41,36 @@ static void with_clusters(cluster_fn fn, void *arg)
 }
 
 /* -ESHUTDOWN: it is being left already, and is waited for likewise. */
-static void retire(struct vcs_cluster *cluster, void *arg)
+static void leave_for_reboot(struct vcs_cluster *cluster, void *arg)
 {
 	int err;
 
-	if (!vcs_retire(cluster))
+	if (!vcs_reboot_wait_add(cluster))
 		return;
 	err = vcs_cluster_leave(cluster, false);
 	if (err && err != -ESHUTDOWN)
-		vcs_retired(cluster);
+		vcs_reboot_wait_del(cluster);
 }
 
 /*
  * Say goodbye where nobody's I/O is at stake. With stateful listeners it may be
  * under way until the machine stops: the others have to see this node fail.
  */
-static int on_reboot(struct notifier_block *nb, unsigned long action,
-		     void *data)
+static int reboot_notify(struct notifier_block *nb, unsigned long action,
+			 void *data)
 {
-	with_clusters(retire, NULL);
-	vcs_retire_wait(RETIRE_TIMEOUT_MS);
+	for_all_clusters(leave_for_reboot, NULL);
+	vcs_reboot_wait(REBOOT_LEAVE_TIMEOUT_MS);
 	return NOTIFY_DONE;
 }
 
 VISIBLE_IF_KUNIT struct notifier_block vcs_reboot_notifier = {
-	.notifier_call = on_reboot,
+	.notifier_call = reboot_notify,
 	.priority = INT_MAX,	/* before the network goes down */
 };
 EXPORT_SYMBOL_IF_KUNIT(vcs_reboot_notifier);
 
-static void find_stateful(struct vcs_cluster *cluster, void *arg)
+static void check_suspend_allowed(struct vcs_cluster *cluster, void *arg)
 {
 	bool *stateful = arg;
 
@@ -82,27 +82,27 @@ static void find_stateful(struct vcs_cluster *cluster, void *arg)
 }
 
 /* A node that sleeps is fenced by the others: refuse while that would cost I/O. */
-static int on_suspend(struct notifier_block *nb, unsigned long action,
-		      void *data)
+static int suspend_notify(struct notifier_block *nb, unsigned long action,
+			  void *data)
 {
 	bool stateful = false;
 
 	/* With a restore another kernel takes the place of this one. */
 	if (action == PM_SUSPEND_PREPARE || action == PM_HIBERNATION_PREPARE ||
 	    action == PM_RESTORE_PREPARE)
-		with_clusters(find_stateful, &stateful);
+		for_all_clusters(check_suspend_allowed, &stateful);
 	return notifier_from_errno(stateful ? -EBUSY : 0);
 }
 
 VISIBLE_IF_KUNIT struct notifier_block vcs_suspend_notifier = {
-	.notifier_call = on_suspend,
+	.notifier_call = suspend_notify,
 };
 EXPORT_SYMBOL_IF_KUNIT(vcs_suspend_notifier);
 
-static void give_up(struct vcs_cluster *cluster, void *arg)
+static void evict_after_vmfork(struct vcs_cluster *cluster, void *arg)
 {
 	mutex_lock(&cluster->lock);
-	vcs_cluster_continued_locked(cluster);
+	vcs_cluster_vmfork_locked(cluster);
 	mutex_unlock(&cluster->lock);
 }
 
@@ -111,20 +111,20 @@ static void give_up(struct vcs_cluster *cluster, void *arg)
  * fenced, and the others have gone on. What it wrote since it was continued, and
  * what was queued in its saved state, only a reservation on the storage keeps out.
  */
-static int on_continued(struct notifier_block *nb, unsigned long action,
-			void *data)
+static int vmfork_notify(struct notifier_block *nb, unsigned long action,
+			 void *data)
 {
-	vcs_load_id_draw();
-	with_clusters(give_up, NULL);
+	vcs_load_id_generate();
+	for_all_clusters(evict_after_vmfork, NULL);
 	return NOTIFY_DONE;
 }
 
-VISIBLE_IF_KUNIT struct notifier_block vcs_continued_notifier = {
-	.notifier_call = on_continued,
+VISIBLE_IF_KUNIT struct notifier_block vcs_vmfork_notifier = {
+	.notifier_call = vmfork_notify,
 };
-EXPORT_SYMBOL_IF_KUNIT(vcs_continued_notifier);
+EXPORT_SYMBOL_IF_KUNIT(vcs_vmfork_notifier);
 
-int vcs_machine_start(void)
+int vcs_pm_init(void)
 {
 	int err;
 
@@ -135,7 +135,7 @@ int vcs_machine_start(void)
 	if (err)
 		goto unregister_reboot;
 	/* Kernels without CONFIG_VMGENID are never told. */
-	err = register_random_vmfork_notifier(&vcs_continued_notifier);
+	err = register_random_vmfork_notifier(&vcs_vmfork_notifier);
 	if (err)
 		goto unregister_pm;
 	return 0;
@@ -147,9 +147,9 @@ unregister_reboot:
 	return err;
 }
 
-void vcs_machine_stop(void)
+void vcs_pm_exit(void)
 {
-	unregister_random_vmfork_notifier(&vcs_continued_notifier);
+	unregister_random_vmfork_notifier(&vcs_vmfork_notifier);
 	unregister_pm_notifier(&vcs_suspend_notifier);
 	unregister_reboot_notifier(&vcs_reboot_notifier);
 }

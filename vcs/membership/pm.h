@@ -5,13 +5,13 @@
 
 #include "core/cluster.h"
 
-int vcs_machine_start(void);
-void vcs_machine_stop(void);
+int vcs_pm_init(void);
+void vcs_pm_exit(void);
 
 #if IS_ENABLED(CONFIG_KUNIT)
 extern struct notifier_block vcs_reboot_notifier;
 extern struct notifier_block vcs_suspend_notifier;
-extern struct notifier_block vcs_continued_notifier;
+extern struct notifier_block vcs_vmfork_notifier;
 #endif
 
 #endif /* _VCS_PM_H */

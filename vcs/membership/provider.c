@@ -29,12 +29,12 @@ static void move_suspects_locked(struct vcs_cluster *cluster,
 				 const struct vcs_view *new)
 {
 	DECLARE_BITMAP(moved, VCS_MEMBERS_MAX) = { 0 };
-	const struct vcs_member *m, *was;
+	const struct vcs_member *m, *old_member;
 
 	vcs_view_for_each(m, new) {
-		was = old ? vcs_view_member(old, m->nodeid) : NULL;
-		if (was && was->incarnation == m->incarnation &&
-		    test_bit(was - old->members, cluster->suspects))
+		old_member = old ? vcs_view_member(old, m->nodeid) : NULL;
+		if (old_member && old_member->incarnation == m->incarnation &&
+		    test_bit(old_member - old->members, cluster->suspects))
 			__set_bit(m - new->members, moved);
 	}
 	bitmap_copy(cluster->suspects, moved, VCS_MEMBERS_MAX);
@@ -97,22 +97,22 @@ static void log_departed_locked(struct vcs_cluster *cluster,
 	}
 }
 
-static void remember_departed_locked(struct vcs_cluster *cluster,
-				     const struct vcs_view_update *update)
+static void record_departed_locked(struct vcs_cluster *cluster,
+				   const struct vcs_view_update *update)
 {
 	u32 i;
 
 	for (i = 0; i < update->nr_departed; i++)
 		if (update->departed[i].incarnation)
-			cluster->gone[cluster->nr_gone++ % VCS_GONE_MAX] =
+			cluster->departed[cluster->nr_departed++ % VCS_DEPARTED_MAX] =
 				update->departed[i];
 }
 
-static bool came_back_locked(struct vcs_cluster *cluster,
-			     const struct vcs_view *old,
-			     const struct vcs_view_update *update)
+static bool readmits_departed_locked(struct vcs_cluster *cluster,
+				     const struct vcs_view *old,
+				     const struct vcs_view_update *update)
 {
-	u32 i, j, nr = min_t(u32, cluster->nr_gone, VCS_GONE_MAX);
+	u32 i, j, nr = min_t(u32, cluster->nr_departed, VCS_DEPARTED_MAX);
 	const struct vcs_member *m;
 
 	for (i = 0; i < update->nr_members; i++) {
@@ -120,21 +120,21 @@ static bool came_back_locked(struct vcs_cluster *cluster,
 		if (old && vcs_view_has(old, m->nodeid, m->incarnation))
 			continue;
 		for (j = 0; j < nr; j++)
-			if (cluster->gone[j].incarnation == m->incarnation)
+			if (cluster->departed[j].incarnation == m->incarnation)
 				return true;
 	}
 	return false;
 }
 
 /* The point of no return; @new is current afterwards. */
-static void commit_locked(struct vcs_cluster *cluster, struct vcs_view *new,
-			  const struct vcs_view_update *update)
+static void view_commit_locked(struct vcs_cluster *cluster, struct vcs_view *new,
+			       const struct vcs_view_update *update)
 {
 	struct vcs_view *old = vcs_view_locked(cluster);
 	DECLARE_BITMAP(holders, VCS_MEMBERS_MAX) = { 0 };
 
 	move_suspects_locked(cluster, old, new);
-	remember_departed_locked(cluster, update);
+	record_departed_locked(cluster, update);
 	vcs_view_replace_locked(cluster, new);
 	log_view_locked(cluster, new);
 	log_departed_locked(cluster, update);
@@ -149,7 +149,7 @@ static void commit_locked(struct vcs_cluster *cluster, struct vcs_view *new,
 	vcs_sync_view_locked(cluster, new);
 
 	if (cluster->state == VCS_CLUSTER_JOINING) {
-		vcs_local_io_joined(cluster);
+		vcs_incarnation_joined(cluster);
 		strscpy(cluster->quorum_reason,
 			"the provider has not said yet whether this view may act",
 			sizeof(cluster->quorum_reason));
@@ -161,30 +161,30 @@ static void commit_locked(struct vcs_cluster *cluster, struct vcs_view *new,
 	vcs_view_put(old);
 }
 
-static int check_view_locked(struct vcs_cluster *cluster,
-			     const struct vcs_view *old,
-			     const struct vcs_view_update *update,
-			     const char **why)
+static int view_validate_locked(struct vcs_cluster *cluster,
+				const struct vcs_view *old,
+				const struct vcs_view_update *update,
+				const char **reason)
 {
 	int err;
 
 	if (cluster->state != VCS_CLUSTER_JOINING &&
 	    cluster->state != VCS_CLUSTER_MEMBER) {
-		*why = "the provider is lost";
+		*reason = "the provider is lost";
 		return -EINVAL;
 	}
-	err = vcs_view_check(old, update, cluster->incarnation, why);
-	if (!err && came_back_locked(cluster, old, update)) {
-		*why = "incarnation came back";
+	err = vcs_view_check(old, update, cluster->incarnation, reason);
+	if (!err && readmits_departed_locked(cluster, old, update)) {
+		*reason = "incarnation came back";
 		err = -EPROTO;
 	}
 	return err;
 }
 
 /* -ENOMEM: not now; anything else is final. */
-static int publish_locked(struct vcs_cluster *cluster,
-			  const struct vcs_view_update *update,
-			  struct vcs_view **fresh, const char **why)
+static int view_publish_locked(struct vcs_cluster *cluster,
+			       const struct vcs_view_update *update,
+			       struct vcs_view **fresh, const char **reason)
 {
 	struct vcs_view *old = vcs_view_locked(cluster), *new;
 	int err;
@@ -192,13 +192,13 @@ static int publish_locked(struct vcs_cluster *cluster,
 	lockdep_assert_held(&cluster->lock);
 	if (cluster->upcalls_closed)
 		return -ESHUTDOWN;
-	err = check_view_locked(cluster, old, update, why);
+	err = view_validate_locked(cluster, old, update, reason);
 	if (err)
-		return vcs_refused(cluster, "view", *why, err);
-	new = vcs_view_take_locked(cluster, update, fresh);
+		return vcs_upcall_reject(cluster, "view", *reason, err);
+	new = vcs_view_build_locked(cluster, update, fresh);
 	if (!new)
 		return -ENOMEM;
-	commit_locked(cluster, new, update);
+	view_commit_locked(cluster, new, update);
 	return 0;
 }
 
@@ -213,7 +213,7 @@ int vcs_try_publish_view(struct vcs_cluster *cluster,
 	*reason = "the cluster is being left";
 	fresh = vcs_view_alloc(nr);
 	mutex_lock(&cluster->lock);
-	err = publish_locked(cluster, update, &fresh, reason);
+	err = view_publish_locked(cluster, update, &fresh, reason);
 	mutex_unlock(&cluster->lock);
 	if (err == -ENOMEM)
 		*reason = "there is no memory for it: publish the same view again";
@@ -226,44 +226,44 @@ int vcs_try_publish_view(struct vcs_cluster *cluster,
 EXPORT_SYMBOL_GPL(vcs_try_publish_view);
 
 int vcs_publish_view(struct vcs_cluster *cluster,
-		     const struct vcs_view_update *update, const char **why)
+		     const struct vcs_view_update *update, const char **reason)
 {
-	const char *reason;
+	const char *text;
 	int err;
 
-	while ((err = vcs_try_publish_view(cluster, update, &reason)) == -ENOMEM)
-		msleep(VCS_MEMORY_WAIT_MS);
-	if (why)
-		*why = reason;
+	while ((err = vcs_try_publish_view(cluster, update, &text)) == -ENOMEM)
+		msleep(VCS_NOMEM_RETRY_MS);
+	if (reason)
+		*reason = text;
 	return err;
 }
 EXPORT_SYMBOL_GPL(vcs_publish_view);
 
-static int deliver_locked(struct vcs_cluster *cluster,
-			  const struct vcs_uuid *uuid, u64 generation,
-			  u32 from, const void *data, size_t len)
+static int msg_deliver_locked(struct vcs_cluster *cluster,
+			      const struct vcs_uuid *uuid, u64 generation,
+			      u32 from, const void *data, size_t len)
 {
 	int err;
 
 	if (cluster->upcalls_closed)
 		return -ESHUTDOWN;
-	if (!vcs_has_records(cluster))
-		return vcs_refused(cluster, "record", "not a feature",
-				   -EOPNOTSUPP);
+	if (!vcs_has_agreed_msgs(cluster))
+		return vcs_upcall_reject(cluster, "record", "not a feature",
+					 -EOPNOTSUPP);
 	if (cluster->state == VCS_CLUSTER_SUSPENDED)
-		return vcs_refused(cluster, "record", "the provider is lost",
-				   -EINVAL);
+		return vcs_upcall_reject(cluster, "record", "the provider is lost",
+					 -EINVAL);
 	if (!vcs_view_is_current_locked(cluster, uuid, generation))
-		return vcs_refused(cluster, "record", "not of this view",
-				   -ESTALE);
+		return vcs_upcall_reject(cluster, "record", "not of this view",
+					 -ESTALE);
 	if (!len || len > VCS_MSG_MAX)
-		return vcs_refused(cluster, "record", "length", -EMSGSIZE);
+		return vcs_upcall_reject(cluster, "record", "length", -EMSGSIZE);
 	if (!vcs_view_member(vcs_view_locked(cluster), from))
-		return vcs_refused(cluster, "record", "not from a member",
-				   -EPROTO);
+		return vcs_upcall_reject(cluster, "record", "not from a member",
+					 -EPROTO);
 	err = vcs_record_deliver_locked(cluster, from, data, len);
 	if (err && err != -ENOMEM)
-		return vcs_refused(cluster, "record", "malformed", err);
+		return vcs_upcall_reject(cluster, "record", "malformed", err);
 	return err;
 }
 
@@ -276,12 +276,12 @@ int vcs_deliver_msg(struct vcs_cluster *cluster,
 
 	for (;;) {
 		mutex_lock(&cluster->lock);
-		err = deliver_locked(cluster, uuid, generation, from, data,
-				     len);
+		err = msg_deliver_locked(cluster, uuid, generation, from, data,
+					 len);
 		mutex_unlock(&cluster->lock);
 		if (err != -ENOMEM || fatal_signal_pending(current))
 			break;
-		msleep(VCS_MEMORY_WAIT_MS);
+		msleep(VCS_NOMEM_RETRY_MS);
 	}
 	memalloc_noio_restore(noio);
 	return err;
@@ -292,11 +292,11 @@ void vcs_submit_ready(struct vcs_cluster *cluster)
 {
 	mutex_lock(&cluster->lock);
 	if (!cluster->upcalls_closed) {
-		if (vcs_has_records(cluster))
+		if (vcs_has_agreed_msgs(cluster))
 			vcs_outbox_kick(cluster);
 		else
-			vcs_refused(cluster, "submit ready", "not a feature",
-				    -EOPNOTSUPP);
+			vcs_upcall_reject(cluster, "submit ready", "not a feature",
+					  -EOPNOTSUPP);
 	}
 	mutex_unlock(&cluster->lock);
 }
@@ -315,7 +315,7 @@ int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced)
 
 	mutex_lock(&cluster->lock);
 	vcs_fence_alive_locked(cluster, nodeid, 0);
-	if (cluster->upcalls_closed || cluster->leave_waits)
+	if (cluster->upcalls_closed || cluster->leave_deferred)
 		err = -ESHUTDOWN;
 	else if (!prev_fenced && is_member_locked(cluster, nodeid))
 		err = -EAGAIN;
@@ -327,8 +327,8 @@ int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced)
 }
 EXPORT_SYMBOL_GPL(vcs_may_join);
 
-static void suspect_locked(struct vcs_cluster *cluster, u32 nodeid,
-			   bool suspect, const char *why)
+static void set_suspect_locked(struct vcs_cluster *cluster, u32 nodeid,
+			       bool suspect, const char *reason)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
 	const struct vcs_member *m;
@@ -342,8 +342,8 @@ static void suspect_locked(struct vcs_cluster *cluster, u32 nodeid,
 		return;
 	__assign_bit(index, cluster->suspects, suspect);
 	vcs_log(cluster, VCS_LOG_SUSPECT, nodeid, m->incarnation, "%s: %s",
-		suspect ? "suspected" : "cleared", why);
-	vcs_event_suspect(cluster, nodeid, m->incarnation, suspect, why);
+		suspect ? "suspected" : "cleared", reason);
+	vcs_event_suspect(cluster, nodeid, m->incarnation, suspect, reason);
 	vcs_sysfs_refresh(cluster);
 	if (!suspect)
 		vcs_fence_alive_locked(cluster, nodeid, m->incarnation);
@@ -355,7 +355,7 @@ void vcs_report_suspect(struct vcs_cluster *cluster, u32 nodeid, bool suspect,
 {
 	mutex_lock(&cluster->lock);
 	if (!cluster->upcalls_closed)
-		suspect_locked(cluster, nodeid, suspect, reason ? reason : "");
+		set_suspect_locked(cluster, nodeid, suspect, reason ? reason : "");
 	mutex_unlock(&cluster->lock);
 }
 EXPORT_SYMBOL_GPL(vcs_report_suspect);
@@ -379,10 +379,10 @@ void vcs_join_failed(struct vcs_cluster *cluster, int error,
 	if (cluster->upcalls_closed)
 		goto unlock;
 	if (cluster->state == VCS_CLUSTER_JOINING)
-		vcs_cluster_end_locked(cluster, VCS_LEAVE_HOW_CLEAN, error,
-				       reason);
+		vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, error,
+					    reason);
 	else
-		vcs_refused(cluster, "join failed", "not joining", error);
+		vcs_upcall_reject(cluster, "join failed", "not joining", error);
 unlock:
 	mutex_unlock(&cluster->lock);
 }
@@ -401,14 +401,14 @@ void vcs_report_evicted(struct vcs_cluster *cluster,
 }
 EXPORT_SYMBOL_GPL(vcs_report_evicted);
 
-static void unheard_locked(struct vcs_cluster *cluster)
+static void leave_unacked_locked(struct vcs_cluster *cluster)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
 
 	if (cluster->state != VCS_CLUSTER_LEAVING ||
 	    cluster->leave_how != VCS_LEAVE_HOW_CLEAN) {
-		vcs_refused(cluster, "leave unheard", "not in a clean leave",
-			    -EINVAL);
+		vcs_upcall_reject(cluster, "leave unheard", "not in a clean leave",
+				  -EINVAL);
 		return;
 	}
 	if (!view || view->nr_members < 2)
@@ -422,7 +422,7 @@ static void unheard_locked(struct vcs_cluster *cluster)
 void vcs_leave_unacked(struct vcs_cluster *cluster)
 {
 	mutex_lock(&cluster->lock);
-	unheard_locked(cluster);
+	leave_unacked_locked(cluster);
 	mutex_unlock(&cluster->lock);
 }
 EXPORT_SYMBOL_GPL(vcs_leave_unacked);

@@ -88,8 +88,8 @@ int vcs_set_quorate(struct vcs_cluster *cluster,
 	if (cluster->upcalls_closed) {
 		err = -ESHUTDOWN;
 	} else if (!vcs_view_is_current_locked(cluster, uuid, generation)) {
-		err = vcs_refused(cluster, "quorum", "not of this view",
-				  -ESTALE);
+		err = vcs_upcall_reject(cluster, "quorum", "not of this view",
+					-ESTALE);
 	} else {
 		if (cluster->state == VCS_CLUSTER_SUSPENDED &&
 		    cluster->provider_quorate && !quorate)
@@ -126,15 +126,15 @@ u64 vcs_grace_left_locked(const struct vcs_cluster *cluster)
 	return cluster->grace_ends_ms - now;
 }
 
-static void lost_locked(struct vcs_cluster *cluster, u64 grace_ms,
-			const char *reason)
+static void provider_lost_locked(struct vcs_cluster *cluster, u64 grace_ms,
+				 const char *reason)
 {
 	if (cluster->upcalls_closed)
 		return;
 	if (cluster->state != VCS_CLUSTER_MEMBER) {
-		vcs_refused(cluster, "provider lost",
-			    cluster->state == VCS_CLUSTER_SUSPENDED ?
-			    "lost already" : "not a member", -EINVAL);
+		vcs_upcall_reject(cluster, "provider lost",
+				  cluster->state == VCS_CLUSTER_SUSPENDED ?
+				  "lost already" : "not a member", -EINVAL);
 		return;
 	}
 	cluster->grace_ends_ms = grace_ms ? now_ms() + grace_ms : 0;
@@ -147,18 +147,18 @@ void vcs_provider_lost(struct vcs_cluster *cluster, u64 grace_ms,
 		       const char *reason)
 {
 	mutex_lock(&cluster->lock);
-	lost_locked(cluster, grace_ms, reason);
+	provider_lost_locked(cluster, grace_ms, reason);
 	mutex_unlock(&cluster->lock);
 }
 EXPORT_SYMBOL_GPL(vcs_provider_lost);
 
-static void recovered_locked(struct vcs_cluster *cluster)
+static void provider_recovered_locked(struct vcs_cluster *cluster)
 {
 	if (cluster->upcalls_closed)
 		return;
 	if (cluster->state != VCS_CLUSTER_SUSPENDED) {
-		vcs_refused(cluster, "provider recovered", "not lost",
-			    -EINVAL);
+		vcs_upcall_reject(cluster, "provider recovered", "not lost",
+				  -EINVAL);
 		return;
 	}
 	vcs_cluster_set_state_locked(cluster, VCS_CLUSTER_MEMBER, 0, NULL);
@@ -168,7 +168,7 @@ static void recovered_locked(struct vcs_cluster *cluster)
 void vcs_provider_recovered(struct vcs_cluster *cluster)
 {
 	mutex_lock(&cluster->lock);
-	recovered_locked(cluster);
+	provider_recovered_locked(cluster);
 	mutex_unlock(&cluster->lock);
 }
 EXPORT_SYMBOL_GPL(vcs_provider_recovered);

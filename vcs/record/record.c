@@ -158,7 +158,7 @@ static void destroy(struct vcs_cluster *cluster)
 	cluster->outbox = NULL;
 }
 
-static const struct vcs_part outbox_part = {
+static const struct vcs_subsys outbox_part = {
 	.destroy = destroy,
 };
 
@@ -179,7 +179,7 @@ int vcs_outbox_setup(struct vcs_cluster *cluster)
 	spin_lock_init(&outbox->lock);
 	INIT_DELAYED_WORK(&outbox->work, outbox_work);
 	cluster->outbox = outbox;
-	vcs_part_add(cluster, &outbox_part);
+	vcs_subsys_add(cluster, &outbox_part);
 	return 0;
 }
 
@@ -226,7 +226,7 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster,
 	if (!cluster->provider || cluster->upcalls_closed ||
 	    !vcs_view_locked(cluster))
 		return -ENOTCONN;
-	if (!vcs_has_records(cluster))
+	if (!vcs_has_agreed_msgs(cluster))
 		return -EOPNOTSUPP;
 	if (outbox->nr >= max)
 		return turn_away(outbox, -EAGAIN);

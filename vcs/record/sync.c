@@ -95,7 +95,7 @@ static void destroy(struct vcs_cluster *cluster)
 	cluster->sync = NULL;
 }
 
-static const struct vcs_part sync_part = {
+static const struct vcs_subsys sync_part = {
 	.changed_locked = send_locked,
 	.destroy = destroy,
 };
@@ -105,7 +105,7 @@ int vcs_sync_setup(struct vcs_cluster *cluster)
 	cluster->sync = kzalloc(sizeof(*cluster->sync), GFP_KERNEL);
 	if (!cluster->sync)
 		return -ENOMEM;
-	vcs_part_add(cluster, &sync_part);
+	vcs_subsys_add(cluster, &sync_part);
 	return 0;
 }
 
@@ -126,7 +126,7 @@ void vcs_sync_view_locked(struct vcs_cluster *cluster,
 
 	lockdep_assert_held(&cluster->lock);
 	vcs_sync_rule_view(&sync->rule, new);
-	if (!vcs_has_records(cluster))
+	if (!vcs_has_agreed_msgs(cluster))
 		sync->rule.done = true;
 	sync->at = 0;
 	sync->cursor = 0;
@@ -197,7 +197,7 @@ int vcs_sync_record_locked(struct vcs_cluster *cluster, u32 from,
 		end_locked(cluster, record);
 		break;
 	case VCS_SYNC_NOBODY_KNOWS:
-		cluster->gives_up =
+		cluster->self_evict_reason =
 			"nobody knows any more which nodes must be fenced: the cluster forms anew";
 		vcs_changed_locked(cluster);
 		break;
@@ -228,5 +228,5 @@ bool vcs_sync_owes_locked(struct vcs_cluster *cluster)
 bool vcs_sync_whole_locked(struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&cluster->lock);
-	return !vcs_has_records(cluster) || cluster->sync->rule.whole;
+	return !vcs_has_agreed_msgs(cluster) || cluster->sync->rule.whole;
 }

@@ -390,7 +390,7 @@ static int execute_request(struct vcs_client *client)
 		client->replies[ret++] = (struct vcs_message){ .attrs = {
 			[VCS_A_STATE] = cluster->state,
 			[VCS_A_INCARNATION] = cluster->incarnation,
-			[VCS_A_CALLBACK_TIMEOUT_MS] = cluster->options.overdue_ms,
+			[VCS_A_CALLBACK_TIMEOUT_MS] = cluster->options.callback_timeout_ms,
 			[VCS_A_QUORUM] = view ? view->quorum : 0,
 		} };
 	else if (view)

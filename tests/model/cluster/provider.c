@@ -474,7 +474,7 @@ void cluster_start(const struct cluster_config *cluster_config, uint64_t seed)
 	config = cluster_config;
 	task_seed(seed);
 	switch_start();
-	vcs_end_machine = end_machine;
+	vcs_self_fence = end_machine;
 	if (vcs_register_fence_method(&method) || vcs_register_provider(&provider))
 		model_fail("cannot register the provider");
 	for_each_node(node) {

@@ -47,16 +47,16 @@ static int listener_ready(struct net *net, u32 port, const char *cluster,
 	return 0;
 }
 
-static const struct vcs_observer observer = {
+static const struct vcs_admin_ops observer = {
 	.cluster_init = cluster_init,
 	.cluster_add = cluster_add,
 	.cluster_del = vcs_cluster_put,
 	.provider_joined = cluster_seen,
-	.provider_leaves = cluster_seen,
+	.provider_leaving = cluster_seen,
 	.providers_changed = providers_changed,
 	.fence_ready = fence_asked,
 	.fence_cancelled = fence_asked,
-	.fence_listeners = fence_listeners,
+	.fence_has_daemon = fence_listeners,
 	.listener_ready = listener_ready,
 };
 
@@ -67,15 +67,15 @@ void switch_add_net(struct net *net)
 	mutex_init(&vn->lock);
 	mutex_init(&vn->event_lock);
 	INIT_LIST_HEAD(&vn->clusters);
-	INIT_LIST_HEAD(&vn->past);
+	INIT_LIST_HEAD(&vn->ended);
 	net->part = vn;
 }
 
 void switch_start(void)
 {
-	vcs_load_id_draw();
-	vcs_queues_start();
-	vcs_observer_set(&observer);
+	vcs_load_id_generate();
+	vcs_workqueues_init();
+	vcs_admin_ops_set(&observer);
 	vcs_fence_methods_start();
 	switch_add_net(&init_net);
 }
