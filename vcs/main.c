@@ -64,7 +64,7 @@ static int __init vcs_module_init(void)
 	err = register_pernet_device(&vcs_net_ops);
 	if (err)
 		goto err_notify;
-	err = vcs_fence_methods_start();
+	err = vcs_fence_methods_init();
 	if (err)
 		goto err_pernet;
 	err = vcs_pm_init();
@@ -78,7 +78,7 @@ static int __init vcs_module_init(void)
 err_pm:
 	vcs_pm_exit();
 err_methods:
-	vcs_fence_methods_stop();
+	vcs_fence_methods_exit();
 err_pernet:
 	unregister_pernet_device(&vcs_net_ops);
 err_notify:
@@ -92,7 +92,7 @@ static void __exit vcs_module_exit(void)
 {
 	vcs_netlink_exit();
 	vcs_pm_exit();
-	vcs_fence_methods_stop();
+	vcs_fence_methods_exit();
 	unregister_pernet_device(&vcs_net_ops);
 	vcs_notify_exit();
 	vcs_workqueues_exit();

@@ -66,7 +66,7 @@ static bool may_submit(void)
 static void make_record(u8 *data)
 {
 	memset(data, 'x', size);
-	data[0] = VCS_RECORD_FENCE_REQUEST;
+	data[0] = VCS_MSG_FENCE_REQUEST;
 	data[1] = VCS_FORMAT_FIRST;
 	data[2] = VCS_FORMAT_FIRST;
 	memset(data + 3, 0xff, 4);	/* a node that nobody has */

@@ -70,7 +70,7 @@ static void views_test(struct kunit *test)
 		{ { 7, 0, 0, 5 }, { 7 }, "!4.5 " },
 		{ { 7, 4, 1, 5 }, { 7, 6, 0, 5 }, "+2.6 -3.1 !2.4 " },
 	};
-	struct vcs_change_room *room;
+	struct vcs_change_buf *room;
 	struct vcs_view *old, *new;
 	u32 i;
 
@@ -80,10 +80,10 @@ static void views_test(struct kunit *test)
 		room = vcs_change_alloc(new->nr_members, old->nr_members,
 					GFP_KERNEL);
 		KUNIT_ASSERT_NOT_NULL(test, room);
-		vcs_change_of_views(room, old->nr_members ? old : NULL, new,
-				    gone, ARRAY_SIZE(gone), 1);
+		vcs_change_from_views(room, old->nr_members ? old : NULL, new,
+				      gone, ARRAY_SIZE(gone), 1);
 		expect_change(test, &room->change, table[i].words);
-		KUNIT_EXPECT_EQ(test, room->change.recovery_seq, vcs_first_round(5));
+		KUNIT_EXPECT_EQ(test, room->change.recovery_seq, vcs_first_recovery_seq(5));
 		kvfree(room);
 	}
 }
@@ -92,22 +92,22 @@ static void views_test(struct kunit *test)
 static void group_test(struct kunit *test)
 {
 	struct vcs_view *view = make_view(test, 5, (const u8[]){ 7, 2, 3, 4 });
-	struct vcs_change_room *room = vcs_change_alloc_group(GFP_KERNEL);
+	struct vcs_change_buf *room = vcs_change_alloc_group(GFP_KERNEL);
 	struct vcs_group *group;
 
 	group = test_alloc(test, sizeof(*group));
 	KUNIT_ASSERT_NOT_NULL(test, room);
-	group->round = 9;
-	group->finished = 8;
-	group->places[0] = (struct vcs_place) { 3, 3, .state = VCS_PLACE_IN,
+	group->recovery_seq = 9;
+	group->finished_seq = 8;
+	group->slots[0] = (struct vcs_slot) { 3, 3, .state = VCS_SLOT_MEMBER,
 						.is_new = true };
-	group->places[1] = (struct vcs_place) { 7, 1, .state = VCS_PLACE_IN };
-	group->places[3] = (struct vcs_place) { 4, 4, .state = VCS_PLACE_WAITS };
-	group->places[4] = (struct vcs_place) { 1, 2, .state = VCS_PLACE_FAILED };
-	group->places[5] = (struct vcs_place) { 1, 4, .state = VCS_PLACE_LEFT };
-	group->places[6] = (struct vcs_place) { 2, 2,
-						.state = VCS_PLACE_WITHDRAWN };
-	vcs_change_of_group(room, group, view, 1);
+	group->slots[1] = (struct vcs_slot) { 7, 1, .state = VCS_SLOT_MEMBER };
+	group->slots[3] = (struct vcs_slot) { 4, 4, .state = VCS_SLOT_JOINING };
+	group->slots[4] = (struct vcs_slot) { 1, 2, .state = VCS_SLOT_FAILED };
+	group->slots[5] = (struct vcs_slot) { 1, 4, .state = VCS_SLOT_LEFT };
+	group->slots[6] = (struct vcs_slot) { 2, 2,
+						.state = VCS_SLOT_WITHDRAWN };
+	vcs_change_from_group(room, group, view, 1);
 	expect_change(test, &room->change, "+3.3 -4.1 !2.2 !2.1 ");
 	KUNIT_EXPECT_EQ(test, room->change.failed[0].reason, VCS_LEAVE_WITHDRAWN);
 	KUNIT_EXPECT_EQ(test, room->change.failed[1].reason, VCS_LEAVE_FAILED);
@@ -115,8 +115,8 @@ static void group_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, room->change.members[1].nodeid, 3);
 	KUNIT_EXPECT_EQ(test, room->change.recovery_seq, 9);
 	KUNIT_EXPECT_FALSE(test, room->change.first);
-	group->finished = 0;
-	vcs_change_of_group(room, group, view, 1);
+	group->finished_seq = 0;
+	vcs_change_from_group(room, group, view, 1);
 	KUNIT_EXPECT_TRUE(test, room->change.first);
 	kvfree(room);
 }
@@ -146,19 +146,19 @@ static void stale_reports_test(struct kunit *test)
 	KUNIT_ASSERT_NOT_NULL(test, all);
 	group = all->groups;
 	group->name[0] = 'a';
-	group->round = 9;
-	group->places[0] = (struct vcs_place) { 10, 1, 1, VCS_PLACE_IN, VCS_STEP_STOPPED };
-	group->places[1] = (struct vcs_place) { 20, 2, 1, VCS_PLACE_IN, VCS_STEP_NONE };
-	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_groups_step(all, 8, 2, 20, VCS_STEP_STOPPED));
-	KUNIT_EXPECT_EQ(test, -ENOENT, vcs_groups_step(all, 9, 2, 21, VCS_STEP_STOPPED));
-	KUNIT_EXPECT_EQ(test, -EPROTO, vcs_groups_step(all, 9, 1, 10, VCS_STEP_DONE));
-	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_group_message(group, 8));
-	KUNIT_EXPECT_EQ(test, -ENOENT, vcs_groups_leave(all, 2, 20, 2, VCS_PLACE_LEFT));
+	group->recovery_seq = 9;
+	group->slots[0] = (struct vcs_slot) { 10, 1, 1, VCS_SLOT_MEMBER, VCS_STEP_STOPPED };
+	group->slots[1] = (struct vcs_slot) { 20, 2, 1, VCS_SLOT_MEMBER, VCS_STEP_NONE };
+	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_groups_set_step(all, 8, 2, 20, VCS_STEP_STOPPED));
+	KUNIT_EXPECT_EQ(test, -ENOENT, vcs_groups_set_step(all, 9, 2, 21, VCS_STEP_STOPPED));
+	KUNIT_EXPECT_EQ(test, -EPROTO, vcs_groups_set_step(all, 9, 1, 10, VCS_STEP_DONE));
+	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_group_count_message(group, 8));
+	KUNIT_EXPECT_EQ(test, -ENOENT, vcs_groups_leave(all, 2, 20, 2, VCS_SLOT_LEFT));
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_groups_join(all, "a", group->level, true, 3, 30, 1));
 	KUNIT_EXPECT_EQ(test, VCS_STEP_NONE,
-			vcs_turn_says(VCS_PHASE_STOPPING, 7, group, &group->places[1]));
+			vcs_member_step_to_report(VCS_PHASE_STOPPING, 7, group, &group->slots[1]));
 	KUNIT_EXPECT_EQ(test, VCS_STEP_NONE,
-			vcs_turn_says(VCS_PHASE_DONE, 8, group, &group->places[0]));
+			vcs_member_step_to_report(VCS_PHASE_DONE, 8, group, &group->slots[0]));
 	kvfree(all);
 }
 

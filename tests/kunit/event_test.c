@@ -174,7 +174,7 @@ static void read_ticket(struct nl *reply, void *data)
 {
 	struct vcs_fence_ticket *ticket = data;
 
-	ticket->off = nla_get_flag(reply->attrs[VCS_A_POWER_FENCE_REQUIRED]);
+	ticket->need_power_off = nla_get_flag(reply->attrs[VCS_A_POWER_FENCE_REQUIRED]);
 	ticket->delay_ms = get_u32(VCS_A_DELAY_MS);
 }
 
@@ -205,7 +205,7 @@ static void daemons_test(struct kunit *test)
 	fake_step_add(test, 2);
 	fake_step_fail(test, 2);
 	ticket = accept_fence(test);
-	KUNIT_EXPECT_FALSE(test, ticket.off);
+	KUNIT_EXPECT_FALSE(test, ticket.need_power_off);
 	/* The end of the cluster is one way in which it is no longer wanted. */
 	fake_end(test, cluster);
 	KUNIT_ASSERT_EQ(test, await_any(), VCS_CMD_FENCE_CANCELLED);
@@ -225,7 +225,7 @@ static void provider_fence_test(struct kunit *test)
 	cluster = fake_member(test, "fence=upcall");
 	KUNIT_EXPECT_EQ(test, 0, vcs_provider_fence(cluster, 2, 0, 1, 9000));
 	ticket = accept_fence(test);
-	KUNIT_EXPECT_TRUE(test, ticket.off);
+	KUNIT_EXPECT_TRUE(test, ticket.need_power_off);
 	KUNIT_EXPECT_TRUE(test, ticket.delay_ms > 5000 && ticket.delay_ms <= 9000);
 	fake_end(test, cluster);
 }

@@ -190,7 +190,7 @@ static struct vcs_listener *find_test_listener(struct vcs_cluster *cluster)
 
 	mutex_lock(&cluster->lock);
 	vcs_listeners_for_each(st, cluster)
-		if (st->owner == THIS_MODULE && !st->dead)
+		if (st->owner == THIS_MODULE && !st->unregistering)
 			listener = st->listener;
 	mutex_unlock(&cluster->lock);
 	return listener;
@@ -597,7 +597,7 @@ void seat_expect(struct kunit *test, struct seat *seat, const char *words)
 }
 
 /* Records count once all members know the state. Its listener is known by its first letter. */
-static void peer_says(u32 nodeid, struct vcs_record *record, const char *name)
+static void peer_says(u32 nodeid, struct vcs_msg *record, const char *name)
 {
 	int ms;
 
@@ -609,15 +609,15 @@ static void peer_says(u32 nodeid, struct vcs_record *record, const char *name)
 		usleep_range(900, 1100);
 		mutex_lock(&fake.cluster->lock);
 	}
-	vcs_sync_record_locked(fake.cluster, nodeid, record);
+	vcs_msg_dispatch_locked(fake.cluster, nodeid, record);
 	mutex_unlock(&fake.cluster->lock);
 }
 
 void fake_peer_join(u32 nodeid, const char *name, enum vcs_level level)
 {
 	u8 data[7 + 32] = { [0] = level, [2] = *name, [6] = strlen(name) };
-	struct vcs_record record = {
-		.kind = VCS_RECORD_GROUP_JOIN,
+	struct vcs_msg record = {
+		.type = VCS_MSG_GROUP_JOIN,
 		.bytes = { .data = data, .len = 7 + strlen(name) },
 	};
 
@@ -628,8 +628,8 @@ void fake_peer_join(u32 nodeid, const char *name, enum vcs_level level)
 void fake_peer_leave(u32 nodeid, const char *name)
 {
 	u8 data[5] = { [0] = *name };
-	struct vcs_record record = {
-		.kind = VCS_RECORD_GROUP_LEAVE,
+	struct vcs_msg record = {
+		.type = VCS_MSG_GROUP_LEAVE,
 		.bytes = { .data = data, .len = sizeof(data) },
 	};
 
@@ -644,16 +644,16 @@ static u64 round_of(const char *name)
 	mutex_lock(&fake.cluster->lock);
 	vcs_groups_for_each(group, fake.cluster->groups)
 		if (!strcmp(group->name, name))
-			round = group->round;
+			round = group->recovery_seq;
 	mutex_unlock(&fake.cluster->lock);
 	return round;
 }
 
-void fake_peer_step(u32 nodeid, const char *name, enum vcs_place_step step)
+void fake_peer_step(u32 nodeid, const char *name, enum vcs_slot_step step)
 {
 	u8 data[9] = { [8] = step };
-	struct vcs_record record = {
-		.kind = VCS_RECORD_GROUP_STEPS,
+	struct vcs_msg record = {
+		.type = VCS_MSG_GROUP_STEPS,
 		.bytes = { .data = data, .len = sizeof(data) },
 	};
 	__le64 round = cpu_to_le64(round_of(name));
@@ -665,9 +665,9 @@ void fake_peer_step(u32 nodeid, const char *name, enum vcs_place_step step)
 void fake_peer_say(u32 nodeid, const char *name, bool in_round,
 		   const char *text)
 {
-	struct vcs_record record = {
-		.kind = VCS_RECORD_GROUP_MESSAGE,
-		.round = in_round ? round_of(name) : 0,
+	struct vcs_msg record = {
+		.type = VCS_MSG_GROUP_MESSAGE,
+		.recovery_seq = in_round ? round_of(name) : 0,
 		.bytes = { .data = text, .len = strlen(text) },
 	};
 
@@ -676,8 +676,8 @@ void fake_peer_say(u32 nodeid, const char *name, bool in_round,
 
 void fake_peer_read(u32 nodeid, const char *name, u64 messages)
 {
-	struct vcs_record record = {
-		.kind = VCS_RECORD_GROUP_READ,
+	struct vcs_msg record = {
+		.type = VCS_MSG_GROUP_READ,
 		.messages = messages,
 	};
 
@@ -745,7 +745,7 @@ void fake_method_await_able(struct kunit *test, struct vcs_cluster *cluster)
 	for (ms = 0; ms < PATIENCE_MS && !able; ms++) {
 		usleep_range(900, 1100);
 		mutex_lock(&cluster->lock);
-		able = !bitmap_empty(cluster->fences->table.able,
+		able = !bitmap_empty(cluster->fences->list.capable,
 				     VCS_MEMBERS_MAX);
 		mutex_unlock(&cluster->lock);
 	}

@@ -149,7 +149,7 @@ void seat_expect(struct kunit *test, struct seat *seat, const char *words);
 void fake_peer_join(u32 nodeid, const char *name, enum vcs_level level);
 void fake_peer_leave(u32 nodeid, const char *name);
 /* It has come to this step of the round that is under way. */
-void fake_peer_step(u32 nodeid, const char *name, enum vcs_place_step step);
+void fake_peer_step(u32 nodeid, const char *name, enum vcs_slot_step step);
 /* It sends a message, @in_round: of the round that is under way. */
 void fake_peer_say(u32 nodeid, const char *name, bool in_round,
 		   const char *text);

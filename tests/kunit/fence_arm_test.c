@@ -208,12 +208,12 @@ static void vouch_test(struct kunit *test)
 static void fenced_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = armed_member(test);
-	const struct vcs_record request = {
-		.kind = VCS_RECORD_FENCE_REQUEST, .nodeid = 1, .incarnation = cluster->incarnation,
+	const struct vcs_msg request = {
+		.type = VCS_MSG_FENCE_REQUEST, .nodeid = 1, .incarnation = cluster->incarnation,
 	};
 
 	mutex_lock(&cluster->lock);
-	vcs_sync_record_locked(cluster, 1, &request);
+	vcs_msg_dispatch_locked(cluster, 1, &request);
 	mutex_unlock(&cluster->lock);
 	vcs_fence_renew_lease(arming, 500);
 	msleep(SETTLE_MS);
@@ -236,12 +236,12 @@ static void cut_without_lease_test(struct kunit *test)
 static void other_incarnation_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = armed_member(test);
-	const struct vcs_record alive = {
-		.kind = VCS_RECORD_FENCE_ALIVE, .incarnation = ~cluster->incarnation, .order = 1,
+	const struct vcs_msg alive = {
+		.type = VCS_MSG_FENCE_ALIVE, .incarnation = ~cluster->incarnation, .order = 1,
 	};
 
 	mutex_lock(&cluster->lock);
-	vcs_sync_record_locked(cluster, 1, &alive);
+	vcs_msg_dispatch_locked(cluster, 1, &alive);
 	mutex_unlock(&cluster->lock);
 	KUNIT_EXPECT_EQ(test, vcs_fence_renew_lease(arming, 0), 0);
 	fake_end(test, cluster);

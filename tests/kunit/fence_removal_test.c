@@ -43,7 +43,7 @@ static void expect_answer(struct world *world, u32 answers, u64 cookie,
 static void is_heard(struct world_node *node)
 {
 	mutex_lock(&node->cluster.lock);
-	vcs_fence_alive_locked(&node->cluster, 2, WORLD_INCARNATION(2));
+	vcs_prequorum_node_alive_locked(&node->cluster, 2, WORLD_INCARNATION(2));
 	mutex_unlock(&node->cluster.lock);
 }
 
@@ -228,7 +228,7 @@ static void many_test(struct kunit *test)
 	u32 i;
 
 	form(world, N1 | N2);
-	for (i = 0; i < 2 * VCS_FENCE_REMOVALS; i++) {
+	for (i = 0; i < 2 * VCS_PREQUORUM_MAX; i++) {
 		KUNIT_EXPECT_EQ(test, 0,
 				vcs_provider_fence(&world_node(world, 1)->cluster,
 						   100 + i, 0, i, 0));
@@ -283,7 +283,7 @@ static void next_view_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
-	struct vcs_fence_removal *removal;
+	struct vcs_prequorum *removal;
 
 	form(world, N1 | N2);
 	hang_agent(node);
@@ -295,12 +295,12 @@ static void next_view_test(struct kunit *test)
 
 	/* The agent was faster, the view came before anybody looked. */
 	mutex_lock(&node->cluster.lock);
-	vcs_fence_for_each_removal(removal, node->cluster.fences) {
+	vcs_prequorum_for_each(removal, node->cluster.fences) {
 		if (removal->nodeid != 3)
 			continue;
 		removal->job.result = VCS_FENCE_SUCCESS;
-		removal->job.ops->over_locked(&removal->job);
-		KUNIT_EXPECT_NE(test, removal->answer, VCS_FENCE_SUCCESS);
+		removal->job.ops->done_locked(&removal->job);
+		KUNIT_EXPECT_NE(test, removal->reply, VCS_FENCE_SUCCESS);
 	}
 	mutex_unlock(&node->cluster.lock);
 }

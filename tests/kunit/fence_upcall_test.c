@@ -35,7 +35,7 @@ bool vcs_event_fence_has_daemon(struct net *net)
 	if (seen.dies) {
 		seen.dies = false;
 		seen.listeners = false;
-		vcs_fence_upcall_abandon(&init_net);
+		vcs_fence_upcall_fail_unclaimed(&init_net);
 		return true;
 	}
 	return seen.listeners;
@@ -110,20 +110,20 @@ static int tried_as(u64 id, u64 cookie, u32 owner)
 	u64 incarnation;
 	u32 nodeid;
 
-	return vcs_fence_upcall_tried(&init_net, "alpha", id, cookie, owner,
-				      &nodeid, &incarnation);
+	return vcs_fence_upcall_get_target(&init_net, "alpha", id, cookie, owner,
+					   &nodeid, &incarnation);
 }
 
 static int upcall_init(struct kunit *test)
 {
 	memset(&seen, 0, sizeof(seen));
 	seen.listeners = true;
-	return vcs_fence_upcall_start();
+	return vcs_fence_upcall_init();
 }
 
 static void upcall_exit(struct kunit *test)
 {
-	vcs_fence_upcall_stop();
+	vcs_fence_upcall_exit();
 }
 
 static void no_agent_test(struct kunit *test)
@@ -243,8 +243,8 @@ static bool late(u64 id, u64 cookie, u32 owner, struct net *net)
 	u64 incarnation;
 	u32 nodeid;
 
-	return vcs_fence_upcall_late(net, id, cookie, owner, &nodeid,
-				     &incarnation) &&
+	return vcs_fence_upcall_take_cancelled(net, id, cookie, owner, &nodeid,
+					       &incarnation) &&
 	       nodeid == NODE && incarnation == INCARNATION;
 }
 
@@ -353,18 +353,18 @@ static void waiting_test(struct kunit *test)
 	requests[1] = begin(test, 10);
 	requests[2] = begin(test, 11);
 	KUNIT_EXPECT_EQ(test, 0, accept_as(11, 7, &ticket));
-	KUNIT_ASSERT_TRUE(test, vcs_fence_upcall_waiting(&init_net, 0, name,
-							 &id, &nodeid));
+	KUNIT_ASSERT_TRUE(test, vcs_fence_upcall_next_unclaimed(&init_net, 0, name,
+								&id, &nodeid));
 	KUNIT_EXPECT_EQ(test, id, 10);
 	KUNIT_EXPECT_STREQ(test, name, "alpha");
 	KUNIT_EXPECT_EQ(test, nodeid, NODE);
-	KUNIT_ASSERT_TRUE(test, vcs_fence_upcall_waiting(&init_net, id, name,
-							 &id, &nodeid));
+	KUNIT_ASSERT_TRUE(test, vcs_fence_upcall_next_unclaimed(&init_net, id, name,
+								&id, &nodeid));
 	KUNIT_EXPECT_EQ(test, id, 12);
-	KUNIT_EXPECT_FALSE(test, vcs_fence_upcall_waiting(&init_net, id, name,
-							  &id, &nodeid));
-	KUNIT_EXPECT_FALSE(test, vcs_fence_upcall_waiting(OTHER_NET, 0, name,
-							  &id, &nodeid));
+	KUNIT_EXPECT_FALSE(test, vcs_fence_upcall_next_unclaimed(&init_net, id, name,
+								 &id, &nodeid));
+	KUNIT_EXPECT_FALSE(test, vcs_fence_upcall_next_unclaimed(OTHER_NET, 0, name,
+								 &id, &nodeid));
 	vcs_fence_upcall.cancel(requests[0]);
 	vcs_fence_upcall.cancel(requests[1]);
 	vcs_fence_upcall.cancel(requests[2]);

@@ -275,9 +275,9 @@ static void joiner_test(struct kunit *test)
 /* Before the SYNC_END a joiner could not judge it, so it is void for all. */
 static void early_record_test(struct kunit *test)
 {
-	struct vcs_record result = {
-		.kind = VCS_RECORD_FENCE_RESULT, .nodeid = 3,
-		.incarnation = WORLD_INCARNATION(3), .turn = 1,
+	struct vcs_msg result = {
+		.type = VCS_MSG_FENCE_RESULT, .nodeid = 3,
+		.incarnation = WORLD_INCARNATION(3), .attempt = 1,
 		.result = VCS_FENCE_SUCCESS, .method = "agent",
 	};
 	struct world *world = test->priv;
@@ -413,7 +413,7 @@ static void overflow_transfer_test(struct kunit *test)
 	struct world *world = test->priv;
 
 	form(world, N1 | N2);
-	world_node(world, 1)->cluster.fences->table.overflow = true;
+	world_node(world, 1)->cluster.fences->list.overflow = true;
 	world_view(world, N1 | N2 | N3, VCS_LEAVE_CLEAN);
 	EXPECT_UNTIL(world, gives_up(world, 3));
 	KUNIT_EXPECT_TRUE(test, held(world, 2, 5, false));
@@ -534,9 +534,9 @@ static void held_by_removal_test(struct kunit *test)
 /* Who begins behind the view that settles it finds nothing left to be done. */
 static void late_begin_test(struct kunit *test)
 {
-	struct vcs_record begin = {
-		.kind = VCS_RECORD_FENCE_BEGIN, .nodeid = 3,
-		.incarnation = WORLD_INCARNATION(3), .turn = 1,
+	struct vcs_msg begin = {
+		.type = VCS_MSG_FENCE_BEGIN, .nodeid = 3,
+		.incarnation = WORLD_INCARNATION(3), .attempt = 1,
 	};
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 3);

@@ -291,8 +291,8 @@ void world_pump(struct world *world)
 	while ((message = take_message(world))) {
 		for_each_member(n, world) {
 			mutex_lock(&n->cluster.lock);
-			vcs_record_deliver_locked(&n->cluster, message->from,
-						  message->data, message->len);
+			vcs_msg_deliver_locked(&n->cluster, message->from,
+					       message->data, message->len);
 			mutex_unlock(&n->cluster.lock);
 		}
 		world->delivered++;
@@ -348,10 +348,10 @@ static void publish(struct world_node *node, struct vcs_view *view,
 	cluster->local_nodeid = node->nodeid;
 	node->view = view;
 	rcu_assign_pointer(cluster->view, view);
-	vcs_outbox_view_locked(cluster);
+	vcs_outbox_new_view_locked(cluster);
 	bitmap_fill(holders, VCS_MEMBERS_MAX);
-	vcs_fence_view_locked(cluster, view, update, holders);
-	vcs_sync_view_locked(cluster, view);
+	vcs_fence_new_view_locked(cluster, view, update, holders);
+	vcs_sync_new_view_locked(cluster, view);
 	mutex_unlock(&cluster->lock);
 }
 
@@ -485,7 +485,7 @@ int world_init(struct kunit *test)
 	init_waitqueue_head(&world->changed);
 	vcs_wq = alloc_workqueue("world", WQ_UNBOUND, 0);
 	KUNIT_ASSERT_NOT_NULL(test, vcs_wq);
-	KUNIT_ASSERT_EQ(test, 0, vcs_fence_methods_start());
+	KUNIT_ASSERT_EQ(test, 0, vcs_fence_methods_init());
 	for (nodeid = 1; nodeid <= WORLD_NODES; nodeid++)
 		setup_node(world, nodeid);
 	test->priv = world;
@@ -503,7 +503,7 @@ void world_exit(struct kunit *test)
 		vcs_log_destroy(&n->cluster);
 	}
 	lose_messages(world);
-	vcs_fence_methods_stop();
+	vcs_fence_methods_exit();
 	destroy_workqueue(vcs_wq);
 }
 
@@ -523,14 +523,14 @@ bool world_synced(struct world *world)
 }
 
 static bool knows_able(const struct world *world,
-		       const struct vcs_fence_table *table)
+		       const struct vcs_fence_list *table)
 {
 	const struct vcs_member *m;
 	bool able;
 
 	vcs_view_for_each(m, table->view) {
 		able = world->nodes[m->nodeid - 1].agent != AGENT_NONE;
-		if (test_bit(m - table->view->members, table->able) != able)
+		if (test_bit(m - table->view->members, table->capable) != able)
 			return false;
 	}
 	return true;
@@ -543,7 +543,7 @@ bool world_said_able(struct world *world)
 
 	for_each_member(n, world) {
 		mutex_lock(&n->cluster.lock);
-		said &= knows_able(world, &n->cluster.fences->table);
+		said &= knows_able(world, &n->cluster.fences->list);
 		mutex_unlock(&n->cluster.lock);
 	}
 	return said;
@@ -558,8 +558,8 @@ static u32 count_settled(struct world *world, u32 nodeid, u64 incarnation,
 	*members = 0;
 	for_each_member(n, world) {
 		mutex_lock(&n->cluster.lock);
-		settled += vcs_fence_settled_locked(&n->cluster, nodeid,
-						    incarnation);
+		settled += vcs_fence_complete_locked(&n->cluster, nodeid,
+						     incarnation);
 		mutex_unlock(&n->cluster.lock);
 		(*members)++;
 	}
@@ -612,8 +612,8 @@ u32 world_actor(struct world *world, u32 target)
 
 	for_each_member(n, world) {
 		mutex_lock(&n->cluster.lock);
-		entry = vcs_fence_table_latest(&n->cluster.fences->table,
-					       target);
+		entry = vcs_fence_list_last_pending(&n->cluster.fences->list,
+						    target);
 		if (entry)
 			actor = entry->actor;
 		mutex_unlock(&n->cluster.lock);
@@ -633,7 +633,7 @@ static void expect_same_entry(struct kunit *test,
 	KUNIT_EXPECT_EQ(test, a->actor, b->actor);
 	KUNIT_EXPECT_EQ(test, a->actor_incarnation, b->actor_incarnation);
 	KUNIT_EXPECT_EQ(test, a->last_actor, b->last_actor);
-	KUNIT_EXPECT_EQ(test, a->turn, b->turn);
+	KUNIT_EXPECT_EQ(test, a->attempt, b->attempt);
 	KUNIT_EXPECT_EQ(test, a->time_ms, b->time_ms);
 	KUNIT_EXPECT_STREQ(test, a->reason, b->reason);
 	KUNIT_EXPECT_STREQ(test, a->method, b->method);
@@ -642,17 +642,17 @@ static void expect_same_entry(struct kunit *test,
 /* Nothing is delivered meanwhile, so the tables hold still. */
 void world_expect_same(struct world *world)
 {
-	struct vcs_fence_table *first = NULL, *other;
+	struct vcs_fence_list *first = NULL, *other;
 	struct world_node *n;
 	u32 i;
 
 	for_each_member(n, world) {
-		other = &n->cluster.fences->table;
+		other = &n->cluster.fences->list;
 		if (!first)
 			first = other;
 		KUNIT_ASSERT_EQ(world->test, first->nr, other->nr);
 		KUNIT_EXPECT_TRUE(world->test,
-				  bitmap_equal(first->able, other->able,
+				  bitmap_equal(first->capable, other->capable,
 					       VCS_MEMBERS_MAX));
 		for (i = 0; i < first->nr; i++)
 			expect_same_entry(world->test, &first->entries[i],

@@ -141,7 +141,7 @@ static void unregister_waits_test(struct kunit *test)
 	/* The group must not recover while the callback can still do I/O. */
 	fake_step(test);
 	seat_expect(test, seat, "");
-	KUNIT_EXPECT_EQ(test, cluster->groups->groups->places->state, VCS_PLACE_IN);
+	KUNIT_EXPECT_EQ(test, cluster->groups->groups->slots->state, VCS_SLOT_MEMBER);
 	complete(&fake.gate);
 	wait_for_completion(&done);
 	seat_expect(test, seat, "release;");

@@ -225,7 +225,7 @@ static void renew_test(struct kunit *test)
 	fake_peer_say(2, "a", false, "held");
 	/* The others do not know it yet. */
 	fake.hold_records = true;
-	vcs_listener_renew(&a->listener);
+	vcs_listener_resync(&a->listener);
 	fake_peer_say(3, "a", false, "held, too");
 	fake_peer_say(3, "a", true, "void");
 	fake_release_records();

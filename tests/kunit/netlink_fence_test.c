@@ -59,16 +59,16 @@ int vcs_fence_upcall_done(struct net *net, const char *cluster, u64 id,
 	return seen.done_answer;
 }
 
-int vcs_fence_upcall_tried(struct net *net, const char *cluster, u64 id,
-			   u64 cookie, u32 owner, u32 *nodeid, u64 *incarnation)
+int vcs_fence_upcall_get_target(struct net *net, const char *cluster, u64 id,
+				u64 cookie, u32 owner, u32 *nodeid, u64 *incarnation)
 {
 	*nodeid = 3;
 	*incarnation = 0x3a;
 	return seen.done_answer;
 }
 
-bool vcs_fence_upcall_late(struct net *net, u64 id, u64 cookie, u32 owner,
-			   u32 *nodeid, u64 *incarnation)
+bool vcs_fence_upcall_take_cancelled(struct net *net, u64 id, u64 cookie, u32 owner,
+				     u32 *nodeid, u64 *incarnation)
 {
 	*nodeid = 3;
 	*incarnation = 0x3a;
@@ -79,7 +79,7 @@ void vcs_fence_upcall_release(struct net *net, u32 owner)
 {
 }
 
-void vcs_fence_upcall_abandon(struct net *net)
+void vcs_fence_upcall_fail_unclaimed(struct net *net)
 {
 }
 

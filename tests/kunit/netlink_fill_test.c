@@ -26,7 +26,7 @@ struct vcs_view *vcs_view_locked(struct vcs_cluster *cluster)
 	return rcu_dereference_protected(cluster->view, true);
 }
 
-u32 vcs_listeners_stateful_locked(struct vcs_cluster *cluster)
+u32 vcs_listeners_nr_stateful_locked(struct vcs_cluster *cluster)
 {
 	return core.stateful;
 }
@@ -46,7 +46,7 @@ bool vcs_agent_unfence_pending_locked(const struct vcs_cluster *cluster)
 	return false;
 }
 
-const char *vcs_fence_unarmed_locked(struct vcs_cluster *cluster)
+const char *vcs_unfence_pending_locked(struct vcs_cluster *cluster)
 {
 	return NULL;
 }

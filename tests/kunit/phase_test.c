@@ -412,7 +412,7 @@ static void fenced_member_test(struct kunit *test)
 /* G4: after an overflow, the pending fences are unknown. */
 static void fence_overflow_test(struct kunit *test)
 {
-	bench->cluster->fences->table.overflow = true;
+	bench->cluster->fences->list.overflow = true;
 	add_seat(test, &bench->a, "a", VCS_LEVEL_FS);
 	seat_expect(test, &bench->a, "");
 }
@@ -452,14 +452,14 @@ static void fence_before_test(struct kunit *test)
 /* When the disks go down with the machine, no error says that nothing is on its way. */
 static void going_down_test(struct kunit *test)
 {
-	const struct vcs_place *place = bench->cluster->groups->groups[0].places;
+	const struct vcs_slot *place = bench->cluster->groups->groups[0].slots;
 	struct seat *a = seat_with_peer(test);
 
 	system_state = SYSTEM_RESTART;
 	vcs_listener_withdraw(&a->listener);
 	seat_expect(test, a, "");
 	KUNIT_EXPECT_EQ(test, place->nodeid, 1);
-	KUNIT_EXPECT_EQ(test, place->state, VCS_PLACE_IN);
+	KUNIT_EXPECT_EQ(test, place->state, VCS_SLOT_MEMBER);
 	system_state = SYSTEM_RUNNING;
 }
 
@@ -471,7 +471,7 @@ static void withdraw_test(struct kunit *test)
 	vcs_listener_withdraw(&a->listener);
 	seat_expect(test, a, "");
 	expect_waiting(test, "a", VCS_PHASE_WITHDRAWN, "");
-	KUNIT_EXPECT_EQ(test, bench->cluster->groups->groups->places->state, VCS_PLACE_WITHDRAWN);
+	KUNIT_EXPECT_EQ(test, bench->cluster->groups->groups->slots->state, VCS_SLOT_WITHDRAWN);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	fake_peer_step(2, "a", VCS_STEP_DONE);
 	seat_expect(test, a, "finish 0.0;");
@@ -619,7 +619,7 @@ static void stopped_too_early_test(struct kunit *test)
 {
 	struct seat *a = begin_held_start(test, &fake.gate);
 
-	vcs_listener_renew(&a->listener);
+	vcs_listener_resync(&a->listener);
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_listener_stopped(&a->listener));
 	complete_all(&fake.gate);
 	vcs_unregister_listener(&a->listener);
@@ -635,7 +635,7 @@ static int withdraw_and_wait(struct vcs_listener *listener)
 /* A callback under way may still begin I/O: the others must not recover yet. */
 static void withdraw_inside_test(struct kunit *test)
 {
-	const struct vcs_place *place = bench->cluster->groups->groups[0].places;
+	const struct vcs_slot *place = bench->cluster->groups->groups[0].slots;
 	struct seat *a = running_seat(test);
 
 	a->ops.stop = withdraw_and_wait;
@@ -644,7 +644,7 @@ static void withdraw_inside_test(struct kunit *test)
 	seat_expect(test, a, "");
 	expect_waiting(test, "a", VCS_PHASE_WITHDRAWN, "");
 	KUNIT_EXPECT_EQ(test, place->nodeid, 1);
-	KUNIT_EXPECT_EQ(test, place->state, VCS_PLACE_IN);
+	KUNIT_EXPECT_EQ(test, place->state, VCS_SLOT_MEMBER);
 	complete_all(&fake.gate);
 	vcs_unregister_listener(&a->listener);
 }

@@ -55,12 +55,12 @@ static void sender_test(struct kunit *test)
 		make_view(view, c);
 		for (whole = false;; whole = true) {
 			rule = (struct vcs_sync_rule) {
-				.done = true, .whole = whole,
+				.done = true, .have_state = whole,
 			};
-			vcs_sync_rule_view(&rule, view);
+			vcs_sync_rule_new_view(&rule, view);
 			KUNIT_EXPECT_EQ_MSG(test, rule.sender, c->sender, "%s",
 					    c->name);
-			KUNIT_EXPECT_EQ_MSG(test, rule.whole,
+			KUNIT_EXPECT_EQ_MSG(test, rule.have_state,
 					    whole || c->formation, "%s",
 					    c->name);
 			/* At a formation there is nothing that some do not know. */
@@ -78,21 +78,21 @@ struct record_case {
 	bool whole;
 	bool done;
 	u32 from;
-	enum vcs_record_kind kind;
+	enum vcs_msg_type kind;
 	u64 generation;
 	enum vcs_sync_verdict verdict;
 	bool done_after;
 	u8 flags;
 };
 
-#define FENCE	VCS_RECORD_SYNC_FENCE
-#define END	VCS_RECORD_SYNC_END
+#define FENCE	VCS_MSG_SYNC_FENCE
+#define END	VCS_MSG_SYNC_END
 
 static const struct record_case record_cases[] = {
 	{ "entry to one that is not whole", false, false, 2, FENCE, GENERATION,
 	  VCS_SYNC_MERGE, false },
 	{ "entry to a whole member", true, false, 2, FENCE, GENERATION,
-	  VCS_SYNC_KNOWN, false },
+	  VCS_SYNC_REDUNDANT, false },
 	{ "entry from somebody else", false, false, 1, FENCE, GENERATION,
 	  VCS_SYNC_IGNORE, false },
 	{ "entry of an old view", false, false, 2, FENCE, GENERATION - 1,
@@ -103,7 +103,7 @@ static const struct record_case record_cases[] = {
 	{ "end, whole member", true, false, 2, END, GENERATION,
 	  VCS_SYNC_ENDED, true },
 	{ "end of one that does not know all", false, false, 2, END, GENERATION,
-	  VCS_SYNC_NOBODY_KNOWS, false, VCS_SYNC_INCOMPLETE },
+	  VCS_SYNC_STATE_LOST, false, VCS_SYNC_INCOMPLETE },
 	{ "the same, whole member", true, false, 2, END, GENERATION,
 	  VCS_SYNC_ENDED, true, VCS_SYNC_INCOMPLETE },
 	{ "end from somebody else", true, false, 1, END, GENERATION,
@@ -119,28 +119,28 @@ static const struct record_case record_cases[] = {
 static void record_test(struct kunit *test)
 {
 	const struct record_case *c;
-	struct vcs_record record = {};
+	struct vcs_msg record = {};
 	struct vcs_sync_rule rule;
 
 	for (c = record_cases; c < record_cases + ARRAY_SIZE(record_cases);
 	     c++) {
 		rule = (struct vcs_sync_rule) {
 			.generation = GENERATION, .sender = 2,
-			.whole = c->whole, .done = c->done,
+			.have_state = c->whole, .done = c->done,
 		};
-		record.kind = c->kind;
+		record.type = c->kind;
 		record.generation = c->generation;
 		record.flags = c->flags;
 		KUNIT_EXPECT_EQ_MSG(test, c->verdict,
-				    vcs_sync_rule_record(&rule, c->from,
-							 &record),
+				    vcs_sync_rule_receive(&rule, c->from,
+							  &record),
 				    "%s", c->name);
 		KUNIT_EXPECT_EQ_MSG(test, c->done_after, rule.done, "%s",
 				    c->name);
-		KUNIT_EXPECT_EQ_MSG(test, rule.whole,
+		KUNIT_EXPECT_EQ_MSG(test, rule.have_state,
 				    c->whole || c->verdict == VCS_SYNC_ENDED,
 				    "%s", c->name);
-		KUNIT_EXPECT_EQ_MSG(test, rule.told,
+		KUNIT_EXPECT_EQ_MSG(test, rule.synced_generation,
 				    c->verdict == VCS_SYNC_ENDED ?
 				    GENERATION : 0, "%s", c->name);
 	}
@@ -176,14 +176,14 @@ static void owes_test(struct kunit *test)
 		memcpy(members.joined, c->joined, sizeof(c->joined));
 		make_view(view, &members);
 		rule = (struct vcs_sync_rule) {
-			.whole = c->whole, .told = c->told,
+			.have_state = c->whole, .synced_generation = c->told,
 		};
-		vcs_sync_rule_view(&rule, view);
-		KUNIT_EXPECT_EQ_MSG(test, rule.done, rule.whole && !c->owes,
+		vcs_sync_rule_new_view(&rule, view);
+		KUNIT_EXPECT_EQ_MSG(test, rule.done, rule.have_state && !c->owes,
 				    "%s", c->name);
 		rule.done = c->done;
 		KUNIT_EXPECT_EQ_MSG(test, c->owes,
-				    vcs_sync_rule_owes(&rule, view),
+				    vcs_sync_rule_delays_leave(&rule, view),
 				    "%s", c->name);
 	}
 }

@@ -23,7 +23,7 @@ struct program {
 	enum vcs_listener_cb call;	/* the last one */
 	u64 number;			/* of that call */
 	u64 round;			/* that it was told to start last */
-	struct vcs_user_past past;
+	struct vcs_user_last_start past;
 	bool by_hand;			/* it does not answer stop() and start() by itself */
 	char said[256];			/* what it was told, in the words of struct seat */
 };
@@ -46,7 +46,7 @@ static int take_part(struct kunit *test, struct program *p, bool holds)
 {
 	const struct vcs_user_options options = {
 		.level = VCS_LEVEL_USER,
-		.holds = holds,
+		.dirty = holds,
 		.timeout_ms = TIMEOUT_MS,
 	};
 
@@ -62,7 +62,7 @@ static void end(struct program *p)
 	if (p->sock)
 		sock_release(p->sock);
 	p->sock = NULL;
-	vcs_users_closed();
+	vcs_users_reap_closed();
 }
 
 static int note(const struct vcs_user_call *call, void *arg)
@@ -80,13 +80,13 @@ static int note(const struct vcs_user_call *call, void *arg)
 		scnprintf(said, room, "stop;");
 		break;
 	case VCS_LISTENER_CB_START:
-		p->round = call->round;
-		scnprintf(said, room, "start %llu.%u;", call->round >> 32,
-			  (u32)call->round);
+		p->round = call->recovery_seq;
+		scnprintf(said, room, "start %llu.%u;", call->recovery_seq >> 32,
+			  (u32)call->recovery_seq);
 		break;
 	case VCS_LISTENER_CB_FINISH:
-		scnprintf(said, room, "finish %llu.%u;", call->round >> 32,
-			  (u32)call->round);
+		scnprintf(said, room, "finish %llu.%u;", call->recovery_seq >> 32,
+			  (u32)call->recovery_seq);
 		break;
 	case VCS_LISTENER_CB_MESSAGE:
 		scnprintf(said, room, "%u:%.*s;", call->nodeid, (int)call->len,
@@ -163,7 +163,7 @@ static int init(struct kunit *test)
 	fake_add(3);
 	fake_step(test);
 	KUNIT_ASSERT_EQ(test, 0, take_part(test, program, true));
-	KUNIT_EXPECT_EQ(test, 0, program->past.round);
+	KUNIT_EXPECT_EQ(test, 0, program->past.recovery_seq);
 	expect(test, program, "start 2.1;finish 2.1;");
 	fake_peer_join(2, "a", VCS_LEVEL_USER);
 	fake_peer_join(3, "a", VCS_LEVEL_USER);
@@ -218,12 +218,12 @@ static void void_message_test(struct kunit *test)
 
 static void waits_test(struct kunit *test)
 {
-	KUNIT_EXPECT_EQ(test, 0, vcs_user_waits(program->cookie, "tcp:2"));
+	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_wait(program->cookie, "tcp:2"));
 	expect_waits(test, "tcp:2");
-	KUNIT_EXPECT_EQ(test, 0, vcs_user_waits(program->cookie, ""));
+	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_wait(program->cookie, ""));
 	expect_waits(test, "");
 	/* What the switch knows comes first. */
-	KUNIT_EXPECT_EQ(test, 0, vcs_user_waits(program->cookie, "tcp:2"));
+	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_wait(program->cookie, "tcp:2"));
 	fake_peer_leave(3, "a");
 	expect(test, program, "stop;");
 	expect_waits(test, "stop:2");
@@ -246,7 +246,7 @@ static void stands_still_test(struct kunit *test)
 	expect(test, program, "stop;");
 	/* Inside a callback that takes long, but speaks. */
 	msleep(TIMEOUT_MS - 100);
-	KUNIT_EXPECT_EQ(test, 0, vcs_user_waits(program->cookie, "journal:2"));
+	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_wait(program->cookie, "journal:2"));
 	msleep(TIMEOUT_MS - 100);
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 	fake_await_state(test, cluster, VCS_CLUSTER_EVICTED);
@@ -267,19 +267,19 @@ static void quiet_test(struct kunit *test)
 /* A program that holds nothing keeps the others waiting no longer than one that does. */
 static void idle_test(struct kunit *test)
 {
-	KUNIT_EXPECT_EQ(test, 0, vcs_user_hold(program->cookie, false));
+	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_dirty(program->cookie, false));
 	fake_peer_say(2, "a", false, "hello");
 	fake_expect_log(test, cluster, VCS_LOG_LISTENER,
 			"listener a has let go");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
-	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_user_hold(program->cookie, true));
+	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_user_set_dirty(program->cookie, true));
 }
 
 /* What it left may be on this node: none but another program knows. */
 static void gone_test(struct kunit *test)
 {
-	KUNIT_EXPECT_EQ(test, 0, vcs_user_hold(program->cookie, false));
-	KUNIT_EXPECT_EQ(test, 0, vcs_user_hold(program->cookie, true));
+	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_dirty(program->cookie, false));
+	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_dirty(program->cookie, true));
 	end(program);
 	expect_waits(test, "client");
 	fake_await_state(test, cluster, VCS_CLUSTER_EVICTED);
@@ -296,7 +296,7 @@ static void abandoned_listener_test(struct kunit *test)
 
 	KUNIT_EXPECT_EQ(test, 0, vcs_set_local_node(cluster, 0));
 	end(program);
-	KUNIT_EXPECT_EQ(test, 1, vcs_users_abandon(cluster));
+	KUNIT_EXPECT_EQ(test, 1, vcs_users_release_orphans(cluster));
 	KUNIT_EXPECT_EQ(test, 0, vcs_set_local_node(cluster, 0));
 	vcs_cluster_join_info(cluster, &attest);
 	KUNIT_EXPECT_EQ(test, attest.prev_incarnations[0] | attest.prev_incarnations[1], 0);
@@ -325,9 +325,9 @@ static void successor_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EPERM, vcs_user_listen(cluster, "b", &self_fence, other->sock->sk,
 						      PORT, &other->cookie, &other->past));
 	KUNIT_EXPECT_EQ(test, 0, take_part(test, other, true));
-	KUNIT_EXPECT_EQ(test, FAKE_ROUND(2, 3), other->past.round);
+	KUNIT_EXPECT_EQ(test, FAKE_ROUND(2, 3), other->past.recovery_seq);
 	KUNIT_EXPECT_EQ(test, 3, other->past.nr);
-	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_user_hold(program->cookie, true));
+	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_user_set_dirty(program->cookie, true));
 	/* The message is in the state that the others tell it. */
 	expect(test, other, "stop;");
 	expect_waits(test, "stop:2");

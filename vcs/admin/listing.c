@@ -167,7 +167,7 @@ static const struct vcs_column listener_columns[] = {
 	{ COLUMN(vcs_listener_info, phase, PHASE, PHASE, "phase") },
 	{ COLUMN(vcs_listener_info, waiting_for, WAITING_FOR, TEXT, "waiting_for") },
 	{ COLUMN(vcs_listener_info, since_ms, SINCE_MS, U64, "since_ms") },
-	{ COLUMN(vcs_listener_info, round, RECOVERY_SEQ, U64, "recovery_seq") },
+	{ COLUMN(vcs_listener_info, recovery_seq, RECOVERY_SEQ, U64, "recovery_seq") },
 	{ }
 };
 
@@ -191,7 +191,7 @@ static u32 copy_groups(struct vcs_cluster *cluster, void *rows, u32 capacity)
 
 static const struct vcs_column group_columns[] = {
 	{ COLUMN(vcs_group_info, name, LISTENER, TEXT, NULL) },
-	{ COLUMN(vcs_group_info, round, RECOVERY_SEQ, U64, NULL) },
+	{ COLUMN(vcs_group_info, recovery_seq, RECOVERY_SEQ, U64, NULL) },
 	{ COLUMN(vcs_group_info, nodeid, NODEID, U32, NULL) },
 	{ COLUMN(vcs_group_info, incarnation, INCARNATION, HEX64, NULL) },
 	{ COLUMN(vcs_group_info, phase, GROUP_PHASE, U32, NULL) },
@@ -231,7 +231,7 @@ static const struct vcs_column fence_columns[] = {
 	{ COLUMN(vcs_fence_info, actor, ACTOR, U32, "actor") },
 	{ COLUMN(vcs_fence_info, method, METHOD, TEXT, "method") },
 	{ COLUMN(vcs_fence_info, reason, REASON, TEXT, "reason") },
-	{ COLUMN(vcs_fence_info, tries, ATTEMPTS, U32, "attempts") },
+	{ COLUMN(vcs_fence_info, attempts, ATTEMPTS, U32, "attempts") },
 	{ COLUMN(vcs_fence_info, since_ms, SINCE_MS, U64, "since_ms") },
 	{ COLUMN(vcs_fence_info, request, REQUEST, U64, NULL) },
 	{ COLUMN(vcs_fence_info, left_ms, TIME_LEFT_MS, U32, NULL) },

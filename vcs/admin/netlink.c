@@ -184,7 +184,7 @@ int vcs_nl_leave_doit(struct sk_buff *skb, struct genl_info *info)
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 	err = vcs_cluster_leave(cluster, force);
-	if (force && vcs_users_abandon(cluster) && err == -EBUSY &&
+	if (force && vcs_users_release_orphans(cluster) && err == -EBUSY &&
 	    !vcs_cluster_is_stateful(cluster))
 		err = 0;
 	evicted = READ_ONCE(cluster->state) == VCS_CLUSTER_EVICTED;
@@ -322,7 +322,7 @@ int vcs_nl_unfence_done_doit(struct sk_buff *skb, struct genl_info *info)
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 	mutex_lock(&cluster->lock);
-	err = vcs_fence_agent_armed_locked(cluster, nla_get_u64(attrs[VCS_A_INCARNATION]));
+	err = vcs_agent_unfence_done_locked(cluster, nla_get_u64(attrs[VCS_A_INCARNATION]));
 	mutex_unlock(&cluster->lock);
 	vcs_cluster_put(cluster);
 	if (err)

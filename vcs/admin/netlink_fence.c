@@ -100,7 +100,7 @@ static int fill_ticket(struct sk_buff *skb, const char *cluster,
 	    nla_put_string(skb, VCS_A_REASON, ticket->reason) ||
 	    nla_put_u32(skb, VCS_A_TIMEOUT_MS, ticket->timeout_ms) ||
 	    nla_put_u32(skb, VCS_A_DELAY_MS, ticket->delay_ms) ||
-	    (ticket->off && nla_put_flag(skb, VCS_A_POWER_FENCE_REQUIRED)) ||
+	    (ticket->need_power_off && nla_put_flag(skb, VCS_A_POWER_FENCE_REQUIRED)) ||
 	    nla_put_u64_64bit(skb, VCS_A_COOKIE, ticket->cookie, VCS_A_PAD))
 		return -EMSGSIZE;
 	return 0;
@@ -232,10 +232,10 @@ static void log_late_result(struct genl_info *info, u32 owner, const char *text)
 	u64 incarnation;
 	u32 nodeid;
 
-	if (!vcs_fence_upcall_late(genl_info_net(info),
-				   nla_get_u64(attrs[VCS_A_REQUEST]),
-				   nla_get_u64(attrs[VCS_A_COOKIE]), owner,
-				   &nodeid, &incarnation))
+	if (!vcs_fence_upcall_take_cancelled(genl_info_net(info),
+					     nla_get_u64(attrs[VCS_A_REQUEST]),
+					     nla_get_u64(attrs[VCS_A_COOKIE]), owner,
+					     &nodeid, &incarnation))
 		return;
 	snprintf(msg, sizeof(msg), "no longer wanted, not used: %s: %s",
 		 vcs_fence_result_str(nla_get_u32(attrs[VCS_A_RESULT])), text);
@@ -252,11 +252,11 @@ static int log_progress(struct genl_info *info, u32 owner)
 
 	if (!attrs[VCS_A_TEXT])
 		return vcs_nl_require(attrs, info->extack, VCS_A_RESULT);
-	err = vcs_fence_upcall_tried(genl_info_net(info),
-				     nla_data(attrs[VCS_A_CLUSTER]),
-				     nla_get_u64(attrs[VCS_A_REQUEST]),
-				     nla_get_u64(attrs[VCS_A_COOKIE]), owner,
-				     &nodeid, &incarnation);
+	err = vcs_fence_upcall_get_target(genl_info_net(info),
+					  nla_data(attrs[VCS_A_CLUSTER]),
+					  nla_get_u64(attrs[VCS_A_REQUEST]),
+					  nla_get_u64(attrs[VCS_A_COOKIE]), owner,
+					  &nodeid, &incarnation);
 	if (err)
 		return done_error(info, err);
 	log_attempt(info, nodeid, incarnation, nla_data(attrs[VCS_A_TEXT]));
@@ -330,7 +330,7 @@ static int fence_netlink_notify(struct notifier_block *nb, unsigned long event,
 		vcs_fence_upcall_release(notify->net, a->owner);
 		acceptor_free(a);
 	}
-	vcs_fence_upcall_abandon(notify->net);
+	vcs_fence_upcall_fail_unclaimed(notify->net);
 	return NOTIFY_DONE;
 }
 

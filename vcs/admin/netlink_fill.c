@@ -57,7 +57,7 @@ static void cluster_wait_cause_locked(struct vcs_cluster *cluster, char *text)
 		break;
 	case VCS_CLUSTER_EVICTED:
 	case VCS_CLUSTER_LEAVING:
-		if (vcs_listeners_stateful_locked(cluster))
+		if (vcs_listeners_nr_stateful_locked(cluster))
 			strscpy(text, "listeners", WAITING_LEN);
 		break;
 	case VCS_CLUSTER_MEMBER:
@@ -67,9 +67,9 @@ static void cluster_wait_cause_locked(struct vcs_cluster *cluster, char *text)
 			snprintf(text, WAITING_LEN, "heartbeat:%u", suspect);
 		else if (!vcs_sync_done_locked(cluster))
 			strscpy(text, "sync", WAITING_LEN);
-		else if (vcs_fence_unarmed_locked(cluster))
+		else if (vcs_unfence_pending_locked(cluster))
 			snprintf(text, WAITING_LEN, "unfence:%s",
-				 vcs_fence_unarmed_locked(cluster));
+				 vcs_unfence_pending_locked(cluster));
 		else
 			first_listener_wait_cause(cluster, text);
 		break;

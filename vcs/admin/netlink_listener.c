@@ -78,9 +78,9 @@ static int put_change(struct sk_buff *skb, const struct vcs_change *change)
 	return err;
 }
 
-static int put_last_recovery(struct sk_buff *skb, const struct vcs_user_past *last)
+static int put_last_recovery(struct sk_buff *skb, const struct vcs_user_last_start *last)
 {
-	int err = put_u64(skb, VCS_A_RECOVERY_SEQ, last->round);
+	int err = put_u64(skb, VCS_A_RECOVERY_SEQ, last->recovery_seq);
 	u32 i;
 
 	for (i = 0; i < last->nr && !err; i++)
@@ -130,13 +130,13 @@ static u32 attr_u32_default(struct genl_info *info, enum vcs_attr type, u32 def)
 
 static int listener_attach(struct vcs_cluster *cluster, struct sk_buff *skb,
 			   struct genl_info *info, struct sk_buff *reply, void *hdr,
-			   struct vcs_user_past *last)
+			   struct vcs_user_last_start *last)
 {
 	const struct vcs_user_options options = {
 		.level = attr_u32_default(info, VCS_A_LEVEL, VCS_LEVEL_USER),
 		.storage_fence_ok = nla_get_flag(info->attrs[VCS_A_STORAGE_FENCE_OK]),
 		.self_fence = nla_get_flag(info->attrs[VCS_A_SELF_FENCE]),
-		.holds = attr_u32_default(info, VCS_A_DIRTY, 1),
+		.dirty = attr_u32_default(info, VCS_A_DIRTY, 1),
 		.timeout_ms = attr_u32_default(info, VCS_A_CLIENT_TIMEOUT_MS,
 					       DEFAULT_CLIENT_TIMEOUT_MS),
 	};
@@ -159,7 +159,7 @@ static int listener_attach(struct vcs_cluster *cluster, struct sk_buff *skb,
 int vcs_nl_listen_doit(struct sk_buff *skb, struct genl_info *info)
 {
 	struct vcs_cluster *cluster;
-	struct vcs_user_past *last;
+	struct vcs_user_last_start *last;
 	struct sk_buff *reply;
 	void *hdr;
 	int err;
@@ -196,7 +196,7 @@ static int put_callback(const struct vcs_user_call *call, void *arg)
 
 	if (nla_put_u32(skb, VCS_A_CALLBACK, call->call) ||
 	    put_u64(skb, VCS_A_CALLBACK_SEQ, call->number) ||
-	    (call->round && put_u64(skb, VCS_A_RECOVERY_SEQ, call->round)))
+	    (call->recovery_seq && put_u64(skb, VCS_A_RECOVERY_SEQ, call->recovery_seq)))
 		return -EMSGSIZE;
 	if (call->call == VCS_LISTENER_CB_START)
 		return put_change(skb, call->change);
@@ -234,7 +234,7 @@ static int reply_next(struct genl_info *info, u64 cookie, size_t size)
 	genlmsg_end(reply, hdr);
 	err = genlmsg_reply(reply, info);
 	if (err)
-		vcs_user_remind(cookie);
+		vcs_user_renotify(cookie);
 	return err;
 }
 
@@ -270,10 +270,10 @@ static int listener_op_dispatch(struct nlattr **attrs, u64 cookie, enum vcs_list
 	case VCS_LISTENER_OP_LEAVE:
 		return vcs_user_leave(cookie);
 	case VCS_LISTENER_OP_SET_DIRTY:
-		return vcs_user_hold(cookie, nla_get_u32(attrs[VCS_A_DIRTY]));
+		return vcs_user_set_dirty(cookie, nla_get_u32(attrs[VCS_A_DIRTY]));
 	case VCS_LISTENER_OP_SET_WAITING_FOR:
-		return vcs_user_waits(cookie,
-				      nla_data(attrs[VCS_A_WAITING_FOR]));
+		return vcs_user_set_wait(cookie,
+					 nla_data(attrs[VCS_A_WAITING_FOR]));
 	}
 	return -EINVAL;
 }
@@ -354,7 +354,7 @@ static int listener_netlink_notify(struct notifier_block *nb, unsigned long even
 	const struct netlink_notify *notify = data;
 
 	if (event == NETLINK_URELEASE && notify->protocol == NETLINK_GENERIC)
-		vcs_users_closed();
+		vcs_users_reap_closed();
 	return NOTIFY_DONE;
 }
 

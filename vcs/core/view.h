@@ -5,7 +5,7 @@
 
 #include <linux/vcs_provider.h>
 
-/* Rounds of groups are counted within a generation: see vcs_first_round(). */
+/* Rounds of groups are counted within a generation: see vcs_first_recovery_seq(). */
 #define VCS_GENERATION_MAX	((u64)U32_MAX)
 
 /* With room for @nr_members; all else zero. NULL: no memory. */

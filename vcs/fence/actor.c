@@ -25,47 +25,47 @@
 #define POLL_MS		500
 #define POLL_IDLE_MS	1000
 /* When all nodes that can fence have failed, a new round waits. */
-#define PAUSE_MIN_MS	1000
-#define PAUSE_MAX_MS	10000
+#define BACKOFF_MIN_MS	1000
+#define BACKOFF_MAX_MS	10000
 /* An actor that is late to begin, or to end, is given this much more time. */
-#define OVERDUE_MS	3000
+#define ACTOR_GRACE_MS	3000
 /* The next in turn says that it is over. The others say so if that does not come. */
-#define OVERDUE_OTHERS_MS	1000
-#define WARN_MS		30000
+#define BYSTANDER_GRACE_MS	1000
+#define WARN_INTERVAL_MS	30000
 /* With a view, members may not have said yet that they can fence. */
-#define NOBODY_MS	2000
+#define NO_ACTOR_WARN_DELAY_MS	2000
 /* The others are told of more time that an actor needs from so much on. */
-#define TELL_MS		1500
+#define EXTEND_MIN_MS	1500
 
-#define for_each_duty(duty, fencing)					\
-	for ((duty) = (fencing)->duties;				\
-	     (duty) < (fencing)->duties + VCS_FENCE_DUTIES; (duty)++)
+#define for_each_op(op, fencing)					\
+	for ((op) = (fencing)->ops;					\
+	     (op) < (fencing)->ops + VCS_FENCE_OPS_MAX; (op)++)
 
-struct vcs_fence_duty *vcs_fence_duty_find(struct vcs_fencing *fencing,
-					   u32 nodeid, u64 incarnation)
+struct vcs_fence_op *vcs_fence_op_find(struct vcs_fencing *fencing,
+				       u32 nodeid, u64 incarnation)
 {
-	struct vcs_fence_duty *duty;
+	struct vcs_fence_op *op;
 
-	for_each_duty(duty, fencing)
-		if (duty->state != VCS_DUTY_FREE && duty->nodeid == nodeid &&
-		    duty->incarnation == incarnation)
-			return duty;
+	for_each_op(op, fencing)
+		if (op->state != VCS_FENCE_OP_FREE && op->nodeid == nodeid &&
+		    op->incarnation == incarnation)
+			return op;
 	return NULL;
 }
 
-bool vcs_fence_duty_busy(struct vcs_fencing *fencing, u32 nodeid)
+bool vcs_fence_op_busy(struct vcs_fencing *fencing, u32 nodeid)
 {
-	struct vcs_fence_duty *duty;
+	struct vcs_fence_op *op;
 
-	for_each_duty(duty, fencing)
-		if (duty->job.busy && duty->nodeid == nodeid)
+	for_each_op(op, fencing)
+		if (op->job.busy && op->nodeid == nodeid)
 			return true;
 	return false;
 }
 
 /* Is it this node's turn? */
-static bool is_ours(struct vcs_cluster *cluster,
-		    const struct vcs_fence_entry *entry)
+static bool is_local_actor(struct vcs_cluster *cluster,
+			   const struct vcs_fence_entry *entry)
 {
 	return entry->state != VCS_FENCE_FENCED &&
 	       entry->actor == cluster->local_nodeid &&
@@ -73,21 +73,21 @@ static bool is_ours(struct vcs_cluster *cluster,
 }
 
 /* The entry of a duty, while it is still the same turn; or NULL. */
-static struct vcs_fence_entry *turn_of(struct vcs_fencing *fencing,
-				       const struct vcs_fence_duty *duty)
+static struct vcs_fence_entry *fence_op_entry(struct vcs_fencing *fencing,
+					      const struct vcs_fence_op *op)
 {
 	struct vcs_fence_entry *entry;
 
-	entry = vcs_fence_table_find(&fencing->table, duty->nodeid,
-				     duty->incarnation);
-	if (!entry || !is_ours(fencing->cluster, entry) ||
-	    entry->turn != duty->turn)
+	entry = vcs_fence_list_find(&fencing->list, op->nodeid,
+				    op->incarnation);
+	if (!entry || !is_local_actor(fencing->cluster, entry) ||
+	    entry->attempt != op->attempt)
 		return NULL;
 	return entry;
 }
 
 /* May this node act at all? */
-static bool may_act_locked(struct vcs_cluster *cluster)
+static bool actor_may_act_locked(struct vcs_cluster *cluster)
 {
 	return vcs_sync_done_locked(cluster) &&
 	       cluster->state == VCS_CLUSTER_MEMBER && cluster->quorate &&
@@ -100,228 +100,228 @@ static bool may_act_locked(struct vcs_cluster *cluster)
  * is known to be lost: the others may be settling this by themselves, and let the node
  * come back.
  */
-static bool duty_wanted_locked(struct vcs_fence_job *job)
+static bool fence_op_wanted_locked(struct vcs_fence_job *job)
 {
-	struct vcs_fence_duty *duty = container_of(job, struct vcs_fence_duty,
-						   job);
+	struct vcs_fence_op *op = container_of(job, struct vcs_fence_op,
+					       job);
 	struct vcs_cluster *cluster = job->cluster;
 
-	return turn_of(cluster->fences, duty) && cluster->quorate &&
+	return fence_op_entry(cluster->fences, op) && cluster->quorate &&
 	       cluster->state == VCS_CLUSTER_MEMBER;
 }
 
-static bool duty_may_begin_locked(struct vcs_fence_job *job)
+static bool fence_op_may_begin_locked(struct vcs_fence_job *job)
 {
-	return may_act_locked(job->cluster);
+	return actor_may_act_locked(job->cluster);
 }
 
-static void duty_over_locked(struct vcs_fence_job *job)
+static void fence_op_done_locked(struct vcs_fence_job *job)
 {
-	struct vcs_fence_duty *duty = container_of(job, struct vcs_fence_duty,
-						   job);
+	struct vcs_fence_op *op = container_of(job, struct vcs_fence_op,
+					       job);
 	struct vcs_fence_entry *entry;
 
-	entry = vcs_fence_table_find(&job->cluster->fences->table,
-				     duty->nodeid, duty->incarnation);
+	entry = vcs_fence_list_find(&job->cluster->fences->list,
+				    op->nodeid, op->incarnation);
 	if (entry)
-		entry->local.tries += job->tries;
+		entry->local.attempts += job->attempts;
 	/* Cut short for want of quorum: the turn goes on when there is one. */
-	if (job->result != VCS_FENCE_SUCCESS && !may_act_locked(job->cluster))
-		duty->state = VCS_DUTY_FREE;
+	if (job->result != VCS_FENCE_SUCCESS && !actor_may_act_locked(job->cluster))
+		op->state = VCS_FENCE_OP_FREE;
 	else
-		duty->state = VCS_DUTY_REPORTS;
-	duty->result = job->result;
-	duty->sent_generation = 0;
-	strscpy(duty->method, job->method_name, sizeof(duty->method));
-	strscpy(duty->text, job->text, sizeof(duty->text));
+		op->state = VCS_FENCE_OP_REPORTING;
+	op->result = job->result;
+	op->sent_generation = 0;
+	strscpy(op->method, job->method_name, sizeof(op->method));
+	strscpy(op->text, job->text, sizeof(op->text));
 	vcs_changed_locked(job->cluster);
 }
 
-static const struct vcs_fence_job_ops duty_ops = {
-	.wanted_locked = duty_wanted_locked,
-	.may_begin_locked = duty_may_begin_locked,
-	.over_locked = duty_over_locked,
+static const struct vcs_fence_job_ops fence_op_job_ops = {
+	.wanted_locked = fence_op_wanted_locked,
+	.may_begin_locked = fence_op_may_begin_locked,
+	.done_locked = fence_op_done_locked,
 };
 
 /* All members count the lease, for this node may end before it is over. */
-static int send_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_duty *duty)
+static int fence_op_send_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_op *op)
 {
-	struct vcs_record record = {
-		.kind = VCS_RECORD_FENCE_LEASE,
-		.nodeid = duty->nodeid,
-		.incarnation = duty->incarnation,
-		.time_ms = duty->job.request.lease_ms,
+	struct vcs_msg msg = {
+		.type = VCS_MSG_FENCE_LEASE,
+		.nodeid = op->nodeid,
+		.incarnation = op->incarnation,
+		.time_ms = op->job.request.lease_ms,
 	};
 
-	return record.time_ms ? vcs_outbox_send_locked(fencing->cluster, &record) : 0;
+	return msg.time_ms ? vcs_outbox_send_locked(fencing->cluster, &msg) : 0;
 }
 
 /* Once in each view: what was sent in an earlier one may be lost with it. */
-static void send_locked(struct vcs_fencing *fencing,
-			struct vcs_fence_duty *duty,
-			enum vcs_record_kind kind)
+static void fence_op_send_locked(struct vcs_fencing *fencing,
+				 struct vcs_fence_op *op,
+				 enum vcs_msg_type type)
 {
 	u64 generation = vcs_fence_generation_locked(fencing->cluster);
-	struct vcs_record record = {
-		.kind = kind,
-		.nodeid = duty->nodeid,
-		.incarnation = duty->incarnation,
-		.turn = duty->turn,
-		.time_ms = duty->time_ms,
-		.result = duty->result,
+	struct vcs_msg msg = {
+		.type = type,
+		.nodeid = op->nodeid,
+		.incarnation = op->incarnation,
+		.attempt = op->attempt,
+		.time_ms = op->time_ms,
+		.result = op->result,
 	};
 
-	if (duty->sent_generation == generation ||
-	    (duty->result == VCS_FENCE_STORAGE && send_lease_locked(fencing, duty)))
+	if (op->sent_generation == generation ||
+	    (op->result == VCS_FENCE_STORAGE && fence_op_send_lease_locked(fencing, op)))
 		return;
-	strscpy(record.method, duty->method, sizeof(record.method));
-	strscpy(record.reason, duty->text, sizeof(record.reason));
-	if (!vcs_outbox_send_locked(fencing->cluster, &record))
-		duty->sent_generation = generation;
+	strscpy(msg.method, op->method, sizeof(msg.method));
+	strscpy(msg.reason, op->text, sizeof(msg.reason));
+	if (!vcs_outbox_send_locked(fencing->cluster, &msg))
+		op->sent_generation = generation;
 }
 
 /* A daemon may take more time than was announced: the others must not lose patience. */
-static void tell_time_locked(struct vcs_fencing *fencing,
-			     struct vcs_fence_duty *duty,
-			     const struct vcs_fence_entry *entry)
+static void fence_op_extend_locked(struct vcs_fencing *fencing,
+				   struct vcs_fence_op *op,
+				   const struct vcs_fence_entry *entry)
 {
-	u32 time_ms = vcs_fence_job_time_ms(&duty->job);
+	u32 time_ms = vcs_fence_job_time_ms(&op->job);
 
-	if (time_ms > duty->time_ms + TELL_MS) {
-		duty->time_ms = time_ms;
-		duty->sent_generation = 0;
+	if (time_ms > op->time_ms + EXTEND_MIN_MS) {
+		op->time_ms = time_ms;
+		op->sent_generation = 0;
 	}
-	if (duty->time_ms > entry->time_ms)
-		send_locked(fencing, duty, VCS_RECORD_FENCE_BEGIN);
+	if (op->time_ms > entry->time_ms)
+		fence_op_send_locked(fencing, op, VCS_MSG_FENCE_BEGIN);
 }
 
-static void review_duty_locked(struct vcs_fencing *fencing,
-			       struct vcs_fence_duty *duty)
+static void fence_op_advance_locked(struct vcs_fencing *fencing,
+				    struct vcs_fence_op *op)
 {
-	struct vcs_fence_entry *entry = turn_of(fencing, duty);
+	struct vcs_fence_entry *entry = fence_op_entry(fencing, op);
 
-	switch (duty->state) {
-	case VCS_DUTY_FREE:
+	switch (op->state) {
+	case VCS_FENCE_OP_FREE:
 		return;
-	case VCS_DUTY_BEGINS:
+	case VCS_FENCE_OP_CLAIMING:
 		if (!entry) {
-			duty->state = VCS_DUTY_FREE;
+			op->state = VCS_FENCE_OP_FREE;
 		} else if (entry->state == VCS_FENCE_CLAIMED) {
-			duty->state = VCS_DUTY_RUNS;
-			vcs_fence_job_start_locked(&duty->job, duty->nodeid,
-						   duty->incarnation,
-						   entry->storage_cut,
+			op->state = VCS_FENCE_OP_RUNNING;
+			vcs_fence_job_start_locked(&op->job, op->nodeid,
+						   op->incarnation,
+						   entry->storage_fenced,
 						   entry->reason);
 		} else {
-			send_locked(fencing, duty, VCS_RECORD_FENCE_BEGIN);
+			fence_op_send_locked(fencing, op, VCS_MSG_FENCE_BEGIN);
 		}
 		return;
-	case VCS_DUTY_RUNS:
+	case VCS_FENCE_OP_RUNNING:
 		if (entry)
-			tell_time_locked(fencing, duty, entry);
+			fence_op_extend_locked(fencing, op, entry);
 		return;
-	case VCS_DUTY_REPORTS:
+	case VCS_FENCE_OP_REPORTING:
 		/* A success counts, though the turn may have passed meanwhile. */
-		if (duty->result == VCS_FENCE_SUCCESS)
-			entry = vcs_fence_table_find(&fencing->table,
-						     duty->nodeid,
-						     duty->incarnation);
+		if (op->result == VCS_FENCE_SUCCESS)
+			entry = vcs_fence_list_find(&fencing->list,
+						    op->nodeid,
+						    op->incarnation);
 		if (entry && entry->state != VCS_FENCE_FENCED)
-			send_locked(fencing, duty, VCS_RECORD_FENCE_RESULT);
+			fence_op_send_locked(fencing, op, VCS_MSG_FENCE_RESULT);
 		else
-			duty->state = VCS_DUTY_FREE;
+			op->state = VCS_FENCE_OP_FREE;
 		return;
 	}
 }
 
 /* When each who can has failed, there is a pause before the next round. */
-static u64 pause_ms(const struct vcs_fence_table *table,
-		    const struct vcs_fence_entry *entry)
+static u64 attempt_backoff_ms(const struct vcs_fence_list *list,
+			      const struct vcs_fence_entry *entry)
 {
-	u32 able = bitmap_weight(table->able, VCS_MEMBERS_MAX);
-	u32 rounds = entry->failures / max(able, 1U);
+	u32 capable = bitmap_weight(list->capable, VCS_MEMBERS_MAX);
+	u32 cycles = entry->failures / max(capable, 1U);
 
-	if (!rounds)
+	if (!cycles)
 		return 0;
-	return min(PAUSE_MIN_MS << min(rounds - 1, 4U), PAUSE_MAX_MS);
+	return min(BACKOFF_MIN_MS << min(cycles - 1, 4U), BACKOFF_MAX_MS);
 }
 
-static u64 begin_locked(struct vcs_fencing *fencing,
-			struct vcs_fence_entry *entry)
+static u64 fence_op_start_locked(struct vcs_fencing *fencing,
+				 struct vcs_fence_entry *entry)
 {
-	u64 due = entry->local.since_ms + pause_ms(&fencing->table, entry);
-	struct vcs_fence_duty *duty;
+	u64 deadline = entry->local.since_ms + attempt_backoff_ms(&fencing->list, entry);
+	struct vcs_fence_op *op;
 	u64 now = vcs_fence_now_ms();
 
-	if (now < due)
-		return due - now;
-	for_each_duty(duty, fencing) {
-		if (duty->state != VCS_DUTY_FREE || duty->job.busy)
+	if (now < deadline)
+		return deadline - now;
+	for_each_op(op, fencing) {
+		if (op->state != VCS_FENCE_OP_FREE || op->job.busy)
 			continue;
-		duty->state = VCS_DUTY_BEGINS;
-		duty->nodeid = entry->nodeid;
-		duty->incarnation = entry->incarnation;
-		duty->turn = entry->turn;
-		duty->result = VCS_FENCE_UNKNOWN;
-		duty->time_ms = vcs_fence_pass_ms(fencing->cluster);
-		duty->sent_generation = 0;
-		review_duty_locked(fencing, duty);
+		op->state = VCS_FENCE_OP_CLAIMING;
+		op->nodeid = entry->nodeid;
+		op->incarnation = entry->incarnation;
+		op->attempt = entry->attempt;
+		op->result = VCS_FENCE_UNKNOWN;
+		op->time_ms = vcs_fence_job_max_ms(fencing->cluster);
+		op->sent_generation = 0;
+		fence_op_advance_locked(fencing, op);
 		break;
 	}
 	return POLL_MS;
 }
 
 /* When the time of another node's turn is over. */
-static u64 overdue_ms(struct vcs_fencing *fencing,
-		      const struct vcs_fence_entry *entry)
+static u64 attempt_deadline_ms(struct vcs_fencing *fencing,
+			       const struct vcs_fence_entry *entry)
 {
-	const struct vcs_member *next = vcs_fence_table_next(&fencing->table,
-							     entry);
+	const struct vcs_member *next = vcs_fence_list_next_actor(&fencing->list,
+								  entry);
 	/* Without quorum nobody could act. */
-	u64 due = max(entry->local.since_ms, fencing->acts_since_ms) +
-		  OVERDUE_MS;
+	u64 deadline = max(entry->local.since_ms, fencing->may_act_since_ms) +
+		       ACTOR_GRACE_MS;
 
 	if (!next || next->nodeid != fencing->cluster->local_nodeid)
-		due += OVERDUE_OTHERS_MS;
+		deadline += BYSTANDER_GRACE_MS;
 	if (entry->state == VCS_FENCE_CLAIMED)
-		return due + entry->time_ms;
-	return due + pause_ms(&fencing->table, entry);
+		return deadline + entry->time_ms;
+	return deadline + attempt_backoff_ms(&fencing->list, entry);
 }
 
 /* Another node's turn: is its time over? Nodes that can fence say so. */
-static u64 watch_locked(struct vcs_fencing *fencing,
-			struct vcs_fence_entry *entry)
+static u64 attempt_check_timeout_locked(struct vcs_fencing *fencing,
+					struct vcs_fence_entry *entry)
 {
 	u64 generation = vcs_fence_generation_locked(fencing->cluster);
-	struct vcs_record record = {
-		.kind = VCS_RECORD_FENCE_OVERDUE,
+	struct vcs_msg msg = {
+		.type = VCS_MSG_FENCE_TIMEOUT,
 		.nodeid = entry->nodeid,
 		.incarnation = entry->incarnation,
-		.turn = entry->turn,
+		.attempt = entry->attempt,
 	};
-	u64 now = vcs_fence_now_ms(), due = overdue_ms(fencing, entry);
+	u64 now = vcs_fence_now_ms(), deadline = attempt_deadline_ms(fencing, entry);
 
-	if (!fencing->able_sent || entry->nodeid == fencing->cluster->local_nodeid)
+	if (!fencing->capable_sent || entry->nodeid == fencing->cluster->local_nodeid)
 		return POLL_MS;
-	if (now < due)
-		return due - now;
-	if (entry->local.overdue_turn == entry->turn &&
-	    entry->local.overdue_generation == generation)
+	if (now < deadline)
+		return deadline - now;
+	if (entry->local.timeout_attempt == entry->attempt &&
+	    entry->local.timeout_generation == generation)
 		return POLL_MS;
-	if (!vcs_outbox_send_locked(fencing->cluster, &record)) {
-		entry->local.overdue_turn = entry->turn;
-		entry->local.overdue_generation = generation;
+	if (!vcs_outbox_send_locked(fencing->cluster, &msg)) {
+		entry->local.timeout_attempt = entry->attempt;
+		entry->local.timeout_generation = generation;
 	}
 	return POLL_MS;
 }
 
-static void warn_nobody(struct vcs_fencing *fencing,
-			struct vcs_fence_entry *entry)
+static void warn_no_actor(struct vcs_fencing *fencing,
+			  struct vcs_fence_entry *entry)
 {
 	u64 now = vcs_fence_now_ms();
 
-	if (now - entry->local.since_ms < NOBODY_MS ||
-	    (entry->local.warned_ms && now - entry->local.warned_ms < WARN_MS))
+	if (now - entry->local.since_ms < NO_ACTOR_WARN_DELAY_MS ||
+	    (entry->local.warned_ms && now - entry->local.warned_ms < WARN_INTERVAL_MS))
 		return;
 	entry->local.warned_ms = now;
 	vcs_log(fencing->cluster, VCS_LOG_FENCE_ATTEMPT, entry->nodeid,
@@ -333,79 +333,79 @@ static void warn_nobody(struct vcs_fencing *fencing,
 }
 
 /* One entry that is not settled; in how many ms to look again. */
-static u64 review_entry_locked(struct vcs_fencing *fencing,
-			       struct vcs_fence_entry *entry)
+static u64 actor_scan_entry_locked(struct vcs_fencing *fencing,
+				   struct vcs_fence_entry *entry)
 {
 	if (!entry->actor) {
-		warn_nobody(fencing, entry);
+		warn_no_actor(fencing, entry);
 		return POLL_MS;
 	}
-	if (!is_ours(fencing->cluster, entry))
-		return watch_locked(fencing, entry);
-	if (vcs_fence_duty_find(fencing, entry->nodeid, entry->incarnation))
+	if (!is_local_actor(fencing->cluster, entry))
+		return attempt_check_timeout_locked(fencing, entry);
+	if (vcs_fence_op_find(fencing, entry->nodeid, entry->incarnation))
 		return POLL_MS;
-	return begin_locked(fencing, entry);
+	return fence_op_start_locked(fencing, entry);
 }
 
 /* The others are told whether this node can fence, before anybody has to be. */
-static void say_able_locked(struct vcs_fencing *fencing, bool able)
+static void actor_send_capable_locked(struct vcs_fencing *fencing, bool capable)
 {
 	struct vcs_cluster *cluster = fencing->cluster;
-	const struct vcs_fence_table *table = &fencing->table;
+	const struct vcs_fence_list *list = &fencing->list;
 	u64 generation = vcs_fence_generation_locked(cluster);
-	struct vcs_record record = {
-		.kind = VCS_RECORD_FENCE_ABLE,
-		.able = able,
+	struct vcs_msg msg = {
+		.type = VCS_MSG_FENCE_CAPABLE,
+		.capable = capable,
 	};
 	const struct vcs_member *self;
-	bool known;
+	bool advertised;
 
 	/* What was sent in this view will be in the table; of another, it may be lost. */
-	self = vcs_view_member(table->view, cluster->local_nodeid);
-	known = fencing->able_generation == generation ? fencing->able_sent :
-		test_bit(self - table->view->members, table->able);
-	if (known != able) {
-		if (vcs_outbox_send_locked(cluster, &record))
+	self = vcs_view_member(list->view, cluster->local_nodeid);
+	advertised = fencing->capable_generation == generation ? fencing->capable_sent :
+		test_bit(self - list->view->members, list->capable);
+	if (advertised != capable) {
+		if (vcs_outbox_send_locked(cluster, &msg))
 			return;
-		fencing->able_generation = generation;
+		fencing->capable_generation = generation;
 	}
-	fencing->able_sent = able;
+	fencing->capable_sent = capable;
 }
 
 /* Looks at everything. Returns ms until the next look; 0: none is due. */
-static u64 review_locked(struct vcs_fencing *fencing, bool able)
+static u64 actor_scan_locked(struct vcs_fencing *fencing, bool capable)
 {
 	struct vcs_cluster *cluster = fencing->cluster;
-	struct vcs_fence_table *table = &fencing->table;
-	struct vcs_fence_duty *duty;
+	struct vcs_fence_list *list = &fencing->list;
+	struct vcs_fence_op *op;
 	u64 next = POLL_IDLE_MS;
 	u32 i;
 
 	if (fencing->stopped || !vcs_has_agreed_msgs(cluster))
 		return 0;
-	if (!may_act_locked(cluster))
-		fencing->acts_since_ms = 0;
-	else if (!fencing->acts_since_ms)
-		fencing->acts_since_ms = vcs_fence_now_ms();
+	if (!actor_may_act_locked(cluster))
+		fencing->may_act_since_ms = 0;
+	else if (!fencing->may_act_since_ms)
+		fencing->may_act_since_ms = vcs_fence_now_ms();
 	/* What is no longer wanted ends at once: a SYNC_END may never come. */
-	for_each_duty(duty, fencing)
-		if (duty->state == VCS_DUTY_RUNS &&
-		    !duty_wanted_locked(&duty->job))
-			vcs_fence_job_poke_locked(&duty->job);
+	for_each_op(op, fencing)
+		if (op->state == VCS_FENCE_OP_RUNNING &&
+		    !fence_op_wanted_locked(&op->job))
+			vcs_fence_job_kick_locked(&op->job);
 	if (!vcs_sync_done_locked(cluster))
 		return 0;
-	say_able_locked(fencing, able);
-	for (i = 0; i < table->nr; i++)
-		next = min_not_zero(next, vcs_fence_lease_locked(fencing, &table->entries[i]));
-	vcs_fence_asks_send_locked(fencing);
-	for_each_duty(duty, fencing)
-		review_duty_locked(fencing, duty);
-	if (!fencing->acts_since_ms)
+	actor_send_capable_locked(fencing, capable);
+	for (i = 0; i < list->nr; i++)
+		next = min_not_zero(next, vcs_fence_check_lease_locked(fencing, &list->entries[i]));
+	vcs_fence_send_requests_locked(fencing);
+	for_each_op(op, fencing)
+		fence_op_advance_locked(fencing, op);
+	if (!fencing->may_act_since_ms)
 		return next;
-	for (i = 0; i < table->nr; i++)
-		if (table->entries[i].state != VCS_FENCE_FENCED)
-			next = min(next, review_entry_locked(fencing,
-							     &table->entries[i]));
+	for (i = 0; i < list->nr; i++)
+		if (list->entries[i].state != VCS_FENCE_FENCED)
+			next = min(next, actor_scan_entry_locked(fencing,
+								 &list->entries[i]));
 	return max(next, 1ULL);
 }
 
@@ -415,17 +415,17 @@ static void actor_work(struct work_struct *work)
 						   struct vcs_fencing, actor);
 	struct vcs_cluster *cluster = fencing->cluster;
 	unsigned int noio = memalloc_noio_save();
-	bool able, acts;
+	bool capable, may_act;
 	u64 next;
 
 	mutex_lock(&cluster->lock);
-	acts = may_act_locked(cluster);
+	may_act = actor_may_act_locked(cluster);
 	mutex_unlock(&cluster->lock);
-	if (acts)
-		vcs_fence_arm(cluster);
-	able = vcs_fence_methods_ready(cluster);
+	if (may_act)
+		vcs_unfence_start(cluster);
+	capable = vcs_fence_methods_ready(cluster);
 	mutex_lock(&cluster->lock);
-	next = review_locked(fencing, able);
+	next = actor_scan_locked(fencing, capable);
 	if (next && !fencing->stopped)
 		queue_delayed_work(vcs_fence_wq, &fencing->actor,
 				   msecs_to_jiffies(next));
@@ -433,11 +433,11 @@ static void actor_work(struct work_struct *work)
 	memalloc_noio_restore(noio);
 }
 
-void vcs_fence_duties_init(struct vcs_fencing *fencing)
+void vcs_fence_actor_init(struct vcs_fencing *fencing)
 {
-	struct vcs_fence_duty *duty;
+	struct vcs_fence_op *op;
 
 	INIT_DELAYED_WORK(&fencing->actor, actor_work);
-	for_each_duty(duty, fencing)
-		vcs_fence_job_init(&duty->job, fencing->cluster, &duty_ops);
+	for_each_op(op, fencing)
+		vcs_fence_job_init(&op->job, fencing->cluster, &fence_op_job_ops);
 }

@@ -5,11 +5,11 @@
 
 #include "priv.h"
 
-void vcs_fence_duties_init(struct vcs_fencing *fencing);
+void vcs_fence_actor_init(struct vcs_fencing *fencing);
 /* What this node has under way for an incarnation; NULL: nothing. */
-struct vcs_fence_duty *vcs_fence_duty_find(struct vcs_fencing *fencing,
-					   u32 nodeid, u64 incarnation);
+struct vcs_fence_op *vcs_fence_op_find(struct vcs_fencing *fencing,
+				       u32 nodeid, u64 incarnation);
 /* Does an attempt of this node run, though its turn may be over? */
-bool vcs_fence_duty_busy(struct vcs_fencing *fencing, u32 nodeid);
+bool vcs_fence_op_busy(struct vcs_fencing *fencing, u32 nodeid);
 
 #endif /* _VCS_FENCE_ACTOR_H */

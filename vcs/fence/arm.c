@@ -27,61 +27,63 @@ static u64 boottime_ms(void)
 	return ktime_to_ms(ktime_get_boottime());
 }
 
-static void say_locked(struct vcs_cluster *cluster, u32 index, enum vcs_unfence_state state,
-		       const char *text)
+static void unfence_set_state_locked(struct vcs_cluster *cluster, u32 index,
+				     enum vcs_unfence_state state, const char *text)
 {
-	struct vcs_arming *arming = &cluster->fences->armings.methods[index];
-	bool armed = state != VCS_UNFENCE_PENDING;
+	struct vcs_unfence_method *um = &cluster->fences->unfencing.methods[index];
+	bool unfenced = state != VCS_UNFENCE_PENDING;
 
-	if (arming->state == state && !strcmp(arming->text, text))
+	if (um->state == state && !strcmp(um->text, text))
 		return;
-	arming->state = state;
-	strscpy(arming->text, text, sizeof(arming->text));
+	um->state = state;
+	strscpy(um->text, text, sizeof(um->text));
 	if (*text)
-		vcs_log(cluster, armed ? VCS_LOG_JOIN : VCS_LOG_REFUSED, 0, 0, "%s is %sarmed: %s",
-			cluster->options.methods[index], armed ? "" : "not ", text);
+		vcs_log(cluster, unfenced ? VCS_LOG_JOIN : VCS_LOG_REFUSED, 0, 0,
+			"%s is %sarmed: %s", cluster->options.methods[index],
+			unfenced ? "" : "not ", text);
 	vcs_changed_locked(cluster);
 }
 
-static void arm_one(struct vcs_cluster *cluster, u32 index)
+static void unfence_start_method(struct vcs_cluster *cluster, u32 index)
 {
-	struct vcs_arming *arming = &cluster->fences->armings.methods[index];
+	struct vcs_unfence_method *um = &cluster->fences->unfencing.methods[index];
 	struct vcs_fence_method *method;
 
 	method = vcs_fence_method_find(cluster->options.methods[index], false);
 	mutex_lock(&cluster->lock);
 	if (method && method->unfence) {
-		arming->method = method;
-		arming->shared = (struct vcs_unfence){
+		um->method = method;
+		um->shared = (struct vcs_unfence){
 			.cluster = cluster,
 			.disks = cluster->options.disks,
 			.may_reboot = cluster->may_reboot &&
 				      cluster->options.on_eviction != VCS_ON_EVICTION_STOP,
 		};
-		say_locked(cluster, index, VCS_UNFENCE_PENDING, "");
+		unfence_set_state_locked(cluster, index, VCS_UNFENCE_PENDING, "");
 	} else if (cluster->options.disks) {
-		say_locked(cluster, index, method ? VCS_UNFENCE_NONE : VCS_UNFENCE_PENDING,
-			   method ? "" : "its module is not loaded");
+		unfence_set_state_locked(cluster, index,
+					 method ? VCS_UNFENCE_NONE : VCS_UNFENCE_PENDING,
+					 method ? "" : "its module is not loaded");
 	}
 	mutex_unlock(&cluster->lock);
 	if (method && method->unfence)
-		method->unfence(&arming->shared);
+		method->unfence(&um->shared);
 	else
 		vcs_fence_method_put(method);
 }
 
-void vcs_fence_arm(struct vcs_cluster *cluster)
+void vcs_unfence_start(struct vcs_cluster *cluster)
 {
 	u32 i;
 
 	for (i = 0; i < cluster->options.nr_methods; i++)
-		if (!cluster->fences->armings.methods[i].method)
-			arm_one(cluster, i);
+		if (!cluster->fences->unfencing.methods[i].method)
+			unfence_start_method(cluster, i);
 }
 
-static enum vcs_unfence_end how_locked(struct vcs_cluster *cluster)
+static enum vcs_unfence_end unfence_end_mode_locked(struct vcs_cluster *cluster)
 {
-	const struct vcs_fence_table *table = &cluster->fences->table;
+	const struct vcs_fence_list *list = &cluster->fences->list;
 	u32 i;
 
 	if (cluster->leave_how != VCS_LEAVE_HOW_CLEAN)
@@ -89,53 +91,53 @@ static enum vcs_unfence_end how_locked(struct vcs_cluster *cluster)
 	/* The leave was unheard. */
 	if (cluster->error)
 		return VCS_UNFENCE_END_KEEP;
-	for (i = 0; i < table->nr; i++)
-		if (!vcs_fence_entry_settled(&table->entries[i], false))
+	for (i = 0; i < list->nr; i++)
+		if (!vcs_fence_entry_complete(&list->entries[i], false))
 			return VCS_UNFENCE_END_KEEP;
 	return VCS_UNFENCE_END_LEFT;
 }
 
-void vcs_fence_disarm(struct vcs_cluster *cluster)
+void vcs_unfence_stop(struct vcs_cluster *cluster)
 {
 	struct vcs_fence_method *method;
-	struct vcs_arming *arming;
-	enum vcs_unfence_end how;
+	struct vcs_unfence_method *um;
+	enum vcs_unfence_end mode;
 	u32 i;
 
 	for (i = 0; i < cluster->options.nr_methods; i++) {
-		arming = &cluster->fences->armings.methods[i];
+		um = &cluster->fences->unfencing.methods[i];
 		mutex_lock(&cluster->lock);
-		method = arming->method;
-		arming->method = NULL;
-		how = how_locked(cluster);
+		method = um->method;
+		um->method = NULL;
+		mode = unfence_end_mode_locked(cluster);
 		mutex_unlock(&cluster->lock);
 		if (!method)
 			continue;
-		method->unfence_end(&arming->shared, how);
+		method->unfence_end(&um->shared, mode);
 		vcs_fence_method_put(method);
 	}
 }
 
 /* With disks it is certain that a method needs arming, but not which. */
-static bool is_unarmed(const struct vcs_cluster *cluster, u32 index)
+static bool unfence_is_pending(const struct vcs_cluster *cluster, u32 index)
 {
-	const struct vcs_arming *arming = &cluster->fences->armings.methods[index];
+	const struct vcs_unfence_method *um = &cluster->fences->unfencing.methods[index];
 
-	return (arming->method || cluster->options.disks) && arming->state == VCS_UNFENCE_PENDING;
+	return (um->method || cluster->options.disks) && um->state == VCS_UNFENCE_PENDING;
 }
 
 bool vcs_agent_unfence_pending_locked(const struct vcs_cluster *cluster)
 {
-	return cluster->options.unfence_agent && !cluster->fences->armings.agent_armed;
+	return cluster->options.unfence_agent && !cluster->fences->unfencing.agent_unfenced;
 }
 
-const char *vcs_fence_unarmed_locked(struct vcs_cluster *cluster)
+const char *vcs_unfence_pending_locked(struct vcs_cluster *cluster)
 {
 	u32 i;
 
 	lockdep_assert_held(&cluster->lock);
 	for (i = 0; i < cluster->options.nr_methods; i++)
-		if (is_unarmed(cluster, i))
+		if (unfence_is_pending(cluster, i))
 			return cluster->options.methods[i];
 	return vcs_agent_unfence_pending_locked(cluster) ? "agent" : NULL;
 }
@@ -143,27 +145,27 @@ const char *vcs_fence_unarmed_locked(struct vcs_cluster *cluster)
 void vcs_fence_method_info_locked(struct vcs_cluster *cluster, u32 index,
 				  struct vcs_fence_method_info *info)
 {
-	const struct vcs_arming *arming = &cluster->fences->armings.methods[index];
+	const struct vcs_unfence_method *um = &cluster->fences->unfencing.methods[index];
 	const char *name = cluster->options.methods[index];
 	struct vcs_fence_method *method = vcs_fence_method_find(name, false);
 
 	lockdep_assert_held(&cluster->lock);
 	strscpy(info->name, name, sizeof(info->name));
-	strscpy(info->text, arming->text, sizeof(info->text));
+	strscpy(info->text, um->text, sizeof(info->text));
 	info->priority = index + 1;
 	info->registered = !!method;
-	info->unfence_state = arming->method || *arming->text ? arming->state : VCS_UNFENCE_NONE;
+	info->unfence_state = um->method || *um->text ? um->state : VCS_UNFENCE_NONE;
 	vcs_fence_method_put(method);
 }
 
-int vcs_fence_agent_armed_locked(struct vcs_cluster *cluster, u64 incarnation)
+int vcs_agent_unfence_done_locked(struct vcs_cluster *cluster, u64 incarnation)
 {
 	lockdep_assert_held(&cluster->lock);
 	if (incarnation != cluster->incarnation || !vcs_view_locked(cluster) || cluster->leaving)
 		return -ESTALE;
 	if (vcs_agent_unfence_pending_locked(cluster))
 		vcs_log(cluster, VCS_LOG_JOIN, 0, 0, "agent is armed");
-	cluster->fences->armings.agent_armed = true;
+	cluster->fences->unfencing.agent_unfenced = true;
 	vcs_changed_locked(cluster);
 	return 0;
 }
@@ -171,11 +173,11 @@ int vcs_fence_agent_armed_locked(struct vcs_cluster *cluster, u64 incarnation)
 void vcs_unfence_report(struct vcs_unfence *shared, enum vcs_unfence_state state,
 			const char *text)
 {
-	struct vcs_arming *arming = container_of(shared, struct vcs_arming, shared);
+	struct vcs_unfence_method *um = container_of(shared, struct vcs_unfence_method, shared);
 	struct vcs_cluster *cluster = shared->cluster;
 
 	mutex_lock(&cluster->lock);
-	say_locked(cluster, arming - cluster->fences->armings.methods, state, text);
+	unfence_set_state_locked(cluster, um - cluster->fences->unfencing.methods, state, text);
 	mutex_unlock(&cluster->lock);
 }
 EXPORT_SYMBOL_GPL(vcs_unfence_report);
@@ -183,27 +185,27 @@ EXPORT_SYMBOL_GPL(vcs_unfence_report);
 u64 vcs_fence_renew_lease(struct vcs_unfence *shared, u64 silent_ms)
 {
 	struct vcs_cluster *cluster = shared->cluster;
-	struct vcs_armings *armings = &cluster->fences->armings;
-	u64 now = boottime_ms(), vouched_ms;
-	struct vcs_record record = {
-		.kind = VCS_RECORD_FENCE_ALIVE,
+	struct vcs_unfencing *unfencing = &cluster->fences->unfencing;
+	u64 now = boottime_ms(), renewed_ms;
+	struct vcs_msg msg = {
+		.type = VCS_MSG_FENCE_ALIVE,
 		.incarnation = cluster->incarnation,
 		.order = now,
 		.time_ms = min_t(u64, silent_ms, U32_MAX),
 	};
 
 	mutex_lock(&cluster->lock);
-	armings->disk_is_silent = silent_ms;
+	unfencing->disk_unresponsive = silent_ms;
 	if (silent_ms) {
-		armings->reaches_since_ms = 0;
+		unfencing->disks_ok_since_ms = 0;
 		if (cluster->quorate)
-			vcs_outbox_send_locked(cluster, &record);
-	} else if (!armings->reaches_since_ms) {
-		armings->reaches_since_ms = now;
+			vcs_outbox_send_locked(cluster, &msg);
+	} else if (!unfencing->disks_ok_since_ms) {
+		unfencing->disks_ok_since_ms = now;
 	}
-	vouched_ms = armings->vouched_ms;
+	renewed_ms = unfencing->lease_renewed_ms;
 	mutex_unlock(&cluster->lock);
-	return vouched_ms;
+	return renewed_ms;
 }
 EXPORT_SYMBOL_GPL(vcs_fence_renew_lease);
 
@@ -211,49 +213,50 @@ EXPORT_SYMBOL_GPL(vcs_fence_renew_lease);
  * A member that has lost a disk keeps its locks, and the others would wait for ever. When all
  * members have lost the disks, no member asks for a fence.
  */
-static void fence_if_alone_locked(struct vcs_cluster *cluster, u32 nodeid,
-				  const struct vcs_record *record)
+static void fence_if_disk_lost_locked(struct vcs_cluster *cluster, u32 nodeid,
+				      const struct vcs_msg *msg)
 {
-	u64 since_ms = cluster->fences->armings.reaches_since_ms;
+	u64 since_ms = cluster->fences->unfencing.disks_ok_since_ms;
 
-	if (record->time_ms >= DISKS_LOST_MS && since_ms &&
+	if (msg->time_ms >= DISKS_LOST_MS && since_ms &&
 	    boottime_ms() - since_ms >= DISKS_LOST_MS &&
 	    vcs_fence_keeps_quorum_locked(cluster, nodeid))
-		vcs_fence_member_locked(cluster, nodeid, &record->incarnation,
+		vcs_fence_member_locked(cluster, nodeid, &msg->incarnation,
 					"it has lost a disk, and the others have not");
 }
 
-void vcs_fence_alive_record_locked(struct vcs_cluster *cluster, u32 from,
-				   const struct vcs_record *record)
+void vcs_fence_receive_alive_locked(struct vcs_cluster *cluster, u32 from,
+				    const struct vcs_msg *msg)
 {
 	struct vcs_fencing *fencing = cluster->fences;
 
-	if (vcs_fence_table_find(&fencing->table, from, record->incarnation))
+	if (vcs_fence_list_find(&fencing->list, from, msg->incarnation))
 		return;
 	if (from != cluster->local_nodeid)
-		fence_if_alone_locked(cluster, from, record);
-	else if (record->incarnation == cluster->incarnation)
-		fencing->armings.vouched_ms = max(fencing->armings.vouched_ms, record->order);
+		fence_if_disk_lost_locked(cluster, from, msg);
+	else if (msg->incarnation == cluster->incarnation)
+		fencing->unfencing.lease_renewed_ms = max(fencing->unfencing.lease_renewed_ms,
+							  msg->order);
 }
 
 bool vcs_cluster_has_node(struct vcs_cluster *cluster, u32 nodeid)
 {
-	struct vcs_nodelist *table = kvzalloc(sizeof(*table), GFP_KERNEL | __GFP_NOWARN);
+	struct vcs_nodelist *nodelist = kvzalloc(sizeof(*nodelist), GFP_KERNEL | __GFP_NOWARN);
 	const struct vcs_view *view;
-	bool has;
+	bool found;
 	u32 i;
 
 	mutex_lock(&cluster->lock);
 	view = vcs_view_locked(cluster);
-	has = view && vcs_view_member(view, nodeid);
-	if (table && cluster->provider_joined && !cluster->upcalls_closed &&
+	found = view && vcs_view_member(view, nodeid);
+	if (nodelist && cluster->provider_joined && !cluster->upcalls_closed &&
 	    cluster->provider->ops->get_nodelist)
-		cluster->provider->ops->get_nodelist(cluster, table);
+		cluster->provider->ops->get_nodelist(cluster, nodelist);
 	mutex_unlock(&cluster->lock);
-	for (i = 0; table && i < table->nr_nodes; i++)
-		has |= table->nodes[i].nodeid == nodeid &&
-		       table->nodes[i].state != VCS_NODELIST_TOMBSTONE;
-	kvfree_sensitive(table, sizeof(*table));
-	return has;
+	for (i = 0; nodelist && i < nodelist->nr_nodes; i++)
+		found |= nodelist->nodes[i].nodeid == nodeid &&
+			 nodelist->nodes[i].state != VCS_NODELIST_TOMBSTONE;
+	kvfree_sensitive(nodelist, sizeof(*nodelist));
+	return found;
 }
 EXPORT_SYMBOL_GPL(vcs_cluster_has_node);

@@ -5,10 +5,10 @@
 
 #include "core/cluster.h"
 
-struct vcs_record;
+struct vcs_msg;
 
 /* One of the cluster's methods. All under cluster.lock. */
-struct vcs_arming {
+struct vcs_unfence_method {
 	struct vcs_unfence shared;
 	struct vcs_fence_method *method;	/* held; NULL: it has not been told to arm */
 	enum vcs_unfence_state state;
@@ -16,12 +16,12 @@ struct vcs_arming {
 };
 
 /* All under cluster.lock. */
-struct vcs_armings {
-	struct vcs_arming methods[VCS_FENCE_METHODS_MAX];
-	bool agent_armed;
-	bool disk_is_silent;
-	u64 vouched_ms;		/* CLOCK_BOOTTIME, as the next; 0: never */
-	u64 reaches_since_ms;	/* all its disks have answered since then; 0: not so */
+struct vcs_unfencing {
+	struct vcs_unfence_method methods[VCS_FENCE_METHODS_MAX];
+	bool agent_unfenced;
+	bool disk_unresponsive;
+	u64 lease_renewed_ms;	/* CLOCK_BOOTTIME, as the next; 0: never */
+	u64 disks_ok_since_ms;	/* all its disks have answered since then; 0: not so */
 };
 
 /* A fence method of a cluster, as netlink and sysfs show it. */
@@ -34,20 +34,20 @@ struct vcs_fence_method_info {
 };
 
 /* From the actor's work, once this node is a quorate member. Sleeps, no lock held. */
-void vcs_fence_arm(struct vcs_cluster *cluster);
+void vcs_unfence_start(struct vcs_cluster *cluster);
 /* After the provider's leave. Sleeps, no lock held. */
-void vcs_fence_disarm(struct vcs_cluster *cluster);
+void vcs_unfence_stop(struct vcs_cluster *cluster);
 /* The name of a method that is not armed, or "agent"; NULL: this node may enter groups. */
-const char *vcs_fence_unarmed_locked(struct vcs_cluster *cluster);
+const char *vcs_unfence_pending_locked(struct vcs_cluster *cluster);
 /* Describes the method at @index, which is below options.nr_methods. */
 void vcs_fence_method_info_locked(struct vcs_cluster *cluster, u32 index,
 				  struct vcs_fence_method_info *info);
 /* True while the node waits for VCS_CMD_UNFENCE_DONE. */
 bool vcs_agent_unfence_pending_locked(const struct vcs_cluster *cluster);
 /* The agents of this node have said "on". 0; -ESTALE this incarnation is no member. */
-int vcs_fence_agent_armed_locked(struct vcs_cluster *cluster, u64 incarnation);
+int vcs_agent_unfence_done_locked(struct vcs_cluster *cluster, u64 incarnation);
 /* FENCE_ALIVE was delivered. */
-void vcs_fence_alive_record_locked(struct vcs_cluster *cluster, u32 from,
-				   const struct vcs_record *record);
+void vcs_fence_receive_alive_locked(struct vcs_cluster *cluster, u32 from,
+				    const struct vcs_msg *msg);
 
 #endif /* _VCS_FENCE_ARM_H */

@@ -19,41 +19,41 @@
 #include "record/codec.h"
 #include "record/sync.h"
 
-static struct vcs_fence_ask *find_ask(struct vcs_fencing *fencing, enum vcs_record_kind kind,
-				      u32 nodeid, u64 incarnation)
+static struct vcs_queued_request *request_find(struct vcs_fencing *fencing, enum vcs_msg_type type,
+					       u32 nodeid, u64 incarnation)
 {
-	struct vcs_fence_ask *ask;
+	struct vcs_queued_request *req;
 
-	for (ask = fencing->asks; ask < fencing->asks + VCS_FENCE_ASKS; ask++)
-		if (ask->used && ask->kind == kind &&
-		    ask->nodeid == nodeid && ask->incarnation == incarnation)
-			return ask;
+	for (req = fencing->requests; req < fencing->requests + VCS_FENCE_REQUESTS_MAX; req++)
+		if (req->used && req->type == type &&
+		    req->nodeid == nodeid && req->incarnation == incarnation)
+			return req;
 	return NULL;
 }
 
-static int add_ask(struct vcs_fencing *fencing, enum vcs_record_kind kind, u32 nodeid,
-		   u64 incarnation, const char *reason)
+static int request_queue(struct vcs_fencing *fencing, enum vcs_msg_type type, u32 nodeid,
+			 u64 incarnation, const char *reason)
 {
-	struct vcs_fence_ask *ask;
+	struct vcs_queued_request *req;
 
-	if (find_ask(fencing, kind, nodeid, incarnation))
+	if (request_find(fencing, type, nodeid, incarnation))
 		return 0;
-	for (ask = fencing->asks; ask < fencing->asks + VCS_FENCE_ASKS; ask++)
-		if (!ask->used)
+	for (req = fencing->requests; req < fencing->requests + VCS_FENCE_REQUESTS_MAX; req++)
+		if (!req->used)
 			break;
-	if (ask == fencing->asks + VCS_FENCE_ASKS)
+	if (req == fencing->requests + VCS_FENCE_REQUESTS_MAX)
 		return -EAGAIN;
-	memset(ask, 0, sizeof(*ask));
-	ask->used = true;
-	ask->kind = kind;
-	ask->nodeid = nodeid;
-	ask->incarnation = incarnation;
-	strscpy(ask->reason, reason, sizeof(ask->reason));
+	memset(req, 0, sizeof(*req));
+	req->used = true;
+	req->type = type;
+	req->nodeid = nodeid;
+	req->incarnation = incarnation;
+	strscpy(req->reason, reason, sizeof(req->reason));
 	vcs_changed_locked(fencing->cluster);
 	return 0;
 }
 
-static bool is_member(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
+static bool incarnation_is_member(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
 	const struct vcs_member *m;
@@ -63,7 +63,7 @@ static bool is_member(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
 }
 
 /* Is it gone, and not by a clean leave? Then it may still write. */
-static bool has_failed(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
+static bool incarnation_has_failed(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
 {
 	u32 i, nr = min(cluster->nr_departed, VCS_DEPARTED_MAX);
 
@@ -76,86 +76,86 @@ static bool has_failed(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
 }
 
 /* Did it arrive, or can nothing come of it any more? */
-static bool ask_over(struct vcs_fencing *fencing,
-		     const struct vcs_fence_ask *ask)
+static bool request_is_resolved(struct vcs_fencing *fencing,
+				const struct vcs_queued_request *req)
 {
 	struct vcs_fence_entry *entry;
 
-	entry = vcs_fence_table_find(&fencing->table, ask->nodeid,
-				     ask->incarnation);
-	if (ask->kind != VCS_RECORD_FENCE_REQUEST)
-		return !entry || vcs_fence_entry_settled(entry, false);
+	entry = vcs_fence_list_find(&fencing->list, req->nodeid,
+				    req->incarnation);
+	if (req->type != VCS_MSG_FENCE_REQUEST)
+		return !entry || vcs_fence_entry_complete(entry, false);
 	if (entry)
-		return !vcs_fence_entry_cut_only(entry);
-	return !(is_member(fencing->cluster, ask->nodeid, ask->incarnation) ||
-		 has_failed(fencing->cluster, ask->nodeid, ask->incarnation));
+		return !vcs_fence_entry_storage_only(entry);
+	return !(incarnation_is_member(fencing->cluster, req->nodeid, req->incarnation) ||
+		 incarnation_has_failed(fencing->cluster, req->nodeid, req->incarnation));
 }
 
-static void send_ask_locked(struct vcs_fencing *fencing,
-			    struct vcs_fence_ask *ask)
+static void request_send_locked(struct vcs_fencing *fencing,
+				struct vcs_queued_request *req)
 {
-	struct vcs_record record = {
-		.kind = ask->kind,
+	struct vcs_msg msg = {
+		.type = req->type,
 		.result = VCS_FENCE_SUCCESS,
 		.method = "lease",
-		.nodeid = ask->nodeid,
-		.incarnation = ask->incarnation,
-		.failed = has_failed(fencing->cluster, ask->nodeid,
-				     ask->incarnation),
+		.nodeid = req->nodeid,
+		.incarnation = req->incarnation,
+		.failed = incarnation_has_failed(fencing->cluster, req->nodeid,
+						 req->incarnation),
 	};
 	u64 generation = vcs_fence_generation_locked(fencing->cluster);
 
-	if (ask->sent_generation == generation)
+	if (req->sent_generation == generation)
 		return;
-	strscpy(record.reason, ask->reason, sizeof(record.reason));
-	if (!vcs_outbox_send_locked(fencing->cluster, &record))
-		ask->sent_generation = generation;
+	strscpy(msg.reason, req->reason, sizeof(msg.reason));
+	if (!vcs_outbox_send_locked(fencing->cluster, &msg))
+		req->sent_generation = generation;
 }
 
 /* A confirmation is given once: who gave it is told what became of it. */
-static void log_needless_locked(struct vcs_fencing *fencing,
-				const struct vcs_fence_ask *ask)
+static void log_unused_confirmation_locked(struct vcs_fencing *fencing,
+					   const struct vcs_queued_request *req)
 {
 	struct vcs_fence_entry *entry;
 
-	entry = vcs_fence_table_find(&fencing->table, ask->nodeid,
-				     ask->incarnation);
-	if (ask->kind != VCS_RECORD_FENCE_CONFIRM ||
+	entry = vcs_fence_list_find(&fencing->list, req->nodeid,
+				    req->incarnation);
+	if (req->type != VCS_MSG_FENCE_CONFIRM ||
 	    (entry && !strcmp(entry->method, "confirmed")))
 		return;
-	vcs_log(fencing->cluster, VCS_LOG_FENCE_RESULT, ask->nodeid,
-		ask->incarnation,
+	vcs_log(fencing->cluster, VCS_LOG_FENCE_RESULT, req->nodeid,
+		req->incarnation,
 		"what an administrator confirmed was no longer needed: %s",
 		entry ? entry->method : "nothing was pending");
 }
 
-void vcs_fence_asks_send_locked(struct vcs_fencing *fencing)
+void vcs_fence_send_requests_locked(struct vcs_fencing *fencing)
 {
-	struct vcs_fence_ask *ask;
+	struct vcs_queued_request *req;
 
-	for (ask = fencing->asks; ask < fencing->asks + VCS_FENCE_ASKS; ask++) {
-		if (!ask->used)
+	for (req = fencing->requests; req < fencing->requests + VCS_FENCE_REQUESTS_MAX; req++) {
+		if (!req->used)
 			continue;
-		if (ask_over(fencing, ask)) {
-			log_needless_locked(fencing, ask);
-			ask->used = false;
+		if (request_is_resolved(fencing, req)) {
+			log_unused_confirmation_locked(fencing, req);
+			req->used = false;
 		} else {
-			send_ask_locked(fencing, ask);
+			request_send_locked(fencing, req);
 		}
 	}
 }
 
-static bool is_asked_locked(struct vcs_fencing *fencing, u32 nodeid,
-			    u64 incarnation)
+static bool request_is_queued_locked(struct vcs_fencing *fencing, u32 nodeid,
+				     u64 incarnation)
 {
-	struct vcs_fence_ask *ask;
+	struct vcs_queued_request *req;
 
-	ask = find_ask(fencing, VCS_RECORD_FENCE_REQUEST, nodeid, incarnation);
-	return ask && !ask_over(fencing, ask);
+	req = request_find(fencing, VCS_MSG_FENCE_REQUEST, nodeid, incarnation);
+	return req && !request_is_resolved(fencing, req);
 }
 
 /* Is there a cluster to ask? */
-static int reachable_locked(struct vcs_cluster *cluster)
+static int check_cluster_usable_locked(struct vcs_cluster *cluster)
 {
 	if (cluster->upcalls_closed || cluster->fences->stopped ||
 	    cluster->state == VCS_CLUSTER_LEAVING ||
@@ -169,25 +169,26 @@ static int reachable_locked(struct vcs_cluster *cluster)
 }
 
 /* Submits a record, again with each view until it was delivered. */
-static int request_locked(struct vcs_cluster *cluster, u32 nodeid,
-			  u64 incarnation, const char *reason)
+static int fence_request_locked(struct vcs_cluster *cluster, u32 nodeid,
+				u64 incarnation, const char *reason)
 {
 	struct vcs_fencing *fencing = cluster->fences;
 	const struct vcs_fence_entry *entry;
 	int err;
 
 	lockdep_assert_held(&cluster->lock);
-	err = reachable_locked(cluster);
+	err = check_cluster_usable_locked(cluster);
 	if (err)
 		return err;
 	if (!nodeid || nodeid == cluster->local_nodeid)
 		return -EINVAL;
-	entry = vcs_fence_table_find(&fencing->table, nodeid, incarnation);
-	if (entry && !vcs_fence_entry_cut_only(entry))
+	entry = vcs_fence_list_find(&fencing->list, nodeid, incarnation);
+	if (entry && !vcs_fence_entry_storage_only(entry))
 		return 0;
-	if (!entry && !is_member(cluster, nodeid, incarnation))
+	if (!entry && !incarnation_is_member(cluster, nodeid, incarnation))
 		return -ENOENT;
-	return add_ask(fencing, VCS_RECORD_FENCE_REQUEST, nodeid, incarnation, reason ?: "asked");
+	return request_queue(fencing, VCS_MSG_FENCE_REQUEST, nodeid, incarnation,
+			     reason ?: "asked");
 }
 
 int vcs_fence_member_locked(struct vcs_cluster *cluster, u32 nodeid,
@@ -203,11 +204,11 @@ int vcs_fence_member_locked(struct vcs_cluster *cluster, u32 nodeid,
 		return -ENOENT;
 	if (incarnation && *incarnation != m->incarnation)
 		return -ESTALE;
-	return request_locked(cluster, nodeid, m->incarnation, reason);
+	return fence_request_locked(cluster, nodeid, m->incarnation, reason);
 }
 
 /* Another one may be about to be fenced. */
-bool vcs_fence_keeps_quorum_locked(struct vcs_cluster *cluster, u32 without)
+bool vcs_fence_keeps_quorum_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
 	struct vcs_fencing *fencing = cluster->fences;
@@ -215,34 +216,34 @@ bool vcs_fence_keeps_quorum_locked(struct vcs_cluster *cluster, u32 without)
 	u32 votes = 0;
 
 	vcs_view_for_each(m, view)
-		if (m->nodeid != without &&
-		    !vcs_fence_table_find(&fencing->table, m->nodeid, m->incarnation) &&
-		    !is_asked_locked(fencing, m->nodeid, m->incarnation))
+		if (m->nodeid != nodeid &&
+		    !vcs_fence_list_find(&fencing->list, m->nodeid, m->incarnation) &&
+		    !request_is_queued_locked(fencing, m->nodeid, m->incarnation))
 			votes += m->votes;
 	return votes >= view->quorum;
 }
 
-u64 vcs_fence_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_entry *entry)
+u64 vcs_fence_check_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_entry *entry)
 {
 	u64 now = vcs_fence_now_ms();
 
-	if (!entry->local.off_ms || vcs_fence_entry_settled(entry, false))
+	if (!entry->local.lease_end_ms || vcs_fence_entry_complete(entry, false))
 		return 0;
-	if (now < entry->local.off_ms)
-		return entry->local.off_ms - now;
-	add_ask(fencing, VCS_RECORD_FENCE_RESULT, entry->nodeid, entry->incarnation,
-		"its lease is over");
+	if (now < entry->local.lease_end_ms)
+		return entry->local.lease_end_ms - now;
+	request_queue(fencing, VCS_MSG_FENCE_RESULT, entry->nodeid, entry->incarnation,
+		      "its lease is over");
 	return 0;
 }
 
-static int add_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
-			      u64 incarnation)
+static int queue_confirmation_locked(struct vcs_fencing *fencing, u32 nodeid,
+				     u64 incarnation)
 {
 	struct vcs_cluster *cluster = fencing->cluster;
-	bool again = find_ask(fencing, VCS_RECORD_FENCE_CONFIRM, nodeid, incarnation);
-	int err = add_ask(fencing, VCS_RECORD_FENCE_CONFIRM, nodeid, incarnation, "");
+	bool duplicate = request_find(fencing, VCS_MSG_FENCE_CONFIRM, nodeid, incarnation);
+	int err = request_queue(fencing, VCS_MSG_FENCE_CONFIRM, nodeid, incarnation, "");
 
-	if (!err && !again)
+	if (!err && !duplicate)
 		vcs_log(cluster, VCS_LOG_FENCE_REQUEST, nodeid, incarnation,
 			"confirmed by an administrator of this node, takes effect %s",
 			cluster->quorate ? "once all members know" :
@@ -251,7 +252,7 @@ static int add_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
 }
 
 /* Nothing is pending before there is a cluster, but one may wait for that node. */
-static int state_off_locked(struct vcs_cluster *cluster, u32 nodeid)
+static int confirm_off_while_joining_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
 	const struct vcs_provider *provider = cluster->provider;
 	int err;
@@ -278,17 +279,17 @@ int vcs_fence_confirm_locked(struct vcs_cluster *cluster, u32 nodeid,
 	if (cluster->upcalls_closed || fencing->stopped)
 		return -ENOTCONN;
 	if (cluster->state == VCS_CLUSTER_JOINING)
-		return state_off_locked(cluster, nodeid);
-	nr = vcs_fence_removal_confirm_locked(fencing, nodeid, incarnation,
-					      &pending);
-	entry = vcs_fence_table_latest(&fencing->table, nodeid);
+		return confirm_off_while_joining_locked(cluster, nodeid);
+	nr = vcs_prequorum_confirm_locked(fencing, nodeid, incarnation,
+					  &pending);
+	entry = vcs_fence_list_last_pending(&fencing->list, nodeid);
 	if (entry)
 		pending = true;
 	if (entry && incarnation)
-		entry = vcs_fence_table_find(&fencing->table, nodeid,
-					     *incarnation);
-	if (entry && !vcs_fence_entry_settled(entry, false))
-		return add_confirm_locked(fencing, nodeid, entry->incarnation);
+		entry = vcs_fence_list_find(&fencing->list, nodeid,
+					    *incarnation);
+	if (entry && !vcs_fence_entry_complete(entry, false))
+		return queue_confirmation_locked(fencing, nodeid, entry->incarnation);
 	if (nr)
 		return 0;
 	return pending ? -ESTALE : -ENOENT;
@@ -300,28 +301,28 @@ int vcs_fence_node(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 	int err;
 
 	mutex_lock(&cluster->lock);
-	err = request_locked(cluster, nodeid, incarnation, reason);
+	err = fence_request_locked(cluster, nodeid, incarnation, reason);
 	mutex_unlock(&cluster->lock);
 	return err;
 }
 EXPORT_SYMBOL_GPL(vcs_fence_node);
 
 /* 0 settled, -EAGAIN wait on, or why waiting is over. */
-static int wait_state_locked(struct vcs_cluster *cluster, u32 nodeid,
-			     u64 incarnation)
+static int fence_wait_status_locked(struct vcs_cluster *cluster, u32 nodeid,
+				    u64 incarnation)
 {
 	struct vcs_fencing *fencing = cluster->fences;
 	int err;
 
-	err = reachable_locked(cluster);
+	err = check_cluster_usable_locked(cluster);
 	if (err)
 		return err;
 	if (!vcs_sync_done_locked(cluster) ||
-	    is_asked_locked(fencing, nodeid, incarnation) ||
-	    !vcs_fence_settled_locked(cluster, nodeid, incarnation))
+	    request_is_queued_locked(fencing, nodeid, incarnation) ||
+	    !vcs_fence_complete_locked(cluster, nodeid, incarnation))
 		return -EAGAIN;
-	if (is_member(cluster, nodeid, incarnation) &&
-	    !vcs_fence_table_find(&fencing->table, nodeid, incarnation))
+	if (incarnation_is_member(cluster, nodeid, incarnation) &&
+	    !vcs_fence_list_find(&fencing->list, nodeid, incarnation))
 		return -ENOENT;
 	return 0;
 }
@@ -336,7 +337,7 @@ int vcs_fence_wait(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
 		return -EDEADLK;
 	for (;;) {
 		mutex_lock(&cluster->lock);
-		err = wait_state_locked(cluster, nodeid, incarnation);
+		err = fence_wait_status_locked(cluster, nodeid, incarnation);
 		events = fencing->events;
 		mutex_unlock(&cluster->lock);
 		if (err != -EAGAIN)
@@ -353,7 +354,7 @@ bool vcs_is_fenced(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
 	bool fenced;
 
 	mutex_lock(&cluster->lock);
-	fenced = !wait_state_locked(cluster, nodeid, incarnation);
+	fenced = !fence_wait_status_locked(cluster, nodeid, incarnation);
 	mutex_unlock(&cluster->lock);
 	return fenced;
 }

@@ -6,9 +6,9 @@
 #include "priv.h"
 
 /* Sends what was asked and is not in the table; behind the SYNC_END. */
-void vcs_fence_asks_send_locked(struct vcs_fencing *fencing);
+void vcs_fence_send_requests_locked(struct vcs_fencing *fencing);
 /* Tells the members when the lease of a node is over. In how many ms that is; 0: not later. */
-u64 vcs_fence_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_entry *entry);
+u64 vcs_fence_check_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_entry *entry);
 
 /*
  * An administrator wants a member fenced: as vcs_fence_node(), for whichever incarnation
@@ -17,7 +17,7 @@ u64 vcs_fence_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_e
 int vcs_fence_member_locked(struct vcs_cluster *cluster, u32 nodeid,
 			    const u64 *incarnation, const char *reason);
 /* Would the members keep their quorum if this one were fenced? */
-bool vcs_fence_keeps_quorum_locked(struct vcs_cluster *cluster, u32 without);
+bool vcs_fence_keeps_quorum_locked(struct vcs_cluster *cluster, u32 nodeid);
 /*
  * An administrator vouches for a node: it can no longer do I/O. Settles what is pending of
  * it now, or with @incarnation that alone and what came before; not what fails later. While

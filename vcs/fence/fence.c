@@ -19,7 +19,7 @@
 #include "removal.h"
 
 /* Quorum, suspects, state, sync, agents, the table: the actor looks at all. */
-static void changed_locked(struct vcs_cluster *cluster)
+static void fence_changed_locked(struct vcs_cluster *cluster)
 {
 	struct vcs_fencing *fencing = cluster->fences;
 
@@ -27,42 +27,42 @@ static void changed_locked(struct vcs_cluster *cluster)
 	wake_up_all(&fencing->waiters);
 	if (!fencing->stopped)
 		mod_delayed_work(vcs_fence_wq, &fencing->actor, 0);
-	vcs_fence_removals_look_locked(fencing);
+	vcs_prequorum_recheck_locked(fencing);
 }
 
-static void destroy(struct vcs_cluster *cluster)
+static void fence_destroy(struct vcs_cluster *cluster)
 {
-	kvfree(cluster->fences->table.entries);
+	kvfree(cluster->fences->list.entries);
 	kvfree(cluster->fences);
 	cluster->fences = NULL;
 }
 
-static const struct vcs_subsys fence_part = {
-	.changed_locked = changed_locked,
-	.destroy = destroy,
+static const struct vcs_subsys fence_subsys = {
+	.changed_locked = fence_changed_locked,
+	.destroy = fence_destroy,
 };
 
 /* As people and tools see it. */
-static enum vcs_fence_state shown_state(const struct vcs_fence_entry *entry)
+static enum vcs_fence_state fence_entry_public_state(const struct vcs_fence_entry *entry)
 {
-	return vcs_fence_entry_cut_only(entry) ? VCS_FENCE_STORAGE_FENCED : entry->state;
+	return vcs_fence_entry_storage_only(entry) ? VCS_FENCE_STORAGE_FENCED : entry->state;
 }
 
-static void publish_entry_locked(struct vcs_cluster *cluster,
-				 struct vcs_fence_entry *entry)
+static void fence_entry_notify_locked(struct vcs_cluster *cluster,
+				      struct vcs_fence_entry *entry)
 {
 	bool known = entry->local.since_ms;
 
 	entry->local.since_ms = vcs_fence_now_ms();
 	if (!known)
-		entry->local.needed_ms = entry->local.since_ms;
+		entry->local.pending_since_ms = entry->local.since_ms;
 	if (!known && entry->state != VCS_FENCE_FENCED)
 		vcs_log(cluster, VCS_LOG_FENCE_REQUEST, entry->nodeid,
 			entry->incarnation, "to be fenced: %s", entry->reason);
-	if (vcs_fence_entry_cut_only(entry) && entry->local.off_ms)
+	if (vcs_fence_entry_storage_only(entry) && entry->local.lease_end_ms)
 		vcs_log(cluster, VCS_LOG_FENCE_COMPLETE, entry->nodeid, entry->incarnation,
 			"cut off from its storage, and off when its lease is over");
-	else if (vcs_fence_entry_cut_only(entry))
+	else if (vcs_fence_entry_storage_only(entry))
 		vcs_log(cluster, VCS_LOG_FENCE_COMPLETE, entry->nodeid,
 			entry->incarnation,
 			"cut off from its storage, and may still run: restart it, then: vcsctl confirm %s %u",
@@ -81,251 +81,253 @@ static void publish_entry_locked(struct vcs_cluster *cluster,
 	    entry->incarnation == cluster->incarnation)
 		cluster->self_evict_reason = "it was fenced";
 	vcs_event_fence(cluster, entry->nodeid, entry->incarnation,
-			shown_state(entry), entry->actor,
+			fence_entry_public_state(entry), entry->actor,
 			entry->state == VCS_FENCE_FENCED ? entry->method :
 							   entry->reason);
 }
 
 /* The table was changed: tell everybody. */
-static void publish_locked(struct vcs_cluster *cluster)
+static void fence_notify_changes_locked(struct vcs_cluster *cluster)
 {
-	struct vcs_fence_table *table = &cluster->fences->table;
+	struct vcs_fence_list *list = &cluster->fences->list;
 	struct vcs_fence_entry *entry;
 
-	while ((entry = vcs_fence_table_next_changed(table)))
-		publish_entry_locked(cluster, entry);
-	vcs_fence_table_trim(table);
+	while ((entry = vcs_fence_list_next_changed(list)))
+		fence_entry_notify_locked(cluster, entry);
+	vcs_fence_list_trim(list);
 	vcs_sysfs_refresh(cluster);
 	vcs_changed_locked(cluster);
 }
 
-static void lose_locked(struct vcs_cluster *cluster, const char *why)
+static void fence_set_lost_locked(struct vcs_cluster *cluster, const char *reason)
 {
-	cluster->fences->table.overflow = true;
+	cluster->fences->list.overflow = true;
 	vcs_log(cluster, VCS_LOG_FENCE_REQUEST, 0, 0,
 		"not known which nodes must be fenced: %s; gates stay closed",
-		why);
+		reason);
 }
 
 bool vcs_fence_overflow_locked(struct vcs_cluster *cluster)
 {
-	return cluster->fences->table.overflow;
+	return cluster->fences->list.overflow;
 }
 
-static void need_locked(struct vcs_cluster *cluster, u32 nodeid,
-			u64 incarnation, u64 order, const char *reason)
+static void fence_add_locked(struct vcs_cluster *cluster, u32 nodeid,
+			     u64 incarnation, u64 order, const char *reason)
 {
-	struct vcs_fence_table *table = &cluster->fences->table;
+	struct vcs_fence_list *list = &cluster->fences->list;
 
-	if (!vcs_fence_table_need(table, nodeid, incarnation, order, reason))
-		lose_locked(cluster, "too many");
+	if (!vcs_fence_list_add(list, nodeid, incarnation, order, reason))
+		fence_set_lost_locked(cluster, "too many");
 }
 
-static void add_departed_locked(struct vcs_cluster *cluster,
-				const struct vcs_view_update *update,
-				const unsigned long *holders)
+static void fence_add_departed_locked(struct vcs_cluster *cluster,
+				      const struct vcs_view_update *update,
+				      const unsigned long *stateful)
 {
-	struct vcs_fence_table *table = &cluster->fences->table;
+	struct vcs_fence_list *list = &cluster->fences->list;
 	u64 order = vcs_fence_order(update->generation, false);
 	const struct vcs_departed *d;
 
 	for (d = update->departed; d < update->departed + update->nr_departed;
 	     d++) {
 		if (d->reason == VCS_LEAVE_CLEAN ||
-		    !test_bit(d - update->departed, holders))
+		    !test_bit(d - update->departed, stateful))
 			continue;
-		need_locked(cluster, d->nodeid, d->incarnation, order,
-			    vcs_leave_str(d->reason));
+		fence_add_locked(cluster, d->nodeid, d->incarnation, order,
+				 vcs_leave_str(d->reason));
 		if (d->reason == VCS_LEAVE_POWERED_OFF)
-			vcs_fence_table_settle(table, d->nodeid,
-					       d->incarnation, "confirmed");
+			vcs_fence_list_complete(list, d->nodeid,
+						d->incarnation, "confirmed");
 	}
 }
 
 /* R6. Each member counts from now, and the cut was earlier. */
-static void count_lease_locked(struct vcs_fencing *fencing, u32 nodeid, u64 incarnation, u32 ms)
+static void fence_start_lease_timer_locked(struct vcs_fencing *fencing, u32 nodeid, u64 incarnation,
+					   u32 ms)
 {
-	struct vcs_fence_entry *entry = vcs_fence_table_find(&fencing->table, nodeid, incarnation);
+	struct vcs_fence_entry *entry = vcs_fence_list_find(&fencing->list, nodeid, incarnation);
 
-	if (ms && entry && !entry->local.off_ms)
-		entry->local.off_ms = vcs_fence_now_ms() + ms;
+	if (ms && entry && !entry->local.lease_end_ms)
+		entry->local.lease_end_ms = vcs_fence_now_ms() + ms;
 }
 
 /* Only one of two nodes is ever told of a cut, and it is alone in the view. */
-static void settle_before_removal_locked(struct vcs_fencing *fencing, u32 nodeid)
+static void fence_apply_prequorum_locked(struct vcs_fencing *fencing, u32 nodeid)
 {
-	const struct vcs_fence_removal *cut = vcs_fence_removal_cut(fencing, nodeid);
+	const struct vcs_prequorum *fenced = vcs_prequorum_find_storage_fenced(fencing, nodeid);
 
-	if (!cut) {
-		vcs_fence_table_settle_node(&fencing->table, nodeid, 0, "before-removal");
+	if (!fenced) {
+		vcs_fence_list_complete_node(&fencing->list, nodeid, 0, "before-removal");
 		return;
 	}
-	vcs_fence_table_cut(&fencing->table, nodeid, cut->incarnation, 0, "before-removal");
-	count_lease_locked(fencing, nodeid, cut->incarnation, cut->lease_ms);
+	vcs_fence_list_storage_fenced(&fencing->list, nodeid, fenced->incarnation, 0,
+				      "before-removal");
+	fence_start_lease_timer_locked(fencing, nodeid, fenced->incarnation, fenced->lease_ms);
 }
 
-void vcs_fence_view_locked(struct vcs_cluster *cluster,
-			   const struct vcs_view *new,
-			   const struct vcs_view_update *update,
-			   const unsigned long *holders)
+void vcs_fence_new_view_locked(struct vcs_cluster *cluster,
+			       const struct vcs_view *new,
+			       const struct vcs_view_update *update,
+			       const unsigned long *stateful)
 {
-	struct vcs_fence_table *table = &cluster->fences->table;
+	struct vcs_fence_list *list = &cluster->fences->list;
 	const struct vcs_member *m;
 	u32 i;
 
 	lockdep_assert_held(&cluster->lock);
-	vcs_fence_table_view(table, new);
+	vcs_fence_list_new_view(list, new);
 	if (!vcs_has_agreed_msgs(cluster)) {
 		vcs_changed_locked(cluster);
 		return;
 	}
-	add_departed_locked(cluster, update, holders);
+	fence_add_departed_locked(cluster, update, stateful);
 	for (i = 0; i < update->nr_fenced; i++)
-		settle_before_removal_locked(cluster->fences, update->fenced[i]);
+		fence_apply_prequorum_locked(cluster->fences, update->fenced[i]);
 	vcs_view_for_each(m, new)
 		if (m->flags & VCS_MEMBER_PREV_FENCED)
-			vcs_fence_table_settle_node(table, m->nodeid,
-						    m->incarnation, "rejoin");
-	publish_locked(cluster);
+			vcs_fence_list_complete_node(list, m->nodeid,
+						     m->incarnation, "rejoin");
+	fence_notify_changes_locked(cluster);
 }
 
-static void on_request_locked(struct vcs_cluster *cluster, u32 from,
-			      const struct vcs_record *record)
+static void receive_fence_request_locked(struct vcs_cluster *cluster, u32 from,
+					 const struct vcs_msg *msg)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
 	u64 order = vcs_fence_order(view->generation, true);
 	struct vcs_fence_entry *entry;
 	const struct vcs_member *m;
 
-	entry = vcs_fence_table_find(&cluster->fences->table, record->nodeid,
-				     record->incarnation);
+	entry = vcs_fence_list_find(&cluster->fences->list, msg->nodeid,
+				    msg->incarnation);
 	if (entry) {
-		if (vcs_fence_entry_cut_only(entry))
-			vcs_fence_insist_locked(cluster, entry);
+		if (vcs_fence_entry_storage_only(entry))
+			vcs_fence_escalate_locked(cluster, entry);
 		return;
 	}
 	/* It failed before the request was known, and perhaps held no state. */
-	m = vcs_view_member(view, record->nodeid);
-	if (m ? m->incarnation != record->incarnation : !record->failed)
+	m = vcs_view_member(view, msg->nodeid);
+	if (m ? m->incarnation != msg->incarnation : !msg->failed)
 		return;
-	vcs_log(cluster, VCS_LOG_FENCE_REQUEST, record->nodeid,
-		record->incarnation, "asked for by node %u: %s", from,
-		record->reason);
-	need_locked(cluster, record->nodeid, record->incarnation, order,
-		    record->reason);
+	vcs_log(cluster, VCS_LOG_FENCE_REQUEST, msg->nodeid,
+		msg->incarnation, "asked for by node %u: %s", from,
+		msg->reason);
+	fence_add_locked(cluster, msg->nodeid, msg->incarnation, order,
+			 msg->reason);
 }
 
 /* S3: only an explicit success settles, and then whoever reports it. */
-static void on_result_locked(struct vcs_cluster *cluster, u32 from,
-			     const struct vcs_record *record)
+static void receive_fence_result_locked(struct vcs_cluster *cluster, u32 from,
+					const struct vcs_msg *msg)
 {
-	struct vcs_fence_table *table = &cluster->fences->table;
-	bool success = record->result == VCS_FENCE_SUCCESS, news;
+	struct vcs_fence_list *list = &cluster->fences->list;
+	bool success = msg->result == VCS_FENCE_SUCCESS, changed;
 
 	if (success)
-		news = vcs_fence_table_settle(table, record->nodeid,
-					      record->incarnation,
-					      record->method);
-	else if (record->result == VCS_FENCE_STORAGE)
-		news = vcs_fence_table_cut(table, record->nodeid,
-					   record->incarnation, record->turn,
-					   record->method);
+		changed = vcs_fence_list_complete(list, msg->nodeid,
+						  msg->incarnation,
+						  msg->method);
+	else if (msg->result == VCS_FENCE_STORAGE)
+		changed = vcs_fence_list_storage_fenced(list, msg->nodeid,
+							msg->incarnation, msg->attempt,
+							msg->method);
 	else
-		news = vcs_fence_table_fail(table, record->nodeid,
-					    record->incarnation, record->turn);
-	if (news)
-		vcs_log(cluster, VCS_LOG_FENCE_RESULT, record->nodeid,
-			record->incarnation, "node %u %s: %s", from,
-			vcs_fence_result_text(record->result), record->reason);
+		changed = vcs_fence_list_fail(list, msg->nodeid,
+					      msg->incarnation, msg->attempt);
+	if (changed)
+		vcs_log(cluster, VCS_LOG_FENCE_RESULT, msg->nodeid,
+			msg->incarnation, "node %u %s: %s", from,
+			vcs_fence_result_text(msg->result), msg->reason);
 }
 
-static void on_overdue_locked(struct vcs_cluster *cluster, u32 from,
-			      const struct vcs_record *record)
+static void receive_fence_timeout_locked(struct vcs_cluster *cluster, u32 from,
+					 const struct vcs_msg *msg)
 {
-	if (vcs_fence_table_fail(&cluster->fences->table, record->nodeid,
-				 record->incarnation, record->turn))
-		vcs_log(cluster, VCS_LOG_FENCE_RESULT, record->nodeid,
-			record->incarnation,
+	if (vcs_fence_list_fail(&cluster->fences->list, msg->nodeid,
+				msg->incarnation, msg->attempt))
+		vcs_log(cluster, VCS_LOG_FENCE_RESULT, msg->nodeid,
+			msg->incarnation,
 			"the time of its actor is over, says node %u", from);
 }
 
-static void on_confirm_locked(struct vcs_cluster *cluster, u32 from,
-			      const struct vcs_record *record)
+static void receive_fence_confirm_locked(struct vcs_cluster *cluster, u32 from,
+					 const struct vcs_msg *msg)
 {
-	if (vcs_fence_table_settle(&cluster->fences->table, record->nodeid,
-				   record->incarnation, "confirmed"))
-		vcs_log(cluster, VCS_LOG_FENCE_RESULT, record->nodeid,
-			record->incarnation,
+	if (vcs_fence_list_complete(&cluster->fences->list, msg->nodeid,
+				    msg->incarnation, "confirmed"))
+		vcs_log(cluster, VCS_LOG_FENCE_RESULT, msg->nodeid,
+			msg->incarnation,
 			"confirmed by an administrator of node %u", from);
 }
 
-static int deliver_locked(struct vcs_cluster *cluster, u32 from,
-			  const struct vcs_record *record)
+static int fence_deliver_locked(struct vcs_cluster *cluster, u32 from,
+				const struct vcs_msg *msg)
 {
-	struct vcs_fence_table *table = &cluster->fences->table;
+	struct vcs_fence_list *list = &cluster->fences->list;
 
-	switch (record->kind) {
-	case VCS_RECORD_FENCE_REQUEST:
-		on_request_locked(cluster, from, record);
+	switch (msg->type) {
+	case VCS_MSG_FENCE_REQUEST:
+		receive_fence_request_locked(cluster, from, msg);
 		break;
-	case VCS_RECORD_FENCE_ABLE:
-		vcs_fence_table_able(table, from, record->able);
+	case VCS_MSG_FENCE_CAPABLE:
+		vcs_fence_list_set_capable(list, from, msg->capable);
 		break;
-	case VCS_RECORD_FENCE_BEGIN:
-		vcs_fence_table_begin(table, record->nodeid,
-				      record->incarnation, record->turn, from,
-				      record->time_ms);
+	case VCS_MSG_FENCE_BEGIN:
+		vcs_fence_list_claim(list, msg->nodeid,
+				     msg->incarnation, msg->attempt, from,
+				     msg->time_ms);
 		break;
-	case VCS_RECORD_FENCE_RESULT:
-		on_result_locked(cluster, from, record);
+	case VCS_MSG_FENCE_RESULT:
+		receive_fence_result_locked(cluster, from, msg);
 		break;
-	case VCS_RECORD_FENCE_OVERDUE:
-		on_overdue_locked(cluster, from, record);
+	case VCS_MSG_FENCE_TIMEOUT:
+		receive_fence_timeout_locked(cluster, from, msg);
 		break;
-	case VCS_RECORD_FENCE_CONFIRM:
-		on_confirm_locked(cluster, from, record);
+	case VCS_MSG_FENCE_CONFIRM:
+		receive_fence_confirm_locked(cluster, from, msg);
 		break;
-	case VCS_RECORD_FENCE_LEASE:
-		count_lease_locked(cluster->fences, record->nodeid, record->incarnation,
-				   record->time_ms);
+	case VCS_MSG_FENCE_LEASE:
+		fence_start_lease_timer_locked(cluster->fences, msg->nodeid, msg->incarnation,
+					       msg->time_ms);
 		break;
-	case VCS_RECORD_FENCE_ALIVE:
-		vcs_fence_alive_record_locked(cluster, from, record);
+	case VCS_MSG_FENCE_ALIVE:
+		vcs_fence_receive_alive_locked(cluster, from, msg);
 		return 0;
 	default:
 		return 0;
 	}
 	/* The sender looks for what became of it, even if nothing has changed. */
-	publish_locked(cluster);
+	fence_notify_changes_locked(cluster);
 	return 0;
 }
 
-static int send_able_locked(struct vcs_cluster *cluster, u64 generation,
-			    u32 index)
+static int sync_send_capable_locked(struct vcs_cluster *cluster, u64 generation,
+				    u32 index)
 {
-	const struct vcs_fence_table *table = &cluster->fences->table;
-	struct vcs_record record = {
-		.kind = VCS_RECORD_SYNC_ABLE,
+	const struct vcs_fence_list *list = &cluster->fences->list;
+	struct vcs_msg msg = {
+		.type = VCS_MSG_SYNC_CAPABLE,
 		.generation = generation,
-		.nodeid = table->view->members[index].nodeid,
+		.nodeid = list->view->members[index].nodeid,
 	};
 
-	return test_bit(index, table->able) ?
-	       vcs_outbox_send_locked(cluster, &record) : 0;
+	return test_bit(index, list->capable) ?
+	       vcs_outbox_send_locked(cluster, &msg) : 0;
 }
 
-static int send_entry_locked(struct vcs_cluster *cluster, u64 generation,
-			     const struct vcs_fence_entry *entry)
+static int sync_send_entry_locked(struct vcs_cluster *cluster, u64 generation,
+				  const struct vcs_fence_entry *entry)
 {
-	struct vcs_record record = {
-		.kind = VCS_RECORD_SYNC_FENCE,
+	struct vcs_msg msg = {
+		.type = VCS_MSG_SYNC_FENCE,
 		.generation = generation,
 		.nodeid = entry->nodeid,
 		.incarnation = entry->incarnation,
 		.order = entry->order,
 		.state = entry->state,
-		.flags = entry->storage_cut ? VCS_STORAGE_CUT : 0,
-		.turn = entry->turn,
+		.flags = entry->storage_fenced ? VCS_SYNC_STORAGE_FENCED : 0,
+		.attempt = entry->attempt,
 		.failures = entry->failures,
 		.time_ms = entry->time_ms,
 		.actor = entry->actor,
@@ -333,74 +335,74 @@ static int send_entry_locked(struct vcs_cluster *cluster, u64 generation,
 		.last_actor = entry->last_actor,
 	};
 
-	strscpy(record.method, entry->method, sizeof(record.method));
-	strscpy(record.reason, entry->reason, sizeof(record.reason));
-	return vcs_outbox_send_locked(cluster, &record);
+	strscpy(msg.method, entry->method, sizeof(msg.method));
+	strscpy(msg.reason, entry->reason, sizeof(msg.reason));
+	return vcs_outbox_send_locked(cluster, &msg);
 }
 
 /* SYNC_ABLE comes first: after an entry it could change whose turn it is. */
-static int send_locked(struct vcs_cluster *cluster, u64 generation,
-		       u32 *cursor)
+static int fence_sync_send_locked(struct vcs_cluster *cluster, u64 generation,
+				  u32 *cursor)
 {
-	const struct vcs_fence_table *table = &cluster->fences->table;
-	u32 able = table->view->nr_members;
+	const struct vcs_fence_list *list = &cluster->fences->list;
+	u32 capable = list->view->nr_members;
 	int err;
 
-	for (; *cursor < able + table->nr; (*cursor)++) {
-		if (*cursor < able)
-			err = send_able_locked(cluster, generation, *cursor);
+	for (; *cursor < capable + list->nr; (*cursor)++) {
+		if (*cursor < capable)
+			err = sync_send_capable_locked(cluster, generation, *cursor);
 		else
-			err = send_entry_locked(cluster, generation,
-						table->entries + *cursor - able);
+			err = sync_send_entry_locked(cluster, generation,
+						     list->entries + *cursor - capable);
 		if (err)
 			return err;
 	}
 	return 0;
 }
 
-static void take_locked(struct vcs_cluster *cluster,
-			const struct vcs_record *record)
+static void fence_sync_apply_locked(struct vcs_cluster *cluster,
+				    const struct vcs_msg *msg)
 {
-	struct vcs_fence_table *table = &cluster->fences->table;
+	struct vcs_fence_list *list = &cluster->fences->list;
 	struct vcs_fence_entry entry = {
-		.nodeid = record->nodeid,
-		.incarnation = record->incarnation,
-		.order = record->order,
-		.state = record->state,
-		.storage_cut = record->flags & VCS_STORAGE_CUT,
-		.turn = record->turn,
-		.failures = record->failures,
-		.time_ms = record->time_ms,
-		.actor = record->actor,
-		.actor_incarnation = record->actor_incarnation,
-		.last_actor = record->last_actor,
+		.nodeid = msg->nodeid,
+		.incarnation = msg->incarnation,
+		.order = msg->order,
+		.state = msg->state,
+		.storage_fenced = msg->flags & VCS_SYNC_STORAGE_FENCED,
+		.attempt = msg->attempt,
+		.failures = msg->failures,
+		.time_ms = msg->time_ms,
+		.actor = msg->actor,
+		.actor_incarnation = msg->actor_incarnation,
+		.last_actor = msg->last_actor,
 	};
 
-	if (record->kind == VCS_RECORD_SYNC_ABLE) {
-		vcs_fence_table_able(table, record->nodeid, true);
+	if (msg->type == VCS_MSG_SYNC_CAPABLE) {
+		vcs_fence_list_set_capable(list, msg->nodeid, true);
 		return;
 	}
-	strscpy(entry.method, record->method, sizeof(entry.method));
-	strscpy(entry.reason, record->reason, sizeof(entry.reason));
-	if (!vcs_fence_table_take(table, &entry))
-		lose_locked(cluster, "too many");
-	publish_locked(cluster);
+	strscpy(entry.method, msg->method, sizeof(entry.method));
+	strscpy(entry.reason, msg->reason, sizeof(entry.reason));
+	if (!vcs_fence_list_import(list, &entry))
+		fence_set_lost_locked(cluster, "too many");
+	fence_notify_changes_locked(cluster);
 }
 
-static const struct vcs_record_owner fence_records = {
-	.kinds = BIT_ULL(VCS_RECORD_FENCE_REQUEST) |
-		 BIT_ULL(VCS_RECORD_FENCE_ABLE) |
-		 BIT_ULL(VCS_RECORD_FENCE_BEGIN) |
-		 BIT_ULL(VCS_RECORD_FENCE_RESULT) |
-		 BIT_ULL(VCS_RECORD_FENCE_OVERDUE) |
-		 BIT_ULL(VCS_RECORD_FENCE_CONFIRM) |
-		 BIT_ULL(VCS_RECORD_FENCE_ALIVE) |
-		 BIT_ULL(VCS_RECORD_FENCE_LEASE) |
-		 BIT_ULL(VCS_RECORD_SYNC_ABLE) | BIT_ULL(VCS_RECORD_SYNC_FENCE),
-	.deliver_locked = deliver_locked,
-	.send_locked = send_locked,
-	.take_locked = take_locked,
-	.lose_locked = lose_locked,
+static const struct vcs_msg_handler fence_msg_handler = {
+	.types = BIT_ULL(VCS_MSG_FENCE_REQUEST) |
+		 BIT_ULL(VCS_MSG_FENCE_CAPABLE) |
+		 BIT_ULL(VCS_MSG_FENCE_BEGIN) |
+		 BIT_ULL(VCS_MSG_FENCE_RESULT) |
+		 BIT_ULL(VCS_MSG_FENCE_TIMEOUT) |
+		 BIT_ULL(VCS_MSG_FENCE_CONFIRM) |
+		 BIT_ULL(VCS_MSG_FENCE_ALIVE) |
+		 BIT_ULL(VCS_MSG_FENCE_LEASE) |
+		 BIT_ULL(VCS_MSG_SYNC_CAPABLE) | BIT_ULL(VCS_MSG_SYNC_FENCE),
+	.deliver_locked = fence_deliver_locked,
+	.sync_send_locked = fence_sync_send_locked,
+	.sync_apply_locked = fence_sync_apply_locked,
+	.set_lost_locked = fence_set_lost_locked,
 	.is_lost_locked = vcs_fence_overflow_locked,
 };
 
@@ -410,80 +412,80 @@ int vcs_fence_setup(struct vcs_cluster *cluster)
 
 	if (!fencing)
 		return -ENOMEM;
-	fencing->table.capacity = VCS_FENCE_CAPACITY;
-	fencing->table.entries = kvcalloc(VCS_FENCE_CAPACITY,
-					  sizeof(*fencing->table.entries),
-					  GFP_KERNEL);
-	if (!fencing->table.entries) {
+	fencing->list.capacity = VCS_FENCE_CAPACITY;
+	fencing->list.entries = kvcalloc(VCS_FENCE_CAPACITY,
+					 sizeof(*fencing->list.entries),
+					 GFP_KERNEL);
+	if (!fencing->list.entries) {
 		kvfree(fencing);
 		return -ENOMEM;
 	}
 	fencing->cluster = cluster;
 	init_waitqueue_head(&fencing->waiters);
-	vcs_fence_duties_init(fencing);
-	vcs_fence_removals_init(fencing);
+	vcs_fence_actor_init(fencing);
+	vcs_prequorum_init(fencing);
 	cluster->fences = fencing;
-	vcs_record_own(cluster, &fence_records);
-	vcs_subsys_add(cluster, &fence_part);
+	vcs_msg_register_handler(cluster, &fence_msg_handler);
+	vcs_subsys_add(cluster, &fence_subsys);
 	return 0;
 }
 
 void vcs_fence_shutdown(struct vcs_cluster *cluster)
 {
 	struct vcs_fencing *fencing = cluster->fences;
-	struct vcs_fence_removal *removal;
+	struct vcs_prequorum *pq;
 	u32 i;
 
 	mutex_lock(&cluster->lock);
 	fencing->stopped = true;
 	WRITE_ONCE(fencing->events, fencing->events + 1);
-	for (i = 0; i < VCS_FENCE_DUTIES; i++)
-		vcs_fence_job_stop_locked(&fencing->duties[i].job);
-	vcs_fence_for_each_removal(removal, fencing)
-		vcs_fence_job_stop_locked(&removal->job);
+	for (i = 0; i < VCS_FENCE_OPS_MAX; i++)
+		vcs_fence_job_stop_locked(&fencing->ops[i].job);
+	vcs_prequorum_for_each(pq, fencing)
+		vcs_fence_job_stop_locked(&pq->job);
 	mutex_unlock(&cluster->lock);
 
 	wake_up_all(&fencing->waiters);
 	cancel_delayed_work_sync(&fencing->actor);
 	cancel_delayed_work_sync(&fencing->expiry);
-	for (i = 0; i < VCS_FENCE_DUTIES; i++)
-		vcs_fence_job_stop(&fencing->duties[i].job);
-	vcs_fence_for_each_removal(removal, fencing)
-		vcs_fence_job_stop(&removal->job);
+	for (i = 0; i < VCS_FENCE_OPS_MAX; i++)
+		vcs_fence_job_stop(&fencing->ops[i].job);
+	vcs_prequorum_for_each(pq, fencing)
+		vcs_fence_job_stop(&pq->job);
 }
 
-struct vcs_fence_table *vcs_fence_table_locked(struct vcs_cluster *cluster)
+struct vcs_fence_list *vcs_fence_list_locked(struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&cluster->lock);
-	return &cluster->fences->table;
+	return &cluster->fences->list;
 }
 
 /* What this node does not know yet is not settled. */
-bool vcs_fence_settled_locked(struct vcs_cluster *cluster, u32 nodeid,
-			      u64 incarnation)
+bool vcs_fence_complete_locked(struct vcs_cluster *cluster, u32 nodeid,
+			       u64 incarnation)
 {
 	lockdep_assert_held(&cluster->lock);
 	return vcs_sync_done_locked(cluster) &&
-	       vcs_fence_table_settled(&cluster->fences->table, nodeid,
-				       incarnation, false);
+	       vcs_fence_list_is_complete(&cluster->fences->list, nodeid,
+					  incarnation, false);
 }
 
-void vcs_fence_insist_locked(struct vcs_cluster *cluster,
-			     struct vcs_fence_entry *entry)
+void vcs_fence_escalate_locked(struct vcs_cluster *cluster,
+			       struct vcs_fence_entry *entry)
 {
 	lockdep_assert_held(&cluster->lock);
 	vcs_log(cluster, VCS_LOG_FENCE_REQUEST, entry->nodeid,
 		entry->incarnation,
 		"it is cut off from its storage, and that is not enough: it has to be off");
-	vcs_fence_table_reopen(&cluster->fences->table, entry);
-	publish_locked(cluster);
+	vcs_fence_list_reopen(&cluster->fences->list, entry);
+	fence_notify_changes_locked(cluster);
 }
 
-static bool own_attempt_locked(struct vcs_fencing *fencing, u32 nodeid)
+static bool local_fence_active_locked(struct vcs_fencing *fencing, u32 nodeid)
 {
-	return vcs_fence_duty_busy(fencing, nodeid) ||
-	       vcs_fence_removal_busy(fencing, nodeid) ||
-	       vcs_fence_removal_cut(fencing, nodeid);
+	return vcs_fence_op_busy(fencing, nodeid) ||
+	       vcs_prequorum_busy(fencing, nodeid) ||
+	       vcs_prequorum_find_storage_fenced(fencing, nodeid);
 }
 
 /*
@@ -495,11 +497,11 @@ bool vcs_fence_pending_locked(struct vcs_cluster *cluster, u32 nodeid)
 	struct vcs_fencing *fencing = cluster->fences;
 
 	lockdep_assert_held(&cluster->lock);
-	if (vcs_view_locked(cluster) && !vcs_sync_whole_locked(cluster))
+	if (vcs_view_locked(cluster) && !vcs_sync_have_state_locked(cluster))
 		return true;
-	return fencing->table.overflow ||
-	       vcs_fence_table_latest(&fencing->table, nodeid) ||
-	       own_attempt_locked(fencing, nodeid);
+	return fencing->list.overflow ||
+	       vcs_fence_list_last_pending(&fencing->list, nodeid) ||
+	       local_fence_active_locked(fencing, nodeid);
 }
 
 /* Was this node told that its view may not act? */
@@ -519,42 +521,42 @@ bool vcs_fence_active_locked(struct vcs_cluster *cluster, u32 nodeid)
 	struct vcs_fencing *fencing = cluster->fences;
 
 	lockdep_assert_held(&cluster->lock);
-	if (own_attempt_locked(fencing, nodeid))
+	if (local_fence_active_locked(fencing, nodeid))
 		return true;
 	if (!vcs_view_locked(cluster) || quorum_lost_locked(cluster))
 		return false;
-	return !vcs_sync_whole_locked(cluster) ||
-	       vcs_fence_table_begun(&fencing->table, nodeid);
+	return !vcs_sync_have_state_locked(cluster) ||
+	       vcs_fence_list_is_claimed(&fencing->list, nodeid);
 }
 
 int vcs_fence_info_locked(struct vcs_cluster *cluster, u32 index,
 			  struct vcs_fence_info *info)
 {
 	struct vcs_fencing *fencing = cluster->fences;
-	const struct vcs_fence_entry *entry = fencing->table.entries + index;
-	struct vcs_fence_duty *duty;
+	const struct vcs_fence_entry *entry = fencing->list.entries + index;
+	struct vcs_fence_op *op;
 
 	lockdep_assert_held(&cluster->lock);
 	memset(info, 0, sizeof(*info));
-	if (index >= fencing->table.nr)
+	if (index >= fencing->list.nr)
 		return -ENOENT;
 	info->nodeid = entry->nodeid;
 	info->incarnation = entry->incarnation;
-	info->state = shown_state(entry);
+	info->state = fence_entry_public_state(entry);
 	info->actor = entry->actor;
-	info->tries = entry->local.tries;
+	info->attempts = entry->local.attempts;
 	/* However many turns were over meanwhile. */
 	info->since_ms = vcs_fence_now_ms() -
 			 (entry->state == VCS_FENCE_FENCED ?
-			  entry->local.since_ms : entry->local.needed_ms);
+			  entry->local.since_ms : entry->local.pending_since_ms);
 	strscpy(info->reason, entry->reason, sizeof(info->reason));
 	strscpy(info->method, entry->method, sizeof(info->method));
-	duty = vcs_fence_duty_find(fencing, entry->nodeid, entry->incarnation);
-	if (duty && duty->job.busy) {
-		info->tries += duty->job.tries;
-		info->request = duty->job.request.id;
-		info->left_ms = vcs_fence_job_left_ms(&duty->job);
-		strscpy(info->method, duty->job.method_name,
+	op = vcs_fence_op_find(fencing, entry->nodeid, entry->incarnation);
+	if (op && op->job.busy) {
+		info->attempts += op->job.attempts;
+		info->request = op->job.request.id;
+		info->left_ms = vcs_fence_job_left_ms(&op->job);
+		strscpy(info->method, op->job.method_name,
 			sizeof(info->method));
 	}
 	return 0;
@@ -568,24 +570,24 @@ int vcs_fence_show_locked(struct vcs_cluster *cluster, u32 index,
 			  struct vcs_fence_info *info)
 {
 	struct vcs_fencing *fencing = cluster->fences;
-	struct vcs_fence_removal *removal;
+	struct vcs_prequorum *pq;
 
 	if (!vcs_fence_info_locked(cluster, index, info)) {
-		removal = vcs_fence_removal_find_locked(fencing, info->nodeid,
-							info->incarnation);
-		if (removal && !info->request)
-			vcs_fence_removal_info_locked(removal, info);
+		pq = vcs_prequorum_find_locked(fencing, info->nodeid,
+					       info->incarnation);
+		if (pq && !info->request)
+			vcs_prequorum_info_locked(pq, info);
 		return 0;
 	}
-	index -= fencing->table.nr;
-	vcs_fence_for_each_removal(removal, fencing) {
-		if (!vcs_fence_removal_find_locked(fencing, removal->nodeid,
-						   removal->incarnation) ||
-		    vcs_fence_table_find(&fencing->table, removal->nodeid,
-					 removal->incarnation) ||
+	index -= fencing->list.nr;
+	vcs_prequorum_for_each(pq, fencing) {
+		if (!vcs_prequorum_find_locked(fencing, pq->nodeid,
+					       pq->incarnation) ||
+		    vcs_fence_list_find(&fencing->list, pq->nodeid,
+					pq->incarnation) ||
 		    index--)
 			continue;
-		vcs_fence_removal_info_locked(removal, info);
+		vcs_prequorum_info_locked(pq, info);
 		return 0;
 	}
 	return -ENOENT;

@@ -11,7 +11,7 @@
 
 #include "core/cluster.h"
 
-struct vcs_fence_table;		/* table.h */
+struct vcs_fence_list;		/* table.h */
 struct vcs_fence_entry;
 
 /* Before anybody sees the cluster; after vcs_sync_setup(). 0 or -ENOMEM. */
@@ -21,23 +21,23 @@ void vcs_fence_shutdown(struct vcs_cluster *cluster);
 
 /*
  * A view was published. Each node that departed, and not cleanly, must be
- * fenced if it held state: @holders says which, by index in update->departed. The nodes that
+ * fenced if it held state: @stateful says which, by index in update->departed. The nodes that
  * the view lists as fenced are settled. To be called
  * before the listeners see the view, because an incarnation that is not in the
  * table counts as one that needs no fence. Needs no memory.
  */
-void vcs_fence_view_locked(struct vcs_cluster *cluster,
-			   const struct vcs_view *new,
-			   const struct vcs_view_update *update,
-			   const unsigned long *holders);
+void vcs_fence_new_view_locked(struct vcs_cluster *cluster,
+			       const struct vcs_view *new,
+			       const struct vcs_view_update *update,
+			       const unsigned long *stateful);
 
-struct vcs_fence_table *vcs_fence_table_locked(struct vcs_cluster *cluster);
+struct vcs_fence_list *vcs_fence_list_locked(struct vcs_cluster *cluster);
 /* An entry was settled by a fence of the storage alone, and that is not enough. */
-void vcs_fence_insist_locked(struct vcs_cluster *cluster,
-			     struct vcs_fence_entry *entry);
+void vcs_fence_escalate_locked(struct vcs_cluster *cluster,
+			       struct vcs_fence_entry *entry);
 /* S3, S4: is this incarnation, and each before it, off or never in need of it? */
-bool vcs_fence_settled_locked(struct vcs_cluster *cluster, u32 nodeid,
-			      u64 incarnation);
+bool vcs_fence_complete_locked(struct vcs_cluster *cluster, u32 nodeid,
+			       u64 incarnation);
 /* Is it not known what must be fenced? Then no gate opens until a cluster forms anew. */
 bool vcs_fence_overflow_locked(struct vcs_cluster *cluster);
 /*
@@ -58,7 +58,7 @@ struct vcs_fence_info {
 	u32 left_ms;		/* for this node's attempt under way; 0 none */
 	u32 nodeid;
 	u32 actor;		/* whose turn it is; 0: nobody can fence it */
-	u32 tries;		/* attempts made by this node */
+	u32 attempts;		/* attempts made by this node */
 	enum vcs_fence_state state;
 	char method[VCS_NAME_MAX + 1];
 	char reason[VCS_REASON_MAX + 1];

@@ -35,23 +35,23 @@ static u64 new_request_id(void)
 	return atomic64_inc_return(&last);
 }
 
-static bool wanted_locked(struct vcs_fence_job *job)
+static bool job_wanted_locked(struct vcs_fence_job *job)
 {
 	return !job->stopped && job->ops->wanted_locked(job);
 }
 
-static bool still_wanted(struct vcs_fence_job *job)
+static bool job_still_wanted(struct vcs_fence_job *job)
 {
 	bool wanted;
 
 	mutex_lock(&job->cluster->lock);
-	wanted = wanted_locked(job);
+	wanted = job_wanted_locked(job);
 	mutex_unlock(&job->cluster->lock);
 	return wanted;
 }
 
-static void note(struct vcs_fence_job *job, enum vcs_fence_result result,
-		 const char *text)
+static void job_record_result(struct vcs_fence_job *job, enum vcs_fence_result result,
+			      const char *text)
 {
 	struct vcs_cluster *cluster = job->cluster;
 
@@ -61,7 +61,7 @@ static void note(struct vcs_fence_job *job, enum vcs_fence_result result,
 		job->result = result;
 		strscpy(job->text, text, sizeof(job->text));
 	}
-	job->cut_is_enough = result == VCS_FENCE_STORAGE && !job->request.need_power_off;
+	job->storage_fence_suffices = result == VCS_FENCE_STORAGE && !job->request.need_power_off;
 	mutex_unlock(&cluster->lock);
 
 	trace_vcs_fence(cluster->name, job->nodeid, job->incarnation,
@@ -74,68 +74,68 @@ static void note(struct vcs_fence_job *job, enum vcs_fence_result result,
 }
 
 /* No answer is taken from now on; true if one was there already. */
-static bool close_attempt(struct vcs_fence_job *job)
+static bool job_close_reply(struct vcs_fence_job *job)
 {
-	bool answered;
+	bool replied;
 
 	spin_lock_irq(&job->lock);
-	job->open = false;
-	answered = job->answered;
+	job->accepts_reply = false;
+	replied = job->replied;
 	spin_unlock_irq(&job->lock);
-	return answered;
+	return replied;
 }
 
-static bool is_answered(struct vcs_fence_job *job)
+static bool job_has_reply(struct vcs_fence_job *job)
 {
-	bool answered;
+	bool replied;
 
 	spin_lock_irq(&job->lock);
-	answered = job->answered;
+	replied = job->replied;
 	spin_unlock_irq(&job->lock);
-	return answered;
+	return replied;
 }
 
-static void end_attempt(struct vcs_fence_job *job, const char *why)
+static void job_end_method(struct vcs_fence_job *job, const char *reason)
 {
 	struct vcs_fence_method *method = job->method;
 
 	/* An answer before cancel() returns counts: its sender is told so. */
-	if (!is_answered(job))
+	if (!job_has_reply(job))
 		method->cancel(&job->request);
-	if (close_attempt(job))
-		note(job, job->answer, job->answer_text);
+	if (job_close_reply(job))
+		job_record_result(job, job->reply, job->reply_text);
 	else
-		note(job, VCS_FENCE_UNKNOWN, why);
+		job_record_result(job, VCS_FENCE_UNKNOWN, reason);
 	job->method = NULL;
 	vcs_fence_method_put(method);
 }
 
 /* Jiffies until the time of the attempt is over; 0 also when it was answered. */
-static unsigned long attempt_left(struct vcs_fence_job *job)
+static unsigned long job_method_jiffies_left(struct vcs_fence_job *job)
 {
 	long left = 0;
 
 	spin_lock_irq(&job->lock);
-	if (job->open && !job->answered)
+	if (job->accepts_reply && !job->replied)
 		left = job->deadline - jiffies;
 	spin_unlock_irq(&job->lock);
 	return max(left, 0L);
 }
 
 /* True when no attempt is under way any more. */
-static bool attempt_over(struct vcs_fence_job *job)
+static bool job_poll_method(struct vcs_fence_job *job)
 {
 	unsigned long left;
 
 	if (!job->method)
 		return true;
-	left = attempt_left(job);
+	left = job_method_jiffies_left(job);
 	if (!left) {
-		end_attempt(job, "no answer yet, goes on and tries again");
+		job_end_method(job, "no answer yet, goes on and tries again");
 		return true;
 	}
-	if (!still_wanted(job)) {
-		end_attempt(job, "no longer wanted");
+	if (!job_still_wanted(job)) {
+		job_end_method(job, "no longer wanted");
 		return true;
 	}
 	/* Not mod_: an answer may just have queued it for now. */
@@ -143,13 +143,13 @@ static bool attempt_over(struct vcs_fence_job *job)
 	return false;
 }
 
-static u32 attempt_ms(const struct vcs_cluster *cluster)
+static u32 method_timeout_ms(const struct vcs_cluster *cluster)
 {
 	return max_t(u32, cluster->options.fence_timeout_ms, TIMEOUT_MIN_MS);
 }
 
 /* Picks the next method; false when the job is over. */
-static bool next_attempt_locked(struct vcs_fence_job *job)
+static bool job_select_method_locked(struct vcs_fence_job *job)
 {
 	const struct vcs_options *options = &job->cluster->options;
 	struct vcs_fence_request *request = &job->request;
@@ -157,17 +157,17 @@ static bool next_attempt_locked(struct vcs_fence_job *job)
 	if (job->postponed) {
 		job->postponed = false;
 		job->next_method--;
-		job->tries--;
+		job->attempts--;
 	}
-	if (job->result == VCS_FENCE_SUCCESS || job->cut_is_enough ||
-	    job->next_method >= options->nr_methods || !wanted_locked(job) ||
+	if (job->result == VCS_FENCE_SUCCESS || job->storage_fence_suffices ||
+	    job->next_method >= options->nr_methods || !job_wanted_locked(job) ||
 	    !job->ops->may_begin_locked(job))
 		return false;
 	strscpy(job->method_name, options->methods[job->next_method++],
 		sizeof(job->method_name));
-	job->tries++;
+	job->attempts++;
 	request->id = new_request_id();
-	request->timeout_ms = attempt_ms(job->cluster);
+	request->timeout_ms = method_timeout_ms(job->cluster);
 	return true;
 }
 
@@ -175,8 +175,8 @@ static bool next_attempt_locked(struct vcs_fence_job *job)
  * The target may be fencing this node, and has a head start. A method without
  * @waits cannot wait by itself, and begins later.
  */
-static bool postpone(struct vcs_fence_job *job,
-		     const struct vcs_fence_method *method)
+static bool job_apply_fence_delay(struct vcs_fence_job *job,
+				  const struct vcs_fence_method *method)
 {
 	u64 now = vcs_fence_now_ms();
 	u32 delay = job->not_before_ms > now ? job->not_before_ms - now : 0;
@@ -190,7 +190,7 @@ static bool postpone(struct vcs_fence_job *job,
 }
 
 /* True if the method is at it, or will be; false if this attempt was nothing. */
-static bool begin_attempt(struct vcs_fence_job *job)
+static bool job_begin_method(struct vcs_fence_job *job)
 {
 	struct vcs_fence_method *method;
 	int err;
@@ -201,26 +201,27 @@ static bool begin_attempt(struct vcs_fence_job *job)
 	 */
 	method = vcs_fence_method_find(job->method_name, false);
 	if (!method) {
-		note(job, VCS_FENCE_UNKNOWN, "there is no such method");
+		job_record_result(job, VCS_FENCE_UNKNOWN, "there is no such method");
 		return false;
 	}
-	if (postpone(job, method)) {
+	if (job_apply_fence_delay(job, method)) {
 		vcs_fence_method_put(method);
 		return true;
 	}
-	job->request.need_power_off = job->off && !(job->duel && method->resolves_race);
+	job->request.need_power_off = job->need_power_off &&
+				      !(job->fence_race && method->resolves_race);
 	spin_lock_irq(&job->lock);
-	job->open = true;
-	job->answered = false;
+	job->accepts_reply = true;
+	job->replied = false;
 	job->deadline = jiffies;
 	spin_unlock_irq(&job->lock);
 
 	err = method->begin(&job->request);
 	if (err) {
-		close_attempt(job);
+		job_close_reply(job);
 		vcs_fence_method_put(method);
-		note(job, VCS_FENCE_UNKNOWN,
-		     err == -ESRCH ? "no agent" : "the method refused");
+		job_record_result(job, VCS_FENCE_UNKNOWN,
+				  err == -ESRCH ? "no agent" : "the method refused");
 		return false;
 	}
 	job->method = method;
@@ -232,23 +233,23 @@ static bool begin_attempt(struct vcs_fence_job *job)
 }
 
 /* True while there is something to try at once. */
-static bool proceed(struct vcs_fence_job *job)
+static bool job_try_next_method(struct vcs_fence_job *job)
 {
 	struct vcs_cluster *cluster = job->cluster;
-	bool go, over = false;
+	bool selected, done = false;
 
 	mutex_lock(&cluster->lock);
-	go = job->busy && next_attempt_locked(job);
-	if (job->busy && !go) {
+	selected = job->busy && job_select_method_locked(job);
+	if (job->busy && !selected) {
 		job->busy = false;
-		over = !job->stopped;
-		if (over)
-			job->ops->over_locked(job);
+		done = !job->stopped;
+		if (done)
+			job->ops->done_locked(job);
 	}
 	mutex_unlock(&cluster->lock);
-	if (over && job->ops->after)
-		job->ops->after(job);
-	return go && !begin_attempt(job);
+	if (done && job->ops->post_done)
+		job->ops->post_done(job);
+	return selected && !job_begin_method(job);
 }
 
 static void job_work(struct work_struct *work)
@@ -257,8 +258,8 @@ static void job_work(struct work_struct *work)
 						 struct vcs_fence_job, work);
 	unsigned int noio = memalloc_noio_save();
 
-	if (attempt_over(job))
-		while (proceed(job))
+	if (job_poll_method(job))
+		while (job_try_next_method(job))
 			cond_resched();
 	memalloc_noio_restore(noio);
 }
@@ -275,7 +276,7 @@ void vcs_fence_job_init(struct vcs_fence_job *job, struct vcs_cluster *cluster,
 }
 
 void vcs_fence_job_start_locked(struct vcs_fence_job *job, u32 nodeid,
-				u64 incarnation, bool off, const char *reason)
+				u64 incarnation, bool need_power_off, const char *reason)
 {
 	struct vcs_fence_request *request = &job->request;
 
@@ -284,9 +285,9 @@ void vcs_fence_job_start_locked(struct vcs_fence_job *job, u32 nodeid,
 	job->nodeid = nodeid;
 	job->incarnation = incarnation;
 	job->since_ms = vcs_fence_now_ms();
-	job->tries = 0;
+	job->attempts = 0;
 	job->next_method = 0;
-	job->cut_is_enough = false;
+	job->storage_fence_suffices = false;
 	job->result = VCS_FENCE_UNKNOWN;
 	job->method_name[0] = '\0';
 	strscpy(job->text, "no fence method is configured", sizeof(job->text));
@@ -294,12 +295,12 @@ void vcs_fence_job_start_locked(struct vcs_fence_job *job, u32 nodeid,
 	request->lease_ms = 0;
 	request->nodeid = nodeid;
 	request->incarnation = incarnation;
-	job->off = off;
+	job->need_power_off = need_power_off;
 	strscpy(request->reason, reason, sizeof(request->reason));
 	mod_delayed_work(vcs_fence_wq, &job->work, 0);
 }
 
-void vcs_fence_job_poke_locked(struct vcs_fence_job *job)
+void vcs_fence_job_kick_locked(struct vcs_fence_job *job)
 {
 	lockdep_assert_held(&job->cluster->lock);
 	if (job->busy && !job->stopped)
@@ -316,28 +317,28 @@ void vcs_fence_job_stop(struct vcs_fence_job *job)
 {
 	cancel_delayed_work_sync(&job->work);
 	/* An answer may have queued it again; none does so from here on. */
-	close_attempt(job);
+	job_close_reply(job);
 	cancel_delayed_work_sync(&job->work);
 	if (job->method)
-		end_attempt(job, "the cluster is over");
+		job_end_method(job, "the cluster is over");
 }
 
 u32 vcs_fence_job_left_ms(struct vcs_fence_job *job)
 {
-	return jiffies_to_msecs(attempt_left(job));
+	return jiffies_to_msecs(job_method_jiffies_left(job));
 }
 
-u32 vcs_fence_pass_ms(const struct vcs_cluster *cluster)
+u32 vcs_fence_job_max_ms(const struct vcs_cluster *cluster)
 {
-	return cluster->options.nr_methods * attempt_ms(cluster);
+	return cluster->options.nr_methods * method_timeout_ms(cluster);
 }
 
 u32 vcs_fence_job_time_ms(struct vcs_fence_job *job)
 {
-	u32 to_come = job->cluster->options.nr_methods - job->next_method;
+	u32 nr_remaining = job->cluster->options.nr_methods - job->next_method;
 
 	return vcs_fence_now_ms() - job->since_ms + vcs_fence_job_left_ms(job) +
-	       to_come * attempt_ms(job->cluster);
+	       nr_remaining * method_timeout_ms(job->cluster);
 }
 
 void vcs_fence_extend(struct vcs_fence_request *request, u32 timeout_ms)
@@ -378,13 +379,13 @@ void vcs_fence_done(struct vcs_fence_request *request,
 	unsigned long flags;
 
 	spin_lock_irqsave(&job->lock, flags);
-	if (job->open && !job->answered) {
-		job->answered = true;
-		job->answer = VCS_FENCE_UNKNOWN;
+	if (job->accepts_reply && !job->replied) {
+		job->replied = true;
+		job->reply = VCS_FENCE_UNKNOWN;
 		if (result > VCS_FENCE_UNKNOWN && result <= VCS_FENCE_STORAGE)
-			job->answer = result;
-		strscpy(job->answer_text, text ?: "",
-			sizeof(job->answer_text));
+			job->reply = result;
+		strscpy(job->reply_text, text ?: "",
+			sizeof(job->reply_text));
 		/* Under the lock, for vcs_fence_job_stop(). */
 		mod_delayed_work(vcs_fence_wq, &job->work, 0);
 	}

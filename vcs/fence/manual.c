@@ -13,7 +13,7 @@
 
 #include "manual.h"
 
-#define WAIT_MS	1000
+#define MANUAL_TIMEOUT_MS	1000
 
 static int manual_begin(struct vcs_fence_request *request)
 {
@@ -21,7 +21,7 @@ static int manual_begin(struct vcs_fence_request *request)
 		request->incarnation,
 		"make sure that it is off, then: vcsctl confirm %s %u",
 		vcs_cluster_name(request->cluster), request->nodeid);
-	request->timeout_ms = WAIT_MS;
+	request->timeout_ms = MANUAL_TIMEOUT_MS;
 	return 0;
 }
 

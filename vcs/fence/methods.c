@@ -10,7 +10,7 @@
 /* Apart from listeners: one that blocks may be waiting for a fence. */
 struct workqueue_struct *vcs_fence_wq;
 
-int vcs_fence_methods_start(void)
+int vcs_fence_methods_init(void)
 {
 	int err;
 
@@ -19,7 +19,7 @@ int vcs_fence_methods_start(void)
 				       WQ_HIGHPRI, 0);
 	if (!vcs_fence_wq)
 		return -ENOMEM;
-	err = vcs_fence_upcall_start();
+	err = vcs_fence_upcall_init();
 	if (err)
 		goto destroy_wq;
 	err = vcs_register_fence_method(&vcs_fence_upcall);
@@ -33,16 +33,16 @@ int vcs_fence_methods_start(void)
 unregister_upcall:
 	vcs_unregister_fence_method(&vcs_fence_upcall);
 stop_upcall:
-	vcs_fence_upcall_stop();
+	vcs_fence_upcall_exit();
 destroy_wq:
 	destroy_workqueue(vcs_fence_wq);
 	return err;
 }
 
-void vcs_fence_methods_stop(void)
+void vcs_fence_methods_exit(void)
 {
 	vcs_unregister_fence_method(&vcs_fence_manual);
 	vcs_unregister_fence_method(&vcs_fence_upcall);
-	vcs_fence_upcall_stop();
+	vcs_fence_upcall_exit();
 	destroy_workqueue(vcs_fence_wq);
 }

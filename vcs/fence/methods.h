@@ -3,7 +3,7 @@
 #ifndef _VCS_FENCE_METHODS_H
 #define _VCS_FENCE_METHODS_H
 
-int vcs_fence_methods_start(void);	/* 0 or a negative errno */
-void vcs_fence_methods_stop(void);	/* after all clusters */
+int vcs_fence_methods_init(void);	/* 0 or a negative errno */
+void vcs_fence_methods_exit(void);	/* after all clusters */
 
 #endif /* _VCS_FENCE_METHODS_H */

@@ -15,24 +15,24 @@
 #include "job.h"
 #include "table.h"
 
-#define VCS_FENCE_DUTIES	16	/* fences this node works on at a time */
-#define VCS_FENCE_REMOVALS	16
-#define VCS_FENCE_ASKS		32
+#define VCS_FENCE_OPS_MAX	16	/* fences this node works on at a time */
+#define VCS_PREQUORUM_MAX	16
+#define VCS_FENCE_REQUESTS_MAX	32
 
-enum vcs_duty_state {
-	VCS_DUTY_FREE,
-	VCS_DUTY_BEGINS,	/* FENCE_BEGIN to send, or not delivered yet */
-	VCS_DUTY_RUNS,		/* the job is at it */
-	VCS_DUTY_REPORTS,	/* FENCE_RESULT to send, or not delivered yet */
+enum vcs_fence_op_state {
+	VCS_FENCE_OP_FREE,
+	VCS_FENCE_OP_CLAIMING,	/* FENCE_BEGIN to send, or not delivered yet */
+	VCS_FENCE_OP_RUNNING,	/* the job is at it */
+	VCS_FENCE_OP_REPORTING,	/* FENCE_RESULT to send, or not delivered yet */
 };
 
 /* A turn of this node; actor.c. */
-struct vcs_fence_duty {
+struct vcs_fence_op {
 	struct vcs_fence_job job;
-	enum vcs_duty_state state;
+	enum vcs_fence_op_state state;
 	enum vcs_fence_result result;
 	u32 nodeid;
-	u32 turn;
+	u32 attempt;
 	u32 time_ms;		/* as told to the others */
 	u64 incarnation;
 	u64 sent_generation;	/* when the record was sent; 0 not yet */
@@ -41,27 +41,27 @@ struct vcs_fence_duty {
 };
 
 /* A fence that the provider needs before it can decide; removal.c. */
-struct vcs_fence_removal {
+struct vcs_prequorum {
 	struct vcs_fence_job job;
 	u32 nodeid;		/* 0: free */
 	u64 incarnation;	/* 0: every one before the call */
 	u64 generation;		/* it was asked for in this one, and ends with it */
 	u64 cookie;
-	bool asked;		/* an answer is due */
-	bool doubted;		/* spare the member if it is heard again */
+	bool reply_pending;	/* an answer is due */
+	bool cancel_if_alive;	/* spare the member if it is heard again */
 	const char *fenced_by;	/* how it was fenced already; NULL: the methods have to be asked */
-	enum vcs_fence_result answer;
-	bool cut;		/* that success was only a cut; until the member is removed */
+	enum vcs_fence_result reply;
+	bool storage_only;	/* that success was only a cut; until the member is removed */
 	u32 lease_ms;		/* of that cut */
-	u64 asked_ms;		/* last time */
-	u64 spared_ms;		/* when the member was heard again in a pass; or 0 */
+	u64 requested_ms;	/* last time */
+	u64 cancelled_ms;	/* when the member was heard again in a pass; or 0 */
 	u64 confirmed_ms;	/* by an administrator, for the next pass; or 0 */
 };
 
 /* What this node asked of the cluster and is not in the table yet; ask.c. */
-struct vcs_fence_ask {
+struct vcs_queued_request {
 	bool used;
-	enum vcs_record_kind kind;	/* FENCE_REQUEST, _CONFIRM, or the _RESULT of a lease */
+	enum vcs_msg_type type;		/* FENCE_REQUEST, _CONFIRM, or the _RESULT of a lease */
 	u32 nodeid;
 	u64 incarnation;
 	u64 sent_generation;	/* 0 not yet */
@@ -70,16 +70,16 @@ struct vcs_fence_ask {
 
 struct vcs_fencing {
 	struct vcs_cluster *cluster;
-	struct vcs_fence_table table;
-	struct vcs_fence_ask asks[VCS_FENCE_ASKS];
-	struct vcs_fence_duty duties[VCS_FENCE_DUTIES];
-	struct vcs_fence_removal removals[VCS_FENCE_REMOVALS];
-	struct vcs_armings armings;
+	struct vcs_fence_list list;
+	struct vcs_queued_request requests[VCS_FENCE_REQUESTS_MAX];
+	struct vcs_fence_op ops[VCS_FENCE_OPS_MAX];
+	struct vcs_prequorum prequorum[VCS_PREQUORUM_MAX];
+	struct vcs_unfencing unfencing;
 	struct delayed_work actor;
 	struct delayed_work expiry;	/* of removals that are not asked for again */
-	u64 able_generation;	/* when FENCE_ABLE was sent last */
-	bool able_sent;		/* what that record said */
-	u64 acts_since_ms;	/* since when its members may fence; 0 they may not */
+	u64 capable_generation;	/* when FENCE_ABLE was sent last */
+	bool capable_sent;	/* what that record said */
+	u64 may_act_since_ms;	/* since when its members may fence; 0 they may not */
 	bool stopped;
 	u64 events;		/* written under the lock, read by waiters */
 	wait_queue_head_t waiters;

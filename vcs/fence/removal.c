@@ -28,226 +28,228 @@
 #include "removal.h"
 
 /* What a provider needs, it asks for again within this time. */
-#define ASKS_AGAIN_MS	30000ULL
+#define PREQUORUM_EXPIRY_MS	30000ULL
 /* The method of a fence that an administrator vouches for. */
 #define CONFIRMED	"confirmed"
 
-static u64 left_ms(u64 since_ms)
+static u64 expiry_left_ms(u64 since_ms)
 {
 	u64 age = vcs_fence_now_ms() - since_ms;
 
-	return since_ms && age < ASKS_AGAIN_MS ? ASKS_AGAIN_MS - age : 0;
+	return since_ms && age < PREQUORUM_EXPIRY_MS ? PREQUORUM_EXPIRY_MS - age : 0;
 }
 
-static const struct vcs_member *member(struct vcs_cluster *cluster, u32 nodeid)
+static const struct vcs_member *find_member(struct vcs_cluster *cluster, u32 nodeid)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
 
 	return view ? vcs_view_member(view, nodeid) : NULL;
 }
 
-static bool is_member(const struct vcs_fence_removal *removal)
+static bool target_is_member(const struct vcs_prequorum *pq)
 {
-	const struct vcs_member *m = member(removal->job.cluster, removal->nodeid);
+	const struct vcs_member *m = find_member(pq->job.cluster, pq->nodeid);
 
-	return m && m->incarnation == removal->incarnation;
+	return m && m->incarnation == pq->incarnation;
 }
 
 /* Two members, each of which has a quorum alone. */
-static bool is_duel(struct vcs_cluster *cluster, u64 incarnation)
+static bool fence_race_possible(struct vcs_cluster *cluster, u64 incarnation)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
 
 	return incarnation && view->nr_members == 2 && 2 * view->quorum <= view->expected_votes;
 }
 
-static bool is_suspect(struct vcs_cluster *cluster, u32 nodeid)
+static bool node_is_suspect(struct vcs_cluster *cluster, u32 nodeid)
 {
-	const struct vcs_member *m = member(cluster, nodeid);
+	const struct vcs_member *m = find_member(cluster, nodeid);
 
 	return m && test_bit(m - vcs_view_locked(cluster)->members,
 			     cluster->suspects);
 }
 
-static bool is_heard_again(const struct vcs_fence_removal *removal)
+static bool target_is_reachable_again(const struct vcs_prequorum *pq)
 {
-	return removal->doubted &&
-	       !is_suspect(removal->job.cluster, removal->nodeid);
+	return pq->cancel_if_alive &&
+	       !node_is_suspect(pq->job.cluster, pq->nodeid);
 }
 
 /* A request ends with its view: the next may have another incarnation. */
-static bool is_of_this_view(const struct vcs_fence_removal *removal)
+static bool prequorum_is_current(const struct vcs_prequorum *pq)
 {
-	return removal->generation ==
-	       vcs_fence_generation_locked(removal->job.cluster);
+	return pq->generation ==
+	       vcs_fence_generation_locked(pq->job.cluster);
 }
 
-static bool removal_wanted_locked(struct vcs_fence_job *job)
+static bool prequorum_wanted_locked(struct vcs_fence_job *job)
 {
-	struct vcs_fence_removal *removal =
-		container_of(job, struct vcs_fence_removal, job);
+	struct vcs_prequorum *pq =
+		container_of(job, struct vcs_prequorum, job);
 
-	return !removal->fenced_by && is_of_this_view(removal) &&
-	       !is_heard_again(removal);
+	return !pq->fenced_by && prequorum_is_current(pq) &&
+	       !target_is_reachable_again(pq);
 }
 
 /*
  * Whatever the quorum: the provider has decided that this node may act. But one of two whose disks
  * are silent may have lost there already, and must not switch off the winner by another method.
  */
-static bool removal_may_begin_locked(struct vcs_fence_job *job)
+static bool prequorum_may_begin_locked(struct vcs_fence_job *job)
 {
-	return !job->duel || !job->tries || !job->cluster->fences->armings.disk_is_silent;
+	return !job->fence_race || !job->attempts ||
+	       !job->cluster->fences->unfencing.disk_unresponsive;
 }
 
-static void removal_over_locked(struct vcs_fence_job *job)
+static void prequorum_done_locked(struct vcs_fence_job *job)
 {
-	struct vcs_fence_removal *removal =
-		container_of(job, struct vcs_fence_removal, job);
+	struct vcs_prequorum *pq =
+		container_of(job, struct vcs_prequorum, job);
 	struct vcs_cluster *cluster = job->cluster;
 
-	if (is_heard_again(removal))
-		removal->spared_ms = vcs_fence_now_ms();
-	if (job->cut_is_enough) {
-		removal->cut = true;
-		removal->lease_ms = job->request.lease_ms;
-	} else if (!removal->fenced_by || !strcmp(removal->fenced_by, CONFIRMED)) {
-		removal->cut = false;
+	if (target_is_reachable_again(pq))
+		pq->cancelled_ms = vcs_fence_now_ms();
+	if (job->storage_fence_suffices) {
+		pq->storage_only = true;
+		pq->lease_ms = job->request.lease_ms;
+	} else if (!pq->fenced_by || !strcmp(pq->fenced_by, CONFIRMED)) {
+		pq->storage_only = false;
 	}
-	if (removal->fenced_by) {
+	if (pq->fenced_by) {
 		job->result = VCS_FENCE_SUCCESS;
-		strscpy(job->method_name, removal->fenced_by,
+		strscpy(job->method_name, pq->fenced_by,
 			sizeof(job->method_name));
-		strscpy(job->text, removal->fenced_by, sizeof(job->text));
+		strscpy(job->text, pq->fenced_by, sizeof(job->text));
 	}
-	removal->fenced_by = NULL;
+	pq->fenced_by = NULL;
 	/* Another incarnation may be a member since, and was not fenced. */
-	removal->answer = is_of_this_view(removal) ? job->result :
-						     VCS_FENCE_UNKNOWN;
+	pq->reply = prequorum_is_current(pq) ? job->result :
+					       VCS_FENCE_UNKNOWN;
 	vcs_log(cluster, VCS_LOG_FENCE_RESULT, job->nodeid, job->incarnation,
-		"this node %s: %s", vcs_fence_result_text(removal->answer),
+		"this node %s: %s", vcs_fence_result_text(pq->reply),
 		job->text);
 	vcs_event_fence(cluster, job->nodeid, job->incarnation,
-			removal->answer == VCS_FENCE_SUCCESS ?
+			pq->reply == VCS_FENCE_SUCCESS ?
 			VCS_FENCE_FENCED : VCS_FENCE_PENDING,
 			cluster->local_nodeid, job->text);
 	vcs_sysfs_refresh(cluster);
-	if (removal->cut && is_of_this_view(removal))
-		removal->answer = VCS_FENCE_SUCCESS;
+	if (pq->storage_only && prequorum_is_current(pq))
+		pq->reply = VCS_FENCE_SUCCESS;
 }
 
-static void removal_after(struct vcs_fence_job *job)
+static void prequorum_reply(struct vcs_fence_job *job)
 {
-	struct vcs_fence_removal *removal =
-		container_of(job, struct vcs_fence_removal, job);
+	struct vcs_prequorum *pq =
+		container_of(job, struct vcs_prequorum, job);
 	struct vcs_cluster *cluster = job->cluster;
 	const struct vcs_provider *provider;
-	enum vcs_fence_result answer;
+	enum vcs_fence_result result;
 	u64 cookie;
-	bool asked;
+	bool reply_pending;
 
 	mutex_lock(&cluster->lock);
 	provider = cluster->provider;
-	asked = removal->asked && !cluster->upcalls_closed;
-	removal->asked = false;
-	answer = removal->answer;
-	cookie = removal->cookie;
+	reply_pending = pq->reply_pending && !cluster->upcalls_closed;
+	pq->reply_pending = false;
+	result = pq->reply;
+	cookie = pq->cookie;
 	mutex_unlock(&cluster->lock);
-	if (asked)
-		provider->ops->fenced(cluster, cookie, answer);
+	if (reply_pending)
+		provider->ops->fenced(cluster, cookie, result);
 }
 
-static const struct vcs_fence_job_ops removal_ops = {
-	.wanted_locked = removal_wanted_locked,
-	.may_begin_locked = removal_may_begin_locked,
-	.over_locked = removal_over_locked,
-	.after = removal_after,
+static const struct vcs_fence_job_ops prequorum_job_ops = {
+	.wanted_locked = prequorum_wanted_locked,
+	.may_begin_locked = prequorum_may_begin_locked,
+	.done_locked = prequorum_done_locked,
+	.post_done = prequorum_reply,
 };
 
 /* Does the provider wait for it, or will it ask again? */
-static bool is_awaited(const struct vcs_fence_removal *removal)
+static bool prequorum_is_pending(const struct vcs_prequorum *pq)
 {
-	if (removal->asked)
+	if (pq->reply_pending)
 		return true;
-	return removal->nodeid && removal->answer != VCS_FENCE_SUCCESS &&
-	       is_of_this_view(removal) && !is_heard_again(removal) &&
-	       left_ms(removal->asked_ms);
+	return pq->nodeid && pq->reply != VCS_FENCE_SUCCESS &&
+	       prequorum_is_current(pq) && !target_is_reachable_again(pq) &&
+	       expiry_left_ms(pq->requested_ms);
 }
 
-struct vcs_fence_removal *
-vcs_fence_removal_find_locked(struct vcs_fencing *fencing, u32 nodeid,
-			      u64 incarnation)
+struct vcs_prequorum *
+vcs_prequorum_find_locked(struct vcs_fencing *fencing, u32 nodeid,
+			  u64 incarnation)
 {
-	struct vcs_fence_removal *removal;
+	struct vcs_prequorum *pq;
 
-	vcs_fence_for_each_removal(removal, fencing)
-		if (nodeid && removal->nodeid == nodeid &&
-		    removal->incarnation == incarnation && is_awaited(removal))
-			return removal;
+	vcs_prequorum_for_each(pq, fencing)
+		if (nodeid && pq->nodeid == nodeid &&
+		    pq->incarnation == incarnation && prequorum_is_pending(pq))
+			return pq;
 	return NULL;
 }
 
-bool vcs_fence_removal_busy(struct vcs_fencing *fencing, u32 nodeid)
+bool vcs_prequorum_busy(struct vcs_fencing *fencing, u32 nodeid)
 {
-	struct vcs_fence_removal *removal;
+	struct vcs_prequorum *pq;
 
-	vcs_fence_for_each_removal(removal, fencing)
-		if (removal->job.busy && removal->nodeid == nodeid)
+	vcs_prequorum_for_each(pq, fencing)
+		if (pq->job.busy && pq->nodeid == nodeid)
 			return true;
 	return false;
 }
 
-const struct vcs_fence_removal *vcs_fence_removal_cut(struct vcs_fencing *fencing, u32 nodeid)
+const struct vcs_prequorum *vcs_prequorum_find_storage_fenced(struct vcs_fencing *fencing,
+							      u32 nodeid)
 {
-	struct vcs_fence_removal *removal;
+	struct vcs_prequorum *pq;
 
-	vcs_fence_for_each_removal(removal, fencing)
-		if (removal->cut && removal->nodeid == nodeid)
-			return removal;
+	vcs_prequorum_for_each(pq, fencing)
+		if (pq->storage_only && pq->nodeid == nodeid)
+			return pq;
 	return NULL;
 }
 
-static const char *why(const struct vcs_fence_removal *removal)
+static const char *prequorum_reason(const struct vcs_prequorum *pq)
 {
-	return removal->incarnation ? "needed before it can be removed" :
-				      "needed before the others can go on";
+	return pq->incarnation ? "needed before it can be removed" :
+				 "needed before the others can go on";
 }
 
-void vcs_fence_removal_info_locked(struct vcs_fence_removal *removal,
-				   struct vcs_fence_info *info)
+void vcs_prequorum_info_locked(struct vcs_prequorum *pq,
+			       struct vcs_fence_info *info)
 {
-	struct vcs_fence_job *job = &removal->job;
+	struct vcs_fence_job *job = &pq->job;
 
 	memset(info, 0, sizeof(*info));
-	info->nodeid = removal->nodeid;
-	info->incarnation = removal->incarnation;
+	info->nodeid = pq->nodeid;
+	info->incarnation = pq->incarnation;
 	info->actor = job->cluster->local_nodeid;
 	info->state = job->busy ? VCS_FENCE_CLAIMED : VCS_FENCE_PENDING;
-	info->tries = job->tries;
+	info->attempts = job->attempts;
 	info->since_ms = vcs_fence_now_ms() - job->since_ms;
 	if (job->busy) {
 		info->request = job->request.id;
 		info->left_ms = vcs_fence_job_left_ms(job);
 	}
 	strscpy(info->method, job->method_name, sizeof(info->method));
-	strscpy(info->reason, why(removal), sizeof(info->reason));
+	strscpy(info->reason, prequorum_reason(pq), sizeof(info->reason));
 }
 
-static void drop_confirmed_locked(struct vcs_fence_removal *removal,
-				  const char *why)
+static void discard_confirmation_locked(struct vcs_prequorum *pq,
+					const char *reason)
 {
-	const char *fenced_by = removal->fenced_by;
+	const char *fenced_by = pq->fenced_by;
 
-	removal->fenced_by = NULL;
-	if (!removal->confirmed_ms && (!fenced_by || strcmp(fenced_by, CONFIRMED)))
+	pq->fenced_by = NULL;
+	if (!pq->confirmed_ms && (!fenced_by || strcmp(fenced_by, CONFIRMED)))
 		return;
-	removal->confirmed_ms = 0;
-	vcs_log(removal->job.cluster, VCS_LOG_FENCE_RESULT, removal->nodeid,
-		removal->incarnation,
-		"what an administrator confirmed no longer holds: %s", why);
+	pq->confirmed_ms = 0;
+	vcs_log(pq->job.cluster, VCS_LOG_FENCE_RESULT, pq->nodeid,
+		pq->incarnation,
+		"what an administrator confirmed no longer holds: %s", reason);
 }
 
-static void watch_expiry_locked(struct vcs_fencing *fencing, u64 ms)
+static void schedule_expiry_locked(struct vcs_fencing *fencing, u64 ms)
 {
 	if (!fencing->stopped)
 		queue_delayed_work(vcs_fence_wq, &fencing->expiry,
@@ -258,121 +260,121 @@ static void watch_expiry_locked(struct vcs_fencing *fencing, u64 ms)
  * A fence that the provider does not ask for again is no longer listed. A
  * confirmation that was given for the next request is dropped.
  */
-static void expiry_work(struct work_struct *work)
+static void prequorum_expiry_work(struct work_struct *work)
 {
 	struct vcs_fencing *fencing = container_of(to_delayed_work(work),
 						   struct vcs_fencing, expiry);
 	unsigned int noio = memalloc_noio_save();
-	struct vcs_fence_removal *removal;
+	struct vcs_prequorum *pq;
 	u64 next = 0;
 
 	mutex_lock(&fencing->cluster->lock);
-	vcs_fence_for_each_removal(removal, fencing) {
-		if (removal->confirmed_ms && !left_ms(removal->confirmed_ms))
-			drop_confirmed_locked(removal,
-					      "nothing has asked for it since");
-		next = min_not_zero(next, left_ms(removal->asked_ms));
-		next = min_not_zero(next, left_ms(removal->confirmed_ms));
+	vcs_prequorum_for_each(pq, fencing) {
+		if (pq->confirmed_ms && !expiry_left_ms(pq->confirmed_ms))
+			discard_confirmation_locked(pq,
+						    "nothing has asked for it since");
+		next = min_not_zero(next, expiry_left_ms(pq->requested_ms));
+		next = min_not_zero(next, expiry_left_ms(pq->confirmed_ms));
 	}
 	if (next)
-		watch_expiry_locked(fencing, next);
+		schedule_expiry_locked(fencing, next);
 	vcs_sysfs_refresh(fencing->cluster);
 	mutex_unlock(&fencing->cluster->lock);
 	memalloc_noio_restore(noio);
 }
 
-void vcs_fence_removals_init(struct vcs_fencing *fencing)
+void vcs_prequorum_init(struct vcs_fencing *fencing)
 {
-	struct vcs_fence_removal *removal;
+	struct vcs_prequorum *pq;
 
-	INIT_DELAYED_WORK(&fencing->expiry, expiry_work);
-	vcs_fence_for_each_removal(removal, fencing)
-		vcs_fence_job_init(&removal->job, fencing->cluster,
-				   &removal_ops);
+	INIT_DELAYED_WORK(&fencing->expiry, prequorum_expiry_work);
+	vcs_prequorum_for_each(pq, fencing)
+		vcs_fence_job_init(&pq->job, fencing->cluster,
+				   &prequorum_job_ops);
 }
 
-void vcs_fence_removals_look_locked(struct vcs_fencing *fencing)
+void vcs_prequorum_recheck_locked(struct vcs_fencing *fencing)
 {
-	struct vcs_fence_removal *removal;
+	struct vcs_prequorum *pq;
 
-	vcs_fence_for_each_removal(removal, fencing) {
-		vcs_fence_job_poke_locked(&removal->job);
-		if (!is_of_this_view(removal))
-			drop_confirmed_locked(removal, "there is another view");
-		if (!is_member(removal))
-			removal->cut = false;
+	vcs_prequorum_for_each(pq, fencing) {
+		vcs_fence_job_kick_locked(&pq->job);
+		if (!prequorum_is_current(pq))
+			discard_confirmation_locked(pq, "there is another view");
+		if (!target_is_member(pq))
+			pq->storage_only = false;
 	}
 }
 
 /* The same one again, or the one that was asked for longest ago; NULL: all are busy. */
-static struct vcs_fence_removal *take(struct vcs_fencing *fencing, u32 nodeid,
-				      u64 incarnation)
+static struct vcs_prequorum *prequorum_get_slot(struct vcs_fencing *fencing, u32 nodeid,
+						u64 incarnation)
 {
-	struct vcs_fence_removal *removal, *oldest = NULL;
+	struct vcs_prequorum *pq, *oldest = NULL;
 
-	vcs_fence_for_each_removal(removal, fencing) {
-		if (removal->nodeid == nodeid &&
-		    removal->incarnation == incarnation)
-			return removal;
-		if (!removal->job.busy && !removal->asked &&
-		    (!oldest || removal->asked_ms < oldest->asked_ms))
-			oldest = removal;
+	vcs_prequorum_for_each(pq, fencing) {
+		if (pq->nodeid == nodeid &&
+		    pq->incarnation == incarnation)
+			return pq;
+		if (!pq->job.busy && !pq->reply_pending &&
+		    (!oldest || pq->requested_ms < oldest->requested_ms))
+			oldest = pq;
 	}
 	if (!oldest)
 		return NULL;
-	drop_confirmed_locked(oldest, "others need the place of the request");
+	discard_confirmation_locked(oldest, "others need the place of the request");
 	oldest->nodeid = nodeid;
 	oldest->incarnation = incarnation;
-	oldest->spared_ms = 0;
-	oldest->cut = false;
-	oldest->answer = VCS_FENCE_UNKNOWN;
+	oldest->cancelled_ms = 0;
+	oldest->storage_only = false;
+	oldest->reply = VCS_FENCE_UNKNOWN;
 	return oldest;
 }
 
 /* How a fence that is asked for is known to have succeeded; or NULL. */
-static const char *fenced_already(const struct vcs_fence_removal *removal)
+static const char *prequorum_prior_success(const struct vcs_prequorum *pq)
 {
-	if (left_ms(removal->confirmed_ms))
+	if (expiry_left_ms(pq->confirmed_ms))
 		return CONFIRMED;
 	/* The node may have started again since: do not switch it off twice. */
-	if (removal->incarnation && is_of_this_view(removal) &&
-	    removal->answer == VCS_FENCE_SUCCESS)
+	if (pq->incarnation && prequorum_is_current(pq) &&
+	    pq->reply == VCS_FENCE_SUCCESS)
 		return "fenced-before";
 	return NULL;
 }
 
-static int ask_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
-		      u64 cookie, u32 delay_ms)
+static int prequorum_start_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
+				  u64 cookie, u32 delay_ms)
 {
 	struct vcs_fencing *fencing = cluster->fences;
-	struct vcs_fence_removal *removal = take(fencing, nodeid, incarnation);
+	struct vcs_prequorum *pq = prequorum_get_slot(fencing, nodeid, incarnation);
 
-	if (!removal)
+	if (!pq)
 		return -EAGAIN;
-	if (removal->asked)
-		return removal->cookie == cookie ? -EALREADY : -EAGAIN;
-	removal->fenced_by = fenced_already(removal);
-	removal->confirmed_ms = 0;
-	removal->asked = true;
-	removal->cookie = cookie;
-	removal->generation = vcs_fence_generation_locked(cluster);
-	removal->asked_ms = vcs_fence_now_ms();
-	removal->answer = VCS_FENCE_UNKNOWN;
-	removal->doubted = incarnation && is_suspect(cluster, nodeid) &&
-			   !left_ms(removal->spared_ms);
-	watch_expiry_locked(fencing, ASKS_AGAIN_MS);
-	removal->job.not_before_ms = vcs_fence_now_ms() + delay_ms;
-	removal->job.duel = is_duel(cluster, incarnation);
-	vcs_fence_job_start_locked(&removal->job, nodeid, incarnation, true,
-				   why(removal));
+	if (pq->reply_pending)
+		return pq->cookie == cookie ? -EALREADY : -EAGAIN;
+	pq->fenced_by = prequorum_prior_success(pq);
+	pq->confirmed_ms = 0;
+	pq->reply_pending = true;
+	pq->cookie = cookie;
+	pq->generation = vcs_fence_generation_locked(cluster);
+	pq->requested_ms = vcs_fence_now_ms();
+	pq->reply = VCS_FENCE_UNKNOWN;
+	pq->cancel_if_alive = incarnation && node_is_suspect(cluster, nodeid) &&
+			      !expiry_left_ms(pq->cancelled_ms);
+	schedule_expiry_locked(fencing, PREQUORUM_EXPIRY_MS);
+	pq->job.not_before_ms = vcs_fence_now_ms() + delay_ms;
+	pq->job.fence_race = fence_race_possible(cluster, incarnation);
+	vcs_fence_job_start_locked(&pq->job, nodeid, incarnation, true,
+				   prequorum_reason(pq));
 	vcs_sysfs_refresh(cluster);
 	return 0;
 }
 
-static int check_locked(struct vcs_cluster *cluster, u32 nodeid,
-			u64 incarnation)
+static int prequorum_validate_locked(struct vcs_cluster *cluster, u32 nodeid,
+				     u64 incarnation)
 {
-	const struct vcs_member *m = member(cluster, nodeid);
+	const struct vcs_member *m = find_member(cluster, nodeid);
 
 	lockdep_assert_held(&cluster->lock);
 	if (cluster->upcalls_closed || cluster->leave_deferred ||
@@ -398,64 +400,64 @@ int vcs_provider_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 	int err;
 
 	mutex_lock(&cluster->lock);
-	err = check_locked(cluster, nodeid, incarnation);
+	err = prequorum_validate_locked(cluster, nodeid, incarnation);
 	if (!err)
-		err = ask_locked(cluster, nodeid, incarnation, cookie,
-				 delay_ms);
+		err = prequorum_start_locked(cluster, nodeid, incarnation, cookie,
+					     delay_ms);
 	mutex_unlock(&cluster->lock);
 	return err;
 }
 EXPORT_SYMBOL_GPL(vcs_provider_fence);
 
 /* For the request under way, or else the next, if that comes soon. */
-static void confirm_locked(struct vcs_fence_removal *removal)
+static void prequorum_confirm_one_locked(struct vcs_prequorum *pq)
 {
-	struct vcs_cluster *cluster = removal->job.cluster;
+	struct vcs_cluster *cluster = pq->job.cluster;
 
-	vcs_log(cluster, VCS_LOG_FENCE_RESULT, removal->nodeid,
-		removal->incarnation,
+	vcs_log(cluster, VCS_LOG_FENCE_RESULT, pq->nodeid,
+		pq->incarnation,
 		"confirmed by an administrator before the removal");
-	if (removal->job.busy) {
-		removal->fenced_by = CONFIRMED;
-		vcs_fence_job_poke_locked(&removal->job);
+	if (pq->job.busy) {
+		pq->fenced_by = CONFIRMED;
+		vcs_fence_job_kick_locked(&pq->job);
 	} else {
-		removal->confirmed_ms = vcs_fence_now_ms();
-		watch_expiry_locked(cluster->fences, ASKS_AGAIN_MS);
+		pq->confirmed_ms = vcs_fence_now_ms();
+		schedule_expiry_locked(cluster->fences, PREQUORUM_EXPIRY_MS);
 	}
 }
 
-u32 vcs_fence_removal_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
-				     const u64 *incarnation, bool *pending)
+u32 vcs_prequorum_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
+				 const u64 *incarnation, bool *pending)
 {
-	struct vcs_fence_removal *removal;
+	struct vcs_prequorum *pq;
 	u32 nr = 0;
 
 	lockdep_assert_held(&fencing->cluster->lock);
-	vcs_fence_for_each_removal(removal, fencing) {
-		if (removal->nodeid != nodeid || !is_awaited(removal))
+	vcs_prequorum_for_each(pq, fencing) {
+		if (pq->nodeid != nodeid || !prequorum_is_pending(pq))
 			continue;
 		*pending = true;
-		if (incarnation && *incarnation != removal->incarnation)
+		if (incarnation && *incarnation != pq->incarnation)
 			continue;
-		confirm_locked(removal);
+		prequorum_confirm_one_locked(pq);
 		nr++;
 	}
 	return nr;
 }
 
-void vcs_fence_alive_locked(struct vcs_cluster *cluster, u32 nodeid,
-			    u64 incarnation)
+void vcs_prequorum_node_alive_locked(struct vcs_cluster *cluster, u32 nodeid,
+				     u64 incarnation)
 {
-	struct vcs_fence_removal *removal;
+	struct vcs_prequorum *pq;
 
 	lockdep_assert_held(&cluster->lock);
-	vcs_fence_for_each_removal(removal, cluster->fences) {
-		if (removal->nodeid != nodeid ||
-		    removal->incarnation != incarnation)
+	vcs_prequorum_for_each(pq, cluster->fences) {
+		if (pq->nodeid != nodeid ||
+		    pq->incarnation != incarnation)
 			continue;
-		drop_confirmed_locked(removal, "the node shows itself");
+		discard_confirmation_locked(pq, "the node shows itself");
 		/* An agent that reported a success was wrong. */
-		if (incarnation && !removal->asked)
-			removal->generation = 0;
+		if (incarnation && !pq->reply_pending)
+			pq->generation = 0;
 	}
 }

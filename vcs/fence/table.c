@@ -5,49 +5,49 @@
 
 #include "table.h"
 
-#define for_each_entry(entry, table)					\
-	for ((entry) = (table)->entries;				\
-	     (entry) < (table)->entries + (table)->nr; (entry)++)
+#define for_each_entry(entry, list)					\
+	for ((entry) = (list)->entries;					\
+	     (entry) < (list)->entries + (list)->nr; (entry)++)
 
-static bool is_settled(const struct vcs_fence_entry *entry)
+static bool entry_is_fenced(const struct vcs_fence_entry *entry)
 {
 	return entry->state == VCS_FENCE_FENCED;
 }
 
-bool vcs_fence_entry_settled(const struct vcs_fence_entry *entry, bool storage)
+bool vcs_fence_entry_complete(const struct vcs_fence_entry *entry, bool storage_ok)
 {
-	return entry->storage_cut ? storage : is_settled(entry);
+	return entry->storage_fenced ? storage_ok : entry_is_fenced(entry);
 }
 
-struct vcs_fence_entry *vcs_fence_table_find(struct vcs_fence_table *table,
-					     u32 nodeid, u64 incarnation)
+struct vcs_fence_entry *vcs_fence_list_find(struct vcs_fence_list *list,
+					    u32 nodeid, u64 incarnation)
 {
 	struct vcs_fence_entry *entry;
 
-	for_each_entry(entry, table)
+	for_each_entry(entry, list)
 		if (entry->nodeid == nodeid &&
 		    entry->incarnation == incarnation)
 			return entry;
 	return NULL;
 }
 
-struct vcs_fence_entry *vcs_fence_table_latest(struct vcs_fence_table *table,
-					       u32 nodeid)
+struct vcs_fence_entry *vcs_fence_list_last_pending(struct vcs_fence_list *list,
+						    u32 nodeid)
 {
 	struct vcs_fence_entry *entry, *latest = NULL;
 
-	for_each_entry(entry, table)
+	for_each_entry(entry, list)
 		if (entry->nodeid == nodeid &&
-		    !vcs_fence_entry_settled(entry, false))
+		    !vcs_fence_entry_complete(entry, false))
 			latest = entry;
 	return latest;
 }
 
-bool vcs_fence_table_begun(const struct vcs_fence_table *table, u32 nodeid)
+bool vcs_fence_list_is_claimed(const struct vcs_fence_list *list, u32 nodeid)
 {
 	const struct vcs_fence_entry *entry;
 
-	for_each_entry(entry, table)
+	for_each_entry(entry, list)
 		if (entry->nodeid == nodeid &&
 		    entry->state == VCS_FENCE_CLAIMED)
 			return true;
@@ -59,42 +59,42 @@ bool vcs_fence_table_begun(const struct vcs_fence_table *table, u32 nodeid)
  * long ago that it left the history. Which unsettled ones of its node came before it
  * cannot be told then, so each of them counts.
  */
-bool vcs_fence_table_settled(struct vcs_fence_table *table, u32 nodeid,
-			     u64 incarnation, bool storage)
+bool vcs_fence_list_is_complete(struct vcs_fence_list *list, u32 nodeid,
+				u64 incarnation, bool storage_ok)
 {
-	struct vcs_fence_entry *entry, *named;
+	struct vcs_fence_entry *entry, *target;
 	u64 order = U64_MAX;
 
-	if (table->overflow)
+	if (list->overflow)
 		return false;
-	named = vcs_fence_table_find(table, nodeid, incarnation);
-	if (named)
-		order = named->order;
-	for_each_entry(entry, table)
+	target = vcs_fence_list_find(list, nodeid, incarnation);
+	if (target)
+		order = target->order;
+	for_each_entry(entry, list)
 		if (entry->nodeid == nodeid && entry->order <= order &&
-		    !vcs_fence_entry_settled(entry, storage))
+		    !vcs_fence_entry_complete(entry, storage))
 			return false;
 	return true;
 }
 
-static bool is_member(const struct vcs_fence_table *table, u32 nodeid,
-		      u64 incarnation)
+static bool incarnation_is_member(const struct vcs_fence_list *list, u32 nodeid,
+				  u64 incarnation)
 {
-	const struct vcs_member *m = vcs_view_member(table->view, nodeid);
+	const struct vcs_member *m = vcs_view_member(list->view, nodeid);
 
 	return m && m->incarnation == incarnation;
 }
 
 /* The first of those who can fence it behind @nodeid, and then from the start. */
 static const struct vcs_member *
-actor_after(const struct vcs_fence_table *table,
-	    const struct vcs_fence_entry *entry, u32 nodeid)
+next_capable_member(const struct vcs_fence_list *list,
+		    const struct vcs_fence_entry *entry, u32 nodeid)
 {
 	const struct vcs_member *m, *lowest = NULL;
 
-	vcs_view_for_each(m, table->view) {
+	vcs_view_for_each(m, list->view) {
 		if (m->nodeid == entry->nodeid ||
-		    !test_bit(m - table->view->members, table->able))
+		    !test_bit(m - list->view->members, list->capable))
 			continue;
 		if (m->nodeid > nodeid)
 			return m;
@@ -105,162 +105,162 @@ actor_after(const struct vcs_fence_table *table,
 }
 
 const struct vcs_member *
-vcs_fence_table_next(const struct vcs_fence_table *table,
-		     const struct vcs_fence_entry *entry)
+vcs_fence_list_next_actor(const struct vcs_fence_list *list,
+			  const struct vcs_fence_entry *entry)
 {
-	const struct vcs_member *m = actor_after(table, entry, entry->actor);
+	const struct vcs_member *m = next_capable_member(list, entry, entry->actor);
 
 	return m && m->nodeid != entry->actor ? m : NULL;
 }
 
-static void begin_turn(const struct vcs_fence_table *table,
-		       struct vcs_fence_entry *entry)
+static void entry_begin_attempt(const struct vcs_fence_list *list,
+				struct vcs_fence_entry *entry)
 {
-	const struct vcs_member *m = actor_after(table, entry,
-						 entry->last_actor);
+	const struct vcs_member *m = next_capable_member(list, entry,
+							 entry->last_actor);
 
 	entry->state = VCS_FENCE_PENDING;
 	entry->actor = m ? m->nodeid : 0;
 	entry->actor_incarnation = m ? m->incarnation : 0;
-	entry->turn++;
+	entry->attempt++;
 	entry->time_ms = 0;
 	entry->changed = true;
 }
 
-static void end_turn(const struct vcs_fence_table *table,
-		     struct vcs_fence_entry *entry)
+static void entry_end_attempt(const struct vcs_fence_list *list,
+			      struct vcs_fence_entry *entry)
 {
 	entry->last_actor = entry->actor;
-	begin_turn(table, entry);
+	entry_begin_attempt(list, entry);
 }
 
 /* Those who can fence keep their bits at their new places. */
-static void move_able(struct vcs_fence_table *table,
-		      const struct vcs_view *view)
+static void remap_capable(struct vcs_fence_list *list,
+			  const struct vcs_view *view)
 {
-	DECLARE_BITMAP(able, VCS_MEMBERS_MAX) = { 0 };
-	const struct vcs_member *m, *was;
+	DECLARE_BITMAP(capable, VCS_MEMBERS_MAX) = { 0 };
+	const struct vcs_member *m, *old;
 
 	vcs_view_for_each(m, view) {
-		was = table->view ? vcs_view_member(table->view, m->nodeid) :
-				    NULL;
-		if (was && was->incarnation == m->incarnation &&
-		    test_bit(was - table->view->members, table->able))
-			__set_bit(m - view->members, able);
+		old = list->view ? vcs_view_member(list->view, m->nodeid) :
+				   NULL;
+		if (old && old->incarnation == m->incarnation &&
+		    test_bit(old - list->view->members, list->capable))
+			__set_bit(m - view->members, capable);
 	}
-	bitmap_copy(table->able, able, VCS_MEMBERS_MAX);
+	bitmap_copy(list->capable, capable, VCS_MEMBERS_MAX);
 }
 
-void vcs_fence_table_view(struct vcs_fence_table *table,
-			  const struct vcs_view *view)
+void vcs_fence_list_new_view(struct vcs_fence_list *list,
+			     const struct vcs_view *view)
 {
 	struct vcs_fence_entry *entry;
 
-	move_able(table, view);
-	table->view = view;
-	for_each_entry(entry, table)
-		if (!is_settled(entry) && entry->actor &&
-		    !is_member(table, entry->actor, entry->actor_incarnation))
-			end_turn(table, entry);
+	remap_capable(list, view);
+	list->view = view;
+	for_each_entry(entry, list)
+		if (!entry_is_fenced(entry) && entry->actor &&
+		    !incarnation_is_member(list, entry->actor, entry->actor_incarnation))
+			entry_end_attempt(list, entry);
 }
 
-static void drop(struct vcs_fence_table *table, struct vcs_fence_entry *entry)
+static void entry_remove(struct vcs_fence_list *list, struct vcs_fence_entry *entry)
 {
-	size_t behind = table->entries + table->nr - (entry + 1);
+	size_t nr_after = list->entries + list->nr - (entry + 1);
 
-	memmove(entry, entry + 1, behind * sizeof(*entry));
-	table->nr--;
+	memmove(entry, entry + 1, nr_after * sizeof(*entry));
+	list->nr--;
 }
 
 /* A node that was only cut off from its storage may run: that must not be forgotten. */
-static struct vcs_fence_entry *oldest_settled(struct vcs_fence_table *table)
+static struct vcs_fence_entry *oldest_complete_entry(struct vcs_fence_list *list)
 {
 	struct vcs_fence_entry *entry;
 
-	for_each_entry(entry, table)
-		if (vcs_fence_entry_settled(entry, false))
+	for_each_entry(entry, list)
+		if (vcs_fence_entry_complete(entry, false))
 			return entry;
 	return NULL;
 }
 
 /* Room for one more entry at the place that @order gives it. */
-static struct vcs_fence_entry *insert(struct vcs_fence_table *table, u64 order)
+static struct vcs_fence_entry *entry_insert(struct vcs_fence_list *list, u64 order)
 {
 	struct vcs_fence_entry *entry;
 
-	if (table->nr == table->capacity) {
-		entry = oldest_settled(table);
+	if (list->nr == list->capacity) {
+		entry = oldest_complete_entry(list);
 		if (!entry) {
-			table->overflow = true;
+			list->overflow = true;
 			return NULL;
 		}
-		drop(table, entry);
+		entry_remove(list, entry);
 	}
-	entry = table->entries + table->nr;
-	while (entry > table->entries && entry[-1].order > order) {
+	entry = list->entries + list->nr;
+	while (entry > list->entries && entry[-1].order > order) {
 		entry[0] = entry[-1];
 		entry--;
 	}
-	table->nr++;
+	list->nr++;
 	memset(entry, 0, sizeof(*entry));
 	entry->order = order;
 	return entry;
 }
 
-struct vcs_fence_entry *vcs_fence_table_need(struct vcs_fence_table *table,
-					     u32 nodeid, u64 incarnation,
-					     u64 order, const char *reason)
+struct vcs_fence_entry *vcs_fence_list_add(struct vcs_fence_list *list,
+					   u32 nodeid, u64 incarnation,
+					   u64 order, const char *reason)
 {
 	struct vcs_fence_entry *entry;
 
-	entry = vcs_fence_table_find(table, nodeid, incarnation);
+	entry = vcs_fence_list_find(list, nodeid, incarnation);
 	if (entry)
 		return entry;
-	entry = insert(table, order);
+	entry = entry_insert(list, order);
 	if (!entry)
 		return NULL;
 	entry->nodeid = nodeid;
 	entry->incarnation = incarnation;
 	strscpy(entry->reason, reason, sizeof(entry->reason));
-	begin_turn(table, entry);
+	entry_begin_attempt(list, entry);
 	return entry;
 }
 
-void vcs_fence_table_able(struct vcs_fence_table *table, u32 nodeid, bool able)
+void vcs_fence_list_set_capable(struct vcs_fence_list *list, u32 nodeid, bool capable)
 {
-	const struct vcs_member *m = vcs_view_member(table->view, nodeid);
+	const struct vcs_member *m = vcs_view_member(list->view, nodeid);
 	struct vcs_fence_entry *entry;
 
 	if (!m)
 		return;
-	__assign_bit(m - table->view->members, table->able, able);
-	for_each_entry(entry, table) {
-		if (is_settled(entry))
+	__assign_bit(m - list->view->members, list->capable, capable);
+	for_each_entry(entry, list) {
+		if (entry_is_fenced(entry))
 			continue;
-		if (able && !entry->actor)
-			begin_turn(table, entry);
-		else if (!able && entry->actor == nodeid)
-			end_turn(table, entry);
+		if (capable && !entry->actor)
+			entry_begin_attempt(list, entry);
+		else if (!capable && entry->actor == nodeid)
+			entry_end_attempt(list, entry);
 	}
 }
 
-static struct vcs_fence_entry *find_turn(struct vcs_fence_table *table,
-					 u32 nodeid, u64 incarnation, u32 turn)
+static struct vcs_fence_entry *find_current_attempt(struct vcs_fence_list *list,
+						    u32 nodeid, u64 incarnation, u32 attempt)
 {
 	struct vcs_fence_entry *entry;
 
-	entry = vcs_fence_table_find(table, nodeid, incarnation);
-	if (!entry || is_settled(entry) || entry->turn != turn)
+	entry = vcs_fence_list_find(list, nodeid, incarnation);
+	if (!entry || entry_is_fenced(entry) || entry->attempt != attempt)
 		return NULL;
 	return entry;
 }
 
-bool vcs_fence_table_begin(struct vcs_fence_table *table, u32 nodeid,
-			   u64 incarnation, u32 turn, u32 from, u32 time_ms)
+bool vcs_fence_list_claim(struct vcs_fence_list *list, u32 nodeid,
+			  u64 incarnation, u32 attempt, u32 from, u32 time_ms)
 {
 	struct vcs_fence_entry *entry;
 
-	entry = find_turn(table, nodeid, incarnation, turn);
+	entry = find_current_attempt(list, nodeid, incarnation, attempt);
 	if (!entry || entry->actor != from)
 		return false;
 	entry->changed |= entry->state != VCS_FENCE_CLAIMED;
@@ -269,99 +269,99 @@ bool vcs_fence_table_begin(struct vcs_fence_table *table, u32 nodeid,
 	return true;
 }
 
-bool vcs_fence_table_fail(struct vcs_fence_table *table, u32 nodeid,
-			  u64 incarnation, u32 turn)
+bool vcs_fence_list_fail(struct vcs_fence_list *list, u32 nodeid,
+			 u64 incarnation, u32 attempt)
 {
 	struct vcs_fence_entry *entry;
 
-	entry = find_turn(table, nodeid, incarnation, turn);
+	entry = find_current_attempt(list, nodeid, incarnation, attempt);
 	if (!entry)
 		return false;
 	entry->failures++;
-	end_turn(table, entry);
+	entry_end_attempt(list, entry);
 	return true;
 }
 
-static void settle(struct vcs_fence_entry *entry, const char *method)
+static void entry_set_fenced(struct vcs_fence_entry *entry, const char *method)
 {
 	entry->state = VCS_FENCE_FENCED;
-	entry->storage_cut = false;
+	entry->storage_fenced = false;
 	strscpy(entry->method, method, sizeof(entry->method));
 	entry->changed = true;
 }
 
-u32 vcs_fence_table_settle(struct vcs_fence_table *table, u32 nodeid,
-			   u64 incarnation, const char *method)
+u32 vcs_fence_list_complete(struct vcs_fence_list *list, u32 nodeid,
+			    u64 incarnation, const char *method)
 {
-	struct vcs_fence_entry *entry, *named;
+	struct vcs_fence_entry *entry, *target;
 	u32 nr = 0;
 
-	named = vcs_fence_table_find(table, nodeid, incarnation);
-	if (!named)
+	target = vcs_fence_list_find(list, nodeid, incarnation);
+	if (!target)
 		return 0;
-	for_each_entry(entry, table) {
+	for_each_entry(entry, list) {
 		if (entry->nodeid != nodeid ||
-		    vcs_fence_entry_settled(entry, false) ||
-		    entry->order > named->order)
+		    vcs_fence_entry_complete(entry, false) ||
+		    entry->order > target->order)
 			continue;
-		settle(entry, method);
+		entry_set_fenced(entry, method);
 		nr++;
 	}
 	return nr;
 }
 
-bool vcs_fence_table_cut(struct vcs_fence_table *table, u32 nodeid,
-			 u64 incarnation, u32 turn, const char *method)
+bool vcs_fence_list_storage_fenced(struct vcs_fence_list *list, u32 nodeid,
+				   u64 incarnation, u32 attempt, const char *method)
 {
-	struct vcs_fence_entry *entry, *named;
-	bool news = false;
+	struct vcs_fence_entry *entry, *target;
+	bool changed = false;
 
-	named = vcs_fence_table_find(table, nodeid, incarnation);
-	if (!named)
+	target = vcs_fence_list_find(list, nodeid, incarnation);
+	if (!target)
 		return false;
-	if (named->storage_cut)
-		return vcs_fence_table_fail(table, nodeid, incarnation, turn);
-	for_each_entry(entry, table) {
-		if (entry->nodeid != nodeid || is_settled(entry) ||
-		    entry->order > named->order)
+	if (target->storage_fenced)
+		return vcs_fence_list_fail(list, nodeid, incarnation, attempt);
+	for_each_entry(entry, list) {
+		if (entry->nodeid != nodeid || entry_is_fenced(entry) ||
+		    entry->order > target->order)
 			continue;
-		settle(entry, method);
-		entry->storage_cut = true;
-		news = true;
+		entry_set_fenced(entry, method);
+		entry->storage_fenced = true;
+		changed = true;
 	}
-	return news;
+	return changed;
 }
 
-void vcs_fence_table_reopen(struct vcs_fence_table *table,
-			    struct vcs_fence_entry *entry)
+void vcs_fence_list_reopen(struct vcs_fence_list *list,
+			   struct vcs_fence_entry *entry)
 {
-	begin_turn(table, entry);
+	entry_begin_attempt(list, entry);
 }
 
-void vcs_fence_table_settle_node(struct vcs_fence_table *table, u32 nodeid,
-				 u64 but, const char *method)
+void vcs_fence_list_complete_node(struct vcs_fence_list *list, u32 nodeid,
+				  u64 except, const char *method)
 {
 	struct vcs_fence_entry *entry;
 
-	for_each_entry(entry, table)
+	for_each_entry(entry, list)
 		if (entry->nodeid == nodeid &&
-		    !vcs_fence_entry_settled(entry, false) &&
-		    (!but || entry->incarnation != but))
-			settle(entry, method);
+		    !vcs_fence_entry_complete(entry, false) &&
+		    (!except || entry->incarnation != except))
+			entry_set_fenced(entry, method);
 }
 
-bool vcs_fence_table_take(struct vcs_fence_table *table,
-			  const struct vcs_fence_entry *from)
+bool vcs_fence_list_import(struct vcs_fence_list *list,
+			   const struct vcs_fence_entry *from)
 {
 	struct vcs_fence_local local = { 0 };
 	struct vcs_fence_entry *entry;
 
-	entry = vcs_fence_table_find(table, from->nodeid, from->incarnation);
+	entry = vcs_fence_list_find(list, from->nodeid, from->incarnation);
 	if (entry) {
 		local = entry->local;
-		drop(table, entry);
+		entry_remove(list, entry);
 	}
-	entry = insert(table, from->order);
+	entry = entry_insert(list, from->order);
 	if (!entry)
 		return false;
 	*entry = *from;
@@ -370,23 +370,23 @@ bool vcs_fence_table_take(struct vcs_fence_table *table,
 	return true;
 }
 
-void vcs_fence_table_trim(struct vcs_fence_table *table)
+void vcs_fence_list_trim(struct vcs_fence_list *list)
 {
 	struct vcs_fence_entry *entry;
-	u32 settled = 0;
+	u32 nr_complete = 0;
 
-	for_each_entry(entry, table)
-		settled += vcs_fence_entry_settled(entry, false);
-	for (; settled > VCS_FENCE_HISTORY; settled--)
-		drop(table, oldest_settled(table));
+	for_each_entry(entry, list)
+		nr_complete += vcs_fence_entry_complete(entry, false);
+	for (; nr_complete > VCS_FENCE_HISTORY; nr_complete--)
+		entry_remove(list, oldest_complete_entry(list));
 }
 
 struct vcs_fence_entry *
-vcs_fence_table_next_changed(struct vcs_fence_table *table)
+vcs_fence_list_next_changed(struct vcs_fence_list *list)
 {
 	struct vcs_fence_entry *entry;
 
-	for_each_entry(entry, table) {
+	for_each_entry(entry, list) {
 		if (!entry->changed)
 			continue;
 		entry->changed = false;

@@ -28,8 +28,8 @@
 #include "upcall.h"
 
 /* Fencing may be what memory waits for; a few attempts need none. */
-#define RESERVE	8
-#define CANCELLED_KEPT	16
+#define UPCALL_POOL_SIZE	8
+#define CANCELLED_MAX	16
 
 struct upcall {
 	struct list_head node;		/* by rising id */
@@ -41,7 +41,7 @@ struct upcall {
 };
 
 /* One that was cancelled after it had been accepted; its answer is late. */
-struct cancelled {
+struct cancelled_upcall {
 	struct net *net;		/* for comparison only */
 	u64 id;				/* 0 none */
 	u64 cookie;
@@ -52,30 +52,30 @@ struct cancelled {
 
 static DEFINE_SPINLOCK(upcalls_lock);
 static LIST_HEAD(upcalls);
-static struct cancelled cancelled[CANCELLED_KEPT];	/* upcalls_lock */
+static struct cancelled_upcall cancelled[CANCELLED_MAX];	/* upcalls_lock */
 static u32 nr_cancelled;	/* upcalls_lock: ever; the oldest is replaced */
 static mempool_t *pool;
 
-static bool is_for(const struct upcall *upcall, struct net *net,
-		   const char *cluster)
+static bool upcall_matches(const struct upcall *upcall, struct net *net,
+			   const char *cluster)
 {
 	return net_eq(upcall->net, net) &&
 	       !strcmp(vcs_cluster_name(upcall->request->cluster), cluster);
 }
 
-static struct upcall *find_locked(struct net *net, const char *cluster, u64 id)
+static struct upcall *upcall_find_locked(struct net *net, const char *cluster, u64 id)
 {
 	struct upcall *upcall;
 
 	lockdep_assert_held(&upcalls_lock);
 	list_for_each_entry(upcall, &upcalls, node)
-		if (upcall->request->id == id && is_for(upcall, net, cluster))
+		if (upcall->request->id == id && upcall_matches(upcall, net, cluster))
 			return upcall;
 	return NULL;
 }
 
 /* Two begin() may race: keep the order of the ids all the same. */
-static void insert_locked(struct upcall *upcall)
+static void upcall_insert_locked(struct upcall *upcall)
 {
 	struct upcall *other;
 
@@ -87,12 +87,12 @@ static void insert_locked(struct upcall *upcall)
 }
 
 /* Nobody is left who could accept it. */
-static void give_up(struct net *net, const char *cluster, u64 id)
+static void upcall_fail_if_unclaimed(struct net *net, const char *cluster, u64 id)
 {
 	struct upcall *upcall;
 
 	spin_lock_bh(&upcalls_lock);
-	upcall = find_locked(net, cluster, id);
+	upcall = upcall_find_locked(net, cluster, id);
 	if (upcall && upcall->owner)
 		upcall = NULL;
 	if (upcall) {
@@ -123,23 +123,23 @@ static int upcall_begin(struct vcs_fence_request *request)
 	upcall->owner = 0;
 	upcall->cookie = 0;
 	spin_lock_bh(&upcalls_lock);
-	insert_locked(upcall);
+	upcall_insert_locked(upcall);
 	spin_unlock_bh(&upcalls_lock);
 	/* The cluster is there until the attempt is over or cancelled. */
 	vcs_event_fence_ready(net, vcs_cluster_name(request->cluster), id,
 			      nodeid);
 	/* The last one may have gone before this was on the list. */
 	if (!vcs_event_fence_has_daemon(net))
-		give_up(net, vcs_cluster_name(request->cluster), id);
+		upcall_fail_if_unclaimed(net, vcs_cluster_name(request->cluster), id);
 	return 0;
 }
 
-static void remember_locked(const struct upcall *upcall)
+static void upcall_save_cancelled_locked(const struct upcall *upcall)
 {
 	lockdep_assert_held(&upcalls_lock);
 	if (!upcall->owner)
 		return;
-	cancelled[nr_cancelled++ % CANCELLED_KEPT] = (struct cancelled){
+	cancelled[nr_cancelled++ % CANCELLED_MAX] = (struct cancelled_upcall){
 		.net = upcall->net,
 		.id = upcall->request->id,
 		.cookie = upcall->cookie,
@@ -159,7 +159,7 @@ static void upcall_cancel(struct vcs_fence_request *request)
 			found = upcall;
 	if (found) {
 		list_del(&found->node);
-		remember_locked(found);
+		upcall_save_cancelled_locked(found);
 	}
 	spin_unlock_bh(&upcalls_lock);
 	if (!found)
@@ -196,7 +196,7 @@ static u64 new_cookie(void)
 	return cookie;
 }
 
-static u32 ms_left(const struct upcall *upcall)
+static u32 upcall_ms_left(const struct upcall *upcall)
 {
 	long left = upcall->deadline - jiffies;
 
@@ -212,7 +212,7 @@ int vcs_fence_upcall_accept(struct net *net, const char *cluster, u64 id,
 	int err = 0;
 
 	spin_lock_bh(&upcalls_lock);
-	upcall = find_locked(net, cluster, id);
+	upcall = upcall_find_locked(net, cluster, id);
 	if (!upcall) {
 		err = -ENOENT;
 		goto unlock;
@@ -224,7 +224,7 @@ int vcs_fence_upcall_accept(struct net *net, const char *cluster, u64 id,
 	request = upcall->request;
 	/* Before its agents run, the daemon lets the other node go first. */
 	timeout_ms += request->delay_ms;
-	if (timeout_ms > ms_left(upcall)) {
+	if (timeout_ms > upcall_ms_left(upcall)) {
 		upcall->deadline = jiffies + msecs_to_jiffies(timeout_ms);
 		vcs_fence_extend(request, timeout_ms);
 	}
@@ -234,9 +234,9 @@ int vcs_fence_upcall_accept(struct net *net, const char *cluster, u64 id,
 	ticket->cookie = upcall->cookie;
 	ticket->incarnation = request->incarnation;
 	ticket->nodeid = request->nodeid;
-	ticket->timeout_ms = ms_left(upcall);
+	ticket->timeout_ms = upcall_ms_left(upcall);
 	ticket->delay_ms = request->delay_ms;
-	ticket->off = request->need_power_off;
+	ticket->need_power_off = request->need_power_off;
 	strscpy(ticket->reason, request->reason, sizeof(ticket->reason));
 unlock:
 	spin_unlock_bh(&upcalls_lock);
@@ -247,7 +247,7 @@ unlock:
 static struct upcall *find_accepted_locked(struct net *net, const char *cluster,
 					   u64 id, u64 cookie, u32 owner)
 {
-	struct upcall *upcall = find_locked(net, cluster, id);
+	struct upcall *upcall = upcall_find_locked(net, cluster, id);
 
 	if (!upcall)
 		return ERR_PTR(-ESTALE);
@@ -275,8 +275,8 @@ int vcs_fence_upcall_done(struct net *net, const char *cluster, u64 id,
 	return 0;
 }
 
-int vcs_fence_upcall_tried(struct net *net, const char *cluster, u64 id,
-			   u64 cookie, u32 owner, u32 *nodeid, u64 *incarnation)
+int vcs_fence_upcall_get_target(struct net *net, const char *cluster, u64 id,
+				u64 cookie, u32 owner, u32 *nodeid, u64 *incarnation)
 {
 	struct upcall *upcall;
 
@@ -290,14 +290,14 @@ int vcs_fence_upcall_tried(struct net *net, const char *cluster, u64 id,
 	return PTR_ERR_OR_ZERO(upcall);
 }
 
-bool vcs_fence_upcall_late(struct net *net, u64 id, u64 cookie, u32 owner,
-			   u32 *nodeid, u64 *incarnation)
+bool vcs_fence_upcall_take_cancelled(struct net *net, u64 id, u64 cookie, u32 owner,
+				     u32 *nodeid, u64 *incarnation)
 {
-	struct cancelled *c;
+	struct cancelled_upcall *c;
 	bool found = false;
 
 	spin_lock_bh(&upcalls_lock);
-	for (c = cancelled; c < cancelled + CANCELLED_KEPT && !found; c++) {
+	for (c = cancelled; c < cancelled + CANCELLED_MAX && !found; c++) {
 		found = c->id && c->id == id && c->cookie == cookie &&
 			c->owner == owner && net_eq(c->net, net);
 		if (!found)
@@ -311,8 +311,8 @@ bool vcs_fence_upcall_late(struct net *net, u64 id, u64 cookie, u32 owner,
 }
 
 /* Opens one request that @owner had accepted; false if there is none. */
-static bool reopen_locked(struct net *net, u32 owner, char *cluster, u64 *id,
-			  u32 *nodeid)
+static bool upcall_unclaim_one_locked(struct net *net, u32 owner, char *cluster, u64 *id,
+				      u32 *nodeid)
 {
 	struct upcall *upcall;
 
@@ -339,30 +339,30 @@ void vcs_fence_upcall_release(struct net *net, u32 owner)
 
 	for (;;) {
 		spin_lock_bh(&upcalls_lock);
-		found = reopen_locked(net, owner, cluster, &id, &nodeid);
+		found = upcall_unclaim_one_locked(net, owner, cluster, &id, &nodeid);
 		spin_unlock_bh(&upcalls_lock);
 		if (!found)
 			return;
 		if (vcs_event_fence_has_daemon(net))
 			vcs_event_fence_ready(net, cluster, id, nodeid);
 		else
-			give_up(net, cluster, id);
+			upcall_fail_if_unclaimed(net, cluster, id);
 	}
 }
 
-void vcs_fence_upcall_abandon(struct net *net)
+void vcs_fence_upcall_fail_unclaimed(struct net *net)
 {
 	char cluster[VCS_NAME_MAX + 1];
 	u32 nodeid;
 	u64 id = 0;
 
 	while (!vcs_event_fence_has_daemon(net) &&
-	       vcs_fence_upcall_waiting(net, id, cluster, &id, &nodeid))
-		give_up(net, cluster, id);
+	       vcs_fence_upcall_next_unclaimed(net, id, cluster, &id, &nodeid))
+		upcall_fail_if_unclaimed(net, cluster, id);
 }
 
-bool vcs_fence_upcall_waiting(struct net *net, u64 after, char *cluster,
-			      u64 *id, u32 *nodeid)
+bool vcs_fence_upcall_next_unclaimed(struct net *net, u64 after, char *cluster,
+				     u64 *id, u32 *nodeid)
 {
 	struct upcall *upcall;
 	bool found = false;
@@ -383,13 +383,13 @@ bool vcs_fence_upcall_waiting(struct net *net, u64 after, char *cluster,
 	return found;
 }
 
-int vcs_fence_upcall_start(void)
+int vcs_fence_upcall_init(void)
 {
-	pool = mempool_create_kmalloc_pool(RESERVE, sizeof(struct upcall));
+	pool = mempool_create_kmalloc_pool(UPCALL_POOL_SIZE, sizeof(struct upcall));
 	return pool ? 0 : -ENOMEM;
 }
 
-void vcs_fence_upcall_stop(void)
+void vcs_fence_upcall_exit(void)
 {
 	mempool_destroy(pool);
 }

@@ -10,8 +10,8 @@
 
 extern struct vcs_fence_method vcs_fence_upcall;
 
-int vcs_fence_upcall_start(void);	/* once, when vcs.ko is loaded; 0 or -ENOMEM */
-void vcs_fence_upcall_stop(void);
+int vcs_fence_upcall_init(void);	/* once, when vcs.ko is loaded; 0 or -ENOMEM */
+void vcs_fence_upcall_exit(void);
 
 /*
  * @cookie is the acceptor's proof, @owner stands for the socket that must answer: never
@@ -25,7 +25,7 @@ struct vcs_fence_ticket {
 	u32 nodeid;
 	u32 timeout_ms;
 	u32 delay_ms;
-	bool off;
+	bool need_power_off;
 	char reason[VCS_REASON_MAX + 1];
 };
 
@@ -41,17 +41,17 @@ int vcs_fence_upcall_done(struct net *net, const char *cluster, u64 id,
 			  u64 cookie, u32 owner, enum vcs_fence_result result,
 			  const char *text);
 /* The same, of a try that does not answer it; tells whom it is about. */
-int vcs_fence_upcall_tried(struct net *net, const char *cluster, u64 id,
-			   u64 cookie, u32 owner, u32 *nodeid, u64 *incarnation);
+int vcs_fence_upcall_get_target(struct net *net, const char *cluster, u64 id,
+				u64 cookie, u32 owner, u32 *nodeid, u64 *incarnation);
 /* Was this answer to a cancelled request that @owner had accepted? True once. */
-bool vcs_fence_upcall_late(struct net *net, u64 id, u64 cookie, u32 owner,
-			   u32 *nodeid, u64 *incarnation);
+bool vcs_fence_upcall_take_cancelled(struct net *net, u64 id, u64 cookie, u32 owner,
+				     u32 *nodeid, u64 *incarnation);
 /* The socket is gone: what it accepted is open to others again. */
 void vcs_fence_upcall_release(struct net *net, u32 owner);
 /* A socket is gone, perhaps the last that listened: what waits for ACCEPT is over. */
-void vcs_fence_upcall_abandon(struct net *net);
+void vcs_fence_upcall_fail_unclaimed(struct net *net);
 /* The first request that waits for ACCEPT with an id above @after; false: none. */
-bool vcs_fence_upcall_waiting(struct net *net, u64 after, char *cluster,
-			      u64 *id, u32 *nodeid);
+bool vcs_fence_upcall_next_unclaimed(struct net *net, u64 after, char *cluster,
+				     u64 *id, u32 *nodeid);
 
 #endif /* _VCS_FENCE_UPCALL_H */

@@ -8,7 +8,7 @@
 struct vcs_group;		/* group.h */
 
 /* A change with the memory that its lists need. */
-struct vcs_change_room {
+struct vcs_change_buf {
 	struct vcs_change change;
 	u32 nr_members;		/* how many fit, those that joined among them */
 	u32 nr_departed;
@@ -17,23 +17,23 @@ struct vcs_change_room {
 };
 
 /* NULL: no memory. */
-struct vcs_change_room *vcs_change_alloc(u32 nr_members, u32 nr_departed,
-					 gfp_t gfp);
+struct vcs_change_buf *vcs_change_alloc(u32 nr_members, u32 nr_departed,
+					gfp_t gfp);
 /* For any change of a group. */
-struct vcs_change_room *vcs_change_alloc_group(gfp_t gfp);
+struct vcs_change_buf *vcs_change_alloc_group(gfp_t gfp);
 
 /* All since the last round of @group that has finished; each member is in @view. */
-void vcs_change_of_group(struct vcs_change_room *room,
-			 const struct vcs_group *group,
-			 const struct vcs_view *view, u32 local_nodeid);
+void vcs_change_from_group(struct vcs_change_buf *buf,
+			   const struct vcs_group *group,
+			   const struct vcs_view *view, u32 local_nodeid);
 /*
  * From @old (NULL: none) to @new; a node that came and went in between is not in it. @gone:
  * the last that departed, and why; one that is not there has failed. There is room for all
  * members of @new, and for all of @old as departed.
  */
-void vcs_change_of_views(struct vcs_change_room *room,
-			 const struct vcs_view *old, const struct vcs_view *new,
-			 const struct vcs_departed *gone, u32 nr_gone,
-			 u32 local_nodeid);
+void vcs_change_from_views(struct vcs_change_buf *buf,
+			   const struct vcs_view *old, const struct vcs_view *new,
+			   const struct vcs_departed *gone, u32 nr_gone,
+			   u32 local_nodeid);
 
 #endif /* _VCS_CHANGE_H */

@@ -14,73 +14,73 @@
 #include "start.h"
 
 /* G2: what was said of an earlier view says nothing about this one. */
-static bool quorum_open_locked(struct vcs_cluster *cluster)
+static bool view_is_quorate_locked(struct vcs_cluster *cluster)
 {
 	return cluster->quorate &&
 	       cluster->quorate_generation == vcs_view_locked(cluster)->generation;
 }
 
-static void say_start_waits_locked(struct vcs_cluster *cluster,
-				   const struct vcs_group *group, char *why,
-				   size_t why_len)
+static void format_start_wait_locked(struct vcs_cluster *cluster,
+				     const struct vcs_group *group, char *wait_cond,
+				     size_t size)
 {
-	const char *below;
+	const char *lower;
 	u32 nodeid;
 
-	switch (vcs_start_waits(vcs_groups_locked(cluster), group,
-				vcs_fence_table_locked(cluster), &nodeid,
-				&below)) {
-	case VCS_START_NOW:
+	switch (vcs_group_wait_cond(vcs_groups_locked(cluster), group,
+				    vcs_fence_list_locked(cluster), &nodeid,
+				    &lower)) {
+	case VCS_WAIT_NONE:
 		break;
-	case VCS_START_STOP:
-		snprintf(why, why_len, "stop:%u", nodeid);
+	case VCS_WAIT_STOP:
+		snprintf(wait_cond, size, "stop:%u", nodeid);
 		break;
-	case VCS_START_FENCE:
-		snprintf(why, why_len, "fence:%u", nodeid);
+	case VCS_WAIT_FENCE:
+		snprintf(wait_cond, size, "fence:%u", nodeid);
 		break;
-	case VCS_START_BELOW:
-		snprintf(why, why_len, "recovery:%s", below);
+	case VCS_WAIT_LOWER_LEVEL:
+		snprintf(wait_cond, size, "recovery:%s", lower);
 		break;
 	}
 }
 
-static void say_finish_waits(const struct vcs_group *group, char *why,
-			     size_t why_len)
+static void format_finish_wait(const struct vcs_group *group, char *wait_cond,
+			       size_t size)
 {
-	const struct vcs_place *place = vcs_group_behind(group, VCS_STEP_DONE);
+	const struct vcs_slot *slot = vcs_group_find_lagging(group, VCS_STEP_DONE);
 
-	if (place)
-		snprintf(why, why_len, "start:%u", place->nodeid);
+	if (slot)
+		snprintf(wait_cond, size, "start:%u", slot->nodeid);
 }
 
-bool vcs_listener_waits_locked(const struct vcs_listener_state *st, char *why,
-			       size_t why_len)
+bool vcs_listener_blocked_locked(const struct vcs_listener_state *st, char *wait_cond,
+				 size_t size)
 {
-	const char *unarmed = vcs_fence_unarmed_locked(st->cluster);
+	const char *not_unfenced = vcs_unfence_pending_locked(st->cluster);
 	struct vcs_cluster *cluster = st->cluster;
-	const struct vcs_place *place;
+	const struct vcs_slot *slot;
 	struct vcs_group *group;
 
 	lockdep_assert_held(&cluster->lock);
-	*why = '\0';
-	place = vcs_groups_place_locked(cluster, st->name, st->number, &group);
+	*wait_cond = '\0';
+	slot = vcs_groups_local_slot_locked(cluster, st->name, st->number, &group);
 	if (!vcs_view_locked(cluster))
-		strscpy(why, "join", why_len);
+		strscpy(wait_cond, "join", size);
 	else if (cluster->state != VCS_CLUSTER_MEMBER)
-		strscpy(why, "provider", why_len);
+		strscpy(wait_cond, "provider", size);
 	else if (!vcs_sync_done_locked(cluster)) /* G4 */
-		strscpy(why, "sync", why_len);
-	else if (!quorum_open_locked(cluster))
-		strscpy(why, "quorum", why_len);
-	else if (!place && unarmed)
-		snprintf(why, why_len, "unfence:%s", unarmed);
-	else if (!place)
-		strscpy(why, "group", why_len);
-	else if (place->state == VCS_PLACE_WAITS)
-		strscpy(why, "recovery", why_len);
+		strscpy(wait_cond, "sync", size);
+	else if (!view_is_quorate_locked(cluster))
+		strscpy(wait_cond, "quorum", size);
+	else if (!slot && not_unfenced)
+		snprintf(wait_cond, size, "unfence:%s", not_unfenced);
+	else if (!slot)
+		strscpy(wait_cond, "group", size);
+	else if (slot->state == VCS_SLOT_JOINING)
+		strscpy(wait_cond, "recovery", size);
 	else if (st->phase == VCS_PHASE_DONE)
-		say_finish_waits(group, why, why_len);
+		format_finish_wait(group, wait_cond, size);
 	else
-		say_start_waits_locked(cluster, group, why, why_len);
-	return *why;
+		format_start_wait_locked(cluster, group, wait_cond, size);
+	return *wait_cond;
 }

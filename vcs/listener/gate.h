@@ -7,7 +7,7 @@
 
 /*
  * Does a listener wait for anything but itself, to start or to finish the round of its
- * group? @why says for what:
+ * group? @wait_cond says for what:
  *	join		this node is no member yet
  *	provider	it is lost, or being left
  *	sync		those that joined have to be told the state
@@ -20,7 +20,7 @@
  *	round:NAME	a group on a lower level has lost the same node, and is not done
  *	start:2		node 2 is not done
  */
-bool vcs_listener_waits_locked(const struct vcs_listener_state *st, char *why,
-			       size_t why_len);
+bool vcs_listener_blocked_locked(const struct vcs_listener_state *st, char *wait_cond,
+				 size_t size);
 
 #endif /* _VCS_GATE_H */

@@ -6,34 +6,34 @@
 
 #include "group.h"
 
-static bool has_departed(const struct vcs_place *place)
+static bool slot_has_departed(const struct vcs_slot *slot)
 {
-	return place->state >= VCS_PLACE_LEFT;
+	return slot->state >= VCS_SLOT_LEFT;
 }
 
-static bool is_taken(const struct vcs_place *place)
+static bool slot_is_active(const struct vcs_slot *slot)
 {
-	return place->state == VCS_PLACE_WAITS || place->state == VCS_PLACE_IN;
+	return slot->state == VCS_SLOT_JOINING || slot->state == VCS_SLOT_MEMBER;
 }
 
-static u32 count(const struct vcs_group *group, enum vcs_place_state state)
+static u32 group_count_slots(const struct vcs_group *group, enum vcs_slot_state state)
 {
-	const struct vcs_place *place;
+	const struct vcs_slot *slot;
 	u32 nr = 0;
 
-	vcs_group_for_each(place, group)
-		nr += place->state == state;
+	vcs_group_for_each(slot, group)
+		nr += slot->state == state;
 	return nr;
 }
 
-const struct vcs_place *vcs_group_behind(const struct vcs_group *group,
-					 enum vcs_place_step step)
+const struct vcs_slot *vcs_group_find_lagging(const struct vcs_group *group,
+					      enum vcs_slot_step step)
 {
-	const struct vcs_place *place;
+	const struct vcs_slot *slot;
 
-	vcs_group_for_each(place, group)
-		if (place->state == VCS_PLACE_IN && place->step < step)
-			return place;
+	vcs_group_for_each(slot, group)
+		if (slot->state == VCS_SLOT_MEMBER && slot->step < step)
+			return slot;
 	return NULL;
 }
 
@@ -41,85 +41,85 @@ const struct vcs_place *vcs_group_behind(const struct vcs_group *group,
  * Each member must say anew that it has stopped: it may have started meanwhile. But who comes in
  * with this round was told nothing yet.
  */
-static void begin_round(struct vcs_groups *groups, struct vcs_group *group)
+static void group_begin_recovery(struct vcs_groups *groups, struct vcs_group *group)
 {
-	struct vcs_place *place;
+	struct vcs_slot *slot;
 
-	group->round = ++groups->last_round;
-	vcs_group_for_each(place, group) {
-		place->step = VCS_STEP_NONE;
-		if (place->state != VCS_PLACE_IN || place->joined)
+	group->recovery_seq = ++groups->last_seq;
+	vcs_group_for_each(slot, group) {
+		slot->step = VCS_STEP_NONE;
+		if (slot->state != VCS_SLOT_MEMBER || slot->joined_seq)
 			continue;
-		place->joined = group->round;
-		place->step = VCS_STEP_STOPPED;
+		slot->joined_seq = group->recovery_seq;
+		slot->step = VCS_STEP_STOPPED;
 	}
 }
 
-static void forget_departed(struct vcs_groups *groups, struct vcs_group *group)
+static void group_free_departed(struct vcs_groups *groups, struct vcs_group *group)
 {
-	struct vcs_place *place;
+	struct vcs_slot *slot;
 
-	vcs_group_for_each(place, group) {
-		if (!has_departed(place))
+	vcs_group_for_each(slot, group) {
+		if (!slot_has_departed(slot))
 			continue;
-		memset(place, 0, sizeof(*place));
-		groups->freed++;
+		memset(slot, 0, sizeof(*slot));
+		groups->nr_freed++;
 	}
 }
 
 /* G5: only now, for a round that does not finish is repeated. */
-static void finish_round(struct vcs_groups *groups, struct vcs_group *group)
+static void group_finish_recovery(struct vcs_groups *groups, struct vcs_group *group)
 {
-	struct vcs_place *place;
+	struct vcs_slot *slot;
 
-	group->finished = group->round;
+	group->finished_seq = group->recovery_seq;
 	group->messages += group->held;
 	group->held = 0;
-	forget_departed(groups, group);
-	vcs_group_for_each(place, group)
-		place->is_new = false;
+	group_free_departed(groups, group);
+	vcs_group_for_each(slot, group)
+		slot->is_new = false;
 }
 
 /* True: some have come in. What was held back is for those that were members before. */
-static bool let_in(struct vcs_group *group)
+static bool group_admit_joiners(struct vcs_group *group)
 {
-	struct vcs_place *place;
+	struct vcs_slot *slot;
 	bool found = false;
 
 	group->held = 0;
-	vcs_group_for_each(place, group) {
-		if (place->state != VCS_PLACE_WAITS)
+	vcs_group_for_each(slot, group) {
+		if (slot->state != VCS_SLOT_JOINING)
 			continue;
-		place->state = VCS_PLACE_IN;
-		place->is_new = true;
-		place->read = group->messages;
+		slot->state = VCS_SLOT_MEMBER;
+		slot->is_new = true;
+		slot->read = group->messages;
 		found = true;
 	}
 	return found;
 }
 
 /*
- * What follows from a change. @again: the round under way is void. Without members those
+ * What follows from a change. @restart: the round under way is void. Without members those
  * that wait come in, and are told of the departed. Without these, too, the group is
  * forgotten: whoever founds it again waits for every fence.
  */
-static void settle(struct vcs_groups *groups, struct vcs_group *group,
-		   bool again)
+static void group_advance(struct vcs_groups *groups, struct vcs_group *group,
+			  bool restart)
 {
-	bool empty = !count(group, VCS_PLACE_IN);
+	bool empty = !group_count_slots(group, VCS_SLOT_MEMBER);
 
-	if (empty && !count(group, VCS_PLACE_WAITS)) {
+	if (empty && !group_count_slots(group, VCS_SLOT_JOINING)) {
 		memset(group, 0, sizeof(*group));
-		groups->freed++;
+		groups->nr_freed++;
 		return;
 	}
-	if (!again && !empty && !vcs_group_runs(group) &&
-	    !vcs_group_behind(group, VCS_STEP_DONE))
-		finish_round(groups, group);
-	if ((empty || (vcs_group_runs(group) && !again)) && let_in(group))
-		again = true;
-	if (again)
-		begin_round(groups, group);
+	if (!restart && !empty && !vcs_group_is_running(group) &&
+	    !vcs_group_find_lagging(group, VCS_STEP_DONE))
+		group_finish_recovery(groups, group);
+	if ((empty || (vcs_group_is_running(group) && !restart)) && group_admit_joiners(group))
+		restart = true;
+	if (restart)
+		group_begin_recovery(groups, group);
 }
 
 struct vcs_group *vcs_groups_find(struct vcs_groups *groups, const char *name)
@@ -132,56 +132,56 @@ struct vcs_group *vcs_groups_find(struct vcs_groups *groups, const char *name)
 	return NULL;
 }
 
-struct vcs_place *vcs_group_place(struct vcs_group *group, u32 nodeid,
-				  u64 incarnation)
+struct vcs_slot *vcs_group_find_slot(struct vcs_group *group, u32 nodeid,
+				     u64 incarnation)
 {
-	struct vcs_place *place;
+	struct vcs_slot *slot;
 
-	vcs_group_for_each(place, group)
-		if (is_taken(place) && place->nodeid == nodeid &&
-		    place->incarnation == incarnation)
-			return place;
+	vcs_group_for_each(slot, group)
+		if (slot_is_active(slot) && slot->nodeid == nodeid &&
+		    slot->incarnation == incarnation)
+			return slot;
 	return NULL;
 }
 
-struct vcs_place *vcs_groups_member(struct vcs_groups *groups, u32 nodeid,
-				    u64 incarnation, u32 listener,
-				    struct vcs_group **group)
+struct vcs_slot *vcs_groups_find_member(struct vcs_groups *groups, u32 nodeid,
+					u64 incarnation, u32 listener,
+					struct vcs_group **group)
 {
-	struct vcs_place *place;
+	struct vcs_slot *slot;
 
 	vcs_groups_for_each(*group, groups) {
-		place = vcs_group_place(*group, nodeid, incarnation);
-		if (place && place->listener == listener)
-			return place->state == VCS_PLACE_IN ? place : NULL;
+		slot = vcs_group_find_slot(*group, nodeid, incarnation);
+		if (slot && slot->listener == listener)
+			return slot->state == VCS_SLOT_MEMBER ? slot : NULL;
 	}
 	return NULL;
 }
 
-bool vcs_groups_hold_state(const struct vcs_groups *groups, u32 nodeid,
-			   u64 incarnation)
+bool vcs_groups_have_member(const struct vcs_groups *groups, u32 nodeid,
+			    u64 incarnation)
 {
 	const struct vcs_group *group;
-	const struct vcs_place *place;
+	const struct vcs_slot *slot;
 
 	vcs_groups_for_each(group, groups)
-		vcs_group_for_each(place, group)
-			if (place->state == VCS_PLACE_IN &&
-			    place->nodeid == nodeid &&
-			    place->incarnation == incarnation)
+		vcs_group_for_each(slot, group)
+			if (slot->state == VCS_SLOT_MEMBER &&
+			    slot->nodeid == nodeid &&
+			    slot->incarnation == incarnation)
 				return true;
 	return false;
 }
 
-static struct vcs_group *new_group(struct vcs_groups *groups, const char *name,
-				   u32 level, bool storage_fence_ok)
+static struct vcs_group *group_create(struct vcs_groups *groups, const char *name,
+				      u32 level, bool storage_fence_ok)
 {
 	struct vcs_group *group;
-	u32 of_users = 0;
+	u32 nr_user_groups = 0;
 
 	vcs_groups_for_each(group, groups)
-		of_users += group->level == VCS_LEVEL_USER;
-	if (level == VCS_LEVEL_USER && of_users >= VCS_USER_GROUPS_MAX)
+		nr_user_groups += group->level == VCS_LEVEL_USER;
+	if (level == VCS_LEVEL_USER && nr_user_groups >= VCS_USER_GROUPS_MAX)
 		return NULL;
 	for (group = groups->groups; group < groups->groups + VCS_GROUPS_MAX;
 	     group++) {
@@ -195,16 +195,17 @@ static struct vcs_group *new_group(struct vcs_groups *groups, const char *name,
 	return NULL;
 }
 
-static struct vcs_place *free_place(struct vcs_group *group)
+static struct vcs_slot *group_find_free_slot(struct vcs_group *group)
 {
-	struct vcs_place *place;
+	struct vcs_slot *slot;
 
-	if (count(group, VCS_PLACE_IN) + count(group, VCS_PLACE_WAITS) >=
+	if (group_count_slots(group, VCS_SLOT_MEMBER) +
+		    group_count_slots(group, VCS_SLOT_JOINING) >=
 	    VCS_GROUP_MEMBERS_MAX)
 		return NULL;
-	vcs_group_for_each(place, group)
-		if (place->state == VCS_PLACE_FREE)
-			return place;
+	vcs_group_for_each(slot, group)
+		if (slot->state == VCS_SLOT_FREE)
+			return slot;
 	return NULL;
 }
 
@@ -213,213 +214,213 @@ int vcs_groups_join(struct vcs_groups *groups, const char *name, u32 level,
 		    u32 listener)
 {
 	struct vcs_group *group = vcs_groups_find(groups, name);
-	struct vcs_place *place;
+	struct vcs_slot *slot;
 
 	if (!group)
-		group = new_group(groups, name, level, storage_fence_ok);
+		group = group_create(groups, name, level, storage_fence_ok);
 	if (!group)
 		return -ENOSPC;
 	if (group->level != level || group->storage_fence_ok != storage_fence_ok)
 		return -EINVAL;
-	place = vcs_group_place(group, nodeid, incarnation);
-	if (place)
-		return place->listener == listener ? -EALREADY : -EBUSY;
-	place = free_place(group);
-	if (!place)
+	slot = vcs_group_find_slot(group, nodeid, incarnation);
+	if (slot)
+		return slot->listener == listener ? -EALREADY : -EBUSY;
+	slot = group_find_free_slot(group);
+	if (!slot)
 		return -ENOSPC;
-	place->nodeid = nodeid;
-	place->incarnation = incarnation;
-	place->listener = listener;
-	place->state = VCS_PLACE_WAITS;
-	settle(groups, group, false);
+	slot->nodeid = nodeid;
+	slot->incarnation = incarnation;
+	slot->listener = listener;
+	slot->state = VCS_SLOT_JOINING;
+	group_advance(groups, group, false);
 	return 0;
 }
 
 /* True: a member is gone, and the others must go through a round. */
-static bool depart(struct vcs_groups *groups, struct vcs_place *place,
-		   enum vcs_place_state how)
+static bool slot_depart(struct vcs_groups *groups, struct vcs_slot *slot,
+			enum vcs_slot_state how)
 {
-	bool was_in = place->state == VCS_PLACE_IN;
+	bool was_member = slot->state == VCS_SLOT_MEMBER;
 
-	if (was_in) {
-		place->state = how;
+	if (was_member) {
+		slot->state = how;
 	} else {
-		memset(place, 0, sizeof(*place));
-		groups->freed++;
+		memset(slot, 0, sizeof(*slot));
+		groups->nr_freed++;
 	}
-	return was_in;
+	return was_member;
 }
 
 int vcs_groups_leave(struct vcs_groups *groups, u32 nodeid, u64 incarnation,
-		     u32 listener, enum vcs_place_state how)
+		     u32 listener, enum vcs_slot_state how)
 {
 	struct vcs_group *group;
-	struct vcs_place *place;
+	struct vcs_slot *slot;
 
 	vcs_groups_for_each(group, groups) {
-		place = vcs_group_place(group, nodeid, incarnation);
-		if (!place || place->listener != listener)
+		slot = vcs_group_find_slot(group, nodeid, incarnation);
+		if (!slot || slot->listener != listener)
 			continue;
-		settle(groups, group, depart(groups, place, how));
+		group_advance(groups, group, slot_depart(groups, slot, how));
 		return 0;
 	}
 	return -ENOENT;
 }
 
-static struct vcs_group *under_way(struct vcs_groups *groups, u64 round)
+static struct vcs_group *find_recovering_group(struct vcs_groups *groups, u64 seq)
 {
 	struct vcs_group *group;
 
 	vcs_groups_for_each(group, groups)
-		if (group->round == round && !vcs_group_runs(group))
+		if (group->recovery_seq == seq && !vcs_group_is_running(group))
 			return group;
 	return NULL;
 }
 
-int vcs_groups_step(struct vcs_groups *groups, u64 round, u32 nodeid,
-		    u64 incarnation, enum vcs_place_step step)
+int vcs_groups_set_step(struct vcs_groups *groups, u64 seq, u32 nodeid,
+			u64 incarnation, enum vcs_slot_step step)
 {
-	struct vcs_group *group = under_way(groups, round);
-	struct vcs_place *place;
+	struct vcs_group *group = find_recovering_group(groups, seq);
+	struct vcs_slot *slot;
 
 	if (!group)
 		return -ESTALE;
-	place = vcs_group_place(group, nodeid, incarnation);
-	if (!place || place->state != VCS_PLACE_IN)
+	slot = vcs_group_find_slot(group, nodeid, incarnation);
+	if (!slot || slot->state != VCS_SLOT_MEMBER)
 		return -ENOENT;
 	/* S1: none is done before all have stopped. */
-	if (step > VCS_STEP_DONE || (u32)step != place->step + 1U ||
-	    (step == VCS_STEP_DONE && vcs_group_behind(group, VCS_STEP_STOPPED)))
+	if (step > VCS_STEP_DONE || (u32)step != slot->step + 1U ||
+	    (step == VCS_STEP_DONE && vcs_group_find_lagging(group, VCS_STEP_STOPPED)))
 		return -EPROTO;
-	place->step = step;
-	settle(groups, group, false);
+	slot->step = step;
+	group_advance(groups, group, false);
 	return 0;
 }
 
-void vcs_group_renew(struct vcs_groups *groups, struct vcs_group *group,
-		     struct vcs_place *place)
+void vcs_group_resync(struct vcs_groups *groups, struct vcs_group *group,
+		      struct vcs_slot *slot)
 {
-	place->is_new = true;
-	settle(groups, group, true);
+	slot->is_new = true;
+	group_advance(groups, group, true);
 }
 
-bool vcs_groups_need_off(const struct vcs_groups *groups, u32 nodeid,
-			 u64 incarnation)
+bool vcs_groups_need_power_off(const struct vcs_groups *groups, u32 nodeid,
+			       u64 incarnation)
 {
 	const struct vcs_group *group;
-	const struct vcs_place *place;
+	const struct vcs_slot *slot;
 
 	vcs_groups_for_each(group, groups) {
 		if (group->storage_fence_ok)
 			continue;
 		/* Nobody knows who was in it before its first round. */
-		if (!group->finished)
+		if (!group->finished_seq)
 			return true;
-		vcs_group_for_each(place, group)
-			if (place->state == VCS_PLACE_FAILED &&
-			    place->nodeid == nodeid &&
-			    place->incarnation == incarnation)
+		vcs_group_for_each(slot, group)
+			if (slot->state == VCS_SLOT_FAILED &&
+			    slot->nodeid == nodeid &&
+			    slot->incarnation == incarnation)
 				return true;
 	}
 	return false;
 }
 
-void vcs_groups_fenced(struct vcs_groups *groups, u32 nodeid, u64 incarnation,
-		       bool storage)
+void vcs_groups_remove_fenced(struct vcs_groups *groups, u32 nodeid, u64 incarnation,
+			      bool storage_only)
 {
 	struct vcs_group *group;
-	struct vcs_place *place;
+	struct vcs_slot *slot;
 
 	vcs_groups_for_each(group, groups) {
-		if (storage && !group->storage_fence_ok)
+		if (storage_only && !group->storage_fence_ok)
 			continue;
-		place = vcs_group_place(group, nodeid, incarnation);
-		if (place)
-			settle(groups, group,
-			       depart(groups, place, VCS_PLACE_FAILED));
+		slot = vcs_group_find_slot(group, nodeid, incarnation);
+		if (slot)
+			group_advance(groups, group,
+				      slot_depart(groups, slot, VCS_SLOT_FAILED));
 	}
 }
 
-static enum vcs_place_state how_departed(const struct vcs_place *place,
-					 const struct vcs_departed *departed,
-					 u32 nr_departed)
+static enum vcs_slot_state slot_departure_state(const struct vcs_slot *slot,
+						const struct vcs_departed *departed,
+						u32 nr_departed)
 {
 	u32 i;
 
 	for (i = 0; i < nr_departed; i++)
-		if (departed[i].nodeid == place->nodeid &&
-		    departed[i].incarnation == place->incarnation &&
+		if (departed[i].nodeid == slot->nodeid &&
+		    departed[i].incarnation == slot->incarnation &&
 		    departed[i].reason == VCS_LEAVE_CLEAN)
-			return VCS_PLACE_LEFT;
-	return VCS_PLACE_FAILED;
+			return VCS_SLOT_LEFT;
+	return VCS_SLOT_FAILED;
 }
 
-static bool is_there(const struct vcs_member *members, u32 nr_members,
-		     const struct vcs_place *place)
+static bool slot_in_members(const struct vcs_member *members, u32 nr_members,
+			    const struct vcs_slot *slot)
 {
 	u32 i;
 
 	for (i = 0; i < nr_members; i++)
-		if (members[i].nodeid == place->nodeid)
-			return members[i].incarnation == place->incarnation;
+		if (members[i].nodeid == slot->nodeid)
+			return members[i].incarnation == slot->incarnation;
 	return false;
 }
 
-void vcs_groups_view(struct vcs_groups *groups, u64 generation,
-		     const struct vcs_member *members, u32 nr_members,
-		     const struct vcs_departed *departed, u32 nr_departed)
+void vcs_groups_new_view(struct vcs_groups *groups, u64 generation,
+			 const struct vcs_member *members, u32 nr_members,
+			 const struct vcs_departed *departed, u32 nr_departed)
 {
 	struct vcs_group *group;
-	struct vcs_place *place;
-	bool again;
+	struct vcs_slot *slot;
+	bool restart;
 
-	groups->last_round = max(groups->last_round,
-				 vcs_first_round(generation));
+	groups->last_seq = max(groups->last_seq,
+			       vcs_first_recovery_seq(generation));
 	vcs_groups_for_each(group, groups) {
-		again = false;
-		vcs_group_for_each(place, group)
-			if (is_taken(place) &&
-			    !is_there(members, nr_members, place))
-				again |= depart(groups, place,
-						how_departed(place, departed,
-							     nr_departed));
-		settle(groups, group, again);
+		restart = false;
+		vcs_group_for_each(slot, group)
+			if (slot_is_active(slot) &&
+			    !slot_in_members(members, nr_members, slot))
+				restart |= slot_depart(groups, slot,
+						       slot_departure_state(slot, departed,
+									    nr_departed));
+		group_advance(groups, group, restart);
 	}
 }
 
-const struct vcs_place *vcs_group_slow_reader(const struct vcs_group *group)
+const struct vcs_slot *vcs_group_slow_reader(const struct vcs_group *group)
 {
-	const struct vcs_place *place;
+	const struct vcs_slot *slot;
 
-	vcs_group_for_each(place, group)
-		if (place->state == VCS_PLACE_IN &&
-		    group->messages - place->read >= VCS_GROUP_UNREAD_MAX)
-			return place;
+	vcs_group_for_each(slot, group)
+		if (slot->state == VCS_SLOT_MEMBER &&
+		    group->messages - slot->read >= VCS_GROUP_UNREAD_MAX)
+			return slot;
 	return NULL;
 }
 
-bool vcs_group_may_send(const struct vcs_group *group, u64 round)
+bool vcs_group_may_send(const struct vcs_group *group, u64 seq)
 {
 	/* A message of a round needs it to be under way; any other waits for its end. */
-	if (round ? vcs_group_runs(group) : !vcs_group_runs(group))
+	if (seq ? vcs_group_is_running(group) : !vcs_group_is_running(group))
 		return false;
 	return !vcs_group_slow_reader(group);
 }
 
-int vcs_group_message(struct vcs_group *group, u64 round)
+int vcs_group_count_message(struct vcs_group *group, u64 seq)
 {
-	if (round && (vcs_group_runs(group) || round != group->round))
+	if (seq && (vcs_group_is_running(group) || seq != group->recovery_seq))
 		return -ESTALE;
-	if (round || vcs_group_runs(group))
+	if (seq || vcs_group_is_running(group))
 		group->messages++;
 	else
 		group->held++;
 	return 0;
 }
 
-void vcs_group_read(const struct vcs_group *group, struct vcs_place *place,
-		    u64 read)
+void vcs_group_set_read(const struct vcs_group *group, struct vcs_slot *slot,
+			u64 read)
 {
-	if (read > place->read && read <= group->messages)
-		place->read = read;
+	if (read > slot->read && read <= group->messages)
+		slot->read = read;
 }

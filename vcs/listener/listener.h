@@ -14,16 +14,16 @@ int vcs_listeners_setup(struct vcs_cluster *cluster);
 void vcs_listeners_shutdown(struct vcs_cluster *cluster);
 
 /* A gate may have closed (view, quorum, provider, the end): takes back what has not begun. */
-void vcs_listeners_hold_locked(struct vcs_cluster *cluster);
+void vcs_listeners_cancel_starts_locked(struct vcs_cluster *cluster);
 /*
  * The cluster is over for its listeners: gone() for observers, evicted() for
  * the others; nothing follows. A second call does nothing.
  */
 void vcs_listeners_end_locked(struct vcs_cluster *cluster);
 /* How many have not let go, but for observers. */
-u32 vcs_listeners_stateful_locked(struct vcs_cluster *cluster);
+u32 vcs_listeners_nr_stateful_locked(struct vcs_cluster *cluster);
 /* Does one serve what an eviction cannot stop? */
-bool vcs_listeners_cannot_stop_locked(struct vcs_cluster *cluster);
+bool vcs_listeners_need_self_fence_locked(struct vcs_cluster *cluster);
 bool vcs_listeners_recovering_locked(struct vcs_cluster *cluster);
 
 /* A snapshot of one listener, for netlink and sysfs. */
@@ -31,7 +31,7 @@ struct vcs_listener_info {
 	char name[VCS_LISTENER_NAME_MAX + 1];
 	enum vcs_level level;
 	enum vcs_phase phase;
-	u64 round;		/* that it was told to start last; 0 none */
+	u64 recovery_seq;	/* that it was told to start last; 0 none */
 	u64 since_ms;		/* in this phase, or its program waits */
 	/*
 	 * "", "stop", "start", "release" (its own callback), "client" (a new one), what its

@@ -16,14 +16,14 @@
 #include "message.h"
 #include "registered.h"
 
-bool vcs_listener_name_ok(const char *name)
+bool vcs_listener_name_valid(const char *name)
 {
-	static const char letters[] =
+	static const char allowed[] =
 		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-:";
 	size_t len = strnlen(name, VCS_LISTENER_NAME_MAX + 1);
 
 	return len && len <= VCS_LISTENER_NAME_MAX &&
-	       strspn(name, letters) == len && strcmp(name, ".") &&
+	       strspn(name, allowed) == len && strcmp(name, ".") &&
 	       strcmp(name, "..");
 }
 
@@ -62,13 +62,13 @@ struct vcs_listener_state *vcs_listener_alloc(struct vcs_cluster *cluster,
 
 static void free_messages(struct list_head *messages)
 {
-	struct vcs_message *message, *next;
+	struct vcs_group_message *message, *next;
 
 	list_for_each_entry_safe(message, next, messages, node)
 		kfree(message);
 }
 
-static void state_free(struct kref *ref)
+static void listener_state_free(struct kref *ref)
 {
 	struct vcs_listener_state *st =
 		container_of(ref, struct vcs_listener_state, ref);
@@ -79,7 +79,7 @@ static void state_free(struct kref *ref)
 	free_messages(&st->inbox);
 	free_messages(&st->outbox);
 	kfree(st->reading);
-	vcs_view_put(st->seen);
+	vcs_view_put(st->last_view);
 	vcs_cluster_put(st->cluster);
 	kfree(st);
 }
@@ -87,7 +87,7 @@ static void state_free(struct kref *ref)
 void vcs_listener_wake_locked(struct vcs_listener_state *st)
 {
 	lockdep_assert_held(&st->cluster->lock);
-	if (st->dead)
+	if (st->unregistering)
 		return;
 	kref_get(&st->ref);
 	if (!queue_work(vcs_callback_wq, &st->work.work))
@@ -96,7 +96,7 @@ void vcs_listener_wake_locked(struct vcs_listener_state *st)
 
 void vcs_listener_state_put(struct vcs_listener_state *st)
 {
-	kref_put(&st->ref, state_free);
+	kref_put(&st->ref, listener_state_free);
 }
 
 struct vcs_listener_state *vcs_listener_find_locked(struct vcs_cluster *cluster,
@@ -112,17 +112,17 @@ struct vcs_listener_state *vcs_listener_find_locked(struct vcs_cluster *cluster,
 }
 
 /* At its gates the switch knows better what a listener waits for. */
-static bool program_waits(const struct vcs_listener_state *st)
+static bool client_wait_applies(const struct vcs_listener_state *st)
 {
-	bool at_gates = st->phase == VCS_PHASE_BLOCKED ||
+	bool blocked = st->phase == VCS_PHASE_BLOCKED ||
 			st->phase == VCS_PHASE_DONE;
 
-	return *st->program_waits && !(at_gates && *st->waiting_for);
+	return *st->client_wait && !(blocked && *st->waiting_for);
 }
 
-static const char *waiting_for(const struct vcs_listener_state *st)
+static const char *listener_wait_cond(const struct vcs_listener_state *st)
 {
-	return program_waits(st) ? st->program_waits : st->waiting_for;
+	return client_wait_applies(st) ? st->client_wait : st->waiting_for;
 }
 
 void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
@@ -135,10 +135,10 @@ void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
 	strscpy(info->name, st->name, sizeof(info->name));
 	info->level = st->level;
 	info->phase = st->phase;
-	info->round = st->round;
-	info->since_ms = ktime_ms_delta(ktime_get(), program_waits(st) ?
-					st->program_since : st->since);
-	strscpy(info->waiting_for, waiting_for(st), sizeof(info->waiting_for));
+	info->recovery_seq = st->recovery_seq;
+	info->since_ms = ktime_ms_delta(ktime_get(), client_wait_applies(st) ?
+					st->client_wait_since : st->since);
+	strscpy(info->waiting_for, listener_wait_cond(st), sizeof(info->waiting_for));
 	if (*info->waiting_for || st->phase != VCS_PHASE_RUNNING)
 		return;
 	reader = vcs_messages_blocked_by_locked(st, &since);
@@ -148,14 +148,14 @@ void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
 	}
 }
 
-void vcs_listener_announce_locked(struct vcs_listener_state *st)
+void vcs_listener_notify_locked(struct vcs_listener_state *st)
 {
 	if (st->cluster->state != VCS_CLUSTER_LEFT)
 		vcs_event_listener(st->cluster, st->name, st->level, st->phase,
-				   st->round, waiting_for(st));
+				   st->recovery_seq, listener_wait_cond(st));
 }
 
-void vcs_listener_let_go(struct vcs_listener_state *st)
+void vcs_listener_release(struct vcs_listener_state *st)
 {
 	struct vcs_cluster *cluster = st->cluster;
 	struct vcs_listener *listener = st->listener;

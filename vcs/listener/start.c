@@ -6,27 +6,27 @@
  * S2: a member that failed may write until it is fenced. Nobody knows who was in a group
  * before its first round: so that waits for every fence.
  */
-static bool may_write(const struct vcs_group *group,
-		      struct vcs_fence_table *fences, u32 *nodeid)
+static bool group_waits_for_fence(const struct vcs_group *group,
+				  struct vcs_fence_list *fences, u32 *nodeid)
 {
-	const struct vcs_place *place;
+	const struct vcs_slot *slot;
 	u32 i;
 
-	vcs_group_for_each(place, group) {
-		*nodeid = place->nodeid;
-		if (place->state == VCS_PLACE_FAILED &&
-		    !vcs_fence_table_settled(fences, place->nodeid,
-					     place->incarnation,
-					     group->storage_fence_ok))
+	vcs_group_for_each(slot, group) {
+		*nodeid = slot->nodeid;
+		if (slot->state == VCS_SLOT_FAILED &&
+		    !vcs_fence_list_is_complete(fences, slot->nodeid,
+						slot->incarnation,
+						group->storage_fence_ok))
 			return true;
 	}
 	*nodeid = 0;
-	if (group->finished)
+	if (group->finished_seq)
 		return false;
 	for (i = 0; i < fences->nr; i++) {
 		*nodeid = fences->entries[i].nodeid;
-		if (!vcs_fence_entry_settled(&fences->entries[i],
-					     group->storage_fence_ok))
+		if (!vcs_fence_entry_complete(&fences->entries[i],
+					      group->storage_fence_ok))
 			return true;
 	}
 	*nodeid = 0;
@@ -37,44 +37,44 @@ static bool may_write(const struct vcs_group *group,
  * Does the same departure keep both from running? The first round of a group waits for
  * more, and says nothing about others.
  */
-static bool waits_for(const struct vcs_group *group,
-		      const struct vcs_group *below)
+static bool group_waits_for_lower(const struct vcs_group *group,
+				  const struct vcs_group *lower)
 {
-	const struct vcs_place *a, *b;
+	const struct vcs_slot *a, *b;
 
-	if (below->level >= group->level || vcs_group_runs(below) ||
-	    (group->finished && !below->finished))
+	if (lower->level >= group->level || vcs_group_is_running(lower) ||
+	    (group->finished_seq && !lower->finished_seq))
 		return false;
 	vcs_group_for_each(a, group) {
-		if (a->state < VCS_PLACE_LEFT)
+		if (a->state < VCS_SLOT_LEFT)
 			continue;
-		vcs_group_for_each(b, below)
-			if (b->state >= VCS_PLACE_LEFT && a->nodeid == b->nodeid &&
+		vcs_group_for_each(b, lower)
+			if (b->state >= VCS_SLOT_LEFT && a->nodeid == b->nodeid &&
 			    a->incarnation == b->incarnation)
 				return true;
 	}
 	return false;
 }
 
-enum vcs_start_waits vcs_start_waits(const struct vcs_groups *groups,
-				     const struct vcs_group *group,
-				     struct vcs_fence_table *fences,
-				     u32 *nodeid, const char **below)
+enum vcs_wait_cond vcs_group_wait_cond(const struct vcs_groups *groups,
+				       const struct vcs_group *group,
+				       struct vcs_fence_list *fences,
+				       u32 *nodeid, const char **lower)
 {
-	const struct vcs_place *place = vcs_group_behind(group, VCS_STEP_STOPPED);
+	const struct vcs_slot *slot = vcs_group_find_lagging(group, VCS_STEP_STOPPED);
 	const struct vcs_group *other;
 
-	if (place) { /* S1 */
-		*nodeid = place->nodeid;
-		return VCS_START_STOP;
+	if (slot) { /* S1 */
+		*nodeid = slot->nodeid;
+		return VCS_WAIT_STOP;
 	}
-	if (may_write(group, fences, nodeid))
-		return VCS_START_FENCE;
+	if (group_waits_for_fence(group, fences, nodeid))
+		return VCS_WAIT_FENCE;
 	vcs_groups_for_each(other, groups) {
-		if (!waits_for(group, other))
+		if (!group_waits_for_lower(group, other))
 			continue;
-		*below = other->name;
-		return VCS_START_BELOW;
+		*lower = other->name;
+		return VCS_WAIT_LOWER_LEVEL;
 	}
-	return VCS_START_NOW;
+	return VCS_WAIT_NONE;
 }

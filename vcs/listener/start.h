@@ -6,17 +6,17 @@
 #include "fence/table.h"
 #include "group.h"
 
-enum vcs_start_waits {
-	VCS_START_NOW,
-	VCS_START_STOP,		/* for a member that has not stopped */
-	VCS_START_FENCE,	/* for the fence of a node */
-	VCS_START_BELOW,	/* for a group on a lower level */
+enum vcs_wait_cond {
+	VCS_WAIT_NONE,
+	VCS_WAIT_STOP,		/* for a member that has not stopped */
+	VCS_WAIT_FENCE,		/* for the fence of a node */
+	VCS_WAIT_LOWER_LEVEL,	/* for a group on a lower level */
 };
 
-/* @nodeid or @below says for which; a nodeid of 0 that it is not known. */
-enum vcs_start_waits vcs_start_waits(const struct vcs_groups *groups,
-				     const struct vcs_group *group,
-				     struct vcs_fence_table *fences,
-				     u32 *nodeid, const char **below);
+/* @nodeid or @lower says for which; a nodeid of 0 that it is not known. */
+enum vcs_wait_cond vcs_group_wait_cond(const struct vcs_groups *groups,
+				       const struct vcs_group *group,
+				       struct vcs_fence_list *fences,
+				       u32 *nodeid, const char **lower);
 
 #endif /* _VCS_START_H */

@@ -8,26 +8,26 @@
 
 #include "group.h"
 
-enum vcs_turn {
-	VCS_TURN_WAIT,
-	VCS_TURN_STOP,
-	VCS_TURN_START,		/* once its gates are open */
-	VCS_TURN_FINISH,
+enum vcs_next_cb {
+	VCS_NEXT_NONE,
+	VCS_NEXT_STOP,
+	VCS_NEXT_START,		/* once its gates are open */
+	VCS_NEXT_FINISH,
 };
 
 /*
- * @place: its own. A listener that has finished a round is told so before it is told to
+ * @slot: its own. A listener that has finished a round is told so before it is told to
  * stop for the next one.
  */
-enum vcs_turn vcs_turn_next(enum vcs_phase phase, u64 round,
-			    const struct vcs_group *group,
-			    const struct vcs_place *place);
+enum vcs_next_cb vcs_member_next_cb(enum vcs_phase phase, u64 seq,
+				    const struct vcs_group *group,
+				    const struct vcs_slot *slot);
 /* What the other members have to be told; VCS_STEP_NONE: they know all. */
-enum vcs_place_step vcs_turn_says(enum vcs_phase phase, u64 round,
-				  const struct vcs_group *group,
-				  const struct vcs_place *place);
+enum vcs_slot_step vcs_member_step_to_report(enum vcs_phase phase, u64 seq,
+					     const struct vcs_group *group,
+					     const struct vcs_slot *slot);
 /* An observer is alone: its round is that of the view. */
-enum vcs_turn vcs_turn_observer(enum vcs_phase phase, u64 round,
-				u64 view_round);
+enum vcs_next_cb vcs_observer_next_cb(enum vcs_phase phase, u64 seq,
+				      u64 view_seq);
 
 #endif /* _VCS_TURN_H */

@@ -140,14 +140,15 @@ void vcs_cluster_queue_leave(struct vcs_cluster *cluster)
 /* Does this node alone know something that the others need? */
 static bool has_unsent_state_locked(struct vcs_cluster *cluster)
 {
-	return vcs_sync_owes_locked(cluster) || vcs_groups_owe_locked(cluster);
+	return vcs_sync_delays_leave_locked(cluster) ||
+	       vcs_groups_withdrawal_pending_locked(cluster);
 }
 
 void vcs_cluster_teardown_locked(struct vcs_cluster *cluster,
 				 enum vcs_leave_how how, int error,
 				 const char *reason)
 {
-	bool stateful = vcs_listeners_stateful_locked(cluster);
+	bool stateful = vcs_listeners_nr_stateful_locked(cluster);
 
 	lockdep_assert_held(&cluster->lock);
 	if (cluster->leaving)
@@ -156,7 +157,7 @@ void vcs_cluster_teardown_locked(struct vcs_cluster *cluster,
 	complete(&cluster->leave_ready);
 	cluster->upcalls_closed = true;
 	/* G6: the others must see this node fail, and recover what it holds. */
-	cluster->leave_how = stateful || vcs_groups_owe_locked(cluster) ?
+	cluster->leave_how = stateful || vcs_groups_withdrawal_pending_locked(cluster) ?
 			     VCS_LEAVE_HOW_FAIL : how;
 	WRITE_ONCE(cluster->quorate, false);
 	vcs_cluster_set_state_locked(cluster, stateful ? VCS_CLUSTER_EVICTED :
@@ -165,7 +166,7 @@ void vcs_cluster_teardown_locked(struct vcs_cluster *cluster,
 	if (stateful)
 		vcs_listeners_end_locked(cluster);
 	else
-		vcs_listeners_hold_locked(cluster);
+		vcs_listeners_cancel_starts_locked(cluster);
 	/* A join under way sees that it is over when it returns. */
 	if (!cluster->joining)
 		vcs_cluster_queue_leave(cluster);
@@ -198,7 +199,7 @@ static void leave_changed_locked(struct vcs_cluster *cluster)
 	    (cluster->self_evict_reason || !has_unsent_state_locked(cluster)))
 		complete(&cluster->leave_ready);
 	if (cluster->state == VCS_CLUSTER_EVICTED && !cluster->joining &&
-	    !vcs_listeners_stateful_locked(cluster))
+	    !vcs_listeners_nr_stateful_locked(cluster))
 		vcs_cluster_queue_leave(cluster);
 }
 
@@ -217,7 +218,7 @@ int vcs_cluster_leave(struct vcs_cluster *cluster, bool force)
 	int err = 0;
 
 	mutex_lock(&cluster->lock);
-	stateful = vcs_listeners_stateful_locked(cluster);
+	stateful = vcs_listeners_nr_stateful_locked(cluster);
 	if (cluster->leaving) {
 		err = stateful ? -EBUSY : -ESHUTDOWN;
 	} else if (cluster->leave_deferred && !force) {
@@ -243,7 +244,7 @@ bool vcs_cluster_is_stateful(struct vcs_cluster *cluster)
 	bool stateful;
 
 	mutex_lock(&cluster->lock);
-	stateful = vcs_listeners_stateful_locked(cluster);
+	stateful = vcs_listeners_nr_stateful_locked(cluster);
 	mutex_unlock(&cluster->lock);
 	return stateful;
 }
@@ -276,7 +277,7 @@ static void evict_locked(struct vcs_cluster *cluster, const char *reason,
 	lockdep_assert_held(&cluster->lock);
 	if (cluster->leaving)
 		return;
-	stateful = vcs_listeners_stateful_locked(cluster);
+	stateful = vcs_listeners_nr_stateful_locked(cluster);
 	vcs_log(cluster, VCS_LOG_EVICTED, cluster->local_nodeid,
 		cluster->incarnation, "%s, with %u stateful listeners", reason,
 		stateful);
@@ -291,7 +292,7 @@ void vcs_cluster_evict_locked(struct vcs_cluster *cluster, const char *reason)
 	enum vcs_on_eviction policy = cluster->options.on_eviction;
 
 	if (policy == VCS_ON_EVICTION_DEFAULT)
-		policy = vcs_listeners_cannot_stop_locked(cluster) ?
+		policy = vcs_listeners_need_self_fence_locked(cluster) ?
 			 VCS_ON_EVICTION_REBOOT : VCS_ON_EVICTION_STOP;
 	evict_locked(cluster, reason, policy);
 }
@@ -310,7 +311,7 @@ void vcs_cluster_vmfork_locked(struct vcs_cluster *cluster)
 					       VCS_ON_EVICTION_STOP;
 	/* Evicted before it was saved, and a listener has not let go: the caches are there. */
 	if (cluster->leaving && policy != VCS_ON_EVICTION_STOP &&
-	    vcs_listeners_stateful_locked(cluster))
+	    vcs_listeners_nr_stateful_locked(cluster))
 		vcs_self_fence(policy, cluster->name,
 			       "this machine was continued from a saved state");
 	evict_locked(cluster,
@@ -334,7 +335,7 @@ static void provider_leave(struct vcs_cluster *cluster)
 		vcs_admin_ops()->provider_leaving(cluster);
 		provider->ops->leave(cluster, cluster->leave_how);
 	}
-	vcs_fence_disarm(cluster);
+	vcs_unfence_stop(cluster);
 
 	mutex_lock(&cluster->lock);
 	cluster->provider = NULL;
@@ -350,7 +351,7 @@ static bool cluster_set_left(struct vcs_cluster *cluster, bool net_exiting)
 
 	mutex_lock(&cluster->lock);
 	left = cluster->state != VCS_CLUSTER_LEFT &&
-	       (net_exiting || !vcs_listeners_stateful_locked(cluster));
+	       (net_exiting || !vcs_listeners_nr_stateful_locked(cluster));
 	if (left) {
 		vcs_cluster_set_state_locked(cluster, VCS_CLUSTER_LEFT,
 					     cluster->error,

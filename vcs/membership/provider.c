@@ -141,12 +141,12 @@ static void view_commit_locked(struct vcs_cluster *cluster, struct vcs_view *new
 	log_joined_locked(cluster, old, new);
 	vcs_event_view(cluster, new);
 
-	vcs_outbox_view_locked(cluster);
-	vcs_listeners_hold_locked(cluster);
-	vcs_groups_holders_locked(cluster, update, holders);
-	vcs_fence_view_locked(cluster, new, update, holders);
-	vcs_groups_view_locked(cluster, update);
-	vcs_sync_view_locked(cluster, new);
+	vcs_outbox_new_view_locked(cluster);
+	vcs_listeners_cancel_starts_locked(cluster);
+	vcs_groups_mark_stateful_locked(cluster, update, holders);
+	vcs_fence_new_view_locked(cluster, new, update, holders);
+	vcs_groups_new_view_locked(cluster, update);
+	vcs_sync_new_view_locked(cluster, new);
 
 	if (cluster->state == VCS_CLUSTER_JOINING) {
 		vcs_incarnation_joined(cluster);
@@ -261,7 +261,7 @@ static int msg_deliver_locked(struct vcs_cluster *cluster,
 	if (!vcs_view_member(vcs_view_locked(cluster), from))
 		return vcs_upcall_reject(cluster, "record", "not from a member",
 					 -EPROTO);
-	err = vcs_record_deliver_locked(cluster, from, data, len);
+	err = vcs_msg_deliver_locked(cluster, from, data, len);
 	if (err && err != -ENOMEM)
 		return vcs_upcall_reject(cluster, "record", "malformed", err);
 	return err;
@@ -314,7 +314,7 @@ int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced)
 	int err = 0;
 
 	mutex_lock(&cluster->lock);
-	vcs_fence_alive_locked(cluster, nodeid, 0);
+	vcs_prequorum_node_alive_locked(cluster, nodeid, 0);
 	if (cluster->upcalls_closed || cluster->leave_deferred)
 		err = -ESHUTDOWN;
 	else if (!prev_fenced && is_member_locked(cluster, nodeid))
@@ -346,7 +346,7 @@ static void set_suspect_locked(struct vcs_cluster *cluster, u32 nodeid,
 	vcs_event_suspect(cluster, nodeid, m->incarnation, suspect, reason);
 	vcs_sysfs_refresh(cluster);
 	if (!suspect)
-		vcs_fence_alive_locked(cluster, nodeid, m->incarnation);
+		vcs_prequorum_node_alive_locked(cluster, nodeid, m->incarnation);
 	vcs_changed_locked(cluster);
 }
 

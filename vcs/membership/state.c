@@ -102,7 +102,7 @@ int vcs_set_quorate(struct vcs_cluster *cluster,
 		strscpy(cluster->quorum_reason, reason ? reason : "",
 			sizeof(cluster->quorum_reason));
 		if (!quorate)
-			vcs_listeners_hold_locked(cluster);
+			vcs_listeners_cancel_starts_locked(cluster);
 		apply_quorum_locked(cluster);
 	}
 	mutex_unlock(&cluster->lock);
@@ -139,7 +139,7 @@ static void provider_lost_locked(struct vcs_cluster *cluster, u64 grace_ms,
 	}
 	cluster->grace_ends_ms = grace_ms ? now_ms() + grace_ms : 0;
 	vcs_cluster_set_state_locked(cluster, VCS_CLUSTER_SUSPENDED, 0, reason);
-	vcs_listeners_hold_locked(cluster);
+	vcs_listeners_cancel_starts_locked(cluster);
 	apply_quorum_locked(cluster);
 }
 

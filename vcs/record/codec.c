@@ -14,8 +14,8 @@
 
 #include "codec.h"
 
-#define HEAD_LEN	3
-#define LAST_FIELD	0
+#define HEADER_LEN	3
+#define F_END		0
 
 /* FIELD_REST is the last one, and takes what is left. */
 enum field_type { FIELD_U8, FIELD_U32, FIELD_U64, FIELD_STRING, FIELD_REST };
@@ -29,12 +29,12 @@ struct field {
 };
 
 enum field_name {
-	F_NODEID = LAST_FIELD + 1,
+	F_NODEID = F_END + 1,
 	F_INCARNATION,
 	F_ACTOR,
 	F_ACTOR_INCARNATION,
 	F_LAST_ACTOR,
-	F_TURN,
+	F_ATTEMPT,
 	F_FAILURES,
 	F_TIME,
 	F_ORDER,
@@ -42,13 +42,13 @@ enum field_name {
 	F_STATE,
 	F_RESULT,
 	F_FLAGS,
-	F_ABLE,
+	F_CAPABLE,
 	F_INDEX,
 	F_LEVEL,
 	F_LISTENER,
 	F_FAILED,
-	F_ROUND,
-	F_FINISHED,
+	F_RECOVERY_SEQ,
+	F_FINISHED_SEQ,
 	F_MESSAGES,
 	F_HELD,
 	F_NAME,
@@ -57,11 +57,11 @@ enum field_name {
 	F_BYTES,
 };
 
-#define FIELD(name, kind, ...)						\
-	{ .type = (kind), .offset = offsetof(struct vcs_record, name),	\
+#define FIELD(name, ftype, ...)						\
+	{ .type = (ftype), .offset = offsetof(struct vcs_msg, name),	\
 	  ##__VA_ARGS__ }
 #define STRING(name)							\
-	FIELD(name, FIELD_STRING, .max = sizeof_field(struct vcs_record, name))
+	FIELD(name, FIELD_STRING, .max = sizeof_field(struct vcs_msg, name))
 
 static const struct field fields[] = {
 	[F_NODEID] = FIELD(nodeid, FIELD_U32, .nonzero = true),
@@ -69,7 +69,7 @@ static const struct field fields[] = {
 	[F_ACTOR] = FIELD(actor, FIELD_U32),
 	[F_ACTOR_INCARNATION] = FIELD(actor_incarnation, FIELD_U64),
 	[F_LAST_ACTOR] = FIELD(last_actor, FIELD_U32),
-	[F_TURN] = FIELD(turn, FIELD_U32),
+	[F_ATTEMPT] = FIELD(attempt, FIELD_U32),
 	[F_FAILURES] = FIELD(failures, FIELD_U32),
 	[F_TIME] = FIELD(time_ms, FIELD_U32),
 	[F_ORDER] = FIELD(order, FIELD_U64),
@@ -77,84 +77,84 @@ static const struct field fields[] = {
 	[F_STATE] = FIELD(state, FIELD_U8, .max = VCS_FENCE_FENCED),
 	[F_RESULT] = FIELD(result, FIELD_U8, .max = VCS_FENCE_STORAGE),
 	[F_FLAGS] = FIELD(flags, FIELD_U8, .max = 1),
-	[F_ABLE] = FIELD(able, FIELD_U8, .max = 1),
+	[F_CAPABLE] = FIELD(capable, FIELD_U8, .max = 1),
 	[F_INDEX] = FIELD(index, FIELD_U32),
 	[F_LEVEL] = FIELD(level, FIELD_U8, .max = VCS_LEVEL_OBSERVER - 1),
 	[F_LISTENER] = FIELD(listener, FIELD_U32),
 	[F_FAILED] = FIELD(failed, FIELD_U8, .max = 1),
-	[F_ROUND] = FIELD(round, FIELD_U64),
-	[F_FINISHED] = FIELD(finished, FIELD_U64),
+	[F_RECOVERY_SEQ] = FIELD(recovery_seq, FIELD_U64),
+	[F_FINISHED_SEQ] = FIELD(finished_seq, FIELD_U64),
 	[F_MESSAGES] = FIELD(messages, FIELD_U64),
 	[F_HELD] = FIELD(held, FIELD_U32),
 	[F_NAME] = FIELD(name, FIELD_STRING,
-			 .max = sizeof_field(struct vcs_record, name),
+			 .max = sizeof_field(struct vcs_msg, name),
 			 .nonzero = true),
 	[F_METHOD] = STRING(method),
 	[F_REASON] = STRING(reason),
 	[F_BYTES] = FIELD(bytes, FIELD_REST),
 };
 
-static const u8 layouts[VCS_RECORD_KINDS][16] = {
-	[VCS_RECORD_FENCE_REQUEST] = {
+static const u8 layouts[VCS_MSG_NR_TYPES][16] = {
+	[VCS_MSG_FENCE_REQUEST] = {
 		F_NODEID, F_INCARNATION, F_FAILED, F_REASON,
 	},
-	[VCS_RECORD_FENCE_ABLE] = { F_ABLE },
-	[VCS_RECORD_FENCE_BEGIN] = { F_NODEID, F_INCARNATION, F_TURN, F_TIME },
-	[VCS_RECORD_FENCE_RESULT] = {
-		F_NODEID, F_INCARNATION, F_TURN, F_RESULT, F_METHOD, F_REASON,
+	[VCS_MSG_FENCE_CAPABLE] = { F_CAPABLE },
+	[VCS_MSG_FENCE_BEGIN] = { F_NODEID, F_INCARNATION, F_ATTEMPT, F_TIME },
+	[VCS_MSG_FENCE_RESULT] = {
+		F_NODEID, F_INCARNATION, F_ATTEMPT, F_RESULT, F_METHOD, F_REASON,
 	},
-	[VCS_RECORD_FENCE_OVERDUE] = { F_NODEID, F_INCARNATION, F_TURN },
-	[VCS_RECORD_FENCE_CONFIRM] = { F_NODEID, F_INCARNATION },
-	[VCS_RECORD_GROUP_JOIN] = { F_BYTES },
-	[VCS_RECORD_GROUP_LEAVE] = { F_BYTES },
-	[VCS_RECORD_GROUP_STEPS] = { F_BYTES },
-	[VCS_RECORD_GROUP_RENEW] = { F_GENERATION, F_LISTENER },
-	[VCS_RECORD_GROUP_MESSAGE] = {
-		F_GENERATION, F_LISTENER, F_ORDER, F_ROUND, F_BYTES,
+	[VCS_MSG_FENCE_TIMEOUT] = { F_NODEID, F_INCARNATION, F_ATTEMPT },
+	[VCS_MSG_FENCE_CONFIRM] = { F_NODEID, F_INCARNATION },
+	[VCS_MSG_GROUP_JOIN] = { F_BYTES },
+	[VCS_MSG_GROUP_LEAVE] = { F_BYTES },
+	[VCS_MSG_GROUP_STEPS] = { F_BYTES },
+	[VCS_MSG_GROUP_RESYNC] = { F_GENERATION, F_LISTENER },
+	[VCS_MSG_GROUP_MESSAGE] = {
+		F_GENERATION, F_LISTENER, F_ORDER, F_RECOVERY_SEQ, F_BYTES,
 	},
-	[VCS_RECORD_GROUP_READ] = { F_LISTENER, F_MESSAGES },
-	[VCS_RECORD_SYNC_ABLE] = { F_GENERATION, F_NODEID },
-	[VCS_RECORD_SYNC_FENCE] = {
+	[VCS_MSG_GROUP_READ] = { F_LISTENER, F_MESSAGES },
+	[VCS_MSG_SYNC_CAPABLE] = { F_GENERATION, F_NODEID },
+	[VCS_MSG_SYNC_FENCE] = {
 		F_GENERATION, F_NODEID, F_INCARNATION, F_ORDER, F_STATE,
-		F_TURN, F_FAILURES, F_TIME, F_ACTOR, F_ACTOR_INCARNATION, F_LAST_ACTOR,
+		F_ATTEMPT, F_FAILURES, F_TIME, F_ACTOR, F_ACTOR_INCARNATION, F_LAST_ACTOR,
 		F_FLAGS, F_METHOD, F_REASON,
 	},
-	[VCS_RECORD_SYNC_GROUP] = {
-		F_GENERATION, F_INDEX, F_LEVEL, F_FLAGS, F_ROUND, F_FINISHED, F_MESSAGES,
+	[VCS_MSG_SYNC_GROUP] = {
+		F_GENERATION, F_INDEX, F_LEVEL, F_FLAGS, F_RECOVERY_SEQ, F_FINISHED_SEQ, F_MESSAGES,
 		F_HELD, F_NAME,
 	},
-	[VCS_RECORD_SYNC_PLACES] = { F_GENERATION, F_INDEX, F_BYTES },
-	[VCS_RECORD_SYNC_END] = { F_GENERATION, F_FLAGS },
-	[VCS_RECORD_FENCE_ALIVE] = { F_INCARNATION, F_ORDER, F_TIME },
-	[VCS_RECORD_FENCE_LEASE] = { F_NODEID, F_INCARNATION, F_TIME },
+	[VCS_MSG_SYNC_SLOTS] = { F_GENERATION, F_INDEX, F_BYTES },
+	[VCS_MSG_SYNC_END] = { F_GENERATION, F_FLAGS },
+	[VCS_MSG_FENCE_ALIVE] = { F_INCARNATION, F_ORDER, F_TIME },
+	[VCS_MSG_FENCE_LEASE] = { F_NODEID, F_INCARNATION, F_TIME },
 };
 
-static const char *const kind_names[VCS_RECORD_KINDS] = {
-	[VCS_RECORD_NONE] = "none",
-	[VCS_RECORD_FENCE_REQUEST] = "fence-request",
-	[VCS_RECORD_FENCE_ABLE] = "fence-able",
-	[VCS_RECORD_FENCE_BEGIN] = "fence-begin",
-	[VCS_RECORD_FENCE_RESULT] = "fence-result",
-	[VCS_RECORD_FENCE_OVERDUE] = "fence-overdue",
-	[VCS_RECORD_FENCE_CONFIRM] = "fence-confirm",
-	[VCS_RECORD_GROUP_JOIN] = "group-join",
-	[VCS_RECORD_GROUP_LEAVE] = "group-leave",
-	[VCS_RECORD_GROUP_STEPS] = "group-steps",
-	[VCS_RECORD_GROUP_RENEW] = "group-renew",
-	[VCS_RECORD_GROUP_MESSAGE] = "group-message",
-	[VCS_RECORD_GROUP_READ] = "group-read",
-	[VCS_RECORD_SYNC_ABLE] = "sync-able",
-	[VCS_RECORD_SYNC_FENCE] = "sync-fence",
-	[VCS_RECORD_SYNC_GROUP] = "sync-group",
-	[VCS_RECORD_SYNC_PLACES] = "sync-places",
-	[VCS_RECORD_SYNC_END] = "sync-end",
-	[VCS_RECORD_FENCE_ALIVE] = "fence-alive",
-	[VCS_RECORD_FENCE_LEASE] = "fence-lease",
+static const char *const type_names[VCS_MSG_NR_TYPES] = {
+	[VCS_MSG_NONE] = "none",
+	[VCS_MSG_FENCE_REQUEST] = "fence-request",
+	[VCS_MSG_FENCE_CAPABLE] = "fence-able",
+	[VCS_MSG_FENCE_BEGIN] = "fence-begin",
+	[VCS_MSG_FENCE_RESULT] = "fence-result",
+	[VCS_MSG_FENCE_TIMEOUT] = "fence-overdue",
+	[VCS_MSG_FENCE_CONFIRM] = "fence-confirm",
+	[VCS_MSG_GROUP_JOIN] = "group-join",
+	[VCS_MSG_GROUP_LEAVE] = "group-leave",
+	[VCS_MSG_GROUP_STEPS] = "group-steps",
+	[VCS_MSG_GROUP_RESYNC] = "group-renew",
+	[VCS_MSG_GROUP_MESSAGE] = "group-message",
+	[VCS_MSG_GROUP_READ] = "group-read",
+	[VCS_MSG_SYNC_CAPABLE] = "sync-able",
+	[VCS_MSG_SYNC_FENCE] = "sync-fence",
+	[VCS_MSG_SYNC_GROUP] = "sync-group",
+	[VCS_MSG_SYNC_SLOTS] = "sync-places",
+	[VCS_MSG_SYNC_END] = "sync-end",
+	[VCS_MSG_FENCE_ALIVE] = "fence-alive",
+	[VCS_MSG_FENCE_LEASE] = "fence-lease",
 };
 
-const char *vcs_record_kind_str(enum vcs_record_kind kind)
+const char *vcs_msg_type_str(enum vcs_msg_type type)
 {
-	return (u32)kind < VCS_RECORD_KINDS ? kind_names[kind] : "unknown";
+	return (u32)type < VCS_MSG_NR_TYPES ? type_names[type] : "unknown";
 }
 
 static size_t field_len(const struct field *field, const void *value)
@@ -204,8 +204,8 @@ static u64 get_le64(const u8 *in)
 	return le64_to_cpu(wire);
 }
 
-static void put_field(const struct field *field, u8 *out, const void *value,
-		      size_t len)
+static void field_encode(const struct field *field, u8 *out, const void *value,
+			 size_t len)
 {
 	switch (field->type) {
 	case FIELD_U8:
@@ -227,36 +227,36 @@ static void put_field(const struct field *field, u8 *out, const void *value,
 	}
 }
 
-int vcs_record_encode(const struct vcs_record *record, u8 format, void *data,
-		      size_t size)
+int vcs_msg_encode(const struct vcs_msg *msg, u8 format, void *data,
+		   size_t size)
 {
 	const u8 *layout;
 	u8 *out = data;
-	size_t at = HEAD_LEN;
+	size_t pos = HEADER_LEN;
 
-	if (record->kind <= VCS_RECORD_NONE ||
-	    record->kind >= VCS_RECORD_KINDS)
+	if (msg->type <= VCS_MSG_NONE ||
+	    msg->type >= VCS_MSG_NR_TYPES)
 		return -EINVAL;
-	if (size < at)
+	if (size < pos)
 		return -EMSGSIZE;
-	out[0] = record->kind;
+	out[0] = msg->type;
 	out[1] = format;
 	out[2] = VCS_FORMAT_LAST;
-	for (layout = layouts[record->kind]; *layout != LAST_FIELD; layout++) {
+	for (layout = layouts[msg->type]; *layout != F_END; layout++) {
 		const struct field *field = &fields[*layout];
-		const void *value = (const u8 *)record + field->offset;
+		const void *value = (const u8 *)msg + field->offset;
 		size_t len = field_len(field, value);
 
-		if (len > size - at)
+		if (len > size - pos)
 			return -EMSGSIZE;
-		put_field(field, out + at, value, len);
-		at += len;
+		field_encode(field, out + pos, value, len);
+		pos += len;
 	}
-	return at;
+	return pos;
 }
 
 /* Text from another node ends on somebody's terminal. */
-static void copy_text(char *to, const u8 *from, size_t len)
+static void copy_printable(char *to, const u8 *from, size_t len)
 {
 	size_t i;
 
@@ -266,8 +266,8 @@ static void copy_text(char *to, const u8 *from, size_t len)
 }
 
 /* The number of bytes taken; negative if they are not right. */
-static int get_field(const struct field *field, void *value, const u8 *in,
-		     size_t left)
+static int field_decode(const struct field *field, void *value, const u8 *in,
+			size_t left)
 {
 	struct vcs_bytes *rest = value;
 	size_t need;
@@ -298,7 +298,7 @@ static int get_field(const struct field *field, void *value, const u8 *in,
 		if (left < need || in[0] >= field->max ||
 		    (field->nonzero && !in[0]))
 			return -EPROTO;
-		copy_text(value, in + 1, in[0]);
+		copy_printable(value, in + 1, in[0]);
 		break;
 	case FIELD_REST:
 		break;
@@ -306,27 +306,27 @@ static int get_field(const struct field *field, void *value, const u8 *in,
 	return need;
 }
 
-int vcs_record_decode(struct vcs_record *record, const void *data, size_t len)
+int vcs_msg_decode(struct vcs_msg *msg, const void *data, size_t len)
 {
 	const u8 *in = data;
 	const u8 *layout;
-	size_t at = HEAD_LEN;
+	size_t pos = HEADER_LEN;
 
-	memset(record, 0, sizeof(*record));
-	if (len < at || in[0] <= VCS_RECORD_NONE || in[0] >= VCS_RECORD_KINDS ||
+	memset(msg, 0, sizeof(*msg));
+	if (len < pos || in[0] <= VCS_MSG_NONE || in[0] >= VCS_MSG_NR_TYPES ||
 	    in[1] < VCS_FORMAT_FIRST || in[1] > VCS_FORMAT_LAST || in[2] < in[1])
 		return -EPROTO;
-	record->kind = in[0];
-	record->format = in[1];
-	record->reads = in[2];
-	for (layout = layouts[in[0]]; *layout != LAST_FIELD; layout++) {
+	msg->type = in[0];
+	msg->format = in[1];
+	msg->max_format = in[2];
+	for (layout = layouts[in[0]]; *layout != F_END; layout++) {
 		const struct field *field = &fields[*layout];
-		int taken = get_field(field, (u8 *)record + field->offset,
-				      in + at, len - at);
+		int consumed = field_decode(field, (u8 *)msg + field->offset,
+					    in + pos, len - pos);
 
-		if (taken < 0)
-			return taken;
-		at += taken;
+		if (consumed < 0)
+			return consumed;
+		pos += consumed;
 	}
-	return at == len ? 0 : -EPROTO;
+	return pos == len ? 0 : -EPROTO;
 }

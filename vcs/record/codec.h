@@ -13,34 +13,34 @@
 #define VCS_FORMAT_FIRST	1
 #define VCS_FORMAT_LAST		1
 
-enum vcs_record_kind {
-	VCS_RECORD_NONE,
-	VCS_RECORD_FENCE_REQUEST,	/* fence this incarnation of a member */
-	VCS_RECORD_FENCE_ABLE,		/* can the sender fence others? */
-	VCS_RECORD_FENCE_BEGIN,		/* it is the sender's turn, and it begins */
-	VCS_RECORD_FENCE_RESULT,	/* what came of it */
-	VCS_RECORD_FENCE_OVERDUE,	/* the actor had its time */
-	VCS_RECORD_FENCE_CONFIRM,	/* an administrator vouches for it */
-	VCS_RECORD_GROUP_JOIN,		/* listeners of the sender want to join */
-	VCS_RECORD_GROUP_LEAVE,		/* listeners of the sender have let go */
-	VCS_RECORD_GROUP_STEPS,		/* how far the sender is, in many groups */
-	VCS_RECORD_GROUP_RENEW,		/* another program stands for a listener */
-	VCS_RECORD_GROUP_MESSAGE,	/* of a listener, to its group */
-	VCS_RECORD_GROUP_READ,		/* how many messages a listener has read */
-	VCS_RECORD_SYNC_ABLE,		/* state transfer: one member that can fence */
-	VCS_RECORD_SYNC_FENCE,		/* state transfer: one entry */
-	VCS_RECORD_SYNC_GROUP,		/* state transfer: a group */
-	VCS_RECORD_SYNC_PLACES,		/* state transfer: some of its places */
-	VCS_RECORD_SYNC_END,		/* state transfer: that was all */
-	VCS_RECORD_FENCE_ALIVE,		/* the sender runs, and a disk of it is silent */
-	VCS_RECORD_FENCE_LEASE,		/* a node that the sender has cut off is soon off */
-	VCS_RECORD_KINDS
+enum vcs_msg_type {
+	VCS_MSG_NONE,
+	VCS_MSG_FENCE_REQUEST,		/* fence this incarnation of a member */
+	VCS_MSG_FENCE_CAPABLE,		/* can the sender fence others? */
+	VCS_MSG_FENCE_BEGIN,		/* it is the sender's turn, and it begins */
+	VCS_MSG_FENCE_RESULT,		/* what came of it */
+	VCS_MSG_FENCE_TIMEOUT,		/* the actor had its time */
+	VCS_MSG_FENCE_CONFIRM,		/* an administrator vouches for it */
+	VCS_MSG_GROUP_JOIN,		/* listeners of the sender want to join */
+	VCS_MSG_GROUP_LEAVE,		/* listeners of the sender have let go */
+	VCS_MSG_GROUP_STEPS,		/* how far the sender is, in many groups */
+	VCS_MSG_GROUP_RESYNC,		/* another program stands for a listener */
+	VCS_MSG_GROUP_MESSAGE,		/* of a listener, to its group */
+	VCS_MSG_GROUP_READ,		/* how many messages a listener has read */
+	VCS_MSG_SYNC_CAPABLE,		/* state transfer: one member that can fence */
+	VCS_MSG_SYNC_FENCE,		/* state transfer: one entry */
+	VCS_MSG_SYNC_GROUP,		/* state transfer: a group */
+	VCS_MSG_SYNC_SLOTS,		/* state transfer: some of its places */
+	VCS_MSG_SYNC_END,		/* state transfer: that was all */
+	VCS_MSG_FENCE_ALIVE,		/* the sender runs, and a disk of it is silent */
+	VCS_MSG_FENCE_LEASE,		/* a node that the sender has cut off is soon off */
+	VCS_MSG_NR_TYPES
 };
 
 /* A record has one flag, and its kind says which. */
-#define VCS_SYNC_INCOMPLETE	1	/* SYNC_END: the sender does not know all */
-#define VCS_STORAGE_CUT		1	/* SYNC_FENCE: and nothing else */
-#define VCS_STORAGE_ONLY	1	/* SYNC_GROUP: members share nothing else */
+#define VCS_SYNC_INCOMPLETE		1	/* SYNC_END: the sender does not know all */
+#define VCS_SYNC_STORAGE_FENCED		1	/* SYNC_FENCE: and nothing else */
+#define VCS_SYNC_STORAGE_FENCE_OK	1	/* SYNC_GROUP: members share nothing else */
 
 /* Not its own: after decoding it points into what was decoded. */
 struct vcs_bytes {
@@ -49,18 +49,18 @@ struct vcs_bytes {
 };
 
 /* All fields of all kinds; the ones that a kind does not have are zero. */
-struct vcs_record {
-	enum vcs_record_kind kind;
+struct vcs_msg {
+	enum vcs_msg_type type;
 	u32 format;			/* decoded: in which it came */
-	u32 reads;			/* decoded: the newest one that its sender reads */
+	u32 max_format;			/* decoded: the newest one that its sender reads */
 	enum vcs_fence_state state;
 	enum vcs_fence_result result;
 	u32 flags;			/* one of the above */
-	u32 able;			/* 0 or 1 */
+	u32 capable;			/* 0 or 1 */
 	u32 nodeid;
 	u32 actor;
 	u32 last_actor;
-	u32 turn;
+	u32 attempt;
 	u32 failures;
 	u32 time_ms;
 	u64 incarnation;
@@ -71,8 +71,8 @@ struct vcs_record {
 	u32 level;
 	u32 listener;
 	u32 failed;			/* 0 or 1 */
-	u64 round;
-	u64 finished;
+	u64 recovery_seq;
+	u64 finished_seq;
 	u64 messages;
 	u32 held;
 	char name[VCS_LISTENER_NAME_MAX + 1];
@@ -81,9 +81,9 @@ struct vcs_record {
 	struct vcs_bytes bytes;		/* packed by its owner */
 };
 
-int vcs_record_encode(const struct vcs_record *record, u8 format, void *data,
-		      size_t size);
-int vcs_record_decode(struct vcs_record *record, const void *data, size_t len);
-const char *vcs_record_kind_str(enum vcs_record_kind kind);
+int vcs_msg_encode(const struct vcs_msg *msg, u8 format, void *data,
+		   size_t size);
+int vcs_msg_decode(struct vcs_msg *msg, const void *data, size_t len);
+const char *vcs_msg_type_str(enum vcs_msg_type type);
 
 #endif /* _VCS_RECORD_CODEC_H */

@@ -24,33 +24,33 @@
 
 #define OUTBOX_MAX	256
 /* Of listeners' messages: they must not be in the way of a recovery. */
-#define MESSAGES_MAX	128
+#define OUTBOX_GROUP_MESSAGES_MAX	128
 /* So many can be queued without memory: enough for a recovery. */
-#define RESERVE		16
-#define RETRY_MS	100
+#define OUTBOX_POOL_SIZE	16
+#define RETRY_MS		100
 
 struct vcs_outbox {
 	struct vcs_cluster *cluster;
 	struct delayed_work work;
 	spinlock_t lock;		/* stopped */
 	bool stopped;
-	mempool_t *pool;		/* of struct outgoing */
+	mempool_t *pool;		/* of struct outbox_item */
 
 	/* cluster.lock */
 	struct list_head queue;
 	u32 nr;
-	u64 views;			/* seen so far */
-	u8 reads[VCS_MEMBERS_MAX];	/* newest format, by place in the view; 0: not known */
-	bool starved;			/* somebody was turned away */
+	u64 view_seq;			/* seen so far */
+	u8 max_format[VCS_MEMBERS_MAX];	/* newest format, by place in the view; 0: not known */
+	bool needs_wakeup;		/* somebody was turned away */
 };
 
-struct outgoing {
+struct outbox_item {
 	struct list_head node;
 	size_t len;
 	u8 data[VCS_MSG_MAX];
 };
 
-static void queue_sender(struct vcs_outbox *outbox, unsigned int delay_ms)
+static void outbox_schedule(struct vcs_outbox *outbox, unsigned int delay_ms)
 {
 	unsigned long flags;
 
@@ -64,9 +64,9 @@ static void queue_sender(struct vcs_outbox *outbox, unsigned int delay_ms)
 	spin_unlock_irqrestore(&outbox->lock, flags);
 }
 
-static void forget_locked(struct vcs_outbox *outbox)
+static void outbox_purge_locked(struct vcs_outbox *outbox)
 {
-	struct outgoing *item, *next;
+	struct outbox_item *item, *next;
 
 	list_for_each_entry_safe(item, next, &outbox->queue, node) {
 		list_del(&item->node);
@@ -76,35 +76,35 @@ static void forget_locked(struct vcs_outbox *outbox)
 }
 
 /* The next record to submit, off the queue; NULL if there is none. */
-static struct outgoing *take(struct vcs_outbox *outbox,
-			     const struct vcs_provider **provider, u64 *views)
+static struct outbox_item *outbox_dequeue(struct vcs_outbox *outbox,
+					  const struct vcs_provider **provider, u64 *view_seq)
 {
 	struct vcs_cluster *cluster = outbox->cluster;
-	struct outgoing *item = NULL;
+	struct outbox_item *item = NULL;
 
 	mutex_lock(&cluster->lock);
 	if (cluster->provider && !cluster->upcalls_closed)
 		item = list_first_entry_or_null(&outbox->queue,
-						struct outgoing, node);
+						struct outbox_item, node);
 	if (item) {
 		list_del(&item->node);
 		outbox->nr--;
-	} else if (outbox->starved) {
-		outbox->starved = false;
+	} else if (outbox->needs_wakeup) {
+		outbox->needs_wakeup = false;
 		vcs_changed_locked(cluster);
 	}
 	*provider = cluster->provider;
-	*views = outbox->views;
+	*view_seq = outbox->view_seq;
 	mutex_unlock(&cluster->lock);
 	return item;
 }
 
 /* Back to the head of the queue, unless its view has passed meanwhile. */
-static void put_back(struct vcs_outbox *outbox, struct outgoing *item,
-		     u64 views)
+static void outbox_requeue(struct vcs_outbox *outbox, struct outbox_item *item,
+			   u64 view_seq)
 {
 	mutex_lock(&outbox->cluster->lock);
-	if (views == outbox->views) {
+	if (view_seq == outbox->view_seq) {
 		list_add(&item->node, &outbox->queue);
 		outbox->nr++;
 		item = NULL;
@@ -113,22 +113,22 @@ static void put_back(struct vcs_outbox *outbox, struct outgoing *item,
 	mempool_free(item, outbox->pool);
 }
 
-static void submit_queue(struct vcs_outbox *outbox)
+static void outbox_submit_all(struct vcs_outbox *outbox)
 {
 	struct vcs_cluster *cluster = outbox->cluster;
 	const struct vcs_provider *provider;
-	struct outgoing *item;
-	u64 views;
+	struct outbox_item *item;
+	u64 view_seq;
 	int err;
 
-	while ((item = take(outbox, &provider, &views))) {
+	while ((item = outbox_dequeue(outbox, &provider, &view_seq))) {
 		err = provider->ops->submit(cluster, item->data, item->len);
 		trace_vcs_msg(cluster->name, 0,
-			      vcs_record_kind_str(item->data[0]),
+			      vcs_msg_type_str(item->data[0]),
 			      item->data[1], item->len, err);
 		if (err && err != -EMSGSIZE) {
-			put_back(outbox, item, views);
-			queue_sender(outbox, RETRY_MS);
+			outbox_requeue(outbox, item, view_seq);
+			outbox_schedule(outbox, RETRY_MS);
 			return;
 		}
 		if (err)
@@ -146,20 +146,20 @@ static void outbox_work(struct work_struct *work)
 						 struct vcs_outbox, work);
 	unsigned int noio = memalloc_noio_save();
 
-	submit_queue(outbox);
+	outbox_submit_all(outbox);
 	memalloc_noio_restore(noio);
 }
 
-static void destroy(struct vcs_cluster *cluster)
+static void outbox_destroy(struct vcs_cluster *cluster)
 {
-	forget_locked(cluster->outbox);
+	outbox_purge_locked(cluster->outbox);
 	mempool_destroy(cluster->outbox->pool);
 	kfree(cluster->outbox);
 	cluster->outbox = NULL;
 }
 
-static const struct vcs_subsys outbox_part = {
-	.destroy = destroy,
+static const struct vcs_subsys outbox_subsys = {
+	.destroy = outbox_destroy,
 };
 
 int vcs_outbox_setup(struct vcs_cluster *cluster)
@@ -168,8 +168,8 @@ int vcs_outbox_setup(struct vcs_cluster *cluster)
 
 	if (!outbox)
 		return -ENOMEM;
-	outbox->pool = mempool_create_kmalloc_pool(RESERVE,
-						   sizeof(struct outgoing));
+	outbox->pool = mempool_create_kmalloc_pool(OUTBOX_POOL_SIZE,
+						   sizeof(struct outbox_item));
 	if (!outbox->pool) {
 		kfree(outbox);
 		return -ENOMEM;
@@ -179,7 +179,7 @@ int vcs_outbox_setup(struct vcs_cluster *cluster)
 	spin_lock_init(&outbox->lock);
 	INIT_DELAYED_WORK(&outbox->work, outbox_work);
 	cluster->outbox = outbox;
-	vcs_subsys_add(cluster, &outbox_part);
+	vcs_subsys_add(cluster, &outbox_subsys);
 	return 0;
 }
 
@@ -193,32 +193,32 @@ void vcs_outbox_shutdown(struct vcs_cluster *cluster)
 	cancel_delayed_work_sync(&outbox->work);
 }
 
-static int turn_away(struct vcs_outbox *outbox, int err)
+static int outbox_reject(struct vcs_outbox *outbox, int err)
 {
-	outbox->starved = true;
-	queue_sender(outbox, RETRY_MS);
+	outbox->needs_wakeup = true;
+	outbox_schedule(outbox, RETRY_MS);
 	return err;
 }
 
 /* The newest format that all members read. One that has said nothing yet may be old. */
-static u8 format_locked(struct vcs_cluster *cluster)
+static u8 common_format_locked(struct vcs_cluster *cluster)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
 	u8 format = VCS_FORMAT_LAST;
 	u32 i;
 
 	for (i = 0; i < view->nr_members; i++)
-		format = min(format, cluster->outbox->reads[i]);
+		format = min(format, cluster->outbox->max_format[i]);
 	return max_t(u8, format, VCS_FORMAT_FIRST);
 }
 
 int vcs_outbox_send_locked(struct vcs_cluster *cluster,
-			   const struct vcs_record *record)
+			   const struct vcs_msg *msg)
 {
-	u32 max = record->kind == VCS_RECORD_GROUP_MESSAGE ? MESSAGES_MAX :
-							     OUTBOX_MAX;
+	u32 max = msg->type == VCS_MSG_GROUP_MESSAGE ? OUTBOX_GROUP_MESSAGES_MAX :
+						       OUTBOX_MAX;
 	struct vcs_outbox *outbox = cluster->outbox;
-	struct outgoing *item;
+	struct outbox_item *item;
 	int len;
 
 	lockdep_assert_held(&cluster->lock);
@@ -229,13 +229,13 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster,
 	if (!vcs_has_agreed_msgs(cluster))
 		return -EOPNOTSUPP;
 	if (outbox->nr >= max)
-		return turn_away(outbox, -EAGAIN);
+		return outbox_reject(outbox, -EAGAIN);
 	/* Whoever could free some may wait for this record. */
 	item = mempool_alloc(outbox->pool, GFP_NOWAIT | __GFP_NOWARN);
 	if (!item)
-		return turn_away(outbox, -ENOMEM);
-	len = vcs_record_encode(record, format_locked(cluster), item->data,
-				sizeof(item->data));
+		return outbox_reject(outbox, -ENOMEM);
+	len = vcs_msg_encode(msg, common_format_locked(cluster), item->data,
+			     sizeof(item->data));
 	if (len < 0) {
 		mempool_free(item, outbox->pool);
 		return len;
@@ -243,35 +243,35 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster,
 	item->len = len;
 	list_add_tail(&item->node, &outbox->queue);
 	outbox->nr++;
-	queue_sender(outbox, 0);
+	outbox_schedule(outbox, 0);
 	return 0;
 }
 
-void vcs_outbox_view_locked(struct vcs_cluster *cluster)
+void vcs_outbox_new_view_locked(struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&cluster->lock);
-	cluster->outbox->views++;
-	memset(cluster->outbox->reads, 0, sizeof(cluster->outbox->reads));
-	forget_locked(cluster->outbox);
+	cluster->outbox->view_seq++;
+	memset(cluster->outbox->max_format, 0, sizeof(cluster->outbox->max_format));
+	outbox_purge_locked(cluster->outbox);
 }
 
 void vcs_outbox_kick(struct vcs_cluster *cluster)
 {
-	queue_sender(cluster->outbox, 0);
+	outbox_schedule(cluster->outbox, 0);
 }
 
-int vcs_record_deliver_locked(struct vcs_cluster *cluster, u32 from,
-			      const void *data, size_t len)
+int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
+			   const void *data, size_t len)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
 	const struct vcs_member *sender = vcs_view_member(view, from);
-	struct vcs_record record;
+	struct vcs_msg msg;
 	int err;
 
 	lockdep_assert_held(&cluster->lock);
-	err = vcs_record_decode(&record, data, len);
-	trace_vcs_msg(cluster->name, from, vcs_record_kind_str(record.kind),
-		      record.format, len, err);
+	err = vcs_msg_decode(&msg, data, len);
+	trace_vcs_msg(cluster->name, from, vcs_msg_type_str(msg.type),
+		      msg.format, len, err);
 	if (err) {
 		vcs_log(cluster, VCS_LOG_REFUSED, from, 0,
 			"a record of %zu bytes from node %u makes no sense",
@@ -279,12 +279,12 @@ int vcs_record_deliver_locked(struct vcs_cluster *cluster, u32 from,
 		return err;
 	}
 	if (sender)
-		cluster->outbox->reads[sender - view->members] = record.reads;
+		cluster->outbox->max_format[sender - view->members] = msg.max_format;
 	/*
 	 * The provider may have carried it here from an earlier view. Where one member cannot read
 	 * it, it is void on all; who sent it looks at the new view, and says it again.
 	 */
-	if (record.format > format_locked(cluster))
+	if (msg.format > common_format_locked(cluster))
 		return 0;
-	return vcs_sync_record_locked(cluster, from, &record);
+	return vcs_msg_dispatch_locked(cluster, from, &msg);
 }

@@ -8,7 +8,7 @@
 
 #include "core/cluster.h"
 
-struct vcs_record;		/* codec.h */
+struct vcs_msg;			/* codec.h */
 
 int vcs_outbox_setup(struct vcs_cluster *cluster);	/* 0 or -ENOMEM */
 /* Before the provider's leave: submits nothing any more. Sleeps, no lock held. */
@@ -19,19 +19,19 @@ void vcs_outbox_shutdown(struct vcs_cluster *cluster);
  * provider any more.
  */
 int vcs_outbox_send_locked(struct vcs_cluster *cluster,
-			   const struct vcs_record *record);
+			   const struct vcs_msg *msg);
 /*
  * A new view: forget what waits; the owners of its content send again. Called before
  * fences and state transfer see the view.
  */
-void vcs_outbox_view_locked(struct vcs_cluster *cluster);
+void vcs_outbox_new_view_locked(struct vcs_cluster *cluster);
 void vcs_outbox_kick(struct vcs_cluster *cluster);	/* vcs_submit_ready() */
 
 /*
  * Gives a delivered record to its owner. -EPROTO: unknown or malformed;
  * -ENOMEM: not yet.
  */
-int vcs_record_deliver_locked(struct vcs_cluster *cluster, u32 from,
-			      const void *data, size_t len);
+int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
+			   const void *data, size_t len);
 
 #endif /* _VCS_RECORD_H */

@@ -21,83 +21,83 @@
 #include "sync.h"
 #include "sync_rule.h"
 
-#define OWNERS_MAX	2
+#define HANDLERS_MAX	2
 
 struct vcs_sync {
 	struct vcs_sync_rule rule;
 	bool sending;			/* this node still has to send */
-	u32 at;				/* the owner whose state is sent next */
+	u32 next_handler;		/* the owner whose state is sent next */
 	u32 cursor;			/* where that owner goes on */
-	const struct vcs_record_owner *owners[OWNERS_MAX];
-	u32 nr_owners;
+	const struct vcs_msg_handler *handlers[HANDLERS_MAX];
+	u32 nr_handlers;
 };
 
-#define for_each_owner(owner, sync)					\
-	for ((owner) = (sync)->owners;					\
-	     (owner) < (sync)->owners + (sync)->nr_owners; (owner)++)
+#define for_each_handler(handler, sync)					\
+	for ((handler) = (sync)->handlers;				\
+	     (handler) < (sync)->handlers + (sync)->nr_handlers; (handler)++)
 
-static bool is_lost_locked(struct vcs_cluster *cluster)
+static bool sync_state_lost_locked(struct vcs_cluster *cluster)
 {
-	const struct vcs_record_owner *const *owner;
+	const struct vcs_msg_handler *const *handler;
 
-	for_each_owner(owner, cluster->sync)
-		if ((*owner)->is_lost_locked &&
-		    (*owner)->is_lost_locked(cluster))
+	for_each_handler(handler, cluster->sync)
+		if ((*handler)->is_lost_locked &&
+		    (*handler)->is_lost_locked(cluster))
 			return true;
 	return false;
 }
 
-static const struct vcs_record_owner *owner_of(const struct vcs_sync *sync,
-					       const struct vcs_record *record)
+static const struct vcs_msg_handler *msg_find_handler(const struct vcs_sync *sync,
+						      const struct vcs_msg *msg)
 {
 	u32 i;
 
-	for (i = 0; i < sync->nr_owners; i++)
-		if (sync->owners[i]->kinds & BIT_ULL(record->kind))
-			return sync->owners[i];
+	for (i = 0; i < sync->nr_handlers; i++)
+		if (sync->handlers[i]->types & BIT_ULL(msg->type))
+			return sync->handlers[i];
 	return NULL;
 }
 
-static int send_end_locked(struct vcs_cluster *cluster)
+static int sync_send_end_locked(struct vcs_cluster *cluster)
 {
-	struct vcs_record record = {
-		.kind = VCS_RECORD_SYNC_END,
+	struct vcs_msg msg = {
+		.type = VCS_MSG_SYNC_END,
 		.generation = cluster->sync->rule.generation,
 	};
 
 	/* G4: then nobody knows what must be fenced. */
-	if (!cluster->sync->rule.whole || is_lost_locked(cluster))
-		record.flags |= VCS_SYNC_INCOMPLETE;
-	return vcs_outbox_send_locked(cluster, &record);
+	if (!cluster->sync->rule.have_state || sync_state_lost_locked(cluster))
+		msg.flags |= VCS_SYNC_INCOMPLETE;
+	return vcs_outbox_send_locked(cluster, &msg);
 }
 
 /* Sends, and goes on where it stopped for want of room or memory. */
-static void send_locked(struct vcs_cluster *cluster)
+static void sync_send_locked(struct vcs_cluster *cluster)
 {
 	struct vcs_sync *sync = cluster->sync;
 
-	/* This may be called for a new view before vcs_sync_view_locked() has seen it. */
+	/* This may be called for a new view before vcs_sync_new_view_locked() has seen it. */
 	if (!sync->sending ||
 	    sync->rule.generation != vcs_view_locked(cluster)->generation)
 		return;
-	for (; sync->at < sync->nr_owners; sync->at++, sync->cursor = 0)
-		if (sync->owners[sync->at]->send_locked(cluster,
-							sync->rule.generation,
-							&sync->cursor))
+	for (; sync->next_handler < sync->nr_handlers; sync->next_handler++, sync->cursor = 0)
+		if (sync->handlers[sync->next_handler]->sync_send_locked(cluster,
+									 sync->rule.generation,
+									 &sync->cursor))
 			return;
-	if (!send_end_locked(cluster))
+	if (!sync_send_end_locked(cluster))
 		sync->sending = false;
 }
 
-static void destroy(struct vcs_cluster *cluster)
+static void sync_destroy(struct vcs_cluster *cluster)
 {
 	kfree(cluster->sync);
 	cluster->sync = NULL;
 }
 
-static const struct vcs_subsys sync_part = {
-	.changed_locked = send_locked,
-	.destroy = destroy,
+static const struct vcs_subsys sync_subsys = {
+	.changed_locked = sync_send_locked,
+	.destroy = sync_destroy,
 };
 
 int vcs_sync_setup(struct vcs_cluster *cluster)
@@ -105,47 +105,47 @@ int vcs_sync_setup(struct vcs_cluster *cluster)
 	cluster->sync = kzalloc(sizeof(*cluster->sync), GFP_KERNEL);
 	if (!cluster->sync)
 		return -ENOMEM;
-	vcs_subsys_add(cluster, &sync_part);
+	vcs_subsys_add(cluster, &sync_subsys);
 	return 0;
 }
 
-void vcs_record_own(struct vcs_cluster *cluster,
-		    const struct vcs_record_owner *owner)
+void vcs_msg_register_handler(struct vcs_cluster *cluster,
+			      const struct vcs_msg_handler *handler)
 {
 	struct vcs_sync *sync = cluster->sync;
 
-	if (!WARN_ON(sync->nr_owners == OWNERS_MAX))
-		sync->owners[sync->nr_owners++] = owner;
+	if (!WARN_ON(sync->nr_handlers == HANDLERS_MAX))
+		sync->handlers[sync->nr_handlers++] = handler;
 }
 
-/* After vcs_outbox_view_locked(), and after the owner has seen the view. */
-void vcs_sync_view_locked(struct vcs_cluster *cluster,
-			  const struct vcs_view *new)
+/* After vcs_outbox_new_view_locked(), and after the owner has seen the view. */
+void vcs_sync_new_view_locked(struct vcs_cluster *cluster,
+			      const struct vcs_view *new)
 {
 	struct vcs_sync *sync = cluster->sync;
 
 	lockdep_assert_held(&cluster->lock);
-	vcs_sync_rule_view(&sync->rule, new);
+	vcs_sync_rule_new_view(&sync->rule, new);
 	if (!vcs_has_agreed_msgs(cluster))
 		sync->rule.done = true;
-	sync->at = 0;
+	sync->next_handler = 0;
 	sync->cursor = 0;
 	sync->sending = !sync->rule.done &&
 			sync->rule.sender == cluster->local_nodeid;
-	send_locked(cluster);
+	sync_send_locked(cluster);
 }
 
-static void end_locked(struct vcs_cluster *cluster,
-		       const struct vcs_record *record)
+static void sync_complete_locked(struct vcs_cluster *cluster,
+				 const struct vcs_msg *msg)
 {
 	const struct vcs_sync *sync = cluster->sync;
-	const struct vcs_record_owner *const *owner;
+	const struct vcs_msg_handler *const *handler;
 
-	if (record->flags & VCS_SYNC_INCOMPLETE) {
-		for_each_owner(owner, sync)
-			if ((*owner)->lose_locked)
-				(*owner)->lose_locked(cluster,
-						      "it was too much for another member");
+	if (msg->flags & VCS_SYNC_INCOMPLETE) {
+		for_each_handler(handler, sync)
+			if ((*handler)->set_lost_locked)
+				(*handler)->set_lost_locked(cluster,
+							    "it was too much for another member");
 	} else {
 		vcs_log(cluster, VCS_LOG_SYNC, sync->rule.sender, 0,
 			"state of generation %llu is complete, from node %u",
@@ -154,49 +154,49 @@ static void end_locked(struct vcs_cluster *cluster,
 	vcs_changed_locked(cluster);
 }
 
-static int deliver_locked(struct vcs_cluster *cluster, u32 from,
-			  const struct vcs_record *record)
+static int msg_call_handler_locked(struct vcs_cluster *cluster, u32 from,
+				   const struct vcs_msg *msg)
 {
 	struct vcs_sync *sync = cluster->sync;
-	const struct vcs_record_owner *const *owner;
+	const struct vcs_msg_handler *const *handler;
 	int err;
 
 	if (!vcs_sync_done_locked(cluster) ||
 	    !vcs_view_member(vcs_view_locked(cluster), from))
 		return 0;
-	err = owner_of(sync, record)->deliver_locked(cluster, from, record);
+	err = msg_find_handler(sync, msg)->deliver_locked(cluster, from, msg);
 	if (err)
 		return err;
-	for_each_owner(owner, sync)
-		if ((*owner)->delivered_locked)
-			(*owner)->delivered_locked(cluster);
+	for_each_handler(handler, sync)
+		if ((*handler)->post_deliver_locked)
+			(*handler)->post_deliver_locked(cluster);
 	return 0;
 }
 
-int vcs_sync_record_locked(struct vcs_cluster *cluster, u32 from,
-			   const struct vcs_record *record)
+int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
+			    const struct vcs_msg *msg)
 {
 	struct vcs_sync *sync = cluster->sync;
 
 	lockdep_assert_held(&cluster->lock);
-	if (record->kind < VCS_RECORD_SYNC_ABLE || record->kind > VCS_RECORD_SYNC_END)
-		return deliver_locked(cluster, from, record);
-	switch (vcs_sync_rule_record(&sync->rule, from, record)) {
+	if (msg->type < VCS_MSG_SYNC_CAPABLE || msg->type > VCS_MSG_SYNC_END)
+		return msg_call_handler_locked(cluster, from, msg);
+	switch (vcs_sync_rule_receive(&sync->rule, from, msg)) {
 	case VCS_SYNC_IGNORE:
 		vcs_log(cluster, VCS_LOG_REFUSED, from, 0,
 			"%s of generation %llu from node %u; expected %llu from node %u",
-			vcs_record_kind_str(record->kind), record->generation,
+			vcs_msg_type_str(msg->type), msg->generation,
 			from, sync->rule.generation, sync->rule.sender);
 		break;
-	case VCS_SYNC_KNOWN:
+	case VCS_SYNC_REDUNDANT:
 		break;
 	case VCS_SYNC_MERGE:
-		owner_of(sync, record)->take_locked(cluster, record);
+		msg_find_handler(sync, msg)->sync_apply_locked(cluster, msg);
 		break;
 	case VCS_SYNC_ENDED:
-		end_locked(cluster, record);
+		sync_complete_locked(cluster, msg);
 		break;
-	case VCS_SYNC_NOBODY_KNOWS:
+	case VCS_SYNC_STATE_LOST:
 		cluster->self_evict_reason =
 			"nobody knows any more which nodes must be fenced: the cluster forms anew";
 		vcs_changed_locked(cluster);
@@ -204,7 +204,7 @@ int vcs_sync_record_locked(struct vcs_cluster *cluster, u32 from,
 	}
 	return 0;
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_sync_record_locked);
+EXPORT_SYMBOL_IF_KUNIT(vcs_msg_dispatch_locked);
 
 bool vcs_sync_done_locked(struct vcs_cluster *cluster)
 {
@@ -217,16 +217,16 @@ bool vcs_sync_done_locked(struct vcs_cluster *cluster)
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_sync_done_locked);
 
-bool vcs_sync_owes_locked(struct vcs_cluster *cluster)
+bool vcs_sync_delays_leave_locked(struct vcs_cluster *cluster)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
 
 	lockdep_assert_held(&cluster->lock);
-	return view && vcs_sync_rule_owes(&cluster->sync->rule, view);
+	return view && vcs_sync_rule_delays_leave(&cluster->sync->rule, view);
 }
 
-bool vcs_sync_whole_locked(struct vcs_cluster *cluster)
+bool vcs_sync_have_state_locked(struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&cluster->lock);
-	return !vcs_has_agreed_msgs(cluster) || cluster->sync->rule.whole;
+	return !vcs_has_agreed_msgs(cluster) || cluster->sync->rule.have_state;
 }

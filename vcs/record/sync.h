@@ -8,30 +8,30 @@
 
 #include "core/cluster.h"
 
-struct vcs_record;		/* codec.h */
+struct vcs_msg;			/* codec.h */
 
 /* Who keeps the state that records change. All under cluster.lock. */
-struct vcs_record_owner {
-	u64 kinds;			/* 1 << enum vcs_record_kind */
+struct vcs_msg_handler {
+	u64 types;			/* 1 << enum vcs_msg_type */
 	/*
 	 * A record of a member, of any kind but SYNC_*. 0, or -ENOMEM: nothing has changed,
 	 * and it comes again.
 	 */
 	int (*deliver_locked)(struct vcs_cluster *cluster, u32 from,
-			      const struct vcs_record *record);
+			      const struct vcs_msg *msg);
 	/* Called after each record, also after one of another owner. */
-	void (*delivered_locked)(struct vcs_cluster *cluster);
+	void (*post_deliver_locked)(struct vcs_cluster *cluster);
 	/*
 	 * State transfer, to those who have joined: queue SYNC_* records from
 	 * *@cursor on. 0: that was all; else go on there later.
 	 */
-	int (*send_locked)(struct vcs_cluster *cluster, u64 generation,
-			   u32 *cursor);
+	int (*sync_send_locked)(struct vcs_cluster *cluster, u64 generation,
+				u32 *cursor);
 	/* A joiner takes one record of the state. */
-	void (*take_locked)(struct vcs_cluster *cluster,
-			    const struct vcs_record *record);
+	void (*sync_apply_locked)(struct vcs_cluster *cluster,
+				  const struct vcs_msg *msg);
 	/* Those who knew the state are gone, or there is no room for it. */
-	void (*lose_locked)(struct vcs_cluster *cluster, const char *why);
+	void (*set_lost_locked)(struct vcs_cluster *cluster, const char *reason);
 	bool (*is_lost_locked)(struct vcs_cluster *cluster);
 };
 
@@ -39,22 +39,22 @@ struct vcs_record_owner {
  * Before anybody sees @cluster; after vcs_sync_setup(). State is sent in the order of these
  * calls.
  */
-void vcs_record_own(struct vcs_cluster *cluster,
-		    const struct vcs_record_owner *owner);
+void vcs_msg_register_handler(struct vcs_cluster *cluster,
+			      const struct vcs_msg_handler *handler);
 
 int vcs_sync_setup(struct vcs_cluster *cluster);	/* 0 or -ENOMEM */
 /* A view was published; after the owner of the records has seen it. */
-void vcs_sync_view_locked(struct vcs_cluster *cluster,
-			  const struct vcs_view *new);
+void vcs_sync_new_view_locked(struct vcs_cluster *cluster,
+			      const struct vcs_view *new);
 /* A record was delivered: judge it, and give it to its owner. 0 or -ENOMEM. */
-int vcs_sync_record_locked(struct vcs_cluster *cluster, u32 from,
-			   const struct vcs_record *record);
+int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
+			    const struct vcs_msg *msg);
 
 /* Does this node know all, though others may not yet? */
-bool vcs_sync_whole_locked(struct vcs_cluster *cluster);
+bool vcs_sync_have_state_locked(struct vcs_cluster *cluster);
 /* False: gates stay closed. Without records: true from the first view on. */
 bool vcs_sync_done_locked(struct vcs_cluster *cluster);
 /* Would those who have joined perhaps never be told all, if this node left now? */
-bool vcs_sync_owes_locked(struct vcs_cluster *cluster);
+bool vcs_sync_delays_leave_locked(struct vcs_cluster *cluster);
 
 #endif /* _VCS_SYNC_H */

@@ -18,7 +18,7 @@
  */
 #include "sync_rule.h"
 
-static bool older(const struct vcs_member *a, const struct vcs_member *b)
+static bool member_is_older(const struct vcs_member *a, const struct vcs_member *b)
 {
 	if (a->joined_generation != b->joined_generation)
 		return a->joined_generation < b->joined_generation;
@@ -26,59 +26,59 @@ static bool older(const struct vcs_member *a, const struct vcs_member *b)
 }
 
 /* Has a member joined that may not have been told? */
-static bool is_owed(const struct vcs_sync_rule *rule,
-		    const struct vcs_view *view)
+static bool view_has_unsynced_member(const struct vcs_sync_rule *rule,
+				     const struct vcs_view *view)
 {
 	const struct vcs_member *m;
 
 	vcs_view_for_each(m, view)
-		if (m->joined_generation > rule->told)
+		if (m->joined_generation > rule->synced_generation)
 			return true;
 	return false;
 }
 
 /* A new view: does anybody have to be told? */
-void vcs_sync_rule_view(struct vcs_sync_rule *rule, const struct vcs_view *view)
+void vcs_sync_rule_new_view(struct vcs_sync_rule *rule, const struct vcs_view *view)
 {
 	const struct vcs_member *m, *oldest = view->members;
 
 	vcs_view_for_each(m, view)
-		if (older(m, oldest))
+		if (member_is_older(m, oldest))
 			oldest = m;
 	rule->generation = view->generation;
 	rule->sender = oldest->nodeid;
 	if (oldest->joined_generation == view->generation) {
-		rule->whole = true;
-		rule->told = view->generation;
+		rule->have_state = true;
+		rule->synced_generation = view->generation;
 	}
-	rule->done = rule->whole && !is_owed(rule, view);
+	rule->done = rule->have_state && !view_has_unsynced_member(rule, view);
 }
 
 /* Judges a SYNC record; VCS_SYNC_ENDED changes @rule. */
-enum vcs_sync_verdict vcs_sync_rule_record(struct vcs_sync_rule *rule, u32 from,
-					   const struct vcs_record *record)
+enum vcs_sync_verdict vcs_sync_rule_receive(struct vcs_sync_rule *rule, u32 from,
+					    const struct vcs_msg *msg)
 {
 	if (rule->done || from != rule->sender ||
-	    record->generation != rule->generation)
+	    msg->generation != rule->generation)
 		return VCS_SYNC_IGNORE;
-	if (record->kind == VCS_RECORD_SYNC_END && !rule->whole &&
-	    record->flags & VCS_SYNC_INCOMPLETE)
-		return VCS_SYNC_NOBODY_KNOWS;
-	if (record->kind == VCS_RECORD_SYNC_END) {
+	if (msg->type == VCS_MSG_SYNC_END && !rule->have_state &&
+	    msg->flags & VCS_SYNC_INCOMPLETE)
+		return VCS_SYNC_STATE_LOST;
+	if (msg->type == VCS_MSG_SYNC_END) {
 		rule->done = true;
-		rule->whole = true;
-		rule->told = rule->generation;
+		rule->have_state = true;
+		rule->synced_generation = rule->generation;
 		return VCS_SYNC_ENDED;
 	}
-	return rule->whole ? VCS_SYNC_KNOWN : VCS_SYNC_MERGE;
+	return rule->have_state ? VCS_SYNC_REDUNDANT : VCS_SYNC_MERGE;
 }
 
 /*
  * Does a member wait to be told what this node knows? Then this node puts off its leave,
  * even if another one sends: that one may fail.
  */
-bool vcs_sync_rule_owes(const struct vcs_sync_rule *rule,
-			const struct vcs_view *view)
+bool vcs_sync_rule_delays_leave(const struct vcs_sync_rule *rule,
+				const struct vcs_view *view)
 {
-	return rule->whole && !rule->done && is_owed(rule, view);
+	return rule->have_state && !rule->done && view_has_unsynced_member(rule, view);
 }

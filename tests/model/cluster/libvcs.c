@@ -56,7 +56,7 @@ static void notify_listener(u32 port)
 
 static void reap_sockets(void *unused)
 {
-	vcs_users_closed();
+	vcs_users_reap_closed();
 }
 
 static void release_socket(struct file *file)
@@ -71,7 +71,7 @@ void libvcs_close_sockets(const struct cluster_node *node)
 
 	for (i = 0; i < nr_groups; i++)
 		groups[i]->sock.dead |= groups[i]->process->node == node;
-	vcs_users_closed();
+	vcs_users_reap_closed();
 }
 
 /* No fault of a model stalls a daemon, so the core must never have to time one out. */
@@ -105,11 +105,11 @@ static int register_listener(struct vcs_group *group, const struct vcs_group_opt
 {
 	const struct vcs_user_options options = {
 		.level = given->level, .storage_fence_ok = given->storage_fence_ok,
-		.self_fence = given->self_fence, .holds = !given->start_clean,
+		.self_fence = given->self_fence, .dirty = !given->start_clean,
 		.timeout_ms = given->timeout_ms ?: DEFAULT_TIMEOUT_MS,
 	};
 	struct vcs_cluster *cluster = vcs_cluster_get(group->sock.net, CLUSTER);
-	struct vcs_user_past past;
+	struct vcs_user_last_start past;
 	int err;
 
 	if (!cluster || WARN_ON(nr_groups == PORTS_MAX))
@@ -227,13 +227,13 @@ static void invoke_callback(struct vcs_group *group)
 			group_call(group, vcs_user_stopped(group->cookie));
 	} else if (call->call == VCS_LISTENER_CB_START) {
 		model_log("node %u: %s starts round %llx with %zu members", group->change.local,
-			  group->name, call->round, group->change.nr_members);
-		group->state.round = call->round;
+			  group->name, call->recovery_seq, group->change.nr_members);
+		group->state.round = call->recovery_seq;
 		if (!ops->start(group, &group->change, group->arg) && !group->left)
-			vcs_group_done(group, call->round);
+			vcs_group_done(group, call->recovery_seq);
 	} else if (call->call == VCS_LISTENER_CB_FINISH) {
-		group->state.running = call->round;
-		ops->finish(group, call->round, group->arg);
+		group->state.running = call->recovery_seq;
+		ops->finish(group, call->recovery_seq, group->arg);
 	} else if (call->call == VCS_LISTENER_CB_MESSAGE) {
 		ops->message(group, call->nodeid, group->data, call->len, group->arg);
 	} else if (call->call == VCS_LISTENER_CB_EVICTED) {
@@ -252,7 +252,7 @@ int vcs_group_dispatch(struct vcs_group *group)
 	do {
 		if (random_chance(libvcs_failure_rate)) {
 			/* As the kernel does when it cannot send the reply. */
-			group_call(group, (vcs_user_remind(group->cookie), 0));
+			group_call(group, (vcs_user_renotify(group->cookie), 0));
 			err = -ENOBUFS;
 			break;
 		}
@@ -285,7 +285,7 @@ int vcs_group_send(struct vcs_group *group, uint64_t round, const void *data, si
 
 int vcs_group_set_waiting_for(struct vcs_group *group, const char *what)
 {
-	return group_call(group, vcs_user_waits(group->cookie, what));
+	return group_call(group, vcs_user_set_wait(group->cookie, what));
 }
 
 int vcs_group_withdraw(struct vcs_group *group)

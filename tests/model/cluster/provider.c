@@ -350,7 +350,7 @@ static void discard_core_state(void *arg)
 	if (!cluster)
 		return;
 	vcs_cluster_leave(cluster, true);
-	vcs_users_abandon(cluster);
+	vcs_users_release_orphans(cluster);
 	vcs_cluster_put(cluster);
 }
 

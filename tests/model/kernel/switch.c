@@ -76,6 +76,6 @@ void switch_start(void)
 	vcs_load_id_generate();
 	vcs_workqueues_init();
 	vcs_admin_ops_set(&observer);
-	vcs_fence_methods_start();
+	vcs_fence_methods_init();
 	switch_add_net(&init_net);
 }

@@ -91,11 +91,11 @@ static int receive_call(const struct vcs_user_call *call, void *arg)
 	p->call = call->call;
 	p->number = call->number;
 	if (call->call == VCS_LISTENER_CB_START) {
-		p->round = call->round;
+		p->round = call->recovery_seq;
 		p->nr_members = call->change->nr_members;
 		p->incarnation = READ_ONCE(p->node->incarnation);
 	} else if (call->call == VCS_LISTENER_CB_FINISH) {
-		WRITE_ONCE(p->finished, call->round);
+		WRITE_ONCE(p->finished, call->recovery_seq);
 	} else if (call->call == VCS_LISTENER_CB_MESSAGE) {
 		memcpy(&message, call->data, sizeof(message));
 		p->order[message] = ++p->nr_received;
@@ -139,10 +139,10 @@ static void make_invalid_call(struct program *p)
 		p->withdrawn |= !vcs_user_withdraw(p->cookie);
 		break;
 	case 4:
-		vcs_user_hold(p->cookie, one_in(2));
+		vcs_user_set_dirty(p->cookie, one_in(2));
 		break;
 	default:
-		vcs_user_waits(p->cookie, "godot");
+		vcs_user_set_wait(p->cookie, "godot");
 	}
 }
 
@@ -180,17 +180,17 @@ static bool serve_one_call(struct program *p)
 static void close_socket(struct program *p)
 {
 	WRITE_ONCE(p->sock->dead, true);
-	vcs_users_closed();
+	vcs_users_reap_closed();
 	sock_put(p->sock);
 }
 
 static void run_session(struct program *p, struct vcs_cluster *cluster)
 {
 	const struct vcs_user_options options = {
-		.level = p->group ? VCS_LEVEL_USER : VCS_LEVEL_LOCK, .holds = p->group == 1,
+		.level = p->group ? VCS_LEVEL_USER : VCS_LEVEL_LOCK, .dirty = p->group == 1,
 		.timeout_ms = TIMEOUT_MS,
 	};
-	struct vcs_user_past past;
+	struct vcs_user_last_start past;
 
 	p->sock = kzalloc(sizeof(*p->sock), GFP_KERNEL);
 	p->sock->net = p->node->net;
@@ -198,21 +198,21 @@ static void run_session(struct program *p, struct vcs_cluster *cluster)
 	p->number = 0;
 	p->stop_pending = false;
 	if (!vcs_user_listen(cluster, groups[p->group], &options, p->sock, 1, &p->cookie, &past)) {
-		p->took_over = past.round;
+		p->took_over = past.recovery_seq;
 		while (serve_one_call(p)) {
 			if (faults_over || !one_in(100))
 				continue;
 			if (one_in(2))
 				break;
 			/* The group may continue without a program that holds nothing. */
-			p->running &= options.holds;
+			p->running &= options.dirty;
 			sleep_up_to(3 * TIMEOUT_MS);
 		}
 		if ((faults_over || one_in(2)) && !vcs_user_leave(p->cookie)) {
 			p->running = false;
 			p->withdrawn = false;
 		}
-		p->running &= options.holds;
+		p->running &= options.dirty;
 	}
 	close_socket(p);
 }
@@ -305,7 +305,7 @@ static void run_administrator(void *arg)
 		}
 		if (READ_ONCE(cluster->state) == VCS_CLUSTER_EVICTED) {
 			vcs_cluster_leave(cluster, true);
-			vcs_users_abandon(cluster);
+			vcs_users_release_orphans(cluster);
 		} else if (!faults_over && one_in(20)) {
 			vcs_cluster_leave(cluster, one_in(2));
 		}

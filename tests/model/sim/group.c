@@ -40,7 +40,7 @@ static bool may_write(const struct sim_inc *inc)
 	return is_active(fs) && fs->phase != VCS_PHASE_STOPPING && !inc->leaving;
 }
 
-static void fill_fences(const struct sim_core *core, struct vcs_fence_table *table)
+static void fill_fences(const struct sim_core *core, struct vcs_fence_list *table)
 {
 	u32 i;
 
@@ -58,15 +58,15 @@ static void fill_fences(const struct sim_core *core, struct vcs_fence_table *tab
 static bool gates_open(const struct sim_core *core, const struct vcs_group *group)
 {
 	static struct vcs_fence_entry entries[SIM_FENCES];
-	struct vcs_fence_table table = { .entries = entries };
+	struct vcs_fence_list table = { .entries = entries };
 	const char *below;
 	u32 nodeid;
 
 	if (!core->quorate || !core->synced)
 		return false;
 	fill_fences(core, &table);
-	return vcs_start_waits(&core->groups, group, &table, &nodeid, &below) ==
-	       VCS_START_NOW;
+	return vcs_group_wait_cond(&core->groups, group, &table, &nodeid, &below) ==
+	       VCS_WAIT_NONE;
 }
 
 /* S1, S2: nobody who might still write, or hold a lock, is in another round. */
@@ -120,12 +120,12 @@ static bool say(struct sim_inc *inc, enum word word, u32 g, u64 round, u32 step)
 
 /* As report.c: each thing once in a view, until the table shows it. */
 static void report(struct sim_inc *inc, u32 g, const struct vcs_group *group,
-		   const struct vcs_place *place)
+		   const struct vcs_slot *place)
 {
 	struct sim_listener *l = &inc->core->listeners[g];
 	u64 generation = inc->core->view.generation;
-	u64 round = group ? group->round : 0, freed = inc->core->groups.freed;
-	enum vcs_place_step step;
+	u64 round = group ? group->recovery_seq : 0, freed = inc->core->groups.nr_freed;
+	enum vcs_slot_step step;
 
 	if (place && !l->registered) {
 		if (l->left != generation && say(inc, LEAVE, g, 0, 0))
@@ -137,7 +137,7 @@ static void report(struct sim_inc *inc, u32 g, const struct vcs_group *group,
 			l->asked_freed = freed;
 		}
 	} else if (place) {
-		step = vcs_turn_says(l->phase, l->round, group, place);
+		step = vcs_member_step_to_report(l->phase, l->round, group, place);
 		if (step == VCS_STEP_NONE ||
 		    (l->said == generation && l->said_round == round &&
 		     l->said_step == step) || !say(inc, STEP, g, round, step))
@@ -182,27 +182,27 @@ static void drive(struct sim *sim, struct sim_inc *inc, u32 g)
 	struct sim_listener *l = &core->listeners[g];
 	struct vcs_group *group = vcs_groups_find(&core->groups,
 						  listeners[g].name);
-	struct vcs_place *place = !group ? NULL :
-		vcs_group_place(group, sim->config.nodes.node[inc->node].nodeid,
-				inc->incarnation);
+	struct vcs_slot *place = !group ? NULL :
+		vcs_group_find_slot(group, sim->config.nodes.node[inc->node].nodeid,
+				    inc->incarnation);
 
 	go_on(sim, inc, g);
 	l->registered = is_registered(inc, g);
 	if (!l->registered)
 		l->phase = VCS_PHASE_BLOCKED;
 	else if (place)
-		switch (vcs_turn_next(l->phase, l->round, group, place)) {
-		case VCS_TURN_WAIT:
+		switch (vcs_member_next_cb(l->phase, l->round, group, place)) {
+		case VCS_NEXT_NONE:
 			break;
-		case VCS_TURN_STOP:
+		case VCS_NEXT_STOP:
 			l->phase = VCS_PHASE_STOPPING;
 			l->until = sim->now + sim_below(sim, 20);
 			break;
-		case VCS_TURN_START:
+		case VCS_NEXT_START:
 			if (gates_open(core, group))
-				start(sim, inc, g, group->round);
+				start(sim, inc, g, group->recovery_seq);
 			break;
-		case VCS_TURN_FINISH:
+		case VCS_NEXT_FINISH:
 			l->phase = VCS_PHASE_RUNNING;
 			model_cover("group round completed", 1);
 			break;
@@ -231,8 +231,8 @@ u64 sim_groups_holders(const struct sim_core *core,
 	for (i = 0; i < view->nr_departed; i++)
 		if (view->departed[i].reason == VCS_LEAVE_ABSENT ||
 		    view->departed[i].reason == VCS_LEAVE_POWERED_OFF ||
-		    vcs_groups_hold_state(&core->groups, view->departed[i].nodeid,
-					  view->departed[i].incarnation))
+		    vcs_groups_have_member(&core->groups, view->departed[i].nodeid,
+					   view->departed[i].incarnation))
 			holders |= BIT_ULL(i);
 	return holders;
 }
@@ -243,8 +243,8 @@ void sim_groups_view(struct sim_inc *inc, const struct cman_view *view)
 
 	if (!core->whole)
 		memset(&core->groups, 0, sizeof(core->groups));
-	vcs_groups_view(&core->groups, view->generation, view->members,
-			view->nr_members, view->departed, view->nr_departed);
+	vcs_groups_new_view(&core->groups, view->generation, view->members,
+			    view->nr_members, view->departed, view->nr_departed);
 	if (core->gate)
 		core->gate_generation = view->generation;
 }
@@ -270,18 +270,18 @@ void sim_groups_record(struct sim_inc *inc, u32 from, const u8 *data)
 		break;
 	case LEAVE:
 		vcs_groups_leave(groups, from, incarnation, data[2],
-				 VCS_PLACE_LEFT);
+				 VCS_SLOT_LEFT);
 		break;
 	case STEP:
-		vcs_groups_step(groups, get_unaligned_le64(data + 4), from,
-				incarnation, data[3]);
+		vcs_groups_set_step(groups, get_unaligned_le64(data + 4), from,
+				    incarnation, data[3]);
 		break;
 	}
 }
 
 void sim_groups_pack(const struct sim_core *core, struct cman_writer *w)
 {
-	const struct vcs_place *place;
+	const struct vcs_slot *place;
 	u32 g;
 
 	for (g = 0; g < VCS_GROUPS_MAX; g++) {
@@ -290,37 +290,37 @@ void sim_groups_pack(const struct sim_core *core, struct cman_writer *w)
 		cman_put_u8(w, *group->name ? group->level + 1 : 0);
 		if (!*group->name)
 			continue;
-		cman_put_u64(w, group->round);
-		cman_put_u64(w, group->finished);
+		cman_put_u64(w, group->recovery_seq);
+		cman_put_u64(w, group->finished_seq);
 		vcs_group_for_each(place, group) {
 			cman_put_u8(w, place->state);
-			if (place->state == VCS_PLACE_FREE)
+			if (place->state == VCS_SLOT_FREE)
 				continue;
 			cman_put_u8(w, (u8)(place->step | place->is_new << 4));
 			cman_put_u32(w, place->nodeid);
 			cman_put_u64(w, place->incarnation);
-			cman_put_u64(w, place->joined);
+			cman_put_u64(w, place->joined_seq);
 		}
 	}
 }
 
 static void unpack(struct vcs_group *group, u32 listener, struct cman_reader *r)
 {
-	struct vcs_place *place;
+	struct vcs_slot *place;
 	u8 flags;
 
-	group->round = cman_get_u64(r);
-	group->finished = cman_get_u64(r);
+	group->recovery_seq = cman_get_u64(r);
+	group->finished_seq = cman_get_u64(r);
 	vcs_group_for_each(place, group) {
 		place->state = cman_get_u8(r);
-		if (place->state == VCS_PLACE_FREE)
+		if (place->state == VCS_SLOT_FREE)
 			continue;
 		flags = cman_get_u8(r);
 		place->step = flags & 15;
 		place->is_new = flags >> 4;
 		place->nodeid = cman_get_u32(r);
 		place->incarnation = cman_get_u64(r);
-		place->joined = cman_get_u64(r);
+		place->joined_seq = cman_get_u64(r);
 		place->listener = listener;
 	}
 }
@@ -353,7 +353,7 @@ void sim_groups_take(struct sim_inc *inc, struct cman_reader *r)
 		snprintf(groups->groups[g].name, sizeof(groups->groups[g].name),
 			 "%s", listeners[i].name);
 		unpack(&groups->groups[g], i, r);
-		if (groups->last_round < groups->groups[g].round)
-			groups->last_round = groups->groups[g].round;
+		if (groups->last_seq < groups->groups[g].recovery_seq)
+			groups->last_seq = groups->groups[g].recovery_seq;
 	}
 }

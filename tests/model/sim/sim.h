@@ -114,7 +114,7 @@ struct sim_listener {
 	u64 asked, asked_freed;	/* what it said, and in which generation */
 	u64 left;
 	u64 said, said_round;
-	enum vcs_place_step said_step;
+	enum vcs_slot_step said_step;
 };
 
 /* The model of the core above the provider, one for each incarnation. */
