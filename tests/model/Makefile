@@ -86,7 +86,7 @@ $(out)/dlmd.so: wrapped += open fcntl eventfd socket setsockopt bind recvfrom pt
 	pthread_mutex_lock pthread_mutex_unlock handover_become vcs_group_set_waiting_for
 $(out)/dlmd.so: libs := -lz
 $(out)/guestd.so: $(call objects,tools/vcs-guestd/main.c)
-$(out)/guestd.so: wrapped += node_begin node_start node_finish node_hear
+$(out)/guestd.so: wrapped += node_init node_recovery_start node_recovery_finish node_receive
 
 # Without libgcc, which has a __wrap_pthread_create() of its own.
 $(out)/%.so:

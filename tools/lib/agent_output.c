@@ -9,47 +9,47 @@
 #include "text.h"
 
 #define LINES_MAX	64
-#define BETWEEN		" | "
+#define SEPARATOR	" | "
 
-void agent_output_append(struct agent_output *words, const char *data, size_t len)
+void agent_output_append(struct agent_output *output, const char *data, size_t len)
 {
 	const size_t drop = (AGENT_OUTPUT_MAX - AGENT_OUTPUT_HEAD) / 2;
-	size_t part;
+	size_t chunk;
 
 	while (len) {
-		if (words->len == AGENT_OUTPUT_MAX) {
-			words->len -= drop;
-			memmove(words->text + AGENT_OUTPUT_HEAD,
-				words->text + AGENT_OUTPUT_HEAD + drop,
-				words->len - AGENT_OUTPUT_HEAD);
-			words->cut = true;
+		if (output->len == AGENT_OUTPUT_MAX) {
+			output->len -= drop;
+			memmove(output->text + AGENT_OUTPUT_HEAD,
+				output->text + AGENT_OUTPUT_HEAD + drop,
+				output->len - AGENT_OUTPUT_HEAD);
+			output->truncated = true;
 		}
-		part = AGENT_OUTPUT_MAX - words->len;
-		if (part > len)
-			part = len;
-		memcpy(words->text + words->len, data, part);
-		words->len += part;
-		data += part;
-		len -= part;
+		chunk = AGENT_OUTPUT_MAX - output->len;
+		if (chunk > len)
+			chunk = len;
+		memcpy(output->text + output->len, data, chunk);
+		output->len += chunk;
+		data += chunk;
+		len -= chunk;
 	}
 }
 
 /* Half a line may hold half a secret, which nobody would know as one. */
-static void drop_halves(struct agent_output *words)
+static void drop_partial_lines(struct agent_output *output)
 {
-	char *head = words->text + AGENT_OUTPUT_HEAD, *rest = head;
-	char *end = words->text + words->len;
+	char *head = output->text + AGENT_OUTPUT_HEAD, *rest = head;
+	char *end = output->text + output->len;
 
-	while (head > words->text && head[-1] != '\n')
+	while (head > output->text && head[-1] != '\n')
 		head--;
 	while (rest < end && *rest++ != '\n')
 		;
 	memmove(head, rest, end - rest);
-	words->len -= rest - head;
+	output->len -= rest - head;
 }
 
 /* "2026-12-20 00:38:41,287 ", as the library of many agents begins a line. */
-static char *after_time(char *line)
+static char *skip_timestamp(char *line)
 {
 	static const char form[] = "0000-00-00 00:00:00";
 	size_t i;
@@ -62,7 +62,7 @@ static char *after_time(char *line)
 	return line + i + strspn(line + i, " ");
 }
 
-static char *trimmed(char *line)
+static char *trim_whitespace(char *line)
 {
 	size_t len;
 
@@ -73,21 +73,21 @@ static char *trimmed(char *line)
 	return line;
 }
 
-void agent_output_sanitize(struct agent_output *words, const struct device *device)
+void agent_output_sanitize(struct agent_output *output, const struct device *device)
 {
-	char *rest = words->text, *to = words->text, *line;
+	char *rest = output->text, *to = output->text, *line;
 	const char *last = "";
 	size_t i;
 
-	if (words->cut)
-		drop_halves(words);
-	for (i = 0; i < words->len; i++)
-		if (!words->text[i])
-			words->text[i] = '?';
-	words->text[words->len] = '\0';
-	redact_secrets(words->text, device);
+	if (output->truncated)
+		drop_partial_lines(output);
+	for (i = 0; i < output->len; i++)
+		if (!output->text[i])
+			output->text[i] = '?';
+	output->text[output->len] = '\0';
+	redact_secrets(output->text, device);
 	while ((line = strsep(&rest, "\r\n"))) {
-		line = trimmed(after_time(trimmed(line)));
+		line = trim_whitespace(skip_timestamp(trim_whitespace(line)));
 		text_clean(line);
 		if (!*line || !strcmp(line, last))
 			continue;
@@ -96,12 +96,12 @@ void agent_output_sanitize(struct agent_output *words, const struct device *devi
 		to += i;
 	}
 	*to = '\0';
-	words->len = to - words->text;
+	output->len = to - output->text;
 }
 
-static bool gives_reason(const char *line)
+static bool is_error_line(const char *line)
 {
-	static const char *const signs[] = {
+	static const char *const keywords[] = {
 		"error", "fail", "not found", "denied", "refused", "cannot",
 		"unable", "could not", "invalid", "timed out",
 	};
@@ -110,51 +110,51 @@ static bool gives_reason(const char *line)
 	/* Those of ClusterLabs say this, whatever has failed. */
 	if (strstr(line, "Unable to obtain correct plug status"))
 		return false;
-	for (i = 0; i < sizeof(signs) / sizeof(*signs); i++)
-		if (strcasestr(line, signs[i]))
+	for (i = 0; i < sizeof(keywords) / sizeof(*keywords); i++)
+		if (strcasestr(line, keywords[i]))
 			return true;
 	return false;
 }
 
 /* The last lines that there is room for; one at least. How many? */
-static size_t choose(const char *const lines[], size_t nr, size_t room,
-		     bool reasons, bool chosen[])
+static size_t select_last_lines(const char *const lines[], size_t nr, size_t space,
+				bool errors_only, bool chosen[])
 {
 	size_t i, len, count = 0;
 
 	memset(chosen, 0, nr * sizeof(*chosen));
 	for (i = nr; i--;) {
-		if (reasons && !gives_reason(lines[i]))
+		if (errors_only && !is_error_line(lines[i]))
 			continue;
-		len = strlen(lines[i]) + (count ? strlen(BETWEEN) : 0);
-		if (len > room && count)
+		len = strlen(lines[i]) + (count ? strlen(SEPARATOR) : 0);
+		if (len > space && count)
 			break;
 		chosen[i] = true;
 		count++;
-		room -= len < room ? len : room;
+		space -= len < space ? len : space;
 	}
 	return count;
 }
 
-void agent_output_summarize(const struct agent_output *words, char *line, size_t size)
+void agent_output_summarize(const struct agent_output *output, char *line, size_t size)
 {
 	const char *lines[LINES_MAX] = { NULL }, *at;
 	bool chosen[LINES_MAX];
 	size_t nr = 0, i, len = 0;
 
-	for (at = words->text; *at; at += strlen(at) + 1) {
+	for (at = output->text; *at; at += strlen(at) + 1) {
 		if (nr == LINES_MAX)
 			memmove(lines, lines + 1, --nr * sizeof(*lines));
 		lines[nr++] = at;
 	}
-	if (choose(lines, nr, size - 1, false, chosen) < nr &&
-	    !choose(lines, nr, size - 1, true, chosen))
-		choose(lines, nr, size - 1, false, chosen);
+	if (select_last_lines(lines, nr, size - 1, false, chosen) < nr &&
+	    !select_last_lines(lines, nr, size - 1, true, chosen))
+		select_last_lines(lines, nr, size - 1, false, chosen);
 	*line = '\0';
 	for (i = 0; i < nr && len < size; i++)
 		if (chosen[i])
 			len += snprintf(line + len, size - len, "%s%s",
-					len ? BETWEEN : "", lines[i]);
+					len ? SEPARATOR : "", lines[i]);
 }
 
 /*
@@ -162,16 +162,16 @@ void agent_output_summarize(const struct agent_output *words, char *line, size_t
  * their way through a shell, an address, a web page or a header of HTTP.
  */
 
-#define HIDDEN		"***"
+#define MASK		"***"
 /* A shorter one is found as a word alone: it is a part of many others. */
-#define SHORT		4
+#define SUBSTRING_MIN	4
 /* In base64 fewer characters than this are no proof. */
 #define BASE64_MIN	5
 
 /* A name that holds one of these is that of a secret, but for a file's. */
 bool is_secret_name(const char *name)
 {
-	static const char *const words[] = {
+	static const char *const output[] = {
 		"pass", "pwd", "secret", "token", "key", "community",
 		"credential", "hexadecimal_kg", "hexadecimal-kg",
 	};
@@ -183,19 +183,19 @@ bool is_secret_name(const char *name)
 		if (len > end && !strcasecmp(name + len - end, files[i]))
 			return false;
 	}
-	for (i = 0; i < sizeof(words) / sizeof(*words); i++)
-		if (strcasestr(name, words[i]))
+	for (i = 0; i < sizeof(output) / sizeof(*output); i++)
+		if (strcasestr(name, output[i]))
 			return true;
 	return false;
 }
 
-struct form {
+struct escape {
 	char c;
 	const char *text;
 };
 
-static size_t hex_form(const char *text, const char *prefix, size_t digits,
-		       char c)
+static size_t match_hex_escape(const char *text, const char *prefix, size_t digits,
+			       char c)
 {
 	size_t len = strlen(prefix), i;
 	char number[8] = "";
@@ -209,9 +209,9 @@ static size_t hex_form(const char *text, const char *prefix, size_t digits,
 }
 
 /* How many bytes of @text stand for the character @c? The longest form first. */
-static size_t character(const char *text, char c)
+static size_t match_char(const char *text, char c)
 {
-	static const struct form forms[] = {
+	static const struct escape escapes[] = {
 		{ '\'', "'\"'\"'" }, { '\'', "'\\''" }, { '\'', "&#39;" },
 		{ '\'', "&#x27;" }, { '\'', "&apos;" }, { '"', "&quot;" },
 		{ '"', "&#34;" }, { '&', "&amp;" }, { '<', "&lt;" },
@@ -219,13 +219,13 @@ static size_t character(const char *text, char c)
 	};
 	size_t i, len;
 
-	for (i = 0; i < sizeof(forms) / sizeof(*forms); i++) {
-		len = strlen(forms[i].text);
-		if (c == forms[i].c && !strncmp(text, forms[i].text, len))
+	for (i = 0; i < sizeof(escapes) / sizeof(*escapes); i++) {
+		len = strlen(escapes[i].text);
+		if (c == escapes[i].c && !strncmp(text, escapes[i].text, len))
 			return len;
 	}
-	len = hex_form(text, "%", 2, c) ?: hex_form(text, "\\x", 2, c) ?:
-	      hex_form(text, "\\u", 4, c);
+	len = match_hex_escape(text, "%", 2, c) ?: match_hex_escape(text, "\\x", 2, c) ?:
+	      match_hex_escape(text, "\\u", 4, c);
 	if (len)
 		return len;
 	if (*text == '\\' && text[1] == c && !isalnum((unsigned char)c))
@@ -234,14 +234,14 @@ static size_t character(const char *text, char c)
 }
 
 /* How many bytes of @text are the secret in any of these forms? */
-static size_t spelled(const char *text, const char *secret)
+static size_t match_escaped(const char *text, const char *secret)
 {
 	size_t len = strlen(secret), at = 0, step;
 
 	if (!strncmp(text, secret, len))
 		return len;
 	for (; *secret; secret++) {
-		step = character(text + at, *secret);
+		step = match_char(text + at, *secret);
 		if (!step)
 			return 0;
 		at += step;
@@ -265,7 +265,7 @@ static int base64_value(char c)
  * "user:password" has. @shift: bits of its first character that are not the
  * secret's; the characters in between are the secret's alone.
  */
-static size_t in_base64(const char *text, const char *secret, size_t shift)
+static size_t match_base64(const char *text, const char *secret, size_t shift)
 {
 	size_t bits = strlen(secret) * 8, bit, byte, nr = 0;
 	unsigned int pair;
@@ -281,7 +281,7 @@ static size_t in_base64(const char *text, const char *secret, size_t shift)
 	return nr >= BASE64_MIN ? nr : 0;
 }
 
-static bool is_word(char c)
+static bool is_word_char(char c)
 {
 	return isalnum((unsigned char)c) || c == '_';
 }
@@ -291,17 +291,17 @@ struct match {
 	size_t len;
 };
 
-static struct match find(const char *text, size_t at, const char *secret)
+static struct match match_secret(const char *text, size_t at, const char *secret)
 {
-	struct match match = { .len = spelled(text + at, secret) };
+	struct match match = { .len = match_escaped(text + at, secret) };
 	size_t shift;
 
-	if (match.len && (strlen(secret) >= SHORT ||
-			  ((!at || !is_word(text[at - 1])) &&
-			   !is_word(text[at + match.len]))))
+	if (match.len && (strlen(secret) >= SUBSTRING_MIN ||
+			  ((!at || !is_word_char(text[at - 1])) &&
+			   !is_word_char(text[at + match.len]))))
 		return match;
 	for (shift = 0; shift < 6; shift += 2) {
-		match.len = in_base64(text + at, secret, shift);
+		match.len = match_base64(text + at, secret, shift);
 		if (!match.len)
 			continue;
 		/* The characters at both ends have some of its bits. */
@@ -313,8 +313,8 @@ static struct match find(const char *text, size_t at, const char *secret)
 }
 
 /* The longest secret that begins here. */
-static struct match find_any(const char *text, size_t at,
-			     const struct device *device)
+static struct match match_any_secret(const char *text, size_t at,
+				     const struct device *device)
 {
 	struct match longest = { 0 }, match;
 	const struct option_pair *option;
@@ -324,7 +324,7 @@ static struct match find_any(const char *text, size_t at,
 		option = &device->options[i];
 		if (!option->secret || !*option->value)
 			continue;
-		match = find(text, at, option->value);
+		match = match_secret(text, at, option->value);
 		if (match.len > longest.len)
 			longest = match;
 	}
@@ -337,12 +337,12 @@ static bool is_quote(char c)
 }
 
 /* Does the text before @at end with the name of a secret? */
-static bool ends_with_name(const char *text, size_t at)
+static bool ends_with_secret_name(const char *text, size_t at)
 {
 	size_t end = at - (at && is_quote(text[at - 1])), start = end;
 	char name[64];
 
-	while (start && (is_word(text[start - 1]) || text[start - 1] == '-'))
+	while (start && (is_word_char(text[start - 1]) || text[start - 1] == '-'))
 		start--;
 	snprintf(name, sizeof(name), "%.*s", (int)(end - start), text + start);
 	return is_secret_name(name);
@@ -352,13 +352,13 @@ static bool ends_with_name(const char *text, size_t at)
  * "password=x", "password": "x": an agent may have it from a file or a script, and
  * the daemon not know it. How long is what stands before the value? 0: no value.
  */
-static size_t before_value(const char *text, size_t from, size_t to)
+static size_t assignment_length(const char *text, size_t from, size_t to)
 {
 	const char *sign = text + from;
 	size_t len = *sign == ':' ? 1 + strspn(sign + 1, " ") : *sign == '=';
 
 	if (!len || (*sign == ':' && !is_quote(sign[len])) ||
-	    !ends_with_name(text, to))
+	    !ends_with_secret_name(text, to))
 		return 0;
 	return len + is_quote(sign[len]);
 }
@@ -371,12 +371,12 @@ static size_t value_length(const char *value)
 }
 
 /* Never longer than the @len bytes that were there. */
-static size_t hide(char *text, size_t to, size_t len)
+static size_t write_mask(char *text, size_t to, size_t len)
 {
 	size_t i;
 
-	for (i = 0; i < strlen(HIDDEN) && i < len; i++)
-		text[to++] = HIDDEN[i];
+	for (i = 0; i < strlen(MASK) && i < len; i++)
+		text[to++] = MASK[i];
 	return to;
 }
 
@@ -386,14 +386,14 @@ void redact_secrets(char *text, const struct device *device)
 	struct match match;
 
 	while (text[from]) {
-		match = find_any(text, from, device);
+		match = match_any_secret(text, from, device);
 		if (match.len) {
 			from += match.len;
-			to = hide(text, to - match.before,
-				  match.before + match.len);
+			to = write_mask(text, to - match.before,
+					match.before + match.len);
 			continue;
 		}
-		value = before_value(text, from, to);
+		value = assignment_length(text, from, to);
 		len = value ?: 1;
 		memmove(text + to, text + from, len);
 		from += len;
@@ -401,7 +401,7 @@ void redact_secrets(char *text, const struct device *device)
 		if (value) {
 			len = value_length(text + from);
 			from += len;
-			to = hide(text, to, len);
+			to = write_mask(text, to, len);
 		}
 	}
 	text[to] = '\0';

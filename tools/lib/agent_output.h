@@ -15,19 +15,19 @@
 
 struct agent_output {
 	size_t len;
-	bool cut;		/* between the head and the rest */
+	bool truncated;		/* between the head and the rest */
 	/* In the end: lines, each with a zero behind it, and an empty one. */
 	char text[AGENT_OUTPUT_MAX + 2];
 };
 
-void agent_output_append(struct agent_output *words, const char *data, size_t len);
+void agent_output_append(struct agent_output *output, const char *data, size_t len);
 /*
  * Once, when all has been added: leaves whole lines of printable text, without
  * the secrets of @device, empty lines and the time that agents put first.
  */
-void agent_output_sanitize(struct agent_output *words, const struct device *device);
+void agent_output_sanitize(struct agent_output *output, const struct device *device);
 /* The lines that say why, on one line of @size bytes; after agent_output_sanitize(). */
-void agent_output_summarize(const struct agent_output *words, char *line, size_t size);
+void agent_output_summarize(const struct agent_output *output, char *line, size_t size);
 
 /* redact.c: is that the name of an option whose value is a secret? */
 bool is_secret_name(const char *name);

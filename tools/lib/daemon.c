@@ -87,7 +87,7 @@ int daemon_open_signalfd(bool hangup)
  * $NOTIFY_SOCKET; $JOURNAL_STREAM says which file the journal reads.
  *
  * sd_notify() is not used: it looks the socket up again for each message, and
- * it blocks when the socket is full. See send_text() and notify_watchdog().
+ * it blocks when the socket is full. See notify_send() and notify_watchdog().
  */
 
 bool fd_is_journal(int fd)
@@ -103,7 +103,7 @@ bool fd_is_journal(int fd)
 	return !strcmp(stream, name);
 }
 
-static int open_manager(void)
+static int notify_socket_open(void)
 {
 	struct sockaddr_un to = { .sun_family = AF_UNIX };
 	const char *path = getenv("NOTIFY_SOCKET");
@@ -131,12 +131,12 @@ static int open_manager(void)
  * The socket stays open: when somebody has emptied /run, the manager is no longer found there,
  * and would kill a daemon that it does not hear.
  */
-static void send_text(const char *text, int flags)
+static void notify_send(const char *text, int flags)
 {
 	static int fd = -1;
 
 	if (fd < 0)
-		fd = open_manager();
+		fd = notify_socket_open();
 	/* Nobody to tell if this fails: the manager will time out and say so. */
 	if (fd < 0 || send(fd, text, strlen(text), MSG_NOSIGNAL | flags) >= 0 || errno == EAGAIN)
 		return;
@@ -146,7 +146,7 @@ static void send_text(const char *text, int flags)
 
 void notify_systemd(const char *text)
 {
-	send_text(text, 0);
+	notify_send(text, 0);
 }
 
 void notify_status(const char *text)
@@ -165,5 +165,5 @@ void notify_watchdog(uint64_t now_ms)
 	if (!limit_us || now_ms < next_ms)
 		return;
 	next_ms = now_ms + strtoull(limit_us, NULL, 10) / 6000;
-	send_text("WATCHDOG=1", MSG_DONTWAIT);
+	notify_send("WATCHDOG=1", MSG_DONTWAIT);
 }

@@ -30,7 +30,7 @@
 /* How long a killed agent may take to end; one that hangs in the kernel cannot. */
 #define ABORT_MS	1000
 /* So many that hang in the kernel are left to themselves. They take memory: more are waited for. */
-#define LEFT_MAX	16
+#define ABANDONED_MAX	16
 
 struct agent {
 	struct loop *loop;
@@ -38,7 +38,7 @@ struct agent {
 	struct watch pipe;
 	struct watch timer;
 	pid_t pid;		/* of its guard */
-	bool late;		/* the time limit has passed */
+	bool timed_out;		/* the time limit has passed */
 	bool killed;
 	bool background;
 	const struct device *device;
@@ -50,10 +50,10 @@ struct agent {
 #define agent_of(watch, member) \
 	((struct agent *)((char *)(watch) - offsetof(struct agent, member)))
 
-static unsigned int nr_left;
+static unsigned int nr_abandoned;
 static bool last_failed;	/* of all agents */
 
-static bool put_word(FILE *file, const char *name, const char *value)
+static bool write_parameter(FILE *file, const char *name, const char *value)
 {
 	return fprintf(file, "%s=%s\n", name, value) > 0;
 }
@@ -65,34 +65,34 @@ static bool put_word(FILE *file, const char *name, const char *value)
 static bool write_input(FILE *file, const struct device *device,
 			const char *action)
 {
-	bool good;
+	bool ok;
 	size_t i;
 
 	/* Unbuffered, so that no secret stays behind in memory. */
 	setvbuf(file, NULL, _IONBF, 0);
-	good = put_word(file, "action", action) &&
-	       put_word(file, "nodename", device->plug) &&
-	       put_word(file, "port", device->plug);
-	for (i = 0; i < device->nr_options && good; i++)
-		good = put_word(file, device->options[i].name,
-				device->options[i].value);
-	return good && !fflush(file) && !ferror(file);
+	ok = write_parameter(file, "action", action) &&
+	     write_parameter(file, "nodename", device->plug) &&
+	     write_parameter(file, "port", device->plug);
+	for (i = 0; i < device->nr_options && ok; i++)
+		ok = write_parameter(file, device->options[i].name,
+				     device->options[i].value);
+	return ok && !fflush(file) && !ferror(file);
 }
 
 /* The request, as a file at its start; -1 with errno. */
-static int input_file(const struct device *device, const char *action)
+static int create_input_file(const struct device *device, const char *action)
 {
 	int fd = memfd_create("fence-agent", MFD_CLOEXEC);
 	int copy = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, 3);
 	FILE *file = copy < 0 ? NULL : fdopen(copy, "w");
-	bool good = file && write_input(file, device, action);
+	bool ok = file && write_input(file, device, action);
 	int error = errno;
 
 	if (file)
 		fclose(file);
 	else if (copy >= 0)
 		close(copy);
-	if (good && !lseek(fd, 0, SEEK_SET))
+	if (ok && !lseek(fd, 0, SEEK_SET))
 		return fd;
 	if (fd >= 0)
 		close(fd);
@@ -100,19 +100,19 @@ static int input_file(const struct device *device, const char *action)
 	return -1;
 }
 
-static void child(const struct agent *agent, int in, int out, pid_t daemon)
+static void agent_exec(const struct agent *agent, int in, int out, pid_t daemon)
 {
 	const struct device *device = agent->device;
-	static const struct subreaper guard = { .name = "fence-guard" };
+	static const struct subreaper subreaper = { .name = "fence-guard" };
 	char *const argv[] = { device->agent, NULL };
-	char why[CONFIG_ERROR_MAX];
+	char reason[CONFIG_ERROR_MAX];
 
 	if (dup2(in, 0) != 0 || dup2(out, 1) != 1 || dup2(out, 2) != 2 ||
-	    chdir("/") || subreaper_fork(daemon, &guard)) {
+	    chdir("/") || subreaper_fork(daemon, &subreaper)) {
 		dprintf(2, "cannot run %s: %s\n", device->agent,
 			strerror(errno));
-	} else if (!device_files_are_root_only(device, why, sizeof(why))) {
-		dprintf(2, "refused: %s\n", why);
+	} else if (!device_files_are_root_only(device, reason, sizeof(reason))) {
+		dprintf(2, "refused: %s\n", reason);
 	} else {
 		/*
 		 * After a death the recoveries compete with the fence, and wait for it. An
@@ -144,7 +144,7 @@ static void output_ready(struct watch *watch)
 	read_output(agent_of(watch, pipe));
 }
 
-static void report(struct agent *agent, struct agent_result *result)
+static void agent_report(struct agent *agent, struct agent_result *result)
 {
 	/* 2 is the status "off". */
 	if (!agent->background)
@@ -164,7 +164,7 @@ static void agent_free(struct agent *agent)
 	free(agent);
 }
 
-static void process_ready(struct watch *watch)
+static void agent_exited(struct watch *watch)
 {
 	struct agent *agent = agent_of(watch, process);
 	struct agent_result result = { 0 };
@@ -175,7 +175,7 @@ static void process_ready(struct watch *watch)
 	while (reads-- && agent->pipe.fd >= 0 && read_output(agent))
 		;
 	result.code = info.si_status;
-	if (agent->late)
+	if (agent->timed_out)
 		result.end = AGENT_TIMEOUT;
 	else if (info.si_code != CLD_EXITED)
 		result.end = AGENT_KILLED;
@@ -184,73 +184,73 @@ static void process_ready(struct watch *watch)
 	else
 		result.end = AGENT_EXITED;
 	if (agent->done)
-		report(agent, &result);
+		agent_report(agent, &result);
 	else
-		nr_left--;
+		nr_abandoned--;
 	agent_free(agent);
 }
 
 /* Should it end, the loop takes it away. */
-static void leave_alone(struct agent *agent)
+static void agent_abandon(struct agent *agent)
 {
 	log_text(LOG_ERR, "the agent %d was killed and does not end; it is no longer waited for",
 		 (int)agent->pid);
 	agent->done = NULL;
-	nr_left++;
+	nr_abandoned++;
 }
 
 /* It hangs in the kernel, perhaps at the storage that another device would cut off. */
-static void give_up(struct agent *agent)
+static void agent_report_unkillable(struct agent *agent)
 {
 	struct agent_result result = { .end = AGENT_TIMEOUT };
 
-	report(agent, &result);
-	leave_alone(agent);
+	agent_report(agent, &result);
+	agent_abandon(agent);
 }
 
-static void kill_late(struct watch *watch);
+static void agent_grace_expired(struct watch *watch);
 
-static void kill_now(struct agent *agent)
+static void agent_send_sigkill(struct agent *agent)
 {
 	agent->killed = true;
 	kill(agent->pid, SUBREAPER_SIGKILL);
-	loop_timer(agent->loop, &agent->timer, AGENT_GRACE_MS, kill_late);
+	loop_timer(agent->loop, &agent->timer, AGENT_GRACE_MS, agent_grace_expired);
 }
 
-static void kill_late(struct watch *watch)
+static void agent_grace_expired(struct watch *watch)
 {
 	struct agent *agent = agent_of(watch, timer);
 
-	if (agent->killed && agent->done && nr_left < LEFT_MAX)
-		give_up(agent);
-	kill_now(agent);
+	if (agent->killed && agent->done && nr_abandoned < ABANDONED_MAX)
+		agent_report_unkillable(agent);
+	agent_send_sigkill(agent);
 }
 
-static void limit_passed(struct watch *watch)
+static void agent_timed_out(struct watch *watch)
 {
 	struct agent *agent = agent_of(watch, timer);
 
-	agent->late = true;
+	agent->timed_out = true;
 	kill(agent->pid, SIGTERM);
-	loop_timer(agent->loop, &agent->timer, AGENT_GRACE_MS, kill_late);
+	loop_timer(agent->loop, &agent->timer, AGENT_GRACE_MS, agent_grace_expired);
 }
 
 /* Reports from the loop, as a started agent would. */
-static void no_start(struct watch *watch)
+static void agent_report_not_started(struct watch *watch)
 {
 	struct agent *agent = agent_of(watch, timer);
 	struct agent_result result = { .end = AGENT_NO_START };
 
-	report(agent, &result);
+	agent_report(agent, &result);
 	agent_free(agent);
 }
 
-static int spawn(struct agent *agent, const char *action)
+static int agent_spawn(struct agent *agent, const char *action)
 {
 	int out[2], in, pidfd;
 	pid_t daemon = getpid();
 
-	in = input_file(agent->device, action);
+	in = create_input_file(agent->device, action);
 	if (in < 0)
 		return -1;
 	if (pipe2(out, O_CLOEXEC)) {
@@ -259,7 +259,7 @@ static int spawn(struct agent *agent, const char *action)
 	}
 	agent->pid = fork();
 	if (!agent->pid)
-		child(agent, in, out[1], daemon);
+		agent_exec(agent, in, out[1], daemon);
 	close(in);
 	close(out[1]);
 	if (agent->pid < 0) {
@@ -271,29 +271,29 @@ static int spawn(struct agent *agent, const char *action)
 	pidfd = pidfd_open(agent->pid, 0);
 	if (pidfd < 0)
 		err(1, "pidfd_open");
-	loop_watch(agent->loop, &agent->process, pidfd, process_ready);
+	loop_watch(agent->loop, &agent->process, pidfd, agent_exited);
 	return 0;
 }
 
 const char *agent_describe_result(const struct agent_result *result, char *buf,
 				  size_t len)
 {
-	const char *said = result->summary;
-	const char *colon = *said ? ": " : "";
+	const char *summary = result->summary;
+	const char *colon = *summary ? ": " : "";
 
 	switch (result->end) {
 	case AGENT_EXITED:
-		snprintf(buf, len, "exit %d%s%s", result->code, colon, said);
+		snprintf(buf, len, "exit %d%s%s", result->code, colon, summary);
 		break;
 	case AGENT_KILLED:
-		snprintf(buf, len, "signal %d%s%s", result->code, colon, said);
+		snprintf(buf, len, "signal %d%s%s", result->code, colon, summary);
 		break;
 	case AGENT_TIMEOUT:
 		snprintf(buf, len, "killed after its time limit%s%s", colon,
-			 said);
+			 summary);
 		break;
 	case AGENT_NO_START:
-		snprintf(buf, len, "not started%s%s", colon, said);
+		snprintf(buf, len, "not started%s%s", colon, summary);
 		break;
 	}
 	return buf;
@@ -303,7 +303,7 @@ const struct device *device_verbose(const struct device *device,
 				    struct device *copy)
 {
 	/* With the second one fence_ipmilan tells a wrong password from silence. */
-	static const struct option_pair more[] = {
+	static const struct option_pair verbose_options[] = {
 		{ .name = (char *)"verbose", .value = (char *)"1" },
 		{ .name = (char *)"verbose_level", .value = (char *)"2" },
 	};
@@ -315,7 +315,7 @@ const struct device *device_verbose(const struct device *device,
 	if (device->nr_options + 2 > CONFIG_OPTIONS_MAX)
 		return device;
 	*copy = *device;
-	memcpy(&copy->options[copy->nr_options], more, sizeof(more));
+	memcpy(&copy->options[copy->nr_options], verbose_options, sizeof(verbose_options));
 	copy->nr_options += 2;
 	return copy;
 }
@@ -324,7 +324,7 @@ static struct agent *agent_new(struct loop *loop, const struct device *device, c
 			       uint64_t limit_ms, bool background, agent_done done, void *arg)
 {
 	struct agent *agent = calloc(1, sizeof(*agent));
-	const char *why;
+	const char *reason;
 
 	if (!agent)
 		err(1, "agent");
@@ -336,13 +336,13 @@ static struct agent *agent_new(struct loop *loop, const struct device *device, c
 	agent->device = device;
 	agent->done = done;
 	agent->arg = arg;
-	if (!spawn(agent, action)) {
-		loop_timer(loop, &agent->timer, limit_ms, limit_passed);
+	if (!agent_spawn(agent, action)) {
+		loop_timer(loop, &agent->timer, limit_ms, agent_timed_out);
 		return agent;
 	}
-	why = strerror(errno);
-	agent_output_append(&agent->output, why, strlen(why));
-	loop_timer(loop, &agent->timer, 0, no_start);
+	reason = strerror(errno);
+	agent_output_append(&agent->output, reason, strlen(reason));
+	loop_timer(loop, &agent->timer, 0, agent_report_not_started);
 	return agent;
 }
 
@@ -388,7 +388,7 @@ void agent_kill(struct agent *agent)
 	/* One that could not be started reports that anyway. */
 	if (agent->process.fd < 0)
 		return;
-	kill_now(agent);
+	agent_send_sigkill(agent);
 }
 
 void agent_abort(struct agent *agent)
@@ -399,11 +399,11 @@ void agent_abort(struct agent *agent)
 		agent_free(agent);
 		return;
 	}
-	kill_now(agent);
+	agent_send_sigkill(agent);
 	if (poll(&end, 1, ABORT_MS) == 1) {
 		waitpid(agent->pid, NULL, 0);
 		agent_free(agent);
 		return;
 	}
-	leave_alone(agent);
+	agent_abandon(agent);
 }

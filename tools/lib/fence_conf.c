@@ -56,7 +56,7 @@ bool config_serves(const struct config *config, const char *cluster)
 	return !config->nr_clusters;
 }
 
-static bool is_same(const char *a, const char *b)
+static bool strings_equal(const char *a, const char *b)
 {
 	return a && b ? !strcmp(a, b) : a == b;
 }
@@ -68,7 +68,7 @@ const struct section *config_section(const struct config *config,
 
 	for (i = 0; i < config->nr_nodes; i++)
 		if (config->nodes[i].nodeid == nodeid &&
-		    is_same(config->nodes[i].cluster, cluster))
+		    strings_equal(config->nodes[i].cluster, cluster))
 			return &config->nodes[i];
 	return NULL;
 }
@@ -78,7 +78,7 @@ bool option_is_password(const struct option_pair *option)
 	return option->secret && strcmp(option->name, "key");
 }
 
-static const char *value_of(const struct device *device, const char *name)
+static const char *device_get_option(const struct device *device, const char *name)
 {
 	size_t i;
 
@@ -90,21 +90,22 @@ static const char *value_of(const struct device *device, const char *name)
 
 static bool has_options_of(const struct device *a, const struct device *b)
 {
-	const struct option_pair *its;
+	const struct option_pair *option;
 
-	for (its = b->options; its < b->options + b->nr_options; its++)
-		if (!option_is_password(its) && !is_same(its->value, value_of(a, its->name)))
+	for (option = b->options; option < b->options + b->nr_options; option++)
+		if (!option_is_password(option) &&
+		    !strings_equal(option->value, device_get_option(a, option->name)))
 			return false;
 	return true;
 }
 
 bool device_is_same(const struct device *a, const struct device *b)
 {
-	return is_same(a->agent, b->agent) && has_options_of(a, b) && has_options_of(b, a);
+	return strings_equal(a->agent, b->agent) && has_options_of(a, b) && has_options_of(b, a);
 }
 
 /* Includes the terminating NUL, which separates the strings. */
-static uint64_t digest(uint64_t hash, const char *text)
+static uint64_t hash_string(uint64_t hash, const char *text)
 {
 	return fnv1a_64(hash, text, strlen(text) + 1);
 }
@@ -112,15 +113,15 @@ static uint64_t digest(uint64_t hash, const char *text)
 /* Passwords are left out: a new one is no other device. */
 uint64_t device_digest(const struct device *device)
 {
-	uint64_t hash = digest(digest(FNV64_BASIS, device->agent), device->plug);
+	uint64_t hash = hash_string(hash_string(FNV64_BASIS, device->agent), device->plug);
 	const struct option_pair *option = device->options;
 
 	/* An agent that takes the disks has not shown that it takes the power. */
 	if (device->storage)
-		hash = digest(hash, "storage");
+		hash = hash_string(hash, "storage");
 	for (; option < device->options + device->nr_options; option++)
 		if (!option_is_password(option))
-			hash += digest(digest(0, option->name), option->value);
+			hash += hash_string(hash_string(0, option->name), option->value);
 	return hash;
 }
 
@@ -130,34 +131,36 @@ uint64_t device_address_digest(const struct device *device)
 	static const char *const names[] = {
 		"ip", "ipaddr", "ipport", "plug", "port", "switch", "target", "uuid",
 	};
-	uint64_t hash = digest(digest(FNV64_BASIS, device->agent), device->plug);
+	uint64_t hash = hash_string(hash_string(FNV64_BASIS, device->agent), device->plug);
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
-		hash = digest(hash, value_of(device, names[i]) ?: "");
+		hash = hash_string(hash, device_get_option(device, names[i]) ?: "");
 	return hash;
 }
 
 /* By the words of two sections. Without these words the nodeid tells two nodes apart. */
-static bool name_one_machine(const struct device *a, const struct device *b)
+static bool select_same_machine(const struct device *a, const struct device *b)
 {
-	return (a->plug || value_of(a, "ip") || value_of(a, "ipaddr") || value_of(a, "key")) &&
-	       is_same(a->name, b->name) && is_same(a->plug, b->plug) && device_is_same(a, b);
+	return (a->plug || device_get_option(a, "ip") || device_get_option(a, "ipaddr") ||
+		device_get_option(a, "key")) &&
+	       strings_equal(a->name, b->name) && strings_equal(a->plug, b->plug) &&
+	       device_is_same(a, b);
 }
 
 /* Was one copied from the other, and a device forgotten? */
-static bool are_twins(const struct section *a, const struct section *b)
+static bool sections_share_machine(const struct section *a, const struct section *b)
 {
 	size_t i, j;
 
 	for (i = 0; i < a->nr_devices; i++)
 		for (j = 0; j < b->nr_devices; j++)
-			if (name_one_machine(&a->devices[i], &b->devices[j]))
+			if (select_same_machine(&a->devices[i], &b->devices[j]))
 				return true;
-	return name_one_machine(&a->own, &b->own);
+	return select_same_machine(&a->own, &b->own);
 }
 
-static const struct section *section_for(const struct config *config, const char *cluster,
-					 uint32_t nodeid)
+static const struct section *effective_section(const struct config *config, const char *cluster,
+					       uint32_t nodeid)
 {
 	const struct section *section = config_section(config, cluster, nodeid);
 
@@ -169,7 +172,7 @@ static const struct section *section_for(const struct config *config, const char
 struct target *config_target(const struct config *config, const char *cluster,
 			     uint32_t nodeid)
 {
-	const struct section *section = section_for(config, cluster, nodeid);
+	const struct section *section = effective_section(config, cluster, nodeid);
 	struct build_error error;
 	struct target *target;
 	size_t i;
@@ -178,8 +181,9 @@ struct target *config_target(const struct config *config, const char *cluster,
 	for (i = 0; target && section->nodeid && i < config->nr_nodes; i++) {
 		const struct section *other = &config->nodes[i];
 
-		if (other != section && other == section_for(config, cluster, other->nodeid) &&
-		    are_twins(section, other))
+		if (other != section &&
+		    other == effective_section(config, cluster, other->nodeid) &&
+		    sections_share_machine(section, other))
 			target->duplicate_nodeid = other->nodeid;
 	}
 	return target;
@@ -190,7 +194,7 @@ struct target *config_target(const struct config *config, const char *cluster,
  * section of the node comes first, then that of the device, then [default].
  */
 
-static char *copy(const char *text)
+static char *xstrdup(const char *text)
 {
 	char *new = text ? strdup(text) : NULL;
 
@@ -200,8 +204,8 @@ static char *copy(const char *text)
 }
 
 __attribute__((format(printf, 3, 4)))
-static bool refuse(struct build_error *error, unsigned int line,
-		   const char *fmt, ...)
+static bool build_fail(struct build_error *error, unsigned int line,
+		       const char *fmt, ...)
 {
 	va_list ap;
 
@@ -212,10 +216,10 @@ static bool refuse(struct build_error *error, unsigned int line,
 	return false;
 }
 
-static void inherit_word(char **to, const char *from)
+static void inherit_string(char **to, const char *from)
 {
 	if (!*to)
-		*to = copy(from);
+		*to = xstrdup(from);
 }
 
 static void inherit_number(int *to, int from)
@@ -225,9 +229,9 @@ static void inherit_number(int *to, int from)
 }
 
 /* How a device is used, whichever it is. */
-static void inherit_use(struct device *to, const struct device *from)
+static void inherit_policy(struct device *to, const struct device *from)
 {
-	inherit_word(&to->action, from->action);
+	inherit_string(&to->action, from->action);
 	inherit_number(&to->timeout, from->timeout);
 	inherit_number(&to->verify, from->verify);
 	inherit_number(&to->storage, from->storage);
@@ -248,17 +252,17 @@ static bool inherit_all(struct device *to, const struct device *from)
 {
 	size_t i;
 
-	inherit_use(to, from);
-	inherit_word(&to->agent, from->agent);
-	inherit_word(&to->plug, from->plug);
+	inherit_policy(to, from);
+	inherit_string(&to->agent, from->agent);
+	inherit_string(&to->plug, from->plug);
 	for (i = 0; i < from->nr_options; i++) {
 		if (has_option(to, from->options[i].name))
 			continue;
 		if (to->nr_options == CONFIG_OPTIONS_MAX)
 			return false;
 		to->options[to->nr_options++] = (struct option_pair){
-			.name = copy(from->options[i].name),
-			.value = copy(from->options[i].value),
+			.name = xstrdup(from->options[i].name),
+			.value = xstrdup(from->options[i].value),
 			.secret = from->options[i].secret,
 		};
 	}
@@ -304,7 +308,7 @@ bool device_is_reboot_only(const struct device *device)
 }
 
 /* Its success says nothing about the power. */
-static bool is_for_storage(const struct device *device)
+static bool is_storage_agent(const struct device *device)
 {
 	static const char *const names[] = {
 		"fence_scsi", "fence_mpath", "fence_brocade", "fence_cisco_mds",
@@ -319,8 +323,8 @@ static bool is_for_storage(const struct device *device)
 }
 
 /* The words of a section for the device @name; NULL: for the node's only device. */
-static const struct device *said_of(const struct section *section,
-				    const char *name)
+static const struct device *section_device(const struct section *section,
+					   const char *name)
 {
 	return name ? find_device(section->devices, section->nr_devices, name) :
 		      &section->own;
@@ -333,14 +337,14 @@ static const struct device *said_of(const struct section *section,
 static bool lacks_plug(const struct device *device,
 		       const struct section *section, const struct config *config)
 {
-	const struct device *own = said_of(section, device->name), *other;
+	const struct device *own = section_device(section, device->name), *other;
 	const struct section *node = config->nodes;
 
 	if (device->plug || (section != &config->defaults && own &&
 			     (own->agent || own->nr_options)))
 		return false;
 	for (; node < config->nodes + config->nr_nodes; node++) {
-		other = said_of(node, device->name);
+		other = section_device(node, device->name);
 		if (other && other->plug && !other->agent)
 			return true;
 	}
@@ -353,94 +357,95 @@ static bool prepare_sbd(struct device *device, struct build_error *error)
 	char seconds[16];
 
 	if (strcmp(device->action, "reboot"))
-		return refuse(error, device->line,
-			      "fence_sbd needs action = reboot: it takes an \"off\" for done that the node has not read");
+		return build_fail(error, device->line,
+				  "fence_sbd needs action = reboot: it takes an \"off\" for done that the node has not read");
 	snprintf(seconds, sizeof(seconds), "%d", device->timeout);
 	if (!has_option(device, "power_timeout") &&
 	    device->nr_options < CONFIG_OPTIONS_MAX)
 		device->options[device->nr_options++] = (struct option_pair){
-			.name = copy("power_timeout"), .value = copy(seconds),
+			.name = xstrdup("power_timeout"), .value = xstrdup(seconds),
 		};
 	return true;
 }
 
-static bool complete(struct device *device, const struct section *section,
-		     const struct config *config, uint32_t nodeid,
-		     struct build_error *error)
+static bool device_finalize(struct device *device, const struct section *section,
+			    const struct config *config, uint32_t nodeid,
+			    struct build_error *error)
 {
 	static const struct device builtin = {
 		.action = (char *)"off", .timeout = 60, .verify = 0, .storage = 0,
 	};
 	char plug[16];
 
-	inherit_use(device, &section->own);
-	inherit_use(device, &config->defaults.own);
+	inherit_policy(device, &section->own);
+	inherit_policy(device, &config->defaults.own);
 	if (!device->agent)
-		return refuse(error, device->line, "[device %s] has no agent",
-			      device->name);
-	if (device->storage == CONFIG_UNSET && is_for_storage(device))
-		return refuse(error, device->line,
-			      "%s leaves the node running: write type = storage",
-			      agent_name(device));
-	inherit_use(device, &builtin);
+		return build_fail(error, device->line, "[device %s] has no agent",
+				  device->name);
+	if (device->storage == CONFIG_UNSET && is_storage_agent(device))
+		return build_fail(error, device->line,
+				  "%s leaves the node running: write type = storage",
+				  agent_name(device));
+	inherit_policy(device, &builtin);
 	/* 0: what other nodes have in common is only checked. */
 	if (nodeid && lacks_plug(device, section, config))
-		return refuse(error, device->line,
-			      "node %u has no %s%splug, and others have one: without it another machine may be switched off",
-			      nodeid, device->name ?: "", device->name ? "." : "");
+		return build_fail(error, device->line,
+				  "node %u has no %s%splug, and others have one: without it another machine may be switched off",
+				  nodeid, device->name ?: "", device->name ? "." : "");
 	snprintf(plug, sizeof(plug), "%u", nodeid);
-	inherit_word(&device->plug, plug);
+	inherit_string(&device->plug, plug);
 	return !device_is_reboot_only(device) || prepare_sbd(device, error);
 }
 
-static bool add_named(struct target *target, unsigned int level,
-		      const char *name, unsigned int line,
-		      const struct section *section,
-		      const struct config *config, struct build_error *error)
+static bool add_named_device(struct target *target, unsigned int level,
+			     const char *name, unsigned int line,
+			     const struct section *section,
+			     const struct config *config, struct build_error *error)
 {
-	const struct device *said = find_device(section->devices,
-						section->nr_devices, name);
-	const struct device *of_all = find_device(config->devices,
-						  config->nr_devices, name);
+	const struct device *node_settings = find_device(section->devices,
+							 section->nr_devices, name);
+	const struct device *common_settings = find_device(config->devices,
+							   config->nr_devices, name);
 	struct device *device;
 
-	if (!of_all)
-		return refuse(error, line,
-			      "level: a name in it has no section [device NAME]");
+	if (!common_settings)
+		return build_fail(error, line,
+				  "level: a name in it has no section [device NAME]");
 	device = add_device(target, level, line);
-	device->name = copy(name);
-	if ((said && !inherit_all(device, said)) ||
-	    !inherit_all(device, of_all))
-		return refuse(error, line,
-			      "device %.31s has more than %d options, with those of its section",
-			      name, CONFIG_OPTIONS_MAX);
-	return complete(device, section, config, target->nodeid, error);
+	device->name = xstrdup(name);
+	if ((node_settings && !inherit_all(device, node_settings)) ||
+	    !inherit_all(device, common_settings))
+		return build_fail(error, line,
+				  "device %.31s has more than %d options, with those of its section",
+				  name, CONFIG_OPTIONS_MAX);
+	return device_finalize(device, section, config, target->nodeid, error);
 }
 
 /* The node's only device: its words have no name before them. */
-static bool add_own(struct target *target, const struct section *section,
-		    const struct config *config, struct build_error *error)
+static bool add_unnamed_device(struct target *target, const struct section *section,
+			       const struct config *config, struct build_error *error)
 {
 	struct device *device = add_device(target, 1, section->line);
 
 	if (!inherit_all(device, &section->own) ||
 	    !inherit_all(device, &config->defaults.own))
-		return refuse(error, section->line, "more than %d options, with those of [default]",
-			      CONFIG_OPTIONS_MAX);
-	return complete(device, section, config, target->nodeid, error);
+		return build_fail(error, section->line,
+				  "more than %d options, with those of [default]",
+				  CONFIG_OPTIONS_MAX);
+	return device_finalize(device, section, config, target->nodeid, error);
 }
 
 /* Words that would mean nothing where devices have names. */
-static bool check_own(const struct section *section, struct build_error *error)
+static bool check_no_unnamed_device(const struct section *section, struct build_error *error)
 {
 	const struct device *own = &section->own;
 
 	if (own->agent)
-		return refuse(error, own->line,
-			      "agent and level in one section: give each device a section [device NAME]");
+		return build_fail(error, own->line,
+				  "agent and level in one section: give each device a section [device NAME]");
 	if (own->plug || own->nr_options)
-		return refuse(error, own->line,
-			      "of which device? With levels write NAME.option.ip, NAME.plug");
+		return build_fail(error, own->line,
+				  "of which device? With levels write NAME.option.ip, NAME.plug");
 	return true;
 }
 
@@ -449,21 +454,21 @@ static bool add_levels(struct target *target, const struct section *from,
 		       const struct config *config, struct build_error *error)
 {
 	char *names, *name, *rest;
-	bool good = true;
+	bool ok = true;
 	size_t i;
 
-	if (!check_own(from, error) || !check_own(section, error))
+	if (!check_no_unnamed_device(from, error) || !check_no_unnamed_device(section, error))
 		return false;
-	for (i = 0; i < from->nr_levels && good; i++) {
-		names = copy(from->levels[i].names);
-		for (name = strtok_r(names, " ,", &rest); name && good;
+	for (i = 0; i < from->nr_levels && ok; i++) {
+		names = xstrdup(from->levels[i].names);
+		for (name = strtok_r(names, " ,", &rest); name && ok;
 		     name = strtok_r(NULL, " ,", &rest))
-			good = add_named(target, i + 1, name,
-					 from->levels[i].line, section, config,
-					 error);
+			ok = add_named_device(target, i + 1, name,
+					      from->levels[i].line, section, config,
+					      error);
 		free(names);
 	}
-	return good;
+	return ok;
 }
 
 /* The nearest section that says which devices, says it alone. */
@@ -477,12 +482,12 @@ static bool add_devices(struct target *target, const struct section *section,
 	if (!section->own.agent && defaults->nr_levels)
 		return add_levels(target, defaults, section, config, error);
 	if (section->own.agent || defaults->own.agent)
-		return add_own(target, section, config, error);
+		return add_unnamed_device(target, section, config, error);
 	*error->text = '\0';
 	return false;
 }
 
-static bool is_used(const struct target *target, const char *name)
+static bool target_uses_device(const struct target *target, const char *name)
 {
 	size_t i;
 
@@ -493,29 +498,29 @@ static bool is_used(const struct target *target, const char *name)
 	return false;
 }
 
-static bool check(const struct target *target, const struct section *section,
-		  struct build_error *error)
+static bool target_validate(const struct target *target, const struct section *section,
+			    struct build_error *error)
 {
 	const struct device *device;
 	size_t i;
 
 	for (i = 0; i < section->nr_devices; i++) {
 		device = &section->devices[i];
-		if (!is_used(target, device->name))
-			return refuse(error, device->line,
-				      "device %.31s is in no level of this node",
-				      device->name);
+		if (!target_uses_device(target, device->name))
+			return build_fail(error, device->line,
+					  "device %.31s is in no level of this node",
+					  device->name);
 	}
 
 	for (i = 0; i < target->nr_devices; i++) {
 		device = &target->devices[i];
 		if (device->verify && device_is_reboot_only(device))
-			return refuse(error, device->line,
-				      "verify=1 asks whether the node is off, and fence_sbd restarts it");
+			return build_fail(error, device->line,
+					  "verify=1 asks whether the node is off, and fence_sbd restarts it");
 	}
 	if (target_attempt_ms(target) > VCS_FENCE_TIMEOUT_MAX_MS)
-		return refuse(error, target->devices->line,
-			      "the time limits of all devices together are longer than an hour");
+		return build_fail(error, target->devices->line,
+				  "the time limits of all devices together are longer than an hour");
 	return true;
 }
 
@@ -528,7 +533,7 @@ struct target *target_build(const struct config *config,
 	if (!target)
 		errx(1, "out of memory");
 	target->nodeid = nodeid;
-	target->cluster = copy(section->cluster);
+	target->cluster = xstrdup(section->cluster);
 	target->retries = section->retries;
 	inherit_number(&target->retries, config->defaults.retries);
 	inherit_number(&target->retries, 2);
@@ -536,7 +541,7 @@ struct target *target_build(const struct config *config,
 	inherit_number(&target->retry_delay, config->defaults.retry_delay);
 	inherit_number(&target->retry_delay, 1);
 	if (add_devices(target, section, config, error) &&
-	    check(target, section, error))
+	    target_validate(target, section, error))
 		return target;
 	target_free(target);
 	return NULL;
@@ -613,7 +618,7 @@ struct walk {
 };
 
 /* In a sticky directory nobody can replace what is root's. */
-static const char *remedy(const struct stat *st)
+static const char *permission_problem(const struct stat *st)
 {
 	if (st->st_uid && st->st_uid != geteuid())
 		return "belongs to somebody else; chown it to root";
@@ -624,7 +629,7 @@ static const char *remedy(const struct stat *st)
 }
 
 /* What the link says comes before the rest. */
-static bool follow(struct walk *walk, const char *link)
+static bool walk_follow_symlink(struct walk *walk, const char *link)
 {
 	char target[PATH_MAX], rest[PATH_MAX];
 	ssize_t len = readlink(link, target, sizeof(target) - 1);
@@ -642,48 +647,48 @@ static bool follow(struct walk *walk, const char *link)
 }
 
 /* The next part of the path, taken off; false: that was all. */
-static bool next_part(struct walk *walk, char *part)
+static bool walk_next_component(struct walk *walk, char *component)
 {
 	const char *start = walk->rest + strspn(walk->rest, "/");
 	size_t len = strcspn(start, "/");
 
 	if (!len)
 		return false;
-	snprintf(part, NAME_MAX + 1, "%.*s", (int)len, start);
+	snprintf(component, NAME_MAX + 1, "%.*s", (int)len, start);
 	memmove(walk->rest, start + len, strlen(start + len) + 1);
 	return true;
 }
 
-/* Where @part leads; false: it is too long to be there. */
-static bool enter(struct walk *walk, const char *part)
+/* Where @component leads; false: it is too long to be there. */
+static bool walk_append(struct walk *walk, const char *component)
 {
 	size_t len = strlen(walk->done);
 
-	if (!strcmp(part, ".."))
+	if (!strcmp(component, ".."))
 		*(strrchr(walk->done, '/') ?: walk->done) = '\0';
-	else if (strcmp(part, "."))
+	else if (strcmp(component, "."))
 		return (size_t)snprintf(walk->done + len,
 					sizeof(walk->done) - len, "/%s",
-					part) < sizeof(walk->done) - len;
+					component) < sizeof(walk->done) - len;
 	return true;
 }
 
-bool path_is_root_only(const char *path, char *why, size_t len)
+bool path_is_root_only(const char *path, char *reason, size_t len)
 {
 	struct walk walk = { .done = "" };
-	char part[NAME_MAX + 1] = ".";
-	const char *what;
+	char component[NAME_MAX + 1] = ".";
+	const char *problem;
 	struct stat st;
 
 	snprintf(walk.rest, sizeof(walk.rest), "%s", path);
 	do {
-		if (!enter(&walk, part) ||
+		if (!walk_append(&walk, component) ||
 		    lstat(*walk.done ? walk.done : "/", &st))
 			return true;
-		what = remedy(&st);
-		if (what) {
-			snprintf(why, len, "%.160s: %s",
-				 *walk.done ? walk.done : "/", what);
+		problem = permission_problem(&st);
+		if (problem) {
+			snprintf(reason, len, "%.160s: %s",
+				 *walk.done ? walk.done : "/", problem);
 			return false;
 		}
 		if (S_ISLNK(st.st_mode)) {
@@ -691,15 +696,15 @@ bool path_is_root_only(const char *path, char *why, size_t len)
 
 			strcpy(link, walk.done);
 			*strrchr(walk.done, '/') = '\0';
-			if (!follow(&walk, link))
+			if (!walk_follow_symlink(&walk, link))
 				return true;
 		}
-	} while (next_part(&walk, part));
+	} while (walk_next_component(&walk, component));
 	return true;
 }
 
 /* Keys and scripts; a value may have arguments behind the name. */
-static bool names_file(const char *value, char *path)
+static bool option_names_file(const char *value, char *path)
 {
 	struct stat st;
 
@@ -709,16 +714,16 @@ static bool names_file(const char *value, char *path)
 	return !stat(path, &st) && S_ISREG(st.st_mode);
 }
 
-bool device_files_are_root_only(const struct device *device, char *why, size_t len)
+bool device_files_are_root_only(const struct device *device, char *reason, size_t len)
 {
 	char path[PATH_MAX];
 	size_t i;
 
-	if (!path_is_root_only(device->agent, why, len))
+	if (!path_is_root_only(device->agent, reason, len))
 		return false;
 	for (i = 0; i < device->nr_options; i++)
-		if (names_file(device->options[i].value, path) &&
-		    !path_is_root_only(path, why, len))
+		if (option_names_file(device->options[i].value, path) &&
+		    !path_is_root_only(path, reason, len))
 			return false;
 	return true;
 }

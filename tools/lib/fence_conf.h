@@ -138,11 +138,11 @@ void device_clear(struct device *device);
  */
 
 /*
- * False: somebody else could change what @path names; @why has the file and the
+ * False: somebody else could change what @path names; @reason has the file and the
  * remedy. A file that is not there is for the one who opens it to find out.
  */
-bool path_is_root_only(const char *path, char *why, size_t len);
+bool path_is_root_only(const char *path, char *reason, size_t len);
 /* The same of a device's agent, and of each file that its options name. */
-bool device_files_are_root_only(const struct device *device, char *why, size_t len);
+bool device_files_are_root_only(const struct device *device, char *reason, size_t len);
 
 #endif

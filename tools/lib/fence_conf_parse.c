@@ -24,31 +24,31 @@ struct parser {
 	struct device *device;		/* [device NAME] */
 };
 
-#define fail(p, ...)	ini_file_fail(&(p)->file, __VA_ARGS__)
+#define parse_error(p, ...)	ini_file_fail(&(p)->file, __VA_ARGS__)
 
-static void *checked(void *memory)
+static void *check_alloc(void *memory)
 {
 	if (!memory)
 		errx(1, "out of memory");
 	return memory;
 }
 
-static char *copy(const char *text)
+static char *xstrdup(const char *text)
 {
-	return checked(strdup(text));
+	return check_alloc(strdup(text));
 }
 
 /* One more, zeroed, at the end of an array. */
-static void *grow(void *array, size_t *nr, size_t size)
+static void *array_append(void *array, size_t *nr, size_t size)
 {
-	char *larger = checked(reallocarray(array, *nr + 1, size));
+	char *larger = check_alloc(reallocarray(array, *nr + 1, size));
 
 	memset(larger + *nr * size, 0, size);
 	++*nr;
 	return larger;
 }
 
-static void device_unset(struct device *device, int line)
+static void device_init(struct device *device, int line)
 {
 	device->line = line;
 	device->timeout = CONFIG_UNSET;
@@ -56,12 +56,12 @@ static void device_unset(struct device *device, int line)
 	device->storage = CONFIG_UNSET;
 }
 
-static void section_unset(struct section *section, int line)
+static void section_init(struct section *section, int line)
 {
 	section->line = line;
 	section->retries = CONFIG_UNSET;
 	section->retry_delay = CONFIG_UNSET;
-	device_unset(&section->own, line);
+	device_init(&section->own, line);
 }
 
 static int set_string(struct parser *p, char **to, const char *key,
@@ -70,8 +70,8 @@ static int set_string(struct parser *p, char **to, const char *key,
 	if (*to)
 		return ini_file_duplicate_key(&p->file, key);
 	if (!*value)
-		return fail(p, "\"%s\" has no value", key);
-	*to = copy(value);
+		return parse_error(p, "\"%s\" has no value", key);
+	*to = xstrdup(value);
 	return 0;
 }
 
@@ -92,11 +92,11 @@ static int set_agent(struct parser *p, struct device *device,
 		     const char *value)
 {
 	if (*value != '/' || strpbrk(value, " \t"))
-		return fail(p,
-			    "agent: write its absolute path alone, as /usr/sbin/fence_ipmilan is; for its options there is option.NAME");
+		return parse_error(p,
+				   "agent: write its absolute path alone, as /usr/sbin/fence_ipmilan is; for its options there is option.NAME");
 	if (device->agent && !device->name)
-		return fail(p,
-			    "a second agent: give each device a section [device NAME], and list them here: level = NAME NAME");
+		return parse_error(p,
+				   "a second agent: give each device a section [device NAME], and list them here: level = NAME NAME");
 	return set_string(p, &device->agent, "agent", value);
 }
 
@@ -104,16 +104,16 @@ static int set_action(struct parser *p, struct device *device,
 		      const char *value)
 {
 	if (strcmp(value, "off") && strcmp(value, "reboot"))
-		return fail(p, "action: write off or reboot");
+		return parse_error(p, "action: write off or reboot");
 	return set_string(p, &device->action, "action", value);
 }
 
-static int set_cuts(struct parser *p, struct device *device, const char *value)
+static int set_type(struct parser *p, struct device *device, const char *value)
 {
 	if (device->storage != CONFIG_UNSET)
 		return ini_file_duplicate_key(&p->file, "type");
 	if (strcmp(value, "power") && strcmp(value, "storage"))
-		return fail(p, "type: write power or storage");
+		return parse_error(p, "type: write power or storage");
 	device->storage = !strcmp(value, "storage");
 	return 0;
 }
@@ -122,7 +122,7 @@ static int set_cuts(struct parser *p, struct device *device, const char *value)
 static int set_option(struct parser *p, struct device *device, const char *key,
 		      const char *value)
 {
-	static const char *const ours[] = {
+	static const char *const reserved[] = {
 		"action", "option", "nodename", "plug", "port",
 	};
 	const char *name = strchr(key, '.') + 1;
@@ -132,18 +132,18 @@ static int set_option(struct parser *p, struct device *device, const char *key,
 	for (c = name; isalnum((unsigned char)*c) || *c == '_' || *c == '-'; c++)
 		;
 	if (!*name || *c)
-		return fail(p,
-			    "\"%s\" is no name of an option: it may have letters, digits, _ and -",
-			    ini_file_safe_name(key));
-	for (i = 0; i < sizeof(ours) / sizeof(*ours); i++)
-		if (!strcmp(name, ours[i]))
-			return fail(p, "\"%s\" is set by the daemon: use action and plug",
-				    key);
+		return parse_error(p,
+				   "\"%s\" is no name of an option: it may have letters, digits, _ and -",
+				   ini_file_safe_name(key));
+	for (i = 0; i < sizeof(reserved) / sizeof(*reserved); i++)
+		if (!strcmp(name, reserved[i]))
+			return parse_error(p, "\"%s\" is set by the daemon: use action and plug",
+					   key);
 	for (i = 0; i < device->nr_options; i++)
 		if (!strcmp(name, device->options[i].name))
 			return ini_file_duplicate_key(&p->file, key);
 	if (device->nr_options == CONFIG_OPTIONS_MAX)
-		return fail(p, "more than %d options", CONFIG_OPTIONS_MAX);
+		return parse_error(p, "more than %d options", CONFIG_OPTIONS_MAX);
 	if (!device->name && !device->nr_options)
 		device->line = p->file.line;
 	if (!strcmp(name, "method") && !strcmp(value, "cycle")) {
@@ -151,30 +151,30 @@ static int set_option(struct parser *p, struct device *device, const char *key,
 		return 0;
 	}
 	device->options[device->nr_options++] = (struct option_pair){
-		.name = copy(name), .value = copy(value),
+		.name = xstrdup(name), .value = xstrdup(value),
 		.secret = *key == 's' || is_secret_name(name),
 	};
 	return 0;
 }
 
-static int no_word(struct parser *p, const char *key)
+static int unknown_key(struct parser *p, const char *key)
 {
-	const char *more = "", *words =
+	const char *section_keys = "", *keys =
 		"agent, action, type, timeout, verify, option.NAME and secret.NAME";
 
 	if (p->section)
-		more = p->section->nodeid ?
+		section_keys = p->section->nodeid ?
 			"level, plug, retries, retry_delay, " :
 			"level, retries, retry_delay, ";
 	else if (!p->device)
-		words = "clusters and parallel";
-	return fail(p, "\"%s\" is no word of [%s]: there are %s%s",
-		    ini_file_safe_name(key), p->file.section, more, words);
+		keys = "clusters and parallel";
+	return parse_error(p, "\"%s\" is no word of [%s]: there are %s%s",
+			   ini_file_safe_name(key), p->file.section, section_keys, keys);
 }
 
-/* @all: what is said holds for several nodes, which have plugs of their own. */
-static int device_key(struct parser *p, struct device *device, const char *key,
-		      const char *value, bool all)
+/* @shared: what is said holds for several nodes, which have plugs of their own. */
+static int parse_device_key(struct parser *p, struct device *device, const char *key,
+			    const char *value, bool shared)
 {
 	if (!strncmp(key, "option.", 7) || !strncmp(key, "secret.", 7))
 		return set_option(p, device, key, value);
@@ -183,18 +183,18 @@ static int device_key(struct parser *p, struct device *device, const char *key,
 	if (!strcmp(key, "action"))
 		return set_action(p, device, value);
 	if (!strcmp(key, "type"))
-		return set_cuts(p, device, value);
+		return set_type(p, device, value);
 	if (!strcmp(key, "timeout"))
 		return set_number(p, &device->timeout, key, value, 1, 3600);
 	if (!strcmp(key, "verify"))
 		return set_number(p, &device->verify, key, value, 0, 1);
-	if (!strcmp(key, "plug") && !all)
+	if (!strcmp(key, "plug") && !shared)
 		return set_string(p, &device->plug, key, value);
-	return no_word(p, key);
+	return unknown_key(p, key);
 }
 
-static struct device *named(struct device *devices, size_t nr,
-			    const char *name, size_t len)
+static struct device *find_device(struct device *devices, size_t nr,
+				  const char *name, size_t len)
 {
 	while (nr--)
 		if (!strncmp(devices[nr].name, name, len) &&
@@ -204,24 +204,24 @@ static struct device *named(struct device *devices, size_t nr,
 }
 
 /* NAME.word, in [node N]: what holds for this node alone. */
-static int named_key(struct parser *p, const char *key, const char *value)
+static int parse_device_override(struct parser *p, const char *key, const char *value)
 {
 	struct section *section = p->section;
 	size_t len = strchr(key, '.') - key;
-	struct device *device = named(section->devices, section->nr_devices,
-				      key, len);
+	struct device *device = find_device(section->devices, section->nr_devices,
+					    key, len);
 
 	if (!section->nodeid)
-		return fail(p, "\"%s\": what holds for all nodes belongs in [device NAME]",
-			    ini_file_safe_name(key));
+		return parse_error(p, "\"%s\": what holds for all nodes belongs in [device NAME]",
+				   ini_file_safe_name(key));
 	if (!device) {
-		section->devices = grow(section->devices, &section->nr_devices,
-					sizeof(*device));
+		section->devices = array_append(section->devices, &section->nr_devices,
+						sizeof(*device));
 		device = &section->devices[section->nr_devices - 1];
-		device_unset(device, p->file.line);
-		device->name = checked(strndup(key, len));
+		device_init(device, p->file.line);
+		device->name = check_alloc(strndup(key, len));
 	}
-	return device_key(p, device, key + len + 1, value, false);
+	return parse_device_key(p, device, key + len + 1, value, false);
 }
 
 static int add_level(struct parser *p, const char *value)
@@ -229,16 +229,16 @@ static int add_level(struct parser *p, const char *value)
 	struct section *section = p->section;
 
 	if (!value[strspn(value, " ,")])
-		return fail(p, "\"level\" has no value");
-	section->levels = grow(section->levels, &section->nr_levels,
-			       sizeof(*section->levels));
+		return parse_error(p, "\"level\" has no value");
+	section->levels = array_append(section->levels, &section->nr_levels,
+				       sizeof(*section->levels));
 	section->levels[section->nr_levels - 1] = (struct level){
-		.names = copy(value), .line = p->file.line,
+		.names = xstrdup(value), .line = p->file.line,
 	};
 	return 0;
 }
 
-static int section_key(struct parser *p, const char *key, const char *value)
+static int parse_section_key(struct parser *p, const char *key, const char *value)
 {
 	struct section *section = p->section;
 
@@ -251,14 +251,14 @@ static int section_key(struct parser *p, const char *key, const char *value)
 		return add_level(p, value);
 	if (strchr(key, '.') && strncmp(key, "option.", 7) &&
 	    strncmp(key, "secret.", 7))
-		return named_key(p, key, value);
-	return device_key(p, &section->own, key, value, !section->nodeid);
+		return parse_device_override(p, key, value);
+	return parse_device_key(p, &section->own, key, value, !section->nodeid);
 }
 
-static int long_name(struct parser *p)
+static int cluster_name_too_long(struct parser *p)
 {
-	return fail(p, "the name of a cluster has at most %d characters",
-		    VCS_NAME_MAX);
+	return parse_error(p, "the name of a cluster has at most %d characters",
+			   VCS_NAME_MAX);
 }
 
 static int add_cluster(struct parser *p, const char *name)
@@ -266,31 +266,31 @@ static int add_cluster(struct parser *p, const char *name)
 	struct config *config = p->config;
 
 	if (strlen(name) > VCS_NAME_MAX)
-		return long_name(p);
-	config->clusters = grow(config->clusters, &config->nr_clusters,
-				sizeof(*config->clusters));
-	config->clusters[config->nr_clusters - 1] = copy(name);
+		return cluster_name_too_long(p);
+	config->clusters = array_append(config->clusters, &config->nr_clusters,
+					sizeof(*config->clusters));
+	config->clusters[config->nr_clusters - 1] = xstrdup(name);
 	return 0;
 }
 
-static int daemon_key(struct parser *p, const char *key, const char *value)
+static int parse_daemon_key(struct parser *p, const char *key, const char *value)
 {
-	char *words, *word, *rest;
+	char *names, *name, *rest;
 	int ret = 0;
 
 	if (!strcmp(key, "parallel"))
 		return set_number(p, &p->config->parallel, key, value, 1, 1000);
 	if (strcmp(key, "clusters"))
-		return no_word(p, key);
+		return unknown_key(p, key);
 	if (p->config->nr_clusters)
 		return ini_file_duplicate_key(&p->file, key);
-	words = copy(value);
-	for (word = strtok_r(words, " ", &rest); word && !ret;
-	     word = strtok_r(NULL, " ", &rest))
-		ret = add_cluster(p, word);
-	free(words);
+	names = xstrdup(value);
+	for (name = strtok_r(names, " ", &rest); name && !ret;
+	     name = strtok_r(NULL, " ", &rest))
+		ret = add_cluster(p, name);
+	free(names);
 	if (!ret && !p->config->nr_clusters)
-		return fail(p, "\"clusters\" has no value");
+		return parse_error(p, "\"clusters\" has no value");
 	return ret;
 }
 
@@ -304,21 +304,21 @@ static int enter_node(struct parser *p, const char *text)
 
 	if (slash == text ||
 	    !text_number(slash ? slash + 1 : text, 1, UINT32_MAX, &nodeid))
-		return fail(p,
-			    "write a number from 1, as in [node 1] or [node CLUSTER/1]");
+		return parse_error(p,
+				   "write a number from 1, as in [node 1] or [node CLUSTER/1]");
 	if (slash > text + VCS_NAME_MAX)
-		return long_name(p);
+		return cluster_name_too_long(p);
 	if (slash)
-		cluster = checked(strndup(text, slash - text));
+		cluster = check_alloc(strndup(text, slash - text));
 	if (config_section(config, cluster, nodeid)) {
 		free(cluster);
-		return fail(p, "[node %.40s] is there twice: make it one section",
-			    text);
+		return parse_error(p, "[node %.40s] is there twice: make it one section",
+				   text);
 	}
-	config->nodes = grow(config->nodes, &config->nr_nodes,
-			     sizeof(*config->nodes));
+	config->nodes = array_append(config->nodes, &config->nr_nodes,
+				     sizeof(*config->nodes));
 	p->section = &config->nodes[config->nr_nodes - 1];
-	section_unset(p->section, p->file.line);
+	section_init(p->section, p->file.line);
 	p->section->nodeid = nodeid;
 	p->section->cluster = cluster;
 	return 0;
@@ -334,20 +334,20 @@ static int enter_device(struct parser *p, const char *name)
 		len++;
 	if (!len || name[len] || len > 31 || !strcmp(name, "option") ||
 	    !strcmp(name, "secret"))
-		return fail(p,
-			    "the name of a device may have up to 31 letters, digits, _ and -, and is neither option nor secret");
-	if (named(config->devices, config->nr_devices, name, len))
-		return fail(p, "[device %s] is there twice: give one another name",
-			    name);
-	config->devices = grow(config->devices, &config->nr_devices,
-			       sizeof(*config->devices));
+		return parse_error(p,
+				   "the name of a device may have up to 31 letters, digits, _ and -, and is neither option nor secret");
+	if (find_device(config->devices, config->nr_devices, name, len))
+		return parse_error(p, "[device %s] is there twice: give one another name",
+				   name);
+	config->devices = array_append(config->devices, &config->nr_devices,
+				       sizeof(*config->devices));
 	p->device = &config->devices[config->nr_devices - 1];
-	device_unset(p->device, p->file.line);
-	p->device->name = copy(name);
+	device_init(p->device, p->file.line);
+	p->device->name = xstrdup(name);
 	return 0;
 }
 
-static int enter(struct ini_file *file, const char *title)
+static int parse_section_title(struct ini_file *file, const char *title)
 {
 	struct parser *p = (struct parser *)file;
 
@@ -368,15 +368,15 @@ static int enter(struct ini_file *file, const char *title)
 	return ini_file_unknown_section(file, title);
 }
 
-static int on_word(struct ini_file *file, const char *key, const char *value)
+static int parse_key(struct ini_file *file, const char *key, const char *value)
 {
 	struct parser *p = (struct parser *)file;
 
 	if (p->section)
-		return section_key(p, key, value);
+		return parse_section_key(p, key, value);
 	if (p->device)
-		return device_key(p, p->device, key, value, true);
-	return daemon_key(p, key, value);
+		return parse_device_key(p, p->device, key, value, true);
+	return parse_daemon_key(p, key, value);
 }
 
 /* Whether all that was said makes sense together. */
@@ -392,16 +392,16 @@ static int check_section(struct parser *p, const struct section *section)
 	}
 	p->file.line = error.line;
 	if (*error.text)
-		return fail(p, "%s", error.text);
+		return parse_error(p, "%s", error.text);
 	/* Nodes without a section need not be fenced by anything. */
 	if (!section->nodeid)
 		return 0;
 	p->file.line = section->line;
-	return fail(p, "[node %u] has no agent, and [default] has none",
-		    section->nodeid);
+	return parse_error(p, "[node %u] has no agent, and [default] has none",
+			   section->nodeid);
 }
 
-static int check_all(struct parser *p)
+static int check_config(struct parser *p)
 {
 	struct config *config = p->config;
 	size_t i;
@@ -416,27 +416,27 @@ static int check_all(struct parser *p)
 	if (!config->nr_nodes && !config->defaults.own.agent &&
 	    !config->defaults.nr_levels) {
 		p->file.line = 0;
-		return fail(p,
-			    "no agent is configured for any node: name one in [default] or in [node N]");
+		return parse_error(p,
+				   "no agent is configured for any node: name one in [default] or in [node N]");
 	}
 	return 0;
 }
 
 struct config *config_parse(FILE *file, const char *name, char *error)
 {
-	struct config *config = checked(calloc(1, sizeof(*config)));
+	struct config *config = check_alloc(calloc(1, sizeof(*config)));
 	struct parser p = {
 		.file = {
-			.name = name, .file = file, .on_section = enter,
-			.on_key = on_word,
+			.name = name, .file = file, .on_section = parse_section_title,
+			.on_key = parse_key,
 			.sections = "[daemon], [default], [device NAME] and [node N]",
 		},
 		.config = config,
 	};
 
 	config->parallel = CONFIG_UNSET;
-	section_unset(&config->defaults, 0);
-	if (!ini_file_read(&p.file) && !check_all(&p))
+	section_init(&config->defaults, 0);
+	if (!ini_file_read(&p.file) && !check_config(&p))
 		return config;
 	snprintf(error, CONFIG_ERROR_MAX, "%s", p.file.error);
 	config_free(config);

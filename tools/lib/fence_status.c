@@ -9,58 +9,58 @@
 #include "fence_status.h"
 #include "fence_distrust.h"
 
-#define OFF	"ok, the node is OFF"
-#define AT_ONCE	8	/* agents take memory */
-#define SILENT_MS	5000	/* a node that has lost its power is not heard then */
+#define STATUS_OFF	"ok, the node is OFF"
+#define PARALLEL_MAX	8	/* agents take memory */
+#define POWER_LOSS_DETECT_MS	5000	/* a node that has lost its power is not heard then */
 
-enum phase {
-	WAITS,			/* another node's turn at the same device */
-	ASKED,
-	ANSWERED,
+enum query_state {
+	QUERY_QUEUED,		/* another node's turn at the same device */
+	QUERY_RUNNING,
+	QUERY_DONE,
 };
 
-struct question {
-	struct watch doubt;	/* the first: its timer is given this */
-	struct questions *all;
+struct query {
+	struct watch recheck_timer;	/* the first: its timer is given this */
+	struct query_batch *batch;
 	const struct target *target;
 	const struct device *device;
 	struct device verbose;	/* the same, for the second run */
-	enum phase phase;
+	enum query_state state;
 	bool is_off;		/* by the first run */
-	const char *ok;		/* NULL: it has failed, with this: */
+	const char *ok_text;		/* NULL: it has failed, with this: */
 	char failure[2 * AGENT_TEXT_MAX];
 	struct agent_output output;
 };
 
-struct questions {
+struct query_batch {
 	struct loop *loop;
-	struct question *list;
+	struct query *list;
 	size_t nr;
-	size_t told;		/* so many of them */
-	device_status_fn tell;
+	size_t nr_reported;	/* so many of them */
+	device_status_fn report;
 	void *arg;
 };
 
 /* May one more agent run now, for this device? */
-static bool is_free(const struct questions *all, const struct device *device)
+static bool device_is_available(const struct query_batch *batch, const struct device *device)
 {
-	size_t i, asked = 0;
+	size_t i, running = 0;
 
-	for (i = all->told; i < all->nr; i++) {
-		if (all->list[i].phase != ASKED)
+	for (i = batch->nr_reported; i < batch->nr; i++) {
+		if (batch->list[i].state != QUERY_RUNNING)
 			continue;
-		if (device_is_same(all->list[i].device, device))
+		if (device_is_same(batch->list[i].device, device))
 			return false;
-		asked++;
+		running++;
 	}
-	return asked < AT_ONCE;
+	return running < PARALLEL_MAX;
 }
 
 /* By the cluster. One that has lost its power may have to stay a member, as "suspect". */
-static bool is_heard(const struct target *target)
+static bool node_is_reachable(const struct target *target)
 {
 	char path[128], state[16];
-	bool heard = false;
+	bool reachable = false;
 	glob_t found;
 	size_t i;
 
@@ -69,23 +69,23 @@ static bool is_heard(const struct target *target)
 	if (glob(path, 0, NULL, &found))
 		found.gl_pathc = 0;
 	for (i = 0; i < found.gl_pathc; i++)
-		heard |= file_read_line(state, sizeof(state), "%s", found.gl_pathv[i]) &&
-			 !strcmp(state, "member");
+		reachable |= file_read_line(state, sizeof(state), "%s", found.gl_pathv[i]) &&
+			     !strcmp(state, "member");
 	globfree(&found);
-	return heard;
+	return reachable;
 }
 
 /* Of a device that answers well; NULL: none is seen. */
-static const char *mistake(const struct question *q)
+static const char *query_find_misconfig(const struct query *q)
 {
 	static char text[128];
 
-	if (q->ok && q->target->duplicate_nodeid) {
+	if (q->ok_text && q->target->duplicate_nodeid) {
 		snprintf(text, sizeof(text), "WRONG: " CONFIG_MSG_DUPLICATE,
 			 q->target->duplicate_nodeid);
 		return text;
 	}
-	if (!q->ok || strcmp(q->ok, OFF) || !is_heard(q->target))
+	if (!q->ok_text || strcmp(q->ok_text, STATUS_OFF) || !node_is_reachable(q->target))
 		return distrust_lookup(q->target->cluster, q->target->nodeid, q->device) ?
 		       "WRONG: not used, because it " DISTRUST_REASON "; " DISTRUST_REMEDY : NULL;
 	if (q->device->storage)
@@ -93,138 +93,140 @@ static const char *mistake(const struct question *q)
 	return "WRONG: it says OFF, and the node is heard: this is another machine";
 }
 
-static void tell(struct questions *all, const struct question *q)
+static void query_report(struct query_batch *batch, const struct query *q)
 {
-	const char *wrong = mistake(q);
-	const struct device_status answer = {
+	const char *problem = query_find_misconfig(q);
+	const struct device_status status = {
 		.target = q->target,
 		.device = q->device,
-		.ok = q->ok && !wrong,
-		.text = wrong ?: q->ok ?: q->failure,
-		.details = q->ok ? "" : q->output.text,
+		.ok = q->ok_text && !problem,
+		.text = problem ?: q->ok_text ?: q->failure,
+		.details = q->ok_text ? "" : q->output.text,
 	};
 
-	all->tell(all->arg, &answer);
+	batch->report(batch->arg, &status);
 }
 
-static void ask(struct question *q);
+static void query_start(struct query *q);
 
 /* Tells what has its turn, and asks whom it can. */
-static void go_on(struct questions *all)
+static void batch_advance(struct query_batch *batch)
 {
 	size_t i;
 
-	for (; all->told < all->nr; all->told++) {
-		if (all->list[all->told].phase != ANSWERED)
+	for (; batch->nr_reported < batch->nr; batch->nr_reported++) {
+		if (batch->list[batch->nr_reported].state != QUERY_DONE)
 			break;
-		tell(all, &all->list[all->told]);
+		query_report(batch, &batch->list[batch->nr_reported]);
 	}
-	for (i = all->told; i < all->nr; i++)
-		if (all->list[i].phase == WAITS && is_free(all, all->list[i].device))
-			ask(&all->list[i]);
-	if (all->told == all->nr)
-		loop_stop(all->loop);
+	for (i = batch->nr_reported; i < batch->nr; i++)
+		if (batch->list[i].state == QUERY_QUEUED &&
+		    device_is_available(batch, batch->list[i].device))
+			query_start(&batch->list[i]);
+	if (batch->nr_reported == batch->nr)
+		loop_stop(batch->loop);
 }
 
-static void answered(struct question *q, const char *good,
-		     const struct agent_result *result)
+static void query_complete(struct query *q, const char *ok_text,
+			   const struct agent_result *result)
 {
-	q->phase = ANSWERED;
-	q->ok = good;
-	if (!good) {
+	q->state = QUERY_DONE;
+	q->ok_text = ok_text;
+	if (!ok_text) {
 		agent_describe_result(result, q->failure, sizeof(q->failure));
 		/* One line is all there in the description. */
 		if (strcmp(result->output->text, result->summary))
 			q->output = *result->output;
 	}
-	go_on(q->all);
+	batch_advance(q->batch);
 }
 
-static bool exited(const struct agent_result *result, int code)
+static bool exited_with(const struct agent_result *result, int code)
 {
 	return result->end == AGENT_EXITED && result->code == code;
 }
 
-static void still_off(struct watch *doubt)
+static void query_recheck_expired(struct watch *timer)
 {
-	struct question *q = (struct question *)doubt;
+	struct query *q = (struct query *)timer;
 
-	loop_close(q->all->loop, doubt);
-	answered(q, OFF, NULL);
+	loop_close(q->batch->loop, timer);
+	query_complete(q, STATUS_OFF, NULL);
 }
 
 /*
  * An agent that knows no state may still be able to test its device. 2 is "off",
  * but interpreters end with it, too, when they cannot read their script.
  */
-static void second_run(void *arg, const struct agent_result *result)
+static void second_run_done(void *arg, const struct agent_result *result)
 {
-	struct question *q = arg;
-	const char *good = NULL;
+	struct query *q = arg;
+	const char *ok_text = NULL;
 
 	if (q->is_off)
-		good = exited(result, 2) ? NULL : OFF;
-	else if (exited(result, 0))
-		good = q->device->verify ? "ok, the node is on" :
-					   "ok, but its state cannot be asked for";
-	if (q->is_off && good && is_heard(q->target))
-		loop_timer(q->all->loop, &q->doubt, SILENT_MS, still_off);
+		ok_text = exited_with(result, 2) ? NULL : STATUS_OFF;
+	else if (exited_with(result, 0))
+		ok_text = q->device->verify ? "ok, the node is on" :
+					      "ok, but its state cannot be asked for";
+	if (q->is_off && ok_text && node_is_reachable(q->target))
+		loop_timer(q->batch->loop, &q->recheck_timer, POWER_LOSS_DETECT_MS,
+			   query_recheck_expired);
 	else
-		answered(q, good, result);
+		query_complete(q, ok_text, result);
 }
 
-static void first_run(void *arg, const struct agent_result *result)
+static void first_run_done(void *arg, const struct agent_result *result)
 {
-	struct question *q = arg;
+	struct query *q = arg;
 
-	if (exited(result, 0)) {
-		answered(q, "ok, the node is on", result);
+	if (exited_with(result, 0)) {
+		query_complete(q, "ok, the node is on", result);
 		return;
 	}
-	q->is_off = exited(result, 2);
-	agent_start(q->all->loop, device_verbose(q->device, &q->verbose),
+	q->is_off = exited_with(result, 2);
+	agent_start(q->batch->loop, device_verbose(q->device, &q->verbose),
 		    q->device->verify && !q->is_off ? "status" : "monitor",
-		    q->device->timeout * 1000ULL, second_run, q);
+		    q->device->timeout * 1000ULL, second_run_done, q);
 }
 
-static void ask(struct question *q)
+static void query_start(struct query *q)
 {
-	q->phase = ASKED;
-	agent_start(q->all->loop, q->device, "status",
-		    q->device->timeout * 1000ULL, first_run, q);
+	q->state = QUERY_RUNNING;
+	agent_start(q->batch->loop, q->device, "status",
+		    q->device->timeout * 1000ULL, first_run_done, q);
 }
 
-static void add(struct questions *all, const struct target *target)
+static void batch_add_target(struct query_batch *batch, const struct target *target)
 {
 	size_t i;
 
-	all->list = reallocarray(all->list, all->nr + target->nr_devices,
-				 sizeof(*all->list));
-	if (!all->list)
+	batch->list = reallocarray(batch->list, batch->nr + target->nr_devices,
+				   sizeof(*batch->list));
+	if (!batch->list)
 		errx(1, "out of memory");
 	for (i = 0; i < target->nr_devices; i++) {
-		all->list[all->nr] = (struct question){
-			.doubt.fd = -1,
+		batch->list[batch->nr] = (struct query){
+			.recheck_timer.fd = -1,
 			.target = target, .device = &target->devices[i],
 		};
-		all->nr++;
+		batch->nr++;
 	}
 }
 
-void fence_query_devices(struct target *const *targets, size_t nr, device_status_fn tell,
+void fence_query_devices(struct target *const *targets, size_t nr, device_status_fn report,
 			 void *arg)
 {
-	struct questions all = { .loop = loop_new(), .tell = tell, .arg = arg };
+	struct query_batch batch = { .loop = loop_new(), .report = report, .arg = arg };
 	size_t i;
 
 	for (i = 0; i < nr; i++)
-		add(&all, targets[i]);
-	for (i = 0; i < all.nr; i++)
-		all.list[i].all = &all;
-	if (all.nr) {
-		go_on(&all);
-		loop_run(all.loop);
+		batch_add_target(&batch, targets[i]);
+	for (i = 0; i < batch.nr; i++)
+		batch.list[i].batch = &batch;
+	if (batch.nr) {
+		batch_advance(&batch);
+		loop_run(batch.loop);
 	}
-	loop_free(all.loop);
-	free(all.list);
+	loop_free(batch.loop);
+	free(batch.list);
 }

@@ -13,13 +13,13 @@ struct device_status {
 	const char *details;	/* lines of the agent that have no room in it; as in struct words */
 };
 
-typedef void (*device_status_fn)(void *arg, const struct device_status *answer);
+typedef void (*device_status_fn)(void *arg, const struct device_status *status);
 
 /*
- * One call of @tell for each device of each target, in their order. Devices are asked at the
+ * One call of @report for each device of each target, in their order. Devices are asked at the
  * same time, but one after the other where several nodes have the same.
  */
-void fence_query_devices(struct target *const *targets, size_t nr, device_status_fn tell,
+void fence_query_devices(struct target *const *targets, size_t nr, device_status_fn report,
 			 void *arg);
 
 #endif

@@ -12,30 +12,30 @@
 #include "file.h"
 #include "gfs2_disk.h"
 
-static bool read_device(struct disk *disk, uint64_t at, void *data, size_t len)
+static bool read_device(struct disk *disk, uint64_t offset, void *data, size_t len)
 {
 	ssize_t got;
 
 	while (len) {
-		got = pread(disk->fd, data, len, at);
+		got = pread(disk->fd, data, len, offset);
 		if (got < 0 && errno == EINTR)
 			continue;
 		if (got <= 0)
 			return false;
 		data = (char *)data + got;
-		at += got;
+		offset += got;
 		len -= got;
 	}
 	return true;
 }
 
-#define AGAIN_MS	1
+#define RETRY_MS	1
 
 /* Those that were begun have ended, well or not. */
-static bool await(struct disk *disk, long nr, size_t len)
+static bool wait_for_writes(struct disk *disk, long nr, size_t len)
 {
 	struct io_event events[DISK_WRITES];
-	bool well = true;
+	bool ok = true;
 	long got, i;
 
 	for (; nr; nr -= got) {
@@ -45,9 +45,9 @@ static bool await(struct disk *disk, long nr, size_t len)
 		if (got < 0)
 			got = 0;
 		for (i = 0; i < got; i++)
-			well &= events[i].res == (long long)len;
+			ok &= events[i].res == (long long)len;
 	}
-	return well;
+	return ok;
 }
 
 static bool write_device(struct disk *disk, const struct disk_write *writes,
@@ -55,7 +55,7 @@ static bool write_device(struct disk *disk, const struct disk_write *writes,
 {
 	struct iocb requests[DISK_WRITES], *list[DISK_WRITES];
 	unsigned int i;
-	long begun;
+	long submitted;
 
 	for (i = 0; i < nr; i++) {
 		list[i] = &requests[i];
@@ -67,14 +67,14 @@ static bool write_device(struct disk *disk, const struct disk_write *writes,
 			.aio_offset = writes[i].at,
 		};
 	}
-	for (i = 0; i < nr; i += begun) {
-		begun = syscall(SYS_io_submit, disk->aio, nr - i, list + i);
-		if (begun < 0 && errno != EAGAIN)
+	for (i = 0; i < nr; i += submitted) {
+		submitted = syscall(SYS_io_submit, disk->aio, nr - i, list + i);
+		if (submitted < 0 && errno != EAGAIN)
 			return false;
 		/* The kernel has no memory for it just now. */
-		if (begun < 0)
-			begun = poll(NULL, 0, AGAIN_MS);
-		if (!await(disk, begun, len))
+		if (submitted < 0)
+			submitted = poll(NULL, 0, RETRY_MS);
+		if (!wait_for_writes(disk, submitted, len))
 			return false;
 	}
 	return true;
@@ -98,7 +98,7 @@ static bool find_device(char *path, size_t size, dev_t device)
 	return true;
 }
 
-bool disk_open(struct disk *disk, dev_t device, bool writes)
+bool disk_open(struct disk *disk, dev_t device, bool writable)
 {
 	char path[256];
 	off_t size;
@@ -107,11 +107,11 @@ bool disk_open(struct disk *disk, dev_t device, bool writes)
 			       .write = write_device, .sync = sync_device };
 	if (!find_device(path, sizeof(path), device))
 		return false;
-	disk->fd = open(path, (writes ? O_RDWR : O_RDONLY) | O_DIRECT | O_CLOEXEC);
+	disk->fd = open(path, (writable ? O_RDWR : O_RDONLY) | O_DIRECT | O_CLOEXEC);
 	if (disk->fd < 0)
 		return false;
 	size = lseek(disk->fd, 0, SEEK_END);
-	if (size > 0 && (!writes || !syscall(SYS_io_setup, DISK_WRITES, &disk->aio))) {
+	if (size > 0 && (!writable || !syscall(SYS_io_setup, DISK_WRITES, &disk->aio))) {
 		disk->size = size;
 		return true;
 	}

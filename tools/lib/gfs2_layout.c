@@ -57,29 +57,29 @@ static const char *read_super(struct layout *layout, uint64_t *master)
 }
 
 /* Calls @fn for each entry. A larger directory than fits into its inode has too many journals. */
-static const char *read_folder(struct layout *layout, uint64_t at,
-			       bool (*fn)(const struct gfs2_dirent *entry,
-					  const char *name, size_t len, void *arg),
-			       void *arg)
+static const char *read_directory(struct layout *layout, uint64_t at,
+				  bool (*fn)(const struct gfs2_dirent *entry,
+					     const char *name, size_t len, void *arg),
+				  void *arg)
 {
 	uint8_t data[LAYOUT_BLOCK_MAX] __attribute__((aligned(DISK_ALIGN)));
 	const struct gfs2_dinode *inode = (const void *)data;
 	const struct gfs2_dirent *entry;
-	uint32_t place, len, name_len;
+	uint32_t offset, len, name_len;
 
 	if (!read_block(layout, at, data, GFS2_METATYPE_DI) ||
 	    !S_ISDIR(be32toh(inode->di_mode)))
 		return "the list of journals cannot be read";
 	if (inode->di_height || be32toh(inode->di_flags) & GFS2_DIF_EXHASH)
 		return "there are too many journals";
-	for (place = sizeof(*inode); place < layout->block_size; place += len) {
-		entry = (const void *)(data + place);
-		if (place + sizeof(*entry) > layout->block_size)
+	for (offset = sizeof(*inode); offset < layout->block_size; offset += len) {
+		entry = (const void *)(data + offset);
+		if (offset + sizeof(*entry) > layout->block_size)
 			return "the list of journals is damaged";
 		len = be16toh(entry->de_rec_len);
 		name_len = be16toh(entry->de_name_len);
 		if (len < GFS2_DIRENT_SIZE(name_len) || len % 8 ||
-		    place + len > layout->block_size)
+		    offset + len > layout->block_size)
 			return "the list of journals is damaged";
 		if (entry->de_inum.no_addr &&
 		    !fn(entry, (const char *)(entry + 1), name_len, arg))
@@ -121,17 +121,17 @@ static bool find_journal(const struct gfs2_dirent *entry, const char *name,
 const char *layout_read(struct layout *layout, struct disk *disk)
 {
 	uint64_t master, index = 0;
-	const char *wrong;
+	const char *error;
 	unsigned int i;
 
 	*layout = (struct layout){ .disk = disk };
-	wrong = read_super(layout, &master);
-	if (!wrong)
-		wrong = read_folder(layout, master, find_index, &index);
-	if (!wrong)
-		wrong = read_folder(layout, index, find_journal, layout);
-	if (wrong)
-		return wrong;
+	error = read_super(layout, &master);
+	if (!error)
+		error = read_directory(layout, master, find_index, &index);
+	if (!error)
+		error = read_directory(layout, index, find_journal, layout);
+	if (error)
+		return error;
 	for (i = 0; i < layout->nr_journals; i++)
 		if (!layout->journals[i])
 			return "a journal is missing";
@@ -163,15 +163,15 @@ const char *layout_open_journal(struct layout_journal *journal, struct layout *l
 uint64_t layout_map_block(struct layout_journal *journal, uint32_t number)
 {
 	struct layout *layout = journal->layout;
-	uint32_t in_block = (layout->block_size - sizeof(struct gfs2_meta_header)) / 8;
-	uint32_t in_inode = (layout->block_size - sizeof(struct gfs2_dinode)) / 8;
+	uint32_t ptrs_per_block = (layout->block_size - sizeof(struct gfs2_meta_header)) / 8;
+	uint32_t ptrs_per_inode = (layout->block_size - sizeof(struct gfs2_dinode)) / 8;
 	size_t head = sizeof(struct gfs2_dinode);
-	uint64_t below = 1, at = 0, place;
+	uint64_t blocks_per_ptr = 1, at = 0, index;
 	unsigned int level;
 
 	for (level = 1; level < journal->height; level++)
-		below *= in_block;
-	if (number >= journal->blocks || number / below >= in_inode)
+		blocks_per_ptr *= ptrs_per_block;
+	if (number >= journal->blocks || number / blocks_per_ptr >= ptrs_per_inode)
 		return 0;
 	for (level = 0; level < journal->height; level++) {
 		if (level && journal->at[level] != at) {
@@ -181,12 +181,12 @@ uint64_t layout_map_block(struct layout_journal *journal, uint32_t number)
 				return 0;
 			journal->at[level] = at;
 		}
-		place = number / below;
-		number %= below;
+		index = number / blocks_per_ptr;
+		number %= blocks_per_ptr;
 		at = be64toh(*(const __be64 *)(journal->levels[level] +
-					       head + place * 8));
+					       head + index * 8));
 		head = sizeof(struct gfs2_meta_header);
-		below /= in_block;
+		blocks_per_ptr /= ptrs_per_block;
 	}
 	return at < layout->blocks ? at : 0;
 }

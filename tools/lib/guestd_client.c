@@ -10,20 +10,20 @@
 const struct sockaddr_un guestd_address = { AF_UNIX, "/run/vcs-guestd.socket" };
 
 /* jansson would read byte by byte from a descriptor. */
-static size_t receive(void *buffer, size_t size, void *fd)
+static size_t read_reply(void *buffer, size_t size, void *fd)
 {
 	return read(*(int *)fd, buffer, size);
 }
 
-json_t *guestd_request(const char *verb, const char *guest, unsigned int prefer)
+json_t *guestd_request(const char *command, const char *guest, unsigned int prefer)
 {
 	/* The daemon gives up a question after 30 s. */
 	static const struct timeval limit = { .tv_sec = 60 };
-	json_t *question = json_pack("{s:s, s:s, s:I}", "command", verb, "guest", guest,
-				     "prefer", (json_int_t)prefer);
+	json_t *request = json_pack("{s:s, s:s, s:I}", "command", command, "guest", guest,
+				    "prefer", (json_int_t)prefer);
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0), error;
-	char *text = json_dumps(question, JSON_COMPACT);
-	json_t *answer = NULL;
+	char *text = json_dumps(request, JSON_COMPACT);
+	json_t *reply = NULL;
 
 	setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit));
 	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit));
@@ -32,12 +32,12 @@ json_t *guestd_request(const char *verb, const char *guest, unsigned int prefer)
 	    !connect(fd, (const struct sockaddr *)&guestd_address, sizeof(guestd_address)) &&
 	    send(fd, text, strlen(text), MSG_NOSIGNAL) > 0) {
 		errno = ECONNRESET;
-		answer = json_load_callback(receive, &fd, 0, NULL);
+		reply = json_load_callback(read_reply, &fd, 0, NULL);
 	}
 	error = errno;
 	close(fd);
 	free(text);
-	json_decref(question);
+	json_decref(request);
 	errno = error;
-	return answer;
+	return reply;
 }

@@ -15,6 +15,6 @@
 extern const struct sockaddr_un guestd_address;
 
 /* NULL, with errno: no daemon has answered. */
-json_t *guestd_request(const char *verb, const char *guest, unsigned int prefer);
+json_t *guestd_request(const char *command, const char *guest, unsigned int prefer);
 
 #endif

@@ -56,8 +56,8 @@ int ini_file_number(struct ini_file *ini, const char *key, const char *value,
 }
 
 /* For inih, which takes 0 for a mistake. */
-static int on_word(void *arg, const char *section, const char *key,
-		   const char *value)
+static int handle_key(void *arg, const char *section, const char *key,
+		      const char *value)
 {
 	struct ini_file *ini = arg;
 	const char *c;
@@ -75,7 +75,7 @@ static int on_word(void *arg, const char *section, const char *key,
 	return !ini->failed && !ini->on_key(ini, key, value);
 }
 
-static void section_line(struct ini_file *ini, const char *line)
+static void handle_section_header(struct ini_file *ini, const char *line)
 {
 	size_t len = strcspn(line + 1, "]\n");
 	char title[sizeof(ini->section)];
@@ -110,7 +110,7 @@ static char *read_line(char *line, int size, void *arg)
 		 line[strspn(line, " \t\r\n")])
 		ini_file_fail(ini, "a line may not begin with a blank");
 	else if (line[0] == '[')
-		section_line(ini, line);
+		handle_section_header(ini, line);
 	return ini->failed ? NULL : line;
 }
 
@@ -121,7 +121,7 @@ int ini_file_read(struct ini_file *ini)
 	ini->line = 0;
 	ini->failed = false;
 	ini->section[0] = '\0';
-	bad = ini_parse_stream(read_line, ini, on_word, ini);
+	bad = ini_parse_stream(read_line, ini, handle_key, ini);
 	if (bad > 0 && !ini->failed) {
 		ini->line = bad;
 		ini_file_fail(ini, "neither [section] nor key = value");

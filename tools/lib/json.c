@@ -44,13 +44,13 @@ static json_t *address_json(const void *data, size_t len)
 }
 
 /* What still is no UTF-8, as jansson sees it, is shown as far as it is ASCII. */
-static json_t *text_json(const char *said)
+static json_t *text_json(const char *string)
 {
 	char text[1100];
 	json_t *value;
 	size_t i;
 
-	snprintf(text, sizeof(text), "%s", said);
+	snprintf(text, sizeof(text), "%s", string);
 	text_clean(text);
 	value = json_string(text);
 	if (value)

@@ -54,7 +54,7 @@ static bool send_line(int priority, const char *text)
 }
 
 /* A line goes into a pipe that has room at all. */
-static void show(const char *text)
+static void write_to_terminal(const char *text)
 {
 	struct pollfd fd = { .fd = STDERR_FILENO, .events = POLLOUT };
 
@@ -71,7 +71,7 @@ void log_text(int priority, const char *fmt, ...)
 	vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
 	pthread_mutex_lock(&lock);
-	show(text);
+	write_to_terminal(text);
 	if (out.lost) {
 		char lost[64];
 

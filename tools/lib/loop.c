@@ -101,13 +101,13 @@ void loop_timer(struct loop *loop, struct watch *timer, uint64_t ms,
 	timerfd_settime(timer->fd, 0, &spec, NULL);
 }
 
-static void handle(struct watch *watch)
+static void watch_dispatch(struct watch *watch)
 {
-	uint64_t times;
+	uint64_t expirations;
 
 	/* Set again since it was seen to have fired: not yet. */
 	if (watch->timer &&
-	    read(watch->fd, &times, sizeof(times)) != sizeof(times))
+	    read(watch->fd, &expirations, sizeof(expirations)) != sizeof(expirations))
 		return;
 	watch->ready(watch);
 }
@@ -125,7 +125,7 @@ void loop_run(struct loop *loop)
 		for (loop->at = 0; loop->at < loop->nr_events; loop->at++) {
 			watch = loop->events[loop->at].data.ptr;
 			if (watch)
-				handle(watch);
+				watch_dispatch(watch);
 		}
 		loop->nr_events = 0;
 	}

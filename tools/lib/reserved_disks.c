@@ -18,33 +18,33 @@
 
 /* PERSISTENT RESERVE IN, SPC-4 6.15.3. */
 #define READ_RESERVATION	0x01
-#define ANSWER_LEN		24
-#define ANSWER_TYPE		21
+#define REPLY_LEN		24
+#define REPLY_TYPE_OFFSET	21
 #define WRITE_EXCLUSIVE_ALL	0x07
 #define COMMAND_MS		5000
 
 struct walk {
 	const char *cluster;
 	char list[VCS_OPTIONS_MAX + 3];	/* "+A+B+"; "+" the join has named none */
-	char *why;
+	char *reason;
 };
 
 /* Has this SCSI device the kind of reservation that vcs_reserve makes? A dead path says no. */
-static bool is_reserved(const char *folder)
+static bool is_reserved(const char *sysfs_dir)
 {
-	unsigned char cdb[10] = { PERSISTENT_RESERVE_IN, READ_RESERVATION, [8] = ANSWER_LEN };
-	unsigned char answer[ANSWER_LEN] = { 0 };
+	unsigned char cdb[10] = { PERSISTENT_RESERVE_IN, READ_RESERVATION, [8] = REPLY_LEN };
+	unsigned char reply[REPLY_LEN] = { 0 };
 	struct sg_io_hdr io = {
 		.interface_id = 'S', .cmdp = cdb, .cmd_len = sizeof(cdb), .timeout = COMMAND_MS,
-		.dxfer_direction = SG_DXFER_FROM_DEV, .dxferp = answer, .dxfer_len = sizeof(answer),
+		.dxfer_direction = SG_DXFER_FROM_DEV, .dxferp = reply, .dxfer_len = sizeof(reply),
 	};
 	char path[NAME_MAX + 8], state[16];
 	int fd, tries = 3;
 
-	if (!file_read_line(state, sizeof(state), "%s/device/state", folder) ||
+	if (!file_read_line(state, sizeof(state), "%s/device/state", sysfs_dir) ||
 	    strcmp(state, "running"))
 		return false;
-	snprintf(path, sizeof(path), "/dev%s", strrchr(folder, '/'));
+	snprintf(path, sizeof(path), "/dev%s", strrchr(sysfs_dir, '/'));
 	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	if (fd < 0)
 		return false;
@@ -52,21 +52,21 @@ static bool is_reserved(const char *folder)
 	while (!ioctl(fd, SG_IO, &io) && io.masked_status == CHECK_CONDITION && --tries)
 		;
 	close(fd);
-	return answer[ANSWER_TYPE] == WRITE_EXCLUSIVE_ALL;
+	return reply[REPLY_TYPE_OFFSET] == WRITE_EXCLUSIVE_ALL;
 }
 
-static bool disk_is_listed(const struct walk *walk, const char *folder)
+static bool disk_is_listed(const struct walk *walk, const char *sysfs_dir)
 {
-	const char *device = strrchr(folder, '/') + 1;
+	const char *device = strrchr(sysfs_dir, '/') + 1;
 	bool is_nvme = !strncmp(device, "nvme", 4);
 	char wwid[96], name[sizeof(wwid) + 8];
 	int len;
 
-	if (!walk->list[1] && (is_nvme || !is_reserved(folder)))
+	if (!walk->list[1] && (is_nvme || !is_reserved(sysfs_dir)))
 		return true;
-	if (!file_read_line(wwid, sizeof(wwid), "%s/%s", folder,
+	if (!file_read_line(wwid, sizeof(wwid), "%s/%s", sysfs_dir,
 			    is_nvme ? "wwid" : "device/wwid")) {
-		snprintf(walk->why, DISK_REASON_MAX,
+		snprintf(walk->reason, DISK_REASON_MAX,
 			 "%.40s is no SCSI or NVMe disk with a wwid, and reservations cannot guard it",
 			 device);
 		return false;
@@ -74,48 +74,48 @@ static bool disk_is_listed(const struct walk *walk, const char *folder)
 	len = snprintf(name, sizeof(name), "+%s%s+", is_nvme ? "nvme-" : "", wwid);
 	if (strstr(walk->list, name))
 		return true;
-	snprintf(walk->why, DISK_REASON_MAX,
+	snprintf(walk->reason, DISK_REASON_MAX,
 		 "%.40s is not among the disks of the cluster: write \"disk = %.*s\" into /etc/vcs/%.32s.conf, see reserve.rst",
 		 device, len - 2, name + 1, walk->cluster);
 	return false;
 }
 
-static bool all_are_listed(const struct walk *walk, const char *path)
+static bool lower_disks_are_listed(const struct walk *walk, const char *path)
 {
-	char folder[PATH_MAX], pattern[PATH_MAX + 16], number[16];
+	char sysfs_dir[PATH_MAX], pattern[PATH_MAX + 16], number[16];
 	glob_t slaves;
 	bool all;
 	size_t i;
 	int ret;
 
-	snprintf(walk->why, DISK_REASON_MAX, "%.200s cannot be read", path);
-	if (!realpath(path, folder))
+	snprintf(walk->reason, DISK_REASON_MAX, "%.200s cannot be read", path);
+	if (!realpath(path, sysfs_dir))
 		return !walk->list[1];
-	if (file_read_line(number, sizeof(number), "%s/partition", folder))
-		*strrchr(folder, '/') = '\0';
-	snprintf(pattern, sizeof(pattern), "%s/slaves/*", folder);
+	if (file_read_line(number, sizeof(number), "%s/partition", sysfs_dir))
+		*strrchr(sysfs_dir, '/') = '\0';
+	snprintf(pattern, sizeof(pattern), "%s/slaves/*", sysfs_dir);
 	ret = glob(pattern, 0, NULL, &slaves);
 	if (ret)
-		return ret == GLOB_NOMATCH && disk_is_listed(walk, folder);
+		return ret == GLOB_NOMATCH && disk_is_listed(walk, sysfs_dir);
 	for (i = 0, all = true; all && i < slaves.gl_pathc; i++)
-		all = all_are_listed(walk, slaves.gl_pathv[i]);
+		all = lower_disks_are_listed(walk, slaves.gl_pathv[i]);
 	globfree(&slaves);
 	return all;
 }
 
-bool disks_are_listed(const char *cluster, dev_t device, char *why)
+bool disks_are_listed(const char *cluster, dev_t device, char *reason)
 {
-	struct walk walk = { .cluster = cluster, .list = "+", .why = why };
+	struct walk walk = { .cluster = cluster, .list = "+", .reason = reason };
 	char path[64 + VCS_NAME_MAX];
 
 	snprintf(path, sizeof(path), "/sys/cluster/%s", cluster);
 	errno = 0;
 	if (!file_read_line(walk.list + 1, VCS_OPTIONS_MAX + 1, "%s/disks", path)) {
-		snprintf(why, DISK_REASON_MAX, "%s/disks: %m", path);
+		snprintf(reason, DISK_REASON_MAX, "%s/disks: %m", path);
 		return errno == ENOENT;
 	}
 	if (walk.list[1])
 		strcat(walk.list, "+");
 	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u", major(device), minor(device));
-	return all_are_listed(&walk, path);
+	return lower_disks_are_listed(&walk, path);
 }

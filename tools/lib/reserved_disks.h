@@ -12,7 +12,7 @@
 
 #define DISK_REASON_MAX	320
 
-/* Is each disk below @device named that has to be? If not, @why has the remedy. */
-bool disks_are_listed(const char *cluster, dev_t device, char *why);
+/* Is each disk below @device named that has to be? If not, @reason has the remedy. */
+bool disks_are_listed(const char *cluster, dev_t device, char *reason);
 
 #endif

@@ -38,17 +38,17 @@ static pid_t parent_of(pid_t pid)
 	return end && sscanf(end, ") %*c %d", &parent) == 1 ? parent : 0;
 }
 
-static bool is_below(pid_t pid)
+static bool is_descendant(pid_t pid)
 {
-	pid_t guard = getpid();
+	pid_t self = getpid();
 
 	do {
 		pid = parent_of(pid);
-	} while (pid > 0 && pid != guard);
-	return pid == guard;
+	} while (pid > 0 && pid != self);
+	return pid == self;
 }
 
-static void kill_below(void)
+static void kill_descendants(void)
 {
 	DIR *proc = opendir("/proc");
 	struct dirent *entry;
@@ -60,7 +60,7 @@ static void kill_below(void)
 		fd = pid > 0 ? pidfd_open(pid, 0) : -1;
 		if (fd < 0)
 			continue;
-		if (is_below(pid))
+		if (is_descendant(pid))
 			pidfd_send_signal(fd, SIGKILL, NULL, 0);
 		close(fd);
 	}
@@ -69,16 +69,16 @@ static void kill_below(void)
 }
 
 /* First the group, all at once, then the processes that have left it. */
-static void kill_all(pid_t command)
+static void kill_command_tree(pid_t command)
 {
 	kill(-command, SIGKILL);
 	/* It may not have made its group yet. */
 	kill(command, SIGKILL);
-	kill_below();
+	kill_descendants();
 }
 
 /* While the command is not reaped, its group cannot be anybody else's. */
-static bool has_ended(pid_t command, siginfo_t *info)
+static bool command_has_exited(pid_t command, siginfo_t *info)
 {
 	for (;;) {
 		info->si_pid = 0;
@@ -93,21 +93,21 @@ static bool has_ended(pid_t command, siginfo_t *info)
 void subreaper_kill_all(void)
 {
 	do
-		kill_below();
+		kill_descendants();
 	while (wait(NULL) > 0);
 }
 
 /* The program is gone. */
-static _Noreturn void end_all(pid_t command, const struct subreaper *guard)
+static _Noreturn void exit_after_parent_death(pid_t command, const struct subreaper *subreaper)
 {
-	kill_all(command);
+	kill_command_tree(command);
 	subreaper_kill_all();
-	if (guard->ended)
-		guard->ended(guard->arg);
+	if (subreaper->ended)
+		subreaper->ended(subreaper->arg);
 	_exit(0);
 }
 
-static _Noreturn void end_like(const siginfo_t *info)
+static _Noreturn void exit_with_same_status(const siginfo_t *info)
 {
 	sigset_t set;
 
@@ -124,33 +124,33 @@ static _Noreturn void end_like(const siginfo_t *info)
 	_exit(EXIT_FAILURE);
 }
 
-static _Noreturn void watch_over(pid_t command, pid_t program,
-				 const struct subreaper *guard, const sigset_t *all)
+static _Noreturn void supervise_command(pid_t command, pid_t parent_pid,
+					const struct subreaper *subreaper, const sigset_t *all)
 {
-	bool unwanted = false;
+	bool killed = false;
 	siginfo_t info;
 	int sig;
 
-	while (!has_ended(command, &info)) {
+	while (!command_has_exited(command, &info)) {
 		sig = sigwaitinfo(all, NULL);
-		if (getppid() != program)
-			end_all(command, guard);
+		if (getppid() != parent_pid)
+			exit_after_parent_death(command, subreaper);
 		if (sig == SUBREAPER_SIGKILL)
-			kill_all(command);
+			kill_command_tree(command);
 		else if (sig == SIGTERM)
 			kill(-command, SIGTERM);
-		unwanted |= sig == SUBREAPER_SIGKILL || sig == SIGTERM;
+		killed |= sig == SUBREAPER_SIGKILL || sig == SIGTERM;
 	}
 	kill(-command, SIGKILL);
 	/* What is left of a fence agent could switch off a node that is back. */
-	if (unwanted)
-		kill_below();
+	if (killed)
+		kill_descendants();
 	waitpid(command, NULL, 0);
-	if (guard->ended) {
+	if (subreaper->ended) {
 		subreaper_kill_all();
-		guard->ended(guard->arg);
+		subreaper->ended(subreaper->arg);
 	}
-	end_like(&info);
+	exit_with_same_status(&info);
 }
 
 /*
@@ -158,7 +158,7 @@ static _Noreturn void watch_over(pid_t command, pid_t program,
  * the pipe that can be written. When that end is closed, the kernel kills the
  * group of the command, as long as one process has the other end, @alive, open.
  */
-static int begin(pid_t guard, int alive)
+static int command_setup(pid_t subreaper_pid, int alive)
 {
 	sigset_t none;
 	int sig;
@@ -168,7 +168,7 @@ static int begin(pid_t guard, int alive)
 	fcntl(alive, F_SETOWN, -getpid());
 	fcntl(alive, F_SETSIG, SIGKILL);
 	fcntl(alive, F_SETFL, O_ASYNC);
-	if (getppid() != guard)
+	if (getppid() != subreaper_pid)
 		_exit(0);
 	for (sig = 1; sig < NSIG; sig++)
 		signal(sig, SIG_DFL);
@@ -177,7 +177,7 @@ static int begin(pid_t guard, int alive)
 	return 0;
 }
 
-int subreaper_fork(pid_t program, const struct subreaper *guard)
+int subreaper_fork(pid_t parent_pid, const struct subreaper *subreaper)
 {
 	pid_t self = getpid(), command;
 	sigset_t all;
@@ -189,23 +189,23 @@ int subreaper_fork(pid_t program, const struct subreaper *guard)
 	prctl(PR_SET_PDEATHSIG, SUBREAPER_SIGKILL);
 	/* Not on the program's terminal. */
 	setsid();
-	command = getppid() != program || pipe(alive) ? -1 : fork();
+	command = getppid() != parent_pid || pipe(alive) ? -1 : fork();
 	if (command < 0) {
-		if (guard->ended)
-			guard->ended(guard->arg);
+		if (subreaper->ended)
+			subreaper->ended(subreaper->arg);
 		return -1;
 	}
 	if (!command) {
 		close(alive[1]);
-		return begin(self, alive[0]);
+		return command_setup(self, alive[0]);
 	}
 	/* With the program's socket the guard would count as the program. */
-	if (!guard->ended) {
+	if (!subreaper->ended) {
 		dup2(alive[1], 0);
 		close_range(1, ~0U, 0);
 	}
 	/* Hidden from killall; and not swapped: it has to keep time limits. */
-	prctl(PR_SET_NAME, guard->name);
+	prctl(PR_SET_NAME, subreaper->name);
 	mlockall(MCL_CURRENT);
-	watch_over(command, program, guard, &all);
+	supervise_command(command, parent_pid, subreaper, &all);
 }

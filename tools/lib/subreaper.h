@@ -24,11 +24,11 @@ struct subreaper {
 };
 
 /*
- * Called in a child of the process @program, which becomes the guard. Returns 0
+ * Called in a child of the process @parent_pid, which becomes the guard. Returns 0
  * in the command's process, the leader of a session of its own, or -1 with errno
  * where there is none. The guard ends when the command does, and as it did.
  */
-int subreaper_fork(pid_t program, const struct subreaper *guard);
+int subreaper_fork(pid_t parent_pid, const struct subreaper *subreaper);
 /* Kills all processes below this one, until there are none. */
 void subreaper_kill_all(void);
 

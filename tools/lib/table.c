@@ -56,7 +56,7 @@ static void print_cell(FILE *out, const char *text, int width, int right,
 	fputs(last ? "\n" : "  ", out);
 }
 
-static bool is_right(const struct table *table, size_t column)
+static bool is_right_aligned(const struct table *table, size_t column)
 {
 	return table->titles[column][0] == '>';
 }
@@ -70,7 +70,7 @@ void table_print(const struct table *table, FILE *out)
 	if (!width)
 		err(1, "table");
 	for (i = 0; i < nr; i++) {
-		width[i] = strlen(table->titles[i] + is_right(table, i));
+		width[i] = strlen(table->titles[i] + is_right_aligned(table, i));
 		for (row = 0; row < table->nr_rows; row++) {
 			cell = table->cells[row * nr + i];
 			if ((int)strlen(cell) > width[i])
@@ -78,12 +78,12 @@ void table_print(const struct table *table, FILE *out)
 		}
 	}
 	for (i = 0; i < nr; i++)
-		print_cell(out, table->titles[i] + is_right(table, i), width[i],
-			   is_right(table, i), i + 1 == nr);
+		print_cell(out, table->titles[i] + is_right_aligned(table, i), width[i],
+			   is_right_aligned(table, i), i + 1 == nr);
 	for (row = 0; row < table->nr_rows; row++)
 		for (i = 0; i < nr; i++)
 			print_cell(out, table->cells[row * nr + i], width[i],
-				   is_right(table, i), i + 1 == nr);
+				   is_right_aligned(table, i), i + 1 == nr);
 	free(width);
 }
 

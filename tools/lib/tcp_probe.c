@@ -12,11 +12,12 @@
 #include "clock.h"
 #include "tcp_probe.h"
 
-#define FIRST_MS	50	/* then it is sent again, after twice as long each time, */
-#define LAST_MS		400	/* up to this */
-#define FULL_MS		1000	/* packets of full size have so long after the first answer */
-#define PACKET_MAX	65535
-#define MSS_DEFAULT	536
+#define RETRY_MIN_MS		50	/* then it is sent again, after twice as long each time, */
+#define RETRY_MAX_MS		400	/* up to this */
+/* packets of full size have so long after the first answer */
+#define FULL_SIZE_TIMEOUT_MS	1000
+#define PACKET_MAX		65535
+#define MSS_DEFAULT		536
 
 /*
  * A loss probe is a stray ACK, which the peer's kernel answers with a reset, without state or rate
@@ -31,18 +32,18 @@
 /* A port of this node for each size of packet: the answer to it tells which one came through. */
 enum { SMALL, FULL, SIZES };
 
-struct trial {
+struct prober {
 	const struct sockaddr_storage *from;
 	struct reach_node *nodes;
 	size_t nr;
 	uint16_t mss[REACH_MAX];	/* of their answers, */
 	uint64_t first_ms[REACH_MAX];	/* and when the first one came */
-	int packets;			/* a raw socket */
-	int holders[SIZES];		/* keep the ports from others */
+	int raw_fd;			/* a raw socket */
+	int port_fds[SIZES];		/* keep the ports from others */
 	uint16_t ports[SIZES];		/* network order, as in packets */
 	uint32_t nonce;			/* in loss probes and their replies */
 	uint64_t replies[REACH_MAX];	/* the loss probes that each node has answered */
-	void (*on_packet)(struct trial *trial, const struct sockaddr_storage *from,
+	void (*on_packet)(struct prober *prober, const struct sockaddr_storage *from,
 			  const struct tcphdr *header, size_t len);
 };
 
@@ -67,7 +68,7 @@ bool ip_address_equal(const struct sockaddr_storage *a,
 
 /* Sending */
 
-static uint32_t sum_up(const void *data, size_t len, uint32_t sum)
+static uint32_t checksum_add(const void *data, size_t len, uint32_t sum)
 {
 	const uint16_t *word = data;
 
@@ -77,17 +78,17 @@ static uint32_t sum_up(const void *data, size_t len, uint32_t sum)
 }
 
 /* Of IPv4; for IPv6 the kernel does it. What follows the header is zeros. */
-static uint16_t checksum(const struct trial *trial,
-			 const struct sockaddr_storage *to,
-			 const struct tcphdr *header, size_t len)
+static uint16_t tcp_checksum(const struct prober *prober,
+			     const struct sockaddr_storage *to,
+			     const struct tcphdr *header, size_t len)
 {
-	const struct sockaddr_in *from4 = (const void *)trial->from;
+	const struct sockaddr_in *from4 = (const void *)prober->from;
 	const struct sockaddr_in *to4 = (const void *)to;
 	uint32_t sum = htons(IPPROTO_TCP) + htons(len);
 
-	sum = sum_up(&from4->sin_addr, sizeof(from4->sin_addr), sum);
-	sum = sum_up(&to4->sin_addr, sizeof(to4->sin_addr), sum);
-	sum = sum_up(header, sizeof(*header), sum);
+	sum = checksum_add(&from4->sin_addr, sizeof(from4->sin_addr), sum);
+	sum = checksum_add(&to4->sin_addr, sizeof(to4->sin_addr), sum);
+	sum = checksum_add(header, sizeof(*header), sum);
 	sum = (sum & 0xffff) + (sum >> 16);
 	return ~(sum + (sum >> 16));
 }
@@ -110,30 +111,30 @@ static size_t route_mtu(const struct sockaddr_storage *to)
 }
 
 /* As long as the DLM's longest packets to this node. */
-static size_t full_len(const struct trial *trial, size_t i)
+static size_t full_len(const struct prober *prober, size_t i)
 {
-	size_t ip = trial->from->ss_family == AF_INET6 ? 40 : 20;
-	size_t len = trial->mss[i] + sizeof(struct tcphdr);
-	size_t mtu = route_mtu(&trial->nodes[i].addr);
+	size_t ip = prober->from->ss_family == AF_INET6 ? 40 : 20;
+	size_t len = prober->mss[i] + sizeof(struct tcphdr);
+	size_t mtu = route_mtu(&prober->nodes[i].addr);
 
 	return mtu > ip + sizeof(struct tcphdr) && mtu - ip < len ? mtu - ip : len;
 }
 
 /* It may get lost: then it is sent again. */
-static void send_first(struct trial *trial, size_t i)
+static void send_syn(struct prober *prober, size_t i)
 {
 	static const unsigned char zeros[PACKET_MAX];
-	struct reach_node *node = &trial->nodes[i];
+	struct reach_node *node = &prober->nodes[i];
 	int size = node->reach == REACH_NONE ? SMALL : FULL;
 	struct tcphdr header = {
-		.th_sport = trial->ports[size],
+		.th_sport = prober->ports[size],
 		.th_dport = htons(REACH_PORT),
 		.th_seq = (uint32_t)now_ms(),
 		.th_off = sizeof(header) / 4,
 		.th_flags = TH_SYN,
 		.th_win = UINT16_MAX,
 	};
-	size_t len = size == SMALL ? sizeof(header) : full_len(trial, i);
+	size_t len = size == SMALL ? sizeof(header) : full_len(prober, i);
 	struct iovec parts[] = {
 		{ &header, sizeof(header) },
 		{ (void *)zeros, len - sizeof(header) },
@@ -146,8 +147,8 @@ static void send_first(struct trial *trial, size_t i)
 	};
 
 	if (node->addr.ss_family == AF_INET)
-		header.th_sum = checksum(trial, &node->addr, &header, len);
-	sendmsg(trial->packets, &message, MSG_DONTWAIT);
+		header.th_sum = tcp_checksum(prober, &node->addr, &header, len);
+	sendmsg(prober->raw_fd, &message, MSG_DONTWAIT);
 }
 
 /* Answers */
@@ -169,8 +170,8 @@ static uint16_t read_mss(const struct tcphdr *header, size_t len)
 	return MSS_DEFAULT;
 }
 
-static void take_answer(struct trial *trial, const struct sockaddr_storage *from,
-			const struct tcphdr *header, size_t len)
+static void handle_syn_reply(struct prober *prober, const struct sockaddr_storage *from,
+			     const struct tcphdr *header, size_t len)
 {
 	struct reach_node *node;
 	int flags;
@@ -179,25 +180,25 @@ static void take_answer(struct trial *trial, const struct sockaddr_storage *from
 	if (len < sizeof(*header) || header->th_sport != htons(REACH_PORT))
 		return;
 	flags = header->th_flags & (TH_SYN | TH_ACK | TH_RST);
-	for (i = 0; i < trial->nr; i++) {
-		node = &trial->nodes[i];
+	for (i = 0; i < prober->nr; i++) {
+		node = &prober->nodes[i];
 		if (!ip_address_equal(&node->addr, from))
 			continue;
 		node->refused |= flags == (TH_RST | TH_ACK);
 		if (flags != (TH_SYN | TH_ACK))
 			continue;
-		if (header->th_dport == trial->ports[FULL]) {
+		if (header->th_dport == prober->ports[FULL]) {
 			node->reach = REACH_ALL;
 		} else if (node->reach == REACH_NONE) {
 			node->reach = REACH_SMALL;
-			trial->mss[i] = read_mss(header, len);
-			trial->first_ms[i] = now_ms();
-			send_first(trial, i);
+			prober->mss[i] = read_mss(header, len);
+			prober->first_ms[i] = now_ms();
+			send_syn(prober, i);
 		}
 	}
 }
 
-static void receive(struct trial *trial)
+static void receive_packets(struct prober *prober)
 {
 	union {
 		struct iphdr ip;
@@ -209,37 +210,38 @@ static void receive(struct trial *trial)
 	size_t skip = 0;
 	ssize_t len;
 
-	while ((len = recvfrom(trial->packets, &packet, sizeof(packet),
+	while ((len = recvfrom(prober->raw_fd, &packet, sizeof(packet),
 			       MSG_DONTWAIT, (struct sockaddr *)&from,
 			       &from_len)) > 0) {
 		if (from.ss_family == AF_INET)
 			skip = packet.ip.ihl * 4;
 		if ((size_t)len > skip)
-			trial->on_packet(trial, &from, (void *)(packet.bytes + skip),
-					 len - skip);
+			prober->on_packet(prober, &from, (void *)(packet.bytes + skip),
+					  len - skip);
 		from_len = sizeof(from);
 	}
 }
 
 /* The socket */
 
-static int hold_port(struct trial *trial, int size)
+static int reserve_port(struct prober *prober, int size)
 {
-	struct sockaddr_storage addr = *trial->from;
+	struct sockaddr_storage addr = *prober->from;
 	socklen_t len = sizeof(addr);
 	int fd = socket(addr.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-	trial->holders[size] = fd;
+	prober->port_fds[size] = fd;
 	*port_of(&addr) = 0;
 	if (fd < 0 || bind(fd, (struct sockaddr *)&addr, len) ||
 	    getsockname(fd, (struct sockaddr *)&addr, &len))
 		return -errno;
-	trial->ports[size] = *port_of(&addr);
+	prober->ports[size] = *port_of(&addr);
 	return 0;
 }
 
 /* The socket would get all TCP packets. Accept two ranges of @count local ports each. */
-static int filter(const struct trial *trial, uint16_t first, uint16_t second, uint16_t count)
+static int attach_port_filter(const struct prober *prober, uint16_t first, uint16_t second,
+			      uint16_t count)
 {
 	struct sock_filter code[] = {
 		BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, 0),	/* the header of IPv4 */
@@ -253,137 +255,139 @@ static int filter(const struct trial *trial, uint16_t first, uint16_t second, ui
 	};
 	struct sock_fprog program = { sizeof(code) / sizeof(*code), code };
 
-	if (trial->from->ss_family == AF_INET6)
+	if (prober->from->ss_family == AF_INET6)
 		code[0] = (struct sock_filter)BPF_STMT(BPF_LDX | BPF_IMM, 0);
-	return setsockopt(trial->packets, SOL_SOCKET, SO_ATTACH_FILTER, &program,
+	return setsockopt(prober->raw_fd, SOL_SOCKET, SO_ATTACH_FILTER, &program,
 			  sizeof(program)) ? -errno : 0;
 }
 
 /* The kernel must not cut a long packet into pieces. */
-static int set_whole(const struct trial *trial)
+static int set_packet_options(const struct prober *prober)
 {
-	int whole = IP_PMTUDISC_DO, at = offsetof(struct tcphdr, th_sum);
-	int fd = trial->packets;
+	int pmtu_mode = IP_PMTUDISC_DO, at = offsetof(struct tcphdr, th_sum);
+	int fd = prober->raw_fd;
 
-	if (trial->from->ss_family == AF_INET)
-		return setsockopt(fd, IPPROTO_IP, IP_MTU_DISCOVER, &whole,
-				  sizeof(whole)) ? -errno : 0;
-	whole = IPV6_PMTUDISC_DO;
-	return setsockopt(fd, IPPROTO_IPV6, IPV6_MTU_DISCOVER, &whole,
-			  sizeof(whole)) ||
+	if (prober->from->ss_family == AF_INET)
+		return setsockopt(fd, IPPROTO_IP, IP_MTU_DISCOVER, &pmtu_mode,
+				  sizeof(pmtu_mode)) ? -errno : 0;
+	pmtu_mode = IPV6_PMTUDISC_DO;
+	return setsockopt(fd, IPPROTO_IPV6, IPV6_MTU_DISCOVER, &pmtu_mode,
+			  sizeof(pmtu_mode)) ||
 	       setsockopt(fd, IPPROTO_IPV6, IPV6_CHECKSUM, &at, sizeof(at)) ?
 	       -errno : 0;
 }
 
-static int open_raw_socket(struct trial *trial)
+static int open_raw_socket(struct prober *prober)
 {
-	struct sockaddr_storage addr = *trial->from;
+	struct sockaddr_storage addr = *prober->from;
 
-	trial->packets = socket(addr.ss_family, SOCK_RAW | SOCK_CLOEXEC,
+	prober->raw_fd = socket(addr.ss_family, SOCK_RAW | SOCK_CLOEXEC,
 				IPPROTO_TCP);
 	*port_of(&addr) = 0;
-	if (trial->packets < 0 ||
-	    bind(trial->packets, (struct sockaddr *)&addr, sizeof(addr)))
+	if (prober->raw_fd < 0 ||
+	    bind(prober->raw_fd, (struct sockaddr *)&addr, sizeof(addr)))
 		return -errno;
-	return set_whole(trial);
+	return set_packet_options(prober);
 }
 
-static int open_all(struct trial *trial)
+static int prober_open(struct prober *prober)
 {
-	int err = open_raw_socket(trial);
+	int err = open_raw_socket(prober);
 
 	if (!err)
-		err = hold_port(trial, SMALL);
+		err = reserve_port(prober, SMALL);
 	if (!err)
-		err = hold_port(trial, FULL);
-	return err ? err : filter(trial, ntohs(trial->ports[SMALL]), ntohs(trial->ports[FULL]), 1);
+		err = reserve_port(prober, FULL);
+	return err ? err :
+		     attach_port_filter(prober, ntohs(prober->ports[SMALL]),
+					ntohs(prober->ports[FULL]), 1);
 }
 
-static void close_all(const struct trial *trial)
+static void prober_close(const struct prober *prober)
 {
 	int size;
 
-	if (trial->packets >= 0)
-		close(trial->packets);
+	if (prober->raw_fd >= 0)
+		close(prober->raw_fd);
 	for (size = 0; size < SIZES; size++)
-		if (trial->holders[size] >= 0)
-			close(trial->holders[size]);
+		if (prober->port_fds[size] >= 0)
+			close(prober->port_fds[size]);
 }
 
-static bool is_known(const struct trial *trial, size_t i)
+static bool node_has_result(const struct prober *prober, size_t i)
 {
-	enum reach reach = trial->nodes[i].reach;
+	enum reach reach = prober->nodes[i].reach;
 
 	return reach == REACH_ALL || (reach == REACH_SMALL &&
-	       now_ms() - trial->first_ms[i] >= FULL_MS);
+	       now_ms() - prober->first_ms[i] >= FULL_SIZE_TIMEOUT_MS);
 }
 
-static bool is_over(const struct trial *trial)
+static bool all_have_results(const struct prober *prober)
 {
 	size_t i;
 
-	for (i = 0; i < trial->nr && is_known(trial, i); i++)
+	for (i = 0; i < prober->nr && node_has_result(prober, i); i++)
 		;
-	return i == trial->nr;
+	return i == prober->nr;
 }
 
 /* Answers are read at the end too: this thread may not have run for all that time. */
-static void await_answers(struct trial *trial, unsigned int ms)
+static void await_syn_replies(struct prober *prober, unsigned int ms)
 {
-	struct pollfd fd = { .fd = trial->packets, .events = POLLIN };
+	struct pollfd fd = { .fd = prober->raw_fd, .events = POLLIN };
 	uint64_t now = now_ms(), until = now + ms;
 
 	do {
 		poll(&fd, 1, until - now);
 		now = now_ms();
-		receive(trial);
-	} while (now < until && !is_over(trial));
+		receive_packets(prober);
+	} while (now < until && !all_have_results(prober));
 }
 
 int reach_probe(const struct sockaddr_storage *from, struct reach_node *nodes,
 		size_t nr, unsigned int ms)
 {
-	struct trial trial = {
+	struct prober prober = {
 		.from = from,
 		.nodes = nodes,
 		.nr = nr < REACH_MAX ? nr : REACH_MAX,
-		.packets = -1,
-		.holders = { -1, -1 },
-		.on_packet = take_answer,
+		.raw_fd = -1,
+		.port_fds = { -1, -1 },
+		.on_packet = handle_syn_reply,
 	};
-	unsigned int wait = FIRST_MS;
-	int err = open_all(&trial);
+	unsigned int wait = RETRY_MIN_MS;
+	int err = prober_open(&prober);
 	size_t i;
 
-	for (i = 0; i < trial.nr; i++) {
+	for (i = 0; i < prober.nr; i++) {
 		nodes[i].reach = ip_address_equal(&nodes[i].addr, from) ? REACH_ALL :
 								      REACH_NONE;
 		nodes[i].refused = false;
 		*port_of(&nodes[i].addr) = 0;	/* IPv6 would take it for a protocol */
 	}
 	/* The waits are counted, not the clock: a busy machine does not blame the network. */
-	while (!err && ms && !is_over(&trial)) {
-		for (i = 0; i < trial.nr; i++)
-			if (!is_known(&trial, i))
-				send_first(&trial, i);
+	while (!err && ms && !all_have_results(&prober)) {
+		for (i = 0; i < prober.nr; i++)
+			if (!node_has_result(&prober, i))
+				send_syn(&prober, i);
 		wait = wait < ms ? wait : ms;
-		await_answers(&trial, wait);
+		await_syn_replies(&prober, wait);
 		ms -= wait;
-		wait = 2 * wait < LAST_MS ? 2 * wait : LAST_MS;
+		wait = 2 * wait < RETRY_MAX_MS ? 2 * wait : RETRY_MAX_MS;
 	}
-	close_all(&trial);
+	prober_close(&prober);
 	return err;
 }
 
 /* Packet loss */
 
-static void send_loss_probe(const struct trial *trial, size_t i, unsigned int probe)
+static void send_loss_probe(const struct prober *prober, size_t i, unsigned int probe)
 {
-	struct sockaddr_storage to = trial->nodes[i].addr;
+	struct sockaddr_storage to = prober->nodes[i].addr;
 	struct tcphdr header = {
 		.th_sport = htons(LOSS_PORT + probe),
 		.th_dport = htons(REACH_PORT),
-		.th_ack = trial->nonce,
+		.th_ack = prober->nonce,
 		.th_off = sizeof(header) / 4,
 		.th_flags = TH_ACK,
 		.th_win = UINT16_MAX,
@@ -391,43 +395,44 @@ static void send_loss_probe(const struct trial *trial, size_t i, unsigned int pr
 
 	*port_of(&to) = 0;
 	if (to.ss_family == AF_INET)
-		header.th_sum = checksum(trial, &to, &header, sizeof(header));
-	sendto(trial->packets, &header, sizeof(header), MSG_DONTWAIT, (struct sockaddr *)&to,
+		header.th_sum = tcp_checksum(prober, &to, &header, sizeof(header));
+	sendto(prober->raw_fd, &header, sizeof(header), MSG_DONTWAIT, (struct sockaddr *)&to,
 	       sizeof(to));
 }
 
-static void note_loss_reply(struct trial *trial, const struct sockaddr_storage *from,
-			    const struct tcphdr *header, size_t len)
+static void handle_loss_reply(struct prober *prober, const struct sockaddr_storage *from,
+			      const struct tcphdr *header, size_t len)
 {
 	unsigned int probe;
 
-	if (len < sizeof(*header) || !(header->th_flags & TH_RST) || header->th_seq != trial->nonce)
+	if (len < sizeof(*header) || !(header->th_flags & TH_RST) ||
+	    header->th_seq != prober->nonce)
 		return;
 	probe = ntohs(header->th_dport) - LOSS_PORT;
-	for (size_t i = 0; i < trial->nr && probe < LOSS_PROBES; i++)
-		if (ip_address_equal(&trial->nodes[i].addr, from))
-			trial->replies[i] |= 1ull << probe;
+	for (size_t i = 0; i < prober->nr && probe < LOSS_PROBES; i++)
+		if (ip_address_equal(&prober->nodes[i].addr, from))
+			prober->replies[i] |= 1ull << probe;
 }
 
-static bool lacks_replies(const struct trial *trial, uint64_t probes, bool include_silent)
+static bool lacks_replies(const struct prober *prober, uint64_t probes, bool include_silent)
 {
-	for (size_t i = 0; i < trial->nr; i++)
-		if ((probes & ~trial->replies[i]) && (trial->replies[i] || include_silent))
+	for (size_t i = 0; i < prober->nr; i++)
+		if ((probes & ~prober->replies[i]) && (prober->replies[i] || include_silent))
 			return true;
 	return false;
 }
 
-static void await_replies(struct trial *trial, uint64_t probes, bool include_silent,
-			  unsigned int ms)
+static void await_loss_replies(struct prober *prober, uint64_t probes, bool include_silent,
+			       unsigned int ms)
 {
-	struct pollfd fd = { .fd = trial->packets, .events = POLLIN };
+	struct pollfd fd = { .fd = prober->raw_fd, .events = POLLIN };
 	uint64_t now = now_ms(), until = now + ms;
 
-	receive(trial);
-	while (now < until && lacks_replies(trial, probes, include_silent)) {
+	receive_packets(prober);
+	while (now < until && lacks_replies(prober, probes, include_silent)) {
 		poll(&fd, 1, until - now);
 		now = now_ms();
-		receive(trial);
+		receive_packets(prober);
 	}
 }
 
@@ -445,24 +450,26 @@ static int loss_percent(uint64_t replies)
 void reach_measure_loss(const struct sockaddr_storage *from, struct reach_node *nodes,
 			size_t nr, unsigned int late_ms)
 {
-	struct trial trial = {
+	struct prober prober = {
 		.from = from,
 		.nodes = nodes,
 		.nr = nr < REACH_MAX ? nr : REACH_MAX,
-		.holders = { -1, -1 },
+		.port_fds = { -1, -1 },
 		.nonce = htonl(now_ms()),
-		.on_packet = note_loss_reply,
+		.on_packet = handle_loss_reply,
 	};
 
-	if (!open_raw_socket(&trial) && !filter(&trial, LOSS_PORT, LOSS_PORT, LOSS_PROBES)) {
+	if (!open_raw_socket(&prober) &&
+	    !attach_port_filter(&prober, LOSS_PORT, LOSS_PORT, LOSS_PROBES)) {
 		for (unsigned int probe = 0; probe < LOSS_PROBES; probe++) {
-			for (size_t i = 0; i < trial.nr; i++)
-				send_loss_probe(&trial, i, probe);
-			await_replies(&trial, 1ull << probe, probe < LOSS_SILENT, LOSS_WAIT_MS);
+			for (size_t i = 0; i < prober.nr; i++)
+				send_loss_probe(&prober, i, probe);
+			await_loss_replies(&prober, 1ull << probe, probe < LOSS_SILENT,
+					   LOSS_WAIT_MS);
 		}
-		await_replies(&trial, UINT64_MAX, false, late_ms);
+		await_loss_replies(&prober, UINT64_MAX, false, late_ms);
 	}
-	for (size_t i = 0; i < trial.nr; i++)
-		nodes[i].loss = loss_percent(trial.replies[i]);
-	close_all(&trial);
+	for (size_t i = 0; i < prober.nr; i++)
+		nodes[i].loss = loss_percent(prober.replies[i]);
+	prober_close(&prober);
 }

@@ -9,28 +9,28 @@
 #include "fenced.h"
 
 /* To be called early: when a node is to be fenced, a warning is too late. */
-static void warn_of(const struct fenced *f, const struct section *section, char *last)
+static void warn_section(const struct fenced *f, const struct section *section, char *last)
 {
 	struct target *target = config_target(f->config, section->cluster,
 					      section->nodeid);
-	char why[CONFIG_ERROR_MAX];
+	char reason[CONFIG_ERROR_MAX];
 	size_t i;
 
 	if (target && target->duplicate_nodeid)
 		log_text(LOG_ERR, "node %u will not be fenced: " CONFIG_MSG_DUPLICATE,
 			 target->nodeid, target->duplicate_nodeid);
 	for (i = 0; target && i < target->nr_devices; i++) {
-		if (device_files_are_root_only(&target->devices[i], why, sizeof(why)) ||
-		    !strcmp(why, last))
+		if (device_files_are_root_only(&target->devices[i], reason, sizeof(reason)) ||
+		    !strcmp(reason, last))
 			continue;
 		log_text(LOG_ERR, "%s will not be run: %s",
-			 target->devices[i].agent, why);
-		strcpy(last, why);
+			 target->devices[i].agent, reason);
+		strcpy(last, reason);
 	}
 	target_free(target);
 }
 
-void fenced_warn(const struct fenced *f)
+void fenced_warn_config(const struct fenced *f)
 {
 	char last[CONFIG_ERROR_MAX] = "";	/* many nodes have the same agent */
 	size_t i;
@@ -40,11 +40,11 @@ void fenced_warn(const struct fenced *f)
 	if (f->config->cycle_ignored)
 		log_text(LOG_WARNING, "%s: " CONFIG_MSG_CYCLE, f->path);
 	for (i = 0; i < f->config->nr_nodes; i++)
-		warn_of(f, &f->config->nodes[i], last);
-	warn_of(f, &f->config->defaults, last);
+		warn_section(f, &f->config->nodes[i], last);
+	warn_section(f, &f->config->defaults, last);
 }
 
-bool fenced_read(struct fenced *f)
+bool fenced_load_config(struct fenced *f)
 {
 	char error[CONFIG_ERROR_MAX];
 	struct config *config = config_load(f->path, error);

@@ -133,7 +133,7 @@ static void second_status_done(void *arg, const struct agent_result *result)
 	(void)arg;
 	monitor.agent = NULL;
 	/* If it is on now, the packet may have come from a node that has restarted. */
-	if (judge_status(result) == VCS_FENCE_FAILED) {
+	if (result_of_status(result) == VCS_FENCE_FAILED) {
 		distrust_remove(monitor.member.cluster, monitor.member.nodeid, monitor.device);
 	} else {
 		distrust_announce(monitor.fenced, monitor.member.cluster, monitor.member.nodeid);
@@ -188,7 +188,7 @@ static void self_test_done(void *arg, const struct agent_result *result)
 {
 	(void)arg;
 	monitor.agent = NULL;
-	if (judge_status(result) == VCS_FENCE_SUCCESS)
+	if (result_of_status(result) == VCS_FENCE_SUCCESS)
 		check_next_device();
 	else
 		loop_timer(monitor.fenced->loop, &monitor.timer, IN_FLIGHT_MS, start_listening);
@@ -208,7 +208,7 @@ static bool needs_query(const struct member *member, const struct device *device
 static void first_status_done(void *arg, const struct agent_result *result)
 {
 	const struct member *member = &monitor.member;
-	enum vcs_fence_result status = judge_status(result);
+	enum vcs_fence_result status = result_of_status(result);
 
 	(void)arg;
 	monitor.agent = NULL;
@@ -264,7 +264,7 @@ static struct member *least_recently_checked(void)
 
 static void on_tick(struct watch *tick)
 {
-	bool is_due = now_ms() - monitor.last_check_ms >= INTERVAL_MS;
+	bool interval_elapsed = now_ms() - monitor.last_check_ms >= INTERVAL_MS;
 	struct member *member;
 	uint64_t generations;
 	size_t i;
@@ -272,10 +272,10 @@ static void on_tick(struct watch *tick)
 	loop_timer(monitor.fenced->loop, tick, TICK_MS, on_tick);
 	distrust_share_poll(monitor.fenced);
 	/* Some devices serve one client at a time, and a fence comes first. */
-	if (monitor.target || monitor.fenced->nr_slots)
+	if (monitor.target || monitor.fenced->nr_fence_ops)
 		return;
 	generations = sum_generations();
-	if (generations != monitor.generations || is_due) {
+	if (generations != monitor.generations || interval_elapsed) {
 		read_members();
 		/* For hosts that have just joined, or have missed an announcement. */
 		for (i = 0; i < monitor.nr_members; i++)
@@ -284,7 +284,7 @@ static void on_tick(struct watch *tick)
 	}
 	monitor.generations = generations;
 	member = least_recently_checked();
-	if (member && (!member->checked_ms || is_due))
+	if (member && (!member->checked_ms || interval_elapsed))
 		check_member(member);
 }
 

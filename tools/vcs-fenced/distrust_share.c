@@ -231,7 +231,7 @@ static void import_announcement(const struct vcs_message *member, void *arg)
 }
 
 /* Any host may get the next turn, even one that has only just started. */
-static void announce_if_unfenced(const struct vcs_message *fence, void *arg)
+static void announce_if_fence_pending(const struct vcs_message *fence, void *arg)
 {
 	uint32_t state = vcs_message_u32(fence, VCS_A_FENCE_STATE);
 	const struct exchange *exchange = arg;
@@ -256,7 +256,7 @@ void distrust_exchange(struct fenced *f, const char *cluster)
 	struct exchange exchange = { .fenced = f, .cluster = cluster };
 
 	dump_cluster(&exchange, VCS_CMD_GET_GROUP, import_announcement);
-	dump_cluster(&exchange, VCS_CMD_GET_FENCE, announce_if_unfenced);
+	dump_cluster(&exchange, VCS_CMD_GET_FENCE, announce_if_fence_pending);
 }
 
 void distrust_share_poll(struct fenced *f)

@@ -8,13 +8,13 @@
 #include "job.h"
 #include "lib/loop.h"
 
-struct slot {
+struct fence_op {
 	struct fenced *fenced;
-	struct slot *next;
+	struct fence_op *next;
 	struct job *job;	/* NULL: it has ended */
-	struct vcs_fence_request ticket;
-	bool answered;		/* by the job, with this: */
-	bool told;		/* the kernel has the answer, or it was given up */
+	struct vcs_fence_request req;
+	bool has_result;	/* by the job, with this: */
+	bool reported;		/* the kernel has the answer, or it was given up */
 	enum vcs_fence_result result;
 	char text[AGENT_TEXT_MAX + 1];
 	struct watch resend;
@@ -31,27 +31,27 @@ struct fenced {
 	struct vcs_watch *family;
 	struct watch events_watch;
 	struct watch family_watch;
-	struct slot *slots;	/* requests under way */
-	int nr_slots;
-	bool more;		/* some wait until a slot is free */
+	struct fence_op *fence_ops;	/* requests under way */
+	int nr_fence_ops;
+	bool requests_deferred;	/* some wait until a slot is free */
 	struct watch rescan_watch;
 	uint64_t rescan_ms;	/* what was waited last; 0: all went well */
 };
 
 /* kernel.c: 0, or -1 and logged */
-int kernel_start(struct fenced *f);
-void kernel_stop(struct fenced *f);
+int netlink_start(struct fenced *f);
+void netlink_stop(struct fenced *f);
 /* Takes every request that waits and is ours. */
-void kernel_scan(struct fenced *f);
+void netlink_scan_requests(struct fenced *f);
 /* Does what the kernel has said meanwhile. */
-void kernel_hear(struct fenced *f);
+void netlink_dispatch(struct fenced *f);
 
 /* reload.c. False, and logged: the file is refused, and @f->config must fence nobody. */
-bool fenced_read(struct fenced *f);
+bool fenced_load_config(struct fenced *f);
 /* For SIGHUP. */
 void fenced_reload(struct fenced *f);
 /* Says what is wrong with its files, though it is used. */
-void fenced_warn(const struct fenced *f);
+void fenced_warn_config(const struct fenced *f);
 /* From the file as it is now; to be freed. NULL: this daemon does not fence the node. */
 struct target *fenced_load_target(const struct fenced *f, const char *cluster, uint32_t nodeid);
 

@@ -25,21 +25,21 @@
 
 struct job {
 	struct loop *loop;
-	struct vcs_fence_request ticket;
+	struct vcs_fence_request req;
 	struct target *target;
-	size_t at;		/* the device that is at it */
+	size_t cur;		/* the device that is at it */
 	struct device verbose;	/* the same, as its agent is told */
 	struct agent *agent;
 	struct watch timer;
-	uint64_t began;		/* this try; as now_ms() */
+	uint64_t start_ms;	/* this try; as now_ms() */
 	uint64_t deadline;	/* no try begins that may end later */
-	int tries;
+	int attempts;
 	bool maybe_off;		/* a device of this try may have switched it off */
-	bool looked;		/* a device has said that the node seems to be off */
-	bool hung;		/* an agent has reached its time limit */
+	bool reported_off;	/* a device has said that the node seems to be off */
+	bool timed_out;		/* an agent has reached its time limit */
 	bool cancelled;
-	enum vcs_fence_result last;	/* of the tries */
-	char text[AGENT_TEXT_MAX + 1];	/* what came of the last try */
+	enum vcs_fence_result last_result;	/* of the tries */
+	char text[AGENT_TEXT_MAX + 1];		/* what came of the last try */
 	const struct job_ops *ops;
 	void *arg;
 };
@@ -47,14 +47,14 @@ struct job {
 #define job_of(watch) \
 	((struct job *)((char *)(watch) - offsetof(struct job, timer)))
 
-enum vcs_fence_result judge_action(const struct agent_result *result)
+enum vcs_fence_result result_of_action(const struct agent_result *result)
 {
 	if (result->end != AGENT_EXITED)
 		return VCS_FENCE_UNKNOWN;
 	return result->code ? VCS_FENCE_FAILED : VCS_FENCE_SUCCESS;
 }
 
-enum vcs_fence_result judge_status(const struct agent_result *result)
+enum vcs_fence_result result_of_status(const struct agent_result *result)
 {
 	if (result->end != AGENT_EXITED)
 		return VCS_FENCE_UNKNOWN;
@@ -68,7 +68,7 @@ enum vcs_fence_result judge_status(const struct agent_result *result)
 	}
 }
 
-uint32_t job_time_ms(const struct target *target)
+uint32_t job_timeout_ms(const struct target *target)
 {
 	uint64_t ms = target_attempt_ms(target) + target->retry_delay * 1000ULL;
 
@@ -83,35 +83,35 @@ static void job_free(struct job *job)
 	free(job);
 }
 
-static void end_job(struct job *job)
+static void job_destroy(struct job *job)
 {
 	const struct job_ops *ops = job->ops;
 	void *arg = job->arg;
 
 	job_free(job);
-	ops->over(arg);
+	ops->destroyed(arg);
 }
 
-static void finish(struct job *job, enum vcs_fence_result result)
+static void job_finish(struct job *job, enum vcs_fence_result result)
 {
-	job->ops->answer(job->arg, result, job->text);
-	end_job(job);
+	job->ops->report(job->arg, result, job->text);
+	job_destroy(job);
 }
 
 /* Everything that it said, where the summary has no room for it. */
-static void log_words(const struct job *job, const struct agent_result *end)
+static void job_log_output(const struct job *job, const struct agent_result *run_result)
 {
-	const char *line = end->output->text;
+	const char *line = run_result->output->text;
 
-	if (!*line || !strcmp(line, end->summary))
+	if (!*line || !strcmp(line, run_result->summary))
 		return;
 	for (; *line; line += strlen(line) + 1)
 		log_text(LOG_INFO, "%s: node %u: the agent said: %s",
-			 job->ticket.cluster, job->ticket.nodeid, line);
+			 job->req.cluster, job->req.nodeid, line);
 }
 
 /* Behind what others of this try have said; each device has its share. */
-static void add_text(struct job *job, const char *text)
+static void job_append_text(struct job *job, const char *text)
 {
 	size_t share = AGENT_TEXT_MAX / job->target->nr_devices;
 	size_t at = strlen(job->text), len = strlen(text);
@@ -130,123 +130,123 @@ static void add_text(struct job *job, const char *text)
 }
 
 /* @what happened: into the log, and beside what others of this try have said. */
-static void note(struct job *job, enum vcs_fence_result result,
-		 const char *what, const struct agent_result *end)
+static void job_record_result(struct job *job, enum vcs_fence_result result,
+			      const char *what, const struct agent_result *run_result)
 {
-	const struct device *device = &job->target->devices[job->at];
+	const struct device *device = &job->target->devices[job->cur];
 	char buf[2 * AGENT_TEXT_MAX];
-	char said[AGENT_TEXT_MAX + 1];
+	char description[AGENT_TEXT_MAX + 1];
 
 	snprintf(buf, sizeof(buf), "%s%s%s%s %s",
 		 job->cancelled ? "cancelled: " : "", device->name ?: "",
 		 device->name ? ": " : "", what,
-		 agent_describe_result(end, said, sizeof(said)));
-	add_text(job, buf);
+		 agent_describe_result(run_result, description, sizeof(description)));
+	job_append_text(job, buf);
 	log_text(result == VCS_FENCE_SUCCESS ? LOG_NOTICE : LOG_WARNING,
-		 "%s: node %u: try %d: %s", job->ticket.cluster,
-		 job->ticket.nodeid, job->tries, buf);
+		 "%s: node %u: try %d: %s", job->req.cluster,
+		 job->req.nodeid, job->attempts, buf);
 	if (result != VCS_FENCE_SUCCESS)
-		log_words(job, end);
+		job_log_output(job, run_result);
 }
 
-static void run_for(struct job *job, const char *action, uint64_t limit_ms,
-		    agent_done done)
+static void job_run_agent_timeout(struct job *job, const char *action, uint64_t limit_ms,
+				  agent_done done)
 {
-	const struct device *device = &job->target->devices[job->at];
+	const struct device *device = &job->target->devices[job->cur];
 
 	if (limit_ms > device->timeout * 1000ULL)
 		limit_ms = device->timeout * 1000ULL;
-	if (job->tries > 1)
+	if (job->attempts > 1)
 		device = device_verbose(device, &job->verbose);
 	job->agent = agent_start(job->loop, device, action, limit_ms, done, job);
 }
 
-static void run(struct job *job, const char *action, agent_done done)
+static void job_run_agent(struct job *job, const char *action, agent_done done)
 {
-	run_for(job, action, UINT64_MAX, done);
+	job_run_agent_timeout(job, action, UINT64_MAX, done);
 }
 
-static void begin_try(struct watch *timer);
+static void attempt_begin(struct watch *timer);
 
 /*
  * Nobody waits for it any more. A device may have switched the node off. That is not undone here
  * (S3): another node may be at it, and an "on" would come between its "off" of one device and of
  * the next.
  */
-static void spare(struct job *job, enum vcs_fence_result result)
+static void job_finish_cancelled(struct job *job, enum vcs_fence_result result)
 {
 	if (job->maybe_off)
 		log_text(LOG_WARNING,
 			 "%s: node %u: the fence was cancelled halfway: see that each of its power supplies is on, if it lives on",
-			 job->ticket.cluster, job->ticket.nodeid);
-	finish(job, result);
+			 job->req.cluster, job->req.nodeid);
+	job_finish(job, result);
 }
 
 /* A node whose agent hangs here may be fenced sooner by another node. */
-static void again(struct job *job, enum vcs_fence_result result)
+static void job_retry_or_finish(struct job *job, enum vcs_fence_result result)
 {
 	uint64_t delay = job->target->retry_delay * 1000ULL;
-	uint64_t longest = job->ticket.delay_ms + target_attempt_ms(job->target);
+	uint64_t longest = job->req.delay_ms + target_attempt_ms(job->target);
 
-	job->last = result;
+	job->last_result = result;
 	if (job->cancelled) {
-		spare(job, result);
-	} else if (job->hung || job->tries > job->target->retries ||
+		job_finish_cancelled(job, result);
+	} else if (job->timed_out || job->attempts > job->target->retries ||
 		 now_ms() + delay + longest > job->deadline) {
-		finish(job, result);
+		job_finish(job, result);
 	} else {
-		job->ops->tried(job->arg, job->text);
-		loop_timer(job->loop, &job->timer, delay, begin_try);
+		job->ops->attempt_failed(job->arg, job->text);
+		loop_timer(job->loop, &job->timer, delay, attempt_begin);
 	}
 }
 
 /* Levels that leave the node running are of no use where it has to be off. */
-static bool skip_useless(struct job *job, size_t *at)
+static bool skip_storage_levels(struct job *job, size_t *at)
 {
-	while (*at < job->target->nr_devices && job->ticket.need_power_off &&
+	while (*at < job->target->nr_devices && job->req.need_power_off &&
 	       target_level_is_storage(job->target, *at))
 		++*at;
 	return *at < job->target->nr_devices;
 }
 
 /* The next device, if it is of the same level, or not. */
-static bool next(struct job *job, bool same_level)
+static bool job_next_device(struct job *job, bool same_level)
 {
 	const struct target *target = job->target;
-	unsigned int level = target->devices[job->at].level;
-	size_t at = job->at + 1;
+	unsigned int level = target->devices[job->cur].level;
+	size_t at = job->cur + 1;
 
 	while (!same_level && at < target->nr_devices &&
 	       target->devices[at].level == level)
 		at++;
 	if (at == target->nr_devices ||
 	    (same_level && target->devices[at].level != level) ||
-	    (!same_level && !skip_useless(job, &at)))
+	    (!same_level && !skip_storage_levels(job, &at)))
 		return false;
-	job->at = at;
+	job->cur = at;
 	return true;
 }
 
-static void turn_on(struct job *job);
+static void job_power_on(struct job *job);
 
-static void turned_on(void *arg, const struct agent_result *end)
+static void power_on_done(void *arg, const struct agent_result *run_result)
 {
 	struct job *job = arg;
 	char buf[AGENT_TEXT_MAX + 1];
 
 	job->agent = NULL;
-	if (judge_action(end) != VCS_FENCE_SUCCESS) {
+	if (result_of_action(run_result) != VCS_FENCE_SUCCESS) {
 		log_text(LOG_WARNING,
 			 "%s: node %u is fenced; turn it on by hand, for %s did not: %s",
-			 job->ticket.cluster, job->ticket.nodeid,
-			 job->target->devices[job->at].agent,
-			 agent_describe_result(end, buf, sizeof(buf)));
-		log_words(job, end);
-		end_job(job);
-	} else if (next(job, true)) {
-		turn_on(job);
+			 job->req.cluster, job->req.nodeid,
+			 job->target->devices[job->cur].agent,
+			 agent_describe_result(run_result, buf, sizeof(buf)));
+		job_log_output(job, run_result);
+		job_destroy(job);
+	} else if (job_next_device(job, true)) {
+		job_power_on(job);
 	} else {
-		end_job(job);
+		job_destroy(job);
 	}
 }
 
@@ -255,114 +255,114 @@ static void turned_on(void *arg, const struct agent_result *end)
  * The first failure ends it. If the node has to be fenced again, no late "on" of one device
  * may come between the "off" of both.
  */
-static void turn_on(struct job *job)
+static void job_power_on(struct job *job)
 {
 	const struct device *device;
 
 	do {
-		device = &job->target->devices[job->at];
+		device = &job->target->devices[job->cur];
 		if (!device->storage && !strcmp(device->action, "reboot") &&
 		    !device_is_reboot_only(device)) {
-			run(job, "on", turned_on);
+			job_run_agent(job, "on", power_on_done);
 			return;
 		}
-	} while (next(job, true));
-	end_job(job);
+	} while (job_next_device(job, true));
+	job_destroy(job);
 }
 
 /* All devices of this level have said that the node is off, or cut off from its storage. */
-static void fenced(struct job *job)
+static void job_level_succeeded(struct job *job)
 {
 	const struct device *devices = job->target->devices;
-	unsigned int level = devices[job->at].level;
-	bool storage = target_level_is_storage(job->target, job->at);
-	size_t first = job->at;
+	unsigned int level = devices[job->cur].level;
+	bool storage = target_level_is_storage(job->target, job->cur);
+	size_t first = job->cur;
 
 	while (first && devices[first - 1].level == level)
 		first--;
-	job->ops->answer(job->arg, storage ? VCS_FENCE_STORAGE :
+	job->ops->report(job->arg, storage ? VCS_FENCE_STORAGE :
 					     VCS_FENCE_SUCCESS, job->text);
 	if (storage) {
-		end_job(job);
+		job_destroy(job);
 		return;
 	}
-	job->at = first;
-	turn_on(job);
+	job->cur = first;
+	job_power_on(job);
 }
 
-static void fence(struct job *job);
+static void job_fence_device(struct job *job);
 
 static bool is_distrusted(const struct job *job)
 {
-	return distrust_lookup(job->ticket.cluster, job->ticket.nodeid,
-			       &job->target->devices[job->at]);
+	return distrust_lookup(job->req.cluster, job->req.nodeid,
+			       &job->target->devices[job->cur]);
 }
 
-static void note_distrust(struct job *job)
+static void job_record_distrust(struct job *job)
 {
 	char text[2 * AGENT_TEXT_MAX];
 
 	snprintf(text, sizeof(text), "%s " DISTRUST_REASON ": " DISTRUST_REMEDY,
-		 job->target->devices[job->at].name ?: "the fence device");
-	add_text(job, text);
+		 job->target->devices[job->cur].name ?: "the fence device");
+	job_append_text(job, text);
 }
 
 static void device_done(struct job *job, enum vcs_fence_result result,
-			const struct agent_result *end)
+			const struct agent_result *run_result)
 {
 	/* S10: the device may have been found out while its agent ran. */
 	if (result == VCS_FENCE_SUCCESS && is_distrusted(job)) {
-		note_distrust(job);
+		job_record_distrust(job);
 		result = VCS_FENCE_FAILED;
 	}
-	job->hung |= end->end == AGENT_TIMEOUT;
+	job->timed_out |= run_result->end == AGENT_TIMEOUT;
 	if (result != VCS_FENCE_SUCCESS) {
-		if (!job->cancelled && next(job, false))
-			fence(job);
+		if (!job->cancelled && job_next_device(job, false))
+			job_fence_device(job);
 		else
-			again(job, result);
-	} else if (!next(job, true)) {
-		fenced(job);
+			job_retry_or_finish(job, result);
+	} else if (!job_next_device(job, true)) {
+		job_level_succeeded(job);
 	} else if (job->cancelled) {
 		/* Off by one of its devices is not off. */
-		spare(job, VCS_FENCE_UNKNOWN);
+		job_finish_cancelled(job, VCS_FENCE_UNKNOWN);
 	} else {
-		fence(job);
+		job_fence_device(job);
 	}
 }
 
-static void status_done(void *arg, const struct agent_result *end)
+static void status_done(void *arg, const struct agent_result *run_result)
 {
 	struct job *job = arg;
-	enum vcs_fence_result result = judge_status(end);
+	enum vcs_fence_result result = result_of_status(run_result);
 
 	job->agent = NULL;
-	note(job, result, result == VCS_FENCE_SUCCESS ? "verified off:" :
-		  result == VCS_FENCE_FAILED ? "said success, but is still on:" :
-		  "said success, state is not known:", end);
-	device_done(job, result, end);
+	job_record_result(job, result, result == VCS_FENCE_SUCCESS ? "verified off:" :
+			       result == VCS_FENCE_FAILED ? "said success, but is still on:" :
+			       "said success, state is not known:", run_result);
+	device_done(job, result, run_result);
 }
 
-static void action_done(void *arg, const struct agent_result *end)
+static void action_done(void *arg, const struct agent_result *run_result)
 {
 	struct job *job = arg;
-	enum vcs_fence_result result = judge_action(end);
-	bool verify = job->target->devices[job->at].verify;
+	enum vcs_fence_result result = result_of_action(run_result);
+	bool verify = job->target->devices[job->cur].verify;
 
 	job->agent = NULL;
 	/* One that says no has done nothing. */
 	job->maybe_off |= result != VCS_FENCE_FAILED;
 	if (result == VCS_FENCE_SUCCESS && verify) {
 		/* Until it is verified, nothing is known. */
-		note(job, VCS_FENCE_UNKNOWN, "not verified yet:", end);
+		job_record_result(job, VCS_FENCE_UNKNOWN, "not verified yet:", run_result);
 		if (job->cancelled)
-			spare(job, VCS_FENCE_UNKNOWN);
+			job_finish_cancelled(job, VCS_FENCE_UNKNOWN);
 		else
-			run(job, "status", status_done);
+			job_run_agent(job, "status", status_done);
 		return;
 	}
-	note(job, result, target_action(job->target, job->at), end);
-	device_done(job, result, end);
+	job_record_result(job, result, target_action(job->target, job->cur), run_result);
+	device_done(job, result, run_result);
 }
 
 /* S10. The agent is not run: by now it might power off a healthy machine. */
@@ -370,102 +370,102 @@ static void skip_distrusted(struct job *job)
 {
 	const struct agent_result not_started = { .end = AGENT_NO_START };
 
-	note_distrust(job);
+	job_record_distrust(job);
 	device_done(job, VCS_FENCE_FAILED, &not_started);
 }
 
-static void fence(struct job *job)
+static void job_fence_device(struct job *job)
 {
 	if (is_distrusted(job))
 		skip_distrusted(job);
 	else
-		run(job, target_action(job->target, job->at), action_done);
+		job_run_agent(job, target_action(job->target, job->cur), action_done);
 }
 
-static void attempt(struct watch *timer)
+static void attempt_run(struct watch *timer)
 {
 	struct job *job = job_of(timer);
 
-	job->tries++;
-	job->at = 0;
+	job->attempts++;
+	job->cur = 0;
 	job->maybe_off = false;
 	job->text[0] = '\0';
-	if (skip_useless(job, &job->at)) {
-		fence(job);
+	if (skip_storage_levels(job, &job->cur)) {
+		job_fence_device(job);
 		return;
 	}
-	add_text(job,
-		 "it has to be off, and its devices only cut it off from its storage: turn it off, then vcsctl confirm");
-	finish(job, VCS_FENCE_FAILED);
+	job_append_text(job,
+			"it has to be off, and its devices only cut it off from its storage: turn it off, then vcsctl confirm");
+	job_finish(job, VCS_FENCE_FAILED);
 }
 
 /* Not known to be off: now the other node has its head start. */
-static void wait_for_turn(struct job *job)
+static void fence_delay_wait(struct job *job)
 {
-	uint64_t took = now_ms() - job->began, delay = job->ticket.delay_ms;
+	uint64_t elapsed = now_ms() - job->start_ms, delay = job->req.delay_ms;
 
-	loop_timer(job->loop, &job->timer, delay > took ? delay - took : 0,
-		   attempt);
+	loop_timer(job->loop, &job->timer, delay > elapsed ? delay - elapsed : 0,
+		   attempt_run);
 }
 
-static void look(struct watch *timer);
+static void fence_delay_query(struct watch *timer);
 
-static void looked(void *arg, const struct agent_result *end)
+static void fence_delay_query_done(void *arg, const struct agent_result *run_result)
 {
 	struct job *job = arg;
-	enum vcs_fence_result result = judge_status(end);
+	enum vcs_fence_result result = result_of_status(run_result);
 
 	job->agent = NULL;
 	if (job->cancelled) {
-		finish(job, VCS_FENCE_UNKNOWN);
+		job_finish(job, VCS_FENCE_UNKNOWN);
 	} else if (result != VCS_FENCE_SUCCESS || is_distrusted(job)) {
-		wait_for_turn(job);
+		fence_delay_wait(job);
 	} else {
-		if (!job->looked)
+		if (!job->reported_off)
 			job->text[0] = '\0';
-		job->looked = true;
-		note(job, result, "seems to be off:", end);
-		if (next(job, true))
-			look(&job->timer);
+		job->reported_off = true;
+		job_record_result(job, result, "seems to be off:", run_result);
+		if (job_next_device(job, true))
+			fence_delay_query(&job->timer);
 		else
-			loop_timer(job->loop, &job->timer, 0, attempt);
+			loop_timer(job->loop, &job->timer, 0, attempt_run);
 	}
 }
 
 /* For no longer than it would have to wait anyway. */
-static void look(struct watch *timer)
+static void fence_delay_query(struct watch *timer)
 {
 	struct job *job = job_of(timer);
 
-	run_for(job, "status", job->ticket.delay_ms, looked);
+	job_run_agent_timeout(job, "status", job->req.delay_ms, fence_delay_query_done);
 }
 
 /* The other node may be trying again, too: it has its head start each time. */
-static void begin_try(struct watch *timer)
+static void attempt_begin(struct watch *timer)
 {
 	struct job *job = job_of(timer);
 
-	if (job->tries && !job->ops->wanted(job->arg, &job->ticket)) {
-		finish(job, job->last);
+	if (job->attempts && !job->ops->is_pending(job->arg, &job->req)) {
+		job_finish(job, job->last_result);
 		return;
 	}
-	job->began = now_ms();
-	job->at = 0;
-	job->looked = false;
-	if (job->ticket.delay_ms && skip_useless(job, &job->at))
-		look(timer);
+	job->start_ms = now_ms();
+	job->cur = 0;
+	job->reported_off = false;
+	if (job->req.delay_ms && skip_storage_levels(job, &job->cur))
+		fence_delay_query(timer);
 	else
-		attempt(timer);
+		attempt_run(timer);
 }
 
-static void cancelled(struct watch *timer)
+static void job_cancel_timer(struct watch *timer)
 {
 	struct job *job = job_of(timer);
 
-	finish(job, job->last);
+	job_finish(job, job->last_result);
 }
 
-struct job *job_start(struct loop *loop, const struct vcs_fence_request *ticket,
+struct job *job_start(struct loop *loop, const struct vcs_fence_request *req,
 		      struct target *target, const struct job_ops *ops,
 		      void *arg)
 {
@@ -474,15 +474,15 @@ struct job *job_start(struct loop *loop, const struct vcs_fence_request *ticket,
 	if (!job)
 		err(1, "job");
 	job->loop = loop;
-	job->ticket = *ticket;
+	job->req = *req;
 	job->target = target;
 	job->timer.fd = -1;
-	job->deadline = now_ms() + ticket->timeout_ms - MARGIN_MS;
-	job->last = VCS_FENCE_UNKNOWN;
+	job->deadline = now_ms() + req->timeout_ms - MARGIN_MS;
+	job->last_result = VCS_FENCE_UNKNOWN;
 	snprintf(job->text, sizeof(job->text), "cancelled before it began");
 	job->ops = ops;
 	job->arg = arg;
-	loop_timer(loop, &job->timer, 0, begin_try);
+	loop_timer(loop, &job->timer, 0, attempt_begin);
 	return job;
 }
 
@@ -495,7 +495,7 @@ void job_cancel(struct job *job)
 		agent_kill(job->agent);
 		return;
 	}
-	loop_timer(job->loop, &job->timer, 0, cancelled);
+	loop_timer(job->loop, &job->timer, 0, job_cancel_timer);
 }
 
 void job_abort(struct job *job)

@@ -11,24 +11,24 @@ struct job;
 /* Called from the loop. */
 struct job_ops {
 	/* Before each further try: is the request wanted still? */
-	bool (*wanted)(void *arg, const struct vcs_fence_request *ticket);
+	bool (*is_pending)(void *arg, const struct vcs_fence_request *req);
 	/* A try has failed, and another one follows. */
-	void (*tried)(void *arg, const char *text);
+	void (*attempt_failed)(void *arg, const char *text);
 	/*
 	 * Once. Nobody has to wait until a node that is off is turned on again:
 	 * the job does that afterwards.
 	 */
-	void (*answer)(void *arg, enum vcs_fence_result result,
+	void (*report)(void *arg, enum vcs_fence_result result,
 		       const char *text);
 	/* Last: the job is gone. */
-	void (*over)(void *arg);
+	void (*destroyed)(void *arg);
 };
 
 /* How long the kernel must wait for the answer. */
-uint32_t job_time_ms(const struct target *target);
+uint32_t job_timeout_ms(const struct target *target);
 
 /* Takes @target over. */
-struct job *job_start(struct loop *loop, const struct vcs_fence_request *ticket,
+struct job *job_start(struct loop *loop, const struct vcs_fence_request *req,
 		      struct target *target, const struct job_ops *ops,
 		      void *arg);
 /*
@@ -43,7 +43,7 @@ void job_abort(struct job *job);
  * What a run of the agent proves. Only an exit code of 0 says that the action
  * succeeded, and only 2 that a node is off.
  */
-enum vcs_fence_result judge_action(const struct agent_result *result);
-enum vcs_fence_result judge_status(const struct agent_result *result);
+enum vcs_fence_result result_of_action(const struct agent_result *result);
+enum vcs_fence_result result_of_status(const struct agent_result *result);
 
 #endif

@@ -43,10 +43,10 @@ static const char usage_text[] =
  * without a section of their own stand in the files of clusters, beside that of the daemon.
  */
 
-static void print(void *arg, const struct device_status *answer)
+static void print_device_status(void *arg, const struct device_status *status)
 {
-	const struct target *target = answer->target;
-	const struct device *device = answer->device;
+	const struct target *target = status->target;
+	const struct device *device = status->device;
 	bool *failed = arg;
 	const char *line;
 
@@ -54,36 +54,36 @@ static void print(void *arg, const struct device_status *answer)
 	       target->cluster ? "/" : "", target->nodeid);
 	if (device->name)
 		printf("level %u: %s: ", device->level, device->name);
-	printf("%s: %s\n", device->agent, answer->text);
-	for (line = answer->details; *line; line += strlen(line) + 1)
+	printf("%s: %s\n", device->agent, status->text);
+	for (line = status->details; *line; line += strlen(line) + 1)
 		printf("  it said: %s\n", line);
 	fflush(stdout);
-	*failed |= !answer->ok;
+	*failed |= !status->ok;
 }
 
-struct asked {
+struct test_targets {
 	const struct config *config;
 	struct target **targets;
 	size_t nr;
 };
 
-static void add(struct asked *asked, const char *cluster, uint32_t nodeid)
+static void test_add_node(struct test_targets *list, const char *cluster, uint32_t nodeid)
 {
-	struct target *target = config_target(asked->config, cluster, nodeid);
+	struct target *target = config_target(list->config, cluster, nodeid);
 
 	if (!target)
 		return;
-	asked->targets = reallocarray(asked->targets, asked->nr + 1,
-				      sizeof(*asked->targets));
-	if (!asked->targets)
+	list->targets = reallocarray(list->targets, list->nr + 1,
+				     sizeof(*list->targets));
+	if (!list->targets)
 		errx(1, "out of memory");
-	asked->targets[asked->nr++] = target;
+	list->targets[list->nr++] = target;
 }
 
 /* vcsctl complains of what is wrong in it. */
-static void add_file(struct asked *asked, const char *path)
+static void test_add_cluster_file(struct test_targets *list, const char *path)
 {
-	const struct config *config = asked->config;
+	const struct config *config = list->config;
 	const char *name = strrchr(path, '/') + 1;
 	char cluster[VCS_NAME_MAX + 1], line[512];
 	FILE *file = fopen(path, "re");
@@ -96,12 +96,12 @@ static void add_file(struct asked *asked, const char *path)
 		if (sscanf(line, " [node %u]", &nodeid) == 1 &&
 		    !config_section(config, cluster, nodeid) &&
 		    !config_section(config, NULL, nodeid))
-			add(asked, cluster, nodeid);
+			test_add_node(list, cluster, nodeid);
 	if (file)
 		fclose(file);
 }
 
-static void add_files(struct asked *asked, const char *path)
+static void test_add_cluster_files(struct test_targets *list, const char *path)
 {
 	char pattern[PATH_MAX];
 	glob_t files;
@@ -112,12 +112,12 @@ static void add_files(struct asked *asked, const char *path)
 	if (glob(pattern, 0, NULL, &files))
 		return;
 	for (i = 0; i < files.gl_pathc; i++)
-		add_file(asked, files.gl_pathv[i]);
+		test_add_cluster_file(list, files.gl_pathv[i]);
 	globfree(&files);
 }
 
 /* Does [default] fence nodes that nobody has named? */
-static void print_others(const struct config *config)
+static void warn_unlisted_nodes(const struct config *config)
 {
 	struct target *target = config_target(config, NULL, 0);
 	struct target *other = config_target(config, NULL, UINT32_MAX);
@@ -128,29 +128,29 @@ static void print_others(const struct config *config)
 	target_free(other);
 }
 
-int check_config(const char *path, const struct config *config)
+int test_devices(const char *path, const struct config *config)
 {
-	struct asked asked = { .config = config };
+	struct test_targets list = { .config = config };
 	bool failed = false;
 	size_t i;
 
 	for (i = 0; i < config->nr_nodes; i++)
-		add(&asked, config->nodes[i].cluster, config->nodes[i].nodeid);
-	add_files(&asked, path);
-	fence_query_devices(asked.targets, asked.nr, print, &failed);
-	print_others(config);
-	if (!asked.nr)
+		test_add_node(&list, config->nodes[i].cluster, config->nodes[i].nodeid);
+	test_add_cluster_files(&list, path);
+	fence_query_devices(list.targets, list.nr, print_device_status, &failed);
+	warn_unlisted_nodes(config);
+	if (!list.nr)
 		warnx("nothing was asked: neither %s nor a cluster's file beside it names a node",
 		      path);
-	failed |= !asked.nr;
-	for (i = 0; i < asked.nr; i++)
-		target_free(asked.targets[i]);
-	free(asked.targets);
+	failed |= !list.nr;
+	for (i = 0; i < list.nr; i++)
+		target_free(list.targets[i]);
+	free(list.targets);
 	return failed;
 }
 
 /* Agents get 0, 1 and 2 replaced, so these must not be anything else here. */
-static void open_standard(void)
+static void open_standard_fds(void)
 {
 	int fd;
 
@@ -174,21 +174,21 @@ static void on_signal(struct watch *watch)
 		loop_stop(fenced.loop);
 }
 
-static int serve(bool foreground)
+static int run_daemon(bool foreground)
 {
 	daemon_init("vcs-fenced", foreground);
 	daemon_protect();
-	fenced_warn(&fenced);
+	fenced_warn_config(&fenced);
 	fenced.loop = loop_new();
 	loop_watch(fenced.loop, &signals, daemon_open_signalfd(true), on_signal);
-	if (kernel_start(&fenced))
+	if (netlink_start(&fenced))
 		return 1;
 	device_monitor_start(&fenced);
 	notify_systemd("READY=1");
 	loop_run(fenced.loop);
 	notify_systemd("STOPPING=1");
 	device_monitor_stop();
-	kernel_stop(&fenced);
+	netlink_stop(&fenced);
 	loop_close(fenced.loop, &signals);
 	loop_free(fenced.loop);
 	config_free(fenced.config);
@@ -209,7 +209,7 @@ int main(int argc, char **argv)
 	bool foreground = false, test = false;
 	int c;
 
-	open_standard();
+	open_standard_fds();
 	/* Whoever inherits it ignored never hears how an agent ended. */
 	signal(SIGCHLD, SIG_DFL);
 	while ((c = getopt_long(argc, argv, "c:fth", options, NULL)) != -1) {
@@ -242,8 +242,8 @@ int main(int argc, char **argv)
 	if (!fenced.config)
 		errx(1, "%s; vcs-fence.conf(5) says how it is written", error);
 	if (!test)
-		return serve(foreground);
+		return run_daemon(foreground);
 	if (fenced.config->readable_by_others)
 		warnx("%s: " CONFIG_MSG_READABLE, fenced.path);
-	return check_config(fenced.path, fenced.config);
+	return test_devices(fenced.path, fenced.config);
 }

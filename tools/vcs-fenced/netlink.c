@@ -21,176 +21,176 @@
 #define RESEND_MS	200
 #define RESENDS		20
 
-static struct slot *slot_find(struct fenced *f, uint64_t request)
+static struct fence_op *fence_op_find(struct fenced *f, uint64_t request)
 {
-	struct slot *slot;
+	struct fence_op *op;
 
-	for (slot = f->slots; slot; slot = slot->next)
-		if (slot->ticket.request == request)
-			return slot;
+	for (op = f->fence_ops; op; op = op->next)
+		if (op->req.request == request)
+			return op;
 	return NULL;
 }
 
-static bool node_busy(const struct fenced *f, uint32_t nodeid)
+static bool target_is_busy(const struct fenced *f, uint32_t nodeid)
 {
-	const struct slot *slot;
+	const struct fence_op *op;
 
-	for (slot = f->slots; slot; slot = slot->next)
-		if (slot->ticket.nodeid == nodeid)
+	for (op = f->fence_ops; op; op = op->next)
+		if (op->req.nodeid == nodeid)
 			return true;
 	return false;
 }
 
-static struct slot *slot_new(struct fenced *f,
-			     const struct vcs_fence_request *ticket)
+static struct fence_op *fence_op_new(struct fenced *f,
+				     const struct vcs_fence_request *req)
 {
-	struct slot *slot = calloc(1, sizeof(*slot));
+	struct fence_op *op = calloc(1, sizeof(*op));
 
-	if (!slot)
+	if (!op)
 		return NULL;
-	slot->fenced = f;
-	slot->ticket = *ticket;
-	slot->resend.fd = -1;
-	slot->next = f->slots;
-	f->slots = slot;
-	f->nr_slots++;
-	return slot;
+	op->fenced = f;
+	op->req = *req;
+	op->resend.fd = -1;
+	op->next = f->fence_ops;
+	f->fence_ops = op;
+	f->nr_fence_ops++;
+	return op;
 }
 
-static void slot_free(struct slot *slot)
+static void fence_op_free(struct fence_op *op)
 {
-	struct fenced *f = slot->fenced;
-	struct slot **at = &f->slots;
+	struct fenced *f = op->fenced;
+	struct fence_op **at = &f->fence_ops;
 
-	while (*at != slot)
+	while (*at != op)
 		at = &(*at)->next;
-	*at = slot->next;
-	f->nr_slots--;
-	loop_close(f->loop, &slot->resend);
-	free(slot);
+	*at = op->next;
+	f->nr_fence_ops--;
+	loop_close(f->loop, &op->resend);
+	free(op);
 }
 
 /* 0, or a negative errno, and logged. */
-static int send_answer(struct fenced *f, const struct vcs_fence_request *ticket,
+static int send_result(struct fenced *f, const struct vcs_fence_request *req,
 		       enum vcs_fence_result result, const char *text)
 {
 	int ret;
 
 	if (!f->client)
 		return 0;
-	ret = vcs_client_fence_done(f->client, ticket, result, text);
+	ret = vcs_client_fence_done(f->client, req, result, text);
 	if (ret)
 		log_text(LOG_WARNING, "%s: node %u: the answer was not taken: %s",
-			 ticket->cluster, ticket->nodeid,
+			 req->cluster, req->nodeid,
 			 vcs_client_error(f->client)->text);
 	return ret;
 }
 
 /* Try again? If the kernel has taken the answer already, it says so then. */
-static bool passes(int err)
+static bool is_transient_error(int err)
 {
 	return err == -ENOBUFS || err == -EAGAIN || err == -ENOMEM;
 }
 
-static void resend(struct watch *watch);
+static void fence_op_resend(struct watch *watch);
 
-static void answer_slot(struct slot *slot)
+static void fence_op_report(struct fence_op *op)
 {
-	struct fenced *f = slot->fenced;
-	int ret = send_answer(f, &slot->ticket, slot->result, slot->text);
+	struct fenced *f = op->fenced;
+	int ret = send_result(f, &op->req, op->result, op->text);
 
-	if (passes(ret) && slot->resends++ < RESENDS)
-		loop_timer(f->loop, &slot->resend, RESEND_MS, resend);
+	if (is_transient_error(ret) && op->resends++ < RESENDS)
+		loop_timer(f->loop, &op->resend, RESEND_MS, fence_op_resend);
 	else
-		slot->told = true;
+		op->reported = true;
 }
 
 /* True when nothing is left to do for it: the slot is free again. */
-static bool slot_over(struct slot *slot)
+static bool fence_op_free_if_done(struct fence_op *op)
 {
-	if (slot->job || !slot->told)
+	if (op->job || !op->reported)
 		return false;
-	slot_free(slot);
+	fence_op_free(op);
 	return true;
 }
 
 /* A slot is free: for those that wait for one. */
-static void take_more(struct fenced *f)
+static void resume_deferred_requests(struct fenced *f)
 {
-	if (!f->more)
+	if (!f->requests_deferred)
 		return;
-	f->more = false;
-	kernel_scan(f);
+	f->requests_deferred = false;
+	netlink_scan_requests(f);
 }
 
-static void resend(struct watch *watch)
+static void fence_op_resend(struct watch *watch)
 {
-	struct slot *slot = (struct slot *)((char *)watch -
-					    offsetof(struct slot, resend));
-	struct fenced *f = slot->fenced;
+	struct fence_op *op = (struct fence_op *)((char *)watch -
+						  offsetof(struct fence_op, resend));
+	struct fenced *f = op->fenced;
 
 	loop_close(f->loop, watch);
-	answer_slot(slot);
-	if (slot_over(slot))
-		take_more(f);
+	fence_op_report(op);
+	if (fence_op_free_if_done(op))
+		resume_deferred_requests(f);
 }
 
-static void log_answer(const struct vcs_fence_request *ticket,
+static void log_result(const struct vcs_fence_request *req,
 		       enum vcs_fence_result result, const char *text)
 {
-	bool good = result == VCS_FENCE_SUCCESS || result == VCS_FENCE_STORAGE;
+	bool ok = result == VCS_FENCE_SUCCESS || result == VCS_FENCE_STORAGE;
 
-	log_text(good ? LOG_NOTICE : LOG_ERR, "%s: node %u: %s: %s",
-		 ticket->cluster, ticket->nodeid, vcs_enum_name(VCS_A_RESULT, result), text);
+	log_text(ok ? LOG_NOTICE : LOG_ERR, "%s: node %u: %s: %s",
+		 req->cluster, req->nodeid, vcs_enum_name(VCS_A_RESULT, result), text);
 }
 
-static void on_tried(void *arg, const char *text)
+static void on_attempt_failed(void *arg, const char *text)
 {
-	struct slot *slot = arg;
+	struct fence_op *op = arg;
 
 	/* A kernel that does not know this hears only of the last one. */
-	if (slot->fenced->client)
-		vcs_client_fence_attempt_failed(slot->fenced->client, &slot->ticket, text);
+	if (op->fenced->client)
+		vcs_client_fence_attempt_failed(op->fenced->client, &op->req, text);
 }
 
-static void keep_answer(struct slot *slot, enum vcs_fence_result result,
-			const char *text)
+static void fence_op_set_result(struct fence_op *op, enum vcs_fence_result result,
+				const char *text)
 {
-	log_answer(&slot->ticket, result, text);
-	slot->answered = true;
-	slot->result = result;
-	snprintf(slot->text, sizeof(slot->text), "%s", text);
+	log_result(&op->req, result, text);
+	op->has_result = true;
+	op->result = result;
+	snprintf(op->text, sizeof(op->text), "%s", text);
 }
 
-static void on_answer(void *arg, enum vcs_fence_result result,
-		      const char *text)
+static void on_job_result(void *arg, enum vcs_fence_result result,
+			  const char *text)
 {
-	struct slot *slot = arg;
+	struct fence_op *op = arg;
 
-	keep_answer(slot, result, text);
-	answer_slot(slot);
+	fence_op_set_result(op, result, text);
+	fence_op_report(op);
 }
 
-static void on_over(void *arg)
+static void on_job_destroyed(void *arg)
 {
-	struct slot *slot = arg;
-	struct fenced *f = slot->fenced;
+	struct fence_op *op = arg;
+	struct fenced *f = op->fenced;
 
-	slot->job = NULL;
-	if (slot_over(slot))
-		take_more(f);
+	op->job = NULL;
+	if (fence_op_free_if_done(op))
+		resume_deferred_requests(f);
 }
 
 /* 0, or a negative errno: somebody else has it, or it is over. */
 static int accept_request(struct fenced *f, const char *cluster,
 			  uint64_t request, const struct target *target,
-			  struct vcs_fence_request *ticket)
+			  struct vcs_fence_request *req)
 {
 	int ret = vcs_client_fence_accept_timeout(f->client, cluster, request,
-						  target ? job_time_ms(target) : 0,
-						  ticket);
+						  target ? job_timeout_ms(target) : 0,
+						  req);
 
-	text_clean(ticket->reason);
+	text_clean(req->reason);
 	if (ret && ret != -EBUSY && ret != -ENOENT)
 		log_text(LOG_ERR, "%s: cannot accept a request: %s", cluster,
 			 vcs_client_error(f->client)->text);
@@ -204,7 +204,7 @@ static void count_joined(const struct vcs_message *message, void *arg)
 }
 
 /* No other cluster is joined here, as far as the kernel says. */
-static bool is_alone(struct fenced *f)
+static bool has_single_cluster(struct fenced *f)
 {
 	unsigned int joined = 0;
 
@@ -217,7 +217,7 @@ struct search {
 	bool found;
 };
 
-static void on_listed(const struct vcs_message *message, void *arg)
+static void match_request(const struct vcs_message *message, void *arg)
 {
 	struct search *search = arg;
 
@@ -226,55 +226,55 @@ static void on_listed(const struct vcs_message *message, void *arg)
 }
 
 /* The kernel no longer lists it; false also where it could not be asked. */
-static bool is_over(struct fenced *f, const char *cluster, uint64_t request)
+static bool request_is_gone(struct fenced *f, const char *cluster, uint64_t request)
 {
 	struct search search = { .request = request };
 	int ret;
 
 	vcs_client_begin(f->client, VCS_CMD_GET_FENCE);
 	vcs_client_put_string(f->client, VCS_A_CLUSTER, cluster);
-	ret = vcs_client_dump(f->client, on_listed, &search);
+	ret = vcs_client_dump(f->client, match_request, &search);
 	return ret == -ENOENT || (!ret && !search.found);
 }
 
-static bool is_wanted(void *arg, const struct vcs_fence_request *ticket)
+static bool request_is_pending(void *arg, const struct vcs_fence_request *req)
 {
-	struct slot *slot = arg;
+	struct fence_op *op = arg;
 
-	if (!is_over(slot->fenced, ticket->cluster, ticket->request))
+	if (!request_is_gone(op->fenced, req->cluster, req->request))
 		return true;
 	log_text(LOG_NOTICE, "%s: node %u: no longer needs to be fenced",
-		 ticket->cluster, ticket->nodeid);
+		 req->cluster, req->nodeid);
 	return false;
 }
 
-static void cancel(struct slot *slot)
+static void fence_op_cancel(struct fence_op *op)
 {
 	/* The request is over then, but the job may still turn the node on. */
-	if (slot->answered)
+	if (op->has_result)
 		return;
 	log_text(LOG_NOTICE, "%s: node %u: no longer needs to be fenced; its agent is killed",
-		 slot->ticket.cluster, slot->ticket.nodeid);
-	job_cancel(slot->job);
+		 op->req.cluster, op->req.nodeid);
+	job_cancel(op->job);
 }
 
 static void on_cancelled(struct fenced *f, const char *cluster,
 			 uint64_t request)
 {
-	struct slot *slot = slot_find(f, request);
+	struct fence_op *op = fence_op_find(f, request);
 
-	if (slot && !strcmp(slot->ticket.cluster, cluster))
-		cancel(slot);
+	if (op && !strcmp(op->req.cluster, cluster))
+		fence_op_cancel(op);
 }
 
 /* Messages that cancel requests may have been lost. */
-static void cancel_what_is_over(struct fenced *f)
+static void cancel_stale_ops(struct fenced *f)
 {
-	struct slot *slot;
+	struct fence_op *op;
 
-	for (slot = f->slots; slot; slot = slot->next)
-		if (is_over(f, slot->ticket.cluster, slot->ticket.request))
-			cancel(slot);
+	for (op = f->fence_ops; op; op = op->next)
+		if (request_is_gone(f, op->req.cluster, op->req.request))
+			fence_op_cancel(op);
 }
 
 /*
@@ -282,107 +282,108 @@ static void cancel_what_is_over(struct fenced *f)
  * wrong one would be switched off, with success. So what names no cluster is
  * for the only one, unless the file lists those it is for.
  */
-static bool means(struct fenced *f, const struct target *target,
-		  const char *cluster)
+static bool target_applies_to(struct fenced *f, const struct target *target,
+			      const char *cluster)
 {
 	if (target->cluster || f->config->nr_clusters)
 		return true;
-	if (!*f->cluster && is_alone(f))
+	if (!*f->cluster && has_single_cluster(f))
 		snprintf(f->cluster, sizeof(f->cluster), "%s", cluster);
 	return !strcmp(f->cluster, cluster);
 }
 
 /* vcsctl/agreed.h has the form of the notes. Notes that cannot be read may bring anything. */
-static void on_table(const struct vcs_message *message, void *arg)
+static void check_user_data(const struct vcs_message *message, void *arg)
 {
 	json_int_t stored = vcs_message_u64(message, VCS_A_STORED_VERSION);
 	size_t len = 0;
 	const char *text = vcs_message_data(message, VCS_A_USER_DATA, &len), *key;
-	json_t *notes, *note;
-	bool *lacks = arg;
+	json_t *user_data, *entry;
+	bool *outdated = arg;
 
 	if (!len || (uint64_t)stored >= vcs_message_u64(message, VCS_A_CONFIG_VERSION))
 		return;
-	notes = json_loadb(text, len, 0, NULL);
-	*lacks = !json_is_object(notes);
-	json_object_foreach(notes, key, note)
-		if (json_integer_value(json_object_get(note, "at") ?: note) > stored)
-			*lacks = true;
-	json_decref(notes);
+	user_data = json_loadb(text, len, 0, NULL);
+	*outdated = !json_is_object(user_data);
+	json_object_foreach(user_data, key, entry)
+		if (json_integer_value(json_object_get(entry, "at") ?: entry) > stored)
+			*outdated = true;
+	json_decref(user_data);
 }
 
 /* The notes of a table bring sections of fence.conf. An old plug may feed another host by now. */
-static bool lacks_notes(struct fenced *f, const char *cluster)
+static bool config_is_outdated(struct fenced *f, const char *cluster)
 {
-	bool lacks = false;
+	bool outdated = false;
 
 	vcs_client_begin(f->client, VCS_CMD_GET_NODELIST);
 	vcs_client_put_string(f->client, VCS_A_CLUSTER, cluster);
-	return passes(vcs_client_call(f->client, on_table, &lacks)) || lacks;
+	return is_transient_error(vcs_client_call(f->client, check_user_data, &outdated)) ||
+	       outdated;
 }
 
 /* Reads the file. Returns why it fences no node of @cluster, or NULL. */
-static const char *read_for(struct fenced *f, const char *cluster)
+static const char *load_config_for(struct fenced *f, const char *cluster)
 {
 	/* In this order: vcsctl writes the file before it tells the kernel that it has stored. */
-	if (lacks_notes(f, cluster))
+	if (config_is_outdated(f, cluster))
 		return "fence.conf may be old, for the table is not stored here: see vcsctl check";
-	return fenced_read(f) ? NULL : "fence.conf is refused: see vcs-fenced -t";
+	return fenced_load_config(f) ? NULL : "fence.conf is refused: see vcs-fenced -t";
 }
 
 /* Why this daemon does not fence the node; NULL: it does. */
-static const char *refusal(struct fenced *f, const char *cluster, const struct target *target)
+static const char *check_target(struct fenced *f, const char *cluster, const struct target *target)
 {
 	if (!target)
 		return "no agent is configured for this node";
 	if (target->duplicate_nodeid)
 		return "fence.conf has the same device for another node: see vcs-fenced -t";
-	if (!means(f, target, cluster))
+	if (!target_applies_to(f, target, cluster))
 		return "fence.conf may mean another cluster: write [node CLUSTER/N], or clusters=";
 	return NULL;
 }
 
 static const struct job_ops job_ops = {
-	.wanted = is_wanted,
-	.tried = on_tried,
-	.answer = on_answer,
-	.over = on_over,
+	.is_pending = request_is_pending,
+	.attempt_failed = on_attempt_failed,
+	.report = on_job_result,
+	.destroyed = on_job_destroyed,
 };
 
-/* Takes @target over; NULL: nothing fences this node. @doubt: from read_for() */
-static void begin(struct fenced *f, const struct vcs_fence_request *ticket,
-		  struct target *target, const char *doubt)
+/* Takes @target over; NULL: nothing fences this node. @config_error: from load_config_for() */
+static void fence_op_start(struct fenced *f, const struct vcs_fence_request *req,
+			   struct target *target, const char *config_error)
 {
-	const char *why = doubt ?: refusal(f, ticket->cluster, target);
-	struct slot *slot;
+	const char *reason = config_error ?: check_target(f, req->cluster, target);
+	struct fence_op *op;
 
-	log_text(LOG_NOTICE, "%s: fencing node %u (%s)", ticket->cluster,
-		 ticket->nodeid, ticket->reason);
-	slot = slot_new(f, ticket);
-	if (!slot) {
+	log_text(LOG_NOTICE, "%s: fencing node %u (%s)", req->cluster,
+		 req->nodeid, req->reason);
+	op = fence_op_new(f, req);
+	if (!op) {
 		target_free(target);
-		log_answer(ticket, VCS_FENCE_FAILED, "out of memory");
-		send_answer(f, ticket, VCS_FENCE_FAILED, "out of memory");
+		log_result(req, VCS_FENCE_FAILED, "out of memory");
+		send_result(f, req, VCS_FENCE_FAILED, "out of memory");
 		return;
 	}
-	if (why) {
+	if (reason) {
 		target_free(target);
-		keep_answer(slot, VCS_FENCE_FAILED, why);
-		answer_slot(slot);
-		slot_over(slot);
+		fence_op_set_result(op, VCS_FENCE_FAILED, reason);
+		fence_op_report(op);
+		fence_op_free_if_done(op);
 		return;
 	}
-	distrust_exchange(f, ticket->cluster);	/* S10 */
-	slot->job = job_start(f->loop, ticket, target, &job_ops, slot);
+	distrust_exchange(f, req->cluster);	/* S10 */
+	op->job = job_start(f->loop, req, target, &job_ops, op);
 }
 
-static void rescan(struct watch *watch)
+static void rescan_timer_expired(struct watch *watch)
 {
 	struct fenced *f = (struct fenced *)((char *)watch -
 				offsetof(struct fenced, rescan_watch));
 
 	loop_close(f->loop, watch);
-	kernel_scan(f);
+	netlink_scan_requests(f);
 }
 
 /* What failed for a reason that may pass is asked for again. */
@@ -393,24 +394,24 @@ static void rescan_later(struct fenced *f)
 	f->rescan_ms = f->rescan_ms ? 2 * f->rescan_ms : RESCAN_MS;
 	if (f->rescan_ms > RESCAN_MAX_MS)
 		f->rescan_ms = RESCAN_MAX_MS;
-	loop_timer(f->loop, &f->rescan_watch, f->rescan_ms, rescan);
+	loop_timer(f->loop, &f->rescan_watch, f->rescan_ms, rescan_timer_expired);
 }
 
 /*
  * The kernel may have given up an attempt whose agent has not ended yet: the next one for
  * that node waits.
  */
-static void offered(struct fenced *f, const char *cluster, uint64_t request,
-		    uint32_t nodeid)
+static void handle_request(struct fenced *f, const char *cluster, uint64_t request,
+			   uint32_t nodeid)
 {
-	struct vcs_fence_request ticket;
+	struct vcs_fence_request req;
 	struct target *target;
-	const char *doubt;
+	const char *config_error;
 	int ret;
 
-	if (slot_find(f, request))
+	if (fence_op_find(f, request))
 		return;
-	doubt = read_for(f, cluster);
+	config_error = load_config_for(f, cluster);
 	/* Another daemon may serve it. */
 	if (!config_serves(f->config, cluster)) {
 		log_text(LOG_WARNING,
@@ -418,14 +419,14 @@ static void offered(struct fenced *f, const char *cluster, uint64_t request,
 			 cluster, nodeid, f->path, cluster);
 		return;
 	}
-	if (f->nr_slots >= f->config->parallel || node_busy(f, nodeid)) {
-		f->more = true;
+	if (f->nr_fence_ops >= f->config->parallel || target_is_busy(f, nodeid)) {
+		f->requests_deferred = true;
 		return;
 	}
 	target = config_target(f->config, cluster, nodeid);
-	ret = accept_request(f, cluster, request, target, &ticket);
+	ret = accept_request(f, cluster, request, target, &req);
 	if (!ret) {
-		begin(f, &ticket, target, doubt);
+		fence_op_start(f, &req, target, config_error);
 		return;
 	}
 	target_free(target);
@@ -436,9 +437,9 @@ static void offered(struct fenced *f, const char *cluster, uint64_t request,
 static void on_message(const struct vcs_message *message, void *arg)
 {
 	if (vcs_message_cmd(message) == VCS_CMD_FENCE_READY)
-		offered(arg, vcs_message_string(message, VCS_A_CLUSTER),
-			vcs_message_u64(message, VCS_A_REQUEST),
-			vcs_message_u32(message, VCS_A_NODEID));
+		handle_request(arg, vcs_message_string(message, VCS_A_CLUSTER),
+			       vcs_message_u64(message, VCS_A_REQUEST),
+			       vcs_message_u32(message, VCS_A_NODEID));
 	else if (vcs_message_cmd(message) == VCS_CMD_FENCE_CANCELLED)
 		on_cancelled(arg, vcs_message_string(message, VCS_A_CLUSTER),
 			     vcs_message_u64(message, VCS_A_REQUEST));
@@ -450,7 +451,7 @@ struct request {
 	uint32_t nodeid;
 };
 
-struct found {
+struct scan {
 	char (*clusters)[VCS_NAME_MAX + 1];
 	size_t nr_clusters;
 	struct request *requests;
@@ -459,33 +460,33 @@ struct found {
 };
 
 /* Room for one more in an array of @nr; NULL, and noted, without memory. */
-static void *grow(struct found *found, void *array, size_t nr, size_t size)
+static void *scan_grow_array(struct scan *scan, void *array, size_t nr, size_t size)
 {
 	void *larger = reallocarray(array, nr + 1, size);
 
 	if (!larger)
-		found->no_memory = true;
+		scan->no_memory = true;
 	return larger;
 }
 
 static void on_cluster(const struct vcs_message *message, void *arg)
 {
 	const char *name = vcs_message_string(message, VCS_A_CLUSTER);
-	struct found *found = arg;
+	struct scan *scan = arg;
 	void *larger;
 
-	larger = grow(found, found->clusters, found->nr_clusters,
-		      sizeof(*found->clusters));
+	larger = scan_grow_array(scan, scan->clusters, scan->nr_clusters,
+				 sizeof(*scan->clusters));
 	if (!larger)
 		return;
-	found->clusters = larger;
-	snprintf(found->clusters[found->nr_clusters++], VCS_NAME_MAX + 1, "%s",
+	scan->clusters = larger;
+	snprintf(scan->clusters[scan->nr_clusters++], VCS_NAME_MAX + 1, "%s",
 		 name);
 }
 
 static void on_fence(const struct vcs_message *message, void *arg)
 {
-	struct found *found = arg;
+	struct scan *scan = arg;
 	struct request request = {
 		.id = vcs_message_u64(message, VCS_A_REQUEST),
 		.nodeid = vcs_message_u32(message, VCS_A_NODEID),
@@ -494,93 +495,93 @@ static void on_fence(const struct vcs_message *message, void *arg)
 
 	if (!request.id)
 		return;
-	larger = grow(found, found->requests, found->nr_requests,
-		      sizeof(*found->requests));
+	larger = scan_grow_array(scan, scan->requests, scan->nr_requests,
+				 sizeof(*scan->requests));
 	if (!larger)
 		return;
-	found->requests = larger;
-	found->requests[found->nr_requests++] = request;
+	scan->requests = larger;
+	scan->requests[scan->nr_requests++] = request;
 }
 
-static void scan_cluster(struct fenced *f, struct found *found,
+static void scan_cluster(struct fenced *f, struct scan *scan,
 			 const char *cluster)
 {
 	size_t i;
 	int ret;
 
-	found->nr_requests = 0;
+	scan->nr_requests = 0;
 	vcs_client_begin(f->client, VCS_CMD_GET_FENCE);
 	vcs_client_put_string(f->client, VCS_A_CLUSTER, cluster);
-	ret = vcs_client_dump(f->client, on_fence, found);
+	ret = vcs_client_dump(f->client, on_fence, scan);
 	if (ret && ret != -ENOENT) {
 		log_text(LOG_ERR, "%s: cannot list the fences: %s", cluster,
 			 vcs_client_error(f->client)->text);
 		rescan_later(f);
 	}
-	for (i = 0; i < found->nr_requests; i++)
-		offered(f, cluster, found->requests[i].id,
-			found->requests[i].nodeid);
+	for (i = 0; i < scan->nr_requests; i++)
+		handle_request(f, cluster, scan->requests[i].id,
+			       scan->requests[i].nodeid);
 }
 
-void kernel_scan(struct fenced *f)
+void netlink_scan_requests(struct fenced *f)
 {
-	struct found found = { 0 };
+	struct scan scan = { 0 };
 	size_t i;
 
 	if (!f->client)
 		return;
 	vcs_client_begin(f->client, VCS_CMD_GET_CLUSTER);
-	if (vcs_client_dump(f->client, on_cluster, &found)) {
+	if (vcs_client_dump(f->client, on_cluster, &scan)) {
 		log_text(LOG_ERR, "cannot list the clusters: %s",
 			 vcs_client_error(f->client)->text);
 		rescan_later(f);
 	}
-	for (i = 0; i < found.nr_clusters; i++)
-		scan_cluster(f, &found, found.clusters[i]);
-	if (found.no_memory) {
+	for (i = 0; i < scan.nr_clusters; i++)
+		scan_cluster(f, &scan, scan.clusters[i]);
+	if (scan.no_memory) {
 		log_text(LOG_ERR, "no memory for the list of fences");
 		rescan_later(f);
 	}
 	if (f->rescan_watch.fd < 0)
 		f->rescan_ms = 0;
-	free(found.clusters);
-	free(found.requests);
+	free(scan.clusters);
+	free(scan.requests);
 }
 
-void kernel_hear(struct fenced *f)
+void netlink_dispatch(struct fenced *f)
 {
 	int ret = vcs_client_dispatch(f->client, on_message, f);
 
 	if (ret == -ENOBUFS) {
 		log_text(LOG_WARNING, "requests were lost; asking for all of them");
-		cancel_what_is_over(f);
-		kernel_scan(f);
+		cancel_stale_ops(f);
+		netlink_scan_requests(f);
 	}
 }
 
 static void events_ready(struct watch *watch)
 {
-	kernel_hear((struct fenced *)((char *)watch -
-				      offsetof(struct fenced, events_watch)));
+	netlink_dispatch((struct fenced *)((char *)watch -
+					   offsetof(struct fenced, events_watch)));
 }
 
-static void disconnect(struct fenced *f)
+static void disconnect_family(struct fenced *f)
 {
-	struct slot *slot;
+	struct fence_op *op;
 
 	if (!f->client)
 		return;
-	while ((slot = f->slots)) {
-		if (slot->job && slot->answered)
+	while ((op = f->fence_ops)) {
+		if (op->job && op->has_result)
 			log_text(LOG_WARNING,
 				 "%s: node %u is fenced, and was about to be turned on again: see that it is on",
-				 slot->ticket.cluster, slot->ticket.nodeid);
-		if (slot->job)
-			job_abort(slot->job);
-		slot_free(slot);
+				 op->req.cluster, op->req.nodeid);
+		if (op->job)
+			job_abort(op->job);
+		fence_op_free(op);
 	}
 	loop_close(f->loop, &f->rescan_watch);
-	f->more = false;
+	f->requests_deferred = false;
 	loop_unwatch(f->loop, &f->events_watch);
 	vcs_client_close(f->client);
 	f->client = NULL;
@@ -619,7 +620,7 @@ static int connect_family(struct fenced *f)
 	loop_watch(f->loop, &f->events_watch, vcs_client_fd(f->client),
 		   events_ready);
 	log_text(LOG_INFO, "listening for fence requests");
-	kernel_scan(f);
+	netlink_scan_requests(f);
 	return 0;
 }
 
@@ -636,13 +637,13 @@ static void family_ready(struct watch *watch)
 		return;
 	if (f->client)
 		log_text(LOG_INFO, "the module vcs has gone");
-	disconnect(f);
+	disconnect_family(f);
 	/* As at the start: without descriptors or memory the next one may do better. */
 	if (vcs_watch_present(f->family) && connect_family(f))
 		exit(1);
 }
 
-int kernel_start(struct fenced *f)
+int netlink_start(struct fenced *f)
 {
 	struct vcs_error e;
 
@@ -658,9 +659,9 @@ int kernel_start(struct fenced *f)
 	return connect_family(f);
 }
 
-void kernel_stop(struct fenced *f)
+void netlink_stop(struct fenced *f)
 {
-	disconnect(f);
+	disconnect_family(f);
 	loop_unwatch(f->loop, &f->family_watch);
 	vcs_watch_close(f->family);
 	f->family = NULL;
@@ -668,10 +669,10 @@ void kernel_stop(struct fenced *f)
 
 void fenced_reload(struct fenced *f)
 {
-	if (fenced_read(f)) {
+	if (fenced_load_config(f)) {
 		log_text(LOG_INFO, "%s: read again", f->path);
-		fenced_warn(f);
+		fenced_warn_config(f);
 	}
 	/* A cluster may be ours now that was not before. */
-	kernel_scan(f);
+	netlink_scan_requests(f);
 }

@@ -79,26 +79,26 @@ char *xml_query(const char *text, const char *xpath)
 #define IMAGE_NAME	"concat(@file, @dev, @dir, @volume, @name)"
 #define IDENTITY	"concat(target/@dev, ' ', source/@file, ' ', mirror/source/@file)"
 
-static const char *source_root(const struct shared *shared, xmlNode *source, char *trouble)
+static const char *source_root(const struct shared_mounts *shared, xmlNode *source, char *error)
 {
 	char *path = xml_string(source, SOURCE_PATH), *name = xml_string(source, SOURCE_NAME);
 	const char *root = path ? shared_root_of(shared, path) : NULL;
 
 	if (!path)
-		fail(trouble,
-		     "its disk %s is not named by the path of a file: write type='file', with a file on GFS2",
-		     name ?: "on the network");
+		set_error(error,
+			  "its disk %s is not named by the path of a file: write type='file', with a file on GFS2",
+			  name ?: "on the network");
 	else if (!root)
-		fail(trouble,
-		     "%s is not on a GFS2 of the cluster: move it there, or take it out of the guest",
-		     path);
+		set_error(error,
+			  "%s is not on a GFS2 of the cluster: move it there, or take it out of the guest",
+			  path);
 	free(path);
 	free(name);
 	return root;
 }
 
-static bool check_sources(const struct shared *shared, xmlDoc *doc, const char **root,
-			  char *trouble)
+static bool check_sources(const struct shared_mounts *shared, xmlDoc *doc, const char **root,
+			  char *error)
 {
 	bool all_shared = true;
 	xmlNode *source;
@@ -106,45 +106,47 @@ static bool check_sources(const struct shared *shared, xmlDoc *doc, const char *
 
 	*root = NULL;
 	for (i = 0; (source = xml_node(doc, SOURCES, i)); i++) {
-		const char *own_root = source_root(shared, source, trouble);
+		const char *own_root = source_root(shared, source, error);
 
 		*root = *root ?: own_root;
 		all_shared &= !!own_root;
 	}
-	return i ? all_shared : fail(trouble, "it has no disk: give it a file on GFS2");
+	return i ? all_shared : set_error(error, "it has no disk: give it a file on GFS2");
 }
 
 /* The DLM does not recover the locks of O_DIRECT: see gfs2.rst. */
-static bool check_devices(xmlDoc *doc, char *trouble)
+static bool check_devices(xmlDoc *doc, char *error)
 {
 	char *direct = xml_string(doc, DIRECT_DISK), *tpm = xml_string(doc, HOST_TPM);
 	bool unlocked = xml_node(doc, UNLOCKED, 0), safe = !direct && !tpm && !unlocked;
 
 	if (direct)
-		fail(trouble,
-		     "its disk %s bypasses the page cache, and GFS2 may then return stale data or panic when another host fails: write cache='writeback' and no io='native', and restart the guest",
-		     direct);
+		set_error(error,
+			  "its disk %s bypasses the page cache, and GFS2 may then return stale data or panic when another host fails: write cache='writeback' and no io='native', and restart the guest",
+			  direct);
 	else if (tpm)
-		fail(trouble, "the state of its %s TPM cannot leave this host: use type='emulator'",
-		     tpm);
+		set_error(error,
+			  "the state of its %s TPM cannot leave this host: use type='emulator'",
+			  tpm);
 	else if (unlocked)
-		fail(trouble,
-		     "QEMU locks none of its disks, so it could run twice: remove <shareable/> from one");
+		set_error(error,
+			  "QEMU locks none of its disks, so it could run twice: remove <shareable/> from one");
 	free(direct);
 	free(tpm);
 	return safe;
 }
 
-bool disks_check(const struct shared *shared, const char *xml, const char **root, char *trouble)
+bool disks_check(const struct shared_mounts *shared, const char *xml, const char **root,
+		 char *error)
 {
 	xmlDoc *doc = xml_parse(xml);
-	bool safe = check_sources(shared, doc, root, trouble) && check_devices(doc, trouble);
+	bool safe = check_sources(shared, doc, root, error) && check_devices(doc, error);
 
 	xmlFreeDoc(doc);
 	return safe;
 }
 
-bool disks_are_lost(const struct shared *shared, const char *xml)
+bool disks_are_lost(const struct shared_mounts *shared, const char *xml)
 {
 	xmlDoc *doc = xml_parse(xml);
 	bool lost = false;
@@ -294,15 +296,15 @@ char *disks_merge(const char *xml, const char *live, bool for_failover)
 	return text;
 }
 
-bool disks_check_block_jobs(const char *xml, char *trouble)
+bool disks_check_block_jobs(const char *xml, char *error)
 {
 	char *target = xml_query(xml, WRITABLE_DISKS "/mirror/source/@file");
 
 	if (!target)
 		return true;
-	fail(trouble,
-	     "a block job may have switched it to %s before its host failed: see \"Stale disks\" in guests.rst",
-	     target);
+	set_error(error,
+		  "a block job may have switched it to %s before its host failed: see \"Stale disks\" in guests.rst",
+		  target);
 	free(target);
 	return false;
 }

@@ -32,9 +32,10 @@ char *xml_query(const char *text, const char *xpath);
  * Can another host run this definition safely? Whatever the result, @root is set to the
  * filesystem of the first shared disk, or to NULL.
  */
-bool disks_check(const struct shared *shared, const char *xml, const char **root, char *trouble);
+bool disks_check(const struct shared_mounts *shared, const char *xml, const char **root,
+		 char *error);
 /* Is one of the disks on a filesystem that has failed on this host? */
-bool disks_are_lost(const struct shared *shared, const char *xml);
+bool disks_are_lost(const struct shared_mounts *shared, const char *xml);
 
 /* Does a disk of @xml have another image or backing chain than the same disk of @live? */
 bool disks_differ(const char *xml, const char *live);
@@ -44,7 +45,7 @@ bool disks_differ(const char *xml, const char *live);
  */
 char *disks_merge(const char *xml, const char *live, bool for_failover);
 /* Fails if disks_merge() has recorded a block job in @xml, which may have pivoted since. */
-bool disks_check_block_jobs(const char *xml, char *trouble);
+bool disks_check_block_jobs(const char *xml, char *error);
 /* A hash of the writable disks, their images and their block jobs; never 0. */
 uint32_t disks_fingerprint(const char *xml);
 

@@ -10,14 +10,14 @@
 
 /* Returns false, for "return fail(...)". */
 __attribute__((format(printf, 2, 3)))
-static inline bool fail(char *trouble, const char *fmt, ...)
+static inline bool set_error(char *error, const char *fmt, ...)
 {
 	va_list args;
 
 	va_start(args, fmt);
-	vsnprintf(trouble, TEXT_SIZE, fmt, args);
+	vsnprintf(error, TEXT_SIZE, fmt, args);
 	va_end(args);
-	text_clean(trouble);
+	text_clean(error);
 	return false;
 }
 

@@ -25,8 +25,8 @@
 #define FIRMWARE_REPORT_MS	1000	/* the sustained rate of reports for one file */
 #define FIRMWARE_BURST		10
 
-static int definitions;		/* inotify */
-static int state_watch;		/* its watch on VIRT_STATE */
+static int inotify_fd;		/* inotify */
+static int state_watch;		/* its watch on VIRT_STATE_DIR */
 
 static pthread_mutex_t firmware_lock = PTHREAD_MUTEX_INITIALIZER;
 /* By place in the table. */
@@ -37,12 +37,12 @@ static struct firmware_file {
 	uint64_t refilled_ms;	/* the same; when a full burst is allowed again */
 } firmware_files[GUESTS_MAX][FIRMWARE_KINDS];
 
-static void tell(int kind, const char *text)
+static void post_event(int kind, const char *text)
 {
-	struct news news = { .kind = kind };
+	struct event new_event = { .kind = kind };
 
-	snprintf(news.text, sizeof(news.text), "%s", text);
-	threads_tell(&news);
+	snprintf(new_event.text, sizeof(new_event.text), "%s", text);
+	threads_post_event(&new_event);
 }
 
 static int on_lifecycle(virConnectPtr libvirt, virDomainPtr domain, int event, int detail,
@@ -52,7 +52,7 @@ static int on_lifecycle(virConnectPtr libvirt, virDomainPtr domain, int event, i
 	(void)event;
 	(void)detail;
 	(void)arg;
-	tell(NEWS_GUEST, virDomainGetName(domain));
+	post_event(EVENT_LIFECYCLE, virDomainGetName(domain));
 	return 0;
 }
 
@@ -60,13 +60,13 @@ static int on_lifecycle(virConnectPtr libvirt, virDomainPtr domain, int event, i
  * libvirt has no event for a snapshot or the start of a block job. But it rewrites its file with
  * the live definition after these and all other changes.
  */
-static void on_definition(int watch, int fd, int events, void *arg)
+static void on_definition(int watch_id, int fd, int events, void *arg)
 {
 	char buffer[4096] __attribute__((aligned(8))), *at, *dot;
 	ssize_t len = read(fd, buffer, sizeof(buffer));
 	struct inotify_event *event;
 
-	(void)watch;
+	(void)watch_id;
 	(void)events;
 	(void)arg;
 	for (at = buffer; at < buffer + len; at += sizeof(*event) + event->len) {
@@ -74,17 +74,19 @@ static void on_definition(int watch, int fd, int events, void *arg)
 		dot = event->len ? strrchr(event->name, '.') : NULL;
 		if (dot) {
 			*dot = '\0';
-			tell(event->wd == state_watch ? NEWS_GUEST_STATE : NEWS_GUEST, event->name);
+			post_event(event->wd == state_watch ? EVENT_LIVE_CHANGE : EVENT_LIFECYCLE,
+				   event->name);
 		}
 	}
 }
 
-void watch_firmware(const struct shared *shared, uint32_t place, const char *name, const char *xml)
+void events_watch_firmware(const struct shared_mounts *shared, uint32_t slot, const char *name,
+			   const char *xml)
 {
 	char path[PATH_MAX];
 
 	for (enum firmware_kind kind = 0; kind < FIRMWARE_KINDS; kind++) {
-		struct firmware_file *file = &firmware_files[place][kind];
+		struct firmware_file *file = &firmware_files[slot][kind];
 		bool exists = firmware_path(shared, xml, kind, path);
 
 		pthread_mutex_lock(&firmware_lock);
@@ -112,7 +114,7 @@ static void poll_firmware(struct firmware_file *file, uint64_t now)
 		return;
 	file->mtime = status.st_mtim;
 	file->refilled_ms = MAX(file->refilled_ms, now) + FIRMWARE_REPORT_MS;
-	tell(NEWS_GUEST_STATE, guest);
+	post_event(EVENT_LIVE_CHANGE, guest);
 }
 
 /* Not inotify: UEFI writes its variables byte by byte, and swtpm may write through a mapping. */
@@ -122,9 +124,9 @@ static void on_tick(int timer, void *arg)
 
 	(void)timer;
 	(void)arg;
-	for (int place = 0; place < GUESTS_MAX; place++)
+	for (int slot = 0; slot < GUESTS_MAX; slot++)
 		for (int kind = 0; kind < FIRMWARE_KINDS; kind++)
-			poll_firmware(&firmware_files[place][kind], now);
+			poll_firmware(&firmware_files[slot][kind], now);
 }
 
 static void on_error(void *arg, virErrorPtr error)
@@ -134,22 +136,22 @@ static void on_error(void *arg, virErrorPtr error)
 }
 
 /* libvirtd looks for hooks only when it starts. Without ours any "virsh start" would go through. */
-static bool calls_hook(virConnectPtr libvirt, char *trouble)
+static bool verify_hook(virConnectPtr libvirt, char *error)
 {
 	const unsigned int flags = VIR_DOMAIN_START_PAUSED | VIR_DOMAIN_START_AUTODESTROY;
 	virDomainPtr domain = virDomainCreateXML(libvirt, PROBE, flags);
 
-	*trouble = '\0';
+	*error = '\0';
 	if (!domain)
-		return strstr(virGetLastErrorMessage(), HOOK_PROBE_ANSWER) || virt_fail(trouble);
+		return strstr(virGetLastErrorMessage(), HOOK_PROBE_ANSWER) || set_virt_error(error);
 	virDomainDestroy(domain);
 	virDomainFree(domain);
-	return fail(trouble,
-		    "libvirt does not call /etc/libvirt/hooks/qemu.d/vcs: systemctl restart libvirtd");
+	return set_error(error,
+			 "libvirt does not call /etc/libvirt/hooks/qemu.d/vcs: systemctl restart libvirtd");
 }
 
 /* Until the connection is lost. */
-static void follow(virConnectPtr libvirt, char *trouble)
+static void monitor_connection(virConnectPtr libvirt, char *error)
 {
 	int id = virConnectDomainEventRegisterAny(libvirt, NULL, VIR_DOMAIN_EVENT_ID_LIFECYCLE,
 						  VIR_DOMAIN_EVENT_CALLBACK(on_lifecycle), NULL,
@@ -157,57 +159,57 @@ static void follow(virConnectPtr libvirt, char *trouble)
 	uint64_t probe_ms = 0;
 
 	if (id < 0 || virConnectSetKeepAlive(libvirt, 5, 5) < 0) {
-		virt_fail(trouble);
+		set_virt_error(error);
 		return;
 	}
-	if (inotify_add_watch(definitions, VIRT_FOLDER, IN_MOVED_TO) < 0) {
-		fail(trouble, VIRT_FOLDER ": %m");
+	if (inotify_add_watch(inotify_fd, VIRT_CONFIG_DIR, IN_MOVED_TO) < 0) {
+		set_error(error, VIRT_CONFIG_DIR ": %m");
 		return;
 	}
-	state_watch = inotify_add_watch(definitions, VIRT_STATE, IN_MOVED_TO);
+	state_watch = inotify_add_watch(inotify_fd, VIRT_STATE_DIR, IN_MOVED_TO);
 	if (state_watch < 0) {
-		fail(trouble, VIRT_STATE ": %m");
+		set_error(error, VIRT_STATE_DIR ": %m");
 		return;
 	}
 	while (virConnectIsAlive(libvirt) == 1) {
 		if (now_ms() >= probe_ms) {
-			probe_ms = calls_hook(libvirt, trouble) ? UINT64_MAX : now_ms() + PROBE_MS;
-			tell(NEWS_LIBVIRT, trouble);
+			probe_ms = verify_hook(libvirt, error) ? UINT64_MAX : now_ms() + PROBE_MS;
+			post_event(EVENT_LIBVIRT_STATUS, error);
 		}
 		virEventRunDefaultImpl();
 	}
 	virConnectDomainEventDeregisterAny(libvirt, id);
-	fail(trouble, "libvirtd has ended, or does not answer");
+	set_error(error, "libvirtd has ended, or does not answer");
 }
 
-static void *watch(void *arg)
+static void *event_thread_main(void *arg)
 {
-	char trouble[TEXT_SIZE];
+	char error[TEXT_SIZE];
 	virConnectPtr libvirt;
 
 	for (;; usleep(TICK_MS * 1000)) {
 		libvirt = virConnectOpen(VIRT_URI);
 		if (libvirt) {
-			follow(libvirt, trouble);
+			monitor_connection(libvirt, error);
 			virConnectClose(libvirt);
 		} else {
-			virt_fail(trouble);
+			set_virt_error(error);
 		}
-		tell(NEWS_LIBVIRT, trouble);
+		post_event(EVENT_LIBVIRT_STATUS, error);
 		/* It frees the connections that are closed. */
 		virEventRunDefaultImpl();
 	}
 	return arg;
 }
 
-bool watch_start(void)
+bool events_start(void)
 {
 	xmlInitParser();
 	virSetErrorFunc(NULL, on_error);
-	definitions = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
-	return definitions >= 0 && !virInitialize() && !virEventRegisterDefaultImpl() &&
+	inotify_fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
+	return inotify_fd >= 0 && !virInitialize() && !virEventRegisterDefaultImpl() &&
 	       virEventAddTimeout(FIRMWARE_POLL_MS, on_tick, NULL, NULL) >= 0 &&
-	       virEventAddHandle(definitions, VIR_EVENT_HANDLE_READABLE, on_definition, NULL,
+	       virEventAddHandle(inotify_fd, VIR_EVENT_HANDLE_READABLE, on_definition, NULL,
 				 NULL) >= 0 &&
-	       threads_start(watch, NULL);
+	       threads_start(event_thread_main, NULL);
 }

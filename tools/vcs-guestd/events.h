@@ -8,8 +8,9 @@
 #include "filesystems.h"
 
 /* Before any other use of libvirt. */
-bool watch_start(void);
-/* Reports changes to the firmware state of the guest in this @place of the table. Any thread. */
-void watch_firmware(const struct shared *shared, uint32_t place, const char *name, const char *xml);
+bool events_start(void);
+/* Reports changes to the firmware state of the guest in this @slot of the table. Any thread. */
+void events_watch_firmware(const struct shared_mounts *shared, uint32_t slot, const char *name,
+			   const char *xml);
 
 #endif

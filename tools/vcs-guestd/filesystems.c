@@ -18,30 +18,30 @@
 #define PROBE_SIZE	4096
 
 struct mount_scan {
-	struct shared *shared;
-	glob_t folders;		/* of the cluster's filesystems in sysfs */
+	struct shared_mounts *shared;
+	glob_t dirs;		/* of the cluster's filesystems in sysfs */
 };
 
-static bool has_line(const char *folder, const char *name, const char *wanted)
+static bool attribute_equals(const char *dir, const char *name, const char *value)
 {
 	char line[64];
 
-	return file_read_line(line, sizeof(line), "%s/%s", folder, name) && !strcmp(line, wanted);
+	return file_read_line(line, sizeof(line), "%s/%s", dir, name) && !strcmp(line, value);
 }
 
-static const char *sysfs_directory(const glob_t *folders, dev_t dev)
+static const char *sysfs_directory(const glob_t *dirs, dev_t dev)
 {
 	char id[32];
 	size_t i;
 
 	snprintf(id, sizeof(id), "%u:%u", major(dev), minor(dev));
-	for (i = 0; i < folders->gl_pathc; i++)
-		if (has_line(folders->gl_pathv[i], "id", id))
-			return folders->gl_pathv[i];
+	for (i = 0; i < dirs->gl_pathc; i++)
+		if (attribute_equals(dirs->gl_pathv[i], "id", id))
+			return dirs->gl_pathv[i];
 	return NULL;
 }
 
-static const char *root_of(const struct shared *shared, dev_t dev)
+static const char *root_of_device(const struct shared_mounts *shared, dev_t dev)
 {
 	size_t i;
 
@@ -54,15 +54,15 @@ static const char *root_of(const struct shared *shared, dev_t dev)
 static bool add_mount(const struct gfs2_mount *mount, void *arg)
 {
 	struct mount_scan *scan = arg;
-	struct shared *shared = scan->shared;
+	struct shared_mounts *shared = scan->shared;
 	struct filesystem *all;
 	const char *sysfs;
 
-	if (mount->subtree || root_of(shared, mount->dev))
+	if (mount->subtree || root_of_device(shared, mount->dev))
 		return false;
-	sysfs = sysfs_directory(&scan->folders, mount->dev);
+	sysfs = sysfs_directory(&scan->dirs, mount->dev);
 	/* A GFS2 that is mounted with lock_nolock belongs to one machine. */
-	if (!sysfs || !has_line(sysfs, "lock_module/proto_name", "lock_dlm"))
+	if (!sysfs || !attribute_equals(sysfs, "lock_module/proto_name", "lock_dlm"))
 		return false;
 	all = reallocarray(shared->all, shared->nr + 1, sizeof(*all));
 	if (!all)
@@ -70,26 +70,26 @@ static bool add_mount(const struct gfs2_mount *mount, void *arg)
 	shared->all = all;
 	all[shared->nr] = (struct filesystem){
 		.dev = mount->dev, .root = strdup(mount->path),
-		.withdrawn = has_line(sysfs, "withdraw", "1"),
+		.withdrawn = attribute_equals(sysfs, "withdraw", "1"),
 	};
 	if (all[shared->nr].root)
 		all[shared->nr++].device = strdup(mount->device);
 	return false;
 }
 
-void shared_list(struct shared *shared, const char *cluster)
+void shared_list(struct shared_mounts *shared, const char *cluster)
 {
 	struct mount_scan scan = { .shared = shared };
 	char pattern[PATH_MAX];
 
-	*shared = (struct shared){ 0 };
+	*shared = (struct shared_mounts){ 0 };
 	snprintf(pattern, sizeof(pattern), "/sys/fs/gfs2/%s:*", cluster);
-	glob(pattern, 0, NULL, &scan.folders);
+	glob(pattern, 0, NULL, &scan.dirs);
 	gfs2_mounts_find(add_mount, &scan);
-	globfree(&scan.folders);
+	globfree(&scan.dirs);
 }
 
-void shared_free(struct shared *shared)
+void shared_free(struct shared_mounts *shared)
 {
 	while (shared->nr) {
 		free(shared->all[--shared->nr].root);
@@ -98,20 +98,20 @@ void shared_free(struct shared *shared)
 	free(shared->all);
 }
 
-const char *shared_root_of(const struct shared *shared, const char *path)
+const char *shared_root_of(const struct shared_mounts *shared, const char *path)
 {
-	char folder[PATH_MAX], *slash;
+	char dir[PATH_MAX], *slash;
 	struct stat status;
 
 	if (!stat(path, &status))
-		return root_of(shared, status.st_dev);
+		return root_of_device(shared, status.st_dev);
 	/* libvirt makes the variables of UEFI at the first start. */
-	snprintf(folder, sizeof(folder), "%s", path);
-	slash = strrchr(folder, '/');
+	snprintf(dir, sizeof(dir), "%s", path);
+	slash = strrchr(dir, '/');
 	if (!slash)
 		return NULL;
 	slash[1] = '\0';
-	return stat(folder, &status) ? NULL : root_of(shared, status.st_dev);
+	return stat(dir, &status) ? NULL : root_of_device(shared, status.st_dev);
 }
 
 /* GFS2 withdraws only when it fails to write metadata, which a guest may never cause. */
@@ -128,25 +128,25 @@ static bool device_is_unreadable(const char *device)
 	return unreadable;
 }
 
-bool shared_probe(struct shared *shared, char *trouble)
+bool shared_probe(struct shared_mounts *shared, char *error)
 {
 	bool healthy = true;
 
 	for (struct filesystem *fs = shared->all; fs < shared->all + shared->nr; fs++) {
 		fs->unreadable = !fs->withdrawn && device_is_unreadable(fs->device);
 		if (fs->withdrawn)
-			healthy = fail(trouble,
-				       "its GFS2 on %s has withdrawn: check its storage, and reboot it",
-				       fs->root);
+			healthy = set_error(error,
+					    "its GFS2 on %s has withdrawn: check its storage, and reboot it",
+					    fs->root);
 		else if (fs->unreadable)
-			healthy = fail(trouble,
-				       "it cannot read %s, the device of %s: check its storage paths",
-				       fs->device, fs->root);
+			healthy = set_error(error,
+					    "it cannot read %s, the device of %s: check its storage paths",
+					    fs->device, fs->root);
 	}
 	return healthy;
 }
 
-bool shared_path_is_lost(const struct shared *shared, const char *path)
+bool shared_path_is_lost(const struct shared_mounts *shared, const char *path)
 {
 	struct stat status;
 	int error = stat(path, &status) ? errno : 0;

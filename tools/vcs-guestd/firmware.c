@@ -45,7 +45,7 @@ static char *tpm_path(xmlDoc *doc)
 			  "concat('" SWTPM_DIRECTORY "/', /domain/uuid, '/tpm2/tpm2-00.permall')");
 }
 
-bool firmware_path(const struct shared *shared, const char *xml, enum firmware_kind kind,
+bool firmware_path(const struct shared_mounts *shared, const char *xml, enum firmware_kind kind,
 		   char *path)
 {
 	xmlDoc *doc = xml_parse(xml);
@@ -57,15 +57,15 @@ bool firmware_path(const struct shared *shared, const char *xml, enum firmware_k
 	return *path && !shared_root_of(shared, path);
 }
 
-bool firmware_check(const struct shared *shared, const char *xml, char *trouble)
+bool firmware_check(const struct shared_mounts *shared, const char *xml, char *error)
 {
 	char path[PATH_MAX];
 
 	for (enum firmware_kind kind = 0; kind < FIRMWARE_KINDS; kind++)
 		if (!firmware_path(shared, xml, kind, path) && *path)
-			return fail(trouble,
-				    "%s is on GFS2, where a host failure loses unsynced firmware state: move it to local storage, from which vcs-guestd copies it",
-				    path);
+			return set_error(error,
+					 "%s is on GFS2, where a host failure loses unsynced firmware state: move it to local storage, from which vcs-guestd copies it",
+					 path);
 	return true;
 }
 
@@ -78,7 +78,7 @@ static void sync_local(const char *local)
 	file_sync(dirname(strcpy(directory, local)));
 }
 
-static bool save_file(const char *local, const char *copy, const struct guest *guest, char *trouble)
+static bool save_file(const char *local, const char *copy, const struct guest *guest, char *error)
 {
 	struct stat status;
 	char *data = store_load(local, &status);
@@ -86,24 +86,24 @@ static bool save_file(const char *local, const char *copy, const struct guest *g
 
 	/* It does not exist before the first start. */
 	if (!data)
-		return errno == ENOENT || fail(trouble, "%s: %m", local);
-	if (status.st_size && !store_has(copy, data, status.st_size)) {
+		return errno == ENOENT || set_error(error, "%s: %m", local);
+	if (status.st_size && !store_file_equals(copy, data, status.st_size)) {
 		sync_local(local);
-		saved = store_replace(copy, data, status.st_size, guest, trouble);
+		saved = store_replace(copy, data, status.st_size, guest, error);
 	}
 	free(data);
 	return saved;
 }
 
-bool firmware_save(const struct shared *shared, const char *directory, const struct guest *guest,
-		   const char *xml, char *trouble)
+bool firmware_save(const struct shared_mounts *shared, const char *directory,
+		   const struct guest *guest, const char *xml, char *error)
 {
 	char local[PATH_MAX], copy[PATH_MAX];
 
 	for (enum firmware_kind kind = 0; kind < FIRMWARE_KINDS; kind++) {
 		snprintf(copy, sizeof(copy), "%s/%s.%s", directory, guest->uuid, suffixes[kind]);
 		if (firmware_path(shared, xml, kind, local) &&
-		    !save_file(local, copy, guest, trouble))
+		    !save_file(local, copy, guest, error))
 			return false;
 	}
 	return true;
@@ -144,9 +144,9 @@ static bool write_local(const char *local, const char *data, size_t len)
 	return written;
 }
 
-bool firmware_restore(const struct shared *shared, const char *directory,
+bool firmware_restore(const struct shared_mounts *shared, const char *directory,
 		      const struct guest *guest, const char *xml, enum firmware_kind kind,
-		      bool overwrite, char *trouble)
+		      bool overwrite, char *error)
 {
 	char local[PATH_MAX], copy[PATH_MAX], *data;
 	struct stat status;
@@ -158,9 +158,9 @@ bool firmware_restore(const struct shared *shared, const char *directory,
 	snprintf(copy, sizeof(copy), "%s/%s.%s", directory, guest->uuid, suffixes[kind]);
 	data = store_load(copy, &status);
 	if (!data)
-		return errno == ENOENT || fail(trouble, "%s: %m", copy);
+		return errno == ENOENT || set_error(error, "%s: %m", copy);
 	restored = write_local(local, data, status.st_size) ||
-		   fail(trouble, "%s cannot be written: %m", local);
+		   set_error(error, "%s cannot be written: %m", local);
 	free(data);
 	return restored;
 }

@@ -17,16 +17,16 @@
 enum firmware_kind { FIRMWARE_NVRAM, FIRMWARE_TPM, FIRMWARE_KINDS };
 
 /* Sets @path to the local file. Returns false if there is no such state, or it is on GFS2. */
-bool firmware_path(const struct shared *shared, const char *xml, enum firmware_kind kind,
+bool firmware_path(const struct shared_mounts *shared, const char *xml, enum firmware_kind kind,
 		   char *path);
 /* Fails if one of the files is on GFS2. */
-bool firmware_check(const struct shared *shared, const char *xml, char *trouble);
+bool firmware_check(const struct shared_mounts *shared, const char *xml, char *error);
 /* Updates the copies in @directory. Sets errno on failure. */
-bool firmware_save(const struct shared *shared, const char *directory, const struct guest *guest,
-		   const char *xml, char *trouble);
+bool firmware_save(const struct shared_mounts *shared, const char *directory,
+		   const struct guest *guest, const char *xml, char *error);
 /* Restores a local file from its copy; without @overwrite, only if it is missing or empty. */
-bool firmware_restore(const struct shared *shared, const char *directory,
+bool firmware_restore(const struct shared_mounts *shared, const char *directory,
 		      const struct guest *guest, const char *xml, enum firmware_kind kind,
-		      bool overwrite, char *trouble);
+		      bool overwrite, char *error);
 
 #endif

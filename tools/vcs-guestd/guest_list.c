@@ -3,11 +3,11 @@
 #include <string.h>
 #include "guest_list.h"
 
-_Static_assert(sizeof(struct word) <= VCS_GROUP_MESSAGE_MAX, "a word is one message");
+_Static_assert(sizeof(struct guest_msg) <= VCS_GROUP_MESSAGE_MAX, "a word is one message");
 
-#define IS_TEXT(field)	memchr(field, 0, sizeof(field))
+#define IS_TERMINATED(field)	memchr(field, 0, sizeof(field))
 
-bool name_is_valid(const char *name)
+bool guest_name_is_valid(const char *name)
 {
 	size_t i;
 
@@ -17,303 +17,313 @@ bool name_is_valid(const char *name)
 	return i && i < NAME_SIZE && *name != '.';
 }
 
-bool word_is_valid(const struct word *word)
+bool guest_msg_is_valid(const struct guest_msg *msg)
 {
-	const struct guest *guest = &word->guest;
+	const struct guest *guest = &msg->guest;
 
-	if (word->magic != WORD_MAGIC || word->kind >= WORD_KINDS)
+	if (msg->magic != GMSG_MAGIC || msg->kind >= GMSG_KINDS)
 		return false;
-	if (word->kind == WORD_END)
+	if (msg->kind == GMSG_SYNC_END)
 		return true;
-	if (word->kind == WORD_HOST || word->kind == WORD_ROOM)
-		return word->number < HOSTS_MAX && IS_TEXT(word->host.closed);
-	if (word->kind == WORD_GUEST && word->number >= GUESTS_MAX)
+	if (msg->kind == GMSG_SYNC_HOST || msg->kind == GMSG_HOST_STATUS)
+		return msg->number < HOSTS_MAX && IS_TERMINATED(msg->host.unavailable);
+	if (msg->kind == GMSG_SYNC_GUEST && msg->number >= GUESTS_MAX)
 		return false;
-	return name_is_valid(guest->name) && IS_TEXT(guest->uuid) && IS_TEXT(guest->trouble) &&
-	       guest->state < GUEST_STATES && guest->why < WHYS;
+	return guest_name_is_valid(guest->name) && IS_TERMINATED(guest->uuid) &&
+	       IS_TERMINATED(guest->error) && guest->state < GUEST_STATES &&
+	       guest->reason < MOVE_REASONS;
 }
 
-struct guest *table_guest(const struct table *table, const char *name)
+struct guest *guest_lookup(const struct guest_list *list, const char *name)
 {
 	const struct guest *guest;
 
-	for_each_guest(guest, table)
+	for_each_guest(guest, list)
 		if (!strcmp(guest->name, name))
 			return (struct guest *)guest;
 	return NULL;
 }
 
-struct host *table_host(const struct table *table, uint32_t nodeid)
+struct host *host_lookup(const struct guest_list *list, uint32_t nodeid)
 {
 	const struct host *host;
 
-	for_each_host(host, table)
+	for_each_host(host, list)
 		if (host->nodeid == nodeid)
 			return (struct host *)host;
 	return NULL;
 }
 
-uint64_t table_bit(const struct table *table, uint32_t nodeid)
+uint64_t host_bit(const struct guest_list *list, uint32_t nodeid)
 {
-	const struct host *host = table_host(table, nodeid);
+	const struct host *host = host_lookup(list, nodeid);
 
-	return host ? 1ULL << (host - table->hosts) : 0;
+	return host ? 1ULL << (host - list->hosts) : 0;
 }
 
 bool guest_should_run(const struct guest *guest)
 {
-	return guest->wanted && guest->crashes <= RESTARTS_MAX && !guest->removed;
+	return guest->want_running && guest->crashes <= RESTARTS_MAX && !guest->removed;
 }
 
 bool guest_may_start(const struct guest *guest, uint32_t nodeid)
 {
 	return guest->host == nodeid && guest->state >= GUEST_STOPPED &&
-	       !guest->other && !guest->unsure;
+	       !guest->peer && !guest->unchecked;
 }
 
-bool guest_may_come(const struct guest *guest, uint32_t nodeid)
+bool guest_may_claim(const struct guest *guest, uint32_t nodeid)
 {
-	if (guest->other == nodeid || guest->host == nodeid)
+	if (guest->peer == nodeid || guest->host == nodeid)
 		return true;
-	/* A migration would end GUEST_STOPS, and the shutdown would then look deliberate. */
-	return !guest->other && guest->state != GUEST_STOPS;
+	/* A migration would end GUEST_STOPPING, and the shutdown would then look deliberate. */
+	return !guest->peer && guest->state != GUEST_STOPPING;
 }
 
-static void guest_set(struct guest *guest, uint32_t host, enum guest_state state, uint64_t time)
+static void guest_set_state(struct guest *guest, uint32_t host, enum guest_state state,
+			    uint64_t time)
 {
 	/* It runs on through these. */
-	if (host != guest->host || state < GUEST_RUNS || guest->state < GUEST_RUNS)
+	if (host != guest->host || state < GUEST_RUNNING || guest->state < GUEST_RUNNING)
 		guest->since = time;
 	if (state >= GUEST_STOPPED)
-		guest->keeper = host;
+		guest->last_host = host;
 	guest->host = host;
 	guest->state = state;
-	guest->turn++;
+	guest->seq++;
 }
 
 /* Its host has no QEMU any longer. The other host may have one. */
-static void pass_on(struct guest *guest, enum guest_why why, uint64_t time)
+static void guest_hand_over(struct guest *guest, enum move_reason reason, uint64_t time)
 {
-	guest->why = why;
+	guest->reason = reason;
 	guest->from = guest->host;
-	guest->placed = !!guest->other;
-	guest_set(guest, guest->other, guest->other ? GUEST_ARRIVES : GUEST_WAITS, time);
-	guest->other = 0;
+	guest->reserved = !!guest->peer;
+	guest_set_state(guest, guest->peer, guest->peer ? GUEST_INCOMING : GUEST_UNASSIGNED, time);
+	guest->peer = 0;
 }
 
-static void drop(struct guest *guest, uint32_t nodeid, uint64_t bit)
+static void guest_release(struct guest *guest, uint32_t nodeid, uint64_t bit)
 {
-	guest->unsure &= ~bit;
-	if (guest->other == nodeid) {
-		guest->other = 0;
-		guest->turn++;
+	guest->unchecked &= ~bit;
+	if (guest->peer == nodeid) {
+		guest->peer = 0;
+		guest->seq++;
 	}
 }
 
-static bool found(struct table *table, const struct word *word)
+static bool apply_discovered(struct guest_list *list, const struct guest_msg *msg)
 {
-	struct guest *guest = table->guests;
+	struct guest *guest = list->guests;
 	const struct host *host;
 
 	/* The file may be that of a guest that has been removed since. */
-	if (word->number != table->removals || table_guest(table, word->guest.name))
+	if (msg->number != list->removals || guest_lookup(list, msg->guest.name))
 		return false;
-	while (guest < table->guests + table->nr_guests && *guest->name)
+	while (guest < list->guests + list->nr_guests && *guest->name)
 		guest++;
-	if (guest == table->guests + GUESTS_MAX)
+	if (guest == list->guests + GUESTS_MAX)
 		return false;
-	if (guest == table->guests + table->nr_guests)
-		table->nr_guests++;
+	if (guest == list->guests + list->nr_guests)
+		list->nr_guests++;
 	*guest = (struct guest){
-		.since = word->time,
-		.from = word->guest.host,
-		.prefer = word->guest.prefer,
-		.memory_mib = word->guest.memory_mib,
-		.wanted = !!word->guest.wanted,
+		.since = msg->time,
+		.from = msg->guest.host,
+		.prefer = msg->guest.prefer,
+		.memory_mib = msg->guest.memory_mib,
+		.want_running = !!msg->guest.want_running,
 	};
-	strcpy(guest->name, word->guest.name);
-	strcpy(guest->uuid, word->guest.uuid);
+	strcpy(guest->name, msg->guest.name);
+	strcpy(guest->uuid, msg->guest.uuid);
 	/* It may run anywhere: all daemons may have restarted at once. */
-	for_each_host(host, table)
-		guest->unsure |= 1ULL << (host - table->hosts);
+	for_each_host(host, list)
+		guest->unchecked |= 1ULL << (host - list->hosts);
 	return true;
 }
 
 /* Its memory may have changed, and it tries again what it has refused. */
-static void room(struct table *table, struct host *host, const struct word *word)
+static void apply_host_status(struct guest_list *list, struct host *host,
+			      const struct guest_msg *msg)
 {
 	struct guest *guest;
 
-	host->room_mib = word->host.room_mib;
-	host->drains = !!word->host.drains;
-	host->storage_failed = !!word->host.storage_failed;
-	strcpy(host->closed, word->host.closed);
-	for_each_guest(guest, table)
+	host->capacity_mib = msg->host.capacity_mib;
+	host->draining = !!msg->host.draining;
+	host->storage_failed = !!msg->host.storage_failed;
+	strcpy(host->unavailable, msg->host.unavailable);
+	for_each_guest(guest, list)
 		if (!guest->host || guest->host == host->nodeid)
-			guest->refused &= ~table_bit(table, host->nodeid);
+			guest->failed_on &= ~host_bit(list, host->nodeid);
 }
 
-static bool starts(struct guest *guest, uint32_t nodeid, uint64_t time)
+static bool apply_start(struct guest *guest, uint32_t nodeid, uint64_t time)
 {
 	if (!guest_may_start(guest, nodeid))
 		return false;
 	/* The daemon has given it up, so a person starts it. */
 	if (guest->crashes > RESTARTS_MAX)
 		guest->crashes = 0;
-	guest->placed = true;
+	guest->reserved = true;
 	/*
 	 * After a migration whose peer is gone, this may be the same guest
 	 * migrating back. libvirt may then have no persistent definition.
 	 */
-	guest_set(guest, nodeid, guest->state == GUEST_MOVES ? GUEST_ARRIVES : GUEST_RUNS, time);
+	guest_set_state(guest, nodeid,
+			guest->state == GUEST_MIGRATING ? GUEST_INCOMING : GUEST_RUNNING, time);
 	return true;
 }
 
-static bool has(struct guest *guest, uint32_t nodeid, uint64_t bit, uint64_t time)
+static bool apply_claim(struct guest *guest, uint32_t nodeid, uint64_t bit, uint64_t time)
 {
-	if (!guest_may_come(guest, nodeid))
+	if (!guest_may_claim(guest, nodeid))
 		return false;
-	guest->unsure &= ~bit;
+	guest->unchecked &= ~bit;
 	if (!guest->host || guest->host == nodeid) {
-		guest->placed = true;
-		guest_set(guest, nodeid, GUEST_ARRIVES, time);
+		guest->reserved = true;
+		guest_set_state(guest, nodeid, GUEST_INCOMING, time);
 		return true;
 	}
-	guest->other = nodeid;
-	guest->turn++;
-	if (guest->state >= GUEST_RUNS)
-		guest->state = GUEST_MOVES;
+	guest->peer = nodeid;
+	guest->seq++;
+	if (guest->state >= GUEST_RUNNING)
+		guest->state = GUEST_MIGRATING;
 	return true;
 }
 
-static void ended(struct guest *guest, enum sight sight, uint64_t time)
+static void apply_exited(struct guest *guest, enum domain_state exit_state, uint64_t time)
 {
-	enum guest_state state = guest->state;
+	enum guest_state old_state = guest->state;
 
-	if (sight == SIGHT_SHUT_DOWN && state != GUEST_STOPS)
-		guest->wanted = false;
-	if (guest->other) {
-		pass_on(guest, WHY_MIGRATED, time);
+	if (exit_state == DOMAIN_SHUT_DOWN && old_state != GUEST_STOPPING)
+		guest->want_running = false;
+	if (guest->peer) {
+		guest_hand_over(guest, MOVE_MIGRATED, time);
 		return;
 	}
-	if (sight == SIGHT_CRASHED && state != GUEST_STOPS)
+	if (exit_state == DOMAIN_CRASHED && old_state != GUEST_STOPPING)
 		guest->crashes = time - guest->since < HEALTHY_S ? guest->crashes + 1 : 1;
 	/* No member has asked for it, so it runs outside the cluster. */
-	if (sight == SIGHT_MIGRATED && state != GUEST_MOVES)
-		guest->wanted = false;
+	if (exit_state == DOMAIN_MIGRATED && old_state != GUEST_MIGRATING)
+		guest->want_running = false;
 	/* Somebody has undefined it. A migration may do that, too. */
-	if (sight == SIGHT_ABSENT && (state == GUEST_STOPPED || state == GUEST_RUNS))
+	if (exit_state == DOMAIN_ABSENT &&
+	    (old_state == GUEST_STOPPED || old_state == GUEST_RUNNING))
 		guest->removed = true;
-	guest_set(guest, guest->host,
-		  sight == SIGHT_ABSENT || state < GUEST_STOPPED ? GUEST_GIVEN : GUEST_STOPPED,
-		  time);
+	guest_set_state(guest, guest->host,
+			exit_state == DOMAIN_ABSENT || old_state < GUEST_STOPPED ? GUEST_ASSIGNED :
+										   GUEST_STOPPED,
+			time);
 }
 
-static void of_its_host(struct table *table, struct guest *guest, const struct word *word)
+static void apply_host_report(struct guest_list *list, struct guest *guest,
+			      const struct guest_msg *msg)
 {
 	uint32_t host = guest->host;
 
-	switch (word->kind) {
-	case WORD_TAKEN:
-		guest_set(guest, host, GUEST_STOPPED, word->time);
+	switch (msg->kind) {
+	case GMSG_DEFINED:
+		guest_set_state(guest, host, GUEST_STOPPED, msg->time);
 		break;
-	case WORD_RUNS:
-		guest->wanted = true;
-		guest->placed = true;
+	case GMSG_RUNNING:
+		guest->want_running = true;
+		guest->reserved = true;
 		if (guest->crashes > RESTARTS_MAX)
 			guest->crashes = 0;
-		guest_set(guest, host, guest->other ? GUEST_MOVES : GUEST_RUNS, word->time);
+		guest_set_state(guest, host, guest->peer ? GUEST_MIGRATING : GUEST_RUNNING,
+				msg->time);
 		break;
-	case WORD_SEEN:
-		guest->memory_mib = word->guest.memory_mib;
+	case GMSG_UPDATE:
+		guest->memory_mib = msg->guest.memory_mib;
 		/* The others may have refused its old file. */
-		if (guest->unsaved && !word->guest.unsaved)
-			guest->refused = 0;
-		guest->unsaved = word->guest.unsaved;
-		strcpy(guest->trouble, word->guest.trouble);
+		if (guest->unsaved && !msg->guest.unsaved)
+			guest->failed_on = 0;
+		guest->unsaved = msg->guest.unsaved;
+		strcpy(guest->error, msg->guest.error);
 		break;
-	case WORD_STOPS:
-		guest_set(guest, host, GUEST_STOPS, word->time);
+	case GMSG_STOPPING:
+		guest_set_state(guest, host, GUEST_STOPPING, msg->time);
 		break;
-	case WORD_ENDED:
-		ended(guest, word->number, word->time);
+	case GMSG_EXITED:
+		apply_exited(guest, msg->number, msg->time);
 		break;
-	case WORD_REFUSE:
-		guest->refused |= table_bit(table, host);
-		strcpy(guest->trouble, word->guest.trouble);
-		guest_set(guest, host, guest->state < GUEST_STOPPED ? GUEST_GIVEN : GUEST_STOPPED,
-			  word->time);
+	case GMSG_FAILED:
+		guest->failed_on |= host_bit(list, host);
+		strcpy(guest->error, msg->guest.error);
+		guest_set_state(guest, host,
+				guest->state < GUEST_STOPPED ? GUEST_ASSIGNED : GUEST_STOPPED,
+				msg->time);
 		break;
-	case WORD_FORGET:
+	case GMSG_ERASED:
 		memset(guest, 0, sizeof(*guest));
-		table->removals++;
+		list->removals++;
 		break;
 	}
 }
 
-bool table_apply(struct table *table, uint32_t nodeid, const struct word *word)
+bool guest_list_apply(struct guest_list *list, uint32_t nodeid, const struct guest_msg *msg)
 {
-	uint64_t bit = table_bit(table, nodeid);
+	uint64_t bit = host_bit(list, nodeid);
 	struct guest *guest;
 
 	if (!bit)
 		return false;
-	if (word->kind == WORD_ROOM) {
-		room(table, table_host(table, nodeid), word);
+	if (msg->kind == GMSG_HOST_STATUS) {
+		apply_host_status(list, host_lookup(list, nodeid), msg);
 		return true;
 	}
-	if (word->kind == WORD_FOUND)
-		return found(table, word);
-	guest = table_guest(table, word->guest.name);
+	if (msg->kind == GMSG_DISCOVERED)
+		return apply_discovered(list, msg);
+	guest = guest_lookup(list, msg->guest.name);
 	if (!guest)
 		return false;
-	switch (word->kind) {
-	case WORD_PREFER:
-		guest->prefer = word->guest.prefer;
+	switch (msg->kind) {
+	case GMSG_PREFER:
+		guest->prefer = msg->guest.prefer;
 		return true;
-	case WORD_REMOVE:
+	case GMSG_REMOVE:
 		guest->removed = true;
 		return true;
-	case WORD_STARTS:
-		return starts(guest, nodeid, word->time);
-	case WORD_HAS:
-		return has(guest, nodeid, bit, word->time);
+	case GMSG_START:
+		return apply_start(guest, nodeid, msg->time);
+	case GMSG_CLAIM:
+		return apply_claim(guest, nodeid, bit, msg->time);
 	}
-	if (word->guest.turn != guest->turn)
+	if (msg->guest.seq != guest->seq)
 		return false;
-	if (word->kind == WORD_GONE)
-		drop(guest, nodeid, bit);
+	if (msg->kind == GMSG_RELEASE)
+		guest_release(guest, nodeid, bit);
 	else if (guest->host == nodeid)
-		of_its_host(table, guest, word);
+		apply_host_report(list, guest, msg);
 	return true;
 }
 
-void table_depart(struct table *table, uint32_t nodeid, enum guest_why why, uint64_t time)
+void guest_list_remove_host(struct guest_list *list, uint32_t nodeid, enum move_reason reason,
+			    uint64_t time)
 {
-	struct host *host = table_host(table, nodeid);
+	struct host *host = host_lookup(list, nodeid);
 	struct guest *guest;
 
 	if (!host)
 		return;
-	for_each_guest(guest, table) {
-		drop(guest, nodeid, table_bit(table, nodeid));
+	for_each_guest(guest, list) {
+		guest_release(guest, nodeid, host_bit(list, nodeid));
 		/* The cause of a refusal may have gone with that host. */
-		guest->refused = 0;
+		guest->failed_on = 0;
 		if (guest->host == nodeid)
-			pass_on(guest, why, time);
+			guest_hand_over(guest, reason, time);
 	}
 	memset(host, 0, sizeof(*host));
 }
 
-void table_admit(struct table *table, uint32_t nodeid)
+void guest_list_add_host(struct guest_list *list, uint32_t nodeid)
 {
-	struct host *host = table->hosts;
+	struct host *host = list->hosts;
 
-	if (table_host(table, nodeid))
+	if (host_lookup(list, nodeid))
 		return;
-	while (host < table->hosts + HOSTS_MAX - 1 && host->nodeid)
+	while (host < list->hosts + HOSTS_MAX - 1 && host->nodeid)
 		host++;
-	*host = (struct host){ .nodeid = nodeid, .closed = "its daemon has just begun" };
+	*host = (struct host){ .nodeid = nodeid, .unavailable = "its daemon has just begun" };
 }
 
 /*
@@ -321,216 +331,224 @@ void table_admit(struct table *table, uint32_t nodeid)
  * edit it there, and start it.
  */
 
-static void charge(const struct table *table, int64_t *free_mib, uint32_t nodeid, uint32_t mib)
+static void reserve_memory(const struct guest_list *list, int64_t *free_mib, uint32_t nodeid,
+			   uint32_t mib)
 {
-	const struct host *host = table_host(table, nodeid);
+	const struct host *host = host_lookup(list, nodeid);
 
 	if (host)
-		free_mib[host - table->hosts] -= mib;
+		free_mib[host - list->hosts] -= mib;
 }
 
-void place_free(const struct table *table, int64_t *free_mib)
+void hosts_free_memory(const struct guest_list *list, int64_t *free_mib)
 {
 	const struct guest *guest;
 	int i;
 
 	for (i = 0; i < HOSTS_MAX; i++)
-		free_mib[i] = table->hosts[i].room_mib;
-	for_each_guest(guest, table) {
-		if (guest->placed)
-			charge(table, free_mib, guest->host, guest->memory_mib);
-		if (guest->other)
-			charge(table, free_mib, guest->other, guest->memory_mib);
+		free_mib[i] = list->hosts[i].capacity_mib;
+	for_each_guest(guest, list) {
+		if (guest->reserved)
+			reserve_memory(list, free_mib, guest->host, guest->memory_mib);
+		if (guest->peer)
+			reserve_memory(list, free_mib, guest->peer, guest->memory_mib);
 	}
 }
 
 /* The preferred host; else the one that has it, or had it; else the one with most free memory. */
-static uint32_t pick(const struct table *table, const int64_t *free_mib, const struct guest *guest,
-		     uint64_t out, int64_t need_mib)
+static uint32_t pick_best_host(const struct guest_list *list, const int64_t *free_mib,
+			       const struct guest *guest, uint64_t excluded, int64_t need_mib)
 {
-	uint32_t last = guest->host ?: guest->why == WHY_FOUND ? guest->from : 0;
+	uint32_t last = guest->host ?: guest->reason == MOVE_DISCOVERED ? guest->from : 0;
 	int i, best = -1;
 
 	for (i = 0; i < HOSTS_MAX; i++) {
-		const struct host *host = &table->hosts[i];
+		const struct host *host = &list->hosts[i];
 
-		if (!host->nodeid || *host->closed || out >> i & 1 || free_mib[i] < need_mib)
+		if (!host->nodeid || *host->unavailable || excluded >> i & 1 ||
+		    free_mib[i] < need_mib)
 			continue;
 		if (host->nodeid == guest->prefer)
 			return host->nodeid;
 		if (best < 0 || host->nodeid == last ||
-		    (table->hosts[best].nodeid != last && free_mib[i] > free_mib[best]))
+		    (list->hosts[best].nodeid != last && free_mib[i] > free_mib[best]))
 			best = i;
 	}
-	return best < 0 ? 0 : table->hosts[best].nodeid;
+	return best < 0 ? 0 : list->hosts[best].nodeid;
 }
 
-uint32_t place_pick(const struct table *table, const struct guest *guest, uint64_t out)
+uint32_t guest_pick_host(const struct guest_list *list, const struct guest *guest,
+			 uint64_t excluded)
 {
 	int64_t free_mib[HOSTS_MAX];
 
-	place_free(table, free_mib);
-	return pick(table, free_mib, guest, out, guest->memory_mib);
+	hosts_free_memory(list, free_mib);
+	return pick_best_host(list, free_mib, guest, excluded, guest->memory_mib);
 }
 
 static bool has_no_qemu(const struct guest *guest)
 {
-	return !guest->unsure && !guest->other &&
-	       guest->state <= GUEST_STOPPED && guest->state != GUEST_ARRIVES;
+	return !guest->unchecked && !guest->peer &&
+	       guest->state <= GUEST_STOPPED && guest->state != GUEST_INCOMING;
 }
 
 /* Why it would leave its host. */
-static enum guest_why complaint(const struct table *table, const struct guest *guest)
+static enum move_reason reason_to_move(const struct guest_list *list, const struct guest *guest)
 {
-	const struct host *host = table_host(table, guest->host);
+	const struct host *host = host_lookup(list, guest->host);
 
-	if (host && *host->closed)
-		return host->drains ? WHY_DRAINED : WHY_CLOSED;
-	return guest->refused & table_bit(table, guest->host) ? WHY_REFUSED : WHY_FULL;
+	if (host && *host->unavailable)
+		return host->draining ? MOVE_DRAINED : MOVE_UNAVAILABLE;
+	return guest->failed_on & host_bit(list, guest->host) ? MOVE_START_FAILED : MOVE_NO_MEMORY;
 }
 
-static void give(struct table *table, struct guest *guest, uint32_t host, uint64_t time)
+static void guest_assign(struct guest_list *list, struct guest *guest, uint32_t host, uint64_t time)
 {
 	if (host == guest->host)
 		return;
 	if (guest->host) {
-		guest->why = complaint(table, guest);
+		guest->reason = reason_to_move(list, guest);
 		guest->from = guest->host;
 	}
-	guest_set(guest, host, host ? GUEST_GIVEN : GUEST_WAITS, time);
+	guest_set_state(guest, host, host ? GUEST_ASSIGNED : GUEST_UNASSIGNED, time);
 }
 
-static void find_room(struct table *table, int64_t *free_mib, struct guest *guest, uint64_t time)
+static void schedule_runnable(struct guest_list *list, int64_t *free_mib, struct guest *guest,
+			      uint64_t time)
 {
 	uint32_t host;
 
-	if (guest->placed || !has_no_qemu(guest) || !guest_should_run(guest))
+	if (guest->reserved || !has_no_qemu(guest) || !guest_should_run(guest))
 		return;
-	host = pick(table, free_mib, guest, guest->refused, guest->memory_mib);
+	host = pick_best_host(list, free_mib, guest, guest->failed_on, guest->memory_mib);
 	if (!host)
 		return;
-	give(table, guest, host, time);
-	guest->placed = true;
-	charge(table, free_mib, host, guest->memory_mib);
+	guest_assign(list, guest, host, time);
+	guest->reserved = true;
+	reserve_memory(list, free_mib, host, guest->memory_mib);
 }
 
-static void find_home(struct table *table, int64_t *free_mib, struct guest *guest, uint64_t time)
+static void schedule_idle(struct guest_list *list, int64_t *free_mib, struct guest *guest,
+			  uint64_t time)
 {
-	enum guest_why why = complaint(table, guest);
+	enum move_reason reason = reason_to_move(list, guest);
 	uint32_t host;
 
-	if (guest->host && why == WHY_FULL)
+	if (guest->host && reason == MOVE_NO_MEMORY)
 		return;
-	host = pick(table, free_mib, guest, guest->refused, INT64_MIN);
+	host = pick_best_host(list, free_mib, guest, guest->failed_on, INT64_MIN);
 	/* A defined guest that is not to start moves only for a drain. */
-	if (guest->state != GUEST_STOPPED || (host && why == WHY_DRAINED))
-		give(table, guest, host, time);
+	if (guest->state != GUEST_STOPPED || (host && reason == MOVE_DRAINED))
+		guest_assign(list, guest, host, time);
 }
 
-void place_all(struct table *table, uint64_t time)
+void schedule_guests(struct guest_list *list, uint64_t time)
 {
 	int64_t free_mib[HOSTS_MAX];
 	struct guest *guest;
 
-	for_each_guest(guest, table)
+	for_each_guest(guest, list)
 		if (has_no_qemu(guest) &&
-		    (!guest_should_run(guest) || complaint(table, guest) != WHY_FULL))
-			guest->placed = false;
-	place_free(table, free_mib);
+		    (!guest_should_run(guest) || reason_to_move(list, guest) != MOVE_NO_MEMORY))
+			guest->reserved = false;
+	hosts_free_memory(list, free_mib);
 	/* These go first, or others would take the room on the hosts that they prefer. */
-	for_each_guest(guest, table)
+	for_each_guest(guest, list)
 		if (guest->prefer)
-			find_room(table, free_mib, guest, time);
-	for_each_guest(guest, table)
-		find_room(table, free_mib, guest, time);
-	for_each_guest(guest, table)
+			schedule_runnable(list, free_mib, guest, time);
+	for_each_guest(guest, list)
+		schedule_runnable(list, free_mib, guest, time);
+	for_each_guest(guest, list)
 		if (has_no_qemu(guest))
-			find_home(table, free_mib, guest, time);
+			schedule_idle(list, free_mib, guest, time);
 }
 
 /* See round.h. Pure. */
 
-#define PLACES	(HOSTS_MAX + GUESTS_MAX)
+#define SLOTS	(HOSTS_MAX + GUESTS_MAX)
 
-static void note(struct nodeids *list, const struct vcs_group_member *members, size_t nr)
+static void copy_nodeids(struct nodeids *list, const struct vcs_group_member *members, size_t nr)
 {
 	for (list->nr = 0; list->nr < nr && list->nr < 2 * HOSTS_MAX; list->nr++)
 		list->ids[list->nr] = members[list->nr].nodeid;
 }
 
-void round_start(struct round *round, struct table *table, const struct vcs_group_change *change)
+void recovery_start(struct recovery *rec, struct guest_list *list,
+		    const struct vcs_group_change *change)
 {
-	const struct vcs_group_member *m, *teller = change->members;
+	const struct vcs_group_member *m, *sender = change->members;
 
-	*round = (struct round){ .number = change->recovery_seq, .place = PLACES };
+	*rec = (struct recovery){ .number = change->recovery_seq, .slot = SLOTS };
 	for (m = change->members; m < change->members + change->nr_members; m++) {
 		if (m->joined)
-			round->place = 0;
+			rec->slot = 0;
 		if (m->joined && m->nodeid == change->local)
-			round->listens = true;
-		if (!m->joined && (teller->joined || m->joined_seq < teller->joined_seq))
-			teller = m;
+			rec->needs_sync = true;
+		if (!m->joined && (sender->joined || m->joined_seq < sender->joined_seq))
+			sender = m;
 	}
-	round->tells = teller->nodeid == change->local;
-	if (round->listens)
-		memset(table, 0, sizeof(*table));
-	note(&round->members, change->members, change->nr_members);
-	note(&round->left, change->left, change->nr_left);
-	note(&round->failed, change->failed, change->nr_failed);
+	rec->sending = sender->nodeid == change->local;
+	if (rec->needs_sync)
+		memset(list, 0, sizeof(*list));
+	copy_nodeids(&rec->members, change->members, change->nr_members);
+	copy_nodeids(&rec->left, change->left, change->nr_left);
+	copy_nodeids(&rec->failed, change->failed, change->nr_failed);
 }
 
-void round_word(struct round *round, const struct table *table, struct word *word)
+void recovery_next_msg(struct recovery *rec, const struct guest_list *list, struct guest_msg *msg)
 {
-	*word = (struct word){ .kind = WORD_END, .tag = round->number, .number = table->removals };
-	for (; round->place < HOSTS_MAX + table->nr_guests; round->place++) {
-		if (round->place < HOSTS_MAX && table->hosts[round->place].nodeid) {
-			word->kind = WORD_HOST;
-			word->number = round->place;
-			word->host = table->hosts[word->number];
+	*msg = (struct guest_msg){ .kind = GMSG_SYNC_END,
+				   .tag = rec->number,
+				   .number = list->removals };
+	for (; rec->slot < HOSTS_MAX + list->nr_guests; rec->slot++) {
+		if (rec->slot < HOSTS_MAX && list->hosts[rec->slot].nodeid) {
+			msg->kind = GMSG_SYNC_HOST;
+			msg->number = rec->slot;
+			msg->host = list->hosts[msg->number];
 			return;
 		}
-		if (round->place >= HOSTS_MAX && *table->guests[round->place - HOSTS_MAX].name) {
-			word->kind = WORD_GUEST;
-			word->number = round->place - HOSTS_MAX;
-			word->guest = table->guests[word->number];
+		if (rec->slot >= HOSTS_MAX && *list->guests[rec->slot - HOSTS_MAX].name) {
+			msg->kind = GMSG_SYNC_GUEST;
+			msg->number = rec->slot - HOSTS_MAX;
+			msg->guest = list->guests[msg->number];
 			return;
 		}
 	}
 }
 
-void round_told(struct round *round, const struct word *word)
+void recovery_msg_sent(struct recovery *rec, const struct guest_msg *msg)
 {
-	round->place++;
-	round->tells = word->kind != WORD_END;
+	rec->slot++;
+	rec->sending = msg->kind != GMSG_SYNC_END;
 }
 
-bool round_hear(struct round *round, struct table *table, const struct word *word)
+bool recovery_receive(struct recovery *rec, struct guest_list *list, const struct guest_msg *msg)
 {
-	if (word->tag != round->number)
+	if (msg->tag != rec->number)
 		return false;
-	if (round->listens && word->kind == WORD_HOST)
-		table->hosts[word->number] = word->host;
-	if (round->listens && word->kind == WORD_GUEST) {
-		table->guests[word->number] = word->guest;
-		table->nr_guests = word->number + 1;
+	if (rec->needs_sync && msg->kind == GMSG_SYNC_HOST)
+		list->hosts[msg->number] = msg->host;
+	if (rec->needs_sync && msg->kind == GMSG_SYNC_GUEST) {
+		list->guests[msg->number] = msg->guest;
+		list->nr_guests = msg->number + 1;
 	}
-	if (round->listens && word->kind == WORD_END)
-		table->removals = word->number;
-	round->time = word->time;
-	return word->kind == WORD_END;
+	if (rec->needs_sync && msg->kind == GMSG_SYNC_END)
+		list->removals = msg->number;
+	rec->time = msg->time;
+	return msg->kind == GMSG_SYNC_END;
 }
 
-void round_finish(struct round *round, struct table *table)
+void recovery_finish(struct recovery *rec, struct guest_list *list)
 {
 	size_t i;
 
 	/* These come first: a node may be back within the same round. */
-	for (i = 0; i < round->failed.nr; i++)
-		table_depart(table, round->failed.ids[i], WHY_FAILED, round->time);
-	for (i = 0; i < round->left.nr; i++)
-		table_depart(table, round->left.ids[i], WHY_LEFT, round->time);
-	for (i = 0; i < round->members.nr; i++)
-		table_admit(table, round->members.ids[i]);
-	place_all(table, round->time);
-	round->number = 0;
+	for (i = 0; i < rec->failed.nr; i++)
+		guest_list_remove_host(list, rec->failed.ids[i], MOVE_HOST_FAILED, rec->time);
+	for (i = 0; i < rec->left.nr; i++)
+		guest_list_remove_host(list, rec->left.ids[i], MOVE_HOST_LEFT, rec->time);
+	for (i = 0; i < rec->members.nr; i++)
+		guest_list_add_host(list, rec->members.ids[i]);
+	schedule_guests(list, rec->time);
+	rec->number = 0;
 }

@@ -29,116 +29,116 @@
 #define HEALTHY_S	600	/* a guest that has run so long has its crashes forgiven */
 
 enum guest_state {
-	GUEST_WAITS,	/* it has no host */
-	GUEST_GIVEN,	/* its host has to define it from the file */
-	GUEST_ARRIVES,	/* the same, and a QEMU may be there already */
-	GUEST_STOPPED,	/* from here on the definition in the libvirt of its host counts */
-	GUEST_RUNS,
-	GUEST_MOVES,	/* a migration has begun; without "other" it has broken */
-	GUEST_STOPS,	/* its daemon ends it, and it stays wanted */
+	GUEST_UNASSIGNED,	/* it has no host */
+	GUEST_ASSIGNED,		/* its host has to define it from the file */
+	GUEST_INCOMING,		/* the same, and a QEMU may be there already */
+	GUEST_STOPPED,		/* from here on the definition in the libvirt of its host counts */
+	GUEST_RUNNING,
+	GUEST_MIGRATING,	/* a migration has begun; without "other" it has broken */
+	GUEST_STOPPING,		/* its daemon ends it, and it stays wanted */
 	GUEST_STATES
 };
 
 /* Why it is no longer on the node "from". */
-enum guest_why {
-	WHY_FOUND,	/* its file names that node */
-	WHY_FAILED,
-	WHY_LEFT,
-	WHY_MIGRATED,
-	WHY_DRAINED,
-	WHY_CLOSED,
-	WHY_REFUSED,
-	WHY_FULL,
-	WHYS
+enum move_reason {
+	MOVE_DISCOVERED,	/* its file names that node */
+	MOVE_HOST_FAILED,
+	MOVE_HOST_LEFT,
+	MOVE_MIGRATED,
+	MOVE_DRAINED,
+	MOVE_UNAVAILABLE,
+	MOVE_START_FAILED,
+	MOVE_NO_MEMORY,
+	MOVE_REASONS
 };
 
 /* Sets of hosts have a bit for each place in table.hosts. */
 struct guest {
 	char name[NAME_SIZE];		/* "": the place is free */
 	char uuid[UUID_SIZE];
-	char trouble[TEXT_SIZE];	/* what went wrong last */
+	char error[TEXT_SIZE];		/* what went wrong last */
 	uint64_t since;			/* seconds since 1970 */
-	uint64_t unsure;		/* hosts that have not yet said whether they run it */
-	uint64_t refused;		/* hosts that could not define or start it */
-	uint32_t turn;			/* counts the changes of the next three */
-	uint32_t host, other;		/* nodeids, or 0 */
+	uint64_t unchecked;		/* hosts that have not yet said whether they run it */
+	uint64_t failed_on;		/* hosts that could not define or start it */
+	uint32_t seq;			/* counts the changes of the next three */
+	uint32_t host, peer;		/* nodeids, or 0 */
 	uint32_t state;
-	uint32_t keeper;		/* the last host that had it defined; 0: not known */
+	uint32_t last_host;		/* the last host that had it defined; 0: not known */
 	uint32_t unsaved;		/* the fingerprint of its disks while its file is behind */
-	uint32_t why, from;
+	uint32_t reason, from;
 	uint32_t prefer;
 	uint32_t memory_mib;
 	uint32_t crashes;
-	uint8_t wanted;			/* it is to run */
-	uint8_t placed;			/* memory of its host is set aside for it */
+	uint8_t want_running;		/* it is to run */
+	uint8_t reserved;		/* memory of its host is set aside for it */
 	uint16_t removed;		/* its host has to put the file away */
 };
 
 struct host {
 	uint32_t nodeid;		/* 0: the place is free */
-	uint32_t room_mib;		/* for all listed guests together */
-	uint16_t drains;
+	uint32_t capacity_mib;		/* for all listed guests together */
+	uint16_t draining;
 	uint16_t storage_failed;	/* a GFS2 has withdrawn there, or lost its device */
-	char closed[TEXT_SIZE];		/* why it takes no guests; "": it does */
+	char unavailable[TEXT_SIZE];	/* why it takes no guests; "": it does */
 };
 
-struct table {
+struct guest_list {
 	uint32_t removals;
 	uint32_t nr_guests;		/* places that have ever been used */
 	struct host hosts[HOSTS_MAX];
 	struct guest guests[GUESTS_MAX];
 };
 
-#define for_each_guest(guest, table) \
-	for (guest = (table)->guests; guest < (table)->guests + (table)->nr_guests; guest++) \
+#define for_each_guest(guest, list) \
+	for (guest = (list)->guests; guest < (list)->guests + (list)->nr_guests; guest++) \
 		if (*guest->name)
 
-#define for_each_host(host, table) \
-	for (host = (table)->hosts; host < (table)->hosts + HOSTS_MAX; host++) \
+#define for_each_host(host, list) \
+	for (host = (list)->hosts; host < (list)->hosts + HOSTS_MAX; host++) \
 		if (host->nodeid)
 
 /* What libvirt says of a guest. */
-enum sight {
-	SIGHT_ABSENT,
-	SIGHT_SHUT_DOWN,	/* on purpose */
-	SIGHT_MIGRATED,
-	SIGHT_CRASHED,
-	SIGHT_BETWEEN,		/* its QEMU starts, or stands still in a migration */
-	SIGHT_RUNNING,
+enum domain_state {
+	DOMAIN_ABSENT,
+	DOMAIN_SHUT_DOWN,	/* on purpose */
+	DOMAIN_MIGRATED,
+	DOMAIN_CRASHED,
+	DOMAIN_TRANSITION,	/* its QEMU starts, or stands still in a migration */
+	DOMAIN_RUNNING,
 };
 
-enum word_kind {
+enum guest_msg_kind {
 	/* In a round, of the oldest member. */
-	WORD_HOST,	/* the host in place "number" */
-	WORD_GUEST,	/* the guest in place "number" */
-	WORD_END,	/* that was all; "number": table.removals */
+	GMSG_SYNC_HOST,		/* the host in place "number" */
+	GMSG_SYNC_GUEST,	/* the guest in place "number" */
+	GMSG_SYNC_END,		/* that was all; "number": table.removals */
 
-	WORD_ROOM,	/* the sender's own struct host */
-	WORD_FOUND,	/* a file; "number": table.removals before it was read */
-	WORD_PREFER,
-	WORD_REMOVE,
-	WORD_STARTS,	/* libvirt wants to start it */
-	WORD_HAS,	/* a QEMU is here, or a migration wants to bring one */
+	GMSG_HOST_STATUS,	/* the sender's own struct host */
+	GMSG_DISCOVERED,	/* a file; "number": table.removals before it was read */
+	GMSG_PREFER,
+	GMSG_REMOVE,
+	GMSG_START,	/* libvirt wants to start it */
+	GMSG_CLAIM,	/* a QEMU is here, or a migration wants to bring one */
 
 	/* These follow from a look at libvirt. They are void if the turn has changed since. */
-	WORD_GONE,	/* no QEMU is here, and the sender is not its host */
-	WORD_TAKEN,	/* it is defined */
-	WORD_RUNS,
-	WORD_SEEN,	/* its memory, its trouble, and what is unsaved */
-	WORD_STOPS,
-	WORD_ENDED,	/* "number": an enum sight */
-	WORD_REFUSE,
-	WORD_FORGET,	/* the file is put away */
-	WORD_KINDS
+	GMSG_RELEASE,	/* no QEMU is here, and the sender is not its host */
+	GMSG_DEFINED,	/* it is defined */
+	GMSG_RUNNING,
+	GMSG_UPDATE,	/* its memory, its trouble, and what is unsaved */
+	GMSG_STOPPING,
+	GMSG_EXITED,	/* "number": an enum domain_state */
+	GMSG_FAILED,
+	GMSG_ERASED,	/* the file is put away */
+	GMSG_KINDS
 };
 
 /*
  * Another layout or rule needs another number.
  * Machines of another byte order read another one, too.
  */
-#define WORD_MAGIC	0x76677536
+#define GMSG_MAGIC	0x76677536
 
-struct word {
+struct guest_msg {
 	uint32_t magic;
 	uint32_t kind;
 	uint64_t tag;	/* the sender knows its word by it; in a round: the round */
@@ -151,34 +151,36 @@ struct word {
 };
 
 /* A name is that of a file, too. */
-bool name_is_valid(const char *name);
+bool guest_name_is_valid(const char *name);
 /* Only such a word may be applied. */
-bool word_is_valid(const struct word *word);
+bool guest_msg_is_valid(const struct guest_msg *msg);
 
 /* Each NULL, or 0, if there is none. */
-struct guest *table_guest(const struct table *table, const char *name);
-struct host *table_host(const struct table *table, uint32_t nodeid);
-uint64_t table_bit(const struct table *table, uint32_t nodeid);
+struct guest *guest_lookup(const struct guest_list *list, const char *name);
+struct host *host_lookup(const struct guest_list *list, uint32_t nodeid);
+uint64_t host_bit(const struct guest_list *list, uint32_t nodeid);
 
 bool guest_should_run(const struct guest *guest);
 /* Would the table take a word of these two kinds now? */
 bool guest_may_start(const struct guest *guest, uint32_t nodeid);
-bool guest_may_come(const struct guest *guest, uint32_t nodeid);
+bool guest_may_claim(const struct guest *guest, uint32_t nodeid);
 
 /* False: the word is void, and has changed nothing. */
-bool table_apply(struct table *table, uint32_t nodeid, const struct word *word);
-/* The steps of a round. @why: WHY_FAILED or WHY_LEFT. */
-void table_depart(struct table *table, uint32_t nodeid, enum guest_why why, uint64_t time);
-void table_admit(struct table *table, uint32_t nodeid);
+bool guest_list_apply(struct guest_list *list, uint32_t nodeid, const struct guest_msg *msg);
+/* The steps of a round. @reason: MOVE_HOST_FAILED or MOVE_HOST_LEFT. */
+void guest_list_remove_host(struct guest_list *list, uint32_t nodeid, enum move_reason reason,
+			    uint64_t time);
+void guest_list_add_host(struct guest_list *list, uint32_t nodeid);
 
 /* Which host gets a guest that has no QEMU. Pure. */
 
 /* Of each place in table.hosts. People may overbook a host, so it may be negative. */
-void place_free(const struct table *table, int64_t *free_mib);
-/* The host with room that is best for @guest, and not in the set @out; 0: there is none. */
-uint32_t place_pick(const struct table *table, const struct guest *guest, uint64_t out);
+void hosts_free_memory(const struct guest_list *list, int64_t *free_mib);
+/* The host with room that is best for @guest, and not in the set @excluded; 0: there is none. */
+uint32_t guest_pick_host(const struct guest_list *list, const struct guest *guest,
+			 uint64_t excluded);
 /* After each change of the table. */
-void place_all(struct table *table, uint64_t time);
+void schedule_guests(struct guest_list *list, uint64_t time);
 
 /*
  * A round of the group. The oldest member tells the table to those that have joined. A daemon that
@@ -192,21 +194,22 @@ struct nodeids {
 	uint32_t ids[2 * HOSTS_MAX];
 };
 
-struct round {
+struct recovery {
 	uint64_t number;	/* 0: none is under way */
 	uint64_t time;
-	bool listens;		/* this member needs the table */
-	bool tells;		/* this member has words left to send */
-	unsigned int place;	/* of the next of them: hosts, then guests */
+	bool needs_sync;	/* this member needs the table */
+	bool sending;		/* this member has words left to send */
+	unsigned int slot;	/* of the next of them: hosts, then guests */
 	struct nodeids members, left, failed;
 };
 
-void round_start(struct round *round, struct table *table, const struct vcs_group_change *change);
-/* The next word, while round.tells; round_told() when it is sent. */
-void round_word(struct round *round, const struct table *table, struct word *word);
-void round_told(struct round *round, const struct word *word);
+void recovery_start(struct recovery *rec, struct guest_list *list,
+		    const struct vcs_group_change *change);
+/* The next word, while round.tells; recovery_msg_sent() when it is sent. */
+void recovery_next_msg(struct recovery *rec, const struct guest_list *list, struct guest_msg *msg);
+void recovery_msg_sent(struct recovery *rec, const struct guest_msg *msg);
 /* True: this member is done. */
-bool round_hear(struct round *round, struct table *table, const struct word *word);
-void round_finish(struct round *round, struct table *table);
+bool recovery_receive(struct recovery *rec, struct guest_list *list, const struct guest_msg *msg);
+void recovery_finish(struct recovery *rec, struct guest_list *list);
 
 #endif

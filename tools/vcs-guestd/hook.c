@@ -12,16 +12,16 @@
 #include "images.h"
 #include "store.h"
 
-#define PATIENCE_MS	10000	/* for a daemon that restarts */
-#define PAUSE_US	200000
+#define TIMEOUT_MS	10000	/* for a daemon that restarts */
+#define RETRY_US	200000
 
-#define NOT_IN_TABLE	"this guest is the cluster's, and not in its table: see \"vcsctl guest\""
+#define NOT_LISTED	"this guest is the cluster's, and not in its table: see \"vcsctl guest\""
 #define NO_DAEMON	"this guest is the cluster's, and may run elsewhere: start vcs-guestd"
 
-static bool has_file(const char *name)
+static bool guest_file_exists(const char *name)
 {
 	char path[PATH_MAX];
-	struct shared shared;
+	struct shared_mounts shared;
 	bool found;
 
 	shared_list(&shared, "*");
@@ -30,23 +30,23 @@ static bool has_file(const char *name)
 	return found;
 }
 
-static int refuse(const char *text)
+static int hook_reject(const char *text)
 {
 	fprintf(stderr, "vcs-guestd: %s\n", text);
 	return 1;
 }
 
 /* libvirt passes the definition on standard input. */
-static bool check_boot(const char *name, char *trouble)
+static bool check_boot(const char *name, char *error)
 {
-	struct shared shared;
+	struct shared_mounts shared;
 	char *xml = NULL;
 	size_t size = 0;
 	bool safe;
 
 	shared_list(&shared, "*");
 	safe = images_check_boot(&shared, name, getdelim(&xml, &size, '\0', stdin) > 0 ? xml : "",
-				 trouble);
+				 error);
 	shared_free(&shared);
 	free(xml);
 	return safe;
@@ -54,35 +54,35 @@ static bool check_boot(const char *name, char *trouble)
 
 int hook_run(const char *name, const char *operation)
 {
-	const char *verb = !strcmp(operation, "prepare") ? "start" :
-			   !strcmp(operation, "migrate") ? "expect" : NULL;
-	uint64_t end_ms = now_ms() + PATIENCE_MS;
-	char trouble[TEXT_SIZE];
-	json_t *answer;
+	const char *command = !strcmp(operation, "prepare") ? "start" :
+			      !strcmp(operation, "migrate") ? "expect" : NULL;
+	uint64_t end_ms = now_ms() + TIMEOUT_MS;
+	char error[TEXT_SIZE];
+	json_t *reply;
 
 	/* After a failure of some other operations libvirt would end a running guest. */
-	if (!verb || !name_is_valid(name))
+	if (!command || !guest_name_is_valid(name))
 		return 0;
 	if (!strcmp(name, HOOK_PROBE))
-		return refuse(HOOK_PROBE_ANSWER);
-	for (;; usleep(PAUSE_US)) {
-		answer = guestd_request(verb, name, 0);
+		return hook_reject(HOOK_PROBE_ANSWER);
+	for (;; usleep(RETRY_US)) {
+		reply = guestd_request(command, name, 0);
 		/* Only the daemon can tell a boot from an incoming migration. */
-		if (vcs_json_true(answer, "needs_check")) {
-			json_decref(answer);
-			if (!check_boot(name, trouble))
-				return refuse(trouble);
-			verb = "start-checked";
-			answer = guestd_request(verb, name, 0);
+		if (vcs_json_true(reply, "needs_check")) {
+			json_decref(reply);
+			if (!check_boot(name, error))
+				return hook_reject(error);
+			command = "start-checked";
+			reply = guestd_request(command, name, 0);
 		}
-		if (answer && !vcs_json_true(answer, "unknown"))
+		if (reply && !vcs_json_true(reply, "unknown"))
 			break;
 		/* No table has answered for it. Without a file it is none of the cluster's. */
-		if (!has_file(name))
+		if (!guest_file_exists(name))
 			return 0;
 		if (now_ms() >= end_ms)
-			return refuse(answer ? NOT_IN_TABLE : NO_DAEMON);
-		json_decref(answer);
+			return hook_reject(reply ? NOT_LISTED : NO_DAEMON);
+		json_decref(reply);
 	}
-	return *vcs_json_str(answer, "error") ? refuse(vcs_json_str(answer, "error")) : 0;
+	return *vcs_json_str(reply, "error") ? hook_reject(vcs_json_str(reply, "error")) : 0;
 }

@@ -101,26 +101,26 @@ static bool chain_next(struct chain *chain)
 	return follow_header(chain->path);
 }
 
-static bool chain_is_shared(const struct shared *shared, xmlNode *disk, char *trouble)
+static bool chain_is_shared(const struct shared_mounts *shared, xmlNode *disk, char *error)
 {
 	struct chain chain = { 0 };
 
 	for (bool more = chain_enter(&chain, disk); more; more = chain_next(&chain))
 		if (!shared_root_of(shared, chain.path))
-			return fail(trouble,
-				    "its backing file %s is not on a GFS2 of the cluster: move it there, and run \"qemu-img rebase -u\"",
-				    chain.path);
+			return set_error(error,
+					 "its backing file %s is not on a GFS2 of the cluster: move it there, and run \"qemu-img rebase -u\"",
+					 chain.path);
 	return true;
 }
 
-bool images_are_shared(const struct shared *shared, const char *xml, char *trouble)
+bool images_are_shared(const struct shared_mounts *shared, const char *xml, char *error)
 {
 	xmlDoc *doc = xml_parse(xml);
 	bool all_shared = true;
 	xmlNode *disk;
 
 	for (int i = 0; all_shared && (disk = xml_node(doc, "/domain/devices/disk", i)); i++)
-		all_shared = chain_is_shared(shared, disk, trouble);
+		all_shared = chain_is_shared(shared, disk, error);
 	xmlFreeDoc(doc);
 	return all_shared;
 }
@@ -169,7 +169,7 @@ static bool is_named_in(const char *definitions, const char *path)
 	return strstr(definitions, attribute);
 }
 
-static bool check_entry(struct search *search, const char *path, char *trouble)
+static bool check_entry(struct search *search, const char *path, char *error)
 {
 	struct stat status;
 
@@ -182,16 +182,16 @@ static bool check_entry(struct search *search, const char *path, char *trouble)
 		return true;
 	if (S_ISDIR(status.st_mode) && status.st_dev == search->dev)
 		return !argz_add(&search->queue, &search->queue_size, path) ||
-		       fail(trouble, "out of memory");
+		       set_error(error, "out of memory");
 	if (!S_ISREG(status.st_mode) || is_before(&status.st_mtim, &search->image.st_mtim) ||
 	    !is_overlay_of(path, &search->image))
 		return true;
-	return fail(trouble,
-		    "%s is a newer overlay of its disk %s: see \"Stale disks\" in guests.rst", path,
-		    search->path);
+	return set_error(error,
+			 "%s is a newer overlay of its disk %s: see \"Stale disks\" in guests.rst",
+			 path, search->path);
 }
 
-static bool check_directory(struct search *search, const char *directory, char *trouble)
+static bool check_directory(struct search *search, const char *directory, char *error)
 {
 	DIR *dir = opendir(directory);
 	const struct dirent *entry;
@@ -199,28 +199,28 @@ static bool check_directory(struct search *search, const char *directory, char *
 	bool current = true;
 
 	if (!dir)
-		return errno == ENOENT || fail(trouble, "%s: %m", directory);
+		return errno == ENOENT || set_error(error, "%s: %m", directory);
 	while (current && search->budget && (entry = readdir(dir)))
 		if (strcmp(entry->d_name, ".") && strcmp(entry->d_name, "..") &&
-		    strcmp(entry->d_name, STORE_FOLDER) &&
+		    strcmp(entry->d_name, STORE_DIR) &&
 		    snprintf(path, PATH_MAX, "%s/%s", directory, entry->d_name) < PATH_MAX)
-			current = check_entry(search, path, trouble);
+			current = check_entry(search, path, error);
 	closedir(dir);
 	return current;
 }
 
 /* Bounded, or a filesystem with millions of files would delay every failover by many minutes. */
-static bool check_filesystem(struct search search, const struct filesystem *fs, char *trouble)
+static bool check_filesystem(struct search search, const struct filesystem *fs, char *error)
 {
 	char directory[PATH_MAX];
 	bool current;
 
 	search.dev = fs->dev;
 	search.budget = IMAGES_SEARCH_MAX;
-	current = check_directory(&search, fs->root, trouble);
+	current = check_directory(&search, fs->root, error);
 	for (size_t at = 0; current && search.budget && at < search.queue_size;
 	     at += strlen(directory) + 1)
-		current = check_directory(&search, strcpy(directory, search.queue + at), trouble);
+		current = check_directory(&search, strcpy(directory, search.queue + at), error);
 	free(search.queue);
 	if (current && !search.budget)
 		log_text(LOG_WARNING,
@@ -229,26 +229,26 @@ static bool check_filesystem(struct search search, const struct filesystem *fs, 
 	return current;
 }
 
-static bool check_overlays(const struct shared *shared, const char *path, const struct stat *image,
-			   const char *others, char *trouble)
+static bool check_overlays(const struct shared_mounts *shared, const char *path,
+			   const struct stat *image, const char *others, char *error)
 {
 	struct search search = {
 		.path = path, .image = *image, .others = others, .budget = UINT_MAX,
 	};
 	char copy[PATH_MAX];
 
-	if (!check_directory(&search, dirname(strcpy(copy, path)), trouble))
+	if (!check_directory(&search, dirname(strcpy(copy, path)), error))
 		return false;
 	/* Access to a withdrawn filesystem may hang. */
 	for (size_t i = 0; i < shared->nr; i++)
 		if (!shared->all[i].withdrawn &&
-		    !check_filesystem(search, &shared->all[i], trouble))
+		    !check_filesystem(search, &shared->all[i], error))
 			return false;
 	return true;
 }
 
-static bool disk_is_current(const struct shared *shared, xmlNode *disk, const char *others,
-			    char *trouble)
+static bool disk_is_current(const struct shared_mounts *shared, xmlNode *disk, const char *others,
+			    char *error)
 {
 	struct chain top = { 0 }, backing;
 	struct stat image;
@@ -258,14 +258,14 @@ static bool disk_is_current(const struct shared *shared, xmlNode *disk, const ch
 		return true;
 	backing = top;
 	if (find_newer_backing_file(&backing, &image))
-		return fail(trouble,
-			    "its disk %s is older than the backing file %s: see \"Stale disks\" in guests.rst",
-			    top.path, backing.path);
-	return check_overlays(shared, top.path, &image, others, trouble);
+		return set_error(error,
+				 "its disk %s is older than the backing file %s: see \"Stale disks\" in guests.rst",
+				 top.path, backing.path);
+	return check_overlays(shared, top.path, &image, others, error);
 }
 
-bool images_check_boot(const struct shared *shared, const char *name, const char *xml,
-		       char *trouble)
+bool images_check_boot(const struct shared_mounts *shared, const char *name, const char *xml,
+		       char *error)
 {
 	bool all_current = true;
 	const char *root;
@@ -274,13 +274,13 @@ bool images_check_boot(const struct shared *shared, const char *name, const char
 	xmlDoc *doc;
 
 	/* A local file of the same name may be another disk. */
-	if (!disks_check(shared, xml, &root, trouble) || !firmware_check(shared, xml, trouble) ||
-	    !images_are_shared(shared, xml, trouble))
+	if (!disks_check(shared, xml, &root, error) || !firmware_check(shared, xml, error) ||
+	    !images_are_shared(shared, xml, error))
 		return false;
 	doc = xml_parse(xml);
 	others = store_read_others(shared, name);
 	for (int i = 0; all_current && (disk = xml_node(doc, WRITABLE_DISKS, i)); i++)
-		all_current = disk_is_current(shared, disk, others ?: "", trouble);
+		all_current = disk_is_current(shared, disk, others ?: "", error);
 	free(others);
 	xmlFreeDoc(doc);
 	return all_current;

@@ -15,14 +15,14 @@
 #define IMAGES_SEARCH_MAX	10000
 
 /* Checks the backing files that only the headers of the images name. */
-bool images_are_shared(const struct shared *shared, const char *xml, char *trouble);
+bool images_are_shared(const struct shared_mounts *shared, const char *xml, char *error);
 /*
  * All checks before guest @name boots. Beyond disks_check(), firmware_check() and
  * images_are_shared(), it fails if a writable image has a newer backing file, or a newer overlay
  * on a shared filesystem.
  */
-bool images_check_boot(const struct shared *shared, const char *name, const char *xml,
-		       char *trouble);
+bool images_check_boot(const struct shared_mounts *shared, const char *name, const char *xml,
+		       char *error);
 /*
  * QEMU had the images of @live open at @time. Advances their modification times to that if a
  * backing file is newer, or if @changed, because a commit leaves its overlay behind.

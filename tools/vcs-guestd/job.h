@@ -6,7 +6,7 @@
 #include <netinet/in.h>
 #include "node.h"
 
-struct job_order {
+struct job_context {
 	struct job job;
 	const char *cluster;
 	const char *scheme;		/* by which libvirt reaches another host */
@@ -15,6 +15,6 @@ struct job_order {
 };
 
 /* Fills in the results of the job. */
-void job_run(struct job_order *order);
+void job_run(struct job_context *ctx);
 
 #endif

@@ -24,16 +24,16 @@
 #include "threads.h"
 #include "events.h"
 
-#define SUCCESSOR_MS	30000	/* libvirtd may restart between two daemons */
+#define RESTART_TIMEOUT_MS	30000	/* libvirtd may restart between two daemons */
 
 enum { EXIT_USAGE = 2, EXIT_RESTART };
 
-enum { FD_SIGNALS, FD_GROUP, FD_NEWS, FD_CLIENTS, FD_COUNT };
+enum { FD_SIGNALS, FD_GROUP, FD_EVENTS, FD_CLIENTS, FD_COUNT };
 
 static struct node node;
 static struct vcs_group *group;
-static struct job_order common = { .scheme = "qemu+ssh" };
-static uint64_t done_round;	/* that the kernel has yet to hear of */
+static struct job_context job_template = { .scheme = "qemu+ssh" };
+static uint64_t done_seq;	/* that the kernel has yet to hear of */
 
 static const char usage_text[] =
 "usage: vcs-guestd [-f] [-s SCHEME] CLUSTER\n"
@@ -46,52 +46,52 @@ static const char usage_text[] =
 "  -s, --scheme SCHEME   how libvirt reaches other hosts in a drain; default qemu+ssh\n"
 "  -h, --help            print this\n";
 
-int outside_send(struct node *node, uint64_t round, const struct word *word)
+int env_send_msg(struct node *node, uint64_t seq, const struct guest_msg *msg)
 {
 	(void)node;
-	return vcs_group_send(group, round, word, sizeof(*word));
+	return vcs_group_send(group, seq, msg, sizeof(*msg));
 }
 
-void outside_done(struct node *node, uint64_t round)
+void env_recovery_done(struct node *node, uint64_t seq)
 {
 	(void)node;
-	done_round = round;
+	done_seq = seq;
 }
 
-bool outside_work(struct node *node, const struct job *job)
+bool env_queue_job(struct node *node, const struct job *job)
 {
-	struct job_order order = common;
+	struct job_context ctx = job_template;
 
 	(void)node;
-	order.job = *job;
-	return threads_work(&order);
+	ctx.job = *job;
+	return threads_queue_job(&ctx);
 }
 
-void outside_changed(struct node *node, const struct guest *before, const struct guest *guest)
+void env_guest_changed(struct node *node, const struct guest *before, const struct guest *guest)
 {
-	show_change(&node->table, before, guest);
+	log_guest_change(&node->list, before, guest);
 }
 
 static int on_stop(struct vcs_group *group, void *node)
 {
 	(void)group;
-	node_stop(node);
+	node_recovery_stop(node);
 	return 0;
 }
 
 static int on_start(struct vcs_group *group, const struct vcs_group_change *change, void *node)
 {
 	(void)group;
-	threads_know(change);
-	node_start(node, change);
+	threads_set_members(change);
+	node_recovery_start(node, change);
 	return -EINPROGRESS;
 }
 
-static void on_finish(struct vcs_group *group, uint64_t round, void *node)
+static void on_finish(struct vcs_group *group, uint64_t seq, void *node)
 {
 	(void)group;
-	(void)round;
-	node_finish(node);
+	(void)seq;
+	node_recovery_finish(node);
 }
 
 static void on_message(struct vcs_group *group, uint32_t nodeid, const void *data, size_t len,
@@ -99,12 +99,12 @@ static void on_message(struct vcs_group *group, uint32_t nodeid, const void *dat
 {
 	char what[32];
 
-	if (node_hear(node, nodeid, data, len))
+	if (node_receive(node, nodeid, data, len))
 		return;
 	log_text(LOG_ERR, "node %u has sent what this daemon cannot read: is its vcs-guestd newer?",
 		 nodeid);
 	/* Its table may differ from now on. The next daemon gets the table of the others. */
-	if (((struct node *)node)->has_table)
+	if (((struct node *)node)->has_list)
 		_exit(EXIT_RESTART);
 	snprintf(what, sizeof(what), "unreadable:%u", nodeid);
 	vcs_group_set_waiting_for(group, what);
@@ -117,12 +117,12 @@ static void on_evicted(struct vcs_group *group, void *node)
 	log_text(LOG_CRIT, "this node is out of the cluster, and its machine restarts");
 }
 
-static bool join(void)
+static bool join_group(void)
 {
 	/* QEMU runs on without us. So the others wait until this node is off, and it restarts. */
 	static const struct vcs_group_options options = {
 		.size = sizeof(options), .level = VCS_LEVEL_USER, .self_fence = true,
-		.timeout_ms = SUCCESSOR_MS,
+		.timeout_ms = RESTART_TIMEOUT_MS,
 	};
 	static const struct vcs_group_ops ops = {
 		.size = sizeof(ops), .stop = on_stop, .start = on_start, .finish = on_finish,
@@ -130,14 +130,14 @@ static bool join(void)
 	};
 	struct vcs_error e;
 
-	if (!vcs_group_open(&group, common.cluster, GUESTD_GROUP, &options, &ops, &node, &e))
+	if (!vcs_group_open(&group, job_template.cluster, GUESTD_GROUP, &options, &ops, &node, &e))
 		return true;
-	log_text(LOG_ERR, "%s: %s", common.cluster, e.text);
+	log_text(LOG_ERR, "%s: %s", job_template.cluster, e.text);
 	return false;
 }
 
 /* False: it has no part in the group any longer. */
-static bool hear_group(void)
+static bool dispatch_group(void)
 {
 	if (vcs_group_dispatch(group) != -ESTALE)
 		return true;
@@ -145,15 +145,15 @@ static bool hear_group(void)
 	return false;
 }
 
-static void tell_done(void)
+static void report_recovery_done(void)
 {
-	int ret = done_round ? vcs_group_done(group, done_round) : 0;
+	int ret = done_seq ? vcs_group_done(group, done_seq) : 0;
 
 	if (ret != -ENOBUFS && ret != -ENOMEM)
-		done_round = 0;
+		done_seq = 0;
 }
 
-static void hear_signals(int fd)
+static void handle_signals(int fd)
 {
 	struct signalfd_siginfo info;
 
@@ -166,87 +166,87 @@ static void hear_signals(int fd)
 	}
 }
 
-static void hear_job(struct job_order *order)
+static void handle_job_done(struct job_context *ctx)
 {
-	const struct job *job = &order->job;
+	const struct job *job = &ctx->job;
 
 	if (job->kind >= JOB_ADD) {
-		clients_worked(&node, order);
+		server_job_done(&node, ctx);
 		return;
 	}
 	/* The table shows the trouble of all other jobs. */
-	if (job->kind == JOB_UNDEFINE && *job->trouble &&
-	    strcmp(job->trouble, node.locals[job->place].facts.trouble))
+	if (job->kind == JOB_UNDEFINE && *job->error &&
+	    strcmp(job->error, node.locals[job->slot].status.error))
 		log_text(LOG_NOTICE, "%s: its old definition stays here: %s", job->guest.name,
-			 job->trouble);
-	if (*job->survey.left_out && strcmp(job->survey.left_out, node.survey.left_out))
-		log_text(LOG_ERR, "%s", job->survey.left_out);
-	if (job->survey.storage_failed && strcmp(job->trouble, node.surveyed))
+			 job->error);
+	if (*job->scan.load_error && strcmp(job->scan.load_error, node.scan.load_error))
+		log_text(LOG_ERR, "%s", job->scan.load_error);
+	if (job->scan.storage_failed && strcmp(job->error, node.scan_error))
 		log_text(LOG_ERR, "this host gives up the guests on failed storage: %s",
-			 job->trouble);
-	node_worked(&node, job);
+			 job->error);
+	node_job_done(&node, job);
 }
 
-static void hear_news(int fd)
+static void handle_events(int fd)
 {
-	struct news news;
+	struct event event;
 
-	while (read(fd, &news, sizeof(news)) == sizeof(news)) {
-		if (news.kind == NEWS_JOB) {
-			hear_job(news.order);
-			free(news.order);
-		} else if (news.kind == NEWS_GUEST) {
-			node_notice(&node, news.text);
-		} else if (news.kind == NEWS_GUEST_STATE) {
-			if (table_guest(&node.table, news.text))
-				node_notice(&node, news.text);
-		} else if (strcmp(news.text, node.libvirt)) {
-			log_text(*news.text ? LOG_ERR : LOG_NOTICE, "%s",
-				 *news.text ? news.text : "libvirt answers, and calls the hook");
-			node_libvirt(&node, news.text);
+	while (read(fd, &event, sizeof(event)) == sizeof(event)) {
+		if (event.kind == EVENT_JOB_DONE) {
+			handle_job_done(event.order);
+			free(event.order);
+		} else if (event.kind == EVENT_LIFECYCLE) {
+			node_domain_changed(&node, event.text);
+		} else if (event.kind == EVENT_LIVE_CHANGE) {
+			if (guest_lookup(&node.list, event.text))
+				node_domain_changed(&node, event.text);
+		} else if (strcmp(event.text, node.libvirt)) {
+			log_text(*event.text ? LOG_ERR : LOG_NOTICE, "%s",
+				 *event.text ? event.text : "libvirt answers, and calls the hook");
+			node_set_libvirt_error(&node, event.text);
 		}
 	}
 }
 
 /* True: the drain is over. */
-static bool has_left(void)
+static bool try_finish_drain(void)
 {
-	static char said[NAME_SIZE + 64];
-	const char *guest = node_kept_by(&node);
-	char text[sizeof(said)];
+	static char last_status[NAME_SIZE + 64];
+	const char *guest = node_drain_waits_for(&node);
+	char text[sizeof(last_status)];
 
 	if (!guest)
 		return !vcs_group_leave(group);
 	snprintf(text, sizeof(text), "drains: waits for %s",
 		 node.is_stopped ? "a round: see vcsctl listeners" : *guest ? guest : "the table");
-	if (strcmp(said, text))
-		notify_status(strcpy(said, text));
+	if (strcmp(last_status, text))
+		notify_status(strcpy(last_status, text));
 	return false;
 }
 
-static int serve(struct pollfd *fds)
+static int main_loop(struct pollfd *fds)
 {
 	int wait_ms = 0;
 
-	while (!node.self.drains || !has_left()) {
+	while (!node.self.draining || !try_finish_drain()) {
 		poll(fds, FD_COUNT, wait_ms);
 		if (fds[FD_SIGNALS].revents)
-			hear_signals(fds[FD_SIGNALS].fd);
-		if (!hear_group())
+			handle_signals(fds[FD_SIGNALS].fd);
+		if (!dispatch_group())
 			return 1;
-		if (fds[FD_NEWS].revents)
-			hear_news(fds[FD_NEWS].fd);
+		if (fds[FD_EVENTS].revents)
+			handle_events(fds[FD_EVENTS].fd);
 		if (fds[FD_CLIENTS].revents)
-			clients_serve(&node, &common);
+			server_dispatch(&node, &job_template);
 		wait_ms = node_run(&node, now_ms(), time(NULL));
-		tell_done();
+		report_recovery_done();
 		notify_watchdog(now_ms());
 	}
 	log_text(LOG_NOTICE, "this host has no guests any longer");
 	return 0;
 }
 
-static int run(bool foreground)
+static int run_daemon(bool foreground)
 {
 	struct pollfd fds[FD_COUNT];
 	int i;
@@ -254,25 +254,25 @@ static int run(bool foreground)
 	daemon_init("vcs-guestd", foreground);
 	/* Before there is another thread: a signal would end the program there. */
 	fds[FD_SIGNALS].fd = daemon_open_signalfd(true);
-	fds[FD_NEWS].fd = threads_open();
-	fds[FD_CLIENTS].fd = clients_open();
+	fds[FD_EVENTS].fd = threads_open();
+	fds[FD_CLIENTS].fd = server_open();
 	if (fds[FD_CLIENTS].fd < 0)
 		return 1;
 	/* The threads share one heap, all of it locked. */
 	mallopt(M_ARENA_MAX, 1);
 	daemon_protect();
-	if (!watch_start()) {
+	if (!events_start()) {
 		log_text(LOG_ERR, "cannot watch libvirt: %m");
 		return 1;
 	}
-	if (!join())
+	if (!join_group())
 		return 1;
 	fds[FD_GROUP].fd = vcs_group_fd(group);
 	for (i = 0; i < FD_COUNT; i++)
 		fds[i].events = POLLIN;
-	node_begin(&node, now_ms() << 20, now_ms());
+	node_init(&node, now_ms() << 20, now_ms());
 	notify_systemd("READY=1");
-	return serve(fds);
+	return main_loop(fds);
 }
 
 int main(int argc, char **argv)
@@ -294,7 +294,7 @@ int main(int argc, char **argv)
 			foreground = true;
 			break;
 		case 's':
-			common.scheme = optarg;
+			job_template.scheme = optarg;
 			break;
 		case 'h':
 			fputs(usage_text, stdout);
@@ -308,6 +308,6 @@ int main(int argc, char **argv)
 		fprintf(stderr, "vcs-guestd: say which cluster\n%s", usage_text);
 		return EXIT_USAGE;
 	}
-	common.cluster = argv[optind];
-	_exit(run(foreground));
+	job_template.cluster = argv[optind];
+	_exit(run_daemon(foreground));
 }

@@ -8,47 +8,47 @@
 
 #define TICK_MS		250
 #define BLOCKED_MS	20
-#define AGAIN_MS	15000
-#define SETTLE_MS	30000	/* or the first daemon of a cluster would get all guests */
-#define TAKEN_MS	30000	/* a drain waits so long for the next host of a guest */
-#define BETWEEN_MS	1000
+#define RECHECK_MS	15000
+#define STARTUP_WAIT_MS	30000	/* or the first daemon of a cluster would get all guests */
+#define HANDOVER_MS	30000	/* a drain waits so long for the next host of a guest */
+#define TRANSITION_MS	1000
 #define MIGRATE_MS	60000	/* then a drain begins with the next guest: this one may hang */
 
-void node_begin(struct node *node, uint64_t tag, uint64_t now_ms)
+void node_init(struct node *node, uint64_t tag, uint64_t now_ms)
 {
 	node->tag = tag;
-	node->heard_tag = node->tag;
-	node->begin_ms = now_ms;
+	node->delivered_tag = node->tag;
+	node->start_ms = now_ms;
 	strcpy(node->libvirt, "libvirt has not answered yet");
 }
 
-struct local *node_local(struct node *node, const struct guest *guest)
+struct local_guest *node_local(struct node *node, const struct guest *guest)
 {
-	return &node->locals[guest - node->table.guests];
+	return &node->locals[guest - node->list.guests];
 }
 
-static bool send_word(struct node *node, uint64_t round, struct word *word)
+static bool send_msg(struct node *node, uint64_t seq, struct guest_msg *msg)
 {
-	word->magic = WORD_MAGIC;
-	word->time = node->time;
-	if (!outside_send(node, round, word))
+	msg->magic = GMSG_MAGIC;
+	msg->time = node->time;
+	if (!env_send_msg(node, seq, msg))
 		return true;
-	node->is_blocked = true;
+	node->send_blocked = true;
 	return false;
 }
 
-static bool node_say(struct node *node, struct word *word)
+static bool node_broadcast(struct node *node, struct guest_msg *msg)
 {
-	word->tag = node->tag + 1;
-	if (!send_word(node, 0, word))
+	msg->tag = node->tag + 1;
+	if (!send_msg(node, 0, msg))
 		return false;
 	node->tag++;
 	return true;
 }
 
-static bool begin_job(struct node *node, const struct job *job)
+static bool node_queue_job(struct node *node, const struct job *job)
 {
-	if (node->nr_jobs == JOBS_MAX || !outside_work(node, job))
+	if (node->nr_jobs == JOBS_MAX || !env_queue_job(node, job))
 		return false;
 	node->nr_jobs++;
 	return true;
@@ -56,19 +56,20 @@ static bool begin_job(struct node *node, const struct job *job)
 
 /* See ask.h. */
 
-#define WAIT_MS		30000
-#define COMES_MS	10000
+#define REQUEST_TIMEOUT_MS	30000
+#define INCOMING_MS		10000
 
-static void answer(struct node *node, struct ask *ask, enum verdict verdict, const char *text)
+static void request_reply(struct node *node, struct request *req, enum reply_code code,
+			  const char *text)
 {
-	int id = ask->id;
+	int id = req->id;
 
-	ask->id = 0;
-	outside_answer(node, id, verdict, text);
+	req->id = 0;
+	env_reply(node, id, code, text);
 }
 
 __attribute__((format(printf, 3, 4)))
-static void refuse(struct node *node, struct ask *ask, const char *fmt, ...)
+static void request_fail(struct node *node, struct request *req, const char *fmt, ...)
 {
 	char text[TEXT_SIZE];
 	va_list args;
@@ -76,453 +77,459 @@ static void refuse(struct node *node, struct ask *ask, const char *fmt, ...)
 	va_start(args, fmt);
 	vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
-	answer(node, ask, VERDICT_NO, text);
+	request_reply(node, req, REPLY_ERROR, text);
 }
 
-enum verdict ask_expect(struct node *node, const char *name)
+enum reply_code node_expect_migration(struct node *node, const char *name)
 {
-	const struct guest *guest = table_guest(&node->table, name);
+	const struct guest *guest = guest_lookup(&node->list, name);
 
 	if (!guest)
-		return VERDICT_UNKNOWN;
+		return REPLY_NO_GUEST;
 	/* Its definition would arrive where the table does not have it, and be undefined. */
-	if (guest->state < GUEST_RUNS && guest->state != GUEST_ARRIVES)
-		return VERDICT_NO;
-	node_local(node, guest)->comes_ms = node->now_ms + COMES_MS;
-	return VERDICT_YES;
+	if (guest->state < GUEST_RUNNING && guest->state != GUEST_INCOMING)
+		return REPLY_ERROR;
+	node_local(node, guest)->incoming_ms = node->now_ms + INCOMING_MS;
+	return REPLY_OK;
 }
 
-void ask_begin(struct node *node, int id, enum word_kind kind, const char *name, uint32_t prefer)
+void request_submit(struct node *node, int id, enum guest_msg_kind kind, const char *name,
+		    uint32_t prefer)
 {
-	const struct guest *guest = table_guest(&node->table, name);
-	struct ask *ask = node->asks;
-	struct local *local;
+	const struct guest *guest = guest_lookup(&node->list, name);
+	struct request *req = node->requests;
+	struct local_guest *local;
 
-	if (!guest || !node->has_table) {
-		outside_answer(node, id, VERDICT_UNKNOWN, "");
+	if (!guest || !node->has_list) {
+		env_reply(node, id, REPLY_NO_GUEST, "");
 		return;
 	}
 	local = node_local(node, guest);
 	/* A look from before would say that no QEMU is here. */
-	local->fresh = false;
-	if (kind == WORD_STARTS) {
-		kind = node->now_ms < local->comes_ms ? WORD_HAS : WORD_STARTS;
-		local->comes_ms = 0;
+	local->info_valid = false;
+	if (kind == GMSG_START) {
+		kind = node->now_ms < local->incoming_ms ? GMSG_CLAIM : GMSG_START;
+		local->incoming_ms = 0;
 	}
-	while (ask < node->asks + ASKS_MAX && ask->id)
-		ask++;
-	if (ask == node->asks + ASKS_MAX) {
-		outside_answer(node, id, VERDICT_NO, "too many questions at once: try again");
+	while (req < node->requests + REQUESTS_MAX && req->id)
+		req++;
+	if (req == node->requests + REQUESTS_MAX) {
+		env_reply(node, id, REPLY_ERROR, "too many questions at once: try again");
 		return;
 	}
-	*ask = (struct ask){
-		.id = id, .end_ms = node->now_ms + WAIT_MS,
-		.word = { .kind = kind, .guest = *guest },
+	*req = (struct request){
+		.id = id, .end_ms = node->now_ms + REQUEST_TIMEOUT_MS,
+		.msg = { .kind = kind, .guest = *guest },
 	};
-	ask->word.guest.prefer = prefer;
+	req->msg.guest.prefer = prefer;
 }
 
-static bool would_be_taken(const struct guest *guest, uint32_t nodeid, enum word_kind kind)
+static bool would_be_accepted(const struct guest *guest, uint32_t nodeid, enum guest_msg_kind kind)
 {
-	if (kind == WORD_STARTS)
+	if (kind == GMSG_START)
 		return guest_may_start(guest, nodeid);
-	return kind != WORD_HAS || guest_may_come(guest, nodeid);
+	return kind != GMSG_CLAIM || guest_may_claim(guest, nodeid);
 }
 
-static void serve(struct node *node, struct ask *ask)
+static void request_process(struct node *node, struct request *req)
 {
-	const struct guest *guest = table_guest(&node->table, ask->word.guest.name);
-	enum word_kind kind = ask->word.kind;
+	const struct guest *guest = guest_lookup(&node->list, req->msg.guest.name);
+	enum guest_msg_kind kind = req->msg.kind;
 	uint32_t nodeid = node->self.nodeid;
 
-	if (node->now_ms >= ask->end_ms)
-		refuse(node, ask, "the cluster has not agreed in %d s: see \"vcsctl %s\"",
-		       WAIT_MS / 1000, ask->tag ? "listeners" : "guest");
-	else if (ask->tag)
+	if (node->now_ms >= req->end_ms)
+		request_fail(node, req, "the cluster has not agreed in %d s: see \"vcsctl %s\"",
+			     REQUEST_TIMEOUT_MS / 1000, req->tag ? "listeners" : "guest");
+	else if (req->tag)
 		return;
 	else if (!guest)
-		answer(node, ask, VERDICT_UNKNOWN, "");
-	else if (kind >= WORD_STARTS && node->self.drains)
-		refuse(node, ask, "node %u drains, and takes no guest", nodeid);
-	else if (kind == WORD_STARTS && guest->host && guest->host != nodeid)
-		refuse(node, ask, "%s belongs to node %u: start it there", guest->name,
-		       guest->host);
-	else if (kind == WORD_STARTS && guest->state < GUEST_STOPPED)
-		refuse(node, ask, "%s is not ready here: \"vcsctl guest\" says why", guest->name);
-	else if (kind == WORD_HAS && guest->state == GUEST_STOPS)
-		refuse(node, ask, "%s is being shut down by a drain, and cannot migrate",
-		       guest->name);
-	else if (would_be_taken(guest, nodeid, kind) && node_say(node, &ask->word))
-		ask->tag = ask->word.tag;
+		request_reply(node, req, REPLY_NO_GUEST, "");
+	else if (kind >= GMSG_START && node->self.draining)
+		request_fail(node, req, "node %u drains, and takes no guest", nodeid);
+	else if (kind == GMSG_START && guest->host && guest->host != nodeid)
+		request_fail(node, req, "%s belongs to node %u: start it there", guest->name,
+			     guest->host);
+	else if (kind == GMSG_START && guest->state < GUEST_STOPPED)
+		request_fail(node, req, "%s is not ready here: \"vcsctl guest\" says why",
+			     guest->name);
+	else if (kind == GMSG_CLAIM && guest->state == GUEST_STOPPING)
+		request_fail(node, req, "%s is being shut down by a drain, and cannot migrate",
+			     guest->name);
+	else if (would_be_accepted(guest, nodeid, kind) && node_broadcast(node, &req->msg))
+		req->tag = req->msg.tag;
 }
 
-static void ask_serve(struct node *node)
+static void requests_process(struct node *node)
 {
-	struct ask *ask;
+	struct request *req;
 
-	for (ask = node->asks; ask < node->asks + ASKS_MAX; ask++)
-		if (ask->id)
-			serve(node, ask);
+	for (req = node->requests; req < node->requests + REQUESTS_MAX; req++)
+		if (req->id)
+			request_process(node, req);
 }
 
-static void ask_heard(struct node *node, uint64_t tag, bool taken)
+static void request_delivered(struct node *node, uint64_t tag, bool accepted)
 {
-	struct ask *ask;
+	struct request *req;
 
-	for (ask = node->asks; ask < node->asks + ASKS_MAX; ask++) {
-		if (!ask->id || ask->tag != tag)
+	for (req = node->requests; req < node->requests + REQUESTS_MAX; req++) {
+		if (!req->id || req->tag != tag)
 			continue;
-		ask->tag = 0;
-		if (taken)
-			answer(node, ask, VERDICT_YES, "");
+		req->tag = 0;
+		if (accepted)
+			request_reply(node, req, REPLY_OK, "");
 	}
 }
 
 /* The table */
 
-static bool is_here(const struct node *node, const struct guest *guest)
+static bool is_host_or_peer(const struct node *node, const struct guest *guest)
 {
-	return guest->host == node->self.nodeid || guest->other == node->self.nodeid;
+	return guest->host == node->self.nodeid || guest->peer == node->self.nodeid;
 }
 
-static void follow_entry(struct node *node, struct local *local, const struct guest *guest)
+static void sync_local_guest(struct node *node, struct local_guest *local,
+			     const struct guest *guest)
 {
-	const struct guest *known = &local->known;
-	uint64_t bit = table_bit(&node->table, node->self.nodeid);
-	struct facts *facts = &local->facts;
+	const struct guest *old = &local->last_seen;
+	uint64_t bit = host_bit(&node->list, node->self.nodeid);
+	struct local_status *status = &local->status;
 
-	if (strcmp(known->name, guest->name)) {
-		local->fresh = false;
-		local->comes_ms = 0;
-		*facts = (struct facts){ 0 };
-		node->survey_ms = 0;
+	if (strcmp(old->name, guest->name)) {
+		local->info_valid = false;
+		local->incoming_ms = 0;
+		*status = (struct local_status){ 0 };
+		node->next_scan_ms = 0;
 	}
-	if (known->turn != guest->turn) {
-		facts->done = 0;
-		local->turn_ms = node->now_ms;
-		local->fresh &= !is_here(node, guest);
+	if (old->seq != guest->seq) {
+		status->done = 0;
+		local->seq_ms = node->now_ms;
+		local->info_valid &= !is_host_or_peer(node, guest);
 	}
-	if (known->wanted != guest->wanted || known->prefer != guest->prefer)
-		facts->done &= ~JOB_BIT(JOB_SAVE);
+	if (old->want_running != guest->want_running || old->prefer != guest->prefer)
+		status->done &= ~JOB_BIT(JOB_SAVE);
 	/* The table knows of the failure now. */
-	if (guest->refused & bit)
-		facts->failed &= ~(JOB_BIT(JOB_START) | JOB_BIT(JOB_TAKE));
-	if (known->host != guest->host)
-		*facts = (struct facts){ .look = facts->look, .unsaved = guest->unsaved };
+	if (guest->failed_on & bit)
+		status->failed &= ~(JOB_BIT(JOB_START) | JOB_BIT(JOB_DEFINE));
+	if (old->host != guest->host)
+		*status = (struct local_status){ .info = status->info, .unsaved = guest->unsaved };
 }
 
-static void follow_table(struct node *node, bool is_news)
+static void sync_local_guests(struct node *node, bool log_changes)
 {
 	uint32_t i;
 
-	for (i = 0; i < node->table.nr_guests; i++) {
-		const struct guest *guest = &node->table.guests[i];
-		struct local *local = &node->locals[i];
+	for (i = 0; i < node->list.nr_guests; i++) {
+		const struct guest *guest = &node->list.guests[i];
+		struct local_guest *local = &node->locals[i];
 
-		if (!memcmp(&local->known, guest, sizeof(*guest)))
+		if (!memcmp(&local->last_seen, guest, sizeof(*guest)))
 			continue;
-		follow_entry(node, local, guest);
-		if (is_news)
-			outside_changed(node, &local->known, guest);
-		local->known = *guest;
+		sync_local_guest(node, local, guest);
+		if (log_changes)
+			env_guest_changed(node, &local->last_seen, guest);
+		local->last_seen = *guest;
 	}
 }
 
-void node_stop(struct node *node)
+void node_recovery_stop(struct node *node)
 {
 	node->is_stopped = true;
-	node->round.number = 0;
-	node->round.tells = false;
+	node->recovery.number = 0;
+	node->recovery.sending = false;
 }
 
-void node_start(struct node *node, const struct vcs_group_change *change)
+void node_recovery_start(struct node *node, const struct vcs_group_change *change)
 {
 	node->self.nodeid = change->local;
-	round_start(&node->round, &node->table, change);
+	recovery_start(&node->recovery, &node->list, change);
 }
 
-void node_finish(struct node *node)
+void node_recovery_finish(struct node *node)
 {
 	/* It may be that of a round which the daemon before this one has done. */
-	if (!node->round.number)
+	if (!node->recovery.number)
 		return;
-	round_finish(&node->round, &node->table);
-	follow_table(node, node->has_table);
-	node->has_table = true;
+	recovery_finish(&node->recovery, &node->list);
+	sync_local_guests(node, node->has_list);
+	node->has_list = true;
 	node->is_stopped = false;
-	node->survey_ms = 0;
+	node->next_scan_ms = 0;
 }
 
-bool node_hear(struct node *node, uint32_t nodeid, const void *data, size_t len)
+bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t len)
 {
-	struct word word;
-	bool taken;
+	struct guest_msg msg;
+	bool accepted;
 	uint32_t i;
 
-	if (len != sizeof(word))
+	if (len != sizeof(msg))
 		return false;
-	memcpy(&word, data, len);
-	if (!word_is_valid(&word))
+	memcpy(&msg, data, len);
+	if (!guest_msg_is_valid(&msg))
 		return false;
-	if (word.kind <= WORD_END) {
-		if (round_hear(&node->round, &node->table, &word))
-			outside_done(node, node->round.number);
+	if (msg.kind <= GMSG_SYNC_END) {
+		if (recovery_receive(&node->recovery, &node->list, &msg))
+			env_recovery_done(node, node->recovery.number);
 		return true;
 	}
-	taken = table_apply(&node->table, nodeid, &word);
-	place_all(&node->table, word.time);
-	follow_table(node, true);
+	accepted = guest_list_apply(&node->list, nodeid, &msg);
+	schedule_guests(&node->list, msg.time);
+	sync_local_guests(node, true);
 	/* A word of the daemon before this one has another tag. */
-	if (nodeid != node->self.nodeid || word.tag != node->heard_tag + 1)
+	if (nodeid != node->self.nodeid || msg.tag != node->delivered_tag + 1)
 		return true;
-	node->heard_tag++;
-	for (i = 0; i < node->table.nr_guests; i++)
-		if (node->locals[i].tag == word.tag)
+	node->delivered_tag++;
+	for (i = 0; i < node->list.nr_guests; i++)
+		if (node->locals[i].tag == msg.tag)
 			node->locals[i].tag = 0;
-	ask_heard(node, word.tag, taken);
+	request_delivered(node, msg.tag, accepted);
 	return true;
 }
 
 /* This host */
 
-static bool has_refused(const struct node *node)
+static bool has_failed_guests(const struct node *node)
 {
-	uint64_t bit = table_bit(&node->table, node->self.nodeid);
+	uint64_t bit = host_bit(&node->list, node->self.nodeid);
 	const struct guest *guest;
 
-	for_each_guest(guest, &node->table) {
-		if ((guest->refused & bit) && (!guest->host || is_here(node, guest)))
+	for_each_guest(guest, &node->list) {
+		if ((guest->failed_on & bit) && (!guest->host || is_host_or_peer(node, guest)))
 			return true;
 	}
 	return false;
 }
 
-static unsigned int nr_open(const struct table *table)
+static unsigned int count_available_hosts(const struct guest_list *list)
 {
 	const struct host *host;
 	unsigned int nr = 0;
 
-	for_each_host(host, table)
-		nr += !*host->closed;
+	for_each_host(host, list)
+		nr += !*host->unavailable;
 	return nr;
 }
 
-static void surveyed(struct node *node, const struct job *job)
+static void scan_done(struct node *node, const struct job *job)
 {
 	uint32_t i;
 
-	if (job->survey.storage_failed && !node->survey.storage_failed)
-		for (i = 0; i < node->table.nr_guests; i++)
-			node->locals[i].fresh = false;
-	node->surveys = false;
-	node->has_room = true;
-	free(node->survey.files);
-	node->survey = job->survey;
-	strcpy(node->surveyed, job->trouble);
+	if (job->scan.storage_failed && !node->scan.storage_failed)
+		for (i = 0; i < node->list.nr_guests; i++)
+			node->locals[i].info_valid = false;
+	node->scan_running = false;
+	node->has_scanned = true;
+	free(node->scan.files);
+	node->scan = job->scan;
+	strcpy(node->scan_error, job->error);
 }
 
-static void survey(struct node *node)
+static void scan_start_if_needed(struct node *node)
 {
-	static const struct job job = { .kind = JOB_SURVEY };
+	static const struct job job = { .kind = JOB_SCAN };
 
-	if (node->surveys || node->now_ms < node->survey_ms || !begin_job(node, &job))
+	if (node->scan_running || node->now_ms < node->next_scan_ms || !node_queue_job(node, &job))
 		return;
 	/* Only time makes it try again: a survey that was asked for would make it spin. */
-	if (node->survey_ms && has_refused(node))
-		node->says_room = true;
-	node->surveys = true;
-	node->survey_ms = node->now_ms + AGAIN_MS;
-	node->survey.nr_files = 0;
-	node->survey_removals = node->table.removals;
+	if (node->next_scan_ms && has_failed_guests(node))
+		node->resend_status = true;
+	node->scan_running = true;
+	node->next_scan_ms = node->now_ms + RECHECK_MS;
+	node->scan.nr_files = 0;
+	node->scan_removals = node->list.removals;
 }
 
 /* False: the table does not know yet how this host fares. */
-static bool tell_room(struct node *node)
+static bool publish_host_status(struct node *node)
 {
-	const struct host *host = table_host(&node->table, node->self.nodeid);
-	struct word word = { .kind = WORD_ROOM, .host.room_mib = node->survey.room_mib };
+	const struct host *host = host_lookup(&node->list, node->self.nodeid);
+	struct guest_msg msg = { .kind = GMSG_HOST_STATUS,
+				 .host.capacity_mib = node->scan.capacity_mib };
 
-	word.host.drains = node->self.drains;
-	word.host.storage_failed = node->survey.storage_failed;
-	strcpy(word.host.closed, *node->libvirt ? node->libvirt : node->surveyed);
-	if (node->self.drains && !*word.host.closed)
-		strcpy(word.host.closed, "it drains");
-	if (!node->says_room && host->room_mib == word.host.room_mib &&
-	    host->storage_failed == word.host.storage_failed &&
-	    host->drains == word.host.drains && !strcmp(host->closed, word.host.closed))
+	msg.host.draining = node->self.draining;
+	msg.host.storage_failed = node->scan.storage_failed;
+	strcpy(msg.host.unavailable, *node->libvirt ? node->libvirt : node->scan_error);
+	if (node->self.draining && !*msg.host.unavailable)
+		strcpy(msg.host.unavailable, "it drains");
+	if (!node->resend_status && host->capacity_mib == msg.host.capacity_mib &&
+	    host->storage_failed == msg.host.storage_failed &&
+	    host->draining == msg.host.draining && !strcmp(host->unavailable, msg.host.unavailable))
 		return true;
 	/* The last word on its way may be this one. */
-	if (node->heard_tag >= node->room_tag && node_say(node, &word)) {
-		node->room_tag = node->tag;
-		node->says_room = false;
+	if (node->delivered_tag >= node->status_tag && node_broadcast(node, &msg)) {
+		node->status_tag = node->tag;
+		node->resend_status = false;
 	}
 	return false;
 }
 
-static void tell_files(struct node *node)
+static void publish_guest_files(struct node *node)
 {
-	struct word word = { .kind = WORD_FOUND, .number = node->survey_removals };
-	struct survey *survey = &node->survey;
+	struct guest_msg msg = { .kind = GMSG_DISCOVERED, .number = node->scan_removals };
+	struct host_scan *scan = &node->scan;
 
-	if (node->now_ms - node->begin_ms >= SETTLE_MS ||
-	    nr_open(&node->table) >= survey->nr_members)
-		node->is_settled = true;
-	for (; node->is_settled && survey->nr_files; survey->nr_files--) {
-		word.guest = survey->files[survey->nr_files - 1];
-		if (!table_guest(&node->table, word.guest.name) && !node_say(node, &word))
+	if (node->now_ms - node->start_ms >= STARTUP_WAIT_MS ||
+	    count_available_hosts(&node->list) >= scan->nr_members)
+		node->is_ready = true;
+	for (; node->is_ready && scan->nr_files; scan->nr_files--) {
+		msg.guest = scan->files[scan->nr_files - 1];
+		if (!guest_lookup(&node->list, msg.guest.name) && !node_broadcast(node, &msg))
 			return;
 	}
-	node->knows_all_guests |= node->is_settled && !node->surveys && !survey->storage_failed;
+	node->knows_all_guests |= node->is_ready && !node->scan_running && !scan->storage_failed;
 }
 
 /* Its guests */
 
-void node_notice(struct node *node, const char *name)
+void node_domain_changed(struct node *node, const char *name)
 {
 	const struct guest *guest;
-	struct local *local;
+	struct local_guest *local;
 
-	for_each_guest(guest, &node->table) {
+	for_each_guest(guest, &node->list) {
 		if (name && strcmp(name, guest->name))
 			continue;
 		local = node_local(node, guest);
-		local->fresh = false;
-		local->facts.done &= ~(JOB_BIT(JOB_SAVE) | JOB_BIT(JOB_UNDEFINE));
-		local->facts.failed &= ~JOB_BIT(JOB_SAVE);
+		local->info_valid = false;
+		local->status.done &= ~(JOB_BIT(JOB_SAVE) | JOB_BIT(JOB_UNDEFINE));
+		local->status.failed &= ~JOB_BIT(JOB_SAVE);
 		/* An offline migration has brought a definition, and no start follows it. */
-		local->comes_ms = 0;
+		local->incoming_ms = 0;
 	}
-	if (!name || !table_guest(&node->table, name))
-		node->survey_ms = 0;
+	if (!name || !guest_lookup(&node->list, name))
+		node->next_scan_ms = 0;
 }
 
-void node_libvirt(struct node *node, const char *trouble)
+void node_set_libvirt_error(struct node *node, const char *error)
 {
 	uint32_t i;
 
-	strcpy(node->libvirt, trouble);
-	node_notice(node, NULL);
-	for (i = 0; i < node->table.nr_guests; i++)
-		node->locals[i].facts.failed &= ~JOB_BIT(JOB_LOOK);
+	strcpy(node->libvirt, error);
+	node_domain_changed(node, NULL);
+	for (i = 0; i < node->list.nr_guests; i++)
+		node->locals[i].status.failed &= ~JOB_BIT(JOB_QUERY);
 }
 
-void node_added(struct node *node)
+void node_rescan_now(struct node *node)
 {
-	node->is_settled = true;
-	node->survey_ms = 0;
+	node->is_ready = true;
+	node->next_scan_ms = 0;
 }
 
-static void looked(struct node *node, struct local *local, const struct look *look)
+static void query_done(struct node *node, struct local_guest *local, const struct domain_info *info)
 {
 	/* The final save is due even if libvirt's event has not arrived yet. */
-	if (local->facts.look.sight >= SIGHT_BETWEEN && look->sight < SIGHT_BETWEEN)
-		local->facts.done &= ~JOB_BIT(JOB_SAVE);
-	local->facts.look = *look;
+	if (local->status.info.state >= DOMAIN_TRANSITION && info->state < DOMAIN_TRANSITION)
+		local->status.done &= ~JOB_BIT(JOB_SAVE);
+	local->status.info = *info;
 	/* Somebody else has started it at the same time. */
-	if (look->sight >= SIGHT_BETWEEN && local->facts.failed & JOB_BIT(JOB_START)) {
-		local->facts.failed &= ~JOB_BIT(JOB_START);
-		*local->facts.trouble = '\0';
+	if (info->state >= DOMAIN_TRANSITION && local->status.failed & JOB_BIT(JOB_START)) {
+		local->status.failed &= ~JOB_BIT(JOB_START);
+		*local->status.error = '\0';
 	}
 	/* libvirt has no event for a start that fails. */
-	if (look->sight == SIGHT_BETWEEN)
-		local->again_ms = node->now_ms + BETWEEN_MS;
+	if (info->state == DOMAIN_TRANSITION)
+		local->recheck_ms = node->now_ms + TRANSITION_MS;
 }
 
-void node_worked(struct node *node, const struct job *job)
+void node_job_done(struct node *node, const struct job *job)
 {
-	struct local *local = &node->locals[job->place];
-	struct facts *facts = &local->facts;
+	struct local_guest *local = &node->locals[job->slot];
+	struct local_status *status = &local->status;
 
 	node->nr_jobs--;
-	if (job->kind == JOB_SURVEY) {
-		surveyed(node, job);
+	if (job->kind == JOB_SCAN) {
+		scan_done(node, job);
 		return;
 	}
-	local->works = false;
+	local->job_running = false;
 	if (job->kind == JOB_MIGRATE) {
-		node->migrates_ms = 0;
-		facts->tried |= table_bit(&node->table, job->target);
+		node->migration_end_ms = 0;
+		status->migration_failed |= host_bit(&node->list, job->target);
 	}
 	if (job->kind == JOB_SAVE)
-		facts->unsaved = job->guest.unsaved;
-	if (*job->trouble) {
+		status->unsaved = job->guest.unsaved;
+	if (*job->error) {
 		/* A definition that has changed during the save is saved at once. */
-		if (job->kind != JOB_SAVE || facts->done & JOB_BIT(JOB_SAVE))
-			facts->failed |= JOB_BIT(job->kind);
-		facts->done &= ~JOB_BIT(job->kind);
-		strcpy(facts->trouble, job->trouble);
-		local->again_ms = node->now_ms + AGAIN_MS;
-	} else if (job->kind == JOB_LOOK) {
-		looked(node, local, &job->look);
-	} else if (!facts->failed) {
-		*facts->trouble = '\0';
+		if (job->kind != JOB_SAVE || status->done & JOB_BIT(JOB_SAVE))
+			status->failed |= JOB_BIT(job->kind);
+		status->done &= ~JOB_BIT(job->kind);
+		strcpy(status->error, job->error);
+		local->recheck_ms = node->now_ms + RECHECK_MS;
+	} else if (job->kind == JOB_QUERY) {
+		query_done(node, local, &job->info);
+	} else if (!status->failed) {
+		*status->error = '\0';
 	}
-	if (*job->trouble || (job->kind != JOB_LOOK && job->kind != JOB_SAVE))
-		local->fresh = false;
+	if (*job->error || (job->kind != JOB_QUERY && job->kind != JOB_SAVE))
+		local->info_valid = false;
 }
 
-static void take_step(struct node *node, const struct guest *guest, struct step step)
+static void execute_step(struct node *node, const struct guest *guest, struct step step)
 {
-	struct local *local = node_local(node, guest);
+	struct local_guest *local = node_local(node, guest);
 	struct job job = {
 		.kind = step.job, .guest = *guest, .target = step.number,
-		.place = guest - node->table.guests,
-		.storage_failed = node->survey.storage_failed,
+		.slot = guest - node->list.guests,
+		.storage_failed = node->scan.storage_failed,
 	};
-	struct word word = { .kind = step.word, .number = step.number, .guest = *guest };
+	struct guest_msg msg = { .kind = step.msg, .number = step.number, .guest = *guest };
 
-	if (step.word) {
-		word.guest.memory_mib = local->facts.look.memory_mib ?: guest->memory_mib;
-		word.guest.unsaved = local->facts.unsaved;
-		strcpy(word.guest.trouble, local->facts.trouble);
-		if (node_say(node, &word))
-			local->tag = word.tag;
-	} else if (step.job && begin_job(node, &job)) {
-		local->works = true;
-		local->fresh |= step.job == JOB_LOOK;
-		local->facts.done |= JOB_BIT(step.job);
+	if (step.msg) {
+		msg.guest.memory_mib = local->status.info.memory_mib ?: guest->memory_mib;
+		msg.guest.unsaved = local->status.unsaved;
+		strcpy(msg.guest.error, local->status.error);
+		if (node_broadcast(node, &msg))
+			local->tag = msg.tag;
+	} else if (step.job && node_queue_job(node, &job)) {
+		local->job_running = true;
+		local->info_valid |= step.job == JOB_QUERY;
+		local->status.done |= JOB_BIT(step.job);
 		if (step.job == JOB_MIGRATE)
-			node->migrates_ms = node->now_ms + MIGRATE_MS;
+			node->migration_end_ms = node->now_ms + MIGRATE_MS;
 	}
 }
 
-static void follow_time(struct node *node, const struct guest *guest, struct local *local)
+static void update_guest_timers(struct node *node, const struct guest *guest,
+				struct local_guest *local)
 {
 	/* libvirt does not tell each change, and a guest may miss its power button. */
-	if (local->again_ms && node->now_ms >= local->again_ms) {
-		local->fresh = false;
-		local->facts.done &= JOB_BIT(JOB_TAKE) | JOB_BIT(JOB_ERASE);
-		local->facts.failed = 0;
-		local->again_ms = 0;
+	if (local->recheck_ms && node->now_ms >= local->recheck_ms) {
+		local->info_valid = false;
+		local->status.done &= JOB_BIT(JOB_DEFINE) | JOB_BIT(JOB_ERASE);
+		local->status.failed = 0;
+		local->recheck_ms = 0;
 	}
-	if (!local->again_ms && is_here(node, guest))
-		local->again_ms = node->now_ms + AGAIN_MS;
-	local->facts.age_ms = node->now_ms - local->turn_ms;
+	if (!local->recheck_ms && is_host_or_peer(node, guest))
+		local->recheck_ms = node->now_ms + RECHECK_MS;
+	local->status.age_ms = node->now_ms - local->seq_ms;
 }
 
-static void serve_guest(struct node *node, const struct guest *guest)
+static void process_guest(struct node *node, const struct guest *guest)
 {
-	struct local *local = node_local(node, guest);
+	struct local_guest *local = node_local(node, guest);
 
-	if (local->works || local->tag)
+	if (local->job_running || local->tag)
 		return;
-	follow_time(node, guest, local);
-	node->self.migrates = node->now_ms < node->migrates_ms;
-	if (local->fresh)
-		take_step(node, guest, step_next(&node->table, guest, &local->facts, &node->self));
-	else if (!(local->facts.failed & JOB_BIT(JOB_LOOK)))
-		take_step(node, guest, (struct step){ .job = JOB_LOOK });
+	update_guest_timers(node, guest, local);
+	node->self.migrating = node->now_ms < node->migration_end_ms;
+	if (local->info_valid)
+		execute_step(node, guest,
+			     reconcile_guest(&node->list, guest, &local->status, &node->self));
+	else if (!(local->status.failed & JOB_BIT(JOB_QUERY)))
+		execute_step(node, guest, (struct step){ .job = JOB_QUERY });
 }
 
-static void tell_table(struct node *node)
+static void send_guest_list(struct node *node)
 {
-	struct word word;
+	struct guest_msg msg;
 
-	while (node->round.tells) {
-		round_word(&node->round, &node->table, &word);
-		if (!send_word(node, node->round.number, &word))
+	while (node->recovery.sending) {
+		recovery_next_msg(&node->recovery, &node->list, &msg);
+		if (!send_msg(node, node->recovery.number, &msg))
 			return;
-		round_told(&node->round, &word);
+		recovery_msg_sent(&node->recovery, &msg);
 	}
 }
 
@@ -532,18 +539,18 @@ int node_run(struct node *node, uint64_t now_ms, uint64_t time)
 
 	node->now_ms = now_ms;
 	node->time = time;
-	node->is_blocked = false;
-	tell_table(node);
-	ask_serve(node);
-	if (node->has_table)
-		survey(node);
+	node->send_blocked = false;
+	send_guest_list(node);
+	requests_process(node);
+	if (node->has_list)
+		scan_start_if_needed(node);
 	/* Its room comes first: the table places a guest as soon as all hosts have looked. */
-	if (node->has_room && tell_room(node)) {
-		tell_files(node);
-		for_each_guest(guest, &node->table)
-			serve_guest(node, guest);
+	if (node->has_scanned && publish_host_status(node)) {
+		publish_guest_files(node);
+		for_each_guest(guest, &node->list)
+			process_guest(node, guest);
 	}
-	return node->is_blocked ? BLOCKED_MS : TICK_MS;
+	return node->send_blocked ? BLOCKED_MS : TICK_MS;
 }
 
 /* Its end */
@@ -552,42 +559,42 @@ void node_drain(struct node *node, bool forced)
 {
 	uint32_t i;
 
-	node->self.drains = true;
+	node->self.draining = true;
 	node->self.forced |= forced;
-	for (i = 0; i < node->table.nr_guests; i++)
-		node->locals[i].facts.tried = 0;
-	node_added(node);
+	for (i = 0; i < node->list.nr_guests; i++)
+		node->locals[i].status.migration_failed = 0;
+	node_rescan_now(node);
 }
 
-static bool is_kept_by(const struct node *node, const struct guest *guest)
+static bool guest_delays_drain(const struct node *node, const struct guest *guest)
 {
-	const struct local *local = &node->locals[guest - node->table.guests];
+	const struct local_guest *local = &node->locals[guest - node->list.guests];
 
-	if (local->works || local->facts.look.sight >= SIGHT_BETWEEN)
+	if (local->job_running || local->status.info.state >= DOMAIN_TRANSITION)
 		return true;
-	if (guest->other == node->self.nodeid ||
-	    guest->unsure & table_bit(&node->table, node->self.nodeid))
+	if (guest->peer == node->self.nodeid ||
+	    guest->unchecked & host_bit(&node->list, node->self.nodeid))
 		return true;
 	if (guest->host == node->self.nodeid)
 		return guest->state != GUEST_STOPPED;
 	/* People would start a definition that stays behind, or delete it with its disks. */
-	return guest->host && local->facts.look.sight != SIGHT_ABSENT && !local->facts.failed &&
-	       node->now_ms - local->turn_ms < TAKEN_MS;
+	return guest->host && local->status.info.state != DOMAIN_ABSENT && !local->status.failed &&
+	       node->now_ms - local->seq_ms < HANDOVER_MS;
 }
 
-const char *node_kept_by(const struct node *node)
+const char *node_drain_waits_for(const struct node *node)
 {
 	const struct guest *guest;
 
-	for_each_guest(guest, &node->table)
-		if (is_kept_by(node, guest))
+	for_each_guest(guest, &node->list)
+		if (guest_delays_drain(node, guest))
 			return guest->name;
 	/* The table may lack a guest whose file this daemon has never been able to read. */
-	if (!node->knows_all_guests && node->survey.has_unknown_qemu)
+	if (!node->knows_all_guests && node->scan.has_unknown_qemu)
 		return "";
 	/* A guest may run here that the table does not have yet. */
-	if (!node->has_room || node->surveys || !node->survey_ms || node->survey.nr_files ||
-	    node->tag != node->heard_tag || node->is_blocked)
+	if (!node->has_scanned || node->scan_running || !node->next_scan_ms ||
+	    node->scan.nr_files || node->tag != node->delivered_tag || node->send_blocked)
 		return "";
 	return NULL;
 }

@@ -5,189 +5,192 @@
 #include "reconcile.h"
 
 #define SHUT_DOWN_MS	120000
-#define BROKEN_MS	30000	/* libvirt has given up the peer of a migration by then */
+#define STRANDED_MS	30000	/* libvirt has given up the peer of a migration by then */
 
-#define NOTHING		((struct step){ 0 })
-#define SAY(kind)	((struct step){ .word = (kind) })
-#define ENDED(sight)	((struct step){ .word = WORD_ENDED, .number = (sight) })
+#define NO_STEP			((struct step){ 0 })
+#define SEND(kind)		((struct step){ .msg = (kind) })
+#define SEND_EXITED(state)	((struct step){ .msg = GMSG_EXITED, .number = (state) })
 
-static bool has_qemu(const struct facts *facts)
+static bool has_qemu(const struct local_status *status)
 {
-	return facts->look.sight >= SIGHT_BETWEEN;
+	return status->info.state >= DOMAIN_TRANSITION;
 }
 
-static bool is_done(const struct facts *facts, enum job_kind job)
+static bool job_is_done(const struct local_status *status, enum job_kind job)
 {
-	return facts->done & JOB_BIT(job);
+	return status->done & JOB_BIT(job);
 }
 
-static bool has_failed(const struct facts *facts, enum job_kind job)
+static bool job_has_failed(const struct local_status *status, enum job_kind job)
 {
-	return facts->failed & JOB_BIT(job);
+	return status->failed & JOB_BIT(job);
 }
 
-static bool is_due(const struct facts *facts, enum job_kind job)
+static bool job_is_pending(const struct local_status *status, enum job_kind job)
 {
-	return !is_done(facts, job) && !has_failed(facts, job);
+	return !job_is_done(status, job) && !job_has_failed(status, job);
 }
 
-static struct step once(const struct facts *facts, enum job_kind job)
+static struct step run_once(const struct local_status *status, enum job_kind job)
 {
-	return (struct step){ .job = is_due(facts, job) ? job : JOB_NONE };
+	return (struct step){ .job = job_is_pending(status, job) ? job : JOB_NONE };
 }
 
-static struct step as_stranger(const struct guest *guest, const struct facts *facts,
-			       uint32_t nodeid, bool unsure)
+static struct step reconcile_foreign(const struct guest *guest, const struct local_status *status,
+				     uint32_t nodeid, bool unchecked)
 {
 	/* A start that the hook has refused is "between" for a moment. */
-	if (facts->look.sight == SIGHT_RUNNING || (has_qemu(facts) && unsure))
-		return guest_may_come(guest, nodeid) ? SAY(WORD_HAS) : NOTHING;
-	if (unsure)
-		return SAY(WORD_GONE);
+	if (status->info.state == DOMAIN_RUNNING || (has_qemu(status) && unchecked))
+		return guest_may_claim(guest, nodeid) ? SEND(GMSG_CLAIM) : NO_STEP;
+	if (unchecked)
+		return SEND(GMSG_RELEASE);
 	/* Nobody is to edit an old definition here. */
-	if (!has_qemu(facts) && facts->look.sight != SIGHT_ABSENT &&
+	if (!has_qemu(status) && status->info.state != DOMAIN_ABSENT &&
 	    guest->state >= GUEST_STOPPED && !guest->removed)
-		return once(facts, JOB_UNDEFINE);
-	return NOTHING;
+		return run_once(status, JOB_UNDEFINE);
+	return NO_STEP;
 }
 
 /* A paused QEMU whose peer is gone. It must not go on: the peer may have written. */
-static bool is_stranded(const struct guest *guest, const struct facts *facts)
+static bool is_stranded(const struct guest *guest, const struct local_status *status)
 {
-	return (guest->state == GUEST_MOVES || guest->state == GUEST_ARRIVES) && !guest->other &&
-	       facts->age_ms >= BROKEN_MS;
+	return (guest->state == GUEST_MIGRATING || guest->state == GUEST_INCOMING) &&
+	       !guest->peer && status->age_ms >= STRANDED_MS;
 }
 
-static struct step take(const struct guest *guest, const struct facts *facts)
+static struct step reconcile_undefined(const struct guest *guest, const struct local_status *status)
 {
-	bool taken = is_done(facts, JOB_TAKE);
+	bool defined = job_is_done(status, JOB_DEFINE);
 
-	if (facts->look.sight == SIGHT_BETWEEN)
-		return is_stranded(guest, facts) ? once(facts, JOB_DESTROY) : NOTHING;
+	if (status->info.state == DOMAIN_TRANSITION)
+		return is_stranded(guest, status) ? run_once(status, JOB_DESTROY) : NO_STEP;
 	/* What libvirt says of its end may be of an earlier stay, or of a broken migration. */
-	if (!has_qemu(facts) && (guest->other || guest->state == GUEST_ARRIVES))
-		return ENDED(taken && guest->state == GUEST_ARRIVES ? facts->look.sight :
-			     SIGHT_ABSENT);
-	if (taken)
-		return SAY(has_qemu(facts) ? WORD_RUNS : WORD_TAKEN);
-	if (has_failed(facts, JOB_TAKE) && !has_qemu(facts))
-		return SAY(WORD_REFUSE);
-	return once(facts, JOB_TAKE);
+	if (!has_qemu(status) && (guest->peer || guest->state == GUEST_INCOMING))
+		return SEND_EXITED(defined && guest->state == GUEST_INCOMING ? status->info.state :
+				   DOMAIN_ABSENT);
+	if (defined)
+		return SEND(has_qemu(status) ? GMSG_RUNNING : GMSG_DEFINED);
+	if (job_has_failed(status, JOB_DEFINE) && !has_qemu(status))
+		return SEND(GMSG_FAILED);
+	return run_once(status, JOB_DEFINE);
 }
 
-static struct step while_stopped(const struct guest *guest, const struct facts *facts,
-				 const struct self *self)
+static struct step reconcile_stopped(const struct guest *guest, const struct local_status *status,
+				     const struct self *self)
 {
-	if (has_qemu(facts))
-		return facts->look.sight == SIGHT_RUNNING ? SAY(WORD_RUNS) : NOTHING;
-	if (guest->other || facts->look.sight == SIGHT_ABSENT)
-		return ENDED(SIGHT_ABSENT);
-	if (has_failed(facts, JOB_START))
-		return SAY(WORD_REFUSE);
-	if (guest->placed && guest_may_start(guest, self->nodeid) && !self->drains)
-		return once(facts, JOB_START);
-	return once(facts, JOB_SAVE);
+	if (has_qemu(status))
+		return status->info.state == DOMAIN_RUNNING ? SEND(GMSG_RUNNING) : NO_STEP;
+	if (guest->peer || status->info.state == DOMAIN_ABSENT)
+		return SEND_EXITED(DOMAIN_ABSENT);
+	if (job_has_failed(status, JOB_START))
+		return SEND(GMSG_FAILED);
+	if (guest->reserved && guest_may_start(guest, self->nodeid) && !self->draining)
+		return run_once(status, JOB_START);
+	return run_once(status, JOB_SAVE);
 }
 
-static uint32_t drain_target(const struct table *table, const struct guest *guest,
-			     const struct facts *facts)
+static uint32_t drain_target(const struct guest_list *list, const struct guest *guest,
+			     const struct local_status *status)
 {
-	return place_pick(table, guest, facts->tried | table_bit(table, guest->host));
+	return guest_pick_host(list, guest, status->migration_failed | host_bit(list, guest->host));
 }
 
-bool step_drain_is_blocked(const struct table *table, const struct guest *guest,
-			   const struct facts *facts, const struct self *self)
+bool drain_is_blocked(const struct guest_list *list, const struct guest *guest,
+		      const struct local_status *status, const struct self *self)
 {
-	return self->drains && !self->forced && !facts->may_shut_down &&
-	       guest->host == self->nodeid && guest->state == GUEST_RUNS &&
-	       !drain_target(table, guest, facts);
+	return self->draining && !self->forced && !status->may_shut_down &&
+	       guest->host == self->nodeid && guest->state == GUEST_RUNNING &&
+	       !drain_target(list, guest, status);
 }
 
-static struct step drain(const struct table *table, const struct guest *guest,
-			 const struct facts *facts, const struct self *self)
+static struct step reconcile_drain(const struct guest_list *list, const struct guest *guest,
+				   const struct local_status *status, const struct self *self)
 {
 	uint32_t target;
 
-	if (guest->state == GUEST_STOPS && facts->age_ms >= SHUT_DOWN_MS)
-		return self->drains ? once(facts, JOB_DESTROY) : SAY(WORD_RUNS);
-	if (!self->drains)
-		return NOTHING;
-	if (guest->state == GUEST_STOPS)
-		return once(facts, JOB_SHUT_DOWN);
-	if (self->migrates || step_drain_is_blocked(table, guest, facts, self))
-		return NOTHING;
-	target = drain_target(table, guest, facts);
-	return target ? (struct step){ .job = JOB_MIGRATE, .number = target } : SAY(WORD_STOPS);
+	if (guest->state == GUEST_STOPPING && status->age_ms >= SHUT_DOWN_MS)
+		return self->draining ? run_once(status, JOB_DESTROY) : SEND(GMSG_RUNNING);
+	if (!self->draining)
+		return NO_STEP;
+	if (guest->state == GUEST_STOPPING)
+		return run_once(status, JOB_SHUT_DOWN);
+	if (self->migrating || drain_is_blocked(list, guest, status, self))
+		return NO_STEP;
+	target = drain_target(list, guest, status);
+	return target ? (struct step){ .job = JOB_MIGRATE, .number = target } : SEND(GMSG_STOPPING);
 }
 
 /* Another host may take the guest next, and needs what it wrote to its firmware state last. */
-static bool needs_final_save(const struct guest *guest, const struct facts *facts)
+static bool needs_final_save(const struct guest *guest, const struct local_status *status)
 {
-	return (facts->look.sight == SIGHT_SHUT_DOWN || facts->look.sight == SIGHT_CRASHED) &&
-	       !guest->other && !facts->look.disks_lost && is_due(facts, JOB_SAVE);
+	return (status->info.state == DOMAIN_SHUT_DOWN || status->info.state == DOMAIN_CRASHED) &&
+	       !guest->peer && !status->info.disks_lost && job_is_pending(status, JOB_SAVE);
 }
 
-static struct step while_running(const struct table *table, const struct guest *guest,
-				 const struct facts *facts, const struct self *self)
+static struct step reconcile_running(const struct guest_list *list, const struct guest *guest,
+				     const struct local_status *status, const struct self *self)
 {
-	enum sight sight = facts->look.sight;
+	enum domain_state state = status->info.state;
 
-	if (sight == SIGHT_CRASHED && has_failed(facts, JOB_START) && !guest->other)
-		return SAY(WORD_REFUSE);
-	if (!has_qemu(facts))
-		return needs_final_save(guest, facts) ? once(facts, JOB_SAVE) : ENDED(sight);
-	if (sight == SIGHT_BETWEEN && guest->state == GUEST_STOPS)
-		return once(facts, JOB_DESTROY);
-	if (sight == SIGHT_BETWEEN)
-		return is_stranded(guest, facts) ? SAY(WORD_STOPS) : NOTHING;
+	if (state == DOMAIN_CRASHED && job_has_failed(status, JOB_START) && !guest->peer)
+		return SEND(GMSG_FAILED);
+	if (!has_qemu(status))
+		return needs_final_save(guest, status) ? run_once(status, JOB_SAVE) :
+							 SEND_EXITED(state);
+	if (state == DOMAIN_TRANSITION && guest->state == GUEST_STOPPING)
+		return run_once(status, JOB_DESTROY);
+	if (state == DOMAIN_TRANSITION)
+		return is_stranded(guest, status) ? SEND(GMSG_STOPPING) : NO_STEP;
 	/* A person has started it, or it has outlived a migration that broke. */
-	if (!guest->wanted || (guest->state == GUEST_MOVES && !guest->other))
-		return SAY(WORD_RUNS);
-	if (is_due(facts, JOB_SAVE))
-		return once(facts, JOB_SAVE);
-	if (guest->other)
-		return NOTHING;
+	if (!guest->want_running || (guest->state == GUEST_MIGRATING && !guest->peer))
+		return SEND(GMSG_RUNNING);
+	if (job_is_pending(status, JOB_SAVE))
+		return run_once(status, JOB_SAVE);
+	if (guest->peer)
+		return NO_STEP;
 	/* Without its disks it can neither shut down nor migrate. */
-	if (facts->look.disks_lost)
-		return guest->state == GUEST_STOPS ? once(facts, JOB_DESTROY) : SAY(WORD_STOPS);
-	return drain(table, guest, facts, self);
+	if (status->info.disks_lost)
+		return guest->state == GUEST_STOPPING ? run_once(status, JOB_DESTROY) :
+							SEND(GMSG_STOPPING);
+	return reconcile_drain(list, guest, status, self);
 }
 
-static struct step as_host(const struct table *table, const struct guest *guest,
-			   const struct facts *facts, const struct self *self)
+static struct step reconcile_own(const struct guest_list *list, const struct guest *guest,
+				 const struct local_status *status, const struct self *self)
 {
 	if (guest->removed)
-		return is_done(facts, JOB_ERASE) ? SAY(WORD_FORGET) : once(facts, JOB_ERASE);
+		return job_is_done(status, JOB_ERASE) ? SEND(GMSG_ERASED) :
+							run_once(status, JOB_ERASE);
 	if (guest->state < GUEST_STOPPED)
-		return take(guest, facts);
+		return reconcile_undefined(guest, status);
 	if (guest->state == GUEST_STOPPED)
-		return while_stopped(guest, facts, self);
-	return while_running(table, guest, facts, self);
+		return reconcile_stopped(guest, status, self);
+	return reconcile_running(list, guest, status, self);
 }
 
-static bool has_news(const struct guest *guest, const struct facts *facts)
+static bool needs_update(const struct guest *guest, const struct local_status *status)
 {
-	if (facts->look.memory_mib && facts->look.memory_mib != guest->memory_mib)
+	if (status->info.memory_mib && status->info.memory_mib != guest->memory_mib)
 		return true;
 	/* The table keeps why a guest could not start, until it has. */
-	if (!*facts->trouble && !has_qemu(facts) && guest_should_run(guest))
+	if (!*status->error && !has_qemu(status) && guest_should_run(guest))
 		return false;
-	return strcmp(facts->trouble, guest->trouble);
+	return strcmp(status->error, guest->error);
 }
 
-struct step step_next(const struct table *table, const struct guest *guest,
-		      const struct facts *facts, const struct self *self)
+struct step reconcile_guest(const struct guest_list *list, const struct guest *guest,
+			    const struct local_status *status, const struct self *self)
 {
 	struct step step;
 
-	if (guest->other == self->nodeid)
-		return has_qemu(facts) ? NOTHING : SAY(WORD_GONE);
+	if (guest->peer == self->nodeid)
+		return has_qemu(status) ? NO_STEP : SEND(GMSG_RELEASE);
 	if (guest->host != self->nodeid)
-		return as_stranger(guest, facts, self->nodeid,
-				   guest->unsure & table_bit(table, self->nodeid));
+		return reconcile_foreign(guest, status, self->nodeid,
+					 guest->unchecked & host_bit(list, self->nodeid));
 	/* Before all else: no other host is to take the old disks from the file. */
-	if (facts->unsaved != guest->unsaved)
-		return SAY(WORD_SEEN);
-	step = as_host(table, guest, facts, self);
-	return !step.job && !step.word && has_news(guest, facts) ? SAY(WORD_SEEN) : step;
+	if (status->unsaved != guest->unsaved)
+		return SEND(GMSG_UPDATE);
+	step = reconcile_own(list, guest, status, self);
+	return !step.job && !step.msg && needs_update(guest, status) ? SEND(GMSG_UPDATE) : step;
 }

@@ -10,8 +10,8 @@
 
 enum job_kind {
 	JOB_NONE,
-	JOB_LOOK,
-	JOB_TAKE,	/* from the file to libvirt */
+	JOB_QUERY,
+	JOB_DEFINE,	/* from the file to libvirt */
 	JOB_SAVE,	/* from libvirt to the file */
 	JOB_ERASE,	/* the file */
 	JOB_UNDEFINE,
@@ -19,7 +19,7 @@ enum job_kind {
 	JOB_MIGRATE,
 	JOB_SHUT_DOWN,
 	JOB_DESTROY,
-	JOB_SURVEY,
+	JOB_SCAN,
 	/* A client waits for these. */
 	JOB_ADD,
 	JOB_CHECK_MIGRATION,
@@ -27,42 +27,42 @@ enum job_kind {
 
 #define JOB_BIT(kind)	(1U << (kind))
 
-struct look {
-	enum sight sight;
+struct domain_info {
+	enum domain_state state;
 	uint32_t memory_mib;
 	bool disks_lost;	/* one is on a filesystem that has failed on this host */
 };
 
 /* What this host knows of a guest, besides the table. */
-struct facts {
-	struct look look;
-	unsigned int done;	/* jobs that have begun in this turn, and have not failed */
-	unsigned int failed;	/* jobs that are not to be tried again yet */
-	uint64_t tried;		/* hosts to which it could not migrate */
-	uint64_t age_ms;	/* of this turn */
-	uint32_t unsaved;	/* as in struct guest */
-	bool may_shut_down;	/* the administrator allows the drain to shut it down */
-	char trouble[TEXT_SIZE];
+struct local_status {
+	struct domain_info info;
+	unsigned int done;		/* jobs that have begun in this turn, and have not failed */
+	unsigned int failed;		/* jobs that are not to be tried again yet */
+	uint64_t migration_failed;	/* hosts to which it could not migrate */
+	uint64_t age_ms;		/* of this turn */
+	uint32_t unsaved;		/* as in struct guest */
+	bool may_shut_down;		/* the administrator allows the drain to shut it down */
+	char error[TEXT_SIZE];
 };
 
 struct self {
 	uint32_t nodeid;
-	bool drains;
+	bool draining;
 	bool forced;		/* the drain may shut down any guest that cannot migrate */
-	bool migrates;		/* a drain moves one guest at a time */
+	bool migrating;		/* a drain moves one guest at a time */
 };
 
 /* A job, or a word, or nothing: then both are 0. */
 struct step {
 	enum job_kind job;
-	enum word_kind word;
+	enum guest_msg_kind msg;
 	uint32_t number;	/* of the word; the host to migrate to */
 };
 
-struct step step_next(const struct table *table, const struct guest *guest,
-		      const struct facts *facts, const struct self *self);
+struct step reconcile_guest(const struct guest_list *list, const struct guest *guest,
+			    const struct local_status *status, const struct self *self);
 /* Does the drain need permission to shut this guest down, because it cannot migrate? */
-bool step_drain_is_blocked(const struct table *table, const struct guest *guest,
-			   const struct facts *facts, const struct self *self);
+bool drain_is_blocked(const struct guest_list *list, const struct guest *guest,
+		      const struct local_status *status, const struct self *self);
 
 #endif

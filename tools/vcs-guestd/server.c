@@ -21,177 +21,186 @@ static int listener, poller;
 
 /* See show.h. */
 
-static const char *state_word(const struct guest *guest)
+static const char *guest_state_name(const struct guest *guest)
 {
-	static const char *const words[] = {
-		[GUEST_ARRIVES] = "defining", [GUEST_RUNS] = "running",
-		[GUEST_MOVES] = "migrating", [GUEST_STOPS] = "stopping",
+	static const char *const names[] = {
+		[GUEST_INCOMING] = "defining", [GUEST_RUNNING] = "running",
+		[GUEST_MIGRATING] = "migrating", [GUEST_STOPPING] = "stopping",
 	};
 
 	if (guest->removed)
 		return "removing";
-	if (words[guest->state])
-		return words[guest->state];
-	if (guest->unsure || guest->state == GUEST_WAITS)
+	if (names[guest->state])
+		return names[guest->state];
+	if (guest->unchecked || guest->state == GUEST_UNASSIGNED)
 		return "waiting";
-	if (guest->placed)
+	if (guest->reserved)
 		return "starting";
-	if (guest->state == GUEST_GIVEN && !guest_should_run(guest))
+	if (guest->state == GUEST_ASSIGNED && !guest_should_run(guest))
 		return "defining";
-	return !guest->wanted ? "stopped" : guest->crashes > RESTARTS_MAX ? "crashed" : "waiting";
+	return !guest->want_running	     ? "stopped" :
+	       guest->crashes > RESTARTS_MAX ? "crashed" :
+					       "waiting";
 }
 
-static bool is_any_open(const struct table *table)
+static bool any_host_available(const struct guest_list *list)
 {
 	const struct host *host;
 
-	for_each_host(host, table)
-		if (!*host->closed)
+	for_each_host(host, list)
+		if (!*host->unavailable)
 			return true;
 	return false;
 }
 
 /* What a person has to know besides its state; mostly nothing. */
-static void write_note(const struct table *table, const struct guest *guest, char *text)
+static void format_guest_message(const struct guest_list *list, const struct guest *guest,
+				 char *text)
 {
-	bool waits = !strcmp(state_word(guest), "waiting");
+	bool waiting = !strcmp(guest_state_name(guest), "waiting");
 
 	*text = '\0';
-	if (guest->unsure)
-		fail(text, "waits until node %u has looked whether it runs there",
-		     table->hosts[__builtin_ctzll(guest->unsure)].nodeid);
-	else if (guest->other)
-		fail(text, "node %u has a QEMU of it, too", guest->other);
-	else if (*guest->trouble)
-		fail(text, "%s", guest->trouble);
-	else if (waits && !is_any_open(table))
-		fail(text, "waits for a host that takes guests");
-	else if (waits)
-		fail(text, "waits for a host with %u MiB of free memory", guest->memory_mib);
-	else if (guest->wanted && guest->crashes > RESTARTS_MAX)
-		fail(text,
-		     "has crashed %u times in a row, and stays down: \"virsh start\" on node %u tries again",
-		     guest->crashes, guest->host);
+	if (guest->unchecked)
+		set_error(text, "waits until node %u has looked whether it runs there",
+			  list->hosts[__builtin_ctzll(guest->unchecked)].nodeid);
+	else if (guest->peer)
+		set_error(text, "node %u has a QEMU of it, too", guest->peer);
+	else if (*guest->error)
+		set_error(text, "%s", guest->error);
+	else if (waiting && !any_host_available(list))
+		set_error(text, "waits for a host that takes guests");
+	else if (waiting)
+		set_error(text, "waits for a host with %u MiB of free memory", guest->memory_mib);
+	else if (guest->want_running && guest->crashes > RESTARTS_MAX)
+		set_error(text,
+			  "has crashed %u times in a row, and stays down: \"virsh start\" on node %u tries again",
+			  guest->crashes, guest->host);
 }
 
-static void write_why(const struct guest *guest, char *text)
+static void format_move_reason(const struct guest *guest, char *text)
 {
-	static const char *const causes[WHYS] = {
-		[WHY_FOUND] = "had it before", [WHY_FAILED] = "has failed", [WHY_LEFT] = "has left",
-		[WHY_CLOSED] = "took no guests", [WHY_REFUSED] = "could not start it",
-		[WHY_FULL] = "had no room", [WHY_DRAINED] = "was drained",
+	static const char *const causes[MOVE_REASONS] = {
+		[MOVE_DISCOVERED] = "had it before",
+		[MOVE_HOST_FAILED] = "has failed",
+		[MOVE_HOST_LEFT] = "has left",
+		[MOVE_UNAVAILABLE] = "took no guests",
+		[MOVE_START_FAILED] = "could not start it",
+		[MOVE_NO_MEMORY] = "had no room",
+		[MOVE_DRAINED] = "was drained",
 	};
 	const char *preferred = guest->host && guest->host == guest->prefer ? "; preferred" : "";
 
-	if (guest->why == WHY_MIGRATED)
-		fail(text, "migrated from node %u%s", guest->from, preferred);
-	else if (guest->why == WHY_FOUND && guest->from == guest->host)
-		fail(text, "it was there%s", preferred);
+	if (guest->reason == MOVE_MIGRATED)
+		set_error(text, "migrated from node %u%s", guest->from, preferred);
+	else if (guest->reason == MOVE_DISCOVERED && guest->from == guest->host)
+		set_error(text, "it was there%s", preferred);
 	else
-		fail(text, "node %u %s%s", guest->from, causes[guest->why], preferred);
+		set_error(text, "node %u %s%s", guest->from, causes[guest->reason], preferred);
 }
 
 /* Another member has sent it, and JSON takes only UTF-8. */
-static json_t *clean(const char *text)
+static json_t *sanitized_json(const char *text)
 {
 	char copy[TEXT_SIZE];
 
-	fail(copy, "%s", text);
+	set_error(copy, "%s", text);
 	return json_string(copy);
 }
 
-static json_t *show_guest(const struct table *table, const struct guest *guest)
+static json_t *guest_json(const struct guest_list *list, const struct guest *guest)
 {
-	char why[TEXT_SIZE], note[TEXT_SIZE];
+	char reason[TEXT_SIZE], message[TEXT_SIZE];
 
-	write_why(guest, why);
-	write_note(table, guest, note);
+	format_move_reason(guest, reason);
+	format_guest_message(list, guest, message);
 	return json_pack("{s:o, s:s, s:s, s:I, s:I, s:I, s:s, s:s, s:b, s:I, s:I}",
-			 "guest", clean(guest->name),
-			 "target_state", guest->wanted ? "running" : "stopped",
-			 "state", state_word(guest), "host", (json_int_t)guest->host,
-			 "migration_host", (json_int_t)guest->other,
+			 "guest", sanitized_json(guest->name),
+			 "target_state", guest->want_running ? "running" : "stopped",
+			 "state", guest_state_name(guest), "host", (json_int_t)guest->host,
+			 "migration_host", (json_int_t)guest->peer,
 			 "since", (json_int_t)guest->since,
-			 "placement_reason", why, "message", note, "has_error", *guest->trouble,
+			 "placement_reason", reason, "message", message, "has_error", *guest->error,
 			 "prefer", (json_int_t)guest->prefer,
 			 "memory_mib", (json_int_t)guest->memory_mib);
 }
 
-static int by_name(const void *a, const void *b)
+static int compare_guest_names(const void *a, const void *b)
 {
 	return strcmp((*(struct guest **)a)->name, (*(struct guest **)b)->name);
 }
 
-static json_t *show_guests(const struct table *table)
+static json_t *guests_json(const struct guest_list *list)
 {
 	const struct guest *guest, *sorted[GUESTS_MAX];
 	json_t *guests = json_array();
 	size_t i, nr = 0;
 
-	for_each_guest(guest, table)
+	for_each_guest(guest, list)
 		sorted[nr++] = guest;
-	qsort(sorted, nr, sizeof(*sorted), by_name);
+	qsort(sorted, nr, sizeof(*sorted), compare_guest_names);
 	for (i = 0; i < nr; i++)
-		json_array_append_new(guests, show_guest(table, sorted[i]));
+		json_array_append_new(guests, guest_json(list, sorted[i]));
 	return guests;
 }
 
-static json_t *show_hosts(const struct table *table)
+static json_t *hosts_json(const struct guest_list *list)
 {
-	json_t *hosts = json_array(), *shown;
+	json_t *hosts = json_array(), *entry;
 	int64_t free_mib[HOSTS_MAX];
 	const struct host *host;
 	size_t i;
 
-	place_free(table, free_mib);
-	for_each_host(host, table) {
-		json_array_foreach(hosts, i, shown)
-			if (vcs_json_int(shown, "nodeid") > host->nodeid)
+	hosts_free_memory(list, free_mib);
+	for_each_host(host, list) {
+		json_array_foreach(hosts, i, entry)
+			if (vcs_json_int(entry, "nodeid") > host->nodeid)
 				break;
 		json_array_insert_new(hosts, i,
-				      json_pack("{s:I, s:I, s:b, s:o}",
-						"nodeid", (json_int_t)host->nodeid,
-						"free_mib", free_mib[host - table->hosts],
-						"storage_failed", host->storage_failed,
-						"unavailable_reason", clean(host->closed)));
+				      json_pack("{s:I, s:I, s:b, s:o}", "nodeid",
+						(json_int_t)host->nodeid, "free_mib",
+						free_mib[host - list->hosts], "storage_failed",
+						host->storage_failed, "unavailable_reason",
+						sanitized_json(host->unavailable)));
 	}
 	return hosts;
 }
 
-static json_t *show_table(const struct table *table)
+static json_t *guest_list_json(const struct guest_list *list)
 {
-	return json_pack("{s:o, s:o}", "guests", show_guests(table), "hosts", show_hosts(table));
+	return json_pack("{s:o, s:o}", "guests", guests_json(list), "hosts", hosts_json(list));
 }
 
-void show_change(const struct table *table, const struct guest *before, const struct guest *guest)
+void log_guest_change(const struct guest_list *list, const struct guest *before,
+		      const struct guest *guest)
 {
-	char why[TEXT_SIZE], note[TEXT_SIZE];
+	char reason[TEXT_SIZE], message[TEXT_SIZE];
 
 	if (!*guest->name) {
 		log_text(LOG_NOTICE, "%s: no longer listed", before->name);
 		return;
 	}
-	if (guest->unsure || (!before->unsure && guest->host == before->host &&
-			      !strcmp(state_word(guest), state_word(before)) &&
-			      !strcmp(guest->trouble, before->trouble)))
+	if (guest->unchecked || (!before->unchecked && guest->host == before->host &&
+				 !strcmp(guest_state_name(guest), guest_state_name(before)) &&
+				 !strcmp(guest->error, before->error)))
 		return;
-	write_why(guest, why);
-	write_note(table, guest, note);
+	format_move_reason(guest, reason);
+	format_guest_message(list, guest, message);
 	if (guest->host)
-		log_text(LOG_NOTICE, "%s: %s on node %u (%s)%s%s", guest->name, state_word(guest),
-			 guest->host, why, *note ? ": " : "", note);
+		log_text(LOG_NOTICE, "%s: %s on node %u (%s)%s%s", guest->name,
+			 guest_state_name(guest), guest->host, reason, *message ? ": " : "",
+			 message);
 	else
-		log_text(LOG_WARNING, "%s: no host has it (%s): %s", guest->name, why, note);
+		log_text(LOG_WARNING, "%s: no host has it (%s): %s", guest->name, reason, message);
 }
 
-static bool watch(int fd)
+static bool poller_add(int fd)
 {
 	struct epoll_event event = { .events = EPOLLIN, .data.fd = fd };
 
 	return !epoll_ctl(poller, EPOLL_CTL_ADD, fd, &event);
 }
 
-int clients_open(void)
+int server_open(void)
 {
 	int lock = open(LOCK, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 
@@ -205,39 +214,40 @@ int clients_open(void)
 	unlink(guestd_address.sun_path);
 	umask(077);
 	if (!bind(listener, (const struct sockaddr *)&guestd_address, sizeof(guestd_address)) &&
-	    !listen(listener, ASKS_MAX) && watch(listener))
+	    !listen(listener, REQUESTS_MAX) && poller_add(listener))
 		return poller;
 	log_text(LOG_ERR, "%s: %m", guestd_address.sun_path);
 	return -1;
 }
 
 /* The socket takes all of it at once, so a client that does not read holds up nobody. */
-static void answer(int client, json_t *object)
+static void send_reply(int client, json_t *object)
 {
 	char *text = json_dumps(object, JSON_COMPACT);
-	int len = text ? strlen(text) : 0, room = len + (64 << 10);
+	int len = text ? strlen(text) : 0, bufsize = len + (64 << 10);
 
-	setsockopt(client, SOL_SOCKET, SO_SNDBUFFORCE, &room, sizeof(room));
+	setsockopt(client, SOL_SOCKET, SO_SNDBUFFORCE, &bufsize, sizeof(bufsize));
 	send(client, text, len, MSG_NOSIGNAL);
 	close(client);
 	free(text);
 	json_decref(object);
 }
 
-static void answer_no(int client, const char *text)
+static void send_error(int client, const char *text)
 {
-	answer(client, json_pack("{s:s}", "error", text));
+	send_reply(client, json_pack("{s:s}", "error", text));
 }
 
-void outside_answer(struct node *node, int id, enum verdict verdict, const char *text)
+void env_reply(struct node *node, int id, enum reply_code code, const char *text)
 {
-	if (verdict == VERDICT_YES)
-		answer(id, json_object());
-	else if (verdict == VERDICT_NO)
-		answer_no(id, text);
+	if (code == REPLY_OK)
+		send_reply(id, json_object());
+	else if (code == REPLY_ERROR)
+		send_error(id, text);
 	else
-		answer(id, json_pack("{s:b, s:s}", "unknown", true, "error", node->has_table ?
-				     "no such guest is listed" : "vcs-guestd has no table yet"));
+		send_reply(id, json_pack("{s:b, s:s}", "unknown", true, "error",
+					 node->has_list ? "no such guest is listed" :
+							  "vcs-guestd has no table yet"));
 }
 
 /* The names of the guests that the drain will not shut down without permission. */
@@ -246,167 +256,168 @@ static json_t *blocked_guests(const struct node *node)
 	json_t *names = json_array();
 	const struct guest *guest;
 
-	for_each_guest(guest, &node->table) {
-		const struct local *local = &node->locals[guest - node->table.guests];
+	for_each_guest(guest, &node->list) {
+		const struct local_guest *local = &node->locals[guest - node->list.guests];
 
 		/* Not before the table shows why its migration has failed. */
-		if (!strcmp(guest->trouble, local->facts.trouble) &&
-		    step_drain_is_blocked(&node->table, guest, &local->facts, &node->self))
+		if (!strcmp(guest->error, local->status.error) &&
+		    drain_is_blocked(&node->list, guest, &local->status, &node->self))
 			json_array_append_new(names, json_string(guest->name));
 	}
 	return names;
 }
 
-static void list(const struct node *node, const struct job_order *order)
+static void send_guest_list(const struct node *node, const struct job_context *ctx)
 {
-	static const struct table empty;
-	json_t *all = show_table(node->has_table ? &node->table : &empty);
+	static const struct guest_list empty;
+	json_t *all = guest_list_json(node->has_list ? &node->list : &empty);
 
-	json_object_set_new(all, "cluster", json_string(order->cluster));
+	json_object_set_new(all, "cluster", json_string(ctx->cluster));
 	json_object_set_new(all, "local_node", json_integer(node->self.nodeid));
-	json_object_set_new(all, "recovering", json_boolean(node->is_stopped || !node->has_table));
-	json_object_set_new(all, "ready", json_boolean(node->is_settled));
-	json_object_set_new(all, "draining", json_boolean(node->self.drains));
+	json_object_set_new(all, "recovering", json_boolean(node->is_stopped || !node->has_list));
+	json_object_set_new(all, "ready", json_boolean(node->is_ready));
+	json_object_set_new(all, "draining", json_boolean(node->self.draining));
 	json_object_set_new(all, "drain_blocked", blocked_guests(node));
-	json_object_set_new(all, "load_error", json_string(node->survey.left_out));
-	answer(order->client, all);
+	json_object_set_new(all, "load_error", json_string(node->scan.load_error));
+	send_reply(ctx->client, all);
 }
 
-static void add(struct node *node, struct job_order order, const char *name, uint32_t prefer)
+static void handle_add(struct node *node, struct job_context ctx, const char *name, uint32_t prefer)
 {
 	const struct guest *guest;
 	unsigned int nr = 0;
 
-	for_each_guest(guest, &node->table)
+	for_each_guest(guest, &node->list)
 		nr++;
-	order.job = (struct job){
+	ctx.job = (struct job){
 		.kind = JOB_ADD, .guest = { .host = node->self.nodeid, .prefer = prefer },
 	};
-	strcpy(order.job.guest.name, name);
-	if (!node->has_table || node->self.drains)
-		answer_no(order.client, "this host takes no guests now: see \"vcsctl guest\"");
+	strcpy(ctx.job.guest.name, name);
+	if (!node->has_list || node->self.draining)
+		send_error(ctx.client, "this host takes no guests now: see \"vcsctl guest\"");
 	else if (*node->libvirt)
-		answer_no(order.client, node->libvirt);
-	else if (table_guest(&node->table, name))
-		answer_no(order.client, "it is listed already");
+		send_error(ctx.client, node->libvirt);
+	else if (guest_lookup(&node->list, name))
+		send_error(ctx.client, "it is listed already");
 	else if (nr == GUESTS_MAX)
-		answer_no(order.client, "the table of guests is full");
-	else if (!threads_work(&order))
-		answer_no(order.client, "out of memory");
+		send_error(ctx.client, "the table of guests is full");
+	else if (!threads_queue_job(&ctx))
+		send_error(ctx.client, "out of memory");
 }
 
-void clients_worked(struct node *node, const struct job_order *order)
+void server_job_done(struct node *node, const struct job_context *ctx)
 {
-	if (*order->job.trouble) {
-		answer_no(order->client, order->job.trouble);
+	if (*ctx->job.error) {
+		send_error(ctx->client, ctx->job.error);
 		return;
 	}
-	if (order->job.kind == JOB_ADD)
-		node_added(node);
-	list(node, order);
+	if (ctx->job.kind == JOB_ADD)
+		node_rescan_now(node);
+	send_guest_list(node, ctx);
 }
 
 /* Where a drain would move @guest, given all other guests of this host; 0 if it has no room. */
 static uint32_t drain_target(const struct node *node, const struct guest *guest)
 {
-	static struct table after;
-	const struct guest *moved = &after.guests[guest - node->table.guests];
+	static struct guest_list after;
+	const struct guest *moved = &after.guests[guest - node->list.guests];
 
-	after = node->table;
-	table_depart(&after, node->self.nodeid, WHY_LEFT, 0);
-	place_all(&after, 0);
-	return moved->placed ? moved->host : 0;
+	after = node->list;
+	guest_list_remove_host(&after, node->self.nodeid, MOVE_HOST_LEFT, 0);
+	schedule_guests(&after, 0);
+	return moved->reserved ? moved->host : 0;
 }
 
-static void check_migration(struct node *node, struct job_order order, const struct guest *guest)
+static void handle_check_migration(struct node *node, struct job_context ctx,
+				   const struct guest *guest)
 {
-	order.job = (struct job){
+	ctx.job = (struct job){
 		.kind = JOB_CHECK_MIGRATION, .guest = *guest, .target = drain_target(node, guest),
 	};
 	if (guest->host != node->self.nodeid ||
-	    (guest->state != GUEST_RUNS && guest->state != GUEST_STOPPED))
-		list(node, &order);
-	else if (guest->state == GUEST_RUNS && !order.job.target)
-		answer_no(order.client, "no other host has room for it");
-	else if (!threads_work(&order))
-		answer_no(order.client, "out of memory");
+	    (guest->state != GUEST_RUNNING && guest->state != GUEST_STOPPED))
+		send_guest_list(node, &ctx);
+	else if (guest->state == GUEST_RUNNING && !ctx.job.target)
+		send_error(ctx.client, "no other host has room for it");
+	else if (!threads_queue_job(&ctx))
+		send_error(ctx.client, "out of memory");
 }
 
 /* Would a start here be a boot, as opposed to an incoming migration or a refused one? */
 static bool would_boot(struct node *node, const struct guest *guest)
 {
 	return guest && guest->host == node->self.nodeid &&
-	       node->now_ms >= node_local(node, guest)->comes_ms;
+	       node->now_ms >= node_local(node, guest)->incoming_ms;
 }
 
-static void obey(struct node *node, struct job_order order, const json_t *question)
+static void handle_request(struct node *node, struct job_context ctx, const json_t *request)
 {
-	const char *verb = vcs_json_str(question, "command"),
-		   *name = vcs_json_str(question, "guest");
-	uint32_t prefer = vcs_json_int(question, "prefer");
-	const struct guest *guest = table_guest(&node->table, name);
-	int client = order.client;
+	const char *command = vcs_json_str(request, "command"),
+		   *name = vcs_json_str(request, "guest");
+	uint32_t prefer = vcs_json_int(request, "prefer");
+	const struct guest *guest = guest_lookup(&node->list, name);
+	int client = ctx.client;
 
-	if (!strcmp(verb, "list")) {
-		list(node, &order);
-	} else if (!strcmp(verb, "drain") || !strcmp(verb, "force-drain")) {
-		node_drain(node, *verb == 'f');
-		list(node, &order);
-	} else if (!name_is_valid(name)) {
-		answer_no(client, "a name has 63 bytes at most, no slash, and no dot at its head");
-	} else if (prefer && !table_host(&node->table, prefer)) {
-		answer_no(client, "--prefer takes a node whose vcs-guestd runs");
-	} else if (!strcmp(verb, "add")) {
-		add(node, order, name, prefer);
-	} else if (!strcmp(verb, "remove")) {
-		ask_begin(node, client, WORD_REMOVE, name, 0);
-	} else if (!strcmp(verb, "prefer")) {
-		ask_begin(node, client, WORD_PREFER, name, prefer);
-	} else if (!strcmp(verb, "start") && would_boot(node, guest)) {
-		answer(client, json_pack("{s:b}", "needs_check", true));
-	} else if (!strcmp(verb, "start") || !strcmp(verb, "start-checked")) {
-		ask_begin(node, client, WORD_STARTS, name, 0);
-	} else if (!strcmp(verb, "check-migration")) {
+	if (!strcmp(command, "list")) {
+		send_guest_list(node, &ctx);
+	} else if (!strcmp(command, "drain") || !strcmp(command, "force-drain")) {
+		node_drain(node, *command == 'f');
+		send_guest_list(node, &ctx);
+	} else if (!guest_name_is_valid(name)) {
+		send_error(client, "a name has 63 bytes at most, no slash, and no dot at its head");
+	} else if (prefer && !host_lookup(&node->list, prefer)) {
+		send_error(client, "--prefer takes a node whose vcs-guestd runs");
+	} else if (!strcmp(command, "add")) {
+		handle_add(node, ctx, name, prefer);
+	} else if (!strcmp(command, "remove")) {
+		request_submit(node, client, GMSG_REMOVE, name, 0);
+	} else if (!strcmp(command, "prefer")) {
+		request_submit(node, client, GMSG_PREFER, name, prefer);
+	} else if (!strcmp(command, "start") && would_boot(node, guest)) {
+		send_reply(client, json_pack("{s:b}", "needs_check", true));
+	} else if (!strcmp(command, "start") || !strcmp(command, "start-checked")) {
+		request_submit(node, client, GMSG_START, name, 0);
+	} else if (!strcmp(command, "check-migration")) {
 		if (guest)
-			check_migration(node, order, guest);
+			handle_check_migration(node, ctx, guest);
 		else
-			outside_answer(node, client, VERDICT_UNKNOWN, "");
-	} else if (!strcmp(verb, "allow-shutdown")) {
+			env_reply(node, client, REPLY_NO_GUEST, "");
+	} else if (!strcmp(command, "allow-shutdown")) {
 		if (guest)
-			node_local(node, guest)->facts.may_shut_down = true;
-		outside_answer(node, client, guest ? VERDICT_YES : VERDICT_UNKNOWN, "");
-	} else if (!strcmp(verb, "expect")) {
-		outside_answer(node, client, ask_expect(node, name),
-			       "a listed guest migrates only while it runs: start it first");
+			node_local(node, guest)->status.may_shut_down = true;
+		env_reply(node, client, guest ? REPLY_OK : REPLY_NO_GUEST, "");
+	} else if (!strcmp(command, "expect")) {
+		env_reply(node, client, node_expect_migration(node, name),
+			  "a listed guest migrates only while it runs: start it first");
 	} else {
-		answer_no(client, "vcs-guestd does not know this command: restart it");
+		send_error(client, "vcs-guestd does not know this command: restart it");
 	}
 }
 
-static void hear(struct node *node, struct job_order order)
+static void read_request(struct node *node, struct job_context ctx)
 {
 	char text[1024];
-	ssize_t len = recv(order.client, text, sizeof(text), 0);
-	json_t *question = len > 0 ? json_loadb(text, len, 0, NULL) : NULL;
+	ssize_t len = recv(ctx.client, text, sizeof(text), 0);
+	json_t *request = len > 0 ? json_loadb(text, len, 0, NULL) : NULL;
 
-	epoll_ctl(poller, EPOLL_CTL_DEL, order.client, NULL);
-	obey(node, order, question);
-	json_decref(question);
+	epoll_ctl(poller, EPOLL_CTL_DEL, ctx.client, NULL);
+	handle_request(node, ctx, request);
+	json_decref(request);
 }
 
-void clients_serve(struct node *node, const struct job_order *order)
+void server_dispatch(struct node *node, const struct job_context *ctx)
 {
-	struct job_order its = *order;
+	struct job_context client_ctx = *ctx;
 	struct epoll_event event;
 
 	if (epoll_wait(poller, &event, 1, 0) != 1)
 		return;
 	if (event.data.fd != listener) {
-		its.client = event.data.fd;
-		hear(node, its);
+		client_ctx.client = event.data.fd;
+		read_request(node, client_ctx);
 		return;
 	}
-	its.client = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
-	if (its.client >= 0 && !watch(its.client))
-		close(its.client);
+	client_ctx.client = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+	if (client_ctx.client >= 0 && !poller_add(client_ctx.client))
+		close(client_ctx.client);
 }

@@ -6,14 +6,15 @@
 #include "job.h"
 
 /* A descriptor to poll; -1, and logged: another daemon runs, or there is no socket. */
-int clients_open(void);
-/* @order: what all jobs have in common. */
-void clients_serve(struct node *node, const struct job_order *order);
+int server_open(void);
+/* @ctx: what all jobs have in common. */
+void server_dispatch(struct node *node, const struct job_context *ctx);
 /* The job of a client has ended. */
-void clients_worked(struct node *node, const struct job_order *order);
+void server_job_done(struct node *node, const struct job_context *ctx);
 
 /* The table in words, for vcsctl and for the log. */
 
-void show_change(const struct table *table, const struct guest *before, const struct guest *guest);
+void log_guest_change(const struct guest_list *list, const struct guest *before,
+		      const struct guest *guest);
 
 #endif

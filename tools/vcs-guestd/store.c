@@ -17,36 +17,36 @@
 
 #define SUFFIX		".xml"
 #define FILE_MAX	(64 << 20)	/* the UEFI variables of an Arm guest */
-#define HEAD(uuid, wanted) \
+#define HEADER(uuid, wanted) \
 	"<!-- vcs-guestd: uuid=" uuid " wanted=" wanted \
 	" host=%u prefer=%u memory_mib=%u unsaved=%u -->"
-#define HEAD_SIZE	160	/* padded with spaces, including the newline */
+#define HEADER_SIZE	160	/* padded with spaces, including the newline */
 
-int store_find(const struct shared *shared, const char *name, char *path)
+int store_find(const struct shared_mounts *shared, const char *name, char *path)
 {
-	bool is_broken = false;
-	char tried[PATH_MAX];
+	bool io_error = false;
+	char candidate[PATH_MAX];
 	int found = 0;
 	size_t i;
 
 	for (i = 0; i < shared->nr; i++) {
-		snprintf(tried, sizeof(tried), "%s/" STORE_FOLDER "/%s" SUFFIX,
+		snprintf(candidate, sizeof(candidate), "%s/" STORE_DIR "/%s" SUFFIX,
 			 shared->all[i].root, name);
-		if (!access(tried, F_OK))
+		if (!access(candidate, F_OK))
 			found++;
 		else if (errno != ENOENT && errno != ENOTDIR && !found)
-			is_broken = true;
+			io_error = true;
 		else
 			continue;
-		strcpy(path, tried);
+		strcpy(path, candidate);
 	}
-	return found ?: is_broken;
+	return found ?: io_error;
 }
 
-static bool is_doubled(int found, const char *path, char *trouble)
+static bool reject_duplicate(int found, const char *path, char *error)
 {
 	return found > 1 &&
-	       !fail(trouble, "%s is on %d filesystems: delete the wrong ones", path, found);
+	       !set_error(error, "%s is on %d filesystems: delete the wrong ones", path, found);
 }
 
 char *store_load(const char *path, struct stat *status)
@@ -89,7 +89,7 @@ static char *read_text(const char *path)
 	return NULL;
 }
 
-bool store_has(const char *path, const char *data, size_t len)
+bool store_file_equals(const char *path, const char *data, size_t len)
 {
 	struct stat status;
 	char *old = store_load(path, &status);
@@ -100,35 +100,35 @@ bool store_has(const char *path, const char *data, size_t len)
 	return same;
 }
 
-static bool parse_head(const char *text, struct guest *guest)
+static bool parse_header(const char *text, struct guest *guest)
 {
 	char wanted[8] = "";
 	int end = 0;
 
-	if (sscanf(text, HEAD("%39s", "%7s") "%n", guest->uuid, wanted, &guest->host,
+	if (sscanf(text, HEADER("%39s", "%7s") "%n", guest->uuid, wanted, &guest->host,
 		   &guest->prefer, &guest->memory_mib, &guest->unsaved, &end) != 6)
 		return false;
-	guest->wanted = !strcmp(wanted, "running");
-	return end && (guest->wanted || !strcmp(wanted, "stopped"));
+	guest->want_running = !strcmp(wanted, "running");
+	return end && (guest->want_running || !strcmp(wanted, "stopped"));
 }
 
-static bool read_head(const char *path, struct guest *guest, char *trouble)
+static bool read_header(const char *path, struct guest *guest, char *error)
 {
 	char *text = read_text(path);
-	bool whole = text && parse_head(text, guest);
+	bool valid = text && parse_header(text, guest);
 
 	if (!text && errno != ENOENT)
-		fail(trouble, "%s: %m: its guest is left out; the file has to be root's alone",
-		     path);
-	else if (text && !whole)
-		fail(trouble,
-		     "%s: its first line is broken: move the file away, and add the guest again",
-		     path);
+		set_error(error, "%s: %m: its guest is left out; the file has to be root's alone",
+			  path);
+	else if (text && !valid)
+		set_error(error,
+			  "%s: its first line is broken: move the file away, and add the guest again",
+			  path);
 	free(text);
-	return whole;
+	return valid;
 }
 
-static bool add_file(struct survey *survey, const char *folder, const char *file)
+static bool add_file(struct host_scan *scan, const char *directory, const char *file)
 {
 	size_t len = strlen(file) - strlen(SUFFIX);
 	struct guest guest = { 0 }, *files;
@@ -137,69 +137,71 @@ static bool add_file(struct survey *survey, const char *folder, const char *file
 	if (len >= NAME_SIZE || strcmp(file + len, SUFFIX))
 		return true;
 	memcpy(guest.name, file, len);
-	snprintf(path, sizeof(path), "%s/%s", folder, file);
-	if (!name_is_valid(guest.name) || !read_head(path, &guest, survey->left_out))
+	snprintf(path, sizeof(path), "%s/%s", directory, file);
+	if (!guest_name_is_valid(guest.name) || !read_header(path, &guest, scan->load_error))
 		return true;
-	files = reallocarray(survey->files, survey->nr_files + 1, sizeof(*files));
+	files = reallocarray(scan->files, scan->nr_files + 1, sizeof(*files));
 	if (!files)
 		return false;
-	survey->files = files;
-	files[survey->nr_files++] = guest;
+	scan->files = files;
+	files[scan->nr_files++] = guest;
 	return true;
 }
 
-static bool scan(const char *root, struct survey *survey, char *trouble)
+static bool scan_filesystem(const char *root, struct host_scan *scan, char *error)
 {
 	const struct dirent *entry;
-	char folder[PATH_MAX];
+	char directory[PATH_MAX];
 	DIR *dir;
 
-	snprintf(folder, sizeof(folder), "%s/" STORE_FOLDER, root);
-	dir = opendir(folder);
+	snprintf(directory, sizeof(directory), "%s/" STORE_DIR, root);
+	dir = opendir(directory);
 	if (!dir)
-		return errno == ENOENT || fail(trouble, "%s: %m", folder);
+		return errno == ENOENT || set_error(error, "%s: %m", directory);
 	do {
 		errno = 0;
 		entry = readdir(dir);
-	} while (entry && add_file(survey, folder, entry->d_name));
+	} while (entry && add_file(scan, directory, entry->d_name));
 	if (errno)
-		fail(trouble, "%s: %m", folder);
+		set_error(error, "%s: %m", directory);
 	closedir(dir);
-	return !*trouble;
+	return !*error;
 }
 
-bool store_scan(const struct shared *shared, struct survey *survey, char *trouble)
+bool store_scan(const struct shared_mounts *shared, struct host_scan *scan, char *error)
 {
 	size_t i;
 
 	for (i = 0; i < shared->nr; i++)
-		scan(shared->all[i].root, survey, trouble);
-	return shared->nr ? !*trouble : fail(trouble, "no GFS2 of the cluster is mounted");
+		scan_filesystem(shared->all[i].root, scan, error);
+	return shared->nr ? !*error : set_error(error, "no GFS2 of the cluster is mounted");
 }
 
-char *store_read(const struct shared *shared, const char *name, struct guest *head, char *trouble)
+char *store_read(const struct shared_mounts *shared, const char *name, struct guest *header,
+		 char *error)
 {
 	char path[PATH_MAX], *text;
 	int found = store_find(shared, name, path);
 
 	if (!found) {
-		fail(trouble,
-		     "no filesystem here has " STORE_FOLDER "/%s" SUFFIX ": is it mounted?", name);
+		set_error(error,
+			  "no filesystem here has " STORE_DIR "/%s" SUFFIX ": is it mounted?",
+			  name);
 		return NULL;
 	}
-	if (is_doubled(found, path, trouble))
+	if (reject_duplicate(found, path, error))
 		return NULL;
 	text = read_text(path);
 	if (!text)
-		fail(trouble, "%s: %m", path);
-	else if (!parse_head(text, head))
-		head->host = 0;
+		set_error(error, "%s: %m", path);
+	else if (!parse_header(text, header))
+		header->host = 0;
 	else if (strchr(text, '\n'))
 		memmove(text, strchr(text, '\n') + 1, strlen(strchr(text, '\n')));
 	return text;
 }
 
-char *store_read_others(const struct shared *shared, const char *name)
+char *store_read_others(const struct shared_mounts *shared, const char *name)
 {
 	char pattern[PATH_MAX], own[PATH_MAX] = "", *all = NULL, *text;
 	size_t size;
@@ -211,7 +213,7 @@ char *store_read_others(const struct shared *shared, const char *name)
 	for (size_t i = 0; i < shared->nr; i++) {
 		glob_t files = { 0 };
 
-		snprintf(pattern, sizeof(pattern), "%s/" STORE_FOLDER "/*" SUFFIX,
+		snprintf(pattern, sizeof(pattern), "%s/" STORE_DIR "/*" SUFFIX,
 			 shared->all[i].root);
 		glob(pattern, GLOB_NOSORT, NULL, &files);
 		for (size_t j = 0; j < files.gl_pathc; j++) {
@@ -227,7 +229,7 @@ char *store_read_others(const struct shared *shared, const char *name)
 
 void store_sync_libvirt(void)
 {
-	file_sync(VIRT_FOLDER);
+	file_sync(VIRT_CONFIG_DIR);
 }
 
 /*
@@ -235,101 +237,102 @@ void store_sync_libvirt(void)
  * with a spare of this host, so no inode is deleted: the host that has just been drained could
  * hang in its unmount on that. See "At boot and at shutdown" in gfs2.rst.
  */
-static bool put_file(const char *path, const char *data, size_t len, const struct guest *guest,
-		     bool exists, char *trouble)
+static bool write_file_atomic(const char *path, const char *data, size_t len,
+			      const struct guest *guest, bool exists, char *error)
 {
 	char copy[PATH_MAX], spare[PATH_MAX + NAME_SIZE + 16];
-	const char *folder = dirname(strcpy(copy, path));
+	const char *directory = dirname(strcpy(copy, path));
 	unsigned int how = exists ? RENAME_EXCHANGE : RENAME_NOREPLACE;
 	bool done;
 	int fd;
 
-	mkdir(folder, 0700);
-	snprintf(spare, sizeof(spare), "%s/.%s.%u", folder, guest->name, guest->host);
+	mkdir(directory, 0700);
+	snprintf(spare, sizeof(spare), "%s/.%s.%u", directory, guest->name, guest->host);
 	fd = open(spare, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
 	if (fd < 0)
-		return fail(trouble, "%s: %m", spare);
+		return set_error(error, "%s: %m", spare);
 	/* A short write sets no errno. A person may have changed the file that is the spare now. */
 	errno = ENOSPC;
 	done = !fchown(fd, 0, 0) && !fchmod(fd, 0600) && write(fd, data, len) == (ssize_t)len &&
 	       !fsync(fd) && !renameat2(AT_FDCWD, spare, AT_FDCWD, path, how) &&
-	       file_sync(folder);
+	       file_sync(directory);
 	if (!done)
-		fail(trouble, "%s cannot be written: %m", path);
+		set_error(error, "%s cannot be written: %m", path);
 	close(fd);
 	return done;
 }
 
 bool store_replace(const char *path, const char *data, size_t len, const struct guest *guest,
-		   char *trouble)
+		   char *error)
 {
-	return put_file(path, data, len, guest, !access(path, F_OK), trouble);
+	return write_file_atomic(path, data, len, guest, !access(path, F_OK), error);
 }
 
-bool store_locate(const struct shared *shared, const char *root, const char *name, bool is_new,
-		  char *directory, char *trouble)
+bool store_locate(const struct shared_mounts *shared, const char *root, const char *name,
+		  bool is_new, char *directory, char *error)
 {
 	int found = store_find(shared, name, directory);
 
 	if (found && is_new)
-		return fail(trouble, "it is listed already, by %s", directory);
-	if (is_doubled(found, directory, trouble))
+		return set_error(error, "it is listed already, by %s", directory);
+	if (reject_duplicate(found, directory, error))
 		return false;
 	if (found)
 		*strrchr(directory, '/') = '\0';
 	else if (root)
-		snprintf(directory, PATH_MAX, "%s/" STORE_FOLDER, root);
-	return found || root || fail(trouble, "its filesystem is not mounted");
+		snprintf(directory, PATH_MAX, "%s/" STORE_DIR, root);
+	return found || root || set_error(error, "its filesystem is not mounted");
 }
 
-/* Fills HEAD_SIZE bytes, without a NUL. */
-static void format_head(const struct guest *guest, char *head)
+/* Fills HEADER_SIZE bytes, without a NUL. */
+static void format_header(const struct guest *guest, char *header)
 {
-	int len = snprintf(head, HEAD_SIZE, HEAD("%.39s", "%s"), guest->uuid,
-			   guest->wanted ? "running" : "stopped", guest->host, guest->prefer,
+	int len = snprintf(header, HEADER_SIZE, HEADER("%.39s", "%s"), guest->uuid,
+			   guest->want_running ? "running" : "stopped", guest->host, guest->prefer,
 			   guest->memory_mib, guest->unsaved);
 
-	memset(head + len, ' ', HEAD_SIZE - len);
-	head[HEAD_SIZE - 1] = '\n';
+	memset(header + len, ' ', HEADER_SIZE - len);
+	header[HEADER_SIZE - 1] = '\n';
 }
 
 /* Sets @path. Returns the contents of the file, to be freed, or NULL. */
 static char *format_file(const char *directory, const struct guest *guest, const char *xml,
 			 char *path)
 {
-	char head[HEAD_SIZE], *text;
+	char header[HEADER_SIZE], *text;
 
 	snprintf(path, PATH_MAX, "%s/%s" SUFFIX, directory, guest->name);
-	format_head(guest, head);
-	return asprintf(&text, "%.*s%s", HEAD_SIZE, head, xml) < 0 ? NULL : text;
+	format_header(guest, header);
+	return asprintf(&text, "%.*s%s", HEADER_SIZE, header, xml) < 0 ? NULL : text;
 }
 
 bool store_is_current(const char *directory, const struct guest *guest, const char *xml)
 {
 	char path[PATH_MAX], *text = format_file(directory, guest, xml, path);
-	bool current = text && store_has(path, text, strlen(text));
+	bool current = text && store_file_equals(path, text, strlen(text));
 
 	free(text);
 	return current;
 }
 
 bool store_write(const char *directory, const struct guest *guest, const char *xml, bool is_new,
-		 char *trouble)
+		 char *error)
 {
 	char path[PATH_MAX], *text = format_file(directory, guest, xml, path);
 	bool done;
 
 	if (!text)
-		return fail(trouble, "out of memory");
+		return set_error(error, "out of memory");
 	store_sync_libvirt();
-	done = put_file(path, text, strlen(text), guest, !is_new && !access(path, F_OK), trouble);
+	done = write_file_atomic(path, text, strlen(text), guest, !is_new && !access(path, F_OK),
+				 error);
 	free(text);
 	return done;
 }
 
-void store_update_head(const struct shared *shared, const struct guest *guest)
+void store_update_header(const struct shared_mounts *shared, const struct guest *guest)
 {
-	char path[PATH_MAX], old[HEAD_SIZE], head[HEAD_SIZE];
+	char path[PATH_MAX], old[HEADER_SIZE], header[HEADER_SIZE];
 	int fd;
 
 	if (store_find(shared, guest->name, path) != 1)
@@ -337,25 +340,25 @@ void store_update_head(const struct shared *shared, const struct guest *guest)
 	fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
 	if (fd < 0)
 		return;
-	format_head(guest, head);
+	format_header(guest, header);
 	/* The line lies within one sector, so it is written atomically. */
-	if (read(fd, old, HEAD_SIZE) == HEAD_SIZE &&
-	    memchr(old, '\n', HEAD_SIZE) == &old[HEAD_SIZE - 1] &&
-	    pwrite(fd, head, HEAD_SIZE, 0) == HEAD_SIZE)
+	if (read(fd, old, HEADER_SIZE) == HEADER_SIZE &&
+	    memchr(old, '\n', HEADER_SIZE) == &old[HEADER_SIZE - 1] &&
+	    pwrite(fd, header, HEADER_SIZE, 0) == HEADER_SIZE)
 		fsync(fd);
 	close(fd);
 }
 
-bool store_erase(const struct shared *shared, const char *name, char *trouble)
+bool store_erase(const struct shared_mounts *shared, const char *name, char *error)
 {
-	char path[PATH_MAX], kept[PATH_MAX + 8];
+	char path[PATH_MAX], new_path[PATH_MAX + 8];
 	int left = store_find(shared, name, path);
 
 	/* A broken filesystem counts only while no other one has the file. */
 	while (left-- && store_find(shared, name, path)) {
-		snprintf(kept, sizeof(kept), "%s.removed", path);
-		if (rename(path, kept) || !file_sync(dirname(kept)))
-			return fail(trouble, "%s: %m", path);
+		snprintf(new_path, sizeof(new_path), "%s.removed", path);
+		if (rename(path, new_path) || !file_sync(dirname(new_path)))
+			return set_error(error, "%s: %m", path);
 	}
 	return true;
 }

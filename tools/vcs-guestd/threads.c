@@ -14,16 +14,16 @@
 
 #define STACK_SIZE	(512 << 10)	/* all memory is locked */
 
-_Static_assert(sizeof(struct news) <= PIPE_BUF, "news of two threads do not mix");
+_Static_assert(sizeof(struct event) <= PIPE_BUF, "news of two threads do not mix");
 
-static int ends[2];
+static int event_pipe[2];
 static struct vcs_group_member members[HOSTS_MAX];	/* only the main thread uses them */
 
 int threads_open(void)
 {
-	if (pipe2(ends, O_CLOEXEC) || fcntl(ends[0], F_SETFL, O_NONBLOCK))
+	if (pipe2(event_pipe, O_CLOEXEC) || fcntl(event_pipe[0], F_SETFL, O_NONBLOCK))
 		err(1, "pipe");
-	return ends[0];
+	return event_pipe[0];
 }
 
 bool threads_start(void *(*run)(void *arg), void *arg)
@@ -40,19 +40,19 @@ bool threads_start(void *(*run)(void *arg), void *arg)
 	return !ret;
 }
 
-void threads_tell(const struct news *news)
+void threads_post_event(const struct event *event)
 {
-	if (write(ends[1], news, sizeof(*news)) < 0)
+	if (write(event_pipe[1], event, sizeof(*event)) < 0)
 		err(1, "pipe");
 }
 
-void threads_know(const struct vcs_group_change *change)
+void threads_set_members(const struct vcs_group_change *change)
 {
 	memset(members, 0, sizeof(members));
 	memcpy(members, change->members, change->nr_members * sizeof(*members));
 }
 
-static void write_address(char *text, uint32_t nodeid)
+static void format_uri_address(char *text, uint32_t nodeid)
 {
 	const struct vcs_group_member *m = members;
 	char bare[INET6_ADDRSTRLEN] = "";
@@ -68,25 +68,25 @@ static void write_address(char *text, uint32_t nodeid)
 	}
 }
 
-static void *work(void *order)
+static void *worker_main(void *ctx)
 {
 	/* For this thread only. libvirt may start ssh, which must not inherit nice -20. */
 	setpriority(PRIO_PROCESS, 0, 0);
-	job_run(order);
-	threads_tell(&(struct news){ .kind = NEWS_JOB, .order = order });
+	job_run(ctx);
+	threads_post_event(&(struct event){ .kind = EVENT_JOB_DONE, .order = ctx });
 	return NULL;
 }
 
-bool threads_work(const struct job_order *order)
+bool threads_queue_job(const struct job_context *ctx)
 {
-	struct job_order *copy = malloc(sizeof(*copy));
+	struct job_context *copy = malloc(sizeof(*copy));
 
 	if (!copy)
 		return false;
-	*copy = *order;
-	if (order->job.kind == JOB_MIGRATE || order->job.kind == JOB_CHECK_MIGRATION)
-		write_address(copy->address, order->job.target);
-	if (threads_start(work, copy))
+	*copy = *ctx;
+	if (ctx->job.kind == JOB_MIGRATE || ctx->job.kind == JOB_CHECK_MIGRATION)
+		format_uri_address(copy->address, ctx->job.target);
+	if (threads_start(worker_main, copy))
 		return true;
 	free(copy);
 	return false;

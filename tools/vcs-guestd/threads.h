@@ -8,24 +8,24 @@
 
 #include "job.h"
 
-struct news {
+struct event {
 	enum {
-		NEWS_JOB,
-		NEWS_GUEST,		/* it was defined, started or stopped */
-		NEWS_GUEST_STATE,	/* its live definition or firmware state has changed */
-		NEWS_LIBVIRT,
+		EVENT_JOB_DONE,
+		EVENT_LIFECYCLE,	/* it was defined, started or stopped */
+		EVENT_LIVE_CHANGE,	/* its live definition or firmware state has changed */
+		EVENT_LIBVIRT_STATUS,
 	} kind;
-	struct job_order *order;	/* that has ended; the reader frees it */
+	struct job_context *order;	/* that has ended; the reader frees it */
 	char text[TEXT_SIZE];		/* the name of a guest; the trouble with libvirt, or "" */
 };
 
 /* The descriptor from which news are read, one at a time. Ends the program if there is none. */
 int threads_open(void);
 bool threads_start(void *(*run)(void *arg), void *arg);
-void threads_tell(const struct news *news);
+void threads_post_event(const struct event *event);
 /* The addresses of the hosts. */
-void threads_know(const struct vcs_group_change *change);
-/* Runs a copy of @order, with the address of its target. */
-bool threads_work(const struct job_order *order);
+void threads_set_members(const struct vcs_group_change *change);
+/* Runs a copy of @ctx, with the address of its target. */
+bool threads_queue_job(const struct job_context *ctx);
 
 #endif

@@ -8,13 +8,13 @@
 #include "error.h"
 
 #define VIRT_URI	"qemu:///system"
-#define VIRT_FOLDER	"/etc/libvirt/qemu"	/* of its definitions */
-#define VIRT_STATE	"/run/libvirt/qemu"	/* the live definitions */
+#define VIRT_CONFIG_DIR	"/etc/libvirt/qemu"	/* of its definitions */
+#define VIRT_STATE_DIR	"/run/libvirt/qemu"	/* the live definitions */
 
 /* With libvirt's words for the last error of this thread. Returns false. */
-static inline bool virt_fail(char *trouble)
+static inline bool set_virt_error(char *error)
 {
-	return fail(trouble, "libvirt: %s", virGetLastErrorMessage());
+	return set_error(error, "libvirt: %s", virGetLastErrorMessage());
 }
 
 #endif

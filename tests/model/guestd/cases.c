@@ -63,7 +63,7 @@ static void memory_and_preference_decide(uint64_t seed)
 	fence(NODE(3));
 	world_run(5000);
 	expect(runs_on(preferring) == NODE(1) && runs_on(small) == NODE(2) && !runs_on(large));
-	NODE(3)->room_mib = 11;
+	NODE(3)->capacity_mib = 11;
 	NODE(3)->boot_ms = 1;
 	world_run(10000);
 	expect(runs_on(large) == NODE(3));
@@ -72,7 +72,7 @@ static void memory_and_preference_decide(uint64_t seed)
 static void crash(struct vm *vm, uint64_t ms)
 {
 	expect(runs_on(vm));
-	virt_end(runs_on(vm), vm, SIGHT_CRASHED);
+	virt_end(runs_on(vm), vm, DOMAIN_CRASHED);
 	world_run(ms);
 }
 
@@ -107,10 +107,10 @@ static void each_host_tries_once(uint64_t seed)
 	world_run(5000);
 	fence(NODE(1));
 	world_run(60000);
-	expect(!runs_on(vm) && *entry_of(vm)->trouble && !entry_of(vm)->crashes);
+	expect(!runs_on(vm) && *entry_of(vm)->error && !entry_of(vm)->crashes);
 	vm->cannot_start = 0;
 	world_run(20000);
-	expect(runs_on(vm) && !*entry_of(vm)->trouble);
+	expect(runs_on(vm) && !*entry_of(vm)->error);
 }
 
 static void reboots_cost_a_pause(uint64_t seed)
@@ -141,7 +141,7 @@ static void a_drain_leaves_no_definition(uint64_t seed)
 	running = world_add(NODE(1), 1, 0);
 	stopped = world_add(NODE(1), 1, 0);
 	world_run(5000);
-	virt_end(NODE(1), stopped, SIGHT_SHUT_DOWN);
+	virt_end(NODE(1), stopped, DOMAIN_SHUT_DOWN);
 	world_run(1000);
 	process_signal(NODE(1)->daemon, SIGTERM);
 	world_run(4000);
@@ -172,13 +172,13 @@ static void a_power_cut_moves_nothing(uint64_t seed)
 
 static void a_removed_guest_is_left_alone(uint64_t seed)
 {
-	struct word late = { .magic = WORD_MAGIC, .kind = WORD_FOUND };
+	struct guest_msg late = { .magic = GMSG_MAGIC, .kind = GMSG_DISCOVERED };
 	struct vm *vm = running_guest(seed);
 
-	daemon_ask(NODE(2), VMS + 1, WORD_REMOVE, vm, 0);
+	daemon_ask(NODE(2), VMS + 1, GMSG_REMOVE, vm, 0);
 	world_run(1000);
 	late.guest = vm->head;
-	expect(!outside_send(NODE(3)->node, 0, &late));
+	expect(!env_send_msg(NODE(3)->node, 0, &late));
 	world_run(1000);
 	expect(!entry_of(vm) && !vm->has_file && runs_on(vm) == NODE(1));
 	/* The next daemon has to learn that there was a removal. */
@@ -190,7 +190,7 @@ static void a_guest_may_leave_the_cluster(uint64_t seed)
 {
 	struct vm *vm = running_guest(seed);
 
-	virt_end(NODE(1), vm, SIGHT_MIGRATED);
+	virt_end(NODE(1), vm, DOMAIN_MIGRATED);
 	vm->expected = EXPECT_DOWN;
 	world_run(20000);
 	check_final_state();
@@ -206,7 +206,7 @@ static struct vm *stale_guest(uint64_t seed)
 	world_run(5000);
 	vm->is_full = true;
 	/* This save fails, and must not hold up the next one. */
-	daemon_post(NODE(1), NEWS_GUEST, vm->name);
+	daemon_post(NODE(1), EVENT_LIFECYCLE, vm->name);
 	world_run(1000);
 	virt_edit(NODE(1), vm);
 	world_run(1000);
@@ -235,17 +235,17 @@ static void a_stale_file_waits_for_its_host(uint64_t seed)
 	/* Other news of the guest do not clear it. */
 	vm->memory_mib++;
 	world_run(50000);
-	expect(!runs_on(vm) && vm->head.host == 1 && !strcmp(entry_of(vm)->trouble, "old disks"));
+	expect(!runs_on(vm) && vm->head.host == 1 && !strcmp(entry_of(vm)->error, "old disks"));
 	world_run(60000);
 	expect(runs_on(vm) == NODE(1) && vm->edition == 2 && !entry_of(vm)->unsaved);
-	expect(!entry_of(vm)->refused);
+	expect(!entry_of(vm)->failed_on);
 }
 
 static void a_drain_loses_no_unsaved_definition(uint64_t seed)
 {
 	struct vm *vm = stale_guest(seed);
 
-	virt_end(NODE(1), vm, SIGHT_SHUT_DOWN);
+	virt_end(NODE(1), vm, DOMAIN_SHUT_DOWN);
 	world_run(1000);
 	process_signal(NODE(1)->daemon, SIGTERM);
 	world_run(2000);
@@ -256,14 +256,14 @@ static void a_new_daemon_saves_what_is_unsaved(uint64_t seed)
 {
 	struct vm *vm = stale_guest(seed);
 
-	virt_end(NODE(1), vm, SIGHT_SHUT_DOWN);
+	virt_end(NODE(1), vm, DOMAIN_SHUT_DOWN);
 	world_run(1000);
 	daemon_kill(NODE(1), 100);
 	world_run(5000);
 	expect(entry_of(vm)->unsaved == 2);
 	vm->is_full = false;
 	world_run(20000);
-	expect(vm->edition == 2 && !vm->head.wanted && !entry_of(vm)->unsaved);
+	expect(vm->edition == 2 && !vm->head.want_running && !entry_of(vm)->unsaved);
 }
 
 static bool has_just_saved(const struct machine *m)
@@ -281,7 +281,7 @@ static void a_definition_changes_in_a_save(uint64_t seed)
 	struct vm *vm = stale_guest(seed);
 	struct worker *worker;
 
-	daemon_post(NODE(1), NEWS_GUEST, vm->name);
+	daemon_post(NODE(1), EVENT_LIFECYCLE, vm->name);
 	while (!has_just_saved(NODE(1)))
 		world_run(1);
 	for (worker = NODE(1)->workers; worker < NODE(1)->workers + JOBS_MAX; worker++)
@@ -293,110 +293,118 @@ static void a_definition_changes_in_a_save(uint64_t seed)
 
 static void the_old_definition_waits_for_the_new_one(uint64_t seed)
 {
-	struct guest guest = { .host = 2, .state = GUEST_GIVEN };
-	const struct facts facts = { .look.sight = SIGHT_SHUT_DOWN };
+	struct guest guest = { .host = 2, .state = GUEST_ASSIGNED };
+	const struct local_status facts = { .info.state = DOMAIN_SHUT_DOWN };
 	const struct self self = { .nodeid = 1 };
-	static const struct table table;
+	static const struct guest_list list;
 
-	expect(step_next(&table, &guest, &facts, &self).job == JOB_NONE);
+	expect(reconcile_guest(&list, &guest, &facts, &self).job == JOB_NONE);
 	guest.state = GUEST_STOPPED;
-	expect(step_next(&table, &guest, &facts, &self).job == JOB_UNDEFINE);
+	expect(reconcile_guest(&list, &guest, &facts, &self).job == JOB_UNDEFINE);
 }
 
 /* Random runs reach these states in only a few seeds of a hundred. */
 static void a_broken_migration_keeps_the_guest_wanted(uint64_t seed)
 {
-	static struct table table = {
+	static struct guest_list list = {
 		.nr_guests = 1,
-		.hosts = { { .nodeid = 1 }, { .nodeid = 2, .room_mib = 10 } },
+		.hosts = { { .nodeid = 1 }, { .nodeid = 2, .capacity_mib = 10 } },
 	};
-	struct facts facts = { .look.sight = SIGHT_BETWEEN, .age_ms = 30000 };
-	struct word ended = { .kind = WORD_ENDED, .number = SIGHT_MIGRATED, .guest.name = "vm0" };
+	struct local_status facts = { .info.state = DOMAIN_TRANSITION, .age_ms = 30000 };
+	struct guest_msg ended = { .kind = GMSG_EXITED,
+				   .number = DOMAIN_MIGRATED,
+				   .guest.name = "vm0" };
 	const struct self self = { .nodeid = 1 };
-	struct guest *guest = table.guests;
+	struct guest *guest = list.guests;
 
 	/* The target is gone: a paused source is restarted, and so is one that has ended. */
-	*guest = (struct guest){ .name = "vm0", .host = 1, .state = GUEST_MOVES, .wanted = true };
-	expect(step_next(&table, guest, &facts, &self).word == WORD_STOPS);
-	expect(table_apply(&table, 1, &ended) && guest->wanted);
+	*guest = (struct guest){ .name = "vm0",
+				 .host = 1,
+				 .state = GUEST_MIGRATING,
+				 .want_running = true };
+	expect(reconcile_guest(&list, guest, &facts, &self).msg == GMSG_STOPPING);
+	expect(guest_list_apply(&list, 1, &ended) && guest->want_running);
 
 	/* The source is gone: the target keeps the guest, whatever ended its last QEMU. */
-	guest->state = GUEST_ARRIVES;
+	guest->state = GUEST_INCOMING;
 	guest->memory_mib = 1;
-	place_all(&table, 0);
+	schedule_guests(&list, 0);
 	expect(guest->host == 1);
-	facts.look.sight = SIGHT_SHUT_DOWN;
-	expect(step_next(&table, guest, &facts, &self).number == SIGHT_ABSENT);
+	facts.info.state = DOMAIN_SHUT_DOWN;
+	expect(reconcile_guest(&list, guest, &facts, &self).number == DOMAIN_ABSENT);
 }
 
 /* The hook may take a migration back to the last host for a start. It brings no definition. */
 static void a_failed_migration_back_does_not_remove_the_guest(uint64_t seed)
 {
-	static struct table table = {
+	static struct guest_list list = {
 		.nr_guests = 1,
 		.hosts = { { .nodeid = 1 } },
-		.guests = { { .name = "vm0", .host = 1, .state = GUEST_MOVES, .wanted = true } },
+		.guests = { { .name = "vm0",
+			      .host = 1,
+			      .state = GUEST_MIGRATING,
+			      .want_running = true } },
 	};
-	struct word word = { .kind = WORD_STARTS, .guest.name = "vm0" };
+	struct guest_msg msg = { .kind = GMSG_START, .guest.name = "vm0" };
 
-	expect(table_apply(&table, 1, &word));
-	word.kind = WORD_ENDED;
-	word.number = SIGHT_ABSENT;
-	word.guest.turn = table.guests[0].turn;
-	expect(table_apply(&table, 1, &word) && guest_should_run(table.guests));
+	expect(guest_list_apply(&list, 1, &msg));
+	msg.kind = GMSG_EXITED;
+	msg.number = DOMAIN_ABSENT;
+	msg.guest.seq = list.guests[0].seq;
+	expect(guest_list_apply(&list, 1, &msg) && guest_should_run(list.guests));
 }
 
 static void a_guest_waits_until_every_host_has_looked(uint64_t seed)
 {
-	struct guest guest = { .host = 1, .state = GUEST_STOPPED, .unsure = 2 };
+	struct guest guest = { .host = 1, .state = GUEST_STOPPED, .unchecked = 2 };
 
 	expect(!guest_may_start(&guest, 1));
-	guest.unsure = 0;
+	guest.unchecked = 0;
 	expect(guest_may_start(&guest, 1));
 }
 
 static void a_migration_has_one_target(uint64_t seed)
 {
-	const struct guest guest = { .host = 1, .other = 2, .state = GUEST_MOVES };
+	const struct guest guest = { .host = 1, .peer = 2, .state = GUEST_MIGRATING };
 
-	expect(guest_may_come(&guest, 2) && !guest_may_come(&guest, 3));
+	expect(guest_may_claim(&guest, 2) && !guest_may_claim(&guest, 3));
 }
 
 static void a_guest_does_not_start_during_its_migration(uint64_t seed)
 {
-	const struct guest guest = { .host = 1, .other = 2, .state = GUEST_MOVES };
+	const struct guest guest = { .host = 1, .peer = 2, .state = GUEST_MIGRATING };
 
 	expect(!guest_may_start(&guest, 1) && !guest_may_start(&guest, 2));
 }
 
 static void only_its_host_speaks_for_a_guest(uint64_t seed)
 {
-	struct word word = { .magic = WORD_MAGIC, .number = SIGHT_SHUT_DOWN };
+	struct guest_msg msg = { .magic = GMSG_MAGIC, .number = DOMAIN_SHUT_DOWN };
 	struct vm *vm = running_guest(seed);
 
-	word.guest = *entry_of(vm);
-	for (word.kind = WORD_STARTS; word.kind < WORD_KINDS; word.kind++)
-		if (word.kind != WORD_HAS)
-			table_apply(&NODE(1)->node->table, 2, &word);
+	msg.guest = *entry_of(vm);
+	for (msg.kind = GMSG_START; msg.kind < GMSG_KINDS; msg.kind++)
+		if (msg.kind != GMSG_CLAIM)
+			guest_list_apply(&NODE(1)->node->list, 2, &msg);
 	/* And only of the turn in which it has looked. */
-	word.kind = WORD_ENDED;
-	word.guest.turn--;
-	table_apply(&NODE(1)->node->table, 1, &word);
-	word.guest.turn++;
-	expect(entry_of(vm) && !memcmp(entry_of(vm), &word.guest, sizeof(word.guest)));
+	msg.kind = GMSG_EXITED;
+	msg.guest.seq--;
+	guest_list_apply(&NODE(1)->node->list, 1, &msg);
+	msg.guest.seq++;
+	expect(entry_of(vm) && !memcmp(entry_of(vm), &msg.guest, sizeof(msg.guest)));
 }
 
 static void a_migration_that_never_came_opens_nothing(uint64_t seed)
 {
 	struct vm *vm = running_guest(seed);
 
-	expect(ask_expect(NODE(2)->node, vm->name) == VERDICT_YES);
+	expect(node_expect_migration(NODE(2)->node, vm->name) == REPLY_OK);
 	world_run(11000);
 	domain_of(NODE(2), vm)->edition = 1;
 	virt_start(NODE(2), vm, true);
 	world_run(5000);
-	expect(ask_expect(NODE(2)->node, vm->name) == VERDICT_YES);
-	daemon_post(NODE(2), NEWS_GUEST, vm->name);
+	expect(node_expect_migration(NODE(2)->node, vm->name) == REPLY_OK);
+	daemon_post(NODE(2), EVENT_LIFECYCLE, vm->name);
 	domain_of(NODE(2), vm)->edition = 1;
 	virt_start(NODE(2), vm, true);
 	world_run(5000);
@@ -414,7 +422,7 @@ static void the_button_is_pressed_again(uint64_t seed)
 	world_run(5000);
 	vm->ignores_button = false;
 	world_run(20000);
-	expect(!runs_on(vm) && entry_of(vm)->wanted);
+	expect(!runs_on(vm) && entry_of(vm)->want_running);
 }
 
 /* The guest is about to follow its power button, which must not count as its owner's wish. */
@@ -431,34 +439,34 @@ static void a_migration_does_not_cancel_the_shutdown_of_a_drain(uint64_t seed)
 	virt_migrate(NODE(1), NODE(2), vm, true);
 	vm->cannot_start = ~0;
 	world_run(20000);
-	expect(!runs_on(vm) && entry_of(vm)->wanted);
+	expect(!runs_on(vm) && entry_of(vm)->want_running);
 }
 
 static void bad_words_change_nothing(uint64_t seed)
 {
-	static const struct word good = {
-		.magic = WORD_MAGIC, .kind = WORD_FOUND, .guest.name = "vm0",
+	static const struct guest_msg good = {
+		.magic = GMSG_MAGIC, .kind = GMSG_DISCOVERED, .guest.name = "vm0",
 	};
-	struct word bad[7], *word;
+	struct guest_msg bad[7], *msg;
 	struct node *node;
 
 	world_boot(seed, 3, 10);
 	node = NODE(1)->node;
-	for (word = bad; word < bad + 7; word++)
-		*word = good;
+	for (msg = bad; msg < bad + 7; msg++)
+		*msg = good;
 	bad[0].magic++;
-	bad[1].kind = WORD_KINDS;
+	bad[1].kind = GMSG_KINDS;
 	strcpy(bad[2].guest.name, "a/../../b");
 	memset(bad[3].guest.name, 'a', NAME_SIZE);
-	memset(bad[4].guest.trouble, 'a', TEXT_SIZE);
-	bad[5].kind = WORD_GUEST;
+	memset(bad[4].guest.error, 'a', TEXT_SIZE);
+	bad[5].kind = GMSG_SYNC_GUEST;
 	bad[5].number = GUESTS_MAX;
-	bad[6].kind = WORD_HOST;
+	bad[6].kind = GMSG_SYNC_HOST;
 	bad[6].number = HOSTS_MAX;
-	for (word = bad; word < bad + 7; word++)
-		expect(!node_hear(node, 2, word, sizeof(*word)));
-	expect(!node_hear(node, 2, &good, sizeof(good) - 1) && !node->table.nr_guests);
-	expect(node_hear(node, 2, &good, sizeof(good)) && node->table.nr_guests);
+	for (msg = bad; msg < bad + 7; msg++)
+		expect(!node_receive(node, 2, msg, sizeof(*msg)));
+	expect(!node_receive(node, 2, &good, sizeof(good) - 1) && !node->list.nr_guests);
+	expect(node_receive(node, 2, &good, sizeof(good)) && node->list.nr_guests);
 }
 
 static void a_storage_fence_is_not_enough(uint64_t seed)
@@ -513,7 +521,7 @@ static void an_unreadable_message_restarts_the_daemons(uint64_t seed)
 {
 	struct vm *vm = running_guest(seed);
 
-	expect(!outside_send(NODE(2)->node, 0, &(struct word){ .magic = WORD_MAGIC + 1 }));
+	expect(!env_send_msg(NODE(2)->node, 0, &(struct guest_msg){ .magic = GMSG_MAGIC + 1 }));
 	world_run(500);
 	expect(!NODE(1)->daemon && !NODE(2)->daemon && !NODE(3)->daemon);
 	world_run(60000);
@@ -528,7 +536,7 @@ static void a_guest_leaves_failed_storage_once(uint64_t seed)
 	NODE(1)->storage_failed = true;
 	world_run(20000);
 	expect(runs_on(vm) && runs_on(vm) != NODE(1) && NODE(1)->base->on);
-	expect(table_host(&NODE(2)->node->table, 1)->storage_failed);
+	expect(host_lookup(&NODE(2)->node->list, 1)->storage_failed);
 	world_run(200000);
 	expect(vm->boots == 2 && !entry_of(vm)->crashes);
 	check_final_state();
@@ -564,8 +572,8 @@ static void a_drain_shuts_down_only_with_permission(uint64_t seed)
 	node_drain(NODE(1)->node, false);
 	world_run(200000);
 	expect(runs_on(allowed) == NODE(1) && runs_on(other) == NODE(1));
-	node_local(NODE(1)->node, table_guest(&NODE(1)->node->table, allowed->name))
-		->facts.may_shut_down = true;
+	node_local(NODE(1)->node, guest_lookup(&NODE(1)->node->list, allowed->name))
+		->status.may_shut_down = true;
 	world_run(10000);
 	expect(!runs_on(allowed) && runs_on(other) == NODE(1));
 	/* A repeated drain tries the migration again. */

@@ -70,7 +70,7 @@ void daemon_start(struct machine *m)
 	m->daemon = process_start(m->base, (char *[]){ "vcs-guestd", "-f", CLUSTER, NULL },
 				  daemon_exited);
 	if (!m->libvirt_ms)
-		daemon_post(m, NEWS_LIBVIRT, "");
+		daemon_post(m, EVENT_LIBVIRT_STATUS, "");
 }
 
 void daemon_kill(struct machine *m, uint64_t ms)
@@ -81,10 +81,10 @@ void daemon_kill(struct machine *m, uint64_t ms)
 
 void daemon_post(struct machine *m, int kind, const char *text)
 {
-	struct news news = { .kind = kind };
+	struct event event = { .kind = kind };
 
-	strcpy(news.text, text);
-	file_post(m->news, &news, sizeof(news));
+	strcpy(event.text, text);
+	file_post(m->news, &event, sizeof(event));
 }
 
 /* The daemon discards the short read, and runs its node. */
@@ -93,9 +93,9 @@ void daemon_wake(struct machine *m)
 	file_notify(m->news);
 }
 
-void daemon_ask(struct machine *m, int id, enum word_kind kind, struct vm *vm, uint32_t prefer)
+void daemon_ask(struct machine *m, int id, enum guest_msg_kind kind, struct vm *vm, uint32_t prefer)
 {
-	ask_begin(m->node, id, kind, vm->name, prefer);
+	request_submit(m->node, id, kind, vm->name, prefer);
 	daemon_wake(m);
 }
 
@@ -104,39 +104,39 @@ void daemon_ask(struct machine *m, int id, enum word_kind kind, struct vm *vm, u
 #define IN_MAIN_OF(node, function) \
 	((typeof(function) *)dlsym(machine_of(node)->daemon->image, #function))
 
-int outside_send(struct node *node, uint64_t round, const struct word *word)
+int env_send_msg(struct node *node, uint64_t round, const struct guest_msg *msg)
 {
-	int err = IN_MAIN_OF(node, outside_send)(node, round, word);
+	int err = IN_MAIN_OF(node, env_send_msg)(node, round, msg);
 
 	world.nr_words += !err;
-	if (!err && !round && word->tag)
-		machine_of(node)->sent_tag = word->tag;
+	if (!err && !round && msg->tag)
+		machine_of(node)->sent_tag = msg->tag;
 	return err;
 }
 
-void outside_done(struct node *node, uint64_t round)
+void env_recovery_done(struct node *node, uint64_t round)
 {
-	IN_MAIN_OF(node, outside_done)(node, round);
+	IN_MAIN_OF(node, env_recovery_done)(node, round);
 }
 
-bool outside_work(struct node *node, const struct job *job)
+bool env_queue_job(struct node *node, const struct job *job)
 {
-	return IN_MAIN_OF(node, outside_work)(node, job);
+	return IN_MAIN_OF(node, env_queue_job)(node, job);
 }
 
-void outside_changed(struct node *node, const struct guest *before, const struct guest *guest)
+void env_guest_changed(struct node *node, const struct guest *before, const struct guest *guest)
 {
-	if (guest->turn != before->turn || guest->wanted != before->wanted)
+	if (guest->seq != before->seq || guest->want_running != before->want_running)
 		model_log("node %u: table: %s state %u host %u other %u wanted %u placed %u",
-			  node->self.nodeid, guest->name, guest->state, guest->host, guest->other,
-			  guest->wanted, guest->placed);
+			  node->self.nodeid, guest->name, guest->state, guest->host, guest->peer,
+			  guest->want_running, guest->reserved);
 }
 
 /* Calls from main.c to the rules */
 
 static bool is_same_position(struct position a, struct position b)
 {
-	return a.round == b.round && a.messages == b.messages;
+	return a.recovery == b.recovery && a.messages == b.messages;
 }
 
 bool is_up_to_date(const struct machine *m)
@@ -145,61 +145,61 @@ bool is_up_to_date(const struct machine *m)
 	       (!m->node || (!m->node->is_stopped && is_same_position(m->position, latest)));
 }
 
-static uint64_t table_checksum(const struct table *table)
+static uint64_t table_checksum(const struct guest_list *list)
 {
-	const uint64_t *at = (const void *)table->guests;
-	uint64_t sum = table->removals;
+	const uint64_t *at = (const void *)list->guests;
+	uint64_t sum = list->removals;
 	unsigned int i;
 
-	for (; at < (const uint64_t *)(table->guests + table->nr_guests); at++)
+	for (; at < (const uint64_t *)(list->guests + list->nr_guests); at++)
 		if (*at)
 			sum = sum * 31 + *at;
 	for (i = 0; i < MACHINES; i++)
-		sum = sum * 31 + table->hosts[i].nodeid + table->hosts[i].room_mib * 9 +
-		      *table->hosts[i].closed;
+		sum = sum * 31 + list->hosts[i].nodeid + list->hosts[i].capacity_mib * 9 +
+		      *list->hosts[i].unavailable;
 	return sum;
 }
 
 /* All tables agree, and only hosts that the table names have a QEMU. */
 static void check_table(struct machine *m)
 {
-	const struct table *table = &m->node->table;
-	unsigned int slot = (m->position.round * 64 + m->position.messages) % CHECKSUMS;
+	const struct guest_list *list = &m->node->list;
+	unsigned int slot = (m->position.recovery * 64 + m->position.messages) % CHECKSUMS;
 	const struct guest *guest;
 
 	if (!is_same_position(checksums[slot].position, m->position)) {
 		checksums[slot].position = m->position;
-		checksums[slot].sum = table_checksum(table);
+		checksums[slot].sum = table_checksum(list);
 		latest = m->position;
-	} else if (checksums[slot].sum != table_checksum(table)) {
+	} else if (checksums[slot].sum != table_checksum(list)) {
 		model_fail("the table of node %u differs", m->nodeid);
 	}
-	for_each_guest(guest, table) {
+	for_each_guest(guest, list) {
 		if (domain_of(m, vm_named(guest->name))->qemu > QEMU_ASKS &&
-		    guest->host != m->nodeid && guest->other != m->nodeid &&
-		    !(guest->unsure & table_bit(table, m->nodeid)))
+		    guest->host != m->nodeid && guest->peer != m->nodeid &&
+		    !(guest->unchecked & host_bit(list, m->nodeid)))
 			model_fail("node %u has a QEMU of %s that the table does not allow",
 				   m->nodeid, guest->name);
 	}
 }
 
-void __wrap_node_begin(struct node *node, uint64_t tag, uint64_t now_ms)
+void __wrap_node_init(struct node *node, uint64_t tag, uint64_t now_ms)
 {
 	struct machine *m = current_machine();
 
 	m->node = node;
 	m->is_member = true;
 	m->is_new = true;
-	node_begin(node, tag, now_ms);
+	node_init(node, tag, now_ms);
 }
 
-void __wrap_node_start(struct node *node, const struct vcs_group_change *change)
+void __wrap_node_recovery_start(struct node *node, const struct vcs_group_change *change)
 {
 	bool has_table = false;
 	struct vm *vm;
 	size_t i;
 
-	node_start(node, change);
+	node_recovery_start(node, change);
 	for (i = 0; i < change->nr_members; i++)
 		has_table |= !change->members[i].joined;
 	if (has_table)
@@ -211,12 +211,12 @@ void __wrap_node_start(struct node *node, const struct vcs_group_change *change)
 			vm->expected = EXPECT_ANY;
 }
 
-void __wrap_node_finish(struct node *node)
+void __wrap_node_recovery_finish(struct node *node)
 {
 	struct machine *m = current_machine();
-	uint64_t round = node->round.number;
+	uint64_t round = node->recovery.number;
 
-	node_finish(node);
+	node_recovery_finish(node);
 	if (!round)
 		return;
 	/* Round numbers repeat when the cluster forms anew. */
@@ -226,20 +226,20 @@ void __wrap_node_finish(struct node *node)
 	check_table(m);
 }
 
-bool __wrap_node_hear(struct node *node, uint32_t nodeid, const void *data, size_t len)
+bool __wrap_node_receive(struct node *node, uint32_t nodeid, const void *data, size_t len)
 {
 	struct machine *m = current_machine(), *sender = &world.machines[nodeid - 1];
-	struct word word;
+	struct guest_msg msg;
 
-	if (!node_hear(node, nodeid, data, len)) {
+	if (!node_receive(node, nodeid, data, len)) {
 		expect(!world.is_hostile);
 		return false;
 	}
-	memcpy(&word, data, sizeof(word));
-	if (word.kind <= WORD_END)
+	memcpy(&msg, data, sizeof(msg));
+	if (msg.kind <= GMSG_SYNC_END)
 		return true;
-	if (word.tag > sender->ordered_tag)
-		sender->ordered_tag = word.tag;
+	if (msg.tag > sender->ordered_tag)
+		sender->ordered_tag = msg.tag;
 	m->position.messages++;
 	check_table(m);
 	return true;
@@ -252,12 +252,12 @@ int threads_open(void)
 	return process_open(current_machine()->news);
 }
 
-int clients_open(void)
+int server_open(void)
 {
 	return process_open(xcalloc(1, sizeof(struct file)));
 }
 
-bool watch_start(void)
+bool events_start(void)
 {
 	return true;
 }
@@ -267,9 +267,10 @@ int hook_run(const char *name, const char *operation)
 	model_fail("the hook is part of libvirt.c");
 }
 
-void threads_know(const struct vcs_group_change *change) { }
-void clients_serve(struct node *node, const struct job_order *order) { }
-void clients_worked(struct node *node, const struct job_order *order) { }
-void show_change(const struct table *table, const struct guest *before, const struct guest *guest)
+void threads_set_members(const struct vcs_group_change *change) { }
+void server_dispatch(struct node *node, const struct job_context *order) { }
+void server_job_done(struct node *node, const struct job_context *order) { }
+void log_guest_change(const struct guest_list *list, const struct guest *before,
+		      const struct guest *guest)
 {
 }

@@ -23,7 +23,7 @@ enum qemu { QEMU_NONE, QEMU_ASKS, QEMU_BOOTS, QEMU_RECEIVES, QEMU_HAS_SENT, QEMU
 struct domain {
 	int edition;		/* version of its definition; 0: undefined */
 	enum qemu qemu;
-	enum sight end;		/* of its last QEMU */
+	enum domain_state end;	/* of its last QEMU */
 	uint64_t due_ms;	/* of the next step of its QEMU */
 	uint64_t off_ms;	/* when the guest follows its power button, or 0 */
 	uint64_t hook_ms;	/* when the hook gives up */
@@ -35,21 +35,21 @@ struct domain {
 };
 
 struct worker {
-	struct job_order *order;
+	struct job_context *order;
 	enum { WORKER_FREE, WORKER_QUEUED, WORKER_WAITS, WORKER_DONE } phase;
 	uint64_t due_ms;
 };
 
 /* A point in the sequence of finishes and messages, which all daemons share. */
 struct position {
-	uint64_t round;			/* the last finished one */
+	uint64_t recovery;		/* the last finished one */
 	uint64_t messages;		/* since then */
 };
 
 struct machine {
 	struct cluster_node *base;
 	uint32_t nodeid;
-	uint32_t room_mib;
+	uint32_t capacity_mib;
 	uint64_t boot_ms, daemon_ms, libvirt_ms;	/* when each starts; 0: not pending */
 	bool storage_failed;		/* it cannot use the shared filesystem */
 	bool may_restart;		/* a fault justifies that the core restarts it */
@@ -128,7 +128,8 @@ void daemon_forget(struct machine *m);
 void daemon_post(struct machine *m, int kind, const char *text);
 void daemon_wake(struct machine *m);
 /* A request of the hook, or with an @id above VMS of an administrator. */
-void daemon_ask(struct machine *m, int id, enum word_kind kind, struct vm *vm, uint32_t prefer);
+void daemon_ask(struct machine *m, int id, enum guest_msg_kind kind, struct vm *vm,
+		uint32_t prefer);
 struct machine *machine_of(const struct node *node);
 /* Are all messages of @m delivered, and has it seen those of the others? */
 bool is_up_to_date(const struct machine *m);
@@ -137,7 +138,7 @@ bool is_up_to_date(const struct machine *m);
 struct domain *domain_of(struct machine *m, const struct vm *vm);
 void virt_start(struct machine *m, struct vm *vm, bool by_person);
 void virt_migrate(struct machine *from, struct machine *to, struct vm *vm, bool persistent);
-void virt_end(struct machine *m, struct vm *vm, enum sight end);
+void virt_end(struct machine *m, struct vm *vm, enum domain_state end);
 void virt_edit(struct machine *m, struct vm *vm);
 void virt_restart(struct machine *m, uint64_t ms);
 void virt_tick(struct machine *m);

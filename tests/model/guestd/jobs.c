@@ -7,7 +7,7 @@
 #include <string.h>
 #include "guestd.h"
 
-bool threads_work(const struct job_order *order)
+bool threads_queue_job(const struct job_context *order)
 {
 	struct worker *worker = world.machines[process_current()->node->nodeid - 1].workers;
 
@@ -28,17 +28,17 @@ void file_write(struct vm *vm, const struct guest *guest, int edition)
 
 static void run_survey(const struct machine *m, struct job *job)
 {
-	struct survey *survey = &job->survey;
+	struct host_scan *survey = &job->scan;
 	const struct machine *other;
 	const struct vm *vm;
 
-	survey->room_mib = m->room_mib;
+	survey->capacity_mib = m->capacity_mib;
 	survey->files = calloc(VMS, sizeof(*survey->files));
 	for_each_machine(other)
 		survey->nr_members += other->base->on;
 	survey->storage_failed = m->storage_failed;
 	if (m->storage_failed)
-		strcpy(job->trouble, "withdrawn");
+		strcpy(job->error, "withdrawn");
 	for_each_vm(vm) {
 		if (vm->has_file && !m->storage_failed)
 			survey->files[survey->nr_files++] = vm->head;
@@ -47,13 +47,14 @@ static void run_survey(const struct machine *m, struct job *job)
 	}
 }
 
-static struct look observe(const struct domain *d, const struct vm *vm)
+static struct domain_info observe(const struct domain *d, const struct vm *vm)
 {
-	struct look look = { .sight = d->end ?: SIGHT_CRASHED, .memory_mib = vm->memory_mib };
+	struct domain_info look = { .state = d->end ?: DOMAIN_CRASHED,
+				    .memory_mib = vm->memory_mib };
 
 	if (d->qemu)
-		look.sight = d->qemu == QEMU_RUNS ? SIGHT_RUNNING : SIGHT_BETWEEN;
-	return d->qemu || d->edition ? look : (struct look){ .sight = SIGHT_ABSENT };
+		look.state = d->qemu == QEMU_RUNS ? DOMAIN_RUNNING : DOMAIN_TRANSITION;
+	return d->qemu || d->edition ? look : (struct domain_info){ .state = DOMAIN_ABSENT };
 }
 
 /* The edition stands for the fingerprint of the disks. */
@@ -65,30 +66,31 @@ static void take_definition(struct job *job, struct domain *d, const struct vm *
 		d->edition = vm->edition;
 	else if (d->qemu)
 		d->edition = unsaved;
-	else if (!d->edition || job->guest.keeper != job->guest.host)
-		strcpy(job->trouble, "old disks");
+	else if (!d->edition || job->guest.last_host != job->guest.host)
+		strcpy(job->error, "old disks");
 }
 
 static void execute_job(struct machine *m, struct job *job, struct vm *vm)
 {
 	struct domain *d = domain_of(m, vm);
 
-	if (m->storage_failed && (job->kind == JOB_START || (job->kind == JOB_TAKE && !d->qemu))) {
-		strcpy(job->trouble, "I/O error");
+	if (m->storage_failed &&
+	    (job->kind == JOB_START || (job->kind == JOB_DEFINE && !d->qemu))) {
+		strcpy(job->error, "I/O error");
 		return;
 	}
 	switch (job->kind) {
-	case JOB_LOOK:
-		job->look = observe(d, vm);
-		job->look.disks_lost = job->storage_failed && m->storage_failed;
+	case JOB_QUERY:
+		job->info = observe(d, vm);
+		job->info.disks_lost = job->storage_failed && m->storage_failed;
 		break;
-	case JOB_TAKE:
+	case JOB_DEFINE:
 		take_definition(job, d, vm);
 		break;
 	case JOB_SAVE:
 		job->guest.unsaved = vm->is_full || m->storage_failed ? d->edition : 0;
 		if (vm->is_full || m->storage_failed)
-			strcpy(job->trouble, "no room");
+			strcpy(job->error, "no room");
 		else if (d->edition)
 			file_write(vm, &job->guest, d->edition);
 		break;
@@ -110,9 +112,9 @@ static void execute_job(struct machine *m, struct job *job, struct vm *vm)
 		break;
 	default:
 		if (d->qemu)
-			virt_end(m, vm, SIGHT_SHUT_DOWN);
+			virt_end(m, vm, DOMAIN_SHUT_DOWN);
 	}
-	if (job->kind != JOB_LOOK)
+	if (job->kind != JOB_QUERY)
 		model_log("%u: job %u of %s", m->nodeid, job->kind, vm->name);
 }
 
@@ -130,21 +132,21 @@ static void advance_job(struct machine *m, struct worker *worker)
 	struct domain *d = domain_of(m, vm);
 
 	if (worker->phase == WORKER_QUEUED) {
-		if (job->kind == JOB_SURVEY)
+		if (job->kind == JOB_SCAN)
 			run_survey(m, job);
 		/* The hook holds the lock of the domain. */
 		else if (d->qemu == QEMU_ASKS && !m->libvirt_ms)
 			return;
 		if (m->libvirt_ms)
-			strcpy(job->trouble, "no libvirt");
-		else if (job->kind != JOB_SURVEY)
+			strcpy(job->error, "no libvirt");
+		else if (job->kind != JOB_SCAN)
 			execute_job(m, job, vm);
 		worker->phase = WORKER_WAITS;
 	}
 	if (is_in_progress(d, job->kind))
 		return;
 	if ((job->kind == JOB_START || job->kind == JOB_MIGRATE) && d->has_failed)
-		strcpy(job->trouble, "it has failed");
+		strcpy(job->error, "it has failed");
 	worker->phase = WORKER_DONE;
 	worker->due_ms = soon();
 }
@@ -162,8 +164,9 @@ void jobs_tick(struct machine *m)
 			advance_job(m, worker);
 			continue;
 		}
-		file_post(m->news, &(struct news){ .kind = NEWS_JOB, .order = worker->order },
-			  sizeof(struct news));
+		file_post(m->news,
+			  &(struct event){ .kind = EVENT_JOB_DONE, .order = worker->order },
+			  sizeof(struct event));
 		*worker = (struct worker){ 0 };
 	}
 }

@@ -17,7 +17,7 @@ static void queue_event(struct machine *m, const struct vm *vm)
 	*due_ms = *due_ms ?: soon();
 }
 
-void virt_end(struct machine *m, struct vm *vm, enum sight end)
+void virt_end(struct machine *m, struct vm *vm, enum domain_state end)
 {
 	struct domain *d = domain_of(m, vm);
 
@@ -27,7 +27,7 @@ void virt_end(struct machine *m, struct vm *vm, enum sight end)
 		queue_event(m, vm);
 	*d = (struct domain){ .edition = d->edition,
 			      .end = end,
-			      .has_failed = d->qemu != QEMU_RUNS && end != SIGHT_MIGRATED };
+			      .has_failed = d->qemu != QEMU_RUNS && end != DOMAIN_MIGRATED };
 }
 
 static void begin_start(struct machine *m, struct vm *vm, struct machine *source)
@@ -64,7 +64,7 @@ void virt_migrate(struct machine *from, struct machine *to, struct vm *vm, bool 
 	d->has_failed = true;
 	if (d->qemu != QEMU_RUNS || d->peer || domain_of(to, vm)->qemu ||
 	    !is_reached(from) || !is_reached(to) || !to->node ||
-	    ask_expect(to->node, vm->name) != VERDICT_YES)
+	    node_expect_migration(to->node, vm->name) != REPLY_OK)
 		return;
 	model_log("%u: migrates %s to %u", from->nodeid, vm->name, to->nodeid);
 	d->has_failed = false;
@@ -93,11 +93,11 @@ void virt_restart(struct machine *m, uint64_t ms)
 
 		if (d->qemu < QEMU_HAS_SENT && !d->is_asked)
 			*d = (struct domain){
-				.edition = d->edition, .end = SIGHT_CRASHED, .has_failed = true,
+				.edition = d->edition, .end = DOMAIN_CRASHED, .has_failed = true,
 			};
 	}
 	if (m->node)
-		daemon_post(m, NEWS_LIBVIRT, "libvirtd has ended");
+		daemon_post(m, EVENT_LIBVIRT_STATUS, "libvirtd has ended");
 }
 
 static void call_hook(struct machine *m, struct vm *vm)
@@ -105,14 +105,14 @@ static void call_hook(struct machine *m, struct vm *vm)
 	struct domain *d = domain_of(m, vm);
 
 	if (world.now_ms >= d->hook_ms) {
-		virt_end(m, vm, SIGHT_CRASHED);
+		virt_end(m, vm, DOMAIN_CRASHED);
 	} else if (m->node) {
 		d->is_asked = true;
-		daemon_ask(m, vm - world.vms + 1, WORD_STARTS, vm, 0);
+		daemon_ask(m, vm - world.vms + 1, GMSG_START, vm, 0);
 	}
 }
 
-void outside_answer(struct node *node, int id, enum verdict verdict, const char *text)
+void env_reply(struct node *node, int id, enum reply_code verdict, const char *text)
 {
 	struct machine *m = machine_of(node);
 	struct domain *d;
@@ -125,10 +125,10 @@ void outside_answer(struct node *node, int id, enum verdict verdict, const char 
 	d = domain_of(m, vm);
 	d->is_asked = false;
 	d->due_ms = world.now_ms + 200;
-	if (verdict == VERDICT_NO) {
+	if (verdict == REPLY_ERROR) {
 		model_log("%u: the hook refuses: %s", m->nodeid, text);
-		virt_end(m, vm, SIGHT_CRASHED);
-	} else if (verdict == VERDICT_YES || !vm->has_file) {
+		virt_end(m, vm, DOMAIN_CRASHED);
+	} else if (verdict == REPLY_OK || !vm->has_file) {
 		d->qemu = d->peer ? QEMU_RECEIVES : QEMU_BOOTS;
 		d->due_ms = soon() + BOOT_MS;
 	}
@@ -160,7 +160,7 @@ static void finish_boot(struct machine *m, struct vm *vm)
 	struct domain *d = domain_of(m, vm);
 
 	if (vm->cannot_start >> m->nodeid & 1) {
-		virt_end(m, vm, SIGHT_CRASHED);
+		virt_end(m, vm, DOMAIN_CRASHED);
 		return;
 	}
 	if (d->edition < vm->edition)
@@ -191,7 +191,7 @@ static void migrate_in(struct machine *m, struct vm *vm)
 	} else if (source->peer != m || !is_reached(m) || !is_reached(d->peer) ||
 		   vm->cannot_start >> m->nodeid & 1 || (world.is_hostile && !random_below(8))) {
 		/* libvirt may report this as "destroyed". */
-		virt_end(m, vm, random_below(2) ? SIGHT_CRASHED : SIGHT_SHUT_DOWN);
+		virt_end(m, vm, random_below(2) ? DOMAIN_CRASHED : DOMAIN_SHUT_DOWN);
 	} else if (source->qemu == QEMU_RUNS) {
 		source->qemu = QEMU_HAS_SENT;
 		d->has_all = true;
@@ -224,7 +224,7 @@ static void migrate_out(struct machine *m, struct vm *vm)
 		/* --undefinesource */
 		if (world.is_hostile && !random_below(3))
 			d->edition = 0;
-		virt_end(m, vm, SIGHT_MIGRATED);
+		virt_end(m, vm, DOMAIN_MIGRATED);
 	}
 }
 
@@ -241,7 +241,7 @@ static void domain_tick(struct machine *m, struct vm *vm)
 	else if (d->qemu == QEMU_RECEIVES)
 		migrate_in(m, vm);
 	else if (d->off_ms && d->off_ms <= world.now_ms && !d->peer && d->qemu == QEMU_RUNS)
-		virt_end(m, vm, SIGHT_SHUT_DOWN);
+		virt_end(m, vm, DOMAIN_SHUT_DOWN);
 	else if (d->peer || d->qemu == QEMU_HAS_SENT)
 		migrate_out(m, vm);
 }
@@ -253,7 +253,7 @@ void virt_tick(struct machine *m)
 	if (m->libvirt_ms && world.now_ms >= m->libvirt_ms) {
 		m->libvirt_ms = 0;
 		if (m->node)
-			daemon_post(m, NEWS_LIBVIRT, "");
+			daemon_post(m, EVENT_LIBVIRT_STATUS, "");
 	}
 	for_each_vm(vm) {
 		uint64_t *notice_ms = &m->notice_ms[vm - world.vms];
@@ -264,6 +264,6 @@ void virt_tick(struct machine *m)
 			continue;
 		*notice_ms = 0;
 		if (m->node && !m->libvirt_ms)
-			daemon_post(m, NEWS_GUEST, vm->name);
+			daemon_post(m, EVENT_LIFECYCLE, vm->name);
 	}
 }

@@ -94,12 +94,12 @@ static void starts(struct machine *m, struct vm *vm)
 /* guests.rst lists the moments in which a shutdown may be missed. */
 static bool would_be_noticed(struct machine *m, const struct vm *vm)
 {
-	const struct guest *guest = m->node ? table_guest(&m->node->table, vm->name) : entry_of(vm);
+	const struct guest *guest = m->node ? guest_lookup(&m->node->list, vm->name) : entry_of(vm);
 
-	return guest && guest->host == m->nodeid && guest->state == GUEST_RUNS && !guest->other &&
+	return guest && guest->host == m->nodeid && guest->state == GUEST_RUNNING && !guest->peer &&
 	       domain_of(m, vm)->edition && !domain_of(m, vm)->off_ms && !m->libvirt_ms &&
 	       !m->storage_failed &&
-	       !(m->node && m->node->self.drains) && is_up_to_date(m) && !m->is_new;
+	       !(m->node && m->node->self.draining) && is_up_to_date(m) && !m->is_new;
 }
 
 static void shuts_down(struct machine *m, struct vm *vm)
@@ -110,7 +110,7 @@ static void shuts_down(struct machine *m, struct vm *vm)
 	model_log("%u: a person shuts %s down", m->nodeid, vm->name);
 	vm->expected = would_be_noticed(m, vm) ? EXPECT_DOWN : EXPECT_ANY;
 	vm->is_known = false;
-	virt_end(m, vm, SIGHT_SHUT_DOWN);
+	virt_end(m, vm, DOMAIN_SHUT_DOWN);
 }
 
 static void crashes(struct machine *m, struct vm *vm)
@@ -121,7 +121,7 @@ static void crashes(struct machine *m, struct vm *vm)
 	vm->crashes++;
 	if (!vm->is_known)
 		vm->expected = EXPECT_ANY;
-	virt_end(m, vm, SIGHT_CRASHED);
+	virt_end(m, vm, DOMAIN_CRASHED);
 }
 
 static void migrates(struct machine *m, struct vm *vm)
@@ -140,7 +140,7 @@ static void edits(struct machine *m, struct vm *vm)
 static void prefers(struct machine *m, struct vm *vm)
 {
 	if (m->node)
-		daemon_ask(m, VMS + 1, WORD_PREFER, vm, random_below(world.nr_machines + 1));
+		daemon_ask(m, VMS + 1, GMSG_PREFER, vm, random_below(world.nr_machines + 1));
 }
 
 static const struct {
@@ -169,7 +169,7 @@ static bool fits_somewhere(const struct vm *vm)
 	int64_t free_mib;
 
 	for_each_machine(m) {
-		free_mib = m->room_mib;
+		free_mib = m->capacity_mib;
 		for_each_vm(other)
 			free_mib -= runs_on(other) == m ? other->memory_mib : 0;
 		if (free_mib >= vm->memory_mib && !(vm->cannot_start >> m->nodeid & 1))
@@ -183,13 +183,13 @@ static void check_final_vm_state(const struct vm *vm)
 	const struct guest *guest = entry_of(vm);
 	struct machine *m, *host = runs_on(vm);
 
-	if (!guest || !guest->host || guest->other)
+	if (!guest || !guest->host || guest->peer)
 		model_fail("%s does not have exactly one host", vm->name);
-	if (guest->state != (host ? GUEST_RUNS : GUEST_STOPPED) ||
+	if (guest->state != (host ? GUEST_RUNNING : GUEST_STOPPED) ||
 	    (host && host->nodeid != guest->host))
 		model_fail("the table is wrong about %s", vm->name);
-	if (vm->expected == (guest->wanted ? EXPECT_DOWN : EXPECT_RUNNING) ||
-	    guest->wanted != vm->head.wanted)
+	if (vm->expected == (guest->want_running ? EXPECT_DOWN : EXPECT_RUNNING) ||
+	    guest->want_running != vm->head.want_running)
 		model_fail("the table or the file is wrong about whether %s is wanted", vm->name);
 	if (!host && guest_should_run(guest) && fits_somewhere(vm))
 		model_fail("%s should run, and stays down", vm->name);
@@ -206,7 +206,7 @@ void check_final_state(void)
 
 	for_each_vm(vm) {
 		check_final_vm_state(vm);
-		is_refused |= entry_of(vm)->refused;
+		is_refused |= entry_of(vm)->failed_on;
 	}
 	world_run(20000);
 	if (world.nr_words - nr_words > (is_refused ? 20 * world.nr_vms : 0))

@@ -33,8 +33,8 @@ const struct guest *entry_of(const struct vm *vm)
 	struct machine *m;
 
 	for_each_machine(m)
-		if (m->node && m->node->has_table && !m->base->isolated)
-			return table_guest(&m->node->table, vm->name);
+		if (m->node && m->node->has_list && !m->base->isolated)
+			return guest_lookup(&m->node->list, vm->name);
 	return NULL;
 }
 
@@ -47,12 +47,12 @@ static bool is_known(const struct vm *vm)
 	for_each_machine(m) {
 		if (!m->base->on || !m->is_member)
 			continue;
-		guest = m->node ? table_guest(&m->node->table, vm->name) : NULL;
-		if (!guest || guest->wanted != runs || (!runs && guest->state != GUEST_STOPPED) ||
-		    !is_up_to_date(m))
+		guest = m->node ? guest_lookup(&m->node->list, vm->name) : NULL;
+		if (!guest || guest->want_running != runs ||
+		    (!runs && guest->state != GUEST_STOPPED) || !is_up_to_date(m))
 			return false;
 	}
-	return vm->head.wanted == runs;
+	return vm->head.want_running == runs;
 }
 
 void forget_recent_commands(void)
@@ -82,7 +82,7 @@ static void powered_off(struct cluster_node *base)
 	for_each_vm(vm) {
 		struct domain *d = domain_of(m, vm);
 
-		*d = (struct domain){ .edition = d->edition, .end = SIGHT_CRASHED };
+		*d = (struct domain){ .edition = d->edition, .end = DOMAIN_CRASHED };
 	}
 }
 
@@ -190,7 +190,7 @@ void world_boot(uint64_t seed, unsigned int nr_machines, uint32_t room_mib)
 	for_each_machine(m) {
 		m->base = &cluster_nodes[m - world.machines];
 		m->nodeid = m->base->nodeid;
-		m->room_mib = room_mib;
+		m->capacity_mib = room_mib;
 		m->boot_ms = 1;
 	}
 	world_run(10000);
@@ -200,7 +200,7 @@ struct vm *world_add(struct machine *m, uint32_t memory_mib, uint32_t prefer)
 {
 	struct vm *vm = &world.vms[world.nr_vms];
 	struct guest head = {
-		.host = m->nodeid, .prefer = prefer, .memory_mib = memory_mib, .wanted = true,
+		.host = m->nodeid, .prefer = prefer, .memory_mib = memory_mib, .want_running = true,
 	};
 
 	*vm = (struct vm){ .memory_mib = memory_mib, .expected = EXPECT_RUNNING, .boots = 1 };
@@ -208,7 +208,7 @@ struct vm *world_add(struct machine *m, uint32_t memory_mib, uint32_t prefer)
 	strcpy(head.name, vm->name);
 	*domain_of(m, vm) = (struct domain){ .edition = 1, .qemu = QEMU_RUNS };
 	file_write(vm, &head, 1);
-	node_added(m->node);
+	node_rescan_now(m->node);
 	daemon_wake(m);
 	return vm;
 }

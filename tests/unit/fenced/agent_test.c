@@ -112,7 +112,7 @@ static void crash(void **state)
 
 	assert_int_equal(r.end, AGENT_KILLED);
 	assert_int_equal(r.code, SIGSEGV);
-	assert_int_equal(judge_action(&r), VCS_FENCE_UNKNOWN);
+	assert_int_equal(result_of_action(&r), VCS_FENCE_UNKNOWN);
 }
 
 static void garbage_is_bounded(void **state)
@@ -123,7 +123,7 @@ static void garbage_is_bounded(void **state)
 	assert_int_equal(r.end, AGENT_EXITED);
 	assert_int_equal(r.code, 1);
 	assert_true(strlen(r.summary) <= AGENT_TEXT_MAX);
-	assert_int_equal(judge_action(&r), VCS_FENCE_FAILED);
+	assert_int_equal(result_of_action(&r), VCS_FENCE_FAILED);
 }
 
 static void endless_output_is_killed(void **state)
@@ -140,7 +140,7 @@ static void hang_is_terminated(void **state)
 
 	assert_int_equal(r.end, AGENT_TIMEOUT);
 	assert_true(now_ms() - start < 1900);
-	assert_int_equal(judge_action(&r), VCS_FENCE_UNKNOWN);
+	assert_int_equal(result_of_action(&r), VCS_FENCE_UNKNOWN);
 }
 
 static void deaf_to_sigterm_is_killed(void **state)
@@ -157,7 +157,7 @@ static void late_success_is_none(void **state)
 				    200);
 
 	assert_int_equal(r.end, AGENT_TIMEOUT);
-	assert_int_equal(judge_action(&r), VCS_FENCE_UNKNOWN);
+	assert_int_equal(result_of_action(&r), VCS_FENCE_UNKNOWN);
 }
 
 static void children_die_with_it(void **state)
@@ -299,7 +299,7 @@ static void no_room_for_input(void **state)
 	setrlimit(RLIMIT_FSIZE, &old);
 	loop_run(loop);
 	assert_int_equal(r.end, AGENT_NO_START);
-	assert_int_equal(judge_action(&r), VCS_FENCE_UNKNOWN);
+	assert_int_equal(result_of_action(&r), VCS_FENCE_UNKNOWN);
 }
 
 static void missing_agent(void **state)
@@ -311,7 +311,7 @@ static void missing_agent(void **state)
 	loop_run(loop);
 	assert_int_equal(r.end, AGENT_NO_START);
 	assert_non_null(strstr(r.summary, "No such file"));
-	assert_int_equal(judge_action(&r), VCS_FENCE_UNKNOWN);
+	assert_int_equal(result_of_action(&r), VCS_FENCE_UNKNOWN);
 }
 
 static void refused_for(const char *name, mode_t bad, mode_t good)
@@ -375,7 +375,7 @@ static void status_codes(void **state)
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(cases); i++)
-		assert_int_equal(judge_status(&cases[i].result),
+		assert_int_equal(result_of_status(&cases[i].result),
 				 cases[i].verdict);
 }
 
@@ -425,8 +425,8 @@ static void on_over(void *arg)
 }
 
 static const struct job_ops ops = {
-	.wanted = is_wanted, .tried = on_tried, .answer = on_answer,
-	.over = on_over,
+	.is_pending = is_wanted, .attempt_failed = on_tried, .report = on_answer,
+	.destroyed = on_over,
 };
 
 /* The other node may be fencing this one, and goes first by so much. */
@@ -455,7 +455,7 @@ static struct outcome fence_by(const char *file, const char *script)
 		fail_msg("%s", error);
 	target = config_target(config, "c", 3);
 	config_free(config);
-	ticket.timeout_ms = job_time_ms(target);
+	ticket.timeout_ms = job_timeout_ms(target);
 	current_job = job_start(loop, &ticket, target, &ops, &outcome);
 	if (cancel_at_once)
 		job_cancel(current_job);
@@ -531,12 +531,12 @@ static void time_is_told(void **state)
 	struct device slow = { .timeout = 300, .verify = 1, .level = 1 };
 	struct target target = { .nr_devices = 1, .devices = &slow };
 
-	assert_true(job_time_ms(&target) > 600000);
-	assert_true(job_time_ms(&target) < 610000);
+	assert_true(job_timeout_ms(&target) > 600000);
+	assert_true(job_timeout_ms(&target) < 610000);
 	target.retries = 1;
-	assert_true(job_time_ms(&target) > 1200000);
+	assert_true(job_timeout_ms(&target) > 1200000);
 	target.retries = 10000;
-	assert_int_equal(job_time_ms(&target), VCS_FENCE_TIMEOUT_MAX_MS);
+	assert_int_equal(job_timeout_ms(&target), VCS_FENCE_TIMEOUT_MAX_MS);
 }
 
 static void read_story(char *text, size_t size)

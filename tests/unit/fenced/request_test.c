@@ -25,7 +25,7 @@ struct request {
 	uint32_t nodeid;
 	bool taken, done;
 	uint32_t timeout_ms;	/* that it was taken for */
-	bool over;	/* the kernel no longer wants it */
+	bool destroyed;	/* the kernel no longer wants it */
 	enum vcs_fence_result result;
 };
 
@@ -96,7 +96,7 @@ static void dump_fences(const char *cluster)
 
 	for (i = 0; i < nr_requests; i++)
 		if (!strcmp(requests[i].cluster, cluster) && !requests[i].done &&
-		    !requests[i].over)
+		    !requests[i].destroyed)
 			reply(VCS_CMD_GET_FENCE, cluster, &requests[i]);
 }
 
@@ -175,7 +175,7 @@ static void on_sent(void)
 		if (refused(&answers_to_fail, ENOBUFS))
 			return;
 		answer(asked_for(), nla_get_u32(fake_sent_attr(VCS_A_RESULT)));
-		if (asked_for()->over) {
+		if (asked_for()->destroyed) {
 			fake_push_error(-ESTALE, "it is over", 0);
 			return;
 		}
@@ -238,7 +238,7 @@ static struct watch until = { .fd = -1 };
 
 static void while_there_are_slots(struct watch *watch)
 {
-	if (fenced.nr_slots) {
+	if (fenced.nr_fence_ops) {
 		loop_timer(fenced.loop, watch, 50, while_there_are_slots);
 		return;
 	}
@@ -259,7 +259,7 @@ static void all_are_taken(void **state)
 	}
 	for (i = 0; i < 300; i++)
 		announce("c69", 1001 + i);
-	kernel_scan(&fenced);
+	netlink_scan_requests(&fenced);
 	for (i = 0; i < nr_requests; i++)
 		assert_true(requests[i].done);
 }
@@ -276,12 +276,12 @@ static void not_by_an_old_file(void **state)
 
 	notes = "no JSON";
 	request = announce("alpha", 3);
-	kernel_scan(&fenced);
+	netlink_scan_requests(&fenced);
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 
 	notes = "{\"dropped\":1}";
 	request = announce("alpha", 3);
-	kernel_scan(&fenced);
+	netlink_scan_requests(&fenced);
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 
@@ -289,7 +289,7 @@ static void not_by_an_old_file(void **state)
 	stored = 1;
 	notes = "{\"dropped\":2}";
 	request = announce("alpha", 3);
-	kernel_scan(&fenced);
+	netlink_scan_requests(&fenced);
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 
@@ -297,12 +297,12 @@ static void not_by_an_old_file(void **state)
 	notes = "{\"dropped\":1}";
 	tables_to_fail = 1;
 	request = announce("alpha", 3);
-	kernel_scan(&fenced);
+	netlink_scan_requests(&fenced);
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 
 	request = announce("alpha", 3);
-	kernel_scan(&fenced);
+	netlink_scan_requests(&fenced);
 	assert_false(request->done);
 	let_one_end();
 	await(1);
@@ -331,7 +331,7 @@ static void by_the_file_as_it_is(void **state)
 		configure("", 3);
 		write_file(conf, 0600, files[i]);
 		request = announce("alpha", 3);
-		kernel_scan(&fenced);
+		netlink_scan_requests(&fenced);
 		assert_true(request->done);
 		assert_int_equal(request->result, VCS_FENCE_FAILED);
 	}
@@ -347,7 +347,7 @@ static void overridden_section_is_no_twin(void **state)
 		   "[default]\nagent=/bin/true\n[node 3]\noption.ip=a\n[node 4]\noption.ip=a\n"
 		   "[node alpha/4]\noption.ip=b\n");
 	request = announce("alpha", 3);
-	kernel_scan(&fenced);
+	netlink_scan_requests(&fenced);
 	assert_false(request->done);
 	await(1);
 }
@@ -358,14 +358,14 @@ static void one_at_a_time_for_a_node(void **state)
 
 	configure("", 3);
 	first = announce("alpha", 3);
-	kernel_scan(&fenced);
+	netlink_scan_requests(&fenced);
 	assert_true(first->taken);
 
 	/* The kernel has given the first one up; its agent has not ended. */
-	first->over = true;
+	first->destroyed = true;
 	next = announce("alpha", 3);
 	other = announce("alpha", 4);
-	kernel_scan(&fenced);
+	netlink_scan_requests(&fenced);
 	assert_false(next->taken);
 	assert_true(other->done);
 
@@ -387,7 +387,7 @@ static void kernel_is_told_how_long(void **state)
 	configure("", 3);
 	request = announce("alpha", 3);
 	other = announce("alpha", 4);
-	kernel_scan(&fenced);
+	netlink_scan_requests(&fenced);
 	/* Three tries of a minute. */
 	assert_true(request->timeout_ms > 180000);
 	assert_true(request->timeout_ms < 200000);
@@ -403,12 +403,12 @@ static void nodes_of_the_only_cluster(void **state)
 
 	configure("", 3);
 	first = announce("alpha", 3);
-	kernel_scan(&fenced);
+	netlink_scan_requests(&fenced);
 	let_one_end();
 	await(1);
 	assert_int_equal(first->result, VCS_FENCE_SUCCESS);
 	other = announce("beta", 3);
-	kernel_scan(&fenced);
+	netlink_scan_requests(&fenced);
 	assert_true(other->done);
 	assert_int_equal(other->result, VCS_FENCE_FAILED);
 
@@ -416,7 +416,7 @@ static void nodes_of_the_only_cluster(void **state)
 	*fenced.cluster = '\0';
 	next = announce("alpha", 3);
 	other = announce("beta", 3);
-	kernel_scan(&fenced);
+	netlink_scan_requests(&fenced);
 	assert_int_equal(next->result, VCS_FENCE_FAILED);
 	assert_int_equal(other->result, VCS_FENCE_FAILED);
 }
@@ -428,7 +428,7 @@ static void those_that_wait_for_room(void **state)
 	configure("parallel=1", 3);
 	first = announce("alpha", 3);
 	next = announce("alpha", 4);
-	kernel_scan(&fenced);
+	netlink_scan_requests(&fenced);
 	assert_true(first->taken);
 	assert_false(next->taken);
 	let_one_end();
@@ -443,7 +443,7 @@ static void accepted_after_an_error(void **state)
 	configure("", 1);
 	request = announce("alpha", 3);
 	accepts_to_fail = 1;
-	kernel_scan(&fenced);
+	netlink_scan_requests(&fenced);
 	assert_false(request->taken);
 	await(1);
 	assert_true(request->done);
@@ -456,7 +456,7 @@ static void listed_after_an_error(void **state)
 	configure("", 1);
 	request = announce("alpha", 3);
 	dumps_to_fail = 1;
-	kernel_scan(&fenced);
+	netlink_scan_requests(&fenced);
 	await(1);
 	assert_true(request->done);
 }
@@ -470,7 +470,7 @@ static void answered_again_after_an_error(void **state)
 	first = announce("alpha", 3);
 	other = announce("alpha", 4);
 	answers_to_fail = 1;
-	kernel_scan(&fenced);
+	netlink_scan_requests(&fenced);
 	assert_true(other->taken);
 	assert_false(other->done);
 	await(1);
@@ -482,7 +482,7 @@ static void answered_again_after_an_error(void **state)
 	assert_int_equal(answers_to_fail, 0);
 	assert_true(first->done);
 	assert_int_equal(first->result, VCS_FENCE_SUCCESS);
-	assert_int_equal(fenced.nr_slots, 0);
+	assert_int_equal(fenced.nr_fence_ops, 0);
 }
 
 /* Not for ever; the kernel gives it up by then. */
@@ -494,8 +494,8 @@ static void answered_so_often(void **state)
 	request = announce("alpha", 3);
 	announce("alpha", 4);
 	answers_to_fail = 2 * 21;
-	kernel_scan(&fenced);
-	assert_int_equal(fenced.nr_slots, 2);
+	netlink_scan_requests(&fenced);
+	assert_int_equal(fenced.nr_fence_ops, 2);
 	loop_timer(fenced.loop, &until, 1, while_there_are_slots);
 	loop_run(fenced.loop);
 	assert_int_equal(answers_to_fail, 0);
@@ -509,7 +509,7 @@ static void accepted_without_the_ack(void **state)
 	configure("", 1);
 	request = announce("alpha", 3);
 	acks_are_lost = true;
-	kernel_scan(&fenced);
+	netlink_scan_requests(&fenced);
 	assert_true(request->done);
 }
 
@@ -521,7 +521,7 @@ static void reload_looks_again(void **state)
 	configure("clusters=alpha", 3);
 	alpha = announce("alpha", 3);
 	beta = announce("beta", 9);
-	kernel_scan(&fenced);
+	netlink_scan_requests(&fenced);
 	assert_true(alpha->taken);
 	assert_false(beta->taken);
 
@@ -548,7 +548,7 @@ static void is_over(struct request *request, bool told)
 {
 	struct nl_msg *msg;
 
-	request->over = true;
+	request->destroyed = true;
 	if (!told)
 		return;
 	msg = fake_msg(VCS_CMD_FENCE_CANCELLED, false);
@@ -573,22 +573,22 @@ static void cancelled_at_once(void **state)
 
 	configure("", 3);
 	request = announce("alpha", 3);
-	kernel_scan(&fenced);
+	netlink_scan_requests(&fenced);
 	assert_true(request->taken);
 	listen_to_kernel();
 
 	/* Not ours: another cluster's. */
 	other = announce("beta", 3);
 	is_over(other, true);
-	kernel_hear(&fenced);
+	netlink_dispatch(&fenced);
 	assert_false(request->done);
 
 	is_over(request, true);
-	kernel_hear(&fenced);
+	netlink_dispatch(&fenced);
 	await(1);
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_UNKNOWN);
-	assert_int_equal(fenced.nr_slots, 0);
+	assert_int_equal(fenced.nr_fence_ops, 0);
 	/* Not by the agent's time limit. */
 	assert_true(now_ms() - start < 10000);
 }
@@ -601,11 +601,11 @@ static void cancelled_by_a_lost_word(void **state)
 	configure("clusters=alpha beta", 3);
 	request = announce("alpha", 3);
 	stays = announce("beta", 3);
-	kernel_scan(&fenced);
+	netlink_scan_requests(&fenced);
 	listen_to_kernel();
 	is_over(request, false);
 	fake_push_errno(ENOBUFS);
-	kernel_hear(&fenced);
+	netlink_dispatch(&fenced);
 	await(1);
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_UNKNOWN);
@@ -622,13 +622,13 @@ static void not_tried_again(void **state)
 	write_agent(1);
 	configure("", 3);
 	request = announce("alpha", 3);
-	kernel_scan(&fenced);
+	netlink_scan_requests(&fenced);
 	is_over(request, false);
 	let_one_end();
 	await(1);
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
-	assert_int_equal(fenced.nr_slots, 0);
+	assert_int_equal(fenced.nr_fence_ops, 0);
 	write_agent(0);
 }
 
@@ -668,8 +668,8 @@ static int begin(void **state)
 
 static int end(void **state)
 {
-	kernel_stop(&fenced);
-	return fenced.nr_slots;
+	netlink_stop(&fenced);
+	return fenced.nr_fence_ops;
 }
 
 static int setup(void **state)

@@ -27,8 +27,8 @@ const struct sockaddr_un guestd_address;
 static char directory[32];
 static uint64_t clock_ms, daemon_starts_ms;
 static struct node node;
-static struct guest *const web = node.table.guests;
-static struct word sent;	/* magic 0: no message is in flight */
+static struct guest *const web = node.list.guests;
+static struct guest_msg sent;	/* magic 0: no message is in flight */
 static bool group_is_stopped, next_request_fails;
 static void (*before_delivery)(void);
 static int connection[2];
@@ -51,31 +51,31 @@ int __wrap_epoll_wait(int poller, struct epoll_event *events, int nr, int ms)
 	return 1;
 }
 
-void __wrap_shared_list(struct shared *shared, const char *cluster)
+void __wrap_shared_list(struct shared_mounts *shared, const char *cluster)
 {
 	struct stat status;
 
 	assert_false(stat(directory, &status));
-	*shared = (struct shared){ 1, calloc(1, sizeof(*shared->all)) };
+	*shared = (struct shared_mounts){ 1, calloc(1, sizeof(*shared->all)) };
 	shared->all->dev = status.st_dev;
 	shared->all->root = strdup(directory);
 }
 
-int outside_send(struct node *node, uint64_t round, const struct word *word)
+int env_send_msg(struct node *node, uint64_t round, const struct guest_msg *msg)
 {
-	sent = *word;
+	sent = *msg;
 	return 0;
 }
 
-void outside_done(struct node *node, uint64_t round) { }
-void outside_changed(struct node *node, const struct guest *before, const struct guest *now) { }
+void env_recovery_done(struct node *node, uint64_t round) { }
+void env_guest_changed(struct node *node, const struct guest *before, const struct guest *now) { }
 
-bool outside_work(struct node *node, const struct job *job)
+bool env_queue_job(struct node *node, const struct job *job)
 {
 	return false;
 }
 
-bool threads_work(const struct job_order *order)
+bool threads_queue_job(const struct job_context *order)
 {
 	return false;
 }
@@ -91,13 +91,13 @@ json_t *guestd_request(const char *verb, const char *guest, unsigned int prefer)
 	}
 	assert_false(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, connection));
 	dprintf(connection[0], "{\"command\": \"%s\", \"guest\": \"%s\"}", verb, guest);
-	clients_serve(&node, &(struct job_order){ .cluster = "alpha" });
+	server_dispatch(&node, &(struct job_context){ .cluster = "alpha" });
 	while ((len = read(connection[0], reply, sizeof(reply))) < 0) {
 		clock_ms += node_run(&node, clock_ms, 0);
 		if (sent.magic && before_delivery)
 			before_delivery();
 		if (sent.magic && !group_is_stopped)
-			node_hear(&node, 1, &sent, sizeof(sent));
+			node_receive(&node, 1, &sent, sizeof(sent));
 		sent.magic = 0;
 	}
 	close(connection[0]);
@@ -122,7 +122,7 @@ static void unsafe_disks_may_migrate_but_not_boot(void **state)
 	assert_int_equal(hook_run("web", "prepare"), REFUSED);
 	assert_int_equal(web->state, GUEST_STOPPED);
 	web->host = 2;
-	web->state = GUEST_RUNS;
+	web->state = GUEST_RUNNING;
 	set_definition("none");
 	assert_int_equal(hook_run("web", "migrate"), ALLOWED);
 	assert_int_equal(hook_run("web", "prepare"), ALLOWED);
@@ -138,7 +138,7 @@ static void a_restart_of_the_daemon_skips_no_check(void **state)
 static void a_guest_starts_on_its_host(void **state)
 {
 	assert_int_equal(hook_run("web", "prepare"), ALLOWED);
-	assert_int_equal(web->state, GUEST_RUNS);
+	assert_int_equal(web->state, GUEST_RUNNING);
 }
 
 static void a_guest_of_another_host_is_refused(void **state)
@@ -156,12 +156,12 @@ static void a_start_without_agreement_is_refused(void **state)
 /* Node 2 and the previous daemon have messages in flight, and the guest moves to node 2. */
 static void overtake_request(void)
 {
-	struct word other = sent;
+	struct guest_msg other = sent;
 
-	other.kind = WORD_PREFER;
-	node_hear(&node, 2, &other, sizeof(other));
+	other.kind = GMSG_PREFER;
+	node_receive(&node, 2, &other, sizeof(other));
 	other.tag += 100;
-	node_hear(&node, 1, &other, sizeof(other));
+	node_receive(&node, 1, &other, sizeof(other));
 	web->host = 2;
 }
 
@@ -174,24 +174,24 @@ static void an_overtaken_start_is_refused(void **state)
 /* In every state of the table, whatever jobs have run or failed, and during a drain. */
 static void a_host_with_a_qemu_never_releases_the_guest(void **state)
 {
-	struct facts *facts = &node.locals[0].facts;
+	struct local_status *facts = &node.locals[0].status;
 	struct step step;
 
 	for (unsigned int i = 0; i < GUEST_STATES << 8; i++) {
 		*web = (struct guest){
-			.name = "web", .state = i >> 8, .host = 1 + (i & 1), .wanted = true,
-			.other = i & 2 ? 2 - (i & 1) : 0, .unsure = !!(i & 4), .placed = true,
+			.name = "web", .state = i >> 8, .host = 1 + (i & 1), .want_running = true,
+			.peer = i & 2 ? 2 - (i & 1) : 0, .unchecked = !!(i & 4), .reserved = true,
 		};
-		facts->look.sight = i & 8 ? SIGHT_RUNNING : SIGHT_BETWEEN;
+		facts->info.state = i & 8 ? DOMAIN_RUNNING : DOMAIN_TRANSITION;
 		facts->done = i & 16 ? ~0 : 0;
 		facts->failed = i & 32 ? ~0 : 0;
 		facts->age_ms = i & 64 ? UINT32_MAX : 0;
-		node.self.drains = i & 128;
-		step = step_next(&node.table, web, facts, &node.self);
-		assert_false(step.word == WORD_GONE || step.word == WORD_ENDED ||
-			     step.word == WORD_TAKEN || step.word == WORD_REFUSE);
+		node.self.draining = i & 128;
+		step = reconcile_guest(&node.list, web, facts, &node.self);
+		assert_false(step.msg == GMSG_RELEASE || step.msg == GMSG_EXITED ||
+			     step.msg == GMSG_DEFINED || step.msg == GMSG_FAILED);
 		assert_false(step.job == JOB_START || step.job == JOB_UNDEFINE);
-		assert_string_equal(node_kept_by(&node), "web");
+		assert_string_equal(node_drain_waits_for(&node), "web");
 	}
 }
 
@@ -199,20 +199,20 @@ static void a_host_with_a_qemu_never_releases_the_guest(void **state)
 static void a_guest_that_may_run_is_neither_moved_nor_left(void **state)
 {
 	static const struct guest guests[] = {
-		{ .name = "web", .host = 1, .state = GUEST_ARRIVES },
-		{ .name = "web", .host = 1, .state = GUEST_RUNS },
-		{ .name = "web", .host = 1, .state = GUEST_STOPS },
-		{ .name = "web", .host = 2, .state = GUEST_STOPPED, .other = 1 },
-		{ .name = "web", .state = GUEST_WAITS, .unsure = 1 },
+		{ .name = "web", .host = 1, .state = GUEST_INCOMING },
+		{ .name = "web", .host = 1, .state = GUEST_RUNNING },
+		{ .name = "web", .host = 1, .state = GUEST_STOPPING },
+		{ .name = "web", .host = 2, .state = GUEST_STOPPED, .peer = 1 },
+		{ .name = "web", .state = GUEST_UNASSIGNED, .unchecked = 1 },
 	};
 
-	node.table.hosts[2] = (struct host){ .nodeid = 3 };
+	node.list.hosts[2] = (struct host){ .nodeid = 3 };
 	for (size_t i = 0; i < ARRAY_SIZE(guests); i++) {
 		*web = guests[i];
-		web->wanted = true;
-		place_all(&node.table, 0);
+		web->want_running = true;
+		schedule_guests(&node.list, 0);
 		assert_int_equal(web->host, guests[i].host);
-		assert_string_equal(node_kept_by(&node), "web");
+		assert_string_equal(node_drain_waits_for(&node), "web");
 	}
 }
 
@@ -225,7 +225,7 @@ static void a_listed_guest_is_refused_without_the_daemon(void **state)
 
 static void a_listed_guest_is_refused_without_a_table(void **state)
 {
-	node.has_table = false;
+	node.has_list = false;
 	assert_int_equal(hook_run("web", "prepare"), REFUSED);
 }
 
@@ -241,7 +241,7 @@ static void the_hook_waits_for_a_restarting_daemon(void **state)
 {
 	daemon_starts_ms = clock_ms + 5000;
 	assert_int_equal(hook_run("web", "prepare"), ALLOWED);
-	assert_int_equal(web->state, GUEST_RUNS);
+	assert_int_equal(web->state, GUEST_RUNNING);
 }
 
 static void an_unlisted_guest_always_starts(void **state)
@@ -255,10 +255,10 @@ static void only_a_running_guest_migrates_here(void **state)
 {
 	web->host = 2;
 	assert_int_equal(hook_run("web", "migrate"), REFUSED);
-	web->state = GUEST_RUNS;
+	web->state = GUEST_RUNNING;
 	assert_int_equal(hook_run("web", "migrate"), ALLOWED);
 	assert_int_equal(hook_run("web", "prepare"), ALLOWED);
-	assert_int_equal(web->other, 1);
+	assert_int_equal(web->peer, 1);
 	/* The migration has used up its permission. */
 	assert_int_equal(hook_run("web", "prepare"), REFUSED);
 }
@@ -266,9 +266,9 @@ static void only_a_running_guest_migrates_here(void **state)
 /* The guest "web" is listed, and stopped on node 1. */
 static int set_up(void **state)
 {
-	node = (struct node){ .self.nodeid = 1, .has_table = true, .table.nr_guests = 1 };
-	table_admit(&node.table, 1);
-	table_admit(&node.table, 2);
+	node = (struct node){ .self.nodeid = 1, .has_list = true, .list.nr_guests = 1 };
+	guest_list_add_host(&node.list, 1);
+	guest_list_add_host(&node.list, 2);
 	*web = (struct guest){ .name = "web", .host = 1, .state = GUEST_STOPPED };
 	clock_ms = 0;
 	daemon_starts_ms = 0;

@@ -60,7 +60,7 @@ static bool withdrawn;
 static int sync_error, migration_error;
 static virConnectPtr libvirt;
 static virDomainPtr domain;
-static struct job_order order;
+static struct job_context order;
 static struct guest guest;
 static mode_t failing_sync;	/* the type of file on which fsync() fails */
 static size_t nr_filesystems;
@@ -104,16 +104,18 @@ int __wrap_virGetLastErrorCode(void)
 	return migration_error ?: __real_virGetLastErrorCode();
 }
 
-void watch_firmware(const struct shared *shared, uint32_t place, const char *name, const char *xml)
+void events_watch_firmware(const struct shared_mounts *shared, uint32_t place, const char *name,
+			   const char *xml)
 {
 }
 
-void __wrap_shared_list(struct shared *shared, const char *cluster)
+void __wrap_shared_list(struct shared_mounts *shared, const char *cluster)
 {
 	struct stat status;
 
 	assert_false(stat(folder, &status));
-	*shared = (struct shared){ nr_filesystems, calloc(nr_filesystems, sizeof(*shared->all)) };
+	*shared = (struct shared_mounts){ nr_filesystems,
+					  calloc(nr_filesystems, sizeof(*shared->all)) };
 	for (size_t i = 0; i < nr_filesystems; i++)
 		shared->all[i] = (struct filesystem){
 			.dev = status.st_dev, .root = strdup(folder), .withdrawn = withdrawn,
@@ -176,7 +178,7 @@ static const struct job *run(enum job_kind kind)
 {
 	order.job = (struct job){ .kind = kind, .guest = guest };
 	job_run(&order);
-	free(order.job.survey.files);
+	free(order.job.scan.files);
 	return &order.job;
 }
 
@@ -185,9 +187,9 @@ static void begin(void)
 {
 	if (getuid())
 		skip();
-	guest = (struct guest){ .name = "web", .uuid = UUID, .host = 1, .wanted = true };
+	guest = (struct guest){ .name = "web", .uuid = UUID, .host = 1, .want_running = true };
 	define(BASE);
-	assert_string_equal(run(JOB_SAVE)->trouble, "");
+	assert_string_equal(run(JOB_SAVE)->error, "");
 }
 
 /* The table learns of it. */
@@ -209,13 +211,13 @@ static void only_old_disks_are_refused(void **state)
 	begin();
 	fail_to_save(BASE);
 	guest.host = 2;
-	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	assert_string_equal(run(JOB_DEFINE)->error, "");
 	for (i = 0; i < 2; i++) {
 		guest.host = 1;
 		fail_to_save(others[i]);
 		guest.host = 2;
 		/* This host has the same disks by chance: all else may be old. */
-		assert_non_null(strstr(run(JOB_TAKE)->trouble, "Stale disks"));
+		assert_non_null(strstr(run(JOB_DEFINE)->error, "Stale disks"));
 	}
 	failing_sync = S_IFDIR;
 	assert_true(run(JOB_SAVE)->guest.unsaved);
@@ -234,12 +236,12 @@ static void a_failed_save_outlives_the_table(void **state)
 	assert_false(virDomainDestroy(domain));
 	guest.unsaved = 0;
 	for (guest.host = 1; guest.host <= 3; guest.host += 2)
-		assert_non_null(strstr(run(JOB_TAKE)->trouble, "Stale disks"));
+		assert_non_null(strstr(run(JOB_DEFINE)->error, "Stale disks"));
 	guest.host = 2;
-	assert_string_equal(run(JOB_TAKE)->trouble, "");
-	assert_string_equal(run(JOB_SAVE)->trouble, "");
+	assert_string_equal(run(JOB_DEFINE)->error, "");
+	assert_string_equal(run(JOB_SAVE)->error, "");
 	guest.host = 3;
-	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	assert_string_equal(run(JOB_DEFINE)->error, "");
 	assert_true(is_defined_with("more"));
 }
 
@@ -248,14 +250,14 @@ static void the_next_host_records_a_failed_save(void **state)
 {
 	begin();
 	guest.host = 2;
-	guest.keeper = 1;
+	guest.last_host = 1;
 	guest.unsaved = 1;
-	assert_non_null(strstr(run(JOB_TAKE)->trouble, "Stale disks"));
-	guest.keeper = 0;
+	assert_non_null(strstr(run(JOB_DEFINE)->error, "Stale disks"));
+	guest.last_host = 0;
 	guest.unsaved = 0;
-	assert_non_null(strstr(run(JOB_TAKE)->trouble, "Stale disks"));
+	assert_non_null(strstr(run(JOB_DEFINE)->error, "Stale disks"));
 	guest.host = 1;
-	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	assert_string_equal(run(JOB_DEFINE)->error, "");
 }
 
 static void a_save_deletes_no_inode(void **state)
@@ -266,7 +268,7 @@ static void a_save_deletes_no_inode(void **state)
 	begin();
 	old = open("vcs-guests/web.xml", O_RDONLY);
 	guest.host = 2;
-	assert_string_equal(run(JOB_SAVE)->trouble, "");
+	assert_string_equal(run(JOB_SAVE)->error, "");
 	assert_false(fstat(old, &status));
 	assert_int_equal(status.st_nlink, 1);
 	close(old);
@@ -276,7 +278,7 @@ static void an_unread_file_is_left_out(void **state)
 {
 	begin();
 	assert_false(chmod("vcs-guests/web.xml", 0666));
-	assert_non_null(strstr(run(JOB_SURVEY)->survey.left_out, "web.xml"));
+	assert_non_null(strstr(run(JOB_SCAN)->scan.load_error, "web.xml"));
 }
 
 static void a_doubled_file_is_neither_written_nor_taken(void **state)
@@ -284,14 +286,14 @@ static void a_doubled_file_is_neither_written_nor_taken(void **state)
 	begin();
 	nr_filesystems = 2;
 	assert_true(run(JOB_SAVE)->guest.unsaved);
-	assert_non_null(strstr(run(JOB_TAKE)->trouble, "delete the wrong ones"));
+	assert_non_null(strstr(run(JOB_DEFINE)->error, "delete the wrong ones"));
 }
 
 static void a_removed_guest_leaves_its_definition(void **state)
 {
 	begin();
-	assert_string_equal(run(JOB_ERASE)->trouble, "");
-	assert_int_equal(run(JOB_SURVEY)->survey.nr_files, 0);
+	assert_string_equal(run(JOB_ERASE)->error, "");
+	assert_int_equal(run(JOB_SCAN)->scan.nr_files, 0);
 	assert_false(unlink("vcs-guests/web.xml.removed"));
 }
 
@@ -300,20 +302,20 @@ static void a_running_guest_keeps_its_new_disk(void **state)
 	begin();
 	define(BASE MORE);
 	assert_false(virDomainCreate(domain));
-	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	assert_string_equal(run(JOB_DEFINE)->error, "");
 	assert_true(is_defined_with("more"));
 	/* It has migrated away, has got that disk, and is back. The file has missed all that. */
 	fail_to_save(BASE MORE);
-	guest.keeper = 2;
+	guest.last_host = 2;
 	define(BASE);
-	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	assert_string_equal(run(JOB_DEFINE)->error, "");
 	assert_true(is_defined_with("more"));
 	/* The QEMU decides, even if the file seems to be current. */
 	assert_false(virDomainDestroy(domain));
 	define(OVERLAY);
 	assert_false(virDomainCreate(domain));
 	guest.unsaved = 0;
-	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	assert_string_equal(run(JOB_DEFINE)->error, "");
 	assert_true(is_defined_with("overlay"));
 }
 
@@ -323,7 +325,7 @@ static void a_migration_brings_what_is_unsaved(void **state)
 	assert_false(virDomainCreate(domain));
 	fail_to_save(BASE MORE);
 	guest.host = 2;
-	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	assert_string_equal(run(JOB_DEFINE)->error, "");
 	assert_true(is_defined_with("more"));
 }
 
@@ -331,11 +333,11 @@ static void the_only_right_definition_is_kept(void **state)
 {
 	begin();
 	guest.host = 2;
-	guest.keeper = 2;
+	guest.last_host = 2;
 	fail_to_save(BASE MORE);
 	/* The table has missed this one, too. */
 	define(OVERLAY);
-	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	assert_string_equal(run(JOB_DEFINE)->error, "");
 	assert_true(is_defined_with("overlay"));
 }
 
@@ -343,12 +345,12 @@ static void a_broken_post_copy_does_not_run(void **state)
 {
 	begin();
 	seen = (struct state){ VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_USER };
-	assert_int_equal(run(JOB_LOOK)->look.sight, SIGHT_RUNNING);
+	assert_int_equal(run(JOB_QUERY)->info.state, DOMAIN_RUNNING);
 	seen.reason = VIR_DOMAIN_PAUSED_POSTCOPY_FAILED;
-	assert_int_equal(run(JOB_LOOK)->look.sight, SIGHT_BETWEEN);
+	assert_int_equal(run(JOB_QUERY)->info.state, DOMAIN_TRANSITION);
 	/* Its source may be off already. */
 	seen = (struct state){ VIR_DOMAIN_RUNNING, VIR_DOMAIN_RUNNING_POSTCOPY };
-	assert_int_equal(run(JOB_LOOK)->look.sight, SIGHT_BETWEEN);
+	assert_int_equal(run(JOB_QUERY)->info.state, DOMAIN_TRANSITION);
 }
 
 static void only_cached_disks_on_gfs2_are_accepted(void **state)
@@ -356,18 +358,18 @@ static void only_cached_disks_on_gfs2_are_accepted(void **state)
 	begin();
 	assert_false(unlink("vcs-guests/web.xml"));
 	define(BASE LOCAL);
-	assert_non_null(strstr(run(JOB_ADD)->trouble, "not on a GFS2"));
-	assert_non_null(strstr(run(JOB_START)->trouble, "not on a GFS2"));
+	assert_non_null(strstr(run(JOB_ADD)->error, "not on a GFS2"));
+	assert_non_null(strstr(run(JOB_START)->error, "not on a GFS2"));
 	assert_false(virDomainIsActive(domain));
 	define(BASE BACKED);
-	assert_non_null(strstr(run(JOB_ADD)->trouble, "not on a GFS2"));
+	assert_non_null(strstr(run(JOB_ADD)->error, "not on a GFS2"));
 	define(BASE BLOCK);
-	assert_non_null(strstr(run(JOB_ADD)->trouble, "not named by the path"));
+	assert_non_null(strstr(run(JOB_ADD)->error, "not named by the path"));
 	define(BASE UNCACHED("none"));
-	assert_non_null(strstr(run(JOB_ADD)->trouble, "page cache"));
+	assert_non_null(strstr(run(JOB_ADD)->error, "page cache"));
 	define(BASE UNCACHED("directsync"));
-	assert_non_null(strstr(run(JOB_ADD)->trouble, "page cache"));
-	assert_int_equal(run(JOB_SURVEY)->survey.nr_files, 0);
+	assert_non_null(strstr(run(JOB_ADD)->error, "page cache"));
+	assert_int_equal(run(JOB_SCAN)->scan.nr_files, 0);
 }
 
 static void only_a_whole_gfs2_of_the_cluster_is_shared(void **state)
@@ -379,7 +381,7 @@ static void only_a_whole_gfs2_of_the_cluster_is_shared(void **state)
 		{ "alpha", "2 1 8:2 / /mnt rw - gfs2 /dev/sda2 rw\n", "lock_dlm\n" },
 		{ "alpha", "2 1 8:1 /a /mnt rw - gfs2 /dev/sda1 rw\n", "lock_dlm\n" },
 	};
-	struct shared shared;
+	struct shared_mounts shared;
 
 	for (mount = mounts; mount < mounts + ARRAY_SIZE(mounts); mount++) {
 		__real_shared_list(&shared, mount->cluster);
@@ -395,7 +397,7 @@ static void adding_a_guest_disables_its_autostart(void **state)
 	begin();
 	assert_false(unlink("vcs-guests/web.xml"));
 	assert_false(virDomainSetAutostart(domain, 1));
-	assert_string_equal(run(JOB_ADD)->trouble, "");
+	assert_string_equal(run(JOB_ADD)->error, "");
 	assert_false(virDomainGetAutostart(domain, &autostart) || autostart);
 }
 
@@ -403,8 +405,8 @@ static void saved_memory_is_discarded_after_another_host(void **state)
 {
 	begin();
 	assert_false(virDomainCreate(domain) || virDomainManagedSave(domain, 0));
-	guest.keeper = 2;
-	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	guest.last_host = 2;
+	assert_string_equal(run(JOB_DEFINE)->error, "");
 	assert_false(virDomainHasManagedSaveImage(domain, 0));
 }
 
@@ -412,11 +414,11 @@ static void saved_memory_is_discarded_after_another_host(void **state)
 static void an_earlier_host_takes_the_definition_from_the_file(void **state)
 {
 	begin();
-	guest.wanted = false;
-	assert_string_equal(run(JOB_SAVE)->trouble, "");
+	guest.want_running = false;
+	assert_string_equal(run(JOB_SAVE)->error, "");
 	for (guest.host = 2; guest.host; guest.host--) {
 		define(OVERLAY);
-		assert_string_equal(run(JOB_TAKE)->trouble, "");
+		assert_string_equal(run(JOB_DEFINE)->error, "");
 		assert_true(is_defined_with("base"));
 	}
 }
@@ -425,32 +427,32 @@ static void only_a_shut_off_domain_has_no_qemu(void **state)
 {
 	begin();
 	for (seen.state = 0; seen.state <= VIR_DOMAIN_PMSUSPENDED; seen.state++)
-		assert_int_equal(run(JOB_LOOK)->look.sight >= SIGHT_BETWEEN,
+		assert_int_equal(run(JOB_QUERY)->info.state >= DOMAIN_TRANSITION,
 				 seen.state != VIR_DOMAIN_SHUTOFF);
 	seen.state = -1;
-	assert_string_not_equal(run(JOB_LOOK)->trouble, "");
+	assert_string_not_equal(run(JOB_QUERY)->error, "");
 }
 
 static void only_a_deliberate_end_is_a_shutdown(void **state)
 {
-	static const enum sight sights[] = {
-		[VIR_DOMAIN_SHUTOFF_UNKNOWN] = SIGHT_CRASHED,
-		[VIR_DOMAIN_SHUTOFF_SHUTDOWN] = SIGHT_SHUT_DOWN,
-		[VIR_DOMAIN_SHUTOFF_DESTROYED] = SIGHT_SHUT_DOWN,
-		[VIR_DOMAIN_SHUTOFF_CRASHED] = SIGHT_CRASHED,
-		[VIR_DOMAIN_SHUTOFF_MIGRATED] = SIGHT_MIGRATED,
-		[VIR_DOMAIN_SHUTOFF_SAVED] = SIGHT_SHUT_DOWN,
-		[VIR_DOMAIN_SHUTOFF_FAILED] = SIGHT_CRASHED,
+	static const enum domain_state sights[] = {
+		[VIR_DOMAIN_SHUTOFF_UNKNOWN] = DOMAIN_CRASHED,
+		[VIR_DOMAIN_SHUTOFF_SHUTDOWN] = DOMAIN_SHUT_DOWN,
+		[VIR_DOMAIN_SHUTOFF_DESTROYED] = DOMAIN_SHUT_DOWN,
+		[VIR_DOMAIN_SHUTOFF_CRASHED] = DOMAIN_CRASHED,
+		[VIR_DOMAIN_SHUTOFF_MIGRATED] = DOMAIN_MIGRATED,
+		[VIR_DOMAIN_SHUTOFF_SAVED] = DOMAIN_SHUT_DOWN,
+		[VIR_DOMAIN_SHUTOFF_FAILED] = DOMAIN_CRASHED,
 	};
 
 	begin();
 	for (size_t reason = 0; reason < ARRAY_SIZE(sights); reason++) {
 		seen = (struct state){ VIR_DOMAIN_SHUTOFF, reason };
-		assert_int_equal(run(JOB_LOOK)->look.sight, sights[reason]);
+		assert_int_equal(run(JOB_QUERY)->info.state, sights[reason]);
 	}
 	/* A guest with the same name and another UUID is not the listed one. */
 	*guest.uuid = '2';
-	assert_int_equal(run(JOB_LOOK)->look.sight, SIGHT_ABSENT);
+	assert_int_equal(run(JOB_QUERY)->info.state, DOMAIN_ABSENT);
 }
 
 static void write_file(const char *path, const char *text)
@@ -496,16 +498,16 @@ static void an_older_definition_is_corrected(void **state)
 {
 	begin();
 	live_disks = QCOW2("overlay", ON_BASE);
-	assert_string_equal(run(JOB_SAVE)->trouble, "");
+	assert_string_equal(run(JOB_SAVE)->error, "");
 	assert_true(file_has("vcs-guests/web.xml", "overlay"));
 	assert_true(is_defined_with("overlay") && is_defined_with("qcow2"));
 	/* After a block pull the old chain is wrong, although the top image is the same. */
 	live_disks = QCOW2("overlay", "<backingStore/>");
-	assert_string_equal(run(JOB_SAVE)->trouble, "");
+	assert_string_equal(run(JOB_SAVE)->error, "");
 	assert_false(is_defined_with("cwd/base"));
 	/* Other changes for the next start stay. */
 	define(QCOW2("overlay", "") MORE);
-	assert_string_equal(run(JOB_SAVE)->trouble, "");
+	assert_string_equal(run(JOB_SAVE)->error, "");
 	assert_true(is_defined_with("more") && file_has("vcs-guests/web.xml", "more"));
 }
 
@@ -513,11 +515,11 @@ static void a_hot_plugged_disk_fails_over(void **state)
 {
 	begin();
 	live_disks = BASE MORE;
-	assert_string_equal(run(JOB_SAVE)->trouble, "");
+	assert_string_equal(run(JOB_SAVE)->error, "");
 	assert_false(is_defined_with("more"));
 	live_disks = NULL;
 	guest.host = 2;
-	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	assert_string_equal(run(JOB_DEFINE)->error, "");
 	assert_true(is_defined_with("more"));
 }
 
@@ -529,7 +531,7 @@ static void a_disk_is_recognised_on_another_bus(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(live); i++) {
 		live_disks = live[i];
 		define(DISK("base", "sda"));
-		assert_string_equal(run(JOB_SAVE)->trouble, "");
+		assert_string_equal(run(JOB_SAVE)->error, "");
 		assert_true(file_has("vcs-guests/web.xml", "sda"));
 		assert_false(file_has("vcs-guests/web.xml", "vda"));
 	}
@@ -553,12 +555,12 @@ static void what_qemu_has_open_is_checked(void **state)
 	begin();
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		live_disks = cases[i].disks;
-		assert_non_null(strstr(run(JOB_SAVE)->trouble, cases[i].error));
+		assert_non_null(strstr(run(JOB_SAVE)->error, cases[i].error));
 		assert_false(unlink("vcs-guests/web.xml"));
-		assert_non_null(strstr(run(JOB_ADD)->trouble, cases[i].error));
+		assert_non_null(strstr(run(JOB_ADD)->error, cases[i].error));
 	}
 	live_disks = OVERLAY;
-	assert_non_null(strstr(run(JOB_ADD)->trouble, "runs on other images"));
+	assert_non_null(strstr(run(JOB_ADD)->error, "runs on other images"));
 	assert_true(is_defined_with("base") && access("vcs-guests/web.xml", F_OK));
 }
 
@@ -566,15 +568,15 @@ static void a_stopped_guest_is_checked_before_it_starts(void **state)
 {
 	begin();
 	define(BASE UNCACHED("none"));
-	assert_non_null(strstr(run(JOB_SAVE)->trouble, "page cache"));
-	assert_non_null(strstr(run(JOB_START)->trouble, "page cache"));
+	assert_non_null(strstr(run(JOB_SAVE)->error, "page cache"));
+	assert_non_null(strstr(run(JOB_START)->error, "page cache"));
 	write_image("overlay", "middle", 2);
 	write_image("middle", "/proc/version", 1);
 	define(QCOW2("overlay", ""));
-	assert_non_null(strstr(run(JOB_START)->trouble, "/proc/version is not on a GFS2"));
+	assert_non_null(strstr(run(JOB_START)->error, "/proc/version is not on a GFS2"));
 	/* The guest itself may have written the header of a raw image. */
 	define(OVERLAY);
-	assert_string_equal(run(JOB_START)->trouble, "");
+	assert_string_equal(run(JOB_START)->error, "");
 }
 
 static void an_unrecorded_snapshot_blocks_the_start(void **state)
@@ -582,10 +584,10 @@ static void an_unrecorded_snapshot_blocks_the_start(void **state)
 	begin();
 	write_image("base", "", 2);
 	write_image("overlay", "base", 3);
-	assert_non_null(strstr(run(JOB_START)->trouble, "overlay is a newer overlay"));
+	assert_non_null(strstr(run(JOB_START)->error, "overlay is a newer overlay"));
 	/* The guest has written to its disk since, so the overlay is obsolete. */
 	write_image("base", "", 4);
-	assert_string_equal(run(JOB_START)->trouble, "");
+	assert_string_equal(run(JOB_START)->error, "");
 }
 
 static void an_overlay_is_found_in_any_directory(void **state)
@@ -595,9 +597,9 @@ static void an_overlay_is_found_in_any_directory(void **state)
 	assert_false(symlink("..", "backup/loop"));
 	write_image("base", "", 2);
 	write_image("backup/web/overlay", "../../base", 3);
-	assert_non_null(strstr(run(JOB_START)->trouble, "backup/web/overlay is a newer overlay"));
+	assert_non_null(strstr(run(JOB_START)->error, "backup/web/overlay is a newer overlay"));
 	write_image("base", "", 4);
-	assert_string_equal(run(JOB_START)->trouble, "");
+	assert_string_equal(run(JOB_START)->error, "");
 }
 
 static void a_large_tree_does_not_hide_the_directories_above_it(void **state)
@@ -613,11 +615,11 @@ static void a_large_tree_does_not_hide_the_directories_above_it(void **state)
 		assert_false(link("base", path));
 	}
 	write_image("b/overlay", "../base", 3);
-	assert_non_null(strstr(run(JOB_START)->trouble, "b/overlay is a newer overlay"));
+	assert_non_null(strstr(run(JOB_START)->error, "b/overlay is a newer overlay"));
 	/* The search is bounded. */
 	assert_false(unlink("b/overlay"));
 	write_image("a/large/end/overlay", "../../../base", 3);
-	assert_string_equal(run(JOB_START)->trouble, "");
+	assert_string_equal(run(JOB_START)->error, "");
 }
 
 static void an_unrecorded_commit_blocks_the_start(void **state)
@@ -626,7 +628,7 @@ static void an_unrecorded_commit_blocks_the_start(void **state)
 	define(QCOW2("overlay", ""));
 	write_image("overlay", "base", 2);
 	write_image("base", "", 3);
-	assert_non_null(strstr(run(JOB_START)->trouble, "older than the backing file"));
+	assert_non_null(strstr(run(JOB_START)->error, "older than the backing file"));
 }
 
 static void an_idle_guest_is_not_taken_for_stale(void **state)
@@ -636,28 +638,28 @@ static void an_idle_guest_is_not_taken_for_stale(void **state)
 	write_image("overlay", "base", 2);
 	write_image("base", "", 3);
 	live_disks = QCOW2("overlay", ON_BASE);
-	assert_string_equal(run(JOB_SAVE)->trouble, "");
-	assert_string_equal(run(JOB_START)->trouble, "");
+	assert_string_equal(run(JOB_SAVE)->error, "");
+	assert_string_equal(run(JOB_START)->error, "");
 	assert_false(virDomainDestroy(domain));
 	/* A commit leaves the overlay behind. */
 	write_image("overlay", "base", 4);
 	live_disks = BASE;
-	assert_string_equal(run(JOB_SAVE)->trouble, "");
-	assert_string_equal(run(JOB_START)->trouble, "");
+	assert_string_equal(run(JOB_SAVE)->error, "");
+	assert_string_equal(run(JOB_START)->error, "");
 }
 
 static void an_unfinished_block_job_blocks_the_failover(void **state)
 {
 	begin();
 	live_disks = QCOW2("base", MIRROR);
-	assert_string_equal(run(JOB_SAVE)->trouble, "");
+	assert_string_equal(run(JOB_SAVE)->error, "");
 	live_disks = NULL;
 	for (guest.host = 2; guest.host; guest.host--)
-		assert_non_null(strstr(run(JOB_TAKE)->trouble, "block job"));
+		assert_non_null(strstr(run(JOB_DEFINE)->error, "block job"));
 	/* libvirt on its last host has recorded the pivot. */
 	guest.host = 1;
 	define(DISK("copy", "vda"));
-	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	assert_string_equal(run(JOB_DEFINE)->error, "");
 }
 
 /* Returns the path of the local file with the UEFI variables, which are saved. */
@@ -678,17 +680,17 @@ static void uefi_variables_fail_over(void **state)
 	const char *nvram = begin_with_uefi();
 
 	write_file(nvram, "second");
-	assert_string_equal(run(JOB_SAVE)->trouble, "");
+	assert_string_equal(run(JOB_SAVE)->error, "");
 	/* The file on its last host may be newer than the copy. */
 	write_file(nvram, "third");
-	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	assert_string_equal(run(JOB_DEFINE)->error, "");
 	assert_true(file_has(nvram, "third"));
 	write_file(nvram, "");
-	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	assert_string_equal(run(JOB_DEFINE)->error, "");
 	assert_true(file_has(nvram, "second"));
 	guest.host = 2;
 	write_file(nvram, "from an earlier stay");
-	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	assert_string_equal(run(JOB_DEFINE)->error, "");
 	assert_true(file_has(nvram, "second") && !file_has(nvram, "stay"));
 }
 
@@ -703,11 +705,11 @@ static void tpm_state_fails_over(void **state)
 	begin();
 	/* The file on its last host may be newer than the copy. */
 	write_file(path, "second");
-	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	assert_string_equal(run(JOB_DEFINE)->error, "");
 	assert_true(file_has(path, "second"));
 	guest.host = 2;
 	write_file(path, "from an earlier stay");
-	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	assert_string_equal(run(JOB_DEFINE)->error, "");
 	assert_true(file_has(path, "first") && !file_has(path, "stay"));
 }
 
@@ -715,13 +717,13 @@ static void firmware_state_on_gfs2_is_refused(void **state)
 {
 	begin();
 	live_disks = BASE TPM_IN_FILE("/proc/self/cwd/tpm");
-	assert_non_null(strstr(run(JOB_SAVE)->trouble, "cwd/tpm is on GFS2"));
+	assert_non_null(strstr(run(JOB_SAVE)->error, "cwd/tpm is on GFS2"));
 	live_disks = NULL;
 	strcpy(firmware, "<loader type='pflash'>/code</loader><nvram>/proc/self/cwd/vars</nvram>");
 	define(BASE);
-	assert_non_null(strstr(run(JOB_START)->trouble, "cwd/vars is on GFS2"));
+	assert_non_null(strstr(run(JOB_START)->error, "cwd/vars is on GFS2"));
 	assert_false(unlink("vcs-guests/web.xml"));
-	assert_non_null(strstr(run(JOB_ADD)->trouble, "cwd/vars is on GFS2"));
+	assert_non_null(strstr(run(JOB_ADD)->error, "cwd/vars is on GFS2"));
 }
 
 static void uefi_variables_migrate_with_a_paused_guest(void **state)
@@ -732,11 +734,11 @@ static void uefi_variables_migrate_with_a_paused_guest(void **state)
 	guest.host = 2;
 	write_file(nvram, "from QEMU");
 	seen.state = VIR_DOMAIN_RUNNING;
-	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	assert_string_equal(run(JOB_DEFINE)->error, "");
 	assert_true(file_has(nvram, "from QEMU"));
 	write_file(nvram, "template");
 	seen.state = VIR_DOMAIN_PAUSED;
-	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	assert_string_equal(run(JOB_DEFINE)->error, "");
 	assert_true(file_has(nvram, "first"));
 }
 
@@ -750,14 +752,14 @@ static void unsaved_firmware_state_blocks_the_failover(void **state)
 	guest.unsaved = run(JOB_SAVE)->guest.unsaved;
 	failing_sync = 0;
 	guest.host = 2;
-	assert_non_null(strstr(run(JOB_TAKE)->trouble, "firmware state"));
+	assert_non_null(strstr(run(JOB_DEFINE)->error, "firmware state"));
 	/* Also after all daemons have restarted. */
 	guest.unsaved = 0;
-	assert_non_null(strstr(run(JOB_TAKE)->trouble, "firmware state"));
+	assert_non_null(strstr(run(JOB_DEFINE)->error, "firmware state"));
 	guest.host = 1;
-	assert_string_equal(run(JOB_SAVE)->trouble, "");
+	assert_string_equal(run(JOB_SAVE)->error, "");
 	guest.host = 2;
-	assert_string_equal(run(JOB_TAKE)->trouble, "");
+	assert_string_equal(run(JOB_DEFINE)->error, "");
 }
 
 static void firmware_state_is_found_where_libvirt_keeps_it(void **state)
@@ -783,7 +785,7 @@ static void firmware_state_is_found_where_libvirt_keeps_it(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		snprintf(xml, sizeof(xml), "<domain><name>web</name><uuid>U</uuid>%s</domain>",
 			 cases[i].elements);
-		firmware_path(&(struct shared){ 0 }, xml, cases[i].kind, path);
+		firmware_path(&(struct shared_mounts){ 0 }, xml, cases[i].kind, path);
 		assert_string_equal(path, cases[i].path);
 	}
 }
@@ -792,16 +794,16 @@ static void a_withdrawal_loses_only_the_disks_on_that_filesystem(void **state)
 {
 	begin();
 	write_file("base", "");
-	assert_false(run(JOB_SURVEY)->survey.storage_failed);
+	assert_false(run(JOB_SCAN)->scan.storage_failed);
 	withdrawn = true;
-	assert_true(run(JOB_SURVEY)->survey.storage_failed);
-	assert_non_null(strstr(order.job.trouble, "has withdrawn"));
+	assert_true(run(JOB_SCAN)->scan.storage_failed);
+	assert_non_null(strstr(order.job.error, "has withdrawn"));
 	for (int is_lost = 0; is_lost < 2; is_lost++) {
 		live_disks = is_lost ? LOCAL BASE : LOCAL;
-		order.job = (struct job){ .kind = JOB_LOOK, .guest = guest };
+		order.job = (struct job){ .kind = JOB_QUERY, .guest = guest };
 		order.job.storage_failed = true;
 		job_run(&order);
-		assert_int_equal(order.job.look.disks_lost, is_lost);
+		assert_int_equal(order.job.info.disks_lost, is_lost);
 	}
 }
 
@@ -810,11 +812,11 @@ static void the_dry_run_finds_what_cannot_move(void **state)
 	begin();
 	assert_false(virDomainCreate(domain));
 	migration_error = VIR_ERR_OPERATION_INVALID;
-	assert_non_null(strstr(run(JOB_CHECK_MIGRATION)->trouble, "cannot migrate"));
+	assert_non_null(strstr(run(JOB_CHECK_MIGRATION)->error, "cannot migrate"));
 	migration_error = VIR_ERR_ARGUMENT_UNSUPPORTED;
-	assert_string_equal(run(JOB_CHECK_MIGRATION)->trouble, "");
+	assert_string_equal(run(JOB_CHECK_MIGRATION)->error, "");
 	assert_false(virDomainManagedSave(domain, 0));
-	assert_non_null(strstr(run(JOB_CHECK_MIGRATION)->trouble, "saved memory"));
+	assert_non_null(strstr(run(JOB_CHECK_MIGRATION)->error, "saved memory"));
 }
 
 static int set_up(void **state)

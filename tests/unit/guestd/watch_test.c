@@ -25,7 +25,7 @@ static jmp_buf in_event_loop;
 static virEventHandleCallback on_readable;
 static virEventTimeoutCallback on_timer;
 static int inotify_fd, timer_ms;
-static struct news last;
+static struct event last;
 static unsigned int nr_reports;
 
 int __wrap_clock_gettime(clockid_t clock, struct timespec *time)
@@ -36,7 +36,7 @@ int __wrap_clock_gettime(clockid_t clock, struct timespec *time)
 
 int __wrap_inotify_add_watch(int fd, const char *path, uint32_t mask)
 {
-	return __real_inotify_add_watch(fd, strcmp(path, VIRT_STATE) ? "etc" : "run", mask);
+	return __real_inotify_add_watch(fd, strcmp(path, VIRT_STATE_DIR) ? "etc" : "run", mask);
 }
 
 virConnectPtr __wrap_virConnectOpen(const char *uri)
@@ -77,13 +77,13 @@ bool threads_start(void *(*run)(void *arg), void *arg)
 	return true;
 }
 
-void threads_tell(const struct news *news)
+void threads_post_event(const struct event *event)
 {
-	last = *news;
+	last = *event;
 	nr_reports++;
 }
 
-bool firmware_path(const struct shared *shared, const char *xml, enum firmware_kind kind,
+bool firmware_path(const struct shared_mounts *shared, const char *xml, enum firmware_kind kind,
 		   char *path)
 {
 	strcpy(path, "vars");
@@ -114,13 +114,13 @@ static void expect_report_of(const char *path, int kind)
 
 static void a_new_persistent_definition_is_reported(void **state)
 {
-	expect_report_of("etc/web.example.xml", NEWS_GUEST);
+	expect_report_of("etc/web.example.xml", EVENT_LIFECYCLE);
 }
 
 /* The start of a block job changes nothing else. */
 static void a_new_live_definition_is_reported(void **state)
 {
-	expect_report_of("run/web.example.xml", NEWS_GUEST_STATE);
+	expect_report_of("run/web.example.xml", EVENT_LIVE_CHANGE);
 }
 
 static void write_variables(void)
@@ -133,7 +133,7 @@ static void write_variables(void)
 
 static int watch_idle_firmware(void **state)
 {
-	watch_firmware(NULL, 0, "web", "");
+	events_watch_firmware(NULL, 0, "web", "");
 	advance(60000);
 	nr_reports = 0;
 	return 0;
@@ -146,7 +146,7 @@ static void each_firmware_change_is_reported_promptly(void **state)
 		advance(100);
 		assert_int_equal(nr_reports, i);
 	}
-	assert_int_equal(last.kind, NEWS_GUEST_STATE);
+	assert_int_equal(last.kind, EVENT_LIVE_CHANGE);
 	assert_string_equal(last.text, "web");
 	advance(5000);
 	assert_int_equal(nr_reports, 5);
@@ -170,7 +170,7 @@ static int set_up(void **state)
 {
 	return !mkdtemp(strcpy(directory, "/tmp/vcs-watch.XXXXXX")) || chdir(directory) ||
 	       mkdir("etc", 0700) || mkdir("run", 0700) || close(creat("vars", 0600)) ||
-	       !watch_start();
+	       !events_start();
 }
 
 static int tear_down(void **state)
