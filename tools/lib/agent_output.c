@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See agent_output.h. */
+/* Collects the output of a fence agent, removes secrets from it, and summarizes it. */
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -34,7 +34,7 @@ void agent_output_append(struct agent_output *output, const char *data, size_t l
 	}
 }
 
-/* Half a line may hold half a secret, which nobody would know as one. */
+/* A line that was cut may contain part of a secret, which redaction would not recognize. */
 static void drop_partial_lines(struct agent_output *output)
 {
 	char *head = output->text + AGENT_OUTPUT_HEAD, *rest = head;
@@ -48,7 +48,7 @@ static void drop_partial_lines(struct agent_output *output)
 	output->len -= rest - head;
 }
 
-/* "2026-12-20 00:38:41,287 ", as the library of many agents begins a line. */
+/* Many agents start each line with a timestamp such as "2026-12-20 00:38:41,287 ". */
 static char *skip_timestamp(char *line)
 {
 	static const char form[] = "0000-00-00 00:00:00";
@@ -107,7 +107,7 @@ static bool is_error_line(const char *line)
 	};
 	size_t i;
 
-	/* Those of ClusterLabs say this, whatever has failed. */
+	/* The ClusterLabs agents print this for every kind of failure. */
 	if (strstr(line, "Unable to obtain correct plug status"))
 		return false;
 	for (i = 0; i < sizeof(keywords) / sizeof(*keywords); i++)
@@ -116,7 +116,7 @@ static bool is_error_line(const char *line)
 	return false;
 }
 
-/* The last lines that there is room for; one at least. How many? */
+/* Selects the last lines that fit into @space, but at least one. Returns their number. */
 static size_t select_last_lines(const char *const lines[], size_t nr, size_t space,
 				bool errors_only, bool chosen[])
 {
@@ -157,18 +157,14 @@ void agent_output_summarize(const struct agent_output *output, char *line, size_
 					len ? SEPARATOR : "", lines[i]);
 }
 
-/*
- * Finds secrets in what an agent says. It prints them as they are, or changed on
- * their way through a shell, an address, a web page or a header of HTTP.
- */
+/* Redaction. An agent may print a secret verbatim, or with shell, URL, HTML or base64 encoding. */
 
 #define MASK		"***"
-/* A shorter one is found as a word alone: it is a part of many others. */
+/* Shorter secrets match only as whole words, to avoid false positives. */
 #define SUBSTRING_MIN	4
-/* In base64 fewer characters than this are no proof. */
+/* Shorter base64 matches are likely to be accidental. */
 #define BASE64_MIN	5
 
-/* A name that holds one of these is that of a secret, but for a file's. */
 bool is_secret_name(const char *name)
 {
 	static const char *const output[] = {
@@ -208,7 +204,7 @@ static size_t match_hex_escape(const char *text, const char *prefix, size_t digi
 	       len + digits : 0;
 }
 
-/* How many bytes of @text stand for the character @c? The longest form first. */
+/* Returns the length of the longest encoding of @c at the start of @text, or 0. */
 static size_t match_char(const char *text, char c)
 {
 	static const struct escape escapes[] = {
@@ -233,7 +229,7 @@ static size_t match_char(const char *text, char c)
 	return *text == c;
 }
 
-/* How many bytes of @text are the secret in any of these forms? */
+/* Returns the length of the verbatim or escaped @secret at the start of @text, or 0. */
 static size_t match_escaped(const char *text, const char *secret)
 {
 	size_t len = strlen(secret), at = 0, step;
@@ -261,9 +257,9 @@ static int base64_value(char c)
 }
 
 /*
- * The same of base64, where the secret may have others before and behind it, as
- * "user:password" has. @shift: bits of its first character that are not the
- * secret's; the characters in between are the secret's alone.
+ * Returns the length of the base64-encoded @secret at the start of @text, or 0. The secret may be
+ * part of a longer string such as "user:password", so its first @shift bits may share a character
+ * with the preceding data. Only characters that encode nothing but the secret match.
  */
 static size_t match_base64(const char *text, const char *secret, size_t shift)
 {
@@ -287,7 +283,7 @@ static bool is_word_char(char c)
 }
 
 struct match {
-	size_t before;		/* characters in front of it that go, too */
+	size_t before;		/* preceding characters that must also be masked */
 	size_t len;
 };
 
@@ -304,7 +300,7 @@ static struct match match_secret(const char *text, size_t at, const char *secret
 		match.len = match_base64(text + at, secret, shift);
 		if (!match.len)
 			continue;
-		/* The characters at both ends have some of its bits. */
+		/* The adjacent characters encode some bits of the secret. */
 		match.before = shift && at && base64_value(text[at - 1]) >= 0;
 		match.len += base64_value(text[at + match.len]) >= 0;
 		break;
@@ -312,7 +308,7 @@ static struct match match_secret(const char *text, size_t at, const char *secret
 	return match;
 }
 
-/* The longest secret that begins here. */
+/* Returns the longest match at offset @at. */
 static struct match match_any_secret(const char *text, size_t at,
 				     const struct device *device)
 {
@@ -336,7 +332,6 @@ static bool is_quote(char c)
 	return c == '"' || c == '\'';
 }
 
-/* Does the text before @at end with the name of a secret? */
 static bool ends_with_secret_name(const char *text, size_t at)
 {
 	size_t end = at - (at && is_quote(text[at - 1])), start = end;
@@ -349,8 +344,9 @@ static bool ends_with_secret_name(const char *text, size_t at)
 }
 
 /*
- * "password=x", "password": "x": an agent may have it from a file or a script, and
- * the daemon not know it. How long is what stands before the value? 0: no value.
+ * Detects assignments such as password=x and "password": "x". The agent may have read such a secret
+ * from a file, so its value may be unknown here. Returns the length of the operator and the opening
+ * quote at offset @from, or 0.
  */
 static size_t assignment_length(const char *text, size_t from, size_t to)
 {
@@ -370,7 +366,7 @@ static size_t value_length(const char *value)
 	return strcspn(value, is_quote(value[-1]) ? end : " \t\r\n\"'&,;)>");
 }
 
-/* Never longer than the @len bytes that were there. */
+/* Writes at most @len bytes, so that the text never grows. Returns the new offset. */
 static size_t write_mask(char *text, size_t to, size_t len)
 {
 	size_t i;

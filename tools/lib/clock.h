@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <time.h>
 
-/* By a clock that nobody sets. */
+/* Monotonic time in milliseconds. */
 static inline uint64_t now_ms(void)
 {
 	struct timespec now;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See protect.h. */
+/* Process setup that the daemons share: scheduling, signals and systemd notifications. */
 #include <err.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -62,8 +62,6 @@ void daemon_protect(void)
 		log_text(LOG_WARNING, "a busy machine may keep this daemon waiting: %m");
 }
 
-/* How a daemon hears signals: through a descriptor, between its other work. */
-
 int daemon_open_signalfd(bool hangup)
 {
 	sigset_t set;
@@ -83,11 +81,8 @@ int daemon_open_signalfd(bool hangup)
 }
 
 /*
- * Words with systemd: its notification protocol is one datagram to
- * $NOTIFY_SOCKET; $JOURNAL_STREAM says which file the journal reads.
- *
- * sd_notify() is not used: it looks the socket up again for each message, and
- * it blocks when the socket is full. See notify_send() and notify_watchdog().
+ * A systemd notification is one datagram to $NOTIFY_SOCKET. sd_notify() is not used because it
+ * looks up the socket for each message, and blocks when the socket is full.
  */
 
 bool fd_is_journal(int fd)
@@ -128,8 +123,8 @@ static int notify_socket_open(void)
 }
 
 /*
- * The socket stays open: when somebody has emptied /run, the manager is no longer found there,
- * and would kill a daemon that it does not hear.
+ * Keep the socket open. If /run were emptied, a new connection would fail, and systemd would kill
+ * the daemon for missing its watchdog.
  */
 static void notify_send(const char *text, int flags)
 {
@@ -137,7 +132,7 @@ static void notify_send(const char *text, int flags)
 
 	if (fd < 0)
 		fd = notify_socket_open();
-	/* Nobody to tell if this fails: the manager will time out and say so. */
+	/* Errors need no report: systemd logs a timeout if it misses a notification. */
 	if (fd < 0 || send(fd, text, strlen(text), MSG_NOSIGNAL | flags) >= 0 || errno == EAGAIN)
 		return;
 	close(fd);

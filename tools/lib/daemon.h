@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* A daemon that filesystems of the cluster wait for must work when the machine is in trouble. */
+/* Process setup that the daemons share: scheduling, signals and systemd notifications. */
 #ifndef LIB_DAEMON_H
 #define LIB_DAEMON_H
 
@@ -16,26 +16,19 @@ void daemon_init(const char *name, bool foreground);
  */
 void daemon_protect(void);
 
-/* Signals of a daemon. */
-
 /*
- * A signalfd for SIGINT and SIGTERM, with @hangup for SIGHUP, too; SIGPIPE is
- * ignored. Ends the program if there is no descriptor.
+ * Returns a signalfd for SIGINT, SIGTERM and, with @hangup, SIGHUP. Exits on failure. Also ignores
+ * SIGPIPE.
  */
 int daemon_open_signalfd(bool hangup);
 
-/* Words with systemd. */
-
-/* "READY=1" and the like; nothing happens without a manager. */
+/* Sends a notification such as "READY=1". Does nothing if not started by systemd. */
 void notify_systemd(const char *text);
-/* What "systemctl status" shows, also after the end of the program. */
+/* Sets the text that "systemctl status" shows, even after the process has exited. */
 void notify_status(const char *text);
-/*
- * To be called all the time, by the loop that must not stand still: a manager
- * that watches it (WatchdogSec=) is told six times within its limit.
- */
+/* Call from the main loop. Pings systemd six times per WatchdogSec= interval. */
 void notify_watchdog(uint64_t now_ms);
-/* Whether what is written there is in the system's log already. */
+/* Returns true if @fd is connected to the systemd journal. */
 bool fd_is_journal(int fd);
 
 #endif

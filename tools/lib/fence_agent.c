@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Runs an agent without a shell, in a session and process group of its own,
- * below a guard, which is the child that is known here. Its standard input is a
- * memory file with all it must know, so that nothing is ever waited for; what it
- * prints is kept without its secrets. After the time limit the whole group gets
- * SIGTERM, and SIGKILL a moment later. When the agent is gone what it left
- * running in its group is killed.
+ * Runs a fence agent without a shell, in its own session, under a subreaper process. The parameters
+ * are passed on standard input as a memfd, so that writing them never blocks. On timeout the
+ * agent's process group gets SIGTERM, and later SIGKILL. When the agent exits, any processes that
+ * remain in its group are killed.
  */
 #include <err.h>
 #include <errno.h>
@@ -27,9 +25,11 @@
 #include "fence_conf.h"
 
 #define EXIT_NO_EXEC	127
-/* How long a killed agent may take to end; one that hangs in the kernel cannot. */
+/* How long agent_abort() waits. An agent in uninterruptible sleep cannot exit. */
 #define ABORT_MS	1000
-/* So many that hang in the kernel are left to themselves. They take memory: more are waited for. */
+/*
+ * Maximum number of unkillable agents to abandon. They use memory, so further ones are waited for.
+ */
 #define ABANDONED_MAX	16
 
 struct agent {
@@ -37,12 +37,12 @@ struct agent {
 	struct watch process;	/* pidfd */
 	struct watch pipe;
 	struct watch timer;
-	pid_t pid;		/* of its guard */
-	bool timed_out;		/* the time limit has passed */
+	pid_t pid;		/* PID of the subreaper */
+	bool timed_out;
 	bool killed;
 	bool background;
 	const struct device *device;
-	agent_done done;	/* NULL: nobody wants to know any more */
+	agent_done done;	/* NULL if the agent has been abandoned */
 	void *arg;
 	struct agent_output output;
 };
@@ -51,7 +51,7 @@ struct agent {
 	((struct agent *)((char *)(watch) - offsetof(struct agent, member)))
 
 static unsigned int nr_abandoned;
-static bool last_failed;	/* of all agents */
+static bool last_failed;	/* the most recent foreground agent failed */
 
 static bool write_parameter(FILE *file, const char *name, const char *value)
 {
@@ -59,8 +59,8 @@ static bool write_parameter(FILE *file, const char *name, const char *value)
 }
 
 /*
- * All of it or nothing: an agent that reads half a line would fence another
- * node, and report success for this one.
+ * A partial write must fail. An agent that read a truncated line could fence the wrong node and
+ * report success.
  */
 static bool write_input(FILE *file, const struct device *device,
 			const char *action)
@@ -68,7 +68,7 @@ static bool write_input(FILE *file, const struct device *device,
 	bool ok;
 	size_t i;
 
-	/* Unbuffered, so that no secret stays behind in memory. */
+	/* Disable buffering so that no copy of a secret remains in memory. */
 	setvbuf(file, NULL, _IONBF, 0);
 	ok = write_parameter(file, "action", action) &&
 	     write_parameter(file, "nodename", device->plug) &&
@@ -79,7 +79,7 @@ static bool write_input(FILE *file, const struct device *device,
 	return ok && !fflush(file) && !ferror(file);
 }
 
-/* The request, as a file at its start; -1 with errno. */
+/* Returns a memfd with the agent's parameters, positioned at the start, or -1 with errno. */
 static int create_input_file(const struct device *device, const char *action)
 {
 	int fd = memfd_create("fence-agent", MFD_CLOEXEC);
@@ -115,8 +115,8 @@ static void agent_exec(const struct agent *agent, int in, int out, pid_t daemon)
 		dprintf(2, "refused: %s\n", reason);
 	} else {
 		/*
-		 * After a death the recoveries compete with the fence, and wait for it. An
-		 * agent that fails again and again must not keep corosync from its work.
+		 * Recovery waits for the fence, so give the agent a high priority. Do not do so
+		 * after a failure, because an agent that fails in a loop could starve corosync.
 		 */
 		setpriority(PRIO_PROCESS, 0, last_failed || agent->background ? 0 : PRIO_MIN);
 		execv(device->agent, argv);
@@ -126,7 +126,7 @@ static void agent_exec(const struct agent *agent, int in, int out, pid_t daemon)
 	_exit(EXIT_NO_EXEC);
 }
 
-/* False when there is no more to read, now or ever. */
+/* Returns false at end of file, or if no data is available. */
 static bool read_output(struct agent *agent)
 {
 	char buf[4096];
@@ -146,7 +146,7 @@ static void output_ready(struct watch *watch)
 
 static void agent_report(struct agent *agent, struct agent_result *result)
 {
-	/* 2 is the status "off". */
+	/* Exit code 2 is not a failure: it is the status "off". */
 	if (!agent->background)
 		last_failed = result->end != AGENT_EXITED || (result->code && result->code != 2);
 	agent_output_sanitize(&agent->output, agent->device);
@@ -190,7 +190,7 @@ static void agent_exited(struct watch *watch)
 	agent_free(agent);
 }
 
-/* Should it end, the loop takes it away. */
+/* If the agent exits later, agent_exited() frees it. */
 static void agent_abandon(struct agent *agent)
 {
 	log_text(LOG_ERR, "the agent %d was killed and does not end; it is no longer waited for",
@@ -199,7 +199,7 @@ static void agent_abandon(struct agent *agent)
 	nr_abandoned++;
 }
 
-/* It hangs in the kernel, perhaps at the storage that another device would cut off. */
+/* The agent is stuck in the kernel, possibly on storage I/O. Let the caller try another device. */
 static void agent_report_unkillable(struct agent *agent)
 {
 	struct agent_result result = { .end = AGENT_TIMEOUT };
@@ -235,7 +235,7 @@ static void agent_timed_out(struct watch *watch)
 	loop_timer(agent->loop, &agent->timer, AGENT_GRACE_MS, agent_grace_expired);
 }
 
-/* Reports from the loop, as a started agent would. */
+/* Reports a failed start from the event loop, like any other result. */
 static void agent_report_not_started(struct watch *watch)
 {
 	struct agent *agent = agent_of(watch, timer);
@@ -302,7 +302,7 @@ const char *agent_describe_result(const struct agent_result *result, char *buf,
 const struct device *device_verbose(const struct device *device,
 				    struct device *copy)
 {
-	/* With the second one fence_ipmilan tells a wrong password from silence. */
+	/* With verbose_level, fence_ipmilan distinguishes a wrong password from no reply. */
 	static const struct option_pair verbose_options[] = {
 		{ .name = (char *)"verbose", .value = (char *)"1" },
 		{ .name = (char *)"verbose_level", .value = (char *)"2" },
@@ -385,7 +385,7 @@ struct agent_result agent_run(const struct device *device, const char *action)
 
 void agent_kill(struct agent *agent)
 {
-	/* One that could not be started reports that anyway. */
+	/* An agent that failed to start already has its report scheduled. */
 	if (agent->process.fd < 0)
 		return;
 	agent_send_sigkill(agent);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* One run of a fence agent: a process group with a time limit. */
+/* Runs a fence agent with a timeout. */
 #ifndef LIB_FENCE_AGENT_H
 #define LIB_FENCE_AGENT_H
 
@@ -9,53 +9,53 @@
 #include "loop.h"
 #include "agent_output.h"
 
-#define AGENT_TEXT_MAX	191	/* what the kernel takes */
-/* How long an agent may take to end after SIGTERM, and again after SIGKILL. */
+#define AGENT_TEXT_MAX	191	/* the longest text that the kernel accepts */
+/* How long an agent gets to exit after SIGTERM, and again after SIGKILL. */
 #define AGENT_GRACE_MS	2000
 
 enum agent_end {
-	AGENT_EXITED,		/* with a code */
-	AGENT_KILLED,		/* by a signal that is not ours */
-	AGENT_TIMEOUT,		/* so it was killed */
+	AGENT_EXITED,
+	AGENT_KILLED,		/* by a signal from another process */
+	AGENT_TIMEOUT,		/* killed because it timed out */
 	AGENT_NO_START,
 };
 
 struct agent_result {
 	enum agent_end end;
-	int code;		/* exit code or signal */
-	char summary[AGENT_TEXT_MAX + 1];	/* its words, the ones that say why */
-	const struct agent_output *output;	/* all of them, until the callback returns */
+	int code;		/* exit code or signal number */
+	char summary[AGENT_TEXT_MAX + 1];	/* the most relevant output lines */
+	const struct agent_output *output;	/* valid only during the callback */
 };
 
-/* "exit 1: Connection timed out" */
+/* Formats a result, for example "exit 1: Connection timed out". Returns @buf. */
 const char *agent_describe_result(const struct agent_result *result, char *buf,
 				  size_t len);
 /*
- * The same device, for a second run after a failure: agents say why only when they are asked to.
- * It may be in @copy.
+ * Returns @device with verbose output enabled, using @copy as storage if needed. This is for a
+ * retry: most agents explain a failure only in verbose mode.
  */
 const struct device *device_verbose(const struct device *device,
 				    struct device *copy);
 
 struct agent;
 /*
- * Called once, from the loop. The agent is gone then, or it hangs in the kernel after SIGKILL,
- * and runs no more code of its own.
+ * Called once from the event loop, when the agent has exited or is stuck in the kernel after
+ * SIGKILL. In either case it executes no more user-space code.
  */
 typedef void (*agent_done)(void *arg, const struct agent_result *result);
 
-/* @limit_ms: then SIGTERM; AGENT_GRACE_MS after that, SIGKILL. */
+/* The agent gets SIGTERM after @limit_ms, and SIGKILL after another AGENT_GRACE_MS. */
 struct agent *agent_start(struct loop *loop, const struct device *device,
 			  const char *action, uint64_t limit_ms,
 			  agent_done done, void *arg);
-/* For a query that no recovery waits for: normal priority, and the device's time limit. */
+/* For queries that no recovery waits for. Uses normal priority and the device's timeout. */
 struct agent *agent_start_background(struct loop *loop, const struct device *device,
 				     const char *action, agent_done done);
-/* Runs an agent to its end, with the device's time limit. The result has no words. */
+/* Runs an agent synchronously with the device's timeout. The result's @output is NULL. */
 struct agent_result agent_run(const struct device *device, const char *action);
-/* Kills it at once; done is called from the loop, as after its time limit. */
+/* Kills the agent immediately. The callback is still called from the event loop. */
 void agent_kill(struct agent *agent);
-/* Kills it at once, and gives it a moment to end; done is not called. */
+/* Kills the agent and waits briefly for it to exit. The callback is not called. */
 void agent_abort(struct agent *agent);
 
 #endif

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* /etc/vcs/fence.conf as a file, and what it says about a cluster and a node. */
+/*
+ * Resolves a parsed fence.conf into the list of devices that fence a node. Each device setting is
+ * taken from [node N] first, then from [device NAME], then from [default].
+ */
 #include <err.h>
 #include <limits.h>
 #include <linux/vcs.h>
@@ -110,13 +113,13 @@ static uint64_t hash_string(uint64_t hash, const char *text)
 	return fnv1a_64(hash, text, strlen(text) + 1);
 }
 
-/* Passwords are left out: a new one is no other device. */
+/* Passwords are excluded, because a new password does not make it a different device. */
 uint64_t device_digest(const struct device *device)
 {
 	uint64_t hash = hash_string(hash_string(FNV64_BASIS, device->agent), device->plug);
 	const struct option_pair *option = device->options;
 
-	/* An agent that takes the disks has not shown that it takes the power. */
+	/* A successful test as a storage device does not validate it as a power device. */
 	if (device->storage)
 		hash = hash_string(hash, "storage");
 	for (; option < device->options + device->nr_options; option++)
@@ -138,7 +141,7 @@ uint64_t device_address_digest(const struct device *device)
 	return hash;
 }
 
-/* By the words of two sections. Without these words the nodeid tells two nodes apart. */
+/* If the sections give no plug or address, the node ID is the plug, so the machines differ. */
 static bool select_same_machine(const struct device *a, const struct device *b)
 {
 	return (a->plug || device_get_option(a, "ip") || device_get_option(a, "ipaddr") ||
@@ -147,7 +150,7 @@ static bool select_same_machine(const struct device *a, const struct device *b)
 	       device_is_same(a, b);
 }
 
-/* Was one copied from the other, and a device forgotten? */
+/* Detects a section that was copied from another node without adjusting a device. */
 static bool sections_share_machine(const struct section *a, const struct section *b)
 {
 	size_t i, j;
@@ -189,10 +192,7 @@ struct target *config_target(const struct config *config, const char *cluster,
 	return target;
 }
 
-/*
- * Makes the list of devices that fence a node. For each word about a device the
- * section of the node comes first, then that of the device, then [default].
- */
+/* Building a target */
 
 static char *xstrdup(const char *text)
 {
@@ -228,7 +228,7 @@ static void inherit_number(int *to, int from)
 		*to = from;
 }
 
-/* How a device is used, whichever it is. */
+/* Inherits the settings that do not depend on the kind of device. */
 static void inherit_policy(struct device *to, const struct device *from)
 {
 	inherit_string(&to->action, from->action);
@@ -247,7 +247,7 @@ static bool has_option(const struct device *device, const char *name)
 	return false;
 }
 
-/* False: there is no room for all options. */
+/* Returns false if there are too many options. */
 static bool inherit_all(struct device *to, const struct device *from)
 {
 	size_t i;
@@ -307,7 +307,7 @@ bool device_is_reboot_only(const struct device *device)
 	return !strcmp(agent_name(device), "fence_sbd");
 }
 
-/* Its success says nothing about the power. */
+/* These agents revoke storage access and leave the node powered on. */
 static bool is_storage_agent(const struct device *device)
 {
 	static const char *const names[] = {
@@ -322,7 +322,7 @@ static bool is_storage_agent(const struct device *device)
 	return false;
 }
 
-/* The words of a section for the device @name; NULL: for the node's only device. */
+/* Returns the settings of @section for device @name, or for its unnamed device if NULL. */
 static const struct device *section_device(const struct section *section,
 					   const char *name)
 {
@@ -331,8 +331,8 @@ static const struct device *section_device(const struct section *section,
 }
 
 /*
- * Is it forgotten? Other nodes have one at this device, and this one has nothing of its own there,
- * as the address of its management board would be.
+ * Detects a forgotten plug: other nodes have a plug on this device, but this node has neither a
+ * plug nor any setting of its own, such as a BMC address.
  */
 static bool lacks_plug(const struct device *device,
 		       const struct section *section, const struct config *config)
@@ -351,7 +351,7 @@ static bool lacks_plug(const struct device *device,
 	return false;
 }
 
-/* fence_sbd waits until the node has read its message: so long as the device says. */
+/* fence_sbd waits up to power_timeout seconds for the node to read its message. */
 static bool prepare_sbd(struct device *device, struct build_error *error)
 {
 	char seconds[16];
@@ -387,7 +387,7 @@ static bool device_finalize(struct device *device, const struct section *section
 				  "%s leaves the node running: write type = storage",
 				  agent_name(device));
 	inherit_policy(device, &builtin);
-	/* 0: what other nodes have in common is only checked. */
+	/* Node ID 0 is used only to validate [default]. */
 	if (nodeid && lacks_plug(device, section, config))
 		return build_fail(error, device->line,
 				  "node %u has no %s%splug, and others have one: without it another machine may be switched off",
@@ -421,7 +421,7 @@ static bool add_named_device(struct target *target, unsigned int level,
 	return device_finalize(device, section, config, target->nodeid, error);
 }
 
-/* The node's only device: its words have no name before them. */
+/* Adds the single, unnamed device of a node that has no fence levels. */
 static bool add_unnamed_device(struct target *target, const struct section *section,
 			       const struct config *config, struct build_error *error)
 {
@@ -435,7 +435,7 @@ static bool add_unnamed_device(struct target *target, const struct section *sect
 	return device_finalize(device, section, config, target->nodeid, error);
 }
 
-/* Words that would mean nothing where devices have names. */
+/* With fence levels, a setting without a device name would be ambiguous. */
 static bool check_no_unnamed_device(const struct section *section, struct build_error *error)
 {
 	const struct device *own = &section->own;
@@ -471,7 +471,7 @@ static bool add_levels(struct target *target, const struct section *from,
 	return ok;
 }
 
-/* The nearest section that says which devices, says it alone. */
+/* The devices come from either the node's section or [default], never from both. */
 static bool add_devices(struct target *target, const struct section *section,
 			const struct config *config, struct build_error *error)
 {
@@ -607,17 +607,17 @@ void target_free(struct target *target)
 	free(target);
 }
 
-/* See fence_conf_trust.h. */
+/* File ownership checks */
 
-#define LINKS_MAX	40	/* as the kernel's */
+#define LINKS_MAX	40	/* the kernel's symlink limit */
 
 struct walk {
-	char done[PATH_MAX];	/* without a link in it */
-	char rest[PATH_MAX];	/* still to be walked */
+	char done[PATH_MAX];	/* resolved prefix, free of symlinks */
+	char rest[PATH_MAX];	/* remaining components */
 	int links;
 };
 
-/* In a sticky directory nobody can replace what is root's. */
+/* Returns NULL if the file is safe. A sticky directory protects the entries that root owns. */
 static const char *permission_problem(const struct stat *st)
 {
 	if (st->st_uid && st->st_uid != geteuid())
@@ -628,7 +628,7 @@ static const char *permission_problem(const struct stat *st)
 	return "others may write it; chmod go-w it";
 }
 
-/* What the link says comes before the rest. */
+/* Prepends the target of a symlink to the remaining path. */
 static bool walk_follow_symlink(struct walk *walk, const char *link)
 {
 	char target[PATH_MAX], rest[PATH_MAX];
@@ -646,7 +646,7 @@ static bool walk_follow_symlink(struct walk *walk, const char *link)
 	return true;
 }
 
-/* The next part of the path, taken off; false: that was all. */
+/* Removes the next component from the remaining path. Returns false if there is none. */
 static bool walk_next_component(struct walk *walk, char *component)
 {
 	const char *start = walk->rest + strspn(walk->rest, "/");
@@ -659,7 +659,7 @@ static bool walk_next_component(struct walk *walk, char *component)
 	return true;
 }
 
-/* Where @component leads; false: it is too long to be there. */
+/* Appends a component to the resolved path. Returns false if the result is too long. */
 static bool walk_append(struct walk *walk, const char *component)
 {
 	size_t len = strlen(walk->done);
@@ -703,7 +703,7 @@ bool path_is_root_only(const char *path, char *reason, size_t len)
 	return true;
 }
 
-/* Keys and scripts; a value may have arguments behind the name. */
+/* Options may name key files and scripts. A script's path may be followed by arguments. */
 static bool option_names_file(const char *value, char *path)
 {
 	struct stat st;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* What /etc/vcs/fence.conf says: which devices fence which node, and how. */
+/* /etc/vcs/fence.conf: the fence devices and fence levels of each node. */
 #ifndef LIB_FENCE_CONF_H
 #define LIB_FENCE_CONF_H
 
@@ -11,138 +11,129 @@
 
 #define CONFIG_OPTIONS_MAX	64
 #define CONFIG_ERROR_MAX	INI_FILE_ERROR_MAX
-#define CONFIG_UNSET		(-1)	/* a number that was not given */
+#define CONFIG_UNSET		(-1)	/* a numeric setting that is absent */
 
 struct option_pair {
 	char *name;
 	char *value;
-	bool secret;		/* never into a log */
+	bool secret;		/* must not be logged */
 };
 
-/* A fence device, and the agent that talks to it. */
+/* A fence device and its agent. */
 struct device {
-	char *name;		/* of [device NAME]; NULL: a node's only one */
-	unsigned int level;	/* of the node that it fences; from 1 */
-	unsigned int line;	/* where it is first named */
-	char *agent;		/* an absolute path */
-	char *plug;		/* what the agent calls the node */
+	char *name;		/* NULL for a node's unnamed device */
+	unsigned int level;	/* fence level, starting at 1 */
+	unsigned int line;	/* line of its first mention */
+	char *agent;		/* absolute path */
+	char *plug;		/* identifies the node to the agent */
 	char *action;		/* "off" or "reboot" */
-	int timeout;		/* seconds for one run of the agent */
-	int verify;		/* ask the agent whether the node is off */
-	int storage;		/* it cuts the node off from its storage, and leaves it on */
+	int timeout;		/* seconds per run of the agent */
+	int verify;		/* confirm the result with the "status" action */
+	int storage;		/* revokes storage access instead of power */
 	size_t nr_options;
 	struct option_pair options[CONFIG_OPTIONS_MAX];
 };
 
-/* One line level=: devices that must all succeed. */
+/* A fence level: a set of devices that must all succeed. */
 struct level {
-	char *names;		/* separated by blanks or commas */
+	char *names;		/* separated by spaces or commas */
 	unsigned int line;
 };
 
-/* What [default] or a section [node N] says. */
+/* A [default] or [node N] section. */
 struct section {
-	uint32_t nodeid;	/* 0: [default] */
-	char *cluster;		/* it is a node of; NULL: the section names none */
+	uint32_t nodeid;	/* 0 for [default] */
+	char *cluster;		/* from [node CLUSTER/N], or NULL */
 	unsigned int line;
 	int retries;
 	int retry_delay;	/* seconds */
-	struct device own;	/* words without the name of a device */
+	struct device own;	/* settings without a device name */
 	size_t nr_devices;
-	struct device *devices;	/* NAME.word */
+	struct device *devices;	/* settings of the form NAME.key */
 	size_t nr_levels;
 	struct level *levels;
 };
 
 struct config {
-	bool readable_by_others;	/* others may read the file */
-	bool cycle_ignored;		/* method=cycle was left out */
-	int parallel;			/* nodes at a time */
-	size_t nr_clusters;		/* 0: every cluster */
+	bool readable_by_others;	/* the file is group- or world-readable */
+	bool cycle_ignored;		/* the file contains method=cycle */
+	int parallel;			/* maximum number of concurrent fences */
+	size_t nr_clusters;		/* 0 means all clusters */
 	char **clusters;
 	struct section defaults;
 	size_t nr_nodes;
 	struct section *nodes;
 	size_t nr_devices;
-	struct device *devices;	/* [device NAME] */
+	struct device *devices;	/* the [device NAME] sections */
 };
 
-/* How to fence one node, complete. */
+/* The fully resolved fence configuration of one node. */
 struct target {
 	uint32_t nodeid;
 	char *cluster;			/* as in struct section */
-	uint32_t duplicate_nodeid;	/* a node whose section names the same machine; 0: none */
+	uint32_t duplicate_nodeid;	/* another node that selects the same machine, or 0 */
 	int retries;
 	int retry_delay;	/* seconds */
 	size_t nr_devices;
-	struct device *devices;	/* level by level */
+	struct device *devices;	/* sorted by level */
 };
 
 #define CONFIG_MSG_READABLE	"others may read it, and the passwords in it; chmod 600 it"
 #define CONFIG_MSG_DUPLICATE	"node %u has the same device: give each its own address or plug"
 #define CONFIG_MSG_CYCLE	"method=cycle is ignored: with it an agent does not see whether the node went off"
 
-/* The path of the same file from anywhere; to be freed. */
+/* Returns @path as an absolute path, which the caller frees. */
 char *config_path(const char *path);
-/* NULL when the file is refused: @error has FILE:LINE: and the word. */
+/* Returns NULL if the file is invalid, with "FILE:LINE: message" in @error. */
 struct config *config_load(const char *path, char *error);
 void config_free(struct config *config);
 
 bool config_serves(const struct config *config, const char *cluster);
 const struct section *config_section(const struct config *config,
 				     const char *cluster, uint32_t nodeid);
-/* How to fence a node; to be freed. NULL: nothing is configured for it. */
+/* Returns NULL if the node has no fence device. Free the result with target_free(). */
 struct target *config_target(const struct config *config, const char *cluster,
 			     uint32_t nodeid);
 void target_free(struct target *target);
 /*
- * The first action that vcs-fenced gives to the agent of a device. For action=reboot it is "off";
- * vcs-fenced gives "on" after it has told the kernel that the node is off. So no node waits for the
- * restart, and of two power supplies both are off before one is on again.
+ * Returns the first action to run on a device. action=reboot is split into "off" and a later "on".
+ * Thus recovery need not wait for power-on, and redundant supplies are off at the same time.
  */
 const char *target_action(const struct target *target, size_t device);
-/* The "key" of fence_scsi is kept out of logs, too, but it says which node is meant. */
+/* The "key" option of fence_scsi is secret too, but it identifies a node. */
 bool option_is_password(const struct option_pair *option);
-/* The same agent, with the same options; plugs and passwords may differ. */
+/* Compares the agents and options, ignoring plugs and passwords. */
 bool device_is_same(const struct device *a, const struct device *b);
 /* Identifies a device and its plug, regardless of passwords. */
 uint64_t device_digest(const struct device *device);
-/* Likewise, but regardless of all options that do not select a machine. */
+/* Like device_digest(), but covers only the options that select a machine. */
 uint64_t device_address_digest(const struct device *device);
-/* Does the agent of this device restart the node by itself, because it knows no "on"? */
+/* Returns true if the agent has no "on" action and reboots the node itself. */
 bool device_is_reboot_only(const struct device *device);
-/* Does the level of this device leave the node running? */
+/* Returns true if the level that contains @device consists only of storage devices. */
 bool target_level_is_storage(const struct target *target, size_t device);
-/* The longest that one try may take, through all levels. */
+/* Returns the maximum duration of one attempt through all levels. */
 uint64_t target_attempt_ms(const struct target *target);
 
-/* fence_conf_parse.c */
 struct config *config_parse(FILE *file, const char *name, char *error);
 
-/* fence_conf_build.c: the devices of a node from all that is said about them. */
 struct build_error {
 	unsigned int line;
 	char text[CONFIG_ERROR_MAX / 2];
 };
 
-/* NULL, and @error has a text when there is one. */
+/* Returns NULL on failure. @error->text is empty if the node merely has no device. */
 struct target *target_build(const struct config *config,
 			    const struct section *section, uint32_t nodeid,
 			    struct build_error *error);
 void device_clear(struct device *device);
 
 /*
- * What runs as root must be writable by root alone: the file, each directory on
- * the way to it, and whatever symbolic links lead through. The daemon's own
- * user, in tests, is as good as root.
- */
-
-/*
- * False: somebody else could change what @path names; @reason has the file and the
- * remedy. A file that is not there is for the one who opens it to find out.
+ * Checks that only root or the effective user can modify @path, its parent directories and any
+ * symlinks on the way. If not, fills in @reason. A missing file passes the check.
  */
 bool path_is_root_only(const char *path, char *reason, size_t len);
-/* The same of a device's agent, and of each file that its options name. */
+/* Applies path_is_root_only() to the agent and to each file that the options name. */
 bool device_files_are_root_only(const struct device *device, char *reason, size_t len);
 
 #endif

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * What the sections of /etc/vcs/fence.conf say. A word that is not known, a value
- * out of range or said twice, is refused with its line.
- */
+/* Parser for /etc/vcs/fence.conf. Unknown keys, duplicates and invalid values are errors. */
 #include <ctype.h>
 #include <err.h>
 #include <errno.h>
@@ -17,9 +14,9 @@
 #include "agent_output.h"
 
 struct parser {
-	struct ini_file file;		/* the first: callbacks are given it */
+	struct ini_file file;		/* must be first: the callbacks cast it */
 	struct config *config;
-	/* The section that was entered last; all NULL: [daemon] */
+	/* The current section. Both are NULL in [daemon]. */
 	struct section *section;	/* [default] or [node N] */
 	struct device *device;		/* [device NAME] */
 };
@@ -38,7 +35,7 @@ static char *xstrdup(const char *text)
 	return check_alloc(strdup(text));
 }
 
-/* One more, zeroed, at the end of an array. */
+/* Appends one zeroed element and returns the reallocated array. */
 static void *array_append(void *array, size_t *nr, size_t size)
 {
 	char *larger = check_alloc(reallocarray(array, *nr + 1, size));
@@ -118,7 +115,7 @@ static int set_type(struct parser *p, struct device *device, const char *value)
 	return 0;
 }
 
-/* @key: as it is written, "option.NAME" or "secret.NAME" */
+/* @key includes its prefix: "option.NAME" or "secret.NAME". */
 static int set_option(struct parser *p, struct device *device, const char *key,
 		      const char *value)
 {
@@ -172,7 +169,7 @@ static int unknown_key(struct parser *p, const char *key)
 			   ini_file_safe_name(key), p->file.section, section_keys, keys);
 }
 
-/* @shared: what is said holds for several nodes, which have plugs of their own. */
+/* @shared: the section applies to several nodes, so it cannot set a plug. */
 static int parse_device_key(struct parser *p, struct device *device, const char *key,
 			    const char *value, bool shared)
 {
@@ -203,7 +200,7 @@ static struct device *find_device(struct device *devices, size_t nr,
 	return NULL;
 }
 
-/* NAME.word, in [node N]: what holds for this node alone. */
+/* Parses NAME.key in [node N], which overrides a device setting for that node. */
 static int parse_device_override(struct parser *p, const char *key, const char *value)
 {
 	struct section *section = p->section;
@@ -294,7 +291,7 @@ static int parse_daemon_key(struct parser *p, const char *key, const char *value
 	return ret;
 }
 
-/* @text: N, or CLUSTER/N */
+/* @text is "N" or "CLUSTER/N". */
 static int enter_node(struct parser *p, const char *text)
 {
 	struct config *config = p->config;
@@ -379,7 +376,7 @@ static int parse_key(struct ini_file *file, const char *key, const char *value)
 	return parse_daemon_key(p, key, value);
 }
 
-/* Whether all that was said makes sense together. */
+/* Checks that the section resolves to a valid list of devices. */
 static int check_section(struct parser *p, const struct section *section)
 {
 	struct build_error error = { 0 };
@@ -393,7 +390,7 @@ static int check_section(struct parser *p, const struct section *section)
 	p->file.line = error.line;
 	if (*error.text)
 		return parse_error(p, "%s", error.text);
-	/* Nodes without a section need not be fenced by anything. */
+	/* [default] does not have to define a device. */
 	if (!section->nodeid)
 		return 0;
 	p->file.line = section->line;
@@ -459,7 +456,7 @@ char *config_path(const char *path)
 
 struct config *config_load(const char *path, char *error)
 {
-	/* A pipe must not keep the daemon waiting. */
+	/* O_NONBLOCK keeps the daemon from hanging on a FIFO. */
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
 	FILE *file = fd < 0 ? NULL : fdopen(fd, "r");
 	struct config *config = NULL;

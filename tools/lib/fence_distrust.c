@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * S10: the fence devices that have reported "off" while their node was running.
+ * S10: records the fence devices that have reported "off" while their node was running.
  *
- * A record is a symbolic link, which cannot be half written. Its name
- * identifies the node and the device, so a device that gets another agent,
- * address or plug in fence.conf has no record. Its target is the incarnation of
- * the node.
+ * A record is a symlink, because a symlink is created atomically. Its name identifies the node and
+ * the device, so changing the agent, address or plug in fence.conf invalidates the record. Its
+ * target is the incarnation of the node.
  */
 #include <err.h>
 #include <glob.h>
@@ -25,7 +24,7 @@ static const char *const directories[] = { "/run/vcs", "/var/lib/vcs" };
 
 #define NR_DIRECTORIES	(sizeof(directories) / sizeof(*directories))
 
-/* A record that no directory has accepted. */
+/* A record that could not be written to either directory. */
 struct unsaved_record {
 	struct unsaved_record *next;
 	char path[PATH_LEN];	/* in the first directory */
@@ -41,7 +40,7 @@ static void record_path(char *path, const char *directory, const char *cluster, 
 		 device_address_digest(device));
 }
 
-/* Returns the link to the record, or the one at the end of the list. */
+/* Returns the list pointer that refers to the record, or the final NULL pointer. */
 static struct unsaved_record **find_unsaved(const char *cluster, uint32_t nodeid,
 					    const struct device *device)
 {

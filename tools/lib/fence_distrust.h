@@ -10,14 +10,13 @@
 
 #define DISTRUST_INCARNATION_SIZE	32
 
-/* The listener groups by which vcs-fenced announces records, and for how long. */
+/* vcs-fenced announces a record by joining a group with this prefix for this long. */
 #define DISTRUST_GROUP_PREFIX	"distrust:"
 #define DISTRUST_ANNOUNCE_MS	3000
 
 /*
- * Returns the incarnation of the node, as in sysfs, during which the device was
- * last found off; NULL if it is trusted. Valid until the next call.
- * @cluster: NULL for any
+ * Returns NULL if the device is trusted, or else the incarnation of the node during which it last
+ * reported "off". The string is valid until the next call. A NULL @cluster matches any.
  */
 const char *distrust_lookup(const char *cluster, uint32_t nodeid, const struct device *device);
 /* If the record cannot be stored, logs an error and keeps it in memory. */

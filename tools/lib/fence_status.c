@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See fence_status.h. */
+/* Queries fence devices in parallel for the power status of their nodes. */
 #include <err.h>
 #include <glob.h>
 #include <stdio.h>
@@ -10,24 +10,24 @@
 #include "fence_distrust.h"
 
 #define STATUS_OFF	"ok, the node is OFF"
-#define PARALLEL_MAX	8	/* agents take memory */
-#define POWER_LOSS_DETECT_MS	5000	/* a node that has lost its power is not heard then */
+#define PARALLEL_MAX	8	/* limits the memory used by agents */
+#define POWER_LOSS_DETECT_MS	5000	/* time for the cluster to notice a power loss */
 
 enum query_state {
-	QUERY_QUEUED,		/* another node's turn at the same device */
+	QUERY_QUEUED,
 	QUERY_RUNNING,
 	QUERY_DONE,
 };
 
 struct query {
-	struct watch recheck_timer;	/* the first: its timer is given this */
+	struct watch recheck_timer;	/* must be first: the callback casts it */
 	struct query_batch *batch;
 	const struct target *target;
 	const struct device *device;
-	struct device verbose;	/* the same, for the second run */
+	struct device verbose;	/* for the second run */
 	enum query_state state;
-	bool is_off;		/* by the first run */
-	const char *ok_text;		/* NULL: it has failed, with this: */
+	bool is_off;		/* the first run reported "off" */
+	const char *ok_text;		/* result text, or NULL on failure */
 	char failure[2 * AGENT_TEXT_MAX];
 	struct agent_output output;
 };
@@ -36,12 +36,12 @@ struct query_batch {
 	struct loop *loop;
 	struct query *list;
 	size_t nr;
-	size_t nr_reported;	/* so many of them */
+	size_t nr_reported;
 	device_status_fn report;
 	void *arg;
 };
 
-/* May one more agent run now, for this device? */
+/* Only one agent at a time may use a device. */
 static bool device_is_available(const struct query_batch *batch, const struct device *device)
 {
 	size_t i, running = 0;
@@ -56,7 +56,7 @@ static bool device_is_available(const struct query_batch *batch, const struct de
 	return running < PARALLEL_MAX;
 }
 
-/* By the cluster. One that has lost its power may have to stay a member, as "suspect". */
+/* A node without power may remain in the view, but its state is then "suspect". */
 static bool node_is_reachable(const struct target *target)
 {
 	char path[128], state[16];
@@ -75,7 +75,7 @@ static bool node_is_reachable(const struct target *target)
 	return reachable;
 }
 
-/* Of a device that answers well; NULL: none is seen. */
+/* Checks a reply for signs of misconfiguration. Returns a description, or NULL. */
 static const char *query_find_misconfig(const struct query *q)
 {
 	static char text[128];
@@ -109,7 +109,7 @@ static void query_report(struct query_batch *batch, const struct query *q)
 
 static void query_start(struct query *q);
 
-/* Tells what has its turn, and asks whom it can. */
+/* Reports finished queries in order, and starts those that can run. */
 static void batch_advance(struct query_batch *batch)
 {
 	size_t i;
@@ -134,7 +134,7 @@ static void query_complete(struct query *q, const char *ok_text,
 	q->ok_text = ok_text;
 	if (!ok_text) {
 		agent_describe_result(result, q->failure, sizeof(q->failure));
-		/* One line is all there in the description. */
+		/* Keep the full output only if the summary omits something. */
 		if (strcmp(result->output->text, result->summary))
 			q->output = *result->output;
 	}
@@ -155,8 +155,8 @@ static void query_recheck_expired(struct watch *timer)
 }
 
 /*
- * An agent that knows no state may still be able to test its device. 2 is "off",
- * but interpreters end with it, too, when they cannot read their script.
+ * An agent without a "status" action may still support "monitor". Exit code 2 means "off", but
+ * interpreters also exit with 2 if they cannot read the script, so the second run rules that out.
  */
 static void second_run_done(void *arg, const struct agent_result *result)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Asks fence devices for the state of their nodes. Nothing is switched off. */
+/* Queries fence devices for the power status of their nodes, without fencing. */
 #ifndef LIB_FENCE_STATUS_H
 #define LIB_FENCE_STATUS_H
 
@@ -9,15 +9,15 @@ struct device_status {
 	const struct target *target;
 	const struct device *device;
 	bool ok;
-	const char *text;	/* "ok, the node is on", or what is wrong */
-	const char *details;	/* lines of the agent that have no room in it; as in struct words */
+	const char *text;	/* "ok, the node is on", or the problem */
+	const char *details;	/* further output, in the format of struct agent_output */
 };
 
 typedef void (*device_status_fn)(void *arg, const struct device_status *status);
 
 /*
- * One call of @report for each device of each target, in their order. Devices are asked at the
- * same time, but one after the other where several nodes have the same.
+ * Calls @report for each device of each target, in order. Devices are queried in parallel, except
+ * that nodes that share a device are queried one at a time.
  */
 void fence_query_devices(struct target *const *targets, size_t nr, device_status_fn report,
 			 void *arg);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Small files: attributes in sysfs and /proc, and durable writes. */
+/* Helpers for reading sysfs and /proc attributes, and for durable writes. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -58,7 +58,7 @@ bool file_write_new(const char *path, mode_t mode, const void *data, size_t len)
 	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return false;
-	errno = ENOSPC;	/* for a short write */
+	errno = ENOSPC;	/* a short write does not set errno */
 	if (write(fd, data, len) == (ssize_t)len && !fchmod(fd, mode) && !fsync(fd))
 		return !close(fd);
 	close(fd);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Small files: attributes in sysfs and /proc, and durable writes. */
+/* Helpers for reading sysfs and /proc attributes, and for durable writes. */
 #ifndef LIB_FILE_H
 #define LIB_FILE_H
 
@@ -13,7 +13,7 @@
  */
 __attribute__((format(printf, 3, 4)))
 bool file_read_line(char *line, size_t size, const char *format, ...);
-/* The same for the first line that begins with @key; @value is the rest of it. */
+/* Find the first line that begins with @key, and copy the rest of that line to @value. */
 bool file_read_value(char *value, size_t size, const char *path, const char *key);
 /* Read a device number, "MAJOR:MINOR". */
 bool file_read_device(dev_t *device, const char *path);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See gfs2_disk.h. By the system calls of aio: many writes at a time, and no thread. */
+/* Direct I/O on a block device. Writes use Linux AIO, to run in parallel without threads. */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/aio_abi.h>
@@ -31,7 +31,7 @@ static bool read_device(struct disk *disk, uint64_t offset, void *data, size_t l
 
 #define RETRY_MS	1
 
-/* Those that were begun have ended, well or not. */
+/* Waits for @nr submitted writes. Returns false if any of them failed. */
 static bool wait_for_writes(struct disk *disk, long nr, size_t len)
 {
 	struct io_event events[DISK_WRITES];
@@ -71,7 +71,7 @@ static bool write_device(struct disk *disk, const struct disk_write *writes,
 		submitted = syscall(SYS_io_submit, disk->aio, nr - i, list + i);
 		if (submitted < 0 && errno != EAGAIN)
 			return false;
-		/* The kernel has no memory for it just now. */
+		/* The kernel is short of memory: sleep, then retry. */
 		if (submitted < 0)
 			submitted = poll(NULL, 0, RETRY_MS);
 		if (!wait_for_writes(disk, submitted, len))
@@ -85,7 +85,7 @@ static bool sync_device(struct disk *disk)
 	return !fdatasync(disk->fd);
 }
 
-/* /dev/block/ is udev's, and may not be there. */
+/* Avoid /dev/block/, which exists only if udev is running. */
 static bool find_device(char *path, size_t size, dev_t device)
 {
 	char uevent[64], name[200];

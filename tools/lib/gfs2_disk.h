@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The disk of a filesystem, past every cache: other nodes write to it. */
+/* Access to the block device of a filesystem. Other nodes write to it, so caches are bypassed. */
 #ifndef LIB_GFS2_DISK_H
 #define LIB_GFS2_DISK_H
 
@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* Memory, places and lengths are multiples of it, or of the block if that is smaller. */
+/* Alignment of buffers, offsets and lengths, unless the filesystem's block size is smaller. */
 #define DISK_ALIGN	4096
 #define DISK_WRITES	64
 
@@ -17,18 +17,18 @@ struct disk_write {
 	const void *data;
 };
 
-/* Each function returns false if any of it has failed, and then errno says why. */
+/* On failure, the methods return false and set errno. */
 struct disk {
 	uint64_t size;
 	int fd;
 	unsigned long aio;
 	bool (*read)(struct disk *disk, uint64_t at, void *data, size_t len);
-	/* Up to DISK_WRITES, all of @len bytes, in any order. */
+	/* Writes up to DISK_WRITES buffers of @len bytes each, in any order. */
 	bool (*write)(struct disk *disk, const struct disk_write *writes,
 		      unsigned int nr, size_t len);
-	/* All that was written is on the disk, and not in a cache of it. */
+	/* Flushes the write cache of the device. */
 	bool (*sync)(struct disk *disk);
-	/* For whoever uses it for long, and has to say now and then that this goes on. */
+	/* Called periodically during a long operation, so that the owner can report progress. */
 	void (*progress)(void *arg);
 	void *arg;
 };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See gfs2_layout.h. */
+/* Parses the on-disk metadata of GFS2 to locate its journals. */
 #include <endian.h>
 #include <linux/gfs2_ondisk.h>
 #include <stdio.h>
@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include "gfs2_layout.h"
 
-/* As the kernel has it. */
+/* The kernel's limits on the size of a journal. */
 #define JOURNAL_MIN	(8u << 20)
 #define JOURNAL_MAX	(1u << 30)
 
@@ -56,7 +56,7 @@ static const char *read_super(struct layout *layout, uint64_t *master)
 	return NULL;
 }
 
-/* Calls @fn for each entry. A larger directory than fits into its inode has too many journals. */
+/* Calls @fn for each entry. Supports only directories that are stored in their inode. */
 static const char *read_directory(struct layout *layout, uint64_t at,
 				  bool (*fn)(const struct gfs2_dirent *entry,
 					     const char *name, size_t len, void *arg),

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Where the journals of a GFS2 are on its disk. Pure but for the disk. */
+/* Locates the journals of a GFS2 filesystem. All I/O goes through struct disk. */
 #ifndef LIB_GFS2_LAYOUT_H
 #define LIB_GFS2_LAYOUT_H
 
@@ -12,31 +12,31 @@
 struct layout {
 	struct disk *disk;
 	uint32_t block_size;
-	uint64_t blocks;	/* of the disk */
-	bool unreadable;	/* the disk has failed */
+	uint64_t blocks;	/* size of the device */
+	bool unreadable;	/* a read has failed */
 	unsigned int nr_journals;
-	uint64_t journals[LAYOUT_JOURNALS_MAX];	/* the blocks of their inodes */
+	uint64_t journals[LAYOUT_JOURNALS_MAX];	/* block addresses of their inodes */
 };
 
-/* One journal. Its blocks are numbered from 0. */
+/* An open journal. Its logical blocks are numbered from 0. */
 struct layout_journal {
 	struct layout *layout;
 	uint64_t inode;
 	uint32_t blocks;
 	unsigned int height;
-	/* The inode, and of each level below it the block of pointers that was read last. */
+	/* Cache: the inode at level 0, and the last indirect block read at each further level. */
 	uint64_t at[LAYOUT_HEIGHT_MAX];
 	uint8_t levels[LAYOUT_HEIGHT_MAX][LAYOUT_BLOCK_MAX]
 		__attribute__((aligned(DISK_ALIGN)));
 };
 
-/* Metadata of GFS2 of this type, GFS2_METATYPE_? */
+/* Checks for a GFS2 metadata header of @type, a GFS2_METATYPE_* value. */
 bool layout_block_has_type(const void *block, uint32_t type);
-/* Each returns NULL, or what is wrong. */
+/* These return NULL on success, or an error message. */
 const char *layout_read(struct layout *layout, struct disk *disk);
 const char *layout_open_journal(struct layout_journal *journal, struct layout *layout,
 				unsigned int number);
-/* The block of the disk with block @number of a journal; 0: it cannot be known. */
+/* Returns the disk block that holds logical block @number of the journal, or 0 on error. */
 uint64_t layout_map_block(struct layout_journal *journal, uint32_t number);
 
 #endif

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * How vcsctl and libvirt's hook ask the vcs-guestd of this machine. A connection carries one
- * question and one answer, both JSON. A question has "command", and perhaps "guest" and "prefer".
- * An answer that says no has "error", and "unknown" if the table has no such guest.
+ * Client of the local vcs-guestd, used by vcsctl and the libvirt hook. Each connection carries one
+ * JSON request and one JSON reply. A request has "command", "guest" and "prefer". A negative reply
+ * has "error", and also "unknown" if the guest is not in the guest list.
  */
 #ifndef LIB_GUESTD_CLIENT_H
 #define LIB_GUESTD_CLIENT_H
@@ -14,7 +14,7 @@
 
 extern const struct sockaddr_un guestd_address;
 
-/* NULL, with errno: no daemon has answered. */
+/* Returns the reply, or NULL with errno if there is none. */
 json_t *guestd_request(const char *command, const char *guest, unsigned int prefer);
 
 #endif

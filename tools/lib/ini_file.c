@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * inih names a section only with its keys, and says no line to its callbacks.
- * So it sees the file through a reader that counts the lines and enters each
- * section at its own: one without keys counts too.
+ * A strict wrapper around inih, which reports neither line numbers nor empty sections. A custom
+ * line reader counts the lines and handles the section headers itself.
  */
 #include <ctype.h>
 #include <ini.h>
@@ -55,7 +54,7 @@ int ini_file_number(struct ini_file *ini, const char *key, const char *value,
 			     max);
 }
 
-/* For inih, which takes 0 for a mistake. */
+/* inih callback; returns 0 on error. */
 static int handle_key(void *arg, const char *section, const char *key,
 		      const char *value)
 {
@@ -105,7 +104,7 @@ static char *read_line(char *line, int size, void *arg)
 	if (len && line[len - 1] != '\n' && !feof(ini->file))
 		ini_file_fail(ini, "the line is longer than %d characters",
 			      size - 2);
-	/* inih would take it for more of the value above. */
+	/* inih would treat this as a continuation of the previous value. */
 	else if ((line[0] == ' ' || line[0] == '\t') &&
 		 line[strspn(line, " \t\r\n")])
 		ini_file_fail(ini, "a line may not begin with a blank");

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/*
- * Files of [section] and key = value, read with inih and strictly: what it would
- * pass over in silence is refused. The first mistake counts, and has its line.
- */
+/* Strict parser for INI files. It stops at the first error and reports the line number. */
 #ifndef LIB_INI_FILE_H
 #define LIB_INI_FILE_H
 
@@ -13,33 +10,33 @@
 #define INI_FILE_ERROR_MAX	512
 
 struct ini_file {
-	const char *name;	/* of the file, for errors */
+	const char *name;	/* file name, for error messages */
 	FILE *file;
-	const char *sections;	/* those that there are, for errors */
-	/* Each returns 0, or what ini_file_fail() returned. */
+	const char *sections;	/* list of valid sections, for error messages */
+	/* The callbacks return 0, or the result of ini_file_fail(). */
 	int (*on_section)(struct ini_file *ini, const char *section);
 	int (*on_key)(struct ini_file *ini, const char *key, const char *value);
 
-	int line;		/* that is being read; to be set for later checks */
+	int line;		/* current line; callers may set it for later checks */
 	bool failed;
 	char error[INI_FILE_ERROR_MAX];
 	char section[64];
 };
 
-/* 0, or -1 with @error. */
+/* Returns 0, or -1 with a message in @ini->error. */
 int ini_file_read(struct ini_file *ini);
 /*
- * Says what is wrong in this line; returns -1. Errors go into logs, and what the parser
- * does not know may be a password in the wrong place: name the line, not what it has.
+ * Records an error for the current line and returns -1. The message is logged, so it must not quote
+ * unrecognized text, which may be a misplaced password.
  */
 int ini_file_fail(struct ini_file *ini, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
-/* A word that is not known, if it looks like a word; otherwise "***". */
+/* Returns @text if it looks like a key name, or "***" if it might be a password. */
 const char *ini_file_safe_name(const char *text);
-/* The same for mistakes that every file can have. */
+/* Shorthands for common ini_file_fail() messages. */
 int ini_file_unknown_section(struct ini_file *ini, const char *title);
 int ini_file_duplicate_key(struct ini_file *ini, const char *key);
-/* A number from @min to @max; refuses all else. */
+/* Parses a number from @min to @max. Returns 0, or records an error and returns -1. */
 int ini_file_number(struct ini_file *ini, const char *key, const char *value,
 		    uint32_t min, uint32_t max, uint32_t *number);
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * From attributes to JSON, by what the library knows of each. Ids that are only ever
- * compared are strings in hexadecimal, for a JSON number may lose bits.
- * A value of the wrong length is left out.
+ * Converts netlink attributes to JSON, using the attribute descriptions of libvcs. Opaque 64-bit
+ * IDs become hex strings, because JSON numbers may lose precision. Attributes with an invalid
+ * length are omitted.
  */
 #include <arpa/inet.h>
 #include <inttypes.h>
@@ -43,7 +43,7 @@ static json_t *address_json(const void *data, size_t len)
 	return json_string(text);
 }
 
-/* What still is no UTF-8, as jansson sees it, is shown as far as it is ASCII. */
+/* If jansson rejects the string as invalid UTF-8, its non-ASCII bytes are replaced. */
 static json_t *text_json(const char *string)
 {
 	char text[1100];

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Messages of the family as JSON objects, which is also how vcsctl holds them. */
+/* Conversion of netlink messages to JSON objects, and accessors for such objects. */
 #ifndef LIB_JSON_H
 #define LIB_JSON_H
 
 #include <jansson.h>
 #include <libvcs.h>
 
-/* A new object with what @message says; keys and cookies are left out. */
+/* Returns a new object with the attributes of @message, except keys and cookies. */
 json_t *vcs_json(const struct vcs_message *message);
 
-/* A member, or "" / 0 / false when it is not there. */
+/* These return "", 0 or false if the member is missing. */
 const char *vcs_json_str(const json_t *object, const char *key);
 int64_t vcs_json_int(const json_t *object, const char *key);
 bool vcs_json_true(const json_t *object, const char *key);

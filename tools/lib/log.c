@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See log.h. */
+/* A syslog client that never blocks. */
 #include <poll.h>
 #include <pthread.h>
 #include <stdarg.h>
@@ -13,14 +13,14 @@
 #include "log.h"
 
 static struct {
-	const char *name;	/* of the daemon */
+	const char *name;	/* daemon name */
 	struct sockaddr_un to;
 	int fd;
 	bool terminal;
 	unsigned int lost;
 } out = { .fd = -1 };
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;	/* of all above */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;	/* protects @out */
 
 void log_open(const char *name, const char *path, bool terminal)
 {
@@ -32,11 +32,11 @@ void log_open(const char *name, const char *path, bool terminal)
 	out.fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	out.terminal = terminal;
 	out.lost = 0;
-	/* localtime_r() reads a file the first time. */
+	/* Load the time zone now, or the first localtime_r() would read a file. */
 	tzset();
 }
 
-/* Each to the address: the reader may have been started anew. */
+/* The socket is not connected, so that logging survives a restart of the syslog daemon. */
 static bool send_line(int priority, const char *text)
 {
 	char line[512], at[32];
@@ -53,7 +53,7 @@ static bool send_line(int priority, const char *text)
 		      (struct sockaddr *)&out.to, sizeof(out.to)) == len;
 }
 
-/* A line goes into a pipe that has room at all. */
+/* A writable pipe has space for at least one line, so this does not block. */
 static void write_to_terminal(const char *text)
 {
 	struct pollfd fd = { .fd = STDERR_FILENO, .events = POLLOUT };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * epoll, level-triggered. A callback may close any watch, its own included:
- * events that were already fetched for a closed one are dropped.
+ * A level-triggered epoll loop. A callback may close any watch, including its own; pending events
+ * for that watch are discarded.
  */
 #include <err.h>
 #include <errno.h>
@@ -19,7 +19,7 @@ struct loop {
 	bool stopped;
 	struct epoll_event events[BATCH];
 	int nr_events;
-	int at;			/* the event that is being handled */
+	int at;			/* index of the current event */
 };
 
 struct loop *loop_new(void)
@@ -82,7 +82,7 @@ void loop_close(struct loop *loop, struct watch *watch)
 void loop_timer(struct loop *loop, struct watch *timer, uint64_t ms,
 		void (*ready)(struct watch *timer))
 {
-	/* Zero would disarm it. */
+	/* A zero timeout would disarm the timer. */
 	uint64_t ns = ms ? ms * 1000000 : 1;
 	struct itimerspec spec = {
 		.it_value = { ns / 1000000000, ns % 1000000000 },
@@ -105,7 +105,7 @@ static void watch_dispatch(struct watch *watch)
 {
 	uint64_t expirations;
 
-	/* Set again since it was seen to have fired: not yet. */
+	/* Ignore a timer that was rearmed after epoll reported it. */
 	if (watch->timer &&
 	    read(watch->fd, &expirations, sizeof(expirations)) != sizeof(expirations))
 		return;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The event loop: descriptors and one-shot timers, over epoll. */
+/* An event loop for file descriptors and one-shot timers. */
 #ifndef LIB_LOOP_H
 #define LIB_LOOP_H
 
@@ -8,10 +8,10 @@
 
 struct loop;
 
-/* A descriptor that is waited for; embedded in what wants to know. */
+/* A watched file descriptor. Embed it in the object that handles the events. */
 struct watch {
-	int fd;			/* -1: not waited for */
-	bool timer;		/* fd is a timer, to be read when it fires */
+	int fd;			/* -1 if inactive */
+	bool timer;		/* @fd is a timerfd, which the loop reads */
 	void (*ready)(struct watch *watch);
 };
 
@@ -21,15 +21,15 @@ void loop_free(struct loop *loop);
 void loop_run(struct loop *loop);
 void loop_stop(struct loop *loop);
 
-/* Ends the program without memory or descriptors: it cannot work then. */
+/* Calls @ready whenever @fd is readable. Exits the process on failure. */
 void loop_watch(struct loop *loop, struct watch *watch, int fd,
 		void (*ready)(struct watch *watch));
-/* No longer waits for the descriptor; it stays open. */
+/* Stops watching the file descriptor, but leaves it open. */
 void loop_unwatch(struct loop *loop, struct watch *watch);
-/* The same, and closes it. */
+/* Stops watching the file descriptor and closes it. */
 void loop_close(struct loop *loop, struct watch *watch);
 
-/* A timer is a watch on a timerfd; set again, it starts over. */
+/* Starts or restarts a one-shot timer. */
 void loop_timer(struct loop *loop, struct watch *timer, uint64_t ms,
 		void (*ready)(struct watch *timer));
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Detects that a machine is running from the IP packets that it sends. The
- * kernel filters them, so that other traffic cannot overflow the socket.
+ * Detects that a node is running by sniffing its IP packets. A BPF filter drops all other traffic,
+ * so that the socket cannot overflow.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -60,7 +60,7 @@ int packet_listen(int family, const void *address)
 		.sll_family = AF_PACKET,
 		.sll_protocol = htons(ETH_P_ALL),
 	};
-	/* With protocol 0 it receives nothing until it is bound. */
+	/* With protocol 0, the socket receives nothing until it is bound. */
 	int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0), error;
 
 	if (fd < 0 || (!attach_filter(fd, family, address) &&

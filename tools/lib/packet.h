@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Detects that a machine is running from the IP packets that it sends. */
+/* Detects that a node is running by sniffing its IP packets. */
 #ifndef LIB_PACKET_H
 #define LIB_PACKET_H
 
-/* How long to listen: longer than any heartbeat interval that is useful. */
+/* How long to listen. This is longer than any practical heartbeat interval. */
 #define PACKET_LISTEN_MS	2000
 
 /*

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See reserved_disks.h. Goes down through partitions, volumes and multipath by sysfs. */
+/*
+ * Checks that the disks under a block device are covered by reservation fencing. Partitions,
+ * logical volumes and multipath devices are resolved through sysfs.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
@@ -25,11 +28,11 @@
 
 struct walk {
 	const char *cluster;
-	char list[VCS_OPTIONS_MAX + 3];	/* "+A+B+"; "+" the join has named none */
+	char list[VCS_OPTIONS_MAX + 3];	/* "+A+B+", or "+" if no disks are configured */
 	char *reason;
 };
 
-/* Has this SCSI device the kind of reservation that vcs_reserve makes? A dead path says no. */
+/* Checks for the reservation type that vcs_reserve uses. Returns false for a failed path. */
 static bool is_reserved(const char *sysfs_dir)
 {
 	unsigned char cdb[10] = { PERSISTENT_RESERVE_IN, READ_RESERVATION, [8] = REPLY_LEN };
@@ -48,7 +51,7 @@ static bool is_reserved(const char *sysfs_dir)
 	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	if (fd < 0)
 		return false;
-	/* The first answer may be a unit attention. */
+	/* Retry, because the first command may return a unit attention. */
 	while (!ioctl(fd, SG_IO, &io) && io.masked_status == CHECK_CONDITION && --tries)
 		;
 	close(fd);

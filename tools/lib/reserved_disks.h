@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * A fence by reservations cuts a node off from the disks that the join has named, and from no
- * other. So a filesystem must lie on those alone (R1). A node that has named none has no key: it
- * cannot write to a disk that the others have reserved.
+ * R1: reservation fencing revokes access only to the disks that were listed at join time, so a
+ * filesystem must not use any other disk. A node that listed no disks has no reservation key, and
+ * cannot write to a disk that other nodes have reserved.
  */
 #ifndef LIB_RESERVED_DISKS_H
 #define LIB_RESERVED_DISKS_H
@@ -12,7 +12,9 @@
 
 #define DISK_REASON_MAX	320
 
-/* Is each disk below @device named that has to be? If not, @reason has the remedy. */
+/*
+ * Returns false, with the remedy in @reason, if a disk under @device has to be listed but is not.
+ */
 bool disks_are_listed(const char *cluster, dev_t device, char *reason);
 
 #endif

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * See guard.h. When a process dies the kernel can signal its children, but not
- * their children. And a signal to a process group misses a process that has
- * made a session of its own, as one on a pseudo-terminal does. So the guard
- * adopts the orphans below it, and finds all that it has to kill in /proc.
+ * The subreaper process. PR_SET_PDEATHSIG reaches only direct children, and a signal to a process
+ * group misses descendants that have started their own session. The subreaper therefore adopts
+ * orphaned descendants, and scans /proc for the processes to kill.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -19,7 +18,7 @@
 #include <unistd.h>
 #include "subreaper.h"
 
-/* 0: there is no such process. */
+/* Returns 0 if the process does not exist. */
 static pid_t parent_of(pid_t pid)
 {
 	char name[32], text[128] = "";
@@ -33,7 +32,7 @@ static pid_t parent_of(pid_t pid)
 	if (read(fd, text, sizeof(text) - 1) < 0)
 		text[0] = '\0';
 	close(fd);
-	/* After the program's name, which may hold anything. */
+	/* Skip the command name, which may contain any character. */
 	end = strrchr(text, ')');
 	return end && sscanf(end, ") %*c %d", &parent) == 1 ? parent : 0;
 }
@@ -56,7 +55,7 @@ static void kill_descendants(void)
 
 	while (proc && (entry = readdir(proc))) {
 		pid = atoi(entry->d_name);
-		/* Held, so that the number cannot become somebody else's. */
+		/* A pidfd ensures that the signal cannot hit a recycled PID. */
 		fd = pid > 0 ? pidfd_open(pid, 0) : -1;
 		if (fd < 0)
 			continue;
@@ -68,16 +67,16 @@ static void kill_descendants(void)
 		closedir(proc);
 }
 
-/* First the group, all at once, then the processes that have left it. */
+/* Kills the process group atomically, then the descendants that have left it. */
 static void kill_command_tree(pid_t command)
 {
 	kill(-command, SIGKILL);
-	/* It may not have made its group yet. */
+	/* The command may not have called setsid() yet. */
 	kill(command, SIGKILL);
 	kill_descendants();
 }
 
-/* While the command is not reaped, its group cannot be anybody else's. */
+/* Reaps other children, but not the command, so that its process group ID is not reused. */
 static bool command_has_exited(pid_t command, siginfo_t *info)
 {
 	for (;;) {
@@ -89,7 +88,7 @@ static bool command_has_exited(pid_t command, siginfo_t *info)
 	}
 }
 
-/* Again and again, for a new process may have appeared. */
+/* Repeats the scan because a descendant may have forked in the meantime. */
 void subreaper_kill_all(void)
 {
 	do
@@ -97,7 +96,6 @@ void subreaper_kill_all(void)
 	while (wait(NULL) > 0);
 }
 
-/* The program is gone. */
 static _Noreturn void exit_after_parent_death(pid_t command, const struct subreaper *subreaper)
 {
 	kill_command_tree(command);
@@ -113,13 +111,13 @@ static _Noreturn void exit_with_same_status(const siginfo_t *info)
 
 	if (info->si_code == CLD_EXITED)
 		_exit(info->si_status);
-	/* A core dump would hold the passwords that the program knows. */
+	/* A core dump would contain the parent's passwords. */
 	prctl(PR_SET_DUMPABLE, 0);
 	signal(info->si_status, SIG_DFL);
 	raise(info->si_status);
 	sigemptyset(&set);
 	sigprocmask(SIG_SETMASK, &set, NULL);
-	/* No success, whatever happens. */
+	/* Never exit with a success status. */
 	raise(SIGKILL);
 	_exit(EXIT_FAILURE);
 }
@@ -142,7 +140,7 @@ static _Noreturn void supervise_command(pid_t command, pid_t parent_pid,
 		killed |= sig == SUBREAPER_SIGKILL || sig == SIGTERM;
 	}
 	kill(-command, SIGKILL);
-	/* What is left of a fence agent could switch off a node that is back. */
+	/* A surviving child of a fence agent could power off a node that has rejoined. */
 	if (killed)
 		kill_descendants();
 	waitpid(command, NULL, 0);
@@ -154,9 +152,9 @@ static _Noreturn void supervise_command(pid_t command, pid_t parent_pid,
 }
 
 /*
- * The command's process. The guard may be killed, too. It alone has the end of
- * the pipe that can be written. When that end is closed, the kernel kills the
- * group of the command, as long as one process has the other end, @alive, open.
+ * Sets up the command's process so that it dies even if the subreaper is killed. Only the subreaper
+ * holds the write end of a pipe. When that end closes, the kernel sends SIGKILL to the command's
+ * process group, provided that some process still has the read end, @alive, open.
  */
 static int command_setup(pid_t subreaper_pid, int alive)
 {
@@ -187,7 +185,7 @@ int subreaper_fork(pid_t parent_pid, const struct subreaper *subreaper)
 	sigprocmask(SIG_SETMASK, &all, NULL);
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	prctl(PR_SET_PDEATHSIG, SUBREAPER_SIGKILL);
-	/* Not on the program's terminal. */
+	/* Detach from the parent's terminal. */
 	setsid();
 	command = getppid() != parent_pid || pipe(alive) ? -1 : fork();
 	if (command < 0) {
@@ -199,12 +197,14 @@ int subreaper_fork(pid_t parent_pid, const struct subreaper *subreaper)
 		close(alive[1]);
 		return command_setup(self, alive[0]);
 	}
-	/* With the program's socket the guard would count as the program. */
+	/* Close the parent's sockets, or the kernel would not notice the parent's exit. */
 	if (!subreaper->ended) {
 		dup2(alive[1], 0);
 		close_range(1, ~0U, 0);
 	}
-	/* Hidden from killall; and not swapped: it has to keep time limits. */
+	/*
+	 * Escape a killall of the parent, and avoid swapping so that timeouts are enforced on time.
+	 */
 	prctl(PR_SET_NAME, subreaper->name);
 	mlockall(MCL_CURRENT);
 	supervise_command(command, parent_pid, subreaper, &all);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The process between a program and a command that must not live on without it, nor
- * anything that the command started: a fence agent, whose answer nobody takes any more, and
- * which must not switch off a node that is back; or what runs on one node at a time.
+ * A subreaper sits between a parent and a command, and kills the command with all its descendants
+ * if the parent dies. This keeps an orphaned fence agent from powering off a node that has
+ * rejoined, and keeps the command of "vcsctl run" from running on two nodes.
  */
 #ifndef LIB_SUBREAPER_H
 #define LIB_SUBREAPER_H
@@ -10,26 +10,26 @@
 #include <signal.h>
 #include <sys/types.h>
 
-/* What a guard obeys: SIGTERM goes on to the command's group, and */
-#define SUBREAPER_SIGKILL	SIGUSR1	/* kills the command and all that it started */
+/* The subreaper forwards SIGTERM to the command's process group. */
+#define SUBREAPER_SIGKILL	SIGUSR1	/* makes it kill the command and all descendants */
 
 struct subreaper {
-	const char *name;	/* for ps: hidden from killall with the program's */
+	const char *name;	/* process name; must differ from the parent's */
 	/*
-	 * Nothing of the command is left, whether it has ended, or the program was killed. With
-	 * this the guard keeps the descriptors that it inherits. May be NULL.
+	 * Optional. Called once the command and all its descendants are gone. If it is set, the
+	 * subreaper keeps its inherited file descriptors open.
 	 */
 	void (*ended)(void *arg);
 	void *arg;
 };
 
 /*
- * Called in a child of the process @parent_pid, which becomes the guard. Returns 0
- * in the command's process, the leader of a session of its own, or -1 with errno
- * where there is none. The guard ends when the command does, and as it did.
+ * Turns the calling process, a child of @parent_pid, into a subreaper, and forks. Returns 0 in the
+ * new process, which is a session leader, or -1 with errno. The subreaper does not return: it exits
+ * with the status of the command.
  */
 int subreaper_fork(pid_t parent_pid, const struct subreaper *subreaper);
-/* Kills all processes below this one, until there are none. */
+/* Kills and reaps all descendants of the calling process. */
 void subreaper_kill_all(void);
 
 #endif

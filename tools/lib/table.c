@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Rows are kept until all are known, then each column is as wide as it needs. */
+/* Prints tables with aligned columns, and formats times. */
 #include <err.h>
 #include <inttypes.h>
 #include <stdbool.h>
@@ -12,7 +12,7 @@ struct table {
 	const char *const *titles;
 	size_t nr_columns;
 	size_t nr_rows;
-	char **cells;		/* row by row */
+	char **cells;		/* in row-major order */
 };
 
 struct table *table_new(const char *const *titles)

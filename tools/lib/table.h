@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Text in aligned columns, and times as people say them. */
+/* Prints tables with aligned columns, and formats times. */
 #ifndef LIB_TABLE_H
 #define LIB_TABLE_H
 
@@ -7,17 +7,17 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* Columns whose title begins with '>' are aligned to the right. */
+/* A column is right-aligned if its title begins with '>'. */
 struct table;
 struct table *table_new(const char *const *titles);
-/* Takes as many cells as there are titles; copies them. */
+/* Appends a row. Copies one cell per column. */
 void table_row(struct table *table, const char *const *cells);
 void table_print(const struct table *table, FILE *out);
 void table_free(struct table *table);
 
-/* "350 ms", "12 s", "3 min 5 s", "2 h 10 min", "4 d 3 h" */
+/* Formats a duration, for example "350 ms", "3 min 5 s" or "4 d 3 h". */
 const char *age_text(uint64_t ms, char *buf, size_t len);
-/* Local time to the millisecond, from nanoseconds since 1970. */
+/* Formats nanoseconds since the epoch as local time with milliseconds. */
 const char *time_text(uint64_t ns, char *buf, size_t len);
 
 #endif

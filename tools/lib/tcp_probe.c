@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See tcp_probe.h. */
+/* Probes the DLM port of other nodes with raw TCP packets: reachability, MTU and packet loss. */
 #include <errno.h>
 #include <linux/filter.h>
 #include <netinet/in.h>
@@ -12,9 +12,9 @@
 #include "clock.h"
 #include "tcp_probe.h"
 
-#define RETRY_MIN_MS		50	/* then it is sent again, after twice as long each time, */
-#define RETRY_MAX_MS		400	/* up to this */
-/* packets of full size have so long after the first answer */
+#define RETRY_MIN_MS		50	/* initial retransmission interval, doubled each time */
+#define RETRY_MAX_MS		400	/* maximum retransmission interval */
+/* timeout for full-size probes, from the first reply */
 #define FULL_SIZE_TIMEOUT_MS	1000
 #define PACKET_MAX		65535
 #define MSS_DEFAULT		536
@@ -24,30 +24,30 @@
  * limit. Each has its own source port, below the ephemeral range: connection tracking lets only
  * one reset through for each pair of ports.
  */
-#define LOSS_PROBES	64	/* a bit for each in trial.replies */
+#define LOSS_PROBES	64	/* one bit each in prober.replies */
 #define LOSS_PORT	(1024 - LOSS_PROBES)
-#define LOSS_WAIT_MS	5	/* for the replies to one probe */
-#define LOSS_SILENT	16	/* probes after which a silent node is not waited for */
+#define LOSS_WAIT_MS	5	/* timeout for the replies to one probe */
+#define LOSS_SILENT	16	/* stop waiting for a silent node after this many probes */
 
-/* A port of this node for each size of packet: the answer to it tells which one came through. */
+/* Each probe size has its own source port, so a reply shows which size got through. */
 enum { SMALL, FULL, SIZES };
 
 struct prober {
 	const struct sockaddr_storage *from;
 	struct reach_node *nodes;
 	size_t nr;
-	uint16_t mss[REACH_MAX];	/* of their answers, */
-	uint64_t first_ms[REACH_MAX];	/* and when the first one came */
-	int raw_fd;			/* a raw socket */
-	int port_fds[SIZES];		/* keep the ports from others */
-	uint16_t ports[SIZES];		/* network order, as in packets */
-	uint32_t nonce;			/* in loss probes and their replies */
-	uint64_t replies[REACH_MAX];	/* the loss probes that each node has answered */
+	uint16_t mss[REACH_MAX];	/* from each node's SYN-ACK */
+	uint64_t first_ms[REACH_MAX];	/* time of each node's first reply */
+	int raw_fd;
+	int port_fds[SIZES];		/* bound sockets that reserve @ports */
+	uint16_t ports[SIZES];		/* network byte order */
+	uint32_t nonce;			/* identifies loss probes and their replies */
+	uint64_t replies[REACH_MAX];	/* bitmap of the loss probes that each node replied to */
 	void (*on_packet)(struct prober *prober, const struct sockaddr_storage *from,
 			  const struct tcphdr *header, size_t len);
 };
 
-/* At the same place for both families. */
+/* The port is at the same offset for IPv4 and IPv6. */
 static uint16_t *port_of(struct sockaddr_storage *addr)
 {
 	return &((struct sockaddr_in *)addr)->sin_port;
@@ -77,7 +77,7 @@ static uint32_t checksum_add(const void *data, size_t len, uint32_t sum)
 	return sum;
 }
 
-/* Of IPv4; for IPv6 the kernel does it. What follows the header is zeros. */
+/* IPv4 only; the kernel computes the IPv6 checksum. The payload must be all zeros. */
 static uint16_t tcp_checksum(const struct prober *prober,
 			     const struct sockaddr_storage *to,
 			     const struct tcphdr *header, size_t len)
@@ -93,7 +93,7 @@ static uint16_t tcp_checksum(const struct prober *prober,
 	return ~(sum + (sum >> 16));
 }
 
-/* The longest packet that the route takes, as far as is known. */
+/* Returns the known path MTU, or 0. */
 static size_t route_mtu(const struct sockaddr_storage *to)
 {
 	bool v6 = to->ss_family == AF_INET6;
@@ -110,7 +110,7 @@ static size_t route_mtu(const struct sockaddr_storage *to)
 	return mtu;
 }
 
-/* As long as the DLM's longest packets to this node. */
+/* Returns the length of the largest segment that the DLM would send to node @i. */
 static size_t full_len(const struct prober *prober, size_t i)
 {
 	size_t ip = prober->from->ss_family == AF_INET6 ? 40 : 20;
@@ -120,7 +120,7 @@ static size_t full_len(const struct prober *prober, size_t i)
 	return mtu > ip + sizeof(struct tcphdr) && mtu - ip < len ? mtu - ip : len;
 }
 
-/* It may get lost: then it is sent again. */
+/* Errors are ignored, because the caller retransmits. */
 static void send_syn(struct prober *prober, size_t i)
 {
 	static const unsigned char zeros[PACKET_MAX];
@@ -151,7 +151,7 @@ static void send_syn(struct prober *prober, size_t i)
 	sendmsg(prober->raw_fd, &message, MSG_DONTWAIT);
 }
 
-/* Answers */
+/* Receiving */
 
 static uint16_t read_mss(const struct tcphdr *header, size_t len)
 {
@@ -222,7 +222,7 @@ static void receive_packets(struct prober *prober)
 	}
 }
 
-/* The socket */
+/* Socket setup */
 
 static int reserve_port(struct prober *prober, int size)
 {
@@ -239,13 +239,13 @@ static int reserve_port(struct prober *prober, int size)
 	return 0;
 }
 
-/* The socket would get all TCP packets. Accept two ranges of @count local ports each. */
+/* A raw socket receives all TCP packets. Accept only two ranges of @count local ports each. */
 static int attach_port_filter(const struct prober *prober, uint16_t first, uint16_t second,
 			      uint16_t count)
 {
 	struct sock_filter code[] = {
-		BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, 0),	/* the header of IPv4 */
-		BPF_STMT(BPF_LD | BPF_H | BPF_IND, 2),	/* the port here */
+		BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, 0),	/* X = length of the IPv4 header */
+		BPF_STMT(BPF_LD | BPF_H | BPF_IND, 2),	/* A = destination port */
 		BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, first, 0, 1),
 		BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, first + count, 0, 3),
 		BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, second, 0, 1),
@@ -261,7 +261,7 @@ static int attach_port_filter(const struct prober *prober, uint16_t first, uint1
 			  sizeof(program)) ? -errno : 0;
 }
 
-/* The kernel must not cut a long packet into pieces. */
+/* Disables fragmentation, and enables checksumming for IPv6. */
 static int set_packet_options(const struct prober *prober)
 {
 	int pmtu_mode = IP_PMTUDISC_DO, at = offsetof(struct tcphdr, th_sum);
@@ -331,7 +331,7 @@ static bool all_have_results(const struct prober *prober)
 	return i == prober->nr;
 }
 
-/* Answers are read at the end too: this thread may not have run for all that time. */
+/* Reads replies once more after the deadline, in case this thread was not scheduled. */
 static void await_syn_replies(struct prober *prober, unsigned int ms)
 {
 	struct pollfd fd = { .fd = prober->raw_fd, .events = POLLIN };
@@ -363,9 +363,11 @@ int reach_probe(const struct sockaddr_storage *from, struct reach_node *nodes,
 		nodes[i].reach = ip_address_equal(&nodes[i].addr, from) ? REACH_ALL :
 								      REACH_NONE;
 		nodes[i].refused = false;
-		*port_of(&nodes[i].addr) = 0;	/* IPv6 would take it for a protocol */
+		*port_of(&nodes[i].addr) = 0;	/* a raw IPv6 socket reads this as the protocol */
 	}
-	/* The waits are counted, not the clock: a busy machine does not blame the network. */
+	/*
+	 * Count the waits instead of wall time, so that CPU load is not mistaken for packet loss.
+	 */
 	while (!err && ms && !all_have_results(&prober)) {
 		for (i = 0; i < prober.nr; i++)
 			if (!node_has_result(&prober, i))

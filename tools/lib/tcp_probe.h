@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Does the kernel's DLM of another node hear this one, and answer? A connection would be taken for
- * that of the DLM here. So only its first packet is sent: the kernel there answers it, this one
- * refuses the answer, and the DLM hears of neither.
+ * Tests whether the DLM port of another node is reachable. The remote DLM would mistake a full
+ * connection for one from the local DLM, so only a SYN is sent. The remote kernel replies with a
+ * SYN-ACK, the local kernel resets it, and neither DLM notices.
  */
 #ifndef LIB_TCP_PROBE_H
 #define LIB_TCP_PROBE_H
@@ -18,7 +18,7 @@
 
 enum reach {
 	REACH_NONE,
-	REACH_SMALL,	/* but packets of full size get lost on the way */
+	REACH_SMALL,	/* only small packets get through */
 	REACH_ALL,
 };
 
@@ -26,18 +26,17 @@ struct reach_node {
 	struct sockaddr_storage addr;
 	/* Set by reach_probe(): */
 	enum reach reach;
-	bool refused;		/* with REACH_NONE: its kernel answers that nobody listens */
+	bool refused;		/* with REACH_NONE: the port is closed */
 	/* Set by reach_measure_loss(): */
 	int loss;		/* percent of round trips, or REACH_LOSS_UNKNOWN */
 };
 
-/* Whatever the ports are. */
+/* Compares two addresses, ignoring their ports. */
 bool ip_address_equal(const struct sockaddr_storage *a,
 		      const struct sockaddr_storage *b);
 /*
- * @from: the address that the DLM of this node uses; it counts as reached. @ms: after so long a
- * node without an answer is not reached. Returns 0, or a negative errno: it is not known, as
- * -EADDRNOTAVAIL if this machine does not have that address.
+ * Probes the nodes for up to @ms. @from is the address of the local DLM, which counts as reachable.
+ * Returns 0 or a negative errno, such as -EADDRNOTAVAIL if @from is not a local address.
  */
 int reach_probe(const struct sockaddr_storage *from, struct reach_node *nodes,
 		size_t nr, unsigned int ms);

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Names and reasons come from other machines, agents and providers, and a
- * terminal obeys control characters: those of ASCII, and U+0080 to U+009F.
+ * Sanitizing and parsing of untrusted text. Strings from other nodes, agents and providers must not
+ * pass control characters (ASCII, or U+0080 to U+009F) to a terminal.
  */
 #include <errno.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include "text.h"
 
-/* The length of the character at @c, of two bytes or more; 0: it is none. */
+/* Returns the length of the multibyte UTF-8 sequence at @c, or 0 if it is invalid. */
 static size_t utf8_length(const unsigned char *c)
 {
 	size_t len, i;

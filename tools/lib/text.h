@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* What people and other programs wrote. */
+/* Sanitizing and parsing of untrusted text. */
 #ifndef LIB_TEXT_H
 #define LIB_TEXT_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Makes each control character, and each byte that is no UTF-8, a '?'. */
+/* Replaces control characters and invalid UTF-8 bytes with '?'. */
 void text_clean(char *text);
-/* False unless @text is a decimal number from @min to @max, and nothing else. */
+/* Returns false unless all of @text is a decimal number from @min to @max. */
 bool text_number(const char *text, uint32_t min, uint32_t max,
 		 uint32_t *number);
 

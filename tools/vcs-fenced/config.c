@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The file is read for each request: "vcsctl check" and a trial test the file, and a daemon that
- * remembered an older one would switch off the machine that it named then.
+ * Loads fence.conf. The file is reread for every request, because "vcsctl check" and fence tests
+ * validate the current file, and a cached older version could power off the wrong machine.
  */
 #include <string.h>
 #include <syslog.h>
 #include "lib/log.h"
 #include "fenced.h"
 
-/* To be called early: when a node is to be fenced, a warning is too late. */
+/* Runs at startup and on reload, because a warning at fence time would come too late. */
 static void warn_section(const struct fenced *f, const struct section *section, char *last)
 {
 	struct target *target = config_target(f->config, section->cluster,
@@ -32,7 +32,7 @@ static void warn_section(const struct fenced *f, const struct section *section, 
 
 void fenced_warn_config(const struct fenced *f)
 {
-	char last[CONFIG_ERROR_MAX] = "";	/* many nodes have the same agent */
+	char last[CONFIG_ERROR_MAX] = "";	/* suppresses repeats for a shared agent */
 	size_t i;
 
 	if (f->config->readable_by_others)

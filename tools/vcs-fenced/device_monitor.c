@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * S10: finds the power devices that report "off" while their node is running.
+ * S10: detects power devices that report "off" while their node is running.
  *
- * At the time of a fence, a device that belongs to another machine, which is
- * off, looks exactly like that of a node that has lost power. The two differ
- * only while the node is known to run. So the devices of a member are queried
- * when it joins, and after that those of one member each minute.
+ * At fence time, a device that is wired to a different, powered-off machine looks exactly like a
+ * node that has lost power. They can be told apart only while the node is known to be running. So a
+ * member's devices are queried when it joins, and then one member is rechecked each minute.
  *
- * A node remains a member for a while after it has lost power, so membership is
- * no evidence. A packet that it sends between two replies "off" is.
+ * Membership does not prove that a node is running, because it outlasts a power loss. The proof is
+ * a packet from the node that arrives between two "off" replies.
  */
 #include <arpa/inet.h>
 #include <err.h>
@@ -25,26 +24,26 @@
 
 #define TICK_MS		1000
 #define INTERVAL_MS	60000
-/* Packets that were sent before a power loss have arrived by then. */
+/* Time for packets that were sent before a power loss to arrive. */
 #define IN_FLIGHT_MS	500
 
 struct member {
 	char cluster[VCS_NAME_MAX + 1];
 	uint32_t nodeid;
-	/* From the local node ID, so that the hosts begin with different devices. */
+	/* Offset from the local node ID, so that each node starts with a different device. */
 	uint32_t distance;
 	char incarnation[DISTRUST_INCARNATION_SIZE];
-	uint64_t checked_ms;	/* 0: not during this incarnation */
+	uint64_t checked_ms;	/* 0 if not checked in this incarnation */
 };
 
 static struct {
 	struct fenced *fenced;
 	struct watch tick;
-	uint64_t generations;	/* summed over all clusters, when @members was read */
-	struct member *members;	/* other than the local node */
+	uint64_t generations;	/* sum over all clusters when @members was read */
+	struct member *members;	/* excluding the local node */
 	size_t nr_members;
 	uint64_t last_check_ms;
-	/* The check in progress, if there is a @target: */
+	/* The check in progress, valid if @target is set: */
 	struct member member;
 	struct target *target;
 	const struct device *device;
@@ -76,7 +75,7 @@ static uint64_t sum_generations(void)
 	return sum;
 }
 
-/* Returns false for the local node, and for one that has just left. */
+/* Returns false for the local node and for a node that has just left. */
 static bool read_member(const char *path, struct member *member)
 {
 	const struct member *old;
@@ -132,7 +131,7 @@ static void second_status_done(void *arg, const struct agent_result *result)
 {
 	(void)arg;
 	monitor.agent = NULL;
-	/* If it is on now, the packet may have come from a node that has restarted. */
+	/* If the device now reports "on", the node may have been powered on meanwhile. */
 	if (result_of_status(result) == VCS_FENCE_FAILED) {
 		distrust_remove(monitor.member.cluster, monitor.member.nodeid, monitor.device);
 	} else {
@@ -148,7 +147,7 @@ static void stop_listening(void)
 	loop_close(monitor.fenced->loop, &monitor.timer);
 }
 
-/* Recorded at once: a fence may be requested before the second reply. */
+/* Record the device immediately, because a fence request may precede the second reply. */
 static void packet_received(struct watch *watch)
 {
 	(void)watch;
@@ -195,8 +194,8 @@ static void self_test_done(void *arg, const struct agent_result *result)
 }
 
 /*
- * A storage device is rightly off until its node has been unfenced. A device
- * that was off during this incarnation stays distrusted, whatever it reports.
+ * A storage device legitimately reports "off" until its node is unfenced. A device that reported
+ * "off" during this incarnation stays distrusted regardless of later replies.
  */
 static bool needs_query(const struct member *member, const struct device *device)
 {
@@ -216,7 +215,7 @@ static void first_status_done(void *arg, const struct agent_result *result)
 		query_device("monitor", self_test_done);
 		return;
 	}
-	/* Another host may have announced a record while the agent ran. */
+	/* Another node may have announced a record while the agent was running. */
 	if (status == VCS_FENCE_FAILED && needs_query(member, monitor.device) &&
 	    distrust_lookup(member->cluster, member->nodeid, monitor.device)) {
 		distrust_remove(member->cluster, member->nodeid, monitor.device);
@@ -271,13 +270,13 @@ static void on_tick(struct watch *tick)
 
 	loop_timer(monitor.fenced->loop, tick, TICK_MS, on_tick);
 	distrust_share_poll(monitor.fenced);
-	/* Some devices serve one client at a time, and a fence comes first. */
+	/* Some devices accept only one session, and fencing has priority. */
 	if (monitor.target || monitor.fenced->nr_fence_ops)
 		return;
 	generations = sum_generations();
 	if (generations != monitor.generations || interval_elapsed) {
 		read_members();
-		/* For hosts that have just joined, or have missed an announcement. */
+		/* Repeat announcements for nodes that have just joined or missed them. */
 		for (i = 0; i < monitor.nr_members; i++)
 			distrust_announce(monitor.fenced, monitor.members[i].cluster,
 					  monitor.members[i].nodeid);

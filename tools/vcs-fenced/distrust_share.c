@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * S10: makes a device that one host distrusts distrusted on all of them.
+ * S10: propagates records of distrusted fence devices to all nodes.
  *
- * A host announces a record by joining a listener group whose name is that
- * record. The kernel replicates the list of groups to every member, with any
- * provider and even while a fence is pending. The other hosts read the list each
- * second and before each fence, and store the record as their own.
+ * A node announces a record by joining a group whose name encodes the record. The kernel replicates
+ * the list of groups to every member, with any provider and even while a fence is pending. The
+ * other nodes read that list every second and before each fence, and store a copy of the record.
  *
- * A node in a group cannot leave the cluster, so an announcement lasts only for
- * a few seconds, or for as long as the device's node waits to be fenced. The
- * device monitor repeats it for hosts that have missed it. A cluster without a
- * distrusted device has no such groups.
+ * A node cannot leave the cluster while it is in a group, so an announcement lasts only a few
+ * seconds, or while the device's node is waiting to be fenced. The device monitor repeats it.
  */
 #include <glob.h>
 #include <inttypes.h>
@@ -24,10 +21,10 @@
 #include "fenced.h"
 
 struct announcement {
-	struct watch watch;		/* first: its callback casts it */
+	struct watch watch;		/* must be first: the callback casts it */
 	struct announcement *next;
 	struct loop *loop;
-	struct vcs_group *group;	/* NULL: could not be joined, or was left */
+	struct vcs_group *group;	/* NULL while not joined */
 	bool evicted;
 	bool error_logged;
 	uint64_t expires_ms;
@@ -92,7 +89,7 @@ static void join_group(struct announcement *announcement)
 		.start = on_group_start,
 		.evicted = on_group_evicted,
 	};
-	/* The group guards nothing, so it must not make any fence stricter. */
+	/* The group protects no resource, so it must not add fencing requirements. */
 	static const struct vcs_group_options options = {
 		.size = sizeof(options),
 		.level = VCS_LEVEL_USER,
@@ -173,8 +170,8 @@ void distrust_announce(struct fenced *f, const char *cluster, uint32_t nodeid)
 }
 
 /*
- * A record from an earlier incarnation of a member is ignored: this host may have
- * seen the device on since then, and would never be rid of it.
+ * Ignore records from an earlier incarnation of a member. This node may have cleared such a record
+ * already, and would otherwise keep importing it again.
  */
 static bool is_new_record(const char *cluster, uint32_t nodeid, const struct device *device,
 			  const char *incarnation)
@@ -188,7 +185,7 @@ static bool is_new_record(const char *cluster, uint32_t nodeid, const struct dev
 	return !strcmp(incarnation, current) && (!known || strcmp(known, current));
 }
 
-/* A host never queries its own devices, so it could not remove a record of them. */
+/* A node never queries its own fence devices, so it could never clear a record for them. */
 static bool is_local_node(const char *cluster, uint32_t nodeid)
 {
 	char local[16];
@@ -230,7 +227,7 @@ static void import_announcement(const struct vcs_message *member, void *arg)
 	target_free(target);
 }
 
-/* Any host may get the next turn, even one that has only just started. */
+/* Any node may become the next fence actor, including one that has just started. */
 static void announce_if_fence_pending(const struct vcs_message *fence, void *arg)
 {
 	uint32_t state = vcs_message_u32(fence, VCS_A_FENCE_STATE);
@@ -241,7 +238,7 @@ static void announce_if_fence_pending(const struct vcs_message *fence, void *arg
 				  vcs_message_u32(fence, VCS_A_NODEID));
 }
 
-/* After an error the next poll tries again. */
+/* Errors are ignored, because the next poll retries. */
 static void dump_cluster(struct exchange *exchange, enum vcs_cmd cmd, vcs_message_fn callback)
 {
 	struct vcs_client *client = exchange->fenced->client;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The daemon: what its files share. */
+/* State and internal interfaces of vcs-fenced. */
 #ifndef FENCED_H
 #define FENCED_H
 
@@ -11,10 +11,10 @@
 struct fence_op {
 	struct fenced *fenced;
 	struct fence_op *next;
-	struct job *job;	/* NULL: it has ended */
+	struct job *job;	/* NULL once the job has finished */
 	struct vcs_fence_request req;
-	bool has_result;	/* by the job, with this: */
-	bool reported;		/* the kernel has the answer, or it was given up */
+	bool has_result;	/* @result and @text are valid */
+	bool reported;		/* the result was delivered, or retries are exhausted */
 	enum vcs_fence_result result;
 	char text[AGENT_TEXT_MAX + 1];
 	struct watch resend;
@@ -23,43 +23,47 @@ struct fence_op {
 
 struct fenced {
 	struct loop *loop;
-	const char *path;	/* of the configuration */
+	const char *path;	/* absolute path of fence.conf */
 	struct config *config;
-	/* kernel.c */
-	char cluster[VCS_NAME_MAX + 1];	/* whose nodes a file without names means */
-	struct vcs_client *client;	/* NULL: there is no module */
+	/* Owned by netlink.c: */
+	char cluster[VCS_NAME_MAX + 1];	/* the cluster that unqualified sections apply to */
+	struct vcs_client *client;	/* NULL while vcs.ko is not loaded */
 	struct vcs_watch *family;
 	struct watch events_watch;
 	struct watch family_watch;
-	struct fence_op *fence_ops;	/* requests under way */
+	struct fence_op *fence_ops;	/* accepted requests */
 	int nr_fence_ops;
-	bool requests_deferred;	/* some wait until a slot is free */
+	bool requests_deferred;	/* rescan when an operation finishes */
 	struct watch rescan_watch;
-	uint64_t rescan_ms;	/* what was waited last; 0: all went well */
+	uint64_t rescan_ms;	/* current retry delay; 0 after a successful scan */
 };
 
-/* kernel.c: 0, or -1 and logged */
+/* netlink.c. netlink_start() returns 0, or logs an error and returns -1. */
 int netlink_start(struct fenced *f);
 void netlink_stop(struct fenced *f);
-/* Takes every request that waits and is ours. */
+/* Accepts all pending requests that this daemon is responsible for. */
 void netlink_scan_requests(struct fenced *f);
-/* Does what the kernel has said meanwhile. */
+/* Handles the queued netlink notifications. */
 void netlink_dispatch(struct fenced *f);
 
-/* reload.c. False, and logged: the file is refused, and @f->config must fence nobody. */
+/*
+ * config.c. If loading fails, an error is logged and the old @f->config must not be used to fence.
+ */
 bool fenced_load_config(struct fenced *f);
-/* For SIGHUP. */
+/* Handles SIGHUP. */
 void fenced_reload(struct fenced *f);
-/* Says what is wrong with its files, though it is used. */
+/* Logs the non-fatal problems of the configuration. */
 void fenced_warn_config(const struct fenced *f);
-/* From the file as it is now; to be freed. NULL: this daemon does not fence the node. */
+/*
+ * Rereads the file and returns a target to be freed, or NULL if this daemon cannot fence the node.
+ */
 struct target *fenced_load_target(const struct fenced *f, const char *cluster, uint32_t nodeid);
 
-/* distrust_share.c. Announces the distrusted devices of a node to the other hosts. */
+/* distrust_share.c. Announces the distrusted devices of a node to the cluster. */
 void distrust_announce(struct fenced *f, const char *cluster, uint32_t nodeid);
-/* Stores what the others announce, and announces the devices of nodes that await a fence. */
+/* Imports the announcements of other nodes, and announces records for pending fences. */
 void distrust_exchange(struct fenced *f, const char *cluster);
-/* The same for all clusters; also ends expired announcements. To be called each second. */
+/* Call every second. Runs distrust_exchange() for all clusters, and expires announcements. */
 void distrust_share_poll(struct fenced *f);
 void distrust_share_stop(void);
 
@@ -67,7 +71,6 @@ void distrust_share_stop(void);
 void device_monitor_start(struct fenced *f);
 void device_monitor_stop(void);
 
-/* check.c: prints what is wrong; an exit code. @path: of the configuration, absolute */
 int check_config(const char *path, const struct config *config);
 
 #endif

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * A try goes through the levels of a node until one succeeds: the agent of each of
- * its devices runs its action, and is asked for the state where that is wanted.
- * Only when all of a level have said so is the node fenced. The kernel was told
- * how long all tries may take, so nothing but its own limit ends an agent early,
- * unless the request is cancelled.
+ * Executes one fence request. Each attempt tries the node's fence levels in order. A level succeeds
+ * when all its devices have completed their action and, with verify=1, confirmed it. The kernel
+ * knows the total timeout, so an agent is killed only by its own timeout or a cancellation.
  *
- * Of two nodes that do not hear each other each has the other fenced, and the kernel says
- * who goes first. The other one asks for the state before: if the node is off, nobody has to
- * wait. The state alone proves nothing (S3): many programs end with 2 when they do not work.
+ * In a fence race the kernel gives one of the two nodes a fence delay. That node first queries the
+ * power status, and skips the delay if its peer is already off. The status alone never completes a
+ * fence (S3), because many programs exit with 2 when they fail.
  */
 #include <err.h>
 #include <stdio.h>
@@ -20,26 +18,26 @@
 #include "lib/fence_distrust.h"
 #include "job.h"
 
-/* Kept for the answer to reach the kernel in time. */
+/* Time reserved for reporting the result to the kernel. */
 #define MARGIN_MS	500
 
 struct job {
 	struct loop *loop;
 	struct vcs_fence_request req;
 	struct target *target;
-	size_t cur;		/* the device that is at it */
-	struct device verbose;	/* the same, as its agent is told */
+	size_t cur;		/* index of the current device */
+	struct device verbose;	/* that device with verbose options, for retries */
 	struct agent *agent;
 	struct watch timer;
-	uint64_t start_ms;	/* this try; as now_ms() */
-	uint64_t deadline;	/* no try begins that may end later */
+	uint64_t start_ms;	/* start of this attempt, from now_ms() */
+	uint64_t deadline;	/* no attempt may run past this time */
 	int attempts;
-	bool maybe_off;		/* a device of this try may have switched it off */
-	bool reported_off;	/* a device has said that the node seems to be off */
-	bool timed_out;		/* an agent has reached its time limit */
+	bool maybe_off;		/* this attempt may have cut a power supply */
+	bool reported_off;	/* a device reported "off" during the fence delay */
+	bool timed_out;		/* an agent timed out */
 	bool cancelled;
-	enum vcs_fence_result last_result;	/* of the tries */
-	char text[AGENT_TEXT_MAX + 1];		/* what came of the last try */
+	enum vcs_fence_result last_result;	/* result of the last attempt */
+	char text[AGENT_TEXT_MAX + 1];		/* description of the last attempt */
 	const struct job_ops *ops;
 	void *arg;
 };
@@ -98,7 +96,7 @@ static void job_finish(struct job *job, enum vcs_fence_result result)
 	job_destroy(job);
 }
 
-/* Everything that it said, where the summary has no room for it. */
+/* Logs the full output of the agent if the summary omits part of it. */
 static void job_log_output(const struct job *job, const struct agent_result *run_result)
 {
 	const char *line = run_result->output->text;
@@ -110,7 +108,7 @@ static void job_log_output(const struct job *job, const struct agent_result *run
 			 job->req.cluster, job->req.nodeid, line);
 }
 
-/* Behind what others of this try have said; each device has its share. */
+/* Appends to the description of this attempt. Each device gets an equal share of the buffer. */
 static void job_append_text(struct job *job, const char *text)
 {
 	size_t share = AGENT_TEXT_MAX / job->target->nr_devices;
@@ -129,7 +127,7 @@ static void job_append_text(struct job *job, const char *text)
 	job->text[at + len] = '\0';
 }
 
-/* @what happened: into the log, and beside what others of this try have said. */
+/* Logs the result of an agent, and adds it to the description of this attempt. */
 static void job_record_result(struct job *job, enum vcs_fence_result result,
 			      const char *what, const struct agent_result *run_result)
 {
@@ -169,9 +167,8 @@ static void job_run_agent(struct job *job, const char *action, agent_done done)
 static void attempt_begin(struct watch *timer);
 
 /*
- * Nobody waits for it any more. A device may have switched the node off. That is not undone here
- * (S3): another node may be at it, and an "on" would come between its "off" of one device and of
- * the next.
+ * S3: a cancelled job does not restore power. Another node may be fencing the same target, and an
+ * "on" from here could fall between its "off" actions on two power supplies.
  */
 static void job_finish_cancelled(struct job *job, enum vcs_fence_result result)
 {
@@ -182,7 +179,7 @@ static void job_finish_cancelled(struct job *job, enum vcs_fence_result result)
 	job_finish(job, result);
 }
 
-/* A node whose agent hangs here may be fenced sooner by another node. */
+/* There is no retry after an agent timeout, because another node may succeed sooner. */
 static void job_retry_or_finish(struct job *job, enum vcs_fence_result result)
 {
 	uint64_t delay = job->target->retry_delay * 1000ULL;
@@ -200,7 +197,7 @@ static void job_retry_or_finish(struct job *job, enum vcs_fence_result result)
 	}
 }
 
-/* Levels that leave the node running are of no use where it has to be off. */
+/* Skips storage levels if the request requires a power-off. Returns false if no level is left. */
 static bool skip_storage_levels(struct job *job, size_t *at)
 {
 	while (*at < job->target->nr_devices && job->req.need_power_off &&
@@ -209,7 +206,7 @@ static bool skip_storage_levels(struct job *job, size_t *at)
 	return *at < job->target->nr_devices;
 }
 
-/* The next device, if it is of the same level, or not. */
+/* Advances to the next device of this level, or to the next level. Returns false at the end. */
 static bool job_next_device(struct job *job, bool same_level)
 {
 	const struct target *target = job->target;
@@ -251,9 +248,8 @@ static void power_on_done(void *arg, const struct agent_result *run_result)
 }
 
 /*
- * By each device that has cut the power and shall restart the node, in the order in which they did.
- * The first failure ends it. If the node has to be fenced again, no late "on" of one device
- * may come between the "off" of both.
+ * Restores power on each device with action=reboot, in order, and stops at the first failure. If
+ * the node is fenced again, a late "on" must not fall between the "off" actions of that fence.
  */
 static void job_power_on(struct job *job)
 {
@@ -270,7 +266,7 @@ static void job_power_on(struct job *job)
 	job_destroy(job);
 }
 
-/* All devices of this level have said that the node is off, or cut off from its storage. */
+/* All devices of the current level have succeeded. */
 static void job_level_succeeded(struct job *job)
 {
 	const struct device *devices = job->target->devices;
@@ -310,7 +306,7 @@ static void job_record_distrust(struct job *job)
 static void device_done(struct job *job, enum vcs_fence_result result,
 			const struct agent_result *run_result)
 {
-	/* S10: the device may have been found out while its agent ran. */
+	/* S10: the device may have become distrusted while its agent was running. */
 	if (result == VCS_FENCE_SUCCESS && is_distrusted(job)) {
 		job_record_distrust(job);
 		result = VCS_FENCE_FAILED;
@@ -324,7 +320,7 @@ static void device_done(struct job *job, enum vcs_fence_result result,
 	} else if (!job_next_device(job, true)) {
 		job_level_succeeded(job);
 	} else if (job->cancelled) {
-		/* Off by one of its devices is not off. */
+		/* The node is not off until all devices of the level are. */
 		job_finish_cancelled(job, VCS_FENCE_UNKNOWN);
 	} else {
 		job_fence_device(job);
@@ -350,10 +346,10 @@ static void action_done(void *arg, const struct agent_result *run_result)
 	bool verify = job->target->devices[job->cur].verify;
 
 	job->agent = NULL;
-	/* One that says no has done nothing. */
+	/* An agent that reports failure is assumed to have changed nothing. */
 	job->maybe_off |= result != VCS_FENCE_FAILED;
 	if (result == VCS_FENCE_SUCCESS && verify) {
-		/* Until it is verified, nothing is known. */
+		/* The result is unknown until the status confirms it. */
 		job_record_result(job, VCS_FENCE_UNKNOWN, "not verified yet:", run_result);
 		if (job->cancelled)
 			job_finish_cancelled(job, VCS_FENCE_UNKNOWN);
@@ -365,7 +361,7 @@ static void action_done(void *arg, const struct agent_result *run_result)
 	device_done(job, result, run_result);
 }
 
-/* S10. The agent is not run: by now it might power off a healthy machine. */
+/* S10: do not run the agent, because it might power off a different, healthy machine. */
 static void skip_distrusted(struct job *job)
 {
 	const struct agent_result not_started = { .end = AGENT_NO_START };
@@ -399,7 +395,7 @@ static void attempt_run(struct watch *timer)
 	job_finish(job, VCS_FENCE_FAILED);
 }
 
-/* Not known to be off: now the other node has its head start. */
+/* The target is not known to be off, so wait for the rest of the fence delay. */
 static void fence_delay_wait(struct job *job)
 {
 	uint64_t elapsed = now_ms() - job->start_ms, delay = job->req.delay_ms;
@@ -432,7 +428,7 @@ static void fence_delay_query_done(void *arg, const struct agent_result *run_res
 	}
 }
 
-/* For no longer than it would have to wait anyway. */
+/* The status query is limited to the fence delay, so it never slows down the fence. */
 static void fence_delay_query(struct watch *timer)
 {
 	struct job *job = job_of(timer);
@@ -440,7 +436,7 @@ static void fence_delay_query(struct watch *timer)
 	job_run_agent_timeout(job, "status", job->req.delay_ms, fence_delay_query_done);
 }
 
-/* The other node may be trying again, too: it has its head start each time. */
+/* The fence delay applies to every attempt, because the peer may be retrying too. */
 static void attempt_begin(struct watch *timer)
 {
 	struct job *job = job_of(timer);

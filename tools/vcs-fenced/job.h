@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* One accepted fence request: tries until success, or no time is left. */
+/* Executes one accepted fence request, with retries until it succeeds or times out. */
 #ifndef FENCED_JOB_H
 #define FENCED_JOB_H
 
@@ -8,41 +8,35 @@
 
 struct job;
 
-/* Called from the loop. */
+/* All callbacks run from the event loop. */
 struct job_ops {
-	/* Before each further try: is the request wanted still? */
+	/* Called before each retry. Returning false ends the job. */
 	bool (*is_pending)(void *arg, const struct vcs_fence_request *req);
-	/* A try has failed, and another one follows. */
+	/* An attempt has failed and will be retried. */
 	void (*attempt_failed)(void *arg, const char *text);
-	/*
-	 * Once. Nobody has to wait until a node that is off is turned on again:
-	 * the job does that afterwards.
-	 */
+	/* Called once. For action=reboot, the job restores power after this call. */
 	void (*report)(void *arg, enum vcs_fence_result result,
 		       const char *text);
-	/* Last: the job is gone. */
+	/* Called last, after the job has been freed. */
 	void (*destroyed)(void *arg);
 };
 
-/* How long the kernel must wait for the answer. */
+/* Returns how long the kernel must wait for the result. */
 uint32_t job_timeout_ms(const struct target *target);
 
-/* Takes @target over. */
+/* Takes ownership of @target. */
 struct job *job_start(struct loop *loop, const struct vcs_fence_request *req,
 		      struct target *target, const struct job_ops *ops,
 		      void *arg);
 /*
- * Nobody wants it any more: kills the agent at once, and does not try again. The
- * answer comes when the agent has ended, for it may have acted.
+ * Kills the agent and stops retrying. The result is reported only after the agent has exited,
+ * because it may already have acted.
  */
 void job_cancel(struct job *job);
-/* Kills the agent; nothing is called. */
+/* Kills the agent and frees the job without calling any callback. */
 void job_abort(struct job *job);
 
-/*
- * What a run of the agent proves. Only an exit code of 0 says that the action
- * succeeded, and only 2 that a node is off.
- */
+/* Interpret an agent's exit code. Success is 0 for an action, and 2 ("off") for "status". */
 enum vcs_fence_result result_of_action(const struct agent_result *result);
 enum vcs_fence_result result_of_status(const struct agent_result *result);
 

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcs-fenced: fences nodes for the kernel by running agents. It must work when
- * the machine is in trouble: it runs before other programs, memory is locked, and the
- * OOM killer spares it.
+ * vcs-fenced: executes the kernel's fence requests by running fence agents. It must work on an
+ * overloaded node, so it runs at high priority with locked memory, exempt from the OOM killer.
  */
 #include <err.h>
 #include <fcntl.h>
@@ -39,8 +38,8 @@ static const char usage_text[] =
 "  -h, --help            print this\n";
 
 /*
- * vcs-fenced -t: asks each device for the state of its node, and prints what it says. Nodes
- * without a section of their own stand in the files of clusters, beside that of the daemon.
+ * vcs-fenced -t: queries each fence device and prints the result. Nodes without a section in
+ * fence.conf are taken from the cluster configuration files in the same directory.
  */
 
 static void print_device_status(void *arg, const struct device_status *status)
@@ -80,7 +79,7 @@ static void test_add_node(struct test_targets *list, const char *cluster, uint32
 	list->targets[list->nr++] = target;
 }
 
-/* vcsctl complains of what is wrong in it. */
+/* Syntax errors in a cluster's file are ignored here; vcsctl reports them. */
 static void test_add_cluster_file(struct test_targets *list, const char *path)
 {
 	const struct config *config = list->config;
@@ -116,7 +115,7 @@ static void test_add_cluster_files(struct test_targets *list, const char *path)
 	globfree(&files);
 }
 
-/* Does [default] fence nodes that nobody has named? */
+/* Warns if [default] defines a device that cannot fence nodes without a section. */
 static void warn_unlisted_nodes(const struct config *config)
 {
 	struct target *target = config_target(config, NULL, 0);
@@ -149,7 +148,7 @@ int test_devices(const char *path, const struct config *config)
 	return failed;
 }
 
-/* Agents get 0, 1 and 2 replaced, so these must not be anything else here. */
+/* Ensure that descriptors 0 to 2 are in use, because they are replaced when an agent starts. */
 static void open_standard_fds(void)
 {
 	int fd;
@@ -210,7 +209,7 @@ int main(int argc, char **argv)
 	int c;
 
 	open_standard_fds();
-	/* Whoever inherits it ignored never hears how an agent ended. */
+	/* If SIGCHLD were inherited as ignored, the exit status of agents would be lost. */
 	signal(SIGCHLD, SIG_DFL);
 	while ((c = getopt_long(argc, argv, "c:fth", options, NULL)) != -1) {
 		switch (c) {
@@ -236,7 +235,7 @@ int main(int argc, char **argv)
 			argv[optind], usage_text);
 		return EXIT_USAGE;
 	}
-	/* It is read again from the directory of a daemon. */
+	/* The path must be absolute, because the daemon rereads it after changing directory. */
 	fenced.path = config_path(path);
 	fenced.config = config_load(fenced.path, error);
 	if (!fenced.config)

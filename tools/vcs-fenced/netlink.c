@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The daemon's side of the family "vcs". Requests are learned from the group
- * "fence" and, at the start and after lost messages, from dumps; each is
- * accepted, worked on, and answered by the same client. One that is cancelled
- * is dropped at once; that it is still wanted is asked again before each
- * further try, so that a lost message does not matter. The family may come and
- * go with its module: a watch says when.
+ * Receives fence requests from the kernel and reports their results. Requests arrive on the
+ * multicast group "fence", and from a dump at startup and after an overrun. A cancellation may be
+ * lost too, so each retry first checks that the request is still pending. The daemon reconnects
+ * when vcs.ko is reloaded.
  */
 #include <errno.h>
 #include <jansson.h>
@@ -70,7 +68,7 @@ static void fence_op_free(struct fence_op *op)
 	free(op);
 }
 
-/* 0, or a negative errno, and logged. */
+/* Returns 0, or logs and returns a negative errno. */
 static int send_result(struct fenced *f, const struct vcs_fence_request *req,
 		       enum vcs_fence_result result, const char *text)
 {
@@ -86,7 +84,7 @@ static int send_result(struct fenced *f, const struct vcs_fence_request *req,
 	return ret;
 }
 
-/* Try again? If the kernel has taken the answer already, it says so then. */
+/* Resending a result is safe: the kernel rejects a duplicate. */
 static bool is_transient_error(int err)
 {
 	return err == -ENOBUFS || err == -EAGAIN || err == -ENOMEM;
@@ -105,7 +103,7 @@ static void fence_op_report(struct fence_op *op)
 		op->reported = true;
 }
 
-/* True when nothing is left to do for it: the slot is free again. */
+/* Frees @op if its job has finished and its result is reported. Returns true if so. */
 static bool fence_op_free_if_done(struct fence_op *op)
 {
 	if (op->job || !op->reported)
@@ -114,7 +112,6 @@ static bool fence_op_free_if_done(struct fence_op *op)
 	return true;
 }
 
-/* A slot is free: for those that wait for one. */
 static void resume_deferred_requests(struct fenced *f)
 {
 	if (!f->requests_deferred)
@@ -148,7 +145,7 @@ static void on_attempt_failed(void *arg, const char *text)
 {
 	struct fence_op *op = arg;
 
-	/* A kernel that does not know this hears only of the last one. */
+	/* Errors are ignored: the final result is reported in any case. */
 	if (op->fenced->client)
 		vcs_client_fence_attempt_failed(op->fenced->client, &op->req, text);
 }
@@ -181,7 +178,7 @@ static void on_job_destroyed(void *arg)
 		resume_deferred_requests(f);
 }
 
-/* 0, or a negative errno: somebody else has it, or it is over. */
+/* Returns 0, -EBUSY if another client has the request, -ENOENT if it is gone, or another error. */
 static int accept_request(struct fenced *f, const char *cluster,
 			  uint64_t request, const struct target *target,
 			  struct vcs_fence_request *req)
@@ -203,7 +200,7 @@ static void count_joined(const struct vcs_message *message, void *arg)
 	++*(unsigned int *)arg;
 }
 
-/* No other cluster is joined here, as far as the kernel says. */
+/* Returns true if this node has joined exactly one cluster. */
 static bool has_single_cluster(struct fenced *f)
 {
 	unsigned int joined = 0;
@@ -225,7 +222,7 @@ static void match_request(const struct vcs_message *message, void *arg)
 		search->found = true;
 }
 
-/* The kernel no longer lists it; false also where it could not be asked. */
+/* Returns true if the kernel no longer lists the request, and false if the query fails. */
 static bool request_is_gone(struct fenced *f, const char *cluster, uint64_t request)
 {
 	struct search search = { .request = request };
@@ -250,7 +247,7 @@ static bool request_is_pending(void *arg, const struct vcs_fence_request *req)
 
 static void fence_op_cancel(struct fence_op *op)
 {
-	/* The request is over then, but the job may still turn the node on. */
+	/* The result has been reported, but the job may still be restoring power. */
 	if (op->has_result)
 		return;
 	log_text(LOG_NOTICE, "%s: node %u: no longer needs to be fenced; its agent is killed",
@@ -267,7 +264,7 @@ static void on_cancelled(struct fenced *f, const char *cluster,
 		fence_op_cancel(op);
 }
 
-/* Messages that cancel requests may have been lost. */
+/* Called after an overrun, which may have dropped cancellations. */
 static void cancel_stale_ops(struct fenced *f)
 {
 	struct fence_op *op;
@@ -278,9 +275,9 @@ static void cancel_stale_ops(struct fenced *f)
 }
 
 /*
- * Node 2 of one cluster may be another machine than node 2 of the next, and the
- * wrong one would be switched off, with success. So what names no cluster is
- * for the only one, unless the file lists those it is for.
+ * The same node ID may be a different machine in each cluster, and fencing the wrong one would
+ * appear to succeed. So unless clusters= is set, sections without a cluster name apply only to the
+ * first cluster that requests a fence while it is the only one.
  */
 static bool target_applies_to(struct fenced *f, const struct target *target,
 			      const char *cluster)
@@ -292,7 +289,7 @@ static bool target_applies_to(struct fenced *f, const struct target *target,
 	return !strcmp(f->cluster, cluster);
 }
 
-/* vcsctl/agreed.h has the form of the notes. Notes that cannot be read may bring anything. */
+/* vcsctl defines the format of the user data. Data that cannot be parsed counts as new. */
 static void check_user_data(const struct vcs_message *message, void *arg)
 {
 	json_int_t stored = vcs_message_u64(message, VCS_A_STORED_VERSION);
@@ -311,7 +308,10 @@ static void check_user_data(const struct vcs_message *message, void *arg)
 	json_decref(user_data);
 }
 
-/* The notes of a table bring sections of fence.conf. An old plug may feed another host by now. */
+/*
+ * The user data of the nodelist carries sections of fence.conf. Until they are stored, a plug in
+ * the local file may belong to another machine.
+ */
 static bool config_is_outdated(struct fenced *f, const char *cluster)
 {
 	bool outdated = false;
@@ -322,16 +322,16 @@ static bool config_is_outdated(struct fenced *f, const char *cluster)
 	       outdated;
 }
 
-/* Reads the file. Returns why it fences no node of @cluster, or NULL. */
+/* Reloads fence.conf. Returns NULL, or the reason why it cannot be used for @cluster. */
 static const char *load_config_for(struct fenced *f, const char *cluster)
 {
-	/* In this order: vcsctl writes the file before it tells the kernel that it has stored. */
+	/* The order matters: vcsctl writes the file before it reports the nodelist as stored. */
 	if (config_is_outdated(f, cluster))
 		return "fence.conf may be old, for the table is not stored here: see vcsctl check";
 	return fenced_load_config(f) ? NULL : "fence.conf is refused: see vcs-fenced -t";
 }
 
-/* Why this daemon does not fence the node; NULL: it does. */
+/* Returns NULL, or the reason why this daemon cannot fence the node. */
 static const char *check_target(struct fenced *f, const char *cluster, const struct target *target)
 {
 	if (!target)
@@ -350,7 +350,7 @@ static const struct job_ops job_ops = {
 	.destroyed = on_job_destroyed,
 };
 
-/* Takes @target over; NULL: nothing fences this node. @config_error: from load_config_for() */
+/* Takes ownership of @target, which may be NULL. @config_error is from load_config_for(). */
 static void fence_op_start(struct fenced *f, const struct vcs_fence_request *req,
 			   struct target *target, const char *config_error)
 {
@@ -386,7 +386,7 @@ static void rescan_timer_expired(struct watch *watch)
 	netlink_scan_requests(f);
 }
 
-/* What failed for a reason that may pass is asked for again. */
+/* Schedules a rescan after a transient error, with exponential backoff. */
 static void rescan_later(struct fenced *f)
 {
 	if (f->rescan_watch.fd >= 0)
@@ -398,8 +398,8 @@ static void rescan_later(struct fenced *f)
 }
 
 /*
- * The kernel may have given up an attempt whose agent has not ended yet: the next one for
- * that node waits.
+ * Only one operation runs per target. The kernel may have timed out an attempt whose agent is still
+ * running, and the next request then has to wait.
  */
 static void handle_request(struct fenced *f, const char *cluster, uint64_t request,
 			   uint32_t nodeid)
@@ -445,7 +445,7 @@ static void on_message(const struct vcs_message *message, void *arg)
 			     vcs_message_u64(message, VCS_A_REQUEST));
 }
 
-/* What a dump found; requests are accepted when it is over. */
+/* Requests are collected first, and accepted after the dump has finished. */
 struct request {
 	uint64_t id;
 	uint32_t nodeid;
@@ -456,10 +456,10 @@ struct scan {
 	size_t nr_clusters;
 	struct request *requests;
 	size_t nr_requests;
-	bool no_memory;		/* there are more */
+	bool no_memory;		/* the lists are incomplete */
 };
 
-/* Room for one more in an array of @nr; NULL, and noted, without memory. */
+/* Grows @array to @nr + 1 elements. On failure, sets @scan->no_memory and returns NULL. */
 static void *scan_grow_array(struct scan *scan, void *array, size_t nr, size_t size)
 {
 	void *larger = reallocarray(array, nr + 1, size);
@@ -607,13 +607,13 @@ static int connect_family(struct fenced *f)
 	struct vcs_error e;
 	int ret;
 
-	/* That may load the module, and something may go in between. */
+	/* Opening the client may load the module. Repeat until the family stops changing. */
 	do {
 		vcs_client_close(f->client);
 		ret = open_client(f, &e);
 	} while (vcs_watch_dispatch(f->family) > 0);
 	if (ret) {
-		/* No module yet is no mistake: the watch will say when. */
+		/* A missing module is not an error: the watch reports when it is loaded. */
 		log_text(ret == -ENOPROTOOPT ? LOG_INFO : LOG_ERR, "%s", e.text);
 		return ret == -ENOPROTOOPT ? 0 : -1;
 	}
@@ -638,7 +638,7 @@ static void family_ready(struct watch *watch)
 	if (f->client)
 		log_text(LOG_INFO, "the module vcs has gone");
 	disconnect_family(f);
-	/* As at the start: without descriptors or memory the next one may do better. */
+	/* Exit as at startup, so that systemd restarts the daemon. */
 	if (vcs_watch_present(f->family) && connect_family(f))
 		exit(1);
 }
@@ -673,6 +673,6 @@ void fenced_reload(struct fenced *f)
 		log_text(LOG_INFO, "%s: read again", f->path);
 		fenced_warn_config(f);
 	}
-	/* A cluster may be ours now that was not before. */
+	/* The new file may list additional clusters. */
 	netlink_scan_requests(f);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* XPath queries on a libvirt domain definition, with libxml2. */
+/* XPath queries on libvirt domain XML, and the validation, comparison and merging of its disks. */
 #include <libxml/parser.h>
 #include <string.h>
 #include "../../include/vcs_fnv.h"
@@ -62,7 +62,7 @@ char *xml_query(const char *text, const char *xpath)
 	return value;
 }
 
-/* Checks, compares and merges the disks of domain definitions. */
+/* Disks */
 
 /* Includes backing files and the targets of block jobs. An empty drive has no such attribute. */
 #define SOURCES		"/domain/devices/disk//source" \
@@ -193,8 +193,8 @@ static xmlNode *find_disk_with_target(xmlDoc *doc, xmlNode *live_disk)
 }
 
 /*
- * An edit for the next boot may have changed the target of a disk, and a
- * snapshot its image. After both, the definition names a backing file.
+ * An edit for the next boot may have changed a disk's target, and a snapshot may have changed its
+ * image. If both happened, the persistent definition names a backing file of the live disk.
  */
 static xmlNode *find_disk(xmlDoc *doc, xmlNode *live_disk)
 {

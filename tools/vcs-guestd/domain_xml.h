@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* XPath queries on a libvirt domain definition. A NULL document matches nothing. */
+/* Queries on libvirt domain XML. A NULL document matches nothing. */
 #ifndef GUESTD_DOMAIN_XML_H
 #define GUESTD_DOMAIN_XML_H
 
@@ -17,30 +17,30 @@ char *xml_format(xmlDoc *doc);
 xmlNode *xml_node(void *node, const char *xpath, int index);
 /* Returns the string value of @xpath, which the caller frees, or NULL if it is empty. */
 char *xml_string(void *node, const char *xpath);
-/* The same for a definition that has not been parsed. */
+/* Like xml_string(), for XML that has not been parsed yet. */
 char *xml_query(const char *text, const char *xpath);
 
 /*
- * The disks in a domain definition. @live is the XML of the running domain, which describes what
- * QEMU has open; the persistent definition may differ from it.
+ * Below, @live is the XML of the running domain, which describes the images that QEMU has open. The
+ * persistent definition may differ from it.
  */
 
 /* The disks that a guest writes to. libvirt discards the overlay of a transient one. */
 #define WRITABLE_DISKS	"/domain/devices/disk[not(readonly | transient)][source]"
 
 /*
- * Can another host run this definition safely? Whatever the result, @root is set to the
+ * Checks that another host can run this definition safely. Even on failure, @root is set to the
  * filesystem of the first shared disk, or to NULL.
  */
 bool disks_check(const struct shared_mounts *shared, const char *xml, const char **root,
 		 char *error);
-/* Is one of the disks on a filesystem that has failed on this host? */
+/* Returns true if a writable disk is on a filesystem that has failed on this host. */
 bool disks_are_lost(const struct shared_mounts *shared, const char *xml);
 
-/* Does a disk of @xml have another image or backing chain than the same disk of @live? */
+/* Returns true if a disk has a different image or backing chain in @xml than in @live. */
 bool disks_differ(const char *xml, const char *live);
 /*
- * Returns @xml with the images of @live, or NULL without memory. @for_failover also adds
+ * Returns @xml with the images of @live, or NULL if out of memory. @for_failover also adds
  * hot-plugged disks, and records the targets of block jobs.
  */
 char *disks_merge(const char *xml, const char *live, bool for_failover);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* What went wrong goes into the table, in TEXT_SIZE bytes. */
+/* Error messages are stored in buffers of TEXT_SIZE bytes, so that they fit into the guest list. */
 #ifndef GUESTD_ERROR_H
 #define GUESTD_ERROR_H
 
@@ -8,7 +8,7 @@
 #include "lib/text.h"
 #include "guest_list.h"
 
-/* Returns false, for "return fail(...)". */
+/* Always returns false, for use in "return set_error(...)". */
 __attribute__((format(printf, 2, 3)))
 static inline bool set_error(char *error, const char *fmt, ...)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See watch.h. */
+/* A thread that monitors libvirt, its definition files and the firmware state of the guests. */
 #include <libxml/parser.h>
 #include <limits.h>
 #include <pthread.h>
@@ -25,16 +25,16 @@
 #define FIRMWARE_REPORT_MS	1000	/* the sustained rate of reports for one file */
 #define FIRMWARE_BURST		10
 
-static int inotify_fd;		/* inotify */
-static int state_watch;		/* its watch on VIRT_STATE_DIR */
+static int inotify_fd;
+static int state_watch;		/* inotify watch on VIRT_STATE_DIR */
 
 static pthread_mutex_t firmware_lock = PTHREAD_MUTEX_INITIALIZER;
-/* By place in the table. */
+/* Indexed by the slot in the guest list. */
 static struct firmware_file {
 	char guest[NAME_SIZE];	/* protected by firmware_lock */
-	char *path;		/* the same; NULL if unused */
-	struct timespec mtime;	/* only the watch thread uses it */
-	uint64_t refilled_ms;	/* the same; when a full burst is allowed again */
+	char *path;		/* protected by firmware_lock; NULL if unused */
+	struct timespec mtime;	/* event thread only */
+	uint64_t refilled_ms;	/* event thread only; when a full burst is allowed again */
 } firmware_files[GUESTS_MAX][FIRMWARE_KINDS];
 
 static void post_event(int kind, const char *text)
@@ -57,8 +57,8 @@ static int on_lifecycle(virConnectPtr libvirt, virDomainPtr domain, int event, i
 }
 
 /*
- * libvirt has no event for a snapshot or the start of a block job. But it rewrites its file with
- * the live definition after these and all other changes.
+ * libvirt sends no event for a snapshot or the start of a block job, but it rewrites the file with
+ * the live definition after every change.
  */
 static void on_definition(int watch_id, int fd, int events, void *arg)
 {
@@ -117,7 +117,7 @@ static void poll_firmware(struct firmware_file *file, uint64_t now)
 	post_event(EVENT_LIVE_CHANGE, guest);
 }
 
-/* Not inotify: UEFI writes its variables byte by byte, and swtpm may write through a mapping. */
+/* Poll, because UEFI writes its variables byte by byte, and inotify misses swtpm's mmap writes. */
 static void on_tick(int timer, void *arg)
 {
 	uint64_t now = now_ms();
@@ -135,7 +135,7 @@ static void on_error(void *arg, virErrorPtr error)
 	(void)error;
 }
 
-/* libvirtd looks for hooks only when it starts. Without ours any "virsh start" would go through. */
+/* libvirtd loads hooks only at startup. Without the hook, any "virsh start" would succeed. */
 static bool verify_hook(virConnectPtr libvirt, char *error)
 {
 	const unsigned int flags = VIR_DOMAIN_START_PAUSED | VIR_DOMAIN_START_AUTODESTROY;
@@ -150,7 +150,7 @@ static bool verify_hook(virConnectPtr libvirt, char *error)
 			 "libvirt does not call /etc/libvirt/hooks/qemu.d/vcs: systemctl restart libvirtd");
 }
 
-/* Until the connection is lost. */
+/* Returns when the connection is lost. */
 static void monitor_connection(virConnectPtr libvirt, char *error)
 {
 	int id = virConnectDomainEventRegisterAny(libvirt, NULL, VIR_DOMAIN_EVENT_ID_LIFECYCLE,
@@ -196,7 +196,7 @@ static void *event_thread_main(void *arg)
 			set_virt_error(error);
 		}
 		post_event(EVENT_LIBVIRT_STATUS, error);
-		/* It frees the connections that are closed. */
+		/* Run the event loop once so that it frees closed connections. */
 		virEventRunDefaultImpl();
 	}
 	return arg;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* A thread that tells what happens in libvirt, as news of threads.h. */
+/* Monitors libvirt in a thread, and posts the events that threads.h defines. */
 #ifndef GUESTD_EVENTS_H
 #define GUESTD_EVENTS_H
 
@@ -7,9 +7,9 @@
 #include <stdint.h>
 #include "filesystems.h"
 
-/* Before any other use of libvirt. */
+/* Must be called before any other use of libvirt. */
 bool events_start(void);
-/* Reports changes to the firmware state of the guest in this @slot of the table. Any thread. */
+/* Starts monitoring the firmware files of the guest in @slot. May be called from any thread. */
 void events_watch_firmware(const struct shared_mounts *shared, uint32_t slot, const char *name,
 			   const char *xml);
 

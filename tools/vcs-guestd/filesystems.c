@@ -19,7 +19,7 @@
 
 struct mount_scan {
 	struct shared_mounts *shared;
-	glob_t dirs;		/* of the cluster's filesystems in sysfs */
+	glob_t dirs;		/* the cluster's filesystems in sysfs */
 };
 
 static bool attribute_equals(const char *dir, const char *name, const char *value)
@@ -61,7 +61,7 @@ static bool add_mount(const struct gfs2_mount *mount, void *arg)
 	if (mount->subtree || root_of_device(shared, mount->dev))
 		return false;
 	sysfs = sysfs_directory(&scan->dirs, mount->dev);
-	/* A GFS2 that is mounted with lock_nolock belongs to one machine. */
+	/* A filesystem that is mounted with lock_nolock is not shared. */
 	if (!sysfs || !attribute_equals(sysfs, "lock_module/proto_name", "lock_dlm"))
 		return false;
 	all = reallocarray(shared->all, shared->nr + 1, sizeof(*all));
@@ -105,7 +105,9 @@ const char *shared_root_of(const struct shared_mounts *shared, const char *path)
 
 	if (!stat(path, &status))
 		return root_of_device(shared, status.st_dev);
-	/* libvirt makes the variables of UEFI at the first start. */
+	/*
+	 * The file may not exist yet: libvirt creates the UEFI variable store at the first start.
+	 */
 	snprintf(dir, sizeof(dir), "%s", path);
 	slash = strrchr(dir, '/');
 	if (!slash)

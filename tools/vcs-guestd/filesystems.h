@@ -12,21 +12,21 @@ struct shared_mounts {
 	struct filesystem {
 		dev_t dev;
 		char *root;
-		char *device;		/* its path; NULL if unknown */
+		char *device;		/* path, or NULL if unknown */
 		bool withdrawn;
 		bool unreadable;	/* set by shared_probe() */
 	} *all;
 };
 
-/* It does not touch them, so it does not wait for one. @cluster may be "*". */
+/* Does not access the filesystems, so it never blocks. @cluster may be "*". */
 void shared_list(struct shared_mounts *shared, const char *cluster);
 void shared_free(struct shared_mounts *shared);
-/* The root of the one that has this file; NULL: none has. */
+/* Returns the mount point of the shared filesystem that contains @path, or NULL. */
 const char *shared_root_of(const struct shared_mounts *shared, const char *path);
 
 /* Reads from each device, and may block. Returns false if a filesystem has failed. */
 bool shared_probe(struct shared_mounts *shared, char *error);
-/* Is @path on a filesystem that has failed? Call shared_probe() first. */
+/* Returns true if @path is on a failed filesystem. Call shared_probe() first. */
 bool shared_path_is_lost(const struct shared_mounts *shared, const char *path);
 
 #endif

@@ -69,7 +69,7 @@ bool firmware_check(const struct shared_mounts *shared, const char *xml, char *e
 	return true;
 }
 
-/* After a power failure this host trusts its local file, which QEMU and swtpm do not sync. */
+/* After a power failure this host relies on its local file, which QEMU and swtpm do not sync. */
 static void sync_local(const char *local)
 {
 	char directory[PATH_MAX];
@@ -84,7 +84,7 @@ static bool save_file(const char *local, const char *copy, const struct guest *g
 	char *data = store_load(local, &status);
 	bool saved = true;
 
-	/* It does not exist before the first start. */
+	/* The file does not exist before the first start. */
 	if (!data)
 		return errno == ENOENT || set_error(error, "%s: %m", local);
 	if (status.st_size && !store_file_equals(copy, data, status.st_size)) {
@@ -109,7 +109,7 @@ bool firmware_save(const struct shared_mounts *shared, const char *directory,
 	return true;
 }
 
-/* With the mode that libvirt uses: QEMU and swtpm do not run as root. */
+/* Uses the same mode as libvirt, because QEMU and swtpm do not run as root. */
 static void make_parents(const char *path)
 {
 	char parent[PATH_MAX], *slash = strcpy(parent, path);
@@ -122,7 +122,7 @@ static void make_parents(const char *path)
 	}
 }
 
-/* In place, because a paused QEMU may have it open. It gets the owner of its directory. */
+/* Writes in place, because a paused QEMU may have the file open. The owner is the directory's. */
 static bool write_local(const char *local, const char *data, size_t len)
 {
 	char copy[PATH_MAX];

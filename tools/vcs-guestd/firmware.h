@@ -16,7 +16,7 @@
 
 enum firmware_kind { FIRMWARE_NVRAM, FIRMWARE_TPM, FIRMWARE_KINDS };
 
-/* Sets @path to the local file. Returns false if there is no such state, or it is on GFS2. */
+/* Sets @path to the local file. Returns false if the guest has no such file, or it is on GFS2. */
 bool firmware_path(const struct shared_mounts *shared, const char *xml, enum firmware_kind kind,
 		   char *path);
 /* Fails if one of the files is on GFS2. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See table.h. */
+/* The replicated guest list: applying messages, scheduling guests, and group recovery. */
 #include <string.h>
 #include "guest_list.h"
 
@@ -76,14 +76,14 @@ bool guest_may_claim(const struct guest *guest, uint32_t nodeid)
 {
 	if (guest->peer == nodeid || guest->host == nodeid)
 		return true;
-	/* A migration would end GUEST_STOPPING, and the shutdown would then look deliberate. */
+	/* A migration would leave GUEST_STOPPING, and the shutdown would then look deliberate. */
 	return !guest->peer && guest->state != GUEST_STOPPING;
 }
 
 static void guest_set_state(struct guest *guest, uint32_t host, enum guest_state state,
 			    uint64_t time)
 {
-	/* It runs on through these. */
+	/* Keep the start time across transitions in which the guest keeps running. */
 	if (host != guest->host || state < GUEST_RUNNING || guest->state < GUEST_RUNNING)
 		guest->since = time;
 	if (state >= GUEST_STOPPED)
@@ -93,7 +93,7 @@ static void guest_set_state(struct guest *guest, uint32_t host, enum guest_state
 	guest->seq++;
 }
 
-/* Its host has no QEMU any longer. The other host may have one. */
+/* The host's QEMU is gone. The migration peer, if any, becomes the host. */
 static void guest_hand_over(struct guest *guest, enum move_reason reason, uint64_t time)
 {
 	guest->reason = reason;
@@ -117,7 +117,7 @@ static bool apply_discovered(struct guest_list *list, const struct guest_msg *ms
 	struct guest *guest = list->guests;
 	const struct host *host;
 
-	/* The file may be that of a guest that has been removed since. */
+	/* The file may belong to a guest that was removed after the scan. */
 	if (msg->number != list->removals || guest_lookup(list, msg->guest.name))
 		return false;
 	while (guest < list->guests + list->nr_guests && *guest->name)
@@ -135,13 +135,13 @@ static bool apply_discovered(struct guest_list *list, const struct guest_msg *ms
 	};
 	strcpy(guest->name, msg->guest.name);
 	strcpy(guest->uuid, msg->guest.uuid);
-	/* It may run anywhere: all daemons may have restarted at once. */
+	/* If all daemons restarted together, the guest may be running on any host. */
 	for_each_host(host, list)
 		guest->unchecked |= 1ULL << (host - list->hosts);
 	return true;
 }
 
-/* Its memory may have changed, and it tries again what it has refused. */
+/* A status update also lets the host retry the guests that failed to start there. */
 static void apply_host_status(struct guest_list *list, struct host *host,
 			      const struct guest_msg *msg)
 {
@@ -160,7 +160,7 @@ static bool apply_start(struct guest *guest, uint32_t nodeid, uint64_t time)
 {
 	if (!guest_may_start(guest, nodeid))
 		return false;
-	/* The daemon has given it up, so a person starts it. */
+	/* Automatic restarts have stopped, so this is a manual start. */
 	if (guest->crashes > RESTARTS_MAX)
 		guest->crashes = 0;
 	guest->reserved = true;
@@ -202,10 +202,10 @@ static void apply_exited(struct guest *guest, enum domain_state exit_state, uint
 	}
 	if (exit_state == DOMAIN_CRASHED && old_state != GUEST_STOPPING)
 		guest->crashes = time - guest->since < HEALTHY_S ? guest->crashes + 1 : 1;
-	/* No member has asked for it, so it runs outside the cluster. */
+	/* No member claimed the guest, so it has migrated out of the cluster. */
 	if (exit_state == DOMAIN_MIGRATED && old_state != GUEST_MIGRATING)
 		guest->want_running = false;
-	/* Somebody has undefined it. A migration may do that, too. */
+	/* The administrator has undefined it. In other states, a migration may be the cause. */
 	if (exit_state == DOMAIN_ABSENT &&
 	    (old_state == GUEST_STOPPED || old_state == GUEST_RUNNING))
 		guest->removed = true;
@@ -234,7 +234,7 @@ static void apply_host_report(struct guest_list *list, struct guest *guest,
 		break;
 	case GMSG_UPDATE:
 		guest->memory_mib = msg->guest.memory_mib;
-		/* The others may have refused its old file. */
+		/* Other hosts may have failed because the file was stale. */
 		if (guest->unsaved && !msg->guest.unsaved)
 			guest->failed_on = 0;
 		guest->unsaved = msg->guest.unsaved;
@@ -307,7 +307,7 @@ void guest_list_remove_host(struct guest_list *list, uint32_t nodeid, enum move_
 		return;
 	for_each_guest(guest, list) {
 		guest_release(guest, nodeid, host_bit(list, nodeid));
-		/* The cause of a refusal may have gone with that host. */
+		/* The cause of earlier start failures may have left with that host. */
 		guest->failed_on = 0;
 		if (guest->host == nodeid)
 			guest_hand_over(guest, reason, time);
@@ -327,8 +327,8 @@ void guest_list_add_host(struct guest_list *list, uint32_t nodeid)
 }
 
 /*
- * See place.h. A guest that is not to run, or fits nowhere, gets a host all the same: people can
- * edit it there, and start it.
+ * Scheduling. A guest that is stopped, or fits nowhere, still gets a host, so that the
+ * administrator can edit and start it there.
  */
 
 static void reserve_memory(const struct guest_list *list, int64_t *free_mib, uint32_t nodeid,
@@ -355,7 +355,7 @@ void hosts_free_memory(const struct guest_list *list, int64_t *free_mib)
 	}
 }
 
-/* The preferred host; else the one that has it, or had it; else the one with most free memory. */
+/* Picks the preferred host, else the current or last host, else the one with most free memory. */
 static uint32_t pick_best_host(const struct guest_list *list, const int64_t *free_mib,
 			       const struct guest *guest, uint64_t excluded, int64_t need_mib)
 {
@@ -392,7 +392,7 @@ static bool has_no_qemu(const struct guest *guest)
 	       guest->state <= GUEST_STOPPED && guest->state != GUEST_INCOMING;
 }
 
-/* Why it would leave its host. */
+/* Returns the reason to record if the guest leaves its current host. */
 static enum move_reason reason_to_move(const struct guest_list *list, const struct guest *guest)
 {
 	const struct host *host = host_lookup(list, guest->host);
@@ -437,7 +437,7 @@ static void schedule_idle(struct guest_list *list, int64_t *free_mib, struct gue
 	if (guest->host && reason == MOVE_NO_MEMORY)
 		return;
 	host = pick_best_host(list, free_mib, guest, guest->failed_on, INT64_MIN);
-	/* A defined guest that is not to start moves only for a drain. */
+	/* A defined guest that is not about to start moves only during a drain. */
 	if (guest->state != GUEST_STOPPED || (host && reason == MOVE_DRAINED))
 		guest_assign(list, guest, host, time);
 }
@@ -452,7 +452,7 @@ void schedule_guests(struct guest_list *list, uint64_t time)
 		    (!guest_should_run(guest) || reason_to_move(list, guest) != MOVE_NO_MEMORY))
 			guest->reserved = false;
 	hosts_free_memory(list, free_mib);
-	/* These go first, or others would take the room on the hosts that they prefer. */
+	/* Guests with a preferred host go first, before other guests use up its memory. */
 	for_each_guest(guest, list)
 		if (guest->prefer)
 			schedule_runnable(list, free_mib, guest, time);
@@ -463,7 +463,7 @@ void schedule_guests(struct guest_list *list, uint64_t time)
 			schedule_idle(list, free_mib, guest, time);
 }
 
-/* See round.h. Pure. */
+/* Group recovery */
 
 #define SLOTS	(HOSTS_MAX + GUESTS_MAX)
 
@@ -542,7 +542,7 @@ void recovery_finish(struct recovery *rec, struct guest_list *list)
 {
 	size_t i;
 
-	/* These come first: a node may be back within the same round. */
+	/* Process departures first, because a node may rejoin within the same recovery. */
 	for (i = 0; i < rec->failed.nr; i++)
 		guest_list_remove_host(list, rec->failed.ids[i], MOVE_HOST_FAILED, rec->time);
 	for (i = 0; i < rec->left.nr; i++)

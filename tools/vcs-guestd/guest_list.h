@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The table of who runs what. Each daemon applies the same words and rounds in the same order, so
- * all have the same table. Pure.
+ * The guest list records which host runs each guest. It is a replicated state machine: every daemon
+ * applies the same messages and recoveries in the same order. It performs no I/O.
  *
- *                place          TAKEN            STARTS          HAS, of another host
- *        WAITS --------> GIVEN -------> STOPPED <------> RUNS <------------------> MOVES
- *          |               ^                     ENDED   ^  |          RUNS          |
- *          | HAS           | ENDED                  RUNS |  '--> STOPS               | ENDED
- *          '----------> ARRIVES -------------------------'                           |
- *                          ^---------- the other host becomes the host --------------'
+ *              schedule          DEFINED         START             CLAIM by another host
+ *   UNASSIGNED -------> ASSIGNED ------> STOPPED <-----> RUNNING <--------------> MIGRATING
+ *       |                  ^                     EXITED   ^  |         RUNNING        |
+ *       | CLAIM            | EXITED               RUNNING |  '--> STOPPING            | EXITED
+ *       '-------------> INCOMING -------------------------'                           |
+ *                          ^------------- the peer becomes the host ------------------'
  *
- * Only "host" and "other" may have a QEMU of a guest. Each of them keeps that right until it says
- * that its QEMU has ended, or until a round says that it is off.
+ * Only a guest's @host and @peer may run a QEMU for it. Each keeps that right until it reports that
+ * its QEMU has exited, or until a recovery shows that the node has left or is powered off.
  */
 #ifndef GUESTD_GUEST_LIST_H
 #define GUESTD_GUEST_LIST_H
@@ -26,22 +26,22 @@
 #define UUID_SIZE	40
 #define TEXT_SIZE	320
 #define RESTARTS_MAX	3
-#define HEALTHY_S	600	/* a guest that has run so long has its crashes forgiven */
+#define HEALTHY_S	600	/* uptime after which the crash count is reset */
 
 enum guest_state {
-	GUEST_UNASSIGNED,	/* it has no host */
-	GUEST_ASSIGNED,		/* its host has to define it from the file */
-	GUEST_INCOMING,		/* the same, and a QEMU may be there already */
-	GUEST_STOPPED,		/* from here on the definition in the libvirt of its host counts */
+	GUEST_UNASSIGNED,
+	GUEST_ASSIGNED,		/* its host must define it from the file */
+	GUEST_INCOMING,		/* like ASSIGNED, but a QEMU may already exist */
+	GUEST_STOPPED,		/* from here on, the host's libvirt definition is authoritative */
 	GUEST_RUNNING,
-	GUEST_MIGRATING,	/* a migration has begun; without "other" it has broken */
-	GUEST_STOPPING,		/* its daemon ends it, and it stays wanted */
+	GUEST_MIGRATING,	/* the migration has failed if there is no @peer */
+	GUEST_STOPPING,		/* vcs-guestd is stopping it, to restart it elsewhere */
 	GUEST_STATES
 };
 
-/* Why it is no longer on the node "from". */
+/* Why a guest left the node guest.from. */
 enum move_reason {
-	MOVE_DISCOVERED,	/* its file names that node */
+	MOVE_DISCOVERED,	/* its file names that node as the last host */
 	MOVE_HOST_FAILED,
 	MOVE_HOST_LEFT,
 	MOVE_MIGRATED,
@@ -52,34 +52,35 @@ enum move_reason {
 	MOVE_REASONS
 };
 
-/* Sets of hosts have a bit for each place in table.hosts. */
+/* Host sets are bitmaps, indexed by the slot in guest_list.hosts. */
 struct guest {
-	char name[NAME_SIZE];		/* "": the place is free */
+	char name[NAME_SIZE];		/* empty if the slot is free */
 	char uuid[UUID_SIZE];
-	char error[TEXT_SIZE];		/* what went wrong last */
-	uint64_t since;			/* seconds since 1970 */
-	uint64_t unchecked;		/* hosts that have not yet said whether they run it */
-	uint64_t failed_on;		/* hosts that could not define or start it */
-	uint32_t seq;			/* counts the changes of the next three */
-	uint32_t host, peer;		/* nodeids, or 0 */
+	char error[TEXT_SIZE];		/* the last error */
+	/* time of the last state change, in seconds since the epoch */
+	uint64_t since;
+	uint64_t unchecked;		/* hosts that have yet to report whether they run it */
+	uint64_t failed_on;		/* hosts that failed to define or start it */
+	uint32_t seq;			/* incremented when @host, @peer or @state changes */
+	uint32_t host, peer;		/* node IDs, or 0; @peer is the migration target */
 	uint32_t state;
-	uint32_t last_host;		/* the last host that had it defined; 0: not known */
-	uint32_t unsaved;		/* the fingerprint of its disks while its file is behind */
+	uint32_t last_host;		/* the last host that defined it, or 0 */
+	uint32_t unsaved;		/* disk fingerprint while its file is stale, else 0 */
 	uint32_t reason, from;
 	uint32_t prefer;
 	uint32_t memory_mib;
 	uint32_t crashes;
-	uint8_t want_running;		/* it is to run */
-	uint8_t reserved;		/* memory of its host is set aside for it */
-	uint16_t removed;		/* its host has to put the file away */
+	uint8_t want_running;
+	uint8_t reserved;		/* memory is reserved for it on its host */
+	uint16_t removed;		/* its host must erase the file */
 };
 
 struct host {
-	uint32_t nodeid;		/* 0: the place is free */
-	uint32_t capacity_mib;		/* for all listed guests together */
+	uint32_t nodeid;		/* 0 if the slot is free */
+	uint32_t capacity_mib;		/* memory available to listed guests */
 	uint16_t draining;
-	uint16_t storage_failed;	/* a GFS2 has withdrawn there, or lost its device */
-	char unavailable[TEXT_SIZE];	/* why it takes no guests; "": it does */
+	uint16_t storage_failed;	/* a GFS2 filesystem has withdrawn or lost its device */
+	char unavailable[TEXT_SIZE];	/* why it accepts no guests, or empty */
 };
 
 struct guest_list {
@@ -97,52 +98,50 @@ struct guest_list {
 	for (host = (list)->hosts; host < (list)->hosts + HOSTS_MAX; host++) \
 		if (host->nodeid)
 
-/* What libvirt says of a guest. */
+/* The state of a domain in the local libvirt. */
 enum domain_state {
 	DOMAIN_ABSENT,
-	DOMAIN_SHUT_DOWN,	/* on purpose */
+	DOMAIN_SHUT_DOWN,	/* deliberately */
 	DOMAIN_MIGRATED,
 	DOMAIN_CRASHED,
-	DOMAIN_TRANSITION,	/* its QEMU starts, or stands still in a migration */
+	DOMAIN_TRANSITION,	/* starting up, or paused for a migration */
 	DOMAIN_RUNNING,
 };
 
 enum guest_msg_kind {
-	/* In a round, of the oldest member. */
-	GMSG_SYNC_HOST,		/* the host in place "number" */
-	GMSG_SYNC_GUEST,	/* the guest in place "number" */
-	GMSG_SYNC_END,		/* that was all; "number": table.removals */
+	/* Sent by the oldest member during a recovery. */
+	GMSG_SYNC_HOST,		/* @number is the slot */
+	GMSG_SYNC_GUEST,	/* @number is the slot */
+	GMSG_SYNC_END,		/* @number is guest_list.removals */
 
-	GMSG_HOST_STATUS,	/* the sender's own struct host */
-	GMSG_DISCOVERED,	/* a file; "number": table.removals before it was read */
+	GMSG_HOST_STATUS,	/* the sender's struct host */
+	/* a file was found; @number is guest_list.removals before the scan */
+	GMSG_DISCOVERED,
 	GMSG_PREFER,
 	GMSG_REMOVE,
-	GMSG_START,	/* libvirt wants to start it */
-	GMSG_CLAIM,	/* a QEMU is here, or a migration wants to bring one */
+	GMSG_START,	/* libvirt requests permission to start the guest */
+	GMSG_CLAIM,	/* the sender has a QEMU, or expects one by migration */
 
-	/* These follow from a look at libvirt. They are void if the turn has changed since. */
-	GMSG_RELEASE,	/* no QEMU is here, and the sender is not its host */
-	GMSG_DEFINED,	/* it is defined */
+	/* Reports of the libvirt state. They are ignored if guest.seq has changed since. */
+	GMSG_RELEASE,	/* the sender is not the host and has no QEMU */
+	GMSG_DEFINED,
 	GMSG_RUNNING,
-	GMSG_UPDATE,	/* its memory, its trouble, and what is unsaved */
+	GMSG_UPDATE,	/* updates @memory_mib, @error and @unsaved */
 	GMSG_STOPPING,
-	GMSG_EXITED,	/* "number": an enum domain_state */
+	GMSG_EXITED,	/* @number is an enum domain_state */
 	GMSG_FAILED,
-	GMSG_ERASED,	/* the file is put away */
+	GMSG_ERASED,	/* the file has been erased */
 	GMSG_KINDS
 };
 
-/*
- * Another layout or rule needs another number.
- * Machines of another byte order read another one, too.
- */
+/* Change this with the message layout or the rules. It also detects a different byte order. */
 #define GMSG_MAGIC	0x76677536
 
 struct guest_msg {
 	uint32_t magic;
 	uint32_t kind;
-	uint64_t tag;	/* the sender knows its word by it; in a round: the round */
-	uint64_t time;	/* seconds since 1970 */
+	uint64_t tag;	/* the sender's message number, or the recovery sequence number */
+	uint64_t time;	/* seconds since the epoch */
 	uint64_t number;
 	union {
 		struct guest guest;
@@ -150,43 +149,40 @@ struct guest_msg {
 	};
 };
 
-/* A name is that of a file, too. */
+/* A guest name must also be a valid file name. */
 bool guest_name_is_valid(const char *name);
-/* Only such a word may be applied. */
+/* A message must pass this check before it is applied. */
 bool guest_msg_is_valid(const struct guest_msg *msg);
 
-/* Each NULL, or 0, if there is none. */
+/* These return NULL or 0 if there is no such entry. */
 struct guest *guest_lookup(const struct guest_list *list, const char *name);
 struct host *host_lookup(const struct guest_list *list, uint32_t nodeid);
 uint64_t host_bit(const struct guest_list *list, uint32_t nodeid);
 
 bool guest_should_run(const struct guest *guest);
-/* Would the table take a word of these two kinds now? */
+/* These predict whether GMSG_START or GMSG_CLAIM from @nodeid would be accepted. */
 bool guest_may_start(const struct guest *guest, uint32_t nodeid);
 bool guest_may_claim(const struct guest *guest, uint32_t nodeid);
 
-/* False: the word is void, and has changed nothing. */
+/* Returns false, without changing anything, if the message is stale or not allowed. */
 bool guest_list_apply(struct guest_list *list, uint32_t nodeid, const struct guest_msg *msg);
-/* The steps of a round. @reason: MOVE_HOST_FAILED or MOVE_HOST_LEFT. */
+/* @reason is MOVE_HOST_FAILED or MOVE_HOST_LEFT. */
 void guest_list_remove_host(struct guest_list *list, uint32_t nodeid, enum move_reason reason,
 			    uint64_t time);
 void guest_list_add_host(struct guest_list *list, uint32_t nodeid);
 
-/* Which host gets a guest that has no QEMU. Pure. */
-
-/* Of each place in table.hosts. People may overbook a host, so it may be negative. */
+/* Fills in one value per host slot. Manual starts can overcommit a host and make it negative. */
 void hosts_free_memory(const struct guest_list *list, int64_t *free_mib);
-/* The host with room that is best for @guest, and not in the set @excluded; 0: there is none. */
+/* Returns the best host outside @excluded that has enough memory for @guest, or 0. */
 uint32_t guest_pick_host(const struct guest_list *list, const struct guest *guest,
 			 uint64_t excluded);
-/* After each change of the table. */
+/* Assigns hosts to the guests without a QEMU. Call after every change to the list. */
 void schedule_guests(struct guest_list *list, uint64_t time);
 
 /*
- * A round of the group. The oldest member tells the table to those that have joined. A daemon that
- * has restarted counts as one of these. If all have joined, the table is empty.
- *
- * A member that has a table changes it only when the round finishes: a round may become void.
+ * In a recovery, the oldest member sends the guest list to the joining members, including restarted
+ * daemons. If all members are new, the list starts empty. Existing members change their list only
+ * when the recovery finishes, because it may be aborted.
  */
 
 struct nodeids {
@@ -195,20 +191,20 @@ struct nodeids {
 };
 
 struct recovery {
-	uint64_t number;	/* 0: none is under way */
+	uint64_t number;	/* recovery sequence number; 0 if none is in progress */
 	uint64_t time;
-	bool needs_sync;	/* this member needs the table */
-	bool sending;		/* this member has words left to send */
-	unsigned int slot;	/* of the next of them: hosts, then guests */
+	bool needs_sync;	/* this member is receiving the list */
+	bool sending;		/* this member has messages left to send */
+	unsigned int slot;	/* next slot to send: hosts, then guests */
 	struct nodeids members, left, failed;
 };
 
 void recovery_start(struct recovery *rec, struct guest_list *list,
 		    const struct vcs_group_change *change);
-/* The next word, while round.tells; recovery_msg_sent() when it is sent. */
+/* While @rec->sending: build the next message, and acknowledge it once it has been sent. */
 void recovery_next_msg(struct recovery *rec, const struct guest_list *list, struct guest_msg *msg);
 void recovery_msg_sent(struct recovery *rec, const struct guest_msg *msg);
-/* True: this member is done. */
+/* Returns true when the transfer is complete. */
 bool recovery_receive(struct recovery *rec, struct guest_list *list, const struct guest_msg *msg);
 void recovery_finish(struct recovery *rec, struct guest_list *list);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See hook.h. libvirt shows our standard error to the person who has asked. */
+/* The libvirt hook. libvirt includes its standard error in the message for a failed start. */
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,7 +12,7 @@
 #include "images.h"
 #include "store.h"
 
-#define TIMEOUT_MS	10000	/* for a daemon that restarts */
+#define TIMEOUT_MS	10000	/* allows for a restart of the daemon */
 #define RETRY_US	200000
 
 #define NOT_LISTED	"this guest is the cluster's, and not in its table: see \"vcsctl guest\""
@@ -60,7 +60,7 @@ int hook_run(const char *name, const char *operation)
 	char error[TEXT_SIZE];
 	json_t *reply;
 
-	/* After a failure of some other operations libvirt would end a running guest. */
+	/* Never fail other operations: for some of them, libvirt would destroy a running guest. */
 	if (!command || !guest_name_is_valid(name))
 		return 0;
 	if (!strcmp(name, HOOK_PROBE))
@@ -77,7 +77,7 @@ int hook_run(const char *name, const char *operation)
 		}
 		if (reply && !vcs_json_true(reply, "unknown"))
 			break;
-		/* No table has answered for it. Without a file it is none of the cluster's. */
+		/* The guest is not known to be listed. Without a guest file, it is unmanaged. */
 		if (!guest_file_exists(name))
 			return 0;
 		if (now_ms() >= end_ms)

@@ -31,23 +31,23 @@ struct qcow2_header {
 
 /* A position in the backing chain of a disk. */
 struct chain {
-	xmlNode *element;	/* <disk> or <backingStore>; NULL beyond the definition */
+	xmlNode *element;	/* <disk> or <backingStore>; NULL past the end of the XML */
 	unsigned int depth;
 	char path[PATH_MAX];
 };
 
 /* A breadth-first search for a newer overlay of a disk. */
 struct search {
-	const char *path;	/* of the disk */
+	const char *path;	/* the disk's image */
 	struct stat image;
 	const char *others;	/* the definitions of all other guests */
 	dev_t dev;		/* the filesystem whose subdirectories are queued, or 0 */
-	unsigned int budget;	/* of directory entries */
+	unsigned int budget;	/* remaining directory entries to examine */
 	char *queue;		/* an argz vector of directories */
 	size_t queue_size;
 };
 
-/* Replaces @path by that of its backing file. Returns false if it is no qcow2 overlay. */
+/* Replaces @path with the path of its backing file. Returns false if it is not a qcow2 overlay. */
 static bool follow_header(char *path)
 {
 	char name[QCOW2_NAME_MAX + 1] = "", *slash = strrchr(path, '/');
@@ -86,7 +86,7 @@ static bool chain_enter(struct chain *chain, xmlNode *element)
 	return *chain->path;
 }
 
-/* As in libvirt, the definition overrides the headers, and a raw image has none. */
+/* As in libvirt, the XML overrides the image headers, and a raw image has no backing file. */
 static bool chain_next(struct chain *chain)
 {
 	xmlNode *backing = xml_node(chain->element, "backingStore", 0);
@@ -130,7 +130,7 @@ static bool is_before(const struct timespec *a, const struct timespec *b)
 	return a->tv_sec != b->tv_sec ? a->tv_sec < b->tv_sec : a->tv_nsec < b->tv_nsec;
 }
 
-/* Equal times count as newer: the clock of a filesystem is coarse. */
+/* Equal times count as newer, because filesystem timestamps are coarse. */
 static bool is_newer_file(const char *path, const struct stat *image)
 {
 	struct stat status;
@@ -139,7 +139,7 @@ static bool is_newer_file(const char *path, const struct stat *image)
 	       !is_before(&status.st_mtim, &image->st_mtim);
 }
 
-/* Leaves @chain at that backing file. */
+/* On success, leaves @chain at the newer backing file. */
 static bool find_newer_backing_file(struct chain *chain, const struct stat *image)
 {
 	while (chain_next(chain))
@@ -173,11 +173,11 @@ static bool check_entry(struct search *search, const char *path, char *error)
 {
 	struct stat status;
 
-	/* Examining the disks of other guests would take their locks from the hosts that write. */
+	/* Skip the disks of other guests: stat() would take their glocks from the writing hosts. */
 	if (is_named_in(search->others, path))
 		return true;
 	search->budget--;
-	/* Only beside the disk are symbolic links followed. */
+	/* Follow symlinks only in the disk's own directory. */
 	if (search->dev ? lstat(path, &status) : stat(path, &status))
 		return true;
 	if (S_ISDIR(status.st_mode) && status.st_dev == search->dev)
@@ -209,7 +209,7 @@ static bool check_directory(struct search *search, const char *directory, char *
 	return current;
 }
 
-/* Bounded, or a filesystem with millions of files would delay every failover by many minutes. */
+/* The search is bounded, or millions of files would delay every failover by minutes. */
 static bool check_filesystem(struct search search, const struct filesystem *fs, char *error)
 {
 	char directory[PATH_MAX];
@@ -253,7 +253,7 @@ static bool disk_is_current(const struct shared_mounts *shared, xmlNode *disk, c
 	struct chain top = { 0 }, backing;
 	struct stat image;
 
-	/* libvirt reports a missing image. */
+	/* Leave it to libvirt to report a missing image. */
 	if (!chain_enter(&top, disk) || stat(top.path, &image))
 		return true;
 	backing = top;
@@ -273,7 +273,7 @@ bool images_check_boot(const struct shared_mounts *shared, const char *name, con
 	char *others;
 	xmlDoc *doc;
 
-	/* A local file of the same name may be another disk. */
+	/* A local file with the same path may be a different disk. */
 	if (!disks_check(shared, xml, &root, error) || !firmware_check(shared, xml, error) ||
 	    !images_are_shared(shared, xml, error))
 		return false;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Evidence from the image files themselves. QEMU switches a disk to another image before libvirt
- * or this daemon can record that, so any stored definition may be stale after a failure. But the
- * image that a guest wrote to last is newer than its backing files and its overlays.
+ * Detects stale disks from the image files. QEMU switches a disk to another image before libvirt or
+ * this daemon can record the change, so any stored definition may be stale after a failure.
+ * However, the image that a guest last wrote to is newer than its backing files and overlays.
  */
 #ifndef GUESTD_IMAGES_H
 #define GUESTD_IMAGES_H
@@ -11,21 +11,20 @@
 #include <time.h>
 #include "filesystems.h"
 
-/* The files and directories per filesystem that the search for overlays examines. */
+/* Maximum number of directory entries per filesystem to search for overlays. */
 #define IMAGES_SEARCH_MAX	10000
 
-/* Checks the backing files that only the headers of the images name. */
+/* Checks that all backing files are on GFS2, including those named only in image headers. */
 bool images_are_shared(const struct shared_mounts *shared, const char *xml, char *error);
 /*
- * All checks before guest @name boots. Beyond disks_check(), firmware_check() and
- * images_are_shared(), it fails if a writable image has a newer backing file, or a newer overlay
- * on a shared filesystem.
+ * Runs disks_check(), firmware_check() and images_are_shared() before guest @name boots. Also fails
+ * if a writable image has a newer backing file, or a newer overlay on a shared filesystem.
  */
 bool images_check_boot(const struct shared_mounts *shared, const char *name, const char *xml,
 		       char *error);
 /*
- * QEMU had the images of @live open at @time. Advances their modification times to that if a
- * backing file is newer, or if @changed, because a commit leaves its overlay behind.
+ * Records that QEMU had the images of @live open at @time, by advancing their mtime. This is done
+ * if a backing file is newer, or if @changed, because a block commit leaves its overlay behind.
  */
 void images_mark_current(const char *live, const struct timespec *time, bool changed);
 

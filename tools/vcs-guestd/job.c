@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See job.h. Each job has its own connection: libvirtd serves only five calls of one at a time. */
+/*
+ * The blocking operations on libvirt and GFS2, which run in worker threads. Each job opens its own
+ * connection, because libvirtd serves only five concurrent calls per connection.
+ */
 #include <errno.h>
 #include <glob.h>
 #include <limits.h>
@@ -17,7 +20,7 @@
 #include "events.h"
 
 #define URI_SIZE			256
-#define HOST_RESERVE_DIVISOR	10	/* one part in so many of its memory */
+#define HOST_RESERVE_DIVISOR	10	/* 1/10 of the memory is reserved for the host */
 #define DRY_RUN_SCHEME		"vcs-dry-run"
 
 struct worker {
@@ -27,10 +30,10 @@ struct worker {
 	char *error;
 	struct shared_mounts shared;
 	virConnectPtr libvirt;
-	virDomainPtr domain;	/* NULL: libvirt has none */
+	virDomainPtr domain;	/* NULL if the domain is not defined */
 };
 
-/* A guest of the same name with another UUID is not ours. */
+/* Ignores a domain with the same name but a different UUID. */
 static bool find_domain(struct worker *w)
 {
 	char uuid[VIR_UUID_STRING_BUFLEN] = "";
@@ -143,7 +146,8 @@ struct definitions {
 	char *persistent;
 	char *live;		/* equal to @persistent unless @running */
 	bool running;
-	struct timespec time;	/* @live is no older than this, by the clock of the filesystems */
+	/* taken before @live was read, with the clock that file times use */
+	struct timespec time;
 };
 
 static bool read_definitions(struct worker *w, struct definitions *xml)
@@ -179,7 +183,7 @@ static bool check_definitions(struct worker *w, const struct definitions *xml, c
 	       firmware_check(&w->shared, next, w->error);
 }
 
-/* The next start on this host must not go back to the images from before a snapshot. */
+/* The next start on this host must not revert to the images from before a snapshot. */
 static bool correct_persistent(struct worker *w, const struct definitions *xml)
 {
 	if (!disks_differ(xml->persistent, xml->live))
@@ -194,8 +198,8 @@ static bool correct_persistent(struct worker *w, const struct definitions *xml)
 }
 
 /*
- * Sets guest->unsaved, which keeps other hosts from starting the guest with stale files. It is
- * also recorded in the file, because the table does not survive a restart of all daemons.
+ * Sets guest->unsaved on failure, which keeps other hosts from starting the guest with stale files.
+ * The value is also written to the file, because the list is lost if all daemons restart.
  */
 static void write_files(struct worker *w, const struct definitions *xml, const char *next,
 			const char *root)
@@ -211,8 +215,8 @@ static void write_files(struct worker *w, const struct definitions *xml, const c
 	guest->unsaved = 0;
 	if (!firmware_save(&w->shared, directory, guest, xml->live, w->error)) {
 		/*
-		 * No definition has this fingerprint. After an I/O error the disks are lost too,
-		 * and the last copy matches them.
+		 * Use a fingerprint that no definition has. After an I/O error the disks are lost
+		 * too, so the last copy still matches them.
 		 */
 		if (errno != EIO)
 			guest->unsaved = ~fingerprint ?: 1;
@@ -220,7 +224,7 @@ static void write_files(struct worker *w, const struct definitions *xml, const c
 			return;
 	}
 	changed = !store_is_current(directory, guest, next);
-	/* First, so that the write commits the new times with the journal. */
+	/* Do this first, so that the following write also commits the new times to the journal. */
 	if (xml->running)
 		images_mark_current(xml->live, &xml->time, changed);
 	if (!changed || store_write(directory, guest, next, is_new, w->error) || is_new)
@@ -229,7 +233,7 @@ static void write_files(struct worker *w, const struct definitions *xml, const c
 	store_update_header(&w->shared, guest);
 }
 
-/* A listed guest is saved even if it is unsafe: its old definition would start on stale disks. */
+/* A listed guest is saved even if it is unsafe, because its old definition has stale disks. */
 static void save_definitions(struct worker *w, const struct definitions *xml)
 {
 	char *next = disks_merge(xml->persistent, xml->live, true);
@@ -278,7 +282,7 @@ static bool job_add(struct worker *w)
 	return true;
 }
 
-/* Asks libvirt for the definition again, which it may have completed with the path. */
+/* Rereads the definition, because libvirt may have added the path of the file. */
 static bool restore_firmware(struct worker *w, enum firmware_kind kind, bool overwrite)
 {
 	char directory[PATH_MAX], *xml = virDomainGetXMLDesc(w->domain, 0);
@@ -302,7 +306,7 @@ static bool restore_nvram_if_paused(struct worker *w)
 	return state != VIR_DOMAIN_PAUSED || restore_firmware(w, FIRMWARE_NVRAM, true);
 }
 
-/* Its QEMU knows which disks it writes. The file may be older, and so may libvirt's definition. */
+/* Only the live XML has the current disks. The file and the persistent definition may be stale. */
 static bool define_running(struct worker *w, const char *xml)
 {
 	char *live =
@@ -326,7 +330,7 @@ static bool refuse_stale_file(struct worker *w, const char *file, const struct g
 {
 	struct guest last = *w->guest;
 
-	/* A host that has lost its storage can report a failed save only to the table. */
+	/* A host that has lost its storage can record a failed save only in the guest list. */
 	last.host = last.last_host ?: header->host;
 	if (!matches_unsaved(&last, file))
 		store_update_header(&w->shared, &last);
@@ -341,7 +345,7 @@ static bool define_stopped(struct worker *w, const char *xml, const char *file,
 
 	if (!xml)
 		return refuse_stale_file(w, file, header);
-	/* If they differ, libvirt on this host has recorded the end of the job. */
+	/* If the disks differ, the local libvirt has recorded the end of the block job. */
 	if (!disks_differ(xml, file) && !disks_check_block_jobs(file, w->error))
 		return false;
 	if ((!is_last && !define_domain(w, xml)) ||
@@ -350,27 +354,27 @@ static bool define_stopped(struct worker *w, const char *xml, const char *file,
 		return false;
 	if (is_last && !header->want_running)
 		return true;
-	/* Memory that was saved during an earlier stay no longer fits the disks. */
+	/* A managed save image from an earlier run here no longer matches the disks. */
 	if (virDomainHasManagedSaveImage(w->domain, 0)) {
 		log_text(LOG_WARNING, "%s: its saved memory is old, and is discarded",
 			 w->guest->name);
 		if (virDomainManagedSaveRemove(w->domain, 0))
 			return set_virt_error(w->error);
 	}
-	/* The last host may have such memory. The file has to tell it that the guest was here. */
+	/* The last host may have a managed save image. Update the file so that it is discarded. */
 	return header->want_running ||
 	       (store_locate(&w->shared, NULL, w->guest->name, false, directory, w->error) &&
 		store_write(directory, w->guest, xml, false, w->error));
 }
 
-/* Either the table or the file may have missed a failed save. */
+/* Check both, because either the list or the file may have missed a failed save. */
 static bool has_current_disks(const struct guest *guest, const struct guest *header,
 			      const char *xml)
 {
 	return xml && matches_unsaved(guest, xml) && matches_unsaved(header, xml);
 }
 
-/* For a host that was not the last one. Only a migration may have brought @own. */
+/* For a host other than the last one. @own is valid only if a migration brought it. */
 static const char *choose_definition(const struct guest *guest, const struct guest *header,
 				     const char *file, const char *own, bool running)
 {
@@ -379,13 +383,15 @@ static const char *choose_definition(const struct guest *guest, const struct gue
 	return running && has_current_disks(guest, header, own) ? own : NULL;
 }
 
-/* No host defines a guest with old disks. So the definition of its host can always be saved. */
+/*
+ * No host ever defines a guest with stale disks, so the host's definition is always safe to save.
+ */
 static bool job_define(struct worker *w)
 {
 	struct guest header = { 0 };
 	char *file = store_read(&w->shared, w->guest->name, &header, w->error);
 	char *own = w->domain ? get_persistent_xml(w->domain) : NULL;
-	/* No other host has had it since, so this libvirt has all that the file has. */
+	/* If this was the last host, the local definition is at least as new as the file. */
 	bool is_last = own && (w->guest->last_host ?: header.host) == w->guest->host;
 	bool running = own && virDomainIsActive(w->domain);
 	const char *xml = is_last ? own : choose_definition(w->guest, &header, file, own, running);
@@ -402,7 +408,7 @@ static bool job_define(struct worker *w)
 	return done;
 }
 
-/* The hook makes the same checks, but libvirt's prefix would crowd its message out of the table. */
+/* The hook repeats these checks, but libvirt's prefix would truncate its error in the list. */
 static bool job_start(struct worker *w)
 {
 	char *xml = get_persistent_xml(w->domain);
@@ -414,7 +420,7 @@ static bool job_start(struct worker *w)
 	return !*w->error;
 }
 
-/* @scheme is that of the connection which carries the memory. Leaves libvirt's error set. */
+/* @scheme is for the migration data connection. Leaves libvirt's last error set. */
 static bool migrate_domain(struct worker *w, const char *scheme)
 {
 	const struct job_context *ctx = w->order;
@@ -422,7 +428,7 @@ static bool migrate_domain(struct worker *w, const char *scheme)
 	char uri[URI_SIZE], data_uri[URI_SIZE];
 
 	snprintf(uri, sizeof(uri), "%s://%s/system", ctx->scheme, ctx->address);
-	/* Else libvirt would go by the name of that host. */
+	/* Without this, libvirt would connect to the target's hostname. */
 	snprintf(data_uri, sizeof(data_uri), "%s://%s", scheme, ctx->address);
 	data.value.s = data_uri;
 	return !virDomainMigrateToURI3(w->domain, uri, &data, 1,
@@ -433,8 +439,8 @@ static bool migrate_domain(struct worker *w, const char *scheme)
 }
 
 /*
- * libvirt has no dry run. But it checks the guest for all migration blockers and connects to the
- * target before the target rejects an unknown scheme, and by then nothing has changed.
+ * libvirt has no dry run for migration. With an unknown scheme, however, it checks all migration
+ * blockers and connects to the target, and then fails without having changed anything.
  */
 static bool job_check_migration(struct worker *w)
 {
@@ -458,7 +464,7 @@ static bool scan_has_guest(const struct host_scan *scan, const char *name)
 	return false;
 }
 
-/* What is left when the host itself and the guests that are not listed have theirs. */
+/* The capacity excludes the host's reserve and the memory of running unlisted guests. */
 static bool measure_capacity(struct worker *w)
 {
 	struct host_scan *scan = &w->job->scan;
@@ -500,7 +506,9 @@ static uint32_t count_members(const char *cluster)
 
 static bool run_domain_job(struct worker *w)
 {
-	/* libvirt keeps a guest that has snapshots. The hook does not let it start. */
+	/*
+	 * libvirt does not undefine a domain with snapshots, but the hook keeps it from starting.
+	 */
 	const unsigned int keep = VIR_DOMAIN_UNDEFINE_MANAGED_SAVE |
 				  VIR_DOMAIN_UNDEFINE_KEEP_NVRAM | VIR_DOMAIN_UNDEFINE_KEEP_TPM;
 
@@ -552,7 +560,7 @@ static void job_scan(struct worker *w)
 	/* Access to a failed filesystem may hang. */
 	if (!scan->storage_failed)
 		store_scan(&w->shared, scan, w->error);
-	/* Without an answer from libvirt, a guest may run. */
+	/* If libvirt does not reply, assume that a guest is running. */
 	if (!run_libvirt_job(w))
 		scan->has_unknown_qemu = true;
 }

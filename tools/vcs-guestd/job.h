@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The jobs of a node. Each may wait long for libvirt or for a filesystem. */
+/* Runs a job. This may block for a long time on libvirt or on a filesystem. */
 #ifndef GUESTD_JOB_H
 #define GUESTD_JOB_H
 
@@ -9,12 +9,12 @@
 struct job_context {
 	struct job job;
 	const char *cluster;
-	const char *scheme;		/* by which libvirt reaches another host */
-	char address[INET6_ADDRSTRLEN + 2];	/* of job.target, as in a URI */
-	int client;			/* that waits for it */
+	const char *scheme;		/* libvirt URI scheme for reaching other hosts */
+	char address[INET6_ADDRSTRLEN + 2];	/* of job.target, in URI syntax */
+	int client;			/* the socket of the waiting client */
 };
 
-/* Fills in the results of the job. */
+/* Stores the results in @ctx->job. */
 void job_run(struct job_context *ctx);
 
 #endif

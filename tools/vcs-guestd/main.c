@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcs-guestd: each listed guest of libvirt runs on one host of the cluster. Read table.h first,
- * then step.h and node.h. This file connects a node to the group, to threads and to clients.
+ * vcs-guestd: keeps each listed libvirt guest running on one host of the cluster. This file has the
+ * main loop. For the design, read guest_list.h, then reconcile.h and node.h.
  */
 #include <errno.h>
 #include <getopt.h>
@@ -24,7 +24,7 @@
 #include "threads.h"
 #include "events.h"
 
-#define RESTART_TIMEOUT_MS	30000	/* libvirtd may restart between two daemons */
+#define RESTART_TIMEOUT_MS	30000	/* allows for a libvirtd restart between two daemons */
 
 enum { EXIT_USAGE = 2, EXIT_RESTART };
 
@@ -33,7 +33,7 @@ enum { FD_SIGNALS, FD_GROUP, FD_EVENTS, FD_CLIENTS, FD_COUNT };
 static struct node node;
 static struct vcs_group *group;
 static struct job_context job_template = { .scheme = "qemu+ssh" };
-static uint64_t done_seq;	/* that the kernel has yet to hear of */
+static uint64_t done_seq;	/* not yet reported to the kernel, or 0 */
 
 static const char usage_text[] =
 "usage: vcs-guestd [-f] [-s SCHEME] CLUSTER\n"
@@ -103,7 +103,7 @@ static void on_message(struct vcs_group *group, uint32_t nodeid, const void *dat
 		return;
 	log_text(LOG_ERR, "node %u has sent what this daemon cannot read: is its vcs-guestd newer?",
 		 nodeid);
-	/* Its table may differ from now on. The next daemon gets the table of the others. */
+	/* The list may diverge from now on. After a restart, it is fetched from another member. */
 	if (((struct node *)node)->has_list)
 		_exit(EXIT_RESTART);
 	snprintf(what, sizeof(what), "unreadable:%u", nodeid);
@@ -119,7 +119,7 @@ static void on_evicted(struct vcs_group *group, void *node)
 
 static bool join_group(void)
 {
-	/* QEMU runs on without us. So the others wait until this node is off, and it restarts. */
+	/* QEMU outlives the daemon, so an evicted node must reboot or be powered off. */
 	static const struct vcs_group_options options = {
 		.size = sizeof(options), .level = VCS_LEVEL_USER, .self_fence = true,
 		.timeout_ms = RESTART_TIMEOUT_MS,
@@ -136,7 +136,7 @@ static bool join_group(void)
 	return false;
 }
 
-/* False: it has no part in the group any longer. */
+/* Returns false if the daemon is no longer a member of the group. */
 static bool dispatch_group(void)
 {
 	if (vcs_group_dispatch(group) != -ESTALE)
@@ -158,7 +158,7 @@ static void handle_signals(int fd)
 	struct signalfd_siginfo info;
 
 	while (read(fd, &info, sizeof(info)) == sizeof(info)) {
-		/* Not exit(): other threads are in libvirt. */
+		/* Avoid exit(), because other threads may be inside libvirt. */
 		if (info.ssi_signo == SIGINT)
 			_exit(EXIT_RESTART);
 		if (info.ssi_signo == SIGTERM)
@@ -174,7 +174,7 @@ static void handle_job_done(struct job_context *ctx)
 		server_job_done(&node, ctx);
 		return;
 	}
-	/* The table shows the trouble of all other jobs. */
+	/* The errors of all other jobs appear in the guest list. */
 	if (job->kind == JOB_UNDEFINE && *job->error &&
 	    strcmp(job->error, node.locals[job->slot].status.error))
 		log_text(LOG_NOTICE, "%s: its old definition stays here: %s", job->guest.name,
@@ -208,7 +208,7 @@ static void handle_events(int fd)
 	}
 }
 
-/* True: the drain is over. */
+/* Tries to leave the group. Returns true if the drain is complete. */
 static bool try_finish_drain(void)
 {
 	static char last_status[NAME_SIZE + 64];
@@ -252,13 +252,13 @@ static int run_daemon(bool foreground)
 	int i;
 
 	daemon_init("vcs-guestd", foreground);
-	/* Before there is another thread: a signal would end the program there. */
+	/* Block signals before creating threads, which inherit the mask. */
 	fds[FD_SIGNALS].fd = daemon_open_signalfd(true);
 	fds[FD_EVENTS].fd = threads_open();
 	fds[FD_CLIENTS].fd = server_open();
 	if (fds[FD_CLIENTS].fd < 0)
 		return 1;
-	/* The threads share one heap, all of it locked. */
+	/* Use a single malloc arena, because all memory is locked. */
 	mallopt(M_ARENA_MAX, 1);
 	daemon_protect();
 	if (!events_start()) {

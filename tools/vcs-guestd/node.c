@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See node.h. */
+/* The control logic of vcs-guestd: turns events into jobs, messages and replies. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,10 +9,10 @@
 #define TICK_MS		250
 #define BLOCKED_MS	20
 #define RECHECK_MS	15000
-#define STARTUP_WAIT_MS	30000	/* or the first daemon of a cluster would get all guests */
-#define HANDOVER_MS	30000	/* a drain waits so long for the next host of a guest */
+#define STARTUP_WAIT_MS	30000	/* wait for other hosts, or the first would get all guests */
+#define HANDOVER_MS	30000	/* how long a drain waits for a guest's next host */
 #define TRANSITION_MS	1000
-#define MIGRATE_MS	60000	/* then a drain begins with the next guest: this one may hang */
+#define MIGRATE_MS	60000	/* then a drain also starts the next migration */
 
 void node_init(struct node *node, uint64_t tag, uint64_t now_ms)
 {
@@ -54,7 +54,7 @@ static bool node_queue_job(struct node *node, const struct job *job)
 	return true;
 }
 
-/* See ask.h. */
+/* Client requests */
 
 #define REQUEST_TIMEOUT_MS	30000
 #define INCOMING_MS		10000
@@ -86,7 +86,7 @@ enum reply_code node_expect_migration(struct node *node, const char *name)
 
 	if (!guest)
 		return REPLY_NO_GUEST;
-	/* Its definition would arrive where the table does not have it, and be undefined. */
+	/* The definition would arrive on a host that does not own it, and be undefined. */
 	if (guest->state < GUEST_RUNNING && guest->state != GUEST_INCOMING)
 		return REPLY_ERROR;
 	node_local(node, guest)->incoming_ms = node->now_ms + INCOMING_MS;
@@ -105,7 +105,7 @@ void request_submit(struct node *node, int id, enum guest_msg_kind kind, const c
 		return;
 	}
 	local = node_local(node, guest);
-	/* A look from before would say that no QEMU is here. */
+	/* An earlier query would wrongly show that there is no QEMU here. */
 	local->info_valid = false;
 	if (kind == GMSG_START) {
 		kind = node->now_ms < local->incoming_ms ? GMSG_CLAIM : GMSG_START;
@@ -181,7 +181,7 @@ static void request_delivered(struct node *node, uint64_t tag, bool accepted)
 	}
 }
 
-/* The table */
+/* Guest list changes */
 
 static bool is_host_or_peer(const struct node *node, const struct guest *guest)
 {
@@ -208,7 +208,7 @@ static void sync_local_guest(struct node *node, struct local_guest *local,
 	}
 	if (old->want_running != guest->want_running || old->prefer != guest->prefer)
 		status->done &= ~JOB_BIT(JOB_SAVE);
-	/* The table knows of the failure now. */
+	/* The failure is now recorded in the list. */
 	if (guest->failed_on & bit)
 		status->failed &= ~(JOB_BIT(JOB_START) | JOB_BIT(JOB_DEFINE));
 	if (old->host != guest->host)
@@ -247,7 +247,7 @@ void node_recovery_start(struct node *node, const struct vcs_group_change *chang
 
 void node_recovery_finish(struct node *node)
 {
-	/* It may be that of a round which the daemon before this one has done. */
+	/* Ignore the finish of a recovery that the previous daemon took part in. */
 	if (!node->recovery.number)
 		return;
 	recovery_finish(&node->recovery, &node->list);
@@ -276,7 +276,7 @@ bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t l
 	accepted = guest_list_apply(&node->list, nodeid, &msg);
 	schedule_guests(&node->list, msg.time);
 	sync_local_guests(node, true);
-	/* A word of the daemon before this one has another tag. */
+	/* Messages from the previous daemon on this node have different tags. */
 	if (nodeid != node->self.nodeid || msg.tag != node->delivered_tag + 1)
 		return true;
 	node->delivered_tag++;
@@ -287,7 +287,7 @@ bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t l
 	return true;
 }
 
-/* This host */
+/* Host status */
 
 static bool has_failed_guests(const struct node *node)
 {
@@ -331,7 +331,7 @@ static void scan_start_if_needed(struct node *node)
 
 	if (node->scan_running || node->now_ms < node->next_scan_ms || !node_queue_job(node, &job))
 		return;
-	/* Only time makes it try again: a survey that was asked for would make it spin. */
+	/* Retry failed guests only on periodic scans. Triggered scans would cause a busy loop. */
 	if (node->next_scan_ms && has_failed_guests(node))
 		node->resend_status = true;
 	node->scan_running = true;
@@ -340,7 +340,7 @@ static void scan_start_if_needed(struct node *node)
 	node->scan_removals = node->list.removals;
 }
 
-/* False: the table does not know yet how this host fares. */
+/* Returns true if the list already has the current status of this host. */
 static bool publish_host_status(struct node *node)
 {
 	const struct host *host = host_lookup(&node->list, node->self.nodeid);
@@ -356,7 +356,7 @@ static bool publish_host_status(struct node *node)
 	    host->storage_failed == msg.host.storage_failed &&
 	    host->draining == msg.host.draining && !strcmp(host->unavailable, msg.host.unavailable))
 		return true;
-	/* The last word on its way may be this one. */
+	/* Keep at most one status message in flight. */
 	if (node->delivered_tag >= node->status_tag && node_broadcast(node, &msg)) {
 		node->status_tag = node->tag;
 		node->resend_status = false;
@@ -380,7 +380,7 @@ static void publish_guest_files(struct node *node)
 	node->knows_all_guests |= node->is_ready && !node->scan_running && !scan->storage_failed;
 }
 
-/* Its guests */
+/* Guests */
 
 void node_domain_changed(struct node *node, const char *name)
 {
@@ -394,7 +394,7 @@ void node_domain_changed(struct node *node, const char *name)
 		local->info_valid = false;
 		local->status.done &= ~(JOB_BIT(JOB_SAVE) | JOB_BIT(JOB_UNDEFINE));
 		local->status.failed &= ~JOB_BIT(JOB_SAVE);
-		/* An offline migration has brought a definition, and no start follows it. */
+		/* After an offline migration, the definition arrives but no start follows. */
 		local->incoming_ms = 0;
 	}
 	if (!name || !guest_lookup(&node->list, name))
@@ -419,16 +419,16 @@ void node_rescan_now(struct node *node)
 
 static void query_done(struct node *node, struct local_guest *local, const struct domain_info *info)
 {
-	/* The final save is due even if libvirt's event has not arrived yet. */
+	/* The final save is needed even if libvirt's event has not arrived yet. */
 	if (local->status.info.state >= DOMAIN_TRANSITION && info->state < DOMAIN_TRANSITION)
 		local->status.done &= ~JOB_BIT(JOB_SAVE);
 	local->status.info = *info;
-	/* Somebody else has started it at the same time. */
+	/* The start job lost a race with a manual start. */
 	if (info->state >= DOMAIN_TRANSITION && local->status.failed & JOB_BIT(JOB_START)) {
 		local->status.failed &= ~JOB_BIT(JOB_START);
 		*local->status.error = '\0';
 	}
-	/* libvirt has no event for a start that fails. */
+	/* Poll, because libvirt sends no event when a start fails. */
 	if (info->state == DOMAIN_TRANSITION)
 		local->recheck_ms = node->now_ms + TRANSITION_MS;
 }
@@ -451,7 +451,7 @@ void node_job_done(struct node *node, const struct job *job)
 	if (job->kind == JOB_SAVE)
 		status->unsaved = job->guest.unsaved;
 	if (*job->error) {
-		/* A definition that has changed during the save is saved at once. */
+		/* If the definition changed during a failed save, retry immediately. */
 		if (job->kind != JOB_SAVE || status->done & JOB_BIT(JOB_SAVE))
 			status->failed |= JOB_BIT(job->kind);
 		status->done &= ~JOB_BIT(job->kind);
@@ -494,7 +494,7 @@ static void execute_step(struct node *node, const struct guest *guest, struct st
 static void update_guest_timers(struct node *node, const struct guest *guest,
 				struct local_guest *local)
 {
-	/* libvirt does not tell each change, and a guest may miss its power button. */
+	/* libvirt does not report every change, and a guest may miss an ACPI shutdown request. */
 	if (local->recheck_ms && node->now_ms >= local->recheck_ms) {
 		local->info_valid = false;
 		local->status.done &= JOB_BIT(JOB_DEFINE) | JOB_BIT(JOB_ERASE);
@@ -544,7 +544,7 @@ int node_run(struct node *node, uint64_t now_ms, uint64_t time)
 	requests_process(node);
 	if (node->has_list)
 		scan_start_if_needed(node);
-	/* Its room comes first: the table places a guest as soon as all hosts have looked. */
+	/* Publish the capacity first: a guest is scheduled as soon as all hosts have checked it. */
 	if (node->has_scanned && publish_host_status(node)) {
 		publish_guest_files(node);
 		for_each_guest(guest, &node->list)
@@ -553,7 +553,7 @@ int node_run(struct node *node, uint64_t now_ms, uint64_t time)
 	return node->send_blocked ? BLOCKED_MS : TICK_MS;
 }
 
-/* Its end */
+/* Draining */
 
 void node_drain(struct node *node, bool forced)
 {
@@ -577,7 +577,7 @@ static bool guest_delays_drain(const struct node *node, const struct guest *gues
 		return true;
 	if (guest->host == node->self.nodeid)
 		return guest->state != GUEST_STOPPED;
-	/* People would start a definition that stays behind, or delete it with its disks. */
+	/* A leftover definition could be started, or deleted along with its disks. */
 	return guest->host && local->status.info.state != DOMAIN_ABSENT && !local->status.failed &&
 	       node->now_ms - local->seq_ms < HANDOVER_MS;
 }
@@ -589,10 +589,10 @@ const char *node_drain_waits_for(const struct node *node)
 	for_each_guest(guest, &node->list)
 		if (guest_delays_drain(node, guest))
 			return guest->name;
-	/* The table may lack a guest whose file this daemon has never been able to read. */
+	/* The list may lack a guest whose file this daemon has never been able to read. */
 	if (!node->knows_all_guests && node->scan.has_unknown_qemu)
 		return "";
-	/* A guest may run here that the table does not have yet. */
+	/* A guest that is not in the list yet may be running here. */
 	if (!node->has_scanned || node->scan_running || !node->next_scan_ms ||
 	    node->scan.nr_files || node->tag != node->delivered_tag || node->send_blocked)
 		return "";

@@ -1,53 +1,52 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * One daemon without its descriptors. The functions below note what has happened, and node_run()
- * acts on it by the functions of outside.h. None of them waits. The model in tests/model runs
- * several nodes in one process.
+ * The control logic of one daemon, free of I/O so that tests/model can run several in one process.
+ * The node_*() functions record events, and node_run() acts through env_*(). None of them blocks.
  */
 #ifndef GUESTD_NODE_H
 #define GUESTD_NODE_H
 
 #include "reconcile.h"
 
-#define JOBS_MAX	16	/* libvirtd has 20 workers */
+#define JOBS_MAX	16	/* libvirtd has 20 worker threads */
 #define REQUESTS_MAX	64
 
 struct job {
 	enum job_kind kind;
 	struct guest guest;
 	uint32_t target;		/* JOB_MIGRATE, JOB_CHECK_MIGRATION */
-	uint32_t slot;			/* of the guest in the table */
-	bool storage_failed;		/* JOB_LOOK: as the last survey has found */
+	uint32_t slot;			/* index in the guest list */
+	bool storage_failed;		/* JOB_QUERY: the result of the last scan */
 
 	/* Results. */
-	char error[TEXT_SIZE];		/* "": it has succeeded */
-	struct domain_info info;	/* JOB_LOOK */
+	char error[TEXT_SIZE];		/* empty on success */
+	struct domain_info info;	/* JOB_QUERY */
 	struct host_scan {
 		uint32_t capacity_mib;
-		uint32_t nr_members;	/* of the cluster */
+		uint32_t nr_members;	/* cluster members */
 		bool storage_failed;
-		bool has_unknown_qemu;	/* a guest runs here that is not among the files */
-		char load_error[TEXT_SIZE];	/* a file that cannot be read, or "" */
+		bool has_unknown_qemu;	/* a domain without a guest file is running */
+		char load_error[TEXT_SIZE];	/* describes an unreadable file, or is empty */
 		size_t nr_files;
-		struct guest *files;	/* the node frees them */
+		struct guest *files;	/* freed by the node */
 	} scan;
 };
 
-/* One for each place in the table. */
+/* Local state for each slot of the guest list. */
 struct local_guest {
-	struct guest last_seen;	/* the entry when it was last compared */
+	struct guest last_seen;	/* copy of the entry, to detect changes */
 	struct local_status status;
-	bool info_valid;	/* nothing has happened since the last look began */
-	bool job_running;	/* a job runs */
-	uint64_t tag;		/* of a word on its way, or 0 */
-	uint64_t recheck_ms;	/* when to look again, and to forget failures; 0: never */
-	uint64_t seq_ms;	/* when its turn began */
-	uint64_t incoming_ms;	/* until then a start is that of a migration */
+	bool info_valid;	/* nothing has changed since the last JOB_QUERY started */
+	bool job_running;
+	uint64_t tag;		/* tag of the message in flight, or 0 */
+	uint64_t recheck_ms;	/* when to query again and retry failed jobs, or 0 */
+	uint64_t seq_ms;	/* when guest.seq last changed */
+	uint64_t incoming_ms;	/* until then, a start is an incoming migration */
 };
 
-/* Somebody waits for the table to take a word. */
+/* A client request. It is answered when its message has been delivered and accepted. */
 struct request {
-	int id;			/* 0: the place is free */
+	int id;			/* 0 if unused */
 	uint64_t tag;
 	uint64_t end_ms;
 	struct guest_msg msg;
@@ -57,85 +56,82 @@ struct node {
 	struct self self;
 	uint64_t now_ms, time;
 	uint64_t start_ms;
-	uint64_t migration_end_ms;	/* until then a drain waits for its migration */
-	uint64_t tag, delivered_tag;	/* of the last word that was sent, and that came back */
-	uint64_t status_tag;		/* of the last WORD_ROOM */
+	uint64_t migration_end_ms;	/* a drain waits for its migration until then */
+	uint64_t tag, delivered_tag;	/* last message sent, and last one delivered */
+	uint64_t status_tag;		/* last GMSG_HOST_STATUS sent */
 	bool has_list;
-	bool is_stopped;		/* between a stop and a finish */
-	bool send_blocked;		/* the group takes no word now */
+	bool is_stopped;		/* a recovery is in progress */
+	bool send_blocked;		/* the last send failed */
 	unsigned int nr_jobs;
 	struct recovery recovery;
 
-	char libvirt[TEXT_SIZE];	/* why libvirt cannot be trusted with guests, or "" */
-	char scan_error[TEXT_SIZE];	/* why the last survey has failed, or "" */
-	struct host_scan scan;		/* the files that are yet to be told */
+	char libvirt[TEXT_SIZE];	/* why libvirt is unusable, or empty */
+	char scan_error[TEXT_SIZE];	/* why the last scan failed, or empty */
+	struct host_scan scan;		/* @scan.files are yet to be published */
 	uint32_t scan_removals;
-	uint64_t next_scan_ms;		/* when the next one is due */
-	bool scan_running;		/* one runs */
-	bool is_ready;			/* it no longer waits for the daemons of other nodes */
-	bool knows_all_guests;		/* the files of a complete survey have been told */
+	uint64_t next_scan_ms;
+	bool scan_running;
+	bool is_ready;			/* no longer waiting for other hosts to start */
+	bool knows_all_guests;		/* the files of a complete scan have been published */
 	bool resend_status;
-	bool has_scanned;		/* a survey has ended */
+	bool has_scanned;
 
 	struct request requests[REQUESTS_MAX];
 	struct local_guest locals[GUESTS_MAX];
 	struct guest_list list;
 };
 
-/* @node is zeroed. Its words get the tags after @tag, which no daemon before has used. */
+/*
+ * @node must be zeroed. Message tags start after @tag, which must exceed those of earlier daemons.
+ */
 void node_init(struct node *node, uint64_t tag, uint64_t now_ms);
-/* After everything that happens. Returns in how many ms it wants to run again. */
+/* Call after every event. Returns the time in ms until it must be called again. */
 int node_run(struct node *node, uint64_t now_ms, uint64_t time);
 
-/* Of the group. */
+/* Group callbacks. */
 void node_recovery_stop(struct node *node);
 void node_recovery_start(struct node *node, const struct vcs_group_change *change);
 void node_recovery_finish(struct node *node);
-/* False: it cannot be read. */
+/* Returns false if the message is malformed. */
 bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t len);
 
-/* A job of env_queue_job() has ended. */
+/* A job from env_queue_job() has finished. */
 void node_job_done(struct node *node, const struct job *job);
-/* Something has happened to this guest in libvirt; NULL: to any of them. */
+/* The domain has changed in libvirt. A NULL @name stands for all domains. */
 void node_domain_changed(struct node *node, const char *name);
 void node_set_libvirt_error(struct node *node, const char *error);
-/* A person has added a guest. */
+/* Scans for guest files without waiting for other hosts, for example after a guest was added. */
 void node_rescan_now(struct node *node);
 
-/* Begins a drain, or retries its failed migrations. @forced is as in struct self. */
+/* Starts a drain, or retries its failed migrations. @forced is as in struct self. */
 void node_drain(struct node *node, bool forced);
-/* The name of a guest that keeps this node; "": something else does; NULL: it may leave. */
+/* Returns the guest that delays the drain, "" for another cause, or NULL if the node may leave. */
 const char *node_drain_waits_for(const struct node *node);
 
 struct local_guest *node_local(struct node *node, const struct guest *guest);
 
-/*
- * Questions that the table decides: those of libvirt's hook, and those of people. Each becomes a
- * word, and gets its env_reply() when that word has come back.
- */
-
-/* @id: not 0. @kind: WORD_STARTS, WORD_REMOVE, or WORD_PREFER with @prefer. */
+/* Submits GMSG_START, GMSG_REMOVE or GMSG_PREFER. env_reply() is called with the nonzero @id. */
 void request_submit(struct node *node, int id, enum guest_msg_kind kind, const char *name,
 		    uint32_t prefer);
-/* The next start of this guest is that of an incoming migration. Returns the verdict on it. */
+/* Treats the next start of the guest as an incoming migration, if one is allowed. */
 enum reply_code node_expect_migration(struct node *node, const char *name);
 
-/* What a node needs of the world. The daemon has these functions, and the model has its own. */
+/* The environment of a node. The daemon and the model each implement the env_*() functions. */
 
 enum reply_code {
 	REPLY_OK,
 	REPLY_ERROR,
-	REPLY_NO_GUEST,		/* the table has no such guest */
+	REPLY_NO_GUEST,
 };
 
-/* As vcs_group_send() and vcs_group_done(). */
+/* Equivalent to vcs_group_send() and vcs_group_done(). */
 int env_send_msg(struct node *node, uint64_t seq, const struct guest_msg *msg);
 void env_recovery_done(struct node *node, uint64_t seq);
-/* Copies the job. node_job_done() follows later, unless this returns false. */
+/* Copies and starts the job. If it returns true, node_job_done() is called later. */
 bool env_queue_job(struct node *node, const struct job *job);
-/* To an ask of ask.h. @text says why not. */
+/* Replies to a request. @text explains REPLY_ERROR. */
 void env_reply(struct node *node, int id, enum reply_code code, const char *text);
-/* An entry of the table has changed. One of the two may be a free place. */
+/* An entry of the list has changed. Either version may be a free slot. */
 void env_guest_changed(struct node *node, const struct guest *before, const struct guest *guest);
 
 #endif

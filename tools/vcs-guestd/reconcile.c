@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See step.h. */
+/* Compares a guest's entry in the list with its state in libvirt, and picks the next step. */
 #include <string.h>
 #include "guest_list.h"
 #include "reconcile.h"
 
 #define SHUT_DOWN_MS	120000
-#define STRANDED_MS	30000	/* libvirt has given up the peer of a migration by then */
+#define STRANDED_MS	30000	/* libvirt has timed out the migration peer by then */
 
 #define NO_STEP			((struct step){ 0 })
 #define SEND(kind)		((struct step){ .msg = (kind) })
@@ -39,19 +39,19 @@ static struct step run_once(const struct local_status *status, enum job_kind job
 static struct step reconcile_foreign(const struct guest *guest, const struct local_status *status,
 				     uint32_t nodeid, bool unchecked)
 {
-	/* A start that the hook has refused is "between" for a moment. */
+	/* A start that the hook rejects is briefly in DOMAIN_TRANSITION. */
 	if (status->info.state == DOMAIN_RUNNING || (has_qemu(status) && unchecked))
 		return guest_may_claim(guest, nodeid) ? SEND(GMSG_CLAIM) : NO_STEP;
 	if (unchecked)
 		return SEND(GMSG_RELEASE);
-	/* Nobody is to edit an old definition here. */
+	/* Remove the stale definition, so that it is not edited by mistake. */
 	if (!has_qemu(status) && status->info.state != DOMAIN_ABSENT &&
 	    guest->state >= GUEST_STOPPED && !guest->removed)
 		return run_once(status, JOB_UNDEFINE);
 	return NO_STEP;
 }
 
-/* A paused QEMU whose peer is gone. It must not go on: the peer may have written. */
+/* A paused QEMU whose migration peer is gone must not resume: the peer may have written. */
 static bool is_stranded(const struct guest *guest, const struct local_status *status)
 {
 	return (guest->state == GUEST_MIGRATING || guest->state == GUEST_INCOMING) &&
@@ -64,7 +64,7 @@ static struct step reconcile_undefined(const struct guest *guest, const struct l
 
 	if (status->info.state == DOMAIN_TRANSITION)
 		return is_stranded(guest, status) ? run_once(status, JOB_DESTROY) : NO_STEP;
-	/* What libvirt says of its end may be of an earlier stay, or of a broken migration. */
+	/* libvirt's shutoff reason may be from an earlier run here, or from a failed migration. */
 	if (!has_qemu(status) && (guest->peer || guest->state == GUEST_INCOMING))
 		return SEND_EXITED(defined && guest->state == GUEST_INCOMING ? status->info.state :
 				   DOMAIN_ABSENT);
@@ -120,7 +120,7 @@ static struct step reconcile_drain(const struct guest_list *list, const struct g
 	return target ? (struct step){ .job = JOB_MIGRATE, .number = target } : SEND(GMSG_STOPPING);
 }
 
-/* Another host may take the guest next, and needs what it wrote to its firmware state last. */
+/* The next host of the guest needs its latest firmware state. */
 static bool needs_final_save(const struct guest *guest, const struct local_status *status)
 {
 	return (status->info.state == DOMAIN_SHUT_DOWN || status->info.state == DOMAIN_CRASHED) &&
@@ -141,14 +141,14 @@ static struct step reconcile_running(const struct guest_list *list, const struct
 		return run_once(status, JOB_DESTROY);
 	if (state == DOMAIN_TRANSITION)
 		return is_stranded(guest, status) ? SEND(GMSG_STOPPING) : NO_STEP;
-	/* A person has started it, or it has outlived a migration that broke. */
+	/* The guest was started manually, or has survived a failed migration. */
 	if (!guest->want_running || (guest->state == GUEST_MIGRATING && !guest->peer))
 		return SEND(GMSG_RUNNING);
 	if (job_is_pending(status, JOB_SAVE))
 		return run_once(status, JOB_SAVE);
 	if (guest->peer)
 		return NO_STEP;
-	/* Without its disks it can neither shut down nor migrate. */
+	/* Without its disks, the guest can neither shut down nor migrate. */
 	if (status->info.disks_lost)
 		return guest->state == GUEST_STOPPING ? run_once(status, JOB_DESTROY) :
 							SEND(GMSG_STOPPING);
@@ -172,7 +172,7 @@ static bool needs_update(const struct guest *guest, const struct local_status *s
 {
 	if (status->info.memory_mib && status->info.memory_mib != guest->memory_mib)
 		return true;
-	/* The table keeps why a guest could not start, until it has. */
+	/* Keep the reason for a failed start in the list until the guest has started. */
 	if (!*status->error && !has_qemu(status) && guest_should_run(guest))
 		return false;
 	return strcmp(status->error, guest->error);
@@ -188,7 +188,7 @@ struct step reconcile_guest(const struct guest_list *list, const struct guest *g
 	if (guest->host != self->nodeid)
 		return reconcile_foreign(guest, status, self->nodeid,
 					 guest->unchecked & host_bit(list, self->nodeid));
-	/* Before all else: no other host is to take the old disks from the file. */
+	/* Report this first, so that no other host starts the guest from a stale file. */
 	if (status->unsaved != guest->unsaved)
 		return SEND(GMSG_UPDATE);
 	step = reconcile_own(list, guest, status, self);

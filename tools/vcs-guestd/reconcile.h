@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * What a host does next for one guest. It follows from the table and from a fresh look at libvirt,
- * so a daemon that has just started goes on where the last one has ended. Pure.
+ * Decides the next step for one guest, without I/O. The decision depends only on the guest list and
+ * the current libvirt state, so a restarted daemon resumes where its predecessor stopped.
  */
 #ifndef GUESTD_RECONCILE_H
 #define GUESTD_RECONCILE_H
@@ -11,16 +11,16 @@
 enum job_kind {
 	JOB_NONE,
 	JOB_QUERY,
-	JOB_DEFINE,	/* from the file to libvirt */
-	JOB_SAVE,	/* from libvirt to the file */
-	JOB_ERASE,	/* the file */
+	JOB_DEFINE,	/* define the domain from its file */
+	JOB_SAVE,	/* write the domain's definition to its file */
+	JOB_ERASE,	/* erase the file */
 	JOB_UNDEFINE,
 	JOB_START,
 	JOB_MIGRATE,
 	JOB_SHUT_DOWN,
 	JOB_DESTROY,
 	JOB_SCAN,
-	/* A client waits for these. */
+	/* These run on behalf of a client. */
 	JOB_ADD,
 	JOB_CHECK_MIGRATION,
 };
@@ -30,16 +30,17 @@ enum job_kind {
 struct domain_info {
 	enum domain_state state;
 	uint32_t memory_mib;
-	bool disks_lost;	/* one is on a filesystem that has failed on this host */
+	bool disks_lost;	/* a disk is on a filesystem that has failed here */
 };
 
-/* What this host knows of a guest, besides the table. */
+/* The state of a guest on this host, which is not replicated. */
 struct local_status {
 	struct domain_info info;
-	unsigned int done;		/* jobs that have begun in this turn, and have not failed */
-	unsigned int failed;		/* jobs that are not to be tried again yet */
-	uint64_t migration_failed;	/* hosts to which it could not migrate */
-	uint64_t age_ms;		/* of this turn */
+	/* jobs started since guest.seq changed, unless they failed */
+	unsigned int done;
+	unsigned int failed;		/* jobs that must not be retried yet */
+	uint64_t migration_failed;	/* hosts to which a migration has failed */
+	uint64_t age_ms;		/* time since guest.seq changed */
 	uint32_t unsaved;		/* as in struct guest */
 	bool may_shut_down;		/* the administrator allows the drain to shut it down */
 	char error[TEXT_SIZE];
@@ -49,19 +50,19 @@ struct self {
 	uint32_t nodeid;
 	bool draining;
 	bool forced;		/* the drain may shut down any guest that cannot migrate */
-	bool migrating;		/* a drain moves one guest at a time */
+	bool migrating;		/* a drain migrates one guest at a time */
 };
 
-/* A job, or a word, or nothing: then both are 0. */
+/* A job to run or a message to send. Both are 0 if there is nothing to do. */
 struct step {
 	enum job_kind job;
 	enum guest_msg_kind msg;
-	uint32_t number;	/* of the word; the host to migrate to */
+	uint32_t number;	/* guest_msg.number, or the migration target */
 };
 
 struct step reconcile_guest(const struct guest_list *list, const struct guest *guest,
 			    const struct local_status *status, const struct self *self);
-/* Does the drain need permission to shut this guest down, because it cannot migrate? */
+/* Returns true if the guest cannot migrate and the drain lacks permission to shut it down. */
 bool drain_is_blocked(const struct guest_list *list, const struct guest *guest,
 		      const struct local_status *status, const struct self *self);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See clients.h. Only root can connect. */
+/* The control socket, which only root can use, and the presentation of the guest list. */
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,8 +18,6 @@
 #define LOCK	"/run/vcs-guestd.lock"
 
 static int listener, poller;
-
-/* See show.h. */
 
 static const char *guest_state_name(const struct guest *guest)
 {
@@ -53,7 +51,7 @@ static bool any_host_available(const struct guest_list *list)
 	return false;
 }
 
-/* What a person has to know besides its state; mostly nothing. */
+/* Explains the state of a guest where necessary. Usually the result is empty. */
 static void format_guest_message(const struct guest_list *list, const struct guest *guest,
 				 char *text)
 {
@@ -98,7 +96,7 @@ static void format_move_reason(const struct guest *guest, char *text)
 		set_error(text, "node %u %s%s", guest->from, causes[guest->reason], preferred);
 }
 
-/* Another member has sent it, and JSON takes only UTF-8. */
+/* The text comes from another node, and JSON requires valid UTF-8. */
 static json_t *sanitized_json(const char *text)
 {
 	char copy[TEXT_SIZE];
@@ -220,7 +218,7 @@ int server_open(void)
 	return -1;
 }
 
-/* The socket takes all of it at once, so a client that does not read holds up nobody. */
+/* Enlarge the socket buffer to fit the reply, so that a slow client cannot block the daemon. */
 static void send_reply(int client, json_t *object)
 {
 	char *text = json_dumps(object, JSON_COMPACT);
@@ -259,7 +257,7 @@ static json_t *blocked_guests(const struct node *node)
 	for_each_guest(guest, &node->list) {
 		const struct local_guest *local = &node->locals[guest - node->list.guests];
 
-		/* Not before the table shows why its migration has failed. */
+		/* Wait until the list shows why the migration failed. */
 		if (!strcmp(guest->error, local->status.error) &&
 		    drain_is_blocked(&node->list, guest, &local->status, &node->self))
 			json_array_append_new(names, json_string(guest->name));
@@ -316,7 +314,7 @@ void server_job_done(struct node *node, const struct job_context *ctx)
 	send_guest_list(node, ctx);
 }
 
-/* Where a drain would move @guest, given all other guests of this host; 0 if it has no room. */
+/* Returns where a drain would move @guest, allowing for this host's other guests, or 0. */
 static uint32_t drain_target(const struct node *node, const struct guest *guest)
 {
 	static struct guest_list after;
@@ -343,7 +341,7 @@ static void handle_check_migration(struct node *node, struct job_context ctx,
 		send_error(ctx.client, "out of memory");
 }
 
-/* Would a start here be a boot, as opposed to an incoming migration or a refused one? */
+/* Returns true if a start here would be a boot, not an incoming migration or a rejected start. */
 static bool would_boot(struct node *node, const struct guest *guest)
 {
 	return guest && guest->host == node->self.nodeid &&

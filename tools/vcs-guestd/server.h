@@ -1,18 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The daemon's end of lib/guestd.h. A client is known by its descriptor. */
+/* The server side of lib/guestd_client.h. A client is identified by its file descriptor. */
 #ifndef GUESTD_SERVER_H
 #define GUESTD_SERVER_H
 
 #include "job.h"
 
-/* A descriptor to poll; -1, and logged: another daemon runs, or there is no socket. */
+/* Returns a file descriptor to poll, or logs an error and returns -1. */
 int server_open(void);
-/* @ctx: what all jobs have in common. */
+/* Handles one socket event. @ctx is the template for new jobs. */
 void server_dispatch(struct node *node, const struct job_context *ctx);
-/* The job of a client has ended. */
+/* Replies to the client whose job has finished. */
 void server_job_done(struct node *node, const struct job_context *ctx);
-
-/* The table in words, for vcsctl and for the log. */
 
 void log_guest_change(const struct guest_list *list, const struct guest *before,
 		      const struct guest *guest);

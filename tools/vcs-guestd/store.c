@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See store.h. */
+/* Reads and writes the guest files on GFS2. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -16,7 +16,7 @@
 #include "virt.h"
 
 #define SUFFIX		".xml"
-#define FILE_MAX	(64 << 20)	/* the UEFI variables of an Arm guest */
+#define FILE_MAX	(64 << 20)	/* the size of an Arm guest's UEFI variable store */
 #define HEADER(uuid, wanted) \
 	"<!-- vcs-guestd: uuid=" uuid " wanted=" wanted \
 	" host=%u prefer=%u memory_mib=%u unsaved=%u -->"
@@ -70,7 +70,7 @@ char *store_load(const char *path, struct stat *status)
 	return data;
 }
 
-/* A definition can run any program as root. */
+/* Only root may be able to write a definition, because it can run any program as root. */
 static bool is_trusted(const struct stat *status)
 {
 	return !status->st_uid && !(status->st_mode & 0022);
@@ -233,9 +233,9 @@ void store_sync_libvirt(void)
 }
 
 /*
- * A reader finds the old text or the new one, whenever this host dies. The file changes places
- * with a spare of this host, so no inode is deleted: the host that has just been drained could
- * hang in its unmount on that. See "At boot and at shutdown" in gfs2.rst.
+ * The update is atomic even if this host crashes. The file is exchanged with a per-host spare, so
+ * that no inode is deleted: a deletion could hang the unmount on a host that has just been drained.
+ * See "At boot and at shutdown" in gfs2.rst.
  */
 static bool write_file_atomic(const char *path, const char *data, size_t len,
 			      const struct guest *guest, bool exists, char *error)
@@ -251,7 +251,7 @@ static bool write_file_atomic(const char *path, const char *data, size_t len,
 	fd = open(spare, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
 	if (fd < 0)
 		return set_error(error, "%s: %m", spare);
-	/* A short write sets no errno. A person may have changed the file that is the spare now. */
+	/* A short write sets no errno. Reset the owner and mode, which may have been changed. */
 	errno = ENOSPC;
 	done = !fchown(fd, 0, 0) && !fchmod(fd, 0600) && write(fd, data, len) == (ssize_t)len &&
 	       !fsync(fd) && !renameat2(AT_FDCWD, spare, AT_FDCWD, path, how) &&
@@ -354,7 +354,7 @@ bool store_erase(const struct shared_mounts *shared, const char *name, char *err
 	char path[PATH_MAX], new_path[PATH_MAX + 8];
 	int left = store_find(shared, name, path);
 
-	/* A broken filesystem counts only while no other one has the file. */
+	/* store_find() reports a failed filesystem only once no other one has the file. */
 	while (left-- && store_find(shared, name, path)) {
 		snprintf(new_path, sizeof(new_path), "%s.removed", path);
 		if (rename(path, new_path) || !file_sync(dirname(new_path)))

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * A listed guest has one file, vcs-guests/NAME.xml at the root of the filesystem of its first disk.
- * It is libvirt's definition, after one line of comment with what outlives the table. Only the
- * host of the guest writes it.
+ * Each listed guest has a file vcs-guests/NAME.xml at the root of the filesystem of its first disk.
+ * The file has a one-line header with the persistent part of the guest's entry, followed by the
+ * domain XML. Only the guest's host writes it.
  */
 #ifndef GUESTD_STORE_H
 #define GUESTD_STORE_H
@@ -13,38 +13,40 @@
 
 #define STORE_DIR	"vcs-guests"
 
-/* On how many filesystems is its file? 1 if only a broken one may have it. Sets @path. */
+/* Sets @path and returns the number of copies. An I/O error counts as 1 if there is no copy. */
 int store_find(const struct shared_mounts *shared, const char *name, char *path);
-/* Fills in the files of @scan, and what it has left out. False: a folder cannot be read. */
+/* Fills in @scan->files and @scan->load_error. Returns false if a directory is unreadable. */
 bool store_scan(const struct shared_mounts *shared, struct host_scan *scan, char *error);
-/* The definition, to be freed, and in @header its first line; NULL with @error. */
+/* Returns the XML, which the caller frees, and fills in @header. On failure, returns NULL. */
 char *store_read(const struct shared_mounts *shared, const char *name, struct guest *header,
 		 char *error);
-/* The text of the files of all other guests, to be freed; NULL without memory. */
+/* Returns the concatenated files of all other guests, to be freed, or NULL if out of memory. */
 char *store_read_others(const struct shared_mounts *shared, const char *name);
 /*
- * Sets @directory to where the file is; else to its place on @root, which may be NULL. With
- * @is_new there must be no file.
+ * Sets @directory to the location of the file, or to its default location under @root, which may be
+ * NULL. With @is_new, fails if the file exists.
  */
 bool store_locate(const struct shared_mounts *shared, const char *root, const char *name,
 		  bool is_new, char *directory, char *error);
-/* Would store_write() change nothing? */
+/* Returns true if store_write() would change nothing. */
 bool store_is_current(const char *directory, const struct guest *guest, const char *xml);
 bool store_write(const char *directory, const struct guest *guest, const char *xml, bool is_new,
 		 char *error);
 /*
- * Overwrites only the first line, in place, which also works on a full filesystem. Best effort:
- * the callers are already reporting a failed save, and are retried.
+ * Overwrites only the header, in place, which also works on a full filesystem. Errors are ignored,
+ * because the callers are already reporting a failed save and will be retried.
  */
 void store_update_header(const struct shared_mounts *shared, const struct guest *guest);
-/* After a power cut this host trusts its libvirt, which does not sync its rename. */
+/*
+ * libvirt does not sync its rename, but this host relies on the definition after a power failure.
+ */
 void store_sync_libvirt(void);
-/* It stays as NAME.xml.removed: it may be the only copy of the definition. */
+/* Renames the file to NAME.xml.removed, because it may be the only copy of the definition. */
 bool store_erase(const struct shared_mounts *shared, const char *name, char *error);
 
-/* Reads a file, to be freed, with a NUL after it. Returns NULL with errno. */
+/* Returns the NUL-terminated contents of a file, to be freed, or NULL with errno. */
 char *store_load(const char *path, struct stat *status);
-/* Has the file exactly these contents, and can only root write to it? */
+/* Returns true if the file has exactly these contents and only root can write to it. */
 bool store_file_equals(const char *path, const char *data, size_t len);
 /* Atomically and durably writes a file of @guest in its directory. Sets errno on failure. */
 bool store_replace(const char *path, const char *data, size_t len, const struct guest *guest,

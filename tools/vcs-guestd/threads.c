@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See threads.h. */
+/* Worker threads, and the pipe that carries their events to the main thread. */
 #include <arpa/inet.h>
 #include <err.h>
 #include <fcntl.h>
@@ -12,12 +12,12 @@
 #include <unistd.h>
 #include "threads.h"
 
-#define STACK_SIZE	(512 << 10)	/* all memory is locked */
+#define STACK_SIZE	(512 << 10)	/* small, because all memory is locked */
 
 _Static_assert(sizeof(struct event) <= PIPE_BUF, "news of two threads do not mix");
 
 static int event_pipe[2];
-static struct vcs_group_member members[HOSTS_MAX];	/* only the main thread uses them */
+static struct vcs_group_member members[HOSTS_MAX];	/* main thread only */
 
 int threads_open(void)
 {

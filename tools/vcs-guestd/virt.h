@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* What all users of libvirt in this daemon share. */
+/* libvirt headers, paths and error reporting. */
 #ifndef GUESTD_VIRT_H
 #define GUESTD_VIRT_H
 
@@ -8,10 +8,10 @@
 #include "error.h"
 
 #define VIRT_URI	"qemu:///system"
-#define VIRT_CONFIG_DIR	"/etc/libvirt/qemu"	/* of its definitions */
-#define VIRT_STATE_DIR	"/run/libvirt/qemu"	/* the live definitions */
+#define VIRT_CONFIG_DIR	"/etc/libvirt/qemu"	/* persistent definitions */
+#define VIRT_STATE_DIR	"/run/libvirt/qemu"	/* live definitions */
 
-/* With libvirt's words for the last error of this thread. Returns false. */
+/* Copies this thread's last libvirt error to @error. Returns false. */
 static inline bool set_virt_error(char *error)
 {
 	return set_error(error, "libvirt: %s", virGetLastErrorMessage());
