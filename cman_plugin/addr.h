@@ -7,13 +7,13 @@
 
 #include "options.h"
 
-static inline bool cman_same_addr(const union cman_addr *a, const union cman_addr *b)
+static inline bool cman_addr_equal(const union cman_addr *a, const union cman_addr *b)
 {
 	return !memcmp(a, b, sizeof(*a));
 }
 
 /* One machine's, and not in need of an interface beside it. */
-static inline bool cman_is_unicast(const union cman_addr *addr)
+static inline bool cman_addr_is_unicast(const union cman_addr *addr)
 {
 	__be32 v4 = addr->in.sin_addr.s_addr;
 
@@ -26,7 +26,7 @@ static inline bool cman_is_unicast(const union cman_addr *addr)
 }
 
 /* One that is not known has port 0. */
-static inline void cman_where_write(struct cman_endpoint *where, const union cman_addr *addr)
+static inline void cman_addr_to_wire(struct cman_endpoint *where, const union cman_addr *addr)
 {
 	struct in6_addr ip;
 
@@ -38,7 +38,7 @@ static inline void cman_where_write(struct cman_endpoint *where, const union cma
 	where->port = ntohs(addr->in.sin_port);
 }
 
-static inline void cman_where_read(union cman_addr *addr, const struct cman_endpoint *where)
+static inline void cman_addr_from_wire(union cman_addr *addr, const struct cman_endpoint *where)
 {
 	struct in6_addr ip;
 

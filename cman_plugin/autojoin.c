@@ -22,7 +22,7 @@
 static char *join;
 
 /* Like a charp's, which ends after 1024 characters: not much for clusters. */
-static int join_set(const char *value, const struct kernel_param *kp)
+static int join_param_set(const char *value, const struct kernel_param *kp)
 {
 	char *copy = kstrdup(value, GFP_KERNEL);
 
@@ -33,28 +33,29 @@ static int join_set(const char *value, const struct kernel_param *kp)
 	return 0;
 }
 
-static int join_get(char *buffer, const struct kernel_param *kp)
+static int join_param_get(char *buffer, const struct kernel_param *kp)
 {
 	return scnprintf(buffer, PAGE_SIZE, "%s\n", join ?: "");
 }
 
-static void join_free(void *arg)
+static void join_param_free(void *arg)
 {
 	kfree(join);
 }
 
 static const struct kernel_param_ops join_ops = {
-	.set = join_set,
-	.get = join_get,
-	.free = join_free,
+	.set = join_param_set,
+	.get = join_param_get,
+	.free = join_param_free,
 };
 
 module_param_cb(join, &join_ops, NULL, 0400);
 __MODULE_PARM_TYPE(join, "charp");
-MODULE_PARM_DESC(join, "clusters to join: NAME,nodeid=N,peers=ID@ADDRESS+...[,word=value...][;NAME,...]");
+MODULE_PARM_DESC(join,
+		 "clusters to join: NAME,nodeid=N,peers=ID@ADDRESS+...[,word=value...][;NAME,...]");
 
 /* Cuts the next NAME,OPTIONS off *@rest, and splits it. */
-static bool next_join(char **rest, char **name, char **options)
+static bool autojoin_next(char **rest, char **name, char **options)
 {
 	do {
 		*options = strsep(rest, ";");
@@ -67,11 +68,11 @@ static bool next_join(char **rest, char **name, char **options)
 	return true;
 }
 
-static int __init check_words(const char *name, const char *options)
+static int __init autojoin_check_one(const char *name, const char *options)
 {
 	struct vcs_join_args args = { 0 };
-	struct cman_join *parsed;
-	char why[VCS_TEXT_MAX + 1];
+	struct cman_join_opts *parsed;
+	char reason[VCS_TEXT_MAX + 1];
 	char *rest;
 	int err;
 
@@ -80,21 +81,21 @@ static int __init check_words(const char *name, const char *options)
 		pr_err("join=: \"%s\" is not a name for a cluster\n", name);
 		return err;
 	}
-	err = vcs_check_options(options, &rest, why, sizeof(why));
-	if (err == -EINVAL && !*why)
+	err = vcs_check_options(options, &rest, reason, sizeof(reason));
+	if (err == -EINVAL && !*reason)
 		pr_err("join=%s: %zu characters of options are too many, at most %u\n",
 		       name, strlen(options), VCS_OPTIONS_MAX);
 	else if (err == -EINVAL)
-		pr_err("join=%s: \"%s\" is not right\n", name, why);
+		pr_err("join=%s: \"%s\" is not right\n", name, reason);
 	if (err)
 		return err;
 	parsed = kzalloc(sizeof(*parsed), GFP_KERNEL);
 	err = -ENOMEM;
 	args.options = rest;
 	if (parsed)
-		err = cman_join_parse(parsed, &args, why, sizeof(why));
+		err = cman_join_opts_parse(parsed, &args, reason, sizeof(reason));
 	if (err == -EINVAL)
-		pr_err("join=%s: %s\n", name, why);
+		pr_err("join=%s: %s\n", name, reason);
 	kfree(parsed);
 	kfree(rest);
 	return err;
@@ -103,7 +104,7 @@ static int __init check_words(const char *name, const char *options)
 typedef int (*join_fn)(const char *name, const char *options);
 
 /* Once for each cluster in the option. */
-static int each_join(join_fn fn)
+static int autojoin_for_each(join_fn fn)
 {
 	char *copy, *rest, *name, *options;
 	int err = 0;
@@ -114,7 +115,7 @@ static int each_join(join_fn fn)
 	if (!copy)
 		return -ENOMEM;
 	rest = copy;
-	while (!err && next_join(&rest, &name, &options))
+	while (!err && autojoin_next(&rest, &name, &options))
 		err = fn(name, options);
 	kfree(copy);
 	return err;
@@ -122,10 +123,10 @@ static int each_join(join_fn fn)
 
 int __init cman_autojoin_check(void)
 {
-	return each_join(check_words);
+	return autojoin_for_each(autojoin_check_one);
 }
 
-static int join_one(const char *name, const char *options)
+static int autojoin_one(const char *name, const char *options)
 {
 	int err = vcs_join_cluster(&init_net, name, "cman", options, NULL);
 
@@ -137,12 +138,12 @@ static int join_one(const char *name, const char *options)
 	return 0;
 }
 
-static void autojoin(struct work_struct *work)
+static void autojoin_workfn(struct work_struct *work)
 {
-	each_join(join_one);
+	autojoin_for_each(autojoin_one);
 }
 
-static DECLARE_WORK(autojoin_work, autojoin);
+static DECLARE_WORK(autojoin_work, autojoin_workfn);
 
 void __init cman_autojoin_start(void)
 {

@@ -89,22 +89,22 @@ static void keyed_hash(const u8 *key, const void *data, size_t len, u8 *hash,
 	blake2s_final(&ctx, hash);
 }
 
-u64 cman_notice_proof(const struct cman_key *key, u64 cluster, u32 nodeid, u64 number)
+u64 cman_notice_mac(const struct cman_key *key, u64 cluster, u32 nodeid, u64 config_version)
 {
-	const __le64 facts[] = {
+	const __le64 fields[] = {
 		cpu_to_le64(CMAN_REMOVAL_NOTICE_MAGIC), cpu_to_le64(cluster), cpu_to_le64(nodeid),
-		cpu_to_le64(number),
+		cpu_to_le64(config_version),
 	};
-	__le64 proof;
+	__le64 mac;
 
-	keyed_hash(key->bytes, facts, sizeof(facts), (u8 *)&proof, sizeof(proof));
-	return le64_to_cpu(proof);
+	keyed_hash(key->bytes, fields, sizeof(fields), (u8 *)&mac, sizeof(mac));
+	return le64_to_cpu(mac);
 }
 
 /* As cman_seal(), with the random number in @outer->nonce. */
-VISIBLE_IF_KUNIT void cman_seal_from(const struct cman_key *key,
-				     struct cman_outer *outer, u8 *packet,
-				     size_t len)
+VISIBLE_IF_KUNIT void cman_seal_with_seed(const struct cman_key *key,
+					  struct cman_outer *outer, u8 *packet,
+					  size_t len)
 {
 	static const char purpose[] = "vcs cman: nonces";
 	u8 *message = packet + CMAN_OUTER_LEN;
@@ -125,7 +125,7 @@ void cman_seal(const struct cman_key *key, struct cman_outer *outer,
 	       u8 *packet, size_t len)
 {
 	get_random_bytes(outer->nonce, sizeof(outer->nonce));
-	cman_seal_from(key, outer, packet, len);
+	cman_seal_with_seed(key, outer, packet, len);
 }
 
 enum cman_drop cman_open(const struct cman_key *key,
@@ -152,7 +152,7 @@ void cman_keys_init(struct cman_keys *keys, const struct cman_key *key)
 	keys->nr = 1;
 }
 
-void cman_keys_take(struct cman_keys *keys, const struct cman_nodelist *nodes, u64 quiet_until_ms)
+void cman_keys_update(struct cman_keys *keys, const struct cman_nodelist *nodes, u64 quiet_until_ms)
 {
 	if (!nodes->nr_keys)
 		return;
@@ -161,14 +161,14 @@ void cman_keys_take(struct cman_keys *keys, const struct cman_nodelist *nodes, u
 	write_seqlock(&keys->lock);
 	memcpy(keys->key, nodes->keys, sizeof(keys->key));
 	keys->nr = nodes->nr_keys;
-	keys->seals = 0;
+	keys->tx_index = 0;
 	write_sequnlock(&keys->lock);
 }
 
 void cman_keys_use_next(struct cman_keys *keys)
 {
 	write_seqlock(&keys->lock);
-	keys->seals = keys->nr - 1;
+	keys->tx_index = keys->nr - 1;
 	write_sequnlock(&keys->lock);
 }
 
@@ -179,7 +179,7 @@ void cman_keys_seal(struct cman_keys *keys, struct cman_outer *outer, u8 *packet
 
 	do {
 		seq = read_seqbegin(&keys->lock);
-		key = keys->key[keys->seals];
+		key = keys->key[keys->tx_index];
 	} while (read_seqretry(&keys->lock, seq));
 	cman_seal(&key, outer, packet, len);
 	cman_key_wipe(&key);
@@ -213,18 +213,18 @@ enum cman_drop cman_keys_open(struct cman_keys *keys, const struct cman_outer *o
 	return drop;
 }
 
-bool cman_keys_prove(struct cman_keys *keys, u64 cluster, u32 nodeid,
-		     const struct cman_removal_notice *notice)
+bool cman_keys_verify_notice(struct cman_keys *keys, u64 cluster, u32 nodeid,
+			     const struct cman_removal_notice *notice)
 {
 	struct cman_key key[ARRAY_SIZE(keys->key)];
 	unsigned int nr = copy_keys(keys, key);
-	bool good = false;
+	bool valid = false;
 
 	while (nr--)
-		good |= notice->proof ==
-			cman_notice_proof(&key[nr], cluster, nodeid, notice->version);
+		valid |= notice->proof ==
+			cman_notice_mac(&key[nr], cluster, nodeid, notice->version);
 	memzero_explicit(key, sizeof(key));
-	return good;
+	return valid;
 }
 
 static DEFINE_MUTEX(key_lock);
@@ -234,7 +234,7 @@ static DEFINE_MUTEX(key_lock);
  * does); they go back to the system, so they are wiped by another way. What
  * was built into the kernel stays there.
  */
-static void wipe(const struct firmware *file)
+static void firmware_wipe(const struct firmware *file)
 {
 	const u8 *data = file->data, *end = file->data + file->size;
 	size_t len;
@@ -255,27 +255,27 @@ static void wipe(const struct firmware *file)
  * cman_key_load() - read vcs/NAME.key
  * @cluster: NAME
  * @key: filled in; zero unless it succeeds
- * @why: what is wrong with the file, or NULL
+ * @reason: what is wrong with the file, or NULL
  *
  * Context: process context, may sleep.
  * Return: 0, -EINVAL when the file holds no key, or what the loader says.
  */
-int cman_key_load(const char *cluster, struct cman_key *key, const char **why)
+int cman_key_load(const char *cluster, struct cman_key *key, const char **reason)
 {
 	char name[sizeof("vcs/.key") + VCS_NAME_MAX];
 	const struct firmware *file;
 	int err;
 
 	cman_key_wipe(key);
-	*why = NULL;
+	*reason = NULL;
 	scnprintf(name, sizeof(name), "vcs/%s.key", cluster);
 	mutex_lock(&key_lock);
 	err = firmware_request_nowarn(&file, name, NULL);
 	if (!err) {
-		*why = cman_key_parse(key, file->data, file->size);
-		wipe(file);
+		*reason = cman_key_parse(key, file->data, file->size);
+		firmware_wipe(file);
 		release_firmware(file);
 	}
 	mutex_unlock(&key_lock);
-	return *why ? -EINVAL : err;
+	return *reason ? -EINVAL : err;
 }

@@ -43,8 +43,8 @@ enum cman_drop cman_open(const struct cman_key *key,
 			 const struct cman_outer *outer, u8 *packet,
 			 size_t packet_len, size_t *len);
 
-/* The proof that @nodeid is removed in table @number of @cluster: see cman_identity(). */
-u64 cman_notice_proof(const struct cman_key *key, u64 cluster, u32 nodeid, u64 number);
+/* The proof that @nodeid is removed in table @config_version of @cluster: see cman_identity(). */
+u64 cman_notice_mac(const struct cman_key *key, u64 cluster, u32 nodeid, u64 config_version);
 
 /*
  * The keys by which packets come and go. The key of a cluster changes by two tables:
@@ -60,28 +60,29 @@ struct cman_keys {
 	seqlock_t lock;		/* of all but the last; innermost */
 	struct cman_key key[2];
 	u32 nr;
-	u32 seals;		/* index */
+	u32 tx_index;		/* index */
 	u64 quiet_until_ms;	/* no lock; until then the key before is no mistake */
 };
 
 void cman_keys_init(struct cman_keys *keys, const struct cman_key *key);
 /* Those of a table, if it has any. */
-void cman_keys_take(struct cman_keys *keys, const struct cman_nodelist *nodes, u64 quiet_until_ms);
+void cman_keys_update(struct cman_keys *keys, const struct cman_nodelist *nodes,
+		      u64 quiet_until_ms);
 void cman_keys_use_next(struct cman_keys *keys);
 /* As cman_seal() and cman_open(). @next: the second key has opened it. */
 void cman_keys_seal(struct cman_keys *keys, struct cman_outer *outer, u8 *packet, size_t len);
 enum cman_drop cman_keys_open(struct cman_keys *keys, const struct cman_outer *outer, u8 *packet,
 			      size_t packet_len, size_t *len, bool *next);
 /* Was the notice made for that node, with one of these keys? */
-bool cman_keys_prove(struct cman_keys *keys, u64 cluster, u32 nodeid,
-		     const struct cman_removal_notice *notice);
+bool cman_keys_verify_notice(struct cman_keys *keys, u64 cluster, u32 nodeid,
+			     const struct cman_removal_notice *notice);
 
-/* Process context; reads vcs/NAME.key. -EINVAL: @why says what is wrong with the file. */
-int cman_key_load(const char *cluster, struct cman_key *key, const char **why);
+/* Process context; reads vcs/NAME.key. -EINVAL: @reason says what is wrong with the file. */
+int cman_key_load(const char *cluster, struct cman_key *key, const char **reason);
 
 #if IS_ENABLED(CONFIG_KUNIT)
-void cman_seal_from(const struct cman_key *key, struct cman_outer *outer,
-		    u8 *packet, size_t len);
+void cman_seal_with_seed(const struct cman_key *key, struct cman_outer *outer,
+			 u8 *packet, size_t len);
 #endif
 
 #endif /* _CMAN_CRYPTO_H */

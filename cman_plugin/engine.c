@@ -24,7 +24,7 @@
 static_assert(CMAN_QUEUE_SIZE >= 2 * CMAN_ACTIONS_SPACE);
 
 /* What does not lie in the action itself. */
-static size_t payload_of(const struct cman_action *action, const void **data)
+static size_t action_payload(const struct cman_action *action, const void **data)
 {
 	switch (action->type) {
 	case CMAN_ACT_VIEW:
@@ -40,20 +40,20 @@ static size_t payload_of(const struct cman_action *action, const void **data)
 }
 
 /* A bug, ours: rather stand still than tell half a story. */
-static void break_down_locked(struct cman_engine *engine)
+static void engine_set_broken_locked(struct cman_engine *engine)
 {
 	engine->running = false;
 	engine->broken = true;
 }
 
-static void emit_ordered_locked(struct cman_engine *engine,
+static void queue_action_locked(struct cman_engine *engine,
 				const struct cman_action *action)
 {
 	const void *data;
-	size_t len = payload_of(action, &data);
+	size_t len = action_payload(action, &data);
 
 	if (kfifo_avail(&engine->queue) < sizeof(*action) + len) {
-		break_down_locked(engine);
+		engine_set_broken_locked(engine);
 		return;
 	}
 	kfifo_in(&engine->queue, (const u8 *)action, sizeof(*action));
@@ -61,16 +61,16 @@ static void emit_ordered_locked(struct cman_engine *engine,
 }
 
 /* A log entry may take the room that nothing else needs. */
-static void emit_log_locked(struct cman_engine *engine,
-			    const struct cman_action *action)
+static void queue_log_locked(struct cman_engine *engine,
+			     const struct cman_action *action)
 {
 	if (kfifo_avail(&engine->queue) < CMAN_ACTIONS_SPACE + sizeof(*action))
 		atomic_long_inc(&engine->stats.log_dropped);
 	else
-		emit_ordered_locked(engine, action);
+		queue_action_locked(engine, action);
 }
 
-static void step_locked(struct cman_engine *engine, struct cman_event *event)
+static void engine_step_locked(struct cman_engine *engine, struct cman_event *event)
 {
 	struct cman_actions *actions = engine->actions;
 	const struct cman_action *action;
@@ -81,29 +81,29 @@ static void step_locked(struct cman_engine *engine, struct cman_event *event)
 	event->random = get_random_u64();
 	cman_sm_step(engine->sm, event, actions);
 	if (actions->overflow)
-		break_down_locked(engine);
-	cman_table_follow_locked(engine);
+		engine_set_broken_locked(engine);
+	cman_engine_apply_nodelist_locked(engine);
 
 	for (action = actions->list; action < actions->list + actions->nr;
 	     action++) {
 		if (action->type == CMAN_ACT_SEND)
-			cman_outgoing_add_locked(engine, action);
+			cman_tx_message_locked(engine, action);
 		else if (action->type == CMAN_ACT_LOG)
-			emit_log_locked(engine, action);
+			queue_log_locked(engine, action);
 		else if (action->type == CMAN_ACT_STORE_NODELIST)
-			cman_table_due_locked(engine);
+			cman_engine_request_store_locked(engine);
 		else
-			emit_ordered_locked(engine, action);
+			queue_action_locked(engine, action);
 	}
 	if (event->type == CMAN_EV_TICK)
-		cman_outgoing_notices_locked(engine);
+		cman_tx_removal_notices_locked(engine);
 	if (!kfifo_is_empty(&engine->queue) || engine->broken)
 		queue_work(engine->wq, &engine->upcalls);
 }
 
 /* False: too late, the event is not taken. */
-static bool give_event(struct cman_engine *engine, struct cman_event *event,
-		       int *result)
+static bool engine_handle_event(struct cman_engine *engine, struct cman_event *event,
+				int *result)
 {
 	bool running;
 
@@ -111,12 +111,12 @@ static bool give_event(struct cman_engine *engine, struct cman_event *event,
 	spin_lock(&engine->lock);
 	running = engine->running;
 	if (running) {
-		step_locked(engine, event);
+		engine_step_locked(engine, event);
 		if (result)
 			*result = engine->actions->result;
 	}
 	spin_unlock(&engine->lock);
-	cman_outgoing_flush(engine);
+	cman_tx_flush(engine);
 	local_bh_enable();
 	return running;
 }
@@ -138,7 +138,7 @@ int cman_engine_submit(struct cman_engine *engine, const void *data, size_t len)
 	};
 	int result;
 
-	return give_event(engine, &event, &result) ? result : -ENOTCONN;
+	return engine_handle_event(engine, &event, &result) ? result : -ENOTCONN;
 }
 
 /**
@@ -156,7 +156,7 @@ void cman_engine_fenced(struct cman_engine *engine, u64 cookie, bool success)
 		.fenced = { .cookie = cookie, .success = success },
 	};
 
-	give_event(engine, &event, NULL);
+	engine_handle_event(engine, &event, NULL);
 }
 
 /**
@@ -167,18 +167,18 @@ void cman_engine_fenced(struct cman_engine *engine, u64 cookie, bool success)
  *
  * Context: process context.
  */
-void cman_engine_admit(struct cman_engine *engine, u64 cookie, bool yes)
+void cman_engine_admit(struct cman_engine *engine, u64 cookie, bool allowed)
 {
 	struct cman_event event = {
 		.type = CMAN_EV_ADMIT,
-		.admit = { .cookie = cookie, .granted = yes },
+		.admit = { .cookie = cookie, .granted = allowed },
 	};
 
-	give_event(engine, &event, NULL);
+	engine_handle_event(engine, &event, NULL);
 }
 
 /**
- * cman_engine_off() - an administrator states that a node is off
+ * cman_engine_confirm_off() - an administrator states that a node is off
  * @engine: started
  * @nodeid: stays off until a cluster has formed
  *
@@ -186,7 +186,7 @@ void cman_engine_admit(struct cman_engine *engine, u64 cookie, bool yes)
  * Return: 0, -EINVAL the local node, -ENOENT not in the table, -EADDRINUSE it speaks,
  * with the cluster's key.
  */
-int cman_engine_off(struct cman_engine *engine, u32 nodeid)
+int cman_engine_confirm_off(struct cman_engine *engine, u32 nodeid)
 {
 	struct cman_event event = {
 		.type = CMAN_EV_CONFIRM_OFF,
@@ -194,51 +194,52 @@ int cman_engine_off(struct cman_engine *engine, u32 nodeid)
 	};
 	int result;
 
-	return give_event(engine, &event, &result) ? result : 0;
+	return engine_handle_event(engine, &event, &result) ? result : 0;
 }
 
 /**
- * cman_engine_change() - an administrator wants another table
+ * cman_engine_set_nodelist() - an administrator wants another table
  * @engine: started
- * @table: the one that is wanted
+ * @nodelist: the one that is wanted
  * @force: without a majority
  *
  * Context: process context, one caller at a time.
  * Return: as vcs_provider_ops.set_table.
  */
-int cman_engine_change(struct cman_engine *engine, const struct vcs_nodelist *table, bool force)
+int cman_engine_set_nodelist(struct cman_engine *engine, const struct vcs_nodelist *nodelist,
+			     bool force)
 {
 	struct cman_event event = {
 		.type = CMAN_EV_RECONFIG,
-		.reconfig = { .nodes = &engine->wanted, .force = force },
+		.reconfig = { .nodes = &engine->proposed, .force = force },
 	};
-	int result = cman_table_wanted(engine, table);
+	int result = cman_engine_prepare_nodelist(engine, nodelist);
 
-	if (!result && !give_event(engine, &event, &result))
+	if (!result && !engine_handle_event(engine, &event, &result))
 		result = -ENOTCONN;
 	return result;
 }
 
 /**
- * cman_engine_stored() - a table is on the disk
+ * cman_engine_nodelist_stored() - a table is on the disk
  * @engine: started
- * @number: of that table
+ * @config_version: of that table
  *
  * Context: process context.
  * Return: 0; -ESTALE there was no such table to be stored.
  */
-int cman_engine_stored(struct cman_engine *engine, u64 number)
+int cman_engine_nodelist_stored(struct cman_engine *engine, u64 config_version)
 {
 	struct cman_event event = {
 		.type = CMAN_EV_STORED,
-		.stored = { .version = number },
+		.stored = { .version = config_version },
 	};
-	bool was_due;
+	bool was_requested;
 
 	spin_lock_bh(&engine->lock);
-	was_due = number <= engine->due_number;
+	was_requested = config_version <= engine->store_version;
 	spin_unlock_bh(&engine->lock);
-	return was_due && give_event(engine, &event, NULL) ? 0 : -ESTALE;
+	return was_requested && engine_handle_event(engine, &event, NULL) ? 0 : -ESTALE;
 }
 
 /**
@@ -252,17 +253,17 @@ int cman_engine_stored(struct cman_engine *engine, u64 number)
 bool cman_engine_leave(struct cman_engine *engine, unsigned int timeout_ms)
 {
 	struct cman_event event = { .type = CMAN_EV_LEAVE };
-	bool agreed;
+	bool acked;
 
-	if (!give_event(engine, &event, NULL))
+	if (!engine_handle_event(engine, &event, NULL))
 		return false;
 	if (wait_for_completion_timeout(&engine->left,
 					msecs_to_jiffies(timeout_ms)))
-		return engine->agreed;
+		return engine->leave_acked;
 	spin_lock_bh(&engine->lock);
-	agreed = engine->sm->leave.lingering;
+	acked = engine->sm->leave.lingering;
 	spin_unlock_bh(&engine->lock);
-	return agreed;
+	return acked;
 }
 
 /**
@@ -280,18 +281,18 @@ void cman_engine_tick(struct cman_ticker *ticker, u32 late_ms)
 		.type = CMAN_EV_TICK,
 		.tick = {
 			.late_ms = late_ms,
-			.progress_age_ms = cman_liveness_age_ms(),
+			.progress_age_ms = cman_progress_age_ms(),
 		},
 	};
 
-	give_event(engine, &event, NULL);
-	if (cman_transport_is_low(&engine->transport) ||
-	    (!READ_ONCE(engine->told_degraded) && cman_kick_degraded()))
-		queue_work(cman_wq, &engine->upkeep);
+	engine_handle_event(engine, &event, NULL);
+	if (cman_transport_needs_refill(&engine->transport) ||
+	    (!READ_ONCE(engine->degraded_logged) && cman_timer_degraded()))
+		queue_work(cman_wq, &engine->maintenance);
 }
 
 /* Without the lock, for which strangers must not contend: receive_locked() looks again. */
-static u32 index_of(const struct cman_engine *engine, u32 nodeid)
+static u32 remote_index(const struct cman_engine *engine, u32 nodeid)
 {
 	u32 index = 0;
 
@@ -301,7 +302,7 @@ static u32 index_of(const struct cman_engine *engine, u32 nodeid)
 }
 
 /* The message in it; NULL: it is a piece, and others are missing. */
-static const u8 *message_in_locked(struct cman_engine *engine,
+static const u8 *reassemble_locked(struct cman_engine *engine,
 				   const struct cman_packet *packet, size_t *len)
 {
 	*len = packet->len;
@@ -328,33 +329,33 @@ static enum cman_drop receive_locked(struct cman_engine *engine,
 
 	/* The table may have changed since the sender was looked up. */
 	if (!engine->running ||
-	    (!packet->foreign && packet->index != index_of(engine, packet->outer.nodeid)))
+	    (!packet->foreign && packet->index != remote_index(engine, packet->outer.nodeid)))
 		return CMAN_DROP_STATE;
 	/* Before any question, which nobody could open. A recording proves as much. */
 	if (packet->next_key && !packet->foreign)
 		cman_keys_use_next(&engine->keys);
 	if (type == CMAN_LINK_PROBE || type == CMAN_LINK_PROBE_REPLY)
-		return cman_contact_link_locked(engine, packet);
+		return cman_remote_recv_link_locked(engine, packet);
 	switch (cman_replay_check(&remote->replay, &packet->outer,
 				  cman_msg_is_time_sensitive(type), cman_now_ms(),
-				  cman_late_ms(engine))) {
+				  cman_max_delay_ms(engine))) {
 	case CMAN_REPLAY_ACCEPT:
 		break;
 	case CMAN_REPLAY_PROBE:
-		cman_contact_ask_locked(engine, packet);
+		cman_remote_probe_locked(engine, packet);
 		return CMAN_DROP_REPLAY;
 	default:
 		return CMAN_DROP_REPLAY;
 	}
 	if (packet->outer.nodeid == engine->config.nodeid && !outside)
 		return CMAN_DROP_SENDER;
-	cman_contact_heard_locked(engine, packet);
-	event.packet.data = message_in_locked(engine, packet, &event.packet.len);
+	cman_remote_note_rx_locked(engine, packet);
+	event.packet.data = reassemble_locked(engine, packet, &event.packet.len);
 	if (!event.packet.data)
 		return CMAN_DROP_NONE;
-	step_locked(engine, &event);
+	engine_step_locked(engine, &event);
 	if (type == CMAN_MSG_HELLO && (outside || !(engine->sm->all & cman_bit(packet->index))))
-		cman_outgoing_return_locked(engine, packet);
+		cman_tx_hello_reply_locked(engine, packet);
 	return engine->actions->drop;
 }
 
@@ -362,19 +363,19 @@ static enum cman_drop receive_locked(struct cman_engine *engine,
  * P9: who has the key, and is not in the table, is heard; and hears of this node, which
  * would send it nothing. Only what it is matters, and its table: it may have been added.
  */
-static void receive_outsider(struct cman_engine *engine,
-			     const struct cman_packet *packet)
+static void receive_unknown_node(struct cman_engine *engine,
+				 const struct cman_packet *packet)
 {
 	u8 type = packet->data[0];
-	bool of_table = type == CMAN_MSG_NODELIST || type == CMAN_LINK_FRAGMENT;
+	bool is_nodelist = type == CMAN_MSG_NODELIST || type == CMAN_LINK_FRAGMENT;
 
 	if (type != CMAN_MSG_HELLO && type != CMAN_LINK_PROBE && type != CMAN_LINK_PROBE_REPLY &&
-	    (!of_table || packet->foreign))
+	    (!is_nodelist || packet->foreign))
 		return;
 	spin_lock(&engine->lock);
 	receive_locked(engine, packet);
 	spin_unlock(&engine->lock);
-	cman_outgoing_flush(engine);
+	cman_tx_flush(engine);
 }
 
 /* From a node of the table, with the cluster's key; not from this machine. */
@@ -383,19 +384,20 @@ static enum cman_drop receive_peer(struct cman_engine *engine,
 {
 	struct cman_remote *remote = &engine->remotes[packet->index];
 	enum cman_drop drop;
-	bool is_shared;
+	bool is_duplicate;
 
 	if (packet->data[0] == CMAN_LINK_MISMATCH)
-		return cman_mistake_told(engine, packet);
+		return cman_mismatch_recv(engine, packet);
 	spin_lock(&engine->lock);
 	drop = receive_locked(engine, packet);
-	is_shared = (drop == CMAN_DROP_SENDER && packet->outer.nodeid == engine->config.nodeid) ||
-		    cman_replay_is_duplicate_nodeid(&remote->replay, cman_now_ms(),
-						    2 * cman_late_ms(engine));
+	is_duplicate = (drop == CMAN_DROP_SENDER &&
+			packet->outer.nodeid == engine->config.nodeid) ||
+		       cman_replay_is_duplicate_nodeid(&remote->replay, cman_now_ms(),
+						       2 * cman_max_delay_ms(engine));
 	spin_unlock(&engine->lock);
-	cman_outgoing_flush(engine);
-	if (is_shared)
-		cman_mistake_note(engine, CMAN_MISTAKE_SHARED, packet);
+	cman_tx_flush(engine);
+	if (is_duplicate)
+		cman_mismatch_report(engine, CMAN_MISMATCH_DUPLICATE, packet);
 	return drop;
 }
 
@@ -409,65 +411,65 @@ static enum cman_drop receive_notice(struct cman_engine *engine, const struct cm
 	struct cman_event event = { .type = CMAN_EV_REMOVAL_NOTICE, .notice = *notice };
 	const struct cman_config *config = &engine->config;
 	enum cman_drop drop = CMAN_DROP_STATE;
-	bool knew;
+	bool had_notice;
 
 	/* It may be for a node that had this address before. */
-	if (!cman_keys_prove(&engine->keys, cman_identity(engine), config->nodeid, notice))
+	if (!cman_keys_verify_notice(&engine->keys, cman_identity(engine), config->nodeid, notice))
 		return CMAN_DROP_STALE;
 	spin_lock(&engine->lock);
-	knew = cman_has_removal_notice(engine->sm);
+	had_notice = cman_has_removal_notice(engine->sm);
 	if (engine->running) {
-		step_locked(engine, &event);
+		engine_step_locked(engine, &event);
 		drop = engine->actions->drop;
 	}
 	if (!drop)
-		cman_outgoing_return_locked(engine, packet);
+		cman_tx_hello_reply_locked(engine, packet);
 	spin_unlock(&engine->lock);
-	cman_outgoing_flush(engine);
-	if (!drop && !knew)
+	cman_tx_flush(engine);
+	if (!drop && !had_notice)
 		vcs_log(engine->cluster, VCS_LOG_REFUSED, config->nodeid, 0,
 			"a notice from %pISc says that this node was removed", packet->from);
 	return drop;
 }
 
-static void count(struct cman_engine *engine, enum cman_drop drop)
+static void count_packet(struct cman_engine *engine, enum cman_drop drop)
 {
 	atomic_long_inc(drop ? &engine->stats.dropped[drop] : &engine->stats.received);
 }
 
 /* Why it is not from a node that this one can talk to. */
-static enum cman_mistake mistake_in(const struct cman_engine *engine,
-				    const struct cman_packet *packet,
-				    enum cman_drop drop)
+static enum cman_mismatch classify_mismatch(const struct cman_engine *engine,
+					    const struct cman_packet *packet,
+					    enum cman_drop drop)
 {
 	switch (drop) {
 	case CMAN_DROP_VERSION:
-		return CMAN_MISTAKE_VERSION;
+		return CMAN_MISMATCH_VERSION;
 	case CMAN_DROP_CLUSTER:
-		return CMAN_MISTAKE_NAME;
+		return CMAN_MISMATCH_NAME;
 	case CMAN_DROP_AUTH:
 		if (packet->index != CMAN_NO_INDEX &&
 		    /* It only chooses the words, so it needs no lock. */
 		    !(data_race(engine->sm->all) & cman_bit(packet->index)))
-			return CMAN_MISTAKE_GONE;
+			return CMAN_MISMATCH_REMOVED;
 		/* The others give up an old key a moment later. */
 		return cman_now_ms() < READ_ONCE(engine->keys.quiet_until_ms) ?
-		       CMAN_MISTAKE_NONE : CMAN_MISTAKE_KEY;
+		       CMAN_MISMATCH_NONE : CMAN_MISMATCH_KEY;
 	case CMAN_DROP_NONE:
 		break;
 	default:
-		return CMAN_MISTAKE_NONE;
+		return CMAN_MISMATCH_NONE;
 	}
 	if (packet->outer.nodeid != engine->config.nodeid)
-		return CMAN_MISTAKE_PEERS;
+		return CMAN_MISMATCH_UNKNOWN_NODE;
 	/* Its own packets: sent to itself, or sent back by somebody. */
 	return memcmp(packet->from, packet->to, sizeof(*packet->from)) ?
-	       CMAN_MISTAKE_NONE : CMAN_MISTAKE_SELF;
+	       CMAN_MISMATCH_NONE : CMAN_MISMATCH_SELF;
 }
 
 /* Has it the key, and is not this very node? */
-static bool is_other(const struct cman_engine *engine,
-		     const struct cman_packet *packet)
+static bool is_from_other_node(const struct cman_engine *engine,
+			       const struct cman_packet *packet)
 {
 	return packet->authentic &&
 	       packet->outer.incarnation != engine->incarnation;
@@ -486,43 +488,43 @@ void cman_engine_receive(struct cman_transport *transport,
 		.index = CMAN_NO_INDEX,
 		.data = data + CMAN_OUTER_LEN,
 	};
-	enum cman_drop drop, seal = CMAN_DROP_AUTH;
-	enum cman_mistake mistake;
+	enum cman_drop drop, auth_drop = CMAN_DROP_AUTH;
+	enum cman_mismatch mismatch;
 	struct cman_removal_notice notice;
 
 	/* The sockets are open a moment before there is a table. */
-	if (!READ_ONCE(engine->followed))
+	if (!READ_ONCE(engine->applied_digest))
 		return;
 	if (cman_removal_notice_decode(&notice, data, len)) {
-		count(engine, receive_notice(engine, &packet, &notice));
+		count_packet(engine, receive_notice(engine, &packet, &notice));
 		return;
 	}
 	drop = cman_outer_decode(&packet.outer, engine->digest, data, len);
 	packet.foreign = drop == CMAN_DROP_CLUSTER;
 	if (!drop)
-		packet.index = index_of(engine, packet.outer.nodeid);
+		packet.index = remote_index(engine, packet.outer.nodeid);
 	if (!drop || packet.foreign)
-		seal = cman_keys_open(&engine->keys, &packet.outer, data, len, &packet.len,
-				      &packet.next_key);
-	packet.authentic = !seal;
-	drop = drop ?: seal;
-	if (is_other(engine, &packet) && packet.index != CMAN_NO_INDEX) {
+		auth_drop = cman_keys_open(&engine->keys, &packet.outer, data, len, &packet.len,
+					   &packet.next_key);
+	packet.authentic = !auth_drop;
+	drop = drop ?: auth_drop;
+	if (is_from_other_node(engine, &packet) && packet.index != CMAN_NO_INDEX) {
 		drop = receive_peer(engine, &packet);
 	} else {
-		if (is_other(engine, &packet))
-			receive_outsider(engine, &packet);
-		mistake = mistake_in(engine, &packet, drop);
-		if (mistake)
-			cman_mistake_note(engine, mistake, &packet);
+		if (is_from_other_node(engine, &packet))
+			receive_unknown_node(engine, &packet);
+		mismatch = classify_mismatch(engine, &packet, drop);
+		if (mismatch)
+			cman_mismatch_report(engine, mismatch, &packet);
 		if (!drop || (drop == CMAN_DROP_AUTH &&
 			      packet.index == CMAN_NO_INDEX))
 			drop = CMAN_DROP_SENDER;
 	}
-	count(engine, drop);
+	count_packet(engine, drop);
 }
 
 void cman_engine_receive_bad(struct cman_transport *transport,
 			     enum cman_drop drop)
 {
-	count(container_of(transport, struct cman_engine, transport), drop);
+	count_packet(container_of(transport, struct cman_engine, transport), drop);
 }

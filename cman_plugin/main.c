@@ -22,15 +22,15 @@
 
 #define LEAVE_TIMEOUT_MS	1800
 
-static void run_upkeep(struct work_struct *work)
+static void engine_maintenance_workfn(struct work_struct *work)
 {
 	struct cman_engine *engine = container_of(work, struct cman_engine,
-						  upkeep);
-	const char *degraded = cman_kick_degraded();
+						  maintenance);
+	const char *degraded = cman_timer_degraded();
 
 	cman_transport_refill(&engine->transport);
-	if (degraded && !engine->told_degraded) {
-		WRITE_ONCE(engine->told_degraded, true);
+	if (degraded && !engine->degraded_logged) {
+		WRITE_ONCE(engine->degraded_logged, true);
 		vcs_log(engine->cluster, VCS_LOG_PROVIDER, 0, 0,
 			"degraded: with %s a busy processor can stop the heartbeats",
 			degraded);
@@ -38,7 +38,7 @@ static void run_upkeep(struct work_struct *work)
 }
 
 /* Not cman_nodes_digest(): every module of this CMAN_VERSION has to get the same number. */
-static u64 table_digest(const struct cman_nodelist *nodes)
+static u64 initial_nodelist_digest(const struct cman_nodelist *nodes)
 {
 	static const siphash_key_t digest_key;
 	u64 digest = nodes->nr;
@@ -51,34 +51,34 @@ static u64 table_digest(const struct cman_nodelist *nodes)
 }
 
 /* NULL, or what is wrong. */
-static const char *fill_config(struct cman_config *config, const struct cman_join *join)
+static const char *engine_fill_config(struct cman_config *config, const struct cman_join_opts *opts)
 {
 	u32 i;
 
-	config->nodeid = join->nodeid;
-	for (i = 0; i < join->nr_peers; i++) {
-		cman_nodelist_add(&config->nodes, join->peers[i].nodeid, join->peers[i].votes);
-		cman_where_write(&config->nodes.node[i].addr, &join->peers[i].addr);
+	config->nodeid = opts->nodeid;
+	for (i = 0; i < opts->nr_peers; i++) {
+		cman_nodelist_add(&config->nodes, opts->peers[i].nodeid, opts->peers[i].votes);
+		cman_addr_to_wire(&config->nodes.node[i].addr, &opts->peers[i].addr);
 	}
-	config->nodelist_digest = table_digest(&config->nodes);
-	config->heartbeat_ms = join->heartbeat_ms;
+	config->nodelist_digest = initial_nodelist_digest(&config->nodes);
+	config->heartbeat_ms = opts->heartbeat_ms;
 	config->early_delivery = true;
 	config->always_send_decide = true;
-	config->dead_threshold = join->dead;
-	config->stall_ms = join->stall_ms;
-	config->fence_delay_ms = join->fence_delay_ms;
+	config->dead_threshold = opts->dead_threshold;
+	config->stall_ms = opts->stall_ms;
+	config->fence_delay_ms = opts->fence_delay_ms;
 	/* Longer than it takes to find a death and to decide on it. */
-	config->formation_wait_ms = join->heartbeat_ms * (join->dead + 5);
-	config->join_wait_ms = join->join_wait * MSEC_PER_SEC;
-	config->two_node = join->two_node;
-	config->wait_for_all = join->wait_for_all;
-	config->reboot_fences = join->reboot_fences;
-	if (join->image_len && !cman_table_read(&config->nodes, join->image, join->image_len))
+	config->formation_wait_ms = opts->heartbeat_ms * (opts->dead_threshold + 5);
+	config->join_wait_ms = opts->join_wait * MSEC_PER_SEC;
+	config->two_node = opts->two_node;
+	config->wait_for_all = opts->wait_for_all;
+	config->reboot_fences = opts->reboot_fences;
+	if (opts->blob_len && !cman_blob_decode(&config->nodes, opts->blob, opts->blob_len))
 		return "the stored table of nodes is damaged: copy /etc/vcs from another node";
 	return cman_config_check(config);
 }
 
-static int allocate(struct cman_engine *engine)
+static int engine_alloc_buffers(struct cman_engine *engine)
 {
 	void *queue;
 	int err = -ENOMEM;
@@ -122,20 +122,20 @@ free_sm:
 }
 
 /* From now on it takes events. */
-static void start_sm(struct cman_engine *engine, bool is_stored)
+static void engine_start_sm(struct cman_engine *engine, bool is_stored)
 {
-	struct vcs_uuid lifetime;
-	struct vcs_join_info attest;
+	struct vcs_uuid uuid;
+	struct vcs_join_info join_info;
 
-	vcs_cluster_join_info(engine->cluster, &attest);
-	get_random_bytes(&lifetime, sizeof(lifetime));
+	vcs_cluster_join_info(engine->cluster, &join_info);
+	get_random_bytes(&uuid, sizeof(uuid));
 	spin_lock_bh(&engine->lock);
-	cman_sm_init(engine->sm, &engine->config, engine->incarnation, &attest,
-		     &lifetime, cman_now_ms());
-	cman_table_follow_locked(engine);
-	cman_table_due_locked(engine);
+	cman_sm_init(engine->sm, &engine->config, engine->incarnation, &join_info,
+		     &uuid, cman_now_ms());
+	cman_engine_apply_nodelist_locked(engine);
+	cman_engine_request_store_locked(engine);
 	if (is_stored)
-		engine->sm->reconfig.stored = engine->due_number + 1;
+		engine->sm->reconfig.stored = engine->store_version + 1;
 	engine->running = true;
 	spin_unlock_bh(&engine->lock);
 }
@@ -143,16 +143,16 @@ static void start_sm(struct cman_engine *engine, bool is_stored)
 /**
  * cman_engine_new() - make an instance
  * @cluster: whose
- * @join: parsed options with a vote table
+ * @opts: parsed options with a vote table
  * @key: copied
- * @why: on -EINVAL, what is wrong with the options
+ * @reason: on -EINVAL, what is wrong with the options
  *
  * Context: process context, may sleep.
  * Return: the instance, ERR_PTR(-EINVAL) or ERR_PTR(-ENOMEM).
  */
 static struct cman_engine *cman_engine_new(struct vcs_cluster *cluster,
-					   const struct cman_join *join, const struct cman_key *key,
-					   const char **why)
+					   const struct cman_join_opts *opts,
+					   const struct cman_key *key, const char **reason)
 {
 	struct cman_engine *engine;
 	int err;
@@ -165,23 +165,23 @@ static struct cman_engine *cman_engine_new(struct vcs_cluster *cluster,
 	engine->digest = cman_cluster_digest(vcs_cluster_name(cluster));
 	engine->incarnation = vcs_cluster_incarnation(cluster);
 	err = -EINVAL;
-	*why = fill_config(&engine->config, join);
-	if (*why)
+	*reason = engine_fill_config(&engine->config, opts);
+	if (*reason)
 		goto free_engine;
 
 	spin_lock_init(&engine->lock);
 	spin_lock_init(&engine->send_lock);
-	spin_lock_init(&engine->mistakes.lock);
-	get_random_bytes(&engine->ask_key, sizeof(engine->ask_key));
+	spin_lock_init(&engine->mismatches.lock);
+	get_random_bytes(&engine->probe_key, sizeof(engine->probe_key));
 	skb_queue_head_init(&engine->outgoing);
 	INIT_WORK(&engine->upcalls, cman_upcalls_run);
-	INIT_WORK(&engine->upkeep, run_upkeep);
+	INIT_WORK(&engine->maintenance, engine_maintenance_workfn);
 	init_completion(&engine->left);
 	engine->transport.receive = cman_engine_receive;
 	engine->transport.receive_bad = cman_engine_receive_bad;
 	engine->ticker.tick = cman_engine_tick;
-	engine->ticker.period_ns = (u64)join->heartbeat_ms * NSEC_PER_MSEC;
-	err = allocate(engine);
+	engine->ticker.period_ns = (u64)opts->heartbeat_ms * NSEC_PER_MSEC;
+	err = engine_alloc_buffers(engine);
 	if (err)
 		goto free_engine;
 	return engine;
@@ -194,7 +194,7 @@ free_engine:
 /**
  * cman_engine_start() - let it talk
  * @engine: new
- * @join: port and addresses
+ * @opts: port and addresses
  *
  * Only what cannot fail any more takes events: no upcall comes of a start that
  * came to nothing.
@@ -203,16 +203,16 @@ free_engine:
  * Return: 0, what a socket gives, or -EBUSY from vcs_set_local_node(); the
  * instance is to be stopped anyhow.
  */
-static int cman_engine_start(struct cman_engine *engine, const struct cman_join *join)
+static int cman_engine_start(struct cman_engine *engine, const struct cman_join_opts *opts)
 {
 	int err;
 
-	cman_liveness_touch();
+	cman_progress_touch();
 	err = cman_transport_open(&engine->transport,
-				  vcs_cluster_net(engine->cluster), join);
+				  vcs_cluster_net(engine->cluster), opts);
 	if (err)
 		return err;
-	err = cman_kick_add(&engine->ticker);
+	err = cman_ticker_add(&engine->ticker);
 	if (err)
 		return err;
 	engine->ticking = true;
@@ -223,7 +223,7 @@ static int cman_engine_start(struct cman_engine *engine, const struct cman_join 
 	spin_lock_bh(&engine->send_lock);
 	engine->may_send = true;
 	spin_unlock_bh(&engine->send_lock);
-	start_sm(engine, join->image);
+	engine_start_sm(engine, opts->blob);
 	return 0;
 }
 
@@ -239,9 +239,9 @@ static void cman_engine_stop(struct cman_engine *engine)
 	engine->running = false;
 	spin_unlock_bh(&engine->lock);
 	if (engine->ticking)
-		cman_kick_del(&engine->ticker);
+		cman_ticker_del(&engine->ticker);
 	cancel_work_sync(&engine->upcalls);
-	cancel_work_sync(&engine->upkeep);
+	cancel_work_sync(&engine->maintenance);
 
 	/* A packet on one socket may be answered on the other. */
 	spin_lock_bh(&engine->send_lock);
@@ -263,9 +263,9 @@ static void cman_engine_free(struct cman_engine *engine)
 	destroy_workqueue(engine->wq);
 	skb_queue_purge(&engine->outgoing);
 	for (i = 0; i < CMAN_NODES_MAX; i++) {
-		cman_path_clear(&engine->remotes[i].home_path);
+		cman_path_clear(&engine->remotes[i].conf_path);
 		for (j = 0; j < CMAN_SENDERS; j++)
-			cman_path_clear(&engine->remotes[i].places[j].path);
+			cman_path_clear(&engine->remotes[i].verified[j].path);
 	}
 	kvfree(engine->queue.kfifo.data);
 	/* A table may have keys. */
@@ -334,7 +334,7 @@ static void show_stats(struct cman_engine *engine, struct seq_file *seq)
  */
 static void cman_engine_show(struct cman_engine *engine, struct seq_file *seq)
 {
-	const char *degraded = cman_kick_degraded();
+	const char *degraded = cman_timer_degraded();
 
 	show_status(engine, seq);
 	seq_printf(seq, "heartbeat_ms: %u\n", engine->config.heartbeat_ms);
@@ -345,130 +345,130 @@ static void cman_engine_show(struct cman_engine *engine, struct seq_file *seq)
 
 /* Says why, where the administrator looks for it. */
 __printf(3, 4)
-static int refuse_join(struct vcs_cluster *cluster, int err, const char *fmt, ...)
+static int join_fail(struct vcs_cluster *cluster, int err, const char *fmt, ...)
 {
-	char why[VCS_REASON_MAX + 1];
+	char reason[VCS_REASON_MAX + 1];
 	va_list args;
 
 	va_start(args, fmt);
-	vscnprintf(why, sizeof(why), fmt, args);
+	vscnprintf(reason, sizeof(reason), fmt, args);
 	va_end(args);
-	vcs_join_failed(cluster, err, why);
+	vcs_join_failed(cluster, err, reason);
 	return err;
 }
 
-static int load_key(struct vcs_cluster *cluster, struct cman_key *key)
+static int join_load_key(struct vcs_cluster *cluster, struct cman_key *key)
 {
 	const char *name = vcs_cluster_name(cluster);
-	const char *why;
-	int err = cman_key_load(name, key, &why);
+	const char *reason;
+	int err = cman_key_load(name, key, &reason);
 
 	if (!err)
 		return 0;
-	if (why)
-		return refuse_join(cluster, err, "/lib/firmware/vcs/%s.key %s",
-				   name, why);
+	if (reason)
+		return join_fail(cluster, err, "/lib/firmware/vcs/%s.key %s",
+				 name, reason);
 	if (err != -ENOENT)
-		return refuse_join(cluster, err, "cannot read /lib/firmware/vcs/%s.key",
-				   name);
-	return refuse_join(cluster, -ENOKEY,
-			   "no key: vcsctl join -K FILE, or a file /lib/firmware/vcs/%s.key, or auth=none",
-			   name);
+		return join_fail(cluster, err, "cannot read /lib/firmware/vcs/%s.key",
+				 name);
+	return join_fail(cluster, -ENOKEY,
+			 "no key: vcsctl join -K FILE, or a file /lib/firmware/vcs/%s.key, or auth=none",
+			 name);
 }
 
-static int get_key(struct vcs_cluster *cluster, const struct cman_join *join,
-		   const struct vcs_join_args *args, struct cman_key *key)
+static int join_get_key(struct vcs_cluster *cluster, const struct cman_join_opts *opts,
+			const struct vcs_join_args *args, struct cman_key *key)
 {
-	if (join->no_auth) {
+	if (opts->no_auth) {
 		*key = cman_no_key;
 		vcs_log(cluster, VCS_LOG_PROVIDER, 0, 0,
 			"auth=none: whoever can send packets can pose as a node");
 		return 0;
 	}
 	if (!args->key)
-		return load_key(cluster, key);
+		return join_load_key(cluster, key);
 	memcpy(key->bytes, args->key, sizeof(key->bytes));
 	if (cman_key_is_usable(key))
 		return 0;
-	return refuse_join(cluster, -EINVAL, "the key has only zeros: make one with vcsctl create");
+	return join_fail(cluster, -EINVAL, "the key has only zeros: make one with vcsctl create");
 }
 
-static int refuse_start(struct vcs_cluster *cluster,
-			const struct cman_join *join, int err)
+static int join_fail_start(struct vcs_cluster *cluster,
+			   const struct cman_join_opts *opts, int err)
 {
 	switch (err) {
 	case -EADDRINUSE:
-		return refuse_join(cluster, err,
-				   "UDP port %u is in use: choose another by port=, or in peers=",
-				   join->port);
+		return join_fail(cluster, err,
+				 "UDP port %u is in use: choose another by port=, or in peers=",
+				 opts->port);
 	case -EBUSY:
-		return refuse_join(cluster, err,
-				   "node %u still does I/O on this machine, in another network namespace: unmount there",
-				   join->nodeid);
+		return join_fail(cluster, err,
+				 "node %u still does I/O on this machine, in another network namespace: unmount there",
+				 opts->nodeid);
 	case -EADDRNOTAVAIL:
-		return refuse_join(cluster, err,
-				   "bind= is no address of this machine: write one that is, or leave it out");
+		return join_fail(cluster, err,
+				 "bind= is no address of this machine: write one that is, or leave it out");
 	case -EAFNOSUPPORT:
 	case -EPFNOSUPPORT:
-		return refuse_join(cluster, err,
-				   "this kernel has no IPv6, or no IPv4, of which there is an address in peers= or bind=");
+		return join_fail(cluster, err,
+				 "this kernel has no IPv6, or no IPv4, of which there is an address in peers= or bind=");
 	default:
-		return refuse_join(cluster, err, "cannot start on UDP port %u",
-				   join->port);
+		return join_fail(cluster, err, "cannot start on UDP port %u",
+				 opts->port);
 	}
 }
 
-static int start_engine(struct vcs_cluster *cluster,
-			const struct cman_join *join,
-			const struct vcs_join_args *args)
+static int join_start_engine(struct vcs_cluster *cluster,
+			     const struct cman_join_opts *opts,
+			     const struct vcs_join_args *args)
 {
 	struct cman_engine *engine;
 	struct cman_key key;
-	const char *why = NULL;
+	const char *reason = NULL;
 	int err;
 
-	err = get_key(cluster, join, args, &key);
+	err = join_get_key(cluster, opts, args, &key);
 	if (err)
 		return err;
-	engine = cman_engine_new(cluster, join, &key, &why);
+	engine = cman_engine_new(cluster, opts, &key, &reason);
 	cman_key_wipe(&key);
 	if (IS_ERR(engine))
-		return refuse_join(cluster, PTR_ERR(engine), "%s",
-				   why ?: "no memory");
+		return join_fail(cluster, PTR_ERR(engine), "%s",
+				 reason ?: "no memory");
 	vcs_set_provider_data(cluster, engine);
-	err = cman_engine_start(engine, join);
+	err = cman_engine_start(engine, opts);
 	if (err) {
 		cman_engine_stop(engine);
 		vcs_set_provider_data(cluster, NULL);
 		cman_engine_free(engine);
-		return refuse_start(cluster, join, err);
+		return join_fail_start(cluster, opts, err);
 	}
 	return 0;
 }
 
-static int cman_join(struct vcs_cluster *cluster,
-		     const struct vcs_join_args *args)
+static int cman_op_join(struct vcs_cluster *cluster,
+			const struct vcs_join_args *args)
 {
-	char why[VCS_TEXT_MAX + 1];
-	struct cman_join *join;
+	char reason[VCS_TEXT_MAX + 1];
+	struct cman_join_opts *opts;
 	int err;
 
-	join = kzalloc(sizeof(*join), GFP_KERNEL);
-	if (!join)
+	opts = kzalloc(sizeof(*opts), GFP_KERNEL);
+	if (!opts)
 		return -ENOMEM;
-	err = cman_join_parse(join, args, why, sizeof(why));
+	err = cman_join_opts_parse(opts, args, reason, sizeof(reason));
 	if (err == -EINVAL)
-		refuse_join(cluster, err, "%s", why);
+		join_fail(cluster, err, "%s", reason);
 	/* Nonces must never meet again, not even those of an early boot. */
 	if (!err)
 		err = wait_for_random_bytes();
 	if (!err)
-		err = start_engine(cluster, join, args);
-	kfree(join);
+		err = join_start_engine(cluster, opts, args);
+	kfree(opts);
 	return err;
 }
 
-static void cman_leave(struct vcs_cluster *cluster, enum vcs_leave_how how)
+static void cman_op_leave(struct vcs_cluster *cluster, enum vcs_leave_how how)
 {
 	struct cman_engine *engine = vcs_provider_data(cluster);
 
@@ -479,54 +479,55 @@ static void cman_leave(struct vcs_cluster *cluster, enum vcs_leave_how how)
 	cman_engine_free(engine);
 }
 
-static int cman_submit(struct vcs_cluster *cluster, const void *data,
-		       size_t len)
+static int cman_op_submit(struct vcs_cluster *cluster, const void *data,
+			  size_t len)
 {
 	return cman_engine_submit(vcs_provider_data(cluster), data, len);
 }
 
-static void cman_fenced(struct vcs_cluster *cluster, u64 cookie,
-			enum vcs_fence_result result)
+static void cman_op_fenced(struct vcs_cluster *cluster, u64 cookie,
+			   enum vcs_fence_result result)
 {
 	cman_engine_fenced(vcs_provider_data(cluster), cookie,
 			   result == VCS_FENCE_SUCCESS);
 }
 
-static int cman_state_off(struct vcs_cluster *cluster, u32 nodeid)
+static int cman_op_confirm_off(struct vcs_cluster *cluster, u32 nodeid)
 {
-	return cman_engine_off(vcs_provider_data(cluster), nodeid);
+	return cman_engine_confirm_off(vcs_provider_data(cluster), nodeid);
 }
 
-static void cman_get_table(struct vcs_cluster *cluster, struct vcs_nodelist *table)
+static void cman_op_get_nodelist(struct vcs_cluster *cluster, struct vcs_nodelist *nodelist)
 {
-	cman_table_get(vcs_provider_data(cluster), table);
+	cman_engine_get_nodelist(vcs_provider_data(cluster), nodelist);
 }
 
-static int cman_set_table(struct vcs_cluster *cluster, const struct vcs_nodelist *table, bool force)
+static int cman_op_set_nodelist(struct vcs_cluster *cluster, const struct vcs_nodelist *nodelist,
+				bool force)
 {
-	return cman_engine_change(vcs_provider_data(cluster), table, force);
+	return cman_engine_set_nodelist(vcs_provider_data(cluster), nodelist, force);
 }
 
-static int cman_table_stored(struct vcs_cluster *cluster, u64 number)
+static int cman_op_nodelist_stored(struct vcs_cluster *cluster, u64 config_version)
 {
-	return cman_engine_stored(vcs_provider_data(cluster), number);
+	return cman_engine_nodelist_stored(vcs_provider_data(cluster), config_version);
 }
 
-static void cman_show(struct vcs_cluster *cluster, struct seq_file *seq)
+static void cman_op_show(struct vcs_cluster *cluster, struct seq_file *seq)
 {
 	cman_engine_show(vcs_provider_data(cluster), seq);
 }
 
 static const struct vcs_provider_ops cman_ops = {
-	.join = cman_join,
-	.leave = cman_leave,
-	.submit = cman_submit,
-	.fenced = cman_fenced,
-	.confirm_off = cman_state_off,
-	.get_nodelist = cman_get_table,
-	.set_nodelist = cman_set_table,
-	.nodelist_stored = cman_table_stored,
-	.show = cman_show,
+	.join = cman_op_join,
+	.leave = cman_op_leave,
+	.submit = cman_op_submit,
+	.fenced = cman_op_fenced,
+	.confirm_off = cman_op_confirm_off,
+	.get_nodelist = cman_op_get_nodelist,
+	.set_nodelist = cman_op_set_nodelist,
+	.nodelist_stored = cman_op_nodelist_stored,
+	.show = cman_op_show,
 };
 
 static struct vcs_provider cman_provider = {
@@ -550,7 +551,7 @@ static int __init cman_init(void)
 				  WQ_HIGHPRI, 0);
 	if (!cman_wq)
 		return -ENOMEM;
-	err = cman_transport_start();
+	err = cman_transport_init();
 	if (err)
 		goto destroy_wq;
 	err = vcs_register_provider(&cman_provider);
@@ -560,7 +561,7 @@ static int __init cman_init(void)
 	return 0;
 
 stop_transport:
-	cman_transport_stop();
+	cman_transport_exit();
 destroy_wq:
 	destroy_workqueue(cman_wq);
 	return err;
@@ -570,8 +571,8 @@ static void __exit cman_exit(void)
 {
 	cman_autojoin_stop();
 	vcs_unregister_provider(&cman_provider);
-	cman_liveness_stop();
-	cman_transport_stop();
+	cman_progress_stop();
+	cman_transport_exit();
 	destroy_workqueue(cman_wq);
 }
 

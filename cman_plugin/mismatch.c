@@ -13,218 +13,219 @@
 #include "send.h"
 
 /* A node that makes one is heard several times a second. */
-#define SHOWS_MS	5000
+#define MISMATCH_ACTIVE_MS	5000
 
 /*
  * Begins with "node 3 at 192.0.2.3"; a line has VCS_TEXT_MAX characters. Where nobody can say who
  * sent the packets, it speaks of them: "packets from 192.0.2.3".
  */
 static const struct {
-	const char *seen;
-	const char *told;	/* by that node, of this one */
-	bool anybody;		/* may have sent that, from any address */
-} words[CMAN_MISTAKE_COUNT] = {
-	[CMAN_MISTAKE_VERSION] = {
+	const char *local;
+	const char *remote;	/* by that node, of this one */
+	bool unauthenticated;	/* may have sent that, from any address */
+} mismatch_texts[CMAN_MISMATCH_COUNT] = {
+	[CMAN_MISMATCH_VERSION] = {
 		"are of another version: run the same release of vcs_cman on every node",
-		.anybody = true,
+		.unauthenticated = true,
 	},
-	[CMAN_MISTAKE_NAME] = {
+	[CMAN_MISMATCH_NAME] = {
 		"are of a cluster of another name: join the same one, or give each its own port=",
-		.anybody = true,
+		.unauthenticated = true,
 	},
-	[CMAN_MISTAKE_KEY] = {
+	[CMAN_MISMATCH_KEY] = {
 		"have another key: copy one key file to every node, and join with it",
-		.anybody = true,
+		.unauthenticated = true,
 	},
-	[CMAN_MISTAKE_PEERS] = {
+	[CMAN_MISMATCH_UNKNOWN_NODE] = {
 		"is not in the table of nodes here: if that lasts, copy /etc/vcs from a member",
 		"does not have this node in its table of nodes: if that lasts, copy /etc/vcs from a member",
 	},
-	[CMAN_MISTAKE_SHARED] = {
+	[CMAN_MISMATCH_DUPLICATE] = {
 		"has the id of another machine that runs: give each machine its own",
 		"says that another machine that runs has this node's id: give each its own",
 	},
-	[CMAN_MISTAKE_SELF] = {
+	[CMAN_MISMATCH_SELF] = {
 		"is this machine, but the table of nodes has that address for another node: correct the table",
 	},
-	[CMAN_MISTAKE_GONE] = {
+	[CMAN_MISMATCH_REMOVED] = {
 		"are of a node that was removed: stop it, and delete its files in /etc/vcs",
-		.anybody = true,
+		.unauthenticated = true,
 	},
 };
 
 /* Whose address it is, by the table; 0: nobody's. It decides nothing, and takes no lock. */
-static u32 find_peer(const struct cman_engine *engine, const union cman_addr *addr)
+static u32 nodeid_by_addr(const struct cman_engine *engine, const union cman_addr *addr)
 {
 	u32 i = CMAN_NODES_MAX;
 
 	while (i--)
 		/* From the end, for a new node may have the address of one that is gone. */
-		if (!data_race(memcmp(&engine->remotes[i].home, addr, sizeof(*addr))))
+		if (!data_race(memcmp(&engine->remotes[i].conf_addr, addr, sizeof(*addr))))
 			return READ_ONCE(engine->remotes[i].nodeid);
 	return 0;
 }
 
-static bool is_same(const struct cman_mistaken *a, const struct cman_mistaken *b)
+static bool entry_matches(const struct cman_mismatch_entry *a, const struct cman_mismatch_entry *b)
 {
-	return a->what == b->what && a->told == b->told &&
+	return a->type == b->type && a->remote == b->remote &&
 	       a->nodeid == b->nodeid && !memcmp(&a->addr, &b->addr, sizeof(a->addr));
 }
 
-static bool is_old(const struct cman_mistaken *entry, u64 now_ms)
+static bool entry_is_expired(const struct cman_mismatch_entry *entry, u64 now_ms)
 {
-	return !entry->what ||
-	       now_ms - entry->seen_ms >= CMAN_MISTAKE_FORGET_MS;
+	return !entry->type ||
+	       now_ms - entry->seen_ms >= CMAN_MISMATCH_EXPIRE_MS;
 }
 
-/* Its entry, or one of the first @room that is free; NULL: no more is written. */
-static struct cman_mistaken *find(struct cman_mistakes *mistakes,
-				  const struct cman_mistaken *like, u32 room)
+/* Its entry, or one of the first @limit that is free; NULL: no more is written. */
+static struct cman_mismatch_entry *entry_find_or_alloc(struct cman_mismatch_log *log,
+						       const struct cman_mismatch_entry *key,
+						       u32 limit)
 {
-	struct cman_mistaken *entry, *free = NULL;
+	struct cman_mismatch_entry *entry, *free = NULL;
 	u32 i;
 
-	for (i = 0; i < CMAN_MISTAKES_MAX; i++) {
-		entry = &mistakes->list[i];
-		if (is_same(entry, like))
+	for (i = 0; i < CMAN_MISMATCHES_MAX; i++) {
+		entry = &log->list[i];
+		if (entry_matches(entry, key))
 			return entry;
-		if (!free && i < room && is_old(entry, like->seen_ms))
+		if (!free && i < limit && entry_is_expired(entry, key->seen_ms))
 			free = entry;
 	}
 	return free;
 }
 
-static void describe(const struct cman_mistaken *entry, u32 nodeid, char *text,
-		     size_t len)
+static void entry_format(const struct cman_mismatch_entry *entry, u32 nodeid, char *text,
+			 size_t len)
 {
-	if (words[entry->what].anybody)
+	if (mismatch_texts[entry->type].unauthenticated)
 		scnprintf(text, len, "packets from %pISc %s", &entry->addr,
-			  words[entry->what].seen);
+			  mismatch_texts[entry->type].local);
 	else
 		scnprintf(text, len, "node %u at %pISc %s", nodeid, &entry->addr,
-			  entry->told ? words[entry->what].told :
-					words[entry->what].seen);
+			  entry->remote ? mismatch_texts[entry->type].remote :
+					mismatch_texts[entry->type].local);
 }
 
 /*
  * True: it is time to tell the node at the other end. @nodeid: 0, the packet alone
  * says whose it is, and cannot be read; then there is one line for each address.
  */
-static bool note(struct cman_engine *engine, enum cman_mistake what, bool told,
-		 const struct cman_packet *packet, u32 nodeid, u32 room)
+static bool mismatch_record(struct cman_engine *engine, enum cman_mismatch type, bool remote,
+			    const struct cman_packet *packet, u32 nodeid, u32 limit)
 {
-	struct cman_mistaken seen = {
-		.what = what,
-		.told = told,
+	struct cman_mismatch_entry seen = {
+		.type = type,
+		.remote = remote,
 		.nodeid = nodeid,
 		.addr = *packet->from,
 		.seen_ms = cman_now_ms(),
 	};
-	bool is_new = false, answer = false;
-	struct cman_mistaken *entry;
+	bool is_new = false, notify = false;
+	struct cman_mismatch_entry *entry;
 	char text[VCS_TEXT_MAX + 1];
 
 	seen.addr.in.sin_port = 0;
-	spin_lock(&engine->mistakes.lock);
-	entry = find(&engine->mistakes, &seen, room);
+	spin_lock(&engine->mismatches.lock);
+	entry = entry_find_or_alloc(&engine->mismatches, &seen, limit);
 	if (entry) {
-		is_new = !is_same(entry, &seen) || is_old(entry, seen.seen_ms);
-		answer = is_new ||
-			 seen.seen_ms - entry->answered_ms >= MSEC_PER_SEC;
-		seen.answered_ms = answer ? seen.seen_ms : entry->answered_ms;
+		is_new = !entry_matches(entry, &seen) || entry_is_expired(entry, seen.seen_ms);
+		notify = is_new ||
+			 seen.seen_ms - entry->notified_ms >= MSEC_PER_SEC;
+		seen.notified_ms = notify ? seen.seen_ms : entry->notified_ms;
 		*entry = seen;
 	}
-	spin_unlock(&engine->mistakes.lock);
+	spin_unlock(&engine->mismatches.lock);
 	if (!nodeid)
 		nodeid = packet->outer.nodeid;
 	if (is_new) {
-		describe(&seen, nodeid, text, sizeof(text));
+		entry_format(&seen, nodeid, text, sizeof(text));
 		vcs_log(engine->cluster, VCS_LOG_REFUSED, nodeid, 0, "%s", text);
 	}
-	return answer;
+	return notify;
 }
 
 /* Does @a say more than @b? What a node has said itself comes first, then what is new. */
-static bool is_better(const struct cman_mistaken *a,
-		      const struct cman_mistaken *b)
+static bool entry_is_preferred(const struct cman_mismatch_entry *a,
+			       const struct cman_mismatch_entry *b)
 {
-	if (words[a->what].anybody != words[b->what].anybody)
-		return !words[a->what].anybody;
+	if (mismatch_texts[a->type].unauthenticated != mismatch_texts[b->type].unauthenticated)
+		return !mismatch_texts[a->type].unauthenticated;
 	return a->seen_ms > b->seen_ms;
 }
 
 /* The best one that still shows; of @nodeid, if that is not 0. */
-static bool find_shown(struct cman_engine *engine, u32 nodeid,
-		       struct cman_mistaken *best)
+static bool mismatch_find_active(struct cman_engine *engine, u32 nodeid,
+				 struct cman_mismatch_entry *best)
 {
-	const struct cman_mistaken *entry = engine->mistakes.list;
+	const struct cman_mismatch_entry *entry = engine->mismatches.list;
 	u64 now_ms = cman_now_ms();
 
-	best->what = CMAN_MISTAKE_NONE;
-	spin_lock_bh(&engine->mistakes.lock);
-	for (; entry < engine->mistakes.list + CMAN_MISTAKES_MAX; entry++)
-		if (entry->what && now_ms - entry->seen_ms < SHOWS_MS &&
+	best->type = CMAN_MISMATCH_NONE;
+	spin_lock_bh(&engine->mismatches.lock);
+	for (; entry < engine->mismatches.list + CMAN_MISMATCHES_MAX; entry++)
+		if (entry->type && now_ms - entry->seen_ms < MISMATCH_ACTIVE_MS &&
 		    (nodeid ? entry->nodeid == nodeid : !!entry->nodeid) &&
-		    (!best->what || is_better(entry, best)))
+		    (!best->type || entry_is_preferred(entry, best)))
 			*best = *entry;
-	spin_unlock_bh(&engine->mistakes.lock);
-	return best->what;
+	spin_unlock_bh(&engine->mismatches.lock);
+	return best->type;
 }
 
-bool cman_mistake_text(struct cman_engine *engine, u32 nodeid, char *text,
-		       size_t len)
+bool cman_mismatch_text(struct cman_engine *engine, u32 nodeid, char *text,
+			size_t len)
 {
-	struct cman_mistaken best;
+	struct cman_mismatch_entry best;
 
-	if (!find_shown(engine, nodeid, &best))
+	if (!mismatch_find_active(engine, nodeid, &best))
 		return false;
-	describe(&best, best.nodeid, text, len);
+	entry_format(&best, best.nodeid, text, len);
 	return true;
 }
 
 /**
- * cman_mistake_note() - a packet shows a mistake
+ * cman_mismatch_report() - a packet shows a mistake
  * @engine: started
- * @what: which one
+ * @type: which one
  * @packet: from whom; with VERSION, NAME, KEY and GONE it only claims to be
  */
-void cman_mistake_note(struct cman_engine *engine, enum cman_mistake what,
-		       const struct cman_packet *packet)
+void cman_mismatch_report(struct cman_engine *engine, enum cman_mismatch type,
+			  const struct cman_packet *packet)
 {
 	struct cman_link link = {
 		.type = CMAN_LINK_MISMATCH,
-		.mismatch = what,
+		.mismatch = type,
 		.incarnation = packet->outer.incarnation,
 	};
-	u32 peer = find_peer(engine, packet->from);
-	u32 room = peer ? CMAN_MISTAKES_MAX : CMAN_MISTAKES_MAX / 2;
+	u32 peer = nodeid_by_addr(engine, packet->from);
+	u32 limit = peer ? CMAN_MISMATCHES_MAX : CMAN_MISMATCHES_MAX / 2;
 
 	/* A forged nodeid must not have an administrator wipe a living node. */
-	if (what == CMAN_MISTAKE_GONE && peer != packet->outer.nodeid)
-		what = CMAN_MISTAKE_KEY;
-	if (!note(engine, what, false, packet,
-		  packet->authentic ? packet->outer.nodeid : peer, room) ||
+	if (type == CMAN_MISMATCH_REMOVED && peer != packet->outer.nodeid)
+		type = CMAN_MISMATCH_KEY;
+	if (!mismatch_record(engine, type, false, packet,
+			     packet->authentic ? packet->outer.nodeid : peer, limit) ||
 	    (packet->outer.flags & CMAN_OUTER_MISMATCH))
 		return;
 	/* A node of peers= gets heartbeats, and sees the mistake in these. */
-	if (peer && !words[what].told)
+	if (peer && !mismatch_texts[type].remote)
 		return;
 	spin_lock(&engine->lock);
 	if (engine->running)
-		cman_outgoing_link_locked(engine, packet->from, &link);
+		cman_tx_link_locked(engine, packet->from, &link);
 	spin_unlock(&engine->lock);
-	cman_outgoing_flush(engine);
+	cman_tx_flush(engine);
 }
 
 /**
- * cman_mistake_told() - another node tells this one of its mistake
+ * cman_mismatch_recv() - another node tells this one of its mistake
  * @engine: started
  * @packet: authentic, a CMAN_LINK_MISMATCH
  *
  * Return: NONE, or why it says nothing.
  */
-enum cman_drop cman_mistake_told(struct cman_engine *engine,
-				 const struct cman_packet *packet)
+enum cman_drop cman_mismatch_recv(struct cman_engine *engine,
+				  const struct cman_packet *packet)
 {
 	struct cman_link link;
 	enum cman_drop drop = cman_link_decode(&link, packet->data, packet->len);
@@ -233,9 +234,9 @@ enum cman_drop cman_mistake_told(struct cman_engine *engine,
 		return drop;
 	if (link.incarnation != engine->incarnation)
 		return CMAN_DROP_STALE;
-	if (link.mismatch >= CMAN_MISTAKE_COUNT || !words[link.mismatch].told)
+	if (link.mismatch >= CMAN_MISMATCH_COUNT || !mismatch_texts[link.mismatch].remote)
 		return CMAN_DROP_RANGE;
-	note(engine, link.mismatch, true, packet, packet->outer.nodeid,
-	     CMAN_MISTAKES_MAX);
+	mismatch_record(engine, link.mismatch, true, packet, packet->outer.nodeid,
+			CMAN_MISMATCHES_MAX);
 	return CMAN_DROP_NONE;
 }

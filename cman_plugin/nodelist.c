@@ -18,92 +18,92 @@
 #include "nodelist.h"
 
 /* Not CMAN_VERSION: a release with another protocol still has to read the stored table. */
-#define IMAGE_FORMAT	1
+#define BLOB_FORMAT	1
 
 static_assert(CMAN_NODES_MAX == VCS_NODELIST_MAX_NODES);
 static_assert((int)CMAN_NODE_REMOVED == VCS_NODELIST_REMOVED &&
 	      (int)CMAN_NODE_TOMBSTONE == VCS_NODELIST_TOMBSTONE);
 
 /* A node without history may take a table in which the index is another node's. */
-static void forget(struct cman_remote *remote, u32 nodeid)
+static void remote_reset(struct cman_remote *remote, u32 nodeid)
 {
 	u32 i;
 
 	WRITE_ONCE(remote->nodeid, nodeid);
 	memset(&remote->replay, 0, sizeof(remote->replay));
 	for (i = 0; i < CMAN_SENDERS; i++)
-		memset(&remote->places[i].addr, 0, sizeof(remote->places[i].addr));
+		memset(&remote->verified[i].addr, 0, sizeof(remote->verified[i].addr));
 }
 
-void cman_table_follow_locked(struct cman_engine *engine)
+void cman_engine_apply_nodelist_locked(struct cman_engine *engine)
 {
 	const struct cman_sm *sm = engine->sm;
 	const struct cman_nodelist *nodes = &sm->config.nodes;
 	struct cman_remote *remote;
-	union cman_addr home;
+	union cman_addr conf_addr;
 	u32 i;
 
 	lockdep_assert_held(&engine->lock);
-	if (engine->followed == sm->config.nodelist_digest)
+	if (engine->applied_digest == sm->config.nodelist_digest)
 		return;
-	WRITE_ONCE(engine->followed, sm->config.nodelist_digest);
+	WRITE_ONCE(engine->applied_digest, sm->config.nodelist_digest);
 	for (i = 0; i < CMAN_NODES_MAX; i++) {
 		remote = &engine->remotes[i];
 		if (remote->nodeid != nodes->node[i].nodeid)
-			forget(remote, nodes->node[i].nodeid);
-		cman_where_read(&home, &nodes->node[i].addr);
+			remote_reset(remote, nodes->node[i].nodeid);
+		cman_addr_from_wire(&conf_addr, &nodes->node[i].addr);
 		/* A member stays where the others know it. */
-		if (!cman_same_addr(&home, &remote->home) &&
+		if (!cman_addr_equal(&conf_addr, &remote->conf_addr) &&
 		    (i != sm->self || sm->role != CMAN_ROLE_MEMBER))
-			cman_contact_rehome_locked(engine, remote, &home);
+			cman_remote_set_addr_locked(engine, remote, &conf_addr);
 	}
-	WRITE_ONCE(engine->transport.round, cman_set_weight(sm->all));
-	cman_keys_take(&engine->keys, nodes, cman_now_ms() + 2 * cman_late_ms(engine));
+	WRITE_ONCE(engine->transport.nr_nodes, cman_set_weight(sm->all));
+	cman_keys_update(&engine->keys, nodes, cman_now_ms() + 2 * cman_max_delay_ms(engine));
 }
 
-void cman_table_due_locked(struct cman_engine *engine)
+void cman_engine_request_store_locked(struct cman_engine *engine)
 {
 	lockdep_assert_held(&engine->lock);
-	engine->due = engine->sm->config.nodelist_digest;
-	engine->due_number = engine->sm->config.nodes.version;
+	engine->store_digest = engine->sm->config.nodelist_digest;
+	engine->store_version = engine->sm->config.nodes.version;
 }
 
-static u64 checksum(const u8 *data, size_t len)
+static u64 blob_checksum(const u8 *data, size_t len)
 {
 	static const siphash_key_t no_secret;
 
 	return siphash(data, len, &no_secret);
 }
 
-static u32 write_image(const struct cman_nodelist *nodes, u8 *image)
+static u32 blob_encode(const struct cman_nodelist *nodes, u8 *blob)
 {
-	struct cman_writer w = { .p = image, .max = VCS_NODELIST_BLOB_MAX };
+	struct cman_writer w = { .p = blob, .max = VCS_NODELIST_BLOB_MAX };
 
-	cman_put_u8(&w, IMAGE_FORMAT);
+	cman_put_u8(&w, BLOB_FORMAT);
 	cman_nodelist_encode(&w, nodes);
-	cman_put_u64(&w, checksum(image, w.len));
+	cman_put_u64(&w, blob_checksum(blob, w.len));
 	return w.error ? 0 : w.len;
 }
 
-bool cman_table_read(struct cman_nodelist *nodes, const u8 *image, size_t len)
+bool cman_blob_decode(struct cman_nodelist *nodes, const u8 *blob, size_t len)
 {
-	struct cman_reader r = { .p = image, .len = len };
+	struct cman_reader r = { .p = blob, .len = len };
 
-	return cman_get_u8(&r) == IMAGE_FORMAT && cman_nodelist_decode(&r, nodes) &&
-	       r.len == sizeof(u64) && cman_get_u64(&r) == checksum(image, len - sizeof(u64));
+	return cman_get_u8(&r) == BLOB_FORMAT && cman_nodelist_decode(&r, nodes) &&
+	       r.len == sizeof(u64) && cman_get_u64(&r) == blob_checksum(blob, len - sizeof(u64));
 }
 
-static void get_nodes_locked(const struct cman_sm *sm, struct vcs_nodelist *table)
+static void get_nodes_locked(const struct cman_sm *sm, struct vcs_nodelist *nodelist)
 {
 	const struct cman_nodelist *nodes = &sm->config.nodes;
 	cman_set stored = cman_reconfig_stored_by(sm, nodes->version);
 	u32 i;
 
-	table->nr_nodes = nodes->nr;
+	nodelist->nr_nodes = nodes->nr;
 	cman_for_each(i, cman_set_below(nodes->nr)) {
-		struct vcs_nodelist_entry *node = &table->nodes[i];
+		struct vcs_nodelist_entry *node = &nodelist->nodes[i];
 
-		cman_where_read((union cman_addr *)&node->addr, &nodes->node[i].addr);
+		cman_addr_from_wire((union cman_addr *)&node->addr, &nodes->node[i].addr);
 		node->nodeid = nodes->node[i].nodeid;
 		node->votes = nodes->node[i].votes;
 		node->state = nodes->node[i].state;
@@ -111,36 +111,36 @@ static void get_nodes_locked(const struct cman_sm *sm, struct vcs_nodelist *tabl
 	}
 }
 
-void cman_table_get(struct cman_engine *engine, struct vcs_nodelist *table)
+void cman_engine_get_nodelist(struct cman_engine *engine, struct vcs_nodelist *nodelist)
 {
 	const struct cman_config *config = &engine->sm->config;
 	const struct cman_nodelist *nodes = &config->nodes;
 
 	spin_lock_bh(&engine->lock);
-	table->config_version = nodes->version;
-	table->two_node = nodes->version ? nodes->two_node : config->two_node;
-	table->fence_delay_ms = nodes->fence_delay_ms;
-	table->nr_keys = max_t(u32, nodes->nr_keys, 1);
-	table->user_data_len = nodes->user_data_len;
-	memcpy(table->user_data, nodes->user_data, nodes->user_data_len);
-	get_nodes_locked(engine->sm, table);
-	table->local.nodeid = config->nodeid;
-	table->local.stored = engine->sm->reconfig.stored;
-	table->local.has_key = nodes->nr_keys;
-	memcpy(table->local.key, nodes->keys[0], VCS_KEY_LEN);
-	if (nodes->version && engine->due == config->nodelist_digest)
-		table->local.blob_len = write_image(nodes, table->local.blob);
+	nodelist->config_version = nodes->version;
+	nodelist->two_node = nodes->version ? nodes->two_node : config->two_node;
+	nodelist->fence_delay_ms = nodes->fence_delay_ms;
+	nodelist->nr_keys = max_t(u32, nodes->nr_keys, 1);
+	nodelist->user_data_len = nodes->user_data_len;
+	memcpy(nodelist->user_data, nodes->user_data, nodes->user_data_len);
+	get_nodes_locked(engine->sm, nodelist);
+	nodelist->local.nodeid = config->nodeid;
+	nodelist->local.stored = engine->sm->reconfig.stored;
+	nodelist->local.has_key = nodes->nr_keys;
+	memcpy(nodelist->local.key, nodes->keys[0], VCS_KEY_LEN);
+	if (nodes->version && engine->store_digest == config->nodelist_digest)
+		nodelist->local.blob_len = blob_encode(nodes, nodelist->local.blob);
 	spin_unlock_bh(&engine->lock);
 }
 
 /* Other nodes have sockets of the same families. */
-static bool can_reach(const struct cman_engine *engine, const union cman_addr *addr)
+static bool addr_is_usable(const struct cman_engine *engine, const union cman_addr *addr)
 {
-	return cman_is_unicast(addr) && addr->in.sin_port &&
+	return cman_addr_is_unicast(addr) && addr->in.sin_port &&
 	       (addr->sa.sa_family == AF_INET6 ? engine->transport.sock6 : engine->transport.sock4);
 }
 
-static bool shares_address(const struct cman_nodelist *nodes, u32 index)
+static bool addr_is_duplicate(const struct cman_nodelist *nodes, u32 index)
 {
 	u32 i;
 
@@ -152,85 +152,85 @@ static bool shares_address(const struct cman_nodelist *nodes, u32 index)
 	return false;
 }
 
-static int want_nodes(struct cman_engine *engine, const struct vcs_nodelist *table)
+static int prepare_nodes(struct cman_engine *engine, const struct vcs_nodelist *nodelist)
 {
-	struct cman_nodelist *wanted = &engine->wanted;
+	struct cman_nodelist *proposed = &engine->proposed;
 	u32 i;
 
-	wanted->nr = table->nr_nodes;
-	cman_for_each(i, cman_set_below(wanted->nr)) {
-		const union cman_addr *addr = (const union cman_addr *)&table->nodes[i].addr;
-		struct cman_node *node = &wanted->node[i];
+	proposed->nr = nodelist->nr_nodes;
+	cman_for_each(i, cman_set_below(proposed->nr)) {
+		const union cman_addr *addr = (const union cman_addr *)&nodelist->nodes[i].addr;
+		struct cman_node *node = &proposed->node[i];
 
-		node->nodeid = table->nodes[i].nodeid;
-		node->votes = table->nodes[i].votes;
-		node->state = table->nodes[i].state;
-		cman_where_write(&node->addr, addr);
+		node->nodeid = nodelist->nodes[i].nodeid;
+		node->votes = nodelist->nodes[i].votes;
+		node->state = nodelist->nodes[i].state;
+		cman_addr_to_wire(&node->addr, addr);
 		if (node->state == CMAN_NODE_TOMBSTONE)
 			continue;
-		if (!can_reach(engine, addr))
+		if (!addr_is_usable(engine, addr))
 			return -EAFNOSUPPORT;
-		if (shares_address(wanted, i))
+		if (addr_is_duplicate(proposed, i))
 			return -EINVAL;
 	}
 	return 0;
 }
 
 /* If the table changes before the state machine is asked, its number is stale. */
-static int want_keys_locked(struct cman_engine *engine, u32 nr)
+static int prepare_keys_locked(struct cman_engine *engine, u32 nr)
 {
 	const struct cman_keys *keys = &engine->keys;
-	struct cman_nodelist *wanted = &engine->wanted;
+	struct cman_nodelist *proposed = &engine->proposed;
 
-	if (wanted->version != engine->sm->config.nodes.version)
+	if (proposed->version != engine->sm->config.nodes.version)
 		return -ESTALE;
 	if (nr == 1 && !engine->sm->config.nodes.nr_keys)
 		return 0;
 	if (!cman_key_is_usable(&keys->key[0]))
 		return -ENOKEY;
-	wanted->nr_keys = nr;
-	memcpy(wanted->keys, &keys->key[nr < keys->nr], min(nr, keys->nr) * VCS_KEY_LEN);
+	proposed->nr_keys = nr;
+	memcpy(proposed->keys, &keys->key[nr < keys->nr], min(nr, keys->nr) * VCS_KEY_LEN);
 	if (nr > keys->nr)
-		get_random_bytes(wanted->keys[1], VCS_KEY_LEN);
+		get_random_bytes(proposed->keys[1], VCS_KEY_LEN);
 	return 0;
 }
 
 /* A node that goes now still has the first key, even if it has been off for long. */
-static void want_notices_locked(struct cman_engine *engine)
+static void prepare_notices_locked(struct cman_engine *engine)
 {
-	struct cman_nodelist *wanted = &engine->wanted;
+	struct cman_nodelist *proposed = &engine->proposed;
 	u32 i;
 
-	cman_for_each(i, cman_set_below(wanted->nr)) {
-		const struct cman_node *was = &engine->sm->config.nodes.node[i];
-		struct cman_node *node = &wanted->node[i];
+	cman_for_each(i, cman_set_below(proposed->nr)) {
+		const struct cman_node *old = &engine->sm->config.nodes.node[i];
+		struct cman_node *node = &proposed->node[i];
 
-		node->notice = was->notice;
-		if (node->state != CMAN_NODE_TOMBSTONE || was->state == CMAN_NODE_TOMBSTONE)
+		node->notice = old->notice;
+		if (node->state != CMAN_NODE_TOMBSTONE || old->state == CMAN_NODE_TOMBSTONE)
 			continue;
-		node->notice.version = wanted->version;
-		node->notice.proof = cman_notice_proof(&engine->keys.key[0], cman_identity(engine),
-						       node->nodeid, wanted->version);
+		node->notice.version = proposed->version;
+		node->notice.proof = cman_notice_mac(&engine->keys.key[0], cman_identity(engine),
+						     node->nodeid, proposed->version);
 	}
 }
 
-int cman_table_wanted(struct cman_engine *engine, const struct vcs_nodelist *table)
+int cman_engine_prepare_nodelist(struct cman_engine *engine, const struct vcs_nodelist *nodelist)
 {
-	struct cman_nodelist *wanted = &engine->wanted;
+	struct cman_nodelist *proposed = &engine->proposed;
 	int err;
 
-	memset(wanted, 0, sizeof(*wanted));
-	wanted->version = table->config_version;
-	wanted->two_node = table->two_node;
-	wanted->fence_delay_ms = table->fence_delay_ms;
-	wanted->user_data_len = table->user_data_len;
-	memcpy(wanted->user_data, table->user_data, table->user_data_len);
-	err = want_nodes(engine, table);
+	memset(proposed, 0, sizeof(*proposed));
+	proposed->version = nodelist->config_version;
+	proposed->two_node = nodelist->two_node;
+	proposed->fence_delay_ms = nodelist->fence_delay_ms;
+	proposed->user_data_len = nodelist->user_data_len;
+	memcpy(proposed->user_data, nodelist->user_data, nodelist->user_data_len);
+	err = prepare_nodes(engine, nodelist);
 	if (err)
 		return err;
 	spin_lock_bh(&engine->lock);
-	want_notices_locked(engine);
-	err = want_keys_locked(engine, table->nr_keys);
+	prepare_notices_locked(engine);
+	err = prepare_keys_locked(engine, nodelist->nr_keys);
 	spin_unlock_bh(&engine->lock);
 	return err;
 }

@@ -6,15 +6,15 @@
 #include "engine.h"
 
 /* After each event: addresses and keys are those of the table. */
-void cman_table_follow_locked(struct cman_engine *engine);
+void cman_engine_apply_nodelist_locked(struct cman_engine *engine);
 /* The table of now is one to be stored. */
-void cman_table_due_locked(struct cman_engine *engine);
+void cman_engine_request_store_locked(struct cman_engine *engine);
 
 /* Process context. */
-void cman_table_get(struct cman_engine *engine, struct vcs_nodelist *table);
+void cman_engine_get_nodelist(struct cman_engine *engine, struct vcs_nodelist *nodelist);
 /* Into engine->wanted: 0, or an error of vcs_provider_ops.set_table. */
-int cman_table_wanted(struct cman_engine *engine, const struct vcs_nodelist *table);
-/* The image that cman_table_get() gave. False: it is damaged. */
-bool cman_table_read(struct cman_nodelist *nodes, const u8 *image, size_t len);
+int cman_engine_prepare_nodelist(struct cman_engine *engine, const struct vcs_nodelist *nodelist);
+/* The image that cman_engine_get_nodelist() gave. False: it is damaged. */
+bool cman_blob_decode(struct cman_nodelist *nodes, const u8 *blob, size_t len);
 
 #endif /* _CMAN_NODELIST_H */

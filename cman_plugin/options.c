@@ -16,90 +16,90 @@
 #include "proto/profile.h"
 #include "options.h"
 
-enum cman_word {
-	WORD_NODEID,
-	WORD_PORT,
-	WORD_HEARTBEAT,
-	WORD_DEAD,
-	WORD_FENCE_DELAY,
-	WORD_STALL,
-	WORD_WAIT_FOR_LATE,
-	WORD_TWO_NODE,
-	WORD_WAIT_FOR_ALL,
-	WORD_REBOOT_FENCES,
-	NR_NUMBERS,
-	WORD_PEERS = NR_NUMBERS,
-	WORD_BIND,
-	WORD_PROFILE,
-	WORD_AUTH,
-	WORD_UNKNOWN,
+enum cman_opt {
+	OPT_NODEID,
+	OPT_PORT,
+	OPT_HEARTBEAT,
+	OPT_DEAD_THRESHOLD,
+	OPT_FENCE_DELAY,
+	OPT_STALL_TIMEOUT,
+	OPT_JOIN_WAIT,
+	OPT_TWO_NODE,
+	OPT_WAIT_FOR_ALL,
+	OPT_REBOOT_FENCES,
+	NR_NUMERIC_OPTS,
+	OPT_PEERS = NR_NUMERIC_OPTS,
+	OPT_BIND,
+	OPT_PROFILE,
+	OPT_AUTH,
+	OPT_UNKNOWN,
 };
 
-static const match_table_t cman_words = {
-	{ WORD_NODEID, "nodeid=%s" },
-	{ WORD_PORT, "port=%s" },
-	{ WORD_HEARTBEAT, "heartbeat=%s" },
-	{ WORD_DEAD, "dead_threshold=%s" },
-	{ WORD_FENCE_DELAY, "fence_delay=%s" },
-	{ WORD_STALL, "stall_timeout=%s" },
-	{ WORD_WAIT_FOR_LATE, "join_wait=%s" },
-	{ WORD_TWO_NODE, "two_node=%s" },
-	{ WORD_WAIT_FOR_ALL, "wait_for_all=%s" },
-	{ WORD_REBOOT_FENCES, "reboot_fences=%s" },
-	{ WORD_PEERS, "peers=%s" },
-	{ WORD_BIND, "bind=%s" },
-	{ WORD_PROFILE, "profile=%s" },
-	{ WORD_AUTH, "auth=%s" },
-	{ WORD_UNKNOWN, NULL },
+static const match_table_t cman_tokens = {
+	{ OPT_NODEID, "nodeid=%s" },
+	{ OPT_PORT, "port=%s" },
+	{ OPT_HEARTBEAT, "heartbeat=%s" },
+	{ OPT_DEAD_THRESHOLD, "dead_threshold=%s" },
+	{ OPT_FENCE_DELAY, "fence_delay=%s" },
+	{ OPT_STALL_TIMEOUT, "stall_timeout=%s" },
+	{ OPT_JOIN_WAIT, "join_wait=%s" },
+	{ OPT_TWO_NODE, "two_node=%s" },
+	{ OPT_WAIT_FOR_ALL, "wait_for_all=%s" },
+	{ OPT_REBOOT_FENCES, "reboot_fences=%s" },
+	{ OPT_PEERS, "peers=%s" },
+	{ OPT_BIND, "bind=%s" },
+	{ OPT_PROFILE, "profile=%s" },
+	{ OPT_AUTH, "auth=%s" },
+	{ OPT_UNKNOWN, NULL },
 };
 
 static const struct {
 	size_t offset;
 	u32 min;
 	u32 max;
-} cman_numbers[NR_NUMBERS] = {
-#define NUMBER(member, min, max) { offsetof(struct cman_join, member), min, max }
-	[WORD_NODEID]		= NUMBER(nodeid, 1, U32_MAX),
-	[WORD_PORT]		= NUMBER(port, 1, U16_MAX),
-	[WORD_HEARTBEAT]	= NUMBER(heartbeat_ms, 10, 10000),
-	[WORD_DEAD]		= NUMBER(dead, 3, 100),
-	[WORD_FENCE_DELAY]	= NUMBER(fence_delay_ms, 0, CMAN_DELAY_MAX_MS),
-	[WORD_STALL]		= NUMBER(stall_ms, 1000, 600000),
-	[WORD_WAIT_FOR_LATE]	= NUMBER(join_wait, 0, 3600),
-	[WORD_TWO_NODE]		= NUMBER(two_node, 0, 1),
-	[WORD_WAIT_FOR_ALL]	= NUMBER(wait_for_all, 0, 1),
-	[WORD_REBOOT_FENCES]	= NUMBER(reboot_fences, 0, 1),
+} cman_numeric_opts[NR_NUMERIC_OPTS] = {
+#define NUMBER(member, min, max) { offsetof(struct cman_join_opts, member), min, max }
+	[OPT_NODEID]		= NUMBER(nodeid, 1, U32_MAX),
+	[OPT_PORT]		= NUMBER(port, 1, U16_MAX),
+	[OPT_HEARTBEAT]		= NUMBER(heartbeat_ms, 10, 10000),
+	[OPT_DEAD_THRESHOLD]	= NUMBER(dead_threshold, 3, 100),
+	[OPT_FENCE_DELAY]	= NUMBER(fence_delay_ms, 0, CMAN_DELAY_MAX_MS),
+	[OPT_STALL_TIMEOUT]	= NUMBER(stall_ms, 1000, 600000),
+	[OPT_JOIN_WAIT]		= NUMBER(join_wait, 0, 3600),
+	[OPT_TWO_NODE]		= NUMBER(two_node, 0, 1),
+	[OPT_WAIT_FOR_ALL]	= NUMBER(wait_for_all, 0, 1),
+	[OPT_REBOOT_FENCES]	= NUMBER(reboot_fences, 0, 1),
 #undef NUMBER
 };
 
 struct cman_parser {
-	struct cman_join *join;
-	unsigned long seen;		/* bit per enum cman_word */
-	char *why;
-	size_t why_len;
+	struct cman_join_opts *opts;
+	unsigned long seen;		/* bit per enum cman_opt */
+	char *reason;
+	size_t reason_len;
 };
 
 __printf(2, 3)
-static int refuse(struct cman_parser *p, const char *fmt, ...)
+static int parse_error(struct cman_parser *p, const char *fmt, ...)
 {
 	va_list args;
 
 	va_start(args, fmt);
-	vsnprintf(p->why, p->why_len, fmt, args);
+	vsnprintf(p->reason, p->reason_len, fmt, args);
 	va_end(args);
 	return -EINVAL;
 }
 
-static int parse_number(struct cman_parser *p, enum cman_word word,
+static int parse_number(struct cman_parser *p, enum cman_opt opt,
 			const char *text, const char *value)
 {
-	u32 min = cman_numbers[word].min, max = cman_numbers[word].max;
+	u32 min = cman_numeric_opts[opt].min, max = cman_numeric_opts[opt].max;
 	u32 number;
 
 	if (kstrtou32(value, 10, &number) || number < min || number > max)
-		return refuse(p, "\"%s\": give a number from %u to %u",
-			      text, min, max);
-	*(u32 *)((u8 *)p->join + cman_numbers[word].offset) = number;
+		return parse_error(p, "\"%s\": give a number from %u to %u",
+				   text, min, max);
+	*(u32 *)((u8 *)p->opts + cman_numeric_opts[opt].offset) = number;
 	return 0;
 }
 
@@ -115,14 +115,14 @@ static int parse_address(const char **text, union cman_addr *addr)
 			return -EINVAL;
 		addr->in6.sin6_family = AF_INET6;
 		*text = end + 1;
-		return cman_is_unicast(addr) ? 0 : -EINVAL;
+		return cman_addr_is_unicast(addr) ? 0 : -EINVAL;
 	}
 	if (!in4_pton(*text, strcspn(*text, ":*"),
 		      (u8 *)&addr->in.sin_addr, -1, &end))
 		return -EINVAL;
 	addr->in.sin_family = AF_INET;
 	*text = end;
-	return cman_is_unicast(addr) ? 0 : -EINVAL;
+	return cman_addr_is_unicast(addr) ? 0 : -EINVAL;
 }
 
 static void set_port(union cman_addr *addr, u32 port)
@@ -134,8 +134,8 @@ static void set_port(union cman_addr *addr, u32 port)
 }
 
 /* The number up to the first of @stop, which *@text is moved to. */
-static int parse_part(const char **text, const char *stop, u32 min, u32 max,
-		      u32 *number)
+static int parse_u32_until(const char **text, const char *stop, u32 min, u32 max,
+			   u32 *number)
 {
 	size_t len = strcspn(*text, stop);
 	char digits[12];
@@ -152,39 +152,39 @@ static int parse_part(const char **text, const char *stop, u32 min, u32 max,
 
 static int parse_peer(struct cman_parser *p, const char *text)
 {
-	struct cman_join *join = p->join;
-	struct cman_peer_option *peer = &join->peers[join->nr_peers];
+	struct cman_join_opts *opts = p->opts;
+	struct cman_peer_option *peer = &opts->peers[opts->nr_peers];
 	const char *rest = text;
 	u32 port = 0;
 
-	if (join->nr_peers == CMAN_NODES_MAX)
-		return refuse(p, "\"peers=\": at most %u", CMAN_NODES_MAX);
+	if (opts->nr_peers == CMAN_NODES_MAX)
+		return parse_error(p, "\"peers=\": at most %u", CMAN_NODES_MAX);
 	memset(peer, 0, sizeof(*peer));
 	peer->votes = 1;
-	if (parse_part(&rest, "@", 1, U32_MAX, &peer->nodeid) || *rest != '@')
+	if (parse_u32_until(&rest, "@", 1, U32_MAX, &peer->nodeid) || *rest != '@')
 		goto bad;
 	rest++;
 	if (parse_address(&rest, &peer->addr))
 		goto bad;
 	if (*rest == ':') {
 		rest++;
-		if (parse_part(&rest, "*", 1, U16_MAX, &port))
+		if (parse_u32_until(&rest, "*", 1, U16_MAX, &port))
 			goto bad;
 	}
 	set_port(&peer->addr, port);
 	if (*rest == '*') {
 		rest++;
-		if (parse_part(&rest, "", 0, CMAN_VOTES_MAX, &peer->votes))
+		if (parse_u32_until(&rest, "", 0, CMAN_VOTES_MAX, &peer->votes))
 			goto bad;
 	}
 	if (*rest)
 		goto bad;
-	join->nr_peers++;
+	opts->nr_peers++;
 	return 0;
 
 bad:
-	return refuse(p, "peer \"%s\": write %s; unicast, not link-local", text,
-		      "ID@ADDRESS[:PORT][*VOTES], IPv6 as [ADDRESS]");
+	return parse_error(p, "peer \"%s\": write %s; unicast, not link-local", text,
+			   "ID@ADDRESS[:PORT][*VOTES], IPv6 as [ADDRESS]");
 }
 
 static int parse_peers(struct cman_parser *p, char *value)
@@ -201,30 +201,32 @@ static int parse_peers(struct cman_parser *p, char *value)
 }
 
 /* The same table, as it came with the join: no text to be parsed. */
-static int take_nodes(struct cman_parser *p, const struct vcs_join_args *args)
+static int copy_nodelist(struct cman_parser *p, const struct vcs_join_args *args)
 {
 	const struct vcs_nodelist_entry *node;
 	struct cman_peer_option *peer;
 	u32 i;
 
-	if (args->nr_nodes && p->seen & BIT(WORD_PEERS))
-		return refuse(p, "\"peers=\": there is a table of nodes already; leave one out");
+	if (args->nr_nodes && p->seen & BIT(OPT_PEERS))
+		return parse_error(p,
+				   "\"peers=\": there is a table of nodes already; leave one out");
 	if (args->nr_nodes > CMAN_NODES_MAX)
-		return refuse(p, "%u nodes: at most %u", args->nr_nodes,
-			      CMAN_NODES_MAX);
+		return parse_error(p, "%u nodes: at most %u", args->nr_nodes,
+				   CMAN_NODES_MAX);
 	for (i = 0; i < args->nr_nodes; i++) {
 		node = &args->nodes[i];
-		peer = &p->join->peers[i];
+		peer = &p->opts->peers[i];
 		peer->nodeid = node->nodeid;
 		peer->votes = node->votes;
 		memcpy(&peer->addr, &node->addr, sizeof(peer->addr));
-		if (!cman_is_unicast(&peer->addr))
-			return refuse(p, "node %u: give a unicast address that is not link-local",
-				      peer->nodeid);
+		if (!cman_addr_is_unicast(&peer->addr))
+			return parse_error(p,
+					   "node %u: give a unicast address that is not link-local",
+					   peer->nodeid);
 		if (peer->votes > CMAN_VOTES_MAX)
-			return refuse(p, "node %u: at most %u votes",
-				      peer->nodeid, CMAN_VOTES_MAX);
-		p->join->nr_peers++;
+			return parse_error(p, "node %u: at most %u votes",
+					   peer->nodeid, CMAN_VOTES_MAX);
+		p->opts->nr_peers++;
 	}
 	return 0;
 }
@@ -240,66 +242,66 @@ static int parse_profile(struct cman_parser *p, const char *text,
 	if (!strcmp(value, "default"))
 		profile = cman_profiles;
 	if (profile == end)
-		return refuse(p, "\"%s\": write profile=real, virtual or fast",
-			      text);
-	if (!(p->seen & BIT(WORD_HEARTBEAT)))
-		p->join->heartbeat_ms = profile->heartbeat_ms;
-	if (!(p->seen & BIT(WORD_DEAD)))
-		p->join->dead = profile->dead;
+		return parse_error(p, "\"%s\": write profile=real, virtual or fast",
+				   text);
+	if (!(p->seen & BIT(OPT_HEARTBEAT)))
+		p->opts->heartbeat_ms = profile->heartbeat_ms;
+	if (!(p->seen & BIT(OPT_DEAD_THRESHOLD)))
+		p->opts->dead_threshold = profile->dead;
 	return 0;
 }
 
 static int parse_auth(struct cman_parser *p, const char *text,
 		      const char *value)
 {
-	p->join->no_auth = !strcmp(value, "none");
-	if (!p->join->no_auth && strcmp(value, "key"))
-		return refuse(p, "\"%s\": write auth=key or auth=none", text);
+	p->opts->no_auth = !strcmp(value, "none");
+	if (!p->opts->no_auth && strcmp(value, "key"))
+		return parse_error(p, "\"%s\": write auth=key or auth=none", text);
 	return 0;
 }
 
 static int parse_bind(struct cman_parser *p, const char *text,
 		      const char *value)
 {
-	if (parse_address(&value, &p->join->bind) || *value)
-		return refuse(p, "\"%s\": write bind=ADDRESS, IPv6 as [ADDRESS]",
-			      text);
+	if (parse_address(&value, &p->opts->bind) || *value)
+		return parse_error(p, "\"%s\": write bind=ADDRESS, IPv6 as [ADDRESS]",
+				   text);
 	return 0;
 }
 
-static int parse_string(struct cman_parser *p, enum cman_word word,
+static int parse_string(struct cman_parser *p, enum cman_opt opt,
 			const char *text, char *value)
 {
-	switch (word) {
-	case WORD_PEERS:
+	switch (opt) {
+	case OPT_PEERS:
 		return parse_peers(p, value);
-	case WORD_BIND:
+	case OPT_BIND:
 		return parse_bind(p, text, value);
-	case WORD_PROFILE:
+	case OPT_PROFILE:
 		return parse_profile(p, text, value);
-	case WORD_AUTH:
+	case OPT_AUTH:
 		return parse_auth(p, text, value);
 	default:
 		return -EINVAL;
 	}
 }
 
-static int parse_word(struct cman_parser *p, char *text)
+static int parse_option(struct cman_parser *p, char *text)
 {
 	substring_t args[MAX_OPT_ARGS];
-	enum cman_word word;
+	enum cman_opt opt;
 	char *value;
 
-	word = match_token(text, cman_words, args);
-	if (word == WORD_UNKNOWN)
-		return refuse(p, "\"%s\": unknown word, or no value", text);
-	if (p->seen & BIT(word))
-		return refuse(p, "\"%s\": given twice; leave one out", text);
-	p->seen |= BIT(word);
+	opt = match_token(text, cman_tokens, args);
+	if (opt == OPT_UNKNOWN)
+		return parse_error(p, "\"%s\": unknown word, or no value", text);
+	if (p->seen & BIT(opt))
+		return parse_error(p, "\"%s\": given twice; leave one out", text);
+	p->seen |= BIT(opt);
 	value = args[0].from;	/* up to the end of text */
-	if (word < NR_NUMBERS)
-		return parse_number(p, word, text, value);
-	return parse_string(p, word, text, value);
+	if (opt < NR_NUMERIC_OPTS)
+		return parse_number(p, opt, text, value);
+	return parse_string(p, opt, text, value);
 }
 
 static int compare_peers(const void *a, const void *b)
@@ -313,24 +315,25 @@ static int compare_peers(const void *a, const void *b)
 
 static bool same_address(const union cman_addr *a, const union cman_addr *b)
 {
-	return a->sa.sa_family && cman_same_addr(a, b);
+	return a->sa.sa_family && cman_addr_equal(a, b);
 }
 
 /* Each id and each address once. */
 static int check_peers(struct cman_parser *p)
 {
-	struct cman_join *join = p->join;
-	struct cman_peer_option *peers = join->peers;
+	struct cman_join_opts *opts = p->opts;
+	struct cman_peer_option *peers = opts->peers;
 	u32 i, j;
 
-	for (i = 0; i < join->nr_peers; i++) {
+	for (i = 0; i < opts->nr_peers; i++) {
 		for (j = 0; j < i; j++) {
 			if (peers[i].nodeid == peers[j].nodeid)
-				return refuse(p, "\"peers=\": id %u twice",
-					      peers[i].nodeid);
+				return parse_error(p, "\"peers=\": id %u twice",
+						   peers[i].nodeid);
 			if (same_address(&peers[i].addr, &peers[j].addr))
-				return refuse(p, "\"peers=\": entries %u and %u have one address",
-					      j + 1, i + 1);
+				return parse_error(p,
+						   "\"peers=\": entries %u and %u have one address",
+						   j + 1, i + 1);
 		}
 	}
 	return 0;
@@ -339,14 +342,14 @@ static int check_peers(struct cman_parser *p)
 /* An address to bind to leaves no socket for peers of the other family. */
 static int check_bind(struct cman_parser *p)
 {
-	const struct cman_join *join = p->join;
+	const struct cman_join_opts *opts = p->opts;
 	u32 i;
 
-	for (i = 0; join->bind.sa.sa_family && i < join->nr_peers; i++) {
-		if (join->peers[i].addr.sa.sa_family !=
-		    join->bind.sa.sa_family)
-			return refuse(p, "\"bind=\": node %u in peers= is of another family",
-				      join->peers[i].nodeid);
+	for (i = 0; opts->bind.sa.sa_family && i < opts->nr_peers; i++) {
+		if (opts->peers[i].addr.sa.sa_family !=
+		    opts->bind.sa.sa_family)
+			return parse_error(p, "\"bind=\": node %u in peers= is of another family",
+					   opts->peers[i].nodeid);
 	}
 	return 0;
 }
@@ -355,109 +358,109 @@ static int check_bind(struct cman_parser *p)
  * This node is in its own table, if need be without an address. Where its entry
  * has a port, the others send to that one.
  */
-static int add_local(struct cman_parser *p)
+static int add_local_node(struct cman_parser *p)
 {
-	struct cman_join *join = p->join;
+	struct cman_join_opts *opts = p->opts;
 	u32 i;
 
-	for (i = 0; i < join->nr_peers; i++) {
-		if (join->peers[i].nodeid != join->nodeid)
+	for (i = 0; i < opts->nr_peers; i++) {
+		if (opts->peers[i].nodeid != opts->nodeid)
 			continue;
-		join->port = ntohs(join->peers[i].addr.in.sin_port);
+		opts->port = ntohs(opts->peers[i].addr.in.sin_port);
 		return 0;
 	}
-	if (join->nr_peers == CMAN_NODES_MAX)
-		return refuse(p, "\"peers=\": at most %u", CMAN_NODES_MAX);
-	memset(&join->peers[i], 0, sizeof(join->peers[i]));
-	join->peers[i].nodeid = join->nodeid;
-	join->peers[i].votes = 1;
-	join->nr_peers++;
+	if (opts->nr_peers == CMAN_NODES_MAX)
+		return parse_error(p, "\"peers=\": at most %u", CMAN_NODES_MAX);
+	memset(&opts->peers[i], 0, sizeof(opts->peers[i]));
+	opts->peers[i].nodeid = opts->nodeid;
+	opts->peers[i].votes = 1;
+	opts->nr_peers++;
 	return 0;
 }
 
-static int check_table(struct cman_parser *p)
+static int check_votes_and_sort(struct cman_parser *p)
 {
-	struct cman_join *join = p->join;
+	struct cman_join_opts *opts = p->opts;
 	u32 i, votes = 0;
 
-	for (i = 0; i < join->nr_peers; i++)
-		votes += join->peers[i].votes;
+	for (i = 0; i < opts->nr_peers; i++)
+		votes += opts->peers[i].votes;
 	if (!votes)
-		return refuse(p, "\"peers=\": nobody has a vote");
-	if (join->two_node && (join->nr_peers != 2 || votes != 2))
-		return refuse(p, "\"two_node=1\": needs two nodes in peers=, a vote each");
-	sort(join->peers, join->nr_peers, sizeof(join->peers[0]),
+		return parse_error(p, "\"peers=\": nobody has a vote");
+	if (opts->two_node && (opts->nr_peers != 2 || votes != 2))
+		return parse_error(p, "\"two_node=1\": needs two nodes in peers=, a vote each");
+	sort(opts->peers, opts->nr_peers, sizeof(opts->peers[0]),
 	     compare_peers, NULL);
 	return 0;
 }
 
 static int check_options(struct cman_parser *p)
 {
-	struct cman_join *join = p->join;
+	struct cman_join_opts *opts = p->opts;
 	u32 i;
 	int err;
 
-	if (!join->nodeid)
-		return refuse(p, "\"nodeid=\" is missing: give this node its id");
-	if (!join->nr_peers)
-		return refuse(p,
-			      "\"peers=\" is missing: name the others, ID@ADDRESS+..., or put them into a file for vcsctl up");
-	for (i = 0; i < join->nr_peers; i++) {
-		if (!join->peers[i].addr.in.sin_port)
-			set_port(&join->peers[i].addr, join->port);
+	if (!opts->nodeid)
+		return parse_error(p, "\"nodeid=\" is missing: give this node its id");
+	if (!opts->nr_peers)
+		return parse_error(p,
+				   "\"peers=\" is missing: name the others, ID@ADDRESS+..., or put them into a file for vcsctl up");
+	for (i = 0; i < opts->nr_peers; i++) {
+		if (!opts->peers[i].addr.in.sin_port)
+			set_port(&opts->peers[i].addr, opts->port);
 	}
 	err = check_peers(p);
 	if (!err)
 		err = check_bind(p);
 	if (!err)
-		err = add_local(p);
+		err = add_local_node(p);
 	if (!err)
-		err = check_table(p);
-	if (!(p->seen & BIT(WORD_WAIT_FOR_ALL)))
-		join->wait_for_all = join->two_node;
+		err = check_votes_and_sort(p);
+	if (!(p->seen & BIT(OPT_WAIT_FOR_ALL)))
+		opts->wait_for_all = opts->two_node;
 	return err;
 }
 
 /**
- * cman_join_parse() - turn the words of a join into numbers
- * @join: all of it is overwritten
+ * cman_join_opts_parse() - turn the words of a join into numbers
+ * @opts: all of it is overwritten
  * @args: comma-separated key=value words, and perhaps a table of nodes
- * @why: on -EINVAL, the offending word and the remedy
- * @why_len: size of @why
+ * @reason: on -EINVAL, the offending word and the remedy
+ * @reason_len: size of @reason
  *
  * Context: process context, may sleep.
- * Return: 0, -EINVAL (a word; see @why), -ENOMEM.
+ * Return: 0, -EINVAL (a word; see @reason), -ENOMEM.
  */
-int cman_join_parse(struct cman_join *join, const struct vcs_join_args *args,
-		    char *why, size_t why_len)
+int cman_join_opts_parse(struct cman_join_opts *opts, const struct vcs_join_args *args,
+			 char *reason, size_t reason_len)
 {
 	struct cman_parser parser = {
-		.join = join, .why = why, .why_len = why_len,
+		.opts = opts, .reason = reason, .reason_len = reason_len,
 	};
-	char *copy, *rest, *word;
+	char *copy, *rest, *opt;
 	int err = 0;
 
-	why[0] = '\0';
-	memset(join, 0, sizeof(*join));
-	join->port = CMAN_PORT_DEFAULT;
-	join->heartbeat_ms = cman_profiles[0].heartbeat_ms;
-	join->dead = cman_profiles[0].dead;
-	join->fence_delay_ms = 8000;
-	join->stall_ms = 30000;
-	join->join_wait = 60;
-	join->image = args->blob;
-	join->image_len = args->blob_len;
+	reason[0] = '\0';
+	memset(opts, 0, sizeof(*opts));
+	opts->port = CMAN_PORT_DEFAULT;
+	opts->heartbeat_ms = cman_profiles[0].heartbeat_ms;
+	opts->dead_threshold = cman_profiles[0].dead;
+	opts->fence_delay_ms = 8000;
+	opts->stall_ms = 30000;
+	opts->join_wait = 60;
+	opts->blob = args->blob;
+	opts->blob_len = args->blob_len;
 
 	copy = kstrdup(args->options, GFP_KERNEL);
 	if (!copy)
 		return -ENOMEM;
 	rest = copy;
-	while (!err && (word = strsep(&rest, ","))) {
-		if (*word)
-			err = parse_word(&parser, word);
+	while (!err && (opt = strsep(&rest, ","))) {
+		if (*opt)
+			err = parse_option(&parser, opt);
 	}
 	if (!err)
-		err = take_nodes(&parser, args);
+		err = copy_nodelist(&parser, args);
 	if (!err)
 		err = check_options(&parser);
 	kfree(copy);

@@ -51,11 +51,11 @@ struct cman_peer_option {
 	u32 votes;
 };
 
-struct cman_join {
+struct cman_join_opts {
 	u32 nodeid;
 	u32 port;		/* this node's */
 	u32 heartbeat_ms;
-	u32 dead;
+	u32 dead_threshold;
 	u32 fence_delay_ms;
 	u32 stall_ms;
 	u32 two_node;
@@ -63,14 +63,14 @@ struct cman_join {
 	u32 join_wait;	/* s */
 	u32 reboot_fences;
 	bool no_auth;
-	const u8 *image;	/* as in struct vcs_join_args */
-	u32 image_len;
+	const u8 *blob;		/* as in struct vcs_join_args */
+	u32 blob_len;
 	u32 nr_peers;
 	struct cman_peer_option peers[CMAN_NODES_MAX];	/* sorted by nodeid */
 	union cman_addr bind;		/* sa_family 0: every address */
 };
 
-int cman_join_parse(struct cman_join *join, const struct vcs_join_args *args,
-		    char *why, size_t why_len);
+int cman_join_opts_parse(struct cman_join_opts *opts, const struct vcs_join_args *args,
+			 char *reason, size_t reason_len);
 
 #endif /* _CMAN_OPTIONS_H */

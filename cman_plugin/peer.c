@@ -19,126 +19,126 @@
 #include "engine.h"
 #include "send.h"
 
-#define AGAIN_MS	5	/* less than a heartbeat */
+#define RATELIMIT_MS	5	/* less than a heartbeat */
 
 /* Of everything between the type and the code itself. */
-static u64 mac_of(const struct cman_engine *engine, const struct cman_link *link)
+static u64 probe_mac(const struct cman_engine *engine, const struct cman_link *link)
 {
 	u8 buf[CMAN_LINK_LEN];
 
 	cman_link_encode(link, buf);
 	return siphash(buf + sizeof(link->type),
 		       CMAN_LINK_LEN - sizeof(link->type) - sizeof(link->mac),
-		       &engine->ask_key);
+		       &engine->probe_key);
 }
 
 /*
  * A recording can be played as often as the network carries it. If each time was answered, this
  * node would get to nothing else: so the same is said once in a while.
  */
-static bool was_said(struct cman_said *said, u64 hash)
+static bool is_ratelimited(struct cman_ratelimit *limit, u64 hash)
 {
-	u32 *at_ms = &said->at_ms[hash % ARRAY_SIZE(said->at_ms)];
+	u32 *at_ms = &limit->at_ms[hash % ARRAY_SIZE(limit->at_ms)];
 	u32 now_ms = (u32)cman_now_ms();
 
-	if (now_ms - *at_ms < AGAIN_MS)
+	if (now_ms - *at_ms < RATELIMIT_MS)
 		return true;
 	*at_ms = now_ms;
 	return false;
 }
 
-static void ask_at(struct cman_engine *engine, u64 incarnation,
-		   const union cman_addr *addr, bool is_named)
+static void probe_send(struct cman_engine *engine, u64 incarnation,
+		       const union cman_addr *addr, bool include_addr)
 {
 	struct cman_link link = {
 		.type = CMAN_LINK_PROBE,
 		.incarnation = incarnation,
 	};
 
-	if (is_named)
-		cman_where_write(&link.addr, addr);
-	if (was_said(is_named ? &engine->asked_away : &engine->asked_home,
-		     mac_of(engine, &link)))
+	if (include_addr)
+		cman_addr_to_wire(&link.addr, addr);
+	if (is_ratelimited(include_addr ? &engine->other_probes : &engine->conf_probes,
+			   probe_mac(engine, &link)))
 		return;
 	link.time_ms = (u32)cman_now_ms();
-	link.mac = mac_of(engine, &link);
-	cman_outgoing_link_locked(engine, addr, &link);
+	link.mac = probe_mac(engine, &link);
+	cman_tx_link_locked(engine, addr, &link);
 }
 
 /**
- * cman_contact_ask_locked() - is its sender there, and where
+ * cman_remote_probe_locked() - is its sender there, and where
  * @engine: running
  * @packet: authentic; it came from a new address, or may be a recording
  */
-void cman_contact_ask_locked(struct cman_engine *engine,
-			     const struct cman_packet *packet)
+void cman_remote_probe_locked(struct cman_engine *engine,
+			      const struct cman_packet *packet)
 {
-	const union cman_addr *home = &engine->remotes[packet->index].home;
+	const union cman_addr *conf_addr = &engine->remotes[packet->index].conf_addr;
 
-	if (packet->outer.nodeid != engine->config.nodeid && home->sa.sa_family)
-		ask_at(engine, packet->outer.incarnation, home, false);
-	if (!cman_same_addr(packet->from, home))
-		ask_at(engine, packet->outer.incarnation, packet->from, true);
+	if (packet->outer.nodeid != engine->config.nodeid && conf_addr->sa.sa_family)
+		probe_send(engine, packet->outer.incarnation, conf_addr, false);
+	if (!cman_addr_equal(packet->from, conf_addr))
+		probe_send(engine, packet->outer.incarnation, packet->from, true);
 }
 
 /* Where an incarnation has answered; NULL: where peers= has it. */
-static struct cman_place *away(struct cman_remote *remote, u64 incarnation)
+static struct cman_verified_addr *find_verified_addr(struct cman_remote *remote, u64 incarnation)
 {
 	u32 i;
 
 	for (i = 0; i < CMAN_SENDERS; i++)
 		if (remote->replay.senders[i].incarnation == incarnation &&
-		    remote->places[i].addr.sa.sa_family)
-			return &remote->places[i];
+		    remote->verified[i].addr.sa.sa_family)
+			return &remote->verified[i];
 	return NULL;
 }
 
 /**
- * cman_contact_heard_locked() - news came from a node
+ * cman_remote_note_rx_locked() - news came from a node
  * @engine: running
  * @packet: that told them
  */
-void cman_contact_heard_locked(struct cman_engine *engine,
-			       const struct cman_packet *packet)
+void cman_remote_note_rx_locked(struct cman_engine *engine,
+				const struct cman_packet *packet)
 {
 	struct cman_remote *remote = &engine->remotes[packet->index];
-	struct cman_place *place = away(remote, packet->outer.incarnation);
-	struct cman_path *path = place ? &place->path : &remote->home_path;
+	struct cman_verified_addr *verified = find_verified_addr(remote, packet->outer.incarnation);
+	struct cman_path *path = verified ? &verified->path : &remote->conf_path;
 
-	if (cman_same_addr(packet->from, place ? &place->addr : &remote->home))
-		WRITE_ONCE(path->heard, true);
+	if (cman_addr_equal(packet->from, verified ? &verified->addr : &remote->conf_addr))
+		WRITE_ONCE(path->rx_seen, true);
 	else
-		cman_contact_ask_locked(engine, packet);
+		cman_remote_probe_locked(engine, packet);
 }
 
 /**
- * cman_contact_rehome_locked() - the table has another address for a node
+ * cman_remote_set_addr_locked() - the table has another address for a node
  * @engine: starting, or running
  * @remote: that node
- * @home: the address
+ * @conf_addr: the address
  *
  * An incarnation that has answered stays where it is.
  */
-void cman_contact_rehome_locked(struct cman_engine *engine, struct cman_remote *remote,
-				const union cman_addr *home)
+void cman_remote_set_addr_locked(struct cman_engine *engine, struct cman_remote *remote,
+				 const union cman_addr *conf_addr)
 {
-	struct cman_place *place;
+	struct cman_verified_addr *verified;
 	u32 i;
 
 	for (i = 0; i < CMAN_SENDERS; i++) {
-		place = &remote->places[i];
-		if (remote->replay.senders[i].incarnation && !place->addr.sa.sa_family) {
-			place->addr = remote->home;
-			place->moved = true;
+		verified = &remote->verified[i];
+		if (remote->replay.senders[i].incarnation && !verified->addr.sa.sa_family) {
+			verified->addr = remote->conf_addr;
+			verified->addr_changed = true;
 		}
 	}
-	remote->home = *home;
-	remote->moved = true;
-	WRITE_ONCE(engine->any_moved, true);
+	remote->conf_addr = *conf_addr;
+	remote->addr_changed = true;
+	WRITE_ONCE(engine->paths_stale, true);
 }
 
 /**
- * cman_contact_address_locked() - where a member is reached
+ * cman_remote_addr_locked() - where a member is reached
  * @engine: running
  * @nodeid: of a configured node
  * @incarnation: of the member
@@ -148,82 +148,82 @@ void cman_contact_rehome_locked(struct cman_engine *engine, struct cman_remote *
  * Return: the address with the port of this provider, valid while the engine is
  * locked. Its family is 0 if it is unknown.
  */
-const union cman_addr *cman_contact_address_locked(struct cman_engine *engine,
-						   u32 nodeid, u64 incarnation)
+const union cman_addr *cman_remote_addr_locked(struct cman_engine *engine,
+					       u32 nodeid, u64 incarnation)
 {
 	u32 index = cman_index(&engine->sm->config.nodes, nodeid);
 	struct cman_remote *remote = &engine->remotes[index];
-	struct cman_place *place = away(remote, incarnation);
+	struct cman_verified_addr *verified = find_verified_addr(remote, incarnation);
 
-	if (place)
-		return &place->addr;
+	if (verified)
+		return &verified->addr;
 	if (nodeid == engine->config.nodeid &&
 	    engine->transport.bind.sa.sa_family)
 		return &engine->transport.bind;
-	return &remote->home;
+	return &remote->conf_addr;
 }
 
 /* Only the node that it was made for, and only where it was sent to. */
-static enum cman_drop on_ask(struct cman_engine *engine,
-			     const struct cman_packet *packet,
-			     struct cman_link *link)
+static enum cman_drop probe_recv(struct cman_engine *engine,
+				 const struct cman_packet *packet,
+				 struct cman_link *link)
 {
-	static const struct cman_endpoint home;
-	struct cman_endpoint here;
+	static const struct cman_endpoint no_addr;
+	struct cman_endpoint local;
 
 	if (link->incarnation != engine->incarnation)
 		return CMAN_DROP_STALE;
-	cman_where_write(&here, packet->to);
-	if (memcmp(&link->addr, &home, sizeof(home)) &&
-	    memcmp(&link->addr, &here, sizeof(here)))
+	cman_addr_to_wire(&local, packet->to);
+	if (memcmp(&link->addr, &no_addr, sizeof(no_addr)) &&
+	    memcmp(&link->addr, &local, sizeof(local)))
 		return CMAN_DROP_STATE;
-	if (was_said(&engine->answered, link->mac))
+	if (is_ratelimited(&engine->probe_replies, link->mac))
 		return CMAN_DROP_REPLAY;
 	link->type = CMAN_LINK_PROBE_REPLY;
-	cman_outgoing_link_locked(engine, packet->from, link);
+	cman_tx_link_locked(engine, packet->from, link);
 	/* The node that asks has ignored the last HELLO. */
 	if (packet->index != CMAN_NO_INDEX)
-		cman_outgoing_hello_locked(engine, cman_bit(packet->index));
+		cman_tx_resend_hello_locked(engine, cman_bit(packet->index));
 	return CMAN_DROP_NONE;
 }
 
-static enum cman_drop on_answer(struct cman_engine *engine,
-				const struct cman_packet *packet,
-				const struct cman_link *link)
+static enum cman_drop probe_recv_reply(struct cman_engine *engine,
+				       const struct cman_packet *packet,
+				       const struct cman_link *link)
 {
 	struct cman_remote *remote = &engine->remotes[packet->index];
 	u64 now_ms = cman_now_ms();
 	union cman_addr addr;
-	struct cman_place *place;
+	struct cman_verified_addr *verified;
 	u32 i;
 
 	if (link->incarnation != packet->outer.incarnation ||
-	    link->mac != mac_of(engine, link) ||
-	    (u32)now_ms - link->time_ms > cman_late_ms(engine))
+	    link->mac != probe_mac(engine, link) ||
+	    (u32)now_ms - link->time_ms > cman_max_delay_ms(engine))
 		return CMAN_DROP_STALE;
 	i = cman_replay_add_sender(&remote->replay,
 				   cman_member_incarnation(engine->sm,
 							   packet->outer.nodeid),
 				   &packet->outer, now_ms);
-	place = &remote->places[i];
-	cman_where_read(&addr, &link->addr);
-	if (!cman_same_addr(&place->addr, &addr)) {
-		place->addr = addr;
-		place->moved = true;
-		WRITE_ONCE(engine->any_moved, true);
+	verified = &remote->verified[i];
+	cman_addr_from_wire(&addr, &link->addr);
+	if (!cman_addr_equal(&verified->addr, &addr)) {
+		verified->addr = addr;
+		verified->addr_changed = true;
+		WRITE_ONCE(engine->paths_stale, true);
 	}
 	return CMAN_DROP_NONE;
 }
 
 /**
- * cman_contact_link_locked() - a question or an answer
+ * cman_remote_recv_link_locked() - a question or an answer
  * @engine: running
  * @packet: authentic; it may be a recording
  *
  * Return: NONE, or why nothing came of it.
  */
-enum cman_drop cman_contact_link_locked(struct cman_engine *engine,
-					const struct cman_packet *packet)
+enum cman_drop cman_remote_recv_link_locked(struct cman_engine *engine,
+					    const struct cman_packet *packet)
 {
 	struct cman_link link;
 	enum cman_drop drop = cman_link_decode(&link, packet->data, packet->len);
@@ -232,9 +232,9 @@ enum cman_drop cman_contact_link_locked(struct cman_engine *engine,
 		return drop;
 	switch (link.type) {
 	case CMAN_LINK_PROBE:
-		return on_ask(engine, packet, &link);
+		return probe_recv(engine, packet, &link);
 	case CMAN_LINK_PROBE_REPLY:
-		return on_answer(engine, packet, &link);
+		return probe_recv_reply(engine, packet, &link);
 	default:
 		return CMAN_DROP_TYPE;
 	}

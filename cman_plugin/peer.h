@@ -13,26 +13,26 @@ struct cman_packet;
 struct cman_remote;
 
 /* Where an incarnation of another node has answered. */
-struct cman_place {
+struct cman_verified_addr {
 	union cman_addr addr;		/* lock; sa_family 0: where peers= has it */
-	bool moved;			/* lock; @path is not yet told */
+	bool addr_changed;		/* lock; @path is not yet told */
 	struct cman_path path;		/* send_lock */
 };
 
 /* When something was said last, by a hash of it; see contact.c. */
-struct cman_said {
+struct cman_ratelimit {
 	u32 at_ms[256];
 };
 
-void cman_contact_ask_locked(struct cman_engine *engine,
-			     const struct cman_packet *packet);
-void cman_contact_rehome_locked(struct cman_engine *engine, struct cman_remote *remote,
-				const union cman_addr *home);
-const union cman_addr *cman_contact_address_locked(struct cman_engine *engine,
-						   u32 nodeid, u64 incarnation);
-void cman_contact_heard_locked(struct cman_engine *engine,
-			       const struct cman_packet *packet);
-enum cman_drop cman_contact_link_locked(struct cman_engine *engine,
-					const struct cman_packet *packet);
+void cman_remote_probe_locked(struct cman_engine *engine,
+			      const struct cman_packet *packet);
+void cman_remote_set_addr_locked(struct cman_engine *engine, struct cman_remote *remote,
+				 const union cman_addr *conf_addr);
+const union cman_addr *cman_remote_addr_locked(struct cman_engine *engine,
+					       u32 nodeid, u64 incarnation);
+void cman_remote_note_rx_locked(struct cman_engine *engine,
+				const struct cman_packet *packet);
+enum cman_drop cman_remote_recv_link_locked(struct cman_engine *engine,
+					    const struct cman_packet *packet);
 
 #endif /* _CMAN_PEER_H */

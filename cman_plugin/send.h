@@ -5,15 +5,15 @@
 
 #include "engine.h"
 
-void cman_outgoing_add_locked(struct cman_engine *engine,
-			      const struct cman_action *action);
-void cman_outgoing_link_locked(struct cman_engine *engine,
-			       const union cman_addr *addr,
-			       const struct cman_link *link);
-void cman_outgoing_return_locked(struct cman_engine *engine,
-				 const struct cman_packet *packet);
-void cman_outgoing_hello_locked(struct cman_engine *engine, cman_set nodes);
-void cman_outgoing_notices_locked(struct cman_engine *engine);
-void cman_outgoing_flush(struct cman_engine *engine);
+void cman_tx_message_locked(struct cman_engine *engine,
+			    const struct cman_action *action);
+void cman_tx_link_locked(struct cman_engine *engine,
+			 const union cman_addr *addr,
+			 const struct cman_link *link);
+void cman_tx_hello_reply_locked(struct cman_engine *engine,
+				const struct cman_packet *packet);
+void cman_tx_resend_hello_locked(struct cman_engine *engine, cman_set nodes);
+void cman_tx_removal_notices_locked(struct cman_engine *engine);
+void cman_tx_flush(struct cman_engine *engine);
 
 #endif /* _CMAN_SEND_H */

@@ -28,27 +28,27 @@ struct cman_ticker {
 	struct list_head node;
 };
 
-/* Process context, may sleep. After cman_kick_del() no tick comes. */
-int cman_kick_add(struct cman_ticker *ticker);
-void cman_kick_del(struct cman_ticker *ticker);
+/* Process context, may sleep. After cman_ticker_del() no tick comes. */
+int cman_ticker_add(struct cman_ticker *ticker);
+void cman_ticker_del(struct cman_ticker *ticker);
 
 /* NULL, or why a busy machine can stop this clock after all. Any context. */
-const char *cman_kick_degraded(void);
+const char *cman_timer_degraded(void);
 
-void cman_liveness_touch(void);		/* process context: it lives */
-void cman_liveness_stop(void);
+void cman_progress_touch(void);		/* process context: it lives */
+void cman_progress_stop(void);
 
 /*
  * Asks for a sign of life, and says how long ago the last one came. Softirq
  * context, from each tick.
  */
-u32 cman_liveness_age_ms(void);
+u32 cman_progress_age_ms(void);
 
 /* For what is neither ordered nor urgent, and must not need memory. */
 extern struct workqueue_struct *cman_wq;
 
 #if IS_ENABLED(CONFIG_KUNIT)
-void cman_kick_run_ticker(struct cman_ticker *ticker, u64 now);
+void cman_ticker_run(struct cman_ticker *ticker, u64 now);
 #endif
 
 #endif /* _CMAN_TIMER_H */

@@ -49,20 +49,20 @@
 static u8 __percpu *cman_rx_buffers;
 
 /**
- * cman_transport_start() - allocate what all instances share
+ * cman_transport_init() - allocate what all instances share
  *
  * Return: 0 or -ENOMEM.
  */
-int cman_transport_start(void)
+int cman_transport_init(void)
 {
 	cman_rx_buffers = __alloc_percpu(CMAN_PACKET_MAX, sizeof(u64));
 	return cman_rx_buffers ? 0 : -ENOMEM;
 }
 
 /**
- * cman_transport_stop() - undo cman_transport_start(); no transport is open
+ * cman_transport_exit() - undo cman_transport_init(); no transport is open
  */
-void cman_transport_stop(void)
+void cman_transport_exit(void)
 {
 	free_percpu(cman_rx_buffers);
 }
@@ -167,22 +167,22 @@ static void close_socket(struct socket *sock)
 	cman_release_tunnel(sock);
 }
 
-static bool wants_family(const struct cman_join *join, sa_family_t family)
+static bool wants_family(const struct cman_join_opts *opts, sa_family_t family)
 {
 	u32 i;
 
-	for (i = 0; i < join->nr_peers; i++) {
-		if (join->peers[i].addr.sa.sa_family == family)
+	for (i = 0; i < opts->nr_peers; i++) {
+		if (opts->peers[i].addr.sa.sa_family == family)
 			return true;
 	}
-	return join->bind.sa.sa_family == family;
+	return opts->bind.sa.sa_family == family;
 }
 
 /**
  * cman_transport_open() - bind, and receive from now on
  * @transport: zeroed but for its callbacks
  * @net: where; must outlive the transport
- * @join: port, bind address, and which families the peers use
+ * @opts: port, bind address, and which families the peers use
  *
  * When it fails, one socket may be open: close it all the same.
  *
@@ -191,24 +191,24 @@ static bool wants_family(const struct cman_join *join, sa_family_t family)
  * -ENOMEM.
  */
 int cman_transport_open(struct cman_transport *transport, struct net *net,
-			const struct cman_join *join)
+			const struct cman_join_opts *opts)
 {
 	int err = 0;
 	u32 i;
 
 	transport->net = net;
-	transport->port = htons(join->port);
-	transport->bind = join->bind;
-	for (i = 0; i < join->nr_peers; i++)
-		if (join->peers[i].nodeid == join->nodeid)
-			transport->home = join->peers[i].addr;
-	transport->round = join->nr_peers;
+	transport->port = htons(opts->port);
+	transport->bind = opts->bind;
+	for (i = 0; i < opts->nr_peers; i++)
+		if (opts->peers[i].nodeid == opts->nodeid)
+			transport->conf_addr = opts->peers[i].addr;
+	transport->nr_nodes = opts->nr_peers;
 	skb_queue_head_init(&transport->pool);
 	cman_transport_refill(transport);
 
-	if (wants_family(join, AF_INET) || !wants_family(join, AF_INET6))
+	if (wants_family(opts, AF_INET) || !wants_family(opts, AF_INET6))
 		err = open_socket(transport, AF_INET, &transport->sock4);
-	if (!err && wants_family(join, AF_INET6))
+	if (!err && wants_family(opts, AF_INET6))
 		err = open_socket(transport, AF_INET6, &transport->sock6);
 	return err;
 }
@@ -251,7 +251,7 @@ void cman_transport_refill(struct cman_transport *transport)
 	struct sk_buff *skb;
 
 	while (skb_queue_len_lockless(&transport->pool) <
-	       POOL_ROUNDS * READ_ONCE(transport->round)) {
+	       POOL_ROUNDS * READ_ONCE(transport->nr_nodes)) {
 		skb = new_skb(CMAN_PACKET_MAX, GFP_NOIO);
 		if (!skb)
 			return;
@@ -260,22 +260,22 @@ void cman_transport_refill(struct cman_transport *transport)
 }
 
 /**
- * cman_transport_is_low() - is a refill due
+ * cman_transport_needs_refill() - is a refill due
  * @transport: whose pool
  *
  * Context: any.
  */
-bool cman_transport_is_low(const struct cman_transport *transport)
+bool cman_transport_needs_refill(const struct cman_transport *transport)
 {
 	return skb_queue_len_lockless(&transport->pool) <
-	       (POOL_ROUNDS - 1) * READ_ONCE(transport->round);
+	       (POOL_ROUNDS - 1) * READ_ONCE(transport->nr_nodes);
 }
 
 /* Out of the pool, if it is not kept for something else. */
 VISIBLE_IF_KUNIT struct sk_buff *
-cman_transport_take(struct cman_transport *transport, bool heartbeat)
+cman_transport_pool_get(struct cman_transport *transport, bool heartbeat)
 {
-	u32 kept = heartbeat ? 0 : POOL_KEPT_ROUNDS * READ_ONCE(transport->round);
+	u32 kept = heartbeat ? 0 : POOL_KEPT_ROUNDS * READ_ONCE(transport->nr_nodes);
 
 	if (skb_queue_len_lockless(&transport->pool) <= kept)
 		return NULL;
@@ -298,19 +298,19 @@ struct sk_buff *cman_transport_alloc(struct cman_transport *transport,
 	struct sk_buff *skb = new_skb(len, gfp);
 
 	if (!skb && len <= CMAN_PACKET_MAX)
-		skb = cman_transport_take(transport, heartbeat);
+		skb = cman_transport_pool_get(transport, heartbeat);
 	return skb;
 }
 
 /* Any address: the route says. */
 static __be32 source4(const struct cman_transport *transport)
 {
-	const union cman_addr *home = &transport->home;
+	const union cman_addr *conf_addr = &transport->conf_addr;
 
-	if (transport->bind.sa.sa_family || home->sa.sa_family != AF_INET ||
-	    inet_addr_type(transport->net, home->in.sin_addr.s_addr) != RTN_LOCAL)
+	if (transport->bind.sa.sa_family || conf_addr->sa.sa_family != AF_INET ||
+	    inet_addr_type(transport->net, conf_addr->in.sin_addr.s_addr) != RTN_LOCAL)
 		return transport->bind.in.sin_addr.s_addr;
-	return home->in.sin_addr.s_addr;
+	return conf_addr->in.sin_addr.s_addr;
 }
 
 static int send4(struct cman_transport *transport, struct cman_path *path,
@@ -342,12 +342,12 @@ static int send4(struct cman_transport *transport, struct cman_path *path,
 #if IS_ENABLED(CONFIG_IPV6)
 static struct in6_addr source6(const struct cman_transport *transport)
 {
-	const union cman_addr *home = &transport->home;
+	const union cman_addr *conf_addr = &transport->conf_addr;
 
-	if (transport->bind.sa.sa_family || home->sa.sa_family != AF_INET6 ||
-	    !ipv6_chk_addr(transport->net, &home->in6.sin6_addr, NULL, 0))
+	if (transport->bind.sa.sa_family || conf_addr->sa.sa_family != AF_INET6 ||
+	    !ipv6_chk_addr(transport->net, &conf_addr->in6.sin6_addr, NULL, 0))
 		return transport->bind.in6.sin6_addr;
-	return home->in6.sin6_addr;
+	return conf_addr->in6.sin6_addr;
 }
 
 static int send6(struct cman_transport *transport, struct cman_path *path,
@@ -401,8 +401,8 @@ int cman_transport_send(struct cman_transport *transport,
 
 	skb->priority = TC_PRIO_CONTROL;
 	/* A peer that is heard need not be looked for on the link again. */
-	skb_set_dst_pending_confirm(skb, READ_ONCE(path->heard));
-	WRITE_ONCE(path->heard, false);
+	skb_set_dst_pending_confirm(skb, READ_ONCE(path->rx_seen));
+	WRITE_ONCE(path->rx_seen, false);
 	if (v6 && transport->sock6)
 		err = send6(transport, path, skb);
 	else if (!v6 && transport->sock4)

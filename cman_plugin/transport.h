@@ -18,7 +18,7 @@ struct socket;
 struct cman_path {
 	union cman_addr addr;		/* sa_family 0: nobody knows */
 	struct dst_cache cache;
-	bool heard;			/* since the last packet to it; no lock */
+	bool rx_seen;			/* since the last packet to it; no lock */
 };
 
 struct cman_transport {
@@ -27,9 +27,9 @@ struct cman_transport {
 	struct socket *sock6;
 	__be16 port;
 	union cman_addr bind;
-	union cman_addr home;		/* of this node, as the table has it; like sending */
+	union cman_addr conf_addr;	/* of this node, as the table has it; like sending */
 	struct sk_buff_head pool;	/* for when memory is short */
-	u32 round;			/* buffers for a heartbeat to all; no lock */
+	u32 nr_nodes;			/* buffers for a heartbeat to all; no lock */
 	/*
 	 * Softirq context, BHs disabled. @to is the local address that the
 	 * sender used. @data is this CPU's alone, may be written, and holds
@@ -44,17 +44,17 @@ struct cman_transport {
 };
 
 /* Once for the module: the buffers in which packets are looked at. */
-int cman_transport_start(void);
-void cman_transport_stop(void);
+int cman_transport_init(void);
+void cman_transport_exit(void);
 
 int cman_transport_open(struct cman_transport *transport, struct net *net,
-			const struct cman_join *join);
+			const struct cman_join_opts *opts);
 void cman_transport_close(struct cman_transport *transport);
 void cman_transport_refill(struct cman_transport *transport);
 
 struct sk_buff *cman_transport_alloc(struct cman_transport *transport,
 				     size_t len, bool heartbeat);
-bool cman_transport_is_low(const struct cman_transport *transport);
+bool cman_transport_needs_refill(const struct cman_transport *transport);
 int cman_transport_send(struct cman_transport *transport,
 			struct cman_path *path, struct sk_buff *skb);
 
@@ -63,8 +63,8 @@ void cman_path_set(struct cman_path *path, const union cman_addr *addr,
 void cman_path_clear(struct cman_path *path);
 
 #if IS_ENABLED(CONFIG_KUNIT)
-struct sk_buff *cman_transport_take(struct cman_transport *transport,
-				    bool heartbeat);
+struct sk_buff *cman_transport_pool_get(struct cman_transport *transport,
+					bool heartbeat);
 #endif
 
 #endif /* _CMAN_TRANSPORT_H */

@@ -12,7 +12,7 @@
 #include "upcall.h"
 
 /* The next action and what belongs to it, out of the queue. */
-static bool take_action(struct cman_engine *engine)
+static bool dequeue_action(struct cman_engine *engine)
 {
 	struct cman_action *action = &engine->action;
 	bool found;
@@ -35,18 +35,18 @@ static bool take_action(struct cman_engine *engine)
  * others see this node fall silent, and will act on it. So every listener that
  * needs quorum stops, and a member freezes; a node that joins does not become one.
  */
-static void stand_still(struct cman_engine *engine, const char *why, int err)
+static void engine_halt(struct cman_engine *engine, const char *reason, int err)
 {
 	spin_lock_bh(&engine->lock);
 	engine->running = false;
 	spin_unlock_bh(&engine->lock);
-	vcs_log(engine->cluster, VCS_LOG_PROVIDER, 0, 0, "%s (%d)", why, err);
+	vcs_log(engine->cluster, VCS_LOG_PROVIDER, 0, 0, "%s (%d)", reason, err);
 	if (engine->generation) {
 		vcs_set_quorate(engine->cluster, &engine->uuid,
-				engine->generation, false, why);
-		vcs_provider_lost(engine->cluster, 0, why);
+				engine->generation, false, reason);
+		vcs_provider_lost(engine->cluster, 0, reason);
 	} else {
-		vcs_join_failed(engine->cluster, err, why);
+		vcs_join_failed(engine->cluster, err, reason);
 	}
 	complete_all(&engine->left);
 }
@@ -59,7 +59,7 @@ static void fill_addresses(struct cman_engine *engine, struct cman_view *view)
 
 	spin_lock_bh(&engine->lock);
 	for (m = view->members; m < view->members + view->nr_members; m++) {
-		addr = *cman_contact_address_locked(engine, m->nodeid, m->incarnation);
+		addr = *cman_remote_addr_locked(engine, m->nodeid, m->incarnation);
 		addr.in.sin_port = 0;
 		memcpy(&m->addr, &addr, sizeof(addr));
 	}
@@ -82,22 +82,22 @@ static void publish_view(struct cman_engine *engine)
 		.nr_fenced = view->nr_fenced,
 	};
 	char text[VCS_REASON_MAX + 1];
-	const char *why;
+	const char *reason;
 	int err;
 
 	fill_addresses(engine, view);
-	err = vcs_publish_view(engine->cluster, &update, &why);
+	err = vcs_publish_view(engine->cluster, &update, &reason);
 	if (!err) {
 		engine->uuid = view->uuid;
 		engine->generation = view->generation;
 	} else if (err != -ESHUTDOWN) {
 		scnprintf(text, sizeof(text), "the core refused a view: %s",
-			  why);
-		stand_still(engine, text, err);
+			  reason);
+		engine_halt(engine, text, err);
 	}
 }
 
-static void deliver_record(struct cman_engine *engine)
+static void deliver_msg(struct cman_engine *engine)
 {
 	const struct cman_action *action = &engine->action;
 	int err;
@@ -124,10 +124,10 @@ static void set_quorate(struct cman_engine *engine)
 			      action->quorate.generation,
 			      action->quorate.quorate, reason);
 	if (err && err != -ESHUTDOWN)
-		stand_still(engine, "the core refused the quorum", err);
+		engine_halt(engine, "the core refused the quorum", err);
 }
 
-static void ask_fence(struct cman_engine *engine)
+static void request_fence(struct cman_engine *engine)
 {
 	const struct cman_action *action = &engine->action;
 
@@ -137,7 +137,7 @@ static void ask_fence(struct cman_engine *engine)
 		cman_engine_fenced(engine, action->fence.cookie, false);
 }
 
-static void ask_admit(struct cman_engine *engine)
+static void check_may_join(struct cman_engine *engine)
 {
 	const struct cman_action *action = &engine->action;
 
@@ -150,13 +150,13 @@ static void ask_admit(struct cman_engine *engine)
 static void report_evicted(struct cman_engine *engine)
 {
 	const struct cman_action *action = &engine->action;
-	char why[VCS_REASON_MAX + 1];
+	char reason[VCS_REASON_MAX + 1];
 
-	cman_evicted_text(action, why, sizeof(why));
-	vcs_report_evicted(engine->cluster, action->evicted.reason, why);
+	cman_evicted_text(action, reason, sizeof(reason));
+	vcs_report_evicted(engine->cluster, action->evicted.reason, reason);
 }
 
-static void join_refused(struct cman_engine *engine)
+static void report_join_refused(struct cman_engine *engine)
 {
 	const struct cman_action *action = &engine->action;
 	char reason[VCS_REASON_MAX + 1];
@@ -167,40 +167,41 @@ static void join_refused(struct cman_engine *engine)
 }
 
 /* A mistake that shows now says more than what it leads to. False: none does. */
-static bool mistake_text(struct cman_engine *engine, char *text, size_t len)
+static bool format_mismatch(struct cman_engine *engine, char *text, size_t len)
 {
 	const struct cman_action *action = &engine->action;
-	u32 outsider = action->wait.unknown_nodeid;
-	char mistake[VCS_TEXT_MAX + 1], missing[128] = "no cluster yet";
+	u32 unknown_nodeid = action->wait.unknown_nodeid;
+	char mismatch[VCS_TEXT_MAX + 1], missing[128] = "no cluster yet";
 
-	if (!cman_mistake_text(engine, outsider, mistake, sizeof(mistake)))
+	if (!cman_mismatch_text(engine, unknown_nodeid, mismatch, sizeof(mismatch)))
 		return false;
 	spin_lock_bh(&engine->lock);
-	if (!outsider)
+	if (!unknown_nodeid)
 		cman_set_text(&engine->sm->config, action->wait.missing, missing,
 			      sizeof(missing));
 	spin_unlock_bh(&engine->lock);
-	scnprintf(text, len, "%s%s; %s", outsider ? "" : "missing: ", missing,
-		  mistake);
+	scnprintf(text, len, "%s%s; %s", unknown_nodeid ? "" : "missing: ", missing,
+		  mismatch);
 	return true;
 }
 
 static void report_waiting(struct cman_engine *engine)
 {
 	const struct cman_action *action = &engine->action;
-	char why[VCS_REASON_MAX + 1];
+	char reason[VCS_REASON_MAX + 1];
 	size_t len;
 
-	if (action->wait.reason == CMAN_FORM_REMOVED || !mistake_text(engine, why, sizeof(why))) {
+	if (action->wait.reason == CMAN_FORM_REMOVED ||
+	    !format_mismatch(engine, reason, sizeof(reason))) {
 		spin_lock_bh(&engine->lock);
-		cman_wait_status_text(&engine->sm->config, &action->wait, why, sizeof(why));
+		cman_wait_status_text(&engine->sm->config, &action->wait, reason, sizeof(reason));
 		spin_unlock_bh(&engine->lock);
-		len = strlen(why);
+		len = strlen(reason);
 		if (action->wait.reason == CMAN_FORM_ALL)
-			scnprintf(why + len, sizeof(why) - len,
+			scnprintf(reason + len, sizeof(reason) - len,
 				  "; vcsctl confirm, if one is off for good");
 	}
-	vcs_report_waiting(engine->cluster, why);
+	vcs_report_waiting(engine->cluster, reason);
 }
 
 /* What is said over and over is written the 1st, 2nd, 4th, 8th time. */
@@ -225,7 +226,7 @@ static void write_log(struct cman_engine *engine)
 			action->log.incarnation, "%s (%u times)", text, times);
 }
 
-static void perform(struct cman_engine *engine)
+static void perform_action(struct cman_engine *engine)
 {
 	const struct cman_action *action = &engine->action;
 
@@ -234,16 +235,16 @@ static void perform(struct cman_engine *engine)
 		publish_view(engine);
 		break;
 	case CMAN_ACT_DELIVER:
-		deliver_record(engine);
+		deliver_msg(engine);
 		break;
 	case CMAN_ACT_QUORATE:
 		set_quorate(engine);
 		break;
 	case CMAN_ACT_FENCE:
-		ask_fence(engine);
+		request_fence(engine);
 		break;
 	case CMAN_ACT_QUERY_ADMIT:
-		ask_admit(engine);
+		check_may_join(engine);
 		break;
 	case CMAN_ACT_SUSPECT:
 		vcs_report_suspect(engine->cluster, action->suspect.nodeid,
@@ -255,11 +256,11 @@ static void perform(struct cman_engine *engine)
 		complete_all(&engine->left);
 		break;
 	case CMAN_ACT_LEFT:
-		engine->agreed = true;
+		engine->leave_acked = true;
 		complete_all(&engine->left);
 		break;
 	case CMAN_ACT_JOIN_REFUSED:
-		join_refused(engine);
+		report_join_refused(engine);
 		break;
 	case CMAN_ACT_SUBMIT_READY:
 		vcs_submit_ready(engine->cluster);
@@ -281,11 +282,11 @@ void cman_upcalls_run(struct work_struct *work)
 	struct cman_engine *engine = container_of(work, struct cman_engine,
 						  upcalls);
 
-	while (take_action(engine))
-		perform(engine);
-	if (READ_ONCE(engine->broken) && !engine->told_broken) {
-		engine->told_broken = true;
-		stand_still(engine, "internal error: a decision did not fit",
+	while (dequeue_action(engine))
+		perform_action(engine);
+	if (READ_ONCE(engine->broken) && !engine->broken_reported) {
+		engine->broken_reported = true;
+		engine_halt(engine, "internal error: a decision did not fit",
 			    -EOVERFLOW);
 	}
 }

@@ -36,7 +36,7 @@ static inline int reserve_scsi_execute(struct scsi_device *sdev, const u8 *cdb, 
 }
 
 /* Waits for all requests that have entered the queue. */
-static inline void reserve_drain(struct request_queue *queue)
+static inline void reserve_drain_queue(struct request_queue *queue)
 {
 #if LINUX_VERSION_CODE < KERNEL_VERSION(6, 14, 0)
 	blk_mq_freeze_queue(queue);

@@ -13,9 +13,9 @@
 #include "path.h"
 #include "worker.h"
 
-#define DISARM_MS	2000
+#define TEARDOWN_TIMEOUT_MS	2000
 
-static int by_name(const void *a, const void *b)
+static int disk_cmp_name(const void *a, const void *b)
 {
 	const struct reserve_disk *first = a, *second = b;
 
@@ -23,158 +23,159 @@ static int by_name(const void *a, const void *b)
 }
 
 /* NULL, or what is wrong with @names. */
-static const char *name_disks(struct reserve_guard *guard, const char *names)
+static const char *ctx_parse_disks(struct reserve_ctx *ctx, const char *names)
 {
 	struct reserve_disk *disk;
 	size_t len;
 
-	reserve_for_each_disk(disk, guard) {
+	reserve_for_each_disk(disk, ctx) {
 		len = strcspn(names, "+");
 		if (len > RESERVE_NAME_MAX)
 			return "the name of a disk is too long";
 		memcpy(disk->name, names, len);
 		names += len + 1;
 	}
-	sort(guard->disks, guard->nr_disks, sizeof(*disk), by_name, NULL);
-	reserve_for_each_disk(disk, guard) {
-		if (disk > guard->disks && !by_name(disk - 1, disk))
+	sort(ctx->disks, ctx->nr_disks, sizeof(*disk), disk_cmp_name, NULL);
+	reserve_for_each_disk(disk, ctx) {
+		if (disk > ctx->disks && !disk_cmp_name(disk - 1, disk))
 			return "a disk is named twice";
-		disk->guard = guard;
+		disk->ctx = ctx;
 		INIT_LIST_HEAD(&disk->paths);
 	}
 	return NULL;
 }
 
-/* NULL, and @why. */
-static struct reserve_guard *guard_alloc(const struct vcs_unfence *arming, const char **why)
+/* NULL, and @reason. */
+static struct reserve_ctx *ctx_alloc(const struct vcs_unfence *unfence, const char **reason)
 {
-	struct reserve_guard *guard;
+	struct reserve_ctx *ctx;
 	u32 nr = 1;
 
-	for (const char *c = arming->disks; c && *c; c++)
+	for (const char *c = unfence->disks; c && *c; c++)
 		nr += *c == '+';
-	if (!arming->disks)
-		*why = "the join names no disk: write a line \"disk =\" for each, see reserve.rst";
+	if (!unfence->disks)
+		*reason =
+			"the join names no disk: write a line \"disk =\" for each, see reserve.rst";
 	else if (nr > RESERVE_DISKS_MAX)
-		*why = "there are more than " __stringify(RESERVE_DISKS_MAX) " disks";
-	else if (vcs_local_nodeid(arming->cluster) > RESERVE_NODEID_MAX)
-		*why = "its key has no room for a nodeid above 65535";
-	else if (!arming->may_reboot)
-		*why = "it has to restart the machine: join as root, without on_eviction=stop";
-	if (*why)
+		*reason = "there are more than " __stringify(RESERVE_DISKS_MAX) " disks";
+	else if (vcs_local_nodeid(unfence->cluster) > RESERVE_NODEID_MAX)
+		*reason = "its key has no room for a nodeid above 65535";
+	else if (!unfence->may_reboot)
+		*reason = "it has to restart the machine: join as root, without on_eviction=stop";
+	if (*reason)
 		return NULL;
-	guard = kvzalloc(struct_size(guard, disks, nr), GFP_KERNEL);
-	if (guard)
-		guard->nr_disks = nr;
-	*why = guard ? name_disks(guard, arming->disks) : "no memory: leave, and join again";
-	if (!*why)
-		return guard;
-	kvfree(guard);
+	ctx = kvzalloc(struct_size(ctx, disks, nr), GFP_KERNEL);
+	if (ctx)
+		ctx->nr_disks = nr;
+	*reason = ctx ? ctx_parse_disks(ctx, unfence->disks) : "no memory: leave, and join again";
+	if (!*reason)
+		return ctx;
+	kvfree(ctx);
 	return NULL;
 }
 
 /* The caller puts it. */
-static void end_locked(struct reserve_guard *guard, enum reserve_stage stage)
+static void ctx_kill_locked(struct reserve_ctx *ctx, enum reserve_ctx_state state)
 {
 	struct reserve_disk *disk;
 
-	guard->stage = stage;
-	list_del(&guard->node);
-	reserve_for_each_disk(disk, guard)
-		reserve_path_wake_locked(disk);
+	ctx->state = state;
+	list_del(&ctx->node);
+	reserve_for_each_disk(disk, ctx)
+		reserve_disk_wake_locked(disk);
 }
 
 /* The node is a member again, so its earlier incarnation is settled. */
-static struct reserve_guard *end_earlier_locked(const char *cluster)
+static struct reserve_ctx *ctx_kill_previous_locked(const char *cluster)
 {
-	struct reserve_guard *guard;
+	struct reserve_ctx *ctx;
 
-	list_for_each_entry(guard, &reserve_guards, node) {
-		if (strcmp(guard->cluster, cluster))
+	list_for_each_entry(ctx, &reserve_contexts, node) {
+		if (strcmp(ctx->cluster, cluster))
 			continue;
-		end_locked(guard, RESERVE_ENDS);
-		return guard;
+		ctx_kill_locked(ctx, RESERVE_CTX_DYING);
+		return ctx;
 	}
 	return NULL;
 }
 
-static u64 make_key_locked(const struct reserve_guard *guard, struct vcs_cluster *cluster)
+static u64 ctx_make_key_locked(const struct reserve_ctx *ctx, struct vcs_cluster *cluster)
 {
-	struct vcs_join_info attest;
-	const struct reserve_owner owner = {
-		.cluster = guard->cluster,
-		.machine_id = attest.machine_id,
-		.machine_id_len = sizeof(attest.machine_id),
+	struct vcs_join_info info;
+	const struct reserve_key_fields fields = {
+		.cluster = ctx->cluster,
+		.machine_id = info.machine_id,
+		.machine_id_len = sizeof(info.machine_id),
 		.incarnation = vcs_cluster_incarnation(cluster),
 		.nodeid = vcs_local_nodeid(cluster),
-		.nr_disks = guard->nr_disks,
-		.keeps_lease = reserve_lease_has_watchdog_locked(),
+		.nr_disks = ctx->nr_disks,
+		.has_watchdog = reserve_lease_has_watchdog_locked(),
 	};
 
-	vcs_cluster_join_info(cluster, &attest);
-	return reserve_key_make(&owner);
+	vcs_cluster_join_info(cluster, &info);
+	return reserve_key_make(&fields);
 }
 
-void reserve_guard_arm(struct vcs_unfence *arming)
+void reserve_unfence(struct vcs_unfence *unfence)
 {
-	struct reserve_guard *guard, *earlier;
-	const char *why = NULL;
+	struct reserve_ctx *ctx, *previous;
+	const char *reason = NULL;
 
-	guard = guard_alloc(arming, &why);
-	if (!guard) {
-		vcs_unfence_report(arming, VCS_UNFENCE_PENDING, why);
+	ctx = ctx_alloc(unfence, &reason);
+	if (!ctx) {
+		vcs_unfence_report(unfence, VCS_UNFENCE_PENDING, reason);
 		return;
 	}
 	__module_get(THIS_MODULE);
-	kref_init(&guard->ref);
-	strscpy(guard->cluster, vcs_cluster_name(arming->cluster), sizeof(guard->cluster));
-	guard->arming = arming;
-	guard->searches = true;
-	guard->began_ms = reserve_now_ms();
-	arming->data = guard;
+	kref_init(&ctx->ref);
+	strscpy(ctx->cluster, vcs_cluster_name(unfence->cluster), sizeof(ctx->cluster));
+	ctx->unfence = unfence;
+	ctx->scan_needed = true;
+	ctx->created_ms = reserve_now_ms();
+	unfence->data = ctx;
 
 	mutex_lock(&reserve_lock);
-	earlier = end_earlier_locked(guard->cluster);
-	guard->key = make_key_locked(guard, arming->cluster);
-	list_add_tail(&guard->node, &reserve_guards);
-	reserve_lease_begin();
+	previous = ctx_kill_previous_locked(ctx->cluster);
+	ctx->key = ctx_make_key_locked(ctx, unfence->cluster);
+	list_add_tail(&ctx->node, &reserve_contexts);
+	reserve_lease_schedule();
 	mutex_unlock(&reserve_lock);
 	reserve_scan_queue();
-	if (earlier)
-		reserve_guard_put(earlier);
+	if (previous)
+		reserve_ctx_put(previous);
 }
 
-void reserve_guard_disarm(struct vcs_unfence *arming, enum vcs_unfence_end how)
+void reserve_unfence_end(struct vcs_unfence *unfence, enum vcs_unfence_end how)
 {
-	struct reserve_guard *guard = arming->data;
-	DECLARE_COMPLETION_ONSTACK(ended);
-	bool stays;
+	struct reserve_ctx *ctx = unfence->data;
+	DECLARE_COMPLETION_ONSTACK(freed);
+	bool keep_lease;
 
-	if (!guard)
+	if (!ctx)
 		return;
 	mutex_lock(&reserve_lock);
-	guard->arming = NULL;
-	guard->stage = RESERVE_OUT;
+	ctx->unfence = NULL;
+	ctx->state = RESERVE_CTX_LEASE_ONLY;
 	/* One that was never armed has been in no group. */
-	stays = how == VCS_UNFENCE_END_FAILED && guard->armed;
-	if (!stays) {
-		guard->ended = &ended;
-		end_locked(guard,
-			   how == VCS_UNFENCE_END_LEFT ? RESERVE_ENDS_KEYLESS : RESERVE_ENDS);
-		reserve_lease_end_locked();
+	keep_lease = how == VCS_UNFENCE_END_FAILED && ctx->unfenced;
+	if (!keep_lease) {
+		ctx->freed = &freed;
+		ctx_kill_locked(ctx, how == VCS_UNFENCE_END_LEFT ? RESERVE_CTX_UNREGISTERING :
+								   RESERVE_CTX_DYING);
+		reserve_lease_release_watchdog_locked();
 	}
 	mutex_unlock(&reserve_lock);
-	if (stays) {
-		vcs_log(arming->cluster, VCS_LOG_LEAVE, 0, 0,
+	if (keep_lease) {
+		vcs_log(unfence->cluster, VCS_LOG_LEAVE, 0, 0,
 			"the others may yet fence this node, and then it restarts: until it has joined again");
 		return;
 	}
-	reserve_guard_put(guard);
+	reserve_ctx_put(ctx);
 
 	/* A dead path may take minutes. Until it has ended, the guard is there. */
-	wait_for_completion_timeout(&ended, msecs_to_jiffies(DISARM_MS));
+	wait_for_completion_timeout(&freed, msecs_to_jiffies(TEARDOWN_TIMEOUT_MS));
 	mutex_lock(&reserve_lock);
-	if (!completion_done(&ended))
-		guard->ended = NULL;
+	if (!completion_done(&freed))
+		ctx->freed = NULL;
 	mutex_unlock(&reserve_lock);
 }

@@ -6,7 +6,7 @@
 #include "reserve.h"
 
 /* Ops of the method. */
-void reserve_guard_arm(struct vcs_unfence *arming);
-void reserve_guard_disarm(struct vcs_unfence *arming, enum vcs_unfence_end how);
+void reserve_unfence(struct vcs_unfence *unfence);
+void reserve_unfence_end(struct vcs_unfence *unfence, enum vcs_unfence_end how);
 
 #endif

@@ -5,40 +5,40 @@
 
 #include "key.h"
 
-static u32 in_short(const void *data, size_t len)
+static u32 fold_hash(const void *data, size_t len)
 {
 	u32 hash = fnv1a_32(FNV32_BASIS, data, len);
 
 	return hash ^ hash >> 16;
 }
 
-u64 reserve_key_make(const struct reserve_owner *owner)
+u64 reserve_key_make(const struct reserve_key_fields *fields)
 {
-	u16 cluster = in_short(owner->cluster, strlen(owner->cluster));
-	u32 machine = in_short(owner->machine_id, owner->machine_id_len);
+	u16 cluster = fold_hash(fields->cluster, strlen(fields->cluster));
+	u32 machine = fold_hash(fields->machine_id, fields->machine_id_len);
 
 	return FIELD_PREP(RESERVE_KEY_CLUSTER, cluster ?: 1) |
-	       FIELD_PREP(RESERVE_KEY_NODEID, owner->nodeid) |
-	       (owner->keeps_lease ? RESERVE_KEY_LEASE : 0) |
-	       FIELD_PREP(RESERVE_KEY_DISKS, owner->nr_disks) |
+	       FIELD_PREP(RESERVE_KEY_NODEID, fields->nodeid) |
+	       (fields->has_watchdog ? RESERVE_KEY_LEASE : 0) |
+	       FIELD_PREP(RESERVE_KEY_DISKS, fields->nr_disks) |
 	       FIELD_PREP(RESERVE_KEY_MACHINE, machine) |
-	       FIELD_PREP(RESERVE_KEY_INCARNATION, owner->incarnation);
+	       FIELD_PREP(RESERVE_KEY_INCARNATION, fields->incarnation);
 }
 
-enum reserve_kin reserve_key_kin(u64 own, u64 key)
+enum reserve_key_origin reserve_key_classify(u64 own, u64 key)
 {
-	u64 differs = own ^ key;
+	u64 diff = own ^ key;
 
-	if (differs & RESERVE_KEY_CLUSTER)
-		return RESERVE_KIN_FOREIGN;
-	if (differs & RESERVE_KEY_NODEID)
-		return RESERVE_KIN_PEER;
-	if (differs & RESERVE_KEY_MACHINE)
-		return RESERVE_KIN_TWIN;
-	return differs ? RESERVE_KIN_EARLIER : RESERVE_KIN_OWN;
+	if (diff & RESERVE_KEY_CLUSTER)
+		return RESERVE_ORIGIN_FOREIGN;
+	if (diff & RESERVE_KEY_NODEID)
+		return RESERVE_ORIGIN_PEER;
+	if (diff & RESERVE_KEY_MACHINE)
+		return RESERVE_ORIGIN_DUPLICATE;
+	return diff ? RESERVE_ORIGIN_STALE : RESERVE_ORIGIN_SELF;
 }
 
-bool reserve_keys_have(const struct reserve_keys *keys, u64 key)
+bool reserve_keys_contain(const struct reserve_keys *keys, u64 key)
 {
 	u32 i;
 
@@ -55,10 +55,10 @@ u64 reserve_keys_find(const struct reserve_keys *keys, u64 own, u32 nodeid, u64 
 
 	for (i = 0; i < keys->nr; i++) {
 		key = keys->keys[i];
-		if (reserve_key_kin(own, key) == RESERVE_KIN_PEER &&
+		if (reserve_key_classify(own, key) == RESERVE_ORIGIN_PEER &&
 		    reserve_key_nodeid(key) == nodeid &&
 		    (!incarnation || !((key ^ incarnation) & RESERVE_KEY_INCARNATION)))
-			found = !found || found == key ? key : RESERVE_KEY_SEVERAL;
+			found = !found || found == key ? key : RESERVE_KEY_MULTIPLE;
 	}
 	return found;
 }

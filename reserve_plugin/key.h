@@ -28,7 +28,7 @@
 #define RESERVE_KEY_INCARNATION	GENMASK_ULL(11, 0)
 
 /* Found in place of a key: a node has several. */
-#define RESERVE_KEY_SEVERAL	U64_MAX
+#define RESERVE_KEY_MULTIPLE	U64_MAX
 
 #define RESERVE_NODEID_MAX	0xffff
 #define RESERVE_DISKS_MAX	127
@@ -41,22 +41,22 @@ struct reserve_keys {
 };
 
 /* Whose a key is, as the node with another key sees it. */
-enum reserve_kin {
-	RESERVE_KIN_OWN,
-	RESERVE_KIN_EARLIER,	/* this machine had it before */
-	RESERVE_KIN_PEER,	/* another node of a cluster of this name */
-	RESERVE_KIN_TWIN,	/* another machine with this name and nodeid */
-	RESERVE_KIN_FOREIGN,
+enum reserve_key_origin {
+	RESERVE_ORIGIN_SELF,
+	RESERVE_ORIGIN_STALE,		/* this machine had it before */
+	RESERVE_ORIGIN_PEER,		/* another node of a cluster of this name */
+	RESERVE_ORIGIN_DUPLICATE,	/* another machine with this name and nodeid */
+	RESERVE_ORIGIN_FOREIGN,
 };
 
-struct reserve_owner {
+struct reserve_key_fields {
 	const char *cluster;
 	const u8 *machine_id;
 	u32 machine_id_len;
 	u64 incarnation;
 	u32 nodeid;
 	u32 nr_disks;
-	bool keeps_lease;
+	bool has_watchdog;
 };
 
 static inline u32 reserve_key_nodeid(u64 key)
@@ -64,14 +64,14 @@ static inline u32 reserve_key_nodeid(u64 key)
 	return FIELD_GET(RESERVE_KEY_NODEID, key);
 }
 
-static inline u32 reserve_key_disks(u64 key)
+static inline u32 reserve_key_nr_disks(u64 key)
 {
 	return FIELD_GET(RESERVE_KEY_DISKS, key);
 }
 
-u64 reserve_key_make(const struct reserve_owner *owner);
-enum reserve_kin reserve_key_kin(u64 own, u64 key);
-bool reserve_keys_have(const struct reserve_keys *keys, u64 key);
+u64 reserve_key_make(const struct reserve_key_fields *fields);
+enum reserve_key_origin reserve_key_classify(u64 own, u64 key);
+bool reserve_keys_contain(const struct reserve_keys *keys, u64 key);
 /* That of a node in the cluster of @own, with @incarnation 0 of any. 0: none. */
 u64 reserve_keys_find(const struct reserve_keys *keys, u64 own, u32 nodeid, u64 incarnation);
 

@@ -16,89 +16,89 @@
 
 #define TICK_MS		500
 /* A question has had its time. */
-#define SILENT_MS	(TICK_MS / 2)
+#define PROBE_TIMEOUT_MS	(TICK_MS / 2)
 
 static struct file *watchdog;			/* reserve_lock */
 static struct workqueue_struct *lease_wq;	/* no command waits on it */
 
-static void tick(struct work_struct *work);
-static DECLARE_DELAYED_WORK(tick_work, tick);
+static void lease_tick(struct work_struct *work);
+static DECLARE_DELAYED_WORK(lease_work, lease_tick);
 
-static int feed(struct file *file)
+static int watchdog_ping(struct file *file)
 {
 	return file->f_op->unlocked_ioctl(file, WDIOC_KEEPALIVE, 0);
 }
 
 /* An array has other work than questions: one disk a tick, in turn, as long as all answer. */
-static void ask_locked(struct reserve_guard *guard)
+static void lease_probe_disks_locked(struct reserve_ctx *ctx)
 {
-	bool all = reserve_now_ms() - guard->answered_ms > TICK_MS + SILENT_MS;
+	bool all = reserve_now_ms() - ctx->disk_renewed_ms > TICK_MS + PROBE_TIMEOUT_MS;
 	struct reserve_disk *disk;
 
-	guard->asks_next = (guard->asks_next + 1) % guard->nr_disks;
-	reserve_for_each_disk(disk, guard)
-		if (all || disk->waits_since_ms || disk == &guard->disks[guard->asks_next])
-			reserve_path_ask_locked(disk);
+	ctx->probe_index = (ctx->probe_index + 1) % ctx->nr_disks;
+	reserve_for_each_disk(disk, ctx)
+		if (all || disk->probe_pending_ms || disk == &ctx->disks[ctx->probe_index])
+			reserve_disk_probe_locked(disk);
 }
 
-static void vouch_locked(struct reserve_guard *guard)
+static void lease_renew_by_quorum_locked(struct reserve_ctx *ctx)
 {
-	const struct reserve_disk *silent = reserve_lease_silent_locked(guard, SILENT_MS);
-	u64 silent_ms = silent ? reserve_now_ms() - silent->waits_since_ms : 0;
+	const struct reserve_disk *silent = reserve_unresponsive_disk_locked(ctx, PROBE_TIMEOUT_MS);
+	u64 silent_ms = silent ? reserve_now_ms() - silent->probe_pending_ms : 0;
 
-	guard->vouched_ms = vcs_fence_renew_lease(guard->arming, silent_ms);
+	ctx->quorum_renewed_ms = vcs_fence_renew_lease(ctx->unfence, silent_ms);
 }
 
 /* The others can fence the node from then on, though a path may still keep it from being armed. */
-static bool is_on_all_disks(const struct reserve_guard *guard)
+static bool ctx_registered_on_all_disks(const struct reserve_ctx *ctx)
 {
 	const struct reserve_disk *disk;
 
-	reserve_for_each_disk(disk, guard)
-		if (!disk->armed)
+	reserve_for_each_disk(disk, ctx)
+		if (!disk->unfenced)
 			return false;
 	return true;
 }
 
-static bool has_promised(const struct reserve_guard *guard)
+static bool lease_is_binding(const struct reserve_ctx *ctx)
 {
-	return (guard->key & RESERVE_KEY_LEASE) && is_on_all_disks(guard);
+	return (ctx->key & RESERVE_KEY_LEASE) && ctx_registered_on_all_disks(ctx);
 }
 
 /* May the watchdog be fed? */
-static bool enforce_locked(const struct reserve_guard *guard)
+static bool lease_enforce_locked(const struct reserve_ctx *ctx)
 {
-	u64 age_ms = reserve_now_ms() - max(guard->answered_ms, guard->vouched_ms);
+	u64 age_ms = reserve_now_ms() - max(ctx->disk_renewed_ms, ctx->quorum_renewed_ms);
 
-	if (!has_promised(guard))
+	if (!lease_is_binding(ctx))
 		return true;
 	if (age_ms >= RESERVE_LEASE_MS)
-		reserve_reboot(guard, "neither a disk nor a majority answers", "");
+		reserve_reboot(ctx, "neither a disk nor a majority answers", "");
 	return age_ms <= RESERVE_FRESH_MS;
 }
 
-static void tick(struct work_struct *work)
+static void lease_tick(struct work_struct *work)
 {
-	struct reserve_guard *guard;
-	bool feeds = true;
+	struct reserve_ctx *ctx;
+	bool may_ping = true;
 
 	mutex_lock(&reserve_lock);
-	list_for_each_entry(guard, &reserve_guards, node) {
-		if (guard->arming && is_on_all_disks(guard))
-			vouch_locked(guard);
-		ask_locked(guard);
-		reserve_scan_if_needed_locked(guard);
-		reserve_report_status_locked(guard);
+	list_for_each_entry(ctx, &reserve_contexts, node) {
+		if (ctx->unfence && ctx_registered_on_all_disks(ctx))
+			lease_renew_by_quorum_locked(ctx);
+		lease_probe_disks_locked(ctx);
+		reserve_scan_if_needed_locked(ctx);
+		reserve_report_status_locked(ctx);
 	}
 	/* Nothing that sleeps comes between the look at the clock and the watchdog. */
-	list_for_each_entry(guard, &reserve_guards, node)
-		feeds &= enforce_locked(guard);
-	if (feeds && watchdog && feed(watchdog))
-		list_for_each_entry(guard, &reserve_guards, node)
-			if (has_promised(guard))
-				reserve_reboot(guard, "the watchdog has failed", "");
-	if (watchdog || !list_empty(&reserve_guards))
-		queue_delayed_work(lease_wq, &tick_work, msecs_to_jiffies(TICK_MS));
+	list_for_each_entry(ctx, &reserve_contexts, node)
+		may_ping &= lease_enforce_locked(ctx);
+	if (may_ping && watchdog && watchdog_ping(watchdog))
+		list_for_each_entry(ctx, &reserve_contexts, node)
+			if (lease_is_binding(ctx))
+				reserve_reboot(ctx, "the watchdog has failed", "");
+	if (watchdog || !list_empty(&reserve_contexts))
+		queue_delayed_work(lease_wq, &lease_work, msecs_to_jiffies(TICK_MS));
 	mutex_unlock(&reserve_lock);
 }
 
@@ -108,31 +108,32 @@ bool reserve_lease_has_watchdog_locked(void)
 	return watchdog;
 }
 
-void reserve_lease_begin(void)
+void reserve_lease_schedule(void)
 {
-	queue_delayed_work(lease_wq, &tick_work, 0);
+	queue_delayed_work(lease_wq, &lease_work, 0);
 }
 
-void reserve_lease_end_locked(void)
+void reserve_lease_release_watchdog_locked(void)
 {
-	if (!watchdog || !list_empty(&reserve_guards))
+	if (!watchdog || !list_empty(&reserve_contexts))
 		return;
 	fput(watchdog);
 	watchdog = NULL;
 }
 
-static int take_watchdog(struct file *file)
+static int watchdog_attach(struct file *file)
 {
-	if (!S_ISCHR(file_inode(file)->i_mode) || !file->f_op->unlocked_ioctl || feed(file))
+	if (!S_ISCHR(file_inode(file)->i_mode) || !file->f_op->unlocked_ioctl ||
+	    watchdog_ping(file))
 		return -ENOTTY;
 	if (watchdog)
 		return -EBUSY;
 	watchdog = get_file(file);
-	reserve_lease_begin();
+	reserve_lease_schedule();
 	return 0;
 }
 
-static int set_watchdog(const char *text, const struct kernel_param *param)
+static int watchdog_param_set(const char *text, const struct kernel_param *param)
 {
 	struct file *file;
 	unsigned int fd;
@@ -147,13 +148,13 @@ static int set_watchdog(const char *text, const struct kernel_param *param)
 	if (!file)
 		return -EBADF;
 	mutex_lock(&reserve_lock);
-	err = take_watchdog(file);
+	err = watchdog_attach(file);
 	mutex_unlock(&reserve_lock);
 	fput(file);
 	return err;
 }
 
-static int get_watchdog(char *text, const struct kernel_param *param)
+static int watchdog_param_get(char *text, const struct kernel_param *param)
 {
 	int len;
 
@@ -163,23 +164,23 @@ static int get_watchdog(char *text, const struct kernel_param *param)
 	return len;
 }
 
-module_param_call(watchdog, set_watchdog, get_watchdog, NULL, 0644);
+module_param_call(watchdog, watchdog_param_set, watchdog_param_get, NULL, 0644);
 MODULE_PARM_DESC(watchdog, "The watchdog behind the lease; vcsctl writes its descriptor here");
 
-int reserve_lease_start(void)
+int reserve_lease_init(void)
 {
 	lease_wq = alloc_ordered_workqueue("vcs_lease", WQ_MEM_RECLAIM | WQ_HIGHPRI);
 	return lease_wq ? 0 : -ENOMEM;
 }
 
-void reserve_lease_stop(void)
+void reserve_lease_exit(void)
 {
 	/* The parameter outlives the module's exit. */
 	kernel_param_lock(THIS_MODULE);
 	mutex_lock(&reserve_lock);
-	reserve_lease_end_locked();
+	reserve_lease_release_watchdog_locked();
 	mutex_unlock(&reserve_lock);
-	cancel_delayed_work_sync(&tick_work);
+	cancel_delayed_work_sync(&lease_work);
 	destroy_workqueue(lease_wq);
 	lease_wq = NULL;
 	kernel_param_unlock(THIS_MODULE);

@@ -22,10 +22,10 @@
 
 bool reserve_lease_has_watchdog_locked(void);
 /* There is a guard, and its lease begins. */
-void reserve_lease_begin(void);
+void reserve_lease_schedule(void);
 /* A guard has ended. After the last one the watchdog stops. */
-void reserve_lease_end_locked(void);
-int reserve_lease_start(void);
-void reserve_lease_stop(void);
+void reserve_lease_release_watchdog_locked(void);
+int reserve_lease_init(void);
+void reserve_lease_exit(void);
 
 #endif

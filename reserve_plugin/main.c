@@ -12,7 +12,7 @@
 #include "register.h"
 #include "worker.h"
 
-static struct vcs_fence_method method = {
+static struct vcs_fence_method reserve_method = {
 	.name = "reserve",
 	.owner = THIS_MODULE,
 	.api = VCS_PROVIDER_API,
@@ -20,8 +20,8 @@ static struct vcs_fence_method method = {
 	.begin = reserve_fence_begin,
 	.cancel = reserve_fence_cancel,
 	.ready = reserve_fence_ready,
-	.unfence = reserve_guard_arm,
-	.unfence_end = reserve_guard_disarm,
+	.unfence = reserve_unfence,
+	.unfence_end = reserve_unfence_end,
 	.resolves_race = true,
 	.handles_delay = true,
 };
@@ -35,22 +35,22 @@ static int __init reserve_init(void)
 				     WQ_MAX_ACTIVE);
 	if (!reserve_wq)
 		return -ENOMEM;
-	err = reserve_lease_start();
+	err = reserve_lease_init();
 	if (err)
 		goto destroy_wq;
-	err = reserve_scsi_start(reserve_enrol_delay, reserve_guards_search);
+	err = reserve_scsi_init(reserve_wait_for_verify, reserve_scan_all);
 	if (err)
 		goto stop_lease;
-	err = vcs_register_fence_method(&method);
+	err = vcs_register_fence_method(&reserve_method);
 	if (err)
 		goto stop_scsi;
 	return 0;
 
 stop_scsi:
-	reserve_scsi_stop();
-	reserve_guards_stop();
+	reserve_scsi_exit();
+	reserve_scan_stop();
 stop_lease:
-	reserve_lease_stop();
+	reserve_lease_exit();
 destroy_wq:
 	destroy_workqueue(reserve_wq);
 	return err;
@@ -58,10 +58,10 @@ destroy_wq:
 
 static void __exit reserve_exit(void)
 {
-	vcs_unregister_fence_method(&method);
-	reserve_scsi_stop();
-	reserve_lease_stop();
-	reserve_guards_stop();
+	vcs_unregister_fence_method(&reserve_method);
+	reserve_scsi_exit();
+	reserve_lease_exit();
+	reserve_scan_stop();
 	reserve_fence_stop();
 	destroy_workqueue(reserve_wq);
 }

@@ -10,11 +10,11 @@
 #include "path.h"
 
 DEFINE_MUTEX(reserve_lock);	/* see reserve.h */
-LIST_HEAD(reserve_guards);
+LIST_HEAD(reserve_contexts);
 struct workqueue_struct *reserve_wq;
 
 /* One command of the transport. */
-#define unlocked(command)			\
+#define call_unlocked(command)			\
 ({						\
 	int __err;				\
 						\
@@ -24,32 +24,32 @@ struct workqueue_struct *reserve_wq;
 	__err;					\
 })
 
-void reserve_reboot(const struct reserve_guard *guard, const char *why, const char *disk)
+void reserve_reboot(const struct reserve_ctx *ctx, const char *reason, const char *disk)
 {
-	pr_emerg("%s: restarting: %s%s\n", guard->cluster, why, disk);
+	pr_emerg("%s: restarting: %s%s\n", ctx->cluster, reason, disk);
 	emergency_restart();
 }
 
-int reserve_lease_lost_locked(struct reserve_disk *disk)
+int reserve_disk_key_lost_locked(struct reserve_disk *disk)
 {
-	if (disk->guard->stage < RESERVE_ENDS)
-		reserve_reboot(disk->guard, "this node was fenced: its key is gone from ",
+	if (disk->ctx->state < RESERVE_CTX_DYING)
+		reserve_reboot(disk->ctx, "this node was fenced: its key is gone from ",
 			       disk->name);
 	return -ESHUTDOWN;
 }
 
-const struct reserve_disk *reserve_lease_silent_locked(const struct reserve_guard *guard, u64 ms)
+const struct reserve_disk *reserve_unresponsive_disk_locked(const struct reserve_ctx *ctx, u64 ms)
 {
 	const struct reserve_disk *disk, *longest = NULL;
 
-	reserve_for_each_disk(disk, guard)
-		if (disk->waits_since_ms && reserve_now_ms() - disk->waits_since_ms >= ms &&
-		    (!longest || disk->waits_since_ms < longest->waits_since_ms))
+	reserve_for_each_disk(disk, ctx)
+		if (disk->probe_pending_ms && reserve_now_ms() - disk->probe_pending_ms >= ms &&
+		    (!longest || disk->probe_pending_ms < longest->probe_pending_ms))
 			longest = disk;
 	return longest;
 }
 
-void reserve_path_wake_locked(struct reserve_disk *disk)
+void reserve_disk_wake_locked(struct reserve_disk *disk)
 {
 	struct reserve_path *path;
 
@@ -58,51 +58,52 @@ void reserve_path_wake_locked(struct reserve_disk *disk)
 		mod_delayed_work(reserve_wq, &path->work, 0);
 }
 
-void reserve_path_ask_locked(struct reserve_disk *disk)
+void reserve_disk_probe_locked(struct reserve_disk *disk)
 {
 	struct reserve_path *path;
 
-	if (disk->armed && !disk->waits_since_ms)
-		disk->waits_since_ms = reserve_now_ms();
+	if (disk->unfenced && !disk->probe_pending_ms)
+		disk->probe_pending_ms = reserve_now_ms();
 	list_for_each_entry(path, &disk->paths, node)
-		path->asks = true;
-	reserve_path_wake_locked(disk);
+		path->probe_needed = true;
+	reserve_disk_wake_locked(disk);
 }
 
-void reserve_path_hold_locked(struct reserve_path *path, bool held)
+void reserve_path_block_locked(struct reserve_path *path, bool block)
 {
-	if (path->transport->hold && path->held != held)
-		path->transport->hold(path->device, held);
-	path->held = held;
+	if (path->transport->block_io && path->io_blocked != block)
+		path->transport->block_io(path->device, block);
+	path->io_blocked = block;
 }
 
 int reserve_path_read_keys_relock(struct reserve_path *path)
 {
 	/* A slow path may bring a list from before another one has registered. */
-	bool armed = path->disk->armed;
-	int err = unlocked(path->transport->read_keys(path->device, path->keys));
+	bool was_unfenced = path->disk->unfenced;
+	int err = call_unlocked(path->transport->read_keys(path->device, path->keys));
 
-	if (!err && armed && !reserve_keys_have(path->keys, path->disk->guard->key))
-		return reserve_lease_lost_locked(path->disk);
+	if (!err && was_unfenced && !reserve_keys_contain(path->keys, path->disk->ctx->key))
+		return reserve_disk_key_lost_locked(path->disk);
 	return err;
 }
 
 int reserve_path_preempt_relock(struct reserve_path *path, u64 victim)
 {
-	return unlocked(path->transport->preempt(path->device, path->disk->guard->key, victim));
+	return call_unlocked(path->transport->preempt(path->device, path->disk->ctx->key, victim));
 }
 
 int reserve_path_reserve_relock(struct reserve_path *path)
 {
-	return unlocked(path->transport->reserve(path->device, path->disk->guard->key, path->keys));
+	return call_unlocked(
+		path->transport->reserve(path->device, path->disk->ctx->key, path->keys));
 }
 
-int reserve_path_change_relock(struct reserve_path *path, u64 old, u64 new)
+int reserve_path_register_relock(struct reserve_path *path, u64 old, u64 new)
 {
-	return unlocked(path->transport->change(path->device, old, new));
+	return call_unlocked(path->transport->register_key(path->device, old, new));
 }
 
-int reserve_path_take_over_relock(struct reserve_path *path)
+int reserve_path_register_ignore_relock(struct reserve_path *path)
 {
-	return unlocked(path->transport->take_over(path->device, path->disk->guard->key));
+	return call_unlocked(path->transport->register_ignore(path->device, path->disk->ctx->key));
 }

@@ -2,102 +2,104 @@
 /* See cut.h. Pure. */
 #include "preempt.h"
 
-#define for_each_disk(disk, cut) \
-	for ((disk) = (cut)->disks; (disk) < (cut)->disks + (cut)->nr_disks; (disk)++)
+#define for_each_disk(disk, op) \
+	for ((disk) = (op)->disks; (disk) < (op)->disks + (op)->nr_disks; (disk)++)
 
-static bool has(const struct reserve_cut_disk *disk, u64 key)
+static bool disk_has_key(const struct reserve_preempt_disk *disk, u64 key)
 {
-	return disk->state >= RESERVE_CUT_FOUND && disk->key == key;
+	return disk->state >= RESERVE_PREEMPT_FOUND && disk->key == key;
 }
 
-void reserve_cut_again(struct reserve_cut *cut)
+void reserve_preempt_restart(struct reserve_preempt *op)
 {
-	struct reserve_cut_disk *disk;
+	struct reserve_preempt_disk *disk;
 
-	for_each_disk(disk, cut)
-		if (disk->state != RESERVE_CUT_BUSY)
-			disk->state = disk->aborted ? RESERVE_CUT_FOUND : RESERVE_CUT_UNSEEN;
+	for_each_disk(disk, op)
+		if (disk->state != RESERVE_PREEMPT_BUSY)
+			disk->state = disk->aborted ? RESERVE_PREEMPT_FOUND :
+						      RESERVE_PREEMPT_UNREAD;
 }
 
 /* R3 */
-u64 reserve_cut_key(const struct reserve_cut *cut)
+u64 reserve_preempt_victim_key(const struct reserve_preempt *op)
 {
-	const struct reserve_cut_disk *disk;
+	const struct reserve_preempt_disk *disk;
 	u64 key = 0;
 	u32 nr = 0;
 
-	for_each_disk(disk, cut) {
-		if (disk->state == RESERVE_CUT_UNSEEN && cut->any_incarnation)
+	for_each_disk(disk, op) {
+		if (disk->state == RESERVE_PREEMPT_UNREAD && op->any_incarnation)
 			return 0;
-		if (disk->state < RESERVE_CUT_FOUND)
+		if (disk->state < RESERVE_PREEMPT_FOUND)
 			continue;
-		if (disk->key == RESERVE_KEY_SEVERAL || (nr++ && disk->key != key))
+		if (disk->key == RESERVE_KEY_MULTIPLE || (nr++ && disk->key != key))
 			return 0;
 		key = disk->key;
 	}
-	return nr >= reserve_key_disks(key) ? key : 0;
+	return nr >= reserve_key_nr_disks(key) ? key : 0;
 }
 
-static bool is_due(const struct reserve_cut *cut, const struct reserve_cut_disk *disk)
+static bool disk_may_preempt(const struct reserve_preempt *op,
+			     const struct reserve_preempt_disk *disk)
 {
-	const struct reserve_cut_disk *first = cut->disks;
+	const struct reserve_preempt_disk *first = op->disks;
 
-	if (disk->state != RESERVE_CUT_FOUND || disk->key != reserve_cut_key(cut))
+	if (disk->state != RESERVE_PREEMPT_FOUND || disk->key != reserve_preempt_victim_key(op))
 		return false;
-	while (!has(first, disk->key))
+	while (!disk_has_key(first, disk->key))
 		first++;
-	return first == disk || first->state == RESERVE_CUT_DONE; /* R4 */
+	return first == disk || first->state == RESERVE_PREEMPT_DONE; /* R4 */
 }
 
-bool reserve_cut_looks(const struct reserve_cut *cut, u32 index)
+bool reserve_preempt_needs_read(const struct reserve_preempt *op, u32 index)
 {
-	const struct reserve_cut_disk *disk = &cut->disks[index];
+	const struct reserve_preempt_disk *disk = &op->disks[index];
 
-	return disk->state == RESERVE_CUT_UNSEEN || is_due(cut, disk);
+	return disk->state == RESERVE_PREEMPT_UNREAD || disk_may_preempt(op, disk);
 }
 
-bool reserve_cut_seen(struct reserve_cut *cut, u32 index, u64 key)
+bool reserve_preempt_keys_read(struct reserve_preempt *op, u32 index, u64 key)
 {
-	struct reserve_cut_disk *disk = &cut->disks[index];
+	struct reserve_preempt_disk *disk = &op->disks[index];
 
-	if (disk->state >= RESERVE_CUT_BUSY)
+	if (disk->state >= RESERVE_PREEMPT_BUSY)
 		return false;
 	if (disk->aborted && !key) { /* R2 */
-		disk->state = RESERVE_CUT_DONE;
+		disk->state = RESERVE_PREEMPT_DONE;
 		return false;
 	}
 	disk->aborted &= key == disk->key;
 	disk->key = key;
-	disk->state = key ? RESERVE_CUT_FOUND : RESERVE_CUT_EMPTY;
-	if (!is_due(cut, disk))
+	disk->state = key ? RESERVE_PREEMPT_FOUND : RESERVE_PREEMPT_NO_KEY;
+	if (!disk_may_preempt(op, disk))
 		return false;
-	disk->state = RESERVE_CUT_BUSY;
+	disk->state = RESERVE_PREEMPT_BUSY;
 	return true;
 }
 
-void reserve_cut_answered(struct reserve_cut *cut, u32 index, bool aborted)
+void reserve_preempt_cmd_done(struct reserve_preempt *op, u32 index, bool aborted)
 {
-	cut->disks[index].state = RESERVE_CUT_FOUND;
-	cut->disks[index].aborted |= aborted;
+	op->disks[index].state = RESERVE_PREEMPT_FOUND;
+	op->disks[index].aborted |= aborted;
 }
 
-bool reserve_cut_is_done(const struct reserve_cut *cut)
+bool reserve_preempt_is_done(const struct reserve_preempt *op)
 {
-	const struct reserve_cut_disk *disk;
-	u64 key = reserve_cut_key(cut);
+	const struct reserve_preempt_disk *disk;
+	u64 key = reserve_preempt_victim_key(op);
 
-	for_each_disk(disk, cut)
-		if (has(disk, key) && disk->state != RESERVE_CUT_DONE)
+	for_each_disk(disk, op)
+		if (disk_has_key(disk, key) && disk->state != RESERVE_PREEMPT_DONE)
 			return false;
 	return key;
 }
 
-bool reserve_cut_has_failed(const struct reserve_cut *cut)
+bool reserve_preempt_has_failed(const struct reserve_preempt *op)
 {
-	const struct reserve_cut_disk *disk;
+	const struct reserve_preempt_disk *disk;
 
-	for_each_disk(disk, cut)
-		if (disk->state == RESERVE_CUT_UNSEEN)
+	for_each_disk(disk, op)
+		if (disk->state == RESERVE_PREEMPT_UNREAD)
 			return false;
-	return !reserve_cut_key(cut);
+	return !reserve_preempt_victim_key(op);
 }

@@ -22,35 +22,37 @@
 
 #include "key.h"
 
-enum reserve_cut_state {
-	RESERVE_CUT_UNSEEN,
-	RESERVE_CUT_EMPTY,
-	RESERVE_CUT_FOUND,
-	RESERVE_CUT_BUSY,
-	RESERVE_CUT_DONE,
+enum reserve_preempt_state {
+	RESERVE_PREEMPT_UNREAD,
+	RESERVE_PREEMPT_NO_KEY,
+	RESERVE_PREEMPT_FOUND,
+	RESERVE_PREEMPT_BUSY,
+	RESERVE_PREEMPT_DONE,
 };
 
-struct reserve_cut {
+struct reserve_preempt {
 	u32 nr_disks;
 	bool any_incarnation;
-	struct reserve_cut_disk {
+	struct reserve_preempt_disk {
 		u64 key;	/* from FOUND on */
-		enum reserve_cut_state state;
+		enum reserve_preempt_state state;
 		bool aborted;	/* the disk has said that the writes of @key are over */
 	} disks[RESERVE_DISKS_MAX];
 };
 
 /* Another attempt: each disk is looked at anew, and an abort still counts. */
-void reserve_cut_again(struct reserve_cut *cut);
+void reserve_preempt_restart(struct reserve_preempt *op);
 /* The key that was found on all of its disks; 0: none was. */
-u64 reserve_cut_key(const struct reserve_cut *cut);
+u64 reserve_preempt_victim_key(const struct reserve_preempt *op);
 /* Are the keys of this disk to be read? */
-bool reserve_cut_looks(const struct reserve_cut *cut, u32 disk);
-/* They were. @key: that of the node; 0 none. True: preempt it, and call reserve_cut_answered(). */
-bool reserve_cut_seen(struct reserve_cut *cut, u32 disk, u64 key);
-void reserve_cut_answered(struct reserve_cut *cut, u32 disk, bool aborted);
-bool reserve_cut_is_done(const struct reserve_cut *cut);
+bool reserve_preempt_needs_read(const struct reserve_preempt *op, u32 disk);
+/*
+ * They were. @key: that of the node; 0 none. True: preempt it, and call reserve_preempt_cmd_done().
+ */
+bool reserve_preempt_keys_read(struct reserve_preempt *op, u32 disk, u64 key);
+void reserve_preempt_cmd_done(struct reserve_preempt *op, u32 disk, bool aborted);
+bool reserve_preempt_is_done(const struct reserve_preempt *op);
 /* All disks have answered, and the key is not on enough of them. */
-bool reserve_cut_has_failed(const struct reserve_cut *cut);
+bool reserve_preempt_has_failed(const struct reserve_preempt *op);
 
 #endif

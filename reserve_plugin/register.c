@@ -20,95 +20,100 @@
 #include "path.h"
 #include "register.h"
 
-#define DOUBT_POLL_MS	20
+#define VERIFY_POLL_MS	20
 /* Arming takes less, and is not worth a word until then. */
-#define PATIENCE_MS	1000
+#define REPORT_DELAY_MS	1000
 
-static __printf(2, 3) int refuse(struct reserve_disk *disk, const char *fmt, ...)
+static __printf(2, 3) int disk_set_error(struct reserve_disk *disk, const char *fmt, ...)
 {
 	va_list args;
 
 	va_start(args, fmt);
-	vsnprintf(disk->trouble, sizeof(disk->trouble), fmt, args);
+	vsnprintf(disk->error_text, sizeof(disk->error_text), fmt, args);
 	va_end(args);
 	return -EPERM;
 }
 
-static int explain(struct reserve_disk *disk, int err)
+static int disk_set_errno(struct reserve_disk *disk, int err)
 {
 	if (err == -EOPNOTSUPP)
-		return refuse(disk, "it has no persistent reservations: take a power switch");
+		return disk_set_error(disk,
+				      "it has no persistent reservations: take a power switch");
 	if (err == RESERVE_CONFLICT)
-		return refuse(disk, "another kind of reservation is on it: see sg_persist -r");
-	return refuse(disk, "a command has failed (%d), and is tried again", err);
+		return disk_set_error(disk,
+				      "another kind of reservation is on it: see sg_persist -r");
+	return disk_set_error(disk, "a command has failed (%d), and is tried again", err);
 }
 
 /* R7. The last line of defence against two clusters on one disk. */
-static int judge_locked(struct reserve_disk *disk, u64 key)
+static int disk_check_key_locked(struct reserve_disk *disk, u64 key)
 {
-	struct reserve_guard *guard = disk->guard;
+	struct reserve_ctx *ctx = disk->ctx;
 	u32 nodeid = reserve_key_nodeid(key);
 
-	switch (reserve_key_kin(guard->key, key)) {
-	case RESERVE_KIN_FOREIGN:
-		return refuse(disk, "another cluster has its key %#llx on it", key);
-	case RESERVE_KIN_TWIN:
-		return refuse(disk, "another machine is node %u of %s, too, with the key %#llx",
-			      nodeid, guard->cluster, key);
-	case RESERVE_KIN_PEER:
-		if (!test_bit(nodeid, guard->peers) &&
-		    !vcs_cluster_has_node(guard->arming->cluster, nodeid))
-			return refuse(disk, "node %u of another cluster %s has its key %#llx on it",
-				      nodeid, guard->cluster, key);
-		__set_bit(nodeid, guard->peers);
+	switch (reserve_key_classify(ctx->key, key)) {
+	case RESERVE_ORIGIN_FOREIGN:
+		return disk_set_error(disk, "another cluster has its key %#llx on it", key);
+	case RESERVE_ORIGIN_DUPLICATE:
+		return disk_set_error(disk,
+				      "another machine is node %u of %s, too, with the key %#llx",
+				      nodeid, ctx->cluster, key);
+	case RESERVE_ORIGIN_PEER:
+		if (!test_bit(nodeid, ctx->peers) &&
+		    !vcs_cluster_has_node(ctx->unfence->cluster, nodeid))
+			return disk_set_error(disk,
+					      "node %u of another cluster %s has its key %#llx on it",
+					      nodeid, ctx->cluster, key);
+		__set_bit(nodeid, ctx->peers);
 		return 0;
 	default:
 		return 0;
 	}
 }
 
-static int look_relock(struct reserve_path *path)
+static int path_check_keys_relock(struct reserve_path *path)
 {
 	int err = reserve_path_read_keys_relock(path);
 	u32 i;
 
 	if (err)
-		return explain(path->disk, err);
-	if (path->disk->guard->stage != RESERVE_MEMBER)
+		return disk_set_errno(path->disk, err);
+	if (path->disk->ctx->state != RESERVE_CTX_MEMBER)
 		return -ESHUTDOWN;
 	for (i = 0; i < path->keys->nr && !err; i++)
-		err = judge_locked(path->disk, path->keys->keys[i]);
+		err = disk_check_key_locked(path->disk, path->keys->keys[i]);
 	return err;
 }
 
 /* An older member may be writing without a key, and the reservation would end that. */
-static int spare_older_locked(struct reserve_disk *disk)
+static int disk_check_older_members_locked(struct reserve_disk *disk)
 {
-	struct reserve_guard *guard = disk->guard;
+	struct reserve_ctx *ctx = disk->ctx;
 	const struct vcs_member *m, *self;
 	const struct vcs_view *view;
 	int err = 0;
 
-	view = vcs_view_get(guard->arming->cluster);
-	self = vcs_view_member(view, reserve_key_nodeid(guard->key));
+	view = vcs_view_get(ctx->unfence->cluster);
+	self = vcs_view_member(view, reserve_key_nodeid(ctx->key));
 	vcs_view_for_each(m, view)
 		if (!err && m->joined_generation < self->joined_generation &&
-		    (m->nodeid > RESERVE_NODEID_MAX || !test_bit(m->nodeid, guard->peers)))
-			err = refuse(disk, "node %u has no key on any disk: see vcsctl check there",
-				     m->nodeid);
+		    (m->nodeid > RESERVE_NODEID_MAX || !test_bit(m->nodeid, ctx->peers)))
+			err = disk_set_error(disk,
+					     "node %u has no key on any disk: see vcsctl check there",
+					     m->nodeid);
 	vcs_view_put(view);
 	return err;
 }
 
 /* Paths of this machine may have had other names before it restarted. */
-static int remove_earlier_relock(struct reserve_path *path)
+static int path_preempt_stale_key_relock(struct reserve_path *path)
 {
 	u64 key;
 	u32 i;
 
 	for (i = 0; i < path->keys->nr; i++) {
 		key = path->keys->keys[i];
-		if (reserve_key_kin(path->disk->guard->key, key) != RESERVE_KIN_EARLIER)
+		if (reserve_key_classify(path->disk->ctx->key, key) != RESERVE_ORIGIN_STALE)
 			continue;
 		return reserve_path_preempt_relock(path, key) ?: -EAGAIN;
 	}
@@ -116,109 +121,111 @@ static int remove_earlier_relock(struct reserve_path *path)
 }
 
 /* With the key registered. It looks again: another cluster may have come at the same time. */
-static int claim_relock(struct reserve_path *path)
+static int path_take_reservation_relock(struct reserve_path *path)
 {
-	int err = look_relock(path), tries = 0;
+	int err = path_check_keys_relock(path), attempts = 0;
 
 	if (err)
 		return err;
 	err = reserve_path_reserve_relock(path);
 	if (err)
-		return explain(path->disk, err);
-	while ((err = remove_earlier_relock(path)) == -EAGAIN && tries++ < RESERVE_KEYS_MAX) {
-		err = look_relock(path);
+		return disk_set_errno(path->disk, err);
+	while ((err = path_preempt_stale_key_relock(path)) == -EAGAIN &&
+	       attempts++ < RESERVE_KEYS_MAX) {
+		err = path_check_keys_relock(path);
 		if (err)
 			return err;
 	}
-	return err ? explain(path->disk, err) : 0;
+	return err ? disk_set_errno(path->disk, err) : 0;
 }
 
-static int arm_relock(struct reserve_path *path)
+static int path_unfence_disk_relock(struct reserve_path *path)
 {
 	struct reserve_disk *disk = path->disk;
-	u64 began_ms = reserve_now_ms();
+	u64 start_ms = reserve_now_ms();
 	int err;
 
 	/* All paths look, and the first that is answered goes on. */
-	err = look_relock(path) ?: spare_older_locked(disk);
-	if (err || disk->busy || disk->armed)
+	err = path_check_keys_relock(path) ?: disk_check_older_members_locked(disk);
+	if (err || disk->unfencing || disk->unfenced)
 		return err;
 	/* R5. The others may have gone on, and taken an old key of this node for this one. */
-	if (!vcs_is_quorate(disk->guard->arming->cluster))
-		return refuse(disk, "it waits for quorum");
-	disk->busy = true;
-	err = reserve_path_take_over_relock(path);
-	err = err ? explain(disk, err) : claim_relock(path);
+	if (!vcs_is_quorate(disk->ctx->unfence->cluster))
+		return disk_set_error(disk, "it waits for quorum");
+	disk->unfencing = true;
+	err = reserve_path_register_ignore_relock(path);
+	err = err ? disk_set_errno(disk, err) : path_take_reservation_relock(path);
 	if (err)
-		reserve_path_change_relock(path, disk->guard->key, 0);
-	disk->busy = false;
-	disk->armed = !err;
-	path->keyed = !err;
+		reserve_path_register_relock(path, disk->ctx->key, 0);
+	disk->unfencing = false;
+	disk->unfenced = !err;
+	path->key_verified = !err;
 	if (!err)
-		disk->guard->answered_ms = max(disk->guard->answered_ms, began_ms);
-	reserve_path_wake_locked(disk);
+		disk->ctx->disk_renewed_ms = max(disk->ctx->disk_renewed_ms, start_ms);
+	reserve_disk_wake_locked(disk);
 	return err;
 }
 
-bool reserve_enrol_doubts_locked(const struct reserve_path *path)
+bool reserve_key_is_unverified_locked(const struct reserve_path *path)
 {
-	if (!path->seen_ns)
-		return path->registers;
-	return path->disk->asked_ns < path->seen_ns &&
-	       path->disk->guard->vouched_ms * NSEC_PER_MSEC <= path->seen_ns;
+	if (!path->key_seen_ns)
+		return path->register_sent;
+	return path->disk->confirmed_ns < path->key_seen_ns &&
+	       path->disk->ctx->quorum_renewed_ms * NSEC_PER_MSEC <= path->key_seen_ns;
 }
 
-void reserve_enrol_witness_locked(struct reserve_path *path)
+void reserve_request_verify_locked(struct reserve_path *path)
 {
-	if (path->seen_ns)
+	if (path->key_seen_ns)
 		return;
-	path->seen_ns = ktime_get_boottime_ns();
-	reserve_path_ask_locked(path->disk);
+	path->key_seen_ns = ktime_get_boottime_ns();
+	reserve_disk_probe_locked(path->disk);
 }
 
-static bool has_lost_a_doubted_path(const char *name)
+static bool unverified_path_was_removed(const char *name)
 {
-	struct reserve_guard *guard;
+	struct reserve_ctx *ctx;
 	struct reserve_disk *disk;
 	struct reserve_path *path;
-	bool lost = false;
+	bool removed = false;
 
 	mutex_lock(&reserve_lock);
-	list_for_each_entry(guard, &reserve_guards, node)
-		reserve_for_each_disk(disk, guard)
+	list_for_each_entry(ctx, &reserve_contexts, node)
+		reserve_for_each_disk(disk, ctx)
 			list_for_each_entry(path, &disk->paths, node)
-				lost |= reserve_enrol_doubts_locked(path) &&
-					!strcmp(disk->name, name) &&
-					path->transport->link(path->device) == RESERVE_LINK_GONE;
+				removed |= reserve_key_is_unverified_locked(path) &&
+					   !strcmp(disk->name, name) &&
+					   path->transport->link_state(path->device) ==
+						   RESERVE_LINK_GONE;
 	mutex_unlock(&reserve_lock);
-	return lost;
+	return removed;
 }
 
-void reserve_enrol_delay(const char *name)
+void reserve_wait_for_verify(const char *name)
 {
-	if (!has_lost_a_doubted_path(name))
+	if (!unverified_path_was_removed(name))
 		return;
 	pr_warn("a new path to %s waits for an old path or for quorum: this node may be fenced\n",
 		name);
-	while (has_lost_a_doubted_path(name))
-		msleep(DOUBT_POLL_MS);
+	while (unverified_path_was_removed(name))
+		msleep(VERIFY_POLL_MS);
 }
 
-static int register_relock(struct reserve_path *path)
+static int path_drain_and_register_relock(struct reserve_path *path)
 {
 	int err = reserve_path_read_keys_relock(path);
-	bool has_sent = path->registers;
+	bool was_sent = path->register_sent;
 
-	if (err || !path->transport->hold)
+	if (err || !path->transport->block_io)
 		return err ?: -EAGAIN;
 	mutex_unlock(&reserve_lock);
 	path->transport->drain(path->device);
 	mutex_lock(&reserve_lock);
-	path->registers = true;
-	err = reserve_path_change_relock(path, 0, path->disk->guard->key);
+	path->register_sent = true;
+	err = reserve_path_register_relock(path, 0, path->disk->ctx->key);
 	/* After any other error the disk may have taken the key, or may yet. */
 	if (err == RESERVE_CONFLICT || err == -EOPNOTSUPP)
-		path->registers = has_sent;
+		path->register_sent = was_sent;
 	return err ?: reserve_path_reserve_relock(path);
 }
 
@@ -226,63 +233,63 @@ static int register_relock(struct reserve_path *path)
  * A path that refuses commands may begin to work at any time, so it stays held. But no program is
  * to hang on it: the commands that wait pass now, and are refused as well.
  */
-static void let_pass_relock(struct reserve_path *path)
+static void path_unblock_briefly_relock(struct reserve_path *path)
 {
-	reserve_path_hold_locked(path, false);
+	reserve_path_block_locked(path, false);
 	mutex_unlock(&reserve_lock);
 	fsleep(USEC_PER_MSEC);
 	mutex_lock(&reserve_lock);
-	reserve_path_hold_locked(path, true);
+	reserve_path_block_locked(path, true);
 }
 
-static int admit_relock(struct reserve_path *path)
+static int path_add_relock(struct reserve_path *path)
 {
 	int err = 0;
 
 	/* At once: a write by this path would fail. */
-	reserve_path_hold_locked(path, true);
+	reserve_path_block_locked(path, true);
 	/* Any error means no: LIO answers a new session with one, and lets it write. */
-	if (!path->seen_ns && reserve_path_reserve_relock(path))
-		err = register_relock(path);
+	if (!path->key_seen_ns && reserve_path_reserve_relock(path))
+		err = path_drain_and_register_relock(path);
 	if (err) {
-		path->tried = true;
-		if (!path->registers)
-			let_pass_relock(path);
+		path->register_failed = true;
+		if (!path->register_sent)
+			path_unblock_briefly_relock(path);
 		return err;
 	}
-	reserve_enrol_witness_locked(path);
-	if (reserve_enrol_doubts_locked(path))
+	reserve_request_verify_locked(path);
+	if (reserve_key_is_unverified_locked(path))
 		return -ENODATA;
-	path->keyed = true;
-	reserve_path_hold_locked(path, false);
+	path->key_verified = true;
+	reserve_path_block_locked(path, false);
 	return 0;
 }
 
-static enum vcs_unfence_state describe_armed_locked(const struct reserve_guard *guard, char *text,
-						    size_t size)
+static enum vcs_unfence_state ctx_format_status_locked(const struct reserve_ctx *ctx, char *text,
+						       size_t size)
 {
-	const struct reserve_path *path, *keyless = NULL;
+	const struct reserve_path *path, *unverified = NULL;
 	const struct reserve_disk *disk;
 	u32 nr_paths = 0;
 	int len;
 
-	reserve_for_each_disk(disk, guard) {
+	reserve_for_each_disk(disk, ctx) {
 		list_for_each_entry(path, &disk->paths, node) {
-			nr_paths += path->keyed;
-			keyless = path->keyed ? keyless : path;
+			nr_paths += path->key_verified;
+			unverified = path->key_verified ? unverified : path;
 		}
 	}
-	len = scnprintf(text, size, "key %#llx on %u disk%s by %u path%s", guard->key,
-			guard->nr_disks, guard->nr_disks == 1 ? "" : "s",
+	len = scnprintf(text, size, "key %#llx on %u disk%s by %u path%s", ctx->key,
+			ctx->nr_disks, ctx->nr_disks == 1 ? "" : "s",
 			nr_paths, nr_paths == 1 ? "" : "s");
-	disk = reserve_lease_silent_locked(guard, RESERVE_FRESH_MS);
+	disk = reserve_unresponsive_disk_locked(ctx, RESERVE_FRESH_MS);
 	if (disk)
 		snprintf(text + len, size - len,
 			 "; but %s does not answer, so this node can fence nobody", disk->name);
-	else if (keyless)
+	else if (unverified)
 		snprintf(text + len, size - len, "; but not yet by %s to %s",
-			 keyless->transport->name(keyless->device), keyless->disk->name);
-	else if (!(guard->key & RESERVE_KEY_LEASE))
+			 unverified->transport->name(unverified->device), unverified->disk->name);
+	else if (!(ctx->key & RESERVE_KEY_LEASE))
 		snprintf(text + len, size - len,
 			 "; but without a watchdog a fence leaves this node cut, not off");
 	else
@@ -291,74 +298,74 @@ static enum vcs_unfence_state describe_armed_locked(const struct reserve_guard *
 }
 
 /* A write by a path without the key would fail. */
-static const struct reserve_disk *first_unarmed_locked(const struct reserve_guard *guard)
+static const struct reserve_disk *ctx_first_pending_disk_locked(const struct reserve_ctx *ctx)
 {
 	const struct reserve_disk *disk;
 	const struct reserve_path *path;
 
-	reserve_for_each_disk(disk, guard) {
-		if (!disk->armed)
+	reserve_for_each_disk(disk, ctx) {
+		if (!disk->unfenced)
 			return disk;
 		list_for_each_entry(path, &disk->paths, node)
-			if (!path->keyed && !path->tried &&
-			    path->transport->link(path->device) == RESERVE_LINK_UP)
+			if (!path->key_verified && !path->register_failed &&
+			    path->transport->link_state(path->device) == RESERVE_LINK_UP)
 				return disk;
 	}
 	return NULL;
 }
 
-void reserve_guard_armed_locked(struct reserve_guard *guard)
+void reserve_check_unfenced_locked(struct reserve_ctx *ctx)
 {
 	char text[VCS_TEXT_MAX + 1];
 
-	if (guard->armed || !guard->arming || guard->searching || first_unarmed_locked(guard) ||
-	    reserve_now_ms() - guard->answered_ms > RESERVE_FRESH_MS)
+	if (ctx->unfenced || !ctx->unfence || ctx->scanning || ctx_first_pending_disk_locked(ctx) ||
+	    reserve_now_ms() - ctx->disk_renewed_ms > RESERVE_FRESH_MS)
 		return;
-	guard->armed = true;
-	vcs_unfence_report(guard->arming, describe_armed_locked(guard, text, sizeof(text)), text);
+	ctx->unfenced = true;
+	vcs_unfence_report(ctx->unfence, ctx_format_status_locked(ctx, text, sizeof(text)), text);
 }
 
-static const char *trouble_locked(const struct reserve_disk *disk)
+static const char *disk_error_text_locked(const struct reserve_disk *disk)
 {
-	if (is_nvme(disk) && !RESERVE_HAS_NVME)
+	if (reserve_disk_is_nvme(disk) && !RESERVE_HAS_NVME)
 		return "NVMe needs Linux 6.9";
 	if (list_empty(&disk->paths))
 		return "this machine has no such disk: is it logged in?";
-	if (disk->armed)
+	if (disk->unfenced)
 		return "one of its paths does not answer";
-	return *disk->trouble ? disk->trouble : "it does not answer";
+	return *disk->error_text ? disk->error_text : "it does not answer";
 }
 
-void reserve_report_status_locked(struct reserve_guard *guard)
+void reserve_report_status_locked(struct reserve_ctx *ctx)
 {
 	enum vcs_unfence_state state = VCS_UNFENCE_PENDING;
 	const struct reserve_disk *disk;
 	char text[VCS_TEXT_MAX + 1];
 
-	if (!guard->arming)
+	if (!ctx->unfence)
 		return;
-	reserve_guard_armed_locked(guard);
-	disk = first_unarmed_locked(guard);
-	if (guard->armed)
-		state = describe_armed_locked(guard, text, sizeof(text));
-	else if (disk && reserve_now_ms() - guard->began_ms > PATIENCE_MS)
-		scnprintf(text, sizeof(text), "%s: %s", disk->name, trouble_locked(disk));
+	reserve_check_unfenced_locked(ctx);
+	disk = ctx_first_pending_disk_locked(ctx);
+	if (ctx->unfenced)
+		state = ctx_format_status_locked(ctx, text, sizeof(text));
+	else if (disk && reserve_now_ms() - ctx->created_ms > REPORT_DELAY_MS)
+		scnprintf(text, sizeof(text), "%s: %s", disk->name, disk_error_text_locked(disk));
 	else
 		return;
-	vcs_unfence_report(guard->arming, state, text);
+	vcs_unfence_report(ctx->unfence, state, text);
 }
 
-int reserve_enrol_relock(struct reserve_path *path)
+int reserve_register_step_relock(struct reserve_path *path)
 {
-	const char *flaw = path->transport->flaw(path->device);
+	const char *unsupported = path->transport->check_support(path->device);
 	struct reserve_disk *disk = path->disk;
 	int err;
 
-	if (flaw)
-		return refuse(disk, "%s", flaw);
-	if (!disk->armed && (disk->busy || disk->guard->stage != RESERVE_MEMBER))
+	if (unsupported)
+		return disk_set_error(disk, "%s", unsupported);
+	if (!disk->unfenced && (disk->unfencing || disk->ctx->state != RESERVE_CTX_MEMBER))
 		return -ENODATA;
-	err = disk->armed ? admit_relock(path) : arm_relock(path);
-	reserve_guard_armed_locked(disk->guard);
+	err = disk->unfenced ? path_add_relock(path) : path_unfence_disk_relock(path);
+	reserve_check_unfenced_locked(disk->ctx);
 	return err;
 }

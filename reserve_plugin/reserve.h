@@ -23,7 +23,7 @@
 #include "preempt.h"
 #include "transport.h"
 
-#define RESERVE_FENCES	16	/* as many as the switch has turns */
+#define RESERVE_FENCES_MAX	16	/* as many as the switch has turns */
 
 struct reserve_path {
 	struct list_head node;		/* of its disk */
@@ -32,25 +32,25 @@ struct reserve_path {
 	void *device;
 	struct reserve_keys *keys;	/* the work's: what it has read last */
 	struct delayed_work work;
-	bool keyed;			/* R5: it has the key by right */
-	bool held;			/* R5: no I/O passes */
-	bool registers;			/* R5: it has sent REGISTER, and may have the key */
-	bool tried;			/* to get the key, after its disk was armed */
-	bool asks;			/* the lease wants a question */
-	u64 seen_ns;			/* R5: when it had the key, or had gone; 0 not yet */
+	bool key_verified;		/* R5: it has the key by right */
+	bool io_blocked;		/* R5: no I/O passes */
+	bool register_sent;		/* R5: it has sent REGISTER, and may have the key */
+	bool register_failed;		/* to get the key, after its disk was armed */
+	bool probe_needed;		/* the lease wants a question */
+	u64 key_seen_ns;		/* R5: when it had the key, or had gone; 0 not yet */
 	u64 found_ms;
-	u64 pauses_until_ms;		/* after a failure */
+	u64 retry_at_ms;		/* after a failure */
 };
 
 struct reserve_disk {
-	struct reserve_guard *guard;
+	struct reserve_ctx *ctx;
 	struct list_head paths;
 	char name[RESERVE_NAME_MAX + 1];
-	char trouble[VCS_TEXT_MAX + 1];	/* why it is not armed */
-	bool armed;
-	bool busy;			/* a path is arming it */
-	u64 waits_since_ms;		/* for the answer to a question; 0: it has come */
-	u64 asked_ns;			/* the last question that a keyed path has answered */
+	char error_text[VCS_TEXT_MAX + 1];	/* why it is not armed */
+	bool unfenced;
+	bool unfencing;			/* a path is arming it */
+	u64 probe_pending_ms;		/* for the answer to a question; 0: it has come */
+	u64 confirmed_ns;		/* the last question that a keyed path has answered */
 };
 
 /* Of another node. It outlives its request: what it has proved cannot be proved again. */
@@ -59,47 +59,47 @@ struct reserve_fence {
 	u32 nodeid;			/* 0: free */
 	u32 users;			/* paths that have a command out for it */
 	u64 incarnation;
-	u64 begins_ms;
-	u64 cut_ms;			/* since when the request has its cut; 0 not yet */
-	struct reserve_cut cut;
+	u64 start_ms;
+	u64 preempted_ms;		/* since when the request has its cut; 0 not yet */
+	struct reserve_preempt preempt;
 };
 
-enum reserve_stage {
-	RESERVE_MEMBER,
-	RESERVE_OUT,		/* the others may yet fence it: only the lease goes on */
-	RESERVE_ENDS,
-	RESERVE_ENDS_KEYLESS,	/* and its paths give up the key */
+enum reserve_ctx_state {
+	RESERVE_CTX_MEMBER,
+	RESERVE_CTX_LEASE_ONLY,	/* the others may yet fence it: only the lease goes on */
+	RESERVE_CTX_DYING,
+	RESERVE_CTX_UNREGISTERING,	/* and its paths give up the key */
 };
 
-struct reserve_guard {
-	struct list_head node;		/* of reserve_guards, until it ends */
+struct reserve_ctx {
+	struct list_head node;		/* of reserve_contexts, until it ends */
 	struct kref ref;		/* the list, each path, and a search */
-	struct vcs_unfence *arming;		/* while RESERVE_MEMBER */
-	enum reserve_stage stage;
-	struct completion *ended;	/* of whoever waits for the last path */
+	struct vcs_unfence *unfence;		/* while RESERVE_CTX_MEMBER */
+	enum reserve_ctx_state state;
+	struct completion *freed;	/* of whoever waits for the last path */
 	char cluster[VCS_NAME_MAX + 1];
 	u64 key;			/* constant */
-	u64 began_ms;
-	bool armed;			/* all its disks are */
-	bool searches;			/* a path may have appeared */
-	bool searching;
-	u64 answered_ms;		/* the last question that any disk has answered */
-	u32 asks_next;			/* the disk */
+	u64 created_ms;
+	bool unfenced;			/* all its disks are */
+	bool scan_needed;		/* a path may have appeared */
+	bool scanning;
+	u64 disk_renewed_ms;		/* the last question that any disk has answered */
+	u32 probe_index;		/* the disk */
 	DECLARE_BITMAP(peers, RESERVE_NODEID_MAX + 1);	/* whose keys it has seen */
-	u64 vouched_ms;			/* the last one that the majority has answered */
-	struct reserve_fence fences[RESERVE_FENCES];
+	u64 quorum_renewed_ms;		/* the last one that the majority has answered */
+	struct reserve_fence fences[RESERVE_FENCES_MAX];
 	u32 nr_disks;
 	struct reserve_disk disks[];	/* by name, and so in one order on all nodes */
 };
 
 extern struct mutex reserve_lock;
-extern struct list_head reserve_guards;
+extern struct list_head reserve_contexts;
 extern struct workqueue_struct *reserve_wq;
 
-#define reserve_for_each_disk(disk, guard) \
-	for ((disk) = (guard)->disks; (disk) < (guard)->disks + (guard)->nr_disks; (disk)++)
-#define reserve_for_each_fence(fence, guard) \
-	for ((fence) = (guard)->fences; (fence) < (guard)->fences + RESERVE_FENCES; (fence)++)
+#define reserve_for_each_disk(disk, ctx) \
+	for ((disk) = (ctx)->disks; (disk) < (ctx)->disks + (ctx)->nr_disks; (disk)++)
+#define reserve_for_each_fence(fence, ctx) \
+	for ((fence) = (ctx)->fences; (fence) < (ctx)->fences + RESERVE_FENCES_MAX; (fence)++)
 
 /* A machine that sleeps must not keep its lease. */
 static inline u64 reserve_now_ms(void)
@@ -107,7 +107,7 @@ static inline u64 reserve_now_ms(void)
 	return ktime_to_ms(ktime_get_boottime());
 }
 
-static inline bool is_nvme(const struct reserve_disk *disk)
+static inline bool reserve_disk_is_nvme(const struct reserve_disk *disk)
 {
 	return str_has_prefix(disk->name, RESERVE_NVME_PREFIX);
 }

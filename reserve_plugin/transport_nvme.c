@@ -12,36 +12,37 @@
 
 #if RESERVE_HAS_NVME
 
-#define TYPE	PR_WRITE_EXCLUSIVE_ALL_REGS
+#define RESERVATION_TYPE	PR_WRITE_EXCLUSIVE_ALL_REGS
 
-static const struct pr_ops *ops(struct file *file)
+static const struct pr_ops *nvme_path_pr_ops(struct file *file)
 {
 	return file_bdev(file)->bd_disk->fops->pr_ops;
 }
 
-static int outcome(int status)
+static int pr_status_to_errno(int status)
 {
 	if (status == PR_STS_RESERVATION_CONFLICT)
 		return RESERVE_CONFLICT;
 	return status > 0 ? -EIO : status;
 }
 
-static int read_keys(void *file, struct reserve_keys *keys)
+static int nvme_path_read_keys(void *file, struct reserve_keys *keys)
 {
 	struct pr_keys *list = (void *)keys;
-	u32 i, room, nr = 1, kept = 0;
+	u32 i, capacity, nr = 1, kept = 0;
 	int err;
 
 	BUILD_BUG_ON(offsetof(struct pr_keys, keys) != offsetof(struct reserve_keys, keys));
 	/* The driver allocates 64 bytes for each key, so it gets no more room than it needs. */
 	do {
-		room = nr;
-		list->num_keys = room;
-		err = outcome(ops(file)->pr_read_keys(file_bdev(file), list));
+		capacity = nr;
+		list->num_keys = capacity;
+		err = pr_status_to_errno(
+			nvme_path_pr_ops(file)->pr_read_keys(file_bdev(file), list));
 		nr = list->num_keys;
 		if (err || nr > RESERVE_KEYS_MAX)
 			return err ?: -E2BIG;
-	} while (nr > room);
+	} while (nr > capacity);
 	/* Linux cannot unregister a host: one that has left has the key 0. */
 	for (i = 0; i < nr; i++)
 		if (keys->keys[i])
@@ -50,72 +51,80 @@ static int read_keys(void *file, struct reserve_keys *keys)
 	return 0;
 }
 
-static int change(void *file, u64 old, u64 new)
+static int nvme_path_register(void *file, u64 old, u64 new)
 {
-	return outcome(ops(file)->pr_register(file_bdev(file), old, new, 0));
+	return pr_status_to_errno(
+		nvme_path_pr_ops(file)->pr_register(file_bdev(file), old, new, 0));
 }
 
 /* Any old key but 0 makes the driver replace. */
-static int take_over(void *file, u64 key)
+static int nvme_path_register_ignore(void *file, u64 key)
 {
-	int err = change(file, 0, key);
+	int err = nvme_path_register(file, 0, key);
 
 	if (err != RESERVE_CONFLICT)
 		return err;
-	return outcome(ops(file)->pr_register(file_bdev(file), key, key, PR_FL_IGNORE_KEY));
+	return pr_status_to_errno(
+		nvme_path_pr_ops(file)->pr_register(file_bdev(file), key, key, PR_FL_IGNORE_KEY));
 }
 
 /* Some controllers refuse all hosts but the first, though all hold the reservation. */
-static int reserve(void *file, u64 key, struct reserve_keys *keys)
+static int nvme_path_reserve(void *file, u64 key, struct reserve_keys *keys)
 {
-	int err = outcome(ops(file)->pr_reserve(file_bdev(file), key, TYPE, 0));
+	int err = pr_status_to_errno(
+		nvme_path_pr_ops(file)->pr_reserve(file_bdev(file), key, RESERVATION_TYPE, 0));
 	struct pr_held_reservation held = { 0 };
 
 	if (err != RESERVE_CONFLICT)
 		return err;
-	err = outcome(ops(file)->pr_read_reservation(file_bdev(file), &held)) ?:
-	      read_keys(file, keys);
-	return err ?: held.type == TYPE && reserve_keys_have(keys, key) ? 0 : RESERVE_CONFLICT;
+	err = pr_status_to_errno(nvme_path_pr_ops(file)->pr_read_reservation(file_bdev(file), &held)) ?:
+		      nvme_path_read_keys(file, keys);
+	return err ?:
+		       held.type == RESERVATION_TYPE && reserve_keys_contain(keys, key) ?
+		       0 :
+		       RESERVE_CONFLICT;
 }
 
-static int preempt(void *file, u64 key, u64 victim)
+static int nvme_path_preempt(void *file, u64 key, u64 victim)
 {
-	return outcome(ops(file)->pr_preempt(file_bdev(file), key, victim, TYPE, true));
+	return pr_status_to_errno(nvme_path_pr_ops(file)->pr_preempt(file_bdev(file), key, victim,
+								     RESERVATION_TYPE, true));
 }
 
-static enum reserve_link link(void *file)
+static enum reserve_link nvme_path_link_state(void *file)
 {
 	return disk_live(file_bdev(file)->bd_disk) ? RESERVE_LINK_UP : RESERVE_LINK_GONE;
 }
 
-static const char *name(void *file)
+static const char *nvme_path_name(void *file)
 {
 	return file_bdev(file)->bd_disk->disk_name;
 }
 
 /* The device mapper has pr_ops, too, but drops the "abort". */
-static const char *flaw(void *file)
+static const char *nvme_path_check_support(void *file)
 {
-	if (str_has_prefix(name(file), "nvme") && ops(file) && ops(file)->pr_read_keys)
+	if (str_has_prefix(nvme_path_name(file), "nvme") && nvme_path_pr_ops(file) &&
+	    nvme_path_pr_ops(file)->pr_read_keys)
 		return NULL;
 	return "its name in /dev/disk/by-id leads to no NVMe namespace";
 }
 
-static void put(void *file)
+static void nvme_path_put(void *file)
 {
 	fput(file);
 }
 
-static const struct reserve_transport nvme = {
-	.link = link,
-	.name = name,
-	.flaw = flaw,
-	.read_keys = read_keys,
-	.take_over = take_over,
-	.change = change,
-	.reserve = reserve,
-	.preempt = preempt,
-	.put = put,
+static const struct reserve_transport nvme_transport = {
+	.link_state = nvme_path_link_state,
+	.name = nvme_path_name,
+	.check_support = nvme_path_check_support,
+	.read_keys = nvme_path_read_keys,
+	.register_ignore = nvme_path_register_ignore,
+	.register_key = nvme_path_register,
+	.reserve = nvme_path_reserve,
+	.preempt = nvme_path_preempt,
+	.put = nvme_path_put,
 };
 
 int reserve_nvme_find(const char *disk, reserve_found_fn found, void *arg)
@@ -127,7 +136,7 @@ int reserve_nvme_find(const char *disk, reserve_found_fn found, void *arg)
 	file = bdev_file_open_by_path(path, BLK_OPEN_READ, NULL, NULL);
 	if (IS_ERR(file))
 		return PTR_ERR(file);
-	if (!found(arg, disk, &nvme, file))
+	if (!found(arg, disk, &nvme_transport, file))
 		fput(file);
 	return 0;
 }

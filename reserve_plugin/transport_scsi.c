@@ -23,76 +23,77 @@
 #define REGISTER_AND_IGNORE	0x06
 
 #define WRITE_EXCLUSIVE_ALL	0x07
-#define PERSISTS		0x01	/* APTPL */
+#define APTPL			0x01	/* APTPL */
 
-#define TIMEOUT			(30 * HZ)
-#define ATTENTIONS_MAX		8
+#define COMMAND_TIMEOUT		(30 * HZ)
+#define UNIT_ATTENTIONS_MAX	8
 
 static bool trust_lio;
 module_param(trust_lio, bool, 0644);
 MODULE_PARM_DESC(trust_lio, "Take disks of a LIO target, whose kernel has been mended to abort");
 
-struct parameters {
+struct pr_out_params {
 	__be64 key;
-	__be64 other;
+	__be64 sa_key;
 	u8 obsolete[4];
 	u8 flags;
 	u8 reserved[3];
 };
 
-struct key_list {
+struct pr_read_keys_data {
 	__be32 generation;
 	__be32 len;
 	__be64 keys[RESERVE_KEYS_MAX];
 };
 
 /* @resid: so many bytes were not transferred. */
-static int execute(struct scsi_device *sdev, const u8 *cdb, bool writes, void *data, size_t len,
-		   int *resid)
+static int pr_execute(struct scsi_device *sdev, const u8 *cdb, bool writes, void *data, size_t len,
+		      int *resid)
 {
 	struct scsi_sense_hdr sense;
-	int result, tries = 0;
+	int result, attempts = 0;
 
 	do {
-		result = reserve_scsi_execute(sdev, cdb, writes, data, len, &sense, TIMEOUT, resid);
+		result = reserve_scsi_execute(sdev, cdb, writes, data, len, &sense, COMMAND_TIMEOUT,
+					      resid);
 		if (result <= 0)
 			return result;
 		if ((result & 0xff) == SAM_STAT_RESERVATION_CONFLICT)
 			return RESERVE_CONFLICT;
 		if (!scsi_sense_valid(&sense))
 			return -EIO;
-	} while (sense.sense_key == UNIT_ATTENTION && ++tries < ATTENTIONS_MAX);
+	} while (sense.sense_key == UNIT_ATTENTION && ++attempts < UNIT_ATTENTIONS_MAX);
 	return sense.sense_key == ILLEGAL_REQUEST ? -EOPNOTSUPP : -EIO;
 }
 
-static int reserve_out(struct scsi_device *sdev, u8 action, u8 type, u64 key, u64 other, u8 flags)
+static int pr_out(struct scsi_device *sdev, u8 action, u8 type, u64 key, u64 sa_key, u8 flags)
 {
-	struct parameters data = { cpu_to_be64(key), cpu_to_be64(other), .flags = flags };
+	struct pr_out_params data = { cpu_to_be64(key), cpu_to_be64(sa_key), .flags = flags };
 	const u8 cdb[10] = { PERSISTENT_RESERVE_OUT, action, type, [8] = sizeof(data) };
 
-	return execute(sdev, cdb, true, &data, sizeof(data), NULL);
+	return pr_execute(sdev, cdb, true, &data, sizeof(data), NULL);
 }
 
 /* Where the disk can, it keeps the keys through a loss of its power. */
-static int enrol(struct scsi_device *sdev, u8 action, u64 old, u64 new)
+static int pr_out_register(struct scsi_device *sdev, u8 action, u64 old, u64 new)
 {
-	int err = reserve_out(sdev, action, 0, old, new, PERSISTS);
+	int err = pr_out(sdev, action, 0, old, new, APTPL);
 
-	return err == -EOPNOTSUPP ? reserve_out(sdev, action, 0, old, new, 0) : err;
+	return err == -EOPNOTSUPP ? pr_out(sdev, action, 0, old, new, 0) : err;
 }
 
-static int read_keys(void *sdev, struct reserve_keys *keys)
+static int scsi_path_read_keys(void *sdev, struct reserve_keys *keys)
 {
 	const u8 cdb[10] = {
-		PERSISTENT_RESERVE_IN, READ_KEYS, [7] = sizeof(struct key_list) >> 8,
+		PERSISTENT_RESERVE_IN, READ_KEYS, [7] = sizeof(struct pr_read_keys_data) >> 8,
 	};
-	struct key_list *list = (void *)keys;
+	struct pr_read_keys_data *list = (void *)keys;
 	int err, resid = 0;
 	u32 i, nr;
 
 	BUILD_BUG_ON(sizeof(*list) != sizeof(*keys) || sizeof(*list) & 0xff);
 	memset(list, 0, sizeof(*list));
-	err = execute(sdev, cdb, false, list, sizeof(*list), &resid);
+	err = pr_execute(sdev, cdb, false, list, sizeof(*list), &resid);
 	nr = be32_to_cpu(list->len) / sizeof(*list->keys);
 	if (err || nr > RESERVE_KEYS_MAX)
 		return err ?: -E2BIG;
@@ -105,27 +106,27 @@ static int read_keys(void *sdev, struct reserve_keys *keys)
 	return 0;
 }
 
-static int take_over(void *sdev, u64 key)
+static int scsi_path_register_ignore(void *sdev, u64 key)
 {
-	return enrol(sdev, REGISTER_AND_IGNORE, 0, key);
+	return pr_out_register(sdev, REGISTER_AND_IGNORE, 0, key);
 }
 
-static int change(void *sdev, u64 old, u64 new)
+static int scsi_path_register(void *sdev, u64 old, u64 new)
 {
-	return enrol(sdev, REGISTER, old, new);
+	return pr_out_register(sdev, REGISTER, old, new);
 }
 
-static int reserve(void *sdev, u64 key, struct reserve_keys *keys)
+static int scsi_path_reserve(void *sdev, u64 key, struct reserve_keys *keys)
 {
-	return reserve_out(sdev, RESERVE_ACTION, WRITE_EXCLUSIVE_ALL, key, 0, 0);
+	return pr_out(sdev, RESERVE_ACTION, WRITE_EXCLUSIVE_ALL, key, 0, 0);
 }
 
-static int preempt(void *sdev, u64 key, u64 victim)
+static int scsi_path_preempt(void *sdev, u64 key, u64 victim)
 {
-	return reserve_out(sdev, PREEMPT_AND_ABORT, WRITE_EXCLUSIVE_ALL, key, victim, 0);
+	return pr_out(sdev, PREEMPT_AND_ABORT, WRITE_EXCLUSIVE_ALL, key, victim, 0);
 }
 
-static enum reserve_link link(void *device)
+static enum reserve_link scsi_path_link_state(void *device)
 {
 	struct scsi_device *sdev = device;
 	enum scsi_device_state state = READ_ONCE(sdev->sdev_state);
@@ -137,7 +138,7 @@ static enum reserve_link link(void *device)
 									      RESERVE_LINK_DOWN;
 }
 
-static const char *name(void *device)
+static const char *scsi_path_name(void *device)
 {
 	struct scsi_device *sdev = device;
 
@@ -145,7 +146,7 @@ static const char *name(void *device)
 }
 
 /* LIO labels each command with the key of the holder, and so finds none of another node. */
-static const char *flaw(void *device)
+static const char *scsi_path_check_support(void *device)
 {
 	struct scsi_device *sdev = device;
 
@@ -155,108 +156,108 @@ static const char *flaw(void *device)
 }
 
 /* As scsi_device_quiesce(), but the transport keeps the state of the device, and holds may nest. */
-static void hold(void *device, bool held)
+static void scsi_path_block_io(void *device, bool block)
 {
 	struct scsi_device *sdev = device;
 
-	if (held)
+	if (block)
 		blk_set_pm_only(sdev->request_queue);
 	else
 		blk_clear_pm_only(sdev->request_queue);
 }
 
-static void drain(void *device)
+static void scsi_path_drain(void *device)
 {
 	struct scsi_device *sdev = device;
 
-	reserve_drain(sdev->request_queue);
+	reserve_drain_queue(sdev->request_queue);
 }
 
-static void put(void *sdev)
+static void scsi_path_put(void *sdev)
 {
 	scsi_device_put(sdev);
 }
 
-static const struct reserve_transport scsi = {
-	.link = link,
-	.name = name,
-	.flaw = flaw,
-	.hold = hold,
-	.drain = drain,
-	.read_keys = read_keys,
-	.take_over = take_over,
-	.change = change,
-	.reserve = reserve,
-	.preempt = preempt,
-	.put = put,
+static const struct reserve_transport scsi_transport = {
+	.link_state = scsi_path_link_state,
+	.name = scsi_path_name,
+	.check_support = scsi_path_check_support,
+	.block_io = scsi_path_block_io,
+	.drain = scsi_path_drain,
+	.read_keys = scsi_path_read_keys,
+	.register_ignore = scsi_path_register_ignore,
+	.register_key = scsi_path_register,
+	.reserve = scsi_path_reserve,
+	.preempt = scsi_path_preempt,
+	.put = scsi_path_put,
 };
 
-static void (*tell)(void);
-static void (*delay)(const char *disk);
+static void (*after_add_fn)(void);
+static void (*before_add_fn)(const char *disk);
 static typeof_member(struct device, bus) bus;	/* the lock of the class */
 
 /* Of a new device, before sd has it. No hold is possible so early: sd itself would spin. */
-static int comes(struct notifier_block *notifier, unsigned long action, void *dev)
+static int sdev_bus_notify(struct notifier_block *notifier, unsigned long action, void *dev)
 {
 	char disk[RESERVE_NAME_MAX + 1];
 
 	if (action == BUS_NOTIFY_ADD_DEVICE && scsi_is_sdev_device(dev) &&
 	    scsi_vpd_lun_id(to_scsi_device(dev), disk, sizeof(disk)) > 0)
-		delay(disk);
+		before_add_fn(disk);
 	return NOTIFY_DONE;
 }
 
 static struct notifier_block notifier = {
-	.notifier_call = comes,
+	.notifier_call = sdev_bus_notify,
 };
 
-static int added(RESERVE_ADD_DEV_ARGS)
+static int sdev_class_add(RESERVE_ADD_DEV_ARGS)
 {
 	/* Linux does not export the bus, so the first device names it. */
 	if (!bus && !bus_register_notifier(dev->parent->bus, &notifier))
 		bus = dev->parent->bus;
-	tell();
+	after_add_fn();
 	return 0;
 }
 
 static struct class_interface interface = {
-	.add_dev = added,
+	.add_dev = sdev_class_add,
 };
 
-struct search {
+struct scan_args {
 	reserve_found_fn found;
 	void *arg;
 };
 
-static int offer(struct device *dev, void *data)
+static int sdev_scan_one(struct device *dev, void *data)
 {
 	struct scsi_device *sdev = to_scsi_device(dev->parent);
 	char disk[RESERVE_NAME_MAX + 1];
-	struct search *search = data;
+	struct scan_args *scan = data;
 
 	if (sdev->type != TYPE_DISK || scsi_device_get(sdev))
 		return 0;
 	if (scsi_vpd_lun_id(sdev, disk, sizeof(disk)) <= 0 ||
-	    !search->found(search->arg, disk, &scsi, sdev))
+	    !scan->found(scan->arg, disk, &scsi_transport, sdev))
 		scsi_device_put(sdev);
 	return 0;
 }
 
 void reserve_scsi_find(reserve_found_fn found, void *arg)
 {
-	struct search search = { found, arg };
+	struct scan_args scan = { found, arg };
 
-	class_for_each_device(interface.class, NULL, &search, offer);
+	class_for_each_device(interface.class, NULL, &scan, sdev_scan_one);
 }
 
-int reserve_scsi_start(void (*appears)(const char *disk), void (*appeared)(void))
+int reserve_scsi_init(void (*before_add)(const char *disk), void (*after_add)(void))
 {
-	delay = appears;
-	tell = appeared;
+	before_add_fn = before_add;
+	after_add_fn = after_add;
 	return scsi_register_interface(&interface);
 }
 
-void reserve_scsi_stop(void)
+void reserve_scsi_exit(void)
 {
 	scsi_unregister_interface(&interface);
 	if (bus)

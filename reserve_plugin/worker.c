@@ -18,107 +18,110 @@
 /* Nobody tells when a link is back, and multipathd will use it soon. */
 #define LINK_POLL_MS	20
 /* A device is found before its driver has it, and udev comes right after that. */
-#define NEW_MS		2000
-#define RETRY_MS	100
-#define RETRY_ENROL_MS	500
+#define NEW_DEVICE_MS		2000
+#define RETRY_MS		100
+#define RETRY_REGISTER_MS	500
 
-static void guard_free(struct kref *ref)
+static void ctx_free(struct kref *ref)
 {
-	struct reserve_guard *guard = container_of(ref, struct reserve_guard, ref);
+	struct reserve_ctx *ctx = container_of(ref, struct reserve_ctx, ref);
 
-	if (guard->ended)
-		complete_all(guard->ended);
+	if (ctx->freed)
+		complete_all(ctx->freed);
 	mutex_unlock(&reserve_lock);
-	kvfree(guard);
+	kvfree(ctx);
 	module_put(THIS_MODULE);
 }
 
-void reserve_guard_put(struct reserve_guard *guard)
+void reserve_ctx_put(struct reserve_ctx *ctx)
 {
-	kref_put_mutex(&guard->ref, guard_free, &reserve_lock);
+	kref_put_mutex(&ctx->ref, ctx_free, &reserve_lock);
 }
 
 /* R6. The answer is about some moment after the question was sent, and only that is certain. */
-static int ask_relock(struct reserve_path *path)
+static int path_probe_relock(struct reserve_path *path)
 {
 	struct reserve_disk *disk = path->disk;
-	u64 asked_ns = ktime_get_boottime_ns();
+	u64 sent_ns = ktime_get_boottime_ns();
 	int err;
 
-	path->asks = false;
+	path->probe_needed = false;
 	err = reserve_path_reserve_relock(path);
 	if (err == RESERVE_CONFLICT)
-		return reserve_lease_lost_locked(disk);
+		return reserve_disk_key_lost_locked(disk);
 	/* Without a reservation some disks call a missing key another error. */
 	if (err)
 		return reserve_path_read_keys_relock(path) ?: err;
-	disk->waits_since_ms = 0;
-	disk->asked_ns = max(disk->asked_ns, asked_ns);
-	disk->guard->answered_ms = max(disk->guard->answered_ms, div_u64(asked_ns, NSEC_PER_MSEC));
+	disk->probe_pending_ms = 0;
+	disk->confirmed_ns = max(disk->confirmed_ns, sent_ns);
+	disk->ctx->disk_renewed_ms = max(disk->ctx->disk_renewed_ms,
+					 div_u64(sent_ns, NSEC_PER_MSEC));
 	/* A new path may be waiting for this answer. */
-	reserve_path_wake_locked(disk);
+	reserve_disk_wake_locked(disk);
 	return 0;
 }
 
 /* 0: a step was taken. -ENODATA: none is due. */
-static int step_relock(struct reserve_path *path)
+static int path_step_relock(struct reserve_path *path)
 {
 	int err;
 
-	if (!path->keyed)
-		return reserve_enrol_relock(path);
-	if (path->asks)
-		return ask_relock(path);
+	if (!path->key_verified)
+		return reserve_register_step_relock(path);
+	if (path->probe_needed)
+		return path_probe_relock(path);
 	err = reserve_fence_step_relock(path);
-	path->asks |= err == RESERVE_CONFLICT;
+	path->probe_needed |= err == RESERVE_CONFLICT;
 	return err;
 }
 
-static void end_relock(struct reserve_path *path)
+static void path_remove_relock(struct reserve_path *path)
 {
-	struct reserve_guard *guard = path->disk->guard;
+	struct reserve_ctx *ctx = path->disk->ctx;
 
-	if (guard->stage == RESERVE_ENDS_KEYLESS && path->disk->armed &&
-	    path->transport->link(path->device) == RESERVE_LINK_UP)
-		reserve_path_change_relock(path, guard->key, 0);
-	reserve_path_hold_locked(path, false);
+	if (ctx->state == RESERVE_CTX_UNREGISTERING && path->disk->unfenced &&
+	    path->transport->link_state(path->device) == RESERVE_LINK_UP)
+		reserve_path_register_relock(path, ctx->key, 0);
+	reserve_path_block_locked(path, false);
 	list_del(&path->node);
 	cancel_delayed_work(&path->work);
-	guard->searches = true;
+	ctx->scan_needed = true;
 }
 
 /* When to look again; 0: when it is woken; -1: the path has ended. */
-static long run_relock(struct reserve_path *path)
+static long path_run_relock(struct reserve_path *path)
 {
 	enum reserve_link link;
-	bool doubted;
+	bool unverified;
 	u64 now;
 	int err;
 
 	for (;;) {
-		link = path->transport->link(path->device);
+		link = path->transport->link_state(path->device);
 		now = reserve_now_ms();
-		doubted = reserve_enrol_doubts_locked(path);
-		if ((link == RESERVE_LINK_GONE && !doubted) ||
-		    path->disk->guard->stage >= RESERVE_ENDS) {
-			end_relock(path);
+		unverified = reserve_key_is_unverified_locked(path);
+		if ((link == RESERVE_LINK_GONE && !unverified) ||
+		    path->disk->ctx->state >= RESERVE_CTX_DYING) {
+			path_remove_relock(path);
 			return -1;
 		}
 		if (link == RESERVE_LINK_GONE)
-			reserve_enrol_witness_locked(path);
+			reserve_request_verify_locked(path);
 		if (link != RESERVE_LINK_UP) {
 			/* No write reaches a device that is gone, and its removal must not wait. */
-			reserve_path_hold_locked(path, doubted && link == RESERVE_LINK_DOWN);
-			return path->keyed ? 0 : now - path->found_ms < NEW_MS ? 1 : LINK_POLL_MS;
+			reserve_path_block_locked(path, unverified && link == RESERVE_LINK_DOWN);
+			return path->key_verified		    ? 0 :
+			       now - path->found_ms < NEW_DEVICE_MS ? 1 :
+								      LINK_POLL_MS;
 		}
-		if (now < path->pauses_until_ms)
-			return path->pauses_until_ms - now;
-		err = step_relock(path);
+		if (now < path->retry_at_ms)
+			return path->retry_at_ms - now;
+		err = path_step_relock(path);
 		if (err == -ENODATA)
 			return 0;
 		if (err)
-			path->pauses_until_ms = reserve_now_ms() +
-						(path->keyed ? RETRY_MS : RETRY_ENROL_MS);
+			path->retry_at_ms = reserve_now_ms() +
+						(path->key_verified ? RETRY_MS : RETRY_REGISTER_MS);
 	}
 }
 
@@ -129,15 +132,15 @@ static void path_free(struct reserve_path *path)
 	kfree(path);
 }
 
-static void path_work(struct work_struct *work)
+static void path_workfn(struct work_struct *work)
 {
 	struct reserve_path *path = container_of(to_delayed_work(work), struct reserve_path, work);
-	struct reserve_guard *guard = path->disk->guard;
+	struct reserve_ctx *ctx = path->disk->ctx;
 	unsigned int flags = memalloc_noreclaim_save();
 	long ms;
 
 	mutex_lock(&reserve_lock);
-	ms = run_relock(path);
+	ms = path_run_relock(path);
 	if (ms > 0)
 		queue_delayed_work(reserve_wq, &path->work, msecs_to_jiffies(ms));
 	mutex_unlock(&reserve_lock);
@@ -146,18 +149,18 @@ static void path_work(struct work_struct *work)
 		return;
 	path->transport->put(path->device);
 	path_free(path);
-	reserve_guard_put(guard);
+	reserve_ctx_put(ctx);
 }
 
 /* The disk that this device would be a new path to; or NULL. */
-static struct reserve_disk *wants_locked(struct reserve_guard *guard, const char *name,
-					 const void *device)
+static struct reserve_disk *disk_for_new_path_locked(struct reserve_ctx *ctx, const char *name,
+						     const void *device)
 {
 	struct reserve_disk *disk;
 	struct reserve_path *path;
 
-	reserve_for_each_disk(disk, guard) {
-		if (guard->stage >= RESERVE_ENDS || strcmp(disk->name, name))
+	reserve_for_each_disk(disk, ctx) {
+		if (ctx->state >= RESERVE_CTX_DYING || strcmp(disk->name, name))
 			continue;
 		list_for_each_entry(path, &disk->paths, node)
 			if (path->device == device)
@@ -167,28 +170,28 @@ static struct reserve_disk *wants_locked(struct reserve_guard *guard, const char
 	return NULL;
 }
 
-static bool reserve_path_found(void *arg, const char *name,
-			       const struct reserve_transport *transport, void *device)
+static bool path_create(void *arg, const char *name,
+			const struct reserve_transport *transport, void *device)
 {
 	struct reserve_path *path = kzalloc(sizeof(*path), GFP_NOIO);
-	struct reserve_guard *guard = arg;
+	struct reserve_ctx *ctx = arg;
 	struct reserve_disk *disk;
 
 	if (path)
 		path->keys = kmalloc(sizeof(*path->keys), GFP_NOIO);
 	mutex_lock(&reserve_lock);
-	disk = wants_locked(guard, name, device);
+	disk = disk_for_new_path_locked(ctx, name, device);
 	if (disk && (!path || !path->keys)) {
-		guard->searches = true;
+		ctx->scan_needed = true;
 		disk = NULL;
 	}
 	if (disk) {
-		kref_get(&guard->ref);
+		kref_get(&ctx->ref);
 		path->disk = disk;
 		path->transport = transport;
 		path->device = device;
 		path->found_ms = reserve_now_ms();
-		INIT_DELAYED_WORK(&path->work, path_work);
+		INIT_DELAYED_WORK(&path->work, path_workfn);
 		list_add_tail(&path->node, &disk->paths);
 		queue_delayed_work(reserve_wq, &path->work, 0);
 	}
@@ -198,17 +201,17 @@ static bool reserve_path_found(void *arg, const char *name,
 	return disk;
 }
 
-static struct reserve_guard *next_to_search(void)
+static struct reserve_ctx *scan_next_ctx(void)
 {
-	struct reserve_guard *guard, *found = NULL;
+	struct reserve_ctx *ctx, *found = NULL;
 
 	mutex_lock(&reserve_lock);
-	list_for_each_entry(guard, &reserve_guards, node)
-		if (guard->searches)
-			found = guard;
+	list_for_each_entry(ctx, &reserve_contexts, node)
+		if (ctx->scan_needed)
+			found = ctx;
 	if (found) {
-		found->searches = false;
-		found->searching = true;
+		found->scan_needed = false;
+		found->scanning = true;
 		kref_get(&found->ref);
 	}
 	mutex_unlock(&reserve_lock);
@@ -216,53 +219,53 @@ static struct reserve_guard *next_to_search(void)
 }
 
 /* On the system's queue: it waits for memory, and for the filesystem of /dev. */
-static void search(struct work_struct *work)
+static void scan_workfn(struct work_struct *work)
 {
-	struct reserve_guard *guard;
+	struct reserve_ctx *ctx;
 	struct reserve_disk *disk;
 
-	while ((guard = next_to_search())) {
-		reserve_scsi_find(reserve_path_found, guard);
-		reserve_for_each_disk(disk, guard)
-			if (is_nvme(disk) && list_empty(&disk->paths))
-				reserve_nvme_find(disk->name, reserve_path_found, guard);
+	while ((ctx = scan_next_ctx())) {
+		reserve_scsi_find(path_create, ctx);
+		reserve_for_each_disk(disk, ctx)
+			if (reserve_disk_is_nvme(disk) && list_empty(&disk->paths))
+				reserve_nvme_find(disk->name, path_create, ctx);
 		mutex_lock(&reserve_lock);
-		guard->searching = false;
-		reserve_guard_armed_locked(guard);
+		ctx->scanning = false;
+		reserve_check_unfenced_locked(ctx);
 		mutex_unlock(&reserve_lock);
-		reserve_guard_put(guard);
+		reserve_ctx_put(ctx);
 	}
 }
 
-static DECLARE_WORK(search_work, search);
+static DECLARE_WORK(scan_work, scan_workfn);
 
-void reserve_guards_search(void)
+void reserve_scan_all(void)
 {
-	struct reserve_guard *guard;
+	struct reserve_ctx *ctx;
 
 	mutex_lock(&reserve_lock);
-	list_for_each_entry(guard, &reserve_guards, node)
-		guard->searches = true;
+	list_for_each_entry(ctx, &reserve_contexts, node)
+		ctx->scan_needed = true;
 	mutex_unlock(&reserve_lock);
-	queue_work(system_highpri_wq, &search_work);
+	queue_work(system_highpri_wq, &scan_work);
 }
 
 void reserve_scan_queue(void)
 {
-	queue_work(system_highpri_wq, &search_work);
+	queue_work(system_highpri_wq, &scan_work);
 }
 
-void reserve_scan_if_needed_locked(struct reserve_guard *guard)
+void reserve_scan_if_needed_locked(struct reserve_ctx *ctx)
 {
 	const struct reserve_disk *disk;
 
-	reserve_for_each_disk(disk, guard)
-		guard->searches |= list_empty(&disk->paths);
-	if (guard->searches)
-		queue_work(system_highpri_wq, &search_work);
+	reserve_for_each_disk(disk, ctx)
+		ctx->scan_needed |= list_empty(&disk->paths);
+	if (ctx->scan_needed)
+		queue_work(system_highpri_wq, &scan_work);
 }
 
-void reserve_guards_stop(void)
+void reserve_scan_stop(void)
 {
-	cancel_work_sync(&search_work);
+	cancel_work_sync(&scan_work);
 }

@@ -6,11 +6,11 @@
 #include "reserve.h"
 
 /* Without reserve_lock. */
-void reserve_guard_put(struct reserve_guard *guard);
+void reserve_ctx_put(struct reserve_ctx *ctx);
 void reserve_scan_queue(void);
-void reserve_scan_if_needed_locked(struct reserve_guard *guard);
+void reserve_scan_if_needed_locked(struct reserve_ctx *ctx);
 /* A device has appeared. */
-void reserve_guards_search(void);
-void reserve_guards_stop(void);
+void reserve_scan_all(void);
+void reserve_scan_stop(void);
 
 #endif

@@ -37,8 +37,8 @@ static void bridge_free(struct kref *ref)
 	struct ub_bridge *bridge = container_of(ref, struct ub_bridge, ref);
 
 	kfree(bridge->options);
-	kvfree(bridge->stored);
-	mutex_destroy(&bridge->order);
+	kvfree(bridge->saved_state);
+	mutex_destroy(&bridge->cmd_lock);
 	mutex_destroy(&bridge->lock);
 	kvfree(bridge);
 }
@@ -81,22 +81,22 @@ struct ub_bridge *ub_bridge_nth(struct net *net, unsigned int skip,
 	return found;
 }
 
-void ub_bridge_rearm_locked(struct ub_bridge *bridge)
+void ub_bridge_schedule_locked(struct ub_bridge *bridge)
 {
 	u64 next, now = ub_now_ms();
 
 	lockdep_assert_held(&bridge->lock);
-	next = bridge->lost ? now : ub_next_tick(&bridge->state);
-	if (bridge->unsent)
+	next = bridge->lost_reason ? now : ub_next_tick(&bridge->state);
+	if (bridge->resend_needed)
 		next = min(next, now + RESEND_MS);
 	/*
 	 * Each message of the daemon moves its deadline: an early tick looks again.
 	 * One that is overdue may have slept, for a suspended machine counts no
 	 * jiffies.
 	 */
-	if (next == U64_MAX || (bridge->armed > now && next >= bridge->armed))
+	if (next == U64_MAX || (bridge->next_tick_ms > now && next >= bridge->next_tick_ms))
 		return;
-	bridge->armed = next;
+	bridge->next_tick_ms = next;
 	mod_delayed_work(ub_wq, &bridge->tick,
 			 next > now ? msecs_to_jiffies(next - now) + 1 : 0);
 }
@@ -128,8 +128,8 @@ static int fill_submit(struct sk_buff *skb, const struct ub_request *request)
 	return 0;
 }
 
-static int fill(struct sk_buff *skb, struct ub_bridge *bridge,
-		const struct ub_request *request)
+static int fill_request(struct sk_buff *skb, struct ub_bridge *bridge,
+			const struct ub_request *request)
 {
 	if (nla_put_string(skb, VCS_UB_A_CLUSTER,
 			   vcs_cluster_name(bridge->cluster)) ||
@@ -148,7 +148,7 @@ static int fill(struct sk_buff *skb, struct ub_bridge *bridge,
 	}
 }
 
-static int send_one(struct ub_bridge *bridge, const struct ub_request *request)
+static int send_request(struct ub_bridge *bridge, const struct ub_request *request)
 {
 	struct sk_buff *skb;
 	void *hdr;
@@ -159,7 +159,7 @@ static int send_one(struct ub_bridge *bridge, const struct ub_request *request)
 		return -ENOMEM;
 	hdr = genlmsg_put(skb, bridge->portid, 0, &ub_genl_family, 0,
 			  request->cmd);
-	if (!hdr || fill(skb, bridge, request)) {
+	if (!hdr || fill_request(skb, bridge, request)) {
 		nlmsg_free(skb);
 		return -EMSGSIZE;
 	}
@@ -173,20 +173,20 @@ void ub_flush_locked(struct ub_bridge *bridge)
 	int err = 0;
 
 	lockdep_assert_held(&bridge->lock);
-	bridge->unsent = false;
+	bridge->resend_needed = false;
 	if (!bridge->sk || sock_flag(bridge->sk, SOCK_DEAD))
 		return;
 	while (!err && (request = ub_next_unsent(&bridge->state))) {
-		err = send_one(bridge, request);
+		err = send_request(bridge, request);
 		request->sent = !err;
 	}
 	if (err == -ENOMEM) {
-		bridge->unsent = true;
-		ub_bridge_rearm_locked(bridge);
+		bridge->resend_needed = true;
+		ub_bridge_schedule_locked(bridge);
 	}
 }
 
-void ub_bridge_drop_locked(struct ub_bridge *bridge, const char *why)
+void ub_bridge_disconnect_locked(struct ub_bridge *bridge, const char *reason)
 {
 	struct sock *sk = bridge->sk;
 
@@ -196,85 +196,85 @@ void ub_bridge_drop_locked(struct ub_bridge *bridge, const char *why)
 	bridge->sk = NULL;
 	bridge->portid = 0;
 	if (ub_drop_owner(&bridge->state, ub_now_ms()))
-		bridge->lost = why;
-	vcs_log(bridge->cluster, VCS_LOG_PROVIDER, 0, 0, "%s", why);
+		bridge->lost_reason = reason;
+	vcs_log(bridge->cluster, VCS_LOG_PROVIDER, 0, 0, "%s", reason);
 	sock_put(sk);
 }
 
 /* Unlike one that claims again, nobody is there to say that the others know. */
-static void daemon_gone_locked(struct ub_bridge *bridge, const char *why)
+static void bridge_daemon_lost_locked(struct ub_bridge *bridge, const char *reason)
 {
-	ub_bridge_drop_locked(bridge, why);
-	if (ub_leave_waits(&bridge->state))
-		complete_all(&bridge->left);
+	ub_bridge_disconnect_locked(bridge, reason);
+	if (ub_leave_is_pending(&bridge->state))
+		complete_all(&bridge->leave_done);
 }
 
-static void tell_lost(struct ub_bridge *bridge, const char *why)
+static void bridge_report_lost(struct ub_bridge *bridge, const char *cause)
 {
 	char reason[VCS_REASON_MAX + 1];
-	u64 left;
+	u64 grace_left_ms;
 
 	mutex_lock(&bridge->lock);
-	left = ub_grace_left(&bridge->state, ub_now_ms());
+	grace_left_ms = ub_grace_left(&bridge->state, ub_now_ms());
 	mutex_unlock(&bridge->lock);
 	snprintf(reason, sizeof(reason), "%s; not quorate in %u s without one",
-		 why, bridge->state.grace_ms / 1000);
-	vcs_provider_lost(bridge->cluster, left, reason);
+		 cause, bridge->state.grace_ms / 1000);
+	vcs_provider_lost(bridge->cluster, grace_left_ms, reason);
 }
 
-static void tell_grace_over(struct ub_bridge *bridge)
+static void bridge_report_grace_expired(struct ub_bridge *bridge)
 {
-	struct vcs_uuid lifetime;
+	struct vcs_uuid uuid;
 	u64 generation;
 
 	mutex_lock(&bridge->lock);
-	lifetime = bridge->state.uuid;
+	uuid = bridge->state.uuid;
 	generation = bridge->state.generation;
 	mutex_unlock(&bridge->lock);
-	vcs_set_quorate(bridge->cluster, &lifetime, generation, false,
+	vcs_set_quorate(bridge->cluster, &uuid, generation, false,
 			"no daemon within the grace period");
 }
 
-void ub_bridge_settle(struct ub_bridge *bridge)
+void ub_bridge_check_timeouts(struct ub_bridge *bridge)
 {
-	unsigned int what;
+	unsigned int events;
 	const char *lost;
 
-	lockdep_assert_held(&bridge->order);
+	lockdep_assert_held(&bridge->cmd_lock);
 	mutex_lock(&bridge->lock);
-	what = ub_tick(&bridge->state, ub_now_ms());
-	if (what & UB_STALLED) {
-		daemon_gone_locked(bridge, "the daemon was silent too long");
+	events = ub_tick(&bridge->state, ub_now_ms());
+	if (events & UB_STALLED) {
+		bridge_daemon_lost_locked(bridge, "the daemon was silent too long");
 		/* Noticed so late that the grace period is over as well? */
-		what |= ub_tick(&bridge->state, ub_now_ms());
+		events |= ub_tick(&bridge->state, ub_now_ms());
 	}
-	lost = bridge->lost;
-	bridge->lost = NULL;
+	lost = bridge->lost_reason;
+	bridge->lost_reason = NULL;
 	mutex_unlock(&bridge->lock);
 	if (lost)
-		tell_lost(bridge, lost);
-	if (what & UB_GRACE_OVER)
-		tell_grace_over(bridge);
+		bridge_report_lost(bridge, lost);
+	if (events & UB_GRACE_OVER)
+		bridge_report_grace_expired(bridge);
 }
 
-static void tick_work(struct work_struct *work)
+static void bridge_tick(struct work_struct *work)
 {
 	struct ub_bridge *bridge = container_of(to_delayed_work(work),
 						struct ub_bridge, tick);
 
-	mutex_lock(&bridge->order);
+	mutex_lock(&bridge->cmd_lock);
 	if (!bridge->dead) {
-		ub_bridge_settle(bridge);
+		ub_bridge_check_timeouts(bridge);
 		mutex_lock(&bridge->lock);
-		bridge->armed = U64_MAX;
+		bridge->next_tick_ms = U64_MAX;
 		ub_flush_locked(bridge);
-		ub_bridge_rearm_locked(bridge);
+		ub_bridge_schedule_locked(bridge);
 		mutex_unlock(&bridge->lock);
 	}
-	mutex_unlock(&bridge->order);
+	mutex_unlock(&bridge->cmd_lock);
 }
 
-void ub_bridges_release(struct net *net)
+void ub_bridges_check_sockets(struct net *net)
 {
 	struct ub_bridge *bridge;
 
@@ -284,33 +284,33 @@ void ub_bridges_release(struct net *net)
 			continue;
 		mutex_lock(&bridge->lock);
 		if (bridge->sk && sock_flag(bridge->sk, SOCK_DEAD)) {
-			daemon_gone_locked(bridge, "the daemon has gone");
-			ub_bridge_rearm_locked(bridge);
+			bridge_daemon_lost_locked(bridge, "the daemon has gone");
+			ub_bridge_schedule_locked(bridge);
 		}
 		mutex_unlock(&bridge->lock);
 	}
 	mutex_unlock(&bridges_lock);
 }
 
-void ub_bridges_wake(void)
+void ub_bridges_reschedule(void)
 {
 	struct ub_bridge *bridge;
 
 	mutex_lock(&bridges_lock);
 	list_for_each_entry(bridge, &bridges, node) {
 		mutex_lock(&bridge->lock);
-		bridge->armed = U64_MAX;
-		ub_bridge_rearm_locked(bridge);
+		bridge->next_tick_ms = U64_MAX;
+		ub_bridge_schedule_locked(bridge);
 		mutex_unlock(&bridge->lock);
 	}
 	mutex_unlock(&bridges_lock);
 }
 
 /* Takes grace= out of @options; the rest is the daemon's. */
-static int take_options(struct ub_bridge *bridge, const char *options,
-			u32 *grace_ms)
+static int bridge_parse_options(struct ub_bridge *bridge, const char *options,
+				u32 *grace_ms)
 {
-	char *copy, *left, *word, *end;
+	char *copy, *rest, *opt, *end;
 	u32 seconds = DEFAULT_GRACE_S;
 	int err = 0;
 
@@ -321,13 +321,13 @@ static int take_options(struct ub_bridge *bridge, const char *options,
 		return -ENOMEM;
 	}
 	end = bridge->options;
-	left = copy;
-	while (!err && (word = strsep(&left, ","))) {
-		if (!strncmp(word, "grace=", 6))
-			err = kstrtou32(word + 6, 10, &seconds);
+	rest = copy;
+	while (!err && (opt = strsep(&rest, ","))) {
+		if (!strncmp(opt, "grace=", 6))
+			err = kstrtou32(opt + 6, 10, &seconds);
 		else
 			end += sprintf(end, "%s%s",
-				       end == bridge->options ? "" : ",", word);
+				       end == bridge->options ? "" : ",", opt);
 	}
 	kfree(copy);
 	if (err || !seconds || seconds > GRACE_MAX_S)
@@ -342,24 +342,24 @@ static struct ub_bridge *bridge_new(struct vcs_cluster *cluster)
 
 	if (!bridge)
 		return NULL;
-	bridge->stored = kvzalloc(VCS_USERBRIDGE_STATE_MAX, GFP_KERNEL);
-	if (!bridge->stored) {
+	bridge->saved_state = kvzalloc(VCS_USERBRIDGE_STATE_MAX, GFP_KERNEL);
+	if (!bridge->saved_state) {
 		kvfree(bridge);
 		return NULL;
 	}
 	kref_init(&bridge->ref);
 	bridge->cluster = cluster;
 	bridge->net = vcs_cluster_net(cluster);
-	mutex_init(&bridge->order);
+	mutex_init(&bridge->cmd_lock);
 	mutex_init(&bridge->lock);
-	INIT_DELAYED_WORK(&bridge->tick, tick_work);
-	bridge->armed = U64_MAX;
-	init_completion(&bridge->left);
+	INIT_DELAYED_WORK(&bridge->tick, bridge_tick);
+	bridge->next_tick_ms = U64_MAX;
+	init_completion(&bridge->leave_done);
 	return bridge;
 }
 
 /* Which node this is, the daemon knows. */
-static int be_some_node(struct vcs_cluster *cluster)
+static int bridge_set_local_node(struct vcs_cluster *cluster)
 {
 	int err = vcs_set_local_node(cluster, 0);
 
@@ -377,18 +377,18 @@ int ub_bridge_start(struct vcs_cluster *cluster, const char *options)
 
 	if (!bridge)
 		return -ENOMEM;
-	err = take_options(bridge, options, &grace_ms);
+	err = bridge_parse_options(bridge, options, &grace_ms);
 	if (err == -EINVAL)
 		vcs_join_failed(cluster, err,
 				"grace= wants seconds, 1 to 3600");
 	if (!err)
-		err = be_some_node(cluster);
+		err = bridge_set_local_node(cluster);
 	if (err) {
 		ub_bridge_put(bridge);
 		return err;
 	}
-	ub_init(&bridge->state, grace_ms);
-	ub_ask(&bridge->state, VCS_UB_CMD_JOIN, 0);
+	ub_state_init(&bridge->state, grace_ms);
+	ub_request_queue(&bridge->state, VCS_UB_CMD_JOIN, 0);
 	vcs_set_provider_data(cluster, bridge);
 	mutex_lock(&bridges_lock);
 	list_add_tail(&bridge->node, &bridges);
@@ -398,44 +398,44 @@ int ub_bridge_start(struct vcs_cluster *cluster, const char *options)
 }
 
 /* Asks the daemon to go, and waits a moment if there is something to wait for. */
-static void say_leave(struct ub_bridge *bridge, enum vcs_leave_how how)
+static void bridge_request_leave(struct ub_bridge *bridge, enum vcs_leave_how how)
 {
-	bool wait, answered;
+	bool wait, acked;
 
 	/* Not in the middle of a claim, when there seems to be no daemon. */
-	mutex_lock(&bridge->order);
+	mutex_lock(&bridge->cmd_lock);
 	mutex_lock(&bridge->lock);
 	ub_leave(&bridge->state, how == VCS_LEAVE_HOW_CLEAN ?
 		 VCS_UB_HOW_CLEAN : VCS_UB_HOW_FAIL);
 	ub_flush_locked(bridge);
 	wait = bridge->sk && how == VCS_LEAVE_HOW_CLEAN;
 	mutex_unlock(&bridge->lock);
-	mutex_unlock(&bridge->order);
+	mutex_unlock(&bridge->cmd_lock);
 	if (wait)
-		wait_for_completion_timeout(&bridge->left,
+		wait_for_completion_timeout(&bridge->leave_done,
 					    msecs_to_jiffies(LEAVE_TIMEOUT_MS));
 	mutex_lock(&bridge->lock);
-	answered = !ub_leave_waits(&bridge->state);
+	acked = !ub_leave_is_pending(&bridge->state);
 	mutex_unlock(&bridge->lock);
-	if (how == VCS_LEAVE_HOW_CLEAN && !answered)
+	if (how == VCS_LEAVE_HOW_CLEAN && !acked)
 		vcs_leave_unacked(bridge->cluster);
 }
 
 void ub_bridge_stop(struct ub_bridge *bridge, enum vcs_leave_how how)
 {
-	say_leave(bridge, how);
+	bridge_request_leave(bridge, how);
 	mutex_lock(&bridges_lock);
 	list_del(&bridge->node);
 	bridges_seq++;
 	mutex_unlock(&bridges_lock);
 
 	/* The message under way, if any, is the last. */
-	mutex_lock(&bridge->order);
+	mutex_lock(&bridge->cmd_lock);
 	mutex_lock(&bridge->lock);
 	bridge->dead = true;
-	ub_bridge_drop_locked(bridge, "left");
+	ub_bridge_disconnect_locked(bridge, "left");
 	mutex_unlock(&bridge->lock);
-	mutex_unlock(&bridge->order);
+	mutex_unlock(&bridge->cmd_lock);
 	cancel_delayed_work_sync(&bridge->tick);
 	vcs_set_provider_data(bridge->cluster, NULL);
 	ub_bridge_put(bridge);

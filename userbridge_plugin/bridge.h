@@ -43,21 +43,21 @@ struct ub_bridge {
 	struct net *net;		/* likewise */
 	char *options;			/* for the daemon */
 
-	struct mutex order;		/* one message at a time */
+	struct mutex cmd_lock;		/* one message at a time */
 	bool dead;			/* order and lock to change; no upcall any more */
 
 	struct mutex lock;		/* what follows, but the work */
 	struct ub_state state;
 	struct sock *sk;		/* the owner's, held; NULL none */
 	u32 portid;			/* its port id: where to send */
-	const char *lost;		/* what the core is still to be told */
-	bool unsent;			/* for want of memory: to be tried again */
-	u32 stored_len;
-	u8 *stored;			/* VCS_USERBRIDGE_STATE_MAX; the daemon's */
+	const char *lost_reason;	/* what the core is still to be told */
+	bool resend_needed;		/* for want of memory: to be tried again */
+	u32 saved_state_len;
+	u8 *saved_state;		/* VCS_USERBRIDGE_STATE_MAX; the daemon's */
 
 	struct delayed_work tick;
-	u64 armed;			/* lock; when it comes, in ms; U64_MAX never */
-	struct completion left;
+	u64 next_tick_ms;		/* lock; when it comes, in ms; U64_MAX never */
+	struct completion leave_done;
 };
 
 extern struct genl_family ub_genl_family;
@@ -71,13 +71,13 @@ struct ub_bridge *ub_bridge_nth(struct net *net, unsigned int skip,
 				unsigned int *seq);
 void ub_bridge_put(struct ub_bridge *bridge);
 /* A socket in @net is gone. */
-void ub_bridges_release(struct net *net);
+void ub_bridges_check_sockets(struct net *net);
 /* The machine has slept, and jiffies have not moved. */
-void ub_bridges_wake(void);
+void ub_bridges_reschedule(void);
 /* What is due; under order. */
-void ub_bridge_settle(struct ub_bridge *bridge);
-void ub_bridge_rearm_locked(struct ub_bridge *bridge);
-void ub_bridge_drop_locked(struct ub_bridge *bridge, const char *why);
+void ub_bridge_check_timeouts(struct ub_bridge *bridge);
+void ub_bridge_schedule_locked(struct ub_bridge *bridge);
+void ub_bridge_disconnect_locked(struct ub_bridge *bridge, const char *reason);
 void ub_flush_locked(struct ub_bridge *bridge);
 u64 ub_now_ms(void);
 

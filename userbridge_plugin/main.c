@@ -65,10 +65,10 @@ static void bridge_show(struct vcs_cluster *cluster, struct seq_file *seq)
 	mutex_lock(&bridge->lock);
 	seq_printf(seq, "owner: %u\n", bridge->portid);
 	seq_printf(seq, "deadline_ms: %u\n", state->deadline_ms);
-	seq_printf(seq, "frozen: %d\n", state->frozen);
+	seq_printf(seq, "frozen: %d\n", state->suspended);
 	seq_printf(seq, "grace_left_ms: %llu\n", ub_grace_left(state, now));
 	seq_printf(seq, "position: %llu\n", state->position);
-	seq_printf(seq, "pending: %u\n", ub_pending(state));
+	seq_printf(seq, "pending: %u\n", ub_nr_pending(state));
 	mutex_unlock(&bridge->lock);
 }
 
@@ -95,7 +95,7 @@ static int netlink_event(struct notifier_block *nb, unsigned long event,
 	const struct netlink_notify *notify = data;
 
 	if (event == NETLINK_URELEASE && notify->protocol == NETLINK_GENERIC)
-		ub_bridges_release(notify->net);
+		ub_bridges_check_sockets(notify->net);
 	return NOTIFY_DONE;
 }
 
@@ -104,16 +104,16 @@ static struct notifier_block netlink_notifier = {
 };
 
 /* Time went by: the daemon's deadline may have passed. */
-static int bridge_suspend(struct notifier_block *nb, unsigned long action,
-			  void *data)
+static int bridge_pm_notify(struct notifier_block *nb, unsigned long action,
+			    void *data)
 {
 	if (action == PM_POST_SUSPEND || action == PM_POST_HIBERNATION)
-		ub_bridges_wake();
+		ub_bridges_reschedule();
 	return NOTIFY_DONE;
 }
 
 static struct notifier_block suspend_notifier = {
-	.notifier_call = bridge_suspend,
+	.notifier_call = bridge_pm_notify,
 };
 
 static int __init userbridge_init(void)

@@ -27,7 +27,7 @@ static u64 ub_get_u64(struct genl_info *info, enum vcs_ub_attr attr)
 	return nla_get_u64(info->attrs[attr]);
 }
 
-static const struct vcs_uuid *ub_get_lifetime(struct genl_info *info)
+static const struct vcs_uuid *ub_get_uuid(struct genl_info *info)
 {
 	return nla_data(info->attrs[VCS_UB_A_UUID]);
 }
@@ -39,7 +39,7 @@ static const char *ub_get_reason(struct genl_info *info)
 	return attr ? nla_data(attr) : "";
 }
 
-static const char * const missing[VCS_UB_A_MAX + 1] = {
+static const char * const missing_attr_text[VCS_UB_A_MAX + 1] = {
 	[VCS_UB_A_CLUSTER] = "CLUSTER is missing: give the name of the cluster",
 	[VCS_UB_A_COOKIE] = "COOKIE is missing: give what CLAIM returned",
 	[VCS_UB_A_SEQ] = "SEQ is missing: give the number of the request",
@@ -62,8 +62,8 @@ static const char * const missing[VCS_UB_A_MAX + 1] = {
 	[VCS_UB_A_STATE] = "STATE is missing: give what is to be kept",
 };
 
-static int ub_nl_refuse_at(struct genl_info *info, const struct nlattr *attr, int err,
-			   const char *text)
+static int ub_nl_error_at(struct genl_info *info, const struct nlattr *attr, int err,
+			  const char *text)
 {
 	if (info->extack) {
 		info->extack->_msg = text;
@@ -72,47 +72,47 @@ static int ub_nl_refuse_at(struct genl_info *info, const struct nlattr *attr, in
 	return err;
 }
 
-static int ub_nl_refuse(struct genl_info *info, enum vcs_ub_attr attr, int err, const char *text)
+static int ub_nl_error(struct genl_info *info, enum vcs_ub_attr attr, int err, const char *text)
 {
-	return ub_nl_refuse_at(info, info->attrs[attr], err, text);
+	return ub_nl_error_at(info, info->attrs[attr], err, text);
 }
 
-static int ub_nl_need(struct genl_info *info, enum vcs_ub_attr attr)
+static int ub_require_attr(struct genl_info *info, enum vcs_ub_attr attr)
 {
 	if (info->attrs[attr])
 		return 0;
 	NL_SET_ERR_ATTR_MISS(info->extack, NULL, attr);
-	return ub_nl_refuse(info, attr, -EINVAL, missing[attr] ?:
-			    "a required attribute is missing");
+	return ub_nl_error(info, attr, -EINVAL, missing_attr_text[attr] ?:
+			   "a required attribute is missing");
 }
 
-static int ub_nl_refusal(struct genl_info *info, int err, const struct ub_refusal *refusal)
+static int ub_nl_state_error(struct genl_info *info, int err, const struct ub_error *error)
 {
-	return refusal->text ? ub_nl_refuse(info, refusal->attr, err,
-					    refusal->text) : err;
+	return error->text ? ub_nl_error(info, error->attr, err,
+					 error->text) : err;
 }
 
-static int ub_nl_core(struct genl_info *info, enum vcs_ub_attr attr, int err)
+static int ub_nl_core_error(struct genl_info *info, enum vcs_ub_attr attr, int err)
 {
 	switch (err) {
 	case -ESTALE:
-		return ub_nl_refuse(info, attr, err,
-				    "not of the current view; GET says which that is");
+		return ub_nl_error(info, attr, err,
+				   "not of the current view; GET says which that is");
 	case -ESHUTDOWN:
-		return ub_nl_refuse(info, VCS_UB_A_CLUSTER, err,
-				    "CLUSTER: it is being left; answer LEAVE");
+		return ub_nl_error(info, VCS_UB_A_CLUSTER, err,
+				   "CLUSTER: it is being left; answer LEAVE");
 	default:
 		return err;
 	}
 }
 
-static int ub_need_attrs(struct genl_info *info, u64 need)
+static int ub_require_attrs(struct genl_info *info, u64 required)
 {
 	int i, err = 0;
 
 	for (i = 1; i <= VCS_UB_A_MAX && !err; i++)
-		if (need & BIT_ULL(i))
-			err = ub_nl_need(info, i);
+		if (required & BIT_ULL(i))
+			err = ub_require_attr(info, i);
 	return err;
 }
 
@@ -123,30 +123,30 @@ static struct ub_bridge *ub_find_bridge(struct genl_info *info)
 	bridge = ub_bridge_get(genl_info_net(info),
 			       nla_data(info->attrs[VCS_UB_A_CLUSTER]));
 	if (!bridge)
-		ub_nl_refuse(info, VCS_UB_A_CLUSTER, -ENOENT,
-			     "CLUSTER: none of this name waits for a daemon here; join it with the provider userbridge");
+		ub_nl_error(info, VCS_UB_A_CLUSTER, -ENOENT,
+			    "CLUSTER: none of this name waits for a daemon here; join it with the provider userbridge");
 	return bridge;
 }
 
 /* Stands for a socket: its address, while the owner holds it. */
-static u64 ub_owner_of(const struct sock *sk)
+static u64 ub_owner_id(const struct sock *sk)
 {
 	return (unsigned long)sk;
 }
 
 /* Sends what waits, and waits for the next deadline. */
-static void ub_go_on(struct ub_bridge *bridge)
+static void ub_command_finish(struct ub_bridge *bridge)
 {
-	bool room;
+	bool unblocked;
 
-	lockdep_assert_held(&bridge->order);
+	lockdep_assert_held(&bridge->cmd_lock);
 	mutex_lock(&bridge->lock);
 	ub_flush_locked(bridge);
-	ub_bridge_rearm_locked(bridge);
-	room = ub_has_room(&bridge->state);
+	ub_bridge_schedule_locked(bridge);
+	unblocked = ub_submit_unblocked(&bridge->state);
 	mutex_unlock(&bridge->lock);
 	/* A record was delivered, or a view has made them void. */
-	if (room)
+	if (unblocked)
 		vcs_submit_ready(bridge->cluster);
 }
 
@@ -186,30 +186,30 @@ static int put_view(struct sk_buff *skb, const struct vcs_view *view,
 	return 0;
 }
 
-static int put_attest(struct sk_buff *skb, struct ub_bridge *bridge)
+static int put_join_info(struct sk_buff *skb, struct ub_bridge *bridge)
 {
-	struct vcs_join_info attest;
+	struct vcs_join_info join_info;
 
-	vcs_cluster_join_info(bridge->cluster, &attest);
-	if (ub_put_u64(skb, VCS_UB_A_LOAD_ID, attest.load_id) ||
-	    nla_put(skb, VCS_UB_A_PREV_INCARNATIONS, sizeof(attest.prev_incarnations),
-		    attest.prev_incarnations) ||
-	    nla_put(skb, VCS_UB_A_MACHINE_ID, sizeof(attest.machine_id),
-		    attest.machine_id) ||
-	    (attest.drained && nla_put_flag(skb, VCS_UB_A_DRAINED)))
+	vcs_cluster_join_info(bridge->cluster, &join_info);
+	if (ub_put_u64(skb, VCS_UB_A_LOAD_ID, join_info.load_id) ||
+	    nla_put(skb, VCS_UB_A_PREV_INCARNATIONS, sizeof(join_info.prev_incarnations),
+		    join_info.prev_incarnations) ||
+	    nla_put(skb, VCS_UB_A_MACHINE_ID, sizeof(join_info.machine_id),
+		    join_info.machine_id) ||
+	    (join_info.drained && nla_put_flag(skb, VCS_UB_A_DRAINED)))
 		return -EMSGSIZE;
 	return 0;
 }
 
 /*
  * A daemon most often comes back when the machine is short of memory, so this is
- * what is needed and no more. Only STORE changes stored_len, under order as well.
+ * what is needed and no more. Only STORE changes saved_state_len, under order as well.
  */
 static size_t ub_claim_size(const struct ub_bridge *bridge, const struct vcs_view *view)
 {
-	lockdep_assert_held(&bridge->order);
+	lockdep_assert_held(&bridge->cmd_lock);
 	/* A member is 80 bytes with all padding. */
-	return 1024 + nla_total_size(bridge->stored_len) +
+	return 1024 + nla_total_size(bridge->saved_state_len) +
 	       (view ? view->nr_members * 80 : 0);
 }
 
@@ -224,10 +224,10 @@ static int ub_fill_claim(struct sk_buff *skb, struct ub_bridge *bridge, const st
 	    ub_put_u64(skb, VCS_UB_A_INCARNATION,
 		       vcs_cluster_incarnation(bridge->cluster)) ||
 	    nla_put_u32(skb, VCS_UB_A_GRACE_MS, state->grace_ms) ||
-	    put_attest(skb, bridge) ||
-	    (state->frozen && nla_put_flag(skb, VCS_UB_A_SUSPENDED)) ||
-	    (bridge->stored_len &&
-	     nla_put(skb, VCS_UB_A_STATE, bridge->stored_len, bridge->stored)))
+	    put_join_info(skb, bridge) ||
+	    (state->suspended && nla_put_flag(skb, VCS_UB_A_SUSPENDED)) ||
+	    (bridge->saved_state_len &&
+	     nla_put(skb, VCS_UB_A_STATE, bridge->saved_state_len, bridge->saved_state)))
 		return -EMSGSIZE;
 	return view ? put_view(skb, view, state->position) : 0;
 }
@@ -243,14 +243,14 @@ static int ub_fill_info(struct sk_buff *skb, struct ub_bridge *bridge)
 	    nla_put_u32(skb, VCS_UB_A_GRACE_MS, state->grace_ms) ||
 	    ub_put_u64(skb, VCS_UB_A_GENERATION, state->generation) ||
 	    ub_put_u64(skb, VCS_UB_A_POSITION, state->position) ||
-	    nla_put_u32(skb, VCS_UB_A_PENDING, ub_pending(state)))
+	    nla_put_u32(skb, VCS_UB_A_PENDING, ub_nr_pending(state)))
 		return -EMSGSIZE;
 	if (bridge->sk &&
 	    (nla_put_u32(skb, VCS_UB_A_OWNER, bridge->portid) ||
 	     nla_put_u32(skb, VCS_UB_A_DEADLINE_MS, state->deadline_ms) ||
-	     ub_put_u64(skb, VCS_UB_A_SILENT_MS, now - state->heard_ms)))
+	     ub_put_u64(skb, VCS_UB_A_SILENT_MS, now - state->last_rx_ms)))
 		return -EMSGSIZE;
-	if (state->frozen &&
+	if (state->suspended &&
 	    (nla_put_flag(skb, VCS_UB_A_SUSPENDED) ||
 	     ub_put_u64(skb, VCS_UB_A_GRACE_LEFT_MS,
 			ub_grace_left(state, now))))
@@ -287,7 +287,7 @@ int vcs_userbridge_nl_get_doit(struct sk_buff *skb, struct genl_info *info)
 	struct sk_buff *reply;
 	int err;
 
-	err = ub_need_attrs(info, UB_A(CLUSTER));
+	err = ub_require_attrs(info, UB_A(CLUSTER));
 	if (err)
 		return err;
 	bridge = ub_find_bridge(info);
@@ -302,8 +302,8 @@ int vcs_userbridge_nl_get_doit(struct sk_buff *skb, struct genl_info *info)
 	if (!err)
 		return genlmsg_reply(reply, info);
 	nlmsg_free(reply);
-	return err == -ENOENT ? ub_nl_refuse(info, VCS_UB_A_CLUSTER, err,
-					     "CLUSTER: it has just been left") :
+	return err == -ENOENT ? ub_nl_error(info, VCS_UB_A_CLUSTER, err,
+					    "CLUSTER: it has just been left") :
 				err;
 }
 
@@ -338,25 +338,25 @@ static int claim_locked(struct ub_bridge *bridge, struct sk_buff *skb,
 			const struct vcs_view *view)
 {
 	struct sock *sk = NETLINK_CB(skb).sk;
-	struct ub_refusal refusal = { 0 };
+	struct ub_error error = { 0 };
 	void *hdr;
 	int err;
 
 	lockdep_assert_held(&bridge->lock);
-	err = ub_claim(&bridge->state, ub_owner_of(sk), get_random_u64(),
+	err = ub_claim(&bridge->state, ub_owner_id(sk), get_random_u64(),
 		       ub_get_u32(info, VCS_UB_A_DEADLINE_MS), ub_now_ms(),
-		       &refusal);
+		       &error);
 	if (err)
-		return ub_nl_refusal(info, err, &refusal);
+		return ub_nl_state_error(info, err, &error);
 	sock_hold(sk);
 	bridge->sk = sk;
 	bridge->portid = info->snd_portid;
 	hdr = genlmsg_put_reply(reply, info, &ub_genl_family, 0,
 				VCS_UB_CMD_CLAIM);
 	if (!hdr || ub_fill_claim(reply, bridge, view)) {
-		ub_bridge_drop_locked(bridge, "the daemon could not be answered");
-		return ub_nl_refuse(info, VCS_UB_A_CLUSTER, -EMSGSIZE,
-				    "CLUSTER: what the kernel believes does not fit into a reply");
+		ub_bridge_disconnect_locked(bridge, "the daemon could not be answered");
+		return ub_nl_error(info, VCS_UB_A_CLUSTER, -EMSGSIZE,
+				   "CLUSTER: what the kernel believes does not fit into a reply");
 	}
 	genlmsg_end(reply, hdr);
 	vcs_log(bridge->cluster, VCS_LOG_PROVIDER, 0, 0,
@@ -365,8 +365,8 @@ static int claim_locked(struct ub_bridge *bridge, struct sk_buff *skb,
 }
 
 /* Under one hold of the lock, so that no request comes before the reply. */
-static int try_claim(struct ub_bridge *bridge, struct sk_buff *skb,
-		     struct genl_info *info)
+static int claim_and_reply(struct ub_bridge *bridge, struct sk_buff *skb,
+			   struct genl_info *info)
 {
 	const struct vcs_view *view = vcs_view_get(bridge->cluster);
 	struct sk_buff *reply;
@@ -386,9 +386,9 @@ static int try_claim(struct ub_bridge *bridge, struct sk_buff *skb,
 	err = genlmsg_reply(reply, info);
 	/* Who was not told the cookie must not keep others away. */
 	if (err) {
-		ub_bridge_drop_locked(bridge, "the daemon could not be answered");
-		ub_nl_refuse(info, VCS_UB_A_CLUSTER, err,
-			     "CLUSTER: no room for the reply; read what is in the socket and claim again");
+		ub_bridge_disconnect_locked(bridge, "the daemon could not be answered");
+		ub_nl_error(info, VCS_UB_A_CLUSTER, err,
+			    "CLUSTER: no room for the reply; read what is in the socket and claim again");
 	}
 unlock:
 	mutex_unlock(&bridge->lock);
@@ -398,11 +398,11 @@ put_view:
 }
 
 /* A daemon that has lost its way begins anew, on the socket that it has. */
-static void drop_own(struct ub_bridge *bridge, struct sk_buff *skb)
+static void claim_drop_previous(struct ub_bridge *bridge, struct sk_buff *skb)
 {
 	mutex_lock(&bridge->lock);
 	if (bridge->sk && bridge->sk == NETLINK_CB(skb).sk)
-		ub_bridge_drop_locked(bridge, "the daemon begins anew");
+		ub_bridge_disconnect_locked(bridge, "the daemon begins anew");
 	mutex_unlock(&bridge->lock);
 }
 
@@ -411,25 +411,25 @@ int vcs_userbridge_nl_claim_doit(struct sk_buff *skb, struct genl_info *info)
 	struct ub_bridge *bridge;
 	int err;
 
-	err = ub_need_attrs(info, UB_A(CLUSTER) | UB_A(DEADLINE_MS));
+	err = ub_require_attrs(info, UB_A(CLUSTER) | UB_A(DEADLINE_MS));
 	if (err)
 		return err;
 	bridge = ub_find_bridge(info);
 	if (!bridge)
 		return -ENOENT;
-	err = mutex_lock_killable(&bridge->order);
+	err = mutex_lock_killable(&bridge->cmd_lock);
 	if (err)
 		goto put_bridge;
 	if (bridge->dead) {
-		err = ub_nl_refuse(info, VCS_UB_A_CLUSTER, -ENOENT,
-				   "CLUSTER: it has just been left");
+		err = ub_nl_error(info, VCS_UB_A_CLUSTER, -ENOENT,
+				  "CLUSTER: it has just been left");
 	} else {
-		drop_own(bridge, skb);
-		ub_bridge_settle(bridge);
-		err = try_claim(bridge, skb, info);
-		ub_go_on(bridge);
+		claim_drop_previous(bridge, skb);
+		ub_bridge_check_timeouts(bridge);
+		err = claim_and_reply(bridge, skb, info);
+		ub_command_finish(bridge);
 	}
-	mutex_unlock(&bridge->order);
+	mutex_unlock(&bridge->cmd_lock);
 put_bridge:
 	ub_bridge_put(bridge);
 	return err;
@@ -444,9 +444,9 @@ struct ub_view {
 
 #define NODE_A(name)	BIT(VCS_UB_NODE_A_##name)
 
-/* What every node has: @need, and of the rest only what is in @may. */
-static int parse_node(struct nlattr **tb, const struct nlattr *attr, u32 need,
-		      u32 may, const char *words, struct genl_info *info)
+/* What every node has: @required, and of the rest only what is in @optional. */
+static int parse_node(struct nlattr **tb, const struct nlattr *attr, u32 required,
+		      u32 optional, const char *error_text, struct genl_info *info)
 {
 	int i, err;
 
@@ -455,10 +455,10 @@ static int parse_node(struct nlattr **tb, const struct nlattr *attr, u32 need,
 	if (err)
 		return err;
 	for (i = VCS_UB_NODE_A_NODEID; i <= VCS_UB_NODE_A_MAX; i++) {
-		if (need & BIT(i) && !tb[i])
-			return ub_nl_refuse_at(info, attr, -EINVAL, words);
-		if (tb[i] && !((need | may) & BIT(i)))
-			return ub_nl_refuse_at(info, tb[i], -EINVAL, words);
+		if (required & BIT(i) && !tb[i])
+			return ub_nl_error_at(info, attr, -EINVAL, error_text);
+		if (tb[i] && !((required | optional) & BIT(i)))
+			return ub_nl_error_at(info, tb[i], -EINVAL, error_text);
 	}
 	return 0;
 }
@@ -523,8 +523,8 @@ static int count_nodes(struct ub_view *view, struct genl_info *info)
 		else
 			continue;
 		if (++*nr > VCS_MEMBERS_MAX)
-			return ub_nl_refuse_at(info, attr, -EINVAL,
-					       "MEMBER, DEPARTED, FENCED: at most 1024 of each");
+			return ub_nl_error_at(info, attr, -EINVAL,
+					      "MEMBER, DEPARTED, FENCED: at most 1024 of each");
 	}
 	return 0;
 }
@@ -597,22 +597,22 @@ static void ub_view_free(struct ub_view *view)
 
 static int ub_run_resume(struct ub_bridge *bridge, struct genl_info *info)
 {
-	struct ub_refusal refusal = { 0 };
+	struct ub_error error = { 0 };
 	int err;
 
 	mutex_lock(&bridge->lock);
-	err = ub_check_resume(&bridge->state, ub_get_lifetime(info),
-			      ub_get_u64(info, VCS_UB_A_GENERATION), &refusal);
+	err = ub_check_resume(&bridge->state, ub_get_uuid(info),
+			      ub_get_u64(info, VCS_UB_A_GENERATION), &error);
 	mutex_unlock(&bridge->lock);
 	if (err)
-		return ub_nl_refusal(info, err, &refusal);
+		return ub_nl_state_error(info, err, &error);
 	/* The word of the dead daemon must not come to life again. */
-	err = vcs_set_quorate(bridge->cluster, ub_get_lifetime(info),
+	err = vcs_set_quorate(bridge->cluster, ub_get_uuid(info),
 			      ub_get_u64(info, VCS_UB_A_GENERATION),
 			      nla_get_u8(info->attrs[VCS_UB_A_QUORATE]),
 			      ub_get_reason(info));
 	if (err)
-		return ub_nl_core(info, VCS_UB_A_GENERATION, err);
+		return ub_nl_core_error(info, VCS_UB_A_GENERATION, err);
 	/* In this order: an owner lost from here on freezes the core again. */
 	mutex_lock(&bridge->lock);
 	ub_resumed(&bridge->state);
@@ -622,7 +622,7 @@ static int ub_run_resume(struct ub_bridge *bridge, struct genl_info *info)
 }
 
 /* The core's words say what is wrong, but not where, in most cases. */
-static enum vcs_ub_attr view_attr(int err)
+static enum vcs_ub_attr view_error_attr(int err)
 {
 	switch (err) {
 	case -ESTALE:
@@ -636,7 +636,7 @@ static enum vcs_ub_attr view_attr(int err)
 
 static int ub_run_view(struct ub_bridge *bridge, struct genl_info *info)
 {
-	const char *why = NULL;
+	const char *reason = NULL;
 	struct ub_view view;
 	int err;
 
@@ -646,12 +646,12 @@ static int ub_run_view(struct ub_bridge *bridge, struct genl_info *info)
 	mutex_lock(&bridge->lock);
 	ub_view_begin(&bridge->state, view.update.generation);
 	mutex_unlock(&bridge->lock);
-	err = vcs_try_publish_view(bridge->cluster, &view.update, &why);
+	err = vcs_try_publish_view(bridge->cluster, &view.update, &reason);
 	mutex_lock(&bridge->lock);
 	ub_view_end(&bridge->state, &view.update.uuid, !err);
 	mutex_unlock(&bridge->lock);
 	if (err)
-		ub_nl_refuse(info, view_attr(err), err, why);
+		ub_nl_error(info, view_error_attr(err), err, reason);
 free_view:
 	ub_view_free(&view);
 	return err;
@@ -661,11 +661,11 @@ static int ub_run_quorate(struct ub_bridge *bridge, struct genl_info *info)
 {
 	int err;
 
-	err = vcs_set_quorate(bridge->cluster, ub_get_lifetime(info),
+	err = vcs_set_quorate(bridge->cluster, ub_get_uuid(info),
 			      ub_get_u64(info, VCS_UB_A_GENERATION),
 			      nla_get_u8(info->attrs[VCS_UB_A_QUORATE]),
 			      ub_get_reason(info));
-	return err ? ub_nl_core(info, VCS_UB_A_GENERATION, err) : 0;
+	return err ? ub_nl_core_error(info, VCS_UB_A_GENERATION, err) : 0;
 }
 
 static int ub_run_join_failed(struct ub_bridge *bridge, struct genl_info *info)
@@ -676,8 +676,8 @@ static int ub_run_join_failed(struct ub_bridge *bridge, struct genl_info *info)
 	joined = bridge->state.generation;
 	mutex_unlock(&bridge->lock);
 	if (joined)
-		return ub_nl_refuse(info, VCS_UB_A_ERROR, -EINVAL,
-				    "ERROR: the join has succeeded; if the others go on without this node, say EVICTED");
+		return ub_nl_error(info, VCS_UB_A_ERROR, -EINVAL,
+				   "ERROR: the join has succeeded; if the others go on without this node, say EVICTED");
 	vcs_join_failed(bridge->cluster,
 			nla_get_s32(info->attrs[VCS_UB_A_ERROR]),
 			ub_get_reason(info));
@@ -695,8 +695,8 @@ static int ub_run_evicted(struct ub_bridge *bridge, struct genl_info *info)
 static int ub_run_suspect(struct ub_bridge *bridge, struct genl_info *info)
 {
 	if (!vcs_is_member(bridge->cluster, ub_get_u32(info, VCS_UB_A_NODEID)))
-		return ub_nl_refuse(info, VCS_UB_A_NODEID, -ENOENT,
-				    "NODEID: not a member of the current view");
+		return ub_nl_error(info, VCS_UB_A_NODEID, -ENOENT,
+				   "NODEID: not a member of the current view");
 	vcs_report_suspect(bridge->cluster, ub_get_u32(info, VCS_UB_A_NODEID),
 			   nla_get_u8(info->attrs[VCS_UB_A_SUSPECT]),
 			   ub_get_reason(info));
@@ -704,42 +704,42 @@ static int ub_run_suspect(struct ub_bridge *bridge, struct genl_info *info)
 }
 
 /* The number of an own record; 0 of another's. */
-static int get_own(struct ub_bridge *bridge, struct genl_info *info, u64 *seq)
+static int deliver_get_seq(struct ub_bridge *bridge, struct genl_info *info, u64 *seq)
 {
 	bool own = ub_get_u32(info, VCS_UB_A_FROM) ==
 		   vcs_local_nodeid(bridge->cluster);
 
 	*seq = 0;
 	if (!own && info->attrs[VCS_UB_A_SEQ])
-		return ub_nl_refuse(info, VCS_UB_A_SEQ, -EINVAL,
-				    "SEQ: only with a record FROM the local node");
+		return ub_nl_error(info, VCS_UB_A_SEQ, -EINVAL,
+				   "SEQ: only with a record FROM the local node");
 	if (!own)
 		return 0;
 	if (!info->attrs[VCS_UB_A_SEQ])
-		return ub_nl_need(info, VCS_UB_A_SEQ);
+		return ub_require_attr(info, VCS_UB_A_SEQ);
 	*seq = ub_get_u64(info, VCS_UB_A_SEQ);
 	return 0;
 }
 
-static int check_record(struct ub_bridge *bridge, struct genl_info *info,
-			u64 *seq)
+static int deliver_check(struct ub_bridge *bridge, struct genl_info *info,
+			 u64 *seq)
 {
 	const struct nlattr *data = info->attrs[VCS_UB_A_DATA];
 	const struct ub_state *state = &bridge->state;
-	struct ub_refusal refusal = { 0 };
+	struct ub_error error = { 0 };
 	int err;
 
-	err = get_own(bridge, info, seq);
+	err = deliver_get_seq(bridge, info, seq);
 	if (err)
 		return err;
 	mutex_lock(&bridge->lock);
-	err = ub_check_record(state, ub_get_u64(info, VCS_UB_A_GENERATION),
-			      ub_get_u64(info, VCS_UB_A_POSITION), &refusal);
+	err = ub_check_deliver(state, ub_get_u64(info, VCS_UB_A_GENERATION),
+			       ub_get_u64(info, VCS_UB_A_POSITION), &error);
 	if (!err && info->attrs[VCS_UB_A_SEQ])
-		err = ub_check_own(state, *seq, nla_data(data), nla_len(data),
-				   &refusal);
+		err = ub_check_own_msg(state, *seq, nla_data(data), nla_len(data),
+				       &error);
 	mutex_unlock(&bridge->lock);
-	return err ? ub_nl_refusal(info, err, &refusal) : 0;
+	return err ? ub_nl_state_error(info, err, &error) : 0;
 }
 
 static int ub_run_deliver(struct ub_bridge *bridge, struct genl_info *info)
@@ -748,54 +748,54 @@ static int ub_run_deliver(struct ub_bridge *bridge, struct genl_info *info)
 	u64 seq;
 	int err;
 
-	err = check_record(bridge, info, &seq);
+	err = deliver_check(bridge, info, &seq);
 	if (err)
 		return err;
 	if (!vcs_is_member(bridge->cluster, ub_get_u32(info, VCS_UB_A_FROM)))
-		return ub_nl_refuse(info, VCS_UB_A_FROM, -EPROTO,
-				    "FROM: not a member of this view");
-	err = vcs_deliver_msg(bridge->cluster, ub_get_lifetime(info),
+		return ub_nl_error(info, VCS_UB_A_FROM, -EPROTO,
+				   "FROM: not a member of this view");
+	err = vcs_deliver_msg(bridge->cluster, ub_get_uuid(info),
 			      ub_get_u64(info, VCS_UB_A_GENERATION),
 			      ub_get_u32(info, VCS_UB_A_FROM), nla_data(data),
 			      nla_len(data));
 	/* What the core cannot read is void on every node alike: it is taken. */
 	if (err && err != -EPROTO)
-		return ub_nl_core(info, VCS_UB_A_GENERATION, err);
+		return ub_nl_core_error(info, VCS_UB_A_GENERATION, err);
 	mutex_lock(&bridge->lock);
-	ub_record_taken(&bridge->state, seq);
+	ub_msg_delivered(&bridge->state, seq);
 	mutex_unlock(&bridge->lock);
 	return 0;
 }
 
 static int ub_run_result(struct ub_bridge *bridge, struct genl_info *info)
 {
-	struct ub_refusal refusal = { 0 };
+	struct ub_error error = { 0 };
 	enum vcs_ub_cmd cmd;
 	int err;
 
 	mutex_lock(&bridge->lock);
-	err = ub_answer(&bridge->state, ub_get_u64(info, VCS_UB_A_SEQ), &cmd,
-			&refusal);
+	err = ub_request_complete(&bridge->state, ub_get_u64(info, VCS_UB_A_SEQ), &cmd,
+				  &error);
 	if (!err && cmd == VCS_UB_CMD_LEAVE)
-		complete_all(&bridge->left);
+		complete_all(&bridge->leave_done);
 	mutex_unlock(&bridge->lock);
-	return err ? ub_nl_refusal(info, err, &refusal) : 0;
+	return err ? ub_nl_state_error(info, err, &error) : 0;
 }
 
-static int fence_errno(struct genl_info *info, int err)
+static int fence_error(struct genl_info *info, int err)
 {
 	switch (err) {
 	case -EINVAL:
-		return ub_nl_refuse(info, VCS_UB_A_NODEID, err,
-				    "NODEID: the local node, for which EVICTED is the word");
+		return ub_nl_error(info, VCS_UB_A_NODEID, err,
+				   "NODEID: the local node, for which EVICTED is the word");
 	case -ENOENT:
-		return ub_nl_refuse(info, VCS_UB_A_NODEID, err,
-				    "NODEID: no member with this INCARNATION");
+		return ub_nl_error(info, VCS_UB_A_NODEID, err,
+				   "NODEID: no member with this INCARNATION");
 	case -EAGAIN:
-		return ub_nl_refuse(info, VCS_UB_A_FENCE_COOKIE, err,
-				    "FENCE_COOKIE: too many are under way; ask again later");
+		return ub_nl_error(info, VCS_UB_A_FENCE_COOKIE, err,
+				   "FENCE_COOKIE: too many are under way; ask again later");
 	default:
-		return ub_nl_core(info, VCS_UB_A_CLUSTER, err);
+		return ub_nl_core_error(info, VCS_UB_A_CLUSTER, err);
 	}
 }
 
@@ -805,24 +805,24 @@ static int ub_run_fence(struct ub_bridge *bridge, struct genl_info *info)
 	u64 cookie = ub_get_u64(info, VCS_UB_A_FENCE_COOKIE);
 	u32 nodeid = ub_get_u32(info, VCS_UB_A_NODEID);
 	struct nlattr *delay = info->attrs[VCS_UB_A_DELAY_MS];
-	struct ub_refusal refusal = { 0 };
+	struct ub_error error = { 0 };
 	int err;
 
 	/* The answer may come before the call returns: make its place first. */
 	mutex_lock(&bridge->lock);
 	err = ub_fence_begin(&bridge->state, nodeid, incarnation, cookie,
-			     &refusal);
+			     &error);
 	mutex_unlock(&bridge->lock);
 	if (err)
-		return ub_nl_refusal(info, err, &refusal);
+		return ub_nl_state_error(info, err, &error);
 	err = vcs_provider_fence(bridge->cluster, nodeid, incarnation, cookie,
 				 delay ? nla_get_u32(delay) : 0);
 	if (!err)
 		return 0;
 	mutex_lock(&bridge->lock);
-	ub_fence_undo(&bridge->state, cookie);
+	ub_fence_cancel(&bridge->state, cookie);
 	mutex_unlock(&bridge->lock);
-	return fence_errno(info, err);
+	return fence_error(info, err);
 }
 
 static int ub_run_may_join(struct ub_bridge *bridge, struct genl_info *info)
@@ -832,81 +832,81 @@ static int ub_run_may_join(struct ub_bridge *bridge, struct genl_info *info)
 	err = vcs_may_join(bridge->cluster, ub_get_u32(info, VCS_UB_A_NODEID),
 			   nla_get_flag(info->attrs[VCS_UB_A_PREV_FENCED]));
 	if (err != -EAGAIN)
-		return err ? ub_nl_core(info, VCS_UB_A_CLUSTER, err) : 0;
-	return ub_nl_refuse(info, VCS_UB_A_NODEID, -EBUSY,
-			    "NODEID: a fence of it is pending; hold its join and ask again");
+		return err ? ub_nl_core_error(info, VCS_UB_A_CLUSTER, err) : 0;
+	return ub_nl_error(info, VCS_UB_A_NODEID, -EBUSY,
+			   "NODEID: a fence of it is pending; hold its join and ask again");
 }
 
-static int run_store(struct ub_bridge *bridge, struct genl_info *info)
+static int ub_run_store(struct ub_bridge *bridge, struct genl_info *info)
 {
 	const struct nlattr *attr = info->attrs[VCS_UB_A_STATE];
 
 	mutex_lock(&bridge->lock);
-	bridge->stored_len = nla_len(attr);
-	memcpy(bridge->stored, nla_data(attr), nla_len(attr));
+	bridge->saved_state_len = nla_len(attr);
+	memcpy(bridge->saved_state, nla_data(attr), nla_len(attr));
 	mutex_unlock(&bridge->lock);
 	return 0;
 }
 
-static int run_ping(struct ub_bridge *bridge, struct genl_info *info)
+static int ub_run_ping(struct ub_bridge *bridge, struct genl_info *info)
 {
 	return 0;
 }
 
 static int check_owner(struct ub_bridge *bridge, struct sk_buff *skb,
-		       struct genl_info *info, bool frozen_too)
+		       struct genl_info *info, bool before_resume)
 {
-	struct ub_refusal refusal = { 0 };
+	struct ub_error error = { 0 };
 	int err;
 
 	mutex_lock(&bridge->lock);
-	err = ub_check_owner(&bridge->state, ub_owner_of(NETLINK_CB(skb).sk),
+	err = ub_check_owner(&bridge->state, ub_owner_id(NETLINK_CB(skb).sk),
 			     ub_get_u64(info, VCS_UB_A_COOKIE), ub_now_ms(),
-			     &refusal);
-	if (!err && !frozen_too)
-		err = ub_check_resumed(&bridge->state, &refusal);
+			     &error);
+	if (!err && !before_resume)
+		err = ub_check_resumed(&bridge->state, &error);
 	mutex_unlock(&bridge->lock);
-	return err ? ub_nl_refusal(info, err, &refusal) : 0;
+	return err ? ub_nl_state_error(info, err, &error) : 0;
 }
 
-/* @need: the required attributes. @frozen_too: the command is allowed before RESUME. */
-static int owner_doit(struct sk_buff *skb, struct genl_info *info, u64 need, bool frozen_too,
+/* @required: the required attributes. @before_resume: the command is allowed before RESUME. */
+static int owner_doit(struct sk_buff *skb, struct genl_info *info, u64 required, bool before_resume,
 		      int (*run)(struct ub_bridge *bridge, struct genl_info *info))
 {
 	struct ub_bridge *bridge;
 	int err;
 
-	err = ub_need_attrs(info, UB_A(CLUSTER) | UB_A(COOKIE) | need);
+	err = ub_require_attrs(info, UB_A(CLUSTER) | UB_A(COOKIE) | required);
 	if (err)
 		return err;
 	bridge = ub_find_bridge(info);
 	if (!bridge)
 		return -ENOENT;
 	/* It is held while the core takes a view, and has listeners stop. */
-	err = mutex_lock_killable(&bridge->order);
+	err = mutex_lock_killable(&bridge->cmd_lock);
 	if (err)
 		goto put_bridge;
 	if (bridge->dead) {
-		err = ub_nl_refuse(info, VCS_UB_A_CLUSTER, -ENOENT,
-				   "CLUSTER: it has just been left");
+		err = ub_nl_error(info, VCS_UB_A_CLUSTER, -ENOENT,
+				  "CLUSTER: it has just been left");
 	} else {
-		ub_bridge_settle(bridge);
-		err = check_owner(bridge, skb, info, frozen_too);
+		ub_bridge_check_timeouts(bridge);
+		err = check_owner(bridge, skb, info, before_resume);
 		if (!err) {
 			err = run(bridge, info);
-			ub_go_on(bridge);
+			ub_command_finish(bridge);
 		}
 	}
-	mutex_unlock(&bridge->order);
+	mutex_unlock(&bridge->cmd_lock);
 put_bridge:
 	ub_bridge_put(bridge);
 	return err;
 }
 
-#define OWNER_DOIT(op, need, frozen_too, run)					\
+#define OWNER_DOIT(op, required, before_resume, run)				\
 int vcs_userbridge_nl_##op##_doit(struct sk_buff *skb, struct genl_info *info)	\
 {										\
-	return owner_doit(skb, info, need, frozen_too, run);			\
+	return owner_doit(skb, info, required, before_resume, run);		\
 }
 
 #define VIEW_ID		(UB_A(UUID) | UB_A(GENERATION))
@@ -921,8 +921,8 @@ OWNER_DOIT(may_join, UB_A(NODEID), false, ub_run_may_join)
 OWNER_DOIT(join_failed, UB_A(ERROR), true, ub_run_join_failed)
 OWNER_DOIT(evicted, UB_A(LEAVE_REASON), true, ub_run_evicted)
 OWNER_DOIT(suspect, UB_A(NODEID) | UB_A(SUSPECT), false, ub_run_suspect)
-OWNER_DOIT(store, UB_A(STATE), true, run_store)
-OWNER_DOIT(ping, 0, true, run_ping)
+OWNER_DOIT(store, UB_A(STATE), true, ub_run_store)
+OWNER_DOIT(ping, 0, true, ub_run_ping)
 
 int vcs_userbridge_nl_validate_string(const struct nlattr *attr, struct netlink_ext_ack *extack)
 {

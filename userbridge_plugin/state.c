@@ -14,133 +14,133 @@
 
 #include "state.h"
 
-void ub_init(struct ub_state *state, u32 grace_ms)
+void ub_state_init(struct ub_state *state, u32 grace_ms)
 {
 	memset(state, 0, sizeof(*state));
 	state->grace_ms = grace_ms;
 }
 
-static int ub_refuse(struct ub_refusal *refusal, enum vcs_ub_attr attr, int err, const char *text)
+static int ub_set_error(struct ub_error *error, enum vcs_ub_attr attr, int err, const char *text)
 {
-	refusal->attr = attr;
-	refusal->text = text;
+	error->attr = attr;
+	error->text = text;
 	return err;
 }
 
 int ub_claim(struct ub_state *state, u64 owner, u64 cookie, u32 deadline_ms,
-	     u64 now, struct ub_refusal *refusal)
+	     u64 now, struct ub_error *error)
 {
 	if (state->owner)
-		return ub_refuse(refusal, VCS_UB_A_CLUSTER, -EBUSY,
-				 "CLUSTER: a daemon owns it; wait until its socket is closed");
+		return ub_set_error(error, VCS_UB_A_CLUSTER, -EBUSY,
+				    "CLUSTER: a daemon owns it; wait until its socket is closed");
 	state->owner = owner;
 	state->cookie = cookie;
 	state->deadline_ms = deadline_ms;
-	state->heard_ms = now;
+	state->last_rx_ms = now;
 	return 0;
 }
 
 int ub_check_owner(struct ub_state *state, u64 owner, u64 cookie, u64 now,
-		   struct ub_refusal *refusal)
+		   struct ub_error *error)
 {
 	if (!state->owner || state->owner != owner)
-		return ub_refuse(refusal, VCS_UB_A_CLUSTER, -EPERM,
-				 "CLUSTER: this socket does not own it, or was silent too long; CLAIM it");
+		return ub_set_error(error, VCS_UB_A_CLUSTER, -EPERM,
+				    "CLUSTER: this socket does not own it, or was silent too long; CLAIM it");
 	if (state->cookie != cookie)
-		return ub_refuse(refusal, VCS_UB_A_COOKIE, -EPERM,
-				 "COOKIE: send the one that the last CLAIM returned");
-	state->heard_ms = now;
+		return ub_set_error(error, VCS_UB_A_COOKIE, -EPERM,
+				    "COOKIE: send the one that the last CLAIM returned");
+	state->last_rx_ms = now;
 	return 0;
 }
 
-int ub_check_resumed(const struct ub_state *state, struct ub_refusal *refusal)
+int ub_check_resumed(const struct ub_state *state, struct ub_error *error)
 {
 	if (state->leaving)
-		return ub_refuse(refusal, VCS_UB_A_CLUSTER, -ESHUTDOWN,
-				 "CLUSTER: it is being left; answer LEAVE");
-	if (!state->frozen)
+		return ub_set_error(error, VCS_UB_A_CLUSTER, -ESHUTDOWN,
+				    "CLUSTER: it is being left; answer LEAVE");
+	if (!state->suspended)
 		return 0;
-	return ub_refuse(refusal, VCS_UB_A_CLUSTER, -EAGAIN,
-			 "CLUSTER: frozen since its daemon was lost; RESUME first");
+	return ub_set_error(error, VCS_UB_A_CLUSTER, -EAGAIN,
+			    "CLUSTER: frozen since its daemon was lost; RESUME first");
 }
 
-static u64 silence_ends(const struct ub_state *state)
+static u64 owner_deadline(const struct ub_state *state)
 {
-	return state->owner ? state->heard_ms + state->deadline_ms : U64_MAX;
+	return state->owner ? state->last_rx_ms + state->deadline_ms : U64_MAX;
 }
 
 bool ub_drop_owner(struct ub_state *state, u64 now)
 {
 	/* The others count from the last word, whenever it is noticed here. */
-	u64 lost = min(now, silence_ends(state));
+	u64 lost_ms = min(now, owner_deadline(state));
 	u32 i;
 
 	state->owner = 0;
 	state->cookie = 0;
 	for (i = 0; i < UB_REQUESTS_MAX; i++)
 		state->requests[i].sent = false;
-	if (!state->generation || state->frozen)
+	if (!state->generation || state->suspended)
 		return false;
-	state->frozen = true;
-	state->frozen_ms = lost;
+	state->suspended = true;
+	state->suspended_ms = lost_ms;
 	return true;
 }
 
 int ub_check_resume(const struct ub_state *state,
-		    const struct vcs_uuid *lifetime, u64 generation,
-		    struct ub_refusal *refusal)
+		    const struct vcs_uuid *uuid, u64 generation,
+		    struct ub_error *error)
 {
-	if (!state->frozen)
-		return ub_refuse(refusal, VCS_UB_A_CLUSTER, -EINVAL,
-				 "CLUSTER: not frozen; go on with VIEW or QUORATE");
-	if (memcmp(&state->uuid, lifetime, sizeof(*lifetime)))
-		return ub_refuse(refusal, VCS_UB_A_UUID, -ESTALE,
-				 "UUID: the kernel is in another; if it is over, say EVICTED");
+	if (!state->suspended)
+		return ub_set_error(error, VCS_UB_A_CLUSTER, -EINVAL,
+				    "CLUSTER: not frozen; go on with VIEW or QUORATE");
+	if (memcmp(&state->uuid, uuid, sizeof(*uuid)))
+		return ub_set_error(error, VCS_UB_A_UUID, -ESTALE,
+				    "UUID: the kernel is in another; if it is over, say EVICTED");
 	if (state->generation != generation)
-		return ub_refuse(refusal, VCS_UB_A_GENERATION, -ESTALE,
-				 "GENERATION: resume with the one that CLAIM returned, then send each VIEW after it");
+		return ub_set_error(error, VCS_UB_A_GENERATION, -ESTALE,
+				    "GENERATION: resume with the one that CLAIM returned, then send each VIEW after it");
 	return 0;
 }
 
 void ub_resumed(struct ub_state *state)
 {
-	state->frozen = false;
-	state->expired = false;
+	state->suspended = false;
+	state->grace_expired = false;
 }
 
-static u64 grace_ends(const struct ub_state *state)
+static u64 grace_deadline(const struct ub_state *state)
 {
-	return state->frozen && !state->expired ?
-		state->frozen_ms + state->grace_ms : U64_MAX;
+	return state->suspended && !state->grace_expired ?
+		state->suspended_ms + state->grace_ms : U64_MAX;
 }
 
 unsigned int ub_tick(struct ub_state *state, u64 now)
 {
-	unsigned int what = 0;
+	unsigned int events = 0;
 
-	if (now >= silence_ends(state))
-		what |= UB_STALLED;
-	if (now >= grace_ends(state)) {
-		what |= UB_GRACE_OVER;
-		state->expired = true;
+	if (now >= owner_deadline(state))
+		events |= UB_STALLED;
+	if (now >= grace_deadline(state)) {
+		events |= UB_GRACE_OVER;
+		state->grace_expired = true;
 	}
-	return what;
+	return events;
 }
 
 u64 ub_next_tick(const struct ub_state *state)
 {
-	return min(silence_ends(state), grace_ends(state));
+	return min(owner_deadline(state), grace_deadline(state));
 }
 
 u64 ub_grace_left(const struct ub_state *state, u64 now)
 {
-	u64 end = state->frozen_ms + state->grace_ms;
+	u64 end = state->suspended_ms + state->grace_ms;
 
-	return state->frozen && !state->expired && now < end ? end - now : 0;
+	return state->suspended && !state->grace_expired && now < end ? end - now : 0;
 }
 
 /* By its number; 0 finds a free place. */
-static struct ub_request *ub_find(const struct ub_state *state, u64 seq)
+struct ub_request *ub_request_find(const struct ub_state *state, u64 seq)
 {
 	u32 i;
 
@@ -150,7 +150,7 @@ static struct ub_request *ub_find(const struct ub_state *state, u64 seq)
 	return NULL;
 }
 
-static u32 count(const struct ub_state *state, enum vcs_ub_cmd cmd)
+static u32 request_count(const struct ub_state *state, enum vcs_ub_cmd cmd)
 {
 	u32 i, nr = 0;
 
@@ -160,9 +160,9 @@ static u32 count(const struct ub_state *state, enum vcs_ub_cmd cmd)
 	return nr;
 }
 
-static struct ub_request *add(struct ub_state *state, enum vcs_ub_cmd cmd)
+static struct ub_request *request_alloc(struct ub_state *state, enum vcs_ub_cmd cmd)
 {
-	struct ub_request *request = ub_find(state, 0);
+	struct ub_request *request = ub_request_find(state, 0);
 
 	if (!request)
 		return NULL;
@@ -174,7 +174,7 @@ static struct ub_request *add(struct ub_state *state, enum vcs_ub_cmd cmd)
 	return request;
 }
 
-static struct ub_request *ub_oldest(const struct ub_state *state, enum vcs_ub_cmd cmd)
+static struct ub_request *request_oldest(const struct ub_state *state, enum vcs_ub_cmd cmd)
 {
 	const struct ub_request *request, *oldest = NULL;
 	u32 i;
@@ -188,21 +188,21 @@ static struct ub_request *ub_oldest(const struct ub_state *state, enum vcs_ub_cm
 	return (struct ub_request *)oldest;
 }
 
-static void ub_forget(struct ub_state *state, enum vcs_ub_cmd cmd)
+static void request_drop_all(struct ub_state *state, enum vcs_ub_cmd cmd)
 {
 	struct ub_request *request;
 
-	while ((request = ub_oldest(state, cmd)))
+	while ((request = request_oldest(state, cmd)))
 		request->seq = 0;
 }
 
-int ub_ask(struct ub_state *state, enum vcs_ub_cmd cmd, u32 value)
+int ub_request_queue(struct ub_state *state, enum vcs_ub_cmd cmd, u32 value)
 {
 	struct ub_request *request;
 
-	if (count(state, cmd))
+	if (request_count(state, cmd))
 		return -EALREADY;
-	request = add(state, cmd);
+	request = request_alloc(state, cmd);
 	if (!request)
 		return -EAGAIN;
 	request->value = value;
@@ -211,15 +211,15 @@ int ub_ask(struct ub_state *state, enum vcs_ub_cmd cmd, u32 value)
 
 void ub_leave(struct ub_state *state, u32 how)
 {
-	ub_forget(state, VCS_UB_CMD_JOIN);
-	ub_forget(state, VCS_UB_CMD_SUBMIT);
+	request_drop_all(state, VCS_UB_CMD_JOIN);
+	request_drop_all(state, VCS_UB_CMD_SUBMIT);
 	state->leaving = true;
-	ub_ask(state, VCS_UB_CMD_LEAVE, how);
+	ub_request_queue(state, VCS_UB_CMD_LEAVE, how);
 }
 
-bool ub_leave_waits(const struct ub_state *state)
+bool ub_leave_is_pending(const struct ub_state *state)
 {
-	return ub_oldest(state, VCS_UB_CMD_LEAVE);
+	return request_oldest(state, VCS_UB_CMD_LEAVE);
 }
 
 int ub_submit(struct ub_state *state, const void *data, size_t len)
@@ -230,11 +230,11 @@ int ub_submit(struct ub_state *state, const void *data, size_t len)
 		return -EMSGSIZE;
 	if (!state->generation && !state->proposed)
 		return -ENOTCONN;
-	if (count(state, VCS_UB_CMD_SUBMIT) == UB_SUBMITS_MAX) {
-		state->starved = true;
+	if (request_count(state, VCS_UB_CMD_SUBMIT) == UB_SUBMITS_MAX) {
+		state->submit_blocked = true;
 		return -EAGAIN;
 	}
-	request = add(state, VCS_UB_CMD_SUBMIT);
+	request = request_alloc(state, VCS_UB_CMD_SUBMIT);
 	if (!request)
 		return -EAGAIN;
 	request->generation = state->proposed ? state->proposed :
@@ -244,17 +244,17 @@ int ub_submit(struct ub_state *state, const void *data, size_t len)
 	return 0;
 }
 
-bool ub_has_room(struct ub_state *state)
+bool ub_submit_unblocked(struct ub_state *state)
 {
-	if (!state->starved ||
-	    count(state, VCS_UB_CMD_SUBMIT) > UB_SUBMITS_MAX / 2)
+	if (!state->submit_blocked ||
+	    request_count(state, VCS_UB_CMD_SUBMIT) > UB_SUBMITS_MAX / 2)
 		return false;
-	state->starved = false;
+	state->submit_blocked = false;
 	return true;
 }
 
-static struct ub_request *find_fence(const struct ub_state *state,
-				     u64 fence_cookie)
+static struct ub_request *request_find_fence(const struct ub_state *state,
+					     u64 fence_cookie)
 {
 	const struct ub_request *request;
 	u32 i;
@@ -269,17 +269,17 @@ static struct ub_request *find_fence(const struct ub_state *state,
 }
 
 int ub_fence_begin(struct ub_state *state, u32 nodeid, u64 incarnation,
-		   u64 fence_cookie, struct ub_refusal *refusal)
+		   u64 fence_cookie, struct ub_error *error)
 {
 	struct ub_request *request;
 
-	if (find_fence(state, fence_cookie))
-		return ub_refuse(refusal, VCS_UB_A_FENCE_COOKIE, -EALREADY,
-				 "FENCE_COOKIE: is under way; wait for FENCED and answer it");
-	if (count(state, VCS_UB_CMD_FENCED) == UB_FENCES_MAX)
-		return ub_refuse(refusal, VCS_UB_A_FENCE_COOKIE, -EAGAIN,
-				 "FENCE_COOKIE: too many are under way; answer each FENCED with RESULT");
-	request = add(state, VCS_UB_CMD_FENCED);
+	if (request_find_fence(state, fence_cookie))
+		return ub_set_error(error, VCS_UB_A_FENCE_COOKIE, -EALREADY,
+				    "FENCE_COOKIE: is under way; wait for FENCED and answer it");
+	if (request_count(state, VCS_UB_CMD_FENCED) == UB_FENCES_MAX)
+		return ub_set_error(error, VCS_UB_A_FENCE_COOKIE, -EAGAIN,
+				    "FENCE_COOKIE: too many are under way; answer each FENCED with RESULT");
+	request = request_alloc(state, VCS_UB_CMD_FENCED);
 	if (!request)
 		return -EAGAIN;
 	request->nodeid = nodeid;
@@ -288,9 +288,9 @@ int ub_fence_begin(struct ub_state *state, u32 nodeid, u64 incarnation,
 	return 0;
 }
 
-void ub_fence_undo(struct ub_state *state, u64 fence_cookie)
+void ub_fence_cancel(struct ub_state *state, u64 fence_cookie)
 {
-	struct ub_request *request = find_fence(state, fence_cookie);
+	struct ub_request *request = request_find_fence(state, fence_cookie);
 
 	if (request)
 		request->seq = 0;
@@ -298,7 +298,7 @@ void ub_fence_undo(struct ub_state *state, u64 fence_cookie)
 
 bool ub_fence_result(struct ub_state *state, u64 fence_cookie, u32 result)
 {
-	struct ub_request *request = find_fence(state, fence_cookie);
+	struct ub_request *request = request_find_fence(state, fence_cookie);
 
 	if (!request || request->ready)
 		return false;
@@ -307,23 +307,23 @@ bool ub_fence_result(struct ub_state *state, u64 fence_cookie, u32 result)
 	return true;
 }
 
-int ub_answer(struct ub_state *state, u64 seq, enum vcs_ub_cmd *cmd,
-	      struct ub_refusal *refusal)
+int ub_request_complete(struct ub_state *state, u64 seq, enum vcs_ub_cmd *cmd,
+			struct ub_error *error)
 {
-	struct ub_request *request = seq ? ub_find(state, seq) : NULL;
+	struct ub_request *request = seq ? ub_request_find(state, seq) : NULL;
 
 	if (seq > state->last_seq || !seq || (request && !request->sent))
-		return ub_refuse(refusal, VCS_UB_A_SEQ, -ENOENT,
-				 "SEQ: never asked of this owner");
+		return ub_set_error(error, VCS_UB_A_SEQ, -ENOENT,
+				    "SEQ: never asked of this owner");
 	if (!request)
-		return ub_refuse(refusal, VCS_UB_A_SEQ, -ESTALE,
-				 "SEQ: was answered before, or is void");
+		return ub_set_error(error, VCS_UB_A_SEQ, -ESTALE,
+				    "SEQ: was answered before, or is void");
 	if (request->cmd == VCS_UB_CMD_JOIN)
-		return ub_refuse(refusal, VCS_UB_A_SEQ, -EINVAL,
-				 "SEQ: of a JOIN; answer it with VIEW or JOIN_FAILED");
+		return ub_set_error(error, VCS_UB_A_SEQ, -EINVAL,
+				    "SEQ: of a JOIN; answer it with VIEW or JOIN_FAILED");
 	if (request->cmd == VCS_UB_CMD_SUBMIT)
-		return ub_refuse(refusal, VCS_UB_A_SEQ, -EINVAL,
-				 "SEQ: of a SUBMIT; answer it with DELIVER");
+		return ub_set_error(error, VCS_UB_A_SEQ, -EINVAL,
+				    "SEQ: of a SUBMIT; answer it with DELIVER");
 	*cmd = request->cmd;
 	request->seq = 0;
 	return 0;
@@ -345,7 +345,7 @@ struct ub_request *ub_next_unsent(struct ub_state *state)
 	return next;
 }
 
-u32 ub_pending(const struct ub_state *state)
+u32 ub_nr_pending(const struct ub_state *state)
 {
 	u32 i, nr = 0;
 
@@ -359,7 +359,7 @@ void ub_view_begin(struct ub_state *state, u64 generation)
 	state->proposed = generation;
 }
 
-static void adopt_or_forget(struct ub_state *state, bool accepted)
+static void submits_update_view(struct ub_state *state, bool accepted)
 {
 	struct ub_request *request;
 	u32 i;
@@ -375,60 +375,60 @@ static void adopt_or_forget(struct ub_state *state, bool accepted)
 	}
 }
 
-void ub_view_end(struct ub_state *state, const struct vcs_uuid *lifetime,
+void ub_view_end(struct ub_state *state, const struct vcs_uuid *uuid,
 		 bool accepted)
 {
-	adopt_or_forget(state, accepted);
+	submits_update_view(state, accepted);
 	if (accepted) {
-		state->uuid = *lifetime;
+		state->uuid = *uuid;
 		state->generation = state->proposed;
 		state->position = 0;
-		ub_forget(state, VCS_UB_CMD_JOIN);
+		request_drop_all(state, VCS_UB_CMD_JOIN);
 	}
 	state->proposed = 0;
 }
 
-int ub_check_record(const struct ub_state *state, u64 generation, u64 position,
-		    struct ub_refusal *refusal)
+int ub_check_deliver(const struct ub_state *state, u64 generation, u64 position,
+		     struct ub_error *error)
 {
 	if (!state->generation || generation != state->generation)
-		return ub_refuse(refusal, VCS_UB_A_GENERATION, -ESTALE,
-				 "GENERATION: not the current one; records of others are void");
+		return ub_set_error(error, VCS_UB_A_GENERATION, -ESTALE,
+				    "GENERATION: not the current one; records of others are void");
 	if (position <= state->position)
-		return ub_refuse(refusal, VCS_UB_A_POSITION, -EALREADY,
-				 "POSITION: was delivered; go on with the next");
+		return ub_set_error(error, VCS_UB_A_POSITION, -EALREADY,
+				    "POSITION: was delivered; go on with the next");
 	if (position != state->position + 1)
-		return ub_refuse(refusal, VCS_UB_A_POSITION, -EPROTO,
-				 "POSITION: one was left out; GET says which was last");
+		return ub_set_error(error, VCS_UB_A_POSITION, -EPROTO,
+				    "POSITION: one was left out; GET says which was last");
 	return 0;
 }
 
-int ub_check_own(const struct ub_state *state, u64 seq, const void *data,
-		 u32 len, struct ub_refusal *refusal)
+int ub_check_own_msg(const struct ub_state *state, u64 seq, const void *data,
+		     u32 len, struct ub_error *error)
 {
-	const struct ub_request *request = seq ? ub_find(state, seq) : NULL;
+	const struct ub_request *request = seq ? ub_request_find(state, seq) : NULL;
 
 	if (!request && (!seq || seq > state->last_seq))
-		return ub_refuse(refusal, VCS_UB_A_SEQ, -ENOENT,
-				 "SEQ: never asked for; send the number of the SUBMIT");
+		return ub_set_error(error, VCS_UB_A_SEQ, -ENOENT,
+				    "SEQ: never asked for; send the number of the SUBMIT");
 	if (!request)
-		return ub_refuse(refusal, VCS_UB_A_SEQ, -ESTALE,
-				 "SEQ: was answered, or is void since a later view");
+		return ub_set_error(error, VCS_UB_A_SEQ, -ESTALE,
+				    "SEQ: was answered, or is void since a later view");
 	if (request->cmd != VCS_UB_CMD_SUBMIT)
-		return ub_refuse(refusal, VCS_UB_A_SEQ, -EINVAL,
-				 "SEQ: not of a SUBMIT; DELIVER answers nothing else");
-	if (request != ub_oldest(state, VCS_UB_CMD_SUBMIT))
-		return ub_refuse(refusal, VCS_UB_A_SEQ, -EPROTO,
-				 "SEQ: an earlier SUBMIT comes first; keep their order");
+		return ub_set_error(error, VCS_UB_A_SEQ, -EINVAL,
+				    "SEQ: not of a SUBMIT; DELIVER answers nothing else");
+	if (request != request_oldest(state, VCS_UB_CMD_SUBMIT))
+		return ub_set_error(error, VCS_UB_A_SEQ, -EPROTO,
+				    "SEQ: an earlier SUBMIT comes first; keep their order");
 	if (request->len != len || memcmp(request->data, data, len))
-		return ub_refuse(refusal, VCS_UB_A_DATA, -EPROTO,
-				 "DATA: not what was submitted under this SEQ");
+		return ub_set_error(error, VCS_UB_A_DATA, -EPROTO,
+				    "DATA: not what was submitted under this SEQ");
 	return 0;
 }
 
-void ub_record_taken(struct ub_state *state, u64 seq)
+void ub_msg_delivered(struct ub_state *state, u64 seq)
 {
-	struct ub_request *request = seq ? ub_find(state, seq) : NULL;
+	struct ub_request *request = seq ? ub_request_find(state, seq) : NULL;
 
 	state->position++;
 	if (request)

@@ -6,17 +6,17 @@
 #include "cman_plugin/options.h"
 #include "suite.h"
 
-static int parse_text(struct cman_join *join, const char *text, char *why,
+static int parse_text(struct cman_join_opts *join, const char *text, char *why,
 		      size_t why_len)
 {
 	const struct vcs_join_args args = { .options = text };
 
-	return cman_join_parse(join, &args, why, why_len);
+	return cman_join_opts_parse(join, &args, why, why_len);
 }
 
-static struct cman_join *parse(struct kunit *test, const char *text)
+static struct cman_join_opts *parse(struct kunit *test, const char *text)
 {
-	struct cman_join *join;
+	struct cman_join_opts *join;
 	char why[256];
 
 	join = test_alloc(test, sizeof(*join));
@@ -39,7 +39,7 @@ static void expect_v4(struct kunit *test, const struct cman_peer_option *peer,
 
 static void table_test(struct kunit *test)
 {
-	struct cman_join *join =
+	struct cman_join_opts *join =
 		parse(test, "nodeid=7,peers=9@10.0.0.9*3+3@10.0.0.3:99+7@10.0.0.7");
 
 	KUNIT_EXPECT_EQ(test, join->nodeid, 7);
@@ -51,7 +51,7 @@ static void table_test(struct kunit *test)
 
 static void local_is_added_test(struct kunit *test)
 {
-	struct cman_join *join =
+	struct cman_join_opts *join =
 		parse(test, "peers=1@10.0.0.1+3@10.0.0.3,nodeid=2,port=7000");
 
 	KUNIT_ASSERT_EQ(test, join->nr_peers, 3);
@@ -65,7 +65,7 @@ static void local_is_added_test(struct kunit *test)
 /* One table and one port= for all: each listens where the others send to. */
 static void own_port_test(struct kunit *test)
 {
-	struct cman_join *join =
+	struct cman_join_opts *join =
 		parse(test, "nodeid=1,peers=1@10.0.0.1:99+2@10.0.0.2,port=7000");
 
 	KUNIT_EXPECT_EQ(test, join->port, 99);
@@ -78,7 +78,7 @@ static void own_port_test(struct kunit *test)
 
 static void ipv6_test(struct kunit *test)
 {
-	struct cman_join *join =
+	struct cman_join_opts *join =
 		parse(test, "nodeid=1,peers=2@[fd00::2]:77*2+1@[fd00::1],bind=[fd00::1]");
 	struct in6_addr addr;
 
@@ -95,11 +95,11 @@ static void ipv6_test(struct kunit *test)
 
 static void defaults_test(struct kunit *test)
 {
-	struct cman_join *join = parse(test, "nodeid=1,peers=2@10.0.0.2");
+	struct cman_join_opts *join = parse(test, "nodeid=1,peers=2@10.0.0.2");
 
 	KUNIT_EXPECT_EQ(test, join->port, CMAN_PORT_DEFAULT);
 	KUNIT_EXPECT_EQ(test, join->heartbeat_ms, 100);
-	KUNIT_EXPECT_EQ(test, join->dead, 10);
+	KUNIT_EXPECT_EQ(test, join->dead_threshold, 10);
 	KUNIT_EXPECT_EQ(test, join->two_node, 0);
 	KUNIT_EXPECT_EQ(test, join->wait_for_all, 0);
 	KUNIT_EXPECT_EQ(test, join->reboot_fences, 0);
@@ -110,25 +110,25 @@ static void defaults_test(struct kunit *test)
 /* A profile gives what nobody gave, wherever it stands. */
 static void profile_test(struct kunit *test)
 {
-	struct cman_join *join;
+	struct cman_join_opts *join;
 
 	join = parse(test, "nodeid=1,peers=2@10.0.0.2,profile=fast");
 	KUNIT_EXPECT_EQ(test, join->heartbeat_ms, 20);
-	KUNIT_EXPECT_EQ(test, join->dead, 12);
+	KUNIT_EXPECT_EQ(test, join->dead_threshold, 12);
 	join = parse(test, "nodeid=1,peers=2@10.0.0.2,profile=virtual");
 	/* A snapshot may stop a machine for two seconds. */
-	KUNIT_EXPECT_GT(test, join->heartbeat_ms * join->dead, 2500);
+	KUNIT_EXPECT_GT(test, join->heartbeat_ms * join->dead_threshold, 2500);
 	join = parse(test, "nodeid=1,peers=2@10.0.0.2,profile=fast,dead_threshold=5");
 	KUNIT_EXPECT_EQ(test, join->heartbeat_ms, 20);
-	KUNIT_EXPECT_EQ(test, join->dead, 5);
+	KUNIT_EXPECT_EQ(test, join->dead_threshold, 5);
 	join = parse(test, "nodeid=1,heartbeat=50,peers=2@10.0.0.2,profile=fast");
 	KUNIT_EXPECT_EQ(test, join->heartbeat_ms, 50);
-	KUNIT_EXPECT_EQ(test, join->dead, 12);
+	KUNIT_EXPECT_EQ(test, join->dead_threshold, 12);
 }
 
 static void two_node_test(struct kunit *test)
 {
-	struct cman_join *join;
+	struct cman_join_opts *join;
 
 	join = parse(test, "nodeid=1,peers=2@10.0.0.2,two_node=1");
 	KUNIT_EXPECT_EQ(test, join->two_node, 1);
@@ -209,7 +209,7 @@ KUNIT_ARRAY_PARAM(bad, bad_texts, bad_to_desc);
 static void refused_test(struct kunit *test)
 {
 	const struct bad_texts *bad = test->param_value;
-	struct cman_join *join;
+	struct cman_join_opts *join;
 	char why[160];
 
 	join = test_alloc(test, sizeof(*join));
@@ -221,7 +221,7 @@ static void refused_test(struct kunit *test)
 
 static void too_many_peers_test(struct kunit *test)
 {
-	struct cman_join *join;
+	struct cman_join_opts *join;
 	char why[160];
 	char *text;
 	size_t size = 4096;
@@ -263,7 +263,7 @@ static void nodes_test(struct kunit *test)
 {
 	struct vcs_join_args args = { .options = "nodeid=64,port=7000" };
 	struct vcs_nodelist_entry *nodes;
-	struct cman_join *join;
+	struct cman_join_opts *join;
 	char why[160], text[48];
 	u32 i;
 
@@ -276,7 +276,7 @@ static void nodes_test(struct kunit *test)
 	}
 	args.nodes = nodes;
 	args.nr_nodes = CMAN_NODES_MAX;
-	KUNIT_EXPECT_EQ(test, 0, cman_join_parse(join, &args, why, sizeof(why)));
+	KUNIT_EXPECT_EQ(test, 0, cman_join_opts_parse(join, &args, why, sizeof(why)));
 	KUNIT_EXPECT_STREQ(test, why, "");
 	KUNIT_ASSERT_EQ(test, join->nr_peers, CMAN_NODES_MAX);
 	KUNIT_EXPECT_EQ(test, join->peers[63].nodeid, 64);
@@ -284,23 +284,23 @@ static void nodes_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, join->peers[63].addr.in6.sin6_addr.s6_addr[15], 0x40);
 
 	args.nr_nodes++;
-	KUNIT_EXPECT_EQ(test, -EINVAL, cman_join_parse(join, &args, why, sizeof(why)));
+	KUNIT_EXPECT_EQ(test, -EINVAL, cman_join_opts_parse(join, &args, why, sizeof(why)));
 	KUNIT_EXPECT_NOT_NULL(test, strstr(why, "65 nodes"));
 
 	args.nr_nodes = 2;
 	args.options = "nodeid=1,peers=2@10.0.0.2";
-	KUNIT_EXPECT_EQ(test, -EINVAL, cman_join_parse(join, &args, why, sizeof(why)));
+	KUNIT_EXPECT_EQ(test, -EINVAL, cman_join_opts_parse(join, &args, why, sizeof(why)));
 	KUNIT_EXPECT_NOT_NULL(test, strstr(why, "peers="));
 
 	args.options = "nodeid=1";
 	nodes[1].votes = CMAN_VOTES_MAX + 1;
-	KUNIT_EXPECT_EQ(test, -EINVAL, cman_join_parse(join, &args, why, sizeof(why)));
+	KUNIT_EXPECT_EQ(test, -EINVAL, cman_join_opts_parse(join, &args, why, sizeof(why)));
 	KUNIT_EXPECT_NOT_NULL(test, strstr(why, "node 2"));
 	fill_node(&nodes[1], 2, "fe80::2");
-	KUNIT_EXPECT_EQ(test, -EINVAL, cman_join_parse(join, &args, why, sizeof(why)));
+	KUNIT_EXPECT_EQ(test, -EINVAL, cman_join_opts_parse(join, &args, why, sizeof(why)));
 	KUNIT_EXPECT_NOT_NULL(test, strstr(why, "node 2"));
 	nodes[1] = nodes[0];
-	KUNIT_EXPECT_EQ(test, -EINVAL, cman_join_parse(join, &args, why, sizeof(why)));
+	KUNIT_EXPECT_EQ(test, -EINVAL, cman_join_opts_parse(join, &args, why, sizeof(why)));
 }
 
 static struct kunit_case cman_config_cases[] = {

@@ -21,8 +21,8 @@ static struct {
 	struct cman_link link;
 } said;
 
-void cman_outgoing_link_locked(struct cman_engine *engine, const union cman_addr *addr,
-			       const struct cman_link *link)
+void cman_tx_link_locked(struct cman_engine *engine, const union cman_addr *addr,
+			 const struct cman_link *link)
 {
 	if (addr->in.sin_addr.s_addr == htonl(PEER))
 		said.to_peer++;
@@ -31,7 +31,7 @@ void cman_outgoing_link_locked(struct cman_engine *engine, const union cman_addr
 	said.link = *link;
 }
 
-void cman_outgoing_hello_locked(struct cman_engine *engine, cman_set nodes)
+void cman_tx_resend_hello_locked(struct cman_engine *engine, cman_set nodes)
 {
 }
 
@@ -62,7 +62,7 @@ static int contact_init(struct kunit *test)
 	test->priv = engine;
 	engine->config.nodeid = 1;
 	engine->incarnation = 77;
-	engine->remotes[0].home = address(PEER);
+	engine->remotes[0].conf_addr = address(PEER);
 	memset(&said, 0, sizeof(said));
 	return 0;
 }
@@ -81,7 +81,7 @@ static void hear(struct cman_engine *engine, u64 incarnation, u32 ip)
 		.outer = { .nodeid = 2, .incarnation = incarnation },
 	};
 
-	cman_contact_ask_locked(engine, &packet);
+	cman_remote_probe_locked(engine, &packet);
 }
 
 /* The node itself is asked all the same, wherever the others seem to come from. */
@@ -114,7 +114,7 @@ static enum cman_drop receive_link(struct cman_engine *engine, const struct cman
 	};
 
 	cman_link_encode(link, data);
-	return cman_contact_link_locked(engine, &packet);
+	return cman_remote_recv_link_locked(engine, &packet);
 }
 
 static enum cman_drop be_asked(struct cman_engine *engine, u64 mac)
@@ -144,7 +144,7 @@ static void misdirected_question_test(struct kunit *test)
 
 	KUNIT_EXPECT_EQ(test, receive_link(test->priv, &link, 5), CMAN_DROP_STALE);
 	link.incarnation = 77;
-	cman_where_write(&link.addr, &elsewhere);
+	cman_addr_to_wire(&link.addr, &elsewhere);
 	KUNIT_EXPECT_EQ(test, receive_link(test->priv, &link, 5), CMAN_DROP_STATE);
 }
 

@@ -152,7 +152,7 @@ static void nonce_of(const struct cman_outer *outer, const char *message,
 	/* What two machines draw that are continued from one snapshot. */
 	memset(copy.nonce, 0x55, sizeof(copy.nonce));
 	memcpy(packet + CMAN_OUTER_LEN, message, MESSAGE_LEN);
-	cman_seal_from(&key_a, &copy, packet, MESSAGE_LEN);
+	cman_seal_with_seed(&key_a, &copy, packet, MESSAGE_LEN);
 	memcpy(nonce, copy.nonce, sizeof(copy.nonce));
 }
 
@@ -281,7 +281,7 @@ static void take_keys(struct kunit *test, struct cman_keys *keys, const struct c
 		memcpy(nodes->keys[nodes->nr_keys++], next->bytes, VCS_KEY_LEN);
 	cman_keys_init(keys, &key_a);
 	local_bh_disable();
-	cman_keys_take(keys, nodes, 0);
+	cman_keys_update(keys, nodes, 0);
 	local_bh_enable();
 }
 
@@ -303,20 +303,20 @@ static void next_key_test(struct kunit *test)
 static void notice_test(struct kunit *test)
 {
 	struct cman_removal_notice notice = { .version = 4,
-					      .proof = cman_notice_proof(&key_a, 9, 3, 4) };
+					      .proof = cman_notice_mac(&key_a, 9, 3, 4) };
 	struct cman_keys keys;
 
 	cman_keys_init(&keys, &key_b);
 	keys.key[1] = key_a;
-	KUNIT_EXPECT_FALSE(test, cman_keys_prove(&keys, 9, 3, &notice));
+	KUNIT_EXPECT_FALSE(test, cman_keys_verify_notice(&keys, 9, 3, &notice));
 	keys.nr = 2;
-	KUNIT_EXPECT_TRUE(test, cman_keys_prove(&keys, 9, 3, &notice));
+	KUNIT_EXPECT_TRUE(test, cman_keys_verify_notice(&keys, 9, 3, &notice));
 	swap(keys.key[0], keys.key[1]);
-	KUNIT_EXPECT_TRUE(test, cman_keys_prove(&keys, 9, 3, &notice));
-	KUNIT_EXPECT_FALSE(test, cman_keys_prove(&keys, 8, 3, &notice));
-	KUNIT_EXPECT_FALSE(test, cman_keys_prove(&keys, 9, 2, &notice));
+	KUNIT_EXPECT_TRUE(test, cman_keys_verify_notice(&keys, 9, 3, &notice));
+	KUNIT_EXPECT_FALSE(test, cman_keys_verify_notice(&keys, 8, 3, &notice));
+	KUNIT_EXPECT_FALSE(test, cman_keys_verify_notice(&keys, 9, 2, &notice));
 	notice.version = 6;
-	KUNIT_EXPECT_FALSE(test, cman_keys_prove(&keys, 9, 3, &notice));
+	KUNIT_EXPECT_FALSE(test, cman_keys_verify_notice(&keys, 9, 3, &notice));
 }
 
 static struct kunit_case cman_crypto_cases[] = {

@@ -47,13 +47,13 @@ static void due_test(struct kunit *test)
 	struct clock clock;
 
 	init_called(&clock, 100 * MS);
-	cman_kick_run_ticker(&clock.ticker, 1100 * MS - 1);
+	cman_ticker_run(&clock.ticker, 1100 * MS - 1);
 	KUNIT_EXPECT_EQ(test, clock.calls, 0);
-	cman_kick_run_ticker(&clock.ticker, 1100 * MS);
-	cman_kick_run_ticker(&clock.ticker, 1101 * MS);
+	cman_ticker_run(&clock.ticker, 1100 * MS);
+	cman_ticker_run(&clock.ticker, 1101 * MS);
 	KUNIT_EXPECT_EQ(test, clock.calls, 1);
 	KUNIT_EXPECT_EQ(test, clock.late_ms, 0);
-	cman_kick_run_ticker(&clock.ticker, 1230 * MS);
+	cman_ticker_run(&clock.ticker, 1230 * MS);
 	KUNIT_EXPECT_EQ(test, clock.calls, 2);
 	KUNIT_EXPECT_EQ(test, clock.late_ms, 30);
 }
@@ -63,13 +63,13 @@ static void starved_test(struct kunit *test)
 	struct clock clock;
 
 	init_called(&clock, 100 * MS);
-	cman_kick_run_ticker(&clock.ticker, 6100 * MS);
+	cman_ticker_run(&clock.ticker, 6100 * MS);
 	KUNIT_EXPECT_EQ(test, clock.calls, 1);
 	KUNIT_EXPECT_EQ(test, clock.late_ms, 5000);
 	/* What was missed is not made up for. */
-	cman_kick_run_ticker(&clock.ticker, 6199 * MS);
+	cman_ticker_run(&clock.ticker, 6199 * MS);
 	KUNIT_EXPECT_EQ(test, clock.calls, 1);
-	cman_kick_run_ticker(&clock.ticker, 6200 * MS);
+	cman_ticker_run(&clock.ticker, 6200 * MS);
 	KUNIT_EXPECT_EQ(test, clock.calls, 2);
 	KUNIT_EXPECT_EQ(test, clock.late_ms, 0);
 }
@@ -84,7 +84,7 @@ static void overtaken_test(struct kunit *test)
 
 	init_called(&clock, 100 * MS);
 	atomic64_set(&clock.ticker.last_ns, 1200 * MS);
-	cman_kick_run_ticker(&clock.ticker, 1100 * MS);
+	cman_ticker_run(&clock.ticker, 1100 * MS);
 	KUNIT_EXPECT_EQ(test, clock.calls, 1);
 	KUNIT_EXPECT_EQ(test, clock.late_ms, 0);
 }
@@ -97,12 +97,12 @@ static void fast_after_slow_test(struct kunit *test)
 
 	init(&slow, 10000 * MS);
 	init(&fast, 20 * MS);
-	KUNIT_ASSERT_EQ(test, cman_kick_add(&slow.ticker), 0);
+	KUNIT_ASSERT_EQ(test, cman_ticker_add(&slow.ticker), 0);
 	start = ktime_get_ns();
-	KUNIT_EXPECT_EQ(test, cman_kick_add(&fast.ticker), 0);
+	KUNIT_EXPECT_EQ(test, cman_ticker_add(&fast.ticker), 0);
 	wait_for_completion_timeout(&fast.ticked, 20 * HZ);
-	cman_kick_del(&fast.ticker);
-	cman_kick_del(&slow.ticker);
+	cman_ticker_del(&fast.ticker);
+	cman_ticker_del(&slow.ticker);
 	KUNIT_ASSERT_GT(test, fast.calls, 0);
 	KUNIT_EXPECT_LE(test, fast.first_ns - start, 200 * MS);
 	KUNIT_EXPECT_EQ(test, slow.calls, 0);
@@ -115,16 +115,16 @@ static void deleted_test(struct kunit *test)
 
 	init(&clock, 20 * MS);
 	init(&other, 20 * MS);
-	KUNIT_ASSERT_EQ(test, cman_kick_add(&clock.ticker), 0);
+	KUNIT_ASSERT_EQ(test, cman_ticker_add(&clock.ticker), 0);
 	KUNIT_EXPECT_NE(test, 0, wait_for_completion_timeout(&clock.ticked, HZ));
-	KUNIT_EXPECT_EQ(test, cman_kick_add(&other.ticker), 0);
-	cman_kick_del(&clock.ticker);
+	KUNIT_EXPECT_EQ(test, cman_ticker_add(&other.ticker), 0);
+	cman_ticker_del(&clock.ticker);
 	calls = clock.calls;
 	reinit_completion(&other.ticked);
 	KUNIT_EXPECT_NE(test, 0, wait_for_completion_timeout(&other.ticked, HZ));
-	cman_kick_del(&other.ticker);
+	cman_ticker_del(&other.ticker);
 	KUNIT_EXPECT_EQ(test, clock.calls, calls);
-	KUNIT_EXPECT_NULL(test, cman_kick_degraded());
+	KUNIT_EXPECT_NULL(test, cman_timer_degraded());
 }
 
 static struct kunit_case cman_kick_cases[] = {

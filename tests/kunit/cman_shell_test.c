@@ -303,7 +303,7 @@ static bool store_tables(struct cman_engine **node, u64 number)
 	int i;
 
 	for (i = 0; i < 2; i++)
-		pair[i]->provider->ops->nodelist_stored(pair[i], READ_ONCE(node[i]->due_number));
+		pair[i]->provider->ops->nodelist_stored(pair[i], READ_ONCE(node[i]->store_version));
 	return node[0]->sm->reconfig.stored > number && node[1]->sm->reconfig.stored > number;
 }
 

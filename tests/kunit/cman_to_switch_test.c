@@ -64,8 +64,8 @@ int vcs_provider_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 	return core.request_error;
 }
 
-const union cman_addr *cman_contact_address_locked(struct cman_engine *engine,
-						   u32 nodeid, u64 incarnation)
+const union cman_addr *cman_remote_addr_locked(struct cman_engine *engine,
+					       u32 nodeid, u64 incarnation)
 {
 	static union cman_addr addr;
 
@@ -75,8 +75,8 @@ const union cman_addr *cman_contact_address_locked(struct cman_engine *engine,
 	return &addr;
 }
 
-bool cman_mistake_text(struct cman_engine *engine, u32 nodeid, char *text,
-		       size_t len)
+bool cman_mismatch_text(struct cman_engine *engine, u32 nodeid, char *text,
+			size_t len)
 {
 	return false;
 }

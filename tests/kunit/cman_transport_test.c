@@ -12,7 +12,7 @@
 
 struct world {
 	struct cman_transport transport;
-	struct cman_join join;
+	struct cman_join_opts join;
 	bool started;
 	struct completion received;
 	__be32 source;		/* of what was received */
@@ -25,7 +25,7 @@ static int transport_init(struct kunit *test)
 
 	test->priv = w;
 	w->join.port = TEST_PORT;
-	err = cman_transport_start();
+	err = cman_transport_init();
 	w->started = !err;
 	return err;
 }
@@ -37,7 +37,7 @@ static void transport_exit(struct kunit *test)
 	if (!w || !w->started)
 		return;
 	cman_transport_close(&w->transport);
-	cman_transport_stop();
+	cman_transport_exit();
 }
 
 static void open_for(struct kunit *test, u32 nr_peers)
@@ -58,7 +58,7 @@ static u32 take_all(struct cman_transport *transport, bool heartbeat)
 	struct sk_buff *skb;
 	u32 nr = 0;
 
-	while ((skb = cman_transport_take(transport, heartbeat))) {
+	while ((skb = cman_transport_pool_get(transport, heartbeat))) {
 		kfree_skb(skb);
 		nr++;
 	}
@@ -77,7 +77,7 @@ static void large_cluster_test(struct kunit *test)
 	nr = take_all(&w->transport, true);
 	KUNIT_EXPECT_GE(test, nr, 2 * CMAN_NODES_MAX);
 	cman_transport_refill(&w->transport);
-	KUNIT_EXPECT_FALSE(test, cman_transport_is_low(&w->transport));
+	KUNIT_EXPECT_FALSE(test, cman_transport_needs_refill(&w->transport));
 }
 
 /* One round of heartbeats out of the pool, and it is refilled. */
@@ -87,12 +87,12 @@ static void low_test(struct kunit *test)
 	u32 i;
 
 	open_for(test, 5);
-	KUNIT_EXPECT_FALSE(test, cman_transport_is_low(&w->transport));
+	KUNIT_EXPECT_FALSE(test, cman_transport_needs_refill(&w->transport));
 	for (i = 0; i < 5; i++)
-		kfree_skb(cman_transport_take(&w->transport, true));
-	KUNIT_EXPECT_FALSE(test, cman_transport_is_low(&w->transport));
-	kfree_skb(cman_transport_take(&w->transport, true));
-	KUNIT_EXPECT_TRUE(test, cman_transport_is_low(&w->transport));
+		kfree_skb(cman_transport_pool_get(&w->transport, true));
+	KUNIT_EXPECT_FALSE(test, cman_transport_needs_refill(&w->transport));
+	kfree_skb(cman_transport_pool_get(&w->transport, true));
+	KUNIT_EXPECT_TRUE(test, cman_transport_needs_refill(&w->transport));
 }
 
 static void port_in_use_test(struct kunit *test)

@@ -5,7 +5,7 @@
 
 static u64 key_of(const char *cluster, u32 nodeid, u8 machine, u64 incarnation, u32 nr_disks)
 {
-	const struct reserve_owner owner = {
+	const struct reserve_key_fields owner = {
 		.cluster = cluster, .machine_id = &machine, .machine_id_len = 1,
 		.incarnation = incarnation, .nodeid = nodeid, .nr_disks = nr_disks,
 	};
@@ -16,9 +16,9 @@ static u64 key_of(const char *cluster, u32 nodeid, u8 machine, u64 incarnation, 
 /* Keys stay on the disks through an upgrade. */
 static void layout_test(struct kunit *test)
 {
-	const struct reserve_owner owner = {
+	const struct reserve_key_fields owner = {
 		.cluster = "alpha", .machine_id = (const u8 *)"m", .machine_id_len = 1,
-		.incarnation = 0xabcdef, .nodeid = 3, .nr_disks = 2, .keeps_lease = true,
+		.incarnation = 0xabcdef, .nodeid = 3, .nr_disks = 2, .has_watchdog = true,
 	};
 
 	KUNIT_EXPECT_EQ(test, reserve_key_make(&owner), 0x3020000382774defULL);
@@ -28,14 +28,16 @@ static void kin_test(struct kunit *test)
 {
 	u64 own = key_of("alpha", 1, 1, 5, 2);
 
-	KUNIT_EXPECT_EQ(test, reserve_key_kin(own, own), RESERVE_KIN_OWN);
-	KUNIT_EXPECT_EQ(test, reserve_key_kin(own, key_of("alpha", 1, 1, 6, 3)),
-			RESERVE_KIN_EARLIER);
-	KUNIT_EXPECT_EQ(test, reserve_key_kin(own, key_of("alpha", 1, 2, 5, 2)), RESERVE_KIN_TWIN);
-	KUNIT_EXPECT_EQ(test, reserve_key_kin(own, key_of("alpha", 2, 1, 5, 2)), RESERVE_KIN_PEER);
-	KUNIT_EXPECT_EQ(test, reserve_key_kin(own, key_of("beta", 1, 1, 5, 2)),
-			RESERVE_KIN_FOREIGN);
-	KUNIT_EXPECT_EQ(test, reserve_key_kin(own, 0xa1), RESERVE_KIN_FOREIGN);
+	KUNIT_EXPECT_EQ(test, reserve_key_classify(own, own), RESERVE_ORIGIN_SELF);
+	KUNIT_EXPECT_EQ(test, reserve_key_classify(own, key_of("alpha", 1, 1, 6, 3)),
+			RESERVE_ORIGIN_STALE);
+	KUNIT_EXPECT_EQ(test, reserve_key_classify(own, key_of("alpha", 1, 2, 5, 2)),
+			RESERVE_ORIGIN_DUPLICATE);
+	KUNIT_EXPECT_EQ(test, reserve_key_classify(own, key_of("alpha", 2, 1, 5, 2)),
+			RESERVE_ORIGIN_PEER);
+	KUNIT_EXPECT_EQ(test, reserve_key_classify(own, key_of("beta", 1, 1, 5, 2)),
+			RESERVE_ORIGIN_FOREIGN);
+	KUNIT_EXPECT_EQ(test, reserve_key_classify(own, 0xa1), RESERVE_ORIGIN_FOREIGN);
 }
 
 static void find_test(struct kunit *test)
@@ -51,94 +53,94 @@ static void find_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, reserve_keys_find(keys, own, 3, 0), keys->keys[2]);
 	KUNIT_EXPECT_EQ(test, reserve_keys_find(keys, own, 4, 0), 0);
 	keys->keys[keys->nr++] = key_of("alpha", 3, 3, 7, 1);
-	KUNIT_EXPECT_EQ(test, reserve_keys_find(keys, own, 3, 0), RESERVE_KEY_SEVERAL);
+	KUNIT_EXPECT_EQ(test, reserve_keys_find(keys, own, 3, 0), RESERVE_KEY_MULTIPLE);
 }
 
-static struct reserve_cut *cut_of(struct kunit *test, u32 nr_disks)
+static struct reserve_preempt *cut_of(struct kunit *test, u32 nr_disks)
 {
-	struct reserve_cut *cut = test_alloc(test, sizeof(*cut));
+	struct reserve_preempt *cut = test_alloc(test, sizeof(*cut));
 
 	cut->nr_disks = nr_disks;
 	return cut;
 }
 
-static void preempt(struct kunit *test, struct reserve_cut *cut, u32 disk, u64 key)
+static void preempt(struct kunit *test, struct reserve_preempt *cut, u32 disk, u64 key)
 {
-	KUNIT_EXPECT_TRUE(test, reserve_cut_seen(cut, disk, key));
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_keys_read(cut, disk, key));
 	/* Another path has read the keys meanwhile. */
-	KUNIT_EXPECT_FALSE(test, reserve_cut_seen(cut, disk, 0));
-	reserve_cut_answered(cut, disk, true);
-	KUNIT_EXPECT_FALSE(test, reserve_cut_is_done(cut));
-	KUNIT_EXPECT_TRUE(test, reserve_cut_looks(cut, disk));
-	KUNIT_EXPECT_FALSE(test, reserve_cut_seen(cut, disk, 0));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(cut, disk, 0));
+	reserve_preempt_cmd_done(cut, disk, true);
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(cut));
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_needs_read(cut, disk));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(cut, disk, 0));
 }
 
 /* R3, R4. The node has not the first disk of this one, and one more does not answer. */
 static void order_test(struct kunit *test)
 {
-	struct reserve_cut *cut = cut_of(test, 4);
+	struct reserve_preempt *cut = cut_of(test, 4);
 	u64 key = key_of("alpha", 3, 3, 7, 2);
 
-	KUNIT_EXPECT_FALSE(test, reserve_cut_seen(cut, 0, 0));
-	KUNIT_EXPECT_FALSE(test, reserve_cut_seen(cut, 1, key));
-	KUNIT_EXPECT_FALSE(test, reserve_cut_seen(cut, 2, key));
-	KUNIT_EXPECT_FALSE(test, reserve_cut_looks(cut, 2));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(cut, 0, 0));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(cut, 1, key));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(cut, 2, key));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_needs_read(cut, 2));
 	preempt(test, cut, 1, key);
-	KUNIT_EXPECT_FALSE(test, reserve_cut_is_done(cut));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(cut));
 	/* What was proved counts in the next attempt. */
-	reserve_cut_again(cut);
-	KUNIT_EXPECT_FALSE(test, reserve_cut_seen(cut, 2, key));
-	KUNIT_EXPECT_FALSE(test, reserve_cut_seen(cut, 1, 0));
+	reserve_preempt_restart(cut);
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(cut, 2, key));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(cut, 1, 0));
 	preempt(test, cut, 2, key);
-	KUNIT_EXPECT_TRUE(test, reserve_cut_is_done(cut));
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_is_done(cut));
 }
 
 static void too_few_test(struct kunit *test)
 {
-	struct reserve_cut *cut = cut_of(test, 2);
+	struct reserve_preempt *cut = cut_of(test, 2);
 
-	KUNIT_EXPECT_FALSE(test, reserve_cut_seen(cut, 0, key_of("alpha", 3, 3, 7, 2)));
-	KUNIT_EXPECT_FALSE(test, reserve_cut_has_failed(cut));
-	KUNIT_EXPECT_FALSE(test, reserve_cut_seen(cut, 1, key_of("alpha", 3, 3, 8, 2)));
-	KUNIT_EXPECT_TRUE(test, reserve_cut_has_failed(cut));
-	KUNIT_EXPECT_FALSE(test, reserve_cut_is_done(cut));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(cut, 0, key_of("alpha", 3, 3, 7, 2)));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_has_failed(cut));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(cut, 1, key_of("alpha", 3, 3, 8, 2)));
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_has_failed(cut));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(cut));
 }
 
 /* The node had the first disk in an earlier life, and writes to the second one now. */
 static void stale_key_test(struct kunit *test)
 {
-	struct reserve_cut *cut = cut_of(test, 2);
+	struct reserve_preempt *cut = cut_of(test, 2);
 
 	cut->any_incarnation = true;
-	KUNIT_EXPECT_FALSE(test, reserve_cut_seen(cut, 0, key_of("alpha", 3, 3, 7, 1)));
-	KUNIT_EXPECT_FALSE(test, reserve_cut_seen(cut, 1, key_of("alpha", 3, 3, 8, 1)));
-	KUNIT_EXPECT_TRUE(test, reserve_cut_has_failed(cut));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(cut, 0, key_of("alpha", 3, 3, 7, 1)));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(cut, 1, key_of("alpha", 3, 3, 8, 1)));
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_has_failed(cut));
 }
 
 /* R2 */
 static void lost_answer_test(struct kunit *test)
 {
-	struct reserve_cut *cut = cut_of(test, 1);
+	struct reserve_preempt *cut = cut_of(test, 1);
 
 	/* The abort of another key proves nothing about this one. */
-	KUNIT_EXPECT_TRUE(test, reserve_cut_seen(cut, 0, key_of("alpha", 3, 3, 6, 1)));
-	reserve_cut_answered(cut, 0, true);
-	KUNIT_EXPECT_TRUE(test, reserve_cut_seen(cut, 0, key_of("alpha", 3, 3, 7, 1)));
-	reserve_cut_answered(cut, 0, false);
-	KUNIT_EXPECT_FALSE(test, reserve_cut_seen(cut, 0, 0));
-	KUNIT_EXPECT_FALSE(test, reserve_cut_is_done(cut));
-	KUNIT_EXPECT_TRUE(test, reserve_cut_has_failed(cut));
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_keys_read(cut, 0, key_of("alpha", 3, 3, 6, 1)));
+	reserve_preempt_cmd_done(cut, 0, true);
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_keys_read(cut, 0, key_of("alpha", 3, 3, 7, 1)));
+	reserve_preempt_cmd_done(cut, 0, false);
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(cut, 0, 0));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(cut));
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_has_failed(cut));
 }
 
 static void still_there_test(struct kunit *test)
 {
-	struct reserve_cut *cut = cut_of(test, 1);
+	struct reserve_preempt *cut = cut_of(test, 1);
 	u64 key = key_of("alpha", 3, 3, 7, 1);
 
-	KUNIT_EXPECT_TRUE(test, reserve_cut_seen(cut, 0, key));
-	reserve_cut_answered(cut, 0, true);
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_keys_read(cut, 0, key));
+	reserve_preempt_cmd_done(cut, 0, true);
 	preempt(test, cut, 0, key);
-	KUNIT_EXPECT_TRUE(test, reserve_cut_is_done(cut));
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_is_done(cut));
 }
 
 static struct kunit_case cases[] = {

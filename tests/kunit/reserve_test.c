@@ -24,7 +24,7 @@ static int array_execute(struct scsi_device *sdev, const u8 *cdb, bool writes, v
 static void array_drain(struct request_queue *queue);
 static void array_for_each(void *data, int (*fn)(struct device *dev, void *data));
 #define reserve_scsi_execute array_execute
-#define reserve_drain array_drain
+#define reserve_drain_queue array_drain
 #define class_for_each_device(class, start, data, fn) array_for_each(data, fn)
 #include "reserve_plugin/transport_scsi.c"
 
@@ -87,7 +87,8 @@ static void run_for(u32 ms)
 	usleep_range(ms * USEC_PER_MSEC, ms * USEC_PER_MSEC + 1);
 }
 
-static int array_read_keys(struct fake_disk *disk, struct key_list *list, size_t len, int *resid)
+static int array_read_keys(struct fake_disk *disk, struct pr_read_keys_data *list, size_t len,
+			   int *resid)
 {
 	u32 slot, nr = 0;
 
@@ -97,7 +98,7 @@ static int array_read_keys(struct fake_disk *disk, struct key_list *list, size_t
 	list->len = cpu_to_be32(nr * sizeof(u64));
 	if (disk->truncates)
 		list->keys[--nr] = 0;
-	*resid = len - offsetof(struct key_list, keys) - nr * sizeof(u64);
+	*resid = len - offsetof(struct pr_read_keys_data, keys) - nr * sizeof(u64);
 	return SAM_STAT_GOOD;
 }
 
@@ -117,9 +118,10 @@ static int array_preempt(struct fake_disk *disk, u64 victim)
 }
 
 /* The service actions are the numbers of SPC-4, so that a wrong one in scsi.c is noticed. */
-static int array_reserve_out(struct fake_path *path, const u8 *cdb, const struct parameters *data)
+static int array_reserve_out(struct fake_path *path, const u8 *cdb,
+			     const struct pr_out_params *data)
 {
-	u64 key = be64_to_cpu(data->key), other = be64_to_cpu(data->other);
+	u64 key = be64_to_cpu(data->key), other = be64_to_cpu(data->sa_key);
 	struct fake_disk *disk = path->disk;
 
 	if (cdb[1] != 6 && key != *path->key)
@@ -289,10 +291,10 @@ void vcs_fence_done(struct vcs_fence_request *request, enum vcs_fence_result res
 static u64 make_key(u32 nodeid, u64 incarnation, u32 nr_disks)
 {
 	static const u8 machine_id[VCS_MACHINE_ID_LEN];
-	const struct reserve_owner owner = {
+	const struct reserve_key_fields owner = {
 		.cluster = "alpha", .machine_id = machine_id, .machine_id_len = sizeof(machine_id),
 		.incarnation = incarnation, .nodeid = nodeid, .nr_disks = nr_disks,
-		.keeps_lease = true,
+		.has_watchdog = true,
 	};
 
 	return reserve_key_make(&owner);
@@ -312,7 +314,7 @@ static void fence_local_node(struct fake_disk *disk)
 
 static void join(void)
 {
-	reserve_guard_arm(&world.arming);
+	reserve_unfence(&world.arming);
 	run_for(SETTLE_MS);
 }
 
@@ -334,7 +336,7 @@ static void join_with_watchdog(struct kunit *test)
 
 static void leave(enum vcs_unfence_end how)
 {
-	reserve_guard_disarm(&world.arming, how);
+	reserve_unfence_end(&world.arming, how);
 	world.arming.data = NULL;
 }
 
@@ -355,7 +357,7 @@ static enum vcs_fence_result fence_peer(struct kunit *test, u64 incarnation, u32
 static void add_new_path(void)
 {
 	new_path.present = true;
-	reserve_guards_search();
+	reserve_scan_all();
 	run_for(3 * SETTLE_MS);
 }
 
@@ -390,18 +392,18 @@ static int init(struct kunit *test)
 	test->priv = (void *)world.watchdog->f_op;
 	world.watchdog->f_op = &watchdog_fops;
 	reserve_wq = alloc_workqueue("reserve_test", WQ_UNBOUND, 0);
-	return reserve_wq ? reserve_lease_start() : -ENOMEM;
+	return reserve_wq ? reserve_lease_init() : -ENOMEM;
 }
 
 static void exit(struct kunit *test)
 {
 	/* A guard that outlives its membership ends with the next join. */
 	leave(VCS_UNFENCE_END_KEEP);
-	reserve_guard_arm(&world.arming);
+	reserve_unfence(&world.arming);
 	leave(VCS_UNFENCE_END_KEEP);
 	run_for(10 * SETTLE_MS);
-	reserve_lease_stop();
-	reserve_guards_stop();
+	reserve_lease_exit();
+	reserve_scan_stop();
 	reserve_fence_stop();
 	destroy_workqueue(reserve_wq);
 	world.watchdog->f_op = test->priv;
@@ -424,7 +426,7 @@ static void r1_armed_only_on_all_disks(struct kunit *test)
 	path_b.sense_key = 0;
 	run_for(SETTLE_MS);
 	KUNIT_EXPECT_TRUE(test, world.armed && world.a.reserved && world.b.reserved);
-	KUNIT_EXPECT_EQ(test, reserve_key_disks(*path_b.key), 2);
+	KUNIT_EXPECT_EQ(test, reserve_key_nr_disks(*path_b.key), 2);
 	KUNIT_EXPECT_TRUE(test, world.b.persists);
 }
 
@@ -514,7 +516,7 @@ static void r3_running_preempt_keeps_its_slot(struct kunit *test)
 	world.a.abort_ms = SETTLE_MS;
 	fence_peer(test, INCARNATION, 200);
 	reserve_fence_cancel(&world.request);
-	for (u32 i = 1; i < RESERVE_FENCES; i++)
+	for (u32 i = 1; i < RESERVE_FENCES_MAX; i++)
 		fence_peer(test, INCARNATION + i, 0);
 	world.request.incarnation++;
 	KUNIT_EXPECT_EQ(test, reserve_fence_begin(&world.request), -EOPNOTSUPP);
@@ -606,18 +608,18 @@ static void r5_new_path_waits_for_the_majority(struct kunit *test)
 /* The node may have been fenced between that confirmation and the registration. */
 static void r5_earlier_confirmation_releases_no_path(struct kunit *test)
 {
-	struct reserve_guard *guard = kunit_kzalloc(test, sizeof(*guard), GFP_KERNEL);
+	struct reserve_ctx *guard = kunit_kzalloc(test, sizeof(*guard), GFP_KERNEL);
 	struct reserve_disk *disk = kunit_kzalloc(test, sizeof(*disk), GFP_KERNEL);
 	struct reserve_path *path = kunit_kzalloc(test, sizeof(*path), GFP_KERNEL);
 
 	KUNIT_ASSERT_TRUE(test, guard && disk && path);
-	disk->guard = guard;
+	disk->ctx = guard;
 	path->disk = disk;
-	path->seen_ns = 2000 * NSEC_PER_MSEC;
-	guard->vouched_ms = 2000;
-	KUNIT_EXPECT_TRUE(test, reserve_enrol_doubts_locked(path));
-	guard->vouched_ms++;
-	KUNIT_EXPECT_FALSE(test, reserve_enrol_doubts_locked(path));
+	path->key_seen_ns = 2000 * NSEC_PER_MSEC;
+	guard->quorum_renewed_ms = 2000;
+	KUNIT_EXPECT_TRUE(test, reserve_key_is_unverified_locked(path));
+	guard->quorum_renewed_ms++;
+	KUNIT_EXPECT_FALSE(test, reserve_key_is_unverified_locked(path));
 }
 
 static void r5_key_from_after_the_fence_is_not_used(struct kunit *test)
@@ -639,14 +641,14 @@ static void r5_path_stays_held_after_a_lost_register_reply(struct kunit *test)
 	new_path.loses_replies = BIT(REGISTER);
 	add_new_path();
 	new_path.sdev.sdev_state = SDEV_TRANSPORT_OFFLINE;
-	reserve_guards_search();
+	reserve_scan_all();
 	run_for(3 * SETTLE_MS);
 	KUNIT_EXPECT_TRUE(test, *new_path.key && !new_path.opened);
 }
 
 static void add_device(struct work_struct *work)
 {
-	reserve_enrol_delay("a");
+	reserve_wait_for_verify("a");
 }
 
 static void r5_removed_unconfirmed_path_delays_new_devices(struct kunit *test)
@@ -741,16 +743,16 @@ static void r6_lease_is_independent_of_another_cluster(struct kunit *test)
 
 	join_with_watchdog(test);
 	world.cluster = "beta";
-	reserve_guard_arm(&other);
-	reserve_guard_disarm(&other, VCS_UNFENCE_END_LEFT);
+	reserve_unfence(&other);
+	reserve_unfence_end(&other, VCS_UNFENCE_END_LEFT);
 	run_for(OFF_MS);
 	KUNIT_EXPECT_GE(test, world.fed_ms, reserve_now_ms() - SETTLE_MS);
-	reserve_guard_arm(&other);
+	reserve_unfence(&other);
 	/* READ KEYS still works, but it does not renew the lease. */
 	path_a.loses_replies = BIT(RESERVE_ACTION);
 	path_b.loses_replies = BIT(RESERVE_ACTION);
 	expect_lease_expires(test, reserve_now_ms());
-	reserve_guard_disarm(&other, VCS_UNFENCE_END_LEFT);
+	reserve_unfence_end(&other, VCS_UNFENCE_END_LEFT);
 	world.cluster = NULL;
 }
 

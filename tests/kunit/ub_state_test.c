@@ -14,14 +14,14 @@
 
 static const struct vcs_uuid lifetime = { .id = "history" };
 static struct ub_state *state;
-static struct ub_refusal refusal;
+static struct ub_error refusal;
 
 static int state_init(struct kunit *test)
 {
 	state = test_alloc(test, sizeof(*state));
-	ub_init(state, GRACE);
+	ub_state_init(state, GRACE);
 	memset(&refusal, 0, sizeof(refusal));
-	return ub_ask(state, VCS_UB_CMD_JOIN, 0);
+	return ub_request_queue(state, VCS_UB_CMD_JOIN, 0);
 }
 
 static int claim(u64 owner, u64 now)
@@ -168,17 +168,17 @@ static void queue_is_bounded_test(struct kunit *test)
 			-EMSGSIZE);
 	for (i = 0; i < UB_SUBMITS_MAX; i++)
 		KUNIT_EXPECT_EQ(test, ub_submit(state, "x", 1), 0);
-	KUNIT_EXPECT_FALSE(test, ub_has_room(state));
+	KUNIT_EXPECT_FALSE(test, ub_submit_unblocked(state));
 	KUNIT_EXPECT_EQ(test, ub_submit(state, "x", 1), -EAGAIN);
 	seq = state->last_seq - UB_SUBMITS_MAX + 1;
 	for (i = 0; i < UB_SUBMITS_MAX / 2; i++) {
-		KUNIT_EXPECT_FALSE(test, ub_has_room(state));
-		KUNIT_EXPECT_EQ(test, ub_check_own(state, seq, "x", 1,
-						   &refusal), 0);
-		ub_record_taken(state, seq++);
+		KUNIT_EXPECT_FALSE(test, ub_submit_unblocked(state));
+		KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, seq, "x", 1,
+						       &refusal), 0);
+		ub_msg_delivered(state, seq++);
 	}
-	KUNIT_EXPECT_TRUE(test, ub_has_room(state));
-	KUNIT_EXPECT_FALSE(test, ub_has_room(state));
+	KUNIT_EXPECT_TRUE(test, ub_submit_unblocked(state));
+	KUNIT_EXPECT_FALSE(test, ub_submit_unblocked(state));
 	KUNIT_EXPECT_EQ(test, state->position, UB_SUBMITS_MAX / 2);
 }
 
@@ -191,40 +191,40 @@ static void own_records_test(struct kunit *test)
 	ub_submit(state, "ab", 2);
 	ub_submit(state, "cd", 2);
 	send_all(&seq);
-	KUNIT_EXPECT_EQ(test, ub_check_own(state, 0, "ab", 2, &refusal),
+	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, 0, "ab", 2, &refusal),
 			-ENOENT);
-	KUNIT_EXPECT_EQ(test, ub_check_own(state, seq + 1, "ab", 2, &refusal),
+	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, seq + 1, "ab", 2, &refusal),
 			-ENOENT);
-	KUNIT_EXPECT_EQ(test, ub_check_own(state, seq, "cd", 2, &refusal),
+	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, seq, "cd", 2, &refusal),
 			-EPROTO);
 	KUNIT_EXPECT_EQ(test, refusal.attr, VCS_UB_A_SEQ);
-	KUNIT_EXPECT_EQ(test, ub_check_own(state, seq - 1, "ax", 2, &refusal),
+	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, seq - 1, "ax", 2, &refusal),
 			-EPROTO);
 	KUNIT_EXPECT_EQ(test, refusal.attr, VCS_UB_A_DATA);
-	KUNIT_EXPECT_EQ(test, ub_check_own(state, seq - 1, "ab", 2, &refusal),
+	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, seq - 1, "ab", 2, &refusal),
 			0);
-	ub_record_taken(state, seq - 1);
-	KUNIT_EXPECT_EQ(test, ub_check_own(state, seq - 1, "ab", 2, &refusal),
+	ub_msg_delivered(state, seq - 1);
+	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, seq - 1, "ab", 2, &refusal),
 			-ESTALE);
-	KUNIT_EXPECT_EQ(test, ub_check_own(state, seq, "cd", 2, &refusal), 0);
+	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, seq, "cd", 2, &refusal), 0);
 }
 
 static void positions_test(struct kunit *test)
 {
-	KUNIT_EXPECT_EQ(test, ub_check_record(state, 0, 1, &refusal), -ESTALE);
+	KUNIT_EXPECT_EQ(test, ub_check_deliver(state, 0, 1, &refusal), -ESTALE);
 	claim(OWNER, 0);
 	view(5, true);
-	KUNIT_EXPECT_EQ(test, ub_check_record(state, 4, 1, &refusal), -ESTALE);
-	KUNIT_EXPECT_EQ(test, ub_check_record(state, 6, 1, &refusal), -ESTALE);
-	KUNIT_EXPECT_EQ(test, ub_check_record(state, 5, 0, &refusal),
+	KUNIT_EXPECT_EQ(test, ub_check_deliver(state, 4, 1, &refusal), -ESTALE);
+	KUNIT_EXPECT_EQ(test, ub_check_deliver(state, 6, 1, &refusal), -ESTALE);
+	KUNIT_EXPECT_EQ(test, ub_check_deliver(state, 5, 0, &refusal),
 			-EALREADY);
-	KUNIT_EXPECT_EQ(test, ub_check_record(state, 5, 2, &refusal), -EPROTO);
-	KUNIT_EXPECT_EQ(test, ub_check_record(state, 5, 1, &refusal), 0);
-	ub_record_taken(state, 0);
-	KUNIT_EXPECT_EQ(test, ub_check_record(state, 5, 1, &refusal),
+	KUNIT_EXPECT_EQ(test, ub_check_deliver(state, 5, 2, &refusal), -EPROTO);
+	KUNIT_EXPECT_EQ(test, ub_check_deliver(state, 5, 1, &refusal), 0);
+	ub_msg_delivered(state, 0);
+	KUNIT_EXPECT_EQ(test, ub_check_deliver(state, 5, 1, &refusal),
 			-EALREADY);
 	view(6, true);
-	KUNIT_EXPECT_EQ(test, ub_check_record(state, 6, 1, &refusal), 0);
+	KUNIT_EXPECT_EQ(test, ub_check_deliver(state, 6, 1, &refusal), 0);
 }
 
 /* What is submitted while a view is decided on belongs to that view. */
@@ -243,18 +243,18 @@ static void records_and_views_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, send_all(NULL), 0);
 	ub_view_end(state, &lifetime, false);
 	KUNIT_EXPECT_EQ(test, state->generation, 1);
-	KUNIT_EXPECT_EQ(test, ub_find(state, old)->generation, 1);
-	KUNIT_EXPECT_EQ(test, ub_find(state, new)->generation, 1);
+	KUNIT_EXPECT_EQ(test, ub_request_find(state, old)->generation, 1);
+	KUNIT_EXPECT_EQ(test, ub_request_find(state, new)->generation, 1);
 
 	ub_view_begin(state, 2);
 	ub_submit(state, "newer", 5);
 	ub_view_end(state, &lifetime, true);
-	KUNIT_EXPECT_NULL(test, ub_find(state, old));
-	KUNIT_EXPECT_NULL(test, ub_find(state, new));
-	KUNIT_EXPECT_EQ(test, ub_check_own(state, new, "new", 3, &refusal),
+	KUNIT_EXPECT_NULL(test, ub_request_find(state, old));
+	KUNIT_EXPECT_NULL(test, ub_request_find(state, new));
+	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, new, "new", 3, &refusal),
 			-ESTALE);
-	KUNIT_ASSERT_NOT_NULL(test, ub_find(state, state->last_seq));
-	KUNIT_EXPECT_EQ(test, ub_find(state, state->last_seq)->generation, 2);
+	KUNIT_ASSERT_NOT_NULL(test, ub_request_find(state, state->last_seq));
+	KUNIT_EXPECT_EQ(test, ub_request_find(state, state->last_seq)->generation, 2);
 }
 
 static void fences_test(struct kunit *test)
@@ -278,17 +278,17 @@ static void fences_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, ub_fence_result(state, 5, VCS_FENCE_SUCCESS));
 	KUNIT_EXPECT_FALSE(test, ub_fence_result(state, 5, VCS_FENCE_FAILED));
 	seq = ub_next_unsent(state)->seq;
-	KUNIT_EXPECT_EQ(test, ub_answer(state, seq, &cmd, &refusal), -ENOENT);
+	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &refusal), -ENOENT);
 	KUNIT_EXPECT_EQ(test, send_all(&seq), 1);
-	KUNIT_EXPECT_EQ(test, ub_find(state, seq)->value, VCS_FENCE_SUCCESS);
+	KUNIT_EXPECT_EQ(test, ub_request_find(state, seq)->value, VCS_FENCE_SUCCESS);
 	/* The next owner hears of it too. */
 	ub_drop_owner(state, 1);
 	claim(OTHER, 2);
 	KUNIT_EXPECT_EQ(test, send_all(&seq), 1);
-	KUNIT_EXPECT_EQ(test, ub_answer(state, seq, &cmd, &refusal), 0);
+	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &refusal), 0);
 	KUNIT_EXPECT_EQ(test, cmd, VCS_UB_CMD_FENCED);
-	KUNIT_EXPECT_EQ(test, ub_answer(state, seq, &cmd, &refusal), -ESTALE);
-	ub_fence_undo(state, 6);
+	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &refusal), -ESTALE);
+	ub_fence_cancel(state, 6);
 	KUNIT_EXPECT_EQ(test, ub_fence_begin(state, 3, 0x3a, 6, &refusal), 0);
 }
 
@@ -299,19 +299,19 @@ static void answers_test(struct kunit *test)
 
 	claim(OWNER, 0);
 	send_all(&seq);
-	KUNIT_EXPECT_EQ(test, ub_answer(state, seq, &cmd, &refusal), -EINVAL);
-	KUNIT_EXPECT_EQ(test, ub_answer(state, 0, &cmd, &refusal), -ENOENT);
-	KUNIT_EXPECT_EQ(test, ub_answer(state, seq + 1, &cmd, &refusal),
+	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &refusal), -EINVAL);
+	KUNIT_EXPECT_EQ(test, ub_request_complete(state, 0, &cmd, &refusal), -ENOENT);
+	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq + 1, &cmd, &refusal),
 			-ENOENT);
 	view(1, true);
-	KUNIT_EXPECT_EQ(test, ub_answer(state, seq, &cmd, &refusal), -ESTALE);
+	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &refusal), -ESTALE);
 	ub_submit(state, "x", 1);
 	send_all(&seq);
-	KUNIT_EXPECT_EQ(test, ub_answer(state, seq, &cmd, &refusal), -EINVAL);
-	ub_ask(state, VCS_UB_CMD_LEAVE, VCS_UB_HOW_CLEAN);
-	KUNIT_EXPECT_EQ(test, ub_ask(state, VCS_UB_CMD_LEAVE, 0), -EALREADY);
+	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &refusal), -EINVAL);
+	ub_request_queue(state, VCS_UB_CMD_LEAVE, VCS_UB_HOW_CLEAN);
+	KUNIT_EXPECT_EQ(test, ub_request_queue(state, VCS_UB_CMD_LEAVE, 0), -EALREADY);
 	send_all(&seq);
-	KUNIT_EXPECT_EQ(test, ub_answer(state, seq, &cmd, &refusal), 0);
+	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &refusal), 0);
 	KUNIT_EXPECT_EQ(test, cmd, VCS_UB_CMD_LEAVE);
 }
 
