@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * What this node does about the table of fences: it says whether it can fence, and when
- * it is its turn, it says that it begins, runs the methods, and reports the result.
+ * The local node as a fence actor. It advertises whether it can fence. When the fence list selects
+ * it as the actor for an entry, it sends FENCE_BEGIN, runs the fence methods and sends
+ * FENCE_RESULT.
  *
- * One delayed work looks at everything whenever something has changed, and when
- * a time has come. It compares what the table says with what this node has
- * under way, and takes the next step of each. So nothing depends on a single
- * event. If a record is lost with its view, the table does not show it, and it
- * is sent again. One that comes twice changes nothing.
+ * One work item runs after every state change and at every deadline. It compares the fence list
+ * with the local fence operations and advances each of them, so progress never depends on a single
+ * event. A message lost in a view change is resent because the list does not reflect it. Duplicate
+ * messages have no effect.
  *
- * Locking: cluster.lock, in the work. Methods run in jobs, without it.
+ * Locking: the work holds cluster.lock. Fence methods run in jobs, without the lock.
  */
 #include <linux/minmax.h>
 #include <linux/sched/mm.h>
@@ -21,20 +21,20 @@
 #include "actor.h"
 #include "ask.h"
 
-/* Nobody tells when an agent begins to listen, or is gone. */
+/* There is no notification when a fence daemon starts or exits, so poll. */
 #define POLL_MS		500
 #define POLL_IDLE_MS	1000
-/* When all nodes that can fence have failed, a new round waits. */
+/* Delay before retrying, once every capable member has failed to fence a node. */
 #define BACKOFF_MIN_MS	1000
 #define BACKOFF_MAX_MS	10000
-/* An actor that is late to begin, or to end, is given this much more time. */
+/* Extra time for an actor to start or finish its attempt before the attempt times out. */
 #define ACTOR_GRACE_MS	3000
-/* The next in turn says that it is over. The others say so if that does not come. */
+/* The next actor reports a timeout first; the other members wait this much longer. */
 #define BYSTANDER_GRACE_MS	1000
 #define WARN_INTERVAL_MS	30000
-/* With a view, members may not have said yet that they can fence. */
+/* Give the members of a new view time to send FENCE_CAPABLE before warning. */
 #define NO_ACTOR_WARN_DELAY_MS	2000
-/* The others are told of more time that an actor needs from so much on. */
+/* Announce a longer attempt duration only if it has grown by more than this. */
 #define EXTEND_MIN_MS	1500
 
 #define for_each_op(op, fencing)					\
@@ -63,7 +63,6 @@ bool vcs_fence_op_busy(struct vcs_fencing *fencing, u32 nodeid)
 	return false;
 }
 
-/* Is it this node's turn? */
 static bool is_local_actor(struct vcs_cluster *cluster,
 			   const struct vcs_fence_entry *entry)
 {
@@ -72,7 +71,7 @@ static bool is_local_actor(struct vcs_cluster *cluster,
 	       entry->actor_incarnation == cluster->incarnation;
 }
 
-/* The entry of a duty, while it is still the same turn; or NULL. */
+/* Return the list entry for @op, or NULL if @op is no longer the entry's current attempt. */
 static struct vcs_fence_entry *fence_op_entry(struct vcs_fencing *fencing,
 					      const struct vcs_fence_op *op)
 {
@@ -86,7 +85,6 @@ static struct vcs_fence_entry *fence_op_entry(struct vcs_fencing *fencing,
 	return entry;
 }
 
-/* May this node act at all? */
 static bool actor_may_act_locked(struct vcs_cluster *cluster)
 {
 	return vcs_sync_done_locked(cluster) &&
@@ -96,9 +94,8 @@ static bool actor_may_act_locked(struct vcs_cluster *cluster)
 }
 
 /*
- * An attempt goes on while a new view is not yet said to be quorate, but not when quorum
- * is known to be lost: the others may be settling this by themselves, and let the node
- * come back.
+ * An attempt continues while the quorum state of a new view is still unknown. It is cancelled once
+ * quorum is lost, because the quorate partition may complete the fence and readmit the target.
  */
 static bool fence_op_wanted_locked(struct vcs_fence_job *job)
 {
@@ -125,7 +122,7 @@ static void fence_op_done_locked(struct vcs_fence_job *job)
 				    op->nodeid, op->incarnation);
 	if (entry)
 		entry->local.attempts += job->attempts;
-	/* Cut short for want of quorum: the turn goes on when there is one. */
+	/* Without quorum, do not report a failure; the attempt restarts when quorum returns. */
 	if (job->result != VCS_FENCE_SUCCESS && !actor_may_act_locked(job->cluster))
 		op->state = VCS_FENCE_OP_FREE;
 	else
@@ -143,7 +140,7 @@ static const struct vcs_fence_job_ops fence_op_job_ops = {
 	.done_locked = fence_op_done_locked,
 };
 
-/* All members count the lease, for this node may end before it is over. */
+/* Every member tracks the target's lease, because this node may fail before the lease expires. */
 static int fence_op_send_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_op *op)
 {
 	struct vcs_msg msg = {
@@ -156,7 +153,7 @@ static int fence_op_send_lease_locked(struct vcs_fencing *fencing, const struct 
 	return msg.time_ms ? vcs_outbox_send_locked(fencing->cluster, &msg) : 0;
 }
 
-/* Once in each view: what was sent in an earlier one may be lost with it. */
+/* Send once per view, because a view change may drop the message. */
 static void fence_op_send_locked(struct vcs_fencing *fencing,
 				 struct vcs_fence_op *op,
 				 enum vcs_msg_type type)
@@ -180,7 +177,7 @@ static void fence_op_send_locked(struct vcs_fencing *fencing,
 		op->sent_generation = generation;
 }
 
-/* A daemon may take more time than was announced: the others must not lose patience. */
+/* If the fence daemon needs more time than was announced, extend the attempt on all members. */
 static void fence_op_extend_locked(struct vcs_fencing *fencing,
 				   struct vcs_fence_op *op,
 				   const struct vcs_fence_entry *entry)
@@ -221,7 +218,7 @@ static void fence_op_advance_locked(struct vcs_fencing *fencing,
 			fence_op_extend_locked(fencing, op, entry);
 		return;
 	case VCS_FENCE_OP_REPORTING:
-		/* A success counts, though the turn may have passed meanwhile. */
+		/* Report a success even if the attempt has timed out in the meantime. */
 		if (op->result == VCS_FENCE_SUCCESS)
 			entry = vcs_fence_list_find(&fencing->list,
 						    op->nodeid,
@@ -234,7 +231,7 @@ static void fence_op_advance_locked(struct vcs_fencing *fencing,
 	}
 }
 
-/* When each who can has failed, there is a pause before the next round. */
+/* Back off exponentially each time all capable members have failed in turn. */
 static u64 attempt_backoff_ms(const struct vcs_fence_list *list,
 			      const struct vcs_fence_entry *entry)
 {
@@ -271,13 +268,13 @@ static u64 fence_op_start_locked(struct vcs_fencing *fencing,
 	return POLL_MS;
 }
 
-/* When the time of another node's turn is over. */
+/* Return the time at which another member's attempt times out. */
 static u64 attempt_deadline_ms(struct vcs_fencing *fencing,
 			       const struct vcs_fence_entry *entry)
 {
 	const struct vcs_member *next = vcs_fence_list_next_actor(&fencing->list,
 								  entry);
-	/* Without quorum nobody could act. */
+	/* Time without quorum does not count, because the actor could not act. */
 	u64 deadline = max(entry->local.since_ms, fencing->may_act_since_ms) +
 		       ACTOR_GRACE_MS;
 
@@ -288,7 +285,7 @@ static u64 attempt_deadline_ms(struct vcs_fencing *fencing,
 	return deadline + attempt_backoff_ms(&fencing->list, entry);
 }
 
-/* Another node's turn: is its time over? Nodes that can fence say so. */
+/* Report a timeout of another member's attempt. Only members that can fence do this. */
 static u64 attempt_check_timeout_locked(struct vcs_fencing *fencing,
 					struct vcs_fence_entry *entry)
 {
@@ -332,7 +329,7 @@ static void warn_no_actor(struct vcs_fencing *fencing,
 		fencing->cluster->name, entry->nodeid);
 }
 
-/* One entry that is not settled; in how many ms to look again. */
+/* Process one pending entry. Returns the delay until the next scan, in ms. */
 static u64 actor_scan_entry_locked(struct vcs_fencing *fencing,
 				   struct vcs_fence_entry *entry)
 {
@@ -347,7 +344,7 @@ static u64 actor_scan_entry_locked(struct vcs_fencing *fencing,
 	return fence_op_start_locked(fencing, entry);
 }
 
-/* The others are told whether this node can fence, before anybody has to be. */
+/* Keep the members informed of whether this node can fence, ahead of any failure. */
 static void actor_send_capable_locked(struct vcs_fencing *fencing, bool capable)
 {
 	struct vcs_cluster *cluster = fencing->cluster;
@@ -360,7 +357,7 @@ static void actor_send_capable_locked(struct vcs_fencing *fencing, bool capable)
 	const struct vcs_member *self;
 	bool advertised;
 
-	/* What was sent in this view will be in the table; of another, it may be lost. */
+	/* Rely on a message sent in this view; one from an earlier view may have been lost. */
 	self = vcs_view_member(list->view, cluster->local_nodeid);
 	advertised = fencing->capable_generation == generation ? fencing->capable_sent :
 		test_bit(self - list->view->members, list->capable);
@@ -372,7 +369,7 @@ static void actor_send_capable_locked(struct vcs_fencing *fencing, bool capable)
 	fencing->capable_sent = capable;
 }
 
-/* Looks at everything. Returns ms until the next look; 0: none is due. */
+/* Returns the delay until the next scan in ms, or 0 if no scan needs to be scheduled. */
 static u64 actor_scan_locked(struct vcs_fencing *fencing, bool capable)
 {
 	struct vcs_cluster *cluster = fencing->cluster;
@@ -387,7 +384,7 @@ static u64 actor_scan_locked(struct vcs_fencing *fencing, bool capable)
 		fencing->may_act_since_ms = 0;
 	else if (!fencing->may_act_since_ms)
 		fencing->may_act_since_ms = vcs_fence_now_ms();
-	/* What is no longer wanted ends at once: a SYNC_END may never come. */
+	/* Cancel obsolete operations now, because the state transfer may never complete. */
 	for_each_op(op, fencing)
 		if (op->state == VCS_FENCE_OP_RUNNING &&
 		    !fence_op_wanted_locked(&op->job))

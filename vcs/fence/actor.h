@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* What this node does about the table of fences; see actor.c. */
+/* Fence operations that the local node executes as the actor. */
 #ifndef _VCS_FENCE_ACTOR_H
 #define _VCS_FENCE_ACTOR_H
 
 #include "priv.h"
 
 void vcs_fence_actor_init(struct vcs_fencing *fencing);
-/* What this node has under way for an incarnation; NULL: nothing. */
+/* Return the local fence operation for an incarnation, or NULL. */
 struct vcs_fence_op *vcs_fence_op_find(struct vcs_fencing *fencing,
 				       u32 nodeid, u64 incarnation);
-/* Does an attempt of this node run, though its turn may be over? */
+/* True if a local fence operation against @nodeid is running, even one that has timed out. */
 bool vcs_fence_op_busy(struct vcs_fencing *fencing, u32 nodeid);
 
 #endif /* _VCS_FENCE_ACTOR_H */

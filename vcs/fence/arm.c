@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Some methods can only fence a node that has prepared for it: a reservation needs the node's key
- * on the disk. Such a method is armed when its node has become a member, and never earlier, for
- * arming gives a fenced node its storage back. Until then the node enters no group (R1).
+ * Unfencing and lease renewal.
  *
- * Locking: cluster.lock. Methods are called without it: by the actor's work, and after that
- * has ended by the cluster's leave.
+ * Some methods can only fence a node that has been set up for it; for example, persistent
+ * reservations need the node's key on the disk. Unfencing does this setup. It runs only after the
+ * node has become a member, because it also restores a fenced node's access to storage. The node
+ * joins no group until it is unfenced (R1).
+ *
+ * Locking: cluster.lock. Methods are called without the lock, from the actor work and, after that
+ * work has been cancelled, from the leave path.
  */
 #include <linux/export.h>
 #include <linux/ktime.h>
@@ -19,7 +22,7 @@
 #include "arm.h"
 #include "ask.h"
 
-/* An array that fails over is back by then. */
+/* Long enough for a storage array to fail over. */
 #define DISKS_LOST_MS	30000
 
 static u64 boottime_ms(void)
@@ -88,7 +91,7 @@ static enum vcs_unfence_end unfence_end_mode_locked(struct vcs_cluster *cluster)
 
 	if (cluster->leave_how != VCS_LEAVE_HOW_CLEAN)
 		return VCS_UNFENCE_END_FAILED;
-	/* The leave was unheard. */
+	/* The other members did not acknowledge the leave. */
 	if (cluster->error)
 		return VCS_UNFENCE_END_KEEP;
 	for (i = 0; i < list->nr; i++)
@@ -118,7 +121,7 @@ void vcs_unfence_stop(struct vcs_cluster *cluster)
 	}
 }
 
-/* With disks it is certain that a method needs arming, but not which. */
+/* If disks are configured, some method needs unfencing, so wait for all until each reports. */
 static bool unfence_is_pending(const struct vcs_cluster *cluster, u32 index)
 {
 	const struct vcs_unfence_method *um = &cluster->fences->unfencing.methods[index];
@@ -210,8 +213,8 @@ u64 vcs_fence_renew_lease(struct vcs_unfence *shared, u64 silent_ms)
 EXPORT_SYMBOL_GPL(vcs_fence_renew_lease);
 
 /*
- * A member that has lost a disk keeps its locks, and the others would wait for ever. When all
- * members have lost the disks, no member asks for a fence.
+ * A member that has lost a disk keeps its locks and would block the other members forever, so fence
+ * it. If all members have lost their disks, no member requests a fence.
  */
 static void fence_if_disk_lost_locked(struct vcs_cluster *cluster, u32 nodeid,
 				      const struct vcs_msg *msg)

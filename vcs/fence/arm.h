@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* A node enters no group before the others can fence it; see arm.c. */
+/* Unfencing: preparing the local node so that the other members can fence it. */
 #ifndef _VCS_FENCE_ARM_H
 #define _VCS_FENCE_ARM_H
 
@@ -7,24 +7,25 @@
 
 struct vcs_msg;
 
-/* One of the cluster's methods. All under cluster.lock. */
+/* Unfencing state of one fence method. Protected by cluster.lock. */
 struct vcs_unfence_method {
 	struct vcs_unfence shared;
-	struct vcs_fence_method *method;	/* held; NULL: it has not been told to arm */
+	/* holds a reference; NULL until unfence() is called */
+	struct vcs_fence_method *method;
 	enum vcs_unfence_state state;
 	char text[VCS_TEXT_MAX + 1];
 };
 
-/* All under cluster.lock. */
+/* Unfencing and lease state of a cluster. Protected by cluster.lock. */
 struct vcs_unfencing {
 	struct vcs_unfence_method methods[VCS_FENCE_METHODS_MAX];
 	bool agent_unfenced;
 	bool disk_unresponsive;
-	u64 lease_renewed_ms;	/* CLOCK_BOOTTIME, as the next; 0: never */
-	u64 disks_ok_since_ms;	/* all its disks have answered since then; 0: not so */
+	u64 lease_renewed_ms;	/* CLOCK_BOOTTIME; 0 if never renewed */
+	u64 disks_ok_since_ms;	/* CLOCK_BOOTTIME; 0 unless all disks are responding */
 };
 
-/* A fence method of a cluster, as netlink and sysfs show it. */
+/* A snapshot of one fence method, for netlink and sysfs. */
 struct vcs_fence_method_info {
 	char name[VCS_NAME_MAX + 1];
 	char text[VCS_TEXT_MAX + 1];
@@ -33,20 +34,19 @@ struct vcs_fence_method_info {
 	enum vcs_unfence_state unfence_state;
 };
 
-/* From the actor's work, once this node is a quorate member. Sleeps, no lock held. */
+/* Called by the actor work once this node is a quorate member, with no lock held. May sleep. */
 void vcs_unfence_start(struct vcs_cluster *cluster);
-/* After the provider's leave. Sleeps, no lock held. */
+/* Call after the provider's leave(), with no lock held. May sleep. */
 void vcs_unfence_stop(struct vcs_cluster *cluster);
-/* The name of a method that is not armed, or "agent"; NULL: this node may enter groups. */
+/* Return the name of a method, or "agent", that has yet to unfence this node; otherwise NULL. */
 const char *vcs_unfence_pending_locked(struct vcs_cluster *cluster);
-/* Describes the method at @index, which is below options.nr_methods. */
+/* Describe the method at @index, which must be less than options.nr_methods. */
 void vcs_fence_method_info_locked(struct vcs_cluster *cluster, u32 index,
 				  struct vcs_fence_method_info *info);
 /* True while the node waits for VCS_CMD_UNFENCE_DONE. */
 bool vcs_agent_unfence_pending_locked(const struct vcs_cluster *cluster);
-/* The agents of this node have said "on". 0; -ESTALE this incarnation is no member. */
+/* Handle VCS_CMD_UNFENCE_DONE. Returns -ESTALE unless @incarnation is the local member. */
 int vcs_agent_unfence_done_locked(struct vcs_cluster *cluster, u64 incarnation);
-/* FENCE_ALIVE was delivered. */
 void vcs_fence_receive_alive_locked(struct vcs_cluster *cluster, u32 from,
 				    const struct vcs_msg *msg);
 

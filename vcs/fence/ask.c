@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * What consumers and administrators of this node ask about fences: fence a member,
- * vouch for a node, wait until an incarnation is settled.
+ * Fence requests from local consumers and administrators: fencing a member, confirming a fence
+ * manually, and waiting for a fence to complete.
  *
- * A record may be lost with its view. So each request is kept, and sent again in each
- * view, until the table shows that it arrived, or that nothing can come of it.
+ * A view change may drop a message. Each request therefore stays queued and is resent in every view
+ * until the fence list reflects it or it becomes obsolete.
  *
  * Locking: cluster.lock.
  */
@@ -62,7 +62,7 @@ static bool incarnation_is_member(struct vcs_cluster *cluster, u32 nodeid, u64 i
 	return m && m->incarnation == incarnation;
 }
 
-/* Is it gone, and not by a clean leave? Then it may still write. */
+/* True if the incarnation departed without a clean leave, and so may still be doing I/O. */
 static bool incarnation_has_failed(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
 {
 	u32 i, nr = min(cluster->nr_departed, VCS_DEPARTED_MAX);
@@ -75,7 +75,7 @@ static bool incarnation_has_failed(struct vcs_cluster *cluster, u32 nodeid, u64 
 	return false;
 }
 
-/* Did it arrive, or can nothing come of it any more? */
+/* True if the request has taken effect or has become obsolete. */
 static bool request_is_resolved(struct vcs_fencing *fencing,
 				const struct vcs_queued_request *req)
 {
@@ -112,7 +112,7 @@ static void request_send_locked(struct vcs_fencing *fencing,
 		req->sent_generation = generation;
 }
 
-/* A confirmation is given once: who gave it is told what became of it. */
+/* Tell the administrator if a manual confirmation had no effect. */
 static void log_unused_confirmation_locked(struct vcs_fencing *fencing,
 					   const struct vcs_queued_request *req)
 {
@@ -154,7 +154,6 @@ static bool request_is_queued_locked(struct vcs_fencing *fencing, u32 nodeid,
 	return req && !request_is_resolved(fencing, req);
 }
 
-/* Is there a cluster to ask? */
 static int check_cluster_usable_locked(struct vcs_cluster *cluster)
 {
 	if (cluster->upcalls_closed || cluster->fences->stopped ||
@@ -168,7 +167,6 @@ static int check_cluster_usable_locked(struct vcs_cluster *cluster)
 	return vcs_has_agreed_msgs(cluster) ? 0 : -EOPNOTSUPP;
 }
 
-/* Submits a record, again with each view until it was delivered. */
 static int fence_request_locked(struct vcs_cluster *cluster, u32 nodeid,
 				u64 incarnation, const char *reason)
 {
@@ -207,7 +205,7 @@ int vcs_fence_member_locked(struct vcs_cluster *cluster, u32 nodeid,
 	return fence_request_locked(cluster, nodeid, m->incarnation, reason);
 }
 
-/* Another one may be about to be fenced. */
+/* Members with a pending or requested fence do not count towards quorum. */
 bool vcs_fence_keeps_quorum_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
@@ -251,7 +249,7 @@ static int queue_confirmation_locked(struct vcs_fencing *fencing, u32 nodeid,
 	return err;
 }
 
-/* Nothing is pending before there is a cluster, but one may wait for that node. */
+/* No fences are pending before the cluster has formed, but formation may be waiting for @nodeid. */
 static int confirm_off_while_joining_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
 	const struct vcs_provider *provider = cluster->provider;
@@ -307,7 +305,7 @@ int vcs_fence_node(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 }
 EXPORT_SYMBOL_GPL(vcs_fence_node);
 
-/* 0 settled, -EAGAIN wait on, or why waiting is over. */
+/* Returns 0 if the fence is complete, -EAGAIN to keep waiting, or another error to stop waiting. */
 static int fence_wait_status_locked(struct vcs_cluster *cluster, u32 nodeid,
 				    u64 incarnation)
 {

@@ -1,30 +1,36 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* What consumers and administrators of this node ask about fences; see ask.c. */
+/* Fence requests and manual confirmations that originate on the local node. */
 #ifndef _VCS_FENCE_ASK_H
 #define _VCS_FENCE_ASK_H
 
 #include "priv.h"
 
-/* Sends what was asked and is not in the table; behind the SYNC_END. */
+/* Send the queued requests that have not taken effect yet. State transfer must be complete. */
 void vcs_fence_send_requests_locked(struct vcs_fencing *fencing);
-/* Tells the members when the lease of a node is over. In how many ms that is; 0: not later. */
+/*
+ * If the lease of the target of @entry has expired, report the target as powered off. Returns the
+ * remaining lease time in ms, or 0 if no lease is running.
+ */
 u64 vcs_fence_check_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_entry *entry);
 
 /*
- * An administrator wants a member fenced: as vcs_fence_node(), for whichever incarnation
- * is a member, or with @incarnation for that alone, else -ESTALE.
+ * Like vcs_fence_node(), but for the incarnation of @nodeid that is currently a member. Returns
+ * -ESTALE if @incarnation is not NULL and names a different one.
  */
 int vcs_fence_member_locked(struct vcs_cluster *cluster, u32 nodeid,
 			    const u64 *incarnation, const char *reason);
-/* Would the members keep their quorum if this one were fenced? */
+/* True if the cluster would remain quorate after @nodeid is fenced. */
 bool vcs_fence_keeps_quorum_locked(struct vcs_cluster *cluster, u32 nodeid);
 /*
- * An administrator vouches for a node: it can no longer do I/O. Settles what is pending of
- * it now, or with @incarnation that alone and what came before; not what fails later. While
- * this node joins, the statement is that the node is off until a cluster has formed.
- * -ENOENT nothing of it is pending; -ESTALE not @incarnation, but another one; -EAGAIN too
- * much is under way; -ENOTCONN this node is out of the cluster; while it joins -EOPNOTSUPP
- * the provider cannot form a cluster without a node, and -EINVAL @nodeid is this node.
+ * An administrator confirms that a node can no longer do I/O. This completes the node's currently
+ * pending fences or, if @incarnation is not NULL, those up to that incarnation. Later failures are
+ * not covered. While the local node is joining, it instead tells the provider that @nodeid is
+ * powered off, which remains valid until the cluster has formed.
+ *
+ * Returns 0, -ENOENT if no fence is pending for the node, -ESTALE if one is pending only for
+ * another incarnation, -EAGAIN if too many requests are queued, or -ENOTCONN if the local node has
+ * left. While joining, returns -EOPNOTSUPP if the provider cannot form a cluster without a node, or
+ * -EINVAL if @nodeid is the local node.
  */
 int vcs_fence_confirm_locked(struct vcs_cluster *cluster, u32 nodeid,
 			     const u64 *incarnation);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The table of fences of a cluster: what views and delivered records do to it, and
- * the gate that it makes.
+ * Maintains a cluster's fence list: applies views and agreed messages to the list, transfers it to
+ * new members, and answers queries about it.
  *
- * Without ordered records nobody could agree that a fence is done: the table of such a
- * cluster stays empty, and listeners that need it are refused.
+ * Without agreed messages, the members could not agree that a fence is complete. The list of such a
+ * cluster stays empty, and only observers can register.
  *
  * Locking: cluster.lock.
  */
@@ -18,7 +18,7 @@
 #include "actor.h"
 #include "removal.h"
 
-/* Quorum, suspects, state, sync, agents, the table: the actor looks at all. */
+/* Any change of cluster state may affect fencing, so wake up the waiters and the actor. */
 static void fence_changed_locked(struct vcs_cluster *cluster)
 {
 	struct vcs_fencing *fencing = cluster->fences;
@@ -42,7 +42,6 @@ static const struct vcs_subsys fence_subsys = {
 	.destroy = fence_destroy,
 };
 
-/* As people and tools see it. */
 static enum vcs_fence_state fence_entry_public_state(const struct vcs_fence_entry *entry)
 {
 	return vcs_fence_entry_storage_only(entry) ? VCS_FENCE_STORAGE_FENCED : entry->state;
@@ -75,7 +74,7 @@ static void fence_entry_notify_locked(struct vcs_cluster *cluster,
 		vcs_log(cluster, VCS_LOG_FENCE_CLAIM, entry->nodeid,
 			entry->incarnation, "node %u begins to fence it",
 			entry->actor);
-	/* Only its storage was cut, or it is not off: the others recover what it held. */
+	/* This node is fenced but still running. The other members are recovering its state. */
 	if (entry->state == VCS_FENCE_FENCED &&
 	    entry->nodeid == cluster->local_nodeid &&
 	    entry->incarnation == cluster->incarnation)
@@ -86,7 +85,6 @@ static void fence_entry_notify_locked(struct vcs_cluster *cluster,
 							   entry->reason);
 }
 
-/* The table was changed: tell everybody. */
 static void fence_notify_changes_locked(struct vcs_cluster *cluster)
 {
 	struct vcs_fence_list *list = &cluster->fences->list;
@@ -142,7 +140,7 @@ static void fence_add_departed_locked(struct vcs_cluster *cluster,
 	}
 }
 
-/* R6. Each member counts from now, and the cut was earlier. */
+/* R6: each member starts its timer now, after the storage fence, so none can expire early. */
 static void fence_start_lease_timer_locked(struct vcs_fencing *fencing, u32 nodeid, u64 incarnation,
 					   u32 ms)
 {
@@ -152,7 +150,10 @@ static void fence_start_lease_timer_locked(struct vcs_fencing *fencing, u32 node
 		entry->local.lease_end_ms = vcs_fence_now_ms() + ms;
 }
 
-/* Only one of two nodes is ever told of a cut, and it is alone in the view. */
+/*
+ * A pre-quorum storage fence is accepted only in a two-node cluster. The node that performed it is
+ * then the only member, so using local state here cannot make the members diverge.
+ */
 static void fence_apply_prequorum_locked(struct vcs_fencing *fencing, u32 nodeid)
 {
 	const struct vcs_prequorum *fenced = vcs_prequorum_find_storage_fenced(fencing, nodeid);
@@ -206,7 +207,10 @@ static void receive_fence_request_locked(struct vcs_cluster *cluster, u32 from,
 			vcs_fence_escalate_locked(cluster, entry);
 		return;
 	}
-	/* It failed before the request was known, and perhaps held no state. */
+	/*
+	 * The target may have failed before the request arrived. If it was in no group, its failure
+	 * did not create an entry, so create one now.
+	 */
 	m = vcs_view_member(view, msg->nodeid);
 	if (m ? m->incarnation != msg->incarnation : !msg->failed)
 		return;
@@ -217,7 +221,7 @@ static void receive_fence_request_locked(struct vcs_cluster *cluster, u32 from,
 			 msg->reason);
 }
 
-/* S3: only an explicit success settles, and then whoever reports it. */
+/* S3: only an explicit success completes a fence. Any member may report it. */
 static void receive_fence_result_locked(struct vcs_cluster *cluster, u32 from,
 					const struct vcs_msg *msg)
 {
@@ -297,7 +301,7 @@ static int fence_deliver_locked(struct vcs_cluster *cluster, u32 from,
 	default:
 		return 0;
 	}
-	/* The sender looks for what became of it, even if nothing has changed. */
+	/* Notify even if nothing changed, so that the sender re-evaluates its request. */
 	fence_notify_changes_locked(cluster);
 	return 0;
 }
@@ -340,7 +344,7 @@ static int sync_send_entry_locked(struct vcs_cluster *cluster, u64 generation,
 	return vcs_outbox_send_locked(cluster, &msg);
 }
 
-/* SYNC_ABLE comes first: after an entry it could change whose turn it is. */
+/* Send SYNC_CAPABLE first, because applying it after an entry could change the entry's actor. */
 static int fence_sync_send_locked(struct vcs_cluster *cluster, u64 generation,
 				  u32 *cursor)
 {
@@ -460,7 +464,7 @@ struct vcs_fence_list *vcs_fence_list_locked(struct vcs_cluster *cluster)
 	return &cluster->fences->list;
 }
 
-/* What this node does not know yet is not settled. */
+/* No fence counts as complete until the state transfer is done. */
 bool vcs_fence_complete_locked(struct vcs_cluster *cluster, u32 nodeid,
 			       u64 incarnation)
 {
@@ -489,8 +493,8 @@ static bool local_fence_active_locked(struct vcs_fencing *fencing, u32 nodeid)
 }
 
 /*
- * This node must know all fences. The other members need not: their SYNC_END
- * may need the vote of the node that wants to join.
+ * Only the local node needs to have the fence list. Waiting for all members could deadlock, because
+ * delivering the SYNC_END may require the vote of the node that wants to join.
  */
 bool vcs_fence_pending_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
@@ -504,7 +508,7 @@ bool vcs_fence_pending_locked(struct vcs_cluster *cluster, u32 nodeid)
 	       local_fence_active_locked(fencing, nodeid);
 }
 
-/* Was this node told that its view may not act? */
+/* True if the provider has reported that the current view is not quorate. */
 static bool quorum_lost_locked(struct vcs_cluster *cluster)
 {
 	return !cluster->quorate && cluster->quorate_generation ==
@@ -512,9 +516,8 @@ static bool quorum_lost_locked(struct vcs_cluster *cluster)
 }
 
 /*
- * The table says which node has begun to fence another one. Without quorum that
- * fence is not carried out, and no record can end it. To wait for it could keep
- * out the very nodes whose votes are missing.
+ * Without quorum, ignore claimed entries: the actor does not proceed, and no message can end the
+ * attempt. Waiting for it could keep out the very nodes whose votes are needed for quorum.
  */
 bool vcs_fence_active_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
@@ -545,7 +548,7 @@ int vcs_fence_info_locked(struct vcs_cluster *cluster, u32 index,
 	info->state = fence_entry_public_state(entry);
 	info->actor = entry->actor;
 	info->attempts = entry->local.attempts;
-	/* However many turns were over meanwhile. */
+	/* For a pending fence, report the time across all attempts. */
 	info->since_ms = vcs_fence_now_ms() -
 			 (entry->state == VCS_FENCE_FENCED ?
 			  entry->local.since_ms : entry->local.pending_since_ms);
@@ -563,8 +566,8 @@ int vcs_fence_info_locked(struct vcs_cluster *cluster, u32 index,
 }
 
 /*
- * What is settled in the table, or pending there, is shown as the provider waits for it,
- * if it does: a fence daemon that starts now finds its request.
+ * If the provider is waiting for a pre-quorum fence of the same incarnation, report that in place
+ * of the list entry, so that a newly started fence daemon can find the request.
  */
 int vcs_fence_show_locked(struct vcs_cluster *cluster, u32 index,
 			  struct vcs_fence_info *info)

@@ -1,30 +1,26 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Which incarnations must be fenced, whose turn it is, and the gate this makes.
- *
- * The table changes by views and delivered records only, so it is the same on all
- * members at the same point of the agreed order. What this node does about it runs
- * apart, in actor.c.
+ * The interface of fencing to the rest of the core. The fence list (list.h) records which
+ * incarnations must be fenced and which member is to do it; actor.c carries out the local share.
  */
 #ifndef _VCS_FENCE_H
 #define _VCS_FENCE_H
 
 #include "core/cluster.h"
 
-struct vcs_fence_list;		/* table.h */
+struct vcs_fence_list;
 struct vcs_fence_entry;
 
-/* Before anybody sees the cluster; after vcs_sync_setup(). 0 or -ENOMEM. */
+/* Call after vcs_sync_setup() and before the cluster is published. Returns 0 or -ENOMEM. */
 int vcs_fence_setup(struct vcs_cluster *cluster);
-/* Before the provider's leave: cancels what is under way. Sleeps, no lock held. */
+/* Cancel all fence operations. Call before the provider's leave(), with no lock held. May sleep. */
 void vcs_fence_shutdown(struct vcs_cluster *cluster);
 
 /*
- * A view was published. Each node that departed, and not cleanly, must be
- * fenced if it held state: @stateful says which, by index in update->departed. The nodes that
- * the view lists as fenced are settled. To be called
- * before the listeners see the view, because an incarnation that is not in the
- * table counts as one that needs no fence. Needs no memory.
+ * Apply a new view. A node that departed without a clean leave must be fenced if its bit is set in
+ * @stateful, which is indexed like update->departed. The fences of the nodes in update->fenced are
+ * marked complete. Call this before listeners see the view, because an incarnation that is not in
+ * the list is assumed to need no fence. Does not allocate memory.
  */
 void vcs_fence_new_view_locked(struct vcs_cluster *cluster,
 			       const struct vcs_view *new,
@@ -32,45 +28,42 @@ void vcs_fence_new_view_locked(struct vcs_cluster *cluster,
 			       const unsigned long *stateful);
 
 struct vcs_fence_list *vcs_fence_list_locked(struct vcs_cluster *cluster);
-/* An entry was settled by a fence of the storage alone, and that is not enough. */
+/* Reopen a storage-fenced entry so that the node is also powered off. */
 void vcs_fence_escalate_locked(struct vcs_cluster *cluster,
 			       struct vcs_fence_entry *entry);
-/* S3, S4: is this incarnation, and each before it, off or never in need of it? */
+/* S3, S4: true if this and all earlier incarnations are powered off or never needed a fence. */
 bool vcs_fence_complete_locked(struct vcs_cluster *cluster, u32 nodeid,
 			       u64 incarnation);
-/* Is it not known what must be fenced? Then no gate opens until a cluster forms anew. */
+/* True if the fence list is incomplete. No group can then start until a new cluster forms. */
 bool vcs_fence_overflow_locked(struct vcs_cluster *cluster);
 /*
- * Must a join of this nodeid wait, because a fence of it is pending, or this node was
- * never told whether one is?
+ * True if a join of @nodeid must wait because a fence of that node is pending, or because the local
+ * node has not received the fence list yet.
  */
 bool vcs_fence_pending_locked(struct vcs_cluster *cluster, u32 nodeid);
 /*
- * Might an agent act on this node now? It would switch off a new incarnation,
- * too. So a join waits, even one that settles the earlier incarnations.
+ * True if a fence agent may be acting on @nodeid now. The agent would also power off a new
+ * incarnation, so the node's join must wait even if it proves that the earlier ones are fenced.
  */
 bool vcs_fence_active_locked(struct vcs_cluster *cluster, u32 nodeid);
 
 struct vcs_fence_info {
 	u64 incarnation;
-	u64 request;		/* 0 unless this node is at it */
-	u64 since_ms;		/* that it is fenced, or has to be */
-	u32 left_ms;		/* for this node's attempt under way; 0 none */
+	u64 request;		/* request ID if a local fence method is running, else 0 */
+	u64 since_ms;		/* time since the fence became pending, or since it completed */
+	u32 left_ms;		/* time left for the running local method, else 0 */
 	u32 nodeid;
-	u32 actor;		/* whose turn it is; 0: nobody can fence it */
-	u32 attempts;		/* attempts made by this node */
+	u32 actor;		/* node ID of the actor; 0 if no member can fence */
+	u32 attempts;		/* fence method calls made by this node */
 	enum vcs_fence_state state;
 	char method[VCS_NAME_MAX + 1];
 	char reason[VCS_REASON_MAX + 1];
 };
 
-/* The @index-th entry of the table; -ENOENT: there are not so many. */
+/* Describe the fence list entry at @index. Returns -ENOENT past the end of the list. */
 int vcs_fence_info_locked(struct vcs_cluster *cluster, u32 index,
 			  struct vcs_fence_info *info);
-/*
- * For people: the entries of the table, then the fences before a removal that this
- * node's provider waits for.
- */
+/* Like vcs_fence_info_locked(), but the list is followed by the pending pre-quorum fences. */
 int vcs_fence_show_locked(struct vcs_cluster *cluster, u32 index,
 			  struct vcs_fence_info *info);
 

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Runs the fence methods in their order, each for a limited time, until one answers with
- * an explicit success (S3) or none is left.
+ * Fence jobs. A job calls the configured fence methods in order, each with a timeout, until one
+ * explicitly reports success (S3) or all have been tried.
  *
- * One delayed work drives a job and never runs twice at a time. It is queued for the
- * deadline of an attempt, and at once when the method answers or when the job may no
- * longer be wanted. An attempt ends once, by its answer or by the work, whichever takes
- * job.lock first. Without an answer in time the result is unknown.
+ * Each job is driven by one work item. The work runs at the method's deadline, when the method
+ * replies, and when the job may have become obsolete. A method call ends exactly once, by its reply
+ * or by the work, whichever takes job.lock first. After a timeout the result is VCS_FENCE_UNKNOWN.
  *
- * Locking: cluster.lock for what others read, taken here; job.lock (spinlock)
- * for the completion; neither is held while a method is called.
+ * Locking: cluster.lock protects the fields that other files read, and job.lock protects the reply.
+ * Neither is held while a method is called.
  */
 #include <linux/atomic.h>
 #include <linux/export.h>
@@ -73,7 +72,7 @@ static void job_record_result(struct vcs_fence_job *job, enum vcs_fence_result r
 		vcs_fence_result_str(result), text);
 }
 
-/* No answer is taken from now on; true if one was there already. */
+/* Stop accepting a reply. Returns true if one has already arrived. */
 static bool job_close_reply(struct vcs_fence_job *job)
 {
 	bool replied;
@@ -99,7 +98,7 @@ static void job_end_method(struct vcs_fence_job *job, const char *reason)
 {
 	struct vcs_fence_method *method = job->method;
 
-	/* An answer before cancel() returns counts: its sender is told so. */
+	/* Accept a reply until cancel() returns, because its sender is told that it counted. */
 	if (!job_has_reply(job))
 		method->cancel(&job->request);
 	if (job_close_reply(job))
@@ -110,7 +109,7 @@ static void job_end_method(struct vcs_fence_job *job, const char *reason)
 	vcs_fence_method_put(method);
 }
 
-/* Jiffies until the time of the attempt is over; 0 also when it was answered. */
+/* Returns 0 if the method has timed out or has replied. */
 static unsigned long job_method_jiffies_left(struct vcs_fence_job *job)
 {
 	long left = 0;
@@ -122,7 +121,10 @@ static unsigned long job_method_jiffies_left(struct vcs_fence_job *job)
 	return max(left, 0L);
 }
 
-/* True when no attempt is under way any more. */
+/*
+ * End the current method call if it has replied, timed out or become obsolete. Returns true if no
+ * call is in progress afterwards.
+ */
 static bool job_poll_method(struct vcs_fence_job *job)
 {
 	unsigned long left;
@@ -138,7 +140,7 @@ static bool job_poll_method(struct vcs_fence_job *job)
 		job_end_method(job, "no longer wanted");
 		return true;
 	}
-	/* Not mod_: an answer may just have queued it for now. */
+	/* Not mod_delayed_work(): a reply may just have queued the work to run immediately. */
 	queue_delayed_work(vcs_fence_wq, &job->work, left);
 	return false;
 }
@@ -148,7 +150,7 @@ static u32 method_timeout_ms(const struct vcs_cluster *cluster)
 	return max_t(u32, cluster->options.fence_timeout_ms, TIMEOUT_MIN_MS);
 }
 
-/* Picks the next method; false when the job is over. */
+/* Select the next method. Returns false if the job is finished. */
 static bool job_select_method_locked(struct vcs_fence_job *job)
 {
 	const struct vcs_options *options = &job->cluster->options;
@@ -172,8 +174,8 @@ static bool job_select_method_locked(struct vcs_fence_job *job)
 }
 
 /*
- * The target may be fencing this node, and has a head start. A method without
- * @waits cannot wait by itself, and begins later.
+ * In a fence race, the fence delay lets the target fence this node first. Unless the method
+ * implements the delay itself, postpone the call and return true.
  */
 static bool job_apply_fence_delay(struct vcs_fence_job *job,
 				  const struct vcs_fence_method *method)
@@ -189,15 +191,15 @@ static bool job_apply_fence_delay(struct vcs_fence_job *job,
 	return job->postponed;
 }
 
-/* True if the method is at it, or will be; false if this attempt was nothing. */
+/* Returns true if the method was started or postponed, and false if it failed immediately. */
 static bool job_begin_method(struct vcs_fence_job *job)
 {
 	struct vcs_fence_method *method;
 	int err;
 
 	/*
-	 * The join has loaded its module. Now the disk may be one that waits for
-	 * this fence, and whoever stops the job must not wait for modprobe.
+	 * Do not load the module; the join already did. The disk that holds it may be blocked by
+	 * this very fence, and stopping the job must not have to wait for modprobe.
 	 */
 	method = vcs_fence_method_find(job->method_name, false);
 	if (!method) {
@@ -225,14 +227,14 @@ static bool job_begin_method(struct vcs_fence_job *job)
 		return false;
 	}
 	job->method = method;
-	/* The method may have chosen a time of its own, or got more already. */
+	/* begin() may have changed the timeout, or the deadline may already have been extended. */
 	vcs_fence_extend(&job->request, job->request.timeout_ms);
 	queue_delayed_work(vcs_fence_wq, &job->work,
 			   msecs_to_jiffies(job->request.timeout_ms));
 	return true;
 }
 
-/* True while there is something to try at once. */
+/* Returns true if the method failed immediately and the next one should be tried. */
 static bool job_try_next_method(struct vcs_fence_job *job)
 {
 	struct vcs_cluster *cluster = job->cluster;
@@ -316,7 +318,7 @@ void vcs_fence_job_stop_locked(struct vcs_fence_job *job)
 void vcs_fence_job_stop(struct vcs_fence_job *job)
 {
 	cancel_delayed_work_sync(&job->work);
-	/* An answer may have queued it again; none does so from here on. */
+	/* A reply may have requeued the work. Prevent further replies, then cancel again. */
 	job_close_reply(job);
 	cancel_delayed_work_sync(&job->work);
 	if (job->method)
@@ -348,7 +350,7 @@ void vcs_fence_extend(struct vcs_fence_request *request, u32 timeout_ms)
 	unsigned long deadline = jiffies + msecs_to_jiffies(timeout_ms);
 	unsigned long flags;
 
-	/* The work looks at the old deadline, and waits for the new one. */
+	/* The work still runs at the old deadline, and then requeues itself for the new one. */
 	spin_lock_irqsave(&job->lock, flags);
 	if (time_after(deadline, job->deadline))
 		job->deadline = deadline;
@@ -386,7 +388,7 @@ void vcs_fence_done(struct vcs_fence_request *request,
 			job->reply = result;
 		strscpy(job->reply_text, text ?: "",
 			sizeof(job->reply_text));
-		/* Under the lock, for vcs_fence_job_stop(). */
+		/* Queue under the lock to synchronize with vcs_fence_job_stop(). */
 		mod_delayed_work(vcs_fence_wq, &job->work, 0);
 	}
 	spin_unlock_irqrestore(&job->lock, flags);

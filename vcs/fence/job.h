@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * One pass through the fence methods of this node, for one incarnation of a node. What
- * wants the pass (a turn of this node, or a removal) says so through struct
- * vcs_fence_job_ops.
+ * A fence job runs the local fence methods once against one incarnation of a node. It is owned by a
+ * fence operation (actor.c) or a pre-quorum fence (prequorum.c).
  */
 #ifndef _VCS_FENCE_JOB_H
 #define _VCS_FENCE_JOB_H
@@ -12,13 +11,12 @@
 struct vcs_fence_job;
 
 /*
- * @wanted_locked: false: settled meanwhile, or no longer ours to do; an attempt
- *		   under way is cancelled
- * @may_begin_locked: false: no new attempt now; the pass ends
- * @done_locked: the pass is over, with @job->result; @job->busy is false
- * @post_done: the same without the lock; optional
+ * @wanted_locked: return false to end the job and cancel the running method
+ * @may_begin_locked: return false to end the job instead of starting another method
+ * @done_locked: the job has ended; @job->result is set and @job->busy is false
+ * @post_done: optional; called after @done_locked, without the lock
  *
- * Neither is called once vcs_fence_job_stop() has returned.
+ * No callback runs after vcs_fence_job_stop() has returned.
  */
 struct vcs_fence_job_ops {
 	bool (*wanted_locked)(struct vcs_fence_job *job);
@@ -32,61 +30,59 @@ struct vcs_fence_job {
 	const struct vcs_fence_job_ops *ops;
 	struct delayed_work work;
 
-	/* cluster.lock */
+	/* Protected by cluster.lock: */
 	bool busy;
 	bool stopped;
 	u32 nodeid;
 	u64 incarnation;
 	u64 since_ms;
-	u64 not_before_ms;	/* the target has a head start until then */
-	bool need_power_off;	/* it is not enough to cut the target off from its storage, */
-	bool fence_race;	/* unless by a method that arbitrates */
+	u64 not_before_ms;	/* end of the fence delay */
+	bool need_power_off;	/* storage fencing is not sufficient */
+	bool fence_race;	/* overrides @need_power_off for a method that resolves races */
 	u32 attempts;
-	enum vcs_fence_result result;	/* the best so far */
-	bool storage_fence_suffices;	/* the last attempt has cut, and was asked for no more */
+	enum vcs_fence_result result;	/* best result so far */
+	/* the result is a storage fence, and no more was required */
+	bool storage_fence_suffices;
 	char method_name[VCS_NAME_MAX + 1];
-	char text[VCS_TEXT_MAX + 1];	/* what that attempt said */
+	char text[VCS_TEXT_MAX + 1];	/* the method's message for @result */
 
-	/* The work's own. */
+	/* Private to the work item: */
 	u32 next_method;
-	bool postponed;		/* the last method was not begun yet */
-	struct vcs_fence_method *method;	/* with a reference: under way */
+	bool postponed;		/* the selected method is waiting for the fence delay */
+	struct vcs_fence_method *method;	/* the running method; holds a reference */
 
-	spinlock_t lock;	/* the completion of the attempt under way */
-	bool accepts_reply;	/* lock: an answer is still taken */
-	bool replied;		/* lock */
-	unsigned long deadline;	/* lock: in jiffies */
-	enum vcs_fence_result reply;		/* lock */
-	char reply_text[VCS_TEXT_MAX + 1];	/* lock */
-	struct vcs_fence_request request;	/* the method's while open */
+	spinlock_t lock;	/* protects the next five fields */
+	bool accepts_reply;
+	bool replied;
+	unsigned long deadline;	/* in jiffies */
+	enum vcs_fence_result reply;
+	char reply_text[VCS_TEXT_MAX + 1];
+	struct vcs_fence_request request;	/* owned by the method while @accepts_reply */
 };
 
 extern struct workqueue_struct *vcs_fence_wq;	/* unbound, WQ_MEM_RECLAIM */
 
 void vcs_fence_job_init(struct vcs_fence_job *job, struct vcs_cluster *cluster,
 			const struct vcs_fence_job_ops *ops);
-/*
- * Begins a pass; the job is neither busy nor stopped. @need_power_off: it is not enough to cut the node off
- * its storage.
- */
+/* Start a job that is neither busy nor stopped. */
 void vcs_fence_job_start_locked(struct vcs_fence_job *job, u32 nodeid,
 				u64 incarnation, bool need_power_off, const char *reason);
-/* The job may no longer be wanted: look. */
+/* Make the job recheck whether it is still wanted. */
 void vcs_fence_job_kick_locked(struct vcs_fence_job *job);
-/* The end, in two steps: begin nothing any more; then, without the lock, take it back. */
+/* To shut down, first prevent new method calls, then cancel the running one without the lock. */
 void vcs_fence_job_stop_locked(struct vcs_fence_job *job);
 void vcs_fence_job_stop(struct vcs_fence_job *job);
-/* For the attempt under way; 0: there is none. */
+/* Time left for the running method, or 0 if there is none. */
 u32 vcs_fence_job_left_ms(struct vcs_fence_job *job);
-/* How long may a pass take, all methods together? */
+/* Maximum duration of a job with the configured methods and timeout. */
 u32 vcs_fence_job_max_ms(const struct vcs_cluster *cluster);
-/* How long may the pass under way take, from its start? Under cluster.lock. */
+/* Maximum duration of the running job, measured from its start. The caller holds cluster.lock. */
 u32 vcs_fence_job_time_ms(struct vcs_fence_job *job);
-/* The attempt needs more time than fence_timeout= gives; less changes nothing. */
+/* Move the deadline of the running method to @timeout_ms from now, unless it is already later. */
 void vcs_fence_extend(struct vcs_fence_request *request, u32 timeout_ms);
 /*
- * Can any method of this node succeed now? One that is not there counts: it is tried, and
- * the attempt says what is wrong. Sleeps, no lock held.
+ * True if any local fence method is ready. An unregistered method counts as ready, so that it is
+ * tried and the error is logged. Call with no lock held. May sleep.
  */
 bool vcs_fence_methods_ready(struct vcs_cluster *cluster);
 u64 vcs_fence_now_ms(void);	/* CLOCK_MONOTONIC */

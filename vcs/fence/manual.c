@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The fence method "manual": leaves it to an administrator. Never done by
- * itself: VCS_CMD_FENCE_CONFIRM settles the fence in the table, and what is
- * under way for it is cancelled. It is the last in the list of a cluster, says
- * so to the administrator, and soon gives the other methods and nodes another
- * chance; a confirmation counts at any time.
+ * Module-wide setup of fencing, and the fence method "manual".
  *
- * No state, no lock.
+ * The manual method comes last in a cluster's method list. It logs instructions for the
+ * administrator and times out quickly, so that the other methods and members are retried. It never
+ * succeeds by itself: VCS_CMD_FENCE_CONFIRM completes the fence, whether or not the method is
+ * running.
  */
 #include <linux/kernel.h>
 #include <linux/module.h>
@@ -29,7 +28,7 @@ static void manual_cancel(struct vcs_fence_request *request)
 {
 }
 
-/* A confirmation is kept though no fence waits for it. */
+/* A confirmation needs no actor, so this method does not make a node capable of fencing. */
 static bool manual_ready(struct vcs_cluster *cluster)
 {
 	return false;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Start and end of what fencing needs once for the whole module. */
 #include <linux/workqueue.h>
 
 #include "job.h"
@@ -7,7 +6,7 @@
 #include "methods.h"
 #include "upcall.h"
 
-/* Apart from listeners: one that blocks may be waiting for a fence. */
+/* Separate from the listeners' workqueue, because a blocked listener may be waiting for a fence. */
 struct workqueue_struct *vcs_fence_wq;
 
 int vcs_fence_methods_init(void)

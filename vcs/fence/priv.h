@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * What the files about fencing share: the state of one cluster's fences. All of it
- * under cluster.lock unless a comment says otherwise. All memory comes with the
- * cluster, for fencing may be what the machine waits for.
+ * Per-cluster fencing state, private to this directory and protected by cluster.lock. Everything is
+ * allocated with the cluster, because memory reclaim may have to wait for a fence.
  */
 #ifndef _VCS_FENCE_PRIV_H
 #define _VCS_FENCE_PRIV_H
@@ -15,56 +14,57 @@
 #include "job.h"
 #include "table.h"
 
-#define VCS_FENCE_OPS_MAX	16	/* fences this node works on at a time */
+#define VCS_FENCE_OPS_MAX	16	/* concurrent local fence operations */
 #define VCS_PREQUORUM_MAX	16
 #define VCS_FENCE_REQUESTS_MAX	32
 
 enum vcs_fence_op_state {
 	VCS_FENCE_OP_FREE,
-	VCS_FENCE_OP_CLAIMING,	/* FENCE_BEGIN to send, or not delivered yet */
-	VCS_FENCE_OP_RUNNING,	/* the job is at it */
-	VCS_FENCE_OP_REPORTING,	/* FENCE_RESULT to send, or not delivered yet */
+	VCS_FENCE_OP_CLAIMING,	/* waiting for FENCE_BEGIN to be delivered */
+	VCS_FENCE_OP_RUNNING,	/* the job is running */
+	VCS_FENCE_OP_REPORTING,	/* waiting for FENCE_RESULT to be delivered */
 };
 
-/* A turn of this node; actor.c. */
+/* A fence attempt for which the local node is the actor; see actor.c. */
 struct vcs_fence_op {
 	struct vcs_fence_job job;
 	enum vcs_fence_op_state state;
 	enum vcs_fence_result result;
 	u32 nodeid;
 	u32 attempt;
-	u32 time_ms;		/* as told to the others */
+	u32 time_ms;		/* maximum duration, as announced to the members */
 	u64 incarnation;
-	u64 sent_generation;	/* when the record was sent; 0 not yet */
+	u64 sent_generation;	/* view in which the message was sent; 0 if unsent */
 	char method[VCS_NAME_MAX + 1];
-	char text[VCS_REASON_MAX + 1];	/* what it said */
+	char text[VCS_REASON_MAX + 1];	/* the method's result message */
 };
 
-/* A fence that the provider needs before it can decide; removal.c. */
+/* A fence that the provider needs before it can install a view; see prequorum.c. */
 struct vcs_prequorum {
 	struct vcs_fence_job job;
-	u32 nodeid;		/* 0: free */
-	u64 incarnation;	/* 0: every one before the call */
-	u64 generation;		/* it was asked for in this one, and ends with it */
+	u32 nodeid;		/* 0 if this slot is free */
+	u64 incarnation;	/* 0 means all incarnations that predate the request */
+	u64 generation;		/* the request is valid only in this view */
 	u64 cookie;
-	bool reply_pending;	/* an answer is due */
-	bool cancel_if_alive;	/* spare the member if it is heard again */
-	const char *fenced_by;	/* how it was fenced already; NULL: the methods have to be asked */
+	bool reply_pending;	/* the provider is waiting for fenced() */
+	bool cancel_if_alive;	/* cancel if the suspect becomes reachable again */
+	const char *fenced_by;	/* set if the target is already fenced, so no method is run */
 	enum vcs_fence_result reply;
-	bool storage_only;	/* that success was only a cut; until the member is removed */
-	u32 lease_ms;		/* of that cut */
-	u64 requested_ms;	/* last time */
-	u64 cancelled_ms;	/* when the member was heard again in a pass; or 0 */
-	u64 confirmed_ms;	/* by an administrator, for the next pass; or 0 */
+	/* success was only a storage fence; kept until the member departs */
+	bool storage_only;
+	u32 lease_ms;		/* the target's lease time after that storage fence */
+	u64 requested_ms;	/* time of the latest request */
+	u64 cancelled_ms;	/* when @cancel_if_alive last took effect, or 0 */
+	u64 confirmed_ms;	/* time of a manual confirmation saved for the next request, or 0 */
 };
 
-/* What this node asked of the cluster and is not in the table yet; ask.c. */
+/* A local request that the fence list does not reflect yet; see request.c. */
 struct vcs_queued_request {
 	bool used;
-	enum vcs_msg_type type;		/* FENCE_REQUEST, _CONFIRM, or the _RESULT of a lease */
+	enum vcs_msg_type type;		/* FENCE_REQUEST, FENCE_CONFIRM or FENCE_RESULT */
 	u32 nodeid;
 	u64 incarnation;
-	u64 sent_generation;	/* 0 not yet */
+	u64 sent_generation;	/* view in which the message was sent; 0 if unsent */
 	char reason[VCS_REASON_MAX + 1];
 };
 
@@ -76,12 +76,12 @@ struct vcs_fencing {
 	struct vcs_prequorum prequorum[VCS_PREQUORUM_MAX];
 	struct vcs_unfencing unfencing;
 	struct delayed_work actor;
-	struct delayed_work expiry;	/* of removals that are not asked for again */
-	u64 capable_generation;	/* when FENCE_ABLE was sent last */
-	bool capable_sent;	/* what that record said */
-	u64 may_act_since_ms;	/* since when its members may fence; 0 they may not */
+	struct delayed_work expiry;	/* expires idle pre-quorum fences */
+	u64 capable_generation;	/* view in which FENCE_CAPABLE was last sent */
+	bool capable_sent;	/* the value last advertised */
+	u64 may_act_since_ms;	/* 0 unless this node is a quorate, synchronized member */
 	bool stopped;
-	u64 events;		/* written under the lock, read by waiters */
+	u64 events;		/* change counter; waiters read it without the lock */
 	wait_queue_head_t waiters;
 };
 

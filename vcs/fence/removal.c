@@ -1,25 +1,25 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Fences that a provider needs before it can decide the next view. With two
- * nodes there is nobody else to agree to a removal, so a successful fence takes
- * the place of the other node's vote. Or too few members are left to decide. Then
- * the provider needs a fence of those that are silent, and perhaps of every incarnation
- * of a node that has begun by now: incarnation 0.
+ * Pre-quorum fencing: fences that a provider needs before it can install the next view.
  *
- * Such a fence is this node's alone: no turn, no record. One pass through the methods,
- * then the provider hears the result, and may ask again. It ends with its view at the
- * latest. Until then the success for a member holds: it is not fenced twice for one view. The
- * view that rests on it says so, to all members alike.
+ * In a two-node cluster, a successful fence substitutes for the other node's vote. Likewise, when
+ * too few members remain to agree on a view, the provider needs the unreachable members fenced,
+ * possibly including any incarnations that have started since (incarnation 0).
  *
- * A node that is cut off from its storage could still vote, so it has to be off. But of two nodes
- * it can only go on by a fence of the other. Where the method rules that out, the cut is enough.
+ * These fences are local, with no actor selection and no agreed messages. The methods run once, and
+ * the provider receives the result and may retry. A request is valid only in the view in which it
+ * was made. A success is remembered for that view, so that a member is not fenced twice. The next
+ * view reports the fence to all members.
  *
- * A member that was suspect and is heard again need not be fenced: the link may
- * be whole before an agent reaches the power switch. But if the link breaks
- * again soon, the next fence is carried out: a link that comes and goes must
- * not hold off fencing for ever.
+ * A storage-fenced node could still vote, so the target must be powered off. The exception is a
+ * two-node cluster, where the target can only continue by fencing this node. If the method rules
+ * that out, storage fencing is sufficient.
  *
- * Locking: cluster.lock; the provider is called without it.
+ * If a suspect member becomes reachable again before the agent has acted, the fence is cancelled.
+ * If the link fails again soon afterwards, the next fence is not cancelled, so that a flapping link
+ * cannot postpone fencing forever.
+ *
+ * Locking: cluster.lock. The provider is called without the lock.
  */
 #include <linux/export.h>
 #include <linux/sched/mm.h>
@@ -27,9 +27,9 @@
 #include "core/event.h"
 #include "removal.h"
 
-/* What a provider needs, it asks for again within this time. */
+/* A provider that still needs a fence repeats its request within this time. */
 #define PREQUORUM_EXPIRY_MS	30000ULL
-/* The method of a fence that an administrator vouches for. */
+/* The method name that is recorded for a manual confirmation. */
 #define CONFIRMED	"confirmed"
 
 static u64 expiry_left_ms(u64 since_ms)
@@ -53,7 +53,7 @@ static bool target_is_member(const struct vcs_prequorum *pq)
 	return m && m->incarnation == pq->incarnation;
 }
 
-/* Two members, each of which has a quorum alone. */
+/* True if there are two members and each is quorate on its own. */
 static bool fence_race_possible(struct vcs_cluster *cluster, u64 incarnation)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
@@ -75,7 +75,7 @@ static bool target_is_reachable_again(const struct vcs_prequorum *pq)
 	       !node_is_suspect(pq->job.cluster, pq->nodeid);
 }
 
-/* A request ends with its view: the next may have another incarnation. */
+/* A request expires with its view, because the next view may contain a new incarnation. */
 static bool prequorum_is_current(const struct vcs_prequorum *pq)
 {
 	return pq->generation ==
@@ -92,8 +92,9 @@ static bool prequorum_wanted_locked(struct vcs_fence_job *job)
 }
 
 /*
- * Whatever the quorum: the provider has decided that this node may act. But one of two whose disks
- * are silent may have lost there already, and must not switch off the winner by another method.
+ * Quorum is not required: the provider has decided that this node may fence. But in a fence race, a
+ * node with an unresponsive disk may already have lost the race on that disk. It must not go on to
+ * power off the winner with another method.
  */
 static bool prequorum_may_begin_locked(struct vcs_fence_job *job)
 {
@@ -122,7 +123,7 @@ static void prequorum_done_locked(struct vcs_fence_job *job)
 		strscpy(job->text, pq->fenced_by, sizeof(job->text));
 	}
 	pq->fenced_by = NULL;
-	/* Another incarnation may be a member since, and was not fenced. */
+	/* After a view change, a new, unfenced incarnation may be a member. */
 	pq->reply = prequorum_is_current(pq) ? job->result :
 					       VCS_FENCE_UNKNOWN;
 	vcs_log(cluster, VCS_LOG_FENCE_RESULT, job->nodeid, job->incarnation,
@@ -165,7 +166,7 @@ static const struct vcs_fence_job_ops prequorum_job_ops = {
 	.post_done = prequorum_reply,
 };
 
-/* Does the provider wait for it, or will it ask again? */
+/* True if the provider is waiting for this fence or is expected to request it again. */
 static bool prequorum_is_pending(const struct vcs_prequorum *pq)
 {
 	if (pq->reply_pending)
@@ -257,8 +258,8 @@ static void schedule_expiry_locked(struct vcs_fencing *fencing, u64 ms)
 }
 
 /*
- * A fence that the provider does not ask for again is no longer listed. A
- * confirmation that was given for the next request is dropped.
+ * Stop listing fences that the provider has not requested again, and discard manual confirmations
+ * that no request has used.
  */
 static void prequorum_expiry_work(struct work_struct *work)
 {
@@ -306,7 +307,10 @@ void vcs_prequorum_recheck_locked(struct vcs_fencing *fencing)
 	}
 }
 
-/* The same one again, or the one that was asked for longest ago; NULL: all are busy. */
+/*
+ * Return the slot of this incarnation, or recycle the least recently used one. Returns NULL if all
+ * slots are busy.
+ */
 static struct vcs_prequorum *prequorum_get_slot(struct vcs_fencing *fencing, u32 nodeid,
 						u64 incarnation)
 {
@@ -331,12 +335,12 @@ static struct vcs_prequorum *prequorum_get_slot(struct vcs_fencing *fencing, u32
 	return oldest;
 }
 
-/* How a fence that is asked for is known to have succeeded; or NULL. */
+/* If the target is already known to be fenced, return the method name; otherwise NULL. */
 static const char *prequorum_prior_success(const struct vcs_prequorum *pq)
 {
 	if (expiry_left_ms(pq->confirmed_ms))
 		return CONFIRMED;
-	/* The node may have started again since: do not switch it off twice. */
+	/* The node may have rebooted since, so do not power it off a second time. */
 	if (pq->incarnation && prequorum_is_current(pq) &&
 	    pq->reply == VCS_FENCE_SUCCESS)
 		return "fenced-before";
@@ -409,7 +413,7 @@ int vcs_provider_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 }
 EXPORT_SYMBOL_GPL(vcs_provider_fence);
 
-/* For the request under way, or else the next, if that comes soon. */
+/* Apply a manual confirmation to the running job, or save it briefly for the next request. */
 static void prequorum_confirm_one_locked(struct vcs_prequorum *pq)
 {
 	struct vcs_cluster *cluster = pq->job.cluster;
@@ -456,7 +460,7 @@ void vcs_prequorum_node_alive_locked(struct vcs_cluster *cluster, u32 nodeid,
 		    pq->incarnation != incarnation)
 			continue;
 		discard_confirmation_locked(pq, "the node shows itself");
-		/* An agent that reported a success was wrong. */
+		/* The member is alive, so forget any success that an agent reported. */
 		if (incarnation && !pq->reply_pending)
 			pq->generation = 0;
 	}

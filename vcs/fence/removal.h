@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Fences that the provider needs before it can decide; see removal.c. */
+/* Pre-quorum fencing: fences that the provider needs before it can install the next view. */
 #ifndef _VCS_FENCE_REMOVAL_H
 #define _VCS_FENCE_REMOVAL_H
 
@@ -11,27 +11,27 @@
 	     (pq)++)
 
 void vcs_prequorum_init(struct vcs_fencing *fencing);
-/* Something has changed: is each still wanted? */
+/* After a state change, cancel the fences that have become obsolete. */
 void vcs_prequorum_recheck_locked(struct vcs_fencing *fencing);
-/* Is a pass for this nodeid under way? */
+/* True if a pre-quorum fence job is running against @nodeid. */
 bool vcs_prequorum_busy(struct vcs_fencing *fencing, u32 nodeid);
-/* The member was only cut off from its storage, and the provider was told "success"; or NULL. */
+/* Return the fence that was reported as a success although @nodeid was only storage-fenced. */
 const struct vcs_prequorum *vcs_prequorum_find_storage_fenced(struct vcs_fencing *fencing,
 							      u32 nodeid);
 /*
- * An administrator vouches for a node: for @incarnation, or with NULL for all that the
- * provider waits for. Returns for how many fences it counts; @pending: there is any.
+ * Manually confirm the pending fence of @incarnation or, if that is NULL, all pending fences of
+ * @nodeid. Returns the number confirmed. Sets *@pending if any fence of @nodeid is pending.
  */
 u32 vcs_prequorum_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
 				 const u64 *incarnation, bool *pending);
 /*
- * A member is heard again, or with incarnation 0 a node that wants to be one: what an
- * administrator said of it was about an earlier incarnation, or wrong.
+ * A member, or a joining node if @incarnation is 0, is known to be alive. Discard any manual
+ * confirmation: it was either wrong or meant for an earlier incarnation.
  */
 void vcs_prequorum_node_alive_locked(struct vcs_cluster *cluster, u32 nodeid,
 				     u64 incarnation);
 
-/* What the provider waits for, of exactly this incarnation; NULL: nothing. */
+/* Return the pending fence of exactly this incarnation, or NULL. */
 struct vcs_prequorum *
 vcs_prequorum_find_locked(struct vcs_fencing *fencing, u32 nodeid,
 			  u64 incarnation);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Which incarnations must be fenced, and whose turn it is. See table.h. */
+/* Operations on the replicated fence list, which list.h describes. */
 #include <linux/bitops.h>
 #include <linux/string.h>
 
@@ -55,9 +55,8 @@ bool vcs_fence_list_is_claimed(const struct vcs_fence_list *list, u32 nodeid)
 }
 
 /*
- * An incarnation that is not in the table never needed a fence, or was settled so
- * long ago that it left the history. Which unsettled ones of its node came before it
- * cannot be told then, so each of them counts.
+ * An incarnation that is not in the list either never needed a fence or has been dropped from the
+ * history. Its position is then unknown, so all entries of the node must be complete.
  */
 bool vcs_fence_list_is_complete(struct vcs_fence_list *list, u32 nodeid,
 				u64 incarnation, bool storage_ok)
@@ -85,7 +84,7 @@ static bool incarnation_is_member(const struct vcs_fence_list *list, u32 nodeid,
 	return m && m->incarnation == incarnation;
 }
 
-/* The first of those who can fence it behind @nodeid, and then from the start. */
+/* Return the next capable member after @nodeid, wrapping around and skipping the target. */
 static const struct vcs_member *
 next_capable_member(const struct vcs_fence_list *list,
 		    const struct vcs_fence_entry *entry, u32 nodeid)
@@ -134,7 +133,7 @@ static void entry_end_attempt(const struct vcs_fence_list *list,
 	entry_begin_attempt(list, entry);
 }
 
-/* Those who can fence keep their bits at their new places. */
+/* Convert the capable bitmap to the member indices of the new view. */
 static void remap_capable(struct vcs_fence_list *list,
 			  const struct vcs_view *view)
 {
@@ -172,7 +171,7 @@ static void entry_remove(struct vcs_fence_list *list, struct vcs_fence_entry *en
 	list->nr--;
 }
 
-/* A node that was only cut off from its storage may run: that must not be forgotten. */
+/* Storage-fenced entries do not qualify: the node may still be running, so they must be kept. */
 static struct vcs_fence_entry *oldest_complete_entry(struct vcs_fence_list *list)
 {
 	struct vcs_fence_entry *entry;
@@ -183,7 +182,7 @@ static struct vcs_fence_entry *oldest_complete_entry(struct vcs_fence_list *list
 	return NULL;
 }
 
-/* Room for one more entry at the place that @order gives it. */
+/* Insert a zeroed entry, sorted by @order. Returns NULL if the list overflows. */
 static struct vcs_fence_entry *entry_insert(struct vcs_fence_list *list, u64 order)
 {
 	struct vcs_fence_entry *entry;

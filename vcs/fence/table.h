@@ -1,17 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The table of fences as a pure data structure: no lock, no allocation, no clock.
- * It changes by views and delivered records only, so the same calls in the same
- * order give the same table on every member.
+ * The fence list: which incarnations must be fenced, and by which member. Only views and agreed
+ * messages change the list, so it is identical on all members. The code uses no locks, allocation
+ * or clock, and also runs in the simulator.
  *
- * For each entry it says whose turn it is to fence: the lowest member that has a
- * fence method ready, and after a failure the next one. Only what all members know
- * passes the turn on.
+ * Each pending entry has an actor: initially the capable member with the lowest node ID, and after
+ * a failed attempt the next one. A member is capable if it has a fence method that is ready.
  *
- * Its room is fixed when the cluster is set up, so that a view change needs no
- * memory: one unsettled incarnation of each possible member, and the last settled
- * ones for people to see. An unsettled entry is never dropped to make room; if there
- * is none, the table says so for ever and settles nothing any more.
+ * The capacity is fixed so that a view change needs no memory. It allows one pending entry for each
+ * possible member, plus a history of completed fences. A pending entry is never dropped. If the
+ * list overflows, no fence is ever reported as complete again.
  */
 #ifndef _VCS_FENCE_TABLE_H
 #define _VCS_FENCE_TABLE_H
@@ -22,58 +20,57 @@
 #define VCS_FENCE_HISTORY	64
 #define VCS_FENCE_CAPACITY	(VCS_MEMBERS_MAX + VCS_FENCE_HISTORY)
 
-/* What this node alone knows about an entry; the table only carries it. */
+/* Per-entry data that is local to this node and is not replicated. */
 struct vcs_fence_local {
-	u64 since_ms;		/* in this state */
-	u64 pending_since_ms;	/* since when it has to be fenced */
-	u64 warned_ms;		/* that nobody can fence it */
-	u64 lease_end_ms;	/* when its lease is over; 0 none is known */
-	u64 timeout_generation;	/* when this node said that a turn is over */
-	u32 timeout_attempt;	/* the turn that it said is over */
-	u32 attempts;		/* attempts made by this node */
+	u64 since_ms;		/* time of the last state change */
+	u64 pending_since_ms;	/* when the fence became pending */
+	u64 warned_ms;		/* time of the last warning that no member can fence */
+	u64 lease_end_ms;	/* when the target's lease expires; 0 if unknown */
+	u64 timeout_generation;	/* view in which this node sent FENCE_TIMEOUT */
+	u32 timeout_attempt;	/* attempt for which it was sent */
+	u32 attempts;		/* fence method calls made by this node */
 };
 
 struct vcs_fence_entry {
-	u64 incarnation;	/* 0: every one before @order */
-	u64 order;		/* when it became pending; see below */
+	u64 incarnation;	/* 0 means all incarnations before @order */
+	u64 order;		/* when the entry was added; see vcs_fence_order() */
 	u64 actor_incarnation;
 	u32 nodeid;
-	u32 actor;		/* whose turn it is; 0: nobody can fence */
-	u32 last_actor;		/* whose turn ended last, without success */
-	u32 attempt;		/* counts them */
-	u32 failures;		/* turns that a failure ended */
-	u32 time_ms;		/* how long the actor may need, by its own word */
-	enum vcs_fence_state state;	/* CLAIMED: the actor has begun */
-	bool storage_fenced;	/* it no longer reaches its storage, and may run */
-	bool changed;		/* since vcs_fence_list_next_changed() */
+	u32 actor;		/* node ID of the actor; 0 if no member can fence */
+	u32 last_actor;		/* actor of the last unsuccessful attempt */
+	u32 attempt;		/* number of the current attempt */
+	u32 failures;		/* number of attempts that failed or timed out */
+	u32 time_ms;		/* maximum duration announced by the actor */
+	enum vcs_fence_state state;	/* CLAIMED once the actor has started */
+	bool storage_fenced;	/* the target has lost storage access but may be running */
+	bool changed;		/* not yet returned by vcs_fence_list_next_changed() */
 	char reason[VCS_REASON_MAX + 1];
-	char method[VCS_NAME_MAX + 1];	/* what settled it */
+	char method[VCS_NAME_MAX + 1];	/* method that completed the fence */
 	struct vcs_fence_local local;
 };
 
 struct vcs_fence_list {
-	const struct vcs_view *view;	/* the current one, which the owner keeps */
-	DECLARE_BITMAP(capable, VCS_MEMBERS_MAX);	/* by index in @view: can fence */
+	const struct vcs_view *view;	/* the current view; not reference-counted here */
+	DECLARE_BITMAP(capable, VCS_MEMBERS_MAX);	/* indexed like view->members */
 	u32 nr;
 	u32 capacity;
 	bool overflow;
-	struct vcs_fence_entry *entries;	/* by rising order */
+	struct vcs_fence_entry *entries;	/* sorted by @order */
 };
 
 /*
- * A nodeid has at most one incarnation in a view, so within one generation at most
- * one departs and at most one is a member that can be asked for. That makes the
- * generation, and which of the two it was, a total order of the entries of a nodeid,
- * the same on a node that joined later.
+ * A view contains at most one incarnation of a node. In one generation, therefore, at most one
+ * incarnation of the node departs, and at most one is the target of a request. The generation and
+ * @requested thus give a node's entries a total order that is the same on all members.
  */
 static inline u64 vcs_fence_order(u64 generation, bool requested)
 {
 	return generation * 2 + requested;
 }
 
-/* Is it off, or with @storage_ok, can it at least not write? */
+/* True if the target is powered off or, if @storage_ok is set, at least storage-fenced. */
 bool vcs_fence_entry_complete(const struct vcs_fence_entry *entry, bool storage_ok);
-/* Was it cut off from its storage, and nobody has asked for more? */
+/* True if the target is storage-fenced and no power fence has been requested. */
 static inline bool vcs_fence_entry_storage_only(const struct vcs_fence_entry *entry)
 {
 	return entry->storage_fenced && entry->state == VCS_FENCE_FENCED;
@@ -81,65 +78,58 @@ static inline bool vcs_fence_entry_storage_only(const struct vcs_fence_entry *en
 
 struct vcs_fence_entry *vcs_fence_list_find(struct vcs_fence_list *list,
 					    u32 nodeid, u64 incarnation);
-/* The last entry of a node that is not known to be off; NULL: all are. */
+/* Return the latest entry of @nodeid that is not known to be powered off, or NULL. */
 struct vcs_fence_entry *vcs_fence_list_last_pending(struct vcs_fence_list *list,
 						    u32 nodeid);
-/* Has an actor begun to fence any incarnation of a node? */
+/* True if an actor has started to fence any incarnation of @nodeid. */
 bool vcs_fence_list_is_claimed(const struct vcs_fence_list *list, u32 nodeid);
-/*
- * Is an incarnation settled, and each of that node before it? With @storage_ok it is enough that
- * each is cut off from its storage.
- */
+/* True if vcs_fence_entry_complete() holds for this and all earlier incarnations of @nodeid. */
 bool vcs_fence_list_is_complete(struct vcs_fence_list *list, u32 nodeid,
 				u64 incarnation, bool storage_ok);
 
-/* A new view: the turns of actors that departed pass on. */
+/* Apply a new view. Entries whose actor has departed get the next actor. */
 void vcs_fence_list_new_view(struct vcs_fence_list *list,
 			     const struct vcs_view *view);
-/*
- * An incarnation must be fenced. An entry that is there already stays as it is.
- * NULL: there was no room, and nothing is settled any more.
- */
+/* Add a pending entry, or return the existing one unchanged. Returns NULL on overflow. */
 struct vcs_fence_entry *vcs_fence_list_add(struct vcs_fence_list *list,
 					   u32 nodeid, u64 incarnation,
 					   u64 order, const char *reason);
-/* A member says whether it has a fence method that is ready. */
 void vcs_fence_list_set_capable(struct vcs_fence_list *list, u32 nodeid, bool capable);
-/* The actor begins, or needs more time. False: it is not its turn. */
+/* Actor @from starts or extends @attempt. Returns false if the attempt or the actor is stale. */
 bool vcs_fence_list_claim(struct vcs_fence_list *list, u32 nodeid,
 			  u64 incarnation, u32 attempt, u32 from, u32 time_ms);
-/* The turn ends by a failure. False: it was over already. */
+/* End @attempt as failed and select the next actor. Returns false if it had already ended. */
 bool vcs_fence_list_fail(struct vcs_fence_list *list, u32 nodeid,
 			 u64 incarnation, u32 attempt);
-/* Whose turn comes next; NULL: nobody else can fence it. */
+/* Return the member that would follow the current actor, or NULL if no other member can fence. */
 const struct vcs_member *
 vcs_fence_list_next_actor(const struct vcs_fence_list *list,
 			  const struct vcs_fence_entry *entry);
 /*
- * S4: a success for an incarnation settles it and those that became pending before
- * it, never a later one. Returns how many entries that were.
+ * S4: a successful fence completes the entry of this incarnation and the node's earlier entries,
+ * but never a later one. Returns the number of entries completed.
  */
 u32 vcs_fence_list_complete(struct vcs_fence_list *list, u32 nodeid,
 			    u64 incarnation, const char *method);
 /*
- * The node was cut off from its storage. The first time that settles the entry, and the earlier
- * ones of the node. After vcs_fence_list_reopen() the node has to be off, and another cut ends
- * @attempt as a failure. False: nothing has changed.
+ * Mark this and the node's earlier entries as storage-fenced. After vcs_fence_list_reopen(), the
+ * node must be powered off, so another storage fence fails @attempt instead. Returns false if
+ * nothing changed.
  */
 bool vcs_fence_list_storage_fenced(struct vcs_fence_list *list, u32 nodeid,
 				   u64 incarnation, u32 attempt, const char *method);
-/* vcs_fence_entry_storage_only() is not enough: it has to be off. */
+/* Make a storage-fenced entry pending again so that the node is powered off. */
 void vcs_fence_list_reopen(struct vcs_fence_list *list,
 			   struct vcs_fence_entry *entry);
-/* All entries of a node but that of incarnation @except. */
+/* Complete all entries of @nodeid other than that of incarnation @except, if nonzero. */
 void vcs_fence_list_complete_node(struct vcs_fence_list *list, u32 nodeid,
 				  u64 except, const char *method);
 
-/* State transfer: an entry as an older member has it. False: there was no room. */
+/* Add or replace an entry during state transfer. Returns false on overflow. */
 bool vcs_fence_list_import(struct vcs_fence_list *list,
 			   const struct vcs_fence_entry *from);
 void vcs_fence_list_trim(struct vcs_fence_list *list);
-/* Walks through what was changed; NULL: that was all. */
+/* Return a changed entry and clear its flag, or return NULL if there is none. */
 struct vcs_fence_entry *
 vcs_fence_list_next_changed(struct vcs_fence_list *list);
 

@@ -1,20 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The fence method "upcall": a daemon in user space takes the request (READY,
- * ACCEPT) and answers it (DONE). Netlink calls in here.
+ * The fence method "upcall", which passes requests to a user-space daemon over netlink. The kernel
+ * announces a request (READY); a daemon claims it (ACCEPT) and reports the result (DONE).
  *
- * A request belongs to the socket that accepted it, and the answer must carry
- * the random cookie that came with the acceptance. When the socket goes, the
- * request is announced again; when nobody is left to hear that, the attempt is
- * over with nothing known.
+ * A claimed request belongs to the daemon's socket, and the result must carry the random cookie
+ * that ACCEPT returned. If the socket is closed, the request is announced again. If no daemon is
+ * listening, the request ends with VCS_FENCE_UNKNOWN.
  *
- * A daemon is told when a request is cancelled: its agent must not switch off a
- * node that has been settled, and perhaps let in again, meanwhile. What it has
- * done all the same it may still say, once, for the decision log.
+ * The daemon is notified when a request is cancelled, so that its agent does not power off a node
+ * that has since been fenced and may have rejoined. The daemon can still report one late result,
+ * which is only logged.
  *
- * Locking: upcalls_lock (spinlock) guards the list and everything on it, and is
- * held while a request is answered, so that none is cancelled meanwhile. What
- * is announced is copied first.
+ * Locking: upcalls_lock protects the list and its entries. It is held while a request is completed,
+ * to exclude cancellation. Notifications use copied data and are sent without the lock.
  */
 #include <linux/jiffies.h>
 #include <linux/mempool.h>
@@ -27,23 +25,23 @@
 #include "job.h"
 #include "upcall.h"
 
-/* Fencing may be what memory waits for; a few attempts need none. */
+/* Preallocate a few upcalls, because memory reclaim may be waiting for a fence. */
 #define UPCALL_POOL_SIZE	8
 #define CANCELLED_MAX	16
 
 struct upcall {
-	struct list_head node;		/* by rising id */
+	struct list_head node;		/* sorted by request ID */
 	struct vcs_fence_request *request;
 	struct net *net;		/* for comparison only */
 	unsigned long deadline;
 	u64 cookie;
-	u32 owner;			/* who accepted it; 0 nobody */
+	u32 owner;			/* socket that claimed the request; 0 if unclaimed */
 };
 
-/* One that was cancelled after it had been accepted; its answer is late. */
+/* A request that was cancelled after being claimed, kept to validate a late result. */
 struct cancelled_upcall {
 	struct net *net;		/* for comparison only */
-	u64 id;				/* 0 none */
+	u64 id;				/* 0 if the entry is unused */
 	u64 cookie;
 	u64 incarnation;
 	u32 owner;
@@ -52,8 +50,8 @@ struct cancelled_upcall {
 
 static DEFINE_SPINLOCK(upcalls_lock);
 static LIST_HEAD(upcalls);
-static struct cancelled_upcall cancelled[CANCELLED_MAX];	/* upcalls_lock */
-static u32 nr_cancelled;	/* upcalls_lock: ever; the oldest is replaced */
+static struct cancelled_upcall cancelled[CANCELLED_MAX];	/* ring buffer */
+static u32 nr_cancelled;	/* total ever added to the ring */
 static mempool_t *pool;
 
 static bool upcall_matches(const struct upcall *upcall, struct net *net,
@@ -74,7 +72,7 @@ static struct upcall *upcall_find_locked(struct net *net, const char *cluster, u
 	return NULL;
 }
 
-/* Two begin() may race: keep the order of the ids all the same. */
+/* Concurrent begin() calls may arrive out of order, so insert by request ID. */
 static void upcall_insert_locked(struct upcall *upcall)
 {
 	struct upcall *other;
@@ -86,7 +84,7 @@ static void upcall_insert_locked(struct upcall *upcall)
 	list_add(&upcall->node, &other->node);
 }
 
-/* Nobody is left who could accept it. */
+/* Called when no daemon is left to claim the request. */
 static void upcall_fail_if_unclaimed(struct net *net, const char *cluster, u64 id)
 {
 	struct upcall *upcall;
@@ -125,10 +123,10 @@ static int upcall_begin(struct vcs_fence_request *request)
 	spin_lock_bh(&upcalls_lock);
 	upcall_insert_locked(upcall);
 	spin_unlock_bh(&upcalls_lock);
-	/* The cluster is there until the attempt is over or cancelled. */
+	/* The cluster remains valid until the request has completed or been cancelled. */
 	vcs_event_fence_ready(net, vcs_cluster_name(request->cluster), id,
 			      nodeid);
-	/* The last one may have gone before this was on the list. */
+	/* The last daemon may have exited before the request was added to the list. */
 	if (!vcs_event_fence_has_daemon(net))
 		upcall_fail_if_unclaimed(net, vcs_cluster_name(request->cluster), id);
 	return 0;
@@ -222,7 +220,7 @@ int vcs_fence_upcall_accept(struct net *net, const char *cluster, u64 id,
 		goto unlock;
 	}
 	request = upcall->request;
-	/* Before its agents run, the daemon lets the other node go first. */
+	/* The daemon waits for the fence delay before it runs its agents. */
 	timeout_ms += request->delay_ms;
 	if (timeout_ms > upcall_ms_left(upcall)) {
 		upcall->deadline = jiffies + msecs_to_jiffies(timeout_ms);
@@ -243,7 +241,7 @@ unlock:
 	return err;
 }
 
-/* Of the socket that has accepted it; or an error. */
+/* Return the request if @owner has claimed it with @cookie, or an ERR_PTR(). */
 static struct upcall *find_accepted_locked(struct net *net, const char *cluster,
 					   u64 id, u64 cookie, u32 owner)
 {
@@ -310,7 +308,7 @@ bool vcs_fence_upcall_take_cancelled(struct net *net, u64 id, u64 cookie, u32 ow
 	return found;
 }
 
-/* Opens one request that @owner had accepted; false if there is none. */
+/* Release one request that @owner has claimed. Returns false if there is none. */
 static bool upcall_unclaim_one_locked(struct net *net, u32 owner, char *cluster, u64 *id,
 				      u32 *nodeid)
 {

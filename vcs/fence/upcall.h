@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/*
- * The fence method "upcall": a daemon in user space takes a request and answers it.
- * What netlink calls; no lock held.
- */
+/* The netlink side of the fence method "upcall". Call these functions with no lock held. */
 #ifndef _VCS_FENCE_UPCALL_H
 #define _VCS_FENCE_UPCALL_H
 
@@ -10,13 +7,14 @@
 
 extern struct vcs_fence_method vcs_fence_upcall;
 
-int vcs_fence_upcall_init(void);	/* once, when vcs.ko is loaded; 0 or -ENOMEM */
+int vcs_fence_upcall_init(void);
 void vcs_fence_upcall_exit(void);
 
 /*
- * @cookie is the acceptor's proof, @owner stands for the socket that must answer: never
- * 0, and no port id, which a successor may have by the time that the release of the
- * socket is announced.
+ * The details of a claimed request. The daemon must present @cookie with its result.
+ *
+ * In the functions below, @owner is a nonzero ID for the daemon's socket. It is not the port ID,
+ * because a new socket can reuse the port ID before the release of the old one is reported.
  */
 struct vcs_fence_ticket {
 	u64 id;
@@ -30,27 +28,27 @@ struct vcs_fence_ticket {
 };
 
 /*
- * A daemon takes a request, and says how long its agents may take (0: it did not say).
- * -ENOENT there is no such request; -EBUSY a socket has it.
+ * Claim a request. @timeout_ms is the time that the daemon's agents may need, or 0 for the default.
+ * Returns -ENOENT if there is no such request, or -EBUSY if it is already claimed.
  */
 int vcs_fence_upcall_accept(struct net *net, const char *cluster, u64 id,
 			    u32 owner, u32 timeout_ms,
 			    struct vcs_fence_ticket *ticket);
-/* The daemon answers. -ESTALE it is over; -EPERM not the acceptor, or not its cookie. */
+/* Complete a request. Returns -ESTALE if it has ended, or -EPERM for a wrong owner or cookie. */
 int vcs_fence_upcall_done(struct net *net, const char *cluster, u64 id,
 			  u64 cookie, u32 owner, enum vcs_fence_result result,
 			  const char *text);
-/* The same, of a try that does not answer it; tells whom it is about. */
+/* Look up the target of a claimed request without completing it. Errors are as above. */
 int vcs_fence_upcall_get_target(struct net *net, const char *cluster, u64 id,
 				u64 cookie, u32 owner, u32 *nodeid, u64 *incarnation);
-/* Was this answer to a cancelled request that @owner had accepted? True once. */
+/* Look up and forget a cancelled request that @owner had claimed. Returns false if not found. */
 bool vcs_fence_upcall_take_cancelled(struct net *net, u64 id, u64 cookie, u32 owner,
 				     u32 *nodeid, u64 *incarnation);
-/* The socket is gone: what it accepted is open to others again. */
+/* The socket @owner was closed; offer the requests that it had claimed to other daemons. */
 void vcs_fence_upcall_release(struct net *net, u32 owner);
-/* A socket is gone, perhaps the last that listened: what waits for ACCEPT is over. */
+/* If no daemon is listening any more, end all unclaimed requests. */
 void vcs_fence_upcall_fail_unclaimed(struct net *net);
-/* The first request that waits for ACCEPT with an id above @after; false: none. */
+/* Find the first unclaimed request with an ID above @after. Returns false if there is none. */
 bool vcs_fence_upcall_next_unclaimed(struct net *net, u64 after, char *cluster,
 				     u64 *id, u32 *nodeid);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See change.h. */
+/* Builds the struct vcs_change for start(), from a group or, for an observer, from two views. */
 #include <linux/mm.h>
 #include <linux/overflow.h>
 #include <linux/slab.h>
@@ -31,7 +31,7 @@ struct vcs_change_buf *vcs_change_alloc_group(gfp_t gfp)
 				gfp);
 }
 
-/* Those that left fill the list from its start, those that failed from its end. */
+/* Clean leaves fill the array from the front, and failures fill it from the back. */
 static void change_add_departed(struct vcs_change_buf *buf, u32 nodeid,
 				u64 incarnation, u32 reason)
 {

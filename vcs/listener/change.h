@@ -1,35 +1,34 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* What start() is told, made of what is known. Pure but for the memory. */
+/* Construction of the membership change that is passed to a listener's start(). */
 #ifndef _VCS_CHANGE_H
 #define _VCS_CHANGE_H
 
 #include <linux/vcs.h>
 
-struct vcs_group;		/* group.h */
+struct vcs_group;
 
-/* A change with the memory that its lists need. */
+/* A struct vcs_change and the storage for its arrays. */
 struct vcs_change_buf {
 	struct vcs_change change;
-	u32 nr_members;		/* how many fit, those that joined among them */
+	u32 nr_members;		/* capacity of @members, which also holds change.joined */
 	u32 nr_departed;
 	struct vcs_departed *departed;
 	struct vcs_member members[];
 };
 
-/* NULL: no memory. */
 struct vcs_change_buf *vcs_change_alloc(u32 nr_members, u32 nr_departed,
 					gfp_t gfp);
-/* For any change of a group. */
+/* Allocate a buffer that is large enough for any change of a group. */
 struct vcs_change_buf *vcs_change_alloc_group(gfp_t gfp);
 
-/* All since the last round of @group that has finished; each member is in @view. */
+/* Describe the changes since the last finished recovery. All group members must be in @view. */
 void vcs_change_from_group(struct vcs_change_buf *buf,
 			   const struct vcs_group *group,
 			   const struct vcs_view *view, u32 local_nodeid);
 /*
- * From @old (NULL: none) to @new; a node that came and went in between is not in it. @gone:
- * the last that departed, and why; one that is not there has failed. There is room for all
- * members of @new, and for all of @old as departed.
+ * Describe the difference between @old, which may be NULL, and @new. @gone gives the reasons for
+ * recent departures; a node that is not listed is reported as failed. @buf must have space for all
+ * members of @new, and for all members of @old as departed.
  */
 void vcs_change_from_views(struct vcs_change_buf *buf,
 			   const struct vcs_view *old, const struct vcs_view *new,

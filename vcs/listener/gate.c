@@ -1,10 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The gates between stop and start: what a listener waits for, in the order in
- * which it is said. Only reads; a gate that may have opened is looked at again
- * after vcs_changed_locked().
+ * Drives the local listeners through the phases of a recovery: stop, blocked, start, done, finish.
  *
- * Locking: everything under cluster.lock.
+ * The recovery work, one per cluster, compares each listener's phase with its group's recovery (or
+ * with the view, for an observer), selects the next callback, and reports progress to the groups.
+ * Each listener has its own work item for callbacks, so that a blocked callback does not delay
+ * other listeners. The timeout work detects recoveries that take too long.
+ *
+ * st->call is the pending callback, and a later decision replaces it. For example, a pending
+ * start() is dropped if a new recovery begins or the provider disconnects.
+ *
+ * Locking: cluster.lock, which is never held across a callback. A work item is not reentrant, so
+ * the callbacks of one listener never run concurrently.
  */
 #include "fence/arm.h"
 #include "fence/fence.h"
@@ -13,7 +20,7 @@
 #include "record/sync.h"
 #include "start.h"
 
-/* G2: what was said of an earlier view says nothing about this one. */
+/* G2: quorum that was reported for an earlier view does not apply to the current one. */
 static bool view_is_quorate_locked(struct vcs_cluster *cluster)
 {
 	return cluster->quorate &&

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See group.h. Pure. */
+/*
+ * The group state machine that group.h describes, and the rules that derive a listener's next
+ * callback from it. The code uses no locks, allocation or clock, and also runs in the simulator.
+ */
 #include <linux/errno.h>
 #include <linux/minmax.h>
 #include <linux/string.h>
@@ -38,8 +41,8 @@ const struct vcs_slot *vcs_group_find_lagging(const struct vcs_group *group,
 }
 
 /*
- * Each member must say anew that it has stopped: it may have started meanwhile. But who comes in
- * with this round was told nothing yet.
+ * Every member must report again that it has stopped, because it may have started since its last
+ * report. A member that joins with this recovery has never started, so it counts as stopped.
  */
 static void group_begin_recovery(struct vcs_groups *groups, struct vcs_group *group)
 {
@@ -67,7 +70,7 @@ static void group_free_departed(struct vcs_groups *groups, struct vcs_group *gro
 	}
 }
 
-/* G5: only now, for a round that does not finish is repeated. */
+/* G5: keep departed members until now, because an aborted recovery must report them again. */
 static void group_finish_recovery(struct vcs_groups *groups, struct vcs_group *group)
 {
 	struct vcs_slot *slot;
@@ -80,7 +83,7 @@ static void group_finish_recovery(struct vcs_groups *groups, struct vcs_group *g
 		slot->is_new = false;
 }
 
-/* True: some have come in. What was held back is for those that were members before. */
+/* Returns true if any listener was admitted. New members do not receive held-back messages. */
 static bool group_admit_joiners(struct vcs_group *group)
 {
 	struct vcs_slot *slot;
@@ -99,9 +102,9 @@ static bool group_admit_joiners(struct vcs_group *group)
 }
 
 /*
- * What follows from a change. @restart: the round under way is void. Without members those
- * that wait come in, and are told of the departed. Without these, too, the group is
- * forgotten: whoever founds it again waits for every fence.
+ * Advance a group after a change; @restart aborts the current recovery and begins a new one. If no
+ * member remains, joining listeners are admitted and recover the departed members. If none is
+ * joining, the group is destroyed, and a later group of that name waits for all pending fences.
  */
 static void group_advance(struct vcs_groups *groups, struct vcs_group *group,
 			  bool restart)
@@ -236,7 +239,7 @@ int vcs_groups_join(struct vcs_groups *groups, const char *name, u32 level,
 	return 0;
 }
 
-/* True: a member is gone, and the others must go through a round. */
+/* Returns true if the slot held a member, in which case the group needs a recovery. */
 static bool slot_depart(struct vcs_groups *groups, struct vcs_slot *slot,
 			enum vcs_slot_state how)
 {
@@ -288,7 +291,7 @@ int vcs_groups_set_step(struct vcs_groups *groups, u64 seq, u32 nodeid,
 	slot = vcs_group_find_slot(group, nodeid, incarnation);
 	if (!slot || slot->state != VCS_SLOT_MEMBER)
 		return -ENOENT;
-	/* S1: none is done before all have stopped. */
+	/* S1: no member can be done before all members have stopped. */
 	if (step > VCS_STEP_DONE || (u32)step != slot->step + 1U ||
 	    (step == VCS_STEP_DONE && vcs_group_find_lagging(group, VCS_STEP_STOPPED)))
 		return -EPROTO;
@@ -313,7 +316,7 @@ bool vcs_groups_need_power_off(const struct vcs_groups *groups, u32 nodeid,
 	vcs_groups_for_each(group, groups) {
 		if (group->storage_fence_ok)
 			continue;
-		/* Nobody knows who was in it before its first round. */
+		/* Until the first recovery finishes, any node may be a former member. */
 		if (!group->finished_seq)
 			return true;
 		vcs_group_for_each(slot, group)
@@ -401,7 +404,7 @@ const struct vcs_slot *vcs_group_slow_reader(const struct vcs_group *group)
 
 bool vcs_group_may_send(const struct vcs_group *group, u64 seq)
 {
-	/* A message of a round needs it to be under way; any other waits for its end. */
+	/* Recovery messages are sent only during a recovery, and ordinary ones only outside. */
 	if (seq ? vcs_group_is_running(group) : !vcs_group_is_running(group))
 		return false;
 	return !vcs_group_slow_reader(group);

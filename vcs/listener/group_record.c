@@ -1,5 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See group_record.h. Locking: cluster.lock. */
+/*
+ * The group protocol: replicates the group state (group.h) through agreed messages, transfers it to
+ * new members, and reports the joins, leaves and recovery progress of the local listeners.
+ *
+ * A view change may drop a message. Each report is therefore repeated until the group state
+ * reflects it, but not while an earlier message of the same type is still in flight.
+ *
+ * Locking: cluster.lock.
+ */
 #include <linux/mm.h>
 #include <linux/slab.h>
 
@@ -23,7 +31,7 @@ struct wire_join {
 	u8 storage_fence_ok;
 	__le32 listener;
 	u8 name_len;
-	char name[VCS_LISTENER_NAME_MAX];	/* as much as there is */
+	char name[VCS_LISTENER_NAME_MAX];	/* only @name_len bytes are sent */
 } __packed;
 
 struct wire_leave {
@@ -43,7 +51,7 @@ struct wire_slot {
 	__le64 read;
 } __packed;
 
-/* So many fit in a record. */
+/* The number of slots that fit in one SYNC_SLOTS message. */
 #define SLOTS_PER_MSG		28
 
 struct vcs_groups *vcs_groups_locked(struct vcs_cluster *cluster)
@@ -96,8 +104,8 @@ void vcs_groups_mark_stateful_locked(struct vcs_cluster *cluster,
 }
 
 /*
- * S4: what a fence has settled, and for whom. A member can be fenced, and live: it was cut off
- * from its storage, or is not off. And a group can need more than was done.
+ * S4: apply completed fences to the groups. A fenced node may still be in the view, for example if
+ * it was only storage-fenced. Escalate a storage fence if a group needs the node powered off.
  */
 static void groups_apply_fences_locked(struct vcs_cluster *cluster)
 {
@@ -121,8 +129,8 @@ static void groups_apply_fences_locked(struct vcs_cluster *cluster)
 }
 
 /*
- * A member that was not told the groups yet takes them as they are sent: what it has is
- * from a transfer that did not end.
+ * If this node has not received the complete state, discard what an aborted transfer left behind.
+ * The next transfer starts from scratch.
  */
 void vcs_groups_new_view_locked(struct vcs_cluster *cluster,
 				const struct vcs_view_update *update)
@@ -163,7 +171,7 @@ u32 vcs_groups_info_locked(struct vcs_cluster *cluster,
 	u32 nr = 0;
 
 	lockdep_assert_held(&cluster->lock);
-	if (cluster->leaving) /* no record changes the table any more */
+	if (cluster->leaving) /* the state is no longer kept up to date */
 		return 0;
 	vcs_groups_for_each(group, cluster->groups) {
 		vcs_group_for_each(slot, group) {
@@ -286,7 +294,7 @@ static void apply_join_locked(struct vcs_cluster *cluster,
 	struct vcs_listener_state *st;
 	int err = -ESHUTDOWN;
 
-	/* One that is to be fenced, or was, enters no group. */
+	/* A node with a pending or completed fence must not join a group. */
 	if (!vcs_fence_list_find(vcs_fence_list_locked(cluster), from->nodeid,
 				 from->incarnation))
 		err = vcs_groups_join(cluster->groups, name, wire->level,
@@ -350,7 +358,7 @@ static void receive_leaves_locked(struct vcs_cluster *cluster,
 	}
 }
 
-/* What comes too late says nothing about the round that is under way now. */
+/* Reports for an earlier recovery are ignored. */
 static void receive_steps_locked(struct vcs_cluster *cluster,
 				 const struct vcs_member *from,
 				 const struct vcs_bytes *bytes)
@@ -365,7 +373,7 @@ static void receive_steps_locked(struct vcs_cluster *cluster,
 	}
 }
 
-/* What was sent before is in the state that the new program is told. */
+/* Drop the earlier messages: the state that the new client receives already includes them. */
 static void complete_resync_locked(struct vcs_cluster *cluster, u32 listener)
 {
 	struct vcs_listener_state *st = vcs_listener_find_locked(cluster,
@@ -378,7 +386,7 @@ static void complete_resync_locked(struct vcs_cluster *cluster, u32 listener)
 	st->needs_resync = false;
 }
 
-/* A record of this node: what has gathered since can go. */
+/* Once a local batch has been delivered, the next batch of that type may be sent. */
 static void batch_delivered_locked(const struct vcs_cluster *cluster, u32 nodeid,
 				   u64 *generation)
 {
@@ -395,7 +403,7 @@ static int groups_deliver_locked(struct vcs_cluster *cluster, u32 nodeid,
 	struct vcs_slot *member;
 	int err = 0;
 
-	/* A provider may carry it into the next view, and its sender says it there again. */
+	/* Ignore a message from an earlier view; the sender resends it in this view. */
 	if (msg->generation &&
 	    msg->generation != vcs_view_locked(cluster)->generation)
 		return 0;
@@ -493,7 +501,7 @@ static int sync_send_slots_locked(struct vcs_cluster *cluster, u64 generation,
 	return nr ? vcs_outbox_send_locked(cluster, &msg) : 0;
 }
 
-/* For each group: itself, then its places, as many as fit in a record. */
+/* For each group, send one SYNC_GROUP message followed by its SYNC_SLOTS messages. */
 static int groups_sync_send_locked(struct vcs_cluster *cluster, u64 generation, u32 *cursor)
 {
 	const u32 parts = 1 + DIV_ROUND_UP(VCS_GROUP_SLOTS, SLOTS_PER_MSG);

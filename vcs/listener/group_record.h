@@ -1,38 +1,33 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/*
- * The groups of a cluster: group.c has the rules, here are the records by which the
- * members agree, and the state for those that join.
- */
+/* The group protocol, which keeps the group state identical on all members. */
 #ifndef _VCS_GROUP_RECORD_H
 #define _VCS_GROUP_RECORD_H
 
 #include "core/cluster.h"
 #include "group.h"
 
-/* Before anybody sees the cluster; after vcs_sync_setup(). 0 or -ENOMEM. */
+/* Call after vcs_sync_setup() and before the cluster is published. Returns 0 or -ENOMEM. */
 int vcs_groups_setup(struct vcs_cluster *cluster);
 
-/* All below under cluster.lock. */
-
 /*
- * Sets a bit in @stateful for each of update->departed that held state. A node that was absent
- * when the cluster formed counts as one that did. To be called before vcs_groups_new_view_locked().
+ * Set a bit in @stateful for each entry of update->departed that was a group member. Nodes that
+ * were absent when the cluster formed also count. Call before vcs_groups_new_view_locked().
  */
 void vcs_groups_mark_stateful_locked(struct vcs_cluster *cluster,
 				     const struct vcs_view_update *update,
 				     unsigned long *stateful);
-/* A view was published. To be called before vcs_sync_new_view_locked(). */
+/* Apply a new view. Call before vcs_sync_new_view_locked(). */
 void vcs_groups_new_view_locked(struct vcs_cluster *cluster,
 				const struct vcs_view_update *update);
 struct vcs_groups *vcs_groups_locked(struct vcs_cluster *cluster);
-/* The place of a listener of this node, and its group; NULL: it has none. */
+/* Return the slot of a local listener and store its group in *@group, or return NULL. */
 struct vcs_slot *vcs_groups_local_slot_locked(struct vcs_cluster *cluster,
 					      const char *name, u32 listener,
 					      struct vcs_group **group);
-/* Has a listener of this node withdrawn, and not all members know it? */
+/* True if a local listener has withdrawn and the withdrawal has not been delivered yet. */
 bool vcs_groups_withdrawal_pending_locked(struct vcs_cluster *cluster);
 
-/* A member of a group, for people. */
+/* A snapshot of one group member, for status output. */
 struct vcs_group_info {
 	char name[VCS_LISTENER_NAME_MAX + 1];
 	u64 recovery_seq;
@@ -41,29 +36,25 @@ struct vcs_group_info {
 	enum vcs_group_phase phase;
 };
 
-/* Copies at most @max_infos to @infos; returns how many there are. */
+/* Fill in at most @max_infos entries. Returns the total number of entries available. */
 u32 vcs_groups_info_locked(struct vcs_cluster *cluster,
 			   struct vcs_group_info *infos, u32 max_infos);
-
-/* What this node says of its listeners; errors as vcs_outbox_send_locked(). */
 
 int vcs_groups_send_resync_locked(struct vcs_cluster *cluster, u32 listener);
 int vcs_groups_send_read_locked(struct vcs_cluster *cluster, u32 listener,
 				u64 read);
 
 /*
- * One record says it for many listeners, as there may be many filesystems. While it is under way,
- * the next one gathers.
+ * A node may have many listeners, one per filesystem, so their reports are batched. Reports
+ * accumulate while the previous batch is in flight. Whatever does not fit goes in a later batch.
  */
 struct vcs_group_batch {
 	u8 data[900];
 	u32 len;
 };
 
-/* False: no more fit. */
 bool vcs_batch_add_join(struct vcs_group_batch *joins, const char *name,
 			u32 level, bool storage_fence_ok, u32 listener);
-/* @withdrawn: it left something behind, which the others are to recover. */
 bool vcs_batch_add_leave(struct vcs_group_batch *leaves, u32 listener,
 			 bool withdrawn);
 bool vcs_batch_add_step(struct vcs_group_batch *steps, u64 seq,

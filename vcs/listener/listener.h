@@ -1,28 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/*
- * Listeners. Those of one name on all members are a group and go through each change in
- * a round (group.h); observers are alone, and follow the views.
- */
+/* The interface of the listeners to the rest of the core. */
 #ifndef _VCS_LISTENER_H
 #define _VCS_LISTENER_H
 
 #include "core/cluster.h"
 
-/* All called with cluster.lock held unless the name says otherwise. */
 int vcs_listeners_setup(struct vcs_cluster *cluster);
-/* The cluster has left; cancels timers; not under cluster.lock. */
+/* Cancel the timeout work after the cluster has ended. Call without cluster.lock. */
 void vcs_listeners_shutdown(struct vcs_cluster *cluster);
 
-/* A gate may have closed (view, quorum, provider, the end): takes back what has not begun. */
+/* Cancel pending start() calls, after a change of view, quorum or provider state. */
 void vcs_listeners_cancel_starts_locked(struct vcs_cluster *cluster);
-/*
- * The cluster is over for its listeners: gone() for observers, evicted() for
- * the others; nothing follows. A second call does nothing.
- */
+/* Queue the final callback, evicted() or cluster_ended(), for each listener. Idempotent. */
 void vcs_listeners_end_locked(struct vcs_cluster *cluster);
-/* How many have not let go, but for observers. */
+/* Return the number of listeners, other than observers, that have not been released. */
 u32 vcs_listeners_nr_stateful_locked(struct vcs_cluster *cluster);
-/* Does one serve what an eviction cannot stop? */
+/* True if any listener has @self_fence set. */
 bool vcs_listeners_need_self_fence_locked(struct vcs_cluster *cluster);
 bool vcs_listeners_recovering_locked(struct vcs_cluster *cluster);
 
@@ -31,16 +24,17 @@ struct vcs_listener_info {
 	char name[VCS_LISTENER_NAME_MAX + 1];
 	enum vcs_level level;
 	enum vcs_phase phase;
-	u64 recovery_seq;	/* that it was told to start last; 0 none */
-	u64 since_ms;		/* in this phase, or its program waits */
+	u64 recovery_seq;	/* of the last start(), or 0 */
+	u64 since_ms;		/* time spent in this phase, or in the client's wait */
 	/*
-	 * "", "stop", "start", "release" (its own callback), "client" (a new one), what its
-	 * program said, or as in gate.h.
+	 * Empty; the listener's own "stop", "start" or "release"; "client"; a wait condition set by
+	 * the client; "read:N" for a slow reader; or a condition from
+	 * vcs_listener_blocked_locked().
 	 */
 	char waiting_for[VCS_LISTENER_NAME_MAX + 16];
 };
 
-/* The @index-th listener by name order; -ENOENT when there is none. */
+/* Describe the listener at @index, in name order. Returns -ENOENT past the end. */
 int vcs_listener_info_locked(struct vcs_cluster *cluster, u32 index,
 			     struct vcs_listener_info *info);
 

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/*
- * Messages between the members of a group: what the listeners of this node have sent, and
- * what they have to read. group.h has the rules; see vcs_listener_send().
- */
+/* Group messages of local listeners. See vcs_listener_send() for the delivery guarantees. */
 #ifndef _VCS_MESSAGE_H
 #define _VCS_MESSAGE_H
 
@@ -11,9 +8,7 @@
 
 struct vcs_msg;
 
-/* All under cluster.lock. */
-
-/* Submits what @st has sent, as far as the group lets it. */
+/* Submit the messages in the outbox of @st, as far as flow control and recovery allow. */
 void vcs_messages_submit_locked(struct vcs_listener_state *st,
 				const struct vcs_group *group);
 /*
@@ -22,26 +17,27 @@ void vcs_messages_submit_locked(struct vcs_listener_state *st,
  */
 u32 vcs_messages_blocked_by_locked(const struct vcs_listener_state *st, ktime_t *since);
 /*
- * Has one of the round under way not come back yet? A provider may carry what is said after it
- * into the next view, and not the message.
+ * True if a message of the current recovery has not been delivered yet. The listener must not
+ * report VCS_STEP_DONE until then, because that report could survive a view change that drops the
+ * message.
  */
 bool vcs_messages_in_flight_locked(const struct vcs_listener_state *st);
-/* The next one that @st may read, in the phase that it is in; NULL: there is none. */
+/* Return the next message that @st may receive in its current phase, or NULL. */
 struct vcs_group_message *vcs_message_next_locked(const struct vcs_listener_state *st);
-/* How many of group->messages has it read? */
+/* Return how many of group->messages the listener has read. */
 u64 vcs_messages_nr_read_locked(const struct vcs_listener_state *st,
 				const struct vcs_group *group);
-/* A member of @group has sent one. 0 or -ENOMEM: nothing has changed. */
+/* Queue a received message for the local member of @group. Has no effect if it returns -ENOMEM. */
 int vcs_message_deliver_locked(struct vcs_cluster *cluster,
 			       const struct vcs_member *from,
 			       struct vcs_group *group,
 			       const struct vcs_msg *msg);
-/* Forgets what @st has not begun to read. */
+/* Empty the inbox. */
 void vcs_messages_purge_locked(struct vcs_listener_state *st);
-/* Forgets them, but for those that wait for the end of the round of @group, which may be NULL. */
+/* Empty the inbox, except for held-back messages. @group may be NULL. */
 void vcs_messages_resync_locked(struct vcs_listener_state *st,
 				const struct vcs_group *group);
-/* It is told to start: messages of earlier rounds, and of nodes that have gone, are dropped. */
+/* Call before start(). */
 void vcs_messages_drop_stale_locked(struct vcs_listener_state *st,
 				    const struct vcs_group *group);
 

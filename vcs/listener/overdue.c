@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Callbacks that take too long: said once for each phase, and, when the
- * administrator chose so, a reason for this node to give itself up, or for the others to
- * have it fenced.
+ * Callback timeouts are logged once per phase. Depending on timeout_policy, the local node then
+ * leaves the cluster, or the other members fence it.
  *
- * Locking: everything under cluster.lock. The delayed work holds a reference
- * on the cluster while it is queued, and queues itself again as long as a
- * listener is in a phase that can be overdue. It is no longer queued once
- * the cluster has left, so that it can be cancelled for good.
+ * The timeout work holds a cluster reference while queued, and requeues itself as long as any
+ * listener can time out. It is never queued after the cluster has ended, so cancellation is final.
  */
 #include "core/subsys.h"
 #include "core/view.h"
@@ -29,7 +26,7 @@ bool listener_can_time_out_locked(const struct vcs_listener_state *st)
 		!vcs_is_observer(st) && st->phase == VCS_PHASE_BLOCKED);
 }
 
-/* The first member that has not stopped for this round; NULL: it waits for something else. */
+/* Return the first member that has not stopped for the current recovery, or NULL. */
 static const struct vcs_slot *
 find_unstopped_member_locked(const struct vcs_listener_state *st)
 {
@@ -61,12 +58,12 @@ static void fence_unstopped_member_locked(struct vcs_listener_state *st)
 		"%s; without it there is no quorum", reason);
 }
 
-/* What it waits for may change while it waits. */
+/* A blocked listener's wait condition can change, so recheck it periodically. */
 #define TIMEOUT_RECHECK_MS	1000
 
 /*
- * Of the others it is the age of the round that counts: they have to stop for each anew. Without
- * quorum none of them can say that it has.
+ * When waiting for other members, measure from the start of the current recovery, for which they
+ * must stop again. Time without quorum does not count, because they cannot report then.
  */
 static s64 timeout_remaining_ms(const struct vcs_listener_state *st)
 {
@@ -89,7 +86,7 @@ void timeout_schedule_locked(struct vcs_cluster *cluster)
 		vcs_cluster_put(cluster);
 }
 
-/* It may have been queued meanwhile, for a later time. */
+/* Use mod_delayed_work(), because the work may already be queued for a later time. */
 static void timeout_reschedule_locked(struct vcs_cluster *cluster, s64 ms)
 {
 	vcs_cluster_hold(cluster);
@@ -110,8 +107,8 @@ static void timeout_report_locked(struct vcs_listener_state *st)
 }
 
 /*
- * Is it this node's fault that the others wait? A start that is in progress may wait for
- * another node, a stop and a callback may not.
+ * True if the local listener is to blame for the delay. An asynchronous start may legitimately wait
+ * for another node, but a stop or a running callback may not.
  */
 static bool listener_blocks_group(const struct vcs_listener_state *st)
 {
@@ -119,7 +116,7 @@ static bool listener_blocks_group(const struct vcs_listener_state *st)
 	       (st->in_callback || st->phase != VCS_PHASE_STARTING);
 }
 
-/* Returns when to look again, in ms; 0: no need. */
+/* Returns the delay until the next scan in ms, or 0 if none is needed. */
 static s64 timeout_scan_locked(struct vcs_cluster *cluster, bool *blocks_group)
 {
 	struct vcs_listener_state *st;

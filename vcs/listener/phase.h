@@ -1,24 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* How a listener is led through stop, gates, start, done and finish. */
+/* Drives listeners through the phases of a recovery and invokes their callbacks. */
 #ifndef _VCS_PHASE_H
 #define _VCS_PHASE_H
 
 #include "registered.h"
 
-/* Makes the callbacks of one listener. */
 void vcs_listener_work(struct vcs_callback_work *work);
-/* Another program stands for it: it is told to stop, and then of a new round. */
+/* A new client has taken over the listener: stop it and begin a recovery in which it is new. */
 void vcs_listener_resync(struct vcs_listener *listener);
-/* For people: what its program waits for; "": nothing. */
+/* Set the wait condition that is shown for the listener's client; "" clears it. */
 void vcs_listener_set_client_wait(struct vcs_listener *listener,
 				  const char *wait_cond);
-/* Takes back a start that has not begun. */
+/* Cancel a start() that is queued but has not been called yet. */
 void vcs_listener_cancel_start_locked(struct vcs_listener_state *st);
-/* The last callback of this listener. */
+/* Queue the listener's final callback, evicted() or cluster_ended(). */
 void vcs_listener_end_locked(struct vcs_listener_state *st);
 void vcs_listener_set_phase_locked(struct vcs_listener_state *st,
 				   enum vcs_phase phase);
-/* Compares each listener with its group. */
 void vcs_listeners_recovery_work(struct work_struct *work);
 
 #endif /* _VCS_PHASE_H */

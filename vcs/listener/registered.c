@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * One registered listener: its memory, and the end of it.
+ * Allocation, lookup, status reporting and release of struct vcs_listener_state.
  *
- * Locking: its fields are under cluster.lock. It lives on its kref: one of the
- * registration, one while its work is queued. It holds a reference on the
- * cluster, and unless it is an observer an active one on the network namespace. The
- * consumer's memory is not touched after release().
+ * The registration holds one reference to the object, and its queued work holds another. The object
+ * holds a reference to the cluster and, except for an observer, an active reference to the network
+ * namespace. The consumer's struct vcs_listener is not accessed after release().
  */
 #include <linux/mm.h>
 #include <linux/module.h>
@@ -35,7 +34,7 @@ struct vcs_listener_state *vcs_listener_alloc(struct vcs_cluster *cluster,
 
 	if (!st)
 		return NULL;
-	/* The memory for an observer's changes comes with each of them. */
+	/* An observer's buffer depends on the view, so it is allocated for each change. */
 	if (listener->level != VCS_LEVEL_OBSERVER) {
 		st->change = vcs_change_alloc_group(GFP_KERNEL);
 		if (!st->change) {
@@ -111,7 +110,7 @@ struct vcs_listener_state *vcs_listener_find_locked(struct vcs_cluster *cluster,
 	return NULL;
 }
 
-/* At its gates the switch knows better what a listener waits for. */
+/* While the listener waits for the cluster, the core's wait condition takes precedence. */
 static bool client_wait_applies(const struct vcs_listener_state *st)
 {
 	bool blocked = st->phase == VCS_PHASE_BLOCKED ||
@@ -160,7 +159,7 @@ void vcs_listener_release(struct vcs_listener_state *st)
 	struct vcs_cluster *cluster = st->cluster;
 	struct vcs_listener *listener = st->listener;
 
-	/* From here on it may be registered again, also by release(). */
+	/* From here on the listener may be registered again, even from release(). */
 	mutex_lock(&cluster->lock);
 	list_del_init(&st->node);
 	mutex_unlock(&cluster->lock);

@@ -4,7 +4,7 @@
 
 #include "core/cluster.h"
 
-/* Tells the groups what they do not know yet of this node's listeners. */
+/* Send any outstanding joins, leaves, progress reports and messages of the local listeners. */
 void vcs_listeners_report_locked(struct vcs_cluster *cluster);
 
 #endif /* _VCS_REPORT_H */

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See start.h. Pure. */
 #include "start.h"
 
 /*
- * S2: a member that failed may write until it is fenced. Nobody knows who was in a group
- * before its first round: so that waits for every fence.
+ * S2: a failed member may do I/O until it is fenced. The former members of a new group are unknown,
+ * so its first recovery waits for all pending fences.
  */
 static bool group_waits_for_fence(const struct vcs_group *group,
 				  struct vcs_fence_list *fences, u32 *nodeid)
@@ -34,8 +33,8 @@ static bool group_waits_for_fence(const struct vcs_group *group,
 }
 
 /*
- * Does the same departure keep both from running? The first round of a group waits for
- * more, and says nothing about others.
+ * True if @lower is a lower-level group that is recovering from the same departure as @group. An
+ * established group does not wait for the first recovery of @lower, which depends on all fences.
  */
 static bool group_waits_for_lower(const struct vcs_group *group,
 				  const struct vcs_group *lower)

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* What the members of a group wait for before they start, as a rule on plain data. */
 #ifndef _VCS_START_H
 #define _VCS_START_H
 
@@ -8,12 +7,15 @@
 
 enum vcs_wait_cond {
 	VCS_WAIT_NONE,
-	VCS_WAIT_STOP,		/* for a member that has not stopped */
-	VCS_WAIT_FENCE,		/* for the fence of a node */
-	VCS_WAIT_LOWER_LEVEL,	/* for a group on a lower level */
+	VCS_WAIT_STOP,		/* a member has not stopped */
+	VCS_WAIT_FENCE,		/* a node is not fenced yet */
+	VCS_WAIT_LOWER_LEVEL,	/* a lower-level group is still recovering */
 };
 
-/* @nodeid or @lower says for which; a nodeid of 0 that it is not known. */
+/*
+ * Return what prevents the members of @group from starting. Sets *@nodeid (0 if unknown) or *@lower
+ * to the node or group that they wait for.
+ */
 enum vcs_wait_cond vcs_group_wait_cond(const struct vcs_groups *groups,
 				       const struct vcs_group *group,
 				       struct vcs_fence_list *fences,

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See turn.h. Pure. */
 #include "turn.h"
 
 enum vcs_next_cb vcs_member_next_cb(enum vcs_phase phase, u64 seq,

@@ -1,8 +1,4 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/*
- * What a listener of this node is to be told next, as a rule on plain data: the phase and
- * the round that it was last told to start, against what its group says.
- */
 #ifndef _VCS_TURN_H
 #define _VCS_TURN_H
 
@@ -11,22 +7,22 @@
 enum vcs_next_cb {
 	VCS_NEXT_NONE,
 	VCS_NEXT_STOP,
-	VCS_NEXT_START,		/* once its gates are open */
+	VCS_NEXT_START,		/* once no wait condition applies */
 	VCS_NEXT_FINISH,
 };
 
 /*
- * @slot: its own. A listener that has finished a round is told so before it is told to
- * stop for the next one.
+ * Return the next callback for the listener in @slot, given its @phase and the @seq of its last
+ * start(). The finish() of one recovery precedes the stop() of the next.
  */
 enum vcs_next_cb vcs_member_next_cb(enum vcs_phase phase, u64 seq,
 				    const struct vcs_group *group,
 				    const struct vcs_slot *slot);
-/* What the other members have to be told; VCS_STEP_NONE: they know all. */
+/* Return the step that the listener has to report, or VCS_STEP_NONE if the group is up to date. */
 enum vcs_slot_step vcs_member_step_to_report(enum vcs_phase phase, u64 seq,
 					     const struct vcs_group *group,
 					     const struct vcs_slot *slot);
-/* An observer is alone: its round is that of the view. */
+/* An observer has no group; its recovery sequence number, @view_seq, follows from the view. */
 enum vcs_next_cb vcs_observer_next_cb(enum vcs_phase phase, u64 seq,
 				      u64 view_seq);
 

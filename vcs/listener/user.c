@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * See user.h.
+ * User-space listeners: a kernel listener that queues its callbacks for a client. See user.h.
  *
- * Locking, outermost first: user->program lets a program say one thing at a time, and is held
- * across calls of the functions for consumers; users_lock guards the list; user->lock guards what
- * is due, and is the only one that callbacks take.
+ * Lock order, outermost first: user->client_lock serializes the client's operations and is held
+ * across calls to the listener API; users_lock protects the list; user->lock protects the pending
+ * callbacks and is the only lock that the listener callbacks take.
  *
- * Lifetime: a reference while on the list, one while the delayed work is queued, one for each
- * caller.
+ * The list, each queued work item and each caller hold a reference to struct vcs_user.
  */
 #include <kunit/visibility.h>
 #include <linux/bitops.h>
@@ -24,47 +23,50 @@
 #include "phase.h"
 #include "user.h"
 
-#define NOTIFY_RETRY_MS	20	/* it could not be said */
-/* Time jumps where the machine has stood still, and its programs with it: one step passes then. */
+#define NOTIFY_RETRY_MS	20
+/*
+ * The client timeout is counted in ticks. If the whole machine is paused, as a VM can be, the jump
+ * in time then costs the client only one tick.
+ */
 #define WATCHDOG_TICKS	10
 
-/* How far the program has come. The listener's phase is ahead of that while a call is due. */
+/* The client's progress, which lags behind the listener's phase while a callback is pending. */
 enum client_state {
-	CLIENT_NEW,		/* it has taken over: first it has to stop */
-	CLIENT_STOPPING,	/* it has received a stop */
-	CLIENT_STOPPED,		/* it has said so, or has never started */
-	CLIENT_STARTED,		/* it was given a start */
+	CLIENT_NEW,		/* has taken over a listener and must stop first */
+	CLIENT_STOPPING,	/* has received a stop callback */
+	CLIENT_STOPPED,		/* has completed the stop, or has never started */
+	CLIENT_STARTED,		/* has fetched a start callback */
 };
 
 struct vcs_user {
 	struct kref ref;
-	struct list_head node;		/* users_lock; empty: it has let go */
+	struct list_head node;		/* users_lock; empty once unregistered */
 	struct vcs_listener listener;
-	struct vcs_cluster *cluster;	/* held */
+	struct vcs_cluster *cluster;	/* holds a reference */
 	char name[VCS_LISTENER_NAME_MAX + 1];
-	struct delayed_work notify_work;	/* tells the program that something is due */
-	struct delayed_work watchdog_work;	/* looks whether the program is */
+	struct delayed_work notify_work;	/* notifies the client of pending callbacks */
+	struct delayed_work watchdog_work;	/* detects a stalled or missing client */
 
-	struct mutex client_lock;	/* one word of the program at a time */
-	bool dirty;			/* program: something that others may want */
-	u32 idle_ticks;			/* program: steps since its last word, with something due */
+	struct mutex client_lock;	/* protects the next two fields */
+	bool dirty;			/* the client has state that needs recovery */
+	u32 idle_ticks;			/* watchdog ticks without a client operation */
 
-	struct mutex lock;		/* all below */
+	struct mutex lock;		/* protects the remaining fields */
 	u32 timeout_ms;
-	struct sock *sk;		/* held; NULL: it has no program */
+	struct sock *sk;		/* holds a reference; NULL if no client is attached */
 	u32 port;
 	u64 cookie;
-	bool notified;			/* that something is due, and has not looked */
+	bool notified;			/* a notification was sent since the last fetch */
 	enum client_state client_state;
-	bool withdrawn;			/* only finish() follows */
-	bool evicted;			/* evicted */
-	unsigned long pending;		/* bits of enum vcs_listener_cb, until it was received */
-	enum vcs_listener_cb unacked;	/* that the program has not said to have received */
-	u64 number;			/* of the last call that was given */
+	bool withdrawn;			/* only finish() or evicted() follows */
+	bool evicted;
+	unsigned long pending;		/* bitmap of unacknowledged enum vcs_listener_cb */
+	enum vcs_listener_cb unacked;	/* fetched but not yet acknowledged */
+	u64 number;			/* number of the last callback fetched */
 	u64 finished_seq;
-	const struct vcs_change *change;	/* until it is done, or stopped */
+	const struct vcs_change *change;	/* valid until the start completes or is aborted */
 	u32 from;
-	const void *data;		/* of the message, until it is read */
+	const void *data;		/* message payload; valid until acknowledged */
 	size_t len;
 	struct vcs_user_last_start last_start;
 };
@@ -106,7 +108,7 @@ static void user_notify_work(struct work_struct *work)
 					       user->cluster->name, user->name);
 		user->notified = !err;
 	}
-	/* A socket that is gone will be noticed; one that is full may be read. */
+	/* Retry if the socket is full. A closed socket is handled by vcs_users_reap_closed(). */
 	if (err && err != -ECONNREFUSED)
 		user_queue_work(user, &user->notify_work, NOTIFY_RETRY_MS);
 	mutex_unlock(&user->lock);
@@ -141,7 +143,7 @@ static int user_stop(struct vcs_listener *listener)
 	__clear_bit(VCS_LISTENER_CB_START, &user->pending);
 	user->change = NULL;
 	stopped = user->client_state == CLIENT_STOPPED || user->withdrawn;
-	/* It belongs to a round that the program was not told of. */
+	/* A pending message belongs to a recovery whose start the client never fetched. */
 	stale = stopped && __test_and_clear_bit(VCS_LISTENER_CB_MESSAGE, &user->pending);
 	if (stale && user->unacked == VCS_LISTENER_CB_MESSAGE)
 		user->unacked = VCS_LISTENER_CB_NONE;
@@ -167,7 +169,7 @@ static int user_start(struct vcs_listener *listener,
 	return -EINPROGRESS;
 }
 
-/* Of what comes now, the next program is told the state. */
+/* Without a client, drop the callback; the next client resyncs. */
 static void user_finish(struct vcs_listener *listener, u64 seq)
 {
 	struct vcs_user *user = to_user(listener);
@@ -217,7 +219,7 @@ static const struct vcs_listener_ops user_ops = {
 	.evicted = user_evicted,
 };
 
-/* Off the list, if it is still there: nobody finds it any more. */
+/* Returns false if the listener had already been removed from the list. */
 static bool user_unlink(struct vcs_user *user)
 {
 	bool linked;
@@ -238,7 +240,7 @@ static void user_unregister(struct vcs_user *user)
 	mutex_lock(&user->lock);
 	user->pending = 0;
 	mutex_unlock(&user->lock);
-	/* No work may outlive the module, which may go now. */
+	/* The module may be unloaded from here on, so leave no delayed work behind. */
 	if (cancel_delayed_work(&user->notify_work))
 		user_put(user);
 	if (cancel_delayed_work(&user->watchdog_work))
@@ -246,7 +248,7 @@ static void user_unregister(struct vcs_user *user)
 	user_put(user);
 }
 
-/* Has its program left something? Not if none was ever told to start. */
+/* A listener whose clients never fetched a start callback has no state to recover. */
 static bool user_is_dirty(struct vcs_user *user)
 {
 	bool started;
@@ -288,7 +290,7 @@ static void user_client_timed_out(struct vcs_user *user)
 	mutex_unlock(&cluster->lock);
 }
 
-/* Does the listener wait for its program, or for another one? */
+/* True if callbacks are pending for the client, or if no client is attached. */
 static bool user_awaits_client_locked(const struct vcs_user *user)
 {
 	return !user->evicted && (user->pending || !user->sk);
@@ -381,7 +383,7 @@ static void user_take_over(struct vcs_user *user, u32 timeout_ms, struct sock *s
 		user->name);
 }
 
-/* The first one of which @match_locked says so, held; NULL: there is none. */
+/* Return the first listener that matches, with a reference held, or NULL. */
 static struct vcs_user *user_find_get(bool (*match_locked)(const struct vcs_user *user,
 							   const void *arg),
 				      const void *arg)
@@ -421,7 +423,6 @@ static bool match_cookie_locked(const struct vcs_user *user, const void *cookie)
 	return user->cookie && user->cookie == *(const u64 *)cookie;
 }
 
-/* Has its program gone, just now? */
 static bool match_closed_locked(const struct vcs_user *user, const void *unused)
 {
 	return user->sk && sock_flag(user->sk, SOCK_DEAD);
@@ -432,7 +433,7 @@ static bool match_orphan_locked(const struct vcs_user *user, const void *cluster
 	return user->cluster == cluster && !user->sk;
 }
 
-/* There is no group for more, and each listener costs the others time. */
+/* Enforce the group limits early: excess listeners could never join, and would slow down scans. */
 static bool user_within_limits(const struct vcs_cluster *cluster, enum vcs_level level)
 {
 	const struct vcs_user *user;
@@ -492,7 +493,7 @@ int vcs_user_listen(struct vcs_cluster *cluster, const char *name,
 		   user->listener.self_fence != options->self_fence) {
 		err = -EINVAL;
 	} else if (!user->listener.state) {
-		err = -EAGAIN;	/* it lets go just now */
+		err = -EAGAIN;	/* being unregistered */
 	} else {
 		user_take_over(user, options->timeout_ms, sk, port, cookie, last_start);
 	}
@@ -502,7 +503,7 @@ int vcs_user_listen(struct vcs_cluster *cluster, const char *name,
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_listen);
 
-/* The listener whose program has this cookie, held, and its program locked; NULL: none. */
+/* Look up a listener by cookie. Returns it referenced and with client_lock held, or NULL. */
 static struct vcs_user *client_op_begin(u64 cookie)
 {
 	struct vcs_user *found = user_find_get(match_cookie_locked, &cookie);
@@ -510,7 +511,7 @@ static struct vcs_user *client_op_begin(u64 cookie)
 	if (!found)
 		return NULL;
 	mutex_lock(&found->client_lock);
-	/* It may have left, or be another one, by now. */
+	/* Recheck under the lock: the client may have left or been replaced. */
 	if (found->listener.state && READ_ONCE(found->cookie) == cookie) {
 		found->idle_ticks = 0;
 		return found;
@@ -527,7 +528,7 @@ static int client_op_end(struct vcs_user *user, int err)
 	return err;
 }
 
-/* In the order in which they came: see vcs_listener_ops. */
+/* The order in which simultaneously pending callbacks are passed to the client. */
 static const enum vcs_listener_cb callback_order[] = {
 	VCS_LISTENER_CB_EVICTED, VCS_LISTENER_CB_START, VCS_LISTENER_CB_FINISH,
 	VCS_LISTENER_CB_MESSAGE, VCS_LISTENER_CB_STOP,
@@ -658,7 +659,7 @@ int vcs_user_stopped(u64 cookie)
 	mutex_lock(&user->lock);
 	if (user->unacked == VCS_LISTENER_CB_STOP)
 		user_ack_call_locked(user);
-	/* One that it was not told of is still to come. */
+	/* Reject the completion if there is a newer stop that the client has not received. */
 	stopped = user->client_state == CLIENT_STOPPING &&
 		  !test_bit(VCS_LISTENER_CB_STOP, &user->pending);
 	if (stopped)
@@ -747,7 +748,7 @@ int vcs_user_leave(u64 cookie)
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_leave);
 
-/* A message that nobody reads is in the state that the next program is told. */
+/* Drop any pending message; the state that the next client receives includes its effect. */
 static void user_client_closed(struct vcs_user *user)
 {
 	struct sock *sk = NULL;
@@ -798,7 +799,7 @@ u32 vcs_users_release_orphans(struct vcs_cluster *cluster)
 	while ((user = user_find_get(match_orphan_locked, cluster))) {
 		mutex_lock(&user->client_lock);
 		if (user_is_orphan(user)) {
-			/* S5: what it left may still be at work. */
+			/* S5: I/O that the client started may still be in progress. */
 			vcs_incarnation_mark_unsafe(cluster);
 			user_unregister(user);
 			nr++;

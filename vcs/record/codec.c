@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * One table says which fields each kind of record has, and in which order;
- * both directions walk it. What decode accepts is in range: kinds, states,
- * results, non-zero ids where a node is meant, strings that fit, no byte left.
+ * Encoding and decoding of agreed messages.
  *
- * Pure: no lock, no allocation.
+ * Both directions are driven by one table that lists the fields of each message type. The decoder
+ * validates the type, the enum values, mandatory node IDs, the string lengths and the total length.
+ * No locking or allocation.
  */
 #include <asm/byteorder.h>
 #include <linux/ctype.h>
@@ -17,14 +17,14 @@
 #define HEADER_LEN	3
 #define F_END		0
 
-/* FIELD_REST is the last one, and takes what is left. */
+/* FIELD_REST must come last; it covers the remainder of the message. */
 enum field_type { FIELD_U8, FIELD_U32, FIELD_U64, FIELD_STRING, FIELD_REST };
 
-/* In memory an enum is a u32: both one-byte and four-byte fields are. */
+/* FIELD_U8 and FIELD_U32 are both stored as a u32 or an enum in struct vcs_msg. */
 struct field {
 	enum field_type type;
 	u16 offset;
-	u16 max;	/* of a FIELD_U8; room of a FIELD_STRING; 0: any */
+	u16 max;	/* maximum of a FIELD_U8; buffer size of a FIELD_STRING */
 	bool nonzero;
 };
 
@@ -255,7 +255,7 @@ int vcs_msg_encode(const struct vcs_msg *msg, u8 format, void *data,
 	return pos;
 }
 
-/* Text from another node ends on somebody's terminal. */
+/* Replace control characters: text from other nodes ends up on terminals. */
 static void copy_printable(char *to, const u8 *from, size_t len)
 {
 	size_t i;
@@ -265,7 +265,7 @@ static void copy_printable(char *to, const u8 *from, size_t len)
 	to[len] = '\0';
 }
 
-/* The number of bytes taken; negative if they are not right. */
+/* Return the number of bytes consumed, or -EPROTO if the field is invalid. */
 static int field_decode(const struct field *field, void *value, const u8 *in,
 			size_t left)
 {

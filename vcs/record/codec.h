@@ -1,61 +1,60 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The core's own records on the wire: a byte each for the kind, the format and the
- * newest format that the sender reads, then the fields that the kind has, little
- * endian. Pure: no lock, no allocation.
+ * Wire format of the core's agreed messages. A three-byte header (type, format version, and the
+ * newest version that the sender can decode) is followed by the type's fields, in little endian.
  */
 #ifndef _VCS_RECORD_CODEC_H
 #define _VCS_RECORD_CODEC_H
 
 #include <linux/vcs_provider.h>
 
-/* Formats that this release reads and writes. */
+/* The range of format versions that this release supports. */
 #define VCS_FORMAT_FIRST	1
 #define VCS_FORMAT_LAST		1
 
 enum vcs_msg_type {
 	VCS_MSG_NONE,
-	VCS_MSG_FENCE_REQUEST,		/* fence this incarnation of a member */
-	VCS_MSG_FENCE_CAPABLE,		/* can the sender fence others? */
-	VCS_MSG_FENCE_BEGIN,		/* it is the sender's turn, and it begins */
-	VCS_MSG_FENCE_RESULT,		/* what came of it */
-	VCS_MSG_FENCE_TIMEOUT,		/* the actor had its time */
-	VCS_MSG_FENCE_CONFIRM,		/* an administrator vouches for it */
-	VCS_MSG_GROUP_JOIN,		/* listeners of the sender want to join */
-	VCS_MSG_GROUP_LEAVE,		/* listeners of the sender have let go */
-	VCS_MSG_GROUP_STEPS,		/* how far the sender is, in many groups */
-	VCS_MSG_GROUP_RESYNC,		/* another program stands for a listener */
-	VCS_MSG_GROUP_MESSAGE,		/* of a listener, to its group */
-	VCS_MSG_GROUP_READ,		/* how many messages a listener has read */
-	VCS_MSG_SYNC_CAPABLE,		/* state transfer: one member that can fence */
-	VCS_MSG_SYNC_FENCE,		/* state transfer: one entry */
+	VCS_MSG_FENCE_REQUEST,		/* request to fence an incarnation */
+	VCS_MSG_FENCE_CAPABLE,		/* whether the sender can fence other nodes */
+	VCS_MSG_FENCE_BEGIN,		/* the actor starts its fence attempt */
+	VCS_MSG_FENCE_RESULT,		/* result of a fence attempt */
+	VCS_MSG_FENCE_TIMEOUT,		/* a fence attempt has timed out */
+	VCS_MSG_FENCE_CONFIRM,		/* an administrator confirmed the fence */
+	VCS_MSG_GROUP_JOIN,		/* batch of listeners that join their groups */
+	VCS_MSG_GROUP_LEAVE,		/* batch of listeners that leave their groups */
+	VCS_MSG_GROUP_STEPS,		/* batch of recovery progress reports */
+	VCS_MSG_GROUP_RESYNC,		/* a new client has taken over a listener */
+	VCS_MSG_GROUP_MESSAGE,		/* a group message from vcs_listener_send() */
+	VCS_MSG_GROUP_READ,		/* number of group messages a listener has read */
+	VCS_MSG_SYNC_CAPABLE,		/* state transfer: a member that can fence */
+	VCS_MSG_SYNC_FENCE,		/* state transfer: a fence list entry */
 	VCS_MSG_SYNC_GROUP,		/* state transfer: a group */
-	VCS_MSG_SYNC_SLOTS,		/* state transfer: some of its places */
-	VCS_MSG_SYNC_END,		/* state transfer: that was all */
-	VCS_MSG_FENCE_ALIVE,		/* the sender runs, and a disk of it is silent */
-	VCS_MSG_FENCE_LEASE,		/* a node that the sender has cut off is soon off */
+	VCS_MSG_SYNC_SLOTS,		/* state transfer: some of a group's slots */
+	VCS_MSG_SYNC_END,		/* state transfer: end marker */
+	VCS_MSG_FENCE_ALIVE,		/* lease renewal by a node with an unresponsive disk */
+	VCS_MSG_FENCE_LEASE,		/* remaining lease time of a storage-fenced node */
 	VCS_MSG_NR_TYPES
 };
 
-/* A record has one flag, and its kind says which. */
-#define VCS_SYNC_INCOMPLETE		1	/* SYNC_END: the sender does not know all */
-#define VCS_SYNC_STORAGE_FENCED		1	/* SYNC_FENCE: and nothing else */
-#define VCS_SYNC_STORAGE_FENCE_OK	1	/* SYNC_GROUP: members share nothing else */
+/* Values of vcs_msg.flags; the meaning depends on the message type. */
+#define VCS_SYNC_INCOMPLETE		1	/* SYNC_END: the sender's state is incomplete */
+#define VCS_SYNC_STORAGE_FENCED		1	/* SYNC_FENCE */
+#define VCS_SYNC_STORAGE_FENCE_OK	1	/* SYNC_GROUP */
 
-/* Not its own: after decoding it points into what was decoded. */
+/* A borrowed buffer. After decoding, @data points into the decoder's input. */
 struct vcs_bytes {
 	const u8 *data;
 	u32 len;
 };
 
-/* All fields of all kinds; the ones that a kind does not have are zero. */
+/* A decoded message of any type. Fields that the type does not use are zero. */
 struct vcs_msg {
 	enum vcs_msg_type type;
-	u32 format;			/* decoded: in which it came */
-	u32 max_format;			/* decoded: the newest one that its sender reads */
+	u32 format;			/* set by the decoder: format version */
+	u32 max_format;			/* set by the decoder: newest version the sender supports */
 	enum vcs_fence_state state;
 	enum vcs_fence_result result;
-	u32 flags;			/* one of the above */
+	u32 flags;			/* VCS_SYNC_* */
 	u32 capable;			/* 0 or 1 */
 	u32 nodeid;
 	u32 actor;
@@ -66,8 +65,8 @@ struct vcs_msg {
 	u64 incarnation;
 	u64 actor_incarnation;
 	u64 order;
-	u64 generation;			/* in which it was sent */
-	u32 index;			/* of a group */
+	u64 generation;			/* view in which the message was sent */
+	u32 index;			/* index in vcs_groups.groups */
 	u32 level;
 	u32 listener;
 	u32 failed;			/* 0 or 1 */
@@ -78,7 +77,7 @@ struct vcs_msg {
 	char name[VCS_LISTENER_NAME_MAX + 1];
 	char method[VCS_NAME_MAX + 1];
 	char reason[VCS_REASON_MAX + 1];
-	struct vcs_bytes bytes;		/* packed by its owner */
+	struct vcs_bytes bytes;		/* payload, encoded by the message's handler */
 };
 
 int vcs_msg_encode(const struct vcs_msg *msg, u8 format, void *data,

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The outbox: records wait here until the provider takes them; and the way of
- * a delivered record to its owner.
+ * Agreed messages: the outbox, dispatch to the handlers, and state transfer to new members.
  *
- * The outbox promises nothing across views: what waits at a view change is
- * forgotten, and whoever wanted it sent looks at the new view and sends what is
- * still true. So a record that was lost with its view needs no other care.
+ * Outgoing messages wait in the outbox until the provider accepts them. A view change empties the
+ * outbox. Senders re-evaluate their state in each new view and resend whatever still applies, which
+ * also covers messages that the provider lost in the view change.
  *
- * Locking: the queue under cluster.lock; one work item submits, without it, so
- * records leave in order. outbox.lock (spinlock) only keeps the work from being
- * queued after the shutdown.
+ * When a view contains members that lack the replicated state, the oldest member sends it (see
+ * sync_rule.c). Until the SYNC_END for that view, all members ignore every other message, because a
+ * new member could not process it. The state therefore cannot change during the transfer, even if
+ * the transfer pauses for lack of memory or outbox space. Ignored messages are resent.
+ *
+ * Locking: cluster.lock. A single work item submits messages without holding that lock, which keeps
+ * them in order. outbox.lock only prevents the work from being queued after shutdown.
  */
 #include <linux/mempool.h>
 #include <linux/sched/mm.h>
@@ -23,25 +26,25 @@
 #include "core/trace.h"
 
 #define OUTBOX_MAX	256
-/* Of listeners' messages: they must not be in the way of a recovery. */
+/* A lower limit for group messages, so that they cannot crowd out recovery messages. */
 #define OUTBOX_GROUP_MESSAGES_MAX	128
-/* So many can be queued without memory: enough for a recovery. */
+/* Preallocated items: enough to complete a recovery under memory pressure. */
 #define OUTBOX_POOL_SIZE	16
 #define RETRY_MS		100
 
 struct vcs_outbox {
 	struct vcs_cluster *cluster;
 	struct delayed_work work;
-	spinlock_t lock;		/* stopped */
+	spinlock_t lock;		/* protects @stopped */
 	bool stopped;
 	mempool_t *pool;		/* of struct outbox_item */
 
-	/* cluster.lock */
+	/* Protected by cluster.lock: */
 	struct list_head queue;
 	u32 nr;
-	u64 view_seq;			/* seen so far */
-	u8 max_format[VCS_MEMBERS_MAX];	/* newest format, by place in the view; 0: not known */
-	bool needs_wakeup;		/* somebody was turned away */
+	u64 view_seq;			/* incremented on each view change */
+	u8 max_format[VCS_MEMBERS_MAX];	/* indexed like view->members; 0 if unknown */
+	bool needs_wakeup;		/* a sender was rejected and needs to retry */
 };
 
 struct outbox_item {
@@ -55,7 +58,7 @@ static void outbox_schedule(struct vcs_outbox *outbox, unsigned int delay_ms)
 	unsigned long flags;
 
 	spin_lock_irqsave(&outbox->lock, flags);
-	/* What is due earlier stays so. */
+	/* A delayed request must not postpone work that is already queued. */
 	if (!outbox->stopped && delay_ms)
 		queue_delayed_work(vcs_wq, &outbox->work,
 				   msecs_to_jiffies(delay_ms));
@@ -75,7 +78,6 @@ static void outbox_purge_locked(struct vcs_outbox *outbox)
 	outbox->nr = 0;
 }
 
-/* The next record to submit, off the queue; NULL if there is none. */
 static struct outbox_item *outbox_dequeue(struct vcs_outbox *outbox,
 					  const struct vcs_provider **provider, u64 *view_seq)
 {
@@ -99,7 +101,7 @@ static struct outbox_item *outbox_dequeue(struct vcs_outbox *outbox,
 	return item;
 }
 
-/* Back to the head of the queue, unless its view has passed meanwhile. */
+/* Put @item back at the head of the queue, or free it if the view has changed. */
 static void outbox_requeue(struct vcs_outbox *outbox, struct outbox_item *item,
 			   u64 view_seq)
 {
@@ -200,7 +202,10 @@ static int outbox_reject(struct vcs_outbox *outbox, int err)
 	return err;
 }
 
-/* The newest format that all members read. One that has said nothing yet may be old. */
+/*
+ * Return the newest format that all members can decode. A member that has not sent anything in this
+ * view is assumed to support only the oldest format.
+ */
 static u8 common_format_locked(struct vcs_cluster *cluster)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
@@ -222,7 +227,7 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster,
 	int len;
 
 	lockdep_assert_held(&cluster->lock);
-	/* A view may come before the provider's join has returned. */
+	/* The first view may arrive before the provider's join() has returned. */
 	if (!cluster->provider || cluster->upcalls_closed ||
 	    !vcs_view_locked(cluster))
 		return -ENOTCONN;
@@ -230,7 +235,7 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster,
 		return -EOPNOTSUPP;
 	if (outbox->nr >= max)
 		return outbox_reject(outbox, -EAGAIN);
-	/* Whoever could free some may wait for this record. */
+	/* Do not wait for memory: reclaim may itself depend on this message. */
 	item = mempool_alloc(outbox->pool, GFP_NOWAIT | __GFP_NOWARN);
 	if (!item)
 		return outbox_reject(outbox, -ENOMEM);
@@ -281,8 +286,8 @@ int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
 	if (sender)
 		cluster->outbox->max_format[sender - view->members] = msg.max_format;
 	/*
-	 * The provider may have carried it here from an earlier view. Where one member cannot read
-	 * it, it is void on all; who sent it looks at the new view, and says it again.
+	 * The message may have been submitted in an earlier view. If any current member cannot
+	 * decode its format, all members ignore it, and the sender resends it in this view.
 	 */
 	if (msg.format > common_format_locked(cluster))
 		return 0;

@@ -1,17 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * State transfer at a view with members that may not know all: the oldest member sends
- * what it knows, joiners take it over, and the SYNC_END of this view's generation opens
- * the way for everything else on all members at the same point of the agreed order. See
- * sync_rule.c.
- *
- * Between such a view and its SYNC_END no other record counts, on any member: a joiner
- * could not judge it. So the sender may take its time (no memory, a full outbox) and a
- * joiner ends with what the others have. Owners of records see that they are still due,
- * and send them again.
- *
- * Locking: cluster.lock.
- */
 #include <kunit/visibility.h>
 #include <linux/slab.h>
 
@@ -25,9 +12,9 @@
 
 struct vcs_sync {
 	struct vcs_sync_rule rule;
-	bool sending;			/* this node still has to send */
-	u32 next_handler;		/* the owner whose state is sent next */
-	u32 cursor;			/* where that owner goes on */
+	bool sending;			/* this node has state left to send */
+	u32 next_handler;		/* index of the handler whose state is being sent */
+	u32 cursor;			/* that handler's position within its state */
 	const struct vcs_msg_handler *handlers[HANDLERS_MAX];
 	u32 nr_handlers;
 };
@@ -65,18 +52,18 @@ static int sync_send_end_locked(struct vcs_cluster *cluster)
 		.generation = cluster->sync->rule.generation,
 	};
 
-	/* G4: then nobody knows what must be fenced. */
+	/* G4: tell the members that the list of required fences has been lost. */
 	if (!cluster->sync->rule.have_state || sync_state_lost_locked(cluster))
 		msg.flags |= VCS_SYNC_INCOMPLETE;
 	return vcs_outbox_send_locked(cluster, &msg);
 }
 
-/* Sends, and goes on where it stopped for want of room or memory. */
+/* Send the state, resuming where the previous call ran out of outbox space or memory. */
 static void sync_send_locked(struct vcs_cluster *cluster)
 {
 	struct vcs_sync *sync = cluster->sync;
 
-	/* This may be called for a new view before vcs_sync_new_view_locked() has seen it. */
+	/* A new view may be installed before vcs_sync_new_view_locked() is called for it. */
 	if (!sync->sending ||
 	    sync->rule.generation != vcs_view_locked(cluster)->generation)
 		return;
@@ -118,7 +105,6 @@ void vcs_msg_register_handler(struct vcs_cluster *cluster,
 		sync->handlers[sync->nr_handlers++] = handler;
 }
 
-/* After vcs_outbox_new_view_locked(), and after the owner has seen the view. */
 void vcs_sync_new_view_locked(struct vcs_cluster *cluster,
 			      const struct vcs_view *new)
 {
@@ -212,7 +198,7 @@ bool vcs_sync_done_locked(struct vcs_cluster *cluster)
 	const struct vcs_sync_rule *rule = &cluster->sync->rule;
 
 	lockdep_assert_held(&cluster->lock);
-	/* Never true for a view that the transfer has not been told of. */
+	/* The generations differ until vcs_sync_new_view_locked() has been called for the view. */
 	return view && rule->done && rule->generation == view->generation;
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_sync_done_locked);

@@ -1,60 +1,56 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/*
- * State transfer: a node that has joined is told what the others know. Until all have been told,
- * every gate stays closed. If the sender dies, the next view starts over.
- */
 #ifndef _VCS_SYNC_H
 #define _VCS_SYNC_H
 
 #include "core/cluster.h"
 
-struct vcs_msg;			/* codec.h */
+struct vcs_msg;
 
-/* Who keeps the state that records change. All under cluster.lock. */
+/* A subsystem with replicated state. All callbacks run under cluster.lock. */
 struct vcs_msg_handler {
-	u64 types;			/* 1 << enum vcs_msg_type */
-	/*
-	 * A record of a member, of any kind but SYNC_*. 0, or -ENOMEM: nothing has changed,
-	 * and it comes again.
-	 */
+	u64 types;			/* mask of BIT_ULL(enum vcs_msg_type) */
+	/* Apply a non-SYNC message. After -ENOMEM, nothing has changed and it is redelivered. */
 	int (*deliver_locked)(struct vcs_cluster *cluster, u32 from,
 			      const struct vcs_msg *msg);
-	/* Called after each record, also after one of another owner. */
+	/* Called after every such message, including those of other handlers. */
 	void (*post_deliver_locked)(struct vcs_cluster *cluster);
 	/*
-	 * State transfer, to those who have joined: queue SYNC_* records from
-	 * *@cursor on. 0: that was all; else go on there later.
+	 * Queue the state as SYNC messages, starting at *@cursor. Return 0 when done, or an error
+	 * to be called again later with the updated cursor.
 	 */
 	int (*sync_send_locked)(struct vcs_cluster *cluster, u64 generation,
 				u32 *cursor);
-	/* A joiner takes one record of the state. */
+	/* Apply a SYNC message on a new member. */
 	void (*sync_apply_locked)(struct vcs_cluster *cluster,
 				  const struct vcs_msg *msg);
-	/* Those who knew the state are gone, or there is no room for it. */
+	/* Record that the replicated state is incomplete. */
 	void (*set_lost_locked)(struct vcs_cluster *cluster, const char *reason);
 	bool (*is_lost_locked)(struct vcs_cluster *cluster);
 };
 
 /*
- * Before anybody sees @cluster; after vcs_sync_setup(). State is sent in the order of these
- * calls.
+ * Call after vcs_sync_setup() and before @cluster is published. State is transferred in the order
+ * of registration.
  */
 void vcs_msg_register_handler(struct vcs_cluster *cluster,
 			      const struct vcs_msg_handler *handler);
 
-int vcs_sync_setup(struct vcs_cluster *cluster);	/* 0 or -ENOMEM */
-/* A view was published; after the owner of the records has seen it. */
+int vcs_sync_setup(struct vcs_cluster *cluster);
+/* Call after vcs_outbox_new_view_locked(), and after the handlers have processed the view. */
 void vcs_sync_new_view_locked(struct vcs_cluster *cluster,
 			      const struct vcs_view *new);
-/* A record was delivered: judge it, and give it to its owner. 0 or -ENOMEM. */
+/* Pass a decoded message to its handler unless it must be ignored. Returns 0 or -ENOMEM. */
 int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 			    const struct vcs_msg *msg);
 
-/* Does this node know all, though others may not yet? */
+/* True if this node has the replicated state, even if other members do not have it yet. */
 bool vcs_sync_have_state_locked(struct vcs_cluster *cluster);
-/* False: gates stay closed. Without records: true from the first view on. */
+/*
+ * True if all members have the state; no listener starts until then. Without agreed messages, true
+ * as soon as there is a view.
+ */
 bool vcs_sync_done_locked(struct vcs_cluster *cluster);
-/* Would those who have joined perhaps never be told all, if this node left now? */
+/* True if this node must not leave yet because new members may need its state. */
 bool vcs_sync_delays_leave_locked(struct vcs_cluster *cluster);
 
 #endif /* _VCS_SYNC_H */

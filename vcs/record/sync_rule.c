@@ -1,20 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * State transfer, as rules on plain data.
+ * Rules for state transfer: whether a view needs a transfer, and which member sends the state.
  *
- * A member knows all when it was there at the formation, or has seen a SYNC_END
- * since it joined. A view needs no transfer if that holds for each of its members: the
- * view itself tells them what has changed. Else the oldest member sends, the one with
- * the lowest (joined_generation, nodeid).
+ * A member has the state if it formed the cluster or has received a SYNC_END since it joined. If
+ * that is true of all members of a view, no transfer is needed. Otherwise the oldest member, the
+ * one with the lowest (joined_generation, nodeid), sends the state.
  *
- * Every member computes the same from the views alone: all members of a view have delivered
- * the same records before it. So who was there at a SYNC_END has seen it
- * together with all who were there before it, and the oldest knows all if anybody does.
- * When it does not, those who knew died before they could tell: what must be fenced is
- * then unknown, and the SYNC_END says so. No member has opened a gate yet (G4), so all of them
- * leave, and form a cluster anew: it has everybody fenced who is not in its first view.
+ * All members reach the same decision from the views alone, because they have delivered the same
+ * messages before each view. Any SYNC_END that one member received was also received by all older
+ * members, so if any member has the state, the oldest does. If the oldest does not, all nodes that
+ * had the state failed before they could transfer it. The required fences are then unknown, and the
+ * SYNC_END is flagged as incomplete. No member has started a listener yet (G4), so all members
+ * leave and form a new cluster, which fences every node that is absent from its first view.
  *
- * Pure: no lock, no allocation.
+ * No locking or allocation.
  */
 #include "sync_rule.h"
 
@@ -25,7 +24,6 @@ static bool member_is_older(const struct vcs_member *a, const struct vcs_member 
 	return a->nodeid < b->nodeid;
 }
 
-/* Has a member joined that may not have been told? */
 static bool view_has_unsynced_member(const struct vcs_sync_rule *rule,
 				     const struct vcs_view *view)
 {
@@ -37,7 +35,6 @@ static bool view_has_unsynced_member(const struct vcs_sync_rule *rule,
 	return false;
 }
 
-/* A new view: does anybody have to be told? */
 void vcs_sync_rule_new_view(struct vcs_sync_rule *rule, const struct vcs_view *view)
 {
 	const struct vcs_member *m, *oldest = view->members;
@@ -54,7 +51,7 @@ void vcs_sync_rule_new_view(struct vcs_sync_rule *rule, const struct vcs_view *v
 	rule->done = rule->have_state && !view_has_unsynced_member(rule, view);
 }
 
-/* Judges a SYNC record; VCS_SYNC_ENDED changes @rule. */
+/* Decide how to handle a SYNC message. Updates @rule if the result is VCS_SYNC_ENDED. */
 enum vcs_sync_verdict vcs_sync_rule_receive(struct vcs_sync_rule *rule, u32 from,
 					    const struct vcs_msg *msg)
 {
@@ -74,8 +71,8 @@ enum vcs_sync_verdict vcs_sync_rule_receive(struct vcs_sync_rule *rule, u32 from
 }
 
 /*
- * Does a member wait to be told what this node knows? Then this node puts off its leave,
- * even if another one sends: that one may fail.
+ * A node that has the state delays its leave until the new members have received the state. This
+ * applies even if another node is the sender, because the sender may fail.
  */
 bool vcs_sync_rule_delays_leave(const struct vcs_sync_rule *rule,
 				const struct vcs_view *view)

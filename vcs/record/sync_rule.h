@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/*
- * Who sends the state at a view, and what counts as coming from it. Pure: no
- * lock, no allocation.
- */
+/* Rules for state transfer to new members; see sync_rule.c for the algorithm. */
 #ifndef _VCS_SYNC_RULE_H
 #define _VCS_SYNC_RULE_H
 
@@ -10,18 +7,18 @@
 
 struct vcs_sync_rule {
 	u64 generation;		/* of the current view */
-	u64 synced_generation;	/* members that had joined by this generation know all */
-	u32 sender;		/* nodeid; 0 before the first view */
-	bool have_state;	/* this node knows all that anybody still knows */
-	bool done;		/* every member does */
+	u64 synced_generation;	/* members that joined up to this generation have the state */
+	u32 sender;		/* node ID; 0 before the first view */
+	bool have_state;	/* this node has the replicated state */
+	bool done;		/* all members have the replicated state */
 };
 
 enum vcs_sync_verdict {
-	VCS_SYNC_IGNORE,	/* of another view or sender, or after the end */
-	VCS_SYNC_REDUNDANT,	/* right, but this node has it already */
+	VCS_SYNC_IGNORE,	/* wrong view or sender, or the transfer has ended */
+	VCS_SYNC_REDUNDANT,	/* valid, but this node already has the state */
 	VCS_SYNC_MERGE,
 	VCS_SYNC_ENDED,
-	VCS_SYNC_STATE_LOST,	/* no member was ever told */
+	VCS_SYNC_STATE_LOST,	/* no remaining member has the state */
 };
 
 void vcs_sync_rule_new_view(struct vcs_sync_rule *rule,
