@@ -323,9 +323,9 @@ static void warn_no_actor(struct vcs_fencing *fencing,
 	entry->local.warned_ms = now;
 	vcs_log(fencing->cluster, VCS_LOG_FENCE_ATTEMPT, entry->nodeid,
 		entry->incarnation,
-		"%s; or make sure that the node is off, then: vcsctl confirm %s %u",
-		fencing->cluster->options.disks ? "no member can fence it: see vcsctl check" :
-						  "vcs-fenced runs on no member: start it",
+		"%s, or verify that the node is powered off and run: vcsctl confirm %s %u",
+		fencing->cluster->options.disks ? "no member can fence the node: run vcsctl check" :
+						  "vcs-fenced is not running on any member: start it",
 		fencing->cluster->name, entry->nodeid);
 }
 

@@ -42,8 +42,8 @@ static void unfence_set_state_locked(struct vcs_cluster *cluster, u32 index,
 	strscpy(um->text, text, sizeof(um->text));
 	if (*text)
 		vcs_log(cluster, unfenced ? VCS_LOG_JOIN : VCS_LOG_REFUSED, 0, 0,
-			"%s is %sarmed: %s", cluster->options.methods[index],
-			unfenced ? "" : "not ", text);
+			"%s: unfencing %s: %s", cluster->options.methods[index],
+			unfenced ? "complete" : "pending", text);
 	vcs_changed_locked(cluster);
 }
 
@@ -66,7 +66,7 @@ static void unfence_start_method(struct vcs_cluster *cluster, u32 index)
 	} else if (cluster->options.disks) {
 		unfence_set_state_locked(cluster, index,
 					 method ? VCS_UNFENCE_NONE : VCS_UNFENCE_PENDING,
-					 method ? "" : "its module is not loaded");
+					 method ? "" : "the method's module is not loaded");
 	}
 	mutex_unlock(&cluster->lock);
 	if (method && method->unfence)
@@ -167,7 +167,7 @@ int vcs_agent_unfence_done_locked(struct vcs_cluster *cluster, u64 incarnation)
 	if (incarnation != cluster->incarnation || !vcs_view_locked(cluster) || cluster->leaving)
 		return -ESTALE;
 	if (vcs_agent_unfence_pending_locked(cluster))
-		vcs_log(cluster, VCS_LOG_JOIN, 0, 0, "agent is armed");
+		vcs_log(cluster, VCS_LOG_JOIN, 0, 0, "agent: unfencing complete");
 	cluster->fences->unfencing.agent_unfenced = true;
 	vcs_changed_locked(cluster);
 	return 0;
@@ -225,7 +225,7 @@ static void fence_if_disk_lost_locked(struct vcs_cluster *cluster, u32 nodeid,
 	    boottime_ms() - since_ms >= DISKS_LOST_MS &&
 	    vcs_fence_keeps_quorum_locked(cluster, nodeid))
 		vcs_fence_member_locked(cluster, nodeid, &msg->incarnation,
-					"it has lost a disk, and the others have not");
+					"lost access to a disk that other members can still access");
 }
 
 void vcs_fence_receive_alive_locked(struct vcs_cluster *cluster, u32 from,

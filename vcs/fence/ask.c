@@ -125,8 +125,8 @@ static void log_unused_confirmation_locked(struct vcs_fencing *fencing,
 		return;
 	vcs_log(fencing->cluster, VCS_LOG_FENCE_RESULT, req->nodeid,
 		req->incarnation,
-		"what an administrator confirmed was no longer needed: %s",
-		entry ? entry->method : "nothing was pending");
+		"manual confirmation was no longer needed: %s",
+		entry ? entry->method : "no fence was pending");
 }
 
 void vcs_fence_send_requests_locked(struct vcs_fencing *fencing)
@@ -230,7 +230,7 @@ u64 vcs_fence_check_lease_locked(struct vcs_fencing *fencing, const struct vcs_f
 	if (now < entry->local.lease_end_ms)
 		return entry->local.lease_end_ms - now;
 	request_queue(fencing, VCS_MSG_FENCE_RESULT, entry->nodeid, entry->incarnation,
-		      "its lease is over");
+		      "lease expired");
 	return 0;
 }
 
@@ -243,9 +243,9 @@ static int queue_confirmation_locked(struct vcs_fencing *fencing, u32 nodeid,
 
 	if (!err && !duplicate)
 		vcs_log(cluster, VCS_LOG_FENCE_REQUEST, nodeid, incarnation,
-			"confirmed by an administrator of this node, takes effect %s",
-			cluster->quorate ? "once all members know" :
-					   "with quorum");
+			"confirmed by a local administrator; takes effect %s",
+			cluster->quorate ? "when delivered to all members" :
+					   "when the cluster is quorate");
 	return err;
 }
 
@@ -261,7 +261,7 @@ static int confirm_off_while_joining_locked(struct vcs_cluster *cluster, u32 nod
 	if (err)
 		return err;
 	vcs_log(cluster, VCS_LOG_FENCE_REQUEST, nodeid, 0,
-		"off, as an administrator of this node states: a cluster may form without it");
+		"confirmed as powered off by a local administrator; the cluster may form without the node");
 	return 0;
 }
 

@@ -57,28 +57,28 @@ static void fence_entry_notify_locked(struct vcs_cluster *cluster,
 		entry->local.pending_since_ms = entry->local.since_ms;
 	if (!known && entry->state != VCS_FENCE_FENCED)
 		vcs_log(cluster, VCS_LOG_FENCE_REQUEST, entry->nodeid,
-			entry->incarnation, "to be fenced: %s", entry->reason);
+			entry->incarnation, "fence required: %s", entry->reason);
 	if (vcs_fence_entry_storage_only(entry) && entry->local.lease_end_ms)
 		vcs_log(cluster, VCS_LOG_FENCE_COMPLETE, entry->nodeid, entry->incarnation,
-			"cut off from its storage, and off when its lease is over");
+			"storage-fenced; considered powered off once its lease expires");
 	else if (vcs_fence_entry_storage_only(entry))
 		vcs_log(cluster, VCS_LOG_FENCE_COMPLETE, entry->nodeid,
 			entry->incarnation,
-			"cut off from its storage, and may still run: restart it, then: vcsctl confirm %s %u",
+			"storage-fenced but may still be running: reboot the node, then run: vcsctl confirm %s %u",
 			cluster->name, entry->nodeid);
 	else if (entry->state == VCS_FENCE_FENCED)
 		vcs_log(cluster, VCS_LOG_FENCE_COMPLETE, entry->nodeid,
-			entry->incarnation, "it can no longer write (%s)",
+			entry->incarnation, "fenced (%s)",
 			entry->method);
 	else if (entry->state == VCS_FENCE_CLAIMED)
 		vcs_log(cluster, VCS_LOG_FENCE_CLAIM, entry->nodeid,
-			entry->incarnation, "node %u begins to fence it",
+			entry->incarnation, "fence attempt started by node %u",
 			entry->actor);
 	/* This node is fenced but still running. The other members are recovering its state. */
 	if (entry->state == VCS_FENCE_FENCED &&
 	    entry->nodeid == cluster->local_nodeid &&
 	    entry->incarnation == cluster->incarnation)
-		cluster->self_evict_reason = "it was fenced";
+		cluster->self_evict_reason = "this node was fenced";
 	vcs_event_fence(cluster, entry->nodeid, entry->incarnation,
 			fence_entry_public_state(entry), entry->actor,
 			entry->state == VCS_FENCE_FENCED ? entry->method :
@@ -101,7 +101,7 @@ static void fence_set_lost_locked(struct vcs_cluster *cluster, const char *reaso
 {
 	cluster->fences->list.overflow = true;
 	vcs_log(cluster, VCS_LOG_FENCE_REQUEST, 0, 0,
-		"not known which nodes must be fenced: %s; gates stay closed",
+		"the list of pending fences is incomplete (%s); listeners will not start",
 		reason);
 }
 
@@ -116,7 +116,7 @@ static void fence_add_locked(struct vcs_cluster *cluster, u32 nodeid,
 	struct vcs_fence_list *list = &cluster->fences->list;
 
 	if (!vcs_fence_list_add(list, nodeid, incarnation, order, reason))
-		fence_set_lost_locked(cluster, "too many");
+		fence_set_lost_locked(cluster, "too many entries");
 }
 
 static void fence_add_departed_locked(struct vcs_cluster *cluster,
@@ -215,7 +215,7 @@ static void receive_fence_request_locked(struct vcs_cluster *cluster, u32 from,
 	if (m ? m->incarnation != msg->incarnation : !msg->failed)
 		return;
 	vcs_log(cluster, VCS_LOG_FENCE_REQUEST, msg->nodeid,
-		msg->incarnation, "asked for by node %u: %s", from,
+		msg->incarnation, "fence requested by node %u: %s", from,
 		msg->reason);
 	fence_add_locked(cluster, msg->nodeid, msg->incarnation, order,
 			 msg->reason);
@@ -252,7 +252,7 @@ static void receive_fence_timeout_locked(struct vcs_cluster *cluster, u32 from,
 				msg->incarnation, msg->attempt))
 		vcs_log(cluster, VCS_LOG_FENCE_RESULT, msg->nodeid,
 			msg->incarnation,
-			"the time of its actor is over, says node %u", from);
+			"fence attempt timed out (reported by node %u)", from);
 }
 
 static void receive_fence_confirm_locked(struct vcs_cluster *cluster, u32 from,
@@ -262,7 +262,7 @@ static void receive_fence_confirm_locked(struct vcs_cluster *cluster, u32 from,
 				    msg->incarnation, "confirmed"))
 		vcs_log(cluster, VCS_LOG_FENCE_RESULT, msg->nodeid,
 			msg->incarnation,
-			"confirmed by an administrator of node %u", from);
+			"confirmed by an administrator on node %u", from);
 }
 
 static int fence_deliver_locked(struct vcs_cluster *cluster, u32 from,
@@ -389,7 +389,7 @@ static void fence_sync_apply_locked(struct vcs_cluster *cluster,
 	strscpy(entry.method, msg->method, sizeof(entry.method));
 	strscpy(entry.reason, msg->reason, sizeof(entry.reason));
 	if (!vcs_fence_list_import(list, &entry))
-		fence_set_lost_locked(cluster, "too many");
+		fence_set_lost_locked(cluster, "too many entries");
 	fence_notify_changes_locked(cluster);
 }
 
@@ -480,7 +480,7 @@ void vcs_fence_escalate_locked(struct vcs_cluster *cluster,
 	lockdep_assert_held(&cluster->lock);
 	vcs_log(cluster, VCS_LOG_FENCE_REQUEST, entry->nodeid,
 		entry->incarnation,
-		"it is cut off from its storage, and that is not enough: it has to be off");
+		"storage fencing is not sufficient; the node must be powered off");
 	vcs_fence_list_reopen(&cluster->fences->list, entry);
 	fence_notify_changes_locked(cluster);
 }

@@ -133,11 +133,11 @@ static bool job_poll_method(struct vcs_fence_job *job)
 		return true;
 	left = job_method_jiffies_left(job);
 	if (!left) {
-		job_end_method(job, "no answer yet, goes on and tries again");
+		job_end_method(job, "no result within the timeout; will retry");
 		return true;
 	}
 	if (!job_still_wanted(job)) {
-		job_end_method(job, "no longer wanted");
+		job_end_method(job, "cancelled because it is no longer needed");
 		return true;
 	}
 	/* Not mod_delayed_work(): a reply may just have queued the work to run immediately. */
@@ -203,7 +203,7 @@ static bool job_begin_method(struct vcs_fence_job *job)
 	 */
 	method = vcs_fence_method_find(job->method_name, false);
 	if (!method) {
-		job_record_result(job, VCS_FENCE_UNKNOWN, "there is no such method");
+		job_record_result(job, VCS_FENCE_UNKNOWN, "unknown fence method");
 		return false;
 	}
 	if (job_apply_fence_delay(job, method)) {
@@ -223,7 +223,8 @@ static bool job_begin_method(struct vcs_fence_job *job)
 		job_close_reply(job);
 		vcs_fence_method_put(method);
 		job_record_result(job, VCS_FENCE_UNKNOWN,
-				  err == -ESRCH ? "no agent" : "the method refused");
+				  err == -ESRCH ? "no fence daemon is running" :
+						  "the method rejected the request");
 		return false;
 	}
 	job->method = method;
@@ -322,7 +323,7 @@ void vcs_fence_job_stop(struct vcs_fence_job *job)
 	job_close_reply(job);
 	cancel_delayed_work_sync(&job->work);
 	if (job->method)
-		job_end_method(job, "the cluster is over");
+		job_end_method(job, "cancelled because this node is leaving the cluster");
 }
 
 u32 vcs_fence_job_left_ms(struct vcs_fence_job *job)

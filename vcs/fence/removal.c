@@ -212,8 +212,8 @@ const struct vcs_prequorum *vcs_prequorum_find_storage_fenced(struct vcs_fencing
 
 static const char *prequorum_reason(const struct vcs_prequorum *pq)
 {
-	return pq->incarnation ? "needed before it can be removed" :
-				 "needed before the others can go on";
+	return pq->incarnation ? "required to remove the node from the cluster" :
+				 "required for the remaining members to continue";
 }
 
 void vcs_prequorum_info_locked(struct vcs_prequorum *pq,
@@ -247,7 +247,7 @@ static void discard_confirmation_locked(struct vcs_prequorum *pq,
 	pq->confirmed_ms = 0;
 	vcs_log(pq->job.cluster, VCS_LOG_FENCE_RESULT, pq->nodeid,
 		pq->incarnation,
-		"what an administrator confirmed no longer holds: %s", reason);
+		"manual confirmation discarded: %s", reason);
 }
 
 static void schedule_expiry_locked(struct vcs_fencing *fencing, u64 ms)
@@ -273,7 +273,7 @@ static void prequorum_expiry_work(struct work_struct *work)
 	vcs_prequorum_for_each(pq, fencing) {
 		if (pq->confirmed_ms && !expiry_left_ms(pq->confirmed_ms))
 			discard_confirmation_locked(pq,
-						    "nothing has asked for it since");
+						    "the provider did not request the fence again");
 		next = min_not_zero(next, expiry_left_ms(pq->requested_ms));
 		next = min_not_zero(next, expiry_left_ms(pq->confirmed_ms));
 	}
@@ -301,7 +301,7 @@ void vcs_prequorum_recheck_locked(struct vcs_fencing *fencing)
 	vcs_prequorum_for_each(pq, fencing) {
 		vcs_fence_job_kick_locked(&pq->job);
 		if (!prequorum_is_current(pq))
-			discard_confirmation_locked(pq, "there is another view");
+			discard_confirmation_locked(pq, "the view has changed");
 		if (!target_is_member(pq))
 			pq->storage_only = false;
 	}
@@ -326,7 +326,7 @@ static struct vcs_prequorum *prequorum_get_slot(struct vcs_fencing *fencing, u32
 	}
 	if (!oldest)
 		return NULL;
-	discard_confirmation_locked(oldest, "others need the place of the request");
+	discard_confirmation_locked(oldest, "too many pre-quorum fences");
 	oldest->nodeid = nodeid;
 	oldest->incarnation = incarnation;
 	oldest->cancelled_ms = 0;
@@ -386,15 +386,16 @@ static int prequorum_validate_locked(struct vcs_cluster *cluster, u32 nodeid,
 		return -ESHUTDOWN;
 	if (!cluster->provider ||
 	    !(cluster->provider->features & VCS_FEATURE_PREQUORUM_FENCE))
-		return vcs_upcall_reject(cluster, "fence", "not a feature",
+		return vcs_upcall_reject(cluster, "fence",
+					 "provider lacks the pre-quorum-fence feature",
 					 -EOPNOTSUPP);
 	if (!vcs_view_locked(cluster))
 		return vcs_upcall_reject(cluster, "fence", "no view yet", -ENOENT);
 	if (!nodeid || nodeid == cluster->local_nodeid)
-		return vcs_upcall_reject(cluster, "fence", "not another node",
+		return vcs_upcall_reject(cluster, "fence", "target is node 0 or the local node",
 					 -EINVAL);
 	if (incarnation && (!m || m->incarnation != incarnation))
-		return vcs_upcall_reject(cluster, "fence", "not a member", -ENOENT);
+		return vcs_upcall_reject(cluster, "fence", "target is not a member", -ENOENT);
 	return 0;
 }
 
@@ -420,7 +421,7 @@ static void prequorum_confirm_one_locked(struct vcs_prequorum *pq)
 
 	vcs_log(cluster, VCS_LOG_FENCE_RESULT, pq->nodeid,
 		pq->incarnation,
-		"confirmed by an administrator before the removal");
+		"pre-quorum fence confirmed by an administrator");
 	if (pq->job.busy) {
 		pq->fenced_by = CONFIRMED;
 		vcs_fence_job_kick_locked(&pq->job);
@@ -459,7 +460,7 @@ void vcs_prequorum_node_alive_locked(struct vcs_cluster *cluster, u32 nodeid,
 		if (pq->nodeid != nodeid ||
 		    pq->incarnation != incarnation)
 			continue;
-		discard_confirmation_locked(pq, "the node shows itself");
+		discard_confirmation_locked(pq, "the node is reachable again");
 		/* The member is alive, so forget any success that an agent reported. */
 		if (incarnation && !pq->reply_pending)
 			pq->generation = 0;

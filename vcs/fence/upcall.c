@@ -96,7 +96,7 @@ static void upcall_fail_if_unclaimed(struct net *net, const char *cluster, u64 i
 	if (upcall) {
 		list_del(&upcall->node);
 		vcs_fence_done(upcall->request, VCS_FENCE_UNKNOWN,
-			       "the fence agent has gone");
+			       "the fence daemon has exited");
 	}
 	spin_unlock_bh(&upcalls_lock);
 	if (upcall)

@@ -310,12 +310,12 @@ static void apply_join_locked(struct vcs_cluster *cluster,
 	if (err == -EINVAL)
 		vcs_log(cluster, VCS_LOG_LISTENER, from->nodeid,
 			from->incarnation,
-			"listener %s cannot join its group: it is on another level there, or needs another fence",
+			"listener %s cannot join its group: the group has a different level or storage_fence_ok setting",
 			name);
 	else if (err == -ENOSPC)
 		vcs_log(cluster, VCS_LOG_LISTENER, from->nodeid,
 			from->incarnation,
-			"listener %s cannot join its group: there are too many groups (%u), or members (%u)",
+			"listener %s cannot join its group: reached the limit of %u groups or %u members",
 			name, wire->level == VCS_LEVEL_USER ? VCS_USER_GROUPS_MAX : VCS_GROUPS_MAX,
 			VCS_GROUP_MEMBERS_MAX);
 }

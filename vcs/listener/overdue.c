@@ -47,7 +47,7 @@ static void fence_unstopped_member_locked(struct vcs_listener_state *st)
 
 	if (!slot || slot->nodeid == cluster->local_nodeid || !cluster->quorate)
 		return;
-	snprintf(reason, sizeof(reason), "it keeps %s waiting", st->name);
+	snprintf(reason, sizeof(reason), "blocking the recovery of %s", st->name);
 	if (vcs_fence_keeps_quorum_locked(cluster, slot->nodeid)) {
 		st->timed_out = !vcs_fence_member_locked(cluster, slot->nodeid,
 							 &slot->incarnation, reason);
@@ -55,7 +55,7 @@ static void fence_unstopped_member_locked(struct vcs_listener_state *st)
 	}
 	st->timed_out = true;
 	vcs_log(cluster, VCS_LOG_TIMEOUT, slot->nodeid, slot->incarnation,
-		"%s; without it there is no quorum", reason);
+		"%s, but not fenced because the cluster would lose quorum", reason);
 }
 
 /* A blocked listener's wait condition can change, so recheck it periodically. */
@@ -101,7 +101,7 @@ static void timeout_report_locked(struct vcs_listener_state *st)
 
 	st->timed_out = true;
 	vcs_log(cluster, VCS_LOG_TIMEOUT, 0, 0,
-		"listener %s is %s for more than %u s", st->name,
+		"listener %s has been %s for more than %u s", st->name,
 		vcs_phase_str(st->phase), cluster->options.callback_timeout_ms / 1000);
 	vcs_listener_notify_locked(st);
 }
@@ -152,7 +152,7 @@ void vcs_listeners_timeout_work(struct work_struct *work)
 	if (cluster->state != VCS_CLUSTER_LEFT)
 		next = timeout_scan_locked(cluster, &blocks_group);
 	if (blocks_group && cluster->options.timeout_policy != VCS_TIMEOUT_POLICY_REPORT) {
-		cluster->self_evict_reason = "a listener is overdue";
+		cluster->self_evict_reason = "a listener callback timed out";
 		vcs_changed_locked(cluster);
 	}
 	if (next)

@@ -170,7 +170,7 @@ void vcs_listener_release(struct vcs_listener_state *st)
 	mutex_lock(&cluster->lock);
 	if (cluster->state != VCS_CLUSTER_LEFT) {
 		vcs_log(cluster, VCS_LOG_LISTENER, 0, 0,
-			"listener %s has let go", st->name);
+			"listener %s unregistered", st->name);
 		vcs_sysfs_refresh(cluster);
 	}
 	if (!vcs_is_observer(st) && !--cluster->listeners->nr_stateful)

@@ -275,8 +275,8 @@ static void user_client_timed_out(struct vcs_user *user)
 	bool orphan = user_is_orphan(user);
 
 	vcs_log(cluster, VCS_LOG_LISTENER, 0, 0, orphan ?
-		"no program has taken the place of that of listener %s" :
-		"the program of listener %s stands still: it does not take what is due",
+		"listener %s: no new client attached in time" :
+		"listener %s: client stalled with callbacks pending",
 		user->name);
 	if (!user_is_dirty(user)) {
 		user_unregister(user);
@@ -284,8 +284,8 @@ static void user_client_timed_out(struct vcs_user *user)
 	}
 	mutex_lock(&cluster->lock);
 	cluster->self_evict_reason = orphan ?
-		"the program of a listener has gone, and none has taken its place" :
-		"the program of a listener stands still";
+		"a listener's client exited and was not replaced" :
+		"a listener's client stalled";
 	vcs_changed_locked(cluster);
 	mutex_unlock(&cluster->lock);
 }
@@ -379,7 +379,7 @@ static void user_take_over(struct vcs_user *user, u32 timeout_ms, struct sock *s
 	if (!evicted)
 		vcs_listener_resync(&user->listener);
 	vcs_log(user->cluster, VCS_LOG_LISTENER, 0, 0,
-		"another program has taken the place of that of listener %s",
+		"listener %s: a new client has taken over",
 		user->name);
 }
 
@@ -772,7 +772,7 @@ static void user_client_closed(struct vcs_user *user)
 	} else if (sk && user->listener.state) {
 		vcs_listener_set_client_wait(&user->listener, "client");
 		vcs_log(user->cluster, VCS_LOG_LISTENER, 0, 0,
-			"the program of listener %s has gone; another has %u ms to take its place",
+			"listener %s: client exited; waiting %u ms for a new client",
 			user->name, user->timeout_ms);
 	}
 	mutex_unlock(&user->client_lock);

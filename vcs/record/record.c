@@ -135,7 +135,7 @@ static void outbox_submit_all(struct vcs_outbox *outbox)
 		}
 		if (err)
 			vcs_log(cluster, VCS_LOG_REFUSED, 0, 0,
-				"the provider cannot carry a record of %zu bytes",
+				"provider rejected an agreed message of %zu bytes as too large",
 				item->len);
 		mempool_free(item, outbox->pool);
 		cond_resched();
@@ -279,7 +279,7 @@ int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
 		      msg.format, len, err);
 	if (err) {
 		vcs_log(cluster, VCS_LOG_REFUSED, from, 0,
-			"a record of %zu bytes from node %u makes no sense",
+			"dropped a malformed agreed message of %zu bytes from node %u",
 			len, from);
 		return err;
 	}

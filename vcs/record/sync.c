@@ -131,10 +131,10 @@ static void sync_complete_locked(struct vcs_cluster *cluster,
 		for_each_handler(handler, sync)
 			if ((*handler)->set_lost_locked)
 				(*handler)->set_lost_locked(cluster,
-							    "it was too much for another member");
+							    "overflow on another member");
 	} else {
 		vcs_log(cluster, VCS_LOG_SYNC, sync->rule.sender, 0,
-			"state of generation %llu is complete, from node %u",
+			"state transfer for generation %llu from node %u is complete",
 			sync->rule.generation, sync->rule.sender);
 	}
 	vcs_changed_locked(cluster);
@@ -170,7 +170,7 @@ int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 	switch (vcs_sync_rule_receive(&sync->rule, from, msg)) {
 	case VCS_SYNC_IGNORE:
 		vcs_log(cluster, VCS_LOG_REFUSED, from, 0,
-			"%s of generation %llu from node %u; expected %llu from node %u",
+			"ignored %s for generation %llu from node %u; expected generation %llu from node %u",
 			vcs_msg_type_str(msg->type), msg->generation,
 			from, sync->rule.generation, sync->rule.sender);
 		break;
@@ -184,7 +184,7 @@ int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 		break;
 	case VCS_SYNC_STATE_LOST:
 		cluster->self_evict_reason =
-			"nobody knows any more which nodes must be fenced: the cluster forms anew";
+			"no member has the list of pending fences; the cluster must form again";
 		vcs_changed_locked(cluster);
 		break;
 	}
