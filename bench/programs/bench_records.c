@@ -22,7 +22,7 @@
 #include <linux/workqueue.h>
 
 #include "vcs/core/cluster.h"
-#include "vcs/record/codec.h"
+#include "vcs/msg/codec.h"
 
 #define HEAD		17	/* of the record, before its text */
 #define WINDOW_MAX	16	/* half of what the bridge has under way */

@@ -5,7 +5,6 @@
 
 #include "vcs/listener/change.h"
 #include "vcs/listener/group.h"
-#include "vcs/listener/turn.h"
 #include "suite.h"
 
 #define NODES 4

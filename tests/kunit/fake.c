@@ -14,9 +14,9 @@
 #include "vcs/core/cluster.h"
 #include "vcs/membership/leave.h"
 #include "vcs/fence/priv.h"
-#include "vcs/listener/registered.h"
-#include "vcs/record/codec.h"
-#include "vcs/record/sync.h"
+#include "vcs/listener/state.h"
+#include "vcs/msg/codec.h"
+#include "vcs/msg/msg.h"
 
 #define PATIENCE_MS	5000
 /* Idle time is free in the guest's time, so this only waits for work. */

@@ -5,8 +5,8 @@
 #include "tests/kunit/fake.h"
 #include "vcs/membership/leave.h"
 #include "vcs/core/cluster.h"
-#include "vcs/record/codec.h"
-#include "vcs/record/sync.h"
+#include "vcs/msg/codec.h"
+#include "vcs/msg/msg.h"
 #include "suite.h"
 
 #define SETTLE_MS	100

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* What consumers and administrators ask about fences, and how long they wait. */
 #include "fencing_world.h"
-#include "vcs/fence/ask.h"
+#include "vcs/fence/request.h"
 #include "suite.h"
 
 static void request_test(struct kunit *test)

@@ -5,9 +5,9 @@
 #include "fencing_world.h"
 #include "vcs/core/subsys.h"
 #include "vcs/core/registry.h"
-#include "vcs/fence/ask.h"
+#include "vcs/fence/request.h"
 #include "vcs/fence/job.h"
-#include "vcs/fence/removal.h"
+#include "vcs/fence/prequorum.h"
 #include "suite.h"
 
 /* Node 1 needs the member 2 fenced. */

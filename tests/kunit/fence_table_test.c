@@ -2,7 +2,7 @@
 /* The table of fences: every state times every event, turns, order, room. */
 #include <linux/slab.h>
 
-#include "vcs/fence/table.h"
+#include "vcs/fence/list.h"
 #include "suite.h"
 
 #define TARGET		3

@@ -9,8 +9,8 @@
 #include "fencing_world.h"
 #include "vcs/core/subsys.h"
 #include "vcs/fence/job.h"
-#include "vcs/record/record.h"
-#include "vcs/record/codec.h"
+#include "vcs/msg/msg.h"
+#include "vcs/msg/codec.h"
 #include "suite.h"
 
 static void one_acts_test(struct kunit *test)

@@ -14,7 +14,7 @@
 #include "vcs/core/workqueue.h"
 #include "vcs/core/registry.h"
 #include "vcs/fence/methods.h"
-#include "vcs/record/record.h"
+#include "vcs/msg/msg.h"
 
 struct message {
 	struct list_head node;

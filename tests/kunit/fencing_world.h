@@ -13,10 +13,10 @@
 #include <linux/wait.h>
 
 #include "vcs/core/cluster.h"
-#include "vcs/fence/ask.h"
+#include "vcs/fence/request.h"
 #include "vcs/fence/fence.h"
 #include "vcs/fence/priv.h"
-#include "vcs/record/sync.h"
+#include "vcs/msg/msg.h"
 
 #define WORLD_NODES	5
 #define N1	BIT(1)

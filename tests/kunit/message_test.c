@@ -4,7 +4,7 @@
 
 #include "tests/kunit/fake.h"
 #include "vcs/core/cluster.h"
-#include "vcs/listener/phase.h"
+#include "vcs/listener/recovery.h"
 #include "suite.h"
 
 static struct vcs_cluster *cluster;

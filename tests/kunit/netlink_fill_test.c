@@ -5,10 +5,10 @@
  * stand-in.
  */
 #include "vcs/membership/state.h"
-#include "vcs/fence/arm.h"
+#include "vcs/fence/unfence.h"
 #include "vcs/listener/listener.h"
 #include "vcs/admin/netlink.h"
-#include "vcs/record/sync.h"
+#include "vcs/msg/msg.h"
 #include "suite.h"
 
 static struct {

@@ -11,7 +11,7 @@
 #include "vcs/core/cluster.h"
 #include "vcs/fence/priv.h"
 #include "vcs/listener/listener.h"
-#include "vcs/listener/phase.h"
+#include "vcs/listener/recovery.h"
 #include "suite.h"
 
 /* What a test has: a cluster with this node alone, and room for listeners. */

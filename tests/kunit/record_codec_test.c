@@ -2,7 +2,7 @@
 /* Records on the wire: each kind there and back, and everything malformed. */
 #include <linux/slab.h>
 
-#include "vcs/record/codec.h"
+#include "vcs/msg/codec.h"
 #include "suite.h"
 
 static const struct vcs_msg records[] = {

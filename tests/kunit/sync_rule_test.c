@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* State transfer: who sends, who takes, and what does not count. */
-#include "vcs/record/sync_rule.h"
+#include "vcs/msg/sync_rule.h"
 #include "suite.h"
 
 #define GENERATION 10

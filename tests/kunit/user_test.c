@@ -10,7 +10,7 @@
 #include "vcs/core/cluster.h"
 #include "vcs/listener/group.h"
 #include "vcs/listener/listener.h"
-#include "vcs/listener/registered.h"
+#include "vcs/listener/state.h"
 #include "vcs/listener/user.h"
 #include "suite.h"
 

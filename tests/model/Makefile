@@ -30,7 +30,7 @@ objects = $(patsubst $(top)/%.c,$(out)/%.o,$(wildcard $(addprefix $(top)/,$(1)))
 
 # Only vcs/admin and vcs/main.c need the files that are left out.
 core := $(filter-out %/trace.o %/pm.o, \
-	$(call objects,$(patsubst %,vcs/%/*.c,core record fence listener membership)))
+	$(call objects,$(patsubst %,vcs/%/*.c,core msg fence listener membership)))
 shim := $(call objects,tests/model/kernel/*.c tests/model/driver.c)
 
 all: listeners dlmd guestd kunit

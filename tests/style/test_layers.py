@@ -21,7 +21,7 @@ pytestmark = pytest.mark.slow
 
 # Subdirectories, lowest first. The files beside them are the top layer.
 LAYERS = {
-    'vcs': ['core', 'record', 'fence', 'listener', 'membership', 'admin'],
+    'vcs': ['core', 'msg', 'fence', 'listener', 'membership', 'admin'],
     'cman_plugin': ['proto'],
     'userbridge_plugin': [],
     'reserve_plugin': [],
@@ -31,11 +31,9 @@ FUNCTION = r'^(?!static\b|typedef\b|return\b|else\b)[a-z][^\n;={}()]*?\b(\w+)\([
 DEFINITION = FUNCTION + r'\n\{'
 DECLARATION = FUNCTION + r'\s*(?:__\w+(?:\([^)]*\))?\s*)*;'
 
-
 def without_comments_and_strings(text):
     return re.sub(r'/\*.*?\*/|//[^\n]*|"(\\.|[^"\\\n])*"',
                   lambda match: '\n' * match[0].count('\n') + ' ', text, flags=re.DOTALL)
-
 
 def violations(tree, module):
     def layer(path):
@@ -70,10 +68,8 @@ def violations(tree, module):
                 if layer(defined_in.get(name, path)) > layer(path):
                     yield f'{place}: calls {name}() from a higher layer, {defined_in[name]}'
 
-
 def test_layers(tree=TOP):
     expect_none(text for module in LAYERS for text in violations(tree, module))
-
 
 def test_tools_are_independent(tree=TOP):
     """tools/Makefile links a program only with its own objects and the libraries."""

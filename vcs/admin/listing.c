@@ -6,9 +6,9 @@
 #include <linux/slab.h>
 
 #include "core/registry.h"
-#include "fence/arm.h"
+#include "fence/unfence.h"
 #include "fence/fence.h"
-#include "listener/group_record.h"
+#include "listener/group_proto.h"
 #include "listener/listener.h"
 #include "listing.h"
 

@@ -16,8 +16,8 @@
 #include <linux/module.h>
 #include <linux/netlink.h>
 
-#include "fence/arm.h"
-#include "fence/ask.h"
+#include "fence/unfence.h"
+#include "fence/request.h"
 #include "listener/user.h"
 #include "membership/join.h"
 #include "membership/leave.h"

@@ -5,11 +5,11 @@
  * moment; an entry of the log is a copy and needs none.
  */
 #include "core/view.h"
-#include "fence/arm.h"
+#include "fence/unfence.h"
 #include "listener/listener.h"
 #include "membership/state.h"
 #include "netlink.h"
-#include "record/sync.h"
+#include "msg/msg.h"
 
 #define WAITING_LEN (VCS_LISTENER_NAME_MAX + 16)
 

@@ -22,7 +22,7 @@
 #include "core/compat.h"
 #include "core/strings.h"
 #include "core/view.h"
-#include "fence/arm.h"
+#include "fence/unfence.h"
 #include "listing.h"
 #include "membership/state.h"
 #include "sysfs.h"

@@ -15,11 +15,10 @@
 #include <linux/sched/mm.h>
 
 #include "core/subsys.h"
-#include "record/codec.h"
-#include "record/record.h"
-#include "record/sync.h"
+#include "msg/codec.h"
+#include "msg/msg.h"
 #include "actor.h"
-#include "ask.h"
+#include "request.h"
 
 /* There is no notification when a fence daemon starts or exits, so poll. */
 #define POLL_MS		500

@@ -12,11 +12,10 @@
 
 #include "core/event.h"
 #include "core/subsys.h"
-#include "record/codec.h"
-#include "record/record.h"
-#include "record/sync.h"
+#include "msg/codec.h"
+#include "msg/msg.h"
 #include "actor.h"
-#include "removal.h"
+#include "prequorum.h"
 
 /* Any change of cluster state may affect fencing, so wake up the waiters and the actor. */
 static void fence_changed_locked(struct vcs_cluster *cluster)
@@ -462,16 +461,6 @@ struct vcs_fence_list *vcs_fence_list_locked(struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&cluster->lock);
 	return &cluster->fences->list;
-}
-
-/* No fence counts as complete until the state transfer is done. */
-bool vcs_fence_complete_locked(struct vcs_cluster *cluster, u32 nodeid,
-			       u64 incarnation)
-{
-	lockdep_assert_held(&cluster->lock);
-	return vcs_sync_done_locked(cluster) &&
-	       vcs_fence_list_is_complete(&cluster->fences->list, nodeid,
-					  incarnation, false);
 }
 
 void vcs_fence_escalate_locked(struct vcs_cluster *cluster,

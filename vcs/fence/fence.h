@@ -31,9 +31,6 @@ struct vcs_fence_list *vcs_fence_list_locked(struct vcs_cluster *cluster);
 /* Reopen a storage-fenced entry so that the node is also powered off. */
 void vcs_fence_escalate_locked(struct vcs_cluster *cluster,
 			       struct vcs_fence_entry *entry);
-/* S3, S4: true if this and all earlier incarnations are powered off or never needed a fence. */
-bool vcs_fence_complete_locked(struct vcs_cluster *cluster, u32 nodeid,
-			       u64 incarnation);
 /* True if the fence list is incomplete. No group can then start until a new cluster forms. */
 bool vcs_fence_overflow_locked(struct vcs_cluster *cluster);
 /*

@@ -16,9 +16,9 @@
 #include <linux/ktime.h>
 #include <linux/sched/mm.h>
 
-#include "job.h"
 #include "core/registry.h"
 #include "core/trace.h"
+#include "job.h"
 
 #define TIMEOUT_MIN_MS	100
 

@@ -8,11 +8,11 @@
 
 #include <linux/wait.h>
 
-#include "record/codec.h"
-#include "arm.h"
+#include "msg/codec.h"
 #include "fence.h"
 #include "job.h"
-#include "table.h"
+#include "list.h"
+#include "unfence.h"
 
 #define VCS_FENCE_OPS_MAX	16	/* concurrent local fence operations */
 #define VCS_PREQUORUM_MAX	16

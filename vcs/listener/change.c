@@ -4,8 +4,8 @@
 #include <linux/overflow.h>
 #include <linux/slab.h>
 
-#include "change.h"
 #include "core/view.h"
+#include "change.h"
 #include "group.h"
 
 struct vcs_change_buf *vcs_change_alloc(u32 nr_members, u32 nr_departed,

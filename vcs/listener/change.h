@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Construction of the membership change that is passed to a listener's start(). */
-#ifndef _VCS_CHANGE_H
-#define _VCS_CHANGE_H
+#ifndef _VCS_LISTENER_CHANGE_H
+#define _VCS_LISTENER_CHANGE_H
 
 #include <linux/vcs.h>
 
@@ -35,4 +35,4 @@ void vcs_change_from_views(struct vcs_change_buf *buf,
 			   const struct vcs_departed *gone, u32 nr_gone,
 			   u32 local_nodeid);
 
-#endif /* _VCS_CHANGE_H */
+#endif /* _VCS_LISTENER_CHANGE_H */

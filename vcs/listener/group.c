@@ -427,3 +427,131 @@ void vcs_group_set_read(const struct vcs_group *group, struct vcs_slot *slot,
 	if (read > slot->read && read <= group->messages)
 		slot->read = read;
 }
+
+/*
+ * S2: a failed member may do I/O until it is fenced. The former members of a new group are unknown,
+ * so its first recovery waits for all pending fences.
+ */
+static bool group_waits_for_fence(const struct vcs_group *group,
+				  struct vcs_fence_list *fences, u32 *nodeid)
+{
+	const struct vcs_slot *slot;
+	u32 i;
+
+	vcs_group_for_each(slot, group) {
+		*nodeid = slot->nodeid;
+		if (slot->state == VCS_SLOT_FAILED &&
+		    !vcs_fence_list_is_complete(fences, slot->nodeid,
+						slot->incarnation,
+						group->storage_fence_ok))
+			return true;
+	}
+	*nodeid = 0;
+	if (group->finished_seq)
+		return false;
+	for (i = 0; i < fences->nr; i++) {
+		*nodeid = fences->entries[i].nodeid;
+		if (!vcs_fence_entry_complete(&fences->entries[i],
+					      group->storage_fence_ok))
+			return true;
+	}
+	*nodeid = 0;
+	return fences->overflow;
+}
+
+/*
+ * True if @lower is a lower-level group that is recovering from the same departure as @group. An
+ * established group does not wait for the first recovery of @lower, which depends on all fences.
+ */
+static bool group_waits_for_lower(const struct vcs_group *group,
+				  const struct vcs_group *lower)
+{
+	const struct vcs_slot *a, *b;
+
+	if (lower->level >= group->level || vcs_group_is_running(lower) ||
+	    (group->finished_seq && !lower->finished_seq))
+		return false;
+	vcs_group_for_each(a, group) {
+		if (a->state < VCS_SLOT_LEFT)
+			continue;
+		vcs_group_for_each(b, lower)
+			if (b->state >= VCS_SLOT_LEFT && a->nodeid == b->nodeid &&
+			    a->incarnation == b->incarnation)
+				return true;
+	}
+	return false;
+}
+
+enum vcs_wait_cond vcs_group_wait_cond(const struct vcs_groups *groups,
+				       const struct vcs_group *group,
+				       struct vcs_fence_list *fences,
+				       u32 *nodeid, const char **lower)
+{
+	const struct vcs_slot *slot = vcs_group_find_lagging(group, VCS_STEP_STOPPED);
+	const struct vcs_group *other;
+
+	if (slot) { /* S1 */
+		*nodeid = slot->nodeid;
+		return VCS_WAIT_STOP;
+	}
+	if (group_waits_for_fence(group, fences, nodeid))
+		return VCS_WAIT_FENCE;
+	vcs_groups_for_each(other, groups) {
+		if (!group_waits_for_lower(group, other))
+			continue;
+		*lower = other->name;
+		return VCS_WAIT_LOWER_LEVEL;
+	}
+	return VCS_WAIT_NONE;
+}
+
+enum vcs_next_cb vcs_member_next_cb(enum vcs_phase phase, u64 seq,
+				    const struct vcs_group *group,
+				    const struct vcs_slot *slot)
+{
+	if (slot->state != VCS_SLOT_MEMBER)
+		return VCS_NEXT_NONE;
+	switch (phase) {
+	case VCS_PHASE_BLOCKED:
+		return vcs_group_is_running(group) ? VCS_NEXT_NONE : VCS_NEXT_START;
+	case VCS_PHASE_DONE:
+		if (seq == group->finished_seq)
+			return VCS_NEXT_FINISH;
+		fallthrough;
+	case VCS_PHASE_STARTING:
+	case VCS_PHASE_RUNNING:
+		return seq == group->recovery_seq ? VCS_NEXT_NONE : VCS_NEXT_STOP;
+	default:
+		return VCS_NEXT_NONE;
+	}
+}
+
+enum vcs_slot_step vcs_member_step_to_report(enum vcs_phase phase, u64 seq,
+					     const struct vcs_group *group,
+					     const struct vcs_slot *slot)
+{
+	if (slot->state != VCS_SLOT_MEMBER || vcs_group_is_running(group))
+		return VCS_STEP_NONE;
+	if (phase == VCS_PHASE_BLOCKED && slot->step == VCS_STEP_NONE)
+		return VCS_STEP_STOPPED;
+	if (phase == VCS_PHASE_DONE && slot->step == VCS_STEP_STOPPED &&
+	    seq == group->recovery_seq)
+		return VCS_STEP_DONE;
+	return VCS_STEP_NONE;
+}
+
+enum vcs_next_cb vcs_observer_next_cb(enum vcs_phase phase, u64 seq,
+				      u64 view_seq)
+{
+	switch (phase) {
+	case VCS_PHASE_BLOCKED:
+		return VCS_NEXT_START;
+	case VCS_PHASE_DONE:
+		return VCS_NEXT_FINISH;
+	case VCS_PHASE_STARTING:
+	case VCS_PHASE_RUNNING:
+		return seq == view_seq ? VCS_NEXT_NONE : VCS_NEXT_STOP;
+	default:
+		return VCS_NEXT_NONE;
+	}
+}

@@ -10,10 +10,12 @@
  * A failure, leave or withdrawal immediately begins a new recovery and aborts the current one. A
  * joining listener waits until the current recovery has finished.
  */
-#ifndef _VCS_GROUP_H
-#define _VCS_GROUP_H
+#ifndef _VCS_LISTENER_GROUP_H
+#define _VCS_LISTENER_GROUP_H
 
 #include <linux/vcs_provider.h>
+
+#include "fence/list.h"
 
 /* The simulator overrides these with smaller limits. */
 #ifndef VCS_GROUPS_MAX
@@ -157,4 +159,42 @@ int vcs_group_count_message(struct vcs_group *group, u64 seq);
 void vcs_group_set_read(const struct vcs_group *group, struct vcs_slot *slot,
 			u64 read);
 
-#endif /* _VCS_GROUP_H */
+enum vcs_wait_cond {
+	VCS_WAIT_NONE,
+	VCS_WAIT_STOP,		/* a member has not stopped */
+	VCS_WAIT_FENCE,		/* a node is not fenced yet */
+	VCS_WAIT_LOWER_LEVEL,	/* a lower-level group is still recovering */
+};
+
+/*
+ * Return what prevents the members of @group from starting. Sets *@nodeid (0 if unknown) or *@lower
+ * to the node or group that they wait for.
+ */
+enum vcs_wait_cond vcs_group_wait_cond(const struct vcs_groups *groups,
+				       const struct vcs_group *group,
+				       struct vcs_fence_list *fences,
+				       u32 *nodeid, const char **lower);
+
+enum vcs_next_cb {
+	VCS_NEXT_NONE,
+	VCS_NEXT_STOP,
+	VCS_NEXT_START,		/* once no wait condition applies */
+	VCS_NEXT_FINISH,
+};
+
+/*
+ * Return the next callback for the listener in @slot, given its @phase and the @seq of its last
+ * start(). The finish() of one recovery precedes the stop() of the next.
+ */
+enum vcs_next_cb vcs_member_next_cb(enum vcs_phase phase, u64 seq,
+				    const struct vcs_group *group,
+				    const struct vcs_slot *slot);
+/* Return the step that the listener has to report, or VCS_STEP_NONE if the group is up to date. */
+enum vcs_slot_step vcs_member_step_to_report(enum vcs_phase phase, u64 seq,
+					     const struct vcs_group *group,
+					     const struct vcs_slot *slot);
+/* An observer has no group; its recovery sequence number, @view_seq, follows from the view. */
+enum vcs_next_cb vcs_observer_next_cb(enum vcs_phase phase, u64 seq,
+				      u64 view_seq);
+
+#endif /* _VCS_LISTENER_GROUP_H */

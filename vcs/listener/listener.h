@@ -29,7 +29,7 @@ struct vcs_listener_info {
 	/*
 	 * Empty; the listener's own "stop", "start" or "release"; "client"; a wait condition set by
 	 * the client; "read:N" for a slow reader; or a condition from
-	 * vcs_listener_blocked_locked().
+	 * listener_is_blocked_locked().
 	 */
 	char waiting_for[VCS_LISTENER_NAME_MAX + 16];
 };

@@ -1,21 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Group messages of local listeners. See vcs_listener_send() for the delivery guarantees. */
-#ifndef _VCS_MESSAGE_H
-#define _VCS_MESSAGE_H
+#ifndef _VCS_LISTENER_MESSAGE_H
+#define _VCS_LISTENER_MESSAGE_H
 
-#include "group.h"
-#include "registered.h"
+#include "state.h"
 
 struct vcs_msg;
 
 /* Submit the messages in the outbox of @st, as far as flow control and recovery allow. */
 void vcs_messages_submit_locked(struct vcs_listener_state *st,
 				const struct vcs_group *group);
-/*
- * The node whose unread messages have blocked the outbox of @st for at least a second, or 0.
- * Sets @since to when the oldest message was queued.
- */
-u32 vcs_messages_blocked_by_locked(const struct vcs_listener_state *st, ktime_t *since);
 /*
  * True if a message of the current recovery has not been delivered yet. The listener must not
  * report VCS_STEP_DONE until then, because that report could survive a view change that drops the
@@ -41,4 +35,4 @@ void vcs_messages_resync_locked(struct vcs_listener_state *st,
 void vcs_messages_drop_stale_locked(struct vcs_listener_state *st,
 				    const struct vcs_group *group);
 
-#endif /* _VCS_MESSAGE_H */
+#endif /* _VCS_LISTENER_MESSAGE_H */

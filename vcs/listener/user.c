@@ -15,12 +15,11 @@
 #include <linux/slab.h>
 #include <net/sock.h>
 
-#include "core/incarnation.h"
 #include "core/admin_ops.h"
+#include "core/incarnation.h"
 #include "core/subsys.h"
 #include "core/workqueue.h"
-#include "group.h"
-#include "phase.h"
+#include "recovery.h"
 #include "user.h"
 
 #define NOTIFY_RETRY_MS	20

@@ -10,8 +10,8 @@
  *
  * Call these functions in process context, with no lock held.
  */
-#ifndef _VCS_USER_H
-#define _VCS_USER_H
+#ifndef _VCS_LISTENER_USER_H
+#define _VCS_LISTENER_USER_H
 
 #include "core/cluster.h"
 
@@ -80,4 +80,4 @@ void vcs_users_reap_closed(void);
  */
 u32 vcs_users_release_orphans(struct vcs_cluster *cluster);
 
-#endif /* _VCS_USER_H */
+#endif /* _VCS_LISTENER_USER_H */

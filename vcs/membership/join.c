@@ -28,10 +28,9 @@
 #include "fence/fence.h"
 #include "join.h"
 #include "leave.h"
-#include "listener/group_record.h"
+#include "listener/group_proto.h"
 #include "listener/listener.h"
-#include "record/record.h"
-#include "record/sync.h"
+#include "msg/msg.h"
 #include "state.h"
 
 /* The provider is there: call it, unless the cluster has ended meanwhile. */

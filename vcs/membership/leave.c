@@ -38,13 +38,12 @@
 #include "core/registry.h"
 #include "core/subsys.h"
 #include "core/workqueue.h"
-#include "fence/arm.h"
+#include "fence/unfence.h"
 #include "fence/fence.h"
 #include "leave.h"
-#include "listener/group_record.h"
+#include "listener/group_proto.h"
 #include "listener/listener.h"
-#include "record/record.h"
-#include "record/sync.h"
+#include "msg/msg.h"
 #include "state.h"
 
 #define LEAVE_SYNC_MS	3000

@@ -15,12 +15,11 @@
 #include "core/event.h"
 #include "core/subsys.h"
 #include "fence/fence.h"
-#include "fence/removal.h"
+#include "fence/prequorum.h"
 #include "leave.h"
-#include "listener/group_record.h"
+#include "listener/group_proto.h"
 #include "listener/listener.h"
-#include "record/record.h"
-#include "record/sync.h"
+#include "msg/msg.h"
 #include "state.h"
 
 /* What a member is suspected of moves to its place in the new view. */

@@ -8,7 +8,7 @@ out := $(top)/build/sim$(if $(SANITIZE),-sanitized)
 
 include $(top)/cman_plugin/proto/Makefile
 sources := $(addprefix cman_plugin/proto/,$(cman_proto) invariants checkpoint) \
-	$(addprefix vcs/,listener/group listener/start listener/turn fence/table) \
+	$(addprefix vcs/,listener/group fence/list) \
 	$(addprefix tests/model/sim/,$(filter-out search,$(basename $(wildcard *.c)))) \
 	tests/model/driver
 

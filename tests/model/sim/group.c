@@ -7,8 +7,7 @@
  * S1 and S2 are looked at whenever one starts, and whenever a write reaches the disk.
  */
 #include "cman_plugin/proto/cursor.h"
-#include "vcs/listener/start.h"
-#include "vcs/listener/turn.h"
+#include "vcs/listener/group.h"
 #include "sim.h"
 
 static const struct {
@@ -118,7 +117,7 @@ static bool say(struct sim_inc *inc, enum word word, u32 g, u64 round, u32 step)
 	return sim_core_post(inc, data, sizeof(data));
 }
 
-/* As report.c: each thing once in a view, until the table shows it. */
+/* As group_proto.c: each thing once in a view, until the table shows it. */
 static void report(struct sim_inc *inc, u32 g, const struct vcs_group *group,
 		   const struct vcs_slot *place)
 {

@@ -15,12 +15,12 @@
 #include <linux/mm.h>
 #include <linux/slab.h>
 
-#include "core/subsys.h"
 #include "core/registry.h"
-#include "record/codec.h"
-#include "record/record.h"
-#include "arm.h"
-#include "ask.h"
+#include "core/subsys.h"
+#include "msg/codec.h"
+#include "msg/msg.h"
+#include "request.h"
+#include "unfence.h"
 
 /* Long enough for a storage array to fail over. */
 #define DISKS_LOST_MS	30000

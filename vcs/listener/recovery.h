@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Drives listeners through the phases of a recovery and invokes their callbacks. */
-#ifndef _VCS_PHASE_H
-#define _VCS_PHASE_H
+#ifndef _VCS_LISTENER_RECOVERY_H
+#define _VCS_LISTENER_RECOVERY_H
 
-#include "registered.h"
+#include "state.h"
 
 void vcs_listener_work(struct vcs_callback_work *work);
 /* A new client has taken over the listener: stop it and begin a recovery in which it is new. */
@@ -18,5 +18,6 @@ void vcs_listener_end_locked(struct vcs_listener_state *st);
 void vcs_listener_set_phase_locked(struct vcs_listener_state *st,
 				   enum vcs_phase phase);
 void vcs_listeners_recovery_work(struct work_struct *work);
+void vcs_listeners_timeout_work(struct work_struct *work);
 
-#endif /* _VCS_PHASE_H */
+#endif /* _VCS_LISTENER_RECOVERY_H */

@@ -13,11 +13,10 @@
 
 #include "core/subsys.h"
 #include "core/workqueue.h"
-#include "ask.h"
-#include "removal.h"
-#include "record/record.h"
-#include "record/codec.h"
-#include "record/sync.h"
+#include "msg/codec.h"
+#include "msg/msg.h"
+#include "prequorum.h"
+#include "request.h"
 
 static struct vcs_queued_request *request_find(struct vcs_fencing *fencing, enum vcs_msg_type type,
 					       u32 nodeid, u64 incarnation)
@@ -304,6 +303,16 @@ int vcs_fence_node(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 	return err;
 }
 EXPORT_SYMBOL_GPL(vcs_fence_node);
+
+/* No fence counts as complete until the state transfer is done. */
+bool vcs_fence_complete_locked(struct vcs_cluster *cluster, u32 nodeid,
+			       u64 incarnation)
+{
+	lockdep_assert_held(&cluster->lock);
+	return vcs_sync_done_locked(cluster) &&
+	       vcs_fence_list_is_complete(&cluster->fences->list, nodeid,
+					  incarnation, false);
+}
 
 /* Returns 0 if the fence is complete, -EAGAIN to keep waiting, or another error to stop waiting. */
 static int fence_wait_status_locked(struct vcs_cluster *cluster, u32 nodeid,

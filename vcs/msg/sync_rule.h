@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Rules for state transfer to new members; see sync_rule.c for the algorithm. */
-#ifndef _VCS_SYNC_RULE_H
-#define _VCS_SYNC_RULE_H
+#ifndef _VCS_MSG_SYNC_RULE_H
+#define _VCS_MSG_SYNC_RULE_H
 
 #include "codec.h"
 
@@ -28,4 +28,4 @@ enum vcs_sync_verdict vcs_sync_rule_receive(struct vcs_sync_rule *rule, u32 from
 bool vcs_sync_rule_delays_leave(const struct vcs_sync_rule *rule,
 				const struct vcs_view *view);
 
-#endif /* _VCS_SYNC_RULE_H */
+#endif /* _VCS_MSG_SYNC_RULE_H */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Fence requests and manual confirmations that originate on the local node. */
-#ifndef _VCS_FENCE_ASK_H
-#define _VCS_FENCE_ASK_H
+#ifndef _VCS_FENCE_REQUEST_H
+#define _VCS_FENCE_REQUEST_H
 
 #include "priv.h"
 
@@ -19,6 +19,8 @@ u64 vcs_fence_check_lease_locked(struct vcs_fencing *fencing, const struct vcs_f
  */
 int vcs_fence_member_locked(struct vcs_cluster *cluster, u32 nodeid,
 			    const u64 *incarnation, const char *reason);
+/* S3, S4: true if this and all earlier incarnations are powered off or never needed a fence. */
+bool vcs_fence_complete_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation);
 /* True if the cluster would remain quorate after @nodeid is fenced. */
 bool vcs_fence_keeps_quorum_locked(struct vcs_cluster *cluster, u32 nodeid);
 /*
@@ -35,4 +37,4 @@ bool vcs_fence_keeps_quorum_locked(struct vcs_cluster *cluster, u32 nodeid);
 int vcs_fence_confirm_locked(struct vcs_cluster *cluster, u32 nodeid,
 			     const u64 *incarnation);
 
-#endif /* _VCS_FENCE_ASK_H */
+#endif /* _VCS_FENCE_REQUEST_H */

@@ -1,10 +1,29 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-#ifndef _VCS_SYNC_H
-#define _VCS_SYNC_H
+/* Sending and receiving the core's agreed messages, and state transfer to new members. */
+#ifndef _VCS_MSG_H
+#define _VCS_MSG_H
 
 #include "core/cluster.h"
 
 struct vcs_msg;
+
+int vcs_outbox_setup(struct vcs_cluster *cluster);
+/* Stop submitting messages. Call before the provider's leave(), with no lock held. May sleep. */
+void vcs_outbox_shutdown(struct vcs_cluster *cluster);
+/*
+ * Queue a message. Returns 0, or -ENOMEM or -EAGAIN (vcs_changed_locked() is called when a retry
+ * may succeed), -EOPNOTSUPP if the provider lacks agreed messages, or -ENOTCONN if there is no view
+ * yet or the provider is gone.
+ */
+int vcs_outbox_send_locked(struct vcs_cluster *cluster,
+			   const struct vcs_msg *msg);
+/* Discard all queued messages. Call before passing the view to fencing and state transfer. */
+void vcs_outbox_new_view_locked(struct vcs_cluster *cluster);
+void vcs_outbox_kick(struct vcs_cluster *cluster);	/* for vcs_submit_ready() */
+
+/* Decode and dispatch a message. Returns 0, -EPROTO if it is malformed, or -ENOMEM (retry). */
+int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
+			   const void *data, size_t len);
 
 /* A subsystem with replicated state. All callbacks run under cluster.lock. */
 struct vcs_msg_handler {
@@ -53,4 +72,4 @@ bool vcs_sync_done_locked(struct vcs_cluster *cluster);
 /* True if this node must not leave yet because new members may need its state. */
 bool vcs_sync_delays_leave_locked(struct vcs_cluster *cluster);
 
-#endif /* _VCS_SYNC_H */
+#endif /* _VCS_MSG_H */

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* The core's state for each registered listener. Private to this directory. */
-#ifndef _VCS_REGISTERED_H
-#define _VCS_REGISTERED_H
+#ifndef _VCS_LISTENER_STATE_H
+#define _VCS_LISTENER_STATE_H
 
 #include <linux/ktime.h>
 #include <linux/lockdep.h>
 
-#include "change.h"
 #include "core/cluster.h"
 #include "core/workqueue.h"
+#include "change.h"
+#include "group.h"
 #include "listener.h"
 
 /* The callback that a listener's work invokes next. */
@@ -125,6 +126,11 @@ void vcs_listener_state_put(struct vcs_listener_state *st);
 /* Look up a listener by registration number. Returns NULL if it has unregistered. */
 struct vcs_listener_state *vcs_listener_find_locked(struct vcs_cluster *cluster,
 						    u32 number);
+struct vcs_groups *vcs_groups_locked(struct vcs_cluster *cluster);
+/* Return the slot of a local listener and store its group in *@group, or return NULL. */
+struct vcs_slot *vcs_groups_local_slot_locked(struct vcs_cluster *cluster,
+					      const char *name, u32 listener,
+					      struct vcs_group **group);
 /* Queue the listener's work to invoke any pending callbacks. */
 void vcs_listener_wake_locked(struct vcs_listener_state *st);
 /* Complete unregistration and call release(). No callback may be running or able to start. */
@@ -134,4 +140,4 @@ void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
 /* Send an event with the listener's phase and wait condition. */
 void vcs_listener_notify_locked(struct vcs_listener_state *st);
 
-#endif /* _VCS_REGISTERED_H */
+#endif /* _VCS_LISTENER_STATE_H */

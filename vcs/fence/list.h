@@ -11,8 +11,8 @@
  * possible member, plus a history of completed fences. A pending entry is never dropped. If the
  * list overflows, no fence is ever reported as complete again.
  */
-#ifndef _VCS_FENCE_TABLE_H
-#define _VCS_FENCE_TABLE_H
+#ifndef _VCS_FENCE_LIST_H
+#define _VCS_FENCE_LIST_H
 
 #include <linux/bitmap.h>
 #include <linux/vcs_provider.h>
@@ -133,4 +133,4 @@ void vcs_fence_list_trim(struct vcs_fence_list *list);
 struct vcs_fence_entry *
 vcs_fence_list_next_changed(struct vcs_fence_list *list);
 
-#endif /* _VCS_FENCE_TABLE_H */
+#endif /* _VCS_FENCE_LIST_H */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Unfencing: preparing the local node so that the other members can fence it. */
-#ifndef _VCS_FENCE_ARM_H
-#define _VCS_FENCE_ARM_H
+#ifndef _VCS_FENCE_UNFENCE_H
+#define _VCS_FENCE_UNFENCE_H
 
 #include "core/cluster.h"
 
@@ -50,4 +50,4 @@ int vcs_agent_unfence_done_locked(struct vcs_cluster *cluster, u64 incarnation);
 void vcs_fence_receive_alive_locked(struct vcs_cluster *cluster, u32 from,
 				    const struct vcs_msg *msg);
 
-#endif /* _VCS_FENCE_ARM_H */
+#endif /* _VCS_FENCE_UNFENCE_H */

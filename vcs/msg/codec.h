@@ -3,8 +3,8 @@
  * Wire format of the core's agreed messages. A three-byte header (type, format version, and the
  * newest version that the sender can decode) is followed by the type's fields, in little endian.
  */
-#ifndef _VCS_RECORD_CODEC_H
-#define _VCS_RECORD_CODEC_H
+#ifndef _VCS_MSG_CODEC_H
+#define _VCS_MSG_CODEC_H
 
 #include <linux/vcs_provider.h>
 
@@ -85,4 +85,4 @@ int vcs_msg_encode(const struct vcs_msg *msg, u8 format, void *data,
 int vcs_msg_decode(struct vcs_msg *msg, const void *data, size_t len);
 const char *vcs_msg_type_str(enum vcs_msg_type type);
 
-#endif /* _VCS_RECORD_CODEC_H */
+#endif /* _VCS_MSG_CODEC_H */

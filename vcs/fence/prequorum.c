@@ -25,7 +25,7 @@
 #include <linux/sched/mm.h>
 
 #include "core/event.h"
-#include "removal.h"
+#include "prequorum.h"
 
 /* A provider that still needs a fence repeats its request within this time. */
 #define PREQUORUM_EXPIRY_MS	30000ULL

@@ -3,7 +3,7 @@
 #include <linux/bitops.h>
 #include <linux/string.h>
 
-#include "table.h"
+#include "list.h"
 
 #define for_each_entry(entry, list)					\
 	for ((entry) = (list)->entries;					\
@@ -71,7 +71,7 @@ bool vcs_fence_list_is_complete(struct vcs_fence_list *list, u32 nodeid,
 		order = target->order;
 	for_each_entry(entry, list)
 		if (entry->nodeid == nodeid && entry->order <= order &&
-		    !vcs_fence_entry_complete(entry, storage))
+		    !vcs_fence_entry_complete(entry, storage_ok))
 			return false;
 	return true;
 }

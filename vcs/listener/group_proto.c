@@ -8,18 +8,20 @@
  *
  * Locking: cluster.lock.
  */
+#include <linux/kernel.h>
 #include <linux/mm.h>
 #include <linux/slab.h>
 
 #include "core/subsys.h"
 #include "core/view.h"
 #include "fence/fence.h"
-#include "fence/table.h"
-#include "group_record.h"
+#include "fence/list.h"
+#include "fence/unfence.h"
+#include "msg/codec.h"
+#include "msg/msg.h"
+#include "group_proto.h"
 #include "message.h"
-#include "record/codec.h"
-#include "record/record.h"
-#include "record/sync.h"
+#include "state.h"
 
 struct wire_step {
 	__le64 recovery_seq;
@@ -53,26 +55,6 @@ struct wire_slot {
 
 /* The number of slots that fit in one SYNC_SLOTS message. */
 #define SLOTS_PER_MSG		28
-
-struct vcs_groups *vcs_groups_locked(struct vcs_cluster *cluster)
-{
-	lockdep_assert_held(&cluster->lock);
-	return cluster->groups;
-}
-
-struct vcs_slot *vcs_groups_local_slot_locked(struct vcs_cluster *cluster,
-					      const char *name, u32 listener,
-					      struct vcs_group **group)
-{
-	struct vcs_slot *slot;
-
-	*group = vcs_groups_find(vcs_groups_locked(cluster), name);
-	if (!*group)
-		return NULL;
-	slot = vcs_group_find_slot(*group, cluster->local_nodeid,
-				   cluster->incarnation);
-	return slot && slot->listener == listener ? slot : NULL;
-}
 
 bool vcs_groups_withdrawal_pending_locked(struct vcs_cluster *cluster)
 {
@@ -186,104 +168,6 @@ u32 vcs_groups_info_locked(struct vcs_cluster *cluster,
 		}
 	}
 	return nr;
-}
-
-int vcs_groups_send_resync_locked(struct vcs_cluster *cluster, u32 listener)
-{
-	struct vcs_msg msg = {
-		.type = VCS_MSG_GROUP_RESYNC,
-		.generation = vcs_view_locked(cluster)->generation,
-		.listener = listener,
-	};
-
-	return vcs_outbox_send_locked(cluster, &msg);
-}
-
-int vcs_groups_send_read_locked(struct vcs_cluster *cluster, u32 listener,
-				u64 read)
-{
-	struct vcs_msg msg = {
-		.type = VCS_MSG_GROUP_READ,
-		.listener = listener,
-		.messages = read,
-	};
-
-	return vcs_outbox_send_locked(cluster, &msg);
-}
-
-static bool batch_append(struct vcs_group_batch *batch, const void *data, size_t len)
-{
-	if (batch->len + len > sizeof(batch->data))
-		return false;
-	memcpy(batch->data + batch->len, data, len);
-	batch->len += len;
-	return true;
-}
-
-bool vcs_batch_add_join(struct vcs_group_batch *joins, const char *name,
-			u32 level, bool storage_fence_ok, u32 listener)
-{
-	struct wire_join wire = {
-		.level = level,
-		.storage_fence_ok = storage_fence_ok,
-		.listener = cpu_to_le32(listener),
-		.name_len = strlen(name),
-	};
-
-	memcpy(wire.name, name, wire.name_len);
-	return batch_append(joins, &wire, offsetof(typeof(wire), name) + wire.name_len);
-}
-
-bool vcs_batch_add_leave(struct vcs_group_batch *leaves, u32 listener,
-			 bool withdrawn)
-{
-	struct wire_leave wire = {
-		.listener = cpu_to_le32(listener),
-		.withdrawn = withdrawn,
-	};
-
-	return batch_append(leaves, &wire, sizeof(wire));
-}
-
-bool vcs_batch_add_step(struct vcs_group_batch *steps, u64 seq,
-			enum vcs_slot_step step)
-{
-	struct wire_step wire = {
-		.recovery_seq = cpu_to_le64(seq),
-		.step = step,
-	};
-
-	return batch_append(steps, &wire, sizeof(wire));
-}
-
-static int batch_send_locked(struct vcs_cluster *cluster,
-			     enum vcs_msg_type type,
-			     const struct vcs_group_batch *batch)
-{
-	struct vcs_msg msg = {
-		.type = type,
-		.bytes = { .data = batch->data, .len = batch->len },
-	};
-
-	return vcs_outbox_send_locked(cluster, &msg);
-}
-
-int vcs_groups_send_joins_locked(struct vcs_cluster *cluster,
-				 const struct vcs_group_batch *joins)
-{
-	return batch_send_locked(cluster, VCS_MSG_GROUP_JOIN, joins);
-}
-
-int vcs_groups_send_leaves_locked(struct vcs_cluster *cluster,
-				  const struct vcs_group_batch *leaves)
-{
-	return batch_send_locked(cluster, VCS_MSG_GROUP_LEAVE, leaves);
-}
-
-int vcs_groups_send_steps_locked(struct vcs_cluster *cluster,
-				 const struct vcs_group_batch *steps)
-{
-	return batch_send_locked(cluster, VCS_MSG_GROUP_STEPS, steps);
 }
 
 static void apply_join_locked(struct vcs_cluster *cluster,
@@ -602,4 +486,229 @@ int vcs_groups_setup(struct vcs_cluster *cluster)
 	vcs_msg_register_handler(cluster, &groups_msg_handler);
 	vcs_subsys_add(cluster, &groups_subsys);
 	return 0;
+}
+
+/*
+ * A node may have many listeners, one per filesystem, so their reports are batched. Reports
+ * accumulate while the previous batch is in flight. Whatever does not fit goes in a later batch.
+ */
+struct group_batch {
+	u8 data[900];
+	u32 len;
+};
+
+static int send_resync_locked(struct vcs_cluster *cluster, u32 listener)
+{
+	struct vcs_msg msg = {
+		.type = VCS_MSG_GROUP_RESYNC,
+		.generation = vcs_view_locked(cluster)->generation,
+		.listener = listener,
+	};
+
+	return vcs_outbox_send_locked(cluster, &msg);
+}
+
+static int send_read_count_locked(struct vcs_cluster *cluster, u32 listener,
+				  u64 read)
+{
+	struct vcs_msg msg = {
+		.type = VCS_MSG_GROUP_READ,
+		.listener = listener,
+		.messages = read,
+	};
+
+	return vcs_outbox_send_locked(cluster, &msg);
+}
+
+static bool batch_append(struct group_batch *batch, const void *data, size_t len)
+{
+	if (batch->len + len > sizeof(batch->data))
+		return false;
+	memcpy(batch->data + batch->len, data, len);
+	batch->len += len;
+	return true;
+}
+
+static bool batch_add_join(struct group_batch *joins, const char *name,
+			   u32 level, bool storage_fence_ok, u32 listener)
+{
+	struct wire_join wire = {
+		.level = level,
+		.storage_fence_ok = storage_fence_ok,
+		.listener = cpu_to_le32(listener),
+		.name_len = strlen(name),
+	};
+
+	memcpy(wire.name, name, wire.name_len);
+	return batch_append(joins, &wire, offsetof(typeof(wire), name) + wire.name_len);
+}
+
+static bool batch_add_leave(struct group_batch *leaves, u32 listener,
+			    bool withdrawn)
+{
+	struct wire_leave wire = {
+		.listener = cpu_to_le32(listener),
+		.withdrawn = withdrawn,
+	};
+
+	return batch_append(leaves, &wire, sizeof(wire));
+}
+
+static bool batch_add_step(struct group_batch *steps, u64 seq,
+			   enum vcs_slot_step step)
+{
+	struct wire_step wire = {
+		.recovery_seq = cpu_to_le64(seq),
+		.step = step,
+	};
+
+	return batch_append(steps, &wire, sizeof(wire));
+}
+
+static int batch_send_locked(struct vcs_cluster *cluster,
+			     enum vcs_msg_type type,
+			     const struct group_batch *batch)
+{
+	struct vcs_msg msg = {
+		.type = type,
+		.bytes = { .data = batch->data, .len = batch->len },
+	};
+
+	return vcs_outbox_send_locked(cluster, &msg);
+}
+
+/* After a rejection, retry only when the view has changed or a group or slot has been freed. */
+static void report_join_locked(struct vcs_listener_state *st, u64 generation,
+			       struct group_batch *joins)
+{
+	if (st->rejected_generation != generation ||
+	    st->rejected_nr_freed != vcs_groups_locked(st->cluster)->nr_freed)
+		batch_add_join(joins, st->name, st->level,
+			       st->storage_fence_ok, st->number);
+}
+
+static void report_step_locked(struct vcs_listener_state *st,
+			       const struct vcs_group *group,
+			       const struct vcs_slot *slot,
+			       struct group_batch *steps)
+{
+	enum vcs_slot_step step = vcs_member_step_to_report(st->phase, st->recovery_seq, group,
+							    slot);
+
+	if (step != VCS_STEP_NONE &&
+	    (step != VCS_STEP_DONE || !vcs_messages_in_flight_locked(st)))
+		batch_add_step(steps, group->recovery_seq, step);
+}
+
+/* Report at half of the flow control limit, so that senders are not normally blocked. */
+static void report_read_locked(struct vcs_listener_state *st, u64 generation,
+			       const struct vcs_group *group,
+			       const struct vcs_slot *slot)
+{
+	u64 read = vcs_messages_nr_read_locked(st, group);
+	u64 known = slot->read;
+
+	if (st->reported_read_generation == generation)
+		known = max(known, st->reported_read);
+	if (read - known < VCS_GROUP_UNREAD_MAX / 2 ||
+	    send_read_count_locked(st->cluster, st->number, read))
+		return;
+	st->reported_read = read;
+	st->reported_read_generation = generation;
+}
+
+static void report_member_locked(struct vcs_listener_state *st, u64 generation,
+				 const struct vcs_group *group,
+				 const struct vcs_slot *slot,
+				 struct group_batch *steps)
+{
+	if (st->needs_resync && st->resync_generation != generation &&
+	    !send_resync_locked(st->cluster, st->number))
+		st->resync_generation = generation;
+	if (slot->state != VCS_SLOT_MEMBER)
+		return;
+	vcs_messages_submit_locked(st, group);
+	report_read_locked(st, generation, group, slot);
+	report_step_locked(st, group, slot, steps);
+}
+
+static void report_listeners_locked(struct vcs_cluster *cluster, u64 generation)
+{
+	struct vcs_listeners *listeners = cluster->listeners;
+	struct group_batch joins = { .len = 0 }, steps = { .len = 0 };
+	struct vcs_listener_state *st;
+	struct vcs_group *group;
+	struct vcs_slot *slot;
+
+	vcs_listeners_for_each(st, cluster) {
+		if (vcs_is_observer(st) || st->unregistering || vcs_listener_is_inactive(st))
+			continue;
+		slot = vcs_groups_local_slot_locked(cluster, st->name, st->number,
+						    &group);
+		if (slot)
+			report_member_locked(st, generation, group, slot,
+					     &steps);
+		else if (listeners->joins_generation != generation &&
+			 !vcs_unfence_pending_locked(cluster)) /* R1 */
+			report_join_locked(st, generation, &joins);
+	}
+	if (joins.len && !batch_send_locked(cluster, VCS_MSG_GROUP_JOIN, &joins))
+		listeners->joins_generation = generation;
+	if (steps.len && listeners->steps_generation != generation &&
+	    !batch_send_locked(cluster, VCS_MSG_GROUP_STEPS, &steps))
+		listeners->steps_generation = generation;
+}
+
+/* A withdrawn listener may still start I/O until its running callback has returned. */
+static bool listener_may_do_io_locked(struct vcs_cluster *cluster, u32 number)
+{
+	const struct vcs_listener_state *st;
+
+	st = vcs_listener_find_locked(cluster, number);
+	return st && (st->phase != VCS_PHASE_WITHDRAWN || st->in_callback);
+}
+
+/*
+ * Shutdown removes devices first. After that, an I/O error does not prove that the I/O has ended.
+ */
+static bool system_is_shutting_down(void)
+{
+	return system_state >= SYSTEM_HALT && system_state <= SYSTEM_RESTART;
+}
+
+/*
+ * Unregistration does not wait for the other members, so report every local slot whose listener is
+ * gone. During system shutdown, report nothing: the other members must treat this node as failed.
+ */
+static void report_leaves_locked(struct vcs_cluster *cluster, u64 generation)
+{
+	struct group_batch leaves = { .len = 0 };
+	const struct vcs_slot *slot;
+	struct vcs_group *group;
+
+	if (cluster->listeners->leaves_generation == generation ||
+	    system_is_shutting_down())
+		return;
+	vcs_groups_for_each(group, vcs_groups_locked(cluster)) {
+		slot = vcs_group_find_slot(group, cluster->local_nodeid,
+					   cluster->incarnation);
+		if (slot && !listener_may_do_io_locked(cluster, slot->listener))
+			batch_add_leave(&leaves, slot->listener,
+					slot->withdrawn);
+	}
+	if (leaves.len && !batch_send_locked(cluster, VCS_MSG_GROUP_LEAVE, &leaves))
+		cluster->listeners->leaves_generation = generation;
+}
+
+void vcs_listeners_report_locked(struct vcs_cluster *cluster)
+{
+	u64 generation;
+
+	lockdep_assert_held(&cluster->lock);
+	if (cluster->state != VCS_CLUSTER_MEMBER || !vcs_has_agreed_msgs(cluster) ||
+	    !vcs_sync_done_locked(cluster))
+		return;
+	generation = vcs_view_locked(cluster)->generation;
+	report_leaves_locked(cluster, generation);
+	report_listeners_locked(cluster, generation);
 }

@@ -1,4 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Drives the local listeners through the phases of a recovery: stop, blocked, start, done, finish.
+ *
+ * The recovery work, one per cluster, compares each listener's phase with its group's recovery (or
+ * with the view, for an observer), selects the next callback, and reports progress to the groups.
+ * Each listener has its own work item for callbacks, so that a blocked callback does not delay
+ * other listeners. The timeout work detects recoveries that take too long.
+ *
+ * st->call is the pending callback, and a later decision replaces it. For example, a pending
+ * start() is dropped if a new recovery begins or the provider disconnects.
+ *
+ * Locking: cluster.lock, which is never held across a callback. A work item is not reentrant, so
+ * the callbacks of one listener never run concurrently.
+ */
 #include <kunit/visibility.h>
 #include <linux/delay.h>
 #include <linux/mm.h>
@@ -7,13 +21,258 @@
 
 #include "core/subsys.h"
 #include "core/view.h"
-#include "gate.h"
-#include "group_record.h"
+#include "fence/fence.h"
+#include "fence/request.h"
+#include "fence/unfence.h"
+#include "msg/msg.h"
+#include "group_proto.h"
 #include "message.h"
-#include "overdue.h"
-#include "phase.h"
-#include "report.h"
-#include "turn.h"
+#include "recovery.h"
+
+/* G2: quorum that was reported for an earlier view does not apply to the current one. */
+static bool view_is_quorate_locked(struct vcs_cluster *cluster)
+{
+	return cluster->quorate &&
+	       cluster->quorate_generation == vcs_view_locked(cluster)->generation;
+}
+
+static void format_start_wait_locked(struct vcs_cluster *cluster,
+				     const struct vcs_group *group, char *wait_cond,
+				     size_t size)
+{
+	const char *lower;
+	u32 nodeid;
+
+	switch (vcs_group_wait_cond(vcs_groups_locked(cluster), group,
+				    vcs_fence_list_locked(cluster), &nodeid,
+				    &lower)) {
+	case VCS_WAIT_NONE:
+		break;
+	case VCS_WAIT_STOP:
+		snprintf(wait_cond, size, "stop:%u", nodeid);
+		break;
+	case VCS_WAIT_FENCE:
+		snprintf(wait_cond, size, "fence:%u", nodeid);
+		break;
+	case VCS_WAIT_LOWER_LEVEL:
+		snprintf(wait_cond, size, "recovery:%s", lower);
+		break;
+	}
+}
+
+static void format_finish_wait(const struct vcs_group *group, char *wait_cond,
+			       size_t size)
+{
+	const struct vcs_slot *slot = vcs_group_find_lagging(group, VCS_STEP_DONE);
+
+	if (slot)
+		snprintf(wait_cond, size, "start:%u", slot->nodeid);
+}
+
+/*
+ * Return true if an external condition prevents the listener from starting or finishing, and store
+ * the first such condition in @wait_cond. It is re-evaluated after vcs_changed_locked().
+ *
+ *	join		this node is not a member yet
+ *	provider	the provider is disconnected, or this node is leaving
+ *	sync		state transfer to new members is in progress
+ *	quorum		the cluster is not quorate
+ *	unfence:NAME	this fence method has not unfenced the local node yet
+ *	group		the listener's request to join its group is pending
+ *	recovery	the group must finish its current recovery before admitting the listener
+ *	stop:N		node N has not stopped
+ *	fence:N		node N is not fenced yet; 0 if the node is unknown
+ *	recovery:NAME	this lower-level group is still recovering from the same departure
+ *	start:N		node N has not completed its start
+ */
+static bool listener_is_blocked_locked(const struct vcs_listener_state *st, char *wait_cond,
+				       size_t size)
+{
+	const char *not_unfenced = vcs_unfence_pending_locked(st->cluster);
+	struct vcs_cluster *cluster = st->cluster;
+	const struct vcs_slot *slot;
+	struct vcs_group *group;
+
+	lockdep_assert_held(&cluster->lock);
+	*wait_cond = '\0';
+	slot = vcs_groups_local_slot_locked(cluster, st->name, st->number, &group);
+	if (!vcs_view_locked(cluster))
+		strscpy(wait_cond, "join", size);
+	else if (cluster->state != VCS_CLUSTER_MEMBER)
+		strscpy(wait_cond, "provider", size);
+	else if (!vcs_sync_done_locked(cluster)) /* G4 */
+		strscpy(wait_cond, "sync", size);
+	else if (!view_is_quorate_locked(cluster))
+		strscpy(wait_cond, "quorum", size);
+	else if (!slot && not_unfenced)
+		snprintf(wait_cond, size, "unfence:%s", not_unfenced);
+	else if (!slot)
+		strscpy(wait_cond, "group", size);
+	else if (slot->state == VCS_SLOT_JOINING)
+		strscpy(wait_cond, "recovery", size);
+	else if (st->phase == VCS_PHASE_DONE)
+		format_finish_wait(group, wait_cond, size);
+	else
+		format_start_wait_locked(cluster, group, wait_cond, size);
+	return *wait_cond;
+}
+
+/*
+ * Callback timeouts are logged once per phase. Depending on timeout_policy, the local node then
+ * leaves the cluster, or the other members fence it.
+ *
+ * The timeout work holds a cluster reference while queued, and requeues itself as long as any
+ * listener can time out. It is never queued after the cluster has ended, so cancellation is final.
+ */
+
+static bool listener_has_callback_pending(const struct vcs_listener_state *st)
+{
+	return st->phase == VCS_PHASE_STOPPING ||
+	       st->phase == VCS_PHASE_STARTING ||
+	       (st->phase == VCS_PHASE_EVICTED && !vcs_is_observer(st));
+}
+
+static bool listener_can_time_out_locked(const struct vcs_listener_state *st)
+{
+	return listener_has_callback_pending(st) ||
+	       (st->cluster->options.timeout_policy == VCS_TIMEOUT_POLICY_FENCE &&
+		!vcs_is_observer(st) && st->phase == VCS_PHASE_BLOCKED);
+}
+
+/* Return the first member that has not stopped for the current recovery, or NULL. */
+static const struct vcs_slot *
+find_unstopped_member_locked(const struct vcs_listener_state *st)
+{
+	struct vcs_group *group;
+
+	if (!vcs_groups_local_slot_locked(st->cluster, st->name, st->number,
+					  &group) || vcs_group_is_running(group) ||
+	    group->recovery_seq != st->seen_seq)
+		return NULL;
+	return vcs_group_find_lagging(group, VCS_STEP_STOPPED);
+}
+
+static void fence_unstopped_member_locked(struct vcs_listener_state *st)
+{
+	struct vcs_cluster *cluster = st->cluster;
+	const struct vcs_slot *slot = find_unstopped_member_locked(st);
+	char reason[VCS_REASON_MAX + 1];
+
+	if (!slot || slot->nodeid == cluster->local_nodeid || !cluster->quorate)
+		return;
+	snprintf(reason, sizeof(reason), "blocking the recovery of %s", st->name);
+	if (vcs_fence_keeps_quorum_locked(cluster, slot->nodeid)) {
+		st->timed_out = !vcs_fence_member_locked(cluster, slot->nodeid,
+							 &slot->incarnation, reason);
+		return;
+	}
+	st->timed_out = true;
+	vcs_log(cluster, VCS_LOG_TIMEOUT, slot->nodeid, slot->incarnation,
+		"%s, but not fenced because the cluster would lose quorum", reason);
+}
+
+/* A blocked listener's wait condition can change, so recheck it periodically. */
+#define TIMEOUT_RECHECK_MS	1000
+
+/*
+ * When waiting for other members, measure from the start of the current recovery, for which they
+ * must stop again. Time without quorum does not count, because they cannot report then.
+ */
+static s64 timeout_remaining_ms(const struct vcs_listener_state *st)
+{
+	ktime_t since = st->since;
+
+	if (!listener_has_callback_pending(st))
+		since = max3(since, st->seen_since, st->cluster->quorate_since);
+	return st->cluster->options.callback_timeout_ms -
+	       ktime_ms_delta(ktime_get(), since);
+}
+
+static void timeout_schedule_locked(struct vcs_cluster *cluster)
+{
+	lockdep_assert_held(&cluster->lock);
+	if (cluster->state == VCS_CLUSTER_LEFT)
+		return;
+	vcs_cluster_hold(cluster);
+	if (!queue_delayed_work(vcs_wq, &cluster->listeners->timeout_work,
+				msecs_to_jiffies(cluster->options.callback_timeout_ms) + 1))
+		vcs_cluster_put(cluster);
+}
+
+/* Use mod_delayed_work(), because the work may already be queued for a later time. */
+static void timeout_reschedule_locked(struct vcs_cluster *cluster, s64 ms)
+{
+	vcs_cluster_hold(cluster);
+	if (mod_delayed_work(vcs_wq, &cluster->listeners->timeout_work,
+			     msecs_to_jiffies(ms) + 1))
+		vcs_cluster_put(cluster);
+}
+
+static void timeout_report_locked(struct vcs_listener_state *st)
+{
+	struct vcs_cluster *cluster = st->cluster;
+
+	st->timed_out = true;
+	vcs_log(cluster, VCS_LOG_TIMEOUT, 0, 0,
+		"listener %s has been %s for more than %u s", st->name,
+		vcs_phase_str(st->phase), cluster->options.callback_timeout_ms / 1000);
+	vcs_listener_notify_locked(st);
+}
+
+/*
+ * True if the local listener is to blame for the delay. An asynchronous start may legitimately wait
+ * for another node, but a stop or a running callback may not.
+ */
+static bool listener_blocks_group(const struct vcs_listener_state *st)
+{
+	return !vcs_is_observer(st) &&
+	       (st->in_callback || st->phase != VCS_PHASE_STARTING);
+}
+
+/* Returns the delay until the next scan in ms, or 0 if none is needed. */
+static s64 timeout_scan_locked(struct vcs_cluster *cluster, bool *blocks_group)
+{
+	struct vcs_listener_state *st;
+	s64 left, next = 0;
+
+	vcs_listeners_for_each(st, cluster) {
+		if (!listener_can_time_out_locked(st) || st->timed_out)
+			continue;
+		left = timeout_remaining_ms(st);
+		if (left <= 0 && !listener_has_callback_pending(st)) {
+			fence_unstopped_member_locked(st);
+			next = TIMEOUT_RECHECK_MS;
+		} else if (left <= 0) {
+			timeout_report_locked(st);
+			*blocks_group |= listener_blocks_group(st);
+		} else if (!next || left < next) {
+			next = left;
+		}
+	}
+	return next;
+}
+
+void vcs_listeners_timeout_work(struct work_struct *work)
+{
+	struct vcs_listeners *listeners =
+		container_of(to_delayed_work(work), struct vcs_listeners,
+			     timeout_work);
+	struct vcs_cluster *cluster = listeners->cluster;
+	bool blocks_group = false;
+	s64 next = 0;
+
+	mutex_lock(&cluster->lock);
+	if (cluster->state != VCS_CLUSTER_LEFT)
+		next = timeout_scan_locked(cluster, &blocks_group);
+	if (blocks_group && cluster->options.timeout_policy != VCS_TIMEOUT_POLICY_REPORT) {
+		cluster->self_evict_reason = "a listener callback timed out";
+		vcs_changed_locked(cluster);
+	}
+	if (next)
+		timeout_reschedule_locked(cluster, next);
+	mutex_unlock(&cluster->lock);
+	vcs_cluster_put(cluster);
+}
 
 static void listener_set_wait_locked(struct vcs_listener_state *st, const char *wait_cond)
 {
@@ -434,7 +693,7 @@ static int listener_advance_locked(struct vcs_listener_state *st)
 	} else if (vcs_is_observer(st)) {
 		return next_cb == VCS_NEXT_START ? listener_start_locked(st) : 0;
 	} else if (st->phase == VCS_PHASE_BLOCKED || st->phase == VCS_PHASE_DONE) {
-		if (!vcs_listener_blocked_locked(st, wait_cond, sizeof(wait_cond)) &&
+		if (!listener_is_blocked_locked(st, wait_cond, sizeof(wait_cond)) &&
 		    next_cb == VCS_NEXT_START && !st->needs_resync)
 			return listener_start_locked(st);
 		listener_set_wait_locked(st, wait_cond);

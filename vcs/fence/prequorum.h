@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Pre-quorum fencing: fences that the provider needs before it can install the next view. */
-#ifndef _VCS_FENCE_REMOVAL_H
-#define _VCS_FENCE_REMOVAL_H
+#ifndef _VCS_FENCE_PREQUORUM_H
+#define _VCS_FENCE_PREQUORUM_H
 
 #include "priv.h"
 
@@ -38,4 +38,4 @@ vcs_prequorum_find_locked(struct vcs_fencing *fencing, u32 nodeid,
 void vcs_prequorum_info_locked(struct vcs_prequorum *pq,
 			       struct vcs_fence_info *info);
 
-#endif /* _VCS_FENCE_REMOVAL_H */
+#endif /* _VCS_FENCE_PREQUORUM_H */

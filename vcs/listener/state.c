@@ -12,8 +12,10 @@
 
 #include "core/event.h"
 #include "core/subsys.h"
-#include "message.h"
-#include "registered.h"
+#include "state.h"
+
+/* Shorter waits for a reader are normal flow control. */
+#define BLOCKED_MS	1000
 
 bool vcs_listener_name_valid(const char *name)
 {
@@ -110,6 +112,26 @@ struct vcs_listener_state *vcs_listener_find_locked(struct vcs_cluster *cluster,
 	return NULL;
 }
 
+struct vcs_groups *vcs_groups_locked(struct vcs_cluster *cluster)
+{
+	lockdep_assert_held(&cluster->lock);
+	return cluster->groups;
+}
+
+struct vcs_slot *vcs_groups_local_slot_locked(struct vcs_cluster *cluster,
+					      const char *name, u32 listener,
+					      struct vcs_group **group)
+{
+	struct vcs_slot *slot;
+
+	*group = vcs_groups_find(vcs_groups_locked(cluster), name);
+	if (!*group)
+		return NULL;
+	slot = vcs_group_find_slot(*group, cluster->local_nodeid,
+				   cluster->incarnation);
+	return slot && slot->listener == listener ? slot : NULL;
+}
+
 /* While the listener waits for the cluster, the core's wait condition takes precedence. */
 static bool client_wait_applies(const struct vcs_listener_state *st)
 {
@@ -122,6 +144,26 @@ static bool client_wait_applies(const struct vcs_listener_state *st)
 static const char *listener_wait_cond(const struct vcs_listener_state *st)
 {
 	return client_wait_applies(st) ? st->client_wait : st->waiting_for;
+}
+
+/*
+ * The node whose unread messages have blocked the outbox of @st for at least a second, or 0.
+ * Sets @since to when the oldest message was queued.
+ */
+static u32 outbox_blocked_by_locked(const struct vcs_listener_state *st, ktime_t *since)
+{
+	const struct vcs_slot *reader;
+	struct vcs_group *group;
+
+	lockdep_assert_held(&st->cluster->lock);
+	if (list_empty(&st->outbox))
+		return 0;
+	*since = list_first_entry(&st->outbox, struct vcs_group_message, node)->queued;
+	if (ktime_ms_delta(ktime_get(), *since) < BLOCKED_MS ||
+	    !vcs_groups_local_slot_locked(st->cluster, st->name, st->number, &group))
+		return 0;
+	reader = vcs_group_slow_reader(group);
+	return reader ? reader->nodeid : 0;
 }
 
 void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
@@ -140,7 +182,7 @@ void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
 	strscpy(info->waiting_for, listener_wait_cond(st), sizeof(info->waiting_for));
 	if (*info->waiting_for || st->phase != VCS_PHASE_RUNNING)
 		return;
-	reader = vcs_messages_blocked_by_locked(st, &since);
+	reader = outbox_blocked_by_locked(st, &since);
 	if (reader) {
 		snprintf(info->waiting_for, sizeof(info->waiting_for), "read:%u", reader);
 		info->since_ms = ktime_ms_delta(ktime_get(), since);

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* The group protocol, which keeps the group state identical on all members. */
+#ifndef _VCS_LISTENER_GROUP_PROTO_H
+#define _VCS_LISTENER_GROUP_PROTO_H
+
+#include "core/cluster.h"
+#include "group.h"
+
+/* Call after vcs_sync_setup() and before the cluster is published. Returns 0 or -ENOMEM. */
+int vcs_groups_setup(struct vcs_cluster *cluster);
+
+/*
+ * Set a bit in @stateful for each entry of update->departed that was a group member. Nodes that
+ * were absent when the cluster formed also count. Call before vcs_groups_new_view_locked().
+ */
+void vcs_groups_mark_stateful_locked(struct vcs_cluster *cluster,
+				     const struct vcs_view_update *update,
+				     unsigned long *stateful);
+/* Apply a new view. Call before vcs_sync_new_view_locked(). */
+void vcs_groups_new_view_locked(struct vcs_cluster *cluster,
+				const struct vcs_view_update *update);
+/* True if a local listener has withdrawn and the withdrawal has not been delivered yet. */
+bool vcs_groups_withdrawal_pending_locked(struct vcs_cluster *cluster);
+
+/* A snapshot of one group member, for status output. */
+struct vcs_group_info {
+	char name[VCS_LISTENER_NAME_MAX + 1];
+	u64 recovery_seq;
+	u64 incarnation;
+	u32 nodeid;
+	enum vcs_group_phase phase;
+};
+
+/* Fill in at most @max_infos entries. Returns the total number of entries available. */
+u32 vcs_groups_info_locked(struct vcs_cluster *cluster,
+			   struct vcs_group_info *infos, u32 max_infos);
+
+/* Send any outstanding joins, leaves, progress reports and messages of the local listeners. */
+void vcs_listeners_report_locked(struct vcs_cluster *cluster);
+
+#endif /* _VCS_LISTENER_GROUP_PROTO_H */
