@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See absent.h. */
 #include <string.h>
 #include "absent.h"
 
@@ -14,7 +13,6 @@ static bool is_listed(const json_t *members, uint32_t nodeid)
 	return false;
 }
 
-/* Does an entry of the log say why a node is not a member? */
 static bool tells_absence(const json_t *entry)
 {
 	const char *code = vcs_json_str(entry, "log_code");
@@ -24,7 +22,7 @@ static bool tells_absence(const json_t *entry)
 	       !strcmp(code, "member-left");
 }
 
-/* "": the node needed no fence. */
+/* Returns "" if the node did not need fencing. */
 static const char *fence_text(const json_t *fences, uint32_t nodeid,
 			      const char *incarnation)
 {
@@ -46,7 +44,7 @@ static const char *fence_text(const json_t *fences, uint32_t nodeid,
 	return "";
 }
 
-/* The code of the entry that says why; NULL: there is none. */
+/* Write the reason to @text. Returns the code of the log entry used, or NULL if there is none. */
 static const char *explain(const json_t *log, const json_t *fences,
 			   uint32_t nodeid, char *text, size_t len)
 {

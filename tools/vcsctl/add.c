@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl add: one host more, while the cluster runs. */
 #include <string.h>
 #include <unistd.h>
 #include "change.h"
@@ -10,10 +9,10 @@ struct adding {
 	struct host host;
 	uint32_t nodeid;
 	uint32_t votes;
-	json_t *fence;		/* its part of fence.conf; NULL: it needs none */
+	json_t *fence;		/* its fence.conf sections; NULL if it needs none */
 };
 
-/* The same command again finds its node. T4: no other number is used twice. */
+/* A repeated command reuses the ID of its node. Otherwise, IDs are never reused (T4). */
 static int choose_nodeid(struct change *change, struct adding *adding)
 {
 	char address[INET6_ADDRSTRLEN];
@@ -131,7 +130,7 @@ static int add(struct change *change, struct adding *adding)
 	int ret = choose_nodeid(change, adding) ?:
 		  change_get_fence(change, adding->nodeid, &adding->fence);
 
-	/* With two votes a single node would lose its quorum until the other one is there. */
+	/* A second vote would cost a single node its quorum until the new node has joined. */
 	adding->votes = count_votes(&change->table) > 1;
 	ret = ret ?: change_make(change, edit, adding);
 	ret = ret ?: journals_ensure(change->conf.cluster,

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See agreed.h. */
 #include <stdlib.h>
 #include <string.h>
 #include "agreed.h"
 
-/* How many bytes; 0: there are none, or too many. */
+/* Returns the number of bytes copied; 0 if the attribute is missing or longer than @max. */
 static size_t copy(const struct vcs_message *message, enum vcs_attr attr, void *to, size_t max)
 {
 	size_t len;

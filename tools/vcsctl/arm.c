@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * An agent that cuts a node off from its storage has to let it in first. That must not come before
- * the node is a member: it may have been fenced. Nor after it has entered a group: a fence could
- * overtake the agent. So the kernel keeps the node out of all groups until it is told.
+ * Unfencing. A storage fence agent must grant a node access before the node can use the disks. That
+ * must happen after the node has become a member, because it may have been fenced, and before it
+ * enters a group, because a new fence could race with the agent. The kernel therefore keeps the
+ * node out of all groups until it receives VCS_CMD_UNFENCE_DONE.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -30,7 +31,7 @@ static bool cuts_storage(const struct config *config, const char *cluster, uint3
 	return cuts;
 }
 
-/* With corosync it is not known yet which node this is. */
+/* Check all nodes, because with corosync the local node ID is not known yet. */
 static bool has_storage_agents(const struct joining *joining)
 {
 	char error[CONFIG_ERROR_MAX];

@@ -1,8 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * Before something that cannot be undone is done to a node: what is known of
- * it, and the question, which wants the node id typed again.
- */
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +11,6 @@ void vcsctl_need_terminal(const struct vcsctl *ctl)
 		vcsctl_usage(ctl, "there is no terminal to ask on; add --yes if you are sure");
 }
 
-/* What was typed, without blanks around it. */
 static char *stripped(char *line)
 {
 	size_t len;
@@ -28,7 +23,7 @@ static char *stripped(char *line)
 	return line;
 }
 
-/* Not on standard output: that may be JSON. */
+/* The prompt goes to stderr, because stdout may carry JSON. */
 const char *vcsctl_ask(const char *question, char *line, int len)
 {
 	fprintf(stderr, "%s", question);

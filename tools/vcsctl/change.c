@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See change.h. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <poll.h>
@@ -12,10 +11,10 @@
 #include "change.h"
 #include "fence_file.h"
 
-/* No event says that a member has stored a table, so this command polls. */
+/* The kernel sends no event when a member has stored the nodelist, so poll for it. */
 #define LOOK_MS		100
 #define SAY_AFTER_MS	3000
-#define SETTLE_MS	2000	/* a new view may lack quorum until its members' next heartbeats */
+#define SETTLE_MS	2000	/* a new view may be inquorate until the next heartbeats */
 
 static int look(struct change *change)
 {
@@ -111,12 +110,15 @@ void change_note_fence(const struct change *change, struct agreed *table, uint32
 {
 	uint64_t at = json_integer_value(agreed_note(table, nodeid, "at"));
 
-	/* It may hold passwords, so it travels only if there is a key. */
+	/* The sections may contain passwords, so they are distributed only with a cluster key. */
 	if (change->conf.no_key ||
 	    (at > change->first && json_equal(part, agreed_note(table, nodeid, "fence"))))
 		return;
 	agreed_note_set(table, nodeid, "fence", json_incref(part));
-	/* The number of the plain table: after a power cut two joint ones may have the same. */
+	/*
+	 * Use the final (even) version: after a power failure, two different joint configurations
+	 * may have the same version.
+	 */
 	agreed_note_set(table, nodeid, "at", json_integer(table->number + 2));
 }
 
@@ -201,7 +203,7 @@ static int ask(struct change *change, struct agreed *next)
 	const struct vcs_error *e = vcs_client_error(change->ctl->client);
 	const struct agreed *now = &change->table;
 
-	/* As "vcsctl create" has it, unless two nodes were set up without. */
+	/* Enable two_node as "vcsctl create" does, unless it was deliberately left off. */
 	next->two_node = are_two(next) && (now->two_node || !are_two(now));
 	switch (-agreed_set(change->ctl, change->conf.cluster, next, change->force)) {
 	case 0:
@@ -210,7 +212,7 @@ static int ask(struct change *change, struct agreed *next)
 	case ESTALE:
 		return CHANGE_LATER;
 	case EPROTONOSUPPORT:
-		/* A node that has just joined says with a later heartbeat that it stores tables. */
+		/* A new member announces nodelist support only in a later heartbeat. */
 		vcsctl_translate(e->text, change->waits, sizeof(change->waits));
 		return CHANGE_LATER;
 	case EBUSY:
@@ -250,11 +252,11 @@ static int step(struct change *change, change_edit edit, void *arg)
 	next = *now;
 	next.notes = json_deep_copy(now->notes);
 	ret = edit(change, &next, arg);
-	/* A change that is stuck half way has to be forced, though its aim is the same. */
+	/* A change that is stuck in its joint configuration must be forced even if it is equal. */
 	if (!ret && is_same(&next, now) && now->number % 2 == 0) {
 		ret = members_have_stored(change);
 	} else if (!ret) {
-		/* Notes that each node has need not travel any further. */
+		/* Prune the user data that every node has stored. */
 		if (all_have_stored(now)) {
 			agreed_free(&next);
 			next = *now;

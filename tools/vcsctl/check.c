@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl check: what is wrong with a cluster, its nodes, and the files that describe it. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>

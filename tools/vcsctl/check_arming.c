@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Can the others fence this node by its disks, and are all disks of its filesystems among them? */
 #include <glob.h>
 #include <stdio.h>
 #include <string.h>
@@ -16,7 +15,7 @@ static void report_method(void *check, const char *state, const char *line)
 	check_say(check, verdict, "fencing", "%s", line);
 }
 
-/* A volume may have grown onto another disk since it was mounted. */
+/* A volume may have been extended onto another disk since it was mounted. */
 static void check_filesystem(struct check *check, const char *path)
 {
 	char why[DISK_REASON_MAX];

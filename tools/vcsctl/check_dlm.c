@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Do the kernel's DLMs of this node and of the others, which GFS2 needs, reach each other? The port
- * of one that nothing is mounted on is closed, and its kernel says so: then no firewall is between.
+ * GFS2 needs TCP connectivity between the DLMs of all members. A node without mounts refuses the
+ * connection, which also proves that no firewall drops it.
  */
 #include <errno.h>
 #include <netdb.h>
@@ -12,7 +12,7 @@
 #include "stall.h"
 #include "ways.h"
 
-#define TRIAL_MS	2000	/* a machine may stand still for a moment */
+#define TRIAL_MS	2000	/* allows for a briefly stalled peer */
 
 static void say_closed(struct check *check, const char *what, const struct sockaddr_storage *addr,
 		       const char *how)
@@ -49,7 +49,7 @@ static void judge(struct check *check, const struct ways *ways)
 			  REACH_PORT);
 }
 
-/* Only the daemon that has begun knows the locks: it serves on when its unit was stopped. */
+/* Only the running vcs-dlmd has the lock state, so it keeps serving after its unit is stopped. */
 static void check_unit(struct check *check)
 {
 	const char *name = check->conf->cluster;
@@ -61,7 +61,7 @@ static void check_unit(struct check *check)
 	pipe = popen(command, "re");
 	if (!pipe)
 		return;
-	/* Or "deactivating". */
+	/* "activating" also matches "deactivating". */
 	if (fgets(state, sizeof(state), pipe) && stall_has_lockspace(check->ctl, name) &&
 	    (strstr(state, "activating") || !strcmp(state, "failed\n")))
 		check_say(check, CHECK_LOOK, "GFS2",
@@ -78,7 +78,7 @@ void check_dlm(struct check *check)
 	if (!check->cluster)
 		return;
 	check_unit(check);
-	/* The DLM is loaded, or built into the kernel. */
+	/* Skip the test unless the DLM is loaded or built in. */
 	if (access("/sys/kernel/dlm", F_OK))
 		return;
 	if (!ways_find(&ways, check->ctl->client, check->conf->cluster))

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Does fence.conf know an agent for each of the other nodes, and do their devices answer? */
 #include <glob.h>
 #include <libgen.h>
 #include <stdlib.h>
@@ -12,10 +11,9 @@
 #include "check.h"
 #include "trial.h"
 
-/* Beside the file of the cluster. */
 static const char *path;
 
-/* "": none that the file shows. */
+/* Sets @reason to "" if the configuration of @target looks usable. */
 static void find_mistake(const struct target *target, char *why, size_t len)
 {
 	const struct device *device;
@@ -42,7 +40,7 @@ static bool daemon_runs(void)
 
 	if (glob("/proc/[0-9]*/comm", 0, NULL, &names))
 		return false;
-	/* Any user can give a process that name. */
+	/* Check the owner too, because any user can give a process that name. */
 	for (i = 0; i < names.gl_pathc; i++)
 		runs |= file_read_line(name, sizeof(name), "%s", names.gl_pathv[i]) &&
 			!strcmp(name, "vcs-fenced") &&
@@ -51,7 +49,7 @@ static bool daemon_runs(void)
 	return runs;
 }
 
-/* Without it the other nodes fence, if it runs there. */
+/* Only a warning, because another node that runs vcs-fenced can do the fencing. */
 static void check_daemon(struct check *check)
 {
 	if (!daemon_runs())
@@ -59,7 +57,7 @@ static void check_daemon(struct check *check)
 			  "vcs-fenced does not run, so this node can fence nobody: systemctl start vcs-fenced");
 }
 
-/* The nodes of which cluster are meant? */
+/* With several clusters, fence.conf must state which cluster its node IDs refer to. */
 static void check_clusters(struct check *check, const struct config *config)
 {
 	const struct section *node;
@@ -73,7 +71,7 @@ static void check_clusters(struct check *check, const struct config *config)
 			  path, check->conf->cluster);
 }
 
-/* Two devices that were exchanged answer well, too. Only a trial tells. */
+/* Two swapped devices both report a good status; only a fence test detects that. */
 static enum verdict judge(const char *cluster, const struct device_status *answer,
 			  char *advice, size_t len)
 {
@@ -108,7 +106,10 @@ static void say_answer(void *arg, const struct device_status *answer)
 		  name ? " " : "", name ?: "", answer->text, advice);
 }
 
-/* Any member may have to fence, and a correction on one host does not travel by itself. */
+/*
+ * Any member may have to fence, and local edits of fence.conf are not distributed automatically, so
+ * print a checksum that can be compared between nodes.
+ */
 static void say_digest(struct check *check, const struct config *config)
 {
 	const struct conf *conf = check->conf;

@@ -1,8 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * The files of a cluster are the same on every node. This machine has only its
- * own: people compare a short word that stands for both.
- */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +7,7 @@
 #include <time.h>
 #include "check.h"
 
-#define FOLLOW_S 10	/* in which the files follow a table that was stored */
+#define FOLLOW_S 10	/* time allowed for rewriting the files after a nodelist is stored */
 
 static void compare(struct check *check)
 {
@@ -19,7 +15,7 @@ static void compare(struct check *check)
 	char digest[65] = "";
 	FILE *pipe;
 
-	/* The shell must not read the names. */
+	/* Pass the paths in the environment, so that the shell does not parse them. */
 	setenv("CONF", conf->path, 1);
 	setenv("KEY", conf->no_key ? "/dev/null" : conf->key_path, 1);
 	pipe = popen("cat \"$CONF\" \"$KEY\" | sha256sum", "re");
@@ -32,8 +28,8 @@ static void compare(struct check *check)
 }
 
 /*
- * A machine may boot with a clock that is behind. Then the join seems older than the files: but
- * it cannot be older than the boot, and no file was changed in the future.
+ * If the clock was behind at boot, the join appears older than the files. Count only modification
+ * times between the boot and now.
  */
 static bool is_newer(time_t changed_s, int64_t joined_s)
 {
@@ -44,7 +40,7 @@ static bool is_newer(time_t changed_s, int64_t joined_s)
 	       (sysinfo(&machine) || changed_s > now_s - machine.uptime);
 }
 
-/* A node reads them when it joins, and writes them after each new table. */
+/* A node reads the files when it joins, and rewrites them after each nodelist change. */
 static void find_changes(struct check *check)
 {
 	const char *const paths[] = { check->conf->path, check->conf->key_path };

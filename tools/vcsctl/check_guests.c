@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Does each listed guest run as it should, and do the hosts take guests? */
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -7,7 +6,7 @@
 #include "check.h"
 #include "guest.h"
 
-/* It is to run, and is down or could not fail over. */
+/* Whether a guest that should be running is down, or could not fail over. */
 static bool is_faulty(const json_t *guest)
 {
 	const char *state = vcs_json_str(guest, "state");
@@ -53,7 +52,7 @@ void check_guests(struct check *check)
 	if (!check->cluster)
 		return;
 	table = guestd_request("list", "", 0);
-	/* A daemon leaves its socket behind: without one, none has run since the boot. */
+	/* The socket outlives the daemon, so ENOENT means that it has not run since boot. */
 	if (!table && errno != ENOENT)
 		check_say(check, CHECK_LOOK, "guests", "vcs-guestd does not answer: %m");
 	if (!strcmp(vcs_json_str(table, "cluster"), check->conf->cluster)) {

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Do the module and the tools fit, and has the machine room on its disks? */
 #include <glob.h>
 #include <libgen.h>
 #include <string.h>
@@ -11,14 +10,14 @@
 #include "check.h"
 #include "module.h"
 
-#define ROOM	(1 << 20)	/* bytes */
+#define ROOM	(1 << 20)
 
 static void check_version(struct check *check, const char *running)
 {
 	const char *loaded, *installed = module_installed();
 	struct vcs_client *client;
 
-	/* The kernel loads it when it is asked for. */
+	/* Opening a client autoloads the module. */
 	if (vcs_client_open(&client, NULL)) {
 		check_say(check, CHECK_BAD, "module", "%s", module_missing());
 		return;
@@ -42,9 +41,9 @@ static void check_version(struct check *check, const char *running)
 }
 
 /*
- * Without the modules, the node stays out of the cluster after a reboot. Look at
- * what is installed, because a build may never have been attempted. The boot
- * loader chooses the newest kernel, so an older one is only a warning.
+ * Without the modules, the node cannot rejoin after a reboot. Check what is installed, because a
+ * build may never have been attempted. The boot loader chooses the newest kernel, so an older one
+ * only gets a warning.
  */
 static void check_other_kernels(struct check *check, const char *running)
 {
@@ -63,7 +62,7 @@ static void check_other_kernels(struct check *check, const char *running)
 	globfree(&kernels);
 }
 
-/* A full one keeps the logs from telling, programs from starting and updates from coming. */
+/* A full filesystem breaks logging, daemon startup and updates. */
 static void check_disks(struct check *check)
 {
 	static const char *const places[] = { "/", "/var", "/var/log", "/run", "/tmp" };
@@ -74,7 +73,7 @@ static void check_disks(struct check *check)
 	size_t i;
 
 	for (i = 0; i < sizeof(places) / sizeof(*places); i++) {
-		/* A disk in memory may have no limit of its own. */
+		/* A memory-backed filesystem may have no size limit. */
 		if (statvfs(places[i], &disk) || !disk.f_blocks ||
 		    disk.f_flag & ST_RDONLY ||
 		    (disk.f_bavail * disk.f_frsize >= ROOM &&

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Is each of the other nodes reached, by all that the cluster needs? It is asked by ICMP with two
- * packets, a small one and the largest that the way to it is said to take, and sent a byte to
- * the port of the heartbeats: where nobody listens, its kernel says so.
- *
- * Nodes need no common time; who reads their logs does.
+ * Network checks. Each peer is pinged with a small packet and with one of the route's full MTU. It
+ * is also sent one byte on the heartbeat port, which returns an ICMP error if the port is closed.
+ * The cluster does not need synchronized clocks, but comparing logs does.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -17,22 +15,22 @@
 #include "check.h"
 #include "icmp.h"
 
-#define SMALL		100	/* bytes */
+#define SMALL		100
 #define SAME_MS		2000
 
 struct way {
-	int mtu;		/* of the route to the node; 0: there is none */
-	int port;		/* of its heartbeats; 0: they are not cman's */
-	int udp;		/* connected to that port; */
-	bool asked;		/* it was sent a packet there */
-	char *absent;		/* why it is no member; NULL: it is one, or nothing is known */
-	bool mistake;		/* that is one in its files, */
-	bool left;		/* or somebody has stopped it */
+	int mtu;		/* of the route to the node; 0 if there is no route */
+	int port;		/* heartbeat port; 0 unless the provider is cman */
+	int udp;		/* socket connected to @port */
+	bool asked;
+	char *absent;		/* why it is not a member; NULL if it is one, or if unknown */
+	bool mistake;		/* absent because of a configuration mismatch */
+	bool left;		/* absent because it left cleanly */
 };
 
 struct ways {
 	struct check *check;
-	/* As conf->nodes: */
+	/* Arrays parallel to conf->nodes. */
 	struct way *list;
 	struct icmp_node *small, *large;
 };
@@ -77,7 +75,7 @@ static void note_absent(void *arg, const struct conf_node *node,
 	way->left = !strcmp(code, "member-left");
 }
 
-/* Nobody listens there, or a firewall refuses it in the machine's name. */
+/* A firewall that rejects the packet looks the same as a closed port. */
 static bool nobody_listens(const struct way *way)
 {
 	char byte;
@@ -86,7 +84,7 @@ static bool nobody_listens(const struct way *way)
 	       errno == ECONNREFUSED;
 }
 
-/* It is reached, and this node is in the cluster, or wants to be. */
+/* Report a node that responds to ping but is not a member. */
 static void judge_absent(struct check *check, const struct way *way,
 			 const char *name, const char *address)
 {
@@ -99,7 +97,7 @@ static void judge_absent(struct check *check, const struct way *way,
 		snprintf(port, sizeof(port),
 			 ", and if that waits, UDP port %d has to be open on both machines",
 			 way->port);
-	/* Before a cluster forms no node is a member, and this one may be heard well. */
+	/* Until the cluster forms there are no members, so this node may be working fine. */
 	if (*port && !way->absent && !vcs_json_int(check->cluster, "nr_members"))
 		check_say(check, CHECK_LOOK, name,
 			  "%s answers; if the first line misses it, open UDP port %d on both machines",
@@ -159,7 +157,7 @@ static void judge(const struct ways *ways, size_t i)
 	judge_clock(check, name, ways->small[i].ahead_ms);
 }
 
-/* A negative errno: nobody was asked. */
+/* Returns 0, or a negative errno if the probes could not be sent. */
 static int ask(struct ways *ways)
 {
 	const struct conf *conf = ways->check->conf;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* What is wrong with the cluster now, as far as the kernel of this node knows. */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -8,7 +7,7 @@
 #include "icmp.h"
 #include "stall.h"
 
-/* A recovery takes less. */
+/* Longer than a normal recovery. */
 #define PATIENCE_MS	10000
 #define RESAMPLE_SECONDS 1
 
@@ -56,7 +55,7 @@ static void check_member(struct check *check, const json_t *cluster)
 			  nr, nr == 1 ? "" : "s");
 }
 
-/* A member without a vote adds no redundancy, although it looks as if it did. */
+/* A member without a vote adds no redundancy, although it appears to. */
 static void check_votes(struct check *check, const json_t *cluster)
 {
 	const char *name = check->conf->cluster;
@@ -115,7 +114,7 @@ static void check_fences(struct check *check)
 	json_decref(fences);
 }
 
-/* Other checks report these, with their remedies. */
+/* Other checks report these causes, along with their remedies. */
 static bool is_reported_elsewhere(const char *cause)
 {
 	return !strcmp(cause, "quorum") || !strncmp(cause, "unfence:", 8) ||
@@ -137,7 +136,7 @@ static bool check_listeners(struct check *check)
 	json_array_foreach(listeners, i, listener) {
 		cause = vcs_json_str(listener, "waiting_for");
 		age_ms = vcs_json_int(listener, "since_ms");
-		/* vcs-dlmd reports a fault only when it has lasted. */
+		/* vcs-dlmd reports only persistent faults, so their age does not matter. */
 		if (!*cause || is_reported_elsewhere(cause) ||
 		    (age_ms < PATIENCE_MS && !stall_is_fault(cause)))
 			continue;
@@ -202,7 +201,7 @@ void check_state(struct check *check)
 	struct vcs_error e;
 	json_t *cluster;
 
-	/* Without the module there is no cluster; check_machine() says so. */
+	/* check_host() reports a missing module. */
 	if (!check->ctl->client && vcs_client_open(&check->ctl->client, &e))
 		return;
 	cluster = vcsctl_get_cluster(check->ctl, check->conf->cluster, &e);

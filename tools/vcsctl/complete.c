@@ -1,5 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See complete.h. */
+/*
+ * Bootstrap tracking. Until all nodes have been members at the same time, the cluster forms only
+ * with every node present, because a node that is still being installed would otherwise be fenced.
+ * From the next boot on, a majority is enough.
+ *
+ * /var/lib/vcs/NAME.bootstrapped records the boot ID and the nodes of that first complete
+ * membership. If the file is missing or lacks a node, the join waits for all nodes. This affects
+ * only availability: absent nodes are always fenced before any I/O starts.
+ */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -29,7 +37,7 @@ static const char *line_of(const struct conf_node *node)
 	return line;
 }
 
-/* @boot: when it was noted. False: the note is missing, or lacks a node of the table. */
+/* Read the recorded boot ID into @boot. Returns false unless the file lists every node. */
 static bool read_note(const struct conf *conf, char *boot, size_t size)
 {
 	FILE *file = open_note(conf, "re");

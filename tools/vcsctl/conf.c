@@ -1,8 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * Reads the file of a cluster. It knows the words about nodes; those of the
- * section [cluster] are options of the join, which the kernel knows.
- */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -16,12 +12,12 @@
 #include "conf.h"
 
 #define SUFFIX		".conf"
-#define FENCE_CONF	"fence"		/* vcs-fenced's */
+#define FENCE_CONF	"fence"		/* belongs to vcs-fenced */
 
 struct reader {
-	struct ini_file file;		/* the first: callbacks are given it */
+	struct ini_file file;		/* must be first: the callbacks cast it */
 	struct conf *conf;
-	struct conf_node *node;		/* NULL: in the section [cluster] */
+	struct conf_node *node;		/* NULL while in [cluster] */
 	bool in_cluster;
 };
 
@@ -159,7 +155,7 @@ static int cluster_word(struct ini_file *file, struct conf *conf,
 					     key);
 	if (!strcmp(key, "peers"))
 		return ini_file_fail(file, "\"peers\": each node has a section here, [node N]");
-	/* Everybody may read this file, and the kernel logs an option that it does not know. */
+	/* This file is world-readable, and the kernel logs unknown options. */
 	if (is_secret_name(key))
 		return ini_file_fail(file, "the key stands in a file of its own, %s",
 				     conf->key_path);
@@ -202,7 +198,7 @@ static int on_word(struct ini_file *file, const char *key, const char *value)
 			 cluster_word(file, r->conf, key, value);
 }
 
-/* What can only be said when the whole section has been read. */
+/* Checks that need the complete section. */
 static int check_node(struct ini_file *file, const struct conf *conf, size_t i)
 {
 	const struct conf_node *node = &conf->nodes[i], *other;
@@ -270,7 +266,7 @@ int conf_parse(struct conf *conf, FILE *stream, char *error, size_t len)
 
 int conf_load(struct conf *conf)
 {
-	/* A pipe must not keep us waiting for somebody to write it. */
+	/* O_NONBLOCK, so that opening a FIFO does not hang. */
 	int fd = open(conf->path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 	char error[INI_FILE_ERROR_MAX];
 	struct stat st;
@@ -367,7 +363,7 @@ int conf_line_of(const struct conf *conf, const char *text)
 	return 0;
 }
 
-/* What stands between the last '/' and ".conf". */
+/* Derive the cluster name and the related paths from @path, which must be [DIR/]NAME.conf. */
 static int name_of(struct conf *conf, const char *path)
 {
 	const char *base = strrchr(path, '/');
@@ -391,7 +387,7 @@ static int name_of(struct conf *conf, const char *path)
 	return 0;
 }
 
-/* The only file of a cluster in /etc/vcs. */
+/* Select the only cluster configuration in /etc/vcs, or exit. */
 static void locate_only(struct conf *conf)
 {
 	char names[400] = "";

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The file of a cluster, /etc/vcs/NAME.conf, which is the same on every node;
- * vcs-cluster.conf(5) describes it.
+ * The cluster configuration, /etc/vcs/NAME.conf, which is identical on every node. See
+ * vcs-cluster.conf(5).
  */
 #ifndef VCSCTL_CONF_H
 #define VCSCTL_CONF_H
@@ -11,21 +11,21 @@
 #include "vcsctl.h"
 
 #define CONF_DIR	"/etc/vcs"
-#define CONF_PORT	5440	/* of cman, if port= says no other */
-/* As the kernel has it. */
+#define CONF_PORT	5440	/* default cman port */
+/* Same limit as in the kernel. */
 #define CONF_NODES_MAX	1024
 
 struct conf_node {
 	uint32_t nodeid;
 	uint32_t votes;
-	uint16_t port;		/* host order; 0: the cluster's */
-	int line;		/* where its section begins */
-	int family;		/* 0: it has no address */
-	struct in6_addr addr;	/* AF_INET: the first 4 bytes */
-	char name[256];		/* "": it has none */
+	uint16_t port;		/* host byte order; 0 for the cluster's port */
+	int line;		/* line of the section header */
+	int family;		/* 0 if the node has no address */
+	struct in6_addr addr;	/* AF_INET uses the first 4 bytes */
+	char name[256];		/* may be empty */
 };
 
-/* A word of the section [cluster], which goes to the kernel as it is. */
+/* An entry of [cluster], which is passed to the kernel as a join option. */
 struct conf_word {
 	int line;
 	char text[256];		/* key=value */
@@ -35,44 +35,43 @@ struct conf {
 	char cluster[VCS_NAME_MAX + 1];
 	char path[4096];
 	char key_path[4096];
-	char table_path[4096];	/* see store.h */
+	char table_path[4096];	/* see nodelist/store.h */
 	char fence_path[4096];
 	char provider[VCS_NAME_MAX + 1];
-	bool no_key;		/* auth=none, or the provider has none */
+	bool no_key;		/* auth=none, or the provider uses no key */
 	size_t nr_words;
 	struct conf_word *words;
-	char *disks;		/* all lines "disk =" as one option, disks=A+B; NULL: none */
+	char *disks;		/* the "disk =" lines as one option, disks=A+B; or NULL */
 	size_t nr_nodes;
 	struct conf_node *nodes;
 };
 
 /*
- * @name: of a cluster, or a path to its file; NULL: that of the only file there
- * is. Ends the program when that is not to be had.
+ * Initialize the cluster name and the paths in @conf, or exit. @name is a cluster name, the path of
+ * a configuration file, or NULL for the only configured cluster.
  */
 void conf_locate(struct conf *conf, const char *name);
-/* An exit code, and said what is wrong, with the line. */
+/* Returns an exit code. Error messages include the line number. */
 int conf_load(struct conf *conf);
 int conf_parse(struct conf *conf, FILE *file, char *error, size_t len);
-/* Frees the nodes and words. The paths stay, so conf_load() may follow. */
+/* Free the nodes and options. The paths remain valid, so conf_load() may follow. */
 void conf_free(struct conf *conf);
-/* Are there files of other clusters beside it? */
+/* Whether the directory of @conf has the configurations of several clusters. */
 bool conf_is_of_several(const struct conf *conf);
-/* The port of a node that has none of its own. */
+/* The port of nodes that do not set their own. */
 uint16_t conf_port(const struct conf *conf);
-/* NULL: the file has no such node. */
+/* Returns NULL if @nodeid is not configured. */
 const struct conf_node *conf_node(const struct conf *conf, uint32_t nodeid);
-/* An address as people write it. */
 const char *conf_address(int family, const void *addr, char *text, size_t len);
-/* The line with the word that the kernel refuses in @text; 0: none is named. */
+/* The line of the option that the kernel error @text quotes, or 0. */
 int conf_line_of(const struct conf *conf, const char *text);
 
-/* self.c: which node of the file this machine is; NULL, and said why none. */
+/* Identify the local node. Prints an error and returns NULL on failure. */
 const struct conf_node *conf_self(const struct conf *conf);
-/* Whether the name of @node is the host name of this machine. */
+/* Whether the name of @node is the local host name. */
 bool conf_has_host_name(const struct conf_node *node);
 
-/* What a machine is known by. */
+/* The name and addresses by which a host is matched to a node. */
 struct conf_machine {
 	const char *name;
 	size_t nr_addrs;
@@ -82,7 +81,7 @@ struct conf_machine {
 	} addrs[256];
 };
 
-/* The same for a machine that is described; NULL with @error. */
+/* Like conf_local_node(), but for the given host. Returns NULL and fills in @error on failure. */
 const struct conf_node *conf_find(const struct conf *conf,
 				  const struct conf_machine *machine,
 				  char *error, size_t len);

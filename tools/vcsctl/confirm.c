@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcsctl confirm: the administrator's word that a node can no longer do I/O.
- * The kernel believes it, so it is asked for twice. What was shown is named to
- * the kernel, which takes it for nothing else; that it is pending still is
- * looked at before, to say better why not.
+ * vcsctl confirm: the administrator asserts that a node can no longer do I/O. The kernel trusts
+ * that assertion, so the command prompts first. The request names the incarnations that were
+ * displayed, and applies to no others.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -73,7 +72,7 @@ static bool same_incarnations(const json_t *one, const json_t *other)
 	return true;
 }
 
-/* VCSCTL_OK when the answer is yes, and still about what was @shown. */
+/* Returns VCSCTL_OK if the user agrees and the pending fences are still those in @shown. */
 static int agreed(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 		  const json_t *shown)
 {
@@ -105,7 +104,7 @@ static bool quorate(struct vcsctl *ctl, const char *name)
 	return yes;
 }
 
-/* @fence: the one that is meant; NULL whatever is pending */
+/* @fence selects an incarnation; NULL confirms whichever is pending. */
 static int tell(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 		const json_t *fence)
 {
@@ -118,8 +117,8 @@ static int tell(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 }
 
 /*
- * A node that is cut off from its storage cannot write. What is confirmed then
- * is its restart, after which it runs again.
+ * A storage-fenced node cannot write. In that case the administrator confirms that it has rebooted,
+ * so it is expected to be running.
  */
 static bool is_storage_fenced(const json_t *pending)
 {
@@ -132,7 +131,7 @@ static bool is_storage_fenced(const json_t *pending)
 	return true;
 }
 
-/* Only the incarnations in @shown are confirmed: the checks take time. */
+/* The checks take time, so confirm only the incarnations in @shown. */
 static int confirm(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 		   const json_t *shown)
 {
@@ -157,7 +156,7 @@ static int confirm(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 	return VCSCTL_OK;
 }
 
-/* The cluster, if this node waits for a first view; otherwise NULL. */
+/* Returns NULL unless this node is waiting for its first view. */
 static json_t *joining(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
@@ -169,7 +168,7 @@ static json_t *joining(struct vcsctl *ctl, const char *name)
 	return NULL;
 }
 
-/* There is no cluster yet, and so no fence: one may wait for that node to form. */
+/* No fence exists before the cluster has formed, but formation may be waiting for the node. */
 static int state_off(struct vcsctl *ctl, const json_t *waiting, uint32_t nodeid,
 		     bool yes)
 {

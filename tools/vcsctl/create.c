@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl create: the file and the key of a new cluster. */
+/* vcsctl create: write the configuration file and the key of a new cluster. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -36,7 +36,7 @@ static void print_file(FILE *file, const struct conf *conf,
 	}
 }
 
-/* A file that is there is somebody's: it stays as it is. */
+/* Never overwrites an existing file. */
 static FILE *create_file(const char *path, mode_t mode)
 {
 	static const char there[] =
@@ -50,7 +50,7 @@ static FILE *create_file(const char *path, mode_t mode)
 	return file;
 }
 
-/* Closes it; a file that is not complete does not stay. */
+/* Sync and close @file, and delete it if that fails. */
 static int finish_file(FILE *file, const char *path)
 {
 	bool good = !fflush(file) && !fsync(fileno(file));
@@ -70,7 +70,7 @@ static int create_key(const char *path)
 
 	if (!file)
 		return VCSCTL_ERROR;
-	/* So few bytes come whole, or not at all. */
+	/* getrandom() never returns a short read for so few bytes. */
 	if (getrandom(key, sizeof(key), 0) != sizeof(key))
 		exit(vcsctl_fail(VCSCTL_ERROR, "no random numbers: %s",
 				 strerror(errno)));
@@ -81,7 +81,7 @@ static int create_key(const char *path)
 	return finish_file(file, path);
 }
 
-/* Nodes that go by another key are neither heard nor fenced by those of a new cluster. */
+/* Nodes with different keys can neither communicate with nor fence each other. */
 static int refuse_second(const char *cluster)
 {
 	static const char both[] =

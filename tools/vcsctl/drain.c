@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl drain: the guests move to other hosts, GFS2 is unmounted, and the node leaves. */
+/* vcsctl drain: migrate the guests away, unmount GFS2, and leave the cluster. */
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -23,7 +23,7 @@ static bool differs(const json_t *a, const json_t *b, const char *key)
 	return !json_equal(json_object_get(a, key), json_object_get(b, key));
 }
 
-/* Of the guests that were here at @first. */
+/* Print what has changed for the guests that were on this host in @first. */
 static void print_changes(const json_t *first, const json_t *before, const json_t *now)
 {
 	const json_t *guest, *was, *is;
@@ -47,7 +47,7 @@ static const char *own_trouble(const json_t *table)
 			    "unavailable_reason");
 }
 
-/* The guests and their reasons have been printed. */
+/* The caller has already listed the guests that cannot migrate. */
 static int confirm_shutdown(const char *refusal)
 {
 	const char *typed;
@@ -65,7 +65,7 @@ static int confirm_shutdown(const char *refusal)
 	return VCSCTL_OK;
 }
 
-/* Adds each guest of this host that cannot migrate to @immobile, with the reason. */
+/* Add each local guest that cannot migrate to @immobile, with the reason. */
 static int find_immobile_guests(json_t *immobile)
 {
 	json_t *table, *guest, *answer;
@@ -90,7 +90,7 @@ static int find_immobile_guests(json_t *immobile)
 	return ret;
 }
 
-/* Makes a dry run, and changes nothing unless the administrator accepts its result. */
+/* Do a dry run first, and change nothing unless the administrator accepts its result. */
 static int begin_drain(json_t **table)
 {
 	json_t *immobile = json_object(), *reason;
@@ -108,7 +108,7 @@ static int begin_drain(json_t **table)
 	return ret;
 }
 
-/* A migration can fail although the dry run has passed, for example on the target's CPU. */
+/* A migration can fail after a successful dry run, for example on an incompatible CPU. */
 static int unblock_drain(const json_t *table)
 {
 	static const char incomplete[] =
@@ -129,7 +129,7 @@ static int unblock_drain(const json_t *table)
 	return VCSCTL_OK;
 }
 
-/* The daemon leaves its group when it has no guests, and ends. */
+/* vcs-guestd leaves its group and exits once it has no guests left. */
 static int move_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 {
 	json_t *first = NULL, *before, *now;
@@ -159,7 +159,7 @@ static int move_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 	return ret;
 }
 
-/* Without quorum the guests would stall on the hosts that they were moved to. */
+/* Without quorum, the guests would stall on their new hosts. */
 static int check_quorum_survives(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;

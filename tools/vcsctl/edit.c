@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See edit.h. Lines are what lib/ini_file.c takes them for. */
+/* In-place editing of configuration files. The line syntax matches lib/ini_file.c. */
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
@@ -17,7 +17,7 @@
 
 char *edit_read(const char *path, size_t *len)
 {
-	/* A pipe must not keep us waiting for somebody to write it. */
+	/* O_NONBLOCK, so that opening a FIFO does not hang. */
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK), err = EINVAL;
 	char *text = NULL;
 	struct stat st;
@@ -75,7 +75,10 @@ static bool is_word(const char *line)
 	return !strchr("#;[ \t\r\n", *line);
 }
 
-/* Its first line; NULL: it is not there. Comments after its last word are for the next one. */
+/*
+ * Returns the header line of section @title, or NULL. @end is set past its last entry, because any
+ * comments after that belong to the next section.
+ */
 static const char *find(const char *text, const char *title, const char **end)
 {
 	size_t len = strlen(title);
@@ -92,7 +95,7 @@ static const char *find(const char *text, const char *title, const char **end)
 	return text;
 }
 
-/* @lines take the place of what is between @from and @to. */
+/* Replace the range [@from, @to) of @text with @lines. */
 static void splice_in(char **text, const char *from, const char *to, const char *lines)
 {
 	const char *gap = from > *text && from[-1] != '\n' ? "\n" : "";

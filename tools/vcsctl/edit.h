@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Changes a file that a person has written, and leaves the rest of it as it is. A text is a
- * string from malloc(); without memory the program ends.
+ * Edit hand-written configuration files while preserving their comments and layout. Each @text is a
+ * string from malloc(). The editing functions exit if memory runs out.
  */
 #ifndef VCSCTL_EDIT_H
 #define VCSCTL_EDIT_H
@@ -9,21 +9,24 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* All of a regular file, and a zero behind it; NULL with errno. @len may be NULL. */
+/*
+ * Read a regular file and NUL-terminate it. Returns NULL and sets errno on failure. @len may be
+ * NULL.
+ */
 char *edit_read(const char *path, size_t *len);
 /*
- * Puts this in the place of the file, whole or not at all, and on the disk when it returns.
- * A file that is there keeps its mode; a new one is root's alone. 0, or -1 with errno.
+ * Replace a file atomically and durably. An existing file keeps its mode; a new file gets mode
+ * 0600. Returns 0, or -1 with errno set.
  */
 int edit_write(const char *path, const void *data, size_t len);
-/* A file that is there gets on the disk, with its name. 0, or -1 with errno. */
+/* Flush an existing file and its directory to disk. Returns 0, or -1 with errno set. */
 int edit_sync(const char *path);
 
-/* The lines "key = value" of a section, as a new text; NULL: there is no such section. */
+/* Returns a copy of the "key = value" lines of a section, or NULL if it does not exist. */
 char *edit_body(const char *text, const char *title);
-/* The section gets these lines in the place of its own; NULL: it goes. */
+/* Replace the entries of a section with @body, or delete the section if @body is NULL. */
 void edit_section(char **text, const char *title, const char *body);
-/* NULL: the word goes. The section is made if need be. */
+/* Set @key, or delete it if @value is NULL. Creates the section if necessary. */
 void edit_word(char **text, const char *title, const char *key, const char *value);
 
 #endif

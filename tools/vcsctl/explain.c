@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Why a node may still be outside when the waiting for its first view ends. */
 #include <stdio.h>
 #include <string.h>
 #include "joining.h"
 
-/* The likely causes; the log has what this node has heard and refused. */
+/* Likely reasons why a join times out without a view. */
 static const struct {
 	const char *provider;
 	const char *causes;
@@ -29,10 +28,9 @@ static const struct {
 "The daemon has a log as well, here and on the members: journalctl -u vcs-corosyncd\n" },
 };
 
-/* The newest lines of a log; the provider's own words name what is wrong. */
 #define LINES_MAX 8
 
-/* True: they name the cause. */
+/* Print the latest provider messages of this join. Returns true if one of them is a refusal. */
 static bool print_heard(struct vcsctl *ctl, const char *cluster)
 {
 	struct vcs_error e;
@@ -42,7 +40,7 @@ static bool print_heard(struct vcsctl *ctl, const char *cluster)
 	size_t i, nr;
 
 	json_array_foreach(log, i, entry) {
-		/* The log goes back to before this join. */
+		/* Skip the entries of earlier joins. */
 		if (!strcmp(vcs_json_str(entry, "log_code"), "join"))
 			json_array_clear(lines);
 		if (!strcmp(vcs_json_str(entry, "log_code"), "refused"))

@@ -1,8 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * vcsctl fence: asks for a node to be fenced, or lists what is to be fenced.
- * Mostly the node is alive, and loses its power: so the question first.
- */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -76,7 +72,6 @@ static int is_this_node(uint32_t nodeid)
 			   nodeid);
 }
 
-/* It is no member: because it is to be fenced already? */
 static int no_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
 	json_t *fences = vcsctl_unsettled(ctl, cluster, nodeid);
@@ -108,7 +103,7 @@ static void show(const json_t *cluster, const json_t *node)
 			left, vcs_json_int(cluster, "quorum"));
 }
 
-/* VCSCTL_OK when the answer is yes, and still about @node, which is shown. */
+/* Returns VCSCTL_OK if the user agrees and the member is still the incarnation in @node. */
 static int agreed(struct vcsctl *ctl, const char *name, uint32_t nodeid,
 		  const json_t *node)
 {
@@ -136,7 +131,7 @@ static int agreed(struct vcsctl *ctl, const char *name, uint32_t nodeid,
 	return ret;
 }
 
-/* In the words of who typed it. */
+/* Translate the kernel's error into the terms of the command line. */
 static int refused(struct vcsctl *ctl, const char *name, uint32_t nodeid)
 {
 	struct vcs_error e = *vcs_client_error(ctl->client);
@@ -153,7 +148,7 @@ static int refused(struct vcsctl *ctl, const char *name, uint32_t nodeid)
 	return local ? is_this_node(nodeid) : vcsctl_report(&e);
 }
 
-/* @node: as it was shown; NULL: whichever incarnation is the member */
+/* @node selects the incarnation that was displayed; NULL selects the current one. */
 static int request(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 		   const json_t *node, const char *reason)
 {

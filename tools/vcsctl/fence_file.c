@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See fence_file.h. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,7 +7,7 @@
 #include "edit.h"
 #include "fence_file.h"
 
-/* Where there are several clusters, [node 4] may be another machine. */
+/* With several clusters, an unqualified [node 4] may refer to another host. */
 static const char *title_of(const struct conf *conf, const char *text, uint32_t nodeid)
 {
 	static char title[VCS_NAME_MAX + 20];
@@ -22,7 +21,7 @@ static const char *title_of(const struct conf *conf, const char *text, uint32_t 
 	return title;
 }
 
-/* NULL with @error: vcs-fenced would refuse it. */
+/* Returns NULL and fills in @error if vcs-fenced would reject @text. */
 static struct config *parse(const struct conf *conf, char *text, char *error)
 {
 	FILE *file = fmemopen(text, strlen(text), "r");
@@ -35,7 +34,10 @@ static struct config *parse(const struct conf *conf, char *text, char *error)
 	return config;
 }
 
-/* A plug for one node leaves those without one unfenced. Returns such a node; 0: there is none. */
+/*
+ * Returns a node that has no fence device, or 0. Once any node has an explicit plug, nodes without
+ * one cannot be fenced.
+ */
 static uint32_t find_unfenced(const struct conf *conf, const struct config *config)
 {
 	struct target *target;
@@ -50,13 +52,16 @@ static uint32_t find_unfenced(const struct conf *conf, const struct config *conf
 	return 0;
 }
 
-/* Without sections the plug is the number, and that of a new host says nothing after a removal. */
+/*
+ * Without node sections, the plug is the node ID. After a removal, the ID of a new node no longer
+ * matches its position, so that default cannot be trusted.
+ */
 static bool needs_section(const struct conf *conf, const struct config *config, uint32_t nodeid)
 {
 	return config->nr_nodes || (!conf_node(conf, nodeid) && nodeid != conf->nr_nodes + 1);
 }
 
-/* @target: NULL if the node has no agent. Returns NULL if the text is not in UTF-8. */
+/* @target is NULL if the node has no agent. Returns NULL if the text is not valid UTF-8. */
 static json_t *pack(const struct target *target, const char *text, const char *body)
 {
 	char title[64], *lines = edit_body(text, "default");
@@ -123,7 +128,7 @@ static int failed(const struct conf *conf, char *error)
 	return -1;
 }
 
-/* It has come from another machine, and must not begin another section. */
+/* @body comes from another host, and must not be able to start a new section. */
 static bool are_words(const char *body)
 {
 	return body && *body != '[' && !strstr(body, "\n[") &&
@@ -137,7 +142,7 @@ static bool may_travel(const char *title)
 		strlen(title) <= 64);
 }
 
-/* @body NULL: the section goes. False: @text is as it was. */
+/* A NULL @body deletes the section. Returns true if @text has changed. */
 static bool replace(char **text, const char *title, const char *body)
 {
 	char *old = edit_body(*text, title);
@@ -149,7 +154,7 @@ static bool replace(char **text, const char *title, const char *body)
 	return news;
 }
 
-/* 1: @text has changed; 0: it is as it was; -1 and @error. */
+/* Returns 1 if @text has changed, 0 if it has not, or -1 with @error filled in. */
 static int unpack(const struct conf *conf, char **text, uint32_t nodeid, json_t *part, char *error)
 {
 	bool news = replace(text, title_of(conf, *text, nodeid),
@@ -179,7 +184,7 @@ static int unpack(const struct conf *conf, char **text, uint32_t nodeid, json_t 
 	return news;
 }
 
-/* @was_whole: each node could be fenced before. 0, or -1 and @error. */
+/* @was_complete: every node could be fenced before. Returns 0, or -1 with @error filled in. */
 static int write_checked(const struct conf *conf, char *text, bool was_whole, char *error)
 {
 	char why[CONFIG_ERROR_MAX];
@@ -196,7 +201,7 @@ static int write_checked(const struct conf *conf, char *text, bool was_whole, ch
 			 why);
 		return -1;
 	}
-	/* A password may have come. */
+	/* The new sections may contain a password. */
 	if (chmod(conf->fence_path, 0600) || edit_write(conf->fence_path, text, strlen(text)))
 		return failed(conf, error);
 	return 0;
@@ -210,11 +215,11 @@ int fence_file_put(const struct conf *conf, uint32_t nodeid, json_t *part,
 	bool was_whole;
 	int ret;
 
-	/* This node fences nobody. */
+	/* A node without fence.conf does not fence, and needs no update. */
 	if (!text)
 		return errno == ENOENT ? 0 : failed(conf, error);
 	before = parse(conf, text, error);
-	/* An empty part takes a node out, and @conf still has that node. */
+	/* Empty @sections remove a node, which @conf still lists. */
 	was_whole = before && json_object_size(part) && !find_unfenced(conf, before);
 	config_free(before);
 	ret = unpack(conf, &text, nodeid, part, error);

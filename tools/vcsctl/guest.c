@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl guest: shows and changes the table of vcs-guestd. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -180,7 +179,7 @@ static bool has_settled(const json_t *guest, bool is_removed)
 	return guest && strcmp(state, "waiting") && strcmp(state, "defining");
 }
 
-/* The next command of a script is to find the guest as this one has left it. */
+/* Wait for the change to take effect, so that the next command in a script sees it. */
 static int await(const struct vcsctl *ctl, const char *name, bool is_removed)
 {
 	uint64_t end_ms = now_ms() + SETTLE_MS;

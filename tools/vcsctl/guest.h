@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* What "vcsctl guest", "drain" and "check" share. */
+/* Access to vcs-guestd, shared by "vcsctl guest", "drain" and "check". */
 #ifndef VCSCTL_GUEST_H
 #define VCSCTL_GUEST_H
 
 #include "vcsctl.h"
 
-#define GUEST_PAUSE_US	100000	/* between two looks at the table */
+#define GUEST_PAUSE_US	100000
 
-/* Asks vcs-guestd: an exit code, and said why not. @answer is to be freed; it may be NULL. */
+/* Send a request to vcs-guestd and return an exit code. The caller frees *@reply, if given. */
 int guest_ask(const char *verb, const char *name, uint32_t prefer, json_t **answer);
-/* In an answer to "list"; each NULL if it is not there. */
+/* Search the reply to a "list" request. Both return NULL if there is no match. */
 json_t *guest_find(const json_t *table, const char *name);
 json_t *guest_host(const json_t *table, int64_t nodeid);
-/* Adds the members without a daemon to the hosts of such an answer. */
+/* Add the members that do not run vcs-guestd to the hosts in @guest_list. */
 void guest_add_members(struct vcsctl *ctl, json_t *table);
-/* One line on where it is. */
+/* Print the state and location of @guest on one line. */
 void guest_print(const json_t *guest);
 
 #endif

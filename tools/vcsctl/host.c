@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See host.h. */
 #include <arpa/inet.h>
 #include <netdb.h>
 #include <stdio.h>
@@ -7,7 +6,7 @@
 #include "host.h"
 #include "vcsctl.h"
 
-/* An address has several spellings; @host gets the usual one. False: it is none. */
+/* Store the canonical form of @text in @host. Returns false if @text is not an address. */
 static bool take_address(struct host *host, const char *text)
 {
 	int family = strchr(text, ':') ? AF_INET6 : AF_INET;
@@ -17,7 +16,6 @@ static bool take_address(struct host *host, const char *text)
 	       inet_ntop(family, &addr, host->address, sizeof(host->address));
 }
 
-/* Whether other machines can reach it. */
 static bool is_reachable(const struct sockaddr *sa)
 {
 	const struct in6_addr *in6 = &((const struct sockaddr_in6 *)sa)->sin6_addr;

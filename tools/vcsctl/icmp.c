@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See icmp.h. */
 #include <errno.h>
 #include <netinet/icmp6.h>
 #include <netinet/in.h>
@@ -14,15 +13,15 @@
 #include "lib/clock.h"
 #include "icmp.h"
 
-#define ROUNDS		4	/* a packet may get lost */
+#define ROUNDS		4
 #define ROUND_MS	250
 #define DAY_MS		86400000
 #define IP6_LEN		40
 
-/* Both families have the header of an echo at the same place. */
+/* ICMP and ICMPv6 echo messages have the same header layout. */
 struct packet {
 	struct icmphdr header;
-	uint32_t ms[3];		/* of a timestamp: sent, received there, sent there */
+	uint32_t ms[3];		/* timestamps: originate, receive, transmit */
 };
 
 struct asking {
@@ -32,7 +31,7 @@ struct asking {
 	char data[65536];
 };
 
-/* The time of day, which is all that ICMP knows. */
+/* ICMP timestamps are milliseconds since midnight UTC. */
 static int32_t time_ms(void)
 {
 	struct timespec now;
@@ -56,7 +55,7 @@ uint16_t icmp_checksum(const void *data, size_t len)
 	return ~(sum + (sum >> 16));
 }
 
-/* The answer has the number of the node. */
+/* The sequence number carries the node index @i, which the reply echoes. */
 static void send_to(struct asking *asking, size_t i, uint8_t type, size_t len)
 {
 	const struct conf_node *node = &asking->conf->nodes[i];
@@ -80,7 +79,7 @@ static void send_to(struct asking *asking, size_t i, uint8_t type, size_t len)
 	sendto(asking->fd4, asking->data, len, 0, (void *)&in, sizeof(in));
 }
 
-/* False: all have answered. */
+/* Send to each node that has not replied yet. Returns false if there is none. */
 static bool ask_again(struct asking *asking)
 {
 	struct icmp_node *node = asking->nodes;
@@ -101,13 +100,13 @@ static bool ask_again(struct asking *asking)
 	return any;
 }
 
-/* Halfway between question and answer. */
+/* Assumes that the remote timestamp was taken halfway through the round trip. */
 static int32_t ahead_ms(const struct packet *packet)
 {
 	int32_t sent = ntohl(packet->ms[0]), there = ntohl(packet->ms[2]);
 	int32_t ahead = there - sent - (time_ms() - sent) / 2;
 
-	/* Not in milliseconds since midnight. */
+	/* The high bit marks a nonstandard timestamp. */
 	if (there < 0)
 		return ICMP_NO_TIME;
 	return ahead > DAY_MS / 2 ? ahead - DAY_MS :
@@ -158,7 +157,7 @@ static int open_sockets(struct asking *asking)
 	if (asking->fd4 < 0)
 		return -errno;
 	setsockopt(asking->fd4, IPPROTO_IP, IP_MTU_DISCOVER, &whole, sizeof(whole));
-	/* A kernel may be without IPv6. */
+	/* This fails harmlessly on a kernel without IPv6. */
 	asking->fd6 = socket(AF_INET6, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_ICMPV6);
 	whole = IPV6_PMTUDISC_DO;
 	setsockopt(asking->fd6, IPPROTO_IPV6, IPV6_MTU_DISCOVER, &whole, sizeof(whole));

@@ -1,22 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* What the kernels of other nodes answer by ICMP, to all who ask. */
 #ifndef VCSCTL_ICMP_H
 #define VCSCTL_ICMP_H
 
 #include "conf.h"
 
 #define ICMP_NO_TIME	INT32_MAX
-#define ICMP_PING_BYTES	100	/* a packet that fits any MTU */
+#define ICMP_PING_BYTES	100	/* fits any MTU */
 
 struct icmp_node {
-	int size;		/* of the packet that is sent, with its headers; 0: none is */
+	int size;		/* packet size including headers; 0 to skip the node */
 	bool answers;
-	int32_t ahead_ms;	/* its clock, of ours; ICMP_NO_TIME: it does not say */
+	int32_t ahead_ms;	/* remote minus local time, or ICMP_NO_TIME */
 };
 
 /*
- * Asks all nodes of @conf at the same time, which takes a second if one does not answer. @nodes has
- * as many. Returns 0 or a negative errno, as -EPERM: only root may ask.
+ * Ping all nodes of @conf in parallel; @nodes is parallel to conf->nodes. Takes one second if any
+ * node does not reply. Returns 0 or a negative errno, such as -EPERM if not run as root.
  */
 int icmp_ask(const struct conf *conf, struct icmp_node *nodes);
 /*
@@ -24,7 +23,7 @@ int icmp_ask(const struct conf *conf, struct icmp_node *nodes);
  * that replies, 0 if none does, or a negative errno.
  */
 int icmp_find_reachable(const struct conf_node *nodes, size_t nr);
-/* Of IPv4; for IPv6 the kernel does it. */
+/* Needed only for IPv4; the kernel computes ICMPv6 checksums. */
 uint16_t icmp_checksum(const void *data, size_t len);
 
 #endif

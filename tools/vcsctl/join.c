@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl join: joins by the words of the command line. */
 #include "joining.h"
 
 enum { OPT_WAIT = 256, OPT_NO_WAIT };

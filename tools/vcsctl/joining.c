@@ -1,10 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * Asks the kernel to join, and waits until this node is a member that may act,
- * or the join has failed: a script goes on with what needs the cluster, and
- * quorum comes a heartbeat after the first view. The events are subscribed to
- * before the request is sent, so that the outcome cannot be missed.
- */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -17,7 +11,7 @@
 #include "store.h"
 
 #define MACHINE_ID	"/etc/machine-id"
-/* No exit code: the cluster lost its quorum while it let this node in. */
+/* Not an exit code: the cluster lost quorum while admitting this node. */
 #define JOIN_AGAIN	256
 #define JOINS_MAX	3
 
@@ -49,10 +43,7 @@ bool joining_has(const struct joining *joining, const char *word)
 	return false;
 }
 
-/*
- * The machine's id lets the others recognise it after a reboot. Without one
- * the node can join all the same.
- */
+/* The machine ID lets the other nodes recognize this host after a reboot. It is optional. */
 static void add_machine_id(const struct vcsctl *ctl, struct joining *joining)
 {
 	char id[40], word[64];
@@ -67,8 +58,8 @@ static void add_machine_id(const struct vcsctl *ctl, struct joining *joining)
 }
 
 /*
- * What the kernel refuses in the options, with its line in the file. The exit
- * status is that of a mistake in the file: vcs@.service does not try again.
+ * Returns "FILE:LINE: " if the kernel error @text is about an option from the configuration file,
+ * and "" otherwise. Such errors exit with VCSCTL_USAGE, so that vcs@.service does not retry.
  */
 static const char *line_of(const struct joining *joining, const char *text)
 {
@@ -127,7 +118,7 @@ static int refused(const struct joining *joining, const struct vcs_error *e)
 {
 	const char *where = line_of(joining, e->text);
 
-	/* After a change of the table the files are others, and rightly so. */
+	/* The files legitimately differ from the original join after a nodelist change. */
 	if (e->err == EEXIST && joining->conf &&
 	    (joining->keep || !access(joining->conf->table_path, F_OK))) {
 		fprintf(stderr, "vcsctl: %s was joined by other words than those of %s now\n",
@@ -143,7 +134,6 @@ static int refused(const struct joining *joining, const struct vcs_error *e)
 			vcsctl_report(e);
 }
 
-/* @there: set when the node is in the cluster already. */
 static int request(struct vcsctl *ctl, const struct joining *joining,
 		   bool *there)
 {
@@ -213,7 +203,7 @@ static int join_once(struct vcsctl *ctl, const struct joining *joining)
 	return joining->wait && !ret ? vcsctl_wait(ctl, &goal) : ret;
 }
 
-/* What keeps this node out is said when it is seen, not when the time is over. */
+/* Report refusals immediately instead of after the timeout. */
 static void say_refused(const json_t *event)
 {
 	if (!strcmp(vcs_json_str(event, "log_code"), "refused"))

@@ -1,12 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * Detects writers on a cluster's GFS2 filesystems from their journals on disk.
- *
- * Each commit appends a log header with a higher sequence number, so a journal
- * whose highest number changes has a running owner. A journal does not name its
- * owner; journal_peers.c finds those of the live peers. The last header also
- * tells whether the journal is clean, as it is after an unmount or a replay.
- */
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -23,18 +15,18 @@
 #include "journal_activity.h"
 
 #define DISK_TIMEOUT_S		30
-/* 1 MiB; no journal is smaller. */
+/* 1 MiB, the minimum size of a journal. */
 #define MIN_DEVICE_SECTORS	2048
 
 struct report {
-	size_t index;		/* of the device */
-	char lock_table[GFS2_LOCKNAME_LEN];	/* empty if it has no GFS2 of the cluster */
+	size_t index;		/* index of the device */
+	char lock_table[GFS2_LOCKNAME_LEN];	/* empty unless it is a GFS2 of the cluster */
 	bool journals_located;
 	struct journal_activity activity;
 };
 
 struct log_header {
-	uint64_t position;	/* 1 + the sequence number; 0: there is no header */
+	uint64_t position;	/* sequence number + 1; 0 if no header was found */
 	bool unclean;
 };
 
@@ -61,7 +53,7 @@ static struct log_header next_log_header(struct layout_journal *journal, uint32_
 	return (struct log_header){ 0 };
 }
 
-/* The journal is a ring, so its numbers rise up to the head and then drop: bisect. */
+/* The journal is a ring: sequence numbers rise up to the head and then drop, so bisect. */
 static struct log_header find_head(struct layout *layout, unsigned int number)
 {
 	struct layout_journal journal;
@@ -120,7 +112,10 @@ static bool has_journal_id(const char *lock_table)
 	return !missing;
 }
 
-/* Returns -1 if there is none. A mount that waits for a fence shows the ID 0 meanwhile. */
+/*
+ * Returns the journal ID of the local mount, or -1. A mount that is waiting for a fence shows ID 0
+ * although it has none yet.
+ */
 static int local_journal(const char *lock_table)
 {
 	char text[16];
@@ -191,8 +186,8 @@ static bool read_or_exit(struct disk *disk, uint64_t offset, void *data, size_t 
 }
 
 /*
- * Runs in a child process, which writes a report only if all its reads have
- * succeeded. A report is smaller than PIPE_BUF, and so is written whole.
+ * Runs in a child process, which writes a report only if all its reads succeed. A report is smaller
+ * than PIPE_BUF, so the write is atomic.
  */
 static int report_device(const char *sysfs, size_t index, const struct journal_watch *watch,
 			 int fd)
@@ -230,8 +225,8 @@ static bool sysfs_has(const char *sysfs, const char *pattern)
 }
 
 /*
- * A device below another one is examined through that one. A path of a
- * multipath device, and its partitions, may fail while the disk is readable.
+ * Skip devices that have holders; they are examined through the device stacked on top. A single
+ * path of a multipath device, or its partitions, may fail while the disk is still readable.
  */
 static bool may_hold_filesystem(const char *sysfs)
 {
@@ -242,7 +237,7 @@ static bool may_hold_filesystem(const char *sysfs)
 	       !sysfs_has(sysfs, "holders/*") && !sysfs_has(sysfs, "../holders/*");
 }
 
-/* Clears the entry of each device that was examined; stops at an active one. */
+/* Clear @pending for each device that reports. Stops at the first active filesystem. */
 static void collect_reports(int fd, bool *pending, const struct journal_watch *watch,
 			    struct journal_activity *activity)
 {
@@ -264,7 +259,7 @@ static void collect_reports(int fd, bool *pending, const struct journal_watch *w
 	}
 }
 
-/* One process for each device: a read from a disk without a path may never return. */
+/* Fork one process per device, because reading a disk that has lost all paths may hang forever. */
 static int examine_devices(const glob_t *devices, bool *pending,
 			   const struct journal_watch *watch, struct journal_activity *activity)
 {

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Attributes the journals of a GFS2 to live peers. The kernel knows who has the filesystem
- * mounted, and vcs-dlmd knows their journal IDs.
- *
- * Counting journals is not enough: a peer that is idle, or waits for a lock of a missing node,
- * would hide the writes of that node.
+ * Attributing journals to live peers. The kernel knows which nodes have a filesystem mounted, and
+ * vcs-dlmd knows their journal IDs. Counting active journals would not be enough: a peer that is
+ * idle, or blocked on a missing node's lock, would mask the writes of that missing node.
  */
 #include <limits.h>
 #include <stdio.h>
@@ -96,7 +94,7 @@ static bool add_journal(struct journal_peers *peers, const json_t *ids, const js
 	id = json_object_get(ids, key);
 	if (!id)
 		return false;
-	/* A spectator has -1. */
+	/* A spectator mount has ID -1. */
 	journal = json_integer_value(id);
 	if (journal < sizeof(peers->journals) * CHAR_BIT)
 		peers->journals |= 1ull << journal;
@@ -128,7 +126,7 @@ struct journal_peers journal_peers_find(const struct cluster_snapshot *snapshot,
 			unidentified++;
 		}
 	}
-	/* If no missing node has it mounted, an override recovers nothing on it. */
+	/* If no missing node has the filesystem mounted, an override recovers nothing on it. */
 	peers.tolerated = used_by_missing_node ? 0 : unidentified;
 	return peers;
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * See journals.h. They are counted as gfs2_jadd counts them, under the locks of GFS2: the disk does
- * not list a new journal as long as that change is only in the log of a node.
+ * Adding GFS2 journals for new nodes. Journals are counted through the meta filesystem, as
+ * gfs2_jadd does, because a new journal is not visible on disk while the change is only in a node's
+ * log.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -27,7 +28,7 @@
 
 #define SYSFS	"/sys/fs/gfs2/"
 #define MB	(1u << 20)
-/* gfs2_jadd makes no smaller ones, though mkfs.gfs2 does. */
+/* The minimum for gfs2_jadd, although mkfs.gfs2 allows smaller journals. */
 #define MIN_MB	32
 
 struct job {
@@ -43,7 +44,7 @@ struct filesystem {
 	bool read_only;
 };
 
-/* Only the first failure goes into the JSON, which is one object. */
+/* Only the first failure is reported as JSON, because the output must be a single object. */
 __attribute__((format(printf, 3, 4)))
 static void fail(struct job *job, const struct filesystem *fs, const char *fmt, ...)
 {
@@ -60,7 +61,6 @@ static void fail(struct job *job, const struct filesystem *fs, const char *fmt, 
 		job->code = vcsctl_fail(VCSCTL_ERROR, "%s: %s", fs->table, text);
 }
 
-/* As a shell wants it. */
 static const char *quoted(const char *path)
 {
 	static char word[4 * PATH_MAX + 2] = "'";
@@ -72,13 +72,13 @@ static const char *quoted(const char *path)
 	return word;
 }
 
-/* @id is SYSFS "TABLE/id". False: it was unmounted just now. */
+/* @id is SYSFS "LOCKTABLE/id". Returns false if the filesystem has just been unmounted. */
 static bool identify(struct filesystem *fs, const char *id)
 {
 	return sscanf(id, SYSFS "%255[^/]", fs->table) == 1 && file_read_device(&fs->device, id);
 }
 
-/* If @mount shows the filesystem @arg, record its path there. */
+/* If @mount belongs to the filesystem @arg, record its mount point. */
 static bool match_mount(const struct gfs2_mount *mount, void *arg)
 {
 	struct filesystem *fs = arg;
@@ -92,7 +92,7 @@ static bool match_mount(const struct gfs2_mount *mount, void *arg)
 	return !stat(fs->path, &st) && st.st_dev == fs->device;
 }
 
-/* The files of GFS2 itself, in a mount that nobody sees and that ends with its descriptor. */
+/* Create a detached gfs2meta mount, which disappears when the returned descriptor is closed. */
 static int mount_meta(const struct filesystem *fs)
 {
 	int context = fsopen("gfs2meta", FSOPEN_CLOEXEC), meta = -1;
@@ -112,7 +112,7 @@ static int is_journal(const struct dirent *entry)
 	return !strncmp(entry->d_name, "journal", strlen("journal"));
 }
 
-/* -1: errno says why not. */
+/* Returns -1 and sets errno on failure. */
 static int count(const struct filesystem *fs)
 {
 	int meta = mount_meta(fs), nr, i;
@@ -131,8 +131,9 @@ static int count(const struct filesystem *fs)
 }
 
 /*
- * Of the first journal, which never changes; NULL, or why not. Not by stat(): that keeps the inode
- * in the cache, and a GFS2 that withdraws waits until that of its journal is gone.
+ * Get the size of the first journal, which never changes. Returns NULL or an error message. Avoid
+ * stat(): it keeps the inode cached, and a withdrawing GFS2 waits until its journal inode is
+ * evicted.
  */
 static const char *measure(const struct filesystem *fs, unsigned int *mb)
 {
@@ -153,7 +154,7 @@ static const char *measure(const struct filesystem *fs, unsigned int *mb)
 	return NULL;
 }
 
-/* 0, or the errno that keeps it from running. It says on stderr what goes wrong. */
+/* Returns 0, or an errno if gfs2_jadd could not be started. It prints its own errors. */
 static int run_jadd(struct filesystem *fs, unsigned int missing, unsigned int mb)
 {
 	char number[16], size[16];
@@ -194,7 +195,10 @@ static void add(struct job *job, struct filesystem *fs, unsigned int had, unsign
 	fprintf(stderr, "%s: going from %u to %u journals, the new of %u MiB\n",
 		fs->table, had, job->nr, mb);
 	err = run_jadd(fs, job->nr - had, mb);
-	/* Its exit code does not tell: it may fail half way, and ends well after a signal. */
+	/*
+	 * Recount instead of trusting the exit status: gfs2_jadd may fail halfway, and exits with 0
+	 * after a signal.
+	 */
 	has = count(fs);
 	job->changed |= has > (int)had;
 	if (has < 0)
@@ -246,7 +250,7 @@ int journals_ensure(const char *cluster, unsigned int nr)
 	glob_t ids = { 0 };
 	size_t i;
 
-	/* One for each filesystem, however often it is mounted. */
+	/* sysfs has one entry per filesystem, however often it is mounted. */
 	snprintf(pattern, sizeof(pattern), SYSFS "%s:*/id", cluster);
 	glob(pattern, 0, NULL, &ids);
 	for (i = 0; i < ids.gl_pathc; i++)

@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* GFS2 needs a journal for each node. */
+/* GFS2 needs one journal per node. */
 #ifndef VCSCTL_JOURNALS_H
 #define VCSCTL_JOURNALS_H
 
-/*
- * Each GFS2 of @cluster that is mounted here gets at least @nr journals. An exit code, and said
- * why not.
- */
+/* Give each locally mounted GFS2 of @cluster at least @nr journals. Returns an exit code. */
 int journals_ensure(const char *cluster, unsigned int nr);
 
 #endif

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The cluster key from its file: 32 bytes, or 64 hexadecimal digits. Buffers
- * are wiped; no message quotes the content.
+ * The key file holds 32 raw bytes or 64 hexadecimal digits. Buffers are wiped after use, and error
+ * messages never quote the contents.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -13,7 +13,6 @@
 
 #define HEX_LEN (2 * VCS_KEY_LEN)
 
-/* Why a file is refused. */
 static char reason[400];
 
 static int refuse(const char *path, const char *why)
@@ -79,7 +78,7 @@ const char *vcsctl_try_key(const char *path, unsigned char *key)
 	ssize_t len;
 	int fd, ret;
 
-	/* A pipe must not keep us waiting for somebody to write it. */
+	/* O_NONBLOCK, so that opening a FIFO does not hang. */
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 	if (fd < 0) {
 		refuse(path, errno != ENOENT ? strerror(errno) :

@@ -1,9 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * Keeps a host from taking over the node ID of another one, and with it that
- * node's fence device, by a change of address. The host name does that where
- * the nodelist has it (self.c). Otherwise the host remembers its node ID.
- */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +9,7 @@
 
 #define STATE_DIR	"/var/lib/vcs"
 
-/* Each further network namespace of a host may be another node. */
+/* Other network namespaces on the same host may be different nodes. */
 static bool in_host_namespace(void)
 {
 	struct stat own, init;

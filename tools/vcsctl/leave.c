@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl leave: ends membership, and waits until it is over. */
+/* vcsctl leave and vcsctl down: leave a cluster and wait for the leave to complete. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -16,13 +16,13 @@ static int left(const json_t *news, const void *arg)
 	(void)arg;
 	if (strcmp(vcs_json_str(news, "state"), "left"))
 		return -1;
-	/* It is over, but not as it was meant to be. */
+	/* The node has left, but the other members did not acknowledge it. */
 	if (vcs_json_int(news, "error") == -ETIMEDOUT)
 		fprintf(stderr, "vcsctl: %s\n", vcs_json_str(news, "reason"));
 	return VCSCTL_OK;
 }
 
-/* With stateful listeners the end only comes when they let go. */
+/* A forced leave stays in the state "evicted" until all stateful listeners have unregistered. */
 static int forced(const json_t *news, const void *arg)
 {
 	return strcmp(vcs_json_str(news, "state"), "evicted") ?
@@ -72,8 +72,8 @@ static int request(struct vcsctl *ctl, const char *cluster, bool force)
 }
 
 /*
- * Whoever shuts a whole cluster down comes to this as well, mostly with a
- * script: where there is no terminal it is said, and nobody is asked.
+ * This also happens when a script shuts down the whole cluster, so without a terminal only print
+ * the warning.
  */
 static int agreed(const char *name, int64_t stay, int64_t quorum)
 {
@@ -93,7 +93,7 @@ static int agreed(const char *name, int64_t stay, int64_t quorum)
 	return VCSCTL_OK;
 }
 
-/* What goes wrong here goes wrong with the request as well, and is said. */
+/* Errors are ignored here, because the leave request reports them. */
 static int quorum_stays(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
@@ -125,7 +125,6 @@ static bool is_in_state(struct vcsctl *ctl, const char *name,
 	return ret;
 }
 
-/* What was asked for on the command line. */
 struct how {
 	bool force, yes, wait;
 	unsigned int seconds;
@@ -133,7 +132,7 @@ struct how {
 
 static void say_end(struct vcsctl *ctl, const struct how *how, const char *name)
 {
-	/* The name stays taken by what has not let go after a forced leave. */
+	/* After a forced leave, the remaining listeners keep the cluster name in use. */
 	if (how->wait && is_in_state(ctl, name, "evicted"))
 		printf("%s: evicted; vcsctl listeners shows what must let go before it ends\n",
 		       name);
@@ -141,7 +140,7 @@ static void say_end(struct vcsctl *ctl, const struct how *how, const char *name)
 		printf("%s: %s\n", name, how->wait ? "left" : "leaving");
 }
 
-/* @leaving: it is asked for already, only to be waited for. */
+/* @leaving: a leave is already in progress, so only wait for it. */
 static int leave(struct vcsctl *ctl, const struct how *how, const char *name,
 		 bool leaving)
 {
@@ -176,10 +175,7 @@ static bool is_in_none(struct vcsctl *ctl)
 	return none;
 }
 
-/*
- * Nothing is to be done where this node is not in the cluster, or no longer:
- * the kernel still shows the one that it was in last.
- */
+/* Succeeds if this node is not in the cluster. The kernel still lists a cluster that has ended. */
 static int leave_if_in(struct vcsctl *ctl, const struct how *how,
 		       const char *name)
 {
@@ -199,7 +195,7 @@ static int leave_if_in(struct vcsctl *ctl, const struct how *how,
 	return VCSCTL_OK;
 }
 
-/* Does another node take part in something that would stand still without this one's vote? */
+/* Whether another node is in a group that would be blocked without the local vote. */
 static bool is_needed(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
@@ -222,8 +218,8 @@ static bool is_needed(struct vcsctl *ctl, const char *name)
 }
 
 /*
- * When a site is shut down, the last ones could not unmount without quorum. But others may run
- * on, and this machine is to stop.
+ * When the whole cluster shuts down, the last nodes need quorum to unmount, so keep the vote
+ * available for a while. The wait is bounded, because the other nodes may not be shutting down.
  */
 int vcsctl_leave(struct vcsctl *ctl, const char *cluster)
 {
@@ -238,10 +234,7 @@ int vcsctl_leave(struct vcsctl *ctl, const char *cluster)
 	return leave_if_in(ctl, &how, cluster);
 }
 
-/*
- * One that cannot be left keeps nobody from the others. A kernel without the
- * switch is in no cluster.
- */
+/* Continue after a failure. If the module is not loaded, there is nothing to leave. */
 static int leave_all(struct vcsctl *ctl, const struct how *how)
 {
 	struct vcs_error e;
@@ -266,7 +259,7 @@ static int leave_all(struct vcsctl *ctl, const struct how *how)
 
 enum { OPT_WAIT = 256, OPT_NO_WAIT };
 
-/* leave, and down, which is content where there is nothing to leave. */
+/* Handles both commands. Unlike "leave", "down" succeeds if there is nothing to leave. */
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
@@ -298,7 +291,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	if (all && optind < argc)
 		vcsctl_usage(ctl, "--all leaves \"%s\" as well; name no cluster",
 			     argv[optind]);
-	/* leave_all() says so. */
+	/* Let leave_all() report that no cluster is joined. */
 	all |= ctl->cmd == &cmd_down && argc == optind && is_in_none(ctl);
 	name = all ? NULL : vcsctl_cluster(ctl, argc, argv, 0);
 	if (all)

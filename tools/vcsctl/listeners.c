@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl listeners: who uses the cluster, and what each of them waits for. */
 #include <inttypes.h>
 #include <string.h>
 #include "vcsctl.h"
@@ -12,7 +11,7 @@ static json_t *one_member(const json_t *member)
 			 "group_phase", json_object_get(member, "group_phase"));
 }
 
-/* Each listener gets the members of its group; an observer has none. */
+/* Attach the group members to each listener. Observers have no group. */
 static void add_members(json_t *listeners, const json_t *groups)
 {
 	json_t *listener, *member, *members;
@@ -32,7 +31,7 @@ static void add_members(json_t *listeners, const json_t *groups)
 	}
 }
 
-/* "1,2,+4,!3": node 4 waits to come in, node 3 has failed. */
+/* In "1,2,+4,!3", node 4 is joining and node 3 has failed. */
 static void members_text(const json_t *listener, char *text, size_t size)
 {
 	const json_t *members = json_object_get(listener, "members"), *m;
@@ -54,7 +53,7 @@ static void members_text(const json_t *listener, char *text, size_t size)
 	}
 }
 
-/* All members, and as many that have gone, with numbers of ten digits. */
+/* Enough for a full group plus as many departed members, with ten-digit node IDs. */
 #define MEMBERS_LEN	(2 * VCS_GROUP_MEMBERS_MAX * 12)
 
 static void print(const json_t *listeners)

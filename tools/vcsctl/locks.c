@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl locks: who has the lock that others wait for. */
 #include <inttypes.h>
 #include <string.h>
 #include <time.h>
 #include "locks.h"
 
-/* Names are cut behind these. */
 #define NAMED	3
 
 void lock_waits_since(json_t *lock, int64_t seconds)
@@ -54,7 +52,7 @@ static void processes_text(const json_t *processes, int64_t local, char *text, s
 	}
 }
 
-/* Where no process has it, the kernel of a node does, and writes back what belongs to it. */
+/* If no process holds the lock, a node's kernel does while it writes back cached data. */
 static void holders_text(const json_t *lock, int64_t local, char *text, size_t size)
 {
 	const json_t *waits = json_array_get(json_object_get(lock, "waiters"), 0);
@@ -128,7 +126,6 @@ static void print(const struct locks *locks)
 		puts("\nTyped on the node that has a lock, \"vcsctl locks\" names the process.");
 }
 
-/* Of all listeners, those that are lockspaces of the DLM. */
 static json_t *spaces_of(json_t *listeners)
 {
 	size_t i;
@@ -144,7 +141,7 @@ const char *space_name(const json_t *space)
 	return vcs_json_str(space, "listener") + strlen("dlm:");
 }
 
-/* While it recovers, a filesystem gives no new locks, and it does not matter who has which. */
+/* A recovering lockspace grants no locks, so the current holders are irrelevant. */
 static bool print_recovery(const json_t *spaces)
 {
 	const json_t *space;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * What the DLM knows of other nodes, of /sys/kernel/debug/dlm/NAME_all: a line "rsb" for each
- * resource, and behind it a line "lkb" for each lock of it, those that are held first. One node is
- * the master of a resource, and knows the locks of all. The others know their own.
+ * Remote holders and waiters come from /sys/kernel/debug/dlm/NAME_all. It has an "rsb" line for
+ * each resource, followed by an "lkb" line for each lock, granted locks first. The master of a
+ * resource knows the locks of all nodes; other nodes know only their own.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -11,7 +11,7 @@
 #include <string.h>
 #include "locks.h"
 
-enum { HELD = 2 };	/* a status of a lock; the others wait */
+enum { HELD = 2 };	/* any other status is a wait */
 
 /* "rsb 00000000a4c87603 0 0 0 0 0 0 24 str        2            182b" */
 static json_t *find(const struct locks *locks, const char *space, char *line)
@@ -28,7 +28,7 @@ static json_t *find(const struct locks *locks, const char *space, char *line)
 	return NULL;
 }
 
-/* GFS2 does not know which node it is that wants a lock. */
+/* GFS2 knows that another node wants the lock, but not which node. */
 static void name_waiter(json_t *lock, int nodeid)
 {
 	json_t *process;
@@ -39,7 +39,7 @@ static void name_waiter(json_t *lock, int nodeid)
 			json_object_set_new(process, "nodeid", json_integer(nodeid));
 }
 
-/* "lkb 54 3 1d 153 0 0 10000 2 3 -1 0 0 0 0 28793740853 0"; mode 0 keeps nobody out. */
+/* "lkb 54 3 1d 153 0 0 10000 2 3 -1 0 0 0 0 28793740853 0". Mode 0 (NL) conflicts with nothing. */
 static void read_lock(json_t *lock, const char *line, bool is_master)
 {
 	int nodeid, status, mode;
@@ -48,7 +48,7 @@ static void read_lock(json_t *lock, const char *line, bool is_master)
 	if (sscanf(line, "lkb %*s %d %*s %*s %*s %*s %*s %d %d %*s %*s %*s %*s %*s %" SCNu64,
 		   &nodeid, &status, &mode, &since_ns) != 4)
 		return;
-	/* One whose master is not known yet has no time. */
+	/* A lock has no timestamp until its master is known. */
 	if (status != HELD && since_ns)
 		lock_waits_since(lock, since_ns / 1000000000);
 	if (!is_master || !nodeid)
@@ -91,7 +91,7 @@ void locks_ask_dlm(const struct locks *locks)
 		name = space_name(space);
 		snprintf(path, sizeof(path), "/sys/kernel/debug/dlm/%s_all", name);
 		file = fopen(path, "re");
-		/* Not to know is no reason to say that nobody waits. */
+		/* Fail rather than wrongly report that there are no waiters. */
 		if (!file)
 			exit(vcsctl_fail(errno == EACCES ? VCSCTL_DENIED : VCSCTL_ERROR,
 					 "%s: %s", path, strerror(errno)));

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * GFS2's own locks (glocks), of /sys/kernel/debug/gfs2/CLUSTER:NAME/glocks: a line "G:" for each,
- * and behind it a line "H:" for each process that has it or waits for it.
+ * GFS2 locks (glocks), which include flock(), come from /sys/kernel/debug/gfs2/CLUSTER:NAME/glocks.
+ * It has a "G:" line for each glock, followed by an "H:" line for each holder or waiter. The file
+ * is read twice, to ignore waits that end within a second.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -15,7 +16,7 @@ enum { INODE = 2, IOPEN = 5, FLOCK = 6 };
 struct glock {
 	unsigned int type;
 	uint64_t number;
-	unsigned int wanted_s;	/* by another node, for so long */
+	unsigned int wanted_s;	/* age of another node's demote request */
 	json_t *waits;
 	json_t *holds;
 };
@@ -53,13 +54,13 @@ static void end(const struct glock *glock, const char *space, json_t *all)
 	char resource[40];
 	json_t *lock;
 
-	/* A file that is open has a lock of its own, and nobody waits long for that. */
+	/* Every open file has an iopen glock, and waits for those are brief. */
 	if (glock->type == IOPEN || (!json_array_size(glock->waits) && !glock->wanted_s))
 		return;
-	/* It is the first that waits: the kernel has begun to give the lock away. */
+	/* The remote node is first in line, because the demotion has already started. */
 	if (glock->wanted_s)
 		json_array_insert_new(glock->waits, 0, json_object());
-	/* As the DLM names it. */
+	/* Format the name as the DLM does. */
 	snprintf(resource, sizeof(resource), "%8x%16" PRIx64, glock->type, glock->number);
 	lock = json_pack("{s:s, s:s, s:s, s:o, s:o}", "filesystem", space, "lock",
 			 glock->type == INODE ? "inode" :
@@ -85,7 +86,7 @@ static json_t *read_all(const struct locks *locks)
 		snprintf(line, sizeof(line), "/sys/kernel/debug/gfs2/%s:%s/glocks",
 			 locks->cluster, space_name(space));
 		file = fopen(line, "re");
-		/* LVM and OCFS2 have lockspaces, too. */
+		/* LVM and OCFS2 also have lockspaces. */
 		if (!file)
 			continue;
 		while (fgets(line, sizeof(line), file)) {
@@ -110,7 +111,7 @@ static bool is_same(const json_t *lock, const json_t *other, const char *key)
 	return json_equal(json_object_get(lock, key), json_object_get(other, key));
 }
 
-/* Does one of those that wait for @lock wait for it in @before, too? */
+/* Whether any waiter of @lock was already waiting for it in @before. */
 static bool was_waited_for(const json_t *before, const json_t *lock)
 {
 	const json_t *other, *process, *earlier;

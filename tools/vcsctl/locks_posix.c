@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* POSIX locks: vcs-dlmd knows those of all nodes. posix_show() writes the lines. */
+/* POSIX (fcntl) locks come from vcs-dlmd, which knows those of all nodes. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -11,7 +11,7 @@ static json_t *process(int nodeid, int pid)
 	return json_pack("{s:i, s:i}", "nodeid", nodeid, "pid", pid);
 }
 
-/* The last lock of @all, if that is the one that the line before was about; or a new one. */
+/* Consume @lock. Returns the last entry of @all if it is the same lock, else appends @lock. */
 static json_t *find(json_t *all, json_t *lock)
 {
 	static const char *const keys[] = {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * What /proc says of processes that may hang. Nothing here looks at a file of theirs, or at their
- * memory, as "ps" does for their arguments: it would hang as well.
+ * Commands and paths come from /proc. The processes may be hung, so never access their files or
+ * memory (as ps does for the arguments): that would hang too.
  */
 #include <glob.h>
 #include <inttypes.h>
@@ -15,7 +15,6 @@
 #include "lib/text.h"
 #include "locks.h"
 
-/* Is a descriptor, of /proc/PID/fdinfo, that of @inode? */
 static bool is_open(const char *path, uint64_t inode)
 {
 	char number[128];
@@ -24,7 +23,7 @@ static bool is_open(const char *path, uint64_t inode)
 	return strtoull(number, NULL, 10) == inode;
 }
 
-/* GFS2 does not note who has a flock() or waits for it. */
+/* GFS2 does not record the PIDs of flock() holders and waiters. */
 static void found_flock(const json_t *processes, int64_t local, int pid)
 {
 	json_t *process;
@@ -60,7 +59,7 @@ static void find_holder(const json_t *lock, const struct locks *locks)
 		fclose(file);
 }
 
-/* "73 0x3 0x2 ...": the system call, and what it was given */
+/* "73 0x3 0x2 ...": the system call number and its arguments */
 static void find_waiters(const json_t *lock, const struct locks *locks)
 {
 	char text[128], path[64];

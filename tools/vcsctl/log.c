@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl log: what was decided, when, and on whose evidence. */
 #include <inttypes.h>
 #include "vcsctl.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Finds the command group and runs it. */
+/* vcsctl, the administration tool of the Virtual Cluster Switch: command dispatch. */
 #include <stdio.h>
 #include <string.h>
 #include "../../include/vcs_version.h"
@@ -62,7 +62,7 @@ int main(int argc, char **argv)
 		if (strcmp(cmds[i]->name, name))
 			continue;
 		ctl.cmd = cmds[i];
-		/* What getopt begins its complaints with. */
+		/* getopt prefixes its error messages with this name. */
 		snprintf(called, sizeof(called), "vcsctl %s", name);
 		argv[1] = called;
 		return vcsctl_flush(ctl.cmd->run(&ctl, argc - 1, argv + 1));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcsctl metrics: numbers for a monitoring system, as OpenMetrics text. What is wrong with them,
- * packaging/prometheus/vcs.rules.yml knows.
+ * vcsctl metrics: export the cluster state as OpenMetrics text. The matching alert rules are in
+ * packaging/prometheus/vcs.rules.yml.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -15,13 +15,13 @@
 #include "lib/fence_conf.h"
 #include "conf.h"
 
-/* One metric: a number of each object that the kernel lists. */
+/* A gauge with one sample for each object in a kernel dump. */
 struct metric {
 	const char *name;
 	const char *help;
-	enum vcs_cmd list;		/* GET_CLUSTER, GET_NODE... */
-	double (*value)(const json_t *object);	/* below 0: none */
-	const char *labels[3];		/* keys of the object, besides its cluster */
+	enum vcs_cmd list;
+	double (*value)(const json_t *object);	/* negative to omit the sample */
+	const char *labels[3];		/* JSON keys to export as labels, besides "cluster" */
 };
 
 static double member(const json_t *cluster)
@@ -29,7 +29,7 @@ static double member(const json_t *cluster)
 	return !strcmp(vcs_json_str(cluster, "state"), "member");
 }
 
-/* Of a cluster that this node is not in, nothing more is known. */
+/* The other cluster metrics are meaningful only on a member. */
 static double of_member(const json_t *cluster, double value)
 {
 	return member(cluster) ? value : -1;
@@ -160,7 +160,7 @@ static void print_metric(FILE *out, struct vcsctl *ctl,
 		}
 		if (!*vcs_json_str(cluster, "state"))
 			continue;
-		/* It may have been left meanwhile. */
+		/* Ignore errors: this node may have left in the meantime. */
 		objects = vcsctl_try_dump(ctl, metric->list,
 					  vcs_json_str(cluster, "cluster"), &e);
 		json_array_foreach(objects, k, object)
@@ -180,7 +180,7 @@ static bool is_listed(const json_t *clusters, const char *name)
 	return false;
 }
 
-/* A cluster that has a file here, and that this node is not in, must not be missing. */
+/* Include configured clusters that are not joined, so that they report vcs_member 0. */
 static void add_files(json_t *clusters)
 {
 	char name[VCS_NAME_MAX + 1];
@@ -200,7 +200,7 @@ static void add_files(json_t *clusters)
 	globfree(&files);
 }
 
-/* The daily test needs systemd. A file that vcs-fenced refuses must not wait for that. */
+/* The daily test runs under systemd. Report an invalid fence.conf without waiting for it. */
 static bool has_fence_test_failed(void)
 {
 	static const char path[] = CONF_DIR "/fence.conf";
@@ -218,7 +218,7 @@ static void print_all(struct vcsctl *ctl, FILE *out)
 	json_t *clusters = vcsctl_try_dump(ctl, VCS_CMD_GET_CLUSTER, NULL, &e);
 	size_t i;
 
-	/* Without the module this node is in none of them. */
+	/* Without the module, no cluster is joined. */
 	if (!clusters)
 		clusters = json_array();
 	add_files(clusters);
@@ -232,7 +232,7 @@ static void print_all(struct vcsctl *ctl, FILE *out)
 	json_decref(clusters);
 }
 
-/* Whoever reads the file finds all of it, or the one before. */
+/* Replace the file atomically, so that readers never see partial output. */
 static int write_file(struct vcsctl *ctl, const char *path)
 {
 	char part[4096];
@@ -242,7 +242,7 @@ static int write_file(struct vcsctl *ctl, const char *path)
 
 	if (snprintf(part, sizeof(part), "%s.part", path) >= (int)sizeof(part))
 		return vcsctl_fail(VCSCTL_USAGE, "the path is too long");
-	/* The folder may be another user's: never write through a link of his. */
+	/* Another user may own the directory, so never follow a symlink there. */
 	unlink(part);
 	fd = open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
 	out = fd < 0 ? NULL : fdopen(fd, "w");

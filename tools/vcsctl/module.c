@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The kernel loads the module vcs when it is asked for, and does not say what keeps
- * it from that. So it is loaded once more here, for the reason.
+ * Version and load diagnostics for vcs.ko. Autoloading does not report why it failed, so modprobe
+ * is run again here to obtain the error.
  */
 #include <errno.h>
 #include <limits.h>
@@ -15,7 +15,7 @@
 
 #define LOADED		"/sys/module/vcs/version"
 #define DKMS_BUILD	"/usr/lib/vcs/dkms-build"
-/* dkms-build leaves a note here for each kernel for which it has failed. */
+/* dkms-build leaves a message here for each kernel that it failed to build for. */
 #define NOTES		"/var/lib/vcs/not-built/"
 
 #define SECURE_BOOT \
@@ -29,7 +29,7 @@ static const char *read_line(FILE *file, char *line, int len)
 	return line;
 }
 
-/* The last line that it prints; false: it fails. */
+/* Store the last line of output in @line. Returns true if @command succeeds. */
 static bool run(const char *command, char *line, int len)
 {
 	FILE *file = popen(command, "re");

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The module vcs: which version there is, and why there is none. */
+/* Version and load diagnostics for vcs.ko. Returned strings are in static buffers. */
 #ifndef VCSCTL_MODULE_H
 #define VCSCTL_MODULE_H
 
@@ -7,13 +7,12 @@
 
 /* Whether all cluster modules are installed for this kernel release. */
 bool module_available(const char *release);
-/* The version of the module vcs that is loaded; "" if none is. */
+/* Both return "" if there is no such module. */
 const char *module_loaded(void);
-/* The version that is installed for this kernel; "" if none is. */
 const char *module_installed(void);
-/* Why the kernel has no switch, and what helps. */
+/* Explain why the module is not loaded, and how to fix that. */
 const char *module_missing(void);
-/* Why there is none for this kernel release, and the remedy. */
+/* Explain that the module is not installed for @release, and how to fix that. */
 const char *module_absent(const char *release);
 
 #endif

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcsctl monitor: the state of each cluster, and then what happens, as it
- * happens, one line each. Events are best effort: after a gap the decision log
- * has what was missed of it, and the state is shown again. So is the state when
- * the module vcs was unloaded and has come back.
+ * vcsctl monitor: print the state of each cluster, followed by one line per event. Event delivery
+ * is best effort, so after a gap the missed cluster log entries are replayed and the state is
+ * printed again. The state is also printed after the module has been reloaded.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -18,13 +17,13 @@
 #define BACK	"the module vcs is loaded again"
 
 struct monitor {
-	struct vcsctl *ctl;	/* client NULL: there is no module */
-	const char *cluster;	/* NULL: all */
+	struct vcsctl *ctl;	/* ctl->client is NULL while the module is unloaded */
+	const char *cluster;	/* NULL for all clusters */
 	struct vcs_watch *watch;
-	const char *why;	/* the state is to be shown; NULL: it is not */
-	int64_t seq;		/* of the last event; 0 before the first */
-	int64_t since_ns;	/* when it began */
-	json_t *shown;		/* by cluster: the last log_seq */
+	const char *why;	/* why the state must be printed again, or NULL */
+	int64_t seq;		/* last event_seq; 0 before the first event */
+	int64_t since_ns;	/* when monitoring started */
+	json_t *shown;		/* last log_seq printed, by cluster name */
 };
 
 static bool is_lost(const struct monitor *m)
@@ -119,8 +118,8 @@ static int64_t last_shown(const struct monitor *m, const char *cluster)
 }
 
 /*
- * Once events were lost, lines of a decision log are read there, and not shown a
- * second time. It begins with 1 again when the cluster had been forgotten.
+ * After a gap, log entries are replayed from the cluster log, so suppress their events to avoid
+ * duplicates. log_seq restarts at 1 if the kernel has discarded the cluster.
  */
 static bool is_news(struct monitor *m, const json_t *event)
 {
@@ -153,7 +152,7 @@ static void on_event(const struct vcs_message *message, void *arg)
 	json_decref(event);
 }
 
-/* None is there when the cluster, or the module, has gone meanwhile. */
+/* The dump fails harmlessly if the cluster or the module has disappeared. */
 static void read_log(struct monitor *m, const char *cluster)
 {
 	struct vcs_error e;
@@ -179,7 +178,7 @@ static void read_log(struct monitor *m, const char *cluster)
 	json_decref(log);
 }
 
-/* Also of clusters that ended meanwhile. */
+/* Includes the clusters that have ended in the meantime. */
 static void read_logs(struct monitor *m, const json_t *clusters)
 {
 	json_t *names = json_copy(m->shown);
@@ -243,7 +242,7 @@ static void show(const struct monitor *m, const json_t *clusters)
 	json_decref(shown);
 }
 
-/* Everything that has arrived. */
+/* Process all queued events. */
 static int drain(struct monitor *m)
 {
 	int ret;
@@ -271,7 +270,7 @@ static void gone(struct monitor *m)
 	m->why = NULL;
 }
 
-/* With the module all numbers begin anew. */
+/* Sequence numbers restart when the module is reloaded. */
 static void begin(struct monitor *m)
 {
 	struct timespec now;
@@ -282,7 +281,7 @@ static void begin(struct monitor *m)
 	json_object_clear(m->shown);
 }
 
-/* If it has gone again already, that will be told too. */
+/* If the module has been unloaded again, the watch reports that next. */
 static void came(struct monitor *m)
 {
 	struct vcs_error e;
@@ -335,7 +334,7 @@ static int follow(struct monitor *m)
 	};
 
 	for (;;) {
-		/* None is passed over by poll(). */
+		/* poll() ignores a negative descriptor. */
 		fds[1].fd = m->ctl->client ? vcs_client_fd(m->ctl->client) : -1;
 		if (!m->why && poll(fds, 2, -1) < 0 && errno != EINTR)
 			return vcsctl_fail(VCSCTL_ERROR, "poll: %s",
@@ -346,7 +345,7 @@ static int follow(struct monitor *m)
 		hear(m);
 		if (m->why)
 			resync(m);
-		/* Nobody reads this any more, and SIGPIPE is ignored. */
+		/* Stop when the reader has gone; SIGPIPE may be ignored. */
 		if (ferror(stdout))
 			return VCSCTL_ERROR;
 	}
@@ -366,7 +365,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	begin(&m);
 	if (vcs_watch_open(&m.watch, VCS_GENL_NAME, &e))
 		return vcsctl_report(&e);
-	/* That may load the module, and something may go in between. */
+	/* Subscribing may load the module. Repeat until the module state is stable. */
 	do {
 		vcs_client_close(ctl->client);
 		ctl->client = NULL;

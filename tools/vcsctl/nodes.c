@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl nodes: the members of the current view. */
 #include <inttypes.h>
 #include <string.h>
 #include "vcsctl.h"
@@ -59,7 +58,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	if (!cluster)
 		return vcsctl_report(&e);
 	mark_local(nodes, vcs_json_int(cluster, "local_node"));
-	/* The kernel still has the last view. */
+	/* The kernel keeps reporting the last view after the membership has ended. */
 	state = vcs_json_str(cluster, "state");
 	if (!strcmp(state, "evicted") || !strcmp(state, "left"))
 		json_array_clear(nodes);

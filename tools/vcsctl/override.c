@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The checks that precede a manual override of quorum or fencing.
+ * Safety checks before a manual override of quorum or fencing.
  *
- * An override lets the cluster recover a node's data without a fence. If the
- * node still runs, there are two writers. So any evidence that it runs refuses
- * the override, and no option skips the checks. If there is none, its fence
- * devices are tried. They come last, so that a mistyped name does not power off
- * a machine that is visibly healthy. If they fail, the journals are watched for
- * long enough to see a writer that never syncs.
+ * An override lets the cluster recover a node's data without fencing it. If the node is still
+ * running, there are then two writers. Any evidence that it is running therefore refuses the
+ * override, and no option skips the checks. If there is no such evidence, its fence devices are
+ * tried. They come last, so that a mistyped name does not power off a visibly healthy host. If they
+ * fail, the journals are watched long enough to detect a writer that never syncs.
  *
- * The absence of evidence proves nothing, and the administrator stays
- * responsible for that case.
+ * A lack of evidence proves nothing, so the administrator remains responsible in that case.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -31,16 +29,16 @@ enum power_state { POWER_UNKNOWN = -1, POWER_ON = 0, POWER_OFF = 2 };
 
 struct override {
 	struct conf conf;
-	/* The nodes declared off; family is 0 if the address is unknown. */
+	/* The nodes declared powered off; family is 0 if the address is unknown. */
 	struct conf_node nodes[VCS_NODELIST_MAX_NODES];
-	/* Their fence devices; NULL if there are none that can be used. */
+	/* Their fence devices; NULL for a node that has no usable device. */
 	struct target *targets[VCS_NODELIST_MAX_NODES];
 	size_t nr_nodes;
 	struct cluster_snapshot snapshot;
 	bool several_clusters;
-	/* A change of the nodelist, which may bring new plugs, is not stored here. */
+	/* This node has not stored a nodelist change that may update fence.conf. */
 	bool fence_conf_outdated;
-	/* For some node, no level of fence devices has reported "off". */
+	/* At least one node has no fence level whose devices all reported "off". */
 	bool unverified;
 };
 
@@ -51,7 +49,7 @@ static int refuse_running_node(const struct conf_node *node, const char *evidenc
 			   node->nodeid, evidence, remedy);
 }
 
-/* A cluster that was joined without a file has its addresses only in the kernel. */
+/* If the cluster was joined without a configuration file, only the kernel has the addresses. */
 static int load_nodes(struct override *override, struct vcsctl *ctl,
 		      const uint32_t *nodeids)
 {
@@ -99,7 +97,6 @@ static int load_nodes(struct override *override, struct vcsctl *ctl,
 	return VCSCTL_OK;
 }
 
-/* Whether its heartbeats arrive. */
 static bool is_live(const json_t *member)
 {
 	return !strcmp(vcs_json_str(member, "node_state"), "member");
@@ -135,7 +132,7 @@ static enum power_state query_device(const struct device *device)
 	return result.code;
 }
 
-/* A node is on if any of its devices says so. */
+/* A node counts as powered on if any of its devices reports "on". */
 static enum power_state query_node(const struct override *override, const struct target *target)
 {
 	enum power_state node = POWER_UNKNOWN, state;
@@ -153,8 +150,8 @@ static enum power_state query_node(const struct override *override, const struct
 }
 
 /*
- * A node without quorum cannot tell hung nodes from a healthy majority whose
- * network it has lost. While it is joining, the kernel reports a quorum of 0.
+ * An inquorate node cannot distinguish hung nodes from a healthy majority that it is partitioned
+ * from. While this node is joining, the kernel reports a quorum of 0.
  */
 static int check_other_partition(const struct override *override)
 {
@@ -182,7 +179,7 @@ static int check_other_partition(const struct override *override)
 				   "Nothing was powered off, because this node has no quorum and the missing nodes may have one. Run \"vcsctl status\" there; if they hang, power them off yourself");
 }
 
-/* Unlike vcs-fenced, never turn it on again: the node has been declared off. */
+/* Unlike vcs-fenced, never power the node on again, because it has been declared off. */
 static enum power_state fence_with_device(const struct override *override,
 					  const struct target *target, size_t index)
 {
@@ -235,7 +232,7 @@ static int fence_node(struct override *override, size_t index)
 				   "Power it off, or correct fence.conf if that device is for another machine");
 }
 
-/* vcs-fenced does not use such a target either: it may be another machine. */
+/* Returns why @target may refer to another host, or NULL. vcs-fenced applies the same rules. */
 static const char *target_ambiguity(const struct override *override, const struct config *config,
 				    const struct target *target)
 {
@@ -354,7 +351,7 @@ static int watch_journals(const struct journal_watch *watch, struct journal_acti
 			   activity->active, activity->journal, remedy);
 }
 
-/* Adds to @found the filesystems that some node has mounted and this host cannot see. */
+/* Warn about skipped filesystems, including those that are mounted only on other nodes. */
 static void report_unchecked_filesystems(const struct override *override, json_t *found)
 {
 	const char *cluster = override->conf.cluster, *name;
@@ -389,7 +386,9 @@ static int check_journals(const struct override *override, unsigned int seconds,
 
 	if (watch_journals(&watch, activity, "Power off the missing nodes"))
 		return VCSCTL_ERROR;
-	/* A host that has lost both networks sees no other evidence either. */
+	/*
+	 * A host that has lost both its network and its storage would see no other evidence either.
+	 */
 	if (activity->unreadable[0])
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "refused: cannot read the block device %s, so other nodes may be writing to it. Restore access to it; if the cluster does not use it, remove it from this host",

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * How soon silence counts as a failure, where nobody has said it: a virtual
- * machine may be stopped for seconds by its host, and that is no failure.
+ * Unless failure detection is configured explicitly, choose a timing profile. A hypervisor may
+ * pause a virtual machine for seconds, which must not count as a failure.
  */
 #include <stdio.h>
 #include <string.h>

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl providers: what can decide membership on this machine. */
 #include <string.h>
 #include "vcsctl.h"
 
-/* The words of a JSON array, separated by commas. */
 static const char *words(const json_t *array, char *buf, size_t len)
 {
 	size_t i, at = 0;

@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See raw.h. The filter cuts each packet off behind union raw_header. */
+/*
+ * Open a raw socket that receives the packets whose 32-bit word at @offset in the transport header,
+ * masked with @mask, equals @value. It sees only packets that have passed the firewall, truncated
+ * after union raw_header. Returns -1 on failure.
+ */
 #include <linux/filter.h>
 #include <string.h>
 #include <unistd.h>
 #include "raw.h"
 
-#define EARLY_MAX 1000	/* more than a socket holds */
+#define EARLY_MAX 1000	/* more packets than a socket can queue */
 
 int raw_open(int family, int protocol, uint32_t at, uint32_t mask, uint32_t value)
 {
 	struct sock_filter code[] = {
-		BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, 0),	/* the header of IPv4 */
+		BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, 0),	/* X = IPv4 header length */
 		BPF_STMT(BPF_LD | BPF_W | BPF_IND, at),
 		BPF_STMT(BPF_ALU | BPF_AND | BPF_K, mask),
 		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, 1, 0),
@@ -30,7 +34,7 @@ int raw_open(int family, int protocol, uint32_t at, uint32_t mask, uint32_t valu
 		close(fd);
 		return -1;
 	}
-	/* What came before the filter. A flood would never end. */
+	/* Discard packets queued before the filter was attached; bounded in case of a flood. */
 	for (i = 0; i < EARLY_MAX && recv(fd, &early, sizeof(early), 0) >= 0; i++)
 		;
 	return fd;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl key: a new key is accepted beside the old one, until every node has it. */
+/* vcsctl key: the old and the new key are both accepted until every node has the new key. */
 #include "change.h"
 
 static int draw(struct change *change, struct agreed *table, void *unused)
@@ -7,7 +7,7 @@ static int draw(struct change *change, struct agreed *table, void *unused)
 	const struct agreed_node *node;
 
 	(void)unused;
-	/* As a member it would get the new key. */
+	/* A node that is being removed may still be a member, and would receive the new key. */
 	agreed_for_each(node, table)
 		if (node->standing == VCS_NODELIST_REMOVED)
 			return vcsctl_fail(VCSCTL_ERROR,
@@ -56,7 +56,10 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 		return change_close(&change, vcsctl_fail(VCSCTL_UNKNOWN,
 							 "there is no cluster \"%s\" in %s",
 							 argv[optind], CONF_DIR));
-	/* A key that was drawn earlier may be known to a node that was removed since. */
+	/*
+	 * Finish any earlier key change first: its key may be known to a node that was removed
+	 * since.
+	 */
 	ret = change_make(&change, drop_old, &force) ?: change_make(&change, draw, NULL) ?:
 	      change_make(&change, drop_old, &force);
 	if (!ret)

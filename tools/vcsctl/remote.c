@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See remote.h. */
 #include <poll.h>
 #include <signal.h>
 #include <spawn.h>
@@ -12,7 +11,7 @@
 #include "remote.h"
 
 #define SSH		"ssh", "-n", "-oBatchMode=yes", "-oConnectTimeout=20"
-#define LIMIT_MS	180000	/* multipath tries a lost disk for a minute */
+#define LIMIT_MS	180000	/* multipath retries a lost disk for a minute */
 
 static int run(const char *const *argv)
 {
@@ -32,7 +31,7 @@ static int run(const char *const *argv)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : REMOTE_UNKNOWN;
 }
 
-/* Names come from other members, and ssh would find a user and a port in one. */
+/* Names come from other members, so reject any that ssh would parse as a user or a port. */
 static bool is_host_name(const char *name)
 {
 	return *name && !strpbrk(name, "@:/");
@@ -47,7 +46,7 @@ int remote_run(const struct conf_node *node, bool here, const char *command)
 	if (here)
 		return run((const char *[]){ "sh", "-c", command, NULL });
 	conf_address(node->family, &node->addr, address, sizeof(address));
-	/* The name may lead to another machine. */
+	/* Verify the address first, because the name may resolve to another host. */
 	if (asprintf(&script,
 		     "ip -o address | grep -q ' %s[/ ]' || { echo \"$(uname -n) has no address %s\" >&2; exit %d; }; %s",
 		     address, address, REMOTE_UNKNOWN, command) < 0)

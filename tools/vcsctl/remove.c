@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcsctl remove. T3: a node first loses its vote, and is told so. It is gone, and no longer fenced,
- * when it has left. With --powered-off the first step is forced, on a person's word.
+ * vcsctl remove takes two steps (T3). First the node loses its vote and is notified. Once it has
+ * left, it becomes a tombstone and is no longer fenced. --powered-off forces the first step, based
+ * on the administrator's assertion.
  */
 #include <string.h>
 #include "change.h"
@@ -12,7 +13,8 @@ enum { OPT_OFF = 256 };
 struct removing {
 	size_t nr;
 	uint32_t nodeids[VCS_NODELIST_MAX_NODES];
-	bool to_confirm[VCS_NODELIST_MAX_NODES];	/* if the table is forced */
+	/* confirm its fence after a forced change */
+	bool to_confirm[VCS_NODELIST_MAX_NODES];
 	bool off;
 };
 
@@ -35,7 +37,10 @@ static int take_votes(struct change *change, struct agreed *table, void *arg)
 	return VCSCTL_OK;
 }
 
-/* The first view after a forced table has them as failed. False: there is no fence to confirm. */
+/*
+ * The first view after a forced change reports the removed nodes as failed. Returns true if a
+ * pending fence was confirmed.
+ */
 static bool confirm(struct change *change, uint32_t nodeid)
 {
 	json_t *pending = vcsctl_unsettled(change->ctl, change->conf.cluster, nodeid);
@@ -99,7 +104,7 @@ static bool is_named(const struct removing *removing, uint32_t nodeid)
 	return false;
 }
 
-/* --powered-off also covers the nodes that have lost their vote earlier. */
+/* --powered-off also covers the nodes that lost their vote earlier. */
 static bool is_declared_off(const struct removing *removing, const struct agreed_node *node)
 {
 	return node->standing == VCS_NODELIST_REMOVED || is_named(removing, node->nodeid);
@@ -148,7 +153,7 @@ static int verify_off(struct change *change, const struct removing *removing)
 	return override_verify_off(change->ctl, change->conf.path, nodeids, nr);
 }
 
-/* A drained node is no member, so naming a member is most likely a mistake. */
+/* A drained node is not a member, so naming a member is most likely a mistake. */
 static int confirm_members(struct change *change, const struct removing *removing)
 {
 	int ret = VCSCTL_OK;
@@ -216,7 +221,7 @@ static int remove_nodes(struct change *change, struct removing *removing, bool y
 	return ret;
 }
 
-/* The kernel checks the word only for nodes that its table may still let in. */
+/* The kernel validates a forced change only for nodes that the nodelist could still admit. */
 static bool is_checked(struct agreed *table, uint32_t nodeid)
 {
 	return table->number % 2 || agreed_node(table, nodeid)->standing == VCS_NODELIST_ACTIVE;

@@ -1,9 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * vcsctl report: what a maintainer asks for first, in one text. Of the files in /etc/vcs
- * only lines are taken that are known to hold no secret, and what the daemons' logs say is
- * searched for the passwords of fence agents once more.
- */
 #include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -43,7 +38,7 @@ static void print_files(FILE *to)
 	globfree(&found);
 }
 
-/* Run by a shell; $VCSCTL is this program. NULL: print_files() */
+/* Shell commands, in which $VCSCTL is this program. NULL selects print_conf_files(). */
 static const struct {
 	const char *title, *command;
 } parts[] = {
@@ -97,7 +92,7 @@ static void print_output(const char *command, FILE *to)
 	pclose(from);
 }
 
-/* To be freed. */
+/* The caller frees the result. */
 static char *text_of(const char *command)
 {
 	char *text = NULL;
@@ -120,9 +115,9 @@ static void remove_secrets(char *text, const struct config *config)
 	struct target *target;
 	size_t i, j;
 
-	/* What is called a password is one, also where the file cannot be read. */
+	/* Redact anything labeled as a password, even if fence.conf cannot be read. */
 	redact_secrets(text, &unknown);
-	/* Number 0 has what [default] says. */
+	/* Node ID 0 selects the settings in [default]. */
 	for (i = 0; config && i <= config->nr_nodes; i++) {
 		target = config_target(config,
 				       i ? config->nodes[i - 1].cluster : NULL,
@@ -133,7 +128,7 @@ static void remove_secrets(char *text, const struct config *config)
 	}
 }
 
-/* Lines of text, in place. */
+/* Replace unprintable characters in place, preserving the newlines. */
 static void clean(char *text)
 {
 	char *end;

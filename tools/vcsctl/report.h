@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
+/* Redaction of configuration files for "vcsctl report". */
 #ifndef VCSCTL_REPORT_H
 #define VCSCTL_REPORT_H
 
 #include <stdio.h>
 
-/* report_file.c: line by line; one that may hold a secret as "***". */
+/* Copy a configuration file, replacing each line that may contain a secret with "***". */
 void report_file(FILE *from, FILE *to);
 
 #endif

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * A file of /etc/vcs for a report. A password, or a copy of the key, may stand in any line of it,
- * and files with mistakes are those that people ask about. So a line is shown when it is known to
- * hold none: by its word, and by the shape of its value.
+ * Bug reports often involve malformed files, in which any line may contain a password or the key. A
+ * line is therefore shown only if both its key and the form of its value are known to be safe.
  */
 #include <regex.h>
 #include <stdbool.h>

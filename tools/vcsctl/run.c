@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcsctl run: a command that runs on one node of a group at a time, as flock(1) does it on
- * one machine. The oldest member of the group runs it. The others wait.
+ * vcsctl run: run a command on one node at a time, like a cluster-wide flock(1). The oldest member
+ * of the group runs the command, and the others wait.
  *
- * The command's process is there from the beginning, below a guard (lib/subreaper.h), and waits to
- * be let go. When it has ended, or this program was killed, the guard ends all that the command
- * has started, and leaves the group. Only when the guard is killed, too, does the place wait for
- * another program; and only if the command ran.
+ * The command's process is forked at startup under a subreaper, and blocks until it is released.
+ * When the command exits or vcsctl is killed, the subreaper kills all descendants of the command
+ * and leaves the group. If the subreaper is killed too after the command has started, the group
+ * slot stays occupied until another client takes it over.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -28,11 +28,11 @@ enum { NOT_EXECUTABLE = 126, NOT_FOUND, SIGNALLED };
 
 struct run {
 	const char *cluster;
-	const char *name;	/* of the group */
+	const char *name;	/* group name */
 	char **command;
 	struct vcs_group *group;
 	pid_t guard;
-	int go;			/* a byte lets the command go; -1: nothing does any more */
+	int go;			/* writing a byte starts the command; -1 once closed */
 	bool evicted;
 };
 
@@ -66,7 +66,7 @@ static int on_start(struct vcs_group *group,
 	return 0;
 }
 
-/* What runs goes on: nobody else begins before this node has left, or is fenced. */
+/* The command may keep running: no other node starts it until this node has left or is fenced. */
 static int on_stop(struct vcs_group *group, void *arg)
 {
 	(void)group;
@@ -88,7 +88,7 @@ static void leave(void *arg)
 	vcs_group_leave(arg);
 }
 
-/* The command's process. Without a byte it was not its turn. */
+/* Runs in the command's process. EOF on @start_fd means that the command must not start. */
 static _Noreturn void execute(const struct run *run, int go)
 {
 	char byte;
@@ -109,9 +109,9 @@ static int begin(struct run *run)
 	pid_t self = getpid();
 	int ends[2];
 
-	/* Inherited ignored, it would hide the end of the command. */
+	/* An inherited SIG_IGN would discard the command's exit status. */
 	signal(SIGCHLD, SIG_DFL);
-	/* What the command leaves behind comes here, should the guard be killed. */
+	/* Adopt the command's orphans if the subreaper is killed. */
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	if (pipe2(ends, O_CLOEXEC))
 		return -errno;
@@ -131,7 +131,7 @@ static int begin(struct run *run)
 	return 0;
 }
 
-/* The exit status of the command, as a shell has it. */
+/* Returns the exit status of the command, encoded as in a shell. */
 static int status_of(const struct run *run)
 {
 	int status;
@@ -154,7 +154,7 @@ static void on_signal(struct run *run, int fd)
 	kill(run->guard, SIGTERM);
 }
 
-/* Until the command has ended. A node that is out of the group must not run it. */
+/* Runs until the command exits. Kills the command if this node drops out of the group. */
 static void serve(struct run *run, int signals, int ended)
 {
 	struct pollfd fds[] = {
@@ -192,7 +192,7 @@ static int run_command(struct run *run)
 	if (vcs_group_open(&run->group, run->cluster, run->name, &options, &ops,
 			   run, &e))
 		return vcsctl_report(&e);
-	/* A member that stands still holds up the others. */
+	/* A stopped member would block the recovery of the whole group. */
 	signal(SIGTSTP, SIG_IGN);
 	signal(SIGTTIN, SIG_IGN);
 	signal(SIGTTOU, SIG_IGN);
@@ -218,7 +218,7 @@ static int run_command(struct run *run)
 	return ret;
 }
 
-/* Where the command begins: behind the first "--". */
+/* Returns the index of the first "--", or @argc. */
 static int command_at(int argc, char **argv)
 {
 	int i;

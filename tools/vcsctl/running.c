@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See running.h. The cluster may have any port, so raw sockets listen. */
 #include <errno.h>
 #include <netdb.h>
 #include <netinet/in.h>
@@ -11,19 +10,19 @@
 #include "raw.h"
 #include "running.h"
 
-#define LISTENS_MS	1000		/* several heartbeats */
-#define MAGIC		0x636d616e	/* "cman": see cman_plugin/proto/wire.h */
+#define LISTENS_MS	1000		/* several heartbeat intervals */
+#define MAGIC		0x636d616e	/* "cman", the first word of every packet */
 
-/* It gets the packets of cman alone. */
+/* The cluster may use any port, so match on the magic number. */
 static int open_raw(int family)
 {
 	return raw_open(family, IPPROTO_UDP, sizeof(struct udphdr), UINT32_MAX, MAGIC);
 }
 
-/* This machine is in that cluster, and may be in another one beside it. */
+/* If the port is bound, this host has already joined that cluster, and may create another. */
 static bool is_taken(int family, in_port_t port)
 {
-	/* The port is at the same place for both families. */
+	/* sockaddr_in and sockaddr_in6 have the port at the same offset. */
 	const struct sockaddr_in6 any = { .sin6_family = family, .sin6_port = port };
 	int fd = socket(family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	bool taken = bind(fd, (const struct sockaddr *)&any, sizeof(any)) && errno == EADDRINUSE;

@@ -1,9 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * Which node of the file this machine is: the one that has an address of this
- * machine. Where there is no such node, or more than one, the host name decides.
- * The node ID selects a fence device, so address and name must not contradict.
- */
 #include <errno.h>
 #include <ifaddrs.h>
 #include <stdarg.h>
@@ -11,10 +6,10 @@
 #include <unistd.h>
 #include "conf.h"
 
-/* How many of each are listed in an error. */
+/* Maximum number of addresses or nodes listed in an error message. */
 #define LISTED_MAX	8
 
-/* "node1" is the same as "node1.example.org", but not as "node1.example.com". */
+/* "node1" matches "node1.example.org", but "node1.example.com" does not. */
 static bool is_same_host(const char *a, const char *b)
 {
 	size_t len = strcspn(a, ".");
@@ -87,7 +82,7 @@ static void explain(const struct conf *conf, const struct conf_machine *machine,
 	       machine->name);
 }
 
-/* Returns @node, unless the host name is that of another node. */
+/* Returns @node, or NULL if the host name belongs to another node. */
 static const struct conf_node *check_host_name(const struct conf *conf, const char *name,
 					       const struct conf_node *node,
 					       char *error, size_t len)
@@ -138,7 +133,7 @@ const struct conf_node *conf_find(const struct conf *conf,
 	return NULL;
 }
 
-/* Addresses that every machine has say nothing. */
+/* Loopback and link-local addresses are not unique to a host. */
 static bool tells(const struct conf_addr *addr)
 {
 	if (addr->family == AF_INET)

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl set: the votes, address or fence device of a node, while the cluster runs. */
 #include <string.h>
 #include "lib/fence_conf.h"
 #include "change.h"
@@ -8,7 +7,7 @@ struct setting {
 	uint32_t nodeid;
 	bool has_votes;
 	uint32_t votes;
-	const char *address;	/* NULL: as it is */
+	const char *address;	/* NULL to keep the address */
 	bool has_fence;
 	json_t *fence;
 };
@@ -25,7 +24,7 @@ static int edit(struct change *change, struct agreed *table, void *arg)
 		node->votes = setting->votes;
 	if (setting->has_fence) {
 		change_note_fence(change, table, node->nodeid, setting->fence);
-		/* The new device may be slower than the one that was tried. */
+		/* The measured delay no longer applies: the new device may be slower. */
 		table->fence_delay_ms = 0;
 	}
 	return setting->address ? change_address(change, table, node, setting->address) : VCSCTL_OK;
@@ -59,7 +58,7 @@ static int get_fence(const struct change *change, struct setting *setting)
 	return ret;
 }
 
-/* Typed on the wrong host, the command undoes a correction. */
+/* Show what was distributed: running the command on the wrong host reverts a correction. */
 static void print_fence(struct change *change, uint32_t nodeid)
 {
 	char error[CONFIG_ERROR_MAX];

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See signs.h. */
 #include <ctype.h>
 #include <glob.h>
 #include <stdio.h>
@@ -8,18 +7,18 @@
 #include "remote.h"
 #include "signs.h"
 
-#define DISKS_MAX	125	/* a shell keeps the higher exit codes for itself */
+#define DISKS_MAX	125	/* the shell reserves higher exit codes */
 
 /*
- * A reservation lets a fenced node read, so only a write tells. GFS2 never uses the first 64 KiB of
- * its disk: the last block of these is read, and written as it was.
+ * A reservation still lets a fenced node read, so the test must write. GFS2 never uses the first 64
+ * KiB of a device; the script rewrites the last block of that area with its own contents.
  */
 #define PROBE \
 	"; do d=/dev/disk/by-uuid/$u; [ -b $d ] && " \
 	"dd if=$d of=$d bs=4096 skip=15 seek=15 count=1 iflag=direct oflag=direct " \
 	"conv=notrunc,fsync 2>/dev/null && n=$((n + 1)); done; exit $n"
 
-/* GFS2 has it in capitals, and udev has not. False: it was unmounted just now. */
+/* GFS2 prints the UUID in upper case and udev in lower case. Returns false if just unmounted. */
 static bool put_uuid(FILE *probe, const char *path)
 {
 	FILE *file = fopen(path, "re");

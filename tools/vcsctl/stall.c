@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Finding and describing the cause of a stall. A cause is a keyword, optionally followed by a
- * colon and a node ID or name; vcsctl(8) lists them.
+ * Diagnosing stalls. A cause is a keyword, optionally followed by a colon and a node ID or name;
+ * vcsctl(8) lists them.
  */
 #include <errno.h>
 #include <glob.h>
@@ -15,7 +15,7 @@
 #include "lib/dlmd_socket.h"
 #include "stall.h"
 
-/* For causes that name a node: the text before and after its ID. */
+/* For causes that name a node: the text before and after the node ID. */
 static const struct explanation {
 	const char *prefix, *before, *after;
 	bool is_fault;		/* see stall_is_fault() */
@@ -101,7 +101,7 @@ static bool dlmd_is_hung(void)
 
 	if (reply.fd < 0)
 		return false;
-	/* EAGAIN: the backlog is full of connections that it has not accepted. */
+	/* EAGAIN means that the backlog is full of connections that the daemon has not accepted. */
 	if (connect(reply.fd, (const struct sockaddr *)&dlmd_socket_address,
 		    sizeof(dlmd_socket_address)))
 		hung = errno == EAGAIN;
@@ -130,7 +130,10 @@ static bool add_local_cause(struct vcsctl *ctl, json_t *cluster)
 	return true;
 }
 
-/* The kernel shows the first listener that waits. Its recovery may wait for another one's fault. */
+/*
+ * The kernel reports the first waiting listener, which may be blocked by a fault that another
+ * listener reports.
+ */
 static void prefer_fault(struct vcsctl *ctl, json_t *cluster)
 {
 	const char *cause = vcs_json_str(cluster, "waiting_for");
@@ -155,7 +158,7 @@ bool stall_find_cause(struct vcsctl *ctl, json_t *cluster)
 	return add_local_cause(ctl, cluster);
 }
 
-/* -1 if the log no longer has the entry. */
+/* Returns -1 if the entry is no longer in the cluster log. */
 static int64_t suspicion_age_ms(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
 	struct vcs_error e;

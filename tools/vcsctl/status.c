@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl status: how a cluster is doing, at a glance. */
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -12,7 +11,7 @@ static bool is(const json_t *cluster, const char *state)
 	return !strcmp(vcs_json_str(cluster, "state"), state);
 }
 
-/* Of a member the reason is about quorum. */
+/* On a member, the "reason" field explains the lack of quorum. */
 static const char *why_not_quorate(const json_t *c)
 {
 	if (!is(c, "member") || vcs_json_true(c, "quorate") ||
@@ -79,7 +78,7 @@ void vcsctl_print_status(const json_t *c, int64_t waited)
 		       vcs_json_str(c, "cluster"));
 }
 
-/* Before there are members, the reason of the state names those that are missing. */
+/* While joining, the "reason" field already names the missing nodes. */
 static void print_one_absent(void *arg, const struct conf_node *node,
 			     const char *code, const char *why)
 {
@@ -92,7 +91,7 @@ static void print_one_absent(void *arg, const struct conf_node *node,
 	       *node->name ? " (" : "", node->name, *node->name ? ")" : "", why);
 }
 
-/* Of the nodes in the cluster's file, if it can be read. */
+/* Prints nothing unless the configuration file is readable. */
 static void print_absent(struct vcsctl *ctl, const json_t *c)
 {
 	struct conf conf = { 0 };

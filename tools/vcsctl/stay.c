@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcsctl up --foreground, which vcs@.service runs: the process lives as long as the
- * membership. So the service manager sees a node that is out, and tries again.
- * What the kernel says while the node joins goes to the journal, and the newest
- * of it into the status of the unit. Meanwhile it stores each table of nodes, and
- * helps "vcsctl check" of other members.
+ * With --foreground, as run by vcs@.service, the process lives as long as the membership, so that
+ * the service manager notices an eviction and can rejoin. Kernel messages during the join go to the
+ * journal, and the latest becomes the unit status. While running, the process stores each new
+ * nodelist and responds to the port probes of "vcsctl check" on other members.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -15,7 +14,7 @@
 #include "store.h"
 #include "ways.h"
 
-/* Events come by themselves; one may be lost. */
+/* Polling is only a fallback for lost events. */
 #define ASK_S	60
 
 static void tell_status(const char *status, const char *why)
@@ -34,7 +33,7 @@ static void say_line(const json_t *event)
 	tell_status("joining", text);
 }
 
-/* @news: a state, whether there is quorum, or both. */
+/* @update contains a state, a quorum flag, or both. */
 static int ended(const json_t *news, const void *arg)
 {
 	const char *state = vcs_json_str(news, "state");
@@ -47,7 +46,7 @@ static int ended(const json_t *news, const void *arg)
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "%s: this node is out: %s; \"vcsctl log %s\" says why, \"vcsctl listeners %s\" what must let go before it can join again",
 				   cluster, reason, cluster, cluster);
-	/* It was told to, though nobody may have heard of it. */
+	/* A requested leave is a success even if the other members did not acknowledge it. */
 	if (!strcmp(state, "left") && (!error || error == -ETIMEDOUT)) {
 		printf("%s: this node has left%s%s\n", cluster,
 		       error ? ": " : "", error ? reason : "");
@@ -66,7 +65,7 @@ static int ended(const json_t *news, const void *arg)
 	return -1;
 }
 
-/* T3. While something uses the cluster the kernel refuses, and this is tried again. */
+/* T3: a removed node leaves. The kernel refuses while the cluster is in use; the caller retries. */
 static void leave_removed(struct vcsctl *ctl, const char *cluster)
 {
 	static bool said;

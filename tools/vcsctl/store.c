@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See store.h. Notes come from other machines: they are checked like anything from outside. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -60,7 +59,7 @@ static bool holds(const char *path, const void *data, size_t len)
 	return same;
 }
 
-/* A file that is right already is left alone: the disk may be full. */
+/* Do not rewrite a file that is already up to date, because the disk may be full. */
 static int update(const char *path, const void *data, size_t len)
 {
 	if (holds(path, data, len) ? edit_sync(path) : edit_write(path, data, len))
@@ -73,7 +72,7 @@ static int64_t written_at(const struct agreed *table, const struct agreed_node *
 	return json_integer_value(agreed_note(table, node->nodeid, "at"));
 }
 
-/* The next table after @at that has brought a part of fence.conf; 0: there is none. */
+/* The lowest config_version above @version that carries fence.conf sections, or 0. */
 static int64_t next_at(const struct agreed *table, int64_t at)
 {
 	const struct agreed_node *node;
@@ -94,7 +93,10 @@ static int store_fences_at(const struct conf *conf, const struct agreed *table, 
 		part = agreed_note(table, node->nodeid, "fence");
 		if (!json_is_object(part) || written_at(table, node) != at)
 			continue;
-		/* A joint table still has a node fenced that is to go. */
+		/*
+		 * During the joint configuration, a node that is being removed must remain
+		 * fenceable.
+		 */
 		if (table->number % 2 && !json_object_size(part))
 			continue;
 		if (fence_file_put(conf, node->nodeid, part, error))
@@ -103,12 +105,12 @@ static int store_fences_at(const struct conf *conf, const struct agreed *table, 
 	return 0;
 }
 
-/* The oldest first, for several parts may have the same device. */
+/* Apply the oldest sections first, because several updates may contain the same device. */
 static int store_fences(const struct conf *conf, const struct agreed *table)
 {
 	int64_t at = table->stored > 0 ? table->stored : 0;
 
-	/* Agents run as root: without a key, anybody could have sent the notes. */
+	/* Agents run as root, and without a key the user data is not authenticated. */
 	while (!conf->no_key && (at = next_at(table, at)))
 		if (store_fences_at(conf, table, at))
 			return -1;
@@ -171,7 +173,7 @@ static void edit_nodes(char **text, const struct conf *conf, struct agreed *tabl
 	edit_number(text, "cluster", "two_node", table->two_node, 0);
 }
 
-/* @conf is what @text says from now on, if that can be read. */
+/* Replace @conf with the result of parsing @text. On failure, @conf is unchanged. */
 static int reread(struct conf *conf, char *text)
 {
 	FILE *file = fmemopen(text, strlen(text), "r");
@@ -215,8 +217,9 @@ static bool is_removed(struct agreed *table)
 }
 
 /*
- * The files are from a backup, and an old plug may feed another host by now. vcs-fenced refuses
- * until the table is stored. T3: a node that is gone fences nobody, and has to store that.
+ * Files restored from a backup may name a plug that now powers another host. vcs-fenced refuses to
+ * fence until the nodelist is stored. A tombstoned node is exempt (T3): it never fences, and must
+ * store its removal.
  */
 static bool is_too_old(const struct conf *conf, struct agreed *table)
 {
@@ -237,7 +240,7 @@ int store_files(struct conf *conf, struct agreed *table)
 	if (update(conf->table_path, table->image, table->image_len) ||
 	    (table->has_key && store_key(conf, table)))
 		return -1;
-	/* A node that was removed still has to find itself there. */
+	/* A removed node keeps its NAME.conf, in which it must still be able to identify itself. */
 	return table->number % 2 || is_removed(table) ? 0 : store_conf(conf, table);
 }
 
@@ -262,7 +265,7 @@ static enum store_result keep_and_tell(struct vcsctl *ctl, struct conf *conf, st
 
 enum store_result store_follow(struct vcsctl *ctl, struct conf *conf)
 {
-	/* Each start does step 3, also for a table that is on the disk. */
+	/* Run step 3 at every startup, even if the nodelist is already on disk. */
 	static bool once;
 	enum store_result result = STORE_DONE;
 	struct agreed table;

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * T2: each table of nodes gets on the disk of each node, as /etc/vcs/NAME.nodelist. That file is
- * the kernel's image of the table, and the truth at the next join. Until the first change there is
- * none, and the nodes of NAME.conf are table 0.
+ * Every node stores each nodelist in /etc/vcs/NAME.nodelist (T2). The file holds the kernel's
+ * serialized nodelist, and is authoritative at the next join. It does not exist before the first
+ * change; until then, the nodes in NAME.conf are config_version 0.
  *
- * NAME.conf, NAME.key and fence.conf follow the table. A power cut may come at any moment:
+ * NAME.conf, NAME.key and fence.conf are updated to match. This order survives a power failure at
+ * any point:
  *
- *	1. fence.conf	the table on the disk says which notes are news, so they come first
- *	2. NAME.nodelist
- *	3. NAME.key and NAME.conf, which each start makes anew from the table
- *	4. the kernel is told
+ * 1. Write fence.conf. The stored nodelist determines which sections are new, so it must not
+ *    advance first.
+ * 2. Write NAME.nodelist.
+ * 3. Write NAME.key and NAME.conf, which are also regenerated at every startup.
+ * 4. Notify the kernel.
  */
 #ifndef VCSCTL_STORE_H
 #define VCSCTL_STORE_H
@@ -18,15 +20,18 @@
 
 enum store_result {
 	STORE_DONE,
-	STORE_FAILED,	/* store_error() says why; try again */
-	STORE_REMOVED,	/* done, and this member has to leave */
+	STORE_FAILED,	/* see store_error(); retry later */
+	STORE_REMOVED,	/* stored, and this node must leave */
 };
 
-/* Into a JOIN. @stays: store_follow() will be called. An exit code, and said what is wrong. */
+/*
+ * Add the stored nodelist to a join request. @will_store: the caller will call store_sync().
+ * Returns an exit code.
+ */
 int store_put_image(struct vcsctl *ctl, const struct conf *conf, bool stays);
-/* Stores the table that the kernel has, if it is new; @conf follows. */
+/* Store the kernel's nodelist if it is new, and update @conf to match. */
 enum store_result store_follow(struct vcsctl *ctl, struct conf *conf);
-/* Steps 1 to 3. 0, or -1 and store_error(). */
+/* Steps 1 to 3. Returns 0, or -1 with the reason in store_error(). */
 int store_files(struct conf *conf, struct agreed *table);
 const char *store_error(void);
 

@@ -1,10 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * vcsctl fence --test: does the fence device of a node switch off that node, and no other? Two
- * devices that were exchanged in fence.conf both answer well, until a healthy node loses its power
- * and the dead one counts as fenced. So the node leaves, one level of its devices fences it, and
- * this node looks who loses the signs of life.
- */
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -23,26 +17,30 @@
 #define FENCE_CONF	CONF_DIR "/fence.conf"
 #define LOCK		"/run/vcs-fence-test.lock"
 #define OFF_S		20	/* an agent with action=reboot may return early */
-#define WRITES		3	/* multipath may find another path after a write has failed */
+#define WRITES		3	/* multipath may switch paths after a failed write */
 #define UNMOUNT		"umount -a -t gfs2"
-#define BACK_S		900	/* a server tests its memory for minutes */
-#define HEAD_START_MAX_S 60	/* the kernel takes no more */
+#define BACK_S		900	/* a server's memory test can take minutes */
+#define HEAD_START_MAX_S 60	/* the kernel's limit */
 
 struct trial {
 	struct vcsctl *ctl;
 	const char *cluster;
 	struct conf conf;
 	const struct conf_node *self;
-	const struct conf_node *node;	/* that is tried */
+	const struct conf_node *node;	/* the node under test */
 	struct config *config;
 	struct target *target;
-	const struct device *device;	/* that is tried, with its like */
-	uint64_t took_ms;		/* from the order until the node was off */
+	const struct device *device;	/* selects the level and type under test */
+	uint64_t took_ms;		/* how long the agents took to fence the node */
 	struct signs signs;
-	int before[CONF_NODES_MAX], now[CONF_NODES_MAX];	/* of each of conf.nodes */
+	/* liveness scores, parallel to conf.nodes */
+	int before[CONF_NODES_MAX], now[CONF_NODES_MAX];
 };
 
-/* The devices of one level act together. But a node without power does not show its disks. */
+/*
+ * The devices of one level are tested together. Power and storage devices are tested separately,
+ * because the write access of a powered-off node cannot be checked.
+ */
 static const struct device *next_tried(const struct trial *trial, const struct device *device)
 {
 	for (; device < trial->target->devices + trial->target->nr_devices; device++)
@@ -61,7 +59,7 @@ static int of_node(const struct trial *trial, const int *signs)
 	return signs[trial->node - trial->conf.nodes];
 }
 
-/* Counts the signs of life. No node but the one that is tried may have lost any. */
+/* Measure all nodes, and fail if any node other than the target was affected. */
 static int look(struct trial *trial, const char *loss)
 {
 	const struct conf *conf = &trial->conf;
@@ -137,7 +135,7 @@ static int edit_head_start(struct change *change, struct agreed *table, void *ms
 	return VCSCTL_OK;
 }
 
-/* Both nodes are needed for a change. */
+/* A nodelist change needs both nodes, so wait for the target to rejoin. */
 static int put_head_start(struct change *change, uint32_t nodeid, uint32_t ms)
 {
 	uint64_t end = now_ms() + BACK_S * 1000;
@@ -149,7 +147,7 @@ static int put_head_start(struct change *change, uint32_t nodeid, uint32_t ms)
 	return change_make(change, edit_head_start, &ms);
 }
 
-/* Did the trial run all that a fence runs first, and did that cut the power? */
+/* Whether the test covered the whole first fence level, and that level only cuts power. */
 static bool has_timed_fence(const struct trial *trial)
 {
 	const struct target *target = trial->target;
@@ -162,8 +160,8 @@ static bool has_timed_fence(const struct trial *trial)
 }
 
 /*
- * Of two nodes that do not hear each other, the higher one gives the other this head start: as long
- * as the other needs to switch it off by its first level, with a margin: this is one sample.
+ * In a two-node fence race, the node with the higher ID waits for the fence delay. Set it to the
+ * time that the other node needs to power it off, plus a margin because this is a single sample.
  */
 static int set_head_start(const struct trial *trial)
 {
@@ -204,7 +202,7 @@ static int undo(struct trial *trial, const struct device *device)
 {
 	if (!device->storage)
 		return device_is_reboot_only(device) ? VCSCTL_OK : run_agent(trial, device, "on");
-	/* Here the "on" of fence_scsi would give that node's key to this machine. */
+	/* Running "on" here would make fence_scsi register the target's key for this host. */
 	printf("%s, plug %s, stays off.\n"
 	       "Run that agent with \"-o on\" on the node that has lost its disks.\n"
 	       "If GFS2 is still mounted there, restart that node first.\n",
@@ -221,14 +219,14 @@ static void on_ending_signals(sighandler_t handler)
 	signal(SIGTERM, handler);
 }
 
-/* All must be off before one is on again; also one that has failed may have acted. */
+/* Turn all devices off before restoring any. Restore a failed device too: it may have acted. */
 static int try_devices(struct trial *trial)
 {
 	const struct device *device, *last = NULL;
 	int ret = VCSCTL_OK, on = VCSCTL_OK;
 	uint64_t begin = now_ms();
 
-	/* Ended in between, the node would stay off. */
+	/* Being interrupted here would leave the node powered off. */
 	on_ending_signals(SIG_IGN);
 	for_each_tried(device, trial) {
 		last = device;
@@ -250,7 +248,7 @@ static int try_devices(struct trial *trial)
 	return ret;
 }
 
-/* The one with that name; without a name, the one whose trial is the longest ago. */
+/* Select the device called @name or, if @name is NULL, the least recently tested one. */
 static int choose_device(struct trial *trial, const char *name)
 {
 	const struct device *device = trial->target->devices;
@@ -278,7 +276,7 @@ static bool is_member(const struct trial *trial, const struct conf_node *node)
 	return member;
 }
 
-/* A node without quorum does not know who is a member. */
+/* An inquorate node has no reliable view of the membership. */
 static int check_quorum(const struct trial *trial)
 {
 	json_t *member = vcsctl_member(trial->ctl, trial->cluster, trial->node->nodeid);
@@ -295,7 +293,7 @@ static int check_quorum(const struct trial *trial)
 			    trial->cluster, trial->node->nodeid);
 }
 
-/* The node stays a member: with the cluster it would lose its shared logical volumes. */
+/* The node remains a member, because leaving would deactivate its shared logical volumes. */
 static int have_it_unmount(const struct trial *trial)
 {
 	printf("on node %u, by ssh: " UNMOUNT "\n", trial->node->nodeid);
@@ -305,7 +303,7 @@ static int have_it_unmount(const struct trial *trial)
 			   trial->node->nodeid);
 }
 
-/* So that it loses nothing, and nobody has it fenced. */
+/* A clean leave avoids data loss, and keeps the cluster from fencing the node. */
 static int have_it_leave(const struct trial *trial)
 {
 	uint32_t nodeid = trial->node->nodeid;
@@ -346,7 +344,7 @@ static int ask(const struct trial *trial)
 	return vcsctl_ask_node("try it", "tried", trial->node->nodeid);
 }
 
-/* Only a node that shows signs of life can be seen to lose them. */
+/* The target must be healthy beforehand, or the test cannot show that the fence worked. */
 static int look_before(struct trial *trial)
 {
 	const struct conf *conf = &trial->conf;
@@ -373,12 +371,12 @@ static int vacate(struct trial *trial)
 {
 	if (trial->device->storage)
 		return have_it_unmount(trial);
-	/* Much may change while a person has the node leave. */
+	/* Check again afterwards, because a manual leave can take a long time. */
 	return check_quorum(trial) ?: have_it_leave(trial) ?: check_quorum(trial) ?:
 	       look_before(trial);
 }
 
-/* Each of two trials would see what the other does. The lock ends with the program. */
+/* Concurrent tests would disturb each other's measurements. The lock is released at exit. */
 static int lock(void)
 {
 	int fd = open(LOCK, O_RDONLY | O_CREAT | O_CLOEXEC, 0600);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * A note is an empty file with the date of the trial: there is nothing in it that could be half
- * written. Its name has what was tried. A device with another address is another one.
+ * A passed test is recorded as the mtime of an empty file, which cannot be partially written. The
+ * file name includes a digest of the device settings, so changing them invalidates the record.
  */
 #include <errno.h>
 #include <fcntl.h>

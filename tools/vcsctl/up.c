@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl up: joins by the file of the cluster, in which this node finds itself. */
 #include <stdio.h>
 #include <string.h>
 #include "complete.h"

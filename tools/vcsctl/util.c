@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Options, errors, exit codes and dumps, the same for each command. */
 #include <assert.h>
 #include <ctype.h>
 #include <errno.h>
@@ -37,7 +36,7 @@ static void say_error(int code, const char *where, const char *text)
 		return;
 	error = json_pack("{s:{s:i, s:s}}", "error", "code", code, "message",
 			  text);
-	/* Not UTF-8: the terminal had it. */
+	/* The message is not valid UTF-8; it has been printed on stderr anyway. */
 	if (!error)
 		error = json_pack("{s:{s:i}}", "error", "code", code);
 	json_dumpf(error, stdout, JSON_COMPACT);
@@ -104,7 +103,7 @@ int vcsctl_getopt(struct vcsctl *ctl, int argc, char **argv,
 			describe(ctl, stdout);
 			exit(VCSCTL_OK);
 		case '?':
-			/* getopt has said which option. */
+			/* getopt has already named the offending option. */
 			describe(ctl, stderr);
 			if (errors_as_json)
 				say_error(VCSCTL_USAGE, ctl->cmd->name,
@@ -183,7 +182,7 @@ static const struct {
 	{ "FORCE", "--force" },
 };
 
-/* What it begins with, when that is an attribute. */
+/* Attribute names that may start an extended ack. The value that was sent is appended. */
 static const struct {
 	const char *kernel, *here;
 	enum vcs_attr attr;
@@ -197,7 +196,7 @@ static const struct {
 	{ "KEY", "key", VCS_A_KEY },
 };
 
-/* Returns how much of @text is done. */
+/* Returns the number of characters of @text consumed. */
 static size_t translate_subject(const char *text, char *buf, size_t len)
 {
 	const char *value;
@@ -292,7 +291,7 @@ static void collect(const struct vcs_message *message, void *arg)
 	json_array_append_new(arg, vcs_json(message));
 }
 
-/* @past: only the clusters that are over */
+/* With @ended, dump only the clusters that have ended. */
 static json_t *try_dump(struct vcsctl *ctl, enum vcs_cmd cmd,
 			const char *cluster, bool past, struct vcs_error *e)
 {
@@ -360,7 +359,7 @@ json_t *vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster,
 	return object;
 }
 
-/* The name of the only cluster, to be kept for the life of the program. */
+/* Returns the name of the only cluster, or exits. The string is never freed. */
 static const char *only_cluster(struct vcsctl *ctl, bool or_past)
 {
 	json_t *clusters = vcsctl_dump(ctl, VCS_CMD_GET_CLUSTER, NULL);

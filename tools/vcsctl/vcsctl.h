@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* What the command groups of vcsctl share. */
+/*
+ * Declarations shared by all vcsctl commands.
+ *
+ * Throughout vcsctl, a function that "returns an exit code" returns an enum vcsctl_exit, and has
+ * already printed an error message unless the result is VCSCTL_OK.
+ */
 #ifndef VCSCTL_H
 #define VCSCTL_H
 
@@ -7,7 +12,7 @@
 #include "lib/json.h"
 #include "lib/table.h"
 
-/* Exit codes, as vcsctl(8) promises them. */
+/* Exit codes, as documented in vcsctl(8). */
 enum vcsctl_exit {
 	VCSCTL_OK,
 	VCSCTL_ERROR,
@@ -21,14 +26,14 @@ enum vcsctl_exit {
 struct vcsctl {
 	const struct vcsctl_cmd *cmd;
 	bool json;
-	struct vcs_client *client;	/* NULL: not opened yet */
+	struct vcs_client *client;	/* NULL until first used */
 };
 
 struct vcsctl_cmd {
 	const char *name;
 	const char *args;
 	const char *summary;
-	const char *options;	/* help text for its own options, or NULL */
+	const char *options;	/* additional help text, or NULL */
 	int (*run)(struct vcsctl *ctl, int argc, char **argv);
 };
 
@@ -58,133 +63,132 @@ extern const struct vcsctl_cmd cmd_report;
 extern const struct vcsctl_cmd cmd_metrics;
 
 /*
- * getopt_long() that adds and handles --json and --help, and exits on errors.
- * @options: those of the command, or NULL
+ * Like getopt_long(), but handles --json and --help itself, and exits on errors. @options may be
+ * NULL.
  */
 int vcsctl_getopt(struct vcsctl *ctl, int argc, char **argv,
 		  const char *letters, const struct option *options);
 /* Exit with a usage error if more than @max arguments follow the options. */
 void vcsctl_limit_arguments(const struct vcsctl *ctl, int argc, char **argv, int max);
-/* Both end the program with VCSCTL_USAGE. */
+/* Print a usage error and exit with VCSCTL_USAGE. vcsctl_parse_number() does so on bad input. */
 void vcsctl_usage(const struct vcsctl *ctl, const char *fmt, ...)
 	__attribute__((noreturn, format(printf, 2, 3)));
 uint32_t vcsctl_number(const struct vcsctl *ctl, const char *what,
 		       const char *text, uint32_t min, uint32_t max);
 
 /*
- * Says what is wrong, with --json on standard output as well, as an object
- * {"error": {"code": @code, "message": ...}}; returns @code.
+ * Print an error on stderr and return @code. With --json, also print {"error": {"code": @code,
+ * "message": ...}} on stdout.
  */
 int vcsctl_fail(enum vcsctl_exit code, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
-/* Whether --json is among the arguments: mistakes may stand before it. */
+/* Scan for --json in advance, so that errors in earlier arguments are reported as JSON too. */
 void vcsctl_errors_as_json(int argc, char **argv);
-/* The exit code when everything printed has arrived, or else an error. */
+/* Flush stdout. Returns @code, or VCSCTL_ERROR if @code is 0 and output was lost. */
 int vcsctl_flush(int code);
-/* The same for what the kernel said. */
+/* Like vcsctl_fail(), for an error from libvcs. The exit code is derived from the errno. */
 int vcsctl_report(const struct vcs_error *e);
-/* The kernel's words for its commands and attributes, as vcsctl's. */
+/* Replace the UAPI identifiers in a kernel error message with their vcsctl equivalents. */
 void vcsctl_translate(const char *text, char *buf, size_t len);
-/* Begins a message to the kernel; ends the program if there is no switch. */
+/* Start a netlink request. Exits if the module is not available. */
 void vcsctl_begin(struct vcsctl *ctl, enum vcs_cmd cmd);
 /*
- * Add what was typed, and keep @text: when the kernel refuses it, it is named.
- * vcsctl_typed() is "" where there was nothing.
+ * Add an attribute to the request, and remember its value for error messages. vcsctl_attr_text()
+ * returns that value, or "".
  */
 void vcsctl_put(struct vcsctl *ctl, enum vcs_attr attr, const char *text);
 void vcsctl_put_node(struct vcsctl *ctl, uint32_t nodeid);
 const char *vcsctl_typed(enum vcs_attr attr);
-/* Sends it: an exit code, and said what is wrong. */
+/* Send the request. Returns an exit code. */
 int vcsctl_call(struct vcsctl *ctl);
 void vcsctl_print_json(const json_t *value);
 
 /*
- * The cluster that a command is about: argv[optind] when @argc leaves more
- * than @rest arguments, otherwise the only one there is. Moves optind. Ends
- * the program when there is none, or a choice.
+ * Consume and return the optional cluster argument, which precedes @nr_other_args mandatory
+ * arguments. It defaults to the only joined cluster; exits if there is none or more than one.
  */
 const char *vcsctl_cluster(struct vcsctl *ctl, int argc, char **argv,
 			   int rest);
-/* The same, to look at it: where there is none, the one that is over. */
+/* The same for read-only commands: if no cluster is joined, default to one that has ended. */
 const char *vcsctl_cluster_or_past(struct vcsctl *ctl, int argc, char **argv);
 
-/* An array of objects; NULL with @e when it fails. */
+/* Returns a JSON array, or NULL with @e filled in. vcsctl_dump() exits on failure instead. */
 json_t *vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd,
 			const char *cluster, struct vcs_error *e);
-/* The same; ends the program with a message when it fails. */
 json_t *vcsctl_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster);
-/* Clusters that are over, and still known to the kernel. */
+/* Dump the clusters that have ended but are still known to the kernel. */
 json_t *vcsctl_past(struct vcsctl *ctl);
-/* One cluster, be it over; NULL with @e when it fails. */
+/* Get one cluster, even if it has ended. Returns NULL with @e filled in on failure. */
 json_t *vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster,
 			   struct vcs_error *e);
 
-/* ask.c */
-/* Ends the program when nobody can be asked. */
+/* Exit with a usage error unless stdin is a terminal. */
 void vcsctl_need_terminal(const struct vcsctl *ctl);
-/* What was typed, in @line; NULL at the end of the input. */
+/* Read a line into @line and return it without surrounding whitespace, or NULL on EOF. */
 const char *vcsctl_ask(const char *question, char *line, int len);
-/* An exit code, and said why not; @verb is "fence", @done "fenced". */
+/*
+ * Make the user retype @nodeid. @verb and @done are like "fence" and "fenced". Returns an exit
+ * code.
+ */
 int vcsctl_ask_node(const char *verb, const char *done, uint32_t nodeid);
-/* Nodes that are not known to be off: this one or, with 0, all. */
+/* The fences of @nodeid, or of all nodes if it is 0, that have not reached the state "fenced". */
 json_t *vcsctl_unsettled(struct vcsctl *ctl, const char *cluster,
 			 uint32_t nodeid);
-/* The entry of @log for the last attempt to fence a node, or NULL. */
+/* The entry of @log for the last attempt to fence @nodeid, or NULL. */
 const json_t *vcsctl_last_try(const json_t *log, uint32_t nodeid);
-/* NULL: it is not in the view. */
+/* Returns NULL if @nodeid is not in the current view. */
 json_t *vcsctl_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
-/* Tells the kernel which incarnation of a node was shown. */
+/* Add the incarnation of @object to the request, so that it cannot affect a newer one. */
 void vcsctl_put_incarnation(struct vcsctl *ctl, const json_t *object);
-/* Which incarnation of a node, for people. */
 const char *vcsctl_incarnation(const json_t *object);
-/* How many votes are left without @node, if too few; -1: enough, or alone. */
+/* If losing @node would cost the other members their quorum, returns their votes; otherwise -1. */
 int64_t vcsctl_votes_short(const json_t *cluster, const json_t *node);
 
-/* status.c */
-/* @waited: ms that it has waited for what it waits for; -1: unknown. */
+/* @waited_ms is the age of the current wait, or -1 if unknown. */
 void vcsctl_print_status(const json_t *cluster, int64_t waited);
 
-/* wait.c */
+/* Describes what vcsctl_wait() waits for. */
 struct vcsctl_goal {
 	const char *cluster;
-	const char *doing;	/* "joining" */
+	const char *doing;	/* for the timeout message, such as "joining" */
 	/*
-	 * @news: the cluster, or an event of it with its state or its quorum.
-	 * An exit code, -1 to go on.
+	 * @update is the cluster, or a state or quorum event. Returns an exit code to end the wait,
+	 * or -1 to continue.
 	 */
 	int (*reached)(const json_t *news, const void *arg);
 	const void *arg;
-	/* Each line of the cluster's log meanwhile; may be NULL. */
+	/* Optional; called for each new cluster log entry. */
 	void (*logged)(const json_t *event);
-	/* Whenever something may have happened; may be NULL. True: again in a moment. */
+	/* Optional; called before each sleep. Returns true to be called again soon. */
 	bool (*woken)(struct vcsctl *ctl, const void *arg);
-	unsigned int seconds;	/* 0: without end */
-	unsigned int ask_s;	/* how often the state is asked for; 0: 2 */
-	int signals;		/* of daemon_open_signalfd(): ends it; 0: none */
-	bool begins;		/* an incarnation begins with it */
-	bool there;		/* it may be reached already */
+	unsigned int seconds;	/* timeout; 0 for none */
+	unsigned int ask_s;	/* interval for polling the state; 0 for the default */
+	int signals;		/* signalfd that ends the wait; 0 for none */
+	bool begins;		/* ignore the end of an earlier incarnation */
+	bool there;		/* the condition may already hold */
 };
 
-/* No exit code: a signal has ended the waiting. */
+/* Not an exit code: a signal has interrupted the wait. */
 #define VCSCTL_SIGNALLED 257
 
 /*
- * Subscribes to events, before what is waited for is begun: 0, or a negative
- * errno with @e and no client; vcsctl_watch() ends the program then.
+ * Subscribe to events; do this before sending the request to wait for. On failure,
+ * vcsctl_try_subscribe() closes the client and returns a negative errno, and vcsctl_subscribe()
+ * exits.
  */
 int vcsctl_subscribe(struct vcsctl *ctl, struct vcs_error *e);
 void vcsctl_watch(struct vcsctl *ctl);
 int vcsctl_wait(struct vcsctl *ctl, const struct vcsctl_goal *goal);
 
 /*
- * leave.c: leaves when the others do not need this node's vote any more, or after two minutes, and
- * waits for the end; an exit code, and said why not.
+ * Leave once the other nodes no longer need the local vote, or after two minutes, and wait for
+ * completion. Returns an exit code.
  */
 int vcsctl_leave(struct vcsctl *ctl, const char *cluster);
 
-/* key.c: NULL, or why not */
+/* Read a key file. Returns NULL or an error message. */
 const char *vcsctl_try_key(const char *path, unsigned char *key);
-/* An exit code, and said why not. */
+/* The same, but returns an exit code. */
 int vcsctl_read_key(const char *path, unsigned char *key);
 
 #endif

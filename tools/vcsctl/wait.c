@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Waiting for the outcome of a join or leave. Events say when it changes, but
- * are best effort, and the last one may be the one that was lost: when there
- * was a gap, and now and then, the state is asked for.
+ * Waiting for a join or leave. Event delivery is best effort, and the lost event may be the final
+ * one, so the state is also polled periodically and after each gap.
  */
 #include <errno.h>
 #include <poll.h>
@@ -16,8 +15,8 @@
 struct wait {
 	struct vcsctl *ctl;
 	const struct vcsctl_goal *goal;
-	int code;		/* -1: not yet */
-	int64_t seq;		/* of the last event; 0 before the first */
+	int code;		/* exit code; -1 while still waiting */
+	int64_t seq;		/* last event_seq; 0 before the first event */
 	bool gap;
 };
 
@@ -48,8 +47,8 @@ void vcsctl_watch(struct vcsctl *ctl)
 }
 
 /*
- * The end of an earlier cluster of the same name may be announced after the
- * request that is waited for: then there is a cluster, and it counts.
+ * The "left" event of an earlier incarnation may arrive after the new join request. In that case,
+ * evaluate the current state instead and return true.
  */
 static bool earlier_incarnation(struct wait *wait, const json_t *event)
 {
@@ -67,7 +66,6 @@ static bool earlier_incarnation(struct wait *wait, const json_t *event)
 	return earlier;
 }
 
-/* Those that a goal may depend on. */
 static bool tells(const json_t *event)
 {
 	const char *kind = vcs_json_str(event, "event");
@@ -103,7 +101,7 @@ static void on_event(const struct vcs_message *message, void *arg)
 	json_decref(event);
 }
 
-/* A cluster that is no longer there has been left. */
+/* A cluster that no longer exists counts as left. */
 static void ask(struct wait *wait)
 {
 	struct vcs_error e;
@@ -135,7 +133,7 @@ static int too_late(struct wait *wait)
 	return code;
 }
 
-/* Until something has come, or it is time to ask: false at the end of all. */
+/* Sleep until an event arrives or it is time to poll. Returns false on timeout or error. */
 static bool await(struct wait *wait, int64_t end)
 {
 	const struct vcsctl_goal *goal = wait->goal;

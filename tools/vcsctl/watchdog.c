@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The others call a fenced node off without asking any switch. That is true only if something
- * resets the machine whose kernel hangs. A watchdog in software hangs with it, and that of a
- * virtual machine stands still while its host has stopped the machine.
+ * With vcs_reserve, a fenced node is considered powered off once its lease has expired. That holds
+ * only if a hardware watchdog resets a host whose kernel hangs. A software watchdog hangs with the
+ * kernel, and a virtual watchdog is paused along with its virtual machine. A node without a
+ * watchdog can still join.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -22,14 +23,17 @@
 #define BUSY_TRIES	20
 #define BUSY_US		10000
 
-/* NULL, or why not. */
+/* This function and the next two return NULL on success, or the reason for the failure. */
 static const char *give(int fd)
 {
 	int seconds = VCS_WATCHDOG_S, parameter;
 	struct watchdog_info info;
 	bool given;
 
-	/* It stops when its last user closes it; a kernel that hangs does not. */
+	/*
+	 * Magic close: the watchdog stops when its last user closes it, which a hung kernel never
+	 * does.
+	 */
 	if (write(fd, "V", 1) != 1 || ioctl(fd, WDIOC_GETSUPPORT, &info))
 		return strerror(errno);
 	if (!strcmp((char *)info.identity, "Software Watchdog"))
@@ -53,7 +57,7 @@ static const char *try(const char *name)
 	if (*nowayout == '1')
 		return "with nowayout it would reset the machine after a leave";
 	snprintf(path, sizeof(path), "/dev/%s", name);
-	/* After a leave the kernel closes it a moment later. */
+	/* After a leave, the kernel closes the device asynchronously. */
 	while ((fd = open(path, O_WRONLY | O_CLOEXEC)) < 0 && errno == EBUSY && tries--)
 		usleep(BUSY_US);
 	if (fd < 0 && errno == EBUSY)

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See ways.h. */
 #include <netinet/icmp6.h>
 #include <netinet/ip_icmp.h>
 #include <netinet/tcp.h>
@@ -13,13 +12,13 @@
 #include "raw.h"
 #include "ways.h"
 
-/* Identifier and sequence number of the two pings. */
+/* Tags for the two pings of the DLM port probe, in the ICMP identifier and sequence fields. */
 #define ASKS		0x7663733f	/* "vcs?" */
 #define SENT		0x76637321	/* "vcs!" */
 #define ICMP_ID_AT	4
-#define TCP_FLAGS_AT	10		/* of the word that ends with them */
+#define TCP_FLAGS_AT	10		/* of the 32-bit word that ends with the flags */
 #define AGAIN_MS	400
-#define PAUSE_MS	20		/* after each question, for there may be a flood */
+#define PAUSE_MS	20		/* rate limit, in case of a flood */
 
 static void on_cluster(const struct vcs_message *message, void *arg)
 {
@@ -28,7 +27,7 @@ static void on_cluster(const struct vcs_message *message, void *arg)
 	ways->local = vcs_message_u32(message, VCS_A_LOCAL_NODE);
 }
 
-/* One that is not heard at all has more than this port closed. */
+/* Skip suspect members, whose problem is not limited to this port. */
 static void on_member(const struct vcs_message *message, void *arg)
 {
 	struct sockaddr_storage addr = vcs_message_address(message, VCS_A_ADDRESS);
@@ -67,7 +66,7 @@ static uint8_t echo_type(const struct sockaddr_storage *addr)
 	return addr->ss_family == AF_INET6 ? ICMP6_ECHO_REQUEST : ICMP_ECHO;
 }
 
-/* False: no packet waits, or it is the kernel's reply to a ping of this machine. */
+/* Returns false if no packet is queued, or if it is an echo reply rather than a request. */
 static bool read_ping(int fd, struct sockaddr_storage *from)
 {
 	union raw_header header;
@@ -82,7 +81,7 @@ static void ping(const struct ways *ways, size_t i, uint32_t word)
 	int fd = open_pings(to->ss_family, 0);
 
 	header.checksum = icmp_checksum(&header, sizeof(header));
-	/* The other member knows this node by that address. */
+	/* Send from the address by which the peer knows this node. */
 	if (!bind(fd, (const struct sockaddr *)&ways->from, sizeof(ways->from)))
 		sendto(fd, &header, sizeof(header), 0, (const struct sockaddr *)to, sizeof(*to));
 	close(fd);
@@ -97,7 +96,7 @@ static void note(struct ways *ways, const struct sockaddr_storage *from, enum wa
 			ways->back[i] = back;
 }
 
-/* False: all ways are open. */
+/* Returns false if every inbound direction is already known to be open. */
 static bool ask(const struct ways *ways)
 {
 	bool any = false;
@@ -141,7 +140,7 @@ void ways_try_back(struct ways *ways, unsigned int ms)
 	close(tcp);
 }
 
-/* Members alone get an answer. */
+/* Respond only to members. */
 static void answer(int fd, const char *cluster)
 {
 	struct sockaddr_storage from;
@@ -175,7 +174,7 @@ static void *serve(void *cluster)
 	return NULL;
 }
 
-/* Without the thread, "vcsctl check" on the others says that this way was not tried. */
+/* If the thread cannot start, "vcsctl check" on other nodes reports the direction as untested. */
 void ways_serve(const char *cluster)
 {
 	static char name[VCS_NAME_MAX + 1];

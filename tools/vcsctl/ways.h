@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The ways between the port of the DLM here and at each other member. Only a packet from outside
- * shows whether the firewall of this machine is open, so the others are asked for one:
+ * Probing the DLM port between this node and each other member. Only an inbound packet can test the
+ * local firewall, so each peer is asked to send one:
  *
- *	vcsctl check				vcsctl up --foreground, on another member
- *	     ---- a ping that asks ------------>
- *	     <--- the first packet of TCP ------	see lib/tcp_probe.h
- *	     <--- a ping that says "sent" ------
+ * 	vcsctl check				vcsctl up --foreground, on the peer
+ * 	     ---- ping: PING_REQUEST ---------->
+ * 	     <--- TCP SYN ----------------------	see lib/tcp_probe.h
+ * 	     <--- ping: PING_SYN_SENT ----------
  *
- * Anybody can forge these packets. They are shown, and decide nothing.
+ * These packets can be forged, so the result is informational only.
  */
 #ifndef VCSCTL_WAYS_H
 #define VCSCTL_WAYS_H
@@ -24,18 +24,18 @@ enum way_back {
 
 struct ways {
 	uint32_t local;
-	struct sockaddr_storage from;	/* that of the local one */
-	size_t nr;			/* of the others */
+	struct sockaddr_storage from;
+	size_t nr;			/* number of peers */
 	uint32_t nodeids[REACH_MAX];
 	struct reach_node nodes[REACH_MAX];
 	enum way_back back[REACH_MAX];
 };
 
-/* False: no other member is heard. */
+/* Collect the live peers. Returns false if there are none. */
 bool ways_find(struct ways *ways, struct vcs_client *client, const char *cluster);
-/* Fills in @ways->back, within @ms. */
+/* Fill in @probe->inbound, taking at most @ms. */
 void ways_try_back(struct ways *ways, unsigned int ms);
-/* From now on a thread answers the members that ask. */
+/* Start a thread that responds to the probes of other members. */
 void ways_serve(const char *cluster);
 
 #endif
