@@ -36,10 +36,10 @@ static const char *fence_text(const json_t *fences, uint32_t nodeid,
 			continue;
 		state = vcs_json_str(fence, "fence_state");
 		if (!strcmp(state, "fenced"))
-			return "; it is fenced";
+			return "; fenced";
 		if (!strcmp(state, "storage-fenced"))
-			return "; it is cut off from its storage";
-		return "; it is NOT fenced yet";
+			return "; storage-fenced";
+		return "; NOT fenced yet";
 	}
 	return "";
 }

@@ -29,12 +29,12 @@ static int choose_nodeid(struct change *change, struct adding *adding)
 			continue;
 		if (node->standing != VCS_NODELIST_ACTIVE)
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "%s is being removed: finish that, by vcsctl remove %s %u",
+					   "%s is being removed; complete the removal first with \"vcsctl remove %s %u\"",
 					   change_name(change, node->nodeid), change->conf.cluster,
 					   node->nodeid);
 		if (!has_address || (!has_name && *adding->host.name))
 			return vcsctl_fail(VCSCTL_USAGE,
-					   "%s is a node already, at %s; vcsctl set changes it",
+					   "%s already exists with address %s; use \"vcsctl set\" to change it",
 					   change_name(change, node->nodeid), address);
 		adding->nodeid = node->nodeid;
 		return VCSCTL_OK;
@@ -42,7 +42,7 @@ static int choose_nodeid(struct change *change, struct adding *adding)
 	if (change->table.nr < VCS_NODELIST_MAX_NODES && adding->nodeid)
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "%s has had %d nodes, or has no number left: see \"To begin anew\" in cman.rst",
+			   "%s has reached the limit of %d nodes, including removed ones, or has no free node ID; see cman.rst on recreating the nodelist",
 			   change->conf.cluster, VCS_NODELIST_MAX_NODES);
 }
 
@@ -77,12 +77,13 @@ static int edit(struct change *change, struct agreed *table, void *arg)
 		ret = change_address(change, table, node, adding->host.address);
 		if (!ret && memcmp(&was.addr, &node->addr, sizeof(was.addr)))
 			ret = vcsctl_fail(VCSCTL_ERROR,
-					  "somebody else has just added a node %u: type the command again",
+					  "node %u was added concurrently; run the command again",
 					  adding->nodeid);
 		return ret;
 	}
 	if (table->nr == VCS_NODELIST_MAX_NODES)
-		return vcsctl_fail(VCSCTL_ERROR, "somebody else has just added the last node");
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "the nodelist is full: another node was added concurrently");
 	node = &table->nodes[table->nr++];
 	node->nodeid = adding->nodeid;
 	node->votes = adding->votes;
@@ -102,27 +103,27 @@ static void print_next(struct change *change, const struct adding *adding)
 	bool fences = !access(change->conf.fence_path, F_OK);
 	bool bracket = strchr(host, ':');
 
-	change_say(change, "%s is node %u of %s, which needs %u of %u votes now.\n", host,
+	change_say(change, "Added %s as node %u of %s. Quorum is now %u of %u votes.\n", host,
 		   adding->nodeid, cluster, change->table.two_node ? 1 : votes / 2 + 1, votes);
 	change_say_absent(change, adding->nodeid);
 	if (adding->fence && change->conf.no_key)
 		change_say(change,
-			   "Without a key fence.conf does not travel: copy it to each node.\n");
+			   "fence.conf is not distributed without a cluster key; copy it to each node.\n");
 	if (change_is_member(change, adding->nodeid))
 		return;
 	change_say(change,
-		   "Install the packages there. Then type, without vcs-dlmd if it has no GFS2:\n"
+		   "Install the packages on the new node, then run (omit vcs-dlmd without GFS2):\n"
 		   "  scp -p " CONF_DIR "/%s.* %s%s%s%s%s:" CONF_DIR "/\n"
 		   "  ssh %s systemctl enable --now vcs@%s vcs-dlmd@%s\n",
 		   cluster, fences ? change->conf.fence_path : "", fences ? " " : "",
 		   bracket ? "[" : "", host, bracket ? "]" : "", host, cluster, cluster);
 	if (!agreed_node(&change->table, adding->nodeid)->votes)
 		change_say(change,
-			   "When it is a member, give it its vote:\n  vcsctl set %s %u votes=1\n",
+			   "After it has joined, give it a vote:\n  vcsctl set %s %u votes=1\n",
 			   cluster, adding->nodeid);
 	if (fences)
-		change_say(change, "Before it gets work, try its fence device:\n"
-			   "  vcsctl fence %s %u --test\n", cluster, adding->nodeid);
+		change_say(change, "Test its fence device before putting it into service:\n"
+				   "  vcsctl fence %s %u --test\n", cluster, adding->nodeid);
 }
 
 static int add(struct change *change, struct adding *adding)
@@ -149,7 +150,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
 	if (argc - optind < 1 || argc - optind > 2)
-		vcsctl_usage(ctl, "say which machine is to be added; one at a time");
+		vcsctl_usage(ctl, "specify exactly one node to add");
 	ret = host_parse(argv[argc - 1], &adding.host);
 	if (ret)
 		return ret;
@@ -157,7 +158,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	change_open(&change, ctl, argv);
 	if (argv[optind])
 		return change_close(&change, vcsctl_fail(VCSCTL_UNKNOWN,
-							 "there is no cluster \"%s\" in %s",
+							 "cluster \"%s\" not found in %s",
 							 argv[optind], CONF_DIR));
 	return change_close(&change, add(&change, &adding));
 }
@@ -165,12 +166,12 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 const struct vcsctl_cmd cmd_add = {
 	.name = "add",
 	.args = "[CLUSTER] NODE",
-	.summary = "add a host to a cluster that runs",
+	.summary = "add a node to a running cluster",
 	.options =
-"A NODE is a host name, an address, or HOST=ADDRESS. For example, on any member:\n"
+"NODE is a host name, an address, or HOST=ADDRESS. For example, on any member:\n"
 "  vcsctl add alpha node4=192.0.2.4\n"
-"Its section of fence.conf, written on this host, goes to all others. Each GFS2\n"
-"that is mounted here gets a journal, if it has too few.\n"
+"Add the node's section to fence.conf on this host first; it is distributed to\n"
+"all nodes. Journals are added as needed to each GFS2 filesystem mounted here.\n"
 "\n",
 	.run = run,
 };

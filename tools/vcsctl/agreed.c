@@ -89,7 +89,7 @@ int agreed_set(struct vcsctl *ctl, const char *cluster, const struct agreed *tab
 
 	if (len > sizeof(notes))
 		exit(vcsctl_fail(VCSCTL_ERROR,
-				 "the names and sections of fence.conf that some node has yet to get take %zu bytes, and %zu can travel: start the nodes that are off, or shorten the section",
+				 "the node names and fence.conf sections awaiting distribution need %zu bytes, but the limit is %zu; start the offline nodes, or shorten the section",
 				 len, sizeof(notes)));
 	vcsctl_begin(ctl, VCS_CMD_SET_NODELIST);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);

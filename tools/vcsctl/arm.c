@@ -73,13 +73,14 @@ void arm_each_method(struct vcsctl *ctl, const json_t *cluster, arm_method_fn re
 
 		if (!strcmp(state, "none"))
 			continue;
-		snprintf(line, sizeof(line), "%s is %sarmed%s%s", vcs_json_str(method, "method"),
+		snprintf(line, sizeof(line), "%s: %sunfenced%s%s", vcs_json_str(method, "method"),
 			 strcmp(state, "pending") ? "" : "not ", *text ? ": " : "", text);
 		report(arg, state, line);
 	}
 	json_decref(methods);
 	if (vcs_json_true(cluster, "agent_unfence_pending"))
-		report(arg, "pending", "agent is not armed: \"vcsctl up\" unfences this node");
+		report(arg, "pending",
+		       "agent: not unfenced; run \"vcsctl up\" to unfence this node");
 }
 
 static int turn_on(const struct device *device)
@@ -94,7 +95,7 @@ static int turn_on(const struct device *device)
 		agent_describe_result(&result, failure, sizeof(failure));
 	}
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "%s does not give this node its storage: %s; the node is a member, and mounts nothing until the same command succeeds",
+			   "unfencing with %s failed: %s; this node is a member, but cannot mount until the command is repeated successfully",
 			   device->agent, failure);
 }
 
@@ -130,7 +131,7 @@ int arm_agents(struct vcsctl *ctl, const struct joining *joining)
 		return VCSCTL_OK;
 	}
 	if (strcmp(vcs_json_str(cluster, "state"), "member"))
-		ret = vcsctl_fail(VCSCTL_ERROR, "%s: this node is no longer a member: join again",
+		ret = vcsctl_fail(VCSCTL_ERROR, "%s: this node is no longer a member; join again",
 				  joining->cluster);
 	else
 		ret = turn_all_on(joining, vcs_json_int(cluster, "local_node"));

@@ -8,7 +8,7 @@
 void vcsctl_need_terminal(const struct vcsctl *ctl)
 {
 	if (!isatty(STDIN_FILENO))
-		vcsctl_usage(ctl, "there is no terminal to ask on; add --yes if you are sure");
+		vcsctl_usage(ctl, "confirmation requires a terminal; use --yes to skip it");
 }
 
 static char *stripped(char *line)
@@ -40,13 +40,13 @@ int vcsctl_ask_node(const char *verb, const char *done, uint32_t nodeid)
 	const char *typed;
 
 	snprintf(want, sizeof(want), "%u", nodeid);
-	snprintf(question, sizeof(question), "\nType the node id to %s: ", verb);
+	snprintf(question, sizeof(question), "\nType the node ID to %s: ", verb);
 	typed = vcsctl_ask(question, line, sizeof(line));
 	if (!typed)
-		return vcsctl_fail(VCSCTL_ERROR, "not %s: there was no answer",
+		return vcsctl_fail(VCSCTL_ERROR, "not %s: no input",
 				   done);
 	if (strcmp(typed, want))
-		return vcsctl_fail(VCSCTL_ERROR, "not %s: \"%s\" was typed, not %s",
+		return vcsctl_fail(VCSCTL_ERROR, "not %s: got \"%s\", expected %s",
 				   done, typed, want);
 	return VCSCTL_OK;
 }
@@ -109,7 +109,7 @@ const char *vcsctl_incarnation(const json_t *object)
 	const char *incarnation = vcs_json_str(object, "incarnation");
 
 	return strcmp(incarnation, "0000000000000000") ? incarnation :
-							 "every earlier one";
+							 "all previous";
 }
 
 int64_t vcsctl_votes_short(const json_t *cluster, const json_t *node)

@@ -44,7 +44,7 @@ void change_open(struct change *change, struct vcsctl *ctl, char **argv)
 	change->first = change->table.number + change->table.number % 2;
 	if (!ret && change->table.stored < 0)
 		ret = vcsctl_fail(VCSCTL_ERROR,
-				  "nothing stores a new table on this node: systemctl start vcs@%s, on each",
+				  "this node cannot store a new nodelist; run \"systemctl start vcs@%s\" on every node",
 				  change->conf.cluster);
 	if (ret)
 		exit(change_close(change, ret));
@@ -83,7 +83,7 @@ uint32_t change_find(struct change *change, const char *word)
 	}
 	exit(change_close(change,
 			  vcsctl_fail(VCSCTL_UNKNOWN,
-				      "%s has no node \"%s\": it is removed already, or that is no name, address or number from %s",
+				      "%s has no node \"%s\"; it was already removed, or is not a name, address or node ID from %s",
 				      change->conf.cluster, word, change->conf.path)));
 }
 
@@ -101,7 +101,7 @@ int change_get_fence(const struct change *change, uint32_t nodeid, json_t **part
 	if (change->table.stored >= (int64_t)change->table.number)
 		return fence_file_get(&change->conf, nodeid, part);
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "this host has not stored the table, so its fence.conf may be old: see systemctl status vcs@%s",
+			   "this node has not stored the current nodelist, so its fence.conf may be outdated; see \"systemctl status vcs@%s\"",
 			   change->conf.cluster);
 }
 
@@ -130,13 +130,13 @@ int change_address(struct change *change, struct agreed *table, struct agreed_no
 	memset(&node->addr, 0, sizeof(node->addr));
 	node->family = strchr(address, ':') ? AF_INET6 : AF_INET;
 	if (inet_pton(node->family, address, &node->addr) != 1)
-		return vcsctl_fail(VCSCTL_USAGE, "\"%s\" is no IP address", address);
+		return vcsctl_fail(VCSCTL_USAGE, "\"%s\" is not a valid IP address", address);
 	agreed_for_each(other, table)
 		if (other != node && other->standing != VCS_NODELIST_TOMBSTONE &&
 		    other->port == node->port &&
 		    !memcmp(&other->addr, &node->addr, sizeof(node->addr)))
-			return vcsctl_fail(VCSCTL_USAGE, "%s is the address of %s", address,
-					   change_name(change, other->nodeid));
+			return vcsctl_fail(VCSCTL_USAGE, "address %s is already used by %s",
+					   address, change_name(change, other->nodeid));
 	return VCSCTL_OK;
 }
 
@@ -191,7 +191,7 @@ static int members_have_stored(struct change *change)
 		    !change_is_member(change, node->nodeid))
 			continue;
 		snprintf(change->waits, sizeof(change->waits),
-			 "%s has not stored the new table: \"systemctl status vcs@%s\" there says why",
+			 "%s has not stored the new nodelist; see \"systemctl status vcs@%s\" on that node",
 			 change_name(change, node->nodeid), change->conf.cluster);
 		return CHANGE_LATER;
 	}
@@ -224,13 +224,13 @@ static int ask(struct change *change, struct agreed *next)
 		if (now_ms() - change->start_ms < SETTLE_MS)
 			return CHANGE_LATER;
 		return vcsctl_fail(VCSCTL_INQUORATE,
-				   "%s has no quorum here, so its table cannot change: start more nodes; if most are gone for good, see \"vcsctl remove -h\"",
+				   "%s is not quorate, so the nodelist cannot be changed; start more nodes or, if most are permanently lost, see \"vcsctl remove -h\"",
 				   change->conf.cluster);
 	case ENOLINK:
 		if (!now->two_node || change->force)
 			return vcsctl_report(e);
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "both nodes of %s are needed for a change: start the other one; if it is gone for good, see \"vcsctl remove -h\"",
+				   "both nodes of %s are needed for a change; start the other node or, if it is permanently lost, see \"vcsctl remove -h\"",
 				   change->conf.cluster);
 	default:
 		return vcsctl_report(e);
@@ -244,7 +244,8 @@ static int step(struct change *change, change_edit edit, void *arg)
 	int ret;
 
 	snprintf(change->waits, sizeof(change->waits),
-		 "the members have not agreed: see vcsctl status %s", change->conf.cluster);
+		 "the members have not agreed on the change; see \"vcsctl status %s\"",
+		 change->conf.cluster);
 	if (now->number % 2 && !change->force) {
 		members_have_stored(change);
 		return CHANGE_LATER;
@@ -277,10 +278,10 @@ int change_make(struct change *change, change_edit edit, void *arg)
 	change->start_ms = now_ms();
 	while ((ret = look(change) ?: step(change, edit, arg)) == CHANGE_LATER) {
 		if (now_ms() - change->start_ms > CHANGE_WAIT_S * 1000)
-			return vcsctl_fail(VCSCTL_TIMEOUT, "%s. Then type this command again",
+			return vcsctl_fail(VCSCTL_TIMEOUT, "%s. Then run this command again",
 					   change->waits);
 		if (!said && now_ms() - change->start_ms > SAY_AFTER_MS) {
-			fprintf(stderr, "waiting, %d s at most: %s\n", CHANGE_WAIT_S,
+			fprintf(stderr, "waiting up to %d s: %s\n", CHANGE_WAIT_S,
 				change->waits);
 			said = true;
 		}
@@ -319,7 +320,7 @@ void change_say_absent(const struct change *change, uint32_t but)
 		if (!node->has_stored && node->standing == VCS_NODELIST_ACTIVE &&
 		    node->nodeid != but)
 			change_say(change,
-				   "%s is not there; it gets the new table when it is back.\n",
+				   "%s is offline and will receive the new nodelist when it rejoins.\n",
 				   change_name(change, node->nodeid));
 }
 

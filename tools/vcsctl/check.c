@@ -82,10 +82,11 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 const struct vcsctl_cmd cmd_check = {
 	.name = "check",
 	.args = "[CLUSTER]",
-	.summary = "say what is wrong, before this node joins and after",
+	.summary = "check the configuration and health of a cluster",
 	.options =
-"CLUSTER may be a path to a file NAME.conf as well, with NAME.key and fence.conf beside it.\n"
-"Nothing is changed; fence devices are asked for the state of their nodes.\n"
+"Works before and after joining. CLUSTER may also be the path of a NAME.conf file,\n"
+"with NAME.key and fence.conf in the same directory. Nothing is modified; fence\n"
+"devices are only queried for their status.\n"
 "\n",
 	.run = run,
 };

@@ -22,7 +22,7 @@ static void check_filesystem(struct check *check, const char *path)
 	dev_t device;
 
 	if (file_read_device(&device, path) && !disks_are_listed(check->conf->cluster, device, why))
-		check_say(check, CHECK_BAD, "fencing", "a fenced node could write on: %s", why);
+		check_say(check, CHECK_BAD, "fencing", "a fenced node could still write: %s", why);
 }
 
 void check_arming(struct check *check)

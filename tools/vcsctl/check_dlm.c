@@ -22,7 +22,7 @@ static void say_closed(struct check *check, const char *what, const struct socka
 	getnameinfo((const struct sockaddr *)addr, sizeof(*addr), host, sizeof(host), NULL, 0,
 		    NI_NUMERICHOST);
 	check_say(check, CHECK_BAD, what,
-		  "TCP port %d of %s %s, and GFS2 needs it: open it in the firewall of both machines",
+		  "TCP port %d of %s %s; GFS2 needs it, so open it in the firewall of both nodes",
 		  REACH_PORT, host, how);
 }
 
@@ -34,18 +34,18 @@ static void judge(struct check *check, const struct ways *ways)
 	for (i = 0; i < ways->nr; i++) {
 		snprintf(what, sizeof(what), "node %u", ways->nodeids[i]);
 		if (ways->nodes[i].reach == REACH_NONE && !ways->nodes[i].refused)
-			say_closed(check, what, &ways->nodes[i].addr, "does not answer");
+			say_closed(check, what, &ways->nodes[i].addr, "does not respond");
 		else if (ways->back[i] == WAY_CLOSED)
-			say_closed(check, what, &ways->from, "is not reached from there");
+			say_closed(check, what, &ways->from, "is unreachable from that node");
 		else if (ways->back[i] == WAY_UNTRIED)
 			check_say(check, CHECK_LOOK, what,
-				  "its TCP port %d answers; the way back was not tried: type vcsctl check there",
+				  "TCP port %d is reachable; the reverse direction was not tested, so run \"vcsctl check\" on that node",
 				  REACH_PORT);
 		else
 			good++;
 	}
 	if (good == ways->nr)
-		check_say(check, CHECK_OK, "GFS2", "TCP port %d is open to each member, both ways",
+		check_say(check, CHECK_OK, "GFS2", "TCP port %d is open to and from every member",
 			  REACH_PORT);
 }
 
@@ -65,7 +65,7 @@ static void check_unit(struct check *check)
 	if (fgets(state, sizeof(state), pipe) && stall_has_lockspace(check->ctl, name) &&
 	    (strstr(state, "activating") || !strcmp(state, "failed\n")))
 		check_say(check, CHECK_LOOK, "GFS2",
-			  "vcs-dlmd@%s was stopped while a filesystem was mounted, and serves on until all are unmounted; \"systemctl start vcs-dlmd@%s\" has it back, within three minutes of the stop",
+			  "vcs-dlmd@%s was stopped while a filesystem was mounted, and keeps running until all are unmounted; to cancel the stop, run \"systemctl start vcs-dlmd@%s\" within three minutes",
 			  name, name);
 	pclose(pipe);
 }
@@ -85,8 +85,8 @@ void check_dlm(struct check *check)
 		return;
 	err = reach_probe(&ways.from, ways.nodes, ways.nr, TRIAL_MS);
 	if (err) {
-		check_say(check, CHECK_LOOK, "GFS2", "TCP port %d was not tried: %s%s",
-			  REACH_PORT, strerror(-err), err == -EPERM ? "; root may" : "");
+		check_say(check, CHECK_LOOK, "GFS2", "TCP port %d was not tested: %s%s",
+			  REACH_PORT, strerror(-err), err == -EPERM ? "; run as root" : "");
 		return;
 	}
 	ways_try_back(&ways, TRIAL_MS);

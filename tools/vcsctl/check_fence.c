@@ -23,7 +23,7 @@ static void find_mistake(const struct target *target, char *why, size_t len)
 	     !*why && device < target->devices + target->nr_devices; device++) {
 		if (access(device->agent, X_OK))
 			snprintf(why, len,
-				 "the fence agent %.100s cannot be run: apt-get install fence-agents, or correct %.200s",
+				 "cannot execute fence agent %.100s; install fence-agents, or correct %.200s",
 				 device->agent, path);
 		else
 			device_files_are_root_only(device, why, len);
@@ -54,7 +54,7 @@ static void check_daemon(struct check *check)
 {
 	if (!daemon_runs())
 		check_say(check, CHECK_LOOK, "fencing",
-			  "vcs-fenced does not run, so this node can fence nobody: systemctl start vcs-fenced");
+			  "vcs-fenced is not running, so this node cannot fence; run \"systemctl start vcs-fenced\"");
 }
 
 /* With several clusters, fence.conf must state which cluster its node IDs refer to. */
@@ -67,7 +67,7 @@ static void check_clusters(struct check *check, const struct config *config)
 			return;
 	if (!config->nr_clusters && conf_is_of_several(check->conf))
 		check_say(check, CHECK_LOOK, "fencing",
-			  "with two clusters joined, %s fences no node: say in it which one is meant, by clusters= or [node %s/N]",
+			  "with two clusters joined, %s is ambiguous and no node is fenced; select the cluster with clusters= or [node %s/N]",
 			  path, check->conf->cluster);
 }
 
@@ -81,15 +81,15 @@ static enum verdict judge(const char *cluster, const struct device_status *answe
 	*advice = '\0';
 	if (!answer->ok) {
 		snprintf(advice, len,
-			 "; correct fence.conf until \"vcs-fenced -t\" has no complaint");
+			 "; correct fence.conf and verify it with \"vcs-fenced -t\"");
 		return CHECK_BAD;
 	}
 	if (!when) {
-		snprintf(advice, len, "; never tried from here: \"vcsctl fence --test %u\"",
-			 nodeid);
+		snprintf(advice, len,
+			 "; never tested from this node, run \"vcsctl fence --test %u\"", nodeid);
 		return CHECK_LOOK;
 	}
-	strftime(advice, len, "; tried on %F", localtime(&when));
+	strftime(advice, len, "; last tested on %F", localtime(&when));
 	return CHECK_OK;
 }
 
@@ -102,7 +102,7 @@ static void say_answer(void *arg, const struct device_status *answer)
 				     sizeof(advice));
 
 	snprintf(what, sizeof(what), "node %u", answer->target->nodeid);
-	check_say(check, verdict, what, "its fence device%s%s says: %s%s",
+	check_say(check, verdict, what, "fence device%s%s: %s%s",
 		  name ? " " : "", name ?: "", answer->text, advice);
 }
 
@@ -124,7 +124,7 @@ static void say_digest(struct check *check, const struct config *config)
 		target_free(target);
 	}
 	check_say(check, CHECK_OK, "fencing",
-		  "%08x stands for the devices; if another node prints another word: \"vcsctl set NODE fence\"",
+		  "device checksum %08x; if it differs between nodes, run \"vcsctl set NODE fence\"",
 		  (uint32_t)(sum ^ sum >> 32));
 }
 
@@ -147,7 +147,7 @@ static void check_nodes(struct check *check, const struct config *config)
 			find_mistake(target, why, sizeof(why));
 		else
 			snprintf(why, sizeof(why),
-				 "%.200s has no agent for it: write a section [node %u]",
+				 "%.200s has no agent for this node; add a section [node %u]",
 				 path, node->nodeid);
 		if (*why) {
 			check_say(check, CHECK_BAD, check_node_name(node), "%s",
@@ -159,7 +159,7 @@ static void check_nodes(struct check *check, const struct config *config)
 	}
 	if (!conf->nr_nodes)
 		check_say(check, CHECK_OK, "fencing",
-			  "%.200s can be read; \"vcs-fenced -t\" asks whether its agents work",
+			  "%.200s is valid; run \"vcs-fenced -t\" to test its agents",
 			  path);
 	else
 		say_digest(check, config);
@@ -178,7 +178,7 @@ void check_fence(struct check *check)
 	if (access(path, F_OK)) {
 		if (!check->conf->disks)
 			check_say(check, CHECK_LOOK, "fencing",
-				  "there is no %s: when a node has failed, the others wait until somebody types \"vcsctl confirm\"; vcs-fence.conf(5)",
+				  "%s does not exist, so recovery from a node failure waits for \"vcsctl confirm\"; see vcs-fence.conf(5)",
 				  path);
 		return;
 	}
@@ -199,7 +199,7 @@ void check_fence(struct check *check)
 		check_nodes(check, config);
 	else
 		check_say(check, CHECK_BAD, "fencing",
-			  "%s is for other clusters: add %s to its clusters",
+			  "%s is for other clusters; add %s to clusters=",
 			  path, check->conf->cluster);
 	config_free(config);
 }

@@ -21,7 +21,7 @@ static void compare(struct check *check)
 	pipe = popen("cat \"$CONF\" \"$KEY\" | sha256sum", "re");
 	if (pipe && fread(digest, 1, 64, pipe) == 64)
 		check_say(check, CHECK_OK, "files",
-			  "%.4s-%.4s must be printed on every node: it stands for the content of both files",
+			  "configuration and key checksum %.4s-%.4s; it must be the same on every node",
 			  digest, digest + 4);
 	if (pipe)
 		pclose(pipe);
@@ -59,7 +59,7 @@ static void find_changes(struct check *check)
 	for (i = 0; i < 2; i++)
 		if (!stat(paths[i], &file) && is_newer(file.st_mtime, joined_s))
 			check_say(check, CHECK_LOOK, "files",
-				  "%s has changed since this node joined, which goes by the old one: vcs-cluster.conf(5) says how all take the new one",
+				  "%s was modified after this node joined, and the change is not in effect; see vcs-cluster.conf(5) for how to apply it",
 				  paths[i]);
 }
 
@@ -73,7 +73,7 @@ void check_files(struct check *check)
 	explicit_bzero(key, sizeof(key));
 	if (check->self)
 		check_say(check, CHECK_OK, "files",
-			  "%s: %zu node%s, this machine is node %u", conf->path,
+			  "%s: %zu node%s, this host is node %u", conf->path,
 			  conf->nr_nodes, conf->nr_nodes == 1 ? "" : "s",
 			  check->self->nodeid);
 	else

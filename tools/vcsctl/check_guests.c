@@ -32,17 +32,17 @@ static void judge(struct check *check, const json_t *table)
 		if (*vcs_json_str(entry, "unavailable_reason"))
 			check_say(check,
 				  vcs_json_true(entry, "storage_failed") ? CHECK_BAD : CHECK_LOOK,
-				  "guests", "node %" PRId64 " takes no guests: %s",
+				  "guests", "node %" PRId64 " cannot host guests: %s",
 				  vcs_json_int(entry, "nodeid"),
 				  vcs_json_str(entry, "unavailable_reason"));
 		else
 			nr_open++;
 	if (nr_open > 1)
-		check_say(check, CHECK_OK, "guests", "%zu listed; %zu hosts take guests",
+		check_say(check, CHECK_OK, "guests", "%zu managed; %zu hosts available",
 			  json_array_size(guests), nr_open);
 	else if (json_array_size(guests))
 		check_say(check, CHECK_BAD, "guests",
-			  "fewer than two hosts take guests, so a guest cannot start elsewhere");
+			  "fewer than two hosts are available, so guests cannot fail over");
 }
 
 void check_guests(struct check *check)
@@ -54,7 +54,7 @@ void check_guests(struct check *check)
 	table = guestd_request("list", "", 0);
 	/* The socket outlives the daemon, so ENOENT means that it has not run since boot. */
 	if (!table && errno != ENOENT)
-		check_say(check, CHECK_LOOK, "guests", "vcs-guestd does not answer: %m");
+		check_say(check, CHECK_LOOK, "guests", "vcs-guestd does not respond: %m");
 	if (!strcmp(vcs_json_str(table, "cluster"), check->conf->cluster)) {
 		guest_add_members(check->ctl, table);
 		judge(check, table);

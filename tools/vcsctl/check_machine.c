@@ -26,15 +26,15 @@ static void check_version(struct check *check, const char *running)
 	loaded = module_loaded();
 	if (!*installed)
 		check_say(check, CHECK_LOOK, "module",
-			  "%s runs, and is not there after a restart: %s",
+			  "version %s is loaded, but will be missing after a reboot: %s",
 			  loaded, module_absent(running));
 	else if (strcmp(loaded, installed))
 		check_say(check, CHECK_LOOK, "module",
-			  "%s runs, %s is installed: leave the cluster, \"modprobe -r vcs_cman vcs_userbridge vcs_reserve vcs\", and join again",
+			  "version %s is loaded, but %s is installed; leave the cluster, run \"modprobe -r vcs_cman vcs_userbridge vcs_reserve vcs\", and join again",
 			  loaded, installed);
 	else if (strcmp(loaded, VCS_VERSION))
 		check_say(check, CHECK_LOOK, "module",
-			  "its version is %s, that of vcsctl %s: install both from one source",
+			  "module version %s does not match vcsctl version %s; install both from the same release",
 			  *loaded ? loaded : "unknown", VCS_VERSION);
 	else
 		check_say(check, CHECK_OK, "module", "%s", VCS_VERSION);
@@ -83,12 +83,12 @@ static void check_disks(struct check *check)
 			continue;
 		said = place.st_dev;
 		full = true;
-		check_say(check, CHECK_BAD, "disk", "%s is full: \"%s %s\"; make room",
+		check_say(check, CHECK_BAD, "disk", "%s is full; see \"%s %s\" and free some space",
 			  places[i], disk.f_files && !disk.f_favail ? "df -i" : "df -h",
 			  places[i]);
 	}
 	if (!full)
-		check_say(check, CHECK_OK, "disk", "there is room");
+		check_say(check, CHECK_OK, "disk", "enough free space");
 }
 
 static void check_clock(struct check *check)
@@ -97,9 +97,9 @@ static void check_clock(struct check *check)
 
 	if (adjtimex(&clock) == TIME_ERROR || clock.status & STA_UNSYNC)
 		check_say(check, CHECK_LOOK, "clock",
-			  "nothing sets it, so the logs of the nodes cannot be compared: apt-get install chrony");
+			  "not synchronized, so logs cannot be compared between nodes; install chrony");
 	else
-		check_say(check, CHECK_OK, "clock", "it is synchronized");
+		check_say(check, CHECK_OK, "clock", "synchronized");
 }
 
 void check_machine(struct check *check)

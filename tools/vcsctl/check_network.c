@@ -91,20 +91,20 @@ static void judge_absent(struct check *check, const struct way *way,
 	char start[100] = "", port[100] = "";
 
 	if (!way->mistake)
-		snprintf(start, sizeof(start), "; \"systemctl start vcs@%s\" there",
+		snprintf(start, sizeof(start), "; run \"systemctl start vcs@%s\" on that node",
 			 check->conf->cluster);
 	if (way->port && !way->mistake && !way->left && !nobody_listens(way))
 		snprintf(port, sizeof(port),
-			 ", and if that waits, UDP port %d has to be open on both machines",
+			 ", and if that hangs, open UDP port %d on both nodes",
 			 way->port);
 	/* Until the cluster forms there are no members, so this node may be working fine. */
 	if (*port && !way->absent && !vcs_json_int(check->cluster, "nr_members"))
 		check_say(check, CHECK_LOOK, name,
-			  "%s answers; if the first line misses it, open UDP port %d on both machines",
+			  "%s is reachable; if the state line above reports it missing, open UDP port %d on both nodes",
 			  address, way->port);
 	else
-		check_say(check, CHECK_BAD, name, "%s answers, and is no member: %s%s%s",
-			  address, way->absent ?: "nothing is heard of it", start, port);
+		check_say(check, CHECK_BAD, name, "%s is reachable, but is not a member: %s%s%s",
+			  address, way->absent ?: "no heartbeats received", start, port);
 }
 
 static bool is_member(struct check *check, const struct conf_node *node)
@@ -123,7 +123,7 @@ static void judge_clock(struct check *check, const char *name, int32_t ahead_ms)
 	if (ahead_ms == ICMP_NO_TIME || abs(ahead_ms) < SAME_MS)
 		return;
 	check_say(check, CHECK_BAD, "clock",
-		  "that of %s is %s %s this one: see which is right, and let chrony set both",
+		  "the clock of %s is %s %s the local clock; synchronize both with chrony",
 		  name, age_text(abs(ahead_ms), text, sizeof(text)),
 		  ahead_ms < 0 ? "behind" : "ahead of");
 }
@@ -139,20 +139,20 @@ static void judge(const struct ways *ways, size_t i)
 	conf_address(node->family, &node->addr, address, sizeof(address));
 	if (!way->mtu)
 		check_say(check, CHECK_BAD, name,
-			  "there is no way to %s from here: \"ip route get %s\"",
+			  "no route to %s; see \"ip route get %s\"",
 			  address, address);
 	else if (!ways->small[i].answers)
 		check_say(check, CHECK_LOOK, name,
-			  "%s does not answer to ping: %s", address, way->absent ?:
-			  "the machine is off, the address is wrong, or a firewall is between");
+			  "%s does not respond to ping: %s", address, way->absent ?:
+			  "the host is down, the address is wrong, or a firewall blocks it");
 	else if (!ways->large[i].answers)
 		check_say(check, CHECK_BAD, name,
-			  "%s answers, but not to a packet of %d bytes, which this machine takes for possible: set the same MTU on every node and switch",
+			  "%s is reachable, but not with packets of the local MTU, %d bytes; set the same MTU on every node and switch",
 			  address, way->mtu);
 	else if (check->cluster && !is_member(check, node))
 		judge_absent(check, way, name, address);
 	else
-		check_say(check, CHECK_OK, name, "%s answers, MTU %d", address,
+		check_say(check, CHECK_OK, name, "%s is reachable, MTU %d", address,
 			  way->mtu);
 	judge_clock(check, name, ways->small[i].ahead_ms);
 }
@@ -193,8 +193,8 @@ void check_network(struct check *check)
 		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
 	err = ask(&ways);
 	if (err)
-		check_say(check, CHECK_LOOK, "network", "nobody was asked: %s%s",
-			  strerror(-err), err == -EPERM ? "; root may" : "");
+		check_say(check, CHECK_LOOK, "network", "not tested: %s%s",
+			  strerror(-err), err == -EPERM ? "; run as root" : "");
 	if (check->cluster && !err)
 		absent_nodes(check->ctl, check->cluster, conf, note_absent, &ways);
 	for (i = 0; i < conf->nr_nodes; i++) {

@@ -22,11 +22,11 @@ static void check_left(struct check *check, const json_t *cluster)
 
 	if (vcs_json_int(cluster, "error"))
 		check_say(check, CHECK_BAD, "state",
-			  "this node is out: %s; \"systemctl restart vcs@%s\" joins again",
+			  "this node is no longer a member: %s; run \"systemctl restart vcs@%s\" to rejoin",
 			  vcs_json_str(cluster, "reason"), name);
 	else
 		check_say(check, CHECK_LOOK, "state",
-			  "this node is not in the cluster: systemctl enable --now vcs@%s",
+			  "this node is not in the cluster; run \"systemctl enable --now vcs@%s\"",
 			  name);
 }
 
@@ -37,19 +37,19 @@ static void check_member(struct check *check, const json_t *cluster)
 
 	if (is(cluster, "evicted"))
 		check_say(check, CHECK_BAD, "state",
-			  "this node is out: %s; it joins again when what \"vcsctl listeners\" shows has ended",
+			  "this node was evicted: %s; it rejoins once everything in \"vcsctl listeners\" has stopped",
 			  reason);
 	else if (!is(cluster, "member"))
 		check_say(check, CHECK_BAD, "state", "%s%s%s",
 			  vcs_json_str(cluster, "state"), *reason ? ": " : "", reason);
 	else if (!vcs_json_true(cluster, "quorate"))
 		check_say(check, CHECK_BAD, "state",
-			  "NOT quorate, and filesystems wait: %s; bring the missing nodes back",
+			  "NOT quorate, filesystems are blocked: %s; bring the missing nodes back",
 			  reason);
 	else if (votes <= vcs_json_int(cluster, "quorum") &&
 		 votes < vcs_json_int(cluster, "expected_votes"))
 		check_say(check, CHECK_LOOK, "state",
-			  "member, quorate, but the next failure stops all: bring the missing nodes back");
+			  "member, quorate, but one more failure loses quorum; bring the missing nodes back");
 	else
 		check_say(check, CHECK_OK, "state", "member, quorate, with %d node%s",
 			  nr, nr == 1 ? "" : "s");
@@ -73,7 +73,7 @@ static void check_votes(struct check *check, const json_t *cluster)
 		nodeid = vcs_json_int(member, "nodeid");
 		snprintf(what, sizeof(what), "node %u", nodeid);
 		check_say(check, json_array_size(members) > 2 ? CHECK_BAD : CHECK_LOOK, what,
-			  "it has no vote, and the cluster loses quorum if node %u fails: unless it is being removed, run \"vcsctl set %s %u votes=1\"",
+			  "has no vote, and the cluster loses quorum if node %u fails; unless it is being removed, run \"vcsctl set %s %u votes=1\"",
 			  critical, name, nodeid);
 	}
 	json_decref(members);
@@ -102,13 +102,13 @@ static void check_fences(struct check *check)
 		last = vcs_json_str(attempt, "text");
 		snprintf(what, sizeof(what), "node %u", nodeid);
 		check_say(check, CHECK_BAD, what,
-			  "it has to be fenced, and its files wait for that, for %s%s%s; see that it is off, then \"vcsctl confirm %s %u\"",
+			  "recovery is blocked by a fence pending for %s%s%s; make sure that the node is powered off, then run \"vcsctl confirm %s %u\"",
 			  age_text(vcs_json_int(fence, "since_ms"), age, sizeof(age)),
 			  *last ? ": " : "", last, name, nodeid);
 		if (!strcmp(vcs_json_str(attempt, "log_code"), "fence-success") &&
 		    replies_to_ping(check->conf, nodeid))
 			check_say(check, CHECK_BAD, what,
-				  "it answers to ping after that success: unless it has restarted, fence.conf switches off ANOTHER MACHINE for it");
+				  "responds to ping although its fence agent reported success; unless it has rebooted, fence.conf points to ANOTHER HOST");
 	}
 	json_decref(log);
 	json_decref(fences);
@@ -140,7 +140,7 @@ static bool check_listeners(struct check *check)
 		if (!*cause || is_reported_elsewhere(cause) ||
 		    (age_ms < PATIENCE_MS && !stall_is_fault(cause)))
 			continue;
-		check_say(check, CHECK_BAD, vcs_json_str(listener, "listener"), "it waits for %s",
+		check_say(check, CHECK_BAD, vcs_json_str(listener, "listener"), "waiting for %s",
 			  stall_describe(cause, age_ms, text));
 		reported = true;
 	}
@@ -168,7 +168,7 @@ static void check_stall(struct check *check)
 	stalled |= stall_find_cause(check->ctl, cluster);
 	cause = vcs_json_str(cluster, "waiting_for");
 	if (stalled && *cause)
-		check_say(check, CHECK_BAD, "stall", "this node waits for %s",
+		check_say(check, CHECK_BAD, "stall", "this node is waiting for %s",
 			  stall_describe(cause, stall_age_ms(check->ctl, cluster), text));
 	json_decref(cluster);
 }
@@ -189,7 +189,7 @@ static void check_table(struct check *check)
 		snprintf(what, sizeof(what), "node %u", node->nodeid);
 		if (member)
 			check_say(check, CHECK_BAD, what,
-				  "it has not stored the table of nodes, and may refuse to fence: \"systemctl status vcs@%s\" there says why",
+				  "has not stored the nodelist, and may refuse to fence; see \"systemctl status vcs@%s\" on that node",
 				  name);
 		json_decref(member);
 	}

@@ -84,6 +84,7 @@ void complete_note(const struct conf *conf, const json_t *cluster)
 	if (file)
 		good &= !fclose(file);
 	if (!good)
-		fprintf(stderr, STATE_DIR "/%s.bootstrapped: %s; the next boot needs every node\n",
+		fprintf(stderr,
+			STATE_DIR "/%s.bootstrapped: %s; the next boot will wait for all nodes\n",
 			conf->cluster, strerror(errno));
 }

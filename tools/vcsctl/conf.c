@@ -45,22 +45,23 @@ static int enter(struct ini_file *file, const char *section)
 	r->node = NULL;
 	if (!strcmp(section, "cluster")) {
 		if (r->in_cluster)
-			return ini_file_fail(file, "[cluster] is there twice");
+			return ini_file_fail(file, "duplicate section [cluster]");
 		r->in_cluster = true;
 		return 0;
 	}
 	if (strncmp(section, "node ", 5))
 		return ini_file_unknown_section(file, section);
 	if (!text_number(section + 5, 1, UINT32_MAX, &nodeid))
-		return ini_file_fail(file, "[%s]: write a number from 1, as in [node 1]",
+		return ini_file_fail(file,
+				     "[%s]: the node ID must be a positive number, as in [node 1]",
 				     section);
 	for (i = 0; i < conf->nr_nodes; i++)
 		if (conf->nodes[i].nodeid == nodeid)
 			return ini_file_fail(file,
-					     "[node %u] is in line %d already: give this node another number",
+					     "duplicate section [node %u], first defined on line %d; use another node ID",
 					     nodeid, conf->nodes[i].line);
 	if (conf->nr_nodes == CONF_NODES_MAX)
-		return ini_file_fail(file, "there are more than %d nodes",
+		return ini_file_fail(file, "too many nodes; the limit is %d",
 				     CONF_NODES_MAX);
 	conf->nodes = grow(conf->nodes, conf->nr_nodes, sizeof(*conf->nodes));
 	r->node = &conf->nodes[conf->nr_nodes++];
@@ -79,7 +80,7 @@ static int set_address(struct ini_file *file, struct conf_node *node,
 		node->family = AF_INET6;
 	else
 		return ini_file_fail(file,
-				     "address: \"%.80s\" is no IP address; \"getent hosts NAME\" prints that of a name",
+				     "address: \"%.80s\" is not a valid IP address; resolve host names with \"getent hosts NAME\"",
 				     value);
 	return 0;
 }
@@ -95,7 +96,7 @@ static int node_word(struct ini_file *file, struct conf_node *node,
 		if (!*value || strlen(value) >= sizeof(node->name) ||
 		    strpbrk(value, " \t,"))
 			return ini_file_fail(file,
-					     "name: write the host name that \"uname -n\" prints on this node");
+					     "name: expected the host name that \"uname -n\" prints on that node");
 		strcpy(node->name, value);
 		return 0;
 	}
@@ -114,7 +115,7 @@ static int node_word(struct ini_file *file, struct conf_node *node,
 		return 0;
 	}
 	return ini_file_fail(file,
-			     "\"%s\" is no word of [%s]: there are name, address, port and votes",
+			     "unknown key \"%s\" in [%s]; valid keys are name, address, port and votes",
 			     ini_file_safe_name(key), file->section);
 }
 
@@ -131,7 +132,7 @@ static int add_disk(struct ini_file *file, struct conf *conf, const char *name)
 
 	if (!strchr(name, '.') || strpbrk(name, "+/"))
 		return ini_file_fail(file,
-				     "disk: write what /sys/block/sdX/device/wwid has, such as naa.6001405f3c1a7; for NVMe a name of /dev/disk/by-id, nvme-eui.* or nvme-uuid.*");
+				     "disk: expected the WWID from /sys/block/sdX/device/wwid, such as naa.6001405f3c1a7, or an nvme-eui.* or nvme-uuid.* name from /dev/disk/by-id");
 	if (asprintf(&disks, "%s%s%s", conf->disks ?: "disks=", conf->disks ? "+" : "", name) < 0)
 		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
 	free(conf->disks);
@@ -151,21 +152,23 @@ static int cluster_word(struct ini_file *file, struct conf *conf,
 	for (i = 0; i < sizeof(of_one_node) / sizeof(*of_one_node); i++)
 		if (!strcmp(key, of_one_node[i]))
 			return ini_file_fail(file,
-					     "\"%s\" differs from node to node, and this file is the same on all: leave it out",
+					     "\"%s\" is node-specific, and is not allowed in a file shared by all nodes",
 					     key);
 	if (!strcmp(key, "peers"))
-		return ini_file_fail(file, "\"peers\": each node has a section here, [node N]");
+		return ini_file_fail(file,
+				     "\"peers\" is not allowed here; add a section [node N] for each node");
 	/* This file is world-readable, and the kernel logs unknown options. */
 	if (is_secret_name(key))
-		return ini_file_fail(file, "the key stands in a file of its own, %s",
+		return ini_file_fail(file, "the cluster key belongs in a separate file, %s",
 				     conf->key_path);
 	if (!*value || strpbrk(value, ","))
-		return ini_file_fail(file, "\"%s\" has no value, or a comma in it",
+		return ini_file_fail(file, "the value of \"%s\" is empty or contains a comma",
 				     ini_file_safe_name(key));
 	if (!strcmp(key, "disk"))
 		return add_disk(file, conf, value);
 	if (!strcmp(key, "disks"))
-		return ini_file_fail(file, "\"disks\": write a line \"disk =\" for each");
+		return ini_file_fail(file,
+				     "\"disks\" is not allowed here; use one \"disk =\" line per disk");
 	if (!strcmp(key, "provider")) {
 		if (*conf->provider)
 			return ini_file_duplicate_key(file, key);
@@ -211,13 +214,13 @@ static int check_node(struct ini_file *file, const struct conf *conf, size_t i)
 	for (other = conf->nodes; other < node; other++) {
 		if (other->family == node->family && other->port == node->port &&
 		    !memcmp(&other->addr, &node->addr, sizeof(node->addr)))
-			return ini_file_fail(file, "[node %u] has the address of [node %u], %s",
+			return ini_file_fail(file,
+					     "[node %u] has the same address as [node %u]: %s",
 					     node->nodeid, other->nodeid,
-					     conf_address(node->family,
-							  &node->addr, text,
+					     conf_address(node->family, &node->addr, text,
 							  sizeof(text)));
 		if (*node->name && !strcasecmp(other->name, node->name))
-			return ini_file_fail(file, "[node %u] has the name of [node %u], %s",
+			return ini_file_fail(file, "[node %u] has the same name as [node %u]: %s",
 					     node->nodeid, other->nodeid,
 					     node->name);
 	}
@@ -236,7 +239,7 @@ static int check(struct ini_file *file, struct conf *conf)
 		conf->no_key = true;
 	if (is_cman && !conf->nr_nodes)
 		return ini_file_fail(file,
-				     "there is no node: write a section [node N] for each, with its address");
+				     "no nodes defined; add a section [node N] with an address for each node");
 	for (i = 0; i < conf->nr_nodes; i++) {
 		if (check_node(file, conf, i))
 			return -1;
@@ -275,7 +278,7 @@ int conf_load(struct conf *conf)
 
 	if (fd < 0 && errno == ENOENT)
 		return vcsctl_fail(VCSCTL_USAGE,
-				   "there is no file %s: copy it and %s from another node; for a new cluster \"vcsctl create\" makes both",
+				   "%s does not exist; copy it and %s from another node, or run \"vcsctl create\" for a new cluster",
 				   conf->path, conf->key_path);
 	file = fd < 0 || fstat(fd, &st) ? NULL : fdopen(fd, "r");
 	if (!file) {
@@ -289,7 +292,7 @@ int conf_load(struct conf *conf)
 	    (st.st_uid && st.st_uid != geteuid())) {
 		ret = -1;
 		snprintf(error, sizeof(error),
-			 "%.200s: others may write it: chown it to root, and chmod 644 it",
+			 "%.200s: writable by other users; chown it to root and chmod it to 644",
 			 conf->path);
 	} else {
 		ret = conf_parse(conf, file, error, sizeof(error));
@@ -413,10 +416,10 @@ static void locate_only(struct conf *conf)
 		globfree(&files);
 	if (!found)
 		exit(vcsctl_fail(VCSCTL_USAGE,
-				 "there is no file of a cluster in %s: copy those of another node; for a new cluster \"vcsctl create\" makes them, on one machine alone",
+				 "no cluster configuration in %s; copy it from another node or, for a new cluster, run \"vcsctl create\" on one host only",
 				 CONF_DIR));
 	if (found > 1)
-		exit(vcsctl_fail(VCSCTL_USAGE, "say which cluster:%s", names));
+		exit(vcsctl_fail(VCSCTL_USAGE, "specify a cluster:%s", names));
 }
 
 void conf_locate(struct conf *conf, const char *name)
@@ -430,12 +433,12 @@ void conf_locate(struct conf *conf, const char *name)
 	}
 	if (!strcmp(name, FENCE_CONF))
 		exit(vcsctl_fail(VCSCTL_USAGE,
-				 "%s/fence.conf is that of vcs-fenced: give the cluster another name",
+				 "%s/fence.conf is reserved for vcs-fenced; choose another cluster name",
 				 CONF_DIR));
 	snprintf(path, sizeof(path), strchr(name, '/') ? "%s" :
 		 CONF_DIR "/%s" SUFFIX, name);
 	if (name_of(conf, path))
 		exit(vcsctl_fail(VCSCTL_USAGE,
-				 "\"%s\" is neither a name of a cluster, up to %d characters, nor a path that ends in %s",
+				 "\"%s\" is neither a cluster name of up to %d characters nor a path that ends in %s",
 				 name, VCS_NAME_MAX, SUFFIX));
 }

@@ -20,7 +20,7 @@ static void show_one(const json_t *fence)
 	fprintf(stderr, "  since        %s, %s ago\n",
 		time_text((now - age) * 1000000, when, sizeof(when)),
 		age_text(age, ago, sizeof(ago)));
-	fprintf(stderr, "  state        %s, tries: %" PRId64 "\n",
+	fprintf(stderr, "  state        %s, attempts: %" PRId64 "\n",
 		vcs_json_str(fence, "fence_state"),
 		vcs_json_int(fence, "attempts"));
 	fprintf(stderr, "  reason       %s\n", vcs_json_str(fence, "reason"));
@@ -34,14 +34,14 @@ static void show(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 	const json_t *fence;
 	size_t i;
 
-	fprintf(stderr, "%s: node %u is to be fenced\n", cluster, nodeid);
+	fprintf(stderr, "%s: node %u is waiting to be fenced\n", cluster, nodeid);
 	json_array_foreach(pending, i, fence)
 		show_one(fence);
 	fprintf(stderr, "  last result  %s\n\n", *result ? result : "none");
 	fprintf(stderr, "The cluster will treat node %u as fenced and recover its data.\n"
-		"If it still runs and can write, that data is LOST OR CORRUPTED.\n"
-		"Make sure that it is powered off, or has restarted after a storage fence.\n"
-		"Unless it is cut off from its storage, its fence device is tried once more.\n",
+			"If the node is still running and can write, data will be LOST OR CORRUPTED.\n"
+			"Make sure that it is powered off, or has rebooted after a storage fence.\n"
+			"Unless it is storage-fenced, its fence device will be tried once more.\n",
 		nodeid);
 	json_decref(log);
 }
@@ -51,9 +51,9 @@ static int nothing_pending(struct vcsctl *ctl, const char *cluster,
 {
 	json_t *member = vcsctl_member(ctl, cluster, nodeid);
 	int ret = vcsctl_fail(VCSCTL_UNKNOWN,
-			      "%s: node %u is %s, and no fence of it is pending: there is nothing to confirm; vcsctl fence -l lists what is",
+			      "%s: node %u is %s and has no pending fence, so there is nothing to confirm; see \"vcsctl fence -l\"",
 			      cluster, nodeid,
-			      member ? "a member" : "no member");
+			      member ? "a member" : "not a member");
 
 	json_decref(member);
 	return ret;
@@ -84,11 +84,11 @@ static int agreed(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 	now = vcsctl_unsettled(ctl, cluster, nodeid);
 	if (!ret && !json_array_size(now))
 		ret = vcsctl_fail(VCSCTL_UNKNOWN,
-				  "not confirmed: no fence of node %u is pending any more",
+				  "not confirmed: node %u no longer has a pending fence",
 				  nodeid);
 	else if (!ret && !same_incarnations(shown, now))
 		ret = vcsctl_fail(VCSCTL_ERROR,
-				  "not confirmed: another incarnation of node %u is to be fenced now; look again",
+				  "not confirmed: the pending fence is now for another incarnation of node %u; check again",
 				  nodeid);
 	json_decref(now);
 	return ret;
@@ -151,7 +151,7 @@ static int confirm(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 	else if (quorate(ctl, cluster))
 		printf("%s: node %u is confirmed as fenced\n", cluster, nodeid);
 	else
-		printf("%s: accepted for node %u; it takes effect when the cluster is quorate\n",
+		printf("%s: confirmation accepted for node %u; it takes effect when the cluster is quorate\n",
 		       cluster, nodeid);
 	return VCSCTL_OK;
 }
@@ -176,15 +176,15 @@ static int state_off(struct vcsctl *ctl, const json_t *waiting, uint32_t nodeid,
 	int ret = VCSCTL_OK;
 
 	if (!yes) {
-		fprintf(stderr, "%s: this node waits for others to form a cluster\n"
-			"%s\n\n"
-			"It may form without node %u, and recover the data of that node.\n"
-			"If node %u runs, or starts before the cluster has formed, there may be TWO\n"
-			"CLUSTERS, and all data is LOST OR CORRUPTED.\n"
-			"Make sure that it is powered off, and stays so until then.\n"
-			"Its fence device will be used to power it off.\n"
-			"The same holds for a host that was added while this one was off: this node\n"
-			"does not know it. If in doubt, copy /etc/vcs from the host that ran last.\n",
+		fprintf(stderr, "%s: this node is waiting for other nodes to form a cluster\n"
+				"%s\n\n"
+				"The cluster may form without node %u, and recover that node's data.\n"
+				"If node %u is running, or starts before the cluster has formed, there may be\n"
+				"TWO CLUSTERS, and all data may be LOST OR CORRUPTED.\n"
+				"Make sure that it is powered off, and stays off until then.\n"
+				"Its fence device will be used to power it off.\n"
+				"The same applies to any node that was added while this node was down, and is\n"
+				"unknown here. If in doubt, copy /etc/vcs from the node that ran last.\n",
 			cluster, vcs_json_str(waiting, "reason"), nodeid, nodeid);
 		ret = vcsctl_ask_node("confirm", "confirmed", nodeid);
 	}
@@ -195,7 +195,7 @@ static int state_off(struct vcsctl *ctl, const json_t *waiting, uint32_t nodeid,
 	if (ctl->json)
 		printf("{}\n");
 	else
-		printf("%s: node %u is off: the cluster forms without it, if enough others come\n",
+		printf("%s: node %u is marked as powered off; the cluster forms without it once enough other nodes have joined\n",
 		       cluster, nodeid);
 	return VCSCTL_OK;
 }
@@ -215,7 +215,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	while (vcsctl_getopt(ctl, argc, argv, "y", options) != -1)
 		yes = true;
 	cluster = vcsctl_cluster(ctl, argc, argv, 1);
-	nodeid = vcsctl_number(ctl, "node id", argv[optind], 1, UINT32_MAX);
+	nodeid = vcsctl_number(ctl, "node ID", argv[optind], 1, UINT32_MAX);
 	if (!yes)
 		vcsctl_need_terminal(ctl);
 	waiting = joining(ctl, cluster);
@@ -238,16 +238,16 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 const struct vcsctl_cmd cmd_confirm = {
 	.name = "confirm",
 	.args = "[CLUSTER] NODEID [--yes]",
-	.summary = "state that a node can no longer do I/O, by hand",
+	.summary = "manually confirm that a node is fenced",
 	.options =
-"The cluster believes it, and recovers the node's data. If the node still runs\n"
-"and can write to shared storage, DATA IS LOST: see that it is off before.\n"
-"While this node waits for others to form a cluster, one that is off for good is\n"
-"not waited for any more.\n"
-"The command is refused while the network or the shared disks show that the node\n"
-"runs. It then tries to POWER OFF the node, and is refused if that leaves it on.\n"
-"Without quorum it powers off no node that may belong to a majority.\n"
+"The cluster trusts the confirmation and recovers the node's data. If the node can\n"
+"still write to shared storage, DATA IS LOST: make sure that it is powered off.\n"
+"Before a cluster has formed, confirming a node lets it form without that node.\n"
 "\n"
-"  -y, --yes             do not ask; the checks are still made\n",
+"The command fails if the network or the shared disks show that the node is\n"
+"running. It then tries to POWER OFF the node, and fails if the node stays on.\n"
+"Without quorum, it never powers off a node that may be part of a majority.\n"
+"\n"
+"  -y, --yes             do not prompt; the safety checks still run\n",
 	.run = run,
 };

@@ -16,13 +16,13 @@ static void print_file(FILE *file, const struct conf *conf,
 		       const struct host *hosts, int nr)
 {
 	static const char head[] =
-"# The cluster %s. This file is the same on every node, and so is %s.key.\n"
-"# vcs-cluster.conf(5) explains it; \"vcsctl check %s\" checks it.\n"
+"# Cluster %s. This file and %s.key must be identical on every node.\n"
+"# See vcs-cluster.conf(5). Verify with \"vcsctl check %s\".\n"
 "\n"
 "[cluster]\n"
 "%s";
 	static const char of_two[] =
-"# Of two nodes each can go on alone, once the other one is fenced.\n"
+"# Either node may continue alone after fencing the other.\n"
 "two_node = 1\n";
 	int i;
 
@@ -40,7 +40,7 @@ static void print_file(FILE *file, const struct conf *conf,
 static FILE *create_file(const char *path, mode_t mode)
 {
 	static const char there[] =
-"; before you remove it for another cluster, see that all nodes of this one have left or are off";
+"; before deleting it, make sure that all nodes of the existing cluster have left or are powered off";
 	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
 	FILE *file = fd < 0 ? NULL : fdopen(fd, "w");
 
@@ -72,7 +72,7 @@ static int create_key(const char *path)
 		return VCSCTL_ERROR;
 	/* getrandom() never returns a short read for so few bytes. */
 	if (getrandom(key, sizeof(key), 0) != sizeof(key))
-		exit(vcsctl_fail(VCSCTL_ERROR, "no random numbers: %s",
+		exit(vcsctl_fail(VCSCTL_ERROR, "cannot generate a key: %s",
 				 strerror(errno)));
 	for (i = 0; i < sizeof(key); i++)
 		fprintf(file, "%02x", key[i]);
@@ -85,17 +85,17 @@ static int create_key(const char *path)
 static int refuse_second(const char *cluster)
 {
 	static const char both[] =
-		"with a new key there would be two clusters, and both would write";
+		"a new key would create a second cluster that writes to the same storage";
 	char path[sizeof("/sys/cluster/") + VCS_NAME_MAX], address[INET6_ADDRSTRLEN + 16];
 
 	snprintf(path, sizeof(path), "/sys/cluster/%s", cluster);
 	if (!access(path, F_OK))
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "this machine is in %s: %s. Copy lost files from another node; \"vcsctl key\" makes another key",
+				   "this host is already in cluster %s: %s. Copy lost files from another node, or run \"vcsctl key\" to change the key",
 				   cluster, both);
 	if (running_hear(address, sizeof(address)))
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s is in a cluster that has this machine as a node: %s. Copy the files from there; for another cluster all nodes leave first",
+				   "%s is in a running cluster that lists this host as a node: %s. Copy the files from that node, or make all nodes leave first",
 				   address, both);
 	return VCSCTL_OK;
 }
@@ -127,17 +127,17 @@ static int create(const struct conf *conf, const struct host *hosts, int nr)
 static void print_next(const struct conf *conf, int nr)
 {
 	if (!nr) {
-		printf("%s is made. Every node needs the same: if another one has\n"
-		       "a key of this cluster already, copy that one here instead.\n",
+		printf("Created %s. All nodes need the same key: if another node\n"
+		       "already has a key for this cluster, copy that key here instead.\n",
 		       conf->key_path);
 		return;
 	}
-	printf("%s and %s are made.\n"
-	       "Copy both to every other node, and say on each in " CONF_DIR "/fence.conf how\n"
-	       "a dead node is fenced. Then join on each; for GFS2 by\n"
-	       "  systemctl enable --now vcs@%s vcs-dlmd@%s\n"
-	       "and without it by\n"
-	       "  systemctl enable --now vcs@%s\n",
+	printf("Created %s and %s.\n"
+	       "Copy both to every other node, and configure fencing in " CONF_DIR "/fence.conf\n"
+									     "on each. Then start the cluster on each node. With GFS2:\n"
+									     "  systemctl enable --now vcs@%s vcs-dlmd@%s\n"
+									     "Without GFS2:\n"
+									     "  systemctl enable --now vcs@%s\n",
 	       conf->path, conf->key_path, conf->cluster, conf->cluster,
 	       conf->cluster);
 }
@@ -151,7 +151,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
 	nr = argc - optind - 1;
 	if (nr < 0)
-		vcsctl_usage(ctl, "say which cluster, and which machines are its nodes");
+		vcsctl_usage(ctl, "specify a cluster name and its nodes");
 	conf_locate(&conf, argv[optind]);
 	hosts = calloc(nr + 1, sizeof(*hosts));
 	if (!hosts)
@@ -171,11 +171,11 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 const struct vcsctl_cmd cmd_create = {
 	.name = "create",
 	.args = "CLUSTER [NODE...]",
-	.summary = "write the file and the key of a new cluster",
+	.summary = "create the configuration and key for a new cluster",
 	.options =
-"A NODE is a host name, an address, or HOST=ADDRESS. For example:\n"
+"NODE is a host name, an address, or HOST=ADDRESS. For example:\n"
 "  vcsctl create alpha node1=192.0.2.1 node2=192.0.2.2 node3=192.0.2.3\n"
-"Without nodes only the key is made, for a file that is there.\n"
+"Without nodes, only the key is created, for use with an existing configuration.\n"
 "\n",
 	.run = run,
 };

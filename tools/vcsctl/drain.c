@@ -38,7 +38,7 @@ static void print_changes(const json_t *first, const json_t *before, const json_
 			guest_print(is);
 	}
 	if (vcs_json_true(now, "recovering") && differs(before, now, "recovering"))
-		puts("a host comes or goes: \"vcsctl listeners\" says what the drain waits for");
+		puts("a host is joining or leaving; \"vcsctl listeners\" shows what the drain is waiting for");
 }
 
 static const char *own_trouble(const json_t *table)
@@ -112,7 +112,7 @@ static int begin_drain(json_t **table)
 static int unblock_drain(const json_t *table)
 {
 	static const char incomplete[] =
-		"the drain is incomplete: repeat it, or restart vcs-guestd to cancel it";
+		"the drain is incomplete; run it again, or restart vcs-guestd to cancel it";
 	const char *name, *note;
 	json_t *entry;
 	size_t i;
@@ -121,7 +121,7 @@ static int unblock_drain(const json_t *table)
 	json_array_foreach(json_object_get(table, "drain_blocked"), i, entry) {
 		name = json_string_value(entry);
 		note = vcs_json_str(guest_find(table, name), "message");
-		fprintf(stderr, "%s: %s\n", name, *note ? note : "no other host takes it");
+		fprintf(stderr, "%s: %s\n", name, *note ? note : "no other host is available");
 		ret = confirm_shutdown(incomplete) ?: guest_ask("allow-shutdown", name, 0, NULL);
 		if (ret)
 			return ret;
@@ -136,7 +136,7 @@ static int move_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 	int ret = forced ? guest_ask("force-drain", "", 0, &first) : begin_drain(&first);
 
 	if (!ret && !ctl->json)
-		printf("the drain has begun; only a restart of vcs-guestd cancels it%s%s\n",
+		printf("drain started; restart vcs-guestd to cancel it%s%s\n",
 		       *own_trouble(first) ? "; " : "", own_trouble(first));
 	fflush(stdout);
 	before = json_incref(first);
@@ -147,7 +147,7 @@ static int move_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 			continue;
 		if (!vcs_json_true(now, "draining"))
 			ret = vcsctl_fail(VCSCTL_ERROR,
-					  "vcs-guestd has restarted, and takes guests again: repeat this command");
+					  "vcs-guestd has restarted and accepts guests again; run this command again");
 		if (!ctl->json)
 			print_changes(first, before, now);
 		ret = ret ?: unblock_drain(now);
@@ -171,7 +171,7 @@ static int check_quorum_survives(struct vcsctl *ctl, const char *name)
 
 	if (left >= 0)
 		ret = vcsctl_fail(VCSCTL_INQUORATE,
-				  "not drained: without this node, %s would have %d of the %d votes that quorum needs. Start the missing nodes first, or use --force",
+				  "not drained: without this node, %s would have %d of the %d votes needed for quorum. Start the missing nodes first, or use --force",
 				  name, (int)left, (int)vcs_json_int(cluster, "quorum"));
 	json_decref(self);
 	json_decref(cluster);
@@ -198,22 +198,23 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 		return ret;
 	if (system("umount -a -t gfs2"))
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "no listed guest is left here, but a GFS2 is still in use: see \"virsh list\" and \"fuser -vm\"");
+				   "all managed guests have been moved, but a GFS2 filesystem is still in use; see \"virsh list\" and \"fuser -vm\"");
 	ret = vcsctl_leave(ctl, cluster);
 	if (!ret)
-		puts(ctl->json ? "{}" : "this host is drained: it may reboot now");
+		puts(ctl->json ? "{}" : "this host is drained and can be rebooted");
 	return ret;
 }
 
 const struct vcsctl_cmd cmd_drain = {
 	.name = "drain",
 	.args = "[CLUSTER] [-f]",
-	.summary = "move the guests to other hosts, unmount GFS2, and leave",
+	.summary = "migrate all guests away, unmount GFS2, and leave the cluster",
 	.options =
-"Guests migrate live. It asks before it shuts down a guest that cannot migrate. The\n"
-"drain goes on if this command is interrupted; a restart of vcs-guestd ends it.\n"
+"Guests are live-migrated. The command prompts before shutting down a guest that\n"
+"cannot migrate. The drain continues if the command is interrupted; restart\n"
+"vcs-guestd to cancel it.\n"
 "\n"
-"  -f, --force           shut such guests down without asking, and drain even if\n"
-"                        the other nodes will lose quorum\n",
+"  -f, --force           shut such guests down without prompting, and drain even\n"
+"                        if the other nodes will lose quorum\n",
 	.run = run,
 };

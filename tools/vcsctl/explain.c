@@ -9,23 +9,23 @@ static const struct {
 	const char *causes;
 } no_view[] = {
 	{ "cman",
-"  - fewer nodes are there than are needed: more than half of the votes, with\n"
-"    wait_for_all=1 and two_node=1 every node\n"
-"  - the key is not the same on every node\n"
-"  - another machine has the same id\n"
-"  - the table of nodes or port= differ between the nodes, or the addresses are wrong\n"
-"  - a firewall keeps UDP from the nodes' port, 5440 if nothing else was said\n"
-"  - the members hold this node: a fence of it is pending, or a link to one of them\n"
-"    is broken; vcsctl log on a member says so\n" },
+"  - too few nodes are up: a majority of the votes is needed, or all nodes with\n"
+"    wait_for_all=1 or two_node=1\n"
+"  - the key differs between nodes\n"
+"  - another host uses the same node ID\n"
+"  - the nodelist or port= differs between nodes, or an address is wrong\n"
+"  - a firewall blocks the cluster's UDP port (default 5440)\n"
+"  - the members refuse this node because its fence is pending, or a link to one\n"
+"    of them is down; see \"vcsctl log\" on a member\n" },
 	{ "userbridge",
-"  - no daemon runs that decides on membership: systemctl status vcs-corosyncd\n"
-"  - it serves a cluster of another name: vcs-corosyncd the one that corosync has,\n"
-"    which corosync-cmapctl totem.cluster_name prints\n"
-"  - fewer nodes have joined than are needed: more than half of the votes, with\n"
-"    wait_for_all and two_node every node\n"
-"  - corosync's nodelist, or grace=, differs between the nodes\n"
-"  - the members hold this node, for a fence of it is pending\n"
-"The daemon has a log as well, here and on the members: journalctl -u vcs-corosyncd\n" },
+"  - the membership daemon is not running: see \"systemctl status vcs-corosyncd\"\n"
+"  - the daemon serves another cluster name: vcs-corosyncd uses the name shown by\n"
+"    \"corosync-cmapctl totem.cluster_name\"\n"
+"  - too few nodes have joined: a majority of the votes is needed, or all nodes\n"
+"    with wait_for_all or two_node\n"
+"  - the corosync nodelist or grace= differs between nodes\n"
+"  - the members refuse this node because its fence is pending\n"
+"Also see \"journalctl -u vcs-corosyncd\", on this node and on the members.\n" },
 };
 
 #define LINES_MAX 8
@@ -51,7 +51,7 @@ static bool print_heard(struct vcsctl *ctl, const char *cluster)
 	}
 	nr = json_array_size(lines);
 	if (nr)
-		fprintf(stderr, "What this node says:\n");
+		fprintf(stderr, "Recent log entries:\n");
 	json_array_foreach(lines, i, entry)
 		if (i + LINES_MAX >= nr)
 			fprintf(stderr, "  - %s\n", vcs_json_str(entry, "text"));
@@ -77,10 +77,10 @@ void explain_no_view(struct vcsctl *ctl, const struct joining *joining)
 	json_t *cluster = vcsctl_get_cluster(ctl, joining->cluster, &e);
 
 	if (!strcmp(vcs_json_str(cluster, "waiting_for"), "view")) {
-		fprintf(stderr, "No view has come yet.\n");
+		fprintf(stderr, "No view has been installed yet.\n");
 		if (!print_heard(ctl, joining->cluster))
 			print_causes(joining->provider);
-		fprintf(stderr, "\"vcsctl log %s\" tells what was heard and refused.\n",
+		fprintf(stderr, "See \"vcsctl log %s\" for details.\n",
 			joining->cluster);
 	}
 	json_decref(cluster);

@@ -50,7 +50,7 @@ static int list(struct vcsctl *ctl, const char *cluster, bool all)
 	else if (json_array_size(some))
 		print(some);
 	else
-		printf("%s has nothing to fence\n", cluster);
+		printf("%s has no pending fences\n", cluster);
 	json_decref(some);
 	return VCSCTL_OK;
 }
@@ -68,7 +68,7 @@ static json_t *get_cluster(struct vcsctl *ctl, const char *name)
 static int is_this_node(uint32_t nodeid)
 {
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "node %u is this node, which cannot fence itself: ask on another one, or leave with vcsctl leave",
+			   "node %u is the local node and cannot fence itself; run the command on another node, or use \"vcsctl leave\"",
 			   nodeid);
 }
 
@@ -80,10 +80,10 @@ static int no_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 	json_decref(fences);
 	if (pending)
 		return vcsctl_fail(VCSCTL_UNKNOWN,
-				   "%s: node %u is no longer a member, and is to be fenced already; vcsctl fence -l shows how it goes",
+				   "%s: node %u is no longer a member, and its fence is already pending; see \"vcsctl fence -l\"",
 				   cluster, nodeid);
 	return vcsctl_fail(VCSCTL_UNKNOWN,
-			   "%s: node %u is no such member; vcsctl nodes lists them",
+			   "%s: node %u is not a member; see \"vcsctl nodes\"",
 			   cluster, nodeid);
 }
 
@@ -93,13 +93,13 @@ static void show(const json_t *cluster, const json_t *node)
 	int64_t left = vcsctl_votes_short(cluster, node);
 
 	fprintf(stderr, "%s: node %u is a member, incarnation %s, state %s\n"
-		"It will be powered off, or what its fence agent does, as it is.\n",
+			"It will be fenced without a clean shutdown, normally by cutting its power.\n",
 		vcs_json_str(cluster, "cluster"), nodeid,
 		vcs_json_str(node, "incarnation"),
 		vcs_json_str(node, "node_state"));
 	if (left >= 0)
-		fprintf(stderr, "QUORUM WILL BE LOST: %" PRId64
-			" of the votes stay, %" PRId64 " are needed.\n",
+		fprintf(stderr,
+			"QUORUM WILL BE LOST: votes remaining: %" PRId64 ", needed: %" PRId64 ".\n",
 			left, vcs_json_int(cluster, "quorum"));
 }
 
@@ -124,7 +124,7 @@ static int agreed(struct vcsctl *ctl, const char *name, uint32_t nodeid,
 		ret = no_member(ctl, name, nodeid);
 	else if (!ret && strcmp(vcsctl_incarnation(node), vcsctl_incarnation(now)))
 		ret = vcsctl_fail(VCSCTL_ERROR,
-				  "not fenced: node %u has come back as another incarnation; look again",
+				  "not fenced: node %u has rejoined as a new incarnation; check again",
 				  nodeid);
 	json_decref(cluster);
 	json_decref(now);
@@ -164,7 +164,7 @@ static int request(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 	if (ctl->json)
 		printf("{}\n");
 	else
-		printf("%s: asked to fence node %u; vcsctl fence -l shows how it goes\n",
+		printf("%s: requested fencing of node %u; see \"vcsctl fence -l\" for progress\n",
 		       cluster, nodeid);
 	return VCSCTL_OK;
 }
@@ -201,15 +201,15 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 			all = true;
 	}
 	if ((listing || trial) && reason)
-		vcsctl_usage(ctl, "a %s needs no reason", trial ? "test" : "list");
+		vcsctl_usage(ctl, "--%s does not take --reason", trial ? "test" : "list");
 	if (device && !trial)
-		vcsctl_usage(ctl, "--device is for --test");
+		vcsctl_usage(ctl, "--device requires --test");
 	if (listing && trial)
-		vcsctl_usage(ctl, "a list tries nothing");
+		vcsctl_usage(ctl, "--list and --test are mutually exclusive");
 	cluster = vcsctl_cluster(ctl, argc, argv, listing ? 0 : 1);
 	if (listing)
 		return list(ctl, cluster, all);
-	nodeid = vcsctl_number(ctl, "node id", argv[optind], 1, UINT32_MAX);
+	nodeid = vcsctl_number(ctl, "node ID", argv[optind], 1, UINT32_MAX);
 	if (!yes)
 		vcsctl_need_terminal(ctl);
 	if (trial)
@@ -227,14 +227,14 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 const struct vcsctl_cmd cmd_fence = {
 	.name = "fence",
 	.args = "[CLUSTER] NODEID [-r REASON | --test] [--yes] | -l [CLUSTER] | -a [CLUSTER]",
-	.summary = "ask for a node to be fenced, or list what is to be fenced",
+	.summary = "fence a node, test its fence device, or list pending fences",
 	.options =
-"  -r, --reason TEXT     goes into the decision log of every node\n"
-"  -t, --test            have the node leave (by ssh), fence it, and see that it loses\n"
-"                        its power or its disks, and no other node does\n"
-"  -d, --device NAME     try this device, not the one whose trial is the longest ago\n"
-"  -y, --yes             do not ask\n"
-"  -l, --list            list the fences that are pending or under way\n"
-"  -a, --all             list those that are done as well\n",
+"  -r, --reason TEXT     record TEXT in the cluster log of every node\n"
+"  -t, --test            make the node leave (using ssh), fence it, and verify that\n"
+"                        it, and no other node, loses power or disk access\n"
+"  -d, --device NAME     test this device instead of the least recently tested one\n"
+"  -y, --yes             do not prompt\n"
+"  -l, --list            list the fences that are pending or in progress\n"
+"  -a, --all             list completed fences as well\n",
 	.run = run,
 };

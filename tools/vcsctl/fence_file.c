@@ -107,14 +107,14 @@ int fence_file_get(const struct conf *conf, uint32_t nodeid, json_t **part)
 		ret = vcsctl_fail(VCSCTL_USAGE, "%s, node %u: " CONFIG_MSG_DUPLICATE,
 				  conf->fence_path, nodeid, twin);
 	else if (body && !*part)
-		ret = vcsctl_fail(VCSCTL_USAGE, "%s is not in UTF-8", conf->fence_path);
+		ret = vcsctl_fail(VCSCTL_USAGE, "%s is not valid UTF-8", conf->fence_path);
 	else if (body && find_unfenced(conf, config))
 		ret = vcsctl_fail(VCSCTL_USAGE,
-				  "by %s node %u cannot be fenced: give each node a section, on every host; \"vcs-fenced -t\" says more",
+				  "%s cannot fence node %u; add a section for each node, on every host, and verify with \"vcs-fenced -t\"",
 				  conf->fence_path, find_unfenced(conf, config));
 	else if (!body && needs_section(conf, config, nodeid))
 		ret = vcsctl_fail(VCSCTL_USAGE,
-				  "how is that node fenced? Write a section [%s] into %s on this host, and the others get it",
+				  "no fence device is configured for the node; add a section [%s] to %s on this host, and it will be distributed",
 				  title_of(conf, text, nodeid), conf->fence_path);
 	config_free(config);
 	free(body);
@@ -177,7 +177,7 @@ static int unpack(const struct conf *conf, char **text, uint32_t nodeid, json_t 
 		if (!had || !conf_is_of_several(conf))
 			continue;
 		snprintf(error, CONFIG_ERROR_MAX,
-			 "%.200s: [%s] may serve another cluster, too: make it as on the host that made the change",
+			 "%.200s: [%s] may be shared with another cluster; update it manually to match the host that made the change",
 			 conf->fence_path, title);
 		return -1;
 	}

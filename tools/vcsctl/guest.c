@@ -17,12 +17,13 @@ int guest_ask(const char *verb, const char *name, uint32_t prefer, json_t **answ
 	int ret = VCSCTL_OK;
 
 	if (!said && errno == EACCES)
-		ret = vcsctl_fail(VCSCTL_DENIED, "only root may ask vcs-guestd");
+		ret = vcsctl_fail(VCSCTL_DENIED,
+				  "permission denied: only root can connect to vcs-guestd");
 	else if (!said && (errno == ENOENT || errno == ECONNREFUSED))
 		ret = vcsctl_fail(VCSCTL_ERROR,
-				  "vcs-guestd does not run here: start its unit, which waits until \"vcsctl status\" says \"quorate\"");
+				  "vcs-guestd is not running; start its unit, which waits until the cluster is quorate");
 	else if (!said)
-		ret = vcsctl_fail(VCSCTL_ERROR, "vcs-guestd has not answered: %m");
+		ret = vcsctl_fail(VCSCTL_ERROR, "no reply from vcs-guestd: %m");
 	else if (*vcs_json_str(said, "error"))
 		ret = vcsctl_fail(vcs_json_true(said, "unknown") ? VCSCTL_UNKNOWN : VCSCTL_ERROR,
 				  "%s%s%s", name, *name ? ": " : "", vcs_json_str(said, "error"));
@@ -109,21 +110,21 @@ static void print(const json_t *table)
 	if (json_array_size(guests))
 		print_guests(guests);
 	else if (vcs_json_true(table, "ready"))
-		puts("no guest is listed: \"vcsctl guest add NAME\" lists one");
+		puts("no managed guests; add one with \"vcsctl guest add NAME\"");
 	else
-		puts("no guest is known yet: vcs-guestd waits up to 30 s for the other nodes");
+		puts("the guest list is not loaded yet; vcs-guestd waits up to 30 s for the other nodes");
 	if (*vcs_json_str(table, "load_error"))
 		puts(vcs_json_str(table, "load_error"));
 	json_array_foreach(json_object_get(table, "hosts"), i, host)
 		if (*vcs_json_str(host, "unavailable_reason"))
-			printf("node %" PRId64 " takes no guests: %s\n",
+			printf("node %" PRId64 " cannot host guests: %s\n",
 			       vcs_json_int(host, "nodeid"),
 			       vcs_json_str(host, "unavailable_reason"));
 		else
 			printf("node %" PRId64 " has %" PRId64 " MiB free\n",
 			       vcs_json_int(host, "nodeid"), vcs_json_int(host, "free_mib"));
 	if (vcs_json_true(table, "recovering"))
-		puts("a host comes or goes, so this table may be old: see \"vcsctl listeners\"");
+		puts("a host is joining or leaving, so this list may be outdated; see \"vcsctl listeners\"");
 }
 
 json_t *guest_host(const json_t *table, int64_t nodeid)
@@ -151,7 +152,7 @@ void guest_add_members(struct vcsctl *ctl, json_t *table)
 					      json_pack("{s:O, s:i, s:s}", "nodeid",
 							json_object_get(node, "nodeid"),
 							"free_mib", 0, "unavailable_reason",
-							"vcs-guestd does not run there"));
+							"vcs-guestd is not running"));
 	json_decref(nodes);
 }
 
@@ -195,13 +196,14 @@ static int await(const struct vcsctl *ctl, const char *name, bool is_removed)
 	}
 	if (!ret && !has_settled(guest, is_removed))
 		ret = vcsctl_fail(VCSCTL_TIMEOUT,
-				  "%s: begun, and not done yet: \"vcsctl guest\" says why", name);
+				  "%s: timed out, but the operation continues; see \"vcsctl guest\"",
+				  name);
 	else if (!ret && ctl->json)
 		vcsctl_print_json(guest ?: json_object());
 	else if (!ret && guest)
 		guest_print(guest);
 	else if (!ret)
-		printf("%s: no longer listed; it stays as it is, and no host starts it elsewhere\n",
+		printf("%s: no longer managed; it keeps its current state and will not fail over\n",
 		       name);
 	json_decref(table);
 	return ret;
@@ -218,7 +220,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	const char *verb;
 
 	while (vcsctl_getopt(ctl, argc, argv, "p:", options) != -1) {
-		prefer = vcsctl_number(ctl, "node id", optarg, 0, UINT32_MAX);
+		prefer = vcsctl_number(ctl, "node ID", optarg, 0, UINT32_MAX);
 		has_prefer = true;
 	}
 	if (optind == argc && !has_prefer)
@@ -226,12 +228,12 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	verb = argv[optind] ?: "";
 	if (strcmp(verb, "add") && strcmp(verb, "set") && strcmp(verb, "remove"))
 		vcsctl_usage(ctl,
-			     "say add, set or remove; virsh starts, stops and migrates guests");
+			     "expected add, set or remove; use virsh to start, stop and migrate guests");
 	if (argc - optind != 2)
-		vcsctl_usage(ctl, "name one guest");
+		vcsctl_usage(ctl, "specify exactly one guest");
 	if (*verb != 'a' && has_prefer != (*verb == 's'))
-		vcsctl_usage(ctl,
-			     has_prefer ? "remove takes no --prefer" : "set needs --prefer NODE");
+		vcsctl_usage(ctl, has_prefer ? "remove does not take --prefer" :
+					       "set requires --prefer NODE");
 	return guest_ask(*verb == 's' ? "prefer" : verb, argv[optind + 1], prefer, NULL) ?:
 	       await(ctl, argv[optind + 1], *verb == 'r');
 }
@@ -239,11 +241,12 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 const struct vcsctl_cmd cmd_guest = {
 	.name = "guest",
 	.args = "[add NAME [--prefer NODE] | set NAME --prefer NODE | remove NAME]",
-	.summary = "list the virtual machines that start elsewhere when their host dies",
+	.summary = "list or manage highly available virtual machines",
 	.options =
-"Type \"add\" on the host whose libvirt has the guest; all else on any host. virsh\n"
-"starts, stops, edits and migrates a listed guest, on its host.\n"
+"Managed guests are restarted on another host when their host fails. Run \"add\" on\n"
+"the host where the guest is defined in libvirt, and the other commands anywhere.\n"
+"To start, stop, edit or migrate a managed guest, use virsh on its current host.\n"
 "\n"
-"  -p, --prefer NODE     where it starts whenever it needs a host; 0: anywhere\n",
+"  -p, --prefer NODE     preferred host for starting the guest; 0 for none\n",
 	.run = run,
 };

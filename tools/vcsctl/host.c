@@ -34,7 +34,7 @@ static int look_up(struct host *host)
 	int err = getaddrinfo(host->name, NULL, &hints, &list);
 
 	if (err)
-		return vcsctl_fail(VCSCTL_ERROR, "%s: %s; write %s=ADDRESS",
+		return vcsctl_fail(VCSCTL_ERROR, "%s: %s; use %s=ADDRESS",
 				   host->name, gai_strerror(err), host->name);
 	for (one = list; one && !is_reachable(one->ai_addr); one = one->ai_next)
 		;
@@ -45,7 +45,7 @@ static int look_up(struct host *host)
 	if (*host->address)
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "%s: this machine knows no address of it by which others could reach it; write %s=ADDRESS",
+			   "%s resolves only to loopback or link-local addresses; use %s=ADDRESS",
 			   host->name, host->name);
 }
 
@@ -57,7 +57,7 @@ int host_parse(const char *text, struct host *host)
 	memset(host, 0, sizeof(*host));
 	if (!len || len >= sizeof(host->name) || strpbrk(text, " \t\n[];#,"))
 		return vcsctl_fail(VCSCTL_USAGE,
-				   "\"%s\" is no node: write HOST, ADDRESS or HOST=ADDRESS",
+				   "invalid node \"%s\"; expected HOST, ADDRESS or HOST=ADDRESS",
 				   text);
 	if (take_address(host, text))
 		return VCSCTL_OK;
@@ -66,5 +66,6 @@ int host_parse(const char *text, struct host *host)
 		return look_up(host);
 	if (take_address(host, equals + 1))
 		return VCSCTL_OK;
-	return vcsctl_fail(VCSCTL_USAGE, "\"%s\": \"%s\" is no IP address", text, equals + 1);
+	return vcsctl_fail(VCSCTL_USAGE, "\"%s\": \"%s\" is not a valid IP address", text,
+			   equals + 1);
 }

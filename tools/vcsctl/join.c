@@ -39,7 +39,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 		}
 	}
 	if (argc - optind != 1)
-		vcsctl_usage(ctl, "say which cluster, and nothing else");
+		vcsctl_usage(ctl, "specify exactly one cluster");
 	join.cluster = argv[optind];
 	return joining_run(ctl, &join);
 }
@@ -47,16 +47,16 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 const struct vcsctl_cmd cmd_join = {
 	.name = "join",
 	.args = "CLUSTER [-p PROVIDER] [-o KEY=VALUE,...] [-K FILE] [--wait SECONDS | --no-wait]",
-	.summary = "make this node a member of a cluster",
+	.summary = "join a cluster using command-line options",
 	.options =
-"  -p, --provider NAME   who decides membership; default cman\n"
-"  -o, --options WORDS   key=value, separated by commas; may be repeated\n"
-"  -K, --key FILE        the cluster's key: 32 bytes or 64 hexadecimal digits\n"
-"      --wait SECONDS    how long to wait to be a quorate member; default 90,\n"
-"                        0 no limit\n"
-"      --no-wait         return when the kernel has accepted the request\n"
+"  -p, --provider NAME   membership provider (default: cman)\n"
+"  -o, --options LIST    comma-separated key=value options; may be repeated\n"
+"  -K, --key FILE        cluster key file: 32 bytes or 64 hexadecimal digits\n"
+"      --wait SECONDS    time to wait for quorate membership (default: 90;\n"
+"                        0 for no limit)\n"
+"      --no-wait         return as soon as the kernel has accepted the request\n"
 "\n"
-"For example, with two other nodes; vcsctl(8) lists the words of -o:\n"
+"See vcsctl(8) for the join options. Example for a three-node cluster:\n"
 "  vcsctl join alpha -K /etc/vcs/alpha.key \\\n"
 "    -o nodeid=1,peers=1@192.0.2.1+2@192.0.2.2+3@192.0.2.3,wait_for_all=1\n"
 "\n",

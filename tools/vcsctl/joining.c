@@ -24,7 +24,7 @@ void joining_add(const struct vcsctl *ctl, struct joining *joining,
 			   at ? "," : "", words);
 
 	if (len < 0 || at + len > VCS_OPTIONS_MAX)
-		vcsctl_usage(ctl, "the options are longer than %d characters",
+		vcsctl_usage(ctl, "the options exceed %d characters",
 			     VCS_OPTIONS_MAX);
 }
 
@@ -87,18 +87,18 @@ static int joined(const json_t *news, const void *arg)
 		return -1;
 	if (error == -ENOENT)
 		return vcsctl_fail(code,
-				   "the join has failed: %s: %s; vcsctl providers lists those that are loaded, modprobe vcs-provider-%s loads it",
+				   "join failed: %s: %s; see \"vcsctl providers\", or load it with \"modprobe vcs-provider-%s\"",
 				   reason, vcsctl_typed(VCS_A_PROVIDER),
 				   vcsctl_typed(VCS_A_PROVIDER));
 	if (error == -ESTALE)
 		return JOIN_AGAIN;
 	if (*reason && error)
-		return vcsctl_fail(code, "%sthe join has failed: %s (%s)",
+		return vcsctl_fail(code, "%sjoin failed: %s (%s)",
 				   where, reason,
 				   strerror(-error));
 	if (!*reason)
-		reason = error ? strerror(-error) : "the cluster was left";
-	return vcsctl_fail(code, "the join has failed: %s", reason);
+		reason = error ? strerror(-error) : "this node left the cluster";
+	return vcsctl_fail(code, "join failed: %s", reason);
 }
 
 static void put_node(struct vcs_client *client, const struct conf_node *node)
@@ -121,13 +121,14 @@ static int refused(const struct joining *joining, const struct vcs_error *e)
 	/* The files legitimately differ from the original join after a nodelist change. */
 	if (e->err == EEXIST && joining->conf &&
 	    (joining->keep || !access(joining->conf->table_path, F_OK))) {
-		fprintf(stderr, "vcsctl: %s was joined by other words than those of %s now\n",
+		fprintf(stderr,
+			"vcsctl: %s was joined with options that differ from the current %s\n",
 			joining->cluster, joining->conf->path);
 		return VCSCTL_OK;
 	}
 	if (e->err == EEXIST && joining->conf)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s is joined already, but not by what stands in %s and in its key file now: restore them, or vcsctl down %s on every node, and then vcsctl up %s on every node",
+				   "%s is already joined with settings that differ from %s or its key file; restore the files, or run \"vcsctl down %s\" on every node and then \"vcsctl up %s\" on every node",
 				   joining->cluster, joining->conf->path,
 				   joining->cluster, joining->cluster);
 	return *where ? vcsctl_fail(VCSCTL_USAGE, "%s%s", where, e->text) :
@@ -238,7 +239,7 @@ int joining_run(struct vcsctl *ctl, struct joining *joining)
 	while (ret == JOIN_AGAIN && ++joins < JOINS_MAX);
 	if (ret == JOIN_AGAIN)
 		ret = vcsctl_fail(VCSCTL_ERROR,
-				  "the join has failed: the cluster moved on %d times meanwhile; try again when it is quorate",
+				  "join failed: the cluster changed during each of %d attempts; try again when it is quorate",
 				  joins);
 	if (ret == VCSCTL_TIMEOUT)
 		explain_no_view(ctl, joining);

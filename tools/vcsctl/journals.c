@@ -177,14 +177,14 @@ static int run_jadd(struct filesystem *fs, unsigned int missing, unsigned int mb
 static void fail_count(struct job *job, const struct filesystem *fs, const char *why)
 {
 	fail(job, fs,
-	     "its journals cannot be counted: %s. It needs %u: on a node where it is mounted and well, type \"gfs2_jadd -j 1 MOUNTPOINT\" for each that \"gfs2_edit -p jindex DEVICE\" does not list",
+	     "cannot count the journals: %s. %u are needed: on a node with a healthy mount, list them with \"gfs2_edit -p jindex DEVICE\" and run \"gfs2_jadd -j 1 MOUNTPOINT\" for each missing one",
 	     why, job->nr);
 }
 
 static void fail_add(struct job *job, const struct filesystem *fs, unsigned int has,
 		     unsigned int mb, const char *why)
 {
-	fail(job, fs, "it has %u of %u journals, and %s type \"gfs2_jadd -j %u -J %u %s\"",
+	fail(job, fs, "only %u of %u journals exist, and %s run \"gfs2_jadd -j %u -J %u %s\"",
 	     has, job->nr, why, job->nr - has, mb, quoted(fs->path));
 }
 
@@ -192,7 +192,7 @@ static void add(struct job *job, struct filesystem *fs, unsigned int had, unsign
 {
 	int err, has;
 
-	fprintf(stderr, "%s: going from %u to %u journals, the new of %u MiB\n",
+	fprintf(stderr, "%s: growing from %u to %u journals, %u MiB per new journal\n",
 		fs->table, had, job->nr, mb);
 	err = run_jadd(fs, job->nr - had, mb);
 	/*
@@ -205,8 +205,8 @@ static void add(struct job *job, struct filesystem *fs, unsigned int had, unsign
 		fail_count(job, fs, strerror(errno));
 	else if (has < (int)job->nr)
 		fail_add(job, fs, has, mb, err == ENOENT ?
-			 "there is no gfs2_jadd: apt-get install gfs2-utils, and" :
-			 "gfs2_jadd has failed: see that there is room, and");
+			 "gfs2_jadd is not installed; install gfs2-utils and" :
+			 "gfs2_jadd failed; check the free space and");
 }
 
 static void grow(struct job *job, struct filesystem *fs, unsigned int has)
@@ -216,12 +216,12 @@ static void grow(struct job *job, struct filesystem *fs, unsigned int has)
 	char why[128];
 
 	if (wrong) {
-		snprintf(why, sizeof(why), "their size cannot be read (%s): for some of %u MiB,",
-			 wrong, mb);
+		snprintf(why, sizeof(why),
+			 "their size cannot be read (%s); to add journals of %u MiB,", wrong, mb);
 		fail_add(job, fs, has, mb, why);
 	} else if (fs->read_only) {
 		fail_add(job, fs, has, mb,
-			 "is mounted read-only or as a spectator: on a node that can write to it,");
+			 "this is a read-only or spectator mount; on a node with a writable mount,");
 	} else {
 		add(job, fs, has, mb);
 	}
@@ -232,7 +232,7 @@ static void ensure(struct job *job, struct filesystem *fs)
 	int has;
 
 	if (!gfs2_mounts_find(match_mount, fs)) {
-		fail_count(job, fs, "it has withdrawn, or its mount point is hidden");
+		fail_count(job, fs, "the filesystem has withdrawn, or its mount point is hidden");
 		return;
 	}
 	has = count(fs);
@@ -259,6 +259,6 @@ int journals_ensure(const char *cluster, unsigned int nr)
 	globfree(&ids);
 	if (job.changed)
 		fprintf(stderr,
-			"Mount each filesystem with new journals anew, on one host after the other: GFS2 reads their list only then.\n");
+			"Unmount and mount each filesystem that has new journals, one node at a time: GFS2 reads the journal list only at mount time.\n");
 	return job.code;
 }

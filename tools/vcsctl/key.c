@@ -65,9 +65,10 @@ static int check_file(int fd, const char *path)
 	if (!S_ISREG(st.st_mode))
 		return refuse(path, "not a regular file");
 	if (st.st_mode & 077)
-		return refuse(path, "open to others: chmod 600, and is the key still secret?");
+		return refuse(path,
+			      "accessible by other users; chmod it to 600, and change the key if it may have leaked");
 	if (st.st_uid && st.st_uid != geteuid())
-		return refuse(path, "belongs to somebody else; chown it to root");
+		return refuse(path, "owned by another user; chown it to root");
 	return 0;
 }
 
@@ -82,7 +83,7 @@ const char *vcsctl_try_key(const char *path, unsigned char *key)
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 	if (fd < 0) {
 		refuse(path, errno != ENOENT ? strerror(errno) :
-		       "No such file: copy it from another node, or make one with \"vcsctl create\"");
+		       "No such file; copy it from another node, or create one with \"vcsctl create\"");
 		return reason;
 	}
 	ret = check_file(fd, path);
@@ -92,10 +93,10 @@ const char *vcsctl_try_key(const char *path, unsigned char *key)
 			ret = refuse(path, strerror(errno));
 		else if (decode(buf, len, key))
 			ret = refuse(path,
-				     "must hold 32 bytes, or 64 hexadecimal digits: copy it from another node");
+				     "must contain 32 bytes or 64 hexadecimal digits; copy it from another node");
 		else if (!memcmp(key, zeros, VCS_KEY_LEN))
 			ret = refuse(path,
-				     "holds only zeros: copy it from another node");
+				     "contains only zeros; copy it from another node");
 		explicit_bzero(buf, sizeof(buf));
 	}
 	close(fd);

@@ -32,7 +32,7 @@ int last_nodeid_claim(const struct conf *conf, const struct conf_node *self)
 		return VCSCTL_OK;
 	if (conf_node(conf, last))
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s: this machine was node %u, but now has the address of node %u, so the wrong machine could be fenced. Correct its address, or run \"vcsctl set NODE address=ADDRESS\" on a member. If it has replaced node %u, check fence.conf and delete %s",
+				   "%s: this host was node %u, but now has the address of node %u, so the wrong host could be fenced. Correct its address, or run \"vcsctl set NODE address=ADDRESS\" on a member. If it has replaced node %u, check fence.conf and delete %s",
 				   conf->path, last, self->nodeid, self->nodeid, path);
 	snprintf(text, sizeof(text), "%u\n", self->nodeid);
 	mkdir(STATE_DIR, 0755);

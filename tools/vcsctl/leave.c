@@ -80,16 +80,15 @@ static int agreed(const char *name, int64_t stay, int64_t quorum)
 	const char *typed;
 	char line[64];
 
-	fprintf(stderr, "%s: QUORUM WILL BE LOST: %" PRId64
-		" of the votes stay, %" PRId64
-		" are needed; the nodes that stay will stand still.\n",
+	fprintf(stderr, "%s: QUORUM WILL BE LOST: votes remaining: %" PRId64 ", needed: %" PRId64
+			"; the remaining nodes will be blocked.\n",
 		name, stay, quorum);
 	if (!isatty(STDIN_FILENO))
 		return VCSCTL_OK;
-	typed = vcsctl_ask("Type yes to leave all the same: ", line,
+	typed = vcsctl_ask("Type yes to leave anyway: ", line,
 			   sizeof(line));
 	if (!typed || strcmp(typed, "yes"))
-		return vcsctl_fail(VCSCTL_ERROR, "%s was not left", name);
+		return vcsctl_fail(VCSCTL_ERROR, "did not leave %s", name);
 	return VCSCTL_OK;
 }
 
@@ -134,7 +133,7 @@ static void say_end(struct vcsctl *ctl, const struct how *how, const char *name)
 {
 	/* After a forced leave, the remaining listeners keep the cluster name in use. */
 	if (how->wait && is_in_state(ctl, name, "evicted"))
-		printf("%s: evicted; vcsctl listeners shows what must let go before it ends\n",
+		printf("%s: evicted; the leave completes once everything in \"vcsctl listeners\" has stopped\n",
 		       name);
 	else
 		printf("%s: %s\n", name, how->wait ? "left" : "leaving");
@@ -191,7 +190,7 @@ static int leave_if_in(struct vcsctl *ctl, const struct how *how,
 	if (in)
 		return leave(ctl, how, name, leaving);
 	if (!ctl->json)
-		printf("%s: this node is not in it\n", name);
+		printf("%s: this node is not in the cluster\n", name);
 	return VCSCTL_OK;
 }
 
@@ -227,7 +226,8 @@ int vcsctl_leave(struct vcsctl *ctl, const char *cluster)
 	int left = NEEDED_S;
 
 	if (is_needed(ctl, cluster))
-		fprintf(stderr, "%s: the others need this node's vote: it stays, %d s at most\n",
+		fprintf(stderr,
+			"%s: other nodes need this node's vote; delaying the leave for up to %d s\n",
 			cluster, NEEDED_S);
 	while (left-- && is_needed(ctl, cluster))
 		sleep(1);
@@ -246,7 +246,7 @@ static int leave_all(struct vcsctl *ctl, const struct how *how)
 	if (!clusters && e.err != ENOPROTOOPT)
 		return vcsctl_report(&e);
 	if (!json_array_size(clusters) && !ctl->json)
-		puts("there is no cluster here");
+		puts("this node is not in any cluster");
 	json_array_foreach(clusters, i, cluster) {
 		one = leave(ctl, how, vcs_json_str(cluster, "cluster"),
 			    !strcmp(vcs_json_str(cluster, "state"), "leaving"));
@@ -289,7 +289,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 						    optarg, 0, 86400);
 	}
 	if (all && optind < argc)
-		vcsctl_usage(ctl, "--all leaves \"%s\" as well; name no cluster",
+		vcsctl_usage(ctl, "unexpected argument \"%s\": --all does not take a cluster",
 			     argv[optind]);
 	/* Let leave_all() report that no cluster is joined. */
 	all |= ctl->cmd == &cmd_down && argc == optind && is_in_none(ctl);
@@ -299,7 +299,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	else if (ctl->cmd == &cmd_down)
 		ret = leave_if_in(ctl, &how, name);
 	else if (is_in_state(ctl, name, "left"))
-		ret = vcsctl_fail(VCSCTL_UNKNOWN, "%s: this node has left it already",
+		ret = vcsctl_fail(VCSCTL_UNKNOWN, "%s: this node has already left",
 				  name);
 	else
 		ret = leave(ctl, &how, name, false);
@@ -309,18 +309,18 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 }
 
 #define HELP \
-"  -a, --all             leave every cluster, as before the machine stops\n" \
-"  -f, --force           leave although stateful listeners hold on: the others\n" \
-"                        will take this node for failed, and fence it\n" \
-"  -y, --yes             do not ask when quorum is lost by it\n" \
-"      --wait SECONDS    how long to wait for the end; default 30, 0 no limit\n" \
-"      --no-wait         return when the kernel has accepted the request\n"
+"  -a, --all             leave all clusters, for example before a shutdown\n" \
+"  -f, --force           leave despite active stateful listeners; the other nodes\n" \
+"                        will treat this node as failed and fence it\n" \
+"  -y, --yes             do not prompt if the cluster would lose quorum\n" \
+"      --wait SECONDS    time to wait for completion (default: 30; 0 for no limit)\n" \
+"      --no-wait         return as soon as the kernel has accepted the request\n"
 #define ARGS "[CLUSTER | --all] [-f] [-y] [--wait SECONDS | --no-wait]"
 
 const struct vcsctl_cmd cmd_leave = {
 	.name = "leave",
 	.args = ARGS,
-	.summary = "leave a cluster, or all",
+	.summary = "leave one cluster or all clusters",
 	.options = HELP,
 	.run = run,
 };
@@ -328,7 +328,7 @@ const struct vcsctl_cmd cmd_leave = {
 const struct vcsctl_cmd cmd_down = {
 	.name = "down",
 	.args = ARGS,
-	.summary = "leave a cluster, if this node is in it",
+	.summary = "leave a cluster; succeed if it is not joined",
 	.options = HELP,
 	.run = run,
 };

@@ -101,7 +101,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	else if (json_array_size(listeners))
 		print(listeners);
 	else
-		printf("nobody uses %s here\n", name);
+		printf("%s has no listeners on this node\n", name);
 	json_decref(groups);
 	json_decref(listeners);
 	return VCSCTL_OK;
@@ -110,6 +110,6 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 const struct vcsctl_cmd cmd_listeners = {
 	.name = "listeners",
 	.args = "[CLUSTER]",
-	.summary = "list what uses the cluster, and what it waits for",
+	.summary = "list the listeners of a cluster and what they are waiting for",
 	.run = run,
 };

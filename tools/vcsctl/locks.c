@@ -62,7 +62,7 @@ static void holders_text(const json_t *lock, int64_t local, char *text, size_t s
 	else if (vcs_json_int(waits, "nodeid") != local)
 		snprintf(text, size, "this node's kernel");
 	else if (json_object_get(lock, "master"))
-		snprintf(text, size, "ask node %" PRId64, vcs_json_int(lock, "master"));
+		snprintf(text, size, "see node %" PRId64, vcs_json_int(lock, "master"));
 	else
 		snprintf(text, size, "-");
 }
@@ -123,7 +123,7 @@ static void print(const struct locks *locks)
 	table_print(table, stdout);
 	table_free(table);
 	if (elsewhere)
-		puts("\nTyped on the node that has a lock, \"vcsctl locks\" names the process.");
+		puts("\nTo identify a remote holder, run \"vcsctl locks\" on its node.");
 }
 
 static json_t *spaces_of(json_t *listeners)
@@ -155,9 +155,9 @@ static bool print_recovery(const json_t *spaces)
 		if (!*waits)
 			continue;
 		age_text(vcs_json_int(space, "since_ms"), age, sizeof(age));
-		printf("%s has given no new locks for %s: it waits for %s. ", space_name(space),
+		printf("%s has granted no locks for %s: waiting for %s. ", space_name(space),
 		       age, waits);
-		puts("\"vcsctl status\" says more.");
+		puts("See \"vcsctl status\".");
 		found = true;
 	}
 	return found;
@@ -189,7 +189,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	else if (json_array_size(locks.all))
 		print(&locks);
 	else
-		puts("Nobody waits for a lock. What hangs all the same may wait for the disk.");
+		puts("No process is waiting for a lock. A hung process may be waiting for disk I/O.");
 	json_decref(locks.spaces);
 	json_decref(locks.all);
 	return VCSCTL_OK;
@@ -198,6 +198,6 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 const struct vcsctl_cmd cmd_locks = {
 	.name = "locks",
 	.args = "[CLUSTER]",
-	.summary = "say who has the lock of a filesystem that others wait for",
+	.summary = "show contended filesystem locks and their holders",
 	.run = run,
 };

@@ -56,7 +56,7 @@ void locks_of_posix(const struct locks *locks)
 
 	if (connect(fd, (const struct sockaddr *)&dlmd_socket_address,
 		    sizeof(dlmd_socket_address))) {
-		fprintf(stderr, "vcsctl: no POSIX locks are shown: %s: %m\n",
+		fprintf(stderr, "vcsctl: cannot list POSIX locks: %s: %m\n",
 			dlmd_socket_address.sun_path);
 		close(fd);
 		return;

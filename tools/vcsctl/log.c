@@ -62,7 +62,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	bool known = true;
 
 	while (vcsctl_getopt(ctl, argc, argv, "n:", options) != -1)
-		nodeid = vcsctl_number(ctl, "node id", optarg, 1, UINT32_MAX);
+		nodeid = vcsctl_number(ctl, "node ID", optarg, 1, UINT32_MAX);
 	name = vcsctl_cluster_or_past(ctl, argc, argv);
 	entries = vcsctl_dump(ctl, VCS_CMD_GET_LOG, name);
 	some = of_node(entries, nodeid);
@@ -72,17 +72,17 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 		json_decref(member);
 	}
 	if (!known)
-		vcsctl_fail(VCSCTL_UNKNOWN, "%s: nothing is known of a node %u",
+		vcsctl_fail(VCSCTL_UNKNOWN, "%s: unknown node %u",
 			    name, nodeid);
 	else if (ctl->json)
 		vcsctl_print_json(some);
 	else if (json_array_size(some))
 		print(some);
 	else
-		printf("%s: nothing is in the log%s\n", name,
-		       nodeid ? " about this node" : "");
+		printf("%s: no log entries%s\n", name,
+		       nodeid ? " for this node" : "");
 	if (!ctl->json && nodeid && is_this_node(ctl, name, nodeid))
-		puts("\nIf the others have fenced this node, their log says why: type this there.");
+		puts("\nIf this node was fenced, run this command on another node to see why.");
 	json_decref(some);
 	json_decref(entries);
 	return known ? VCSCTL_OK : VCSCTL_UNKNOWN;
@@ -91,8 +91,8 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 const struct vcsctl_cmd cmd_log = {
 	.name = "log",
 	.args = "[CLUSTER] [-n NODEID]",
-	.summary = "show the decision log: why was node 3 fenced",
+	.summary = "show the cluster log of membership and fencing decisions",
 	.options =
-"  -n, --node NODEID     only what is about this node\n",
+"  -n, --node NODEID     show only the entries about this node\n",
 	.run = run,
 };

@@ -23,9 +23,10 @@ static void print_commands(FILE *out)
 	fprintf(out, "usage: vcsctl COMMAND [ARGUMENTS]\n\n");
 	for (i = 0; i < NR_CMDS; i++)
 		fprintf(out, "  %-10s %s\n", cmds[i]->name, cmds[i]->summary);
-	fprintf(out, "\nvcsctl COMMAND -h says more; every command takes -j for JSON.\n"
-		"vcsctl --version prints the version, also that of the kernel's module.\n"
-		"CLUSTER may be left out where there is only one.\n");
+	fprintf(out,
+		"\nRun \"vcsctl COMMAND -h\" for details. Every command accepts -j for JSON output.\n"
+		"\"vcsctl --version\" prints the versions of vcsctl and the kernel module.\n"
+		"CLUSTER may be omitted if there is only one cluster.\n");
 }
 
 static void print_version(void)
@@ -69,9 +70,9 @@ int main(int argc, char **argv)
 	}
 	if (*name == '-')
 		return vcsctl_fail(VCSCTL_USAGE,
-				   "\"%s\" must stand after the command: vcsctl COMMAND %s",
+				   "\"%s\" must follow the command: vcsctl COMMAND %s",
 				   name, name);
-	vcsctl_fail(VCSCTL_USAGE, "there is no command \"%s\"", name);
+	vcsctl_fail(VCSCTL_USAGE, "unknown command \"%s\"", name);
 	print_commands(stderr);
 	return VCSCTL_USAGE;
 }

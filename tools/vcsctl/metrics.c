@@ -85,25 +85,25 @@ static double unfenced(const json_t *fence)
 }
 
 static const struct metric metrics[] = {
-	{ "vcs_member", "Is this node a member of the cluster?",
+	{ "vcs_member", "Whether this node is a member of the cluster.",
 	  VCS_CMD_GET_CLUSTER, member, { NULL } },
-	{ "vcs_quorate", "Is the cluster quorate?",
+	{ "vcs_quorate", "Whether the cluster is quorate.",
 	  VCS_CMD_GET_CLUSTER, quorate, { NULL } },
-	{ "vcs_members", "How many members the cluster has.",
+	{ "vcs_members", "Number of members.",
 	  VCS_CMD_GET_CLUSTER, members, { NULL } },
-	{ "vcs_generation", "How many views the cluster has had.",
+	{ "vcs_generation", "Generation of the current view.",
 	  VCS_CMD_GET_CLUSTER, generation, { NULL } },
-	{ "vcs_votes", "The votes of the members.",
+	{ "vcs_votes", "Total votes of the members.",
 	  VCS_CMD_GET_CLUSTER, votes, { NULL } },
-	{ "vcs_votes_expected", "The votes of all nodes.",
+	{ "vcs_votes_expected", "Total votes of all configured nodes.",
 	  VCS_CMD_GET_CLUSTER, votes_expected, { NULL } },
-	{ "vcs_votes_needed", "How many votes make a quorum.",
+	{ "vcs_votes_needed", "Votes needed for quorum.",
 	  VCS_CMD_GET_CLUSTER, votes_needed, { NULL } },
-	{ "vcs_node_suspect", "Is nothing heard of this member?",
+	{ "vcs_node_suspect", "Whether this member has stopped sending heartbeats.",
 	  VCS_CMD_GET_NODE, silent, { "nodeid" } },
-	{ "vcs_waiting_seconds", "For how long a filesystem or a program has waited.",
+	{ "vcs_waiting_seconds", "Time that a listener has been waiting.",
 	  VCS_CMD_GET_LISTENER, waiting, { "listener", "waiting_for" } },
-	{ "vcs_fence_pending_seconds", "For how long a failed node has not been fenced.",
+	{ "vcs_fence_pending_seconds", "Time that a failed node has been awaiting fencing.",
 	  VCS_CMD_GET_FENCE, unfenced, { "nodeid", "reason" } },
 };
 
@@ -225,9 +225,9 @@ static void print_all(struct vcsctl *ctl, FILE *out)
 	for (i = 0; i < sizeof(metrics) / sizeof(*metrics); i++)
 		print_metric(out, ctl, &metrics[i], clusters);
 	print_head(out, "vcs_fence_test_failed",
-		   "Has a fence device failed its daily test, or is fence.conf refused?");
+		   "Whether the daily fence device test failed or fence.conf is invalid.");
 	fprintf(out, "vcs_fence_test_failed %d\n", has_fence_test_failed());
-	print_head(out, "vcs_version", "The installed version, always 1.");
+	print_head(out, "vcs_version", "Installed version; the value is always 1.");
 	fprintf(out, "vcs_version{version=\"" VCS_VERSION "\"} 1\n# EOF\n");
 	json_decref(clusters);
 }
@@ -270,10 +270,10 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 const struct vcsctl_cmd cmd_metrics = {
 	.name = "metrics",
 	.args = "[FILE]",
-	.summary = "print numbers for a monitoring system, or write them into a file",
+	.summary = "print monitoring metrics, or write them to a file",
 	.options =
-"OpenMetrics text, for Prometheus: the timer vcs-metrics writes it each minute where\n"
-"prometheus-node-exporter reads it. Rules for alerts: /usr/share/doc/vcs/vcs.rules.yml.\n"
+"The output is OpenMetrics text for Prometheus. vcs-metrics.timer writes it every\n"
+"minute for prometheus-node-exporter. Alert rules: /usr/share/doc/vcs/vcs.rules.yml\n"
 "\n",
 	.run = run,
 };

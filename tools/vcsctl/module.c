@@ -19,7 +19,7 @@
 #define NOTES		"/var/lib/vcs/not-built/"
 
 #define SECURE_BOOT \
-	"Secure Boot keeps the kernel from loading it, for the firmware does not know the key that it is signed with. Type \"mokutil --import /var/lib/dkms/mok.pub\" and restart; /usr/share/doc/vcs-dkms/README.Debian says what the screen asks then"
+	"Secure Boot rejects the module because its signing key is not enrolled. Run \"mokutil --import /var/lib/dkms/mok.pub\" and reboot; /usr/share/doc/vcs-dkms/README.Debian describes the enrollment prompts"
 
 static const char *read_line(FILE *file, char *line, int len)
 {
@@ -75,9 +75,10 @@ const char *module_absent(const char *release)
 	file_read_line(note, sizeof(note), NOTES "%s", release);
 	if (!*note)
 		snprintf(note, sizeof(note), "%s", access(DKMS_BUILD, X_OK) ?
-			 "apt-get install vcs-dkms, or \"make install\" in a checkout" :
+			 "install vcs-dkms, or run \"make install\" in the source tree" :
 			 "build it with " DKMS_BUILD);
-	snprintf(reason, sizeof(reason), "there is no module vcs for %s: %s", release, note);
+	snprintf(reason, sizeof(reason), "module vcs is not installed for kernel %s: %s", release,
+		 note);
 	return reason;
 }
 
@@ -92,13 +93,13 @@ const char *module_missing(void)
 		return module_absent(kernel.release);
 	if (run("/sbin/modprobe vcs 2>&1", said, sizeof(said)))
 		snprintf(reason, sizeof(reason),
-			 "the module vcs was not loaded, and is now: try again");
+			 "module vcs has just been loaded; try again");
 	else if (strstr(said, strerror(EKEYREJECTED)) ||
 		 strstr(said, strerror(ENOKEY)))
 		snprintf(reason, sizeof(reason), "%s", SECURE_BOOT);
 	else
 		snprintf(reason, sizeof(reason),
-			 "the module vcs cannot be loaded: %s; \"dmesg\" may say more",
+			 "cannot load module vcs: %s; see dmesg",
 			 said);
 	return reason;
 }

@@ -12,9 +12,9 @@
 #include <time.h>
 #include "vcsctl.h"
 
-#define BEGIN	"watching from now on"
+#define BEGIN	"monitoring started"
 #define LOST	"events were lost"
-#define BACK	"the module vcs is loaded again"
+#define BACK	"module vcs was reloaded"
 
 struct monitor {
 	struct vcsctl *ctl;	/* ctl->client is NULL while the module is unloaded */
@@ -46,7 +46,7 @@ static void describe_listener(const json_t *e)
 	const char *waits = vcs_json_str(e, "waiting_for");
 
 	printf("listener %s: %s%s%s", vcs_json_str(e, "listener"),
-	       vcs_json_str(e, "phase"), *waits ? ", waits for " : "", waits);
+	       vcs_json_str(e, "phase"), *waits ? ", waiting for " : "", waits);
 }
 
 static void describe_log(const json_t *e)
@@ -191,7 +191,7 @@ static void read_logs(struct monitor *m, const json_t *clusters)
 		json_object_set_new(names, vcs_json_str(c, "cluster"),
 				    json_null());
 	if (!m->ctl->json)
-		puts("-- events were lost; this is what the decision log has:");
+		puts("-- events were lost; replaying the cluster log:");
 	json_object_foreach(names, name, last)
 		if (is_watched(m, name))
 			read_log(m, name);
@@ -203,15 +203,15 @@ static void print_state(const struct monitor *m, const json_t *clusters)
 	const json_t *c;
 	size_t i;
 
-	printf("-- %s%sthis is the state now:\n", is_lost(m) ? "" : m->why,
+	printf("-- %s%scurrent state:\n", is_lost(m) ? "" : m->why,
 	       is_lost(m) ? "" : "; ");
 	json_array_foreach(clusters, i, c)
 		vcsctl_print_status(c, -1);
 	if (!json_array_size(clusters) && m->cluster)
-		printf("there is no cluster %s here; waiting for it\n",
+		printf("cluster %s is not joined; waiting for it\n",
 		       m->cluster);
 	else if (!json_array_size(clusters))
-		puts("there is no cluster here; waiting for one");
+		puts("this node is not in any cluster; waiting for a join");
 	puts("--");
 }
 
@@ -264,7 +264,7 @@ static void gone(struct monitor *m)
 	if (m->ctl->json)
 		print_object(json_pack("{s:s}", "event", "unloaded"));
 	else
-		puts("-- the module vcs was unloaded; waiting for it to come back");
+		puts("-- module vcs was unloaded; waiting for it to be reloaded");
 	vcs_client_close(m->ctl->client);
 	m->ctl->client = NULL;
 	m->why = NULL;
@@ -298,7 +298,7 @@ static void hear(struct monitor *m)
 	int ret = vcs_watch_dispatch(m->watch);
 
 	if (ret < 0)
-		exit(vcsctl_fail(VCSCTL_ERROR, "cannot watch for the module vcs: %s",
+		exit(vcsctl_fail(VCSCTL_ERROR, "cannot watch module vcs: %s",
 				 strerror(-ret)));
 	if (!ret)
 		return;
@@ -341,7 +341,7 @@ static int follow(struct monitor *m)
 					   strerror(errno));
 		if (drain(m))
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "no more events can be received");
+					   "cannot receive events");
 		hear(m);
 		if (m->why)
 			resync(m);
@@ -377,7 +377,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 const struct vcsctl_cmd cmd_monitor = {
 	.name = "monitor",
 	.args = "[CLUSTER]",
-	.summary = "print the state, then events as they happen, until interrupted",
+	.summary = "print the current state, then follow events until interrupted",
 	.options = "With -j, each line is one JSON object.\n\n",
 	.run = run,
 };

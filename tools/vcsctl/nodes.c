@@ -67,7 +67,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	else if (json_array_size(nodes))
 		print(nodes);
 	else
-		printf("%s is %s: it has no view here\n", name, state);
+		printf("%s has no current view (state: %s)\n", name, state);
 	json_decref(cluster);
 	json_decref(nodes);
 	return VCSCTL_OK;

@@ -109,10 +109,10 @@ static int check_membership(const struct override *override)
 	for (node = override->nodes; node < override->nodes + override->nr_nodes; node++) {
 		if (node->nodeid == vcs_json_int(override->snapshot.cluster, "local_node"))
 			return refuse_running_node(node, "it is this node",
-						   "Check its number with \"vcsctl status\"");
+						   "Check the node ID with \"vcsctl status\"");
 		if (snapshot_has_live_peer(&override->snapshot, node->nodeid))
 			return refuse_running_node(node, "it is a member and sends heartbeats",
-						   "Check its number with \"vcsctl nodes\"");
+						   "Check the node ID with \"vcsctl nodes\"");
 	}
 	return VCSCTL_OK;
 }
@@ -176,7 +176,7 @@ static int check_other_partition(const struct override *override)
 	if (!powered || MAX(votes, 0) < vcs_json_int(override->snapshot.cluster, "quorum"))
 		return VCSCTL_OK;
 	return refuse_running_node(powered, "its fence device reports \"on\"",
-				   "Nothing was powered off, because this node has no quorum and the missing nodes may have one. Run \"vcsctl status\" there; if they hang, power them off yourself");
+				   "Nothing was powered off, because this node is not quorate and the missing nodes may be. Run \"vcsctl status\" on them; if they are hung, power them off manually");
 }
 
 /* Unlike vcs-fenced, never power the node on again, because it has been declared off. */
@@ -229,7 +229,7 @@ static int fence_node(struct override *override, size_t index)
 	snprintf(evidence, sizeof(evidence), "its fence device (%s, plug %s) reports \"on\"",
 		 still_on->agent, still_on->plug);
 	return refuse_running_node(&override->nodes[index], evidence,
-				   "Power it off, or correct fence.conf if that device is for another machine");
+				   "Power it off, or correct fence.conf if that device controls another host");
 }
 
 /* Returns why @target may refer to another host, or NULL. vcs-fenced applies the same rules. */
@@ -293,7 +293,7 @@ static int refuse_address(const struct conf_node *node, const char *activity)
 	snprintf(evidence, sizeof(evidence), "%s %s",
 		 conf_address(node->family, &node->addr, address, sizeof(address)), activity);
 	return refuse_running_node(node, evidence,
-				   "Power it off; if another machine has taken this address, remove it there");
+				   "Power it off or, if another host has taken this address, remove the address from that host");
 }
 
 static int check_packets(const struct override *override)
@@ -347,7 +347,7 @@ static int watch_journals(const struct journal_watch *watch, struct journal_acti
 				   "refused: journal %u of the GFS2 %s is being written, and this node does not know whether it belongs to a live member. Run this command on node %u, which has the filesystem mounted, or stop all writers on the live members",
 				   activity->journal, activity->active, activity->possible_owner);
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "refused: a node outside this partition is writing to the GFS2 %s: journal %u advances, and belongs to no live member. %s",
+			   "refused: a node outside this partition is writing to the GFS2 %s: journal %u is active, and belongs to no live member. %s",
 			   activity->active, activity->journal, remedy);
 }
 

@@ -35,10 +35,11 @@ void joining_choose_profile(const struct vcsctl *ctl, struct joining *joining)
 	if (ctl->json)
 		return;
 	if (is_virtual)
-		fprintf(stderr, "vcsctl: profile=virtual, for this is a virtual machine (%s)\n",
+		fprintf(stderr,
+			"vcsctl: using profile=virtual: this host is a virtual machine (%s)\n",
 			word);
 	else
-		fprintf(stderr, "vcsctl: profile=real, for this is %s\n",
-			word[0] ? "no virtual machine" :
-			"not known to be a virtual machine: there is no systemd-detect-virt");
+		fprintf(stderr, "vcsctl: using profile=real: %s\n",
+			word[0] ? "this host is not a virtual machine" :
+			"systemd-detect-virt is not available");
 }

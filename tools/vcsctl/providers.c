@@ -49,7 +49,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	else if (json_array_size(providers))
 		print(providers);
 	else
-		puts("no provider is loaded; vcsctl join loads the one it is given");
+		puts("no provider is loaded; \"vcsctl join\" loads one on demand");
 	json_decref(providers);
 	return VCSCTL_OK;
 }
@@ -57,6 +57,6 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 const struct vcsctl_cmd cmd_providers = {
 	.name = "providers",
 	.args = "",
-	.summary = "list the loaded providers of membership",
+	.summary = "list the loaded membership providers",
 	.run = run,
 };

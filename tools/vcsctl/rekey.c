@@ -11,7 +11,7 @@ static int draw(struct change *change, struct agreed *table, void *unused)
 	agreed_for_each(node, table)
 		if (node->standing == VCS_NODELIST_REMOVED)
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "%s is being removed: finish that, by vcsctl remove %s %u",
+					   "%s is being removed; complete the removal first with \"vcsctl remove %s %u\"",
 					   change_name(change, node->nodeid), change->conf.cluster,
 					   node->nodeid);
 	table->nr_keys = 2;
@@ -31,7 +31,7 @@ static int drop_old(struct change *change, struct agreed *table, void *arg)
 			return CHANGE_LATER;
 		if (!*force)
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "%s is not there, so the old key is still accepted: type this command again when it is back or removed, or add --force",
+					   "%s is offline, so the old key is still accepted; run this command again after it has rejoined or been removed, or use --force",
 					   change_name(change, node->nodeid));
 	}
 	table->nr_keys = 1;
@@ -54,7 +54,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	change_open(&change, ctl, argv);
 	if (optind < argc)
 		return change_close(&change, vcsctl_fail(VCSCTL_UNKNOWN,
-							 "there is no cluster \"%s\" in %s",
+							 "cluster \"%s\" not found in %s",
 							 argv[optind], CONF_DIR));
 	/*
 	 * Finish any earlier key change first: its key may be known to a node that was removed
@@ -67,7 +67,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 			   change.conf.cluster);
 	agreed_for_each(node, &change.table)
 		if (!ret && !node->has_stored && node->standing == VCS_NODELIST_ACTIVE)
-			change_say(&change, "%s is not heard until it has a copy of %s.\n",
+			change_say(&change, "%s cannot rejoin until it has a current copy of %s.\n",
 				   change_name(&change, node->nodeid), CONF_DIR);
 	return change_close(&change, ret);
 }
@@ -75,8 +75,8 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 const struct vcsctl_cmd cmd_key = {
 	.name = "key",
 	.args = "[CLUSTER] [--force]",
-	.summary = "give a cluster that runs a new key",
+	.summary = "replace the key of a running cluster",
 	.options =
-"  -f, --force           give up the old key though some nodes are off\n",
+"  -f, --force           revoke the old key even if some nodes are offline\n",
 	.run = run,
 };

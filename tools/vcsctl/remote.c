@@ -23,7 +23,7 @@ static int run(const char *const *argv)
 		return REMOTE_UNKNOWN;
 	end.fd = pidfd_open(pid, 0);
 	if (end.fd >= 0 && poll(&end, 1, LIMIT_MS) != 1) {
-		fprintf(stderr, "%s has not ended in %d s\n", argv[0], LIMIT_MS / 1000);
+		fprintf(stderr, "%s timed out after %d s\n", argv[0], LIMIT_MS / 1000);
 		kill(pid, SIGKILL);
 	}
 	close(end.fd);

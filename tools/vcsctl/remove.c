@@ -28,7 +28,7 @@ static int take_votes(struct change *change, struct agreed *table, void *arg)
 		node = agreed_node(table, removing->nodeids[i]);
 		if (!node)
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "%s has another table by now: type the command again",
+					   "the nodelist of %s has changed; run the command again",
 					   change->conf.cluster);
 		if (node->standing == VCS_NODELIST_ACTIVE)
 			node->standing = VCS_NODELIST_REMOVED;
@@ -78,7 +78,7 @@ static int forget(struct change *change, struct agreed *table, void *arg)
 		nodeid = removing->nodeids[i];
 		if (change_is_member(change, nodeid)) {
 			snprintf(change->waits, sizeof(change->waits),
-				 "%s has lost its vote, and leaves when nothing there uses the cluster: unmount on it",
+				 "%s has lost its vote, and will leave once it no longer uses the cluster; unmount its filesystems",
 				 change_name(change, nodeid));
 			return CHANGE_LATER;
 		}
@@ -114,7 +114,7 @@ static void show(struct change *change, const struct removing *removing)
 {
 	const struct agreed_node *node;
 
-	fprintf(stderr, "%s is to continue without a majority:\n", change->conf.cluster);
+	fprintf(stderr, "%s will continue without a majority:\n", change->conf.cluster);
 	agreed_for_each(node, &change->table)
 		if (node->standing != VCS_NODELIST_TOMBSTONE)
 			fprintf(stderr, "  %-20s %s\n", change_name(change, node->nodeid),
@@ -122,10 +122,10 @@ static void show(struct change *change, const struct removing *removing)
 				"will be POWERED OFF, if its fence device works, and removed" :
 				"stays");
 	fprintf(stderr,
-		"\nIf a removed node keeps running, data is LOST OR CORRUPTED.\n"
-		"That includes a host that was added while this one was off, and is not listed.\n"
-		"A fence with action=reboot turns a host on again: pull the plugs.\n"
-		"Nothing is powered off if the hosts that are on could have a quorum.\n");
+		"\nIf a removed node keeps running, data will be LOST OR CORRUPTED.\n"
+		"This includes any node that was added while this node was down and is not listed.\n"
+		"A fence with action=reboot powers a host on again, so disconnect their power.\n"
+		"Nothing is powered off if the hosts that are still on could form a quorum.\n");
 }
 
 static int ask(struct change *change, const struct removing *removing)
@@ -136,7 +136,7 @@ static int ask(struct change *change, const struct removing *removing)
 
 	vcsctl_need_terminal(change->ctl);
 	show(change, removing);
-	typed = vcsctl_ask("\nType \"all others are off\" to go on: ", line, sizeof(line));
+	typed = vcsctl_ask("\nType \"all others are off\" to continue: ", line, sizeof(line));
 	return typed && !strcmp(typed, want) ? VCSCTL_OK :
 		vcsctl_fail(VCSCTL_ERROR, "nothing was removed");
 }
@@ -166,7 +166,7 @@ static int confirm_members(struct change *change, const struct removing *removin
 		    !change_is_member(change, nodeid))
 			continue;
 		fprintf(stderr,
-			"%s (node %u) is a working member. Its removal cannot be undone.\n",
+			"%s (node %u) is an active member. Its removal cannot be undone.\n",
 			change_name(change, nodeid), nodeid);
 		vcsctl_need_terminal(change->ctl);
 		ret = vcsctl_ask_node("remove", "removed", nodeid);
@@ -180,24 +180,27 @@ static void print_next(const struct change *change, const struct removing *remov
 	size_t i;
 
 	for (i = 0; i < removing->nr; i++)
-		change_say(change, "%s is no longer a node of %s.\n",
+		change_say(change, "Removed %s from %s.\n",
 			   change_name(change, removing->nodeids[i]), cluster);
 	change_say_absent(change, 0);
 	if (removing->off)
 		change_say(change,
-			   "Remove " CONF_DIR "/%s.* from such a host before it runs again:\n"
-			   "out of reach of this node, they could form a cluster.\n", cluster);
+			   "Delete " CONF_DIR "/%s.* from each removed host before it runs again.\n"
+			   "Otherwise, the removed hosts could form a separate cluster.\n",
+			   cluster);
 	else
 		change_say(change,
-			   "On such a host, take the filesystems out of /etc/fstab, and type:\n"
+			   "On each removed host, delete the cluster filesystems from /etc/fstab, and run:\n"
 			   "  systemctl disable --now vcs-dlmd@%s vcs@%s\n"
 			   "  rm " CONF_DIR "/%s.*\n", cluster, cluster, cluster);
 	if (!change->conf.no_key)
-		change_say(change, "Such a host knows the key, so change that here:\n"
-			   "  vcsctl key %s\n", cluster);
+		change_say(change,
+			   "Removed hosts still know the cluster key. To replace it, run on this node:\n"
+			   "  vcsctl key %s\n",
+			   cluster);
 	if (change->table.two_node)
 		change_say(change,
-			   "Of the two that are left each can go on alone, once the other is fenced.\n");
+			   "Two nodes remain; either may continue alone after fencing the other.\n");
 }
 
 static int remove_nodes(struct change *change, struct removing *removing, bool yes)
@@ -206,7 +209,7 @@ static int remove_nodes(struct change *change, struct removing *removing, bool y
 
 	if (is_named(removing, change->table.self))
 		return vcsctl_fail(VCSCTL_USAGE,
-				   "%s is this node: type the command on one that stays",
+				   "%s is the local node; run the command on a node that stays in the cluster",
 				   change_name(change, change->table.self));
 	if (!yes)
 		ret = removing->off ? ask(change, removing) : confirm_members(change, removing);
@@ -243,7 +246,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	while ((c = vcsctl_getopt(ctl, argc, argv, "y", options)) != -1)
 		*(c == OPT_OFF ? &removing.off : &yes) = true;
 	if (optind == argc || argc - optind > VCS_NODELIST_MAX_NODES)
-		vcsctl_usage(ctl, "say which nodes are to be removed");
+		vcsctl_usage(ctl, "specify the nodes to remove");
 	change_open(&change, ctl, argv);
 	for (; optind < argc; optind++) {
 		nodeid = change_find(&change, argv[optind]);
@@ -251,21 +254,21 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 		removing.nodeids[removing.nr++] = nodeid;
 	}
 	if (!removing.nr)
-		vcsctl_usage(ctl, "say which nodes are to be removed");
+		vcsctl_usage(ctl, "specify the nodes to remove");
 	return change_close(&change, remove_nodes(&change, &removing, yes));
 }
 
 const struct vcsctl_cmd cmd_remove = {
 	.name = "remove",
 	.args = "[CLUSTER] NODE... [--powered-off] [--yes]",
-	.summary = "take hosts out of a cluster that runs",
+	.summary = "remove nodes from a running cluster",
 	.options =
-"A NODE is a name, an address or a number. Unmount on it first.\n"
+"NODE is a name, an address or a node ID. Unmount its filesystems first.\n"
 "\n"
-"      --powered-off     half of the nodes or more are gone for good: state that\n"
-"                        all machines are off but the nodes that stay. It is\n"
-"                        refused while anything shows that one of them runs,\n"
-"                        and tries to POWER them OFF\n"
-"  -y, --yes             do not ask; the checks are still made\n",
+"      --powered-off     use when half or more of the nodes are permanently lost.\n"
+"                        Asserts that all but the remaining nodes are powered\n"
+"                        off, fails if any of them shows activity, and tries to\n"
+"                        POWER them OFF\n"
+"  -y, --yes             do not prompt; the safety checks still run\n",
 	.run = run,
 };

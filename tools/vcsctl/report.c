@@ -52,7 +52,7 @@ static const struct {
 		"dkms status vcs\n"
 		"grep . /var/lib/vcs/not-built/*" },
 	{ "files", "ls -l " CONF_DIR },
-	{ "what they say, with *** for a line that may hold a secret", NULL },
+	{ "configuration (*** replaces lines that may contain secrets)", NULL },
 	{ "check",
 		"for f in " CONF_DIR "/*.conf; do\n"
 		"	[ \"$f\" = " FENCE_CONF " ] || \"$VCSCTL\" check \"$f\"\n"
@@ -61,13 +61,13 @@ static const struct {
 	{ "nodes", OF_EACH_CLUSTER("nodes") },
 	{ "listeners", OF_EACH_CLUSTER("listeners") },
 	{ "fences", OF_EACH_CLUSTER("fence -a") },
-	{ "decision log", OF_EACH_CLUSTER("log") },
+	{ "cluster log", OF_EACH_CLUSTER("log") },
 	{ "network",
 		"ip -s address\n"
 		"ip route\n"
 		"ip -6 route" },
 	{ "units", "systemctl --no-pager --full status 'vcs*' corosync" },
-	{ "logs of the units",
+	{ "unit logs",
 		"journalctl --no-pager -o short-precise -n " LOG_LINES
 		" -u 'vcs*' -u corosync" },
 	{ "kernel log",
@@ -156,10 +156,10 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	vcsctl_limit_arguments(ctl, argc, argv, 0);
 	if (geteuid())
 		return vcsctl_fail(VCSCTL_DENIED,
-				   "only root can read all that belongs into it");
+				   "permission denied: the report must be run as root");
 	if (readlink("/proc/self/exe", program, sizeof(program) - 1) < 0 ||
 	    setenv("VCSCTL", program, 1))
-		return vcsctl_fail(VCSCTL_ERROR, "cannot find itself in /proc");
+		return vcsctl_fail(VCSCTL_ERROR, "cannot resolve /proc/self/exe");
 	config = config_load(FENCE_CONF, error);
 	for (i = 0; i < NR_PARTS; i++) {
 		text = text_of(parts[i].command);
@@ -182,10 +182,10 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 const struct vcsctl_cmd cmd_report = {
 	.name = "report",
 	.args = "",
-	.summary = "print all that belongs into a report of a bug",
+	.summary = "collect diagnostics for a bug report",
 	.options =
-"Versions, configuration, state and logs of this node, without keys and passwords;\n"
-"names and addresses of machines are in it. On each node that has to do with it:\n"
+"Prints the versions, configuration, state and logs of this node. Keys and passwords\n"
+"are removed; host names and addresses are not. Run it on each affected node:\n"
 "  vcsctl report > $(uname -n).txt\n"
 "\n",
 	.run = run,

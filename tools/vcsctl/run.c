@@ -54,10 +54,10 @@ static int on_start(struct vcs_group *group,
 	uint32_t where;
 
 	if (!runs_here(change, &where)) {
-		fprintf(stderr, "%s: runs on node %u; this one waits\n",
+		fprintf(stderr, "%s: running on node %u; this node is on standby\n",
 			run->name, where);
 	} else if (run->go >= 0 && !vcs_group_set_dirty(group, true)) {
-		fprintf(stderr, "%s: runs here\n", run->name);
+		fprintf(stderr, "%s: running on this node\n", run->name);
 		if (write(run->go, "", 1) < 0)
 			perror("vcsctl run");
 		close(run->go);
@@ -122,7 +122,7 @@ static int begin(struct run *run)
 		close(ends[1]);
 		if (!subreaper_fork(self, &guard))
 			execute(run, ends[0]);
-		fprintf(stderr, "vcsctl run: no process for the command: %s\n",
+		fprintf(stderr, "vcsctl run: cannot start the command: %s\n",
 			strerror(errno));
 		_exit(NOT_EXECUTABLE);
 	}
@@ -204,7 +204,7 @@ static int run_command(struct run *run)
 		if (run->guard > 0)
 			kill(run->guard, SUBREAPER_SIGKILL);
 		vcs_group_leave(run->group);
-		return vcsctl_fail(VCSCTL_ERROR, "no process for the command: %s",
+		return vcsctl_fail(VCSCTL_ERROR, "cannot start the command: %s",
 				   strerror(-ret));
 	}
 	serve(run, signals, ended);
@@ -213,7 +213,7 @@ static int run_command(struct run *run)
 	vcs_group_leave(run->group);
 	if (run->evicted)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s: this node is out of it, and the command was killed; \"vcsctl log %s\" says why",
+				   "%s: this node was evicted, and the command was killed; see \"vcsctl log %s\"",
 				   run->cluster, run->cluster);
 	return ret;
 }
@@ -241,9 +241,9 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	while (vcsctl_getopt(ctl, at, argv, "g:", options) != -1)
 		run.name = optarg;
 	if (!run.name)
-		vcsctl_usage(ctl, "which group? Give the same --group NAME on each node");
+		vcsctl_usage(ctl, "--group NAME is required; use the same name on every node");
 	if (at >= argc - 1)
-		vcsctl_usage(ctl, "which command? Put -- before it");
+		vcsctl_usage(ctl, "missing command after --");
 	run.cluster = vcsctl_cluster(ctl, at, argv, 0);
 	return run_command(&run);
 }
@@ -253,11 +253,11 @@ const struct vcsctl_cmd cmd_run = {
 	.args = "--group NAME [CLUSTER] -- COMMAND [ARGUMENTS]",
 	.summary = "run a command on one node at a time",
 	.options =
-"Type it on each node. The command runs where it was typed first. When it has\n"
-"ended there, or that node has left or is fenced, the next one runs it. It ends\n"
-"with the exit status of the command, which has to stay in the foreground: what it\n"
-"leaves behind is killed.\n"
+"Start this on every node. The command runs on the node that started first. When it\n"
+"exits, or that node leaves or is fenced, the next node takes over. vcsctl exits\n"
+"with the status of the command. The command must stay in the foreground: any\n"
+"processes that it leaves behind are killed.\n"
 "\n"
-"  -g, --group NAME      what the nodes share: one command runs for each\n",
+"  -g, --group NAME      group to join; one command runs per group\n",
 	.run = run,
 };

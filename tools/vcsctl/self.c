@@ -68,17 +68,18 @@ static void explain(const struct conf *conf, const struct conf_machine *machine,
 	size_t i;
 
 	snprintf(error, len,
-		 "%s: which node is this machine? Its host name is %s, its addresses are",
+		 "%s: cannot identify the local node. Host name: %s, addresses:",
 		 conf->path, machine->name);
 	for (i = 0; i < machine->nr_addrs && i < LISTED_MAX; i++)
 		append(error, len, " %s",
 		       conf_address(machine->addrs[i].family,
 				    &machine->addrs[i].addr, address,
 				    sizeof(address)));
-	append(error, len, "%s; %s of the file's nodes ha%s one of them:",
+	append(error, len, "%s; %s of the configured nodes ha%s such an address:",
 	       i ? "" : " none", here ? "several" : "none", here ? "ve" : "s");
 	list_nodes(conf, error, len);
-	append(error, len, ". Correct the address, or write name = %s into its section [node N]",
+	append(error, len,
+	       ". Correct the address, or add \"name = %s\" to this host's [node N] section",
 	       machine->name);
 }
 
@@ -96,7 +97,7 @@ static const struct conf_node *check_host_name(const struct conf *conf, const ch
 		if (!is_same_host(other->name, name))
 			continue;
 		snprintf(error, len,
-			 "%s: this machine has the host name of node %u (%s) but the address of node %u (%s), so the wrong machine could be fenced. Correct its address or host name, or run \"vcsctl set NODE address=ADDRESS\" on a member",
+			 "%s: this host has the name of node %u (%s) but the address of node %u (%s), so the wrong host could be fenced. Correct its address or host name, or run \"vcsctl set NODE address=ADDRESS\" on a member",
 			 conf->path, other->nodeid, name, node->nodeid,
 			 conf_address(node->family, &node->addr, address, sizeof(address)));
 		return NULL;
@@ -176,7 +177,7 @@ const struct conf_node *conf_self(const struct conf *conf)
 	gethostname(name, sizeof(name) - 1);
 	machine.name = name;
 	if (getifaddrs(&list)) {
-		vcsctl_fail(VCSCTL_ERROR, "cannot list the addresses of this machine: %s",
+		vcsctl_fail(VCSCTL_ERROR, "cannot list the local addresses: %s",
 			    strerror(errno));
 		return NULL;
 	}
@@ -189,7 +190,7 @@ const struct conf_node *conf_self(const struct conf *conf)
 		vcsctl_fail(VCSCTL_ERROR, "%s", error);
 	else if (node->family && !is_here(&machine, node))
 		fprintf(stderr,
-			"vcsctl: this machine is node %u of %s by its host name, but has not the node's address, to which the others send: correct it on every node, unless it is translated on the way\n",
+			"vcsctl: the host name matches node %u of %s, but that node's address is not configured on this host; unless NAT is in use, correct the address on every node\n",
 			node->nodeid, conf->path);
 	return node;
 }

@@ -41,7 +41,9 @@ static void parse(const struct vcsctl *ctl, struct setting *setting, const char 
 	} else if (!strcmp(word, "fence")) {
 		setting->has_fence = true;
 	} else {
-		vcsctl_usage(ctl, "\"%s\": write votes=N, address=ADDRESS or fence", word);
+		vcsctl_usage(ctl,
+			     "invalid setting \"%s\"; expected votes=N, address=ADDRESS or fence",
+			     word);
 	}
 }
 
@@ -52,9 +54,9 @@ static int get_fence(const struct change *change, struct setting *setting)
 
 	if (!ret && conf->no_key)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "without a key fence.conf does not travel: copy it to each node");
+				   "fence.conf is not distributed without a cluster key; copy it to each node");
 	if (!ret && !setting->fence)
-		return vcsctl_fail(VCSCTL_USAGE, "%s has no section for a node", conf->fence_path);
+		return vcsctl_fail(VCSCTL_USAGE, "%s has no node sections", conf->fence_path);
 	return ret;
 }
 
@@ -66,7 +68,7 @@ static void print_fence(struct change *change, uint32_t nodeid)
 	struct target *target = config ? config_target(config, change->conf.cluster, nodeid) : NULL;
 	size_t i, j;
 
-	change_say(change, "Each member fences %s as this one does, whatever it had before:\n",
+	change_say(change, "All members now fence %s with the settings from this node:\n",
 		   change_name(change, nodeid));
 	for (i = 0; target && i < target->nr_devices; i++) {
 		const struct device *device = &target->devices[i];
@@ -92,17 +94,18 @@ static void print_next(struct change *change, const struct setting *setting)
 	if (setting->has_fence)
 		print_fence(change, setting->nodeid);
 	if (setting->address)
-		change_say(change, "%s is at %s from its next join on.\n", name, setting->address);
+		change_say(change, "%s will use address %s from its next join.\n", name,
+			   setting->address);
 	if (setting->address && change_is_member(change, setting->nodeid))
 		change_say(change,
-			   "There: unmount, stop vcs@%s, change the address, and start again.\n",
+			   "On that node: unmount, stop vcs@%s, change the address, and start it again.\n",
 			   change->conf.cluster);
 	change_say_absent(change, 0);
 }
 
 static int run(struct vcsctl *ctl, int argc, char **argv)
 {
-	static const char say[] = "say which node, and what is to change";
+	static const char say[] = "specify a node and at least one setting";
 	struct setting setting = { 0 };
 	struct change change;
 	int ret = VCSCTL_OK;
@@ -128,10 +131,10 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 const struct vcsctl_cmd cmd_set = {
 	.name = "set",
 	.args = "[CLUSTER] NODE [votes=N] [address=ADDRESS] [fence]",
-	.summary = "change a node of a cluster that runs",
+	.summary = "change a node's votes, address or fence device",
 	.options =
-"A NODE is a name, an address or a number. With \"fence\" all other nodes get its\n"
-"section of fence.conf, its devices and [default], as they are on this host.\n"
+"NODE is a name, an address or a node ID. \"fence\" distributes the node's section of\n"
+"fence.conf, its devices and [default] from this host to all other nodes.\n"
 "\n",
 	.run = run,
 };

@@ -57,7 +57,7 @@ int signs_choose(struct signs *signs, bool disks)
 		return vcsctl_fail(VCSCTL_ERROR, "out of memory");
 	if (!signs->all || signs->all > DISKS_MAX)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "a fence on the storage is tried on the disks of GFS2: mount 1 to %d filesystems of %s here",
+				   "testing a storage fence requires 1 to %d GFS2 filesystems of %s to be mounted on this node",
 				   DISKS_MAX, signs->conf->cluster);
 	return VCSCTL_OK;
 }
@@ -66,14 +66,14 @@ static int count_disks(const struct signs *signs, const int *asked, int *found)
 {
 	size_t i;
 
-	puts("looking who can write, by ssh");
+	puts("checking write access on each node, using ssh");
 	for (i = 0; i < signs->conf->nr_nodes; i++) {
 		const struct conf_node *node = &signs->conf->nodes[i];
 
 		found[i] = asked[i] ? remote_run(node, node == signs->self, signs->probe) : 0;
 		if (found[i] > signs->all)
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "cannot see whether node %u can write: root needs ssh to it without a password, and its disks must not hang",
+					   "cannot check write access on node %u; root needs passwordless ssh to it, and its disks must respond",
 					   node->nodeid);
 	}
 	return VCSCTL_OK;

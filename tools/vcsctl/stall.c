@@ -20,15 +20,16 @@ static const struct explanation {
 	const char *prefix, *before, *after;
 	bool is_fault;		/* see stall_is_fault() */
 } explanations[] = {
-	{ "fence:", "\"vcsctl log -n ", "\" says why", false },
+	{ "fence:", "\"vcsctl log -n ", "\" shows why", false },
 	{ "heartbeat:", "node ",
-	  " is silent; after a network outage it has a grace period to return", false },
+	  " is not sending heartbeats; after a network outage it has a grace period to return",
+	  false },
 	{ "stop:", "\"vcsctl status\" on node ", " shows why it has not stopped", false },
 	{ "start:", "\"vcsctl status\" on node ", " shows why it has not recovered", false },
-	{ "read:", "a daemon on node ",
-	  " does not read its messages: run \"vcsctl status\" there", false },
+	{ "read:", "a daemon on node ", " is not reading its messages: run \"vcsctl status\" there",
+	  false },
 	{ "tcp:", "node ",
-	  " does not answer reliably on TCP port 21064, which GFS2 needs: check its cable, switch port and firewall",
+	  " does not respond reliably on TCP port 21064, which GFS2 needs: check its cable, switch port and firewall",
 	  true },
 	{ "frozen:", "node ",
 	  " has frozen a GFS2 filesystem: \"fsfreeze --unfreeze\" on that node resumes writes",
@@ -209,7 +210,7 @@ static void explain_cause(const char *cause, char *text, size_t size)
 		snprintf(text, size, "; %s%u%s", e->before, nodeid, e->after);
 	else if (!strcmp(cause, "journals"))
 		snprintf(text, size,
-			 "; if GFS2 is mounted read-only on all that are left, restart them");
+			 "; if all remaining nodes have GFS2 mounted read-only, reboot them");
 }
 
 const char *stall_describe(const char *cause, int64_t age_ms, char text[STALL_TEXT_MAX])

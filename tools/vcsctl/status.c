@@ -47,10 +47,10 @@ static void print_rest(const json_t *c, int64_t waited)
 	char age[32], text[STALL_TEXT_MAX];
 
 	if (vcs_json_int(c, "grace_left_ms"))
-		printf("  grace        %s left: then whoever needs quorum stops\n",
+		printf("  grace        %s left until services that need quorum are stopped\n",
 		       age_text(vcs_json_int(c, "grace_left_ms"), age,
 				sizeof(age)));
-	printf("  waits for    %s\n", stall_describe(waits, waited, text));
+	printf("  waiting for  %s\n", stall_describe(waits, waited, text));
 }
 
 void vcsctl_print_status(const json_t *c, int64_t waited)
@@ -74,7 +74,7 @@ void vcsctl_print_status(const json_t *c, int64_t waited)
 	if (error)
 		printf("  last error   %s\n", strerror(-error));
 	if (error && is(c, "left"))
-		printf("  what next    join again; \"vcsctl log %s\" has all that happened\n",
+		printf("  next step    join again; see \"vcsctl log %s\" for details\n",
 		       vcs_json_str(c, "cluster"));
 }
 
@@ -84,7 +84,7 @@ static void print_one_absent(void *arg, const struct conf_node *node,
 {
 	(void)code;
 	if (!why && is(arg, "member"))
-		why = "nothing is heard of it: is it up, and is the UDP port open?";
+		why = "no heartbeats received; check that it is up and the UDP port is open";
 	if (!why)
 		return;
 	printf("  absent       node %u%s%s%s: %s\n", node->nodeid,
@@ -160,7 +160,7 @@ static int all(struct vcsctl *ctl)
 	json_array_foreach(clusters, i, cluster)
 		stall_find_cause(ctl, cluster);
 	if (ret && !ctl->json)
-		puts("this node is in no cluster; vcsctl up joins the one of " CONF_DIR);
+		puts("this node is not in any cluster; run \"vcsctl up\" to join the one configured in " CONF_DIR);
 	json_array_extend(clusters, past);
 	json_decref(past);
 	if (ctl->json)
@@ -185,9 +185,9 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 const struct vcsctl_cmd cmd_status = {
 	.name = "status",
 	.args = "[CLUSTER]",
-	.summary = "show the state of one cluster, or of all",
+	.summary = "show the status of one cluster or all clusters",
 	.options =
-"The exit code is 6 unless each cluster is a quorate member; where all are shown,\n"
-"those that are over do not count. They are shown until they are joined again.\n\n",
+"Exits with status 6 unless this node is a quorate member of each cluster. Without\n"
+"CLUSTER, clusters that have ended are listed too, but do not affect the status.\n\n",
 	.run = run,
 };

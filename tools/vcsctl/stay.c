@@ -44,7 +44,7 @@ static int ended(const json_t *news, const void *arg)
 
 	if (!strcmp(state, "evicted"))
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s: this node is out: %s; \"vcsctl log %s\" says why, \"vcsctl listeners %s\" what must let go before it can join again",
+				   "%s: this node was evicted: %s; see \"vcsctl log %s\" for the cause, and \"vcsctl listeners %s\" for what must stop before it can rejoin",
 				   cluster, reason, cluster, cluster);
 	/* A requested leave is a success even if the other members did not acknowledge it. */
 	if (!strcmp(state, "left") && (!error || error == -ETIMEDOUT)) {
@@ -53,7 +53,7 @@ static int ended(const json_t *news, const void *arg)
 		return VCSCTL_OK;
 	}
 	if (!strcmp(state, "left"))
-		return vcsctl_fail(VCSCTL_ERROR, "%s: this node is out: %s",
+		return vcsctl_fail(VCSCTL_ERROR, "%s: this node is no longer a member: %s",
 				   cluster, reason);
 	if (joining->conf && joining->conf->nr_nodes)
 		complete_note(joining->conf, news);
@@ -72,10 +72,10 @@ static void leave_removed(struct vcsctl *ctl, const char *cluster)
 
 	if (!said)
 		fprintf(stderr,
-			"%s: this node was removed; it leaves when nothing uses the cluster\n",
+			"%s: this node was removed, and will leave once the cluster is no longer in use\n",
 			cluster);
 	said = true;
-	tell_status("removed", "unmount, and this node leaves");
+	tell_status("removed", "unmount the cluster filesystems so that this node can leave");
 	vcsctl_begin(ctl, VCS_CMD_LEAVE);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
 	vcs_client_call(ctl->client, NULL, NULL);
@@ -87,7 +87,7 @@ static bool keep_table(struct vcsctl *ctl, const void *arg)
 	enum store_result result = store_follow(ctl, joining->conf);
 
 	if (result == STORE_FAILED)
-		tell_status("cannot store the table of nodes", store_error());
+		tell_status("cannot store the nodelist", store_error());
 	if (result == STORE_REMOVED)
 		leave_removed(ctl, joining->cluster);
 	return result != STORE_DONE;

@@ -8,7 +8,7 @@
 #include "store.h"
 
 static const char heading[] =
-	"# The nodes here follow the cluster: change them by vcsctl add, set and remove.\n";
+	"# The node sections are managed by the cluster: use vcsctl add, set and remove.\n";
 
 static char error[INI_FILE_ERROR_MAX];
 
@@ -31,11 +31,12 @@ int store_put_image(struct vcsctl *ctl, const struct conf *conf, bool stays)
 	struct stat st;
 
 	if (image ? !len || len > VCS_NODELIST_BLOB_MAX : errno != ENOENT)
-		ret = vcsctl_fail(VCSCTL_USAGE, "%s: %s: copy /etc/vcs from another node",
-				  conf->table_path, image ? "this is no table" : strerror(errno));
+		ret = vcsctl_fail(VCSCTL_USAGE, "%s: %s; copy /etc/vcs from another node",
+				  conf->table_path,
+				  image ? "not a valid nodelist" : strerror(errno));
 	else if (image && !stat(conf->table_path, &st) && st.st_mode & 077)
 		ret = vcsctl_fail(VCSCTL_USAGE,
-				  "%s is open to others: chmod 600, and is the key still secret?",
+				  "%s is accessible by other users; chmod it to 600, and change the key if it may have leaked",
 				  conf->table_path);
 	else if (image && edit_sync(conf->table_path))
 		ret = vcsctl_fail(VCSCTL_ERROR, "%s: %s", conf->table_path, strerror(errno));
@@ -228,7 +229,7 @@ static bool is_too_old(const struct conf *conf, struct agreed *table)
 	    holds(conf->table_path, table->image, table->image_len))
 		return false;
 	snprintf(error, sizeof(error),
-		 "this host has an old copy of its files: copy fence.conf, and then %s.nodelist, from another member",
+		 "the configuration files on this host are outdated; copy fence.conf, and then %s.nodelist, from another member",
 		 conf->cluster);
 	return true;
 }
@@ -250,7 +251,7 @@ static enum store_result keep_and_tell(struct vcsctl *ctl, struct conf *conf, st
 
 	if (table->number && store_files(conf, table)) {
 		if (strcmp(said, error))
-			fprintf(stderr, "%s: cannot store the table of nodes: %s\n", conf->cluster,
+			fprintf(stderr, "%s: cannot store the nodelist: %s\n", conf->cluster,
 				error);
 		strcpy(said, error);
 		return STORE_FAILED;

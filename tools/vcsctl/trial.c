@@ -70,7 +70,7 @@ static int look(struct trial *trial, const char *loss)
 	for (i = 0; i < conf->nr_nodes; i++)
 		if (&conf->nodes[i] != trial->node && trial->now[i] < trial->before[i])
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "WRONG: node %u %s: %s has its fence device for node %u. Correct it on every node, now",
+					   "FAILED: node %u %s: %s assigns its fence device to node %u. Correct the file on every node immediately",
 					   conf->nodes[i].nodeid, loss, FENCE_CONF,
 					   trial->node->nodeid);
 	return VCSCTL_OK;
@@ -81,15 +81,15 @@ static int see_who_is_off(struct trial *trial)
 	uint64_t end = now_ms() + OFF_S * 1000;
 
 	for (; now_ms() < end; sleep(1)) {
-		if (look(trial, "fell silent"))
+		if (look(trial, "stopped responding"))
 			return VCSCTL_ERROR;
 		if (!of_node(trial, trial->now)) {
-			printf("node %u fell silent, and no other\n", trial->node->nodeid);
+			printf("only node %u stopped responding\n", trial->node->nodeid);
 			return VCSCTL_OK;
 		}
 	}
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "WRONG: node %u still answers: its fence device in %s switches off another machine, or none. Correct it on every node, now",
+			   "FAILED: node %u still responds: its fence device in %s controls another host, or none. Correct the file on every node immediately",
 			   trial->node->nodeid, FENCE_CONF);
 }
 
@@ -99,15 +99,15 @@ static int see_who_is_cut_off(struct trial *trial)
 
 	for (i = 0; i < WRITES; i++) {
 		sleep(2 * i);
-		if (look(trial, "can no longer write"))
+		if (look(trial, "lost write access"))
 			return VCSCTL_ERROR;
 		if (of_node(trial, trial->now))
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "WRONG: node %u still writes to %d of %d disks: %s has a wrong key or port for it, or lacks a disk. Correct it on every node, now",
+					   "FAILED: node %u can still write to %d of %d disks: %s has the wrong key or port for it, or omits a disk. Correct the file on every node immediately",
 					   trial->node->nodeid, of_node(trial, trial->now),
 					   trial->signs.all, FENCE_CONF);
 	}
-	printf("node %u can no longer write, and no other\n", trial->node->nodeid);
+	printf("only node %u lost write access\n", trial->node->nodeid);
 	return VCSCTL_OK;
 }
 
@@ -117,12 +117,12 @@ static int run_agent(struct trial *trial, const struct device *device,
 	char said[2 * AGENT_TEXT_MAX];
 	struct agent_result result;
 
-	printf("%s: %s of node %u\n", device->name ?: device->agent, action,
+	printf("%s: running action %s for node %u\n", device->name ?: device->agent, action,
 	       trial->node->nodeid);
 	result = agent_run(device, action);
 	if (result.end == AGENT_EXITED && !result.code)
 		return VCSCTL_OK;
-	return vcsctl_fail(VCSCTL_ERROR, "%s: %s failed: %s; \"vcs-fenced -t\" says more",
+	return vcsctl_fail(VCSCTL_ERROR, "%s: %s failed: %s; see \"vcs-fenced -t\"",
 			   device->name ?: device->agent, action,
 			   agent_describe_result(&result, said, sizeof(said)));
 }
@@ -140,7 +140,7 @@ static int put_head_start(struct change *change, uint32_t nodeid, uint32_t ms)
 {
 	uint64_t end = now_ms() + BACK_S * 1000;
 
-	printf("waiting until node %u is a member: vcs@%s has to run there\n", nodeid,
+	printf("waiting for node %u to rejoin; vcs@%s must be running on it\n", nodeid,
 	       change->conf.cluster);
 	while (!change_is_member(change, nodeid) && now_ms() < end)
 		sleep(1);
@@ -172,13 +172,13 @@ static int set_head_start(const struct trial *trial)
 
 	if (trial->conf.nr_nodes != 2 || nodeid < trial->self->nodeid || !has_timed_fence(trial))
 		return VCSCTL_OK;
-	printf("node %u was off after %.1f s\n", nodeid, trial->took_ms / 1000.0);
+	printf("node %u was powered off after %.1f s\n", nodeid, trial->took_ms / 1000.0);
 	if (agreed_get(trial->ctl, trial->cluster, &change.table) || change.table.stored < 0) {
-		printf("write \"fence_delay = %u\" into %s of both nodes\n", ms, trial->conf.path);
+		printf("add \"fence_delay = %u\" to %s on both nodes\n", ms, trial->conf.path);
 	} else if (change.table.two_node) {
 		ret = put_head_start(&change, nodeid, ms);
 		if (!ret)
-			printf("node %u now waits %u s before it has a silent node %u fenced\n",
+			printf("node %u now has a fence delay of %u s before it fences node %u\n",
 			       nodeid, ms / 1000, trial->self->nodeid);
 	}
 	agreed_free(&change.table);
@@ -189,13 +189,13 @@ static int await_return(const struct trial *trial)
 {
 	uint64_t end = now_ms() + BACK_S * 1000;
 
-	printf("waiting until node %u is back\n", trial->node->nodeid);
+	printf("waiting for node %u to return\n", trial->node->nodeid);
 	for (; now_ms() < end; sleep(2))
 		if (signs_are_back(&trial->signs, trial->node))
 			return VCSCTL_OK;
-	return vcsctl_fail(VCSCTL_TIMEOUT, "node %u is not back after %d minutes: %s",
+	return vcsctl_fail(VCSCTL_TIMEOUT, "node %u has not returned after %d minutes; %s",
 			   trial->node->nodeid, BACK_S / 60,
-			   trial->device->storage ? "give it its disks" : "turn it on");
+			   trial->device->storage ? "restore its disk access" : "power it on");
 }
 
 static int undo(struct trial *trial, const struct device *device)
@@ -203,9 +203,9 @@ static int undo(struct trial *trial, const struct device *device)
 	if (!device->storage)
 		return device_is_reboot_only(device) ? VCSCTL_OK : run_agent(trial, device, "on");
 	/* Running "on" here would make fence_scsi register the target's key for this host. */
-	printf("%s, plug %s, stays off.\n"
-	       "Run that agent with \"-o on\" on the node that has lost its disks.\n"
-	       "If GFS2 is still mounted there, restart that node first.\n",
+	printf("%s, plug %s, remains off.\n"
+	       "Run that agent with \"-o on\" on the node that lost its disk access.\n"
+	       "If GFS2 is still mounted there, reboot that node first.\n",
 	       device->agent, device->plug);
 	return VCSCTL_OK;
 }
@@ -289,17 +289,18 @@ static int check_quorum(const struct trial *trial)
 	json_decref(member);
 	return stays ? VCSCTL_OK :
 		vcsctl_fail(VCSCTL_ERROR,
-			    "%s has no quorum here without node %u: start the other nodes first",
+			    "%s would not be quorate without node %u; start the other nodes first",
 			    trial->cluster, trial->node->nodeid);
 }
 
 /* The node remains a member, because leaving would deactivate its shared logical volumes. */
 static int have_it_unmount(const struct trial *trial)
 {
-	printf("on node %u, by ssh: " UNMOUNT "\n", trial->node->nodeid);
+	printf("running on node %u, using ssh: " UNMOUNT "\n", trial->node->nodeid);
 	if (!remote_run(trial->node, false, UNMOUNT))
 		return VCSCTL_OK;
-	return vcsctl_fail(VCSCTL_ERROR, "node %u cannot unmount: end what uses GFS2 there",
+	return vcsctl_fail(VCSCTL_ERROR,
+			   "node %u cannot unmount; stop the processes that use GFS2 on it",
 			   trial->node->nodeid);
 }
 
@@ -313,10 +314,10 @@ static int have_it_leave(const struct trial *trial)
 
 	snprintf(command, sizeof(command), UNMOUNT " && sync && vcsctl down %s", trial->cluster);
 	if (is_member(trial, trial->node)) {
-		printf("on node %u, by ssh: %s\n", nodeid, command);
+		printf("running on node %u, using ssh: %s\n", nodeid, command);
 		if (remote_run(trial->node, false, command))
 			fprintf(stderr,
-				"That failed. Now have node %u leave: end what uses the cluster there, and type that command. The trial goes on then; ^C ends it.\n",
+				"The command failed. Stop everything that uses the cluster on node %u, and run the command there manually. The test continues once the node has left; press Ctrl-C to abort.\n",
 				nodeid);
 	}
 	while (is_member(trial, trial->node))
@@ -325,7 +326,7 @@ static int have_it_leave(const struct trial *trial)
 	fences = json_array_size(found);
 	json_decref(found);
 	return fences ? vcsctl_fail(VCSCTL_ERROR,
-				    "node %u did not leave, it failed: the cluster fences it now",
+				    "node %u failed instead of leaving, and the cluster is now fencing it",
 				    nodeid) : VCSCTL_OK;
 }
 
@@ -337,11 +338,11 @@ static int ask(const struct trial *trial)
 	for_each_tried(device, trial)
 		fprintf(stderr, "fence device: %s, plug %s\n",
 			device->name ?: device->agent, device->plug);
-	fprintf(stderr, "Node %u will unmount GFS2, and lose its %s.\n"
-		"If fence.conf has a mistake, ANOTHER MACHINE LOSES ITS %s: better now, while\n"
-		"somebody looks. Move away what must not stop.\n",
+	fprintf(stderr, "Node %u will unmount GFS2 and lose its %s.\n"
+			"If fence.conf is wrong, ANOTHER HOST MAY LOSE ITS %s.\n"
+			"Move critical workloads elsewhere before you continue.\n",
 		trial->node->nodeid, storage ? "disks" : "power", storage ? "DISKS" : "POWER");
-	return vcsctl_ask_node("try it", "tried", trial->node->nodeid);
+	return vcsctl_ask_node("test it", "tested", trial->node->nodeid);
 }
 
 /* The target must be healthy beforehand, or the test cannot show that the fence worked. */
@@ -360,10 +361,10 @@ static int look_before(struct trial *trial)
 		return VCSCTL_OK;
 	if (trial->device->storage)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "node %u cannot write to all disks even now, so a trial would show nothing: give it its disks",
+				   "node %u cannot write to all disks, so the test would prove nothing; restore its disk access first",
 				   trial->node->nodeid);
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "node %u does not answer to ping, so nobody would see it fall silent: turn it on, and let ping through",
+			   "node %u does not respond to ping, so the test would prove nothing; power it on and allow ping",
 			   trial->node->nodeid);
 }
 
@@ -384,7 +385,8 @@ static int lock(void)
 	if (fd < 0)
 		return vcsctl_fail(VCSCTL_ERROR, LOCK ": %s", strerror(errno));
 	if (flock(fd, LOCK_EX | LOCK_NB))
-		return vcsctl_fail(VCSCTL_ERROR, "another trial runs here: wait for its end");
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "another fence test is running on this node; wait for it to finish");
 	return VCSCTL_OK;
 }
 
@@ -402,7 +404,8 @@ static int prepare(struct trial *trial, uint32_t nodeid)
 				   nodeid);
 	if (trial->node == trial->self)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "node %u is this node: type it on another one", nodeid);
+				   "node %u is the local node; run the test from another node",
+				   nodeid);
 	trial->config = config_load(FENCE_CONF, error);
 	if (!trial->config)
 		return vcsctl_fail(VCSCTL_ERROR, "%s", error);
@@ -429,8 +432,8 @@ int trial_run(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const ch
 	ret = ret ?: lock() ?: look_before(&trial) ?: vacate(&trial);
 	ret = ret ?: try_devices(&trial);
 	if (!ret) {
-		printf("%s: node %u is back, and the date is noted%s\n", cluster, nodeid,
-		       trial.device->storage ? "; mount there again" : "");
+		printf("%s: node %u is back; the test passed and was recorded%s\n", cluster, nodeid,
+		       trial.device->storage ? "; mount its filesystems again" : "");
 		ret = set_head_start(&trial);
 	}
 	free(trial.signs.probe);

@@ -39,7 +39,7 @@ int tried_note(const char *cluster, uint32_t nodeid, const struct device *device
 	name_of(path, sizeof(path), cluster, nodeid, device);
 	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	if (fd < 0 || futimens(fd, NULL))
-		return vcsctl_fail(VCSCTL_ERROR, "the date cannot be noted: %s: %s",
+		return vcsctl_fail(VCSCTL_ERROR, "cannot record the test result: %s: %s",
 				   path, strerror(errno));
 	close(fd);
 	return VCSCTL_OK;

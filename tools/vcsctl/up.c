@@ -87,14 +87,15 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 const struct vcsctl_cmd cmd_up = {
 	.name = "up",
 	.args = "[CLUSTER] [--foreground | --wait SECONDS | --no-wait]",
-	.summary = "join a cluster by its file, /etc/vcs/CLUSTER.conf",
+	.summary = "join the cluster configured in /etc/vcs/CLUSTER.conf",
 	.options =
-"CLUSTER may be a path to a file NAME.conf as well, with NAME.key beside it.\n"
+"CLUSTER may also be the path of a NAME.conf file, with NAME.key in the same\n"
+"directory.\n"
 "\n"
-"      --foreground      run until this node is out of the cluster, and leave it\n"
-"                        when told to end: for vcs@.service\n"
-"      --wait SECONDS    how long to wait to be a quorate member; default 90,\n"
-"                        0 no limit\n"
-"      --no-wait         return when the kernel has accepted the request\n",
+"      --foreground      keep running until the membership ends, and leave on\n"
+"                        SIGTERM; used by vcs@.service\n"
+"      --wait SECONDS    time to wait for quorate membership (default: 90;\n"
+"                        0 for no limit)\n"
+"      --no-wait         return as soon as the kernel has accepted the request\n",
 	.run = run,
 };

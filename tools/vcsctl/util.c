@@ -61,7 +61,7 @@ int vcsctl_flush(int code)
 {
 	if (!fflush(stdout) && !ferror(stdout))
 		return code;
-	fprintf(stderr, "vcsctl: cannot write what was asked for: %s\n",
+	fprintf(stderr, "vcsctl: cannot write output: %s\n",
 		strerror(errno));
 	return code ? code : VCSCTL_ERROR;
 }
@@ -76,7 +76,7 @@ static void describe(const struct vcsctl *ctl, FILE *out)
 	if (cmd->options)
 		fputs(cmd->options, out);
 	fprintf(out, "  -j, --json            print JSON\n"
-		"  -h, --help            print this\n");
+		     "  -h, --help            show this help\n");
 }
 
 int vcsctl_getopt(struct vcsctl *ctl, int argc, char **argv,
@@ -107,7 +107,7 @@ int vcsctl_getopt(struct vcsctl *ctl, int argc, char **argv,
 			describe(ctl, stderr);
 			if (errors_as_json)
 				say_error(VCSCTL_USAGE, ctl->cmd->name,
-					  "the command line is wrong");
+					  "invalid command line");
 			exit(VCSCTL_USAGE);
 		default:
 			return c;
@@ -134,7 +134,7 @@ void vcsctl_usage(const struct vcsctl *ctl, const char *fmt, ...)
 void vcsctl_limit_arguments(const struct vcsctl *ctl, int argc, char **argv, int max)
 {
 	if (argc - optind > max)
-		vcsctl_usage(ctl, "\"%s\" is one argument too many", argv[optind + max]);
+		vcsctl_usage(ctl, "unexpected argument \"%s\"", argv[optind + max]);
 }
 
 uint32_t vcsctl_number(const struct vcsctl *ctl, const char *what,
@@ -143,7 +143,7 @@ uint32_t vcsctl_number(const struct vcsctl *ctl, const char *what,
 	uint32_t value;
 
 	if (!text_number(text, min, max, &value))
-		vcsctl_usage(ctl, "\"%s\" is no %s: a number from %u to %u",
+		vcsctl_usage(ctl, "\"%s\" is not a valid %s; expected a number from %u to %u",
 			     text, what, min, max);
 	return value;
 }
@@ -175,7 +175,7 @@ static const struct {
 	const char *kernel, *here;
 } words[] = {
 	{ "GET_CLUSTER", "vcsctl status" },
-	{ "GET_NODELIST", "the file of the cluster" },
+	{ "GET_NODELIST", "the cluster configuration file" },
 	{ "GET_NODE", "vcsctl nodes" },
 	{ "GET_FENCE", "vcsctl fence -l" },
 	{ "FENCE_CONFIRM", "vcsctl confirm" },
@@ -252,7 +252,7 @@ int vcsctl_report(const struct vcs_error *e)
 		return vcsctl_fail(VCSCTL_TIMEOUT, "%s", text);
 	case ENOPROTOOPT:
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "the kernel has no cluster switch: %s",
+				   "the cluster switch is not available: %s",
 				   module_missing());
 	default:
 		return vcsctl_fail(VCSCTL_ERROR, "%s", text);
@@ -376,12 +376,12 @@ static const char *only_cluster(struct vcsctl *ctl, bool or_past)
 		return vcs_json_str(json_array_get(clusters, 0), "cluster");
 	if (!nr)
 		exit(vcsctl_fail(VCSCTL_UNKNOWN,
-				 "there is no cluster here; vcsctl join makes one"));
+				 "this node is not in any cluster; join one with \"vcsctl up\" or \"vcsctl join\""));
 	for (i = 0; i < nr && at < sizeof(names); i++)
 		at += snprintf(names + at, sizeof(names) - at, " %s",
 			       vcs_json_str(json_array_get(clusters, i),
 					    "cluster"));
-	exit(vcsctl_fail(VCSCTL_USAGE, "say which cluster:%s", names));
+	exit(vcsctl_fail(VCSCTL_USAGE, "specify a cluster:%s", names));
 }
 
 static const char *which_cluster(struct vcsctl *ctl, int argc, char **argv,
@@ -390,12 +390,12 @@ static const char *which_cluster(struct vcsctl *ctl, int argc, char **argv,
 	int given = argc - optind;
 
 	if (given > rest + 1)
-		vcsctl_usage(ctl, "\"%s\" is one argument too many",
+		vcsctl_usage(ctl, "unexpected argument \"%s\"",
 			     argv[argc - 1]);
 	if (given == rest + 1)
 		return argv[optind++];
 	if (given < rest)
-		vcsctl_usage(ctl, "an argument is missing");
+		vcsctl_usage(ctl, "missing argument");
 	return only_cluster(ctl, or_past);
 }
 

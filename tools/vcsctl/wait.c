@@ -126,9 +126,9 @@ static int too_late(struct wait *wait)
 	int code;
 
 	code = vcsctl_fail(VCSCTL_TIMEOUT,
-			   "%s: still %s after %u s%s%s; it goes on, see vcsctl status %s",
+			   "%s: still %s after %u s%s%s; the operation continues, see \"vcsctl status %s\"",
 			   goal->cluster, goal->doing, goal->seconds,
-			   *waits ? ", waits for " : "", waits, goal->cluster);
+			   *waits ? ", waiting for " : "", waits, goal->cluster);
 	json_decref(cluster);
 	return code;
 }

@@ -37,14 +37,14 @@ static const char *give(int fd)
 	if (write(fd, "V", 1) != 1 || ioctl(fd, WDIOC_GETSUPPORT, &info))
 		return strerror(errno);
 	if (!strcmp((char *)info.identity, "Software Watchdog"))
-		return "softdog hangs with the kernel";
+		return "softdog cannot reset a hung kernel";
 	if (ioctl(fd, WDIOC_SETTIMEOUT, &seconds) || seconds != VCS_WATCHDOG_S)
-		return "it cannot be set to the time of the lease";
+		return "its timeout cannot be set to match the lease";
 	parameter = open(PARAMETER, O_WRONLY | O_CLOEXEC);
 	given = parameter >= 0 && dprintf(parameter, "%d", fd) > 0;
 	if (parameter >= 0)
 		close(parameter);
-	return given ? NULL : "the module vcs_reserve does not take it";
+	return given ? NULL : "vcs_reserve rejected the device";
 }
 
 static const char *try(const char *name)
@@ -55,13 +55,13 @@ static const char *try(const char *name)
 
 	file_read_line(nowayout, sizeof(nowayout), "/sys/class/watchdog/%s/nowayout", name);
 	if (*nowayout == '1')
-		return "with nowayout it would reset the machine after a leave";
+		return "nowayout would reset the host after a leave";
 	snprintf(path, sizeof(path), "/dev/%s", name);
 	/* After a leave, the kernel closes the device asynchronously. */
 	while ((fd = open(path, O_WRONLY | O_CLOEXEC)) < 0 && errno == EBUSY && tries--)
 		usleep(BUSY_US);
 	if (fd < 0 && errno == EBUSY)
-		return "another program has it; for systemd: RuntimeWatchdogSec=off";
+		return "in use by another process; for systemd, set RuntimeWatchdogSec=off";
 	if (fd < 0)
 		return strerror(errno);
 	why = give(fd);
@@ -71,14 +71,14 @@ static const char *try(const char *name)
 
 static const char *hand_over(void)
 {
-	const char *why = "there is none: load the driver of this machine's watchdog";
+	const char *why = "no device found; load this host's watchdog driver";
 	char path[32], kind[32], current[32];
 	int i;
 
 	if (machine_is_virtual(kind, sizeof(kind)))
-		return "that of a virtual machine stands still with it";
+		return "a virtual watchdog is paused along with its virtual machine";
 	if (access(PARAMETER, F_OK) && system("/sbin/modprobe vcs_reserve"))
-		return "the module vcs_reserve cannot be loaded";
+		return "cannot load module vcs_reserve";
 	if (file_read_line(current, sizeof(current), PARAMETER) && *current)
 		return NULL;
 	for (i = 0; why && i < DEVICES; i++) {
@@ -94,6 +94,7 @@ void watchdog_hand_over(bool says)
 	const char *why = hand_over();
 
 	if (why && says)
-		fprintf(stderr, "vcsctl: no watchdog (%s): a fence leaves this node cut, not off\n",
+		fprintf(stderr,
+			"vcsctl: no watchdog (%s): this node can be storage-fenced, but never counts as powered off\n",
 			why);
 }
