@@ -55,12 +55,12 @@ $(unit)/vcsctl/journal_activity_test: mocked += glob poll disk_open layout_read 
 	layout_open_journal layout_map_block
 $(unit)/vcsctl/journals_test: mocked += glob fopen stat fsopen fsconfig \
 	fsmount disk_open vcsctl_fail
-$(unit)/vcsctl/monitor_test: mocked += vcsctl_watch vcsctl_subscribe \
+$(unit)/vcsctl/monitor_test: mocked += vcsctl_subscribe vcsctl_try_subscribe \
 	vcsctl_try_dump poll vcs_client_close vcs_client_fd vcs_client_dispatch \
 	vcs_watch_open vcs_watch_fd vcs_watch_present vcs_watch_dispatch
-$(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster agreed_get \
+$(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodelist_get \
 	icmp_find_reachable poll journal_activity_find distrust_lookup agent_run
-$(unit)/vcsctl/prompt_test: mocked += isatty icmp_ask icmp_find_reachable conf_locate \
+$(unit)/vcsctl/prompt_test: mocked += isatty icmp_probe_nodes icmp_find_reachable conf_locate \
 	override_verify_off override_verify_alone
 $(unit)/vcsctl/status_test: mocked += vcsctl_get_cluster vcsctl_try_dump vcsctl_print_json
 

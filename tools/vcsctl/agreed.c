@@ -4,7 +4,7 @@
 #include "agreed.h"
 
 /* Returns the number of bytes copied; 0 if the attribute is missing or longer than @max. */
-static size_t copy(const struct vcs_message *message, enum vcs_attr attr, void *to, size_t max)
+static size_t attr_copy(const struct vcs_message *message, enum vcs_attr attr, void *to, size_t max)
 {
 	size_t len;
 	const void *data = vcs_message_data(message, attr, &len);
@@ -15,61 +15,62 @@ static size_t copy(const struct vcs_message *message, enum vcs_attr attr, void *
 	return len;
 }
 
-static void read_node(const struct vcs_message *message, void *arg)
+static void nodelist_parse_entry(const struct vcs_message *message, void *arg)
 {
-	struct agreed *table = arg;
-	struct agreed_node *node;
+	struct nodelist *nodelist = arg;
+	struct nodelist_entry *node;
 	size_t len;
 
-	if (table->nr == VCS_NODELIST_MAX_NODES)
+	if (nodelist->nr == VCS_NODELIST_MAX_NODES)
 		return;
-	node = &table->nodes[table->nr++];
+	node = &nodelist->nodes[nodelist->nr++];
 	node->nodeid = vcs_message_u32(message, VCS_A_NODEID);
 	node->votes = vcs_message_u32(message, VCS_A_VOTES);
-	node->standing = vcs_message_u32(message, VCS_A_NODELIST_STATE);
+	node->state = vcs_message_u32(message, VCS_A_NODELIST_STATE);
 	node->has_stored = vcs_message_bool(message, VCS_A_HAS_STORED);
-	copy(message, VCS_A_PORT, &node->port, sizeof(node->port));
-	len = copy(message, VCS_A_ADDRESS, &node->addr, sizeof(node->addr));
+	attr_copy(message, VCS_A_PORT, &node->port, sizeof(node->port));
+	len = attr_copy(message, VCS_A_ADDRESS, &node->addr, sizeof(node->addr));
 	node->family = len == sizeof(node->addr) ? AF_INET6 : AF_INET;
 }
 
-static void read_table(const struct vcs_message *message, void *arg)
+static void nodelist_parse(const struct vcs_message *message, void *arg)
 {
-	struct agreed *table = arg;
-	const char *notes;
+	struct nodelist *nodelist = arg;
+	const char *user_data;
 	size_t len;
 
-	table->number = vcs_message_u64(message, VCS_A_CONFIG_VERSION);
+	nodelist->config_version = vcs_message_u64(message, VCS_A_CONFIG_VERSION);
 	if (vcs_message_has(message, VCS_A_STORED_VERSION))
-		table->stored = vcs_message_u64(message, VCS_A_STORED_VERSION);
-	table->self = vcs_message_u32(message, VCS_A_LOCAL_NODE);
-	table->nr_keys = vcs_message_u32(message, VCS_A_NR_KEYS);
-	table->two_node = vcs_message_bool(message, VCS_A_TWO_NODE);
-	table->fence_delay_ms = vcs_message_u32(message, VCS_A_DELAY_MS);
-	table->has_key = copy(message, VCS_A_KEY, table->key, sizeof(table->key));
-	table->image_len = copy(message, VCS_A_NODELIST_BLOB, table->image, sizeof(table->image));
-	vcs_message_for_each(message, VCS_A_NODE, read_node, table);
-	notes = vcs_message_data(message, VCS_A_USER_DATA, &len);
-	table->notes = json_loadb(notes, len, 0, NULL);
+		nodelist->stored_version = vcs_message_u64(message, VCS_A_STORED_VERSION);
+	nodelist->self = vcs_message_u32(message, VCS_A_LOCAL_NODE);
+	nodelist->nr_keys = vcs_message_u32(message, VCS_A_NR_KEYS);
+	nodelist->two_node = vcs_message_bool(message, VCS_A_TWO_NODE);
+	nodelist->fence_delay_ms = vcs_message_u32(message, VCS_A_DELAY_MS);
+	nodelist->has_key = attr_copy(message, VCS_A_KEY, nodelist->key, sizeof(nodelist->key));
+	nodelist->blob_len = attr_copy(message, VCS_A_NODELIST_BLOB, nodelist->blob,
+				       sizeof(nodelist->blob));
+	vcs_message_for_each(message, VCS_A_NODE, nodelist_parse_entry, nodelist);
+	user_data = vcs_message_data(message, VCS_A_USER_DATA, &len);
+	nodelist->user_data = json_loadb(user_data, len, 0, NULL);
 }
 
-int agreed_get(struct vcsctl *ctl, const char *cluster, struct agreed *table)
+int nodelist_get(struct vcsctl *ctl, const char *cluster, struct nodelist *nodelist)
 {
 	int ret;
 
-	memset(table, 0, sizeof(*table));
-	table->stored = -1;
+	memset(nodelist, 0, sizeof(*nodelist));
+	nodelist->stored_version = -1;
 	vcsctl_begin(ctl, VCS_CMD_GET_NODELIST);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
-	ret = vcs_client_call(ctl->client, read_table, table);
-	if (!json_is_object(table->notes)) {
-		json_decref(table->notes);
-		table->notes = json_object();
+	ret = vcs_client_call(ctl->client, nodelist_parse, nodelist);
+	if (!json_is_object(nodelist->user_data)) {
+		json_decref(nodelist->user_data);
+		nodelist->user_data = json_object();
 	}
 	return ret;
 }
 
-static void put_node(struct vcs_client *client, const struct agreed_node *node)
+static void nodelist_put_entry(struct vcs_client *client, const struct nodelist_entry *node)
 {
 	vcs_client_nest(client, VCS_A_NODE);
 	vcs_client_put_u32(client, VCS_A_NODEID, node->nodeid);
@@ -77,90 +78,94 @@ static void put_node(struct vcs_client *client, const struct agreed_node *node)
 	if (node->port)
 		vcs_client_put_data(client, VCS_A_PORT, &node->port, sizeof(node->port));
 	vcs_client_put_u32(client, VCS_A_VOTES, node->votes);
-	vcs_client_put_u32(client, VCS_A_NODELIST_STATE, node->standing);
+	vcs_client_put_u32(client, VCS_A_NODELIST_STATE, node->state);
 	vcs_client_nest_end(client);
 }
 
-int agreed_set(struct vcsctl *ctl, const char *cluster, const struct agreed *table, bool force)
+int nodelist_set(struct vcsctl *ctl, const char *cluster, const struct nodelist *nodelist,
+		 bool force)
 {
-	const struct agreed_node *node;
-	char notes[VCS_USER_DATA_MAX];
-	size_t len = json_dumpb(table->notes, notes, sizeof(notes), JSON_COMPACT | JSON_SORT_KEYS);
+	const struct nodelist_entry *node;
+	char user_data[VCS_USER_DATA_MAX];
+	size_t len = json_dumpb(nodelist->user_data, user_data, sizeof(user_data),
+				JSON_COMPACT | JSON_SORT_KEYS);
 
-	if (len > sizeof(notes))
+	if (len > sizeof(user_data))
 		exit(vcsctl_fail(VCSCTL_ERROR,
 				 "the node names and fence.conf sections awaiting distribution need %zu bytes, but the limit is %zu; start the offline nodes, or shorten the section",
-				 len, sizeof(notes)));
+				 len, sizeof(user_data)));
 	vcsctl_begin(ctl, VCS_CMD_SET_NODELIST);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
-	vcs_client_put_u64(ctl->client, VCS_A_CONFIG_VERSION, table->number);
-	vcs_client_put_u32(ctl->client, VCS_A_NR_KEYS, table->nr_keys);
-	if (table->two_node) {
+	vcs_client_put_u64(ctl->client, VCS_A_CONFIG_VERSION, nodelist->config_version);
+	vcs_client_put_u32(ctl->client, VCS_A_NR_KEYS, nodelist->nr_keys);
+	if (nodelist->two_node) {
 		vcs_client_put_data(ctl->client, VCS_A_TWO_NODE, "", 0);
-		vcs_client_put_u32(ctl->client, VCS_A_DELAY_MS, table->fence_delay_ms);
+		vcs_client_put_u32(ctl->client, VCS_A_DELAY_MS, nodelist->fence_delay_ms);
 	}
 	if (force)
 		vcs_client_put_data(ctl->client, VCS_A_FORCE, "", 0);
-	if (json_object_size(table->notes))
-		vcs_client_put_data(ctl->client, VCS_A_USER_DATA, notes, len);
-	agreed_for_each(node, table)
-		put_node(ctl->client, node);
+	if (json_object_size(nodelist->user_data))
+		vcs_client_put_data(ctl->client, VCS_A_USER_DATA, user_data, len);
+	nodelist_for_each(node, nodelist)
+		nodelist_put_entry(ctl->client, node);
 	return vcs_client_call(ctl->client, NULL, NULL);
 }
 
-void agreed_free(struct agreed *table)
+void nodelist_free(struct nodelist *nodelist)
 {
-	json_decref(table->notes);
-	explicit_bzero(table, sizeof(*table));
+	json_decref(nodelist->user_data);
+	explicit_bzero(nodelist, sizeof(*nodelist));
 }
 
-struct agreed_node *agreed_node(struct agreed *table, uint32_t nodeid)
+struct nodelist_entry *nodelist_find(struct nodelist *nodelist, uint32_t nodeid)
 {
-	struct agreed_node *node;
+	struct nodelist_entry *node;
 
-	agreed_for_each(node, table)
+	nodelist_for_each(node, nodelist)
 		if (node->nodeid == nodeid)
 			return node;
 	return NULL;
 }
 
-json_t *agreed_note(const struct agreed *table, uint32_t nodeid, const char *key)
+json_t *nodelist_user_data_get(const struct nodelist *nodelist, uint32_t nodeid, const char *key)
 {
 	char id[16];
 
 	snprintf(id, sizeof(id), "%u", nodeid);
-	return json_object_get(json_object_get(table->notes, id), key);
+	return json_object_get(json_object_get(nodelist->user_data, id), key);
 }
 
-void agreed_note_set(struct agreed *table, uint32_t nodeid, const char *key, json_t *value)
+void nodelist_user_data_set(struct nodelist *nodelist, uint32_t nodeid, const char *key,
+			    json_t *value)
 {
 	char id[16];
 
 	snprintf(id, sizeof(id), "%u", nodeid);
-	if (!json_is_object(json_object_get(table->notes, id)))
-		json_object_set_new(table->notes, id, json_object());
-	json_object_set_new(json_object_get(table->notes, id), key, value);
+	if (!json_is_object(json_object_get(nodelist->user_data, id)))
+		json_object_set_new(nodelist->user_data, id, json_object());
+	json_object_set_new(json_object_get(nodelist->user_data, id), key, value);
 }
 
-static json_int_t dropped(const struct agreed *table)
+static json_int_t nodelist_pruned_version(const struct nodelist *nodelist)
 {
-	return json_integer_value(json_object_get(table->notes, "dropped"));
+	return json_integer_value(json_object_get(nodelist->user_data, "dropped"));
 }
 
-json_t *agreed_drop_notes(const struct agreed *table)
+json_t *nodelist_user_data_pruned(const struct nodelist *nodelist)
 {
-	json_int_t last = dropped(table), at;
-	const struct agreed_node *node;
+	json_int_t last = nodelist_pruned_version(nodelist), at;
+	const struct nodelist_entry *node;
 
-	agreed_for_each(node, table) {
-		at = json_integer_value(agreed_note(table, node->nodeid, "at"));
+	nodelist_for_each(node, nodelist) {
+		at = json_integer_value(nodelist_user_data_get(nodelist, node->nodeid, "at"));
 		if (at > last)
 			last = at;
 	}
 	return last ? json_pack("{sI}", "dropped", last) : json_object();
 }
 
-bool agreed_has_missed(const struct agreed *table)
+bool nodelist_missed_update(const struct nodelist *nodelist)
 {
-	return dropped(table) > (table->stored > 0 ? table->stored : 0);
+	return nodelist_pruned_version(nodelist) >
+	       (nodelist->stored_version > 0 ? nodelist->stored_version : 0);
 }

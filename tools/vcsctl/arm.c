@@ -14,51 +14,54 @@
 #include "conf.h"
 #include "watchdog.h"
 
-static const char *fence_path(const struct joining *joining)
+static const char *join_fence_path(const struct join_request *join)
 {
-	return joining->conf ? joining->conf->fence_path : CONF_DIR "/fence.conf";
+	return join->conf ? join->conf->fence_path : CONF_DIR "/fence.conf";
 }
 
-static bool cuts_storage(const struct config *config, const char *cluster, uint32_t nodeid)
+static bool node_has_storage_device(const struct config *config, const char *cluster,
+				    uint32_t nodeid)
 {
 	struct target *target = config_target(config, cluster, nodeid);
-	bool cuts = false;
+	bool found = false;
 	size_t i;
 
 	for (i = 0; target && i < target->nr_devices; i++)
-		cuts |= target->devices[i].storage > 0;
+		found |= target->devices[i].storage > 0;
 	target_free(target);
-	return cuts;
+	return found;
 }
 
 /* Check all nodes, because with corosync the local node ID is not known yet. */
-static bool has_storage_agents(const struct joining *joining)
+static bool has_storage_agents(const struct join_request *join)
 {
 	char error[CONFIG_ERROR_MAX];
-	struct config *config = config_load(fence_path(joining), error);
-	bool has = false;
+	struct config *config = config_load(join_fence_path(join), error);
+	bool found = false;
 	size_t i;
 
-	if (config && config_serves(config, joining->cluster)) {
-		has = cuts_storage(config, joining->cluster, 1);
+	if (config && config_serves(config, join->cluster)) {
+		found = node_has_storage_device(config, join->cluster, 1);
 		for (i = 0; i < config->nr_nodes; i++)
-			has |= cuts_storage(config, joining->cluster, config->nodes[i].nodeid);
+			found |= node_has_storage_device(config, join->cluster,
+							 config->nodes[i].nodeid);
 	}
 	config_free(config);
-	return has;
+	return found;
 }
 
-void arm_prepare(const struct vcsctl *ctl, struct joining *joining)
+void unfence_prepare(const struct vcsctl *ctl, struct join_request *join)
 {
-	if (joining_has(joining, "disks") && !joining_has(joining, "fence"))
-		joining_add(ctl, joining, "fence=reserve+upcall+manual");
-	if (joining_has(joining, "disks") && strstr(joining->options, "reserve"))
+	if (join_has_option(join, "disks") && !join_has_option(join, "fence"))
+		join_add_options(ctl, join, "fence=reserve+upcall+manual");
+	if (join_has_option(join, "disks") && strstr(join->options, "reserve"))
 		watchdog_hand_over(!ctl->json);
-	if (!joining_has(joining, "unfence_agent") && has_storage_agents(joining))
-		joining_add(ctl, joining, "unfence_agent=1");
+	if (!join_has_option(join, "unfence_agent") && has_storage_agents(join))
+		join_add_options(ctl, join, "unfence_agent=1");
 }
 
-void arm_each_method(struct vcsctl *ctl, const json_t *cluster, arm_method_fn report, void *arg)
+void unfence_report_methods(struct vcsctl *ctl, const json_t *cluster, unfence_method_fn report,
+			    void *arg)
 {
 	struct vcs_error e;
 	json_t *methods = vcsctl_try_dump(ctl, VCS_CMD_GET_FENCE_METHOD,
@@ -83,7 +86,7 @@ void arm_each_method(struct vcsctl *ctl, const json_t *cluster, arm_method_fn re
 		       "agent: not unfenced; run \"vcsctl up\" to unfence this node");
 }
 
-static int turn_on(const struct device *device)
+static int unfence_device(const struct device *device)
 {
 	char failure[CONFIG_ERROR_MAX];
 	struct agent_result result;
@@ -99,45 +102,45 @@ static int turn_on(const struct device *device)
 			   device->agent, failure);
 }
 
-static int turn_all_on(const struct joining *joining, uint32_t nodeid)
+static int unfence_all_devices(const struct join_request *join, uint32_t nodeid)
 {
 	char error[CONFIG_ERROR_MAX];
-	struct config *config = config_load(fence_path(joining), error);
+	struct config *config = config_load(join_fence_path(join), error);
 	struct target *target;
 	int ret = VCSCTL_OK;
 	size_t i;
 
 	if (!config)
 		return vcsctl_fail(VCSCTL_ERROR, "%s", error);
-	target = config_target(config, joining->cluster, nodeid);
+	target = config_target(config, join->cluster, nodeid);
 	for (i = 0; !ret && target && i < target->nr_devices; i++)
 		if (target->devices[i].storage > 0)
-			ret = turn_on(&target->devices[i]);
+			ret = unfence_device(&target->devices[i]);
 	target_free(target);
 	config_free(config);
 	return ret;
 }
 
-int arm_agents(struct vcsctl *ctl, const struct joining *joining)
+int unfence_run_agents(struct vcsctl *ctl, const struct join_request *join)
 {
 	struct vcs_error e;
-	json_t *cluster = vcsctl_get_cluster(ctl, joining->cluster, &e);
+	json_t *cluster = vcsctl_get_cluster(ctl, join->cluster, &e);
 	int ret;
 
 	if (!cluster)
-		return vcsctl_report(&e);
+		return vcsctl_fail_error(&e);
 	if (!vcs_json_true(cluster, "agent_unfence_pending")) {
 		json_decref(cluster);
 		return VCSCTL_OK;
 	}
 	if (strcmp(vcs_json_str(cluster, "state"), "member"))
 		ret = vcsctl_fail(VCSCTL_ERROR, "%s: this node is no longer a member; join again",
-				  joining->cluster);
+				  join->cluster);
 	else
-		ret = turn_all_on(joining, vcs_json_int(cluster, "local_node"));
+		ret = unfence_all_devices(join, vcs_json_int(cluster, "local_node"));
 	if (!ret) {
 		vcsctl_begin(ctl, VCS_CMD_UNFENCE_DONE);
-		vcsctl_put(ctl, VCS_A_CLUSTER, joining->cluster);
+		vcsctl_put(ctl, VCS_A_CLUSTER, join->cluster);
 		vcsctl_put_incarnation(ctl, cluster);
 		ret = vcsctl_call(ctl);
 	}

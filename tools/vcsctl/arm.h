@@ -4,12 +4,13 @@
 
 #include "joining.h"
 
-void arm_prepare(const struct vcsctl *ctl, struct joining *joining);
-int arm_agents(struct vcsctl *ctl, const struct joining *joining);
+void unfence_prepare(const struct vcsctl *ctl, struct join_request *join);
+int unfence_run_agents(struct vcsctl *ctl, const struct join_request *join);
 
 /* @state is the name of an enum vcs_unfence_state; @line is for display only. */
-typedef void (*arm_method_fn)(void *arg, const char *state, const char *line);
+typedef void (*unfence_method_fn)(void *arg, const char *state, const char *line);
 /* Call @report for each fence method of @cluster that needs unfencing. */
-void arm_each_method(struct vcsctl *ctl, const json_t *cluster, arm_method_fn report, void *arg);
+void unfence_report_methods(struct vcsctl *ctl, const json_t *cluster, unfence_method_fn report,
+			    void *arg);
 
 #endif

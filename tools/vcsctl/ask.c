@@ -11,7 +11,7 @@ void vcsctl_need_terminal(const struct vcsctl *ctl)
 		vcsctl_usage(ctl, "confirmation requires a terminal; use --yes to skip it");
 }
 
-static char *stripped(char *line)
+static char *strip_whitespace(char *line)
 {
 	size_t len;
 
@@ -24,50 +24,50 @@ static char *stripped(char *line)
 }
 
 /* The prompt goes to stderr, because stdout may carry JSON. */
-const char *vcsctl_ask(const char *question, char *line, int len)
+const char *vcsctl_prompt(const char *prompt, char *line, int len)
 {
-	fprintf(stderr, "%s", question);
+	fprintf(stderr, "%s", prompt);
 	if (!fgets(line, len, stdin)) {
 		fputc('\n', stderr);
 		return NULL;
 	}
-	return stripped(line);
+	return strip_whitespace(line);
 }
 
-int vcsctl_ask_node(const char *verb, const char *done, uint32_t nodeid)
+int vcsctl_prompt_nodeid(const char *verb, const char *done, uint32_t nodeid)
 {
-	char line[64], question[64], want[16];
-	const char *typed;
+	char line[64], prompt[64], expected[16];
+	const char *input;
 
-	snprintf(want, sizeof(want), "%u", nodeid);
-	snprintf(question, sizeof(question), "\nType the node ID to %s: ", verb);
-	typed = vcsctl_ask(question, line, sizeof(line));
-	if (!typed)
+	snprintf(expected, sizeof(expected), "%u", nodeid);
+	snprintf(prompt, sizeof(prompt), "\nType the node ID to %s: ", verb);
+	input = vcsctl_prompt(prompt, line, sizeof(line));
+	if (!input)
 		return vcsctl_fail(VCSCTL_ERROR, "not %s: no input",
 				   done);
-	if (strcmp(typed, want))
+	if (strcmp(input, expected))
 		return vcsctl_fail(VCSCTL_ERROR, "not %s: got \"%s\", expected %s",
-				   done, typed, want);
+				   done, input, expected);
 	return VCSCTL_OK;
 }
 
-json_t *vcsctl_unsettled(struct vcsctl *ctl, const char *cluster,
-			 uint32_t nodeid)
+json_t *vcsctl_pending_fences(struct vcsctl *ctl, const char *cluster,
+			      uint32_t nodeid)
 {
 	json_t *fences = vcsctl_dump(ctl, VCS_CMD_GET_FENCE, cluster);
-	json_t *some = json_array();
+	json_t *pending = json_array();
 	json_t *fence;
 	size_t i;
 
 	json_array_foreach(fences, i, fence)
 		if (strcmp(vcs_json_str(fence, "fence_state"), "fenced") &&
 		    (!nodeid || vcs_json_int(fence, "nodeid") == nodeid))
-			json_array_append(some, fence);
+			json_array_append(pending, fence);
 	json_decref(fences);
-	return some;
+	return pending;
 }
 
-const json_t *vcsctl_last_try(const json_t *log, uint32_t nodeid)
+const json_t *vcsctl_last_fence_attempt(const json_t *log, uint32_t nodeid)
 {
 	const json_t *entry, *last = NULL;
 	const char *code;
@@ -83,7 +83,7 @@ const json_t *vcsctl_last_try(const json_t *log, uint32_t nodeid)
 	return last;
 }
 
-json_t *vcsctl_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+json_t *vcsctl_get_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
 	json_t *nodes = vcsctl_dump(ctl, VCS_CMD_GET_NODE, cluster);
 	json_t *node, *found = NULL;
@@ -104,7 +104,7 @@ void vcsctl_put_incarnation(struct vcsctl *ctl, const json_t *object)
 			   strtoull(incarnation, NULL, 16));
 }
 
-const char *vcsctl_incarnation(const json_t *object)
+const char *vcsctl_incarnation_text(const json_t *object)
 {
 	const char *incarnation = vcs_json_str(object, "incarnation");
 
@@ -112,14 +112,14 @@ const char *vcsctl_incarnation(const json_t *object)
 							 "all previous";
 }
 
-int64_t vcsctl_votes_short(const json_t *cluster, const json_t *node)
+int64_t vcsctl_inquorate_votes(const json_t *cluster, const json_t *node)
 {
-	int64_t left = vcs_json_int(cluster, "votes") -
-		       vcs_json_int(node, "votes");
+	int64_t remaining = vcs_json_int(cluster, "votes") -
+			    vcs_json_int(node, "votes");
 
 	if (!vcs_json_true(cluster, "quorate") ||
 	    vcs_json_int(cluster, "nr_members") < 2 ||
-	    left >= vcs_json_int(cluster, "quorum"))
+	    remaining >= vcs_json_int(cluster, "quorum"))
 		return -1;
-	return left;
+	return remaining;
 }

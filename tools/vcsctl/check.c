@@ -7,14 +7,14 @@
 static const struct {
 	const char *label;
 	const char *json;
-} verdicts[] = {
+} status_names[] = {
 	[CHECK_OK] = { "OK", "ok" },
-	[CHECK_LOOK] = { "WARN", "warn" },
-	[CHECK_BAD] = { "FAIL", "fail" },
+	[CHECK_WARN] = { "WARN", "warn" },
+	[CHECK_FAIL] = { "FAIL", "fail" },
 };
 
-void check_say(struct check *check, enum verdict verdict, const char *what,
-	       const char *fmt, ...)
+void check_report(struct check *check, enum check_status status, const char *subject,
+		  const char *fmt, ...)
 {
 	char text[1024];
 	va_list ap;
@@ -22,15 +22,15 @@ void check_say(struct check *check, enum verdict verdict, const char *what,
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	check->bad |= verdict == CHECK_BAD;
+	check->failed |= status == CHECK_FAIL;
 	if (!check->ctl->json) {
-		printf("%-4s  %-8s  %s\n", verdicts[verdict].label, what, text);
+		printf("%-4s  %-8s  %s\n", status_names[status].label, subject, text);
 		fflush(stdout);
 		return;
 	}
-	json_array_append_new(check->found,
-			      json_pack("{s:s, s:s, s:s+}", "status", verdicts[verdict].json,
-					"subject", what, "message", text, ""));
+	json_array_append_new(check->results,
+			      json_pack("{s:s, s:s, s:s+}", "status", status_names[status].json,
+					"subject", subject, "message", text, ""));
 }
 
 const char *check_node_name(const struct conf_node *node)
@@ -46,27 +46,27 @@ static int check_all(struct vcsctl *ctl, const struct conf *conf)
 	struct check check = { .ctl = ctl, .conf = conf };
 
 	if (conf->nr_nodes) {
-		check.self = conf_self(conf);
+		check.self = conf_local_node(conf);
 		if (!check.self)
 			return VCSCTL_ERROR;
 	}
-	check.found = json_array();
+	check.results = json_array();
 	check_state(&check);
-	check_arming(&check);
+	check_unfencing(&check);
 	check_fence(&check);
 	check_network(&check);
 	check_dlm(&check);
 	check_guests(&check);
-	check_machine(&check);
+	check_host(&check);
 	check_files(&check);
 	if (ctl->json)
-		vcsctl_print_json(check.found);
+		vcsctl_print_json(check.results);
 	json_decref(check.cluster);
-	json_decref(check.found);
-	return check.bad ? VCSCTL_ERROR : VCSCTL_OK;
+	json_decref(check.results);
+	return check.failed ? VCSCTL_ERROR : VCSCTL_OK;
 }
 
-static int run(struct vcsctl *ctl, int argc, char **argv)
+static int check_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	struct conf conf;
 	int ret;
@@ -88,5 +88,5 @@ const struct vcsctl_cmd cmd_check = {
 "with NAME.key and fence.conf in the same directory. Nothing is modified; fence\n"
 "devices are only queried for their status.\n"
 "\n",
-	.run = run,
+	.run = check_main,
 };

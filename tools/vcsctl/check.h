@@ -4,10 +4,10 @@
 
 #include "conf.h"
 
-enum verdict {
+enum check_status {
 	CHECK_OK,
-	CHECK_LOOK,		/* the cluster works, but needs attention */
-	CHECK_BAD,
+	CHECK_WARN,		/* the cluster works, but needs attention */
+	CHECK_FAIL,
 };
 
 struct check {
@@ -15,20 +15,20 @@ struct check {
 	const struct conf *conf;
 	const struct conf_node *self;	/* NULL if the file lists no nodes */
 	json_t *cluster;	/* from the kernel; NULL if this node has not joined */
-	json_t *found;
-	bool bad;
+	json_t *results;
+	bool failed;
 };
 
-void check_say(struct check *check, enum verdict verdict, const char *what,
-	       const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+void check_report(struct check *check, enum check_status status, const char *subject,
+		  const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 const char *check_node_name(const struct conf_node *node);
 
 void check_state(struct check *check);
 void check_files(struct check *check);
-void check_machine(struct check *check);
+void check_host(struct check *check);
 void check_network(struct check *check);
 void check_dlm(struct check *check);
-void check_arming(struct check *check);
+void check_unfencing(struct check *check);
 void check_fence(struct check *check);
 void check_guests(struct check *check);
 

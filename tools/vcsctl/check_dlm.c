@@ -12,45 +12,47 @@
 #include "stall.h"
 #include "ways.h"
 
-#define TRIAL_MS	2000	/* allows for a briefly stalled peer */
+#define DLM_PROBE_MS	2000	/* allows for a briefly stalled peer */
 
-static void say_closed(struct check *check, const char *what, const struct sockaddr_storage *addr,
-		       const char *how)
+static void check_report_blocked_port(struct check *check, const char *subject,
+				      const struct sockaddr_storage *addr, const char *problem)
 {
 	char host[NI_MAXHOST];
 
 	getnameinfo((const struct sockaddr *)addr, sizeof(*addr), host, sizeof(host), NULL, 0,
 		    NI_NUMERICHOST);
-	check_say(check, CHECK_BAD, what,
-		  "TCP port %d of %s %s; GFS2 needs it, so open it in the firewall of both nodes",
-		  REACH_PORT, host, how);
+	check_report(check, CHECK_FAIL, subject,
+		     "TCP port %d of %s %s; GFS2 needs it, so open it in the firewall of both nodes",
+		     REACH_PORT, host, problem);
 }
 
-static void judge(struct check *check, const struct ways *ways)
+static void check_dlm_ports(struct check *check, const struct dlm_probe *probe)
 {
-	size_t good = 0, i;
-	char what[32];
+	size_t nr_open = 0, i;
+	char subject[32];
 
-	for (i = 0; i < ways->nr; i++) {
-		snprintf(what, sizeof(what), "node %u", ways->nodeids[i]);
-		if (ways->nodes[i].reach == REACH_NONE && !ways->nodes[i].refused)
-			say_closed(check, what, &ways->nodes[i].addr, "does not respond");
-		else if (ways->back[i] == WAY_CLOSED)
-			say_closed(check, what, &ways->from, "is unreachable from that node");
-		else if (ways->back[i] == WAY_UNTRIED)
-			check_say(check, CHECK_LOOK, what,
-				  "TCP port %d is reachable; the reverse direction was not tested, so run \"vcsctl check\" on that node",
-				  REACH_PORT);
+	for (i = 0; i < probe->nr; i++) {
+		snprintf(subject, sizeof(subject), "node %u", probe->nodeids[i]);
+		if (probe->nodes[i].reach == REACH_NONE && !probe->nodes[i].refused)
+			check_report_blocked_port(check, subject, &probe->nodes[i].addr,
+						  "does not respond");
+		else if (probe->inbound[i] == INBOUND_BLOCKED)
+			check_report_blocked_port(check, subject, &probe->local_addr,
+						  "is unreachable from that node");
+		else if (probe->inbound[i] == INBOUND_UNTESTED)
+			check_report(check, CHECK_WARN, subject,
+				     "TCP port %d is reachable; the reverse direction was not tested, so run \"vcsctl check\" on that node",
+				     REACH_PORT);
 		else
-			good++;
+			nr_open++;
 	}
-	if (good == ways->nr)
-		check_say(check, CHECK_OK, "GFS2", "TCP port %d is open to and from every member",
-			  REACH_PORT);
+	if (nr_open == probe->nr)
+		check_report(check, CHECK_OK, "GFS2",
+			     "TCP port %d is open to and from every member", REACH_PORT);
 }
 
 /* Only the running vcs-dlmd has the lock state, so it keeps serving after its unit is stopped. */
-static void check_unit(struct check *check)
+static void check_dlmd_unit(struct check *check)
 {
 	const char *name = check->conf->cluster;
 	char command[100], state[32] = "";
@@ -64,31 +66,31 @@ static void check_unit(struct check *check)
 	/* "activating" also matches "deactivating". */
 	if (fgets(state, sizeof(state), pipe) && stall_has_lockspace(check->ctl, name) &&
 	    (strstr(state, "activating") || !strcmp(state, "failed\n")))
-		check_say(check, CHECK_LOOK, "GFS2",
-			  "vcs-dlmd@%s was stopped while a filesystem was mounted, and keeps running until all are unmounted; to cancel the stop, run \"systemctl start vcs-dlmd@%s\" within three minutes",
-			  name, name);
+		check_report(check, CHECK_WARN, "GFS2",
+			     "vcs-dlmd@%s was stopped while a filesystem was mounted, and keeps running until all are unmounted; to cancel the stop, run \"systemctl start vcs-dlmd@%s\" within three minutes",
+			     name, name);
 	pclose(pipe);
 }
 
 void check_dlm(struct check *check)
 {
-	struct ways ways;
+	struct dlm_probe probe;
 	int err;
 
 	if (!check->cluster)
 		return;
-	check_unit(check);
+	check_dlmd_unit(check);
 	/* Skip the test unless the DLM is loaded or built in. */
 	if (access("/sys/kernel/dlm", F_OK))
 		return;
-	if (!ways_find(&ways, check->ctl->client, check->conf->cluster))
+	if (!dlm_probe_init(&probe, check->ctl->client, check->conf->cluster))
 		return;
-	err = reach_probe(&ways.from, ways.nodes, ways.nr, TRIAL_MS);
+	err = reach_probe(&probe.local_addr, probe.nodes, probe.nr, DLM_PROBE_MS);
 	if (err) {
-		check_say(check, CHECK_LOOK, "GFS2", "TCP port %d was not tested: %s%s",
-			  REACH_PORT, strerror(-err), err == -EPERM ? "; run as root" : "");
+		check_report(check, CHECK_WARN, "GFS2", "TCP port %d was not tested: %s%s",
+			     REACH_PORT, strerror(-err), err == -EPERM ? "; run as root" : "");
 		return;
 	}
-	ways_try_back(&ways, TRIAL_MS);
-	judge(check, &ways);
+	dlm_probe_inbound(&probe, DLM_PROBE_MS);
+	check_dlm_ports(check, &probe);
 }

@@ -7,9 +7,10 @@
 #include <time.h>
 #include "check.h"
 
-#define FOLLOW_S 10	/* time allowed for rewriting the files after a nodelist is stored */
+/* time allowed for rewriting the files after a nodelist is stored */
+#define STORE_SLACK_S 10
 
-static void compare(struct check *check)
+static void check_report_file_digest(struct check *check)
 {
 	const struct conf *conf = check->conf;
 	char digest[65] = "";
@@ -20,9 +21,9 @@ static void compare(struct check *check)
 	setenv("KEY", conf->no_key ? "/dev/null" : conf->key_path, 1);
 	pipe = popen("cat \"$CONF\" \"$KEY\" | sha256sum", "re");
 	if (pipe && fread(digest, 1, 64, pipe) == 64)
-		check_say(check, CHECK_OK, "files",
-			  "configuration and key checksum %.4s-%.4s; it must be the same on every node",
-			  digest, digest + 4);
+		check_report(check, CHECK_OK, "files",
+			     "configuration and key checksum %.4s-%.4s; it must be the same on every node",
+			     digest, digest + 4);
 	if (pipe)
 		pclose(pipe);
 }
@@ -31,17 +32,17 @@ static void compare(struct check *check)
  * If the clock was behind at boot, the join appears older than the files. Count only modification
  * times between the boot and now.
  */
-static bool is_newer(time_t changed_s, int64_t joined_s)
+static bool modified_since_join(time_t changed_s, int64_t joined_s)
 {
 	time_t now_s = time(NULL);
-	struct sysinfo machine;
+	struct sysinfo info;
 
 	return changed_s > joined_s && changed_s <= now_s + 1 &&
-	       (sysinfo(&machine) || changed_s > now_s - machine.uptime);
+	       (sysinfo(&info) || changed_s > now_s - info.uptime);
 }
 
 /* A node reads the files when it joins, and rewrites them after each nodelist change. */
-static void find_changes(struct check *check)
+static void check_files_unmodified(struct check *check)
 {
 	const char *const paths[] = { check->conf->path, check->conf->key_path };
 	json_t *log = vcsctl_dump(check->ctl, VCS_CMD_GET_LOG, check->conf->cluster);
@@ -54,34 +55,34 @@ static void find_changes(struct check *check)
 		if (!strcmp(vcs_json_str(entry, "log_code"), "join"))
 			joined_s = vcs_json_int(entry, "time_ns") / 1000000000;
 	json_decref(log);
-	if (!stat(check->conf->table_path, &file) && file.st_mtime >= joined_s)
-		joined_s = file.st_mtime + FOLLOW_S;
+	if (!stat(check->conf->nodelist_path, &file) && file.st_mtime >= joined_s)
+		joined_s = file.st_mtime + STORE_SLACK_S;
 	for (i = 0; i < 2; i++)
-		if (!stat(paths[i], &file) && is_newer(file.st_mtime, joined_s))
-			check_say(check, CHECK_LOOK, "files",
-				  "%s was modified after this node joined, and the change is not in effect; see vcs-cluster.conf(5) for how to apply it",
-				  paths[i]);
+		if (!stat(paths[i], &file) && modified_since_join(file.st_mtime, joined_s))
+			check_report(check, CHECK_WARN, "files",
+				     "%s was modified after this node joined, and the change is not in effect; see vcs-cluster.conf(5) for how to apply it",
+				     paths[i]);
 }
 
 void check_files(struct check *check)
 {
 	const struct conf *conf = check->conf;
 	unsigned char key[VCS_KEY_LEN];
-	const char *why = conf->no_key ? NULL :
-					 vcsctl_try_key(conf->key_path, key);
+	const char *reason = conf->no_key ? NULL :
+					    vcsctl_try_read_key(conf->key_path, key);
 
 	explicit_bzero(key, sizeof(key));
 	if (check->self)
-		check_say(check, CHECK_OK, "files",
-			  "%s: %zu node%s, this host is node %u", conf->path,
-			  conf->nr_nodes, conf->nr_nodes == 1 ? "" : "s",
-			  check->self->nodeid);
+		check_report(check, CHECK_OK, "files",
+			     "%s: %zu node%s, this host is node %u", conf->path,
+			     conf->nr_nodes, conf->nr_nodes == 1 ? "" : "s",
+			     check->self->nodeid);
 	else
-		check_say(check, CHECK_OK, "files", "%s", conf->path);
+		check_report(check, CHECK_OK, "files", "%s", conf->path);
 	if (check->cluster)
-		find_changes(check);
-	if (why)
-		check_say(check, CHECK_BAD, "key", "%s", why);
+		check_files_unmodified(check);
+	if (reason)
+		check_report(check, CHECK_FAIL, "key", "%s", reason);
 	else
-		compare(check);
+		check_report_file_digest(check);
 }

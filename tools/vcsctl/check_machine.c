@@ -10,34 +10,34 @@
 #include "check.h"
 #include "module.h"
 
-#define ROOM	(1 << 20)
+#define MIN_FREE_BYTES	(1 << 20)
 
-static void check_version(struct check *check, const char *running)
+static void check_module_version(struct check *check, const char *running)
 {
-	const char *loaded, *installed = module_installed();
+	const char *loaded, *installed = module_installed_version();
 	struct vcs_client *client;
 
 	/* Opening a client autoloads the module. */
 	if (vcs_client_open(&client, NULL)) {
-		check_say(check, CHECK_BAD, "module", "%s", module_missing());
+		check_report(check, CHECK_FAIL, "module", "%s", module_diagnose());
 		return;
 	}
 	vcs_client_close(client);
-	loaded = module_loaded();
+	loaded = module_loaded_version();
 	if (!*installed)
-		check_say(check, CHECK_LOOK, "module",
-			  "version %s is loaded, but will be missing after a reboot: %s",
-			  loaded, module_absent(running));
+		check_report(check, CHECK_WARN, "module",
+			     "version %s is loaded, but will be missing after a reboot: %s",
+			     loaded, module_not_installed_text(running));
 	else if (strcmp(loaded, installed))
-		check_say(check, CHECK_LOOK, "module",
-			  "version %s is loaded, but %s is installed; leave the cluster, run \"modprobe -r vcs_cman vcs_userbridge vcs_reserve vcs\", and join again",
-			  loaded, installed);
+		check_report(check, CHECK_WARN, "module",
+			     "version %s is loaded, but %s is installed; leave the cluster, run \"modprobe -r vcs_cman vcs_userbridge vcs_reserve vcs\", and join again",
+			     loaded, installed);
 	else if (strcmp(loaded, VCS_VERSION))
-		check_say(check, CHECK_LOOK, "module",
-			  "module version %s does not match vcsctl version %s; install both from the same release",
-			  *loaded ? loaded : "unknown", VCS_VERSION);
+		check_report(check, CHECK_WARN, "module",
+			     "module version %s does not match vcsctl version %s; install both from the same release",
+			     *loaded ? loaded : "unknown", VCS_VERSION);
 	else
-		check_say(check, CHECK_OK, "module", "%s", VCS_VERSION);
+		check_report(check, CHECK_OK, "module", "%s", VCS_VERSION);
 }
 
 /*
@@ -56,59 +56,60 @@ static void check_other_kernels(struct check *check, const char *running)
 	for (i = 0; i < kernels.gl_pathc; i++) {
 		release = basename(dirname(kernels.gl_pathv[i]));
 		if (strcmp(release, running) && !module_available(release))
-			check_say(check, strverscmp(release, running) > 0 ? CHECK_BAD : CHECK_LOOK,
-				  "module", "%s", module_absent(release));
+			check_report(check,
+				     strverscmp(release, running) > 0 ? CHECK_FAIL : CHECK_WARN,
+				     "module", "%s", module_not_installed_text(release));
 	}
 	globfree(&kernels);
 }
 
 /* A full filesystem breaks logging, daemon startup and updates. */
-static void check_disks(struct check *check)
+static void check_free_space(struct check *check)
 {
-	static const char *const places[] = { "/", "/var", "/var/log", "/run", "/tmp" };
+	static const char *const paths[] = { "/", "/var", "/var/log", "/run", "/tmp" };
 	struct statvfs disk;
 	bool full = false;
-	struct stat place;
-	dev_t said = 0;
+	struct stat st;
+	dev_t reported_dev = 0;
 	size_t i;
 
-	for (i = 0; i < sizeof(places) / sizeof(*places); i++) {
+	for (i = 0; i < sizeof(paths) / sizeof(*paths); i++) {
 		/* A memory-backed filesystem may have no size limit. */
-		if (statvfs(places[i], &disk) || !disk.f_blocks ||
+		if (statvfs(paths[i], &disk) || !disk.f_blocks ||
 		    disk.f_flag & ST_RDONLY ||
-		    (disk.f_bavail * disk.f_frsize >= ROOM &&
+		    (disk.f_bavail * disk.f_frsize >= MIN_FREE_BYTES &&
 		     (!disk.f_files || disk.f_favail)))
 			continue;
-		if (stat(places[i], &place) || (full && place.st_dev == said))
+		if (stat(paths[i], &st) || (full && st.st_dev == reported_dev))
 			continue;
-		said = place.st_dev;
+		reported_dev = st.st_dev;
 		full = true;
-		check_say(check, CHECK_BAD, "disk", "%s is full; see \"%s %s\" and free some space",
-			  places[i], disk.f_files && !disk.f_favail ? "df -i" : "df -h",
-			  places[i]);
+		check_report(check, CHECK_FAIL, "disk",
+			     "%s is full; see \"%s %s\" and free some space", paths[i],
+			     disk.f_files && !disk.f_favail ? "df -i" : "df -h", paths[i]);
 	}
 	if (!full)
-		check_say(check, CHECK_OK, "disk", "enough free space");
+		check_report(check, CHECK_OK, "disk", "enough free space");
 }
 
-static void check_clock(struct check *check)
+static void check_clock_sync(struct check *check)
 {
 	struct timex clock = { 0 };
 
 	if (adjtimex(&clock) == TIME_ERROR || clock.status & STA_UNSYNC)
-		check_say(check, CHECK_LOOK, "clock",
-			  "not synchronized, so logs cannot be compared between nodes; install chrony");
+		check_report(check, CHECK_WARN, "clock",
+			     "not synchronized, so logs cannot be compared between nodes; install chrony");
 	else
-		check_say(check, CHECK_OK, "clock", "synchronized");
+		check_report(check, CHECK_OK, "clock", "synchronized");
 }
 
-void check_machine(struct check *check)
+void check_host(struct check *check)
 {
 	struct utsname running;
 
 	uname(&running);
-	check_version(check, running.release);
+	check_module_version(check, running.release);
 	check_other_kernels(check, running.release);
-	check_disks(check);
-	check_clock(check);
+	check_free_space(check);
+	check_clock_sync(check);
 }

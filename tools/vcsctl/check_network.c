@@ -15,197 +15,198 @@
 #include "check.h"
 #include "icmp.h"
 
-#define SMALL		100
-#define SAME_MS		2000
+#define SMALL_PING_BYTES	100
+#define CLOCK_SKEW_MAX_MS	2000
 
-struct way {
+struct peer_link {
 	int mtu;		/* of the route to the node; 0 if there is no route */
 	int port;		/* heartbeat port; 0 unless the provider is cman */
 	int udp;		/* socket connected to @port */
-	bool asked;
-	char *absent;		/* why it is not a member; NULL if it is one, or if unknown */
-	bool mistake;		/* absent because of a configuration mismatch */
+	bool udp_sent;
+	char *absence_reason;	/* why it is not a member; NULL if it is one, or if unknown */
+	bool refused;		/* absent because of a configuration mismatch */
 	bool left;		/* absent because it left cleanly */
 };
 
-struct ways {
+struct network_check {
 	struct check *check;
 	/* Arrays parallel to conf->nodes. */
-	struct way *list;
-	struct icmp_node *small, *large;
+	struct peer_link *links;
+	struct icmp_probe *small, *large;
 };
 
-static int port_of(const struct conf *conf, const struct conf_node *node)
+static int node_heartbeat_port(const struct conf *conf, const struct conf_node *node)
 {
 	return strcmp(conf->provider, "cman") ? 0 : node->port ?: conf_port(conf);
 }
 
-static void open_way(struct way *way, const struct conf_node *node)
+static void link_open(struct peer_link *link, const struct conf_node *node)
 {
-	in_port_t port = htons(way->port ?: 9);
+	in_port_t port = htons(link->port ?: 9);
 	struct sockaddr_in6 in6 = { .sin6_family = AF_INET6, .sin6_port = port,
 				    .sin6_addr = node->addr };
 	struct sockaddr_in in = { .sin_family = AF_INET, .sin_port = port };
-	bool is_4 = node->family == AF_INET;
+	bool is_ipv4 = node->family == AF_INET;
 	socklen_t len = sizeof(int);
 
 	memcpy(&in.sin_addr, &node->addr, sizeof(in.sin_addr));
-	way->udp = socket(node->family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (way->udp < 0)
+	link->udp = socket(node->family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (link->udp < 0)
 		return;
-	if (connect(way->udp, is_4 ? (void *)&in : (void *)&in6,
-		    is_4 ? sizeof(in) : sizeof(in6)) ||
-	    getsockopt(way->udp, is_4 ? IPPROTO_IP : IPPROTO_IPV6,
-		       is_4 ? IP_MTU : IPV6_MTU, &way->mtu, &len))
-		way->mtu = 0;
-	else if (way->port)
-		way->asked = write(way->udp, "", 1) == 1;
+	if (connect(link->udp, is_ipv4 ? (void *)&in : (void *)&in6,
+		    is_ipv4 ? sizeof(in) : sizeof(in6)) ||
+	    getsockopt(link->udp, is_ipv4 ? IPPROTO_IP : IPPROTO_IPV6,
+		       is_ipv4 ? IP_MTU : IPV6_MTU, &link->mtu, &len))
+		link->mtu = 0;
+	else if (link->port)
+		link->udp_sent = write(link->udp, "", 1) == 1;
 }
 
-static void note_absent(void *arg, const struct conf_node *node,
-			const char *code, const char *why)
+static void link_record_absence(void *arg, const struct conf_node *node,
+				const char *code, const char *reason)
 {
-	struct ways *ways = arg;
-	struct way *way = &ways->list[node - ways->check->conf->nodes];
+	struct network_check *net = arg;
+	struct peer_link *link = &net->links[node - net->check->conf->nodes];
 
-	if (!why)
+	if (!reason)
 		return;
-	way->absent = strdup(why);
-	way->mistake = !strcmp(code, "refused");
-	way->left = !strcmp(code, "member-left");
+	link->absence_reason = strdup(reason);
+	link->refused = !strcmp(code, "refused");
+	link->left = !strcmp(code, "member-left");
 }
 
 /* A firewall that rejects the packet looks the same as a closed port. */
-static bool nobody_listens(const struct way *way)
+static bool link_port_is_closed(const struct peer_link *link)
 {
 	char byte;
 
-	return way->asked && recv(way->udp, &byte, 1, MSG_DONTWAIT) < 0 &&
+	return link->udp_sent && recv(link->udp, &byte, 1, MSG_DONTWAIT) < 0 &&
 	       errno == ECONNREFUSED;
 }
 
 /* Report a node that responds to ping but is not a member. */
-static void judge_absent(struct check *check, const struct way *way,
-			 const char *name, const char *address)
+static void check_absent_node(struct check *check, const struct peer_link *link,
+			      const char *name, const char *address)
 {
 	char start[100] = "", port[100] = "";
 
-	if (!way->mistake)
+	if (!link->refused)
 		snprintf(start, sizeof(start), "; run \"systemctl start vcs@%s\" on that node",
 			 check->conf->cluster);
-	if (way->port && !way->mistake && !way->left && !nobody_listens(way))
+	if (link->port && !link->refused && !link->left && !link_port_is_closed(link))
 		snprintf(port, sizeof(port),
 			 ", and if that hangs, open UDP port %d on both nodes",
-			 way->port);
+			 link->port);
 	/* Until the cluster forms there are no members, so this node may be working fine. */
-	if (*port && !way->absent && !vcs_json_int(check->cluster, "nr_members"))
-		check_say(check, CHECK_LOOK, name,
-			  "%s is reachable; if the state line above reports it missing, open UDP port %d on both nodes",
-			  address, way->port);
+	if (*port && !link->absence_reason && !vcs_json_int(check->cluster, "nr_members"))
+		check_report(check, CHECK_WARN, name,
+			     "%s is reachable; if the state line above reports it missing, open UDP port %d on both nodes",
+			     address, link->port);
 	else
-		check_say(check, CHECK_BAD, name, "%s is reachable, but is not a member: %s%s%s",
-			  address, way->absent ?: "no heartbeats received", start, port);
+		check_report(check, CHECK_FAIL, name,
+			     "%s is reachable, but is not a member: %s%s%s", address,
+			     link->absence_reason ?: "no heartbeats received", start, port);
 }
 
-static bool is_member(struct check *check, const struct conf_node *node)
+static bool node_is_live_member(struct check *check, const struct conf_node *node)
 {
-	json_t *member = vcsctl_member(check->ctl, check->conf->cluster, node->nodeid);
-	bool yes = member && strcmp(vcs_json_str(member, "node_state"), "suspect");
+	json_t *member = vcsctl_get_member(check->ctl, check->conf->cluster, node->nodeid);
+	bool live = member && strcmp(vcs_json_str(member, "node_state"), "suspect");
 
 	json_decref(member);
-	return yes;
+	return live;
 }
 
-static void judge_clock(struct check *check, const char *name, int32_t ahead_ms)
+static void check_clock_offset(struct check *check, const char *name, int32_t offset_ms)
 {
 	char text[32];
 
-	if (ahead_ms == ICMP_NO_TIME || abs(ahead_ms) < SAME_MS)
+	if (offset_ms == ICMP_NO_TIME || abs(offset_ms) < CLOCK_SKEW_MAX_MS)
 		return;
-	check_say(check, CHECK_BAD, "clock",
-		  "the clock of %s is %s %s the local clock; synchronize both with chrony",
-		  name, age_text(abs(ahead_ms), text, sizeof(text)),
-		  ahead_ms < 0 ? "behind" : "ahead of");
+	check_report(check, CHECK_FAIL, "clock",
+		     "the clock of %s is %s %s the local clock; synchronize both with chrony",
+		     name, age_text(abs(offset_ms), text, sizeof(text)),
+		     offset_ms < 0 ? "behind" : "ahead of");
 }
 
-static void judge(const struct ways *ways, size_t i)
+static void check_node_link(const struct network_check *net, size_t i)
 {
-	struct check *check = ways->check;
+	struct check *check = net->check;
 	const struct conf_node *node = &check->conf->nodes[i];
-	const struct way *way = &ways->list[i];
+	const struct peer_link *link = &net->links[i];
 	const char *name = check_node_name(node);
 	char address[INET6_ADDRSTRLEN];
 
-	conf_address(node->family, &node->addr, address, sizeof(address));
-	if (!way->mtu)
-		check_say(check, CHECK_BAD, name,
-			  "no route to %s; see \"ip route get %s\"",
-			  address, address);
-	else if (!ways->small[i].answers)
-		check_say(check, CHECK_LOOK, name,
-			  "%s does not respond to ping: %s", address, way->absent ?:
-			  "the host is down, the address is wrong, or a firewall blocks it");
-	else if (!ways->large[i].answers)
-		check_say(check, CHECK_BAD, name,
-			  "%s is reachable, but not with packets of the local MTU, %d bytes; set the same MTU on every node and switch",
-			  address, way->mtu);
-	else if (check->cluster && !is_member(check, node))
-		judge_absent(check, way, name, address);
+	conf_format_address(node->family, &node->addr, address, sizeof(address));
+	if (!link->mtu)
+		check_report(check, CHECK_FAIL, name,
+			     "no route to %s; see \"ip route get %s\"",
+			     address, address);
+	else if (!net->small[i].replied)
+		check_report(check, CHECK_WARN, name,
+			     "%s does not respond to ping: %s", address, link->absence_reason ?:
+			     "the host is down, the address is wrong, or a firewall blocks it");
+	else if (!net->large[i].replied)
+		check_report(check, CHECK_FAIL, name,
+			     "%s is reachable, but not with packets of the local MTU, %d bytes; set the same MTU on every node and switch",
+			     address, link->mtu);
+	else if (check->cluster && !node_is_live_member(check, node))
+		check_absent_node(check, link, name, address);
 	else
-		check_say(check, CHECK_OK, name, "%s is reachable, MTU %d", address,
-			  way->mtu);
-	judge_clock(check, name, ways->small[i].ahead_ms);
+		check_report(check, CHECK_OK, name, "%s is reachable, MTU %d", address,
+			     link->mtu);
+	check_clock_offset(check, name, net->small[i].clock_offset_ms);
 }
 
 /* Returns 0, or a negative errno if the probes could not be sent. */
-static int ask(struct ways *ways)
+static int network_probe(struct network_check *net)
 {
-	const struct conf *conf = ways->check->conf;
+	const struct conf *conf = net->check->conf;
 	size_t i;
 	int err;
 
 	for (i = 0; i < conf->nr_nodes; i++) {
-		if (&conf->nodes[i] == ways->check->self)
+		if (&conf->nodes[i] == net->check->self)
 			continue;
-		ways->list[i].port = port_of(conf, &conf->nodes[i]);
-		open_way(&ways->list[i], &conf->nodes[i]);
-		ways->small[i].size = ways->list[i].mtu ? SMALL : 0;
+		net->links[i].port = node_heartbeat_port(conf, &conf->nodes[i]);
+		link_open(&net->links[i], &conf->nodes[i]);
+		net->small[i].size = net->links[i].mtu ? SMALL_PING_BYTES : 0;
 	}
-	err = icmp_ask(conf, ways->small);
+	err = icmp_probe_nodes(conf, net->small);
 	for (i = 0; i < conf->nr_nodes; i++)
-		ways->large[i].size = ways->small[i].answers ? ways->list[i].mtu : 0;
-	return err ?: icmp_ask(conf, ways->large);
+		net->large[i].size = net->small[i].replied ? net->links[i].mtu : 0;
+	return err ?: icmp_probe_nodes(conf, net->large);
 }
 
 void check_network(struct check *check)
 {
 	const struct conf *conf = check->conf;
-	struct ways ways = {
+	struct network_check net = {
 		.check = check,
-		.list = calloc(conf->nr_nodes + 1, sizeof(*ways.list)),
-		.small = calloc(conf->nr_nodes + 1, sizeof(*ways.small)),
-		.large = calloc(conf->nr_nodes + 1, sizeof(*ways.large)),
+		.links = calloc(conf->nr_nodes + 1, sizeof(*net.links)),
+		.small = calloc(conf->nr_nodes + 1, sizeof(*net.small)),
+		.large = calloc(conf->nr_nodes + 1, sizeof(*net.large)),
 	};
 	size_t i;
 	int err;
 
-	if (!ways.list || !ways.small || !ways.large)
+	if (!net.links || !net.small || !net.large)
 		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
-	err = ask(&ways);
+	err = network_probe(&net);
 	if (err)
-		check_say(check, CHECK_LOOK, "network", "not tested: %s%s",
-			  strerror(-err), err == -EPERM ? "; run as root" : "");
+		check_report(check, CHECK_WARN, "network", "not tested: %s%s",
+			     strerror(-err), err == -EPERM ? "; run as root" : "");
 	if (check->cluster && !err)
-		absent_nodes(check->ctl, check->cluster, conf, note_absent, &ways);
+		absent_nodes_report(check->ctl, check->cluster, conf, link_record_absence, &net);
 	for (i = 0; i < conf->nr_nodes; i++) {
 		if (&conf->nodes[i] == check->self)
 			continue;
 		if (!err)
-			judge(&ways, i);
-		close(ways.list[i].udp);
-		free(ways.list[i].absent);
+			check_node_link(&net, i);
+		close(net.links[i].udp);
+		free(net.links[i].absence_reason);
 	}
-	free(ways.large);
-	free(ways.small);
-	free(ways.list);
+	free(net.large);
+	free(net.small);
+	free(net.links);
 }

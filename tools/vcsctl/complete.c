@@ -19,7 +19,7 @@
 #define STATE_DIR	"/var/lib/vcs"
 #define BOOT_ID		"/proc/sys/kernel/random/boot_id"
 
-static FILE *open_note(const struct conf *conf, const char *mode)
+static FILE *bootstrap_file_open(const struct conf *conf, const char *mode)
 {
 	char path[sizeof(STATE_DIR) + VCS_NAME_MAX + 16];
 
@@ -27,29 +27,29 @@ static FILE *open_note(const struct conf *conf, const char *mode)
 	return fopen(path, mode);
 }
 
-static const char *line_of(const struct conf_node *node)
+static const char *bootstrap_node_line(const struct conf_node *node)
 {
 	static char line[INET6_ADDRSTRLEN + 16];
 	char address[INET6_ADDRSTRLEN];
 
 	snprintf(line, sizeof(line), "\n%u %s\n", node->nodeid,
-		 conf_address(node->family, &node->addr, address, sizeof(address)));
+		 conf_format_address(node->family, &node->addr, address, sizeof(address)));
 	return line;
 }
 
 /* Read the recorded boot ID into @boot. Returns false unless the file lists every node. */
-static bool read_note(const struct conf *conf, char *boot, size_t size)
+static bool bootstrap_file_read(const struct conf *conf, char *boot, size_t size)
 {
-	FILE *file = open_note(conf, "re");
-	size_t room = 0, i;
+	FILE *file = bootstrap_file_open(conf, "re");
+	size_t capacity = 0, i;
 	char *text = NULL;
 	bool has_all;
 
 	if (!file)
 		return false;
-	has_all = getdelim(&text, &room, '\0', file) > 0;
+	has_all = getdelim(&text, &capacity, '\0', file) > 0;
 	for (i = 0; has_all && i < conf->nr_nodes; i++)
-		has_all = strstr(text, line_of(&conf->nodes[i]));
+		has_all = strstr(text, bootstrap_node_line(&conf->nodes[i]));
 	if (has_all)
 		snprintf(boot, size, "%.*s", (int)strcspn(text, "\n"), text);
 	fclose(file);
@@ -57,33 +57,33 @@ static bool read_note(const struct conf *conf, char *boot, size_t size)
 	return has_all;
 }
 
-bool complete_before(const struct conf *conf)
+bool bootstrap_is_complete(const struct conf *conf)
 {
-	char now[64], noted[64];
+	char now[64], recorded[64];
 
 	file_read_line(now, sizeof(now), BOOT_ID);
-	return read_note(conf, noted, sizeof(noted)) && strcmp(noted, now);
+	return bootstrap_file_read(conf, recorded, sizeof(recorded)) && strcmp(recorded, now);
 }
 
-void complete_note(const struct conf *conf, const json_t *cluster)
+void bootstrap_record(const struct conf *conf, const json_t *cluster)
 {
 	char boot[64];
 	FILE *file;
-	bool good;
+	bool ok;
 	size_t i;
 
 	if ((size_t)vcs_json_int(cluster, "nr_members") != conf->nr_nodes ||
-	    read_note(conf, boot, sizeof(boot)))
+	    bootstrap_file_read(conf, boot, sizeof(boot)))
 		return;
 	file_read_line(boot, sizeof(boot), BOOT_ID);
 	mkdir(STATE_DIR, 0755);
-	file = open_note(conf, "we");
-	good = file && fprintf(file, "%s\n", boot) >= 0;
-	for (i = 0; good && i < conf->nr_nodes; i++)
-		fputs(line_of(&conf->nodes[i]) + 1, file);
+	file = bootstrap_file_open(conf, "we");
+	ok = file && fprintf(file, "%s\n", boot) >= 0;
+	for (i = 0; ok && i < conf->nr_nodes; i++)
+		fputs(bootstrap_node_line(&conf->nodes[i]) + 1, file);
 	if (file)
-		good &= !fclose(file);
-	if (!good)
+		ok &= !fclose(file);
+	if (!ok)
 		fprintf(stderr,
 			STATE_DIR "/%s.bootstrapped: %s; the next boot will wait for all nodes\n",
 			conf->cluster, strerror(errno));

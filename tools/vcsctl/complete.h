@@ -5,7 +5,7 @@
 #include <jansson.h>
 #include "conf.h"
 
-bool complete_before(const struct conf *conf);
-void complete_note(const struct conf *conf, const json_t *cluster);
+bool bootstrap_is_complete(const struct conf *conf);
+void bootstrap_record(const struct conf *conf, const json_t *cluster);
 
 #endif

@@ -14,14 +14,14 @@
 #define SUFFIX		".conf"
 #define FENCE_CONF	"fence"		/* belongs to vcs-fenced */
 
-struct reader {
+struct conf_parser {
 	struct ini_file file;		/* must be first: the callbacks cast it */
 	struct conf *conf;
 	struct conf_node *node;		/* NULL while in [cluster] */
 	bool in_cluster;
 };
 
-static void *grow(void *array, size_t nr, size_t size)
+static void *array_grow(void *array, size_t nr, size_t size)
 {
 	array = reallocarray(array, nr + 1, size);
 	if (!array)
@@ -30,14 +30,14 @@ static void *grow(void *array, size_t nr, size_t size)
 	return array;
 }
 
-const char *conf_address(int family, const void *addr, char *text, size_t len)
+const char *conf_format_address(int family, const void *addr, char *text, size_t len)
 {
 	return inet_ntop(family, addr, text, len) ? text : "?";
 }
 
-static int enter(struct ini_file *file, const char *section)
+static int parse_section(struct ini_file *file, const char *section)
 {
-	struct reader *r = (struct reader *)file;
+	struct conf_parser *r = (struct conf_parser *)file;
 	struct conf *conf = r->conf;
 	uint32_t nodeid;
 	size_t i;
@@ -63,7 +63,7 @@ static int enter(struct ini_file *file, const char *section)
 	if (conf->nr_nodes == CONF_NODES_MAX)
 		return ini_file_fail(file, "too many nodes; the limit is %d",
 				     CONF_NODES_MAX);
-	conf->nodes = grow(conf->nodes, conf->nr_nodes, sizeof(*conf->nodes));
+	conf->nodes = array_grow(conf->nodes, conf->nr_nodes, sizeof(*conf->nodes));
 	r->node = &conf->nodes[conf->nr_nodes++];
 	r->node->nodeid = nodeid;
 	r->node->votes = UINT32_MAX;
@@ -71,8 +71,8 @@ static int enter(struct ini_file *file, const char *section)
 	return 0;
 }
 
-static int set_address(struct ini_file *file, struct conf_node *node,
-		       const char *value)
+static int parse_node_address(struct ini_file *file, struct conf_node *node,
+			      const char *value)
 {
 	if (inet_pton(AF_INET, value, &node->addr) == 1)
 		node->family = AF_INET;
@@ -85,8 +85,8 @@ static int set_address(struct ini_file *file, struct conf_node *node,
 	return 0;
 }
 
-static int node_word(struct ini_file *file, struct conf_node *node,
-		     const char *key, const char *value)
+static int parse_node_key(struct ini_file *file, struct conf_node *node,
+			  const char *key, const char *value)
 {
 	uint32_t port;
 
@@ -102,7 +102,7 @@ static int node_word(struct ini_file *file, struct conf_node *node,
 	}
 	if (!strcmp(key, "address"))
 		return node->family ? ini_file_duplicate_key(file, key) :
-				      set_address(file, node, value);
+				      parse_node_address(file, node, value);
 	if (!strcmp(key, "votes"))
 		return node->votes != UINT32_MAX ? ini_file_duplicate_key(file, key) :
 			ini_file_number(file, key, value, 0, 1000, &node->votes);
@@ -119,14 +119,14 @@ static int node_word(struct ini_file *file, struct conf_node *node,
 			     ini_file_safe_name(key), file->section);
 }
 
-static bool is_same_key(const char *word, const char *key)
+static bool option_has_key(const char *option, const char *key)
 {
 	size_t len = strlen(key);
 
-	return !strncmp(word, key, len) && word[len] == '=';
+	return !strncmp(option, key, len) && option[len] == '=';
 }
 
-static int add_disk(struct ini_file *file, struct conf *conf, const char *name)
+static int parse_disk(struct ini_file *file, struct conf *conf, const char *name)
 {
 	char *disks;
 
@@ -140,17 +140,17 @@ static int add_disk(struct ini_file *file, struct conf *conf, const char *name)
 	return 0;
 }
 
-static int cluster_word(struct ini_file *file, struct conf *conf,
-			const char *key, const char *value)
+static int parse_cluster_key(struct ini_file *file, struct conf *conf,
+			     const char *key, const char *value)
 {
-	static const char *const of_one_node[] = {
+	static const char *const per_node_keys[] = {
 		"nodeid", "machine_id", "bind",
 	};
-	struct conf_word *word;
+	struct conf_option *option;
 	size_t i;
 
-	for (i = 0; i < sizeof(of_one_node) / sizeof(*of_one_node); i++)
-		if (!strcmp(key, of_one_node[i]))
+	for (i = 0; i < sizeof(per_node_keys) / sizeof(*per_node_keys); i++)
+		if (!strcmp(key, per_node_keys[i]))
 			return ini_file_fail(file,
 					     "\"%s\" is node-specific, and is not allowed in a file shared by all nodes",
 					     key);
@@ -165,7 +165,7 @@ static int cluster_word(struct ini_file *file, struct conf *conf,
 		return ini_file_fail(file, "the value of \"%s\" is empty or contains a comma",
 				     ini_file_safe_name(key));
 	if (!strcmp(key, "disk"))
-		return add_disk(file, conf, value);
+		return parse_disk(file, conf, value);
 	if (!strcmp(key, "disks"))
 		return ini_file_fail(file,
 				     "\"disks\" is not allowed here; use one \"disk =\" line per disk");
@@ -178,31 +178,31 @@ static int cluster_word(struct ini_file *file, struct conf *conf,
 		strcpy(conf->provider, value);
 		return 0;
 	}
-	for (i = 0; i < conf->nr_words; i++)
-		if (is_same_key(conf->words[i].text, key))
+	for (i = 0; i < conf->nr_options; i++)
+		if (option_has_key(conf->options[i].text, key))
 			return ini_file_duplicate_key(file, key);
-	conf->words = grow(conf->words, conf->nr_words, sizeof(*conf->words));
-	word = &conf->words[conf->nr_words++];
-	word->line = file->line;
-	if (snprintf(word->text, sizeof(word->text), "%s=%s", key, value) >=
-	    (int)sizeof(word->text))
+	conf->options = array_grow(conf->options, conf->nr_options, sizeof(*conf->options));
+	option = &conf->options[conf->nr_options++];
+	option->line = file->line;
+	if (snprintf(option->text, sizeof(option->text), "%s=%s", key, value) >=
+	    (int)sizeof(option->text))
 		return ini_file_fail(file, "\"%s\": the value is too long",
 				     ini_file_safe_name(key));
-	if (!strcmp(word->text, "auth=none"))
+	if (!strcmp(option->text, "auth=none"))
 		conf->no_key = true;
 	return 0;
 }
 
-static int on_word(struct ini_file *file, const char *key, const char *value)
+static int parse_key(struct ini_file *file, const char *key, const char *value)
 {
-	struct reader *r = (struct reader *)file;
+	struct conf_parser *r = (struct conf_parser *)file;
 
-	return r->node ? node_word(file, r->node, key, value) :
-			 cluster_word(file, r->conf, key, value);
+	return r->node ? parse_node_key(file, r->node, key, value) :
+			 parse_cluster_key(file, r->conf, key, value);
 }
 
 /* Checks that need the complete section. */
-static int check_node(struct ini_file *file, const struct conf *conf, size_t i)
+static int validate_node(struct ini_file *file, const struct conf *conf, size_t i)
 {
 	const struct conf_node *node = &conf->nodes[i], *other;
 	char text[INET6_ADDRSTRLEN];
@@ -217,8 +217,8 @@ static int check_node(struct ini_file *file, const struct conf *conf, size_t i)
 			return ini_file_fail(file,
 					     "[node %u] has the same address as [node %u]: %s",
 					     node->nodeid, other->nodeid,
-					     conf_address(node->family, &node->addr, text,
-							  sizeof(text)));
+					     conf_format_address(node->family, &node->addr, text,
+								 sizeof(text)));
 		if (*node->name && !strcasecmp(other->name, node->name))
 			return ini_file_fail(file, "[node %u] has the same name as [node %u]: %s",
 					     node->nodeid, other->nodeid,
@@ -227,7 +227,7 @@ static int check_node(struct ini_file *file, const struct conf *conf, size_t i)
 	return 0;
 }
 
-static int check(struct ini_file *file, struct conf *conf)
+static int conf_validate(struct ini_file *file, struct conf *conf)
 {
 	bool is_cman;
 	size_t i;
@@ -241,7 +241,7 @@ static int check(struct ini_file *file, struct conf *conf)
 		return ini_file_fail(file,
 				     "no nodes defined; add a section [node N] with an address for each node");
 	for (i = 0; i < conf->nr_nodes; i++) {
-		if (check_node(file, conf, i))
+		if (validate_node(file, conf, i))
 			return -1;
 		if (conf->nodes[i].votes == UINT32_MAX)
 			conf->nodes[i].votes = 1;
@@ -251,18 +251,18 @@ static int check(struct ini_file *file, struct conf *conf)
 
 int conf_parse(struct conf *conf, FILE *stream, char *error, size_t len)
 {
-	struct reader r = {
+	struct conf_parser r = {
 		.file = {
 			.name = conf->path, .file = stream,
 			.sections = "[cluster] and [node N]",
-			.on_section = enter, .on_key = on_word,
+			.on_section = parse_section, .on_key = parse_key,
 		},
 		.conf = conf,
 	};
 	int ret = ini_file_read(&r.file);
 
 	if (!ret)
-		ret = check(&r.file, conf);
+		ret = conf_validate(&r.file, conf);
 	snprintf(error, len, "%s", r.file.error);
 	return ret;
 }
@@ -303,19 +303,19 @@ int conf_load(struct conf *conf)
 
 void conf_free(struct conf *conf)
 {
-	free(conf->words);
+	free(conf->options);
 	free(conf->nodes);
 	free(conf->disks);
 	conf->disks = NULL;
-	conf->words = NULL;
+	conf->options = NULL;
 	conf->nodes = NULL;
-	conf->nr_words = 0;
+	conf->nr_options = 0;
 	conf->nr_nodes = 0;
 	conf->no_key = false;
 	*conf->provider = '\0';
 }
 
-bool conf_is_of_several(const struct conf *conf)
+bool conf_has_other_clusters(const struct conf *conf)
 {
 	char pattern[sizeof(conf->path)];
 	size_t nr = 0, i;
@@ -336,9 +336,9 @@ uint16_t conf_port(const struct conf *conf)
 	uint32_t port;
 	size_t i;
 
-	for (i = 0; i < conf->nr_words; i++)
-		if (is_same_key(conf->words[i].text, "port") &&
-		    text_number(conf->words[i].text + strlen("port="), 1, UINT16_MAX, &port))
+	for (i = 0; i < conf->nr_options; i++)
+		if (option_has_key(conf->options[i].text, "port") &&
+		    text_number(conf->options[i].text + strlen("port="), 1, UINT16_MAX, &port))
 			return port;
 	return CONF_PORT;
 }
@@ -353,21 +353,21 @@ const struct conf_node *conf_node(const struct conf *conf, uint32_t nodeid)
 	return NULL;
 }
 
-int conf_line_of(const struct conf *conf, const char *text)
+int conf_error_line(const struct conf *conf, const char *text)
 {
 	const char *at;
 	size_t i;
 
-	for (i = 0; i < conf->nr_words; i++) {
-		at = strstr(text, conf->words[i].text);
+	for (i = 0; i < conf->nr_options; i++) {
+		at = strstr(text, conf->options[i].text);
 		if (at && at > text && (at[-1] == '"' || at[-1] == '\''))
-			return conf->words[i].line;
+			return conf->options[i].line;
 	}
 	return 0;
 }
 
 /* Derive the cluster name and the related paths from @path, which must be [DIR/]NAME.conf. */
-static int name_of(struct conf *conf, const char *path)
+static int conf_set_paths(struct conf *conf, const char *path)
 {
 	const char *base = strrchr(path, '/');
 	size_t len;
@@ -383,7 +383,7 @@ static int name_of(struct conf *conf, const char *path)
 	snprintf(conf->path, sizeof(conf->path), "%s", path);
 	snprintf(conf->key_path, sizeof(conf->key_path), "%.*s.key",
 		 (int)(strlen(path) - strlen(SUFFIX)), path);
-	snprintf(conf->table_path, sizeof(conf->table_path), "%.*s.nodelist",
+	snprintf(conf->nodelist_path, sizeof(conf->nodelist_path), "%.*s.nodelist",
 		 (int)(strlen(path) - strlen(SUFFIX)), path);
 	snprintf(conf->fence_path, sizeof(conf->fence_path), "%.*s" FENCE_CONF SUFFIX,
 		 (int)(base - path), path);
@@ -391,7 +391,7 @@ static int name_of(struct conf *conf, const char *path)
 }
 
 /* Select the only cluster configuration in /etc/vcs, or exit. */
-static void locate_only(struct conf *conf)
+static void conf_locate_default(struct conf *conf)
 {
 	char names[400] = "";
 	size_t i, at = 0;
@@ -401,16 +401,16 @@ static void locate_only(struct conf *conf)
 	if (glob(CONF_DIR "/*" SUFFIX, 0, NULL, &files))
 		files.gl_pathc = 0;
 	for (i = 0; i < files.gl_pathc; i++) {
-		struct conf one;
+		struct conf candidate;
 
-		if (name_of(&one, files.gl_pathv[i]) ||
-		    !strcmp(one.cluster, FENCE_CONF))
+		if (conf_set_paths(&candidate, files.gl_pathv[i]) ||
+		    !strcmp(candidate.cluster, FENCE_CONF))
 			continue;
 		if (!found++)
-			name_of(conf, files.gl_pathv[i]);
+			conf_set_paths(conf, files.gl_pathv[i]);
 		if (at < sizeof(names))
 			at += snprintf(names + at, sizeof(names) - at, " %s",
-				       one.cluster);
+				       candidate.cluster);
 	}
 	if (files.gl_pathc)
 		globfree(&files);
@@ -428,7 +428,7 @@ void conf_locate(struct conf *conf, const char *name)
 
 	memset(conf, 0, sizeof(*conf));
 	if (!name) {
-		locate_only(conf);
+		conf_locate_default(conf);
 		return;
 	}
 	if (!strcmp(name, FENCE_CONF))
@@ -437,7 +437,7 @@ void conf_locate(struct conf *conf, const char *name)
 				 CONF_DIR));
 	snprintf(path, sizeof(path), strchr(name, '/') ? "%s" :
 		 CONF_DIR "/%s" SUFFIX, name);
-	if (name_of(conf, path))
+	if (conf_set_paths(conf, path))
 		exit(vcsctl_fail(VCSCTL_USAGE,
 				 "\"%s\" is neither a cluster name of up to %d characters nor a path that ends in %s",
 				 name, VCS_NAME_MAX, SUFFIX));

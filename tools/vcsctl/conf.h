@@ -26,7 +26,7 @@ struct conf_node {
 };
 
 /* An entry of [cluster], which is passed to the kernel as a join option. */
-struct conf_word {
+struct conf_option {
 	int line;
 	char text[256];		/* key=value */
 };
@@ -35,12 +35,12 @@ struct conf {
 	char cluster[VCS_NAME_MAX + 1];
 	char path[4096];
 	char key_path[4096];
-	char table_path[4096];	/* see nodelist/store.h */
+	char nodelist_path[4096];	/* see nodelist/store.h */
 	char fence_path[4096];
 	char provider[VCS_NAME_MAX + 1];
 	bool no_key;		/* auth=none, or the provider uses no key */
-	size_t nr_words;
-	struct conf_word *words;
+	size_t nr_options;
+	struct conf_option *options;
 	char *disks;		/* the "disk =" lines as one option, disks=A+B; or NULL */
 	size_t nr_nodes;
 	struct conf_node *nodes;
@@ -57,22 +57,22 @@ int conf_parse(struct conf *conf, FILE *file, char *error, size_t len);
 /* Free the nodes and options. The paths remain valid, so conf_load() may follow. */
 void conf_free(struct conf *conf);
 /* Whether the directory of @conf has the configurations of several clusters. */
-bool conf_is_of_several(const struct conf *conf);
+bool conf_has_other_clusters(const struct conf *conf);
 /* The port of nodes that do not set their own. */
 uint16_t conf_port(const struct conf *conf);
 /* Returns NULL if @nodeid is not configured. */
 const struct conf_node *conf_node(const struct conf *conf, uint32_t nodeid);
-const char *conf_address(int family, const void *addr, char *text, size_t len);
+const char *conf_format_address(int family, const void *addr, char *text, size_t len);
 /* The line of the option that the kernel error @text quotes, or 0. */
-int conf_line_of(const struct conf *conf, const char *text);
+int conf_error_line(const struct conf *conf, const char *text);
 
 /* Identify the local node. Prints an error and returns NULL on failure. */
-const struct conf_node *conf_self(const struct conf *conf);
+const struct conf_node *conf_local_node(const struct conf *conf);
 /* Whether the name of @node is the local host name. */
 bool conf_has_host_name(const struct conf_node *node);
 
 /* The name and addresses by which a host is matched to a node. */
-struct conf_machine {
+struct conf_host {
 	const char *name;
 	size_t nr_addrs;
 	struct conf_addr {
@@ -82,8 +82,8 @@ struct conf_machine {
 };
 
 /* Like conf_local_node(), but for the given host. Returns NULL and fills in @error on failure. */
-const struct conf_node *conf_find(const struct conf *conf,
-				  const struct conf_machine *machine,
-				  char *error, size_t len);
+const struct conf_node *conf_match_host(const struct conf *conf,
+					const struct conf_host *host,
+					char *error, size_t len);
 
 #endif

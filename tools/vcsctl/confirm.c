@@ -10,13 +10,13 @@
 #include <time.h>
 #include "override.h"
 
-static void show_one(const json_t *fence)
+static void confirm_print_fence(const json_t *fence)
 {
 	int64_t age = vcs_json_int(fence, "since_ms");
 	int64_t now = (int64_t)time(NULL) * 1000;
 	char ago[32], when[48];
 
-	fprintf(stderr, "  incarnation  %s\n", vcsctl_incarnation(fence));
+	fprintf(stderr, "  incarnation  %s\n", vcsctl_incarnation_text(fence));
 	fprintf(stderr, "  since        %s, %s ago\n",
 		time_text((now - age) * 1000000, when, sizeof(when)),
 		age_text(age, ago, sizeof(ago)));
@@ -26,17 +26,17 @@ static void show_one(const json_t *fence)
 	fprintf(stderr, "  reason       %s\n", vcs_json_str(fence, "reason"));
 }
 
-static void show(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
-		 const json_t *pending)
+static void confirm_print_warning(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
+				  const json_t *pending)
 {
 	json_t *log = vcsctl_dump(ctl, VCS_CMD_GET_LOG, cluster);
-	const char *result = vcs_json_str(vcsctl_last_try(log, nodeid), "text");
+	const char *result = vcs_json_str(vcsctl_last_fence_attempt(log, nodeid), "text");
 	const json_t *fence;
 	size_t i;
 
 	fprintf(stderr, "%s: node %u is waiting to be fenced\n", cluster, nodeid);
 	json_array_foreach(pending, i, fence)
-		show_one(fence);
+		confirm_print_fence(fence);
 	fprintf(stderr, "  last result  %s\n\n", *result ? result : "none");
 	fprintf(stderr, "The cluster will treat node %u as fenced and recover its data.\n"
 			"If the node is still running and can write, data will be LOST OR CORRUPTED.\n"
@@ -46,10 +46,10 @@ static void show(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 	json_decref(log);
 }
 
-static int nothing_pending(struct vcsctl *ctl, const char *cluster,
-			   uint32_t nodeid)
+static int confirm_fail_not_pending(struct vcsctl *ctl, const char *cluster,
+				    uint32_t nodeid)
 {
-	json_t *member = vcsctl_member(ctl, cluster, nodeid);
+	json_t *member = vcsctl_get_member(ctl, cluster, nodeid);
 	int ret = vcsctl_fail(VCSCTL_UNKNOWN,
 			      "%s: node %u is %s and has no pending fence, so there is nothing to confirm; see \"vcsctl fence -l\"",
 			      cluster, nodeid,
@@ -59,29 +59,29 @@ static int nothing_pending(struct vcsctl *ctl, const char *cluster,
 	return ret;
 }
 
-static bool same_incarnations(const json_t *one, const json_t *other)
+static bool same_incarnations(const json_t *a, const json_t *b)
 {
-	size_t i, nr = json_array_size(one);
+	size_t i, nr = json_array_size(a);
 
-	if (nr != json_array_size(other))
+	if (nr != json_array_size(b))
 		return false;
 	for (i = 0; i < nr; i++)
-		if (strcmp(vcs_json_str(json_array_get(one, i), "incarnation"),
-			   vcs_json_str(json_array_get(other, i), "incarnation")))
+		if (strcmp(vcs_json_str(json_array_get(a, i), "incarnation"),
+			   vcs_json_str(json_array_get(b, i), "incarnation")))
 			return false;
 	return true;
 }
 
 /* Returns VCSCTL_OK if the user agrees and the pending fences are still those in @shown. */
-static int agreed(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
-		  const json_t *shown)
+static int confirm_prompt(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
+			  const json_t *shown)
 {
 	json_t *now;
 	int ret;
 
-	show(ctl, cluster, nodeid, shown);
-	ret = vcsctl_ask_node("confirm", "confirmed", nodeid);
-	now = vcsctl_unsettled(ctl, cluster, nodeid);
+	confirm_print_warning(ctl, cluster, nodeid, shown);
+	ret = vcsctl_prompt_nodeid("confirm", "confirmed", nodeid);
+	now = vcsctl_pending_fences(ctl, cluster, nodeid);
 	if (!ret && !json_array_size(now))
 		ret = vcsctl_fail(VCSCTL_UNKNOWN,
 				  "not confirmed: node %u no longer has a pending fence",
@@ -94,19 +94,19 @@ static int agreed(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 	return ret;
 }
 
-static bool quorate(struct vcsctl *ctl, const char *name)
+static bool cluster_is_quorate(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
-	bool yes = cluster && vcs_json_true(cluster, "quorate");
+	bool quorate = cluster && vcs_json_true(cluster, "quorate");
 
 	json_decref(cluster);
-	return yes;
+	return quorate;
 }
 
 /* @fence selects an incarnation; NULL confirms whichever is pending. */
-static int tell(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
-		const json_t *fence)
+static int confirm_send(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
+			const json_t *fence)
 {
 	vcsctl_begin(ctl, VCS_CMD_FENCE_CONFIRM);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
@@ -132,8 +132,8 @@ static bool is_storage_fenced(const json_t *pending)
 }
 
 /* The checks take time, so confirm only the incarnations in @shown. */
-static int confirm(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
-		   const json_t *shown)
+static int confirm_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
+			  const json_t *shown)
 {
 	const json_t *fence;
 	int ret = VCSCTL_OK;
@@ -143,12 +143,12 @@ static int confirm(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 		ret = override_verify_off(ctl, cluster, &nodeid, 1);
 	json_array_foreach(shown, i, fence)
 		if (!ret)
-			ret = tell(ctl, cluster, nodeid, fence);
+			ret = confirm_send(ctl, cluster, nodeid, fence);
 	if (ret)
 		return ret;
 	if (ctl->json)
 		printf("{}\n");
-	else if (quorate(ctl, cluster))
+	else if (cluster_is_quorate(ctl, cluster))
 		printf("%s: node %u is confirmed as fenced\n", cluster, nodeid);
 	else
 		printf("%s: confirmation accepted for node %u; it takes effect when the cluster is quorate\n",
@@ -157,7 +157,7 @@ static int confirm(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 }
 
 /* Returns NULL unless this node is waiting for its first view. */
-static json_t *joining(struct vcsctl *ctl, const char *name)
+static json_t *get_cluster_if_joining(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
@@ -169,8 +169,8 @@ static json_t *joining(struct vcsctl *ctl, const char *name)
 }
 
 /* No fence exists before the cluster has formed, but formation may be waiting for the node. */
-static int state_off(struct vcsctl *ctl, const json_t *waiting, uint32_t nodeid,
-		     bool yes)
+static int confirm_while_joining(struct vcsctl *ctl, const json_t *waiting, uint32_t nodeid,
+				 bool yes)
 {
 	const char *cluster = vcs_json_str(waiting, "cluster");
 	int ret = VCSCTL_OK;
@@ -186,10 +186,10 @@ static int state_off(struct vcsctl *ctl, const json_t *waiting, uint32_t nodeid,
 				"The same applies to any node that was added while this node was down, and is\n"
 				"unknown here. If in doubt, copy /etc/vcs from the node that ran last.\n",
 			cluster, vcs_json_str(waiting, "reason"), nodeid, nodeid);
-		ret = vcsctl_ask_node("confirm", "confirmed", nodeid);
+		ret = vcsctl_prompt_nodeid("confirm", "confirmed", nodeid);
 	}
 	ret = ret ?: override_verify_off(ctl, cluster, &nodeid, 1) ?:
-	      tell(ctl, cluster, nodeid, NULL);
+	      confirm_send(ctl, cluster, nodeid, NULL);
 	if (ret)
 		return ret;
 	if (ctl->json)
@@ -200,7 +200,7 @@ static int state_off(struct vcsctl *ctl, const json_t *waiting, uint32_t nodeid,
 	return VCSCTL_OK;
 }
 
-static int run(struct vcsctl *ctl, int argc, char **argv)
+static int confirm_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
 		{ "yes", no_argument, NULL, 'y' },
@@ -214,23 +214,23 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 
 	while (vcsctl_getopt(ctl, argc, argv, "y", options) != -1)
 		yes = true;
-	cluster = vcsctl_cluster(ctl, argc, argv, 1);
-	nodeid = vcsctl_number(ctl, "node ID", argv[optind], 1, UINT32_MAX);
+	cluster = vcsctl_cluster_arg(ctl, argc, argv, 1);
+	nodeid = vcsctl_parse_number(ctl, "node ID", argv[optind], 1, UINT32_MAX);
 	if (!yes)
 		vcsctl_need_terminal(ctl);
-	waiting = joining(ctl, cluster);
+	waiting = get_cluster_if_joining(ctl, cluster);
 	if (waiting) {
-		ret = state_off(ctl, waiting, nodeid, yes);
+		ret = confirm_while_joining(ctl, waiting, nodeid, yes);
 		json_decref(waiting);
 		return ret;
 	}
-	shown = vcsctl_unsettled(ctl, cluster, nodeid);
+	shown = vcsctl_pending_fences(ctl, cluster, nodeid);
 	if (!json_array_size(shown))
-		ret = nothing_pending(ctl, cluster, nodeid);
+		ret = confirm_fail_not_pending(ctl, cluster, nodeid);
 	else if (!yes)
-		ret = agreed(ctl, cluster, nodeid, shown);
+		ret = confirm_prompt(ctl, cluster, nodeid, shown);
 	if (!ret)
-		ret = confirm(ctl, cluster, nodeid, shown);
+		ret = confirm_fences(ctl, cluster, nodeid, shown);
 	json_decref(shown);
 	return ret;
 }
@@ -249,5 +249,5 @@ const struct vcsctl_cmd cmd_confirm = {
 "Without quorum, it never powers off a node that may be part of a majority.\n"
 "\n"
 "  -y, --yes             do not prompt; the safety checks still run\n",
-	.run = run,
+	.run = confirm_main,
 };

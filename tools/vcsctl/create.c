@@ -12,7 +12,7 @@
 #include "host.h"
 #include "running.h"
 
-static void print_file(FILE *file, const struct conf *conf,
+static void write_conf(FILE *file, const struct conf *conf,
 		       const struct host *hosts, int nr)
 {
 	static const char head[] =
@@ -21,13 +21,13 @@ static void print_file(FILE *file, const struct conf *conf,
 "\n"
 "[cluster]\n"
 "%s";
-	static const char of_two[] =
+	static const char two_node[] =
 "# Either node may continue alone after fencing the other.\n"
 "two_node = 1\n";
 	int i;
 
 	fprintf(file, head, conf->cluster, conf->cluster, conf->cluster,
-		nr == 2 ? of_two : "");
+		nr == 2 ? two_node : "");
 	for (i = 0; i < nr; i++) {
 		fprintf(file, "\n[node %d]\n", i + 1);
 		if (*hosts[i].name)
@@ -39,23 +39,23 @@ static void print_file(FILE *file, const struct conf *conf,
 /* Never overwrites an existing file. */
 static FILE *create_file(const char *path, mode_t mode)
 {
-	static const char there[] =
+	static const char exists_hint[] =
 "; before deleting it, make sure that all nodes of the existing cluster have left or are powered off";
 	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
 	FILE *file = fd < 0 ? NULL : fdopen(fd, "w");
 
 	if (!file)
 		vcsctl_fail(VCSCTL_ERROR, "%s: %s%s", path, strerror(errno),
-			    errno == EEXIST ? there : "");
+			    errno == EEXIST ? exists_hint : "");
 	return file;
 }
 
 /* Sync and close @file, and delete it if that fails. */
 static int finish_file(FILE *file, const char *path)
 {
-	bool good = !fflush(file) && !fsync(fileno(file));
+	bool ok = !fflush(file) && !fsync(fileno(file));
 
-	if (!fclose(file) && good)
+	if (!fclose(file) && ok)
 		return VCSCTL_OK;
 	vcsctl_fail(VCSCTL_ERROR, "%s: %s", path, strerror(errno));
 	unlink(path);
@@ -82,9 +82,9 @@ static int create_key(const char *path)
 }
 
 /* Nodes with different keys can neither communicate with nor fence each other. */
-static int refuse_second(const char *cluster)
+static int refuse_if_cluster_exists(const char *cluster)
 {
-	static const char both[] =
+	static const char danger[] =
 		"a new key would create a second cluster that writes to the same storage";
 	char path[sizeof("/sys/cluster/") + VCS_NAME_MAX], address[INET6_ADDRSTRLEN + 16];
 
@@ -92,18 +92,18 @@ static int refuse_second(const char *cluster)
 	if (!access(path, F_OK))
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "this host is already in cluster %s: %s. Copy lost files from another node, or run \"vcsctl key\" to change the key",
-				   cluster, both);
-	if (running_hear(address, sizeof(address)))
+				   cluster, danger);
+	if (cluster_detect_heartbeat(address, sizeof(address)))
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "%s is in a running cluster that lists this host as a node: %s. Copy the files from that node, or make all nodes leave first",
-				   address, both);
+				   address, danger);
 	return VCSCTL_OK;
 }
 
-static int create(const struct conf *conf, const struct host *hosts, int nr)
+static int create_cluster_files(const struct conf *conf, const struct host *hosts, int nr)
 {
 	FILE *file;
-	int ret = refuse_second(conf->cluster);
+	int ret = refuse_if_cluster_exists(conf->cluster);
 
 	if (ret)
 		return ret;
@@ -115,7 +115,7 @@ static int create(const struct conf *conf, const struct host *hosts, int nr)
 		return ret;
 	file = create_file(conf->path, 0644);
 	if (file) {
-		print_file(file, conf, hosts, nr);
+		write_conf(file, conf, hosts, nr);
 		ret = finish_file(file, conf->path);
 	}
 	if (file && !ret)
@@ -124,7 +124,7 @@ static int create(const struct conf *conf, const struct host *hosts, int nr)
 	return VCSCTL_ERROR;
 }
 
-static void print_next(const struct conf *conf, int nr)
+static void create_print_next_steps(const struct conf *conf, int nr)
 {
 	if (!nr) {
 		printf("Created %s. All nodes need the same key: if another node\n"
@@ -142,7 +142,7 @@ static void print_next(const struct conf *conf, int nr)
 	       conf->cluster);
 }
 
-static int run(struct vcsctl *ctl, int argc, char **argv)
+static int create_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	struct host *hosts;
 	struct conf conf;
@@ -159,12 +159,12 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	for (i = 0; i < nr && !ret; i++)
 		ret = host_parse(argv[optind + 1 + i], &hosts[i]);
 	if (!ret)
-		ret = create(&conf, hosts, nr);
+		ret = create_cluster_files(&conf, hosts, nr);
 	free(hosts);
 	if (!ret && ctl->json)
 		printf("{}\n");
 	else if (!ret)
-		print_next(&conf, nr);
+		create_print_next_steps(&conf, nr);
 	return ret;
 }
 
@@ -177,5 +177,5 @@ const struct vcsctl_cmd cmd_create = {
 "  vcsctl create alpha node1=192.0.2.1 node2=192.0.2.2 node3=192.0.2.3\n"
 "Without nodes, only the key is created, for use with an existing configuration.\n"
 "\n",
-	.run = run,
+	.run = create_main,
 };

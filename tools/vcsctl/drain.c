@@ -6,7 +6,7 @@
 #include "lib/guestd_client.h"
 #include "guest.h"
 
-static bool is_in_group(struct vcsctl *ctl, const char *cluster)
+static bool guestd_is_in_group(struct vcsctl *ctl, const char *cluster)
 {
 	json_t *listeners = vcsctl_dump(ctl, VCS_CMD_GET_LISTENER, cluster), *listener;
 	bool found = false;
@@ -18,39 +18,39 @@ static bool is_in_group(struct vcsctl *ctl, const char *cluster)
 	return found;
 }
 
-static bool differs(const json_t *a, const json_t *b, const char *key)
+static bool member_differs(const json_t *a, const json_t *b, const char *key)
 {
 	return !json_equal(json_object_get(a, key), json_object_get(b, key));
 }
 
 /* Print what has changed for the guests that were on this host in @first. */
-static void print_changes(const json_t *first, const json_t *before, const json_t *now)
+static void drain_print_progress(const json_t *first, const json_t *before, const json_t *now)
 {
-	const json_t *guest, *was, *is;
+	const json_t *guest, *old, *cur;
 	size_t i;
 
 	json_array_foreach(json_object_get(first, "guests"), i, guest) {
-		was = guest_find(before, vcs_json_str(guest, "guest"));
-		is = guest_find(now, vcs_json_str(guest, "guest"));
-		if (vcs_json_int(guest, "host") == vcs_json_int(first, "local_node") && is &&
-		    (differs(was, is, "state") || differs(was, is, "host") ||
-		     differs(was, is, "message")))
-			guest_print(is);
+		old = guest_find(before, vcs_json_str(guest, "guest"));
+		cur = guest_find(now, vcs_json_str(guest, "guest"));
+		if (vcs_json_int(guest, "host") == vcs_json_int(first, "local_node") && cur &&
+		    (member_differs(old, cur, "state") || member_differs(old, cur, "host") ||
+		     member_differs(old, cur, "message")))
+			guest_print(cur);
 	}
-	if (vcs_json_true(now, "recovering") && differs(before, now, "recovering"))
+	if (vcs_json_true(now, "recovering") && member_differs(before, now, "recovering"))
 		puts("a host is joining or leaving; \"vcsctl listeners\" shows what the drain is waiting for");
 }
 
-static const char *own_trouble(const json_t *table)
+static const char *local_unavailable_reason(const json_t *guest_list)
 {
-	return vcs_json_str(guest_host(table, vcs_json_int(table, "local_node")),
+	return vcs_json_str(guest_find_host(guest_list, vcs_json_int(guest_list, "local_node")),
 			    "unavailable_reason");
 }
 
 /* The caller has already listed the guests that cannot migrate. */
 static int confirm_shutdown(const char *refusal)
 {
-	const char *typed;
+	const char *input;
 	char line[16];
 
 	if (!isatty(STDIN_FILENO))
@@ -59,8 +59,8 @@ static int confirm_shutdown(const char *refusal)
 				   refusal);
 	fputs("The guests above will be SHUT DOWN, and restarted on another host if possible.\n",
 	      stderr);
-	typed = vcsctl_ask("Type yes to continue: ", line, sizeof(line));
-	if (!typed || strcmp(typed, "yes"))
+	input = vcsctl_prompt("Type yes to continue: ", line, sizeof(line));
+	if (!input || strcmp(input, "yes"))
 		return vcsctl_fail(VCSCTL_ERROR, "%s", refusal);
 	return VCSCTL_OK;
 }
@@ -68,30 +68,30 @@ static int confirm_shutdown(const char *refusal)
 /* Add each local guest that cannot migrate to @immobile, with the reason. */
 static int find_immobile_guests(json_t *immobile)
 {
-	json_t *table, *guest, *answer;
-	int ret = guest_ask("list", "", 0, &table);
+	json_t *guest_list, *guest, *reply;
+	int ret = guest_request("list", "", 0, &guest_list);
 	const char *name;
 	size_t i;
 
-	json_array_foreach(json_object_get(table, "guests"), i, guest) {
-		if (ret || vcs_json_int(guest, "host") != vcs_json_int(table, "local_node"))
+	json_array_foreach(json_object_get(guest_list, "guests"), i, guest) {
+		if (ret || vcs_json_int(guest, "host") != vcs_json_int(guest_list, "local_node"))
 			continue;
 		name = vcs_json_str(guest, "guest");
-		answer = guestd_request("check-migration", name, 0);
-		if (!answer)
+		reply = guestd_request("check-migration", name, 0);
+		if (!reply)
 			ret = vcsctl_fail(VCSCTL_ERROR,
 					  "not drained: vcs-guestd could not check whether %s can migrate: %m",
 					  name);
-		else if (*vcs_json_str(answer, "error") && !vcs_json_true(answer, "unknown"))
-			json_object_set(immobile, name, json_object_get(answer, "error"));
-		json_decref(answer);
+		else if (*vcs_json_str(reply, "error") && !vcs_json_true(reply, "unknown"))
+			json_object_set(immobile, name, json_object_get(reply, "error"));
+		json_decref(reply);
 	}
-	json_decref(table);
+	json_decref(guest_list);
 	return ret;
 }
 
 /* Do a dry run first, and change nothing unless the administrator accepts its result. */
-static int begin_drain(json_t **table)
+static int drain_begin(json_t **guest_list)
 {
 	json_t *immobile = json_object(), *reason;
 	int ret = find_immobile_guests(immobile);
@@ -101,28 +101,30 @@ static int begin_drain(json_t **table)
 		fprintf(stderr, "%s: %s\n", name, json_string_value(reason));
 	if (!ret && json_object_size(immobile))
 		ret = confirm_shutdown("not drained");
-	ret = ret ?: guest_ask("drain", "", 0, table);
+	ret = ret ?: guest_request("drain", "", 0, guest_list);
 	json_object_foreach(immobile, name, reason)
-		ret = ret ?: guest_ask("allow-shutdown", name, 0, NULL);
+		ret = ret ?: guest_request("allow-shutdown", name, 0, NULL);
 	json_decref(immobile);
 	return ret;
 }
 
 /* A migration can fail after a successful dry run, for example on an incompatible CPU. */
-static int unblock_drain(const json_t *table)
+static int drain_unblock(const json_t *guest_list)
 {
 	static const char incomplete[] =
 		"the drain is incomplete; run it again, or restart vcs-guestd to cancel it";
-	const char *name, *note;
+	const char *name, *message;
 	json_t *entry;
 	size_t i;
 	int ret;
 
-	json_array_foreach(json_object_get(table, "drain_blocked"), i, entry) {
+	json_array_foreach(json_object_get(guest_list, "drain_blocked"), i, entry) {
 		name = json_string_value(entry);
-		note = vcs_json_str(guest_find(table, name), "message");
-		fprintf(stderr, "%s: %s\n", name, *note ? note : "no other host is available");
-		ret = confirm_shutdown(incomplete) ?: guest_ask("allow-shutdown", name, 0, NULL);
+		message = vcs_json_str(guest_find(guest_list, name), "message");
+		fprintf(stderr, "%s: %s\n", name,
+			*message ? message : "no other host is available");
+		ret = confirm_shutdown(incomplete) ?:
+						     guest_request("allow-shutdown", name, 0, NULL);
 		if (ret)
 			return ret;
 	}
@@ -130,18 +132,19 @@ static int unblock_drain(const json_t *table)
 }
 
 /* vcs-guestd leaves its group and exits once it has no guests left. */
-static int move_guests(struct vcsctl *ctl, const char *cluster, bool forced)
+static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 {
 	json_t *first = NULL, *before, *now;
-	int ret = forced ? guest_ask("force-drain", "", 0, &first) : begin_drain(&first);
+	int ret = forced ? guest_request("force-drain", "", 0, &first) : drain_begin(&first);
 
 	if (!ret && !ctl->json)
 		printf("drain started; restart vcs-guestd to cancel it%s%s\n",
-		       *own_trouble(first) ? "; " : "", own_trouble(first));
+		       *local_unavailable_reason(first) ? "; " : "",
+		       local_unavailable_reason(first));
 	fflush(stdout);
 	before = json_incref(first);
-	while (!ret && is_in_group(ctl, cluster)) {
-		usleep(GUEST_PAUSE_US);
+	while (!ret && guestd_is_in_group(ctl, cluster)) {
+		usleep(GUEST_POLL_US);
 		now = guestd_request("list", "", 0);
 		if (!now)
 			continue;
@@ -149,8 +152,8 @@ static int move_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 			ret = vcsctl_fail(VCSCTL_ERROR,
 					  "vcs-guestd has restarted and accepts guests again; run this command again");
 		if (!ctl->json)
-			print_changes(first, before, now);
-		ret = ret ?: unblock_drain(now);
+			drain_print_progress(first, before, now);
+		ret = ret ?: drain_unblock(now);
 		json_decref(before);
 		before = now;
 	}
@@ -164,21 +167,21 @@ static int check_quorum_survives(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
-	json_t *self = cluster ? vcsctl_member(ctl, name, vcs_json_int(cluster, "local_node")) :
+	json_t *self = cluster ? vcsctl_get_member(ctl, name, vcs_json_int(cluster, "local_node")) :
 				 NULL;
-	int64_t left = self ? vcsctl_votes_short(cluster, self) : -1;
+	int64_t remaining = self ? vcsctl_inquorate_votes(cluster, self) : -1;
 	int ret = VCSCTL_OK;
 
-	if (left >= 0)
+	if (remaining >= 0)
 		ret = vcsctl_fail(VCSCTL_INQUORATE,
 				  "not drained: without this node, %s would have %d of the %d votes needed for quorum. Start the missing nodes first, or use --force",
-				  name, (int)left, (int)vcs_json_int(cluster, "quorum"));
+				  name, (int)remaining, (int)vcs_json_int(cluster, "quorum"));
 	json_decref(self);
 	json_decref(cluster);
 	return ret;
 }
 
-static int run(struct vcsctl *ctl, int argc, char **argv)
+static int drain_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
 		{ "force", no_argument, NULL, 'f' },
@@ -190,10 +193,10 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 
 	while (vcsctl_getopt(ctl, argc, argv, "f", options) != -1)
 		forced = true;
-	cluster = vcsctl_cluster(ctl, argc, argv, 0);
+	cluster = vcsctl_cluster_arg(ctl, argc, argv, 0);
 	ret = forced ? VCSCTL_OK : check_quorum_survives(ctl, cluster);
-	if (!ret && is_in_group(ctl, cluster))
-		ret = move_guests(ctl, cluster, forced);
+	if (!ret && guestd_is_in_group(ctl, cluster))
+		ret = drain_guests(ctl, cluster, forced);
 	if (ret)
 		return ret;
 	if (system("umount -a -t gfs2"))
@@ -216,5 +219,5 @@ const struct vcsctl_cmd cmd_drain = {
 "\n"
 "  -f, --force           shut such guests down without prompting, and drain even\n"
 "                        if the other nodes will lose quorum\n",
-	.run = run,
+	.run = drain_main,
 };

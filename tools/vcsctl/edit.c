@@ -70,7 +70,7 @@ static const char *next_line(const char *line)
 	return line + !!*line;
 }
 
-static bool is_word(const char *line)
+static bool line_is_entry(const char *line)
 {
 	return !strchr("#;[ \t\r\n", *line);
 }
@@ -79,7 +79,7 @@ static bool is_word(const char *line)
  * Returns the header line of section @title, or NULL. @end is set past its last entry, because any
  * comments after that belong to the next section.
  */
-static const char *find(const char *text, const char *title, const char **end)
+static const char *section_find(const char *text, const char *title, const char **end)
 {
 	size_t len = strlen(title);
 	const char *line;
@@ -90,13 +90,13 @@ static const char *find(const char *text, const char *title, const char **end)
 		return NULL;
 	*end = next_line(text);
 	for (line = *end; *line && *line != '['; line = next_line(line))
-		if (is_word(line))
+		if (line_is_entry(line))
 			*end = next_line(line);
 	return text;
 }
 
 /* Replace the range [@from, @to) of @text with @lines. */
-static void splice_in(char **text, const char *from, const char *to, const char *lines)
+static void text_splice(char **text, const char *from, const char *to, const char *lines)
 {
 	const char *gap = from > *text && from[-1] != '\n' ? "\n" : "";
 	char *new;
@@ -107,49 +107,50 @@ static void splice_in(char **text, const char *from, const char *to, const char 
 	*text = new;
 }
 
-static const char *find_or_make(char **text, const char *title, const char **end)
+static const char *section_find_or_add(char **text, const char *title, const char **end)
 {
 	const char *last = strchr(*text, '\0');
 	char head[128];
 
 	snprintf(head, sizeof(head), "\n[%s]\n", title);
-	if (!find(*text, title, end))
-		splice_in(text, last, last, head);
-	return find(*text, title, end);
+	if (!section_find(*text, title, end))
+		text_splice(text, last, last, head);
+	return section_find(*text, title, end);
 }
 
-char *edit_body(const char *text, const char *title)
+char *edit_get_section(const char *text, const char *title)
 {
-	const char *end, *line = find(text, title, &end);
+	const char *end, *line = section_find(text, title, &end);
 	char *body = line ? calloc(1, end - line + 1) : NULL;
 
 	if (line && !body)
 		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
 	for (; line && line < end; line = next_line(line))
-		if (is_word(line))
+		if (line_is_entry(line))
 			sprintf(strchr(body, '\0'), "%.*s\n", (int)strcspn(line, "\n"), line);
 	return body;
 }
 
-void edit_section(char **text, const char *title, const char *body)
+void edit_set_section(char **text, const char *title, const char *body)
 {
-	const char *end, *start = body ? find_or_make(text, title, &end) : find(*text, title, &end);
+	const char *end, *start = body ? section_find_or_add(text, title, &end) :
+					 section_find(*text, title, &end);
 
 	if (body)
-		splice_in(text, next_line(start), end, body);
+		text_splice(text, next_line(start), end, body);
 	else if (start)
-		splice_in(text, start - (start - *text > 1 && start[-2] == '\n'), end, "");
+		text_splice(text, start - (start - *text > 1 && start[-2] == '\n'), end, "");
 }
 
-void edit_word(char **text, const char *title, const char *key, const char *value)
+void edit_set_key(char **text, const char *title, const char *key, const char *value)
 {
-	const char *end, *line = find_or_make(text, title, &end);
+	const char *end, *line = section_find_or_add(text, title, &end);
 	size_t len = strlen(key);
-	char word[512] = "";
+	char entry[512] = "";
 
 	if (value)
-		snprintf(word, sizeof(word), "%s = %s\n", key, value);
+		snprintf(entry, sizeof(entry), "%s = %s\n", key, value);
 	while (line < end && (strncmp(line, key, len) || !strchr(" \t=:", line[len])))
 		line = next_line(line);
-	splice_in(text, line, line < end ? next_line(line) : end, word);
+	text_splice(text, line, line < end ? next_line(line) : end, entry);
 }

@@ -23,10 +23,10 @@ int edit_write(const char *path, const void *data, size_t len);
 int edit_sync(const char *path);
 
 /* Returns a copy of the "key = value" lines of a section, or NULL if it does not exist. */
-char *edit_body(const char *text, const char *title);
+char *edit_get_section(const char *text, const char *title);
 /* Replace the entries of a section with @body, or delete the section if @body is NULL. */
-void edit_section(char **text, const char *title, const char *body);
+void edit_set_section(char **text, const char *title, const char *body);
 /* Set @key, or delete it if @value is NULL. Creates the section if necessary. */
-void edit_word(char **text, const char *title, const char *key, const char *value);
+void edit_set_key(char **text, const char *title, const char *key, const char *value);
 
 #endif

@@ -7,7 +7,7 @@
 static const struct {
 	const char *provider;
 	const char *causes;
-} no_view[] = {
+} timeout_causes[] = {
 	{ "cman",
 "  - too few nodes are up: a majority of the votes is needed, or all nodes with\n"
 "    wait_for_all=1 or two_node=1\n"
@@ -28,10 +28,10 @@ static const struct {
 "Also see \"journalctl -u vcs-corosyncd\", on this node and on the members.\n" },
 };
 
-#define LINES_MAX 8
+#define TIMEOUT_LOG_LINES 8
 
 /* Print the latest provider messages of this join. Returns true if one of them is a refusal. */
-static bool print_heard(struct vcsctl *ctl, const char *cluster)
+static bool print_provider_log(struct vcsctl *ctl, const char *cluster)
 {
 	struct vcs_error e;
 	json_t *log = vcsctl_try_dump(ctl, VCS_CMD_GET_LOG, cluster, &e);
@@ -53,35 +53,35 @@ static bool print_heard(struct vcsctl *ctl, const char *cluster)
 	if (nr)
 		fprintf(stderr, "Recent log entries:\n");
 	json_array_foreach(lines, i, entry)
-		if (i + LINES_MAX >= nr)
+		if (i + TIMEOUT_LOG_LINES >= nr)
 			fprintf(stderr, "  - %s\n", vcs_json_str(entry, "text"));
 	json_decref(lines);
 	json_decref(log);
 	return refused;
 }
 
-static void print_causes(const char *provider)
+static void print_likely_causes(const char *provider)
 {
 	size_t i;
 
-	for (i = 0; i < sizeof(no_view) / sizeof(*no_view); i++)
-		if (!strcmp(provider, no_view[i].provider))
+	for (i = 0; i < sizeof(timeout_causes) / sizeof(*timeout_causes); i++)
+		if (!strcmp(provider, timeout_causes[i].provider))
 			fprintf(stderr,
 				"Likely causes, on this node or another:\n%s",
-				no_view[i].causes);
+				timeout_causes[i].causes);
 }
 
-void explain_no_view(struct vcsctl *ctl, const struct joining *joining)
+void join_explain_timeout(struct vcsctl *ctl, const struct join_request *join)
 {
 	struct vcs_error e;
-	json_t *cluster = vcsctl_get_cluster(ctl, joining->cluster, &e);
+	json_t *cluster = vcsctl_get_cluster(ctl, join->cluster, &e);
 
 	if (!strcmp(vcs_json_str(cluster, "waiting_for"), "view")) {
 		fprintf(stderr, "No view has been installed yet.\n");
-		if (!print_heard(ctl, joining->cluster))
-			print_causes(joining->provider);
+		if (!print_provider_log(ctl, join->cluster))
+			print_likely_causes(join->provider);
 		fprintf(stderr, "See \"vcsctl log %s\" for details.\n",
-			joining->cluster);
+			join->cluster);
 	}
 	json_decref(cluster);
 }

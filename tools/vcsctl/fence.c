@@ -5,14 +5,14 @@
 #include <string.h>
 #include "trial.h"
 
-static void print(const json_t *fences)
+static void fence_print_table(const json_t *fences)
 {
 	static const char *const titles[] = {
 		">NODE", "INCARNATION", "STATE", ">FOR", ">ACTOR", "METHOD",
 		">ATTEMPTS", ">LEFT", "REASON", NULL
 	};
 	struct table *table = table_new(titles);
-	char nodeid[16], age[32], actor[16], tries[16], left[32];
+	char nodeid[16], age[32], actor[16], attempts[16], left[32];
 	const char *method;
 	long long left_ms;
 	const json_t *f;
@@ -23,16 +23,16 @@ static void print(const json_t *fences)
 			 (unsigned int)vcs_json_int(f, "nodeid"));
 		snprintf(actor, sizeof(actor), "%u",
 			 (unsigned int)vcs_json_int(f, "actor"));
-		snprintf(tries, sizeof(tries), "%u",
+		snprintf(attempts, sizeof(attempts), "%u",
 			 (unsigned int)vcs_json_int(f, "attempts"));
 		age_text(vcs_json_int(f, "since_ms"), age, sizeof(age));
 		left_ms = vcs_json_int(f, "time_left_ms");
 		age_text(left_ms, left, sizeof(left));
 		method = vcs_json_str(f, "method");
 		table_row(table, (const char *[]) {
-			nodeid, vcsctl_incarnation(f), vcs_json_str(f, "fence_state"),
+			nodeid, vcsctl_incarnation_text(f), vcs_json_str(f, "fence_state"),
 			age, vcs_json_int(f, "actor") ? actor : "-",
-			*method ? method : "-", tries, left_ms ? left : "-",
+			*method ? method : "-", attempts, left_ms ? left : "-",
 			vcs_json_str(f, "reason"),
 		});
 	}
@@ -40,41 +40,41 @@ static void print(const json_t *fences)
 	table_free(table);
 }
 
-static int list(struct vcsctl *ctl, const char *cluster, bool all)
+static int fence_list(struct vcsctl *ctl, const char *cluster, bool all)
 {
-	json_t *some = all ? vcsctl_dump(ctl, VCS_CMD_GET_FENCE, cluster) :
-			     vcsctl_unsettled(ctl, cluster, 0);
+	json_t *fences = all ? vcsctl_dump(ctl, VCS_CMD_GET_FENCE, cluster) :
+			       vcsctl_pending_fences(ctl, cluster, 0);
 
 	if (ctl->json)
-		vcsctl_print_json(some);
-	else if (json_array_size(some))
-		print(some);
+		vcsctl_print_json(fences);
+	else if (json_array_size(fences))
+		fence_print_table(fences);
 	else
 		printf("%s has no pending fences\n", cluster);
-	json_decref(some);
+	json_decref(fences);
 	return VCSCTL_OK;
 }
 
-static json_t *get_cluster(struct vcsctl *ctl, const char *name)
+static json_t *get_cluster_or_exit(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
 
 	if (!cluster)
-		exit(vcsctl_report(&e));
+		exit(vcsctl_fail_error(&e));
 	return cluster;
 }
 
-static int is_this_node(uint32_t nodeid)
+static int fence_fail_local_node(uint32_t nodeid)
 {
 	return vcsctl_fail(VCSCTL_ERROR,
 			   "node %u is the local node and cannot fence itself; run the command on another node, or use \"vcsctl leave\"",
 			   nodeid);
 }
 
-static int no_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+static int fence_fail_not_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
-	json_t *fences = vcsctl_unsettled(ctl, cluster, nodeid);
+	json_t *fences = vcsctl_pending_fences(ctl, cluster, nodeid);
 	bool pending = json_array_size(fences);
 
 	json_decref(fences);
@@ -87,10 +87,10 @@ static int no_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 			   cluster, nodeid);
 }
 
-static void show(const json_t *cluster, const json_t *node)
+static void fence_print_warning(const json_t *cluster, const json_t *node)
 {
 	uint32_t nodeid = vcs_json_int(node, "nodeid");
-	int64_t left = vcsctl_votes_short(cluster, node);
+	int64_t left = vcsctl_inquorate_votes(cluster, node);
 
 	fprintf(stderr, "%s: node %u is a member, incarnation %s, state %s\n"
 			"It will be fenced without a clean shutdown, normally by cutting its power.\n",
@@ -104,25 +104,25 @@ static void show(const json_t *cluster, const json_t *node)
 }
 
 /* Returns VCSCTL_OK if the user agrees and the member is still the incarnation in @node. */
-static int agreed(struct vcsctl *ctl, const char *name, uint32_t nodeid,
-		  const json_t *node)
+static int fence_prompt(struct vcsctl *ctl, const char *name, uint32_t nodeid,
+			const json_t *node)
 {
-	json_t *cluster = get_cluster(ctl, name);
+	json_t *cluster = get_cluster_or_exit(ctl, name);
 	json_t *now = NULL;
 	int ret;
 
 	if (vcs_json_int(cluster, "local_node") == nodeid) {
-		ret = is_this_node(nodeid);
+		ret = fence_fail_local_node(nodeid);
 	} else if (!node) {
-		ret = no_member(ctl, name, nodeid);
+		ret = fence_fail_not_member(ctl, name, nodeid);
 	} else {
-		show(cluster, node);
-		ret = vcsctl_ask_node("fence it", "fenced", nodeid);
-		now = vcsctl_member(ctl, name, nodeid);
+		fence_print_warning(cluster, node);
+		ret = vcsctl_prompt_nodeid("fence it", "fenced", nodeid);
+		now = vcsctl_get_member(ctl, name, nodeid);
 	}
 	if (!ret && !now)
-		ret = no_member(ctl, name, nodeid);
-	else if (!ret && strcmp(vcsctl_incarnation(node), vcsctl_incarnation(now)))
+		ret = fence_fail_not_member(ctl, name, nodeid);
+	else if (!ret && strcmp(vcsctl_incarnation_text(node), vcsctl_incarnation_text(now)))
 		ret = vcsctl_fail(VCSCTL_ERROR,
 				  "not fenced: node %u has rejoined as a new incarnation; check again",
 				  nodeid);
@@ -132,25 +132,25 @@ static int agreed(struct vcsctl *ctl, const char *name, uint32_t nodeid,
 }
 
 /* Translate the kernel's error into the terms of the command line. */
-static int refused(struct vcsctl *ctl, const char *name, uint32_t nodeid)
+static int fence_report_error(struct vcsctl *ctl, const char *name, uint32_t nodeid)
 {
 	struct vcs_error e = *vcs_client_error(ctl->client);
 	json_t *cluster;
 	bool local;
 
 	if (e.err == ENOENT && !strcmp(e.attr, "NODEID"))
-		return no_member(ctl, name, nodeid);
+		return fence_fail_not_member(ctl, name, nodeid);
 	if (e.err != EINVAL)
-		return vcsctl_report(&e);
-	cluster = get_cluster(ctl, name);
+		return vcsctl_fail_error(&e);
+	cluster = get_cluster_or_exit(ctl, name);
 	local = vcs_json_int(cluster, "local_node") == nodeid;
 	json_decref(cluster);
-	return local ? is_this_node(nodeid) : vcsctl_report(&e);
+	return local ? fence_fail_local_node(nodeid) : vcsctl_fail_error(&e);
 }
 
 /* @node selects the incarnation that was displayed; NULL selects the current one. */
-static int request(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
-		   const json_t *node, const char *reason)
+static int fence_request(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
+			 const json_t *node, const char *reason)
 {
 	vcsctl_begin(ctl, VCS_CMD_FENCE);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
@@ -160,7 +160,7 @@ static int request(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 	if (reason)
 		vcsctl_put(ctl, VCS_A_REASON, reason);
 	if (vcs_client_call(ctl->client, NULL, NULL))
-		return refused(ctl, cluster, nodeid);
+		return fence_report_error(ctl, cluster, nodeid);
 	if (ctl->json)
 		printf("{}\n");
 	else
@@ -169,7 +169,7 @@ static int request(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 	return VCSCTL_OK;
 }
 
-static int run(struct vcsctl *ctl, int argc, char **argv)
+static int fence_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
 		{ "list", no_argument, NULL, 'l' },
@@ -180,7 +180,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 		{ "yes", no_argument, NULL, 'y' },
 		{ 0 }
 	};
-	bool listing = false, all = false, yes = false, trial = false;
+	bool listing = false, all = false, yes = false, test = false;
 	const char *reason = NULL, *device = NULL, *cluster;
 	json_t *node = NULL;
 	uint32_t nodeid;
@@ -194,32 +194,32 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 		else if (c == 'd')
 			device = optarg;
 		else if (c == 't')
-			trial = true;
+			test = true;
 		else
 			listing = true;
 		if (c == 'a')
 			all = true;
 	}
-	if ((listing || trial) && reason)
-		vcsctl_usage(ctl, "--%s does not take --reason", trial ? "test" : "list");
-	if (device && !trial)
+	if ((listing || test) && reason)
+		vcsctl_usage(ctl, "--%s does not take --reason", test ? "test" : "list");
+	if (device && !test)
 		vcsctl_usage(ctl, "--device requires --test");
-	if (listing && trial)
+	if (listing && test)
 		vcsctl_usage(ctl, "--list and --test are mutually exclusive");
-	cluster = vcsctl_cluster(ctl, argc, argv, listing ? 0 : 1);
+	cluster = vcsctl_cluster_arg(ctl, argc, argv, listing ? 0 : 1);
 	if (listing)
-		return list(ctl, cluster, all);
-	nodeid = vcsctl_number(ctl, "node ID", argv[optind], 1, UINT32_MAX);
+		return fence_list(ctl, cluster, all);
+	nodeid = vcsctl_parse_number(ctl, "node ID", argv[optind], 1, UINT32_MAX);
 	if (!yes)
 		vcsctl_need_terminal(ctl);
-	if (trial)
-		return trial_run(ctl, cluster, nodeid, device, yes);
+	if (test)
+		return fence_test_run(ctl, cluster, nodeid, device, yes);
 	if (!yes) {
-		node = vcsctl_member(ctl, cluster, nodeid);
-		ret = agreed(ctl, cluster, nodeid, node);
+		node = vcsctl_get_member(ctl, cluster, nodeid);
+		ret = fence_prompt(ctl, cluster, nodeid, node);
 	}
 	if (!ret)
-		ret = request(ctl, cluster, nodeid, node, reason);
+		ret = fence_request(ctl, cluster, nodeid, node, reason);
 	json_decref(node);
 	return ret;
 }
@@ -236,5 +236,5 @@ const struct vcsctl_cmd cmd_fence = {
 "  -y, --yes             do not prompt\n"
 "  -l, --list            list the fences that are pending or in progress\n"
 "  -a, --all             list completed fences as well\n",
-	.run = run,
+	.run = fence_main,
 };

@@ -12,9 +12,9 @@
 #include "conf.h"
 
 /* Sets @sections to NULL if fence.conf is missing or has no node sections. Returns an exit code. */
-int fence_file_get(const struct conf *conf, uint32_t nodeid, json_t **part);
+int fence_sections_export(const struct conf *conf, uint32_t nodeid, json_t **sections);
 /* Returns 0, or -1 with @error filled in. */
-int fence_file_put(const struct conf *conf, uint32_t nodeid, json_t *part,
-		   char error[INI_FILE_ERROR_MAX]);
+int fence_sections_import(const struct conf *conf, uint32_t nodeid, json_t *sections,
+			  char error[INI_FILE_ERROR_MAX]);
 
 #endif

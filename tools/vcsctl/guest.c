@@ -9,37 +9,39 @@
 #include "lib/guestd_client.h"
 #include "guest.h"
 
-#define SETTLE_MS	30000
+#define GUEST_TIMEOUT_MS	30000
 
-int guest_ask(const char *verb, const char *name, uint32_t prefer, json_t **answer)
+int guest_request(const char *verb, const char *name, uint32_t prefer, json_t **reply)
 {
-	json_t *said = guestd_request(verb, name, prefer);
+	json_t *response = guestd_request(verb, name, prefer);
 	int ret = VCSCTL_OK;
 
-	if (!said && errno == EACCES)
+	if (!response && errno == EACCES)
 		ret = vcsctl_fail(VCSCTL_DENIED,
 				  "permission denied: only root can connect to vcs-guestd");
-	else if (!said && (errno == ENOENT || errno == ECONNREFUSED))
+	else if (!response && (errno == ENOENT || errno == ECONNREFUSED))
 		ret = vcsctl_fail(VCSCTL_ERROR,
 				  "vcs-guestd is not running; start its unit, which waits until the cluster is quorate");
-	else if (!said)
+	else if (!response)
 		ret = vcsctl_fail(VCSCTL_ERROR, "no reply from vcs-guestd: %m");
-	else if (*vcs_json_str(said, "error"))
-		ret = vcsctl_fail(vcs_json_true(said, "unknown") ? VCSCTL_UNKNOWN : VCSCTL_ERROR,
-				  "%s%s%s", name, *name ? ": " : "", vcs_json_str(said, "error"));
-	if (answer)
-		*answer = said;
+	else if (*vcs_json_str(response, "error"))
+		ret = vcsctl_fail(vcs_json_true(response, "unknown") ? VCSCTL_UNKNOWN :
+								       VCSCTL_ERROR,
+				  "%s%s%s", name, *name ? ": " : "",
+				  vcs_json_str(response, "error"));
+	if (reply)
+		*reply = response;
 	else
-		json_decref(said);
+		json_decref(response);
 	return ret;
 }
 
-json_t *guest_find(const json_t *table, const char *name)
+json_t *guest_find(const json_t *guest_list, const char *name)
 {
 	json_t *guest;
 	size_t i;
 
-	json_array_foreach(json_object_get(table, "guests"), i, guest)
+	json_array_foreach(json_object_get(guest_list, "guests"), i, guest)
 		if (!strcmp(vcs_json_str(guest, "guest"), name))
 			return guest;
 	return NULL;
@@ -47,24 +49,24 @@ json_t *guest_find(const json_t *table, const char *name)
 
 void guest_print(const json_t *guest)
 {
-	const char *note = vcs_json_str(guest, "message");
+	const char *message = vcs_json_str(guest, "message");
 
 	printf("%s: %s", vcs_json_str(guest, "guest"), vcs_json_str(guest, "state"));
 	if (vcs_json_int(guest, "migration_host"))
 		printf(" to node %" PRId64, vcs_json_int(guest, "migration_host"));
 	else if (vcs_json_int(guest, "host"))
 		printf(" on node %" PRId64, vcs_json_int(guest, "host"));
-	printf(*note && !vcs_json_int(guest, "migration_host") ? ": %s\n" : "\n", note);
+	printf(*message && !vcs_json_int(guest, "migration_host") ? ": %s\n" : "\n", message);
 	fflush(stdout);
 }
 
-static const char *node_text(char *text, const json_t *guest, const char *key)
+static const char *format_nodeid(char *text, const json_t *guest, const char *key)
 {
 	sprintf(text, "%" PRId64, vcs_json_int(guest, key));
 	return vcs_json_int(guest, key) ? text : "-";
 }
 
-static void add_row(struct table *rows, const json_t *guest)
+static void guest_add_row(struct table *rows, const json_t *guest)
 {
 	time_t since = vcs_json_int(guest, "since");
 	char host[24], prefer[24], memory[32], date[32] = "-";
@@ -75,8 +77,8 @@ static void add_row(struct table *rows, const json_t *guest)
 		strftime(date, sizeof(date), "%F %T", &tm);
 	table_row(rows, (const char *[]) {
 		vcs_json_str(guest, "guest"), vcs_json_str(guest, "target_state"),
-		vcs_json_str(guest, "state"), node_text(host, guest, "host"),
-		node_text(prefer, guest, "prefer"), memory, date,
+		vcs_json_str(guest, "state"), format_nodeid(host, guest, "host"),
+		format_nodeid(prefer, guest, "prefer"), memory, date,
 		vcs_json_str(guest, "placement_reason"),
 	});
 }
@@ -92,7 +94,7 @@ static void print_guests(const json_t *guests)
 	size_t i;
 
 	json_array_foreach(guests, i, guest)
-		add_row(rows, guest);
+		guest_add_row(rows, guest);
 	table_print(rows, stdout);
 	table_free(rows);
 	putchar('\n');
@@ -102,20 +104,20 @@ static void print_guests(const json_t *guests)
 			       vcs_json_str(guest, "message"));
 }
 
-static void print(const json_t *table)
+static void guest_list_print(const json_t *guest_list)
 {
-	const json_t *guests = json_object_get(table, "guests"), *host;
+	const json_t *guests = json_object_get(guest_list, "guests"), *host;
 	size_t i;
 
 	if (json_array_size(guests))
 		print_guests(guests);
-	else if (vcs_json_true(table, "ready"))
+	else if (vcs_json_true(guest_list, "ready"))
 		puts("no managed guests; add one with \"vcsctl guest add NAME\"");
 	else
 		puts("the guest list is not loaded yet; vcs-guestd waits up to 30 s for the other nodes");
-	if (*vcs_json_str(table, "load_error"))
-		puts(vcs_json_str(table, "load_error"));
-	json_array_foreach(json_object_get(table, "hosts"), i, host)
+	if (*vcs_json_str(guest_list, "load_error"))
+		puts(vcs_json_str(guest_list, "load_error"));
+	json_array_foreach(json_object_get(guest_list, "hosts"), i, host)
 		if (*vcs_json_str(host, "unavailable_reason"))
 			printf("node %" PRId64 " cannot host guests: %s\n",
 			       vcs_json_int(host, "nodeid"),
@@ -123,32 +125,32 @@ static void print(const json_t *table)
 		else
 			printf("node %" PRId64 " has %" PRId64 " MiB free\n",
 			       vcs_json_int(host, "nodeid"), vcs_json_int(host, "free_mib"));
-	if (vcs_json_true(table, "recovering"))
+	if (vcs_json_true(guest_list, "recovering"))
 		puts("a host is joining or leaving, so this list may be outdated; see \"vcsctl listeners\"");
 }
 
-json_t *guest_host(const json_t *table, int64_t nodeid)
+json_t *guest_find_host(const json_t *guest_list, int64_t nodeid)
 {
 	json_t *host;
 	size_t i;
 
-	json_array_foreach(json_object_get(table, "hosts"), i, host)
+	json_array_foreach(json_object_get(guest_list, "hosts"), i, host)
 		if (vcs_json_int(host, "nodeid") == nodeid)
 			return host;
 	return NULL;
 }
 
-void guest_add_members(struct vcsctl *ctl, json_t *table)
+void guest_add_members(struct vcsctl *ctl, json_t *guest_list)
 {
 	json_t *nodes, *node;
 	size_t i;
 
-	if (vcs_json_true(table, "recovering"))
+	if (vcs_json_true(guest_list, "recovering"))
 		return;
-	nodes = vcsctl_dump(ctl, VCS_CMD_GET_NODE, vcs_json_str(table, "cluster"));
+	nodes = vcsctl_dump(ctl, VCS_CMD_GET_NODE, vcs_json_str(guest_list, "cluster"));
 	json_array_foreach(nodes, i, node)
-		if (!guest_host(table, vcs_json_int(node, "nodeid")))
-			json_array_append_new(json_object_get(table, "hosts"),
+		if (!guest_find_host(guest_list, vcs_json_int(node, "nodeid")))
+			json_array_append_new(json_object_get(guest_list, "hosts"),
 					      json_pack("{s:O, s:i, s:s}", "nodeid",
 							json_object_get(node, "nodeid"),
 							"free_mib", 0, "unavailable_reason",
@@ -156,22 +158,22 @@ void guest_add_members(struct vcsctl *ctl, json_t *table)
 	json_decref(nodes);
 }
 
-static int list(struct vcsctl *ctl)
+static int guest_show_list(struct vcsctl *ctl)
 {
-	json_t *table;
-	int ret = guest_ask("list", "", 0, &table);
+	json_t *guest_list;
+	int ret = guest_request("list", "", 0, &guest_list);
 
 	if (!ret)
-		guest_add_members(ctl, table);
+		guest_add_members(ctl, guest_list);
 	if (!ret && ctl->json)
-		vcsctl_print_json(table);
+		vcsctl_print_json(guest_list);
 	else if (!ret)
-		print(table);
-	json_decref(table);
+		guest_list_print(guest_list);
+	json_decref(guest_list);
 	return ret;
 }
 
-static bool has_settled(const json_t *guest, bool is_removed)
+static bool guest_change_is_done(const json_t *guest, bool is_removed)
 {
 	const char *state = vcs_json_str(guest, "state");
 
@@ -181,20 +183,20 @@ static bool has_settled(const json_t *guest, bool is_removed)
 }
 
 /* Wait for the change to take effect, so that the next command in a script sees it. */
-static int await(const struct vcsctl *ctl, const char *name, bool is_removed)
+static int guest_wait_for_change(const struct vcsctl *ctl, const char *name, bool is_removed)
 {
-	uint64_t end_ms = now_ms() + SETTLE_MS;
-	json_t *table, *guest;
+	uint64_t end_ms = now_ms() + GUEST_TIMEOUT_MS;
+	json_t *guest_list, *guest;
 	int ret;
 
-	for (;; usleep(GUEST_PAUSE_US)) {
-		ret = guest_ask("list", "", 0, &table);
-		guest = guest_find(table, name);
-		if (ret || has_settled(guest, is_removed) || now_ms() >= end_ms)
+	for (;; usleep(GUEST_POLL_US)) {
+		ret = guest_request("list", "", 0, &guest_list);
+		guest = guest_find(guest_list, name);
+		if (ret || guest_change_is_done(guest, is_removed) || now_ms() >= end_ms)
 			break;
-		json_decref(table);
+		json_decref(guest_list);
 	}
-	if (!ret && !has_settled(guest, is_removed))
+	if (!ret && !guest_change_is_done(guest, is_removed))
 		ret = vcsctl_fail(VCSCTL_TIMEOUT,
 				  "%s: timed out, but the operation continues; see \"vcsctl guest\"",
 				  name);
@@ -205,11 +207,11 @@ static int await(const struct vcsctl *ctl, const char *name, bool is_removed)
 	else if (!ret)
 		printf("%s: no longer managed; it keeps its current state and will not fail over\n",
 		       name);
-	json_decref(table);
+	json_decref(guest_list);
 	return ret;
 }
 
-static int run(struct vcsctl *ctl, int argc, char **argv)
+static int guest_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
 		{ "prefer", required_argument, NULL, 'p' },
@@ -220,11 +222,11 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	const char *verb;
 
 	while (vcsctl_getopt(ctl, argc, argv, "p:", options) != -1) {
-		prefer = vcsctl_number(ctl, "node ID", optarg, 0, UINT32_MAX);
+		prefer = vcsctl_parse_number(ctl, "node ID", optarg, 0, UINT32_MAX);
 		has_prefer = true;
 	}
 	if (optind == argc && !has_prefer)
-		return list(ctl);
+		return guest_show_list(ctl);
 	verb = argv[optind] ?: "";
 	if (strcmp(verb, "add") && strcmp(verb, "set") && strcmp(verb, "remove"))
 		vcsctl_usage(ctl,
@@ -234,8 +236,8 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	if (*verb != 'a' && has_prefer != (*verb == 's'))
 		vcsctl_usage(ctl, has_prefer ? "remove does not take --prefer" :
 					       "set requires --prefer NODE");
-	return guest_ask(*verb == 's' ? "prefer" : verb, argv[optind + 1], prefer, NULL) ?:
-	       await(ctl, argv[optind + 1], *verb == 'r');
+	return guest_request(*verb == 's' ? "prefer" : verb, argv[optind + 1], prefer, NULL) ?:
+	       guest_wait_for_change(ctl, argv[optind + 1], *verb == 'r');
 }
 
 const struct vcsctl_cmd cmd_guest = {
@@ -248,5 +250,5 @@ const struct vcsctl_cmd cmd_guest = {
 "To start, stop, edit or migrate a managed guest, use virsh on its current host.\n"
 "\n"
 "  -p, --prefer NODE     preferred host for starting the guest; 0 for none\n",
-	.run = run,
+	.run = guest_main,
 };

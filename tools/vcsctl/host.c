@@ -7,7 +7,7 @@
 #include "vcsctl.h"
 
 /* Store the canonical form of @text in @host. Returns false if @text is not an address. */
-static bool take_address(struct host *host, const char *text)
+static bool host_set_address(struct host *host, const char *text)
 {
 	int family = strchr(text, ':') ? AF_INET6 : AF_INET;
 	struct in6_addr addr;
@@ -16,7 +16,7 @@ static bool take_address(struct host *host, const char *text)
 	       inet_ntop(family, &addr, host->address, sizeof(host->address));
 }
 
-static bool is_reachable(const struct sockaddr *sa)
+static bool address_is_routable(const struct sockaddr *sa)
 {
 	const struct in6_addr *in6 = &((const struct sockaddr_in6 *)sa)->sin6_addr;
 	const struct in_addr *in = &((const struct sockaddr_in *)sa)->sin_addr;
@@ -27,19 +27,19 @@ static bool is_reachable(const struct sockaddr *sa)
 	       !IN6_IS_ADDR_LINKLOCAL(in6);
 }
 
-static int look_up(struct host *host)
+static int host_resolve(struct host *host)
 {
 	const struct addrinfo hints = { .ai_socktype = SOCK_DGRAM };
-	struct addrinfo *list, *one;
+	struct addrinfo *list, *ai;
 	int err = getaddrinfo(host->name, NULL, &hints, &list);
 
 	if (err)
 		return vcsctl_fail(VCSCTL_ERROR, "%s: %s; use %s=ADDRESS",
 				   host->name, gai_strerror(err), host->name);
-	for (one = list; one && !is_reachable(one->ai_addr); one = one->ai_next)
+	for (ai = list; ai && !address_is_routable(ai->ai_addr); ai = ai->ai_next)
 		;
-	if (one)
-		getnameinfo(one->ai_addr, one->ai_addrlen, host->address,
+	if (ai)
+		getnameinfo(ai->ai_addr, ai->ai_addrlen, host->address,
 			    sizeof(host->address), NULL, 0, NI_NUMERICHOST);
 	freeaddrinfo(list);
 	if (*host->address)
@@ -59,12 +59,12 @@ int host_parse(const char *text, struct host *host)
 		return vcsctl_fail(VCSCTL_USAGE,
 				   "invalid node \"%s\"; expected HOST, ADDRESS or HOST=ADDRESS",
 				   text);
-	if (take_address(host, text))
+	if (host_set_address(host, text))
 		return VCSCTL_OK;
 	snprintf(host->name, sizeof(host->name), "%.*s", (int)len, text);
 	if (!equals)
-		return look_up(host);
-	if (take_address(host, equals + 1))
+		return host_resolve(host);
+	if (host_set_address(host, equals + 1))
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_USAGE, "\"%s\": \"%s\" is not a valid IP address", text,
 			   equals + 1);

@@ -13,26 +13,26 @@
 #include "lib/clock.h"
 #include "icmp.h"
 
-#define ROUNDS		4
-#define ROUND_MS	250
+#define ICMP_ATTEMPTS	4
+#define ICMP_ATTEMPT_MS	250
 #define DAY_MS		86400000
 #define IP6_LEN		40
 
 /* ICMP and ICMPv6 echo messages have the same header layout. */
-struct packet {
+struct icmp_packet {
 	struct icmphdr header;
 	uint32_t ms[3];		/* timestamps: originate, receive, transmit */
 };
 
-struct asking {
+struct icmp_session {
 	const struct conf *conf;
-	struct icmp_node *nodes;
+	struct icmp_probe *nodes;
 	int fd4, fd6;
 	char data[65536];
 };
 
 /* ICMP timestamps are milliseconds since midnight UTC. */
-static int32_t time_ms(void)
+static int32_t ms_since_midnight(void)
 {
 	struct timespec now;
 
@@ -56,151 +56,152 @@ uint16_t icmp_checksum(const void *data, size_t len)
 }
 
 /* The sequence number carries the node index @i, which the reply echoes. */
-static void send_to(struct asking *asking, size_t i, uint8_t type, size_t len)
+static void icmp_send(struct icmp_session *session, size_t i, uint8_t type, size_t len)
 {
-	const struct conf_node *node = &asking->conf->nodes[i];
+	const struct conf_node *node = &session->conf->nodes[i];
 	struct sockaddr_in6 in6 = { .sin6_family = AF_INET6, .sin6_addr = node->addr };
 	struct sockaddr_in in = { .sin_family = AF_INET };
-	struct packet packet = {
-		.header.type = type, .ms[0] = htonl(time_ms()),
+	struct icmp_packet packet = {
+		.header.type = type, .ms[0] = htonl(ms_since_midnight()),
 	};
 
 	packet.header.un.echo.id = htons(getpid());
 	packet.header.un.echo.sequence = htons(i);
-	memset(asking->data, 0, len);
-	memcpy(asking->data, &packet, len < sizeof(packet) ? len : sizeof(packet));
+	memset(session->data, 0, len);
+	memcpy(session->data, &packet, len < sizeof(packet) ? len : sizeof(packet));
 	if (node->family == AF_INET6) {
-		sendto(asking->fd6, asking->data, len, 0, (void *)&in6, sizeof(in6));
+		sendto(session->fd6, session->data, len, 0, (void *)&in6, sizeof(in6));
 		return;
 	}
-	packet.header.checksum = icmp_checksum(asking->data, len);
-	memcpy(asking->data, &packet.header, sizeof(packet.header));
+	packet.header.checksum = icmp_checksum(session->data, len);
+	memcpy(session->data, &packet.header, sizeof(packet.header));
 	memcpy(&in.sin_addr, &node->addr, sizeof(in.sin_addr));
-	sendto(asking->fd4, asking->data, len, 0, (void *)&in, sizeof(in));
+	sendto(session->fd4, session->data, len, 0, (void *)&in, sizeof(in));
 }
 
 /* Send to each node that has not replied yet. Returns false if there is none. */
-static bool ask_again(struct asking *asking)
+static bool icmp_send_requests(struct icmp_session *session)
 {
-	struct icmp_node *node = asking->nodes;
+	struct icmp_probe *node = session->nodes;
 	bool any = false;
 	size_t i;
 
-	for (i = 0; i < asking->conf->nr_nodes; i++, node++) {
-		if (!node->size || node->answers)
+	for (i = 0; i < session->conf->nr_nodes; i++, node++) {
+		if (!node->size || node->replied)
 			continue;
 		any = true;
-		if (asking->conf->nodes[i].family == AF_INET6) {
-			send_to(asking, i, ICMP6_ECHO_REQUEST, node->size - IP6_LEN);
+		if (session->conf->nodes[i].family == AF_INET6) {
+			icmp_send(session, i, ICMP6_ECHO_REQUEST, node->size - IP6_LEN);
 			continue;
 		}
-		send_to(asking, i, ICMP_TIMESTAMP, sizeof(struct packet));
-		send_to(asking, i, ICMP_ECHO, node->size - sizeof(struct iphdr));
+		icmp_send(session, i, ICMP_TIMESTAMP, sizeof(struct icmp_packet));
+		icmp_send(session, i, ICMP_ECHO, node->size - sizeof(struct iphdr));
 	}
 	return any;
 }
 
 /* Assumes that the remote timestamp was taken halfway through the round trip. */
-static int32_t ahead_ms(const struct packet *packet)
+static int32_t icmp_clock_offset_ms(const struct icmp_packet *packet)
 {
-	int32_t sent = ntohl(packet->ms[0]), there = ntohl(packet->ms[2]);
-	int32_t ahead = there - sent - (time_ms() - sent) / 2;
+	int32_t sent = ntohl(packet->ms[0]), remote = ntohl(packet->ms[2]);
+	int32_t offset = remote - sent - (ms_since_midnight() - sent) / 2;
 
 	/* The high bit marks a nonstandard timestamp. */
-	if (there < 0)
+	if (remote < 0)
 		return ICMP_NO_TIME;
-	return ahead > DAY_MS / 2 ? ahead - DAY_MS :
-	       ahead < -DAY_MS / 2 ? ahead + DAY_MS : ahead;
+	return offset > DAY_MS / 2 ? offset - DAY_MS :
+	       offset < -DAY_MS / 2 ? offset + DAY_MS : offset;
 }
 
-static void receive(struct asking *asking, int fd)
+static void icmp_receive(struct icmp_session *session, int fd)
 {
-	size_t skip = fd == asking->fd4 ? sizeof(struct iphdr) : 0, i;
-	struct packet packet = { 0 };
-	ssize_t len = recv(fd, asking->data, sizeof(asking->data), MSG_DONTWAIT);
+	size_t skip = fd == session->fd4 ? sizeof(struct iphdr) : 0, i;
+	struct icmp_packet packet = { 0 };
+	ssize_t len = recv(fd, session->data, sizeof(session->data), MSG_DONTWAIT);
 
 	if (len < (ssize_t)(skip + sizeof(packet.header)))
 		return;
 	len -= skip;
-	memcpy(&packet, asking->data + skip,
+	memcpy(&packet, session->data + skip,
 	       (size_t)len < sizeof(packet) ? (size_t)len : sizeof(packet));
 	i = ntohs(packet.header.un.echo.sequence);
 	if (packet.header.un.echo.id != htons(getpid()) ||
-	    i >= asking->conf->nr_nodes)
+	    i >= session->conf->nr_nodes)
 		return;
 	if (packet.header.type == (skip ? ICMP_ECHOREPLY : ICMP6_ECHO_REPLY))
-		asking->nodes[i].answers = true;
+		session->nodes[i].replied = true;
 	else if (skip && packet.header.type == ICMP_TIMESTAMPREPLY)
-		asking->nodes[i].ahead_ms = ahead_ms(&packet);
+		session->nodes[i].clock_offset_ms = icmp_clock_offset_ms(&packet);
 }
 
-static void await(struct asking *asking)
+static void icmp_collect_replies(struct icmp_session *session)
 {
 	struct pollfd fds[] = {
-		{ .fd = asking->fd4, .events = POLLIN },
-		{ .fd = asking->fd6, .events = POLLIN },
+		{ .fd = session->fd4, .events = POLLIN },
+		{ .fd = session->fd6, .events = POLLIN },
 	};
-	uint64_t end = now_ms() + ROUND_MS, now;
+	uint64_t end = now_ms() + ICMP_ATTEMPT_MS, now;
 	size_t i;
 
 	while ((now = now_ms()) < end && poll(fds, 2, end - now) > 0)
 		for (i = 0; i < 2; i++)
 			if (fds[i].revents)
-				receive(asking, fds[i].fd);
+				icmp_receive(session, fds[i].fd);
 }
 
-static int open_sockets(struct asking *asking)
+static int icmp_open_sockets(struct icmp_session *session)
 {
-	int whole = IP_PMTUDISC_DO;
+	int no_fragment = IP_PMTUDISC_DO;
 
-	asking->fd4 = socket(AF_INET, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_ICMP);
-	if (asking->fd4 < 0)
+	session->fd4 = socket(AF_INET, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_ICMP);
+	if (session->fd4 < 0)
 		return -errno;
-	setsockopt(asking->fd4, IPPROTO_IP, IP_MTU_DISCOVER, &whole, sizeof(whole));
+	setsockopt(session->fd4, IPPROTO_IP, IP_MTU_DISCOVER, &no_fragment, sizeof(no_fragment));
 	/* This fails harmlessly on a kernel without IPv6. */
-	asking->fd6 = socket(AF_INET6, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_ICMPV6);
-	whole = IPV6_PMTUDISC_DO;
-	setsockopt(asking->fd6, IPPROTO_IPV6, IPV6_MTU_DISCOVER, &whole, sizeof(whole));
+	session->fd6 = socket(AF_INET6, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_ICMPV6);
+	no_fragment = IPV6_PMTUDISC_DO;
+	setsockopt(session->fd6, IPPROTO_IPV6, IPV6_MTU_DISCOVER, &no_fragment,
+		   sizeof(no_fragment));
 	return 0;
 }
 
-int icmp_ask(const struct conf *conf, struct icmp_node *nodes)
+int icmp_probe_nodes(const struct conf *conf, struct icmp_probe *nodes)
 {
-	struct asking *asking = malloc(sizeof(*asking));
-	int round, err;
+	struct icmp_session *session = malloc(sizeof(*session));
+	int attempt, err;
 	size_t i;
 
-	if (!asking)
+	if (!session)
 		return -ENOMEM;
-	asking->conf = conf;
-	asking->nodes = nodes;
+	session->conf = conf;
+	session->nodes = nodes;
 	for (i = 0; i < conf->nr_nodes; i++) {
-		nodes[i].answers = false;
-		nodes[i].ahead_ms = ICMP_NO_TIME;
+		nodes[i].replied = false;
+		nodes[i].clock_offset_ms = ICMP_NO_TIME;
 	}
-	err = open_sockets(asking);
+	err = icmp_open_sockets(session);
 	if (!err) {
-		for (round = 0; round < ROUNDS && ask_again(asking); round++)
-			await(asking);
-		close(asking->fd4);
-		close(asking->fd6);
+		for (attempt = 0; attempt < ICMP_ATTEMPTS && icmp_send_requests(session); attempt++)
+			icmp_collect_replies(session);
+		close(session->fd4);
+		close(session->fd6);
 	}
-	free(asking);
+	free(session);
 	return err;
 }
 
 int icmp_find_reachable(const struct conf_node *nodes, size_t nr)
 {
 	const struct conf targets = { .nodes = (struct conf_node *)nodes, .nr_nodes = nr };
-	struct icmp_node replies[CONF_NODES_MAX] = { 0 };
+	struct icmp_probe replies[CONF_NODES_MAX] = { 0 };
 	size_t i;
 	int err;
 
 	for (i = 0; i < nr; i++)
 		replies[i].size = nodes[i].family ? ICMP_PING_BYTES : 0;
-	err = icmp_ask(&targets, replies);
+	err = icmp_probe_nodes(&targets, replies);
 	for (i = 0; i < nr && !err; i++)
-		if (replies[i].answers)
+		if (replies[i].replied)
 			return i + 1;
 	return err;
 }

@@ -3,7 +3,7 @@
 
 enum { OPT_WAIT = 256, OPT_NO_WAIT };
 
-static int run(struct vcsctl *ctl, int argc, char **argv)
+static int join_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
 		{ "provider", required_argument, NULL, 'p' },
@@ -13,8 +13,8 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 		{ "no-wait", no_argument, NULL, OPT_NO_WAIT },
 		{ 0 }
 	};
-	struct joining join = {
-		.provider = "cman", .wait = true, .seconds = JOINING_WAIT_S,
+	struct join_request join = {
+		.provider = "cman", .wait = true, .seconds = JOIN_TIMEOUT_S,
 	};
 	int c;
 
@@ -24,14 +24,14 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 			join.provider = optarg;
 			break;
 		case 'o':
-			joining_add(ctl, &join, optarg);
+			join_add_options(ctl, &join, optarg);
 			break;
 		case 'K':
 			join.key_file = optarg;
 			break;
 		case OPT_WAIT:
-			join.seconds = vcsctl_number(ctl, "number of seconds",
-						     optarg, 0, 86400);
+			join.seconds = vcsctl_parse_number(ctl, "number of seconds",
+							   optarg, 0, 86400);
 			break;
 		case OPT_NO_WAIT:
 			join.wait = false;
@@ -41,7 +41,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	if (argc - optind != 1)
 		vcsctl_usage(ctl, "specify exactly one cluster");
 	join.cluster = argv[optind];
-	return joining_run(ctl, &join);
+	return join_run(ctl, &join);
 }
 
 const struct vcsctl_cmd cmd_join = {
@@ -60,5 +60,5 @@ const struct vcsctl_cmd cmd_join = {
 "  vcsctl join alpha -K /etc/vcs/alpha.key \\\n"
 "    -o nodeid=1,peers=1@192.0.2.1+2@192.0.2.2+3@192.0.2.3,wait_for_all=1\n"
 "\n",
-	.run = run,
+	.run = join_main,
 };

@@ -13,28 +13,28 @@
 #define MACHINE_ID	"/etc/machine-id"
 /* Not an exit code: the cluster lost quorum while admitting this node. */
 #define JOIN_AGAIN	256
-#define JOINS_MAX	3
+#define JOIN_ATTEMPTS	3
 
-void joining_add(const struct vcsctl *ctl, struct joining *joining,
-		 const char *words)
+void join_add_options(const struct vcsctl *ctl, struct join_request *join,
+		      const char *options)
 {
-	size_t at = strlen(joining->options);
-	int len = snprintf(joining->options + at,
-			   sizeof(joining->options) - at, "%s%s",
-			   at ? "," : "", words);
+	size_t at = strlen(join->options);
+	int len = snprintf(join->options + at,
+			   sizeof(join->options) - at, "%s%s",
+			   at ? "," : "", options);
 
 	if (len < 0 || at + len > VCS_OPTIONS_MAX)
 		vcsctl_usage(ctl, "the options exceed %d characters",
 			     VCS_OPTIONS_MAX);
 }
 
-bool joining_has(const struct joining *joining, const char *word)
+bool join_has_option(const struct join_request *join, const char *key)
 {
-	const char *at = joining->options;
-	size_t len = strlen(word);
+	const char *at = join->options;
+	size_t len = strlen(key);
 
 	while (at) {
-		if (!strncmp(at, word, len) && at[len] == '=')
+		if (!strncmp(at, key, len) && at[len] == '=')
 			return true;
 		at = strchr(at, ',');
 		if (at)
@@ -44,16 +44,16 @@ bool joining_has(const struct joining *joining, const char *word)
 }
 
 /* The machine ID lets the other nodes recognize this host after a reboot. It is optional. */
-static void add_machine_id(const struct vcsctl *ctl, struct joining *joining)
+static void join_add_machine_id(const struct vcsctl *ctl, struct join_request *join)
 {
-	char id[40], word[64];
+	char id[40], option[64];
 
-	if (joining_has(joining, "machine_id"))
+	if (join_has_option(join, "machine_id"))
 		return;
 	file_read_line(id, sizeof(id), MACHINE_ID);
 	if (strlen(id) == 32 && strspn(id, "0123456789abcdef") == 32) {
-		snprintf(word, sizeof(word), "machine_id=%s", id);
-		joining_add(ctl, joining, word);
+		snprintf(option, sizeof(option), "machine_id=%s", id);
+		join_add_options(ctl, join, option);
 	}
 }
 
@@ -61,35 +61,35 @@ static void add_machine_id(const struct vcsctl *ctl, struct joining *joining)
  * Returns "FILE:LINE: " if the kernel error @text is about an option from the configuration file,
  * and "" otherwise. Such errors exit with VCSCTL_USAGE, so that vcs@.service does not retry.
  */
-static const char *line_of(const struct joining *joining, const char *text)
+static const char *join_error_location(const struct join_request *join, const char *text)
 {
-	int line = joining->conf ? conf_line_of(joining->conf, text) : 0;
+	int line = join->conf ? conf_error_line(join->conf, text) : 0;
 	static char where[256];
 
 	if (!line)
 		return "";
-	snprintf(where, sizeof(where), "%.200s:%d: ", joining->conf->path, line);
+	snprintf(where, sizeof(where), "%.200s:%d: ", join->conf->path, line);
 	return where;
 }
 
-static int joined(const json_t *news, const void *arg)
+static int join_check_result(const json_t *update, const void *arg)
 {
-	const char *reason = vcs_json_str(news, "reason");
-	const char *state = vcs_json_str(news, "state");
-	int error = vcs_json_int(news, "error");
-	const char *where = line_of(arg, reason);
+	const char *reason = vcs_json_str(update, "reason");
+	const char *state = vcs_json_str(update, "state");
+	int error = vcs_json_int(update, "error");
+	const char *where = join_error_location(arg, reason);
 	int code = error == -EPERM ? VCSCTL_DENIED :
 		   *where ? VCSCTL_USAGE : VCSCTL_ERROR;
 
-	if (vcs_json_true(news, "quorate"))
+	if (vcs_json_true(update, "quorate"))
 		return VCSCTL_OK;
 	if (strcmp(state, "left") && strcmp(state, "evicted"))
 		return -1;
 	if (error == -ENOENT)
 		return vcsctl_fail(code,
 				   "join failed: %s: %s; see \"vcsctl providers\", or load it with \"modprobe vcs-provider-%s\"",
-				   reason, vcsctl_typed(VCS_A_PROVIDER),
-				   vcsctl_typed(VCS_A_PROVIDER));
+				   reason, vcsctl_attr_text(VCS_A_PROVIDER),
+				   vcsctl_attr_text(VCS_A_PROVIDER));
 	if (error == -ESTALE)
 		return JOIN_AGAIN;
 	if (*reason && error)
@@ -101,7 +101,7 @@ static int joined(const json_t *news, const void *arg)
 	return vcsctl_fail(code, "join failed: %s", reason);
 }
 
-static void put_node(struct vcs_client *client, const struct conf_node *node)
+static void join_put_node(struct vcs_client *client, const struct conf_node *node)
 {
 	vcs_client_nest(client, VCS_A_NODE);
 	vcs_client_put_u32(client, VCS_A_NODEID, node->nodeid);
@@ -114,69 +114,69 @@ static void put_node(struct vcs_client *client, const struct conf_node *node)
 	vcs_client_nest_end(client);
 }
 
-static int refused(const struct joining *joining, const struct vcs_error *e)
+static int join_report_error(const struct join_request *join, const struct vcs_error *e)
 {
-	const char *where = line_of(joining, e->text);
+	const char *where = join_error_location(join, e->text);
 
 	/* The files legitimately differ from the original join after a nodelist change. */
-	if (e->err == EEXIST && joining->conf &&
-	    (joining->keep || !access(joining->conf->table_path, F_OK))) {
+	if (e->err == EEXIST && join->conf &&
+	    (join->adopt_existing || !access(join->conf->nodelist_path, F_OK))) {
 		fprintf(stderr,
 			"vcsctl: %s was joined with options that differ from the current %s\n",
-			joining->cluster, joining->conf->path);
+			join->cluster, join->conf->path);
 		return VCSCTL_OK;
 	}
-	if (e->err == EEXIST && joining->conf)
+	if (e->err == EEXIST && join->conf)
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "%s is already joined with settings that differ from %s or its key file; restore the files, or run \"vcsctl down %s\" on every node and then \"vcsctl up %s\" on every node",
-				   joining->cluster, joining->conf->path,
-				   joining->cluster, joining->cluster);
+				   join->cluster, join->conf->path,
+				   join->cluster, join->cluster);
 	return *where ? vcsctl_fail(VCSCTL_USAGE, "%s%s", where, e->text) :
-			vcsctl_report(e);
+			vcsctl_fail_error(e);
 }
 
-static int request(struct vcsctl *ctl, const struct joining *joining,
-		   bool *there)
+static int join_send(struct vcsctl *ctl, const struct join_request *join,
+		     bool *already_joined)
 {
-	const struct conf *conf = joining->conf;
+	const struct conf *conf = join->conf;
 	const struct vcs_error *e;
 	unsigned char key[VCS_KEY_LEN];
 	int ret = VCSCTL_OK;
 	size_t i;
 
-	if (joining->key_file)
-		ret = vcsctl_read_key(joining->key_file, key);
+	if (join->key_file)
+		ret = vcsctl_read_key(join->key_file, key);
 	if (ret)
 		return ret;
 	vcsctl_begin(ctl, VCS_CMD_JOIN);
-	vcsctl_put(ctl, VCS_A_CLUSTER, joining->cluster);
-	vcsctl_put(ctl, VCS_A_PROVIDER, joining->provider);
-	if (joining->options[0])
+	vcsctl_put(ctl, VCS_A_CLUSTER, join->cluster);
+	vcsctl_put(ctl, VCS_A_PROVIDER, join->provider);
+	if (join->options[0])
 		vcs_client_put_string(ctl->client, VCS_A_OPTIONS,
-				      joining->options);
-	if (joining->key_file)
+				      join->options);
+	if (join->key_file)
 		vcs_client_put_data(ctl->client, VCS_A_KEY, key, sizeof(key));
 	explicit_bzero(key, sizeof(key));
 	for (i = 0; conf && i < conf->nr_nodes; i++)
-		put_node(ctl->client, &conf->nodes[i]);
+		join_put_node(ctl->client, &conf->nodes[i]);
 	if (conf && conf->nr_nodes)
-		ret = store_put_image(ctl, conf, joining->woken);
+		ret = store_put_blob(ctl, conf, join->on_wakeup);
 	if (ret)
 		return ret;
 	if (!vcs_client_call(ctl->client, NULL, NULL))
 		return VCSCTL_OK;
 	e = vcs_client_error(ctl->client);
-	*there = e->err == EALREADY || e->err == EEXIST;
-	return e->err == EALREADY ? VCSCTL_OK : refused(joining, e);
+	*already_joined = e->err == EALREADY || e->err == EEXIST;
+	return e->err == EALREADY ? VCSCTL_OK : join_report_error(join, e);
 }
 
-static int show(struct vcsctl *ctl, const char *name)
+static int join_print_status(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
 
 	if (!cluster)
-		return vcsctl_report(&e);
+		return vcsctl_fail_error(&e);
 	if (ctl->json)
 		vcsctl_print_json(cluster);
 	else
@@ -185,65 +185,65 @@ static int show(struct vcsctl *ctl, const char *name)
 	return VCSCTL_OK;
 }
 
-static int join_once(struct vcsctl *ctl, const struct joining *joining)
+static int join_once(struct vcsctl *ctl, const struct join_request *join)
 {
-	struct vcsctl_goal goal = {
-		.cluster = joining->cluster,
-		.doing = "joining",
-		.reached = joined,
-		.arg = joining,
-		.logged = joining->logged,
-		.woken = joining->woken,
-		.seconds = joining->seconds,
-		.signals = joining->signals,
-		.begins = true,
+	struct vcsctl_wait_spec spec = {
+		.cluster = join->cluster,
+		.activity = "joining",
+		.check = join_check_result,
+		.arg = join,
+		.on_log = join->on_log,
+		.on_wakeup = join->on_wakeup,
+		.seconds = join->seconds,
+		.signals = join->signals,
+		.new_incarnation = true,
 	};
 	int ret;
 
-	ret = request(ctl, joining, &goal.there);
-	return joining->wait && !ret ? vcsctl_wait(ctl, &goal) : ret;
+	ret = join_send(ctl, join, &spec.check_first);
+	return join->wait && !ret ? vcsctl_wait(ctl, &spec) : ret;
 }
 
 /* Report refusals immediately instead of after the timeout. */
-static void say_refused(const json_t *event)
+static void join_print_refusal(const json_t *event)
 {
 	if (!strcmp(vcs_json_str(event, "log_code"), "refused"))
 		fprintf(stderr, "%s: %s\n", vcs_json_str(event, "cluster"),
 			vcs_json_str(event, "text"));
 }
 
-static bool is_only_node(const struct joining *joining)
+static bool join_is_single_node(const struct join_request *join)
 {
-	const char *peers = strstr(joining->options, "peers=");
+	const char *peers = strstr(join->options, "peers=");
 
-	if (joining->conf)
-		return joining->conf->nr_nodes == 1;
+	if (join->conf)
+		return join->conf->nr_nodes == 1;
 	return peers && peers[strcspn(peers, "+,")] != '+';
 }
 
-int joining_run(struct vcsctl *ctl, struct joining *joining)
+int join_run(struct vcsctl *ctl, struct join_request *join)
 {
-	int ret, joins = 0;
+	int ret, attempts = 0;
 
-	if (is_only_node(joining) && override_verify_alone(joining->cluster))
+	if (join_is_single_node(join) && override_verify_alone(join->cluster))
 		return VCSCTL_ERROR;
-	if (!joining->logged)
-		joining->logged = say_refused;
-	add_machine_id(ctl, joining);
-	joining_choose_profile(ctl, joining);
-	arm_prepare(ctl, joining);
-	if (joining->wait)
-		vcsctl_watch(ctl);
+	if (!join->on_log)
+		join->on_log = join_print_refusal;
+	join_add_machine_id(ctl, join);
+	join_choose_profile(ctl, join);
+	unfence_prepare(ctl, join);
+	if (join->wait)
+		vcsctl_subscribe(ctl);
 	do
-		ret = join_once(ctl, joining);
-	while (ret == JOIN_AGAIN && ++joins < JOINS_MAX);
+		ret = join_once(ctl, join);
+	while (ret == JOIN_AGAIN && ++attempts < JOIN_ATTEMPTS);
 	if (ret == JOIN_AGAIN)
 		ret = vcsctl_fail(VCSCTL_ERROR,
 				  "join failed: the cluster changed during each of %d attempts; try again when it is quorate",
-				  joins);
+				  attempts);
 	if (ret == VCSCTL_TIMEOUT)
-		explain_no_view(ctl, joining);
-	if (!ret && joining->wait)
-		ret = arm_agents(ctl, joining);
-	return ret ? ret : show(ctl, joining->cluster);
+		join_explain_timeout(ctl, join);
+	if (!ret && join->wait)
+		ret = unfence_run_agents(ctl, join);
+	return ret ? ret : join_print_status(ctl, join->cluster);
 }

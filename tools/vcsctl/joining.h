@@ -7,9 +7,9 @@
 
 struct conf;
 
-#define JOINING_WAIT_S	90
+#define JOIN_TIMEOUT_S	90
 
-struct joining {
+struct join_request {
 	const char *cluster;
 	const char *provider;
 	const char *key_file;		/* NULL to join without a key */
@@ -18,22 +18,22 @@ struct joining {
 	bool wait;
 	unsigned int seconds;		/* timeout; 0 for none */
 	int signals;			/* this and the callbacks: see struct vcsctl_wait_spec */
-	void (*logged)(const json_t *event);
-	bool (*woken)(struct vcsctl *ctl, const void *joining);
-	bool keep;			/* accept an existing membership with other options */
+	void (*on_log)(const json_t *event);
+	bool (*on_wakeup)(struct vcsctl *ctl, const void *join);
+	bool adopt_existing;		/* accept an existing membership with other options */
 };
 
 /* Append comma-separated options. Exits if they do not fit. */
-void joining_add(const struct vcsctl *ctl, struct joining *joining,
-		 const char *words);
-bool joining_has(const struct joining *joining, const char *word);
-bool machine_is_virtual(char *word, int size);
-void joining_choose_profile(const struct vcsctl *ctl, struct joining *joining);
+void join_add_options(const struct vcsctl *ctl, struct join_request *join,
+		      const char *options);
+bool join_has_option(const struct join_request *join, const char *key);
+bool host_is_virtual(char *key, int size);
+void join_choose_profile(const struct vcsctl *ctl, struct join_request *join);
 /* Join, wait if requested, and print the result. Returns an exit code. */
-int joining_run(struct vcsctl *ctl, struct joining *joining);
+int join_run(struct vcsctl *ctl, struct join_request *join);
 
-int joining_stay(struct vcsctl *ctl, struct joining *joining);
+int service_run(struct vcsctl *ctl, struct join_request *join);
 
-void explain_no_view(struct vcsctl *ctl, const struct joining *joining);
+void join_explain_timeout(struct vcsctl *ctl, const struct join_request *join);
 
 #endif

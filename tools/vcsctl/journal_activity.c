@@ -18,7 +18,7 @@
 /* 1 MiB, the minimum size of a journal. */
 #define MIN_DEVICE_SECTORS	2048
 
-struct report {
+struct device_report {
 	size_t index;		/* index of the device */
 	char lock_table[GFS2_LOCKNAME_LEN];	/* empty unless it is a GFS2 of the cluster */
 	bool journals_located;
@@ -54,7 +54,7 @@ static struct log_header next_log_header(struct layout_journal *journal, uint32_
 }
 
 /* The journal is a ring: sequence numbers rise up to the head and then drop, so bisect. */
-static struct log_header find_head(struct layout *layout, unsigned int number)
+static struct log_header journal_find_head(struct layout *layout, unsigned int number)
 {
 	struct layout_journal journal;
 	uint32_t low = 0, high, middle, block;
@@ -141,7 +141,7 @@ static void watch_journals(struct layout *layout, const char *lock_table,
 		if ((int)i != local && !(peers.journals >> i & 1))
 			foreign[nr_foreign++] = i;
 	for (i = 0; i < nr_foreign; i++) {
-		before[i] = find_head(layout, foreign[i]);
+		before[i] = journal_find_head(layout, foreign[i]);
 		unclean += before[i].unclean;
 	}
 	if (unclean > peers.tolerated)
@@ -151,7 +151,7 @@ static void watch_journals(struct layout *layout, const char *lock_table,
 		elapsed += JOURNAL_WATCH_SHORT_S;
 		advanced = 0;
 		for (i = 0; i < nr_foreign; i++) {
-			if (find_head(layout, foreign[i]).position == before[i].position)
+			if (journal_find_head(layout, foreign[i]).position == before[i].position)
 				continue;
 			activity->journal = foreign[i];
 			advanced++;
@@ -163,7 +163,8 @@ static void watch_journals(struct layout *layout, const char *lock_table,
 	}
 }
 
-static void watch_disk(struct disk *disk, const struct journal_watch *watch, struct report *report)
+static void watch_disk(struct disk *disk, const struct journal_watch *watch,
+		       struct device_report *report)
 {
 	char lock_table[GFS2_LOCKNAME_LEN];
 	struct layout layout;
@@ -192,7 +193,7 @@ static bool read_or_exit(struct disk *disk, uint64_t offset, void *data, size_t 
 static int report_device(const char *sysfs, size_t index, const struct journal_watch *watch,
 			 int fd)
 {
-	struct report report = { .index = index };
+	struct device_report report = { .index = index };
 	unsigned int major, minor;
 	struct disk device, disk;
 	char text[32];
@@ -242,7 +243,7 @@ static void collect_reports(int fd, bool *pending, const struct journal_watch *w
 			    struct journal_activity *activity)
 {
 	struct pollfd reports = { .fd = fd, .events = POLLIN };
-	struct report report;
+	struct device_report report;
 
 	while (poll(&reports, 1, (watch->seconds + DISK_TIMEOUT_S) * 1000) > 0 &&
 	       read(fd, &report, sizeof(report)) == sizeof(report)) {

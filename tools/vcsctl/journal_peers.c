@@ -53,7 +53,7 @@ json_t *journal_ids_query(void)
 	return ids;
 }
 
-static bool is_local(const struct cluster_snapshot *snapshot, int64_t nodeid)
+static bool snapshot_is_local(const struct cluster_snapshot *snapshot, int64_t nodeid)
 {
 	return nodeid == vcs_json_int(snapshot->cluster, "local_node");
 }
@@ -66,7 +66,7 @@ bool snapshot_has_live_peer(const struct cluster_snapshot *snapshot, int64_t nod
 	json_array_foreach(snapshot->members, i, member)
 		if (vcs_json_int(member, "nodeid") == nodeid &&
 		    !strcmp(vcs_json_str(member, "node_state"), "member"))
-			return !is_local(snapshot, nodeid);
+			return !snapshot_is_local(snapshot, nodeid);
 	return false;
 }
 
@@ -77,13 +77,13 @@ const char *group_lockspace(const json_t *member)
 	return strncmp(group, "dlm:", 4) ? NULL : group + 4;
 }
 
-static bool is_in_phase(const json_t *member, const char *phase)
+static bool member_in_phase(const json_t *member, const char *phase)
 {
 	return !strcmp(vcs_json_str(member, "group_phase"), phase);
 }
 
 /* Returns false if the journal ID of @member is unknown. */
-static bool add_journal(struct journal_peers *peers, const json_t *ids, const json_t *member)
+static bool peers_add_journal(struct journal_peers *peers, const json_t *ids, const json_t *member)
 {
 	char key[KEY_MAX];
 	const json_t *id;
@@ -115,13 +115,14 @@ struct journal_peers journal_peers_find(const struct cluster_snapshot *snapshot,
 		const char *lockspace = group_lockspace(member);
 		int64_t nodeid = vcs_json_int(member, "nodeid");
 
-		if (!lockspace || strcmp(lockspace, filesystem) || is_local(snapshot, nodeid) ||
-		    is_in_phase(member, "left"))
+		if (!lockspace || strcmp(lockspace, filesystem) ||
+		    snapshot_is_local(snapshot, nodeid) || member_in_phase(member, "left"))
 			continue;
-		if (is_in_phase(member, "failed") || !snapshot_has_live_peer(snapshot, nodeid)) {
+		if (member_in_phase(member, "failed") ||
+		    !snapshot_has_live_peer(snapshot, nodeid)) {
 			used_by_missing_node = true;
-		} else if (!is_in_phase(member, "joining") &&
-			   !add_journal(&peers, snapshot->journal_ids, member)) {
+		} else if (!member_in_phase(member, "joining") &&
+			   !peers_add_journal(&peers, snapshot->journal_ids, member)) {
 			peers.unidentified_node = peers.unidentified_node ?: nodeid;
 			unidentified++;
 		}

@@ -31,22 +31,23 @@
 /* The minimum for gfs2_jadd, although mkfs.gfs2 allows smaller journals. */
 #define MIN_MB	32
 
-struct job {
-	unsigned int nr;
+struct journal_job {
+	unsigned int needed;
 	int code;
 	bool changed;
 };
 
 struct filesystem {
-	char table[NAME_MAX + 1];
+	char lock_table[NAME_MAX + 1];
 	dev_t device;
 	char path[PATH_MAX];
 	bool read_only;
 };
 
 /* Only the first failure is reported as JSON, because the output must be a single object. */
-__attribute__((format(printf, 3, 4)))
-static void fail(struct job *job, const struct filesystem *fs, const char *fmt, ...)
+__attribute__((format(printf, 3, 4))) static void journals_fail(struct journal_job *job,
+								const struct filesystem *fs,
+								const char *fmt, ...)
 {
 	char text[600];
 	va_list ap;
@@ -56,26 +57,27 @@ static void fail(struct job *job, const struct filesystem *fs, const char *fmt, 
 	va_end(ap);
 	text_clean(text);
 	if (job->code)
-		fprintf(stderr, "vcsctl: %s: %s\n", fs->table, text);
+		fprintf(stderr, "vcsctl: %s: %s\n", fs->lock_table, text);
 	else
-		job->code = vcsctl_fail(VCSCTL_ERROR, "%s: %s", fs->table, text);
+		job->code = vcsctl_fail(VCSCTL_ERROR, "%s: %s", fs->lock_table, text);
 }
 
-static const char *quoted(const char *path)
+static const char *shell_quote(const char *path)
 {
-	static char word[4 * PATH_MAX + 2] = "'";
-	char *end = word + 1;
+	static char buf[4 * PATH_MAX + 2] = "'";
+	char *end = buf + 1;
 
 	for (; *path; path++)
 		end = *path == '\'' ? stpcpy(end, "'\\''") : mempcpy(end, path, 1);
 	stpcpy(end, "'");
-	return word;
+	return buf;
 }
 
 /* @id is SYSFS "LOCKTABLE/id". Returns false if the filesystem has just been unmounted. */
-static bool identify(struct filesystem *fs, const char *id)
+static bool filesystem_identify(struct filesystem *fs, const char *id)
 {
-	return sscanf(id, SYSFS "%255[^/]", fs->table) == 1 && file_read_device(&fs->device, id);
+	return sscanf(id, SYSFS "%255[^/]", fs->lock_table) == 1 &&
+	       file_read_device(&fs->device, id);
 }
 
 /* If @mount belongs to the filesystem @arg, record its mount point. */
@@ -113,7 +115,7 @@ static int is_journal(const struct dirent *entry)
 }
 
 /* Returns -1 and sets errno on failure. */
-static int count(const struct filesystem *fs)
+static int journals_count(const struct filesystem *fs)
 {
 	int meta = mount_meta(fs), nr, i;
 	struct dirent **entries;
@@ -135,19 +137,19 @@ static int count(const struct filesystem *fs)
  * stat(): it keeps the inode cached, and a withdrawing GFS2 waits until its journal inode is
  * evicted.
  */
-static const char *measure(const struct filesystem *fs, unsigned int *mb)
+static const char *journals_get_size(const struct filesystem *fs, unsigned int *mb)
 {
 	struct layout_journal journal;
 	struct layout layout;
-	const char *wrong;
+	const char *error;
 	struct disk disk;
 
 	if (!disk_open(&disk, fs->device, false))
 		return strerror(errno);
-	wrong = layout_read(&layout, &disk) ?: layout_open_journal(&journal, &layout, 0);
+	error = layout_read(&layout, &disk) ?: layout_open_journal(&journal, &layout, 0);
 	disk_close(&disk);
-	if (wrong)
-		return wrong;
+	if (error)
+		return error;
 	*mb = (journal.blocks * layout.block_size + MB - 1) / MB;
 	if (*mb < MIN_MB)
 		*mb = MIN_MB;
@@ -174,77 +176,82 @@ static int run_jadd(struct filesystem *fs, unsigned int missing, unsigned int mb
 	return err;
 }
 
-static void fail_count(struct job *job, const struct filesystem *fs, const char *why)
+static void journals_fail_count(struct journal_job *job, const struct filesystem *fs,
+				const char *reason)
 {
-	fail(job, fs,
-	     "cannot count the journals: %s. %u are needed: on a node with a healthy mount, list them with \"gfs2_edit -p jindex DEVICE\" and run \"gfs2_jadd -j 1 MOUNTPOINT\" for each missing one",
-	     why, job->nr);
+	journals_fail(job, fs,
+		      "cannot count the journals: %s. %u are needed: on a node with a healthy mount, list them with \"gfs2_edit -p jindex DEVICE\" and run \"gfs2_jadd -j 1 MOUNTPOINT\" for each missing one",
+		      reason, job->needed);
 }
 
-static void fail_add(struct job *job, const struct filesystem *fs, unsigned int has,
-		     unsigned int mb, const char *why)
+static void journals_fail_add(struct journal_job *job, const struct filesystem *fs,
+			      unsigned int present, unsigned int mb, const char *reason)
 {
-	fail(job, fs, "only %u of %u journals exist, and %s run \"gfs2_jadd -j %u -J %u %s\"",
-	     has, job->nr, why, job->nr - has, mb, quoted(fs->path));
+	journals_fail(job, fs,
+		      "only %u of %u journals exist, and %s run \"gfs2_jadd -j %u -J %u %s\"",
+		      present, job->needed, reason, job->needed - present, mb,
+		      shell_quote(fs->path));
 }
 
-static void add(struct job *job, struct filesystem *fs, unsigned int had, unsigned int mb)
+static void journals_add(struct journal_job *job, struct filesystem *fs, unsigned int before,
+			 unsigned int mb)
 {
-	int err, has;
+	int err, present;
 
 	fprintf(stderr, "%s: growing from %u to %u journals, %u MiB per new journal\n",
-		fs->table, had, job->nr, mb);
-	err = run_jadd(fs, job->nr - had, mb);
+		fs->lock_table, before, job->needed, mb);
+	err = run_jadd(fs, job->needed - before, mb);
 	/*
 	 * Recount instead of trusting the exit status: gfs2_jadd may fail halfway, and exits with 0
 	 * after a signal.
 	 */
-	has = count(fs);
-	job->changed |= has > (int)had;
-	if (has < 0)
-		fail_count(job, fs, strerror(errno));
-	else if (has < (int)job->nr)
-		fail_add(job, fs, has, mb, err == ENOENT ?
-			 "gfs2_jadd is not installed; install gfs2-utils and" :
-			 "gfs2_jadd failed; check the free space and");
+	present = journals_count(fs);
+	job->changed |= present > (int)before;
+	if (present < 0)
+		journals_fail_count(job, fs, strerror(errno));
+	else if (present < (int)job->needed)
+		journals_fail_add(job, fs, present, mb, err == ENOENT ?
+				  "gfs2_jadd is not installed; install gfs2-utils and" :
+				  "gfs2_jadd failed; check the free space and");
 }
 
-static void grow(struct job *job, struct filesystem *fs, unsigned int has)
+static void journals_try_add(struct journal_job *job, struct filesystem *fs, unsigned int present)
 {
 	unsigned int mb = MIN_MB;
-	const char *wrong = measure(fs, &mb);
-	char why[128];
+	const char *error = journals_get_size(fs, &mb);
+	char reason[128];
 
-	if (wrong) {
-		snprintf(why, sizeof(why),
-			 "their size cannot be read (%s); to add journals of %u MiB,", wrong, mb);
-		fail_add(job, fs, has, mb, why);
+	if (error) {
+		snprintf(reason, sizeof(reason),
+			 "their size cannot be read (%s); to add journals of %u MiB,", error, mb);
+		journals_fail_add(job, fs, present, mb, reason);
 	} else if (fs->read_only) {
-		fail_add(job, fs, has, mb,
-			 "this is a read-only or spectator mount; on a node with a writable mount,");
+		journals_fail_add(job, fs, present, mb,
+				  "this is a read-only or spectator mount; on a node with a writable mount,");
 	} else {
-		add(job, fs, has, mb);
+		journals_add(job, fs, present, mb);
 	}
 }
 
-static void ensure(struct job *job, struct filesystem *fs)
+static void journals_ensure_one(struct journal_job *job, struct filesystem *fs)
 {
-	int has;
+	int present;
 
 	if (!gfs2_mounts_find(match_mount, fs)) {
-		fail_count(job, fs, "the filesystem has withdrawn, or its mount point is hidden");
+		journals_fail_count(job, fs,
+				    "the filesystem has withdrawn, or its mount point is hidden");
 		return;
 	}
-	has = count(fs);
-	if (has < 0)
-		fail_count(job, fs, strerror(errno));
-	else if (has < (int)job->nr)
-		grow(job, fs, has);
+	present = journals_count(fs);
+	if (present < 0)
+		journals_fail_count(job, fs, strerror(errno));
+	else if (present < (int)job->needed)
+		journals_try_add(job, fs, present);
 }
 
 int journals_ensure(const char *cluster, unsigned int nr)
 {
-	struct job job = { .nr = nr };
+	struct journal_job job = { .needed = nr };
 	char pattern[PATH_MAX];
 	struct filesystem fs;
 	glob_t ids = { 0 };
@@ -254,8 +261,8 @@ int journals_ensure(const char *cluster, unsigned int nr)
 	snprintf(pattern, sizeof(pattern), SYSFS "%s:*/id", cluster);
 	glob(pattern, 0, NULL, &ids);
 	for (i = 0; i < ids.gl_pathc; i++)
-		if (identify(&fs, ids.gl_pathv[i]))
-			ensure(&job, &fs);
+		if (filesystem_identify(&fs, ids.gl_pathv[i]))
+			journals_ensure_one(&job, &fs);
 	globfree(&ids);
 	if (job.changed)
 		fprintf(stderr,

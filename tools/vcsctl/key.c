@@ -13,11 +13,11 @@
 
 #define HEX_LEN (2 * VCS_KEY_LEN)
 
-static char reason[400];
+static char key_error[400];
 
-static int refuse(const char *path, const char *why)
+static int key_reject(const char *path, const char *reason)
 {
-	snprintf(reason, sizeof(reason), "key file %.200s: %s", path, why);
+	snprintf(key_error, sizeof(key_error), "key file %.200s: %s", path, reason);
 	return -1;
 }
 
@@ -31,7 +31,7 @@ static int hex_digit(char c)
 	return at && at - digits >= 10 ? at - digits : -1;
 }
 
-static int from_hex(const char *text, unsigned char *key)
+static int key_from_hex(const char *text, unsigned char *key)
 {
 	int i, high, low;
 
@@ -45,7 +45,7 @@ static int from_hex(const char *text, unsigned char *key)
 	return 0;
 }
 
-static int decode(const char *buf, ssize_t len, unsigned char *key)
+static int key_decode(const char *buf, ssize_t len, unsigned char *key)
 {
 	if (len == VCS_KEY_LEN) {
 		memcpy(key, buf, VCS_KEY_LEN);
@@ -53,26 +53,26 @@ static int decode(const char *buf, ssize_t len, unsigned char *key)
 	}
 	if (len == HEX_LEN + 1 && buf[HEX_LEN] == '\n')
 		len--;
-	return len == HEX_LEN ? from_hex(buf, key) : -1;
+	return len == HEX_LEN ? key_from_hex(buf, key) : -1;
 }
 
-static int check_file(int fd, const char *path)
+static int key_check_permissions(int fd, const char *path)
 {
 	struct stat st;
 
 	if (fstat(fd, &st))
-		return refuse(path, strerror(errno));
+		return key_reject(path, strerror(errno));
 	if (!S_ISREG(st.st_mode))
-		return refuse(path, "not a regular file");
+		return key_reject(path, "not a regular file");
 	if (st.st_mode & 077)
-		return refuse(path,
-			      "accessible by other users; chmod it to 600, and change the key if it may have leaked");
+		return key_reject(path,
+				  "accessible by other users; chmod it to 600, and change the key if it may have leaked");
 	if (st.st_uid && st.st_uid != geteuid())
-		return refuse(path, "owned by another user; chown it to root");
+		return key_reject(path, "owned by another user; chown it to root");
 	return 0;
 }
 
-const char *vcsctl_try_key(const char *path, unsigned char *key)
+const char *vcsctl_try_read_key(const char *path, unsigned char *key)
 {
 	static const unsigned char zeros[VCS_KEY_LEN];
 	char buf[HEX_LEN + 2];
@@ -82,30 +82,30 @@ const char *vcsctl_try_key(const char *path, unsigned char *key)
 	/* O_NONBLOCK, so that opening a FIFO does not hang. */
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 	if (fd < 0) {
-		refuse(path, errno != ENOENT ? strerror(errno) :
-		       "No such file; copy it from another node, or create one with \"vcsctl create\"");
-		return reason;
+		key_reject(path, errno != ENOENT ? strerror(errno) :
+			   "No such file; copy it from another node, or create one with \"vcsctl create\"");
+		return key_error;
 	}
-	ret = check_file(fd, path);
+	ret = key_check_permissions(fd, path);
 	if (!ret) {
 		len = read(fd, buf, sizeof(buf));
 		if (len < 0)
-			ret = refuse(path, strerror(errno));
-		else if (decode(buf, len, key))
-			ret = refuse(path,
-				     "must contain 32 bytes or 64 hexadecimal digits; copy it from another node");
+			ret = key_reject(path, strerror(errno));
+		else if (key_decode(buf, len, key))
+			ret = key_reject(path,
+					 "must contain 32 bytes or 64 hexadecimal digits; copy it from another node");
 		else if (!memcmp(key, zeros, VCS_KEY_LEN))
-			ret = refuse(path,
-				     "contains only zeros; copy it from another node");
+			ret = key_reject(path,
+					 "contains only zeros; copy it from another node");
 		explicit_bzero(buf, sizeof(buf));
 	}
 	close(fd);
-	return ret ? reason : NULL;
+	return ret ? key_error : NULL;
 }
 
 int vcsctl_read_key(const char *path, unsigned char *key)
 {
-	const char *why = vcsctl_try_key(path, key);
+	const char *reason = vcsctl_try_read_key(path, key);
 
-	return why ? vcsctl_fail(VCSCTL_USAGE, "%s", why) : VCSCTL_OK;
+	return reason ? vcsctl_fail(VCSCTL_USAGE, "%s", reason) : VCSCTL_OK;
 }

@@ -8,25 +8,25 @@
 #include "lib/fence_distrust.h"
 #include "vcsctl.h"
 
-#define DEFAULT_WAIT	30
-#define NEEDED_S	120
+#define LEAVE_TIMEOUT_S	30
+#define VOTE_HOLD_S	120
 
-static int left(const json_t *news, const void *arg)
+static int leave_check_result(const json_t *update, const void *arg)
 {
 	(void)arg;
-	if (strcmp(vcs_json_str(news, "state"), "left"))
+	if (strcmp(vcs_json_str(update, "state"), "left"))
 		return -1;
 	/* The node has left, but the other members did not acknowledge it. */
-	if (vcs_json_int(news, "error") == -ETIMEDOUT)
-		fprintf(stderr, "vcsctl: %s\n", vcs_json_str(news, "reason"));
+	if (vcs_json_int(update, "error") == -ETIMEDOUT)
+		fprintf(stderr, "vcsctl: %s\n", vcs_json_str(update, "reason"));
 	return VCSCTL_OK;
 }
 
 /* A forced leave stays in the state "evicted" until all stateful listeners have unregistered. */
-static int forced(const json_t *news, const void *arg)
+static int leave_check_forced_result(const json_t *update, const void *arg)
 {
-	return strcmp(vcs_json_str(news, "state"), "evicted") ?
-		left(news, arg) : VCSCTL_OK;
+	return strcmp(vcs_json_str(update, "state"), "evicted") ?
+		leave_check_result(update, arg) : VCSCTL_OK;
 }
 
 static bool is_announcing_distrust(struct vcsctl *ctl, const char *cluster)
@@ -56,7 +56,7 @@ static int send_leave(struct vcsctl *ctl, const char *cluster, bool force)
  * vcs-fenced briefly joins a group to announce a distrusted device, which blocks
  * a leave. That may begin or end between any two calls.
  */
-static int request(struct vcsctl *ctl, const char *cluster, bool force)
+static int leave_request(struct vcsctl *ctl, const char *cluster, bool force)
 {
 	int retries = 3 * DISTRUST_ANNOUNCE_MS / 1000;
 	int ret = send_leave(ctl, cluster, force);
@@ -68,53 +68,53 @@ static int request(struct vcsctl *ctl, const char *cluster, bool force)
 			retries = 0;
 		ret = send_leave(ctl, cluster, force);
 	}
-	return ret ? vcsctl_report(vcs_client_error(ctl->client)) : VCSCTL_OK;
+	return ret ? vcsctl_fail_error(vcs_client_error(ctl->client)) : VCSCTL_OK;
 }
 
 /*
  * This also happens when a script shuts down the whole cluster, so without a terminal only print
  * the warning.
  */
-static int agreed(const char *name, int64_t stay, int64_t quorum)
+static int leave_prompt_quorum_loss(const char *name, int64_t remaining, int64_t quorum)
 {
-	const char *typed;
+	const char *input;
 	char line[64];
 
 	fprintf(stderr, "%s: QUORUM WILL BE LOST: votes remaining: %" PRId64 ", needed: %" PRId64
 			"; the remaining nodes will be blocked.\n",
-		name, stay, quorum);
+		name, remaining, quorum);
 	if (!isatty(STDIN_FILENO))
 		return VCSCTL_OK;
-	typed = vcsctl_ask("Type yes to leave anyway: ", line,
-			   sizeof(line));
-	if (!typed || strcmp(typed, "yes"))
+	input = vcsctl_prompt("Type yes to leave anyway: ", line,
+			      sizeof(line));
+	if (!input || strcmp(input, "yes"))
 		return vcsctl_fail(VCSCTL_ERROR, "did not leave %s", name);
 	return VCSCTL_OK;
 }
 
 /* Errors are ignored here, because the leave request reports them. */
-static int quorum_stays(struct vcsctl *ctl, const char *name)
+static int leave_check_quorum(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
 	json_t *node = NULL;
-	int64_t stay = -1;
+	int64_t remaining = -1;
 	int ret = VCSCTL_OK;
 
 	if (cluster)
-		node = vcsctl_member(ctl, name,
-				     vcs_json_int(cluster, "local_node"));
+		node = vcsctl_get_member(ctl, name,
+					 vcs_json_int(cluster, "local_node"));
 	if (node)
-		stay = vcsctl_votes_short(cluster, node);
-	if (stay >= 0)
-		ret = agreed(name, stay, vcs_json_int(cluster, "quorum"));
+		remaining = vcsctl_inquorate_votes(cluster, node);
+	if (remaining >= 0)
+		ret = leave_prompt_quorum_loss(name, remaining, vcs_json_int(cluster, "quorum"));
 	json_decref(node);
 	json_decref(cluster);
 	return ret;
 }
 
-static bool is_in_state(struct vcsctl *ctl, const char *name,
-			const char *state)
+static bool cluster_has_state(struct vcsctl *ctl, const char *name,
+			      const char *state)
 {
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
@@ -124,47 +124,47 @@ static bool is_in_state(struct vcsctl *ctl, const char *name,
 	return ret;
 }
 
-struct how {
+struct leave_args {
 	bool force, yes, wait;
 	unsigned int seconds;
 };
 
-static void say_end(struct vcsctl *ctl, const struct how *how, const char *name)
+static void leave_print_result(struct vcsctl *ctl, const struct leave_args *args, const char *name)
 {
 	/* After a forced leave, the remaining listeners keep the cluster name in use. */
-	if (how->wait && is_in_state(ctl, name, "evicted"))
+	if (args->wait && cluster_has_state(ctl, name, "evicted"))
 		printf("%s: evicted; the leave completes once everything in \"vcsctl listeners\" has stopped\n",
 		       name);
 	else
-		printf("%s: %s\n", name, how->wait ? "left" : "leaving");
+		printf("%s: %s\n", name, args->wait ? "left" : "leaving");
 }
 
 /* @leaving: a leave is already in progress, so only wait for it. */
-static int leave(struct vcsctl *ctl, const struct how *how, const char *name,
-		 bool leaving)
+static int leave_cluster(struct vcsctl *ctl, const struct leave_args *args, const char *name,
+			 bool leaving)
 {
-	struct vcsctl_goal goal = {
-		.cluster = name, .doing = "leaving", .seconds = how->seconds,
-		.reached = how->force ? forced : left,
+	struct vcsctl_wait_spec spec = {
+		.cluster = name, .activity = "leaving", .seconds = args->seconds,
+		.check = args->force ? leave_check_forced_result : leave_check_result,
 	};
 	int ret = VCSCTL_OK;
 
-	if (!how->force && !how->yes && !leaving)
-		ret = quorum_stays(ctl, name);
+	if (!args->force && !args->yes && !leaving)
+		ret = leave_check_quorum(ctl, name);
 	if (ret)
 		return ret;
-	if (how->wait)
-		vcsctl_watch(ctl);
+	if (args->wait)
+		vcsctl_subscribe(ctl);
 	if (!leaving)
-		ret = request(ctl, name, how->force);
-	if (how->wait && !ret)
-		ret = vcsctl_wait(ctl, &goal);
+		ret = leave_request(ctl, name, args->force);
+	if (args->wait && !ret)
+		ret = vcsctl_wait(ctl, &spec);
 	if (!ret && !ctl->json)
-		say_end(ctl, how, name);
+		leave_print_result(ctl, args, name);
 	return ret;
 }
 
-static bool is_in_none(struct vcsctl *ctl)
+static bool no_cluster_joined(struct vcsctl *ctl)
 {
 	struct vcs_error e;
 	json_t *clusters = vcsctl_try_dump(ctl, VCS_CMD_GET_CLUSTER, NULL, &e);
@@ -175,38 +175,38 @@ static bool is_in_none(struct vcsctl *ctl)
 }
 
 /* Succeeds if this node is not in the cluster. The kernel still lists a cluster that has ended. */
-static int leave_if_in(struct vcsctl *ctl, const struct how *how,
-		       const char *name)
+static int leave_if_joined(struct vcsctl *ctl, const struct leave_args *args,
+			   const char *name)
 {
 	struct vcs_error e = { .err = ENOENT };
-	json_t *cluster = is_in_none(ctl) ? NULL :
-					    vcsctl_get_cluster(ctl, name, &e);
+	json_t *cluster = no_cluster_joined(ctl) ? NULL :
+						   vcsctl_get_cluster(ctl, name, &e);
 	bool leaving = !strcmp(vcs_json_str(cluster, "state"), "leaving");
-	bool in = cluster && strcmp(vcs_json_str(cluster, "state"), "left");
+	bool joined = cluster && strcmp(vcs_json_str(cluster, "state"), "left");
 
 	if (!cluster && e.err != ENOENT)
-		return vcsctl_report(&e);
+		return vcsctl_fail_error(&e);
 	json_decref(cluster);
-	if (in)
-		return leave(ctl, how, name, leaving);
+	if (joined)
+		return leave_cluster(ctl, args, name, leaving);
 	if (!ctl->json)
 		printf("%s: this node is not in the cluster\n", name);
 	return VCSCTL_OK;
 }
 
 /* Whether another node is in a group that would be blocked without the local vote. */
-static bool is_needed(struct vcsctl *ctl, const char *name)
+static bool local_vote_is_needed(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
 	int64_t local = vcs_json_int(cluster, "local_node");
-	json_t *node = cluster ? vcsctl_member(ctl, name, local) : NULL;
+	json_t *node = cluster ? vcsctl_get_member(ctl, name, local) : NULL;
 	json_t *members = NULL;
 	const json_t *member;
 	bool needed = false;
 	size_t i;
 
-	if (node && vcsctl_votes_short(cluster, node) >= 0)
+	if (node && vcsctl_inquorate_votes(cluster, node) >= 0)
 		members = vcsctl_try_dump(ctl, VCS_CMD_GET_GROUP, name, &e);
 	json_array_foreach(members, i, member)
 		needed |= vcs_json_int(member, "nodeid") != local;
@@ -222,36 +222,36 @@ static bool is_needed(struct vcsctl *ctl, const char *name)
  */
 int vcsctl_leave(struct vcsctl *ctl, const char *cluster)
 {
-	const struct how how = { .wait = true, .seconds = DEFAULT_WAIT };
-	int left = NEEDED_S;
+	const struct leave_args args = { .wait = true, .seconds = LEAVE_TIMEOUT_S };
+	int seconds = VOTE_HOLD_S;
 
-	if (is_needed(ctl, cluster))
+	if (local_vote_is_needed(ctl, cluster))
 		fprintf(stderr,
 			"%s: other nodes need this node's vote; delaying the leave for up to %d s\n",
-			cluster, NEEDED_S);
-	while (left-- && is_needed(ctl, cluster))
+			cluster, VOTE_HOLD_S);
+	while (seconds-- && local_vote_is_needed(ctl, cluster))
 		sleep(1);
-	return leave_if_in(ctl, &how, cluster);
+	return leave_if_joined(ctl, &args, cluster);
 }
 
 /* Continue after a failure. If the module is not loaded, there is nothing to leave. */
-static int leave_all(struct vcsctl *ctl, const struct how *how)
+static int leave_all(struct vcsctl *ctl, const struct leave_args *args)
 {
 	struct vcs_error e;
 	json_t *clusters = vcsctl_try_dump(ctl, VCS_CMD_GET_CLUSTER, NULL, &e);
-	int ret = VCSCTL_OK, one;
+	int ret = VCSCTL_OK, err;
 	const json_t *cluster;
 	size_t i;
 
 	if (!clusters && e.err != ENOPROTOOPT)
-		return vcsctl_report(&e);
+		return vcsctl_fail_error(&e);
 	if (!json_array_size(clusters) && !ctl->json)
 		puts("this node is not in any cluster");
 	json_array_foreach(clusters, i, cluster) {
-		one = leave(ctl, how, vcs_json_str(cluster, "cluster"),
-			    !strcmp(vcs_json_str(cluster, "state"), "leaving"));
+		err = leave_cluster(ctl, args, vcs_json_str(cluster, "cluster"),
+				    !strcmp(vcs_json_str(cluster, "state"), "leaving"));
 		if (!ret)
-			ret = one;
+			ret = err;
 	}
 	json_decref(clusters);
 	return ret;
@@ -260,7 +260,7 @@ static int leave_all(struct vcsctl *ctl, const struct how *how)
 enum { OPT_WAIT = 256, OPT_NO_WAIT };
 
 /* Handles both commands. Unlike "leave", "down" succeeds if there is nothing to leave. */
-static int run(struct vcsctl *ctl, int argc, char **argv)
+static int leave_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
 		{ "all", no_argument, NULL, 'a' },
@@ -270,7 +270,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 		{ "no-wait", no_argument, NULL, OPT_NO_WAIT },
 		{ 0 }
 	};
-	struct how how = { .wait = true, .seconds = DEFAULT_WAIT };
+	struct leave_args args = { .wait = true, .seconds = LEAVE_TIMEOUT_S };
 	const char *name;
 	bool all = false;
 	int c, ret;
@@ -279,30 +279,30 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 		if (c == 'a')
 			all = true;
 		else if (c == 'f')
-			how.force = true;
+			args.force = true;
 		else if (c == 'y')
-			how.yes = true;
+			args.yes = true;
 		else if (c == OPT_NO_WAIT)
-			how.wait = false;
+			args.wait = false;
 		else
-			how.seconds = vcsctl_number(ctl, "number of seconds",
-						    optarg, 0, 86400);
+			args.seconds = vcsctl_parse_number(ctl, "number of seconds",
+							   optarg, 0, 86400);
 	}
 	if (all && optind < argc)
 		vcsctl_usage(ctl, "unexpected argument \"%s\": --all does not take a cluster",
 			     argv[optind]);
 	/* Let leave_all() report that no cluster is joined. */
-	all |= ctl->cmd == &cmd_down && argc == optind && is_in_none(ctl);
-	name = all ? NULL : vcsctl_cluster(ctl, argc, argv, 0);
+	all |= ctl->cmd == &cmd_down && argc == optind && no_cluster_joined(ctl);
+	name = all ? NULL : vcsctl_cluster_arg(ctl, argc, argv, 0);
 	if (all)
-		ret = leave_all(ctl, &how);
+		ret = leave_all(ctl, &args);
 	else if (ctl->cmd == &cmd_down)
-		ret = leave_if_in(ctl, &how, name);
-	else if (is_in_state(ctl, name, "left"))
+		ret = leave_if_joined(ctl, &args, name);
+	else if (cluster_has_state(ctl, name, "left"))
 		ret = vcsctl_fail(VCSCTL_UNKNOWN, "%s: this node has already left",
 				  name);
 	else
-		ret = leave(ctl, &how, name, false);
+		ret = leave_cluster(ctl, &args, name, false);
 	if (!ret && ctl->json)
 		printf("{}\n");
 	return ret;
@@ -322,7 +322,7 @@ const struct vcsctl_cmd cmd_leave = {
 	.args = ARGS,
 	.summary = "leave one cluster or all clusters",
 	.options = HELP,
-	.run = run,
+	.run = leave_main,
 };
 
 const struct vcsctl_cmd cmd_down = {
@@ -330,5 +330,5 @@ const struct vcsctl_cmd cmd_down = {
 	.args = ARGS,
 	.summary = "leave a cluster; succeed if it is not joined",
 	.options = HELP,
-	.run = run,
+	.run = leave_main,
 };

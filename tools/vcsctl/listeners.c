@@ -3,7 +3,7 @@
 #include <string.h>
 #include "vcsctl.h"
 
-static json_t *one_member(const json_t *member)
+static json_t *group_member_to_json(const json_t *member)
 {
 	return json_pack("{s:O, s:O, s:O}",
 			 "nodeid", json_object_get(member, "nodeid"),
@@ -12,7 +12,7 @@ static json_t *one_member(const json_t *member)
 }
 
 /* Attach the group members to each listener. Observers have no group. */
-static void add_members(json_t *listeners, const json_t *groups)
+static void listeners_add_members(json_t *listeners, const json_t *groups)
 {
 	json_t *listener, *member, *members;
 	size_t i, k;
@@ -25,14 +25,14 @@ static void add_members(json_t *listeners, const json_t *groups)
 			if (strcmp(vcs_json_str(member, "listener"),
 				   vcs_json_str(listener, "listener")))
 				continue;
-			json_array_append_new(members, one_member(member));
+			json_array_append_new(members, group_member_to_json(member));
 		}
 		json_object_set_new(listener, "members", members);
 	}
 }
 
 /* In "1,2,+4,!3", node 4 is joining and node 3 has failed. */
-static void members_text(const json_t *listener, char *text, size_t size)
+static void listener_format_members(const json_t *listener, char *text, size_t size)
 {
 	const json_t *members = json_object_get(listener, "members"), *m;
 	const char *phase, *mark;
@@ -56,50 +56,50 @@ static void members_text(const json_t *listener, char *text, size_t size)
 /* Enough for a full group plus as many departed members, with ten-digit node IDs. */
 #define MEMBERS_LEN	(2 * VCS_GROUP_MEMBERS_MAX * 12)
 
-static void print(const json_t *listeners)
+static void listeners_print(const json_t *listeners)
 {
 	static const char *const titles[] = {
 		"LISTENER", "LEVEL", "PHASE", ">TIME", "WAITING FOR", "MEMBERS",
 		">RECOVERY", NULL
 	};
 	struct table *table = table_new(titles);
-	char age[32], round[24], members[MEMBERS_LEN];
-	const char *waits;
-	uint64_t number;
+	char age[32], recovery[24], members[MEMBERS_LEN];
+	const char *cause;
+	uint64_t seq;
 	const json_t *l;
 	size_t i;
 
 	json_array_foreach(listeners, i, l) {
-		waits = vcs_json_str(l, "waiting_for");
+		cause = vcs_json_str(l, "waiting_for");
 		age_text(vcs_json_int(l, "since_ms"), age, sizeof(age));
-		members_text(l, members, sizeof(members));
-		number = vcs_json_int(l, "recovery_seq");
-		snprintf(round, sizeof(round), number ? "%" PRIu64 ".%" PRIu32 :
-			 "-", number >> 32, (uint32_t)number);
+		listener_format_members(l, members, sizeof(members));
+		seq = vcs_json_int(l, "recovery_seq");
+		snprintf(recovery, sizeof(recovery), seq ? "%" PRIu64 ".%" PRIu32 :
+			 "-", seq >> 32, (uint32_t)seq);
 		table_row(table, (const char *[]) {
 			vcs_json_str(l, "listener"), vcs_json_str(l, "level"),
-			vcs_json_str(l, "phase"), age, *waits ? waits : "-",
-			members, round,
+			vcs_json_str(l, "phase"), age, *cause ? cause : "-",
+			members, recovery,
 		});
 	}
 	table_print(table, stdout);
 	table_free(table);
 }
 
-static int run(struct vcsctl *ctl, int argc, char **argv)
+static int listeners_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	const char *name;
 	json_t *listeners, *groups;
 
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
-	name = vcsctl_cluster(ctl, argc, argv, 0);
+	name = vcsctl_cluster_arg(ctl, argc, argv, 0);
 	listeners = vcsctl_dump(ctl, VCS_CMD_GET_LISTENER, name);
 	groups = vcsctl_dump(ctl, VCS_CMD_GET_GROUP, name);
-	add_members(listeners, groups);
+	listeners_add_members(listeners, groups);
 	if (ctl->json)
 		vcsctl_print_json(listeners);
 	else if (json_array_size(listeners))
-		print(listeners);
+		listeners_print(listeners);
 	else
 		printf("%s has no listeners on this node\n", name);
 	json_decref(groups);
@@ -111,5 +111,5 @@ const struct vcsctl_cmd cmd_listeners = {
 	.name = "listeners",
 	.args = "[CLUSTER]",
 	.summary = "list the listeners of a cluster and what they are waiting for",
-	.run = run,
+	.run = listeners_main,
 };

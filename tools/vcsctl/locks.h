@@ -16,17 +16,17 @@
 
 struct locks {
 	const char *cluster;
-	json_t *spaces;		/* the listeners that are DLM lockspaces */
+	json_t *lockspaces;	/* the listeners that are DLM lockspaces */
 	int64_t local;		/* local node ID */
 	json_t *all;
 };
 
-void locks_of_gfs2(struct locks *locks);
-void locks_ask_dlm(const struct locks *locks);
-void locks_of_posix(const struct locks *locks);
-void locks_name(const struct locks *locks);
+void locks_collect_glocks(struct locks *locks);
+void locks_add_dlm_info(const struct locks *locks);
+void locks_collect_posix(const struct locks *locks);
+void locks_resolve_names(const struct locks *locks);
 
-const char *space_name(const json_t *space);
-void lock_waits_since(json_t *lock, int64_t seconds);
+const char *lockspace_name(const json_t *lockspace);
+void lock_update_wait_time(json_t *lock, int64_t seconds);
 
 #endif

@@ -6,13 +6,13 @@
 #include "lib/dlmd_socket.h"
 #include "locks.h"
 
-static json_t *process(int nodeid, int pid)
+static json_t *process_to_json(int nodeid, int pid)
 {
 	return json_pack("{s:i, s:i}", "nodeid", nodeid, "pid", pid);
 }
 
 /* Consume @lock. Returns the last entry of @all if it is the same lock, else appends @lock. */
-static json_t *find(json_t *all, json_t *lock)
+static json_t *posix_merge_lock(json_t *all, json_t *lock)
 {
 	static const char *const keys[] = {
 		"filesystem", "inode", "start", "end", "holders", NULL
@@ -29,26 +29,27 @@ static json_t *find(json_t *all, json_t *lock)
 	return *key ? lock : last;
 }
 
-static void read_line(json_t *all, const char *line)
+static void posix_parse_line(json_t *all, const char *line)
 {
 	int nodeid, pid, holder, holder_pid;
 	uint64_t inode, start, end, since;
-	char space[65];
+	char lockspace[65];
 	json_t *lock;
 
 	if (sscanf(line, "%" SCNu64 " %" SCNu64 " %" SCNu64 " %d %d %" SCNu64 " %d %d %64s",
 		   &inode, &start, &end, &nodeid, &pid, &since, &holder, &holder_pid,
-		   space) != 9)
+		   lockspace) != 9)
 		return;
-	lock = find(all, json_pack("{s:s, s:s, s:I, s:I, s:I, s:[], s:[o]}", "filesystem", space,
-				   "lock", "posix", "inode", inode, "start", start, "end", end,
-				   "waiters", "holders", process(holder, holder_pid)));
-	json_array_append_new(json_object_get(lock, "waiters"), process(nodeid, pid));
+	lock = posix_merge_lock(all, json_pack("{s:s, s:s, s:I, s:I, s:I, s:[], s:[o]}",
+					       "filesystem", lockspace, "lock", "posix", "inode",
+					       inode, "start", start, "end", end, "waiters",
+					       "holders", process_to_json(holder, holder_pid)));
+	json_array_append_new(json_object_get(lock, "waiters"), process_to_json(nodeid, pid));
 	if (since)
-		lock_waits_since(lock, since);
+		lock_update_wait_time(lock, since);
 }
 
-void locks_of_posix(const struct locks *locks)
+void locks_collect_posix(const struct locks *locks)
 {
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	char line[256];
@@ -63,7 +64,7 @@ void locks_of_posix(const struct locks *locks)
 	}
 	file = fdopen(fd, "r");
 	while (file && fgets(line, sizeof(line), file))
-		read_line(locks->all, line);
+		posix_parse_line(locks->all, line);
 	if (file)
 		fclose(file);
 }

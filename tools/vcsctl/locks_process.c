@@ -15,7 +15,7 @@
 #include "lib/text.h"
 #include "locks.h"
 
-static bool is_open(const char *path, uint64_t inode)
+static bool fdinfo_has_inode(const char *path, uint64_t inode)
 {
 	char number[128];
 
@@ -24,7 +24,7 @@ static bool is_open(const char *path, uint64_t inode)
 }
 
 /* GFS2 does not record the PIDs of flock() holders and waiters. */
-static void found_flock(const json_t *processes, int64_t local, int pid)
+static void flock_assign_pid(const json_t *processes, int64_t local, int pid)
 {
 	json_t *process;
 	size_t i;
@@ -38,7 +38,7 @@ static void found_flock(const json_t *processes, int64_t local, int pid)
 }
 
 /* "2: FLOCK  ADVISORY  WRITE 164 fe:00:7003 0 EOF" */
-static void find_holder(const json_t *lock, const struct locks *locks)
+static void flock_find_holders(const json_t *lock, const struct locks *locks)
 {
 	char line[256], device[64];
 	FILE *file;
@@ -54,13 +54,13 @@ static void find_holder(const json_t *lock, const struct locks *locks)
 	file = fopen("/proc/locks", "re");
 	while (file && fgets(line, sizeof(line), file))
 		if (strstr(line, device) && sscanf(line, "%*s FLOCK %*s %*s %d", &pid) == 1)
-			found_flock(json_object_get(lock, "holders"), locks->local, pid);
+			flock_assign_pid(json_object_get(lock, "holders"), locks->local, pid);
 	if (file)
 		fclose(file);
 }
 
 /* "73 0x3 0x2 ...": the system call number and its arguments */
-static void find_waiters(const json_t *lock, const struct locks *locks)
+static void flock_find_waiters(const json_t *lock, const struct locks *locks)
 {
 	char text[128], path[64];
 	int number, fd, pid;
@@ -75,13 +75,13 @@ static void find_waiters(const json_t *lock, const struct locks *locks)
 			continue;
 		pid = atoi(tasks.gl_pathv[i] + strlen("/proc/"));
 		snprintf(path, sizeof(path), "/proc/%d/fdinfo/%d", pid, fd);
-		if (is_open(path, vcs_json_int(lock, "inode")))
-			found_flock(json_object_get(lock, "waiters"), locks->local, pid);
+		if (fdinfo_has_inode(path, vcs_json_int(lock, "inode")))
+			flock_assign_pid(json_object_get(lock, "waiters"), locks->local, pid);
 	}
 	globfree(&tasks);
 }
 
-static void name_file(json_t *lock, int pid)
+static void lock_resolve_path(json_t *lock, int pid)
 {
 	char path[320], name[512];
 	ssize_t len = -1;
@@ -92,7 +92,7 @@ static void name_file(json_t *lock, int pid)
 	if (glob(path, GLOB_NOSORT, NULL, &files))
 		return;
 	for (i = 0; i < files.gl_pathc && len < 0; i++) {
-		if (!is_open(files.gl_pathv[i], vcs_json_int(lock, "inode")))
+		if (!fdinfo_has_inode(files.gl_pathv[i], vcs_json_int(lock, "inode")))
 			continue;
 		snprintf(path, sizeof(path), "/proc/%d/fd/%s", pid,
 			 strrchr(files.gl_pathv[i], '/') + 1);
@@ -106,7 +106,7 @@ static void name_file(json_t *lock, int pid)
 	json_object_set_new(lock, "path", json_string(name));
 }
 
-static void name_processes(json_t *lock, const char *which, int64_t local)
+static void lock_resolve_commands(json_t *lock, const char *which, int64_t local)
 {
 	char command[32];
 	json_t *process;
@@ -121,21 +121,21 @@ static void name_processes(json_t *lock, const char *which, int64_t local)
 		text_clean(command);
 		json_object_set_new(process, "command", json_string(command));
 		if (json_object_get(lock, "inode") && !json_object_get(lock, "path"))
-			name_file(lock, pid);
+			lock_resolve_path(lock, pid);
 	}
 }
 
-void locks_name(const struct locks *locks)
+void locks_resolve_names(const struct locks *locks)
 {
 	json_t *lock;
 	size_t i;
 
 	json_array_foreach(locks->all, i, lock) {
 		if (!strcmp(vcs_json_str(lock, "lock"), "flock")) {
-			find_holder(lock, locks);
-			find_waiters(lock, locks);
+			flock_find_holders(lock, locks);
+			flock_find_waiters(lock, locks);
 		}
-		name_processes(lock, "holders", locks->local);
-		name_processes(lock, "waiters", locks->local);
+		lock_resolve_commands(lock, "holders", locks->local);
+		lock_resolve_commands(lock, "waiters", locks->local);
 	}
 }

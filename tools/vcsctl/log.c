@@ -2,19 +2,19 @@
 #include <inttypes.h>
 #include "vcsctl.h"
 
-static json_t *of_node(const json_t *entries, uint32_t nodeid)
+static json_t *log_filter_by_node(const json_t *entries, uint32_t nodeid)
 {
-	json_t *some = json_array();
+	json_t *matches = json_array();
 	json_t *entry;
 	size_t i;
 
 	json_array_foreach(entries, i, entry)
 		if (!nodeid || vcs_json_int(entry, "nodeid") == nodeid)
-			json_array_append(some, entry);
-	return some;
+			json_array_append(matches, entry);
+	return matches;
 }
 
-static void print(const json_t *entries)
+static void log_print(const json_t *entries)
 {
 	static const char *const titles[] = {
 		"TIME", ">GENERATION", ">NODE", "EVENT", "", NULL
@@ -40,7 +40,7 @@ static void print(const json_t *entries)
 	table_free(table);
 }
 
-static bool is_this_node(struct vcsctl *ctl, const char *name, uint32_t nodeid)
+static bool is_local_node(struct vcsctl *ctl, const char *name, uint32_t nodeid)
 {
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
@@ -50,24 +50,24 @@ static bool is_this_node(struct vcsctl *ctl, const char *name, uint32_t nodeid)
 	return local;
 }
 
-static int run(struct vcsctl *ctl, int argc, char **argv)
+static int log_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
 		{ "node", required_argument, NULL, 'n' },
 		{ 0 }
 	};
-	json_t *entries, *some, *member;
+	json_t *entries, *matches, *member;
 	uint32_t nodeid = 0;
 	const char *name;
 	bool known = true;
 
 	while (vcsctl_getopt(ctl, argc, argv, "n:", options) != -1)
-		nodeid = vcsctl_number(ctl, "node ID", optarg, 1, UINT32_MAX);
-	name = vcsctl_cluster_or_past(ctl, argc, argv);
+		nodeid = vcsctl_parse_number(ctl, "node ID", optarg, 1, UINT32_MAX);
+	name = vcsctl_cluster_arg_or_ended(ctl, argc, argv);
 	entries = vcsctl_dump(ctl, VCS_CMD_GET_LOG, name);
-	some = of_node(entries, nodeid);
-	if (nodeid && !json_array_size(some)) {
-		member = vcsctl_member(ctl, name, nodeid);
+	matches = log_filter_by_node(entries, nodeid);
+	if (nodeid && !json_array_size(matches)) {
+		member = vcsctl_get_member(ctl, name, nodeid);
 		known = member;
 		json_decref(member);
 	}
@@ -75,15 +75,15 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 		vcsctl_fail(VCSCTL_UNKNOWN, "%s: unknown node %u",
 			    name, nodeid);
 	else if (ctl->json)
-		vcsctl_print_json(some);
-	else if (json_array_size(some))
-		print(some);
+		vcsctl_print_json(matches);
+	else if (json_array_size(matches))
+		log_print(matches);
 	else
 		printf("%s: no log entries%s\n", name,
 		       nodeid ? " for this node" : "");
-	if (!ctl->json && nodeid && is_this_node(ctl, name, nodeid))
+	if (!ctl->json && nodeid && is_local_node(ctl, name, nodeid))
 		puts("\nIf this node was fenced, run this command on another node to see why.");
-	json_decref(some);
+	json_decref(matches);
 	json_decref(entries);
 	return known ? VCSCTL_OK : VCSCTL_UNKNOWN;
 }
@@ -94,5 +94,5 @@ const struct vcsctl_cmd cmd_log = {
 	.summary = "show the cluster log of membership and fencing decisions",
 	.options =
 "  -n, --node NODEID     show only the entries about this node\n",
-	.run = run,
+	.run = log_main,
 };

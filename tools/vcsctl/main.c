@@ -31,7 +31,7 @@ static void print_commands(FILE *out)
 
 static void print_version(void)
 {
-	const char *loaded = module_loaded();
+	const char *loaded = module_loaded_version();
 
 	printf("vcsctl %s\nmodule %s\n", VCS_VERSION,
 	       *loaded ? loaded : "not loaded");
@@ -41,7 +41,7 @@ int main(int argc, char **argv)
 {
 	struct vcsctl ctl = { 0 };
 	const char *name;
-	char called[32];
+	char progname[32];
 	size_t i;
 
 	if (argc < 2) {
@@ -64,8 +64,8 @@ int main(int argc, char **argv)
 			continue;
 		ctl.cmd = cmds[i];
 		/* getopt prefixes its error messages with this name. */
-		snprintf(called, sizeof(called), "vcsctl %s", name);
-		argv[1] = called;
+		snprintf(progname, sizeof(progname), "vcsctl %s", name);
+		argv[1] = progname;
 		return vcsctl_flush(ctl.cmd->run(&ctl, argc - 1, argv + 1));
 	}
 	if (*name == '-')

@@ -19,64 +19,64 @@
 struct metric {
 	const char *name;
 	const char *help;
-	enum vcs_cmd list;
+	enum vcs_cmd dump_cmd;
 	double (*value)(const json_t *object);	/* negative to omit the sample */
 	const char *labels[3];		/* JSON keys to export as labels, besides "cluster" */
 };
 
-static double member(const json_t *cluster)
+static double metric_member(const json_t *cluster)
 {
 	return !strcmp(vcs_json_str(cluster, "state"), "member");
 }
 
 /* The other cluster metrics are meaningful only on a member. */
-static double of_member(const json_t *cluster, double value)
+static double value_if_member(const json_t *cluster, double value)
 {
-	return member(cluster) ? value : -1;
+	return metric_member(cluster) ? value : -1;
 }
 
-static double quorate(const json_t *cluster)
+static double metric_quorate(const json_t *cluster)
 {
-	return of_member(cluster, vcs_json_true(cluster, "quorate"));
+	return value_if_member(cluster, vcs_json_true(cluster, "quorate"));
 }
 
-static double members(const json_t *cluster)
+static double metric_members(const json_t *cluster)
 {
-	return of_member(cluster, vcs_json_int(cluster, "nr_members"));
+	return value_if_member(cluster, vcs_json_int(cluster, "nr_members"));
 }
 
-static double generation(const json_t *cluster)
+static double metric_generation(const json_t *cluster)
 {
-	return of_member(cluster, vcs_json_int(cluster, "generation"));
+	return value_if_member(cluster, vcs_json_int(cluster, "generation"));
 }
 
-static double votes(const json_t *cluster)
+static double metric_votes(const json_t *cluster)
 {
-	return of_member(cluster, vcs_json_int(cluster, "votes"));
+	return value_if_member(cluster, vcs_json_int(cluster, "votes"));
 }
 
-static double votes_expected(const json_t *cluster)
+static double metric_votes_expected(const json_t *cluster)
 {
-	return of_member(cluster, vcs_json_int(cluster, "expected_votes"));
+	return value_if_member(cluster, vcs_json_int(cluster, "expected_votes"));
 }
 
-static double votes_needed(const json_t *cluster)
+static double metric_votes_needed(const json_t *cluster)
 {
-	return of_member(cluster, vcs_json_int(cluster, "quorum"));
+	return value_if_member(cluster, vcs_json_int(cluster, "quorum"));
 }
 
-static double silent(const json_t *node)
+static double metric_node_suspect(const json_t *node)
 {
 	return !strcmp(vcs_json_str(node, "node_state"), "suspect");
 }
 
-static double waiting(const json_t *listener)
+static double metric_waiting_seconds(const json_t *listener)
 {
 	return *vcs_json_str(listener, "waiting_for") ?
 		vcs_json_int(listener, "since_ms") / 1000.0 : -1;
 }
 
-static double unfenced(const json_t *fence)
+static double metric_fence_pending_seconds(const json_t *fence)
 {
 	const char *state = vcs_json_str(fence, "fence_state");
 
@@ -86,25 +86,25 @@ static double unfenced(const json_t *fence)
 
 static const struct metric metrics[] = {
 	{ "vcs_member", "Whether this node is a member of the cluster.",
-	  VCS_CMD_GET_CLUSTER, member, { NULL } },
+	  VCS_CMD_GET_CLUSTER, metric_member, { NULL } },
 	{ "vcs_quorate", "Whether the cluster is quorate.",
-	  VCS_CMD_GET_CLUSTER, quorate, { NULL } },
+	  VCS_CMD_GET_CLUSTER, metric_quorate, { NULL } },
 	{ "vcs_members", "Number of members.",
-	  VCS_CMD_GET_CLUSTER, members, { NULL } },
+	  VCS_CMD_GET_CLUSTER, metric_members, { NULL } },
 	{ "vcs_generation", "Generation of the current view.",
-	  VCS_CMD_GET_CLUSTER, generation, { NULL } },
+	  VCS_CMD_GET_CLUSTER, metric_generation, { NULL } },
 	{ "vcs_votes", "Total votes of the members.",
-	  VCS_CMD_GET_CLUSTER, votes, { NULL } },
+	  VCS_CMD_GET_CLUSTER, metric_votes, { NULL } },
 	{ "vcs_votes_expected", "Total votes of all configured nodes.",
-	  VCS_CMD_GET_CLUSTER, votes_expected, { NULL } },
+	  VCS_CMD_GET_CLUSTER, metric_votes_expected, { NULL } },
 	{ "vcs_votes_needed", "Votes needed for quorum.",
-	  VCS_CMD_GET_CLUSTER, votes_needed, { NULL } },
+	  VCS_CMD_GET_CLUSTER, metric_votes_needed, { NULL } },
 	{ "vcs_node_suspect", "Whether this member has stopped sending heartbeats.",
-	  VCS_CMD_GET_NODE, silent, { "nodeid" } },
+	  VCS_CMD_GET_NODE, metric_node_suspect, { "nodeid" } },
 	{ "vcs_waiting_seconds", "Time that a listener has been waiting.",
-	  VCS_CMD_GET_LISTENER, waiting, { "listener", "waiting_for" } },
+	  VCS_CMD_GET_LISTENER, metric_waiting_seconds, { "listener", "waiting_for" } },
 	{ "vcs_fence_pending_seconds", "Time that a failed node has been awaiting fencing.",
-	  VCS_CMD_GET_FENCE, unfenced, { "nodeid", "reason" } },
+	  VCS_CMD_GET_FENCE, metric_fence_pending_seconds, { "nodeid", "reason" } },
 };
 
 static void print_label(FILE *out, const char *key, const json_t *value)
@@ -139,7 +139,7 @@ static void print_sample(FILE *out, const struct metric *metric,
 	fprintf(out, "} %g\n", value);
 }
 
-static void print_head(FILE *out, const char *name, const char *help)
+static void print_metadata(FILE *out, const char *name, const char *help)
 {
 	fprintf(out, "# TYPE %s gauge\n# HELP %s %s\n", name, name, help);
 }
@@ -152,16 +152,16 @@ static void print_metric(FILE *out, struct vcsctl *ctl,
 	json_t *objects;
 	size_t i, k;
 
-	print_head(out, metric->name, metric->help);
+	print_metadata(out, metric->name, metric->help);
 	json_array_foreach(clusters, i, cluster) {
-		if (metric->list == VCS_CMD_GET_CLUSTER) {
+		if (metric->dump_cmd == VCS_CMD_GET_CLUSTER) {
 			print_sample(out, metric, cluster, cluster);
 			continue;
 		}
 		if (!*vcs_json_str(cluster, "state"))
 			continue;
 		/* Ignore errors: this node may have left in the meantime. */
-		objects = vcsctl_try_dump(ctl, metric->list,
+		objects = vcsctl_try_dump(ctl, metric->dump_cmd,
 					  vcs_json_str(cluster, "cluster"), &e);
 		json_array_foreach(objects, k, object)
 			print_sample(out, metric, cluster, object);
@@ -169,7 +169,7 @@ static void print_metric(FILE *out, struct vcsctl *ctl,
 	}
 }
 
-static bool is_listed(const json_t *clusters, const char *name)
+static bool clusters_contain(const json_t *clusters, const char *name)
 {
 	const json_t *cluster;
 	size_t i;
@@ -181,7 +181,7 @@ static bool is_listed(const json_t *clusters, const char *name)
 }
 
 /* Include configured clusters that are not joined, so that they report vcs_member 0. */
-static void add_files(json_t *clusters)
+static void add_configured_clusters(json_t *clusters)
 {
 	char name[VCS_NAME_MAX + 1];
 	const char *base;
@@ -193,7 +193,7 @@ static void add_files(json_t *clusters)
 	for (i = 0; i < files.gl_pathc; i++) {
 		base = strrchr(files.gl_pathv[i], '/') + 1;
 		snprintf(name, sizeof(name), "%.*s", (int)strlen(base) - 5, base);
-		if (strcmp(name, "fence") && !is_listed(clusters, name))
+		if (strcmp(name, "fence") && !clusters_contain(clusters, name))
 			json_array_append_new(clusters, json_pack("{s:s}", "cluster",
 								  name));
 	}
@@ -212,7 +212,7 @@ static bool has_fence_test_failed(void)
 	return refused || !system("systemctl is-failed --quiet vcs-fence-test.service 2>/dev/null");
 }
 
-static void print_all(struct vcsctl *ctl, FILE *out)
+static void metrics_print(struct vcsctl *ctl, FILE *out)
 {
 	struct vcs_error e;
 	json_t *clusters = vcsctl_try_dump(ctl, VCS_CMD_GET_CLUSTER, NULL, &e);
@@ -221,49 +221,49 @@ static void print_all(struct vcsctl *ctl, FILE *out)
 	/* Without the module, no cluster is joined. */
 	if (!clusters)
 		clusters = json_array();
-	add_files(clusters);
+	add_configured_clusters(clusters);
 	for (i = 0; i < sizeof(metrics) / sizeof(*metrics); i++)
 		print_metric(out, ctl, &metrics[i], clusters);
-	print_head(out, "vcs_fence_test_failed",
-		   "Whether the daily fence device test failed or fence.conf is invalid.");
+	print_metadata(out, "vcs_fence_test_failed",
+		       "Whether the daily fence device test failed or fence.conf is invalid.");
 	fprintf(out, "vcs_fence_test_failed %d\n", has_fence_test_failed());
-	print_head(out, "vcs_version", "Installed version; the value is always 1.");
+	print_metadata(out, "vcs_version", "Installed version; the value is always 1.");
 	fprintf(out, "vcs_version{version=\"" VCS_VERSION "\"} 1\n# EOF\n");
 	json_decref(clusters);
 }
 
 /* Replace the file atomically, so that readers never see partial output. */
-static int write_file(struct vcsctl *ctl, const char *path)
+static int metrics_write_file(struct vcsctl *ctl, const char *path)
 {
-	char part[4096];
-	bool good;
+	char tmp_path[4096];
+	bool ok;
 	FILE *out;
 	int fd;
 
-	if (snprintf(part, sizeof(part), "%s.part", path) >= (int)sizeof(part))
+	if (snprintf(tmp_path, sizeof(tmp_path), "%s.part", path) >= (int)sizeof(tmp_path))
 		return vcsctl_fail(VCSCTL_USAGE, "the path is too long");
 	/* Another user may own the directory, so never follow a symlink there. */
-	unlink(part);
-	fd = open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+	unlink(tmp_path);
+	fd = open(tmp_path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
 	out = fd < 0 ? NULL : fdopen(fd, "w");
 	if (!out)
-		return vcsctl_fail(VCSCTL_ERROR, "%s: %s", part, strerror(errno));
-	print_all(ctl, out);
-	good = !fflush(out) && !fchmod(fd, 0644);
-	if (!fclose(out) && good && !rename(part, path))
+		return vcsctl_fail(VCSCTL_ERROR, "%s: %s", tmp_path, strerror(errno));
+	metrics_print(ctl, out);
+	ok = !fflush(out) && !fchmod(fd, 0644);
+	if (!fclose(out) && ok && !rename(tmp_path, path))
 		return VCSCTL_OK;
 	vcsctl_fail(VCSCTL_ERROR, "%s: %s", path, strerror(errno));
-	unlink(part);
+	unlink(tmp_path);
 	return VCSCTL_ERROR;
 }
 
-static int run(struct vcsctl *ctl, int argc, char **argv)
+static int metrics_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
 	vcsctl_limit_arguments(ctl, argc, argv, 1);
 	if (optind < argc)
-		return write_file(ctl, argv[optind]);
-	print_all(ctl, stdout);
+		return metrics_write_file(ctl, argv[optind]);
+	metrics_print(ctl, stdout);
 	return VCSCTL_OK;
 }
 
@@ -275,5 +275,5 @@ const struct vcsctl_cmd cmd_metrics = {
 "The output is OpenMetrics text for Prometheus. vcs-metrics.timer writes it every\n"
 "minute for prometheus-node-exporter. Alert rules: /usr/share/doc/vcs/vcs.rules.yml\n"
 "\n",
-	.run = run,
+	.run = metrics_main,
 };

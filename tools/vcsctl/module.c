@@ -13,10 +13,10 @@
 #include "lib/file.h"
 #include "module.h"
 
-#define LOADED		"/sys/module/vcs/version"
+#define VERSION_FILE	"/sys/module/vcs/version"
 #define DKMS_BUILD	"/usr/lib/vcs/dkms-build"
 /* dkms-build leaves a message here for each kernel that it failed to build for. */
-#define NOTES		"/var/lib/vcs/not-built/"
+#define BUILD_ERROR_DIR	"/var/lib/vcs/not-built/"
 
 #define SECURE_BOOT \
 	"Secure Boot rejects the module because its signing key is not enrolled. Run \"mokutil --import /var/lib/dkms/mok.pub\" and reboot; /usr/share/doc/vcs-dkms/README.Debian describes the enrollment prompts"
@@ -30,7 +30,7 @@ static const char *read_line(FILE *file, char *line, int len)
 }
 
 /* Store the last line of output in @line. Returns true if @command succeeds. */
-static bool run(const char *command, char *line, int len)
+static bool run_command(const char *command, char *line, int len)
 {
 	FILE *file = popen(command, "re");
 	char next[256];
@@ -41,19 +41,19 @@ static bool run(const char *command, char *line, int len)
 	return file && !pclose(file);
 }
 
-const char *module_loaded(void)
+const char *module_loaded_version(void)
 {
 	static char version[64];
 
-	file_read_line(version, sizeof(version), LOADED);
+	file_read_line(version, sizeof(version), VERSION_FILE);
 	return version;
 }
 
-const char *module_installed(void)
+const char *module_installed_version(void)
 {
 	static char version[64];
 
-	run("/sbin/modinfo -F version vcs 2>/dev/null", version, sizeof(version));
+	run_command("/sbin/modinfo -F version vcs 2>/dev/null", version, sizeof(version));
 	return version;
 }
 
@@ -64,42 +64,42 @@ bool module_available(const char *release)
 	snprintf(command, sizeof(command),
 		 "/sbin/modinfo -k '%s' vcs vcs_cman vcs_userbridge vcs_reserve >/dev/null 2>&1",
 		 release);
-	return run(command, line, sizeof(line));
+	return run_command(command, line, sizeof(line));
 }
 
-const char *module_absent(const char *release)
+const char *module_not_installed_text(const char *release)
 {
 	static char reason[600];
-	char note[300];
+	char remedy[300];
 
-	file_read_line(note, sizeof(note), NOTES "%s", release);
-	if (!*note)
-		snprintf(note, sizeof(note), "%s", access(DKMS_BUILD, X_OK) ?
+	file_read_line(remedy, sizeof(remedy), BUILD_ERROR_DIR "%s", release);
+	if (!*remedy)
+		snprintf(remedy, sizeof(remedy), "%s", access(DKMS_BUILD, X_OK) ?
 			 "install vcs-dkms, or run \"make install\" in the source tree" :
 			 "build it with " DKMS_BUILD);
 	snprintf(reason, sizeof(reason), "module vcs is not installed for kernel %s: %s", release,
-		 note);
+		 remedy);
 	return reason;
 }
 
-const char *module_missing(void)
+const char *module_diagnose(void)
 {
 	static char reason[600];
 	struct utsname kernel;
-	char said[256];
+	char output[256];
 
 	uname(&kernel);
-	if (!*module_installed())
-		return module_absent(kernel.release);
-	if (run("/sbin/modprobe vcs 2>&1", said, sizeof(said)))
+	if (!*module_installed_version())
+		return module_not_installed_text(kernel.release);
+	if (run_command("/sbin/modprobe vcs 2>&1", output, sizeof(output)))
 		snprintf(reason, sizeof(reason),
 			 "module vcs has just been loaded; try again");
-	else if (strstr(said, strerror(EKEYREJECTED)) ||
-		 strstr(said, strerror(ENOKEY)))
+	else if (strstr(output, strerror(EKEYREJECTED)) ||
+		 strstr(output, strerror(ENOKEY)))
 		snprintf(reason, sizeof(reason), "%s", SECURE_BOOT);
 	else
 		snprintf(reason, sizeof(reason),
 			 "cannot load module vcs: %s; see dmesg",
-			 said);
+			 output);
 	return reason;
 }

@@ -8,11 +8,11 @@
 /* Whether all cluster modules are installed for this kernel release. */
 bool module_available(const char *release);
 /* Both return "" if there is no such module. */
-const char *module_loaded(void);
-const char *module_installed(void);
+const char *module_loaded_version(void);
+const char *module_installed_version(void);
 /* Explain why the module is not loaded, and how to fix that. */
-const char *module_missing(void);
+const char *module_diagnose(void);
 /* Explain that the module is not installed for @release, and how to fix that. */
-const char *module_absent(const char *release);
+const char *module_not_installed_text(const char *release);
 
 #endif

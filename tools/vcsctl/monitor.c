@@ -12,23 +12,23 @@
 #include <time.h>
 #include "vcsctl.h"
 
-#define BEGIN	"monitoring started"
-#define LOST	"events were lost"
-#define BACK	"module vcs was reloaded"
+#define RESYNC_START	"monitoring started"
+#define RESYNC_LOST	"events were lost"
+#define RESYNC_RELOAD	"module vcs was reloaded"
 
 struct monitor {
 	struct vcsctl *ctl;	/* ctl->client is NULL while the module is unloaded */
 	const char *cluster;	/* NULL for all clusters */
 	struct vcs_watch *watch;
-	const char *why;	/* why the state must be printed again, or NULL */
-	int64_t seq;		/* last event_seq; 0 before the first event */
-	int64_t since_ns;	/* when monitoring started */
-	json_t *shown;		/* last log_seq printed, by cluster name */
+	const char *resync_reason;	/* why the state must be printed again, or NULL */
+	int64_t seq;			/* last event_seq; 0 before the first event */
+	int64_t since_ns;		/* when monitoring started */
+	json_t *log_seqs;		/* last log_seq printed, by cluster name */
 };
 
-static bool is_lost(const struct monitor *m)
+static bool monitor_lost_events(const struct monitor *m)
 {
-	return m->why && !strcmp(m->why, LOST);
+	return m->resync_reason && !strcmp(m->resync_reason, RESYNC_LOST);
 }
 
 static void describe_fence(const json_t *e)
@@ -43,10 +43,10 @@ static void describe_fence(const json_t *e)
 
 static void describe_listener(const json_t *e)
 {
-	const char *waits = vcs_json_str(e, "waiting_for");
+	const char *cause = vcs_json_str(e, "waiting_for");
 
 	printf("listener %s: %s%s%s", vcs_json_str(e, "listener"),
-	       vcs_json_str(e, "phase"), *waits ? ", waiting for " : "", waits);
+	       vcs_json_str(e, "phase"), *cause ? ", waiting for " : "", cause);
 }
 
 static void describe_log(const json_t *e)
@@ -58,7 +58,7 @@ static void describe_log(const json_t *e)
 		printf(", node %" PRId64, nodeid);
 }
 
-static void describe(const json_t *e)
+static void describe_event(const json_t *e)
 {
 	const char *kind = vcs_json_str(e, "event");
 	int64_t nodeid = vcs_json_int(e, "nodeid");
@@ -98,7 +98,7 @@ static void print_event(const struct monitor *m, const json_t *event)
 		printf("%s %s: ", time_text(vcs_json_int(event, "time_ns"),
 					    when, sizeof(when)),
 		       vcs_json_str(event, "cluster"));
-		describe(event);
+		describe_event(event);
 		if (*reason)
 			printf(": %s", reason);
 		if (*text)
@@ -107,34 +107,34 @@ static void print_event(const struct monitor *m, const json_t *event)
 	putchar('\n');
 }
 
-static bool is_watched(const struct monitor *m, const char *cluster)
+static bool monitor_wants_cluster(const struct monitor *m, const char *cluster)
 {
 	return !m->cluster || !strcmp(m->cluster, cluster);
 }
 
-static int64_t last_shown(const struct monitor *m, const char *cluster)
+static int64_t monitor_last_log_seq(const struct monitor *m, const char *cluster)
 {
-	return json_integer_value(json_object_get(m->shown, cluster));
+	return json_integer_value(json_object_get(m->log_seqs, cluster));
 }
 
 /*
  * After a gap, log entries are replayed from the cluster log, so suppress their events to avoid
  * duplicates. log_seq restarts at 1 if the kernel has discarded the cluster.
  */
-static bool is_news(struct monitor *m, const json_t *event)
+static bool monitor_accept_event(struct monitor *m, const json_t *event)
 {
 	const char *cluster = vcs_json_str(event, "cluster");
 	int64_t seq = vcs_json_int(event, "log_seq");
 
 	if (!seq)
 		return true;
-	if (is_lost(m) || (seq > 1 && seq <= last_shown(m, cluster)))
+	if (monitor_lost_events(m) || (seq > 1 && seq <= monitor_last_log_seq(m, cluster)))
 		return false;
-	json_object_set_new(m->shown, cluster, json_integer(seq));
+	json_object_set_new(m->log_seqs, cluster, json_integer(seq));
 	return true;
 }
 
-static void on_event(const struct vcs_message *message, void *arg)
+static void monitor_on_event(const struct vcs_message *message, void *arg)
 {
 	struct monitor *m = arg;
 	json_t *event;
@@ -145,19 +145,20 @@ static void on_event(const struct vcs_message *message, void *arg)
 	event = vcs_json(message);
 	seq = vcs_json_int(event, "event_seq");
 	if (m->seq && seq != m->seq + 1)
-		m->why = LOST;
+		m->resync_reason = RESYNC_LOST;
 	m->seq = seq;
-	if (is_watched(m, vcs_json_str(event, "cluster")) && is_news(m, event))
+	if (monitor_wants_cluster(m, vcs_json_str(event, "cluster")) &&
+	    monitor_accept_event(m, event))
 		print_event(m, event);
 	json_decref(event);
 }
 
 /* The dump fails harmlessly if the cluster or the module has disappeared. */
-static void read_log(struct monitor *m, const char *cluster)
+static void monitor_replay_log(struct monitor *m, const char *cluster)
 {
 	struct vcs_error e;
 	json_t *log = vcsctl_try_dump(m->ctl, VCS_CMD_GET_LOG, cluster, &e);
-	int64_t last = last_shown(m, cluster), newest;
+	int64_t last = monitor_last_log_seq(m, cluster), newest;
 	json_t *line;
 	size_t i;
 
@@ -174,14 +175,14 @@ static void read_log(struct monitor *m, const char *cluster)
 		print_event(m, line);
 	}
 	if (newest)
-		json_object_set_new(m->shown, cluster, json_integer(newest));
+		json_object_set_new(m->log_seqs, cluster, json_integer(newest));
 	json_decref(log);
 }
 
 /* Includes the clusters that have ended in the meantime. */
-static void read_logs(struct monitor *m, const json_t *clusters)
+static void monitor_replay_logs(struct monitor *m, const json_t *clusters)
 {
-	json_t *names = json_copy(m->shown);
+	json_t *names = json_copy(m->log_seqs);
 	const json_t *c;
 	const char *name;
 	json_t *last;
@@ -193,8 +194,8 @@ static void read_logs(struct monitor *m, const json_t *clusters)
 	if (!m->ctl->json)
 		puts("-- events were lost; replaying the cluster log:");
 	json_object_foreach(names, name, last)
-		if (is_watched(m, name))
-			read_log(m, name);
+		if (monitor_wants_cluster(m, name))
+			monitor_replay_log(m, name);
 	json_decref(names);
 }
 
@@ -203,8 +204,8 @@ static void print_state(const struct monitor *m, const json_t *clusters)
 	const json_t *c;
 	size_t i;
 
-	printf("-- %s%scurrent state:\n", is_lost(m) ? "" : m->why,
-	       is_lost(m) ? "" : "; ");
+	printf("-- %s%scurrent state:\n", monitor_lost_events(m) ? "" : m->resync_reason,
+	       monitor_lost_events(m) ? "" : "; ");
 	json_array_foreach(clusters, i, c)
 		vcsctl_print_status(c, -1);
 	if (!json_array_size(clusters) && m->cluster)
@@ -222,78 +223,78 @@ static void print_object(json_t *object)
 	json_decref(object);
 }
 
-static void show(const struct monitor *m, const json_t *clusters)
+static void monitor_print_snapshot(const struct monitor *m, const json_t *clusters)
 {
 	json_t *shown = json_array();
 	json_t *c;
 	size_t i;
 
 	json_array_foreach(clusters, i, c) {
-		if (is_watched(m, vcs_json_str(c, "cluster")))
+		if (monitor_wants_cluster(m, vcs_json_str(c, "cluster")))
 			json_array_append(shown, c);
 	}
 	if (m->ctl->json)
 		print_object(json_pack("{s:s, s:s, s:O}", "event",
-				       !strcmp(m->why, BEGIN) ? "begin" :
+				       !strcmp(m->resync_reason, RESYNC_START) ? "begin" :
 								"resync",
-				       "text", m->why, "clusters", shown));
+				       "text", m->resync_reason, "clusters", shown));
 	else
 		print_state(m, shown);
 	json_decref(shown);
 }
 
 /* Process all queued events. */
-static int drain(struct monitor *m)
+static int monitor_dispatch(struct monitor *m)
 {
 	int ret;
 
 	if (!m->ctl->client)
 		return 0;
-	ret = vcs_client_dispatch(m->ctl->client, on_event, m);
+	ret = vcs_client_dispatch(m->ctl->client, monitor_on_event, m);
 	if (ret != -ENOBUFS)
 		return ret;
-	m->why = LOST;
+	m->resync_reason = RESYNC_LOST;
 	return 0;
 }
 
-static void gone(struct monitor *m)
+static void monitor_module_unloaded(struct monitor *m)
 {
 	if (!m->ctl->client)
 		return;
-	drain(m);
+	monitor_dispatch(m);
 	if (m->ctl->json)
 		print_object(json_pack("{s:s}", "event", "unloaded"));
 	else
 		puts("-- module vcs was unloaded; waiting for it to be reloaded");
 	vcs_client_close(m->ctl->client);
 	m->ctl->client = NULL;
-	m->why = NULL;
+	m->resync_reason = NULL;
 }
 
 /* Sequence numbers restart when the module is reloaded. */
-static void begin(struct monitor *m)
+static void monitor_reset(struct monitor *m)
 {
 	struct timespec now;
 
 	clock_gettime(CLOCK_REALTIME, &now);
 	m->since_ns = now.tv_sec * 1000000000LL + now.tv_nsec;
 	m->seq = 0;
-	json_object_clear(m->shown);
+	json_object_clear(m->log_seqs);
 }
 
 /* If the module has been unloaded again, the watch reports that next. */
-static void came(struct monitor *m)
+static void monitor_module_loaded(struct monitor *m)
 {
 	struct vcs_error e;
 
-	begin(m);
-	if (!vcsctl_subscribe(m->ctl, &e))
-		m->why = BACK;
+	monitor_reset(m);
+	if (!vcsctl_try_subscribe(m->ctl, &e))
+		m->resync_reason = RESYNC_RELOAD;
 	else if (e.err != ENOPROTOOPT && e.err != ENOENT)
-		exit(vcsctl_report(&e));
+		exit(vcsctl_fail_error(&e));
 }
 
-static void hear(struct monitor *m)
+static void monitor_check_module(struct monitor *m)
 {
 	int ret = vcs_watch_dispatch(m->watch);
 
@@ -302,31 +303,31 @@ static void hear(struct monitor *m)
 				 strerror(-ret)));
 	if (!ret)
 		return;
-	gone(m);
+	monitor_module_unloaded(m);
 	if (vcs_watch_present(m->watch))
-		came(m);
+		monitor_module_loaded(m);
 }
 
-static void resync(struct monitor *m)
+static void monitor_resync(struct monitor *m)
 {
 	struct vcs_error e;
 	json_t *clusters = vcsctl_try_dump(m->ctl, VCS_CMD_GET_CLUSTER, NULL,
 					   &e);
 
 	if (clusters) {
-		if (is_lost(m))
-			read_logs(m, clusters);
-		show(m, clusters);
-		m->why = NULL;
+		if (monitor_lost_events(m))
+			monitor_replay_logs(m, clusters);
+		monitor_print_snapshot(m, clusters);
+		m->resync_reason = NULL;
 		json_decref(clusters);
 		return;
 	}
-	hear(m);
+	monitor_check_module(m);
 	if (m->ctl->client)
-		exit(vcsctl_report(&e));
+		exit(vcsctl_fail_error(&e));
 }
 
-static int follow(struct monitor *m)
+static int monitor_loop(struct monitor *m)
 {
 	struct pollfd fds[2] = {
 		{ .fd = vcs_watch_fd(m->watch), .events = POLLIN },
@@ -336,25 +337,25 @@ static int follow(struct monitor *m)
 	for (;;) {
 		/* poll() ignores a negative descriptor. */
 		fds[1].fd = m->ctl->client ? vcs_client_fd(m->ctl->client) : -1;
-		if (!m->why && poll(fds, 2, -1) < 0 && errno != EINTR)
+		if (!m->resync_reason && poll(fds, 2, -1) < 0 && errno != EINTR)
 			return vcsctl_fail(VCSCTL_ERROR, "poll: %s",
 					   strerror(errno));
-		if (drain(m))
+		if (monitor_dispatch(m))
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "cannot receive events");
-		hear(m);
-		if (m->why)
-			resync(m);
+		monitor_check_module(m);
+		if (m->resync_reason)
+			monitor_resync(m);
 		/* Stop when the reader has gone; SIGPIPE may be ignored. */
 		if (ferror(stdout))
 			return VCSCTL_ERROR;
 	}
 }
 
-static int run(struct vcsctl *ctl, int argc, char **argv)
+static int monitor_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	struct monitor m = {
-		.ctl = ctl, .why = BEGIN, .shown = json_object(),
+		.ctl = ctl, .resync_reason = RESYNC_START, .log_seqs = json_object(),
 	};
 	struct vcs_error e;
 
@@ -362,16 +363,16 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	vcsctl_limit_arguments(ctl, argc, argv, 1);
 	m.cluster = argv[optind];
 	setvbuf(stdout, NULL, _IOLBF, 0);
-	begin(&m);
+	monitor_reset(&m);
 	if (vcs_watch_open(&m.watch, VCS_GENL_NAME, &e))
-		return vcsctl_report(&e);
+		return vcsctl_fail_error(&e);
 	/* Subscribing may load the module. Repeat until the module state is stable. */
 	do {
 		vcs_client_close(ctl->client);
 		ctl->client = NULL;
-		vcsctl_watch(ctl);
+		vcsctl_subscribe(ctl);
 	} while (vcs_watch_dispatch(m.watch) > 0);
-	return follow(&m);
+	return monitor_loop(&m);
 }
 
 const struct vcsctl_cmd cmd_monitor = {
@@ -379,5 +380,5 @@ const struct vcsctl_cmd cmd_monitor = {
 	.args = "[CLUSTER]",
 	.summary = "print the current state, then follow events until interrupted",
 	.options = "With -j, each line is one JSON object.\n\n",
-	.run = run,
+	.run = monitor_main,
 };

@@ -3,19 +3,19 @@
 #include <string.h>
 #include "vcsctl.h"
 
-static void mark_local(json_t *nodes, int64_t local)
+static void nodes_mark_local(json_t *nodes, int64_t local)
 {
 	json_t *node;
-	bool here;
+	bool is_local;
 	size_t i;
 
 	json_array_foreach(nodes, i, node) {
-		here = vcs_json_int(node, "nodeid") == local;
-		json_object_set_new(node, "local", json_boolean(here));
+		is_local = vcs_json_int(node, "nodeid") == local;
+		json_object_set_new(node, "local", json_boolean(is_local));
 	}
 }
 
-static void print(const json_t *nodes)
+static void nodes_print(const json_t *nodes)
 {
 	static const char *const titles[] = {
 		">NODE", "STATE", "ADDRESS", ">VOTES", ">SINCE GENERATION",
@@ -44,7 +44,7 @@ static void print(const json_t *nodes)
 	table_free(table);
 }
 
-static int run(struct vcsctl *ctl, int argc, char **argv)
+static int nodes_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	struct vcs_error e;
 	const char *name;
@@ -52,12 +52,12 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	const char *state;
 
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
-	name = vcsctl_cluster(ctl, argc, argv, 0);
+	name = vcsctl_cluster_arg(ctl, argc, argv, 0);
 	nodes = vcsctl_dump(ctl, VCS_CMD_GET_NODE, name);
 	cluster = vcsctl_get_cluster(ctl, name, &e);
 	if (!cluster)
-		return vcsctl_report(&e);
-	mark_local(nodes, vcs_json_int(cluster, "local_node"));
+		return vcsctl_fail_error(&e);
+	nodes_mark_local(nodes, vcs_json_int(cluster, "local_node"));
 	/* The kernel keeps reporting the last view after the membership has ended. */
 	state = vcs_json_str(cluster, "state");
 	if (!strcmp(state, "evicted") || !strcmp(state, "left"))
@@ -65,7 +65,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	if (ctl->json)
 		vcsctl_print_json(nodes);
 	else if (json_array_size(nodes))
-		print(nodes);
+		nodes_print(nodes);
 	else
 		printf("%s has no current view (state: %s)\n", name, state);
 	json_decref(cluster);
@@ -77,5 +77,5 @@ const struct vcsctl_cmd cmd_nodes = {
 	.name = "nodes",
 	.args = "[CLUSTER]",
 	.summary = "list the members of the current view",
-	.run = run,
+	.run = nodes_main,
 };

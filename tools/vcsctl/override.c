@@ -55,8 +55,8 @@ static int load_nodes(struct override *override, struct vcsctl *ctl,
 {
 	struct conf *conf = &override->conf;
 	const struct conf_node *configured;
-	const struct agreed_node *agreed;
-	struct agreed table;
+	const struct nodelist_entry *entry;
+	struct nodelist nodelist;
 	struct vcs_error e;
 	json_t *clusters;
 	int ret;
@@ -66,24 +66,24 @@ static int load_nodes(struct override *override, struct vcsctl *ctl,
 	if (ret)
 		return ret;
 	clusters = vcsctl_try_dump(ctl, VCS_CMD_GET_CLUSTER, NULL, &e);
-	override->several_clusters = json_array_size(clusters) > 1 || conf_is_of_several(conf);
+	override->several_clusters = json_array_size(clusters) > 1 || conf_has_other_clusters(conf);
 	json_decref(clusters);
 	override->snapshot.cluster = vcsctl_get_cluster(ctl, conf->cluster, &e);
 	override->snapshot.members = vcsctl_try_dump(ctl, VCS_CMD_GET_NODE, conf->cluster, &e);
 	override->snapshot.groups = vcsctl_try_dump(ctl, VCS_CMD_GET_GROUP, conf->cluster, &e);
 	override->snapshot.journal_ids = journal_ids_query();
-	agreed_get(ctl, conf->cluster, &table);
-	override->fence_conf_outdated = json_object_size(table.notes) &&
-					table.stored < (int64_t)table.number;
+	nodelist_get(ctl, conf->cluster, &nodelist);
+	override->fence_conf_outdated = json_object_size(nodelist.user_data) &&
+					nodelist.stored_version < (int64_t)nodelist.config_version;
 	for (i = 0; i < override->nr_nodes; i++) {
 		struct conf_node *node = &override->nodes[i];
 
 		configured = conf_node(conf, nodeids[i]);
-		agreed = agreed_node(&table, nodeids[i]);
-		if (agreed) {
-			node->family = agreed->family;
-			node->addr = agreed->addr;
-			node->votes = agreed->votes;
+		entry = nodelist_find(&nodelist, nodeids[i]);
+		if (entry) {
+			node->family = entry->family;
+			node->addr = entry->addr;
+			node->votes = entry->votes;
 		} else if (configured) {
 			*node = *configured;
 		}
@@ -93,11 +93,11 @@ static int load_nodes(struct override *override, struct vcsctl *ctl,
 				"node %u: %s has no address for it, so the network is NOT checked\n",
 				node->nodeid, conf->path);
 	}
-	agreed_free(&table);
+	nodelist_free(&nodelist);
 	return VCSCTL_OK;
 }
 
-static bool is_live(const json_t *member)
+static bool member_is_live(const json_t *member)
 {
 	return !strcmp(vcs_json_str(member, "node_state"), "member");
 }
@@ -164,7 +164,7 @@ static int check_other_partition(const struct override *override)
 	if (vcs_json_true(override->snapshot.cluster, "quorate"))
 		return VCSCTL_OK;
 	json_array_foreach(override->snapshot.members, i, member)
-		if (is_live(member))
+		if (member_is_live(member))
 			votes -= vcs_json_int(member, "votes");
 	for (i = 0; i < override->nr_nodes; i++) {
 		state = query_node(override, override->targets[i]);
@@ -291,7 +291,8 @@ static int refuse_address(const struct conf_node *node, const char *activity)
 	char address[INET6_ADDRSTRLEN], evidence[128];
 
 	snprintf(evidence, sizeof(evidence), "%s %s",
-		 conf_address(node->family, &node->addr, address, sizeof(address)), activity);
+		 conf_format_address(node->family, &node->addr, address, sizeof(address)),
+		 activity);
 	return refuse_running_node(node, evidence,
 				   "Power it off or, if another host has taken this address, remove the address from that host");
 }

@@ -7,39 +7,39 @@
 #include <string.h>
 #include "joining.h"
 
-bool machine_is_virtual(char *word, int size)
+bool host_is_virtual(char *type, int size)
 {
 	FILE *pipe = popen("systemd-detect-virt --vm 2>/dev/null", "re");
 
-	word[0] = '\0';
+	type[0] = '\0';
 	if (!pipe)
 		return false;
-	if (fgets(word, size, pipe))
-		word[strcspn(word, "\n")] = '\0';
+	if (fgets(type, size, pipe))
+		type[strcspn(type, "\n")] = '\0';
 	pclose(pipe);
-	return word[0] && strcmp(word, "none");
+	return type[0] && strcmp(type, "none");
 }
 
-void joining_choose_profile(const struct vcsctl *ctl, struct joining *joining)
+void join_choose_profile(const struct vcsctl *ctl, struct join_request *join)
 {
 	bool is_virtual;
-	char word[32];
+	char type[32];
 
-	if (strcmp(joining->provider, "cman") ||
-	    joining_has(joining, "profile") ||
-	    joining_has(joining, "heartbeat") || joining_has(joining, "dead_threshold"))
+	if (strcmp(join->provider, "cman") ||
+	    join_has_option(join, "profile") ||
+	    join_has_option(join, "heartbeat") || join_has_option(join, "dead_threshold"))
 		return;
-	is_virtual = machine_is_virtual(word, sizeof(word));
-	joining_add(ctl, joining, is_virtual ? "profile=virtual" :
-					       "profile=real");
+	is_virtual = host_is_virtual(type, sizeof(type));
+	join_add_options(ctl, join, is_virtual ? "profile=virtual" :
+						 "profile=real");
 	if (ctl->json)
 		return;
 	if (is_virtual)
 		fprintf(stderr,
 			"vcsctl: using profile=virtual: this host is a virtual machine (%s)\n",
-			word);
+			type);
 	else
 		fprintf(stderr, "vcsctl: using profile=real: %s\n",
-			word[0] ? "this host is not a virtual machine" :
+			type[0] ? "this host is not a virtual machine" :
 			"systemd-detect-virt is not available");
 }

@@ -2,7 +2,7 @@
 #include <string.h>
 #include "vcsctl.h"
 
-static const char *words(const json_t *array, char *buf, size_t len)
+static const char *format_string_list(const json_t *array, char *buf, size_t len)
 {
 	size_t i, at = 0;
 
@@ -13,7 +13,7 @@ static const char *words(const json_t *array, char *buf, size_t len)
 	return buf;
 }
 
-static void print(const json_t *providers)
+static void providers_print(const json_t *providers)
 {
 	static const char *const titles[] = {
 		"PROVIDER", "MODULE", ">CLUSTERS", "FEATURES", NULL
@@ -29,15 +29,15 @@ static void print(const json_t *providers)
 		table_row(table, (const char *[]) {
 			vcs_json_str(p, "provider"), vcs_json_str(p, "owner"),
 			in_use,
-			words(json_object_get(p, "features"), features,
-			      sizeof(features)),
+			format_string_list(json_object_get(p, "features"), features,
+					   sizeof(features)),
 		});
 	}
 	table_print(table, stdout);
 	table_free(table);
 }
 
-static int run(struct vcsctl *ctl, int argc, char **argv)
+static int providers_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	json_t *providers;
 
@@ -47,7 +47,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	if (ctl->json)
 		vcsctl_print_json(providers);
 	else if (json_array_size(providers))
-		print(providers);
+		providers_print(providers);
 	else
 		puts("no provider is loaded; \"vcsctl join\" loads one on demand");
 	json_decref(providers);
@@ -58,5 +58,5 @@ const struct vcsctl_cmd cmd_providers = {
 	.name = "providers",
 	.args = "",
 	.summary = "list the loaded membership providers",
-	.run = run,
+	.run = providers_main,
 };

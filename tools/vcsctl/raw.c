@@ -9,13 +9,13 @@
 #include <unistd.h>
 #include "raw.h"
 
-#define EARLY_MAX 1000	/* more packets than a socket can queue */
+#define RAW_FLUSH_MAX 1000	/* more packets than a socket can queue */
 
-int raw_open(int family, int protocol, uint32_t at, uint32_t mask, uint32_t value)
+int raw_open(int family, int protocol, uint32_t offset, uint32_t mask, uint32_t value)
 {
 	struct sock_filter code[] = {
 		BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, 0),	/* X = IPv4 header length */
-		BPF_STMT(BPF_LD | BPF_W | BPF_IND, at),
+		BPF_STMT(BPF_LD | BPF_W | BPF_IND, offset),
 		BPF_STMT(BPF_ALU | BPF_AND | BPF_K, mask),
 		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, 1, 0),
 		BPF_STMT(BPF_RET | BPF_K, 0),
@@ -25,7 +25,7 @@ int raw_open(int family, int protocol, uint32_t at, uint32_t mask, uint32_t valu
 	};
 	const struct sock_fprog program = { sizeof(code) / sizeof(*code), code };
 	int fd = socket(family, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, protocol);
-	char early;
+	char byte;
 	int i;
 
 	if (family == AF_INET6)
@@ -35,7 +35,7 @@ int raw_open(int family, int protocol, uint32_t at, uint32_t mask, uint32_t valu
 		return -1;
 	}
 	/* Discard packets queued before the filter was attached; bounded in case of a flood. */
-	for (i = 0; i < EARLY_MAX && recv(fd, &early, sizeof(early), 0) >= 0; i++)
+	for (i = 0; i < RAW_FLUSH_MAX && recv(fd, &byte, sizeof(byte), 0) >= 0; i++)
 		;
 	return fd;
 }

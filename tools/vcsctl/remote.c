@@ -10,10 +10,10 @@
 #include <unistd.h>
 #include "remote.h"
 
-#define SSH		"ssh", "-n", "-oBatchMode=yes", "-oConnectTimeout=20"
-#define LIMIT_MS	180000	/* multipath retries a lost disk for a minute */
+#define SSH			"ssh", "-n", "-oBatchMode=yes", "-oConnectTimeout=20"
+#define REMOTE_TIMEOUT_MS	180000	/* multipath retries a lost disk for a minute */
 
-static int run(const char *const *argv)
+static int spawn_and_wait(const char *const *argv)
 {
 	struct pollfd end = { .events = POLLIN };
 	int status = -1;
@@ -22,8 +22,8 @@ static int run(const char *const *argv)
 	if (posix_spawnp(&pid, argv[0], NULL, NULL, (char *const *)argv, environ))
 		return REMOTE_UNKNOWN;
 	end.fd = pidfd_open(pid, 0);
-	if (end.fd >= 0 && poll(&end, 1, LIMIT_MS) != 1) {
-		fprintf(stderr, "%s timed out after %d s\n", argv[0], LIMIT_MS / 1000);
+	if (end.fd >= 0 && poll(&end, 1, REMOTE_TIMEOUT_MS) != 1) {
+		fprintf(stderr, "%s timed out after %d s\n", argv[0], REMOTE_TIMEOUT_MS / 1000);
 		kill(pid, SIGKILL);
 	}
 	close(end.fd);
@@ -37,21 +37,21 @@ static bool is_host_name(const char *name)
 	return *name && !strpbrk(name, "@:/");
 }
 
-int remote_run(const struct conf_node *node, bool here, const char *command)
+int remote_run(const struct conf_node *node, bool is_local, const char *command)
 {
 	char address[INET6_ADDRSTRLEN], *script;
 	const char *host = is_host_name(node->name) ? node->name : address;
 	int status;
 
-	if (here)
-		return run((const char *[]){ "sh", "-c", command, NULL });
-	conf_address(node->family, &node->addr, address, sizeof(address));
+	if (is_local)
+		return spawn_and_wait((const char *[]){ "sh", "-c", command, NULL });
+	conf_format_address(node->family, &node->addr, address, sizeof(address));
 	/* Verify the address first, because the name may resolve to another host. */
 	if (asprintf(&script,
 		     "ip -o address | grep -q ' %s[/ ]' || { echo \"$(uname -n) has no address %s\" >&2; exit %d; }; %s",
 		     address, address, REMOTE_UNKNOWN, command) < 0)
 		return REMOTE_UNKNOWN;
-	status = run((const char *[]){ SSH, "--", host, script, NULL });
+	status = spawn_and_wait((const char *[]){ SSH, "--", host, script, NULL });
 	free(script);
 	return status;
 }

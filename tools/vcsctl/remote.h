@@ -7,6 +7,6 @@
 
 #define REMOTE_UNKNOWN	255	/* as in ssh: the exit status is unknown */
 
-int remote_run(const struct conf_node *node, bool here, const char *command);
+int remote_run(const struct conf_node *node, bool is_local, const char *command);
 
 #endif

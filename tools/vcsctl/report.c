@@ -13,13 +13,13 @@
 #define FENCE_CONF	CONF_DIR "/fence.conf"
 #define LOG_LINES	"2000"
 
-#define OF_EACH_CLUSTER(command) \
+#define FOR_EACH_CLUSTER(command) \
 	"for c in $(ls /sys/cluster | grep -vx providers); do\n" \
 	"	echo \"$c:\"\n" \
 	"	\"$VCSCTL\" " command " \"$c\"\n" \
 	"done"
 
-static void print_files(FILE *to)
+static void print_conf_files(FILE *to)
 {
 	glob_t found;
 	FILE *file;
@@ -31,7 +31,7 @@ static void print_files(FILE *to)
 		fprintf(to, "%s:\n", found.gl_pathv[i]);
 		file = fopen(found.gl_pathv[i], "re");
 		if (file) {
-			report_file(file, to);
+			report_redact_file(file, to);
 			fclose(file);
 		}
 	}
@@ -41,7 +41,7 @@ static void print_files(FILE *to)
 /* Shell commands, in which $VCSCTL is this program. NULL selects print_conf_files(). */
 static const struct {
 	const char *title, *command;
-} parts[] = {
+} sections[] = {
 	{ "versions",
 		"\"$VCSCTL\" --version\n"
 		"uname -a\n"
@@ -58,10 +58,10 @@ static const struct {
 		"	[ \"$f\" = " FENCE_CONF " ] || \"$VCSCTL\" check \"$f\"\n"
 		"done" },
 	{ "status", "\"$VCSCTL\" status" },
-	{ "nodes", OF_EACH_CLUSTER("nodes") },
-	{ "listeners", OF_EACH_CLUSTER("listeners") },
-	{ "fences", OF_EACH_CLUSTER("fence -a") },
-	{ "cluster log", OF_EACH_CLUSTER("log") },
+	{ "nodes", FOR_EACH_CLUSTER("nodes") },
+	{ "listeners", FOR_EACH_CLUSTER("listeners") },
+	{ "fences", FOR_EACH_CLUSTER("fence -a") },
+	{ "cluster log", FOR_EACH_CLUSTER("log") },
 	{ "network",
 		"ip -s address\n"
 		"ip route\n"
@@ -75,9 +75,9 @@ static const struct {
 		"dmesg | grep -iE \"$words\" | tail -n " LOG_LINES },
 };
 
-#define NR_PARTS (sizeof(parts) / sizeof(*parts))
+#define NR_SECTIONS (sizeof(sections) / sizeof(*sections))
 
-static void print_output(const char *command, FILE *to)
+static void print_command_output(const char *command, FILE *to)
 {
 	char buf[4096];
 	FILE *from;
@@ -93,7 +93,7 @@ static void print_output(const char *command, FILE *to)
 }
 
 /* The caller frees the result. */
-static char *text_of(const char *command)
+static char *section_collect(const char *command)
 {
 	char *text = NULL;
 	size_t size;
@@ -102,9 +102,9 @@ static char *text_of(const char *command)
 	if (!to)
 		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
 	if (command)
-		print_output(command, to);
+		print_command_output(command, to);
 	else
-		print_files(to);
+		print_conf_files(to);
 	fclose(to);
 	return text;
 }
@@ -129,7 +129,7 @@ static void remove_secrets(char *text, const struct config *config)
 }
 
 /* Replace unprintable characters in place, preserving the newlines. */
-static void clean(char *text)
+static void sanitize_lines(char *text)
 {
 	char *end;
 
@@ -145,7 +145,7 @@ static void clean(char *text)
 	}
 }
 
-static int run(struct vcsctl *ctl, int argc, char **argv)
+static int report_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	char program[4096] = "", error[CONFIG_ERROR_MAX], *text;
 	json_t *report = json_object();
@@ -161,15 +161,15 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 	    setenv("VCSCTL", program, 1))
 		return vcsctl_fail(VCSCTL_ERROR, "cannot resolve /proc/self/exe");
 	config = config_load(FENCE_CONF, error);
-	for (i = 0; i < NR_PARTS; i++) {
-		text = text_of(parts[i].command);
+	for (i = 0; i < NR_SECTIONS; i++) {
+		text = section_collect(sections[i].command);
 		remove_secrets(text, config);
-		clean(text);
+		sanitize_lines(text);
 		if (ctl->json)
-			json_object_set_new(report, parts[i].title,
+			json_object_set_new(report, sections[i].title,
 					    json_string(text));
 		else
-			printf("== %s\n%s\n", parts[i].title, text);
+			printf("== %s\n%s\n", sections[i].title, text);
 		free(text);
 	}
 	if (ctl->json)
@@ -188,5 +188,5 @@ const struct vcsctl_cmd cmd_report = {
 "are removed; host names and addresses are not. Run it on each affected node:\n"
 "  vcsctl report > $(uname -n).txt\n"
 "\n",
-	.run = run,
+	.run = report_main,
 };

@@ -12,9 +12,9 @@
 
 #define NUMBER		"[0-9]{1,6}"
 #define NAME		"[A-Za-z0-9_.-]{1,63}"
-#define OF_DEVICE	"(" NAME "\\.)?"
+#define DEVICE_PREFIX	"(" NAME "\\.)?"
 
-static const char *const harmless[] = {
+static const char *const safe_patterns[] = {
 	"",
 	"\\[(cluster|daemon|default|device " NAME "|node (" NAME "/)?[0-9]+)\\]",
 	/* vcs-cluster.conf(5) */
@@ -26,52 +26,52 @@ static const char *const harmless[] = {
 	/* vcs-fence.conf(5) */
 	"(clusters|level) *= *" NAME "([ ,]+" NAME ")*",
 	"(parallel|retries|retry_delay) *= *" NUMBER,
-	OF_DEVICE "(timeout|verify) *= *" NUMBER,
-	OF_DEVICE "agent *= *(/" NAME ")+",
-	OF_DEVICE "action *= *(off|reboot)",
-	OF_DEVICE "type *= *(power|storage)",
-	OF_DEVICE "plug *= *" NAME "([ ,]" NAME ")*",
+	DEVICE_PREFIX "(timeout|verify) *= *" NUMBER,
+	DEVICE_PREFIX "agent *= *(/" NAME ")+",
+	DEVICE_PREFIX "action *= *(off|reboot)",
+	DEVICE_PREFIX "type *= *(power|storage)",
+	DEVICE_PREFIX "plug *= *" NAME "([ ,]" NAME ")*",
 };
 
-#define NR_HARMLESS (sizeof(harmless) / sizeof(*harmless))
+#define NR_SAFE_PATTERNS (sizeof(safe_patterns) / sizeof(*safe_patterns))
 
-static void compile(regex_t *patterns)
+static void compile_safe_patterns(regex_t *patterns)
 {
-	char whole[512];
+	char anchored[512];
 	size_t i;
 
-	for (i = 0; i < NR_HARMLESS; i++) {
-		snprintf(whole, sizeof(whole), "^(%s) *$", harmless[i]);
-		if (regcomp(&patterns[i], whole, REG_EXTENDED | REG_NOSUB))
+	for (i = 0; i < NR_SAFE_PATTERNS; i++) {
+		snprintf(anchored, sizeof(anchored), "^(%s) *$", safe_patterns[i]);
+		if (regcomp(&patterns[i], anchored, REG_EXTENDED | REG_NOSUB))
 			abort();
 	}
 }
 
-static bool is_harmless(const regex_t *patterns, const char *line)
+static bool line_is_safe(const regex_t *patterns, const char *line)
 {
 	size_t i;
 
-	for (i = 0; i < NR_HARMLESS; i++)
+	for (i = 0; i < NR_SAFE_PATTERNS; i++)
 		if (!regexec(&patterns[i], line, 0, NULL, 0))
 			return true;
 	return false;
 }
 
-void report_file(FILE *from, FILE *to)
+void report_redact_file(FILE *from, FILE *to)
 {
-	regex_t patterns[NR_HARMLESS];
+	regex_t patterns[NR_SAFE_PATTERNS];
 	size_t size = 0, i;
 	char *line = NULL;
 	ssize_t len;
 
-	compile(patterns);
+	compile_safe_patterns(patterns);
 	while ((len = getline(&line, &size, from)) > 0) {
 		if (line[len - 1] == '\n')
 			line[--len] = '\0';
 		fprintf(to, "%s\n", strlen(line) == (size_t)len &&
-			is_harmless(patterns, line) ? line : "***");
+			line_is_safe(patterns, line) ? line : "***");
 	}
-	for (i = 0; i < NR_HARMLESS; i++)
+	for (i = 0; i < NR_SAFE_PATTERNS; i++)
 		regfree(&patterns[i]);
 	free(line);
 }

@@ -26,42 +26,42 @@
 
 enum { NOT_EXECUTABLE = 126, NOT_FOUND, SIGNALLED };
 
-struct run {
+struct run_state {
 	const char *cluster;
 	const char *name;	/* group name */
 	char **command;
 	struct vcs_group *group;
-	pid_t guard;
-	int go;			/* writing a byte starts the command; -1 once closed */
+	pid_t reaper;
+	int start_fd;		/* writing a byte starts the command; -1 once closed */
 	bool evicted;
 };
 
-static bool runs_here(const struct vcs_group_change *change, uint32_t *where)
+static bool command_runs_here(const struct vcs_group_change *change, uint32_t *nodeid)
 {
 	const struct vcs_group_member *m, *oldest = change->members;
 
 	for (m = change->members; m < change->members + change->nr_members; m++)
 		if (m->joined_seq < oldest->joined_seq)
 			oldest = m;
-	*where = oldest->nodeid;
-	return *where == change->local;
+	*nodeid = oldest->nodeid;
+	return *nodeid == change->local;
 }
 
 static int on_start(struct vcs_group *group,
 		    const struct vcs_group_change *change, void *arg)
 {
-	struct run *run = arg;
-	uint32_t where;
+	struct run_state *run = arg;
+	uint32_t nodeid;
 
-	if (!runs_here(change, &where)) {
+	if (!command_runs_here(change, &nodeid)) {
 		fprintf(stderr, "%s: running on node %u; this node is on standby\n",
-			run->name, where);
-	} else if (run->go >= 0 && !vcs_group_set_dirty(group, true)) {
+			run->name, nodeid);
+	} else if (run->start_fd >= 0 && !vcs_group_set_dirty(group, true)) {
 		fprintf(stderr, "%s: running on this node\n", run->name);
-		if (write(run->go, "", 1) < 0)
+		if (write(run->start_fd, "", 1) < 0)
 			perror("vcsctl run");
-		close(run->go);
-		run->go = -1;
+		close(run->start_fd);
+		run->start_fd = -1;
 	}
 	return 0;
 }
@@ -76,24 +76,24 @@ static int on_stop(struct vcs_group *group, void *arg)
 
 static void on_evicted(struct vcs_group *group, void *arg)
 {
-	struct run *run = arg;
+	struct run_state *run = arg;
 
 	(void)group;
 	run->evicted = true;
-	kill(run->guard, SUBREAPER_SIGKILL);
+	kill(run->reaper, SUBREAPER_SIGKILL);
 }
 
-static void leave(void *arg)
+static void reaper_leave_group(void *arg)
 {
 	vcs_group_leave(arg);
 }
 
 /* Runs in the command's process. EOF on @start_fd means that the command must not start. */
-static _Noreturn void execute(const struct run *run, int go)
+static _Noreturn void command_exec(const struct run_state *run, int start_fd)
 {
 	char byte;
 
-	if (read(go, &byte, 1) != 1)
+	if (read(start_fd, &byte, 1) != 1)
 		_exit(SIGNALLED + SIGTERM);
 	execvp(run->command[0], run->command);
 	fprintf(stderr, "vcsctl run: %s: %s\n", run->command[0],
@@ -101,61 +101,61 @@ static _Noreturn void execute(const struct run *run, int go)
 	_exit(errno == ENOENT ? NOT_FOUND : NOT_EXECUTABLE);
 }
 
-static int begin(struct run *run)
+static int command_spawn(struct run_state *run)
 {
 	const struct subreaper guard = {
-		.name = "vcs-guard", .ended = leave, .arg = run->group,
+		.name = "vcs-guard", .ended = reaper_leave_group, .arg = run->group,
 	};
 	pid_t self = getpid();
-	int ends[2];
+	int pipe_fds[2];
 
 	/* An inherited SIG_IGN would discard the command's exit status. */
 	signal(SIGCHLD, SIG_DFL);
 	/* Adopt the command's orphans if the subreaper is killed. */
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
-	if (pipe2(ends, O_CLOEXEC))
+	if (pipe2(pipe_fds, O_CLOEXEC))
 		return -errno;
-	run->guard = fork();
-	if (run->guard < 0)
+	run->reaper = fork();
+	if (run->reaper < 0)
 		return -errno;
-	if (!run->guard) {
-		close(ends[1]);
+	if (!run->reaper) {
+		close(pipe_fds[1]);
 		if (!subreaper_fork(self, &guard))
-			execute(run, ends[0]);
+			command_exec(run, pipe_fds[0]);
 		fprintf(stderr, "vcsctl run: cannot start the command: %s\n",
 			strerror(errno));
 		_exit(NOT_EXECUTABLE);
 	}
-	close(ends[0]);
-	run->go = ends[1];
+	close(pipe_fds[0]);
+	run->start_fd = pipe_fds[1];
 	return 0;
 }
 
 /* Returns the exit status of the command, encoded as in a shell. */
-static int status_of(const struct run *run)
+static int command_wait(const struct run_state *run)
 {
 	int status;
 
-	if (waitpid(run->guard, &status, 0) < 0)
+	if (waitpid(run->reaper, &status, 0) < 0)
 		return VCSCTL_ERROR;
 	return WIFEXITED(status) ? WEXITSTATUS(status) :
 				   SIGNALLED + WTERMSIG(status);
 }
 
-static void on_signal(struct run *run, int fd)
+static void on_signal(struct run_state *run, int fd)
 {
 	struct signalfd_siginfo info;
 
 	if (read(fd, &info, sizeof(info)) != sizeof(info))
 		return;
-	if (run->go >= 0)
-		close(run->go);
-	run->go = -1;
-	kill(run->guard, SIGTERM);
+	if (run->start_fd >= 0)
+		close(run->start_fd);
+	run->start_fd = -1;
+	kill(run->reaper, SIGTERM);
 }
 
 /* Runs until the command exits. Kills the command if this node drops out of the group. */
-static void serve(struct run *run, int signals, int ended)
+static void run_event_loop(struct run_state *run, int signals, int ended)
 {
 	struct pollfd fds[] = {
 		{ .fd = vcs_group_fd(run->group), .events = POLLIN },
@@ -170,14 +170,14 @@ static void serve(struct run *run, int signals, int ended)
 			fprintf(stderr, "%s: %s\n", run->name,
 				vcs_group_error(run->group)->text);
 			fds[0].fd = -1;
-			kill(run->guard, SUBREAPER_SIGKILL);
+			kill(run->reaper, SUBREAPER_SIGKILL);
 		}
 		if (poll(fds, 3, -1) > 0 && fds[1].revents)
 			on_signal(run, signals);
 	}
 }
 
-static int run_command(struct run *run)
+static int run_command(struct run_state *run)
 {
 	static const struct vcs_group_options options = {
 		.size = sizeof(options), .level = VCS_LEVEL_USER, .start_clean = true,
@@ -191,24 +191,24 @@ static int run_command(struct run *run)
 
 	if (vcs_group_open(&run->group, run->cluster, run->name, &options, &ops,
 			   run, &e))
-		return vcsctl_report(&e);
+		return vcsctl_fail_error(&e);
 	/* A stopped member would block the recovery of the whole group. */
 	signal(SIGTSTP, SIG_IGN);
 	signal(SIGTTIN, SIG_IGN);
 	signal(SIGTTOU, SIG_IGN);
 	signals = daemon_open_signalfd(true);
-	ret = begin(run);
-	ended = ret ? -1 : pidfd_open(run->guard, 0);
+	ret = command_spawn(run);
+	ended = ret ? -1 : pidfd_open(run->reaper, 0);
 	if (ended < 0) {
 		ret = ret ?: -errno;
-		if (run->guard > 0)
-			kill(run->guard, SUBREAPER_SIGKILL);
+		if (run->reaper > 0)
+			kill(run->reaper, SUBREAPER_SIGKILL);
 		vcs_group_leave(run->group);
 		return vcsctl_fail(VCSCTL_ERROR, "cannot start the command: %s",
 				   strerror(-ret));
 	}
-	serve(run, signals, ended);
-	ret = status_of(run);
+	run_event_loop(run, signals, ended);
+	ret = command_wait(run);
 	subreaper_kill_all();
 	vcs_group_leave(run->group);
 	if (run->evicted)
@@ -219,7 +219,7 @@ static int run_command(struct run *run)
 }
 
 /* Returns the index of the first "--", or @argc. */
-static int command_at(int argc, char **argv)
+static int find_separator(int argc, char **argv)
 {
 	int i;
 
@@ -229,14 +229,14 @@ static int command_at(int argc, char **argv)
 	return argc;
 }
 
-static int run(struct vcsctl *ctl, int argc, char **argv)
+static int run_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
 		{ "group", required_argument, NULL, 'g' },
 		{ 0 }
 	};
-	int at = command_at(argc, argv);
-	struct run run = { .command = argv + at + 1 };
+	int at = find_separator(argc, argv);
+	struct run_state run = { .command = argv + at + 1 };
 
 	while (vcsctl_getopt(ctl, at, argv, "g:", options) != -1)
 		run.name = optarg;
@@ -244,7 +244,7 @@ static int run(struct vcsctl *ctl, int argc, char **argv)
 		vcsctl_usage(ctl, "--group NAME is required; use the same name on every node");
 	if (at >= argc - 1)
 		vcsctl_usage(ctl, "missing command after --");
-	run.cluster = vcsctl_cluster(ctl, at, argv, 0);
+	run.cluster = vcsctl_cluster_arg(ctl, at, argv, 0);
 	return run_command(&run);
 }
 
@@ -259,5 +259,5 @@ const struct vcsctl_cmd cmd_run = {
 "processes that it leaves behind are killed.\n"
 "\n"
 "  -g, --group NAME      group to join; one command runs per group\n",
-	.run = run,
+	.run = run_main,
 };

@@ -9,6 +9,6 @@
  * Detect a running cluster that lists this host, by listening for its heartbeats for one second.
  * Requires root. On success, @address is the address of a sender.
  */
-bool running_hear(char *address, size_t len);
+bool cluster_detect_heartbeat(char *address, size_t len);
 
 #endif

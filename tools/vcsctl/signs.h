@@ -9,15 +9,15 @@
 
 #include "conf.h"
 
-struct signs {
+struct liveness {
 	const struct conf *conf;
 	const struct conf_node *self;
-	int all;
-	char *probe;	/* shell script that counts writable disks; NULL to ping */
+	int healthy_score;
+	char *write_script;	/* shell script that counts writable disks; NULL to ping */
 };
 
-int signs_choose(struct signs *signs, bool disks);
-int signs_count(const struct signs *signs, const int *asked, int *found);
-bool signs_are_back(const struct signs *signs, const struct conf_node *node);
+int liveness_init(struct liveness *liveness, bool disks);
+int liveness_measure(const struct liveness *liveness, const int *selected, int *scores);
+bool liveness_is_restored(const struct liveness *liveness, const struct conf_node *node);
 
 #endif

@@ -6,15 +6,15 @@
 #include "arm.h"
 #include "stall.h"
 
-static bool is(const json_t *cluster, const char *state)
+static bool cluster_in_state(const json_t *cluster, const char *state)
 {
 	return !strcmp(vcs_json_str(cluster, "state"), state);
 }
 
 /* On a member, the "reason" field explains the lack of quorum. */
-static const char *why_not_quorate(const json_t *c)
+static const char *inquorate_reason(const json_t *c)
 {
-	if (!is(c, "member") || vcs_json_true(c, "quorate") ||
+	if (!cluster_in_state(c, "member") || vcs_json_true(c, "quorate") ||
 	    !vcs_json_int(c, "nr_members"))
 		return "";
 	return vcs_json_str(c, "reason");
@@ -23,82 +23,82 @@ static const char *why_not_quorate(const json_t *c)
 static void print_view(const json_t *c)
 {
 	bool quorate = vcs_json_true(c, "quorate");
-	const char *why = why_not_quorate(c);
+	const char *reason = inquorate_reason(c);
 
 	printf("  this node    %" PRId64 " (incarnation %s)\n",
 	       vcs_json_int(c, "local_node"), vcs_json_str(c, "incarnation"));
 	printf("  %s    generation %" PRId64 ", %" PRId64 " member%s\n",
-	       is(c, "left") ? "last view" : "view     ",
+	       cluster_in_state(c, "left") ? "last view" : "view     ",
 	       vcs_json_int(c, "generation"), vcs_json_int(c, "nr_members"),
 	       vcs_json_int(c, "nr_members") == 1 ? "" : "s");
 	printf("  uuid         %s\n", vcs_json_str(c, "uuid"));
-	if (is(c, "left"))
+	if (cluster_in_state(c, "left"))
 		return;
 	printf("  votes        %" PRId64 " of %" PRId64 ", %" PRId64
 	       " needed: %s%s%s\n",
 	       vcs_json_int(c, "votes"), vcs_json_int(c, "expected_votes"),
 	       vcs_json_int(c, "quorum"),
-	       quorate ? "quorate" : "NOT quorate", *why ? ": " : "", why);
+	       quorate ? "quorate" : "NOT quorate", *reason ? ": " : "", reason);
 }
 
-static void print_rest(const json_t *c, int64_t waited)
+static void print_waits(const json_t *c, int64_t waited_ms)
 {
-	const char *waits = vcs_json_str(c, "waiting_for");
+	const char *cause = vcs_json_str(c, "waiting_for");
 	char age[32], text[STALL_TEXT_MAX];
 
 	if (vcs_json_int(c, "grace_left_ms"))
 		printf("  grace        %s left until services that need quorum are stopped\n",
 		       age_text(vcs_json_int(c, "grace_left_ms"), age,
 				sizeof(age)));
-	printf("  waiting for  %s\n", stall_describe(waits, waited, text));
+	printf("  waiting for  %s\n", stall_describe(cause, waited_ms, text));
 }
 
-void vcsctl_print_status(const json_t *c, int64_t waited)
+void vcsctl_print_status(const json_t *c, int64_t waited_ms)
 {
 	int64_t error = vcs_json_int(c, "error");
 	char since[48];
 
 	printf("%s: %s%s\n", vcs_json_str(c, "cluster"),
 	       vcs_json_str(c, "state"),
-	       !is(c, "member") ? "" :
+	       !cluster_in_state(c, "member") ? "" :
 	       vcs_json_true(c, "quorate") ? ", quorate" : ", NOT quorate");
 	printf("  since        %s\n",
 	       time_text(vcs_json_int(c, "time_ns"), since, sizeof(since)));
 	printf("  provider     %s\n", vcs_json_str(c, "provider"));
 	if (vcs_json_int(c, "nr_members"))
 		print_view(c);
-	if (*vcs_json_str(c, "reason") && !*why_not_quorate(c))
+	if (*vcs_json_str(c, "reason") && !*inquorate_reason(c))
 		printf("  reason       %s\n", vcs_json_str(c, "reason"));
-	if (!is(c, "left"))
-		print_rest(c, waited);
+	if (!cluster_in_state(c, "left"))
+		print_waits(c, waited_ms);
 	if (error)
 		printf("  last error   %s\n", strerror(-error));
-	if (error && is(c, "left"))
+	if (error && cluster_in_state(c, "left"))
 		printf("  next step    join again; see \"vcsctl log %s\" for details\n",
 		       vcs_json_str(c, "cluster"));
 }
 
 /* While joining, the "reason" field already names the missing nodes. */
-static void print_one_absent(void *arg, const struct conf_node *node,
-			     const char *code, const char *why)
+static void print_absent_node(void *arg, const struct conf_node *node,
+			      const char *code, const char *reason)
 {
 	(void)code;
-	if (!why && is(arg, "member"))
-		why = "no heartbeats received; check that it is up and the UDP port is open";
-	if (!why)
+	if (!reason && cluster_in_state(arg, "member"))
+		reason = "no heartbeats received; check that it is up and the UDP port is open";
+	if (!reason)
 		return;
 	printf("  absent       node %u%s%s%s: %s\n", node->nodeid,
-	       *node->name ? " (" : "", node->name, *node->name ? ")" : "", why);
+	       *node->name ? " (" : "", node->name, *node->name ? ")" : "", reason);
 }
 
 /* Prints nothing unless the configuration file is readable. */
-static void print_absent(struct vcsctl *ctl, const json_t *c)
+static void print_absent_nodes(struct vcsctl *ctl, const json_t *c)
 {
 	struct conf conf = { 0 };
 	char error[512];
 	FILE *file;
 
-	if (!is(c, "member") && !is(c, "joining"))
+	if (!cluster_in_state(c, "member") && !cluster_in_state(c, "joining"))
 		return;
 	snprintf(conf.path, sizeof(conf.path), CONF_DIR "/%s.conf",
 		 vcs_json_str(c, "cluster"));
@@ -106,54 +106,54 @@ static void print_absent(struct vcsctl *ctl, const json_t *c)
 	if (!file)
 		return;
 	if (!conf_parse(&conf, file, error, sizeof(error)))
-		absent_nodes(ctl, c, &conf, print_one_absent, (void *)c);
+		absent_nodes_report(ctl, c, &conf, print_absent_node, (void *)c);
 	conf_free(&conf);
 	fclose(file);
 }
 
-static bool healthy(const json_t *cluster)
+static bool cluster_is_healthy(const json_t *cluster)
 {
-	return is(cluster, "member") && vcs_json_true(cluster, "quorate");
+	return cluster_in_state(cluster, "member") && vcs_json_true(cluster, "quorate");
 }
 
-static void print_arming(void *arg, const char *state, const char *line)
+static void print_unfence_method(void *arg, const char *state, const char *line)
 {
 	(void)arg;
 	(void)state;
 	printf("  fencing      %s\n", line);
 }
 
-static void print_all(struct vcsctl *ctl, json_t *cluster)
+static void print_full_status(struct vcsctl *ctl, json_t *cluster)
 {
 	vcsctl_print_status(cluster, stall_age_ms(ctl, cluster));
-	if (is(cluster, "member"))
-		arm_each_method(ctl, cluster, print_arming, NULL);
-	print_absent(ctl, cluster);
+	if (cluster_in_state(cluster, "member"))
+		unfence_report_methods(ctl, cluster, print_unfence_method, NULL);
+	print_absent_nodes(ctl, cluster);
 }
 
-static int one(struct vcsctl *ctl, const char *name)
+static int status_show_one(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
-	bool good;
+	bool healthy;
 
 	if (!cluster)
-		return vcsctl_report(&e);
+		return vcsctl_fail_error(&e);
 	stall_find_cause(ctl, cluster);
 	if (ctl->json)
 		vcsctl_print_json(cluster);
 	else
-		print_all(ctl, cluster);
-	good = healthy(cluster);
+		print_full_status(ctl, cluster);
+	healthy = cluster_is_healthy(cluster);
 	json_decref(cluster);
-	return good ? VCSCTL_OK : VCSCTL_INQUORATE;
+	return healthy ? VCSCTL_OK : VCSCTL_INQUORATE;
 }
 
-static int all(struct vcsctl *ctl)
+static int status_show_all(struct vcsctl *ctl)
 {
 	json_t *clusters = vcsctl_dump(ctl, VCS_CMD_GET_CLUSTER, NULL);
 	int ret = json_array_size(clusters) ? VCSCTL_OK : VCSCTL_UNKNOWN;
-	json_t *past = vcsctl_past(ctl);
+	json_t *ended = vcsctl_dump_ended(ctl);
 	json_t *cluster;
 	size_t i;
 
@@ -161,25 +161,25 @@ static int all(struct vcsctl *ctl)
 		stall_find_cause(ctl, cluster);
 	if (ret && !ctl->json)
 		puts("this node is not in any cluster; run \"vcsctl up\" to join the one configured in " CONF_DIR);
-	json_array_extend(clusters, past);
-	json_decref(past);
+	json_array_extend(clusters, ended);
+	json_decref(ended);
 	if (ctl->json)
 		vcsctl_print_json(clusters);
 	json_array_foreach(clusters, i, cluster) {
 		if (!ctl->json)
-			print_all(ctl, cluster);
-		if (!healthy(cluster) && !is(cluster, "left"))
+			print_full_status(ctl, cluster);
+		if (!cluster_is_healthy(cluster) && !cluster_in_state(cluster, "left"))
 			ret = VCSCTL_INQUORATE;
 	}
 	json_decref(clusters);
 	return ret;
 }
 
-static int run(struct vcsctl *ctl, int argc, char **argv)
+static int status_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
 	vcsctl_limit_arguments(ctl, argc, argv, 1);
-	return optind < argc ? one(ctl, argv[optind]) : all(ctl);
+	return optind < argc ? status_show_one(ctl, argv[optind]) : status_show_all(ctl);
 }
 
 const struct vcsctl_cmd cmd_status = {
@@ -189,5 +189,5 @@ const struct vcsctl_cmd cmd_status = {
 	.options =
 "Exits with status 6 unless this node is a quorate member of each cluster. Without\n"
 "CLUSTER, clusters that have ended are listed too, but do not affect the status.\n\n",
-	.run = run,
+	.run = status_main,
 };

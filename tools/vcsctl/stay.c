@@ -15,32 +15,32 @@
 #include "ways.h"
 
 /* Polling is only a fallback for lost events. */
-#define ASK_S	60
+#define SERVICE_POLL_S	60
 
-static void tell_status(const char *status, const char *why)
+static void service_set_status(const char *status, const char *reason)
 {
 	char text[512];
 
-	snprintf(text, sizeof(text), "%s%s%s", status, *why ? ": " : "", why);
+	snprintf(text, sizeof(text), "%s%s%s", status, *reason ? ": " : "", reason);
 	notify_status(text);
 }
 
-static void say_line(const json_t *event)
+static void service_on_log(const json_t *event)
 {
 	const char *text = vcs_json_str(event, "text");
 
 	fprintf(stderr, "%s\n", text);
-	tell_status("joining", text);
+	service_set_status("joining", text);
 }
 
 /* @update contains a state, a quorum flag, or both. */
-static int ended(const json_t *news, const void *arg)
+static int service_check_membership(const json_t *update, const void *arg)
 {
-	const char *state = vcs_json_str(news, "state");
-	const char *reason = vcs_json_str(news, "reason");
-	int64_t error = vcs_json_int(news, "error");
-	const struct joining *joining = arg;
-	const char *cluster = joining->cluster;
+	const char *state = vcs_json_str(update, "state");
+	const char *reason = vcs_json_str(update, "reason");
+	int64_t error = vcs_json_int(update, "error");
+	const struct join_request *join = arg;
+	const char *cluster = join->cluster;
 
 	if (!strcmp(state, "evicted"))
 		return vcsctl_fail(VCSCTL_ERROR,
@@ -55,74 +55,75 @@ static int ended(const json_t *news, const void *arg)
 	if (!strcmp(state, "left"))
 		return vcsctl_fail(VCSCTL_ERROR, "%s: this node is no longer a member: %s",
 				   cluster, reason);
-	if (joining->conf && joining->conf->nr_nodes)
-		complete_note(joining->conf, news);
+	if (join->conf && join->conf->nr_nodes)
+		bootstrap_record(join->conf, update);
 	if (*state && strcmp(state, "member"))
-		tell_status(state, reason);
-	else if (json_object_get(news, "quorate"))
-		tell_status(vcs_json_true(news, "quorate") ?
-			    "member, quorate" : "member, NOT quorate", reason);
+		service_set_status(state, reason);
+	else if (json_object_get(update, "quorate"))
+		service_set_status(vcs_json_true(update, "quorate") ?
+				   "member, quorate" : "member, NOT quorate", reason);
 	return -1;
 }
 
 /* T3: a removed node leaves. The kernel refuses while the cluster is in use; the caller retries. */
-static void leave_removed(struct vcsctl *ctl, const char *cluster)
+static void service_leave_removed(struct vcsctl *ctl, const char *cluster)
 {
-	static bool said;
+	static bool logged;
 
-	if (!said)
+	if (!logged)
 		fprintf(stderr,
 			"%s: this node was removed, and will leave once the cluster is no longer in use\n",
 			cluster);
-	said = true;
-	tell_status("removed", "unmount the cluster filesystems so that this node can leave");
+	logged = true;
+	service_set_status("removed",
+			   "unmount the cluster filesystems so that this node can leave");
 	vcsctl_begin(ctl, VCS_CMD_LEAVE);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
 	vcs_client_call(ctl->client, NULL, NULL);
 }
 
-static bool keep_table(struct vcsctl *ctl, const void *arg)
+static bool service_store_nodelist(struct vcsctl *ctl, const void *arg)
 {
-	const struct joining *joining = arg;
-	enum store_result result = store_follow(ctl, joining->conf);
+	const struct join_request *join = arg;
+	enum store_result result = store_sync(ctl, join->conf);
 
 	if (result == STORE_FAILED)
-		tell_status("cannot store the nodelist", store_error());
+		service_set_status("cannot store the nodelist", store_error());
 	if (result == STORE_REMOVED)
-		leave_removed(ctl, joining->cluster);
+		service_leave_removed(ctl, join->cluster);
 	return result != STORE_DONE;
 }
 
-static int leave(struct vcsctl *ctl, const char *cluster)
+static int service_stop(struct vcsctl *ctl, const char *cluster)
 {
 	notify_systemd("STOPPING=1\nSTATUS=leaving");
 	return vcsctl_leave(ctl, cluster);
 }
 
-int joining_stay(struct vcsctl *ctl, struct joining *joining)
+int service_run(struct vcsctl *ctl, struct join_request *join)
 {
-	const struct vcsctl_goal goal = {
-		.cluster = joining->cluster,
-		.reached = ended,
-		.arg = joining,
-		.woken = joining->conf->nr_nodes ? keep_table : NULL,
-		.ask_s = ASK_S,
+	const struct vcsctl_wait_spec spec = {
+		.cluster = join->cluster,
+		.check = service_check_membership,
+		.arg = join,
+		.on_wakeup = join->conf->nr_nodes ? service_store_nodelist : NULL,
+		.poll_s = SERVICE_POLL_S,
 		.signals = daemon_open_signalfd(false),
-		.there = true,
+		.check_first = true,
 	};
 	int ret;
 
-	joining->seconds = 0;
-	joining->signals = goal.signals;
-	joining->logged = say_line;
-	joining->keep = true;
-	joining->woken = goal.woken;
+	join->seconds = 0;
+	join->signals = spec.signals;
+	join->on_log = service_on_log;
+	join->adopt_existing = true;
+	join->on_wakeup = spec.on_wakeup;
 	setvbuf(stdout, NULL, _IOLBF, 0);
-	ret = joining_run(ctl, joining);
+	ret = join_run(ctl, join);
 	if (!ret) {
-		ways_serve(joining->cluster);
+		dlm_probe_start_responder(join->cluster);
 		notify_systemd("READY=1");
-		ret = vcsctl_wait(ctl, &goal);
+		ret = vcsctl_wait(ctl, &spec);
 	}
-	return ret == VCSCTL_SIGNALLED ? leave(ctl, joining->cluster) : ret;
+	return ret == VCSCTL_SIGNALLED ? service_stop(ctl, join->cluster) : ret;
 }

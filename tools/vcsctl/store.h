@@ -28,11 +28,11 @@ enum store_result {
  * Add the stored nodelist to a join request. @will_store: the caller will call store_sync().
  * Returns an exit code.
  */
-int store_put_image(struct vcsctl *ctl, const struct conf *conf, bool stays);
+int store_put_blob(struct vcsctl *ctl, const struct conf *conf, bool will_store);
 /* Store the kernel's nodelist if it is new, and update @conf to match. */
-enum store_result store_follow(struct vcsctl *ctl, struct conf *conf);
+enum store_result store_sync(struct vcsctl *ctl, struct conf *conf);
 /* Steps 1 to 3. Returns 0, or -1 with the reason in store_error(). */
-int store_files(struct conf *conf, struct agreed *table);
+int store_files(struct conf *conf, struct nodelist *nodelist);
 const char *store_error(void);
 
 #endif

@@ -8,14 +8,14 @@
 #include "vcsctl.h"
 
 /* @device may be NULL, and @yes skips the prompt. Returns an exit code. */
-int trial_run(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const char *device,
-	      bool yes);
+int fence_test_run(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const char *device,
+		   bool yes);
 
 /*
  * When @device, as currently configured, last passed a test from this node; 0 if never. This is
  * informational only.
  */
-time_t tried_when(const char *cluster, uint32_t nodeid, const struct device *device);
-int tried_note(const char *cluster, uint32_t nodeid, const struct device *device);
+time_t fence_test_last_passed(const char *cluster, uint32_t nodeid, const struct device *device);
+int fence_test_record(const char *cluster, uint32_t nodeid, const struct device *device);
 
 #endif

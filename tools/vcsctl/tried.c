@@ -12,31 +12,31 @@
 #include <unistd.h>
 #include "trial.h"
 
-#define NOTES "/var/lib/vcs/fence-tests"
+#define STAMP_DIR "/var/lib/vcs/fence-tests"
 
-static void name_of(char *path, size_t len, const char *cluster,
-		    uint32_t nodeid, const struct device *device)
+static void stamp_path(char *path, size_t len, const char *cluster,
+		       uint32_t nodeid, const struct device *device)
 {
-	snprintf(path, len, NOTES "/%s.%u.%016" PRIx64, cluster, nodeid, device_digest(device));
+	snprintf(path, len, STAMP_DIR "/%s.%u.%016" PRIx64, cluster, nodeid, device_digest(device));
 }
 
-time_t tried_when(const char *cluster, uint32_t nodeid, const struct device *device)
+time_t fence_test_last_passed(const char *cluster, uint32_t nodeid, const struct device *device)
 {
 	char path[128];
 	struct stat st;
 
-	name_of(path, sizeof(path), cluster, nodeid, device);
+	stamp_path(path, sizeof(path), cluster, nodeid, device);
 	return stat(path, &st) ? 0 : st.st_mtime;
 }
 
-int tried_note(const char *cluster, uint32_t nodeid, const struct device *device)
+int fence_test_record(const char *cluster, uint32_t nodeid, const struct device *device)
 {
 	char path[128];
 	int fd;
 
 	mkdir("/var/lib/vcs", 0755);
-	mkdir(NOTES, 0700);
-	name_of(path, sizeof(path), cluster, nodeid, device);
+	mkdir(STAMP_DIR, 0700);
+	stamp_path(path, sizeof(path), cluster, nodeid, device);
 	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	if (fd < 0 || futimens(fd, NULL))
 		return vcsctl_fail(VCSCTL_ERROR, "cannot record the test result: %s: %s",

@@ -6,34 +6,34 @@
 #include "joining.h"
 #include "last_nodeid.h"
 
-enum { OPT_WAIT = 256, OPT_NO_WAIT, OPT_STAY };
+enum { OPT_WAIT = 256, OPT_NO_WAIT, OPT_FOREGROUND };
 
-static void fill(const struct vcsctl *ctl, struct joining *joining,
-		 struct conf *conf, const struct conf_node *self)
+static void join_request_from_conf(const struct vcsctl *ctl, struct join_request *join,
+				   struct conf *conf, const struct conf_node *self)
 {
-	char word[32];
+	char option[32];
 	size_t i;
 
-	joining->cluster = conf->cluster;
-	joining->provider = conf->provider;
-	joining->conf = conf;
+	join->cluster = conf->cluster;
+	join->provider = conf->provider;
+	join->conf = conf;
 	if (!conf->no_key)
-		joining->key_file = conf->key_path;
+		join->key_file = conf->key_path;
 	if (self) {
-		snprintf(word, sizeof(word), "nodeid=%u", self->nodeid);
-		joining_add(ctl, joining, word);
+		snprintf(option, sizeof(option), "nodeid=%u", self->nodeid);
+		join_add_options(ctl, join, option);
 	}
-	for (i = 0; i < conf->nr_words; i++)
-		joining_add(ctl, joining, conf->words[i].text);
+	for (i = 0; i < conf->nr_options; i++)
+		join_add_options(ctl, join, conf->options[i].text);
 	if (conf->disks)
-		joining_add(ctl, joining, conf->disks);
-	if (conf->nr_nodes > 2 && !joining_has(joining, "wait_for_all") &&
-	    !complete_before(conf))
-		joining_add(ctl, joining, "wait_for_all=1");
+		join_add_options(ctl, join, conf->disks);
+	if (conf->nr_nodes > 2 && !join_has_option(join, "wait_for_all") &&
+	    !bootstrap_is_complete(conf))
+		join_add_options(ctl, join, "wait_for_all=1");
 }
 
-static int up(struct vcsctl *ctl, struct joining *joining, const char *name,
-	      bool stay)
+static int up_join(struct vcsctl *ctl, struct join_request *join, const char *name,
+		   bool foreground)
 {
 	const struct conf_node *self = NULL;
 	struct conf conf;
@@ -46,42 +46,42 @@ static int up(struct vcsctl *ctl, struct joining *joining, const char *name,
 		return ret;
 	}
 	if (conf.nr_nodes)
-		self = conf_self(&conf);
+		self = conf_local_node(&conf);
 	if (conf.nr_nodes && (!self || last_nodeid_claim(&conf, self))) {
 		ret = VCSCTL_ERROR;
 	} else {
-		fill(ctl, joining, &conf, self);
-		ret = stay ? joining_stay(ctl, joining) :
-			     joining_run(ctl, joining);
+		join_request_from_conf(ctl, join, &conf, self);
+		ret = foreground ? service_run(ctl, join) :
+				   join_run(ctl, join);
 	}
 	conf_free(&conf);
 	return ret;
 }
 
-static int run(struct vcsctl *ctl, int argc, char **argv)
+static int up_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	static const struct option options[] = {
-		{ "foreground", no_argument, NULL, OPT_STAY },
+		{ "foreground", no_argument, NULL, OPT_FOREGROUND },
 		{ "wait", required_argument, NULL, OPT_WAIT },
 		{ "no-wait", no_argument, NULL, OPT_NO_WAIT },
 		{ 0 }
 	};
-	struct joining joining = { .wait = true, .seconds = JOINING_WAIT_S };
-	bool stay = false;
+	struct join_request join = { .wait = true, .seconds = JOIN_TIMEOUT_S };
+	bool foreground = false;
 	int c;
 
 	while ((c = vcsctl_getopt(ctl, argc, argv, "", options)) != -1) {
-		if (c == OPT_STAY)
-			stay = true;
+		if (c == OPT_FOREGROUND)
+			foreground = true;
 		else if (c == OPT_NO_WAIT)
-			joining.wait = false;
+			join.wait = false;
 		else
-			joining.seconds = vcsctl_number(ctl,
-							"number of seconds",
-							optarg, 0, 86400);
+			join.seconds = vcsctl_parse_number(ctl,
+							   "number of seconds",
+							   optarg, 0, 86400);
 	}
 	vcsctl_limit_arguments(ctl, argc, argv, 1);
-	return up(ctl, &joining, argv[optind], stay);
+	return up_join(ctl, &join, argv[optind], foreground);
 }
 
 const struct vcsctl_cmd cmd_up = {
@@ -97,5 +97,5 @@ const struct vcsctl_cmd cmd_up = {
 "      --wait SECONDS    time to wait for quorate membership (default: 90;\n"
 "                        0 for no limit)\n"
 "      --no-wait         return as soon as the kernel has accepted the request\n",
-	.run = run,
+	.run = up_main,
 };

@@ -11,7 +11,7 @@
 #include "module.h"
 #include "vcsctl.h"
 
-#define DUMP_TRIES 5
+#define DUMP_ATTEMPTS 5
 #define OPTIONS_MAX 16
 
 static bool errors_as_json;
@@ -25,7 +25,7 @@ void vcsctl_errors_as_json(int argc, char **argv)
 			errors_as_json = true;
 }
 
-static void say_error(int code, const char *where, const char *text)
+static void print_error(int code, const char *where, const char *text)
 {
 	json_t *error;
 
@@ -53,7 +53,7 @@ int vcsctl_fail(enum vcsctl_exit code, const char *fmt, ...)
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
 	text_clean(text);
-	say_error(code, NULL, text);
+	print_error(code, NULL, text);
 	return code;
 }
 
@@ -66,7 +66,7 @@ int vcsctl_flush(int code)
 	return code ? code : VCSCTL_ERROR;
 }
 
-static void describe(const struct vcsctl *ctl, FILE *out)
+static void print_help(const struct vcsctl *ctl, FILE *out)
 {
 	const struct vcsctl_cmd *cmd = ctl->cmd;
 
@@ -80,7 +80,7 @@ static void describe(const struct vcsctl *ctl, FILE *out)
 }
 
 int vcsctl_getopt(struct vcsctl *ctl, int argc, char **argv,
-		  const char *letters, const struct option *options)
+		  const char *short_options, const struct option *options)
 {
 	struct option long_options[OPTIONS_MAX + 1] = {
 		{ "json", no_argument, NULL, 'j' },
@@ -93,21 +93,21 @@ int vcsctl_getopt(struct vcsctl *ctl, int argc, char **argv,
 		assert(nr < OPTIONS_MAX);
 		long_options[nr] = *options++;
 	}
-	snprintf(all, sizeof(all), "jh%s", letters);
+	snprintf(all, sizeof(all), "jh%s", short_options);
 	while ((c = getopt_long(argc, argv, all, long_options, NULL)) != -1) {
 		switch (c) {
 		case 'j':
 			ctl->json = true;
 			break;
 		case 'h':
-			describe(ctl, stdout);
+			print_help(ctl, stdout);
 			exit(VCSCTL_OK);
 		case '?':
 			/* getopt has already named the offending option. */
-			describe(ctl, stderr);
+			print_help(ctl, stderr);
 			if (errors_as_json)
-				say_error(VCSCTL_USAGE, ctl->cmd->name,
-					  "invalid command line");
+				print_error(VCSCTL_USAGE, ctl->cmd->name,
+					    "invalid command line");
 			exit(VCSCTL_USAGE);
 		default:
 			return c;
@@ -125,7 +125,7 @@ void vcsctl_usage(const struct vcsctl *ctl, const char *fmt, ...)
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
 	text_clean(text);
-	say_error(VCSCTL_USAGE, ctl->cmd->name, text);
+	print_error(VCSCTL_USAGE, ctl->cmd->name, text);
 	fprintf(stderr, "usage: vcsctl %s%s%s\n", ctl->cmd->name,
 		*ctl->cmd->args ? " " : "", ctl->cmd->args);
 	exit(VCSCTL_USAGE);
@@ -137,8 +137,8 @@ void vcsctl_limit_arguments(const struct vcsctl *ctl, int argc, char **argv, int
 		vcsctl_usage(ctl, "unexpected argument \"%s\"", argv[optind + max]);
 }
 
-uint32_t vcsctl_number(const struct vcsctl *ctl, const char *what,
-		       const char *text, uint32_t min, uint32_t max)
+uint32_t vcsctl_parse_number(const struct vcsctl *ctl, const char *what,
+			     const char *text, uint32_t min, uint32_t max)
 {
 	uint32_t value;
 
@@ -148,11 +148,11 @@ uint32_t vcsctl_number(const struct vcsctl *ctl, const char *what,
 	return value;
 }
 
-static const char *typed[VCS_A_MAX + 1];
+static const char *attr_texts[VCS_A_MAX + 1];
 
 void vcsctl_put(struct vcsctl *ctl, enum vcs_attr attr, const char *text)
 {
-	typed[attr] = text;
+	attr_texts[attr] = text;
 	vcs_client_put_string(ctl->client, attr, text);
 }
 
@@ -161,19 +161,19 @@ void vcsctl_put_node(struct vcsctl *ctl, uint32_t nodeid)
 	static char text[16];
 
 	snprintf(text, sizeof(text), "%u", nodeid);
-	typed[VCS_A_NODEID] = text;
+	attr_texts[VCS_A_NODEID] = text;
 	vcs_client_put_u32(ctl->client, VCS_A_NODEID, nodeid);
 }
 
-const char *vcsctl_typed(enum vcs_attr attr)
+const char *vcsctl_attr_text(enum vcs_attr attr)
 {
-	return typed[attr] ? typed[attr] : "";
+	return attr_texts[attr] ? attr_texts[attr] : "";
 }
 
 /* For display only: the vcsctl equivalents of the UAPI identifiers in an extended ack. */
 static const struct {
-	const char *kernel, *here;
-} words[] = {
+	const char *kernel, *cli;
+} uapi_names[] = {
 	{ "GET_CLUSTER", "vcsctl status" },
 	{ "GET_NODELIST", "the cluster configuration file" },
 	{ "GET_NODE", "vcsctl nodes" },
@@ -184,9 +184,9 @@ static const struct {
 
 /* Attribute names that may start an extended ack. The value that was sent is appended. */
 static const struct {
-	const char *kernel, *here;
+	const char *kernel, *cli;
 	enum vcs_attr attr;
-} subjects[] = {
+} uapi_subjects[] = {
 	{ "CLUSTER", "cluster", VCS_A_CLUSTER },
 	{ "PROVIDER", "provider", VCS_A_PROVIDER },
 	{ "NODEID", "node", VCS_A_NODEID },
@@ -202,13 +202,13 @@ static size_t translate_subject(const char *text, char *buf, size_t len)
 	const char *value;
 	size_t i, n;
 
-	for (i = 0; i < sizeof(subjects) / sizeof(*subjects); i++) {
-		n = strlen(subjects[i].kernel);
-		if (strncmp(text, subjects[i].kernel, n) ||
+	for (i = 0; i < sizeof(uapi_subjects) / sizeof(*uapi_subjects); i++) {
+		n = strlen(uapi_subjects[i].kernel);
+		if (strncmp(text, uapi_subjects[i].kernel, n) ||
 		    (text[n] != ':' && text[n] != ' '))
 			continue;
-		value = vcsctl_typed(subjects[i].attr);
-		snprintf(buf, len, "%s%s%.128s", subjects[i].here,
+		value = vcsctl_attr_text(uapi_subjects[i].attr);
+		snprintf(buf, len, "%s%s%.128s", uapi_subjects[i].cli,
 			 *value ? " " : "", value);
 		return n;
 	}
@@ -223,21 +223,21 @@ void vcsctl_translate(const char *text, char *buf, size_t len)
 	text += translate_subject(text, buf, len);
 	at = strlen(buf);
 	while (*text && at + 1 < len) {
-		for (i = 0; i < sizeof(words) / sizeof(*words); i++)
-			if (!strncmp(text, words[i].kernel,
-				     strlen(words[i].kernel)))
+		for (i = 0; i < sizeof(uapi_names) / sizeof(*uapi_names); i++)
+			if (!strncmp(text, uapi_names[i].kernel,
+				     strlen(uapi_names[i].kernel)))
 				break;
-		if (i == sizeof(words) / sizeof(*words)) {
+		if (i == sizeof(uapi_names) / sizeof(*uapi_names)) {
 			buf[at++] = *text++;
 			continue;
 		}
-		text += strlen(words[i].kernel);
-		at += snprintf(buf + at, len - at, "%s", words[i].here);
+		text += strlen(uapi_names[i].kernel);
+		at += snprintf(buf + at, len - at, "%s", uapi_names[i].cli);
 	}
 	buf[at < len ? at : len - 1] = '\0';
 }
 
-int vcsctl_report(const struct vcs_error *e)
+int vcsctl_fail_error(const struct vcs_error *e)
 {
 	char text[sizeof(e->text) + 256];
 
@@ -253,13 +253,13 @@ int vcsctl_report(const struct vcs_error *e)
 	case ENOPROTOOPT:
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "the cluster switch is not available: %s",
-				   module_missing());
+				   module_diagnose());
 	default:
 		return vcsctl_fail(VCSCTL_ERROR, "%s", text);
 	}
 }
 
-static int connect_switch(struct vcsctl *ctl, struct vcs_error *e)
+static int connect_kernel(struct vcsctl *ctl, struct vcs_error *e)
 {
 	return ctl->client ? 0 : vcs_client_open(&ctl->client, e);
 }
@@ -268,15 +268,15 @@ void vcsctl_begin(struct vcsctl *ctl, enum vcs_cmd cmd)
 {
 	struct vcs_error e;
 
-	if (connect_switch(ctl, &e))
-		exit(vcsctl_report(&e));
+	if (connect_kernel(ctl, &e))
+		exit(vcsctl_fail_error(&e));
 	vcs_client_begin(ctl->client, cmd);
 }
 
 int vcsctl_call(struct vcsctl *ctl)
 {
 	if (vcs_client_call(ctl->client, NULL, NULL))
-		return vcsctl_report(vcs_client_error(ctl->client));
+		return vcsctl_fail_error(vcs_client_error(ctl->client));
 	return VCSCTL_OK;
 }
 
@@ -286,28 +286,28 @@ void vcsctl_print_json(const json_t *value)
 	putchar('\n');
 }
 
-static void collect(const struct vcs_message *message, void *arg)
+static void append_message(const struct vcs_message *message, void *arg)
 {
 	json_array_append_new(arg, vcs_json(message));
 }
 
 /* With @ended, dump only the clusters that have ended. */
-static json_t *try_dump(struct vcsctl *ctl, enum vcs_cmd cmd,
-			const char *cluster, bool past, struct vcs_error *e)
+static json_t *dump_with_retry(struct vcsctl *ctl, enum vcs_cmd cmd,
+			       const char *cluster, bool ended, struct vcs_error *e)
 {
 	json_t *array;
 	int ret, i;
 
-	if (connect_switch(ctl, e))
+	if (connect_kernel(ctl, e))
 		return NULL;
-	for (i = 0; i < DUMP_TRIES; i++) {
+	for (i = 0; i < DUMP_ATTEMPTS; i++) {
 		array = json_array();
 		vcs_client_begin(ctl->client, cmd);
 		if (cluster)
 			vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
-		if (past)
+		if (ended)
 			vcs_client_put_data(ctl->client, VCS_A_ENDED, NULL, 0);
-		ret = vcs_client_dump(ctl->client, collect, array);
+		ret = vcs_client_dump(ctl->client, append_message, array);
 		if (!ret)
 			return array;
 		json_decref(array);
@@ -321,16 +321,16 @@ static json_t *try_dump(struct vcsctl *ctl, enum vcs_cmd cmd,
 json_t *vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd,
 			const char *cluster, struct vcs_error *e)
 {
-	return try_dump(ctl, cmd, cluster, false, e);
+	return dump_with_retry(ctl, cmd, cluster, false, e);
 }
 
-json_t *vcsctl_past(struct vcsctl *ctl)
+json_t *vcsctl_dump_ended(struct vcsctl *ctl)
 {
 	struct vcs_error e;
-	json_t *array = try_dump(ctl, VCS_CMD_GET_CLUSTER, NULL, true, &e);
+	json_t *array = dump_with_retry(ctl, VCS_CMD_GET_CLUSTER, NULL, true, &e);
 
 	if (!array)
-		exit(vcsctl_report(&e));
+		exit(vcsctl_fail_error(&e));
 	return array;
 }
 
@@ -340,7 +340,7 @@ json_t *vcsctl_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster)
 	json_t *array = vcsctl_try_dump(ctl, cmd, cluster, &e);
 
 	if (!array)
-		exit(vcsctl_report(&e));
+		exit(vcsctl_fail_error(&e));
 	return array;
 }
 
@@ -352,7 +352,7 @@ json_t *vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster,
 
 	vcsctl_begin(ctl, VCS_CMD_GET_CLUSTER);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
-	if (!vcs_client_call(ctl->client, collect, array))
+	if (!vcs_client_call(ctl->client, append_message, array))
 		object = json_incref(json_array_get(array, 0));
 	*e = *vcs_client_error(ctl->client);
 	json_decref(array);
@@ -360,16 +360,16 @@ json_t *vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster,
 }
 
 /* Returns the name of the only cluster, or exits. The string is never freed. */
-static const char *only_cluster(struct vcsctl *ctl, bool or_past)
+static const char *default_cluster(struct vcsctl *ctl, bool or_ended)
 {
 	json_t *clusters = vcsctl_dump(ctl, VCS_CMD_GET_CLUSTER, NULL);
 	size_t i, nr = json_array_size(clusters);
 	char names[400] = "";
 	size_t at = 0;
 
-	if (!nr && or_past) {
+	if (!nr && or_ended) {
 		json_decref(clusters);
-		clusters = vcsctl_past(ctl);
+		clusters = vcsctl_dump_ended(ctl);
 		nr = json_array_size(clusters);
 	}
 	if (nr == 1)
@@ -384,27 +384,27 @@ static const char *only_cluster(struct vcsctl *ctl, bool or_past)
 	exit(vcsctl_fail(VCSCTL_USAGE, "specify a cluster:%s", names));
 }
 
-static const char *which_cluster(struct vcsctl *ctl, int argc, char **argv,
-				 int rest, bool or_past)
+static const char *parse_cluster_arg(struct vcsctl *ctl, int argc, char **argv,
+				     int nr_other_args, bool or_ended)
 {
 	int given = argc - optind;
 
-	if (given > rest + 1)
+	if (given > nr_other_args + 1)
 		vcsctl_usage(ctl, "unexpected argument \"%s\"",
 			     argv[argc - 1]);
-	if (given == rest + 1)
+	if (given == nr_other_args + 1)
 		return argv[optind++];
-	if (given < rest)
+	if (given < nr_other_args)
 		vcsctl_usage(ctl, "missing argument");
-	return only_cluster(ctl, or_past);
+	return default_cluster(ctl, or_ended);
 }
 
-const char *vcsctl_cluster(struct vcsctl *ctl, int argc, char **argv, int rest)
+const char *vcsctl_cluster_arg(struct vcsctl *ctl, int argc, char **argv, int nr_other_args)
 {
-	return which_cluster(ctl, argc, argv, rest, false);
+	return parse_cluster_arg(ctl, argc, argv, nr_other_args, false);
 }
 
-const char *vcsctl_cluster_or_past(struct vcsctl *ctl, int argc, char **argv)
+const char *vcsctl_cluster_arg_or_ended(struct vcsctl *ctl, int argc, char **argv)
 {
-	return which_cluster(ctl, argc, argv, 0, true);
+	return parse_cluster_arg(ctl, argc, argv, 0, true);
 }

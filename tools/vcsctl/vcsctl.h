@@ -67,14 +67,14 @@ extern const struct vcsctl_cmd cmd_metrics;
  * NULL.
  */
 int vcsctl_getopt(struct vcsctl *ctl, int argc, char **argv,
-		  const char *letters, const struct option *options);
+		  const char *short_options, const struct option *options);
 /* Exit with a usage error if more than @max arguments follow the options. */
 void vcsctl_limit_arguments(const struct vcsctl *ctl, int argc, char **argv, int max);
 /* Print a usage error and exit with VCSCTL_USAGE. vcsctl_parse_number() does so on bad input. */
 void vcsctl_usage(const struct vcsctl *ctl, const char *fmt, ...)
 	__attribute__((noreturn, format(printf, 2, 3)));
-uint32_t vcsctl_number(const struct vcsctl *ctl, const char *what,
-		       const char *text, uint32_t min, uint32_t max);
+uint32_t vcsctl_parse_number(const struct vcsctl *ctl, const char *what,
+			     const char *text, uint32_t min, uint32_t max);
 
 /*
  * Print an error on stderr and return @code. With --json, also print {"error": {"code": @code,
@@ -87,7 +87,7 @@ void vcsctl_errors_as_json(int argc, char **argv);
 /* Flush stdout. Returns @code, or VCSCTL_ERROR if @code is 0 and output was lost. */
 int vcsctl_flush(int code);
 /* Like vcsctl_fail(), for an error from libvcs. The exit code is derived from the errno. */
-int vcsctl_report(const struct vcs_error *e);
+int vcsctl_fail_error(const struct vcs_error *e);
 /* Replace the UAPI identifiers in a kernel error message with their vcsctl equivalents. */
 void vcsctl_translate(const char *text, char *buf, size_t len);
 /* Start a netlink request. Exits if the module is not available. */
@@ -98,7 +98,7 @@ void vcsctl_begin(struct vcsctl *ctl, enum vcs_cmd cmd);
  */
 void vcsctl_put(struct vcsctl *ctl, enum vcs_attr attr, const char *text);
 void vcsctl_put_node(struct vcsctl *ctl, uint32_t nodeid);
-const char *vcsctl_typed(enum vcs_attr attr);
+const char *vcsctl_attr_text(enum vcs_attr attr);
 /* Send the request. Returns an exit code. */
 int vcsctl_call(struct vcsctl *ctl);
 void vcsctl_print_json(const json_t *value);
@@ -107,17 +107,17 @@ void vcsctl_print_json(const json_t *value);
  * Consume and return the optional cluster argument, which precedes @nr_other_args mandatory
  * arguments. It defaults to the only joined cluster; exits if there is none or more than one.
  */
-const char *vcsctl_cluster(struct vcsctl *ctl, int argc, char **argv,
-			   int rest);
+const char *vcsctl_cluster_arg(struct vcsctl *ctl, int argc, char **argv,
+			       int nr_other_args);
 /* The same for read-only commands: if no cluster is joined, default to one that has ended. */
-const char *vcsctl_cluster_or_past(struct vcsctl *ctl, int argc, char **argv);
+const char *vcsctl_cluster_arg_or_ended(struct vcsctl *ctl, int argc, char **argv);
 
 /* Returns a JSON array, or NULL with @e filled in. vcsctl_dump() exits on failure instead. */
 json_t *vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd,
 			const char *cluster, struct vcs_error *e);
 json_t *vcsctl_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster);
 /* Dump the clusters that have ended but are still known to the kernel. */
-json_t *vcsctl_past(struct vcsctl *ctl);
+json_t *vcsctl_dump_ended(struct vcsctl *ctl);
 /* Get one cluster, even if it has ended. Returns NULL with @e filled in on failure. */
 json_t *vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster,
 			   struct vcs_error *e);
@@ -125,47 +125,47 @@ json_t *vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster,
 /* Exit with a usage error unless stdin is a terminal. */
 void vcsctl_need_terminal(const struct vcsctl *ctl);
 /* Read a line into @line and return it without surrounding whitespace, or NULL on EOF. */
-const char *vcsctl_ask(const char *question, char *line, int len);
+const char *vcsctl_prompt(const char *prompt, char *line, int len);
 /*
  * Make the user retype @nodeid. @verb and @done are like "fence" and "fenced". Returns an exit
  * code.
  */
-int vcsctl_ask_node(const char *verb, const char *done, uint32_t nodeid);
+int vcsctl_prompt_nodeid(const char *verb, const char *done, uint32_t nodeid);
 /* The fences of @nodeid, or of all nodes if it is 0, that have not reached the state "fenced". */
-json_t *vcsctl_unsettled(struct vcsctl *ctl, const char *cluster,
-			 uint32_t nodeid);
+json_t *vcsctl_pending_fences(struct vcsctl *ctl, const char *cluster,
+			      uint32_t nodeid);
 /* The entry of @log for the last attempt to fence @nodeid, or NULL. */
-const json_t *vcsctl_last_try(const json_t *log, uint32_t nodeid);
+const json_t *vcsctl_last_fence_attempt(const json_t *log, uint32_t nodeid);
 /* Returns NULL if @nodeid is not in the current view. */
-json_t *vcsctl_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
+json_t *vcsctl_get_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /* Add the incarnation of @object to the request, so that it cannot affect a newer one. */
 void vcsctl_put_incarnation(struct vcsctl *ctl, const json_t *object);
-const char *vcsctl_incarnation(const json_t *object);
+const char *vcsctl_incarnation_text(const json_t *object);
 /* If losing @node would cost the other members their quorum, returns their votes; otherwise -1. */
-int64_t vcsctl_votes_short(const json_t *cluster, const json_t *node);
+int64_t vcsctl_inquorate_votes(const json_t *cluster, const json_t *node);
 
 /* @waited_ms is the age of the current wait, or -1 if unknown. */
-void vcsctl_print_status(const json_t *cluster, int64_t waited);
+void vcsctl_print_status(const json_t *cluster, int64_t waited_ms);
 
 /* Describes what vcsctl_wait() waits for. */
-struct vcsctl_goal {
+struct vcsctl_wait_spec {
 	const char *cluster;
-	const char *doing;	/* for the timeout message, such as "joining" */
+	const char *activity;	/* for the timeout message, such as "joining" */
 	/*
 	 * @update is the cluster, or a state or quorum event. Returns an exit code to end the wait,
 	 * or -1 to continue.
 	 */
-	int (*reached)(const json_t *news, const void *arg);
+	int (*check)(const json_t *update, const void *arg);
 	const void *arg;
 	/* Optional; called for each new cluster log entry. */
-	void (*logged)(const json_t *event);
+	void (*on_log)(const json_t *event);
 	/* Optional; called before each sleep. Returns true to be called again soon. */
-	bool (*woken)(struct vcsctl *ctl, const void *arg);
+	bool (*on_wakeup)(struct vcsctl *ctl, const void *arg);
 	unsigned int seconds;	/* timeout; 0 for none */
-	unsigned int ask_s;	/* interval for polling the state; 0 for the default */
+	unsigned int poll_s;	/* interval for polling the state; 0 for the default */
 	int signals;		/* signalfd that ends the wait; 0 for none */
-	bool begins;		/* ignore the end of an earlier incarnation */
-	bool there;		/* the condition may already hold */
+	bool new_incarnation;	/* ignore the end of an earlier incarnation */
+	bool check_first;	/* the condition may already hold */
 };
 
 /* Not an exit code: a signal has interrupted the wait. */
@@ -173,12 +173,12 @@ struct vcsctl_goal {
 
 /*
  * Subscribe to events; do this before sending the request to wait for. On failure,
- * vcsctl_try_subscribe() closes the client and returns a negative errno, and vcsctl_subscribe()
+ * vcsctl_try_subscribe() closes the client and returns a negative errno, and vcsctl_try_subscribe()
  * exits.
  */
-int vcsctl_subscribe(struct vcsctl *ctl, struct vcs_error *e);
-void vcsctl_watch(struct vcsctl *ctl);
-int vcsctl_wait(struct vcsctl *ctl, const struct vcsctl_goal *goal);
+int vcsctl_try_subscribe(struct vcsctl *ctl, struct vcs_error *e);
+void vcsctl_subscribe(struct vcsctl *ctl);
+int vcsctl_wait(struct vcsctl *ctl, const struct vcsctl_wait_spec *spec);
 
 /*
  * Leave once the other nodes no longer need the local vote, or after two minutes, and wait for
@@ -187,7 +187,7 @@ int vcsctl_wait(struct vcsctl *ctl, const struct vcsctl_goal *goal);
 int vcsctl_leave(struct vcsctl *ctl, const char *cluster);
 
 /* Read a key file. Returns NULL or an error message. */
-const char *vcsctl_try_key(const char *path, unsigned char *key);
+const char *vcsctl_try_read_key(const char *path, unsigned char *key);
 /* The same, but returns an exit code. */
 int vcsctl_read_key(const char *path, unsigned char *key);
 

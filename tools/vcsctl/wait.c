@@ -10,17 +10,17 @@
 #include "lib/clock.h"
 #include "vcsctl.h"
 
-#define ASK_S 2
+#define WAIT_POLL_S 2
 
-struct wait {
+struct wait_state {
 	struct vcsctl *ctl;
-	const struct vcsctl_goal *goal;
+	const struct vcsctl_wait_spec *spec;
 	int code;		/* exit code; -1 while still waiting */
 	int64_t seq;		/* last event_seq; 0 before the first event */
 	bool gap;
 };
 
-int vcsctl_subscribe(struct vcsctl *ctl, struct vcs_error *e)
+int vcsctl_try_subscribe(struct vcsctl *ctl, struct vcs_error *e)
 {
 	int ret;
 
@@ -38,54 +38,54 @@ int vcsctl_subscribe(struct vcsctl *ctl, struct vcs_error *e)
 	return ret;
 }
 
-void vcsctl_watch(struct vcsctl *ctl)
+void vcsctl_subscribe(struct vcsctl *ctl)
 {
 	struct vcs_error e;
 
-	if (vcsctl_subscribe(ctl, &e))
-		exit(vcsctl_report(&e));
+	if (vcsctl_try_subscribe(ctl, &e))
+		exit(vcsctl_fail_error(&e));
 }
 
 /*
  * The "left" event of an earlier incarnation may arrive after the new join request. In that case,
  * evaluate the current state instead and return true.
  */
-static bool earlier_incarnation(struct wait *wait, const json_t *event)
+static bool wait_skip_stale_leave(struct wait_state *wait, const json_t *event)
 {
 	struct vcs_error e;
 	json_t *cluster;
 	bool earlier;
 
-	if (!wait->goal->begins || strcmp(vcs_json_str(event, "state"), "left"))
+	if (!wait->spec->new_incarnation || strcmp(vcs_json_str(event, "state"), "left"))
 		return false;
-	cluster = vcsctl_get_cluster(wait->ctl, wait->goal->cluster, &e);
+	cluster = vcsctl_get_cluster(wait->ctl, wait->spec->cluster, &e);
 	earlier = cluster && strcmp(vcs_json_str(cluster, "state"), "left");
 	if (earlier)
-		wait->code = wait->goal->reached(cluster, wait->goal->arg);
+		wait->code = wait->spec->check(cluster, wait->spec->arg);
 	json_decref(cluster);
 	return earlier;
 }
 
-static bool tells(const json_t *event)
+static bool event_is_state_or_quorum(const json_t *event)
 {
 	const char *kind = vcs_json_str(event, "event");
 
 	return !strcmp(kind, "state") || !strcmp(kind, "quorum");
 }
 
-static void consider(struct wait *wait, const json_t *event)
+static void wait_handle_event(struct wait_state *wait, const json_t *event)
 {
-	const struct vcsctl_goal *goal = wait->goal;
+	const struct vcsctl_wait_spec *spec = wait->spec;
 
-	if (tells(event) && !earlier_incarnation(wait, event))
-		wait->code = goal->reached(event, goal->arg);
-	else if (goal->logged && !strcmp(vcs_json_str(event, "event"), "log"))
-		goal->logged(event);
+	if (event_is_state_or_quorum(event) && !wait_skip_stale_leave(wait, event))
+		wait->code = spec->check(event, spec->arg);
+	else if (spec->on_log && !strcmp(vcs_json_str(event, "event"), "log"))
+		spec->on_log(event);
 }
 
-static void on_event(const struct vcs_message *message, void *arg)
+static void wait_on_message(const struct vcs_message *message, void *arg)
 {
-	struct wait *wait = arg;
+	struct wait_state *wait = arg;
 	json_t *event;
 	int64_t seq;
 
@@ -96,53 +96,53 @@ static void on_event(const struct vcs_message *message, void *arg)
 	if (wait->seq && seq != wait->seq + 1)
 		wait->gap = true;
 	wait->seq = seq;
-	if (!strcmp(vcs_json_str(event, "cluster"), wait->goal->cluster))
-		consider(wait, event);
+	if (!strcmp(vcs_json_str(event, "cluster"), wait->spec->cluster))
+		wait_handle_event(wait, event);
 	json_decref(event);
 }
 
 /* A cluster that no longer exists counts as left. */
-static void ask(struct wait *wait)
+static void wait_poll_state(struct wait_state *wait)
 {
 	struct vcs_error e;
-	json_t *cluster = vcsctl_get_cluster(wait->ctl, wait->goal->cluster,
+	json_t *cluster = vcsctl_get_cluster(wait->ctl, wait->spec->cluster,
 					     &e);
 
 	if (!cluster && e.err == ENOENT)
 		cluster = json_pack("{s:s}", "state", "left");
 	if (cluster)
-		wait->code = wait->goal->reached(cluster, wait->goal->arg);
+		wait->code = wait->spec->check(cluster, wait->spec->arg);
 	else
-		wait->code = vcsctl_report(&e);
+		wait->code = vcsctl_fail_error(&e);
 	json_decref(cluster);
 }
 
-static int too_late(struct wait *wait)
+static int wait_fail_timeout(struct wait_state *wait)
 {
-	const struct vcsctl_goal *goal = wait->goal;
+	const struct vcsctl_wait_spec *spec = wait->spec;
 	struct vcs_error e;
-	json_t *cluster = vcsctl_get_cluster(wait->ctl, goal->cluster, &e);
-	const char *waits = vcs_json_str(cluster, "waiting_for");
+	json_t *cluster = vcsctl_get_cluster(wait->ctl, spec->cluster, &e);
+	const char *cause = vcs_json_str(cluster, "waiting_for");
 	int code;
 
 	code = vcsctl_fail(VCSCTL_TIMEOUT,
 			   "%s: still %s after %u s%s%s; the operation continues, see \"vcsctl status %s\"",
-			   goal->cluster, goal->doing, goal->seconds,
-			   *waits ? ", waiting for " : "", waits, goal->cluster);
+			   spec->cluster, spec->activity, spec->seconds,
+			   *cause ? ", waiting for " : "", cause, spec->cluster);
 	json_decref(cluster);
 	return code;
 }
 
 /* Sleep until an event arrives or it is time to poll. Returns false on timeout or error. */
-static bool await(struct wait *wait, int64_t end)
+static bool wait_sleep(struct wait_state *wait, int64_t end)
 {
-	const struct vcsctl_goal *goal = wait->goal;
-	bool soon = goal->woken && goal->woken(wait->ctl, goal->arg);
-	int64_t ms = (goal->ask_s && !soon ? goal->ask_s : ASK_S) * 1000LL;
-	int64_t left = goal->seconds ? end - (int64_t)now_ms() : ms;
+	const struct vcsctl_wait_spec *spec = wait->spec;
+	bool soon = spec->on_wakeup && spec->on_wakeup(wait->ctl, spec->arg);
+	int64_t ms = (spec->poll_s && !soon ? spec->poll_s : WAIT_POLL_S) * 1000LL;
+	int64_t left = spec->seconds ? end - (int64_t)now_ms() : ms;
 	struct pollfd fds[] = {
 		{ .fd = vcs_client_fd(wait->ctl->client), .events = POLLIN },
-		{ .fd = goal->signals ? goal->signals : -1, .events = POLLIN },
+		{ .fd = spec->signals ? spec->signals : -1, .events = POLLIN },
 	};
 	int ready;
 
@@ -158,21 +158,21 @@ static bool await(struct wait *wait, int64_t end)
 	return true;
 }
 
-int vcsctl_wait(struct vcsctl *ctl, const struct vcsctl_goal *goal)
+int vcsctl_wait(struct vcsctl *ctl, const struct vcsctl_wait_spec *spec)
 {
-	struct wait wait = {
-		.ctl = ctl, .goal = goal, .code = -1, .gap = goal->there,
+	struct wait_state wait = {
+		.ctl = ctl, .spec = spec, .code = -1, .gap = spec->check_first,
 	};
-	int64_t end = now_ms() + goal->seconds * 1000LL;
+	int64_t end = now_ms() + spec->seconds * 1000LL;
 
 	do {
-		if (vcs_client_dispatch(ctl->client, on_event, &wait) ==
+		if (vcs_client_dispatch(ctl->client, wait_on_message, &wait) ==
 		    -ENOBUFS)
 			wait.gap = true;
 		if (wait.code < 0 && wait.gap) {
 			wait.gap = false;
-			ask(&wait);
+			wait_poll_state(&wait);
 		}
-	} while (wait.code < 0 && await(&wait, end));
-	return wait.code < 0 ? too_late(&wait) : wait.code;
+	} while (wait.code < 0 && wait_sleep(&wait, end));
+	return wait.code < 0 ? wait_fail_timeout(&wait) : wait.code;
 }

@@ -18,13 +18,13 @@
 #include "joining.h"
 #include "watchdog.h"
 
-#define PARAMETER	"/sys/module/vcs_reserve/parameters/watchdog"
-#define DEVICES		4
-#define BUSY_TRIES	20
-#define BUSY_US		10000
+#define WATCHDOG_PARAM		"/sys/module/vcs_reserve/parameters/watchdog"
+#define WATCHDOGS_MAX		4
+#define WATCHDOG_OPEN_RETRIES	20
+#define WATCHDOG_RETRY_US	10000
 
 /* This function and the next two return NULL on success, or the reason for the failure. */
-static const char *give(int fd)
+static const char *watchdog_pass_to_kernel(int fd)
 {
 	int seconds = VCS_WATCHDOG_S, parameter;
 	struct watchdog_info info;
@@ -40,61 +40,61 @@ static const char *give(int fd)
 		return "softdog cannot reset a hung kernel";
 	if (ioctl(fd, WDIOC_SETTIMEOUT, &seconds) || seconds != VCS_WATCHDOG_S)
 		return "its timeout cannot be set to match the lease";
-	parameter = open(PARAMETER, O_WRONLY | O_CLOEXEC);
+	parameter = open(WATCHDOG_PARAM, O_WRONLY | O_CLOEXEC);
 	given = parameter >= 0 && dprintf(parameter, "%d", fd) > 0;
 	if (parameter >= 0)
 		close(parameter);
 	return given ? NULL : "vcs_reserve rejected the device";
 }
 
-static const char *try(const char *name)
+static const char *watchdog_try_device(const char *name)
 {
-	const char *why;
+	const char *reason;
 	char path[64], nowayout[8];
-	int fd, tries = BUSY_TRIES;
+	int fd, retries = WATCHDOG_OPEN_RETRIES;
 
 	file_read_line(nowayout, sizeof(nowayout), "/sys/class/watchdog/%s/nowayout", name);
 	if (*nowayout == '1')
 		return "nowayout would reset the host after a leave";
 	snprintf(path, sizeof(path), "/dev/%s", name);
 	/* After a leave, the kernel closes the device asynchronously. */
-	while ((fd = open(path, O_WRONLY | O_CLOEXEC)) < 0 && errno == EBUSY && tries--)
-		usleep(BUSY_US);
+	while ((fd = open(path, O_WRONLY | O_CLOEXEC)) < 0 && errno == EBUSY && retries--)
+		usleep(WATCHDOG_RETRY_US);
 	if (fd < 0 && errno == EBUSY)
 		return "in use by another process; for systemd, set RuntimeWatchdogSec=off";
 	if (fd < 0)
 		return strerror(errno);
-	why = give(fd);
+	reason = watchdog_pass_to_kernel(fd);
 	close(fd);
-	return why;
+	return reason;
 }
 
-static const char *hand_over(void)
+static const char *watchdog_find_device(void)
 {
-	const char *why = "no device found; load this host's watchdog driver";
+	const char *reason = "no device found; load this host's watchdog driver";
 	char path[32], kind[32], current[32];
 	int i;
 
-	if (machine_is_virtual(kind, sizeof(kind)))
+	if (host_is_virtual(kind, sizeof(kind)))
 		return "a virtual watchdog is paused along with its virtual machine";
-	if (access(PARAMETER, F_OK) && system("/sbin/modprobe vcs_reserve"))
+	if (access(WATCHDOG_PARAM, F_OK) && system("/sbin/modprobe vcs_reserve"))
 		return "cannot load module vcs_reserve";
-	if (file_read_line(current, sizeof(current), PARAMETER) && *current)
+	if (file_read_line(current, sizeof(current), WATCHDOG_PARAM) && *current)
 		return NULL;
-	for (i = 0; why && i < DEVICES; i++) {
+	for (i = 0; reason && i < WATCHDOGS_MAX; i++) {
 		snprintf(path, sizeof(path), "/dev/watchdog%d", i);
 		if (!access(path, F_OK))
-			why = try(path + strlen("/dev/"));
+			reason = watchdog_try_device(path + strlen("/dev/"));
 	}
-	return why;
+	return reason;
 }
 
-void watchdog_hand_over(bool says)
+void watchdog_hand_over(bool verbose)
 {
-	const char *why = hand_over();
+	const char *reason = watchdog_find_device();
 
-	if (why && says)
+	if (reason && verbose)
 		fprintf(stderr,
 			"vcsctl: no watchdog (%s): this node can be storage-fenced, but never counts as powered off\n",
-			why);
+			reason);
 }

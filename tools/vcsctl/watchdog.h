@@ -4,6 +4,6 @@
 
 #include <stdbool.h>
 
-void watchdog_hand_over(bool says);
+void watchdog_hand_over(bool verbose);
 
 #endif

@@ -16,26 +16,26 @@
 #include <libvcs.h>
 #include "lib/tcp_probe.h"
 
-enum way_back {
-	WAY_UNTRIED,
-	WAY_CLOSED,
-	WAY_OPEN,
+enum inbound_state {
+	INBOUND_UNTESTED,
+	INBOUND_BLOCKED,
+	INBOUND_OPEN,
 };
 
-struct ways {
+struct dlm_probe {
 	uint32_t local;
-	struct sockaddr_storage from;
+	struct sockaddr_storage local_addr;
 	size_t nr;			/* number of peers */
 	uint32_t nodeids[REACH_MAX];
 	struct reach_node nodes[REACH_MAX];
-	enum way_back back[REACH_MAX];
+	enum inbound_state inbound[REACH_MAX];
 };
 
 /* Collect the live peers. Returns false if there are none. */
-bool ways_find(struct ways *ways, struct vcs_client *client, const char *cluster);
+bool dlm_probe_init(struct dlm_probe *probe, struct vcs_client *client, const char *cluster);
 /* Fill in @probe->inbound, taking at most @ms. */
-void ways_try_back(struct ways *ways, unsigned int ms);
+void dlm_probe_inbound(struct dlm_probe *probe, unsigned int ms);
 /* Start a thread that responds to the probes of other members. */
-void ways_serve(const char *cluster);
+void dlm_probe_start_responder(const char *cluster);
 
 #endif

@@ -491,7 +491,7 @@ static bool hears_cluster(const char *to, const char *text, char *from)
 		for (;; usleep(10000))
 			sendto(fd, text, strlen(text), 0, (struct sockaddr *)&addr, sizeof(addr));
 	}
-	heard = running_hear(from, INET6_ADDRSTRLEN);
+	heard = cluster_detect_heartbeat(from, INET6_ADDRSTRLEN);
 	kill(pid, SIGKILL);
 	waitpid(pid, NULL, 0);
 	return heard;

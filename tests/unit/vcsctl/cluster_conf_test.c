@@ -32,10 +32,10 @@ static void good(void **state)
 	(void)state;
 	assert_int_equal(parse(&conf, THREE, error, sizeof(error)), 0);
 	assert_string_equal(conf.provider, "cman");
-	assert_int_equal(conf.nr_words, 1);
-	assert_string_equal(conf.words[0].text, "wait_for_all=1");
-	assert_int_equal(conf_line_of(&conf, "\"wait_for_all=1\": no"), 2);
-	assert_int_equal(conf_line_of(&conf, "\"x_wait_for_all=1\""), 0);
+	assert_int_equal(conf.nr_options, 1);
+	assert_string_equal(conf.options[0].text, "wait_for_all=1");
+	assert_int_equal(conf_error_line(&conf, "\"wait_for_all=1\": no"), 2);
+	assert_int_equal(conf_error_line(&conf, "\"x_wait_for_all=1\""), 0);
 	assert_int_equal(conf.nr_nodes, 3);
 	assert_int_equal(conf.nodes[0].votes, 1);
 	assert_int_equal(conf.nodes[1].votes, 2);
@@ -116,7 +116,7 @@ static const struct {
 
 static void which_node(void **state)
 {
-	struct conf_machine machine;
+	struct conf_host machine;
 	const struct conf_node *node;
 	struct conf_addr *addr;
 	struct conf conf;
@@ -136,7 +136,7 @@ static void which_node(void **state)
 				  &addr->addr);
 		}
 		*error = '\0';
-		node = conf_find(&conf, &machine, error, sizeof(error));
+		node = conf_match_host(&conf, &machine, error, sizeof(error));
 		if ((node ? node->nodeid : 0) != machines[i].nodeid)
 			fail_msg("machine %zu is node %u: %s", i,
 				 node ? node->nodeid : 0, error);
@@ -148,14 +148,14 @@ static void which_node(void **state)
 
 static void host_name_of_another_node_is_refused(void **state)
 {
-	struct conf_machine machine = { .name = "b", .nr_addrs = 1, .addrs[0].family = AF_INET };
+	struct conf_host machine = { .name = "b", .nr_addrs = 1, .addrs[0].family = AF_INET };
 	struct conf conf;
 	char error[1024];
 
 	(void)state;
 	assert_int_equal(parse(&conf, THREE, error, sizeof(error)), 0);
 	inet_pton(AF_INET, "192.0.2.1", &machine.addrs[0].addr);
-	assert_null(conf_find(&conf, &machine, error, sizeof(error)));
+	assert_null(conf_match_host(&conf, &machine, error, sizeof(error)));
 	assert_non_null(strstr(error, "host name of node 2 (b) but the address of node 1"));
 	conf_free(&conf);
 }

@@ -38,7 +38,7 @@ static bool there;
 /* Nothing of them is looked at. */
 static char client, watch;
 
-int __wrap_vcsctl_subscribe(struct vcsctl *ctl, struct vcs_error *e)
+int __wrap_vcsctl_try_subscribe(struct vcsctl *ctl, struct vcs_error *e)
 {
 	(void)e;
 	assert_null(ctl->client);
@@ -47,7 +47,7 @@ int __wrap_vcsctl_subscribe(struct vcsctl *ctl, struct vcs_error *e)
 	return 0;
 }
 
-void __wrap_vcsctl_watch(struct vcsctl *ctl)
+void __wrap_vcsctl_subscribe(struct vcsctl *ctl)
 {
 	assert_null(ctl->client);
 	ctl->client = (struct vcs_client *)&client;

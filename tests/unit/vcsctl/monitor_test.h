@@ -6,8 +6,8 @@
 #include <poll.h>
 #include "vcsctl/vcsctl.h"
 
-void __wrap_vcsctl_watch(struct vcsctl *ctl);
-int __wrap_vcsctl_subscribe(struct vcsctl *ctl, struct vcs_error *e);
+void __wrap_vcsctl_subscribe(struct vcsctl *ctl);
+int __wrap_vcsctl_try_subscribe(struct vcsctl *ctl, struct vcs_error *e);
 json_t *__wrap_vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd,
 			       const char *cluster, struct vcs_error *e);
 void __wrap_vcs_client_close(struct vcs_client *closed);

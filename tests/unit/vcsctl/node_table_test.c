@@ -19,17 +19,17 @@
 
 static char folder[32];
 static struct conf conf;
-static struct agreed table;
+static struct nodelist nodelist;
 
 static void put(const char *path, const char *text)
 {
 	assert_int_equal(edit_write(path, text, strlen(text)), 0);
 }
 
-static bool has(const char *path, const char *part)
+static bool has(const char *path, const char *sections)
 {
 	char *text = edit_read(path, NULL);
-	bool found = text && strstr(text, part);
+	bool found = text && strstr(text, sections);
 
 	free(text);
 	return found;
@@ -37,17 +37,20 @@ static bool has(const char *path, const char *part)
 
 static void add(uint32_t nodeid)
 {
-	struct agreed_node *node = &table.nodes[table.nr++];
+	struct nodelist_entry *node = &nodelist.nodes[nodelist.nr++];
 
-	*node = (struct agreed_node){ .nodeid = nodeid, .votes = 1, .family = AF_INET, .port = 77 };
+	*node = (struct nodelist_entry){ .nodeid = nodeid,
+					 .votes = 1,
+					 .family = AF_INET,
+					 .port = 77 };
 	node->addr.s6_addr32[0] = htonl(0xc0000200 + nodeid);
 }
 
 static void note(const char *json)
 {
-	json_decref(table.notes);
-	table.notes = json_loads(json, 0, NULL);
-	assert_non_null(table.notes);
+	json_decref(nodelist.user_data);
+	nodelist.user_data = json_loads(json, 0, NULL);
+	assert_non_null(nodelist.user_data);
 }
 
 /* Table 2 adds node 3; the disk has table 0. */
@@ -63,7 +66,8 @@ static int begin(void **state)
 	put(conf.path, CONF);
 	put(conf.fence_path, FENCE);
 	assert_int_equal(conf_load(&conf), 0);
-	table = (struct agreed){ .number = 2, .self = 1, .image = "image", .image_len = 5 };
+	nodelist =
+		(struct nodelist){ .config_version = 2, .self = 1, .blob = "image", .blob_len = 5 };
 	add(1);
 	add(2);
 	add(3);
@@ -76,7 +80,7 @@ static int end(void **state)
 	char command[64];
 
 	(void)state;
-	agreed_free(&table);
+	nodelist_free(&nodelist);
 	conf_free(&conf);
 	snprintf(command, sizeof(command), "rm -r %s", folder);
 	return system(command);
@@ -87,10 +91,10 @@ static void files_follow(void **state)
 	struct stat st;
 
 	(void)state;
-	table.nodes[0].votes = 2;
-	table.has_key = true;
-	memset(table.key, 0xab, sizeof(table.key));
-	assert_int_equal(store_files(&conf, &table), 0);
+	nodelist.nodes[0].votes = 2;
+	nodelist.has_key = true;
+	memset(nodelist.key, 0xab, sizeof(nodelist.key));
+	assert_int_equal(store_files(&conf, &nodelist), 0);
 	assert_true(has(conf.path, "\n[cluster]\nport = 77\n\n"
 			"[node 1]\n# The old one.\naddress = 192.0.2.1\nvotes = 2\n\n"
 			"[node 2]\nname = b\naddress = 192.0.2.2\n\n"
@@ -98,13 +102,13 @@ static void files_follow(void **state)
 	assert_int_equal(conf.nr_nodes, 3);
 	assert_true(has(conf.fence_path, FENCE "\n[node 3]\nplug = 3\n"));
 	assert_true(has(conf.key_path, "abab\n"));
-	assert_int_equal(stat(conf.table_path, &st), 0);
+	assert_int_equal(stat(conf.nodelist_path, &st), 0);
 	assert_int_equal(st.st_mode & 0777, 0600);
 
-	table.number = 4;
-	table.nodes[1].standing = VCS_NODELIST_TOMBSTONE;
+	nodelist.config_version = 4;
+	nodelist.nodes[1].state = VCS_NODELIST_TOMBSTONE;
 	note("{\"2\": {\"fence\": {}, \"at\": 3}}");
-	assert_int_equal(store_files(&conf, &table), 0);
+	assert_int_equal(store_files(&conf, &nodelist), 0);
 	assert_true(has(conf.path, "votes = 2\n\n[node 3]"));
 	assert_true(has(conf.fence_path, "plug = 1\n\n[node 3]"));
 }
@@ -113,10 +117,10 @@ static void files_follow(void **state)
 static void joint_table_keeps_fence(void **state)
 {
 	(void)state;
-	table.number = 3;
-	table.nodes[1].standing = VCS_NODELIST_TOMBSTONE;
+	nodelist.config_version = 3;
+	nodelist.nodes[1].state = VCS_NODELIST_TOMBSTONE;
 	note("{\"2\": {\"fence\": {}, \"at\": 3}}");
-	assert_int_equal(store_files(&conf, &table), 0);
+	assert_int_equal(store_files(&conf, &nodelist), 0);
 	assert_true(has(conf.fence_path, "[node 2]\nplug = 2\n"));
 }
 
@@ -124,8 +128,8 @@ static void old_note_undoes_no_edit(void **state)
 {
 	(void)state;
 	put(conf.fence_path, FENCE "[node 3]\nplug = 33\n");
-	table.stored = 1;
-	assert_int_equal(store_files(&conf, &table), 0);
+	nodelist.stored_version = 1;
+	assert_int_equal(store_files(&conf, &nodelist), 0);
 	assert_true(has(conf.fence_path, "plug = 33"));
 }
 
@@ -134,9 +138,9 @@ static void table_waits_for_fence_conf(void **state)
 {
 	(void)state;
 	put(conf.fence_path, FENCE "nonsense\n");
-	assert_int_equal(store_files(&conf, &table), -1);
+	assert_int_equal(store_files(&conf, &nodelist), -1);
 	assert_non_null(strstr(store_error(), "fence.conf:"));
-	assert_int_equal(access(conf.table_path, F_OK), -1);
+	assert_int_equal(access(conf.nodelist_path, F_OK), -1);
 	assert_false(has(conf.fence_path, "[node 3]"));
 }
 
@@ -148,43 +152,43 @@ static void old_copy_is_not_trusted(void **state)
 
 	(void)state;
 	note("{\"1\": {\"at\": 2}, \"3\": {\"at\": 4}}");
-	table.number = 4;
-	table.stored = 2;
+	nodelist.config_version = 4;
+	nodelist.stored_version = 2;
 	for (i = 0; i < 2; i++) {
-		notes = agreed_drop_notes(&table);
-		json_decref(table.notes);
-		table.notes = notes;
-		table.number += 2;
-		assert_int_equal(store_files(&conf, &table), -1);
+		notes = nodelist_user_data_pruned(&nodelist);
+		json_decref(nodelist.user_data);
+		nodelist.user_data = notes;
+		nodelist.config_version += 2;
+		assert_int_equal(store_files(&conf, &nodelist), -1);
 		assert_non_null(strstr(store_error(), "copy fence.conf"));
 	}
-	put(conf.table_path, "image");
-	assert_int_equal(store_files(&conf, &table), 0);
+	put(conf.nodelist_path, "image");
+	assert_int_equal(store_files(&conf, &nodelist), 0);
 
-	put(conf.table_path, "older");
-	table.stored = 4;
-	assert_int_equal(store_files(&conf, &table), 0);
+	put(conf.nodelist_path, "older");
+	nodelist.stored_version = 4;
+	assert_int_equal(store_files(&conf, &nodelist), 0);
 
 	/* T3: a node that is gone has to store that. One that is removed may still be a member. */
-	put(conf.table_path, "older");
-	table.stored = 0;
-	table.nodes[0].standing = VCS_NODELIST_REMOVED;
-	assert_int_equal(store_files(&conf, &table), -1);
-	table.nodes[0].standing = VCS_NODELIST_TOMBSTONE;
-	assert_int_equal(store_files(&conf, &table), 0);
+	put(conf.nodelist_path, "older");
+	nodelist.stored_version = 0;
+	nodelist.nodes[0].state = VCS_NODELIST_REMOVED;
+	assert_int_equal(store_files(&conf, &nodelist), -1);
+	nodelist.nodes[0].state = VCS_NODELIST_TOMBSTONE;
+	assert_int_equal(store_files(&conf, &nodelist), 0);
 }
 
 static void devices_travel(void **state)
 {
-	json_t *part;
+	json_t *sections;
 
 	(void)state;
 	put(conf.fence_path, FENCE "[device pdu]\nagent = /bin/false\n[device pd]\n"
 	    "agent = /bin/false\n[node 3]\nlevel = pdu\npdu.plug = 3\n");
-	assert_int_equal(fence_file_get(&conf, 3, &part), 0);
-	agreed_note_set(&table, 3, "fence", part);
+	assert_int_equal(fence_sections_export(&conf, 3, &sections), 0);
+	nodelist_user_data_set(&nodelist, 3, "fence", sections);
 	put(conf.fence_path, FENCE);
-	assert_int_equal(store_files(&conf, &table), 0);
+	assert_int_equal(store_files(&conf, &nodelist), 0);
 	assert_true(has(conf.fence_path, "pdu.plug = 3\n\n[device pdu]\nagent = /bin/false\n"));
 	assert_false(has(conf.fence_path, "[device pd]"));
 }
@@ -196,16 +200,16 @@ static void changed_devices_travel(void **state)
 		"[default]\nlevel = pdu\nretries = 7\n[node 1]\npdu.plug = 1\n"
 		"[node 2]\npdu.plug = 2\n[device pdu]\nagent = /bin/false\noption.ip = old\n";
 	char path[64];
-	json_t *part;
+	json_t *sections;
 
 	(void)state;
 	put(conf.fence_path, "[default]\nlevel = pdu\n[node 1]\npdu.plug = 1\n"
 	    "[node 2]\npdu.plug = 2\n[node 3]\npdu.plug = 3\n"
 	    "[device pdu]\nagent = /bin/false\noption.ip = new\n");
-	assert_int_equal(fence_file_get(&conf, 3, &part), 0);
-	agreed_note_set(&table, 3, "fence", part);
+	assert_int_equal(fence_sections_export(&conf, 3, &sections), 0);
+	nodelist_user_data_set(&nodelist, 3, "fence", sections);
 	put(conf.fence_path, old);
-	assert_int_equal(store_files(&conf, &table), 0);
+	assert_int_equal(store_files(&conf, &nodelist), 0);
 	assert_true(has(conf.fence_path, "option.ip = new"));
 	assert_false(has(conf.fence_path, "retries"));
 
@@ -213,35 +217,37 @@ static void changed_devices_travel(void **state)
 	snprintf(path, sizeof(path), "%s/beta.conf", folder);
 	put(path, CONF);
 	put(conf.fence_path, old);
-	assert_int_equal(store_files(&conf, &table), -1);
+	assert_int_equal(store_files(&conf, &nodelist), -1);
 	assert_true(has(conf.fence_path, "option.ip = old"));
 }
 
 static void newest_part_wins(void **state)
 {
 	(void)state;
-	table.number = 4;
+	nodelist.config_version = 4;
 	note("{\"1\": {\"at\": 4}, \"3\": {\"at\": 2}}");
-	agreed_note_set(&table, 1, "fence",
-			json_pack("{ss ss}", "node", "plug=1\n", "default", "agent = /bin/new\n"));
-	agreed_note_set(&table, 3, "fence",
-			json_pack("{ss ss}", "node", "plug=3\n", "default", "agent = /bin/old\n"));
-	assert_int_equal(store_files(&conf, &table), 0);
+	nodelist_user_data_set(&nodelist, 1, "fence",
+			       json_pack("{ss ss}", "node", "plug=1\n", "default",
+					 "agent = /bin/new\n"));
+	nodelist_user_data_set(&nodelist, 3, "fence",
+			       json_pack("{ss ss}", "node", "plug=3\n", "default",
+					 "agent = /bin/old\n"));
+	assert_int_equal(store_files(&conf, &nodelist), 0);
 	assert_true(has(conf.fence_path, "/bin/new"));
 	assert_true(has(conf.fence_path, "plug=3"));
 }
 
 static void no_plug_is_guessed(void **state)
 {
-	json_t *part;
+	json_t *sections;
 
 	(void)state;
 	put(conf.fence_path, "[default]\nagent = /bin/true\n");
-	assert_int_equal(fence_file_get(&conf, 3, &part), 0);
-	assert_int_not_equal(fence_file_get(&conf, 4, &part), 0);
+	assert_int_equal(fence_sections_export(&conf, 3, &sections), 0);
+	assert_int_not_equal(fence_sections_export(&conf, 4, &sections), 0);
 	put(conf.fence_path, "[default]\nagent = /bin/true\n[node 4]\nplug = 3\n");
-	assert_int_not_equal(fence_file_get(&conf, 4, &part), 0);
-	json_decref(part);
+	assert_int_not_equal(fence_sections_export(&conf, 4, &sections), 0);
+	json_decref(sections);
 }
 
 /* This host fences by the numbers, and the host that made the change by sections. */
@@ -249,7 +255,7 @@ static void no_node_becomes_unfenced(void **state)
 {
 	(void)state;
 	put(conf.fence_path, "[default]\nagent = /bin/true\n");
-	assert_int_equal(store_files(&conf, &table), -1);
+	assert_int_equal(store_files(&conf, &nodelist), -1);
 	assert_non_null(strstr(store_error(), "node 1 could not be fenced"));
 	assert_false(has(conf.fence_path, "plug"));
 }
@@ -260,7 +266,7 @@ static void passwords_stay_private(void **state)
 
 	(void)state;
 	assert_int_equal(chmod(conf.fence_path, 0644), 0);
-	assert_int_equal(store_files(&conf, &table), 0);
+	assert_int_equal(store_files(&conf, &nodelist), 0);
 	assert_int_equal(stat(conf.fence_path, &st), 0);
 	assert_int_equal(st.st_mode & 0777, 0600);
 }
@@ -273,7 +279,7 @@ static void other_cluster_keeps_its_node(void **state)
 	snprintf(path, sizeof(path), "%s/beta.conf", folder);
 	put(path, CONF);
 	put(conf.fence_path, FENCE "[node 3]\nplug = 33\n");
-	assert_int_equal(store_files(&conf, &table), 0);
+	assert_int_equal(store_files(&conf, &nodelist), 0);
 	assert_true(has(conf.fence_path, "[node 3]\nplug = 33\n\n[node alpha/3]\nplug = 3\n"));
 }
 
@@ -281,10 +287,10 @@ static void notes_are_not_trusted(void **state)
 {
 	(void)state;
 	conf.no_key = true;
-	assert_int_equal(store_files(&conf, &table), 0);
+	assert_int_equal(store_files(&conf, &nodelist), 0);
 	note("{\"1\": {\"name\": \"a\\n[node 9]\", \"at\": 1,\n"
 	     "\"fence\": {\"node\": \"plug = 1\\n[node 9]\\nplug = 9\\n\", \"daemon\": \"\"}}}");
-	assert_int_equal(store_files(&conf, &table), 0);
+	assert_int_equal(store_files(&conf, &nodelist), 0);
 	assert_false(has(conf.path, "node 9") || has(conf.fence_path, "node 9"));
 	assert_false(has(conf.fence_path, "node 3") || has(conf.fence_path, "daemon"));
 }

@@ -28,9 +28,9 @@ json_t *__wrap_vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster, struc
 	return json_pack("{s:i, s:b}", "local_node", 1, "quorate", true);
 }
 
-int __wrap_agreed_get(struct vcsctl *ctl, const char *cluster, struct agreed *table)
+int __wrap_nodelist_get(struct vcsctl *ctl, const char *cluster, struct nodelist *nodelist)
 {
-	memset(table, 0, sizeof(*table));
+	memset(nodelist, 0, sizeof(*nodelist));
 	return 0;
 }
 

@@ -29,7 +29,7 @@ static struct {
 	const char *others[3];	/* more clusters, each like it */
 	const char *held;	/* the cluster that cannot be left */
 	int fence_err, join_err;
-	const char *words;	/* with it */
+	const char *options;	/* with it */
 	const char *listener;	/* NULL: minigfs */
 	bool fence_succeeded;
 	const char *unfence_text;	/* NULL: no method needs unfencing */
@@ -310,10 +310,10 @@ static void on_sent(void)
 	default:
 		fail();
 	}
-	fake_push_error(err, err ? world.words : NULL, 0);
+	fake_push_error(err, err ? world.options : NULL, 0);
 }
 
-/* Runs "vcsctl @words" with @typed to read; returns the exit code. */
+/* Runs "vcsctl @options" with @typed to read; returns the exit code. */
 static int vcsctl(const struct vcsctl_cmd *cmd, const char *words,
 		  const char *typed)
 {
@@ -519,7 +519,7 @@ static void fence_of_another_incarnation_is_refused(void **state)
 {
 	(void)state;
 	world.fence_err = -ESTALE;
-	world.words =
+	world.options =
 		"INCARNATION: another incarnation of this node is the member; GET_NODE lists it";
 	assert_int_equal(vcsctl(&cmd_fence, "alpha 2", "2\n"), VCSCTL_ERROR);
 	assert_said("vcsctl: node 2: another incarnation of this node is the member; vcsctl nodes");
@@ -696,32 +696,32 @@ static void up_tells_a_mistake_from_a_failure(void **state)
 	write_key();
 
 	world.join_err = -EINVAL;
-	world.words = "OPTIONS: \"colour=red\": no such option";
+	world.options = "OPTIONS: \"colour=red\": no such option";
 	assert_int_equal(vcsctl(&cmd_up, words, ""), VCSCTL_USAGE);
 	assert_said("alpha.conf:2: ");
-	world.words = "the provider is busy";
+	world.options = "the provider is busy";
 	assert_int_equal(vcsctl(&cmd_up, words, ""), VCSCTL_ERROR);
 	remove_conf();
 }
 
 /* What the network does with node 2 of the file. */
-static struct icmp_node node_2;
+static struct icmp_probe node_2;
 static int mtu_there;
 
-int __wrap_icmp_ask(const struct conf *conf, struct icmp_node *nodes)
+int __wrap_icmp_probe_nodes(const struct conf *conf, struct icmp_probe *nodes)
 {
 	if (conf->nr_nodes != 2)
 		return 0;
 	assert_int_equal(nodes[0].size, 0);
-	nodes[1].answers = node_2.answers && nodes[1].size &&
+	nodes[1].replied = node_2.replied && nodes[1].size &&
 			   nodes[1].size <= mtu_there;
-	nodes[1].ahead_ms = node_2.ahead_ms;
+	nodes[1].clock_offset_ms = node_2.clock_offset_ms;
 	return 0;
 }
 
 int __wrap_icmp_find_reachable(const struct conf_node *nodes, size_t nr)
 {
-	return node_2.answers;
+	return node_2.replied;
 }
 
 /* "alpha" is the file of the test. */
@@ -751,21 +751,21 @@ static void check_asks_the_others(void **state)
 	(void)state;
 	write_conf("[node 2]\naddress = 127.0.0.2\n");
 	write_key();
-	node_2 = (struct icmp_node){ .answers = true, .ahead_ms = 3600000 };
+	node_2 = (struct icmp_probe){ .replied = true, .clock_offset_ms = 3600000 };
 	mtu_there = 65535;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
 	assert_said("OK    node 2    127.0.0.2 answers, MTU 65535");
 	assert_said("FAIL  clock     that of node 2 is 1 h 0 min ahead of this one");
-	node_2.ahead_ms = -1999;
+	node_2.clock_offset_ms = -1999;
 	mtu_there = 1500;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
 	assert_said("FAIL  node 2    127.0.0.2 answers, but not to a packet of 65535 bytes");
 	assert_null(strstr(said, "that of node 2"));
-	node_2.answers = false;
+	node_2.replied = false;
 	vcsctl(&cmd_check, conf_path, "");
 	assert_said("WARN  node 2    127.0.0.2 does not answer to ping");
 	/* Not the network's fault: nobody is at the port of the heartbeats. */
-	node_2.answers = true;
+	node_2.replied = true;
 	mtu_there = 65535;
 	world.member[2] = 0;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
@@ -805,7 +805,7 @@ static void check_sees_a_fenced_node_run(void **state)
 {
 	(void)state;
 	write_conf("[node 3]\naddress = 127.0.0.2\n");
-	node_2.answers = true;
+	node_2.replied = true;
 	mtu_there = 65535;
 	world.pending[3] = 0xabc;
 	vcsctl(&cmd_check, conf_path, "");
@@ -938,10 +938,10 @@ static void what_was_typed_is_named(void **state)
 {
 	(void)state;
 	world.fence_err = -ENOTCONN;
-	world.words = "CLUSTER: this node is not a member; ask on one that is";
+	world.options = "CLUSTER: this node is not a member; ask on one that is";
 	assert_int_equal(vcsctl(&cmd_fence, "alpha 2 --yes", ""), VCSCTL_ERROR);
 	assert_said("vcsctl: cluster alpha: this node is not a member; ask");
-	world.words = "NODEID: not now";
+	world.options = "NODEID: not now";
 	assert_int_equal(vcsctl(&cmd_fence, "alpha 2 --yes", ""), VCSCTL_ERROR);
 	assert_said("vcsctl: node 2: not now");
 }

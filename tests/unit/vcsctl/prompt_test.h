@@ -6,6 +6,6 @@
 #include "vcsctl/icmp.h"
 
 int __wrap_isatty(int fd);
-int __wrap_icmp_ask(const struct conf *conf, struct icmp_node *nodes);
+int __wrap_icmp_probe_nodes(const struct conf *conf, struct icmp_probe *nodes);
 
 #endif
