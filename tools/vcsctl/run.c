@@ -20,8 +20,8 @@
 #include <sys/signalfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "lib/subreaper.h"
 #include "lib/daemon.h"
+#include "lib/subreaper.h"
 #include "vcsctl.h"
 
 enum { NOT_EXECUTABLE = 126, NOT_FOUND, SIGNALLED };

@@ -9,6 +9,7 @@
 #define VCSCTL_H
 
 #include <getopt.h>
+#include <string.h>
 #include "lib/json.h"
 #include "lib/table.h"
 
@@ -186,9 +187,9 @@ int vcsctl_wait(struct vcsctl *ctl, const struct vcsctl_wait_spec *spec);
  */
 int vcsctl_leave(struct vcsctl *ctl, const char *cluster);
 
-/* Read a key file. Returns NULL or an error message. */
-const char *vcsctl_try_read_key(const char *path, unsigned char *key);
-/* The same, but returns an exit code. */
-int vcsctl_read_key(const char *path, unsigned char *key);
+static inline bool cluster_in_state(const json_t *cluster, const char *state)
+{
+	return !strcmp(vcs_json_str(cluster, "state"), state);
+}
 
 #endif

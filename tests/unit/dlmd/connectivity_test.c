@@ -17,7 +17,7 @@
 #include "vcs-dlmd/callers.h"
 #include "vcs-dlmd/links.h"
 #include "vcs-dlmd/watch.h"
-#include "vcsctl/running.h"
+#include "vcsctl/probe.h"
 #include "test.h"
 
 #define TRIAL_MS	600

@@ -3,7 +3,7 @@
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
-#include "vcsctl/conf.h"
+#include "vcsctl/config/conf.h"
 #include "test.h"
 
 #define THREE \

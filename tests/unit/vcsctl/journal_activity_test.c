@@ -14,7 +14,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 #include "lib/gfs2_layout.h"
-#include "vcsctl/journal_activity.h"
+#include "vcsctl/fence/journal_activity.h"
 #include "test.h"
 
 enum behaviour { EMPTY, NO_MEDIUM, OPEN_FAILS, READ_FAILS, ONLY_SUPERBLOCK, DAMAGED, INTACT };

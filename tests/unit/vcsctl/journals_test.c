@@ -16,7 +16,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 #include "lib/gfs2_disk.h"
-#include "vcsctl/journals.h"
+#include "vcsctl/nodelist/journals.h"
 #include "vcsctl/vcsctl.h"
 #include "test.h"
 

@@ -6,9 +6,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "vcsctl/edit.h"
-#include "vcsctl/fence_file.h"
-#include "vcsctl/store.h"
+#include "vcsctl/config/edit.h"
+#include "vcsctl/nodelist/store.h"
 #include "test.h"
 
 #define CONF \

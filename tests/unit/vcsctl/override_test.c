@@ -7,9 +7,9 @@
 #include <string.h>
 #include <unistd.h>
 #include "lib/fence_agent.h"
-#include "vcsctl/agreed.h"
-#include "vcsctl/journal_activity.h"
-#include "vcsctl/override.h"
+#include "vcsctl/nodelist/nodelist.h"
+#include "vcsctl/fence/journal_activity.h"
+#include "vcsctl/fence/override.h"
 #include "test.h"
 
 static char directory[32];

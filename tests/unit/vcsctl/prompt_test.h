@@ -3,7 +3,7 @@
 #ifndef VCS_TOOLS_PROMPT_TEST_H
 #define VCS_TOOLS_PROMPT_TEST_H
 
-#include "vcsctl/icmp.h"
+#include "vcsctl/probe.h"
 
 int __wrap_isatty(int fd);
 int __wrap_icmp_probe_nodes(const struct conf *conf, struct icmp_probe *nodes);

@@ -2,7 +2,7 @@
 /* vcsctl report: which lines of the files in /etc/vcs it shows. */
 #include <stdlib.h>
 #include <string.h>
-#include "vcsctl/report.h"
+#include "vcsctl/status/report.h"
 #include "test.h"
 
 static char *shown(const void *text, size_t len)

@@ -1,0 +1,554 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Locating and parsing the configuration file and the key file of a cluster. Node sections are
+ * validated here; the entries of [cluster] are join options, which the kernel validates.
+ */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "lib/agent_output.h"
+#include "lib/text.h"
+#include "vcsctl/vcsctl.h"
+#include "conf.h"
+
+#define SUFFIX		".conf"
+#define FENCE_CONF	"fence"		/* belongs to vcs-fenced */
+
+struct conf_parser {
+	struct ini_file file;		/* must be first: the callbacks cast it */
+	struct conf *conf;
+	struct conf_node *node;		/* NULL while in [cluster] */
+	bool in_cluster;
+};
+
+static void *array_grow(void *array, size_t nr, size_t size)
+{
+	array = reallocarray(array, nr + 1, size);
+	if (!array)
+		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
+	memset((char *)array + nr * size, 0, size);
+	return array;
+}
+
+const char *conf_format_address(int family, const void *addr, char *text, size_t len)
+{
+	return inet_ntop(family, addr, text, len) ? text : "?";
+}
+
+static int parse_section(struct ini_file *file, const char *section)
+{
+	struct conf_parser *r = (struct conf_parser *)file;
+	struct conf *conf = r->conf;
+	uint32_t nodeid;
+	size_t i;
+
+	r->node = NULL;
+	if (!strcmp(section, "cluster")) {
+		if (r->in_cluster)
+			return ini_file_fail(file, "duplicate section [cluster]");
+		r->in_cluster = true;
+		return 0;
+	}
+	if (strncmp(section, "node ", 5))
+		return ini_file_unknown_section(file, section);
+	if (!text_number(section + 5, 1, UINT32_MAX, &nodeid))
+		return ini_file_fail(file,
+				     "[%s]: the node ID must be a positive number, as in [node 1]",
+				     section);
+	for (i = 0; i < conf->nr_nodes; i++)
+		if (conf->nodes[i].nodeid == nodeid)
+			return ini_file_fail(file,
+					     "duplicate section [node %u], first defined on line %d; use another node ID",
+					     nodeid, conf->nodes[i].line);
+	if (conf->nr_nodes == CONF_NODES_MAX)
+		return ini_file_fail(file, "too many nodes; the limit is %d",
+				     CONF_NODES_MAX);
+	conf->nodes = array_grow(conf->nodes, conf->nr_nodes, sizeof(*conf->nodes));
+	r->node = &conf->nodes[conf->nr_nodes++];
+	r->node->nodeid = nodeid;
+	r->node->votes = UINT32_MAX;
+	r->node->line = file->line;
+	return 0;
+}
+
+static int parse_node_address(struct ini_file *file, struct conf_node *node,
+			      const char *value)
+{
+	if (inet_pton(AF_INET, value, &node->addr) == 1)
+		node->family = AF_INET;
+	else if (inet_pton(AF_INET6, value, &node->addr) == 1)
+		node->family = AF_INET6;
+	else
+		return ini_file_fail(file,
+				     "address: \"%.80s\" is not a valid IP address; resolve host names with \"getent hosts NAME\"",
+				     value);
+	return 0;
+}
+
+static int parse_node_key(struct ini_file *file, struct conf_node *node,
+			  const char *key, const char *value)
+{
+	uint32_t port;
+
+	if (!strcmp(key, "name")) {
+		if (*node->name)
+			return ini_file_duplicate_key(file, key);
+		if (!*value || strlen(value) >= sizeof(node->name) ||
+		    strpbrk(value, " \t,"))
+			return ini_file_fail(file,
+					     "name: expected the host name that \"uname -n\" prints on that node");
+		strcpy(node->name, value);
+		return 0;
+	}
+	if (!strcmp(key, "address"))
+		return node->family ? ini_file_duplicate_key(file, key) :
+				      parse_node_address(file, node, value);
+	if (!strcmp(key, "votes"))
+		return node->votes != UINT32_MAX ? ini_file_duplicate_key(file, key) :
+			ini_file_number(file, key, value, 0, 1000, &node->votes);
+	if (!strcmp(key, "port")) {
+		if (node->port)
+			return ini_file_duplicate_key(file, key);
+		if (ini_file_number(file, key, value, 1, UINT16_MAX, &port))
+			return -1;
+		node->port = port;
+		return 0;
+	}
+	return ini_file_fail(file,
+			     "unknown key \"%s\" in [%s]; valid keys are name, address, port and votes",
+			     ini_file_safe_name(key), file->section);
+}
+
+static bool option_has_key(const char *option, const char *key)
+{
+	size_t len = strlen(key);
+
+	return !strncmp(option, key, len) && option[len] == '=';
+}
+
+static int parse_disk(struct ini_file *file, struct conf *conf, const char *name)
+{
+	char *disks;
+
+	if (!strchr(name, '.') || strpbrk(name, "+/"))
+		return ini_file_fail(file,
+				     "disk: expected the WWID from /sys/block/sdX/device/wwid, such as naa.6001405f3c1a7, or an nvme-eui.* or nvme-uuid.* name from /dev/disk/by-id");
+	if (asprintf(&disks, "%s%s%s", conf->disks ?: "disks=", conf->disks ? "+" : "", name) < 0)
+		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
+	free(conf->disks);
+	conf->disks = disks;
+	return 0;
+}
+
+static int parse_cluster_key(struct ini_file *file, struct conf *conf,
+			     const char *key, const char *value)
+{
+	static const char *const per_node_keys[] = {
+		"nodeid", "machine_id", "bind",
+	};
+	struct conf_option *option;
+	size_t i;
+
+	for (i = 0; i < sizeof(per_node_keys) / sizeof(*per_node_keys); i++)
+		if (!strcmp(key, per_node_keys[i]))
+			return ini_file_fail(file,
+					     "\"%s\" is node-specific, and is not allowed in a file shared by all nodes",
+					     key);
+	if (!strcmp(key, "peers"))
+		return ini_file_fail(file,
+				     "\"peers\" is not allowed here; add a section [node N] for each node");
+	/* This file is world-readable, and the kernel logs unknown options. */
+	if (is_secret_name(key))
+		return ini_file_fail(file, "the cluster key belongs in a separate file, %s",
+				     conf->key_path);
+	if (!*value || strpbrk(value, ","))
+		return ini_file_fail(file, "the value of \"%s\" is empty or contains a comma",
+				     ini_file_safe_name(key));
+	if (!strcmp(key, "disk"))
+		return parse_disk(file, conf, value);
+	if (!strcmp(key, "disks"))
+		return ini_file_fail(file,
+				     "\"disks\" is not allowed here; use one \"disk =\" line per disk");
+	if (!strcmp(key, "provider")) {
+		if (*conf->provider)
+			return ini_file_duplicate_key(file, key);
+		if (strlen(value) >= sizeof(conf->provider))
+			return ini_file_fail(file, "provider: \"%.40s\" is too long",
+					     value);
+		strcpy(conf->provider, value);
+		return 0;
+	}
+	for (i = 0; i < conf->nr_options; i++)
+		if (option_has_key(conf->options[i].text, key))
+			return ini_file_duplicate_key(file, key);
+	conf->options = array_grow(conf->options, conf->nr_options, sizeof(*conf->options));
+	option = &conf->options[conf->nr_options++];
+	option->line = file->line;
+	if (snprintf(option->text, sizeof(option->text), "%s=%s", key, value) >=
+	    (int)sizeof(option->text))
+		return ini_file_fail(file, "\"%s\": the value is too long",
+				     ini_file_safe_name(key));
+	if (!strcmp(option->text, "auth=none"))
+		conf->no_key = true;
+	return 0;
+}
+
+static int parse_key(struct ini_file *file, const char *key, const char *value)
+{
+	struct conf_parser *r = (struct conf_parser *)file;
+
+	return r->node ? parse_node_key(file, r->node, key, value) :
+			 parse_cluster_key(file, r->conf, key, value);
+}
+
+/* Checks that need the complete section. */
+static int validate_node(struct ini_file *file, const struct conf *conf, size_t i)
+{
+	const struct conf_node *node = &conf->nodes[i], *other;
+	char text[INET6_ADDRSTRLEN];
+
+	file->line = node->line;
+	if (!node->family)
+		return ini_file_fail(file, "[node %u] has no address",
+				     node->nodeid);
+	for (other = conf->nodes; other < node; other++) {
+		if (other->family == node->family && other->port == node->port &&
+		    !memcmp(&other->addr, &node->addr, sizeof(node->addr)))
+			return ini_file_fail(file,
+					     "[node %u] has the same address as [node %u]: %s",
+					     node->nodeid, other->nodeid,
+					     conf_format_address(node->family, &node->addr, text,
+								 sizeof(text)));
+		if (*node->name && !strcasecmp(other->name, node->name))
+			return ini_file_fail(file, "[node %u] has the same name as [node %u]: %s",
+					     node->nodeid, other->nodeid,
+					     node->name);
+	}
+	return 0;
+}
+
+static int conf_validate(struct ini_file *file, struct conf *conf)
+{
+	bool is_cman;
+	size_t i;
+
+	if (!*conf->provider)
+		strcpy(conf->provider, "cman");
+	is_cman = !strcmp(conf->provider, "cman");
+	if (!is_cman)
+		conf->no_key = true;
+	if (is_cman && !conf->nr_nodes)
+		return ini_file_fail(file,
+				     "no nodes defined; add a section [node N] with an address for each node");
+	for (i = 0; i < conf->nr_nodes; i++) {
+		if (validate_node(file, conf, i))
+			return -1;
+		if (conf->nodes[i].votes == UINT32_MAX)
+			conf->nodes[i].votes = 1;
+	}
+	return 0;
+}
+
+int conf_parse(struct conf *conf, FILE *stream, char *error, size_t len)
+{
+	struct conf_parser r = {
+		.file = {
+			.name = conf->path, .file = stream,
+			.sections = "[cluster] and [node N]",
+			.on_section = parse_section, .on_key = parse_key,
+		},
+		.conf = conf,
+	};
+	int ret = ini_file_read(&r.file);
+
+	if (!ret)
+		ret = conf_validate(&r.file, conf);
+	snprintf(error, len, "%s", r.file.error);
+	return ret;
+}
+
+int conf_load(struct conf *conf)
+{
+	/* O_NONBLOCK, so that opening a FIFO does not hang. */
+	int fd = open(conf->path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+	char error[INI_FILE_ERROR_MAX];
+	struct stat st;
+	FILE *file;
+	int ret;
+
+	if (fd < 0 && errno == ENOENT)
+		return vcsctl_fail(VCSCTL_USAGE,
+				   "%s does not exist; copy it and %s from another node, or run \"vcsctl create\" for a new cluster",
+				   conf->path, conf->key_path);
+	file = fd < 0 || fstat(fd, &st) ? NULL : fdopen(fd, "r");
+	if (!file) {
+		ret = vcsctl_fail(errno == EACCES ? VCSCTL_DENIED : VCSCTL_ERROR,
+				  "%s: %s", conf->path, strerror(errno));
+		if (fd >= 0)
+			close(fd);
+		return ret;
+	}
+	if (!S_ISREG(st.st_mode) || st.st_mode & 022 ||
+	    (st.st_uid && st.st_uid != geteuid())) {
+		ret = -1;
+		snprintf(error, sizeof(error),
+			 "%.200s: writable by other users; chown it to root and chmod it to 644",
+			 conf->path);
+	} else {
+		ret = conf_parse(conf, file, error, sizeof(error));
+	}
+	fclose(file);
+	return ret ? vcsctl_fail(VCSCTL_USAGE, "%s", error) : VCSCTL_OK;
+}
+
+void conf_free(struct conf *conf)
+{
+	free(conf->options);
+	free(conf->nodes);
+	free(conf->disks);
+	conf->disks = NULL;
+	conf->options = NULL;
+	conf->nodes = NULL;
+	conf->nr_options = 0;
+	conf->nr_nodes = 0;
+	conf->no_key = false;
+	*conf->provider = '\0';
+}
+
+bool conf_has_other_clusters(const struct conf *conf)
+{
+	char pattern[sizeof(conf->path)];
+	size_t nr = 0, i;
+	glob_t files;
+
+	snprintf(pattern, sizeof(pattern), "%.*s*" SUFFIX,
+		 (int)(strlen(conf->fence_path) - strlen(FENCE_CONF SUFFIX)), conf->fence_path);
+	if (glob(pattern, 0, NULL, &files))
+		return false;
+	for (i = 0; i < files.gl_pathc; i++)
+		nr += !!strcmp(files.gl_pathv[i], conf->fence_path);
+	globfree(&files);
+	return nr > 1;
+}
+
+uint16_t conf_port(const struct conf *conf)
+{
+	uint32_t port;
+	size_t i;
+
+	for (i = 0; i < conf->nr_options; i++)
+		if (option_has_key(conf->options[i].text, "port") &&
+		    text_number(conf->options[i].text + strlen("port="), 1, UINT16_MAX, &port))
+			return port;
+	return CONF_PORT;
+}
+
+const struct conf_node *conf_node(const struct conf *conf, uint32_t nodeid)
+{
+	size_t i;
+
+	for (i = 0; i < conf->nr_nodes; i++)
+		if (conf->nodes[i].nodeid == nodeid)
+			return &conf->nodes[i];
+	return NULL;
+}
+
+int conf_error_line(const struct conf *conf, const char *text)
+{
+	const char *at;
+	size_t i;
+
+	for (i = 0; i < conf->nr_options; i++) {
+		at = strstr(text, conf->options[i].text);
+		if (at && at > text && (at[-1] == '"' || at[-1] == '\''))
+			return conf->options[i].line;
+	}
+	return 0;
+}
+
+/* Derive the cluster name and the related paths from @path, which must be [DIR/]NAME.conf. */
+static int conf_set_paths(struct conf *conf, const char *path)
+{
+	const char *base = strrchr(path, '/');
+	size_t len;
+
+	base = base ? base + 1 : path;
+	len = strlen(base);
+	if (len <= strlen(SUFFIX) || strcmp(base + len - strlen(SUFFIX), SUFFIX))
+		return -1;
+	len -= strlen(SUFFIX);
+	if (len > VCS_NAME_MAX)
+		return -1;
+	snprintf(conf->cluster, sizeof(conf->cluster), "%.*s", (int)len, base);
+	snprintf(conf->path, sizeof(conf->path), "%s", path);
+	snprintf(conf->key_path, sizeof(conf->key_path), "%.*s.key",
+		 (int)(strlen(path) - strlen(SUFFIX)), path);
+	snprintf(conf->nodelist_path, sizeof(conf->nodelist_path), "%.*s.nodelist",
+		 (int)(strlen(path) - strlen(SUFFIX)), path);
+	snprintf(conf->fence_path, sizeof(conf->fence_path), "%.*s" FENCE_CONF SUFFIX,
+		 (int)(base - path), path);
+	return 0;
+}
+
+/* Select the only cluster configuration in /etc/vcs, or exit. */
+static void conf_locate_default(struct conf *conf)
+{
+	char names[400] = "";
+	size_t i, at = 0;
+	int found = 0;
+	glob_t files;
+
+	if (glob(CONF_DIR "/*" SUFFIX, 0, NULL, &files))
+		files.gl_pathc = 0;
+	for (i = 0; i < files.gl_pathc; i++) {
+		struct conf candidate;
+
+		if (conf_set_paths(&candidate, files.gl_pathv[i]) ||
+		    !strcmp(candidate.cluster, FENCE_CONF))
+			continue;
+		if (!found++)
+			conf_set_paths(conf, files.gl_pathv[i]);
+		if (at < sizeof(names))
+			at += snprintf(names + at, sizeof(names) - at, " %s",
+				       candidate.cluster);
+	}
+	if (files.gl_pathc)
+		globfree(&files);
+	if (!found)
+		exit(vcsctl_fail(VCSCTL_USAGE,
+				 "no cluster configuration in %s; copy it from another node or, for a new cluster, run \"vcsctl create\" on one host only",
+				 CONF_DIR));
+	if (found > 1)
+		exit(vcsctl_fail(VCSCTL_USAGE, "specify a cluster:%s", names));
+}
+
+void conf_locate(struct conf *conf, const char *name)
+{
+	char path[sizeof(conf->path)];
+
+	memset(conf, 0, sizeof(*conf));
+	if (!name) {
+		conf_locate_default(conf);
+		return;
+	}
+	if (!strcmp(name, FENCE_CONF))
+		exit(vcsctl_fail(VCSCTL_USAGE,
+				 "%s/fence.conf is reserved for vcs-fenced; choose another cluster name",
+				 CONF_DIR));
+	snprintf(path, sizeof(path), strchr(name, '/') ? "%s" :
+		 CONF_DIR "/%s" SUFFIX, name);
+	if (conf_set_paths(conf, path))
+		exit(vcsctl_fail(VCSCTL_USAGE,
+				 "\"%s\" is neither a cluster name of up to %d characters nor a path that ends in %s",
+				 name, VCS_NAME_MAX, SUFFIX));
+}
+
+/*
+ * The key file holds 32 raw bytes or 64 hexadecimal digits. Buffers are wiped after use, and error
+ * messages never quote the contents.
+ */
+
+#define HEX_LEN (2 * VCS_KEY_LEN)
+
+static char key_error[400];
+
+static int key_reject(const char *path, const char *reason)
+{
+	snprintf(key_error, sizeof(key_error), "key file %.200s: %s", path, reason);
+	return -1;
+}
+
+static int hex_digit(char c)
+{
+	static const char digits[] = "0123456789abcdef";
+	const char *at = memchr(digits, c | 0x20, 16);
+
+	if (c >= '0' && c <= '9')
+		return c - '0';
+	return at && at - digits >= 10 ? at - digits : -1;
+}
+
+static int key_from_hex(const char *text, unsigned char *key)
+{
+	int i, high, low;
+
+	for (i = 0; i < VCS_KEY_LEN; i++) {
+		high = hex_digit(text[2 * i]);
+		low = hex_digit(text[2 * i + 1]);
+		if (high < 0 || low < 0)
+			return -1;
+		key[i] = high << 4 | low;
+	}
+	return 0;
+}
+
+static int key_decode(const char *buf, ssize_t len, unsigned char *key)
+{
+	if (len == VCS_KEY_LEN) {
+		memcpy(key, buf, VCS_KEY_LEN);
+		return 0;
+	}
+	if (len == HEX_LEN + 1 && buf[HEX_LEN] == '\n')
+		len--;
+	return len == HEX_LEN ? key_from_hex(buf, key) : -1;
+}
+
+static int key_check_permissions(int fd, const char *path)
+{
+	struct stat st;
+
+	if (fstat(fd, &st))
+		return key_reject(path, strerror(errno));
+	if (!S_ISREG(st.st_mode))
+		return key_reject(path, "not a regular file");
+	if (st.st_mode & 077)
+		return key_reject(path,
+				  "accessible by other users; chmod it to 600, and change the key if it may have leaked");
+	if (st.st_uid && st.st_uid != geteuid())
+		return key_reject(path, "owned by another user; chown it to root");
+	return 0;
+}
+
+const char *vcsctl_try_read_key(const char *path, unsigned char *key)
+{
+	static const unsigned char zeros[VCS_KEY_LEN];
+	char buf[HEX_LEN + 2];
+	ssize_t len;
+	int fd, ret;
+
+	/* O_NONBLOCK, so that opening a FIFO does not hang. */
+	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+	if (fd < 0) {
+		key_reject(path, errno != ENOENT ? strerror(errno) :
+			   "No such file; copy it from another node, or create one with \"vcsctl create\"");
+		return key_error;
+	}
+	ret = key_check_permissions(fd, path);
+	if (!ret) {
+		len = read(fd, buf, sizeof(buf));
+		if (len < 0)
+			ret = key_reject(path, strerror(errno));
+		else if (key_decode(buf, len, key))
+			ret = key_reject(path,
+					 "must contain 32 bytes or 64 hexadecimal digits; copy it from another node");
+		else if (!memcmp(key, zeros, VCS_KEY_LEN))
+			ret = key_reject(path,
+					 "contains only zeros; copy it from another node");
+		explicit_bzero(buf, sizeof(buf));
+	}
+	close(fd);
+	return ret ? key_error : NULL;
+}
+
+int vcsctl_read_key(const char *path, unsigned char *key)
+{
+	const char *reason = vcsctl_try_read_key(path, key);
+
+	return reason ? vcsctl_fail(VCSCTL_USAGE, "%s", reason) : VCSCTL_OK;
+}

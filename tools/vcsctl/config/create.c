@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* vcsctl create: write the configuration file and the key of a new cluster. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "vcsctl/probe.h"
+#include "conf.h"
+
+static void write_conf(FILE *file, const struct conf *conf,
+		       const struct host *hosts, int nr)
+{
+	static const char head[] =
+"# Cluster %s. This file and %s.key must be identical on every node.\n"
+"# See vcs-cluster.conf(5). Verify with \"vcsctl check %s\".\n"
+"\n"
+"[cluster]\n"
+"%s";
+	static const char two_node[] =
+"# Either node may continue alone after fencing the other.\n"
+"two_node = 1\n";
+	int i;
+
+	fprintf(file, head, conf->cluster, conf->cluster, conf->cluster,
+		nr == 2 ? two_node : "");
+	for (i = 0; i < nr; i++) {
+		fprintf(file, "\n[node %d]\n", i + 1);
+		if (*hosts[i].name)
+			fprintf(file, "name = %s\n", hosts[i].name);
+		fprintf(file, "address = %s\n", hosts[i].address);
+	}
+}
+
+/* Never overwrites an existing file. */
+static FILE *create_file(const char *path, mode_t mode)
+{
+	static const char exists_hint[] =
+"; before deleting it, make sure that all nodes of the existing cluster have left or are powered off";
+	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+	FILE *file = fd < 0 ? NULL : fdopen(fd, "w");
+
+	if (!file)
+		vcsctl_fail(VCSCTL_ERROR, "%s: %s%s", path, strerror(errno),
+			    errno == EEXIST ? exists_hint : "");
+	return file;
+}
+
+/* Sync and close @file, and delete it if that fails. */
+static int finish_file(FILE *file, const char *path)
+{
+	bool ok = !fflush(file) && !fsync(fileno(file));
+
+	if (!fclose(file) && ok)
+		return VCSCTL_OK;
+	vcsctl_fail(VCSCTL_ERROR, "%s: %s", path, strerror(errno));
+	unlink(path);
+	return VCSCTL_ERROR;
+}
+
+static int create_key(const char *path)
+{
+	unsigned char key[VCS_KEY_LEN];
+	FILE *file = create_file(path, 0600);
+	size_t i;
+
+	if (!file)
+		return VCSCTL_ERROR;
+	/* getrandom() never returns a short read for so few bytes. */
+	if (getrandom(key, sizeof(key), 0) != sizeof(key))
+		exit(vcsctl_fail(VCSCTL_ERROR, "cannot generate a key: %s",
+				 strerror(errno)));
+	for (i = 0; i < sizeof(key); i++)
+		fprintf(file, "%02x", key[i]);
+	fputc('\n', file);
+	explicit_bzero(key, sizeof(key));
+	return finish_file(file, path);
+}
+
+/* Nodes with different keys can neither communicate with nor fence each other. */
+static int refuse_if_cluster_exists(const char *cluster)
+{
+	static const char danger[] =
+		"a new key would create a second cluster that writes to the same storage";
+	char path[sizeof("/sys/cluster/") + VCS_NAME_MAX], address[INET6_ADDRSTRLEN + 16];
+
+	snprintf(path, sizeof(path), "/sys/cluster/%s", cluster);
+	if (!access(path, F_OK))
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "this host is already in cluster %s: %s. Copy lost files from another node, or run \"vcsctl key\" to change the key",
+				   cluster, danger);
+	if (cluster_detect_heartbeat(address, sizeof(address)))
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "%s is in a running cluster that lists this host as a node: %s. Copy the files from that node, or make all nodes leave first",
+				   address, danger);
+	return VCSCTL_OK;
+}
+
+static int create_cluster_files(const struct conf *conf, const struct host *hosts, int nr)
+{
+	FILE *file;
+	int ret = refuse_if_cluster_exists(conf->cluster);
+
+	if (ret)
+		return ret;
+	if (mkdir(CONF_DIR, 0700) && errno != EEXIST)
+		return vcsctl_fail(VCSCTL_ERROR, "%s: %s", CONF_DIR,
+				   strerror(errno));
+	ret = create_key(conf->key_path);
+	if (ret || !nr)
+		return ret;
+	file = create_file(conf->path, 0644);
+	if (file) {
+		write_conf(file, conf, hosts, nr);
+		ret = finish_file(file, conf->path);
+	}
+	if (file && !ret)
+		return VCSCTL_OK;
+	unlink(conf->key_path);
+	return VCSCTL_ERROR;
+}
+
+static void create_print_next_steps(const struct conf *conf, int nr)
+{
+	if (!nr) {
+		printf("Created %s. All nodes need the same key: if another node\n"
+		       "already has a key for this cluster, copy that key here instead.\n",
+		       conf->key_path);
+		return;
+	}
+	printf("Created %s and %s.\n"
+	       "Copy both to every other node, and configure fencing in " CONF_DIR "/fence.conf\n"
+									     "on each. Then start the cluster on each node. With GFS2:\n"
+									     "  systemctl enable --now vcs@%s vcs-dlmd@%s\n"
+									     "Without GFS2:\n"
+									     "  systemctl enable --now vcs@%s\n",
+	       conf->path, conf->key_path, conf->cluster, conf->cluster,
+	       conf->cluster);
+}
+
+static int create_main(struct vcsctl *ctl, int argc, char **argv)
+{
+	struct host *hosts;
+	struct conf conf;
+	int i, nr, ret = VCSCTL_OK;
+
+	vcsctl_getopt(ctl, argc, argv, "", NULL);
+	nr = argc - optind - 1;
+	if (nr < 0)
+		vcsctl_usage(ctl, "specify a cluster name and its nodes");
+	conf_locate(&conf, argv[optind]);
+	hosts = calloc(nr + 1, sizeof(*hosts));
+	if (!hosts)
+		return vcsctl_fail(VCSCTL_ERROR, "out of memory");
+	for (i = 0; i < nr && !ret; i++)
+		ret = host_parse(argv[optind + 1 + i], &hosts[i]);
+	if (!ret)
+		ret = create_cluster_files(&conf, hosts, nr);
+	free(hosts);
+	if (!ret && ctl->json)
+		printf("{}\n");
+	else if (!ret)
+		create_print_next_steps(&conf, nr);
+	return ret;
+}
+
+const struct vcsctl_cmd cmd_create = {
+	.name = "create",
+	.args = "CLUSTER [NODE...]",
+	.summary = "create the configuration and key for a new cluster",
+	.options =
+"NODE is a host name, an address, or HOST=ADDRESS. For example:\n"
+"  vcsctl create alpha node1=192.0.2.1 node2=192.0.2.2 node3=192.0.2.3\n"
+"Without nodes, only the key is created, for use with an existing configuration.\n"
+"\n",
+	.run = create_main,
+};

@@ -1,0 +1,386 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * In-place editing of configuration files, and the export and import of fence.conf sections. The
+ * line syntax matches lib/ini_file.c.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "lib/fence_conf.h"
+#include "lib/file.h"
+#include "vcsctl/vcsctl.h"
+#include "edit.h"
+
+#define FILE_MAX	(1 << 20)
+
+char *edit_read(const char *path, size_t *len)
+{
+	/* O_NONBLOCK, so that opening a FIFO does not hang. */
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK), err = EINVAL;
+	char *text = NULL;
+	struct stat st;
+
+	if (fd < 0)
+		return NULL;
+	if (!fstat(fd, &st) && S_ISREG(st.st_mode) && st.st_size <= FILE_MAX) {
+		err = EIO;
+		text = calloc(1, st.st_size + 1);
+	}
+	if (text && read(fd, text, st.st_size) != st.st_size) {
+		free(text);
+		text = NULL;
+	}
+	close(fd);
+	if (text && len)
+		*len = st.st_size;
+	errno = err;
+	return text;
+}
+
+int edit_sync(const char *path)
+{
+	char real[PATH_MAX];
+
+	return realpath(path, real) && file_sync(real) && file_sync(dirname(real)) ? 0 : -1;
+}
+
+int edit_write(const char *path, const void *data, size_t len)
+{
+	char real[PATH_MAX], new[PATH_MAX + 8];
+	struct stat st;
+	int err;
+
+	if (!realpath(path, real))
+		snprintf(real, sizeof(real), "%s", path);
+	snprintf(new, sizeof(new), "%s.new", real);
+	if (file_write_new(new, stat(real, &st) ? 0600 : st.st_mode & 0777, data, len) &&
+	    !rename(new, real))
+		return edit_sync(real);
+	err = errno;
+	unlink(new);
+	errno = err;
+	return -1;
+}
+
+static const char *next_line(const char *line)
+{
+	line += strcspn(line, "\n");
+	return line + !!*line;
+}
+
+static bool line_is_entry(const char *line)
+{
+	return !strchr("#;[ \t\r\n", *line);
+}
+
+/*
+ * Returns the header line of section @title, or NULL. @end is set past its last entry, because any
+ * comments after that belong to the next section.
+ */
+static const char *section_find(const char *text, const char *title, const char **end)
+{
+	size_t len = strlen(title);
+	const char *line;
+
+	while (*text && (*text != '[' || strncmp(text + 1, title, len) || text[1 + len] != ']'))
+		text = next_line(text);
+	if (!*text)
+		return NULL;
+	*end = next_line(text);
+	for (line = *end; *line && *line != '['; line = next_line(line))
+		if (line_is_entry(line))
+			*end = next_line(line);
+	return text;
+}
+
+/* Replace the range [@from, @to) of @text with @lines. */
+static void text_splice(char **text, const char *from, const char *to, const char *lines)
+{
+	const char *gap = from > *text && from[-1] != '\n' ? "\n" : "";
+	char *new;
+
+	if (asprintf(&new, "%.*s%s%s%s", (int)(from - *text), *text, gap, lines, to) < 0)
+		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
+	free(*text);
+	*text = new;
+}
+
+static const char *section_find_or_add(char **text, const char *title, const char **end)
+{
+	const char *last = strchr(*text, '\0');
+	char head[128];
+
+	snprintf(head, sizeof(head), "\n[%s]\n", title);
+	if (!section_find(*text, title, end))
+		text_splice(text, last, last, head);
+	return section_find(*text, title, end);
+}
+
+/* Returns a copy of the "key = value" lines of a section, or NULL if it does not exist. */
+static char *edit_get_section(const char *text, const char *title)
+{
+	const char *end, *line = section_find(text, title, &end);
+	char *body = line ? calloc(1, end - line + 1) : NULL;
+
+	if (line && !body)
+		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
+	for (; line && line < end; line = next_line(line))
+		if (line_is_entry(line))
+			sprintf(strchr(body, '\0'), "%.*s\n", (int)strcspn(line, "\n"), line);
+	return body;
+}
+
+void edit_set_section(char **text, const char *title, const char *body)
+{
+	const char *end, *start = body ? section_find_or_add(text, title, &end) :
+					 section_find(*text, title, &end);
+
+	if (body)
+		text_splice(text, next_line(start), end, body);
+	else if (start)
+		text_splice(text, start - (start - *text > 1 && start[-2] == '\n'), end, "");
+}
+
+void edit_set_key(char **text, const char *title, const char *key, const char *value)
+{
+	const char *end, *line = section_find_or_add(text, title, &end);
+	size_t len = strlen(key);
+	char entry[512] = "";
+
+	if (value)
+		snprintf(entry, sizeof(entry), "%s = %s\n", key, value);
+	while (line < end && (strncmp(line, key, len) || !strchr(" \t=:", line[len])))
+		line = next_line(line);
+	text_splice(text, line, line < end ? next_line(line) : end, entry);
+}
+
+/* With several clusters, an unqualified [node 4] may refer to another host. */
+static const char *node_section_title(const struct conf *conf, const char *text, uint32_t nodeid)
+{
+	static char title[VCS_NAME_MAX + 20];
+	char *body;
+
+	snprintf(title, sizeof(title), "node %s/%u", conf->cluster, nodeid);
+	body = edit_get_section(text, title);
+	if (!body && !conf_has_other_clusters(conf))
+		snprintf(title, sizeof(title), "node %u", nodeid);
+	free(body);
+	return title;
+}
+
+/* Returns NULL and fills in @error if vcs-fenced would reject @text. */
+static struct config *fence_conf_parse_text(const struct conf *conf, char *text, char *error)
+{
+	FILE *file = fmemopen(text, strlen(text), "r");
+	struct config *config = file ? config_parse(file, conf->fence_path, error) : NULL;
+
+	if (file)
+		fclose(file);
+	else
+		snprintf(error, CONFIG_ERROR_MAX, "out of memory");
+	return config;
+}
+
+/*
+ * Returns a node that has no fence device, or 0. Once any node has an explicit plug, nodes without
+ * one cannot be fenced.
+ */
+static uint32_t find_unfenceable_node(const struct conf *conf, const struct config *config)
+{
+	struct target *target;
+	size_t i;
+
+	for (i = 0; i < conf->nr_nodes; i++) {
+		target = config_target(config, conf->cluster, conf->nodes[i].nodeid);
+		if (!target)
+			return conf->nodes[i].nodeid;
+		target_free(target);
+	}
+	return 0;
+}
+
+/*
+ * Without node sections, the plug is the node ID. After a removal, the ID of a new node no longer
+ * matches its position, so that default cannot be trusted.
+ */
+static bool node_needs_section(const struct conf *conf, const struct config *config,
+			       uint32_t nodeid)
+{
+	return config->nr_nodes || (!conf_node(conf, nodeid) && nodeid != conf->nr_nodes + 1);
+}
+
+/* @target is NULL if the node has no agent. Returns NULL if the text is not valid UTF-8. */
+static json_t *fence_sections_pack(const struct target *target, const char *text, const char *body)
+{
+	char title[64], *lines = edit_get_section(text, "default");
+	json_t *sections = json_pack("{ss ss}", "node", body, "default", lines ?: "");
+	size_t i;
+
+	free(lines);
+	for (i = 0; sections && target && i < target->nr_devices && target->devices[i].name; i++) {
+		snprintf(title, sizeof(title), "device %s", target->devices[i].name);
+		lines = edit_get_section(text, title);
+		if (lines && json_object_set_new(sections, title, json_string(lines))) {
+			json_decref(sections);
+			sections = NULL;
+		}
+		free(lines);
+	}
+	return sections;
+}
+
+int fence_sections_export(const struct conf *conf, uint32_t nodeid, json_t **sections)
+{
+	char *text = edit_read(conf->fence_path, NULL), *body, error[CONFIG_ERROR_MAX];
+	struct config *config;
+	int ret = VCSCTL_OK;
+	uint32_t duplicate = 0;
+
+	*sections = NULL;
+	if (!text)
+		return errno == ENOENT ? VCSCTL_OK :
+		       vcsctl_fail(VCSCTL_ERROR, "%s: %s", conf->fence_path, strerror(errno));
+	config = fence_conf_parse_text(conf, text, error);
+	body = edit_get_section(text, node_section_title(conf, text, nodeid));
+	if (config && body) {
+		struct target *target = config_target(config, conf->cluster, nodeid);
+
+		*sections = fence_sections_pack(target, text, body);
+		duplicate = target ? target->duplicate_nodeid : 0;
+		target_free(target);
+	}
+	if (!config)
+		ret = vcsctl_fail(VCSCTL_USAGE, "%s", error);
+	else if (duplicate)
+		ret = vcsctl_fail(VCSCTL_USAGE, "%s, node %u: " CONFIG_MSG_DUPLICATE,
+				  conf->fence_path, nodeid, duplicate);
+	else if (body && !*sections)
+		ret = vcsctl_fail(VCSCTL_USAGE, "%s is not valid UTF-8", conf->fence_path);
+	else if (body && find_unfenceable_node(conf, config))
+		ret = vcsctl_fail(VCSCTL_USAGE,
+				  "%s cannot fence node %u; add a section for each node, on every host, and verify with \"vcs-fenced -t\"",
+				  conf->fence_path, find_unfenceable_node(conf, config));
+	else if (!body && node_needs_section(conf, config, nodeid))
+		ret = vcsctl_fail(VCSCTL_USAGE,
+				  "no fence device is configured for the node; add a section [%s] to %s on this host, and it will be distributed",
+				  node_section_title(conf, text, nodeid), conf->fence_path);
+	config_free(config);
+	free(body);
+	free(text);
+	return ret;
+}
+
+static int fence_conf_io_error(const struct conf *conf, char *error)
+{
+	snprintf(error, CONFIG_ERROR_MAX, "%.200s: %s", conf->fence_path, strerror(errno));
+	return -1;
+}
+
+/* @body comes from another host, and must not be able to start a new section. */
+static bool section_body_is_safe(const char *body)
+{
+	return body && *body != '[' && !strstr(body, "\n[") &&
+	       (!*body || strchr(body, '\0')[-1] == '\n');
+}
+
+static bool section_is_distributable(const char *title)
+{
+	return !strcmp(title, "default") ||
+	       (!strncmp(title, "device ", strlen("device ")) && !strpbrk(title, "]\n") &&
+		strlen(title) <= 64);
+}
+
+/* A NULL @body deletes the section. Returns true if @text has changed. */
+static bool section_replace(char **text, const char *title, const char *body)
+{
+	char *old = edit_get_section(*text, title);
+	bool changed = body ? section_body_is_safe(body) && (!old || strcmp(old, body)) : !!old;
+
+	free(old);
+	if (changed)
+		edit_set_section(text, title, body);
+	return changed;
+}
+
+/* Returns 1 if @text has changed, 0 if it has not, or -1 with @error filled in. */
+static int fence_sections_unpack(const struct conf *conf, char **text, uint32_t nodeid,
+				 json_t *sections, char *error)
+{
+	bool changed = section_replace(text, node_section_title(conf, *text, nodeid),
+				       json_string_value(json_object_get(sections, "node")));
+	const char *title;
+	json_t *lines;
+	bool existed, is_empty;
+	char *old;
+
+	json_object_foreach(sections, title, lines) {
+		if (!section_is_distributable(title) || !json_is_string(lines))
+			continue;
+		old = edit_get_section(*text, title);
+		existed = old || !strcmp(title, "default");
+		is_empty = !old && !json_string_length(lines);
+		free(old);
+		if (is_empty || !section_replace(text, title, json_string_value(lines)))
+			continue;
+		changed = true;
+		if (!existed || !conf_has_other_clusters(conf))
+			continue;
+		snprintf(error, CONFIG_ERROR_MAX,
+			 "%.200s: [%s] may be shared with another cluster; update it manually to match the host that made the change",
+			 conf->fence_path, title);
+		return -1;
+	}
+	return changed;
+}
+
+/* @was_complete: every node could be fenced before. Returns 0, or -1 with @error filled in. */
+static int fence_conf_write_checked(const struct conf *conf, char *text, bool was_complete,
+				    char *error)
+{
+	char reason[CONFIG_ERROR_MAX];
+	struct config *config = fence_conf_parse_text(conf, text, reason);
+	uint32_t unfenceable = config && was_complete ? find_unfenceable_node(conf, config) : 0;
+	bool valid = config && !unfenceable;
+
+	config_free(config);
+	if (unfenceable)
+		snprintf(reason, sizeof(reason), "node %u could not be fenced", unfenceable);
+	if (!valid) {
+		snprintf(error, CONFIG_ERROR_MAX,
+			 "copy fence.conf from the host that made the change: with the new sections, %.300s",
+			 reason);
+		return -1;
+	}
+	/* The new sections may contain a password. */
+	if (chmod(conf->fence_path, 0600) || edit_write(conf->fence_path, text, strlen(text)))
+		return fence_conf_io_error(conf, error);
+	return 0;
+}
+
+int fence_sections_import(const struct conf *conf, uint32_t nodeid, json_t *sections,
+			  char error[INI_FILE_ERROR_MAX])
+{
+	char *text = edit_read(conf->fence_path, NULL);
+	struct config *before;
+	bool was_complete;
+	int ret;
+
+	/* A node without fence.conf does not fence, and needs no update. */
+	if (!text)
+		return errno == ENOENT ? 0 : fence_conf_io_error(conf, error);
+	before = fence_conf_parse_text(conf, text, error);
+	/* Empty @sections remove a node, which @conf still lists. */
+	was_complete = before && json_object_size(sections) && !find_unfenceable_node(conf, before);
+	config_free(before);
+	ret = fence_sections_unpack(conf, &text, nodeid, sections, error);
+	if (ret > 0)
+		ret = fence_conf_write_checked(conf, text, was_complete, error);
+	free(text);
+	return ret;
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * Edit hand-written configuration files while preserving their comments and layout. Each @text is a
+ * string from malloc(). The editing functions exit if memory runs out.
+ */
+#ifndef VCSCTL_EDIT_H
+#define VCSCTL_EDIT_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+#include "conf.h"
+
+/*
+ * Read a regular file and NUL-terminate it. Returns NULL and sets errno on failure. @len may be
+ * NULL.
+ */
+char *edit_read(const char *path, size_t *len);
+/*
+ * Replace a file atomically and durably. An existing file keeps its mode; a new file gets mode
+ * 0600. Returns 0, or -1 with errno set.
+ */
+int edit_write(const char *path, const void *data, size_t len);
+/* Flush an existing file and its directory to disk. Returns 0, or -1 with errno set. */
+int edit_sync(const char *path);
+
+/* Replace the entries of a section with @body, or delete the section if @body is NULL. */
+void edit_set_section(char **text, const char *title, const char *body);
+/* Set @key, or delete it if @value is NULL. Creates the section if necessary. */
+void edit_set_key(char **text, const char *title, const char *key, const char *value);
+
+/*
+ * A node's fence configuration is distributed with the nodelist, as JSON. It consists of the node's
+ * own section of fence.conf, [default], and the devices that fence the node. Each replaces the
+ * corresponding section on the receiver. If "node" is missing, the node's section is deleted.
+ *
+ * 	{ "node": "pdu.plug = 4\n", "default": "", "device pdu": "option.ip = 192.0.2.9\n" }
+ */
+
+/* Sets @sections to NULL if fence.conf is missing or has no node sections. Returns an exit code. */
+int fence_sections_export(const struct conf *conf, uint32_t nodeid, json_t **sections);
+/* Returns 0, or -1 with @error filled in. */
+int fence_sections_import(const struct conf *conf, uint32_t nodeid, json_t *sections,
+			  char error[INI_FILE_ERROR_MAX]);
+
+#endif

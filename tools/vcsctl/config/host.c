@@ -1,0 +1,312 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Mapping hosts to nodes, and parsing host arguments.
+ *
+ * The local node is the one that has an address of this host. If no node or several nodes match,
+ * the host name decides. The node ID selects a fence device, so the address and the name must not
+ * contradict each other.
+ */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <ifaddrs.h>
+#include <netdb.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "lib/file.h"
+#include "vcsctl/vcsctl.h"
+#include "conf.h"
+#include "edit.h"
+
+/* Maximum number of addresses or nodes listed in an error message. */
+#define LISTED_MAX	8
+
+/* "node1" matches "node1.example.org", but "node1.example.com" does not. */
+static bool host_names_match(const char *a, const char *b)
+{
+	size_t len = strcspn(a, ".");
+
+	if (a[len] && b[strcspn(b, ".")])
+		return !strcasecmp(a, b);
+	return len && len == strcspn(b, ".") && !strncasecmp(a, b, len);
+}
+
+static bool host_has_node_address(const struct conf_host *host,
+				  const struct conf_node *node)
+{
+	size_t len = node->family == AF_INET ? 4 : 16;
+	size_t i;
+
+	for (i = 0; i < host->nr_addrs; i++)
+		if (node->family && host->addrs[i].family == node->family &&
+		    !memcmp(&host->addrs[i].addr, &node->addr, len))
+			return true;
+	return false;
+}
+
+__attribute__((format(printf, 3, 4)))
+static void text_append(char *text, size_t len, const char *fmt, ...)
+{
+	size_t at = strlen(text);
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(text + at, len - at, fmt, ap);
+	va_end(ap);
+}
+
+static void append_node_list(const struct conf *conf, char *text, size_t len)
+{
+	char address[INET6_ADDRSTRLEN];
+	const struct conf_node *node;
+
+	for (node = conf->nodes; node < conf->nodes + conf->nr_nodes; node++) {
+		if (node == conf->nodes + LISTED_MAX) {
+			text_append(text, len, ", ...");
+			return;
+		}
+		text_append(text, len, "%s %u = %s %s",
+			    node == conf->nodes ? "" : ",", node->nodeid,
+			    conf_format_address(node->family, &node->addr, address,
+						sizeof(address)),
+			    node->name);
+	}
+}
+
+static void format_match_error(const struct conf *conf, const struct conf_host *host,
+			       int nr_by_address, char *error, size_t len)
+{
+	char address[INET6_ADDRSTRLEN];
+	size_t i;
+
+	snprintf(error, len,
+		 "%s: cannot identify the local node. Host name: %s, addresses:",
+		 conf->path, host->name);
+	for (i = 0; i < host->nr_addrs && i < LISTED_MAX; i++)
+		text_append(error, len, " %s",
+			    conf_format_address(host->addrs[i].family,
+						&host->addrs[i].addr, address,
+						sizeof(address)));
+	text_append(error, len,
+		    "%s; %s of the configured nodes ha%s such an address:", i ? "" : " none",
+		    nr_by_address ? "several" : "none", nr_by_address ? "ve" : "s");
+	append_node_list(conf, error, len);
+	text_append(error, len,
+		    ". Correct the address, or add \"name = %s\" to this host's [node N] section",
+		    host->name);
+}
+
+/* Returns @node, or NULL if the host name belongs to another node. */
+static const struct conf_node *check_host_name(const struct conf *conf, const char *name,
+					       const struct conf_node *node,
+					       char *error, size_t len)
+{
+	char address[INET6_ADDRSTRLEN];
+	const struct conf_node *other;
+
+	if (host_names_match(node->name, name))
+		return node;
+	for (other = conf->nodes; other < conf->nodes + conf->nr_nodes; other++) {
+		if (!host_names_match(other->name, name))
+			continue;
+		snprintf(error, len,
+			 "%s: this host has the name of node %u (%s) but the address of node %u (%s), so the wrong host could be fenced. Correct its address or host name, or run \"vcsctl set NODE address=ADDRESS\" on a member",
+			 conf->path, other->nodeid, name, node->nodeid,
+			 conf_format_address(node->family, &node->addr, address, sizeof(address)));
+		return NULL;
+	}
+	return node;
+}
+
+const struct conf_node *conf_match_host(const struct conf *conf,
+					const struct conf_host *host,
+					char *error, size_t len)
+{
+	const struct conf_node *end = conf->nodes + conf->nr_nodes;
+	const struct conf_node *node, *by_address = NULL, *by_name = NULL;
+	int nr_by_address = 0, nr_by_name = 0;
+
+	for (node = conf->nodes; node < end; node++) {
+		if (!host_has_node_address(host, node))
+			continue;
+		by_address = node;
+		nr_by_address++;
+	}
+	if (nr_by_address == 1)
+		return check_host_name(conf, host->name, by_address, error, len);
+	for (node = conf->nodes; node < end; node++) {
+		if (!host_names_match(node->name, host->name) ||
+		    (nr_by_address && !host_has_node_address(host, node)))
+			continue;
+		by_name = node;
+		nr_by_name++;
+	}
+	if (nr_by_name == 1)
+		return by_name;
+	format_match_error(conf, host, nr_by_address, error, len);
+	return NULL;
+}
+
+/* Loopback and link-local addresses are not unique to a host. */
+static bool address_identifies_host(const struct conf_addr *addr)
+{
+	if (addr->family == AF_INET)
+		return addr->addr.s6_addr[0] != 127;
+	return !IN6_IS_ADDR_LOOPBACK(&addr->addr) &&
+	       !IN6_IS_ADDR_LINKLOCAL(&addr->addr);
+}
+
+static void host_add_address(struct conf_host *host, const struct sockaddr *sa)
+{
+	struct conf_addr addr = { .family = sa->sa_family };
+
+	if (sa->sa_family == AF_INET)
+		memcpy(&addr.addr, &((const struct sockaddr_in *)sa)->sin_addr,
+		       sizeof(struct in_addr));
+	else if (sa->sa_family == AF_INET6)
+		addr.addr = ((const struct sockaddr_in6 *)sa)->sin6_addr;
+	else
+		return;
+	if (address_identifies_host(&addr) && host->nr_addrs <
+	    sizeof(host->addrs) / sizeof(*host->addrs))
+		host->addrs[host->nr_addrs++] = addr;
+}
+
+/* Whether the name of @node is the local host name. */
+static bool conf_has_host_name(const struct conf_node *node)
+{
+	char name[256] = "";
+
+	gethostname(name, sizeof(name) - 1);
+	return host_names_match(node->name, name);
+}
+
+const struct conf_node *conf_local_node(const struct conf *conf)
+{
+	struct conf_host host = { 0 };
+	struct ifaddrs *list, *ifa;
+	const struct conf_node *node;
+	char name[256] = "", error[1024];
+
+	gethostname(name, sizeof(name) - 1);
+	host.name = name;
+	if (getifaddrs(&list)) {
+		vcsctl_fail(VCSCTL_ERROR, "cannot list the local addresses: %s",
+			    strerror(errno));
+		return NULL;
+	}
+	for (ifa = list; ifa; ifa = ifa->ifa_next)
+		if (ifa->ifa_addr)
+			host_add_address(&host, ifa->ifa_addr);
+	freeifaddrs(list);
+	node = conf_match_host(conf, &host, error, sizeof(error));
+	if (!node)
+		vcsctl_fail(VCSCTL_ERROR, "%s", error);
+	else if (node->family && !host_has_node_address(&host, node))
+		fprintf(stderr,
+			"vcsctl: the host name matches node %u of %s, but that node's address is not configured on this host; unless NAT is in use, correct the address on every node\n",
+			node->nodeid, conf->path);
+	return node;
+}
+
+#define STATE_DIR	"/var/lib/vcs"
+
+/* Other network namespaces on the same host may be different nodes. */
+static bool in_host_namespace(void)
+{
+	struct stat own, init;
+
+	return stat("/proc/self/ns/net", &own) || stat("/proc/1/ns/net", &init) ||
+	       own.st_ino == init.st_ino;
+}
+
+int last_nodeid_claim(const struct conf *conf, const struct conf_node *self)
+{
+	char path[sizeof(STATE_DIR) + VCS_NAME_MAX + 16], text[16];
+	uint32_t last;
+
+	if (conf_has_host_name(self) || !in_host_namespace())
+		return VCSCTL_OK;
+	snprintf(path, sizeof(path), STATE_DIR "/%s.nodeid", conf->cluster);
+	file_read_line(text, sizeof(text), "%s", path);
+	last = strtoul(text, NULL, 10);
+	if (last == self->nodeid)
+		return VCSCTL_OK;
+	if (conf_node(conf, last))
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "%s: this host was node %u, but now has the address of node %u, so the wrong host could be fenced. Correct its address, or run \"vcsctl set NODE address=ADDRESS\" on a member. If it has replaced node %u, check fence.conf and delete %s",
+				   conf->path, last, self->nodeid, self->nodeid, path);
+	snprintf(text, sizeof(text), "%u\n", self->nodeid);
+	mkdir(STATE_DIR, 0755);
+	if (edit_write(path, text, strlen(text)))
+		fprintf(stderr, "vcsctl: cannot record the node ID in %s: %s\n", path,
+			strerror(errno));
+	return VCSCTL_OK;
+}
+
+/* Store the canonical form of @text in @host. Returns false if @text is not an address. */
+static bool host_set_address(struct host *host, const char *text)
+{
+	int family = strchr(text, ':') ? AF_INET6 : AF_INET;
+	struct in6_addr addr;
+
+	return inet_pton(family, text, &addr) == 1 &&
+	       inet_ntop(family, &addr, host->address, sizeof(host->address));
+}
+
+static bool address_is_routable(const struct sockaddr *sa)
+{
+	const struct in6_addr *in6 = &((const struct sockaddr_in6 *)sa)->sin6_addr;
+	const struct in_addr *in = &((const struct sockaddr_in *)sa)->sin_addr;
+
+	if (sa->sa_family == AF_INET)
+		return ntohl(in->s_addr) >> 24 != 127;
+	return sa->sa_family == AF_INET6 && !IN6_IS_ADDR_LOOPBACK(in6) &&
+	       !IN6_IS_ADDR_LINKLOCAL(in6);
+}
+
+static int host_resolve(struct host *host)
+{
+	const struct addrinfo hints = { .ai_socktype = SOCK_DGRAM };
+	struct addrinfo *list, *ai;
+	int err = getaddrinfo(host->name, NULL, &hints, &list);
+
+	if (err)
+		return vcsctl_fail(VCSCTL_ERROR, "%s: %s; use %s=ADDRESS",
+				   host->name, gai_strerror(err), host->name);
+	for (ai = list; ai && !address_is_routable(ai->ai_addr); ai = ai->ai_next)
+		;
+	if (ai)
+		getnameinfo(ai->ai_addr, ai->ai_addrlen, host->address,
+			    sizeof(host->address), NULL, 0, NI_NUMERICHOST);
+	freeaddrinfo(list);
+	if (*host->address)
+		return VCSCTL_OK;
+	return vcsctl_fail(VCSCTL_ERROR,
+			   "%s resolves only to loopback or link-local addresses; use %s=ADDRESS",
+			   host->name, host->name);
+}
+
+int host_parse(const char *text, struct host *host)
+{
+	const char *equals = strchr(text, '=');
+	size_t len = equals ? (size_t)(equals - text) : strlen(text);
+
+	memset(host, 0, sizeof(*host));
+	if (!len || len >= sizeof(host->name) || strpbrk(text, " \t\n[];#,"))
+		return vcsctl_fail(VCSCTL_USAGE,
+				   "invalid node \"%s\"; expected HOST, ADDRESS or HOST=ADDRESS",
+				   text);
+	if (host_set_address(host, text))
+		return VCSCTL_OK;
+	snprintf(host->name, sizeof(host->name), "%.*s", (int)len, text);
+	if (!equals)
+		return host_resolve(host);
+	if (host_set_address(host, equals + 1))
+		return VCSCTL_OK;
+	return vcsctl_fail(VCSCTL_USAGE, "\"%s\": \"%s\" is not a valid IP address", text,
+			   equals + 1);
+}

@@ -1,0 +1,665 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * vcsctl fence --test: verify that a node's fence device affects that node and no other.
+ *
+ * Two devices that are swapped in fence.conf both report a good status, but a real fence would
+ * power off a healthy node and treat the failed one as fenced. The test makes the node leave,
+ * fences it with one level of its devices, and checks which nodes lose power or write access.
+ */
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/param.h>
+#include <sys/pidfd.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "lib/clock.h"
+#include "vcsctl/config/conf.h"
+#include "vcsctl/nodelist/nodelist.h"
+#include "vcsctl/probe.h"
+#include "fence_test.h"
+
+/* Remote commands use the administrator's ssh access. The cluster key never authorizes them. */
+
+#define REMOTE_UNKNOWN	255	/* as in ssh: the exit status is unknown */
+
+#define SSH			"ssh", "-n", "-oBatchMode=yes", "-oConnectTimeout=20"
+#define REMOTE_TIMEOUT_MS	180000	/* multipath retries a lost disk for a minute */
+
+static int spawn_and_wait(const char *const *argv)
+{
+	struct pollfd end = { .events = POLLIN };
+	int status = -1;
+	pid_t pid;
+
+	if (posix_spawnp(&pid, argv[0], NULL, NULL, (char *const *)argv, environ))
+		return REMOTE_UNKNOWN;
+	end.fd = pidfd_open(pid, 0);
+	if (end.fd >= 0 && poll(&end, 1, REMOTE_TIMEOUT_MS) != 1) {
+		fprintf(stderr, "%s timed out after %d s\n", argv[0], REMOTE_TIMEOUT_MS / 1000);
+		kill(pid, SIGKILL);
+	}
+	close(end.fd);
+	waitpid(pid, &status, 0);
+	return WIFEXITED(status) ? WEXITSTATUS(status) : REMOTE_UNKNOWN;
+}
+
+/* Names come from other members, so reject any that ssh would parse as a user or a port. */
+static bool is_host_name(const char *name)
+{
+	return *name && !strpbrk(name, "@:/");
+}
+
+static int remote_run(const struct conf_node *node, bool is_local, const char *command)
+{
+	char address[INET6_ADDRSTRLEN], *script;
+	const char *host = is_host_name(node->name) ? node->name : address;
+	int status;
+
+	if (is_local)
+		return spawn_and_wait((const char *[]){ "sh", "-c", command, NULL });
+	conf_format_address(node->family, &node->addr, address, sizeof(address));
+	/* Verify the address first, because the name may resolve to another host. */
+	if (asprintf(&script,
+		     "ip -o address | grep -q ' %s[/ ]' || { echo \"$(uname -n) has no address %s\" >&2; exit %d; }; %s",
+		     address, address, REMOTE_UNKNOWN, command) < 0)
+		return REMOTE_UNKNOWN;
+	status = spawn_and_wait((const char *[]){ SSH, "--", host, script, NULL });
+	free(script);
+	return status;
+}
+
+/*
+ * A node's liveness score measures what a fence should take away. For a power fence it is 1 if the
+ * node responds to ping. For a storage fence it is the number of disks that the node can write to,
+ * among those of the cluster filesystems that are mounted here.
+ */
+
+struct liveness {
+	const struct conf *conf;
+	const struct conf_node *self;
+	int healthy_score;
+	char *write_script;	/* shell script that counts writable disks; NULL to ping */
+};
+
+#define DISKS_MAX	125	/* the shell reserves higher exit codes */
+
+/*
+ * A reservation still lets a fenced node read, so the test must write. GFS2 never uses the first 64
+ * KiB of a device; the script rewrites the last block of that area with its own contents.
+ */
+#define WRITE_SCRIPT_TAIL \
+	"; do d=/dev/disk/by-uuid/$u; [ -b $d ] && " \
+	"dd if=$d of=$d bs=4096 skip=15 seek=15 count=1 iflag=direct oflag=direct " \
+	"conv=notrunc,fsync 2>/dev/null && n=$((n + 1)); done; exit $n"
+
+/* GFS2 prints the UUID in upper case and udev in lower case. Returns false if just unmounted. */
+static bool script_add_uuid(FILE *script, const char *path)
+{
+	FILE *file = fopen(path, "re");
+	int c;
+
+	if (!file)
+		return false;
+	fputc(' ', script);
+	while (isxdigit(c = fgetc(file)) || c == '-')
+		fputc(tolower(c), script);
+	fclose(file);
+	return true;
+}
+
+static int liveness_init(struct liveness *liveness, bool disks)
+{
+	glob_t paths = { 0 };
+	char pattern[128];
+	size_t len, i;
+	FILE *script;
+
+	liveness->healthy_score = disks ? 0 : 1;
+	if (!disks)
+		return VCSCTL_OK;
+	script = open_memstream(&liveness->write_script, &len);
+	if (!script)
+		return vcsctl_fail(VCSCTL_ERROR, "out of memory");
+	snprintf(pattern, sizeof(pattern), "/sys/fs/gfs2/%s:*/uuid", liveness->conf->cluster);
+	glob(pattern, 0, NULL, &paths);
+	fputs("n=0; for u in", script);
+	for (i = 0; i < paths.gl_pathc; i++)
+		liveness->healthy_score += script_add_uuid(script, paths.gl_pathv[i]);
+	fputs(WRITE_SCRIPT_TAIL, script);
+	globfree(&paths);
+	if (fclose(script))
+		return vcsctl_fail(VCSCTL_ERROR, "out of memory");
+	if (!liveness->healthy_score || liveness->healthy_score > DISKS_MAX)
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "testing a storage fence requires 1 to %d GFS2 filesystems of %s to be mounted on this node",
+				   DISKS_MAX, liveness->conf->cluster);
+	return VCSCTL_OK;
+}
+
+static int liveness_measure_writes(const struct liveness *liveness, const int *selected,
+				   int *scores)
+{
+	size_t i;
+
+	puts("checking write access on each node, using ssh");
+	for (i = 0; i < liveness->conf->nr_nodes; i++) {
+		const struct conf_node *node = &liveness->conf->nodes[i];
+
+		scores[i] = selected[i] ? remote_run(node, node == liveness->self,
+						     liveness->write_script) :
+					  0;
+		if (scores[i] > liveness->healthy_score)
+			return vcsctl_fail(VCSCTL_ERROR,
+					   "cannot check write access on node %u; root needs passwordless ssh to it, and its disks must respond",
+					   node->nodeid);
+	}
+	return VCSCTL_OK;
+}
+
+static int liveness_measure_pings(const struct conf *conf, const int *selected, int *scores)
+{
+	struct icmp_probe nodes[CONF_NODES_MAX] = { 0 };
+	size_t i;
+	int err;
+
+	for (i = 0; i < conf->nr_nodes; i++)
+		nodes[i].size = selected[i] ? ICMP_PING_BYTES : 0;
+	err = icmp_probe_nodes(conf, nodes);
+	for (i = 0; i < conf->nr_nodes; i++)
+		scores[i] = nodes[i].replied;
+	return err ? vcsctl_fail(VCSCTL_ERROR, "cannot ping: %s", strerror(-err)) : VCSCTL_OK;
+}
+
+static int liveness_measure(const struct liveness *liveness, const int *selected, int *scores)
+{
+	return liveness->write_script ? liveness_measure_writes(liveness, selected, scores) :
+					liveness_measure_pings(liveness->conf, selected, scores);
+}
+
+static bool liveness_is_restored(const struct liveness *liveness, const struct conf_node *node)
+{
+	if (liveness->write_script)
+		return remote_run(node, false, liveness->write_script) == liveness->healthy_score;
+	return icmp_find_reachable(node, 1) > 0;
+}
+
+/*
+ * A passed test is recorded as the mtime of an empty file, which cannot be partially written. The
+ * file name includes a digest of the device settings, so changing them invalidates the record.
+ */
+
+#define STAMP_DIR "/var/lib/vcs/fence-tests"
+
+static void stamp_path(char *path, size_t len, const char *cluster,
+		       uint32_t nodeid, const struct device *device)
+{
+	snprintf(path, len, STAMP_DIR "/%s.%u.%016" PRIx64, cluster, nodeid, device_digest(device));
+}
+
+time_t fence_test_last_passed(const char *cluster, uint32_t nodeid, const struct device *device)
+{
+	char path[128];
+	struct stat st;
+
+	stamp_path(path, sizeof(path), cluster, nodeid, device);
+	return stat(path, &st) ? 0 : st.st_mtime;
+}
+
+static int fence_test_record(const char *cluster, uint32_t nodeid, const struct device *device)
+{
+	char path[128];
+	int fd;
+
+	mkdir("/var/lib/vcs", 0755);
+	mkdir(STAMP_DIR, 0700);
+	stamp_path(path, sizeof(path), cluster, nodeid, device);
+	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+	if (fd < 0 || futimens(fd, NULL))
+		return vcsctl_fail(VCSCTL_ERROR, "cannot record the test result: %s: %s",
+				   path, strerror(errno));
+	close(fd);
+	return VCSCTL_OK;
+}
+
+#define FENCE_CONF		CONF_DIR "/fence.conf"
+#define LOCK_FILE		"/run/vcs-fence-test.lock"
+#define POWER_OFF_TIMEOUT_S	20	/* an agent with action=reboot may return early */
+#define WRITE_ATTEMPTS		3	/* multipath may switch paths after a failed write */
+#define UNMOUNT			"umount -a -t gfs2"
+#define RETURN_TIMEOUT_S	900	/* a server's memory test can take minutes */
+#define FENCE_DELAY_MAX_S 60	/* the kernel's limit */
+
+struct fence_test {
+	struct vcsctl *ctl;
+	const char *cluster;
+	struct conf conf;
+	const struct conf_node *self;
+	const struct conf_node *node;	/* the node under test */
+	struct config *config;
+	struct target *target;
+	const struct device *device;	/* selects the level and type under test */
+	uint64_t took_ms;		/* how long the agents took to fence the node */
+	struct liveness liveness;
+	/* liveness scores, parallel to conf.nodes */
+	int before[CONF_NODES_MAX], now[CONF_NODES_MAX];
+};
+
+/*
+ * The devices of one level are tested together. Power and storage devices are tested separately,
+ * because the write access of a powered-off node cannot be checked.
+ */
+static const struct device *next_tested_device(const struct fence_test *test,
+					       const struct device *device)
+{
+	for (; device < test->target->devices + test->target->nr_devices; device++)
+		if (device->level == test->device->level &&
+		    device->storage == test->device->storage)
+			return device;
+	return NULL;
+}
+
+#define for_each_tested_device(device, test) \
+	for (device = next_tested_device(test, (test)->target->devices); device; \
+	     device = next_tested_device(test, (device) + 1))
+
+static int target_score(const struct fence_test *test, const int *scores)
+{
+	return scores[test->node - test->conf.nodes];
+}
+
+/* Measure all nodes, and fail if any node other than the target was affected. */
+static int test_measure(struct fence_test *test, const char *loss)
+{
+	const struct conf *conf = &test->conf;
+	size_t i;
+
+	if (liveness_measure(&test->liveness, test->before, test->now))
+		return VCSCTL_ERROR;
+	for (i = 0; i < conf->nr_nodes; i++)
+		if (&conf->nodes[i] != test->node && test->now[i] < test->before[i])
+			return vcsctl_fail(VCSCTL_ERROR,
+					   "FAILED: node %u %s: %s assigns its fence device to node %u. Correct the file on every node immediately",
+					   conf->nodes[i].nodeid, loss, FENCE_CONF,
+					   test->node->nodeid);
+	return VCSCTL_OK;
+}
+
+static int verify_power_fence(struct fence_test *test)
+{
+	uint64_t end = now_ms() + POWER_OFF_TIMEOUT_S * 1000;
+
+	for (; now_ms() < end; sleep(1)) {
+		if (test_measure(test, "stopped responding"))
+			return VCSCTL_ERROR;
+		if (!target_score(test, test->now)) {
+			printf("only node %u stopped responding\n", test->node->nodeid);
+			return VCSCTL_OK;
+		}
+	}
+	return vcsctl_fail(VCSCTL_ERROR,
+			   "FAILED: node %u still responds: its fence device in %s controls another host, or none. Correct the file on every node immediately",
+			   test->node->nodeid, FENCE_CONF);
+}
+
+static int verify_storage_fence(struct fence_test *test)
+{
+	int i;
+
+	for (i = 0; i < WRITE_ATTEMPTS; i++) {
+		sleep(2 * i);
+		if (test_measure(test, "lost write access"))
+			return VCSCTL_ERROR;
+		if (target_score(test, test->now))
+			return vcsctl_fail(VCSCTL_ERROR,
+					   "FAILED: node %u can still write to %d of %d disks: %s has the wrong key or port for it, or omits a disk. Correct the file on every node immediately",
+					   test->node->nodeid, target_score(test, test->now),
+					   test->liveness.healthy_score, FENCE_CONF);
+	}
+	printf("only node %u lost write access\n", test->node->nodeid);
+	return VCSCTL_OK;
+}
+
+static int run_agent(struct fence_test *test, const struct device *device,
+		     const char *action)
+{
+	char output[2 * AGENT_TEXT_MAX];
+	struct agent_result result;
+
+	printf("%s: running action %s for node %u\n", device->name ?: device->agent, action,
+	       test->node->nodeid);
+	result = agent_run(device, action);
+	if (result.end == AGENT_EXITED && !result.code)
+		return VCSCTL_OK;
+	return vcsctl_fail(VCSCTL_ERROR, "%s: %s failed: %s; see \"vcs-fenced -t\"",
+			   device->name ?: device->agent, action,
+			   agent_describe_result(&result, output, sizeof(output)));
+}
+
+static int fence_delay_edit(struct change *change, struct nodelist *nodelist, void *ms)
+{
+	(void)change;
+	if (nodelist->two_node)
+		nodelist->fence_delay_ms = *(uint32_t *)ms;
+	return VCSCTL_OK;
+}
+
+/* A nodelist change needs both nodes, so wait for the target to rejoin. */
+static int fence_delay_commit(struct change *change, uint32_t nodeid, uint32_t ms)
+{
+	uint64_t end = now_ms() + RETURN_TIMEOUT_S * 1000;
+
+	printf("waiting for node %u to rejoin; vcs@%s must be running on it\n", nodeid,
+	       change->conf.cluster);
+	while (!change_is_member(change, nodeid) && now_ms() < end)
+		sleep(1);
+	return change_apply(change, fence_delay_edit, &ms);
+}
+
+/* Whether the test covered the whole first fence level, and that level only cuts power. */
+static bool test_timed_first_level(const struct fence_test *test)
+{
+	const struct target *target = test->target;
+	size_t i;
+
+	for (i = 0; i < target->nr_devices; i++)
+		if (target->devices[i].level == test->device->level && target->devices[i].storage)
+			return false;
+	return test->device->level == target->devices->level;
+}
+
+/*
+ * In a two-node fence race, the node with the higher ID waits for the fence delay. Set it to the
+ * time that the other node needs to power it off, plus a margin because this is a single sample.
+ */
+static int fence_delay_update(const struct fence_test *test)
+{
+	struct change change = { .ctl = test->ctl, .conf = test->conf };
+	uint32_t ms = MIN(test->took_ms * 3 / 2 / 1000 + 2, FENCE_DELAY_MAX_S) * 1000;
+	uint32_t nodeid = test->node->nodeid;
+	int ret = VCSCTL_OK;
+
+	if (test->conf.nr_nodes != 2 || nodeid < test->self->nodeid ||
+	    !test_timed_first_level(test))
+		return VCSCTL_OK;
+	printf("node %u was powered off after %.1f s\n", nodeid, test->took_ms / 1000.0);
+	if (nodelist_get(test->ctl, test->cluster, &change.nodelist) ||
+	    change.nodelist.stored_version < 0) {
+		printf("add \"fence_delay = %u\" to %s on both nodes\n", ms, test->conf.path);
+	} else if (change.nodelist.two_node) {
+		ret = fence_delay_commit(&change, nodeid, ms);
+		if (!ret)
+			printf("node %u now has a fence delay of %u s before it fences node %u\n",
+			       nodeid, ms / 1000, test->self->nodeid);
+	}
+	nodelist_free(&change.nodelist);
+	return ret;
+}
+
+static int wait_for_target_return(const struct fence_test *test)
+{
+	uint64_t end = now_ms() + RETURN_TIMEOUT_S * 1000;
+
+	printf("waiting for node %u to return\n", test->node->nodeid);
+	for (; now_ms() < end; sleep(2))
+		if (liveness_is_restored(&test->liveness, test->node))
+			return VCSCTL_OK;
+	return vcsctl_fail(VCSCTL_TIMEOUT, "node %u has not returned after %d minutes; %s",
+			   test->node->nodeid, RETURN_TIMEOUT_S / 60,
+			   test->device->storage ? "restore its disk access" : "power it on");
+}
+
+static int restore_device(struct fence_test *test, const struct device *device)
+{
+	if (!device->storage)
+		return device_is_reboot_only(device) ? VCSCTL_OK : run_agent(test, device, "on");
+	/* Running "on" here would make fence_scsi register the target's key for this host. */
+	printf("%s, plug %s, remains off.\n"
+	       "Run that agent with \"-o on\" on the node that lost its disk access.\n"
+	       "If GFS2 is still mounted there, reboot that node first.\n",
+	       device->agent, device->plug);
+	return VCSCTL_OK;
+}
+
+static void set_termination_handler(sighandler_t handler)
+{
+	signal(SIGHUP, handler);
+	signal(SIGINT, handler);
+	signal(SIGPIPE, handler);
+	signal(SIGQUIT, handler);
+	signal(SIGTERM, handler);
+}
+
+/* Turn all devices off before restoring any. Restore a failed device too: it may have acted. */
+static int test_devices(struct fence_test *test)
+{
+	const struct device *device, *last = NULL;
+	int ret = VCSCTL_OK, restore_ret = VCSCTL_OK;
+	uint64_t begin = now_ms();
+
+	/* Being interrupted here would leave the node powered off. */
+	set_termination_handler(SIG_IGN);
+	for_each_tested_device(device, test) {
+		last = device;
+		ret = run_agent(test, device,
+				target_action(test->target, device - test->target->devices));
+		if (ret)
+			break;
+	}
+	test->took_ms = now_ms() - begin;
+	if (!ret)
+		ret = test->device->storage ? verify_storage_fence(test) : verify_power_fence(test);
+	for_each_tested_device(device, test)
+		if (device <= last)
+			restore_ret = restore_device(test, device) ?: restore_ret;
+	set_termination_handler(SIG_DFL);
+	ret = ret ?: restore_ret ?: wait_for_target_return(test);
+	for_each_tested_device(device, test)
+		ret = ret ?: fence_test_record(test->cluster, test->node->nodeid, device);
+	return ret;
+}
+
+/* Select the device called @name or, if @name is NULL, the least recently tested one. */
+static int choose_device(struct fence_test *test, const char *name)
+{
+	const struct device *device = test->target->devices;
+	time_t when, oldest = 0;
+
+	for (; device < test->target->devices + test->target->nr_devices; device++) {
+		when = fence_test_last_passed(test->cluster, test->node->nodeid, device);
+		if ((name && strcmp(name, device->name ?: "")) || (test->device && when >= oldest))
+			continue;
+		oldest = when;
+		test->device = device;
+	}
+	if (!test->device)
+		return vcsctl_fail(VCSCTL_UNKNOWN, FENCE_CONF " has no device %s for node %u",
+				   name, test->node->nodeid);
+	test->liveness = (struct liveness){ .conf = &test->conf, .self = test->self };
+	return liveness_init(&test->liveness, test->device->storage);
+}
+
+static bool node_is_member(const struct fence_test *test, const struct conf_node *node)
+{
+	json_t *member = vcsctl_get_member(test->ctl, test->cluster, node->nodeid);
+
+	json_decref(member);
+	return member;
+}
+
+/* An inquorate node has no reliable view of the membership. */
+static int check_quorum(const struct fence_test *test)
+{
+	json_t *member = vcsctl_get_member(test->ctl, test->cluster, test->node->nodeid);
+	struct vcs_error e;
+	json_t *cluster = vcsctl_get_cluster(test->ctl, test->cluster, &e);
+	bool quorate = vcs_json_true(cluster, "quorate") &&
+		       (!member || vcsctl_inquorate_votes(cluster, member) < 0);
+
+	json_decref(cluster);
+	json_decref(member);
+	return quorate ? VCSCTL_OK :
+		vcsctl_fail(VCSCTL_ERROR,
+			    "%s would not be quorate without node %u; start the other nodes first",
+			    test->cluster, test->node->nodeid);
+}
+
+/* The node remains a member, because leaving would deactivate its shared logical volumes. */
+static int target_unmount(const struct fence_test *test)
+{
+	printf("running on node %u, using ssh: " UNMOUNT "\n", test->node->nodeid);
+	if (!remote_run(test->node, false, UNMOUNT))
+		return VCSCTL_OK;
+	return vcsctl_fail(VCSCTL_ERROR,
+			   "node %u cannot unmount; stop the processes that use GFS2 on it",
+			   test->node->nodeid);
+}
+
+/* A clean leave avoids data loss, and keeps the cluster from fencing the node. */
+static int target_leave(const struct fence_test *test)
+{
+	uint32_t nodeid = test->node->nodeid;
+	char command[128];
+	json_t *found;
+	size_t fences;
+
+	snprintf(command, sizeof(command), UNMOUNT " && sync && vcsctl down %s", test->cluster);
+	if (node_is_member(test, test->node)) {
+		printf("running on node %u, using ssh: %s\n", nodeid, command);
+		if (remote_run(test->node, false, command))
+			fprintf(stderr,
+				"The command failed. Stop everything that uses the cluster on node %u, and run the command there manually. The test continues once the node has left; press Ctrl-C to abort.\n",
+				nodeid);
+	}
+	while (node_is_member(test, test->node))
+		sleep(1);
+	found = vcsctl_pending_fences(test->ctl, test->cluster, nodeid);
+	fences = json_array_size(found);
+	json_decref(found);
+	return fences ? vcsctl_fail(VCSCTL_ERROR,
+				    "node %u failed instead of leaving, and the cluster is now fencing it",
+				    nodeid) : VCSCTL_OK;
+}
+
+static int test_prompt(const struct fence_test *test)
+{
+	bool storage = test->device->storage;
+	const struct device *device;
+
+	for_each_tested_device(device, test)
+		fprintf(stderr, "fence device: %s, plug %s\n",
+			device->name ?: device->agent, device->plug);
+	fprintf(stderr, "Node %u will unmount GFS2 and lose its %s.\n"
+			"If fence.conf is wrong, ANOTHER HOST MAY LOSE ITS %s.\n"
+			"Move critical workloads elsewhere before you continue.\n",
+		test->node->nodeid, storage ? "disks" : "power", storage ? "DISKS" : "POWER");
+	return vcsctl_prompt_nodeid("test it", "tested", test->node->nodeid);
+}
+
+/* The target must be healthy beforehand, or the test cannot show that the fence worked. */
+static int test_measure_baseline(struct fence_test *test)
+{
+	const struct conf *conf = &test->conf;
+	int selected[CONF_NODES_MAX] = { 0 };
+	size_t i;
+
+	for (i = 0; i < conf->nr_nodes; i++)
+		selected[i] = !test->device->storage || &conf->nodes[i] == test->node ||
+			      node_is_member(test, &conf->nodes[i]);
+	if (liveness_measure(&test->liveness, selected, test->before))
+		return VCSCTL_ERROR;
+	if (target_score(test, test->before) == test->liveness.healthy_score)
+		return VCSCTL_OK;
+	if (test->device->storage)
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "node %u cannot write to all disks, so the test would prove nothing; restore its disk access first",
+				   test->node->nodeid);
+	return vcsctl_fail(VCSCTL_ERROR,
+			   "node %u does not respond to ping, so the test would prove nothing; power it on and allow ping",
+			   test->node->nodeid);
+}
+
+static int target_vacate(struct fence_test *test)
+{
+	if (test->device->storage)
+		return target_unmount(test);
+	/* Check again afterwards, because a manual leave can take a long time. */
+	return check_quorum(test) ?: target_leave(test) ?: check_quorum(test) ?:
+	       test_measure_baseline(test);
+}
+
+/* Concurrent tests would disturb each other's measurements. The lock is released at exit. */
+static int test_lock(void)
+{
+	int fd = open(LOCK_FILE, O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
+
+	if (fd < 0)
+		return vcsctl_fail(VCSCTL_ERROR, LOCK_FILE ": %s", strerror(errno));
+	if (flock(fd, LOCK_EX | LOCK_NB))
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "another fence test is running on this node; wait for it to finish");
+	return VCSCTL_OK;
+}
+
+static int test_prepare(struct fence_test *test, uint32_t nodeid)
+{
+	const struct conf *conf = &test->conf;
+	char error[CONFIG_ERROR_MAX];
+
+	test->self = conf_local_node(conf);
+	if (!test->self)
+		return VCSCTL_ERROR;
+	test->node = conf_node(conf, nodeid);
+	if (!test->node)
+		return vcsctl_fail(VCSCTL_UNKNOWN, "%s has no [node %u]", conf->path,
+				   nodeid);
+	if (test->node == test->self)
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "node %u is the local node; run the test from another node",
+				   nodeid);
+	test->config = config_load(FENCE_CONF, error);
+	if (!test->config)
+		return vcsctl_fail(VCSCTL_ERROR, "%s", error);
+	test->target = config_target(test->config, test->cluster, nodeid);
+	if (test->target && test->target->duplicate_nodeid)
+		return vcsctl_fail(VCSCTL_ERROR, FENCE_CONF ": " CONFIG_MSG_DUPLICATE,
+				   test->target->duplicate_nodeid);
+	return test->target ? VCSCTL_OK :
+		vcsctl_fail(VCSCTL_UNKNOWN, FENCE_CONF " has no agent for node %u",
+			    nodeid);
+}
+
+int fence_test_run(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const char *device,
+		   bool yes)
+{
+	struct fence_test test = { .ctl = ctl, .cluster = cluster };
+	int ret;
+
+	setvbuf(stdout, NULL, _IOLBF, 0);
+	conf_locate(&test.conf, cluster);
+	ret = conf_load(&test.conf) ?: test_prepare(&test, nodeid) ?: choose_device(&test, device);
+	if (!ret && !yes)
+		ret = test_prompt(&test);
+	ret = ret ?: test_lock() ?: test_measure_baseline(&test) ?: target_vacate(&test);
+	ret = ret ?: test_devices(&test);
+	if (!ret) {
+		printf("%s: node %u is back; the test passed and was recorded%s\n", cluster, nodeid,
+		       test.device->storage ? "; mount its filesystems again" : "");
+		ret = fence_delay_update(&test);
+	}
+	free(test.liveness.write_script);
+	target_free(test.target);
+	config_free(test.config);
+	conf_free(&test.conf);
+	return ret;
+}

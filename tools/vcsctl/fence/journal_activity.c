@@ -1,0 +1,447 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Detecting writers on a cluster's GFS2 filesystems from their on-disk journals.
+ *
+ * Each commit appends a log header with a higher sequence number, so a journal whose highest number
+ * changes has a running owner. The last header also shows whether the journal is clean, as it is
+ * after an unmount or a replay.
+ */
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <limits.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/sysmacros.h>
+#include <sys/time.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "lib/dlmd_socket.h"
+#include "lib/file.h"
+#include "lib/gfs2_layout.h"
+#include "vcsctl/vcsctl.h"
+#include "journal_activity.h"
+
+/*
+ * Attributing journals to live peers. The kernel knows which nodes have a filesystem mounted, and
+ * vcs-dlmd knows their journal IDs. Counting active journals would not be enough: a peer that is
+ * idle, or blocked on a missing node's lock, would mask the writes of that missing node.
+ */
+
+#define KEY_MAX	128
+
+static FILE *connect_dlmd(void)
+{
+	const struct timeval timeout = { DLMD_REPLY_TIMEOUT_MS / 1000,
+					 DLMD_REPLY_TIMEOUT_MS % 1000 * 1000 };
+	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	FILE *reply = NULL;
+
+	if (fd < 0)
+		return NULL;
+	if (!setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)) &&
+	    !setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) &&
+	    !connect(fd, (const struct sockaddr *)&dlmd_socket_address,
+		     sizeof(dlmd_socket_address)))
+		reply = fdopen(fd, "r");
+	if (!reply)
+		close(fd);
+	return reply;
+}
+
+json_t *journal_ids_query(void)
+{
+	char line[256], filesystem[65], incarnation[17], key[KEY_MAX];
+	FILE *reply = connect_dlmd();
+	json_t *ids = json_object();
+	int journal;
+
+	if (!reply)
+		return ids;
+	/* A reply that does not fit into the socket may end in the middle of a number. */
+	while (fgets(line, sizeof(line), reply) && strchr(line, '\n') &&
+	       sscanf(line, "journal %64s %16s %d", filesystem, incarnation, &journal) == 3) {
+		snprintf(key, sizeof(key), "%s %s", filesystem, incarnation);
+		json_object_set_new(ids, key, json_integer(journal));
+	}
+	fclose(reply);
+	return ids;
+}
+
+static bool snapshot_is_local(const struct cluster_snapshot *snapshot, int64_t nodeid)
+{
+	return nodeid == vcs_json_int(snapshot->cluster, "local_node");
+}
+
+bool snapshot_has_live_peer(const struct cluster_snapshot *snapshot, int64_t nodeid)
+{
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(snapshot->members, i, member)
+		if (vcs_json_int(member, "nodeid") == nodeid &&
+		    !strcmp(vcs_json_str(member, "node_state"), "member"))
+			return !snapshot_is_local(snapshot, nodeid);
+	return false;
+}
+
+const char *group_lockspace(const json_t *member)
+{
+	const char *group = vcs_json_str(member, "listener");
+
+	return strncmp(group, "dlm:", 4) ? NULL : group + 4;
+}
+
+static bool member_in_phase(const json_t *member, const char *phase)
+{
+	return !strcmp(vcs_json_str(member, "group_phase"), phase);
+}
+
+/* Returns false if the journal ID of @member is unknown. */
+static bool peers_add_journal(struct journal_peers *peers, const json_t *ids, const json_t *member)
+{
+	char key[KEY_MAX];
+	const json_t *id;
+	uint64_t journal;
+
+	snprintf(key, sizeof(key), "%s %s", group_lockspace(member),
+		 vcs_json_str(member, "incarnation"));
+	id = json_object_get(ids, key);
+	if (!id)
+		return false;
+	/* A spectator mount has ID -1. */
+	journal = json_integer_value(id);
+	if (journal < sizeof(peers->journals) * CHAR_BIT)
+		peers->journals |= 1ull << journal;
+	return true;
+}
+
+static struct journal_peers journal_peers_find(const struct cluster_snapshot *snapshot,
+					       const char *filesystem)
+{
+	/* Without quorum, the missing nodes may have mounted it since they were last seen. */
+	bool used_by_missing_node = !vcs_json_true(snapshot->cluster, "quorate");
+	struct journal_peers peers = { 0 };
+	unsigned int unidentified = 0;
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(snapshot->groups, i, member) {
+		const char *lockspace = group_lockspace(member);
+		int64_t nodeid = vcs_json_int(member, "nodeid");
+
+		if (!lockspace || strcmp(lockspace, filesystem) ||
+		    snapshot_is_local(snapshot, nodeid) || member_in_phase(member, "left"))
+			continue;
+		if (member_in_phase(member, "failed") ||
+		    !snapshot_has_live_peer(snapshot, nodeid)) {
+			used_by_missing_node = true;
+		} else if (!member_in_phase(member, "joining") &&
+			   !peers_add_journal(&peers, snapshot->journal_ids, member)) {
+			peers.unidentified_node = peers.unidentified_node ?: nodeid;
+			unidentified++;
+		}
+	}
+	/* If no missing node has the filesystem mounted, an override recovers nothing on it. */
+	peers.tolerated = used_by_missing_node ? 0 : unidentified;
+	return peers;
+}
+
+#define DISK_TIMEOUT_S		30
+/* 1 MiB, the minimum size of a journal. */
+#define MIN_DEVICE_SECTORS	2048
+
+struct device_report {
+	size_t index;		/* index of the device */
+	char lock_table[GFS2_LOCKNAME_LEN];	/* empty unless it is a GFS2 of the cluster */
+	bool journals_located;
+	struct journal_activity activity;
+};
+
+struct log_header {
+	uint64_t position;	/* sequence number + 1; 0 if no header was found */
+	bool unclean;
+};
+
+/* Returns the first log header in [*block, end). */
+static struct log_header next_log_header(struct layout_journal *journal, uint32_t *block,
+					 uint32_t end)
+{
+	uint8_t data[LAYOUT_BLOCK_MAX] __attribute__((aligned(DISK_ALIGN)));
+	const struct gfs2_log_header *header = (const void *)data;
+	const struct layout *layout = journal->layout;
+	uint64_t address;
+
+	for (; *block < end; ++*block) {
+		address = layout_map_block(journal, *block);
+		if (!address || !layout->disk->read(layout->disk, address * layout->block_size,
+						    data, layout->block_size))
+			break;
+		if (layout_block_has_type(data, GFS2_METATYPE_LH))
+			return (struct log_header){
+				.position = be64toh(header->lh_sequence) + 1,
+				.unclean = !(be32toh(header->lh_flags) & GFS2_LOG_HEAD_UNMOUNT),
+			};
+	}
+	return (struct log_header){ 0 };
+}
+
+/* The journal is a ring: sequence numbers rise up to the head and then drop, so bisect. */
+static struct log_header journal_find_head(struct layout *layout, unsigned int number)
+{
+	struct layout_journal journal;
+	uint32_t low = 0, high, middle, block;
+	struct log_header highest = { 0 }, header;
+
+	if (layout_open_journal(&journal, layout, number))
+		return highest;
+	high = journal.blocks;
+	highest = next_log_header(&journal, &low, high);
+	while (low + 1 < high) {
+		middle = low + (high - low) / 2;
+		block = middle;
+		header = next_log_header(&journal, &block, high);
+		if (header.position > highest.position) {
+			highest = header;
+			low = block;
+		} else {
+			high = middle;
+		}
+	}
+	return highest;
+}
+
+static bool read_lock_table(struct disk *disk, const char *cluster, char *lock_table)
+{
+	uint8_t data[DISK_ALIGN] __attribute__((aligned(DISK_ALIGN)));
+	const struct gfs2_sb *sb = (const void *)data;
+	size_t len = strlen(cluster);
+
+	if (!disk->read(disk, GFS2_SB_ADDR * GFS2_BASIC_BLOCK, data, sizeof(data)) ||
+	    !layout_block_has_type(data, GFS2_METATYPE_SB))
+		return false;
+	snprintf(lock_table, GFS2_LOCKNAME_LEN, "%.*s", GFS2_LOCKNAME_LEN - 1, sb->sb_locktable);
+	return !strncmp(lock_table, cluster, len) && lock_table[len] == ':';
+}
+
+static const char *filesystem_name(const char *lock_table)
+{
+	return strchr(lock_table, ':') + 1;
+}
+
+static bool has_journal_id(const char *lock_table)
+{
+	char path[PATH_MAX], line[128];
+	int missing = 1;
+	FILE *status;
+
+	snprintf(path, sizeof(path), "/sys/fs/gfs2/%s/status", lock_table);
+	status = fopen(path, "re");
+	if (!status)
+		return false;
+	while (fgets(line, sizeof(line), status) && sscanf(line, "No Journal ID: %d", &missing) < 1)
+		;
+	fclose(status);
+	return !missing;
+}
+
+/*
+ * Returns the journal ID of the local mount, or -1. A mount that is waiting for a fence shows ID 0
+ * although it has none yet.
+ */
+static int local_journal(const char *lock_table)
+{
+	char text[16];
+
+	if (!has_journal_id(lock_table) ||
+	    !file_read_line(text, sizeof(text), "/sys/fs/gfs2/%s/lock_module/jid", lock_table))
+		return -1;
+	return atoi(text);
+}
+
+static void watch_journals(struct layout *layout, const char *lock_table,
+			   const struct journal_watch *watch, struct journal_activity *activity)
+{
+	unsigned int unclean = 0, elapsed = 0, nr_foreign = 0, advanced, i;
+	struct log_header before[LAYOUT_JOURNALS_MAX];
+	unsigned int foreign[LAYOUT_JOURNALS_MAX];
+	int local = local_journal(lock_table);
+	struct journal_peers peers = { 0 };
+
+	if (watch->snapshot)
+		peers = journal_peers_find(watch->snapshot, filesystem_name(lock_table));
+	for (i = 0; i < layout->nr_journals; i++)
+		if ((int)i != local && !(peers.journals >> i & 1))
+			foreign[nr_foreign++] = i;
+	for (i = 0; i < nr_foreign; i++) {
+		before[i] = journal_find_head(layout, foreign[i]);
+		unclean += before[i].unclean;
+	}
+	if (unclean > peers.tolerated)
+		strcpy(activity->unclean, lock_table);
+	do {
+		poll(NULL, 0, JOURNAL_WATCH_SHORT_S * 1000);
+		elapsed += JOURNAL_WATCH_SHORT_S;
+		advanced = 0;
+		for (i = 0; i < nr_foreign; i++) {
+			if (journal_find_head(layout, foreign[i]).position == before[i].position)
+				continue;
+			activity->journal = foreign[i];
+			advanced++;
+		}
+	} while (advanced <= peers.tolerated && activity->unclean[0] && elapsed < watch->seconds);
+	if (advanced > peers.tolerated) {
+		strcpy(activity->active, lock_table);
+		activity->possible_owner = peers.unidentified_node;
+	}
+}
+
+static void watch_disk(struct disk *disk, const struct journal_watch *watch,
+		       struct device_report *report)
+{
+	char lock_table[GFS2_LOCKNAME_LEN];
+	struct layout layout;
+
+	if (!read_lock_table(disk, watch->cluster, lock_table))
+		return;
+	strcpy(report->lock_table, lock_table);
+	report->journals_located = !layout_read(&layout, disk);
+	if (report->journals_located)
+		watch_journals(&layout, lock_table, watch, &report->activity);
+}
+
+static bool read_or_exit(struct disk *disk, uint64_t offset, void *data, size_t len)
+{
+	struct disk *device = disk->arg;
+
+	if (!device->read(device, offset, data, len))
+		_exit(EXIT_FAILURE);
+	return true;
+}
+
+/*
+ * Runs in a child process, which writes a report only if all its reads succeed. A report is smaller
+ * than PIPE_BUF, so the write is atomic.
+ */
+static int report_device(const char *sysfs, size_t index, const struct journal_watch *watch,
+			 int fd)
+{
+	struct device_report report = { .index = index };
+	unsigned int major, minor;
+	struct disk device, disk;
+	char text[32];
+
+	/* A child that hangs must not keep the caller's output open. */
+	close(STDOUT_FILENO);
+	close(STDERR_FILENO);
+	if (!file_read_line(text, sizeof(text), "%s/dev", sysfs) ||
+	    sscanf(text, "%u:%u", &major, &minor) != 2)
+		return EXIT_FAILURE;
+	if (disk_open(&device, makedev(major, minor), false)) {
+		disk = (struct disk){ .size = device.size, .read = read_or_exit, .arg = &device };
+		watch_disk(&disk, watch, &report);
+	} else if (errno != ENOMEDIUM && errno != EMEDIUMTYPE) {
+		return EXIT_FAILURE;
+	}
+	return write(fd, &report, sizeof(report)) < 0 ? EXIT_FAILURE : EXIT_SUCCESS;
+}
+
+static bool sysfs_has(const char *sysfs, const char *pattern)
+{
+	char path[PATH_MAX];
+	glob_t found;
+
+	snprintf(path, sizeof(path), "%s/%s", sysfs, pattern);
+	if (glob(path, 0, NULL, &found))
+		return false;
+	globfree(&found);
+	return true;
+}
+
+/*
+ * Skip devices that have holders; they are examined through the device stacked on top. A single
+ * path of a multipath device, or its partitions, may fail while the disk is still readable.
+ */
+static bool may_hold_filesystem(const char *sysfs)
+{
+	char text[32];
+
+	return file_read_line(text, sizeof(text), "%s/size", sysfs) &&
+	       strtoull(text, NULL, 10) >= MIN_DEVICE_SECTORS && sysfs_has(sysfs, "dev") &&
+	       !sysfs_has(sysfs, "holders/*") && !sysfs_has(sysfs, "../holders/*");
+}
+
+/* Clear @pending for each device that reports. Stops at the first active filesystem. */
+static void collect_reports(int fd, bool *pending, const struct journal_watch *watch,
+			    struct journal_activity *activity)
+{
+	struct pollfd reports = { .fd = fd, .events = POLLIN };
+	struct device_report report;
+
+	while (poll(&reports, 1, (watch->seconds + DISK_TIMEOUT_S) * 1000) > 0 &&
+	       read(fd, &report, sizeof(report)) == sizeof(report)) {
+		pending[report.index] = false;
+		if (report.activity.active[0]) {
+			*activity = report.activity;
+			return;
+		}
+		if (report.activity.unclean[0])
+			strcpy(activity->unclean, report.activity.unclean);
+		if (report.lock_table[0] && watch->found)
+			json_object_set_new(watch->found, filesystem_name(report.lock_table),
+					    json_boolean(report.journals_located));
+	}
+}
+
+/* Fork one process per device, because reading a disk that has lost all paths may hang forever. */
+static int examine_devices(const glob_t *devices, bool *pending,
+			   const struct journal_watch *watch, struct journal_activity *activity)
+{
+	int fds[2], err = 0;
+	pid_t pid;
+	size_t i;
+
+	if (pipe2(fds, O_CLOEXEC))
+		return -errno;
+	for (i = 0; i < devices->gl_pathc && !err; i++) {
+		pending[i] = may_hold_filesystem(devices->gl_pathv[i]);
+		if (!pending[i])
+			continue;
+		pid = fork();
+		if (!pid)
+			_exit(report_device(devices->gl_pathv[i], i, watch, fds[1]));
+		if (pid < 0)
+			err = -errno;
+	}
+	close(fds[1]);
+	if (!err)
+		collect_reports(fds[0], pending, watch, activity);
+	close(fds[0]);
+	while (waitpid(-1, NULL, WNOHANG) > 0)
+		;
+	return err;
+}
+
+int journal_activity_find(const struct journal_watch *watch, struct journal_activity *activity)
+{
+	glob_t devices = { 0 };
+	bool *pending;
+	size_t i;
+	int err;
+
+	*activity = (struct journal_activity){ 0 };
+	if (glob("/sys/class/block/*", 0, NULL, &devices) == GLOB_NOSPACE)
+		return -ENOMEM;
+	pending = calloc(devices.gl_pathc + 1, sizeof(*pending));
+	err = pending ? examine_devices(&devices, pending, watch, activity) : -ENOMEM;
+	for (i = 0; i < devices.gl_pathc && !err; i++)
+		if (pending[i])
+			snprintf(activity->unreadable, sizeof(activity->unreadable), "%s",
+				 basename(devices.gl_pathv[i]));
+	free(pending);
+	globfree(&devices);
+	return err;
+}

@@ -1,0 +1,453 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Safety checks before a manual override of quorum or fencing.
+ *
+ * An override lets the cluster recover a node's data without fencing it. If the node is still
+ * running, there are then two writers. Any evidence that it is running therefore refuses the
+ * override, and no option skips the checks. If there is no such evidence, its fence devices are
+ * tried. They come last, so that a mistyped name does not power off a visibly healthy host. If they
+ * fail, the journals are watched long enough to detect a writer that never syncs.
+ *
+ * A lack of evidence proves nothing, so the administrator remains responsible in that case.
+ */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
+#include "lib/fence_agent.h"
+#include "lib/fence_distrust.h"
+#include "lib/packet.h"
+#include "vcsctl/nodelist/nodelist.h"
+#include "vcsctl/probe.h"
+#include "journal_activity.h"
+#include "override.h"
+
+/* The exit status of a fence agent for the action "status". */
+enum power_state { POWER_UNKNOWN = -1, POWER_ON = 0, POWER_OFF = 2 };
+
+struct override {
+	struct conf conf;
+	/* The nodes declared powered off; family is 0 if the address is unknown. */
+	struct conf_node nodes[VCS_NODELIST_MAX_NODES];
+	/* Their fence devices; NULL for a node that has no usable device. */
+	struct target *targets[VCS_NODELIST_MAX_NODES];
+	size_t nr_nodes;
+	struct cluster_snapshot snapshot;
+	bool several_clusters;
+	/* This node has not stored a nodelist change that may update fence.conf. */
+	bool fence_conf_outdated;
+	/* At least one node has no fence level whose devices all reported "off". */
+	bool unverified;
+};
+
+static int refuse_running_node(const struct conf_node *node, const char *evidence,
+			       const char *remedy)
+{
+	return vcsctl_fail(VCSCTL_ERROR, "refused: node %u is still running: %s. %s",
+			   node->nodeid, evidence, remedy);
+}
+
+/* If the cluster was joined without a configuration file, only the kernel has the addresses. */
+static int load_nodes(struct override *override, struct vcsctl *ctl,
+		      const uint32_t *nodeids)
+{
+	struct conf *conf = &override->conf;
+	const struct conf_node *configured;
+	const struct nodelist_entry *entry;
+	struct nodelist nodelist;
+	struct vcs_error e;
+	json_t *clusters;
+	int ret;
+	size_t i;
+
+	ret = access(conf->path, F_OK) ? VCSCTL_OK : conf_load(conf);
+	if (ret)
+		return ret;
+	clusters = vcsctl_try_dump(ctl, VCS_CMD_GET_CLUSTER, NULL, &e);
+	override->several_clusters = json_array_size(clusters) > 1 || conf_has_other_clusters(conf);
+	json_decref(clusters);
+	override->snapshot.cluster = vcsctl_get_cluster(ctl, conf->cluster, &e);
+	override->snapshot.members = vcsctl_try_dump(ctl, VCS_CMD_GET_NODE, conf->cluster, &e);
+	override->snapshot.groups = vcsctl_try_dump(ctl, VCS_CMD_GET_GROUP, conf->cluster, &e);
+	override->snapshot.journal_ids = journal_ids_query();
+	nodelist_get(ctl, conf->cluster, &nodelist);
+	override->fence_conf_outdated = json_object_size(nodelist.user_data) &&
+					nodelist.stored_version < (int64_t)nodelist.config_version;
+	for (i = 0; i < override->nr_nodes; i++) {
+		struct conf_node *node = &override->nodes[i];
+
+		configured = conf_node(conf, nodeids[i]);
+		entry = nodelist_find(&nodelist, nodeids[i]);
+		if (entry) {
+			node->family = entry->family;
+			node->addr = entry->addr;
+			node->votes = entry->votes;
+		} else if (configured) {
+			*node = *configured;
+		}
+		node->nodeid = nodeids[i];
+		if (!node->family)
+			fprintf(stderr,
+				"node %u: %s has no address for it, so the network is NOT checked\n",
+				node->nodeid, conf->path);
+	}
+	nodelist_free(&nodelist);
+	return VCSCTL_OK;
+}
+
+static bool member_is_live(const json_t *member)
+{
+	return !strcmp(vcs_json_str(member, "node_state"), "member");
+}
+
+static int check_membership(const struct override *override)
+{
+	const struct conf_node *node;
+
+	for (node = override->nodes; node < override->nodes + override->nr_nodes; node++) {
+		if (node->nodeid == vcs_json_int(override->snapshot.cluster, "local_node"))
+			return refuse_running_node(node, "it is this node",
+						   "Check the node ID with \"vcsctl status\"");
+		if (snapshot_has_live_peer(&override->snapshot, node->nodeid))
+			return refuse_running_node(node, "it is a member and sends heartbeats",
+						   "Check the node ID with \"vcsctl nodes\"");
+	}
+	return VCSCTL_OK;
+}
+
+static bool is_distrusted(const struct override *override, const struct target *target,
+			  const struct device *device)
+{
+	return distrust_lookup(override->conf.cluster, target->nodeid, device);
+}
+
+static enum power_state query_device(const struct device *device)
+{
+	struct agent_result result = agent_run(device, "status");
+
+	if (result.end != AGENT_EXITED || (result.code != POWER_ON && result.code != POWER_OFF))
+		return POWER_UNKNOWN;
+	return result.code;
+}
+
+/* A node counts as powered on if any of its devices reports "on". */
+static enum power_state query_node(const struct override *override, const struct target *target)
+{
+	enum power_state node = POWER_UNKNOWN, state;
+	size_t i;
+
+	for (i = 0; target && i < target->nr_devices && node != POWER_ON; i++) {
+		if (target->devices[i].storage ||
+		    is_distrusted(override, target, &target->devices[i]))
+			continue;
+		state = query_device(&target->devices[i]);
+		if (state != POWER_UNKNOWN)
+			node = state;
+	}
+	return node;
+}
+
+/*
+ * An inquorate node cannot distinguish hung nodes from a healthy majority that it is partitioned
+ * from. While this node is joining, the kernel reports a quorum of 0.
+ */
+static int check_other_partition(const struct override *override)
+{
+	int64_t votes = vcs_json_int(override->snapshot.cluster, "expected_votes");
+	const struct conf_node *powered = NULL;
+	enum power_state state;
+	const json_t *member;
+	size_t i;
+
+	if (vcs_json_true(override->snapshot.cluster, "quorate"))
+		return VCSCTL_OK;
+	json_array_foreach(override->snapshot.members, i, member)
+		if (member_is_live(member))
+			votes -= vcs_json_int(member, "votes");
+	for (i = 0; i < override->nr_nodes; i++) {
+		state = query_node(override, override->targets[i]);
+		if (state == POWER_OFF)
+			votes -= override->nodes[i].votes;
+		else if (state == POWER_ON && !powered)
+			powered = &override->nodes[i];
+	}
+	if (!powered || MAX(votes, 0) < vcs_json_int(override->snapshot.cluster, "quorum"))
+		return VCSCTL_OK;
+	return refuse_running_node(powered, "its fence device reports \"on\"",
+				   "Nothing was powered off, because this node is not quorate and the missing nodes may be. Run \"vcsctl status\" on them; if they are hung, power them off manually");
+}
+
+/* Unlike vcs-fenced, never power the node on again, because it has been declared off. */
+static enum power_state fence_with_device(const struct override *override,
+					  const struct target *target, size_t index)
+{
+	const struct device *device = &target->devices[index];
+	char text[2 * AGENT_TEXT_MAX];
+	struct agent_result result;
+
+	if (is_distrusted(override, target, device)) {
+		fprintf(stderr, "node %u: %s is NOT used: it " DISTRUST_REASON "\n",
+			target->nodeid, device->agent);
+		return POWER_UNKNOWN;
+	}
+	fprintf(stderr, "node %u: fencing with %s (at most %d s) ... ", target->nodeid,
+		device->agent, device->timeout);
+	result = agent_run(device, "off");
+	if (result.end == AGENT_EXITED && !result.code)
+		fputs("done\n", stderr);
+	else
+		fprintf(stderr, "failed: %s\n", agent_describe_result(&result, text, sizeof(text)));
+	return query_device(device);
+}
+
+/* Unlike vcs-fenced, try every level: any device that still reports "on" is evidence. */
+static int fence_node(struct override *override, size_t index)
+{
+	const struct target *target = override->targets[index];
+	const struct device *device, *still_on = NULL;
+	bool level_off = true, verified = false;
+	enum power_state state;
+	char evidence[256];
+	size_t i;
+
+	for (i = 0; target && i < target->nr_devices; i++) {
+		device = &target->devices[i];
+		state = fence_with_device(override, target, i);
+		if (state == POWER_ON)
+			still_on = device;
+		level_off &= state == POWER_OFF;
+		if (i + 1 == target->nr_devices || device[1].level != device->level) {
+			verified |= level_off;
+			level_off = true;
+		}
+	}
+	override->unverified |= !verified;
+	if (!still_on)
+		return VCSCTL_OK;
+	snprintf(evidence, sizeof(evidence), "its fence device (%s, plug %s) reports \"on\"",
+		 still_on->agent, still_on->plug);
+	return refuse_running_node(&override->nodes[index], evidence,
+				   "Power it off, or correct fence.conf if that device controls another host");
+}
+
+/* Returns why @target may refer to another host, or NULL. vcs-fenced applies the same rules. */
+static const char *target_ambiguity(const struct override *override, const struct config *config,
+				    const struct target *target)
+{
+	if (target->duplicate_nodeid)
+		return "another node has the same device";
+	if (override->several_clusters && !target->cluster && !config->nr_clusters)
+		return "its section may be for another cluster";
+	if (override->fence_conf_outdated)
+		return "this host has not stored the latest nodelist";
+	return NULL;
+}
+
+static int load_targets(struct override *override)
+{
+	const struct conf *conf = &override->conf;
+	char error[CONFIG_ERROR_MAX];
+	const char *ambiguity;
+	struct config *config;
+	struct target *target;
+	size_t i;
+
+	if (access(conf->fence_path, F_OK) && errno == ENOENT)
+		return VCSCTL_OK;
+	config = config_load(conf->fence_path, error);
+	if (!config)
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "cannot try the fence devices: %s. Correct the file, or move it away",
+				   error);
+	for (i = 0; i < override->nr_nodes && config_serves(config, conf->cluster); i++) {
+		target = config_target(config, conf->cluster, override->nodes[i].nodeid);
+		ambiguity = target ? target_ambiguity(override, config, target) : NULL;
+		if (ambiguity) {
+			fprintf(stderr, "node %u: its fence device is NOT used: %s\n",
+				target->nodeid, ambiguity);
+			target_free(target);
+		} else {
+			override->targets[i] = target;
+		}
+	}
+	config_free(config);
+	return VCSCTL_OK;
+}
+
+static int fence_nodes(struct override *override)
+{
+	int ret = load_targets(override) ?: check_other_partition(override);
+	size_t i;
+
+	for (i = 0; i < override->nr_nodes && !ret; i++)
+		ret = fence_node(override, i);
+	return ret;
+}
+
+static int refuse_address(const struct conf_node *node, const char *activity)
+{
+	char address[INET6_ADDRSTRLEN], evidence[128];
+
+	snprintf(evidence, sizeof(evidence), "%s %s",
+		 conf_format_address(node->family, &node->addr, address, sizeof(address)),
+		 activity);
+	return refuse_running_node(node, evidence,
+				   "Power it off or, if another host has taken this address, remove the address from that host");
+}
+
+static int check_packets(const struct override *override)
+{
+	struct pollfd fds[VCS_NODELIST_MAX_NODES];
+	const struct conf_node *node;
+	int ret = VCSCTL_OK;
+	size_t nr, i;
+
+	for (nr = 0; nr < override->nr_nodes && !ret; nr++) {
+		node = &override->nodes[nr];
+		fds[nr] = (struct pollfd){
+			.fd = node->family ? packet_listen(node->family, &node->addr) : -1,
+			.events = POLLIN,
+		};
+		if (node->family && fds[nr].fd < 0)
+			ret = vcsctl_fail(VCSCTL_ERROR, "cannot listen for packets: %m");
+	}
+	if (!ret && poll(fds, nr, PACKET_LISTEN_MS) < 0)
+		ret = vcsctl_fail(VCSCTL_ERROR, "cannot listen for packets: %m");
+	for (i = 0; i < nr; i++) {
+		if (!ret && fds[i].revents)
+			ret = refuse_address(&override->nodes[i], "sends packets");
+		if (fds[i].fd >= 0)
+			close(fds[i].fd);
+	}
+	return ret;
+}
+
+static int check_ping(const struct override *override)
+{
+	int found = icmp_find_reachable(override->nodes, override->nr_nodes);
+
+	if (found < 0)
+		return vcsctl_fail(VCSCTL_ERROR, "cannot ping: %s", strerror(-found));
+	return found ? refuse_address(&override->nodes[found - 1], "replies to ping") : VCSCTL_OK;
+}
+
+static int watch_journals(const struct journal_watch *watch, struct journal_activity *activity,
+			  const char *remedy)
+{
+	int err = journal_activity_find(watch, activity);
+
+	if (err)
+		return vcsctl_fail(VCSCTL_ERROR, "cannot examine the shared disks: %s",
+				   strerror(-err));
+	if (!activity->active[0])
+		return VCSCTL_OK;
+	if (activity->possible_owner)
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "refused: journal %u of the GFS2 %s is being written, and this node does not know whether it belongs to a live member. Run this command on node %u, which has the filesystem mounted, or stop all writers on the live members",
+				   activity->journal, activity->active, activity->possible_owner);
+	return vcsctl_fail(VCSCTL_ERROR,
+			   "refused: a node outside this partition is writing to the GFS2 %s: journal %u is active, and belongs to no live member. %s",
+			   activity->active, activity->journal, remedy);
+}
+
+/* Warn about skipped filesystems, including those that are mounted only on other nodes. */
+static void report_unchecked_filesystems(const struct override *override, json_t *found)
+{
+	const char *cluster = override->conf.cluster, *name;
+	json_t *member, *located;
+	size_t i;
+
+	json_array_foreach(override->snapshot.groups, i, member) {
+		name = group_lockspace(member);
+		/* lvmlockd has lockspaces too. */
+		if (name && strncmp(name, "lvm_", 4) && !json_object_get(found, name))
+			json_object_set_new(found, name, json_null());
+	}
+	if (!json_object_size(found))
+		fprintf(stderr, "journals are NOT checked: this host sees no GFS2 of cluster %s\n",
+			cluster);
+	json_object_foreach(found, name, located)
+		if (!json_is_true(located))
+			fprintf(stderr, "the GFS2 %s:%s is NOT checked: %s\n", cluster, name,
+				json_is_null(located) ? "its disk is not active on this host" :
+							"cannot locate its journals");
+}
+
+static int check_journals(const struct override *override, unsigned int seconds, json_t *found,
+			  struct journal_activity *activity)
+{
+	const struct journal_watch watch = {
+		.cluster = override->conf.cluster,
+		.seconds = seconds,
+		.snapshot = &override->snapshot,
+		.found = found,
+	};
+
+	if (watch_journals(&watch, activity, "Power off the missing nodes"))
+		return VCSCTL_ERROR;
+	/*
+	 * A host that has lost both its network and its storage would see no other evidence either.
+	 */
+	if (activity->unreadable[0])
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "refused: cannot read the block device %s, so other nodes may be writing to it. Restore access to it; if the cluster does not use it, remove it from this host",
+				   activity->unreadable);
+	return VCSCTL_OK;
+}
+
+static int check_filesystems(const struct override *override, struct journal_activity *activity)
+{
+	json_t *found = json_object();
+	int ret = check_journals(override, JOURNAL_WATCH_SHORT_S, found, activity);
+
+	if (!ret)
+		report_unchecked_filesystems(override, found);
+	json_decref(found);
+	return ret;
+}
+
+static int check_and_fence(struct override *override)
+{
+	struct journal_activity activity;
+
+	fputs("checking the network and the shared disks for activity ...\n", stderr);
+	if (check_ping(override) || check_packets(override) ||
+	    check_filesystems(override, &activity) || fence_nodes(override))
+		return VCSCTL_ERROR;
+	if (!override->unverified || !activity.unclean[0])
+		return VCSCTL_OK;
+	fprintf(stderr,
+		"no fence device reports \"off\", and the GFS2 %s has unclean journals: watching them for %d s ...\n",
+		activity.unclean, JOURNAL_WATCH_LONG_S);
+	return check_journals(override, JOURNAL_WATCH_LONG_S, NULL, &activity);
+}
+
+int override_verify_off(struct vcsctl *ctl, const char *cluster,
+			const uint32_t *nodeids, size_t nr)
+{
+	struct override override = { .nr_nodes = nr };
+	int ret;
+
+	conf_locate(&override.conf, cluster);
+	ret = load_nodes(&override, ctl, nodeids) ?: check_membership(&override) ?:
+	      check_and_fence(&override);
+	while (nr--)
+		target_free(override.targets[nr]);
+	json_decref(override.snapshot.journal_ids);
+	json_decref(override.snapshot.groups);
+	json_decref(override.snapshot.members);
+	json_decref(override.snapshot.cluster);
+	conf_free(&override.conf);
+	return ret;
+}
+
+int override_verify_alone(const char *cluster)
+{
+	const struct journal_watch watch = { .cluster = cluster, .seconds = JOURNAL_WATCH_SHORT_S };
+	struct journal_activity activity;
+
+	return watch_journals(&watch, &activity,
+			      "The nodelist has only this node: copy /etc/vcs from a member");
+}

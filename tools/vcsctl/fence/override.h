@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* Safety checks before a manual override of quorum or fencing. */
+#ifndef VCSCTL_OVERRIDE_H
+#define VCSCTL_OVERRIDE_H
+
+#include "vcsctl/vcsctl.h"
+
+/*
+ * Look for evidence that any of @nodeids is still running, and then try to power them off. This
+ * takes about five seconds, plus the time that the fence devices need, plus 35 seconds if they fail
+ * and a GFS2 journal is unclean. @cluster is a cluster name or the path of its configuration file.
+ *
+ * Returns VCSCTL_OK if there is no such evidence. Otherwise the reason has been printed, and the
+ * override must not proceed.
+ */
+int override_verify_off(struct vcsctl *ctl, const char *cluster,
+			const uint32_t *nodeids, size_t nr);
+
+/*
+ * A single-node nodelist is always quorate and never fences, so joining with it overrides both
+ * quorum and fencing. Refuse it if another host is writing to a GFS2 of @cluster.
+ */
+int override_verify_alone(const char *cluster);
+
+#endif

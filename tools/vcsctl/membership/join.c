@@ -1,0 +1,652 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * vcsctl join, and the join procedure that it shares with vcsctl up.
+ *
+ * The procedure waits for quorum, which follows the first view by a heartbeat, so that a script can
+ * use the cluster immediately. It subscribes to events before sending the request, so it cannot
+ * miss the result.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/watchdog.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+#include "../../../include/vcs_lease.h"
+#include "lib/fence_agent.h"
+#include "lib/fence_conf.h"
+#include "lib/file.h"
+#include "vcsctl/config/conf.h"
+#include "vcsctl/fence/override.h"
+#include "vcsctl/nodelist/store.h"
+#include "join.h"
+
+/*
+ * Unless failure detection is configured explicitly, choose a timing profile. A hypervisor may
+ * pause a virtual machine for seconds, which must not count as a failure.
+ */
+
+static bool host_is_virtual(char *type, int size)
+{
+	FILE *pipe = popen("systemd-detect-virt --vm 2>/dev/null", "re");
+
+	type[0] = '\0';
+	if (!pipe)
+		return false;
+	if (fgets(type, size, pipe))
+		type[strcspn(type, "\n")] = '\0';
+	pclose(pipe);
+	return type[0] && strcmp(type, "none");
+}
+
+static void join_choose_profile(const struct vcsctl *ctl, struct join_request *join)
+{
+	bool is_virtual;
+	char type[32];
+
+	if (strcmp(join->provider, "cman") ||
+	    join_has_option(join, "profile") ||
+	    join_has_option(join, "heartbeat") || join_has_option(join, "dead_threshold"))
+		return;
+	is_virtual = host_is_virtual(type, sizeof(type));
+	join_add_options(ctl, join, is_virtual ? "profile=virtual" :
+						 "profile=real");
+	if (ctl->json)
+		return;
+	if (is_virtual)
+		fprintf(stderr,
+			"vcsctl: using profile=virtual: this host is a virtual machine (%s)\n",
+			type);
+	else
+		fprintf(stderr, "vcsctl: using profile=real: %s\n",
+			type[0] ? "this host is not a virtual machine" :
+			"systemd-detect-virt is not available");
+}
+
+/*
+ * With vcs_reserve, a fenced node is considered powered off once its lease has expired. That holds
+ * only if a hardware watchdog resets a host whose kernel hangs. A software watchdog hangs with the
+ * kernel, and a virtual watchdog is paused along with its virtual machine. A node without a
+ * watchdog can still join.
+ */
+
+#define WATCHDOG_PARAM		"/sys/module/vcs_reserve/parameters/watchdog"
+#define WATCHDOGS_MAX		4
+#define WATCHDOG_OPEN_RETRIES	20
+#define WATCHDOG_RETRY_US	10000
+
+/* This function and the next two return NULL on success, or the reason for the failure. */
+static const char *watchdog_pass_to_kernel(int fd)
+{
+	int seconds = VCS_WATCHDOG_S, parameter;
+	struct watchdog_info info;
+	bool given;
+
+	/*
+	 * Magic close: the watchdog stops when its last user closes it, which a hung kernel never
+	 * does.
+	 */
+	if (write(fd, "V", 1) != 1 || ioctl(fd, WDIOC_GETSUPPORT, &info))
+		return strerror(errno);
+	if (!strcmp((char *)info.identity, "Software Watchdog"))
+		return "softdog cannot reset a hung kernel";
+	if (ioctl(fd, WDIOC_SETTIMEOUT, &seconds) || seconds != VCS_WATCHDOG_S)
+		return "its timeout cannot be set to match the lease";
+	parameter = open(WATCHDOG_PARAM, O_WRONLY | O_CLOEXEC);
+	given = parameter >= 0 && dprintf(parameter, "%d", fd) > 0;
+	if (parameter >= 0)
+		close(parameter);
+	return given ? NULL : "vcs_reserve rejected the device";
+}
+
+static const char *watchdog_try_device(const char *name)
+{
+	const char *reason;
+	char path[64], nowayout[8];
+	int fd, retries = WATCHDOG_OPEN_RETRIES;
+
+	file_read_line(nowayout, sizeof(nowayout), "/sys/class/watchdog/%s/nowayout", name);
+	if (*nowayout == '1')
+		return "nowayout would reset the host after a leave";
+	snprintf(path, sizeof(path), "/dev/%s", name);
+	/* After a leave, the kernel closes the device asynchronously. */
+	while ((fd = open(path, O_WRONLY | O_CLOEXEC)) < 0 && errno == EBUSY && retries--)
+		usleep(WATCHDOG_RETRY_US);
+	if (fd < 0 && errno == EBUSY)
+		return "in use by another process; for systemd, set RuntimeWatchdogSec=off";
+	if (fd < 0)
+		return strerror(errno);
+	reason = watchdog_pass_to_kernel(fd);
+	close(fd);
+	return reason;
+}
+
+static const char *watchdog_find_device(void)
+{
+	const char *reason = "no device found; load this host's watchdog driver";
+	char path[32], kind[32], current[32];
+	int i;
+
+	if (host_is_virtual(kind, sizeof(kind)))
+		return "a virtual watchdog is paused along with its virtual machine";
+	if (access(WATCHDOG_PARAM, F_OK) && system("/sbin/modprobe vcs_reserve"))
+		return "cannot load module vcs_reserve";
+	if (file_read_line(current, sizeof(current), WATCHDOG_PARAM) && *current)
+		return NULL;
+	for (i = 0; reason && i < WATCHDOGS_MAX; i++) {
+		snprintf(path, sizeof(path), "/dev/watchdog%d", i);
+		if (!access(path, F_OK))
+			reason = watchdog_try_device(path + strlen("/dev/"));
+	}
+	return reason;
+}
+
+static void watchdog_hand_over(bool verbose)
+{
+	const char *reason = watchdog_find_device();
+
+	if (reason && verbose)
+		fprintf(stderr,
+			"vcsctl: no watchdog (%s): this node can be storage-fenced, but never counts as powered off\n",
+			reason);
+}
+
+/*
+ * Unfencing. A storage fence agent must grant a node access before the node can use the disks. That
+ * must happen after the node has become a member, because it may have been fenced, and before it
+ * enters a group, because a new fence could race with the agent. The kernel therefore keeps the
+ * node out of all groups until it receives VCS_CMD_UNFENCE_DONE.
+ */
+
+static const char *join_fence_path(const struct join_request *join)
+{
+	return join->conf ? join->conf->fence_path : CONF_DIR "/fence.conf";
+}
+
+static bool node_has_storage_device(const struct config *config, const char *cluster,
+				    uint32_t nodeid)
+{
+	struct target *target = config_target(config, cluster, nodeid);
+	bool found = false;
+	size_t i;
+
+	for (i = 0; target && i < target->nr_devices; i++)
+		found |= target->devices[i].storage > 0;
+	target_free(target);
+	return found;
+}
+
+/* Check all nodes, because with corosync the local node ID is not known yet. */
+static bool has_storage_agents(const struct join_request *join)
+{
+	char error[CONFIG_ERROR_MAX];
+	struct config *config = config_load(join_fence_path(join), error);
+	bool found = false;
+	size_t i;
+
+	if (config && config_serves(config, join->cluster)) {
+		found = node_has_storage_device(config, join->cluster, 1);
+		for (i = 0; i < config->nr_nodes; i++)
+			found |= node_has_storage_device(config, join->cluster,
+							 config->nodes[i].nodeid);
+	}
+	config_free(config);
+	return found;
+}
+
+static void unfence_prepare(const struct vcsctl *ctl, struct join_request *join)
+{
+	if (join_has_option(join, "disks") && !join_has_option(join, "fence"))
+		join_add_options(ctl, join, "fence=reserve+upcall+manual");
+	if (join_has_option(join, "disks") && strstr(join->options, "reserve"))
+		watchdog_hand_over(!ctl->json);
+	if (!join_has_option(join, "unfence_agent") && has_storage_agents(join))
+		join_add_options(ctl, join, "unfence_agent=1");
+}
+
+static int unfence_device(const struct device *device)
+{
+	char failure[CONFIG_ERROR_MAX];
+	struct agent_result result;
+
+	if (device_files_are_root_only(device, failure, sizeof(failure))) {
+		result = agent_run(device, "on");
+		if (result.end == AGENT_EXITED && !result.code)
+			return VCSCTL_OK;
+		agent_describe_result(&result, failure, sizeof(failure));
+	}
+	return vcsctl_fail(VCSCTL_ERROR,
+			   "unfencing with %s failed: %s; this node is a member, but cannot mount until the command is repeated successfully",
+			   device->agent, failure);
+}
+
+static int unfence_all_devices(const struct join_request *join, uint32_t nodeid)
+{
+	char error[CONFIG_ERROR_MAX];
+	struct config *config = config_load(join_fence_path(join), error);
+	struct target *target;
+	int ret = VCSCTL_OK;
+	size_t i;
+
+	if (!config)
+		return vcsctl_fail(VCSCTL_ERROR, "%s", error);
+	target = config_target(config, join->cluster, nodeid);
+	for (i = 0; !ret && target && i < target->nr_devices; i++)
+		if (target->devices[i].storage > 0)
+			ret = unfence_device(&target->devices[i]);
+	target_free(target);
+	config_free(config);
+	return ret;
+}
+
+static int unfence_run_agents(struct vcsctl *ctl, const struct join_request *join)
+{
+	struct vcs_error e;
+	json_t *cluster = vcsctl_get_cluster(ctl, join->cluster, &e);
+	int ret;
+
+	if (!cluster)
+		return vcsctl_fail_error(&e);
+	if (!vcs_json_true(cluster, "agent_unfence_pending")) {
+		json_decref(cluster);
+		return VCSCTL_OK;
+	}
+	if (strcmp(vcs_json_str(cluster, "state"), "member"))
+		ret = vcsctl_fail(VCSCTL_ERROR, "%s: this node is no longer a member; join again",
+				  join->cluster);
+	else
+		ret = unfence_all_devices(join, vcs_json_int(cluster, "local_node"));
+	if (!ret) {
+		vcsctl_begin(ctl, VCS_CMD_UNFENCE_DONE);
+		vcsctl_put(ctl, VCS_A_CLUSTER, join->cluster);
+		vcsctl_put_incarnation(ctl, cluster);
+		ret = vcsctl_call(ctl);
+	}
+	json_decref(cluster);
+	return ret;
+}
+
+/* Likely reasons why a join times out without a view. */
+static const struct {
+	const char *provider;
+	const char *causes;
+} timeout_causes[] = {
+	{ "cman",
+"  - too few nodes are up: a majority of the votes is needed, or all nodes with\n"
+"    wait_for_all=1 or two_node=1\n"
+"  - the key differs between nodes\n"
+"  - another host uses the same node ID\n"
+"  - the nodelist or port= differs between nodes, or an address is wrong\n"
+"  - a firewall blocks the cluster's UDP port (default 5440)\n"
+"  - the members refuse this node because its fence is pending, or a link to one\n"
+"    of them is down; see \"vcsctl log\" on a member\n" },
+	{ "userbridge",
+"  - the membership daemon is not running: see \"systemctl status vcs-corosyncd\"\n"
+"  - the daemon serves another cluster name: vcs-corosyncd uses the name shown by\n"
+"    \"corosync-cmapctl totem.cluster_name\"\n"
+"  - too few nodes have joined: a majority of the votes is needed, or all nodes\n"
+"    with wait_for_all or two_node\n"
+"  - the corosync nodelist or grace= differs between nodes\n"
+"  - the members refuse this node because its fence is pending\n"
+"Also see \"journalctl -u vcs-corosyncd\", on this node and on the members.\n" },
+};
+
+#define TIMEOUT_LOG_LINES 8
+
+/* Print the latest provider messages of this join. Returns true if one of them is a refusal. */
+static bool print_provider_log(struct vcsctl *ctl, const char *cluster)
+{
+	struct vcs_error e;
+	json_t *log = vcsctl_try_dump(ctl, VCS_CMD_GET_LOG, cluster, &e);
+	json_t *lines = json_array(), *entry;
+	bool refused = false;
+	size_t i, nr;
+
+	json_array_foreach(log, i, entry) {
+		/* Skip the entries of earlier joins. */
+		if (!strcmp(vcs_json_str(entry, "log_code"), "join"))
+			json_array_clear(lines);
+		if (!strcmp(vcs_json_str(entry, "log_code"), "refused"))
+			refused = true;
+		else if (strcmp(vcs_json_str(entry, "log_code"), "provider"))
+			continue;
+		json_array_append(lines, entry);
+	}
+	nr = json_array_size(lines);
+	if (nr)
+		fprintf(stderr, "Recent log entries:\n");
+	json_array_foreach(lines, i, entry)
+		if (i + TIMEOUT_LOG_LINES >= nr)
+			fprintf(stderr, "  - %s\n", vcs_json_str(entry, "text"));
+	json_decref(lines);
+	json_decref(log);
+	return refused;
+}
+
+static void print_likely_causes(const char *provider)
+{
+	size_t i;
+
+	for (i = 0; i < sizeof(timeout_causes) / sizeof(*timeout_causes); i++)
+		if (!strcmp(provider, timeout_causes[i].provider))
+			fprintf(stderr,
+				"Likely causes, on this node or another:\n%s",
+				timeout_causes[i].causes);
+}
+
+static void join_explain_timeout(struct vcsctl *ctl, const struct join_request *join)
+{
+	struct vcs_error e;
+	json_t *cluster = vcsctl_get_cluster(ctl, join->cluster, &e);
+
+	if (!strcmp(vcs_json_str(cluster, "waiting_for"), "view")) {
+		fprintf(stderr, "No view has been installed yet.\n");
+		if (!print_provider_log(ctl, join->cluster))
+			print_likely_causes(join->provider);
+		fprintf(stderr, "See \"vcsctl log %s\" for details.\n",
+			join->cluster);
+	}
+	json_decref(cluster);
+}
+
+#define MACHINE_ID	"/etc/machine-id"
+/* Not an exit code: the cluster lost quorum while admitting this node. */
+#define JOIN_AGAIN	256
+#define JOIN_ATTEMPTS	3
+
+void join_add_options(const struct vcsctl *ctl, struct join_request *join,
+		      const char *options)
+{
+	size_t at = strlen(join->options);
+	int len = snprintf(join->options + at,
+			   sizeof(join->options) - at, "%s%s",
+			   at ? "," : "", options);
+
+	if (len < 0 || at + len > VCS_OPTIONS_MAX)
+		vcsctl_usage(ctl, "the options exceed %d characters",
+			     VCS_OPTIONS_MAX);
+}
+
+bool join_has_option(const struct join_request *join, const char *key)
+{
+	const char *at = join->options;
+	size_t len = strlen(key);
+
+	while (at) {
+		if (!strncmp(at, key, len) && at[len] == '=')
+			return true;
+		at = strchr(at, ',');
+		if (at)
+			at++;
+	}
+	return false;
+}
+
+/* The machine ID lets the other nodes recognize this host after a reboot. It is optional. */
+static void join_add_machine_id(const struct vcsctl *ctl, struct join_request *join)
+{
+	char id[40], option[64];
+
+	if (join_has_option(join, "machine_id"))
+		return;
+	file_read_line(id, sizeof(id), MACHINE_ID);
+	if (strlen(id) == 32 && strspn(id, "0123456789abcdef") == 32) {
+		snprintf(option, sizeof(option), "machine_id=%s", id);
+		join_add_options(ctl, join, option);
+	}
+}
+
+/*
+ * Returns "FILE:LINE: " if the kernel error @text is about an option from the configuration file,
+ * and "" otherwise. Such errors exit with VCSCTL_USAGE, so that vcs@.service does not retry.
+ */
+static const char *join_error_location(const struct join_request *join, const char *text)
+{
+	int line = join->conf ? conf_error_line(join->conf, text) : 0;
+	static char where[256];
+
+	if (!line)
+		return "";
+	snprintf(where, sizeof(where), "%.200s:%d: ", join->conf->path, line);
+	return where;
+}
+
+static int join_check_result(const json_t *update, const void *arg)
+{
+	const char *reason = vcs_json_str(update, "reason");
+	const char *state = vcs_json_str(update, "state");
+	int error = vcs_json_int(update, "error");
+	const char *where = join_error_location(arg, reason);
+	int code = error == -EPERM ? VCSCTL_DENIED :
+		   *where ? VCSCTL_USAGE : VCSCTL_ERROR;
+
+	if (vcs_json_true(update, "quorate"))
+		return VCSCTL_OK;
+	if (strcmp(state, "left") && strcmp(state, "evicted"))
+		return -1;
+	if (error == -ENOENT)
+		return vcsctl_fail(code,
+				   "join failed: %s: %s; see \"vcsctl providers\", or load it with \"modprobe vcs-provider-%s\"",
+				   reason, vcsctl_attr_text(VCS_A_PROVIDER),
+				   vcsctl_attr_text(VCS_A_PROVIDER));
+	if (error == -ESTALE)
+		return JOIN_AGAIN;
+	if (*reason && error)
+		return vcsctl_fail(code, "%sjoin failed: %s (%s)",
+				   where, reason,
+				   strerror(-error));
+	if (!*reason)
+		reason = error ? strerror(-error) : "this node left the cluster";
+	return vcsctl_fail(code, "join failed: %s", reason);
+}
+
+static void join_put_node(struct vcs_client *client, const struct conf_node *node)
+{
+	vcs_client_nest(client, VCS_A_NODE);
+	vcs_client_put_u32(client, VCS_A_NODEID, node->nodeid);
+	vcs_client_put_data(client, VCS_A_ADDRESS, &node->addr,
+			    node->family == AF_INET ? 4 : 16);
+	if (node->port)
+		vcs_client_put_data(client, VCS_A_PORT, &node->port,
+				    sizeof(node->port));
+	vcs_client_put_u32(client, VCS_A_VOTES, node->votes);
+	vcs_client_nest_end(client);
+}
+
+static int join_report_error(const struct join_request *join, const struct vcs_error *e)
+{
+	const char *where = join_error_location(join, e->text);
+
+	/* The files legitimately differ from the original join after a nodelist change. */
+	if (e->err == EEXIST && join->conf &&
+	    (join->adopt_existing || !access(join->conf->nodelist_path, F_OK))) {
+		fprintf(stderr,
+			"vcsctl: %s was joined with options that differ from the current %s\n",
+			join->cluster, join->conf->path);
+		return VCSCTL_OK;
+	}
+	if (e->err == EEXIST && join->conf)
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "%s is already joined with settings that differ from %s or its key file; restore the files, or run \"vcsctl down %s\" on every node and then \"vcsctl up %s\" on every node",
+				   join->cluster, join->conf->path,
+				   join->cluster, join->cluster);
+	return *where ? vcsctl_fail(VCSCTL_USAGE, "%s%s", where, e->text) :
+			vcsctl_fail_error(e);
+}
+
+static int join_send(struct vcsctl *ctl, const struct join_request *join,
+		     bool *already_joined)
+{
+	const struct conf *conf = join->conf;
+	const struct vcs_error *e;
+	unsigned char key[VCS_KEY_LEN];
+	int ret = VCSCTL_OK;
+	size_t i;
+
+	if (join->key_file)
+		ret = vcsctl_read_key(join->key_file, key);
+	if (ret)
+		return ret;
+	vcsctl_begin(ctl, VCS_CMD_JOIN);
+	vcsctl_put(ctl, VCS_A_CLUSTER, join->cluster);
+	vcsctl_put(ctl, VCS_A_PROVIDER, join->provider);
+	if (join->options[0])
+		vcs_client_put_string(ctl->client, VCS_A_OPTIONS,
+				      join->options);
+	if (join->key_file)
+		vcs_client_put_data(ctl->client, VCS_A_KEY, key, sizeof(key));
+	explicit_bzero(key, sizeof(key));
+	for (i = 0; conf && i < conf->nr_nodes; i++)
+		join_put_node(ctl->client, &conf->nodes[i]);
+	if (conf && conf->nr_nodes)
+		ret = store_put_blob(ctl, conf, join->on_wakeup);
+	if (ret)
+		return ret;
+	if (!vcs_client_call(ctl->client, NULL, NULL))
+		return VCSCTL_OK;
+	e = vcs_client_error(ctl->client);
+	*already_joined = e->err == EALREADY || e->err == EEXIST;
+	return e->err == EALREADY ? VCSCTL_OK : join_report_error(join, e);
+}
+
+static int join_print_status(struct vcsctl *ctl, const char *name)
+{
+	struct vcs_error e;
+	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
+
+	if (!cluster)
+		return vcsctl_fail_error(&e);
+	if (ctl->json)
+		vcsctl_print_json(cluster);
+	else
+		vcsctl_print_status(cluster, -1);
+	json_decref(cluster);
+	return VCSCTL_OK;
+}
+
+static int join_once(struct vcsctl *ctl, const struct join_request *join)
+{
+	struct vcsctl_wait_spec spec = {
+		.cluster = join->cluster,
+		.activity = "joining",
+		.check = join_check_result,
+		.arg = join,
+		.on_log = join->on_log,
+		.on_wakeup = join->on_wakeup,
+		.seconds = join->seconds,
+		.signals = join->signals,
+		.new_incarnation = true,
+	};
+	int ret;
+
+	ret = join_send(ctl, join, &spec.check_first);
+	return join->wait && !ret ? vcsctl_wait(ctl, &spec) : ret;
+}
+
+/* Report refusals immediately instead of after the timeout. */
+static void join_print_refusal(const json_t *event)
+{
+	if (!strcmp(vcs_json_str(event, "log_code"), "refused"))
+		fprintf(stderr, "%s: %s\n", vcs_json_str(event, "cluster"),
+			vcs_json_str(event, "text"));
+}
+
+static bool join_is_single_node(const struct join_request *join)
+{
+	const char *peers = strstr(join->options, "peers=");
+
+	if (join->conf)
+		return join->conf->nr_nodes == 1;
+	return peers && peers[strcspn(peers, "+,")] != '+';
+}
+
+int join_run(struct vcsctl *ctl, struct join_request *join)
+{
+	int ret, attempts = 0;
+
+	if (join_is_single_node(join) && override_verify_alone(join->cluster))
+		return VCSCTL_ERROR;
+	if (!join->on_log)
+		join->on_log = join_print_refusal;
+	join_add_machine_id(ctl, join);
+	join_choose_profile(ctl, join);
+	unfence_prepare(ctl, join);
+	if (join->wait)
+		vcsctl_subscribe(ctl);
+	do
+		ret = join_once(ctl, join);
+	while (ret == JOIN_AGAIN && ++attempts < JOIN_ATTEMPTS);
+	if (ret == JOIN_AGAIN)
+		ret = vcsctl_fail(VCSCTL_ERROR,
+				  "join failed: the cluster changed during each of %d attempts; try again when it is quorate",
+				  attempts);
+	if (ret == VCSCTL_TIMEOUT)
+		join_explain_timeout(ctl, join);
+	if (!ret && join->wait)
+		ret = unfence_run_agents(ctl, join);
+	return ret ? ret : join_print_status(ctl, join->cluster);
+}
+
+enum { OPT_WAIT = 256, OPT_NO_WAIT };
+
+static int join_main(struct vcsctl *ctl, int argc, char **argv)
+{
+	static const struct option options[] = {
+		{ "provider", required_argument, NULL, 'p' },
+		{ "options", required_argument, NULL, 'o' },
+		{ "key", required_argument, NULL, 'K' },
+		{ "wait", required_argument, NULL, OPT_WAIT },
+		{ "no-wait", no_argument, NULL, OPT_NO_WAIT },
+		{ 0 }
+	};
+	struct join_request join = {
+		.provider = "cman", .wait = true, .seconds = JOIN_TIMEOUT_S,
+	};
+	int c;
+
+	while ((c = vcsctl_getopt(ctl, argc, argv, "p:o:K:", options)) != -1) {
+		switch (c) {
+		case 'p':
+			join.provider = optarg;
+			break;
+		case 'o':
+			join_add_options(ctl, &join, optarg);
+			break;
+		case 'K':
+			join.key_file = optarg;
+			break;
+		case OPT_WAIT:
+			join.seconds = vcsctl_parse_number(ctl, "number of seconds",
+							   optarg, 0, 86400);
+			break;
+		case OPT_NO_WAIT:
+			join.wait = false;
+			break;
+		}
+	}
+	if (argc - optind != 1)
+		vcsctl_usage(ctl, "specify exactly one cluster");
+	join.cluster = argv[optind];
+	return join_run(ctl, &join);
+}
+
+const struct vcsctl_cmd cmd_join = {
+	.name = "join",
+	.args = "CLUSTER [-p PROVIDER] [-o KEY=VALUE,...] [-K FILE] [--wait SECONDS | --no-wait]",
+	.summary = "join a cluster using command-line options",
+	.options =
+"  -p, --provider NAME   membership provider (default: cman)\n"
+"  -o, --options LIST    comma-separated key=value options; may be repeated\n"
+"  -K, --key FILE        cluster key file: 32 bytes or 64 hexadecimal digits\n"
+"      --wait SECONDS    time to wait for quorate membership (default: 90;\n"
+"                        0 for no limit)\n"
+"      --no-wait         return as soon as the kernel has accepted the request\n"
+"\n"
+"See vcsctl(8) for the join options. Example for a three-node cluster:\n"
+"  vcsctl join alpha -K /etc/vcs/alpha.key \\\n"
+"    -o nodeid=1,peers=1@192.0.2.1+2@192.0.2.2+3@192.0.2.3,wait_for_all=1\n"
+"\n",
+	.run = join_main,
+};

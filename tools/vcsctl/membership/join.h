@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* Joining a cluster, shared by "vcsctl join" and "vcsctl up". */
+#ifndef VCSCTL_JOIN_H
+#define VCSCTL_JOIN_H
+
+#include "vcsctl/config/conf.h"
+
+#define JOIN_TIMEOUT_S	90
+
+struct join_request {
+	const char *cluster;
+	const char *provider;
+	const char *key_file;		/* NULL to join without a key */
+	char options[VCS_OPTIONS_MAX + 1];
+	struct conf *conf;		/* NULL when joining without a configuration file */
+	bool wait;
+	unsigned int seconds;		/* timeout; 0 for none */
+	int signals;			/* this and the callbacks: see struct vcsctl_wait_spec */
+	void (*on_log)(const json_t *event);
+	bool (*on_wakeup)(struct vcsctl *ctl, const void *join);
+	bool adopt_existing;		/* accept an existing membership with other options */
+};
+
+/* Append comma-separated options. Exits if they do not fit. */
+void join_add_options(const struct vcsctl *ctl, struct join_request *join,
+		      const char *options);
+bool join_has_option(const struct join_request *join, const char *key);
+/* Join, wait if requested, and print the result. Returns an exit code. */
+int join_run(struct vcsctl *ctl, struct join_request *join);
+
+#endif

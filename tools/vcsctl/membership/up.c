@@ -1,0 +1,311 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* vcsctl up: join a cluster using its configuration file. */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include "lib/daemon.h"
+#include "lib/file.h"
+#include "vcsctl/config/conf.h"
+#include "vcsctl/nodelist/store.h"
+#include "vcsctl/probe.h"
+#include "join.h"
+
+/*
+ * Bootstrap tracking. Until all nodes have been members at the same time, the cluster forms only
+ * with every node present, because a node that is still being installed would otherwise be fenced.
+ * From the next boot on, a majority is enough.
+ *
+ * /var/lib/vcs/NAME.bootstrapped records the boot ID and the nodes of that first complete
+ * membership. If the file is missing or lacks a node, the join waits for all nodes. This affects
+ * only availability: absent nodes are always fenced before any I/O starts.
+ */
+
+#define STATE_DIR	"/var/lib/vcs"
+#define BOOT_ID		"/proc/sys/kernel/random/boot_id"
+
+static FILE *bootstrap_file_open(const struct conf *conf, const char *mode)
+{
+	char path[sizeof(STATE_DIR) + VCS_NAME_MAX + 16];
+
+	snprintf(path, sizeof(path), STATE_DIR "/%s.bootstrapped", conf->cluster);
+	return fopen(path, mode);
+}
+
+static const char *bootstrap_node_line(const struct conf_node *node)
+{
+	static char line[INET6_ADDRSTRLEN + 16];
+	char address[INET6_ADDRSTRLEN];
+
+	snprintf(line, sizeof(line), "\n%u %s\n", node->nodeid,
+		 conf_format_address(node->family, &node->addr, address, sizeof(address)));
+	return line;
+}
+
+/* Read the recorded boot ID into @boot. Returns false unless the file lists every node. */
+static bool bootstrap_file_read(const struct conf *conf, char *boot, size_t size)
+{
+	FILE *file = bootstrap_file_open(conf, "re");
+	size_t capacity = 0, i;
+	char *text = NULL;
+	bool has_all;
+
+	if (!file)
+		return false;
+	has_all = getdelim(&text, &capacity, '\0', file) > 0;
+	for (i = 0; has_all && i < conf->nr_nodes; i++)
+		has_all = strstr(text, bootstrap_node_line(&conf->nodes[i]));
+	if (has_all)
+		snprintf(boot, size, "%.*s", (int)strcspn(text, "\n"), text);
+	fclose(file);
+	free(text);
+	return has_all;
+}
+
+static bool bootstrap_is_complete(const struct conf *conf)
+{
+	char now[64], recorded[64];
+
+	file_read_line(now, sizeof(now), BOOT_ID);
+	return bootstrap_file_read(conf, recorded, sizeof(recorded)) && strcmp(recorded, now);
+}
+
+static void bootstrap_record(const struct conf *conf, const json_t *cluster)
+{
+	char boot[64];
+	FILE *file;
+	bool ok;
+	size_t i;
+
+	if ((size_t)vcs_json_int(cluster, "nr_members") != conf->nr_nodes ||
+	    bootstrap_file_read(conf, boot, sizeof(boot)))
+		return;
+	file_read_line(boot, sizeof(boot), BOOT_ID);
+	mkdir(STATE_DIR, 0755);
+	file = bootstrap_file_open(conf, "we");
+	ok = file && fprintf(file, "%s\n", boot) >= 0;
+	for (i = 0; ok && i < conf->nr_nodes; i++)
+		fputs(bootstrap_node_line(&conf->nodes[i]) + 1, file);
+	if (file)
+		ok &= !fclose(file);
+	if (!ok)
+		fprintf(stderr,
+			STATE_DIR "/%s.bootstrapped: %s; the next boot will wait for all nodes\n",
+			conf->cluster, strerror(errno));
+}
+
+/*
+ * With --foreground, as run by vcs@.service, the process lives as long as the membership, so that
+ * the service manager notices an eviction and can rejoin. Kernel messages during the join go to the
+ * journal, and the latest becomes the unit status. While running, the process stores each new
+ * nodelist and responds to the port probes of "vcsctl check" on other members.
+ */
+
+/* Polling is only a fallback for lost events. */
+#define SERVICE_POLL_S	60
+
+static void service_set_status(const char *status, const char *reason)
+{
+	char text[512];
+
+	snprintf(text, sizeof(text), "%s%s%s", status, *reason ? ": " : "", reason);
+	notify_status(text);
+}
+
+static void service_on_log(const json_t *event)
+{
+	const char *text = vcs_json_str(event, "text");
+
+	fprintf(stderr, "%s\n", text);
+	service_set_status("joining", text);
+}
+
+/* @update contains a state, a quorum flag, or both. */
+static int service_check_membership(const json_t *update, const void *arg)
+{
+	const char *state = vcs_json_str(update, "state");
+	const char *reason = vcs_json_str(update, "reason");
+	int64_t error = vcs_json_int(update, "error");
+	const struct join_request *join = arg;
+	const char *cluster = join->cluster;
+
+	if (!strcmp(state, "evicted"))
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "%s: this node was evicted: %s; see \"vcsctl log %s\" for the cause, and \"vcsctl listeners %s\" for what must stop before it can rejoin",
+				   cluster, reason, cluster, cluster);
+	/* A requested leave is a success even if the other members did not acknowledge it. */
+	if (!strcmp(state, "left") && (!error || error == -ETIMEDOUT)) {
+		printf("%s: this node has left%s%s\n", cluster,
+		       error ? ": " : "", error ? reason : "");
+		return VCSCTL_OK;
+	}
+	if (!strcmp(state, "left"))
+		return vcsctl_fail(VCSCTL_ERROR, "%s: this node is no longer a member: %s",
+				   cluster, reason);
+	if (join->conf && join->conf->nr_nodes)
+		bootstrap_record(join->conf, update);
+	if (*state && strcmp(state, "member"))
+		service_set_status(state, reason);
+	else if (json_object_get(update, "quorate"))
+		service_set_status(vcs_json_true(update, "quorate") ?
+				   "member, quorate" : "member, NOT quorate", reason);
+	return -1;
+}
+
+/* T3: a removed node leaves. The kernel refuses while the cluster is in use; the caller retries. */
+static void service_leave_removed(struct vcsctl *ctl, const char *cluster)
+{
+	static bool logged;
+
+	if (!logged)
+		fprintf(stderr,
+			"%s: this node was removed, and will leave once the cluster is no longer in use\n",
+			cluster);
+	logged = true;
+	service_set_status("removed",
+			   "unmount the cluster filesystems so that this node can leave");
+	vcsctl_begin(ctl, VCS_CMD_LEAVE);
+	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
+	vcs_client_call(ctl->client, NULL, NULL);
+}
+
+static bool service_store_nodelist(struct vcsctl *ctl, const void *arg)
+{
+	const struct join_request *join = arg;
+	enum store_result result = store_sync(ctl, join->conf);
+
+	if (result == STORE_FAILED)
+		service_set_status("cannot store the nodelist", store_error());
+	if (result == STORE_REMOVED)
+		service_leave_removed(ctl, join->cluster);
+	return result != STORE_DONE;
+}
+
+static int service_stop(struct vcsctl *ctl, const char *cluster)
+{
+	notify_systemd("STOPPING=1\nSTATUS=leaving");
+	return vcsctl_leave(ctl, cluster);
+}
+
+static int service_run(struct vcsctl *ctl, struct join_request *join)
+{
+	const struct vcsctl_wait_spec spec = {
+		.cluster = join->cluster,
+		.check = service_check_membership,
+		.arg = join,
+		.on_wakeup = join->conf->nr_nodes ? service_store_nodelist : NULL,
+		.poll_s = SERVICE_POLL_S,
+		.signals = daemon_open_signalfd(false),
+		.check_first = true,
+	};
+	int ret;
+
+	join->seconds = 0;
+	join->signals = spec.signals;
+	join->on_log = service_on_log;
+	join->adopt_existing = true;
+	join->on_wakeup = spec.on_wakeup;
+	setvbuf(stdout, NULL, _IOLBF, 0);
+	ret = join_run(ctl, join);
+	if (!ret) {
+		dlm_probe_start_responder(join->cluster);
+		notify_systemd("READY=1");
+		ret = vcsctl_wait(ctl, &spec);
+	}
+	return ret == VCSCTL_SIGNALLED ? service_stop(ctl, join->cluster) : ret;
+}
+
+enum { OPT_WAIT = 256, OPT_NO_WAIT, OPT_FOREGROUND };
+
+static void join_request_from_conf(const struct vcsctl *ctl, struct join_request *join,
+				   struct conf *conf, const struct conf_node *self)
+{
+	char option[32];
+	size_t i;
+
+	join->cluster = conf->cluster;
+	join->provider = conf->provider;
+	join->conf = conf;
+	if (!conf->no_key)
+		join->key_file = conf->key_path;
+	if (self) {
+		snprintf(option, sizeof(option), "nodeid=%u", self->nodeid);
+		join_add_options(ctl, join, option);
+	}
+	for (i = 0; i < conf->nr_options; i++)
+		join_add_options(ctl, join, conf->options[i].text);
+	if (conf->disks)
+		join_add_options(ctl, join, conf->disks);
+	if (conf->nr_nodes > 2 && !join_has_option(join, "wait_for_all") &&
+	    !bootstrap_is_complete(conf))
+		join_add_options(ctl, join, "wait_for_all=1");
+}
+
+static int up_join(struct vcsctl *ctl, struct join_request *join, const char *name,
+		   bool foreground)
+{
+	const struct conf_node *self = NULL;
+	struct conf conf;
+	int ret;
+
+	conf_locate(&conf, name);
+	ret = conf_load(&conf);
+	if (ret) {
+		conf_free(&conf);
+		return ret;
+	}
+	if (conf.nr_nodes)
+		self = conf_local_node(&conf);
+	if (conf.nr_nodes && (!self || last_nodeid_claim(&conf, self))) {
+		ret = VCSCTL_ERROR;
+	} else {
+		join_request_from_conf(ctl, join, &conf, self);
+		ret = foreground ? service_run(ctl, join) :
+				   join_run(ctl, join);
+	}
+	conf_free(&conf);
+	return ret;
+}
+
+static int up_main(struct vcsctl *ctl, int argc, char **argv)
+{
+	static const struct option options[] = {
+		{ "foreground", no_argument, NULL, OPT_FOREGROUND },
+		{ "wait", required_argument, NULL, OPT_WAIT },
+		{ "no-wait", no_argument, NULL, OPT_NO_WAIT },
+		{ 0 }
+	};
+	struct join_request join = { .wait = true, .seconds = JOIN_TIMEOUT_S };
+	bool foreground = false;
+	int c;
+
+	while ((c = vcsctl_getopt(ctl, argc, argv, "", options)) != -1) {
+		if (c == OPT_FOREGROUND)
+			foreground = true;
+		else if (c == OPT_NO_WAIT)
+			join.wait = false;
+		else
+			join.seconds = vcsctl_parse_number(ctl,
+							   "number of seconds",
+							   optarg, 0, 86400);
+	}
+	vcsctl_limit_arguments(ctl, argc, argv, 1);
+	return up_join(ctl, &join, argv[optind], foreground);
+}
+
+const struct vcsctl_cmd cmd_up = {
+	.name = "up",
+	.args = "[CLUSTER] [--foreground | --wait SECONDS | --no-wait]",
+	.summary = "join the cluster configured in /etc/vcs/CLUSTER.conf",
+	.options =
+"CLUSTER may also be the path of a NAME.conf file, with NAME.key in the same\n"
+"directory.\n"
+"\n"
+"      --foreground      keep running until the membership ends, and leave on\n"
+"                        SIGTERM; used by vcs@.service\n"
+"      --wait SECONDS    time to wait for quorate membership (default: 90;\n"
+"                        0 for no limit)\n"
+"      --no-wait         return as soon as the kernel has accepted the request\n",
+	.run = up_main,
+};

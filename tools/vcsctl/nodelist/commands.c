@@ -1,0 +1,677 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* vcsctl add, remove, set and key: reconfigure a running cluster. */
+#include <string.h>
+#include <unistd.h>
+#include "lib/fence_conf.h"
+#include "vcsctl/config/conf.h"
+#include "vcsctl/fence/override.h"
+#include "journals.h"
+#include "nodelist.h"
+
+struct add_args {
+	struct host host;
+	uint32_t nodeid;
+	uint32_t votes;
+	json_t *fence;		/* its fence.conf sections; NULL if it needs none */
+};
+
+/* A repeated command reuses the ID of its node. Otherwise, IDs are never reused (T4). */
+static int add_choose_nodeid(struct change *change, struct add_args *args)
+{
+	char address[INET6_ADDRSTRLEN];
+	const struct nodelist_entry *node;
+	bool has_address, has_name;
+
+	nodelist_for_each(node, &change->nodelist) {
+		conf_format_address(node->family, &node->addr, address, sizeof(address));
+		has_address = !strcasecmp(address, args->host.address);
+		has_name = !strcasecmp(change_node_name(change, node->nodeid), args->host.name);
+		if (node->nodeid >= args->nodeid)
+			args->nodeid = node->nodeid + 1;
+		if (node->state == VCS_NODELIST_TOMBSTONE || (!has_address && !has_name))
+			continue;
+		if (node->state != VCS_NODELIST_ACTIVE)
+			return vcsctl_fail(VCSCTL_ERROR,
+					   "%s is being removed; complete the removal first with \"vcsctl remove %s %u\"",
+					   change_node_name(change, node->nodeid),
+					   change->conf.cluster, node->nodeid);
+		if (!has_address || (!has_name && *args->host.name))
+			return vcsctl_fail(VCSCTL_USAGE,
+					   "%s already exists with address %s; use \"vcsctl set\" to change it",
+					   change_node_name(change, node->nodeid), address);
+		args->nodeid = node->nodeid;
+		return VCSCTL_OK;
+	}
+	if (change->nodelist.nr < VCS_NODELIST_MAX_NODES && args->nodeid)
+		return VCSCTL_OK;
+	return vcsctl_fail(VCSCTL_ERROR,
+			   "%s has reached the limit of %d nodes, including removed ones, or has no free node ID; see cman.rst on recreating the nodelist",
+			   change->conf.cluster, VCS_NODELIST_MAX_NODES);
+}
+
+static uint32_t nodelist_total_votes(const struct nodelist *nodelist)
+{
+	const struct nodelist_entry *node;
+	uint32_t votes = 0;
+
+	nodelist_for_each(node, nodelist)
+		votes += node->votes;
+	return votes;
+}
+
+static unsigned int nodelist_count_others(const struct nodelist *nodelist, uint32_t nodeid)
+{
+	const struct nodelist_entry *node;
+	unsigned int nr = 0;
+
+	nodelist_for_each(node, nodelist)
+		nr += node->state != VCS_NODELIST_TOMBSTONE && node->nodeid != nodeid;
+	return nr;
+}
+
+static int add_edit(struct change *change, struct nodelist *nodelist, void *arg)
+{
+	const struct add_args *args = arg;
+	struct nodelist_entry *node = nodelist_find(nodelist, args->nodeid), old;
+	int ret;
+
+	if (node) {
+		old = *node;
+		ret = change_set_address(change, nodelist, node, args->host.address);
+		if (!ret && memcmp(&old.addr, &node->addr, sizeof(old.addr)))
+			ret = vcsctl_fail(VCSCTL_ERROR,
+					  "node %u was added concurrently; run the command again",
+					  args->nodeid);
+		return ret;
+	}
+	if (nodelist->nr == VCS_NODELIST_MAX_NODES)
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "the nodelist is full: another node was added concurrently");
+	node = &nodelist->nodes[nodelist->nr++];
+	node->nodeid = args->nodeid;
+	node->votes = args->votes;
+	node->port = conf_port(&change->conf);
+	if (*args->host.name)
+		nodelist_user_data_set(nodelist, node->nodeid, "name",
+				       json_string(args->host.name));
+	if (args->fence)
+		change_attach_fence_sections(change, nodelist, node->nodeid, args->fence);
+	return change_set_address(change, nodelist, node, args->host.address);
+}
+
+static void add_print_next_steps(struct change *change, const struct add_args *args)
+{
+	const char *cluster = change->conf.cluster;
+	const char *host = *args->host.name ? args->host.name : args->host.address;
+	uint32_t votes = nodelist_total_votes(&change->nodelist);
+	bool has_fence_conf = !access(change->conf.fence_path, F_OK);
+	bool bracket = strchr(host, ':');
+
+	change_printf(change, "Added %s as node %u of %s. Quorum is now %u of %u votes.\n", host,
+		      args->nodeid, cluster, change->nodelist.two_node ? 1 : votes / 2 + 1, votes);
+	change_print_offline(change, args->nodeid);
+	if (args->fence && change->conf.no_key)
+		change_printf(change,
+			      "fence.conf is not distributed without a cluster key; copy it to each node.\n");
+	if (change_is_member(change, args->nodeid))
+		return;
+	change_printf(change,
+		      "Install the packages on the new node, then run (omit vcs-dlmd without GFS2):\n"
+		      "  scp -p " CONF_DIR "/%s.* %s%s%s%s%s:" CONF_DIR "/\n"
+		      "  ssh %s systemctl enable --now vcs@%s vcs-dlmd@%s\n",
+		      cluster, has_fence_conf ? change->conf.fence_path : "",
+		      has_fence_conf ? " " : "", bracket ? "[" : "", host, bracket ? "]" : "", host,
+		      cluster, cluster);
+	if (!nodelist_find(&change->nodelist, args->nodeid)->votes)
+		change_printf(change,
+			      "After it has joined, give it a vote:\n  vcsctl set %s %u votes=1\n",
+			      cluster, args->nodeid);
+	if (has_fence_conf)
+		change_printf(change, "Test its fence device before putting it into service:\n"
+				      "  vcsctl fence %s %u --test\n", cluster, args->nodeid);
+}
+
+static int add_node(struct change *change, struct add_args *args)
+{
+	int ret = add_choose_nodeid(change, args) ?:
+		  change_get_fence_sections(change, args->nodeid, &args->fence);
+
+	/* A second vote would cost a single node its quorum until the new node has joined. */
+	args->votes = nodelist_total_votes(&change->nodelist) > 1;
+	ret = ret ?: change_apply(change, add_edit, args);
+	ret = ret ?: journals_ensure(change->conf.cluster,
+				     nodelist_count_others(&change->nodelist, args->nodeid) + 1);
+	if (!ret)
+		add_print_next_steps(change, args);
+	json_decref(args->fence);
+	return ret;
+}
+
+static int add_main(struct vcsctl *ctl, int argc, char **argv)
+{
+	struct add_args args = { 0 };
+	struct change change;
+	int ret;
+
+	vcsctl_getopt(ctl, argc, argv, "", NULL);
+	if (argc - optind < 1 || argc - optind > 2)
+		vcsctl_usage(ctl, "specify exactly one node to add");
+	ret = host_parse(argv[argc - 1], &args.host);
+	if (ret)
+		return ret;
+	argv[argc - 1] = NULL;
+	change_open(&change, ctl, argv);
+	if (argv[optind])
+		return change_close(&change, vcsctl_fail(VCSCTL_UNKNOWN,
+							 "cluster \"%s\" not found in %s",
+							 argv[optind], CONF_DIR));
+	return change_close(&change, add_node(&change, &args));
+}
+
+const struct vcsctl_cmd cmd_add = {
+	.name = "add",
+	.args = "[CLUSTER] NODE",
+	.summary = "add a node to a running cluster",
+	.options =
+"NODE is a host name, an address, or HOST=ADDRESS. For example, on any member:\n"
+"  vcsctl add alpha node4=192.0.2.4\n"
+"Add the node's section to fence.conf on this host first; it is distributed to\n"
+"all nodes. Journals are added as needed to each GFS2 filesystem mounted here.\n"
+"\n",
+	.run = add_main,
+};
+
+/*
+ * vcsctl remove takes two steps (T3). First the node loses its vote and is notified. Once it has
+ * left, it becomes a tombstone and is no longer fenced. --powered-off forces the first step, based
+ * on the administrator's assertion.
+ */
+
+enum { OPT_OFF = 256 };
+
+struct remove_args {
+	size_t nr;
+	uint32_t nodeids[VCS_NODELIST_MAX_NODES];
+	/* confirm its fence after a forced change */
+	bool to_confirm[VCS_NODELIST_MAX_NODES];
+	bool powered_off;
+};
+
+static int remove_edit_revoke_votes(struct change *change, struct nodelist *nodelist, void *arg)
+{
+	const struct remove_args *args = arg;
+	struct nodelist_entry *node;
+	size_t i;
+
+	for (i = 0; i < args->nr; i++) {
+		node = nodelist_find(nodelist, args->nodeids[i]);
+		if (!node)
+			return vcsctl_fail(VCSCTL_ERROR,
+					   "the nodelist of %s has changed; run the command again",
+					   change->conf.cluster);
+		if (node->state == VCS_NODELIST_ACTIVE)
+			node->state = VCS_NODELIST_REMOVED;
+		node->votes = 0;
+	}
+	return VCSCTL_OK;
+}
+
+/*
+ * The first view after a forced change reports the removed nodes as failed. Returns true if a
+ * pending fence was confirmed.
+ */
+static bool remove_confirm_fence(struct change *change, uint32_t nodeid)
+{
+	json_t *pending = vcsctl_pending_fences(change->ctl, change->conf.cluster, nodeid);
+	size_t nr = json_array_size(pending);
+
+	json_decref(pending);
+	if (!nr)
+		return false;
+	vcsctl_begin(change->ctl, VCS_CMD_FENCE_CONFIRM);
+	vcsctl_put(change->ctl, VCS_A_CLUSTER, change->conf.cluster);
+	vcsctl_put_node(change->ctl, nodeid);
+	return !vcs_client_call(change->ctl->client, NULL, NULL);
+}
+
+static bool change_is_quorate(struct change *change)
+{
+	struct vcs_error e;
+	json_t *cluster = vcsctl_get_cluster(change->ctl, change->conf.cluster, &e);
+	bool quorate = vcs_json_true(cluster, "quorate");
+
+	json_decref(cluster);
+	return quorate;
+}
+
+static int remove_edit_tombstone(struct change *change, struct nodelist *nodelist, void *arg)
+{
+	struct remove_args *args = arg;
+	uint32_t nodeid;
+	json_t *none;
+	size_t i;
+
+	if (args->powered_off && !change_is_quorate(change))
+		return CHANGE_RETRY;
+	for (i = 0; i < args->nr; i++) {
+		nodeid = args->nodeids[i];
+		if (change_is_member(change, nodeid)) {
+			snprintf(change->wait_reason, sizeof(change->wait_reason),
+				 "%s has lost its vote, and will leave once it no longer uses the cluster; unmount its filesystems",
+				 change_node_name(change, nodeid));
+			return CHANGE_RETRY;
+		}
+		if (change->was_forced && args->to_confirm[i] &&
+		    remove_confirm_fence(change, nodeid))
+			args->to_confirm[i] = false;
+		if (nodelist_find(nodelist, nodeid)->state == VCS_NODELIST_REMOVED) {
+			nodelist_find(nodelist, nodeid)->state = VCS_NODELIST_TOMBSTONE;
+			none = json_object();
+			change_attach_fence_sections(change, nodelist, nodeid, none);
+			json_decref(none);
+		}
+	}
+	return VCSCTL_OK;
+}
+
+static bool remove_includes(const struct remove_args *args, uint32_t nodeid)
+{
+	size_t i;
+
+	for (i = 0; i < args->nr; i++)
+		if (args->nodeids[i] == nodeid)
+			return true;
+	return false;
+}
+
+/* --powered-off also covers the nodes that lost their vote earlier. */
+static bool is_declared_off(const struct remove_args *args, const struct nodelist_entry *node)
+{
+	return node->state == VCS_NODELIST_REMOVED || remove_includes(args, node->nodeid);
+}
+
+static void remove_print_warning(struct change *change, const struct remove_args *args)
+{
+	const struct nodelist_entry *node;
+
+	fprintf(stderr, "%s will continue without a majority:\n", change->conf.cluster);
+	nodelist_for_each(node, &change->nodelist)
+		if (node->state != VCS_NODELIST_TOMBSTONE)
+			fprintf(stderr, "  %-20s %s\n", change_node_name(change, node->nodeid),
+				is_declared_off(args, node) ?
+				"will be POWERED OFF, if its fence device works, and removed" :
+				"stays");
+	fprintf(stderr,
+		"\nIf a removed node keeps running, data will be LOST OR CORRUPTED.\n"
+		"This includes any node that was added while this node was down and is not listed.\n"
+		"A fence with action=reboot powers a host on again, so disconnect their power.\n"
+		"Nothing is powered off if the hosts that are still on could form a quorum.\n");
+}
+
+static int remove_prompt_forced(struct change *change, const struct remove_args *args)
+{
+	static const char expected[] = "all others are off";
+	const char *input;
+	char line[64];
+
+	vcsctl_need_terminal(change->ctl);
+	remove_print_warning(change, args);
+	input = vcsctl_prompt("\nType \"all others are off\" to continue: ", line, sizeof(line));
+	return input && !strcmp(input, expected) ? VCSCTL_OK :
+		vcsctl_fail(VCSCTL_ERROR, "nothing was removed");
+}
+
+static int remove_verify_off(struct change *change, const struct remove_args *args)
+{
+	uint32_t nodeids[VCS_NODELIST_MAX_NODES];
+	const struct nodelist_entry *node;
+	size_t nr = 0;
+
+	nodelist_for_each(node, &change->nodelist)
+		if (is_declared_off(args, node))
+			nodeids[nr++] = node->nodeid;
+	return override_verify_off(change->ctl, change->conf.path, nodeids, nr);
+}
+
+/* A drained node is not a member, so naming a member is most likely a mistake. */
+static int remove_prompt_members(struct change *change, const struct remove_args *args)
+{
+	int ret = VCSCTL_OK;
+	uint32_t nodeid;
+	size_t i;
+
+	for (i = 0; i < args->nr && !ret; i++) {
+		nodeid = args->nodeids[i];
+		if (nodelist_find(&change->nodelist, nodeid)->state != VCS_NODELIST_ACTIVE ||
+		    !change_is_member(change, nodeid))
+			continue;
+		fprintf(stderr,
+			"%s (node %u) is an active member. Its removal cannot be undone.\n",
+			change_node_name(change, nodeid), nodeid);
+		vcsctl_need_terminal(change->ctl);
+		ret = vcsctl_prompt_nodeid("remove", "removed", nodeid);
+	}
+	return ret;
+}
+
+static void remove_print_next_steps(const struct change *change, const struct remove_args *args)
+{
+	const char *cluster = change->conf.cluster;
+	size_t i;
+
+	for (i = 0; i < args->nr; i++)
+		change_printf(change, "Removed %s from %s.\n",
+			      change_node_name(change, args->nodeids[i]), cluster);
+	change_print_offline(change, 0);
+	if (args->powered_off)
+		change_printf(change,
+			      "Delete " CONF_DIR
+			      "/%s.* from each removed host before it runs again.\n"
+			      "Otherwise, the removed hosts could form a separate cluster.\n",
+			      cluster);
+	else
+		change_printf(change,
+			      "On each removed host, delete the cluster filesystems from /etc/fstab, and run:\n"
+			      "  systemctl disable --now vcs-dlmd@%s vcs@%s\n"
+			      "  rm " CONF_DIR "/%s.*\n", cluster, cluster, cluster);
+	if (!change->conf.no_key)
+		change_printf(change,
+			      "Removed hosts still know the cluster key. To replace it, run on this node:\n"
+			      "  vcsctl key %s\n",
+			      cluster);
+	if (change->nodelist.two_node)
+		change_printf(change,
+			      "Two nodes remain; either may continue alone after fencing the other.\n");
+}
+
+static int remove_nodes(struct change *change, struct remove_args *args, bool yes)
+{
+	int ret = VCSCTL_OK;
+
+	if (remove_includes(args, change->nodelist.self))
+		return vcsctl_fail(VCSCTL_USAGE,
+				   "%s is the local node; run the command on a node that stays in the cluster",
+				   change_node_name(change, change->nodelist.self));
+	if (!yes)
+		ret = args->powered_off ? remove_prompt_forced(change, args) :
+					  remove_prompt_members(change, args);
+	if (!ret && args->powered_off)
+		ret = remove_verify_off(change, args);
+	change->force = args->powered_off;
+	ret = ret ?: change_apply(change, remove_edit_revoke_votes, args);
+	change->force = false;
+	ret = ret ?: change_apply(change, remove_edit_tombstone, args);
+	if (!ret)
+		remove_print_next_steps(change, args);
+	return ret;
+}
+
+/* The kernel validates a forced change only for nodes that the nodelist could still admit. */
+static bool remove_can_confirm(struct nodelist *nodelist, uint32_t nodeid)
+{
+	return nodelist->config_version % 2 ||
+	       nodelist_find(nodelist, nodeid)->state == VCS_NODELIST_ACTIVE;
+}
+
+static int remove_main(struct vcsctl *ctl, int argc, char **argv)
+{
+	static const struct option options[] = {
+		{ "powered-off", no_argument, NULL, OPT_OFF },
+		{ "yes", no_argument, NULL, 'y' },
+		{ 0 }
+	};
+	struct remove_args args = { 0 };
+	struct change change;
+	bool yes = false;
+	uint32_t nodeid;
+	int c;
+
+	while ((c = vcsctl_getopt(ctl, argc, argv, "y", options)) != -1)
+		*(c == OPT_OFF ? &args.powered_off : &yes) = true;
+	if (optind == argc || argc - optind > VCS_NODELIST_MAX_NODES)
+		vcsctl_usage(ctl, "specify the nodes to remove");
+	change_open(&change, ctl, argv);
+	for (; optind < argc; optind++) {
+		nodeid = change_find_node(&change, argv[optind]);
+		args.to_confirm[args.nr] = remove_can_confirm(&change.nodelist, nodeid);
+		args.nodeids[args.nr++] = nodeid;
+	}
+	if (!args.nr)
+		vcsctl_usage(ctl, "specify the nodes to remove");
+	return change_close(&change, remove_nodes(&change, &args, yes));
+}
+
+const struct vcsctl_cmd cmd_remove = {
+	.name = "remove",
+	.args = "[CLUSTER] NODE... [--powered-off] [--yes]",
+	.summary = "remove nodes from a running cluster",
+	.options =
+"NODE is a name, an address or a node ID. Unmount its filesystems first.\n"
+"\n"
+"      --powered-off     use when half or more of the nodes are permanently lost.\n"
+"                        Asserts that all but the remaining nodes are powered\n"
+"                        off, fails if any of them shows activity, and tries to\n"
+"                        POWER them OFF\n"
+"  -y, --yes             do not prompt; the safety checks still run\n",
+	.run = remove_main,
+};
+
+struct set_args {
+	uint32_t nodeid;
+	bool has_votes;
+	uint32_t votes;
+	const char *address;	/* NULL to keep the address */
+	bool has_fence;
+	json_t *fence;
+};
+
+static int set_edit(struct change *change, struct nodelist *nodelist, void *arg)
+{
+	const struct set_args *args = arg;
+	struct nodelist_entry *node = nodelist_find(nodelist, args->nodeid);
+
+	if (!node || node->state != VCS_NODELIST_ACTIVE)
+		return vcsctl_fail(VCSCTL_UNKNOWN, "%s was removed",
+				   change_node_name(change, args->nodeid));
+	if (args->has_votes)
+		node->votes = args->votes;
+	if (args->has_fence) {
+		change_attach_fence_sections(change, nodelist, node->nodeid, args->fence);
+		/* The measured delay no longer applies: the new device may be slower. */
+		nodelist->fence_delay_ms = 0;
+	}
+	return args->address ? change_set_address(change, nodelist, node, args->address) :
+			       VCSCTL_OK;
+}
+
+static void set_parse_arg(const struct vcsctl *ctl, struct set_args *args, const char *str)
+{
+	if (!strncmp(str, "votes=", strlen("votes="))) {
+		args->has_votes = true;
+		args->votes = vcsctl_parse_number(ctl, "number of votes", strchr(str, '=') + 1,
+						  0, 1000);
+	} else if (!strncmp(str, "address=", strlen("address="))) {
+		args->address = strchr(str, '=') + 1;
+	} else if (!strcmp(str, "fence")) {
+		args->has_fence = true;
+	} else {
+		vcsctl_usage(ctl,
+			     "invalid setting \"%s\"; expected votes=N, address=ADDRESS or fence",
+			     str);
+	}
+}
+
+static int set_load_fence_sections(const struct change *change, struct set_args *args)
+{
+	int ret = change_get_fence_sections(change, args->nodeid, &args->fence);
+	const struct conf *conf = &change->conf;
+
+	if (!ret && conf->no_key)
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "fence.conf is not distributed without a cluster key; copy it to each node");
+	if (!ret && !args->fence)
+		return vcsctl_fail(VCSCTL_USAGE, "%s has no node sections", conf->fence_path);
+	return ret;
+}
+
+/* Show what was distributed: running the command on the wrong host reverts a correction. */
+static void set_print_fence_devices(struct change *change, uint32_t nodeid)
+{
+	char error[CONFIG_ERROR_MAX];
+	struct config *config = config_load(change->conf.fence_path, error);
+	struct target *target = config ? config_target(config, change->conf.cluster, nodeid) : NULL;
+	size_t i, j;
+
+	change_printf(change, "All members now fence %s with the settings from this node:\n",
+		      change_node_name(change, nodeid));
+	for (i = 0; target && i < target->nr_devices; i++) {
+		const struct device *device = &target->devices[i];
+
+		change_printf(change, "  %s plug=%s", device->agent, device->plug);
+		for (j = 0; j < device->nr_options; j++)
+			if (!device->options[j].secret)
+				change_printf(change, " %s=%s", device->options[j].name,
+					      device->options[j].value);
+		change_printf(change, "\n");
+	}
+	target_free(target);
+	config_free(config);
+}
+
+static void set_print_result(struct change *change, const struct set_args *args)
+{
+	const char *name = change_node_name(change, args->nodeid);
+
+	if (args->has_votes)
+		change_printf(change, "%s has %u vote%s.\n", name, args->votes,
+			      args->votes == 1 ? "" : "s");
+	if (args->has_fence)
+		set_print_fence_devices(change, args->nodeid);
+	if (args->address)
+		change_printf(change, "%s will use address %s from its next join.\n", name,
+			      args->address);
+	if (args->address && change_is_member(change, args->nodeid))
+		change_printf(change,
+			      "On that node: unmount, stop vcs@%s, change the address, and start it again.\n",
+			      change->conf.cluster);
+	change_print_offline(change, 0);
+}
+
+static int set_main(struct vcsctl *ctl, int argc, char **argv)
+{
+	static const char usage[] = "specify a node and at least one setting";
+	struct set_args args = { 0 };
+	struct change change;
+	int ret = VCSCTL_OK;
+
+	vcsctl_getopt(ctl, argc, argv, "", NULL);
+	if (argc - optind < 2)
+		vcsctl_usage(ctl, usage);
+	change_open(&change, ctl, argv);
+	if (argc - optind < 2)
+		vcsctl_usage(ctl, usage);
+	args.nodeid = change_find_node(&change, argv[optind]);
+	while (++optind < argc)
+		set_parse_arg(ctl, &args, argv[optind]);
+	if (args.has_fence)
+		ret = set_load_fence_sections(&change, &args);
+	ret = ret ?: change_apply(&change, set_edit, &args);
+	if (!ret)
+		set_print_result(&change, &args);
+	json_decref(args.fence);
+	return change_close(&change, ret);
+}
+
+const struct vcsctl_cmd cmd_set = {
+	.name = "set",
+	.args = "[CLUSTER] NODE [votes=N] [address=ADDRESS] [fence]",
+	.summary = "change a node's votes, address or fence device",
+	.options =
+"NODE is a name, an address or a node ID. \"fence\" distributes the node's section of\n"
+"fence.conf, its devices and [default] from this host to all other nodes.\n"
+"\n",
+	.run = set_main,
+};
+
+/* vcsctl key: the old and the new key are both accepted until every node has the new key. */
+
+static int key_edit_add_new(struct change *change, struct nodelist *nodelist, void *unused)
+{
+	const struct nodelist_entry *node;
+
+	(void)unused;
+	/* A node that is being removed may still be a member, and would receive the new key. */
+	nodelist_for_each(node, nodelist)
+		if (node->state == VCS_NODELIST_REMOVED)
+			return vcsctl_fail(VCSCTL_ERROR,
+					   "%s is being removed; complete the removal first with \"vcsctl remove %s %u\"",
+					   change_node_name(change, node->nodeid),
+					   change->conf.cluster, node->nodeid);
+	nodelist->nr_keys = 2;
+	return VCSCTL_OK;
+}
+
+static int key_edit_drop_old(struct change *change, struct nodelist *nodelist, void *arg)
+{
+	const bool *force = arg;
+	const struct nodelist_entry *node;
+
+	nodelist_for_each(node, nodelist) {
+		if (nodelist->nr_keys == 1 || node->state != VCS_NODELIST_ACTIVE ||
+		    node->has_stored)
+			continue;
+		if (change_is_member(change, node->nodeid))
+			return CHANGE_RETRY;
+		if (!*force)
+			return vcsctl_fail(VCSCTL_ERROR,
+					   "%s is offline, so the old key is still accepted; run this command again after it has rejoined or been removed, or use --force",
+					   change_node_name(change, node->nodeid));
+	}
+	nodelist->nr_keys = 1;
+	return VCSCTL_OK;
+}
+
+static int key_main(struct vcsctl *ctl, int argc, char **argv)
+{
+	static const struct option options[] = {
+		{ "force", no_argument, NULL, 'f' },
+		{ 0 }
+	};
+	const struct nodelist_entry *node;
+	struct change change;
+	bool force = false;
+	int ret;
+
+	while (vcsctl_getopt(ctl, argc, argv, "f", options) != -1)
+		force = true;
+	change_open(&change, ctl, argv);
+	if (optind < argc)
+		return change_close(&change, vcsctl_fail(VCSCTL_UNKNOWN,
+							 "cluster \"%s\" not found in %s",
+							 argv[optind], CONF_DIR));
+	/*
+	 * Finish any earlier key change first: its key may be known to a node that was removed
+	 * since.
+	 */
+	ret = change_apply(&change, key_edit_drop_old, &force)	    ?:
+		      change_apply(&change, key_edit_add_new, NULL) ?:
+		      change_apply(&change, key_edit_drop_old, &force);
+	if (!ret)
+		change_printf(&change, "%s has a new key, and no longer accepts the old one.\n",
+			      change.conf.cluster);
+	nodelist_for_each(node, &change.nodelist)
+		if (!ret && !node->has_stored && node->state == VCS_NODELIST_ACTIVE)
+			change_printf(&change,
+				      "%s cannot rejoin until it has a current copy of %s.\n",
+				      change_node_name(&change, node->nodeid), CONF_DIR);
+	return change_close(&change, ret);
+}
+
+const struct vcsctl_cmd cmd_key = {
+	.name = "key",
+	.args = "[CLUSTER] [--force]",
+	.summary = "replace the key of a running cluster",
+	.options =
+"  -f, --force           revoke the old key even if some nodes are offline\n",
+	.run = key_main,
+};

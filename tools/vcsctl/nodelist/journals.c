@@ -1,0 +1,271 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Adding GFS2 journals for new nodes. Journals are counted through the meta filesystem, as
+ * gfs2_jadd does, because a new journal is not visible on disk while the change is only in a node's
+ * log.
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <limits.h>
+#include <spawn.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "lib/file.h"
+#include "lib/gfs2_layout.h"
+#include "lib/gfs2_mounts.h"
+#include "lib/text.h"
+#include "vcsctl/vcsctl.h"
+#include "journals.h"
+
+#define SYSFS	"/sys/fs/gfs2/"
+#define MB	(1u << 20)
+/* The minimum for gfs2_jadd, although mkfs.gfs2 allows smaller journals. */
+#define MIN_MB	32
+
+struct journal_job {
+	unsigned int needed;
+	int code;
+	bool changed;
+};
+
+struct filesystem {
+	char lock_table[NAME_MAX + 1];
+	dev_t device;
+	char path[PATH_MAX];
+	bool read_only;
+};
+
+/* Only the first failure is reported as JSON, because the output must be a single object. */
+__attribute__((format(printf, 3, 4))) static void journals_fail(struct journal_job *job,
+								const struct filesystem *fs,
+								const char *fmt, ...)
+{
+	char text[600];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	text_clean(text);
+	if (job->code)
+		fprintf(stderr, "vcsctl: %s: %s\n", fs->lock_table, text);
+	else
+		job->code = vcsctl_fail(VCSCTL_ERROR, "%s: %s", fs->lock_table, text);
+}
+
+static const char *shell_quote(const char *path)
+{
+	static char buf[4 * PATH_MAX + 2] = "'";
+	char *end = buf + 1;
+
+	for (; *path; path++)
+		end = *path == '\'' ? stpcpy(end, "'\\''") : mempcpy(end, path, 1);
+	stpcpy(end, "'");
+	return buf;
+}
+
+/* @id is SYSFS "LOCKTABLE/id". Returns false if the filesystem has just been unmounted. */
+static bool filesystem_identify(struct filesystem *fs, const char *id)
+{
+	return sscanf(id, SYSFS "%255[^/]", fs->lock_table) == 1 &&
+	       file_read_device(&fs->device, id);
+}
+
+/* If @mount belongs to the filesystem @arg, record its mount point. */
+static bool match_mount(const struct gfs2_mount *mount, void *arg)
+{
+	struct filesystem *fs = arg;
+	struct stat st;
+
+	if (mount->dev != fs->device)
+		return false;
+	snprintf(fs->path, sizeof(fs->path), "%s", mount->path);
+	fs->read_only = mount->read_only;
+	/* Another filesystem may be mounted over it. */
+	return !stat(fs->path, &st) && st.st_dev == fs->device;
+}
+
+/* Create a detached gfs2meta mount, which disappears when the returned descriptor is closed. */
+static int mount_meta(const struct filesystem *fs)
+{
+	int context = fsopen("gfs2meta", FSOPEN_CLOEXEC), meta = -1;
+
+	if (context < 0)
+		return -1;
+	if (!fsconfig(context, FSCONFIG_SET_STRING, "source", fs->path, 0) &&
+	    !fsconfig(context, FSCONFIG_SET_FLAG, fs->read_only ? "ro" : "rw", NULL, 0) &&
+	    !fsconfig(context, FSCONFIG_CMD_CREATE, NULL, NULL, 0))
+		meta = fsmount(context, FSMOUNT_CLOEXEC, MOUNT_ATTR_RDONLY);
+	close(context);
+	return meta;
+}
+
+static int is_journal(const struct dirent *entry)
+{
+	return !strncmp(entry->d_name, "journal", strlen("journal"));
+}
+
+/* Returns -1 and sets errno on failure. */
+static int journals_count(const struct filesystem *fs)
+{
+	int meta = mount_meta(fs), nr, i;
+	struct dirent **entries;
+
+	if (meta < 0)
+		return -1;
+	nr = scandirat(meta, "jindex", &entries, is_journal, NULL);
+	close(meta);
+	if (nr < 0)
+		return -1;
+	for (i = 0; i < nr; i++)
+		free(entries[i]);
+	free(entries);
+	return nr;
+}
+
+/*
+ * Get the size of the first journal, which never changes. Returns NULL or an error message. Avoid
+ * stat(): it keeps the inode cached, and a withdrawing GFS2 waits until its journal inode is
+ * evicted.
+ */
+static const char *journals_get_size(const struct filesystem *fs, unsigned int *mb)
+{
+	struct layout_journal journal;
+	struct layout layout;
+	const char *error;
+	struct disk disk;
+
+	if (!disk_open(&disk, fs->device, false))
+		return strerror(errno);
+	error = layout_read(&layout, &disk) ?: layout_open_journal(&journal, &layout, 0);
+	disk_close(&disk);
+	if (error)
+		return error;
+	*mb = (journal.blocks * layout.block_size + MB - 1) / MB;
+	if (*mb < MIN_MB)
+		*mb = MIN_MB;
+	return NULL;
+}
+
+/* Returns 0, or an errno if gfs2_jadd could not be started. It prints its own errors. */
+static int run_jadd(struct filesystem *fs, unsigned int missing, unsigned int mb)
+{
+	char number[16], size[16];
+	char *const argv[] = { "gfs2_jadd", "-j", number, "-J", size, fs->path, NULL };
+	posix_spawn_file_actions_t actions;
+	pid_t pid;
+	int err;
+
+	snprintf(number, sizeof(number), "%u", missing);
+	snprintf(size, sizeof(size), "%u", mb);
+	posix_spawn_file_actions_init(&actions);
+	err = posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0) ?:
+	      posix_spawnp(&pid, argv[0], &actions, NULL, argv, environ);
+	posix_spawn_file_actions_destroy(&actions);
+	if (!err)
+		TEMP_FAILURE_RETRY(waitpid(pid, NULL, 0));
+	return err;
+}
+
+static void journals_fail_count(struct journal_job *job, const struct filesystem *fs,
+				const char *reason)
+{
+	journals_fail(job, fs,
+		      "cannot count the journals: %s. %u are needed: on a node with a healthy mount, list them with \"gfs2_edit -p jindex DEVICE\" and run \"gfs2_jadd -j 1 MOUNTPOINT\" for each missing one",
+		      reason, job->needed);
+}
+
+static void journals_fail_add(struct journal_job *job, const struct filesystem *fs,
+			      unsigned int present, unsigned int mb, const char *reason)
+{
+	journals_fail(job, fs,
+		      "only %u of %u journals exist, and %s run \"gfs2_jadd -j %u -J %u %s\"",
+		      present, job->needed, reason, job->needed - present, mb,
+		      shell_quote(fs->path));
+}
+
+static void journals_add(struct journal_job *job, struct filesystem *fs, unsigned int before,
+			 unsigned int mb)
+{
+	int err, present;
+
+	fprintf(stderr, "%s: growing from %u to %u journals, %u MiB per new journal\n",
+		fs->lock_table, before, job->needed, mb);
+	err = run_jadd(fs, job->needed - before, mb);
+	/*
+	 * Recount instead of trusting the exit status: gfs2_jadd may fail halfway, and exits with 0
+	 * after a signal.
+	 */
+	present = journals_count(fs);
+	job->changed |= present > (int)before;
+	if (present < 0)
+		journals_fail_count(job, fs, strerror(errno));
+	else if (present < (int)job->needed)
+		journals_fail_add(job, fs, present, mb, err == ENOENT ?
+				  "gfs2_jadd is not installed; install gfs2-utils and" :
+				  "gfs2_jadd failed; check the free space and");
+}
+
+static void journals_try_add(struct journal_job *job, struct filesystem *fs, unsigned int present)
+{
+	unsigned int mb = MIN_MB;
+	const char *error = journals_get_size(fs, &mb);
+	char reason[128];
+
+	if (error) {
+		snprintf(reason, sizeof(reason),
+			 "their size cannot be read (%s); to add journals of %u MiB,", error, mb);
+		journals_fail_add(job, fs, present, mb, reason);
+	} else if (fs->read_only) {
+		journals_fail_add(job, fs, present, mb,
+				  "this is a read-only or spectator mount; on a node with a writable mount,");
+	} else {
+		journals_add(job, fs, present, mb);
+	}
+}
+
+static void journals_ensure_one(struct journal_job *job, struct filesystem *fs)
+{
+	int present;
+
+	if (!gfs2_mounts_find(match_mount, fs)) {
+		journals_fail_count(job, fs,
+				    "the filesystem has withdrawn, or its mount point is hidden");
+		return;
+	}
+	present = journals_count(fs);
+	if (present < 0)
+		journals_fail_count(job, fs, strerror(errno));
+	else if (present < (int)job->needed)
+		journals_try_add(job, fs, present);
+}
+
+int journals_ensure(const char *cluster, unsigned int nr)
+{
+	struct journal_job job = { .needed = nr };
+	char pattern[PATH_MAX];
+	struct filesystem fs;
+	glob_t ids = { 0 };
+	size_t i;
+
+	/* sysfs has one entry per filesystem, however often it is mounted. */
+	snprintf(pattern, sizeof(pattern), SYSFS "%s:*/id", cluster);
+	glob(pattern, 0, NULL, &ids);
+	for (i = 0; i < ids.gl_pathc; i++)
+		if (filesystem_identify(&fs, ids.gl_pathv[i]))
+			journals_ensure_one(&job, &fs);
+	globfree(&ids);
+	if (job.changed)
+		fprintf(stderr,
+			"Unmount and mount each filesystem that has new journals, one node at a time: GFS2 reads the journal list only at mount time.\n");
+	return job.code;
+}

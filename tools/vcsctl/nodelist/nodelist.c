@@ -1,0 +1,507 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Reading the kernel's nodelist, and applying changes to it. */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <poll.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "lib/clock.h"
+#include "lib/text.h"
+#include "vcsctl/config/edit.h"
+#include "nodelist.h"
+
+/* Returns the number of bytes copied; 0 if the attribute is missing or longer than @max. */
+static size_t attr_copy(const struct vcs_message *message, enum vcs_attr attr, void *to, size_t max)
+{
+	size_t len;
+	const void *data = vcs_message_data(message, attr, &len);
+
+	if (!data || len > max)
+		return 0;
+	memcpy(to, data, len);
+	return len;
+}
+
+static void nodelist_parse_entry(const struct vcs_message *message, void *arg)
+{
+	struct nodelist *nodelist = arg;
+	struct nodelist_entry *node;
+	size_t len;
+
+	if (nodelist->nr == VCS_NODELIST_MAX_NODES)
+		return;
+	node = &nodelist->nodes[nodelist->nr++];
+	node->nodeid = vcs_message_u32(message, VCS_A_NODEID);
+	node->votes = vcs_message_u32(message, VCS_A_VOTES);
+	node->state = vcs_message_u32(message, VCS_A_NODELIST_STATE);
+	node->has_stored = vcs_message_bool(message, VCS_A_HAS_STORED);
+	attr_copy(message, VCS_A_PORT, &node->port, sizeof(node->port));
+	len = attr_copy(message, VCS_A_ADDRESS, &node->addr, sizeof(node->addr));
+	node->family = len == sizeof(node->addr) ? AF_INET6 : AF_INET;
+}
+
+static void nodelist_parse(const struct vcs_message *message, void *arg)
+{
+	struct nodelist *nodelist = arg;
+	const char *user_data;
+	size_t len;
+
+	nodelist->config_version = vcs_message_u64(message, VCS_A_CONFIG_VERSION);
+	if (vcs_message_has(message, VCS_A_STORED_VERSION))
+		nodelist->stored_version = vcs_message_u64(message, VCS_A_STORED_VERSION);
+	nodelist->self = vcs_message_u32(message, VCS_A_LOCAL_NODE);
+	nodelist->nr_keys = vcs_message_u32(message, VCS_A_NR_KEYS);
+	nodelist->two_node = vcs_message_bool(message, VCS_A_TWO_NODE);
+	nodelist->fence_delay_ms = vcs_message_u32(message, VCS_A_DELAY_MS);
+	nodelist->has_key = attr_copy(message, VCS_A_KEY, nodelist->key, sizeof(nodelist->key));
+	nodelist->blob_len = attr_copy(message, VCS_A_NODELIST_BLOB, nodelist->blob,
+				       sizeof(nodelist->blob));
+	vcs_message_for_each(message, VCS_A_NODE, nodelist_parse_entry, nodelist);
+	user_data = vcs_message_data(message, VCS_A_USER_DATA, &len);
+	nodelist->user_data = json_loadb(user_data, len, 0, NULL);
+}
+
+int nodelist_get(struct vcsctl *ctl, const char *cluster, struct nodelist *nodelist)
+{
+	int ret;
+
+	memset(nodelist, 0, sizeof(*nodelist));
+	nodelist->stored_version = -1;
+	vcsctl_begin(ctl, VCS_CMD_GET_NODELIST);
+	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
+	ret = vcs_client_call(ctl->client, nodelist_parse, nodelist);
+	if (!json_is_object(nodelist->user_data)) {
+		json_decref(nodelist->user_data);
+		nodelist->user_data = json_object();
+	}
+	return ret;
+}
+
+static void nodelist_put_entry(struct vcs_client *client, const struct nodelist_entry *node)
+{
+	vcs_client_nest(client, VCS_A_NODE);
+	vcs_client_put_u32(client, VCS_A_NODEID, node->nodeid);
+	vcs_client_put_data(client, VCS_A_ADDRESS, &node->addr, node->family == AF_INET ? 4 : 16);
+	if (node->port)
+		vcs_client_put_data(client, VCS_A_PORT, &node->port, sizeof(node->port));
+	vcs_client_put_u32(client, VCS_A_VOTES, node->votes);
+	vcs_client_put_u32(client, VCS_A_NODELIST_STATE, node->state);
+	vcs_client_nest_end(client);
+}
+
+static int nodelist_set(struct vcsctl *ctl, const char *cluster, const struct nodelist *nodelist,
+			bool force)
+{
+	const struct nodelist_entry *node;
+	char user_data[VCS_USER_DATA_MAX];
+	size_t len = json_dumpb(nodelist->user_data, user_data, sizeof(user_data),
+				JSON_COMPACT | JSON_SORT_KEYS);
+
+	if (len > sizeof(user_data))
+		exit(vcsctl_fail(VCSCTL_ERROR,
+				 "the node names and fence.conf sections awaiting distribution need %zu bytes, but the limit is %zu; start the offline nodes, or shorten the section",
+				 len, sizeof(user_data)));
+	vcsctl_begin(ctl, VCS_CMD_SET_NODELIST);
+	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
+	vcs_client_put_u64(ctl->client, VCS_A_CONFIG_VERSION, nodelist->config_version);
+	vcs_client_put_u32(ctl->client, VCS_A_NR_KEYS, nodelist->nr_keys);
+	if (nodelist->two_node) {
+		vcs_client_put_data(ctl->client, VCS_A_TWO_NODE, "", 0);
+		vcs_client_put_u32(ctl->client, VCS_A_DELAY_MS, nodelist->fence_delay_ms);
+	}
+	if (force)
+		vcs_client_put_data(ctl->client, VCS_A_FORCE, "", 0);
+	if (json_object_size(nodelist->user_data))
+		vcs_client_put_data(ctl->client, VCS_A_USER_DATA, user_data, len);
+	nodelist_for_each(node, nodelist)
+		nodelist_put_entry(ctl->client, node);
+	return vcs_client_call(ctl->client, NULL, NULL);
+}
+
+void nodelist_free(struct nodelist *nodelist)
+{
+	json_decref(nodelist->user_data);
+	explicit_bzero(nodelist, sizeof(*nodelist));
+}
+
+struct nodelist_entry *nodelist_find(struct nodelist *nodelist, uint32_t nodeid)
+{
+	struct nodelist_entry *node;
+
+	nodelist_for_each(node, nodelist)
+		if (node->nodeid == nodeid)
+			return node;
+	return NULL;
+}
+
+json_t *nodelist_user_data_get(const struct nodelist *nodelist, uint32_t nodeid, const char *key)
+{
+	char id[16];
+
+	snprintf(id, sizeof(id), "%u", nodeid);
+	return json_object_get(json_object_get(nodelist->user_data, id), key);
+}
+
+void nodelist_user_data_set(struct nodelist *nodelist, uint32_t nodeid, const char *key,
+			    json_t *value)
+{
+	char id[16];
+
+	snprintf(id, sizeof(id), "%u", nodeid);
+	if (!json_is_object(json_object_get(nodelist->user_data, id)))
+		json_object_set_new(nodelist->user_data, id, json_object());
+	json_object_set_new(json_object_get(nodelist->user_data, id), key, value);
+}
+
+static json_int_t nodelist_pruned_version(const struct nodelist *nodelist)
+{
+	return json_integer_value(json_object_get(nodelist->user_data, "dropped"));
+}
+
+json_t *nodelist_user_data_pruned(const struct nodelist *nodelist)
+{
+	json_int_t last = nodelist_pruned_version(nodelist), at;
+	const struct nodelist_entry *node;
+
+	nodelist_for_each(node, nodelist) {
+		at = json_integer_value(nodelist_user_data_get(nodelist, node->nodeid, "at"));
+		if (at > last)
+			last = at;
+	}
+	return last ? json_pack("{sI}", "dropped", last) : json_object();
+}
+
+bool nodelist_missed_update(const struct nodelist *nodelist)
+{
+	return nodelist_pruned_version(nodelist) >
+	       (nodelist->stored_version > 0 ? nodelist->stored_version : 0);
+}
+
+/* The kernel sends no event when a member has stored the nodelist, so poll for it. */
+#define CHANGE_POLL_MS		100
+#define CHANGE_PROGRESS_MS	3000
+#define CHANGE_QUORUM_WAIT_MS	2000	/* a new view may be inquorate until the next heartbeats */
+
+static int change_refresh(struct change *change)
+{
+	nodelist_free(&change->nodelist);
+	if (nodelist_get(change->ctl, change->conf.cluster, &change->nodelist))
+		return vcsctl_fail_error(vcs_client_error(change->ctl->client));
+	return VCSCTL_OK;
+}
+
+static bool arg_is_cluster(const char *arg)
+{
+	char path[sizeof(CONF_DIR) + VCS_NAME_MAX + 8];
+
+	snprintf(path, sizeof(path), CONF_DIR "/%s.conf", arg);
+	return strchr(arg, '/') || !access(path, F_OK);
+}
+
+void change_open(struct change *change, struct vcsctl *ctl, char **argv)
+{
+	const char *cluster = argv[optind] && arg_is_cluster(argv[optind]) ? argv[optind++] : NULL;
+	int ret;
+
+	memset(change, 0, sizeof(*change));
+	change->ctl = ctl;
+	conf_locate(&change->conf, cluster);
+	ret = conf_load(&change->conf) ?: change_refresh(change);
+	change->base_version = change->nodelist.config_version +
+			       change->nodelist.config_version % 2;
+	if (!ret && change->nodelist.stored_version < 0)
+		ret = vcsctl_fail(VCSCTL_ERROR,
+				  "this node cannot store a new nodelist; run \"systemctl start vcs@%s\" on every node",
+				  change->conf.cluster);
+	if (ret)
+		exit(change_close(change, ret));
+}
+
+const char *change_node_name(const struct change *change, uint32_t nodeid)
+{
+	const char *name = json_string_value(
+		nodelist_user_data_get(&change->nodelist, nodeid, "name"));
+	const struct conf_node *node = conf_node(&change->conf, nodeid);
+	static char texts[4][80];
+	static unsigned int next;
+	char *text = texts[next++ % 4];
+
+	name = name ?: node ? node->name : "";
+	if (*name)
+		snprintf(text, sizeof(*texts), "%.64s", name);
+	else
+		snprintf(text, sizeof(*texts), "node %u", nodeid);
+	text_clean(text);
+	return text;
+}
+
+uint32_t change_find_node(struct change *change, const char *name)
+{
+	char address[INET6_ADDRSTRLEN];
+	const struct nodelist_entry *node;
+	uint32_t nodeid = 0;
+
+	text_number(name, 1, UINT32_MAX, &nodeid);
+	nodelist_for_each(node, &change->nodelist) {
+		conf_format_address(node->family, &node->addr, address, sizeof(address));
+		if (node->state != VCS_NODELIST_TOMBSTONE &&
+		    (node->nodeid == nodeid || !strcmp(name, address) ||
+		     !strcasecmp(name, change_node_name(change, node->nodeid))))
+			return node->nodeid;
+	}
+	exit(change_close(change,
+			  vcsctl_fail(VCSCTL_UNKNOWN,
+				      "%s has no node \"%s\"; it was already removed, or is not a name, address or node ID from %s",
+				      change->conf.cluster, name, change->conf.path)));
+}
+
+bool change_is_member(struct change *change, uint32_t nodeid)
+{
+	json_t *member = vcsctl_get_member(change->ctl, change->conf.cluster, nodeid);
+	bool found = member;
+
+	json_decref(member);
+	return found;
+}
+
+int change_get_fence_sections(const struct change *change, uint32_t nodeid, json_t **sections)
+{
+	if (change->nodelist.stored_version >= (int64_t)change->nodelist.config_version)
+		return fence_sections_export(&change->conf, nodeid, sections);
+	return vcsctl_fail(VCSCTL_ERROR,
+			   "this node has not stored the current nodelist, so its fence.conf may be outdated; see \"systemctl status vcs@%s\"",
+			   change->conf.cluster);
+}
+
+void change_attach_fence_sections(const struct change *change, struct nodelist *nodelist,
+				  uint32_t nodeid, json_t *sections)
+{
+	uint64_t at = json_integer_value(nodelist_user_data_get(nodelist, nodeid, "at"));
+
+	/* The sections may contain passwords, so they are distributed only with a cluster key. */
+	if (change->conf.no_key ||
+	    (at > change->base_version &&
+	     json_equal(sections, nodelist_user_data_get(nodelist, nodeid, "fence"))))
+		return;
+	nodelist_user_data_set(nodelist, nodeid, "fence", json_incref(sections));
+	/*
+	 * Use the final (even) version: after a power failure, two different joint configurations
+	 * may have the same version.
+	 */
+	nodelist_user_data_set(nodelist, nodeid, "at", json_integer(nodelist->config_version + 2));
+}
+
+int change_set_address(struct change *change, struct nodelist *nodelist,
+		       struct nodelist_entry *node, const char *address)
+{
+	const struct nodelist_entry *other;
+
+	memset(&node->addr, 0, sizeof(node->addr));
+	node->family = strchr(address, ':') ? AF_INET6 : AF_INET;
+	if (inet_pton(node->family, address, &node->addr) != 1)
+		return vcsctl_fail(VCSCTL_USAGE, "\"%s\" is not a valid IP address", address);
+	nodelist_for_each(other, nodelist)
+		if (other != node && other->state != VCS_NODELIST_TOMBSTONE &&
+		    other->port == node->port &&
+		    !memcmp(&other->addr, &node->addr, sizeof(node->addr)))
+			return vcsctl_fail(VCSCTL_USAGE, "address %s is already used by %s",
+					   address, change_node_name(change, other->nodeid));
+	return VCSCTL_OK;
+}
+
+void change_printf(const struct change *change, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	if (!change->ctl->json)
+		vprintf(fmt, ap);
+	va_end(ap);
+}
+
+static bool nodelist_has_two_voters(const struct nodelist *nodelist)
+{
+	const struct nodelist_entry *node;
+	size_t nr = 0;
+
+	nodelist_for_each(node, nodelist) {
+		if (node->state == VCS_NODELIST_TOMBSTONE)
+			continue;
+		if (node->votes != 1)
+			return false;
+		nr++;
+	}
+	return nr == 2;
+}
+
+static bool nodelist_stored_by_all(const struct nodelist *nodelist)
+{
+	const struct nodelist_entry *node;
+
+	nodelist_for_each(node, nodelist)
+		if (node->state == VCS_NODELIST_ACTIVE && !node->has_stored)
+			return false;
+	return true;
+}
+
+static bool nodelist_equal(const struct nodelist *a, const struct nodelist *b)
+{
+	return a->nr == b->nr && a->nr_keys == b->nr_keys &&
+	       json_equal(a->user_data, b->user_data) && a->fence_delay_ms == b->fence_delay_ms &&
+	       !memcmp(a->nodes, b->nodes, sizeof(a->nodes));
+}
+
+static int change_check_stored(struct change *change)
+{
+	const struct nodelist_entry *node;
+
+	nodelist_for_each(node, &change->nodelist) {
+		if (node->has_stored || node->state != VCS_NODELIST_ACTIVE ||
+		    !change_is_member(change, node->nodeid))
+			continue;
+		snprintf(change->wait_reason, sizeof(change->wait_reason),
+			 "%s has not stored the new nodelist; see \"systemctl status vcs@%s\" on that node",
+			 change_node_name(change, node->nodeid), change->conf.cluster);
+		return CHANGE_RETRY;
+	}
+	return VCSCTL_OK;
+}
+
+static int change_submit(struct change *change, struct nodelist *next)
+{
+	const struct vcs_error *e = vcs_client_error(change->ctl->client);
+	const struct nodelist *cur = &change->nodelist;
+
+	/* Enable two_node as "vcsctl create" does, unless it was deliberately left off. */
+	next->two_node = nodelist_has_two_voters(next) &&
+			 (cur->two_node || !nodelist_has_two_voters(cur));
+	switch (-nodelist_set(change->ctl, change->conf.cluster, next, change->force)) {
+	case 0:
+		change->was_forced |= change->force;
+		return CHANGE_RETRY;
+	case ESTALE:
+		return CHANGE_RETRY;
+	case EPROTONOSUPPORT:
+		/* A new member announces nodelist support only in a later heartbeat. */
+		vcsctl_translate(e->text, change->wait_reason, sizeof(change->wait_reason));
+		return CHANGE_RETRY;
+	case EBUSY:
+	case EAGAIN:
+		vcsctl_translate(e->text, change->wait_reason, sizeof(change->wait_reason));
+		change_check_stored(change);
+		return CHANGE_RETRY;
+	case ENOTCONN:
+		if (now_ms() - change->start_ms < CHANGE_QUORUM_WAIT_MS)
+			return CHANGE_RETRY;
+		return vcsctl_fail(VCSCTL_INQUORATE,
+				   "%s is not quorate, so the nodelist cannot be changed; start more nodes or, if most are permanently lost, see \"vcsctl remove -h\"",
+				   change->conf.cluster);
+	case ENOLINK:
+		if (!cur->two_node || change->force)
+			return vcsctl_fail_error(e);
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "both nodes of %s are needed for a change; start the other node or, if it is permanently lost, see \"vcsctl remove -h\"",
+				   change->conf.cluster);
+	default:
+		return vcsctl_fail_error(e);
+	}
+}
+
+static int change_step(struct change *change, change_edit_fn edit, void *arg)
+{
+	const struct nodelist *cur = &change->nodelist;
+	struct nodelist next;
+	int ret;
+
+	snprintf(change->wait_reason, sizeof(change->wait_reason),
+		 "the members have not agreed on the change; see \"vcsctl status %s\"",
+		 change->conf.cluster);
+	if (cur->config_version % 2 && !change->force) {
+		change_check_stored(change);
+		return CHANGE_RETRY;
+	}
+	next = *cur;
+	next.user_data = json_deep_copy(cur->user_data);
+	ret = edit(change, &next, arg);
+	/* A change that is stuck in its joint configuration must be forced even if it is equal. */
+	if (!ret && nodelist_equal(&next, cur) && cur->config_version % 2 == 0) {
+		ret = change_check_stored(change);
+	} else if (!ret) {
+		/* Prune the user data that every node has stored. */
+		if (nodelist_stored_by_all(cur)) {
+			nodelist_free(&next);
+			next = *cur;
+			next.user_data = nodelist_user_data_pruned(cur);
+			ret = edit(change, &next, arg);
+		}
+		ret = ret ?: change_submit(change, &next);
+	}
+	nodelist_free(&next);
+	return ret;
+}
+
+int change_apply(struct change *change, change_edit_fn edit, void *arg)
+{
+	bool reported = false;
+	int ret;
+
+	change->start_ms = now_ms();
+	while ((ret = change_refresh(change) ?: change_step(change, edit, arg)) == CHANGE_RETRY) {
+		if (now_ms() - change->start_ms > CHANGE_TIMEOUT_S * 1000)
+			return vcsctl_fail(VCSCTL_TIMEOUT, "%s. Then run this command again",
+					   change->wait_reason);
+		if (!reported && now_ms() - change->start_ms > CHANGE_PROGRESS_MS) {
+			fprintf(stderr, "waiting up to %d s: %s\n", CHANGE_TIMEOUT_S,
+				change->wait_reason);
+			reported = true;
+		}
+		poll(NULL, 0, CHANGE_POLL_MS);
+	}
+	return ret;
+}
+
+static void change_print_json(const struct change *change)
+{
+	const struct nodelist *nodelist = &change->nodelist;
+	json_t *nodes = json_array(), *entry, *all;
+	char address[INET6_ADDRSTRLEN];
+	const struct nodelist_entry *node;
+
+	nodelist_for_each(node, nodelist) {
+		conf_format_address(node->family, &node->addr, address, sizeof(address));
+		entry = json_pack("{sI ss si ss sb}", "nodeid", (json_int_t)node->nodeid, "address",
+				  address, "votes", (int)node->votes, "nodelist_state",
+				  vcs_enum_name(VCS_A_NODELIST_STATE, node->state), "has_stored",
+				  node->has_stored);
+		json_array_append_new(nodes, entry);
+	}
+	all = json_pack("{sI sb sI si so}", "config_version", (json_int_t)nodelist->config_version,
+			"two_node", nodelist->two_node, "delay_ms",
+			(json_int_t)nodelist->fence_delay_ms, "nr_keys", (int)nodelist->nr_keys,
+			"nodes", nodes);
+	vcsctl_print_json(all);
+	json_decref(all);
+}
+
+void change_print_offline(const struct change *change, uint32_t except)
+{
+	const struct nodelist_entry *node;
+
+	nodelist_for_each(node, &change->nodelist)
+		if (!node->has_stored && node->state == VCS_NODELIST_ACTIVE &&
+		    node->nodeid != except)
+			change_printf(change,
+				      "%s is offline and will receive the new nodelist when it rejoins.\n",
+				      change_node_name(change, node->nodeid));
+}
+
+int change_close(struct change *change, int ret)
+{
+	if (!ret && change->ctl->json)
+		change_print_json(change);
+	nodelist_free(&change->nodelist);
+	conf_free(&change->conf);
+	return ret;
+}

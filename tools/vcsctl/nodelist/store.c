@@ -1,0 +1,297 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Storing the nodelist and the files that are derived from it. The user data comes from other
+ * hosts, and is validated like any untrusted input.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include "vcsctl/config/edit.h"
+#include "store.h"
+
+static const char conf_banner[] =
+	"# The node sections are managed by the cluster: use vcsctl add, set and remove.\n";
+
+static char last_error[INI_FILE_ERROR_MAX];
+
+const char *store_error(void)
+{
+	return last_error;
+}
+
+static int store_io_error(const char *path)
+{
+	snprintf(last_error, sizeof(last_error), "%.200s: %s", path, strerror(errno));
+	return -1;
+}
+
+int store_put_blob(struct vcsctl *ctl, const struct conf *conf, bool will_store)
+{
+	size_t len = 0;
+	char *blob = edit_read(conf->nodelist_path, &len);
+	int ret = VCSCTL_OK;
+	struct stat st;
+
+	if (blob ? !len || len > VCS_NODELIST_BLOB_MAX : errno != ENOENT)
+		ret = vcsctl_fail(VCSCTL_USAGE, "%s: %s; copy /etc/vcs from another node",
+				  conf->nodelist_path,
+				  blob ? "not a valid nodelist" : strerror(errno));
+	else if (blob && !stat(conf->nodelist_path, &st) && st.st_mode & 077)
+		ret = vcsctl_fail(VCSCTL_USAGE,
+				  "%s is accessible by other users; chmod it to 600, and change the key if it may have leaked",
+				  conf->nodelist_path);
+	else if (blob && edit_sync(conf->nodelist_path))
+		ret = vcsctl_fail(VCSCTL_ERROR, "%s: %s", conf->nodelist_path, strerror(errno));
+	else if (blob || will_store)
+		vcs_client_put_data(ctl->client, VCS_A_NODELIST_BLOB, blob ?: "", len);
+	if (blob)
+		explicit_bzero(blob, len);
+	free(blob);
+	return ret;
+}
+
+static bool file_has_contents(const char *path, const void *data, size_t len)
+{
+	size_t old_len = 0;
+	char *old = edit_read(path, &old_len);
+	bool same = old && old_len == len && !memcmp(old, data, len);
+
+	if (old)
+		explicit_bzero(old, old_len);
+	free(old);
+	return same;
+}
+
+/* Do not rewrite a file that is already up to date, because the disk may be full. */
+static int file_update(const char *path, const void *data, size_t len)
+{
+	if (file_has_contents(path, data, len) ? edit_sync(path) : edit_write(path, data, len))
+		return store_io_error(path);
+	return 0;
+}
+
+static int64_t sections_version(const struct nodelist *nodelist, const struct nodelist_entry *node)
+{
+	return json_integer_value(nodelist_user_data_get(nodelist, node->nodeid, "at"));
+}
+
+/* The lowest config_version above @version that carries fence.conf sections, or 0. */
+static int64_t next_sections_version(const struct nodelist *nodelist, int64_t version)
+{
+	const struct nodelist_entry *node;
+	int64_t next = 0;
+
+	nodelist_for_each(node, nodelist)
+		if (sections_version(nodelist, node) > version &&
+		    (!next || sections_version(nodelist, node) < next))
+			next = sections_version(nodelist, node);
+	return next;
+}
+
+static int store_fences_at(const struct conf *conf, const struct nodelist *nodelist,
+			   int64_t version)
+{
+	const struct nodelist_entry *node;
+	json_t *sections;
+
+	nodelist_for_each(node, nodelist) {
+		sections = nodelist_user_data_get(nodelist, node->nodeid, "fence");
+		if (!json_is_object(sections) || sections_version(nodelist, node) != version)
+			continue;
+		/*
+		 * During the joint configuration, a node that is being removed must remain
+		 * fenceable.
+		 */
+		if (nodelist->config_version % 2 && !json_object_size(sections))
+			continue;
+		if (fence_sections_import(conf, node->nodeid, sections, last_error))
+			return -1;
+	}
+	return 0;
+}
+
+/* Apply the oldest sections first, because several updates may contain the same device. */
+static int store_fences(const struct conf *conf, const struct nodelist *nodelist)
+{
+	int64_t version = nodelist->stored_version > 0 ? nodelist->stored_version : 0;
+
+	/* Agents run as root, and without a key the user data is not authenticated. */
+	while (!conf->no_key && (version = next_sections_version(nodelist, version)))
+		if (store_fences_at(conf, nodelist, version))
+			return -1;
+	return 0;
+}
+
+static int store_key(const struct conf *conf, const struct nodelist *nodelist)
+{
+	char text[2 * VCS_KEY_LEN + 2];
+	int i, ret;
+
+	for (i = 0; i < VCS_KEY_LEN; i++)
+		sprintf(text + 2 * i, "%02x", nodelist->key[i]);
+	strcat(text, "\n");
+	ret = file_update(conf->key_path, text, strlen(text));
+	explicit_bzero(text, sizeof(text));
+	return ret;
+}
+
+static void edit_number(char **text, const char *title, const char *key, uint32_t value,
+			uint32_t default_value)
+{
+	char digits[16];
+
+	snprintf(digits, sizeof(digits), "%u", value);
+	edit_set_key(text, title, key, value == default_value ? NULL : digits);
+}
+
+static void edit_node(char **text, const struct conf *conf, const struct nodelist *nodelist,
+		      const struct nodelist_entry *node)
+{
+	const char *name = json_string_value(
+		nodelist_user_data_get(nodelist, node->nodeid, "name"));
+	char title[32], address[INET6_ADDRSTRLEN];
+
+	snprintf(title, sizeof(title), "node %u", node->nodeid);
+	if (name && *name && strlen(name) < sizeof(conf->nodes->name) &&
+	    !strpbrk(name, " \t\r\n[];#,"))
+		edit_set_key(text, title, "name", name);
+	edit_set_key(text, title, "address",
+		     conf_format_address(node->family, &node->addr, address, sizeof(address)));
+	edit_number(text, title, "port", node->port, conf_port(conf));
+	edit_number(text, title, "votes", node->votes, 1);
+}
+
+static void edit_nodes(char **text, const struct conf *conf, struct nodelist *nodelist)
+{
+	const struct nodelist_entry *node;
+	char title[32];
+	size_t i;
+
+	for (i = 0; i < conf->nr_nodes; i++) {
+		node = nodelist_find(nodelist, conf->nodes[i].nodeid);
+		snprintf(title, sizeof(title), "node %u", conf->nodes[i].nodeid);
+		if (!node || node->state == VCS_NODELIST_TOMBSTONE)
+			edit_set_section(text, title, NULL);
+	}
+	nodelist_for_each(node, nodelist)
+		if (node->state != VCS_NODELIST_TOMBSTONE)
+			edit_node(text, conf, nodelist, node);
+	edit_number(text, "cluster", "two_node", nodelist->two_node, 0);
+}
+
+/* Replace @conf with the result of parsing @text. On failure, @conf is unchanged. */
+static int conf_reload_from_text(struct conf *conf, char *text)
+{
+	FILE *file = fmemopen(text, strlen(text), "r");
+	struct conf new = *conf;
+	int ret;
+
+	if (!file)
+		return store_io_error(conf->path);
+	new.options = NULL;
+	new.disks = NULL;
+	new.nodes = NULL;
+	conf_free(&new);
+	ret = conf_parse(&new, file, last_error, sizeof(last_error));
+	fclose(file);
+	conf_free(ret ? &new : conf);
+	if (!ret)
+		*conf = new;
+	return ret;
+}
+
+static int store_conf(struct conf *conf, struct nodelist *nodelist)
+{
+	char *text = edit_read(conf->path, NULL), *full_text = NULL;
+	int ret = text ? conf_reload_from_text(conf, text) : store_io_error(conf->path);
+
+	if (!ret) {
+		edit_nodes(&text, conf, nodelist);
+		if (asprintf(&full_text, "%s%s", strstr(text, conf_banner) ? "" : conf_banner,
+			     text) < 0)
+			exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
+		ret = conf_reload_from_text(conf, full_text) ?:
+			      file_update(conf->path, full_text, strlen(full_text));
+	}
+	free(full_text);
+	free(text);
+	return ret;
+}
+
+static bool local_node_is_removed(struct nodelist *nodelist)
+{
+	return nodelist->config_version % 2 == 0 &&
+	       nodelist_find(nodelist, nodelist->self)->state != VCS_NODELIST_ACTIVE;
+}
+
+/*
+ * Files restored from a backup may name a plug that now powers another host. vcs-fenced refuses to
+ * fence until the nodelist is stored. A tombstoned node is exempt (T3): it never fences, and must
+ * store its removal.
+ */
+static bool local_files_are_stale(const struct conf *conf, struct nodelist *nodelist)
+{
+	if (!nodelist_missed_update(nodelist) ||
+	    nodelist_find(nodelist, nodelist->self)->state == VCS_NODELIST_TOMBSTONE ||
+	    file_has_contents(conf->nodelist_path, nodelist->blob, nodelist->blob_len))
+		return false;
+	snprintf(last_error, sizeof(last_error),
+		 "the configuration files on this host are outdated; copy fence.conf, and then %s.nodelist, from another member",
+		 conf->cluster);
+	return true;
+}
+
+int store_files(struct conf *conf, struct nodelist *nodelist)
+{
+	if (local_files_are_stale(conf, nodelist) || store_fences(conf, nodelist))
+		return -1;
+	if (file_update(conf->nodelist_path, nodelist->blob, nodelist->blob_len) ||
+	    (nodelist->has_key && store_key(conf, nodelist)))
+		return -1;
+	/* A removed node keeps its NAME.conf, in which it must still be able to identify itself. */
+	return nodelist->config_version % 2 || local_node_is_removed(nodelist) ?
+		       0 :
+		       store_conf(conf, nodelist);
+}
+
+static enum store_result store_and_acknowledge(struct vcsctl *ctl, struct conf *conf,
+					       struct nodelist *nodelist)
+{
+	static char logged_error[sizeof(last_error)];
+
+	if (nodelist->config_version && store_files(conf, nodelist)) {
+		if (strcmp(logged_error, last_error))
+			fprintf(stderr, "%s: cannot store the nodelist: %s\n", conf->cluster,
+				last_error);
+		strcpy(logged_error, last_error);
+		return STORE_FAILED;
+	}
+	*logged_error = '\0';
+	vcsctl_begin(ctl, VCS_CMD_NODELIST_STORED);
+	vcsctl_put(ctl, VCS_A_CLUSTER, conf->cluster);
+	vcs_client_put_u64(ctl->client, VCS_A_CONFIG_VERSION, nodelist->config_version);
+	vcs_client_call(ctl->client, NULL, NULL);
+	return STORE_DONE;
+}
+
+enum store_result store_sync(struct vcsctl *ctl, struct conf *conf)
+{
+	/* Run step 3 at every startup, even if the nodelist is already on disk. */
+	static bool stored_once;
+	enum store_result result = STORE_DONE;
+	struct nodelist nodelist;
+	json_t *member = NULL;
+
+	if (!nodelist_get(ctl, conf->cluster, &nodelist) &&
+	    (nodelist.blob_len || !nodelist.config_version)) {
+		if (!stored_once || nodelist.stored_version < (int64_t)nodelist.config_version)
+			result = store_and_acknowledge(ctl, conf, &nodelist);
+		stored_once |= result == STORE_DONE;
+		if (result == STORE_DONE && local_node_is_removed(&nodelist))
+			member = vcsctl_get_member(ctl, conf->cluster, nodelist.self);
+	}
+	nodelist_free(&nodelist);
+	json_decref(member);
+	return member ? STORE_REMOVED : result;
+}

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* Network probes on raw sockets. All of them require root. */
+#ifndef VCSCTL_PROBE_H
+#define VCSCTL_PROBE_H
+
+#include <libvcs.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include "lib/tcp_probe.h"
+#include "vcsctl/config/conf.h"
+
+#define ICMP_NO_TIME	INT32_MAX
+#define ICMP_PING_BYTES	100	/* fits any MTU */
+
+struct icmp_probe {
+	int size;		/* packet size including headers; 0 to skip the node */
+	bool replied;
+	int32_t clock_offset_ms;	/* remote minus local time, or ICMP_NO_TIME */
+};
+
+/*
+ * Ping all nodes of @conf in parallel; @nodes is parallel to conf->nodes. Takes one second if any
+ * node does not reply. Returns 0 or a negative errno, such as -EPERM if not run as root.
+ */
+int icmp_probe_nodes(const struct conf *conf, struct icmp_probe *nodes);
+/*
+ * Ping those of @nodes that have an address. Returns 1 + the index of the first
+ * that replies, 0 if none does, or a negative errno.
+ */
+int icmp_find_reachable(const struct conf_node *nodes, size_t nr);
+
+/*
+ * Detect a running cluster that lists this host, by listening for its heartbeats for one second.
+ * Requires root. On success, @address is the address of a sender.
+ */
+bool cluster_detect_heartbeat(char *address, size_t len);
+
+/*
+ * Probing the DLM port between this node and each other member. Only an inbound packet can test the
+ * local firewall, so each peer is asked to send one:
+ *
+ * 	vcsctl check				vcsctl up --foreground, on the peer
+ * 	     ---- ping: PING_REQUEST ---------->
+ * 	     <--- TCP SYN ----------------------	see lib/tcp_probe.h
+ * 	     <--- ping: PING_SYN_SENT ----------
+ *
+ * These packets can be forged, so the result is informational only.
+ */
+
+enum inbound_state {
+	INBOUND_UNTESTED,
+	INBOUND_BLOCKED,
+	INBOUND_OPEN,
+};
+
+struct dlm_probe {
+	uint32_t local;
+	struct sockaddr_storage local_addr;
+	size_t nr;			/* number of peers */
+	uint32_t nodeids[REACH_MAX];
+	struct reach_node nodes[REACH_MAX];
+	enum inbound_state inbound[REACH_MAX];
+};
+
+/* Collect the live peers. Returns false if there are none. */
+bool dlm_probe_init(struct dlm_probe *probe, struct vcs_client *client, const char *cluster);
+/* Fill in @probe->inbound, taking at most @ms. */
+void dlm_probe_inbound(struct dlm_probe *probe, unsigned int ms);
+/* Start a thread that responds to the probes of other members. */
+void dlm_probe_start_responder(const char *cluster);
+
+#endif

@@ -1,0 +1,384 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * vcsctl monitor: print the state of each cluster, followed by one line per event. Event delivery
+ * is best effort, so after a gap the missed cluster log entries are replayed and the state is
+ * printed again. The state is also printed after the module has been reloaded.
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include "vcsctl/vcsctl.h"
+
+#define RESYNC_START	"monitoring started"
+#define RESYNC_LOST	"events were lost"
+#define RESYNC_RELOAD	"module vcs was reloaded"
+
+struct monitor {
+	struct vcsctl *ctl;	/* ctl->client is NULL while the module is unloaded */
+	const char *cluster;	/* NULL for all clusters */
+	struct vcs_watch *watch;
+	const char *resync_reason;	/* why the state must be printed again, or NULL */
+	int64_t seq;			/* last event_seq; 0 before the first event */
+	int64_t since_ns;		/* when monitoring started */
+	json_t *log_seqs;		/* last log_seq printed, by cluster name */
+};
+
+static bool monitor_lost_events(const struct monitor *m)
+{
+	return m->resync_reason && !strcmp(m->resync_reason, RESYNC_LOST);
+}
+
+static void describe_fence(const json_t *e)
+{
+	int64_t actor = vcs_json_int(e, "actor");
+
+	printf("fence of node %" PRId64 ": %s", vcs_json_int(e, "nodeid"),
+	       vcs_json_str(e, "fence_state"));
+	if (actor)
+		printf(" by node %" PRId64, actor);
+}
+
+static void describe_listener(const json_t *e)
+{
+	const char *cause = vcs_json_str(e, "waiting_for");
+
+	printf("listener %s: %s%s%s", vcs_json_str(e, "listener"),
+	       vcs_json_str(e, "phase"), *cause ? ", waiting for " : "", cause);
+}
+
+static void describe_log(const json_t *e)
+{
+	int64_t nodeid = vcs_json_int(e, "nodeid");
+
+	printf("log: %s", vcs_json_str(e, "log_code"));
+	if (nodeid)
+		printf(", node %" PRId64, nodeid);
+}
+
+static void describe_event(const json_t *e)
+{
+	const char *kind = vcs_json_str(e, "event");
+	int64_t nodeid = vcs_json_int(e, "nodeid");
+
+	if (!strcmp(kind, "state"))
+		printf("state: %s", vcs_json_str(e, "state"));
+	else if (!strcmp(kind, "view"))
+		printf("view: generation %" PRId64 ", %" PRId64 " member%s",
+		       vcs_json_int(e, "generation"),
+		       vcs_json_int(e, "nr_members"),
+		       vcs_json_int(e, "nr_members") == 1 ? "" : "s");
+	else if (!strcmp(kind, "quorum"))
+		printf("%s", vcs_json_true(e, "quorate") ? "quorate" :
+							   "NOT quorate");
+	else if (!strncmp(kind, "node-", 5))
+		printf("node %" PRId64 " %s", nodeid, kind + 5);
+	else if (!strcmp(kind, "suspect"))
+		printf("node %" PRId64 ": %s", nodeid,
+		       vcs_json_str(e, "node_state"));
+	else if (!strcmp(kind, "fence"))
+		describe_fence(e);
+	else if (!strcmp(kind, "listener"))
+		describe_listener(e);
+	else
+		describe_log(e);
+}
+
+static void print_event(const struct monitor *m, const json_t *event)
+{
+	const char *reason = vcs_json_str(event, "reason");
+	const char *text = vcs_json_str(event, "text");
+	char when[48];
+
+	if (m->ctl->json) {
+		json_dumpf(event, stdout, JSON_COMPACT);
+	} else {
+		printf("%s %s: ", time_text(vcs_json_int(event, "time_ns"),
+					    when, sizeof(when)),
+		       vcs_json_str(event, "cluster"));
+		describe_event(event);
+		if (*reason)
+			printf(": %s", reason);
+		if (*text)
+			printf(": %s", text);
+	}
+	putchar('\n');
+}
+
+static bool monitor_wants_cluster(const struct monitor *m, const char *cluster)
+{
+	return !m->cluster || !strcmp(m->cluster, cluster);
+}
+
+static int64_t monitor_last_log_seq(const struct monitor *m, const char *cluster)
+{
+	return json_integer_value(json_object_get(m->log_seqs, cluster));
+}
+
+/*
+ * After a gap, log entries are replayed from the cluster log, so suppress their events to avoid
+ * duplicates. log_seq restarts at 1 if the kernel has discarded the cluster.
+ */
+static bool monitor_accept_event(struct monitor *m, const json_t *event)
+{
+	const char *cluster = vcs_json_str(event, "cluster");
+	int64_t seq = vcs_json_int(event, "log_seq");
+
+	if (!seq)
+		return true;
+	if (monitor_lost_events(m) || (seq > 1 && seq <= monitor_last_log_seq(m, cluster)))
+		return false;
+	json_object_set_new(m->log_seqs, cluster, json_integer(seq));
+	return true;
+}
+
+static void monitor_on_event(const struct vcs_message *message, void *arg)
+{
+	struct monitor *m = arg;
+	json_t *event;
+	int64_t seq;
+
+	if (vcs_message_cmd(message) != VCS_CMD_EVENT)
+		return;
+	event = vcs_json(message);
+	seq = vcs_json_int(event, "event_seq");
+	if (m->seq && seq != m->seq + 1)
+		m->resync_reason = RESYNC_LOST;
+	m->seq = seq;
+	if (monitor_wants_cluster(m, vcs_json_str(event, "cluster")) &&
+	    monitor_accept_event(m, event))
+		print_event(m, event);
+	json_decref(event);
+}
+
+/* The dump fails harmlessly if the cluster or the module has disappeared. */
+static void monitor_replay_log(struct monitor *m, const char *cluster)
+{
+	struct vcs_error e;
+	json_t *log = vcsctl_try_dump(m->ctl, VCS_CMD_GET_LOG, cluster, &e);
+	int64_t last = monitor_last_log_seq(m, cluster), newest;
+	json_t *line;
+	size_t i;
+
+	newest = vcs_json_int(json_array_get(log, json_array_size(log) - 1),
+			      "log_seq");
+	if (newest < last)
+		last = 0;
+	json_array_foreach(log, i, line) {
+		if (last ? vcs_json_int(line, "log_seq") <= last :
+			   vcs_json_int(line, "time_ns") < m->since_ns)
+			continue;
+		json_object_set_new(line, "event", json_string("log"));
+		json_object_set_new(line, "cluster", json_string(cluster));
+		print_event(m, line);
+	}
+	if (newest)
+		json_object_set_new(m->log_seqs, cluster, json_integer(newest));
+	json_decref(log);
+}
+
+/* Includes the clusters that have ended in the meantime. */
+static void monitor_replay_logs(struct monitor *m, const json_t *clusters)
+{
+	json_t *names = json_copy(m->log_seqs);
+	const json_t *c;
+	const char *name;
+	json_t *last;
+	size_t i;
+
+	json_array_foreach(clusters, i, c)
+		json_object_set_new(names, vcs_json_str(c, "cluster"),
+				    json_null());
+	if (!m->ctl->json)
+		puts("-- events were lost; replaying the cluster log:");
+	json_object_foreach(names, name, last)
+		if (monitor_wants_cluster(m, name))
+			monitor_replay_log(m, name);
+	json_decref(names);
+}
+
+static void print_state(const struct monitor *m, const json_t *clusters)
+{
+	const json_t *c;
+	size_t i;
+
+	printf("-- %s%scurrent state:\n", monitor_lost_events(m) ? "" : m->resync_reason,
+	       monitor_lost_events(m) ? "" : "; ");
+	json_array_foreach(clusters, i, c)
+		vcsctl_print_status(c, -1);
+	if (!json_array_size(clusters) && m->cluster)
+		printf("cluster %s is not joined; waiting for it\n",
+		       m->cluster);
+	else if (!json_array_size(clusters))
+		puts("this node is not in any cluster; waiting for a join");
+	puts("--");
+}
+
+static void print_object(json_t *object)
+{
+	json_dumpf(object, stdout, JSON_COMPACT);
+	putchar('\n');
+	json_decref(object);
+}
+
+static void monitor_print_snapshot(const struct monitor *m, const json_t *clusters)
+{
+	json_t *shown = json_array();
+	json_t *c;
+	size_t i;
+
+	json_array_foreach(clusters, i, c) {
+		if (monitor_wants_cluster(m, vcs_json_str(c, "cluster")))
+			json_array_append(shown, c);
+	}
+	if (m->ctl->json)
+		print_object(json_pack("{s:s, s:s, s:O}", "event",
+				       !strcmp(m->resync_reason, RESYNC_START) ? "begin" :
+								"resync",
+				       "text", m->resync_reason, "clusters", shown));
+	else
+		print_state(m, shown);
+	json_decref(shown);
+}
+
+/* Process all queued events. */
+static int monitor_dispatch(struct monitor *m)
+{
+	int ret;
+
+	if (!m->ctl->client)
+		return 0;
+	ret = vcs_client_dispatch(m->ctl->client, monitor_on_event, m);
+	if (ret != -ENOBUFS)
+		return ret;
+	m->resync_reason = RESYNC_LOST;
+	return 0;
+}
+
+static void monitor_module_unloaded(struct monitor *m)
+{
+	if (!m->ctl->client)
+		return;
+	monitor_dispatch(m);
+	if (m->ctl->json)
+		print_object(json_pack("{s:s}", "event", "unloaded"));
+	else
+		puts("-- module vcs was unloaded; waiting for it to be reloaded");
+	vcs_client_close(m->ctl->client);
+	m->ctl->client = NULL;
+	m->resync_reason = NULL;
+}
+
+/* Sequence numbers restart when the module is reloaded. */
+static void monitor_reset(struct monitor *m)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	m->since_ns = now.tv_sec * 1000000000LL + now.tv_nsec;
+	m->seq = 0;
+	json_object_clear(m->log_seqs);
+}
+
+/* If the module has been unloaded again, the watch reports that next. */
+static void monitor_module_loaded(struct monitor *m)
+{
+	struct vcs_error e;
+
+	monitor_reset(m);
+	if (!vcsctl_try_subscribe(m->ctl, &e))
+		m->resync_reason = RESYNC_RELOAD;
+	else if (e.err != ENOPROTOOPT && e.err != ENOENT)
+		exit(vcsctl_fail_error(&e));
+}
+
+static void monitor_check_module(struct monitor *m)
+{
+	int ret = vcs_watch_dispatch(m->watch);
+
+	if (ret < 0)
+		exit(vcsctl_fail(VCSCTL_ERROR, "cannot watch module vcs: %s",
+				 strerror(-ret)));
+	if (!ret)
+		return;
+	monitor_module_unloaded(m);
+	if (vcs_watch_present(m->watch))
+		monitor_module_loaded(m);
+}
+
+static void monitor_resync(struct monitor *m)
+{
+	struct vcs_error e;
+	json_t *clusters = vcsctl_try_dump(m->ctl, VCS_CMD_GET_CLUSTER, NULL,
+					   &e);
+
+	if (clusters) {
+		if (monitor_lost_events(m))
+			monitor_replay_logs(m, clusters);
+		monitor_print_snapshot(m, clusters);
+		m->resync_reason = NULL;
+		json_decref(clusters);
+		return;
+	}
+	monitor_check_module(m);
+	if (m->ctl->client)
+		exit(vcsctl_fail_error(&e));
+}
+
+static int monitor_loop(struct monitor *m)
+{
+	struct pollfd fds[2] = {
+		{ .fd = vcs_watch_fd(m->watch), .events = POLLIN },
+		{ .events = POLLIN },
+	};
+
+	for (;;) {
+		/* poll() ignores a negative descriptor. */
+		fds[1].fd = m->ctl->client ? vcs_client_fd(m->ctl->client) : -1;
+		if (!m->resync_reason && poll(fds, 2, -1) < 0 && errno != EINTR)
+			return vcsctl_fail(VCSCTL_ERROR, "poll: %s",
+					   strerror(errno));
+		if (monitor_dispatch(m))
+			return vcsctl_fail(VCSCTL_ERROR,
+					   "cannot receive events");
+		monitor_check_module(m);
+		if (m->resync_reason)
+			monitor_resync(m);
+		/* Stop when the reader has gone; SIGPIPE may be ignored. */
+		if (ferror(stdout))
+			return VCSCTL_ERROR;
+	}
+}
+
+static int monitor_main(struct vcsctl *ctl, int argc, char **argv)
+{
+	struct monitor m = {
+		.ctl = ctl, .resync_reason = RESYNC_START, .log_seqs = json_object(),
+	};
+	struct vcs_error e;
+
+	vcsctl_getopt(ctl, argc, argv, "", NULL);
+	vcsctl_limit_arguments(ctl, argc, argv, 1);
+	m.cluster = argv[optind];
+	setvbuf(stdout, NULL, _IOLBF, 0);
+	monitor_reset(&m);
+	if (vcs_watch_open(&m.watch, VCS_GENL_NAME, &e))
+		return vcsctl_fail_error(&e);
+	/* Subscribing may load the module. Repeat until the module state is stable. */
+	do {
+		vcs_client_close(ctl->client);
+		ctl->client = NULL;
+		vcsctl_subscribe(ctl);
+	} while (vcs_watch_dispatch(m.watch) > 0);
+	return monitor_loop(&m);
+}
+
+const struct vcsctl_cmd cmd_monitor = {
+	.name = "monitor",
+	.args = "[CLUSTER]",
+	.summary = "print the current state, then follow events until interrupted",
+	.options = "With -j, each line is one JSON object.\n\n",
+	.run = monitor_main,
+};

@@ -1,0 +1,521 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* vcsctl status, and the diagnosis of absent nodes and stalls that it shares with vcsctl check. */
+#include <errno.h>
+#include <glob.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+#include "lib/dlmd_socket.h"
+#include "lib/file.h"
+#include "status.h"
+
+static bool members_contain(const json_t *members, uint32_t nodeid)
+{
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(members, i, member)
+		if (vcs_json_int(member, "nodeid") == nodeid)
+			return true;
+	return false;
+}
+
+static bool log_entry_explains_absence(const json_t *entry)
+{
+	const char *code = vcs_json_str(entry, "log_code");
+
+	return !strcmp(code, "refused") ||
+	       !strcmp(code, "member-failed") ||
+	       !strcmp(code, "member-left");
+}
+
+/* Returns "" if the node did not need fencing. */
+static const char *fence_state_suffix(const json_t *fences, uint32_t nodeid,
+				      const char *incarnation)
+{
+	const json_t *fence;
+	const char *state;
+	size_t i;
+
+	json_array_foreach(fences, i, fence) {
+		if (vcs_json_int(fence, "nodeid") != nodeid ||
+		    strcmp(vcs_json_str(fence, "incarnation"), incarnation))
+			continue;
+		state = vcs_json_str(fence, "fence_state");
+		if (!strcmp(state, "fenced"))
+			return "; fenced";
+		if (!strcmp(state, "storage-fenced"))
+			return "; storage-fenced";
+		return "; NOT fenced yet";
+	}
+	return "";
+}
+
+/* Write the reason to @text. Returns the code of the log entry used, or NULL if there is none. */
+static const char *absence_explain(const json_t *log, const json_t *fences,
+				   uint32_t nodeid, char *text, size_t len)
+{
+	const json_t *entry, *last = NULL;
+	char since[48];
+	size_t i;
+
+	json_array_foreach(log, i, entry)
+		if (vcs_json_int(entry, "nodeid") == nodeid &&
+		    log_entry_explains_absence(entry))
+			last = entry;
+	if (!last)
+		return NULL;
+	snprintf(text, len, "%s (%s)%s", vcs_json_str(last, "text"),
+		 time_text(vcs_json_int(last, "time_ns"), since, sizeof(since)),
+		 fence_state_suffix(fences, nodeid, vcs_json_str(last, "incarnation")));
+	return vcs_json_str(last, "log_code");
+}
+
+void absent_nodes_report(struct vcsctl *ctl, const json_t *cluster,
+			 const struct conf *conf, absent_node_fn report, void *arg)
+{
+	const char *name = vcs_json_str(cluster, "cluster");
+	json_t *log, *members, *fences;
+	const struct conf_node *node;
+	struct vcs_error e;
+	const char *code;
+	char reason[512];
+
+	log = vcsctl_try_dump(ctl, VCS_CMD_GET_LOG, name, &e);
+	members = vcsctl_try_dump(ctl, VCS_CMD_GET_NODE, name, &e);
+	fences = vcsctl_try_dump(ctl, VCS_CMD_GET_FENCE, name, &e);
+	for (node = conf->nodes; node < conf->nodes + conf->nr_nodes; node++) {
+		if (members_contain(members, node->nodeid) ||
+		    node->nodeid == vcs_json_int(cluster, "local_node"))
+			continue;
+		code = absence_explain(log, fences, node->nodeid, reason, sizeof(reason));
+		report(arg, node, code, code ? reason : NULL);
+	}
+	json_decref(fences);
+	json_decref(members);
+	json_decref(log);
+}
+
+void unfence_report_methods(struct vcsctl *ctl, const json_t *cluster, unfence_method_fn report,
+			    void *arg)
+{
+	struct vcs_error e;
+	json_t *methods = vcsctl_try_dump(ctl, VCS_CMD_GET_FENCE_METHOD,
+					  vcs_json_str(cluster, "cluster"), &e);
+	char line[VCS_TEXT_MAX + 64];
+	const json_t *method;
+	size_t i;
+
+	json_array_foreach(methods, i, method) {
+		const char *state = vcs_json_str(method, "unfence_state");
+		const char *text = vcs_json_str(method, "text");
+
+		if (!strcmp(state, "none"))
+			continue;
+		snprintf(line, sizeof(line), "%s: %sunfenced%s%s", vcs_json_str(method, "method"),
+			 strcmp(state, "pending") ? "" : "not ", *text ? ": " : "", text);
+		report(arg, state, line);
+	}
+	json_decref(methods);
+	if (vcs_json_true(cluster, "agent_unfence_pending"))
+		report(arg, "pending",
+		       "agent: not unfenced; run \"vcsctl up\" to unfence this node");
+}
+
+/*
+ * Diagnosing stalls. A cause is a keyword, optionally followed by a colon and a node ID or name;
+ * vcsctl(8) lists them.
+ */
+
+/* For causes that name a node: the text before and after the node ID. */
+static const struct explanation {
+	const char *prefix, *before, *after;
+	bool is_fault;		/* see stall_is_fault() */
+} explanations[] = {
+	{ "fence:", "\"vcsctl log -n ", "\" shows why", false },
+	{ "heartbeat:", "node ",
+	  " is not sending heartbeats; after a network outage it has a grace period to return",
+	  false },
+	{ "stop:", "\"vcsctl status\" on node ", " shows why it has not stopped", false },
+	{ "start:", "\"vcsctl status\" on node ", " shows why it has not recovered", false },
+	{ "read:", "a daemon on node ", " is not reading its messages: run \"vcsctl status\" there",
+	  false },
+	{ "tcp:", "node ",
+	  " does not respond reliably on TCP port 21064, which GFS2 needs: check its cable, switch port and firewall",
+	  true },
+	{ "frozen:", "node ",
+	  " has frozen a GFS2 filesystem: \"fsfreeze --unfreeze\" on that node resumes writes",
+	  true },
+	{ "disk:", "node ",
+	  " gets no response from the shared disk: restore its storage paths, or fence it", true },
+	{ "withdraw:", "node ",
+	  " has withdrawn from a GFS2 filesystem after an error: see dmesg there, and reboot it",
+	  true },
+	{ "daemon:", "node ",
+	  " has a vcs-dlmd that is hung or has exited: it reboots unless the daemon resumes",
+	  true },
+	{ "deadlock:", "node ",
+	  " cannot replay a journal, because fsfreeze has deadlocked its GFS2: it will be fenced if quorum allows; otherwise bring the missing nodes back",
+	  true },
+};
+
+static const struct explanation *find_explanation(const char *cause)
+{
+	for (size_t i = 0; i < sizeof(explanations) / sizeof(*explanations); i++)
+		if (!strncmp(cause, explanations[i].prefix, strlen(explanations[i].prefix)))
+			return &explanations[i];
+	return NULL;
+}
+
+bool stall_is_fault(const char *cause)
+{
+	const struct explanation *explanation = find_explanation(cause);
+
+	return explanation && explanation->is_fault;
+}
+
+static bool has_withdrawn_filesystem(const char *cluster)
+{
+	bool withdrawn = false;
+	char pattern[128], flag[4];
+	glob_t files;
+
+	snprintf(pattern, sizeof(pattern), "/sys/fs/gfs2/%s:*/withdraw", cluster);
+	if (glob(pattern, GLOB_NOSORT, NULL, &files))
+		return false;
+	for (size_t i = 0; i < files.gl_pathc; i++)
+		withdrawn |= file_read_line(flag, sizeof(flag), "%s", files.gl_pathv[i]) &&
+			     *flag == '1';
+	globfree(&files);
+	return withdrawn;
+}
+
+bool stall_has_lockspace(struct vcsctl *ctl, const char *cluster)
+{
+	struct vcs_error e;
+	json_t *listeners = vcsctl_try_dump(ctl, VCS_CMD_GET_LISTENER, cluster, &e), *listener;
+	bool found = false;
+	size_t i;
+
+	json_array_foreach(listeners, i, listener)
+		found |= !strncmp(vcs_json_str(listener, "listener"), "dlm:", 4);
+	json_decref(listeners);
+	return found;
+}
+
+/* The thread that serves this socket also reads the kernel's requests for POSIX locks. */
+static bool dlmd_is_hung(void)
+{
+	struct pollfd reply = {
+		.fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0),
+		.events = POLLIN,
+	};
+	bool hung;
+
+	if (reply.fd < 0)
+		return false;
+	/* EAGAIN means that the backlog is full of connections that the daemon has not accepted. */
+	if (connect(reply.fd, (const struct sockaddr *)&dlmd_socket_address,
+		    sizeof(dlmd_socket_address)))
+		hung = errno == EAGAIN;
+	else
+		hung = !poll(&reply, 1, DLMD_REPLY_TIMEOUT_MS);
+	close(reply.fd);
+	return hung;
+}
+
+static bool add_local_cause(struct vcsctl *ctl, json_t *cluster)
+{
+	const char *name = vcs_json_str(cluster, "cluster"), *keyword;
+
+	if (*vcs_json_str(cluster, "waiting_for") ||
+	    strcmp(vcs_json_str(cluster, "state"), "member"))
+		return false;
+	if (stall_has_lockspace(ctl, name) && dlmd_is_hung())
+		keyword = "daemon";
+	else if (has_withdrawn_filesystem(name))
+		keyword = "withdraw";
+	else
+		return false;
+	json_object_set_new(cluster, "waiting_for",
+			    json_sprintf("%s:%" PRId64, keyword,
+					 vcs_json_int(cluster, "local_node")));
+	return true;
+}
+
+/*
+ * The kernel reports the first waiting listener, which may be blocked by a fault that another
+ * listener reports.
+ */
+static void prefer_fault(struct vcsctl *ctl, json_t *cluster)
+{
+	const char *cause = vcs_json_str(cluster, "waiting_for");
+	json_t *listeners, *listener;
+	struct vcs_error e;
+	size_t i;
+
+	if (strcmp(cause, "journals") && strncmp(cause, "start", 5))
+		return;
+	listeners = vcsctl_try_dump(ctl, VCS_CMD_GET_LISTENER,
+				    vcs_json_str(cluster, "cluster"), &e);
+	json_array_foreach(listeners, i, listener)
+		if (stall_is_fault(vcs_json_str(listener, "waiting_for")))
+			json_object_set(cluster, "waiting_for",
+					json_object_get(listener, "waiting_for"));
+	json_decref(listeners);
+}
+
+bool stall_find_cause(struct vcsctl *ctl, json_t *cluster)
+{
+	prefer_fault(ctl, cluster);
+	return add_local_cause(ctl, cluster);
+}
+
+/* Returns -1 if the entry is no longer in the cluster log. */
+static int64_t suspicion_age_ms(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+{
+	struct vcs_error e;
+	json_t *log = vcsctl_try_dump(ctl, VCS_CMD_GET_LOG, cluster, &e), *entry;
+	struct timespec now;
+	int64_t ms = -1;
+	size_t i;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	json_array_foreach(log, i, entry)
+		if (vcs_json_int(entry, "nodeid") == nodeid &&
+		    !strcmp(vcs_json_str(entry, "log_code"), "suspect"))
+			ms = now.tv_sec * 1000LL + now.tv_nsec / 1000000 -
+			     vcs_json_int(entry, "time_ns") / 1000000;
+	json_decref(log);
+	return ms;
+}
+
+int64_t stall_age_ms(struct vcsctl *ctl, const json_t *cluster)
+{
+	const char *cause = vcs_json_str(cluster, "waiting_for");
+	const char *name = vcs_json_str(cluster, "cluster");
+	json_t *listeners, *listener;
+	unsigned int nodeid;
+	struct vcs_error e;
+	int64_t ms = -1;
+	size_t i;
+
+	if (!*cause || strcmp(vcs_json_str(cluster, "state"), "member"))
+		return -1;
+	if (sscanf(cause, "heartbeat:%u", &nodeid) == 1)
+		return suspicion_age_ms(ctl, name, nodeid);
+	listeners = vcsctl_try_dump(ctl, VCS_CMD_GET_LISTENER, name, &e);
+	json_array_foreach(listeners, i, listener)
+		if (!strcmp(vcs_json_str(listener, "waiting_for"), cause) &&
+		    vcs_json_int(listener, "since_ms") > ms)
+			ms = vcs_json_int(listener, "since_ms");
+	json_decref(listeners);
+	return ms;
+}
+
+static void explain_cause(const char *cause, char *text, size_t size)
+{
+	const struct explanation *e = find_explanation(cause);
+	unsigned int nodeid;
+
+	if (e && sscanf(cause + strlen(e->prefix), "%u", &nodeid) == 1 && nodeid)
+		snprintf(text, size, "; %s%u%s", e->before, nodeid, e->after);
+	else if (!strcmp(cause, "journals"))
+		snprintf(text, size,
+			 "; if all remaining nodes have GFS2 mounted read-only, reboot them");
+}
+
+const char *stall_describe(const char *cause, int64_t age_ms, char text[STALL_TEXT_MAX])
+{
+	char age[32], explanation[256] = "";
+
+	explain_cause(cause, explanation, sizeof(explanation));
+	snprintf(text, STALL_TEXT_MAX, "%s%s%s%s", *cause ? cause : "nothing",
+		 age_ms < 0 ? "" : ", for ", age_ms < 0 ? "" : age_text(age_ms, age, sizeof(age)),
+		 explanation);
+	return text;
+}
+
+/* On a member, the "reason" field explains the lack of quorum. */
+static const char *inquorate_reason(const json_t *c)
+{
+	if (!cluster_in_state(c, "member") || vcs_json_true(c, "quorate") ||
+	    !vcs_json_int(c, "nr_members"))
+		return "";
+	return vcs_json_str(c, "reason");
+}
+
+static void print_view(const json_t *c)
+{
+	bool quorate = vcs_json_true(c, "quorate");
+	const char *reason = inquorate_reason(c);
+
+	printf("  this node    %" PRId64 " (incarnation %s)\n",
+	       vcs_json_int(c, "local_node"), vcs_json_str(c, "incarnation"));
+	printf("  %s    generation %" PRId64 ", %" PRId64 " member%s\n",
+	       cluster_in_state(c, "left") ? "last view" : "view     ",
+	       vcs_json_int(c, "generation"), vcs_json_int(c, "nr_members"),
+	       vcs_json_int(c, "nr_members") == 1 ? "" : "s");
+	printf("  uuid         %s\n", vcs_json_str(c, "uuid"));
+	if (cluster_in_state(c, "left"))
+		return;
+	printf("  votes        %" PRId64 " of %" PRId64 ", %" PRId64
+	       " needed: %s%s%s\n",
+	       vcs_json_int(c, "votes"), vcs_json_int(c, "expected_votes"),
+	       vcs_json_int(c, "quorum"),
+	       quorate ? "quorate" : "NOT quorate", *reason ? ": " : "", reason);
+}
+
+static void print_waits(const json_t *c, int64_t waited_ms)
+{
+	const char *cause = vcs_json_str(c, "waiting_for");
+	char age[32], text[STALL_TEXT_MAX];
+
+	if (vcs_json_int(c, "grace_left_ms"))
+		printf("  grace        %s left until services that need quorum are stopped\n",
+		       age_text(vcs_json_int(c, "grace_left_ms"), age,
+				sizeof(age)));
+	printf("  waiting for  %s\n", stall_describe(cause, waited_ms, text));
+}
+
+void vcsctl_print_status(const json_t *c, int64_t waited_ms)
+{
+	int64_t error = vcs_json_int(c, "error");
+	char since[48];
+
+	printf("%s: %s%s\n", vcs_json_str(c, "cluster"),
+	       vcs_json_str(c, "state"),
+	       !cluster_in_state(c, "member") ? "" :
+	       vcs_json_true(c, "quorate") ? ", quorate" : ", NOT quorate");
+	printf("  since        %s\n",
+	       time_text(vcs_json_int(c, "time_ns"), since, sizeof(since)));
+	printf("  provider     %s\n", vcs_json_str(c, "provider"));
+	if (vcs_json_int(c, "nr_members"))
+		print_view(c);
+	if (*vcs_json_str(c, "reason") && !*inquorate_reason(c))
+		printf("  reason       %s\n", vcs_json_str(c, "reason"));
+	if (!cluster_in_state(c, "left"))
+		print_waits(c, waited_ms);
+	if (error)
+		printf("  last error   %s\n", strerror(-error));
+	if (error && cluster_in_state(c, "left"))
+		printf("  next step    join again; see \"vcsctl log %s\" for details\n",
+		       vcs_json_str(c, "cluster"));
+}
+
+/* While joining, the "reason" field already names the missing nodes. */
+static void print_absent_node(void *arg, const struct conf_node *node,
+			      const char *code, const char *reason)
+{
+	(void)code;
+	if (!reason && cluster_in_state(arg, "member"))
+		reason = "no heartbeats received; check that it is up and the UDP port is open";
+	if (!reason)
+		return;
+	printf("  absent       node %u%s%s%s: %s\n", node->nodeid,
+	       *node->name ? " (" : "", node->name, *node->name ? ")" : "", reason);
+}
+
+/* Prints nothing unless the configuration file is readable. */
+static void print_absent_nodes(struct vcsctl *ctl, const json_t *c)
+{
+	struct conf conf = { 0 };
+	char error[512];
+	FILE *file;
+
+	if (!cluster_in_state(c, "member") && !cluster_in_state(c, "joining"))
+		return;
+	snprintf(conf.path, sizeof(conf.path), CONF_DIR "/%s.conf",
+		 vcs_json_str(c, "cluster"));
+	file = fopen(conf.path, "re");
+	if (!file)
+		return;
+	if (!conf_parse(&conf, file, error, sizeof(error)))
+		absent_nodes_report(ctl, c, &conf, print_absent_node, (void *)c);
+	conf_free(&conf);
+	fclose(file);
+}
+
+static bool cluster_is_healthy(const json_t *cluster)
+{
+	return cluster_in_state(cluster, "member") && vcs_json_true(cluster, "quorate");
+}
+
+static void print_unfence_method(void *arg, const char *state, const char *line)
+{
+	(void)arg;
+	(void)state;
+	printf("  fencing      %s\n", line);
+}
+
+static void print_full_status(struct vcsctl *ctl, json_t *cluster)
+{
+	vcsctl_print_status(cluster, stall_age_ms(ctl, cluster));
+	if (cluster_in_state(cluster, "member"))
+		unfence_report_methods(ctl, cluster, print_unfence_method, NULL);
+	print_absent_nodes(ctl, cluster);
+}
+
+static int status_show_one(struct vcsctl *ctl, const char *name)
+{
+	struct vcs_error e;
+	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
+	bool healthy;
+
+	if (!cluster)
+		return vcsctl_fail_error(&e);
+	stall_find_cause(ctl, cluster);
+	if (ctl->json)
+		vcsctl_print_json(cluster);
+	else
+		print_full_status(ctl, cluster);
+	healthy = cluster_is_healthy(cluster);
+	json_decref(cluster);
+	return healthy ? VCSCTL_OK : VCSCTL_INQUORATE;
+}
+
+static int status_show_all(struct vcsctl *ctl)
+{
+	json_t *clusters = vcsctl_dump(ctl, VCS_CMD_GET_CLUSTER, NULL);
+	int ret = json_array_size(clusters) ? VCSCTL_OK : VCSCTL_UNKNOWN;
+	json_t *ended = vcsctl_dump_ended(ctl);
+	json_t *cluster;
+	size_t i;
+
+	json_array_foreach(clusters, i, cluster)
+		stall_find_cause(ctl, cluster);
+	if (ret && !ctl->json)
+		puts("this node is not in any cluster; run \"vcsctl up\" to join the one configured in " CONF_DIR);
+	json_array_extend(clusters, ended);
+	json_decref(ended);
+	if (ctl->json)
+		vcsctl_print_json(clusters);
+	json_array_foreach(clusters, i, cluster) {
+		if (!ctl->json)
+			print_full_status(ctl, cluster);
+		if (!cluster_is_healthy(cluster) && !cluster_in_state(cluster, "left"))
+			ret = VCSCTL_INQUORATE;
+	}
+	json_decref(clusters);
+	return ret;
+}
+
+static int status_main(struct vcsctl *ctl, int argc, char **argv)
+{
+	vcsctl_getopt(ctl, argc, argv, "", NULL);
+	vcsctl_limit_arguments(ctl, argc, argv, 1);
+	return optind < argc ? status_show_one(ctl, argv[optind]) : status_show_all(ctl);
+}
+
+const struct vcsctl_cmd cmd_status = {
+	.name = "status",
+	.args = "[CLUSTER]",
+	.summary = "show the status of one cluster or all clusters",
+	.options =
+"Exits with status 6 unless this node is a quorate member of each cluster. Without\n"
+"CLUSTER, clusters that have ended are listed too, but do not affect the status.\n\n",
+	.run = status_main,
+};
