@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The module and its network namespaces: what is there before the first
- * cluster and after the last.
+ * Module and network namespace initialization.
  *
- * A namespace is a pernet *device*, so that its exit comes before that of the
- * network devices and a provider can still say goodbye through them. Every
- * cluster on a list holds this module, so it cannot unload while joined. Work
- * that outlives its cluster ends with the workqueues.
+ * The core registers as a pernet device, so that its exit runs before the network devices are
+ * removed and a provider can still send its leave message. Every active cluster pins this module.
+ * Work that outlives its cluster is flushed when the workqueues are destroyed.
  */
 #include <linux/module.h>
 #include <vcs_version.h>

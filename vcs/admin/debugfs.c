@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * What a provider tells administrators about a cluster, as
- * /sys/kernel/debug/vcs/CLUSTER@NAMESPACE, with the inode number of the network
- * namespace: for one call of the provider's show(), one reading of the file.
+ * /sys/kernel/debug/vcs/CLUSTER@NAMESPACE, which contains the output of the provider's show().
+ * NAMESPACE is the inode number of the network namespace.
  *
- * Locking: none. The file is there from the end of the provider's join to the
- * beginning of its leave, and debugfs waits for whoever is inside show() when it
- * removes a file: so show() runs while the provider does, and at no other time.
- * What is shown is copied to the reader outside: its memory may be a file on
- * the very filesystem that waits for this cluster.
+ * Locking: none. The file exists from the end of join() to the start of leave(), and removing it
+ * waits for show() to return, so show() runs only while the provider is active. The output is
+ * copied to user space outside that protection, because the reader's buffer may be mapped from a
+ * filesystem that is waiting for this cluster.
  */
 #include <linux/debugfs.h>
 #include <linux/err.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The provider's own words in debugfs, between its join and its leave. */
+/* The provider's debugfs file, which exists between join() and leave(). */
 #ifndef _VCS_DEBUGFS_H
 #define _VCS_DEBUGFS_H
 
@@ -7,9 +7,9 @@ struct vcs_cluster;
 
 void vcs_debugfs_init(void);
 void vcs_debugfs_exit(void);
-/* Best effort. */
+/* Errors are ignored. */
 void vcs_debugfs_add(struct vcs_cluster *cluster);
-/* Waits for those who are asking the provider. */
+/* Waits for running calls of the provider's show(). */
 void vcs_debugfs_del(struct vcs_cluster *cluster);
 
 #endif /* _VCS_DEBUGFS_H */

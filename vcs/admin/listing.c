@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See listing.h. A new number for people is a member of its row, and a line here. */
+/* Listing definitions. To expose a new value, add a member to the row and a COLUMN() here. */
 #include <kunit/visibility.h>
 #include <linux/mm.h>
 #include <linux/module.h>
@@ -12,7 +12,7 @@
 #include "listener/listener.h"
 #include "listing.h"
 
-/* Room for rows that come between counting and copying. */
+/* Allows for rows that are added between counting and copying. */
 #define SPARE_ROWS	8
 
 #define COLUMN(_row, _member, _attr, _format, _file)			\
@@ -21,7 +21,7 @@
 	.format = VCS_FORMAT_##_format,					\
 	.offset = offsetof(struct _row, _member)
 
-/* The memory is allocated without the lock. If more rows have come meanwhile, it begins again. */
+/* Allocates without holding the lock, and retries if the listing has outgrown the buffer. */
 void *vcs_listing_rows(const struct vcs_listing *listing, struct vcs_cluster *cluster, u32 *nr)
 {
 	void *rows;
@@ -115,7 +115,7 @@ static u32 copy_nodes(struct vcs_cluster *cluster, void *rows, u32 capacity)
 	return nr;
 }
 
-/* A node that went and came back keeps its folder. */
+/* The name omits the incarnation, so a node that rejoins keeps its sysfs directory. */
 static void node_row_name(const void *row, char *name)
 {
 	const struct node_info *info = row;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * People can list providers, nodes, listeners, groups, fences and fence methods.
+ * Listings of providers, nodes, listeners, groups, fences and fence methods.
  *
- * Netlink and sysfs show the same rows. A row is a message in a dump, and a folder in sysfs;
- * a column is an attribute of the message, and a file in the folder.
+ * Netlink and sysfs show the same data. A row is a message in a netlink dump and a directory in
+ * sysfs; a column is an attribute of that message and a file in that directory.
  */
 #ifndef _VCS_LISTING_H
 #define _VCS_LISTING_H
@@ -17,7 +17,7 @@
 enum vcs_format {
 	VCS_FORMAT_U32,
 	VCS_FORMAT_FLAGS,	/* u32 */
-	VCS_FORMAT_NODE_STATE,	/* these five are enums; sysfs shows their words */
+	VCS_FORMAT_NODE_STATE,	/* this and the next four are enums; sysfs shows names */
 	VCS_FORMAT_LEVEL,
 	VCS_FORMAT_PHASE,
 	VCS_FORMAT_FENCE_STATE,
@@ -29,19 +29,19 @@ enum vcs_format {
 };
 
 struct vcs_column {
-	struct attribute file;		/* without a name: sysfs does not show it */
+	struct attribute file;		/* not shown in sysfs if the name is NULL */
 	enum vcs_attr attr;
 	enum vcs_format format;
-	size_t offset;			/* in the row */
+	size_t offset;			/* offset of the value in the row */
 };
 
 struct vcs_listing {
 	size_t row_size;
-	/* Copies at most @capacity rows, and returns how many there are. */
+	/* Copies at most @capacity rows, and returns the total number of rows. */
 	u32 (*copy)(struct vcs_cluster *cluster, void *rows, u32 capacity);
-	/* Of the row's folder, in VCS_ROW_NAME_SIZE bytes. */
+	/* Writes the name of the row's sysfs directory, at most VCS_ROW_NAME_SIZE bytes. */
 	void (*name)(const void *row, char *name);
-	const struct vcs_column *columns;	/* until one without @attr */
+	const struct vcs_column *columns;	/* terminated by an empty entry */
 };
 
 struct vcs_provider_info {
@@ -51,7 +51,7 @@ struct vcs_provider_info {
 	u32 in_use;
 };
 
-extern const struct vcs_listing vcs_provider_listing;	/* of no cluster */
+extern const struct vcs_listing vcs_provider_listing;	/* global; ignores @cluster */
 extern const struct vcs_listing vcs_node_listing;
 extern const struct vcs_listing vcs_listener_listing;
 extern const struct vcs_listing vcs_group_listing;
@@ -59,8 +59,8 @@ extern const struct vcs_listing vcs_fence_listing;
 extern const struct vcs_listing vcs_fence_method_listing;
 
 /*
- * All rows of one moment: *@nr of them, to be freed with kvfree(); NULL: no memory.
- * Takes cluster.lock, or the lock of the registry.
+ * Returns a consistent snapshot of *@nr rows, to be freed with kvfree(), or NULL if out of memory.
+ * Takes cluster.lock or the registry lock.
  */
 void *vcs_listing_rows(const struct vcs_listing *listing, struct vcs_cluster *cluster, u32 *nr);
 

@@ -25,9 +25,9 @@
 #include "netlink_perm.h"
 
 /*
- * In 6.1 an extended ack can only carry a text that outlives the handler. The
- * few that quote the request are written here, in turn, padded to one length:
- * should another request overtake, the text is garbled, its length is not.
+ * In Linux 6.1 an extack message must outlive the handler, so messages that quote the request are
+ * formatted into a ring of static buffers. All are padded to the same length: if another request
+ * reuses a slot, the text may be garbled but its length does not change.
  */
 #define QUOTE_SLOTS	16
 #define QUOTE_LEN	120
@@ -47,7 +47,7 @@ static const char *extack_quote(const char *prefix, const char *str,
 	return to;
 }
 
-/* @bad_opt: the word among the options that the core refused, or "" */
+/* @bad_opt is the option that the core rejected, or "". */
 static int join_error(struct genl_info *info, int err, const char *bad_opt)
 {
 	struct nlattr *cluster = info->attrs[VCS_A_CLUSTER];
@@ -75,7 +75,7 @@ static int join_error(struct genl_info *info, int err, const char *bad_opt)
 	}
 }
 
-/* request->nodes is to be freed with kvfree(). */
+/* The caller must kvfree() request->nodes. */
 static int join_parse_nodes(struct genl_info *info, struct vcs_join_request *request)
 {
 	int count = vcs_nl_parse_nodes(info, NULL, VCS_MEMBERS_MAX);
@@ -114,7 +114,7 @@ static int join_submit(struct sk_buff *skb, struct genl_info *info)
 		request.blob = nla_data(attrs[VCS_A_NODELIST_BLOB]);
 		request.blob_len = nla_len(attrs[VCS_A_NODELIST_BLOB]);
 	}
-	/* Of the opener too: a program with more rights may have been handed the socket. */
+	/* Checks the socket's opener too, in case it passed the socket to a privileged process. */
 	request.cap_sys_boot = netlink_capable(skb, CAP_SYS_BOOT);
 
 	err = join_parse_nodes(info, &request);
@@ -127,10 +127,9 @@ static int join_submit(struct sk_buff *skb, struct genl_info *info)
 }
 
 /*
- * The request must not leave the secret behind in freed memory, nor in the
- * refusal, which quotes it. That includes a malformed request, where nobody
- * can say what is the key: so it is parsed here, and wiped as a whole.
- * What genetlink refuses by itself (no capability, a dump) does not get here.
+ * The key must not be left in freed memory or echoed in an error reply. The key cannot be located
+ * in a malformed request, so the request is parsed here and then wiped entirely. Requests that
+ * genetlink itself rejects (missing capability, dump flag) never reach this handler.
  */
 int vcs_nl_join_doit(struct sk_buff *skb, struct genl_info *info)
 {
@@ -221,7 +220,7 @@ static int fence_error(struct genl_info *info, int err)
 	}
 }
 
-/* The incarnation that the caller means; NULL: it did not say. */
+/* Stores the request's INCARNATION in @incarnation and returns that pointer, or NULL if absent. */
 static const u64 *optional_incarnation(struct genl_info *info, u64 *incarnation)
 {
 	struct nlattr *attr = info->attrs[VCS_A_INCARNATION];
@@ -347,7 +346,7 @@ struct genl_family vcs_genl_family __ro_after_init = {
 	.parallel_ops = true,
 	.module = THIS_MODULE,
 	.pre_doit = vcs_nl_check_perm,
-	.resv_start_op = VCS_CMD_JOIN + 1,	/* JOIN is strict by itself */
+	.resv_start_op = VCS_CMD_JOIN + 1,	/* JOIN does its own strict validation */
 	.ops = vcs_nl_ops,
 	.n_ops = ARRAY_SIZE(vcs_nl_ops),
 	.mcgrps = vcs_genl_groups,
@@ -383,5 +382,5 @@ void vcs_netlink_exit(void)
 	vcs_nl_fence_exit();
 }
 
-/* Opening the family by name loads the module. */
+/* Resolving the family name autoloads the module. */
 MODULE_ALIAS_GENL_FAMILY(VCS_GENL_NAME);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Shared by the files of the generic netlink family, and by nothing else. */
+/* Internal interfaces of the generic netlink family "vcs". */
 #ifndef _VCS_NETLINK_H
 #define _VCS_NETLINK_H
 
@@ -20,22 +20,25 @@ int vcs_netlink_init(void);
 void vcs_netlink_exit(void);
 
 /* netlink_attr.c */
-/* Sets the text and the attribute it is about; returns @err. */
+/* Sets the extack message and the offending attribute, and returns @err. */
 int vcs_nl_error(struct netlink_ext_ack *extack, const struct nlattr *attr,
 		 int err, const char *text);
-/* -EINVAL and a text that names @type when it is not in @attrs. */
+/* Returns 0 if @attrs contains @type, or -EINVAL with an extack message that names it. */
 int vcs_nl_require(struct nlattr **attrs, struct netlink_ext_ack *extack,
 		   enum vcs_attr type);
-/* The cluster that VCS_A_CLUSTER names, held; an ERR_PTR with its text. */
+/* Returns a reference to the cluster named by VCS_A_CLUSTER, or an ERR_PTR() with @extack set. */
 struct vcs_cluster *vcs_nl_cluster(struct net *net, struct nlattr **attrs,
 				   struct netlink_ext_ack *extack);
-/* The same, to be shown: where there is none, the one that ended last. */
+/* Like vcs_nl_cluster(), but falls back to the ended cluster with that name. For queries. */
 struct vcs_cluster *vcs_nl_cluster_or_ended(struct net *net,
 					    struct nlattr **attrs,
 					    struct netlink_ext_ack *extack);
 
 /* netlink_nodelist.c */
-/* The NODEs of a request: how many, or an error. @nodes is all zero; NULL: count them. */
+/*
+ * Parses the NODE attributes into the zeroed array @nodes, or only counts them if @nodes is NULL.
+ * Returns their number or a negative errno.
+ */
 int vcs_nl_parse_nodes(struct genl_info *info, struct vcs_nodelist_entry *nodes, u32 max);
 
 /* netlink_fill.c */

@@ -9,7 +9,7 @@
 #include "netlink.h"
 #include "membership/leave.h"
 
-/* What a text attribute may be, and what is said when it is not. */
+/* Constraints on a string attribute, and the error message for each violation. */
 struct string_rule {
 	size_t max;
 	bool (*allowed)(char c);
@@ -33,7 +33,7 @@ static bool is_provider_char(char c)
 	return isascii(c) && (islower(c) || isdigit(c) || strchr("_-", c));
 }
 
-/* Bytes above 127 may be UTF-8 and go through. */
+/* Bytes above 127 are allowed, for UTF-8. */
 static bool is_text_char(char c)
 {
 	return (unsigned char)c >= ' ' && c != 0x7f;

@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The GET commands. A dump copies what it will show when it starts (the rows of
- * a listing, references on clusters), then emits from the copy by index, however
- * many calls that takes: it is consistent and needs no restart. Only the log
- * is read as it goes, up to the entry that was last when the dump began; an
- * entry that was overwritten meanwhile shows as a gap in LOG_SEQ.
+ * The GET commands. A dump takes a snapshot (listing rows or cluster references) when it starts, so
+ * it is consistent and never needs a restart. Only the log is read incrementally, up to the entry
+ * that was newest at the start; an entry overwritten meanwhile leaves a gap in LOG_SEQ.
  *
- * A start that refuses has no extended ack to say why in 6.1: the refusal is
- * kept, and given by the first call of the dump, whose end carries it.
+ * In Linux 6.1 the start callback cannot return an extack message, so it saves its error, and the
+ * first dumpit call reports it.
  *
- * Locking: start and fill take vcs_net.lock or cluster.lock for a moment;
- * nothing is held between calls.
+ * Locking: the callbacks briefly take vcs_net.lock or cluster.lock. No lock is held between calls.
  */
 #include <linux/mm.h>
 #include <linux/slab.h>
@@ -19,17 +16,17 @@
 #include "netlink.h"
 #include "vcs_address.h"
 
-/* What a dump keeps between its calls; in cb->args[0]. */
+/* Dump context, stored in cb->args[0]. */
 struct dump {
-	struct vcs_cluster *cluster;	/* NULL when not about one */
-	struct vcs_cluster **clusters;	/* each one held */
+	struct vcs_cluster *cluster;	/* NULL unless the dump is for one cluster */
+	struct vcs_cluster **clusters;	/* holds a reference to each */
 	const struct vcs_listing *listing;
-	void *rows;			/* kvfree() */
+	void *rows;			/* freed with kvfree() */
 	u32 nr;
 	u32 next;
 	u64 log_next;
 	u64 log_end;
-	int err;			/* why there is nothing to show */
+	int err;			/* error saved by the start callback */
 	const char *errmsg;
 };
 
@@ -73,7 +70,7 @@ static struct dump *dump_begin(struct netlink_callback *cb)
 	return dump ?: ERR_PTR(-ENOMEM);
 }
 
-/* A dump about the one cluster that the request names, or its refusal. */
+/* Begins a dump for the cluster named in the request. A lookup error is saved in the context. */
 static struct dump *dump_begin_cluster(struct netlink_callback *cb)
 {
 	struct netlink_ext_ack extack = {};
@@ -99,7 +96,7 @@ static int dump_error(struct netlink_callback *cb)
 			    dump_ctx(cb)->errmsg);
 }
 
-/* A start that fails is not followed by done. */
+/* Netlink does not call done() after a failed start(), so clean up here. */
 static int dump_start_result(struct netlink_callback *cb, bool allocated)
 {
 	if (allocated)
@@ -314,7 +311,7 @@ int vcs_nl_get_cluster_dumpit(struct sk_buff *skb, struct netlink_callback *cb)
 	return dump_all(skb, cb, fill_cluster);
 }
 
-/* The decision log */
+/* Cluster log */
 
 int vcs_nl_log_start(struct netlink_callback *cb)
 {

@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The fence daemon's side of the family: ACCEPT, DONE, and what happens when
- * the daemon's socket goes.
+ * Netlink commands for fence daemons: FENCE_ACCEPT, FENCE_DONE, and cleanup when a daemon closes
+ * its socket.
  *
- * Who accepted a request is known by the socket, not by its port id: a port
- * id is free again before the release of its socket is announced, so that a
- * restarted daemon could own it, and have accepted something, by then. Each
- * accepting socket gets an owner number here, is held, and is recognised as
- * gone by being dead.
+ * The daemon that accepted a request is identified by its socket, not its port ID. A port ID is
+ * freed before NETLINK_URELEASE is sent, so by then a restarted daemon may have reused it and
+ * accepted another request. Each accepting socket is therefore referenced and given an owner ID,
+ * and counts as closed once SOCK_DEAD is set.
  *
- * Locking: acceptors_lock guards the list. It is held across neither of the
- * calls into the method.
+ * Locking: acceptors_lock protects the list. It is not held across calls into the upcall method.
  */
 #include <linux/list.h>
 #include <linux/mutex.h>
@@ -24,8 +22,8 @@
 
 struct acceptor {
 	struct list_head node;
-	struct sock *sk;	/* held */
-	u32 owner;		/* > 0 */
+	struct sock *sk;	/* holds a reference */
+	u32 owner;		/* owner ID; nonzero */
 };
 
 static DEFINE_MUTEX(acceptors_lock);
@@ -64,7 +62,7 @@ static bool owner_used_locked(u32 owner)
 	return !owner;
 }
 
-/* The owner number of a socket, given at its first ACCEPT; 0: no memory. */
+/* Returns the owner ID of @sk, assigning one on first use, or 0 if out of memory. */
 static u32 acceptor_get(struct sock *sk)
 {
 	struct acceptor *new = kzalloc(sizeof(*new), GFP_KERNEL);
@@ -123,8 +121,8 @@ static int accept_error(struct genl_info *info, int err)
 }
 
 /*
- * The daemon never got its cookie, so that nobody could answer: rather than to
- * let the attempt wait for its time limit, end it with nothing known.
+ * The daemon did not receive its cookie and so cannot report a result. End the attempt with an
+ * unknown result instead of letting it time out.
  */
 static void accept_undo(struct net *net, const char *cluster, u32 owner,
 			const struct vcs_fence_ticket *ticket)
@@ -167,7 +165,7 @@ int vcs_nl_fence_accept_doit(struct sk_buff *skb, struct genl_info *info)
 		return err;
 	cluster = nla_data(info->attrs[VCS_A_CLUSTER]);
 
-	/* All that can fail for want of memory comes before the acceptance. */
+	/* Allocate first, so that an accepted request cannot fail for lack of memory. */
 	reply = genlmsg_new(GENLMSG_DEFAULT_SIZE, GFP_KERNEL);
 	owner = acceptor_get(NETLINK_CB(skb).sk);
 	err = -ENOMEM;
@@ -224,7 +222,7 @@ static int done_error(struct genl_info *info, int err)
 	}
 }
 
-/* What an agent did after all must be found when somebody asks why. */
+/* Log a late result too: the agent may have fenced the node, and an administrator needs to know. */
 static void log_late_result(struct genl_info *info, u32 owner, const char *text)
 {
 	struct nlattr **attrs = info->attrs;
@@ -242,7 +240,7 @@ static void log_late_result(struct genl_info *info, u32 owner, const char *text)
 	log_attempt(info, nodeid, incarnation, msg);
 }
 
-/* The request goes on: people see already now why it takes so long. */
+/* Logs the progress of a request that is still running, to show why it is taking long. */
 static int log_progress(struct genl_info *info, u32 owner)
 {
 	struct nlattr **attrs = info->attrs;
@@ -294,7 +292,7 @@ int vcs_nl_fence_done_doit(struct sk_buff *skb, struct genl_info *info)
 	return err ? done_error(info, err) : 0;
 }
 
-/* The next acceptor in @net whose socket is dead, taken off the list. */
+/* Unlinks and returns an acceptor in @net whose socket is closed, or NULL. */
 static struct acceptor *acceptor_unlink_dead(struct net *net)
 {
 	struct acceptor *a;
@@ -343,7 +341,7 @@ int vcs_nl_fence_init(void)
 	return netlink_register_notifier(&netlink_notifier);
 }
 
-/* After the family is gone: no ACCEPT can come any more. */
+/* Called after the family is unregistered, so no FENCE_ACCEPT can race with it. */
 void vcs_nl_fence_exit(void)
 {
 	struct acceptor *a, *next;

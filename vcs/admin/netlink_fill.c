@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * A cluster, and an entry of its log, as attributes of a netlink message.
- * Locking: cluster.lock is held by the caller, so that one message is one
- * moment; an entry of the log is a copy and needs none.
+ * Netlink encoding of a cluster's status and of log entries.
+ *
+ * Locking: the caller holds cluster.lock, so each status message is a consistent snapshot. Log
+ * entries are copies and need no lock.
  */
 #include "core/view.h"
 #include "fence/unfence.h"
@@ -26,7 +27,7 @@ static void first_listener_wait_cause(struct vcs_cluster *cluster, char *text)
 	}
 }
 
-/* The node ID of the first suspected member, or 0. Consumers block on its locks. */
+/* Returns the node ID of the first suspect member, or 0. Consumers may be blocked on its locks. */
 static u32 first_suspect_locked(struct vcs_cluster *cluster)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
@@ -38,7 +39,7 @@ static u32 first_suspect_locked(struct vcs_cluster *cluster)
 	return index < view->nr_members ? view->members[index].nodeid : 0;
 }
 
-/* What keeps the cluster as a whole from going on; "" when nothing does. */
+/* Writes what the cluster as a whole is waiting for to @text, or "" if it is not blocked. */
 static void cluster_wait_cause_locked(struct vcs_cluster *cluster, char *text)
 {
 	u32 suspect = first_suspect_locked(cluster);
@@ -91,7 +92,7 @@ static int fill_view(struct sk_buff *skb, const struct vcs_view *view)
 	return 0;
 }
 
-/* While it runs, REASON is about quorum; otherwise about the state. */
+/* For a member, REASON explains the quorum status; otherwise it explains the cluster state. */
 static const char *cluster_reason_locked(const struct vcs_cluster *cluster)
 {
 	if (cluster->state == VCS_CLUSTER_MEMBER && cluster->quorum_reason[0])

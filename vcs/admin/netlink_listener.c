@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The commands of listeners in user space: see listener/user.h.
+ * Netlink commands for user-space listeners, which are implemented in listener/.
  *
- * In another network namespace nobody would wait for a program: its cluster ends with it.
+ * They are limited to the initial network namespace. In any other namespace, the cluster would end
+ * with the client's last process instead of waiting for a new client.
  *
- * Locking: none of its own.
+ * Locking: none here.
  */
 #include <linux/netlink.h>
 #include <linux/notifier.h>
@@ -15,8 +16,8 @@
 #include "netlink.h"
 #include "vcs_address.h"
 
-#define DEFAULT_CLIENT_TIMEOUT_MS	10000	/* for another program, when this one has gone */
-/* A change with as many members as a group has, and as many that have departed. */
+#define DEFAULT_CLIENT_TIMEOUT_MS	10000	/* time for a new client to take over */
+/* Fits a change with the maximum number of both members and departed nodes. */
 #define REPLY_MAX	(32 * 1024)
 
 static int put_u64(struct sk_buff *skb, enum vcs_attr type, u64 value)
@@ -24,7 +25,7 @@ static int put_u64(struct sk_buff *skb, enum vcs_attr type, u64 value)
 	return nla_put_u64_64bit(skb, type, value, VCS_A_PAD);
 }
 
-/* @m: NULL when it has departed, or may have. */
+/* @m is NULL if the node has departed or may have departed. */
 static int put_member(struct sk_buff *skb, u32 nodeid, u64 incarnation,
 		      enum vcs_group_phase phase, const struct vcs_member *m)
 {
@@ -148,7 +149,7 @@ static int listener_attach(struct vcs_cluster *cluster, struct sk_buff *skb,
 			      &cookie, last);
 	if (err)
 		return listen_error(info, err);
-	/* The reply has room for all of it. */
+	/* The reply is large enough, so these calls cannot fail. */
 	err = put_u64(reply, VCS_A_COOKIE, cookie);
 	if (!err)
 		err = put_last_recovery(reply, last);
@@ -174,7 +175,9 @@ int vcs_nl_listen_doit(struct sk_buff *skb, struct genl_info *info)
 				 info->extack);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
-	/* All that can fail for want of memory comes first. */
+	/*
+	 * Allocate first, so that nothing can fail for lack of memory after the client is attached.
+	 */
 	last = kzalloc(sizeof(*last), GFP_KERNEL);
 	reply = genlmsg_new(NLMSG_GOODSIZE, GFP_KERNEL);
 	hdr = reply ? genlmsg_put_reply(reply, info, &vcs_genl_family, 0,

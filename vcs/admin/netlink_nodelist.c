@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The nodelist: GET_NODELIST, SET_NODELIST and NODELIST_STORED. The provider owns and decides
- * it. The core adds the one thing that only the core knows: which fences are pending.
+ * GET_NODELIST, SET_NODELIST and NODELIST_STORED. The provider owns the nodelist. The core only
+ * adds a check for pending fences, which the provider does not know about.
  *
- * Locking: the provider is called under cluster.lock, which keeps its leave away.
+ * Locking: the provider is called under cluster.lock, which excludes its leave().
  */
 #include <linux/mm.h>
 
@@ -11,7 +11,7 @@
 #include "netlink.h"
 #include "vcs_address.h"
 
-/* A node takes less than 128 bytes. */
+/* The attributes of one node take less than 128 bytes. */
 #define REPLY_SIZE	(GENLMSG_DEFAULT_SIZE + VCS_NODELIST_MAX_NODES * 128 + VCS_USER_DATA_MAX + \
 			 VCS_NODELIST_BLOB_MAX)
 
@@ -89,7 +89,10 @@ int vcs_nl_parse_nodes(struct genl_info *info, struct vcs_nodelist_entry *nodes,
 	return count;
 }
 
-/* Held and locked, with a provider that runs and has a table; or an ERR_PTR with its text. */
+/*
+ * Returns the referenced and locked cluster if its provider has joined and supports nodelists, or
+ * an ERR_PTR() with the extack set.
+ */
 static struct vcs_cluster *lock_cluster(struct genl_info *info)
 {
 	struct vcs_cluster *cluster;
@@ -204,7 +207,7 @@ static int nodelist_from_attrs(struct genl_info *info, struct vcs_nodelist *node
 	return 0;
 }
 
-/* T3: a node that is gone is not fenced at the next formation. */
+/* T3: a tombstone is not fenced when the cluster next forms, so its pending fence would be lost. */
 static bool drops_pending_fence_locked(struct vcs_cluster *cluster,
 				       const struct vcs_nodelist *nodelist)
 {
@@ -240,7 +243,7 @@ static int nodelist_set(struct genl_info *info, struct vcs_nodelist *nodelist)
 	return nodelist_error(info, err);
 }
 
-/* A table is too large for the stack, and has secrets. */
+/* A nodelist is too large for the stack, and contains keys that must be wiped. */
 static int with_nodelist_buffer(struct genl_info *info,
 				int (*fn)(struct genl_info *, struct vcs_nodelist *))
 {

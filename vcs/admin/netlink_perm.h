@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Who may change something by netlink. Any of these commands can have a node
- * counted as harmless that still writes, and containers on the host's network
- * are often given CAP_NET_ADMIN: so CAP_SYS_ADMIN is asked for as well.
+ * Permission check for netlink commands that change state. Any of them can cause a node that is
+ * still writing to be treated as fenced. Containers on the host network often have CAP_NET_ADMIN,
+ * so CAP_SYS_ADMIN is required as well.
  */
 #ifndef _VCS_NETLINK_PERM_H
 #define _VCS_NETLINK_PERM_H
@@ -11,7 +11,7 @@
 #include <linux/netlink.h>
 #include "core/compat.h"
 
-/* The pre_doit of both families; genetlink has checked CAP_NET_ADMIN before. */
+/* The pre_doit hook of the core and userbridge families. Genetlink has checked CAP_NET_ADMIN. */
 static inline int vcs_nl_check_perm(const struct vcs_genl_op *op,
 				    struct sk_buff *skb,
 				    struct genl_info *info)

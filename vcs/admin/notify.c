@@ -13,8 +13,9 @@
  * ring keeps every entry, so printing backs off for repeated messages and is rate-limited per
  * category.
  *
- * Locking: the work does not run after notify_cluster_del(), and the network namespace exists until then.
- * vcs_net.event_lock ensures that events are delivered in the order of their sequence numbers.
+ * Locking: the work does not run after notify_cluster_del(), and the network namespace exists until
+ * then. vcs_net.event_lock ensures that events are delivered in the order of their sequence
+ * numbers.
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
@@ -35,7 +36,7 @@
 
 #define PRINT_INTERVAL	(10 * HZ)
 
-/* A view of 64 nodes, each of which is fenced, is 200 lines of facts. */
+/* A view change that fences 64 nodes produces about 200 membership entries. */
 static struct ratelimit_state print_limits[VCS_LOG_CATEGORIES] = {
 	[VCS_LOG_CAT_MEMBERSHIP] = RATELIMIT_STATE_INIT(membership, PRINT_INTERVAL, 300),
 	[VCS_LOG_CAT_FENCING] = RATELIMIT_STATE_INIT(fencing, PRINT_INTERVAL, 100),
@@ -72,7 +73,7 @@ static void log_entry_print(const struct vcs_cluster *cluster, const struct vcs_
 			  repeats);
 }
 
-/* People wait for nothing here that a leave would have to wait for, too. */
+/* Teardown flushes the notify work, so event allocations must not block. */
 #define EVENT_GFP	(GFP_NOWAIT | __GFP_NOWARN)
 
 struct event {
@@ -80,8 +81,8 @@ struct event {
 	struct net *net;
 	struct sk_buff *skb;
 	void *hdr;
-	void *seq;	/* where its number goes */
-	int err;	/* the first attribute that did not fit */
+	void *seq;	/* payload of EVENT_SEQ, filled in when sending */
+	int err;	/* first error while adding attributes */
 };
 
 static void events_lost(struct vcs_net *vn, u64 nr)
@@ -117,14 +118,14 @@ static int event_put_header(struct event *event, struct vcs_cluster *cluster,
 	return 0;
 }
 
-/* Nobody misses what nobody could hear. */
+/* Without subscribers, events are dropped and no sequence number is consumed. */
 static bool events_have_subscribers(struct vcs_cluster *cluster)
 {
 	return genl_has_listeners(&vcs_genl_family, read_pnet(&cluster->net),
 				  VCS_NL_GROUP_EVENTS);
 }
 
-/* False: nobody listens, or there is no memory. */
+/* Returns false if there are no subscribers or no memory. */
 static bool event_begin(struct event *event, struct vcs_cluster *cluster,
 			enum vcs_event_kind kind, u64 time_ns)
 {
@@ -184,7 +185,7 @@ static void event_s32(struct event *event, enum vcs_attr type, s32 value)
 		event->err = nla_put_s32(event->skb, type, value);
 }
 
-/* What belongs to each kind of event: see enum vcs_event_kind. */
+/* Adds the attributes that enum vcs_event_kind documents for each kind. */
 static void event_put_payload(struct event *event, const struct vcs_queued_event *ev)
 {
 	switch (ev->kind) {
@@ -248,7 +249,7 @@ static unsigned long send_queued_events(struct vcs_cluster *cluster)
 	while (vcs_event_dequeue(cluster, &ev, &lost)) {
 		if (lost && events_have_subscribers(cluster))
 			events_lost(vcs_net(read_pnet(&cluster->net)), lost);
-		/* Any kind may have been among them. */
+		/* The lost events may have been of any kind. */
 		kinds |= lost ? ~0UL : BIT(ev.kind);
 		if (!event_begin(&event, cluster, ev.kind, ev.time_ns))
 			continue;
@@ -280,7 +281,7 @@ static void send_new_log_entries(struct vcs_cluster *cluster)
 	struct vcs_log_entry entry;
 
 	while (vcs_log_read(cluster, *sent + 1, &entry)) {
-		/* Others were overwritten first. */
+		/* The preceding entries were overwritten before they could be sent. */
 		if (entry.seq != *sent + 1 && events_have_subscribers(cluster))
 			events_lost(vcs_net(read_pnet(&cluster->net)), 1);
 		send_log_entry(cluster, &entry);
@@ -290,7 +291,7 @@ static void send_new_log_entries(struct vcs_cluster *cluster)
 	}
 }
 
-/* To the group "fence". A daemon that cannot be sent this reads that a message was lost. */
+/* Multicasts to the group "fence". If allocation fails, the daemons receive ENOBUFS instead. */
 static void fence_multicast(struct net *net, enum vcs_cmd cmd,
 			    const char *cluster, u64 request, u32 nodeid)
 {
@@ -344,7 +345,7 @@ static void send_uevent(struct vcs_cluster *cluster, const char *event,
 	kobject_uevent_env(&cluster->kobj, KOBJ_CHANGE, env);
 }
 
-/* @kinds: of the events that there were, as bits */
+/* @kinds is a bitmap of the event kinds that have occurred. */
 static void send_uevents(struct vcs_cluster *cluster, unsigned long kinds)
 {
 	char state[48], generation[48] = "VCS_GENERATION=0", quorate[48];

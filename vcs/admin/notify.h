@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * People and tools: netlink, uevents, sysfs, debugfs. All best effort, after the
- * fact; nothing here may fail a change.
+ * Notification through netlink, uevents and sysfs. It is asynchronous and best effort, and never
+ * makes a state change fail.
  */
 #ifndef _VCS_NOTIFY_H
 #define _VCS_NOTIFY_H
 
-/* From before everything that could tell, until after it. */
+/* Call before the first possible event and after the last, respectively. */
 int vcs_notify_init(void);
 void vcs_notify_exit(void);
 

@@ -28,17 +28,17 @@
 #include "sysfs.h"
 
 struct listing_dir {
-	struct kobject *kobj;		/* held; NULL: could not be made */
+	struct kobject *kobj;		/* holds a reference; NULL if creation failed */
 	struct list_head items;
 	const struct vcs_listing *listing;
-	struct vcs_cluster *cluster;	/* of the listing */
+	struct vcs_cluster *cluster;	/* passed to the listing */
 };
 
 struct row_dir {
-	struct kobject kobj;		/* it has the name of the row */
+	struct kobject kobj;		/* named after the row */
 	struct list_head node;
 	const struct vcs_listing *listing;
-	struct vcs_cluster *cluster;	/* outlives the item */
+	struct vcs_cluster *cluster;	/* outlives this directory */
 	bool present;
 };
 
@@ -84,7 +84,7 @@ static ssize_t row_dir_show(struct kobject *kobj, struct attribute *attr, char *
 	void *rows, *row;
 	u32 nr;
 
-	/* kobject_del() waits for this reader: reclaim must not enter a filesystem that waits. */
+	/* kobject_del() waits for this reader, so reclaim must not enter a blocked filesystem. */
 	noio = memalloc_noio_save();
 	rows = vcs_listing_rows(item->listing, item->cluster, &nr);
 	memalloc_noio_restore(noio);
@@ -188,14 +188,14 @@ static void listing_dir_del(struct listing_dir *dir)
 
 struct vcs_sysfs_net {
 	struct kobject kobj;		/* "providers" */
-	struct list_head node;		/* nets_lock */
-	struct net *net;		/* no reference; until net_del */
+	struct list_head node;		/* under nets_lock */
+	struct net *net;		/* not referenced; valid until vcs_sysfs_net_del() */
 	struct listing_dir dir;
 };
 
 static DEFINE_MUTEX(nets_lock);
 static LIST_HEAD(nets);
-static struct kset *root;		/* set before the first namespace */
+static struct kset *root;		/* /sys/cluster; set before the first namespace */
 
 static void net_release(struct kobject *kobj)
 {
@@ -288,7 +288,7 @@ struct vcs_sysfs {
 
 struct cluster_attr {
 	struct attribute attr;
-	/* cluster.lock held */
+	/* Called with cluster.lock held. */
 	ssize_t (*show)(struct vcs_cluster *cluster, char *buf);
 };
 
@@ -298,7 +298,7 @@ static struct cluster_attr _name##_attr = {				\
 	.show = _name##_show,						\
 }
 
-/* Its value is said in terms of @cluster. */
+/* @_value is an expression that may refer to the variable "cluster". */
 #define CLUSTER_VALUE(_name, _format, _value)				\
 static ssize_t _name##_show(struct vcs_cluster *cluster, char *buf)	\
 {									\
@@ -306,7 +306,7 @@ static ssize_t _name##_show(struct vcs_cluster *cluster, char *buf)	\
 }									\
 CLUSTER_ATTR(_name)
 
-/* Before the first view all its numbers are 0. */
+/* Before the first view, all view attributes read as 0. */
 static const struct vcs_view *view_or_empty_locked(struct vcs_cluster *cluster)
 {
 	static const struct vcs_view empty;
@@ -449,7 +449,7 @@ void vcs_sysfs_cluster_del(struct vcs_cluster *cluster)
 	kobject_put(&cluster->kobj);
 }
 
-/* From the notify work: best effort, a folder without memory stays as it is. */
+/* Called from the notify work. A directory stays out of date if memory allocation fails. */
 void vcs_sysfs_sync(struct vcs_cluster *cluster)
 {
 	struct vcs_sysfs *sysfs = cluster->notify.sysfs;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Locking: none; the observer is set before and after everything else. */
+/* Dispatch to the admin layer. No locking: the ops are set once, during module initialization. */
 #include <kunit/visibility.h>
 #include <linux/export.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * What admin/ does for the floors below. It registers once, before there is a
- * network namespace, and goes after the last.
+ * Hooks through which the lower layers call admin/. They are set before the first network namespace
+ * is initialized, and stay valid until the last one has exited.
  */
 #ifndef _VCS_ADMIN_OPS_H
 #define _VCS_ADMIN_OPS_H
@@ -13,27 +13,30 @@ struct vcs_cluster;
 
 struct vcs_admin_ops {
 	/*
-	 * Init comes right after the cluster's memory and kref; the observer
-	 * holds a reference from then on. Add shows the cluster and opens the
-	 * way for facts. Del is due exactly once after init, added or not: it
-	 * waits until what was stated is told; nothing is told after it, and it
-	 * gives the reference back. Add and del without cluster.lock.
+	 * cluster_init() is called right after allocation and takes a cluster reference.
+	 * cluster_add() makes the cluster visible and enables events. cluster_del() must be called
+	 * exactly once after cluster_init(), even if the cluster was never added; it flushes and
+	 * disables events and drops the reference. Call cluster_add() and cluster_del() without
+	 * cluster.lock.
 	 */
 	void (*cluster_init)(struct vcs_cluster *cluster);
 	int (*cluster_add)(struct vcs_cluster *cluster);
 	void (*cluster_del)(struct vcs_cluster *cluster);
-	/* Its provider has joined, or is about to leave; no lock held. */
+	/* Called after the provider's join() and before its leave(), with no lock held. */
 	void (*provider_joined)(struct vcs_cluster *cluster);
 	void (*provider_leaving)(struct vcs_cluster *cluster);
-	/* One was registered, or is gone; any context. */
+	/* A provider was registered or unregistered. Any context. */
 	void (*providers_changed)(void);
-	/* For daemons that fence; no lock held. */
+	/* Notify the fence daemons. Called with no lock held. */
 	void (*fence_ready)(struct net *net, const char *cluster, u64 request,
 			    u32 nodeid);
 	void (*fence_cancelled)(struct net *net, const char *cluster,
 				u64 request, u32 nodeid);
 	bool (*fence_has_daemon)(struct net *net);	/* any context */
-	/* Something is due for the program behind @port. 0, -ENOMEM, or it is gone. */
+	/*
+	 * Notifies the client at @port of a pending callback. Returns 0, -ENOMEM, or another error
+	 * if the client has disconnected.
+	 */
 	int (*listener_ready)(struct net *net, u32 port, const char *cluster,
 			      const char *listener);
 };
@@ -41,16 +44,16 @@ struct vcs_admin_ops {
 void vcs_admin_ops_set(const struct vcs_admin_ops *ops);
 const struct vcs_admin_ops *vcs_admin_ops(void);
 
-/* A request waits for a daemon; process context, no lock held. */
+/* Announces a fence request to the fence daemons. Process context, no lock held. */
 void vcs_event_fence_ready(struct net *net, const char *cluster, u64 request,
 			   u32 nodeid);
-/* It is no longer wanted; process context, no lock held. */
+/* Announces that a fence request was cancelled. Process context, no lock held. */
 void vcs_event_fence_cancelled(struct net *net, const char *cluster,
 			       u64 request, u32 nodeid);
-/* See struct vcs_admin_ops; process context. */
+/* Calls listener_ready() above. Process context. */
 int vcs_event_listener_ready(struct net *net, u32 port, const char *cluster,
 			     const char *listener);
-/* Would a daemon in @net hear of a request? Any context. */
+/* Returns true if a fence daemon in @net is subscribed to requests. Any context. */
 bool vcs_event_fence_has_daemon(struct net *net);
 
 #endif /* _VCS_ADMIN_OPS_H */

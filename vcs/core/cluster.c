@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The cluster object: its names and references. How it comes and goes is in
- * cluster/join.c and cluster/leave.c.
+ * Allocation, reference counting and lookup of clusters. Joining and leaving are in membership/.
  *
- * Locking: vcs_net.lock guards the list of a namespace.
+ * Locking: vcs_net.lock protects a namespace's list of clusters.
  */
 #include <kunit/visibility.h>
 #include <linux/mm.h>

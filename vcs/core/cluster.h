@@ -1,24 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The cluster object, and who may touch which part of it.
+ * The cluster object and its locking rules.
  *
- * Locks, outermost first:
- *	vcs_net.lock	the clusters of a network namespace, and their names
- *	cluster.lock	all fields below that have no other word on them
- * and, each of them innermost: notify.lock, log.lock and the locks that a file
- * keeps to itself.
+ * Lock order, outermost first:
+ * 	vcs_net.lock	the cluster lists of a network namespace
+ * 	cluster.lock	all fields of struct vcs_cluster, unless noted otherwise
+ * notify.lock, log.lock and the locks that are private to a file are innermost.
  *
- * No lock is held across a provider's op, a fence method or a callback of a
- * listener. Upcalls take cluster.lock. Readers of the view take no lock. People
- * are told by work that needs none of these locks to send or to print.
+ * No lock is held across a provider's join(), leave() or submit(), a fence method or a listener
+ * callback. Upcalls take cluster.lock. Readers of the view take no lock. User space is notified
+ * from a work item, which sends and prints without holding these locks.
  *
- * Lifetime: a cluster lives on its kref. It is on the list of its namespace, and
- * has a kobject, from its creation until it is over (VCS_CLUSTER_LEFT). Then it
- * is only shown, until past.c forgets it. It holds no reference on its namespace:
- * the exit of the namespace ends every cluster first, and the net of a cluster
- * that is over is NULL. An evicted cluster stays on the list until its stateful
- * listeners have let go. So its name is taken, and their reference keeps the
- * namespace alive.
+ * Lifetime: a cluster is reference counted. It is on its namespace's list and has a kobject from
+ * its creation until it reaches VCS_CLUSTER_LEFT; afterwards it is on the list of ended clusters,
+ * for queries only. It holds no reference to its namespace, because namespace exit ends all
+ * clusters first. An evicted cluster stays listed until its stateful listeners have unregistered,
+ * so its name remains in use and their references keep the namespace alive.
  */
 #ifndef _VCS_CLUSTER_H
 #define _VCS_CLUSTER_H
@@ -40,125 +37,125 @@
 #include "view.h"
 
 /*
- * Under cluster.lock memory is not waited for: whoever could free some may be a
- * filesystem that waits for a view, and so for the lock.
+ * Allocations under cluster.lock must not wait for reclaim, which may depend on a filesystem that
+ * is waiting for a view, and thus for the lock.
  */
 #define VCS_GFP_LOCKED	(GFP_KERNEL | __GFP_NORETRY | __GFP_NOWARN)
-#define VCS_NOMEM_RETRY_MS 20	/* work waits without the lock, and tries again */
+#define VCS_NOMEM_RETRY_MS 20	/* delay before a retry, with the lock dropped */
 
-#define VCS_DEPARTED_MAX VCS_MEMBERS_MAX	/* one view may drop as many */
-#define VCS_SUBSYS_MAX	8	/* one for each that calls vcs_subsys_add() */
+#define VCS_DEPARTED_MAX VCS_MEMBERS_MAX	/* a single view may remove this many */
+#define VCS_SUBSYS_MAX	8	/* at least the number of vcs_subsys_add() callers */
 
-/* Facts on their way to people; see event.h. All zero: nothing is told. */
+/* Pending notifications for user space (event.h). Notification is disabled while this is zeroed. */
 struct vcs_notify {
-	spinlock_t lock;		/* any context; no word: this one */
+	spinlock_t lock;		/* any context; protects the next five fields */
 	bool enabled;
-	unsigned long pending;			/* enum vcs_pending */
-	struct vcs_queued_event *events;	/* a ring */
-	u64 nr_queued;				/* ever */
-	u64 nr_dequeued;			/* facts that were read, or lost */
+	unsigned long pending;			/* bitmap of enum vcs_pending */
+	struct vcs_queued_event *events;	/* ring buffer */
+	u64 nr_queued;				/* total since creation */
+	u64 nr_dequeued;			/* events read or overwritten */
 
-	struct delayed_work work;	/* the observer's, and below its own */
+	struct delayed_work work;	/* this and the fields below belong to admin/ */
 	struct vcs_sysfs *sysfs;
 	u64 log_sent;
 };
 
 struct vcs_cluster {
-	/* Constant once the cluster is seen. */
+	/* Constant once the cluster is registered. */
 	char name[VCS_NAME_MAX + 1];
 	char provider_name[VCS_NAME_MAX + 1];
 	u64 incarnation;		/* of the local node */
 	struct vcs_options options;
 	const struct vcs_subsys *subsys[VCS_SUBSYS_MAX];
 	u32 nr_subsys;
-	bool may_load;			/* the provider's module */
-	bool may_reboot;		/* who joined could reboot it */
+	bool may_load;			/* may load provider and fence method modules */
+	bool may_reboot;		/* the joining process was allowed to reboot */
 
 	struct kref ref;
 	struct rcu_head rcu;
-	struct list_head node;		/* vcs_net.lock; of clusters, or past */
-	possible_net_t net;		/* no reference; NULL when it is over */
+	struct list_head node;		/* vcs_net.lock; in vcs_net.clusters or .ended */
+	possible_net_t net;		/* not referenced; NULL once the cluster has ended */
 	struct mutex lock;
 
 	/* core/ */
 	enum vcs_cluster_state state;
-	int error;			/* of the end that has begun, or 0 */
-	u64 state_time_ns;		/* CLOCK_REALTIME; since when */
+	int error;			/* cause of the teardown, or 0 */
+	u64 state_time_ns;		/* CLOCK_REALTIME of the last state change */
 	char state_reason[VCS_REASON_MAX + 1];
 	struct vcs_view __rcu *view;	/* written under lock */
-	struct vcs_view *spare_view;	/* reserve for one change without memory */
-	u32 spare_members;		/* how many fit in spare_view */
-	u32 local_nodeid;		/* 0 before the first view; read anywhere */
+	struct vcs_view *spare_view;	/* preallocated; used if an allocation fails */
+	u32 spare_members;		/* capacity of spare_view */
+	u32 local_nodeid;		/* 0 before the first view; read locklessly */
 	struct vcs_incarnation local;
 	struct vcs_log_ring *log;
 	struct vcs_notify notify;
 
-	/* What other floors keep to themselves. */
+	/* Private state of the higher layers. */
 	struct vcs_outbox *outbox;
 	struct vcs_sync *sync;
 	struct vcs_fencing *fences;
 	struct vcs_groups *groups;
 	struct vcs_listeners *listeners;
 
-	/* cluster/join.c */
-	struct work_struct join_work;	/* loads the provider, calls join */
-	u64 request_digest;		/* vcs_net.lock; digest of the request */
-	u8 *key;			/* until join has run; kfree_sensitive() */
-	char *join_options;		/* what is left for the provider */
+	/* membership/join.c */
+	struct work_struct join_work;	/* loads the provider and calls join() */
+	u64 request_digest;		/* vcs_net.lock; detects a repeated join request */
+	u8 *key;			/* secret; freed once join() has returned */
+	char *join_options;		/* the options to pass to the provider */
 	struct vcs_nodelist_entry *join_nodes;
 	u32 nr_join_nodes;
-	u8 *blob;			/* like @key */
+	u8 *blob;			/* serialized nodelist; handled like @key */
 	u32 blob_len;
-	struct vcs_provider *provider;	/* module reference; NULL while loading */
-	void *provider_data;		/* constant from join to leave */
-	bool joining;			/* ops->join is being called */
-	bool provider_joined;		/* ops->join returned 0, leave is owed */
+	struct vcs_provider *provider;	/* holds a module reference; NULL while loading */
+	void *provider_data;		/* constant from join() to leave() */
+	bool joining;			/* ops->join() is running */
+	bool provider_joined;		/* ops->join() succeeded; leave() must be called */
 
-	/* cluster/publish.c, cluster/from_provider.c */
-	unsigned long *suspects;	/* bit per index in view->members */
-	struct vcs_departed *departed;	/* the last VCS_DEPARTED_MAX, with incarnation */
-	u32 nr_departed;		/* counts all; the index is modulo */
+	/* membership/provider.c */
+	unsigned long *suspects;	/* bitmap, indexed like view->members */
+	struct vcs_departed *departed;	/* ring of recently departed incarnations */
+	u32 nr_departed;		/* total since creation */
 
-	/* cluster/quorum.c */
-	bool quorate;			/* written under lock, read anywhere */
-	bool provider_quorate;		/* its word, which freezing hides */
-	u64 quorate_generation;		/* of the view that its word was about */
-	ktime_t quorate_since;		/* when @quorate became true last */
-	u64 grace_ends_ms;		/* of a provider that is lost; 0 unknown */
+	/* membership/state.c */
+	bool quorate;			/* written under lock, read locklessly */
+	bool provider_quorate;		/* as last reported; overridden while suspended */
+	u64 quorate_generation;		/* the view that provider_quorate refers to */
+	ktime_t quorate_since;		/* when @quorate last became true */
+	u64 grace_ends_ms;		/* end of the provider's grace period; 0 if unknown */
 	char quorum_reason[VCS_REASON_MAX + 1];
 
-	/* cluster/leave.c */
-	struct work_struct leave_work;	/* begins the end, calls leave */
-	struct completion leave_ready;	/* wakes leave_work: perhaps the leave can begin */
+	/* membership/leave.c */
+	struct work_struct leave_work;	/* runs the teardown and calls leave() */
+	struct completion leave_ready;	/* wakes leave_work during a deferred leave */
 	enum vcs_leave_how leave_how;
-	const char *self_evict_reason;	/* why this node must go; NULL it need not */
-	bool leave_deferred;		/* was asked for; first the others are told all */
-	bool leaving;			/* the end has begun; no new listeners */
-	bool upcalls_closed;		/* the end has begun; no upcalls */
-	atomic_t reboot_waiting;	/* retire.c: the machine waits for the end */
+	const char *self_evict_reason;	/* if set, this node must evict itself */
+	bool leave_deferred;		/* leave requested; waiting to send state first */
+	bool leaving;			/* teardown has begun; no new listeners */
+	bool upcalls_closed;		/* teardown has begun; upcalls are rejected */
+	atomic_t reboot_waiting;	/* the reboot notifier is waiting for this cluster */
 
 	/* admin/ */
 	struct kobject kobj;
 	bool kobj_added;
-	struct dentry *debug;		/* join_work's, then leave_work's */
+	struct dentry *debug;		/* set by join_work, removed by leave_work */
 };
 
 struct vcs_net {
-	struct mutex lock;		/* names; before cluster.lock */
-	struct list_head clusters;	/* lock */
-	struct list_head ended;		/* lock; see past.c */
-	u32 nr_ended;			/* lock */
-	bool dead;			/* lock; pre_exit has run */
-	atomic_t leaving;		/* leave_work that may touch this */
-	struct mutex event_lock;	/* order of netlink events; innermost */
-	u64 event_seq;			/* event_lock; of the last event sent */
-	struct vcs_sysfs_net *sysfs;	/* sysfs_provider.c */
+	struct mutex lock;		/* taken before cluster.lock */
+	struct list_head clusters;	/* under lock */
+	struct list_head ended;		/* under lock; recently ended clusters */
+	u32 nr_ended;			/* under lock */
+	bool dead;			/* under lock; pre_exit has run */
+	atomic_t leaving;		/* number of leave_work items using this struct */
+	struct mutex event_lock;	/* orders netlink events; innermost */
+	u64 event_seq;			/* under event_lock; number of the last event */
+	struct vcs_sysfs_net *sysfs;	/* admin/sysfs.c */
 };
 
 extern unsigned int vcs_net_id;
 struct vcs_net *vcs_net(struct net *net);
 
-/* A cluster that nobody sees, with one reference; NULL: no memory. */
+/* Returns an unregistered cluster with one reference, or NULL if out of memory. */
 struct vcs_cluster *vcs_cluster_alloc(struct net *net, const char *name,
 				      const char *provider);
 struct vcs_cluster *vcs_cluster_hold(struct vcs_cluster *cluster);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* What differs between the kernels that the modules are built for. */
+/* Compatibility wrappers for the supported kernel versions. */
 #ifndef _VCS_COMPAT_H
 #define _VCS_COMPAT_H
 
@@ -8,7 +8,7 @@
 #include <net/genetlink.h>
 #include <net/net_namespace.h>
 
-/* linux/kernel.h need not bring it. */
+/* Newer kernels do not include this from linux/kernel.h. */
 #if LINUX_VERSION_CODE >= KERNEL_VERSION(6, 12, 0)
 #include <linux/hex.h>
 #endif
@@ -20,7 +20,7 @@
 #define vcs_kobj_const const
 #endif
 
-/* What tags a kobject with a namespace: any pointer, later an ns_common. */
+/* The namespace tag of a kobject: a void pointer in older kernels, an ns_common in newer ones. */
 #define vcs_kobj_ns_ptr typeof(((const struct kobj_type *)NULL)->namespace(NULL))
 
 static inline vcs_kobj_ns_ptr vcs_kobj_ns(struct net *net)
@@ -30,7 +30,7 @@ static inline vcs_kobj_ns_ptr vcs_kobj_ns(struct net *net)
 				     net ? &net->ns : NULL, net);
 }
 
-/* Since 6.7 a dump carries a whole struct genl_info. */
+/* Since 6.7 the attributes of a dump are in an embedded struct genl_info. */
 static inline struct nlattr **vcs_dump_attrs(struct netlink_callback *cb)
 {
 #if LINUX_VERSION_CODE < KERNEL_VERSION(6, 7, 0)
@@ -40,14 +40,14 @@ static inline struct nlattr **vcs_dump_attrs(struct netlink_callback *cb)
 #endif
 }
 
-/* Since 6.2 the hooks of a family are given a split op. */
+/* Since 6.2 pre_doit() and post_doit() take a struct genl_split_ops. */
 #if LINUX_VERSION_CODE < KERNEL_VERSION(6, 2, 0)
 #define vcs_genl_op genl_ops
 #else
 #define vcs_genl_op genl_split_ops
 #endif
 
-/* Since 6.10 __string() has noted the source, __assign_str() takes the name. */
+/* Since 6.10 __assign_str() takes only the field name; __string() records the source. */
 #if LINUX_VERSION_CODE < KERNEL_VERSION(6, 10, 0)
 #define vcs_trace_assign(dst, src) __assign_str(dst, src)
 #else

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Facts on their way to people and tools.
+ * The queue of events for user space.
  *
- * Locking: notify.lock guards the ring and what is pending; it is taken in any
- * context. While the observer's work is queued or runs it holds a reference on
- * the cluster. It comes a moment later, so that listeners stop and start before
- * people are told of it.
+ * Locking: notify.lock protects the ring and the pending bits, and is taken in any context. The
+ * notify work holds a cluster reference while it is queued or running.
  */
 #include <linux/mm.h>
 #include <linux/slab.h>
@@ -15,7 +13,7 @@
 #include "workqueue.h"
 #include "trace.h"
 
-/* After a failure the processor is needed for the fence first. */
+/* Delay notification so that, after a failure, listeners and fencing get the CPU first. */
 #define NOTIFY_DELAY_MS	25
 #define EVENT_RING_SIZE	512
 

@@ -1,21 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * What people and tools are told. A fact is stated once, where it becomes true:
- * it is copied into a ring, and traced. The observer's work reads the ring a
- * moment later, after listeners have begun to stop, and sends netlink events and
- * uevents, prints, and follows with sysfs.
+ * Events for user space. The code that changes state posts an event, which is traced and copied
+ * into a ring. Shortly afterwards the notify work (admin/notify.c) drains the ring, sends netlink
+ * events and uevents, and updates sysfs.
  *
- * Nothing here fails, waits or needs memory. What is overwritten before it was
- * read is a gap in the numbers of the events.
- *
- * The decision log has a ring of its own (log.h), which people read.
+ * Posting never fails, sleeps or allocates. An event that is overwritten before it is read leaves a
+ * gap in the event sequence numbers. The cluster log (log.h) has a separate ring.
  */
 #ifndef _VCS_EVENT_H
 #define _VCS_EVENT_H
 
 #include "cluster.h"
 
-/* What comes with a fact depends on its kind; see enum vcs_event_kind. */
+/* @kind selects the valid union members; see enum vcs_event_kind. */
 struct vcs_queued_event {
 	u64 time_ns;			/* CLOCK_REALTIME */
 	union {
@@ -42,14 +39,14 @@ struct vcs_queued_event {
 		struct vcs_uuid uuid;
 		char listener[VCS_LISTENER_NAME_MAX + 1];
 	};
-	char text[VCS_TEXT_MAX + 1];	/* the reason, or what is waited for */
+	char text[VCS_TEXT_MAX + 1];	/* reason or wait condition */
 };
 
-/* All under cluster.lock. */
+/* The caller of these functions holds cluster.lock. */
 void vcs_event_state(struct vcs_cluster *cluster);
 void vcs_event_view(struct vcs_cluster *cluster, const struct vcs_view *view);
 void vcs_event_quorum(struct vcs_cluster *cluster, const char *reason);
-/* @kind: VCS_EVENT_NODE_* */
+/* @kind is one of VCS_EVENT_NODE_*. */
 void vcs_event_member(struct vcs_cluster *cluster, enum vcs_event_kind kind,
 		      u32 nodeid, u64 incarnation, const char *reason);
 void vcs_event_suspect(struct vcs_cluster *cluster, u32 nodeid,
@@ -60,13 +57,12 @@ void vcs_event_listener(struct vcs_cluster *cluster, const char *name,
 			enum vcs_level level, enum vcs_phase phase,
 			u64 recovery_seq, const char *waiting_for);
 
-/* Any context; the caller holds the cluster. */
-/* The decision log has a new entry. */
+/* Call after adding a cluster log entry. Any context; the caller holds a cluster reference. */
 void vcs_event_log(struct vcs_cluster *cluster);
-/* What has folders in sysfs came or went. */
+/* Call after adding or removing an object that has a sysfs directory. Same context as above. */
 void vcs_sysfs_refresh(struct vcs_cluster *cluster);
 
-/* For the observer, whose work reads what is pending. */
+/* Tasks for the notify work. */
 enum vcs_pending {
 	VCS_PENDING_EVENTS,
 	VCS_PENDING_LOG,
@@ -74,9 +70,9 @@ enum vcs_pending {
 };
 
 int vcs_events_setup(struct vcs_cluster *cluster);
-/* What was pending, as bits; nothing is any more. */
+/* Returns and clears the bitmap of pending tasks. */
 unsigned long vcs_events_take_pending(struct vcs_cluster *cluster);
-/* The next fact; @lost: how many before it were overwritten. False: none. */
+/* Returns false if the queue is empty. @lost is set to the number of overwritten events. */
 bool vcs_event_dequeue(struct vcs_cluster *cluster, struct vcs_queued_event *ev,
 		       u64 *lost);
 

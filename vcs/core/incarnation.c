@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * What a node that joins states about its earlier incarnations. The others rely
- * on it and do not fence these, so none of them may do I/O, or begin to. One
- * may still run on this machine: a network namespace stays, though nobody can
- * name it any more, while a filesystem in it is mounted. Another namespace can
- * take its address, and use the same storage.
+ * Tracking of the node incarnations on this host.
  *
- * Locking: incarnations_lock, a leaf spinlock, guards load_id and the list of all
- * incarnations on this machine (struct vcs_incarnation), in every network namespace.
+ * A joining node asserts that its earlier incarnations do no I/O and will start none. The other
+ * members rely on this and do not fence them. Such an incarnation may still be running on this
+ * host: a deleted network namespace lives on while a filesystem is mounted in it, and another
+ * namespace can take over its address and use the same storage.
+ *
+ * Locking: incarnations_lock, a leaf spinlock, protects load_id, the history and the list of
+ * incarnations of all network namespaces.
  */
 #include <linux/random.h>
 #include <linux/spinlock.h>
@@ -16,18 +17,18 @@
 
 static DEFINE_SPINLOCK(incarnations_lock);
 static LIST_HEAD(incarnations);
-static u64 load_id;	/* names this running kernel; never 0 */
+static u64 load_id;	/* identifies this running kernel; never 0 */
 
-/* What this kernel remembers of the incarnations of a node; the oldest are forgotten. */
+/* Number of nodes whose previous incarnations are remembered; the oldest entry is reused first. */
 #define HISTORY_MAX	128
 
 static struct node_history {
 	char cluster[VCS_NAME_MAX + 1];
-	u32 nodeid;		/* 0: it was not known */
-	u64 last_member;	/* the last one that was a member */
-	u64 last;		/* the last one that was a member, or wanted to be */
+	u32 nodeid;		/* 0 if unknown */
+	u64 last_member;	/* latest incarnation that became a member */
+	u64 last;		/* latest incarnation that attempted to join */
 } history[HISTORY_MAX];
-static u32 nr_history;		/* ever */
+static u32 nr_history;		/* total number of entries created */
 
 void vcs_load_id_generate(void)
 {
@@ -38,7 +39,7 @@ void vcs_load_id_generate(void)
 	} while (!id);
 	spin_lock(&incarnations_lock);
 	load_id = id;
-	/* S6: they were those of another machine. */
+	/* S6: after a VM restore or clone, the history describes the original VM. */
 	memset(history, 0, sizeof(history));
 	spin_unlock(&incarnations_lock);
 }
@@ -75,7 +76,7 @@ void vcs_incarnation_joined(struct vcs_cluster *cluster)
 	spin_unlock(&incarnations_lock);
 }
 
-/* Without a nodeid yet, it may be the same node. */
+/* An unknown node ID matches any node. */
 static bool is_other_incarnation(const struct vcs_cluster *other,
 				 const struct vcs_cluster *cluster)
 {
@@ -84,7 +85,7 @@ static bool is_other_incarnation(const struct vcs_cluster *other,
 		other->local.nodeid == cluster->local.nodeid);
 }
 
-/* S5: then this node may not state that its earlier incarnations have ended. */
+/* S5: while this is true, the node must not assert that its earlier incarnations have ended. */
 static bool other_incarnation_has_io_locked(const struct vcs_cluster *cluster)
 {
 	const struct vcs_cluster *other;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The incarnations that nodes have on this machine, and whether they do I/O. */
+/* The node incarnations on this host, and whether they may be doing I/O. */
 #ifndef _VCS_INCARNATION_H
 #define _VCS_INCARNATION_H
 
@@ -8,27 +8,24 @@
 
 struct vcs_cluster;
 
-/* One incarnation of the local node; only local_io.c touches it. */
+/* An incarnation of the local node. Private to incarnation.c. */
 struct vcs_incarnation {
 	struct list_head node;
-	u32 nodeid;				/* 0 unknown */
-	bool may_do_io;				/* a listener is registered that may write */
-	bool joined;			/* it was a member: its listeners may have started */
-	bool superseded;		/* another incarnation joined: none may register any more */
-	u64 prev_incarnations[VCS_PREV_INCARNATIONS_MAX];	/* as in struct vcs_join_info */
+	u32 nodeid;				/* 0 if unknown */
+	bool may_do_io;				/* a stateful listener is registered */
+	bool joined;			/* has been a member, so listeners may have started */
+	bool superseded;		/* a newer incarnation joined; no new stateful listeners */
+	u64 prev_incarnations[VCS_PREV_INCARNATIONS_MAX];	/* see struct vcs_join_info */
 };
 
-/* From now on this is another running kernel than the one before. */
+/* Gives the running kernel a new identity and forgets all previous incarnations. */
 void vcs_load_id_generate(void);
-/*
- * There is a stateful listener; -ESHUTDOWN there must be none, for another
- * incarnation of this node has joined.
- */
+/* Call when a stateful listener registers. Returns -ESHUTDOWN if a newer incarnation has joined. */
 int vcs_incarnation_io_begin(struct vcs_cluster *cluster);
-void vcs_incarnation_io_end(struct vcs_cluster *cluster);	/* the last has let go */
-/* It may have left something that writes: the next incarnation does not vouch for it. */
+void vcs_incarnation_io_end(struct vcs_cluster *cluster);	/* no stateful listener remains */
+/* Writes may still be in flight, so the next incarnation must not assert that this one ended. */
 void vcs_incarnation_mark_unsafe(struct vcs_cluster *cluster);
-/* It is a member; the next incarnation can vouch for it. */
+/* Records that this incarnation became a member, for the join information of the next one. */
 void vcs_incarnation_joined(struct vcs_cluster *cluster);
 void vcs_incarnation_del(struct vcs_cluster *cluster);
 

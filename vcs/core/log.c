@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The decision log: what was decided, on whose evidence, and when. Each entry
- * goes to the ring of its cluster, to the tracepoint vcs_log_line, and by the
- * notify work to the netlink group "events" and the kernel's log.
+ * Writing to the cluster log, which records each decision with its cause and time. An entry goes to
+ * the cluster's ring and the vcs_log_line tracepoint. The notify work later copies it to the
+ * netlink group "events" and to the kernel log.
  *
- * Locking: none of its own; the ring has a spinlock, the generation is read
- * under RCU.
+ * Locking: none here. The ring has its own spinlock, and the generation is read under RCU.
  */
 #include <linux/export.h>
 #include <linux/ktime.h>

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The decision log as a ring: the newest entries, numbered from 1 without a gap,
- * so that a reader sees what it has missed. It belongs to the name of a cluster:
- * after another join, by hand or in a loop, one still finds why the node was evicted.
+ * Storage for the cluster log. Entries are numbered consecutively from 1, so a reader can detect
+ * what it has missed. The log is tied to the cluster name, so the reason for an eviction is still
+ * available after the node has rejoined.
  *
- * It has parts, and each keeps its newest VCS_LOG_ENTRIES. So what is tried again and
- * again, or refused again and again, makes nobody forget why a node was fenced.
+ * Each category keeps its newest VCS_LOG_ENTRIES entries, so that repeated fence attempts or
+ * rejections cannot overwrite the reason why a node was fenced.
  *
- * Locking: log.lock, a spinlock taken with interrupts off; innermost.
+ * Locking: log.lock, an innermost spinlock that is taken with interrupts disabled.
  */
 #include <linux/slab.h>
 
 #include "cluster.h"
 
-/* An entry repeats another one if that is no older, and among so many. */
+/* An identical entry counts as a repeat if it is within both of these limits. */
 #define REPEAT_WINDOW_NS	(10ULL * 60 * NSEC_PER_SEC)
 #define REPEAT_WINDOW_ENTRIES	64
 
@@ -97,7 +97,7 @@ static bool entry_is_repeat(const struct vcs_log_entry *prev,
 	       !strcmp(prev->text, entry->text);
 }
 
-/* How often, without a pause; only of what is tried or refused in a loop. */
+/* Returns the number of recent occurrences of @entry. Counts only fence attempts and rejections. */
 static u32 repeat_count_locked(struct vcs_log_ring *ring, enum vcs_log_category category,
 			       const struct vcs_log_entry *entry)
 {
@@ -127,7 +127,7 @@ void vcs_log_add(struct vcs_cluster *cluster, struct vcs_log_entry *entry)
 	spin_unlock_irqrestore(&ring->lock, flags);
 }
 
-/* The first one of a part that is not older than @seq; NULL there is none. */
+/* Returns the oldest entry in @category with seq >= @seq, or NULL. */
 static const struct vcs_log_entry *entry_find_locked(struct vcs_log_ring *ring,
 						     int category, u64 seq)
 {

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The core's own words among the options of a join. What it does not know goes
- * on to the provider, which refuses what it does not know either. Pure: no
- * lock, no state.
+ * Parser for the join options that the core handles. Unknown options are passed on to the provider,
+ * which rejects those that it does not know either. No locks and no global state.
  */
 #include <linux/errno.h>
 #include <linux/export.h>
@@ -156,7 +155,7 @@ static void set_defaults(struct vcs_options *options)
 	options->nr_methods = 2;
 }
 
-/* Takes the core's words out of @text; appends the others to @rest. */
+/* Parses the core's options in @text, and copies all other options to @rest. */
 static int parse_options(struct vcs_options *options, char *text, char *rest,
 			 char *bad_opt, size_t bad_opt_len)
 {
@@ -178,7 +177,10 @@ static int parse_options(struct vcs_options *options, char *text, char *rest,
 		}
 	}
 	*end++ = '\0';
-	/* There is room: its word is not among the others. */
+	/*
+	 * The value fits behind the string in @rest, because the disks= option was not copied
+	 * there.
+	 */
 	if (options->disks)
 		options->disks = memcpy(end, options->disks, strlen(options->disks) + 1);
 	return 0;

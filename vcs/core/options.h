@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The core's own words in the options of a join. */
+/* The join options that the core handles. */
 #ifndef _VCS_OPTIONS_H
 #define _VCS_OPTIONS_H
 
@@ -7,37 +7,37 @@
 
 #define VCS_FENCE_METHODS_MAX 4
 
-/* What to do with the machine when the others have removed this node. */
+/* What happens to this host when it is evicted with stateful listeners registered. */
 enum vcs_on_eviction {
 	VCS_ON_EVICTION_STOP,
 	VCS_ON_EVICTION_REBOOT,
 	VCS_ON_EVICTION_PANIC,
-	VCS_ON_EVICTION_DEFAULT,	/* nothing was said; see cluster/leave.c */
+	VCS_ON_EVICTION_DEFAULT,	/* not specified; resolved in membership/leave.c */
 };
 
-/* What becomes of it, beside being shown. */
+/* What happens when a listener callback times out. The timeout is always reported. */
 enum vcs_timeout_policy {
 	VCS_TIMEOUT_POLICY_REPORT,
-	VCS_TIMEOUT_POLICY_EVICT,	/* the node gives itself up, if others wait for it */
-	VCS_TIMEOUT_POLICY_FENCE,	/* the others have it fenced, if they keep their quorum */
+	VCS_TIMEOUT_POLICY_EVICT,	/* the node evicts itself if it delays other members */
+	VCS_TIMEOUT_POLICY_FENCE,	/* the other members fence it if they keep quorum */
 };
 
 struct vcs_options {
 	enum vcs_on_eviction on_eviction;
 	u32 fence_timeout_ms;
-	u32 callback_timeout_ms;	/* a callback older than this is shown */
+	u32 callback_timeout_ms;
 	enum vcs_timeout_policy timeout_policy;
 	u8 machine_id[VCS_MACHINE_ID_LEN];
-	bool unfence_agent;	/* a program has to say that the agents are armed */
-	const char *disks;	/* "A+B", in the memory of the provider's words; NULL: none */
+	bool unfence_agent;	/* wait for user space to report agent unfencing */
+	const char *disks;	/* "A+B" or NULL; points into the @rest buffer */
 	u32 nr_methods;
 	char methods[VCS_FENCE_METHODS_MAX][VCS_NAME_MAX + 1];
 };
 
 /*
- * Fills @options from @text (may be NULL). The words that are not the core's
- * go to *@rest, to be freed with kfree(). -EINVAL: *@bad_opt says which word;
- * -ENOMEM.
+ * Parses @text, which may be NULL, into @options. The provider's options are returned in *@rest,
+ * which the caller must kfree(). Returns 0, -ENOMEM, or -EINVAL with the offending option in
+ * @bad_opt.
  */
 int vcs_options_parse(struct vcs_options *options, const char *text,
 		      char **rest, char *bad_opt, size_t bad_opt_len);

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Providers and fence methods, found by name.
+ * The registry of providers and fence methods.
  *
- * Who finds one holds its module, and is counted: unregistering takes the name
- * away first and then waits for the users, which matters where there is no
- * module to pin (built in, or a test).
+ * A lookup pins the owner module and increments a user count. Unregistration removes the name and
+ * then waits for the count to drop to zero, which covers built-in code and tests, where there is no
+ * module to pin.
  *
- * Locking: registry_lock guards both lists and every user count. It is a leaf:
- * nothing else is taken under it, and it is not held while a module loads.
+ * Locking: registry_lock, a leaf lock, protects both lists and all user counts. It is not held
+ * while a module is loading.
  */
 #include <kunit/visibility.h>
 #include <linux/errno.h>
@@ -20,7 +20,6 @@
 #include "admin_ops.h"
 #include "registry.h"
 
-/* What is found by name, and how the module is called that brings it. */
 struct registry {
 	struct list_head list;
 	const char *alias_prefix;
@@ -74,7 +73,7 @@ static void registry_remove(struct vcs_registration *r)
 	list_del_init(&r->node);
 	mutex_unlock(&registry_lock);
 	wait_event(unregister_wait, !READ_ONCE(r->users));
-	/* The last user may still be waking us. */
+	/* Wait for the last registry_put() to finish its wake-up. */
 	mutex_lock(&registry_lock);
 	mutex_unlock(&registry_lock);
 }

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Providers and fence methods, found by name. */
+/* Lookup of providers and fence methods by name. */
 #ifndef _VCS_REGISTRY_H
 #define _VCS_REGISTRY_H
 
 #include <linux/string.h>
 #include <linux/vcs_provider.h>
 
-/* Names of kernel parts become module aliases: no capitals, no dots. */
+/* Provider and fence method names become module aliases, so uppercase and dots are not allowed. */
 static inline bool vcs_plugin_name_valid(const char *name)
 {
 	size_t len = name ? strnlen(name, VCS_NAME_MAX + 1) : 0;
@@ -16,16 +16,16 @@ static inline bool vcs_plugin_name_valid(const char *name)
 }
 
 /*
- * Both take a module reference. With @load they may call request_module():
- * only from a work item (why: Documentation/provider.rst).
- * NULL: unknown.
+ * The find functions take a module reference, and return NULL if the name is unknown. With @load
+ * they may call request_module(), which is allowed only from a work item; see
+ * Documentation/provider.rst.
  */
 struct vcs_provider *vcs_provider_find(const char *name, bool load);
 void vcs_provider_put(struct vcs_provider *provider);
 struct vcs_fence_method *vcs_fence_method_find(const char *name, bool load);
 void vcs_fence_method_put(struct vcs_fence_method *method);
 
-/* Calls @fn for each provider, under the registry's lock, until non-zero. */
+/* Calls @fn for each provider, under the registry lock, until @fn returns nonzero. */
 int vcs_provider_for_each(int (*fn)(const struct vcs_provider *provider,
 				    u32 in_use, void *data), void *data);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The words that people read for the numbers of the UAPI. */
+/* Human-readable names and descriptions of UAPI enum values. */
 #include <linux/kernel.h>
 #include <vcs_names.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The words for the numbers of the UAPI; "unknown" for any other number. */
+/* Names of UAPI enum values. The _str functions return "unknown" for an invalid value. */
 #ifndef _VCS_STRINGS_H
 #define _VCS_STRINGS_H
 
@@ -11,11 +11,11 @@ const char *vcs_unfence_state_str(enum vcs_unfence_state state);
 const char *vcs_phase_str(enum vcs_phase phase);
 const char *vcs_level_str(enum vcs_level level);
 const char *vcs_leave_str(enum vcs_leave_reason reason);
-/* A sentence, where the others are a word. */
+/* Returns a description of @reason for log messages. */
 const char *vcs_leave_text(enum vcs_leave_reason reason);
 const char *vcs_fence_state_str(enum vcs_fence_state state);
 const char *vcs_fence_result_str(enum vcs_fence_result result);
-/* The end of a sentence that begins with the node: "node 1 has fenced it". */
+/* Returns a phrase that follows the name of the fence actor in a log message. */
 const char *vcs_fence_result_text(enum vcs_fence_result result);
 const char *vcs_log_code_str(enum vcs_log_code code);
 

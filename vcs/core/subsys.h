@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * What the floors above keep in a cluster, and the one wake-up for all of them.
- * Each adds its part when the cluster is set up. Nobody says what has changed:
- * a part compares what is with what should be.
+ * Hooks for the subsystems that keep state in a cluster. Each subsystem adds itself during cluster
+ * setup. The change notification is level-triggered: it does not say what changed, and every
+ * subsystem re-evaluates its own state.
  */
 #ifndef _VCS_SUBSYS_H
 #define _VCS_SUBSYS_H
@@ -10,16 +10,16 @@
 struct vcs_cluster;
 
 struct vcs_subsys {
-	/* Looks, or queues the work that does; changes nothing that others see. */
+	/* Re-evaluates the state, or queues work to do so. Must not modify shared state. */
 	void (*changed_locked)(struct vcs_cluster *cluster);
-	/* With the last reference; the part that was added last goes first. */
+	/* Called when the cluster is freed, in reverse order of vcs_subsys_add(). */
 	void (*destroy)(struct vcs_cluster *cluster);
 };
 
-/* Before anybody sees @cluster. */
+/* Call before @cluster is registered. */
 void vcs_subsys_add(struct vcs_cluster *cluster, const struct vcs_subsys *subsys);
 void vcs_subsys_destroy_all(struct vcs_cluster *cluster);
-/* Any context that holds cluster.lock. */
+/* Calls changed_locked() of every subsystem. The caller holds cluster.lock. */
 void vcs_changed_locked(struct vcs_cluster *cluster);
 
 #endif /* _VCS_SUBSYS_H */

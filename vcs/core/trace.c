@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The tracepoints of vcs.ko are made here, once. */
+/* Instantiates the tracepoints of vcs.ko. */
 #include <linux/module.h>
 
 #define CREATE_TRACE_POINTS

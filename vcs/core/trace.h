@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Tracepoints of the system "vcs": the decisions of the core, as they are
- * made. Each carries the name of its cluster; nodes are (nodeid, incarnation).
+ * Tracepoints for the core's decisions. Each includes the cluster name. A node is identified by its
+ * node ID and incarnation.
  */
 #undef TRACE_SYSTEM
 #define TRACE_SYSTEM vcs
@@ -57,7 +57,7 @@ TRACE_EVENT(vcs_quorum,
 		  __get_str(reason))
 );
 
-/* One member came, went or is suspected; @event says which. */
+/* A member joined, left, failed, became suspect or is no longer suspect, as given by @event. */
 TRACE_EVENT(vcs_member,
 	TP_PROTO(const char *cluster, u32 nodeid, u64 incarnation,
 		 const char *event, const char *reason),
@@ -81,7 +81,7 @@ TRACE_EVENT(vcs_member,
 		  __get_str(event), __get_str(reason))
 );
 
-/* A step of a fence; @step is what happened, @actor who is at it. */
+/* A fence changed state. @step is the new state and @actor the node that executes the fence. */
 TRACE_EVENT(vcs_fence,
 	TP_PROTO(const char *cluster, u32 nodeid, u64 incarnation,
 		 const char *step, u32 actor, const char *text),
@@ -130,7 +130,7 @@ TRACE_EVENT(vcs_listener_phase,
 		  __entry->recovery_seq, __get_str(waiting_for))
 );
 
-/* A record was submitted (@from 0) or delivered. */
+/* An agreed message was submitted (@from is 0) or delivered. */
 TRACE_EVENT(vcs_msg,
 	TP_PROTO(const char *cluster, u32 from, const char *kind, u32 format,
 		 size_t len, int error),

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Views: immutable lists of members that readers reach without a lock.
+ * Views: immutable membership lists that are read without locking.
  *
- * Locking: cluster->view is written under cluster.lock and read under RCU; a
- * view is freed a grace period after its last reference. A published view
- * never changes. The reserve (cluster->spare_view) is cluster.lock's: it lets
- * one change finish when no memory can be had.
+ * Locking: cluster->view is written under cluster.lock and read under RCU. A view is freed one
+ * grace period after its last reference is dropped. cluster.lock also protects cluster->spare_view,
+ * which lets one view change complete when memory allocation fails.
  */
 #include <kunit/visibility.h>
 #include <linux/mm.h>
@@ -19,7 +18,7 @@ struct vcs_view *vcs_view_alloc(u32 nr_members)
 {
 	struct vcs_view *view;
 
-	/* Rather fail than wait: there is a reserve, and who publishes waits. */
+	/* Fail rather than stall the provider in reclaim; the spare view is the fallback. */
 	view = kvzalloc(struct_size(view, members, nr_members),
 			GFP_KERNEL | __GFP_NORETRY | __GFP_NOWARN);
 	if (view)
@@ -78,8 +77,8 @@ void vcs_view_put(const struct vcs_view *view)
 EXPORT_SYMBOL_GPL(vcs_view_put);
 
 /*
- * Nodeids rise, so a member is at most as far from the first one as their nodeids are
- * apart. If no number is missing, it is exactly there.
+ * Node IDs are strictly ascending, so a member's index is at most the difference between its node
+ * ID and the first one. If the IDs are consecutive, the first probe finds the member.
  */
 static const struct vcs_member *member_find(const struct vcs_member *members,
 					    u32 nr, u32 nodeid)
@@ -151,7 +150,7 @@ static int view_reject(const char **reason, const char *text, int err)
 	return err;
 }
 
-/* What can be said of the members alone. */
+/* Checks that do not depend on the previous view. */
 static int check_members(const struct vcs_view_update *update,
 			 const char **reason)
 {
@@ -195,7 +194,7 @@ static bool incarnation_is_duplicate(const struct vcs_view_update *update, u32 i
 	return false;
 }
 
-/* Those that stay keep what they had; those that come are new. */
+/* Existing members must keep their joined generation, and joining members must be new. */
 static int check_continuity(const struct vcs_view *old,
 			    const struct vcs_view_update *update,
 			    const char **reason)
@@ -262,8 +261,8 @@ static int check_departed_one(const struct vcs_view *old,
 }
 
 /*
- * The list must be what the two views say. A node's first view has nothing to
- * compare with: its list is the one that the others got with the same view.
+ * The departed list must match the difference between the two views. This cannot be checked for a
+ * node's first view, which carries the same list that the existing members received.
  */
 static int check_departed(const struct vcs_view *old,
 			  const struct vcs_view_update *update,
@@ -295,7 +294,7 @@ static int check_departed(const struct vcs_view *old,
 	return 0;
 }
 
-/* A member can do I/O, whatever was done to its earlier incarnations. */
+/* A member cannot be listed as fenced: it can do I/O even if its earlier incarnations cannot. */
 static int check_fenced(const struct vcs_view_update *update, const char **reason)
 {
 	u32 i, last = 0;
@@ -326,7 +325,7 @@ static int check_order(const struct vcs_view *old,
 	return 0;
 }
 
-/* This node must be there, as it was. */
+/* The local node must be in the view, with an unchanged node ID. */
 static int check_local(const struct vcs_view *old,
 		       const struct vcs_view_update *update, u64 incarnation,
 		       const char **reason)

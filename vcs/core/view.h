@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Views: making them, judging them, replacing one by the next. */
+/* Allocation, validation and replacement of views. */
 #ifndef _VCS_VIEW_H
 #define _VCS_VIEW_H
 
 #include <linux/vcs_provider.h>
 
-/* Rounds of groups are counted within a generation: see vcs_first_recovery_seq(). */
+/* The generation forms the upper 32 bits of a recovery sequence number. */
 #define VCS_GENERATION_MAX	((u64)U32_MAX)
 
-/* With room for @nr_members; all else zero. NULL: no memory. */
+/* Returns a zeroed view with capacity for @nr_members, or NULL if out of memory. */
 struct vcs_view *vcs_view_alloc(u32 nr_members);
 
 /*
- * Is @update one that may follow @old (NULL: none yet)? -EINVAL malformed,
- * -ESTALE an old generation, -EPROTO it contradicts what was published. *@reason
- * is set with each.
+ * Checks that @update is a valid successor of @old, which is NULL before the first view. Returns 0,
+ * -EINVAL if @update is malformed, -ESTALE if its generation is old, or -EPROTO if it contradicts
+ * an earlier view. Sets *@reason on error.
  */
 int vcs_view_check(const struct vcs_view *old,
 		   const struct vcs_view_update *update, u64 incarnation,
@@ -22,10 +22,10 @@ int vcs_view_check(const struct vcs_view *old,
 
 const struct vcs_member *vcs_view_incarnation(const struct vcs_view *view,
 					      u64 incarnation);
-/* Is exactly this incarnation of this node a member? */
+/* Returns true if this exact incarnation of @nodeid is a member. */
 bool vcs_view_has(const struct vcs_view *view, u32 nodeid, u64 incarnation);
 
-/* Of all members together. */
+/* Returns the total votes of all members. */
 static inline u32 vcs_view_votes(const struct vcs_view *view)
 {
 	const struct vcs_member *m;
@@ -37,21 +37,21 @@ static inline u32 vcs_view_votes(const struct vcs_view *view)
 }
 
 struct vcs_view *vcs_view_locked(struct vcs_cluster *cluster);
-/* Is the view of this lifetime and generation the one that holds? */
+/* Returns true if @uuid and @generation identify the current view. */
 bool vcs_view_is_current_locked(struct vcs_cluster *cluster,
 				const struct vcs_uuid *uuid,
 				u64 generation);
 
 /*
- * Room for the next view and some more, to be used without memory; without
- * cluster.lock. 0, or -ENOMEM with the old reserve.
+ * Preallocates the spare view for @nr_members plus some headroom. Call without cluster.lock.
+ * Returns 0, or -ENOMEM, in which case the old spare view is kept.
  */
 int vcs_view_reserve(struct vcs_cluster *cluster, u32 nr_members);
-/* A view filled from @update: @fresh, or the reserve, or NULL. */
+/* Fills *@fresh, or else the spare view, from @update. Returns NULL if neither is usable. */
 struct vcs_view *vcs_view_build_locked(struct vcs_cluster *cluster,
 				       const struct vcs_view_update *update,
 				       struct vcs_view **fresh);
-/* Makes @new current; returns the old one, whose reference is the caller's. */
+/* Makes @new the current view. Returns the old view, whose reference passes to the caller. */
 struct vcs_view *vcs_view_replace_locked(struct vcs_cluster *cluster,
 					 struct vcs_view *new);
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
+/* Creation of the core's workqueues, and detection of listener callback context. */
 #include <linux/errno.h>
 #include <linux/kernel.h>
 

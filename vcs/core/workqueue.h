@@ -1,24 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The workqueues. All are unbound and have a rescuer: a filesystem that waits
- * for a view may be what memory waits for.
+ * The core's workqueues. All are unbound and WQ_MEM_RECLAIM, because memory reclaim may depend on a
+ * filesystem that is waiting for a view.
  */
 #ifndef _VCS_WORKQUEUE_H
 #define _VCS_WORKQUEUE_H
 
 #include <linux/workqueue.h>
 
-/* In this order: what runs on one waits only for those before it. */
-extern struct workqueue_struct *vcs_callback_wq;	/* callbacks of listeners */
-extern struct workqueue_struct *vcs_wq;			/* decisions; waits for nobody */
-extern struct workqueue_struct *vcs_notify_wq;		/* people and tools are told */
-extern struct workqueue_struct *vcs_join_wq;		/* loads modules, calls join */
-extern struct workqueue_struct *vcs_leave_wq;		/* calls leave */
+/* Work may wait only for work on a queue that is listed before its own. */
+extern struct workqueue_struct *vcs_callback_wq;	/* listener callbacks */
+extern struct workqueue_struct *vcs_wq;			/* state machines; never waits */
+extern struct workqueue_struct *vcs_notify_wq;		/* user-space notification */
+extern struct workqueue_struct *vcs_join_wq;		/* module loading and join() */
+extern struct workqueue_struct *vcs_leave_wq;		/* teardown and leave() */
 
 int vcs_workqueues_init(void);
 void vcs_workqueues_exit(void);
 
-/* A work item that makes callbacks of a listener. */
+/* A work item that runs a listener's callbacks. */
 struct vcs_callback_work {
 	struct work_struct work;
 	void (*fn)(struct vcs_callback_work *cb);
@@ -26,7 +26,7 @@ struct vcs_callback_work {
 
 void vcs_callback_work_init(struct vcs_callback_work *cb,
 			    void (*fn)(struct vcs_callback_work *cb));
-/* Does the current task make a listener's callback? Any context. */
+/* Returns true if the current task is running a listener callback. Any context. */
 bool vcs_in_listener_callback(void);
 
 #endif /* _VCS_WORKQUEUE_H */

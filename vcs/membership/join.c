@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * From the request to join a cluster until its provider is at it. How a cluster
- * ends is in leave.c.
+ * Joining a cluster: from the request to the call of the provider's join().
  *
- * Locking: names on the list of a namespace (vcs_net.lock) are unique, and a
- * cluster that is over (VCS_CLUSTER_LEFT) is taken off under the same hold of
- * the lock that made it so. Everything else under cluster.lock, which join_work
- * drops while it loads a module or calls the provider.
+ * Locking: cluster names are unique within a namespace, under vcs_net.lock. A cluster becomes
+ * VCS_CLUSTER_LEFT and is unlisted in a single critical section of that lock. Everything else is
+ * under cluster.lock, which join_work drops to load a module or call the provider.
  *
- * join_work owns nothing but its reference while the state is LOADING: the
- * cluster may end without waiting for it, because the module that it waits for
- * may itself wait for the exit of a namespace.
+ * In the LOADING state, join_work owns nothing but its cluster reference, and teardown does not
+ * wait for it, because the module being loaded may itself be waiting for a namespace to exit.
  */
 #include <linux/capability.h>
 #include <linux/mm.h>
@@ -33,7 +30,7 @@
 #include "msg/msg.h"
 #include "state.h"
 
-/* The provider is there: call it, unless the cluster has ended meanwhile. */
+/* Returns true if join() should be called: the provider exists and teardown has not begun. */
 static bool join_begin(struct vcs_cluster *cluster,
 		       struct vcs_provider *provider)
 {
@@ -93,8 +90,8 @@ static int provider_join(struct vcs_cluster *cluster,
 }
 
 /*
- * Methods come and go with their modules, so one that is not there is no error;
- * but a wrong name would show itself only at the first fence. May load modules.
+ * A missing fence method is not an error, because its module can be loaded later. Log it anyway, or
+ * a misspelled name would go unnoticed until the first fence. May load modules.
  */
 static void check_fence_methods(struct vcs_cluster *cluster)
 {
@@ -136,7 +133,7 @@ static void join_work(struct work_struct *work)
 	if (join_begin(cluster, provider)) {
 		provider = NULL;
 		err = provider_join(cluster, &args);
-		/* Leave waits for join_end(). */
+		/* The provider's leave() is not called before join_end(). */
 		if (!err)
 			vcs_admin_ops()->provider_joined(cluster);
 		join_end(cluster, err);
@@ -149,7 +146,7 @@ static void join_work(struct work_struct *work)
 	vcs_cluster_put(cluster);
 }
 
-/* All parts, or none: the last put frees what there is. */
+/* On failure, the final vcs_cluster_put() frees the subsystems that were set up. */
 static int cluster_setup_subsys(struct vcs_cluster *cluster)
 {
 	int err;
@@ -204,8 +201,8 @@ static int check_eviction_policy(struct vcs_cluster *cluster, bool cap_sys_boot,
 }
 
 /*
- * Tells whether two requests ask for the same. The key goes into it, so that it
- * is keyed itself; nobody outside is told.
+ * Returns a digest for recognizing an identical join request. The input includes the cluster key,
+ * so the hash is keyed and the result is never exposed.
  */
 static u64 request_digest(const struct vcs_join_request *request)
 {
@@ -269,7 +266,7 @@ static int cluster_configure(struct vcs_cluster *cluster,
 	return cluster_setup_subsys(cluster);
 }
 
-/* Why @cluster cannot have the name that @other has. */
+/* Returns the error for a join of @cluster when @other already has its name. */
 static int name_conflict_errno(const struct vcs_cluster *cluster,
 			       const struct vcs_cluster *other)
 {
@@ -283,7 +280,7 @@ static int name_conflict_errno(const struct vcs_cluster *cluster,
 	}
 }
 
-/* From here on the cluster is seen, pins this module, and will end by itself. */
+/* On success the cluster is visible, pins this module, and is unregistered by its teardown. */
 static int cluster_register_locked(struct vcs_net *vn,
 				   struct vcs_cluster *cluster)
 {
@@ -334,7 +331,7 @@ int vcs_cluster_join(struct net *net, const struct vcs_join_request *request,
 		return -ENOMEM;
 	err = cluster_configure(cluster, request, bad_opt, bad_opt_len);
 	if (!err) {
-		/* Who fences for another cluster takes this lock, too. */
+		/* Avoid I/O in reclaim: fencing for other clusters also takes this lock. */
 		noio = memalloc_noio_save();
 		mutex_lock(&vn->lock);
 		err = cluster_register_locked(vn, cluster);

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
+/* Joining a cluster. */
 #ifndef _VCS_JOIN_H
 #define _VCS_JOIN_H
 
 #include "core/cluster.h"
 
-/* What is asked of vcs_join_cluster(), and with which rights. */
+/* The arguments of a join, and the requester's privileges. */
 struct vcs_join_request {
 	const char *name;
 	const char *provider;
@@ -12,12 +13,12 @@ struct vcs_join_request {
 	const u8 *key;			/* may be NULL */
 	const struct vcs_nodelist_entry *nodes;
 	u32 nr_nodes;
-	const u8 *blob;			/* may be NULL */
+	const u8 *blob;			/* serialized nodelist; may be NULL */
 	u32 blob_len;
-	bool cap_sys_boot;		/* has CAP_SYS_BOOT */
+	bool cap_sys_boot;		/* the requester has CAP_SYS_BOOT */
 };
 
-/* vcs_join_cluster(), which also says which word it did not like. */
+/* Like vcs_join_cluster(), but also copies an invalid option to @bad_opt. */
 int vcs_cluster_join(struct net *net, const struct vcs_join_request *request,
 		     char *bad_opt, size_t bad_opt_len);
 

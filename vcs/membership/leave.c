@@ -4,8 +4,8 @@
  *
  * All of these take the same path. vcs_cluster_teardown_locked() blocks upcalls and new listeners,
  * atomically with the check for stateful listeners. leave_work then shuts down the subsystems,
- * calls the provider's teardown_run() and releases the provider. Once no stateful listener remains, the
- * cluster becomes VCS_CLUSTER_LEFT and is removed from the namespace's list and from sysfs. If
+ * calls the provider's teardown_run() and releases the provider. Once no stateful listener remains,
+ * the cluster becomes VCS_CLUSTER_LEFT and is removed from the namespace's list and from sysfs. If
  * there are stateful listeners, the provider leaves first, so that the other members see this node
  * fail, and the cluster name stays in use until those listeners have unregistered.
  *
@@ -136,7 +136,7 @@ void vcs_cluster_queue_leave(struct vcs_cluster *cluster)
 		vcs_cluster_put(cluster);
 }
 
-/* Does this node alone know something that the others need? */
+/* Returns true if the other members still need state that only this node has. */
 static bool has_unsent_state_locked(struct vcs_cluster *cluster)
 {
 	return vcs_sync_delays_leave_locked(cluster) ||
@@ -155,7 +155,7 @@ void vcs_cluster_teardown_locked(struct vcs_cluster *cluster,
 	cluster->leaving = true;
 	complete(&cluster->leave_ready);
 	cluster->upcalls_closed = true;
-	/* G6: the others must see this node fail, and recover what it holds. */
+	/* G6: the other members must see this node fail, so that they recover its state. */
 	cluster->leave_how = stateful || vcs_groups_withdrawal_pending_locked(cluster) ?
 			     VCS_LEAVE_HOW_FAIL : how;
 	WRITE_ONCE(cluster->quorate, false);
@@ -166,14 +166,14 @@ void vcs_cluster_teardown_locked(struct vcs_cluster *cluster,
 		vcs_listeners_end_locked(cluster);
 	else
 		vcs_listeners_cancel_starts_locked(cluster);
-	/* A join under way sees that it is over when it returns. */
+	/* If join() is running, join_end() queues the work. */
 	if (!cluster->joining)
 		vcs_cluster_queue_leave(cluster);
 }
 
 static void leave_cleanly_locked(struct vcs_cluster *cluster, bool force)
 {
-	/* While a join is under way its end is what queues leave_work. */
+	/* Do not defer while join() is running: leave_work must not be queued before join_end(). */
 	if (!force && !cluster->joining &&
 	    cluster->state == VCS_CLUSTER_MEMBER && has_unsent_state_locked(cluster)) {
 		vcs_log(cluster, VCS_LOG_LEAVE, 0, 0,
@@ -187,8 +187,8 @@ static void leave_cleanly_locked(struct vcs_cluster *cluster, bool force)
 }
 
 /*
- * What leave_work comes for, or waits for: the node gives itself up, all members
- * know what it knows, or the last stateful listener has let go.
+ * Kicks leave_work when this node must evict itself, when a deferred leave has no more state to
+ * send, or when the last stateful listener of an evicted cluster has unregistered.
  */
 static void leave_changed_locked(struct vcs_cluster *cluster)
 {
@@ -221,7 +221,7 @@ int vcs_cluster_leave(struct vcs_cluster *cluster, bool force)
 	if (cluster->leaving) {
 		err = stateful ? -EBUSY : -ESHUTDOWN;
 	} else if (cluster->leave_deferred && !force) {
-		/* It was asked for, and comes. */
+		/* A deferred leave is already in progress. */
 	} else if (stateful && !force) {
 		err = vcs_listeners_recovering_locked(cluster) ? -EAGAIN :
 								 -EBUSY;
@@ -249,7 +249,7 @@ bool vcs_cluster_is_stateful(struct vcs_cluster *cluster)
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_cluster_is_stateful);
 
-/* Nobody flushes a log any more: the reason goes to the console. */
+/* Print the reason on the console, because no log will be flushed after this. */
 static void self_fence(enum vcs_on_eviction policy, const char *cluster,
 		       const char *reason)
 {
@@ -285,7 +285,7 @@ static void evict_locked(struct vcs_cluster *cluster, const char *reason,
 		vcs_self_fence(policy, cluster->name, reason);
 }
 
-/* S7: else the machine ends only if its administrator chose that when joining. */
+/* S7: by default, reboot only if a listener has self_fence set. on_eviction= overrides this. */
 void vcs_cluster_evict_locked(struct vcs_cluster *cluster, const char *reason)
 {
 	enum vcs_on_eviction policy = cluster->options.on_eviction;
@@ -297,9 +297,9 @@ void vcs_cluster_evict_locked(struct vcs_cluster *cluster, const char *reason)
 }
 
 /*
- * S7: a consumer that was told to stop may go on to write from its caches. Here
- * they are those of a machine that was fenced, or that runs elsewhere: so the
- * machine restarts, unless its administrator wrote another word.
+ * S7: a stopped consumer may still write back its caches. In a restored or cloned VM, those caches
+ * belong to a node that was fenced or is running elsewhere, so reboot unless on_eviction= specifies
+ * otherwise.
  */
 void vcs_cluster_vmfork_locked(struct vcs_cluster *cluster)
 {
@@ -308,7 +308,9 @@ void vcs_cluster_vmfork_locked(struct vcs_cluster *cluster)
 	if (policy == VCS_ON_EVICTION_DEFAULT)
 		policy = cluster->may_reboot ? VCS_ON_EVICTION_REBOOT :
 					       VCS_ON_EVICTION_STOP;
-	/* Evicted before it was saved, and a listener has not let go: the caches are there. */
+	/*
+	 * The VM was saved after an eviction, but a remaining listener may still have dirty caches.
+	 */
 	if (cluster->leaving && policy != VCS_ON_EVICTION_STOP &&
 	    vcs_listeners_nr_stateful_locked(cluster))
 		vcs_self_fence(policy, cluster->name,
@@ -343,7 +345,7 @@ static void provider_leave(struct vcs_cluster *cluster)
 	vcs_provider_put(provider);
 }
 
-/* False: stateful listeners have not let go, or it is over already. */
+/* Returns false if stateful listeners remain, or if the cluster has already ended. */
 static bool cluster_set_left(struct vcs_cluster *cluster, bool net_exiting)
 {
 	bool left;
@@ -361,7 +363,7 @@ static bool cluster_set_left(struct vcs_cluster *cluster, bool net_exiting)
 	return left;
 }
 
-/* A join after the event of LEFT waits for the lock, and finds no cluster. */
+/* vn->lock is held throughout, so a join that reacts to the LEFT event finds the name unused. */
 static void cluster_unregister(struct vcs_net *vn, struct vcs_cluster *cluster,
 			       bool net_exiting)
 {
@@ -387,7 +389,7 @@ static void cluster_unregister(struct vcs_net *vn, struct vcs_cluster *cluster,
 		module_put(THIS_MODULE);
 }
 
-/* True when the end has begun; it queues the work again. */
+/* Returns true once teardown has begun, which requeues leave_work. */
 static bool teardown_try_begin_locked(struct vcs_cluster *cluster, bool timed_out)
 {
 	bool unsent = !cluster->leaving && has_unsent_state_locked(cluster);
@@ -431,11 +433,11 @@ static void teardown_run(struct vcs_cluster *cluster)
 		atomic_inc(&vn->leaving);
 	}
 	mutex_unlock(&cluster->lock);
-	/* The exit of the namespace waits for this work. */
+	/* Namespace exit waits for vn->leaving, so @vn stays valid. */
 	if (vn) {
 		provider_leave(cluster);
 		cluster_unregister(vn, cluster, false);
-		/* Of what is gone after the last only the address is used. */
+		/* @vn may be freed after the decrement; wake_up_var() uses only the address. */
 		if (atomic_dec_and_test(&vn->leaving))
 			wake_up_var(&vn->leaving);
 	}
@@ -453,7 +455,7 @@ void vcs_cluster_leave_work(struct work_struct *work)
 	mutex_unlock(&cluster->lock);
 	if (!leaving)
 		teardown_wait_and_begin(cluster);
-	else if (!joining) /* else the end of the join queues this work again */
+	else if (!joining) /* otherwise join_end() requeues this work */
 		teardown_run(cluster);
 	vcs_cluster_put(cluster);
 }
@@ -488,8 +490,8 @@ static struct vcs_cluster *cluster_get_first(struct vcs_net *vn)
 }
 
 /*
- * A join that still waits for a module is left to itself; one that has reached
- * the provider is waited for, and so is the leave that it ends in.
+ * Waits for running calls of join() and for the teardown of all clusters, but not for a join that
+ * is still loading a module.
  */
 void vcs_clusters_net_exit(struct vcs_net *vn)
 {
@@ -506,7 +508,7 @@ void vcs_clusters_net_exit(struct vcs_net *vn)
 		cluster_unregister(vn, cluster, true);
 		vcs_cluster_put(cluster);
 	}
-	/* Who took the last one off the list may still be unlocking vn->lock. */
+	/* The work that unlisted the last cluster may still be unlocking vn->lock. */
 	wait_var_event(&vn->leaving, !atomic_read(&vn->leaving));
 	vcs_ended_drop_all(vn);
 }

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * What happens to the machine happens to each of its clusters, whoever decides
- * there who is a member: it stops, it sleeps, or it is continued from a saved
- * state.
+ * Notifiers for reboot, suspend, and VM restore or cloning. They apply to all clusters, regardless
+ * of the provider.
  *
- * Locking: net_rwsem, to read, keeps the network namespaces; vcs_net.lock their
- * clusters. Neither is held while a leave is waited for.
+ * Locking: net_rwsem protects the list of namespaces, and vcs_net.lock their clusters. Neither is
+ * held while waiting for a leave.
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
@@ -40,7 +39,7 @@ static void for_all_clusters(cluster_fn fn, void *arg)
 	up_read(&net_rwsem);
 }
 
-/* -ESHUTDOWN: it is being left already, and is waited for likewise. */
+/* -ESHUTDOWN means that a leave is already in progress, so wait for that one too. */
 static void leave_for_reboot(struct vcs_cluster *cluster, void *arg)
 {
 	int err;
@@ -53,8 +52,8 @@ static void leave_for_reboot(struct vcs_cluster *cluster, void *arg)
 }
 
 /*
- * Say goodbye where nobody's I/O is at stake. With stateful listeners it may be
- * under way until the machine stops: the others have to see this node fail.
+ * Leave the clusters that have no stateful listeners. A stateful listener may do I/O until the host
+ * stops, so in that case the other members must see this node fail.
  */
 static int reboot_notify(struct notifier_block *nb, unsigned long action,
 			 void *data)
@@ -66,7 +65,7 @@ static int reboot_notify(struct notifier_block *nb, unsigned long action,
 
 VISIBLE_IF_KUNIT struct notifier_block vcs_reboot_notifier = {
 	.notifier_call = reboot_notify,
-	.priority = INT_MAX,	/* before the network goes down */
+	.priority = INT_MAX,	/* run before the network goes down */
 };
 EXPORT_SYMBOL_IF_KUNIT(vcs_reboot_notifier);
 
@@ -81,13 +80,13 @@ static void check_suspend_allowed(struct vcs_cluster *cluster, void *arg)
 			    cluster->name);
 }
 
-/* A node that sleeps is fenced by the others: refuse while that would cost I/O. */
+/* A suspended node would be fenced, so veto the suspend while there are stateful listeners. */
 static int suspend_notify(struct notifier_block *nb, unsigned long action,
 			  void *data)
 {
 	bool stateful = false;
 
-	/* With a restore another kernel takes the place of this one. */
+	/* Restoring a hibernation image replaces the running kernel. */
 	if (action == PM_SUSPEND_PREPARE || action == PM_HIBERNATION_PREPARE ||
 	    action == PM_RESTORE_PREPARE)
 		for_all_clusters(check_suspend_allowed, &stateful);
@@ -107,9 +106,9 @@ static void evict_after_vmfork(struct vcs_cluster *cluster, void *arg)
 }
 
 /*
- * S6: this is not the machine that was a member: that one may still run, or was
- * fenced, and the others have gone on. What it wrote since it was continued, and
- * what was queued in its saved state, only a reservation on the storage keeps out.
+ * S6: this VM is a copy of the member. The original may still be running, or the cluster has fenced
+ * it and moved on. Only a storage reservation can block the writes that were queued in the snapshot
+ * or issued since the restore.
  */
 static int vmfork_notify(struct notifier_block *nb, unsigned long action,
 			 void *data)
@@ -134,7 +133,7 @@ int vcs_pm_init(void)
 	err = register_pm_notifier(&vcs_suspend_notifier);
 	if (err)
 		goto unregister_reboot;
-	/* Kernels without CONFIG_VMGENID are never told. */
+	/* This notifier is never called without CONFIG_VMGENID. */
 	err = register_random_vmfork_notifier(&vcs_vmfork_notifier);
 	if (err)
 		goto unregister_pm;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Reboot, suspend, and a machine continued from a saved state. See machine.c. */
+/* Notifiers for reboot, suspend, and VM restore or cloning. */
 #ifndef _VCS_PM_H
 #define _VCS_PM_H
 

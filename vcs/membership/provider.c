@@ -22,7 +22,7 @@
 #include "msg/msg.h"
 #include "state.h"
 
-/* What a member is suspected of moves to its place in the new view. */
+/* Remaps the suspect bitmap from the member indices of @old to those of @new. */
 static void move_suspects_locked(struct vcs_cluster *cluster,
 				 const struct vcs_view *old,
 				 const struct vcs_view *new)
@@ -125,7 +125,7 @@ static bool readmits_departed_locked(struct vcs_cluster *cluster,
 	return false;
 }
 
-/* The point of no return; @new is current afterwards. */
+/* Makes @new the current view. Cannot fail. */
 static void view_commit_locked(struct vcs_cluster *cluster, struct vcs_view *new,
 			       const struct vcs_view_update *update)
 {
@@ -180,7 +180,7 @@ static int view_validate_locked(struct vcs_cluster *cluster,
 	return err;
 }
 
-/* -ENOMEM: not now; anything else is final. */
+/* -ENOMEM may be retried; any other error is final. */
 static int view_publish_locked(struct vcs_cluster *cluster,
 			       const struct vcs_view_update *update,
 			       struct vcs_view **fresh, const char **reason)
@@ -217,7 +217,7 @@ int vcs_try_publish_view(struct vcs_cluster *cluster,
 	if (err == -ENOMEM)
 		*reason = "there is no memory for it: publish the same view again";
 	vcs_view_put(fresh);
-	/* Best effort: without a reserve the next view waits for memory. */
+	/* Best effort: without a spare view, the next view change may have to wait for memory. */
 	vcs_view_reserve(cluster, nr);
 	memalloc_noio_restore(noio);
 	return err;

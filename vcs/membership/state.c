@@ -58,7 +58,7 @@ const char *vcs_quorum_reason_locked(const struct vcs_cluster *cluster)
 	}
 }
 
-/* What everybody sees: the provider's word, unless it is frozen. */
+/* Updates the effective quorum state: as the provider reported it, but false while suspended. */
 static void apply_quorum_locked(struct vcs_cluster *cluster)
 {
 	bool quorate = cluster->provider_quorate &&

@@ -5,14 +5,14 @@
 
 #include "core/cluster.h"
 
-/* Logged, and told to people. @reason may be NULL. */
+/* Changes the state, logs the change and notifies user space. @reason may be NULL. */
 void vcs_cluster_set_state_locked(struct vcs_cluster *cluster,
 				  enum vcs_cluster_state state, int error,
 				  const char *reason);
 
-/* For how many ms listeners go on without the provider; 0: over, or not known. */
+/* Returns the ms left for a disconnected provider to reconnect, or 0 if expired or unknown. */
 u64 vcs_grace_left_locked(const struct vcs_cluster *cluster);
-/* Why this node is quorate, or is not; valid under the lock. */
+/* Returns the reason for the current quorum state. The string is valid under cluster.lock. */
 const char *vcs_quorum_reason_locked(const struct vcs_cluster *cluster);
 
 #endif /* _VCS_STATE_H */
