@@ -24,10 +24,10 @@ VCSCTL_RESULTS = (
     ('join beta -p template -o nodeid=0', 1, 'nodeid=0'),
     ('join beta -p nonesuch', 1, 'vcs-provider-nonesuch'),
     ('join beta -p template -o callback_timeout=x', 1, "'callback_timeout=x'"),
-    ('status nonesuch', 3, 'cluster nonesuch: no cluster of this name'),
-    ('nodes nonesuch', 3, 'no cluster of this name'),
+    ('status nonesuch', 3, 'cluster nonesuch: no such cluster in this network namespace'),
+    ('nodes nonesuch', 3, 'no such cluster in this network namespace'),
     ('fence alpha 9 --yes', 3, 'no such member'),
-    ('fence alpha 7 --yes', 1, 'carries no records'),
+    ('fence alpha 7 --yes', 1, 'does not support agreed messages'),
     ('fence alpha 7', 2, 'no terminal'),
     ('confirm alpha 9 --yes', 3, 'no fence of it is pending'),
     ('fence -l alpha', 0, 'nothing to fence'),
@@ -353,10 +353,10 @@ def test_suspend_and_restore_are_refused_only_while_mounted(lab):
 
     cluster.mount()
     mounted = lab.cursor()
-    for command, message in (suspend, 'no suspend'), (restore, '.*no restore'):
+    for command in suspend, restore:
         since = lab.cursor()
         assert host.try_run(command)[0], command
-        cluster[2].wait_kernel(f'lab is in use: {message}', since)
+        cluster[2].wait_kernel('lab is in use; refusing to suspend, hibernate or restore', since)
     cluster.wait_commits()
     assert cluster[1].members() == [1, 2]
     assert not cluster[1].find_events('node-failed', mounted)

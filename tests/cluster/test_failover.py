@@ -112,7 +112,7 @@ def test_evicted_node_reboots_or_panics_and_is_still_fenced(lab):
         assert cluster.wait_recovered(3, since) == 1
         cluster.wait_commits(1, 2)
 
-    evict('evicted from cluster lab: restarting')
+    evict('evicted from cluster lab, rebooting')
     cluster.options = 'on_eviction=panic'
     cluster.rejoin(3)
     host.allow('Kernel panic')
@@ -174,7 +174,7 @@ def test_accepted_value_survives_the_coordinator(lab):
     assert cluster.wait_recovered(1, since) == 2
     cluster.wait_members([2, 3])
     for node in cluster.select([2, 3]):
-        assert any('asked for by node 2: asked for by an admin' in entry['text']
+        assert any('asked for by node 2: requested by an admin' in entry['text']
                    for entry in node.query('log'))
     cluster.wait_commits(2, 3)
     cluster.finish()

@@ -85,7 +85,7 @@ def test_killed_program_is_replaced_and_stalled_one_is_fenced(lab):
 
     since = lab.cursor()
     status, output = lab.hosts[1].try_run('member lab g </dev/null')
-    assert status == 1 and 'another program of this node' in output, output
+    assert status == 1 and 'in use by another client' in output, output
     restart_while_running(lab, members)
     restart_while_stopping(lab, members)
     restart_while_starting(lab, members)

@@ -26,7 +26,7 @@ def test_clean_leave_needs_an_unmount_and_no_fence(lab):
     cluster = Cluster(lab).start()
 
     since = lab.cursor()
-    cluster[3].vcsctl_must_fail('leave lab', 'something uses it')
+    cluster[3].vcsctl_must_fail('leave lab', 'in use; unmount or stop its users')
     assert cluster[3].sysfs('state') == 'member'
     cluster.wait_commits(3, count=5)
 

@@ -92,7 +92,7 @@ def test_unacknowledged_leave_completes_with_a_warning(lab):
     status, output = cluster[3].leave()
     assert status == 0 and 'will see this node fail' in output, output
     left = cluster[3].wait_event('state', since, state='left')
-    assert 'no other member has agreed' in left.match['reason']
+    assert 'no member acknowledged the leave' in left.match['reason']
     cluster[1].wait_event('node-failed', since, nodeid=3)
     cluster.wait_members([1, 2])
     # It was in no group, so it needs no fence.
@@ -101,7 +101,7 @@ def test_unacknowledged_leave_completes_with_a_warning(lab):
     since = lab.cursor()
     cluster.leave(2, 1)
     for event in cluster[2].find_events('state', since):
-        assert 'no other member' not in event.get('reason', '')
+        assert 'no member acknowledged' not in event.get('reason', '')
 
 
 @pytest.mark.slow
@@ -117,5 +117,5 @@ def test_simultaneous_leaves_are_all_acknowledged(lab):
         assert all(status == 0 for status, _ in results), results
         for node in cluster:
             left = node.wait_event('state', since, state='left')
-            assert 'no other member' not in left.match.get('reason', '')
+            assert 'no member acknowledged' not in left.match.get('reason', '')
     assert not lab.events.find(r'off \d', source='power')

@@ -102,10 +102,10 @@ def add_fourth_node(nodes):
     nodes.add_plug(1, 4, plug=3)
     nodes.command(1, 'add', 'four=10.78.0.4', error='node 3 has the same device')
     nodes.run("sed -i '$s/3/4/' /tmp/1/fence.conf")
-    nodes.command(1, 'add', 'four=2001:db8::4', error='of the family that the other nodes have')
+    nodes.command(1, 'add', 'four=2001:db8::4', error='of the same family as the other nodes')
     # Two of four votes would not be a quorum.
     nodes.stop(3)
-    nodes.command(1, 'add', 'four=10.78.0.4', error='too few of the nodes')
+    nodes.command(1, 'add', 'four=10.78.0.4', error='too few nodes of the new nodelist')
     nodes.start(3)
     nodes.wait_quorate(1, 2, 3)
     assert 'needs 3 of 4 votes' in nodes.command(1, 'add', 'four=10.78.0.4')
@@ -198,7 +198,7 @@ def remove_two_nodes(nodes):
         for arguments in '4', '4 --powered-off --yes':
             since = nodes.lab.cursor()
             removal = nodes.spawn(1, 'remove', arguments)
-            nodes.lab.wait_for('cannot go while its fence is pending', 1, 'remove', since)
+            nodes.lab.wait_for('a node while its fence is pending', 1, 'remove', since)
             removal.kill()
         assert nodes.vcsctl(1, 'confirm alpha 4 --yes')[0] == 0
     nodes.command(2, 'remove', '4')

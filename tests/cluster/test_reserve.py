@@ -239,7 +239,7 @@ def test_fence_without_quorum_waits_for_the_lease(lab):
         lab.hosts[nodeid].kill()
     cluster.connect(2)
     lab.hosts[2].start('vcsctl up lab')
-    off = cluster.wait_decided(1, 'fence-result 3 this node has fenced it', start)
+    off = cluster.wait_decided(1, 'fence-result 3 this node power-fenced the node', start)
     assert off - max(cluster.san.preemptions(3, start)) > RESET
 
 

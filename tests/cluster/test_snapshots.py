@@ -15,7 +15,7 @@ def assert_reboots_when_restored(host, snapshot):
     host.boot(snapshot)
     host.expect_exit()
     host.wait_exit(20)
-    assert 'restarting: this machine was continued from a saved state' in host.console_tail(80)
+    assert 'rebooting: this VM was restored from a snapshot or cloned' in host.console_tail(80)
 
 
 @pytest.mark.lab(hosts=4)

@@ -136,7 +136,7 @@ def test_fence_trial_shortens_the_fence_delay(lab):
     install(second)
     # A node is a member before its peers learn that its unit can store the nodelist.
     second.run('exec vcsctl up lab', 90)
-    lab.wait_for('^waiting, .* stores no tables', 1, 'trial')
+    lab.wait_for('^waiting, .* does not store the nodelist', 1, 'trial')
     unit = configuration.start_unit(second)
     trial.result(90)
     lab.wait_for(r'node 2 now waits \d s', 1, 'trial')

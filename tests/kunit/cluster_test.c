@@ -137,9 +137,9 @@ static const char *not_in_kernel_log(void)
 		", members 1,77",
 		"quorum: not quorate: test",
 		"quorum: quorate: test",
-		"member-failed, node 77: failed: it fell silent",
-		"leave: asked for",
-		"evicted, node 1: evicted by the others: removed",
+		"member-failed, node 77: failed: unresponsive",
+		"leave: leave requested",
+		"evicted, node 1: evicted by the cluster: removed",
 		"state: left: no, for a test (-71)",
 	};
 	int i;
@@ -250,40 +250,40 @@ static void untimely_test(struct kunit *test)
 	vcs_provider_lost(cluster, 0, "test");
 	expect_refused(test, cluster, "provider lost: not a member (-22)");
 	vcs_provider_recovered(cluster);
-	expect_refused(test, cluster, "provider recovered: not lost (-22)");
+	expect_refused(test, cluster, "provider recovered: not suspended (-22)");
 	KUNIT_EXPECT_EQ(test, -ESTALE, fake_quorate(true));
-	expect_refused(test, cluster, "quorum: not of this view (-116)");
+	expect_refused(test, cluster, "quorum: not for the current view (-116)");
 	KUNIT_EXPECT_EQ(test, -ESTALE,
 			vcs_deliver_msg(cluster, &fake.uuid, 0, 1, "", 1));
-	expect_refused(test, cluster, "record: not of this view (-116)");
+	expect_refused(test, cluster, "message: not for the current view (-116)");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_JOINING);
 
 	fake_step_add(test, 1);
 	vcs_join_failed(cluster, -EPERM, "test");
-	expect_refused(test, cluster, "join failed: not joining (-1)");
+	expect_refused(test, cluster, "join failed: no join in progress (-1)");
 	vcs_provider_recovered(cluster);
-	expect_refused(test, cluster, "provider recovered: not lost (-22)");
+	expect_refused(test, cluster, "provider recovered: not suspended (-22)");
 	fake_step_add(test, 3);
 	fake_expect_log(test, cluster, VCS_LOG_SYNC,
 			"state of generation 2 is complete, from node 1");
 	vcs_leave_unacked(cluster);
 	expect_refused(test, cluster,
-		       "leave unheard: not in a clean leave (-22)");
+		       "unacknowledged leave: no clean leave in progress (-22)");
 	KUNIT_EXPECT_EQ(test, cluster->error, 0);
 	KUNIT_EXPECT_STREQ(test, cluster->state_reason, "");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 
 	vcs_provider_lost(cluster, 60000, "first");
 	vcs_provider_lost(cluster, 0, "second");
-	expect_refused(test, cluster, "provider lost: lost already (-22)");
+	expect_refused(test, cluster, "provider lost: already suspended (-22)");
 	KUNIT_EXPECT_STREQ(test, cluster->state_reason, "first");
 	KUNIT_EXPECT_GE(test, cluster->grace_ends_ms, 60000);
 	KUNIT_EXPECT_EQ(test, -EINVAL,
 			vcs_deliver_msg(cluster, &fake.uuid, 2, 1, "", 1));
-	expect_refused(test, cluster, "record: the provider is lost (-22)");
+	expect_refused(test, cluster, "message: the provider is disconnected (-22)");
 	fake_add(2);
 	KUNIT_EXPECT_EQ(test, -EINVAL, fake_publish());
-	expect_refused(test, cluster, "view: the provider is lost (-22)");
+	expect_refused(test, cluster, "view: the provider is disconnected (-22)");
 	KUNIT_EXPECT_FALSE(test, vcs_is_member(cluster, 2));
 	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP,
 			vcs_provider_fence(cluster, 2, 0, 1, 0));
@@ -302,9 +302,9 @@ static void no_records_test(struct kunit *test)
 	cluster = fake_member(test, NULL);
 	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP,
 			vcs_deliver_msg(cluster, &fake.uuid, 1, 1, "", 1));
-	expect_refused(test, cluster, "record: not a feature (-95)");
+	expect_refused(test, cluster, "message: feature not enabled (-95)");
 	vcs_submit_ready(cluster);
-	expect_refused(test, cluster, "submit ready: not a feature (-95)");
+	expect_refused(test, cluster, "submit ready: feature not enabled (-95)");
 	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP,
 			vcs_fence_node(cluster, 2, 1, "test"));
 	fake_end(test, cluster);
@@ -319,7 +319,7 @@ static void upcalls_test(struct kunit *test)
 
 	KUNIT_EXPECT_EQ(test, -ESTALE,
 			vcs_set_quorate(cluster, &other, 1, false, NULL));
-	expect_refused(test, cluster, "quorum: not of this view (-116)");
+	expect_refused(test, cluster, "quorum: not for the current view (-116)");
 	KUNIT_EXPECT_EQ(test, -ESTALE,
 			vcs_set_quorate(cluster, &fake.uuid, 2, false,
 					NULL));
@@ -330,24 +330,24 @@ static void upcalls_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EPROTO,
 			vcs_deliver_msg(cluster, &fake.uuid, 1, 2, data,
 					1));
-	expect_refused(test, cluster, "record: not from a member (-71)");
+	expect_refused(test, cluster, "message: sender is not a member (-71)");
 	KUNIT_EXPECT_EQ(test, -EMSGSIZE,
 			vcs_deliver_msg(cluster, &fake.uuid, 1, 1, data,
 					0));
 	KUNIT_EXPECT_EQ(test, -EMSGSIZE,
 			vcs_deliver_msg(cluster, &fake.uuid, 1, 1, data,
 					sizeof(data)));
-	expect_refused(test, cluster, "record: length (-90)");
+	expect_refused(test, cluster, "message: invalid length (-90)");
 	KUNIT_EXPECT_EQ(test, -EPROTO,
 			vcs_deliver_msg(cluster, &fake.uuid, 1, 1, data,
 					1));
-	expect_refused(test, cluster, "record: malformed (-71)");
+	expect_refused(test, cluster, "message: malformed (-71)");
 
 	/* A view that does not follow leaves all as it was. */
 	fake.generation++;
 	fake_add(2);
 	KUNIT_EXPECT_EQ(test, -EPROTO, fake_publish());
-	expect_refused(test, cluster, "view: generation left out (-71)");
+	expect_refused(test, cluster, "view: generation skipped (-71)");
 	view = vcs_view_get(cluster);
 	KUNIT_EXPECT_EQ(test, view->generation, 1);
 	KUNIT_EXPECT_EQ(test, view->nr_members, 1);
@@ -367,7 +367,7 @@ static void came_back_test(struct kunit *test)
 	fake.last_incarnation--;
 	fake_add(2);
 	KUNIT_EXPECT_EQ(test, -EPROTO, fake_publish());
-	expect_refused(test, cluster, "view: incarnation came back (-71)");
+	expect_refused(test, cluster, "view: departed incarnation cannot rejoin (-71)");
 	fake_end(test, cluster);
 }
 
@@ -419,7 +419,7 @@ static void crowd_came_back_test(struct kunit *test)
 	fake.last_incarnation = 1000;
 	fake_add(2);
 	KUNIT_EXPECT_EQ(test, -EPROTO, fake_publish());
-	expect_refused(test, cluster, "view: incarnation came back (-71)");
+	expect_refused(test, cluster, "view: departed incarnation cannot rejoin (-71)");
 	fake_end(test, cluster);
 	kvfree(crowd);
 }

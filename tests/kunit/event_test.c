@@ -80,7 +80,7 @@ static void state_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_STATE), VCS_CLUSTER_LEAVING);
 	KUNIT_EXPECT_EQ(test, (s32)get_u32(VCS_A_ERROR), -ECANCELED);
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_REASON),
-			   "evicted by the others: removed: for a broken link, or from the table of nodes");
+			   "evicted by the cluster: removed: link failure or nodelist change");
 	await(test, VCS_EVENT_CLUSTER_STATE);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_STATE), VCS_CLUSTER_LEFT);
 	/* Over is over. */

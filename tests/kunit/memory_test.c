@@ -103,7 +103,7 @@ static void told_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, err[0], 0);
 	KUNIT_EXPECT_EQ(test, err[1], -ENOMEM);
 	KUNIT_EXPECT_STREQ(test, why,
-			   "there is no memory for it: publish the same view again");
+			   "out of memory; publish the same view again");
 	KUNIT_EXPECT_TRUE(test, vcs_is_member(cluster, 2));
 	KUNIT_EXPECT_FALSE(test, vcs_is_member(cluster, 3));
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));

@@ -99,7 +99,7 @@ static void clusters_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, seen.messages, 1);
 	KUNIT_EXPECT_EQ(test, -EINVAL, dump(VCS_CMD_GET_CLUSTER, see_cluster));
 	KUNIT_EXPECT_STREQ(test, nl.said,
-			   "CLUSTER: a dump shows all; for one, leave NLM_F_DUMP out");
+			   "CLUSTER: not valid in a dump; omit NLM_F_DUMP to query one cluster");
 	KUNIT_EXPECT_EQ(test, seen.messages, 0);
 }
 
@@ -268,15 +268,16 @@ static void refused_test(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, -EINVAL,
 				get(cmds[i], NLM_F_DUMP, NULL, NULL));
 		KUNIT_EXPECT_STREQ(test, nl.said,
-				   "CLUSTER is missing: give the name of the cluster");
+				   "CLUSTER is missing: specify the cluster name");
 		KUNIT_EXPECT_EQ(test, -ENOENT,
 				get(cmds[i], NLM_F_DUMP, "other", NULL));
-		KUNIT_EXPECT_NOT_NULL(test, strstr(nl.said, "no cluster of this name"));
+		KUNIT_EXPECT_NOT_NULL(test,
+				      strstr(nl.said, "no such cluster in this network namespace"));
 		KUNIT_EXPECT_EQ(test, seen.messages, 0);
 	}
 	KUNIT_EXPECT_EQ(test, -ENOENT,
 			get(VCS_CMD_GET_CLUSTER, 0, "other", NULL));
-	KUNIT_EXPECT_NOT_NULL(test, strstr(nl.said, "no cluster of this name"));
+	KUNIT_EXPECT_NOT_NULL(test, strstr(nl.said, "no such cluster in this network namespace"));
 }
 
 /* Before the first view there is nobody; the dump is empty, and no error. */

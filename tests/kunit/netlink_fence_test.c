@@ -239,7 +239,7 @@ static void late_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, seen.logged, 3);
 	KUNIT_EXPECT_EQ(test, seen.logged_incarnation, 0x3a);
 	KUNIT_EXPECT_STREQ(test, seen.log,
-			   "upcall: no longer wanted, not used: success: ");
+			   "upcall: late result ignored: success: ");
 	kfree_skb(call->skb);
 }
 

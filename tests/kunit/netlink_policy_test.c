@@ -80,13 +80,13 @@ static const struct text texts[] = {
 	{ vcs_join_nl_policy, VCS_A_OPTIONS, "", NULL },
 	{ vcs_join_nl_policy, VCS_A_OPTIONS, "a=\xc3\xa9,b", NULL },
 	{ vcs_join_nl_policy, VCS_A_OPTIONS, "a\nb",
-	  "OPTIONS: control characters are refused" },
+	  "OPTIONS: control characters are not allowed" },
 	{ vcs_fence_nl_policy, VCS_A_REASON, "because", NULL },
 	{ vcs_fence_nl_policy, VCS_A_REASON, "\x7f",
-	  "REASON: control characters are refused" },
+	  "REASON: control characters are not allowed" },
 	{ vcs_fence_done_nl_policy, VCS_A_TEXT, "agent said so", NULL },
 	{ vcs_fence_done_nl_policy, VCS_A_TEXT, "\x1b[31m",
-	  "TEXT: control characters are refused" },
+	  "TEXT: control characters are not allowed" },
 };
 
 static void texts_test(struct kunit *test)

@@ -68,7 +68,7 @@ static void join_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EINVAL, join(NULL, NULL));
 	expect_said(test, "PROVIDER is missing");
 	KUNIT_EXPECT_EQ(test, -EINVAL, join(FAKE_PROVIDER, "x,callback_timeout=never"));
-	expect_said(test, "OPTIONS: 'callback_timeout=never' is refused");
+	expect_said(test, "OPTIONS: 'callback_timeout=never' is not accepted");
 
 	nl_begin(&nl, VCS_CMD_JOIN, 0, FAKE_CLUSTER);
 	nla_put_string(nl.out, VCS_A_PROVIDER, FAKE_PROVIDER);
@@ -79,7 +79,7 @@ static void join_test(struct kunit *test)
 	KUNIT_EXPECT_STREQ(test, fake.options, "x=1");
 	KUNIT_EXPECT_EQ(test, 0, memcmp(fake.key, key, sizeof(key)));
 	KUNIT_EXPECT_EQ(test, -EEXIST, join(FAKE_PROVIDER, NULL));
-	expect_said(test, "CLUSTER: this name is in use");
+	expect_said(test, "CLUSTER: name already in use");
 	end(test);
 }
 
@@ -89,7 +89,7 @@ static void leave_test(struct kunit *test)
 	struct vcs_cluster *cluster;
 
 	KUNIT_EXPECT_EQ(test, -ENOENT, leave(false));
-	expect_said(test, "CLUSTER: no cluster of this name");
+	expect_said(test, "CLUSTER: no such cluster in this network namespace");
 	cluster = fake_member(test, NULL);
 	seat_join(test, cluster, seat, "fs", VCS_LEVEL_FS);
 	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
@@ -99,9 +99,9 @@ static void leave_test(struct kunit *test)
 	fake.hold_leave = &fake.gate;
 	KUNIT_EXPECT_EQ(test, 0, leave(true));
 	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, leave(true));
-	expect_said(test, "CLUSTER: it is being left already");
+	expect_said(test, "CLUSTER: leave already in progress");
 	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, about_node(VCS_CMD_FENCE, 1));
-	expect_said(test, "CLUSTER: it is being left; ask on another member");
+	expect_said(test, "CLUSTER: this node is leaving; run the command on another member");
 	complete(&fake.gate);
 	fake_end(test, cluster);
 }
@@ -116,9 +116,9 @@ static void evicted_test(struct kunit *test)
 	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
 	KUNIT_EXPECT_EQ(test, 0, leave(true));
 	KUNIT_EXPECT_EQ(test, -EBUSY, leave(true));
-	expect_said(test, "has not let go; unmount or stop it");
+	expect_said(test, "is still registered; unmount or stop it");
 	KUNIT_EXPECT_EQ(test, -EBUSY, leave(false));
-	expect_said(test, "has not let go; unmount or stop it");
+	expect_said(test, "is still registered; unmount or stop it");
 	vcs_unregister_listener(&seat->listener);
 	fake_end(test, cluster);
 }
@@ -153,7 +153,7 @@ static void too_many_test(struct kunit *test)
 	for (i = 1; i < CROWD - 1; i++)
 		KUNIT_EXPECT_EQ(test, 0, about_node(VCS_CMD_FENCE, 1 + i));
 	KUNIT_EXPECT_EQ(test, -EAGAIN, about_node(VCS_CMD_FENCE, CROWD));
-	expect_said(test, "NODEID: too many requests are under way");
+	expect_said(test, "NODEID: too many fence requests in progress");
 	fake_end(test, cluster);
 }
 
@@ -169,9 +169,9 @@ static void fence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -ENOENT, about_node(VCS_CMD_FENCE, 3));
 	expect_said(test, "NODEID: no such member");
 	KUNIT_EXPECT_EQ(test, -EINVAL, about_node(VCS_CMD_FENCE, 1));
-	expect_said(test, "NODEID: this is the local node");
+	expect_said(test, "NODEID: cannot fence the local node");
 	KUNIT_EXPECT_EQ(test, -ENOENT, about_node(VCS_CMD_FENCE_CONFIRM, 2));
-	expect_said(test, "NODEID: no fence of this node is pending");
+	expect_said(test, "NODEID: no fence is pending for this node");
 	fake_step_fail(test, 2);
 	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(cluster, 2, 1));
 	KUNIT_EXPECT_EQ(test, 0, about_node(VCS_CMD_FENCE_CONFIRM, 2));
@@ -192,15 +192,15 @@ static void incarnation_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -ENOENT, about_incarnation(VCS_CMD_FENCE, 4, 1));
 	expect_said(test, "NODEID: no such member");
 	KUNIT_EXPECT_EQ(test, -ESTALE, about_incarnation(VCS_CMD_FENCE, 3, 9));
-	expect_said(test, "INCARNATION: another incarnation of this node");
+	expect_said(test, "INCARNATION: the current member has a different incarnation");
 	KUNIT_EXPECT_EQ(test, 0, about_incarnation(VCS_CMD_FENCE, 3, 2));
 	KUNIT_EXPECT_EQ(test, -ENOENT,
 			about_incarnation(VCS_CMD_FENCE_CONFIRM, 2, 1));
-	expect_said(test, "NODEID: no fence of this node is pending");
+	expect_said(test, "NODEID: no fence is pending for this node");
 	fake_step_fail(test, 2);
 	KUNIT_EXPECT_EQ(test, -ESTALE,
 			about_incarnation(VCS_CMD_FENCE_CONFIRM, 2, 2));
-	expect_said(test, "INCARNATION: no fence of this incarnation is pending");
+	expect_said(test, "INCARNATION: the pending fence is for a different incarnation");
 	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(cluster, 2, 1));
 	KUNIT_EXPECT_EQ(test, 0, about_incarnation(VCS_CMD_FENCE_CONFIRM, 2, 1));
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_wait(cluster, 2, 1));

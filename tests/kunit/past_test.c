@@ -63,15 +63,15 @@ static void evicted_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = next_member(test);
 
-	KUNIT_EXPECT_EQ(test, 0, in_log(FAKE_CLUSTER, "evicted by the others"));
+	KUNIT_EXPECT_EQ(test, 0, in_log(FAKE_CLUSTER, "evicted by the cluster"));
 	evict(test, cluster);
 
 	KUNIT_EXPECT_NULL(test, vcs_cluster_get(&init_net, FAKE_CLUSTER));
 	KUNIT_EXPECT_EQ(test, 0, show());
 	KUNIT_EXPECT_EQ(test, shown.state, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_STREQ(test, shown.reason,
-			   "evicted by the others: removed: for a broken link, or from the table of nodes");
-	KUNIT_EXPECT_GT(test, in_log(FAKE_CLUSTER, "evicted by the others"), 0);
+			   "evicted by the cluster: removed: link failure or nodelist change");
+	KUNIT_EXPECT_GT(test, in_log(FAKE_CLUSTER, "evicted by the cluster"), 0);
 
 	/* It is only to be looked at. */
 	nl_begin(&nl, VCS_CMD_LEAVE, 0, FAKE_CLUSTER);
@@ -90,7 +90,7 @@ static void joined_again_test(struct kunit *test)
 	fake_end(test, cluster);
 
 	cluster = next_member(test);
-	KUNIT_EXPECT_GT(test, in_log(FAKE_CLUSTER, "evicted by the others"), 0);
+	KUNIT_EXPECT_GT(test, in_log(FAKE_CLUSTER, "evicted by the cluster"), 0);
 	/* Events are about what happens now. */
 	fake_await_events(cluster);
 	last = cluster->notify.log_sent;

@@ -571,7 +571,7 @@ static void freeze_test(struct kunit *test)
 	vcs_provider_lost(bench->cluster, 0, "test");
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
 	fake_expect_log(test, bench->cluster, VCS_LOG_QUORUM,
-			"the provider did not come back in time: the others may go on without this node");
+			"the provider did not reconnect in time; the other members may continue without this node");
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
 	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(bench->cluster));
 	vcs_provider_recovered(bench->cluster);

@@ -76,7 +76,7 @@ static void cluster_test(struct kunit *test)
 	fake_add(2);
 	KUNIT_EXPECT_EQ(test, 0, fake_publish());
 	expect(test, "quorum_reason",
-	       "the provider has not said yet whether this view may act\n");
+	       "the provider has not yet reported quorum for this view\n");
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
 	expect(test, "state", "member\n");
 	expect(test, "generation", "1\n");
@@ -118,7 +118,7 @@ static void fence_methods_test(struct kunit *test)
 			in_decision_log(cluster, "no fence method \"ups\""));
 	KUNIT_EXPECT_EQ(test, 1,
 			in_decision_log(cluster, "no fence method \"kunit\""));
-	KUNIT_EXPECT_EQ(test, 2, in_decision_log(cluster, "no fence method"));
+	KUNIT_EXPECT_EQ(test, 2, in_decision_log(cluster, "not found; it cannot be used"));
 	expect(test, "fence_methods/ups/priority", "1\n");
 	expect(test, "fence_methods/ups/registered", "0\n");
 	expect(test, "fence_methods/manual/registered", "1\n");

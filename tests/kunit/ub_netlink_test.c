@@ -61,9 +61,9 @@ static void lies_in_views_test(struct kunit *test)
 
 	world_member(test, 60000);
 	KUNIT_EXPECT_EQ(test, daemon_view(&one, 1, 0), -ESTALE);
-	KUNIT_EXPECT_STREQ(test, one.said, "old generation");
+	KUNIT_EXPECT_STREQ(test, one.said, "stale generation");
 	KUNIT_EXPECT_EQ(test, daemon_view(&one, 3, 3), -EPROTO);
-	KUNIT_EXPECT_STREQ(test, one.said, "generation left out");
+	KUNIT_EXPECT_STREQ(test, one.said, "generation skipped");
 	daemon_view_head(&one, 2);
 	daemon_put_member(2, NEXT_INCARNATION, 2);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EPROTO);
@@ -80,7 +80,7 @@ static void lies_in_views_test(struct kunit *test)
 	nla_put_u32(daemon_out, VCS_UB_A_QUORUM, 1);
 	daemon_put_member(1, world_local(), 1);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EPROTO);
-	KUNIT_EXPECT_STREQ(test, one.said, "another lifetime");
+	KUNIT_EXPECT_STREQ(test, one.said, "cluster UUID changed");
 	daemon_view_head(&one, 2);
 	daemon_put_member(1, world_local(), 1);
 	daemon_put_member(2, NEXT_INCARNATION, 2);

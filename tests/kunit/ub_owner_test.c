@@ -317,7 +317,7 @@ static void net_exit_test(struct kunit *test)
 	start = ktime_get_ns();
 	vcs_clusters_net_pre_exit(vn);
 	KUNIT_EXPECT_EQ(test, daemon_view(&one, 2, 2), -ESHUTDOWN);
-	KUNIT_EXPECT_STREQ(test, one.said, "the cluster is being left");
+	KUNIT_EXPECT_STREQ(test, one.said, "this node is leaving the cluster");
 	daemon_await(test, &one, VCS_UB_CMD_LEAVE);
 	vcs_clusters_net_exit(vn);
 	mutex_lock(&vn->lock);

@@ -55,21 +55,21 @@ static int join_error(struct genl_info *info, int err, const char *bad_opt)
 	switch (err) {
 	case -EEXIST:
 		return vcs_nl_error(info->extack, cluster, err,
-				    "CLUSTER: this name is in use in this network namespace; leave it first");
+				    "CLUSTER: name already in use in this network namespace; leave that cluster first");
 	case -EALREADY:
 		return vcs_nl_error(info->extack, cluster, err,
-				    "CLUSTER: this node has joined it by the same words already");
+				    "CLUSTER: already joined with the same parameters");
 	case -EBUSY:
 		return vcs_nl_error(info->extack, cluster, err,
-				    "CLUSTER: stateful listeners of an earlier incarnation have not let go; unmount or stop them");
+				    "CLUSTER: stateful listeners of a previous incarnation are still registered; unmount or stop them");
 	case -EINVAL:
 		return vcs_nl_error(info->extack,
 				    info->attrs[VCS_A_OPTIONS], err,
 				    extack_quote("OPTIONS: ", bad_opt,
-						 " is refused; see vcsctl(8)"));
+						 " is not accepted; see vcsctl(8)"));
 	case -ESHUTDOWN:
 		return vcs_nl_error(info->extack, cluster, err,
-				    "CLUSTER: the network namespace is going away; join from another");
+				    "CLUSTER: the network namespace is being destroyed; join from another namespace");
 	default:
 		return err;
 	}
@@ -157,15 +157,15 @@ static int leave_error(struct genl_info *info, int err, bool evicted)
 	case -EBUSY:
 		if (evicted)
 			return vcs_nl_error(info->extack, cluster, err,
-					    "CLUSTER: this node is out of it already, but a stateful listener has not let go; unmount or stop it");
+					    "CLUSTER: this node was evicted, but a stateful listener is still registered; unmount or stop it");
 		return vcs_nl_error(info->extack, cluster, err,
-				    "CLUSTER: something uses it, see vcsctl listeners: unmount or stop that, or use FORCE: then the others fence this node");
+				    "CLUSTER: in use; unmount or stop its users (see vcsctl listeners), or use FORCE, which gets this node fenced");
 	case -EAGAIN:
 		return vcs_nl_error(info->extack, cluster, err,
-				    "CLUSTER: a recovery is under way; try again when it is over, or use FORCE");
+				    "CLUSTER: recovery in progress; try again later, or use FORCE");
 	case -ESHUTDOWN:
 		return vcs_nl_error(info->extack, cluster, err,
-				    "CLUSTER: it is being left already");
+				    "CLUSTER: leave already in progress");
 	default:
 		return err;
 	}
@@ -199,22 +199,22 @@ static int fence_error(struct genl_info *info, int err)
 	switch (err) {
 	case -ENOENT:
 		return vcs_nl_error(info->extack, nodeid, err,
-				    "NODEID: no such member; GET_NODE lists them");
+				    "NODEID: no such member; see GET_NODE");
 	case -EOPNOTSUPP:
 		return vcs_nl_error(info->extack, cluster, err,
-				    "CLUSTER: its provider carries no records, so it cannot fence");
+				    "CLUSTER: cannot fence, because the provider does not support agreed messages");
 	case -ENOTCONN:
 		return vcs_nl_error(info->extack, cluster, err,
-				    "CLUSTER: this node is not a member; ask on one that is");
+				    "CLUSTER: this node is not a member; run the command on a member");
 	case -EINVAL:
 		return vcs_nl_error(info->extack, nodeid, err,
-				    "NODEID: this is the local node; let it leave, or ask on another member");
+				    "NODEID: cannot fence the local node; leave the cluster, or run the command on another member");
 	case -EAGAIN:
 		return vcs_nl_error(info->extack, nodeid, err,
-				    "NODEID: too many requests are under way; ask again later");
+				    "NODEID: too many fence requests in progress; try again later");
 	case -ESHUTDOWN:
 		return vcs_nl_error(info->extack, cluster, err,
-				    "CLUSTER: it is being left; ask on another member");
+				    "CLUSTER: this node is leaving; run the command on another member");
 	default:
 		return err;
 	}
@@ -250,13 +250,13 @@ int vcs_nl_fence_doit(struct sk_buff *skb, struct genl_info *info)
 				      nla_get_u32(info->attrs[VCS_A_NODEID]),
 				      optional_incarnation(info, &incarnation),
 				      reason ? nla_data(reason) :
-					       "asked for by an administrator");
+					       "requested by an administrator");
 	mutex_unlock(&cluster->lock);
 	vcs_cluster_put(cluster);
 	if (err == -ESTALE)
 		return vcs_nl_error(info->extack,
 				    info->attrs[VCS_A_INCARNATION], err,
-				    "INCARNATION: another incarnation of this node is the member; GET_NODE lists it");
+				    "INCARNATION: the current member has a different incarnation; see GET_NODE");
 	return err ? fence_error(info, err) : 0;
 }
 
@@ -265,22 +265,22 @@ static int confirm_error(struct genl_info *info, int err)
 	switch (err) {
 	case -EOPNOTSUPP:
 		return vcs_nl_error(info->extack, NULL, err,
-				    "the provider cannot form a cluster without a node: take the node out of its configuration");
+				    "the provider cannot form a cluster while a node is absent; remove the node from the provider's configuration");
 	case -EINVAL:
-		return vcs_nl_error(info->extack, info->attrs[VCS_A_NODEID],
-				    err, "NODEID: the local node, which is on");
+		return vcs_nl_error(info->extack, info->attrs[VCS_A_NODEID], err,
+				    "NODEID: cannot confirm that the local node is powered off");
 	case -EADDRINUSE:
 		return vcs_nl_error(info->extack, info->attrs[VCS_A_NODEID],
 				    err,
-				    "NODEID: it speaks, so it is not off; GET_CLUSTER says what is wrong with it");
+				    "NODEID: still sends heartbeats, so it is not powered off; see GET_CLUSTER");
 	case -ENOENT:
 		return vcs_nl_error(info->extack, info->attrs[VCS_A_NODEID],
 				    err,
-				    "NODEID: no fence of this node is pending, nor does a join wait for it; GET_FENCE lists them");
+				    "NODEID: no fence is pending for this node, and no join is waiting for it; see GET_FENCE");
 	case -ESTALE:
 		return vcs_nl_error(info->extack,
 				    info->attrs[VCS_A_INCARNATION], err,
-				    "INCARNATION: no fence of this incarnation is pending, but of another one; GET_FENCE lists them");
+				    "INCARNATION: the pending fence is for a different incarnation; see GET_FENCE");
 	default:
 		return fence_error(info, err);
 	}
@@ -326,7 +326,7 @@ int vcs_nl_unfence_done_doit(struct sk_buff *skb, struct genl_info *info)
 	vcs_cluster_put(cluster);
 	if (err)
 		return vcs_nl_error(info->extack, attrs[VCS_A_INCARNATION], err,
-				    "INCARNATION: this one is no member");
+				    "INCARNATION: this incarnation is not a member");
 	return 0;
 }
 

@@ -54,7 +54,7 @@ static const struct string_rule string_rules[VCS_A_MAX + 1] = {
 		VCS_OPTIONS_MAX, is_text_char,
 		"OPTIONS must be at most " __stringify(VCS_OPTIONS_MAX)
 		" characters",
-		"OPTIONS: control characters are refused",
+		"OPTIONS: control characters are not allowed",
 	},
 	[VCS_A_LISTENER] = {
 		VCS_LISTENER_NAME_MAX, is_listener_char,
@@ -69,12 +69,12 @@ static const struct string_rule string_rules[VCS_A_MAX + 1] = {
 	[VCS_A_REASON] = {
 		VCS_REASON_MAX, is_text_char,
 		"REASON must be at most 127 characters",
-		"REASON: control characters are refused",
+		"REASON: control characters are not allowed",
 	},
 	[VCS_A_TEXT] = {
 		VCS_TEXT_MAX, is_text_char,
 		"TEXT must be at most 191 characters",
-		"TEXT: control characters are refused",
+		"TEXT: control characters are not allowed",
 	},
 };
 
@@ -97,7 +97,7 @@ int vcs_nl_validate_string(const struct nlattr *attr, struct netlink_ext_ack *ex
 
 	if (len + 1 != nla_len(attr))
 		return vcs_nl_error(extack, attr, -EINVAL,
-				    "a string must end with its only zero byte");
+				    "string must be NUL-terminated and contain no other NUL");
 	if (len > rule->max || (rule->nonempty && !len))
 		return vcs_nl_error(extack, attr, -EINVAL, rule->bad_length);
 	for (i = 0; i < len; i++)
@@ -112,23 +112,23 @@ int vcs_nl_validate_string(const struct nlattr *attr, struct netlink_ext_ack *ex
 }
 
 static const char *const missing_attr_msgs[VCS_A_MAX + 1] = {
-	[VCS_A_CLUSTER] = "CLUSTER is missing: give the name of the cluster",
-	[VCS_A_PROVIDER] = "PROVIDER is missing: give the name of a provider",
-	[VCS_A_NODEID] = "NODEID is missing: say which node",
-	[VCS_A_ADDRESS] = "ADDRESS is missing: say where the node is",
+	[VCS_A_CLUSTER] = "CLUSTER is missing: specify the cluster name",
+	[VCS_A_PROVIDER] = "PROVIDER is missing: specify the provider name",
+	[VCS_A_NODEID] = "NODEID is missing: specify the node ID",
+	[VCS_A_ADDRESS] = "ADDRESS is missing: specify the node's address",
 	[VCS_A_CONFIG_VERSION] =
-		"CONFIG_VERSION is missing: give the number that GET_NODELIST returned",
-	[VCS_A_NR_KEYS] = "NR_KEYS is missing: give what GET_NODELIST returned",
-	[VCS_A_INCARNATION] = "INCARNATION is missing: give that of this node",
-	[VCS_A_REQUEST] = "REQUEST is missing: give the id that was announced",
-	[VCS_A_COOKIE] = "COOKIE is missing: give what FENCE_ACCEPT or LISTEN returned",
-	[VCS_A_LISTENER] = "LISTENER is missing: give the name of the group",
-	[VCS_A_OP] = "OP is missing: say what the listener has to say",
-	[VCS_A_RECOVERY_SEQ] = "RECOVERY_SEQ is missing: say which start is done",
-	[VCS_A_DIRTY] = "DIRTY is missing: give 1 if the client has state to recover, or 0",
-	[VCS_A_WAITING_FOR] = "WAITING_FOR is missing: say for what, or \"\"",
-	[VCS_A_DATA] = "DATA is missing: give the message",
-	[VCS_A_RESULT] = "RESULT is missing: say what the agent achieved",
+		"CONFIG_VERSION is missing: pass the value returned by GET_NODELIST",
+	[VCS_A_NR_KEYS] = "NR_KEYS is missing: pass the value returned by GET_NODELIST",
+	[VCS_A_INCARNATION] = "INCARNATION is missing: specify the local node's incarnation",
+	[VCS_A_REQUEST] = "REQUEST is missing: pass the request ID from FENCE_READY",
+	[VCS_A_COOKIE] = "COOKIE is missing: pass the value returned by FENCE_ACCEPT or LISTEN",
+	[VCS_A_LISTENER] = "LISTENER is missing: specify the group name",
+	[VCS_A_OP] = "OP is missing: specify the listener operation",
+	[VCS_A_RECOVERY_SEQ] = "RECOVERY_SEQ is missing: specify which recovery is done",
+	[VCS_A_DIRTY] = "DIRTY is missing: pass 1 if the client has state to recover, or 0",
+	[VCS_A_WAITING_FOR] = "WAITING_FOR is missing: specify the wait condition, or \"\"",
+	[VCS_A_DATA] = "DATA is missing: specify the message to send",
+	[VCS_A_RESULT] = "RESULT is missing: specify the result of the fence agent",
 };
 
 int vcs_nl_require(struct nlattr **attrs, struct netlink_ext_ack *extack,
@@ -157,7 +157,7 @@ static struct vcs_cluster *find_cluster(struct net *net, struct nlattr **attrs,
 	if (cluster)
 		return cluster;
 	vcs_nl_error(extack, attrs[VCS_A_CLUSTER], -ENOENT,
-		     "CLUSTER: no cluster of this name in this network namespace; GET_CLUSTER lists them");
+		     "CLUSTER: no such cluster in this network namespace; see GET_CLUSTER");
 	return ERR_PTR(-ENOENT);
 }
 

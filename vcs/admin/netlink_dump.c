@@ -276,7 +276,7 @@ int vcs_nl_cluster_start(struct netlink_callback *cb)
 		return PTR_ERR(dump);
 	if (attrs && attrs[VCS_A_CLUSTER]) {
 		dump->err = -EINVAL;
-		dump->errmsg = "CLUSTER: a dump shows all; for one, leave NLM_F_DUMP out";
+		dump->errmsg = "CLUSTER: not valid in a dump; omit NLM_F_DUMP to query one cluster";
 		return 0;
 	}
 	if (attrs && attrs[VCS_A_ENDED])

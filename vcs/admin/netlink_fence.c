@@ -111,10 +111,10 @@ static int accept_error(struct genl_info *info, int err)
 	switch (err) {
 	case -ENOENT:
 		return vcs_nl_error(info->extack, attr, err,
-				    "REQUEST: nothing to do; the request is over or was never announced here");
+				    "REQUEST: no such fence request; it has ended or was never announced on this node");
 	case -EBUSY:
 		return vcs_nl_error(info->extack, attr, err,
-				    "REQUEST: another daemon has it; wait for the next FENCE_READY");
+				    "REQUEST: already accepted by another daemon; wait for the next FENCE_READY");
 	default:
 		return err;
 	}
@@ -129,7 +129,7 @@ static void accept_undo(struct net *net, const char *cluster, u32 owner,
 {
 	vcs_fence_upcall_done(net, cluster, ticket->id, ticket->cookie, owner,
 			      VCS_FENCE_UNKNOWN,
-			      "the fence daemon could not be given the request");
+			      "failed to send the request to the fence daemon");
 }
 
 static void log_attempt(struct genl_info *info, u32 nodeid, u64 incarnation,
@@ -196,7 +196,7 @@ int vcs_nl_fence_accept_doit(struct sk_buff *skb, struct genl_info *info)
 		accept_undo(genl_info_net(info), cluster, owner, &ticket);
 	else
 		log_attempt(info, ticket.nodeid, ticket.incarnation,
-			    "a fence daemon is at it");
+			    "fence daemon accepted the request");
 	memzero_explicit(&ticket, sizeof(ticket));
 	return err;
 
@@ -212,11 +212,11 @@ static int done_error(struct genl_info *info, int err)
 	case -ESTALE:
 		return vcs_nl_error(info->extack, info->attrs[VCS_A_REQUEST],
 				    -ESTALE,
-				    "REQUEST: it is over; the answer came too late and was not used");
+				    "REQUEST: the fence request has already ended; result ignored");
 	case -EPERM:
 		return vcs_nl_error(info->extack, info->attrs[VCS_A_COOKIE],
 				    err,
-				    "COOKIE: answer from the socket that accepted, with the cookie it got");
+				    "COOKIE: use the socket that accepted the request and the cookie that it received");
 	default:
 		return err;
 	}
@@ -235,7 +235,7 @@ static void log_late_result(struct genl_info *info, u32 owner, const char *text)
 					     nla_get_u64(attrs[VCS_A_COOKIE]), owner,
 					     &nodeid, &incarnation))
 		return;
-	snprintf(msg, sizeof(msg), "no longer wanted, not used: %s: %s",
+	snprintf(msg, sizeof(msg), "late result ignored: %s: %s",
 		 vcs_fence_result_str(nla_get_u32(attrs[VCS_A_RESULT])), text);
 	log_attempt(info, nodeid, incarnation, msg);
 }

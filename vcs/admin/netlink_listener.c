@@ -99,26 +99,26 @@ static int listen_error(struct genl_info *info, int err)
 	switch (err) {
 	case -EBUSY:
 		return vcs_nl_error(info->extack, listener, err,
-				    "LISTENER: another program of this node takes part under this name");
+				    "LISTENER: name already in use by another client on this node");
 	case -EEXIST:
 		return vcs_nl_error(info->extack, listener, err,
-				    "LISTENER: the kernel of this node takes part under this name");
+				    "LISTENER: name already in use by a kernel listener on this node");
 	case -EINVAL:
 		return vcs_nl_error(info->extack, info->attrs[VCS_A_LEVEL] ?: listener,
-				    err, "LEVEL, STORAGE_FENCE_OK: the group has another one");
+				    err, "LEVEL, STORAGE_FENCE_OK: must match the existing group");
 	case -EPERM:
 		return vcs_nl_error(info->extack, info->attrs[VCS_A_SELF_FENCE],
 				    err,
-				    "SELF_FENCE: the cluster was joined with on_eviction=stop, or without the right to restart the machine");
+				    "SELF_FENCE: the cluster was joined with on_eviction=stop or without permission to reboot");
 	case -ESHUTDOWN:
 		return vcs_nl_error(info->extack, cluster, err,
-				    "CLUSTER: this node is out of it, or leaves it");
+				    "CLUSTER: this node is leaving or is no longer a member");
 	case -ENOSPC:
 		return vcs_nl_error(info->extack, listener, err,
-				    "LISTENER: this node has as many as it may have: see vcsctl listeners");
+				    "LISTENER: too many listeners on this node; see vcsctl listeners");
 	case -EOPNOTSUPP:
 		return vcs_nl_error(info->extack, cluster, err,
-				    "CLUSTER: its provider carries no records, so it has no groups");
+				    "CLUSTER: groups are unavailable, because the provider does not support agreed messages");
 	default:
 		return err;
 	}
@@ -170,7 +170,7 @@ int vcs_nl_listen_doit(struct sk_buff *skb, struct genl_info *info)
 		return err;
 	if (!net_eq(genl_info_net(info), &init_net))
 		return vcs_nl_error(info->extack, NULL, -EPERM,
-				    "only in the initial network namespace");
+				    "listeners are supported only in the initial network namespace");
 	cluster = vcs_nl_cluster(genl_info_net(info), info->attrs,
 				 info->extack);
 	if (IS_ERR(cluster))
@@ -214,7 +214,7 @@ static int put_callback(const struct vcs_user_call *call, void *arg)
 static int stale_cookie_error(struct genl_info *info)
 {
 	return vcs_nl_error(info->extack, info->attrs[VCS_A_COOKIE], -ESTALE,
-			    "COOKIE: no program of a listener has it: it has left, or stood still for too long");
+			    "COOKIE: unknown client; it has left or was stalled for too long");
 }
 
 static int reply_next(struct genl_info *info, u64 cookie, size_t size)
@@ -290,17 +290,17 @@ static int listener_op_error(struct genl_info *info, int err)
 		if (attrs[VCS_A_RECOVERY_SEQ])
 			return vcs_nl_error(info->extack, attrs[VCS_A_RECOVERY_SEQ],
 					    err,
-					    "RECOVERY_SEQ: no start of it is under way: it is over, or void");
+					    "RECOVERY_SEQ: this recovery has already completed or was aborted");
 		return stale_cookie_error(info);
 	case -EAGAIN:
 		return vcs_nl_error(info->extack, attrs[VCS_A_DATA], err,
-				    "DATA: eight messages are on their way: one has to come back first");
+				    "DATA: eight messages are in flight; retry after one has been delivered");
 	case -ESHUTDOWN:
 		return vcs_nl_error(info->extack, attrs[VCS_A_OP], err,
-				    "OP: the listener has withdrawn, or its node is out of the cluster");
+				    "OP: the listener has withdrawn, or this node is no longer a member");
 	case -EINVAL:
 		return vcs_nl_error(info->extack, attrs[VCS_A_OP], err,
-				    "OP: no stop is under way");
+				    "OP: no stop in progress");
 	default:
 		return err;
 	}

@@ -19,20 +19,27 @@ static const struct {
 	int err;
 	const char *text;
 } nodelist_errors[] = {
-	{ -EOPNOTSUPP, "CLUSTER: its provider has a table of its own; change that one" },
-	{ -ENOTCONN, "CLUSTER: this node is no quorate member; ask on one that is" },
-	{ -ESTALE, "CONFIG_VERSION: there is another one by now; GET_NODELIST has it" },
-	{ -EBUSY, "another change is under way, or the nodes have only just met; ask again" },
-	{ -EAGAIN, "a node cannot go while its fence is pending; GET_FENCE lists them" },
-	{ -EINVAL, "this table cannot follow: check its addresses, and leave a node with a vote" },
-	{ -E2BIG, "the table is too large: start the nodes that are off, and ask again" },
-	{ -EAFNOSUPPORT, "ADDRESS: give a unicast one, of the family that the other nodes have" },
-	{ -ENOKEY, "CLUSTER: it has no key, for it was joined with auth=none" },
-	{ -EPROTONOSUPPORT, "a member stores no tables: each needs this release and its unit" },
-	{ -ENOLINK, "too few of the nodes that would be needed are there: start them first" },
-	{ -EISCONN, "a majority is there, so nothing has to be forced" },
-	{ -EADDRINUSE, "a machine that should be off is heard: switch it off" },
-	{ -EIDRM, "this node was removed from the cluster: type the command on one that stays" },
+	{ -EOPNOTSUPP,
+	  "CLUSTER: the provider has its own nodelist; change the provider's configuration instead" },
+	{ -ENOTCONN,
+	  "CLUSTER: this node is not a quorate member; run the command on a quorate member" },
+	{ -ESTALE, "CONFIG_VERSION: the nodelist has changed in the meantime; see GET_NODELIST" },
+	{ -EBUSY,
+	  "another nodelist change is in progress, or the cluster has just formed; try again" },
+	{ -EAGAIN, "cannot remove a node while its fence is pending; see GET_FENCE" },
+	{ -EINVAL,
+	  "invalid nodelist change; check the addresses, and keep at least one node with a vote" },
+	{ -E2BIG, "the nodelist is too large; start the nodes that are down and try again" },
+	{ -EAFNOSUPPORT,
+	  "ADDRESS: must be a unicast address of the same family as the other nodes" },
+	{ -ENOKEY, "CLUSTER: has no key, because it was joined with auth=none" },
+	{ -EPROTONOSUPPORT,
+	  "a member does not store the nodelist; all members must run this release and its systemd unit" },
+	{ -ENOLINK, "too few nodes of the new nodelist are present; start them first" },
+	{ -EISCONN,
+	  "a majority of the nodes is present, so the change does not need to be forced" },
+	{ -EADDRINUSE, "a node that should be powered off is still reachable; power it off" },
+	{ -EIDRM, "this node was removed from the cluster; run the command on a remaining node" },
 };
 
 static int nodelist_error(struct genl_info *info, int err)
@@ -80,7 +87,7 @@ int vcs_nl_parse_nodes(struct genl_info *info, struct vcs_nodelist_entry *nodes,
 			continue;
 		if (count == max)
 			return vcs_nl_error(info->extack, NULL, -EINVAL,
-					    "NODE: there are more than 1024, or than 64 for a change");
+					    "NODE: too many nodes; the limit is 1024 for a join and 64 for a change");
 		err = nodes ? parse_node(attr, &nodes[count], info->extack) : 0;
 		if (err)
 			return err;
@@ -238,7 +245,7 @@ static int nodelist_set(struct genl_info *info, struct vcs_nodelist *nodelist)
 		err = cluster->provider->ops->set_nodelist(cluster, nodelist, force);
 	if (force && !err)
 		vcs_log(cluster, VCS_LOG_QUORUM, 0, 0,
-			"an administrator of this node states that the nodes which it removes are off");
+			"forced nodelist change: an administrator confirmed that the removed nodes are powered off");
 	unlock_cluster(cluster);
 	return nodelist_error(info, err);
 }

@@ -20,7 +20,7 @@ static inline int vcs_nl_check_perm(const struct vcs_genl_op *op,
 	    netlink_capable(skb, CAP_SYS_ADMIN))
 		return 0;
 	GENL_SET_ERR_MSG(info,
-			 "needs CAP_SYS_ADMIN in the initial user namespace, beside CAP_NET_ADMIN");
+			 "requires CAP_SYS_ADMIN and CAP_NET_ADMIN in the initial user namespace");
 	return -EPERM;
 }
 

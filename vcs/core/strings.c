@@ -60,17 +60,17 @@ const char *vcs_leave_text(enum vcs_leave_reason reason)
 	case VCS_LEAVE_CLEAN:
 		return "left cleanly";
 	case VCS_LEAVE_FAILED:
-		return "failed: it fell silent, stood still, or left in the middle of its work";
+		return "failed: unresponsive, stalled or left while in use";
 	case VCS_LEAVE_REMOVED:
-		return "removed: for a broken link, or from the table of nodes";
+		return "removed: link failure or nodelist change";
 	case VCS_LEAVE_INCONSISTENT:
-		return "inconsistent: its history is not that of the others";
+		return "inconsistent: state differs from the other members";
 	case VCS_LEAVE_ABSENT:
-		return "absent: configured, and not there at the formation";
+		return "absent: configured, but missing when the cluster formed";
 	case VCS_LEAVE_POWERED_OFF:
-		return "off, as an administrator stated before the formation";
+		return "powered off: confirmed by an administrator before the cluster formed";
 	case VCS_LEAVE_WITHDRAWN:
-		return "withdrawn: it has ended its work, and left something behind";
+		return "withdrawn: stopped with state that needs recovery";
 	}
 	return vcs_leave_str(reason);
 }
@@ -93,13 +93,13 @@ const char *vcs_fence_result_text(enum vcs_fence_result result)
 {
 	switch (result) {
 	case VCS_FENCE_SUCCESS:
-		return "has fenced it";
+		return "power-fenced the node";
 	case VCS_FENCE_STORAGE:
-		return "has cut it off from its storage";
+		return "storage-fenced the node";
 	case VCS_FENCE_FAILED:
-		return "could not fence it";
+		return "failed to fence the node";
 	default:
-		return "does not know whether it is fenced";
+		return "got an unknown fence result";
 	}
 }
 

@@ -158,27 +158,27 @@ static int check_members(const struct vcs_view_update *update,
 	u32 i, last = 0;
 
 	if (!update->nr_members || update->nr_members > VCS_MEMBERS_MAX)
-		return view_reject(reason, "number of members", -EINVAL);
+		return view_reject(reason, "invalid number of members", -EINVAL);
 	if (!update->generation || update->generation > VCS_GENERATION_MAX)
 		return view_reject(reason, "generation out of range", -EINVAL);
 	if (update->quorum > update->expected_votes)
-		return view_reject(reason, "quorum above expected votes", -EINVAL);
+		return view_reject(reason, "quorum exceeds expected votes", -EINVAL);
 	for (i = 0; i < update->nr_members; i++) {
 		m = &update->members[i];
 		if (m->nodeid <= last)
-			return view_reject(reason, "nodeids not rising", -EINVAL);
+			return view_reject(reason, "node IDs are not in ascending order", -EINVAL);
 		last = m->nodeid;
 		if (!m->incarnation)
-			return view_reject(reason, "incarnation 0", -EINVAL);
+			return view_reject(reason, "incarnation is 0", -EINVAL);
 		if (m->flags & ~VCS_MEMBER_PREV_FENCED)
 			return view_reject(reason, "unknown member flags", -EINVAL);
 		if (m->addr.ss_family != AF_UNSPEC &&
 		    m->addr.ss_family != AF_INET &&
 		    m->addr.ss_family != AF_INET6)
-			return view_reject(reason, "unknown family of address", -EINVAL);
+			return view_reject(reason, "unsupported address family", -EINVAL);
 		if (!m->joined_generation ||
 		    m->joined_generation > update->generation)
-			return view_reject(reason, "joined generation", -EINVAL);
+			return view_reject(reason, "invalid joined generation", -EINVAL);
 	}
 	return 0;
 }
@@ -212,14 +212,14 @@ static int check_continuity(const struct vcs_view *old,
 			continue;
 		}
 		if (incarnation_is_duplicate(update, i))
-			return view_reject(reason, "incarnation twice", -EINVAL);
+			return view_reject(reason, "duplicate incarnation", -EINVAL);
 		if (!old)
 			continue;
 		if (m->joined_generation != update->generation)
-			return view_reject(reason, "joiner not of this generation",
+			return view_reject(reason, "new member has the wrong joined generation",
 					   -EPROTO);
 		if (vcs_view_incarnation(old, m->incarnation))
-			return view_reject(reason, "incarnation changed its nodeid",
+			return view_reject(reason, "incarnation changed its node ID",
 					   -EPROTO);
 	}
 	return 0;
@@ -245,17 +245,18 @@ static int check_departed_one(const struct vcs_view *old,
 
 	member = member_find(update->members, update->nr_members, d->nodeid);
 	if (!d->nodeid || d->reason > VCS_LEAVE_POWERED_OFF)
-		return view_reject(reason, "departed node malformed", -EINVAL);
+		return view_reject(reason, "departed node has an invalid node ID or reason",
+				   -EINVAL);
 	if (member && member->incarnation == d->incarnation)
-		return view_reject(reason, "departed node is a member", -EPROTO);
+		return view_reject(reason, "departed node is still a member", -EPROTO);
 	if (old) {
 		if (!vcs_view_has(old, d->nodeid, d->incarnation))
-			return view_reject(reason, "departed node was no member",
+			return view_reject(reason, "departed node was not a member",
 					   -EPROTO);
 		return 0;
 	}
 	if (!d->incarnation && (d->reason < VCS_LEAVE_ABSENT || member))
-		return view_reject(reason, "departed node without incarnation",
+		return view_reject(reason, "departed node has no incarnation",
 				   -EINVAL);
 	return 0;
 }
@@ -273,13 +274,13 @@ static int check_departed(const struct vcs_view *old,
 	int err;
 
 	if (update->nr_departed > VCS_MEMBERS_MAX)
-		return view_reject(reason, "number of departed nodes", -EINVAL);
+		return view_reject(reason, "too many departed nodes", -EINVAL);
 	for (i = 0; i < update->nr_departed; i++) {
 		err = check_departed_one(old, update, &update->departed[i], reason);
 		if (err)
 			return err;
 		if (departed_is_duplicate(update, i))
-			return view_reject(reason, "departed node twice", -EINVAL);
+			return view_reject(reason, "duplicate departed node", -EINVAL);
 	}
 	if (!old)
 		return 0;
@@ -290,7 +291,8 @@ static int check_departed(const struct vcs_view *old,
 			missing++;
 	}
 	if (missing != update->nr_departed)
-		return view_reject(reason, "no reason for a departed node", -EPROTO);
+		return view_reject(reason, "removed member is missing from the departed list",
+				   -EPROTO);
 	return 0;
 }
 
@@ -300,10 +302,11 @@ static int check_fenced(const struct vcs_view_update *update, const char **reaso
 	u32 i, last = 0;
 
 	if (update->nr_fenced > VCS_MEMBERS_MAX)
-		return view_reject(reason, "number of fenced nodes", -EINVAL);
+		return view_reject(reason, "too many fenced nodes", -EINVAL);
 	for (i = 0; i < update->nr_fenced; i++) {
 		if (update->fenced[i] <= last)
-			return view_reject(reason, "fenced nodes not rising", -EINVAL);
+			return view_reject(reason, "fenced node IDs are not in ascending order",
+					   -EINVAL);
 		last = update->fenced[i];
 		if (member_find(update->members, update->nr_members, last))
 			return view_reject(reason, "fenced node is a member", -EINVAL);
@@ -317,11 +320,11 @@ static int check_order(const struct vcs_view *old,
 	if (!old)
 		return 0;
 	if (memcmp(&old->uuid, &update->uuid, sizeof(old->uuid)))
-		return view_reject(reason, "another lifetime", -EPROTO);
+		return view_reject(reason, "cluster UUID changed", -EPROTO);
 	if (update->generation <= old->generation)
-		return view_reject(reason, "old generation", -ESTALE);
+		return view_reject(reason, "stale generation", -ESTALE);
 	if (update->generation != old->generation + 1)
-		return view_reject(reason, "generation left out", -EPROTO);
+		return view_reject(reason, "generation skipped", -EPROTO);
 	return 0;
 }
 
@@ -340,7 +343,7 @@ static int check_local(const struct vcs_view *old,
 		return view_reject(reason, "local node missing", -EPROTO);
 	old_member = old ? vcs_view_incarnation(old, incarnation) : NULL;
 	if (old_member && old_member->nodeid != update->members[i].nodeid)
-		return view_reject(reason, "local nodeid changed", -EPROTO);
+		return view_reject(reason, "local node ID changed", -EPROTO);
 	return 0;
 }
 

@@ -61,7 +61,7 @@ static void join_end(struct vcs_cluster *cluster, int err)
 		vcs_cluster_queue_leave(cluster);
 	else if (err)
 		vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, err,
-					    "the provider refused to join");
+					    "the provider rejected the join");
 	mutex_unlock(&cluster->lock);
 }
 
@@ -73,19 +73,19 @@ static int provider_join(struct vcs_cluster *cluster,
 	if (args->nr_nodes &&
 	    !(cluster->provider->features & VCS_FEATURE_NODELIST)) {
 		vcs_join_failed(cluster, -EOPNOTSUPP,
-				"this provider takes no table of nodes: leave the table out");
+				"this provider does not accept a nodelist; join without one");
 		return -EOPNOTSUPP;
 	}
 	if (!vcs_has_agreed_msgs(cluster) && vcs_cluster_is_stateful(cluster)) {
 		vcs_join_failed(cluster, -EOPNOTSUPP,
-				"this provider carries no records, which a listener needs that is registered already");
+				"a stateful listener is registered, but this provider does not support agreed messages");
 		return -EOPNOTSUPP;
 	}
 	err = cluster->provider->ops->join(cluster, args);
 	if (err <= 0)
 		return err;
 	vcs_log(cluster, VCS_LOG_REFUSED, 0, 0,
-		"join: %d is no answer of a provider (%d)", err, -EPROTO);
+		"join: provider returned invalid value %d (%d)", err, -EPROTO);
 	return -EPROTO;
 }
 
@@ -107,7 +107,7 @@ static void check_fence_methods(struct vcs_cluster *cluster)
 		if (method)
 			continue;
 		vcs_log(cluster, VCS_LOG_JOIN, 0, 0,
-			"there is no fence method \"%s\": nothing can be fenced with it until its module is loaded",
+			"fence method \"%s\" not found; it cannot be used until its module is loaded",
 			options->methods[i]);
 	}
 }
@@ -306,7 +306,7 @@ static int cluster_register_locked(struct vcs_net *vn,
 	if (ended)
 		vcs_ended_drop_locked(vn, ended);
 	vcs_log(cluster, VCS_LOG_JOIN, 0, cluster->incarnation,
-		"join through %s", cluster->provider_name);
+		"joining with provider %s", cluster->provider_name);
 	list_add_tail(&vcs_cluster_hold(cluster)->node, &vn->clusters);
 	vcs_cluster_hold(cluster);
 	queue_work(vcs_join_wq, &cluster->join_work);

@@ -177,12 +177,12 @@ static void leave_cleanly_locked(struct vcs_cluster *cluster, bool force)
 	if (!force && !cluster->joining &&
 	    cluster->state == VCS_CLUSTER_MEMBER && has_unsent_state_locked(cluster)) {
 		vcs_log(cluster, VCS_LOG_LEAVE, 0, 0,
-			"asked for; first the others must be told what this node alone knows");
+			"leave requested; sending pending state to the other members first");
 		cluster->leave_deferred = true;
 		vcs_cluster_queue_leave(cluster);
 		return;
 	}
-	vcs_log(cluster, VCS_LOG_LEAVE, 0, 0, "asked for");
+	vcs_log(cluster, VCS_LOG_LEAVE, 0, 0, "leave requested");
 	vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, 0, "leave");
 }
 
@@ -227,7 +227,7 @@ int vcs_cluster_leave(struct vcs_cluster *cluster, bool force)
 								 -EBUSY;
 	} else if (stateful) {
 		vcs_log(cluster, VCS_LOG_LEAVE, 0, 0,
-			"forced, with %u stateful listeners", stateful);
+			"forced leave with %u stateful listeners", stateful);
 		vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_FAIL, -ECANCELED,
 					    "forced leave");
 	} else {
@@ -255,7 +255,7 @@ static void self_fence(enum vcs_on_eviction policy, const char *cluster,
 {
 	if (policy == VCS_ON_EVICTION_PANIC)
 		panic("vcs: evicted from cluster %s: %s\n", cluster, reason);
-	pr_emerg("evicted from cluster %s: restarting: %s\n", cluster, reason);
+	pr_emerg("evicted from cluster %s, rebooting: %s\n", cluster, reason);
 	emergency_restart();
 }
 
@@ -314,9 +314,9 @@ void vcs_cluster_vmfork_locked(struct vcs_cluster *cluster)
 	if (cluster->leaving && policy != VCS_ON_EVICTION_STOP &&
 	    vcs_listeners_nr_stateful_locked(cluster))
 		vcs_self_fence(policy, cluster->name,
-			       "this machine was continued from a saved state");
+			       "this VM was restored from a snapshot or cloned");
 	evict_locked(cluster,
-		     "this machine was continued from a saved state, and is not the one that was a member",
+		     "this VM was restored from a snapshot or cloned, so its membership is stale",
 		     policy);
 }
 
@@ -402,7 +402,7 @@ static bool teardown_try_begin_locked(struct vcs_cluster *cluster, bool timed_ou
 		return false;
 	if (unsent)
 		vcs_log(cluster, VCS_LOG_LEAVE, 0, 0,
-			"the others could not be told in %u ms",
+			"timed out after %u ms sending state to the other members",
 			LEAVE_SYNC_MS);
 	vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, 0, "leave");
 	return true;
@@ -469,7 +469,7 @@ void vcs_clusters_net_pre_exit(struct vcs_net *vn)
 	list_for_each_entry(cluster, &vn->clusters, node) {
 		mutex_lock(&cluster->lock);
 		vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, -ENETDOWN,
-					    "the network namespace goes away");
+					    "the network namespace is being destroyed");
 		mutex_unlock(&cluster->lock);
 	}
 	mutex_unlock(&vn->lock);

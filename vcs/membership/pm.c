@@ -76,7 +76,7 @@ static void check_suspend_allowed(struct vcs_cluster *cluster, void *arg)
 	if (!vcs_cluster_is_stateful(cluster))
 		return;
 	*stateful = true;
-	pr_warn_ratelimited("%s is in use: no suspend, no restore\n",
+	pr_warn_ratelimited("cluster %s is in use; refusing to suspend, hibernate or restore\n",
 			    cluster->name);
 }
 

@@ -69,7 +69,7 @@ static void log_joined_locked(struct vcs_cluster *cluster,
 			continue;
 		vcs_log(cluster, VCS_LOG_MEMBER_JOINED, m->nodeid,
 			m->incarnation, "%s", m->flags & VCS_MEMBER_PREV_FENCED ?
-			"joined, its earlier incarnations are harmless" : "joined");
+			"joined; previous incarnations need no fencing" : "joined");
 		vcs_event_member(cluster, VCS_EVENT_NODE_JOINED, m->nodeid,
 				 m->incarnation, "");
 	}
@@ -150,7 +150,7 @@ static void view_commit_locked(struct vcs_cluster *cluster, struct vcs_view *new
 	if (cluster->state == VCS_CLUSTER_JOINING) {
 		vcs_incarnation_joined(cluster);
 		strscpy(cluster->quorum_reason,
-			"the provider has not said yet whether this view may act",
+			"the provider has not yet reported quorum for this view",
 			sizeof(cluster->quorum_reason));
 		vcs_cluster_set_state_locked(cluster, VCS_CLUSTER_MEMBER, 0,
 					     NULL);
@@ -169,12 +169,12 @@ static int view_validate_locked(struct vcs_cluster *cluster,
 
 	if (cluster->state != VCS_CLUSTER_JOINING &&
 	    cluster->state != VCS_CLUSTER_MEMBER) {
-		*reason = "the provider is lost";
+		*reason = "the provider is disconnected";
 		return -EINVAL;
 	}
 	err = vcs_view_check(old, update, cluster->incarnation, reason);
 	if (!err && readmits_departed_locked(cluster, old, update)) {
-		*reason = "incarnation came back";
+		*reason = "departed incarnation cannot rejoin";
 		err = -EPROTO;
 	}
 	return err;
@@ -209,13 +209,13 @@ int vcs_try_publish_view(struct vcs_cluster *cluster,
 	struct vcs_view *fresh = NULL;
 	int err;
 
-	*reason = "the cluster is being left";
+	*reason = "this node is leaving the cluster";
 	fresh = vcs_view_alloc(nr);
 	mutex_lock(&cluster->lock);
 	err = view_publish_locked(cluster, update, &fresh, reason);
 	mutex_unlock(&cluster->lock);
 	if (err == -ENOMEM)
-		*reason = "there is no memory for it: publish the same view again";
+		*reason = "out of memory; publish the same view again";
 	vcs_view_put(fresh);
 	/* Best effort: without a spare view, the next view change may have to wait for memory. */
 	vcs_view_reserve(cluster, nr);
@@ -247,22 +247,22 @@ static int msg_deliver_locked(struct vcs_cluster *cluster,
 	if (cluster->upcalls_closed)
 		return -ESHUTDOWN;
 	if (!vcs_has_agreed_msgs(cluster))
-		return vcs_upcall_reject(cluster, "record", "not a feature",
+		return vcs_upcall_reject(cluster, "message", "feature not enabled",
 					 -EOPNOTSUPP);
 	if (cluster->state == VCS_CLUSTER_SUSPENDED)
-		return vcs_upcall_reject(cluster, "record", "the provider is lost",
+		return vcs_upcall_reject(cluster, "message", "the provider is disconnected",
 					 -EINVAL);
 	if (!vcs_view_is_current_locked(cluster, uuid, generation))
-		return vcs_upcall_reject(cluster, "record", "not of this view",
+		return vcs_upcall_reject(cluster, "message", "not for the current view",
 					 -ESTALE);
 	if (!len || len > VCS_MSG_MAX)
-		return vcs_upcall_reject(cluster, "record", "length", -EMSGSIZE);
+		return vcs_upcall_reject(cluster, "message", "invalid length", -EMSGSIZE);
 	if (!vcs_view_member(vcs_view_locked(cluster), from))
-		return vcs_upcall_reject(cluster, "record", "not from a member",
+		return vcs_upcall_reject(cluster, "message", "sender is not a member",
 					 -EPROTO);
 	err = vcs_msg_deliver_locked(cluster, from, data, len);
 	if (err && err != -ENOMEM)
-		return vcs_upcall_reject(cluster, "record", "malformed", err);
+		return vcs_upcall_reject(cluster, "message", "malformed", err);
 	return err;
 }
 
@@ -294,7 +294,7 @@ void vcs_submit_ready(struct vcs_cluster *cluster)
 		if (vcs_has_agreed_msgs(cluster))
 			vcs_outbox_kick(cluster);
 		else
-			vcs_upcall_reject(cluster, "submit ready", "not a feature",
+			vcs_upcall_reject(cluster, "submit ready", "feature not enabled",
 					  -EOPNOTSUPP);
 	}
 	mutex_unlock(&cluster->lock);
@@ -381,7 +381,7 @@ void vcs_join_failed(struct vcs_cluster *cluster, int error,
 		vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, error,
 					    reason);
 	else
-		vcs_upcall_reject(cluster, "join failed", "not joining", error);
+		vcs_upcall_reject(cluster, "join failed", "no join in progress", error);
 unlock:
 	mutex_unlock(&cluster->lock);
 }
@@ -392,7 +392,7 @@ void vcs_report_evicted(struct vcs_cluster *cluster,
 {
 	char text[VCS_REASON_MAX + 1];
 
-	snprintf(text, sizeof(text), "evicted by the others: %s%s%s",
+	snprintf(text, sizeof(text), "evicted by the cluster: %s%s%s",
 		 vcs_leave_text(reason), detail ? "; " : "", detail ?: "");
 	mutex_lock(&cluster->lock);
 	vcs_cluster_evict_locked(cluster, text);
@@ -406,7 +406,7 @@ static void leave_unacked_locked(struct vcs_cluster *cluster)
 
 	if (cluster->state != VCS_CLUSTER_LEAVING ||
 	    cluster->leave_how != VCS_LEAVE_HOW_CLEAN) {
-		vcs_upcall_reject(cluster, "leave unheard", "not in a clean leave",
+		vcs_upcall_reject(cluster, "unacknowledged leave", "no clean leave in progress",
 				  -EINVAL);
 		return;
 	}
@@ -414,7 +414,7 @@ static void leave_unacked_locked(struct vcs_cluster *cluster)
 		return;
 	cluster->error = -ETIMEDOUT;
 	strscpy(cluster->state_reason,
-		"no other member has agreed in time: those that run will see this node fail",
+		"no member acknowledged the leave in time; the other members will see this node fail",
 		sizeof(cluster->state_reason));
 }
 

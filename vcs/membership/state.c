@@ -52,7 +52,7 @@ const char *vcs_quorum_reason_locked(const struct vcs_cluster *cluster)
 		return cluster->quorum_reason;
 	case VCS_CLUSTER_SUSPENDED:
 		return *cluster->state_reason ? cluster->state_reason :
-						"the provider is lost";
+						"the provider is disconnected";
 	default:
 		return cluster->state_reason;
 	}
@@ -88,17 +88,17 @@ int vcs_set_quorate(struct vcs_cluster *cluster,
 	if (cluster->upcalls_closed) {
 		err = -ESHUTDOWN;
 	} else if (!vcs_view_is_current_locked(cluster, uuid, generation)) {
-		err = vcs_upcall_reject(cluster, "quorum", "not of this view",
+		err = vcs_upcall_reject(cluster, "quorum", "not for the current view",
 					-ESTALE);
 	} else {
 		if (cluster->state == VCS_CLUSTER_SUSPENDED &&
 		    cluster->provider_quorate && !quorate)
 			vcs_log(cluster, VCS_LOG_QUORUM, 0, 0,
-				"the provider did not come back in time: the others may go on without this node");
+				"the provider did not reconnect in time; the other members may continue without this node");
 		cluster->provider_quorate = quorate;
 		cluster->quorate_generation = generation;
 		if (!quorate && (!reason || !*reason))
-			reason = "the provider gives no reason";
+			reason = "no reason given by the provider";
 		strscpy(cluster->quorum_reason, reason ? reason : "",
 			sizeof(cluster->quorum_reason));
 		if (!quorate)
@@ -134,7 +134,7 @@ static void provider_lost_locked(struct vcs_cluster *cluster, u64 grace_ms,
 	if (cluster->state != VCS_CLUSTER_MEMBER) {
 		vcs_upcall_reject(cluster, "provider lost",
 				  cluster->state == VCS_CLUSTER_SUSPENDED ?
-				  "lost already" : "not a member", -EINVAL);
+				  "already suspended" : "not a member", -EINVAL);
 		return;
 	}
 	cluster->grace_ends_ms = grace_ms ? now_ms() + grace_ms : 0;
@@ -157,7 +157,7 @@ static void provider_recovered_locked(struct vcs_cluster *cluster)
 	if (cluster->upcalls_closed)
 		return;
 	if (cluster->state != VCS_CLUSTER_SUSPENDED) {
-		vcs_upcall_reject(cluster, "provider recovered", "not lost",
+		vcs_upcall_reject(cluster, "provider recovered", "not suspended",
 				  -EINVAL);
 		return;
 	}

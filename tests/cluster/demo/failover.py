@@ -123,7 +123,7 @@ class FailoverDemo:
         for node in self.cluster.select(SURVIVORS):
             log = node.query('log')
             for entry in log:
-                if 'a fence daemon is at it' in entry['text'] and entry.get('nodeid') == VICTIM:
+                if 'fence daemon accepted' in entry['text'] and entry.get('nodeid') == VICTIM:
                     view_ns = max(view['time_ns'] for view in log if view['log_code'] == 'view'
                                   and view['time_ns'] <= entry['time_ns'])
                     return (entry['time_ns'] - view_ns) / 1e6
