@@ -90,7 +90,7 @@ def test_node_reboots_if_the_daemon_stalls(lab):
     cluster[1].dlmd.kill(signal.SIGSTOP)
     lab.hosts[5].kill()
     lab.hosts[1].wait_exit()
-    assert 'the program of a listener stands still' in lab.hosts[1].console_tail()
+    assert "a listener's client stalled" in lab.hosts[1].console_tail()
     cluster.wait_fenced(5, since)
     cluster.wait_fenced(1, since)
     lab.wait_for(r'^\d+$', 2, 'counter', lab.cursor(), count=11)

@@ -94,7 +94,7 @@ def test_killed_program_is_replaced_and_stalled_one_is_fenced(lab):
     since = lab.cursor()
     members[3].job.kill(signal.SIGSTOP)
     members[1].command('send hello')
-    cluster[3].wait_kernel('the program of listener g stands still', since, 30)
+    cluster[3].wait_kernel('listener g: client stalled', since, 30)
     cluster[3].wait_event('state', since, state='evicted')
     cluster.wait_fenced(3, since)
     for nodeid in 1, 2:
@@ -208,7 +208,7 @@ def test_member_that_blocks_a_round_is_fenced(lab):
     wait_blocked(cluster[1], 'stop:3')
     cluster.wait_fenced(3, since)
     members[1].wait_round('members 1 .* left 2 failed 3', since)
-    cluster[1].wait_kernel('asked for by node 1: it keeps g waiting', since)
+    cluster[1].wait_kernel('fence requested by node 1: blocking the recovery of g', since)
     members[1].command('leave')
     cluster.wait_commits(1, 2)
     cluster.finish(1, 2)
@@ -295,7 +295,7 @@ def test_exclusive_service_moves_after_release_or_fence(lab):
 
     # The address survives its program, so it must not move.
     addresses[1].kill()
-    cluster[1].wait_kernel('the program of listener address:.* has gone', since)
+    cluster[1].wait_kernel('listener address:.*: client exited', since)
     lab.sleep(1)
     assert address_holders(lab) == [1]
     addresses[1] = lab.hosts[1].spawn(HOLD_ADDRESS, 'address')
@@ -349,7 +349,7 @@ def test_storage_fence_recovers_the_filesystem_but_moves_no_address(lab):
     cluster.wait_commits(1, 2)
     cluster[3].wait_event('state', since, state='evicted')
     cluster.wait_members([1, 2])
-    cluster[1].wait_kernel('it has to be off', since)
+    cluster[1].wait_kernel('the node must be powered off', since)
     wait_blocked(cluster[1], 'fence:3')
     assert 1 not in address_holders(lab)
 

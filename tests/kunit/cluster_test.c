@@ -265,7 +265,7 @@ static void untimely_test(struct kunit *test)
 	expect_refused(test, cluster, "provider recovered: not suspended (-22)");
 	fake_step_add(test, 3);
 	fake_expect_log(test, cluster, VCS_LOG_SYNC,
-			"state of generation 2 is complete, from node 1");
+			"state transfer for generation 2 from node 1 is complete");
 	vcs_leave_unacked(cluster);
 	expect_refused(test, cluster,
 		       "unacknowledged leave: no clean leave in progress (-22)");
@@ -287,7 +287,7 @@ static void untimely_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, vcs_is_member(cluster, 2));
 	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP,
 			vcs_provider_fence(cluster, 2, 0, 1, 0));
-	expect_refused(test, cluster, "fence: not a feature (-95)");
+	expect_refused(test, cluster, "fence: provider lacks the pre-quorum-fence feature (-95)");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_SUSPENDED);
 	fake_end(test, cluster);
 }

@@ -73,7 +73,7 @@ static void gate_test(struct kunit *test)
 	KUNIT_ASSERT_NOT_NULL(test, arming);
 	KUNIT_EXPECT_STREQ(test, arming->disks, "a+b");
 	vcs_unfence_report(arming, VCS_UNFENCE_PENDING, "b is missing");
-	fake_expect_log(test, cluster, VCS_LOG_REFUSED, "kunit is not armed: b is missing");
+	fake_expect_log(test, cluster, VCS_LOG_REFUSED, "kunit: unfencing pending: b is missing");
 	seat_expect(test, seat, "");
 	vcs_unfence_report(arming, VCS_UNFENCE_COMPLETE, "");
 	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");

@@ -145,7 +145,7 @@ static void confirm_log_test(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, 0, confirm_fence(cluster, 3, NULL));
 		KUNIT_EXPECT_EQ(test, 1,
 				world_logged(cluster,
-					     "takes effect with quorum"));
+					     "takes effect when the cluster is quorate"));
 	}
 	world_node(world, 1)->agent = AGENT_SUCCESS;
 	world_quorate(world, true);

@@ -189,7 +189,7 @@ static void arguments_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -ENOENT, vcs_provider_fence(cluster, 2, 1, 1, 0));
 	KUNIT_EXPECT_EQ(test, -ENOENT,
 			vcs_provider_fence(cluster, 3, WORLD_INCARNATION(3), 1, 0));
-	KUNIT_EXPECT_NE(test, 0, world_logged(cluster, "fence: not a member"));
+	KUNIT_EXPECT_NE(test, 0, world_logged(cluster, "fence: target is not a member"));
 }
 
 static void twice_test(struct kunit *test)
@@ -386,7 +386,7 @@ static void confirm_wrong_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, member(world, 2));
 	expect_answer(world, 2, 2, false);
 	KUNIT_EXPECT_EQ(test, 1, world_logged(&node->cluster,
-					      "no longer holds: the node shows"));
+					      "discarded: the node is reachable"));
 }
 
 /* How often it is listed, and as what. */
@@ -446,7 +446,7 @@ static void expiry_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, confirm(node, 2, WORLD_INCARNATION(2)));
 	msleep(10000);
 	EXPECT_UNTIL(world, world_logged(&node->cluster,
-					 "no longer holds: nothing has asked"));
+					 "discarded: the provider did not request"));
 	KUNIT_EXPECT_EQ(test, 0, shown(node, 2, WORLD_INCARNATION(2), &info));
 	KUNIT_EXPECT_EQ(test, -ENOENT, confirm(node, 2, WORLD_INCARNATION(2)));
 }

@@ -151,7 +151,7 @@ static void overdue_test(struct kunit *test)
 	EXPECT_UNTIL(world, settled(world, 3));
 	KUNIT_EXPECT_EQ(test, world_node(world, 2)->begun, 1);
 	KUNIT_EXPECT_EQ(test, 1, world_logged(&node->cluster,
-					      "is over, says node 2"));
+					      "timed out (reported by node 2)"));
 }
 
 /* Its daemon goes, and comes back: others have taken over, and go on. */
@@ -697,7 +697,7 @@ static void inquorate_long_test(struct kunit *test)
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
 	world_answer(node, VCS_FENCE_SUCCESS);
 	EXPECT_UNTIL(world, settled(world, 3));
-	KUNIT_EXPECT_EQ(test, 0, world_logged(&node->cluster, "is over, says"));
+	KUNIT_EXPECT_EQ(test, 0, world_logged(&node->cluster, "attempt timed out"));
 	KUNIT_EXPECT_EQ(test, world_node(world, 2)->begun, 0);
 }
 

@@ -92,7 +92,7 @@ static void nobody_joined_test(struct kunit *test)
 
 	fake_release_records();
 	fake_expect_log(test, cluster, VCS_LOG_SYNC,
-			"state of generation 2 is complete, from node 1");
+			"state transfer for generation 2 from node 1 is complete");
 	fake.hold_records = true;
 	fake_step(test);
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, false));

@@ -516,13 +516,13 @@ static void overdue_innocent_test(struct kunit *test)
 	seat_register(test, cluster, seat);
 	seat_expect(test, seat, "start 1.0 +1;");
 	fake_expect_log(test, cluster, VCS_LOG_TIMEOUT,
-			"listener a is starting for more than 2 s");
+			"listener a has been starting for more than 2 s");
 	seat_init(other, "b", VCS_LEVEL_FS);
 	other->start_answer = -EINPROGRESS;
 	seat_register(test, cluster, other);
 	seat_expect(test, other, "start 1.1* +1;");
 	fake_expect_log(test, cluster, VCS_LOG_TIMEOUT,
-			"listener b is starting for more than 2 s");
+			"listener b has been starting for more than 2 s");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 	vcs_unregister_listener(&other->listener);
 	vcs_unregister_listener(&seat->listener);
@@ -559,7 +559,7 @@ static void overdue_others_test(struct kunit *test)
 	begun = ktime_get();
 	fake_peer_leave(3, "a");
 	fake_expect_log(test, cluster, VCS_LOG_FENCE_REQUEST,
-			"to be fenced: it keeps a waiting");
+			"fence required: blocking the recovery of a");
 	KUNIT_EXPECT_GE(test, ktime_ms_delta(ktime_get(), begun), 2000LL);
 	vcs_unregister_listener(&seat->listener);
 	fake_end(test, cluster);
@@ -576,7 +576,7 @@ static void overdue_without_quorum_test(struct kunit *test)
 	back = ktime_get();
 	KUNIT_ASSERT_EQ(test, 0, fake_quorate(true));
 	fake_expect_log(test, cluster, VCS_LOG_FENCE_REQUEST,
-			"to be fenced: it keeps a waiting");
+			"fence required: blocking the recovery of a");
 	KUNIT_EXPECT_GE(test, ktime_ms_delta(ktime_get(), back), 2000LL);
 	vcs_unregister_listener(&seat->listener);
 	fake_end(test, cluster);
@@ -588,10 +588,10 @@ static void overdue_each_test(struct kunit *test)
 	struct vcs_cluster *cluster = kept_waiting(test);
 
 	fake_expect_log(test, cluster, VCS_LOG_FENCE_REQUEST,
-			"to be fenced: it keeps a waiting");
+			"fence required: blocking the recovery of a");
 	fake_step_fail(test, 2);
 	fake_expect_log(test, cluster, VCS_LOG_FENCE_REQUEST,
-			"to be fenced: it keeps a waiting");
+			"fence required: blocking the recovery of a");
 	vcs_unregister_listener(&seat->listener);
 	fake_end(test, cluster);
 }

@@ -312,7 +312,7 @@ static void quorum_test(struct kunit *test)
 	fake_add(3);
 	KUNIT_EXPECT_EQ(test, 0, fake_publish());
 	fake_expect_log(test, bench->cluster, VCS_LOG_SYNC,
-			"state of generation 3 is complete, from node 1");
+			"state transfer for generation 3 from node 1 is complete");
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(3, "a", VCS_STEP_STOPPED);
 	seat_expect(test, a, "stop;");

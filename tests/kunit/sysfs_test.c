@@ -136,7 +136,7 @@ static void unfence_test(struct kunit *test)
 	struct vcs_cluster *cluster = fake_member(test, "fence=ups+manual,disks=a,unfence_agent=1");
 
 	expect(test, "agent_unfence_pending", "1\n");
-	expect(test, "fence_methods/ups/unfence_detail", "its module is not loaded\n");
+	expect(test, "fence_methods/ups/unfence_detail", "the method's module is not loaded\n");
 	expect(test, "fence_methods/ups/unfence_state", "pending\n");
 	expect(test, "fence_methods/manual/unfence_state", "none\n");
 	fake_end(test, cluster);

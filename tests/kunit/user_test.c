@@ -251,7 +251,7 @@ static void stands_still_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 	fake_await_state(test, cluster, VCS_CLUSTER_EVICTED);
 	KUNIT_EXPECT_STREQ(test, cluster->state_reason,
-			   "the program of a listener stands still");
+			   "a listener's client stalled");
 }
 
 /* Nobody waits for it. */
@@ -270,7 +270,7 @@ static void idle_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_dirty(program->cookie, false));
 	fake_peer_say(2, "a", false, "hello");
 	fake_expect_log(test, cluster, VCS_LOG_LISTENER,
-			"listener a has let go");
+			"listener a unregistered");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_user_set_dirty(program->cookie, true));
 }
@@ -284,7 +284,7 @@ static void gone_test(struct kunit *test)
 	expect_waits(test, "client");
 	fake_await_state(test, cluster, VCS_CLUSTER_EVICTED);
 	KUNIT_EXPECT_STREQ(test, cluster->state_reason,
-			   "the program of a listener has gone, and none has taken its place");
+			   "a listener's client exited and was not replaced");
 	KUNIT_EXPECT_EQ(test, 0, take_part(test, program, true));
 	expect(test, program, "evicted;");
 }

@@ -185,7 +185,7 @@ static int fence_request_locked(struct vcs_cluster *cluster, u32 nodeid,
 	if (!entry && !incarnation_is_member(cluster, nodeid, incarnation))
 		return -ENOENT;
 	return request_queue(fencing, VCS_MSG_FENCE_REQUEST, nodeid, incarnation,
-			     reason ?: "asked");
+			     reason ?: "no reason given");
 }
 
 int vcs_fence_member_locked(struct vcs_cluster *cluster, u32 nodeid,

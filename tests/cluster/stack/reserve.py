@@ -39,11 +39,11 @@ NEEDS = {**san.needs(disks=2), 'software': (san.INITIATOR, add_preload), 'provid
 
 
 def cut_entry(nodeid):
-    return f'fence-complete {nodeid} cut off'
+    return f'fence-complete {nodeid} storage-fenced'
 
 
 def off_entry(nodeid):
-    return f'fence-complete {nodeid} it can no longer write'
+    return f'fence-complete {nodeid} fenced'
 
 
 class ReserveCluster(Filesystems):
