@@ -42,13 +42,13 @@ cman_set cman_joiners_bound(const struct cman_sm *sm)
 
 cman_set cman_joiners_blocked(const struct cman_sm *sm)
 {
-	cman_set held = 0;
+	cman_set blocked = 0;
 	u32 i;
 
 	cman_for_each(i, cman_joiners_verified(sm))
 		if (sm->admit.joiners[i].blocked)
-			held |= cman_bit(i);
-	return held;
+			blocked |= cman_bit(i);
+	return blocked;
 }
 
 /*
@@ -65,9 +65,9 @@ bool cman_joiner_is_admitted(const struct cman_sm *sm, u32 index)
 }
 
 /* Does another node that runs have this machine id? Clones of one image do. */
-static bool is_shared_id(const struct cman_sm *sm, u32 index)
+static bool machine_id_is_shared(const struct cman_sm *sm, u32 index)
 {
-	const struct vcs_join_info *attest = &sm->admit.joiners[index].join_info;
+	const struct vcs_join_info *join_info = &sm->admit.joiners[index].join_info;
 	cman_set set = sm->members & ~sm->detect.unreachable & ~cman_bit(index);
 	u32 i;
 
@@ -76,8 +76,8 @@ static bool is_shared_id(const struct cman_sm *sm, u32 index)
 			&sm->state.members[sm->entry_of[i]];
 
 		/* One kernel may be several nodes. */
-		if (entry->load_id != attest->load_id &&
-		    !memcmp(entry->machine_id, attest->machine_id,
+		if (entry->load_id != join_info->load_id &&
+		    !memcmp(entry->machine_id, join_info->machine_id,
 			    VCS_MACHINE_ID_LEN))
 			return true;
 	}
@@ -88,31 +88,31 @@ static bool is_shared_id(const struct cman_sm *sm, u32 index)
  * A copy of a machine's memory is the same kernel, too. It does not know an incarnation
  * that began after the copy was made (S5).
  */
-static bool remembers(const struct vcs_join_info *attest, u64 incarnation)
+static bool remembers_incarnation(const struct vcs_join_info *join_info, u64 incarnation)
 {
 	u32 i;
 
 	for (i = 0; i < VCS_PREV_INCARNATIONS_MAX; i++)
-		if (attest->prev_incarnations[i] == incarnation)
+		if (join_info->prev_incarnations[i] == incarnation)
 			return true;
 	return false;
 }
 
 /* The same kernel, and nothing is mounted; or the same machine, restarted. */
-static bool has_let_go(const struct cman_sm *sm, u32 index, u64 incarnation,
-		       u64 load_id, const u8 *machine_id)
+static bool prev_incarnation_is_inactive(const struct cman_sm *sm, u32 index, u64 incarnation,
+					 u64 load_id, const u8 *machine_id)
 {
-	const struct vcs_join_info *now = &sm->admit.joiners[index].join_info;
+	const struct vcs_join_info *info = &sm->admit.joiners[index].join_info;
 	static const u8 unknown[VCS_MACHINE_ID_LEN];
 
-	if (!now->load_id || !load_id)
+	if (!info->load_id || !load_id)
 		return false;
-	if (now->load_id == load_id)
-		return now->drained && remembers(now, incarnation);
+	if (info->load_id == load_id)
+		return info->drained && remembers_incarnation(info, incarnation);
 	return sm->config.reboot_fences &&
-	       !memcmp(now->machine_id, machine_id, VCS_MACHINE_ID_LEN) &&
+	       !memcmp(info->machine_id, machine_id, VCS_MACHINE_ID_LEN) &&
 	       memcmp(machine_id, unknown, VCS_MACHINE_ID_LEN) &&
-	       !is_shared_id(sm, index);
+	       !machine_id_is_shared(sm, index);
 }
 
 const struct cman_former_member *cman_find_former_member(const struct cman_sm *sm, u32 nodeid)
@@ -131,20 +131,20 @@ const struct cman_former_member *cman_find_former_member(const struct cman_sm *s
  */
 bool cman_joiner_asserts_no_io(const struct cman_sm *sm, u32 index)
 {
-	const struct cman_former_member *known;
+	const struct cman_former_member *former;
 	const struct cman_entry *entry;
 
 	if (sm->members & cman_bit(index)) {
 		entry = &sm->state.members[sm->entry_of[index]];
-		return has_let_go(sm, index, entry->incarnation, entry->load_id,
-				  entry->machine_id);
+		return prev_incarnation_is_inactive(sm, index, entry->incarnation, entry->load_id,
+						    entry->machine_id);
 	}
-	known = cman_find_former_member(sm, cman_nodeid(sm, index));
-	if (!known)
+	former = cman_find_former_member(sm, cman_nodeid(sm, index));
+	if (!former)
 		return sm->admit.joiners[index].join_info.drained;
-	return !known->clean &&
-	       has_let_go(sm, index, known->incarnation, known->load_id,
-			  known->machine_id);
+	return !former->clean &&
+	       prev_incarnation_is_inactive(sm, index, former->incarnation, former->load_id,
+					    former->machine_id);
 }
 
 /* They were fenced; or the node vouches for them, and none of them is heard. */
@@ -156,24 +156,24 @@ bool cman_joiner_prev_fenced(const struct cman_sm *sm, u32 index)
 }
 
 /* A joiner is left to another node for at most 2 to this power detection times. */
-#define LOST_MAX	6
+#define BACKOFF_SHIFT_MAX	6
 
-static void ask(struct cman_sm *sm, u32 index);
+static void admit_query_core(struct cman_sm *sm, u32 index);
 
 /*
  * Only the leader challenges, so that a joiner answers one node. But a coordinator
  * that cannot lead without the joiners needs their answers first.
  */
-static bool leads(const struct cman_sm *sm)
+static bool may_challenge_joiners(const struct cman_sm *sm)
 {
-	cman_set gone = sm->detect.unreachable | cman_ended_acceptors(sm);
+	cman_set excluded = sm->detect.unreachable | cman_ended_acceptors(sm);
 
 	if (sm->role != CMAN_ROLE_MEMBER || sm->leave.lingering ||
 	    cman_coordinator(sm) != sm->self)
 		return false;
 	return sm->paxos.leader.phase == CMAN_LEADING ||
 	       (sm->paxos.leader.phase == CMAN_PREPARING &&
-		!cman_is_majority(sm, sm->members & ~gone));
+		!cman_is_majority(sm, sm->members & ~excluded));
 }
 
 void cman_admit_view_changed(struct cman_sm *sm)
@@ -217,8 +217,8 @@ void cman_admit_forget_joiners(struct cman_sm *sm, cman_set set)
 		memset(&sm->admit.joiners[i], 0, sizeof(struct cman_joiner));
 }
 
-static void refuse(struct cman_sm *sm, const struct cman_from *from,
-		   enum cman_option option)
+static void admit_send_refused(struct cman_sm *sm, const struct cman_from *from,
+			       enum cman_option option)
 {
 	struct cman_msg msg;
 
@@ -233,10 +233,10 @@ static void refuse(struct cman_sm *sm, const struct cman_from *from,
 /* P5: an incarnation that was a member is never one again. */
 static bool was_member(const struct cman_sm *sm, const struct cman_from *from)
 {
-	const struct cman_former_member *known =
+	const struct cman_former_member *former =
 		cman_find_former_member(sm, cman_nodeid(sm, from->index));
 
-	return known && known->incarnation == from->incarnation;
+	return former && former->incarnation == from->incarnation;
 }
 
 /* NULL while another incarnation of that node asks, too. */
@@ -256,8 +256,8 @@ static struct cman_joiner *find_joiner(struct cman_sm *sm,
 	return joiner;
 }
 
-static void challenge(struct cman_sm *sm, const struct cman_from *from,
-		      struct cman_joiner *joiner, u32 answers)
+static void admit_send_challenge(struct cman_sm *sm, const struct cman_from *from,
+				 struct cman_joiner *joiner, u32 nr_responses)
 {
 	struct cman_msg msg;
 
@@ -266,12 +266,12 @@ static void challenge(struct cman_sm *sm, const struct cman_from *from,
 	cman_msg_init(sm, &msg, CMAN_MSG_CHALLENGE);
 	msg.incarnation = from->incarnation;
 	msg.nonce = joiner->nonce;
-	msg.nr_responses = answers;
+	msg.nr_responses = nr_responses;
 	cman_send(sm, cman_bit(from->index), &msg);
 }
 
 /* The member that has this nodeid went on talking since the joiner came. */
-static bool in_use(const struct cman_sm *sm, u32 index)
+static bool nodeid_in_use(const struct cman_sm *sm, u32 index)
 {
 	return (sm->members & cman_bit(index)) &&
 	       sm->detect.peers[index].member.last_rx_ms >
@@ -283,12 +283,12 @@ static bool in_use(const struct cman_sm *sm, u32 index)
  * each other with each of its packets. Neither could rely on it for as long as a
  * fence takes. So this one leaves it to the other for a while, longer each time.
  */
-static void leave_to_other(struct cman_sm *sm, struct cman_joiner *joiner)
+static void admit_back_off(struct cman_sm *sm, struct cman_joiner *joiner)
 {
 	u64 times = 1 + (sm->random & (BIT_ULL(joiner->lost) - 1));
 
 	joiner->wait_ms = sm->now + times * cman_detection_ms(sm);
-	if (joiner->lost < LOST_MAX)
+	if (joiner->lost < BACKOFF_SHIFT_MAX)
 		joiner->lost++;
 }
 
@@ -298,8 +298,8 @@ static void leave_to_other(struct cman_sm *sm, struct cman_joiner *joiner)
  * answer was to another node, that node may let it in: all that it answered here
  * is void.
  */
-static void notice_answers(struct cman_sm *sm, const struct cman_from *from,
-			   const struct cman_msg *msg)
+static void admit_track_responses(struct cman_sm *sm, const struct cman_from *from,
+				  const struct cman_msg *msg)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[from->index];
 
@@ -310,7 +310,7 @@ static void notice_answers(struct cman_sm *sm, const struct cman_from *from,
 			   msg->nonce == joiner->prev_nonce))
 		return;
 	if (joiner->bound && msg->nonce)
-		leave_to_other(sm, joiner);
+		admit_back_off(sm, joiner);
 	joiner->bound = false;
 	joiner->fresh = false;
 	joiner->nonce = 0;
@@ -319,8 +319,8 @@ static void notice_answers(struct cman_sm *sm, const struct cman_from *from,
 }
 
 /* It answered the newest challenge. */
-static void take_answer(struct cman_sm *sm, u32 index,
-			const struct vcs_join_info *attest)
+static void admit_accept_response(struct cman_sm *sm, u32 index,
+				  const struct vcs_join_info *join_info)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[index];
 
@@ -332,11 +332,11 @@ static void take_answer(struct cman_sm *sm, u32 index,
 	joiner->bound = true;
 	joiner->answered = true;
 	joiner->fresh = true;
-	joiner->join_info = *attest;
+	joiner->join_info = *join_info;
 }
 
-static enum cman_drop hear(struct cman_sm *sm, const struct cman_from *from,
-			   const struct cman_msg *msg)
+static enum cman_drop admit_process_join(struct cman_sm *sm, const struct cman_from *from,
+					 const struct cman_msg *msg)
 {
 	const struct cman_peer *peer = &sm->detect.peers[from->index];
 	struct cman_joiner *joiner = find_joiner(sm, from);
@@ -344,7 +344,7 @@ static enum cman_drop hear(struct cman_sm *sm, const struct cman_from *from,
 	if (!joiner)
 		return CMAN_DROP_STALE;
 	joiner->last_rx_ms = sm->now;
-	notice_answers(sm, from, msg);
+	admit_track_responses(sm, from, msg);
 	if (peer->other.incarnation != from->incarnation)
 		return CMAN_DROP_STATE;
 	/* T2: it waits until one of the two has the table of the other. */
@@ -356,20 +356,20 @@ static enum cman_drop hear(struct cman_sm *sm, const struct cman_from *from,
 		joiner->fresh = false;
 		return CMAN_DROP_STATE;
 	}
-	if (peer->other.mismatch || in_use(sm, from->index)) {
+	if (peer->other.mismatch || nodeid_in_use(sm, from->index)) {
 		joiner->fresh = false;
-		refuse(sm, from, peer->other.mismatch ?
-		       peer->other.mismatch : CMAN_OPT_NODEID_IN_USE);
+		admit_send_refused(sm, from, peer->other.mismatch ?
+				   peer->other.mismatch : CMAN_OPT_NODEID_IN_USE);
 		return CMAN_DROP_OPTIONS;
 	}
 	if (!joiner->nonce || msg->nonce != joiner->nonce) {
 		joiner->fresh = false;
 		if (!msg->nonce || sm->now >= joiner->wait_ms)
-			challenge(sm, from, joiner, msg->nr_responses);
+			admit_send_challenge(sm, from, joiner, msg->nr_responses);
 		return CMAN_DROP_NONE;
 	}
-	take_answer(sm, from->index, &msg->join_info);
-	ask(sm, from->index);
+	admit_accept_response(sm, from->index, &msg->join_info);
+	admit_query_core(sm, from->index);
 	return CMAN_DROP_NONE;
 }
 
@@ -383,9 +383,9 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 	if (joiner->incarnation == from->incarnation) {
 		if (msg->nr_responses < joiner->nr_responses)
 			return CMAN_DROP_STALE;
-		notice_answers(sm, from, msg);
+		admit_track_responses(sm, from, msg);
 	}
-	if (!leads(sm)) {
+	if (!may_challenge_joiners(sm)) {
 		/* The challenge of another node counts now. */
 		joiner->fresh = false;
 		return CMAN_DROP_STATE;
@@ -399,7 +399,7 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 		cman_send_evicted(sm, from);
 		return CMAN_DROP_STALE;
 	}
-	return hear(sm, from, msg);
+	return admit_process_join(sm, from, msg);
 }
 
 /*
@@ -411,32 +411,32 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
  * counts more than a link. And while an earlier incarnation is in the view,
  * what the members say is about that one.
  */
-static cman_set out_of_touch(const struct cman_sm *sm, u32 index)
+static cman_set members_without_link(const struct cman_sm *sm, u32 index)
 {
-	cman_set gone = sm->detect.unreachable | sm->detect.dead | sm->detect.evict |
+	cman_set excluded = sm->detect.unreachable | sm->detect.dead | sm->detect.evict |
 		   sm->leave.leavers;
-	cman_set stay = sm->members & ~gone, bit = cman_bit(index);
-	cman_set apart = sm->detect.peers[index].other.unreachable & stay;
+	cman_set staying = sm->members & ~excluded, bit = cman_bit(index);
+	cman_set no_link = sm->detect.peers[index].other.unreachable & staying;
 	u32 i;
 
-	if ((sm->members & bit) || !cman_is_majority(sm, stay))
+	if ((sm->members & bit) || !cman_is_majority(sm, staying))
 		return 0;
-	cman_for_each(i, stay & ~cman_self(sm)) {
+	cman_for_each(i, staying & ~cman_self(sm)) {
 		const struct cman_track *track = &sm->detect.peers[i].member;
 
 		/* An old HELLO may be from before the joiner came. */
 		if (track->unreachable & bit &&
 		    sm->now - track->last_rx_ms < 3 * sm->config.heartbeat_ms)
-			apart |= cman_bit(i);
+			no_link |= cman_bit(i);
 	}
-	return apart;
+	return no_link;
 }
 
 /* Logged when it lasts longer than it takes to be heard. */
-static bool is_apart(struct cman_sm *sm, u32 index)
+static bool admit_check_partitioned(struct cman_sm *sm, u32 index)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[index];
-	cman_set members = out_of_touch(sm, index);
+	cman_set members = members_without_link(sm, index);
 
 	if (!members) {
 		joiner->partition_logged = false;
@@ -455,7 +455,7 @@ static bool is_apart(struct cman_sm *sm, u32 index)
  * waits while an earlier incarnation is heard: when that falls silent, no fence
  * is needed.
  */
-static bool is_its_turn(struct cman_sm *sm, u32 index)
+static bool admit_may_proceed(struct cman_sm *sm, u32 index)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[index];
 	bool in_view = sm->members & ~sm->recover.ended & cman_bit(index);
@@ -473,21 +473,21 @@ static bool is_its_turn(struct cman_sm *sm, u32 index)
 }
 
 /* May it join? The core above says no while a fence of it is pending. */
-static void ask(struct cman_sm *sm, u32 index)
+static void admit_query_core(struct cman_sm *sm, u32 index)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[index];
 	struct cman_action *action;
 
 	if (!joiner->fresh || joiner->admit_cookie)
 		return;
-	if (is_apart(sm, index)) {
+	if (admit_check_partitioned(sm, index)) {
 		joiner->admitted = false;
 		return;
 	}
 	if (cman_joiner_is_admitted(sm, index) ||
 	    (!joiner->admitted && sm->now < joiner->next_query_ms))
 		return;
-	if (!is_its_turn(sm, index)) {
+	if (!admit_may_proceed(sm, index)) {
 		joiner->admitted = false;
 		return;
 	}
@@ -508,13 +508,13 @@ void cman_admit_tick(struct cman_sm *sm)
 {
 	u32 i;
 
-	if (!leads(sm))
+	if (!may_challenge_joiners(sm))
 		return;
 	cman_for_each(i, cman_joiners_present(sm))
-		ask(sm, i);
+		admit_query_core(sm, i);
 }
 
-void cman_admit_handle_result(struct cman_sm *sm, u64 cookie, bool yes)
+void cman_admit_handle_result(struct cman_sm *sm, u64 cookie, bool granted)
 {
 	u32 i;
 
@@ -524,11 +524,11 @@ void cman_admit_handle_result(struct cman_sm *sm, u64 cookie, bool yes)
 		if (!cookie || joiner->admit_cookie != cookie)
 			continue;
 		joiner->admit_cookie = 0;
-		joiner->admitted = yes;
+		joiner->admitted = granted;
 		joiner->admit_ms = sm->now;
-		joiner->blocked = !yes;
+		joiner->blocked = !granted;
 		joiner->next_query_ms = sm->now + 5 * sm->config.heartbeat_ms;
-		if (!yes)
+		if (!granted)
 			cman_log(sm, CMAN_LOG_JOIN_BLOCKED, i, 0, 0);
 	}
 }

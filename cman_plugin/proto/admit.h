@@ -40,7 +40,7 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 				    const struct cman_msg *msg);
 void cman_admit_tick(struct cman_sm *sm);
 /* The core above says whether a node may join. */
-void cman_admit_handle_result(struct cman_sm *sm, u64 cookie, bool yes);
+void cman_admit_handle_result(struct cman_sm *sm, u64 cookie, bool granted);
 /* They must answer a new challenge, to show that they are there now. */
 void cman_admit_rechallenge(struct cman_sm *sm, cman_set set);
 /* The transport does not reach them. */

@@ -4,7 +4,7 @@
 #include "emit.h"
 #include "agreed.h"
 
-static struct cman_submit *submit_at(struct cman_sm *sm, u32 n)
+static struct cman_submit *agreed_pending_at(struct cman_sm *sm, u32 n)
 {
 	struct cman_agreed *own = &sm->agreed;
 
@@ -12,28 +12,28 @@ static struct cman_submit *submit_at(struct cman_sm *sm, u32 n)
 }
 
 /* As many of this node's own records as a batch holds; 0 if there are none. */
-static u32 own_batch(struct cman_sm *sm, u8 *buf)
+static u32 agreed_build_local_batch(struct cman_sm *sm, u8 *buf)
 {
 	size_t len = cman_batch_start(buf);
 	u32 n;
 
 	for (n = 0; n < sm->agreed.nr_submits; n++) {
-		const struct cman_submit *submit = submit_at(sm, n);
-		struct cman_agreed_msg record = {
+		const struct cman_submit *submit = agreed_pending_at(sm, n);
+		struct cman_agreed_msg amsg = {
 			.nodeid = sm->config.nodeid,
 			.seq = submit->seq,
 			.data = submit->data,
 			.len = submit->len,
 		};
 
-		if (!cman_batch_add(buf, &len, CMAN_BATCH_MAX, &record))
+		if (!cman_batch_add(buf, &len, CMAN_BATCH_MAX, &amsg))
 			break;
 	}
 	return n ? (u32)len : 0;
 }
 
 /* To the coordinator. If that is this node, to where it looks for them. */
-static void send(struct cman_sm *sm)
+static void agreed_send_pending(struct cman_sm *sm)
 {
 	u32 coordinator = cman_coordinator(sm);
 	struct cman_msg msg;
@@ -43,11 +43,11 @@ static void send(struct cman_sm *sm)
 	if (coordinator == sm->self) {
 		struct cman_batch *batch = &sm->agreed.batches[sm->self];
 
-		batch->len = own_batch(sm, batch->data);
+		batch->len = agreed_build_local_batch(sm, batch->data);
 		return;
 	}
 	cman_msg_init(sm, &msg, CMAN_MSG_SUBMIT);
-	msg.value_len = own_batch(sm, sm->buf);
+	msg.value_len = agreed_build_local_batch(sm, sm->buf);
 	msg.value = sm->buf;
 	cman_send(sm, cman_bit(coordinator), &msg);
 }
@@ -64,17 +64,17 @@ int cman_agreed_submit(struct cman_sm *sm, const u8 *data, size_t len)
 		sm->agreed.submit_full = true;
 		return -EAGAIN;
 	}
-	submit = submit_at(sm, sm->agreed.nr_submits++);
+	submit = agreed_pending_at(sm, sm->agreed.nr_submits++);
 	submit->seq = sm->agreed.next_seq++;
 	submit->len = (u32)len;
 	memcpy(submit->data, data, len);
-	send(sm);
+	agreed_send_pending(sm);
 	return 0;
 }
 
 void cman_agreed_tick(struct cman_sm *sm)
 {
-	send(sm);
+	agreed_send_pending(sm);
 	if (sm->agreed.submit_full && sm->agreed.nr_submits < CMAN_SUBMIT_MAX &&
 	    cman_emit(sm, CMAN_ACT_SUBMIT_READY))
 		sm->agreed.submit_full = false;
@@ -95,22 +95,22 @@ void cman_agreed_view_changed(struct cman_sm *sm)
 		sm->agreed.nr_submits = 0;
 		sm->agreed.submit_full = false;
 	}
-	send(sm);
+	agreed_send_pending(sm);
 }
 
 /* Add what comes next of one origin; its batch is used up. */
-static void add_batch(struct cman_sm *sm, u32 index, u8 *buf, size_t *len,
-		      size_t max)
+static void agreed_append_from_sender(struct cman_sm *sm, u32 index, u8 *buf, size_t *len,
+				      size_t max)
 {
 	struct cman_batch *batch = &sm->agreed.batches[index];
 	u64 seq = cman_member_entry(sm, index)->msg_seq;
-	struct cman_agreed_msg record;
+	struct cman_agreed_msg amsg;
 	size_t pos = 0;
 
-	while (cman_batch_next(batch->data, batch->len, &pos, &record)) {
-		if (record.seq != seq + 1)
+	while (cman_batch_next(batch->data, batch->len, &pos, &amsg)) {
+		if (amsg.seq != seq + 1)
 			continue;
-		if (!cman_batch_add(buf, len, max, &record))
+		if (!cman_batch_add(buf, len, max, &amsg))
 			return;
 		seq++;
 	}
@@ -130,30 +130,30 @@ u32 cman_agreed_next_batch(struct cman_sm *sm, u8 *buf, size_t max)
 							    CMAN_BATCH_MAX);
 	/* Each slot begins with another origin. */
 	cman_for_each(i, sm->members & first)
-		add_batch(sm, i, buf, &len, max);
+		agreed_append_from_sender(sm, i, buf, &len, max);
 	cman_for_each(i, sm->members & ~first)
-		add_batch(sm, i, buf, &len, max);
+		agreed_append_from_sender(sm, i, buf, &len, max);
 	return len > empty ? (u32)len : 0;
 }
 
-static void deliver(struct cman_sm *sm, const struct cman_agreed_msg *record)
+static void agreed_deliver_msg(struct cman_sm *sm, const struct cman_agreed_msg *amsg)
 {
 	struct cman_action *action = cman_emit(sm, CMAN_ACT_DELIVER);
 
 	if (!action)
 		return;
-	action->agreed.from = record->nodeid;
+	action->agreed.from = amsg->nodeid;
 	action->agreed.generation = sm->state.generation;
-	action->agreed.data = record->data;
-	action->agreed.len = record->len;
+	action->agreed.data = amsg->data;
+	action->agreed.len = amsg->len;
 }
 
 /* A record of this node is delivered. */
-static void own_done(struct cman_sm *sm, u64 seq)
+static void agreed_complete_local(struct cman_sm *sm, u64 seq)
 {
 	struct cman_agreed *own = &sm->agreed;
 
-	while (own->nr_submits && submit_at(sm, 0)->seq <= seq) {
+	while (own->nr_submits && agreed_pending_at(sm, 0)->seq <= seq) {
 		own->first_submit = (own->first_submit + 1) % CMAN_SUBMIT_MAX;
 		own->nr_submits--;
 	}
@@ -163,23 +163,23 @@ static void own_done(struct cman_sm *sm, u64 seq)
 
 void cman_agreed_deliver_batch(struct cman_sm *sm, const u8 *value, u32 len)
 {
-	struct cman_agreed_msg record;
+	struct cman_agreed_msg amsg;
 	bool own = false;
 	size_t pos = 0;
 
-	while (cman_batch_next(value, len, &pos, &record)) {
-		u32 index = cman_index(&sm->config.nodes, record.nodeid);
+	while (cman_batch_next(value, len, &pos, &amsg)) {
+		u32 index = cman_index(&sm->config.nodes, amsg.nodeid);
 		struct cman_entry *entry;
 
 		if (index == CMAN_NO_INDEX || !(sm->members & cman_bit(index)))
 			continue;
 		entry = cman_member_entry(sm, index);
-		if (record.seq != entry->msg_seq + 1)
+		if (amsg.seq != entry->msg_seq + 1)
 			continue;
-		entry->msg_seq = record.seq;
-		deliver(sm, &record);
+		entry->msg_seq = amsg.seq;
+		agreed_deliver_msg(sm, &amsg);
 		if (index == sm->self) {
-			own_done(sm, record.seq);
+			agreed_complete_local(sm, amsg.seq);
 			own = true;
 		}
 	}
@@ -192,15 +192,15 @@ enum cman_drop cman_agreed_recv_submit(struct cman_sm *sm, u32 index,
 {
 	struct cman_batch *batch = &sm->agreed.batches[index];
 	enum cman_drop drop = cman_batch_check(msg->value, msg->value_len);
-	struct cman_agreed_msg record;
+	struct cman_agreed_msg amsg;
 	size_t pos = 0;
 
 	if (drop)
 		return drop;
 	if (msg->value_len > CMAN_BATCH_MAX)
 		return CMAN_DROP_LONG;
-	while (cman_batch_next(msg->value, msg->value_len, &pos, &record))
-		if (record.nodeid != cman_nodeid(sm, index))
+	while (cman_batch_next(msg->value, msg->value_len, &pos, &amsg))
+		if (amsg.nodeid != cman_nodeid(sm, index))
 			return CMAN_DROP_RANGE;
 	batch->len = (u32)msg->value_len;
 	memcpy(batch->data, msg->value, msg->value_len);

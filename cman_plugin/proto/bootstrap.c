@@ -4,9 +4,9 @@
 #include "bootstrap.h"
 #include "liveness.h"
 
-#define SAY_MS 1000	/* how often it says for how long it waits */
+#define REPORT_INTERVAL_MS 1000	/* how often it says for how long it waits */
 
-static int compare(const struct cman_form_ballot *a, const struct cman_form_ballot *b)
+static int form_ballot_cmp(const struct cman_form_ballot *a, const struct cman_form_ballot *b)
 {
 	if (a->ballot != b->ballot)
 		return a->ballot < b->ballot ? -1 : 1;
@@ -15,9 +15,9 @@ static int compare(const struct cman_form_ballot *a, const struct cman_form_ball
 	return 0;
 }
 
-static bool promise(struct cman_sm *sm, const struct cman_form_ballot *ballot)
+static bool bootstrap_promise(struct cman_sm *sm, const struct cman_form_ballot *ballot)
 {
-	if (compare(ballot, &sm->bootstrap.promised) < 0)
+	if (form_ballot_cmp(ballot, &sm->bootstrap.promised) < 0)
 		return false;
 	sm->bootstrap.promised = *ballot;
 	if (ballot->incarnation != sm->incarnation)
@@ -25,10 +25,10 @@ static bool promise(struct cman_sm *sm, const struct cman_form_ballot *ballot)
 	return true;
 }
 
-static bool accept(struct cman_sm *sm, const struct cman_form_ballot *ballot,
-		   const u8 *value, u32 len)
+static bool bootstrap_accept(struct cman_sm *sm, const struct cman_form_ballot *ballot,
+			     const u8 *value, u32 len)
 {
-	if (!promise(sm, ballot))
+	if (!bootstrap_promise(sm, ballot))
 		return false;
 	sm->bootstrap.accepted = *ballot;
 	sm->bootstrap.len = len;
@@ -40,7 +40,7 @@ static bool accept(struct cman_sm *sm, const struct cman_form_ballot *ballot,
  * A node that talks and does not hear this one would keep all waiting for it, were
  * it the lowest.
  */
-static bool is_seeking(const struct cman_sm *sm, u32 index)
+static bool node_is_discovering(const struct cman_sm *sm, u32 index)
 {
 	const struct cman_track *other = &sm->detect.peers[index].other;
 
@@ -55,20 +55,20 @@ static bool is_seeking(const struct cman_sm *sm, u32 index)
  * The nodes that look for a cluster and could be founders. Not a node of which any
  * node hears another incarnation (S5).
  */
-static cman_set seekers(const struct cman_sm *sm)
+static cman_set candidate_founders(const struct cman_sm *sm)
 {
 	cman_set found = 0;
 	u32 i;
 
 	cman_for_each(i, sm->eligible) {
-		if (is_seeking(sm, i) && cman_prev_incarnation_silent(sm, i))
+		if (node_is_discovering(sm, i) && cman_prev_incarnation_silent(sm, i))
 			found |= cman_bit(i);
 	}
 	return found;
 }
 
 /* Those of @nodes that another one of them does not hear. */
-static cman_set apart(const struct cman_sm *sm, cman_set nodes)
+static cman_set partitioned_nodes(const struct cman_sm *sm, cman_set nodes)
 {
 	cman_set found = 0;
 	u32 i;
@@ -79,13 +79,13 @@ static cman_set apart(const struct cman_sm *sm, cman_set nodes)
 }
 
 /* The table names nobody else. It may be wrong, and the link of this node may come up late. */
-static bool is_only(const struct cman_sm *sm)
+static bool is_single_node(const struct cman_sm *sm)
 {
 	return sm->all == cman_self(sm) && !sm->config.nodes.version;
 }
 
 /* The nodes that could be founders, and are neither in @set nor off for certain. */
-static cman_set lacking(const struct cman_sm *sm, cman_set set)
+static cman_set missing_nodes(const struct cman_sm *sm, cman_set set)
 {
 	return sm->eligible & ~set & ~sm->bootstrap.powered_off;
 }
@@ -94,14 +94,14 @@ static cman_set lacking(const struct cman_sm *sm, cman_set set)
  * All nodes: those that are not in @set are off for certain. If two of them do not hear
  * each other, one would be removed at once, and fenced: their link may come up late.
  */
-static bool is_all(const struct cman_sm *sm, cman_set set)
+static bool all_nodes_present(const struct cman_sm *sm, cman_set set)
 {
-	return !lacking(sm, set) && !is_only(sm) && !apart(sm, set) &&
+	return !missing_nodes(sm, set) && !is_single_node(sm) && !partitioned_nodes(sm, set) &&
 	       cman_has_needed_votes(sm, set);
 }
 
 /* Does a node go by another joint table of the same number? */
-static bool is_tie(const struct cman_sm *sm)
+static bool has_joint_nodelist_tie(const struct cman_sm *sm)
 {
 	u32 i;
 
@@ -116,31 +116,31 @@ static bool is_tie(const struct cman_sm *sm)
 	return false;
 }
 
-static enum cman_form_wait waits_for(const struct cman_sm *sm, cman_set set)
+static enum cman_form_wait bootstrap_wait_reason(const struct cman_sm *sm, cman_set set)
 {
 	if (!(set & cman_self(sm)))
 		return CMAN_FORM_DUPLICATE;
-	if (is_only(sm))
+	if (is_single_node(sm))
 		return CMAN_FORM_SINGLE_NODE;
-	if (!cman_is_majority(sm, set) && is_tie(sm))
+	if (!cman_is_majority(sm, set) && has_joint_nodelist_tie(sm))
 		return CMAN_FORM_TIE;
-	if (!lacking(sm, set) && apart(sm, set))
+	if (!missing_nodes(sm, set) && partitioned_nodes(sm, set))
 		return CMAN_FORM_PARTITIONED;
 	if (sm->config.wait_for_all || sm->config.two_node)
 		return CMAN_FORM_ALL;
 	return cman_is_majority(sm, set) ? CMAN_FORM_LATE : CMAN_FORM_VOTES;
 }
 
-static u64 late_ms(const struct cman_sm *sm)
+static u64 join_wait_deadline(const struct cman_sm *sm)
 {
 	return sm->bootstrap.majority_ms + sm->config.join_wait_ms;
 }
 
 /* A majority does not wait for ever for what @reason says. */
-static bool is_limited(const struct cman_sm *sm, enum cman_form_wait what)
+static bool wait_is_bounded(const struct cman_sm *sm, enum cman_form_wait reason)
 {
-	return what == CMAN_FORM_LATE || what == CMAN_FORM_SINGLE_NODE ||
-	       (what == CMAN_FORM_PARTITIONED && !sm->config.wait_for_all &&
+	return reason == CMAN_FORM_LATE || reason == CMAN_FORM_SINGLE_NODE ||
+	       (reason == CMAN_FORM_PARTITIONED && !sm->config.wait_for_all &&
 		!sm->config.two_node);
 }
 
@@ -149,16 +149,16 @@ static bool is_limited(const struct cman_sm *sm, enum cman_form_wait what)
  * the first view is fenced, so a majority gives the others time. P9: this needs a view that
  * names all who may write.
  */
-static bool may_form(const struct cman_sm *sm, cman_set set)
+static bool bootstrap_may_form(const struct cman_sm *sm, cman_set set)
 {
 	if (cman_any_unknown_node(sm) || !(sm->eligible & cman_self(sm)))
 		return false;
-	return is_all(sm, set) ||
-	       (is_limited(sm, waits_for(sm, set)) && sm->bootstrap.majority_ms &&
-		sm->now >= late_ms(sm));
+	return all_nodes_present(sm, set) ||
+	       (wait_is_bounded(sm, bootstrap_wait_reason(sm, set)) && sm->bootstrap.majority_ms &&
+		sm->now >= join_wait_deadline(sm));
 }
 
-static void send_ballot(struct cman_sm *sm, cman_set dst, u8 type)
+static void bootstrap_send_ballot(struct cman_sm *sm, cman_set dst, u8 type)
 {
 	struct cman_msg msg;
 
@@ -176,8 +176,8 @@ static void send_ballot(struct cman_sm *sm, cman_set dst, u8 type)
  * An incarnation is no founder before its HELLO came, and the options in it were
  * compared; nor while another incarnation of its node is heard.
  */
-static enum cman_drop compared(const struct cman_sm *sm,
-			       const struct cman_from *from)
+static enum cman_drop bootstrap_check_sender(const struct cman_sm *sm,
+					     const struct cman_from *from)
 {
 	const struct cman_track *other = &sm->detect.peers[from->index].other;
 
@@ -196,7 +196,7 @@ static struct cman_form_ballot own_ballot(const struct cman_sm *sm)
 	};
 }
 
-static void prepare(struct cman_sm *sm)
+static void bootstrap_prepare(struct cman_sm *sm)
 {
 	struct cman_bootstrap *form = &sm->bootstrap;
 	struct cman_form_ballot ballot;
@@ -204,10 +204,10 @@ static void prepare(struct cman_sm *sm)
 	form->ballot_nr++;
 	form->ballot = (u64)form->ballot_nr << 32 | sm->config.nodeid;
 	ballot = own_ballot(sm);
-	if (!promise(sm, &ballot))
+	if (!bootstrap_promise(sm, &ballot))
 		return;
 	cman_log(sm, CMAN_LOG_FORM_PROPOSE, sm->self,
-		 cman_set_to_u64(seekers(sm)), form->ballot);
+		 cman_set_to_u64(candidate_founders(sm)), form->ballot);
 	form->phase = CMAN_PREPARING;
 	form->started_ms = sm->now;
 	form->answered = cman_self(sm);
@@ -216,26 +216,26 @@ static void prepare(struct cman_sm *sm)
 	form->best = form->accepted;
 	form->proposal_len = form->len;
 	memcpy(form->proposal, form->value, form->len);
-	send_ballot(sm, sm->all, CMAN_MSG_FORM_PREPARE);
+	bootstrap_send_ballot(sm, sm->all, CMAN_MSG_FORM_PREPARE);
 }
 
 static void add_founder(struct cman_sm *sm, u32 index)
 {
-	const struct vcs_join_info *attest = &sm->bootstrap.join_info[index];
+	const struct vcs_join_info *join_info = &sm->bootstrap.join_info[index];
 	struct cman_entry *entry = &sm->next.members[sm->next.nr_members++];
 
 	memset(entry, 0, sizeof(*entry));
 	entry->nodeid = cman_nodeid(sm, index);
 	entry->incarnation = sm->bootstrap.incarnation[index];
 	entry->joined_generation = 1;
-	entry->load_id = attest->load_id;
-	memcpy(entry->machine_id, attest->machine_id, VCS_MACHINE_ID_LEN);
+	entry->load_id = join_info->load_id;
+	memcpy(entry->machine_id, join_info->machine_id, VCS_MACHINE_ID_LEN);
 }
 
 /* P8: the nodes that promised are the founders; all others must be fenced. */
-static void build(struct cman_sm *sm)
+static void bootstrap_build_view(struct cman_sm *sm)
 {
-	struct vcs_departed *gone;
+	struct vcs_departed *departed;
 	u32 i;
 
 	sm->next.uuid = sm->new_uuid;
@@ -253,11 +253,11 @@ static void build(struct cman_sm *sm)
 			add_founder(sm, i);
 			continue;
 		}
-		gone = &sm->next.departed[sm->next.nr_departed++];
-		gone->nodeid = cman_nodeid(sm, i);
-		gone->incarnation = 0;
-		gone->reason = sm->bootstrap.powered_off & cman_bit(i) ? VCS_LEAVE_POWERED_OFF :
-							   VCS_LEAVE_ABSENT;
+		departed = &sm->next.departed[sm->next.nr_departed++];
+		departed->nodeid = cman_nodeid(sm, i);
+		departed->incarnation = 0;
+		departed->reason = sm->bootstrap.powered_off & cman_bit(i) ? VCS_LEAVE_POWERED_OFF :
+							       VCS_LEAVE_ABSENT;
 	}
 	sm->bootstrap.proposal_len = (u32)cman_state_encode(&sm->next, sm->bootstrap.proposal,
 							    CMAN_VALUE_MAX);
@@ -275,9 +275,9 @@ static bool is_founder(const struct cman_sm *sm)
 }
 
 /* The founders in sm->next that promised, by exact incarnation. */
-static cman_set founders_here(const struct cman_sm *sm)
+static cman_set promised_founders(const struct cman_sm *sm)
 {
-	cman_set here = 0;
+	cman_set present = 0;
 	u32 i;
 
 	for (i = 0; i < sm->next.nr_members; i++) {
@@ -286,45 +286,45 @@ static cman_set founders_here(const struct cman_sm *sm)
 
 		if ((sm->bootstrap.answered & cman_bit(index)) &&
 		    sm->bootstrap.incarnation[index] == entry->incarnation)
-			here |= cman_bit(index);
+			present |= cman_bit(index);
 	}
-	return here;
+	return present;
 }
 
 /* Is there a formation accepted before that can still be finished? */
-static bool can_finish(struct cman_sm *sm)
+static bool bootstrap_can_resume(struct cman_sm *sm)
 {
 	if (!sm->bootstrap.best.ballot ||
 	    cman_value_check(sm, 0, sm->bootstrap.proposal, sm->bootstrap.proposal_len) ||
 	    !cman_next_has_our_nodelist(sm))
 		return false;
-	return cman_is_majority(sm, founders_here(sm));
+	return cman_is_majority(sm, promised_founders(sm));
 }
 
-static void propose(struct cman_sm *sm)
+static void bootstrap_propose(struct cman_sm *sm)
 {
 	struct cman_bootstrap *form = &sm->bootstrap;
 	struct cman_form_ballot ballot = own_ballot(sm);
 
-	if (can_finish(sm))
+	if (bootstrap_can_resume(sm))
 		cman_log(sm, CMAN_LOG_FORM_RECOVERED, sm->self, 0,
 			 form->best.ballot);
 	else
-		build(sm);
+		bootstrap_build_view(sm);
 	/* Of two, one is enough when the other is off. */
 	form->need = form->powered_off ? sm->need : sm->quorum;
 	form->answered = 0;
 	if (is_founder(sm)) {
-		if (!accept(sm, &ballot, form->proposal, form->proposal_len))
+		if (!bootstrap_accept(sm, &ballot, form->proposal, form->proposal_len))
 			return;
 		form->answered = cman_self(sm);
 	}
 	form->phase = CMAN_LEADING;
 	form->started_ms = sm->now;
-	send_ballot(sm, sm->all, CMAN_MSG_FORM_ACCEPT);
+	bootstrap_send_ballot(sm, sm->all, CMAN_MSG_FORM_ACCEPT);
 }
 
-static void decide(struct cman_sm *sm, struct cman_msg *msg)
+static void bootstrap_decide(struct cman_sm *sm, struct cman_msg *msg)
 {
 	cman_msg_init(sm, msg, CMAN_MSG_DECIDE);
 	msg->slot = 1;
@@ -336,28 +336,28 @@ static void decide(struct cman_sm *sm, struct cman_msg *msg)
 }
 
 /* Many that try again at once disturb each other for ever: the lower a node, the sooner it does. */
-static void back_off(struct cman_sm *sm)
+static void bootstrap_back_off(struct cman_sm *sm)
 {
-	u32 before = cman_set_weight(seekers(sm) & cman_set_below(sm->self));
+	u32 rank = cman_set_weight(candidate_founders(sm) & cman_set_below(sm->self));
 
 	sm->bootstrap.phase = CMAN_IDLE;
 	sm->bootstrap.not_before_ms = sm->now + (1 + (u32)(sm->random & 7)) *
-				      (1 + before) * sm->config.heartbeat_ms;
+				      (1 + rank) * sm->config.heartbeat_ms;
 }
 
 bool cman_bootstrap_advance(struct cman_sm *sm, struct cman_msg *decision)
 {
 	struct cman_bootstrap *form = &sm->bootstrap;
-	cman_set missing = seekers(sm) & ~form->answered;
+	cman_set missing = candidate_founders(sm) & ~form->answered;
 	u64 age = sm->now - form->started_ms;
 
-	if (form->phase == CMAN_PREPARING && may_form(sm, form->answered) &&
+	if (form->phase == CMAN_PREPARING && bootstrap_may_form(sm, form->answered) &&
 	    (!missing || age > 3 * sm->config.heartbeat_ms))
-		propose(sm);
+		bootstrap_propose(sm);
 	if (form->phase != CMAN_LEADING ||
 	    !cman_has_votes(&sm->config.nodes, form->answered, form->need))
 		return false;
-	decide(sm, decision);
+	bootstrap_decide(sm, decision);
 	return true;
 }
 
@@ -367,62 +367,63 @@ void cman_bootstrap_abort(struct cman_sm *sm)
 }
 
 /* The nodes that are not heard here, or do not hear this one. */
-static cman_set without_link(const struct cman_sm *sm)
+static cman_set nodes_without_link(const struct cman_sm *sm)
 {
-	cman_set heard = cman_live_nodes(sm), found = sm->all & ~heard;
+	cman_set live = cman_live_nodes(sm), found = sm->all & ~live;
 	u32 i;
 
-	cman_for_each(i, heard & ~cman_self(sm))
+	cman_for_each(i, live & ~cman_self(sm))
 		if (sm->detect.peers[i].other.unreachable & cman_self(sm))
 			found |= cman_bit(i);
 	return found;
 }
 
-static struct cman_wait_status find_waits(const struct cman_sm *sm, cman_set found)
+static struct cman_wait_status bootstrap_wait_status(const struct cman_sm *sm, cman_set found)
 {
-	struct cman_wait_status waits = { .unknown_nodeid = cman_any_unknown_node(sm) };
+	struct cman_wait_status wait = { .unknown_nodeid = cman_any_unknown_node(sm) };
 
 	if (cman_is_removed(sm) || cman_has_removal_notice(sm))
 		return (struct cman_wait_status){ .reason = CMAN_FORM_REMOVED };
-	waits.reason = waits.unknown_nodeid ? CMAN_FORM_UNKNOWN_NODE :
-		       sm->join.no_reply ? CMAN_FORM_NO_REPLY : waits_for(sm, found);
-	if (waits.reason == CMAN_FORM_NO_REPLY)
-		waits.missing = without_link(sm);
-	else if (waits.reason == CMAN_FORM_PARTITIONED)
-		waits.missing = apart(sm, found);
-	else if (waits.reason == CMAN_FORM_ALL)
-		waits.missing = lacking(sm, found);
-	else if (!waits.unknown_nodeid)
-		waits.missing = sm->all & ~found;
-	if (is_limited(sm, waits.reason) && late_ms(sm) > sm->now)
-		waits.left_ms = (u32)(late_ms(sm) - sm->now);
-	return waits;
+	wait.reason = wait.unknown_nodeid ? CMAN_FORM_UNKNOWN_NODE :
+		      sm->join.no_reply ? CMAN_FORM_NO_REPLY : bootstrap_wait_reason(sm, found);
+	if (wait.reason == CMAN_FORM_NO_REPLY)
+		wait.missing = nodes_without_link(sm);
+	else if (wait.reason == CMAN_FORM_PARTITIONED)
+		wait.missing = partitioned_nodes(sm, found);
+	else if (wait.reason == CMAN_FORM_ALL)
+		wait.missing = missing_nodes(sm, found);
+	else if (!wait.unknown_nodeid)
+		wait.missing = sm->all & ~found;
+	if (wait_is_bounded(sm, wait.reason) && join_wait_deadline(sm) > sm->now)
+		wait.left_ms = (u32)(join_wait_deadline(sm) - sm->now);
+	return wait;
 }
 
 /* Nobody waits in silence. */
-static void say_waits(struct cman_sm *sm, cman_set found)
+static void bootstrap_report_wait(struct cman_sm *sm, cman_set found)
 {
-	struct cman_wait_status waits = find_waits(sm, found), *said = &sm->bootstrap.reported;
-	bool news = said->reason != waits.reason || said->missing != waits.missing ||
-		    said->unknown_nodeid != waits.unknown_nodeid;
+	struct cman_wait_status wait = bootstrap_wait_status(sm, found),
+				*reported = &sm->bootstrap.reported;
+	bool changed = reported->reason != wait.reason || reported->missing != wait.missing ||
+		       reported->unknown_nodeid != wait.unknown_nodeid;
 	struct cman_action *action;
 
-	if (may_form(sm, found) ||
-	    (!news && sm->now - sm->bootstrap.reported_ms < SAY_MS))
+	if (bootstrap_may_form(sm, found) ||
+	    (!changed && sm->now - sm->bootstrap.reported_ms < REPORT_INTERVAL_MS))
 		return;
-	*said = waits;
+	*reported = wait;
 	sm->bootstrap.reported_ms = sm->now;
-	if (news)
+	if (changed)
 		cman_log(sm, CMAN_LOG_FORM_WAITING, sm->self,
-			 waits.unknown_nodeid ?: cman_set_to_u64(waits.missing), waits.reason);
+			 wait.unknown_nodeid ?: cman_set_to_u64(wait.missing), wait.reason);
 	action = cman_emit(sm, CMAN_ACT_WAITING);
 	if (action)
-		action->wait = waits;
+		action->wait = wait;
 }
 
-static void mark(u64 *since_ms, bool yes, u64 now)
+static void update_since(u64 *since_ms, bool cond, u64 now)
 {
-	if (!yes)
+	if (!cond)
 		*since_ms = 0;
 	else if (!*since_ms)
 		*since_ms = now;
@@ -432,7 +433,7 @@ static void mark(u64 *since_ms, bool yes, u64 now)
  * How long a node looks for a living cluster. If every node is there, none is left to be
  * found, and it listens only for other machines that have these nodeids (S5).
  */
-static u64 listen_ms(const struct cman_sm *sm, cman_set found)
+static u64 discovery_time_ms(const struct cman_sm *sm, cman_set found)
 {
 	return found == sm->all ? cman_detection_ms(sm) :
 				  sm->config.formation_wait_ms;
@@ -442,10 +443,10 @@ static u64 listen_ms(const struct cman_sm *sm, cman_set found)
  * The lowest of @found proposes. If it does not, the next one does, for it may have
  * come later than the others, or be the only one that hears nobody.
  */
-static bool is_its_turn(const struct cman_sm *sm, cman_set found)
+static bool bootstrap_may_propose(const struct cman_sm *sm, cman_set found)
 {
-	u64 since = is_all(sm, found) ? sm->bootstrap.all_ms : late_ms(sm);
-	u32 before = 0;
+	u64 since = all_nodes_present(sm, found) ? sm->bootstrap.all_ms : join_wait_deadline(sm);
+	u32 rank = 0;
 	u32 i;
 
 	/* No other node knows that one is off. */
@@ -453,9 +454,9 @@ static bool is_its_turn(const struct cman_sm *sm, cman_set found)
 		return true;
 	cman_for_each(i, found & cman_set_below(sm->self))
 		if (sm->now - sm->detect.peers[i].other.since_ms >=
-		    listen_ms(sm, found))
-			before++;
-	return sm->now - since >= before * cman_detection_ms(sm);
+		    discovery_time_ms(sm, found))
+			rank++;
+	return sm->now - since >= rank * cman_detection_ms(sm);
 }
 
 int cman_bootstrap_confirm_off(struct cman_sm *sm, u32 nodeid)
@@ -502,33 +503,33 @@ void cman_bootstrap_tick(struct cman_sm *sm)
 
 	if (sm->role != CMAN_ROLE_DISCOVERING)
 		return;
-	found = seekers(sm);
+	found = candidate_founders(sm);
 	/* An outsider whose table was corrected gets the full time to come. */
 	enough = cman_is_majority(sm, found) && !cman_any_unknown_node(sm);
-	mark(&form->majority_ms, enough, sm->now);
-	mark(&form->all_ms, is_all(sm, found), sm->now);
+	update_since(&form->majority_ms, enough, sm->now);
+	update_since(&form->all_ms, all_nodes_present(sm, found), sm->now);
 	if (form->phase != CMAN_IDLE) {
 		if (sm->now - form->started_ms > cman_detection_ms(sm))
-			back_off(sm);
+			bootstrap_back_off(sm);
 		else if (form->phase == CMAN_PREPARING)
-			send_ballot(sm, sm->all & ~form->answered,
-				    CMAN_MSG_FORM_PREPARE);
+			bootstrap_send_ballot(sm, sm->all & ~form->answered,
+					      CMAN_MSG_FORM_PREPARE);
 		else
-			send_ballot(sm, sm->all & ~form->answered,
-				    CMAN_MSG_FORM_ACCEPT);
+			bootstrap_send_ballot(sm, sm->all & ~form->answered,
+					      CMAN_MSG_FORM_ACCEPT);
 		return;
 	}
 	if (sm->now < form->not_before_ms ||
-	    sm->now - sm->join.discovery_start_ms < listen_ms(sm, found))
+	    sm->now - sm->join.discovery_start_ms < discovery_time_ms(sm, found))
 		return;
-	if (may_form(sm, found) && is_its_turn(sm, found))
-		prepare(sm);
+	if (bootstrap_may_form(sm, found) && bootstrap_may_propose(sm, found))
+		bootstrap_prepare(sm);
 	else
-		say_waits(sm, found);
+		bootstrap_report_wait(sm, found);
 }
 
-static void answer(struct cman_sm *sm, const struct cman_from *from, u8 type,
-		   const struct cman_form_ballot *ballot)
+static void bootstrap_send_reply(struct cman_sm *sm, const struct cman_from *from, u8 type,
+				 const struct cman_form_ballot *ballot)
 {
 	struct cman_msg msg;
 
@@ -545,57 +546,57 @@ static void answer(struct cman_sm *sm, const struct cman_from *from, u8 type,
 	cman_send(sm, cman_bit(from->index), &msg);
 }
 
-static enum cman_drop asked(struct cman_sm *sm, const struct cman_from *from,
-			    const struct cman_msg *msg,
-			    const struct cman_form_ballot *ballot)
+static enum cman_drop bootstrap_recv_request(struct cman_sm *sm, const struct cman_from *from,
+					     const struct cman_msg *msg,
+					     const struct cman_form_ballot *ballot)
 {
-	bool prepares = msg->type == CMAN_MSG_FORM_PREPARE;
+	bool is_prepare = msg->type == CMAN_MSG_FORM_PREPARE;
 	enum cman_drop drop;
-	bool good;
+	bool ok;
 
 	if (msg->ballot_incarnation != from->incarnation ||
 	    (u32)msg->ballot != cman_nodeid(sm, from->index))
 		return CMAN_DROP_RANGE;
-	drop = compared(sm, from);
+	drop = bootstrap_check_sender(sm, from);
 	if (drop)
 		return drop;
 	if (cman_any_unknown_node(sm))
 		return CMAN_DROP_STATE;
 	sm->bootstrap.ballot_nr = max_t(u32, sm->bootstrap.ballot_nr, msg->ballot >> 32);
-	if (prepares) {
-		good = promise(sm, ballot);
+	if (is_prepare) {
+		ok = bootstrap_promise(sm, ballot);
 	} else {
 		drop = cman_value_check(sm, 0, msg->value, msg->value_len);
 		if (drop || msg->value[0] != CMAN_VALUE_VIEW)
 			return drop ? drop : CMAN_DROP_RANGE;
 		if (!is_founder(sm) || !cman_next_has_our_nodelist(sm))
 			return CMAN_DROP_STATE;
-		good = accept(sm, ballot, msg->value, (u32)msg->value_len);
+		ok = bootstrap_accept(sm, ballot, msg->value, (u32)msg->value_len);
 	}
-	if (!good)
-		answer(sm, from, CMAN_MSG_FORM_NACK, &sm->bootstrap.promised);
+	if (!ok)
+		bootstrap_send_reply(sm, from, CMAN_MSG_FORM_NACK, &sm->bootstrap.promised);
 	else
-		answer(sm, from, prepares ? CMAN_MSG_FORM_PROMISE :
-		       CMAN_MSG_FORM_ACCEPTED, ballot);
-	return good ? CMAN_DROP_NONE : CMAN_DROP_STALE;
+		bootstrap_send_reply(sm, from, is_prepare ? CMAN_MSG_FORM_PROMISE :
+				     CMAN_MSG_FORM_ACCEPTED, ballot);
+	return ok ? CMAN_DROP_NONE : CMAN_DROP_STALE;
 }
 
-static enum cman_drop promised(struct cman_sm *sm,
-			       const struct cman_from *from,
-			       const struct cman_msg *msg)
+static enum cman_drop bootstrap_recv_promise(struct cman_sm *sm,
+					     const struct cman_from *from,
+					     const struct cman_msg *msg)
 {
 	struct cman_bootstrap *form = &sm->bootstrap;
 	struct cman_form_ballot accepted = {
 		.ballot = msg->accepted,
 		.incarnation = msg->accepted_incarnation,
 	};
-	enum cman_drop drop = compared(sm, from);
+	enum cman_drop drop = bootstrap_check_sender(sm, from);
 
 	if (drop)
 		return drop;
 	if (form->phase != CMAN_PREPARING)
 		return CMAN_DROP_STALE;
-	if (msg->accepted && compare(&accepted, &form->best) > 0) {
+	if (msg->accepted && form_ballot_cmp(&accepted, &form->best) > 0) {
 		drop = cman_value_check(sm, 0, msg->value, msg->value_len);
 		if (drop || msg->value[0] != CMAN_VALUE_VIEW)
 			return drop ? drop : CMAN_DROP_RANGE;
@@ -609,10 +610,10 @@ static enum cman_drop promised(struct cman_sm *sm,
 	return CMAN_DROP_NONE;
 }
 
-static enum cman_drop answered(struct cman_sm *sm,
-			       const struct cman_from *from,
-			       const struct cman_msg *msg,
-			       const struct cman_form_ballot *ballot)
+static enum cman_drop bootstrap_recv_reply(struct cman_sm *sm,
+					   const struct cman_from *from,
+					   const struct cman_msg *msg,
+					   const struct cman_form_ballot *ballot)
 {
 	struct cman_bootstrap *form = &sm->bootstrap;
 	struct cman_form_ballot own = own_ballot(sm);
@@ -620,15 +621,15 @@ static enum cman_drop answered(struct cman_sm *sm,
 	if (msg->type == CMAN_MSG_FORM_NACK) {
 		form->ballot_nr = max_t(u32, form->ballot_nr, msg->ballot >> 32);
 		/* One that is late is about an earlier ballot. */
-		if (form->phase != CMAN_IDLE && compare(ballot, &own) > 0)
-			back_off(sm);
+		if (form->phase != CMAN_IDLE && form_ballot_cmp(ballot, &own) > 0)
+			bootstrap_back_off(sm);
 		return CMAN_DROP_NONE;
 	}
 	if (msg->ballot != form->ballot ||
 	    msg->ballot_incarnation != sm->incarnation)
 		return CMAN_DROP_STALE;
 	if (msg->type == CMAN_MSG_FORM_PROMISE)
-		return promised(sm, from, msg);
+		return bootstrap_recv_promise(sm, from, msg);
 	if (form->phase != CMAN_LEADING)
 		return CMAN_DROP_STALE;
 	form->answered |= cman_bit(from->index);
@@ -648,6 +649,6 @@ enum cman_drop cman_bootstrap_recv(struct cman_sm *sm,
 		return CMAN_DROP_STATE;
 	if (msg->type == CMAN_MSG_FORM_PREPARE ||
 	    msg->type == CMAN_MSG_FORM_ACCEPT)
-		return asked(sm, from, msg, &ballot);
-	return answered(sm, from, msg, &ballot);
+		return bootstrap_recv_request(sm, from, msg, &ballot);
+	return bootstrap_recv_reply(sm, from, msg, &ballot);
 }

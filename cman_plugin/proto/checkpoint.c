@@ -6,8 +6,8 @@
 #include "members.h"
 #include "quorum.h"
 
-#define KEEP_VERSION	1
-#define KEEP_TABLE	0x80	/* in the role: a table follows that no view has brought */
+#define CHECKPOINT_VERSION	1
+#define CHECKPOINT_HAS_NODELIST	0x80	/* in the role: a table follows that no view has brought */
 
 static bool is_member(const struct cman_sm *sm)
 {
@@ -29,8 +29,8 @@ void cman_checkpoint_set_mark(const struct cman_sm *sm, struct cman_checkpoint_m
 	mark->form_accepted = sm->bootstrap.accepted;
 }
 
-static bool same_fballot(const struct cman_form_ballot *a,
-			 const struct cman_form_ballot *b)
+static bool form_ballot_equal(const struct cman_form_ballot *a,
+			      const struct cman_form_ballot *b)
 {
 	return a->ballot == b->ballot && a->incarnation == b->incarnation;
 }
@@ -48,8 +48,8 @@ bool cman_checkpoint_needed(const struct cman_sm *sm,
 	       mark->promised != sm->paxos.acceptor.promised ||
 	       mark->accepted != sm->paxos.acceptor.ballot ||
 	       mark->ended != sm->consensus.ended ||
-	       !same_fballot(&mark->form_promised, &sm->bootstrap.promised) ||
-	       !same_fballot(&mark->form_accepted, &sm->bootstrap.accepted);
+	       !form_ballot_equal(&mark->form_promised, &sm->bootstrap.promised) ||
+	       !form_ballot_equal(&mark->form_accepted, &sm->bootstrap.accepted);
 }
 
 const u8 *cman_checkpoint_last_decision(const struct cman_sm *sm, u32 *len)
@@ -84,7 +84,7 @@ static void put_value(struct cman_writer *w, const u8 *value, u32 len)
 	cman_put_bytes(w, value, len);
 }
 
-static void put_seeking(struct cman_writer *w, const struct cman_sm *sm)
+static void put_non_member_state(struct cman_writer *w, const struct cman_sm *sm)
 {
 	const struct cman_bootstrap *form = &sm->bootstrap;
 
@@ -101,7 +101,7 @@ static void put_seeking(struct cman_writer *w, const struct cman_sm *sm)
  * Written down is each batch after this slot; no further back than the view, nor
  * than anybody can be behind.
  */
-static u64 base_slot(const struct cman_sm *sm)
+static u64 checkpoint_base_slot(const struct cman_sm *sm)
 {
 	size_t used = 0;
 	u64 slot;
@@ -128,29 +128,29 @@ static struct cman_entry *find_entry(struct cman_state *state, u32 nodeid)
 }
 
 /* The records of a batch, as if they were not delivered yet. */
-static void take_back(struct cman_state *state,
-		      const struct cman_decision *batch)
+static void rewind_batch(struct cman_state *state,
+			 const struct cman_decision *batch)
 {
-	struct cman_agreed_msg record;
+	struct cman_agreed_msg amsg;
 	struct cman_entry *entry;
 	size_t pos = 0;
 
-	while (cman_batch_next(batch->value, batch->len, &pos, &record)) {
-		entry = find_entry(state, record.nodeid);
+	while (cman_batch_next(batch->value, batch->len, &pos, &amsg)) {
+		entry = find_entry(state, amsg.nodeid);
 		if (entry)
 			entry->msg_seq = min_t(u64, entry->msg_seq,
-					       record.seq - 1);
+					       amsg.seq - 1);
 	}
 }
 
 /* The view as it was at that slot, in sm->next. */
-static void go_back(struct cman_sm *sm, u64 base)
+static void rewind_view(struct cman_sm *sm, u64 base)
 {
 	u64 slot;
 
 	sm->next = sm->state;
 	for (slot = sm->paxos.slot; slot > base; slot--)
-		take_back(&sm->next, cman_paxos_get_decision(&sm->paxos, slot));
+		rewind_batch(&sm->next, cman_paxos_get_decision(&sm->paxos, slot));
 }
 
 static void put_view(struct cman_writer *w, const struct cman_state *state)
@@ -169,13 +169,13 @@ static void put_view(struct cman_writer *w, const struct cman_state *state)
 	w->len += view;
 }
 
-static void put_member(struct cman_writer *w, struct cman_sm *sm)
+static void put_member_state(struct cman_writer *w, struct cman_sm *sm)
 {
 	const struct cman_acceptor *acceptor = &sm->paxos.acceptor;
 	const struct cman_decision *batch;
-	u64 slot = base_slot(sm);
+	u64 slot = checkpoint_base_slot(sm);
 
-	go_back(sm, slot);
+	rewind_view(sm, slot);
 	put_view(w, &sm->next);
 	cman_put_u64(w, sm->view_slot);
 	cman_put_u64(w, slot);
@@ -193,17 +193,17 @@ static void put_member(struct cman_writer *w, struct cman_sm *sm)
 size_t cman_checkpoint_save(struct cman_sm *sm, u8 *buf, size_t max)
 {
 	struct cman_writer w = { .p = buf, .max = max };
-	bool table = sm->config.nodes.version != sm->state.nodes.version;
+	bool has_nodelist = sm->config.nodes.version != sm->state.nodes.version;
 
-	cman_put_u8(&w, KEEP_VERSION);
-	cman_put_u8(&w, sm->role | (table ? KEEP_TABLE : 0));
+	cman_put_u8(&w, CHECKPOINT_VERSION);
+	cman_put_u8(&w, sm->role | (has_nodelist ? CHECKPOINT_HAS_NODELIST : 0));
 	cman_put_u64(&w, sm->incarnation);
-	if (table)
+	if (has_nodelist)
 		cman_nodelist_encode(&w, &sm->config.nodes);
 	if (is_member(sm))
-		put_member(&w, sm);
+		put_member_state(&w, sm);
 	else
-		put_seeking(&w, sm);
+		put_non_member_state(&w, sm);
 	return w.error ? 0 : w.len;
 }
 
@@ -216,8 +216,8 @@ static const u8 *get_value(struct cman_reader *r, u32 *len)
 }
 
 /* A value as an acceptor took it; NULL if it never can have. */
-static bool take_value(struct cman_sm *sm, struct cman_reader *r, u64 generation,
-		       u64 ballot, u8 *value, u32 *len)
+static bool get_accepted_value(struct cman_sm *sm, struct cman_reader *r, u64 generation,
+			       u64 ballot, u8 *value, u32 *len)
 {
 	const u8 *from = get_value(r, len);
 
@@ -231,7 +231,7 @@ static bool take_value(struct cman_sm *sm, struct cman_reader *r, u64 generation
 	return true;
 }
 
-static enum cman_drop get_seeking(struct cman_sm *sm, struct cman_reader *r)
+static enum cman_drop get_non_member_state(struct cman_sm *sm, struct cman_reader *r)
 {
 	struct cman_bootstrap *form = &sm->bootstrap;
 
@@ -241,8 +241,8 @@ static enum cman_drop get_seeking(struct cman_sm *sm, struct cman_reader *r)
 	form->promised.incarnation = cman_get_u64(r);
 	form->accepted.ballot = cman_get_u64(r);
 	form->accepted.incarnation = cman_get_u64(r);
-	if (!take_value(sm, r, 0, form->accepted.ballot, form->value,
-			&form->len))
+	if (!get_accepted_value(sm, r, 0, form->accepted.ballot, form->value,
+				&form->len))
 		return CMAN_DROP_RANGE;
 	form->ballot_nr = form->promised.ballot >> 32;
 	/* The cluster that it asked to be let in may yet do so. */
@@ -252,7 +252,7 @@ static enum cman_drop get_seeking(struct cman_sm *sm, struct cman_reader *r)
 }
 
 /* A view can be told as long as nothing was decided under it. */
-static void remember_view(struct cman_sm *sm)
+static void restore_view_decision(struct cman_sm *sm)
 {
 	size_t len = cman_state_encode(&sm->state, sm->buf, CMAN_VALUE_MAX);
 
@@ -263,7 +263,7 @@ static void remember_view(struct cman_sm *sm)
 
 static enum cman_drop get_batch(struct cman_sm *sm, struct cman_reader *r)
 {
-	struct cman_agreed_msg record;
+	struct cman_agreed_msg amsg;
 	struct cman_entry *entry;
 	const u8 *batch;
 	size_t pos = 0;
@@ -274,16 +274,16 @@ static enum cman_drop get_batch(struct cman_sm *sm, struct cman_reader *r)
 		return CMAN_DROP_RANGE;
 	cman_paxos_learn(&sm->paxos, sm->paxos.slot + 1, sm->state.generation,
 			 batch, len);
-	while (cman_batch_next(batch, len, &pos, &record)) {
-		entry = find_entry(&sm->state, record.nodeid);
+	while (cman_batch_next(batch, len, &pos, &amsg)) {
+		entry = find_entry(&sm->state, amsg.nodeid);
 		if (entry)
-			entry->msg_seq = record.seq;
+			entry->msg_seq = amsg.seq;
 	}
 	return CMAN_DROP_NONE;
 }
 
 /* The last decisions, so that others can be told. */
-static enum cman_drop get_decided(struct cman_sm *sm, struct cman_reader *r)
+static enum cman_drop get_decisions(struct cman_sm *sm, struct cman_reader *r)
 {
 	enum cman_drop drop = CMAN_DROP_NONE;
 	u8 nr;
@@ -294,14 +294,14 @@ static enum cman_drop get_decided(struct cman_sm *sm, struct cman_reader *r)
 	if (!sm->view_slot || sm->paxos.slot < sm->view_slot || nr > CMAN_RING ||
 	    (!nr && sm->paxos.slot > sm->view_slot))
 		return CMAN_DROP_RANGE;
-	remember_view(sm);
+	restore_view_decision(sm);
 	while (nr-- && !drop)
 		drop = get_batch(sm, r);
 	return drop;
 }
 
 /* The table in sm->next, if it is newer. False: this node is not in it. */
-static bool take_table(struct cman_sm *sm)
+static bool restore_nodelist(struct cman_sm *sm)
 {
 	if (sm->next.nodes.version > sm->config.nodes.version)
 		cman_members_set_nodelist(sm, &sm->next.nodes);
@@ -316,7 +316,8 @@ static enum cman_drop get_view(struct cman_sm *sm, struct cman_reader *r)
 	view = get_value(r, &len);
 	if (!view)
 		return CMAN_DROP_SHORT;
-	if (cman_state_decode(&sm->next, view, len) || !take_table(sm) || cman_next_view_check(sm))
+	if (cman_state_decode(&sm->next, view, len) || !restore_nodelist(sm) ||
+	    cman_next_view_check(sm))
 		return CMAN_DROP_RANGE;
 	cman_members_install_view(sm);
 	if (!cman_is_member(sm, sm->self, sm->incarnation))
@@ -324,7 +325,7 @@ static enum cman_drop get_view(struct cman_sm *sm, struct cman_reader *r)
 	return CMAN_DROP_NONE;
 }
 
-static enum cman_drop get_member(struct cman_sm *sm, struct cman_reader *r)
+static enum cman_drop get_member_state(struct cman_sm *sm, struct cman_reader *r)
 {
 	struct cman_acceptor *acceptor = &sm->paxos.acceptor;
 	enum cman_drop drop = get_view(sm, r);
@@ -332,13 +333,13 @@ static enum cman_drop get_member(struct cman_sm *sm, struct cman_reader *r)
 
 	if (drop)
 		return drop;
-	drop = get_decided(sm, r);
+	drop = get_decisions(sm, r);
 	if (drop)
 		return drop;
 	acceptor->promised = cman_get_u64(r);
 	acceptor->ballot = cman_get_u64(r);
-	if (!take_value(sm, r, sm->state.generation, acceptor->ballot,
-			acceptor->value, &acceptor->len) ||
+	if (!get_accepted_value(sm, r, sm->state.generation, acceptor->ballot,
+				acceptor->value, &acceptor->len) ||
 	    acceptor->ballot > acceptor->promised)
 		return CMAN_DROP_RANGE;
 	sm->consensus.ended = cman_set_from_u64(cman_get_u64(r)) & sm->members & ~cman_self(sm);
@@ -359,21 +360,22 @@ enum cman_drop cman_checkpoint_restore(struct cman_sm *sm, const u8 *buf, size_t
 	enum cman_drop drop;
 	u8 role;
 
-	if (cman_get_u8(&r) != KEEP_VERSION)
+	if (cman_get_u8(&r) != CHECKPOINT_VERSION)
 		return CMAN_DROP_VERSION;
 	role = cman_get_u8(&r);
 	if (cman_get_u64(&r) != sm->incarnation)
 		return CMAN_DROP_RANGE;
-	if ((role & KEEP_TABLE) && !(cman_nodelist_decode(&r, &sm->next.nodes) && take_table(sm)))
+	if ((role & CHECKPOINT_HAS_NODELIST) &&
+	    !(cman_nodelist_decode(&r, &sm->next.nodes) && restore_nodelist(sm)))
 		return CMAN_DROP_RANGE;
-	role &= ~KEEP_TABLE;
+	role &= ~CHECKPOINT_HAS_NODELIST;
 	if (role > CMAN_ROLE_MEMBER || (role != CMAN_ROLE_MEMBER && sm->self == CMAN_NO_INDEX))
 		return CMAN_DROP_RANGE;
 	sm->now = now_ms;
 	sm->cookie = random;
 	sm->role = role;
-	drop = role == CMAN_ROLE_MEMBER ? get_member(sm, &r) :
-					  get_seeking(sm, &r);
+	drop = role == CMAN_ROLE_MEMBER ? get_member_state(sm, &r) :
+					  get_non_member_state(sm, &r);
 	if (drop)
 		return drop;
 	if (r.error)

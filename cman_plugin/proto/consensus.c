@@ -4,7 +4,7 @@
 #include "consensus.h"
 #include "emit.h"
 
-static void send_ballot(struct cman_sm *sm, cman_set dst, u8 type)
+static void consensus_send_ballot(struct cman_sm *sm, cman_set dst, u8 type)
 {
 	const struct cman_leader *leader = &sm->paxos.leader;
 	struct cman_msg msg;
@@ -21,14 +21,14 @@ static void send_ballot(struct cman_sm *sm, cman_set dst, u8 type)
 	cman_send(sm, dst, &msg);
 }
 
-static void prepare(struct cman_sm *sm)
+static void consensus_prepare(struct cman_sm *sm)
 {
 	if (!cman_paxos_prepare(&sm->paxos))
 		return;
 	cman_log(sm, CMAN_LOG_PREPARE, sm->self, sm->state.generation,
 		 sm->paxos.leader.ballot);
 	sm->consensus.started_ms = sm->now;
-	send_ballot(sm, sm->members, CMAN_MSG_PREPARE);
+	consensus_send_ballot(sm, sm->members, CMAN_MSG_PREPARE);
 }
 
 void cman_consensus_propose(struct cman_sm *sm)
@@ -37,11 +37,11 @@ void cman_consensus_propose(struct cman_sm *sm)
 		return;
 	sm->consensus.ended |= sm->recover.ended;
 	sm->consensus.started_ms = sm->now;
-	send_ballot(sm, sm->members, CMAN_MSG_ACCEPT);
+	consensus_send_ballot(sm, sm->members, CMAN_MSG_ACCEPT);
 }
 
 /* Another leader may have had a value decided: that is finished first. */
-static void lead(struct cman_sm *sm)
+static void consensus_become_leader(struct cman_sm *sm)
 {
 	u64 ballot = cman_paxos_lead(&sm->paxos);
 
@@ -57,10 +57,10 @@ void cman_consensus_try_lead(struct cman_sm *sm)
 
 	if (leader->phase == CMAN_IDLE && cman_coordinator(sm) == sm->self &&
 	    sm->now >= sm->consensus.not_before_ms)
-		prepare(sm);
+		consensus_prepare(sm);
 	if (leader->phase == CMAN_PREPARING &&
 	    cman_quorum_reached(sm, leader->answered))
-		lead(sm);
+		consensus_become_leader(sm);
 }
 
 bool cman_consensus_can_propose(const struct cman_sm *sm)
@@ -91,7 +91,7 @@ size_t cman_consensus_max_batch_len(const struct cman_sm *sm)
  * majority, the other one knows that it is decided as soon as it accepts. Not while
  * an acceptor has ended: then only the proposer can tell whether the answers are enough.
  */
-static bool two_decide(const struct cman_sm *sm, u32 index, const u8 *value)
+static bool pair_is_majority(const struct cman_sm *sm, u32 index, const u8 *value)
 {
 	cman_set both = cman_self(sm) | cman_bit(index);
 
@@ -102,7 +102,7 @@ static bool two_decide(const struct cman_sm *sm, u32 index, const u8 *value)
 }
 
 /* The nodes that do not see by themselves that the proposal is decided. */
-static cman_set to_be_told(const struct cman_sm *sm)
+static cman_set decide_recipients(const struct cman_sm *sm)
 {
 	const u8 *value = sm->paxos.leader.value;
 	cman_set told = 0;
@@ -112,7 +112,7 @@ static cman_set to_be_told(const struct cman_sm *sm)
 	if (value[0] == CMAN_VALUE_VIEW)
 		return sm->all;
 	cman_for_each(i, sm->members)
-		if (!two_decide(sm, i, value))
+		if (!pair_is_majority(sm, i, value))
 			told |= cman_bit(i);
 	return told;
 }
@@ -126,7 +126,7 @@ bool cman_consensus_try_decide(struct cman_sm *sm)
 	if (leader->phase != CMAN_LEADING || !leader->proposing ||
 	    !cman_quorum_reached(sm, leader->answered))
 		return false;
-	told = to_be_told(sm);
+	told = decide_recipients(sm);
 	cman_msg_init(sm, &msg, CMAN_MSG_DECIDE);
 	msg.slot = sm->paxos.slot + 1;
 	msg.value = leader->value;
@@ -150,21 +150,21 @@ void cman_consensus_tick(struct cman_sm *sm)
 	const struct cman_leader *leader = &sm->paxos.leader;
 	cman_set missing;
 	/* Who took the ACCEPT has moved on, and would answer a repeat with the decision. */
-	bool on_its_way = sm->config.early_delivery && !sm->config.always_send_decide &&
-			  sm->now - sm->consensus.started_ms <
-				  sm->config.heartbeat_ms;
+	bool in_flight = sm->config.early_delivery && !sm->config.always_send_decide &&
+			 sm->now - sm->consensus.started_ms <
+				 sm->config.heartbeat_ms;
 
 	if (leader->phase == CMAN_PREPARING && cman_coordinator(sm) != sm->self)
 		cman_paxos_step_down(&sm->paxos);
 	missing = sm->members & ~leader->answered;
 	if (leader->phase == CMAN_PREPARING)
-		send_ballot(sm, missing, CMAN_MSG_PREPARE);
+		consensus_send_ballot(sm, missing, CMAN_MSG_PREPARE);
 	else if (leader->phase == CMAN_LEADING && leader->proposing &&
-		 !on_its_way)
-		send_ballot(sm, missing, CMAN_MSG_ACCEPT);
+		 !in_flight)
+		consensus_send_ballot(sm, missing, CMAN_MSG_ACCEPT);
 }
 
-static enum cman_drop refuse(struct cman_sm *sm, u32 index)
+static enum cman_drop consensus_send_nack(struct cman_sm *sm, u32 index)
 {
 	struct cman_msg msg;
 
@@ -175,16 +175,16 @@ static enum cman_drop refuse(struct cman_sm *sm, u32 index)
 	return CMAN_DROP_STALE;
 }
 
-static enum cman_drop on_prepare(struct cman_sm *sm,
-				 const struct cman_from *from,
-				 const struct cman_msg *in)
+static enum cman_drop consensus_recv_prepare(struct cman_sm *sm,
+					     const struct cman_from *from,
+					     const struct cman_msg *in)
 {
 	const struct cman_acceptor *acceptor = &sm->paxos.acceptor;
 	struct cman_msg msg;
 
 	cman_paxos_observe_ballot(&sm->paxos, in->ballot);
 	if (!cman_paxos_promise(&sm->paxos, in->ballot))
-		return refuse(sm, from->index);
+		return consensus_send_nack(sm, from->index);
 	cman_msg_init(sm, &msg, CMAN_MSG_PROMISE);
 	msg.slot = in->slot;
 	msg.ballot = in->ballot;
@@ -195,9 +195,9 @@ static enum cman_drop on_prepare(struct cman_sm *sm,
 	return CMAN_DROP_NONE;
 }
 
-static enum cman_drop on_accept(struct cman_sm *sm,
-				const struct cman_from *from,
-				const struct cman_msg *in)
+static enum cman_drop consensus_recv_accept(struct cman_sm *sm,
+					    const struct cman_from *from,
+					    const struct cman_msg *in)
 {
 	enum cman_drop drop = cman_value_check(sm, in->generation, in->value,
 					       in->value_len);
@@ -207,7 +207,7 @@ static enum cman_drop on_accept(struct cman_sm *sm,
 		return drop;
 	if (!cman_paxos_accept(&sm->paxos, in->ballot, in->value,
 			       (u32)in->value_len))
-		return refuse(sm, from->index);
+		return consensus_send_nack(sm, from->index);
 	sm->consensus.ended |= in->ended & sm->members & ~cman_self(sm);
 	cman_msg_init(sm, &msg, CMAN_MSG_ACCEPTED);
 	msg.slot = in->slot;
@@ -216,9 +216,9 @@ static enum cman_drop on_accept(struct cman_sm *sm,
 	return CMAN_DROP_NONE;
 }
 
-static enum cman_drop on_promise(struct cman_sm *sm,
-				 const struct cman_from *from,
-				 const struct cman_msg *in)
+static enum cman_drop consensus_recv_promise(struct cman_sm *sm,
+					     const struct cman_from *from,
+					     const struct cman_msg *in)
 {
 	enum cman_drop drop = CMAN_DROP_NONE;
 
@@ -234,18 +234,18 @@ static enum cman_drop on_promise(struct cman_sm *sm,
 }
 
 /* To the slot this node is at, in this node's generation, from a member? */
-static enum cman_drop to_this_slot(struct cman_sm *sm,
-				   const struct cman_from *from,
-				   const struct cman_msg *msg)
+static enum cman_drop consensus_check_slot(struct cman_sm *sm,
+					   const struct cman_from *from,
+					   const struct cman_msg *msg)
 {
-	bool asks = msg->type == CMAN_MSG_PREPARE ||
-		    msg->type == CMAN_MSG_ACCEPT;
+	bool is_request = msg->type == CMAN_MSG_PREPARE ||
+			  msg->type == CMAN_MSG_ACCEPT;
 
 	if (msg->slot <= sm->paxos.slot) {
-		if (asks && from->member)
+		if (is_request && from->member)
 			cman_send_decisions(sm, cman_bit(from->index),
 					    msg->slot - 1);
-		else if (asks)
+		else if (is_request)
 			cman_send_evicted(sm, from);
 		return CMAN_DROP_STALE;
 	}
@@ -257,21 +257,21 @@ static enum cman_drop to_this_slot(struct cman_sm *sm,
 	if (!from->member || msg->generation != sm->state.generation ||
 	    cman_quorum_rejects_msg(sm, from, msg))
 		return CMAN_DROP_STALE;
-	if (asks && (u32)msg->ballot != cman_nodeid(sm, from->index))
+	if (is_request && (u32)msg->ballot != cman_nodeid(sm, from->index))
 		return CMAN_DROP_RANGE;
 	return CMAN_DROP_NONE;
 }
 
-static enum cman_drop take(struct cman_sm *sm, const struct cman_from *from,
-			   const struct cman_msg *msg)
+static enum cman_drop consensus_dispatch(struct cman_sm *sm, const struct cman_from *from,
+					 const struct cman_msg *msg)
 {
 	switch (msg->type) {
 	case CMAN_MSG_PREPARE:
-		return on_prepare(sm, from, msg);
+		return consensus_recv_prepare(sm, from, msg);
 	case CMAN_MSG_ACCEPT:
-		return on_accept(sm, from, msg);
+		return consensus_recv_accept(sm, from, msg);
 	case CMAN_MSG_PROMISE:
-		return on_promise(sm, from, msg);
+		return consensus_recv_promise(sm, from, msg);
 	case CMAN_MSG_ACCEPTED:
 		return cman_paxos_recv_accepted(&sm->paxos, from->index,
 						msg->ballot) ?
@@ -283,8 +283,8 @@ static enum cman_drop take(struct cman_sm *sm, const struct cman_from *from,
 }
 
 /* A member, in the view that this node is in. */
-static bool is_fellow(const struct cman_sm *sm, const struct cman_from *from,
-		      const struct cman_msg *msg)
+static bool sender_in_same_view(const struct cman_sm *sm, const struct cman_from *from,
+				const struct cman_msg *msg)
 {
 	return sm->role == CMAN_ROLE_MEMBER && from->member &&
 	       cman_uuid_equal(&msg->uuid, &sm->state.uuid) &&
@@ -295,19 +295,19 @@ enum cman_drop cman_consensus_recv(struct cman_sm *sm,
 				   const struct cman_from *from,
 				   const struct cman_msg *msg)
 {
-	bool led = sm->paxos.leader.phase != CMAN_IDLE;
+	bool was_leading = sm->paxos.leader.phase != CMAN_IDLE;
 	enum cman_drop drop;
 
 	if (sm->role != CMAN_ROLE_MEMBER)
 		return CMAN_DROP_STATE;
 	if (!cman_uuid_equal(&msg->uuid, &sm->state.uuid))
 		return CMAN_DROP_UUID;
-	drop = to_this_slot(sm, from, msg);
+	drop = consensus_check_slot(sm, from, msg);
 	if (drop)
 		return drop;
-	drop = take(sm, from, msg);
+	drop = consensus_dispatch(sm, from, msg);
 	/* Another node leads, or tries to: two must not chase each other. */
-	if (led && sm->paxos.leader.phase == CMAN_IDLE)
+	if (was_leading && sm->paxos.leader.phase == CMAN_IDLE)
 		sm->consensus.not_before_ms = sm->now +
 			(1 + (u32)(sm->random & 3)) * sm->config.heartbeat_ms;
 	return drop;
@@ -321,7 +321,7 @@ bool cman_consensus_implies_decision(const struct cman_sm *sm,
 				     const struct cman_from *from,
 				     const struct cman_msg *msg)
 {
-	if (msg->type != CMAN_MSG_ACCEPT || !is_fellow(sm, from, msg) ||
+	if (msg->type != CMAN_MSG_ACCEPT || !sender_in_same_view(sm, from, msg) ||
 	    !cman_paxos_implies_decision(&sm->paxos, msg->ballot, msg->decided) ||
 	    (u32)msg->ballot != cman_nodeid(sm, from->index))
 		return false;
@@ -341,7 +341,7 @@ bool cman_consensus_proves_progress(const struct cman_sm *sm,
 {
 	const struct cman_leader *leader = &sm->paxos.leader;
 
-	if (!is_fellow(sm, from, msg) || cman_quorum_rejects_msg(sm, from, msg))
+	if (!sender_in_same_view(sm, from, msg) || cman_quorum_rejects_msg(sm, from, msg))
 		return false;
 	if (msg->slot <= sm->paxos.slot)
 		return msg->type == CMAN_MSG_ACCEPTED &&
@@ -355,7 +355,7 @@ bool cman_consensus_can_deliver_early(const struct cman_sm *sm,
 				      const struct cman_msg *msg)
 {
 	return msg->type == CMAN_MSG_ACCEPT && !sm->busy &&
-	       two_decide(sm, from->index, msg->value);
+	       pair_is_majority(sm, from->index, msg->value);
 }
 
 void cman_consensus_mark_ended(struct cman_sm *sm, cman_set members)
@@ -376,15 +376,15 @@ void cman_consensus_view_changed(struct cman_sm *sm)
  * a fence, and removed this node there, by one, too: neither may go on. That is
  * so however old the packet is.
  */
-static bool is_cut_off(const struct cman_sm *sm, const struct cman_from *from,
-		       const struct cman_msg *msg)
+static bool is_mutually_fenced(const struct cman_sm *sm, const struct cman_from *from,
+			       const struct cman_msg *msg)
 {
 	return sm->config.two_node && !from->member &&
 	       msg->generation == sm->state.generation;
 }
 
 /* A member that has not heard of the view that let it in. */
-static void tell_first_view(struct cman_sm *sm, const struct cman_from *from)
+static void resend_first_view(struct cman_sm *sm, const struct cman_from *from)
 {
 	u32 coordinator = cman_coordinator(sm);
 
@@ -401,7 +401,7 @@ bool cman_learn_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 	bool in_generation = msg->generation == sm->state.generation;
 
 	if (msg->role != CMAN_ROLE_MEMBER) {
-		tell_first_view(sm, from);
+		resend_first_view(sm, from);
 		return false;
 	}
 	if (!cman_uuid_equal(&msg->uuid, &sm->state.uuid) ||
@@ -413,7 +413,7 @@ bool cman_learn_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 		 */
 		if (sm->quorate.is_quorate && !(msg->flags & CMAN_HELLO_QUORATE))
 			cman_send_evicted(sm, from);
-	} else if (is_cut_off(sm, from, msg)) {
+	} else if (is_mutually_fenced(sm, from, msg)) {
 		cman_send_evicted(sm, from);
 		return true;
 	} else if (from->member && (ended & cman_bit(from->index))) {
@@ -446,7 +446,7 @@ enum cman_drop cman_learn_recv_request(struct cman_sm *sm,
 	return CMAN_DROP_NONE;
 }
 
-static bool is_member(struct cman_sm *sm, u32 nodeid, u64 incarnation)
+static bool nodeid_is_member(struct cman_sm *sm, u32 nodeid, u64 incarnation)
 {
 	u32 index = cman_index(&sm->config.nodes, nodeid);
 
@@ -460,11 +460,11 @@ static bool is_member(struct cman_sm *sm, u32 nodeid, u64 incarnation)
  * it back. Records are known to members alone; a view, which is in sm->next, names
  * each member of the one before.
  */
-static bool follows(struct cman_sm *sm, const struct cman_from *from,
-		    const struct cman_msg *msg)
+static bool decision_follows_view(struct cman_sm *sm, const struct cman_from *from,
+				  const struct cman_msg *msg)
 {
 	const struct cman_state *next = &sm->next;
-	u32 known = next->nr_departed, i;
+	u32 nr_matched = next->nr_departed, i;
 
 	if (msg->value[0] == CMAN_VALUE_BATCH)
 		return from->member;
@@ -473,15 +473,15 @@ static bool follows(struct cman_sm *sm, const struct cman_from *from,
 
 		if (entry->joined_generation == next->generation)
 			continue;
-		if (!is_member(sm, entry->nodeid, entry->incarnation))
+		if (!nodeid_is_member(sm, entry->nodeid, entry->incarnation))
 			return false;
-		known++;
+		nr_matched++;
 	}
 	for (i = 0; i < next->nr_departed; i++)
-		if (!is_member(sm, next->departed[i].nodeid,
-			       next->departed[i].incarnation))
+		if (!nodeid_is_member(sm, next->departed[i].nodeid,
+				      next->departed[i].incarnation))
 			return false;
-	return known == sm->state.nr_members;
+	return nr_matched == sm->state.nr_members;
 }
 
 enum cman_drop cman_learn_check_decision(struct cman_sm *sm,
@@ -504,5 +504,5 @@ enum cman_drop cman_learn_check_decision(struct cman_sm *sm,
 				msg->value_len);
 	if (drop)
 		return drop;
-	return follows(sm, from, msg) ? CMAN_DROP_NONE : CMAN_DROP_STALE;
+	return decision_follows_view(sm, from, msg) ? CMAN_DROP_NONE : CMAN_DROP_STALE;
 }

@@ -136,17 +136,17 @@ static inline u64 cman_get_u64(struct cman_reader *r)
 /* Cannot be above @max, nor in more bytes than it needs: it has one encoding. */
 static inline u64 cman_get_varint(struct cman_reader *r, u64 max)
 {
-	u64 v = 0, part;
+	u64 v = 0, bits;
 	u32 shift;
 	u8 byte;
 
 	for (shift = 0; shift < 64; shift += 7) {
 		byte = cman_get_u8(r);
-		part = byte & 0x7f;
-		if (part > (max - v) >> shift || (shift && !byte))
+		bits = byte & 0x7f;
+		if (bits > (max - v) >> shift || (shift && !byte))
 			break;
-		v |= part << shift;
-		if (part == byte)
+		v |= bits << shift;
+		if (bits == byte)
 			return v;
 	}
 	r->out_of_range = !r->error;

@@ -14,21 +14,21 @@ cman_set cman_find_dead(const struct cman_evidence *evidence)
 	u32 i, k;
 
 	cman_for_each(i, evidence->members) {
-		cman_set observers = evidence->reporters & ~cman_bit(i);
+		cman_set reporters = evidence->reporters & ~cman_bit(i);
 		u32 accusers = 0;
 
-		cman_for_each(k, observers)
+		cman_for_each(k, reporters)
 			if (evidence->unreachable[k] & cman_bit(i))
 				accusers++;
-		if (accusers * 2 > cman_set_weight(observers))
+		if (accusers * 2 > cman_set_weight(reporters))
 			dead |= cman_bit(i);
 	}
 	return dead;
 }
 
 /* For each of @nodes, the others to or from which its link is broken. */
-static void find_links(const struct cman_evidence *evidence, cman_set nodes,
-		       cman_set *links)
+static void collect_broken_links(const struct cman_evidence *evidence, cman_set nodes,
+				 cman_set *links)
 {
 	cman_set set;
 	u32 i, k;
@@ -44,7 +44,7 @@ static void find_links(const struct cman_evidence *evidence, cman_set nodes,
 }
 
 /* Some broken link among @nodes, or false. */
-static bool find_broken(const cman_set *links, cman_set nodes, u32 *a, u32 *b)
+static bool find_broken_link(const cman_set *links, cman_set nodes, u32 *a, u32 *b)
 {
 	u32 i;
 
@@ -59,10 +59,10 @@ static bool find_broken(const cman_set *links, cman_set nodes, u32 *a, u32 *b)
 }
 
 /* Fewer nodes, then fewer votes, then the higher nodeids. */
-static bool better(const struct cman_nodelist *table, cman_set a, cman_set b)
+static bool is_cheaper_to_evict(const struct cman_nodelist *nodelist, cman_set a, cman_set b)
 {
 	u32 na = cman_set_weight(a), nb = cman_set_weight(b);
-	u32 va = cman_votes(table, a), vb = cman_votes(table, b);
+	u32 va = cman_votes(nodelist, a), vb = cman_votes(nodelist, b);
 
 	if (na != nb)
 		return na < nb;
@@ -72,71 +72,72 @@ static bool better(const struct cman_nodelist *table, cman_set a, cman_set b)
 }
 
 /* Of each broken link one end must go: bit n of @path says which, the nth time. */
-static cman_set follow(const cman_set *links, cman_set nodes, u32 path)
+static cman_set evictions_for_path(const cman_set *links, cman_set nodes, u32 path)
 {
-	cman_set gone = 0;
+	cman_set evicted = 0;
 	u32 a, b, n;
 
-	for (n = 0; find_broken(links, nodes & ~gone, &a, &b); n++) {
+	for (n = 0; find_broken_link(links, nodes & ~evicted, &a, &b); n++) {
 		if (n == EXACT_MAX)
 			return 0;
-		gone |= cman_bit(path & (1U << n) ? a : b);
+		evicted |= cman_bit(path & (1U << n) ? a : b);
 	}
-	return gone;
+	return evicted;
 }
 
 /* Too many to try: again and again the one with most broken links. */
-static cman_set greedy(const struct cman_nodelist *table, const cman_set *links, cman_set nodes)
+static cman_set choose_evictions_greedy(const struct cman_nodelist *nodelist, const cman_set *links,
+					cman_set nodes)
 {
-	cman_set gone = 0;
+	cman_set evicted = 0;
 	u32 a, b, i;
 
-	while (find_broken(links, nodes & ~gone, &a, &b)) {
+	while (find_broken_link(links, nodes & ~evicted, &a, &b)) {
 		u32 most = 0, worst = a;
 
-		cman_for_each(i, nodes & ~gone) {
-			u32 nr = cman_set_weight(links[i] & nodes & ~gone);
+		cman_for_each(i, nodes & ~evicted) {
+			u32 nr = cman_set_weight(links[i] & nodes & ~evicted);
 
 			if (nr > most ||
 			    (nr == most &&
-			     better(table, cman_bit(i), cman_bit(worst)))) {
+			     is_cheaper_to_evict(nodelist, cman_bit(i), cman_bit(worst)))) {
 				most = nr;
 				worst = i;
 			}
 		}
-		gone |= cman_bit(worst);
+		evicted |= cman_bit(worst);
 	}
-	return gone;
+	return evicted;
 }
 
-cman_set cman_choose_evictions(const struct cman_nodelist *table,
+cman_set cman_choose_evictions(const struct cman_nodelist *nodelist,
 			       const struct cman_evidence *evidence, cman_set dead)
 {
-	cman_set nodes = evidence->members & ~dead, best = 0, gone;
+	cman_set nodes = evidence->members & ~dead, best = 0, evicted;
 	cman_set links[CMAN_NODES_MAX];
 	u32 a, b, path;
 
-	find_links(evidence, nodes, links);
-	if (!find_broken(links, nodes, &a, &b))
+	collect_broken_links(evidence, nodes, links);
+	if (!find_broken_link(links, nodes, &a, &b))
 		return 0;
 	for (path = 0; path < 1U << EXACT_MAX; path++) {
-		gone = follow(links, nodes, path);
-		if (gone && (!best || better(table, gone, best)))
-			best = gone;
+		evicted = evictions_for_path(links, nodes, path);
+		if (evicted && (!best || is_cheaper_to_evict(nodelist, evicted, best)))
+			best = evicted;
 	}
-	return best ? best : greedy(table, links, nodes);
+	return best ? best : choose_evictions_greedy(nodelist, links, nodes);
 }
 
 /*
  * When a quorum meets again, nobody is removed for this long: a host lets its machines go on
  * one after the other, and a node that is back does not have all its links at once.
  */
-#define REUNION_MS	3000
+#define QUORUM_HOLDOFF_MS	3000
 
-static void track(struct cman_sm *sm, u32 index, struct cman_track *track,
-		  u64 incarnation, const struct cman_msg *msg)
+static void update_track(struct cman_sm *sm, u32 index, struct cman_track *track,
+			 u64 incarnation, const struct cman_msg *msg)
 {
-	enum cman_option disagrees;
+	enum cman_option mismatch;
 
 	if (track->incarnation != incarnation) {
 		memset(track, 0, sizeof(*track));
@@ -162,53 +163,53 @@ static void track(struct cman_sm *sm, u32 index, struct cman_track *track,
 	track->origin = msg->origin;
 	track->version = msg->version;
 	track->stored = msg->stored;
-	disagrees = cman_options_compare(&sm->options, &msg->options);
+	mismatch = cman_options_compare(&sm->options, &msg->options);
 	/* Two tables of one origin are nobody's mistake, and have the same indexes. */
-	if (disagrees == CMAN_OPT_NODELIST && cman_has_same_origin(sm, track)) {
-		track->mismatch = disagrees;
+	if (mismatch == CMAN_OPT_NODELIST && cman_has_same_origin(sm, track)) {
+		track->mismatch = mismatch;
 		return;
 	}
-	if (disagrees && disagrees != track->mismatch)
-		cman_log(sm, CMAN_LOG_REFUSED, index, disagrees,
+	if (mismatch && mismatch != track->mismatch)
+		cman_log(sm, CMAN_LOG_REFUSED, index, mismatch,
 			 cman_pack_timing(track));
-	track->mismatch = disagrees;
+	track->mismatch = mismatch;
 	/* Sets mean other nodes there. */
-	if (disagrees == CMAN_OPT_NODELIST) {
+	if (mismatch == CMAN_OPT_NODELIST) {
 		track->unreachable = 0;
 		track->duplicates = 0;
 		track->in_grace = 0;
 	}
 }
 
-static void forget_outsider(struct cman_unknown_nodes *outsiders, u32 nodeid)
+static void forget_unknown_node(struct cman_unknown_nodes *unknown, u32 nodeid)
 {
 	u32 i, nr = 0;
 
-	for (i = 0; i < outsiders->nr_members; i++)
-		if (outsiders->members[i] != nodeid)
-			outsiders->members[nr++] = outsiders->members[i];
-	outsiders->nr_members = nr;
-	if (outsiders->discovering == nodeid)
-		outsiders->discovering = 0;
+	for (i = 0; i < unknown->nr_members; i++)
+		if (unknown->members[i] != nodeid)
+			unknown->members[nr++] = unknown->members[i];
+	unknown->nr_members = nr;
+	if (unknown->discovering == nodeid)
+		unknown->discovering = 0;
 }
 
-static void note_outsider(struct cman_sm *sm, u32 nodeid, enum cman_role role)
+static void record_unknown_node(struct cman_sm *sm, u32 nodeid, enum cman_role role)
 {
-	struct cman_unknown_nodes *outsiders = &sm->detect.unknown;
+	struct cman_unknown_nodes *unknown = &sm->detect.unknown;
 
-	forget_outsider(outsiders, nodeid);
+	forget_unknown_node(unknown, nodeid);
 	if (role != CMAN_ROLE_MEMBER) {
-		outsiders->discovering = nodeid;
-		outsiders->discovering_ms = sm->now;
-	} else if (outsiders->nr_members < CMAN_NODES_MAX) {
-		outsiders->members[outsiders->nr_members++] = nodeid;
+		unknown->discovering = nodeid;
+		unknown->discovering_ms = sm->now;
+	} else if (unknown->nr_members < CMAN_NODES_MAX) {
+		unknown->members[unknown->nr_members++] = nodeid;
 	}
 }
 
 void cman_detect_unknown_node(struct cman_sm *sm, u32 nodeid, enum cman_role role)
 {
 	sm->detect.unknown.unlisted_ms = sm->now;
-	note_outsider(sm, nodeid, role);
+	record_unknown_node(sm, nodeid, role);
 }
 
 void cman_detect_tombstoned_node(struct cman_sm *sm, u32 nodeid, enum cman_role role)
@@ -216,30 +217,30 @@ void cman_detect_tombstoned_node(struct cman_sm *sm, u32 nodeid, enum cman_role 
 	if (role == CMAN_ROLE_MEMBER)
 		cman_detect_unknown_node(sm, nodeid, role);
 	else
-		forget_outsider(&sm->detect.unknown, nodeid);
+		forget_unknown_node(&sm->detect.unknown, nodeid);
 }
 
 int cman_detect_confirm_off(struct cman_sm *sm, u32 nodeid)
 {
 	if (cman_is_recent(sm, sm->detect.unknown.unlisted_ms))
 		return -EADDRINUSE;
-	forget_outsider(&sm->detect.unknown, nodeid);
+	forget_unknown_node(&sm->detect.unknown, nodeid);
 	return 0;
 }
 
 /* A node of the table is none, once its own table is the same, or an older one. */
-static void note_table(struct cman_sm *sm, u32 index, const struct cman_msg *msg)
+static void check_peer_nodelist(struct cman_sm *sm, u32 index, const struct cman_msg *msg)
 {
 	u32 nodeid = cman_nodeid(sm, index);
 	const struct cman_nodelist *own = &sm->config.nodes;
 	/* Two people have forced a table each. */
-	bool rival = msg->version == own->version && !cman_is_joint(own) &&
-		     msg->options.nodelist_digest != sm->options.nodelist_digest;
+	bool conflict = msg->version == own->version && !cman_is_joint(own) &&
+			msg->options.nodelist_digest != sm->options.nodelist_digest;
 
-	if (msg->origin != cman_origin(sm) || msg->version > own->version || rival)
-		note_outsider(sm, nodeid, msg->role);
+	if (msg->origin != cman_origin(sm) || msg->version > own->version || conflict)
+		record_unknown_node(sm, nodeid, msg->role);
 	else
-		forget_outsider(&sm->detect.unknown, nodeid);
+		forget_unknown_node(&sm->detect.unknown, nodeid);
 }
 
 void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
@@ -249,25 +250,25 @@ void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 
 	if (!from->member && peer->other.incarnation != from->incarnation)
 		peer->prev_other_rx_ms = peer->other.last_rx_ms;
-	track(sm, from->index, from->member ? &peer->member : &peer->other,
-	      from->incarnation, msg);
-	note_table(sm, from->index, msg);
+	update_track(sm, from->index, from->member ? &peer->member : &peer->other,
+		     from->incarnation, msg);
+	check_peer_nodelist(sm, from->index, msg);
 	/* Another incarnation does not bring back the member that was lost. */
 	if (from->member || !(sm->members & cman_bit(from->index)))
 		sm->detect.lost &= ~cman_bit(from->index);
 }
 
-void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set anew)
+void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered)
 {
-	struct cman_unknown_nodes *outsiders = &sm->detect.unknown;
+	struct cman_unknown_nodes *unknown = &sm->detect.unknown;
 	u32 i;
 
 	/* P9 waits for silent ones, too. But a person has said that they are off. */
-	if (sm->config.nodes.forced && !cman_is_recent(sm, outsiders->unlisted_ms))
-		outsiders->nr_members = 0;
-	cman_for_each(i, anew)
+	if (sm->config.nodes.forced && !cman_is_recent(sm, unknown->unlisted_ms))
+		unknown->nr_members = 0;
+	cman_for_each(i, renumbered)
 		memset(&sm->detect.peers[i], 0, sizeof(sm->detect.peers[i]));
-	sm->detect.unreachable = (sm->detect.unreachable | anew) & cman_monitored_nodes(sm);
+	sm->detect.unreachable = (sm->detect.unreachable | renumbered) & cman_monitored_nodes(sm);
 	cman_for_each(i, cman_set_below(sm->config.nodes.nr)) {
 		struct cman_track *other = &sm->detect.peers[i].other;
 
@@ -276,7 +277,7 @@ void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set anew)
 			other->mismatch = CMAN_OPT_NODELIST;
 		/* P8 covers it now. */
 		if (sm->all & cman_bit(i))
-			forget_outsider(outsiders, cman_nodeid(sm, i));
+			forget_unknown_node(unknown, cman_nodeid(sm, i));
 	}
 }
 
@@ -312,7 +313,7 @@ void cman_detect_view_changed(struct cman_sm *sm)
 		}
 		member->deadline_ms = max_t(u64, member->deadline_ms,
 					    sm->now + cman_hold_ms(sm));
-		peer->bad_since_ms = 0;
+		peer->failed_since_ms = 0;
 	}
 	sm->detect.missed &= sm->members;
 	sm->detect.unreachable &= ~sm->members;
@@ -352,7 +353,7 @@ void cman_detect_after_pause(struct cman_sm *sm, u32 late_ms)
 		peer->member.deadline_ms += late_ms;
 		peer->other.deadline_ms += late_ms;
 		if (first)
-			peer->bad_since_ms = 0;
+			peer->failed_since_ms = 0;
 	}
 	sm->detect.regained_ms = cman_postpone(sm, sm->detect.regained_ms, late_ms);
 	if (first)
@@ -360,9 +361,9 @@ void cman_detect_after_pause(struct cman_sm *sm, u32 late_ms)
 	sm->detect.starved_ms = sm->now;
 }
 
-static cman_set find_unheard(const struct cman_sm *sm)
+static cman_set find_unreachable(const struct cman_sm *sm)
 {
-	cman_set unheard = 0;
+	cman_set unreachable = 0;
 	u32 i;
 
 	cman_for_each(i, cman_monitored_nodes(sm)) {
@@ -374,26 +375,26 @@ static cman_set find_unheard(const struct cman_sm *sm)
 		if ((member && cman_in_other_cluster(sm, track)) ||
 		    !track->deadline_ms || sm->now >= track->deadline_ms ||
 		    track->stalled || (sm->detect.lost & cman_bit(i)))
-			unheard |= cman_bit(i);
+			unreachable |= cman_bit(i);
 	}
-	return unheard;
+	return unreachable;
 }
 
 /* Two machines with one nodeid, or one that restarted a moment ago. */
-static cman_set find_rivals(const struct cman_sm *sm)
+static cman_set find_duplicates(const struct cman_sm *sm)
 {
-	cman_set rivals = 0;
+	cman_set duplicates = 0;
 	u32 i;
 
 	cman_for_each(i, cman_monitored_nodes(sm)) {
 		if (cman_is_recent(sm, sm->detect.peers[i].other.last_rx_ms) &&
 		    cman_prev_incarnation_alive(sm, i))
-			rivals |= cman_bit(i);
+			duplicates |= cman_bit(i);
 	}
-	return rivals;
+	return duplicates;
 }
 
-static void report(struct cman_sm *sm)
+static void report_suspects(struct cman_sm *sm)
 {
 	u32 i;
 
@@ -420,7 +421,7 @@ static void report(struct cman_sm *sm)
 }
 
 /* The word of each member that is about the view of this node. */
-static void gather(const struct cman_sm *sm, struct cman_evidence *evidence)
+static void gather_evidence(const struct cman_sm *sm, struct cman_evidence *evidence)
 {
 	u32 i;
 
@@ -438,15 +439,15 @@ static void gather(const struct cman_sm *sm, struct cman_evidence *evidence)
 }
 
 /* Are enough members heard to decide? */
-static bool is_together(const struct cman_sm *sm)
+static bool majority_is_reachable(const struct cman_sm *sm)
 {
-	cman_set here = sm->members & ~sm->detect.unreachable;
+	cman_set reachable = sm->members & ~sm->detect.unreachable;
 
-	return cman_is_majority(sm, here);
+	return cman_is_majority(sm, reachable);
 }
 
 /* Did a quorum meet again, or a node come back to it, less than @ms ago? */
-static bool met_within(const struct cman_sm *sm, u64 ms)
+static bool quorum_regained_within(const struct cman_sm *sm, u64 ms)
 {
 	return sm->detect.regained_ms &&
 	       sm->now - sm->detect.regained_ms < max_t(u64, ms, cman_detection_ms(sm));
@@ -460,18 +461,18 @@ static bool met_within(const struct cman_sm *sm, u64 ms)
  */
 static u32 grace_period_ms(const struct cman_sm *sm)
 {
-	u64 ms = max_t(u64, 2 * (sm->now - sm->detect.outage_start_ms), REUNION_MS);
+	u64 ms = max_t(u64, 2 * (sm->now - sm->detect.outage_start_ms), QUORUM_HOLDOFF_MS);
 
-	return (u32)min_t(u64, ms, REUNION_MS + sm->config.join_wait_ms);
+	return (u32)min_t(u64, ms, QUORUM_HOLDOFF_MS + sm->config.join_wait_ms);
 }
 
 /* Members in their grace period. One that has certainly ended, or has restarted, has none. */
-static cman_set find_awaited(const struct cman_sm *sm)
+static cman_set find_members_in_grace(const struct cman_sm *sm)
 {
 	cman_set found = 0;
 	u32 i;
 
-	if (!met_within(sm, sm->detect.grace_ms))
+	if (!quorum_regained_within(sm, sm->detect.grace_ms))
 		return 0;
 	cman_for_each(i, sm->detect.missed & sm->members)
 		if (!cman_is_recent(sm, sm->detect.peers[i].other.last_rx_ms))
@@ -480,52 +481,52 @@ static cman_set find_awaited(const struct cman_sm *sm)
 }
 
 /* With each one that comes back the others get their full time again. */
-static void note_reunion(struct cman_sm *sm)
+static void update_grace_period(struct cman_sm *sm)
 {
 	struct cman_detect *detect = &sm->detect;
-	bool together = is_together(sm);
+	bool majority = majority_is_reachable(sm);
 
 	/* Another loss of quorum within the grace period belongs to the same outage. */
-	if (!together && !met_within(sm, detect->grace_ms))
+	if (!majority && !quorum_regained_within(sm, detect->grace_ms))
 		detect->outage_start_ms = sm->now;
-	if (!together)
+	if (!majority)
 		detect->missed = sm->members;
-	if (!together || (detect->missed & ~detect->unreachable)) {
+	if (!majority || (detect->missed & ~detect->unreachable)) {
 		detect->missed &= detect->unreachable;
 		detect->regained_ms = sm->now;
 		detect->grace_ms = grace_period_ms(sm);
 		detect->in_grace = 0;
 	}
-	if (!together)
+	if (!majority)
 		return;
-	if (!detect->in_grace && find_awaited(sm))
+	if (!detect->in_grace && find_members_in_grace(sm))
 		cman_log(sm, CMAN_LOG_GRACE_PERIOD, sm->self,
 			 max_t(u64, detect->grace_ms, cman_detection_ms(sm)) / 1000,
-			 cman_set_to_u64(find_awaited(sm)));
-	detect->in_grace = find_awaited(sm);
+			 cman_set_to_u64(find_members_in_grace(sm)));
+	detect->in_grace = find_members_in_grace(sm);
 }
 
 /*
  * Members that have time to come back, by the word of any: this node may be new, or have
  * stood still.
  */
-static cman_set spared(const struct cman_sm *sm)
+static cman_set members_in_grace_anywhere(const struct cman_sm *sm)
 {
-	cman_set awaited = sm->detect.in_grace;
+	cman_set in_grace = sm->detect.in_grace;
 	u32 i;
 
-	if (!is_together(sm))
+	if (!majority_is_reachable(sm))
 		return 0;
 	cman_for_each(i, cman_reachable_members(sm)) {
 		const struct cman_track *track = &sm->detect.peers[i].member;
 
 		if (cman_in_same_view(sm, track))
-			awaited |= track->in_grace;
+			in_grace |= track->in_grace;
 	}
-	return awaited;
+	return in_grace;
 }
 
-static cman_set not_heard_by(const struct cman_evidence *evidence, u32 i)
+static cman_set find_accusers(const struct cman_evidence *evidence, u32 i)
 {
 	cman_set set = 0;
 	u32 k;
@@ -537,73 +538,73 @@ static cman_set not_heard_by(const struct cman_evidence *evidence, u32 i)
 }
 
 /* For a heartbeat or two a death looks like a broken link: not all have noticed it. */
-static void log_bad(struct cman_sm *sm, u32 i, bool silent,
-		    const struct cman_evidence *evidence)
+static void log_failed_member(struct cman_sm *sm, u32 i, bool silent,
+			      const struct cman_evidence *evidence)
 {
 	struct cman_peer *peer = &sm->detect.peers[i];
 
-	if (peer->bad_logged)
+	if (peer->failure_logged)
 		return;
 	if (silent)
 		cman_log(sm, CMAN_LOG_DEAD, i,
-			 cman_set_to_u64(not_heard_by(evidence, i)), 0);
+			 cman_set_to_u64(find_accusers(evidence, i)), 0);
 	else if ((sm->detect.evict & cman_bit(i)) &&
-		 sm->now - peer->bad_since_ms >= 2 * sm->config.heartbeat_ms)
+		 sm->now - peer->failed_since_ms >= 2 * sm->config.heartbeat_ms)
 		cman_log(sm, CMAN_LOG_EVICT, i,
 			 cman_set_to_u64(sm->detect.unreachable), 0);
 	else
 		return;
-	peer->bad_logged = true;
+	peer->failure_logged = true;
 }
 
-static void judge(struct cman_sm *sm)
+static void evaluate_members(struct cman_sm *sm)
 {
 	struct cman_detect *detect = &sm->detect;
 	cman_set ended = cman_ended_acceptors(sm);
-	cman_set bad, silent, was_dead = detect->dead;
+	cman_set failed, silent, was_dead = detect->dead;
 	struct cman_evidence evidence;
 	u32 i;
 
-	note_reunion(sm);
-	gather(sm, &evidence);
+	update_grace_period(sm);
+	gather_evidence(sm, &evidence);
 	silent = cman_find_dead(&evidence);
 	detect->dead = silent | (sm->members & ended);
 	/* A link is not broken while the node at its other end has time to come back. */
 	detect->evict = cman_choose_evictions(&sm->config.nodes, &evidence,
-					      detect->dead | spared(sm));
-	bad = detect->dead | detect->evict;
+					      detect->dead | members_in_grace_anywhere(sm));
+	failed = detect->dead | detect->evict;
 	cman_for_each(i, sm->members) {
 		struct cman_peer *peer = &detect->peers[i];
 
 		/* A node that is heard again is given the time of a broken link. */
-		if (!(bad & cman_bit(i)) ||
+		if (!(failed & cman_bit(i)) ||
 		    (was_dead & ~detect->dead & cman_bit(i)))
-			peer->bad_since_ms = 0;
-		if ((bad & cman_bit(i)) && !peer->bad_since_ms) {
-			peer->bad_since_ms = sm->now;
-			peer->bad_logged = false;
+			peer->failed_since_ms = 0;
+		if ((failed & cman_bit(i)) && !peer->failed_since_ms) {
+			peer->failed_since_ms = sm->now;
+			peer->failure_logged = false;
 		}
-		if (bad & cman_bit(i))
-			log_bad(sm, i, silent & cman_bit(i), &evidence);
+		if (failed & cman_bit(i))
+			log_failed_member(sm, i, silent & cman_bit(i), &evidence);
 	}
 }
 
 void cman_detect_tick(struct cman_sm *sm)
 {
-	sm->detect.unreachable = find_unheard(sm);
-	sm->detect.duplicates = find_rivals(sm);
+	sm->detect.unreachable = find_unreachable(sm);
+	sm->detect.duplicates = find_duplicates(sm);
 	if (sm->role != CMAN_ROLE_MEMBER)
 		return;
-	report(sm);
-	judge(sm);
+	report_suspects(sm);
+	evaluate_members(sm);
 }
 
-static bool any_older(const struct cman_sm *sm, cman_set set, u64 age_ms)
+static bool any_failed_for(const struct cman_sm *sm, cman_set set, u64 age_ms)
 {
 	u32 i;
 
 	cman_for_each(i, set) {
-		u64 since = sm->detect.peers[i].bad_since_ms;
+		u64 since = sm->detect.peers[i].failed_since_ms;
 
 		if (since && sm->now - since >= age_ms)
 			return true;
@@ -620,15 +621,16 @@ static bool any_older(const struct cman_sm *sm, cman_set set, u64 age_ms)
 cman_set cman_detect_members_to_remove(const struct cman_sm *sm)
 {
 	const struct cman_detect *detect = &sm->detect;
-	u32 beat = sm->config.heartbeat_ms;
-	u64 link_ms = (u64)beat * (sm->config.dead_threshold / 2 + 3);
-	cman_set dead = detect->dead & ~spared(sm), remove = 0;
+	u32 heartbeat_ms = sm->config.heartbeat_ms;
+	u64 link_ms = (u64)heartbeat_ms * (sm->config.dead_threshold / 2 + 3);
+	cman_set dead = detect->dead & ~members_in_grace_anywhere(sm), remove = 0;
 
-	if (is_together(sm) && (sm->link_unstable || met_within(sm, REUNION_MS)))
+	if (majority_is_reachable(sm) &&
+	    (sm->link_unstable || quorum_regained_within(sm, QUORUM_HOLDOFF_MS)))
 		return 0;
-	if (any_older(sm, dead, beat))
+	if (any_failed_for(sm, dead, heartbeat_ms))
 		remove |= dead;
-	if (any_older(sm, detect->evict, link_ms))
+	if (any_failed_for(sm, detect->evict, link_ms))
 		remove |= detect->evict;
 	return remove;
 }

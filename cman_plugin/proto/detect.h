@@ -22,7 +22,7 @@ struct cman_evidence {
 /* More than half of the other observers do not hear them. */
 cman_set cman_find_dead(const struct cman_evidence *evidence);
 /* The smallest set without which all others hear each other, beside @dead. */
-cman_set cman_choose_evictions(const struct cman_nodelist *table,
+cman_set cman_choose_evictions(const struct cman_nodelist *nodelist,
 			       const struct cman_evidence *evidence, cman_set dead);
 
 /*
@@ -51,8 +51,8 @@ void cman_detect_after_pause(struct cman_sm *sm, u32 late_ms);
 void cman_detect_tick(struct cman_sm *sm);
 /* There is a new view: each of its members has a full term to be heard. */
 void cman_detect_view_changed(struct cman_sm *sm);
-/* There is a new table. The indexes in @anew stand for other nodes than before. */
-void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set anew);
+/* There is a new table. The indexes in @renumbered stand for other nodes than before. */
+void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered);
 /* The members to remove now. */
 cman_set cman_detect_members_to_remove(const struct cman_sm *sm);
 

@@ -56,12 +56,12 @@ static const char *check_present(const struct cman_sm *sm)
 
 const char *cman_check_invariants(const struct cman_sm *sm)
 {
-	const char *broken;
+	const char *violation;
 
 	if (sm->role != CMAN_ROLE_MEMBER || sm->leave.lingering)
 		return NULL;
-	broken = check_ended(sm);
-	if (!broken)
-		broken = check_fenced(sm);
-	return broken ? broken : check_present(sm);
+	violation = check_ended(sm);
+	if (!violation)
+		violation = check_fenced(sm);
+	return violation ? violation : check_present(sm);
 }

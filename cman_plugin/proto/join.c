@@ -4,7 +4,7 @@
 #include "liveness.h"
 #include "join.h"
 
-static void begin_join(struct cman_sm *sm, u32 index)
+static void join_start(struct cman_sm *sm, u32 index)
 {
 	struct cman_action *action = cman_emit(sm, CMAN_ACT_WAITING);
 
@@ -22,10 +22,10 @@ void cman_join_cluster_found(struct cman_sm *sm, u32 index)
 {
 	sm->join.cluster_rx_ms = sm->now;
 	if (sm->role == CMAN_ROLE_DISCOVERING && !sm->join.no_reply)
-		begin_join(sm, index);
+		join_start(sm, index);
 }
 
-static void send_join(struct cman_sm *sm, cman_set dst)
+static void join_send_request(struct cman_sm *sm, cman_set dst)
 {
 	struct cman_msg msg;
 
@@ -41,13 +41,13 @@ static void send_join(struct cman_sm *sm, cman_set dst)
  * noticed that its coordinator is gone. A member that talks and hears nobody does
  * not, nor does a recording of one: neither may keep this node waiting.
  */
-static bool is_ignored(const struct cman_sm *sm)
+static bool join_is_unanswered(const struct cman_sm *sm)
 {
 	return !sm->join.bound &&
 	       sm->now - sm->join.since_ms >= 3 * cman_hold_ms(sm);
 }
 
-static void seek_again(struct cman_sm *sm)
+static void join_restart_discovery(struct cman_sm *sm)
 {
 	sm->role = CMAN_ROLE_DISCOVERING;
 	sm->join.discovery_start_ms = sm->now;
@@ -59,23 +59,23 @@ static void seek_again(struct cman_sm *sm)
 
 void cman_join_tick(struct cman_sm *sm)
 {
-	bool history = sm->now - sm->join.cluster_rx_ms < 2 * cman_detection_ms(sm);
+	bool cluster_alive = sm->now - sm->join.cluster_rx_ms < 2 * cman_detection_ms(sm);
 
 	if (sm->leave.requested) {
 		cman_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
 		return;
 	}
-	if (sm->role == CMAN_ROLE_JOINING && (!history || is_ignored(sm))) {
-		if (history)
+	if (sm->role == CMAN_ROLE_JOINING && (!cluster_alive || join_is_unanswered(sm))) {
+		if (cluster_alive)
 			cman_log(sm, CMAN_LOG_JOIN_NO_REPLY, sm->self, 0, 0);
-		sm->join.no_reply = history;
-		seek_again(sm);
+		sm->join.no_reply = cluster_alive;
+		join_restart_discovery(sm);
 	}
-	if (!history)
+	if (!cluster_alive)
 		sm->join.no_reply = false;
 	/* It goes on to ask while it looks for others: a link may become whole. */
 	if (sm->role == CMAN_ROLE_JOINING || sm->join.no_reply)
-		send_join(sm, sm->all);
+		join_send_request(sm, sm->all);
 }
 
 /*
@@ -83,9 +83,9 @@ void cman_join_tick(struct cman_sm *sm)
  * node never goes back to a challenge that it has left, and the coordinator that
  * challenges it knows of all its answers before.
  */
-static enum cman_drop on_challenge(struct cman_sm *sm,
-				   const struct cman_from *from,
-				   const struct cman_msg *msg)
+static enum cman_drop join_recv_challenge(struct cman_sm *sm,
+					  const struct cman_from *from,
+					  const struct cman_msg *msg)
 {
 	if (sm->role != CMAN_ROLE_JOINING &&
 	    !(sm->role == CMAN_ROLE_DISCOVERING && sm->join.no_reply))
@@ -95,10 +95,10 @@ static enum cman_drop on_challenge(struct cman_sm *sm,
 	if (msg->nr_responses != sm->join.nr_responses)
 		return CMAN_DROP_STALE;
 	if (sm->role != CMAN_ROLE_JOINING)
-		begin_join(sm, from->index);
+		join_start(sm, from->index);
 	sm->join.bound = msg->nonce;
 	sm->join.nr_responses++;
-	send_join(sm, cman_bit(from->index));
+	join_send_request(sm, cman_bit(from->index));
 	return CMAN_DROP_NONE;
 }
 
@@ -109,7 +109,7 @@ enum cman_drop cman_join_recv(struct cman_sm *sm,
 	if (msg->incarnation != sm->incarnation)
 		return CMAN_DROP_STALE;
 	if (msg->type == CMAN_MSG_CHALLENGE)
-		return on_challenge(sm, from, msg);
+		return join_recv_challenge(sm, from, msg);
 	if (sm->role == CMAN_ROLE_MEMBER)
 		return CMAN_DROP_STATE;
 	if (!msg->code || msg->code >= CMAN_OPT_COUNT)
@@ -118,8 +118,8 @@ enum cman_drop cman_join_recv(struct cman_sm *sm,
 	return CMAN_DROP_NONE;
 }
 
-static const struct cman_entry *find_self(const struct cman_sm *sm,
-					  const struct cman_state *state)
+static const struct cman_entry *find_own_entry(const struct cman_sm *sm,
+					       const struct cman_state *state)
 {
 	u32 i;
 
@@ -147,7 +147,7 @@ enum cman_drop cman_join_check_first_view(struct cman_sm *sm,
 
 	if (drop || msg->value[0] != CMAN_VALUE_VIEW)
 		return drop ? drop : CMAN_DROP_STATE;
-	entry = find_self(sm, &sm->next);
+	entry = find_own_entry(sm, &sm->next);
 	if (!entry)
 		return CMAN_DROP_STATE;
 	if (entry->nonce != sm->join.bound || (sm->next.nodes.version <= sm->config.nodes.version &&

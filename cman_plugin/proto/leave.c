@@ -43,7 +43,7 @@ void cman_leave_recv_request(struct cman_sm *sm, u32 index)
  * A member with another history, which is quorate, says that this one has ended.
  * Not if this one was quorate lately.
  */
-static enum cman_drop give_up(struct cman_sm *sm)
+static enum cman_drop leave_self_evict(struct cman_sm *sm)
 {
 	if (sm->quorate.is_quorate ||
 	    sm->now - sm->quorate.last_ms < 2 * cman_detection_ms(sm))
@@ -66,11 +66,11 @@ enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_fro
 	}
 	sm->leave.evicted_by = cman_nodeid(sm, from->index);
 	if (!cman_uuid_equal(&msg->uuid, &sm->state.uuid))
-		return give_up(sm);
+		return leave_self_evict(sm);
 	if (!from->member && msg->generation == sm->state.generation) {
 		/* Each had the other fenced, and knows another view. */
 		if (!sm->config.two_node)
-			return give_up(sm);
+			return leave_self_evict(sm);
 		sm->leave.mutually_fenced = true;
 		return CMAN_DROP_NONE;
 	}
@@ -85,7 +85,7 @@ enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_fro
 }
 
 /* The one with quorum, then that with more votes, then the lower lifetime. */
-static bool is_larger(const struct cman_sm *sm, const struct cman_msg *msg)
+static bool other_cluster_is_stronger(const struct cman_sm *sm, const struct cman_msg *msg)
 {
 	bool quorate = msg->flags & CMAN_HELLO_QUORATE;
 
@@ -113,7 +113,7 @@ void cman_leave_if_weaker_cluster(struct cman_sm *sm, const struct cman_msg *msg
 	if (sm->role != CMAN_ROLE_MEMBER || leave->lingering ||
 	    msg->role != CMAN_ROLE_MEMBER ||
 	    cman_uuid_equal(&msg->uuid, &sm->state.uuid) ||
-	    !is_larger(sm, msg))
+	    !other_cluster_is_stronger(sm, msg))
 		return;
 	if (sm->now - leave->stronger_rx_ms >= cman_hold_ms(sm))
 		leave->stronger_since_ms = sm->now;

@@ -20,7 +20,7 @@ bool cman_in_same_view(const struct cman_sm *sm, const struct cman_track *track)
 
 cman_set cman_live_nodes(const struct cman_sm *sm)
 {
-	cman_set heard = cman_self(sm);
+	cman_set live = cman_self(sm);
 	u32 i;
 
 	cman_for_each(i, cman_monitored_nodes(sm)) {
@@ -28,9 +28,9 @@ cman_set cman_live_nodes(const struct cman_sm *sm)
 
 		if (cman_is_recent(sm, peer->member.last_rx_ms) ||
 		    cman_is_recent(sm, peer->other.last_rx_ms))
-			heard |= cman_bit(i);
+			live |= cman_bit(i);
 	}
-	return heard;
+	return live;
 }
 
 /* Not detect.unheard: a member that is stalled, or elsewhere, runs. */
@@ -77,15 +77,15 @@ bool cman_prev_incarnation_silent(const struct cman_sm *sm, u32 index)
 /* A member of a cluster may go on to write when it falls silent. */
 u32 cman_local_unknown_node(const struct cman_sm *sm)
 {
-	const struct cman_unknown_nodes *outsiders = &sm->detect.unknown;
+	const struct cman_unknown_nodes *unknown = &sm->detect.unknown;
 
 	/* The other nodes of its old table form no cluster either. */
 	if (cman_has_removal_notice(sm) && !cman_is_removed(sm))
 		return sm->config.nodeid;
-	if (outsiders->nr_members)
-		return outsiders->members[outsiders->nr_members - 1];
-	return sm->now - outsiders->discovering_ms < sm->config.formation_wait_ms ?
-	       outsiders->discovering : 0;
+	if (unknown->nr_members)
+		return unknown->members[unknown->nr_members - 1];
+	return sm->now - unknown->discovering_ms < sm->config.formation_wait_ms ?
+	       unknown->discovering : 0;
 }
 
 u32 cman_any_unknown_node(const struct cman_sm *sm)
@@ -104,12 +104,12 @@ u32 cman_any_unknown_node(const struct cman_sm *sm)
 
 u64 cman_min_reachable_slot(const struct cman_sm *sm)
 {
-	u64 lowest = sm->paxos.slot;
+	u64 min_slot = sm->paxos.slot;
 	u32 i;
 
 	cman_for_each(i, cman_reachable_members(sm))
-		lowest = min_t(u64, lowest, sm->detect.peers[i].member.slot);
-	return lowest;
+		min_slot = min_t(u64, min_slot, sm->detect.peers[i].member.slot);
+	return min_slot;
 }
 
 /*
@@ -135,7 +135,7 @@ u64 cman_member_slot(const struct cman_sm *sm, u32 index)
  * With hold_ms a silent member becomes suspect later. It is not the coordinator
  * meanwhile.
  */
-static cman_set silent(const struct cman_sm *sm)
+static cman_set silent_members(const struct cman_sm *sm)
 {
 	cman_set found = 0;
 	u64 grace = cman_hold_ms(sm) - cman_detection_ms(sm);
@@ -152,10 +152,10 @@ static cman_set silent(const struct cman_sm *sm)
 
 u32 cman_coordinator(const struct cman_sm *sm)
 {
-	cman_set bad = sm->detect.dead | sm->detect.evict | silent(sm);
-	cman_set good = sm->members & ~bad;
+	cman_set failed = sm->detect.dead | sm->detect.evict | silent_members(sm);
+	cman_set candidates = sm->members & ~failed;
 
 	if (sm->progress_age_ms > sm->config.stall_ms)
-		good &= ~cman_self(sm);
-	return good ? cman_set_first(good) : CMAN_NO_INDEX;
+		candidates &= ~cman_self(sm);
+	return candidates ? cman_set_first(candidates) : CMAN_NO_INDEX;
 }

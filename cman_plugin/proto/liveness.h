@@ -22,9 +22,9 @@ static inline u64 cman_hold_ms(const struct cman_sm *sm)
 	return max_t(u64, sm->config.hold_ms, cman_detection_ms(sm));
 }
 
-static inline bool cman_is_recent(const struct cman_sm *sm, u64 heard_ms)
+static inline bool cman_is_recent(const struct cman_sm *sm, u64 last_rx_ms)
 {
-	return heard_ms && sm->now - heard_ms < cman_hold_ms(sm);
+	return last_rx_ms && sm->now - last_rx_ms < cman_hold_ms(sm);
 }
 
 /* @since_ms, without the time in which this node stood still. */

@@ -3,7 +3,7 @@
 #include "../../include/vcs_fnv.h"
 #include "nodelist.h"
 
-#define HAS_NOTICE	0x80	/* in the byte of a node's standing */
+#define HAS_REMOVAL_NOTICE	0x80	/* in the byte of a node's standing */
 
 bool cman_nodelist_add(struct cman_nodelist *nodes, u32 nodeid, u32 votes)
 {
@@ -18,7 +18,7 @@ bool cman_nodelist_add(struct cman_nodelist *nodes, u32 nodeid, u32 votes)
 	return true;
 }
 
-static u32 votes_before(const struct cman_nodelist *nodes, cman_set set)
+static u32 sum_old_votes(const struct cman_nodelist *nodes, cman_set set)
 {
 	u32 votes = 0, i;
 
@@ -27,11 +27,11 @@ static u32 votes_before(const struct cman_nodelist *nodes, cman_set set)
 	return votes;
 }
 
-static const char *check_vote(u32 votes, u8 standing)
+static const char *check_votes(u32 votes, u8 state)
 {
 	if (votes > CMAN_VOTES_MAX)
 		return "votes: more than 1000";
-	if (standing > CMAN_NODE_TOMBSTONE || (standing != CMAN_NODE_ACTIVE && votes))
+	if (state > CMAN_NODE_TOMBSTONE || (state != CMAN_NODE_ACTIVE && votes))
 		return "votes: a node that was removed has none";
 	return NULL;
 }
@@ -47,8 +47,8 @@ static const char *check_node(const struct cman_nodelist *nodes, u32 i)
 		return "nodes: not sorted, or one twice";
 	if (!cman_is_joint(nodes) && (node->old_votes || node->old_state))
 		return "nodes: a change is half written";
-	return check_vote(node->votes, node->state) ?:
-	       check_vote(node->old_votes, node->old_state);
+	return check_votes(node->votes, node->state) ?:
+	       check_votes(node->old_votes, node->old_state);
 }
 
 /* By the table that holds once a change is over. */
@@ -65,15 +65,15 @@ const char *cman_two_node_check(const struct cman_nodelist *nodes)
 
 const char *cman_nodelist_check(const struct cman_nodelist *nodes)
 {
-	const char *bad;
+	const char *err;
 	u32 i;
 
 	if (!nodes->nr || nodes->nr > CMAN_NODES_MAX)
 		return "nodes: 1 to 64 of them";
 	cman_for_each(i, cman_set_below(nodes->nr)) {
-		bad = check_node(nodes, i);
-		if (bad)
-			return bad;
+		err = check_node(nodes, i);
+		if (err)
+			return err;
 	}
 	if (nodes->fence_delay_ms > (nodes->two_node ? CMAN_DELAY_MAX_MS : 0))
 		return "fence_delay: a minute at most, and only with two_node";
@@ -83,7 +83,7 @@ const char *cman_nodelist_check(const struct cman_nodelist *nodes)
 }
 
 /* The digest detects misconfiguration; authentication is by the cluster key. */
-static u64 mix(u64 digest, u64 value)
+static u64 digest_add_u64(u64 digest, u64 value)
 {
 	u8 bytes[sizeof(value)];
 	size_t i;
@@ -93,35 +93,35 @@ static u64 mix(u64 digest, u64 value)
 	return fnv1a_64(digest, bytes, sizeof(bytes));
 }
 
-static u64 mix_bytes(u64 digest, const void *data, size_t len)
+static u64 digest_add_bytes(u64 digest, const void *data, size_t len)
 {
 	const u8 *byte = data;
 
-	for (digest = mix(digest, len); len; len--)
-		digest = mix(digest, *byte++);
+	for (digest = digest_add_u64(digest, len); len; len--)
+		digest = digest_add_u64(digest, *byte++);
 	return digest;
 }
 
 u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed)
 {
-	u64 digest = mix(FNV64_BASIS, nodes->nr);
+	u64 digest = digest_add_u64(FNV64_BASIS, nodes->nr);
 	const struct cman_node *node;
 
 	for (node = nodes->node; node < nodes->node + nodes->nr; node++) {
-		digest = mix(mix(digest, node->nodeid), node->votes);
+		digest = digest_add_u64(digest_add_u64(digest, node->nodeid), node->votes);
 		/* Table 0 may have other addresses on each node. */
 		if (!nodes->version)
 			continue;
-		digest = mix(digest, node->state << 16 | node->addr.port);
-		digest = mix(digest, get_unaligned_le64(node->addr.ip));
-		digest = mix(digest, get_unaligned_le64(node->addr.ip + 8));
+		digest = digest_add_u64(digest, node->state << 16 | node->addr.port);
+		digest = digest_add_u64(digest, get_unaligned_le64(node->addr.ip));
+		digest = digest_add_u64(digest, get_unaligned_le64(node->addr.ip + 8));
 	}
 	if (nodes->version) {
-		digest = mix(digest, nodes->version << 1 | nodes->two_node);
-		digest = mix_bytes(digest, nodes->keys, nodes->nr_keys * VCS_KEY_LEN);
-		digest = mix_bytes(digest, nodes->user_data, nodes->user_data_len);
+		digest = digest_add_u64(digest, nodes->version << 1 | nodes->two_node);
+		digest = digest_add_bytes(digest, nodes->keys, nodes->nr_keys * VCS_KEY_LEN);
+		digest = digest_add_bytes(digest, nodes->user_data, nodes->user_data_len);
 	}
-	return mix(digest, seed + nodes->fence_delay_ms);
+	return digest_add_u64(digest, seed + nodes->fence_delay_ms);
 }
 
 void cman_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nodes)
@@ -137,7 +137,7 @@ void cman_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nod
 		cman_put_varint(w, node->nodeid);
 		cman_put_varint(w, node->votes);
 		cman_put_varint(w, node->old_votes);
-		cman_put_u8(w, node->state | (node->notice.version ? HAS_NOTICE : 0));
+		cman_put_u8(w, node->state | (node->notice.version ? HAS_REMOVAL_NOTICE : 0));
 		cman_put_u8(w, node->old_state);
 		cman_put_bytes(w, node->addr.ip, sizeof(node->addr.ip));
 		cman_put_u16(w, node->addr.port);
@@ -155,14 +155,14 @@ void cman_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nod
 bool cman_nodelist_decode(struct cman_reader *r, struct cman_nodelist *nodes)
 {
 	struct cman_node *node;
-	u32 both;
+	u32 packed;
 
 	memset(nodes, 0, sizeof(*nodes));
 	nodes->version = cman_get_varint(r, U64_MAX >> 2);
 	nodes->origin = cman_get_u64(r);
-	both = cman_get_varint(r, U32_MAX);
-	nodes->two_node = both & 1;
-	nodes->fence_delay_ms = both >> 1;
+	packed = cman_get_varint(r, U32_MAX);
+	nodes->two_node = packed & 1;
+	nodes->fence_delay_ms = packed >> 1;
 	nodes->forced = cman_get_varint(r, 1);
 	nodes->nr = cman_get_varint(r, CMAN_NODES_MAX);
 	for (node = nodes->node; node < nodes->node + nodes->nr; node++) {
@@ -173,9 +173,9 @@ bool cman_nodelist_decode(struct cman_reader *r, struct cman_nodelist *nodes)
 		node->old_state = cman_get_u8(r);
 		cman_get_bytes(r, node->addr.ip, sizeof(node->addr.ip));
 		node->addr.port = cman_get_u16(r);
-		if (!(node->state & HAS_NOTICE))
+		if (!(node->state & HAS_REMOVAL_NOTICE))
 			continue;
-		node->state &= ~HAS_NOTICE;
+		node->state &= ~HAS_REMOVAL_NOTICE;
 		node->notice.version = cman_get_varint(r, nodes->version);
 		node->notice.proof = cman_get_u64(r);
 		r->error |= !node->notice.version;
@@ -218,14 +218,14 @@ bool cman_is_tombstone(const struct cman_nodelist *nodes, u32 nodeid)
 
 cman_set cman_eligible_nodes(const struct cman_nodelist *nodes)
 {
-	bool before = cman_is_joint(nodes);
-	cman_set welcome = 0;
+	bool joint = cman_is_joint(nodes);
+	cman_set eligible = 0;
 	u32 i;
 
 	cman_for_each(i, cman_set_below(nodes->nr))
-		if ((before ? nodes->node[i].old_state : nodes->node[i].state) == CMAN_NODE_ACTIVE)
-			welcome |= cman_bit(i);
-	return welcome;
+		if ((joint ? nodes->node[i].old_state : nodes->node[i].state) == CMAN_NODE_ACTIVE)
+			eligible |= cman_bit(i);
+	return eligible;
 }
 
 bool cman_preserves_indexes(const struct cman_nodelist *next, const struct cman_nodelist *nodes)
@@ -267,7 +267,7 @@ u32 cman_majority(const struct cman_nodelist *nodes, cman_set set)
 bool cman_has_votes(const struct cman_nodelist *nodes, cman_set set, u32 need)
 {
 	if (cman_is_joint(nodes) &&
-	    2 * votes_before(nodes, set) <= votes_before(nodes, cman_set_below(nodes->nr)))
+	    2 * sum_old_votes(nodes, set) <= sum_old_votes(nodes, cman_set_below(nodes->nr)))
 		return false;
 	return cman_votes(nodes, set) >= need;
 }

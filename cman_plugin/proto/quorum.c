@@ -27,19 +27,19 @@ bool cman_may_decide(const struct cman_config *config,
 {
 	cman_set answered = count->answered & count->acceptors;
 	cman_set silent = count->acceptors & ~answered;
-	cman_set outside = count->all & ~answered;
-	cman_set here = answered | count->present;
+	cman_set unanswered = count->all & ~answered;
+	cman_set present = answered | count->present;
 
 	if (cman_has_votes(&config->nodes, answered, count->quorum))
 		return true;
 	if (silent & ~count->ended)
 		return false;
 	if (silent && !config->two_node) {
-		if (outside & ~count->present & ~count->fenced_all)
+		if (unanswered & ~count->present & ~count->fenced_all)
 			return false;
-		here &= count->base;
+		present &= count->base;
 	}
-	return cman_has_votes(&config->nodes, here, count->need);
+	return cman_has_votes(&config->nodes, present, count->need);
 }
 
 bool cman_quorum_reached(const struct cman_sm *sm, cman_set answered)
@@ -77,8 +77,8 @@ bool cman_quorum_rejects_msg(const struct cman_sm *sm, const struct cman_from *f
 	       memcmp(acceptor->value, msg->value, msg->value_len);
 }
 
-static bool in_history(const struct cman_sm *sm,
-		       const struct cman_track *track)
+static bool is_live_member(const struct cman_sm *sm,
+			   const struct cman_track *track)
 {
 	return cman_is_recent(sm, track->last_rx_ms) &&
 	       track->role == CMAN_ROLE_MEMBER &&
@@ -86,18 +86,18 @@ static bool in_history(const struct cman_sm *sm,
 }
 
 /* Members that were heard lately, and know that they are members. */
-static cman_set with_us(const struct cman_sm *sm)
+static cman_set present_members(const struct cman_sm *sm)
 {
-	cman_set here = cman_self(sm);
+	cman_set present = cman_self(sm);
 	u32 i;
 
 	cman_for_each(i, sm->members) {
 		const struct cman_track *track = &sm->detect.peers[i].member;
 
-		if (in_history(sm, track) && !track->stalled)
-			here |= cman_bit(i);
+		if (is_live_member(sm, track) && !track->stalled)
+			present |= cman_bit(i);
 	}
-	return here;
+	return present;
 }
 
 bool cman_is_behind(const struct cman_sm *sm)
@@ -107,61 +107,61 @@ bool cman_is_behind(const struct cman_sm *sm)
 	cman_for_each(i, sm->all) {
 		const struct cman_peer *peer = &sm->detect.peers[i];
 
-		if ((in_history(sm, &peer->member) &&
+		if ((is_live_member(sm, &peer->member) &&
 		     peer->member.generation > sm->state.generation) ||
-		    (in_history(sm, &peer->other) &&
+		    (is_live_member(sm, &peer->other) &&
 		     peer->other.generation > sm->state.generation))
 			return true;
 	}
 	return false;
 }
 
-static enum cman_quorum_reason find_why(const struct cman_sm *sm, cman_set here)
+static enum cman_quorum_reason quorum_reason(const struct cman_sm *sm, cman_set present)
 {
 	if (cman_is_behind(sm))
 		return CMAN_Q_BEHIND;
 	/* Of two, each goes on without the other only after a fence. */
 	if (sm->config.two_node)
-		return here == sm->members ? CMAN_Q_OK : CMAN_Q_WAIT_FENCE;
-	return cman_is_majority(sm, here) ? CMAN_Q_OK : CMAN_Q_VOTES;
+		return present == sm->members ? CMAN_Q_OK : CMAN_Q_WAIT_FENCE;
+	return cman_is_majority(sm, present) ? CMAN_Q_OK : CMAN_Q_VOTES;
 }
 
 bool cman_is_quorate(const struct cman_sm *sm)
 {
-	return find_why(sm, with_us(sm)) == CMAN_Q_OK;
+	return quorum_reason(sm, present_members(sm)) == CMAN_Q_OK;
 }
 
-static void say(struct cman_sm *sm, enum cman_quorum_reason why, cman_set here)
+static void quorate_report(struct cman_sm *sm, enum cman_quorum_reason reason, cman_set present)
 {
 	struct cman_action *action;
-	cman_set missing = sm->members & ~here;
+	cman_set missing = sm->members & ~present;
 
-	if (sm->quorate.reason == why &&
+	if (sm->quorate.reason == reason &&
 	    sm->quorate.generation == sm->state.generation)
 		return;
 	action = cman_emit(sm, CMAN_ACT_QUORATE);
 	if (!action)
 		return;
-	sm->quorate.is_quorate = why == CMAN_Q_OK;
-	sm->quorate.reason = why;
+	sm->quorate.is_quorate = reason == CMAN_Q_OK;
+	sm->quorate.reason = reason;
 	sm->quorate.generation = sm->state.generation;
 	sm->quorate.seq++;
 	action->quorate.quorate = sm->quorate.is_quorate;
-	action->quorate.reason = why;
+	action->quorate.reason = reason;
 	action->quorate.generation = sm->state.generation;
-	action->quorate.have = cman_votes(&sm->config.nodes, here);
+	action->quorate.have = cman_votes(&sm->config.nodes, present);
 	action->quorate.need = sm->need;
 	action->quorate.silent = missing;
-	if (why == CMAN_Q_WAIT_FENCE && missing)
+	if (reason == CMAN_Q_WAIT_FENCE && missing)
 		action->quorate.nodeid = cman_nodeid(sm, cman_set_first(missing));
 }
 
 void cman_quorate_update(struct cman_sm *sm)
 {
-	cman_set here = with_us(sm);
+	cman_set present = present_members(sm);
 
-	sm->quorate.votes = cman_votes(&sm->config.nodes, here);
-	say(sm, find_why(sm, here), here);
+	sm->quorate.votes = cman_votes(&sm->config.nodes, present);
+	quorate_report(sm, quorum_reason(sm, present), present);
 	if (sm->quorate.is_quorate)
 		sm->quorate.last_ms = sm->now;
 }

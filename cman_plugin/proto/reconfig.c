@@ -5,26 +5,26 @@
 #include "emit.h"
 
 /* Ahead of what the nodes that are off can have made by changes. Two forced tables can tie. */
-#define FORCED_STEPS	0x10000
+#define FORCED_VERSION_STEP	0x10000
 
 static bool is_majority_of(const struct cman_nodelist *nodes, cman_set set)
 {
 	return cman_has_votes(nodes, set, cman_majority(nodes, cman_configured_nodes(nodes)));
 }
 
-cman_set cman_reconfig_stored_by(const struct cman_sm *sm, u64 number)
+cman_set cman_reconfig_stored_by(const struct cman_sm *sm, u64 version)
 {
-	cman_set set = sm->reconfig.stored > number ? cman_self(sm) : 0;
+	cman_set set = sm->reconfig.stored > version ? cman_self(sm) : 0;
 	u32 i;
 
 	cman_for_each(i, sm->members & cman_monitored_nodes(sm))
-		if (sm->detect.peers[i].member.stored > number)
+		if (sm->detect.peers[i].member.stored > version)
 			set |= cman_bit(i);
 	return set;
 }
 
 /* T2 */
-static bool is_stored(const struct cman_sm *sm)
+static bool stored_by_majority(const struct cman_sm *sm)
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
 
@@ -41,32 +41,32 @@ static bool all_can_store(const struct cman_sm *sm)
 static bool keeps_quorum(const struct cman_sm *sm, const struct cman_nodelist *joint)
 {
 	u64 digest = cman_nodelist_digest(joint, joint->origin);
-	cman_set here = sm->members & ~sm->detect.unreachable;
+	cman_set present = sm->members & ~sm->detect.unreachable;
 	u32 i;
 
 	cman_for_each(i, cman_monitored_nodes(sm)) {
 		const struct cman_track *other = &sm->detect.peers[i].other;
 
 		if (cman_is_recent(sm, other->last_rx_ms) && other->nodelist_digest == digest)
-			here |= cman_bit(i);
+			present |= cman_bit(i);
 	}
-	return is_majority_of(joint, here & cman_eligible_nodes(joint));
+	return is_majority_of(joint, present & cman_eligible_nodes(joint));
 }
 
 /* T4: each node keeps its index. T3: a node goes only after it was removed, and has left. */
-static bool may_follow(const struct cman_sm *sm, const struct cman_nodelist *next)
+static bool is_valid_successor(const struct cman_sm *sm, const struct cman_nodelist *next)
 {
-	cman_set goes = sm->all & ~cman_configured_nodes(next);
+	cman_set dropped = sm->all & ~cman_configured_nodes(next);
 
 	return cman_preserves_indexes(next, &sm->config.nodes) &&
-	       !(goes & (sm->members | sm->eligible));
+	       !(dropped & (sm->members | sm->eligible));
 }
 
-static void make_plain(struct cman_nodelist *nodes, u64 number)
+static void make_plain(struct cman_nodelist *nodes, u64 version)
 {
 	u32 i;
 
-	nodes->version = number;
+	nodes->version = version;
 	nodes->forced = false;
 	cman_for_each(i, cman_set_below(nodes->nr)) {
 		nodes->node[i].old_votes = 0;
@@ -74,28 +74,29 @@ static void make_plain(struct cman_nodelist *nodes, u64 number)
 	}
 }
 
-static u32 votes_in(const struct cman_nodelist *nodes, u32 index)
+static u32 node_votes_at(const struct cman_nodelist *nodes, u32 index)
 {
 	return index < nodes->nr ? nodes->node[index].votes : 0;
 }
 
-static u8 standing_in(const struct cman_nodelist *nodes, u32 index)
+static u8 node_state_at(const struct cman_nodelist *nodes, u32 index)
 {
 	return index < nodes->nr ? nodes->node[index].state : CMAN_NODE_TOMBSTONE;
 }
 
-static void make_joint(struct cman_nodelist *nodes, const struct cman_nodelist *before)
+static void make_joint(struct cman_nodelist *nodes, const struct cman_nodelist *old)
 {
 	u32 i;
 
-	nodes->version = before->version + 1;
+	nodes->version = old->version + 1;
 	cman_for_each(i, cman_set_below(nodes->nr)) {
-		nodes->node[i].old_votes = votes_in(before, i);
-		nodes->node[i].old_state = standing_in(before, i);
+		nodes->node[i].old_votes = node_votes_at(old, i);
+		nodes->node[i].old_state = node_state_at(old, i);
 	}
 }
 
-static void send_table(struct cman_sm *sm, u32 index, u8 type, const struct cman_nodelist *nodes)
+static void reconfig_send_nodelist(struct cman_sm *sm, u32 index, u8 type,
+				   const struct cman_nodelist *nodes)
 {
 	struct cman_writer w = { .p = sm->buf, .max = CMAN_VALUE_MAX };
 	struct cman_msg msg;
@@ -108,13 +109,13 @@ static void send_table(struct cman_sm *sm, u32 index, u8 type, const struct cman
 }
 
 /* The coordinator tries for one detection time. Whoever still wants it then asks again. */
-static void want(struct cman_sm *sm, const struct cman_nodelist *joint)
+static void reconfig_set_request(struct cman_sm *sm, const struct cman_nodelist *joint)
 {
 	sm->reconfig.requested = *joint;
 	sm->reconfig.until_ms = sm->now + cman_detection_ms(sm);
 }
 
-static int begin(struct cman_sm *sm, struct cman_nodelist *next)
+static int reconfig_start(struct cman_sm *sm, struct cman_nodelist *next)
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
 	u32 coordinator = cman_coordinator(sm);
@@ -125,20 +126,20 @@ static int begin(struct cman_sm *sm, struct cman_nodelist *next)
 		return -EPROTONOSUPPORT;
 	if (!cman_is_majority(sm, sm->members))
 		return -ENOLINK;
-	if (cman_is_joint(own) || !is_stored(sm) || coordinator == CMAN_NO_INDEX)
+	if (cman_is_joint(own) || !stored_by_majority(sm) || coordinator == CMAN_NO_INDEX)
 		return -EBUSY;
 	make_joint(next, own);
 	if (!keeps_quorum(sm, next))
 		return -ENOLINK;
 	if (coordinator == sm->self)
-		want(sm, next);
+		reconfig_set_request(sm, next);
 	else
-		send_table(sm, coordinator, CMAN_MSG_RECONFIG, next);
+		reconfig_send_nodelist(sm, coordinator, CMAN_MSG_RECONFIG, next);
 	return 0;
 }
 
 /* A node that has just started, or stood still, hears nobody. */
-static bool has_listened(const struct cman_sm *sm)
+static bool discovery_time_elapsed(const struct cman_sm *sm)
 {
 	u64 since_ms = sm->role == CMAN_ROLE_MEMBER ? sm->quorate.last_ms :
 						      sm->join.discovery_start_ms;
@@ -151,10 +152,10 @@ static bool has_listened(const struct cman_sm *sm)
  * The person states that only the nodes which stay in @next run. They must be heard, and know
  * what this node knows: then no running node has a decision that the rest could lose.
  */
-static int force(struct cman_sm *sm, struct cman_nodelist *next)
+static int reconfig_force(struct cman_sm *sm, struct cman_nodelist *next)
 {
-	cman_set stay = cman_eligible_nodes(next), heard = cman_live_nodes(sm);
-	u64 number = sm->config.nodes.version;
+	cman_set staying = cman_eligible_nodes(next), live = cman_live_nodes(sm);
+	u64 version = sm->config.nodes.version;
 	u32 i;
 
 	/* With two_node one member has a quorum, but not the majority that a change needs. */
@@ -162,76 +163,76 @@ static int force(struct cman_sm *sm, struct cman_nodelist *next)
 		return -EISCONN;
 	if (cman_has_removal_notice(sm))
 		return -EIDRM;
-	if (!has_listened(sm))
+	if (!discovery_time_elapsed(sm))
 		return -EBUSY;
-	if ((heard & sm->eligible & ~stay) ||
+	if ((live & sm->eligible & ~staying) ||
 	    cman_is_recent(sm, sm->detect.unknown.unlisted_ms))
 		return -EADDRINUSE;
-	if (stay & ~heard)
+	if (staying & ~live)
 		return -ENOLINK;
-	cman_for_each(i, stay & cman_monitored_nodes(sm)) {
+	cman_for_each(i, staying & cman_monitored_nodes(sm)) {
 		const struct cman_peer *peer = &sm->detect.peers[i];
 
 		if (cman_is_recent(sm, peer->other.last_rx_ms) ?
-		    peer->other.role == CMAN_ROLE_MEMBER || peer->other.version > number :
+		    peer->other.role == CMAN_ROLE_MEMBER || peer->other.version > version :
 		    peer->member.slot > sm->paxos.slot)
 			return -EBUSY;
 	}
-	next->version = (number & ~1ULL) + FORCED_STEPS;
+	next->version = (version & ~1ULL) + FORCED_VERSION_STEP;
 	next->forced = true;
 	return 0;
 }
 
 /* Does it fit into the largest view, and on the disk? */
-static bool fits(struct cman_sm *sm, const struct cman_nodelist *nodes)
+static bool nodelist_fits(struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
 	u32 nr = cman_set_weight(sm->all | cman_configured_nodes(nodes));
-	u32 room = min_t(u32, CMAN_VALUE_MAX - CMAN_VIEW_MAX(nr, nodes->nr - nr),
-			 CMAN_NODELIST_MAX);
+	u32 max_len = min_t(u32, CMAN_VALUE_MAX - CMAN_VIEW_MAX(nr, nodes->nr - nr),
+			    CMAN_NODELIST_MAX);
 	/* The joint table may take a byte more for each node, and has its true number. */
-	struct cman_writer w = { .p = sm->buf, .max = room - nodes->nr - sizeof(u64) };
+	struct cman_writer w = { .p = sm->buf, .max = max_len - nodes->nr - sizeof(u64) };
 
 	cman_nodelist_encode(&w, nodes);
 	return !w.error;
 }
 
 const struct cman_nodelist *cman_reconfig_request(struct cman_sm *sm,
-						  const struct cman_nodelist *wanted, bool forces)
+						  const struct cman_nodelist *requested, bool force)
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
 	struct cman_nodelist *next = &sm->reconfig.scratch;
 	int *result = &sm->out->result;
 
-	if (wanted->nr > CMAN_NODES_MAX) {
+	if (requested->nr > CMAN_NODES_MAX) {
 		*result = -EINVAL;
 		return NULL;
 	}
-	*next = *wanted;
+	*next = *requested;
 	make_plain(next, 2);
 	next->origin = cman_origin(sm);
-	if (wanted->version != own->version)
+	if (requested->version != own->version)
 		*result = -ESTALE;
-	else if (cman_nodelist_check(next) || !may_follow(sm, next))
+	else if (cman_nodelist_check(next) || !is_valid_successor(sm, next))
 		*result = -EINVAL;
-	else if (!fits(sm, next))
+	else if (!nodelist_fits(sm, next))
 		*result = -E2BIG;
 	else
-		*result = forces ? force(sm, next) : begin(sm, next);
-	return forces && !*result ? next : NULL;
+		*result = force ? reconfig_force(sm, next) : reconfig_start(sm, next);
+	return force && !*result ? next : NULL;
 }
 
 /* A stranger who plays notices again makes a node that is gone send heartbeats at any speed. */
-static bool may_answer(struct cman_sm *sm, u32 index)
+static bool reply_ratelimit_ok(struct cman_sm *sm, u32 index)
 {
-	struct cman_reconfig *change = &sm->reconfig;
+	struct cman_reconfig *reconfig = &sm->reconfig;
 
-	if (sm->now - change->answered_ms >= sm->config.heartbeat_ms) {
-		change->answered = 0;
-		change->answered_ms = sm->now;
+	if (sm->now - reconfig->answered_ms >= sm->config.heartbeat_ms) {
+		reconfig->answered = 0;
+		reconfig->answered_ms = sm->now;
 	}
-	if (change->answered & cman_bit(index))
+	if (reconfig->answered & cman_bit(index))
 		return false;
-	change->answered |= cman_bit(index) & ~sm->all;
+	reconfig->answered |= cman_bit(index) & ~sm->all;
 	return true;
 }
 
@@ -247,19 +248,19 @@ void cman_reconfig_recv_hello(struct cman_sm *sm, u32 index, const struct cman_m
 	/* Among members, views bring the tables. */
 	if (sm->role == CMAN_ROLE_MEMBER && msg->role == CMAN_ROLE_MEMBER && !own->forced)
 		return;
-	if (may_answer(sm, index))
-		send_table(sm, index, CMAN_MSG_NODELIST, own);
+	if (reply_ratelimit_ok(sm, index))
+		reconfig_send_nodelist(sm, index, CMAN_MSG_NODELIST, own);
 }
 
-static bool is_made_from(const struct cman_nodelist *joint, const struct cman_nodelist *own)
+static bool is_derived_from(const struct cman_nodelist *joint, const struct cman_nodelist *own)
 {
 	u32 i;
 
 	if (joint->version != own->version + 1 || !cman_is_joint(joint))
 		return false;
 	cman_for_each(i, cman_set_below(joint->nr))
-		if (joint->node[i].old_votes != votes_in(own, i) ||
-		    joint->node[i].old_state != standing_in(own, i))
+		if (joint->node[i].old_votes != node_votes_at(own, i) ||
+		    joint->node[i].old_state != node_state_at(own, i))
 			return false;
 	return true;
 }
@@ -269,7 +270,7 @@ static bool is_made_from(const struct cman_nodelist *joint, const struct cman_no
  * the others formed a cluster without that node. A disk never goes back, so they finish the change.
  */
 enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman_msg *msg,
-					   const struct cman_nodelist **take)
+					   const struct cman_nodelist **adopt)
 {
 	struct cman_reader r = { .p = msg->value, .len = msg->value_len };
 	const struct cman_nodelist *own = &sm->config.nodes;
@@ -286,15 +287,15 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 	if (sm->role != CMAN_ROLE_MEMBER) {
 		if (msg->type != CMAN_MSG_NODELIST)
 			return CMAN_DROP_STATE;
-		*take = next;
+		*adopt = next;
 	} else if (next->forced && sm->quorate.is_quorate) {
 		/* The person was wrong. */
 		cman_log(sm, CMAN_LOG_FORCE_IGNORED, sm->self, next->version, 0);
 		return CMAN_DROP_STATE;
-	} else if (may_follow(sm, next) && next->forced) {
-		*take = next;
-	} else if (may_follow(sm, next) && is_made_from(next, own)) {
-		want(sm, next);
+	} else if (is_valid_successor(sm, next) && next->forced) {
+		*adopt = next;
+	} else if (is_valid_successor(sm, next) && is_derived_from(next, own)) {
+		reconfig_set_request(sm, next);
 	} else {
 		return CMAN_DROP_STATE;
 	}
@@ -304,21 +305,21 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm)
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
-	struct cman_reconfig *change = &sm->reconfig;
+	struct cman_reconfig *reconfig = &sm->reconfig;
 
 	if (own->forced && own->version != sm->state.nodes.version)
 		return own;
 	if (cman_is_joint(own)) {
-		if (!is_stored(sm))
+		if (!stored_by_majority(sm))
 			return NULL;
-		change->scratch = *own;
-		make_plain(&change->scratch, own->version + 1);
-		return &change->scratch;
+		reconfig->scratch = *own;
+		make_plain(&reconfig->scratch, own->version + 1);
+		return &reconfig->scratch;
 	}
-	if (sm->now >= change->until_ms || change->requested.version != own->version + 1 ||
-	    !all_can_store(sm) || !keeps_quorum(sm, &change->requested))
+	if (sm->now >= reconfig->until_ms || reconfig->requested.version != own->version + 1 ||
+	    !all_can_store(sm) || !keeps_quorum(sm, &reconfig->requested))
 		return NULL;
-	return &change->requested;
+	return &reconfig->requested;
 }
 
 bool cman_reconfig_is_outdated(const struct cman_sm *sm)

@@ -21,16 +21,17 @@
 
 /* An administrator wants this table. The answer is in sm->out->result. */
 const struct cman_nodelist *cman_reconfig_request(struct cman_sm *sm,
-						  const struct cman_nodelist *wanted, bool forces);
+						  const struct cman_nodelist *requested,
+						  bool force);
 /* A node of the table, or one that is gone, has said which table it has. */
 void cman_reconfig_recv_hello(struct cman_sm *sm, u32 index, const struct cman_msg *msg);
 /* Another node has sent a table. It need not be in this node's table. */
 enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman_msg *msg,
-					   const struct cman_nodelist **take);
+					   const struct cman_nodelist **adopt);
 /* The table for the next view, if the coordinator can take a step now. */
 const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm);
-/* The members that have table @number on their disks, or a later one. */
-cman_set cman_reconfig_stored_by(const struct cman_sm *sm, u64 number);
+/* The members that have table @version on their disks, or a later one. */
+cman_set cman_reconfig_stored_by(const struct cman_sm *sm, u64 version);
 /* Has this member no quorum, while the nodes that could restore it have another table? */
 bool cman_reconfig_is_outdated(const struct cman_sm *sm);
 

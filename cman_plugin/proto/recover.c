@@ -12,7 +12,7 @@ static bool is_superseded(struct cman_sm *sm, u32 index)
 }
 
 /* Others may have let in a new incarnation of a node that was fenced. */
-static void void_fenced_all(struct cman_sm *sm)
+static void invalidate_fenced_all(struct cman_sm *sm)
 {
 	u32 i;
 
@@ -34,13 +34,13 @@ static void forget_fences(struct cman_sm *sm)
 			fence->retry_ms = sm->now + 2 * cman_detection_ms(sm);
 		fence->cookie = 0;
 	}
-	void_fenced_all(sm);
+	invalidate_fenced_all(sm);
 	/* The next view removes the acceptors that have ended, and must say why. */
 	sm->recover.fenced &= sm->recover.ended;
 	sm->recover.base = 0;
 }
 
-static bool rests_on_base(const struct cman_sm *sm)
+static bool fences_depend_on_base(const struct cman_sm *sm)
 {
 	u32 i;
 
@@ -58,21 +58,21 @@ static bool rests_on_base(const struct cman_sm *sm)
  * are asked for anew. @ended and @fenced stay: they are about incarnations known here. With
  * two nodes there is nobody who could let in the other one: no base is needed.
  */
-static void keep_base(struct cman_sm *sm, cman_set silent)
+static void update_base(struct cman_sm *sm, cman_set silent)
 {
 	struct cman_recover *recover = &sm->recover;
-	cman_set here = (sm->members & ~silent) | cman_joiners_bound(sm);
+	cman_set present = (sm->members & ~silent) | cman_joiners_bound(sm);
 
 	if (sm->config.two_node) {
 		recover->base = sm->all;
 		return;
 	}
-	recover->base &= here;
+	recover->base &= present;
 	if (!cman_has_needed_votes(sm, recover->base))
-		void_fenced_all(sm);
+		invalidate_fenced_all(sm);
 	/* As long as nothing rests on it, it may grow. */
-	if (!rests_on_base(sm))
-		recover->base = here;
+	if (!fences_depend_on_base(sm))
+		recover->base = present;
 	if (!cman_has_needed_votes(sm, recover->base))
 		recover->base = 0;
 }
@@ -82,28 +82,28 @@ static void keep_base(struct cman_sm *sm, cman_set silent)
  * each one more, all nodes that did not answer must show anew that they have no
  * history, or be fenced anew. Returns the nodes to challenge: all, or none.
  */
-static cman_set account(struct cman_sm *sm, cman_set silent)
+static cman_set update_ended_acceptors(struct cman_sm *sm, cman_set silent)
 {
 	struct cman_recover *recover = &sm->recover;
-	cman_set more = 0;
+	cman_set newly_ended = 0;
 	u32 i;
 
 	cman_for_each(i, silent & ~recover->ended) {
 		if ((recover->fenced | sm->consensus.ended) & cman_bit(i)) {
-			more |= cman_bit(i);
+			newly_ended |= cman_bit(i);
 		} else if (is_superseded(sm, i)) {
 			cman_log(sm, CMAN_LOG_SUPERSEDED, i, 0, 0);
-			more |= cman_bit(i);
+			newly_ended |= cman_bit(i);
 		}
 	}
-	if (!more)
+	if (!newly_ended)
 		return 0;
-	recover->ended |= more;
+	recover->ended |= newly_ended;
 	recover->ended_ms = sm->now;
 	/* A proposal names them. Those who have accepted one must do so again. */
 	if (sm->paxos.leader.proposing)
 		cman_paxos_step_down(&sm->paxos);
-	void_fenced_all(sm);
+	invalidate_fenced_all(sm);
 	return sm->all;
 }
 
@@ -111,14 +111,14 @@ static cman_set account(struct cman_sm *sm, cman_set silent)
  * With two nodes both may fence. The lower one goes first, the other waits so long. It waits at
  * each attempt: the power switches may work again for both nodes at the same moment.
  */
-static u32 head_start_ms(const struct cman_sm *sm)
+static u32 fence_race_delay_ms(const struct cman_sm *sm)
 {
 	if (!sm->config.two_node || cman_lowest_nodeid(&sm->config.nodes, sm->all) == sm->self)
 		return 0;
 	return sm->config.nodes.fence_delay_ms ?: sm->config.fence_delay_ms;
 }
 
-static void fence_before_removal(struct cman_sm *sm, u32 index, u64 incarnation)
+static void request_prequorum_fence(struct cman_sm *sm, u32 index, u64 incarnation)
 {
 	struct cman_prequorum_fence *fence = &sm->recover.fences[index];
 	struct cman_action *action;
@@ -136,7 +136,7 @@ static void fence_before_removal(struct cman_sm *sm, u32 index, u64 incarnation)
 	action->fence.nodeid = cman_nodeid(sm, index);
 	action->fence.incarnation = incarnation;
 	action->fence.cookie = fence->cookie;
-	action->fence.delay_ms = head_start_ms(sm);
+	action->fence.delay_ms = fence_race_delay_ms(sm);
 	cman_log(sm, CMAN_LOG_PREQUORUM_FENCE, index, incarnation, 0);
 }
 
@@ -155,28 +155,28 @@ static void fence_members(struct cman_sm *sm, cman_set set)
 	u32 i;
 
 	cman_for_each(i, set)
-		fence_before_removal(sm, i, cman_member_entry(sm, i)->incarnation);
+		request_prequorum_fence(sm, i, cman_member_entry(sm, i)->incarnation);
 }
 
-static void fence_earlier(struct cman_sm *sm, cman_set set)
+static void fence_all_incarnations(struct cman_sm *sm, cman_set set)
 {
 	u32 i;
 
 	cman_for_each(i, set)
-		fence_before_removal(sm, i, 0);
+		request_prequorum_fence(sm, i, 0);
 }
 
 /*
  * Joiners whose votes are needed, and that may not join for what an earlier
  * incarnation of theirs has left.
  */
-static cman_set needed_and_held(const struct cman_sm *sm, cman_set here)
+static cman_set needed_blocked_joiners(const struct cman_sm *sm, cman_set present)
 {
-	cman_set held = cman_joiners_blocked(sm) & sm->eligible;
+	cman_set blocked = cman_joiners_blocked(sm) & sm->eligible;
 
-	if (cman_has_needed_votes(sm, here & (sm->members | sm->eligible) & ~held))
+	if (cman_has_needed_votes(sm, present & (sm->members | sm->eligible) & ~blocked))
 		return 0;
-	return held & ~sm->recover.fenced;
+	return blocked & ~sm->recover.fenced;
 }
 
 /*
@@ -189,34 +189,35 @@ static cman_set needed_and_held(const struct cman_sm *sm, cman_set here)
  *
  * Steps 2 and 3 switch off nodes that run.
  */
-static void fence_silent(struct cman_sm *sm, cman_set silent)
+static void request_needed_fences(struct cman_sm *sm, cman_set silent)
 {
 	cman_set answered = cman_joiners_verified(sm);
-	cman_set here = (sm->members & ~silent) | answered;
+	cman_set present = (sm->members & ~silent) | answered;
 	cman_set set = silent & ~sm->recover.ended;
-	cman_set held;
+	cman_set blocked;
 
-	if (sm->link_unstable || !time_to_fence(sm) || !cman_has_needed_votes(sm, here))
+	if (sm->link_unstable || !time_to_fence(sm) || !cman_has_needed_votes(sm, present))
 		return;
 	if (set) {
 		fence_members(sm, set & ~answered ? set & ~answered : set);
 		return;
 	}
-	held = needed_and_held(sm, here);
-	if (held) {
-		fence_earlier(sm, held);
+	blocked = needed_blocked_joiners(sm, present);
+	if (blocked) {
+		fence_all_incarnations(sm, blocked);
 		return;
 	}
 	/* Where that matters, and they had time to answer. */
 	if (silent && !sm->config.two_node &&
 	    sm->now - sm->recover.ended_ms >= 2 * cman_detection_ms(sm))
-		fence_earlier(sm, sm->all & ~here & ~sm->recover.fenced_all);
+		fence_all_incarnations(sm, sm->all & ~present & ~sm->recover.fenced_all);
 }
 
 cman_set cman_recover_tick(struct cman_sm *sm)
 {
 	struct cman_recover *recover = &sm->recover;
-	cman_set silent = sm->members & (sm->detect.unreachable | cman_ended_acceptors(sm)), renew;
+	cman_set silent = sm->members & (sm->detect.unreachable | cman_ended_acceptors(sm)),
+		 rechallenge;
 
 	if (cman_coordinator(sm) != sm->self ||
 	    (sm->config.two_node && !silent) ||
@@ -233,16 +234,16 @@ cman_set cman_recover_tick(struct cman_sm *sm)
 		cman_log(sm, CMAN_LOG_QUORUM_LOST, sm->self,
 			 cman_set_to_u64(silent), 0);
 	}
-	renew = account(sm, silent);
-	keep_base(sm, silent);
+	rechallenge = update_ended_acceptors(sm, silent);
+	update_base(sm, silent);
 	if (recover->base)
-		fence_silent(sm, silent);
-	return renew;
+		request_needed_fences(sm, silent);
+	return rechallenge;
 }
 
 cman_set cman_recover_fence_result(struct cman_sm *sm, u64 cookie, bool success)
 {
-	cman_set renew = 0;
+	cman_set rechallenge = 0;
 	u32 i;
 
 	cman_for_each(i, sm->all) {
@@ -257,15 +258,15 @@ cman_set cman_recover_fence_result(struct cman_sm *sm, u64 cookie, bool success)
 		if (!success)
 			continue;
 		/* If it comes back, it must answer a new challenge. */
-		renew |= cman_bit(i);
+		rechallenge |= cman_bit(i);
 		sm->recover.fenced |= cman_bit(i);
 		if (!fence->covers_all)
 			continue;
 		/* All other nodes must answer one, too: were they here all the time? */
-		renew = sm->all;
+		rechallenge = sm->all;
 		sm->recover.fenced_all |= cman_bit(i);
 	}
-	return renew;
+	return rechallenge;
 }
 
 void cman_recover_remove_from_base(struct cman_sm *sm, cman_set set)

@@ -2,12 +2,12 @@
 /* Sliding windows against recorded packets; see replay.h. Pure. */
 #include "replay.h"
 
-static bool seen(const struct cman_sender *sender, u64 age)
+static bool window_test(const struct cman_sender *sender, u64 age)
 {
 	return sender->seen[age / 64] & BIT_ULL(age % 64);
 }
 
-static void slide(struct cman_sender *sender, u64 by)
+static void window_advance(struct cman_sender *sender, u64 by)
 {
 	u32 words = (u32)(by / 64), bits = by % 64;
 	int i;
@@ -27,24 +27,24 @@ static void slide(struct cman_sender *sender, u64 by)
 	}
 }
 
-static bool accept_seq(struct cman_sender *sender, u64 seq)
+static bool window_accept_seq(struct cman_sender *sender, u64 seq)
 {
 	u64 age;
 
 	if (seq > sender->top) {
-		slide(sender, seq - sender->top);
+		window_advance(sender, seq - sender->top);
 		sender->top = seq;
 		sender->seen[0] |= 1;
 		return true;
 	}
 	age = sender->top - seq;
-	if (age >= CMAN_REPLAY_BITS || seen(sender, age))
+	if (age >= CMAN_REPLAY_BITS || window_test(sender, age))
 		return false;
 	sender->seen[age / 64] |= BIT_ULL(age % 64);
 	return true;
 }
 
-static struct cman_sender *find(struct cman_replay *replay, u64 incarnation)
+static struct cman_sender *replay_find_sender(struct cman_replay *replay, u64 incarnation)
 {
 	u32 i;
 
@@ -58,35 +58,35 @@ static struct cman_sender *find(struct cman_replay *replay, u64 incarnation)
  * The fastest packet tells how far the two clocks are apart. They drift: one ms
  * for each packet is borne, and more than that is found out by asking.
  */
-static bool is_late(struct cman_sender *sender, u32 sent_ms, u64 now_ms,
-		    u32 late_ms)
+static bool packet_is_delayed(struct cman_sender *sender, u32 sent_ms, u64 now_ms,
+			      u32 late_ms)
 {
-	u32 ahead = (u32)now_ms - sent_ms;
-	s32 more = (s32)(ahead - sender->clock_offset_ms);
+	u32 offset = (u32)now_ms - sent_ms;
+	s32 delay = (s32)(offset - sender->clock_offset_ms);
 
-	if (more > 0 && (u32)more > late_ms)
+	if (delay > 0 && (u32)delay > late_ms)
 		return true;
-	if (more < 0)
-		sender->clock_offset_ms = ahead;
-	else if (more > 0)
+	if (delay < 0)
+		sender->clock_offset_ms = offset;
+	else if (delay > 0)
 		sender->clock_offset_ms++;
 	return false;
 }
 
 enum cman_replay_verdict cman_replay_check(struct cman_replay *replay,
-					   const struct cman_outer *outer, bool about_now,
+					   const struct cman_outer *outer, bool time_sensitive,
 					   u64 now_ms, u32 late_ms)
 {
-	struct cman_sender *sender = find(replay, outer->incarnation);
+	struct cman_sender *sender = replay_find_sender(replay, outer->incarnation);
 
 	if (!sender)
 		return CMAN_REPLAY_PROBE;
-	if (!accept_seq(sender, outer->seq))
+	if (!window_accept_seq(sender, outer->seq))
 		return CMAN_REPLAY_DROP;
-	if (about_now) {
+	if (time_sensitive) {
 		if (outer->seq < sender->latest_seq)
 			return CMAN_REPLAY_DROP;
-		if (is_late(sender, outer->sent_ms, now_ms, late_ms))
+		if (packet_is_delayed(sender, outer->sent_ms, now_ms, late_ms))
 			return CMAN_REPLAY_PROBE;
 		sender->latest_seq = outer->seq;
 	}
@@ -94,8 +94,8 @@ enum cman_replay_verdict cman_replay_check(struct cman_replay *replay,
 	return CMAN_REPLAY_ACCEPT;
 }
 
-static struct cman_sender *begin(struct cman_replay *replay, u64 member,
-				 u64 incarnation, u64 now_ms)
+static struct cman_sender *replay_new_sender(struct cman_replay *replay, u64 member,
+					     u64 incarnation, u64 now_ms)
 {
 	struct cman_sender *sender;
 
@@ -112,11 +112,11 @@ static struct cman_sender *begin(struct cman_replay *replay, u64 member,
 u32 cman_replay_add_sender(struct cman_replay *replay, u64 member,
 			   const struct cman_outer *outer, u64 now_ms)
 {
-	struct cman_sender *sender = find(replay, outer->incarnation);
+	struct cman_sender *sender = replay_find_sender(replay, outer->incarnation);
 
 	if (!sender)
-		sender = begin(replay, member, outer->incarnation, now_ms);
-	if (accept_seq(sender, outer->seq) && outer->seq >= sender->latest_seq) {
+		sender = replay_new_sender(replay, member, outer->incarnation, now_ms);
+	if (window_accept_seq(sender, outer->seq) && outer->seq >= sender->latest_seq) {
 		if (!sender->latest_seq)
 			memset(sender->seen, 0xff, sizeof(sender->seen));
 		sender->latest_seq = outer->seq;

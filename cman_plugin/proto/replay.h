@@ -48,12 +48,12 @@ enum cman_replay_verdict {
  * cman_replay_check() - take a packet, once
  * @replay: of its sender
  * @outer: the packet's
- * @about_now: cman_is_about_now() of its message
+ * @time_sensitive: cman_is_about_now() of its message
  * @now_ms: monotonic
  * @late_ms: a packet about now that needs so much longer than others is not
  */
 enum cman_replay_verdict cman_replay_check(struct cman_replay *replay,
-					   const struct cman_outer *outer, bool about_now,
+					   const struct cman_outer *outer, bool time_sensitive,
 					   u64 now_ms, u32 late_ms);
 
 /**

@@ -20,9 +20,9 @@ static inline u64 cman_set_to_u64(cman_set set)
 	return (__force u64)set;
 }
 
-static inline cman_set cman_set_from_u64(u64 number)
+static inline cman_set cman_set_from_u64(u64 mask)
 {
-	return (__force cman_set)number;
+	return (__force cman_set)mask;
 }
 
 static inline cman_set cman_bit(u32 index)

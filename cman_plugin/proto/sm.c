@@ -37,17 +37,17 @@
  */
 
 /* How many decisions one event may lead to; bounds the list of actions. */
-#define DRIVE_MAX 4
+#define MAX_DECISIONS_PER_EVENT 4
 
 void cman_sm_init(struct cman_sm *sm, const struct cman_config *config,
-		  u64 incarnation, const struct vcs_join_info *attest,
-		  const struct vcs_uuid *lifetime, u64 now_ms)
+		  u64 incarnation, const struct vcs_join_info *join_info,
+		  const struct vcs_uuid *uuid, u64 now_ms)
 {
 	memset(sm, 0, sizeof(*sm));
 	sm->config = *config;
 	cman_members_set_nodelist(sm, &config->nodes);
-	sm->join_info = *attest;
-	sm->new_uuid = *lifetime;
+	sm->join_info = *join_info;
+	sm->new_uuid = *uuid;
 	sm->incarnation = incarnation;
 	sm->paxos.nodeid = config->nodeid;
 	sm->role = CMAN_ROLE_DISCOVERING;
@@ -60,7 +60,7 @@ static bool is_active_member(const struct cman_sm *sm)
 	return sm->role == CMAN_ROLE_MEMBER && !sm->leave.lingering;
 }
 
-static void publish(struct cman_sm *sm)
+static void sm_publish_view(struct cman_sm *sm)
 {
 	struct cman_action *action = cman_emit(sm, CMAN_ACT_VIEW);
 	struct cman_view *view;
@@ -75,7 +75,7 @@ static void publish(struct cman_sm *sm)
 }
 
 /* The indexes that stand for another node in @nodes than they do now, or for none. */
-static cman_set renumbered(const struct cman_sm *sm, const struct cman_nodelist *nodes)
+static cman_set renumbered_indexes(const struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
 	cman_set same = 0;
 	u32 i;
@@ -86,18 +86,18 @@ static cman_set renumbered(const struct cman_sm *sm, const struct cman_nodelist 
 	return (sm->all | cman_configured_nodes(nodes)) & ~same;
 }
 
-static void take_table(struct cman_sm *sm, const struct cman_nodelist *nodes)
+static void sm_set_nodelist(struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
-	cman_set anew = renumbered(sm, nodes);
+	cman_set renumbered = renumbered_indexes(sm, nodes);
 
-	cman_admit_forget_joiners(sm, anew);
+	cman_admit_forget_joiners(sm, renumbered);
 	cman_members_set_nodelist(sm, nodes);
-	cman_detect_nodelist_changed(sm, anew);
+	cman_detect_nodelist_changed(sm, renumbered);
 	cman_bootstrap_reset(sm, 0);
 	cman_log(sm, CMAN_LOG_NODELIST, sm->self, nodes->version, cman_set_to_u64(sm->eligible));
 }
 
-static void store_table(struct cman_sm *sm)
+static void sm_store_nodelist(struct cman_sm *sm)
 {
 	struct cman_action *action = cman_emit(sm, CMAN_ACT_STORE_NODELIST);
 
@@ -110,25 +110,25 @@ static void store_table(struct cman_sm *sm)
  * only tables that were decided get on disks. T3: but it stores at once that it was removed.
  * Returns the nodes that were welcome until now: of a forced table, those that are off.
  */
-static cman_set adopt(struct cman_sm *sm, const struct cman_nodelist *nodes)
+static cman_set sm_adopt_nodelist(struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
 	cman_set off;
 
 	if (!nodes)
 		return 0;
 	off = sm->eligible & ~cman_eligible_nodes(nodes);
-	take_table(sm, nodes);
+	sm_set_nodelist(sm, nodes);
 	/* As in P7: what they decided may still be under way. */
 	cman_recover_mark_ended(sm, off & sm->members & ~cman_self(sm));
 	cman_consensus_mark_ended(sm, off & sm->members & ~cman_self(sm));
 	if (nodes->forced || cman_is_removed(sm))
-		store_table(sm);
+		sm_store_nodelist(sm);
 	if (cman_is_removed(sm) && sm->role == CMAN_ROLE_MEMBER)
 		cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_REMOVED);
 	return off;
 }
 
-static void change(struct cman_sm *sm, const struct cman_event *event)
+static void sm_handle_reconfig(struct cman_sm *sm, const struct cman_event *event)
 {
 	const struct cman_nodelist *forced;
 
@@ -138,18 +138,18 @@ static void change(struct cman_sm *sm, const struct cman_event *event)
 	}
 	forced = cman_reconfig_request(sm, event->reconfig.nodes, event->reconfig.force);
 	if (forced)
-		cman_bootstrap_reset(sm, adopt(sm, forced));
+		cman_bootstrap_reset(sm, sm_adopt_nodelist(sm, forced));
 }
 
 /* The view in sm->next is decided. */
-static void install(struct cman_sm *sm)
+static void sm_install_view(struct cman_sm *sm)
 {
-	u64 number = sm->next.nodes.version;
+	u64 version = sm->next.nodes.version;
 
-	if (number > sm->config.nodes.version)
-		take_table(sm, &sm->next.nodes);
-	if (number != sm->state.nodes.version)
-		store_table(sm);
+	if (version > sm->config.nodes.version)
+		sm_set_nodelist(sm, &sm->next.nodes);
+	if (version != sm->state.nodes.version)
+		sm_store_nodelist(sm);
 	cman_members_install_view(sm);
 	sm->view_slot = sm->paxos.slot;
 	cman_consensus_view_changed(sm);
@@ -159,30 +159,30 @@ static void install(struct cman_sm *sm)
 	cman_admit_view_changed(sm);
 	cman_agreed_view_changed(sm);
 	if (cman_is_member(sm, sm->self, sm->incarnation))
-		publish(sm);
+		sm_publish_view(sm);
 	else
 		cman_leave_handle_removal(sm);
 }
 
 /* The next slot is decided: a batch of records, or a view. */
-static void apply(struct cman_sm *sm, const struct cman_decision *decided)
+static void sm_apply_decision(struct cman_sm *sm, const struct cman_decision *decided)
 {
 	if (decided->value[0] == CMAN_VALUE_BATCH)
 		cman_agreed_deliver_batch(sm, decided->value, decided->len);
 	else if (!cman_value_check(sm, decided->generation, decided->value, decided->len))
-		install(sm);
+		sm_install_view(sm);
 	else	/* It names a node that a forced table does not know. */
 		cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
 }
 
-static void decide(struct cman_sm *sm, const u8 *value, size_t len)
+static void sm_decide(struct cman_sm *sm, const u8 *value, size_t len)
 {
-	apply(sm, cman_paxos_decide(&sm->paxos, sm->state.generation, value,
-				    (u32)len));
+	sm_apply_decision(sm, cman_paxos_decide(&sm->paxos, sm->state.generation, value,
+						(u32)len));
 }
 
 /* A node without history becomes a member, if the decision is a view with it. */
-static enum cman_drop begin(struct cman_sm *sm, const struct cman_msg *msg)
+static enum cman_drop sm_become_member(struct cman_sm *sm, const struct cman_msg *msg)
 {
 	enum cman_drop drop = cman_has_removal_notice(sm) ? CMAN_DROP_STATE :
 							    cman_join_check_first_view(sm, msg);
@@ -193,12 +193,12 @@ static enum cman_drop begin(struct cman_sm *sm, const struct cman_msg *msg)
 	sm->quorate.last_ms = sm->now;
 	cman_paxos_learn(&sm->paxos, msg->slot, msg->generation, msg->value,
 			 (u32)msg->value_len);
-	install(sm);
+	sm_install_view(sm);
 	return CMAN_DROP_NONE;
 }
 
-static enum cman_drop on_hello(struct cman_sm *sm, const struct cman_from *from,
-			       const struct cman_msg *msg)
+static enum cman_drop sm_recv_hello(struct cman_sm *sm, const struct cman_from *from,
+				    const struct cman_msg *msg)
 {
 	cman_detect_recv_hello(sm, from, msg);
 	cman_bootstrap_node_alive(sm, from->index);
@@ -218,8 +218,8 @@ static enum cman_drop on_hello(struct cman_sm *sm, const struct cman_from *from,
 }
 
 /* Whatever else it says is for others. */
-static enum cman_drop on_outsider(struct cman_sm *sm, u32 nodeid,
-				  const struct cman_msg *msg)
+static enum cman_drop sm_recv_from_unknown(struct cman_sm *sm, u32 nodeid,
+					   const struct cman_msg *msg)
 {
 	if (msg->type == CMAN_MSG_HELLO) {
 		cman_detect_unknown_node(sm, nodeid, msg->role);
@@ -229,14 +229,14 @@ static enum cman_drop on_outsider(struct cman_sm *sm, u32 nodeid,
 }
 
 /* P9: nobody fences a node that is gone. It is an outsider, unless it can still take this table. */
-static enum cman_drop on_gone(struct cman_sm *sm, const struct cman_from *from,
-			      const struct cman_msg *msg)
+static enum cman_drop sm_recv_from_tombstone(struct cman_sm *sm, const struct cman_from *from,
+					     const struct cman_msg *msg)
 {
 	u32 nodeid = cman_nodeid(sm, from->index);
 
 	if (msg->type != CMAN_MSG_HELLO || msg->origin != cman_origin(sm) ||
 	    msg->version > sm->config.nodes.version)
-		return on_outsider(sm, nodeid, msg);
+		return sm_recv_from_unknown(sm, nodeid, msg);
 	cman_detect_tombstoned_node(sm, nodeid, msg->role);
 	if (msg->role == CMAN_ROLE_MEMBER && sm->quorate.is_quorate)
 		cman_send_evicted(sm, from);
@@ -244,7 +244,8 @@ static enum cman_drop on_gone(struct cman_sm *sm, const struct cman_from *from,
 }
 
 /* T3 */
-static enum cman_drop on_notice(struct cman_sm *sm, const struct cman_removal_notice *notice)
+static enum cman_drop sm_recv_removal_notice(struct cman_sm *sm,
+					     const struct cman_removal_notice *notice)
 {
 	sm->reconfig.removed_in = max_t(u64, sm->reconfig.removed_in, notice->version);
 	if (!cman_has_removal_notice(sm) || cman_is_removed(sm))
@@ -254,48 +255,48 @@ static enum cman_drop on_notice(struct cman_sm *sm, const struct cman_removal_no
 	return CMAN_DROP_NONE;
 }
 
-static enum cman_drop on_table(struct cman_sm *sm, const struct cman_msg *msg)
+static enum cman_drop sm_recv_nodelist(struct cman_sm *sm, const struct cman_msg *msg)
 {
 	const struct cman_nodelist *nodes = NULL;
 	enum cman_drop drop = cman_reconfig_recv_nodelist(sm, msg, &nodes);
 
-	adopt(sm, nodes);
+	sm_adopt_nodelist(sm, nodes);
 	return drop;
 }
 
-static enum cman_drop on_ballot(struct cman_sm *sm,
-				const struct cman_from *from,
-				const struct cman_msg *msg)
+static enum cman_drop sm_recv_paxos(struct cman_sm *sm,
+				    const struct cman_from *from,
+				    const struct cman_msg *msg)
 {
 	const struct cman_acceptor *acceptor = &sm->paxos.acceptor;
 	enum cman_drop drop;
 
 	if (cman_consensus_implies_decision(sm, from, msg))
-		decide(sm, acceptor->value, acceptor->len);
+		sm_decide(sm, acceptor->value, acceptor->len);
 	if (cman_consensus_proves_progress(sm, from, msg))
 		cman_detect_update_slot(sm, from->index, msg->slot - 1);
 	drop = cman_consensus_recv(sm, from, msg);
 	if (!drop && cman_consensus_can_deliver_early(sm, from, msg))
-		decide(sm, msg->value, msg->value_len);
+		sm_decide(sm, msg->value, msg->value_len);
 	return drop;
 }
 
-static enum cman_drop on_decision(struct cman_sm *sm,
-				  const struct cman_from *from,
-				  const struct cman_msg *msg)
+static enum cman_drop sm_recv_decide(struct cman_sm *sm,
+				     const struct cman_from *from,
+				     const struct cman_msg *msg)
 {
 	enum cman_drop drop;
 
 	if (sm->role != CMAN_ROLE_MEMBER)
-		return sm->busy ? CMAN_DROP_STATE : begin(sm, msg);
+		return sm->busy ? CMAN_DROP_STATE : sm_become_member(sm, msg);
 	drop = cman_learn_check_decision(sm, from, msg);
 	if (!drop)
-		decide(sm, msg->value, msg->value_len);
+		sm_decide(sm, msg->value, msg->value_len);
 	return drop;
 }
 
-static enum cman_drop on_join(struct cman_sm *sm, const struct cman_from *from,
-			      const struct cman_msg *msg)
+static enum cman_drop sm_recv_join(struct cman_sm *sm, const struct cman_from *from,
+				   const struct cman_msg *msg)
 {
 	enum cman_drop drop = cman_admit_recv_join(sm, from, msg);
 
@@ -304,9 +305,9 @@ static enum cman_drop on_join(struct cman_sm *sm, const struct cman_from *from,
 }
 
 /* What members ask of their coordinator: SUBMIT and LEAVE. */
-static enum cman_drop on_request(struct cman_sm *sm,
-				 const struct cman_from *from,
-				 const struct cman_msg *msg)
+static enum cman_drop sm_recv_request(struct cman_sm *sm,
+				      const struct cman_from *from,
+				      const struct cman_msg *msg)
 {
 	if (sm->role != CMAN_ROLE_MEMBER || !from->member)
 		return CMAN_DROP_STATE;
@@ -322,25 +323,25 @@ static enum cman_drop on_request(struct cman_sm *sm,
 	return CMAN_DROP_NONE;
 }
 
-static enum cman_drop dispatch(struct cman_sm *sm,
-			       const struct cman_from *from,
-			       const struct cman_msg *msg)
+static enum cman_drop sm_dispatch_msg(struct cman_sm *sm,
+				      const struct cman_from *from,
+				      const struct cman_msg *msg)
 {
 	switch (msg->type) {
 	case CMAN_MSG_HELLO:
-		return on_hello(sm, from, msg);
+		return sm_recv_hello(sm, from, msg);
 	case CMAN_MSG_PREPARE:
 	case CMAN_MSG_PROMISE:
 	case CMAN_MSG_NACK:
 	case CMAN_MSG_ACCEPT:
 	case CMAN_MSG_ACCEPTED:
-		return on_ballot(sm, from, msg);
+		return sm_recv_paxos(sm, from, msg);
 	case CMAN_MSG_DECIDE:
-		return on_decision(sm, from, msg);
+		return sm_recv_decide(sm, from, msg);
 	case CMAN_MSG_LEARN:
 		return cman_learn_recv_request(sm, from, msg);
 	case CMAN_MSG_JOIN:
-		return on_join(sm, from, msg);
+		return sm_recv_join(sm, from, msg);
 	case CMAN_MSG_CHALLENGE:
 	case CMAN_MSG_REFUSED:
 		return cman_join_recv(sm, from, msg);
@@ -348,13 +349,13 @@ static enum cman_drop dispatch(struct cman_sm *sm,
 		return cman_leave_recv_evicted(sm, from, msg);
 	case CMAN_MSG_LEAVE:
 	case CMAN_MSG_SUBMIT:
-		return on_request(sm, from, msg);
+		return sm_recv_request(sm, from, msg);
 	default:
 		return cman_bootstrap_recv(sm, from, msg);
 	}
 }
 
-static enum cman_drop packet(struct cman_sm *sm, const struct cman_event *event)
+static enum cman_drop sm_handle_packet(struct cman_sm *sm, const struct cman_event *event)
 {
 	struct cman_from from = { .incarnation = event->packet.incarnation };
 	enum cman_drop drop;
@@ -368,22 +369,22 @@ static enum cman_drop packet(struct cman_sm *sm, const struct cman_event *event)
 	if (drop)
 		return drop;
 	if (msg.type == CMAN_MSG_NODELIST || msg.type == CMAN_MSG_RECONFIG)
-		return on_table(sm, &msg);
+		return sm_recv_nodelist(sm, &msg);
 	if (from.index == CMAN_NO_INDEX)
-		return on_outsider(sm, event->packet.nodeid, &msg);
+		return sm_recv_from_unknown(sm, event->packet.nodeid, &msg);
 	if (msg.type == CMAN_MSG_HELLO)
 		cman_reconfig_recv_hello(sm, from.index, &msg);
 	if (!(sm->all & cman_bit(from.index)))
-		return on_gone(sm, &from, &msg);
+		return sm_recv_from_tombstone(sm, &from, &msg);
 	from.member = sm->role == CMAN_ROLE_MEMBER &&
 		      cman_is_member(sm, from.index, from.incarnation);
 	if (sm->leave.lingering && msg.type != CMAN_MSG_HELLO)
 		return CMAN_DROP_STATE;
-	return dispatch(sm, &from, &msg);
+	return sm_dispatch_msg(sm, &from, &msg);
 }
 
 /* Time in which this node stood still is held against nobody. */
-static void excuse(struct cman_sm *sm, u32 late_ms)
+static void sm_compensate_pause(struct cman_sm *sm, u32 late_ms)
 {
 	if (late_ms <= 2 * sm->config.heartbeat_ms)
 		return;
@@ -394,7 +395,7 @@ static void excuse(struct cman_sm *sm, u32 late_ms)
 }
 
 /* While the whole machine stood still there was no progress to make. */
-static void note_progress(struct cman_sm *sm, u32 age_ms, u32 late_ms)
+static void sm_update_progress(struct cman_sm *sm, u32 age_ms, u32 late_ms)
 {
 	if (age_ms < sm->last_progress_age_ms)
 		sm->paused_ms = 0;
@@ -403,16 +404,16 @@ static void note_progress(struct cman_sm *sm, u32 age_ms, u32 late_ms)
 	sm->progress_age_ms = age_ms - sm->paused_ms;
 }
 
-static void tick(struct cman_sm *sm, const struct cman_event *event)
+static void sm_handle_tick(struct cman_sm *sm, const struct cman_event *event)
 {
 	u32 late_ms = event->tick.late_ms;
 
-	note_progress(sm, event->tick.progress_age_ms, late_ms);
+	sm_update_progress(sm, event->tick.progress_age_ms, late_ms);
 	if (sm->leave.lingering) {
 		cman_leave_linger(sm);
 		return;
 	}
-	excuse(sm, late_ms);
+	sm_compensate_pause(sm, late_ms);
 	cman_detect_tick(sm);
 	if (sm->role == CMAN_ROLE_MEMBER) {
 		cman_admit_rechallenge(sm, cman_recover_tick(sm));
@@ -430,21 +431,21 @@ static void tick(struct cman_sm *sm, const struct cman_event *event)
 	}
 }
 
-static void fenced(struct cman_sm *sm, u64 cookie, bool success)
+static void sm_handle_fence_result(struct cman_sm *sm, u64 cookie, bool success)
 {
 	cman_admit_rechallenge(sm, cman_recover_fence_result(sm, cookie, success));
 	if (is_active_member(sm))
 		cman_admit_rechallenge(sm, cman_recover_tick(sm));
 }
 
-static void take(struct cman_sm *sm, const struct cman_event *event)
+static void sm_handle_event(struct cman_sm *sm, const struct cman_event *event)
 {
 	switch (event->type) {
 	case CMAN_EV_TICK:
-		tick(sm, event);
+		sm_handle_tick(sm, event);
 		break;
 	case CMAN_EV_PACKET:
-		sm->out->drop = packet(sm, event);
+		sm->out->drop = sm_handle_packet(sm, event);
 		break;
 	case CMAN_EV_SUBMIT:
 		sm->out->result = cman_agreed_submit(sm, event->submit.data,
@@ -454,7 +455,7 @@ static void take(struct cman_sm *sm, const struct cman_event *event)
 		cman_leave_start(sm);
 		break;
 	case CMAN_EV_FENCED:
-		fenced(sm, event->fenced.cookie, event->fenced.success);
+		sm_handle_fence_result(sm, event->fenced.cookie, event->fenced.success);
 		break;
 	case CMAN_EV_ADMIT:
 		cman_admit_handle_result(sm, event->admit.cookie, event->admit.granted);
@@ -469,26 +470,26 @@ static void take(struct cman_sm *sm, const struct cman_event *event)
 				  cman_bootstrap_confirm_off(sm, event->powered_off.nodeid);
 		break;
 	case CMAN_EV_RECONFIG:
-		change(sm, event);
+		sm_handle_reconfig(sm, event);
 		break;
 	case CMAN_EV_STORED:
 		sm->reconfig.stored = max_t(u64, sm->reconfig.stored, event->stored.version + 1);
 		break;
 	case CMAN_EV_REMOVAL_NOTICE:
-		sm->out->drop = on_notice(sm, &event->notice);
+		sm->out->drop = sm_recv_removal_notice(sm, &event->notice);
 		break;
 	}
 }
 
 /* A view if there should be another one, else records. */
-static void propose(struct cman_sm *sm)
+static void sm_propose_next(struct cman_sm *sm)
 {
 	struct cman_leader *leader = &sm->paxos.leader;
-	bool wanted = false;
+	bool view_pending = false;
 
 	if (!cman_view_build_next(sm, cman_detect_members_to_remove(sm),
-				  cman_reconfig_next_nodelist(sm), &wanted)) {
-		if (wanted)
+				  cman_reconfig_next_nodelist(sm), &view_pending)) {
+		if (view_pending)
 			return;
 		leader->len = cman_agreed_next_batch(sm, leader->value,
 						     cman_consensus_max_batch_len(sm));
@@ -498,17 +499,17 @@ static void propose(struct cman_sm *sm)
 	cman_consensus_propose(sm);
 }
 
-static void drive_member(struct cman_sm *sm)
+static void sm_advance_member(struct cman_sm *sm)
 {
 	cman_consensus_try_lead(sm);
 	if (cman_consensus_can_propose(sm) && !sm->more_events)
-		propose(sm);
+		sm_propose_next(sm);
 	if (cman_consensus_try_decide(sm))
-		apply(sm, cman_paxos_decide_proposal(&sm->paxos,
-						     sm->state.generation));
+		sm_apply_decision(sm, cman_paxos_decide_proposal(&sm->paxos,
+								 sm->state.generation));
 }
 
-static void update_quorate(struct cman_sm *sm)
+static void sm_update_quorate(struct cman_sm *sm)
 {
 	if (!is_active_member(sm))
 		return;
@@ -519,34 +520,34 @@ static void update_quorate(struct cman_sm *sm)
 }
 
 /* What follows from the new state; before the event it stood at @first. */
-static void drive(struct cman_sm *sm, u64 first)
+static void sm_advance(struct cman_sm *sm, u64 start_slot)
 {
 	struct cman_msg decision;
 	u32 i;
 
 	if (sm->role == CMAN_ROLE_JOINING || cman_any_unknown_node(sm))
 		cman_bootstrap_abort(sm);
-	for (i = 0; i < DRIVE_MAX && !sm->busy; i++) {
+	for (i = 0; i < MAX_DECISIONS_PER_EVENT && !sm->busy; i++) {
 		u64 slot = sm->paxos.slot;
 
-		if (sm->config.single_decision && slot != first)
+		if (sm->config.single_decision && slot != start_slot)
 			break;
 		/* Said before anything rests on what was said before. */
-		update_quorate(sm);
+		sm_update_quorate(sm);
 		if (is_active_member(sm))
-			drive_member(sm);
+			sm_advance_member(sm);
 		else if (sm->role == CMAN_ROLE_DISCOVERING &&
 			 cman_bootstrap_advance(sm, &decision))
-			begin(sm, &decision);
+			sm_become_member(sm, &decision);
 		if (sm->paxos.slot == slot ||
 		    sm->out->nr_views == CMAN_VIEWS_PER_EVENT)
 			break;
 	}
 	cman_consensus_flush_decision(sm);
-	update_quorate(sm);
+	sm_update_quorate(sm);
 }
 
-static void send_hello(struct cman_sm *sm)
+static void sm_send_hello(struct cman_sm *sm)
 {
 	struct cman_msg msg;
 
@@ -592,11 +593,11 @@ void cman_sm_step(struct cman_sm *sm, const struct cman_event *event,
 		return;
 	}
 	slot = sm->paxos.slot;
-	take(sm, event);
-	drive(sm, slot);
+	sm_handle_event(sm, event);
+	sm_advance(sm, slot);
 	if (event->type == CMAN_EV_TICK && !sm->leave.lingering &&
 	    sm->role != CMAN_ROLE_ENDED)
-		send_hello(sm);
+		sm_send_hello(sm);
 }
 
 void cman_sm_status(const struct cman_sm *sm, struct cman_status *status)
@@ -622,10 +623,10 @@ void cman_sm_status(const struct cman_sm *sm, struct cman_status *status)
 const char *cman_config_check(const struct cman_config *config)
 {
 	const struct cman_nodelist *nodes = &config->nodes;
-	const char *bad = cman_nodelist_check(nodes);
+	const char *err = cman_nodelist_check(nodes);
 
-	if (bad)
-		return bad;
+	if (err)
+		return err;
 	if (cman_index(nodes, config->nodeid) == CMAN_NO_INDEX)
 		return "nodeid: not among the nodes";
 	if (config->heartbeat_ms < 5 || config->heartbeat_ms > 10000)

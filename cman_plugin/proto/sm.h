@@ -18,15 +18,15 @@
  * @sm: hundreds of KiB; need not be zeroed
  * @config: checked; copied
  * @incarnation: random, not 0
- * @attest: what the node states about itself; copied
+ * @join_info: what the node states about itself; copied
  * @uuid: random, used when this node forms the cluster
  * @now_ms: as in events
  *
  * The first TICK makes it talk.
  */
 void cman_sm_init(struct cman_sm *sm, const struct cman_config *config,
-		  u64 incarnation, const struct vcs_join_info *attest,
-		  const struct vcs_uuid *lifetime, u64 now_ms);
+		  u64 incarnation, const struct vcs_join_info *join_info,
+		  const struct vcs_uuid *uuid, u64 now_ms);
 
 /**
  * cman_sm_step() - take one event

@@ -52,8 +52,8 @@ struct cman_peer {
 	struct cman_track member;	/* the incarnation that is in the view */
 	struct cman_track other;	/* any other one */
 	u64 prev_other_rx_ms;	/* when the one before @other was last heard */
-	u64 bad_since_ms;	/* in the set to remove */
-	bool bad_logged;
+	u64 failed_since_ms;	/* in the set to remove */
+	bool failure_logged;
 	bool suspect;		/* as last reported to the core above */
 	bool unreported;	/* an earlier process did, and may have said otherwise */
 };

@@ -7,9 +7,9 @@
  * context. For shells in the kernel and in user space.
  */
 
-const char *cman_suspect_text(enum cman_suspect_reason why)
+const char *cman_suspect_text(enum cman_suspect_reason reason)
 {
-	switch (why) {
+	switch (reason) {
 	case CMAN_SUSPECT_NONE:
 		return "heard again";
 	case CMAN_SUSPECT_SILENT:
@@ -39,7 +39,7 @@ const char *cman_role_text(enum cman_role role)
 
 const char *cman_drop_text(enum cman_drop drop)
 {
-	static const char * const words[CMAN_DROP_COUNT] = {
+	static const char * const names[CMAN_DROP_COUNT] = {
 		[CMAN_DROP_NONE] = "none",
 		[CMAN_DROP_SHORT] = "short",
 		[CMAN_DROP_LONG] = "long",
@@ -58,7 +58,7 @@ const char *cman_drop_text(enum cman_drop drop)
 		[CMAN_DROP_MEMORY] = "memory",
 	};
 
-	return drop < CMAN_DROP_COUNT && words[drop] ? words[drop] : "?";
+	return drop < CMAN_DROP_COUNT && names[drop] ? names[drop] : "?";
 }
 
 void cman_set_text(const struct cman_config *config, cman_set set, char *text,
@@ -101,13 +101,13 @@ void cman_quorum_text(const struct cman_config *config,
 }
 
 void cman_wait_status_text(const struct cman_config *config,
-			   const struct cman_wait_status *waits, char *text, size_t len)
+			   const struct cman_wait_status *wait, char *text, size_t len)
 {
-	u32 left = (waits->left_ms + 999) / 1000;
+	u32 left = (wait->left_ms + 999) / 1000;
 	char set[128];
 
-	cman_set_text(config, waits->missing, set, sizeof(set));
-	switch (waits->reason) {
+	cman_set_text(config, wait->missing, set, sizeof(set));
+	switch (wait->reason) {
 	case CMAN_FORM_VOTES:
 		scnprintf(text, len,
 			  "no cluster yet: more than half of the votes are needed, missing: %s",
@@ -143,14 +143,14 @@ void cman_wait_status_text(const struct cman_config *config,
 			  set);
 		break;
 	case CMAN_FORM_UNKNOWN_NODE:
-		if (cman_is_tombstone(&config->nodes, waits->unknown_nodeid))
+		if (cman_is_tombstone(&config->nodes, wait->unknown_nodeid))
 			scnprintf(text, len,
 				  "no cluster yet: node %u was removed, and may be in a cluster of its own: switch it off, then vcsctl confirm",
-				  waits->unknown_nodeid);
+				  wait->unknown_nodeid);
 		else
 			scnprintf(text, len,
 				  "no cluster yet: node %u has this cluster's key and another table of nodes: make the tables the same",
-				  waits->unknown_nodeid);
+				  wait->unknown_nodeid);
 		break;
 	case CMAN_FORM_TIE:
 		scnprintf(text, len,
@@ -193,13 +193,13 @@ static const char *option_text(enum cman_option option)
 }
 
 /* What sets the time of detection, as a node has it. False: it is not about that. */
-static bool pace_text(enum cman_option option, u64 pace, char *text, size_t len)
+static bool timing_text(enum cman_option option, u64 timing, char *text, size_t len)
 {
-	u32 heartbeat_ms = pace >> 32, dead = (u32)pace, i;
+	u32 heartbeat_ms = timing >> 32, dead = (u32)timing, i;
 
-	if (!pace || (option != CMAN_OPT_HEARTBEAT &&
-		      option != CMAN_OPT_DEAD_THRESHOLD &&
-		      option != CMAN_OPT_FORMATION_WAIT))
+	if (!timing || (option != CMAN_OPT_HEARTBEAT &&
+			option != CMAN_OPT_DEAD_THRESHOLD &&
+			option != CMAN_OPT_FORMATION_WAIT))
 		return false;
 	scnprintf(text, len, "heartbeat=%u,dead_threshold=%u", heartbeat_ms, dead);
 	for (i = 0; i < ARRAY_SIZE(cman_profiles); i++)
@@ -220,7 +220,7 @@ void cman_evicted_text(const struct cman_action *action, char *text, size_t len)
 
 int cman_refusal_text(const struct cman_action *action, char *text, size_t len)
 {
-	char pace[48];
+	char timing[48];
 
 	switch (action->refused.option) {
 	case CMAN_OPT_NODEID_IN_USE:
@@ -233,12 +233,12 @@ int cman_refusal_text(const struct cman_action *action, char *text, size_t len)
 			  action->refused.by);
 		return -ESTALE;
 	default:
-		if (pace_text(action->refused.option, action->refused.timing, pace,
-			      sizeof(pace)))
+		if (timing_text(action->refused.option, action->refused.timing, timing,
+				sizeof(timing)))
 			scnprintf(text, len,
 				  "%s differs: node %u has %s, give every node the same",
 				  option_text(action->refused.option),
-				  action->refused.by, pace);
+				  action->refused.by, timing);
 		else
 			scnprintf(text, len, "%s differs from node %u's: make them the same",
 				  option_text(action->refused.option),
@@ -267,16 +267,16 @@ static void refused_text(const struct cman_action *action, char *text, size_t le
 {
 	u32 nodeid = action->log.nodeid;
 	u64 option = action->log.a;
-	char pace[48];
+	char timing[48];
 
 	if (option == CMAN_OPT_NODEID_IN_USE)
 		scnprintf(text, len,
 			  "refused another node %u: that one runs, give each machine its own nodeid=",
 			  nodeid);
-	else if (pace_text(option, action->log.b, pace, sizeof(pace)))
+	else if (timing_text(option, action->log.b, timing, sizeof(timing)))
 		scnprintf(text, len,
 			  "refused node %u: %s differs, it has %s, give every node the same",
-			  nodeid, option_text(option), pace);
+			  nodeid, option_text(option), timing);
 	else
 		scnprintf(text, len, "refused node %u: %s differs, make them the same",
 			  nodeid, option_text(option));
@@ -325,13 +325,13 @@ static const char * const log_lines[] = {
 		"has no quorum, and the nodes that are back have a newer table: this one has ended",
 };
 
-static void value_text(const struct cman_config *config,
-		       const struct cman_action *action, char what, char *text,
-		       size_t len)
+static void log_placeholder_text(const struct cman_config *config,
+				 const struct cman_action *action, char placeholder, char *text,
+				 size_t len)
 {
 	u64 a = action->log.a, b = action->log.b;
 
-	switch (what) {
+	switch (placeholder) {
 	case 'n':
 		scnprintf(text, len, "%u", action->log.nodeid);
 		break;
@@ -343,7 +343,7 @@ static void value_text(const struct cman_config *config,
 			  (u32)b);
 		break;
 	default:
-		cman_set_text(config, cman_set_from_u64(what == 'A' ? a : b), text,
+		cman_set_text(config, cman_set_from_u64(placeholder == 'A' ? a : b), text,
 			      len);
 	}
 }
@@ -356,14 +356,14 @@ void cman_log_text(const struct cman_config *config,
 	size_t used = 0;
 
 	if (code == CMAN_LOG_FORM_WAITING) {
-		const struct cman_wait_status waits = {
+		const struct cman_wait_status wait = {
 			.reason = action->log.b,
 			.missing = cman_set_from_u64(action->log.a),
 			.unknown_nodeid = (u32)action->log.a,
 			.left_ms = config->join_wait_ms,
 		};
 
-		cman_wait_status_text(config, &waits, text, len);
+		cman_wait_status_text(config, &wait, text, len);
 		return;
 	}
 	if (code == CMAN_LOG_QUORUM_LOST) {
@@ -381,7 +381,7 @@ void cman_log_text(const struct cman_config *config,
 			text[used++] = *line;
 			continue;
 		}
-		value_text(config, action, *++line, text + used, len - used);
+		log_placeholder_text(config, action, *++line, text + used, len - used);
 		used += strlen(text + used);
 	}
 	text[used] = '\0';
@@ -396,7 +396,7 @@ static bool has_ballot(enum cman_log_code code)
 	       code == CMAN_LOG_FORM_PROPOSE || code == CMAN_LOG_FORM_RECOVERED;
 }
 
-static bool same(const struct cman_action *x, const struct cman_action *y)
+static bool log_entry_equal(const struct cman_action *x, const struct cman_action *y)
 {
 	return x->log.code == y->log.code && x->log.nodeid == y->log.nodeid &&
 	       x->log.incarnation == y->log.incarnation &&
@@ -405,14 +405,14 @@ static bool same(const struct cman_action *x, const struct cman_action *y)
 }
 
 /* Its place, or the one to take: not heard for the longest time. */
-static struct cman_repeat *find(struct cman_repeats *repeats,
-				const struct cman_action *line)
+static struct cman_repeat *repeat_lookup(struct cman_repeats *repeats,
+					 const struct cman_action *line)
 {
 	struct cman_repeat *repeat, *oldest = repeats->list;
 
 	for (repeat = repeats->list;
 	     repeat < repeats->list + ARRAY_SIZE(repeats->list); repeat++) {
-		if (repeat->count && same(&repeat->line, line))
+		if (repeat->count && log_entry_equal(&repeat->line, line))
 			return repeat;
 		if (repeat->last_rx_ms < oldest->last_rx_ms)
 			oldest = repeat;
@@ -433,7 +433,7 @@ static struct cman_repeat *find(struct cman_repeats *repeats,
 u32 cman_repeats_count(struct cman_repeats *repeats,
 		       const struct cman_action *line, u64 now_ms)
 {
-	struct cman_repeat *repeat = find(repeats, line);
+	struct cman_repeat *repeat = repeat_lookup(repeats, line);
 
 	if (now_ms - repeat->last_rx_ms >= CMAN_REPEAT_FORGET_MS)
 		repeat->count = 0;

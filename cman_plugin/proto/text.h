@@ -7,7 +7,7 @@
 
 /* The state machine's answers in words, for administrators. */
 
-const char *cman_suspect_text(enum cman_suspect_reason why);
+const char *cman_suspect_text(enum cman_suspect_reason reason);
 const char *cman_role_text(enum cman_role role);
 const char *cman_drop_text(enum cman_drop drop);
 void cman_quorum_text(const struct cman_config *config,
@@ -16,7 +16,7 @@ void cman_quorum_text(const struct cman_config *config,
 void cman_evicted_text(const struct cman_action *action, char *text, size_t len);
 /* What a node waits for that is in no cluster yet. */
 void cman_wait_status_text(const struct cman_config *config,
-			   const struct cman_wait_status *waits, char *text, size_t len);
+			   const struct cman_wait_status *wait, char *text, size_t len);
 /* Also the errno that vcs_join_failed() is to be given. */
 int cman_refusal_text(const struct cman_action *action, char *text, size_t len);
 void cman_log_text(const struct cman_config *config,

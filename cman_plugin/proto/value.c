@@ -4,8 +4,8 @@
 #include "value.h"
 
 /* A batch: kind, count, then each record's nodeid, seq, length, bytes. */
-#define BATCH_HEAD 3
-#define RECORD_HEAD 14
+#define BATCH_HDR_LEN 3
+#define MSG_HDR_LEN 14
 
 static void put_entry(struct cman_writer *w, const struct cman_entry *entry)
 {
@@ -33,26 +33,26 @@ static bool get_entry(struct cman_reader *r, struct cman_entry *entry)
 	       !(entry->flags & ~VCS_MEMBER_PREV_FENCED);
 }
 
-static void put_known(struct cman_writer *w, const struct cman_former_member *known)
+static void put_former_member(struct cman_writer *w, const struct cman_former_member *former)
 {
-	cman_put_u32(w, known->nodeid);
-	cman_put_u64(w, known->incarnation);
-	cman_put_u64(w, known->load_id);
-	cman_put_bytes(w, known->machine_id, VCS_MACHINE_ID_LEN);
-	cman_put_u8(w, known->clean);
+	cman_put_u32(w, former->nodeid);
+	cman_put_u64(w, former->incarnation);
+	cman_put_u64(w, former->load_id);
+	cman_put_bytes(w, former->machine_id, VCS_MACHINE_ID_LEN);
+	cman_put_u8(w, former->clean);
 }
 
-static bool get_known(struct cman_reader *r, struct cman_former_member *known)
+static bool get_former_member(struct cman_reader *r, struct cman_former_member *former)
 {
 	u8 clean;
 
-	known->nodeid = cman_get_u32(r);
-	known->incarnation = cman_get_u64(r);
-	known->load_id = cman_get_u64(r);
-	cman_get_bytes(r, known->machine_id, VCS_MACHINE_ID_LEN);
+	former->nodeid = cman_get_u32(r);
+	former->incarnation = cman_get_u64(r);
+	former->load_id = cman_get_u64(r);
+	cman_get_bytes(r, former->machine_id, VCS_MACHINE_ID_LEN);
 	clean = cman_get_u8(r);
-	known->clean = clean;
-	return known->nodeid && known->incarnation && clean <= 1;
+	former->clean = clean;
+	return former->nodeid && former->incarnation && clean <= 1;
 }
 
 size_t cman_state_encode(const struct cman_state *state, u8 *buf, size_t max)
@@ -75,7 +75,7 @@ size_t cman_state_encode(const struct cman_state *state, u8 *buf, size_t max)
 		cman_put_u64(&w, state->departed[i].incarnation);
 	}
 	for (i = 0; i < state->nr_former; i++)
-		put_known(&w, &state->former[i]);
+		put_former_member(&w, &state->former[i]);
 	if (state->nodes.version)
 		cman_nodelist_encode(&w, &state->nodes);
 	return w.error ? 0 : w.len;
@@ -93,17 +93,17 @@ static bool get_lists(struct cman_reader *r, struct cman_state *state)
 		last = state->members[i].nodeid;
 	}
 	for (i = 0, last = 0; i < state->nr_departed; i++) {
-		struct vcs_departed *gone = &state->departed[i];
+		struct vcs_departed *departed = &state->departed[i];
 
-		gone->nodeid = cman_get_u32(r);
-		gone->reason = cman_get_u32(r);
-		gone->incarnation = cman_get_u64(r);
-		if (gone->nodeid <= last || gone->reason > VCS_LEAVE_POWERED_OFF)
+		departed->nodeid = cman_get_u32(r);
+		departed->reason = cman_get_u32(r);
+		departed->incarnation = cman_get_u64(r);
+		if (departed->nodeid <= last || departed->reason > VCS_LEAVE_POWERED_OFF)
 			return false;
-		last = gone->nodeid;
+		last = departed->nodeid;
 	}
 	for (i = 0, last = 0; i < state->nr_former; i++) {
-		if (!get_known(r, &state->former[i]) ||
+		if (!get_former_member(r, &state->former[i]) ||
 		    state->former[i].nodeid <= last)
 			return false;
 		last = state->former[i].nodeid;
@@ -115,7 +115,7 @@ enum cman_drop cman_state_decode(struct cman_state *state, const u8 *buf,
 				 size_t len)
 {
 	struct cman_reader r = { .p = buf, .len = len };
-	bool good;
+	bool ok;
 
 	if (cman_get_u8(&r) != CMAN_VALUE_VIEW)
 		return CMAN_DROP_TYPE;
@@ -132,10 +132,10 @@ enum cman_drop cman_state_decode(struct cman_state *state, const u8 *buf,
 	    state->nr_departed > CMAN_NODES_MAX ||
 	    state->nr_former > CMAN_NODES_MAX)
 		return CMAN_DROP_RANGE;
-	good = get_lists(&r, state);
+	ok = get_lists(&r, state);
 	if (r.error)
 		return CMAN_DROP_SHORT;
-	if (!good)
+	if (!ok)
 		return CMAN_DROP_RANGE;
 	state->nodes.version = 0;
 	if (r.len && !cman_nodelist_decode(&r, &state->nodes))
@@ -147,40 +147,40 @@ size_t cman_batch_start(u8 *buf)
 {
 	buf[0] = CMAN_VALUE_BATCH;
 	put_unaligned_le16(0, buf + 1);
-	return BATCH_HEAD;
+	return BATCH_HDR_LEN;
 }
 
 bool cman_batch_add(u8 *buf, size_t *len, size_t max,
-		    const struct cman_agreed_msg *record)
+		    const struct cman_agreed_msg *amsg)
 {
 	u16 nr = get_unaligned_le16(buf + 1);
 	u8 *p = buf + *len;
 
-	if (nr >= CMAN_BATCH_MAX_MSGS || max - *len < RECORD_HEAD + record->len)
+	if (nr >= CMAN_BATCH_MAX_MSGS || max - *len < MSG_HDR_LEN + amsg->len)
 		return false;
-	put_unaligned_le32(record->nodeid, p);
-	put_unaligned_le64(record->seq, p + 4);
-	put_unaligned_le16((u16)record->len, p + 12);
-	memcpy(p + RECORD_HEAD, record->data, record->len);
+	put_unaligned_le32(amsg->nodeid, p);
+	put_unaligned_le64(amsg->seq, p + 4);
+	put_unaligned_le16((u16)amsg->len, p + 12);
+	memcpy(p + MSG_HDR_LEN, amsg->data, amsg->len);
 	put_unaligned_le16(nr + 1, buf + 1);
-	*len += RECORD_HEAD + record->len;
+	*len += MSG_HDR_LEN + amsg->len;
 	return true;
 }
 
 bool cman_batch_next(const u8 *buf, size_t len, size_t *pos,
-		     struct cman_agreed_msg *record)
+		     struct cman_agreed_msg *amsg)
 {
 	struct cman_reader r;
 
 	if (!*pos)
-		*pos = BATCH_HEAD;
+		*pos = BATCH_HDR_LEN;
 	if (*pos >= len)
 		return false;
 	r = (struct cman_reader){ .p = buf + *pos, .len = len - *pos };
-	record->nodeid = cman_get_u32(&r);
-	record->seq = cman_get_u64(&r);
-	record->len = cman_get_u16(&r);
-	record->data = cman_get_ptr(&r, record->len);
+	amsg->nodeid = cman_get_u32(&r);
+	amsg->seq = cman_get_u64(&r);
+	amsg->len = cman_get_u16(&r);
+	amsg->data = cman_get_ptr(&r, amsg->len);
 	if (r.error)
 		return false;
 	*pos = len - r.len;
@@ -189,19 +189,19 @@ bool cman_batch_next(const u8 *buf, size_t len, size_t *pos,
 
 enum cman_drop cman_batch_check(const u8 *buf, size_t len)
 {
-	struct cman_agreed_msg record;
+	struct cman_agreed_msg amsg;
 	size_t pos = 0;
 	u16 nr = 0;
 
-	if (len < BATCH_HEAD)
+	if (len < BATCH_HDR_LEN)
 		return CMAN_DROP_SHORT;
 	if (len > CMAN_LARGE_BATCH_MAX)
 		return CMAN_DROP_LONG;
 	if (buf[0] != CMAN_VALUE_BATCH)
 		return CMAN_DROP_TYPE;
-	while (cman_batch_next(buf, len, &pos, &record)) {
-		if (!record.nodeid || !record.seq || !record.len ||
-		    record.len > VCS_MSG_MAX)
+	while (cman_batch_next(buf, len, &pos, &amsg)) {
+		if (!amsg.nodeid || !amsg.seq || !amsg.len ||
+		    amsg.len > VCS_MSG_MAX)
 			return CMAN_DROP_RANGE;
 		nr++;
 	}

@@ -79,10 +79,10 @@ struct cman_agreed_msg {
  */
 size_t cman_batch_start(u8 *buf);
 bool cman_batch_add(u8 *buf, size_t *len, size_t max,
-		    const struct cman_agreed_msg *record);
+		    const struct cman_agreed_msg *amsg);
 /* The whole batch is well formed: NONE. Then walk it with next(). */
 enum cman_drop cman_batch_check(const u8 *buf, size_t len);
 bool cman_batch_next(const u8 *buf, size_t len, size_t *pos,
-		     struct cman_agreed_msg *record);
+		     struct cman_agreed_msg *amsg);
 
 #endif /* _CMAN_VALUE_H */

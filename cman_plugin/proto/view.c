@@ -7,7 +7,7 @@
 #include "view.h"
 
 /* Removed with this reason. */
-static u32 reason_for(const struct cman_sm *sm, u32 index)
+static u32 departure_reason(const struct cman_sm *sm, u32 index)
 {
 	if (sm->leave.leavers & cman_bit(index))
 		return VCS_LEAVE_CLEAN;
@@ -20,7 +20,7 @@ static u32 reason_for(const struct cman_sm *sm, u32 index)
  * The core above said that they may join, and they were heard since: the fence
  * that a join waited for may have switched the joiner off.
  */
-static cman_set admitted(const struct cman_sm *sm)
+static cman_set admitted_joiners(const struct cman_sm *sm)
 {
 	cman_set ready = 0;
 	u32 i;
@@ -37,7 +37,7 @@ static cman_set admitted(const struct cman_sm *sm)
 }
 
 /* The core must be asked again about a joiner: decide nothing in between. */
-static bool is_outdated(const struct cman_sm *sm)
+static bool admission_is_pending(const struct cman_sm *sm)
 {
 	u32 i;
 
@@ -52,12 +52,12 @@ static bool is_outdated(const struct cman_sm *sm)
  * count as fenced. The new one takes the place of the old one in one view, so that
  * no member begins to fence a node that runs.
  */
-static cman_set superseded(const struct cman_sm *sm)
+static cman_set superseded_members(const struct cman_sm *sm)
 {
 	cman_set found = 0;
 	u32 i;
 
-	cman_for_each(i, admitted(sm) & sm->members)
+	cman_for_each(i, admitted_joiners(sm) & sm->members)
 		if (sm->admit.joiners[i].prev_fenced)
 			found |= cman_bit(i);
 	return found;
@@ -68,14 +68,14 @@ static cman_set superseded(const struct cman_sm *sm)
  * they were removed first. They have one more detection time for the view that does
  * both.
  */
-static cman_set returning(const struct cman_sm *sm)
+static cman_set returning_members(const struct cman_sm *sm)
 {
 	cman_set set, back = 0;
 	u32 i;
 
 	set = cman_joiners_present(sm) & sm->members;
 	cman_for_each(i, set) {
-		u64 since = sm->detect.peers[i].bad_since_ms;
+		u64 since = sm->detect.peers[i].failed_since_ms;
 
 		if (!sm->admit.joiners[i].blocked && cman_joiner_asserts_no_io(sm, i) &&
 		    sm->now - since < cman_detection_ms(sm))
@@ -88,17 +88,17 @@ static cman_set returning(const struct cman_sm *sm)
  * While an earlier incarnation is a member, its removal needs a view of its
  * own. Not if that incarnation has certainly ended: then one view does both.
  */
-static cman_set joiners(const struct cman_sm *sm)
+static cman_set joiners_to_add(const struct cman_sm *sm)
 {
-	return admitted(sm) &
-	       ~(sm->members & ~sm->recover.ended & ~superseded(sm));
+	return admitted_joiners(sm) &
+	       ~(sm->members & ~sm->recover.ended & ~superseded_members(sm));
 }
 
 /* The members that go, if those in @failed do. */
-static cman_set leaving(const struct cman_sm *sm, cman_set failed)
+static cman_set members_to_remove(const struct cman_sm *sm, cman_set failed)
 {
 	cman_set remove = failed | sm->recover.ended | sm->leave.leavers |
-		     superseded(sm);
+		     superseded_members(sm);
 
 	remove &= sm->members;
 	/* If all leave together, this node leaves last, alone. */
@@ -108,7 +108,7 @@ static cman_set leaving(const struct cman_sm *sm, cman_set failed)
 }
 
 /* P3: each member that stays has learned everything up to here. */
-static bool caught_up(const struct cman_sm *sm, cman_set kept)
+static bool members_caught_up(const struct cman_sm *sm, cman_set kept)
 {
 	u32 i;
 
@@ -135,27 +135,27 @@ static void add_joiner(struct cman_sm *sm, u32 index)
 
 static void add_departed(struct cman_sm *sm, u32 index)
 {
-	struct vcs_departed *gone = &sm->next.departed[sm->next.nr_departed++];
+	struct vcs_departed *departed = &sm->next.departed[sm->next.nr_departed++];
 
-	gone->nodeid = cman_nodeid(sm, index);
-	gone->incarnation = cman_member_entry(sm, index)->incarnation;
-	gone->reason = reason_for(sm, index);
+	departed->nodeid = cman_nodeid(sm, index);
+	departed->incarnation = cman_member_entry(sm, index)->incarnation;
+	departed->reason = departure_reason(sm, index);
 }
 
 /* Remember the incarnation that goes now, or the one that went before. */
-static void add_known(struct cman_sm *sm, u32 index, bool goes)
+static void add_former_member(struct cman_sm *sm, u32 index, bool departs)
 {
-	struct cman_former_member *known = &sm->next.former[sm->next.nr_former];
+	struct cman_former_member *former = &sm->next.former[sm->next.nr_former];
 	const struct cman_entry *entry;
 	u32 i;
 
-	if (goes) {
+	if (departs) {
 		entry = cman_member_entry(sm, index);
-		known->nodeid = entry->nodeid;
-		known->clean = reason_for(sm, index) == VCS_LEAVE_CLEAN;
-		known->incarnation = entry->incarnation;
-		known->load_id = entry->load_id;
-		memcpy(known->machine_id, entry->machine_id,
+		former->nodeid = entry->nodeid;
+		former->clean = departure_reason(sm, index) == VCS_LEAVE_CLEAN;
+		former->incarnation = entry->incarnation;
+		former->load_id = entry->load_id;
+		memcpy(former->machine_id, entry->machine_id,
 		       VCS_MACHINE_ID_LEN);
 		sm->next.nr_former++;
 		return;
@@ -166,8 +166,8 @@ static void add_known(struct cman_sm *sm, u32 index, bool goes)
 				sm->state.former[i];
 }
 
-static void build(struct cman_sm *sm, cman_set kept, cman_set join,
-		  const struct cman_nodelist *nodes)
+static void build_next_view(struct cman_sm *sm, cman_set kept, cman_set join,
+			    const struct cman_nodelist *nodes)
 {
 	u32 i;
 
@@ -181,9 +181,9 @@ static void build(struct cman_sm *sm, cman_set kept, cman_set join,
 	/* P5 holds for a node that is gone, too: it may be added again. */
 	cman_for_each_by_nodeid(i, nodes, cman_set_below(sm->config.nodes.nr)) {
 		cman_set bit = cman_bit(i);
-		bool goes = sm->members & ~kept & bit;
+		bool departs = sm->members & ~kept & bit;
 
-		if (goes)
+		if (departs)
 			add_departed(sm, i);
 		if (join & bit)
 			add_joiner(sm, i);
@@ -191,19 +191,19 @@ static void build(struct cman_sm *sm, cman_set kept, cman_set join,
 			sm->next.members[sm->next.nr_members++] =
 				*cman_member_entry(sm, i);
 		else
-			add_known(sm, i, goes);
+			add_former_member(sm, i, departs);
 	}
 }
 
 /* Would it be decided, and could its members then go on? */
-static bool allowed(const struct cman_sm *sm, cman_set remove, cman_set join)
+static bool removal_is_allowed(const struct cman_sm *sm, cman_set remove, cman_set join)
 {
 	cman_set forced = remove & ~sm->leave.leavers;
-	cman_set answer = sm->members & ~sm->detect.unreachable & ~forced;
+	cman_set responders = sm->members & ~sm->detect.unreachable & ~forced;
 
 	if (!forced)
 		return true;
-	return cman_quorum_reached(sm, answer) &&
+	return cman_quorum_reached(sm, responders) &&
 	       cman_has_needed_votes(sm, (sm->members & ~remove) | join);
 }
 
@@ -212,32 +212,32 @@ static bool allowed(const struct cman_sm *sm, cman_set remove, cman_set join)
  * as the members that are heard can decide, everything else goes on with the members
  * as they are.
  */
-static cman_set choose(const struct cman_sm *sm, cman_set failed, cman_set join)
+static cman_set choose_removals(const struct cman_sm *sm, cman_set failed, cman_set join)
 {
-	cman_set remove = leaving(sm, failed & ~returning(sm));
-	cman_set here = sm->members & ~sm->detect.unreachable;
+	cman_set remove = members_to_remove(sm, failed & ~returning_members(sm));
+	cman_set reachable = sm->members & ~sm->detect.unreachable;
 
-	if (allowed(sm, remove, join) || !cman_is_majority(sm, here))
+	if (removal_is_allowed(sm, remove, join) || !cman_is_majority(sm, reachable))
 		return remove;
-	return leaving(sm, 0);
+	return members_to_remove(sm, 0);
 }
 
-bool cman_view_build_next(struct cman_sm *sm, cman_set failed, const struct cman_nodelist *table,
-			  bool *wanted)
+bool cman_view_build_next(struct cman_sm *sm, cman_set failed, const struct cman_nodelist *nodelist,
+			  bool *pending)
 {
 	struct cman_leader *leader = &sm->paxos.leader;
-	cman_set join = joiners(sm), remove = choose(sm, failed, join);
+	cman_set join = joiners_to_add(sm), remove = choose_removals(sm, failed, join);
 	cman_set kept = sm->members & ~remove;
 
 	/* The members come first. Records must not wait for a table that waits for a member. */
 	if (remove || join || (sm->members & sm->detect.unreachable))
-		table = NULL;
-	*wanted = remove || join || table || is_outdated(sm);
-	if (!remove && !join && !table)
+		nodelist = NULL;
+	*pending = remove || join || nodelist || admission_is_pending(sm);
+	if (!remove && !join && !nodelist)
 		return false;
-	if (!allowed(sm, remove, join) || !caught_up(sm, kept))
+	if (!removal_is_allowed(sm, remove, join) || !members_caught_up(sm, kept))
 		return false;
-	build(sm, kept, join, table ?: &sm->config.nodes);
+	build_next_view(sm, kept, join, nodelist ?: &sm->config.nodes);
 	leader->len = (u32)cman_state_encode(&sm->next, leader->value,
 					     CMAN_VALUE_MAX);
 	cman_log(sm, CMAN_LOG_PROPOSE_VIEW, sm->self, sm->next.generation,

@@ -7,10 +7,10 @@
 
 /*
  * True: the next view is in paxos.leader.value. @failed: the members to remove, if
- * that is allowed. @table: the next one, or NULL. @wanted: there should be a new view
+ * that is allowed. @nodelist: the next one, or NULL. @pending: there should be a new view
  * soon; nothing else is to be proposed, so that all can catch up.
  */
-bool cman_view_build_next(struct cman_sm *sm, cman_set failed, const struct cman_nodelist *table,
-			  bool *wanted);
+bool cman_view_build_next(struct cman_sm *sm, cman_set failed, const struct cman_nodelist *nodelist,
+			  bool *pending);
 
 #endif /* _CMAN_VIEW_H */

@@ -7,55 +7,55 @@
  * lock. What a decision looks like inside is in value.c.
  */
 
-/* Which parts a message has after its type; one bit of parts_of[] each. */
-enum part {
-	P_LIFETIME	= 1 << 0,
-	P_GENERATION	= 1 << 1,
-	P_SLOT		= 1 << 2,
-	P_BALLOT	= 1 << 3,
-	P_BALLOT_INC	= 1 << 4,
-	P_ACCEPTED	= 1 << 5,
-	P_ACCEPTED_INC	= 1 << 6,
-	P_INCARNATION	= 1 << 7,
-	P_NONCE		= 1 << 8,
-	P_ANSWERS	= 1 << 9,
-	P_CODE		= 1 << 10,
-	P_HELLO		= 1 << 11,
-	P_ATTEST	= 1 << 12,
-	P_OVER		= 1 << 13,
-	P_VALUE		= 1 << 14,	/* last; may be empty in promises */
-	P_DECIDED	= 1 << 15,
+/* Which parts a message has after its type; one bit of msg_fields[] each. */
+enum msg_field {
+	F_UUID		= 1 << 0,
+	F_GENERATION	= 1 << 1,
+	F_SLOT		= 1 << 2,
+	F_BALLOT	= 1 << 3,
+	F_BALLOT_INC	= 1 << 4,
+	F_ACCEPTED	= 1 << 5,
+	F_ACCEPTED_INC	= 1 << 6,
+	F_INCARNATION	= 1 << 7,
+	F_NONCE		= 1 << 8,
+	F_NR_RESPONSES	= 1 << 9,
+	F_CODE		= 1 << 10,
+	F_HELLO		= 1 << 11,
+	F_JOIN_INFO	= 1 << 12,
+	F_ENDED		= 1 << 13,
+	F_VALUE		= 1 << 14,	/* last; may be empty in promises */
+	F_DECIDED	= 1 << 15,
 };
 
-#define P_HISTORY (P_LIFETIME | P_GENERATION)
-#define P_FBALLOT (P_BALLOT | P_BALLOT_INC)
+#define F_VIEW_ID (F_UUID | F_GENERATION)
+#define F_FORM_BALLOT (F_BALLOT | F_BALLOT_INC)
 
-static const u16 parts_of[CMAN_MSG_END] = {
-	[CMAN_MSG_HELLO] = P_HISTORY | P_SLOT | P_BALLOT | P_HELLO,
-	[CMAN_MSG_PREPARE] = P_HISTORY | P_SLOT | P_BALLOT,
-	[CMAN_MSG_PROMISE] = P_HISTORY | P_SLOT | P_BALLOT | P_ACCEPTED |
-			     P_VALUE,
-	[CMAN_MSG_NACK] = P_HISTORY | P_SLOT | P_BALLOT,
-	[CMAN_MSG_ACCEPT] = P_HISTORY | P_SLOT | P_BALLOT | P_OVER | P_DECIDED |
-			    P_VALUE,
-	[CMAN_MSG_ACCEPTED] = P_HISTORY | P_SLOT | P_BALLOT,
-	[CMAN_MSG_DECIDE] = P_HISTORY | P_SLOT | P_VALUE,
-	[CMAN_MSG_LEARN] = P_HISTORY | P_SLOT,
-	[CMAN_MSG_JOIN] = P_NONCE | P_ANSWERS | P_ATTEST,
-	[CMAN_MSG_CHALLENGE] = P_HISTORY | P_INCARNATION | P_NONCE |
-			       P_ANSWERS,
-	[CMAN_MSG_REFUSED] = P_INCARNATION | P_CODE,
-	[CMAN_MSG_EVICTED] = P_HISTORY | P_INCARNATION | P_CODE,
-	[CMAN_MSG_LEAVE] = P_HISTORY,
-	[CMAN_MSG_SUBMIT] = P_HISTORY | P_VALUE,
-	[CMAN_MSG_FORM_PREPARE] = P_FBALLOT,
-	[CMAN_MSG_FORM_PROMISE] = P_FBALLOT | P_ACCEPTED | P_ACCEPTED_INC |
-				  P_ATTEST | P_VALUE,
-	[CMAN_MSG_FORM_ACCEPT] = P_FBALLOT | P_VALUE,
-	[CMAN_MSG_FORM_ACCEPTED] = P_FBALLOT,
-	[CMAN_MSG_FORM_NACK] = P_FBALLOT,
-	[CMAN_MSG_NODELIST] = P_VALUE,
-	[CMAN_MSG_RECONFIG] = P_VALUE,
+static const u16 msg_fields[CMAN_MSG_END] = {
+	[CMAN_MSG_HELLO] = F_VIEW_ID | F_SLOT | F_BALLOT | F_HELLO,
+	[CMAN_MSG_PREPARE] = F_VIEW_ID | F_SLOT | F_BALLOT,
+	[CMAN_MSG_PROMISE] = F_VIEW_ID | F_SLOT | F_BALLOT | F_ACCEPTED |
+			     F_VALUE,
+	[CMAN_MSG_NACK] = F_VIEW_ID | F_SLOT | F_BALLOT,
+	[CMAN_MSG_ACCEPT] = F_VIEW_ID | F_SLOT | F_BALLOT | F_ENDED | F_DECIDED |
+			    F_VALUE,
+	[CMAN_MSG_ACCEPTED] = F_VIEW_ID | F_SLOT | F_BALLOT,
+	[CMAN_MSG_DECIDE] = F_VIEW_ID | F_SLOT | F_VALUE,
+	[CMAN_MSG_LEARN] = F_VIEW_ID | F_SLOT,
+	[CMAN_MSG_JOIN] = F_NONCE | F_NR_RESPONSES | F_JOIN_INFO,
+	[CMAN_MSG_CHALLENGE] = F_VIEW_ID | F_INCARNATION | F_NONCE |
+			       F_NR_RESPONSES,
+	[CMAN_MSG_REFUSED] = F_INCARNATION | F_CODE,
+	[CMAN_MSG_EVICTED] = F_VIEW_ID | F_INCARNATION | F_CODE,
+	[CMAN_MSG_LEAVE] = F_VIEW_ID,
+	[CMAN_MSG_SUBMIT] = F_VIEW_ID | F_VALUE,
+	[CMAN_MSG_FORM_PREPARE] = F_FORM_BALLOT,
+	[CMAN_MSG_FORM_PROMISE] = F_FORM_BALLOT | F_ACCEPTED | F_ACCEPTED_INC |
+				  F_JOIN_INFO | F_VALUE,
+	[CMAN_MSG_FORM_ACCEPT] = F_FORM_BALLOT | F_VALUE,
+	[CMAN_MSG_FORM_ACCEPTED] = F_FORM_BALLOT,
+	[CMAN_MSG_FORM_NACK] = F_FORM_BALLOT,
+	[CMAN_MSG_NODELIST] = F_VALUE,
+	[CMAN_MSG_RECONFIG] = F_VALUE,
 };
 
 void cman_outer_encode(const struct cman_outer *outer, u8 *buf)
@@ -142,18 +142,18 @@ enum cman_option cman_options_compare(const struct cman_options *a,
 }
 
 /* An earlier release says none of this, and ignores it. So zeros at the end are left out. */
-static void put_later(struct cman_writer *w, const struct cman_msg *msg)
+static void put_hello_extensions(struct cman_writer *w, const struct cman_msg *msg)
 {
-	const u64 later[] = {
+	const u64 ext[] = {
 		msg->votes,  msg->unknown_nodeid, cman_set_to_u64(msg->in_grace),
 		msg->stored, msg->version,
 	};
-	u32 nr = ARRAY_SIZE(later), i;
+	u32 nr = ARRAY_SIZE(ext), i;
 
-	while (nr && !later[nr - 1])
+	while (nr && !ext[nr - 1])
 		nr--;
 	for (i = 0; i < nr; i++)
-		cman_put_varint(w, later[i]);
+		cman_put_varint(w, ext[i]);
 	if (msg->version)
 		cman_put_u64(w, msg->origin);
 }
@@ -172,7 +172,7 @@ static void put_hello(struct cman_writer *w, const struct cman_msg *msg)
 	cman_put_varint(w, msg->options.stall_ms);
 	cman_put_varint(w, msg->options.formation_wait_ms);
 	cman_put_varint(w, msg->options.flags);
-	put_later(w, msg);
+	put_hello_extensions(w, msg);
 }
 
 static void get_hello(struct cman_reader *r, struct cman_msg *msg)
@@ -197,113 +197,113 @@ static void get_hello(struct cman_reader *r, struct cman_msg *msg)
 	msg->origin = msg->version ? cman_get_u64(r) : msg->options.nodelist_digest;
 }
 
-static void put_attest(struct cman_writer *w, const struct vcs_join_info *attest)
+static void put_join_info(struct cman_writer *w, const struct vcs_join_info *join_info)
 {
 	u32 i;
 
-	cman_put_u64(w, attest->load_id);
+	cman_put_u64(w, join_info->load_id);
 	for (i = 0; i < VCS_PREV_INCARNATIONS_MAX; i++)
-		cman_put_u64(w, attest->prev_incarnations[i]);
-	cman_put_bytes(w, attest->machine_id, VCS_MACHINE_ID_LEN);
-	cman_put_u8(w, attest->drained);
+		cman_put_u64(w, join_info->prev_incarnations[i]);
+	cman_put_bytes(w, join_info->machine_id, VCS_MACHINE_ID_LEN);
+	cman_put_u8(w, join_info->drained);
 }
 
-static void get_attest(struct cman_reader *r, struct vcs_join_info *attest)
+static void get_join_info(struct cman_reader *r, struct vcs_join_info *join_info)
 {
 	u32 i;
 
-	attest->load_id = cman_get_u64(r);
+	join_info->load_id = cman_get_u64(r);
 	for (i = 0; i < VCS_PREV_INCARNATIONS_MAX; i++)
-		attest->prev_incarnations[i] = cman_get_u64(r);
-	cman_get_bytes(r, attest->machine_id, VCS_MACHINE_ID_LEN);
-	attest->drained = cman_get_u8(r);
+		join_info->prev_incarnations[i] = cman_get_u64(r);
+	cman_get_bytes(r, join_info->machine_id, VCS_MACHINE_ID_LEN);
+	join_info->drained = cman_get_u8(r);
 }
 
 size_t cman_msg_encode(const struct cman_msg *msg, u8 *buf, size_t max)
 {
 	struct cman_writer w = { .p = buf, .max = max };
-	u16 parts = msg->type < CMAN_MSG_END ? parts_of[msg->type] : 0;
+	u16 fields = msg->type < CMAN_MSG_END ? msg_fields[msg->type] : 0;
 
-	if (!parts)
+	if (!fields)
 		return 0;
 	cman_put_u8(&w, msg->type);
-	if (parts & P_LIFETIME)
+	if (fields & F_UUID)
 		cman_put_bytes(&w, msg->uuid.id, VCS_UUID_LEN);
-	if (parts & P_GENERATION)
+	if (fields & F_GENERATION)
 		cman_put_varint(&w, msg->generation);
-	if (parts & P_SLOT)
+	if (fields & F_SLOT)
 		cman_put_varint(&w, msg->slot);
-	if (parts & P_BALLOT)
+	if (fields & F_BALLOT)
 		cman_put_varint(&w, msg->ballot);
-	if (parts & P_BALLOT_INC)
+	if (fields & F_BALLOT_INC)
 		cman_put_u64(&w, msg->ballot_incarnation);
-	if (parts & P_ACCEPTED)
+	if (fields & F_ACCEPTED)
 		cman_put_varint(&w, msg->accepted);
-	if (parts & P_ACCEPTED_INC)
+	if (fields & F_ACCEPTED_INC)
 		cman_put_u64(&w, msg->accepted_incarnation);
-	if (parts & P_INCARNATION)
+	if (fields & F_INCARNATION)
 		cman_put_u64(&w, msg->incarnation);
-	if (parts & P_NONCE)
+	if (fields & F_NONCE)
 		cman_put_u64(&w, msg->nonce);
-	if (parts & P_ANSWERS)
+	if (fields & F_NR_RESPONSES)
 		cman_put_varint(&w, msg->nr_responses);
-	if (parts & P_CODE)
+	if (fields & F_CODE)
 		cman_put_u8(&w, msg->code);
-	if (parts & P_HELLO)
+	if (fields & F_HELLO)
 		put_hello(&w, msg);
-	if (parts & P_ATTEST)
-		put_attest(&w, &msg->join_info);
-	if (parts & P_OVER)
+	if (fields & F_JOIN_INFO)
+		put_join_info(&w, &msg->join_info);
+	if (fields & F_ENDED)
 		cman_put_varint(&w, cman_set_to_u64(msg->ended));
-	if (parts & P_DECIDED)
+	if (fields & F_DECIDED)
 		cman_put_varint(&w, msg->decided);
-	if (parts & P_VALUE) {
+	if (fields & F_VALUE) {
 		cman_put_varint(&w, msg->value_len);
 		cman_put_bytes(&w, msg->value, msg->value_len);
 	}
 	return w.error ? 0 : w.len;
 }
 
-static void get_parts(struct cman_reader *r, u16 parts, struct cman_msg *msg)
+static void get_fields(struct cman_reader *r, u16 fields, struct cman_msg *msg)
 {
-	if (parts & P_LIFETIME)
+	if (fields & F_UUID)
 		cman_get_bytes(r, msg->uuid.id, VCS_UUID_LEN);
-	if (parts & P_GENERATION)
+	if (fields & F_GENERATION)
 		msg->generation = cman_get_varint(r, U64_MAX);
-	if (parts & P_SLOT)
+	if (fields & F_SLOT)
 		msg->slot = cman_get_varint(r, U64_MAX);
-	if (parts & P_BALLOT)
+	if (fields & F_BALLOT)
 		msg->ballot = cman_get_varint(r, U64_MAX);
-	if (parts & P_BALLOT_INC)
+	if (fields & F_BALLOT_INC)
 		msg->ballot_incarnation = cman_get_u64(r);
-	if (parts & P_ACCEPTED)
+	if (fields & F_ACCEPTED)
 		msg->accepted = cman_get_varint(r, U64_MAX);
-	if (parts & P_ACCEPTED_INC)
+	if (fields & F_ACCEPTED_INC)
 		msg->accepted_incarnation = cman_get_u64(r);
-	if (parts & P_INCARNATION)
+	if (fields & F_INCARNATION)
 		msg->incarnation = cman_get_u64(r);
-	if (parts & P_NONCE)
+	if (fields & F_NONCE)
 		msg->nonce = cman_get_u64(r);
-	if (parts & P_ANSWERS)
+	if (fields & F_NR_RESPONSES)
 		msg->nr_responses = cman_get_varint(r, U32_MAX);
-	if (parts & P_CODE)
+	if (fields & F_CODE)
 		msg->code = cman_get_u8(r);
-	if (parts & P_HELLO)
+	if (fields & F_HELLO)
 		get_hello(r, msg);
-	if (parts & P_ATTEST)
-		get_attest(r, &msg->join_info);
-	if (parts & P_OVER)
+	if (fields & F_JOIN_INFO)
+		get_join_info(r, &msg->join_info);
+	if (fields & F_ENDED)
 		msg->ended = cman_set_from_u64(cman_get_varint(r, U64_MAX));
-	if (parts & P_DECIDED)
+	if (fields & F_DECIDED)
 		msg->decided = cman_get_varint(r, U64_MAX);
-	if (parts & P_VALUE) {
+	if (fields & F_VALUE) {
 		msg->value_len = cman_get_varint(r, U32_MAX);
 		msg->value = cman_get_ptr(r, msg->value_len);
 	}
 }
 
 /* A ballot is a number and its proposer; 0 where there may be none. */
-static bool bad_ballot(u64 ballot, bool may_be_none)
+static bool ballot_is_invalid(u64 ballot, bool may_be_none)
 {
 	u32 number = ballot >> 32;
 
@@ -313,32 +313,32 @@ static bool bad_ballot(u64 ballot, bool may_be_none)
 }
 
 /* Slots are counted from 1; a node that knows of none says 0 in its HELLO. */
-static bool bad_order(u16 parts, const struct cman_msg *msg)
+static bool slot_or_ballot_is_invalid(u16 fields, const struct cman_msg *msg)
 {
-	bool hello = parts & P_HELLO;
+	bool hello = fields & F_HELLO;
 
-	if ((parts & P_SLOT) && !msg->slot && !hello)
+	if ((fields & F_SLOT) && !msg->slot && !hello)
 		return true;
-	if ((parts & P_BALLOT) && bad_ballot(msg->ballot, hello))
+	if ((fields & F_BALLOT) && ballot_is_invalid(msg->ballot, hello))
 		return true;
-	return (parts & P_ACCEPTED) && bad_ballot(msg->accepted, true);
+	return (fields & F_ACCEPTED) && ballot_is_invalid(msg->accepted, true);
 }
 
 /* What no correct node ever says. */
-static bool out_of_range(u16 parts, const struct cman_msg *msg)
+static bool msg_is_out_of_range(u16 fields, const struct cman_msg *msg)
 {
-	if (bad_order(parts, msg))
+	if (slot_or_ballot_is_invalid(fields, msg))
 		return true;
-	if ((parts & P_HELLO) && (msg->role > CMAN_ROLE_MEMBER ||
-				  msg->flags & ~CMAN_HELLO_QUORATE))
+	if ((fields & F_HELLO) && (msg->role > CMAN_ROLE_MEMBER ||
+				   msg->flags & ~CMAN_HELLO_QUORATE))
 		return true;
-	if ((parts & P_ATTEST) && msg->join_info.drained > 1)
+	if ((fields & F_JOIN_INFO) && msg->join_info.drained > 1)
 		return true;
-	if (!(parts & P_VALUE))
+	if (!(fields & F_VALUE))
 		return false;
 	if (msg->value_len > CMAN_VALUE_MAX)
 		return true;
-	if (parts & P_ACCEPTED)
+	if (fields & F_ACCEPTED)
 		return !msg->accepted != !msg->value_len;
 	return !msg->value_len;
 }
@@ -346,22 +346,22 @@ static bool out_of_range(u16 parts, const struct cman_msg *msg)
 enum cman_drop cman_msg_decode(struct cman_msg *msg, const u8 *buf, size_t len)
 {
 	struct cman_reader r = { .p = buf, .len = len };
-	u16 parts;
+	u16 fields;
 
 	memset(msg, 0, sizeof(*msg));
 	msg->type = cman_get_u8(&r);
 	if (r.error)
 		return CMAN_DROP_SHORT;
-	parts = msg->type < CMAN_MSG_END ? parts_of[msg->type] : 0;
-	if (!parts)
+	fields = msg->type < CMAN_MSG_END ? msg_fields[msg->type] : 0;
+	if (!fields)
 		return CMAN_DROP_TYPE;
-	get_parts(&r, parts, msg);
+	get_fields(&r, fields, msg);
 	if (r.error)
 		return r.out_of_range ? CMAN_DROP_RANGE : CMAN_DROP_SHORT;
 	/* A later release may say more at the end of a HELLO. */
 	if (r.len && msg->type != CMAN_MSG_HELLO)
 		return CMAN_DROP_LONG;
-	return out_of_range(parts, msg) ? CMAN_DROP_RANGE : CMAN_DROP_NONE;
+	return msg_is_out_of_range(fields, msg) ? CMAN_DROP_RANGE : CMAN_DROP_NONE;
 }
 
 /* Messages below the state machine; see link.h. Pure. */
@@ -426,67 +426,67 @@ u32 cman_frag_count(size_t len)
 	return (u32)((len + CMAN_FRAG_LEN - 1) / CMAN_FRAG_LEN);
 }
 
-size_t cman_frag_build(const u8 *data, size_t len, u32 nr, u8 *piece)
+size_t cman_frag_build(const u8 *data, size_t len, u32 nr, u8 *frag)
 {
-	size_t at = (size_t)nr * CMAN_FRAG_LEN;
-	size_t part = min_t(size_t, len - at, CMAN_FRAG_LEN);
+	size_t offset = (size_t)nr * CMAN_FRAG_LEN;
+	size_t frag_len = min_t(size_t, len - offset, CMAN_FRAG_LEN);
 
-	piece[0] = CMAN_LINK_FRAGMENT;
-	piece[1] = (u8)nr;
-	piece[2] = (u8)cman_frag_count(len);
-	memcpy(piece + CMAN_FRAG_HDR_LEN, data + at, part);
-	return CMAN_FRAG_HDR_LEN + part;
+	frag[0] = CMAN_LINK_FRAGMENT;
+	frag[1] = (u8)nr;
+	frag[2] = (u8)cman_frag_count(len);
+	memcpy(frag + CMAN_FRAG_HDR_LEN, data + offset, frag_len);
+	return CMAN_FRAG_HDR_LEN + frag_len;
 }
 
-static struct cman_frag_buf *find(struct cman_reassembly *pieces, u64 incarnation,
-				  u64 first)
+static struct cman_frag_buf *frag_get_buf(struct cman_reassembly *reasm, u64 incarnation,
+					  u64 first)
 {
-	struct cman_frag_buf *part;
+	struct cman_frag_buf *buf;
 	u32 i;
 
-	for (i = 0; i < ARRAY_SIZE(pieces->bufs); i++) {
-		part = &pieces->bufs[i];
-		if (part->incarnation == incarnation && part->first == first)
-			return part;
+	for (i = 0; i < ARRAY_SIZE(reasm->bufs); i++) {
+		buf = &reasm->bufs[i];
+		if (buf->incarnation == incarnation && buf->first == first)
+			return buf;
 	}
-	if (pieces->bufs[pieces->next].incarnation &&
-	    !pieces->bufs[!pieces->next].incarnation)
-		pieces->next ^= 1;
-	part = &pieces->bufs[pieces->next];
-	pieces->next ^= 1;
-	part->incarnation = incarnation;
-	part->first = first;
-	part->received = 0;
-	part->len = 0;
-	return part;
+	if (reasm->bufs[reasm->next].incarnation &&
+	    !reasm->bufs[!reasm->next].incarnation)
+		reasm->next ^= 1;
+	buf = &reasm->bufs[reasm->next];
+	reasm->next ^= 1;
+	buf->incarnation = incarnation;
+	buf->first = first;
+	buf->received = 0;
+	buf->len = 0;
+	return buf;
 }
 
-const u8 *cman_frag_reassemble(struct cman_reassembly *pieces,
-			       const struct cman_outer *outer, const u8 *piece,
-			       size_t piece_len, size_t *len)
+const u8 *cman_frag_reassemble(struct cman_reassembly *reasm,
+			       const struct cman_outer *outer, const u8 *frag,
+			       size_t frag_len, size_t *len)
 {
-	struct cman_frag_buf *part;
-	size_t at;
-	u32 nr, of;
+	struct cman_frag_buf *buf;
+	size_t offset;
+	u32 nr, count;
 
-	if (piece_len <= CMAN_FRAG_HDR_LEN)
+	if (frag_len <= CMAN_FRAG_HDR_LEN)
 		return NULL;
-	nr = piece[1];
-	of = piece[2];
-	piece_len -= CMAN_FRAG_HDR_LEN;
-	at = (size_t)nr * CMAN_FRAG_LEN;
-	if (nr >= of || of > CMAN_FRAGS_MAX || nr >= outer->seq ||
-	    piece_len > CMAN_FRAG_LEN || at + piece_len > CMAN_MSG_MAX ||
-	    (nr < of - 1 && piece_len != CMAN_FRAG_LEN))
+	nr = frag[1];
+	count = frag[2];
+	frag_len -= CMAN_FRAG_HDR_LEN;
+	offset = (size_t)nr * CMAN_FRAG_LEN;
+	if (nr >= count || count > CMAN_FRAGS_MAX || nr >= outer->seq ||
+	    frag_len > CMAN_FRAG_LEN || offset + frag_len > CMAN_MSG_MAX ||
+	    (nr < count - 1 && frag_len != CMAN_FRAG_LEN))
 		return NULL;
-	part = find(pieces, outer->incarnation, outer->seq - nr);
-	memcpy(part->data + at, piece + CMAN_FRAG_HDR_LEN, piece_len);
-	part->received |= 1U << nr;
-	if (nr == of - 1)
-		part->len = at + piece_len;
-	if (!part->len || part->received != (1U << of) - 1)
+	buf = frag_get_buf(reasm, outer->incarnation, outer->seq - nr);
+	memcpy(buf->data + offset, frag + CMAN_FRAG_HDR_LEN, frag_len);
+	buf->received |= 1U << nr;
+	if (nr == count - 1)
+		buf->len = offset + frag_len;
+	if (!buf->len || buf->received != (1U << count) - 1)
 		return NULL;
-	part->incarnation = 0;
-	*len = part->len;
-	return part->data;
+	buf->incarnation = 0;
+	*len = buf->len;
+	return buf->data;
 }

@@ -283,21 +283,21 @@ struct cman_reassembly {
 /* How many packets a message takes; 1: it is sent as it is. */
 u32 cman_frag_count(size_t len);
 /* The piece @nr of a message, as a message of its own; how long that is. */
-size_t cman_frag_build(const u8 *data, size_t len, u32 nr, u8 *piece);
+size_t cman_frag_build(const u8 *data, size_t len, u32 nr, u8 *frag);
 
 /**
  * cman_frag_reassemble() - a piece has come
- * @pieces: of its sender
+ * @reasm: of its sender
  * @outer: its packet's
- * @piece: what was in the packet
- * @piece_len: its length
+ * @frag: what was in the packet
+ * @frag_len: its length
  * @len: set to the length of the message, if that is whole
  *
  * Return: the message, which holds until the next call; NULL: not yet, or
  * nobody cuts a message so.
  */
-const u8 *cman_frag_reassemble(struct cman_reassembly *pieces,
-			       const struct cman_outer *outer, const u8 *piece,
-			       size_t piece_len, size_t *len);
+const u8 *cman_frag_reassemble(struct cman_reassembly *reasm,
+			       const struct cman_outer *outer, const u8 *frag,
+			       size_t frag_len, size_t *len);
 
 #endif
