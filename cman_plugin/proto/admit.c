@@ -1,4 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Admission of joining nodes, on the coordinator. The coordinator challenges each node that sends a
+ * JOIN, determines whether its previous incarnations count as fenced, and queries the core for
+ * permission to admit it. view.c then adds the admitted nodes to the next view.
+ */
 #include "liveness.h"
 #include "admit.h"
 #include "emit.h"
@@ -52,8 +57,8 @@ cman_set cman_joiners_blocked(const struct cman_sm *sm)
 }
 
 /*
- * P6: a record decided since may say that a member begins to fence the joiner.
- * Only the core above can read it.
+ * P6: an agreed message that was decided after the query may start a fence of the joiner, and only
+ * the core can interpret that message. The result is therefore valid for one slot only.
  */
 bool cman_joiner_is_admitted(const struct cman_sm *sm, u32 index)
 {
@@ -64,7 +69,7 @@ bool cman_joiner_is_admitted(const struct cman_sm *sm, u32 index)
 	       joiner->query_slot == sm->paxos.slot;
 }
 
-/* Does another node that runs have this machine id? Clones of one image do. */
+/* Return true if another running node has the joiner's machine ID, as cloned images do. */
 static bool machine_id_is_shared(const struct cman_sm *sm, u32 index)
 {
 	const struct vcs_join_info *join_info = &sm->admit.joiners[index].join_info;
@@ -75,7 +80,7 @@ static bool machine_id_is_shared(const struct cman_sm *sm, u32 index)
 		const struct cman_entry *entry =
 			&sm->state.members[sm->entry_of[i]];
 
-		/* One kernel may be several nodes. */
+		/* One kernel may host several nodes. */
 		if (entry->load_id != join_info->load_id &&
 		    !memcmp(entry->machine_id, join_info->machine_id,
 			    VCS_MACHINE_ID_LEN))
@@ -85,8 +90,8 @@ static bool machine_id_is_shared(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * A copy of a machine's memory is the same kernel, too. It does not know an incarnation
- * that began after the copy was made (S5).
+ * S5: a clone made from a memory snapshot has the same load_id as the original, but does not know
+ * the incarnations that started after the snapshot.
  */
 static bool remembers_incarnation(const struct vcs_join_info *join_info, u64 incarnation)
 {
@@ -98,7 +103,9 @@ static bool remembers_incarnation(const struct vcs_join_info *join_info, u64 inc
 	return false;
 }
 
-/* The same kernel, and nothing is mounted; or the same machine, restarted. */
+/*
+ * True if the joiner runs the same kernel with nothing mounted, or is the same host after a reboot.
+ */
 static bool prev_incarnation_is_inactive(const struct cman_sm *sm, u32 index, u64 incarnation,
 					 u64 load_id, const u8 *machine_id)
 {
@@ -126,8 +133,8 @@ const struct cman_former_member *cman_find_former_member(const struct cman_sm *s
 }
 
 /*
- * Of a node that was never a member nothing is known to compare with. It
- * vouches if none of its incarnations has a stateful listener on its machine.
+ * A node that was never a member has no recorded incarnation to compare with. It is sufficient that
+ * its host has no stateful listener left from any incarnation.
  */
 bool cman_joiner_asserts_no_io(const struct cman_sm *sm, u32 index)
 {
@@ -147,7 +154,6 @@ bool cman_joiner_asserts_no_io(const struct cman_sm *sm, u32 index)
 					    former->machine_id);
 }
 
-/* They were fenced; or the node vouches for them, and none of them is heard. */
 bool cman_joiner_prev_fenced(const struct cman_sm *sm, u32 index)
 {
 	if (sm->recover.fenced & cman_bit(index))
@@ -155,14 +161,14 @@ bool cman_joiner_prev_fenced(const struct cman_sm *sm, u32 index)
 	return cman_joiner_asserts_no_io(sm, index) && cman_prev_incarnation_silent(sm, index);
 }
 
-/* A joiner is left to another node for at most 2 to this power detection times. */
+/* The backoff in admit_back_off() is at most 2^BACKOFF_SHIFT_MAX detection times. */
 #define BACKOFF_SHIFT_MAX	6
 
 static void admit_query_core(struct cman_sm *sm, u32 index);
 
 /*
- * Only the leader challenges, so that a joiner answers one node. But a coordinator
- * that cannot lead without the joiners needs their answers first.
+ * Normally only the leader sends challenges, so that a joiner responds to a single node. The
+ * exception is a coordinator that needs the joiners' votes to become leader.
  */
 static bool may_challenge_joiners(const struct cman_sm *sm)
 {
@@ -230,7 +236,7 @@ static void admit_send_refused(struct cman_sm *sm, const struct cman_from *from,
 	cman_send(sm, cman_bit(from->index), &msg);
 }
 
-/* P5: an incarnation that was a member is never one again. */
+/* P5: an incarnation that has left the view may never rejoin. */
 static bool was_member(const struct cman_sm *sm, const struct cman_from *from)
 {
 	const struct cman_former_member *former =
@@ -239,7 +245,7 @@ static bool was_member(const struct cman_sm *sm, const struct cman_from *from)
 	return former && former->incarnation == from->incarnation;
 }
 
-/* NULL while another incarnation of that node asks, too. */
+/* Return NULL while another incarnation of the same node is also trying to join. */
 static struct cman_joiner *find_joiner(struct cman_sm *sm,
 				       const struct cman_from *from)
 {
@@ -270,7 +276,7 @@ static void admit_send_challenge(struct cman_sm *sm, const struct cman_from *fro
 	cman_send(sm, cman_bit(from->index), &msg);
 }
 
-/* The member that has this nodeid went on talking since the joiner came. */
+/* True if the member with this node ID kept sending heartbeats after the joiner appeared. */
 static bool nodeid_in_use(const struct cman_sm *sm, u32 index)
 {
 	return (sm->members & cman_bit(index)) &&
@@ -279,9 +285,9 @@ static bool nodeid_in_use(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * Two coordinators that hear the joiner, and not each other, would take it from
- * each other with each of its packets. Neither could rely on it for as long as a
- * fence takes. So this one leaves it to the other for a while, longer each time.
+ * Two coordinators that can reach the joiner but not each other would keep invalidating each
+ * other's challenges, and neither could rely on the joiner for the duration of a fence. Back off
+ * exponentially so that the other coordinator can finish.
  */
 static void admit_back_off(struct cman_sm *sm, struct cman_joiner *joiner)
 {
@@ -293,10 +299,9 @@ static void admit_back_off(struct cman_sm *sm, struct cman_joiner *joiner)
 }
 
 /*
- * Each JOIN says how many challenges the joiner has answered, and which one last.
- * It answers a challenge only if that knows of all answers before. If the last
- * answer was to another node, that node may let it in: all that it answered here
- * is void.
+ * Each JOIN carries the number of challenges that the joiner has responded to, and the nonce of the
+ * latest. If that challenge came from another coordinator, that coordinator may admit the joiner,
+ * so all responses received here become invalid.
  */
 static void admit_track_responses(struct cman_sm *sm, const struct cman_from *from,
 				  const struct cman_msg *msg)
@@ -318,7 +323,7 @@ static void admit_track_responses(struct cman_sm *sm, const struct cman_from *fr
 	sm->admit.unbound = cman_bit(from->index);
 }
 
-/* It answered the newest challenge. */
+/* Record the joiner's response to the latest challenge. */
 static void admit_accept_response(struct cman_sm *sm, u32 index,
 				  const struct vcs_join_info *join_info)
 {
@@ -326,7 +331,7 @@ static void admit_accept_response(struct cman_sm *sm, u32 index,
 
 	if (!joiner->answered) {
 		cman_log(sm, CMAN_LOG_JOIN_READY, index, 0, 0);
-		/* Another incarnation was here before. */
+		/* This is a new incarnation, so the node was not continuously present. */
 		sm->admit.unbound = cman_bit(index);
 	}
 	joiner->bound = true;
@@ -347,7 +352,7 @@ static enum cman_drop admit_process_join(struct cman_sm *sm, const struct cman_f
 	admit_track_responses(sm, from, msg);
 	if (peer->other.incarnation != from->incarnation)
 		return CMAN_DROP_STATE;
-	/* T2: it waits until one of the two has the table of the other. */
+	/* T2: wait until the joiner and the cluster have the same nodelist. */
 	if (peer->other.mismatch == CMAN_OPT_NODELIST && cman_has_same_origin(sm, &peer->other)) {
 		if (sm->now - joiner->since_ms >= 2 * cman_detection_ms(sm) &&
 		    !joiner->nodelist_logged)
@@ -386,7 +391,7 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 		admit_track_responses(sm, from, msg);
 	}
 	if (!may_challenge_joiners(sm)) {
-		/* The challenge of another node counts now. */
+		/* The joiner must respond to the current leader's challenge instead. */
 		joiner->fresh = false;
 		return CMAN_DROP_STATE;
 	}
@@ -403,13 +408,11 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 }
 
 /*
- * Members that do not hear the joiner, or that it does not hear. If it were let
- * in, one of the two would be fenced for the broken link, and again after each
- * boot.
+ * Return the members that lack a working link to or from the joiner. Admitting the joiner would get
+ * one end of the link fenced, and this would repeat after every reboot.
  *
- * There is no answer in two cases. Without a quorum the vote of the joiner
- * counts more than a link. And while an earlier incarnation is in the view,
- * what the members say is about that one.
+ * The check is skipped without quorum, when the joiner's vote matters more than a link, and while a
+ * previous incarnation is in the view, because the members' reports then refer to that incarnation.
  */
 static cman_set members_without_link(const struct cman_sm *sm, u32 index)
 {
@@ -424,7 +427,7 @@ static cman_set members_without_link(const struct cman_sm *sm, u32 index)
 	cman_for_each(i, staying & ~cman_self(sm)) {
 		const struct cman_track *track = &sm->detect.peers[i].member;
 
-		/* An old HELLO may be from before the joiner came. */
+		/* An old HELLO may predate the joiner. */
 		if (track->unreachable & bit &&
 		    sm->now - track->last_rx_ms < 3 * sm->config.heartbeat_ms)
 			no_link |= cman_bit(i);
@@ -432,7 +435,7 @@ static cman_set members_without_link(const struct cman_sm *sm, u32 index)
 	return no_link;
 }
 
-/* Logged when it lasts longer than it takes to be heard. */
+/* Log a missing link only after a detection time, since links need time to come up. */
 static bool admit_check_partitioned(struct cman_sm *sm, u32 index)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[index];
@@ -450,10 +453,9 @@ static bool admit_check_partitioned(struct cman_sm *sm, u32 index)
 }
 
 /*
- * A joiner waits while an earlier incarnation is in the view: that is removed
- * first, unless it has ended or counts as fenced. A joiner that vouches also
- * waits while an earlier incarnation is heard: when that falls silent, no fence
- * is needed.
+ * A previous incarnation that is still in the view must be removed first, unless it has ended or
+ * counts as fenced. A joiner that asserts that its previous incarnations do no I/O also waits until
+ * their heartbeats have timed out, which avoids a fence.
  */
 static bool admit_may_proceed(struct cman_sm *sm, u32 index)
 {
@@ -472,7 +474,7 @@ static bool admit_may_proceed(struct cman_sm *sm, u32 index)
 	return false;
 }
 
-/* May it join? The core above says no while a fence of it is pending. */
+/* Query the core for permission to admit the joiner. A pending fence of the node blocks it. */
 static void admit_query_core(struct cman_sm *sm, u32 index)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[index];

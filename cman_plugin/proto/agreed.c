@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See record.h. Pure. */
+/*
+ * Agreed (totally ordered) messages. Each node numbers its own messages and resends the undelivered
+ * ones to the coordinator on every tick. The coordinator proposes the next messages of each sender
+ * as a batch. Every view includes each member's last delivered sequence number, so all members
+ * discard the same duplicates.
+ */
 #include "liveness.h"
 #include "emit.h"
 #include "agreed.h"
@@ -11,7 +16,7 @@ static struct cman_submit *agreed_pending_at(struct cman_sm *sm, u32 n)
 	return &own->submits[(own->first_submit + n) % CMAN_SUBMIT_MAX];
 }
 
-/* As many of this node's own records as a batch holds; 0 if there are none. */
+/* Encode as many pending local messages as fit into a batch. Return the length, 0 if none. */
 static u32 agreed_build_local_batch(struct cman_sm *sm, u8 *buf)
 {
 	size_t len = cman_batch_start(buf);
@@ -32,7 +37,7 @@ static u32 agreed_build_local_batch(struct cman_sm *sm, u8 *buf)
 	return n ? (u32)len : 0;
 }
 
-/* To the coordinator. If that is this node, to where it looks for them. */
+/* Send pending messages to the coordinator, or queue them locally if this node is it. */
 static void agreed_send_pending(struct cman_sm *sm)
 {
 	u32 coordinator = cman_coordinator(sm);
@@ -81,8 +86,9 @@ void cman_agreed_tick(struct cman_sm *sm)
 }
 
 /*
- * What waited at the coordinator is sent again. Or, with discard_on_view_change, it is void:
- * nothing of the old view can be decided any more, so its numbers are free.
+ * Resend the messages that were queued on the coordinator. With discard_on_view_change, drop them
+ * instead and reuse their sequence numbers, which is safe because nothing more can be decided in
+ * the old view.
  */
 void cman_agreed_view_changed(struct cman_sm *sm)
 {
@@ -98,7 +104,7 @@ void cman_agreed_view_changed(struct cman_sm *sm)
 	agreed_send_pending(sm);
 }
 
-/* Add what comes next of one origin; its batch is used up. */
+/* Move the next in-sequence messages of one sender from its queue into the batch. */
 static void agreed_append_from_sender(struct cman_sm *sm, u32 index, u8 *buf, size_t *len,
 				      size_t max)
 {
@@ -123,12 +129,12 @@ u32 cman_agreed_next_batch(struct cman_sm *sm, u8 *buf, size_t max)
 	cman_set first = ~cman_set_below((u32)sm->paxos.slot % sm->config.nodes.nr);
 	u32 i;
 
-	/* The longest record must fit. */
+	/* A message of the maximum size must fit. */
 	if (max < CMAN_BATCH_MAX)
 		return 0;
 	max = min_t(size_t, max, sm->config.large_batches ? CMAN_LARGE_BATCH_MAX :
 							    CMAN_BATCH_MAX);
-	/* Each slot begins with another origin. */
+	/* For fairness, start with a different sender in each slot. */
 	cman_for_each(i, sm->members & first)
 		agreed_append_from_sender(sm, i, buf, &len, max);
 	cman_for_each(i, sm->members & ~first)
@@ -148,7 +154,7 @@ static void agreed_deliver_msg(struct cman_sm *sm, const struct cman_agreed_msg 
 	action->agreed.len = amsg->len;
 }
 
-/* A record of this node is delivered. */
+/* Release the local messages up to @seq, which have been delivered. */
 static void agreed_complete_local(struct cman_sm *sm, u64 seq)
 {
 	struct cman_agreed *own = &sm->agreed;
@@ -157,7 +163,7 @@ static void agreed_complete_local(struct cman_sm *sm, u64 seq)
 		own->first_submit = (own->first_submit + 1) % CMAN_SUBMIT_MAX;
 		own->nr_submits--;
 	}
-	/* A predecessor of this process may have submitted it. */
+	/* The message may have been submitted before the daemon restarted. */
 	own->next_seq = max_t(u64, own->next_seq, seq + 1);
 }
 

@@ -1,10 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See form.h. Pure. */
+/*
+ * Bootstrap: non-members run Paxos to agree on the first view of a new cluster.
+ *
+ * The nodes that promise a ballot are its founders. The view is decided once founders with a
+ * majority of the configured votes have accepted it. A view that was accepted under an earlier
+ * ballot is proposed again if enough of its founders are still present.
+ *
+ * A node that reboots forgets what it accepted, so two clusters may be formed in succession. The
+ * first view therefore lists all other configured nodes as needing a fence. See
+ * Documentation/protocol.rst.
+ */
 #include "emit.h"
 #include "bootstrap.h"
 #include "liveness.h"
 
-#define REPORT_INTERVAL_MS 1000	/* how often it says for how long it waits */
+#define REPORT_INTERVAL_MS 1000	/* between reports of the wait status */
 
 static int form_ballot_cmp(const struct cman_form_ballot *a, const struct cman_form_ballot *b)
 {
@@ -37,8 +47,8 @@ static bool bootstrap_accept(struct cman_sm *sm, const struct cman_form_ballot *
 }
 
 /*
- * A node that talks and does not hear this one would keep all waiting for it, were
- * it the lowest.
+ * A peer that cannot receive our heartbeats is ignored. If it had the lowest index, all nodes would
+ * otherwise wait for it to propose.
  */
 static bool node_is_discovering(const struct cman_sm *sm, u32 index)
 {
@@ -52,8 +62,8 @@ static bool node_is_discovering(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * The nodes that look for a cluster and could be founders. Not a node of which any
- * node hears another incarnation (S5).
+ * Return the discovering nodes that could be founders. S5: a node is excluded while any peer still
+ * receives heartbeats from another of its incarnations.
  */
 static cman_set candidate_founders(const struct cman_sm *sm)
 {
@@ -67,7 +77,7 @@ static cman_set candidate_founders(const struct cman_sm *sm)
 	return found;
 }
 
-/* Those of @nodes that another one of them does not hear. */
+/* Return those of @nodes that are unreachable from another node in @nodes. */
 static cman_set partitioned_nodes(const struct cman_sm *sm, cman_set nodes)
 {
 	cman_set found = 0;
@@ -78,21 +88,21 @@ static cman_set partitioned_nodes(const struct cman_sm *sm, cman_set nodes)
 	return found;
 }
 
-/* The table names nobody else. It may be wrong, and the link of this node may come up late. */
+/* A single-node nodelist may be a configuration error, so the node still waits for peers. */
 static bool is_single_node(const struct cman_sm *sm)
 {
 	return sm->all == cman_self(sm) && !sm->config.nodes.version;
 }
 
-/* The nodes that could be founders, and are neither in @set nor off for certain. */
+/* Return the eligible nodes that are neither in @set nor confirmed to be powered off. */
 static cman_set missing_nodes(const struct cman_sm *sm, cman_set set)
 {
 	return sm->eligible & ~set & ~sm->bootstrap.powered_off;
 }
 
 /*
- * All nodes: those that are not in @set are off for certain. If two of them do not hear
- * each other, one would be removed at once, and fenced: their link may come up late.
+ * True if every node is in @set or powered off, and the nodes in @set are fully connected. A link
+ * may come up late; forming without it would get a node evicted and fenced immediately.
  */
 static bool all_nodes_present(const struct cman_sm *sm, cman_set set)
 {
@@ -100,7 +110,7 @@ static bool all_nodes_present(const struct cman_sm *sm, cman_set set)
 	       cman_has_needed_votes(sm, set);
 }
 
-/* Does a node go by another joint table of the same number? */
+/* True if a peer has a different joint nodelist with the same version. */
 static bool has_joint_nodelist_tie(const struct cman_sm *sm)
 {
 	u32 i;
@@ -136,7 +146,7 @@ static u64 join_wait_deadline(const struct cman_sm *sm)
 	return sm->bootstrap.majority_ms + sm->config.join_wait_ms;
 }
 
-/* A majority does not wait for ever for what @reason says. */
+/* True if a majority forms the cluster after join_wait in spite of @reason. */
 static bool wait_is_bounded(const struct cman_sm *sm, enum cman_form_wait reason)
 {
 	return reason == CMAN_FORM_LATE || reason == CMAN_FORM_SINGLE_NODE ||
@@ -145,9 +155,9 @@ static bool wait_is_bounded(const struct cman_sm *sm, enum cman_form_wait reason
 }
 
 /*
- * After a power cut the machines boot one after the other. A node that is absent from
- * the first view is fenced, so a majority gives the others time. P9: this needs a view that
- * names all who may write.
+ * After a power failure the nodes boot at different times. Nodes that are absent from the first
+ * view get fenced, so a majority waits join_wait for them. P9: the view must list every node that
+ * may write, so an unknown node prevents formation.
  */
 static bool bootstrap_may_form(const struct cman_sm *sm, cman_set set)
 {
@@ -173,8 +183,8 @@ static void bootstrap_send_ballot(struct cman_sm *sm, cman_set dst, u8 type)
 }
 
 /*
- * An incarnation is no founder before its HELLO came, and the options in it were
- * compared; nor while another incarnation of its node is heard.
+ * An incarnation can be a founder only after the options in its HELLO have been compared with ours,
+ * and only if no other incarnation of the node is alive.
  */
 static enum cman_drop bootstrap_check_sender(const struct cman_sm *sm,
 					     const struct cman_from *from)
@@ -232,14 +242,14 @@ static void add_founder(struct cman_sm *sm, u32 index)
 	memcpy(entry->machine_id, join_info->machine_id, VCS_MACHINE_ID_LEN);
 }
 
-/* P8: the nodes that promised are the founders; all others must be fenced. */
+/* P8: the nodes that promised are the founders; all other nodes must be fenced. */
 static void bootstrap_build_view(struct cman_sm *sm)
 {
 	struct vcs_departed *departed;
 	u32 i;
 
 	sm->next.uuid = sm->new_uuid;
-	/* No two proposals may share a lifetime. */
+	/* Every proposal must have a different UUID. */
 	for (i = 0; i < 8; i++)
 		sm->next.uuid.id[i] ^= (u8)(sm->random >> (8 * i));
 	sm->next.generation = 1;
@@ -263,7 +273,7 @@ static void bootstrap_build_view(struct cman_sm *sm)
 							    CMAN_VALUE_MAX);
 }
 
-/* Is this incarnation a founder in sm->next? */
+/* True if the local incarnation is a member of sm->next. */
 static bool is_founder(const struct cman_sm *sm)
 {
 	u32 i;
@@ -274,7 +284,7 @@ static bool is_founder(const struct cman_sm *sm)
 	return false;
 }
 
-/* The founders in sm->next that promised, by exact incarnation. */
+/* Return the members of sm->next that have promised, matched by incarnation. */
 static cman_set promised_founders(const struct cman_sm *sm)
 {
 	cman_set present = 0;
@@ -291,7 +301,7 @@ static cman_set promised_founders(const struct cman_sm *sm)
 	return present;
 }
 
-/* Is there a formation accepted before that can still be finished? */
+/* True if a first view that was accepted under an earlier ballot can still be decided. */
 static bool bootstrap_can_resume(struct cman_sm *sm)
 {
 	if (!sm->bootstrap.best.ballot ||
@@ -311,7 +321,7 @@ static void bootstrap_propose(struct cman_sm *sm)
 			 form->best.ballot);
 	else
 		bootstrap_build_view(sm);
-	/* Of two, one is enough when the other is off. */
+	/* With two_node, one vote is enough if the peer is powered off. */
 	form->need = form->powered_off ? sm->need : sm->quorum;
 	form->answered = 0;
 	if (is_founder(sm)) {
@@ -335,7 +345,7 @@ static void bootstrap_decide(struct cman_sm *sm, struct cman_msg *msg)
 	sm->bootstrap.not_before_ms = sm->now + cman_detection_ms(sm);
 }
 
-/* Many that try again at once disturb each other for ever: the lower a node, the sooner it does. */
+/* To avoid livelock between proposers, nodes with a lower index retry sooner. */
 static void bootstrap_back_off(struct cman_sm *sm)
 {
 	u32 rank = cman_set_weight(candidate_founders(sm) & cman_set_below(sm->self));
@@ -366,7 +376,7 @@ void cman_bootstrap_abort(struct cman_sm *sm)
 	sm->bootstrap.phase = CMAN_IDLE;
 }
 
-/* The nodes that are not heard here, or do not hear this one. */
+/* Return the nodes that lack a working link to or from this node. */
 static cman_set nodes_without_link(const struct cman_sm *sm)
 {
 	cman_set live = cman_live_nodes(sm), found = sm->all & ~live;
@@ -399,7 +409,7 @@ static struct cman_wait_status bootstrap_wait_status(const struct cman_sm *sm, c
 	return wait;
 }
 
-/* Nobody waits in silence. */
+/* Report why no cluster has formed yet, when the reason changes and periodically. */
 static void bootstrap_report_wait(struct cman_sm *sm, cman_set found)
 {
 	struct cman_wait_status wait = bootstrap_wait_status(sm, found),
@@ -430,8 +440,8 @@ static void update_since(u64 *since_ms, bool cond, u64 now)
 }
 
 /*
- * How long a node looks for a living cluster. If every node is there, none is left to be
- * found, and it listens only for other machines that have these nodeids (S5).
+ * Return how long to look for an existing cluster. If all nodes are present there can be none, and
+ * one detection time is enough to find duplicate node IDs (S5).
  */
 static u64 discovery_time_ms(const struct cman_sm *sm, cman_set found)
 {
@@ -440,8 +450,8 @@ static u64 discovery_time_ms(const struct cman_sm *sm, cman_set found)
 }
 
 /*
- * The lowest of @found proposes. If it does not, the next one does, for it may have
- * come later than the others, or be the only one that hears nobody.
+ * The node in @found with the lowest index proposes first. Each following node waits one more
+ * detection time, in case the nodes before it started late or cannot receive.
  */
 static bool bootstrap_may_propose(const struct cman_sm *sm, cman_set found)
 {
@@ -449,7 +459,7 @@ static bool bootstrap_may_propose(const struct cman_sm *sm, cman_set found)
 	u32 rank = 0;
 	u32 i;
 
-	/* No other node knows that one is off. */
+	/* Only this node knows that a peer is confirmed to be powered off. */
 	if (sm->bootstrap.powered_off)
 		return true;
 	cman_for_each(i, found & cman_set_below(sm->self))
@@ -504,7 +514,7 @@ void cman_bootstrap_tick(struct cman_sm *sm)
 	if (sm->role != CMAN_ROLE_DISCOVERING)
 		return;
 	found = candidate_founders(sm);
-	/* An outsider whose table was corrected gets the full time to come. */
+	/* Restart join_wait once an unknown node's nodelist has been corrected. */
 	enough = cman_is_majority(sm, found) && !cman_any_unknown_node(sm);
 	update_since(&form->majority_ms, enough, sm->now);
 	update_since(&form->all_ms, all_nodes_present(sm, found), sm->now);
@@ -620,7 +630,7 @@ static enum cman_drop bootstrap_recv_reply(struct cman_sm *sm,
 
 	if (msg->type == CMAN_MSG_FORM_NACK) {
 		form->ballot_nr = max_t(u32, form->ballot_nr, msg->ballot >> 32);
-		/* One that is late is about an earlier ballot. */
+		/* Ignore a delayed NACK for an earlier ballot. */
 		if (form->phase != CMAN_IDLE && form_ballot_cmp(ballot, &own) > 0)
 			bootstrap_back_off(sm);
 		return CMAN_DROP_NONE;

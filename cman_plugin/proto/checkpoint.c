@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See keep.h. Pure. */
+/* Saving and restoring the protocol state across a daemon restart. */
 #include "cursor.h"
 #include "detect.h"
 #include "checkpoint.h"
@@ -7,7 +7,7 @@
 #include "quorum.h"
 
 #define CHECKPOINT_VERSION	1
-#define CHECKPOINT_HAS_NODELIST	0x80	/* in the role: a table follows that no view has brought */
+#define CHECKPOINT_HAS_NODELIST	0x80	/* flag in the role byte: a nodelist follows */
 
 static bool is_member(const struct cman_sm *sm)
 {
@@ -38,7 +38,7 @@ static bool form_ballot_equal(const struct cman_form_ballot *a,
 bool cman_checkpoint_needed(const struct cman_sm *sm,
 			    const struct cman_checkpoint_mark *mark)
 {
-	/* An incarnation that has ended needs no successor. */
+	/* An incarnation that has ended is never restored. */
 	if (sm->role == CMAN_ROLE_ENDED || sm->leave.lingering)
 		return false;
 	return mark->role != sm->role || mark->slot != sm->paxos.slot ||
@@ -98,8 +98,8 @@ static void put_non_member_state(struct cman_writer *w, const struct cman_sm *sm
 }
 
 /*
- * Written down is each batch after this slot; no further back than the view, nor
- * than anybody can be behind.
+ * Return the slot after which batches are saved. It is no earlier than the current view, and no
+ * earlier than any member can lag.
  */
 static u64 checkpoint_base_slot(const struct cman_sm *sm)
 {
@@ -127,7 +127,7 @@ static struct cman_entry *find_entry(struct cman_state *state, u32 nodeid)
 	return NULL;
 }
 
-/* The records of a batch, as if they were not delivered yet. */
+/* Reset the delivered sequence numbers in @state to their values before @batch. */
 static void rewind_batch(struct cman_state *state,
 			 const struct cman_decision *batch)
 {
@@ -143,7 +143,7 @@ static void rewind_batch(struct cman_state *state,
 	}
 }
 
-/* The view as it was at that slot, in sm->next. */
+/* Reconstruct in sm->next the state as of slot @base. */
 static void rewind_view(struct cman_sm *sm, u64 base)
 {
 	u64 slot;
@@ -215,7 +215,7 @@ static const u8 *get_value(struct cman_reader *r, u32 *len)
 	return cman_get_ptr(r, *len);
 }
 
-/* A value as an acceptor took it; NULL if it never can have. */
+/* Read a value that was accepted under @ballot. Return false if it is invalid. */
 static bool get_accepted_value(struct cman_sm *sm, struct cman_reader *r, u64 generation,
 			       u64 ballot, u8 *value, u32 *len)
 {
@@ -245,13 +245,13 @@ static enum cman_drop get_non_member_state(struct cman_sm *sm, struct cman_reade
 				&form->len))
 		return CMAN_DROP_RANGE;
 	form->ballot_nr = form->promised.ballot >> 32;
-	/* The cluster that it asked to be let in may yet do so. */
+	/* The cluster that this node was joining may still admit it. */
 	sm->join.cluster_rx_ms = sm->now;
 	sm->join.since_ms = sm->now;
 	return CMAN_DROP_NONE;
 }
 
-/* A view can be told as long as nothing was decided under it. */
+/* The view's decision can be rebuilt only if no batch has been decided since. */
 static void restore_view_decision(struct cman_sm *sm)
 {
 	size_t len = cman_state_encode(&sm->state, sm->buf, CMAN_VALUE_MAX);
@@ -282,7 +282,7 @@ static enum cman_drop get_batch(struct cman_sm *sm, struct cman_reader *r)
 	return CMAN_DROP_NONE;
 }
 
-/* The last decisions, so that others can be told. */
+/* Restore the recent decisions, which lagging members may request. */
 static enum cman_drop get_decisions(struct cman_sm *sm, struct cman_reader *r)
 {
 	enum cman_drop drop = CMAN_DROP_NONE;
@@ -300,7 +300,7 @@ static enum cman_drop get_decisions(struct cman_sm *sm, struct cman_reader *r)
 	return drop;
 }
 
-/* The table in sm->next, if it is newer. False: this node is not in it. */
+/* Install the nodelist in sm->next if it is newer. Return false if it lacks this node. */
 static bool restore_nodelist(struct cman_sm *sm)
 {
 	if (sm->next.nodes.version > sm->config.nodes.version)
@@ -343,7 +343,7 @@ static enum cman_drop get_member_state(struct cman_sm *sm, struct cman_reader *r
 	    acceptor->ballot > acceptor->promised)
 		return CMAN_DROP_RANGE;
 	sm->consensus.ended = cman_set_from_u64(cman_get_u64(r)) & sm->members & ~cman_self(sm);
-	/* Never its own ballot again: what it proposed by it is forgotten. */
+	/* Never reuse a ballot: the value proposed under it was not saved. */
 	sm->paxos.leader.ballot_nr = acceptor->promised >> 32;
 	sm->agreed.next_seq = cman_member_entry(sm, sm->self)->msg_seq + 1;
 	sm->quorate.last_ms = sm->now;

@@ -1,29 +1,28 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * What of the state machine must outlive the process that runs it, as bytes: a
- * shell in user space may die while its node stays a member. The kernel module has
- * no use for this.
+ * Checkpoints of the protocol state, for a user-space daemon that may restart while its node
+ * remains a member. The kernel module does not use them.
  *
- * The shell writes it down after each event that changed it, and before it performs
- * anything that the event led to (config.one_by_one). So no other node was told more
- * than is written, and a successor that reads it is the same acceptor. Nothing else
- * is kept: which nodes are heard, are to be let in or to be fenced, and who leads, a
- * successor finds out again. The records of its own node are given to it again.
+ * The caller saves a checkpoint after each event that changed the state, before it performs any of
+ * the event's actions (see config.single_decision). No peer can therefore know more than the
+ * checkpoint contains, and the restarted daemon is the same Paxos acceptor. The daemon rediscovers
+ * reachability, joiners, pending fences and the leader, and the caller resubmits undelivered local
+ * messages.
  */
 #ifndef _CMAN_KEEP_H
 #define _CMAN_KEEP_H
 
 #include "sm.h"
 
-/* A view of 64 nodes and a proposed one, each with its table; batches; numbers. */
+/* The current and the accepted view (64 nodes and a nodelist each), batches and counters. */
 #define CMAN_CHECKPOINT_MAX	(2 * (5163 + 1878) + CMAN_RING_BYTES + 128)
 
-/* Has anything changed that must be written? */
+/* The state at the last checkpoint, to detect whether a new one is needed. */
 struct cman_checkpoint_mark {
 	enum cman_role role;
 	u64 slot;
 	u64 nodelist;
-	bool can_store;		/* the shell keeps this: see cman_checkpoint_restore() */
+	bool can_store;		/* saved by the caller; see cman_checkpoint_restore() */
 	u32 nr_responses;
 	u64 promised;
 	u64 accepted;
@@ -37,36 +36,36 @@ bool cman_checkpoint_needed(const struct cman_sm *sm,
 			    const struct cman_checkpoint_mark *mark);
 
 /*
- * Bytes written, or 0 when it does not fit. As many decisions as others may be
- * behind are among them: a node that knows one must be able to tell it.
+ * Return the length, or 0 if @max is too small. The checkpoint includes the recent decisions, which
+ * the restarted daemon must be able to send to lagging members.
  */
 size_t cman_checkpoint_save(struct cman_sm *sm, u8 *buf, size_t max);
 
 /**
- * cman_checkpoint_restore() - go on where another process ended
- * @sm: after cman_sm_init() with the same incarnation. A table that is not table 0 is in @buf.
- *	The shell has set @sm->change.stored, if the predecessor had: to 1, if it knows no more
- * @buf: what was written last
- * @len: its length
- * @now_ms: as in events
- * @random: no cookie of the predecessor shall be given out again
+ * cman_checkpoint_restore() - resume from the checkpoint of a previous process
+ * @sm: initialized by cman_sm_init() with the same incarnation. If the previous process had set
+ *      @sm->reconfig.stored, the caller must set it too, to 1 if the value is unknown.
+ * @buf: the last checkpoint; includes the nodelist unless that is version 0
+ * @len: length of @buf
+ * @now_ms: current time, on the clock used for events
+ * @random: initial cookie, so that cookies of the previous process are not reused
  *
- * Return: NONE; anything else: not written by this version for this incarnation, and
- * @sm is to be thrown away.
+ * Return: CMAN_DROP_NONE on success. Otherwise the checkpoint is invalid or belongs to another
+ * format version or incarnation, and @sm must be discarded.
  */
 enum cman_drop cman_checkpoint_restore(struct cman_sm *sm, const u8 *buf, size_t len,
 				       u64 now_ms, u64 random);
 
 /*
- * The last decision, for a shell that may not have performed it; NULL before
- * the first. A batch of records, or else the view as cman_checkpoint_get_view() gives it.
+ * Return the last decision, which the previous process may not have acted on, or NULL. If it is not
+ * a batch, cman_checkpoint_get_view() returns the decoded view.
  */
 const u8 *cman_checkpoint_last_decision(const struct cman_sm *sm, u32 *len);
 void cman_checkpoint_get_view(const struct cman_sm *sm, struct cman_view *view);
 
-/* Would this node say that it is quorate, were it not busy? */
+/* Return the current quorum state, even if it could not be reported yet. */
 bool cman_checkpoint_is_quorate(const struct cman_sm *sm);
-/* Is it certain that the view of before is not the last one? */
+/* True if a peer has a newer view than the restored one. */
 bool cman_checkpoint_is_behind(const struct cman_sm *sm);
 
 #endif /* _CMAN_KEEP_H */

@@ -1,4 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Multi-Paxos among the members of the current view: sending and receiving the proposer's and
+ * acceptor's messages, and catching up on missed decisions. paxos.c implements the algorithm,
+ * quorum.c decides which replies are sufficient, and liveness.c selects the coordinator.
+ */
 #include "quorum.h"
 #include "liveness.h"
 #include "consensus.h"
@@ -40,7 +45,7 @@ void cman_consensus_propose(struct cman_sm *sm)
 	consensus_send_ballot(sm, sm->members, CMAN_MSG_ACCEPT);
 }
 
-/* Another leader may have had a value decided: that is finished first. */
+/* P4: first propose any value that a previous leader may have had decided. */
 static void consensus_become_leader(struct cman_sm *sm)
 {
 	u64 ballot = cman_paxos_lead(&sm->paxos);
@@ -69,7 +74,7 @@ bool cman_consensus_can_propose(const struct cman_sm *sm)
 	       !sm->paxos.leader.proposing && cman_coordinator(sm) == sm->self;
 }
 
-/* What is kept of the last decisions must reach to the member furthest behind. */
+/* The ring of recent decisions must cover the member that lags the most. */
 size_t cman_consensus_max_batch_len(const struct cman_sm *sm)
 {
 	u64 slot = sm->paxos.slot;
@@ -87,9 +92,9 @@ size_t cman_consensus_max_batch_len(const struct cman_sm *sm)
 }
 
 /*
- * The proposer has accepted its proposal, too. If it and the other node have a
- * majority, the other one knows that it is decided as soon as it accepts. Not while
- * an acceptor has ended: then only the proposer can tell whether the answers are enough.
+ * The proposer accepts its own proposal. If it forms a majority with one other acceptor, that
+ * acceptor knows that the value is decided as soon as it accepts. This does not apply once an
+ * acceptor has ended, because only the proposer can then evaluate the quorum.
  */
 static bool pair_is_majority(const struct cman_sm *sm, u32 index, const u8 *value)
 {
@@ -101,14 +106,14 @@ static bool pair_is_majority(const struct cman_sm *sm, u32 index, const u8 *valu
 	return cman_is_majority(sm, both);
 }
 
-/* The nodes that do not see by themselves that the proposal is decided. */
+/* Return the nodes that cannot infer the decision themselves and need a DECIDE. */
 static cman_set decide_recipients(const struct cman_sm *sm)
 {
 	const u8 *value = sm->paxos.leader.value;
 	cman_set told = 0;
 	u32 i;
 
-	/* A view also goes to those who are in it for the first time. */
+	/* A view must also reach the nodes that it admits. */
 	if (value[0] == CMAN_VALUE_VIEW)
 		return sm->all;
 	cman_for_each(i, sm->members)
@@ -144,12 +149,12 @@ void cman_consensus_flush_decision(struct cman_sm *sm)
 	sm->consensus.unnotified = 0;
 }
 
-/* Asks again those who did not answer. */
+/* Retransmit to the acceptors that have not replied. */
 void cman_consensus_tick(struct cman_sm *sm)
 {
 	const struct cman_leader *leader = &sm->paxos.leader;
 	cman_set missing;
-	/* Who took the ACCEPT has moved on, and would answer a repeat with the decision. */
+	/* An acceptor that delivered early would reply to a retransmission with a DECIDE. */
 	bool in_flight = sm->config.early_delivery && !sm->config.always_send_decide &&
 			 sm->now - sm->consensus.started_ms <
 				 sm->config.heartbeat_ms;
@@ -233,7 +238,7 @@ static enum cman_drop consensus_recv_promise(struct cman_sm *sm,
 	       CMAN_DROP_NONE : CMAN_DROP_STALE;
 }
 
-/* To the slot this node is at, in this node's generation, from a member? */
+/* Check that @msg comes from a member and is for the next slot of the current generation. */
 static enum cman_drop consensus_check_slot(struct cman_sm *sm,
 					   const struct cman_from *from,
 					   const struct cman_msg *msg)
@@ -282,7 +287,6 @@ static enum cman_drop consensus_dispatch(struct cman_sm *sm, const struct cman_f
 	}
 }
 
-/* A member, in the view that this node is in. */
 static bool sender_in_same_view(const struct cman_sm *sm, const struct cman_from *from,
 				const struct cman_msg *msg)
 {
@@ -306,7 +310,7 @@ enum cman_drop cman_consensus_recv(struct cman_sm *sm,
 	if (drop)
 		return drop;
 	drop = consensus_dispatch(sm, from, msg);
-	/* Another node leads, or tries to: two must not chase each other. */
+	/* Another node has a higher ballot. Back off to avoid dueling proposers. */
 	if (was_leading && sm->paxos.leader.phase == CMAN_IDLE)
 		sm->consensus.not_before_ms = sm->now +
 			(1 + (u32)(sm->random & 3)) * sm->config.heartbeat_ms;
@@ -314,8 +318,8 @@ enum cman_drop cman_consensus_recv(struct cman_sm *sm,
 }
 
 /*
- * An ACCEPT may arrive before the DECIDE of the slot before. It names the last slot that
- * its ballot has decided. Where the decision itself would not be taken, neither is this.
+ * An ACCEPT may overtake the DECIDE for the previous slot, so it carries the last slot decided
+ * under its ballot. This is subject to the same checks as a DECIDE.
  */
 bool cman_consensus_implies_decision(const struct cman_sm *sm,
 				     const struct cman_from *from,
@@ -325,15 +329,15 @@ bool cman_consensus_implies_decision(const struct cman_sm *sm,
 	    !cman_paxos_implies_decision(&sm->paxos, msg->ballot, msg->decided) ||
 	    (u32)msg->ballot != cman_nodeid(sm, from->index))
 		return false;
-	/* After a view comes another ballot, so it can only be records. */
+	/* Only a batch is possible here, since every view starts a new ballot. */
 	return sm->paxos.acceptor.value[0] == CMAN_VALUE_BATCH &&
 	       !cman_quorum_rejects_msg(sm, from, msg) && !sm->busy &&
 	       !sm->config.single_decision;
 }
 
 /*
- * A node that accepts a slot has all before it. That counts also when the slot was
- * decided without its answer: a node that always answers last would seem not to move.
+ * A node that accepts a value for a slot has learned all earlier slots. Late replies count too;
+ * otherwise a node that always replies last would appear to make no progress.
  */
 bool cman_consensus_proves_progress(const struct cman_sm *sm,
 				    const struct cman_from *from,
@@ -371,10 +375,9 @@ void cman_consensus_view_changed(struct cman_sm *sm)
 }
 
 /*
- * Of two nodes, each may have had the other cut off from its storage while both run.
- * A node in a view of this generation that is not this node's was removed here, by
- * a fence, and removed this node there, by one, too: neither may go on. That is
- * so however old the packet is.
+ * With two_node, each node may have storage-fenced the other while both keep running. If the peer
+ * has a different view of the same generation, each has removed the other, and neither may
+ * continue. This holds regardless of the packet's age.
  */
 static bool is_mutually_fenced(const struct cman_sm *sm, const struct cman_from *from,
 			       const struct cman_msg *msg)
@@ -383,7 +386,7 @@ static bool is_mutually_fenced(const struct cman_sm *sm, const struct cman_from 
 	       msg->generation == sm->state.generation;
 }
 
-/* A member that has not heard of the view that let it in. */
+/* Resend the current view to a member that missed the decision that admitted it. */
 static void resend_first_view(struct cman_sm *sm, const struct cman_from *from)
 {
 	u32 coordinator = cman_coordinator(sm);
@@ -407,9 +410,9 @@ bool cman_learn_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 	if (!cman_uuid_equal(&msg->uuid, &sm->state.uuid) ||
 	    (!sm->config.two_node && !from->member && in_generation)) {
 		/*
-		 * Another lifetime, or another version of this generation, made
-		 * by fences: one side must go. It is told so by its incarnation,
-		 * so that no old packet says it.
+		 * The peer is in another cluster, or in a conflicting view of this generation that
+		 * resulted from fencing. One side must leave. EVICTED names the incarnation, so a
+		 * replayed packet cannot evict a later one.
 		 */
 		if (sm->quorate.is_quorate && !(msg->flags & CMAN_HELLO_QUORATE))
 			cman_send_evicted(sm, from);
@@ -417,7 +420,7 @@ bool cman_learn_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 		cman_send_evicted(sm, from);
 		return true;
 	} else if (from->member && (ended & cman_bit(from->index))) {
-		/* It was fenced, and runs: nobody else answers it. */
+		/* The member was fenced but is still running, and is otherwise ignored. */
 		cman_send_evicted(sm, from);
 	} else if (msg->slot > sm->paxos.slot) {
 		cman_request_decisions(sm, from->index);
@@ -425,7 +428,7 @@ bool cman_learn_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 		cman_send_evicted(sm, from);
 	} else if (in_generation && sm->paxos.leader.phase == CMAN_LEADING &&
 		   msg->ballot > sm->paxos.leader.ballot) {
-		/* Another node has taken the lead, and has stopped. */
+		/* Another node has started a higher ballot and then abandoned it. */
 		cman_paxos_step_down(&sm->paxos);
 	}
 	return false;
@@ -454,11 +457,10 @@ static bool nodeid_is_member(struct cman_sm *sm, u32 nodeid, u64 incarnation)
 }
 
 /*
- * Does the decision follow from this node's view? When all nodes that were told a
- * view have ended, its generation is told again, and what was decided under the first
- * version is void. A recording of it, or a node that was only cut off, must not bring
- * it back. Records are known to members alone; a view, which is in sm->next, names
- * each member of the one before.
+ * Check that a decision follows from the local view. If all nodes that learned a view have ended,
+ * its generation is decided again, and decisions made under the first version are invalid. Neither
+ * a replayed packet nor a storage-fenced node may reintroduce them. So a batch must come from a
+ * member, and a view (in sm->next) must account for every current member.
  */
 static bool decision_follows_view(struct cman_sm *sm, const struct cman_from *from,
 				  const struct cman_msg *msg)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Bounded reading and writing of little-endian bytes. A cursor that ran out, or
- * met a number that cannot be, stays bad, reads zeros and writes nothing: check
- * once, at the end.
+ * Bounds-checked encoding and decoding of little-endian data. Errors are sticky: after an overrun
+ * or an invalid varint, reads return zero and writes are ignored, so callers check @error once at
+ * the end.
  */
 #ifndef _CMAN_CURSOR_H
 #define _CMAN_CURSOR_H
@@ -18,9 +18,9 @@ struct cman_writer {
 
 struct cman_reader {
 	const u8 *p;
-	size_t len;	/* what is left */
+	size_t len;	/* bytes remaining */
 	bool error;
-	bool out_of_range;	/* it is bad for a number that cannot be */
+	bool out_of_range;	/* @error was caused by an invalid varint */
 };
 
 static inline u8 *cman_put_reserve(struct cman_writer *w, size_t n)
@@ -74,7 +74,7 @@ static inline void cman_put_u64(struct cman_writer *w, u64 v)
 		put_unaligned_le64(v, p);
 }
 
-/* Seven bits a byte, the lowest first; the eighth says that more follow. */
+/* Unsigned LEB128: seven bits per byte, least significant first. */
 static inline void cman_put_varint(struct cman_writer *w, u64 v)
 {
 	for (; v > 0x7f; v >>= 7)
@@ -133,7 +133,7 @@ static inline u64 cman_get_u64(struct cman_reader *r)
 	return p ? get_unaligned_le64(p) : 0;
 }
 
-/* Cannot be above @max, nor in more bytes than it needs: it has one encoding. */
+/* Values above @max and overlong encodings are errors, so each value has one encoding. */
 static inline u64 cman_get_varint(struct cman_reader *r, u64 max)
 {
 	u64 v = 0, bits;

@@ -1,11 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Failure detection: tracks the heartbeats of all peers, and combines the reports of all members to
+ * decide which members are dead and which must be evicted because of broken links. The same reports
+ * give the same result on every node.
+ *
+ * The incarnation in the view is tracked separately from any other incarnation of the same node, so
+ * that the heartbeats of a rebooted node never keep the old member alive. Every node monitors every
+ * other node; to scale further, change cman_monitored_nodes() and cman_member_slot().
+ */
 #include "detect.h"
 #include "emit.h"
 #include "liveness.h"
 
-/* See evict.h. Pure; the same evidence gives the same answer on every node. */
-
-/* Up to here the smallest set is found exactly; 2^N sets are tried. */
+/* Eviction sets up to this size are found by exhaustive search, in 2^EXACT_MAX steps. */
 #define EXACT_MAX 8
 
 cman_set cman_find_dead(const struct cman_evidence *evidence)
@@ -26,7 +33,7 @@ cman_set cman_find_dead(const struct cman_evidence *evidence)
 	return dead;
 }
 
-/* For each of @nodes, the others to or from which its link is broken. */
+/* Set @links[i] to the nodes whose link with node i is broken in either direction. */
 static void collect_broken_links(const struct cman_evidence *evidence, cman_set nodes,
 				 cman_set *links)
 {
@@ -43,7 +50,7 @@ static void collect_broken_links(const struct cman_evidence *evidence, cman_set 
 	}
 }
 
-/* Some broken link among @nodes, or false. */
+/* Find a broken link between two of @nodes, and return its ends in @a and @b. */
 static bool find_broken_link(const cman_set *links, cman_set nodes, u32 *a, u32 *b)
 {
 	u32 i;
@@ -58,7 +65,7 @@ static bool find_broken_link(const cman_set *links, cman_set nodes, u32 *a, u32 
 	return false;
 }
 
-/* Fewer nodes, then fewer votes, then the higher nodeids. */
+/* Prefer to evict fewer nodes, then fewer votes, then nodes later in the nodelist. */
 static bool is_cheaper_to_evict(const struct cman_nodelist *nodelist, cman_set a, cman_set b)
 {
 	u32 na = cman_set_weight(a), nb = cman_set_weight(b);
@@ -71,7 +78,7 @@ static bool is_cheaper_to_evict(const struct cman_nodelist *nodelist, cman_set a
 	return cman_set_to_u64(a) > cman_set_to_u64(b);
 }
 
-/* Of each broken link one end must go: bit n of @path says which, the nth time. */
+/* Evict one end of each broken link; bit n of @path selects the end of the nth link. */
 static cman_set evictions_for_path(const cman_set *links, cman_set nodes, u32 path)
 {
 	cman_set evicted = 0;
@@ -85,7 +92,7 @@ static cman_set evictions_for_path(const cman_set *links, cman_set nodes, u32 pa
 	return evicted;
 }
 
-/* Too many to try: again and again the one with most broken links. */
+/* Fallback for large sets: repeatedly evict the node with the most broken links. */
 static cman_set choose_evictions_greedy(const struct cman_nodelist *nodelist, const cman_set *links,
 					cman_set nodes)
 {
@@ -129,8 +136,8 @@ cman_set cman_choose_evictions(const struct cman_nodelist *nodelist,
 }
 
 /*
- * When a quorum meets again, nobody is removed for this long: a host lets its machines go on
- * one after the other, and a node that is back does not have all its links at once.
+ * No member is removed for this long after quorum is regained: a hypervisor resumes its guests one
+ * at a time, and the links of a returning node do not all come up together.
  */
 #define QUORUM_HOLDOFF_MS	3000
 
@@ -164,7 +171,7 @@ static void update_track(struct cman_sm *sm, u32 index, struct cman_track *track
 	track->version = msg->version;
 	track->stored = msg->stored;
 	mismatch = cman_options_compare(&sm->options, &msg->options);
-	/* Two tables of one origin are nobody's mistake, and have the same indexes. */
+	/* Nodelists with the same origin use the same indexes, and are not a mismatch. */
 	if (mismatch == CMAN_OPT_NODELIST && cman_has_same_origin(sm, track)) {
 		track->mismatch = mismatch;
 		return;
@@ -173,7 +180,7 @@ static void update_track(struct cman_sm *sm, u32 index, struct cman_track *track
 		cman_log(sm, CMAN_LOG_REFUSED, index, mismatch,
 			 cman_pack_timing(track));
 	track->mismatch = mismatch;
-	/* Sets mean other nodes there. */
+	/* The peer's indexes refer to different nodes, so its sets are meaningless here. */
 	if (mismatch == CMAN_OPT_NODELIST) {
 		track->unreachable = 0;
 		track->duplicates = 0;
@@ -228,12 +235,12 @@ int cman_detect_confirm_off(struct cman_sm *sm, u32 nodeid)
 	return 0;
 }
 
-/* A node of the table is none, once its own table is the same, or an older one. */
+/* A configured node counts as unknown while its nodelist is unrelated, newer or conflicting. */
 static void check_peer_nodelist(struct cman_sm *sm, u32 index, const struct cman_msg *msg)
 {
 	u32 nodeid = cman_nodeid(sm, index);
 	const struct cman_nodelist *own = &sm->config.nodes;
-	/* Two people have forced a table each. */
+	/* Two different nodelists were forced with the same version. */
 	bool conflict = msg->version == own->version && !cman_is_joint(own) &&
 			msg->options.nodelist_digest != sm->options.nodelist_digest;
 
@@ -253,7 +260,7 @@ void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 	update_track(sm, from->index, from->member ? &peer->member : &peer->other,
 		     from->incarnation, msg);
 	check_peer_nodelist(sm, from->index, msg);
-	/* Another incarnation does not bring back the member that was lost. */
+	/* A heartbeat from another incarnation does not make a lost member reachable. */
 	if (from->member || !(sm->members & cman_bit(from->index)))
 		sm->detect.lost &= ~cman_bit(from->index);
 }
@@ -263,7 +270,7 @@ void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered)
 	struct cman_unknown_nodes *unknown = &sm->detect.unknown;
 	u32 i;
 
-	/* P9 waits for silent ones, too. But a person has said that they are off. */
+	/* P9 also waits for silent unknown nodes, but forcing asserts that they are off. */
 	if (sm->config.nodes.forced && !cman_is_recent(sm, unknown->unlisted_ms))
 		unknown->nr_members = 0;
 	cman_for_each(i, renumbered)
@@ -272,10 +279,10 @@ void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered)
 	cman_for_each(i, cman_set_below(sm->config.nodes.nr)) {
 		struct cman_track *other = &sm->detect.peers[i].other;
 
-		/* Its next HELLO says more. */
+		/* Assume a mismatch until the peer's next HELLO. */
 		if (other->nodelist_digest != sm->options.nodelist_digest)
 			other->mismatch = CMAN_OPT_NODELIST;
-		/* P8 covers it now. */
+		/* The node is now configured, so P8 ensures that it is fenced. */
 		if (sm->all & cman_bit(i))
 			forget_unknown_node(unknown, cman_nodeid(sm, i));
 	}
@@ -303,7 +310,7 @@ void cman_detect_view_changed(struct cman_sm *sm)
 				*member = peer->other;
 				memset(&peer->other, 0, sizeof(peer->other));
 			}
-			/* It was heard since, before it was a member. */
+			/* It has sent a heartbeat as a joiner since the connection was lost. */
 			if (member->last_rx_ms)
 				sm->detect.lost &= ~cman_bit(i);
 			peer->suspect = false;
@@ -337,10 +344,9 @@ void cman_detect_nodes_lost(struct cman_sm *sm, cman_set nodes)
 }
 
 /*
- * All others get that time in addition, to be heard and to come back. What this
- * node held against them before begins anew, so that there is a heartbeat to hear
- * better. But only once: a node that is late all the time must still be able to
- * remove the dead.
+ * Extend all deadlines by the length of the pause. Also restart the removal timers, so that fresh
+ * heartbeats can arrive first. Do that only for the first of a series of pauses, because a node
+ * that is always late must still be able to remove dead members.
  */
 void cman_detect_after_pause(struct cman_sm *sm, u32 late_ms)
 {
@@ -380,7 +386,7 @@ static cman_set find_unreachable(const struct cman_sm *sm)
 	return unreachable;
 }
 
-/* Two machines with one nodeid, or one that restarted a moment ago. */
+/* Find nodes with two live incarnations: a duplicate node ID, or a very recent restart. */
 static cman_set find_duplicates(const struct cman_sm *sm)
 {
 	cman_set duplicates = 0;
@@ -420,7 +426,7 @@ static void report_suspects(struct cman_sm *sm)
 	}
 }
 
-/* The word of each member that is about the view of this node. */
+/* Collect the reports of all reachable members that are in the same view as this node. */
 static void gather_evidence(const struct cman_sm *sm, struct cman_evidence *evidence)
 {
 	u32 i;
@@ -438,7 +444,6 @@ static void gather_evidence(const struct cman_sm *sm, struct cman_evidence *evid
 	}
 }
 
-/* Are enough members heard to decide? */
 static bool majority_is_reachable(const struct cman_sm *sm)
 {
 	cman_set reachable = sm->members & ~sm->detect.unreachable;
@@ -446,7 +451,7 @@ static bool majority_is_reachable(const struct cman_sm *sm)
 	return cman_is_majority(sm, reachable);
 }
 
-/* Did a quorum meet again, or a node come back to it, less than @ms ago? */
+/* True if quorum was regained, or another member returned, within the last @ms. */
 static bool quorum_regained_within(const struct cman_sm *sm, u64 ms)
 {
 	return sm->detect.regained_ms &&
@@ -454,10 +459,10 @@ static bool quorum_regained_within(const struct cman_sm *sm, u64 ms)
 }
 
 /*
- * A switch that restarts brings its ports up one after the other, so members that were
- * unreachable during a loss of quorum get a grace period to return. A long outage suggests
- * a restart, and a short one a failover; meanwhile a node that has really failed blocks
- * all others. The grace period is therefore twice as long as the outage so far.
+ * A rebooting network switch brings its ports up one at a time, so members that were unreachable
+ * during a loss of quorum get a grace period to return. A long outage suggests a switch reboot and
+ * a short one a failover, and a node that has really failed blocks the cluster while we wait. The
+ * grace period is therefore twice the duration of the outage so far.
  */
 static u32 grace_period_ms(const struct cman_sm *sm)
 {
@@ -466,7 +471,7 @@ static u32 grace_period_ms(const struct cman_sm *sm)
 	return (u32)min_t(u64, ms, QUORUM_HOLDOFF_MS + sm->config.join_wait_ms);
 }
 
-/* Members in their grace period. One that has certainly ended, or has restarted, has none. */
+/* Members that have ended or restarted get no grace period. */
 static cman_set find_members_in_grace(const struct cman_sm *sm)
 {
 	cman_set found = 0;
@@ -480,7 +485,7 @@ static cman_set find_members_in_grace(const struct cman_sm *sm)
 	return found & ~cman_ended_acceptors(sm);
 }
 
-/* With each one that comes back the others get their full time again. */
+/* Each member that returns restarts the grace period for the remaining ones. */
 static void update_grace_period(struct cman_sm *sm)
 {
 	struct cman_detect *detect = &sm->detect;
@@ -507,8 +512,8 @@ static void update_grace_period(struct cman_sm *sm)
 }
 
 /*
- * Members that have time to come back, by the word of any: this node may be new, or have
- * stood still.
+ * Honor the grace periods that any member reports, since this node may have joined recently or may
+ * have been paused during the outage.
  */
 static cman_set members_in_grace_anywhere(const struct cman_sm *sm)
 {
@@ -537,7 +542,7 @@ static cman_set find_accusers(const struct cman_evidence *evidence, u32 i)
 	return set;
 }
 
-/* For a heartbeat or two a death looks like a broken link: not all have noticed it. */
+/* Delay logging an eviction: until all members notice a failure, it resembles a broken link. */
 static void log_failed_member(struct cman_sm *sm, u32 i, bool silent,
 			      const struct cman_evidence *evidence)
 {
@@ -569,14 +574,14 @@ static void evaluate_members(struct cman_sm *sm)
 	gather_evidence(sm, &evidence);
 	silent = cman_find_dead(&evidence);
 	detect->dead = silent | (sm->members & ended);
-	/* A link is not broken while the node at its other end has time to come back. */
+	/* Links to a member in its grace period do not count as broken. */
 	detect->evict = cman_choose_evictions(&sm->config.nodes, &evidence,
 					      detect->dead | members_in_grace_anywhere(sm));
 	failed = detect->dead | detect->evict;
 	cman_for_each(i, sm->members) {
 		struct cman_peer *peer = &detect->peers[i];
 
-		/* A node that is heard again is given the time of a broken link. */
+		/* Restart the timer if the member has recovered, or now only has a broken link. */
 		if (!(failed & cman_bit(i)) ||
 		    (was_dead & ~detect->dead & cman_bit(i)))
 			peer->failed_since_ms = 0;
@@ -613,10 +618,10 @@ static bool any_failed_for(const struct cman_sm *sm, cman_set set, u64 age_ms)
 }
 
 /*
- * One heartbeat after the first member is known to be dead, all that are dead go
- * together. A broken link is given longer: it may turn out as a death that others
- * have not noticed yet, or heal. While there is no quorum, each of them has to end or
- * come back in any case.
+ * All dead members are removed together, one heartbeat after the first is declared dead. Evictions
+ * wait longer, because a broken link may recover or turn out to be a node failure that some members
+ * have not detected yet. The holdoff does not apply without quorum, since every silent member must
+ * then end or return anyway.
  */
 cman_set cman_detect_members_to_remove(const struct cman_sm *sm)
 {

@@ -1,4 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Helpers that append actions to the output of the current event: log entries, packets and the end
+ * of the incarnation.
+ */
 #include "emit.h"
 #include "members.h"
 
@@ -54,10 +58,10 @@ void cman_send(struct cman_sm *sm, cman_set dst, const struct cman_msg *msg)
 	struct cman_action *action;
 	size_t len;
 
-	/* T3: a node that is gone is told so, and nothing else. */
+	/* T3: a tombstoned node only receives messages that notify it of its removal. */
 	if (msg->type != CMAN_MSG_NODELIST && msg->type != CMAN_MSG_EVICTED)
 		dst &= sm->all & ~cman_self(sm);
-	/* The shell may have to repeat a HELLO to somebody who is not in the table. */
+	/* Emit a HELLO even without recipients: the caller may echo it to unknown nodes. */
 	if (!dst && msg->type != CMAN_MSG_HELLO)
 		return;
 	len = cman_msg_encode(msg, out->arena + out->used,

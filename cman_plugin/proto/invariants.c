@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Fewer than a majority may decide on the word of six sets of nodes (quorum.h).
- * These rules hold between them at any time. Only tests check them. Pure.
+ * Invariants of the node sets that allow a minority of the acceptors to decide (P7; see struct
+ * cman_vote_count). Only tests link this file.
  */
 #include "liveness.h"
 #include "invariants.h"
 #include "admit.h"
 
-/* Acceptors that are out of the count. */
 static const char *check_ended(const struct cman_sm *sm)
 {
 	const struct cman_recover *recover = &sm->recover;
@@ -22,7 +21,6 @@ static const char *check_ended(const struct cman_sm *sm)
 	return NULL;
 }
 
-/* What is known of fences. */
 static const char *check_fenced(const struct cman_sm *sm)
 {
 	const struct cman_recover *recover = &sm->recover;
@@ -40,7 +38,6 @@ static const char *check_fenced(const struct cman_sm *sm)
 	return NULL;
 }
 
-/* Joiners that have shown themselves. */
 static const char *check_present(const struct cman_sm *sm)
 {
 	cman_set set = cman_joiners_present(sm);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See join.h. Pure. */
+/*
+ * The joiner's side of a join: send JOINs to an existing cluster, respond to challenges, and wait
+ * for a view that contains this incarnation. admit.c is the coordinator's side.
+ */
 #include "emit.h"
 #include "liveness.h"
 #include "join.h"
@@ -37,9 +40,9 @@ static void join_send_request(struct cman_sm *sm, cman_set dst)
 }
 
 /*
- * A living cluster challenges every node that asks, at the latest when it has
- * noticed that its coordinator is gone. A member that talks and hears nobody does
- * not, nor does a recording of one: neither may keep this node waiting.
+ * A working cluster challenges every joiner, at the latest after replacing a failed coordinator. A
+ * member that can send but not receive never does, and neither do replayed packets. Time out so
+ * that these cannot block this node forever.
  */
 static bool join_is_unanswered(const struct cman_sm *sm)
 {
@@ -51,7 +54,7 @@ static void join_restart_discovery(struct cman_sm *sm)
 {
 	sm->role = CMAN_ROLE_DISCOVERING;
 	sm->join.discovery_start_ms = sm->now;
-	/* A view that the cluster has decided meanwhile is not taken. */
+	/* Reject any view that the cluster has decided on the old challenge. */
 	if (sm->join.bound)
 		sm->join.nr_responses++;
 	sm->join.bound = 0;
@@ -73,15 +76,14 @@ void cman_join_tick(struct cman_sm *sm)
 	}
 	if (!cluster_alive)
 		sm->join.no_reply = false;
-	/* It goes on to ask while it looks for others: a link may become whole. */
+	/* Keep sending JOINs during discovery, since the link may recover. */
 	if (sm->role == CMAN_ROLE_JOINING || sm->join.no_reply)
 		join_send_request(sm, sm->all);
 }
 
 /*
- * A challenge is answered only if it was made for what this node said last. So the
- * node never goes back to a challenge that it has left, and the coordinator that
- * challenges it knows of all its answers before.
+ * Respond only to a challenge that was issued for our latest JOIN. This node then never returns to
+ * an older challenge, and the challenger knows about all earlier responses.
  */
 static enum cman_drop join_recv_challenge(struct cman_sm *sm,
 					  const struct cman_from *from,
@@ -134,9 +136,9 @@ static const struct cman_entry *find_own_entry(const struct cman_sm *sm,
 }
 
 /*
- * P5: only if this node has answered no other challenge since the one that this view
- * was proposed on: the coordinator that made the other one relies on the answer. T2: and
- * only if it has taken no newer table since.
+ * P5: accept the view only if it was proposed on the last challenge that this node responded to,
+ * because the coordinator that sent a later challenge relies on the response. T2: also reject the
+ * view if this node has adopted a newer nodelist in the meantime.
  */
 enum cman_drop cman_join_check_first_view(struct cman_sm *sm,
 					  const struct cman_msg *msg)

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See leave.h. Pure. */
+/*
+ * Leaving the cluster. A voluntary leave is an ordinary view change, after which the node lingers
+ * until the remaining members have learned the view. A node also leaves when a peer reports that it
+ * was evicted, or when it finds a stronger cluster with the same key.
+ */
 #include "liveness.h"
 #include "emit.h"
 #include "leave.h"
 
-/* No longer, that a leave may take two seconds. */
+/* Short enough for a leave to complete within two seconds. */
 #define LINGER_MS 1200
 
 void cman_leave_start(struct cman_sm *sm)
@@ -16,7 +20,7 @@ void cman_leave_start(struct cman_sm *sm)
 		cman_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
 }
 
-/* Asks the coordinator to let this node go, again with each tick. */
+/* Send LEAVE to the coordinator, and repeat it on every tick. */
 void cman_leave_tick(struct cman_sm *sm)
 {
 	u32 coordinator = cman_coordinator(sm);
@@ -40,8 +44,8 @@ void cman_leave_recv_request(struct cman_sm *sm, u32 index)
 }
 
 /*
- * A member with another history, which is quorate, says that this one has ended.
- * Not if this one was quorate lately.
+ * A quorate member of another cluster, or of a conflicting view, has sent EVICTED. Comply unless
+ * this node was quorate recently.
  */
 static enum cman_drop leave_self_evict(struct cman_sm *sm)
 {
@@ -68,13 +72,13 @@ enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_fro
 	if (!cman_uuid_equal(&msg->uuid, &sm->state.uuid))
 		return leave_self_evict(sm);
 	if (!from->member && msg->generation == sm->state.generation) {
-		/* Each had the other fenced, and knows another view. */
+		/* The peer has a conflicting view: each side has fenced the other. */
 		if (!sm->config.two_node)
 			return leave_self_evict(sm);
 		sm->leave.mutually_fenced = true;
 		return CMAN_DROP_NONE;
 	}
-	/* A member of this view says it of a node that was fenced for the next. */
+	/* The same generation is valid: this node may have been fenced for the next view. */
 	if (msg->generation < sm->state.generation)
 		return CMAN_DROP_STALE;
 	if (sm->leave.requested && msg->code == VCS_LEAVE_CLEAN)
@@ -84,14 +88,14 @@ enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_fro
 	return CMAN_DROP_NONE;
 }
 
-/* The one with quorum, then that with more votes, then the lower lifetime. */
+/* The quorate cluster wins, then the one with more votes, then the one with the lower UUID. */
 static bool other_cluster_is_stronger(const struct cman_sm *sm, const struct cman_msg *msg)
 {
 	bool quorate = msg->flags & CMAN_HELLO_QUORATE;
 
 	if (quorate != sm->quorate.is_quorate)
 		return quorate;
-	/* An earlier release says no votes, and never gives way. */
+	/* Older releases do not report their votes and never yield. */
 	if (quorate && !msg->votes)
 		return true;
 	if (msg->votes != sm->quorate.votes)
@@ -101,10 +105,10 @@ static bool other_cluster_is_stronger(const struct cman_sm *sm, const struct cma
 }
 
 /*
- * P10. Both may be quorate, and write: their tables differ, or an administrator was wrong.
- * Or founders restarted while a cluster formed, and each is left with too few votes. A node
- * that stood still believes for one detection time that its old cluster is quorate: nobody
- * gives way to that.
+ * P10: when two clusters meet, the weaker one dissolves. Both may be quorate and writing, if their
+ * nodelists differ or a node was wrongly confirmed as powered off. Or both may lack quorum, if
+ * founders rebooted during bootstrap. A node that was paused reports stale quorum for one detection
+ * time, so the condition must last for two.
  */
 void cman_leave_if_weaker_cluster(struct cman_sm *sm, const struct cman_msg *msg)
 {

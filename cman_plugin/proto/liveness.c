@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Read-only queries about the peer state that detect.c maintains: which incarnations are alive, how
+ * far each member has learned, and which member is the coordinator.
+ */
 #include "liveness.h"
 
 /*
- * A view may let in an incarnation that never hears of it, and that forms
- * another cluster with others. Such a node never acts as a member of this one.
+ * An admitted incarnation may miss its first view and form another cluster with other nodes. It
+ * then never acts as a member of this cluster.
  */
 bool cman_in_other_cluster(const struct cman_sm *sm, const struct cman_track *track)
 {
@@ -33,7 +37,7 @@ cman_set cman_live_nodes(const struct cman_sm *sm)
 	return live;
 }
 
-/* Not detect.unheard: a member that is stalled, or elsewhere, runs. */
+/* detect.unreachable is unsuitable here: it includes stalled members, which still run. */
 bool cman_prev_incarnation_alive(const struct cman_sm *sm, u32 index)
 {
 	const struct cman_peer *peer = &sm->detect.peers[index];
@@ -48,9 +52,9 @@ bool cman_prev_incarnation_alive(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * A newer incarnation does not prove that the one before has ended: another
- * machine may have the same nodeid. The one before must at least be silent for
- * longer than detection, here and at every node that is heard.
+ * A new incarnation does not prove that the previous one has ended, because another host may use
+ * the same node ID. The previous incarnation must have been silent for a detection time, both here
+ * and on every reachable node.
  */
 bool cman_prev_incarnation_silent(const struct cman_sm *sm, u32 index)
 {
@@ -74,12 +78,12 @@ bool cman_prev_incarnation_silent(const struct cman_sm *sm, u32 index)
 	return true;
 }
 
-/* A member of a cluster may go on to write when it falls silent. */
+/* An unknown node that was in a cluster never expires: it may keep writing while silent. */
 u32 cman_local_unknown_node(const struct cman_sm *sm)
 {
 	const struct cman_unknown_nodes *unknown = &sm->detect.unknown;
 
-	/* The other nodes of its old table form no cluster either. */
+	/* Report this node itself, so that peers with its old nodelist do not bootstrap either. */
 	if (cman_has_removal_notice(sm) && !cman_is_removed(sm))
 		return sm->config.nodeid;
 	if (unknown->nr_members)
@@ -113,8 +117,8 @@ u64 cman_min_reachable_slot(const struct cman_sm *sm)
 }
 
 /*
- * If the link to a member is broken, the members that hear it say how far it
- * is: one broken link must not stop all nodes.
+ * Also use the progress that other members report for node @index, so that a single broken link
+ * does not stall the cluster.
  */
 u64 cman_member_slot(const struct cman_sm *sm, u32 index)
 {
@@ -132,8 +136,8 @@ u64 cman_member_slot(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * With hold_ms a silent member becomes suspect later. It is not the coordinator
- * meanwhile.
+ * With hold_ms, a member may be silent for a detection time without being suspect yet. Such a
+ * member must not be the coordinator.
  */
 static cman_set silent_members(const struct cman_sm *sm)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See members.h. Pure. */
+/* Validating, installing and publishing views, and installing the nodelist. */
 #include "members.h"
 
 bool cman_is_member(struct cman_sm *sm, u32 index, u64 incarnation)
@@ -45,7 +45,6 @@ bool cman_next_has_our_nodelist(const struct cman_sm *sm)
 		       !sm->config.nodes.version;
 }
 
-/* The decoded view in sm->next becomes the state. */
 void cman_members_install_view(struct cman_sm *sm)
 {
 	u32 i;
@@ -61,7 +60,6 @@ void cman_members_install_view(struct cman_sm *sm)
 	}
 }
 
-/* As it is published. */
 void cman_view_fill(const struct cman_sm *sm, struct cman_view *view)
 {
 	const struct cman_state *state = &sm->state;
@@ -113,7 +111,7 @@ enum cman_drop cman_next_view_check(const struct cman_sm *sm)
 
 	if (sm->next.nodes.version > nodes->version) {
 		nodes = &sm->next.nodes;
-		/* A shell that stores no tables is not made for another one. */
+		/* A caller that does not store nodelists cannot accept a new one. */
 		if (!sm->reconfig.stored || nodes->origin != cman_origin(sm) ||
 		    cman_index(nodes, sm->config.nodeid) == CMAN_NO_INDEX ||
 		    (sm->role == CMAN_ROLE_MEMBER &&

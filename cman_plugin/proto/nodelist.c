@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See nodes.h. Pure. */
+/* Validation, digest and encoding of the nodelist, and vote counting. */
 #include "../../include/vcs_fnv.h"
 #include "nodelist.h"
 
-#define HAS_REMOVAL_NOTICE	0x80	/* in the byte of a node's standing */
+#define HAS_REMOVAL_NOTICE	0x80	/* flag in a node's encoded state */
 
 bool cman_nodelist_add(struct cman_nodelist *nodes, u32 nodeid, u32 votes)
 {
@@ -51,7 +51,7 @@ static const char *check_node(const struct cman_nodelist *nodes, u32 i)
 	       check_votes(node->old_votes, node->old_state);
 }
 
-/* By the table that holds once a change is over. */
+/* For a joint nodelist, this checks the new configuration. */
 const char *cman_two_node_check(const struct cman_nodelist *nodes)
 {
 	u32 nr = 0, ones = 0, i;
@@ -82,7 +82,7 @@ const char *cman_nodelist_check(const struct cman_nodelist *nodes)
 	return cman_votes(nodes, cman_configured_nodes(nodes)) ? NULL : "votes: nobody has any";
 }
 
-/* The digest detects misconfiguration; authentication is by the cluster key. */
+/* The digest only detects misconfiguration; the cluster key provides authentication. */
 static u64 digest_add_u64(u64 digest, u64 value)
 {
 	u8 bytes[sizeof(value)];
@@ -109,7 +109,7 @@ u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed)
 
 	for (node = nodes->node; node < nodes->node + nodes->nr; node++) {
 		digest = digest_add_u64(digest_add_u64(digest, node->nodeid), node->votes);
-		/* Table 0 may have other addresses on each node. */
+		/* In version 0, the addresses may differ from node to node. */
 		if (!nodes->version)
 			continue;
 		digest = digest_add_u64(digest, node->state << 16 | node->addr.port);

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The table of nodes: which nodes a cluster has, and their votes. Everybody else asks here.
+ * The nodelist: the nodes of a cluster and their votes.
  *
- * The index of a node in the table is its bit in each set, and its place in each array
- * that has something for every node. T4: a node keeps its index for ever, also when it is gone.
+ * A node's index in the nodelist is its bit in every cman_set and its index in every per-node
+ * array. T4: the index never changes, and remains as a tombstone when the node is deleted.
  *
- * A person writes table 0. Each change then takes two steps (change.h):
+ * The administrator writes version 0. Each reconfiguration takes two steps (see reconfig.c):
  *
- *	table 0, plain  -->  table 1, joint: 0 and 2 at once  -->  table 2, plain
+ * 	version 0  -->  version 1 (joint: both 0 and 2)  -->  version 2
  */
 #ifndef _CMAN_NODES_H
 #define _CMAN_NODES_H
@@ -15,13 +15,13 @@
 #include "cursor.h"
 #include "set.h"
 
-#define CMAN_NO_INDEX	CMAN_NODES_MAX	/* the index of a node that is not in the table */
-#define CMAN_VOTES_MAX	1000		/* of one node */
+#define CMAN_NO_INDEX	CMAN_NODES_MAX	/* the node is not in the nodelist */
+#define CMAN_VOTES_MAX	1000		/* per node */
 #define CMAN_DELAY_MAX_MS 60000
-/* bytes; an image adds format and checksum */
+/* Maximum encoded size in bytes. The serialized blob adds a format tag and a checksum. */
 #define CMAN_NODELIST_MAX	(VCS_NODELIST_BLOB_MAX - 16)
 
-/* An address; IPv4 as ::ffff:a.b.c.d. */
+/* IPv4 addresses are stored in mapped form (::ffff:a.b.c.d). */
 struct cman_endpoint {
 	u8 ip[16];
 	u16 port;
@@ -29,43 +29,43 @@ struct cman_endpoint {
 
 enum cman_node_state {
 	CMAN_NODE_ACTIVE,
-	/* T3: has no vote and is not let in, but is fenced like any other */
+	/* T3: cannot vote or join, but is still fenced */
 	CMAN_NODE_REMOVED,
-	CMAN_NODE_TOMBSTONE,	/* only its index is left */
+	CMAN_NODE_TOMBSTONE,	/* deleted; only reserves the index */
 };
 
 /*
- * T3: tells a node that is gone of its removal. The key that this node has may be given up long
- * before it runs again, so the shell makes the proof beforehand, and the table keeps it.
+ * T3: notifies a tombstoned node of its removal. The cluster key may have changed by the time that
+ * node runs again, so the caller computes the proof in advance and the nodelist stores it.
  */
 struct cman_removal_notice {
-	u64 version;		/* of a table in which the node is removed; 0: there is no notice */
+	u64 version;		/* nodelist that removed the node; 0 if no notice */
 	u64 proof;
 };
 
 struct cman_node {
 	u32 nodeid;
 	u32 votes;
-	u32 old_votes;		/* in a joint table, else 0 */
+	u32 old_votes;		/* joint nodelist only, otherwise 0 */
 	u8 state;
-	u8 old_state;		/* in a joint table, else 0 */
+	u8 old_state;		/* joint nodelist only, otherwise 0 */
 	struct cman_endpoint addr;
-	struct cman_removal_notice notice;	/* if it is gone, or was added again since */
+	struct cman_removal_notice notice;	/* if tombstoned, even if re-added */
 };
 
 /**
- * struct cman_nodelist - a table; all zero is an empty one
- * @version: counts the steps since table 0; a joint table has an odd one
- * @origin: the digest of the table 0 that this one descends from; 0 in table 0 itself
- * @two_node: two nodes, and one vote is enough after a fence. Table 0 has that as an option
- * @forced: a person made it without a majority
- * @nr_keys: 0: the key of the join holds; 1: @keys[0]; 2: @keys[1] is accepted, too
- * @user_data_len: of @user_data
- * @fence_delay_ms: with @two_node, as a trial has measured it; 0: the option holds
- * @nr: how many nodes there are, and were
- * @node: table 0 is sorted by nodeid; later nodes come at the end
- * @keys: of the cluster; the shell's business
- * @user_data: user space's messages to each node; it drops them when all have stored them
+ * struct cman_nodelist - the cluster configuration; empty when zeroed
+ * @version: the config_version; odd for a joint configuration
+ * @origin: digest of the version 0 that this nodelist descends from; 0 in version 0
+ * @two_node: one of two votes suffices after a fence. Version 0 uses the join option instead.
+ * @forced: installed by the administrator without a majority
+ * @nr_keys: 0: use the key given at join; 1: use @keys[0]; 2: also accept @keys[1]
+ * @user_data_len: length of @user_data
+ * @fence_delay_ms: with @two_node, the delay measured by a fence test; 0 to use the option
+ * @nr: number of entries in @node, including tombstones
+ * @node: sorted by node ID in version 0; nodes added later are appended
+ * @keys: cluster keys; opaque to the protocol
+ * @user_data: opaque data for user space, which drops it once all nodes have stored it
  */
 struct cman_nodelist {
 	u64 version;
@@ -86,37 +86,36 @@ static inline bool cman_is_joint(const struct cman_nodelist *nodes)
 	return nodes->version & 1;
 }
 
-/* For table 0. False: the table is full. cman_nodelist_check() finds every other mistake. */
+/* Add a node to version 0. Return false if full; cman_nodelist_check() does all other checks. */
 bool cman_nodelist_add(struct cman_nodelist *nodes, u32 nodeid, u32 votes);
-/* NULL: the table is usable. Else what is wrong, as "option: why". */
+/* Return NULL if the nodelist is valid, otherwise an error in the form "option: problem". */
 const char *cman_nodelist_check(const struct cman_nodelist *nodes);
 const char *cman_two_node_check(const struct cman_nodelist *nodes);
-/* @seed: what else nodes must agree on. For table 0 the module keeps its earlier digest. */
+/* @seed covers other settings that must match. The module has its own digest for version 0. */
 u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed);
-/* Any table but table 0. False: the bytes are no usable table. */
+/* Version 0 is never encoded. Decoding returns false if the nodelist is invalid. */
 void cman_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nodes);
 bool cman_nodelist_decode(struct cman_reader *r, struct cman_nodelist *nodes);
 
-/* CMAN_NO_INDEX: the table has no such node, and never had. */
+/* Return the index of @nodeid, which may be a tombstone, or CMAN_NO_INDEX. */
 u32 cman_index(const struct cman_nodelist *nodes, u32 nodeid);
-/* Was it a node once? */
 bool cman_is_tombstone(const struct cman_nodelist *nodes, u32 nodeid);
-/* The nodes that are not gone. */
+/* All nodes except tombstones. */
 cman_set cman_configured_nodes(const struct cman_nodelist *nodes);
-/* The nodes that may become members. A joint table lets in whom the one before it did. */
+/* The nodes that may become members. A joint nodelist admits the same nodes as the old one. */
 cman_set cman_eligible_nodes(const struct cman_nodelist *nodes);
-/* T4: has each node of @nodes the same index in @next? */
+/* T4: true if every node in @nodes has the same index in @next. */
 bool cman_preserves_indexes(const struct cman_nodelist *next, const struct cman_nodelist *nodes);
-/* The index in @set, which is not empty, that has the lowest nodeid. */
+/* Return the index of the node with the lowest ID in @set, which must not be empty. */
 u32 cman_lowest_nodeid(const struct cman_nodelist *nodes, cman_set set);
 
 u32 cman_votes(const struct cman_nodelist *nodes, cman_set set);
-/* More than half of the votes of @set. */
+/* Return the smallest majority of the votes of @set. */
 u32 cman_majority(const struct cman_nodelist *nodes, cman_set set);
-/* Has @set @need votes? T1: in a joint table it needs a majority of the votes before, too. */
+/* True if @set has @need votes. T1: a joint nodelist also requires a majority of the old votes. */
 bool cman_has_votes(const struct cman_nodelist *nodes, cman_set set, u32 need);
 
-/* As cman_for_each(), the lowest nodeid first. */
+/* Like cman_for_each(), but in order of node ID. */
 #define cman_for_each_by_nodeid(index, nodes, set)				\
 	for (cman_set index##_left = (set);					\
 	     index##_left && (index = cman_lowest_nodeid(nodes, index##_left), true); \

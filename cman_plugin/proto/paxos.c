@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See paxos.h. Pure; tests/model/sim/search.c tries every order of its messages. */
+/* The Paxos state transitions. tests/model/sim/search.c checks them for every message order. */
 #include "paxos.h"
 
 bool cman_paxos_promise(struct cman_paxos *paxos, u64 ballot)
@@ -25,7 +25,7 @@ bool cman_paxos_accept(struct cman_paxos *paxos, u64 ballot, const u8 *value,
 	return true;
 }
 
-/* A ballot proposes one value for a slot. */
+/* This is safe because a ballot proposes only one value per slot. */
 bool cman_paxos_implies_decision(const struct cman_paxos *paxos, u64 ballot,
 				 u64 slot)
 {
@@ -139,7 +139,7 @@ const struct cman_decision *cman_paxos_decide(struct cman_paxos *paxos,
 	paxos->acceptor.ballot = 0;
 	paxos->acceptor.len = 0;
 	paxos->leader.proposing = false;
-	/* The promises gathered so far are about this slot, not the next one. */
+	/* The promises collected so far apply to the decided slot, not to the next one. */
 	if (paxos->leader.phase == CMAN_PREPARING)
 		cman_paxos_step_down(paxos);
 	return decided;

@@ -1,112 +1,109 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Paxos: each slot gets one value, whatever is lost, delayed or repeated, and
- * however many nodes want to lead. A value is bytes here.
+ * Multi-Paxos. Each slot gets exactly one value, regardless of lost, delayed or duplicated messages
+ * and of competing proposers. Values are opaque here.
  *
- * The caller carries the messages and gives each to the function for it. It
- * passes on only what an acceptor says about the slot after the last decided
- * one, and it knows whose answers are enough.
+ * The caller transports the messages, passes in only those that come from an acceptor and concern
+ * the next undecided slot, and determines when a quorum has replied.
  *
  *   leader                           acceptor
  *   prepare()          -- ballot ->  promise()
- *   promised()         <- promise, and what it has accepted for this slot
- *   lead()             once enough have promised: a value that may be decided
- *                      already comes back, and must be proposed
+ *   recv_promise()     <- promise, with any value accepted for this slot
+ *   lead()             after a quorum of promises; a value that may already
+ *                      be decided must be proposed first
  *   propose()          -- value -->  accept()
- *   accepted()         <- accepted
- *   conclude()         once enough have accepted: it is decided
+ *   recv_accepted()    <- accepted
+ *   decide_proposal()  after a quorum has accepted
  *                      -- value -->  decide()
  *
- * The leader proposes for one slot after the other under the same ballot. One
- * promise is good for all of them: an acceptor that promises has accepted nothing
- * for a later slot, and refuses every older ballot from then on.
+ * The leader proposes for consecutive slots under one ballot. A single promise covers them all,
+ * because the acceptor has accepted nothing for later slots and rejects lower ballots from then on.
  */
 #ifndef _CMAN_PAXOS_H
 #define _CMAN_PAXOS_H
 
 #include "types.h"
 
-#define CMAN_RING 8	/* recent decisions kept for nodes that are behind */
+#define CMAN_RING 8	/* recent decisions kept for lagging members */
 
 enum cman_leader_phase {
 	CMAN_IDLE,
-	CMAN_PREPARING,		/* gathers promises */
-	CMAN_LEADING,		/* proposes */
+	CMAN_PREPARING,		/* phase 1: collecting promises */
+	CMAN_LEADING,		/* phase 2: proposing values */
 };
 
 struct cman_acceptor {
-	u64 promised;		/* P1: refuses every older ballot */
-	u64 ballot;		/* under which it accepted @value; 0 none */
+	u64 promised;		/* P1: lower ballots are rejected */
+	u64 ballot;		/* ballot of the accepted @value; 0 if none */
 	u32 len;
 	u8 value[CMAN_VALUE_MAX];
 };
 
 struct cman_leader {
 	enum cman_leader_phase phase;
-	bool proposing;		/* @value, for the next slot */
+	bool proposing;		/* @value is proposed for the next slot */
 	u64 ballot;
-	cman_set answered;	/* set that promised, or accepted @value */
-	u64 best;		/* P4: newest accepted ballot among the promises */
-	u64 decided;		/* last slot that @ballot has decided; 0 none */
-	u32 ballot_nr;		/* of the highest ballot seen */
+	cman_set answered;	/* acceptors that promised, or accepted @value */
+	u64 best;		/* P4: highest accepted ballot among the promises */
+	u64 decided;		/* last slot decided under @ballot; 0 if none */
+	u32 ballot_nr;		/* highest ballot number seen */
 	u32 len;
 	u8 value[CMAN_VALUE_MAX];
 };
 
 struct cman_decision {
 	u64 slot;
-	u64 generation;		/* of the acceptors that decided */
+	u64 generation;		/* view whose members made the decision */
 	u32 len;
 	u8 value[CMAN_VALUE_MAX];
 };
 
 struct cman_paxos {
-	u32 self;		/* index, the bit in @leader.answered */
-	u32 nodeid;		/* the low half of its ballots */
-	u64 slot;		/* the last one decided */
+	u32 self;		/* index of the local node */
+	u32 nodeid;		/* the low 32 bits of local ballots */
+	u64 slot;		/* last decided slot */
 	struct cman_acceptor acceptor;
 	struct cman_leader leader;
-	struct cman_decision ring[CMAN_RING];	/* by slot modulo */
+	struct cman_decision ring[CMAN_RING];	/* indexed by slot % CMAN_RING */
 };
 
-/* The acceptor. False: it has promised a newer ballot. */
+/* Acceptor. Both functions return false if a higher ballot has been promised. */
 bool cman_paxos_promise(struct cman_paxos *paxos, u64 ballot);
 bool cman_paxos_accept(struct cman_paxos *paxos, u64 ballot, const u8 *value,
 		       u32 len);
-/* Is what it accepted the decision, as @ballot has decided @slot? */
+/* Given that @ballot has decided @slot, return true if our accepted value is that decision. */
 bool cman_paxos_implies_decision(const struct cman_paxos *paxos, u64 ballot,
 				 u64 slot);
 
-/* The leader. False: the answer is to an older question. */
+/* Proposer. These functions return false if the ballot or the reply is stale. */
 bool cman_paxos_prepare(struct cman_paxos *paxos);
 bool cman_paxos_recv_promise(struct cman_paxos *paxos, u32 index, u64 ballot,
 			     u64 accepted, const u8 *value, u32 len);
-/* The ballot of the value in leader.value that must be proposed; 0 none. */
+/* Become leader. Return the ballot of a value in leader.value that must be proposed, or 0. */
 u64 cman_paxos_lead(struct cman_paxos *paxos);
-/* What the caller has put into leader.value. */
+/* Propose the value that the caller has stored in leader.value. */
 bool cman_paxos_propose(struct cman_paxos *paxos);
 bool cman_paxos_recv_accepted(struct cman_paxos *paxos, u32 index, u64 ballot);
-/* True: a newer ballot was promised, and this node no longer leads. */
+/* Return true if the NACK carried a higher ballot and this node has stepped down. */
 bool cman_paxos_recv_nack(struct cman_paxos *paxos, u64 ballot);
-/* The next ballot of this node is to be newer than @ballot. */
+/* Ensure that the next local ballot is higher than @ballot. */
 void cman_paxos_observe_ballot(struct cman_paxos *paxos, u64 ballot);
-/* Give the lead up; what was accepted stays with the acceptors. */
 void cman_paxos_step_down(struct cman_paxos *paxos);
 
-/* The history. Both return the decision as it is kept. */
+/* Learner. Both functions decide the next slot and return its entry in the ring. */
 const struct cman_decision *cman_paxos_decide_proposal(struct cman_paxos *paxos,
 						       u64 generation);
 const struct cman_decision *cman_paxos_decide(struct cman_paxos *paxos,
 					      u64 generation, const u8 *value,
 					      u32 len);
-/* NULL: it is no longer kept. */
+/* Return NULL if the decision for @slot is no longer in the ring. */
 const struct cman_decision *cman_paxos_get_decision(const struct cman_paxos *paxos,
 						    u64 slot);
-/* A decision that came in another way: the history goes on after it. */
+/* Record a decision from a first view or a checkpoint, and continue after @slot. */
 const struct cman_decision *cman_paxos_learn(struct cman_paxos *paxos, u64 slot,
 					     u64 generation, const u8 *value,
 					     u32 len);
-/* The next slot has other acceptors: promises to the ones before are void. */
+/* The set of acceptors has changed, so all promises are discarded. */
 void cman_paxos_new_generation(struct cman_paxos *paxos);
 
 #endif /* _CMAN_PAXOS_H */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * What lets the pure core compile in the kernel and in user space alike: the
- * integer types, little-endian access, bit counting, and the shared records
- * of include/linux/vcs.h, which user space cannot include.
+ * Definitions that let the protocol compile both in the kernel and in user space: integer types,
+ * little-endian accessors, bit operations, and copies of the structures from include/linux/vcs.h,
+ * which user space cannot include.
  */
 #ifndef _CMAN_PURE_H
 #define _CMAN_PURE_H
@@ -17,7 +17,7 @@
 #include <linux/vcs_provider.h>
 #include <linux/version.h>
 
-/* No architecture has the one, kernels before 6.12 lack the other. */
+/* Linux 6.12 moved asm/unaligned.h to linux/unaligned.h. */
 #if LINUX_VERSION_CODE >= KERNEL_VERSION(6, 12, 0)
 #include <linux/unaligned.h>
 #else
@@ -36,7 +36,7 @@
 #include <linux/types.h>
 #include <uapi/linux/vcs.h>
 
-/* linux/types.h has __bitwise. */
+/* __bitwise comes from linux/types.h. */
 #ifdef __CHECKER__
 #define __force __attribute__((force))
 #else
@@ -46,7 +46,7 @@
 typedef uint8_t u8;
 typedef uint16_t u16;
 typedef uint32_t u32;
-/* As in the kernel: %llu prints it. */
+/* Not uint64_t, so that %llu works as in the kernel. */
 typedef unsigned long long u64;
 typedef int32_t s32;
 typedef long long s64;
@@ -78,7 +78,7 @@ static inline u64 get_unaligned_le(const u8 *p, int bytes)
 	return v;
 }
 
-/* Returns what is in @buf, not what would have been. */
+/* Return the number of characters actually written, unlike snprintf(). */
 __attribute__((format(printf, 3, 4)))
 static inline int scnprintf(char *buf, size_t size, const char *fmt, ...)
 {
@@ -100,7 +100,7 @@ static inline int scnprintf(char *buf, size_t size, const char *fmt, ...)
 #define get_unaligned_le32(p) ((u32)get_unaligned_le(p, 4))
 #define get_unaligned_le64(p) get_unaligned_le(p, 8)
 
-/* The same as in include/linux/vcs.h and vcs_provider.h. */
+/* Keep in sync with include/linux/vcs.h and vcs_provider.h. */
 #define VCS_MSG_MAX 1024
 #define VCS_MACHINE_ID_LEN 16
 #define VCS_PREV_INCARNATIONS_MAX 2

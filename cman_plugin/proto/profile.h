@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * How soon silence counts as a failure, by names. bench/protocol measures what
- * each of them stands; Documentation/cman.rst has its table.
+ * Named presets for the failure detection timing. bench/protocol measures how much packet loss and
+ * delay each tolerates; the results are in Documentation/cman.rst.
  */
 #ifndef _CMAN_PROFILE_H
 #define _CMAN_PROFILE_H
@@ -11,7 +11,7 @@
 static const struct cman_profile {
 	const char *name;
 	u32 heartbeat_ms;
-	u32 dead;		/* missed heartbeats */
+	u32 dead;		/* dead_threshold, in heartbeats */
 } cman_profiles[] = {
 	{ "real", 100, 10 },	/* the default */
 	{ "virtual", 200, 15 },

@@ -1,25 +1,27 @@
 // SPDX-License-Identifier: GPL-2.0-only
+/* Quorum for Paxos decisions, and the quorate state that is reported to the core. */
 #include "quorum.h"
 #include "admit.h"
 #include "emit.h"
 #include "liveness.h"
 
 /*
- * P2: acceptors with a majority of all configured votes decide. Two such sets share
- * an acceptor.
+ * P2: acceptors with a majority of all configured votes can decide, because any two majorities
+ * intersect.
  *
- * P7: fewer may decide if nobody else can know, or learn, what the others decided.
+ * P7: a minority can decide if no other node knows, or can learn, what the missing acceptors
+ * decided. recover.c establishes the conditions for this:
  *
- *  - Each acceptor that did not answer has ended.
- *  - What these decided is then known only to nodes that they let in. So after that,
- *    each node that did not answer has shown that it has no history, or every
- *    incarnation of it is fenced. That includes later incarnations of acceptors.
- *  - The nodes that are here have a majority of the votes, so that the rest of the
- *    cluster cannot do the same. And they are here since before the first of those
- *    fences was asked for: else others may have let in a node after its fence.
+ *  - Every acceptor that did not reply has ended.
+ *  - Their decisions are then known only to nodes that they admitted. So every other node has
+ *    since proved that it is not a member, or had all its incarnations fenced, including any
+ *    later incarnations of the acceptors.
+ *  - The nodes that are present hold a majority of the votes, so no other partition can do the
+ *    same. They have been present since before the first of those fences was requested;
+ *    otherwise another partition could have admitted a node after its fence.
  *
- * With two_node the other node is all there is, and one vote is enough. See
- * Documentation/protocol.rst for why this is safe. Pure.
+ * With two_node there are no other nodes, and one vote is enough. Documentation/protocol.rst has
+ * the proof.
  */
 
 bool cman_may_decide(const struct cman_config *config,
@@ -60,9 +62,9 @@ bool cman_quorum_reached(const struct cman_sm *sm, cman_set answered)
 }
 
 /*
- * A node that accepted a value which is decided without some acceptors must not
- * learn any more what these decided, from them or from nodes that they let in.
- * What it accepted itself may come from anybody.
+ * After accepting a value that excludes ended acceptors, this node must not learn what those
+ * acceptors decided, either from them or from nodes that they admitted. A decision for the value
+ * that it accepted itself may come from any node.
  */
 bool cman_quorum_rejects_msg(const struct cman_sm *sm, const struct cman_from *from,
 			     const struct cman_msg *msg)
@@ -85,7 +87,7 @@ static bool is_live_member(const struct cman_sm *sm,
 	       cman_uuid_equal(&track->uuid, &sm->state.uuid);
 }
 
-/* Members that were heard lately, and know that they are members. */
+/* Return the members that are alive, are not stalled, and know that they are members. */
 static cman_set present_members(const struct cman_sm *sm)
 {
 	cman_set present = cman_self(sm);
@@ -120,7 +122,7 @@ static enum cman_quorum_reason quorum_reason(const struct cman_sm *sm, cman_set 
 {
 	if (cman_is_behind(sm))
 		return CMAN_Q_BEHIND;
-	/* Of two, each goes on without the other only after a fence. */
+	/* With two_node, a node may continue alone only after fencing its peer. */
 	if (sm->config.two_node)
 		return present == sm->members ? CMAN_Q_OK : CMAN_Q_WAIT_FENCE;
 	return cman_is_majority(sm, present) ? CMAN_Q_OK : CMAN_Q_VOTES;

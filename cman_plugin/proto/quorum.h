@@ -1,26 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
+/* Quorum for Paxos decisions, and the quorate state that is reported to the core. */
 #ifndef _CMAN_PLUGIN_PROTO_QUORUM_H
 #define _CMAN_PLUGIN_PROTO_QUORUM_H
 
 #include "types.h"
 #include "state.h"
 
-/* May the acceptors that answered decide? */
-
 /**
- * struct cman_vote_count - sets of nodes, and the votes that are needed
+ * struct cman_vote_count - input to the quorum rule
  * @all: the configured nodes
  * @acceptors: members of the current view, by exact incarnation
- * @answered: acceptors that answered this ballot
- * @ended: silent acceptors that have certainly ended: fenced, or superseded
- * @present: nodes without history that have shown to be here, after the last
- *	     acceptor in @ended got there
- * @fenced_all: nodes of which every earlier incarnation is fenced, by requests made
- *	    after that, and since the nodes in @base are here
- * @base: acceptors, and nodes without history, that are here without a break. While
- *	  they have a majority, nobody else can let a node in
- * @quorum: votes of acceptors that decide
- * @need: votes that must at least be present
+ * @answered: acceptors that replied to this ballot
+ * @ended: silent acceptors that are known to be fenced or superseded
+ * @present: non-members that responded to a challenge after @ended last grew
+ * @fenced_all: nodes whose previous incarnations are all fenced, by requests that were made after
+ *              @ended last grew and while @base was present
+ * @base: acceptors and non-members that have been continuously present. While they hold a majority,
+ *        no other partition can admit a node.
+ * @quorum: votes of acceptors that are required for a normal decision
+ * @need: votes that must be present in any case
  */
 struct cman_vote_count {
 	cman_set all;
@@ -37,28 +35,20 @@ struct cman_vote_count {
 bool cman_may_decide(const struct cman_config *config,
 		     const struct cman_vote_count *count);
 
-/*
- * May fewer than a majority of the acceptors decide? Only if each of the others
- * has ended. recover.c keeps account of that, quorum.c has the rule.
- */
-
-/* Would these answers decide? */
+/* True if the replies from @answered are sufficient for a decision (P2, P7). */
 bool cman_quorum_reached(const struct cman_sm *sm, cman_set answered);
-/* Is it void what this message decides, or wants to have decided? */
+/* True if @msg must be ignored because it may originate from an acceptor that has ended. */
 bool cman_quorum_rejects_msg(const struct cman_sm *sm, const struct cman_from *from,
 			     const struct cman_msg *msg);
 
-/* May the view of this node act now, as far as it can tell? Advice, no lease. */
-
-/* Tells the shell, if the answer is another one than last time. */
+/* Emit CMAN_ACT_QUORATE if the state has changed. The state is advisory, not a lease. */
 void cman_quorate_update(struct cman_sm *sm);
-/* The shell has said otherwise meanwhile: what the core answered before that no longer holds. */
+/* The caller has reported a quorum change on its own; earlier admission results are stale. */
 void cman_quorate_invalidate(struct cman_sm *sm);
-/* This node stood still for so long. */
 void cman_quorate_after_pause(struct cman_sm *sm, u32 late_ms);
-/* The answer as it is now, whatever was said last. */
+/* Evaluate the quorum now, regardless of what was last reported. */
 bool cman_is_quorate(const struct cman_sm *sm);
-/* Does a node that was heard know a newer view? */
+/* True if a live peer has a newer view. */
 bool cman_is_behind(const struct cman_sm *sm);
 
 #endif

@@ -1,10 +1,23 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See change.h. Pure. */
+/*
+ * Online changes of the nodelist, using a joint configuration as in Raft. Each of the two steps is
+ * carried by a view.
+ *
+ * 	any member		coordinator			all members
+ * 	request() -- joint -->	recv_nodelist()
+ * 				view with the joint nodelist --> install and store
+ * 				<-- HELLO with the stored version --
+ * 				view with the new nodelist ----> install and store
+ *
+ * T1: a joint nodelist requires a majority of both the old and the new nodelist, and admits no new
+ * node. T2: a nodelist is created only after a majority has stored its predecessor. A non-member
+ * adopts any newer nodelist, and joins or bootstraps only with nodes that have the same one.
+ */
 #include "reconfig.h"
 #include "liveness.h"
 #include "emit.h"
 
-/* Ahead of what the nodes that are off can have made by changes. Two forced tables can tie. */
+/* Skips any version that the powered-off nodes can have reached. Two forced versions may tie. */
 #define FORCED_VERSION_STEP	0x10000
 
 static bool is_majority_of(const struct cman_nodelist *nodes, cman_set set)
@@ -23,7 +36,7 @@ cman_set cman_reconfig_stored_by(const struct cman_sm *sm, u64 version)
 	return set;
 }
 
-/* T2 */
+/* T2: a majority must have stored the current nodelist before the next step. */
 static bool stored_by_majority(const struct cman_sm *sm)
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
@@ -31,13 +44,13 @@ static bool stored_by_majority(const struct cman_sm *sm)
 	return is_majority_of(own, cman_reconfig_stored_by(sm, own->version));
 }
 
-/* An earlier release stores no table, and would not understand the view. */
+/* Older releases do not store nodelists, and cannot decode a view that contains one. */
 static bool all_can_store(const struct cman_sm *sm)
 {
 	return cman_reconfig_stored_by(sm, 0) == sm->members;
 }
 
-/* Would the cluster keep its quorum? Nodes that have @joint already join when it has, too. */
+/* Check that @joint keeps the quorum. Non-members that already have it count: they will join. */
 static bool keeps_quorum(const struct cman_sm *sm, const struct cman_nodelist *joint)
 {
 	u64 digest = cman_nodelist_digest(joint, joint->origin);
@@ -53,7 +66,7 @@ static bool keeps_quorum(const struct cman_sm *sm, const struct cman_nodelist *j
 	return is_majority_of(joint, present & cman_eligible_nodes(joint));
 }
 
-/* T4: each node keeps its index. T3: a node goes only after it was removed, and has left. */
+/* T4: indexes are preserved. T3: a node is tombstoned only after it was removed and has left. */
 static bool is_valid_successor(const struct cman_sm *sm, const struct cman_nodelist *next)
 {
 	cman_set dropped = sm->all & ~cman_configured_nodes(next);
@@ -108,7 +121,7 @@ static void reconfig_send_nodelist(struct cman_sm *sm, u32 index, u8 type,
 	cman_send(sm, cman_bit(index), &msg);
 }
 
-/* The coordinator tries for one detection time. Whoever still wants it then asks again. */
+/* The request expires after one detection time; the requester must then repeat it. */
 static void reconfig_set_request(struct cman_sm *sm, const struct cman_nodelist *joint)
 {
 	sm->reconfig.requested = *joint;
@@ -138,7 +151,7 @@ static int reconfig_start(struct cman_sm *sm, struct cman_nodelist *next)
 	return 0;
 }
 
-/* A node that has just started, or stood still, hears nobody. */
+/* A node that has just started or was paused does not know yet which peers are alive. */
 static bool discovery_time_elapsed(const struct cman_sm *sm)
 {
 	u64 since_ms = sm->role == CMAN_ROLE_MEMBER ? sm->quorate.last_ms :
@@ -149,8 +162,8 @@ static bool discovery_time_elapsed(const struct cman_sm *sm)
 }
 
 /*
- * The person states that only the nodes which stay in @next run. They must be heard, and know
- * what this node knows: then no running node has a decision that the rest could lose.
+ * The administrator asserts that only the nodes that remain in @next are running. They must all be
+ * alive and must not be ahead of this node, so that no decision known to a running node is lost.
  */
 static int reconfig_force(struct cman_sm *sm, struct cman_nodelist *next)
 {
@@ -158,7 +171,7 @@ static int reconfig_force(struct cman_sm *sm, struct cman_nodelist *next)
 	u64 version = sm->config.nodes.version;
 	u32 i;
 
-	/* With two_node one member has a quorum, but not the majority that a change needs. */
+	/* With two_node, a single member is quorate but lacks the majority for a normal change. */
 	if (sm->quorate.is_quorate && cman_is_majority(sm, sm->members))
 		return -EISCONN;
 	if (cman_has_removal_notice(sm))
@@ -183,13 +196,13 @@ static int reconfig_force(struct cman_sm *sm, struct cman_nodelist *next)
 	return 0;
 }
 
-/* Does it fit into the largest view, and on the disk? */
+/* Check that the nodelist fits into the largest possible view and into the stored blob. */
 static bool nodelist_fits(struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
 	u32 nr = cman_set_weight(sm->all | cman_configured_nodes(nodes));
 	u32 max_len = min_t(u32, CMAN_VALUE_MAX - CMAN_VIEW_MAX(nr, nodes->nr - nr),
 			    CMAN_NODELIST_MAX);
-	/* The joint table may take a byte more for each node, and has its true number. */
+	/* The joint nodelist may need one more byte per node, and a longer version number. */
 	struct cman_writer w = { .p = sm->buf, .max = max_len - nodes->nr - sizeof(u64) };
 
 	cman_nodelist_encode(&w, nodes);
@@ -221,7 +234,7 @@ const struct cman_nodelist *cman_reconfig_request(struct cman_sm *sm,
 	return force && !*result ? next : NULL;
 }
 
-/* A stranger who plays notices again makes a node that is gone send heartbeats at any speed. */
+/* By replaying removal notices, an attacker can make a tombstoned node send HELLOs at any rate. */
 static bool reply_ratelimit_ok(struct cman_sm *sm, u32 index)
 {
 	struct cman_reconfig *reconfig = &sm->reconfig;
@@ -242,10 +255,10 @@ void cman_reconfig_recv_hello(struct cman_sm *sm, u32 index, const struct cman_m
 
 	if (msg->origin != cman_origin(sm) || msg->version >= own->version)
 		return;
-	/* A new key is not for the disk of a node that was removed. */
+	/* Do not disclose a new key to a removed node. */
 	if (own->nr_keys > 1 && !(sm->eligible & cman_bit(index)))
 		return;
-	/* Among members, views bring the tables. */
+	/* Members receive nodelists through views. */
 	if (sm->role == CMAN_ROLE_MEMBER && msg->role == CMAN_ROLE_MEMBER && !own->forced)
 		return;
 	if (reply_ratelimit_ok(sm, index))
@@ -266,8 +279,9 @@ static bool is_derived_from(const struct cman_nodelist *joint, const struct cman
 }
 
 /*
- * A joint table may also come from a node that stored it just before a power cut, after which
- * the others formed a cluster without that node. A disk never goes back, so they finish the change.
+ * A joint nodelist may also come from a node that stored it just before a power failure, after
+ * which the other nodes formed a cluster without that node. A stored version is never rolled back,
+ * so the cluster completes that change.
  */
 enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman_msg *msg,
 					   const struct cman_nodelist **adopt)
@@ -289,7 +303,7 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 			return CMAN_DROP_STATE;
 		*adopt = next;
 	} else if (next->forced && sm->quorate.is_quorate) {
-		/* The person was wrong. */
+		/* The nodelist was forced by mistake: this cluster is still running. */
 		cman_log(sm, CMAN_LOG_FORCE_IGNORED, sm->self, next->version, 0);
 		return CMAN_DROP_STATE;
 	} else if (is_valid_successor(sm, next) && next->forced) {
@@ -324,7 +338,7 @@ const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm)
 
 bool cman_reconfig_is_outdated(const struct cman_sm *sm)
 {
-	/* Silent members may come back, with the network. Not those that have restarted. */
+	/* A silent member may return when the network recovers, unless it has restarted. */
 	cman_set silent = sm->members & sm->detect.unreachable;
 	u32 i;
 

@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See recover.h. Pure. */
+/*
+ * Recovery from the loss of a majority (P7). The coordinator accounts for every silent acceptor:
+ * either the node has returned and its previous incarnation counts as fenced, or the coordinator
+ * requests a pre-quorum fence. two_node is the simplest case. quorum.c determines when the
+ * remaining acceptors may decide.
+ */
 #include "liveness.h"
 #include "emit.h"
 #include "admit.h"
@@ -11,7 +16,7 @@ static bool is_superseded(struct cman_sm *sm, u32 index)
 	       cman_joiner_prev_fenced(sm, index);
 }
 
-/* Others may have let in a new incarnation of a node that was fenced. */
+/* Another partition may have admitted a new incarnation of a fenced node. */
 static void invalidate_fenced_all(struct cman_sm *sm)
 {
 	u32 i;
@@ -21,7 +26,7 @@ static void invalidate_fenced_all(struct cman_sm *sm)
 	sm->recover.fenced_all = 0;
 }
 
-/* There is another view, or a majority that needs no fence. */
+/* Called on a view change, and when a majority has returned without fencing. */
 static void forget_fences(struct cman_sm *sm)
 {
 	u32 i;
@@ -35,7 +40,7 @@ static void forget_fences(struct cman_sm *sm)
 		fence->cookie = 0;
 	}
 	invalidate_fenced_all(sm);
-	/* The next view removes the acceptors that have ended, and must say why. */
+	/* The next view removes the ended acceptors, and must list those that were fenced. */
 	sm->recover.fenced &= sm->recover.ended;
 	sm->recover.base = 0;
 }
@@ -52,11 +57,11 @@ static bool fences_depend_on_base(const struct cman_sm *sm)
 }
 
 /*
- * A fence says nothing of the node's next incarnation, which others may let in. The
- * base is a set of nodes with enough votes that answer only this node. While it stays,
- * nobody else can let a node in. Without a base, @fenced_all is void, and these fences
- * are asked for anew. @ended and @fenced stay: they are about incarnations known here. With
- * two nodes there is nobody who could let in the other one: no base is needed.
+ * A fence does not cover the node's next incarnation, which another partition could admit. The base
+ * is a majority that responds only to this node, so no other partition can admit a node while the
+ * base lasts. If the base is lost, @fenced_all is cleared and those fences are repeated. @ended and
+ * @fenced remain valid, because they refer to known incarnations. With two_node there is no third
+ * node that could admit the peer, so no base is needed.
  */
 static void update_base(struct cman_sm *sm, cman_set silent)
 {
@@ -70,7 +75,7 @@ static void update_base(struct cman_sm *sm, cman_set silent)
 	recover->base &= present;
 	if (!cman_has_needed_votes(sm, recover->base))
 		invalidate_fenced_all(sm);
-	/* As long as nothing rests on it, it may grow. */
+	/* The base may grow as long as no fence depends on it. */
 	if (!fences_depend_on_base(sm))
 		recover->base = present;
 	if (!cman_has_needed_votes(sm, recover->base))
@@ -78,9 +83,9 @@ static void update_base(struct cman_sm *sm, cman_set silent)
 }
 
 /*
- * An acceptor may have let other nodes in before it ended. So with
- * each one more, all nodes that did not answer must show anew that they have no
- * history, or be fenced anew. Returns the nodes to challenge: all, or none.
+ * An acceptor may have admitted other nodes before it ended. Whenever another acceptor ends, all
+ * other nodes must therefore prove again that they are not members, or be fenced again. Return the
+ * nodes to challenge, which is either all or none.
  */
 static cman_set update_ended_acceptors(struct cman_sm *sm, cman_set silent)
 {
@@ -100,7 +105,7 @@ static cman_set update_ended_acceptors(struct cman_sm *sm, cman_set silent)
 		return 0;
 	recover->ended |= newly_ended;
 	recover->ended_ms = sm->now;
-	/* A proposal names them. Those who have accepted one must do so again. */
+	/* A proposal lists the ended acceptors, so one in progress must be restarted. */
 	if (sm->paxos.leader.proposing)
 		cman_paxos_step_down(&sm->paxos);
 	invalidate_fenced_all(sm);
@@ -108,8 +113,8 @@ static cman_set update_ended_acceptors(struct cman_sm *sm, cman_set silent)
 }
 
 /*
- * With two nodes both may fence. The lower one goes first, the other waits so long. It waits at
- * each attempt: the power switches may work again for both nodes at the same moment.
+ * With two_node, both nodes may fence each other. The node with the higher ID waits, and does so on
+ * every attempt, because the fence devices of both nodes may recover at the same time.
  */
 static u32 fence_race_delay_ms(const struct cman_sm *sm)
 {
@@ -141,8 +146,8 @@ static void request_prequorum_fence(struct cman_sm *sm, u32 index, u64 incarnati
 }
 
 /*
- * With more than two nodes no other part of the cluster can have the votes to fence, so
- * there is no hurry: nodes that restarted are given time to come back by themselves.
+ * Except with two_node, no other partition can have enough votes to fence this node. There is no
+ * race, so give rebooting nodes time to return without being fenced.
  */
 static bool time_to_fence(const struct cman_sm *sm)
 {
@@ -167,8 +172,8 @@ static void fence_all_incarnations(struct cman_sm *sm, cman_set set)
 }
 
 /*
- * Joiners whose votes are needed, and that may not join for what an earlier
- * incarnation of theirs has left.
+ * Return the joiners whose votes are needed, but which are blocked until a previous incarnation has
+ * been fenced.
  */
 static cman_set needed_blocked_joiners(const struct cman_sm *sm, cman_set present)
 {
@@ -180,14 +185,14 @@ static cman_set needed_blocked_joiners(const struct cman_sm *sm, cman_set presen
 }
 
 /*
- * Has nodes fenced in this order; each step waits for the one before:
+ * Request fences in the following order, each step after the previous one has completed:
  *
- *  1. acceptors that are gone;
- *  2. acceptors that are back, and cannot vouch for their earlier incarnation;
- *  3. joiners whose votes are needed, and that may not join without a fence;
- *  4. all nodes that are not here. Again, if the base is lost meanwhile.
+ *  1. acceptors that are absent;
+ *  2. acceptors that have restarted, but whose old incarnation may still do I/O;
+ *  3. blocked joiners whose votes are needed;
+ *  4. all absent nodes. This step is repeated if the base is lost.
  *
- * Steps 2 and 3 switch off nodes that run.
+ * Steps 2 and 3 fence nodes that are running.
  */
 static void request_needed_fences(struct cman_sm *sm, cman_set silent)
 {
@@ -207,7 +212,7 @@ static void request_needed_fences(struct cman_sm *sm, cman_set silent)
 		fence_all_incarnations(sm, blocked);
 		return;
 	}
-	/* Where that matters, and they had time to answer. */
+	/* Step 4 is needed only if an acceptor is silent. Give the nodes time to respond first. */
 	if (silent && !sm->config.two_node &&
 	    sm->now - sm->recover.ended_ms >= 2 * cman_detection_ms(sm))
 		fence_all_incarnations(sm, sm->all & ~present & ~sm->recover.fenced_all);
@@ -222,14 +227,14 @@ cman_set cman_recover_tick(struct cman_sm *sm)
 	if (cman_coordinator(sm) != sm->self ||
 	    (sm->config.two_node && !silent) ||
 	    cman_is_majority(sm, sm->members & ~silent)) {
-		/* Fences were asked for only if the majority was lost. */
+		/* Fences can only have been requested if the majority was lost. */
 		if (recover->lost_since_ms && !sm->config.two_node)
 			forget_fences(sm);
 		recover->lost_since_ms = 0;
 		return 0;
 	}
 	if (!recover->lost_since_ms) {
-		/* After clean leaves @silent may be empty. */
+		/* @silent may be empty if the majority was lost through clean leaves. */
 		recover->lost_since_ms = sm->now;
 		cman_log(sm, CMAN_LOG_QUORUM_LOST, sm->self,
 			 cman_set_to_u64(silent), 0);
@@ -257,12 +262,12 @@ cman_set cman_recover_fence_result(struct cman_sm *sm, u64 cookie, bool success)
 				  (success ? 2 : 5) * cman_detection_ms(sm);
 		if (!success)
 			continue;
-		/* If it comes back, it must answer a new challenge. */
+		/* If the node returns, it must respond to a new challenge. */
 		rechallenge |= cman_bit(i);
 		sm->recover.fenced |= cman_bit(i);
 		if (!fence->covers_all)
 			continue;
-		/* All other nodes must answer one, too: were they here all the time? */
+		/* Challenge all nodes, to verify that the base was present throughout the fence. */
 		rechallenge = sm->all;
 		sm->recover.fenced_all |= cman_bit(i);
 	}
@@ -291,9 +296,8 @@ void cman_recover_after_pause(struct cman_sm *sm, u32 late_ms)
 }
 
 /*
- * A member that is heard was not fenced: an administrator may have confirmed it
- * by mistake. The fence no longer counts, unless this node has acted on it
- * already.
+ * A member that still sends heartbeats was not fenced; the administrator may have confirmed the
+ * fence by mistake. Discard the fence, unless this node has already acted on it.
  */
 void cman_recover_member_alive(struct cman_sm *sm, u32 index)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Sliding windows against recorded packets; see replay.h. Pure. */
+/* Sliding windows for replay protection. */
 #include "replay.h"
 
 static bool window_test(const struct cman_sender *sender, u64 age)
@@ -55,8 +55,8 @@ static struct cman_sender *replay_find_sender(struct cman_replay *replay, u64 in
 }
 
 /*
- * The fastest packet tells how far the two clocks are apart. They drift: one ms
- * for each packet is borne, and more than that is found out by asking.
+ * The fastest packet gives the offset between the two clocks. Drift of up to 1 ms per packet is
+ * absorbed; a larger drift is corrected by the next probe.
  */
 static bool packet_is_delayed(struct cman_sender *sender, u32 sent_ms, u64 now_ms,
 			      u32 late_ms)

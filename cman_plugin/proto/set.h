@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * A set of nodes. Each node has an index in the table (nodes.h), and that is its bit.
- *
- * Sets are combined with |, & and ~, and compared with ==. The empty set is 0. Sparse refuses
- * everything else, and knows a set from a nodeid, an index and a number of votes.
+ * A set of nodes, as a bitmask of nodelist indexes. Use |, &, ~ and ==; the empty set is 0. The
+ * type is __bitwise so that sparse catches confusion with node IDs, indexes and votes.
  */
 #ifndef _CMAN_SET_H
 #define _CMAN_SET_H
@@ -14,7 +12,7 @@
 
 typedef u64 __bitwise cman_set;
 
-/* A set travels as a number in packets and in the log. */
+/* Packets and log entries carry sets as plain integers. */
 static inline u64 cman_set_to_u64(cman_set set)
 {
 	return (__force u64)set;
@@ -30,7 +28,7 @@ static inline cman_set cman_bit(u32 index)
 	return cman_set_from_u64(BIT_ULL(index));
 }
 
-/* All indexes that are lower than @index, which may be CMAN_NODES_MAX. */
+/* Return the set of all indexes below @index, which may be CMAN_NODES_MAX. */
 static inline cman_set cman_set_below(u32 index)
 {
 	return cman_set_from_u64(index < CMAN_NODES_MAX ? BIT_ULL(index) - 1 : U64_MAX);
@@ -41,13 +39,13 @@ static inline u32 cman_set_weight(cman_set set)
 	return hweight64(cman_set_to_u64(set));
 }
 
-/* The lowest index of a set that is not empty. */
+/* Return the lowest index in @set, which must not be empty. */
 static inline u32 cman_set_first(cman_set set)
 {
 	return __ffs64(cman_set_to_u64(set));
 }
 
-/* Each index of @set, the lowest first. @set is read once. */
+/* Iterate over @set in ascending order. @set is evaluated once. */
 #define cman_for_each(index, set)					\
 	for (u64 index##_left = cman_set_to_u64(set);			\
 	     index##_left && (index = __ffs64(index##_left), true);	\

@@ -1,4 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The protocol state machine: takes one event and returns a list of actions. This file dispatches
+ * the event to a subsystem, passes results between subsystems, and applies decisions until no
+ * further progress is possible. The subsystems are:
+ *
+ * 	detect		heartbeats and failure detection
+ * 	consensus	Multi-Paxos among the members (algorithm in paxos.c)
+ * 	quorum		the quorum rule and the quorate state
+ * 	recover		recovery from the loss of a majority
+ * 	view		choice of the next view
+ * 	reconfig	changes of the nodelist
+ * 	agreed		totally ordered messages
+ * 	bootstrap	forming a new cluster
+ * 	join, admit	joining, on the joiner and on the coordinator
+ * 	leave		leaving and eviction
+ *
+ * They share the helpers in nodelist.c, members.c, liveness.c and emit.c.
+ */
 #include "admit.h"
 #include "reconfig.h"
 #include "liveness.h"
@@ -14,29 +32,7 @@
 #include "sm.h"
 #include "view.h"
 
-/*
- * The state machine: one event in, a list of actions out. Its parts do not know of
- * each other. Here each event goes to its part, what comes of it to the next one,
- * and what is decided to all, until nothing follows any more:
- *
- *	detect	 which nodes are heard, and which members have failed
- *	decide	 the members agree on the next decision; paxos.c has the algorithm
- *	recover	 they decide though too few of them are left for a majority
- *	view	 the next view: which nodes go, which come
- *	change	 the next table of nodes
- *	admit	 nodes that ask to join are checked, until they are ready for view
- *	record	 messages of members, in one order
- *	learn	 members that are behind catch up
- *	leave	 how a member ends
- *	quorate	 may the view act now?
- *	join	 a node without history asks to be let in
- *	form	 nodes without history form a cluster
- *
- * What several parts ask or say is below them: nodes, members, heard, coordinator,
- * joiners and accounts answer questions; emit and tell send. Pure; the caller locks.
- */
-
-/* How many decisions one event may lead to; bounds the list of actions. */
+/* Bounds the length of the action list. */
 #define MAX_DECISIONS_PER_EVENT 4
 
 void cman_sm_init(struct cman_sm *sm, const struct cman_config *config,
@@ -74,7 +70,7 @@ static void sm_publish_view(struct cman_sm *sm)
 	cman_view_fill(sm, view);
 }
 
-/* The indexes that stand for another node in @nodes than they do now, or for none. */
+/* Return the indexes that are added, dropped or assigned to another node by @nodes. */
 static cman_set renumbered_indexes(const struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
 	cman_set same = 0;
@@ -106,9 +102,10 @@ static void sm_store_nodelist(struct cman_sm *sm)
 }
 
 /*
- * A table that no view has brought. A node without history stores it with its first view, so that
- * only tables that were decided get on disks. T3: but it stores at once that it was removed.
- * Returns the nodes that were welcome until now: of a forced table, those that are off.
+ * Adopt a nodelist that did not arrive in a view. A non-member normally stores it only with its
+ * first view, so that only decided nodelists reach the disk. A forced nodelist, or one that removes
+ * this node (T3), is stored immediately. Return the nodes that are no longer eligible; for a forced
+ * nodelist, these are asserted to be powered off.
  */
 static cman_set sm_adopt_nodelist(struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
@@ -118,7 +115,7 @@ static cman_set sm_adopt_nodelist(struct cman_sm *sm, const struct cman_nodelist
 		return 0;
 	off = sm->eligible & ~cman_eligible_nodes(nodes);
 	sm_set_nodelist(sm, nodes);
-	/* As in P7: what they decided may still be under way. */
+	/* As in P7, decisions of these nodes may still be in flight. */
 	cman_recover_mark_ended(sm, off & sm->members & ~cman_self(sm));
 	cman_consensus_mark_ended(sm, off & sm->members & ~cman_self(sm));
 	if (nodes->forced || cman_is_removed(sm))
@@ -141,7 +138,7 @@ static void sm_handle_reconfig(struct cman_sm *sm, const struct cman_event *even
 		cman_bootstrap_reset(sm, sm_adopt_nodelist(sm, forced));
 }
 
-/* The view in sm->next is decided. */
+/* Install the decided view in sm->next. */
 static void sm_install_view(struct cman_sm *sm)
 {
 	u64 version = sm->next.nodes.version;
@@ -164,14 +161,14 @@ static void sm_install_view(struct cman_sm *sm)
 		cman_leave_handle_removal(sm);
 }
 
-/* The next slot is decided: a batch of records, or a view. */
+/* Apply the decision for the next slot, which is a batch of messages or a view. */
 static void sm_apply_decision(struct cman_sm *sm, const struct cman_decision *decided)
 {
 	if (decided->value[0] == CMAN_VALUE_BATCH)
 		cman_agreed_deliver_batch(sm, decided->value, decided->len);
 	else if (!cman_value_check(sm, decided->generation, decided->value, decided->len))
 		sm_install_view(sm);
-	else	/* It names a node that a forced table does not know. */
+	else	/* The view contains a node that our forced nodelist lacks. */
 		cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
 }
 
@@ -181,7 +178,7 @@ static void sm_decide(struct cman_sm *sm, const u8 *value, size_t len)
 						(u32)len));
 }
 
-/* A node without history becomes a member, if the decision is a view with it. */
+/* Handle a DECIDE on a non-member, which becomes a member if this is its first view. */
 static enum cman_drop sm_become_member(struct cman_sm *sm, const struct cman_msg *msg)
 {
 	enum cman_drop drop = cman_has_removal_notice(sm) ? CMAN_DROP_STATE :
@@ -217,7 +214,7 @@ static enum cman_drop sm_recv_hello(struct cman_sm *sm, const struct cman_from *
 	return CMAN_DROP_NONE;
 }
 
-/* Whatever else it says is for others. */
+/* Only the HELLO of an unknown node is of interest. */
 static enum cman_drop sm_recv_from_unknown(struct cman_sm *sm, u32 nodeid,
 					   const struct cman_msg *msg)
 {
@@ -228,7 +225,7 @@ static enum cman_drop sm_recv_from_unknown(struct cman_sm *sm, u32 nodeid,
 	return CMAN_DROP_SENDER;
 }
 
-/* P9: nobody fences a node that is gone. It is an outsider, unless it can still take this table. */
+/* P9: a tombstoned node is never fenced, so it is unknown unless it can adopt our nodelist. */
 static enum cman_drop sm_recv_from_tombstone(struct cman_sm *sm, const struct cman_from *from,
 					     const struct cman_msg *msg)
 {
@@ -243,7 +240,7 @@ static enum cman_drop sm_recv_from_tombstone(struct cman_sm *sm, const struct cm
 	return CMAN_DROP_SENDER;
 }
 
-/* T3 */
+/* T3: a member that receives a removal notice leaves immediately. */
 static enum cman_drop sm_recv_removal_notice(struct cman_sm *sm,
 					     const struct cman_removal_notice *notice)
 {
@@ -304,7 +301,7 @@ static enum cman_drop sm_recv_join(struct cman_sm *sm, const struct cman_from *f
 	return drop;
 }
 
-/* What members ask of their coordinator: SUBMIT and LEAVE. */
+/* Handle SUBMIT and LEAVE, which members send to the coordinator. */
 static enum cman_drop sm_recv_request(struct cman_sm *sm,
 				      const struct cman_from *from,
 				      const struct cman_msg *msg)
@@ -383,7 +380,7 @@ static enum cman_drop sm_handle_packet(struct cman_sm *sm, const struct cman_eve
 	return sm_dispatch_msg(sm, &from, &msg);
 }
 
-/* Time in which this node stood still is held against nobody. */
+/* Time during which this node was paused does not count toward any timeout. */
 static void sm_compensate_pause(struct cman_sm *sm, u32 late_ms)
 {
 	if (late_ms <= 2 * sm->config.heartbeat_ms)
@@ -394,7 +391,7 @@ static void sm_compensate_pause(struct cman_sm *sm, u32 late_ms)
 	cman_bootstrap_after_pause(sm, late_ms);
 }
 
-/* While the whole machine stood still there was no progress to make. */
+/* Time during which the whole host was paused does not count as a process stall. */
 static void sm_update_progress(struct cman_sm *sm, u32 age_ms, u32 late_ms)
 {
 	if (age_ms < sm->last_progress_age_ms)
@@ -481,7 +478,7 @@ static void sm_handle_event(struct cman_sm *sm, const struct cman_event *event)
 	}
 }
 
-/* A view if there should be another one, else records. */
+/* A pending view change takes priority over agreed messages. */
 static void sm_propose_next(struct cman_sm *sm)
 {
 	struct cman_leader *leader = &sm->paxos.leader;
@@ -519,7 +516,7 @@ static void sm_update_quorate(struct cman_sm *sm)
 		cman_quorate_update(sm);
 }
 
-/* What follows from the new state; before the event it stood at @first. */
+/* Make all progress that the new state allows. @start_slot is the slot before the event. */
 static void sm_advance(struct cman_sm *sm, u64 start_slot)
 {
 	struct cman_msg decision;
@@ -532,7 +529,7 @@ static void sm_advance(struct cman_sm *sm, u64 start_slot)
 
 		if (sm->config.single_decision && slot != start_slot)
 			break;
-		/* Said before anything rests on what was said before. */
+		/* Report a quorum change before any action that depends on it. */
 		sm_update_quorate(sm);
 		if (is_active_member(sm))
 			sm_advance_member(sm);

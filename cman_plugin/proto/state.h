@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * What the state machine remembers. Each part has a struct that is named after
- * its file: sm->recover is written by recover.c, and others only read it. No
- * part calls another one; sm.c calls them all.
+ * The protocol's state. Each subsystem has a structure named after its file: recover.c writes
+ * sm->recover, for example, and other files only read it.
  *
- * An entry is a member of the current view. Times are in ms on the caller's clock; 0 is never.
+ * Times are in milliseconds on the caller's clock, and 0 means never. Nodes are identified by their
+ * index in the nodelist unless a field is described as a node ID.
  */
 #ifndef _CMAN_STATE_H
 #define _CMAN_STATE_H
@@ -14,135 +14,137 @@
 #include "value.h"
 #include "wire.h"
 
-#define CMAN_RING_BYTES (CMAN_RING * CMAN_BATCH_MAX)	/* of the decisions since the view */
+#define CMAN_RING_BYTES (CMAN_RING * CMAN_BATCH_MAX)	/* limit for retained batches */
 
-/* The sender of the packet at hand. */
+/* The sender of the packet being processed. */
 struct cman_from {
 	u32 index;
 	u64 incarnation;
-	bool member;		/* that incarnation is in this node's view */
+	bool member;		/* this incarnation is in the local view */
 };
 
-/* One incarnation of a node, as heard. */
+/* One incarnation of a peer. Most fields are copied from its last HELLO; see struct cman_msg. */
 struct cman_track {
-	u64 incarnation;	/* 0: none */
-	u64 last_rx_ms;		/* last HELLO; 0: never */
-	u64 since_ms;		/* first HELLO */
-	u64 deadline_ms;	/* suspect from then on */
+	u64 incarnation;	/* 0 if unused */
+	u64 last_rx_ms;		/* time of the last HELLO */
+	u64 since_ms;		/* time of the first HELLO */
+	u64 deadline_ms;	/* when it becomes suspect */
 	struct vcs_uuid uuid;
 	u64 generation;
 	u64 slot;
-	cman_set unreachable;	/* nodes that it does not hear */
-	cman_set duplicates;	/* nodes of which it hears two incarnations */
-	u64 min_slot;		/* slot of all that it hears */
-	cman_set in_grace;	/* members that have time to come back */
-	u32 unknown_nodeid;	/* nodeid that keeps it from forming a cluster */
+	cman_set unreachable;
+	cman_set duplicates;
+	u64 min_slot;
+	cman_set in_grace;
+	u32 unknown_nodeid;
 	u64 nodelist_digest;
-	u64 origin;		/* of its table */
+	u64 origin;
 	u64 version;
-	u64 stored;		/* as in its HELLO */
+	u64 stored;
 	enum cman_role role;
 	bool stalled;
-	u32 heartbeat_ms;	/* its options */
+	u32 heartbeat_ms;
 	u32 dead_threshold;
 	enum cman_option mismatch;
 };
 
 struct cman_peer {
-	struct cman_track member;	/* the incarnation that is in the view */
-	struct cman_track other;	/* any other one */
-	u64 prev_other_rx_ms;	/* when the one before @other was last heard */
-	u64 failed_since_ms;	/* in the set to remove */
+	struct cman_track member;	/* the incarnation in the view */
+	struct cman_track other;	/* the latest other incarnation */
+	u64 prev_other_rx_ms;	/* last HELLO from the predecessor of @other */
+	u64 failed_since_ms;	/* since when it is due for removal */
 	bool failure_logged;
-	bool suspect;		/* as last reported to the core above */
-	bool unreported;	/* an earlier process did, and may have said otherwise */
+	bool suspect;		/* as last reported to the core */
+	bool unreported;	/* @suspect is unknown after a daemon restart */
 };
 
-/* Nodes that have the cluster's key, and are not in this node's table, or have another one. */
+/*
+ * P9: an unknown node has the cluster key, but is either missing from the local nodelist (unlisted)
+ * or has an incompatible nodelist.
+ */
 struct cman_unknown_nodes {
-	u32 members[CMAN_NODES_MAX];	/* nodeids: they were in a cluster when last heard */
+	u32 members[CMAN_NODES_MAX];	/* IDs of those last seen in a cluster */
 	u32 nr_members;
-	u32 discovering;		/* the last one that was heard in none; 0 none */
+	u32 discovering;		/* ID of the latest non-member, or 0 */
 	u64 discovering_ms;
-	u64 unlisted_ms;		/* last heard one that is not in the table */
+	u64 unlisted_ms;		/* last HELLO from an unlisted node */
 };
 
-/* The nodes that are heard, and what the evidence of all members says. */
+/* Reachability of the peers, and the conclusions drawn from the reports of all members. */
 struct cman_detect {
 	struct cman_peer peers[CMAN_NODES_MAX];
 	struct cman_unknown_nodes unknown;
-	cman_set lost;		/* nodes that the transport does not reach */
-	cman_set unreachable;	/* nodes that this node does not hear */
-	cman_set duplicates;	/* nodes of which it hears two incarnations */
-	cman_set dead;		/* members: agreed to be dead */
-	cman_set evict;		/* members: to go for broken links */
-	u64 starved_ms;		/* last late tick */
-	u64 regained_ms;	/* last heard too few for a quorum, or one more since */
-	u64 outage_start_ms;	/* when the latest loss of quorum began */
-	u32 grace_ms;		/* how long after @regained_ms the @missed may return */
-	cman_set missed;	/* members not heard since then */
-	cman_set in_grace;	/* of @missed: they have time to come back */
+	cman_set lost;		/* reported as disconnected by the transport */
+	cman_set unreachable;	/* timed out, stalled or lost, as seen locally */
+	cman_set duplicates;	/* nodes with two live incarnations */
+	cman_set dead;		/* members that most reporters cannot reach */
+	cman_set evict;		/* members to evict because of broken links */
+	u64 starved_ms;		/* time of the last late tick */
+	u64 regained_ms;	/* when quorum, or a @missed member, last returned */
+	u64 outage_start_ms;	/* start of the latest loss of quorum */
+	u32 grace_ms;		/* grace period, counted from @regained_ms */
+	cman_set missed;	/* members unreachable since the outage */
+	cman_set in_grace;	/* those of @missed still in their grace period */
 };
 
-/* A node that wants to become a member, as the coordinator knows it. */
+/* The coordinator's state for a node that is joining. */
 struct cman_joiner {
-	u64 incarnation;	/* 0: none */
-	u64 since_ms;		/* first JOIN */
-	u64 last_rx_ms;		/* last JOIN */
+	u64 incarnation;	/* 0 if unused */
+	u64 since_ms;		/* time of the first JOIN */
+	u64 last_rx_ms;		/* time of the last JOIN */
 	struct vcs_join_info join_info;
 
-	u64 nonce;		/* the challenge it must answer */
-	u64 prev_nonce;		/* the one before: it may be answering that */
-	bool answered;		/* a challenge of this node, once */
-	bool fresh;		/* the newest one */
-	u32 nr_responses;	/* how many it had answered when last heard */
-	bool bound;		/* the last of them was to this node */
-	u32 lost;		/* how often it went from this node to another */
-	u64 wait_ms;		/* until then it is left to that one */
+	u64 nonce;		/* the current challenge */
+	u64 prev_nonce;		/* the previous one; a response may be in flight */
+	bool answered;		/* has responded to any of our challenges */
+	bool fresh;		/* has responded to the current challenge */
+	u32 nr_responses;	/* response count in its last JOIN */
+	bool bound;		/* its latest response was to this node */
+	u32 lost;		/* times it switched to another coordinator */
+	u64 wait_ms;		/* do not challenge it again before this time */
 
-	u64 admit_cookie;	/* of the question whether it may join; 0 none */
-	bool admitted;		/* the answer was yes */
-	bool blocked;		/* it was no */
-	bool prev_fenced;	/* asked for as one that counts as fenced */
-	u64 admit_ms;		/* when the answer came */
-	u64 next_query_ms;	/* not to be asked again before */
-	u64 query_slot;		/* the answer is about this point of the order */
-	u64 query_quorate_seq;	/* the answer is about so many words on quorum */
-	bool partition_logged;	/* it waits for a broken link, and that was logged */
-	bool nodelist_logged;	/* it waits for its table, and that was logged */
-	bool duplicate_logged;	/* it waits for an earlier incarnation to fall silent */
+	u64 admit_cookie;	/* of the pending admission query; 0 if none */
+	bool admitted;		/* the core granted admission */
+	bool blocked;		/* the core denied admission */
+	bool prev_fenced;	/* the query stated that it counts as fenced */
+	u64 admit_ms;		/* time of the core's reply */
+	u64 next_query_ms;	/* earliest time for another query */
+	u64 query_slot;		/* paxos.slot at the time of the query */
+	u64 query_quorate_seq;	/* quorate.seq at the time of the query */
+	bool partition_logged;
+	bool nodelist_logged;
+	bool duplicate_logged;
 };
 
 struct cman_admit {
 	struct cman_joiner joiners[CMAN_NODES_MAX];
-	cman_set unbound;	/* by the last JOIN; see admit.h */
+	cman_set unbound;	/* see cman_admit_recv_join() */
 };
 
-/* A node that must be fenced before a view without it can be decided. */
+/* A fence that must complete before a view without the node can be decided. */
 struct cman_prequorum_fence {
-	u64 incarnation;	/* 0: every earlier one */
-	u64 cookie;		/* of the question under way; 0 none */
+	u64 incarnation;	/* 0 for all previous incarnations */
+	u64 cookie;		/* of the pending request; 0 if none */
 	u64 retry_ms;
-	bool covers_all;	/* for every earlier incarnation, and not void since */
+	bool covers_all;	/* success adds the node to @fenced_all */
 };
 
-/* Deciding with fewer than a majority; accounts.c says what must hold. */
+/* State for deciding without a majority; see also struct cman_vote_count. */
 struct cman_recover {
-	u64 lost_since_ms;	/* there is no majority; 0: there is one */
+	u64 lost_since_ms;	/* when the majority was lost; 0 if it is present */
 	cman_set ended;		/* silent acceptors that are fenced or superseded */
-	u64 ended_ms;		/* when @ended grew last */
-	cman_set base;		/* here without a break, since before @fenced_all */
-	cman_set fenced;	/* the incarnations that are known here are fenced */
-	cman_set fenced_all;	/* every earlier one is: a fence that @covers_all was successful */
+	u64 ended_ms;		/* when @ended last grew */
+	cman_set base;		/* continuously present since before @fenced_all */
+	cman_set fenced;	/* nodes whose known incarnations are fenced */
+	cman_set fenced_all;	/* nodes whose previous incarnations are all fenced */
 	struct cman_prequorum_fence fences[CMAN_NODES_MAX];
 };
 
-/* Leading the members from one decision to the next. */
 struct cman_consensus {
-	u64 not_before_ms;	/* back off after a newer ballot */
-	u64 started_ms;		/* this ballot or proposal */
-	cman_set ended;		/* acceptors that have ended, says a proposal accepted here */
-	cman_set unnotified;	/* who may not know the last decision; 0 between events */
+	u64 not_before_ms;	/* end of the backoff after losing to a higher ballot */
+	u64 started_ms;		/* start of the current ballot or proposal */
+	cman_set ended;		/* ended acceptors listed in accepted proposals */
+	cman_set unnotified;	/* members with a deferred DECIDE; 0 between events */
 };
 
 struct cman_submit {
@@ -162,41 +164,41 @@ struct cman_agreed {
 	u32 first_submit;
 	bool submit_full;
 	struct cman_submit submits[CMAN_SUBMIT_MAX];
-	struct cman_batch batches[CMAN_NODES_MAX];	/* at the coordinator */
+	struct cman_batch batches[CMAN_NODES_MAX];	/* per sender, on the coordinator */
 };
 
 struct cman_leave {
-	bool requested;		/* by this node */
-	cman_set leavers;	/* members that asked to leave */
-	bool lingering;		/* left; tells members that have not heard */
-	u64 until_ms;		/* it lingers no longer than this */
-	bool mutually_fenced;	/* two_node: fenced, and told so by the other */
-	u64 stronger_rx_ms;	/* last heard a larger cluster with the same key */
+	bool requested;		/* this node wants to leave */
+	cman_set leavers;	/* members that requested to leave */
+	bool lingering;		/* has left; still sends the view to lagging members */
+	u64 until_ms;		/* end of lingering */
+	bool mutually_fenced;	/* two_node: each node has fenced the other */
+	u64 stronger_rx_ms;	/* last HELLO from a stronger cluster (P10) */
 	u64 stronger_since_ms;
-	u32 evicted_by;		/* nodeid of the node that said: this incarnation has ended */
+	u32 evicted_by;		/* ID of the node that sent EVICTED */
 };
 
-/* Whether the view may act, as last said. */
+/* The quorum state as last reported. */
 struct cman_quorate {
 	bool is_quorate;
 	enum cman_quorum_reason reason;
 	u64 generation;
-	u32 votes;		/* of the members that are here */
-	u64 seq;		/* how often it was said */
-	u64 last_ms;		/* when it was so last */
+	u32 votes;		/* votes of the members that are present */
+	u64 seq;		/* incremented with each report */
+	u64 last_ms;		/* when this node was last quorate */
 };
 
-/* A node without history that looks for a cluster. */
+/* State of a non-member that is discovering or joining a cluster. */
 struct cman_joining {
 	u64 discovery_start_ms;
-	u64 cluster_rx_ms;	/* last heard a node with history */
-	u64 since_ms;		/* asks to be let in */
-	bool no_reply;		/* it asks in vain: history is no reason to wait */
-	u64 bound;		/* the challenge answered last; 0 none */
-	u32 nr_responses;	/* how often @bound has changed */
+	u64 cluster_rx_ms;	/* last HELLO from a member of any cluster */
+	u64 since_ms;		/* start of the current join attempt */
+	bool no_reply;		/* the cluster ignores our JOINs, so bootstrap is allowed */
+	u64 bound;		/* nonce of the last challenge responded to, or 0 */
+	u32 nr_responses;	/* number of changes of @bound */
 };
 
-/* Of a formation: incarnations make the ballots of nodes without history unique. */
+/* A bootstrap ballot. The incarnation keeps ballots unique across restarts of the proposer. */
 struct cman_form_ballot {
 	u64 ballot;
 	u64 incarnation;
@@ -205,9 +207,9 @@ struct cman_form_ballot {
 struct cman_bootstrap {
 	struct cman_form_ballot promised;
 	struct cman_form_ballot accepted;
-	u32 len;		/* of the accepted value */
+	u32 len;		/* length of the accepted @value */
 	u8 value[CMAN_VALUE_MAX];
-	/* As proposer: */
+	/* Proposer state. */
 	enum cman_leader_phase phase;
 	u64 ballot;
 	cman_set answered;
@@ -220,22 +222,21 @@ struct cman_bootstrap {
 	u8 proposal[CMAN_VALUE_MAX];
 	struct vcs_join_info join_info[CMAN_NODES_MAX];
 	u64 incarnation[CMAN_NODES_MAX];
-	/* The nodes that are there, and since when: */
-	cman_set powered_off;			/* off for certain, by an administrator's word */
-	u64 majority_ms;			/* a majority; 0 no */
-	u64 all_ms;				/* everybody; 0 no */
-	struct cman_wait_status reported;	/* last */
+	/* Which nodes are present, and since when. */
+	cman_set powered_off;			/* as confirmed by the administrator */
+	u64 majority_ms;			/* since when a majority is present, or 0 */
+	u64 all_ms;				/* since when all nodes are present, or 0 */
+	struct cman_wait_status reported;	/* last reported status */
 	u64 reported_ms;
 };
 
-/* The next table. */
 struct cman_reconfig {
-	u64 stored;		/* one more than the number of the table on the disk; 0: unknown */
-	u64 removed_in;		/* this node is removed in that table, says a notice */
-	cman_set answered;	/* nodes that are gone, and were sent the table */
-	u64 answered_ms;	/* since then */
-	struct cman_nodelist requested;	/* joint; at the coordinator, */
-	u64 until_ms;		/* for so long */
+	u64 stored;		/* stored nodelist version plus 1; 0 if unknown */
+	u64 removed_in;		/* highest version in a received removal notice */
+	cman_set answered;	/* tombstoned nodes that were sent the nodelist */
+	u64 answered_ms;	/* start of the rate limit interval for @answered */
+	struct cman_nodelist requested;	/* joint nodelist, on the coordinator */
+	u64 until_ms;		/* when @requested expires */
 	struct cman_nodelist scratch;
 };
 
@@ -243,15 +244,15 @@ struct cman_sm {
 	struct cman_config config;
 	struct cman_options options;
 	struct vcs_join_info join_info;
-	struct vcs_uuid new_uuid;	/* of a cluster that this node forms */
+	struct vcs_uuid new_uuid;	/* used if this node forms the cluster */
 	u64 incarnation;
-	u32 self;		/* index */
-	u32 quorum;		/* votes that decide */
+	u32 self;		/* index of the local node */
+	u32 quorum;		/* a majority of the configured votes */
 	u32 need;		/* votes that must be present; 1 with two_node */
 	cman_set all;		/* the configured nodes */
-	cman_set eligible;	/* of those: they may become members */
+	cman_set eligible;	/* configured nodes that may become members */
 
-	/* The event at hand. */
+	/* The event being processed. */
 	u64 now;
 	u64 random;
 	bool busy;
@@ -260,17 +261,17 @@ struct cman_sm {
 	struct cman_actions *out;
 
 	enum cman_role role;
-	u32 last_progress_age_ms;	/* as the last tick had it */
-	u32 paused_ms;			/* the whole machine, since the last progress */
-	u64 progress_age_ms;		/* without that time */
-	u64 cookie;			/* last one given out */
-	u64 learn_request_ms;		/* when others were last asked for decisions */
+	u32 last_progress_age_ms;	/* as given in the last tick */
+	u32 paused_ms;			/* time the host was paused since the last progress */
+	u64 progress_age_ms;		/* time without progress, excluding @paused_ms */
+	u64 cookie;			/* last cookie issued */
+	u64 learn_request_ms;		/* time of the last LEARN request */
 
-	/* The view that this node is in; members.c. */
+	/* The current view, maintained by members.c. */
 	struct cman_state state;
-	u64 view_slot;		/* where it was decided */
+	u64 view_slot;		/* slot in which it was decided */
 	cman_set members;
-	u8 entry_of[CMAN_NODES_MAX];	/* index in config to one in @state */
+	u8 entry_of[CMAN_NODES_MAX];	/* nodelist index to index in @state.members */
 
 	struct cman_paxos paxos;
 	struct cman_consensus consensus;
@@ -284,7 +285,7 @@ struct cman_sm {
 	struct cman_bootstrap bootstrap;
 	struct cman_reconfig reconfig;
 
-	/* Scratch; large objects do not go on the stack. */
+	/* Scratch space for objects that are too large for the stack. */
 	struct cman_state next;
 	u8 buf[CMAN_MSG_MAX];
 };

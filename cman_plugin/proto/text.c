@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Human-readable text for the protocol's codes, and counting of repeated log entries. These
+ * functions take no locks and may be called in any context.
+ */
 #include "profile.h"
 #include "text.h"
-
-/*
- * Words for what the state machine says in numbers. No state, no lock; any
- * context. For shells in the kernel and in user space.
- */
 
 const char *cman_suspect_text(enum cman_suspect_reason reason)
 {
@@ -192,7 +191,7 @@ static const char *option_text(enum cman_option option)
 	}
 }
 
-/* What sets the time of detection, as a node has it. False: it is not about that. */
+/* Format a peer's packed @timing as options. Return false if @option is not about timing. */
 static bool timing_text(enum cman_option option, u64 timing, char *text, size_t len)
 {
 	u32 heartbeat_ms = timing >> 32, dead = (u32)timing, i;
@@ -283,8 +282,8 @@ static void refused_text(const struct cman_action *action, char *text, size_t le
 }
 
 /*
- * $n: the node; $a: the number a; $A and $B: the nodes in the set a or b; $b: the
- * ballot b. Codes without a line here have a function above.
+ * Placeholders: $n is the node ID, $a is argument a as a number, $b is argument b as a ballot, and
+ * $A and $B are the arguments as node sets. cman_log_text() handles the remaining codes.
  */
 static const char * const log_lines[] = {
 	[CMAN_LOG_CLUSTER_FOUND] =
@@ -387,9 +386,7 @@ void cman_log_text(const struct cman_config *config,
 	text[used] = '\0';
 }
 
-/* Counts lines of the decision log that are said again. See repeat.h. */
-
-/* Each attempt has another ballot; it is no news for that. */
+/* Every retry uses a new ballot, which does not make the entry a different one. */
 static bool has_ballot(enum cman_log_code code)
 {
 	return code == CMAN_LOG_PREPARE || code == CMAN_LOG_RECOVERED ||
@@ -404,7 +401,7 @@ static bool log_entry_equal(const struct cman_action *x, const struct cman_actio
 	       (x->log.b == y->log.b || has_ballot(x->log.code));
 }
 
-/* Its place, or the one to take: not heard for the longest time. */
+/* Return the slot that matches @line, or else recycle the least recently used slot. */
 static struct cman_repeat *repeat_lookup(struct cman_repeats *repeats,
 					 const struct cman_action *line)
 {
@@ -422,13 +419,15 @@ static struct cman_repeat *repeat_lookup(struct cman_repeats *repeats,
 }
 
 /**
- * cman_repeats_count() - how often was this said
- * @repeats: zeroed before its first use
- * @line: a CMAN_ACT_LOG
- * @now_ms: monotonic
+ * cman_repeats_count() - count the occurrences of a log entry
+ * @repeats: zero-initialized state, locked by the caller
+ * @line: a CMAN_ACT_LOG action
+ * @now_ms: monotonic time
  *
- * Context: any.
- * Return: 1 for news, and one more for each time since.
+ * The protocol logs a lasting condition repeatedly. The count lets the caller keep such entries
+ * from flooding the cluster log.
+ *
+ * Return: the number of occurrences including this one, so 1 for a new entry.
  */
 u32 cman_repeats_count(struct cman_repeats *repeats,
 		       const struct cman_action *line, u64 now_ms)

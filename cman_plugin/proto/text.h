@@ -1,45 +1,38 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
+/* Human-readable text for the protocol's codes, and counting of repeated log entries. */
 #ifndef _CMAN_PLUGIN_PROTO_TEXT_H
 #define _CMAN_PLUGIN_PROTO_TEXT_H
 
 #include "wire.h"
 #include "types.h"
 
-/* The state machine's answers in words, for administrators. */
-
 const char *cman_suspect_text(enum cman_suspect_reason reason);
 const char *cman_role_text(enum cman_role role);
 const char *cman_drop_text(enum cman_drop drop);
 void cman_quorum_text(const struct cman_config *config,
 		      const struct cman_action *action, char *text, size_t len);
-/* What vcs_report_evicted() is to add to the reason. */
+/* Format the detail text for vcs_report_evicted(). */
 void cman_evicted_text(const struct cman_action *action, char *text, size_t len);
-/* What a node waits for that is in no cluster yet. */
+/* Describe what a node that is not yet a member is waiting for. */
 void cman_wait_status_text(const struct cman_config *config,
 			   const struct cman_wait_status *wait, char *text, size_t len);
-/* Also the errno that vcs_join_failed() is to be given. */
+/* Also returns the error code to pass to vcs_join_failed(). */
 int cman_refusal_text(const struct cman_action *action, char *text, size_t len);
 void cman_log_text(const struct cman_config *config,
 		   const struct cman_action *action, char *text, size_t len);
-/* The nodeids in a set, as "1,3,4"; "none". */
+/* Format @set as a list of node IDs such as "1,3,4", or as "none". */
 void cman_set_text(const struct cman_config *config, cman_set set, char *text,
 		   size_t len);
 
-/*
- * What holds on, the state machine says again and again, a few things in turn.
- * So that this does not push everything else out of the decision log, the
- * repeats of a line are counted. The owner locks it.
- */
-
-/* Two lines of each node, as many as can be said in turn. */
+/* Enough for two recurring log entries per node. */
 #define CMAN_REPEATS_MAX	(2 * CMAN_NODES_MAX)
-/* A line that was not heard for so long is news. */
+/* An entry that has not recurred for this long counts as new. */
 #define CMAN_REPEAT_FORGET_MS	60000
 
 struct cman_repeat {
-	struct cman_action line;	/* a CMAN_ACT_LOG */
-	u64 last_rx_ms;			/* the last time */
-	u32 count;			/* 0: free */
+	struct cman_action line;	/* a CMAN_ACT_LOG action */
+	u64 last_rx_ms;			/* time of the last occurrence */
+	u32 count;			/* 0 if unused */
 };
 
 struct cman_repeats {

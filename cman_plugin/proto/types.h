@@ -1,25 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * What the pure core and the shell around it say to each other: the static
- * configuration, the events that go in, the actions that come out.
+ * The interface between the protocol and its caller (the kernel module, vcs-corosyncd or a test):
+ * the configuration, the input events and the output actions.
  *
- * The pure core allocates nothing, takes no lock, reads no clock, draws no
- * random number and does no I/O. All its memory is the caller's. Call it with
- * one event at a time (the engine's lock); perform what it put into the list
- * of actions:
+ * The protocol does not allocate memory, take locks, read a clock, generate random numbers or do
+ * I/O. Its only timer is the CMAN_EV_TICK that the caller sends every heartbeat_ms. The caller
+ * passes in one event at a time, under its own lock, and performs the resulting actions:
  *
- *  - SEND at once after unlocking, in any order; it may be lost.
- *  - VIEW, RECORD, QUORATE, FENCE, ASK_ADMIT, SUSPECT, EVICTED, LEFT,
- *    JOIN_REFUSED and SUBMIT_READY in the order of the list, and in the
- *    order of the lists, by one work item: append them to its queue before the
- *    lock is dropped. When that queue has not CMAN_ACTIONS_SPACE left, set @busy in
- *    events; the core then emits nothing ordered until it is clear again.
- *  - TABLE soon; a later one may take its place.
- *  - LOG when convenient; it may be dropped. It never means anything.
+ *  - SEND: immediately after unlocking, in any order. Packets may be lost.
+ *  - VIEW, DELIVER, QUORATE, FENCE, QUERY_ADMIT, SUSPECT, EVICTED, LEFT, JOIN_REFUSED and
+ *    SUBMIT_READY: strictly in order, so queue them for a single worker before unlocking. While
+ *    the queue has less than CMAN_ACTIONS_SPACE free, set @busy in events to suppress them.
+ *  - STORE_NODELIST: soon. A later one may supersede it.
+ *  - LOG: at any time. These are informational and may be dropped.
  *
- * What an action points to lives until the next event is given.
- *
- * The only timer is the tick: one TICK every heartbeat_ms.
+ * Data that an action points to is valid until the next event.
  */
 #ifndef _CMAN_TYPES_H
 #define _CMAN_TYPES_H
@@ -27,42 +22,36 @@
 #include "nodelist.h"
 
 #define CMAN_VALUE_MAX 7168		/* an encoded view of 64 nodes */
-#define CMAN_MSG_MAX (CMAN_VALUE_MAX + 128)	/* an inner message */
-#define CMAN_BATCH_MAX 1280		/* records in one packet, encoded */
-#define CMAN_LARGE_BATCH_MAX (3 * CMAN_BATCH_MAX)	/* records in a large decision */
-#define CMAN_BATCH_MAX_MSGS 48		/* how many, in either */
-#define CMAN_SUBMIT_MAX 16		/* records of this node under way */
+#define CMAN_MSG_MAX (CMAN_VALUE_MAX + 128)	/* an encoded message */
+#define CMAN_BATCH_MAX 1280		/* an encoded batch, in bytes */
+#define CMAN_LARGE_BATCH_MAX (3 * CMAN_BATCH_MAX)	/* with config.large_batches */
+#define CMAN_BATCH_MAX_MSGS 48		/* messages per batch */
+#define CMAN_SUBMIT_MAX 16		/* undelivered local messages */
 
 /**
- * struct cman_config - what a join begins with; only the table and what follows from it change
- * @nodeid: the local node; must be in @nodes
- * @nodes: the table
- * @nodelist_digest: of @nodes, computed the same way on every node
- * @heartbeat_ms: period of the tick
- * @dead_threshold: missed heartbeats that make a node suspect
- * @stall_ms: a node whose process context made no progress for longer counts
- *	      as failed
- * @fence_delay_ms: the head start of the lower of two nodes that fence each other
- * @formation_wait_ms: how long a node looks for a living cluster before it forms one,
- *		       unless all nodes are there; > heartbeat_ms * dead_threshold
- * @join_wait_ms: how long a majority waits for the nodes that are not there,
- *		      before it forms a cluster without them
- * @two_node: two nodes of one vote each; quorum is 1, removal needs a fence
- * @wait_for_all: form only when all configured nodes are there
- * @reboot_fences: storage drops the queued I/O of a host that restarted
- * @hold_ms: how long a node may be silent before it is suspect, while nobody
- *	     says that it is lost; 0: dead_threshold heartbeats. Longer ones are for
- *	     a shell that may be restarted, under a transport that sees losses
- * @single_decision: at most one decision an event, for a shell that stores each one
- *		before it acts on it
- * @discard_on_view_change: what was submitted and not delivered before a new view is
- *		  void; the shell submits anew what is still true
- * @early_delivery: a node that accepts a batch of records delivers it, if that and the
- *	     proposal are enough votes
- * @always_send_decide: a node that delivered at once hears of the decision again, by the next proposal
- *	       or by itself, and not only if it falls behind. For a transport that loses messages
- * @large_batches: a decision takes the batches of three nodes, while nobody is far
- *	   behind. For a transport that carries messages of any length
+ * struct cman_config - join parameters; only the nodelist and values derived from it change later
+ * @nodeid: ID of the local node, which must be in @nodes
+ * @nodes: the nodelist
+ * @nodelist_digest: digest of @nodes, computed in the same way on every node
+ * @heartbeat_ms: interval between ticks
+ * @dead_threshold: number of missed heartbeats after which a node is suspect
+ * @stall_ms: a node whose processes make no progress for longer than this has failed
+ * @fence_delay_ms: with @two_node, how long the node with the higher ID waits before fencing
+ * @formation_wait_ms: how long to look for an existing cluster unless all nodes are present; at
+ *                     least @heartbeat_ms * @dead_threshold
+ * @join_wait_ms: how long a majority waits for absent nodes before it forms a cluster
+ * @two_node: two nodes with one vote each; the quorum is 1, and removal requires a fence
+ * @wait_for_all: form a cluster only when all configured nodes are present
+ * @reboot_fences: the storage discards the queued I/O of a host that has rebooted
+ * @hold_ms: if nonzero, extends the heartbeat timeout. Intended for a daemon that may restart, on a
+ *           transport that reports failures itself with CMAN_EV_LOST.
+ * @single_decision: make at most one decision per event, so that each can be checkpointed
+ * @discard_on_view_change: a new view discards undelivered messages; the caller resubmits them
+ * @early_delivery: an acceptor delivers a batch if it forms a majority with the proposer
+ * @always_send_decide: notify acceptors of a decision even after early delivery, through the next
+ *                     proposal or a DECIDE. Intended for lossy transports.
+ * @large_batches: allow batches of three times the normal size while no member lags. Intended for
+ *                 transports without a message size limit.
  */
 struct cman_config {
 	u32 nodeid;
@@ -85,10 +74,10 @@ struct cman_config {
 	bool large_batches;
 };
 
-/* The options that every node must agree on; why a join is refused. */
+/* The reason for refusing a join, usually an option that must match on all nodes. */
 enum cman_option {
 	CMAN_OPT_NONE,
-	CMAN_OPT_NODELIST,		/* nodeids or votes */
+	CMAN_OPT_NODELIST,		/* node IDs or votes */
 	CMAN_OPT_HEARTBEAT,
 	CMAN_OPT_DEAD_THRESHOLD,
 	CMAN_OPT_STALL,
@@ -96,9 +85,9 @@ enum cman_option {
 	CMAN_OPT_TWO_NODE,
 	CMAN_OPT_WAIT_FOR_ALL,
 	CMAN_OPT_REBOOT_FENCES,
-	/* Not an option: */
-	CMAN_OPT_NODEID_IN_USE,		/* another living node has it */
-	CMAN_OPT_INCARNATION_ENDED,	/* join again; the cluster moved on */
+	/* Reasons other than options: */
+	CMAN_OPT_NODEID_IN_USE,		/* by another running node */
+	CMAN_OPT_INCARNATION_ENDED,	/* the node must rejoin as a new incarnation */
 	CMAN_OPT_COUNT
 };
 
@@ -117,31 +106,28 @@ enum cman_event_type {
 };
 
 /*
- * struct cman_event - one thing that happened
- * @type: which member of the union holds
- * @busy: the queue of ordered actions has no room
- * @more_events: another event waits already: nothing new is proposed before that. One
- *	  without it must follow, and be it a LOST that says nothing
- * @link_unstable: the transport has reason to think that it is this node that is cut off,
- *	    or the others are just coming back: nobody is removed or fenced
- * @now_ms: monotonic, never goes back
- * @random: fresh random bits, unpredictable, in every event
- * @tick.late_ms: how much later than due this tick runs
- * @tick.progress_age_ms: since when process context has made no progress
- * @packet: authenticated and not a replay: its sender, and what was inside; @other_cluster: that
- *	    holds the key and is in a cluster of another name
- * @submit: a record of 1..VCS_MSG_MAX bytes, copied; see cman_actions.result
- * @fenced: the answer to CMAN_ACT_FENCE with that cookie; success only if it
- *	    was an explicit one
- * @admit: the answer to CMAN_ACT_QUERY_ADMIT with that cookie
- * @powered_off.nodeid: an administrator states that this node is off, and stays off until
- *		a cluster has formed
- * @reconfig: an administrator wants these nodes in place of the table of that number; @force:
- *	    without a majority; the administrator states that the removed nodes are off
- * @stored.number: that table is on the disk. Until the first such event the table cannot change
- * @notice: of this node's removal; the shell has checked the proof. It may be a recording
- * @lost.nodes: the transport knows that they are out of reach;
- *		until they are heard again. Empty: nothing happened, go on
+ * struct cman_event - an input to the state machine
+ * @type: selects the member of the union
+ * @busy: the queue of ordered actions is full
+ * @more_events: another event is pending, so defer new proposals. An event without this flag must
+ *               follow, if necessary an empty CMAN_EV_LOST.
+ * @link_unstable: the transport suspects that this node is isolated, or peers are just
+ *                 reconnecting; do not remove or fence any node
+ * @now_ms: monotonic time
+ * @random: unpredictable random bits, fresh for every event
+ * @tick.late_ms: how late this tick is
+ * @tick.progress_age_ms: time since process context last made progress
+ * @packet: an authenticated message that passed the replay check. @other_cluster means that the
+ *          sender has our key but a different cluster name.
+ * @submit: an agreed message of 1 to VCS_MSG_MAX bytes, which is copied
+ * @fenced: reply to the CMAN_ACT_FENCE with this cookie; @success requires explicit confirmation
+ * @admit: reply to the CMAN_ACT_QUERY_ADMIT with this cookie
+ * @powered_off: the administrator confirms that this node stays off until a cluster has formed
+ * @reconfig: replace the nodelist that has version @nodes->version with @nodes. @force does so
+ *            without a majority, and asserts that the removed nodes are powered off.
+ * @stored: this nodelist version is on disk. The nodelist cannot change before the first report.
+ * @notice: a removal notice for this node, verified by the caller. It may be a replay.
+ * @lost: the transport has lost these nodes, until their next heartbeat. May be empty.
  */
 struct cman_event {
 	enum cman_event_type type;
@@ -191,70 +177,70 @@ struct cman_event {
 	};
 };
 
-/* Why quorate is what it is; text in the shell. */
+/* The reason for the current quorum state. */
 enum cman_quorum_reason {
 	CMAN_Q_OK,
-	CMAN_Q_VOTES,		/* have < need */
-	CMAN_Q_BEHIND,		/* others know a newer view */
-	CMAN_Q_WAIT_FENCE,	/* two_node: the peer is silent, not yet fenced */
+	CMAN_Q_VOTES,		/* too few votes */
+	CMAN_Q_BEHIND,		/* a peer has a newer view */
+	CMAN_Q_WAIT_FENCE,	/* two_node: the peer is silent and not yet fenced */
 };
 
-/* What a node waits for that is in no cluster yet. */
+/* Why a node is not yet a member of a cluster. */
 enum cman_form_wait {
-	CMAN_FORM_VOTES,	/* more than half of the votes */
-	CMAN_FORM_ALL,		/* every node */
-	CMAN_FORM_LATE,		/* the others, but not for ever */
-	CMAN_FORM_SINGLE_NODE,	/* nodes that its table does not name, but not for ever */
-	CMAN_FORM_DUPLICATE,	/* another machine with its nodeid is to fall silent */
-	CMAN_FORM_PARTITIONED,	/* all are there, and some do not hear each other */
-	CMAN_FORM_JOINING,	/* there is one, which is to let it in */
-	CMAN_FORM_NO_REPLY,	/* there is one, and it does not answer */
-	CMAN_FORM_UNKNOWN_NODE,	/* P9: a node that is not to be part of it is heard */
-	CMAN_FORM_TIE,		/* votes, and nodes that have them go by another joint table */
-	CMAN_FORM_REMOVED,	/* T3: the table says so; it only tells others of that table */
+	CMAN_FORM_VOTES,	/* a majority of the votes is required */
+	CMAN_FORM_ALL,		/* all nodes are required */
+	CMAN_FORM_LATE,		/* waiting join_wait for absent nodes */
+	CMAN_FORM_SINGLE_NODE,	/* waiting join_wait for unlisted nodes */
+	CMAN_FORM_DUPLICATE,	/* another incarnation with our node ID is alive */
+	CMAN_FORM_PARTITIONED,	/* all nodes are present, but links are missing */
+	CMAN_FORM_JOINING,	/* waiting to be admitted to a cluster */
+	CMAN_FORM_NO_REPLY,	/* a cluster exists but does not reply */
+	CMAN_FORM_UNKNOWN_NODE,	/* P9: an unknown node was seen */
+	CMAN_FORM_TIE,		/* the needed votes have a different joint nodelist */
+	CMAN_FORM_REMOVED,	/* T3: removed; the node only spreads its nodelist */
 };
 
 struct cman_wait_status {
 	enum cman_form_wait reason;
-	cman_set missing;	/* with JOINS a member of the cluster */
-	u32 unknown_nodeid;	/* nodeid; only with OUTSIDER */
-	u32 left_ms;		/* if it does not wait for ever */
+	cman_set missing;	/* for JOINING, a member of the cluster */
+	u32 unknown_nodeid;	/* only for UNKNOWN_NODE */
+	u32 left_ms;		/* remaining time, if the wait is bounded */
 };
 
 enum cman_suspect_reason {
 	CMAN_SUSPECT_NONE,
-	CMAN_SUSPECT_SILENT,	/* no heartbeat heard here */
-	CMAN_SUSPECT_STALLED,	/* its process context makes no progress */
-	CMAN_SUSPECT_LOST,	/* the transport does not reach it */
+	CMAN_SUSPECT_SILENT,	/* its heartbeats timed out */
+	CMAN_SUSPECT_STALLED,	/* its processes make no progress */
+	CMAN_SUSPECT_LOST,	/* the transport has lost the connection */
 };
 
-/* The decision log's material. @a and @b are as the comment says. */
+/* Entries of the cluster log. The comments describe the arguments; text.c has the messages. */
 enum cman_log_code {
-	CMAN_LOG_CLUSTER_FOUND,	/* nodeid is in a cluster: join, do not form */
-	CMAN_LOG_FORM_WAITING,	/* a: set missing, or the outsider; b: enum cman_form_wait */
-	CMAN_LOG_FORM_PROPOSE,	/* a: set of nodes, b: ballot */
-	CMAN_LOG_FORM_RECOVERED,/* finishes a formation accepted before; b: ballot */
-	CMAN_LOG_PREPARE,	/* begins to lead; a: generation, b: ballot */
-	CMAN_LOG_RECOVERED,	/* finishes a decision accepted before; a: slot, b: its ballot */
-	CMAN_LOG_PROPOSE_VIEW,	/* a: generation, b: set of nodes it removes */
-	CMAN_LOG_DEAD,		/* nodeid: agreed dead; a: set that does not hear it */
-	CMAN_LOG_GRACE_PERIOD,	/* a quorum is back; a: s, b: set that has so long to come back */
-	CMAN_LOG_EVICT,		/* nodeid: broken links; a: set it cannot talk to */
-	CMAN_LOG_QUORUM_LOST,	/* a: set of silent acceptors, which must end or come back */
-	CMAN_LOG_PREQUORUM_FENCE,	/* nodeid must be fenced before a decision */
-	CMAN_LOG_SUPERSEDED,		/* nodeid came back and counts as fenced */
-	CMAN_LOG_JOIN_BLOCKED,		/* nodeid may not join yet */
-	CMAN_LOG_JOIN_PARTITIONED,	/* nodeid may not join yet; a: set it has no link with */
-	CMAN_LOG_JOIN_DUPLICATE,	/* nodeid may not join yet: another incarnation is heard */
-	CMAN_LOG_JOIN_READY,		/* nodeid answered the challenge */
-	CMAN_LOG_REFUSED,		/* nodeid disagrees; a: enum cman_option, b: its pace */
-	CMAN_LOG_STARVED,		/* this node was late; a: ms */
-	CMAN_LOG_JOIN_NO_REPLY,		/* asks in vain to be let in: looks for others, too */
-	CMAN_LOG_SELF_EVICT,	/* others with another history are quorate; this one has ended */
-	CMAN_LOG_NODELIST,	/* takes another table; a: its number, b: set that may join */
-	CMAN_LOG_JOIN_NODELIST,		/* nodeid may not join yet; a: the number of its table */
-	CMAN_LOG_FORCE_IGNORED,		/* a: the number of a forced table that is not taken */
-	CMAN_LOG_OUTDATED,	/* has no quorum, and the others have a newer table; it has ended */
+	CMAN_LOG_CLUSTER_FOUND,	/* nodeid: a member of that cluster */
+	CMAN_LOG_FORM_WAITING,	/* a: missing or unknown nodes, b: enum cman_form_wait */
+	CMAN_LOG_FORM_PROPOSE,	/* a: founders, b: ballot */
+	CMAN_LOG_FORM_RECOVERED,/* b: ballot of the recovered view */
+	CMAN_LOG_PREPARE,	/* a: generation, b: ballot */
+	CMAN_LOG_RECOVERED,	/* a: slot, b: ballot of the recovered value */
+	CMAN_LOG_PROPOSE_VIEW,	/* a: generation, b: removed nodes */
+	CMAN_LOG_DEAD,		/* nodeid; a: members that cannot reach it */
+	CMAN_LOG_GRACE_PERIOD,	/* a: seconds, b: members that may return */
+	CMAN_LOG_EVICT,		/* nodeid; a: locally unreachable nodes */
+	CMAN_LOG_QUORUM_LOST,	/* a: silent acceptors */
+	CMAN_LOG_PREQUORUM_FENCE,	/* nodeid; a: incarnation */
+	CMAN_LOG_SUPERSEDED,		/* nodeid */
+	CMAN_LOG_JOIN_BLOCKED,		/* nodeid */
+	CMAN_LOG_JOIN_PARTITIONED,	/* nodeid; a: members without a link to it */
+	CMAN_LOG_JOIN_DUPLICATE,	/* nodeid */
+	CMAN_LOG_JOIN_READY,		/* nodeid */
+	CMAN_LOG_REFUSED,		/* nodeid; a: enum cman_option, b: its packed timing */
+	CMAN_LOG_STARVED,		/* a: delay in ms */
+	CMAN_LOG_JOIN_NO_REPLY,
+	CMAN_LOG_SELF_EVICT,
+	CMAN_LOG_NODELIST,	/* a: version, b: eligible nodes */
+	CMAN_LOG_JOIN_NODELIST,		/* nodeid; a: version of its nodelist */
+	CMAN_LOG_FORCE_IGNORED,		/* a: version of the forced nodelist */
+	CMAN_LOG_OUTDATED,
 };
 
 enum cman_action_type {
@@ -274,7 +260,7 @@ enum cman_action_type {
 	CMAN_ACT_STORE_NODELIST,
 };
 
-/* Maps one to one on struct vcs_view_update. */
+/* Corresponds field by field to struct vcs_view_update. */
 struct cman_view {
 	struct vcs_uuid uuid;
 	u64 generation;
@@ -289,22 +275,21 @@ struct cman_view {
 };
 
 /*
- * struct cman_action - one thing to do
- * @type: which member of the union holds
- * @send.dst: never the local node; the same bytes go to each
- * @view: publish it
- * @agreed: deliver it; @from a nodeid
- * @quorate: @have and @need are votes
- * @fence: vcs_provider_fence(); answer with CMAN_EV_FENCED, exactly once.
- *	   An incarnation of 0 means every earlier one.
- * @query_admit: vcs_may_join(nodeid, settled); answer with CMAN_EV_ADMIT
- * @suspect: vcs_report_suspect()
- * @evicted: vcs_report_evicted(); the core does nothing from now on
- * @left: the leave is decided; the core does nothing from now on
- * @refused: vcs_join_failed(); the core does nothing from now on
- * @wait: vcs_report_waiting()
- * @log: for the decision log
- * @nodelist: store it, and answer with CMAN_EV_STORED
+ * struct cman_action - an output of the state machine, and what the caller must do with it
+ * @type: selects the member of the union
+ * @send: send the same data to each node in @dst, which never includes the local node
+ * @view: publish the view
+ * @agreed: deliver an agreed message from the node with ID @from
+ * @quorate: report the quorum state; @have and @need are in votes
+ * @fence: call vcs_provider_fence() and reply exactly once with CMAN_EV_FENCED. An incarnation of 0
+ *         means all previous incarnations.
+ * @query_admit: call vcs_may_join() and reply with CMAN_EV_ADMIT
+ * @suspect: call vcs_report_suspect()
+ * @evicted: call vcs_report_evicted(). Like CMAN_ACT_LEFT, this ends the incarnation.
+ * @refused: call vcs_join_failed(). This also ends the incarnation.
+ * @wait: call vcs_report_waiting()
+ * @log: add an entry to the cluster log
+ * @nodelist: store the nodelist and reply with CMAN_EV_STORED
  */
 struct cman_action {
 	enum cman_action_type type;
@@ -328,14 +313,14 @@ struct cman_action {
 			u64 generation;
 			u32 have;
 			u32 need;
-			u32 nodeid;	/* of the node that CMAN_Q_WAIT_FENCE waits for */
-			cman_set silent;	/* members */
+			u32 nodeid;	/* the peer, for CMAN_Q_WAIT_FENCE */
+			cman_set silent;	/* absent members */
 		} quorate;
 		struct {
 			u32 nodeid;
 			u64 incarnation;
 			u64 cookie;
-			u32 delay_ms;	/* the other node goes first */
+			u32 delay_ms;	/* fence delay, for two_node */
 		} fence;
 		struct {
 			u32 nodeid;
@@ -350,11 +335,11 @@ struct cman_action {
 		} suspect;
 		struct {
 			enum vcs_leave_reason reason;
-			u32 by;		/* nodeid that says so; 0 nobody */
+			u32 by;		/* ID of the reporting node, or 0 */
 		} evicted;
 		struct {
 			enum cman_option option;
-			u32 by;		/* nodeid that disagrees */
+			u32 by;		/* ID of the refusing node */
 			u64 timing;	/* its heartbeat_ms << 32 | dead_threshold */
 		} refused;
 		struct cman_wait_status wait;
@@ -368,32 +353,32 @@ struct cman_action {
 	};
 };
 
-/* Worst case of one event; the simulator fails when it is ever exceeded. */
+/* Worst case for one event. The simulator fails if these limits are exceeded. */
 #define CMAN_ACTIONS_MAX 384
 #define CMAN_ARENA_SIZE (6 * CMAN_MSG_MAX + 16384)
 #define CMAN_VIEWS_PER_EVENT 2
-/* What the ordered actions of one event need at most, views and records in it. */
+/* Maximum size of the ordered actions of one event, including their views and messages. */
 #define CMAN_ACTIONS_SPACE (CMAN_ACTIONS_MAX * sizeof(struct cman_action) + \
 			    CMAN_VIEWS_PER_EVENT * sizeof(struct cman_view) + \
 			    16384)
 
-/* Why a packet did nothing; for the shell's counters. */
+/* Why a packet was dropped, for the caller's statistics. */
 enum cman_drop {
 	CMAN_DROP_NONE,
-	CMAN_DROP_SHORT,	/* shorter than it says or must be */
-	CMAN_DROP_LONG,		/* bytes left over */
-	CMAN_DROP_TYPE,		/* unknown message */
-	CMAN_DROP_RANGE,	/* a count or an id out of range */
-	CMAN_DROP_SENDER,	/* not a configured node, or ourselves */
+	CMAN_DROP_SHORT,	/* truncated */
+	CMAN_DROP_LONG,		/* oversized, or has trailing bytes */
+	CMAN_DROP_TYPE,		/* unknown message type */
+	CMAN_DROP_RANGE,	/* a count or an ID is out of range */
+	CMAN_DROP_SENDER,	/* from an unconfigured node or from this node */
 	CMAN_DROP_UUID,
 	CMAN_DROP_STALE,	/* an old generation, ballot or incarnation */
-	CMAN_DROP_STATE,	/* not for the state this node is in */
-	CMAN_DROP_OPTIONS,	/* its options disagree */
-	/* Found by the outer header, cman_outer_decode(): */
+	CMAN_DROP_STATE,	/* not valid in the current state */
+	CMAN_DROP_OPTIONS,	/* the sender's options do not match */
+	/* Detected by cman_outer_decode(): */
 	CMAN_DROP_MAGIC,
 	CMAN_DROP_VERSION,
 	CMAN_DROP_CLUSTER,
-	/* For the shell: */
+	/* Detected by the caller: */
 	CMAN_DROP_AUTH,
 	CMAN_DROP_REPLAY,
 	CMAN_DROP_MEMORY,
@@ -401,22 +386,23 @@ enum cman_drop {
 };
 
 /**
- * struct cman_actions - what one event led to
- * @nr: length of @list
- * @overflow: something did not fit; a bug
- * @drop: for CMAN_EV_PACKET
- * @result: for CMAN_EV_SUBMIT: 0, -EAGAIN (CMAN_ACT_SUBMIT_READY will come),
- *	    -ENOTCONN, -EMSGSIZE; for CMAN_EV_CONFIRM_OFF: 0, -ENOENT it is not in the table,
- *	    -EINVAL this node, -EADDRINUSE it is heard; for CMAN_EV_RECONFIG: 0 it is tried,
- *	    -ESTALE the table has another number, -EINVAL, -ENOTCONN no quorum, -EPROTONOSUPPORT a
- *	    member stores no tables, -E2BIG, -EBUSY later, -ENOLINK too few nodes are here; with
- *	    force also -EISCONN a majority is here, -EADDRINUSE a node that is called off is heard,
- *	    -EIDRM this node was removed
- * @list: in order
- * @nr_views: in use in @views
- * @used: in use in @arena
- * @views: what VIEW actions point to
- * @arena: what SEND and RECORD actions point to
+ * struct cman_actions - the result of one event
+ * @nr: number of actions in @list
+ * @overflow: an action did not fit, which is a bug
+ * @drop: result of CMAN_EV_PACKET
+ * @result: 0, or an error that depends on the event.
+ * 	SUBMIT: -EAGAIN (retry after CMAN_ACT_SUBMIT_READY), -ENOTCONN or -EMSGSIZE.
+ * 	CONFIRM_OFF: -ENOENT (not in the nodelist), -EINVAL (the local node) or -EADDRINUSE
+ * 	(the node is alive).
+ * 	RECONFIG, where 0 only means that the change has started: -ESTALE (wrong version), -EINVAL,
+ * 	-ENOTCONN (no quorum), -EPROTONOSUPPORT (a member cannot store nodelists), -E2BIG, -EBUSY
+ * 	(retry later) or -ENOLINK (too few nodes present). With force also -EISCONN (a majority is
+ * 	present), -EADDRINUSE (an excluded node is alive) or -EIDRM (this node was removed).
+ * @list: the actions, in order
+ * @nr_views: entries used in @views
+ * @used: bytes used in @arena
+ * @views: storage for VIEW actions
+ * @arena: storage for SEND actions
  */
 struct cman_actions {
 	u32 nr;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See value.h. Pure. */
+/* Encoding and decoding of views and of batches of agreed messages. */
 #include "cursor.h"
 #include "value.h"
 
-/* A batch: kind, count, then each record's nodeid, seq, length, bytes. */
+/* A batch is a type and a count, followed by each message's node ID, seq, length and data. */
 #define BATCH_HDR_LEN 3
 #define MSG_HDR_LEN 14
 
@@ -81,7 +81,7 @@ size_t cman_state_encode(const struct cman_state *state, u8 *buf, size_t max)
 	return w.error ? 0 : w.len;
 }
 
-/* Every list is sorted by nodeid, none twice. */
+/* Each list must be sorted by node ID and free of duplicates. */
 static bool get_lists(struct cman_reader *r, struct cman_state *state)
 {
 	u32 last, i;

@@ -1,22 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* What is decided, as bytes and as structs. The same state gives the same bytes. */
+/* The values that Paxos decides, and their canonical encoding. */
 #ifndef _CMAN_VALUE_H
 #define _CMAN_VALUE_H
 
 #include "types.h"
 
-/* A view without its table. A node may depart and join in one view; one that is gone is known. */
+/* Encoded size of a view without its nodelist. A node may both depart and join in one view. */
 #define CMAN_VIEW_MAX(nr, gone)	(36 + (nr) * (64 + 16) + (gone) * 37)
 
-/* A decision is a view or a batch of records. */
+/* The first byte of a value: a view, or a batch of agreed messages. */
 #define CMAN_VALUE_VIEW		1
 #define CMAN_VALUE_BATCH	2
 
 /*
- * struct cman_entry - a member, with what every coordinator must know of it
- * @msg_seq: its last record that was decided
- * @nonce: the challenge it answered; it takes this view as its first only if
- *	   that was the last one it answered; 0 at formation
+ * struct cman_entry - the replicated state of one member
+ * @msg_seq: sequence number of its last decided message
+ * @nonce: the challenge on which it was admitted (P5); 0 for a founder
  */
 struct cman_entry {
 	u32 nodeid;
@@ -29,25 +28,25 @@ struct cman_entry {
 	u8 machine_id[VCS_MACHINE_ID_LEN];
 };
 
-/* The last incarnation of a node that was a member and is not. */
+/* The last incarnation of a node that is no longer a member. */
 struct cman_former_member {
 	u32 nodeid;
-	bool clean;		/* it left by itself: harmless */
+	bool clean;		/* it left cleanly and needs no fence */
 	u64 incarnation;
 	u64 load_id;
 	u8 machine_id[VCS_MACHINE_ID_LEN];
 };
 
 /*
- * struct cman_state - what a VIEW decision fixes: the whole replicated state
- * @uuid: in all of its views
- * @generation: of this view
- * @members: sorted by nodeid
- * @departed: since the view before
- * @fenced: set of indexes, no member in it: fenced before this view, so that no
- *	    incarnation of theirs that departed by now can do I/O
- * @former: sorted by nodeid; never a member
- * @nodes: the table; only its number if that is 0, as in an earlier release
+ * struct cman_state - the complete replicated state, as decided in a view
+ * @uuid: the cluster UUID
+ * @generation: number of this view
+ * @members: sorted by node ID
+ * @departed: members of the previous view that were removed
+ * @fenced: non-members that were fenced before this view; none of their departed incarnations can
+ *          do I/O
+ * @former: former members, sorted by node ID
+ * @nodes: the nodelist. Version 0 is not encoded, for compatibility with older releases.
  */
 struct cman_state {
 	struct vcs_uuid uuid;
@@ -67,20 +66,20 @@ enum cman_drop cman_state_decode(struct cman_state *state, const u8 *buf,
 				 size_t len);
 
 struct cman_agreed_msg {
-	u32 nodeid;		/* whose */
+	u32 nodeid;		/* the sender */
 	u64 seq;
 	const u8 *data;
 	size_t len;
 };
 
 /*
- * A batch: cman_batch_start(), then cman_batch_add() until it answers false
- * (no room below @max), which leaves the batch as it was.
+ * To build a batch, call cman_batch_start() and then cman_batch_add() for each message. If the
+ * batch is full, cman_batch_add() returns false and leaves it unchanged.
  */
 size_t cman_batch_start(u8 *buf);
 bool cman_batch_add(u8 *buf, size_t *len, size_t max,
 		    const struct cman_agreed_msg *amsg);
-/* The whole batch is well formed: NONE. Then walk it with next(). */
+/* Validate a batch before iterating over it with cman_batch_next(). */
 enum cman_drop cman_batch_check(const u8 *buf, size_t len);
 bool cman_batch_next(const u8 *buf, size_t len, size_t *pos,
 		     struct cman_agreed_msg *amsg);

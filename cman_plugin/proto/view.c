@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See view.h. Pure. */
+/* Choice of the next view on the coordinator: which members to remove and which nodes to add. */
 #include "quorum.h"
 #include "emit.h"
 #include "liveness.h"
 #include "admit.h"
 #include "view.h"
 
-/* Removed with this reason. */
 static u32 departure_reason(const struct cman_sm *sm, u32 index)
 {
 	if (sm->leave.leavers & cman_bit(index))
@@ -17,8 +16,8 @@ static u32 departure_reason(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * The core above said that they may join, and they were heard since: the fence
- * that a join waited for may have switched the joiner off.
+ * Return the joiners that the core has admitted and that have sent a JOIN since. That JOIN is
+ * required because the fence that a joiner waited for may have powered it off.
  */
 static cman_set admitted_joiners(const struct cman_sm *sm)
 {
@@ -36,7 +35,7 @@ static cman_set admitted_joiners(const struct cman_sm *sm)
 	return ready;
 }
 
-/* The core must be asked again about a joiner: decide nothing in between. */
+/* P6: an admission must be renewed, and nothing may be decided in the meantime. */
 static bool admission_is_pending(const struct cman_sm *sm)
 {
 	u32 i;
@@ -48,9 +47,9 @@ static bool admission_is_pending(const struct cman_sm *sm)
 }
 
 /*
- * Members that are back with a new incarnation before their death was noticed, and
- * count as fenced. The new one takes the place of the old one in one view, so that
- * no member begins to fence a node that runs.
+ * Return the members that restarted before their failure was detected and that count as fenced. A
+ * single view replaces the old incarnation with the new one, so that no member starts to fence a
+ * running node.
  */
 static cman_set superseded_members(const struct cman_sm *sm)
 {
@@ -64,9 +63,8 @@ static cman_set superseded_members(const struct cman_sm *sm)
 }
 
 /*
- * Members that fell silent and are back, and that would be fenced while they run if
- * they were removed first. They have one more detection time for the view that does
- * both.
+ * Return the failed members that have restarted and may soon count as fenced. Removing them now
+ * would fence a running node, so they get one more detection time to be superseded instead.
  */
 static cman_set returning_members(const struct cman_sm *sm)
 {
@@ -85,8 +83,8 @@ static cman_set returning_members(const struct cman_sm *sm)
 }
 
 /*
- * While an earlier incarnation is a member, its removal needs a view of its
- * own. Not if that incarnation has certainly ended: then one view does both.
+ * A previous incarnation that is still a member must first be removed in a separate view, unless it
+ * has ended or is superseded.
  */
 static cman_set joiners_to_add(const struct cman_sm *sm)
 {
@@ -94,20 +92,19 @@ static cman_set joiners_to_add(const struct cman_sm *sm)
 	       ~(sm->members & ~sm->recover.ended & ~superseded_members(sm));
 }
 
-/* The members that go, if those in @failed do. */
 static cman_set members_to_remove(const struct cman_sm *sm, cman_set failed)
 {
 	cman_set remove = failed | sm->recover.ended | sm->leave.leavers |
 		     superseded_members(sm);
 
 	remove &= sm->members;
-	/* If all leave together, this node leaves last, alone. */
+	/* If all members leave at the same time, this node leaves last. */
 	if (!(sm->members & ~remove))
 		remove &= ~cman_self(sm);
 	return remove;
 }
 
-/* P3: each member that stays has learned everything up to here. */
+/* P3: every remaining member must have learned all decisions so far. */
 static bool members_caught_up(const struct cman_sm *sm, cman_set kept)
 {
 	u32 i;
@@ -142,7 +139,7 @@ static void add_departed(struct cman_sm *sm, u32 index)
 	departed->reason = departure_reason(sm, index);
 }
 
-/* Remember the incarnation that goes now, or the one that went before. */
+/* Record the incarnation that departs now, or carry over the node's existing entry. */
 static void add_former_member(struct cman_sm *sm, u32 index, bool departs)
 {
 	struct cman_former_member *former = &sm->next.former[sm->next.nr_former];
@@ -178,7 +175,7 @@ static void build_next_view(struct cman_sm *sm, cman_set kept, cman_set join,
 	sm->next.nr_members = 0;
 	sm->next.nr_departed = 0;
 	sm->next.nr_former = 0;
-	/* P5 holds for a node that is gone, too: it may be added again. */
+	/* P5 also applies to tombstoned nodes, since they may be added again. */
 	cman_for_each_by_nodeid(i, nodes, cman_set_below(sm->config.nodes.nr)) {
 		cman_set bit = cman_bit(i);
 		bool departs = sm->members & ~kept & bit;
@@ -195,7 +192,7 @@ static void build_next_view(struct cman_sm *sm, cman_set kept, cman_set join,
 	}
 }
 
-/* Would it be decided, and could its members then go on? */
+/* True if the view can be decided and its members have enough votes to continue. */
 static bool removal_is_allowed(const struct cman_sm *sm, cman_set remove, cman_set join)
 {
 	cman_set forced = remove & ~sm->leave.leavers;
@@ -208,9 +205,8 @@ static bool removal_is_allowed(const struct cman_sm *sm, cman_set remove, cman_s
 }
 
 /*
- * A removal that is not allowed waits, perhaps until a link is whole again. As long
- * as the members that are heard can decide, everything else goes on with the members
- * as they are.
+ * A removal that is not allowed is postponed, possibly until a link recovers. While the reachable
+ * members have a majority, all other changes proceed without that removal.
  */
 static cman_set choose_removals(const struct cman_sm *sm, cman_set failed, cman_set join)
 {
@@ -229,7 +225,7 @@ bool cman_view_build_next(struct cman_sm *sm, cman_set failed, const struct cman
 	cman_set join = joiners_to_add(sm), remove = choose_removals(sm, failed, join);
 	cman_set kept = sm->members & ~remove;
 
-	/* The members come first. Records must not wait for a table that waits for a member. */
+	/* Postpone a nodelist change until the membership is stable, or it could block messages. */
 	if (remove || join || (sm->members & sm->detect.unreachable))
 		nodelist = NULL;
 	*pending = remove || join || nodelist || admission_is_pending(sm);

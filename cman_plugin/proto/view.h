@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The coordinator chooses the next view: which nodes go, which come. */
+/* Choice of the next view. */
 #ifndef _CMAN_VIEW_H
 #define _CMAN_VIEW_H
 
 #include "state.h"
 
 /*
- * True: the next view is in paxos.leader.value. @failed: the members to remove, if
- * that is allowed. @nodelist: the next one, or NULL. @pending: there should be a new view
- * soon; nothing else is to be proposed, so that all can catch up.
+ * Return true if a new view was encoded into paxos.leader.value. @failed: members to remove, if
+ * allowed. @nodelist: the next nodelist, or NULL. @pending is set if a view change is needed; the
+ * caller must then propose nothing else, so that all members can catch up.
  */
 bool cman_view_build_next(struct cman_sm *sm, cman_set failed, const struct cman_nodelist *nodelist,
 			  bool *pending);

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Encoding and decoding of packet headers, protocol messages, link-level messages and fragments.
+ * value.c encodes the Paxos values that messages carry.
+ */
 #include "cursor.h"
 #include "wire.h"
 
-/*
- * The outer header and the inner messages on the network. Pure: no state, no
- * lock. What a decision looks like inside is in value.c.
- */
-
-/* Which parts a message has after its type; one bit of msg_fields[] each. */
+/* The fields that can follow the type byte. msg_fields[] lists them for each message type. */
 enum msg_field {
 	F_UUID		= 1 << 0,
 	F_GENERATION	= 1 << 1,
@@ -23,7 +22,7 @@ enum msg_field {
 	F_HELLO		= 1 << 11,
 	F_JOIN_INFO	= 1 << 12,
 	F_ENDED		= 1 << 13,
-	F_VALUE		= 1 << 14,	/* last; may be empty in promises */
+	F_VALUE		= 1 << 14,	/* encoded last; may be empty in a promise */
 	F_DECIDED	= 1 << 15,
 };
 
@@ -114,7 +113,7 @@ void cman_options_from_config(struct cman_options *options,
 	options->stall_ms = config->stall_ms;
 	options->formation_wait_ms = config->formation_wait_ms;
 	options->flags = (config->two_node ? CMAN_OPTF_TWO_NODE : 0) |
-			 /* Only an earlier release compares it. */
+			 /* Only older releases compare this flag. */
 			 (config->wait_for_all ? CMAN_OPTF_WAIT_FOR_ALL : 0) |
 			 (config->reboot_fences ? CMAN_OPTF_REBOOT_FENCES : 0);
 }
@@ -141,7 +140,7 @@ enum cman_option cman_options_compare(const struct cman_options *a,
 	return CMAN_OPT_NONE;
 }
 
-/* An earlier release says none of this, and ignores it. So zeros at the end are left out. */
+/* Older releases neither send nor parse these fields. Trailing zeros are omitted. */
 static void put_hello_extensions(struct cman_writer *w, const struct cman_msg *msg)
 {
 	const u64 ext[] = {
@@ -302,7 +301,7 @@ static void get_fields(struct cman_reader *r, u16 fields, struct cman_msg *msg)
 	}
 }
 
-/* A ballot is a number and its proposer; 0 where there may be none. */
+/* A ballot consists of a number (high 32 bits) and the proposer's node ID, both nonzero. */
 static bool ballot_is_invalid(u64 ballot, bool may_be_none)
 {
 	u32 number = ballot >> 32;
@@ -312,7 +311,7 @@ static bool ballot_is_invalid(u64 ballot, bool may_be_none)
 	return !(u32)ballot || !number || number > CMAN_BALLOT_MAX;
 }
 
-/* Slots are counted from 1; a node that knows of none says 0 in its HELLO. */
+/* Slots start at 1. Only a HELLO may carry slot 0, if the sender knows no decision. */
 static bool slot_or_ballot_is_invalid(u16 fields, const struct cman_msg *msg)
 {
 	bool hello = fields & F_HELLO;
@@ -324,7 +323,7 @@ static bool slot_or_ballot_is_invalid(u16 fields, const struct cman_msg *msg)
 	return (fields & F_ACCEPTED) && ballot_is_invalid(msg->accepted, true);
 }
 
-/* What no correct node ever says. */
+/* Detect values that a correct node never sends. */
 static bool msg_is_out_of_range(u16 fields, const struct cman_msg *msg)
 {
 	if (slot_or_ballot_is_invalid(fields, msg))
@@ -358,13 +357,11 @@ enum cman_drop cman_msg_decode(struct cman_msg *msg, const u8 *buf, size_t len)
 	get_fields(&r, fields, msg);
 	if (r.error)
 		return r.out_of_range ? CMAN_DROP_RANGE : CMAN_DROP_SHORT;
-	/* A later release may say more at the end of a HELLO. */
+	/* Newer releases may append fields to a HELLO. */
 	if (r.len && msg->type != CMAN_MSG_HELLO)
 		return CMAN_DROP_LONG;
 	return msg_is_out_of_range(fields, msg) ? CMAN_DROP_RANGE : CMAN_DROP_NONE;
 }
-
-/* Messages below the state machine; see link.h. Pure. */
 
 void cman_link_encode(const struct cman_link *link, u8 *buf)
 {
@@ -416,8 +413,6 @@ bool cman_removal_notice_decode(struct cman_removal_notice *notice, const u8 *bu
 	notice->proof = cman_get_u64(&r);
 	return true;
 }
-
-/* Messages in pieces; see pieces.h. Pure. */
 
 u32 cman_frag_count(size_t len)
 {

@@ -1,18 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * The cman wire format. All integers are little endian.
+ *
+ * A packet consists of the outer header (cleartext, the associated data of the AEAD), one encrypted
+ * message, and the authentication tag. Most integers in a message are varints; random values take
+ * eight bytes. Decoders validate every length, count and ID, and their output must not be used
+ * after a failure.
+ */
 #ifndef _CMAN_PLUGIN_PROTO_WIRE_H
 #define _CMAN_PLUGIN_PROTO_WIRE_H
 
 #include "types.h"
-
-/*
- * Every byte that cman puts on the network, little endian.
- *
- * A packet is the outer header (in clear, the associated data of the AEAD),
- * then the ciphertext of one inner message, then the tag. Most integers in a
- * message are small, and stand there as numbers (cursor.h); random ones take
- * eight bytes. Decoders check every length, count and id, and write nothing on
- * failure that the caller may use.
- */
 
 #define CMAN_MAGIC		0x6e616d63U	/* "cman" */
 #define CMAN_VERSION		5
@@ -20,21 +18,21 @@
 #define CMAN_TAG_LEN		16
 #define CMAN_OUTER_LEN		64
 /*
- * Every path takes it: each host must accept datagrams of 576 bytes over IPv4,
- * and Linux believes no path that claims to take less than 552.
+ * Small enough for any path: every IPv4 host must accept datagrams of 576 bytes, and Linux ignores
+ * a path MTU below 552.
  */
 #define CMAN_PACKET_MAX		512
 
 /**
- * struct cman_outer - the header in clear
- * @version: of the sender; what stands up to @nodeid is the same in all versions
+ * struct cman_outer - the cleartext packet header
+ * @version: protocol version; the layout up to @nodeid is the same in all versions
  * @flags: CMAN_OUTER_*
- * @cluster: digest of the cluster's name
- * @nodeid: the sender
- * @sent_ms: by its clock
- * @incarnation: its own
- * @seq: counts its packets; the first is 1
- * @nonce: of the AEAD
+ * @cluster: digest of the cluster name
+ * @nodeid: the sender's node ID
+ * @sent_ms: send time, on the sender's clock
+ * @incarnation: the sender's incarnation
+ * @seq: packet sequence number, starting at 1
+ * @nonce: AEAD nonce
  */
 struct cman_outer {
 	u8 version;
@@ -47,19 +45,19 @@ struct cman_outer {
 	u8 nonce[CMAN_NONCE_LEN];
 };
 
-/* It tells of a mistake: a node that cannot read it does not answer with another. */
+/* The packet is a mismatch report, and must not trigger a mismatch report in return. */
 #define CMAN_OUTER_MISMATCH	(1U << 0)
 
-/* Writes CMAN_OUTER_LEN bytes, of this version. */
+/* Write CMAN_OUTER_LEN bytes, always with the current CMAN_VERSION. */
 void cman_outer_encode(const struct cman_outer *outer, u8 *buf);
 /*
- * SHORT, LONG, MAGIC, VERSION, CLUSTER (not @cluster) or RANGE, else NONE. With
- * VERSION and CLUSTER @outer says whose packet it is, or claims to be.
+ * Decode the header and check it against @cluster. After CMAN_DROP_VERSION or CMAN_DROP_CLUSTER,
+ * @outer still identifies the claimed sender.
  */
 enum cman_drop cman_outer_decode(struct cman_outer *outer, u64 cluster,
 				 const u8 *buf, size_t len);
 
-/* No ballot's number is higher: counting on from there must not wrap. */
+/* The highest valid ballot number, chosen so that incrementing it cannot wrap. */
 #define CMAN_BALLOT_MAX		0x7fffffffU
 
 enum cman_msg_type {
@@ -87,7 +85,7 @@ enum cman_msg_type {
 	CMAN_MSG_END
 };
 
-/* Below the state machine, which never sees them: link.h, pieces.h. */
+/* Link-level message types, which the state machine never sees. */
 enum cman_link_type {
 	CMAN_LINK_PROBE = 0x80,
 	CMAN_LINK_PROBE_REPLY,
@@ -96,9 +94,8 @@ enum cman_link_type {
 };
 
 /*
- * Does a message of this type say how things stand now, so that an old one would
- * mislead? All others are about a ballot, a decision or an incarnation, and are
- * true or void whenever they come.
+ * True for messages that describe the sender's current state, and would mislead if delayed. All
+ * others refer to a specific ballot, decision or incarnation, and are safe at any time.
  */
 static inline bool cman_msg_is_time_sensitive(u8 type)
 {
@@ -106,17 +103,17 @@ static inline bool cman_msg_is_time_sensitive(u8 type)
 	       type == CMAN_MSG_REFUSED || type == CMAN_MSG_EVICTED;
 }
 
-/* What a node says it is; in HELLO. */
+/* A node's role, as advertised in its HELLO. */
 enum cman_role {
-	CMAN_ROLE_DISCOVERING,	/* no history */
-	CMAN_ROLE_JOINING,	/* no history, asks a lifetime to take it in */
+	CMAN_ROLE_DISCOVERING,	/* looking for a cluster, or forming one */
+	CMAN_ROLE_JOINING,	/* requesting admission to a cluster */
 	CMAN_ROLE_MEMBER,
-	CMAN_ROLE_ENDED,		/* left or evicted; says nothing any more */
+	CMAN_ROLE_ENDED,		/* left or evicted; sends nothing */
 };
 
 #define CMAN_HELLO_QUORATE	(1U << 0)
 
-/* The options that must agree, as each HELLO carries them. */
+/* The options that must match on all nodes. Every HELLO carries them. */
 struct cman_options {
 	u64 nodelist_digest;
 	u32 heartbeat_ms;
@@ -132,46 +129,43 @@ struct cman_options {
 
 void cman_options_from_config(struct cman_options *options,
 			      const struct cman_config *config);
-/* The first option that differs. */
+/* Return the first option that differs, or CMAN_OPT_NONE. */
 enum cman_option cman_options_compare(const struct cman_options *a,
 				      const struct cman_options *b);
 
 /**
- * struct cman_msg - one inner message, decoded
- * @type: enum cman_msg_type; says which of the rest is meaningful
- * @uuid: all zero from a node without history
- * @generation: the sender's view; in DECIDE: the view whose members decided
- * @slot: HELLO, LEARN: last decided; PREPARE..DECIDE: the one it is about
- * @ballot: PREPARE..ACCEPTED, FORM_*: the ballot; NACKs: the one promised;
- *	    HELLO: the highest promised
- * @ballot_incarnation: FORM_*: of the proposer
- * @accepted: PROMISE: ballot of @value, 0 when none was accepted
- * @accepted_incarnation: FORM_PROMISE: the same for @accepted
- * @incarnation: CHALLENGE, REFUSED, EVICTED: the one that it is for
- * @nonce: CHALLENGE; JOIN: the echo, 0 none
- * @nr_responses: JOIN: how often it answered a challenge, or gave that up;
- *	     CHALLENGE: the same as in the JOIN that led to it
- * @unreachable: HELLO: set of nodes that the sender does not hear
- * @duplicates: HELLO: set of nodes of which the sender hears two incarnations
- * @min_slot: HELLO: all members that it does hear have decided up to here
- * @ended: ACCEPT: set of acceptors whose incarnations have certainly ended
- * @decided: ACCEPT: the last slot that its ballot has decided; 0 none
- * @votes: HELLO: of the members that it hears, and its own; from an earlier release 0
- * @in_grace: HELLO: set of members that have time to come back, for there was no quorum
- * @unknown_nodeid: HELLO: nodeid of somebody for whom the sender forms no cluster; 0 nobody
- * @stored: HELLO: one more than the number of the table on its disk; 0: it stores none
- * @version: HELLO: of its table
- * @origin: HELLO: of its table; the digest, if @version is 0
- * @progress_age_ms: HELLO
- * @role: HELLO
+ * struct cman_msg - a decoded protocol message
+ * @type: enum cman_msg_type; determines which fields are valid
+ * @uuid: the cluster UUID; zero from a non-member
+ * @generation: the sender's view; in DECIDE, the view that made the decision
+ * @slot: HELLO, LEARN: the last decided slot; PREPARE to DECIDE: the slot concerned
+ * @ballot: the ballot concerned; in HELLO and NACKs, the highest promised ballot
+ * @ballot_incarnation: FORM_*: the proposer's incarnation
+ * @accepted: PROMISE: ballot under which @value was accepted, or 0
+ * @accepted_incarnation: FORM_PROMISE: incarnation of the proposer of @accepted
+ * @incarnation: CHALLENGE, REFUSED, EVICTED: the addressed incarnation
+ * @nonce: CHALLENGE: the challenge; JOIN: the echoed challenge, or 0
+ * @nr_responses: JOIN: number of challenges responded to or abandoned; CHALLENGE: its echo
+ * @unreachable: HELLO: nodes that the sender cannot reach
+ * @duplicates: HELLO: nodes of which the sender sees two live incarnations
+ * @min_slot: HELLO: highest slot that all members reachable by the sender have learned
+ * @ended: ACCEPT: acceptors whose incarnations are known to have ended
+ * @decided: ACCEPT: last slot decided under this ballot, or 0
+ * @votes: HELLO: votes of the members present, including the sender; 0 from older releases
+ * @in_grace: HELLO: members that are in their grace period after a loss of quorum
+ * @unknown_nodeid: HELLO: an unknown node that keeps the sender from bootstrapping, or 0
+ * @stored: HELLO: stored nodelist version plus 1; 0 if the sender stores none
+ * @version: HELLO: version of the sender's nodelist
+ * @origin: HELLO: origin of the sender's nodelist, or its digest if @version is 0
+ * @progress_age_ms: HELLO: time since the sender's processes last made progress
+ * @role: HELLO: enum cman_role
  * @flags: HELLO: CMAN_HELLO_*
  * @code: REFUSED: enum cman_option; EVICTED: enum vcs_leave_reason
- * @options: HELLO
- * @join_info: JOIN, FORM_PROMISE
- * @value: PROMISE, ACCEPT, DECIDE, FORM_PROMISE, FORM_ACCEPT: an encoded
- *	   decision; SUBMIT: encoded records; TABLE: that of the sender; CHANGE: a joint
- *	   one that it wants; points into the packet
- * @value_len: its length
+ * @options: HELLO: the sender's options
+ * @join_info: JOIN, FORM_PROMISE: the sender's join information
+ * @value: points into the packet. Paxos and FORM_* messages: an encoded value; SUBMIT: a batch;
+ *         NODELIST: the sender's nodelist; RECONFIG: the requested joint nodelist.
+ * @value_len: length of @value
  */
 struct cman_msg {
 	u8 type;
@@ -206,30 +200,27 @@ struct cman_msg {
 	size_t value_len;
 };
 
-/* Bytes written, or 0 when it does not fit. */
+/* Return the encoded length, or 0 if the message does not fit. */
 size_t cman_msg_encode(const struct cman_msg *msg, u8 *buf, size_t max);
 enum cman_drop cman_msg_decode(struct cman_msg *msg, const u8 *buf, size_t len);
 
 /*
- * Messages that the state machine never sees: a question whether a node is there,
- * the answer, and the report of a mistake. Sealed like every message.
- *
- * The notice of a removal (nodes.h) is a whole packet, and is not sealed. It has a magic number
- * of its own: a machine that has got the address since then sees no cluster in it. Pure.
+ * A removal notice is a complete, unencrypted packet. It has its own magic number, so that a host
+ * that has since taken over the address does not mistake it for cluster traffic.
  */
 
 #define CMAN_LINK_LEN			40
-#define CMAN_REMOVAL_NOTICE_LEN	320	/* mostly zeros: the heartbeat that answers is shorter */
+#define CMAN_REMOVAL_NOTICE_LEN	320	/* padded to exceed the HELLO sent in reply */
 #define CMAN_REMOVAL_NOTICE_MAGIC	0x656e6f67U	/* "gone" */
 
 /*
- * struct cman_link - one such message
- * @type: ASK, ANSWER or MISTAKE
- * @mismatch: MISTAKE: enum cman_mistake; else 0
- * @incarnation: the one that it was made for
- * @addr: ASK: where it was sent to; all zero: to the address in the table
- * @time_ms: ASK: when it was sent, by the sender's clock
- * @mac: ASK: of all this, by a key of the sender's; ANSWER repeats it all
+ * struct cman_link - a link-level message, encrypted like any other message
+ * @type: CMAN_LINK_PROBE, CMAN_LINK_PROBE_REPLY or CMAN_LINK_MISMATCH
+ * @mismatch: MISMATCH: the kind of configuration mismatch; otherwise 0
+ * @incarnation: the addressed incarnation
+ * @addr: PROBE: destination address; zero for the address in the nodelist
+ * @time_ms: PROBE: send time, on the sender's clock
+ * @mac: PROBE: MAC of these fields under a local secret. The reply echoes all fields.
  */
 struct cman_link {
 	u8 type;
@@ -240,23 +231,21 @@ struct cman_link {
 	u64 mac;
 };
 
-/* CMAN_LINK_LEN bytes. */
+/* The encoded length is CMAN_LINK_LEN. */
 void cman_link_encode(const struct cman_link *link, u8 *buf);
 enum cman_drop cman_link_decode(struct cman_link *link, const u8 *buf,
 				size_t len);
-/* CMAN_REMOVAL_NOTICE_LEN bytes. False: the packet is something else. */
+/* The encoded length is CMAN_REMOVAL_NOTICE_LEN. Decoding returns false for other packets. */
 void cman_removal_notice_encode(const struct cman_removal_notice *notice, u8 *buf);
 bool cman_removal_notice_decode(struct cman_removal_notice *notice, const u8 *buf, size_t len);
 
 /*
- * Messages that are larger than a packet. IP would cut them into fragments,
- * which many networks lose, and a path that takes less than the interface loses
- * the whole. So they are cut here, into pieces that are sealed and authenticated
- * each by itself: the packets of one message have successive sequence numbers,
- * and each piece but the last is full.
+ * Messages that exceed a packet are fragmented here, because many networks drop IP fragments and
+ * path MTU discovery is unreliable. Each fragment is encrypted and authenticated separately. The
+ * fragments of a message have consecutive sequence numbers, and all but the last are full.
  *
- * Pure. One struct cman_reassembly for each node that is heard, zeroed to begin
- * with, under the caller's lock; only for packets that are news (replay.h).
+ * The caller keeps one zero-initialized struct cman_reassembly per peer, provides the locking, and
+ * passes in only packets that passed the replay check.
  */
 
 #define CMAN_FRAG_HDR_LEN	3
@@ -265,36 +254,36 @@ bool cman_removal_notice_decode(struct cman_removal_notice *notice, const u8 *bu
 #define CMAN_FRAGS_MAX		((CMAN_MSG_MAX + CMAN_FRAG_LEN - 1) / \
 				 CMAN_FRAG_LEN)
 
-/* A message of which something is missing. */
+/* A partially received message. */
 struct cman_frag_buf {
-	u64 incarnation;	/* of the sender; 0: unused */
-	u64 first;		/* sequence number of its first piece */
-	u32 received;		/* set of pieces */
-	size_t len;		/* of the whole; 0: the last one is missing */
+	u64 incarnation;	/* the sender; 0 if unused */
+	u64 first;		/* sequence number of the first fragment */
+	u32 received;		/* bitmap of fragments */
+	size_t len;		/* total length; 0 until the last fragment arrives */
 	u8 data[CMAN_MSG_MAX];
 };
 
-/* Two, since packets change places. */
+/* Two buffers, because the packets of consecutive messages may be reordered. */
 struct cman_reassembly {
 	struct cman_frag_buf bufs[2];
-	u32 next;		/* the one to give up for a third */
+	u32 next;		/* buffer to reuse next */
 };
 
-/* How many packets a message takes; 1: it is sent as it is. */
+/* Return the number of packets for a message of @len bytes; 1 means no fragmentation. */
 u32 cman_frag_count(size_t len);
-/* The piece @nr of a message, as a message of its own; how long that is. */
+/* Build fragment @nr of a message in @frag, and return its length. */
 size_t cman_frag_build(const u8 *data, size_t len, u32 nr, u8 *frag);
 
 /**
- * cman_frag_reassemble() - a piece has come
- * @reasm: of its sender
- * @outer: its packet's
- * @frag: what was in the packet
- * @frag_len: its length
- * @len: set to the length of the message, if that is whole
+ * cman_frag_reassemble() - add a received fragment
+ * @reasm: reassembly state of the sender
+ * @outer: header of the packet
+ * @frag: decrypted payload of the packet
+ * @frag_len: length of @frag
+ * @len: set to the length of the message once it is complete
  *
- * Return: the message, which holds until the next call; NULL: not yet, or
- * nobody cuts a message so.
+ * Return: the complete message, valid until the next call, or NULL if the message is incomplete or
+ * the fragment is malformed.
  */
 const u8 *cman_frag_reassemble(struct cman_reassembly *reasm,
 			       const struct cman_outer *outer, const u8 *frag,
