@@ -4,9 +4,9 @@
  * JOIN, determines whether its previous incarnations count as fenced, and queries the core for
  * permission to admit it. view.c then adds the admitted nodes to the next view.
  */
-#include "liveness.h"
 #include "admit.h"
 #include "emit.h"
+#include "liveness.h"
 
 cman_set cman_joiners_verified(const struct cman_sm *sm)
 {
@@ -246,8 +246,7 @@ static bool was_member(const struct cman_sm *sm, const struct cman_from *from)
 }
 
 /* Return NULL while another incarnation of the same node is also trying to join. */
-static struct cman_joiner *find_joiner(struct cman_sm *sm,
-				       const struct cman_from *from)
+static struct cman_joiner *find_joiner(struct cman_sm *sm, const struct cman_from *from)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[from->index];
 

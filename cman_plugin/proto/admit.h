@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Admission of joining nodes, and queries about the joiners that the coordinator knows. */
-#ifndef _CMAN_PLUGIN_PROTO_ADMIT_H
-#define _CMAN_PLUGIN_PROTO_ADMIT_H
+#ifndef _CMAN_PROTO_ADMIT_H
+#define _CMAN_PROTO_ADMIT_H
 
 #include "state.h"
 
@@ -36,4 +36,4 @@ void cman_admit_rechallenge(struct cman_sm *sm, cman_set set);
 void cman_admit_forget_joiners(struct cman_sm *sm, cman_set set);
 void cman_admit_view_changed(struct cman_sm *sm);
 
-#endif
+#endif /* _CMAN_PROTO_ADMIT_H */

@@ -5,9 +5,9 @@
  * as a batch. Every view includes each member's last delivered sequence number, so all members
  * discard the same duplicates.
  */
-#include "liveness.h"
-#include "emit.h"
 #include "agreed.h"
+#include "emit.h"
+#include "liveness.h"
 
 static struct cman_submit *agreed_pending_at(struct cman_sm *sm, u32 n)
 {
@@ -37,7 +37,7 @@ static u32 agreed_build_local_batch(struct cman_sm *sm, u8 *buf)
 	return n ? (u32)len : 0;
 }
 
-/* Send pending messages to the coordinator, or queue them locally if this node is it. */
+/* Send pending messages to the coordinator. The coordinator queues its own directly. */
 static void agreed_send_pending(struct cman_sm *sm)
 {
 	u32 coordinator = cman_coordinator(sm);
@@ -193,8 +193,7 @@ void cman_agreed_deliver_batch(struct cman_sm *sm, const u8 *value, u32 len)
 		cman_agreed_tick(sm);
 }
 
-enum cman_drop cman_agreed_recv_submit(struct cman_sm *sm, u32 index,
-				       const struct cman_msg *msg)
+enum cman_drop cman_agreed_recv_submit(struct cman_sm *sm, u32 index, const struct cman_msg *msg)
 {
 	struct cman_batch *batch = &sm->agreed.batches[index];
 	enum cman_drop drop = cman_batch_check(msg->value, msg->value_len);

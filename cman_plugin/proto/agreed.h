@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Agreed (totally ordered) messages. */
-#ifndef _CMAN_RECORD_H
-#define _CMAN_RECORD_H
+#ifndef _CMAN_PROTO_AGREED_H
+#define _CMAN_PROTO_AGREED_H
 
 #include "state.h"
 
@@ -9,12 +9,11 @@
 int cman_agreed_submit(struct cman_sm *sm, const u8 *data, size_t len);
 void cman_agreed_tick(struct cman_sm *sm);
 /* Handle a SUBMIT on the coordinator. */
-enum cman_drop cman_agreed_recv_submit(struct cman_sm *sm, u32 index,
-				       const struct cman_msg *msg);
+enum cman_drop cman_agreed_recv_submit(struct cman_sm *sm, u32 index, const struct cman_msg *msg);
 /* Build the next batch in @buf. Return its length, or 0 if no message is queued or fits. */
 u32 cman_agreed_next_batch(struct cman_sm *sm, u8 *buf, size_t max);
 /* Deliver a decided batch. The emitted actions point into @value. */
 void cman_agreed_deliver_batch(struct cman_sm *sm, const u8 *value, u32 len);
 void cman_agreed_view_changed(struct cman_sm *sm);
 
-#endif /* _CMAN_RECORD_H */
+#endif /* _CMAN_PROTO_AGREED_H */

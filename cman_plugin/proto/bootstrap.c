@@ -10,8 +10,8 @@
  * first view therefore lists all other configured nodes as needing a fence. See
  * Documentation/protocol.rst.
  */
-#include "emit.h"
 #include "bootstrap.h"
+#include "emit.h"
 #include "liveness.h"
 
 #define REPORT_INTERVAL_MS 1000	/* between reports of the wait status */
@@ -186,8 +186,7 @@ static void bootstrap_send_ballot(struct cman_sm *sm, cman_set dst, u8 type)
  * An incarnation can be a founder only after the options in its HELLO have been compared with ours,
  * and only if no other incarnation of the node is alive.
  */
-static enum cman_drop bootstrap_check_sender(const struct cman_sm *sm,
-					     const struct cman_from *from)
+static enum cman_drop bootstrap_check_sender(const struct cman_sm *sm, const struct cman_from *from)
 {
 	const struct cman_track *other = &sm->detect.peers[from->index].other;
 

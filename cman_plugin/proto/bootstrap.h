@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Bootstrap: forming a new cluster. */
-#ifndef _CMAN_FORM_H
-#define _CMAN_FORM_H
+#ifndef _CMAN_PROTO_BOOTSTRAP_H
+#define _CMAN_PROTO_BOOTSTRAP_H
 
 #include "state.h"
 
@@ -21,4 +21,4 @@ void cman_bootstrap_reset(struct cman_sm *sm, cman_set off);
 /* A heartbeat from a node cancels the confirmation that it is powered off. */
 void cman_bootstrap_node_alive(struct cman_sm *sm, u32 index);
 
-#endif /* _CMAN_FORM_H */
+#endif /* _CMAN_PROTO_BOOTSTRAP_H */

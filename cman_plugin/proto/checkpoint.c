@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Saving and restoring the protocol state across a daemon restart. */
+#include "checkpoint.h"
 #include "cursor.h"
 #include "detect.h"
-#include "checkpoint.h"
 #include "members.h"
 #include "quorum.h"
 
@@ -29,14 +29,12 @@ void cman_checkpoint_set_mark(const struct cman_sm *sm, struct cman_checkpoint_m
 	mark->form_accepted = sm->bootstrap.accepted;
 }
 
-static bool form_ballot_equal(const struct cman_form_ballot *a,
-			      const struct cman_form_ballot *b)
+static bool form_ballot_equal(const struct cman_form_ballot *a, const struct cman_form_ballot *b)
 {
 	return a->ballot == b->ballot && a->incarnation == b->incarnation;
 }
 
-bool cman_checkpoint_needed(const struct cman_sm *sm,
-			    const struct cman_checkpoint_mark *mark)
+bool cman_checkpoint_needed(const struct cman_sm *sm, const struct cman_checkpoint_mark *mark)
 {
 	/* An incarnation that has ended is never restored. */
 	if (sm->role == CMAN_ROLE_ENDED || sm->leave.lingering)
@@ -128,8 +126,7 @@ static struct cman_entry *find_entry(struct cman_state *state, u32 nodeid)
 }
 
 /* Reset the delivered sequence numbers in @state to their values before @batch. */
-static void rewind_batch(struct cman_state *state,
-			 const struct cman_decision *batch)
+static void rewind_batch(struct cman_state *state, const struct cman_decision *batch)
 {
 	struct cman_agreed_msg amsg;
 	struct cman_entry *entry;

@@ -9,8 +9,8 @@
  * reachability, joiners, pending fences and the leader, and the caller resubmits undelivered local
  * messages.
  */
-#ifndef _CMAN_KEEP_H
-#define _CMAN_KEEP_H
+#ifndef _CMAN_PROTO_CHECKPOINT_H
+#define _CMAN_PROTO_CHECKPOINT_H
 
 #include "sm.h"
 
@@ -32,8 +32,7 @@ struct cman_checkpoint_mark {
 };
 
 void cman_checkpoint_set_mark(const struct cman_sm *sm, struct cman_checkpoint_mark *mark);
-bool cman_checkpoint_needed(const struct cman_sm *sm,
-			    const struct cman_checkpoint_mark *mark);
+bool cman_checkpoint_needed(const struct cman_sm *sm, const struct cman_checkpoint_mark *mark);
 
 /*
  * Return the length, or 0 if @max is too small. The checkpoint includes the recent decisions, which
@@ -68,4 +67,4 @@ bool cman_checkpoint_is_quorate(const struct cman_sm *sm);
 /* True if a peer has a newer view than the restored one. */
 bool cman_checkpoint_is_behind(const struct cman_sm *sm);
 
-#endif /* _CMAN_KEEP_H */
+#endif /* _CMAN_PROTO_CHECKPOINT_H */

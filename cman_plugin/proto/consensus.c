@@ -4,10 +4,10 @@
  * acceptor's messages, and catching up on missed decisions. paxos.c implements the algorithm,
  * quorum.c decides which replies are sufficient, and liveness.c selects the coordinator.
  */
-#include "quorum.h"
-#include "liveness.h"
 #include "consensus.h"
 #include "emit.h"
+#include "liveness.h"
+#include "quorum.h"
 
 static void consensus_send_ballot(struct cman_sm *sm, cman_set dst, u8 type)
 {
@@ -110,7 +110,7 @@ static bool pair_is_majority(const struct cman_sm *sm, u32 index, const u8 *valu
 static cman_set decide_recipients(const struct cman_sm *sm)
 {
 	const u8 *value = sm->paxos.leader.value;
-	cman_set told = 0;
+	cman_set recipients = 0;
 	u32 i;
 
 	/* A view must also reach the nodes that it admits. */
@@ -118,27 +118,27 @@ static cman_set decide_recipients(const struct cman_sm *sm)
 		return sm->all;
 	cman_for_each(i, sm->members)
 		if (!pair_is_majority(sm, i, value))
-			told |= cman_bit(i);
-	return told;
+			recipients |= cman_bit(i);
+	return recipients;
 }
 
 bool cman_consensus_try_decide(struct cman_sm *sm)
 {
 	const struct cman_leader *leader = &sm->paxos.leader;
 	struct cman_msg msg;
-	cman_set told;
+	cman_set recipients;
 
 	if (leader->phase != CMAN_LEADING || !leader->proposing ||
 	    !cman_quorum_reached(sm, leader->answered))
 		return false;
-	told = decide_recipients(sm);
+	recipients = decide_recipients(sm);
 	cman_msg_init(sm, &msg, CMAN_MSG_DECIDE);
 	msg.slot = sm->paxos.slot + 1;
 	msg.value = leader->value;
 	msg.value_len = leader->len;
-	cman_send(sm, told, &msg);
+	cman_send(sm, recipients, &msg);
 	if (sm->config.always_send_decide)
-		sm->consensus.unnotified = sm->members & ~cman_self(sm) & ~told;
+		sm->consensus.unnotified = sm->members & ~cman_self(sm) & ~recipients;
 	return true;
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Multi-Paxos among the members of the current view. */
-#ifndef _CMAN_PLUGIN_PROTO_CONSENSUS_H
-#define _CMAN_PLUGIN_PROTO_CONSENSUS_H
+#ifndef _CMAN_PROTO_CONSENSUS_H
+#define _CMAN_PROTO_CONSENSUS_H
 
 #include "state.h"
 
@@ -55,4 +55,4 @@ enum cman_drop cman_learn_check_decision(struct cman_sm *sm,
 					 const struct cman_from *from,
 					 const struct cman_msg *msg);
 
-#endif
+#endif /* _CMAN_PROTO_CONSENSUS_H */

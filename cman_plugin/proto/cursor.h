@@ -4,8 +4,8 @@
  * or an invalid varint, reads return zero and writes are ignored, so callers check @error once at
  * the end.
  */
-#ifndef _CMAN_CURSOR_H
-#define _CMAN_CURSOR_H
+#ifndef _CMAN_PROTO_CURSOR_H
+#define _CMAN_PROTO_CURSOR_H
 
 #include "portability.h"
 
@@ -36,8 +36,7 @@ static inline u8 *cman_put_reserve(struct cman_writer *w, size_t n)
 	return p;
 }
 
-static inline void cman_put_bytes(struct cman_writer *w, const void *data,
-				  size_t n)
+static inline void cman_put_bytes(struct cman_writer *w, const void *data, size_t n)
 {
 	u8 *p = cman_put_reserve(w, n);
 
@@ -154,4 +153,4 @@ static inline u64 cman_get_varint(struct cman_reader *r, u64 max)
 	return 0;
 }
 
-#endif /* _CMAN_CURSOR_H */
+#endif /* _CMAN_PROTO_CURSOR_H */

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Failure detection. */
-#ifndef _CMAN_PLUGIN_PROTO_DETECT_H
-#define _CMAN_PLUGIN_PROTO_DETECT_H
+#ifndef _CMAN_PROTO_DETECT_H
+#define _CMAN_PROTO_DETECT_H
 
-#include "types.h"
 #include "state.h"
 
 /**
@@ -45,4 +44,4 @@ void cman_detect_view_changed(struct cman_sm *sm);
 void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered);
 cman_set cman_detect_members_to_remove(const struct cman_sm *sm);
 
-#endif
+#endif /* _CMAN_PROTO_DETECT_H */

@@ -25,8 +25,7 @@ struct cman_action *cman_emit(struct cman_sm *sm, enum cman_action_type type)
 	return action;
 }
 
-void cman_log(struct cman_sm *sm, enum cman_log_code code, u32 index, u64 a,
-	      u64 b)
+void cman_log(struct cman_sm *sm, enum cman_log_code code, u32 index, u64 a, u64 b)
 {
 	struct cman_action *action = cman_emit(sm, CMAN_ACT_LOG);
 
@@ -79,8 +78,7 @@ void cman_send(struct cman_sm *sm, cman_set dst, const struct cman_msg *msg)
 	out->used += len;
 }
 
-void cman_terminate(struct cman_sm *sm, enum cman_action_type type,
-		    enum vcs_leave_reason reason)
+void cman_terminate(struct cman_sm *sm, enum cman_action_type type, enum vcs_leave_reason reason)
 {
 	struct cman_action *action = cman_emit(sm, type);
 

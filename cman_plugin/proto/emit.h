@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Emitting actions and messages. */
-#ifndef _CMAN_PLUGIN_PROTO_EMIT_H
-#define _CMAN_PLUGIN_PROTO_EMIT_H
+#ifndef _CMAN_PROTO_EMIT_H
+#define _CMAN_PROTO_EMIT_H
 
 #include "state.h"
 
@@ -13,15 +13,13 @@ static inline u64 cman_pack_timing(const struct cman_track *track)
 
 /* Append an action. On NULL, the caller must leave its state unchanged and retry later. */
 struct cman_action *cman_emit(struct cman_sm *sm, enum cman_action_type type);
-void cman_log(struct cman_sm *sm, enum cman_log_code code, u32 index, u64 a,
-	      u64 b);
+void cman_log(struct cman_sm *sm, enum cman_log_code code, u32 index, u64 a, u64 b);
 /* Initialize @msg. A member also fills in its cluster UUID, generation and slot. */
 void cman_msg_init(struct cman_sm *sm, struct cman_msg *msg, u8 type);
 void cman_send(struct cman_sm *sm, cman_set dst, const struct cman_msg *msg);
 
 /* Emit CMAN_ACT_LEFT or CMAN_ACT_EVICTED, and stop the state machine permanently. */
-void cman_terminate(struct cman_sm *sm, enum cman_action_type type,
-		    enum vcs_leave_reason reason);
+void cman_terminate(struct cman_sm *sm, enum cman_action_type type, enum vcs_leave_reason reason);
 /* Emit CMAN_ACT_JOIN_REFUSED and stop permanently. @index is the node that refused. */
 void cman_terminate_refused(struct cman_sm *sm, enum cman_option option, u32 index);
 
@@ -32,4 +30,4 @@ void cman_send_decisions(struct cman_sm *sm, cman_set dst, u64 slot);
 /* Notify the sender of a packet that its incarnation is no longer a member. */
 void cman_send_evicted(struct cman_sm *sm, const struct cman_from *from);
 
-#endif
+#endif /* _CMAN_PROTO_EMIT_H */

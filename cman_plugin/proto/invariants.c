@@ -3,9 +3,9 @@
  * Invariants of the node sets that allow a minority of the acceptors to decide (P7; see struct
  * cman_vote_count). Only tests link this file.
  */
-#include "liveness.h"
-#include "invariants.h"
 #include "admit.h"
+#include "invariants.h"
+#include "liveness.h"
 
 static const char *check_ended(const struct cman_sm *sm)
 {

@@ -4,8 +4,8 @@
  * for a view that contains this incarnation. admit.c is the coordinator's side.
  */
 #include "emit.h"
-#include "liveness.h"
 #include "join.h"
+#include "liveness.h"
 
 static void join_start(struct cman_sm *sm, u32 index)
 {
@@ -140,8 +140,7 @@ static const struct cman_entry *find_own_entry(const struct cman_sm *sm,
  * because the coordinator that sent a later challenge relies on the response. T2: also reject the
  * view if this node has adopted a newer nodelist in the meantime.
  */
-enum cman_drop cman_join_check_first_view(struct cman_sm *sm,
-					  const struct cman_msg *msg)
+enum cman_drop cman_join_check_first_view(struct cman_sm *sm, const struct cman_msg *msg)
 {
 	enum cman_drop drop = cman_value_check(sm, msg->generation, msg->value,
 					       msg->value_len);

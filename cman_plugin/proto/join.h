@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Joining an existing cluster. */
-#ifndef _CMAN_JOIN_H
-#define _CMAN_JOIN_H
+#ifndef _CMAN_PROTO_JOIN_H
+#define _CMAN_PROTO_JOIN_H
 
 #include "state.h"
 
@@ -13,7 +13,6 @@ enum cman_drop cman_join_recv(struct cman_sm *sm,
 			      const struct cman_from *from,
 			      const struct cman_msg *msg);
 /* Return CMAN_DROP_NONE if @msg is this node's first view, which is decoded into sm->next. */
-enum cman_drop cman_join_check_first_view(struct cman_sm *sm,
-					  const struct cman_msg *msg);
+enum cman_drop cman_join_check_first_view(struct cman_sm *sm, const struct cman_msg *msg);
 
-#endif /* _CMAN_JOIN_H */
+#endif /* _CMAN_PROTO_JOIN_H */

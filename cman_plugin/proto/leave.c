@@ -4,9 +4,9 @@
  * until the remaining members have learned the view. A node also leaves when a peer reports that it
  * was evicted, or when it finds a stronger cluster with the same key.
  */
-#include "liveness.h"
 #include "emit.h"
 #include "leave.h"
+#include "liveness.h"
 
 /* Short enough for a leave to complete within two seconds. */
 #define LINGER_MS 1200

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Leaving the cluster, voluntarily or by eviction. */
-#ifndef _CMAN_LEAVE_H
-#define _CMAN_LEAVE_H
+#ifndef _CMAN_PROTO_LEAVE_H
+#define _CMAN_PROTO_LEAVE_H
 
 #include "state.h"
 
@@ -19,4 +19,4 @@ void cman_leave_handle_removal(struct cman_sm *sm);
 void cman_leave_linger(struct cman_sm *sm);
 void cman_leave_view_changed(struct cman_sm *sm);
 
-#endif /* _CMAN_LEAVE_H */
+#endif /* _CMAN_PROTO_LEAVE_H */

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Read-only queries about the peer state that detect.c maintains. */
-#ifndef _CMAN_PLUGIN_PROTO_LIVENESS_H
-#define _CMAN_PLUGIN_PROTO_LIVENESS_H
+#ifndef _CMAN_PROTO_LIVENESS_H
+#define _CMAN_PROTO_LIVENESS_H
 
 #include "members.h"
-#include "state.h"
 
 /* The detection time: a node that is silent for this long is suspect. */
 static inline u64 cman_detection_ms(const struct cman_sm *sm)
@@ -24,8 +23,7 @@ static inline bool cman_is_recent(const struct cman_sm *sm, u64 last_rx_ms)
 }
 
 /* Advance the timestamp @since_ms by the time that this node was paused. */
-static inline u64 cman_postpone(const struct cman_sm *sm, u64 since_ms,
-				u32 late_ms)
+static inline u64 cman_postpone(const struct cman_sm *sm, u64 since_ms, u32 late_ms)
 {
 	return since_ms ? min_t(u64, since_ms + late_ms, sm->now) : 0;
 }
@@ -71,4 +69,4 @@ u64 cman_member_slot(const struct cman_sm *sm, u32 index);
  */
 u32 cman_coordinator(const struct cman_sm *sm);
 
-#endif
+#endif /* _CMAN_PROTO_LIVENESS_H */

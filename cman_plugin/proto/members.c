@@ -90,8 +90,7 @@ void cman_view_fill(const struct cman_sm *sm, struct cman_view *view)
 		view->fenced[view->nr_fenced++] = cman_nodeid(sm, k);
 }
 
-enum cman_drop cman_value_check(struct cman_sm *sm, u64 generation,
-				const u8 *value, size_t len)
+enum cman_drop cman_value_check(struct cman_sm *sm, u64 generation, const u8 *value, size_t len)
 {
 	enum cman_drop drop;
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* The current view and nodelist, and simple queries about them. */
-#ifndef _CMAN_MEMBERS_H
-#define _CMAN_MEMBERS_H
+#ifndef _CMAN_PROTO_MEMBERS_H
+#define _CMAN_PROTO_MEMBERS_H
 
 #include "state.h"
 
@@ -67,8 +67,7 @@ static inline struct cman_entry *cman_member_entry(struct cman_sm *sm, u32 index
 	return &sm->state.members[sm->entry_of[index]];
 }
 
-static inline bool cman_uuid_equal(const struct vcs_uuid *a,
-				   const struct vcs_uuid *b)
+static inline bool cman_uuid_equal(const struct vcs_uuid *a, const struct vcs_uuid *b)
 {
 	return !memcmp(a, b, sizeof(*a));
 }
@@ -78,8 +77,7 @@ bool cman_is_member(struct cman_sm *sm, u32 index, u64 incarnation);
 u64 cman_member_incarnation(const struct cman_sm *sm, u32 nodeid);
 
 /* Validate a value for a decision in @generation. A view is decoded into sm->next. */
-enum cman_drop cman_value_check(struct cman_sm *sm, u64 generation,
-				const u8 *value, size_t len);
+enum cman_drop cman_value_check(struct cman_sm *sm, u64 generation, const u8 *value, size_t len);
 /* Validate the view in sm->next against the nodelist. */
 enum cman_drop cman_next_view_check(const struct cman_sm *sm);
 /* Install @nodes, which must contain this node, as the current nodelist. */
@@ -90,4 +88,4 @@ void cman_members_install_view(struct cman_sm *sm);
 /* Convert the current view to the form in which it is published. */
 void cman_view_fill(const struct cman_sm *sm, struct cman_view *view);
 
-#endif /* _CMAN_MEMBERS_H */
+#endif /* _CMAN_PROTO_MEMBERS_H */

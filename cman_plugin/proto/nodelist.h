@@ -9,8 +9,8 @@
  *
  * 	version 0  -->  version 1 (joint: both 0 and 2)  -->  version 2
  */
-#ifndef _CMAN_NODES_H
-#define _CMAN_NODES_H
+#ifndef _CMAN_PROTO_NODELIST_H
+#define _CMAN_PROTO_NODELIST_H
 
 #include "cursor.h"
 #include "set.h"
@@ -121,4 +121,4 @@ bool cman_has_votes(const struct cman_nodelist *nodes, cman_set set, u32 need);
 	     index##_left && (index = cman_lowest_nodeid(nodes, index##_left), true); \
 	     index##_left &= ~cman_bit(index))
 
-#endif /* _CMAN_NODES_H */
+#endif /* _CMAN_PROTO_NODELIST_H */

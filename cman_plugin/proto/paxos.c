@@ -12,8 +12,7 @@ bool cman_paxos_promise(struct cman_paxos *paxos, u64 ballot)
 	return true;
 }
 
-bool cman_paxos_accept(struct cman_paxos *paxos, u64 ballot, const u8 *value,
-		       u32 len)
+bool cman_paxos_accept(struct cman_paxos *paxos, u64 ballot, const u8 *value, u32 len)
 {
 	struct cman_acceptor *acceptor = &paxos->acceptor;
 
@@ -26,8 +25,7 @@ bool cman_paxos_accept(struct cman_paxos *paxos, u64 ballot, const u8 *value,
 }
 
 /* This is safe because a ballot proposes only one value per slot. */
-bool cman_paxos_implies_decision(const struct cman_paxos *paxos, u64 ballot,
-				 u64 slot)
+bool cman_paxos_implies_decision(const struct cman_paxos *paxos, u64 ballot, u64 slot)
 {
 	return slot == paxos->slot + 1 && ballot == paxos->acceptor.ballot;
 }
@@ -120,8 +118,7 @@ void cman_paxos_step_down(struct cman_paxos *paxos)
 	paxos->leader.answered = 0;
 }
 
-const struct cman_decision *cman_paxos_decide_proposal(struct cman_paxos *paxos,
-						       u64 generation)
+const struct cman_decision *cman_paxos_decide_proposal(struct cman_paxos *paxos, u64 generation)
 {
 	struct cman_leader *leader = &paxos->leader;
 
@@ -145,8 +142,7 @@ const struct cman_decision *cman_paxos_decide(struct cman_paxos *paxos,
 	return decided;
 }
 
-const struct cman_decision *cman_paxos_get_decision(const struct cman_paxos *paxos,
-						    u64 slot)
+const struct cman_decision *cman_paxos_get_decision(const struct cman_paxos *paxos, u64 slot)
 {
 	const struct cman_decision *decided = &paxos->ring[slot % CMAN_RING];
 

@@ -19,8 +19,8 @@
  * The leader proposes for consecutive slots under one ballot. A single promise covers them all,
  * because the acceptor has accepted nothing for later slots and rejects lower ballots from then on.
  */
-#ifndef _CMAN_PAXOS_H
-#define _CMAN_PAXOS_H
+#ifndef _CMAN_PROTO_PAXOS_H
+#define _CMAN_PROTO_PAXOS_H
 
 #include "types.h"
 
@@ -69,11 +69,9 @@ struct cman_paxos {
 
 /* Acceptor. Both functions return false if a higher ballot has been promised. */
 bool cman_paxos_promise(struct cman_paxos *paxos, u64 ballot);
-bool cman_paxos_accept(struct cman_paxos *paxos, u64 ballot, const u8 *value,
-		       u32 len);
+bool cman_paxos_accept(struct cman_paxos *paxos, u64 ballot, const u8 *value, u32 len);
 /* Given that @ballot has decided @slot, return true if our accepted value is that decision. */
-bool cman_paxos_implies_decision(const struct cman_paxos *paxos, u64 ballot,
-				 u64 slot);
+bool cman_paxos_implies_decision(const struct cman_paxos *paxos, u64 ballot, u64 slot);
 
 /* Proposer. These functions return false if the ballot or the reply is stale. */
 bool cman_paxos_prepare(struct cman_paxos *paxos);
@@ -91,14 +89,12 @@ void cman_paxos_observe_ballot(struct cman_paxos *paxos, u64 ballot);
 void cman_paxos_step_down(struct cman_paxos *paxos);
 
 /* Learner. Both functions decide the next slot and return its entry in the ring. */
-const struct cman_decision *cman_paxos_decide_proposal(struct cman_paxos *paxos,
-						       u64 generation);
+const struct cman_decision *cman_paxos_decide_proposal(struct cman_paxos *paxos, u64 generation);
 const struct cman_decision *cman_paxos_decide(struct cman_paxos *paxos,
 					      u64 generation, const u8 *value,
 					      u32 len);
 /* Return NULL if the decision for @slot is no longer in the ring. */
-const struct cman_decision *cman_paxos_get_decision(const struct cman_paxos *paxos,
-						    u64 slot);
+const struct cman_decision *cman_paxos_get_decision(const struct cman_paxos *paxos, u64 slot);
 /* Record a decision from a first view or a checkpoint, and continue after @slot. */
 const struct cman_decision *cman_paxos_learn(struct cman_paxos *paxos, u64 slot,
 					     u64 generation, const u8 *value,
@@ -106,4 +102,4 @@ const struct cman_decision *cman_paxos_learn(struct cman_paxos *paxos, u64 slot,
 /* The set of acceptors has changed, so all promises are discarded. */
 void cman_paxos_new_generation(struct cman_paxos *paxos);
 
-#endif /* _CMAN_PAXOS_H */
+#endif /* _CMAN_PROTO_PAXOS_H */

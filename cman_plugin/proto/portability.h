@@ -4,8 +4,8 @@
  * little-endian accessors, bit operations, and copies of the structures from include/linux/vcs.h,
  * which user space cannot include.
  */
-#ifndef _CMAN_PURE_H
-#define _CMAN_PURE_H
+#ifndef _CMAN_PROTO_PORTABILITY_H
+#define _CMAN_PROTO_PORTABILITY_H
 
 #ifdef __KERNEL__
 
@@ -134,4 +134,4 @@ struct vcs_join_info {
 
 #endif /* __KERNEL__ */
 
-#endif /* _CMAN_PURE_H */
+#endif /* _CMAN_PROTO_PORTABILITY_H */

@@ -3,8 +3,8 @@
  * Named presets for the failure detection timing. bench/protocol measures how much packet loss and
  * delay each tolerates; the results are in Documentation/cman.rst.
  */
-#ifndef _CMAN_PROFILE_H
-#define _CMAN_PROFILE_H
+#ifndef _CMAN_PROTO_PROFILE_H
+#define _CMAN_PROTO_PROFILE_H
 
 #include "portability.h"
 
@@ -18,4 +18,4 @@ static const struct cman_profile {
 	{ "fast", 20, 12 },
 };
 
-#endif /* _CMAN_PROFILE_H */
+#endif /* _CMAN_PROTO_PROFILE_H */

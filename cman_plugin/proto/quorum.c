@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Quorum for Paxos decisions, and the quorate state that is reported to the core. */
-#include "quorum.h"
 #include "admit.h"
 #include "emit.h"
 #include "liveness.h"
+#include "quorum.h"
 
 /*
  * P2: acceptors with a majority of all configured votes can decide, because any two majorities
@@ -23,9 +23,7 @@
  * With two_node there are no other nodes, and one vote is enough. Documentation/protocol.rst has
  * the proof.
  */
-
-bool cman_may_decide(const struct cman_config *config,
-		     const struct cman_vote_count *count)
+bool cman_may_decide(const struct cman_config *config, const struct cman_vote_count *count)
 {
 	cman_set answered = count->answered & count->acceptors;
 	cman_set silent = count->acceptors & ~answered;
@@ -79,8 +77,7 @@ bool cman_quorum_rejects_msg(const struct cman_sm *sm, const struct cman_from *f
 	       memcmp(acceptor->value, msg->value, msg->value_len);
 }
 
-static bool is_live_member(const struct cman_sm *sm,
-			   const struct cman_track *track)
+static bool is_live_member(const struct cman_sm *sm, const struct cman_track *track)
 {
 	return cman_is_recent(sm, track->last_rx_ms) &&
 	       track->role == CMAN_ROLE_MEMBER &&

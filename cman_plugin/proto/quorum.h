@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Quorum for Paxos decisions, and the quorate state that is reported to the core. */
-#ifndef _CMAN_PLUGIN_PROTO_QUORUM_H
-#define _CMAN_PLUGIN_PROTO_QUORUM_H
+#ifndef _CMAN_PROTO_QUORUM_H
+#define _CMAN_PROTO_QUORUM_H
 
-#include "types.h"
 #include "state.h"
 
 /**
@@ -32,8 +31,7 @@ struct cman_vote_count {
 	u32 need;
 };
 
-bool cman_may_decide(const struct cman_config *config,
-		     const struct cman_vote_count *count);
+bool cman_may_decide(const struct cman_config *config, const struct cman_vote_count *count);
 
 /* True if the replies from @answered are sufficient for a decision (P2, P7). */
 bool cman_quorum_reached(const struct cman_sm *sm, cman_set answered);
@@ -51,4 +49,4 @@ bool cman_is_quorate(const struct cman_sm *sm);
 /* True if a live peer has a newer view. */
 bool cman_is_behind(const struct cman_sm *sm);
 
-#endif
+#endif /* _CMAN_PROTO_QUORUM_H */

@@ -13,9 +13,9 @@
  * node. T2: a nodelist is created only after a majority has stored its predecessor. A non-member
  * adopts any newer nodelist, and joins or bootstraps only with nodes that have the same one.
  */
-#include "reconfig.h"
-#include "liveness.h"
 #include "emit.h"
+#include "liveness.h"
+#include "reconfig.h"
 
 /* Skips any version that the powered-off nodes can have reached. Two forced versions may tie. */
 #define FORCED_VERSION_STEP	0x10000

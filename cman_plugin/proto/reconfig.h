@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Online changes of the nodelist. Functions that return a nodelist leave it to sm.c to install. */
-#ifndef _CMAN_CHANGE_H
-#define _CMAN_CHANGE_H
+#ifndef _CMAN_PROTO_RECONFIG_H
+#define _CMAN_PROTO_RECONFIG_H
 
 #include "state.h"
 
@@ -21,4 +21,4 @@ cman_set cman_reconfig_stored_by(const struct cman_sm *sm, u64 version);
 /* True if this member lacks quorum and the nodes that could restore it have another nodelist. */
 bool cman_reconfig_is_outdated(const struct cman_sm *sm);
 
-#endif /* _CMAN_CHANGE_H */
+#endif /* _CMAN_PROTO_RECONFIG_H */

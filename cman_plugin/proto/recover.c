@@ -5,9 +5,9 @@
  * requests a pre-quorum fence. two_node is the simplest case. quorum.c determines when the
  * remaining acceptors may decide.
  */
-#include "liveness.h"
-#include "emit.h"
 #include "admit.h"
+#include "emit.h"
+#include "liveness.h"
 #include "recover.h"
 
 static bool is_superseded(struct cman_sm *sm, u32 index)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Recovery from the loss of a majority (P7), including pre-quorum fencing. */
-#ifndef _CMAN_RECOVER_H
-#define _CMAN_RECOVER_H
+#ifndef _CMAN_PROTO_RECOVER_H
+#define _CMAN_PROTO_RECOVER_H
 
 #include "state.h"
 
@@ -17,4 +17,4 @@ void cman_recover_view_changed(struct cman_sm *sm);
 /* The administrator has asserted that @members are powered off. */
 void cman_recover_mark_ended(struct cman_sm *sm, cman_set members);
 
-#endif /* _CMAN_RECOVER_H */
+#endif /* _CMAN_PROTO_RECOVER_H */

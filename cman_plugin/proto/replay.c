@@ -58,8 +58,7 @@ static struct cman_sender *replay_find_sender(struct cman_replay *replay, u64 in
  * The fastest packet gives the offset between the two clocks. Drift of up to 1 ms per packet is
  * absorbed; a larger drift is corrected by the next probe.
  */
-static bool packet_is_delayed(struct cman_sender *sender, u32 sent_ms, u64 now_ms,
-			      u32 late_ms)
+static bool packet_is_delayed(struct cman_sender *sender, u32 sent_ms, u64 now_ms, u32 late_ms)
 {
 	u32 offset = (u32)now_ms - sent_ms;
 	s32 delay = (s32)(offset - sender->clock_offset_ms);
@@ -126,8 +125,7 @@ u32 cman_replay_add_sender(struct cman_replay *replay, u64 member,
 	return sender - replay->senders;
 }
 
-bool cman_replay_is_duplicate_nodeid(const struct cman_replay *replay, u64 now_ms,
-				     u32 dead_ms)
+bool cman_replay_is_duplicate_nodeid(const struct cman_replay *replay, u64 now_ms, u32 dead_ms)
 {
 	const struct cman_sender *a = &replay->senders[0];
 	const struct cman_sender *b = &replay->senders[1];

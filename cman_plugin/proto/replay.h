@@ -11,8 +11,8 @@
  * The caller keeps one zero-initialized struct cman_replay per node, provides the locking, and
  * passes in only authenticated packets.
  */
-#ifndef _CMAN_REPLAY_H
-#define _CMAN_REPLAY_H
+#ifndef _CMAN_PROTO_REPLAY_H
+#define _CMAN_PROTO_REPLAY_H
 
 #include "wire.h"
 
@@ -71,7 +71,6 @@ u32 cman_replay_add_sender(struct cman_replay *replay, u64 member,
  * True if two hosts use this node ID: two incarnations are alive, and each kept sending for more
  * than @dead_ms after the other appeared.
  */
-bool cman_replay_is_duplicate_nodeid(const struct cman_replay *replay, u64 now_ms,
-				     u32 dead_ms);
+bool cman_replay_is_duplicate_nodeid(const struct cman_replay *replay, u64 now_ms, u32 dead_ms);
 
-#endif /* _CMAN_REPLAY_H */
+#endif /* _CMAN_PROTO_REPLAY_H */

@@ -3,8 +3,8 @@
  * A set of nodes, as a bitmask of nodelist indexes. Use |, &, ~ and ==; the empty set is 0. The
  * type is __bitwise so that sparse catches confusion with node IDs, indexes and votes.
  */
-#ifndef _CMAN_SET_H
-#define _CMAN_SET_H
+#ifndef _CMAN_PROTO_SET_H
+#define _CMAN_PROTO_SET_H
 
 #include "portability.h"
 
@@ -51,4 +51,4 @@ static inline u32 cman_set_first(cman_set set)
 	     index##_left && (index = __ffs64(index##_left), true);	\
 	     index##_left &= index##_left - 1)
 
-#endif /* _CMAN_SET_H */
+#endif /* _CMAN_PROTO_SET_H */

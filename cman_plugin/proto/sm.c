@@ -18,16 +18,16 @@
  * They share the helpers in nodelist.c, members.c, liveness.c and emit.c.
  */
 #include "admit.h"
-#include "reconfig.h"
-#include "liveness.h"
+#include "agreed.h"
+#include "bootstrap.h"
 #include "consensus.h"
 #include "detect.h"
 #include "emit.h"
-#include "bootstrap.h"
 #include "join.h"
 #include "leave.h"
+#include "liveness.h"
 #include "quorum.h"
-#include "agreed.h"
+#include "reconfig.h"
 #include "recover.h"
 #include "sm.h"
 #include "view.h"
@@ -566,8 +566,7 @@ static void sm_send_hello(struct cman_sm *sm)
 	cman_send(sm, sm->all, &msg);
 }
 
-void cman_sm_step(struct cman_sm *sm, const struct cman_event *event,
-		  struct cman_actions *actions)
+void cman_sm_step(struct cman_sm *sm, const struct cman_event *event, struct cman_actions *actions)
 {
 	u64 slot;
 

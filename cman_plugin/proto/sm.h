@@ -3,11 +3,10 @@
  * Entry points of the protocol state machine, for one node in one cluster. The caller serializes
  * all calls. Documentation/protocol.rst describes the protocol and why it is safe.
  */
-#ifndef _CMAN_PLUGIN_PROTO_SM_H
-#define _CMAN_PLUGIN_PROTO_SM_H
+#ifndef _CMAN_PROTO_SM_H
+#define _CMAN_PROTO_SM_H
 
 #include "state.h"
-#include "types.h"
 
 /**
  * cman_sm_init() - start a new incarnation
@@ -27,8 +26,7 @@ void cman_sm_init(struct cman_sm *sm, const struct cman_config *config,
 /**
  * Process one event, and replace the contents of @actions with the resulting actions.
  */
-void cman_sm_step(struct cman_sm *sm, const struct cman_event *event,
-		  struct cman_actions *actions);
+void cman_sm_step(struct cman_sm *sm, const struct cman_event *event, struct cman_actions *actions);
 
 /* A summary of the state, for status output and the simulator. */
 struct cman_status {
@@ -51,4 +49,4 @@ void cman_sm_status(const struct cman_sm *sm, struct cman_status *status);
 /* Return NULL if the configuration is valid, otherwise an error in the form "option: problem". */
 const char *cman_config_check(const struct cman_config *config);
 
-#endif
+#endif /* _CMAN_PROTO_SM_H */

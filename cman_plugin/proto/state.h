@@ -6,8 +6,8 @@
  * Times are in milliseconds on the caller's clock, and 0 means never. Nodes are identified by their
  * index in the nodelist unless a field is described as a node ID.
  */
-#ifndef _CMAN_STATE_H
-#define _CMAN_STATE_H
+#ifndef _CMAN_PROTO_STATE_H
+#define _CMAN_PROTO_STATE_H
 
 #include "paxos.h"
 #include "types.h"
@@ -290,4 +290,4 @@ struct cman_sm {
 	u8 buf[CMAN_MSG_MAX];
 };
 
-#endif /* _CMAN_STATE_H */
+#endif /* _CMAN_PROTO_STATE_H */

@@ -60,8 +60,7 @@ const char *cman_drop_text(enum cman_drop drop)
 	return drop < CMAN_DROP_COUNT && names[drop] ? names[drop] : "?";
 }
 
-void cman_set_text(const struct cman_config *config, cman_set set, char *text,
-		   size_t len)
+void cman_set_text(const struct cman_config *config, cman_set set, char *text, size_t len)
 {
 	size_t used = 0;
 	u32 i;
@@ -429,8 +428,7 @@ static struct cman_repeat *repeat_lookup(struct cman_repeats *repeats,
  *
  * Return: the number of occurrences including this one, so 1 for a new entry.
  */
-u32 cman_repeats_count(struct cman_repeats *repeats,
-		       const struct cman_action *line, u64 now_ms)
+u32 cman_repeats_count(struct cman_repeats *repeats, const struct cman_action *line, u64 now_ms)
 {
 	struct cman_repeat *repeat = repeat_lookup(repeats, line);
 

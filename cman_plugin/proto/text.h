@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Human-readable text for the protocol's codes, and counting of repeated log entries. */
-#ifndef _CMAN_PLUGIN_PROTO_TEXT_H
-#define _CMAN_PLUGIN_PROTO_TEXT_H
+#ifndef _CMAN_PROTO_TEXT_H
+#define _CMAN_PROTO_TEXT_H
 
 #include "wire.h"
-#include "types.h"
 
 const char *cman_suspect_text(enum cman_suspect_reason reason);
 const char *cman_role_text(enum cman_role role);
@@ -21,8 +20,7 @@ int cman_refusal_text(const struct cman_action *action, char *text, size_t len);
 void cman_log_text(const struct cman_config *config,
 		   const struct cman_action *action, char *text, size_t len);
 /* Format @set as a list of node IDs such as "1,3,4", or as "none". */
-void cman_set_text(const struct cman_config *config, cman_set set, char *text,
-		   size_t len);
+void cman_set_text(const struct cman_config *config, cman_set set, char *text, size_t len);
 
 /* Enough for two recurring log entries per node. */
 #define CMAN_REPEATS_MAX	(2 * CMAN_NODES_MAX)
@@ -39,7 +37,6 @@ struct cman_repeats {
 	struct cman_repeat list[CMAN_REPEATS_MAX];
 };
 
-u32 cman_repeats_count(struct cman_repeats *repeats,
-		       const struct cman_action *line, u64 now_ms);
+u32 cman_repeats_count(struct cman_repeats *repeats, const struct cman_action *line, u64 now_ms);
 
-#endif
+#endif /* _CMAN_PROTO_TEXT_H */

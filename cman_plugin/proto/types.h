@@ -16,8 +16,8 @@
  *
  * Data that an action points to is valid until the next event.
  */
-#ifndef _CMAN_TYPES_H
-#define _CMAN_TYPES_H
+#ifndef _CMAN_PROTO_TYPES_H
+#define _CMAN_PROTO_TYPES_H
 
 #include "nodelist.h"
 
@@ -416,4 +416,4 @@ struct cman_actions {
 	u8 arena[CMAN_ARENA_SIZE];
 };
 
-#endif /* _CMAN_TYPES_H */
+#endif /* _CMAN_PROTO_TYPES_H */

@@ -111,8 +111,7 @@ static bool get_lists(struct cman_reader *r, struct cman_state *state)
 	return true;
 }
 
-enum cman_drop cman_state_decode(struct cman_state *state, const u8 *buf,
-				 size_t len)
+enum cman_drop cman_state_decode(struct cman_state *state, const u8 *buf, size_t len)
 {
 	struct cman_reader r = { .p = buf, .len = len };
 	bool ok;
@@ -150,8 +149,7 @@ size_t cman_batch_start(u8 *buf)
 	return BATCH_HDR_LEN;
 }
 
-bool cman_batch_add(u8 *buf, size_t *len, size_t max,
-		    const struct cman_agreed_msg *amsg)
+bool cman_batch_add(u8 *buf, size_t *len, size_t max, const struct cman_agreed_msg *amsg)
 {
 	u16 nr = get_unaligned_le16(buf + 1);
 	u8 *p = buf + *len;
@@ -167,8 +165,7 @@ bool cman_batch_add(u8 *buf, size_t *len, size_t max,
 	return true;
 }
 
-bool cman_batch_next(const u8 *buf, size_t len, size_t *pos,
-		     struct cman_agreed_msg *amsg)
+bool cman_batch_next(const u8 *buf, size_t len, size_t *pos, struct cman_agreed_msg *amsg)
 {
 	struct cman_reader r;
 

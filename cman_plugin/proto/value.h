@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* The values that Paxos decides, and their canonical encoding. */
-#ifndef _CMAN_VALUE_H
-#define _CMAN_VALUE_H
+#ifndef _CMAN_PROTO_VALUE_H
+#define _CMAN_PROTO_VALUE_H
 
 #include "types.h"
 
@@ -62,8 +62,7 @@ struct cman_state {
 };
 
 size_t cman_state_encode(const struct cman_state *state, u8 *buf, size_t max);
-enum cman_drop cman_state_decode(struct cman_state *state, const u8 *buf,
-				 size_t len);
+enum cman_drop cman_state_decode(struct cman_state *state, const u8 *buf, size_t len);
 
 struct cman_agreed_msg {
 	u32 nodeid;		/* the sender */
@@ -77,11 +76,9 @@ struct cman_agreed_msg {
  * batch is full, cman_batch_add() returns false and leaves it unchanged.
  */
 size_t cman_batch_start(u8 *buf);
-bool cman_batch_add(u8 *buf, size_t *len, size_t max,
-		    const struct cman_agreed_msg *amsg);
+bool cman_batch_add(u8 *buf, size_t *len, size_t max, const struct cman_agreed_msg *amsg);
 /* Validate a batch before iterating over it with cman_batch_next(). */
 enum cman_drop cman_batch_check(const u8 *buf, size_t len);
-bool cman_batch_next(const u8 *buf, size_t len, size_t *pos,
-		     struct cman_agreed_msg *amsg);
+bool cman_batch_next(const u8 *buf, size_t len, size_t *pos, struct cman_agreed_msg *amsg);
 
-#endif /* _CMAN_VALUE_H */
+#endif /* _CMAN_PROTO_VALUE_H */

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Choice of the next view on the coordinator: which members to remove and which nodes to add. */
-#include "quorum.h"
+#include "admit.h"
 #include "emit.h"
 #include "liveness.h"
-#include "admit.h"
+#include "quorum.h"
 #include "view.h"
 
 static u32 departure_reason(const struct cman_sm *sm, u32 index)

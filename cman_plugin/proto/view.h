@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Choice of the next view. */
-#ifndef _CMAN_VIEW_H
-#define _CMAN_VIEW_H
+#ifndef _CMAN_PROTO_VIEW_H
+#define _CMAN_PROTO_VIEW_H
 
 #include "state.h"
 
@@ -13,4 +13,4 @@
 bool cman_view_build_next(struct cman_sm *sm, cman_set failed, const struct cman_nodelist *nodelist,
 			  bool *pending);
 
-#endif /* _CMAN_VIEW_H */
+#endif /* _CMAN_PROTO_VIEW_H */

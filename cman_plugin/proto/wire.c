@@ -73,8 +73,7 @@ void cman_outer_encode(const struct cman_outer *outer, u8 *buf)
 	cman_put_bytes(&w, outer->nonce, CMAN_NONCE_LEN);
 }
 
-enum cman_drop cman_outer_decode(struct cman_outer *outer, u64 cluster,
-				 const u8 *buf, size_t len)
+enum cman_drop cman_outer_decode(struct cman_outer *outer, u64 cluster, const u8 *buf, size_t len)
 {
 	struct cman_reader r = { .p = buf, .len = len };
 	u16 reserved;
@@ -104,8 +103,7 @@ enum cman_drop cman_outer_decode(struct cman_outer *outer, u64 cluster,
 	return CMAN_DROP_NONE;
 }
 
-void cman_options_from_config(struct cman_options *options,
-			      const struct cman_config *config)
+void cman_options_from_config(struct cman_options *options, const struct cman_config *config)
 {
 	options->nodelist_digest = config->nodelist_digest;
 	options->heartbeat_ms = config->heartbeat_ms;
@@ -118,8 +116,7 @@ void cman_options_from_config(struct cman_options *options,
 			 (config->reboot_fences ? CMAN_OPTF_REBOOT_FENCES : 0);
 }
 
-enum cman_option cman_options_compare(const struct cman_options *a,
-				      const struct cman_options *b)
+enum cman_option cman_options_compare(const struct cman_options *a, const struct cman_options *b)
 {
 	u32 flags = a->flags ^ b->flags;
 
@@ -376,8 +373,7 @@ void cman_link_encode(const struct cman_link *link, u8 *buf)
 	cman_put_u64(&w, link->mac);
 }
 
-enum cman_drop cman_link_decode(struct cman_link *link, const u8 *buf,
-				size_t len)
+enum cman_drop cman_link_decode(struct cman_link *link, const u8 *buf, size_t len)
 {
 	struct cman_reader r = { .p = buf, .len = len };
 
@@ -433,8 +429,7 @@ size_t cman_frag_build(const u8 *data, size_t len, u32 nr, u8 *frag)
 	return CMAN_FRAG_HDR_LEN + frag_len;
 }
 
-static struct cman_frag_buf *frag_get_buf(struct cman_reassembly *reasm, u64 incarnation,
-					  u64 first)
+static struct cman_frag_buf *frag_get_buf(struct cman_reassembly *reasm, u64 incarnation, u64 first)
 {
 	struct cman_frag_buf *buf;
 	u32 i;

@@ -7,8 +7,8 @@
  * eight bytes. Decoders validate every length, count and ID, and their output must not be used
  * after a failure.
  */
-#ifndef _CMAN_PLUGIN_PROTO_WIRE_H
-#define _CMAN_PLUGIN_PROTO_WIRE_H
+#ifndef _CMAN_PROTO_WIRE_H
+#define _CMAN_PROTO_WIRE_H
 
 #include "types.h"
 
@@ -54,8 +54,7 @@ void cman_outer_encode(const struct cman_outer *outer, u8 *buf);
  * Decode the header and check it against @cluster. After CMAN_DROP_VERSION or CMAN_DROP_CLUSTER,
  * @outer still identifies the claimed sender.
  */
-enum cman_drop cman_outer_decode(struct cman_outer *outer, u64 cluster,
-				 const u8 *buf, size_t len);
+enum cman_drop cman_outer_decode(struct cman_outer *outer, u64 cluster, const u8 *buf, size_t len);
 
 /* The highest valid ballot number, chosen so that incrementing it cannot wrap. */
 #define CMAN_BALLOT_MAX		0x7fffffffU
@@ -127,11 +126,9 @@ struct cman_options {
 #define CMAN_OPTF_WAIT_FOR_ALL	(1U << 1)
 #define CMAN_OPTF_REBOOT_FENCES	(1U << 2)
 
-void cman_options_from_config(struct cman_options *options,
-			      const struct cman_config *config);
+void cman_options_from_config(struct cman_options *options, const struct cman_config *config);
 /* Return the first option that differs, or CMAN_OPT_NONE. */
-enum cman_option cman_options_compare(const struct cman_options *a,
-				      const struct cman_options *b);
+enum cman_option cman_options_compare(const struct cman_options *a, const struct cman_options *b);
 
 /**
  * struct cman_msg - a decoded protocol message
@@ -233,8 +230,7 @@ struct cman_link {
 
 /* The encoded length is CMAN_LINK_LEN. */
 void cman_link_encode(const struct cman_link *link, u8 *buf);
-enum cman_drop cman_link_decode(struct cman_link *link, const u8 *buf,
-				size_t len);
+enum cman_drop cman_link_decode(struct cman_link *link, const u8 *buf, size_t len);
 /* The encoded length is CMAN_REMOVAL_NOTICE_LEN. Decoding returns false for other packets. */
 void cman_removal_notice_encode(const struct cman_removal_notice *notice, u8 *buf);
 bool cman_removal_notice_decode(struct cman_removal_notice *notice, const u8 *buf, size_t len);
@@ -289,4 +285,4 @@ const u8 *cman_frag_reassemble(struct cman_reassembly *reasm,
 			       const struct cman_outer *outer, const u8 *frag,
 			       size_t frag_len, size_t *len);
 
-#endif
+#endif /* _CMAN_PROTO_WIRE_H */
