@@ -26,17 +26,17 @@ VCSCTL_RESULTS = (
     ('join beta -p template -o callback_timeout=x', 1, "'callback_timeout=x'"),
     ('status nonesuch', 3, 'cluster nonesuch: no such cluster in this network namespace'),
     ('nodes nonesuch', 3, 'no such cluster in this network namespace'),
-    ('fence alpha 9 --yes', 3, 'no such member'),
+    ('fence alpha 9 --yes', 3, 'node 9 is not a member'),
     ('fence alpha 7 --yes', 1, 'does not support agreed messages'),
-    ('fence alpha 7', 2, 'no terminal'),
-    ('confirm alpha 9 --yes', 3, 'no fence of it is pending'),
-    ('fence -l alpha', 0, 'nothing to fence'),
-    ('listeners', 0, 'nobody uses alpha'),
+    ('fence alpha 7', 2, 'requires a terminal'),
+    ('confirm alpha 9 --yes', 3, 'has no pending fence'),
+    ('fence -l alpha', 0, 'has no pending fences'),
+    ('listeners', 0, 'alpha has no listeners'),
     ('providers', 0, 'template  vcs_template'),
     ('status', 0, 'alpha: member, quorate'),
     ('metrics', 0, 'vcs_quorate{cluster="alpha"} 1\n'),
     ('metrics', 0, 'vcs_node_suspect{cluster="alpha",nodeid="7"} 0\n'),
-    ('log -n 99', 3, 'nothing is known of a node 99'),
+    ('log -n 99', 3, 'unknown node 99'),
     ('log -n 7', 0, 'member-joined'),
 )
 SYSFS_VALUES = {
@@ -89,7 +89,7 @@ def test_join_and_leave_are_monitored_and_traced(lab):
     for name in 'alpha', 'beta':
         host.run(f'vcsctl join {name} -p template -o nodeid=7')
     assert sorted(host.run('vcsctl leave --all').splitlines()) == ['alpha: left', 'beta: left']
-    assert host.run('vcsctl leave --all') == 'there is no cluster here'
+    assert host.run('vcsctl leave --all') == 'this node is not in any cluster'
     assert host.run('ls /sys/cluster') == 'providers'
     host.run('rmmod vcs_template')
     lab.poll(lambda: not host.run('ls /sys/cluster/providers'), 20, 'the provider to go')

@@ -16,17 +16,17 @@ OPTIONS = 'heartbeat=100,dead_threshold=20,fence=manual'
 
 # A command that breaks the files of node 3, and the error from "vcsctl up".
 FILE_MISTAKES = {
-    add_setting_command('colour = red'): 'lab.conf:5: the join has failed: "colour=red"',
+    add_setting_command('colour = red'): 'lab.conf:5: join failed: "colour=red"',
     add_setting_command('fence_timeout = x'): "lab.conf:5: OPTIONS: 'fence_timeout=x'",
     add_setting_command('dead_threshold = 20'): 'dead_threshold=',
     f"sed -i 's/10.77.0.3/10.77.0.9/; s/node3/other/' {CONF}":
-        'which node is this machine? Its host name is node3, its addresses are 10.77.0.3',
-    f"sed -i 's/10.77.0.2/10.77.0.1/' {CONF}": 'lab.conf:11: [node 2] has the address of [node 1]',
+        'cannot identify the local node. Host name: node3, addresses: 10.77.0.3',
+    f"sed -i 's/10.77.0.2/10.77.0.1/' {CONF}": 'lab.conf:11: [node 2] has the same address',
     f'rm {CONF}': 'copy it and /etc/vcs/lab.key from another node',
-    f'rm {KEY}': 'No such file: copy it from another node',
-    f'head -c 32 /dev/zero >{KEY}': 'holds only zeros',
-    f'head -c 31 {CONF} >{KEY}': 'must hold 32 bytes',
-    f'chmod 644 {KEY}': 'open to others',
+    f'rm {KEY}': 'No such file; copy it from another node',
+    f'head -c 32 /dev/zero >{KEY}': 'contains only zeros',
+    f'head -c 31 {CONF} >{KEY}': 'must contain 32 bytes',
+    f'chmod 644 {KEY}': 'accessible by other users',
 }
 
 
@@ -47,7 +47,7 @@ def test_one_file_and_one_key_form_a_cluster(lab):
     for host in lab.hosts.values():
         configuration.install(host, files)
     for nodeid, output in lab.run_on_all('exec vcsctl check lab').items():
-        assert f'this machine is node {nodeid}' in output
+        assert f'this host is node {nodeid}' in output
     units = {nodeid: configuration.start_unit(host) for nodeid, host in lab.hosts.items()}
     for nodeid in lab.nodeids:
         lab.wait_for('lab: member, quorate', nodeid, 'unit', timeout=60)
@@ -55,20 +55,20 @@ def test_one_file_and_one_key_form_a_cluster(lab):
     # "up" can be repeated, but not with other settings.
     assert 'lab: member' in third.run('vcsctl up lab')
     assert must_fail(f'{add_setting_command("stall_timeout = 20000")} && vcsctl up lab',
-                     'not by what stands in') == 1
+                     'already joined with settings that differ') == 1
     # A second cluster of the same name is refused, although its port would differ.
     recreate = f'rm {CONF} {KEY}; {configuration.create_command(lab)}'
-    assert must_fail(recreate, 'there would be two clusters') == 1
+    assert must_fail(recreate, 'would create a second cluster') == 1
 
     # The unit's process ends with the membership, whatever has ended that.
     assert third.run('vcsctl down lab') == 'lab: left'
     assert units[3].wait() == 0
-    assert must_fail(recreate, 'is in a cluster that has this machine') == 1
+    assert must_fail(recreate, 'is in a running cluster that lists this host') == 1
     for mistake, message in FILE_MISTAKES.items():
         third.run(mistake)
         status, output = third.try_run('exec vcsctl up lab')
         assert status and message in output, mistake
-        assert third.run('exec vcsctl down lab') == 'lab: this node is not in it'
+        assert third.run('exec vcsctl down lab') == 'lab: this node is not in the cluster'
         configuration.install(third, files)
     restart_third_unit()
     units[3].kill(signal.SIGTERM)

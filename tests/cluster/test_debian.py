@@ -51,7 +51,7 @@ def check_fence_trials(lab):
     lab.power.set_mode('storage', target=3)
     target.allow('I/O error')
     trial = first.spawn(f'exec {command}', 'trial')
-    lab.wait_for('node 3 can no longer write, and no other', 1, 'trial', since, timeout=300)
+    lab.wait_for('only node 3 lost write access', 1, 'trial', since, timeout=300)
     lab.disk.unblock(3)
     trial.result(120)
 
@@ -75,7 +75,7 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     first.run(f'mkdir -p {EXPORTER_DIRECTORY} && systemctl start vcs-metrics.timer')
     lab.poll(lambda: succeeds(first, f'grep alpha {EXPORTER_DIRECTORY}/vcs.prom'), 120, 'metrics')
     first.run(f'systemctl stop vcs-metrics.timer && rm -r {EXPORTER_DIRECTORY}')
-    assert 'both ways' in first.try_run('vcsctl check', 120)[1]
+    assert 'to and from every member' in first.try_run('vcsctl check', 120)[1]
 
     # A node that shuts down unmounts, leaves and is not fenced, even after an
     # attempt to leave while it was mounted.
@@ -249,7 +249,7 @@ def test_one_node_upgrades_its_packages_and_kernel(lab):
     assert install_headers in enter(host, f'apt-get install linux-image-{release}', timeout=1200)
     assert 'they do not build' in enter(host, install_headers, timeout=1200)
     status, output = host.try_run('vcsctl check', 120)
-    assert status and f'no module vcs for {release}: they do not build' in output
+    assert status and f'not installed for kernel {release}: they do not build' in output
     wait_writes(1, 2, 3)
 
     # With that kernel, the node stays out of the cluster until they are built.

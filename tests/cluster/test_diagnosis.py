@@ -47,19 +47,19 @@ def form_cluster(lab):
     first = lab.hosts[1]
     files = configuration.create(lab) | {FENCE_CONF: fence_conf(1, 2, 3)}
     assert_check_reports(
-        first, 'WARN  state     this node is not in the cluster: systemctl enable --now vcs@lab')
+        first, 'WARN  state     this node is not in the cluster; .* enable --now vcs@lab')
     for nodeid, host in lab.hosts.items():
         if nodeid == 3:
-            wait_output(first, 'check lab', 'answers; if')
+            wait_output(first, 'check lab', 'is reachable; if')
             assert_check_reports(first, 'FAIL  state     joining',
-                                 'WARN  node 2    10.77.0.2 answers; if')
+                                 'WARN  node 2    10.77.0.2 is reachable; if')
         configuration.install(host, files)
         host.run('exec modprobe vcs')
         configuration.start_unit(host)
         host.spawn('exec vcs-fenced -f', 'fenced')
     wait_members(first, [1, 2, 3])
     assert_check_reports(first, 'OK    state     member, quorate, with 3 nodes',
-                         'OK    node 2    10.77.0.2 answers')
+                         'OK    node 2    10.77.0.2 is reachable')
     return files
 
 
@@ -67,15 +67,15 @@ def check_dlm_port(lab):
     first = lab.hosts[1]
     first.run('exec modprobe dlm')
     # This works although nothing listens on the port.
-    assert_check_reports(first, 'OK    GFS2      TCP port 21064 .* both ways')
+    assert_check_reports(first, 'OK    GFS2      TCP port 21064 .* to and from every member')
     lab.network.block_port(21064, (1, 2))
     assert_check_reports(
-        first, 'FAIL  node 2    TCP port 21064 of 10.77.0.2 does not answer.* firewall')
+        first, 'FAIL  node 2    TCP port 21064 of 10.77.0.2 does not respond.* firewall')
     lab.network.heal()
     nft.load_dlm_rules(lab)
     nft.add_firewall(first, 'input', 'tcp dport 21064 drop')
     assert_check_reports(first,
-                         'FAIL  node 2    TCP port 21064 of 10.77.0.1 is not reached from there')
+                         'FAIL  node 2    TCP port 21064 of 10.77.0.1 is unreachable from that node')
     nft.remove_firewall(first)
 
 
@@ -87,18 +87,18 @@ def run_fence_trials(lab, files):
 
     first, second, third = lab.hosts.values()
     trial = first.spawn('exec vcsctl fence lab 3 --test --yes', 'trial')
-    lab.wait_for('Now have node 3 leave', 1, 'trial')
+    lab.wait_for('Stop everything that uses the cluster on node 3', 1, 'trial')
     third.start('exec vcsctl down lab')
-    assert 'node 3 fell silent, and no other' in trial.result(300)
+    assert 'only node 3 stopped responding' in trial.result(300)
     assert_check_reports(
-        first, 'OK    node 3    its fence device says: ok, the node is on; tried on 20',
-        'WARN  node 2    its fence device says: ok, the node is on; never tried',
-        'WARN  state     member, quorate, but the next failure stops all')
+        first, 'OK    node 3    fence device: ok, the node is on; last tested on 20',
+        'WARN  node 2    fence device: ok, the node is on; never tested',
+        'WARN  state     member, quorate, but one more failure loses quorum')
     third.wait_up()
 
     # A device that cannot be tried does not hide the others. Quorum now needs node 2.
     first.put(FENCE_CONF, STORAGE_AND_POWER, 0o600)
-    for device, error in ('', 'mount 1 to'), ('-d board', 'no quorum'), \
+    for device, error in ('', 'requires 1 to'), ('-d board', 'not be quorate'), \
                          ('-d other', 'no device other'):
         status, output = first.try_run(f'exec vcsctl fence lab 2 --test --yes {device}')
         assert status and error in output
@@ -108,7 +108,7 @@ def run_fence_trials(lab, files):
     first.put(FENCE_CONF, fence_conf(1, 3, 2).replace('fence_lab', 'fence_signals'), 0o600)
     status, output = first.try_run('echo $$ >/tmp/trial; exec vcsctl fence lab 3 --test --yes',
                                    300)
-    assert status == 1 and 'WRONG: node 2 fell silent' in output
+    assert status == 1 and 'FAILED: node 2 stopped responding' in output
     configuration.install(first, files)
     second.wait_up()
 
@@ -132,9 +132,9 @@ def test_check_and_fence_trial_name_each_fault(lab):
     second.run('date -s @$(($(date +%s) + 3600))')
     first.run(FILL_LOG_DISK)
     assert_check_reports(
-        first, 'WARN  node 2    its fence device says: ok, but its state cannot be asked for',
-        'WARN  node 2    its TCP port 21064 answers; the way back was not tried',
-        'FAIL  clock     that of node 2 is (1 h 0|59) min.* ahead of this one',
+        first, 'WARN  node 2    fence device: ok, but its state cannot be asked for',
+        'WARN  node 2    TCP port 21064 is reachable; the reverse direction was not tested',
+        'FAIL  clock     the clock of node 2 is (1 h 0|59) min.* ahead of the local clock',
         'FAIL  disk      /var/log is full')
     first.run('umount /var/log')
     configuration.install(first, files)
@@ -144,11 +144,11 @@ def test_check_and_fence_trial_name_each_fault(lab):
     first.run('exec vcsctl fence lab 3 --yes')
     third.kill()
     # Its silence has not been noticed yet.
-    assert_check_reports(first, '.*  node 3    its fence device says: ok, the node is OFF')
+    assert_check_reports(first, '.*  node 3    fence device: ok, the node is OFF')
     wait_output(first, 'check lab', 'vcsctl confirm lab 3')
     first.put(FENCE_CONF, fence_conf(1, 3, 9), 0o600)
     assert_check_reports(
-        first, 'FAIL  node 2    its fence device says: WRONG: it says OFF, and the node is heard')
+        first, 'FAIL  node 2    fence device: WRONG: it says OFF, and the node is heard')
     configuration.install(first, files)
     lab.power.set_mode('normal')
 
@@ -157,8 +157,8 @@ def test_check_and_fence_trial_name_each_fault(lab):
     wait_output(first, 'status lab', 'NOT quorate')
     assert_check_reports(
         first, 'FAIL  state     NOT quorate',
-        'FAIL  node 2    10.77.0.2 answers, and is no member: .*UDP port 5440 has to be open')
+        'FAIL  node 2    10.77.0.2 is reachable, but is not a member: .*open UDP port 5440')
 
     # Node 2 loses power, and remains a member until there is quorum.
     second.kill()
-    assert_check_reports(first, '.*  node 2    its fence device says: ok, the node is OFF')
+    assert_check_reports(first, '.*  node 2    fence device: ok, the node is OFF')

@@ -95,25 +95,25 @@ def run_fence_trials(lab, cluster, filesystem):
         f'[node {node.nodeid}]\naddress = {node.host.address}\n' for node in cluster))
     host.put('/usr/bin/ssh', SSH, 0o755)
     lab.run_on_all(LINK_BY_UUID, cluster.nodeids)
-    trial_fails('root needs ssh')
+    trial_fails('root needs passwordless ssh')
     trial_fails('node 1 has the same device', key='a1')
     for node in cluster:
         node.host.allow('reservation conflict|critical nexus error|I/O error')
         node.host.start('exec nc -ll -p 22 -e sh')
     filesystem.unmount(2)
     # The agent reports success for a key that no node has.
-    trial_fails('WRONG: node 3 still writes to 1 of 1 disks', key='a9')
+    trial_fails('FAILED: node 3 can still write to 1 of 1 disks', key='a9')
     lab.hosts[3].run(f'! mountpoint {gfs2.MOUNT_POINT}')
-    trial_fails('WRONG: node 2 can no longer write', key='a2')
-    assert 'cannot write to all disks even now' in cluster[1].vcsctl('fence lab 2 --test --yes')[1]
+    trial_fails('FAILED: node 2 lost write access', key='a2')
+    assert 'cannot write to all disks' in cluster[1].vcsctl('fence lab 2 --test --yes')[1]
     register(2)
 
     trial = host.spawn(f'exec {TRIAL}', 'trial')
-    lab.wait_for('node 3 can no longer write, and no other', 1, 'trial', timeout=120)
-    trial_fails('another trial runs here')
+    lab.wait_for('only node 3 lost write access', 1, 'trial', timeout=120)
+    trial_fails('another fence test is running')
     register(3)
     trial.result(120)
-    assert '; tried on' in cluster[1].vcsctl('check lab', 300)[1]
+    assert '; last tested on' in cluster[1].vcsctl('check lab', 300)[1]
     filesystem.mount(2, 3)
 
 

@@ -271,7 +271,7 @@ def test_last_nodes_still_write_when_a_whole_site_shuts_down(lab):
         host.put('/etc/vcs/lab.key', bytes(range(32)), 0o600)
         # The command of vcs@.service.
         services[nodeid] = host.spawn('exec vcsctl up lab --foreground', 'service')
-        lab.wait_for('joined by other words', nodeid, 'service')
+        lab.wait_for('joined with options that differ', nodeid, 'service')
 
     for nodeid, service in services.items():
         filesystem.unmount(nodeid)

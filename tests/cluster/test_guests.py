@@ -195,8 +195,8 @@ def host_without_the_hook_accepts_no_guests(_, hosts):
 
     hosts.run(3, 'mv /etc/libvirt/hooks /run')
     restart_libvirtd()
-    hosts.wait_output(1, 'vcsctl guest', 'node 3 takes no guests: libvirt does not call')
-    assert 'node 3 takes no guests' in check_output(hosts, 1)
+    hosts.wait_output(1, 'vcsctl guest', 'node 3 cannot host guests: libvirt does not call')
+    assert 'node 3 cannot host guests' in check_output(hosts, 1)
     hosts.run(3, 'mv /run/hooks /etc/libvirt')
     restart_libvirtd()
     hosts.wait_open(3)
@@ -351,8 +351,8 @@ def check_storage_failure(lab, hosts, fault):
     assert hosts.wait_state('web', 'running', '^$')['host'] != 3
     if fault == 'withdrawal':
         assert not hosts.run(3, 'virsh -q list').strip()
-        assert 'FAIL  guests    node 3 takes no guests' in check_output(hosts, 3)
-    assert ('FAIL  guests    node 3 takes no guests' in
+        assert 'FAIL  guests    node 3 cannot host guests' in check_output(hosts, 3)
+    assert ('FAIL  guests    node 3 cannot host guests' in
             lab.hosts[1].try_run('vcsctl check lab')[1] or lab.hosts[3].state != 'up')
     assert hosts.wait_count('web', count=8).run == 2
     hosts.verify()

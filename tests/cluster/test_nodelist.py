@@ -97,8 +97,8 @@ class Nodes(Namespaces):
 
 
 def add_fourth_node(nodes):
-    nodes.command(1, 'add', 'four=10.78.0.4', error='Write a section [node 4]')
-    nodes.command(1, 'add', 'four=10.78.0.3', error='three is a node already')
+    nodes.command(1, 'add', 'four=10.78.0.4', error='add a section [node 4]')
+    nodes.command(1, 'add', 'four=10.78.0.3', error='three already exists')
     nodes.add_plug(1, 4, plug=3)
     nodes.command(1, 'add', 'four=10.78.0.4', error='node 3 has the same device')
     nodes.run("sed -i '$s/3/4/' /tmp/1/fence.conf")
@@ -121,13 +121,13 @@ def catch_up_after_absence(nodes):
     """Node 3 misses three changes, and then reaches only a node that it does not know."""
     nodes.stop(3)
     nodes.add_plug(2, 5)
-    assert 'three is not there' in nodes.command(2, 'add', 'five=10.78.0.5')
+    assert 'three is offline' in nodes.command(2, 'add', 'five=10.78.0.5')
     nodes.copy_files(2, 5)
     nodes.start(5)
     nodes.wait_quorate(1, 2, 4, 5)
     nodes.command(5, 'set', 'one votes=2')
     old_key = nodes.file(1, 'alpha.key')
-    nodes.command(4, 'key', error='three is not there, so the old key is still accepted')
+    nodes.command(4, 'key', error='three is offline, so the old key is still accepted')
     nodes.run('for n in 1 2 4; do ip -n n$n route add blackhole 10.78.0.3; done')
     since = nodes.lab.cursor()
     nodes.start(3)
@@ -146,10 +146,10 @@ def change_waits_for_unwritable_disk(nodes):
     since = nodes.lab.cursor()
     nodes.run('mount -o remount,ro /tmp/2')
     change = nodes.spawn(1, 'set', 'one votes=1')
-    nodes.lab.wait_for('cannot store the table of nodes: /tmp/2/alpha.nodelist', 1, 'unit 2', since)
-    nodes.lab.wait_for('two has not stored the new table', 1, 'set', since)
-    report = nodes.command(3, 'check', error='it has not stored the table of nodes')
-    assert 'has changed' not in report
+    nodes.lab.wait_for('cannot store the nodelist: /tmp/2/alpha.nodelist', 1, 'unit 2', since)
+    nodes.lab.wait_for('two has not stored the new nodelist', 1, 'set', since)
+    report = nodes.command(3, 'check', error='has not stored the nodelist')
+    assert 'was modified' not in report
     nodes.run('mount -o remount,rw /tmp/2')
     change.result()
 
@@ -158,7 +158,7 @@ def change_plug_and_address(nodes):
     nodes.run("sed -i 's/plug = 2/plug = 22/' /tmp/5/fence.conf")
     assert 'plug=22' in nodes.command(5, 'set', 'two fence')
     assert b'plug = 22' in nodes.file(1, 'fence.conf')
-    nodes.command(1, 'set', 'four address=10.78.0.2', error='is the address of two')
+    nodes.command(1, 'set', 'four address=10.78.0.2', error='is already used by two')
     nodes.command(1, 'set', 'four address=10.78.0.44')
     for nodeid in 1, 4:
         assert '10.78.0.4 ' in nodes.vcsctl(nodeid, 'nodes alpha')[1]
@@ -176,9 +176,9 @@ def return_from_backup(nodes):
     nodes.run('cp /tmp/1/alpha.key /tmp/3')
     since = nodes.lab.cursor()
     nodes.start(3)
-    nodes.lab.wait_for('old copy of its files: copy fence.conf', 1, 'unit 3', since)
-    nodes.command(3, 'check', error='it has not stored the table of nodes')
-    nodes.command(3, 'set', 'two fence', error='its fence.conf may be old')
+    nodes.lab.wait_for('are outdated; copy fence.conf', 1, 'unit 3', since)
+    nodes.command(3, 'check', error='has not stored the nodelist')
+    nodes.command(3, 'set', 'two fence', error='its fence.conf may be outdated')
     nodes.run('cp -p /tmp/1/fence.conf /tmp/1/alpha.nodelist /tmp/3')
     nodes.lab.poll(lambda: b'10.78.0.44' in nodes.file(3, 'alpha.conf'), what='node 3 to catch up')
     nodes.copy_files(1, 3)
@@ -186,7 +186,7 @@ def return_from_backup(nodes):
 
 def remove_two_nodes(nodes):
     # A member that is removed leaves by itself.
-    nodes.command(1, 'remove', 'one', error='is this node')
+    nodes.command(1, 'remove', 'one', error='is the local node')
     nodes.command(1, 'remove', 'five --yes')
     assert nodes.units[5].wait() == 0
 
@@ -214,8 +214,8 @@ def remove_two_nodes(nodes):
 def keep_new_key_from_removed_nodes(nodes):
     old_key = nodes.file(1, 'alpha.key')
     nodes.stop(3)
-    nodes.command(1, 'key', error='three is not there')
-    assert 'three is not heard until' in nodes.command(1, 'key', '--force')
+    nodes.command(1, 'key', error='three is offline')
+    assert 'three cannot rejoin until' in nodes.command(1, 'key', '--force')
     nodes.copy_files(1, 3)
     nodes.start(3)
     nodes.wait_quorate(1, 2, 3)
@@ -243,7 +243,7 @@ def remove_majority(nodes):
     nodes.command(1, 'remove', 'two three --powered-off --yes', error='it is a member')
     nodes.run('ip link set v2 down; ip link set v3 down')
     nodes.wait_status(1, 'NOT quorate')
-    nodes.command(1, 'set', 'two votes=0', error='has no quorum here')
+    nodes.command(1, 'set', 'two votes=0', error='is not quorate, so the nodelist')
     nodes.remove_silent(1, 'two three')
     nodes.wait_quorate(1)
     for nodeid in 2, 3:
@@ -277,7 +277,7 @@ def force_stuck_removal(nodes):
     nodes.run('mount -o remount,ro /tmp/2')
     since = nodes.lab.cursor()
     removal = nodes.spawn(1, 'remove', 'two --yes')
-    nodes.lab.wait_for('cannot store the table of nodes', 1, 'unit 2', since)
+    nodes.lab.wait_for('cannot store the nodelist', 1, 'unit 2', since)
     removal.kill()
     nodes.run('ip link set v2 down')
     nodes.vcsctl(2, 'leave --force alpha')

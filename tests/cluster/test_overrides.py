@@ -50,7 +50,7 @@ def test_isolated_node_cannot_remove_a_running_majority(lab):
     # The majority is not powered off, whether it is idle or writes.
     for nodeid in 2, 3:
         lab.power.set_mode('unexpected', nodeid)
-    isolated.vcsctl_must_fail(REMOVE_OTHERS, 'the missing nodes may have one')
+    isolated.vcsctl_must_fail(REMOVE_OTHERS, 'is not quorate and the missing nodes may be')
     filesystem.start_writer(2, 'majority', pause_ms=500)
     isolated.vcsctl_must_fail(REMOVE_OTHERS, 'is writing to the GFS2 lab:gfs')
     isolated.vcsctl_must_fail('status', 'NOT quorate')
@@ -138,7 +138,7 @@ def test_mount_that_waits_for_the_fence_does_not_hide_a_writer(lab):
     filesystem.start_mount(1)
     lab.poll(lambda: not lab.hosts[1].try_run('test -e /sys/fs/gfs2/lab:gfs/lock_module/jid')[0],
              what='the mount to begin')
-    cluster[1].vcsctl_must_fail('confirm lab 3 --yes', 'journal 0 advances')
+    cluster[1].vcsctl_must_fail('confirm lab 3 --yes', 'journal 0 is active')
 
 
 @pytest.mark.slow
@@ -197,7 +197,7 @@ def test_mistyped_node_is_neither_fenced_nor_removed(lab):
     first.vcsctl_must_fail('remove lab node3 --powered-off --yes',
                            'it is a member and sends heartbeats')
     first.vcsctl_must_fail('confirm lab 3 --yes', 'there is nothing to confirm')
-    first.vcsctl_must_fail('remove lab node3', 'node3 (node 3) is a working member')
+    first.vcsctl_must_fail('remove lab node3', 'node3 (node 3) is an active member')
     assert [node['votes'] for node in first.query('nodes')] == [1, 1, 1]
 
 
@@ -231,14 +231,14 @@ def test_host_with_the_address_of_another_node_does_not_join(lab):
     lab.hosts[3].kill()
     host.run('ip address flush dev eth0; ip address add 10.77.0.3/24 dev eth0')
     status, output = host.try_run('vcsctl up lab')
-    assert status and 'host name of node 2 (node2) but the address of node 3' in output
+    assert status and 'name of node 2 (node2) but the address of node 3' in output
 
 
 def test_drain_and_check_report_the_loss_of_redundancy(lab):
     cluster = start_from_files(lab)
     first = cluster[1]
     first.host.run('vcsctl set lab node2 votes=0 && vcsctl set lab node3 votes=0')
-    first.vcsctl_must_fail('check lab', 'it has no vote, and the cluster loses quorum if node 1')
+    first.vcsctl_must_fail('check lab', 'has no vote, and the cluster loses quorum if node 1')
     first.vcsctl_must_fail('drain', 'would have 0 of the 1 votes')
     assert first.members() == [1, 2, 3]
     cluster[3].host.run('vcsctl drain')

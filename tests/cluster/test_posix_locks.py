@@ -111,7 +111,7 @@ def test_holders_and_waiters_are_tracked_and_listed(lab):
     check_killed_thread(lab, cluster)
     check_flock(cluster)
     check_inode_lock(lab, filesystem)
-    assert 'Nobody waits' in lab.hosts[1].run('exec vcsctl locks')
+    assert 'No process is waiting' in lab.hosts[1].run('exec vcsctl locks')
     filesystem.finish()
 
 

@@ -131,15 +131,15 @@ def test_fence_trial_shortens_the_fence_delay(lab):
     configuration.wait_output(second, 'status lab', 'member, quorate', 90)
     second.run('exec vcsctl down lab')
     trial = first.spawn('exec vcsctl fence lab 2 --test --yes', 'trial')
-    lab.wait_for('waiting until node 2 is a member', 1, 'trial', timeout=300)
+    lab.wait_for('waiting for node 2 to rejoin', 1, 'trial', timeout=300)
     second.wait_up()
     install(second)
     # A node is a member before its peers learn that its unit can store the nodelist.
     second.run('exec vcsctl up lab', 90)
-    lab.wait_for('^waiting, .* does not store the nodelist', 1, 'trial')
+    lab.wait_for('^waiting up to .* does not store the nodelist', 1, 'trial')
     unit = configuration.start_unit(second)
     trial.result(90)
-    lab.wait_for(r'node 2 now waits \d s', 1, 'trial')
+    lab.wait_for(r'node 2 now has a fence delay of \d s', 1, 'trial')
 
     # There is no quorum until the first heartbeat of a new member. A change waits for it.
     second.run('exec vcsctl down lab')

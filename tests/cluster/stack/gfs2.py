@@ -76,7 +76,7 @@ def wait_fault_reported(nodes, fault, deadline):
     """By this time "vcsctl status" on each node names the fault; "vcsctl check" fails on it."""
     lab = nodes[0].lab
     for node in nodes:
-        lab.poll(lambda node=node: f'waits for    {fault},' in node.vcsctl('status')[1],
+        lab.poll(lambda node=node: f'waiting for  {fault},' in node.vcsctl('status')[1],
                  deadline - lab.now(), f'{node.host.name} to report {fault}', max_interval=0.2)
     if lab.now() > deadline:
         raise CheckFailed(f'{fault} was reported {lab.now() - deadline:.1f} s late')
