@@ -82,7 +82,7 @@ def test_one_file_and_one_key_form_a_cluster(lab):
     lab.network.partition([1, 2], [3])
     configuration.wait_members(first, [1, 2])
     lab.network.heal()
-    lab.wait_for('this node is out', 3, 'unit', since, timeout=60)
+    lab.wait_for('this node is no longer a member', 3, 'unit', since, timeout=60)
     assert units[3].wait() == 1
     for nodeid in 1, 2:
         units[nodeid].kill(signal.SIGTERM)

@@ -43,7 +43,7 @@ def check_eviction(filesystem, victim, mounted, expected=None, **directions):
         lab.note(f'longest stall of node {nodeid}: {stall:.1f} s')
         assert stall <= STALL_SECONDS
     assert powered_off(lab) == {expected}
-    gfs2.wait_reported(cluster[survivors[0]], 'status', 'waits for +nothing', REPORT_SECONDS)
+    gfs2.wait_reported(cluster[survivors[0]], 'status', 'waiting for +nothing', REPORT_SECONDS)
     filesystem.stop_writers(*survivors)
     filesystem.verify(survivors[0])
 
@@ -96,7 +96,7 @@ def test_brief_or_slight_loss_evicts_nobody(lab):
         lab.sleep(seconds)
     for node in cluster:
         filesystem.wait_writes(f'sharer{node.nodeid}', 3)
-        gfs2.wait_reported(node, 'status', 'waits for +nothing')
+        gfs2.wait_reported(node, 'status', 'waiting for +nothing')
     assert not powered_off(lab)
     filesystem.finish()
 

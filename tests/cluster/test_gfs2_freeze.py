@@ -72,7 +72,7 @@ def test_filesystem_frozen_before_a_failure_is_reported_and_stays_frozen(lab):
     lab.hosts[1].run(THAW)
     for nodeid in 1, 2:
         filesystem.wait_writes(f'sharer{nodeid}', 3)
-        gfs2.wait_reported(cluster[nodeid], 'status', 'waits for +nothing', REPORT_SECONDS)
+        gfs2.wait_reported(cluster[nodeid], 'status', 'waiting for +nothing', REPORT_SECONDS)
     assert powered_off(lab) == {3}
     filesystem.finish(1, 2)
 

@@ -59,7 +59,7 @@ def test_gfs2_survives_a_switch_that_returns_port_by_port(lab):
     lab.sleep(90)
     lab.network.set_loss({(1, 2): 0, (2, 1): 0})
     last_port = lab.now() + 60
-    gfs2.wait_reported(cluster[1], 'status', r'waits for +heartbeat:3, for .*grace period', 10)
+    gfs2.wait_reported(cluster[1], 'status', r'waiting for +heartbeat:3, for .*grace period', 10)
     lab.sleep(last_port - lab.now())
     lab.network.heal()
     for node in cluster:

@@ -106,7 +106,7 @@ class Site:
             assert job.status == 1 and re.search('^FAIL ', job.text(), re.M), \
                 f'{stall}, but "vcsctl check" passes:\n{job.text()}'
             return
-        cause = re.search(r'^  waits for +([\w:-]+)', job.text(), re.M)
+        cause = re.search(r'^  waiting for +([\w:-]+)', job.text(), re.M)
         assert cause and cause[1] != 'nothing', f'{stall} without a cause:\n{job.text()}'
         self.causes.add(cause[1])
 
@@ -309,7 +309,7 @@ def test_every_stall_has_a_reported_cause(lab, inject):
         inject.prepare(lab)
     site = Site(lab, **inject.cluster_arguments)
     # Otherwise the rule would hold trivially.
-    assert re.search('waits for +nothing', lab.hosts[1].run('exec vcsctl status lab'))
+    assert re.search('waiting for +nothing', lab.hosts[1].run('exec vcsctl status lab'))
     lab.hosts[1].run('exec vcsctl check lab')
 
     inject(site)

@@ -54,7 +54,7 @@ def test_unit_state_follows_the_membership(lab):
     lab.network.partition([1], [2])
     lab.wait_for('member-failed, node 2', 1, 'kernel', since)
     lab.network.heal()
-    wait_unit(second, 'activating', 'this node is out')
+    wait_unit(second, 'activating', 'this node is no longer a member')
     # This fails if node 2 has already reported that it had nothing in use.
     first.try_run('exec vcsctl confirm lab 2 --yes')
     assert wait_unit(second, 'active', 'member, quorate')['NRestarts'] != '0'

@@ -74,7 +74,8 @@ def test_one_node_cluster_outlives_its_daemon(lab):
     def join_and_mount():
         since = lab.cursor()
         # The join loads the bridge, and stays pending without a daemon.
-        node.vcsctl_must_fail('join alpha --wait 1 -p userbridge -o grace=60', 'no daemon runs')
+        node.vcsctl_must_fail('join alpha --wait 1 -p userbridge -o grace=60',
+                              'the membership daemon is not running')
         node.wait_event('state', since, state='joining')
         daemon = start_lone(lab)
         node.wait_event('state', since, state='member')

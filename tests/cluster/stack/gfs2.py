@@ -85,7 +85,7 @@ def wait_fault_reported(nodes, fault, deadline):
     node.host.put(f'/tmp/{node.cluster.name}.conf',
                   f'[cluster]\n[node {node.nodeid}]\naddress = {node.host.address}\n')
     status, report = node.vcsctl(f'check /tmp/{node.cluster.name}.conf')
-    if not status or not re.search(f'^FAIL .* waits for {fault},', report, re.M):
+    if not status or not re.search(f'^FAIL .* waiting for {fault},', report, re.M):
         raise CheckFailed(f'"vcsctl check" does not fail on {fault}:\n{report}')
 
 

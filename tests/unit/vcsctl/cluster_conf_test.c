@@ -52,31 +52,31 @@ static void good(void **state)
 static const struct {
 	const char *text, *error;
 } bad[] = {
-	{ "", "x.conf:0: there is no node" },
+	{ "", "x.conf:0: no nodes defined" },
 	{ "name = a\n", "x.conf:1: \"name\" stands in no section" },
 	{ "[nodes]\n", "x.conf:1: [nodes] is no section" },
-	{ "[node x]\n", "x.conf:1: [node x]: write a number" },
-	{ "[node 0]\n", "x.conf:1: [node 0]: write a number" },
-	{ "[node -1]\n", "x.conf:1: [node -1]: write a number" },
-	{ "[node 4294967296]\n", "x.conf:1: [node 4294967296]: write" },
-	{ THREE "[node 2]\n", "x.conf:14: [node 2] is in line 6 already" },
+	{ "[node x]\n", "x.conf:1: [node x]: the node ID must be" },
+	{ "[node 0]\n", "x.conf:1: [node 0]: the node ID must be" },
+	{ "[node -1]\n", "x.conf:1: [node -1]: the node ID must be" },
+	{ "[node 4294967296]\n", "x.conf:1: [node 4294967296]: the node ID" },
+	{ THREE "[node 2]\n", "x.conf:14: duplicate section [node 2], first defined on line 6" },
 	{ THREE "[node 4]\n", "x.conf:14: [node 4] has no address" },
 	{ THREE "[node 4]\naddress=192.0.2.1\n",
-	  "x.conf:14: [node 4] has the address of [node 1], 192.0.2.1" },
+	  "x.conf:14: [node 4] has the same address as [node 1]: 192.0.2.1" },
 	{ THREE "[node 4]\naddress=192.0.2.4\nname=A\n",
-	  "x.conf:14: [node 4] has the name of [node 1]" },
+	  "x.conf:14: [node 4] has the same name as [node 1]" },
 	{ THREE "address = 192.0.2.9\n", "x.conf:14: \"address\" is there twice" },
 	{ THREE "votes = many\n", "x.conf:14: votes: write a number" },
-	{ THREE "addr = 1\n", "x.conf:14: \"addr\" is no word of [node 30]" },
-	{ "[node 1]\naddress = node1\n", "x.conf:2: address: \"node1\" is no IP" },
-	{ THREE "[cluster]\n", "x.conf:14: [cluster] is there twice" },
-	{ "[cluster]\npeers=1\n", "x.conf:2: \"peers\": each node has a section" },
-	{ "[cluster]\nnodeid=1\n", "x.conf:2: \"nodeid\" differs from node" },
-	{ "[cluster]\nkey=abc\n", "x.conf:2: the key stands in a file of its own, " },
+	{ THREE "addr = 1\n", "x.conf:14: unknown key \"addr\" in [node 30]" },
+	{ "[node 1]\naddress = node1\n", "x.conf:2: address: \"node1\" is not a valid IP" },
+	{ THREE "[cluster]\n", "x.conf:14: duplicate section [cluster]" },
+	{ "[cluster]\npeers=1\n", "x.conf:2: \"peers\" is not allowed here" },
+	{ "[cluster]\nnodeid=1\n", "x.conf:2: \"nodeid\" is node-specific" },
+	{ "[cluster]\nkey=abc\n", "x.conf:2: the cluster key belongs in a separate file, " },
 	{ "[cluster]\ndead_threshold=9\ndead_threshold=9\n",
 	  "x.conf:3: \"dead_threshold\" is there twice" },
 	{ "[cluster]\ndead_threshold=9,stall_timeout=9\n",
-	  "x.conf:2: \"dead_threshold\" has no value, or a comma" },
+	  "x.conf:2: the value of \"dead_threshold\" is empty or contains a comma" },
 	{ "[cluster]\ndead\n", "x.conf:2: neither [section] nor key = value" },
 };
 
@@ -156,7 +156,7 @@ static void host_name_of_another_node_is_refused(void **state)
 	assert_int_equal(parse(&conf, THREE, error, sizeof(error)), 0);
 	inet_pton(AF_INET, "192.0.2.1", &machine.addrs[0].addr);
 	assert_null(conf_match_host(&conf, &machine, error, sizeof(error)));
-	assert_non_null(strstr(error, "host name of node 2 (b) but the address of node 1"));
+	assert_non_null(strstr(error, "name of node 2 (b) but the address of node 1"));
 	conf_free(&conf);
 }
 

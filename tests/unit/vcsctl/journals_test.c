@@ -22,7 +22,7 @@
 
 #define SIZE	4096
 #define MB	(1u << 20)
-#define ADVICE	"Mount each filesystem with new journals anew"
+#define ADVICE	"Unmount and mount each filesystem that has new journals"
 
 enum { SUPER = 16, MASTER, INDEX, JOURNAL, BLOCKS };
 
@@ -285,8 +285,8 @@ static void test_adds_once(void **state)
 	make_gfs2("alpha:b", 2, 5, "rw");
 	make_gfs2("alpha:c", 3, 3, "rw,acl");
 	ensure(4, VCSCTL_OK, "-j 2 -J 64 alpha:a\n-j 1 -J 64 alpha:c\n");
-	assert_said("alpha:a: going from 2 to 4 journals, the new of 64 MiB\nalpha:c: ");
-	assert_said("MiB\n" ADVICE);
+	assert_said("alpha:a: growing from 2 to 4 journals, 64 MiB per new journal\nalpha:c: ");
+	assert_said("per new journal\n" ADVICE);
 	ensure(4, VCSCTL_OK, "");
 	assert_string_equal(said, "");
 }
@@ -324,7 +324,7 @@ static void test_read_only(void **state)
 	make_gfs2("alpha:a", 1, 3, "ro,spectator");
 	ensure(3, VCSCTL_OK, "");
 	ensure(4, VCSCTL_ERROR, "");
-	assert_said("on a node that can write to it, type \"gfs2_jadd -j 1 -J 64 'alpha:a'\"");
+	assert_said("on a node with a writable mount, run \"gfs2_jadd -j 1 -J 64 'alpha:a'\"");
 	assert_null(strstr(said, ADVICE));
 }
 
@@ -336,8 +336,8 @@ static void test_goes_on(void **state)
 	make_gfs2("alpha:c", 3, 3, "rw");
 	shell(": >alpha:a/full3; rm -r alpha:b/jindex");
 	ensure(4, VCSCTL_ERROR, "-j 1 -J 64 alpha:a\n-j 1 -J 64 alpha:c\n");
-	assert_said("alpha:a: it has 3 of 4 journals, and gfs2_jadd has failed");
-	assert_said("alpha:b: its journals cannot be counted: No such file");
+	assert_said("alpha:a: only 3 of 4 journals exist, and gfs2_jadd failed");
+	assert_said("alpha:b: cannot count the journals: No such file");
 }
 
 static void test_no_program(void **state)
@@ -348,7 +348,7 @@ static void test_no_program(void **state)
 	setenv("PATH", ".", 1);
 	ensure(4, VCSCTL_ERROR, "");
 	setenv("PATH", "/usr/bin:/bin", 1);
-	assert_said("apt-get install gfs2-utils");
+	assert_said("install gfs2-utils");
 }
 
 int main(void)

@@ -189,7 +189,7 @@ static void cut_beginning(char *text, bool json)
 
 	assert_non_null(end);
 	assert_ptr_equal(strstr(text, json ? "{\"event\":\"begin\"" :
-					     "-- watching from now on"), text);
+					     "-- monitoring started"), text);
 	end += json ? 1 : 3;
 	memmove(text, end, strlen(end) + 1);
 	dumps--;
@@ -253,7 +253,7 @@ static void no_such_cluster(void **state)
 
 	(void)state;
 	text = monitor_of(cluster, (int[]) { 7, -EAGAIN, -EIO }, NULL);
-	assert_non_null(strstr(text, "there is no cluster nope here; waiting"));
+	assert_non_null(strstr(text, "cluster nope is not joined; waiting"));
 	assert_null(strstr(text, "alpha"));
 	free(text);
 }
@@ -325,8 +325,8 @@ static void lines_that_were_lost(void **state)
 	assert_int_equal(shown(text, 6), 1);
 	assert_int_equal(shown(text, 7), 1);
 	assert_int_equal(shown(text, 8), 1);
-	assert_true(strstr(text, "line 8") < strstr(text, "this is the state"));
-	assert_non_null(strstr(strstr(text, "this is the state"), "log: "));
+	assert_true(strstr(text, "line 8") < strstr(text, "current state"));
+	assert_non_null(strstr(strstr(text, "current state"), "log: "));
 	free(text);
 }
 
@@ -361,7 +361,7 @@ static void module_goes_before_its_log_is_read(void **state)
 	lines = 0;
 	text = monitor(steps, NULL);
 	assert_non_null(strstr(text, "was unloaded"));
-	assert_non_null(strstr(text, "is loaded again"));
+	assert_non_null(strstr(text, "was reloaded"));
 	assert_int_equal(dumps, 2);
 	free(text);
 }
@@ -389,7 +389,7 @@ static void module_comes_back(void **state)
 
 	(void)state;
 	assert_non_null(gone);
-	back = strstr(gone, "is loaded again");
+	back = strstr(gone, "was reloaded");
 	assert_non_null(back);
 	alpha = strstr(back, "alpha: member");
 	assert_non_null(alpha);
@@ -432,7 +432,7 @@ static void module_in_json(void **state)
 	line = json_loads(strchr(text, '\n'), JSON_DISABLE_EOF_CHECK, NULL);
 	assert_string_equal(vcs_json_str(line, "event"), "resync");
 	assert_string_equal(vcs_json_str(line, "text"),
-			    "the module vcs is loaded again");
+			    "module vcs was reloaded");
 	json_decref(line);
 	free(text);
 }

@@ -385,7 +385,7 @@ static void confirm_shows_what_it_is_about(void **state)
 	assert_int_equal(incarnation, 0xabc);
 	assert_said("0000000000000abc");
 	assert_said("2 min 5 s ago");
-	assert_said("tries: 4");
+	assert_said("attempts: 4");
 	assert_said("no route to the PDU");
 	assert_said("LOST OR CORRUPTED");
 	assert_said("alpha: node 3 is confirmed as fenced");
@@ -409,11 +409,11 @@ static void confirm_asks_only_about_what_is_pending(void **state)
 	world.pending[3] = 0xabc;
 	assert_int_equal(vcsctl(&cmd_confirm, "alpha 2", "2\n"),
 			 VCSCTL_UNKNOWN);
-	assert_said("node 2 is a member, and no fence of it is pending");
-	assert_null(strstr(said, "Type the node id"));
+	assert_said("node 2 is a member and has no pending fence");
+	assert_null(strstr(said, "Type the node ID"));
 	assert_int_equal(vcsctl(&cmd_confirm, "alpha 9", "9\n"),
 			 VCSCTL_UNKNOWN);
-	assert_said("node 9 is no member, and no fence of it is pending");
+	assert_said("node 9 is not a member and has no pending fence");
 	assert_int_equal(confirmed, 0);
 }
 
@@ -426,9 +426,9 @@ static void confirm_lets_a_cluster_form(void **state)
 	assert_int_equal(vcsctl(&cmd_confirm, "alpha 3", "3\n"), VCSCTL_OK);
 	assert_int_equal(confirmed, 1);
 	assert_int_equal(incarnation, 0);
-	assert_said("It may form without node 3");
+	assert_said("The cluster may form without node 3");
 	assert_said("LOST OR CORRUPTED");
-	assert_said("alpha: node 3 is off");
+	assert_said("alpha: node 3 is marked as powered off");
 }
 
 static void confirm_says_why_not(void **state)
@@ -436,9 +436,9 @@ static void confirm_says_why_not(void **state)
 	(void)state;
 	world.pending[3] = 0xabc;
 	assert_int_equal(vcsctl(&cmd_confirm, "alpha 3", "2\n"), VCSCTL_ERROR);
-	assert_said("not confirmed: \"2\" was typed, not 3");
+	assert_said("not confirmed: got \"2\", expected 3");
 	assert_int_equal(vcsctl(&cmd_confirm, "alpha 3", ""), VCSCTL_ERROR);
-	assert_said("not confirmed: there was no answer");
+	assert_said("not confirmed: no input");
 	assert_int_equal(confirmed, 0);
 }
 
@@ -462,7 +462,7 @@ static void an_old_prompt_confirms_nothing_new(void **state)
 	meanwhile = node_3_is_fenced;
 	assert_int_equal(vcsctl(&cmd_confirm, "alpha 3", "3\n"),
 			 VCSCTL_UNKNOWN);
-	assert_said("not confirmed: no fence of node 3 is pending any more");
+	assert_said("not confirmed: node 3 no longer has a pending fence");
 	assert_int_equal(confirmed, 0);
 }
 
@@ -477,11 +477,11 @@ static void fence_asks(void **state)
 	assert_null(strstr(said, "QUORUM"));
 	assert_int_equal(vcsctl(&cmd_fence, "alpha 2", "y\n"), VCSCTL_ERROR);
 	assert_int_equal(fenced, 0);
-	assert_said("not fenced: \"y\" was typed, not 2");
+	assert_said("not fenced: got \"y\", expected 2");
 	assert_int_equal(vcsctl(&cmd_fence, "alpha 2 --yes", ""), VCSCTL_OK);
 	assert_int_equal(fenced, 1);
 	assert_int_equal(incarnation, 0);
-	assert_null(strstr(said, "Type the node id"));
+	assert_null(strstr(said, "Type the node ID"));
 }
 
 static void fence_lists(void **state)
@@ -497,7 +497,7 @@ static void fence_says_that_quorum_would_be_lost(void **state)
 {
 	(void)state;
 	assert_int_equal(vcsctl(&cmd_fence, "alpha 2", "\n"), VCSCTL_ERROR);
-	assert_said("QUORUM WILL BE LOST: 1 of the votes stay, 2 are needed");
+	assert_said("QUORUM WILL BE LOST: votes remaining: 1, needed: 2");
 }
 
 static void node_2_comes_back(void)
@@ -511,7 +511,7 @@ static void fence_spares_another_incarnation(void **state)
 	meanwhile = node_2_comes_back;
 	assert_int_equal(vcsctl(&cmd_fence, "alpha 2", "2\n"), VCSCTL_ERROR);
 	assert_int_equal(fenced, 0);
-	assert_said("has come back as another incarnation");
+	assert_said("has rejoined as a new incarnation");
 }
 
 /* After the last look, too. */
@@ -530,16 +530,16 @@ static void fence_of_what_cannot_be_fenced(void **state)
 	(void)state;
 	world.pending[3] = 0xabc;
 	assert_int_equal(vcsctl(&cmd_fence, "alpha 3", "3\n"), VCSCTL_UNKNOWN);
-	assert_said("node 3 is no longer a member, and is to be fenced already");
+	assert_said("node 3 is no longer a member, and its fence is already pending");
 	assert_int_equal(vcsctl(&cmd_fence, "alpha 9", "9\n"), VCSCTL_UNKNOWN);
-	assert_said("no such member");
+	assert_said("is not a member");
 	assert_int_equal(vcsctl(&cmd_fence, "alpha 1", "1\n"), VCSCTL_ERROR);
-	assert_said("node 1 is this node");
+	assert_said("node 1 is the local node");
 	assert_int_equal(fenced, 0);
 
 	world.fence_err = -EINVAL;
 	assert_int_equal(vcsctl(&cmd_fence, "alpha 1 --yes", ""), VCSCTL_ERROR);
-	assert_said("node 1 is this node");
+	assert_said("node 1 is the local node");
 	assert_null(strstr(said, "Invalid argument"));
 }
 
@@ -549,8 +549,8 @@ static void leave_asks_when_quorum_is_lost(void **state)
 	assert_int_equal(vcsctl(&cmd_leave, "alpha --no-wait", "no\n"),
 			 VCSCTL_ERROR);
 	assert_int_equal(left, 0);
-	assert_said("QUORUM WILL BE LOST: 1 of the votes stay, 2 are needed");
-	assert_said("alpha was not left");
+	assert_said("QUORUM WILL BE LOST: votes remaining: 1, needed: 2");
+	assert_said("did not leave alpha");
 	assert_int_equal(vcsctl(&cmd_leave, "alpha --no-wait", "yes\n"),
 			 VCSCTL_OK);
 	assert_int_equal(left, 1);
@@ -583,7 +583,7 @@ static void leave_says_that_it_has_left(void **state)
 	(void)state;
 	world.moves_on = 1;
 	assert_int_equal(vcsctl(&cmd_leave, "alpha", ""), VCSCTL_UNKNOWN);
-	assert_said("alpha: this node has left it already");
+	assert_said("alpha: this node has already left");
 	assert_null(strstr(said, "QUORUM"));
 	assert_int_equal(left, 0);
 }
@@ -617,7 +617,7 @@ static void a_unit_that_stops_waits_for_the_others(void **state)
 	world.user = 2;
 	meanwhile = unmount;
 	assert_int_equal(vcsctl(&cmd, "", ""), VCSCTL_ERROR);
-	assert_said("alpha: the others need this node's vote");
+	assert_said("alpha: other nodes need this node's vote");
 	/* Only then it was tried, and here it cannot leave. */
 	assert_int_equal(world.user, 0);
 	assert_int_equal(left, 0);
@@ -642,10 +642,10 @@ static void leave_all_leaves_all(void **state)
 	world.member[1] = 0;
 	assert_int_equal(vcsctl(&cmd_leave, "--all", ""), VCSCTL_OK);
 	assert_int_equal(left, 0);
-	assert_said("there is no cluster here");
+	assert_said("this node is not in any cluster");
 	fake_family(0);
 	assert_int_equal(vcsctl(&cmd_leave, "--all", ""), VCSCTL_OK);
-	assert_said("there is no cluster here");
+	assert_said("this node is not in any cluster");
 }
 
 /* The file of a cluster whose only node is this machine, in a directory of its own. */
@@ -754,26 +754,27 @@ static void check_asks_the_others(void **state)
 	node_2 = (struct icmp_probe){ .replied = true, .clock_offset_ms = 3600000 };
 	mtu_there = 65535;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_said("OK    node 2    127.0.0.2 answers, MTU 65535");
-	assert_said("FAIL  clock     that of node 2 is 1 h 0 min ahead of this one");
+	assert_said("OK    node 2    127.0.0.2 is reachable, MTU 65535");
+	assert_said("FAIL  clock     the clock of node 2 is 1 h 0 min ahead of the local clock");
 	node_2.clock_offset_ms = -1999;
 	mtu_there = 1500;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_said("FAIL  node 2    127.0.0.2 answers, but not to a packet of 65535 bytes");
-	assert_null(strstr(said, "that of node 2"));
+	assert_said(
+		"FAIL  node 2    127.0.0.2 is reachable, but not with packets of the local MTU, 65535");
+	assert_null(strstr(said, "clock of node 2"));
 	node_2.replied = false;
 	vcsctl(&cmd_check, conf_path, "");
-	assert_said("WARN  node 2    127.0.0.2 does not answer to ping");
+	assert_said("WARN  node 2    127.0.0.2 does not respond to ping");
 	/* Not the network's fault: nobody is at the port of the heartbeats. */
 	node_2.replied = true;
 	mtu_there = 65535;
 	world.member[2] = 0;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_said("is no member: nothing is heard of it; \"systemctl start vcs@alpha\" there\n");
+	assert_said("no heartbeats received; run \"systemctl start vcs@alpha\" on that node\n");
 	/* The kernel knows better. */
 	world.refused = 2;
 	vcsctl(&cmd_check, conf_path, "");
-	assert_said("is no member: its table differs (");
+	assert_said("is not a member: its table differs (");
 	assert_null(strstr(said, "systemctl start"));
 	remove_conf();
 }
@@ -781,10 +782,10 @@ static void check_asks_the_others(void **state)
 static void check_rates_unfencing_by_its_state(void **state)
 {
 	static const char *const lines[] = {
-		[VCS_UNFENCE_PENDING] = "FAIL  fencing   reserve is not armed: any text",
-		[VCS_UNFENCE_COMPLETE] = "OK    fencing   reserve is armed: any text",
-		[VCS_UNFENCE_DEGRADED] = "WARN  fencing   reserve is armed: any text",
-		[VCS_UNFENCE_NO_STORAGE] = "FAIL  fencing   reserve is armed: any text",
+		[VCS_UNFENCE_PENDING] = "FAIL  fencing   reserve: not unfenced: any text",
+		[VCS_UNFENCE_COMPLETE] = "OK    fencing   reserve: unfenced: any text",
+		[VCS_UNFENCE_DEGRADED] = "WARN  fencing   reserve: unfenced: any text",
+		[VCS_UNFENCE_NO_STORAGE] = "FAIL  fencing   reserve: unfenced: any text",
 	};
 
 	(void)state;
@@ -797,7 +798,7 @@ static void check_rates_unfencing_by_its_state(void **state)
 	}
 	world.agent_unfence_pending = true;
 	vcsctl(&cmd_check, conf_path, "");
-	assert_said("FAIL  fencing   agent is not armed");
+	assert_said("FAIL  fencing   agent: not unfenced");
 	remove_conf();
 }
 
@@ -809,10 +810,10 @@ static void check_sees_a_fenced_node_run(void **state)
 	mtu_there = 65535;
 	world.pending[3] = 0xabc;
 	vcsctl(&cmd_check, conf_path, "");
-	assert_null(strstr(said, "ANOTHER MACHINE"));
+	assert_null(strstr(said, "ANOTHER HOST"));
 	world.fence_succeeded = true;
 	vcsctl(&cmd_check, conf_path, "");
-	assert_said("ANOTHER MACHINE");
+	assert_said("ANOTHER HOST");
 	remove_conf();
 }
 
@@ -822,7 +823,7 @@ static bool seems_changed(time_t changed_s)
 
 	assert_int_equal(utimensat(AT_FDCWD, conf_path, times, 0), 0);
 	vcsctl(&cmd_check, conf_path, "");
-	return strstr(said, "alpha.conf has changed");
+	return strstr(said, "alpha.conf was modified");
 }
 
 static void check_begins_with_the_state(void **state)
@@ -831,15 +832,15 @@ static void check_begins_with_the_state(void **state)
 	write_conf("");
 	write_key();
 	vcsctl(&cmd_check, conf_path, "");
-	assert_said("WARN  state     member, quorate, but the next failure stops all");
+	assert_said("WARN  state     member, quorate, but one more failure loses quorum");
 	assert_null(strstr(said, "FAIL  node 3"));
 
 	world.joined_s = time(NULL) + 60;
 	vcsctl(&cmd_check, conf_path, "");
-	assert_null(strstr(said, "has changed"));
+	assert_null(strstr(said, "was modified"));
 	world.joined_s = time(NULL) - 60;
 	vcsctl(&cmd_check, conf_path, "");
-	assert_said("alpha.conf has changed since this node joined");
+	assert_said("alpha.conf was modified after this node joined");
 	/* The clock is behind; and it was, at the join. */
 	assert_false(seems_changed(time(NULL) + 3600));
 	world.joined_s = 1000;
@@ -847,19 +848,20 @@ static void check_begins_with_the_state(void **state)
 	world.joined_s = 0;
 	world.pending[3] = 0xabc;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_said("FAIL  node 3    it has to be fenced, and its files wait for that, for 2 min");
-	assert_said("no route to the PDU; see that it is off, then \"vcsctl confirm alpha 3\"");
+	assert_said("FAIL  node 3    recovery is blocked by a fence pending for 2 min");
+	assert_said(
+		"PDU; make sure that the node is powered off, then run \"vcsctl confirm alpha 3\"");
 	world.pending[3] = 0;
 	world.waits = "stop:2";
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_said("FAIL  minigfs   it waits for stop:2, for 2 min 5 s; \"vcsctl");
+	assert_said("FAIL  minigfs   waiting for stop:2, for 2 min 5 s; \"vcsctl");
 	world.waits = "deadlock:2";
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_said("it waits for deadlock:2, for 2 min 5 s; node 2 cannot replay a journal");
+	assert_said("waiting for deadlock:2, for 2 min 5 s; node 2 cannot replay a journal");
 	world.waits = NULL;
 	world.quorate = false;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
-	assert_said("FAIL  state     NOT quorate, and filesystems wait: 1 vote is heard of;");
+	assert_said("FAIL  state     NOT quorate, filesystems are blocked: 1 vote is heard of;");
 	world.joining = true;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
 	assert_said("FAIL  state     joining: 1 vote is heard of");
@@ -899,9 +901,9 @@ static void late_join_names_likely_causes(void **state)
 	world.quorate = false;
 	assert_int_equal(vcsctl(&cmd_join, "alpha --wait 1", ""),
 			 VCSCTL_TIMEOUT);
-	assert_said("waits for view");
-	assert_said("the key is not the same");
-	assert_said("the same id");
+	assert_said("waiting for view");
+	assert_said("the key differs");
+	assert_said("the same node ID");
 	assert_said("firewall");
 	assert_said("vcsctl log alpha");
 	assert_int_equal(vcsctl(&cmd_join, "alpha -p other --wait 1", ""),
@@ -918,7 +920,7 @@ static void join_waits_for_quorum(void **state)
 	world.quorate = false;
 	assert_int_equal(vcsctl(&cmd_join, "alpha --wait 1", ""),
 			 VCSCTL_TIMEOUT);
-	assert_said("waits for quorum");
+	assert_said("waiting for quorum");
 }
 
 /* It lost its quorum while it let this node in: no fault of anybody's. */
@@ -931,7 +933,7 @@ static void joins_again_when_the_cluster_moved_on(void **state)
 	world.moves_on = 99;
 	assert_int_equal(vcsctl(&cmd_join, "alpha --wait 9", ""), VCSCTL_ERROR);
 	assert_int_equal(joins, 3);
-	assert_said("moved on 3 times");
+	assert_said("changed during each of 3 attempts");
 }
 
 static void what_was_typed_is_named(void **state)
@@ -952,14 +954,14 @@ static void status_says_why_and_since_when(void **state)
 	world.quorate = false;
 	assert_int_equal(vcsctl(&cmd_status, "alpha", ""), VCSCTL_INQUORATE);
 	assert_said("2 of 3, 2 needed: NOT quorate: 1 vote is heard of");
-	assert_said("waits for    quorum, for 2 min 5 s");
+	assert_said("waiting for  quorum, for 2 min 5 s");
 	world.quorate = true;
 	world.waits = "tcp:2";
 	assert_int_equal(vcsctl(&cmd_status, "alpha", ""), VCSCTL_OK);
-	assert_said("waits for    tcp:2, for 2 min 5 s; node 2 does not answer");
+	assert_said("waiting for  tcp:2, for 2 min 5 s; node 2 does not respond");
 	world.waits = "journals";
 	assert_int_equal(vcsctl(&cmd_status, "alpha", ""), VCSCTL_OK);
-	assert_said("waits for    journals, for 2 min 5 s; if GFS2 is mounted read-only");
+	assert_said("waiting for  journals, for 2 min 5 s; if all remaining nodes have GFS2");
 }
 
 /* The kernel still shows the last view that this node was in. */
@@ -970,7 +972,7 @@ static void nodes_of_an_evicted_one(void **state)
 	assert_said("this node");
 	world.evicted = true;
 	assert_int_equal(vcsctl(&cmd_nodes, "alpha", ""), VCSCTL_OK);
-	assert_said("alpha is evicted: it has no view here");
+	assert_said("alpha has no current view (state: evicted)");
 }
 
 static void status_counts_down(void **state)
@@ -981,16 +983,16 @@ static void status_counts_down(void **state)
 	world.grace_left_ms = 7300;
 	assert_int_equal(vcsctl(&cmd_status, "alpha", ""), VCSCTL_INQUORATE);
 	assert_said("alpha: suspended\n");
-	assert_said("grace        7 s left: then whoever needs quorum stops");
+	assert_said("grace        7 s left until services that need quorum are stopped");
 }
 
 static void log_of_an_unknown_node(void **state)
 {
 	(void)state;
 	assert_int_equal(vcsctl(&cmd_log, "alpha -n 9", ""), VCSCTL_UNKNOWN);
-	assert_said("nothing is known of a node 9");
+	assert_said("unknown node 9");
 	assert_int_equal(vcsctl(&cmd_log, "alpha -n 2", ""), VCSCTL_OK);
-	assert_said("nothing is in the log about this node");
+	assert_said("no log entries for this node");
 	assert_int_equal(vcsctl(&cmd_log, "alpha -n 3", ""), VCSCTL_OK);
 	assert_said("no route to the PDU");
 }

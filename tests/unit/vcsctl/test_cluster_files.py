@@ -33,14 +33,14 @@ def test_create_writes_a_cluster_file_once(shell):
     assert 'systemctl enable --now vcs@alpha vcs-dlmd@alpha' in shell(
         'vcsctl create $PWD/alpha.conf here=198.51.100.1 $(uname -n)=198.51.100.2 2001:db8::3')
     assert 'File exists' in shell('vcsctl create $PWD/alpha.conf a=198.51.100.1', status=1)
-    assert 'alpha.conf:16: "colour" is no word of [node 3]' in shell(
+    assert 'alpha.conf:16: unknown key "colour" in [node 3]' in shell(
         'echo "colour = red" >>alpha.conf; vcsctl check $PWD/alpha.conf', status=2)
 
 
 @pytest.mark.parametrize('node, status, message', [
-    ('a b', 2, 'write HOST, ADDRESS or HOST=ADDRESS'),
-    ('a=x', 2, '"x" is no IP address'),
-    ('localhost', 1, 'write localhost=ADDRESS'),
+    ('a b', 2, 'expected HOST, ADDRESS or HOST=ADDRESS'),
+    ('a=x', 2, '"x" is not a valid IP address'),
+    ('localhost', 1, 'use localhost=ADDRESS'),
 ])
 def test_create_rejects_an_invalid_node(shell, tmp_path, node, status, message):
     assert message in shell(f'vcsctl create $PWD/beta.conf "{node}"', status)
@@ -49,33 +49,33 @@ def test_create_rejects_an_invalid_node(shell, tmp_path, node, status, message):
 
 def test_check_describes_a_valid_cluster(check):
     output = check(NODE_2)
-    assert '2 nodes, this machine is node 1' in output
-    assert ('WARN  node 2    its fence device says: ok, the node is on; '
-            'never tried from here: "vcsctl fence --test 2"') in output
-    assert 'WARN  fencing   vcs-fenced does not run' in output
+    assert '2 nodes, this host is node 1' in output
+    assert ('WARN  node 2    fence device: ok, the node is on; '
+            'never tested from this node, run "vcsctl fence --test 2"') in output
+    assert 'WARN  fencing   vcs-fenced is not running' in output
 
 
 def test_cluster_file_checksum_covers_comments(check, shell):
-    before = line_with('printed on every node', check(NODE_2))
+    before = line_with('the same on every node', check(NODE_2))
     shell('sed -i "1i# a comment" alpha.conf')
-    assert line_with('printed on every node', check()) != before
+    assert line_with('the same on every node', check()) != before
 
 
 def test_fence_device_checksum_covers_every_setting(check):
     files = [two_devices('a', 'b'), two_devices('b', 'a'),
              two_devices('b', 'a', 'type = storage'),
              two_devices('b', 'a', 'option.key = a1\ntype = storage')]
-    assert len({line_with('for the devices', check(text)) for text in files}) == len(files)
+    assert len({line_with('device checksum', check(text)) for text in files}) == len(files)
 
 
 @pytest.mark.parametrize('fence_conf, message', [
-    (None, 'WARN  fencing   there is no'),
-    (two_devices('a', 'a'), 'FAIL  node 2    its fence device says: '
+    (None, 'WARN  fencing   {}/fence.conf does not exist'),
+    (two_devices('a', 'a'), 'FAIL  node 2    fence device: '
      'WRONG: node 1 has the same device'),
     ('[node 1]\nagent = /bin/true\n',
-     'FAIL  node 2    {}/fence.conf has no agent for it'),
+     'FAIL  node 2    {}/fence.conf has no agent for this node'),
     ('[node 2]\nagent = /nonexistent\n',
-     'FAIL  node 2    the fence agent /nonexistent cannot be run'),
+     'FAIL  node 2    cannot execute fence agent /nonexistent'),
     ('[node 2]\nagent = true\n', 'fence.conf:2'),
     ('[daemon]\nclusters = beta\n' + NODE_2, 'is for other clusters'),
 ], ids=['missing', 'shared-device', 'no-agent', 'agent-not-found', 'relative-path',
@@ -88,7 +88,7 @@ def test_check_shows_the_verbose_error_of_an_agent(check, write):
     # The ClusterLabs agents give the reason only with verbose=1.
     agent = write('agent', '#!/bin/sh\ngrep -q verbose=1 && echo "ERROR: password invalid"\n'
                   'exit 1\n')
-    assert 'FAIL  node 2    its fence device says: exit 1: ERROR: password invalid;' in check(
+    assert 'FAIL  node 2    fence device: exit 1: ERROR: password invalid;' in check(
         f'[node 2]\nagent = {agent}\noption.password = x\n')
 
 
@@ -104,12 +104,12 @@ def test_check_warns_about_a_second_cluster(check, write):
 
 def test_check_reads_fence_conf_with_the_userbridge_provider(check, write, tmp_path):
     write('alpha.conf', '[cluster]\nprovider = userbridge\n')
-    assert f'OK    fencing   {tmp_path}/fence.conf can be read' in check(NODE_2)
+    assert f'OK    fencing   {tmp_path}/fence.conf is valid' in check(NODE_2)
 
 
 def test_check_reports_an_exposed_or_missing_key(check, tmp_path):
     key = tmp_path / 'alpha.key'
     key.chmod(0o644)
-    assert f'FAIL  key       key file {key}: open to others' in check()
+    assert f'FAIL  key       key file {key}: accessible by other users' in check()
     key.unlink()
     assert 'No such file' in check()

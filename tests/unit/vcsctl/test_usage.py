@@ -18,34 +18,34 @@ COMMANDS = JSON_COMMANDS + 'create metrics add remove set key guest drain'.split
 
 @pytest.mark.parametrize('arguments, message', [
     ('', 'usage: vcsctl COMMAND'),
-    ('frob', 'there is no command "frob"'),
-    ('frob -j', '"there is no command'),
+    ('frob', 'unknown command "frob"'),
+    ('frob -j', '"unknown command'),
     ('log -n', "vcsctl log: option requires an argument -- 'n'"),
-    ('log a -n 4294967296', 'is no node id'),
-    ('metrics a b', '"b" is one argument too many'),
-    ('status a b', 'one argument too many'),
-    ('create', 'say which cluster'),
-    ('up nonexistent', 'no file /etc/vcs/nonexistent.conf'),
-    ('up fence', 'is that of vcs-fenced'),
-    ('join', 'say which cluster'),
-    ('join a b', 'say which cluster'),
-    ('join a --wait x', 'is no number of seconds'),
-    ('join a -o x=$(printf %04100d 0)', 'longer than 4095'),
+    ('log a -n 4294967296', 'is not a valid node ID'),
+    ('metrics a b', 'unexpected argument "b"'),
+    ('status a b', 'unexpected argument'),
+    ('create', 'specify a cluster name'),
+    ('up nonexistent', '/etc/vcs/nonexistent.conf does not exist'),
+    ('up fence', 'is reserved for vcs-fenced'),
+    ('join', 'specify exactly one cluster'),
+    ('join a b', 'specify exactly one cluster'),
+    ('join a --wait x', 'is not a valid number of seconds'),
+    ('join a -o x=$(printf %04100d 0)', 'exceed 4095'),
     ('join a -K /nonexistent --no-wait', 'No such file'),
     ('join a -K /nonexistent --no-wait -j',
      '{"error":{"code":2,"message":"key file /nonexistent: No such file'),
-    ('leave a --wait -1', 'is no number of seconds'),
-    ('leave --all a', 'name no cluster'),
-    ('fence', 'an argument is missing'),
-    ('fence a x', 'is no node id'),
-    ('fence a 0', 'is no node id'),
-    ('fence a 3 x', 'one argument too many'),
-    ('fence -l -r x', 'needs no reason'),
-    ('fence a 3', 'no terminal'),
-    ('confirm a 3', 'no terminal'),
-    ('guest start web', 'virsh starts, stops and migrates'),
-    ('guest add', 'name one guest'),
-    ('guest set web', 'set needs --prefer'),
+    ('leave a --wait -1', 'is not a valid number of seconds'),
+    ('leave --all a', 'does not take a cluster'),
+    ('fence', 'missing argument'),
+    ('fence a x', 'is not a valid node ID'),
+    ('fence a 0', 'is not a valid node ID'),
+    ('fence a 3 x', 'unexpected argument'),
+    ('fence -l -r x', 'does not take --reason'),
+    ('fence a 3', 'requires a terminal'),
+    ('confirm a 3', 'requires a terminal'),
+    ('guest start web', 'use virsh to start, stop and migrate'),
+    ('guest add', 'specify exactly one guest'),
+    ('guest set web', 'set requires --prefer'),
 ])
 def test_usage_error(shell, arguments, message):
     assert message in shell(f'vcsctl {arguments}', status=2)
@@ -53,13 +53,13 @@ def test_usage_error(shell, arguments, message):
 
 def test_option_before_command_gets_a_hint_without_usage(shell):
     output = shell('vcsctl -j status', status=2)
-    assert '"-j" must stand after the command' in output
+    assert '"-j" must follow the command' in output
     assert 'usage:' not in output
 
 
 def test_help(shell):
     assert 'usage: vcsctl COMMAND' in shell('vcsctl -h')
-    assert 'Make this node a member' in shell('vcsctl join -h')
+    assert 'Join a cluster using' in shell('vcsctl join -h')
     assert 'peers=1@192.0.2.1' in shell('vcsctl join -h')
 
 
@@ -84,7 +84,7 @@ def test_version(shell):
 
 
 def test_down_without_a_cluster_succeeds(shell):
-    assert 'there is no cluster here' in shell('vcsctl down')
+    assert 'this node is not in any cluster' in shell('vcsctl down')
 
 
 def test_write_error_is_reported(shell):
@@ -92,8 +92,8 @@ def test_write_error_is_reported(shell):
 
 
 @pytest.mark.parametrize('hypervisor, options, message', [
-    ('kvm', '', 'profile=virtual, for this is a virtual machine (kvm)'),
-    ('none', '', 'profile=real, for this is no virtual machine'),
+    ('kvm', '', 'profile=virtual: this host is a virtual machine (kvm)'),
+    ('none', '', 'profile=real: this host is not a virtual machine'),
     ('kvm', '-o profile=real', 'vcsctl: key file'),
 ])
 def test_join_selects_the_timing_profile(shell, write, hypervisor, options, message):

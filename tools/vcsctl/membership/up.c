@@ -132,7 +132,7 @@ static int service_check_membership(const json_t *update, const void *arg)
 
 	if (!strcmp(state, "evicted"))
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s: this node was evicted: %s; see \"vcsctl log %s\" for the cause, and \"vcsctl listeners %s\" for what must stop before it can rejoin",
+				   "%s: this node is no longer a member (evicted): %s; see \"vcsctl log %s\" for the cause, and \"vcsctl listeners %s\" for what must stop before it can rejoin",
 				   cluster, reason, cluster, cluster);
 	/* A requested leave is a success even if the other members did not acknowledge it. */
 	if (!strcmp(state, "left") && (!error || error == -ETIMEDOUT)) {
