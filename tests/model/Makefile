@@ -83,7 +83,7 @@ wrapped := poll read write close clock_gettime time _exit
 $(out)/dlmd.so: $(filter-out $(patsubst %,\%/%.o,callers files health links proc replay), \
 	$(call objects,tools/vcs-dlmd/*.c tools/lib/file.c tools/lib/reserved_disks.c))
 $(out)/dlmd.so: wrapped += open fcntl eventfd socket setsockopt bind recvfrom pthread_create \
-	pthread_mutex_lock pthread_mutex_unlock handover_become vcs_group_set_waiting_for
+	pthread_mutex_lock pthread_mutex_unlock handover_exec vcs_group_set_waiting_for
 $(out)/dlmd.so: libs := -lz
 $(out)/guestd.so: $(call objects,tools/vcs-guestd/main.c)
 $(out)/guestd.so: wrapped += node_init node_recovery_start node_recovery_finish node_receive

@@ -4,7 +4,7 @@
 
 #define BIT(n)	(1ull << (n))
 
-static int count(uint64_t set)
+static int count_nodes(uint64_t set)
 {
 	int nr = 0;
 
@@ -14,51 +14,51 @@ static int count(uint64_t set)
 }
 
 /* Whom does it not reach, or who does not reach it? */
-static uint64_t ends(const uint64_t *ways, size_t nr, size_t node)
+static uint64_t bad_peers(const uint64_t *links, size_t nr, size_t node)
 {
-	uint64_t others = ways[node];
+	uint64_t peers = links[node];
 	size_t i;
 
 	for (i = 0; i < nr; i++)
-		if (ways[i] & BIT(node))
-			others |= BIT(i);
-	return others & ~BIT(node);
+		if (links[i] & BIT(node))
+			peers |= BIT(i);
+	return peers & ~BIT(node);
 }
 
 /* Where the other end stays, there is no choice. */
-static int weigh(const uint64_t *broken, const uint64_t *due, size_t nr, size_t node,
-		 uint64_t may_go, uint64_t gone)
+static int victim_score(const uint64_t *broken, const uint64_t *expired, size_t nr, size_t node,
+			uint64_t candidates, uint64_t victims)
 {
-	uint64_t others = ends(due, nr, node) & ~gone;
+	uint64_t peers = bad_peers(expired, nr, node) & ~victims;
 
-	if (!others)
+	if (!peers)
 		return 0;
-	return count(ends(broken, nr, node) & ~gone) +
-	       (others & ~may_go ? APART_MAX : 0);
+	return count_nodes(bad_peers(broken, nr, node) & ~victims) +
+	       (peers & ~candidates ? GROUP_NODES_MAX : 0);
 }
 
-uint64_t apart_choose(const uint64_t *broken, const uint64_t *due, size_t nr,
-		      uint64_t may_go, uint64_t suspects)
+uint64_t partition_choose_victims(const uint64_t *broken, const uint64_t *expired, size_t nr,
+				  uint64_t candidates, uint64_t suspects)
 {
-	int weight, most;
-	uint64_t gone = 0, worst;
+	int score, max_score;
+	uint64_t victims = 0, victim;
 	size_t i;
 
 	do {
-		most = 0;
-		worst = 0;
+		max_score = 0;
+		victim = 0;
 		for (i = 0; i < nr; i++) {
-			if (!(may_go & ~gone & BIT(i)))
+			if (!(candidates & ~victims & BIT(i)))
 				continue;
-			weight = 2 * weigh(broken, due, nr, i, may_go, gone);
-			if (weight && (suspects & BIT(i)))
-				weight++;
-			if (weight && weight >= most) {
-				most = weight;
-				worst = BIT(i);
+			score = 2 * victim_score(broken, expired, nr, i, candidates, victims);
+			if (score && (suspects & BIT(i)))
+				score++;
+			if (score && score >= max_score) {
+				max_score = score;
+				victim = BIT(i);
 			}
 		}
-		gone |= worst;
-	} while (worst);
-	return gone;
+		victims |= victim;
+	} while (victim);
+	return victims;
 }

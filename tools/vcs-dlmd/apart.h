@@ -7,16 +7,16 @@
 #include <stdint.h>
 #include <linux/vcs.h>
 
-#define APART_MAX	VCS_GROUP_MEMBERS_MAX
-_Static_assert(APART_MAX == 64, "a set of members is a uint64_t");
+#define GROUP_NODES_MAX	VCS_GROUP_MEMBERS_MAX
+_Static_assert(GROUP_NODES_MAX == 64, "a set of members is a uint64_t");
 
 /*
  * Nodes are known by their place, and a set of them has a bit for each. @broken: for each node,
- * those that it does not reach; that one end says so is enough. @due: of these, the ways that must
- * not stay broken. Of @may_go those go that have the most broken ways; among equals one of
+ * those that it does not reach; that one end says so is enough. @expired: of these, the ways that must
+ * not stay broken. Of @candidates those go that have the most broken ways; among equals one of
  * @suspects, and otherwise the last. A way whose two ends may not go is left as it is.
  */
-uint64_t apart_choose(const uint64_t *broken, const uint64_t *due, size_t nr,
-		      uint64_t may_go, uint64_t suspects);
+uint64_t partition_choose_victims(const uint64_t *broken, const uint64_t *expired, size_t nr,
+				  uint64_t candidates, uint64_t suspects);
 
 #endif

@@ -4,103 +4,104 @@
 #include <stdlib.h>
 #include "asked.h"
 
-static int compare(const void *a, const void *b)
+static int op_compare(const void *a, const void *b)
 {
-	const struct asked_request *one = a, *other = b;
+	const struct plock_op *one = a, *other = b;
 
 	return one->info.rv < other->info.rv ? -1 : one->info.rv > other->info.rv;
 }
 
-void asked_start(struct asked *asked)
+void op_queue_init(struct op_queue *queue)
 {
-	*asked = (struct asked){ 0 };
-	TAILQ_INIT(&asked->all);
-	TAILQ_INIT(&asked->closes);
-	TAILQ_INIT(&asked->waits);
+	*queue = (struct op_queue){ 0 };
+	TAILQ_INIT(&queue->all);
+	TAILQ_INIT(&queue->closes);
+	TAILQ_INIT(&queue->waiters);
 }
 
-static void append(struct asked *asked, struct asked_request *request)
+static void op_queue_append(struct op_queue *queue, struct plock_op *op)
 {
-	TAILQ_INSERT_TAIL(&asked->all, request, entry);
-	if (!asked->unsent)
-		asked->unsent = request;
+	TAILQ_INSERT_TAIL(&queue->all, op, entry);
+	if (!queue->unsent)
+		queue->unsent = op;
 }
 
-struct asked_request *asked_add(struct asked *asked,
-				const struct dlm_plock_info *info)
+struct plock_op *op_queue_add(struct op_queue *queue,
+			      const struct dlm_plock_info *info)
 {
-	struct asked_request *request = calloc(1, sizeof(*request)), **found;
+	struct plock_op *op = calloc(1, sizeof(*op)), **found;
 
-	if (!request)
+	if (!op)
 		return NULL;
-	request->info = *info;
-	clock_gettime(CLOCK_MONOTONIC, &request->since);
+	op->info = *info;
+	clock_gettime(CLOCK_MONOTONIC, &op->start_time);
 	/* One that waits may be as old as the last use of this number. */
 	do {
-		request->info.rv = (unsigned int)asked->last_number + 1;
-		asked->last_number = request->info.rv;
-		found = tsearch(request, &asked->by_number, compare);
-	} while (found && *found != request);
+		op->info.rv = (unsigned int)queue->last_id + 1;
+		queue->last_id = op->info.rv;
+		found = tsearch(op, &queue->by_id, op_compare);
+	} while (found && *found != op);
 	if (!found) {
-		free(request);
+		free(op);
 		return NULL;
 	}
-	asked->nr++;
+	queue->nr++;
 	if (info->flags)
-		TAILQ_INSERT_TAIL(&asked->closes, request, kind);
+		TAILQ_INSERT_TAIL(&queue->closes, op, type_entry);
 	else if (info->wait)
-		TAILQ_INSERT_TAIL(&asked->waits, request, kind);
-	append(asked, request);
-	return request;
+		TAILQ_INSERT_TAIL(&queue->waiters, op, type_entry);
+	op_queue_append(queue, op);
+	return op;
 }
 
-void asked_remove(struct asked *asked, struct asked_request *request)
+void op_queue_remove(struct op_queue *queue, struct plock_op *op)
 {
-	if (asked->unsent == request)
-		asked->unsent = TAILQ_NEXT(request, entry);
-	TAILQ_REMOVE(&asked->all, request, entry);
-	if (request->info.flags)
-		TAILQ_REMOVE(&asked->closes, request, kind);
-	else if (request->info.wait)
-		TAILQ_REMOVE(&asked->waits, request, kind);
-	tdelete(request, &asked->by_number, compare);
-	asked->nr--;
-	free(request);
+	if (queue->unsent == op)
+		queue->unsent = TAILQ_NEXT(op, entry);
+	TAILQ_REMOVE(&queue->all, op, entry);
+	if (op->info.flags)
+		TAILQ_REMOVE(&queue->closes, op, type_entry);
+	else if (op->info.wait)
+		TAILQ_REMOVE(&queue->waiters, op, type_entry);
+	tdelete(op, &queue->by_id, op_compare);
+	queue->nr--;
+	free(op);
 }
 
-struct asked_request *asked_find(const struct asked *asked, int number)
+struct plock_op *op_queue_find(const struct op_queue *queue, int id)
 {
-	const struct asked_request key = { .info.rv = number };
-	struct asked_request **found = tfind(&key, &asked->by_number, compare);
+	const struct plock_op key = { .info.rv = id };
+	struct plock_op **found = tfind(&key, &queue->by_id, op_compare);
 
 	return found ? *found : NULL;
 }
 
-void asked_repeat(struct asked *asked, struct asked_request *request)
+void op_queue_resend(struct op_queue *queue, struct plock_op *op)
 {
-	TAILQ_REMOVE(&asked->all, request, entry);
-	append(asked, request);
+	TAILQ_REMOVE(&queue->all, op, entry);
+	op_queue_append(queue, op);
 }
 
-struct asked_request *asked_wait(const struct asked *asked, const struct dlm_plock_info *close)
+struct plock_op *op_queue_find_waiter(const struct op_queue *queue,
+				      const struct dlm_plock_info *close)
 {
-	struct asked_request *request;
+	struct plock_op *op;
 
-	TAILQ_FOREACH(request, &asked->waits, kind)
-		if (request->info.optype == DLM_PLOCK_OP_LOCK &&
-		    request->info.number == close->number &&
-		    request->info.owner == close->owner && request->info.pid == close->pid)
+	TAILQ_FOREACH(op, &queue->waiters, type_entry)
+		if (op->info.optype == DLM_PLOCK_OP_LOCK &&
+		    op->info.number == close->number &&
+		    op->info.owner == close->owner && op->info.pid == close->pid)
 			break;
-	return request;
+	return op;
 }
 
-bool asked_tries(const struct asked *asked, const struct dlm_plock_info *range)
+bool op_queue_has_trylock(const struct op_queue *queue, const struct dlm_plock_info *range)
 {
-	const struct asked_request *request;
+	const struct plock_op *op;
 	const struct dlm_plock_info *info;
 
-	TAILQ_FOREACH(request, &asked->all, entry) {
-		info = &request->info;
+	TAILQ_FOREACH(op, &queue->all, entry) {
+		info = &op->info;
 		if (info->optype == DLM_PLOCK_OP_LOCK && !info->wait &&
 		    info->number == range->number && info->owner == range->owner &&
 		    info->start <= range->end && range->start <= info->end)
@@ -109,14 +110,14 @@ bool asked_tries(const struct asked *asked, const struct dlm_plock_info *range)
 	return false;
 }
 
-const struct asked_request *asked_close(const struct asked *asked,
-					const struct dlm_plock_info *lock)
+const struct plock_op *op_queue_find_close(const struct op_queue *queue,
+					   const struct dlm_plock_info *lock)
 {
-	const struct asked_request *request;
+	const struct plock_op *op;
 
-	TAILQ_FOREACH_REVERSE(request, &asked->closes, asked_requests, kind)
-		if (request->info.number == lock->number &&
-		    request->info.owner == lock->owner)
+	TAILQ_FOREACH_REVERSE(op, &queue->closes, plock_op_list, type_entry)
+		if (op->info.number == lock->number &&
+		    op->info.owner == lock->owner)
 			break;
-	return request;
+	return op;
 }

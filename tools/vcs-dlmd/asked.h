@@ -12,41 +12,42 @@
 #include <sys/queue.h>
 #include <time.h>
 
-struct asked_request {
-	TAILQ_ENTRY(asked_request) entry;
-	TAILQ_ENTRY(asked_request) kind;	/* in closes, or in waits */
+struct plock_op {
+	TAILQ_ENTRY(plock_op) entry;
+	TAILQ_ENTRY(plock_op) type_entry;	/* in closes, or in waits */
 	struct dlm_plock_info info;	/* as the kernel has said it; in rv the number */
 	bool refused;			/* there are too many locks */
-	struct timespec since;		/* CLOCK_MONOTONIC */
+	struct timespec start_time;	/* CLOCK_MONOTONIC */
 };
 
-TAILQ_HEAD(asked_requests, asked_request);
+TAILQ_HEAD(plock_op_list, plock_op);
 
-struct asked {
-	struct asked_requests all;
-	struct asked_requests closes;	/* those of them for which the kernel waits for no answer */
-	struct asked_requests waits;	/* those of F_SETLKW */
-	struct asked_request *unsent;	/* this one and those behind it; NULL: none */
-	void *by_number;		/* of tsearch() */
+struct op_queue {
+	struct plock_op_list all;
+	struct plock_op_list closes;	/* those of them for which the kernel waits for no answer */
+	struct plock_op_list waiters;	/* those of F_SETLKW */
+	struct plock_op *unsent;	/* this one and those behind it; NULL: none */
+	void *by_id;			/* of tsearch() */
 	size_t nr;
-	int last_number;
+	int last_id;
 };
 
-void asked_start(struct asked *asked);
+void op_queue_init(struct op_queue *queue);
 /* NULL: no memory. */
-struct asked_request *asked_add(struct asked *asked,
-				const struct dlm_plock_info *info);
-void asked_remove(struct asked *asked, struct asked_request *request);
+struct plock_op *op_queue_add(struct op_queue *queue,
+			      const struct dlm_plock_info *info);
+void op_queue_remove(struct op_queue *queue, struct plock_op *op);
 /* NULL: it was answered. */
-struct asked_request *asked_find(const struct asked *asked, int number);
+struct plock_op *op_queue_find(const struct op_queue *queue, int id);
 /* It was sent, and is to be sent again, after all others. */
-void asked_repeat(struct asked *asked, struct asked_request *request);
+void op_queue_resend(struct op_queue *queue, struct plock_op *op);
 /* A lock that the owner and process of @close wait for on its file; NULL: none. */
-struct asked_request *asked_wait(const struct asked *asked, const struct dlm_plock_info *close);
+struct plock_op *op_queue_find_waiter(const struct op_queue *queue,
+				      const struct dlm_plock_info *close);
 /* Does the owner of @range ask for a lock there without waiting for it? */
-bool asked_tries(const struct asked *asked, const struct dlm_plock_info *range);
+bool op_queue_has_trylock(const struct op_queue *queue, const struct dlm_plock_info *range);
 /* The last time that the owner of @lock has closed the file; NULL: all know of each. */
-const struct asked_request *asked_close(const struct asked *asked,
-					const struct dlm_plock_info *lock);
+const struct plock_op *op_queue_find_close(const struct op_queue *queue,
+					   const struct dlm_plock_info *lock);
 
 #endif

@@ -18,7 +18,7 @@
 #include "callers.h"
 #include "lib/tcp_probe.h"
 
-#define NODES_MAX	8192	/* addresses that nodes have had */
+#define ADDRESSES_MAX	8192	/* addresses that nodes have had */
 
 /* Of a node: an IPv4 address leaves v6 zero, and an IPv6 address v4. */
 struct address {
@@ -26,29 +26,29 @@ struct address {
 	uint32_t v6[4];
 };
 
-static int nodes = -1;		/* a table of the kernel: those who are let in */
+static int map_fd = -1;		/* a table of the kernel: those who are let in */
 
-static int bpf(enum bpf_cmd cmd, union bpf_attr *attr)
+static int sys_bpf(enum bpf_cmd cmd, union bpf_attr *attr)
 {
 	return syscall(SYS_bpf, cmd, attr, sizeof(*attr));
 }
 
-static int make_table(void)
+static int create_map(void)
 {
 	union bpf_attr attr = {
 		.map_type = BPF_MAP_TYPE_HASH,
 		.key_size = sizeof(struct address),
 		.value_size = 1,
-		.max_entries = NODES_MAX,
+		.max_entries = ADDRESSES_MAX,
 		.map_name = "vcs_dlm_nodes",
 	};
 
-	return bpf(BPF_MAP_CREATE, &attr);
+	return sys_bpf(BPF_MAP_CREATE, &attr);
 }
 
-#define OP(what, to, from, at, value) { \
-	.code = (what), .dst_reg = (to), .src_reg = (from), .off = (at), .imm = (value) }
-#define LOAD(to, at)	OP(BPF_LDX | BPF_MEM | BPF_W, to, 1, offsetof(struct bpf_sk_lookup, at), 0)
+#define OP(opcode, dst, src, at, value) { \
+	.code = (opcode), .dst_reg = (dst), .src_reg = (src), .off = (at), .imm = (value) }
+#define LOAD(dst, at)	OP(BPF_LDX | BPF_MEM | BPF_W, dst, 1, offsetof(struct bpf_sk_lookup, at), 0)
 #define STORE(at)	OP(BPF_STX | BPF_MEM | BPF_W, 10, 2, \
 			   (int)offsetof(struct address, at) - (int)sizeof(struct address), 0)
 
@@ -65,7 +65,7 @@ static int load_program(void)
 		LOAD(2, remote_ip6[1]), STORE(v6[1]),
 		LOAD(2, remote_ip6[2]), STORE(v6[2]),
 		LOAD(2, remote_ip6[3]), STORE(v6[3]),
-		OP(BPF_LD | BPF_IMM | BPF_DW, 1, BPF_PSEUDO_MAP_FD, 0, nodes), { 0 },
+		OP(BPF_LD | BPF_IMM | BPF_DW, 1, BPF_PSEUDO_MAP_FD, 0, map_fd), { 0 },
 		OP(BPF_ALU64 | BPF_MOV | BPF_X, 2, 10, 0, 0),
 		OP(BPF_ALU64 | BPF_ADD | BPF_K, 2, 0, 0, -(int)sizeof(struct address)),
 		OP(BPF_JMP | BPF_CALL, 0, 0, 0, BPF_FUNC_map_lookup_elem),
@@ -82,20 +82,20 @@ static int load_program(void)
 		.prog_name = "vcs_dlm_callers",
 	};
 
-	return bpf(BPF_PROG_LOAD, &attr);
+	return sys_bpf(BPF_PROG_LOAD, &attr);
 }
 
-void callers_refuse_strangers(void)
+void port_filter_attach(void)
 {
 	int net = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
 	union bpf_attr attr = { 0 };
 
-	nodes = make_table();
-	attr.link_create.prog_fd = nodes < 0 ? -1 : load_program();
+	map_fd = create_map();
+	attr.link_create.prog_fd = map_fd < 0 ? -1 : load_program();
 	attr.link_create.target_fd = net;
 	attr.link_create.attach_type = BPF_SK_LOOKUP;
 	/* It lasts as long as this descriptor. */
-	if ((int)attr.link_create.prog_fd < 0 || bpf(BPF_LINK_CREATE, &attr) < 0)
+	if ((int)attr.link_create.prog_fd < 0 || sys_bpf(BPF_LINK_CREATE, &attr) < 0)
 		log_text(LOG_WARNING, "everybody can connect to the DLM at TCP port %d: bpf: %m",
 			 REACH_PORT);
 	if ((int)attr.link_create.prog_fd >= 0)
@@ -104,21 +104,21 @@ void callers_refuse_strangers(void)
 		close(net);
 }
 
-void callers_let_in(const struct sockaddr_storage *node)
+void port_filter_allow(const struct sockaddr_storage *addr)
 {
-	const struct sockaddr_in6 *v6 = (const void *)node;
-	const struct sockaddr_in *v4 = (const void *)node;
+	const struct sockaddr_in6 *v6 = (const void *)addr;
+	const struct sockaddr_in *v4 = (const void *)addr;
 	struct address address = { 0 };
 	union bpf_attr attr = {
-		.map_fd = nodes,
+		.map_fd = map_fd,
 		.key = (uintptr_t)&address,
 		.value = (uintptr_t)"",
 	};
 
-	if (node->ss_family == AF_INET6)
+	if (addr->ss_family == AF_INET6)
 		memcpy(address.v6, &v6->sin6_addr, sizeof(address.v6));
 	else
 		address.v4 = v4->sin_addr.s_addr;
-	if (nodes >= 0 && bpf(BPF_MAP_UPDATE_ELEM, &attr))
+	if (map_fd >= 0 && sys_bpf(BPF_MAP_UPDATE_ELEM, &attr))
 		log_text(LOG_ERR, "a node cannot connect to the DLM here: %m");
 }

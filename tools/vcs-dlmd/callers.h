@@ -9,8 +9,8 @@
 #include <sys/socket.h>
 
 /* From now on, and until this program ends. Without it everybody is let in, and the log says so. */
-void callers_refuse_strangers(void);
+void port_filter_attach(void);
 /* Before the DLM knows this node. */
-void callers_let_in(const struct sockaddr_storage *node);
+void port_filter_allow(const struct sockaddr_storage *addr);
 
 #endif

@@ -15,164 +15,164 @@
 #include "files.h"
 
 #define CONFIG	"/sys/kernel/config/dlm"
-#define NODES	CONFIG "/cluster/comms"
+#define COMMS	CONFIG "/cluster/comms"
 #define SPACES	CONFIG "/cluster/spaces"
 #define SYSFS	"/sys/kernel/dlm"
 
 /* Of recover_status, as in fs/dlm: this node is done. */
 #define RS_DONE		0x40
 
-static void drop_below(const char *name, void *folder)
+static void remove_subdir(const char *name, void *dir)
 {
 	char path[2 * PATH_LEN];
 
-	snprintf(path, sizeof(path), "%s/%s", (const char *)folder, name);
-	folder_drop(path);
+	snprintf(path, sizeof(path), "%s/%s", (const char *)dir, name);
+	sysfs_rmdir(path);
 }
 
-static void forget(const char *space, void *arg)
+static void clear_members_cb(const char *ls_name, void *arg)
 {
 	(void)arg;
-	dlm_forget(space);
+	dlm_ls_clear_members(ls_name);
 }
 
-bool dlm_start_cluster(const char *cluster)
+bool dlm_init_cluster(const char *cluster)
 {
-	if (!file_exists(CONFIG)) {
+	if (!sysfs_exists(CONFIG)) {
 		log_text(LOG_ERR, "%s is not there: load the module dlm, and mount configfs",
 			 CONFIG);
 		return false;
 	}
 	/* Of an earlier daemon, which has ended when nothing was in use. */
-	folder_each(SPACES, forget, NULL);
-	folder_each(NODES, drop_below, NODES);
-	return folder_make(CONFIG "/cluster") &&
-	       file_put_text("1", CONFIG "/cluster/recover_callbacks") &&
-	       file_put_text(cluster, CONFIG "/cluster/cluster_name");
+	sysfs_for_each_dir(SPACES, clear_members_cb, NULL);
+	sysfs_for_each_dir(COMMS, remove_subdir, COMMS);
+	return sysfs_mkdir(CONFIG "/cluster") &&
+	       sysfs_write_str("1", CONFIG "/cluster/recover_callbacks") &&
+	       sysfs_write_str(cluster, CONFIG "/cluster/cluster_name");
 }
 
-bool dlm_follows(const char *cluster)
+bool dlm_cluster_name_is(const char *cluster)
 {
 	char name[VCS_NAME_MAX + 2];
 
-	file_get(name, sizeof(name), CONFIG "/cluster", "cluster_name");
+	sysfs_read(name, sizeof(name), CONFIG "/cluster", "cluster_name");
 	name[strcspn(name, "\n")] = '\0';
 	return !strcmp(name, cluster);
 }
 
 /* Nodes */
 
-static void name_node(char *path, uint32_t nodeid)
+static void comm_path(char *path, uint32_t nodeid)
 {
-	snprintf(path, PATH_LEN, NODES "/%" PRIu32, nodeid);
+	snprintf(path, PATH_LEN, COMMS "/%" PRIu32, nodeid);
 }
 
-void dlm_drop_node(uint32_t nodeid)
+void dlm_del_comm(uint32_t nodeid)
 {
 	char path[PATH_LEN];
 
-	name_node(path, nodeid);
-	folder_drop(path);
+	comm_path(path, nodeid);
+	sysfs_rmdir(path);
 }
 
-bool dlm_add_node(uint32_t nodeid, const struct sockaddr_storage *addr,
+bool dlm_add_comm(uint32_t nodeid, const struct sockaddr_storage *addr,
 		  bool local)
 {
 	char path[PATH_LEN];
 
-	name_node(path, nodeid);
-	if (folder_make(path) && file_put_number(nodeid, path, "nodeid") &&
-	    file_put(addr, sizeof(*addr), "%s/addr", path) &&
-	    (!local || file_put_number(1, path, "local")))
+	comm_path(path, nodeid);
+	if (sysfs_mkdir(path) && sysfs_write_int(nodeid, path, "nodeid") &&
+	    sysfs_write(addr, sizeof(*addr), "%s/addr", path) &&
+	    (!local || sysfs_write_int(1, path, "local")))
 		return true;
-	folder_drop(path);
+	sysfs_rmdir(path);
 	return false;
 }
 
 /* Lockspaces */
 
-void dlm_each_space(dlm_each_fn fn, void *arg)
+void dlm_for_each_ls(dlm_ls_fn fn, void *arg)
 {
-	folder_each(SYSFS, fn, arg);
+	sysfs_for_each_dir(SYSFS, fn, arg);
 }
 
-bool dlm_has_space(const char *space)
+bool dlm_ls_exists(const char *ls_name)
 {
 	char path[PATH_LEN];
 
-	snprintf(path, sizeof(path), SYSFS "/%s", space);
-	return file_may_exist(path);
+	snprintf(path, sizeof(path), SYSFS "/%s", ls_name);
+	return sysfs_may_exist(path);
 }
 
-static void found(const char *space, void *arg)
+static void set_found_cb(const char *ls_name, void *arg)
 {
-	(void)space;
+	(void)ls_name;
 	*(bool *)arg = true;
 }
 
-bool dlm_has_spaces(void)
+bool dlm_has_lockspaces(void)
 {
 	bool any = false;
 
-	return !folder_each(SYSFS, found, &any) || any;
+	return !sysfs_for_each_dir(SYSFS, set_found_cb, &any) || any;
 }
 
-uint32_t dlm_space_id(const char *space)
+uint32_t dlm_ls_global_id(const char *ls_name)
 {
 	/* 0 marks a new lockspace. */
-	return crc32(0, (const Bytef *)space, strlen(space)) ?: 1;
+	return crc32(0, (const Bytef *)ls_name, strlen(ls_name)) ?: 1;
 }
 
-bool dlm_is_new(const char *space)
+bool dlm_ls_is_new(const char *ls_name)
 {
 	char path[PATH_LEN], text[16];
 
-	snprintf(path, sizeof(path), SYSFS "/%s", space);
-	file_get(text, sizeof(text), path, "id");
+	snprintf(path, sizeof(path), SYSFS "/%s", ls_name);
+	sysfs_read(text, sizeof(text), path, "id");
 	return *text && !strtoul(text, NULL, 10);
 }
 
 /* The lockspace may go at any time. False: it is there, and was not told. */
-static bool tell(const char *space, const char *file, int64_t number)
+static bool ls_write_attr(const char *ls_name, const char *file, int64_t number)
 {
 	char path[PATH_LEN];
 
-	snprintf(path, sizeof(path), SYSFS "/%s", space);
-	return !dlm_has_space(space) || file_put_number(number, path, file) ||
-	       !dlm_has_space(space);
+	snprintf(path, sizeof(path), SYSFS "/%s", ls_name);
+	return !dlm_ls_exists(ls_name) || sysfs_write_int(number, path, file) ||
+	       !dlm_ls_exists(ls_name);
 }
 
-bool dlm_stop(const char *space)
+bool dlm_ls_stop(const char *ls_name)
 {
-	return tell(space, "control", 0);
+	return ls_write_attr(ls_name, "control", 0);
 }
 
 /* Members of a lockspace */
 
-static void name_members(char *path, const char *space)
+static void members_path(char *path, const char *ls_name)
 {
-	snprintf(path, PATH_LEN, SPACES "/%s/nodes", space);
+	snprintf(path, PATH_LEN, SPACES "/%s/nodes", ls_name);
 }
 
-static void name_member(char *path, const char *space, uint32_t nodeid)
+static void member_path(char *path, const char *ls_name, uint32_t nodeid)
 {
-	snprintf(path, PATH_LEN, SPACES "/%s/nodes/%" PRIu32, space, nodeid);
+	snprintf(path, PATH_LEN, SPACES "/%s/nodes/%" PRIu32, ls_name, nodeid);
 }
 
 /* Before Linux 6.13 the name of the folder alone says nothing to the DLM. */
-static bool make_member(const char *path, uint32_t nodeid)
+static bool create_member(const char *path, uint32_t nodeid)
 {
-	return folder_make(path) && file_put_number(nodeid, path, "nodeid");
+	return sysfs_mkdir(path) && sysfs_write_int(nodeid, path, "nodeid");
 }
 
 static const struct vcs_group_member *
-find_member(const struct dlm_members *in, uint32_t nodeid)
+find_member(const struct dlm_members *list, uint32_t nodeid)
 {
 	size_t i;
 
-	for (i = 0; i < in->nr; i++)
-		if (in->members[i].nodeid == nodeid)
-			return &in->members[i];
+	for (i = 0; i < list->nr; i++)
+		if (list->members[i].nodeid == nodeid)
+			return &list->members[i];
 	return NULL;
 }
 
@@ -180,122 +180,122 @@ find_member(const struct dlm_members *in, uint32_t nodeid)
  * Since Linux 6.18 the DLM has to see a folder go, and forgets that if it is stopped at once. So
  * this is done in each round that tells of the departure.
  */
-static bool depart(const char *space, const struct dlm_members *now,
-		   const struct vcs_group_member *m)
+static bool remove_member(const char *ls_name, const struct dlm_members *new_members,
+			  const struct vcs_group_member *m)
 {
 	char path[PATH_LEN];
 
-	if (find_member(now, m->nodeid))
+	if (find_member(new_members, m->nodeid))
 		return true;
-	name_member(path, space, m->nodeid);
+	member_path(path, ls_name, m->nodeid);
 	/* Its node stays, so the DLM cannot know that it has left a journal. */
-	if (make_member(path, m->nodeid) && m->withdrawn &&
-	    !file_put("1", 1, "%s/release_recover", path))
+	if (create_member(path, m->nodeid) && m->withdrawn &&
+	    !sysfs_write("1", 1, "%s/release_recover", path))
 		log_text(LOG_ERR, "%s: cannot replay for node %" PRIu32 ": unmount everywhere",
-			 space, m->nodeid);
-	return folder_drop(path);
+			 ls_name, m->nodeid);
+	return sysfs_rmdir(path);
 }
 
 /*
  * A member that stays must not be made anew: the DLM would drop its locks. One that has left and
  * come back since must be, but for this node itself.
  */
-static bool set_member(const char *space, const struct dlm_members *before,
+static bool set_member(const char *ls_name, const struct dlm_members *old_members,
 		       const struct vcs_group_member *m, bool local)
 {
-	const struct vcs_group_member *old = find_member(before, m->nodeid);
+	const struct vcs_group_member *old = find_member(old_members, m->nodeid);
 	char path[PATH_LEN];
 
 	if (old && (old->joined_seq == m->joined_seq || local))
 		return true;
-	name_member(path, space, m->nodeid);
-	return folder_drop(path) && make_member(path, m->nodeid);
+	member_path(path, ls_name, m->nodeid);
+	return sysfs_rmdir(path) && create_member(path, m->nodeid);
 }
 
-static bool set_members(const char *space, const struct dlm_members *before,
+static bool set_members(const char *ls_name, const struct dlm_members *old_members,
 			const struct vcs_group_change *change)
 {
-	const struct dlm_members now = { change->members, change->nr_members };
+	const struct dlm_members new_members = { change->members, change->nr_members };
 	const struct vcs_group_member *m;
-	bool done = true;
+	bool ok = true;
 
 	for (m = change->left; m < change->left + change->nr_left; m++)
-		done &= depart(space, &now, m);
+		ok &= remove_member(ls_name, &new_members, m);
 	for (m = change->failed; m < change->failed + change->nr_failed; m++)
-		done &= depart(space, &now, m);
-	for (m = before->members; m < before->members + before->nr; m++)
-		done &= depart(space, &now, m);
-	for (m = now.members; m < now.members + now.nr; m++)
-		done &= set_member(space, before, m, m->nodeid == change->local);
-	return done;
+		ok &= remove_member(ls_name, &new_members, m);
+	for (m = old_members->members; m < old_members->members + old_members->nr; m++)
+		ok &= remove_member(ls_name, &new_members, m);
+	for (m = new_members.members; m < new_members.members + new_members.nr; m++)
+		ok &= set_member(ls_name, old_members, m, m->nodeid == change->local);
+	return ok;
 }
 
-bool dlm_start(const char *space, const struct dlm_members *before,
-	       const struct vcs_group_change *change)
+bool dlm_ls_start(const char *ls_name, const struct dlm_members *old_members,
+		  const struct vcs_group_change *change)
 {
 	char path[PATH_LEN];
 
-	snprintf(path, sizeof(path), SPACES "/%s", space);
-	return folder_make(path) && tell(space, "id", dlm_space_id(space)) &&
-	       set_members(space, before, change) && tell(space, "control", 1);
+	snprintf(path, sizeof(path), SPACES "/%s", ls_name);
+	return sysfs_mkdir(path) && ls_write_attr(ls_name, "id", dlm_ls_global_id(ls_name)) &&
+	       set_members(ls_name, old_members, change) && ls_write_attr(ls_name, "control", 1);
 }
 
-enum dlm_progress dlm_progress(const char *space)
+enum dlm_progress dlm_ls_progress(const char *ls_name)
 {
 	char path[PATH_LEN], text[16];
 	unsigned long status;
 
-	snprintf(path, sizeof(path), SYSFS "/%s", space);
-	file_get(text, sizeof(text), path, "recover_status");
+	snprintf(path, sizeof(path), SYSFS "/%s", ls_name);
+	sysfs_read(text, sizeof(text), path, "recover_status");
 	status = strtoul(text, NULL, 16);
 	if (status & RS_DONE)
 		return DLM_RECOVERED;
-	return status ? DLM_RECOVERS : DLM_CALLS;
+	return status ? DLM_RECOVERING : DLM_PINGING_MEMBERS;
 }
 
-void dlm_answer(const char *space, int err)
+void dlm_ls_event_done(const char *ls_name, int err)
 {
-	tell(space, "event_done", err);
+	ls_write_attr(ls_name, "event_done", err);
 }
 
-void dlm_forget(const char *space)
-{
-	char path[PATH_LEN];
-
-	name_members(path, space);
-	folder_each(path, drop_below, path);
-	snprintf(path, sizeof(path), SPACES "/%s", space);
-	folder_drop(path);
-}
-
-bool dlm_has_members(const char *space)
+void dlm_ls_clear_members(const char *ls_name)
 {
 	char path[PATH_LEN];
 
-	name_members(path, space);
-	return file_may_exist(path);
+	members_path(path, ls_name);
+	sysfs_for_each_dir(path, remove_subdir, path);
+	snprintf(path, sizeof(path), SPACES "/%s", ls_name);
+	sysfs_rmdir(path);
 }
 
-bool dlm_can_fail(const char *space, uint32_t nodeid)
+bool dlm_ls_has_members(const char *ls_name)
+{
+	char path[PATH_LEN];
+
+	members_path(path, ls_name);
+	return sysfs_may_exist(path);
+}
+
+bool dlm_has_release_recover(const char *ls_name, uint32_t nodeid)
 {
 	char path[PATH_LEN];
 
 	snprintf(path, sizeof(path),
-		 SPACES "/%s/nodes/%" PRIu32 "/release_recover", space, nodeid);
-	return file_exists(path);
+		 SPACES "/%s/nodes/%" PRIu32 "/release_recover", ls_name, nodeid);
+	return sysfs_exists(path);
 }
 
 #define GFS2	"/sys/fs/gfs2/%s:%s"
 
-bool dlm_is_gfs2(const char *cluster, const char *space)
+bool gfs2_exists(const char *cluster, const char *ls_name)
 {
 	char path[PATH_LEN];
 
-	snprintf(path, sizeof(path), GFS2, cluster, space);
-	return file_may_exist(path);
+	snprintf(path, sizeof(path), GFS2, cluster, ls_name);
+	return sysfs_may_exist(path);
 }
 
-#define AGAIN_MS	10
+#define RETRY_MS	10
 /* The files of a filesystem that is being unmounted go a moment before their folder. */
 #define QUIET_READS	100
 
@@ -303,156 +303,159 @@ bool dlm_is_gfs2(const char *cluster, const char *space)
  * "": it is no GFS2. Other nodes rely on these files, so a read that fails is made again. If that
  * goes on, this program counts as one that stands still.
  */
-static void get_gfs2(char *text, size_t size, const char *cluster, const char *space,
-		     const char *file)
+static void gfs2_read_attr(char *text, size_t size, const char *cluster, const char *ls_name,
+			   const char *file)
 {
 	char path[PATH_LEN];
 
-	snprintf(path, sizeof(path), GFS2, cluster, space);
-	file_get(text, size, path, file);
-	for (unsigned int reads = 1; !*text && file_may_exist(path); reads++) {
+	snprintf(path, sizeof(path), GFS2, cluster, ls_name);
+	sysfs_read(text, size, path, file);
+	for (unsigned int reads = 1; !*text && sysfs_may_exist(path); reads++) {
 		if (reads == QUIET_READS)
 			log_text(LOG_ERR, "%s/%s: cannot be read; trying again", path, file);
-		poll(NULL, 0, AGAIN_MS);
-		file_get(text, size, path, file);
+		poll(NULL, 0, RETRY_MS);
+		sysfs_read(text, size, path, file);
 	}
 }
 
 /* '0' or '1'; 0: it is no GFS2. */
-static char get_flag(const char *cluster, const char *space, const char *file)
+static char gfs2_read_flag(const char *cluster, const char *ls_name, const char *file)
 {
 	char text[16];
 
-	get_gfs2(text, sizeof(text), cluster, space, file);
+	gfs2_read_attr(text, sizeof(text), cluster, ls_name, file);
 	return *text;
 }
 
-bool dlm_is_withdrawn(const char *cluster, const char *space)
+bool gfs2_is_withdrawn(const char *cluster, const char *ls_name)
 {
-	return get_flag(cluster, space, "withdraw") == '1';
+	return gfs2_read_flag(cluster, ls_name, "withdraw") == '1';
 }
 
-void dlm_answer_withdrawal(const char *cluster, const char *space)
+void gfs2_ack_withdraw(const char *cluster, const char *ls_name)
 {
-	file_put("1", 1, GFS2 "/lock_module/withdraw", cluster, space);
+	sysfs_write("1", 1, GFS2 "/lock_module/withdraw", cluster, ls_name);
 }
 
 /* What GFS2 says of itself; -1: nothing of that kind. */
-static int get_status(const char *cluster, const char *space, const char *name)
+static int gfs2_read_status(const char *cluster, const char *ls_name, const char *name)
 {
 	const char *line;
 	char text[4096];
 
-	get_gfs2(text, sizeof(text), cluster, space, "status");
+	gfs2_read_attr(text, sizeof(text), cluster, ls_name, "status");
 	line = strstr(text, name);
 	return line ? (int)strtoul(line + strlen(name), NULL, 10) : -1;
 }
 
-bool dlm_is_ready(const char *cluster, const char *space)
+bool gfs2_is_ready(const char *cluster, const char *ls_name)
 {
-	return get_status(cluster, space, "Journal Checked:") > 0;
+	return gfs2_read_status(cluster, ls_name, "Journal Checked:") > 0;
 }
 
-bool dlm_is_freezing(const char *cluster, const char *space)
+bool gfs2_is_freezing(const char *cluster, const char *ls_name)
 {
-	return get_flag(cluster, space, "freeze") == '1';
+	return gfs2_read_flag(cluster, ls_name, "freeze") == '1';
 }
 
-bool dlm_is_freeze_initiator(const char *cluster, const char *space)
+bool gfs2_is_freeze_initiator(const char *cluster, const char *ls_name)
 {
-	int initiator = get_status(cluster, space, "FS Freeze Initiator:");
+	int initiator = gfs2_read_status(cluster, ls_name, "FS Freeze Initiator:");
 
 	/* Linux 6.1 shows the same flag under the name that later means "frozen by anyone". */
-	return (initiator < 0 ? get_status(cluster, space, "FS Frozen:") : initiator) > 0;
+	return (initiator < 0 ? gfs2_read_status(cluster, ls_name, "FS Frozen:") : initiator) > 0;
 }
 
-bool dlm_disk_activity(dev_t device, struct disk_activity *activity)
+bool disk_get_activity(dev_t device, struct disk_activity *activity)
 {
 	char path[PATH_LEN], text[256];
 
 	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u", major(device), minor(device));
-	file_get(text, sizeof(text), path, "inflight");
+	sysfs_read(text, sizeof(text), path, "inflight");
 	if (sscanf(text, "%u %u", &activity->reads_in_flight, &activity->writes_in_flight) != 2)
 		return false;
-	file_get(text, sizeof(text), path, "stat");
+	sysfs_read(text, sizeof(text), path, "stat");
 	return sscanf(text, "%" SCNu64 " %*s %*s %*s %" SCNu64,
 		      &activity->reads_completed, &activity->writes_completed) == 2;
 }
 
-bool dlm_unblock(const char *cluster, const char *space)
+bool gfs2_unblock(const char *cluster, const char *ls_name)
 {
-	return file_put("0", 1, GFS2 "/lock_module/block", cluster, space);
+	return sysfs_write("0", 1, GFS2 "/lock_module/block", cluster, ls_name);
 }
 
-void dlm_thaw(const char *cluster, const char *space)
+void gfs2_thaw_glocks(const char *cluster, const char *ls_name)
 {
-	if (get_flag(cluster, space, "lock_module/block") == '0')
-		dlm_unblock(cluster, space);
+	if (gfs2_read_flag(cluster, ls_name, "lock_module/block") == '0')
+		gfs2_unblock(cluster, ls_name);
 }
 
-bool dlm_block(const char *cluster, const char *space)
+bool gfs2_block(const char *cluster, const char *ls_name)
 {
-	return file_put("1", 1, GFS2 "/lock_module/block", cluster, space) ||
-	       !dlm_is_gfs2(cluster, space);
+	return sysfs_write("1", 1, GFS2 "/lock_module/block", cluster, ls_name) ||
+	       !gfs2_exists(cluster, ls_name);
 }
 
-bool dlm_awaits_journals(const char *cluster, const char *space)
+bool gfs2_waits_for_replay(const char *cluster, const char *ls_name)
 {
-	return get_flag(cluster, space, "lock_module/block") == '1' &&
-	       !get_status(cluster, space, "No Journal ID:");
+	return gfs2_read_flag(cluster, ls_name, "lock_module/block") == '1' &&
+	       !gfs2_read_status(cluster, ls_name, "No Journal ID:");
 }
 
-bool dlm_seeks_journal(const char *cluster, const char *space)
+bool gfs2_mount_is_blocked(const char *cluster, const char *ls_name)
 {
-	return dlm_awaits_journals(cluster, space) && !dlm_is_ready(cluster, space);
+	return gfs2_waits_for_replay(cluster, ls_name) && !gfs2_is_ready(cluster, ls_name);
 }
 
-enum dlm_locks dlm_look_at_locks(const char *cluster, const char *space)
+enum gfs2_lock_state gfs2_check_locks(const char *cluster, const char *ls_name)
 {
-	char blocked = get_flag(cluster, space, "lock_module/block");
-	char withdrawn = get_flag(cluster, space, "withdraw");
+	char blocked = gfs2_read_flag(cluster, ls_name, "lock_module/block");
+	char withdrawn = gfs2_read_flag(cluster, ls_name, "withdraw");
 
 	if (blocked == '1')
-		return withdrawn == '1' && dlm_unblock(cluster, space) ? DLM_FREE : DLM_BLOCKED;
+		return withdrawn == '1' && gfs2_unblock(cluster, ls_name) ? GFS2_LOCKS_UNBLOCKED :
+									    GFS2_LOCKS_BLOCKED;
 	/* A mount blocks them a moment after the DLM has recovered; by then it has no journal. */
-	if (get_status(cluster, space, "No Journal ID:") > 0)
-		return DLM_BLOCKED;
-	return dlm_is_ready(cluster, space) && withdrawn == '0' ? DLM_REPLAYED : DLM_FREE;
+	if (gfs2_read_status(cluster, ls_name, "No Journal ID:") > 0)
+		return GFS2_LOCKS_BLOCKED;
+	return gfs2_is_ready(cluster, ls_name) && withdrawn == '0' ? GFS2_LOCKS_RECOVERED :
+								     GFS2_LOCKS_UNBLOCKED;
 }
 
-int dlm_journal(const char *cluster, const char *space)
+int gfs2_get_jid(const char *cluster, const char *ls_name)
 {
-	int none = get_status(cluster, space, "No Journal ID:");
-	int spectator = get_status(cluster, space, "Spectator:");
+	int none = gfs2_read_status(cluster, ls_name, "No Journal ID:");
+	int spectator = gfs2_read_status(cluster, ls_name, "Spectator:");
 	char text[16];
 
 	if (none > 0 || spectator > 0)
-		return DLM_JOURNAL_NONE;
-	get_gfs2(text, sizeof(text), cluster, space, "lock_module/jid");
-	return none || spectator || !isdigit(*text) ? DLM_JOURNAL_UNKNOWN : atoi(text);
+		return JID_NONE;
+	gfs2_read_attr(text, sizeof(text), cluster, ls_name, "lock_module/jid");
+	return none || spectator || !isdigit(*text) ? JID_UNKNOWN : atoi(text);
 }
 
-bool dlm_replays(const char *cluster, const char *space)
+bool gfs2_in_remote_withdraw(const char *cluster, const char *ls_name)
 {
-	return get_status(cluster, space, "Remote Withdraw:") > 0;
+	return gfs2_read_status(cluster, ls_name, "Remote Withdraw:") > 0;
 }
 
-dev_t dlm_device(const char *cluster, const char *space)
+dev_t gfs2_get_device(const char *cluster, const char *ls_name)
 {
 	unsigned int major, minor;
 	char text[32];
 
-	get_gfs2(text, sizeof(text), cluster, space, "id");
+	gfs2_read_attr(text, sizeof(text), cluster, ls_name, "id");
 	return sscanf(text, "%u:%u", &major, &minor) == 2 ? makedev(major, minor) : 0;
 }
 
-bool dlm_replay(const char *cluster, const char *space, uint32_t journal)
+bool gfs2_start_replay(const char *cluster, const char *ls_name, uint32_t jid)
 {
-	char folder[PATH_LEN];
+	char dir[PATH_LEN];
 
 	/* A spectator takes every number for that of the first journal. */
-	if (!dlm_is_ready(cluster, space) || get_status(cluster, space, "Spectator:") > 0)
+	if (!gfs2_is_ready(cluster, ls_name) ||
+	    gfs2_read_status(cluster, ls_name, "Spectator:") > 0)
 		return false;
-	snprintf(folder, sizeof(folder), GFS2 "/lock_module", cluster, space);
-	return file_put_number(journal, folder, "recover") || errno == EBUSY;
+	snprintf(dir, sizeof(dir), GFS2 "/lock_module", cluster, ls_name);
+	return sysfs_write_int(jid, dir, "recover") || errno == EBUSY;
 }

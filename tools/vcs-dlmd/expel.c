@@ -12,13 +12,13 @@
 #define BIT(n)	(1ull << (n))
 
 struct view {
-	const struct path *nodes;
+	const struct link *nodes;
 	size_t nr;
-	uint64_t gone;		/* of these nodes */
-	uint64_t heard;
+	uint64_t victims;	/* of these nodes */
+	uint64_t members;
 	uint32_t votes;		/* of all members that stay */
 	uint32_t quorum;
-	uint32_t after_ms;
+	uint32_t timeout_ms;
 	uint64_t suspects, lossy;
 	struct witnesses *witnesses;	/* NULL: not wanted */
 };
@@ -26,7 +26,7 @@ struct view {
 static const char *cluster;
 static struct vcs_client *client;
 
-bool expel_start(const char *name)
+bool evict_init(const char *name)
 {
 	struct vcs_error e;
 
@@ -42,7 +42,7 @@ static void on_cluster(const struct vcs_message *message, void *arg)
 	struct view *view = arg;
 
 	view->quorum = vcs_message_u32(message, VCS_A_QUORUM);
-	view->after_ms = vcs_message_u32(message, VCS_A_CALLBACK_TIMEOUT_MS);
+	view->timeout_ms = vcs_message_u32(message, VCS_A_CALLBACK_TIMEOUT_MS);
 }
 
 static void on_node(const struct vcs_message *message, void *arg)
@@ -56,32 +56,32 @@ static void on_node(const struct vcs_message *message, void *arg)
 	for (i = 0; i < view->nr && view->nodes[i].incarnation != incarnation; i++)
 		;
 	if (i < view->nr)
-		view->heard |= BIT(i);
+		view->members |= BIT(i);
 	else if (view->witnesses && view->witnesses->nr < REACH_MAX)
 		view->witnesses->nodes[view->witnesses->nr++].addr =
 			vcs_message_address(message, VCS_A_ADDRESS);
-	if (i == view->nr || !(view->gone & BIT(i)))
+	if (i == view->nr || !(view->victims & BIT(i)))
 		view->votes += vcs_message_u32(message, VCS_A_VOTES);
 }
 
-static bool ask_cluster(struct view *view)
+static bool query_cluster(struct view *view)
 {
 	vcs_client_begin(client, VCS_CMD_GET_CLUSTER);
 	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
 	return !vcs_client_call(client, on_cluster, view);
 }
 
-uint32_t expel_after_ms(void)
+uint32_t evict_timeout_ms(void)
 {
 	struct view view = { 0 };
 
 	/* The modules of an earlier release, which run until the next boot, do not say it. */
-	return ask_cluster(&view) && view.after_ms ? view.after_ms : UINT32_MAX;
+	return query_cluster(&view) && view.timeout_ms ? view.timeout_ms : UINT32_MAX;
 }
 
-static bool ask_nodes(struct view *view)
+static bool query_nodes(struct view *view)
 {
-	view->heard = 0;
+	view->members = 0;
 	view->votes = 0;
 	vcs_client_begin(client, VCS_CMD_GET_NODE);
 	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
@@ -89,108 +89,113 @@ static bool ask_nodes(struct view *view)
 }
 
 /* Without these, is there a quorum? */
-static bool can_go(struct view *view, uint64_t gone)
+static bool keeps_quorum(struct view *view, uint64_t victims)
 {
-	view->gone = gone;
-	return ask_nodes(view) && view->votes >= view->quorum;
+	view->victims = victims;
+	return query_nodes(view) && view->votes >= view->quorum;
 }
 
-uint64_t expel_heard(const struct path *nodes, size_t nr)
+uint64_t evict_get_members(const struct link *nodes, size_t nr)
 {
 	struct view view = { .nodes = nodes, .nr = nr };
 
-	return ask_nodes(&view) ? view.heard : 0;
+	return query_nodes(&view) ? view.members : 0;
 }
 
-void expel_find_witnesses(const struct path *nodes, size_t nr, struct witnesses *witnesses)
+void evict_find_witnesses(const struct link *nodes, size_t nr, struct witnesses *witnesses)
 {
 	struct view view = { .nodes = nodes, .nr = nr, .witnesses = witnesses };
 
 	witnesses->nr = 0;
-	ask_nodes(&view);
+	query_nodes(&view);
 }
 
-static void fence(const struct path *node, const char *why)
+static void request_fence(const struct link *node, const char *reason)
 {
 	log_text(LOG_ERR, "node %u (%s) has to go: %s", node->nodeid, node->host,
-		 why);
+		 reason);
 	vcs_client_begin(client, VCS_CMD_FENCE);
 	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
 	vcs_client_put_u32(client, VCS_A_NODEID, node->nodeid);
 	vcs_client_put_u64(client, VCS_A_INCARNATION, node->incarnation);
-	vcs_client_put_string(client, VCS_A_REASON, why);
+	vcs_client_put_string(client, VCS_A_REASON, reason);
 	if (vcs_client_call(client, NULL, NULL))
 		log_text(LOG_ERR, "%s", vcs_client_error(client)->text);
 }
 
 /* The nodes that have to go because of these ways. 0: the others would have no quorum. */
-static uint64_t choose(struct view *view, const uint64_t *broken, const uint64_t *ways)
+static uint64_t choose_victims(struct view *view, const uint64_t *broken,
+			       const uint64_t *to_resolve)
 {
-	uint64_t gone = apart_choose(broken, ways, view->nr, UINT64_MAX, view->suspects);
+	uint64_t victims = partition_choose_victims(broken, to_resolve, view->nr, UINT64_MAX,
+						    view->suspects);
 	size_t i;
 
-	if (can_go(view, gone))
-		return gone;
+	if (keeps_quorum(view, victims))
+		return victims;
 	/* A lossy link still makes some progress, and is not worth a healthy node. */
-	if (gone & view->lossy)
+	if (victims & view->lossy)
 		return 0;
 	/* The other ends may go in their place, unless a way has none. */
 	for (i = 0; i < view->nr; i++)
-		if ((gone & BIT(i)) && (ways[i] & gone))
+		if ((victims & BIT(i)) && (to_resolve[i] & victims))
 			return 0;
-	gone = apart_choose(broken, ways, view->nr, ~gone, view->suspects);
-	return can_go(view, gone) ? gone : 0;
+	victims = partition_choose_victims(broken, to_resolve, view->nr, ~victims, view->suspects);
+	return keeps_quorum(view, victims) ? victims : 0;
 }
 
 /* One that is silent is about to go, which may be all that is needed. */
-static bool all_are_heard(const struct view *view)
+static bool all_are_members(const struct view *view)
 {
-	return view->heard == UINT64_MAX >> (APART_MAX - view->nr);
+	return view->members == UINT64_MAX >> (GROUP_NODES_MAX - view->nr);
 }
 
 /* The first node that stays requests the fences. */
-static void fence_all(const struct view *view, size_t local, uint64_t gone, const char *why)
+static void fence_victims(const struct view *view, size_t local, uint64_t victims,
+			  const char *reason)
 {
-	if ((gone & BIT(local)) || (~gone & (BIT(local) - 1)))
+	if ((victims & BIT(local)) || (~victims & (BIT(local) - 1)))
 		return;
 	for (size_t i = 0; i < view->nr; i++)
-		if (gone & BIT(i))
-			fence(&view->nodes[i], why);
+		if (victims & BIT(i))
+			request_fence(&view->nodes[i], reason);
 }
 
-void expel(const struct path *nodes, size_t nr, size_t local,
-	   const uint64_t *broken, const uint64_t *due, uint64_t suspects, uint64_t lossy)
+void evict_partitioned(const struct link *nodes, size_t nr, size_t local, const uint64_t *broken,
+		       const uint64_t *expired, uint64_t suspects, uint64_t lossy)
 {
 	struct view view = { .nodes = nodes, .nr = nr, .suspects = suspects, .lossy = lossy };
 	static uint64_t next_log_ms;
-	char why[VCS_REASON_MAX + 1];
-	uint64_t gone;
+	char reason[VCS_REASON_MAX + 1];
+	uint64_t victims;
 
-	if (!ask_cluster(&view))
+	if (!query_cluster(&view))
 		return;
 	/* No node goes in vain: the ways that are not yet due will be. */
-	gone = choose(&view, broken, broken) ? choose(&view, broken, due) : 0;
-	if (!all_are_heard(&view))
+	victims = choose_victims(&view, broken, broken) ? choose_victims(&view, broken, expired) :
+							  0;
+	if (!all_are_members(&view))
 		return;
-	if (!gone && now_ms() >= next_log_ms) {
-		next_log_ms = now_ms() + view.after_ms;
+	if (!victims && now_ms() >= next_log_ms) {
+		next_log_ms = now_ms() + view.timeout_ms;
 		log_text(LOG_ERR,
 			 "connections to TCP port %d are stalled, but no node can be fenced: the others would lose quorum",
 			 REACH_PORT);
 	}
-	snprintf(why, sizeof(why), "its DLM connections on TCP port %d are stalled", REACH_PORT);
-	fence_all(&view, local, gone, why);
+	snprintf(reason, sizeof(reason), "its DLM connections on TCP port %d are stalled",
+		 REACH_PORT);
+	fence_victims(&view, local, victims, reason);
 }
 
-void expel_deadlocked(const struct path *nodes, size_t nr, size_t local, size_t place)
+void evict_deadlocked(const struct link *nodes, size_t nr, size_t local, size_t index)
 {
-	static const char why[] = "fsfreeze has deadlocked its journal replay";
+	static const char reason[] = "fsfreeze has deadlocked its journal replay";
 	struct view view = { .nodes = nodes, .nr = nr };
 
-	if (!ask_cluster(&view) || !can_go(&view, BIT(place)) || !all_are_heard(&view))
+	if (!query_cluster(&view) || !keeps_quorum(&view, BIT(index)) || !all_are_members(&view))
 		return;
 	/* No other member uses the DLM, and a node cannot request its own fence. */
 	if (nr == 1)
-		give_up(cluster, why);
-	fence_all(&view, local, BIT(place), why);
+		fatal_error(cluster, reason);
+	fence_victims(&view, local, BIT(index), reason);
 }

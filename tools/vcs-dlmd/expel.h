@@ -9,24 +9,24 @@
 #include "watch.h"
 
 /* False, and logged: the switch is not there. */
-bool expel_start(const char *cluster);
+bool evict_init(const char *cluster);
 /* After so long; UINT32_MAX: it cannot be asked. */
-uint32_t expel_after_ms(void);
+uint32_t evict_timeout_ms(void);
 /*
- * To be called on each of these nodes, with the same sets: see apart_choose(). One node has those
+ * To be called on each of these nodes, with the same sets: see partition_choose_victims(). One node has those
  * fenced that have to go, unless the others would lose the quorum. @local: the place of this node.
  * @lossy: the ends of all paths that lose packets.
  */
-void expel(const struct path *nodes, size_t nr, size_t local,
-	   const uint64_t *broken, const uint64_t *due, uint64_t suspects, uint64_t lossy);
+void evict_partitioned(const struct link *nodes, size_t nr, size_t local, const uint64_t *broken,
+		       const uint64_t *expired, uint64_t suspects, uint64_t lossy);
 /*
- * Likewise for the node at @place, whose journal replay has deadlocked. If it is the only one of
+ * Likewise for the node at @index, whose journal replay has deadlocked. If it is the only one of
  * @nodes, this exits the daemon, which reboots the node.
  */
-void expel_deadlocked(const struct path *nodes, size_t nr, size_t local, size_t place);
+void evict_deadlocked(const struct link *nodes, size_t nr, size_t local, size_t index);
 /* Find the cluster members that are not among @nodes. */
-void expel_find_witnesses(const struct path *nodes, size_t nr, struct witnesses *witnesses);
+void evict_find_witnesses(const struct link *nodes, size_t nr, struct witnesses *witnesses);
 /* The nodes whose heartbeats this node hears; 0: that is not known. */
-uint64_t expel_heard(const struct path *nodes, size_t nr);
+uint64_t evict_get_members(const struct link *nodes, size_t nr);
 
 #endif

@@ -13,48 +13,48 @@
 #include "lib/log.h"
 #include "files.h"
 
-bool file_put(const void *data, size_t len, const char *fmt, ...)
+bool sysfs_write(const void *data, size_t len, const char *fmt, ...)
 {
 	char path[PATH_LEN];
 	va_list args;
 	int fd, err;
-	bool done;
+	bool ok;
 
 	va_start(args, fmt);
 	vsnprintf(path, sizeof(path), fmt, args);
 	va_end(args);
 	fd = open(path, O_WRONLY | O_CLOEXEC);
-	done = fd >= 0 && write(fd, data, len) == (ssize_t)len;
+	ok = fd >= 0 && write(fd, data, len) == (ssize_t)len;
 	err = errno;
 	/* The kernel is at it already. */
-	if (!done && err != EBUSY)
+	if (!ok && err != EBUSY)
 		log_text(LOG_ERR, "%s: %m", path);
 	if (fd >= 0)
 		close(fd);
 	errno = err;
-	return done;
+	return ok;
 }
 
-bool file_put_text(const char *text, const char *path)
+bool sysfs_write_str(const char *text, const char *path)
 {
-	return file_put(text, strlen(text), "%s", path);
+	return sysfs_write(text, strlen(text), "%s", path);
 }
 
-bool file_put_number(int64_t number, const char *folder, const char *file)
+bool sysfs_write_int(int64_t number, const char *dir, const char *file)
 {
 	char text[24];
 
-	return file_put(text, snprintf(text, sizeof(text), "%" PRId64, number),
-			"%s/%s", folder, file);
+	return sysfs_write(text, snprintf(text, sizeof(text), "%" PRId64, number),
+			   "%s/%s", dir, file);
 }
 
-void file_get(char *text, size_t size, const char *folder, const char *file)
+void sysfs_read(char *text, size_t size, const char *dir, const char *file)
 {
 	char path[PATH_LEN + 32];
 	ssize_t len = 0;
 	int fd;
 
-	snprintf(path, sizeof(path), "%s/%s", folder, file);
+	snprintf(path, sizeof(path), "%s/%s", dir, file);
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd >= 0) {
 		len = read(fd, text, size - 1);
@@ -63,17 +63,17 @@ void file_get(char *text, size_t size, const char *folder, const char *file)
 	text[len > 0 ? len : 0] = '\0';
 }
 
-bool file_exists(const char *path)
+bool sysfs_exists(const char *path)
 {
 	return !access(path, F_OK);
 }
 
-bool file_may_exist(const char *path)
+bool sysfs_may_exist(const char *path)
 {
-	return file_exists(path) || errno != ENOENT;
+	return sysfs_exists(path) || errno != ENOENT;
 }
 
-bool folder_make(const char *path)
+bool sysfs_mkdir(const char *path)
 {
 	if (!mkdir(path, 0755) || errno == EEXIST)
 		return true;
@@ -81,7 +81,7 @@ bool folder_make(const char *path)
 	return false;
 }
 
-bool folder_drop(const char *path)
+bool sysfs_rmdir(const char *path)
 {
 	if (!rmdir(path) || errno == ENOENT)
 		return true;
@@ -89,8 +89,8 @@ bool folder_drop(const char *path)
 	return false;
 }
 
-bool folder_each(const char *path, void (*fn)(const char *name, void *arg),
-		 void *arg)
+bool sysfs_for_each_dir(const char *path, void (*fn)(const char *name, void *arg),
+			void *arg)
 {
 	DIR *dir = opendir(path);
 	struct dirent *entry;

@@ -10,24 +10,24 @@
 #define PATH_LEN	640
 
 __attribute__((format(printf, 3, 4)))
-bool file_put(const void *data, size_t len, const char *fmt, ...);
-bool file_put_text(const char *text, const char *path);
-bool file_put_number(int64_t number, const char *folder, const char *file);
+bool sysfs_write(const void *data, size_t len, const char *fmt, ...);
+bool sysfs_write_str(const char *text, const char *path);
+bool sysfs_write_int(int64_t number, const char *dir, const char *file);
 /* "" if it cannot be read. */
-void file_get(char *text, size_t size, const char *folder, const char *file);
+void sysfs_read(char *text, size_t size, const char *dir, const char *file);
 
-bool file_exists(const char *path);
+bool sysfs_exists(const char *path);
 /* True as well if it cannot be known. */
-bool file_may_exist(const char *path);
+bool sysfs_may_exist(const char *path);
 
 /* It may be there already. */
-bool folder_make(const char *path);
+bool sysfs_mkdir(const char *path);
 /* It may be gone already. */
-bool folder_drop(const char *path);
+bool sysfs_rmdir(const char *path);
 /*
  * Calls @fn for each folder in @path, which may remove it. False: it cannot be known what there is.
  */
-bool folder_each(const char *path, void (*fn)(const char *name, void *arg),
-		 void *arg);
+bool sysfs_for_each_dir(const char *path, void (*fn)(const char *name, void *arg),
+			void *arg);
 
 #endif

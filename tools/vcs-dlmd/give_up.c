@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See give_up.h. */
+/* See fatal_error.h. */
 #include <syslog.h>
 #include <unistd.h>
 #include "lib/log.h"
 #include "give_up.h"
 
-_Noreturn void give_up(const char *space, const char *why)
+_Noreturn void fatal_error(const char *name, const char *reason)
 {
-	log_text(LOG_ERR, "%s: %s: this machine restarts soon", space, why);
+	log_text(LOG_ERR, "%s: %s: this machine restarts soon", name, reason);
 	_exit(1);
 }

@@ -16,40 +16,40 @@
 #include "lib/log.h"
 #include "handover.h"
 
-#define TRIAL_MS	3000	/* filesystems wait meanwhile */
+#define DRY_RUN_TIMEOUT_MS	3000	/* filesystems wait meanwhile */
 
-static char program[PATH_MAX];
+static char exe_path[PATH_MAX];
 
-void handover_start(void)
+void handover_init(void)
 {
-	if (readlink("/proc/self/exe", program, sizeof(program) - 1) < 0)
+	if (readlink("/proc/self/exe", exe_path, sizeof(exe_path) - 1) < 0)
 		log_text(LOG_ERR, "/proc/self/exe: %m");
 }
 
-static bool pass(const struct handover *h, void *data, size_t len)
+static bool transfer_bytes(const struct handover *h, void *data, size_t len)
 {
-	return (h->writes ? fwrite(data, 1, len, h->file) :
+	return (h->saving ? fwrite(data, 1, len, h->file) :
 			    fread(data, 1, len, h->file)) == len;
 }
 
 /* Its length goes before each part: another release may have another one. */
-void handover_pass(struct handover *h, void *data, size_t len)
+void handover_transfer(struct handover *h, void *data, size_t len)
 {
 	size_t stored = len;
 
-	if (!h->broken && pass(h, &stored, sizeof(stored)) && stored == len &&
-	    pass(h, data, len))
+	if (!h->failed && transfer_bytes(h, &stored, sizeof(stored)) && stored == len &&
+	    transfer_bytes(h, data, len))
 		return;
-	h->broken = true;
-	if (!h->writes)
+	h->failed = true;
+	if (!h->saving)
 		memset(data, 0, len);
 }
 
-bool handover_write(struct handover *h)
+bool handover_open_save(struct handover *h)
 {
 	int fd = memfd_create("vcs-dlmd", 0);
 
-	*h = (struct handover){ .writes = true };
+	*h = (struct handover){ .saving = true };
 	if (fd >= 0)
 		h->file = fdopen(fd, "w+");
 	if (h->file)
@@ -60,63 +60,63 @@ bool handover_write(struct handover *h)
 	return false;
 }
 
-void handover_read(struct handover *h, int fd)
+void handover_open_load(struct handover *h, int fd)
 {
 	*h = (struct handover){ .file = fdopen(fd, "r") };
-	h->broken = !h->file || fseek(h->file, 0, SEEK_SET);
+	h->failed = !h->file || fseek(h->file, 0, SEEK_SET);
 }
 
-bool handover_is_whole(struct handover *h)
+bool handover_is_complete(struct handover *h)
 {
-	return !h->broken && fgetc(h->file) == EOF && feof(h->file);
+	return !h->failed && fgetc(h->file) == EOF && feof(h->file);
 }
 
 /* Ends it if it takes too long. */
-static bool succeeds(pid_t pid)
+static bool child_succeeds(pid_t pid)
 {
-	struct pollfd end = { .fd = pidfd_open(pid, 0), .events = POLLIN };
+	struct pollfd pfd = { .fd = pidfd_open(pid, 0), .events = POLLIN };
 	int status;
 
-	if (end.fd < 0 || poll(&end, 1, TRIAL_MS) != 1)
+	if (pfd.fd < 0 || poll(&pfd, 1, DRY_RUN_TIMEOUT_MS) != 1)
 		kill(pid, SIGKILL);
-	if (end.fd >= 0)
-		close(end.fd);
+	if (pfd.fd >= 0)
+		close(pfd.fd);
 	return waitpid(pid, &status, 0) == pid && WIFEXITED(status) &&
 	       !WEXITSTATUS(status);
 }
 
 /* It may lack a library, or be of a release that does not know this state. */
-static bool passes_trial(char *state, const char *cluster)
+static bool dry_run_succeeds(char *state, const char *cluster)
 {
-	char *const argv[] = { program, "--try", state, (char *)cluster, NULL };
+	char *const argv[] = { exe_path, "--try", state, (char *)cluster, NULL };
 	pid_t pid;
 
-	errno = posix_spawn(&pid, program, NULL, NULL, argv, environ);
-	return !errno && succeeds(pid);
+	errno = posix_spawn(&pid, exe_path, NULL, NULL, argv, environ);
+	return !errno && child_succeeds(pid);
 }
 
-static void keep_open(const int *fds, size_t nr_fds, bool open)
+static void set_inheritable(const int *fds, size_t nr_fds, bool inherit)
 {
 	size_t i;
 
 	for (i = 0; i < nr_fds; i++)
-		fcntl(fds[i], F_SETFD, open ? 0 : FD_CLOEXEC);
+		fcntl(fds[i], F_SETFD, inherit ? 0 : FD_CLOEXEC);
 }
 
-void handover_become(struct handover *h, const char *cluster, const int *fds,
-		     size_t nr_fds)
+void handover_exec(struct handover *h, const char *cluster, const int *fds,
+		   size_t nr_fds)
 {
 	char state[16];
-	char *const argv[] = { program, "-f", "--state", state, (char *)cluster, NULL };
+	char *const argv[] = { exe_path, "-f", "--state", state, (char *)cluster, NULL };
 
-	h->broken |= fflush(h->file);
+	h->failed |= fflush(h->file);
 	snprintf(state, sizeof(state), "%d", fileno(h->file));
-	if (!h->broken && passes_trial(state, cluster)) {
-		keep_open(fds, nr_fds, true);
-		execv(program, argv);
-		keep_open(fds, nr_fds, false);
+	if (!h->failed && dry_run_succeeds(state, cluster)) {
+		set_inheritable(fds, nr_fds, true);
+		execv(exe_path, argv);
+		set_inheritable(fds, nr_fds, false);
 	}
-	log_text(LOG_ERR, "%s cannot take over, and this one goes on: %s", program,
-		 h->broken ? "no memory" : "it fails, or is of a release that knows another state");
+	log_text(LOG_ERR, "%s cannot take over, and this one goes on: %s", exe_path,
+		 h->failed ? "no memory" : "it fails, or is of a release that knows another state");
 	fclose(h->file);
 }

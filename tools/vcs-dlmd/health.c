@@ -2,7 +2,7 @@
 /*
  * Detection of a hung disk or a withdrawal from sysfs, without any I/O to the shared disk.
  *
- * Locking: none; all state belongs to the thread that calls health_sample().
+ * Locking: none; all state belongs to the thread that calls fs_health_sample().
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -62,7 +62,7 @@ static bool is_flushing_log(const char *gfs2)
 	const char *line;
 	char text[4096];
 
-	file_get(text, sizeof(text), gfs2, "status");
+	sysfs_read(text, sizeof(text), gfs2, "status");
 	line = strstr(text, key);
 	return line && atoi(line + strlen(key));
 }
@@ -74,7 +74,7 @@ static void sample_disk(struct disk_state *disk, const char *gfs2)
 	uint64_t now = now_ms();
 	bool hung;
 
-	if (!dlm_disk_activity(makedev(disk->major, disk->minor), &counters))
+	if (!disk_get_activity(makedev(disk->major, disk->minor), &counters))
 		return;
 	hung = io_is_hung(&disk->io[READS], counters.reads_completed,
 			  counters.reads_in_flight, now);
@@ -95,7 +95,7 @@ static void sample_filesystem(const char *name, void *arg)
 	(void)arg;
 	snprintf(gfs2, sizeof(gfs2), "/sys/fs/gfs2/%s:%s", current.cluster, name);
 	/* LVM has lockspaces too. */
-	file_get(text, sizeof(text), gfs2, "id");
+	sysfs_read(text, sizeof(text), gfs2, "id");
 	if (sscanf(text, "%u:%u", &disk.major, &disk.minor) != 2 || current.nr_disks == DISKS_MAX)
 		return;
 	for (size_t i = 0; i < previous.nr_disks; i++)
@@ -105,14 +105,14 @@ static void sample_filesystem(const char *name, void *arg)
 	current.disks[current.nr_disks++] = disk;
 
 	/* The lockspace exists until the withdrawal has released the locks. */
-	if (dlm_is_withdrawn(current.cluster, name))
+	if (gfs2_is_withdrawn(current.cluster, name))
 		note_stall(STALL_WITHDRAW);
 }
 
-enum stall health_sample(const char *cluster)
+enum stall fs_health_sample(const char *cluster)
 {
 	previous = current;
 	current = (struct sample){ .cluster = cluster };
-	dlm_each_space(sample_filesystem, NULL);
+	dlm_for_each_ls(sample_filesystem, NULL);
 	return current.stall;
 }

@@ -12,6 +12,6 @@
  * Sample all local filesystems for STALL_WITHDRAW and STALL_DISK, and return the most severe.
  * Call it about once a second, from one thread. It never blocks.
  */
-enum stall health_sample(const char *cluster);
+enum stall fs_health_sample(const char *cluster);
 
 #endif

@@ -14,113 +14,113 @@ struct held_lock {
 	struct dlm_plock_info info;	/* first: keys are of its type */
 	struct held_lock *left;		/* they begin before it */
 	struct held_lock *right;
-	uint32_t weight;		/* not below that of left and right */
-	bool mixed;			/* it and those below have several owners */
-	uint64_t last;			/* byte of it and those below */
+	uint32_t priority;		/* not below that of left and right */
+	bool multiple_owners;		/* it and those below have several owners */
+	uint64_t max_end;		/* byte of it and those below */
 };
 
 /* A tree by the first byte */
 
-static bool is_before(const struct held_lock *a, const struct held_lock *b)
+static bool tree_is_before(const struct held_lock *a, const struct held_lock *b)
 {
 	if (a->info.start != b->info.start)
 		return a->info.start < b->info.start;
 	return (uintptr_t)a < (uintptr_t)b;
 }
 
-static bool is_all_of(const struct held_lock *tree,
-		      const struct dlm_plock_info *owner)
+static bool tree_has_only_owner(const struct held_lock *tree,
+				const struct dlm_plock_info *owner)
 {
-	return !tree || (!tree->mixed && held_same_owner(&tree->info, owner));
+	return !tree || (!tree->multiple_owners && plock_same_owner(&tree->info, owner));
 }
 
 /* After a change of those below @lock. */
-static struct held_lock *sum_up(struct held_lock *lock)
+static struct held_lock *tree_update(struct held_lock *lock)
 {
-	lock->last = lock->info.end;
-	if (lock->left && lock->left->last > lock->last)
-		lock->last = lock->left->last;
-	if (lock->right && lock->right->last > lock->last)
-		lock->last = lock->right->last;
-	lock->mixed = !is_all_of(lock->left, &lock->info) ||
-		      !is_all_of(lock->right, &lock->info);
+	lock->max_end = lock->info.end;
+	if (lock->left && lock->left->max_end > lock->max_end)
+		lock->max_end = lock->left->max_end;
+	if (lock->right && lock->right->max_end > lock->max_end)
+		lock->max_end = lock->right->max_end;
+	lock->multiple_owners = !tree_has_only_owner(lock->left, &lock->info) ||
+				!tree_has_only_owner(lock->right, &lock->info);
 	return lock;
 }
 
-static void split(struct held_lock *tree, const struct held_lock *at,
-		  struct held_lock **before, struct held_lock **after)
+static void tree_split(struct held_lock *tree, const struct held_lock *at,
+		       struct held_lock **before, struct held_lock **after)
 {
 	if (!tree) {
 		*before = NULL;
 		*after = NULL;
-	} else if (is_before(tree, at)) {
-		split(tree->right, at, &tree->right, after);
-		*before = sum_up(tree);
+	} else if (tree_is_before(tree, at)) {
+		tree_split(tree->right, at, &tree->right, after);
+		*before = tree_update(tree);
 	} else {
-		split(tree->left, at, before, &tree->left);
-		*after = sum_up(tree);
+		tree_split(tree->left, at, before, &tree->left);
+		*after = tree_update(tree);
 	}
 }
 
 /* All of @left is before all of @right. */
-static struct held_lock *join(struct held_lock *left, struct held_lock *right)
+static struct held_lock *tree_join(struct held_lock *left, struct held_lock *right)
 {
 	if (!left || !right)
 		return left ? left : right;
-	if (left->weight > right->weight) {
-		left->right = join(left->right, right);
-		return sum_up(left);
+	if (left->priority > right->priority) {
+		left->right = tree_join(left->right, right);
+		return tree_update(left);
 	}
-	right->left = join(left, right->left);
-	return sum_up(right);
+	right->left = tree_join(left, right->left);
+	return tree_update(right);
 }
 
-static struct held_lock *with(struct held_lock *tree, struct held_lock *lock)
+static struct held_lock *tree_insert(struct held_lock *tree, struct held_lock *lock)
 {
 	struct held_lock *before, *after;
 
-	split(tree, lock, &before, &after);
-	return join(join(before, sum_up(lock)), after);
+	tree_split(tree, lock, &before, &after);
+	return tree_join(tree_join(before, tree_update(lock)), after);
 }
 
-static struct held_lock *without(struct held_lock *tree,
-				 const struct held_lock *lock)
+static struct held_lock *tree_remove(struct held_lock *tree,
+				     const struct held_lock *lock)
 {
 	if (tree == lock)
-		return join(tree->left, tree->right);
-	if (is_before(lock, tree))
-		tree->left = without(tree->left, lock);
+		return tree_join(tree->left, tree->right);
+	if (tree_is_before(lock, tree))
+		tree->left = tree_remove(tree->left, lock);
 	else
-		tree->right = without(tree->right, lock);
-	return sum_up(tree);
+		tree->right = tree_remove(tree->right, lock);
+	return tree_update(tree);
 }
 
 /* One of another owner. */
-static const struct dlm_plock_info *find_other(const struct held_lock *tree,
-					       const struct dlm_plock_info *request)
+static const struct dlm_plock_info *tree_find_conflict(const struct held_lock *tree,
+						       const struct dlm_plock_info *request)
 {
 	const struct dlm_plock_info *found;
 
-	if (!tree || tree->last < request->start || is_all_of(tree, request))
+	if (!tree || tree->max_end < request->start || tree_has_only_owner(tree, request))
 		return NULL;
-	found = find_other(tree->left, request);
+	found = tree_find_conflict(tree->left, request);
 	if (found || request->end < tree->info.start)
 		return found;
 	if (request->start <= tree->info.end &&
-	    !held_same_owner(&tree->info, request))
+	    !plock_same_owner(&tree->info, request))
 		return &tree->info;
-	return find_other(tree->right, request);
+	return tree_find_conflict(tree->right, request);
 }
 
 /* Both trees */
 
-static struct held_lock **tree_of(struct held *held,
-				  const struct dlm_plock_info *lock)
+static struct held_lock **lock_set_tree(struct lock_set *set,
+					const struct dlm_plock_info *lock)
 {
-	return lock->ex ? &held->exclusive : &held->shared;
+	return lock->ex ? &set->exclusive : &set->shared;
 }
 
-static int compare(const void *a, const void *b)
+static int lock_compare(const void *a, const void *b)
 {
 	const struct dlm_plock_info *one = a, *other = b;
 
@@ -131,10 +131,10 @@ static int compare(const void *a, const void *b)
 	return one->end < other->start ? -1 : one->start > other->end;
 }
 
-static bool add(struct held *held, const struct dlm_plock_info *info,
-		uint64_t start, uint64_t end)
+static bool lock_set_link(struct lock_set *set, const struct dlm_plock_info *info,
+			  uint64_t start, uint64_t end)
 {
-	struct held_lock **tree = tree_of(held, info);
+	struct held_lock **tree = lock_set_tree(set, info);
 	struct held_lock *lock = calloc(1, sizeof(*lock));
 
 	if (!lock)
@@ -142,112 +142,113 @@ static bool add(struct held *held, const struct dlm_plock_info *info,
 	lock->info = *info;
 	lock->info.start = start;
 	lock->info.end = end;
-	lock->weight = arc4random();
-	if (!tsearch(lock, &held->by_owner, compare)) {
+	lock->priority = arc4random();
+	if (!tsearch(lock, &set->by_owner, lock_compare)) {
 		free(lock);
 		return false;
 	}
-	*tree = with(*tree, lock);
-	held->nr++;
+	*tree = tree_insert(*tree, lock);
+	set->nr++;
 	return true;
 }
 
-static void drop(struct held *held, struct held_lock *lock)
+static void lock_set_unlink(struct lock_set *set, struct held_lock *lock)
 {
-	struct held_lock **tree = tree_of(held, &lock->info);
+	struct held_lock **tree = lock_set_tree(set, &lock->info);
 
-	tdelete(lock, &held->by_owner, compare);
-	*tree = without(*tree, lock);
-	held->nr--;
+	tdelete(lock, &set->by_owner, lock_compare);
+	*tree = tree_remove(*tree, lock);
+	set->nr--;
 	free(lock);
 }
 
-const struct dlm_plock_info *held_conflict(const struct held *held,
-					   const struct dlm_plock_info *request)
+const struct dlm_plock_info *lock_set_find_conflict(const struct lock_set *set,
+						    const struct dlm_plock_info *request)
 {
-	const struct dlm_plock_info *found = find_other(held->exclusive, request);
+	const struct dlm_plock_info *found = tree_find_conflict(set->exclusive, request);
 
-	return found || !request->ex ? found : find_other(held->shared, request);
+	return found || !request->ex ? found : tree_find_conflict(set->shared, request);
 }
 
-const struct dlm_plock_info *held_owns(const struct held *held, const struct dlm_plock_info *range)
+const struct dlm_plock_info *lock_set_find_owned(const struct lock_set *set,
+						 const struct dlm_plock_info *range)
 {
-	struct held_lock **found = tfind(range, &held->by_owner, compare);
+	struct held_lock **found = tfind(range, &set->by_owner, lock_compare);
 
 	return found ? &(*found)->info : NULL;
 }
 
-bool held_cut(struct held *held, const struct dlm_plock_info *range)
+bool lock_set_unlock(struct lock_set *set, const struct dlm_plock_info *range)
 {
 	struct held_lock **found;
 
-	while ((found = tfind(range, &held->by_owner, compare))) {
+	while ((found = tfind(range, &set->by_owner, lock_compare))) {
 		struct dlm_plock_info info = (*found)->info;
 
-		drop(held, *found);
-		held->freed = true;
+		lock_set_unlink(set, *found);
+		set->freed = true;
 		if (info.start < range->start &&
-		    !add(held, &info, info.start, range->start - 1))
+		    !lock_set_link(set, &info, info.start, range->start - 1))
 			return false;
 		if (range->end < info.end &&
-		    !add(held, &info, range->end + 1, info.end))
+		    !lock_set_link(set, &info, range->end + 1, info.end))
 			return false;
 	}
 	return true;
 }
 
 /* As in the kernel, @lock swallows a lock of the same owner and mode at @byte, next to it. */
-static void swallow(struct held *held, struct dlm_plock_info *lock, uint64_t byte)
+static void lock_set_coalesce(struct lock_set *set, struct dlm_plock_info *lock, uint64_t byte)
 {
 	struct dlm_plock_info next = *lock;
 	struct held_lock **found;
 
 	next.start = byte;
 	next.end = byte;
-	found = tfind(&next, &held->by_owner, compare);
+	found = tfind(&next, &set->by_owner, lock_compare);
 	if (!found || (*found)->info.ex != lock->ex)
 		return;
 	if (byte < lock->start)
 		lock->start = (*found)->info.start;
 	else
 		lock->end = (*found)->info.end;
-	drop(held, *found);
+	lock_set_unlink(set, *found);
 }
 
-bool held_add(struct held *held, const struct dlm_plock_info *lock)
+bool lock_set_add(struct lock_set *set, const struct dlm_plock_info *lock)
 {
-	struct dlm_plock_info whole = *lock;
+	struct dlm_plock_info merged = *lock;
 
-	if (!held_cut(held, lock))
+	if (!lock_set_unlock(set, lock))
 		return false;
 	if (lock->start)
-		swallow(held, &whole, lock->start - 1);
+		lock_set_coalesce(set, &merged, lock->start - 1);
 	if (lock->end < UINT64_MAX)
-		swallow(held, &whole, lock->end + 1);
-	return add(held, lock, whole.start, whole.end);
+		lock_set_coalesce(set, &merged, lock->end + 1);
+	return lock_set_link(set, lock, merged.start, merged.end);
 }
 
-static void each(const struct held_lock *tree,
-		 void (*fn)(const struct dlm_plock_info *lock, void *arg),
-		 void *arg)
+static void tree_for_each(const struct held_lock *tree,
+			  void (*fn)(const struct dlm_plock_info *lock, void *arg),
+			  void *arg)
 {
 	if (!tree)
 		return;
-	each(tree->left, fn, arg);
+	tree_for_each(tree->left, fn, arg);
 	fn(&tree->info, arg);
-	each(tree->right, fn, arg);
+	tree_for_each(tree->right, fn, arg);
 }
 
-void held_each(const struct held *held,
-	       void (*fn)(const struct dlm_plock_info *lock, void *arg),
-	       void *arg)
+void lock_set_for_each(const struct lock_set *set,
+		       void (*fn)(const struct dlm_plock_info *lock, void *arg),
+		       void *arg)
 {
-	each(held->shared, fn, arg);
-	each(held->exclusive, fn, arg);
+	tree_for_each(set->shared, fn, arg);
+	tree_for_each(set->exclusive, fn, arg);
 }
 
-void held_clear(struct held *held)
+void lock_set_clear(struct lock_set *set)
 {
-	tdestroy(held->by_owner, free);
-	*held = (struct held){ 0 };
+	tdestroy(set->by_owner, free);
+	*set = (struct lock_set){ 0 };
 }

@@ -8,131 +8,135 @@
 
 /* Types of messages. The types of posix.c have lower numbers. */
 enum {
-	REPLAY = 16,
-	REPLAYED,
-	SEEK_ALL,
-	ALL_REPLAYED,
-	KNOWN,
+	MSG_REPLAY_REQUEST = 16,
+	MSG_REPLAY_DONE,
+	MSG_WAITING_FOR_ALL,
+	MSG_ALL_REPLAYED,
+	MSG_REPLAY_ACCEPTED,
 };
 
-#define AGAIN_MS	1000	/* then the others are asked again */
-#define MANY		10
+#define REQUEST_RETRY_MS	1000	/* then the others are asked again */
+#define REQUEST_LIMIT		10
 
-struct message {
-	uint64_t what;
+struct journal_msg {
+	uint64_t type;
 	uint64_t number;	/* of a journal; or of the round, if it is about all */
 };
 
-static bool tell(struct journal *journal, uint64_t what, uint64_t number)
+static bool journal_send_msg(struct journal *journal, uint64_t type, uint64_t number)
 {
-	struct message message = { .what = what, .number = number };
+	struct journal_msg msg = { .type = type, .number = number };
 
-	return !vcs_group_send(journal->group, 0, &message, sizeof(message));
+	return !vcs_group_send(journal->group, 0, &msg, sizeof(msg));
 }
 
-void journal_start(struct journal *journal, uint64_t round)
+void journal_start_recovery(struct journal *journal, uint64_t recovery_seq)
 {
-	journal->round = round;
-	journal->seeks = false;
-	journal->sought = false;
-	journal->done = false;
+	journal->recovery_seq = recovery_seq;
+	journal->mount_blocked = false;
+	journal->has_waiters = false;
+	journal->recovered = false;
 	journal->all_replayed = false;
-	journal->asked = false;
-	journal->asks = 0;
-	journal->known = false;
-	journal->askers = 0;
+	journal->requested = false;
+	journal->nr_requests = 0;
+	journal->accepted = false;
+	journal->requesters = 0;
 }
 
-static void ask(struct journal *journal)
+static void journal_send_request(struct journal *journal)
 {
-	journal->asked = tell(journal, REPLAY, dlm_journal(journal->cluster, journal->space));
-	journal->asked_ms = now_ms();
-	if (journal->asked && ++journal->asks == MANY + 1)
+	journal->requested = journal_send_msg(journal, MSG_REPLAY_REQUEST,
+					      gfs2_get_jid(journal->cluster, journal->ls_name));
+	journal->requested_ms = now_ms();
+	if (journal->requested && ++journal->nr_requests == REQUEST_LIMIT + 1)
 		log_text(LOG_WARNING,
 			 "%s: no other node has replayed its journal: if a mount hangs there, restart this one",
-			 journal->space);
+			 journal->ls_name);
 }
 
-bool journal_is_replayed(struct journal *journal, size_t members)
+bool journal_request_replay(struct journal *journal, size_t nr_members)
 {
-	uint64_t all = members < VCS_GROUP_MEMBERS_MAX ? (1ull << members) - 1 : UINT64_MAX;
+	uint64_t all = nr_members < VCS_GROUP_MEMBERS_MAX ? (1ull << nr_members) - 1 : UINT64_MAX;
 
-	if (!journal->asked || now_ms() - journal->asked_ms >= AGAIN_MS)
-		ask(journal);
-	return journal->replayed || journal->askers == all;
+	if (!journal->requested || now_ms() - journal->requested_ms >= REQUEST_RETRY_MS)
+		journal_send_request(journal);
+	return journal->replayed || journal->requesters == all;
 }
 
-bool journal_is_overdue(const struct journal *journal)
+bool journal_request_timed_out(const struct journal *journal)
 {
-	return journal->asks >= MANY && !journal->known && !journal->replayed &&
-	       now_ms() - journal->asked_ms >= AGAIN_MS;
+	return journal->nr_requests >= REQUEST_LIMIT && !journal->accepted && !journal->replayed &&
+	       now_ms() - journal->requested_ms >= REQUEST_RETRY_MS;
 }
 
-void journal_done(struct journal *journal, uint64_t replayed, uint64_t skipped)
+void journal_note_results(struct journal *journal, uint64_t replayed, uint64_t skipped)
 {
-	journal->tell_replayed |= journal->replays & replayed;
-	journal->replays &= ~skipped;
-	journal->sought |= replayed && !journal->all_replayed;
+	journal->unsent_replayed |= journal->replaying & replayed;
+	journal->replaying &= ~skipped;
+	journal->has_waiters |= replayed && !journal->all_replayed;
 }
 
-void journal_message(struct journal *journal, size_t member, const void *data,
+void journal_receive(struct journal *journal, size_t member, const void *data,
 		     size_t len)
 {
-	const struct message *message = data;
-	int own;
+	const struct journal_msg *msg = data;
+	int local_jid;
 
-	if (len != sizeof(*message) || message->what < REPLAY)
+	if (len != sizeof(*msg) || msg->type < MSG_REPLAY_REQUEST)
 		return;
-	if (message->what == SEEK_ALL || message->what == ALL_REPLAYED) {
-		if (message->number != journal->round)
+	if (msg->type == MSG_WAITING_FOR_ALL || msg->type == MSG_ALL_REPLAYED) {
+		if (msg->number != journal->recovery_seq)
 			return;
-		journal->all_replayed |= message->what == ALL_REPLAYED;
-		journal->sought = !journal->all_replayed;
+		journal->all_replayed |= msg->type == MSG_ALL_REPLAYED;
+		journal->has_waiters = !journal->all_replayed;
 		return;
 	}
-	own = dlm_journal(journal->cluster, journal->space);
-	if (message->what == REPLAYED) {
-		journal->replays &= ~JOURNAL_BIT(message->number);
-		journal->replayed |= journal->asked && (int)message->number == own;
-	} else if (message->what == KNOWN) {
-		journal->known |= (int)message->number == own;
-	} else if (message->what == REPLAY) {
-		journal->askers |= 1ull << member;
-		if ((int)message->number != own &&
-		    dlm_replay(journal->cluster, journal->space, message->number)) {
-			journal->replays |= JOURNAL_BIT(message->number);
-			journal->tell_known |= JOURNAL_BIT(message->number);
+	local_jid = gfs2_get_jid(journal->cluster, journal->ls_name);
+	if (msg->type == MSG_REPLAY_DONE) {
+		journal->replaying &= ~JOURNAL_BIT(msg->number);
+		journal->replayed |= journal->requested && (int)msg->number == local_jid;
+	} else if (msg->type == MSG_REPLAY_ACCEPTED) {
+		journal->accepted |= (int)msg->number == local_jid;
+	} else if (msg->type == MSG_REPLAY_REQUEST) {
+		journal->requesters |= 1ull << member;
+		if ((int)msg->number != local_jid &&
+		    gfs2_start_replay(journal->cluster, journal->ls_name, msg->number)) {
+			journal->replaying |= JOURNAL_BIT(msg->number);
+			journal->unsent_accepted |= JOURNAL_BIT(msg->number);
 		}
 	}
 }
 
 bool journal_send(struct journal *journal)
 {
-	uint32_t number;
+	uint32_t jid;
 
-	if (journal->seeks && !tell(journal, SEEK_ALL, journal->round))
+	if (journal->mount_blocked &&
+	    !journal_send_msg(journal, MSG_WAITING_FOR_ALL, journal->recovery_seq))
 		return false;
-	journal->seeks = false;
-	if (journal->sought && journal->done && !tell(journal, ALL_REPLAYED, journal->round))
+	journal->mount_blocked = false;
+	if (journal->has_waiters && journal->recovered &&
+	    !journal_send_msg(journal, MSG_ALL_REPLAYED, journal->recovery_seq))
 		return false;
-	journal->sought &= !journal->done;
-	for (number = 0; number < VCS_GROUP_MEMBERS_MAX; number++) {
-		if (journal->tell_known & JOURNAL_BIT(number) && !tell(journal, KNOWN, number))
+	journal->has_waiters &= !journal->recovered;
+	for (jid = 0; jid < VCS_GROUP_MEMBERS_MAX; jid++) {
+		if (journal->unsent_accepted & JOURNAL_BIT(jid) &&
+		    !journal_send_msg(journal, MSG_REPLAY_ACCEPTED, jid))
 			return false;
-		journal->tell_known &= ~JOURNAL_BIT(number);
-		if (!(journal->tell_replayed & JOURNAL_BIT(number)))
+		journal->unsent_accepted &= ~JOURNAL_BIT(jid);
+		if (!(journal->unsent_replayed & JOURNAL_BIT(jid)))
 			continue;
-		if (!tell(journal, REPLAYED, number))
+		if (!journal_send_msg(journal, MSG_REPLAY_DONE, jid))
 			return false;
-		journal->replays &= ~JOURNAL_BIT(number);
-		journal->tell_replayed &= ~JOURNAL_BIT(number);
+		journal->replaying &= ~JOURNAL_BIT(jid);
+		journal->unsent_replayed &= ~JOURNAL_BIT(jid);
 	}
 	return true;
 }
 
-void journal_pass(struct journal *journal, struct handover *h)
+void journal_transfer(struct journal *journal, struct handover *h)
 {
-	PASS(h, journal->replayed);
-	PASS(h, journal->replays);
-	PASS(h, journal->tell_replayed);
+	TRANSFER(h, journal->replayed);
+	TRANSFER(h, journal->replaying);
+	TRANSFER(h, journal->unsent_replayed);
 }

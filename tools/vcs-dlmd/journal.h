@@ -20,44 +20,44 @@
 
 struct journal {
 	const char *cluster;
-	const char *space;
+	const char *ls_name;
 	struct vcs_group *group;
-	bool asked;			/* this node has asked for a replay, in this round */
-	unsigned int asks;		/* how often, */
-	uint64_t asked_ms;		/* and when last */
-	bool known;			/* GFS2 of another node has taken that on */
+	bool requested;			/* this node has asked for a replay, in this round */
+	unsigned int nr_requests;	/* how often, */
+	uint64_t requested_ms;		/* and when last */
+	bool accepted;			/* GFS2 of another node has taken that on */
 	bool replayed;			/* another node has done it */
-	uint64_t askers;		/* a bit for each member that has asked, in this round */
+	uint64_t requesters;		/* a bit for each member that has asked, in this round */
 	/* A bit for each journal: */
-	uint64_t replays;		/* this node was asked to replay it */
-	uint64_t tell_known;		/* GFS2 here has taken that on, */
-	uint64_t tell_replayed;		/* or has done it, and this node has not said so yet */
+	uint64_t replaying;		/* this node was asked to replay it */
+	uint64_t unsent_accepted;	/* GFS2 here has taken that on, */
+	uint64_t unsent_replayed;	/* or has done it, and this node has not said so yet */
 	/* In this round, about the journals of all dead nodes: */
-	uint64_t round;
-	bool seeks;			/* a mount here waits until they are replayed: see dlm.h */
-	bool sought;			/* other members wait for that */
-	bool done;			/* GFS2 here has seen that they are replayed, */
+	uint64_t recovery_seq;
+	bool mount_blocked;		/* a mount here waits until they are replayed: see dlm.h */
+	bool has_waiters;		/* other members wait for that */
+	bool recovered;			/* GFS2 here has seen that they are replayed, */
 	bool all_replayed;		/* or a member has said so */
 };
 
 /* A round has begun. */
-void journal_start(struct journal *journal, uint64_t round);
+void journal_start_recovery(struct journal *journal, uint64_t recovery_seq);
 /*
  * Has another node replayed the journal of this one? If not, the others are asked, again and again:
- * one that is mounting cannot do it yet. True as well if all @members have asked: then the next
+ * one that is mounting cannot do it yet. True as well if all @nr_members have asked: then the next
  * node that mounts replays all journals.
  */
-bool journal_is_replayed(struct journal *journal, size_t members);
+bool journal_request_replay(struct journal *journal, size_t nr_members);
 /* Have the others been asked ten times, and does GFS2 of none of them know the journal? */
-bool journal_is_overdue(const struct journal *journal);
+bool journal_request_timed_out(const struct journal *journal);
 /* GFS2 on this node has replayed some, and is no longer at others. */
-void journal_done(struct journal *journal, uint64_t replayed, uint64_t skipped);
+void journal_note_results(struct journal *journal, uint64_t replayed, uint64_t skipped);
 /* @member: the sender, by its place among the members. */
-void journal_message(struct journal *journal, size_t member, const void *data,
+void journal_receive(struct journal *journal, size_t member, const void *data,
 		     size_t len);
 /* False: a message could not be sent. Call it again later. */
 bool journal_send(struct journal *journal);
 /* What outlives a round. */
-void journal_pass(struct journal *journal, struct handover *h);
+void journal_transfer(struct journal *journal, struct handover *h);
 
 #endif

@@ -19,7 +19,7 @@ static const struct journal_map_entry *find_mount(const struct journal_map *map,
 
 	for (entry = map->entries; entry < map->entries + map->nr_entries; entry++)
 		if (entry->nodeid == member->nodeid && entry->incarnation == member->incarnation &&
-		    entry->round == member->joined_seq)
+		    entry->joined_seq == member->joined_seq)
 			return entry;
 	return NULL;
 }
@@ -35,11 +35,11 @@ void journal_map_set_members(struct journal_map *map, const struct vcs_group_cha
 
 		map->entries[i] = (struct journal_map_entry){
 			.incarnation = member->incarnation,
-			.round = member->joined_seq,
+			.joined_seq = member->joined_seq,
 			.nodeid = member->nodeid,
-			.journal = known ? known->journal : DLM_JOURNAL_UNKNOWN,
+			.journal = known ? known->journal : JID_UNKNOWN,
 		};
-		map->announcement_due |= !known;
+		map->announce_pending |= !known;
 	}
 }
 
@@ -48,9 +48,9 @@ bool journal_map_announce(struct journal_map *map, struct vcs_group *group, int 
 	const struct message message = { .type = MESSAGE_JOURNAL_ID, .journal = journal };
 
 	/* The lockspaces of LVM have no journals. */
-	if (journal != DLM_JOURNAL_UNKNOWN && vcs_group_send(group, 0, &message, sizeof(message)))
+	if (journal != JID_UNKNOWN && vcs_group_send(group, 0, &message, sizeof(message)))
 		return false;
-	map->announcement_due = false;
+	map->announce_pending = false;
 	return true;
 }
 
@@ -70,7 +70,7 @@ void journal_map_show(const struct journal_map *map, const char *lockspace, FILE
 	const struct journal_map_entry *entry;
 
 	for (entry = map->entries; entry < map->entries + map->nr_entries; entry++)
-		if (entry->journal != DLM_JOURNAL_UNKNOWN)
+		if (entry->journal != JID_UNKNOWN)
 			fprintf(out, "journal %s %016" PRIx64 " %d\n", lockspace,
 				entry->incarnation, entry->journal);
 }

@@ -15,20 +15,20 @@
 struct journal_map_entry {
 	/* These three identify one mount. */
 	uint64_t incarnation;
-	uint64_t round;
+	uint64_t joined_seq;
 	uint32_t nodeid;
-	int journal;		/* or DLM_JOURNAL_NONE, or DLM_JOURNAL_UNKNOWN */
+	int journal;		/* or JID_NONE, or JID_UNKNOWN */
 };
 
 struct journal_map {
 	struct journal_map_entry entries[VCS_GROUP_MEMBERS_MAX];
 	size_t nr_entries;
-	bool announcement_due;
+	bool announce_pending;
 };
 
 /* A round has started: forget the members that have departed or mounted again. */
 void journal_map_set_members(struct journal_map *map, const struct vcs_group_change *change);
-/* Send the local result of dlm_journal(). Returns false if that has to be retried. */
+/* Send the local result of gfs2_get_jid(). Returns false if that has to be retried. */
 bool journal_map_announce(struct journal_map *map, struct vcs_group *group, int journal);
 void journal_map_receive(struct journal_map *map, uint32_t nodeid, const void *data, size_t len);
 /* Write "journal LOCKSPACE INCARNATION ID" for each member that has announced; -1 for none. */

@@ -36,7 +36,7 @@ struct tcp_counters {
 /* Longer than the 950 ms for which real-time throttling lets a task starve the peer. */
 #define STALL_MS	1500
 #define RECENT_MS	2500
-#define KNOCK_MS	1000	/* the DLM has to accept the connection before it breaks */
+#define ACCEPT_WAIT_MS	1000	/* the DLM has to accept the connection before it breaks */
 
 /*
  * TCP's count of consecutive retransmissions cannot show a stall: packet loss inflates the RTT
@@ -50,20 +50,20 @@ struct progress {
 	uint64_t retransmitted_ms;	/* 0: never */
 };
 
-struct list {
-	struct link *links;
+struct conn_list {
+	struct tcp_conn *conns;
 	size_t nr, max;
-	struct progress progress[LINKS_MAX];
+	struct progress progress[TCP_CONNS_MAX];
 };
 
-static struct list previous;		/* the result of the last links_find() */
+static struct conn_list previous;	/* the result of the last tcp_conns_dump() */
 
-static void set_peer(struct link *link, const struct inet_diag_msg *info)
+static void set_peer(struct tcp_conn *conn, const struct inet_diag_msg *info)
 {
-	struct sockaddr_in6 *in6 = (struct sockaddr_in6 *)&link->peer;
-	struct sockaddr_in *in = (struct sockaddr_in *)&link->peer;
+	struct sockaddr_in6 *in6 = (struct sockaddr_in6 *)&conn->peer;
+	struct sockaddr_in *in = (struct sockaddr_in *)&conn->peer;
 
-	link->peer.ss_family = info->idiag_family;
+	conn->peer.ss_family = info->idiag_family;
 	if (info->idiag_family == AF_INET)
 		memcpy(&in->sin_addr, info->id.idiag_dst, sizeof(in->sin_addr));
 	else
@@ -71,7 +71,7 @@ static void set_peer(struct link *link, const struct inet_diag_msg *info)
 }
 
 /* As sk_stream_is_writeable() in the kernel. */
-static bool is_full(struct nlmsghdr *header)
+static bool sndbuf_is_full(struct nlmsghdr *header)
 {
 	struct nlattr *attr = nlmsg_find_attr(header, sizeof(struct inet_diag_msg),
 					      INET_DIAG_SKMEMINFO);
@@ -102,37 +102,38 @@ static struct progress track_progress(const struct inet_diag_msg *info,
 	return progress;
 }
 
-static int add_link(struct nl_msg *message, void *arg)
+static int add_conn(struct nl_msg *message, void *arg)
 {
 	struct nlmsghdr *header = nlmsg_hdr(message);
 	const struct inet_diag_msg *info = nlmsg_data(header);
 	bool established = info->idiag_state == ESTABLISHED;
-	struct link link = { .id = info->id };
+	struct tcp_conn conn = { .id = info->id };
 	struct tcp_counters tcp = { 0 };
 	struct progress progress;
-	struct list *list = arg;
+	struct conn_list *list = arg;
 	uint64_t now = now_ms();
 
 	if (list->nr == list->max)
 		return NL_OK;
 	nla_memcpy(&tcp, nlmsg_find_attr(header, sizeof(*info), INET_DIAG_INFO), sizeof(tcp));
 	progress = track_progress(info, &tcp, now);
-	link.sends = established && (info->id.idiag_dport == htons(REACH_PORT) ||
-				     tcp.tcpi_data_segs_out);
-	link.stands = progress.waiting_since_ms && now - progress.waiting_since_ms >= STALL_MS;
-	link.retransmits = progress.retransmitted_ms && now - progress.retransmitted_ms < RECENT_MS;
+	conn.used_for_tx = established && (info->id.idiag_dport == htons(REACH_PORT) ||
+					   tcp.tcpi_data_segs_out);
+	conn.stalled = progress.waiting_since_ms && now - progress.waiting_since_ms >= STALL_MS;
+	conn.retransmitting = progress.retransmitted_ms &&
+			      now - progress.retransmitted_ms < RECENT_MS;
 	/* One window probe may be in flight. */
-	link.zero_window = established && !tcp.tcpi_snd_wnd && tcp.tcpi_probes <= 1;
-	link.full = is_full(header);
-	set_peer(&link, info);
+	conn.zero_window = established && !tcp.tcpi_snd_wnd && tcp.tcpi_probes <= 1;
+	conn.sndbuf_full = sndbuf_is_full(header);
+	set_peer(&conn, info);
 	list->progress[list->nr] = progress;
-	list->links[list->nr++] = link;
+	list->conns[list->nr++] = conn;
 	return NL_OK;
 }
 
 /* @code: which ones; NULL all */
-static int ask(int type, int flags, const struct inet_diag_req_v2 *request,
-	       const void *code, size_t code_len, struct list *list)
+static int sock_diag_request(int type, int flags, const struct inet_diag_req_v2 *request,
+			     const void *code, size_t code_len, struct conn_list *list)
 {
 	struct nl_sock *socket = nl_socket_alloc();
 	struct nl_msg *message = nlmsg_alloc_simple(type, NLM_F_REQUEST | flags);
@@ -144,7 +145,7 @@ static int ask(int type, int flags, const struct inet_diag_req_v2 *request,
 		ret = nl_connect(socket, NETLINK_SOCK_DIAG);
 	if (!ret && list)
 		ret = nl_socket_modify_cb(socket, NL_CB_VALID, NL_CB_CUSTOM,
-					  add_link, list);
+					  add_conn, list);
 	if (!ret)
 		ret = nl_send_auto(socket, message);
 	if (ret >= 0)
@@ -154,7 +155,7 @@ static int ask(int type, int flags, const struct inet_diag_req_v2 *request,
 	return ret;
 }
 
-int links_find(sa_family_t family, struct link *links, size_t max)
+int tcp_conns_dump(sa_family_t family, struct tcp_conn *conns, size_t max)
 {
 	/* The port of one end, or of the other: bytes to go on by, if so and if not. */
 	static const struct inet_diag_bc_op code[] = {
@@ -168,9 +169,10 @@ int links_find(sa_family_t family, struct link *links, size_t max)
 		.idiag_ext = 1 << (INET_DIAG_SKMEMINFO - 1) | 1 << (INET_DIAG_INFO - 1),
 		.idiag_states = 1 << ESTABLISHED | 1 << SYN_SENT,
 	};
-	struct list list = { .links = links, .max = max < LINKS_MAX ? max : LINKS_MAX };
-	int ret = ask(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &request, code,
-		      sizeof(code), &list);
+	struct conn_list list = { .conns = conns,
+				  .max = max < TCP_CONNS_MAX ? max : TCP_CONNS_MAX };
+	int ret = sock_diag_request(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &request, code,
+				    sizeof(code), &list);
 
 	if (ret < 0)
 		return ret;
@@ -178,19 +180,19 @@ int links_find(sa_family_t family, struct link *links, size_t max)
 	return list.nr;
 }
 
-int links_end(const struct link *link)
+int tcp_conn_reset(const struct tcp_conn *conn)
 {
 	const struct inet_diag_req_v2 request = {
-		.sdiag_family = link->peer.ss_family,
+		.sdiag_family = conn->peer.ss_family,
 		.sdiag_protocol = IPPROTO_TCP,
-		.id = link->id,
+		.id = conn->id,
 	};
 
-	return ask(SOCK_DESTROY, NLM_F_ACK, &request, NULL, 0, NULL);
+	return sock_diag_request(SOCK_DESTROY, NLM_F_ACK, &request, NULL, 0, NULL);
 }
 
 /* The socket, or -1. The port is at the same place for both families. */
-static int knock(struct sockaddr_storage from, struct sockaddr_storage to)
+static int start_connect(struct sockaddr_storage from, struct sockaddr_storage to)
 {
 	/* Only after a reset does the DLM send again what it has sent here. */
 	static const struct linger reset = { .l_onoff = 1 };
@@ -204,15 +206,15 @@ static int knock(struct sockaddr_storage from, struct sockaddr_storage to)
 	return fd;
 }
 
-void links_knock(const struct sockaddr_storage *from, const struct sockaddr_storage *peers,
-		 size_t nr)
+void tcp_trigger_reconnect(const struct sockaddr_storage *from,
+			   const struct sockaddr_storage *peers, size_t nr)
 {
 	int fds[REACH_MAX];
 	size_t i;
 
 	for (i = 0; i < nr; i++)
-		fds[i] = knock(*from, peers[i]);
-	poll(NULL, 0, KNOCK_MS);
+		fds[i] = start_connect(*from, peers[i]);
+	poll(NULL, 0, ACCEPT_WAIT_MS);
 	for (i = 0; i < nr; i++)
 		if (fds[i] >= 0)
 			close(fds[i]);

@@ -31,24 +31,24 @@
 
 enum { EXIT_USAGE = 2 };
 
-enum { FD_SIGNALS, FD_CLUSTER, FD_UEVENTS, FD_LOCKS, FD_SHOW, FD_COUNT };
+enum { FD_SIGNALS, FD_CLUSTER, FD_UEVENTS, FD_PLOCKS, FD_QUERY, FD_COUNT };
 
-#define LOOK_MS		100
-#define REST_MS		5	/* until no thread is in the middle of anything */
-#define ALIVE_MS	1000	/* for systemd's watchdog */
+#define EXIT_POLL_MS	100
+#define PAUSE_RETRY_MS	5	/* until no thread is in the middle of anything */
+#define WATCHDOG_MS	1000	/* for systemd's watchdog */
 #define UNMOUNT_US	"180000000"	/* "systemctl stop" waits so long for the last unmount */
 
 /* What the next program goes on with. */
 static struct {
 	int monitor;	/* while it is open, the DLM takes orders from user space */
 	int uevents;	/* what happens to lockspaces */
-	int locks;	/* requests for POSIX locks; the one daemon that runs has it locked */
+	int plocks;	/* requests for POSIX locks; the one daemon that runs has it locked */
 } kernel;
 
 static const char *cluster;
 static struct vcs_client *client;
-static bool ends;	/* it was told to */
-static bool hands_over;
+static bool exit_requested;	/* it was told to */
+static bool handover_requested;
 static bool ready;	/* filesystems can be mounted */
 
 static const char usage_text[] =
@@ -61,9 +61,9 @@ static const char usage_text[] =
 "  -h, --help            print this\n";
 
 /* A unit is ready when filesystems can be mounted. */
-static void follow_view(void)
+static void sync_with_view(void)
 {
-	if (!nodes_follow() || ready)
+	if (!comms_sync() || ready)
 		return;
 	log_text(LOG_NOTICE, "%s: filesystems can be mounted", cluster);
 	notify_systemd("READY=1");
@@ -79,138 +79,138 @@ static void on_event(const struct vcs_message *message, void *arg)
 		*(bool *)arg = true;
 }
 
-static void hear_cluster(void)
+static void process_cluster_events(void)
 {
 	bool changed = false;
 
 	if (vcs_client_dispatch(client, on_event, &changed) || changed)
-		follow_view();
+		sync_with_view();
 }
 
-static void hear_kernel(int fd)
+static void process_uevents(int fd)
 {
 	static const struct uevent_ops ops = {
-		.joins = space_joins,
-		.leaves = space_leaves,
-		.withdraws = space_withdraws,
-		.replayed = space_replayed,
+		.join = lockspace_join,
+		.leave = lockspace_leave,
+		.withdraw = lockspace_withdraw,
+		.replay_done = lockspace_replay_done,
 	};
 	bool lost = false;
 
 	/* The kernel loses more of them until all are read. */
-	while (!uevent_take(fd, cluster, &ops))
+	while (!uevent_dispatch(fd, cluster, &ops))
 		lost = true;
 	if (!lost)
 		return;
 	log_text(LOG_ERR, "uevents were lost: an unmount may hang");
-	spaces_look();
+	lockspaces_rescan();
 }
 
-static void hear_signals(int fd)
+static void process_signals(int fd)
 {
 	struct signalfd_siginfo info;
 
 	while (read(fd, &info, sizeof(info)) == sizeof(info)) {
 		if (info.ssi_signo == SIGHUP) {
-			hands_over = true;
-			ends = false;
+			handover_requested = true;
+			exit_requested = false;
 			ready = false;
 			continue;
 		}
 		/* "systemctl restart" sends SIGINT, and is not to wait for an unmount. */
-		if (!ends && info.ssi_signo == SIGTERM)
+		if (!exit_requested && info.ssi_signo == SIGTERM)
 			notify_systemd("EXTEND_TIMEOUT_USEC=" UNMOUNT_US);
-		ends = true;
+		exit_requested = true;
 		notify_systemd("STOPPING=1");
-		if (dlm_has_spaces())
+		if (dlm_has_lockspaces())
 			log_text(LOG_NOTICE, "ends when all filesystems are unmounted");
 	}
 }
 
-static void pass_all(struct handover *h)
+static void transfer_state(struct handover *h)
 {
-	PASS(h, kernel);
-	PASS(h, ends);
-	nodes_pass(h);
-	paths_pass(h);
-	spaces_pass(h);
+	TRANSFER(h, kernel);
+	TRANSFER(h, exit_requested);
+	comms_transfer(h);
+	health_group_transfer(h);
+	lockspaces_transfer(h);
 }
 
 /* Returns if this program has to go on. */
-static void hand_over(void)
+static void try_handover(void)
 {
-	const int fds[] = { kernel.monitor, kernel.uevents, kernel.locks };
+	const int fds[] = { kernel.monitor, kernel.uevents, kernel.plocks };
 	struct handover h;
 
-	nodes_rest();
-	if (spaces_rest()) {
-		hands_over = false;
-		if (handover_write(&h)) {
-			pass_all(&h);
-			handover_become(&h, cluster, fds, 3);
+	comms_pause();
+	if (lockspaces_try_pause()) {
+		handover_requested = false;
+		if (handover_open_save(&h)) {
+			transfer_state(&h);
+			handover_exec(&h, cluster, fds, 3);
 		}
-		spaces_go_on();
+		lockspaces_resume();
 	}
-	nodes_go_on();
+	comms_resume();
 }
 
-static int next_look_ms(void)
+static int poll_timeout_ms(void)
 {
-	if (hands_over)
-		return REST_MS;
+	if (handover_requested)
+		return PAUSE_RETRY_MS;
 	/* No event tells when the last lockspace has gone. */
-	return ends ? LOOK_MS : ALIVE_MS;
+	return exit_requested ? EXIT_POLL_MS : WATCHDOG_MS;
 }
 
-static void serve(int signals)
+static void main_loop(int signals)
 {
 	struct pollfd fds[FD_COUNT] = {
 		[FD_SIGNALS] = { .fd = signals, .events = POLLIN },
 		[FD_CLUSTER] = { .fd = vcs_client_fd(client), .events = POLLIN },
 		[FD_UEVENTS] = { .fd = kernel.uevents, .events = POLLIN },
-		[FD_LOCKS] = { .fd = kernel.locks, .events = POLLIN },
-		[FD_SHOW] = { .fd = show_open(), .events = POLLIN },
+		[FD_PLOCKS] = { .fd = kernel.plocks, .events = POLLIN },
+		[FD_QUERY] = { .fd = query_socket_open(), .events = POLLIN },
 	};
 
-	spaces_look();
-	follow_view();
+	lockspaces_rescan();
+	sync_with_view();
 	/* Filesystems need a daemon until they are unmounted. */
-	while (!ends || dlm_has_spaces()) {
-		poll(fds, FD_COUNT, next_look_ms());
+	while (!exit_requested || dlm_has_lockspaces()) {
+		poll(fds, FD_COUNT, poll_timeout_ms());
 		if (fds[FD_SIGNALS].revents)
-			hear_signals(fds[FD_SIGNALS].fd);
+			process_signals(fds[FD_SIGNALS].fd);
 		if (fds[FD_CLUSTER].revents)
-			hear_cluster();
+			process_cluster_events();
 		/* The kernel may have had no memory for it. */
 		else if (!ready)
-			follow_view();
+			sync_with_view();
 		if (fds[FD_UEVENTS].revents)
-			hear_kernel(kernel.uevents);
-		if (fds[FD_LOCKS].revents)
-			spaces_asked();
-		if (fds[FD_SHOW].revents)
-			show_answer(fds[FD_SHOW].fd);
-		if (hands_over)
-			hand_over();
+			process_uevents(kernel.uevents);
+		if (fds[FD_PLOCKS].revents)
+			lockspaces_read_plocks();
+		if (fds[FD_QUERY].revents)
+			query_socket_reply(fds[FD_QUERY].fd);
+		if (handover_requested)
+			try_handover();
 		notify_watchdog(now_ms());
 	}
 }
 
 /* The pid of the daemon of this machine: this one, unless another one runs. -1, and logged. */
-static pid_t claim(bool handed_over)
+static pid_t lock_instance(bool handed_over)
 {
-	struct flock whole = { .l_type = F_WRLCK };
+	struct flock fl = { .l_type = F_WRLCK };
 
 	if (!handed_over)
-		kernel.locks = open("/dev/dlm_plock", O_RDWR | O_CLOEXEC);
-	if (kernel.locks < 0) {
+		kernel.plocks = open("/dev/dlm_plock", O_RDWR | O_CLOEXEC);
+	if (kernel.plocks < 0) {
 		log_text(LOG_ERR, "/dev/dlm_plock: %m: load the module dlm");
 		return -1;
 	}
-	if (!fcntl(kernel.locks, F_SETLK, &whole) || handed_over)
+	if (!fcntl(kernel.plocks, F_SETLK, &fl) || handed_over)
 		return getpid();
-	if (!fcntl(kernel.locks, F_GETLK, &whole) && whole.l_pid > 0)
-		return whole.l_pid;
+	if (!fcntl(kernel.plocks, F_GETLK, &fl) && fl.l_pid > 0)
+		return fl.l_pid;
 	log_text(LOG_ERR, "another vcs-dlmd runs on this machine");
 	return -1;
 }
@@ -219,11 +219,11 @@ static pid_t claim(bool handed_over)
  * After "systemctl restart" the daemon from before serves on, for only that one knows the locks. It
  * becomes the program that is installed now, and is the unit's again.
  */
-static bool give_to_unit(pid_t pid)
+static bool reattach_to_unit(pid_t pid)
 {
 	char text[32];
 
-	if (!getenv("NOTIFY_SOCKET") || !dlm_follows(cluster)) {
+	if (!getenv("NOTIFY_SOCKET") || !dlm_cluster_name_is(cluster)) {
 		log_text(LOG_ERR, "another vcs-dlmd runs on this machine, as process %d", pid);
 		return false;
 	}
@@ -233,10 +233,10 @@ static bool give_to_unit(pid_t pid)
 }
 
 /* The only daemon of this machine, and there is nothing that an earlier one knew. */
-static bool begin(void)
+static bool setup_kernel(void)
 {
-	spaces_refuse_used();
-	if (!dlm_start_cluster(cluster))
+	lockspaces_check_unused();
+	if (!dlm_init_cluster(cluster))
 		return false;
 	kernel.uevents = uevent_open();
 	kernel.monitor = open("/dev/dlm-monitor", O_RDONLY | O_CLOEXEC);
@@ -246,18 +246,18 @@ static bool begin(void)
 }
 
 /* False: something is missing in what the program before has handed over. */
-static bool read_state(int fd)
+static bool load_state(int fd)
 {
 	struct handover h;
-	bool whole;
+	bool complete;
 
-	handover_read(&h, fd);
-	pass_all(&h);
-	whole = handover_is_whole(&h);
+	handover_open_load(&h, fd);
+	transfer_state(&h);
+	complete = handover_is_complete(&h);
 	/* Else the programs that follow would keep it, and each one more. */
 	if (h.file)
 		fclose(h.file);
-	return whole;
+	return complete;
 }
 
 static bool open_client(void)
@@ -272,10 +272,10 @@ static bool open_client(void)
 		log_text(LOG_ERR, "%s", vcs_client_error(client)->text);
 		return false;
 	}
-	return nodes_start(cluster, spaces_use);
+	return comms_init(cluster, lockspaces_need_node);
 }
 
-static int run(bool foreground, int state)
+static int run_daemon(bool foreground, int state)
 {
 	int signals;
 	pid_t pid;
@@ -283,25 +283,25 @@ static int run(bool foreground, int state)
 	daemon_init("vcs-dlmd", foreground);
 	/* Before there is another thread: a signal would end the program there. */
 	signals = daemon_open_signalfd(true);
-	handover_start();
-	if (state >= 0 && !read_state(state))
-		give_up(cluster, "the state of the program before is broken");
-	pid = claim(state >= 0);
+	handover_init();
+	if (state >= 0 && !load_state(state))
+		fatal_error(cluster, "the state of the program before is broken");
+	pid = lock_instance(state >= 0);
 	if (pid != getpid())
-		return pid < 0 || !give_to_unit(pid);
-	if (state < 0 && !begin())
+		return pid < 0 || !reattach_to_unit(pid);
+	if (state < 0 && !setup_kernel())
 		return 1;
 	if (!open_client())
 		return 1;
 	/* The threads share one heap, all of it locked. */
 	mallopt(M_ARENA_MAX, 1);
 	daemon_protect();
-	if (!paths_start(cluster, spaces_list, spaces_stall))
+	if (!health_group_init(cluster, lockspaces_have_member, lockspaces_get_stall))
 		return 1;
-	posix_use_device(kernel.locks);
+	plock_sync_set_device(kernel.plocks);
 	if (state >= 0)
-		spaces_go();
-	serve(signals);
+		lockspaces_start_threads();
+	main_loop(signals);
 	return 0;
 }
 
@@ -315,7 +315,7 @@ int main(int argc, char **argv)
 		{ "try", required_argument, NULL, 't' },
 		{ 0 }
 	};
-	bool foreground = false, trial = false;
+	bool foreground = false, dry_run = false;
 	int c, state = -1;
 
 	while ((c = getopt_long(argc, argv, "fh", options, NULL)) != -1) {
@@ -327,7 +327,7 @@ int main(int argc, char **argv)
 			fputs(usage_text, stdout);
 			return 0;
 		case 't':
-			trial = true;
+			dry_run = true;
 			/* fallthrough */
 		case 's':
 			state = atoi(optarg);
@@ -343,6 +343,6 @@ int main(int argc, char **argv)
 		return EXIT_USAGE;
 	}
 	cluster = argv[optind];
-	spaces_start(cluster);
-	return trial ? !read_state(state) : run(foreground, state);
+	lockspaces_init(cluster);
+	return dry_run ? !load_state(state) : run_daemon(foreground, state);
 }

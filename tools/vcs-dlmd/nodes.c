@@ -30,22 +30,22 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;	/* of all below */
 static struct vcs_client *client;
 static const char *cluster;
 static bool (*is_used)(uint64_t incarnation);
-static struct member known[MEMBERS_MAX];	/* to the DLM */
-static size_t nr_known;
+static struct member comms[MEMBERS_MAX];	/* to the DLM */
+static size_t nr_comms;
 static uint64_t fenced[FENCED_MAX];	/* the last ones; 0 none */
 static size_t nr_fenced;
-static bool follows;			/* @known has the last view, and no others */
+static bool in_sync;			/* @comms has the last view, and no others */
 
-bool nodes_start(const char *name, bool (*used)(uint64_t incarnation))
+bool comms_init(const char *name, bool (*used)(uint64_t incarnation))
 {
 	struct vcs_error e;
 	size_t i;
 
 	cluster = name;
 	is_used = used;
-	callers_refuse_strangers();
-	for (i = 0; i < nr_known; i++)
-		callers_let_in(&known[i].addr);
+	port_filter_attach();
+	for (i = 0; i < nr_comms; i++)
+		port_filter_allow(&comms[i].addr);
 	if (!vcs_client_open(&client, &e))
 		return true;
 	log_text(LOG_ERR, "%s", e.text);
@@ -83,7 +83,7 @@ static void on_node(const struct vcs_message *message, void *arg)
 		view->members[view->nr++] = member;
 }
 
-static int ask(enum vcs_cmd cmd, vcs_message_fn fn, struct view *view)
+static int query_core(enum vcs_cmd cmd, vcs_message_fn fn, struct view *view)
 {
 	vcs_client_begin(client, cmd);
 	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
@@ -94,7 +94,7 @@ static int ask(enum vcs_cmd cmd, vcs_message_fn fn, struct view *view)
 /* False: it could not be asked, and nothing is to be changed. */
 static bool get_view(struct view *view)
 {
-	int ret = ask(VCS_CMD_GET_CLUSTER, on_cluster, view);
+	int ret = query_core(VCS_CMD_GET_CLUSTER, on_cluster, view);
 
 	if (ret == -ENOENT) {
 		view->state = VCS_CLUSTER_LEFT;
@@ -104,7 +104,7 @@ static bool get_view(struct view *view)
 	if (!ret && view->state == VCS_CLUSTER_LEFT)
 		return true;
 	if (!ret)
-		ret = ask(VCS_CMD_GET_NODE, on_node, view);
+		ret = query_core(VCS_CMD_GET_NODE, on_node, view);
 	if (ret)
 		log_text(LOG_ERR, "%s: %s", cluster,
 			 vcs_client_error(client)->text);
@@ -112,23 +112,23 @@ static bool get_view(struct view *view)
 }
 
 /* NULL: the DLM does not know this node. */
-static struct member *find_locked(uint32_t nodeid)
+static struct member *find_comm_locked(uint32_t nodeid)
 {
 	struct member *m;
 
-	for (m = known; m < known + nr_known; m++)
+	for (m = comms; m < comms + nr_comms; m++)
 		if (m->nodeid == nodeid)
 			return m;
 	return NULL;
 }
 
-static void drop_locked(struct member *m)
+static void del_comm_locked(struct member *m)
 {
-	dlm_drop_node(m->nodeid);
-	*m = known[--nr_known];
+	dlm_del_comm(m->nodeid);
+	*m = comms[--nr_comms];
 }
 
-static bool is_in(const struct view *view, uint64_t incarnation)
+static bool view_contains(const struct view *view, uint64_t incarnation)
 {
 	size_t i;
 
@@ -138,97 +138,97 @@ static bool is_in(const struct view *view, uint64_t incarnation)
 	return false;
 }
 
-static void drop_gone_locked(const struct view *view)
+static void del_departed_locked(const struct view *view)
 {
-	struct member *m = known;
+	struct member *m = comms;
 
-	while (m < known + nr_known)
-		if (is_in(view, m->incarnation) || is_used(m->incarnation))
+	while (m < comms + nr_comms)
+		if (view_contains(view, m->incarnation) || is_used(m->incarnation))
 			m++;
 		else
-			drop_locked(m);
+			del_comm_locked(m);
 }
 
 /* False: it is tried again, and the same is not logged each time. */
-static bool add_locked(const struct member *member, bool local)
+static bool add_comm_locked(const struct member *member, bool local)
 {
-	struct member *m = find_locked(member->nodeid);
-	static uint64_t last_lost;
+	struct member *m = find_comm_locked(member->nodeid);
+	static uint64_t last_logged;
 
 	if (m && m->incarnation == member->incarnation)
 		return true;
 	if (!member->addr.ss_family) {
-		if (last_lost != member->incarnation)
+		if (last_logged != member->incarnation)
 			log_text(LOG_ERR, "%s: node %u has no known address: name it in peers=",
 				 cluster, member->nodeid);
-		last_lost = member->incarnation;
+		last_logged = member->incarnation;
 		return false;
 	}
-	callers_let_in(&member->addr);
+	port_filter_allow(&member->addr);
 	if (m && is_used(m->incarnation))
 		return false;
 	if (m)
-		drop_locked(m);
-	if (nr_known == MEMBERS_MAX ||
-	    !dlm_add_node(member->nodeid, &member->addr, local))
+		del_comm_locked(m);
+	if (nr_comms == MEMBERS_MAX ||
+	    !dlm_add_comm(member->nodeid, &member->addr, local))
 		return false;
-	known[nr_known++] = *member;
+	comms[nr_comms++] = *member;
 	return true;
 }
 
-static bool tell_locked(struct view *view)
+static bool apply_view_locked(struct view *view)
 {
 	const struct member *m;
-	bool here = false, added;
+	bool local_added = false, added;
 
-	drop_gone_locked(view);
-	follows = true;
+	del_departed_locked(view);
+	in_sync = true;
 	for (m = view->members; m < view->members + view->nr; m++) {
-		added = add_locked(m, m->incarnation == view->local);
-		follows &= added;
-		here |= added && m->incarnation == view->local;
+		added = add_comm_locked(m, m->incarnation == view->local);
+		in_sync &= added;
+		local_added |= added && m->incarnation == view->local;
 	}
-	follows &= nr_known == view->nr;
-	return here;
+	in_sync &= nr_comms == view->nr;
+	return local_added;
 }
 
-static bool follow_locked(void)
+static bool sync_locked(void)
 {
 	static struct view view;
 
 	view.nr = 0;
-	follows = false;
+	in_sync = false;
 	/* The DLM must not lose its own address while it has a lockspace. */
-	return get_view(&view) && (view.state != VCS_CLUSTER_LEFT || !dlm_has_spaces()) &&
-	       tell_locked(&view);
+	return get_view(&view) && (view.state != VCS_CLUSTER_LEFT || !dlm_has_lockspaces()) &&
+	       apply_view_locked(&view);
 }
 
-bool nodes_follow(void)
+bool comms_sync(void)
 {
-	bool here;
+	bool local_added;
 
 	pthread_mutex_lock(&lock);
-	here = follow_locked();
+	local_added = sync_locked();
 	pthread_mutex_unlock(&lock);
-	return here;
+	return local_added;
 }
 
-void nodes_tidy(void)
+void comms_sync_if_needed(void)
 {
 	pthread_mutex_lock(&lock);
-	if (!follows)
-		follow_locked();
+	if (!in_sync)
+		sync_locked();
 	pthread_mutex_unlock(&lock);
 }
 
-static bool knows_locked(const struct vcs_group_change *change)
+static bool has_members_locked(const struct vcs_group_change *change)
 {
 	const struct vcs_group_member *m;
-	const struct member *now;
+	const struct member *comm;
 
 	for (m = change->members; m < change->members + change->nr_members; m++) {
-		now = find_locked(m->nodeid);
-		if (!now || now->incarnation != m->incarnation)
+		comm = find_comm_locked(m->nodeid);
+		if (!comm || comm->incarnation != m->incarnation)
 			return false;
 	}
 	return true;
@@ -238,19 +238,19 @@ static bool knows_locked(const struct vcs_group_change *change)
  * Only the view adds a node. A member of @change may have died since: if it were added again, the
  * DLM would have GFS2 replay a journal whose number it has forgotten.
  */
-bool nodes_meet(const struct vcs_group_change *change)
+bool comms_ensure_members(const struct vcs_group_change *change)
 {
-	bool met;
+	bool ok;
 
 	pthread_mutex_lock(&lock);
-	if (!knows_locked(change))
-		follow_locked();
-	met = knows_locked(change);
+	if (!has_members_locked(change))
+		sync_locked();
+	ok = has_members_locked(change);
 	pthread_mutex_unlock(&lock);
-	return met;
+	return ok;
 }
 
-bool nodes_part(uint32_t nodeid, uint64_t incarnation)
+bool comms_remove_fenced(uint32_t nodeid, uint64_t incarnation)
 {
 	struct member *m;
 
@@ -260,39 +260,39 @@ bool nodes_part(uint32_t nodeid, uint64_t incarnation)
 	pthread_mutex_lock(&lock);
 	if (!is_fenced(incarnation))
 		fenced[nr_fenced++ % FENCED_MAX] = incarnation;
-	m = find_locked(nodeid);
+	m = find_comm_locked(nodeid);
 	if (m && m->incarnation == incarnation)
-		drop_locked(m);
+		del_comm_locked(m);
 	pthread_mutex_unlock(&lock);
 	return true;
 }
 
-void nodes_renew(uint32_t nodeid, uint64_t incarnation)
+void comms_reset_node(uint32_t nodeid, uint64_t incarnation)
 {
 	struct member *m;
 
 	pthread_mutex_lock(&lock);
-	m = find_locked(nodeid);
+	m = find_comm_locked(nodeid);
 	if (m && m->incarnation == incarnation)
-		drop_locked(m);
-	follow_locked();
+		del_comm_locked(m);
+	sync_locked();
 	pthread_mutex_unlock(&lock);
 }
 
-void nodes_rest(void)
+void comms_pause(void)
 {
 	pthread_mutex_lock(&lock);
 }
 
-void nodes_go_on(void)
+void comms_resume(void)
 {
 	pthread_mutex_unlock(&lock);
 }
 
-void nodes_pass(struct handover *h)
+void comms_transfer(struct handover *h)
 {
-	PASS(h, nr_known);
-	PASS(h, known);
-	PASS(h, nr_fenced);
-	PASS(h, fenced);
+	TRANSFER(h, nr_comms);
+	TRANSFER(h, comms);
+	TRANSFER(h, nr_fenced);
+	TRANSFER(h, fenced);
 }

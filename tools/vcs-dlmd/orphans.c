@@ -10,150 +10,151 @@
 #include "replay.h"
 
 /* Types of messages. The types of posix.c and journal.c have lower numbers. */
-#define USES		32
-#define OUTGROWN	33
+#define MSG_JID_IN_USE		32
+#define MSG_EXCESS_MEMBERS	33
 
-static const char replays_text[] = "a node has died while GFS2 replays the journal of another";
+static const char concurrent_replay_text[] =
+	"a node has died while GFS2 replays the journal of another";
 
-struct message {
-	uint64_t what;
-	int64_t number;		/* below 0: none */
+struct orphans_msg {
+	uint64_t type;
+	int64_t jid;		/* below 0: none */
 	uint64_t ready;		/* GFS2 replays journals there */
 };
 
-bool orphans_count(struct orphans *orphans)
+bool orphans_count_journals(struct orphans *orphans)
 {
-	dev_t device = dlm_device(orphans->cluster, orphans->space);
+	dev_t device = gfs2_get_device(orphans->cluster, orphans->ls_name);
 	struct layout layout;
-	const char *wrong;
+	const char *error;
 	struct disk disk;
 
 	if (!device)
 		return true;
 	if (!disk_open(&disk, device, false))
 		return false;
-	wrong = layout_read(&layout, &disk);
+	error = layout_read(&layout, &disk);
 	disk_close(&disk);
-	if (!wrong)
+	if (!error)
 		orphans->journals = layout.nr_journals;
 	else if (!layout.unreadable)
 		log_text(LOG_WARNING,
 			 "%s: only GFS2 can replay its journals: %s; after gfs2_jadd, mount it anew on this node",
-			 orphans->space, wrong);
+			 orphans->ls_name, error);
 	return !layout.unreadable;
 }
 
-void orphans_start(struct orphans *orphans, const struct vcs_group_change *change)
+void orphans_start_recovery(struct orphans *orphans, const struct vcs_group_change *change)
 {
-	orphans->round = change->recovery_seq;
-	orphans->wanted = false;
-	orphans->told = false;
-	orphans->untold = change->nr_members;
+	orphans->recovery_seq = change->recovery_seq;
+	orphans->jids_requested = false;
+	orphans->jid_sent = false;
+	orphans->nr_unreported = change->nr_members;
 	orphans->used = 0;
 	orphans->ready = false;
-	if (!orphans->has_seen && orphans->journals && change->nr_members > orphans->journals) {
-		orphans->has_seen = true;
+	if (!orphans->seen_excess && orphans->journals && change->nr_members > orphans->journals) {
+		orphans->seen_excess = true;
 		log_text(LOG_WARNING,
 			 "%s: %zu nodes, and GFS2 here knows of %u journals: after gfs2_jadd, mount it anew on this node",
-			 orphans->space, change->nr_members, orphans->journals);
+			 orphans->ls_name, change->nr_members, orphans->journals);
 	}
-	orphans->warns = orphans->has_seen;
-	orphans->outgrown = false;
+	orphans->unsent_excess = orphans->seen_excess;
+	orphans->excess_members = false;
 }
 
 /* Journals may be so long that this program would count as one that stands still. */
-static void say_replays(void *group)
+static void report_replay_progress(void *group)
 {
 	vcs_group_set_waiting_for(group, "journals");
 }
 
-static const char *replay_disk(const struct orphans *orphans)
+static const char *orphans_replay_on_disk(const struct orphans *orphans)
 {
-	struct replayed replayed;
-	const char *wrong;
+	struct replay_stats stats;
+	const char *error;
 	struct disk disk;
 
-	if (!disk_open(&disk, dlm_device(orphans->cluster, orphans->space), true))
+	if (!disk_open(&disk, gfs2_get_device(orphans->cluster, orphans->ls_name), true))
 		return "its disk cannot be opened for writing";
-	disk.progress = say_replays;
+	disk.progress = report_replay_progress;
 	disk.arg = orphans->group;
-	wrong = replay(&disk, orphans->used, &replayed);
+	error = gfs2_replay_unused(&disk, orphans->used, &stats);
 	disk_close(&disk);
 	vcs_group_set_waiting_for(orphans->group, "");
-	if (!wrong)
+	if (!error)
 		log_text(LOG_NOTICE, "%s: %u journals of dead nodes are replayed, %u blocks",
-			 orphans->space, replayed.journals, replayed.blocks);
-	return wrong;
+			 orphans->ls_name, stats.journals, stats.blocks);
+	return error;
 }
 
-bool orphans_are_known(struct orphans *orphans)
+bool orphans_query_jids(struct orphans *orphans)
 {
-	orphans->wanted = true;
-	return !orphans->untold;
+	orphans->jids_requested = true;
+	return !orphans->nr_unreported;
 }
 
 void orphans_replay(struct orphans *orphans)
 {
-	const char *wrong = replay_disk(orphans);
+	const char *error = orphans_replay_on_disk(orphans);
 	char text[256];
 
-	if (wrong) {
+	if (error) {
 		snprintf(text, sizeof(text),
-			 "a node has died, and its journal cannot be replayed here: %s", wrong);
-		give_up(orphans->space, text);
+			 "a node has died, and its journal cannot be replayed here: %s", error);
+		fatal_error(orphans->ls_name, text);
 	}
 }
 
 void orphans_try_replay(struct orphans *orphans)
 {
-	const char *wrong = replay_disk(orphans);
+	const char *error = orphans_replay_on_disk(orphans);
 
-	if (wrong)
+	if (error)
 		log_text(LOG_WARNING, "%s: leaving the journal replay to GFS2: %s",
-			 orphans->space, wrong);
+			 orphans->ls_name, error);
 }
 
-void orphans_message(struct orphans *orphans, uint64_t replays, const void *data, size_t len)
+void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *data, size_t len)
 {
-	const struct message *message = data;
+	const struct orphans_msg *msg = data;
 
-	if (len != sizeof(*message))
+	if (len != sizeof(*msg))
 		return;
-	orphans->outgrown |= message->what == OUTGROWN;
-	if (message->what != USES)
+	orphans->excess_members |= msg->type == MSG_EXCESS_MEMBERS;
+	if (msg->type != MSG_JID_IN_USE)
 		return;
-	orphans->wanted = true;
-	orphans->untold--;
-	orphans->ready |= message->ready;
-	if (message->number >= 0 && message->number < LAYOUT_JOURNALS_MAX)
-		orphans->used |= 1ull << message->number;
+	orphans->jids_requested = true;
+	orphans->nr_unreported--;
+	orphans->ready |= msg->ready;
+	if (msg->jid >= 0 && msg->jid < LAYOUT_JOURNALS_MAX)
+		orphans->used |= 1ull << msg->jid;
 	/* The node of that journal has died, and others get its locks before GFS2 is done. */
-	if (!orphans->untold && replays & ~orphans->used)
-		give_up(orphans->space, replays_text);
+	if (!orphans->nr_unreported && replaying & ~orphans->used)
+		fatal_error(orphans->ls_name, concurrent_replay_text);
 }
 
-static bool tell(const struct orphans *orphans, const struct message *message)
+static bool orphans_send_msg(const struct orphans *orphans, const struct orphans_msg *msg)
 {
-	return !vcs_group_send(orphans->group, orphans->round, message, sizeof(*message));
+	return !vcs_group_send(orphans->group, orphans->recovery_seq, msg, sizeof(*msg));
 }
 
 bool orphans_send(struct orphans *orphans)
 {
-	static const struct message outgrown = { .what = OUTGROWN };
-	struct message message = { .what = USES };
+	static const struct orphans_msg excess = { .type = MSG_EXCESS_MEMBERS };
+	struct orphans_msg msg = { .type = MSG_JID_IN_USE };
 
-	if (orphans->warns && !tell(orphans, &outgrown))
+	if (orphans->unsent_excess && !orphans_send_msg(orphans, &excess))
 		return false;
-	orphans->warns = false;
-	if (!orphans->wanted || orphans->told)
+	orphans->unsent_excess = false;
+	if (!orphans->jids_requested || orphans->jid_sent)
 		return true;
-	message.number = dlm_journal(orphans->cluster, orphans->space);
-	if (message.number == DLM_JOURNAL_UNKNOWN)
-		give_up(orphans->space, "it cannot be known which journal this node uses");
+	msg.jid = gfs2_get_jid(orphans->cluster, orphans->ls_name);
+	if (msg.jid == JID_UNKNOWN)
+		fatal_error(orphans->ls_name, "it cannot be known which journal this node uses");
 	/* It would not end before others get locks. */
-	if (dlm_replays(orphans->cluster, orphans->space))
-		give_up(orphans->space, replays_text);
-	message.ready = dlm_is_ready(orphans->cluster, orphans->space);
-	orphans->told = tell(orphans, &message);
-	return orphans->told;
+	if (gfs2_in_remote_withdraw(orphans->cluster, orphans->ls_name))
+		fatal_error(orphans->ls_name, concurrent_replay_text);
+	msg.ready = gfs2_is_ready(orphans->cluster, orphans->ls_name);
+	orphans->jid_sent = orphans_send_msg(orphans, &msg);
+	return orphans->jid_sent;
 }

@@ -19,32 +19,34 @@
 
 struct orphans {
 	const char *cluster;
-	const char *space;
+	const char *ls_name;
 	struct vcs_group *group;
 	unsigned int journals;	/* GFS2 here knows at least so many; 0: it cannot be known */
-	bool has_seen;		/* more members than that */
+	bool seen_excess;	/* more members than that */
 	/* In this round: */
-	uint64_t round;
-	bool wanted;		/* a member has to know who uses which */
-	bool told;		/* this one has said it */
-	size_t untold;		/* members that have not */
+	uint64_t recovery_seq;
+	bool jids_requested;	/* a member has to know who uses which */
+	bool jid_sent;		/* this one has said it */
+	size_t nr_unreported;	/* members that have not */
 	uint64_t used;		/* a bit for each journal of those that have */
 	bool ready;		/* GFS2 of one of them replays journals */
-	bool warns;		/* this member is yet to say: the filesystem is outgrown */
-	bool outgrown;		/* a member has said so */
+	bool unsent_excess;	/* this member is yet to say: the filesystem is outgrown */
+	bool excess_members;	/* a member has said so */
 };
 
 /* Before this node is in the group, and so before GFS2 reads its list. False: the disk fails. */
-bool orphans_count(struct orphans *orphans);
-void orphans_start(struct orphans *orphans, const struct vcs_group_change *change);
+bool orphans_count_journals(struct orphans *orphans);
+void orphans_start_recovery(struct orphans *orphans, const struct vcs_group_change *change);
 /* False: not all members have told yet. */
-bool orphans_are_known(struct orphans *orphans);
+bool orphans_query_jids(struct orphans *orphans);
 /* After that. Ends the program if a journal cannot be replayed. */
 void orphans_replay(struct orphans *orphans);
 /* The same for journals that GFS2 knows too: after an error they are left to GFS2. */
 void orphans_try_replay(struct orphans *orphans);
-/* @replays: a bit for each journal that GFS2 may be replaying here, as a member has asked it to. */
-void orphans_message(struct orphans *orphans, uint64_t replays, const void *data, size_t len);
+/*
+ * @replaying: a bit for each journal that GFS2 may be replaying here, as a member has asked it to.
+ */
+void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *data, size_t len);
 /* False: a message could not be sent. Call it again later. */
 bool orphans_send(struct orphans *orphans);
 

@@ -5,25 +5,25 @@
 #include "proc.h"
 #include "owners.h"
 
-static int compare(const void *a, const void *b)
+static int account_compare(const void *a, const void *b)
 {
 	const struct account *one = a, *other = b;
 
 	return (one->id > other->id) - (one->id < other->id);
 }
 
-static struct account *find(void *const *accounts, __u64 id)
+static struct account *account_find(void *const *root, __u64 id)
 {
 	const struct account key = { .id = id };
-	struct account **found = tfind(&key, accounts, compare);
+	struct account **found = tfind(&key, root, account_compare);
 
 	return found ? *found : NULL;
 }
 
 /* NULL: no memory. */
-static struct account *find_or_add(void **accounts, __u64 id)
+static struct account *account_find_or_add(void **root, __u64 id)
 {
-	struct account *account = find(accounts, id);
+	struct account *account = account_find(root, id);
 
 	if (account)
 		return account;
@@ -31,45 +31,46 @@ static struct account *find_or_add(void **accounts, __u64 id)
 	if (!account)
 		return NULL;
 	account->id = id;
-	if (tsearch(account, accounts, compare))
+	if (tsearch(account, root, account_compare))
 		return account;
 	free(account);
 	return NULL;
 }
 
-static void count(void **accounts, struct account *account, ssize_t more)
+static void account_adjust(void **root, struct account *account, ssize_t delta)
 {
-	account->nr += more;
+	account->nr += delta;
 	if (account->nr)
 		return;
-	tdelete(account, accounts, compare);
+	tdelete(account, root, account_compare);
 	free(account);
 }
 
-bool owners_count(struct owners *owners, const struct dlm_plock_info *request, ssize_t more)
+bool accounts_charge(struct accounts *accounts, const struct dlm_plock_info *request, ssize_t delta)
 {
 	struct account *owner;
 
-	if (!more)
+	if (!delta)
 		return true;
-	owner = find_or_add(&owners->owners, request->owner);
+	owner = account_find_or_add(&accounts->owners, request->owner);
 	if (owner && !owner->user)
-		owner->user = find_or_add(&owners->users, process_user(request->pid));
+		owner->user = account_find_or_add(&accounts->users, proc_get_uid(request->pid));
 	if (!owner || !owner->user)
 		return false;
-	count(&owners->users, owner->user, more);
-	count(&owners->owners, owner, more);
+	account_adjust(&accounts->users, owner->user, delta);
+	account_adjust(&accounts->owners, owner, delta);
 	return true;
 }
 
-struct account *owners_find(const struct owners *owners, const struct dlm_plock_info *request)
+struct account *accounts_find_owner(const struct accounts *accounts,
+				    const struct dlm_plock_info *request)
 {
-	return find(&owners->owners, request->owner);
+	return account_find(&accounts->owners, request->owner);
 }
 
-void owners_clear(struct owners *owners)
+void accounts_clear(struct accounts *accounts)
 {
-	tdestroy(owners->owners, free);
-	tdestroy(owners->users, free);
-	*owners = (struct owners){ 0 };
+	tdestroy(accounts->owners, free);
+	tdestroy(accounts->users, free);
+	*accounts = (struct accounts){ 0 };
 }

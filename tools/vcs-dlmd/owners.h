@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-struct owners {
+struct accounts {
 	void *owners;	/* accounts, of tsearch() */
 	void *users;
 };
@@ -21,10 +21,12 @@ struct account {
 	struct account *user;	/* of an owner */
 };
 
-/* The owner of @request has @more locks, or fewer. False: no memory. */
-bool owners_count(struct owners *owners, const struct dlm_plock_info *request, ssize_t more);
+/* The owner of @request has @delta locks, or fewer. False: no memory. */
+bool accounts_charge(struct accounts *accounts, const struct dlm_plock_info *request,
+		     ssize_t delta);
 /* NULL: the owner of @request has no lock, and waits for none. */
-struct account *owners_find(const struct owners *owners, const struct dlm_plock_info *request);
-void owners_clear(struct owners *owners);
+struct account *accounts_find_owner(const struct accounts *accounts,
+				    const struct dlm_plock_info *request);
+void accounts_clear(struct accounts *accounts);
 
 #endif

@@ -29,67 +29,76 @@
 #include "roster.h"
 #include "watch.h"
 
-#define GROUP		"dlm"
-#define STACK_SIZE	(256 * 1024)	/* it is locked memory */
-#define LOOK_MS		1000
-#define AGAIN_MS	50
-#define LEAVES_MS	5
-#define GOODBYE_LOOKS	10	/* then it is late */
-#define ABSENT_MS	2000	/* an unmount or a reload takes less */
-#define FROZEN_MS	2000	/* a shorter freeze is not reported */
-#define BIT(n)		(1ull << (n))
+#define GROUP			"dlm"
+#define STACK_SIZE		(256 * 1024)	/* it is locked memory */
+#define CHECK_MS		1000
+#define RETRY_MS		50
+#define LEAVE_POLL_MS		5
+#define SHUTDOWN_WARN_CHECKS	10	/* then it is late */
+#define ABSENT_MS		2000	/* an unmount or a reload takes less */
+#define FROZEN_MS		2000	/* a shorter freeze is not reported */
+#define BIT(n)			(1ull << (n))
 
 /* What a node tells. Sets of members, by their place in the round. */
-struct told {
-	uint64_t round;
-	uint64_t is_in;		/* it has lockspaces; else it may as well stay out */
+struct health_report {
+	uint64_t recovery_seq;
+	uint64_t admitted;	/* it has lockspaces; else it may as well stay out */
 	uint64_t broken;	/* the ways to these, */
-	uint64_t overdue;	/* and to these for so long that one end has to go */
+	uint64_t expired;	/* and to these for so long that one end has to go */
 	uint64_t claims;	/* its turn on the paths to these: see turn.h */
-	uint64_t lossy;		/* see watch_lossy() */
-	uint64_t suspects;	/* see watch_suspects() */
+	uint64_t lossy;		/* see links_find_lossy() */
+	uint64_t suspects;	/* see links_find_suspects() */
 	uint32_t delayed_by_loss;	/* true for one of its paths */
 	uint16_t stall;		/* enum stall */
-	uint16_t stall_overdue;	/* a deadlock has lasted so long that this node has to go */
+	uint16_t stall_expired;	/* a deadlock has lasted so long that this node has to go */
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static unsigned int users;	/* lockspaces of this node */
-static bool unused;		/* it had none for a moment: the next one is a newcomer */
-static int state = -EAGAIN;	/* see paths_state() */
-static bool is_member;		/* this node is in the group */
+static unsigned int users;		/* lockspaces of this node */
+static bool rejoin_needed;		/* it had none for a moment: the next one is a newcomer */
+static int join_status = -EAGAIN;	/* see health_group_join_status() */
+static bool is_member;			/* this node is in the group */
 
 static const char *cluster;
 static bool (*is_listed)(uint64_t incarnation);
 static enum stall (*local_stall)(void);
-static int wake;		/* an eventfd: users has changed */
-static bool wanted;		/* this node is to be in the group */
+static int wake_fd;		/* an eventfd: users has changed */
+static bool should_join;	/* this node is to be in the group */
 static struct vcs_group *group;	/* NULL: it is not */
-static struct path paths[APART_MAX];
-static size_t nr, local;
-static struct path absent[APART_MAX];	/* left this group at since_ms, but not a lockspace */
+static struct link links[GROUP_NODES_MAX];
+static size_t nr_links, local;
+/* left this group at since_ms, but not a lockspace */
+static struct link absent[GROUP_NODES_MAX];
 static size_t nr_absent;
-static struct told told[APART_MAX];
-static struct told latest;	/* of this node; told[local] follows when it is delivered */
-static bool has_news;		/* told[] has changed since the last report_cause() */
-static uint64_t told_ms;	/* when this node has told last */
-static uint64_t round;		/* that is under way, or was the last one */
-static uint64_t untold;		/* in it, these have not told yet */
-static bool may_enter;		/* when it has finished */
-static enum { STOPPED, TRIES, TELLS, WAITS, ENDS, RUNS } step;
+static struct health_report reports[GROUP_NODES_MAX];
+/* of this node; told[local] follows when it is delivered */
+static struct health_report local_report;
+static bool reports_changed;		/* told[] has changed since the last report_cause() */
+static uint64_t last_report_ms;			/* when this node has told last */
+static uint64_t recovery_seq;			/* that is under way, or was the last one */
+static uint64_t unreported;			/* in it, these have not told yet */
+static bool admit_on_finish;			/* when it has finished */
+static enum {
+	PHASE_STOPPED,
+	PHASE_PROBE,
+	PHASE_SEND_REPORT,
+	PHASE_WAIT_REPORTS,
+	PHASE_SEND_DONE,
+	PHASE_RUNNING
+} phase;
 
-static void set_member(bool to)
+static void set_member(bool value)
 {
 	pthread_mutex_lock(&lock);
-	is_member = to;
+	is_member = value;
 	pthread_mutex_unlock(&lock);
 }
 
-static void set_state(int to)
+static void set_join_status(int value)
 {
 	pthread_mutex_lock(&lock);
-	if (!unused)
-		state = to;
+	if (!rejoin_needed)
+		join_status = value;
 	pthread_mutex_unlock(&lock);
 }
 
@@ -99,30 +108,30 @@ static int on_stop(struct vcs_group *g, void *arg)
 {
 	(void)g;
 	(void)arg;
-	step = STOPPED;
+	phase = PHASE_STOPPED;
 	return 0;
 }
 
 /* What is known of one that stays is kept, with the address that its DLM has begun with. */
-static void set_path(struct path *path, const struct vcs_group_member *m,
-		     const struct path *old)
+static void link_init(struct link *link, const struct vcs_group_member *m,
+		      const struct link *old)
 {
 	size_t i;
 
-	for (i = 0; i < APART_MAX; i++) {
+	for (i = 0; i < GROUP_NODES_MAX; i++) {
 		if (old[i].incarnation == m->incarnation) {
-			*path = old[i];
-			turn_start_round(&path->turn);
+			*link = old[i];
+			token_start_recovery(&link->token);
 			return;
 		}
 	}
-	*path = (struct path){
+	*link = (struct link){
 		.incarnation = m->incarnation,
 		.nodeid = m->nodeid,
 		.addr = m->addr,
 	};
 	getnameinfo((const struct sockaddr *)&m->addr, sizeof(m->addr),
-		    path->host, sizeof(path->host), NULL, 0, NI_NUMERICHOST);
+		    link->host, sizeof(link->host), NULL, 0, NI_NUMERICHOST);
 }
 
 /* This group loses a member as soon as its daemon exits; a lockspace keeps it. */
@@ -130,57 +139,58 @@ static void note_absent(const struct vcs_group_change *change)
 {
 	const struct vcs_group_member *m;
 
-	for (m = change->left; m < change->left + change->nr_left && nr_absent < APART_MAX; m++)
-		absent[nr_absent++] = (struct path){
+	for (m = change->left; m < change->left + change->nr_left && nr_absent < GROUP_NODES_MAX;
+	     m++)
+		absent[nr_absent++] = (struct link){
 			.incarnation = m->incarnation, .nodeid = m->nodeid, .since_ms = now_ms(),
 		};
 	for (size_t i = nr_absent; i--; )
-		if (roster_is_among(change->members, change->nr_members, absent[i].incarnation))
+		if (members_contain(change->members, change->nr_members, absent[i].incarnation))
 			absent[i] = absent[--nr_absent];
 }
 
 static int on_start(struct vcs_group *g, const struct vcs_group_change *change,
 		    void *arg)
 {
-	static struct path old[APART_MAX];
-	bool is_successor = !nr && !paths_state();
+	static struct link old[GROUP_NODES_MAX];
+	bool after_handover = !nr_links && !health_group_join_status();
 	size_t i;
 
 	(void)g;
 	(void)arg;
-	memcpy(old, paths, sizeof(old));
-	memset(paths, 0, sizeof(paths));
-	nr = change->nr_members;
-	for (i = 0; i < nr; i++) {
-		set_path(&paths[i], &change->members[i], old);
+	memcpy(old, links, sizeof(old));
+	memset(links, 0, sizeof(links));
+	nr_links = change->nr_members;
+	for (i = 0; i < nr_links; i++) {
+		link_init(&links[i], &change->members[i], old);
 		/* The daemon before may just have used its turn. */
-		if (is_successor)
-			paths[i].turn = (struct turn){ TURN_USED, now_ms() };
+		if (after_handover)
+			links[i].token = (struct reset_token){ TOKEN_USED, now_ms() };
 		if (change->members[i].nodeid == change->local)
 			local = i;
 	}
 	note_absent(change);
-	round = change->recovery_seq;
-	latest = (struct told){ 0 };
-	untold = UINT64_MAX >> (APART_MAX - nr);
-	may_enter = false;
-	step = TRIES;
+	recovery_seq = change->recovery_seq;
+	local_report = (struct health_report){ 0 };
+	unreported = UINT64_MAX >> (GROUP_NODES_MAX - nr_links);
+	admit_on_finish = false;
+	phase = PHASE_PROBE;
 	return -EINPROGRESS;
 }
 
 /* The first way that is closed. */
-static void say_why_out(void)
+static void log_admission_failure(void)
 {
 	size_t i;
 
-	for (i = 0; i < nr; i++) {
-		if (told[local].broken & BIT(i))
-			watch_error("cannot mount: TCP port %d of node %u (%s): %s",
-				    REACH_PORT, paths[i].nodeid, paths[i].host,
-				    watch_why(&paths[i]));
-		else if (told[i].broken & BIT(local))
-			watch_error("cannot mount: node %u gets no answer from TCP port %d of %s",
-				    paths[i].nodeid, REACH_PORT, paths[local].host);
+	for (i = 0; i < nr_links; i++) {
+		if (reports[local].broken & BIT(i))
+			log_kmsg_error("cannot mount: TCP port %d of node %u (%s): %s",
+				       REACH_PORT, links[i].nodeid, links[i].host,
+				       link_probe_error(&links[i]));
+		else if (reports[i].broken & BIT(local))
+			log_kmsg_error("cannot mount: node %u gets no answer from TCP port %d of %s",
+				       links[i].nodeid, REACH_PORT, links[local].host);
 		else
 			continue;
 		return;
@@ -188,28 +198,28 @@ static void say_why_out(void)
 }
 
 /* Newcomers that do not reach all others, or are not reached, stay out. */
-static void let_in(void)
+static void admit_new_nodes(void)
 {
-	uint64_t broken[APART_MAX], newcomers = 0, out;
+	uint64_t broken[GROUP_NODES_MAX], new_nodes = 0, rejected;
 	size_t i;
 
-	for (i = 0; i < nr; i++) {
-		broken[i] = told[i].broken;
-		newcomers |= told[i].is_in ? 0 : BIT(i);
+	for (i = 0; i < nr_links; i++) {
+		broken[i] = reports[i].broken;
+		new_nodes |= reports[i].admitted ? 0 : BIT(i);
 	}
-	out = apart_choose(broken, broken, nr, newcomers, 0);
-	if (out & BIT(local)) {
-		say_why_out();
-		set_state(-EHOSTUNREACH);
+	rejected = partition_choose_victims(broken, broken, nr_links, new_nodes, 0);
+	if (rejected & BIT(local)) {
+		log_admission_failure();
+		set_join_status(-EHOSTUNREACH);
 	}
-	may_enter = !(out & BIT(local));
+	admit_on_finish = !(rejected & BIT(local));
 	/* A newcomer's DLM numbers its messages anew. This DLM may have missed its goodbye. */
-	for (i = 0; i < nr; i++)
-		if (i != local && (newcomers & BIT(i)) && !is_listed(paths[i].incarnation))
-			nodes_renew(paths[i].nodeid, paths[i].incarnation);
+	for (i = 0; i < nr_links; i++)
+		if (i != local && (new_nodes & BIT(i)) && !is_listed(links[i].incarnation))
+			comms_reset_node(links[i].nodeid, links[i].incarnation);
 	/* Nobody waits for these. */
-	for (i = 0; i < nr; i++)
-		told[i].broken = 0;
+	for (i = 0; i < nr_links; i++)
+		reports[i].broken = 0;
 }
 
 /* Not earlier: by now every DLM has forgotten what it knew of this one. */
@@ -217,85 +227,86 @@ static void on_finish(struct vcs_group *g, uint64_t finished, void *arg)
 {
 	(void)g;
 	(void)arg;
-	if (may_enter && finished == round)
-		set_state(0);
+	if (admit_on_finish && finished == recovery_seq)
+		set_join_status(0);
 }
 
-/* Fill in the arguments of apart_choose() from all reports, and return the suspects. */
-static uint64_t collect_paths(const struct told *own, uint64_t *impaired, uint64_t *broken,
-			      uint64_t *overdue)
+/* Fill in the arguments of partition_choose_victims() from all reports, and return the suspects. */
+static uint64_t collect_link_reports(const struct health_report *own, uint64_t *impaired,
+				     uint64_t *broken, uint64_t *expired)
 {
 	uint64_t suspects = 0;
 
-	for (size_t i = 0; i < nr; i++) {
-		const struct told *report = i == local ? own : &told[i];
+	for (size_t i = 0; i < nr_links; i++) {
+		const struct health_report *report = i == local ? own : &reports[i];
 
 		impaired[i] = report->broken | report->lossy;
 		broken[i] = report->broken;
-		overdue[i] = report->overdue;
+		expired[i] = report->expired;
 		suspects |= report->suspects;
 	}
 	return suspects;
 }
 
-static void part(void)
+static void evict_for_broken_links(void)
 {
-	uint64_t impaired[APART_MAX], broken[APART_MAX], overdue[APART_MAX];
-	uint64_t suspects = collect_paths(&told[local], impaired, broken, overdue);
+	uint64_t impaired[GROUP_NODES_MAX], broken[GROUP_NODES_MAX], expired[GROUP_NODES_MAX];
+	uint64_t suspects = collect_link_reports(&reports[local], impaired, broken, expired);
 	uint64_t lossy = 0;
 
-	for (size_t i = 0; i < nr; i++)
-		if (told[i].lossy)
-			lossy |= told[i].lossy | BIT(i);
-	expel(paths, nr, local, impaired, overdue, suspects, lossy);
+	for (size_t i = 0; i < nr_links; i++)
+		if (reports[i].lossy)
+			lossy |= reports[i].lossy | BIT(i);
+	evict_partitioned(links, nr_links, local, impaired, expired, suspects, lossy);
 }
 
 /* One at a time: two deadlocked nodes must not fence each other. */
-static void expel_first_deadlocked(void)
+static void evict_first_deadlocked(void)
 {
 	size_t i = 0;
 
-	while (!told[i].stall_overdue)
+	while (!reports[i].stall_expired)
 		i++;
-	expel_deadlocked(paths, nr, local, i);
+	evict_deadlocked(links, nr_links, local, i);
 }
 
-static void hear_claims(void)
+static void update_tokens(void)
 {
 	size_t i;
 
-	for (i = 0; i < nr; i++)
-		turn_hear(&paths[i].turn, told[local].claims & BIT(i), told[i].claims & BIT(local));
+	for (i = 0; i < nr_links; i++)
+		token_update(&links[i].token, reports[local].claims & BIT(i),
+			     reports[i].claims & BIT(local));
 }
 
 static void on_message(struct vcs_group *g, uint32_t nodeid, const void *data,
 		       size_t len, void *arg)
 {
-	struct told new = { 0 };
+	struct health_report new = { 0 };
 	size_t i;
 
 	(void)g;
 	(void)arg;
 	memcpy(&new, data, len < sizeof(new) ? len : sizeof(new));
-	for (i = 0; i < nr && paths[i].nodeid != nodeid; i++)
+	for (i = 0; i < nr_links && links[i].nodeid != nodeid; i++)
 		;
-	if (i == nr || new.round != round)
+	if (i == nr_links || new.recovery_seq != recovery_seq)
 		return;
-	told[i] = new;
-	has_news = true;
-	if (!(untold & ~BIT(i)))
-		hear_claims();
-	if (step == RUNS && new.overdue)
-		part();
-	if (step == RUNS && new.stall_overdue)
-		expel_first_deadlocked();
-	if (!(untold & BIT(i)))
+	reports[i] = new;
+	reports_changed = true;
+	if (!(unreported & ~BIT(i)))
+		update_tokens();
+	if (phase == PHASE_RUNNING && new.expired)
+		evict_for_broken_links();
+	if (phase == PHASE_RUNNING && new.stall_expired)
+		evict_first_deadlocked();
+	if (!(unreported & BIT(i)))
 		return;
-	untold &= ~BIT(i);
-	if (untold)
+	unreported &= ~BIT(i);
+	if (unreported)
 		return;
-	let_in();
-	step = ENDS;
+	admit_new_nodes();
+	phase = PHASE_SEND_DONE;
 }
 
 /* The machine restarts, or leaves the cluster. */
@@ -303,7 +314,7 @@ static void on_evicted(struct vcs_group *g, void *arg)
 {
 	(void)g;
 	(void)arg;
-	step = STOPPED;
+	phase = PHASE_STOPPED;
 }
 
 /* It holds nothing: a program that takes the place of this one joins like a new node. */
@@ -326,23 +337,23 @@ static const struct vcs_group_ops ops = {
 /* The thread */
 
 /* Will it work the next time? */
-static bool passes(int ret)
+static bool is_transient_error(int ret)
 {
 	return ret == -EAGAIN || ret == -ENOMEM || ret == -ENOBUFS ||
 	       ret == -EMFILE || ret == -ENFILE;
 }
 
-static void leave(void)
+static void leave_group(void)
 {
-	while (passes(vcs_group_leave(group)))
-		poll(NULL, 0, AGAIN_MS);
+	while (is_transient_error(vcs_group_leave(group)))
+		poll(NULL, 0, RETRY_MS);
 	vcs_group_close(group);
 	group = NULL;
-	step = STOPPED;
+	phase = PHASE_STOPPED;
 	set_member(false);
 }
 
-static void join(bool is_in)
+static void join_group(bool admitted)
 {
 	struct vcs_error e;
 	int ret;
@@ -352,109 +363,111 @@ static void join(bool is_in)
 	if (!ret)
 		return;
 	set_member(false);
-	if (passes(ret) || is_in)
+	if (is_transient_error(ret) || admitted)
 		return;
-	watch_error("cannot mount: %s", e.text);
-	set_state(ret);
+	log_kmsg_error("cannot mount: %s", e.text);
+	set_join_status(ret);
 }
 
 /* Returns whether its lockspaces are in their groups, or may be. */
-static bool follow_users(void)
+static bool update_membership(void)
 {
-	bool is_in, begins;
+	bool admitted, rejoin;
 
 	pthread_mutex_lock(&lock);
-	begins = unused;
-	unused = false;
-	is_in = !state;
-	wanted = users && (is_in || state == -EAGAIN);
+	rejoin = rejoin_needed;
+	rejoin_needed = false;
+	admitted = !join_status;
+	should_join = users && (admitted || join_status == -EAGAIN);
 	pthread_mutex_unlock(&lock);
-	if (group && (begins || !wanted))
-		leave();
-	if (wanted && !group)
-		join(is_in);
-	return is_in;
+	if (group && (rejoin || !should_join))
+		leave_group();
+	if (should_join && !group)
+		join_group(admitted);
+	return admitted;
 }
 
-static void hear(void)
+static void dispatch_group(void)
 {
 	int ret = vcs_group_dispatch(group);
 
-	if (ret && !passes(ret))
-		leave();
+	if (ret && !is_transient_error(ret))
+		leave_group();
 }
 
-static void tell(const struct told *own, uint64_t in_round)
+static void send_report(const struct health_report *own, uint64_t seq)
 {
-	if (passes(vcs_group_send(group, in_round, own, sizeof(*own))))
+	if (is_transient_error(vcs_group_send(group, seq, own, sizeof(*own))))
 		return;
-	told_ms = now_ms();
-	if (step == TELLS)
-		step = WAITS;
+	last_report_ms = now_ms();
+	if (phase == PHASE_SEND_REPORT)
+		phase = PHASE_WAIT_REPORTS;
 }
 
-static uint64_t own_claims(void)
+static uint64_t local_token_claims(void)
 {
 	uint64_t claims = 0;
 	size_t i;
 
-	for (i = 0; i < nr; i++)
-		if (turn_claims(&paths[i].turn, now_ms()))
+	for (i = 0; i < nr_links; i++)
+		if (token_is_claimed(&links[i].token, now_ms()))
 			claims |= BIT(i);
 	return claims;
 }
 
 /* A newcomer also measures the loss: a node that was evicted for it would stall the rest again. */
-static void probe_for_round(void)
+static void probe_for_recovery(void)
 {
 	struct witnesses none = { .nr = 0 };
 
-	if (paths_state()) {
-		watch_probe(paths, nr, local, &none, true);
+	if (health_group_join_status()) {
+		links_probe(links, nr_links, local, &none, true);
 		return;
 	}
-	for (size_t i = 0; i < nr; i++)
-		paths[i].loss = REACH_LOSS_UNKNOWN;
-	watch_try(paths, nr, local, ~BIT(local));
+	for (size_t i = 0; i < nr_links; i++)
+		links[i].loss = REACH_LOSS_UNKNOWN;
+	links_test_connect(links, nr_links, local, ~BIT(local));
 }
 
-static void take_part_in_round(void)
+static void advance_recovery(void)
 {
-	struct told own = { .round = round, .claims = own_claims() };
-	bool leaves;
+	struct health_report own = { .recovery_seq = recovery_seq, .claims = local_token_claims() };
+	bool leaving;
 	size_t i;
 
-	if (step == TRIES) {
-		probe_for_round();
-		step = TELLS;
+	if (phase == PHASE_PROBE) {
+		probe_for_recovery();
+		phase = PHASE_SEND_REPORT;
 	}
-	for (i = 0; i < nr; i++)
+	for (i = 0; i < nr_links; i++)
 		if (i != local &&
-		    (paths[i].reach != REACH_ALL || watch_has_severe_loss(&paths[i])))
+		    (links[i].reach != REACH_ALL || link_has_severe_loss(&links[i])))
 			own.broken |= BIT(i);
 	pthread_mutex_lock(&lock);
-	own.is_in = !state;
-	leaves = unused;
+	own.admitted = !join_status;
+	leaving = rejoin_needed;
 	pthread_mutex_unlock(&lock);
 	/* The others would take it for a newcomer, and forget it before its goodbye. */
-	if (step == TELLS && !leaves)
-		tell(&own, round);
-	if (step == ENDS && !passes(vcs_group_done(group, round)))
-		step = RUNS;
+	if (phase == PHASE_SEND_REPORT && !leaving)
+		send_report(&own, recovery_seq);
+	if (phase == PHASE_SEND_DONE && !is_transient_error(vcs_group_done(group, recovery_seq)))
+		phase = PHASE_RUNNING;
 }
 
 /* The node that is most likely the cause of the broken paths; 0: none is broken. */
-static uint32_t node_with_broken_path(void)
+static uint32_t node_with_broken_link(void)
 {
-	uint64_t impaired[APART_MAX], broken[APART_MAX], overdue[APART_MAX];
-	uint64_t suspects = collect_paths(&latest, impaired, broken, overdue);
-	uint64_t culprits = suspects ? apart_choose(impaired, broken, nr, UINT64_MAX, suspects) : 0;
+	uint64_t impaired[GROUP_NODES_MAX], broken[GROUP_NODES_MAX], expired[GROUP_NODES_MAX];
+	uint64_t suspects = collect_link_reports(&local_report, impaired, broken, expired);
+	uint64_t culprits = suspects ? partition_choose_victims(impaired, broken, nr_links,
+								UINT64_MAX, suspects) :
+				       0;
 
 	if (!culprits)
 		culprits = broken[local];
-	for (size_t i = 0; i < nr && !culprits; i++)
+	for (size_t i = 0; i < nr_links && !culprits; i++)
 		culprits = broken[i];
-	return culprits ? paths[__builtin_ctzll(culprits)].nodeid : 0;
+	return culprits ? links[__builtin_ctzll(culprits)].nodeid : 0;
 }
 
 /* The place of the first node with the most severe stall. */
@@ -462,8 +475,8 @@ static size_t most_stalled(void)
 {
 	size_t worst = 0;
 
-	for (size_t i = 1; i < nr; i++)
-		if (told[i].stall > told[worst].stall)
+	for (size_t i = 1; i < nr_links; i++)
+		if (reports[i].stall > reports[worst].stall)
 			worst = i;
 	return worst;
 }
@@ -474,7 +487,8 @@ static uint32_t node_without_daemon(void)
 	for (size_t i = nr_absent; i--; )
 		if (!is_listed(absent[i].incarnation))
 			absent[i] = absent[--nr_absent];
-		else if (now_ms() - absent[i].since_ms >= ABSENT_MS && expel_heard(&absent[i], 1))
+		else if (now_ms() - absent[i].since_ms >= ABSENT_MS &&
+			 evict_get_members(&absent[i], 1))
 			return absent[i].nodeid;
 	return 0;
 }
@@ -486,261 +500,261 @@ static void report_cause(void)
 		[STALL_FROZEN] = "frozen", [STALL_DISK] = "disk", [STALL_DEADLOCK] = "deadlock",
 		[STALL_WITHDRAW] = "withdraw",
 	};
-	uint32_t nodeid = node_with_broken_path(), exited = node_without_daemon();
-	size_t place = most_stalled();
-	enum stall stall = told[place].stall;
+	uint32_t nodeid = node_with_broken_link(), exited = node_without_daemon();
+	size_t index = most_stalled();
+	enum stall stall = reports[index].stall;
 	char text[24] = "";
 
 	if (nodeid)
 		snprintf(text, sizeof(text), "tcp:%u", nodeid);
 	else if (stall != STALL_NONE && stall <= STALL_DEADLOCK)
-		snprintf(text, sizeof(text), "%s:%u", names[stall], paths[place].nodeid);
+		snprintf(text, sizeof(text), "%s:%u", names[stall], links[index].nodeid);
 	else if (exited)
 		snprintf(text, sizeof(text), "daemon:%u", exited);
 	vcs_group_set_waiting_for(group, text);
-	has_news = false;
+	reports_changed = false;
 }
 
 /* A tenth of the timeout is left for the time that it takes to detect a fault and to fence. */
-static bool is_overdue(uint64_t elapsed_ms, uint32_t timeout_ms)
+static bool has_timed_out(uint64_t elapsed_ms, uint32_t timeout_ms)
 {
 	return elapsed_ms >= timeout_ms - timeout_ms / 10;
 }
 
-static bool any_path_is_broken(void)
+static bool any_link_is_broken(void)
 {
-	for (size_t i = 0; i < nr; i++)
-		if (paths[i].broken || told[i].broken)
+	for (size_t i = 0; i < nr_links; i++)
+		if (links[i].fault || reports[i].broken)
 			return true;
 	return false;
 }
 
 /* Probe all paths: who has to go depends on how many are bad. False: a round has begun. */
-static bool check_paths(struct told *own)
+static bool check_links(struct health_report *own)
 {
 	bool was_broken = false, loss_delays_dlm = false;
 	struct witnesses witnesses;
 	uint32_t timeout_ms;
-	uint64_t heard;
+	uint64_t members;
 	size_t i;
 
-	for (i = 0; i < nr; i++)
-		was_broken |= !!paths[i].broken;
-	expel_find_witnesses(paths, nr, &witnesses);
+	for (i = 0; i < nr_links; i++)
+		was_broken |= !!links[i].fault;
+	evict_find_witnesses(links, nr_links, &witnesses);
 	/* The first report has to be quick; those that lead to an eviction have to be right. */
-	watch_probe(paths, nr, local, &witnesses, was_broken);
+	links_probe(links, nr_links, local, &witnesses, was_broken);
 	/* One that does not answer may have left, or died. */
-	hear();
-	if (step != RUNS)
+	dispatch_group();
+	if (phase != PHASE_RUNNING)
 		return false;
-	for (i = 0; i < nr; i++)
-		loss_delays_dlm |= told[i].delayed_by_loss;
-	watch_judge(paths, nr, local, loss_delays_dlm);
+	for (i = 0; i < nr_links; i++)
+		loss_delays_dlm |= reports[i].delayed_by_loss;
+	links_update(links, nr_links, local, loss_delays_dlm);
 
-	heard = expel_heard(paths, nr);
-	timeout_ms = expel_after_ms();
-	for (i = 0; i < nr; i++) {
+	members = evict_get_members(links, nr_links);
+	timeout_ms = evict_timeout_ms();
+	for (i = 0; i < nr_links; i++) {
 		/* The time of a node that is silent as a whole begins when it is heard again. */
-		if (!(heard & BIT(i)))
-			paths[i].since_ms = paths[i].last_ms;
-		if (!paths[i].broken)
+		if (!(members & BIT(i)))
+			links[i].since_ms = links[i].last_ms;
+		if (!links[i].fault)
 			continue;
 		own->broken |= BIT(i);
-		own->delayed_by_loss |= paths[i].delayed_by_loss;
-		if (is_overdue(paths[i].last_ms - paths[i].since_ms, timeout_ms))
-			own->overdue |= BIT(i);
+		own->delayed_by_loss |= links[i].delayed_by_loss;
+		if (has_timed_out(links[i].last_ms - links[i].since_ms, timeout_ms))
+			own->expired |= BIT(i);
 	}
-	if (any_path_is_broken()) {
-		own->lossy = watch_lossy(paths, nr, local);
-		own->suspects = watch_suspects(paths, nr, local, &witnesses);
+	if (any_link_is_broken()) {
+		own->lossy = links_find_lossy(links, nr_links, local);
+		own->suspects = links_find_suspects(links, nr_links, local, &witnesses);
 	}
 	return true;
 }
 
-static void check_filesystems(struct told *own)
+static void check_filesystems(struct health_report *own)
 {
 	static enum stall previous;
 	static uint64_t since_ms;
-	enum stall stall = local_stall(), health = health_sample(cluster);
+	enum stall stall = local_stall(), health = fs_health_sample(cluster);
 	uint64_t now = now_ms();
 
 	/* A recovery that waits for the network looks like a deadlock on a frozen node. */
-	if (stall == STALL_DEADLOCK && any_path_is_broken())
+	if (stall == STALL_DEADLOCK && any_link_is_broken())
 		stall = STALL_NONE;
 	if (stall != previous) {
 		previous = stall;
 		since_ms = now;
 		if (stall == STALL_DEADLOCK)
-			watch_error("fsfreeze has deadlocked a journal replay on this node");
+			log_kmsg_error("fsfreeze has deadlocked a journal replay on this node");
 	}
 	if (stall != STALL_FROZEN || now - since_ms >= FROZEN_MS)
 		own->stall = stall;
 	if (health > own->stall)
 		own->stall = health;
-	own->stall_overdue = stall == STALL_DEADLOCK &&
-			     is_overdue(now - since_ms + STALL_WINDOW_MS, expel_after_ms());
+	own->stall_expired = stall == STALL_DEADLOCK &&
+			     has_timed_out(now - since_ms + STALL_WINDOW_MS, evict_timeout_ms());
 }
 
-static void look(void)
+static void run_health_check(void)
 {
-	struct told own = { .round = round, .is_in = true };
+	struct health_report own = { .recovery_seq = recovery_seq, .admitted = true };
 
-	for (size_t i = 0; i < nr; i++)
-		paths[i].is_needed = is_listed(paths[i].incarnation);
-	if (((watch_standing(paths, nr, local) & ~BIT(local)) || any_path_is_broken()) &&
-	    !check_paths(&own))
+	for (size_t i = 0; i < nr_links; i++)
+		links[i].is_needed = is_listed(links[i].incarnation);
+	if (((links_find_stalled(links, nr_links, local) & ~BIT(local)) || any_link_is_broken()) &&
+	    !check_links(&own))
 		return;
 	check_filesystems(&own);
-	own.claims = own_claims();
-	latest = own;
+	own.claims = local_token_claims();
+	local_report = own;
 	report_cause();
 	/* An overdue report is repeated, because quorum may allow an eviction later. */
-	if (memcmp(&own, &told[local], sizeof(own)) || own.stall_overdue ||
-	    (own.overdue && now_ms() - told_ms >= expel_after_ms()))
-		tell(&own, 0);
+	if (memcmp(&own, &reports[local], sizeof(own)) || own.stall_expired ||
+	    (own.expired && now_ms() - last_report_ms >= evict_timeout_ms()))
+		send_report(&own, 0);
 }
 
 /* After the last lockspace the DLM says goodbye to the others, and the unmount waits for that. */
-static bool says_goodbye(void)
+static bool dlm_is_shutting_down(void)
 {
-	return !group && !wanted && dlm_has_spaces();
+	return !group && !should_join && dlm_has_lockspaces();
 }
 
 /*
  * Nothing can hasten it: this DLM takes no new connection, and the kernel drops no node meanwhile.
- * When it has given up, the others do without the goodbye: see let_in().
+ * When it has given up, the others do without the goodbye: see admit_new_nodes().
  */
-static void watch_goodbye(void)
+static void check_dlm_shutdown(void)
 {
-	static unsigned int looks;
+	static unsigned int nr_checks;
 
-	looks = says_goodbye() ? looks + 1 : 0;
-	if (looks == GOODBYE_LOOKS)
-		watch_error("an unmount waits for TCP port %d of another node: three minutes",
-			    REACH_PORT);
+	nr_checks = dlm_is_shutting_down() ? nr_checks + 1 : 0;
+	if (nr_checks == SHUTDOWN_WARN_CHECKS)
+		log_kmsg_error("an unmount waits for TCP port %d of another node: three minutes",
+			       REACH_PORT);
 }
 
-static int next_ms(void)
+static int poll_timeout_ms(void)
 {
-	if (step == RUNS || says_goodbye())
-		return LOOK_MS;
+	if (phase == PHASE_RUNNING || dlm_is_shutting_down())
+		return CHECK_MS;
 	/* The group wakes it. */
-	if (group ? step == STOPPED || step == WAITS : !wanted)
+	if (group ? phase == PHASE_STOPPED || phase == PHASE_WAIT_REPORTS : !should_join)
 		return -1;
-	return AGAIN_MS;
+	return RETRY_MS;
 }
 
-static void rest(void)
+static void wait_for_events(void)
 {
 	struct pollfd fds[2] = {
-		{ .fd = wake, .events = POLLIN },
+		{ .fd = wake_fd, .events = POLLIN },
 		{ .fd = group ? vcs_group_fd(group) : -1, .events = POLLIN },
 	};
-	uint64_t times;
+	uint64_t count;
 
-	poll(fds, 2, next_ms());
-	if (fds[0].revents && read(wake, &times, sizeof(times)) < 0)
+	poll(fds, 2, poll_timeout_ms());
+	if (fds[0].revents && read(wake_fd, &count, sizeof(count)) < 0)
 		log_text(LOG_ERR, "eventfd: %m");
 }
 
-static void *serve(void *arg)
+static void *health_thread(void *arg)
 {
-	uint64_t looked_ms = 0;
-	bool is_in;
+	uint64_t checked_ms = 0;
+	bool admitted;
 
 	(void)arg;
 	for (;;) {
-		is_in = follow_users();
+		admitted = update_membership();
 		if (group)
-			hear();
+			dispatch_group();
 		if (group)
-			take_part_in_round();
-		if (step == RUNS && is_in && now_ms() - looked_ms >= LOOK_MS) {
-			look();
-			looked_ms = now_ms();
+			advance_recovery();
+		if (phase == PHASE_RUNNING && admitted && now_ms() - checked_ms >= CHECK_MS) {
+			run_health_check();
+			checked_ms = now_ms();
 		}
-		if (step == RUNS && is_in && has_news)
+		if (phase == PHASE_RUNNING && admitted && reports_changed)
 			report_cause();
-		if (step == RUNS)
-			watch_renew(paths, nr, local);
-		watch_goodbye();
-		rest();
+		if (phase == PHASE_RUNNING)
+			links_reconnect(links, nr_links, local);
+		check_dlm_shutdown();
+		wait_for_events();
 	}
 	return NULL;
 }
 
 /* For the others */
 
-static void wake_up(void)
+static void wake_thread(void)
 {
 	static const uint64_t once = 1;
 
-	if (write(wake, &once, sizeof(once)) < 0)
+	if (write(wake_fd, &once, sizeof(once)) < 0)
 		log_text(LOG_ERR, "eventfd: %m");
 }
 
-void paths_use(bool is_in)
+void health_group_get(bool admitted)
 {
 	pthread_mutex_lock(&lock);
 	users++;
-	if (is_in)
-		state = 0;
+	if (admitted)
+		join_status = 0;
 	pthread_mutex_unlock(&lock);
-	wake_up();
+	wake_thread();
 }
 
-void paths_unuse(void)
+void health_group_put(void)
 {
-	bool leaves;
+	bool leaving;
 
 	pthread_mutex_lock(&lock);
 	if (!--users) {
-		unused = true;
-		state = -EAGAIN;
+		rejoin_needed = true;
+		join_status = -EAGAIN;
 	}
 	pthread_mutex_unlock(&lock);
-	wake_up();
+	wake_thread();
 	do {
-		poll(NULL, 0, LEAVES_MS);
+		poll(NULL, 0, LEAVE_POLL_MS);
 		pthread_mutex_lock(&lock);
-		leaves = !users && is_member;
+		leaving = !users && is_member;
 		pthread_mutex_unlock(&lock);
-	} while (leaves);
+	} while (leaving);
 }
 
-int paths_state(void)
+int health_group_join_status(void)
 {
 	int ret;
 
 	pthread_mutex_lock(&lock);
-	ret = state;
+	ret = join_status;
 	pthread_mutex_unlock(&lock);
 	return ret;
 }
 
 /* A successor that called itself a newcomer would have the others forget what they have counted. */
-void paths_pass(struct handover *h)
+void health_group_transfer(struct handover *h)
 {
-	bool is_in = !paths_state();
+	bool admitted = !health_group_join_status();
 
-	PASS(h, is_in);
-	if (!h->writes && is_in)
-		set_state(0);
+	TRANSFER(h, admitted);
+	if (!h->saving && admitted)
+		set_join_status(0);
 }
 
 /* Where packets of full size get lost in silence, TCP finds that out by itself. */
-static void find_size(void)
+static void enable_mtu_probing(void)
 {
-	static const char folder[] = "/proc/sys/net/ipv4", file[] = "tcp_mtu_probing";
+	static const char dir[] = "/proc/sys/net/ipv4", file[] = "tcp_mtu_probing";
 	char text[8];
 
-	file_get(text, sizeof(text), folder, file);
-	if (*text == '0' && file_put_number(1, folder, file))
+	sysfs_read(text, sizeof(text), dir, file);
+	if (*text == '0' && sysfs_write_int(1, dir, file))
 		log_text(LOG_NOTICE, "net.ipv4.%s was 0, and is 1 now", file);
 }
 
-bool paths_start(const char *name, bool (*listed)(uint64_t incarnation),
-		 enum stall (*stall)(void))
+bool health_group_init(const char *name, bool (*listed)(uint64_t incarnation),
+		       enum stall (*stall)(void))
 {
 	pthread_attr_t attr;
 	pthread_t thread;
@@ -749,14 +763,14 @@ bool paths_start(const char *name, bool (*listed)(uint64_t incarnation),
 	cluster = name;
 	is_listed = listed;
 	local_stall = stall;
-	find_size();
-	wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	if (wake < 0 || !expel_start(name))
+	enable_mtu_probing();
+	wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	if (wake_fd < 0 || !evict_init(name))
 		return false;
 	pthread_attr_init(&attr);
 	pthread_attr_setstacksize(&attr, STACK_SIZE);
 	pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
-	err = pthread_create(&thread, &attr, serve, NULL);
+	err = pthread_create(&thread, &attr, health_thread, NULL);
 	pthread_attr_destroy(&attr);
 	if (err)
 		log_text(LOG_ERR, "no thread: %s", strerror(err));

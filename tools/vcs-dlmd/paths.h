@@ -18,17 +18,17 @@
  * Returns false after logging an error. @listed: is this incarnation in a lockspace here?
  * @stall: why does this node hold up a filesystem?
  */
-bool paths_start(const char *cluster, bool (*listed)(uint64_t incarnation),
-		 enum stall (*stall)(void));
-/* This node has one more lockspace; @in_use: the others know it already. */
-void paths_use(bool in_use);
+bool health_group_init(const char *cluster, bool (*listed)(uint64_t incarnation),
+		       enum stall (*stall)(void));
+/* This node has one more lockspace; @admitted: the others know it already. */
+void health_group_get(bool admitted);
 /* After the last one this node is out of the group, and can leave the cluster at once. */
-void paths_unuse(void);
+void health_group_put(void);
 /*
  * May its lockspaces enter their groups? 0; -EAGAIN: that is being tried; or why not, and then
  * the log names port, host and remedy.
  */
-int paths_state(void);
-void paths_pass(struct handover *h);
+int health_group_join_status(void);
+void health_group_transfer(struct handover *h);
 
 #endif

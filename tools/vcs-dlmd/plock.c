@@ -17,30 +17,30 @@ TAILQ_HEAD(waiters, waiter);
 /* One with locks. */
 struct plock_file {
 	uint64_t number;
-	struct held held;
+	struct lock_set held;
 	size_t counted;		/* of them, in plocks->nr_held */
 	struct waiters waiting;	/* in the order in which they came */
 };
 
-static int compare(const void *a, const void *b)
+static int file_compare(const void *a, const void *b)
 {
 	const struct plock_file *one = a, *other = b;
 
 	return one->number < other->number ? -1 : one->number > other->number;
 }
 
-static struct plock_file *find(const struct plocks *plocks, uint64_t number)
+static struct plock_file *file_find(const struct plock_table *table, uint64_t number)
 {
 	const struct plock_file key = { .number = number };
-	struct plock_file **found = tfind(&key, &plocks->files, compare);
+	struct plock_file **found = tfind(&key, &table->files, file_compare);
 
 	return found ? *found : NULL;
 }
 
 /* NULL: no memory. */
-static struct plock_file *find_or_add(struct plocks *plocks, uint64_t number)
+static struct plock_file *file_find_or_add(struct plock_table *table, uint64_t number)
 {
-	struct plock_file *file = find(plocks, number);
+	struct plock_file *file = file_find(table, number);
 
 	if (file)
 		return file;
@@ -49,7 +49,7 @@ static struct plock_file *find_or_add(struct plocks *plocks, uint64_t number)
 		return NULL;
 	file->number = number;
 	TAILQ_INIT(&file->waiting);
-	if (!tsearch(file, &plocks->files, compare)) {
+	if (!tsearch(file, &table->files, file_compare)) {
 		free(file);
 		return NULL;
 	}
@@ -57,62 +57,62 @@ static struct plock_file *find_or_add(struct plocks *plocks, uint64_t number)
 }
 
 /* After a change. */
-static void count_or_drop(struct plocks *plocks, struct plock_file *file)
+static void file_update(struct plock_table *table, struct plock_file *file)
 {
-	plocks->nr_held += file->held.nr - file->counted;
+	table->nr_held += file->held.nr - file->counted;
 	file->counted = file->held.nr;
 	if (file->held.nr || !TAILQ_EMPTY(&file->waiting))
 		return;
-	tdelete(file, &plocks->files, compare);
+	tdelete(file, &table->files, file_compare);
 	free(file);
 }
 
-static void stop_waiting(struct plock_file *file, struct waiter *waiter)
+static void waiter_remove(struct plock_file *file, struct waiter *waiter)
 {
 	TAILQ_REMOVE(&file->waiting, waiter, entry);
 	free(waiter);
 }
 
-static void answer(struct plocks *plocks, const struct dlm_plock_info *request,
-		   int rv)
+static void send_result(struct plock_table *table, const struct dlm_plock_info *request,
+			int rv)
 {
-	plocks->answer(request, rv, NULL, plocks->arg);
+	table->complete(request, rv, NULL, table->arg);
 }
 
 /* False: no memory. */
-static bool grant(struct plocks *plocks, struct plock_file *file,
-		  const struct dlm_plock_info *request)
+static bool grant_lock(struct plock_table *table, struct plock_file *file,
+		       const struct dlm_plock_info *request)
 {
-	if (!held_add(&file->held, request))
+	if (!lock_set_add(&file->held, request))
 		return false;
-	answer(plocks, request, 0);
+	send_result(table, request, 0);
 	return true;
 }
 
-static bool grant_waiting(struct plocks *plocks, struct plock_file *file)
+static bool grant_waiters(struct plock_table *table, struct plock_file *file)
 {
 	struct waiter *waiter, *next;
 
 	for (waiter = TAILQ_FIRST(&file->waiting); waiter; waiter = next) {
 		next = TAILQ_NEXT(waiter, entry);
-		if (held_conflict(&file->held, &waiter->info))
+		if (lock_set_find_conflict(&file->held, &waiter->info))
 			continue;
-		if (!grant(plocks, file, &waiter->info))
+		if (!grant_lock(table, file, &waiter->info))
 			return false;
-		stop_waiting(file, waiter);
+		waiter_remove(file, waiter);
 	}
 	return true;
 }
 
-static bool lock(struct plocks *plocks, struct plock_file *file,
-		 const struct dlm_plock_info *request)
+static bool do_lock(struct plock_table *table, struct plock_file *file,
+		    const struct dlm_plock_info *request)
 {
 	struct waiter *waiter;
 
-	if (!held_conflict(&file->held, request))
-		return grant(plocks, file, request);
+	if (!lock_set_find_conflict(&file->held, request))
+		return grant_lock(table, file, request);
 	if (!request->wait) {
-		answer(plocks, request, -EAGAIN);
+		send_result(table, request, -EAGAIN);
 		return true;
 	}
 	waiter = malloc(sizeof(*waiter));
@@ -123,167 +123,167 @@ static bool lock(struct plocks *plocks, struct plock_file *file,
 	return true;
 }
 
-static bool withdraw(struct plocks *plocks, struct plock_file *file,
-		     const struct dlm_plock_info *request)
+static bool do_cancel(struct plock_table *table, struct plock_file *file,
+		      const struct dlm_plock_info *request)
 {
 	struct waiter *waiter;
 
 	TAILQ_FOREACH(waiter, &file->waiting, entry) {
 		const struct dlm_plock_info *info = &waiter->info;
 
-		if (!held_same_owner(info, request) || info->pid != request->pid ||
+		if (!plock_same_owner(info, request) || info->pid != request->pid ||
 		    info->start != request->start ||
 		    info->end != request->end || info->ex != request->ex)
 			continue;
-		answer(plocks, info, -ECANCELED);
-		stop_waiting(file, waiter);
+		send_result(table, info, -ECANCELED);
+		waiter_remove(file, waiter);
 		return true;
 	}
 	return false;
 }
 
-static bool unlock(struct plocks *plocks, struct plock_file *file,
-		   const struct dlm_plock_info *request)
+static bool do_unlock(struct plock_table *table, struct plock_file *file,
+		      const struct dlm_plock_info *request)
 {
-	if (!held_cut(&file->held, request))
+	if (!lock_set_unlock(&file->held, request))
 		return false;
-	answer(plocks, request, 0);
+	send_result(table, request, 0);
 	return true;
 }
 
-static void get(struct plocks *plocks, const struct plock_file *file,
-		const struct dlm_plock_info *request)
+static void do_get(struct plock_table *table, const struct plock_file *file,
+		   const struct dlm_plock_info *request)
 {
-	const struct dlm_plock_info *lock = held_conflict(&file->held, request);
+	const struct dlm_plock_info *lock = lock_set_find_conflict(&file->held, request);
 
-	plocks->answer(request, !!lock, lock, plocks->arg);
+	table->complete(request, !!lock, lock, table->arg);
 }
 
-bool plocks_hold(struct plocks *plocks, const struct dlm_plock_info *request)
+bool plock_table_insert(struct plock_table *table, const struct dlm_plock_info *request)
 {
-	struct plock_file *file = find_or_add(plocks, request->number);
-	bool done = file && held_add(&file->held, request);
+	struct plock_file *file = file_find_or_add(table, request->number);
+	bool ok = file && lock_set_add(&file->held, request);
 
 	if (file)
-		count_or_drop(plocks, file);
-	return done;
+		file_update(table, file);
+	return ok;
 }
 
-bool plocks_release(struct plocks *plocks, const struct dlm_plock_info *range)
+bool plock_table_release(struct plock_table *table, const struct dlm_plock_info *range)
 {
-	struct plock_file *file = find(plocks, range->number);
-	bool done = !file || held_cut(&file->held, range);
+	struct plock_file *file = file_find(table, range->number);
+	bool ok = !file || lock_set_unlock(&file->held, range);
 
 	if (file)
-		count_or_drop(plocks, file);
-	return done;
+		file_update(table, file);
+	return ok;
 }
 
-const struct dlm_plock_info *plocks_owns(const struct plocks *plocks,
-					 const struct dlm_plock_info *range)
+const struct dlm_plock_info *plock_table_find_owned(const struct plock_table *table,
+						    const struct dlm_plock_info *range)
 {
-	const struct plock_file *file = find(plocks, range->number);
+	const struct plock_file *file = file_find(table, range->number);
 
-	return file ? held_owns(&file->held, range) : NULL;
+	return file ? lock_set_find_owned(&file->held, range) : NULL;
 }
 
-bool plocks_apply(struct plocks *plocks, const struct dlm_plock_info *request)
+bool plock_table_apply(struct plock_table *table, const struct dlm_plock_info *request)
 {
-	struct plock_file *file = find_or_add(plocks, request->number);
-	bool done = true;
+	struct plock_file *file = file_find_or_add(table, request->number);
+	bool ok = true;
 
 	if (!file)
 		return false;
 	switch (request->optype) {
 	case DLM_PLOCK_OP_LOCK:
-		done = lock(plocks, file, request);
+		ok = do_lock(table, file, request);
 		break;
 	case DLM_PLOCK_OP_UNLOCK:
-		done = unlock(plocks, file, request);
+		ok = do_unlock(table, file, request);
 		break;
 	case DLM_PLOCK_OP_GET:
-		get(plocks, file, request);
+		do_get(table, file, request);
 		break;
 	case PLOCK_CANCEL:
-		answer(plocks, request,
-		       withdraw(plocks, file, request) ? 0 : -ENOENT);
+		send_result(table, request,
+			    do_cancel(table, file, request) ? 0 : -ENOENT);
 		break;
 	default:
-		answer(plocks, request, -EINVAL);
+		send_result(table, request, -EINVAL);
 	}
 	/* An owner that gets a shared lock in place of its exclusive one lets others in. */
-	while (done && file->held.freed) {
+	while (ok && file->held.freed) {
 		file->held.freed = false;
-		done = grant_waiting(plocks, file);
+		ok = grant_waiters(table, file);
 	}
-	count_or_drop(plocks, file);
-	return done;
+	file_update(table, file);
+	return ok;
 }
 
-struct walk {
+struct lock_walk {
 	void (*fn)(const struct dlm_plock_info *request, void *arg);
 	void *arg;
 };
 
-static void each(const void *node, VISIT which, void *arg)
+static void walk_file_locks(const void *node, VISIT which, void *arg)
 {
 	const struct plock_file *const *file = node;
-	const struct walk *walk = arg;
+	const struct lock_walk *walk = arg;
 
 	if (which == postorder || which == leaf)
-		held_each(&(*file)->held, walk->fn, walk->arg);
+		lock_set_for_each(&(*file)->held, walk->fn, walk->arg);
 }
 
-void plocks_each(const struct plocks *plocks,
-		 void (*fn)(const struct dlm_plock_info *request, void *arg),
-		 void *arg)
+void plock_table_for_each(const struct plock_table *table,
+			  void (*fn)(const struct dlm_plock_info *request, void *arg),
+			  void *arg)
 {
-	struct walk walk = { .fn = fn, .arg = arg };
+	struct lock_walk walk = { .fn = fn, .arg = arg };
 
-	twalk_r(plocks->files, each, &walk);
+	twalk_r(table->files, walk_file_locks, &walk);
 }
 
-struct walk_of_waits {
+struct waiter_walk {
 	void (*fn)(const struct dlm_plock_info *request,
 		   const struct dlm_plock_info *lock, void *arg);
 	void *arg;
 };
 
-static void each_wait(const void *node, VISIT which, void *arg)
+static void walk_file_waiters(const void *node, VISIT which, void *arg)
 {
 	const struct plock_file *const *file = node;
-	const struct walk_of_waits *walk = arg;
+	const struct waiter_walk *walk = arg;
 	const struct waiter *waiter;
 
 	if (which == postorder || which == leaf)
 		TAILQ_FOREACH(waiter, &(*file)->waiting, entry)
 			walk->fn(&waiter->info,
-				 held_conflict(&(*file)->held, &waiter->info), walk->arg);
+				 lock_set_find_conflict(&(*file)->held, &waiter->info), walk->arg);
 }
 
-void plocks_each_wait(const struct plocks *plocks,
-		      void (*fn)(const struct dlm_plock_info *request,
-				 const struct dlm_plock_info *lock, void *arg),
-		      void *arg)
+void plock_table_for_each_waiter(const struct plock_table *table,
+				 void (*fn)(const struct dlm_plock_info *request,
+					    const struct dlm_plock_info *lock, void *arg),
+				 void *arg)
 {
-	struct walk_of_waits walk = { .fn = fn, .arg = arg };
+	struct waiter_walk walk = { .fn = fn, .arg = arg };
 
-	twalk_r(plocks->files, each_wait, &walk);
+	twalk_r(table->files, walk_file_waiters, &walk);
 }
 
-static void free_file(void *file)
+static void file_free(void *node)
 {
-	struct plock_file *gone = file;
+	struct plock_file *file = node;
 
-	while (!TAILQ_EMPTY(&gone->waiting))
-		stop_waiting(gone, TAILQ_FIRST(&gone->waiting));
-	held_clear(&gone->held);
-	free(gone);
+	while (!TAILQ_EMPTY(&file->waiting))
+		waiter_remove(file, TAILQ_FIRST(&file->waiting));
+	lock_set_clear(&file->held);
+	free(file);
 }
 
-void plocks_clear(struct plocks *plocks)
+void plock_table_clear(struct plock_table *table)
 {
-	tdestroy(plocks->files, free_file);
-	plocks->files = NULL;
-	plocks->nr_held = 0;
+	tdestroy(table->files, file_free);
+	table->files = NULL;
+	table->nr_held = 0;
 }

@@ -18,7 +18,7 @@
  * Requests are as the kernel makes them, with the nodeid of the node that asks. An owner of locks
  * is known by that and info.owner.
  */
-struct plocks {
+struct plock_table {
 	void *files;		/* of tsearch(), by number */
 	size_t nr_held;
 	/*
@@ -26,29 +26,29 @@ struct plocks {
 	 * whether there is a lock in the way, which is @other. -ECANCELED: it waited, and was
 	 * withdrawn by another request, which is answered after it.
 	 */
-	void (*answer)(const struct dlm_plock_info *request, int rv,
-		       const struct dlm_plock_info *other, void *arg);
+	void (*complete)(const struct dlm_plock_info *request, int rv,
+			 const struct dlm_plock_info *other, void *arg);
 	void *arg;
 };
 
 /* False: no memory, and the table is no longer that of the others. */
-bool plocks_apply(struct plocks *plocks, const struct dlm_plock_info *request);
+bool plock_table_apply(struct plock_table *table, const struct dlm_plock_info *request);
 /* It was granted, by a table that knew more than this one. False: no memory. */
-bool plocks_hold(struct plocks *plocks, const struct dlm_plock_info *request);
+bool plock_table_insert(struct plock_table *table, const struct dlm_plock_info *request);
 /* The owner of @range holds nothing there any longer. False: no memory. */
-bool plocks_release(struct plocks *plocks, const struct dlm_plock_info *range);
+bool plock_table_release(struct plock_table *table, const struct dlm_plock_info *range);
 /* One of the locks that the owner of @range holds there; NULL: none. */
-const struct dlm_plock_info *plocks_owns(const struct plocks *plocks,
-					 const struct dlm_plock_info *range);
+const struct dlm_plock_info *plock_table_find_owned(const struct plock_table *table,
+						    const struct dlm_plock_info *range);
 /* The locks that are held: as requests, they are granted at once. */
-void plocks_each(const struct plocks *plocks,
-		 void (*fn)(const struct dlm_plock_info *request, void *arg),
-		 void *arg);
+void plock_table_for_each(const struct plock_table *table,
+			  void (*fn)(const struct dlm_plock_info *request, void *arg),
+			  void *arg);
 /* What waits, and one of the locks in its way. */
-void plocks_each_wait(const struct plocks *plocks,
-		      void (*fn)(const struct dlm_plock_info *request,
-				 const struct dlm_plock_info *lock, void *arg),
-		      void *arg);
-void plocks_clear(struct plocks *plocks);
+void plock_table_for_each_waiter(const struct plock_table *table,
+				 void (*fn)(const struct dlm_plock_info *request,
+					    const struct dlm_plock_info *lock, void *arg),
+				 void *arg);
+void plock_table_clear(struct plock_table *table);
 
 #endif

@@ -16,19 +16,19 @@
 
 /* What a message is. */
 enum {
-	REQUEST = 1,
-	HELD,		/* some of the locks of a member */
+	MSG_PLOCK_OP = 1,
+	MSG_PLOCK_STATE,	/* some of the locks of a member */
 };
 
 #define PER_MESSAGE	((VCS_GROUP_MESSAGE_MAX - 16) / sizeof(struct dlm_plock_info))
 
-struct message {
-	uint64_t what;
-	uint64_t round;		/* of a request */
+struct plock_msg {
+	uint64_t type;
+	uint64_t recovery_seq;	/* of a request */
 	struct dlm_plock_info requests[PER_MESSAGE];
 };
 
-#define HEAD	offsetof(struct message, requests)
+#define MSG_HEADER_LEN	offsetof(struct plock_msg, requests)
 
 /*
  * On one filesystem, held and waited for. Each node has the locks of all in its memory, and a
@@ -42,65 +42,65 @@ struct message {
  * The kernel's list is read in pieces. Beside programs that do nothing but lock and unlock, one
  * read in fifty misses a given line, and others repeat it. So many reads have to agree.
  */
-#define READS		4
-#define READS_MS	1000	/* any user can make it long, and all lockspaces wait meanwhile */
+#define PROC_READS	4
+#define PROC_TIMEOUT_MS	1000	/* any user can make it long, and all lockspaces wait meanwhile */
 
 /* The kernel waits for no answer. For the others it is an unlock like any other. */
-#define FL_NO_ANSWER	0x80
+#define FL_NO_REPLY	0x80
 
 /* The tables, what was read from the device, and what was answered. */
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t plock_mutex = PTHREAD_MUTEX_INITIALIZER;
 static int device = -1;
 
-static void must(bool done)
+static void check_alloc(bool ok)
 {
-	if (!done)
-		give_up("POSIX locks", "no memory");
+	if (!ok)
+		fatal_error("POSIX locks", "no memory");
 }
 
 /* What the kernel of this node holds */
 
-static void hold_locked(struct posix *posix, const struct dlm_plock_info *info)
+static void own_insert_locked(struct plock_sync *ps, const struct dlm_plock_info *info)
 {
-	size_t held = posix->own.nr_held;
+	size_t held = ps->own.nr_held;
 
-	must(plocks_hold(&posix->own, info));
-	must(owners_count(&posix->owners, info, posix->own.nr_held - held));
+	check_alloc(plock_table_insert(&ps->own, info));
+	check_alloc(accounts_charge(&ps->accounts, info, ps->own.nr_held - held));
 }
 
-static void release_locked(struct posix *posix, const struct dlm_plock_info *info)
+static void own_release_locked(struct plock_sync *ps, const struct dlm_plock_info *info)
 {
-	size_t held = posix->own.nr_held;
+	size_t held = ps->own.nr_held;
 
-	must(plocks_release(&posix->own, info));
-	must(owners_count(&posix->owners, info, posix->own.nr_held - held));
+	check_alloc(plock_table_release(&ps->own, info));
+	check_alloc(accounts_charge(&ps->accounts, info, ps->own.nr_held - held));
 }
 
-static struct asked_request *add_request_locked(struct posix *posix,
-						const struct dlm_plock_info *info)
+static struct plock_op *add_request_locked(struct plock_sync *ps,
+					   const struct dlm_plock_info *info)
 {
-	struct asked_request *request = asked_add(&posix->asked, info);
+	struct plock_op *request = op_queue_add(&ps->ops, info);
 
-	must(request);
-	must(owners_count(&posix->owners, info, info->optype == DLM_PLOCK_OP_LOCK));
+	check_alloc(request);
+	check_alloc(accounts_charge(&ps->accounts, info, info->optype == DLM_PLOCK_OP_LOCK));
 	return request;
 }
 
 /* Answers */
 
 /* @other: the lock that is in the way, if that was the question. */
-static void answer_locked(struct posix *posix, struct asked_request *request,
-			  int rv, const struct dlm_plock_info *other)
+static void complete_op_locked(struct plock_sync *ps, struct plock_op *request,
+			       int rv, const struct dlm_plock_info *other)
 {
 	struct dlm_plock_info info = request->info;
 
-	asked_remove(&posix->asked, request);
+	op_queue_remove(&ps->ops, request);
 	info.rv = rv;
 	if (!rv && info.optype == DLM_PLOCK_OP_LOCK)
-		hold_locked(posix, &info);
+		own_insert_locked(ps, &info);
 	if (!rv && info.optype == DLM_PLOCK_OP_UNLOCK)
-		release_locked(posix, &info);
-	must(owners_count(&posix->owners, &info, -(info.optype == DLM_PLOCK_OP_LOCK)));
+		own_release_locked(ps, &info);
+	check_alloc(accounts_charge(&ps->accounts, &info, -(info.optype == DLM_PLOCK_OP_LOCK)));
 	if (other) {
 		info.ex = other->ex;
 		info.pid = other->pid;
@@ -118,117 +118,117 @@ static void answer_locked(struct posix *posix, struct asked_request *request,
  * If its owner has closed the file while it waited, the others may hear of that after they have
  * granted this lock, and free it as well. The kernel would keep it: so it is asked for again.
  */
-static void granted_locked(struct posix *posix, struct asked_request *request)
+static void op_granted_locked(struct plock_sync *ps, struct plock_op *request)
 {
-	if (request->info.wait && asked_close(&posix->asked, &request->info))
-		asked_repeat(&posix->asked, request);
+	if (request->info.wait && op_queue_find_close(&ps->ops, &request->info))
+		op_queue_resend(&ps->ops, request);
 	else
-		answer_locked(posix, request, 0, NULL);
+		complete_op_locked(ps, request, 0, NULL);
 }
 
 /* Of a request in the table of all. */
-static void on_answer_locked(const struct dlm_plock_info *info, int rv,
+static void on_result_locked(const struct dlm_plock_info *info, int rv,
 			     const struct dlm_plock_info *other, void *arg)
 {
-	struct asked_request *request;
-	struct posix *posix = arg;
+	struct plock_op *request;
+	struct plock_sync *ps = arg;
 
-	if ((uint32_t)info->nodeid != posix->local)
+	if ((uint32_t)info->nodeid != ps->local)
 		return;
-	request = asked_find(&posix->asked, info->rv);
+	request = op_queue_find(&ps->ops, info->rv);
 	if (request && request->refused)
-		answer_locked(posix, request, -ENOLCK, NULL);
+		complete_op_locked(ps, request, -ENOLCK, NULL);
 	else if (request && !rv && info->optype == DLM_PLOCK_OP_LOCK)
-		granted_locked(posix, request);
+		op_granted_locked(ps, request);
 	else if (request)
-		answer_locked(posix, request, rv, other);
+		complete_op_locked(ps, request, rv, other);
 }
 
 /* Questions */
 
-void posix_use_device(int fd)
+void plock_sync_set_device(int fd)
 {
 	device = fd;
 }
 
-static size_t nr_locks_locked(const struct posix *posix)
+static size_t nr_locks_locked(const struct plock_sync *ps)
 {
-	return posix->own.nr_held + posix->asked.nr;
+	return ps->own.nr_held + ps->ops.nr;
 }
 
 /*
  * A process that unlocks the middle of a lock has two locks then. The kernel has done that already,
  * so it cannot be refused. Other users go on.
  */
-static void limit_pieces_locked(const struct posix *posix, const struct dlm_plock_info *info)
+static void limit_splits_locked(const struct plock_sync *ps, const struct dlm_plock_info *info)
 {
-	const struct account *user = owners_find(&posix->owners, info)->user;
-	bool is_crowded = nr_locks_locked(posix) > 2 * NODE_LOCKS_MAX;
+	const struct account *user = accounts_find_owner(&ps->accounts, info)->user;
+	bool node_is_full = nr_locks_locked(ps) > 2 * NODE_LOCKS_MAX;
 
-	if (user->nr <= (is_crowded ? FEW_LOCKS : 2 * USER_LOCKS_MAX))
+	if (user->nr <= (node_is_full ? FEW_LOCKS : 2 * USER_LOCKS_MAX))
 		return;
 	log_text(LOG_ERR, "%s: process %u is killed: user %llu has cut POSIX locks into %zd pieces",
-		 posix->space, info->pid, user->id, user->nr);
+		 ps->ls_name, info->pid, user->id, user->nr);
 	kill(info->pid, SIGKILL);
 }
 
 /* The kernel lets go first, and then says so. */
-static void let_go_locked(struct posix *posix, struct dlm_plock_info *info)
+static void note_unlock_locked(struct plock_sync *ps, struct dlm_plock_info *info)
 {
-	size_t held = posix->own.nr_held;
+	size_t held = ps->own.nr_held;
 
 	if (info->flags)
-		info->flags = FL_NO_ANSWER;
-	release_locked(posix, info);
-	if (posix->own.nr_held > held)
-		limit_pieces_locked(posix, info);
+		info->flags = FL_NO_REPLY;
+	own_release_locked(ps, info);
+	if (ps->own.nr_held > held)
+		limit_splits_locked(ps, info);
 }
 
-static void limit_locked(struct posix *posix, struct asked_request *request)
+static void check_limits_locked(struct plock_sync *ps, struct plock_op *request)
 {
-	const struct account *user = owners_find(&posix->owners, &request->info)->user;
+	const struct account *user = accounts_find_owner(&ps->accounts, &request->info)->user;
 
-	if (user->nr <= USER_LOCKS_MAX && nr_locks_locked(posix) <= NODE_LOCKS_MAX)
+	if (user->nr <= USER_LOCKS_MAX && nr_locks_locked(ps) <= NODE_LOCKS_MAX)
 		return;
 	request->refused = true;
-	if (!posix->was_full)
+	if (!ps->limit_logged)
 		log_text(LOG_WARNING,
 			 "%s: user %llu gets no more POSIX locks (ENOLCK): it has %zd, this node %zu",
-			 posix->space, user->id, user->nr - 1, posix->own.nr_held);
-	posix->was_full = true;
+			 ps->ls_name, user->id, user->nr - 1, ps->own.nr_held);
+	ps->limit_logged = true;
 }
 
-static void ask_locked(struct posix *posix, struct dlm_plock_info *info)
+static void submit_op_locked(struct plock_sync *ps, struct dlm_plock_info *info)
 {
-	struct asked_request *request;
+	struct plock_op *request;
 
 	if (info->optype == DLM_PLOCK_OP_UNLOCK)
-		let_go_locked(posix, info);
-	request = add_request_locked(posix, info);
+		note_unlock_locked(ps, info);
+	request = add_request_locked(ps, info);
 	if (info->optype == DLM_PLOCK_OP_LOCK)
-		limit_locked(posix, request);
+		check_limits_locked(ps, request);
 }
 
 /*
  * The others may have granted it by the time they hear of this. So it is unlocked, unless that
  * would take another lock from its owner.
  */
-static void end_wait_locked(struct posix *posix, struct asked_request *wait)
+static void cancel_waiter_locked(struct plock_sync *ps, struct plock_op *wait)
 {
 	struct dlm_plock_info info = wait->info;
 
-	answer_locked(posix, wait, -EINTR, NULL);
-	info.flags = FL_NO_ANSWER;
+	complete_op_locked(ps, wait, -EINTR, NULL);
+	info.flags = FL_NO_REPLY;
 	info.optype = PLOCK_CANCEL;
-	add_request_locked(posix, &info);
+	add_request_locked(ps, &info);
 	info.optype = DLM_PLOCK_OP_UNLOCK;
-	if (!plocks_owns(&posix->own, &info) && !asked_tries(&posix->asked, &info))
-		add_request_locked(posix, &info);
+	if (!plock_table_find_owned(&ps->own, &info) && !op_queue_has_trylock(&ps->ops, &info))
+		add_request_locked(ps, &info);
 }
 
 /* Locks on the bytes that the owner of @close has. */
 struct overlaps {
-	const struct posix *posix;
+	const struct plock_sync *ps;
 	const struct dlm_plock_info *close;
 	size_t shared, exclusive;
 };
@@ -241,7 +241,7 @@ static void count_overlap(const struct dlm_plock_info *lock, void *arg)
 	range.start = lock->start;
 	range.end = lock->end;
 	if (lock->number != range.number || lock->owner == range.owner ||
-	    !plocks_owns(&overlaps->posix->own, &range))
+	    !plock_table_find_owned(&overlaps->ps->own, &range))
 		return;
 	if (lock->ex)
 		overlaps->exclusive++;
@@ -253,20 +253,20 @@ static void count_overlap(const struct dlm_plock_info *lock, void *arg)
  * The kernel's list names no owners. So the owner of @close has locks if the list has more on its
  * bytes than other owners account for. A lock too many does less harm than one too few.
  */
-static bool still_holds_locked(const struct posix *posix, const struct dlm_plock_info *close)
+static bool still_holds_locked(const struct plock_sync *ps, const struct dlm_plock_info *close)
 {
-	struct overlaps others = { posix, close, 0, 0 };
-	uint64_t until_ms = now_ms() + READS_MS;
+	struct overlaps others = { ps, close, 0, 0 };
+	uint64_t until_ms = now_ms() + PROC_TIMEOUT_MS;
 	unsigned int yes = 0, no = 0;
 
-	plocks_each(&posix->own, count_overlap, &others);
-	while (yes < READS && no < READS) {
-		struct overlaps listed = { posix, close, 0, 0 };
-		bool whole = process_locks(posix->device, until_ms, count_overlap, &listed);
+	plock_table_for_each(&ps->own, count_overlap, &others);
+	while (yes < PROC_READS && no < PROC_READS) {
+		struct overlaps listed = { ps, close, 0, 0 };
+		bool complete = proc_for_each_lock(ps->device, until_ms, count_overlap, &listed);
 
 		if (listed.exclusive)
 			return true;
-		if (!whole)
+		if (!complete)
 			break;
 		if (listed.shared > others.shared)
 			yes++;
@@ -276,20 +276,20 @@ static bool still_holds_locked(const struct posix *posix, const struct dlm_plock
 	if (yes + no >= 2 && (yes < no || !others.shared))
 		return yes >= no;
 	log_text(LOG_WARNING, "%s: process %u may keep POSIX locks on inode %llu: /proc/locks %s",
-		 posix->space, close->pid, close->number,
+		 ps->ls_name, close->pid, close->number,
 		 yes + no >= 2 ? "does not tell readers apart" : "cannot be read in time");
 	return true;
 }
 
 /* May this close be about a thread that was killed with others? Then one fewer is untold. */
-static bool take_untold_locked(struct posix *posix, const struct dlm_plock_info *close)
+static bool consume_kill_record_locked(struct plock_sync *ps, const struct dlm_plock_info *close)
 {
-	struct posix_untold *untold;
+	struct kill_record *record;
 
-	for (untold = posix->untold; untold < posix->untold + UNTOLD_MAX; untold++) {
-		if (untold->nr && untold->close.owner == close->owner &&
-		    untold->close.pid == close->pid && untold->close.number == close->number) {
-			untold->nr--;
+	for (record = ps->kills; record < ps->kills + KILL_RECORDS_MAX; record++) {
+		if (record->nr && record->close.owner == close->owner &&
+		    record->close.pid == close->pid && record->close.number == close->number) {
+			record->nr--;
 			return true;
 		}
 	}
@@ -302,266 +302,267 @@ static bool take_untold_locked(struct posix *posix, const struct dlm_plock_info 
  * tells. The kernel takes back a request that was not read yet, so a close by another process than
  * the one that has locked may be a killed thread, too. Returns whether that list was read.
  */
-static bool close_locked(struct posix *posix, struct dlm_plock_info *info)
+static bool handle_close_locked(struct plock_sync *ps, struct dlm_plock_info *info)
 {
-	const struct dlm_plock_info *held = plocks_owns(&posix->own, info);
-	bool may_be_kill = process_kill_is_close();
-	struct asked_request *wait = may_be_kill ? asked_wait(&posix->asked, info) : NULL;
-	bool was_waiting = wait || take_untold_locked(posix, info);
+	const struct dlm_plock_info *held = plock_table_find_owned(&ps->own, info);
+	bool may_be_kill = kernel_reports_kill_as_close();
+	struct plock_op *wait = may_be_kill ? op_queue_find_waiter(&ps->ops, info) : NULL;
+	bool was_waiting = wait || consume_kill_record_locked(ps, info);
 	bool is_unclear = may_be_kill && held && (was_waiting || held->pid != info->pid);
 	size_t nr;
 
 	/* It holds nothing, and an unlock would come after what it tries to get. */
-	if (!wait && !held && asked_tries(&posix->asked, info))
+	if (!wait && !held && op_queue_has_trylock(&ps->ops, info))
 		return false;
-	if (is_unclear ? !still_holds_locked(posix, info) : !wait) {
-		ask_locked(posix, info);
+	if (is_unclear ? !still_holds_locked(ps, info) : !wait) {
+		submit_op_locked(ps, info);
 		return is_unclear;
 	}
 	/* The threads of a process are killed together, and the kernel tells of each. */
-	for (nr = 0; wait; wait = asked_wait(&posix->asked, info), nr++)
-		end_wait_locked(posix, wait);
+	for (nr = 0; wait; wait = op_queue_find_waiter(&ps->ops, info), nr++)
+		cancel_waiter_locked(ps, wait);
 	if (nr > 1)
-		posix->untold[posix->next_untold++ % UNTOLD_MAX] =
-			(struct posix_untold){ *info, nr - 1 };
+		ps->kills[ps->next_kill++ % KILL_RECORDS_MAX] =
+			(struct kill_record){ *info, nr - 1 };
 	return is_unclear;
 }
 
-bool posix_take(struct posix *(*find)(uint32_t id))
+bool plock_sync_read_device(struct plock_sync *(*find)(uint32_t id))
 {
 	struct dlm_plock_info info;
 	bool took_long = false;
-	struct posix *posix;
+	struct plock_sync *ps;
 
-	pthread_mutex_lock(&lock);
+	pthread_mutex_lock(&plock_mutex);
 	while (!took_long && read(device, &info, sizeof(info)) == sizeof(info)) {
-		posix = find(info.fsid);
-		if (posix && (info.flags & DLM_PLOCK_FL_CLOSE)) {
-			took_long = close_locked(posix, &info);
-		} else if (posix) {
-			ask_locked(posix, &info);
+		ps = find(info.fsid);
+		if (ps && (info.flags & DLM_PLOCK_FL_CLOSE)) {
+			took_long = handle_close_locked(ps, &info);
+		} else if (ps) {
+			submit_op_locked(ps, &info);
 		} else if (!info.flags) {
 			info.rv = -ENOLCK;
 			if (write(device, &info, sizeof(info)) < 0)
 				log_text(LOG_ERR, "/dev/dlm_plock: %m");
 		}
 	}
-	pthread_mutex_unlock(&lock);
+	pthread_mutex_unlock(&plock_mutex);
 	return !took_long;
 }
 
 /* The beginning, and the end */
 
-void posix_open(struct posix *posix, const char *space)
+void plock_sync_init(struct plock_sync *ps, const char *ls_name)
 {
-	*posix = (struct posix){
-		.space = space,
-		.all = { .answer = on_answer_locked, .arg = posix },
+	*ps = (struct plock_sync){
+		.ls_name = ls_name,
+		.all = { .complete = on_result_locked, .arg = ps },
 	};
-	asked_start(&posix->asked);
+	op_queue_init(&ps->ops);
 }
 
-static void write_one(const struct dlm_plock_info *info, void *arg)
+static void save_plock(const struct dlm_plock_info *info, void *arg)
 {
 	struct dlm_plock_info copy = *info;
 
-	PASS((struct handover *)arg, copy);
+	TRANSFER((struct handover *)arg, copy);
 }
 
-static void write_requests(struct posix *posix, struct handover *h)
+static void save_plocks(struct plock_sync *ps, struct handover *h)
 {
-	const struct asked_request *request;
+	const struct plock_op *request;
 
-	PASS(h, posix->own.nr_held);
-	plocks_each(&posix->own, write_one, h);
-	PASS(h, posix->asked.nr);
-	TAILQ_FOREACH(request, &posix->asked.all, entry)
-		write_one(&request->info, h);
+	TRANSFER(h, ps->own.nr_held);
+	plock_table_for_each(&ps->own, save_plock, h);
+	TRANSFER(h, ps->ops.nr);
+	TAILQ_FOREACH(request, &ps->ops.all, entry)
+		save_plock(&request->info, h);
 }
 
-static void read_requests(struct posix *posix, struct handover *h)
+static void load_plocks(struct plock_sync *ps, struct handover *h)
 {
 	struct dlm_plock_info info;
 	size_t nr;
 
-	pthread_mutex_lock(&lock);
-	for (PASS(h, nr); nr && !h->broken; nr--) {
-		PASS(h, info);
-		hold_locked(posix, &info);
+	pthread_mutex_lock(&plock_mutex);
+	for (TRANSFER(h, nr); nr && !h->failed; nr--) {
+		TRANSFER(h, info);
+		own_insert_locked(ps, &info);
 	}
-	for (PASS(h, nr); nr && !h->broken; nr--) {
-		PASS(h, info);
-		add_request_locked(posix, &info);
+	for (TRANSFER(h, nr); nr && !h->failed; nr--) {
+		TRANSFER(h, info);
+		add_request_locked(ps, &info);
 	}
-	pthread_mutex_unlock(&lock);
+	pthread_mutex_unlock(&plock_mutex);
 }
 
-void posix_pass(struct posix *posix, struct handover *h)
+void plock_sync_transfer(struct plock_sync *ps, struct handover *h)
 {
-	PASS(h, posix->device);
-	PASS(h, posix->untold);
-	PASS(h, posix->next_untold);
-	if (h->writes)
-		write_requests(posix, h);
+	TRANSFER(h, ps->device);
+	TRANSFER(h, ps->kills);
+	TRANSFER(h, ps->next_kill);
+	if (h->saving)
+		save_plocks(ps, h);
 	else
-		read_requests(posix, h);
+		load_plocks(ps, h);
 }
 
-void posix_close(struct posix *posix)
+void plock_sync_destroy(struct plock_sync *ps)
 {
-	pthread_mutex_lock(&lock);
-	while (posix->asked.nr)
-		answer_locked(posix, TAILQ_FIRST(&posix->asked.all), -ENOLCK, NULL);
-	owners_clear(&posix->owners);
-	plocks_clear(&posix->own);
-	plocks_clear(&posix->all);
-	pthread_mutex_unlock(&lock);
-	free(posix->told);
+	pthread_mutex_lock(&plock_mutex);
+	while (ps->ops.nr)
+		complete_op_locked(ps, TAILQ_FIRST(&ps->ops.all), -ENOLCK, NULL);
+	accounts_clear(&ps->accounts);
+	plock_table_clear(&ps->own);
+	plock_table_clear(&ps->all);
+	pthread_mutex_unlock(&plock_mutex);
+	free(ps->snapshot);
 }
 
 /* A round */
 
-static void copy(const struct dlm_plock_info *info, void *arg)
+static void add_to_snapshot(const struct dlm_plock_info *info, void *arg)
 {
-	struct posix *posix = arg;
+	struct plock_sync *ps = arg;
 
-	posix->told[posix->next] = *info;
-	posix->told[posix->next++].nodeid = posix->local;
+	ps->snapshot[ps->snapshot_pos] = *info;
+	ps->snapshot[ps->snapshot_pos++].nodeid = ps->local;
 }
 
-void posix_start(struct posix *posix, const struct vcs_group_change *change)
+void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_group_change *change)
 {
-	free(posix->told);
-	posix->round = change->recovery_seq;
-	posix->next = 0;
-	pthread_mutex_lock(&lock);
-	posix->local = change->local;
-	plocks_clear(&posix->all);
-	posix->nr_told = posix->own.nr_held;
-	posix->told = calloc(posix->nr_told + 1, sizeof(*posix->told));
-	must(posix->told);
-	plocks_each(&posix->own, copy, posix);
-	posix->asked.unsent = TAILQ_FIRST(&posix->asked.all);
-	pthread_mutex_unlock(&lock);
-	posix->next = 0;
+	free(ps->snapshot);
+	ps->recovery_seq = change->recovery_seq;
+	ps->snapshot_pos = 0;
+	pthread_mutex_lock(&plock_mutex);
+	ps->local = change->local;
+	plock_table_clear(&ps->all);
+	ps->snapshot_len = ps->own.nr_held;
+	ps->snapshot = calloc(ps->snapshot_len + 1, sizeof(*ps->snapshot));
+	check_alloc(ps->snapshot);
+	plock_table_for_each(&ps->own, add_to_snapshot, ps);
+	ps->ops.unsent = TAILQ_FIRST(&ps->ops.all);
+	pthread_mutex_unlock(&plock_mutex);
+	ps->snapshot_pos = 0;
 }
 
-bool posix_is_told(const struct posix *posix)
+bool plock_sync_state_sent(const struct plock_sync *ps)
 {
-	return !posix->told;
+	return !ps->snapshot;
 }
 
-static int tell_group(struct posix *posix, uint64_t what, uint64_t round,
-		      const struct dlm_plock_info *requests, size_t nr)
+static int send_plocks(struct plock_sync *ps, uint64_t type, uint64_t seq,
+		       const struct dlm_plock_info *requests, size_t nr)
 {
-	struct message message = { .what = what, .round = posix->round };
+	struct plock_msg message = { .type = type, .recovery_seq = ps->recovery_seq };
 
 	memcpy(message.requests, requests, nr * sizeof(*requests));
-	return vcs_group_send(posix->group, round, &message,
-			      HEAD + nr * sizeof(*requests));
+	return vcs_group_send(ps->group, seq, &message,
+			      MSG_HEADER_LEN + nr * sizeof(*requests));
 }
 
-static bool send_held(struct posix *posix)
+static bool send_snapshot(struct plock_sync *ps)
 {
 	size_t nr;
 	int ret;
 
-	while ((nr = posix->nr_told - posix->next)) {
+	while ((nr = ps->snapshot_len - ps->snapshot_pos)) {
 		if (nr > PER_MESSAGE)
 			nr = PER_MESSAGE;
-		ret = tell_group(posix, HELD, posix->round, posix->told + posix->next, nr);
+		ret = send_plocks(ps, MSG_PLOCK_STATE, ps->recovery_seq,
+				  ps->snapshot + ps->snapshot_pos, nr);
 		/* The round may be void: then another one begins. */
 		if (ret && ret != -ESTALE)
 			return false;
-		posix->next += nr;
+		ps->snapshot_pos += nr;
 	}
-	free(posix->told);
-	posix->told = NULL;
+	free(ps->snapshot);
+	ps->snapshot = NULL;
 	return true;
 }
 
-static bool send_requests_locked(struct posix *posix)
+static bool send_requests_locked(struct plock_sync *ps)
 {
-	const struct asked_request *request;
+	const struct plock_op *request;
 
-	while ((request = posix->asked.unsent)) {
+	while ((request = ps->ops.unsent)) {
 		struct dlm_plock_info info = request->info;
 
-		info.nodeid = posix->local;
+		info.nodeid = ps->local;
 		/* Its answer has to wait for its turn all the same. */
 		if (request->refused)
 			info.optype = DLM_PLOCK_OP_GET;
-		if (tell_group(posix, REQUEST, 0, &info, 1))
+		if (send_plocks(ps, MSG_PLOCK_OP, 0, &info, 1))
 			return false;
-		posix->asked.unsent = TAILQ_NEXT(request, entry);
+		ps->ops.unsent = TAILQ_NEXT(request, entry);
 	}
 	return true;
 }
 
-bool posix_send(struct posix *posix)
+bool plock_sync_send(struct plock_sync *ps)
 {
-	bool done;
+	bool ok;
 
-	if (!posix->round)
+	if (!ps->recovery_seq)
 		return true;
-	if (!send_held(posix))
+	if (!send_snapshot(ps))
 		return false;
-	pthread_mutex_lock(&lock);
-	done = send_requests_locked(posix);
-	pthread_mutex_unlock(&lock);
-	return done;
+	pthread_mutex_lock(&plock_mutex);
+	ok = send_requests_locked(ps);
+	pthread_mutex_unlock(&plock_mutex);
+	return ok;
 }
 
-void posix_message(struct posix *posix, const void *data, size_t len)
+void plock_sync_receive(struct plock_sync *ps, const void *data, size_t len)
 {
-	const struct message *message = data;
+	const struct plock_msg *message = data;
 	size_t i, nr;
 
 	/* It is from this program, but perhaps of another version. */
-	if (len < HEAD || (len - HEAD) % sizeof(*message->requests))
+	if (len < MSG_HEADER_LEN || (len - MSG_HEADER_LEN) % sizeof(*message->requests))
 		return;
-	nr = (len - HEAD) / sizeof(*message->requests);
-	pthread_mutex_lock(&lock);
-	switch (message->what) {
-	case REQUEST:
+	nr = (len - MSG_HEADER_LEN) / sizeof(*message->requests);
+	pthread_mutex_lock(&plock_mutex);
+	switch (message->type) {
+	case MSG_PLOCK_OP:
 		/* One of an earlier round is asked again. */
-		if (message->round == posix->round)
-			must(plocks_apply(&posix->all, message->requests));
+		if (message->recovery_seq == ps->recovery_seq)
+			check_alloc(plock_table_apply(&ps->all, message->requests));
 		break;
-	case HELD:
+	case MSG_PLOCK_STATE:
 		for (i = 0; i < nr; i++)
-			must(plocks_hold(&posix->all, &message->requests[i]));
+			check_alloc(plock_table_insert(&ps->all, &message->requests[i]));
 		break;
 	}
-	pthread_mutex_unlock(&lock);
+	pthread_mutex_unlock(&plock_mutex);
 }
 
 /* Who waits */
 
-struct shown {
-	const struct posix *posix;
+struct show_ctx {
+	const struct plock_sync *ps;
 	FILE *out;
 };
 
-static void show_wait(const struct dlm_plock_info *request,
-		      const struct dlm_plock_info *held, void *arg)
+static void show_waiter(const struct dlm_plock_info *request,
+			const struct dlm_plock_info *held, void *arg)
 {
-	const struct shown *shown = arg;
-	const struct asked_request *own = NULL;
+	const struct show_ctx *ctx = arg;
+	const struct plock_op *own = NULL;
 
-	if ((uint32_t)request->nodeid == shown->posix->local)
-		own = asked_find(&shown->posix->asked, request->rv);
-	fprintf(shown->out, "%llu %llu %llu %d %d %ld %d %d %s\n", request->number,
+	if ((uint32_t)request->nodeid == ctx->ps->local)
+		own = op_queue_find(&ctx->ps->ops, request->rv);
+	fprintf(ctx->out, "%llu %llu %llu %d %d %ld %d %d %s\n", request->number,
 		request->start, request->end, request->nodeid, request->pid,
-		own ? own->since.tv_sec : 0, held ? held->nodeid : 0,
-		held ? held->pid : 0, shown->posix->space);
+		own ? own->start_time.tv_sec : 0, held ? held->nodeid : 0,
+		held ? held->pid : 0, ctx->ps->ls_name);
 }
 
-void posix_show(struct posix *posix, FILE *out)
+void plock_sync_show(struct plock_sync *ps, FILE *out)
 {
-	struct shown shown = { posix, out };
+	struct show_ctx ctx = { ps, out };
 
-	pthread_mutex_lock(&lock);
-	plocks_each_wait(&posix->all, show_wait, &shown);
-	pthread_mutex_unlock(&lock);
+	pthread_mutex_lock(&plock_mutex);
+	plock_table_for_each_waiter(&ps->all, show_waiter, &ctx);
+	pthread_mutex_unlock(&plock_mutex);
 }

@@ -20,63 +20,63 @@
 #include "owners.h"
 #include "plock.h"
 
-#define UNTOLD_MAX	256	/* so many processes are remembered, the last ones */
+#define KILL_RECORDS_MAX	256	/* so many processes are remembered, the last ones */
 
 /* Killed threads of one process, of which the kernel may yet tell. */
-struct posix_untold {
+struct kill_record {
 	struct dlm_plock_info close;	/* what it said of the first one */
 	size_t nr;
 };
 
-struct posix {
-	const char *space;
+struct plock_sync {
+	const char *ls_name;
 	dev_t device;			/* of the filesystem, before its first lock; 0 unknown */
 	struct vcs_group *group;
 	uint32_t local;			/* nodeid */
-	struct plocks all;
-	uint64_t round;			/* in which @all has begun; requests name it */
-	struct dlm_plock_info *told;	/* what this one tells; NULL: it has */
-	size_t nr_told;
-	size_t next;
+	struct plock_table all;
+	uint64_t recovery_seq;			/* in which @all has begun; requests name it */
+	struct dlm_plock_info *snapshot;	/* what this one tells; NULL: it has */
+	size_t snapshot_len;
+	size_t snapshot_pos;
 
 	/* Below the lock of posix.c: */
-	struct plocks own;		/* what the kernel of this node holds */
-	struct asked asked;
-	struct owners owners;		/* of both */
-	struct posix_untold untold[UNTOLD_MAX];
-	size_t next_untold;
-	bool was_full;			/* and that is logged */
+	struct plock_table own;		/* what the kernel of this node holds */
+	struct op_queue ops;
+	struct accounts accounts;	/* of both */
+	struct kill_record kills[KILL_RECORDS_MAX];
+	size_t next_kill;
+	bool limit_logged;		/* and that is logged */
 };
 
-void posix_open(struct posix *posix, const char *space);
+void plock_sync_init(struct plock_sync *ps, const char *ls_name);
 /* What the kernel of this node holds and asks for; while no other thread runs. */
-void posix_pass(struct posix *posix, struct handover *h);
+void plock_sync_transfer(struct plock_sync *ps, struct handover *h);
 /* The lockspace has gone. */
-void posix_close(struct posix *posix);
+void plock_sync_destroy(struct plock_sync *ps);
 
-void posix_start(struct posix *posix, const struct vcs_group_change *change);
+void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_group_change *change);
 /*
  * This member has told the others what it holds, and may be done with the round. The round finishes
  * after all messages of it, so a member without locks says nothing.
  */
-bool posix_is_told(const struct posix *posix);
-void posix_message(struct posix *posix, const void *data, size_t len);
+bool plock_sync_state_sent(const struct plock_sync *ps);
+void plock_sync_receive(struct plock_sync *ps, const void *data, size_t len);
 /*
  * Sends what can be sent. False: there is more, to be sent when a message has come, or in a while.
  */
-bool posix_send(struct posix *posix);
+bool plock_sync_send(struct plock_sync *ps);
 
 /* For the main thread. The device by which the kernel asks. */
-void posix_use_device(int fd);
+void plock_sync_set_device(int fd);
 /*
  * Takes what was asked there; @find: the lockspace with this id, NULL none. False: there may be
  * more, but other threads need their turn.
  */
-bool posix_take(struct posix *(*find)(uint32_t id));
+bool plock_sync_read_device(struct plock_sync *(*find)(uint32_t id));
 /*
  * Who waits for a lock, a line each: number of the file, first and last byte; nodeid, pid, since
  * when (CLOCK_MONOTONIC; 0: only that node knows); nodeid and pid of one that has it; lockspace.
  */
-void posix_show(struct posix *posix, FILE *out);
+void plock_sync_show(struct plock_sync *ps, FILE *out);
 
 #endif

@@ -8,14 +8,14 @@
 #include "lib/clock.h"
 #include "proc.h"
 
-bool process_locks(dev_t device, uint64_t until_ms,
-		   void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
+bool proc_for_each_lock(dev_t device, uint64_t until_ms,
+			void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
 {
 	FILE *locks = fopen("/proc/locks", "re");
 	struct dlm_plock_info lock = { 0 };
 	char line[160], kind, mode;
 	unsigned int major, minor;
-	bool whole;
+	bool complete;
 
 	if (!locks)
 		return false;
@@ -28,23 +28,23 @@ bool process_locks(dev_t device, uint64_t until_ms,
 		lock.ex = mode == 'W';
 		fn(&lock, arg);
 	}
-	whole = feof(locks);
+	complete = feof(locks);
 	fclose(locks);
-	return whole;
+	return complete;
 }
 
-bool process_kill_is_close(void)
+bool kernel_reports_kill_as_close(void)
 {
 	struct utsname kernel;
 
 	return uname(&kernel) || strverscmp(kernel.release, "6.6") < 0;
 }
 
-uid_t process_user(unsigned int pid)
+uid_t proc_get_uid(unsigned int pid)
 {
-	struct stat folder;
+	struct stat st;
 	char path[32];
 
 	snprintf(path, sizeof(path), "/proc/%u", pid);
-	return stat(path, &folder) ? (uid_t)-1 : folder.st_uid;
+	return stat(path, &st) ? (uid_t)-1 : st.st_uid;
 }

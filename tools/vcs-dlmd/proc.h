@@ -13,11 +13,11 @@
  * kernel names no owner. @device 0: on every device. This takes milliseconds, and grows with the
  * square of all locks of the machine. False: the list cannot be read, or not before @until_ms.
  */
-bool process_locks(dev_t device, uint64_t until_ms,
-		   void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg);
+bool proc_for_each_lock(dev_t device, uint64_t until_ms,
+			void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg);
 /* Does this kernel say the same of a thread that is killed as it waits, and of a close()? */
-bool process_kill_is_close(void);
+bool kernel_reports_kill_as_close(void);
 /* All processes that have ended are of one user, -1. */
-uid_t process_user(unsigned int pid);
+uid_t proc_get_uid(unsigned int pid);
 
 #endif

@@ -13,7 +13,7 @@
 
 #include "lib/gfs2_disk.h"
 
-struct replayed {
+struct replay_stats {
 	unsigned int journals;	/* that were not clean */
 	unsigned int blocks;
 };
@@ -23,6 +23,6 @@ struct replayed {
  * NULL; or what is wrong with one, and nothing was written of that, unless the disk failed
  * meanwhile: then it may be done again.
  */
-const char *replay(struct disk *disk, uint64_t used, struct replayed *replayed);
+const char *gfs2_replay_unused(struct disk *disk, uint64_t used, struct replay_stats *stats);
 
 #endif

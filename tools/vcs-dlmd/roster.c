@@ -3,7 +3,7 @@
 #include <string.h>
 #include "roster.h"
 
-bool roster_is_among(const struct vcs_group_member *members, size_t nr, uint64_t incarnation)
+bool members_contain(const struct vcs_group_member *members, size_t nr, uint64_t incarnation)
 {
 	size_t i;
 
@@ -13,51 +13,51 @@ bool roster_is_among(const struct vcs_group_member *members, size_t nr, uint64_t
 	return false;
 }
 
-bool roster_lists(const struct roster *roster, uint64_t incarnation)
+bool member_list_contains(const struct member_list *list, uint64_t incarnation)
 {
 	size_t i;
 
-	for (i = 0; i < roster->nr_departed; i++)
-		if (roster->departed[i] == incarnation)
+	for (i = 0; i < list->nr_departed; i++)
+		if (list->departed[i] == incarnation)
 			return true;
-	return roster_is_among(roster->members, roster->nr_members, incarnation);
+	return members_contain(list->members, list->nr_members, incarnation);
 }
 
-bool roster_needs(const struct roster *roster, uint64_t incarnation)
+bool member_list_needs_addr(const struct member_list *list, uint64_t incarnation)
 {
-	return (roster->runs || !roster->knows) && roster_lists(roster, incarnation);
+	return (list->started || !list->jids_known) && member_list_contains(list, incarnation);
 }
 
-bool roster_forgot(const struct roster *roster, uint64_t incarnation)
+bool member_list_lost_jid(const struct member_list *list, uint64_t incarnation)
 {
-	return !roster->knows && roster_lists(roster, incarnation);
+	return !list->jids_known && member_list_contains(list, incarnation);
 }
 
-static bool depart(struct roster *roster, const struct vcs_group_change *change)
+static bool record_departed(struct member_list *list, const struct vcs_group_change *change)
 {
 	uint64_t incarnation;
 	size_t i;
 
-	for (i = 0; i < roster->nr_members; i++) {
-		incarnation = roster->members[i].incarnation;
-		if (roster_is_among(change->members, change->nr_members, incarnation))
+	for (i = 0; i < list->nr_members; i++) {
+		incarnation = list->members[i].incarnation;
+		if (members_contain(change->members, change->nr_members, incarnation))
 			continue;
-		if (roster->nr_departed == ROSTER_DEPARTED_MAX)
+		if (list->nr_departed == DEPARTED_MAX)
 			return false;
-		roster->departed[roster->nr_departed++] = incarnation;
+		list->departed[list->nr_departed++] = incarnation;
 	}
 	return true;
 }
 
-bool roster_start(struct roster *roster, const struct vcs_group_change *change,
-		  bool has_journals)
+bool member_list_start(struct member_list *list, const struct vcs_group_change *change,
+		       bool has_journals)
 {
-	if (!roster->knows && !depart(roster, change))
+	if (!list->jids_known && !record_departed(list, change))
 		return false;
-	memcpy(roster->members, change->members,
+	memcpy(list->members, change->members,
 	       change->nr_members * sizeof(*change->members));
-	roster->nr_members = change->nr_members;
-	roster->knows = !has_journals;
-	roster->runs = true;
+	list->nr_members = change->nr_members;
+	list->jids_known = !has_journals;
+	list->started = true;
 	return true;
 }

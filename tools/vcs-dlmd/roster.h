@@ -9,27 +9,27 @@
 
 #include <libvcs.h>
 
-#define ROSTER_DEPARTED_MAX	(2 * VCS_GROUP_MEMBERS_MAX)
+#define DEPARTED_MAX		(2 * VCS_GROUP_MEMBERS_MAX)
 
-struct roster {
-	bool runs;		/* the DLM was told to start, with these */
+struct member_list {
+	bool started;		/* the DLM was told to start, with these */
 	struct vcs_group_member members[VCS_GROUP_MEMBERS_MAX];
 	size_t nr_members;
-	bool knows;		/* their journals; or they have none */
+	bool jids_known;	/* their journals; or they have none */
 	/* Incarnations that it may still take for members, and whose journals it does not know. */
-	uint64_t departed[ROSTER_DEPARTED_MAX];
+	uint64_t departed[DEPARTED_MAX];
 	size_t nr_departed;
 };
 
-bool roster_is_among(const struct vcs_group_member *members, size_t nr, uint64_t incarnation);
+bool members_contain(const struct vcs_group_member *members, size_t nr, uint64_t incarnation);
 /* May the DLM take this incarnation for a member? */
-bool roster_lists(const struct roster *roster, uint64_t incarnation);
+bool member_list_contains(const struct member_list *list, uint64_t incarnation);
 /* Must the DLM know where this incarnation is? */
-bool roster_needs(const struct roster *roster, uint64_t incarnation);
+bool member_list_needs_addr(const struct member_list *list, uint64_t incarnation);
 /* A member has gone: has the DLM forgotten which journal it had? */
-bool roster_forgot(const struct roster *roster, uint64_t incarnation);
+bool member_list_lost_jid(const struct member_list *list, uint64_t incarnation);
 /* The DLM starts. False: too many have departed before it has recovered. */
-bool roster_start(struct roster *roster, const struct vcs_group_change *change,
-		  bool has_journals);
+bool member_list_start(struct member_list *list, const struct vcs_group_change *change,
+		       bool has_journals);
 
 #endif

@@ -8,7 +8,7 @@
 #include "show.h"
 #include "space.h"
 
-int show_open(void)
+int query_socket_open(void)
 {
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
@@ -24,13 +24,13 @@ int show_open(void)
 	return -1;
 }
 
-void show_answer(int fd)
+void query_socket_reply(int fd)
 {
 	int peer = accept4(fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 	FILE *out = fdopen(peer, "w");
 
 	if (out) {
-		spaces_show(out);
+		lockspaces_show(out);
 		fclose(out);
 	} else {
 		close(peer);

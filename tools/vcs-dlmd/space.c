@@ -2,7 +2,7 @@
 /*
  * See space.h.
  *
- * Locking: spaces_lock guards the list, what the main thread tells a lockspace, its stall, and who
+ * Locking: lockspaces_lock guards the list, what the main thread tells a lockspace, its stall, and who
  * is in it while it begins or runs; with it the kernel is answered, and that is noted. All else of
  * a lockspace belongs to its thread.
  */
@@ -33,110 +33,110 @@
 
 #define PREFIX		"dlm:"
 #define STACK_SIZE	(256 * 1024)	/* it is locked memory */
-#define LOOK_MS		10		/* the kernel does not say when locks are recovered */
-#define AGAIN_MS	50
-#define SELDOM_MS	400
-#define ASKS_MS		2500		/* a DLM asks its last question so late after a round */
-#define STOPS_MS	500		/* for the other nodes to stop their DLMs */
+#define POLL_MIN_MS	10		/* the kernel does not say when locks are recovered */
+#define RETRY_MS	50
+#define POLL_MAX_MS	400
+#define STATUS_QUERY_MS	2500		/* a DLM asks its last question so late after a round */
+#define PEER_STOP_MS	500		/* for the other nodes to stop their DLMs */
 #define THAW_MS		1000		/* by then GFS2 has stopped freezing locks */
 #define CHECK_MS	5000		/* no event says that GFS2 begins to withdraw */
 #define WITHDRAW_MS	60000		/* GFS2 itself waits for up to 15 s in a withdrawal */
 
 /* What the group has said of the round that begins. */
-struct told {
+struct saved_change {
 	struct vcs_group_change change;
 	struct vcs_group_member members[VCS_GROUP_MEMBERS_MAX];
-	struct vcs_group_member left[ROSTER_DEPARTED_MAX];
-	struct vcs_group_member failed[ROSTER_DEPARTED_MAX];
+	struct vcs_group_member left[DEPARTED_MAX];
+	struct vcs_group_member failed[DEPARTED_MAX];
 };
 
-struct space {
-	struct space *next;
+struct lockspace {
+	struct lockspace *next;
 	char name[DLM_NAME_MAX + 1];
-	int wake;			/* an eventfd: the main thread has something to say */
-	bool rests;			/* its thread waits, and has left nothing half done */
-	bool leaves;			/* the kernel wants to be out of the group, */
-	bool withdraws;			/* or its filesystem gives up after an error */
-	uint64_t replayed;		/* a bit for each journal that GFS2 has on this node, */
-	uint64_t skipped;		/* or has not, and is no longer at it */
-	struct roster roster;
+	int wake_fd;			/* an eventfd: the main thread has something to say */
+	bool waiting;			/* its thread waits, and has left nothing half done */
+	bool leave_requested;		/* the kernel wants to be out of the group, */
+	bool withdrawing;		/* or its filesystem gives up after an error */
+	uint64_t replayed_jids;		/* a bit for each journal that GFS2 has on this node, */
+	uint64_t skipped_jids;		/* or has not, and is no longer at it */
+	struct member_list member_list;
 	enum stall stall;		/* a copy of monitor.stall for other threads */
-	struct journal_map journal_map;	/* its entries are written under spaces_lock */
+	struct journal_map journal_map;	/* its entries are written under lockspaces_lock */
 
 	struct vcs_group *group;
-	struct posix posix;
+	struct plock_sync plocks;
 	struct journal journal;
 	struct orphans orphans;
 	struct stall_monitor monitor;
-	struct told told;
-	bool freezing;			/* GFS2 here would deadlock in the replay of this round */
+	struct saved_change saved;
+	bool freeze_active;		/* GFS2 here would deadlock in the replay of this round */
 	bool begins;			/* the DLM is yet to be started with them */
-	bool failed;			/* a member has, since this node came in */
-	bool lost;			/* one has died whose journal it does not know, */
-	bool seeks;			/* or GFS2 here cannot replay it: dlm_seeks_journal(), */
-	bool unblocks;			/* and can go on once the DLM has recovered */
-	bool unblocked;			/* GFS2 was told that it may use its locks */
+	bool member_failed;		/* a member has, since this node came in */
+	bool jid_lost;			/* one has died whose journal it does not know, */
+	bool mount_blocked;	/* or GFS2 here cannot replay it: gfs2_mount_is_blocked(), */
+	bool unblock_needed;		/* and can go on once the DLM has recovered */
+	bool unblocked_by_daemon;	/* GFS2 was told that it may use its locks */
 	uint64_t recovers;		/* the round whose recovery is under way; 0 none */
-	int look_ms;			/* until this looks at it again */
-	uint64_t asked_until_ms;	/* other DLMs may ask this DLM for its status */
+	int poll_ms;			/* until this looks at it again */
+	uint64_t queried_until_ms;	/* other DLMs may ask this DLM for its status */
 	bool blocked;			/* since then GFS2 may use no lock yet, */
-	bool says_blocked;		/* and people can see that */
-	uint64_t check_at_ms;		/* when check_gfs2() is due; 0 in a round */
-	bool thawed;			/* by dlm_thaw(), since the last round */
+	bool wait_reported;		/* and people can see that */
+	uint64_t check_at_ms;		/* when ls_check_gfs2() is due; 0 in a round */
+	bool thawed;			/* by gfs2_thaw_glocks(), since the last round */
 	unsigned int withdrawn_ms;	/* how long GFS2 has withdrawn outside of rounds */
-	bool outgrown;			/* all know that from the last round: see orphans.h */
-	bool recovered;			/* the others have recovered what this node left */
+	bool excess_members;		/* all know that from the last round: see orphans.h */
+	bool withdraw_done;		/* the others have recovered what this node left */
 };
 
-static pthread_mutex_t spaces_lock = PTHREAD_MUTEX_INITIALIZER;
-static struct space *spaces;
+static pthread_mutex_t lockspaces_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct lockspace *lockspaces;
 static const char *cluster;
 
 /* What the group says */
 
-static void halt(struct space *space)
+static void ls_stop(struct lockspace *ls)
 {
-	if (space->roster.runs && !dlm_stop(space->name))
-		give_up(space->name, "the DLM cannot be stopped");
-	pthread_mutex_lock(&spaces_lock);
-	space->roster.runs = false;
-	space->begins = false;
-	space->stall = STALL_NONE;
-	pthread_mutex_unlock(&spaces_lock);
-	space->monitor = (struct stall_monitor){ 0 };
-	space->recovers = 0;
-	space->blocked = false;
-	space->check_at_ms = 0;
-	space->thawed = false;
+	if (ls->member_list.started && !dlm_ls_stop(ls->name))
+		fatal_error(ls->name, "the DLM cannot be stopped");
+	pthread_mutex_lock(&lockspaces_lock);
+	ls->member_list.started = false;
+	ls->begins = false;
+	ls->stall = STALL_NONE;
+	pthread_mutex_unlock(&lockspaces_lock);
+	ls->monitor = (struct stall_monitor){ 0 };
+	ls->recovers = 0;
+	ls->blocked = false;
+	ls->check_at_ms = 0;
+	ls->thawed = false;
 }
 
 /* The DLM is about to be started with it. */
-static bool meets_locked(const struct space *space, uint64_t incarnation)
+static bool ls_is_adding_locked(const struct lockspace *ls, uint64_t incarnation)
 {
-	return space->begins &&
-	       roster_is_among(space->told.members, space->told.change.nr_members, incarnation);
+	return ls->begins &&
+	       members_contain(ls->saved.members, ls->saved.change.nr_members, incarnation);
 }
 
-static bool any_space(bool (*has)(const struct roster *, uint64_t), uint64_t incarnation)
+static bool any_lockspace(bool (*has)(const struct member_list *, uint64_t), uint64_t incarnation)
 {
-	const struct space *space;
+	const struct lockspace *ls;
 	bool any = false;
 
-	pthread_mutex_lock(&spaces_lock);
-	for (space = spaces; space; space = space->next)
-		any |= has(&space->roster, incarnation) || meets_locked(space, incarnation);
-	pthread_mutex_unlock(&spaces_lock);
+	pthread_mutex_lock(&lockspaces_lock);
+	for (ls = lockspaces; ls; ls = ls->next)
+		any |= has(&ls->member_list, incarnation) || ls_is_adding_locked(ls, incarnation);
+	pthread_mutex_unlock(&lockspaces_lock);
 	return any;
 }
 
-bool spaces_use(uint64_t incarnation)
+bool lockspaces_need_node(uint64_t incarnation)
 {
-	return any_space(roster_needs, incarnation);
+	return any_lockspace(member_list_needs_addr, incarnation);
 }
 
-bool spaces_list(uint64_t incarnation)
+bool lockspaces_have_member(uint64_t incarnation)
 {
-	return any_space(roster_lists, incarnation);
+	return any_lockspace(member_list_contains, incarnation);
 }
 
 /*
@@ -145,15 +145,15 @@ bool spaces_list(uint64_t incarnation)
  */
 static int on_stop(struct vcs_group *group, void *arg)
 {
-	struct space *space = arg;
+	struct lockspace *ls = arg;
 
 	(void)group;
-	halt(space);
-	space->asked_until_ms = UINT64_MAX;
-	space->outgrown = false;
-	if (space->unblocked && !dlm_block(cluster, space->name))
-		give_up(space->name, "GFS2 cannot be made to hold back its locks");
-	space->unblocked = false;
+	ls_stop(ls);
+	ls->queried_until_ms = UINT64_MAX;
+	ls->excess_members = false;
+	if (ls->unblocked_by_daemon && !gfs2_block(cluster, ls->name))
+		fatal_error(ls->name, "GFS2 cannot be made to hold back its locks");
+	ls->unblocked_by_daemon = false;
 	return 0;
 }
 
@@ -163,83 +163,83 @@ static int on_stop(struct vcs_group *group, void *arg)
  * node until it has taken it off its list of members. A node whose filesystem withdrew is alive:
  * its other lockspaces go on. False: not yet.
  */
-static bool part(const struct space *space)
+static bool ls_remove_failed_nodes(const struct lockspace *ls)
 {
-	const struct vcs_group_change *change = &space->told.change;
+	const struct vcs_group_change *change = &ls->saved.change;
 	const struct vcs_group_member *m;
-	bool parted = true;
+	bool removed = true;
 
 	for (m = change->failed; m < change->failed + change->nr_failed; m++)
-		parted &= m->withdrawn ||
-			  roster_forgot(&space->roster, m->incarnation) ||
-			  nodes_part(m->nodeid, m->incarnation);
-	return parted;
+		removed &= m->withdrawn ||
+			   member_list_lost_jid(&ls->member_list, m->incarnation) ||
+			   comms_remove_fenced(m->nodeid, m->incarnation);
+	return removed;
 }
 
-static void start_dlm(struct space *space)
+static void ls_start_dlm(struct lockspace *ls)
 {
-	const struct vcs_group_change *change = &space->told.change;
-	bool has_journals = dlm_is_gfs2(cluster, space->name);
-	struct roster *roster = &space->roster;
+	const struct vcs_group_change *change = &ls->saved.change;
+	bool has_journals = gfs2_exists(cluster, ls->name);
+	struct member_list *list = &ls->member_list;
 	struct vcs_group_member old[VCS_GROUP_MEMBERS_MAX];
-	const struct dlm_members before = { old, roster->nr_members };
+	const struct dlm_members before = { old, list->nr_members };
 	bool fits;
 
-	memcpy(old, roster->members, sizeof(old));
-	pthread_mutex_lock(&spaces_lock);
-	fits = roster_start(roster, change, has_journals);
-	space->begins = false;
-	pthread_mutex_unlock(&spaces_lock);
-	if (!fits || !dlm_start(space->name, &before, change))
-		give_up(space->name, "the DLM cannot be started");
+	memcpy(old, list->members, sizeof(old));
+	pthread_mutex_lock(&lockspaces_lock);
+	fits = member_list_start(list, change, has_journals);
+	ls->begins = false;
+	pthread_mutex_unlock(&lockspaces_lock);
+	if (!fits || !dlm_ls_start(ls->name, &before, change))
+		fatal_error(ls->name, "the DLM cannot be started");
 	/* Not earlier: a new daemon joins a lockspace that was never started, and answers. */
 	if (!before.nr)
-		dlm_answer(space->name, 0);
+		dlm_ls_event_done(ls->name, 0);
 }
 
 /* S8. False: not yet. */
-static bool replay_orphans(struct space *space)
+static bool ls_replay_orphans(struct lockspace *ls)
 {
-	if (!space->lost && !space->seeks && !space->freezing)
+	if (!ls->jid_lost && !ls->mount_blocked && !ls->freeze_active)
 		return true;
-	if (!orphans_are_known(&space->orphans))
+	if (!orphans_query_jids(&ls->orphans))
 		return false;
 	/* GFS2 of no other node can do it. */
-	space->unblocks = space->seeks && !space->orphans.ready;
-	if (space->lost || space->unblocks)
-		orphans_replay(&space->orphans);
-	else if (space->freezing)
-		orphans_try_replay(&space->orphans);
-	space->freezing = false;
-	space->lost = false;
-	space->seeks = false;
+	ls->unblock_needed = ls->mount_blocked && !ls->orphans.ready;
+	if (ls->jid_lost || ls->unblock_needed)
+		orphans_replay(&ls->orphans);
+	else if (ls->freeze_active)
+		orphans_try_replay(&ls->orphans);
+	ls->freeze_active = false;
+	ls->jid_lost = false;
+	ls->mount_blocked = false;
 	return true;
 }
 
 /* Prepares the DLM, and starts it. The thread calls this until that is done. */
-static void begin(struct space *space)
+static void ls_prepare(struct lockspace *ls)
 {
-	if (!space->begins || !replay_orphans(space))
+	if (!ls->begins || !ls_replay_orphans(ls))
 		return;
-	if (!part(space) || !nodes_meet(&space->told.change))
+	if (!ls_remove_failed_nodes(ls) || !comms_ensure_members(&ls->saved.change))
 		return;
-	start_dlm(space);
-	space->recovers = space->told.change.recovery_seq;
+	ls_start_dlm(ls);
+	ls->recovers = ls->saved.change.recovery_seq;
 }
 
 /* Once it has called the members, it has taken off its list who is none any longer. */
-static void look_at_departed(struct space *space)
+static void ls_check_departed(struct lockspace *ls)
 {
-	if (!space->roster.nr_departed || !space->roster.runs ||
-	    dlm_progress(space->name) == DLM_CALLS)
+	if (!ls->member_list.nr_departed || !ls->member_list.started ||
+	    dlm_ls_progress(ls->name) == DLM_PINGING_MEMBERS)
 		return;
-	pthread_mutex_lock(&spaces_lock);
-	space->roster.nr_departed = 0;
-	pthread_mutex_unlock(&spaces_lock);
+	pthread_mutex_lock(&lockspaces_lock);
+	ls->member_list.nr_departed = 0;
+	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-static void copy(struct vcs_group_member *to, const struct vcs_group_member **from,
-		 size_t nr)
+static void save_members(struct vcs_group_member *to, const struct vcs_group_member **from,
+			 size_t nr)
 {
 	memcpy(to, *from, nr * sizeof(*to));
 	*from = to;
@@ -248,89 +248,89 @@ static void copy(struct vcs_group_member *to, const struct vcs_group_member **fr
 static int on_start(struct vcs_group *group,
 		    const struct vcs_group_change *change, void *arg)
 {
-	struct space *space = arg;
-	struct told *told = &space->told;
+	struct lockspace *ls = arg;
+	struct saved_change *saved = &ls->saved;
 	struct vcs_group_member *m;
 
 	(void)group;
-	space->asked_until_ms = change->nr_members > 1 ? UINT64_MAX : 0;
-	told->change = *change;
-	copy(told->members, &told->change.members, change->nr_members);
-	copy(told->left, &told->change.left, change->nr_left);
-	copy(told->failed, &told->change.failed, change->nr_failed);
-	orphans_start(&space->orphans, change);
-	for (m = told->failed; m < told->failed + change->nr_failed; m++) {
-		if (!roster_forgot(&space->roster, m->incarnation))
+	ls->queried_until_ms = change->nr_members > 1 ? UINT64_MAX : 0;
+	saved->change = *change;
+	save_members(saved->members, &saved->change.members, change->nr_members);
+	save_members(saved->left, &saved->change.left, change->nr_left);
+	save_members(saved->failed, &saved->change.failed, change->nr_failed);
+	orphans_start_recovery(&ls->orphans, change);
+	for (m = saved->failed; m < saved->failed + change->nr_failed; m++) {
+		if (!member_list_lost_jid(&ls->member_list, m->incarnation))
 			continue;
-		space->lost = true;
+		ls->jid_lost = true;
 		/* The DLM is not to have its journal replayed. */
 		m->withdrawn = false;
 	}
-	posix_start(&space->posix, change);
-	journal_start(&space->journal, change->recovery_seq);
-	space->failed |= change->nr_failed;
-	space->seeks = space->failed && dlm_seeks_journal(cluster, space->name);
+	plock_sync_start_recovery(&ls->plocks, change);
+	journal_start_recovery(&ls->journal, change->recovery_seq);
+	ls->member_failed |= change->nr_failed;
+	ls->mount_blocked = ls->member_failed && gfs2_mount_is_blocked(cluster, ls->name);
 	/*
 	 * A freeze holds sd_freeze_mutex while it waits for the failed node's locks, and GFS2
 	 * needs that mutex to replay a journal. It does not take it for a clean one.
 	 */
-	space->freezing = change->nr_failed && dlm_is_freezing(cluster, space->name);
-	space->unblocks = false;
-	pthread_mutex_lock(&spaces_lock);
-	space->begins = true;
-	journal_map_set_members(&space->journal_map, change);
-	pthread_mutex_unlock(&spaces_lock);
-	space->look_ms = LOOK_MS;
+	ls->freeze_active = change->nr_failed && gfs2_is_freezing(cluster, ls->name);
+	ls->unblock_needed = false;
+	pthread_mutex_lock(&lockspaces_lock);
+	ls->begins = true;
+	journal_map_set_members(&ls->journal_map, change);
+	pthread_mutex_unlock(&lockspaces_lock);
+	ls->poll_ms = POLL_MIN_MS;
 	return -EINPROGRESS;
 }
 
-static void on_finish(struct vcs_group *group, uint64_t round, void *arg)
+static void on_finish(struct vcs_group *group, uint64_t recovery_seq, void *arg)
 {
-	struct space *space = arg;
+	struct lockspace *ls = arg;
 
 	(void)group;
-	if (space->asked_until_ms)
-		space->asked_until_ms = now_ms() + ASKS_MS;
-	space->recovered |= !round;
-	space->outgrown = space->orphans.outgrown;
-	space->journal.asks = 0;	/* no member has heard them during the round */
-	space->blocked = true;
-	space->look_ms = AGAIN_MS;
-	space->journal.seeks = !space->unblocks && dlm_seeks_journal(cluster, space->name);
-	pthread_mutex_lock(&spaces_lock);
-	if (round) {
-		space->roster.knows |= !space->outgrown;
-		space->roster.nr_departed = 0;
+	if (ls->queried_until_ms)
+		ls->queried_until_ms = now_ms() + STATUS_QUERY_MS;
+	ls->withdraw_done |= !recovery_seq;
+	ls->excess_members = ls->orphans.excess_members;
+	ls->journal.nr_requests = 0;	/* no member has heard them during the round */
+	ls->blocked = true;
+	ls->poll_ms = RETRY_MS;
+	ls->journal.mount_blocked = !ls->unblock_needed && gfs2_mount_is_blocked(cluster, ls->name);
+	pthread_mutex_lock(&lockspaces_lock);
+	if (recovery_seq) {
+		ls->member_list.jids_known |= !ls->excess_members;
+		ls->member_list.nr_departed = 0;
 	}
-	pthread_mutex_unlock(&spaces_lock);
-	nodes_tidy();
+	pthread_mutex_unlock(&lockspaces_lock);
+	comms_sync_if_needed();
 }
 
 static void on_message(struct vcs_group *group, uint32_t nodeid,
 		       const void *data, size_t len, void *arg)
 {
-	struct space *space = arg;
+	struct lockspace *ls = arg;
 	size_t i;
 
 	(void)group;
-	posix_message(&space->posix, data, len);
-	orphans_message(&space->orphans, space->journal.replays, data, len);
-	for (i = 0; i < space->roster.nr_members; i++)
-		if (space->roster.members[i].nodeid == nodeid)
-			journal_message(&space->journal, i, data, len);
-	pthread_mutex_lock(&spaces_lock);
-	journal_map_receive(&space->journal_map, nodeid, data, len);
-	pthread_mutex_unlock(&spaces_lock);
+	plock_sync_receive(&ls->plocks, data, len);
+	orphans_receive(&ls->orphans, ls->journal.replaying, data, len);
+	for (i = 0; i < ls->member_list.nr_members; i++)
+		if (ls->member_list.members[i].nodeid == nodeid)
+			journal_receive(&ls->journal, i, data, len);
+	pthread_mutex_lock(&lockspaces_lock);
+	journal_map_receive(&ls->journal_map, nodeid, data, len);
+	pthread_mutex_unlock(&lockspaces_lock);
 }
 
 /* The kernel restarts the machine: GFS2 would write on from its caches. */
 static void on_evicted(struct vcs_group *group, void *arg)
 {
-	struct space *space = arg;
+	struct lockspace *ls = arg;
 
 	(void)group;
 	log_text(LOG_ERR, "%s: the others go on without this node",
-		 space->name);
+		 ls->name);
 }
 
 static const struct vcs_group_ops ops = {
@@ -344,57 +344,57 @@ static const struct vcs_group_ops ops = {
 
 /* The thread */
 
-static void set_rests(struct space *space, bool rests)
+static void ls_set_waiting(struct lockspace *ls, bool waiting)
 {
-	pthread_mutex_lock(&spaces_lock);
-	space->rests = rests;
-	pthread_mutex_unlock(&spaces_lock);
+	pthread_mutex_lock(&lockspaces_lock);
+	ls->waiting = waiting;
+	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-/* Another program may go on from here: see spaces_rest(). */
-static void rest(struct space *space, int ms)
+/* Another program may go on from here: see lockspaces_try_pause(). */
+static void ls_wait(struct lockspace *ls, int ms)
 {
 	struct pollfd fds[2] = {
-		{ .fd = space->wake, .events = POLLIN },
-		{ .fd = space->group ? vcs_group_fd(space->group) : -1,
+		{ .fd = ls->wake_fd, .events = POLLIN },
+		{ .fd = ls->group ? vcs_group_fd(ls->group) : -1,
 		  .events = POLLIN },
 	};
-	uint64_t times;
+	uint64_t count;
 
-	set_rests(space, true);
+	ls_set_waiting(ls, true);
 	poll(fds, 2, ms);
-	set_rests(space, false);
-	if (fds[0].revents && read(space->wake, &times, sizeof(times)) < 0)
-		log_text(LOG_ERR, "%s: eventfd: %m", space->name);
+	ls_set_waiting(ls, false);
+	if (fds[0].revents && read(ls->wake_fd, &count, sizeof(count)) < 0)
+		log_text(LOG_ERR, "%s: eventfd: %m", ls->name);
 }
 
 /* What the main thread has said. */
-static bool hear(struct space *space)
+static bool ls_collect_events(struct lockspace *ls)
 {
-	bool leaves;
+	bool leaving;
 
-	pthread_mutex_lock(&spaces_lock);
-	leaves = space->leaves;
-	if (space->replayed)
-		space->look_ms = LOOK_MS / 2;
-	if (space->replayed || space->skipped)
-		stall_note_uevent(&space->monitor);
-	journal_done(&space->journal, space->replayed, space->skipped);
-	space->replayed = 0;
-	space->skipped = 0;
-	pthread_mutex_unlock(&spaces_lock);
-	return leaves;
+	pthread_mutex_lock(&lockspaces_lock);
+	leaving = ls->leave_requested;
+	if (ls->replayed_jids)
+		ls->poll_ms = POLL_MIN_MS / 2;
+	if (ls->replayed_jids || ls->skipped_jids)
+		stall_note_uevent(&ls->monitor);
+	journal_note_results(&ls->journal, ls->replayed_jids, ls->skipped_jids);
+	ls->replayed_jids = 0;
+	ls->skipped_jids = 0;
+	pthread_mutex_unlock(&lockspaces_lock);
+	return leaving;
 }
 
 /* Will it work the next time? */
-static bool passes(int ret)
+static bool is_transient_error(int ret)
 {
 	return ret == -EAGAIN || ret == -ENOMEM || ret == -ENOBUFS ||
 	       ret == -EMFILE || ret == -ENFILE;
 }
 
 /* 0, or why it may not come in. */
-static int enter(struct space *space)
+static int ls_join_group(struct lockspace *ls)
 {
 	static const struct vcs_group_options options = {
 		.size = sizeof(options),
@@ -402,69 +402,69 @@ static int enter(struct space *space)
 		.storage_fence_ok = true,
 		.self_fence = true,
 	};
-	char name[sizeof(PREFIX) + DLM_NAME_MAX], why[DISK_REASON_MAX];
+	char name[sizeof(PREFIX) + DLM_NAME_MAX], reason[DISK_REASON_MAX];
 	struct vcs_error e;
 	int ret;
 
-	while (!space->roster.nr_members && (ret = paths_state())) {
+	while (!ls->member_list.nr_members && (ret = health_group_join_status())) {
 		if (ret != -EAGAIN)
 			return ret;
-		rest(space, LOOK_MS);
+		ls_wait(ls, POLL_MIN_MS);
 	}
-	if (!space->roster.nr_members) {
-		space->posix.device = dlm_device(cluster, space->name);
-		if (space->posix.device && !disks_are_listed(cluster, space->posix.device, why)) {
-			watch_error("%s: cannot mount: %s", space->name, why);
+	if (!ls->member_list.nr_members) {
+		ls->plocks.device = gfs2_get_device(cluster, ls->name);
+		if (ls->plocks.device && !disks_are_listed(cluster, ls->plocks.device, reason)) {
+			log_kmsg_error("%s: cannot mount: %s", ls->name, reason);
 			return -EPERM;
 		}
-		if (!orphans_count(&space->orphans)) {
-			watch_error("%s: cannot mount: its disk cannot be read", space->name);
+		if (!orphans_count_journals(&ls->orphans)) {
+			log_kmsg_error("%s: cannot mount: its disk cannot be read", ls->name);
 			return -EIO;
 		}
 	}
-	snprintf(name, sizeof(name), PREFIX "%s", space->name);
-	while (passes(ret = vcs_group_open(&space->group, cluster, name,
-					   &options, &ops, space, &e)))
-		rest(space, AGAIN_MS);
-	if (ret && space->roster.nr_members)
-		give_up(space->name, e.text);
+	snprintf(name, sizeof(name), PREFIX "%s", ls->name);
+	while (is_transient_error(ret = vcs_group_open(&ls->group, cluster, name,
+						       &options, &ops, ls, &e)))
+		ls_wait(ls, RETRY_MS);
+	if (ret && ls->member_list.nr_members)
+		fatal_error(ls->name, e.text);
 	if (ret) {
-		watch_error("%s: cannot mount: %s", space->name, e.text);
+		log_kmsg_error("%s: cannot mount: %s", ls->name, e.text);
 		return ret;
 	}
-	space->posix.group = space->group;
-	space->journal.group = space->group;
-	space->orphans.group = space->group;
+	ls->plocks.group = ls->group;
+	ls->journal.group = ls->group;
+	ls->orphans.group = ls->group;
 	return 0;
 }
 
-static void leave_group(struct space *space)
+static void ls_leave_group(struct lockspace *ls)
 {
-	halt(space);
-	while (passes(vcs_group_leave(space->group)))
-		rest(space, AGAIN_MS);
-	vcs_group_close(space->group);
-	space->group = NULL;
+	ls_stop(ls);
+	while (is_transient_error(vcs_group_leave(ls->group)))
+		ls_wait(ls, RETRY_MS);
+	vcs_group_close(ls->group);
+	ls->group = NULL;
 }
 
 /* Would the others replay its journal if it left? GFS2 there may not know that journal. */
-static bool can_fail(const struct space *space)
+static bool ls_can_leave_as_failed(const struct lockspace *ls)
 {
-	return dlm_can_fail(space->name, space->posix.local) ||
-	       (space->outgrown && journal_is_overdue(&space->journal));
+	return dlm_has_release_recover(ls->name, ls->plocks.local) ||
+	       (ls->excess_members && journal_request_timed_out(&ls->journal));
 }
 
 /*
  * The others replay its journal. This node waits for that: if it came back in the same round, the
  * DLM would take the journal for one that is in use.
  */
-static void leave_journal(struct space *space)
+static void ls_leave_as_failed(struct lockspace *ls)
 {
-	int ret = vcs_group_withdraw(space->group);
+	int ret = vcs_group_withdraw(ls->group);
 
-	while (!space->recovered && (!ret || passes(ret))) {
-		rest(space, ret ? AGAIN_MS : -1);
-		ret = vcs_group_dispatch(space->group);
+	while (!ls->withdraw_done && (!ret || is_transient_error(ret))) {
+		ls_wait(ls, ret ? RETRY_MS : -1);
+		ret = vcs_group_dispatch(ls->group);
 	}
 }
 
@@ -472,113 +472,113 @@ static void leave_journal(struct space *space)
  * A question for the status voids the DLM's goodbye, and Linux 6.1 then waits for three minutes.
  * The other DLMs stop asking when they learn that this node has left. Only the unmount waits here.
  */
-static void outwait_questions(const struct space *space)
+static void ls_wait_for_status_queries(const struct lockspace *ls)
 {
-	if (now_ms() < space->asked_until_ms)
-		poll(NULL, 0, STOPS_MS);
+	if (now_ms() < ls->queried_until_ms)
+		poll(NULL, 0, PEER_STOP_MS);
 }
 
-static void leave(struct space *space)
+static void ls_leave(struct lockspace *ls)
 {
-	halt(space);
-	if (space->withdraws && can_fail(space))
-		leave_journal(space);
-	paths_unuse();
+	ls_stop(ls);
+	if (ls->withdrawing && ls_can_leave_as_failed(ls))
+		ls_leave_as_failed(ls);
+	health_group_put();
 	/* Out of the group nothing restarts the machine. The next daemon knows it by this. */
-	dlm_forget(space->name);
-	leave_group(space);
-	outwait_questions(space);
-	nodes_follow();
+	dlm_ls_clear_members(ls->name);
+	ls_leave_group(ls);
+	ls_wait_for_status_queries(ls);
+	comms_sync();
 }
 
-static void look_at_recovery(struct space *space)
+static void ls_check_recovery(struct lockspace *ls)
 {
 	int ret;
 
-	if (!space->recovers || !posix_is_told(&space->posix) || space->orphans.warns ||
-	    dlm_progress(space->name) != DLM_RECOVERED)
+	if (!ls->recovers || !plock_sync_state_sent(&ls->plocks) || ls->orphans.unsent_excess ||
+	    dlm_ls_progress(ls->name) != DLM_RECOVERED)
 		return;
-	ret = vcs_group_done(space->group, space->recovers);
+	ret = vcs_group_done(ls->group, ls->recovers);
 	if (!ret || ret == -ESTALE)
-		space->recovers = 0;
+		ls->recovers = 0;
 }
 
 /* Those of the dead. It does not end where no node is left that may write. */
-static void look_at_journals(struct space *space)
+static void ls_check_journals(struct lockspace *ls)
 {
-	enum dlm_locks locks;
+	enum gfs2_lock_state locks;
 
-	if (space->blocked && (space->unblocks || space->journal.all_replayed) &&
-	    dlm_awaits_journals(cluster, space->name)) {
-		space->unblocked = true;
-		dlm_unblock(cluster, space->name);
+	if (ls->blocked && (ls->unblock_needed || ls->journal.all_replayed) &&
+	    gfs2_waits_for_replay(cluster, ls->name)) {
+		ls->unblocked_by_daemon = true;
+		gfs2_unblock(cluster, ls->name);
 	}
-	if (space->blocked) {
-		locks = dlm_look_at_locks(cluster, space->name);
-		space->blocked = locks == DLM_BLOCKED;
-		space->journal.done = locks == DLM_REPLAYED;
-		space->check_at_ms = now_ms() + THAW_MS;
+	if (ls->blocked) {
+		locks = gfs2_check_locks(cluster, ls->name);
+		ls->blocked = locks == GFS2_LOCKS_BLOCKED;
+		ls->journal.recovered = locks == GFS2_LOCKS_RECOVERED;
+		ls->check_at_ms = now_ms() + THAW_MS;
 	}
-	if (space->blocked != space->says_blocked &&
-	    !vcs_group_set_waiting_for(space->group, space->blocked ? "journals" : ""))
-		space->says_blocked = space->blocked;
+	if (ls->blocked != ls->wait_reported &&
+	    !vcs_group_set_waiting_for(ls->group, ls->blocked ? "journals" : ""))
+		ls->wait_reported = ls->blocked;
 }
 
 /* A mount has its journal once GFS2 is unblocked after a round. False: try again. */
-static bool announce_journal(struct space *space)
+static bool ls_announce_jid(struct lockspace *ls)
 {
-	if (!space->journal_map.announcement_due || space->blocked || !space->check_at_ms)
+	if (!ls->journal_map.announce_pending || ls->blocked || !ls->check_at_ms)
 		return true;
-	return journal_map_announce(&space->journal_map, space->group,
-				    dlm_journal(cluster, space->name));
+	return journal_map_announce(&ls->journal_map, ls->group,
+				    gfs2_get_jid(cluster, ls->name));
 }
 
-static void monitor_replay(struct space *space)
+static void ls_monitor_replay(struct lockspace *ls)
 {
 	struct disk_activity disk;
 	struct stall_sample sample;
 
 	/* Without statistics, a disk would seem idle during a replay. */
-	if (space->blocked && dlm_is_ready(cluster, space->name) &&
-	    dlm_disk_activity(space->posix.device, &disk) && disk.reads_completed) {
+	if (ls->blocked && gfs2_is_ready(cluster, ls->name) &&
+	    disk_get_activity(ls->plocks.device, &disk) && disk.reads_completed) {
 		sample.now_ms = now_ms();
 		sample.in_flight = disk.reads_in_flight || disk.writes_in_flight;
 		/* A freeze that has completed has found all journals clean. */
-		sample.freezing = dlm_is_freezing(cluster, space->name) &&
-				  !dlm_is_freeze_initiator(cluster, space->name);
-		stall_note_sample(&space->monitor, &sample);
+		sample.freezing = gfs2_is_freezing(cluster, ls->name) &&
+				  !gfs2_is_freeze_initiator(cluster, ls->name);
+		stall_note_sample(&ls->monitor, &sample);
 	} else {
-		space->monitor = (struct stall_monitor){ 0 };
+		ls->monitor = (struct stall_monitor){ 0 };
 	}
-	if (space->stall == space->monitor.stall)
+	if (ls->stall == ls->monitor.stall)
 		return;
-	pthread_mutex_lock(&spaces_lock);
-	space->stall = space->monitor.stall;
-	pthread_mutex_unlock(&spaces_lock);
+	pthread_mutex_lock(&lockspaces_lock);
+	ls->stall = ls->monitor.stall;
+	pthread_mutex_unlock(&lockspaces_lock);
 }
 
 /* GFS2 can hang without a word: on a frozen lock, or in a withdrawal that keeps its locks. */
-static void check_gfs2(struct space *space)
+static void ls_check_gfs2(struct lockspace *ls)
 {
-	if (space->blocked || !space->check_at_ms || now_ms() < space->check_at_ms)
+	if (ls->blocked || !ls->check_at_ms || now_ms() < ls->check_at_ms)
 		return;
-	space->check_at_ms = now_ms() + CHECK_MS;
-	if (!space->thawed) {
-		space->thawed = true;
-		dlm_thaw(cluster, space->name);
-	} else if (space->roster.nr_members > 1 && dlm_is_withdrawn(cluster, space->name)) {
-		if (space->withdrawn_ms >= WITHDRAW_MS)
-			give_up(space->name, "GFS2 hangs in its withdrawal, and keeps its locks");
-		space->withdrawn_ms += CHECK_MS;
+	ls->check_at_ms = now_ms() + CHECK_MS;
+	if (!ls->thawed) {
+		ls->thawed = true;
+		gfs2_thaw_glocks(cluster, ls->name);
+	} else if (ls->member_list.nr_members > 1 && gfs2_is_withdrawn(cluster, ls->name)) {
+		if (ls->withdrawn_ms >= WITHDRAW_MS)
+			fatal_error(ls->name, "GFS2 hangs in its withdrawal, and keeps its locks");
+		ls->withdrawn_ms += CHECK_MS;
 	}
 }
 
-static bool may_leave(struct space *space)
+static bool ls_may_leave(struct lockspace *ls)
 {
-	if (!space->withdraws || space->roster.nr_members == 1)
+	if (!ls->withdrawing || ls->member_list.nr_members == 1)
 		return true;
-	return can_fail(space) ||
-	       journal_is_replayed(&space->journal, space->roster.nr_members);
+	return ls_can_leave_as_failed(ls) ||
+	       journal_request_replay(&ls->journal, ls->member_list.nr_members);
 }
 
 static int ms_until(uint64_t at_ms)
@@ -592,114 +592,114 @@ static int ms_until(uint64_t at_ms)
  * Less and less often: there may be many lockspaces, and the recovery needs the processor. @idle:
  * it has nothing to send, and does not want to leave.
  */
-static int next_look_ms(struct space *space, bool idle)
+static int ls_poll_timeout_ms(struct lockspace *ls, bool idle)
 {
 	/* Other nodes wait for what this one sees. */
-	bool awaited = space->begins || space->recovers ||
-		       (space->blocked && space->journal.sought) ||
-		       stall_is_suspected(&space->monitor, now_ms());
-	int most = awaited ? AGAIN_MS : SELDOM_MS;
-	int ms = space->look_ms < most ? space->look_ms : most;
+	bool urgent = ls->begins || ls->recovers ||
+		      (ls->blocked && ls->journal.has_waiters) ||
+		      stall_is_suspected(&ls->monitor, now_ms());
+	int max_ms = urgent ? RETRY_MS : POLL_MAX_MS;
+	int ms = ls->poll_ms < max_ms ? ls->poll_ms : max_ms;
 
-	if (!awaited && !idle)
-		return AGAIN_MS;
-	space->look_ms = 2 * ms;
-	if (awaited || space->blocked)
+	if (!urgent && !idle)
+		return RETRY_MS;
+	ls->poll_ms = 2 * ms;
+	if (urgent || ls->blocked)
 		return ms;
-	return space->check_at_ms ? ms_until(space->check_at_ms) : -1;
+	return ls->check_at_ms ? ms_until(ls->check_at_ms) : -1;
 }
 
 /*
  * The kernel removes a lockspace without a word if the daemon before has refused it, or if nobody
  * kept the DLM's monitor open. The next mount may have taken its name already.
  */
-static bool has_vanished(const struct space *space)
+static bool ls_has_vanished(const struct lockspace *ls)
 {
-	return !dlm_has_space(space->name) || (space->roster.nr_members && dlm_is_new(space->name));
+	return !dlm_ls_exists(ls->name) || (ls->member_list.nr_members && dlm_ls_is_new(ls->name));
 }
 
-static void take_part(struct space *space)
+static void ls_run(struct lockspace *ls)
 {
-	bool leaves;
+	bool leaving;
 	int ret;
 
-	while (!has_vanished(space)) {
+	while (!ls_has_vanished(ls)) {
 		bool all_sent;
 
-		leaves = hear(space);
-		if (leaves && may_leave(space))
+		leaving = ls_collect_events(ls);
+		if (leaving && ls_may_leave(ls))
 			break;
-		ret = vcs_group_dispatch(space->group);
-		if (ret && !passes(ret))
-			give_up(space->name, vcs_group_error(space->group)->text);
-		begin(space);
-		look_at_departed(space);
-		look_at_journals(space);
-		monitor_replay(space);
-		if (!leaves)
-			check_gfs2(space);
-		all_sent = posix_send(&space->posix);
-		all_sent &= journal_send(&space->journal);
-		all_sent &= orphans_send(&space->orphans);
-		all_sent &= announce_journal(space);
-		look_at_recovery(space);
-		rest(space, next_look_ms(space, all_sent && !leaves));
+		ret = vcs_group_dispatch(ls->group);
+		if (ret && !is_transient_error(ret))
+			fatal_error(ls->name, vcs_group_error(ls->group)->text);
+		ls_prepare(ls);
+		ls_check_departed(ls);
+		ls_check_journals(ls);
+		ls_monitor_replay(ls);
+		if (!leaving)
+			ls_check_gfs2(ls);
+		all_sent = plock_sync_send(&ls->plocks);
+		all_sent &= journal_send(&ls->journal);
+		all_sent &= orphans_send(&ls->orphans);
+		all_sent &= ls_announce_jid(ls);
+		ls_check_recovery(ls);
+		ls_wait(ls, ls_poll_timeout_ms(ls, all_sent && !leaving));
 	}
-	leave(space);
+	ls_leave(ls);
 }
 
-static void join_locked(const char *name);
+static void ls_join_locked(const char *name);
 
-static void *serve(void *arg)
+static void *ls_thread(void *arg)
 {
-	struct space *space = arg, **at;
+	struct lockspace *ls = arg, **pos;
 	bool vanished;
 	int err;
 
-	paths_use(space->roster.nr_members);
-	err = enter(space);
+	health_group_get(ls->member_list.nr_members);
+	err = ls_join_group(ls);
 	if (err)
-		paths_unuse();
+		health_group_put();
 	else
-		take_part(space);
+		ls_run(ls);
 	/* Under one lock: after the answer there may be another lockspace of this name. */
-	pthread_mutex_lock(&spaces_lock);
-	vanished = !err && !space->leaves;
+	pthread_mutex_lock(&lockspaces_lock);
+	vanished = !err && !ls->leave_requested;
 	if (!vanished)
-		dlm_answer(space->name, err);
-	posix_close(&space->posix);
-	for (at = &spaces; *at != space; at = &(*at)->next)
+		dlm_ls_event_done(ls->name, err);
+	plock_sync_destroy(&ls->plocks);
+	for (pos = &lockspaces; *pos != ls; pos = &(*pos)->next)
 		;
-	*at = space->next;
-	/* space_joins() has taken the next mount for the lockspace that vanished. */
-	if (vanished && dlm_is_new(space->name))
-		join_locked(space->name);
-	pthread_mutex_unlock(&spaces_lock);
-	close(space->wake);
-	free(space);
+	*pos = ls->next;
+	/* lockspace_join() has taken the next mount for the lockspace that vanished. */
+	if (vanished && dlm_ls_is_new(ls->name))
+		ls_join_locked(ls->name);
+	pthread_mutex_unlock(&lockspaces_lock);
+	close(ls->wake_fd);
+	free(ls);
 	return NULL;
 }
 
 /* The main thread */
 
-static struct space *find_locked(const char *name)
+static struct lockspace *ls_find_locked(const char *name)
 {
-	struct space *space = spaces;
+	struct lockspace *ls = lockspaces;
 
-	while (space && strcmp(space->name, name))
-		space = space->next;
-	return space;
+	while (ls && strcmp(ls->name, name))
+		ls = ls->next;
+	return ls;
 }
 
-static void wake(struct space *space)
+static void ls_wake(struct lockspace *ls)
 {
 	static const uint64_t once = 1;
 
-	if (write(space->wake, &once, sizeof(once)) < 0)
-		log_text(LOG_ERR, "%s: eventfd: %m", space->name);
+	if (write(ls->wake_fd, &once, sizeof(once)) < 0)
+		log_text(LOG_ERR, "%s: eventfd: %m", ls->name);
 }
 
-static bool begin_thread(struct space *space)
+static bool ls_start_thread(struct lockspace *ls)
 {
 	pthread_attr_t attr;
 	pthread_t thread;
@@ -708,156 +708,156 @@ static bool begin_thread(struct space *space)
 	pthread_attr_init(&attr);
 	pthread_attr_setstacksize(&attr, STACK_SIZE);
 	pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
-	err = pthread_create(&thread, &attr, serve, space);
+	err = pthread_create(&thread, &attr, ls_thread, ls);
 	pthread_attr_destroy(&attr);
 	if (err)
-		log_text(LOG_ERR, "%s: no thread: %s", space->name,
+		log_text(LOG_ERR, "%s: no thread: %s", ls->name,
 			 strerror(err));
 	return !err;
 }
 
-static struct space *new_space(void)
+static struct lockspace *ls_alloc(void)
 {
-	struct space *space = calloc(1, sizeof(*space));
+	struct lockspace *ls = calloc(1, sizeof(*ls));
 
-	if (!space)
+	if (!ls)
 		return NULL;
-	space->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	space->look_ms = LOOK_MS;
-	space->journal.cluster = cluster;
-	space->journal.space = space->name;
-	space->orphans.cluster = cluster;
-	space->orphans.space = space->name;
-	posix_open(&space->posix, space->name);
-	if (space->wake >= 0)
-		return space;
-	free(space);
+	ls->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	ls->poll_ms = POLL_MIN_MS;
+	ls->journal.cluster = cluster;
+	ls->journal.ls_name = ls->name;
+	ls->orphans.cluster = cluster;
+	ls->orphans.ls_name = ls->name;
+	plock_sync_init(&ls->plocks, ls->name);
+	if (ls->wake_fd >= 0)
+		return ls;
+	free(ls);
 	return NULL;
 }
 
-/* The new thread cannot remove its entry before the caller has released spaces_lock. */
-static bool begin_locked(const char *name)
+/* The new thread cannot remove its entry before the caller has released lockspaces_lock. */
+static bool ls_create_locked(const char *name)
 {
-	struct space *space = new_space();
+	struct lockspace *ls = ls_alloc();
 
-	if (!space)
+	if (!ls)
 		return false;
-	snprintf(space->name, sizeof(space->name), "%s", name);
-	space->next = spaces;
-	spaces = space;
-	if (begin_thread(space))
+	snprintf(ls->name, sizeof(ls->name), "%s", name);
+	ls->next = lockspaces;
+	lockspaces = ls;
+	if (ls_start_thread(ls))
 		return true;
-	spaces = space->next;
-	close(space->wake);
-	free(space);
+	lockspaces = ls->next;
+	close(ls->wake_fd);
+	free(ls);
 	return false;
 }
 
-static void join_locked(const char *name)
+static void ls_join_locked(const char *name)
 {
-	if (!find_locked(name) && !begin_locked(name))
-		dlm_answer(name, -ENOMEM);
+	if (!ls_find_locked(name) && !ls_create_locked(name))
+		dlm_ls_event_done(name, -ENOMEM);
 }
 
-void space_joins(const char *name)
+void lockspace_join(const char *name)
 {
-	pthread_mutex_lock(&spaces_lock);
-	join_locked(name);
-	pthread_mutex_unlock(&spaces_lock);
+	pthread_mutex_lock(&lockspaces_lock);
+	ls_join_locked(name);
+	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-void space_leaves(const char *name)
+void lockspace_leave(const char *name)
 {
-	struct space *space;
+	struct lockspace *ls;
 
-	pthread_mutex_lock(&spaces_lock);
-	space = find_locked(name);
-	if (space) {
-		space->leaves = true;
-		wake(space);
+	pthread_mutex_lock(&lockspaces_lock);
+	ls = ls_find_locked(name);
+	if (ls) {
+		ls->leave_requested = true;
+		ls_wake(ls);
 	}
-	pthread_mutex_unlock(&spaces_lock);
+	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-void space_withdraws(const char *name)
+void lockspace_withdraw(const char *name)
 {
-	struct space *space;
+	struct lockspace *ls;
 
-	pthread_mutex_lock(&spaces_lock);
-	space = find_locked(name);
-	if (space)
-		space->withdraws = true;
-	pthread_mutex_unlock(&spaces_lock);
+	pthread_mutex_lock(&lockspaces_lock);
+	ls = ls_find_locked(name);
+	if (ls)
+		ls->withdrawing = true;
+	pthread_mutex_unlock(&lockspaces_lock);
 	log_text(LOG_WARNING, "%s: its filesystem withdraws after an error", name);
-	dlm_answer_withdrawal(cluster, name);
+	gfs2_ack_withdraw(cluster, name);
 }
 
-void space_replayed(const char *name, uint32_t journal, bool well)
+void lockspace_replay_done(const char *name, uint32_t jid, bool success)
 {
-	struct space *space;
+	struct lockspace *ls;
 
-	pthread_mutex_lock(&spaces_lock);
-	space = find_locked(name);
-	if (space) {
-		*(well ? &space->replayed : &space->skipped) |= JOURNAL_BIT(journal);
-		wake(space);
+	pthread_mutex_lock(&lockspaces_lock);
+	ls = ls_find_locked(name);
+	if (ls) {
+		*(success ? &ls->replayed_jids : &ls->skipped_jids) |= JOURNAL_BIT(jid);
+		ls_wake(ls);
 	}
-	pthread_mutex_unlock(&spaces_lock);
+	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-static struct posix *find_asked(uint32_t id)
+static struct plock_sync *find_plocks_and_wake(uint32_t id)
 {
-	struct space *space = spaces;
+	struct lockspace *ls = lockspaces;
 
-	while (space && dlm_space_id(space->name) != id)
-		space = space->next;
-	if (!space)
+	while (ls && dlm_ls_global_id(ls->name) != id)
+		ls = ls->next;
+	if (!ls)
 		return NULL;
-	wake(space);
-	return &space->posix;
+	ls_wake(ls);
+	return &ls->plocks;
 }
 
-void spaces_asked(void)
+void lockspaces_read_plocks(void)
 {
 	bool all;
 
-	pthread_mutex_lock(&spaces_lock);
-	all = posix_take(find_asked);
-	pthread_mutex_unlock(&spaces_lock);
+	pthread_mutex_lock(&lockspaces_lock);
+	all = plock_sync_read_device(find_plocks_and_wake);
+	pthread_mutex_unlock(&lockspaces_lock);
 	/* The mutex is not fair. */
 	if (!all)
-		poll(NULL, 0, LOOK_MS);
+		poll(NULL, 0, POLL_MIN_MS);
 }
 
-void spaces_show(FILE *out)
+void lockspaces_show(FILE *out)
 {
-	struct space *space;
+	struct lockspace *ls;
 
-	pthread_mutex_lock(&spaces_lock);
-	for (space = spaces; space; space = space->next)
-		journal_map_show(&space->journal_map, space->name, out);
-	for (space = spaces; space; space = space->next)
-		posix_show(&space->posix, out);
-	pthread_mutex_unlock(&spaces_lock);
+	pthread_mutex_lock(&lockspaces_lock);
+	for (ls = lockspaces; ls; ls = ls->next)
+		journal_map_show(&ls->journal_map, ls->name, out);
+	for (ls = lockspaces; ls; ls = ls->next)
+		plock_sync_show(&ls->plocks, out);
+	pthread_mutex_unlock(&lockspaces_lock);
 }
 
 static void note_freeze_initiator(const char *name, void *stall)
 {
-	if (dlm_is_freeze_initiator(cluster, name))
+	if (gfs2_is_freeze_initiator(cluster, name))
 		*(enum stall *)stall = STALL_FROZEN;
 }
 
-enum stall spaces_stall(void)
+enum stall lockspaces_get_stall(void)
 {
 	enum stall worst = STALL_NONE;
 
-	pthread_mutex_lock(&spaces_lock);
-	for (const struct space *space = spaces; space; space = space->next)
-		if (space->stall > worst)
-			worst = space->stall;
-	pthread_mutex_unlock(&spaces_lock);
+	pthread_mutex_lock(&lockspaces_lock);
+	for (const struct lockspace *ls = lockspaces; ls; ls = ls->next)
+		if (ls->stall > worst)
+			worst = ls->stall;
+	pthread_mutex_unlock(&lockspaces_lock);
 	if (worst == STALL_NONE)
-		dlm_each_space(note_freeze_initiator, &worst);
+		dlm_for_each_ls(note_freeze_initiator, &worst);
 	return worst;
 }
 
@@ -865,129 +865,129 @@ enum stall spaces_stall(void)
 static void join_if_new(const char *name, void *arg)
 {
 	(void)arg;
-	if (dlm_is_new(name))
-		space_joins(name);
+	if (dlm_ls_is_new(name))
+		lockspace_join(name);
 }
 
 static void withdraw_if_withdrawn(const char *name, void *arg)
 {
 	(void)arg;
-	if (dlm_is_withdrawn(cluster, name))
-		space_withdraws(name);
+	if (gfs2_is_withdrawn(cluster, name))
+		lockspace_withdraw(name);
 }
 
-void spaces_look(void)
+void lockspaces_rescan(void)
 {
-	dlm_each_space(join_if_new, NULL);
-	dlm_each_space(withdraw_if_withdrawn, NULL);
+	dlm_for_each_ls(join_if_new, NULL);
+	dlm_for_each_ls(withdraw_if_withdrawn, NULL);
 }
 
-void spaces_start(const char *name)
+void lockspaces_init(const char *name)
 {
 	cluster = name;
 }
 
-bool spaces_rest(void)
+bool lockspaces_try_pause(void)
 {
-	const struct space *space;
+	const struct lockspace *ls;
 
-	pthread_mutex_lock(&spaces_lock);
-	for (space = spaces; space && space->rests; space = space->next)
+	pthread_mutex_lock(&lockspaces_lock);
+	for (ls = lockspaces; ls && ls->waiting; ls = ls->next)
 		;
-	if (space)
-		pthread_mutex_unlock(&spaces_lock);
-	return !space;
+	if (ls)
+		pthread_mutex_unlock(&lockspaces_lock);
+	return !ls;
 }
 
-void spaces_go_on(void)
+void lockspaces_resume(void)
 {
-	pthread_mutex_unlock(&spaces_lock);
+	pthread_mutex_unlock(&lockspaces_lock);
 }
 
 /* The recovery that was under way is not: the group begins a round for the program that follows. */
-static void pass_space(struct space *space, struct handover *h)
+static void ls_transfer(struct lockspace *ls, struct handover *h)
 {
-	PASS(h, space->name);
-	PASS(h, space->leaves);
-	PASS(h, space->withdraws);
-	PASS(h, space->replayed);
-	PASS(h, space->skipped);
-	PASS(h, space->roster);
-	PASS(h, space->journal_map);
-	PASS(h, space->failed);
-	PASS(h, space->lost);
-	PASS(h, space->unblocked);
-	PASS(h, space->blocked);
-	PASS(h, space->says_blocked);
-	PASS(h, space->recovered);
-	PASS(h, space->orphans.journals);
-	PASS(h, space->orphans.has_seen);
-	journal_pass(&space->journal, h);
-	posix_pass(&space->posix, h);
+	TRANSFER(h, ls->name);
+	TRANSFER(h, ls->leave_requested);
+	TRANSFER(h, ls->withdrawing);
+	TRANSFER(h, ls->replayed_jids);
+	TRANSFER(h, ls->skipped_jids);
+	TRANSFER(h, ls->member_list);
+	TRANSFER(h, ls->journal_map);
+	TRANSFER(h, ls->member_failed);
+	TRANSFER(h, ls->jid_lost);
+	TRANSFER(h, ls->unblocked_by_daemon);
+	TRANSFER(h, ls->blocked);
+	TRANSFER(h, ls->wait_reported);
+	TRANSFER(h, ls->withdraw_done);
+	TRANSFER(h, ls->orphans.journals);
+	TRANSFER(h, ls->orphans.seen_excess);
+	journal_transfer(&ls->journal, h);
+	plock_sync_transfer(&ls->plocks, h);
 }
 
-static void read_space(struct handover *h)
+static void ls_load(struct handover *h)
 {
-	struct space *space = new_space();
+	struct lockspace *ls = ls_alloc();
 
-	h->broken |= !space;
-	if (!space)
+	h->failed |= !ls;
+	if (!ls)
 		return;
-	pass_space(space, h);
-	space->asked_until_ms = UINT64_MAX;	/* a round begins for this program */
-	space->next = spaces;
-	spaces = space;
+	ls_transfer(ls, h);
+	ls->queried_until_ms = UINT64_MAX;	/* a round begins for this program */
+	ls->next = lockspaces;
+	lockspaces = ls;
 }
 
-void spaces_pass(struct handover *h)
+void lockspaces_transfer(struct handover *h)
 {
-	struct space *space;
+	struct lockspace *ls;
 	size_t nr = 0;
 
-	for (space = spaces; space; space = space->next)
+	for (ls = lockspaces; ls; ls = ls->next)
 		nr++;
-	PASS(h, nr);
-	if (h->writes)
-		for (space = spaces; space; space = space->next)
-			pass_space(space, h);
+	TRANSFER(h, nr);
+	if (h->saving)
+		for (ls = lockspaces; ls; ls = ls->next)
+			ls_transfer(ls, h);
 	else
-		for (; nr && !h->broken; nr--)
-			read_space(h);
+		for (; nr && !h->failed; nr--)
+			ls_load(h);
 }
 
 /* Its locks are known to no program: others must not get them. */
-static void refuse_used(const char *name, void *arg)
+static void fail_if_in_use(const char *name, void *arg)
 {
 	(void)arg;
-	if (!dlm_is_new(name) && dlm_has_members(name) && dlm_has_space(name))
-		give_up(name, "the vcs-dlmd that knew its locks has ended");
+	if (!dlm_ls_is_new(name) && dlm_ls_has_members(name) && dlm_ls_exists(name))
+		fatal_error(name, "the vcs-dlmd that knew its locks has ended");
 }
 
 /* The daemon before was killed at the end of an unmount. The DLM needs its nodes until then. */
-static void see_off(const char *name, void *arg)
+static void finish_unmount(const char *name, void *arg)
 {
 	(void)arg;
-	if (dlm_is_new(name))
+	if (dlm_ls_is_new(name))
 		return;
 	log_text(LOG_NOTICE, "%s: waits for the end of its unmount", name);
-	dlm_answer(name, 0);
-	while (dlm_has_space(name) && !dlm_is_new(name))
-		poll(NULL, 0, AGAIN_MS);
+	dlm_ls_event_done(name, 0);
+	while (dlm_ls_exists(name) && !dlm_ls_is_new(name))
+		poll(NULL, 0, RETRY_MS);
 }
 
-void spaces_refuse_used(void)
+void lockspaces_check_unused(void)
 {
-	dlm_each_space(refuse_used, NULL);
-	dlm_each_space(see_off, NULL);
+	dlm_for_each_ls(fail_if_in_use, NULL);
+	dlm_for_each_ls(finish_unmount, NULL);
 }
 
-void spaces_go(void)
+void lockspaces_start_threads(void)
 {
-	struct space *space;
+	struct lockspace *ls;
 
-	pthread_mutex_lock(&spaces_lock);
-	for (space = spaces; space; space = space->next)
-		if (!begin_thread(space))
-			give_up(space->name, "no thread");
-	pthread_mutex_unlock(&spaces_lock);
+	pthread_mutex_lock(&lockspaces_lock);
+	for (ls = lockspaces; ls; ls = ls->next)
+		if (!ls_start_thread(ls))
+			fatal_error(ls->name, "no thread");
+	pthread_mutex_unlock(&lockspaces_lock);
 }

@@ -11,38 +11,38 @@
 #include "handover.h"
 #include "stall.h"
 
-void spaces_start(const char *cluster);
+void lockspaces_init(const char *cluster);
 /* For a daemon that was told nothing: the kernel must use no lockspace yet. Else it ends. */
-void spaces_refuse_used(void);
+void lockspaces_check_unused(void);
 /* With those that another program has handed over. */
-void spaces_go(void);
+void lockspaces_start_threads(void);
 /* The kernel may have said something that nobody has heard. */
-void spaces_look(void);
+void lockspaces_rescan(void);
 /* The kernel has a lockspace, and waits until this node is in its group; not if it is known. */
-void space_joins(const char *name);
+void lockspace_join(const char *name);
 /* The kernel waits until this node is out of the group. */
-void space_leaves(const char *name);
+void lockspace_leave(const char *name);
 /* Its filesystem gives up after an error. When it has ended its I/O it leaves. */
-void space_withdraws(const char *name);
+void lockspace_withdraw(const char *name);
 /* GFS2 on this node has replayed a journal; or not, and is no longer at it. */
-void space_replayed(const char *name, uint32_t journal, bool well);
+void lockspace_replay_done(const char *name, uint32_t jid, bool success);
 /* Is this incarnation of a node in one that runs? */
-bool spaces_use(uint64_t incarnation);
+bool lockspaces_need_node(uint64_t incarnation);
 /* Is it in any, even in one that is stopped? */
-bool spaces_list(uint64_t incarnation);
+bool lockspaces_have_member(uint64_t incarnation);
 /* The most severe reason for which this node holds up a filesystem. */
-enum stall spaces_stall(void);
+enum stall lockspaces_get_stall(void);
 /* Programs have asked for POSIX locks. */
-void spaces_asked(void);
-/* Write the lines of journal_map_show(), and then those of posix_show(). */
-void spaces_show(FILE *out);
+void lockspaces_read_plocks(void);
+/* Write the lines of journal_map_show(), and then those of plock_sync_show(). */
+void lockspaces_show(FILE *out);
 
 /*
  * For the handover. True: no thread is in the middle of anything, and none goes on before
- * spaces_go_on(). False: try again in a moment.
+ * lockspaces_resume(). False: try again in a moment.
  */
-bool spaces_rest(void);
-void spaces_go_on(void);
-void spaces_pass(struct handover *h);
+bool lockspaces_try_pause(void);
+void lockspaces_resume(void);
+void lockspaces_transfer(struct handover *h);
 
 #endif

@@ -12,49 +12,49 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define TURN_MS	2000	/* the DLMs connect anew, and send again */
+#define TOKEN_HOLD_MS	2000	/* the DLMs connect anew, and send again */
 
-struct turn {
-	enum { TURN_NONE, TURN_WANTED, TURN_GRANTED, TURN_USED } state;
+struct reset_token {
+	enum { TOKEN_NONE, TOKEN_REQUESTED, TOKEN_GRANTED, TOKEN_USED } state;
 	uint64_t used_ms;
 };
 
-static inline void turn_want(struct turn *turn)
+static inline void token_request(struct reset_token *token)
 {
-	if (turn->state == TURN_NONE)
-		turn->state = TURN_WANTED;
+	if (token->state == TOKEN_NONE)
+		token->state = TOKEN_REQUESTED;
 }
 
 /* True while the messages of this node must claim the turn. */
-static inline bool turn_claims(const struct turn *turn, uint64_t now_ms)
+static inline bool token_is_claimed(const struct reset_token *token, uint64_t now_ms)
 {
-	if (turn->state == TURN_USED)
-		return now_ms - turn->used_ms < TURN_MS;
-	return turn->state != TURN_NONE;
+	if (token->state == TOKEN_USED)
+		return now_ms - token->used_ms < TOKEN_HOLD_MS;
+	return token->state != TOKEN_NONE;
 }
 
 /* After each message. @own, @other: the last message of that end had a claim. */
-static inline void turn_hear(struct turn *turn, bool own, bool other)
+static inline void token_update(struct reset_token *token, bool own, bool other)
 {
-	if (turn->state == TURN_WANTED && own && !other)
-		turn->state = TURN_GRANTED;
-	else if (turn->state == TURN_USED && !own)
-		turn->state = TURN_NONE;
+	if (token->state == TOKEN_REQUESTED && own && !other)
+		token->state = TOKEN_GRANTED;
+	else if (token->state == TOKEN_USED && !own)
+		token->state = TOKEN_NONE;
 }
 
 /* A round voids the order of claims. Only a turn that is in use outlasts it. */
-static inline void turn_start_round(struct turn *turn)
+static inline void token_start_recovery(struct reset_token *token)
 {
-	if (turn->state != TURN_USED)
-		turn->state = TURN_NONE;
+	if (token->state != TOKEN_USED)
+		token->state = TOKEN_NONE;
 }
 
 /* True once for each turn: this end may break connections now. */
-static inline bool turn_use(struct turn *turn, uint64_t now_ms)
+static inline bool token_use(struct reset_token *token, uint64_t now_ms)
 {
-	if (turn->state != TURN_GRANTED)
+	if (token->state != TOKEN_GRANTED)
 		return false;
-	*turn = (struct turn){ TURN_USED, now_ms };
+	*token = (struct reset_token){ TOKEN_USED, now_ms };
 	return true;
 }
 

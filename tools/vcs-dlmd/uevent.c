@@ -9,14 +9,14 @@
 #include "lib/log.h"
 #include "uevent.h"
 
-#define BUFFER	(4 * 1024 * 1024)	/* a machine that boots says much */
+#define RCVBUF_SIZE	(4 * 1024 * 1024)	/* a machine that boots says much */
 
 int uevent_open(void)
 {
 	struct sockaddr_nl kernel = { .nl_family = AF_NETLINK, .nl_groups = 1 };
 	int fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK,
 			NETLINK_KOBJECT_UEVENT);
-	int size = BUFFER;
+	int size = RCVBUF_SIZE;
 
 	if (fd >= 0)
 		setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof(size));
@@ -27,7 +27,7 @@ int uevent_open(void)
 }
 
 /* After "ACTION@PATH" come strings "KEY=VALUE". */
-static const char *value_of(const char *text, const char *end, const char *key)
+static const char *uevent_get_value(const char *text, const char *end, const char *key)
 {
 	size_t len = strlen(key);
 
@@ -37,32 +37,33 @@ static const char *value_of(const char *text, const char *end, const char *key)
 	return "";
 }
 
-static void take(const char *text, const char *end, const char *cluster,
-		 const struct uevent_ops *ops)
+static void uevent_handle(const char *text, const char *end, const char *cluster,
+			  const struct uevent_ops *ops)
 {
-	const char *subsystem = value_of(text, end, "SUBSYSTEM");
-	const char *action = value_of(text, end, "ACTION");
-	const char *space = value_of(text, end, "LOCKSPACE");
-	const char *table = value_of(text, end, "LOCKTABLE");
-	const char *result = value_of(text, end, "RECOVERY");
+	const char *subsystem = uevent_get_value(text, end, "SUBSYSTEM");
+	const char *action = uevent_get_value(text, end, "ACTION");
+	const char *ls_name = uevent_get_value(text, end, "LOCKSPACE");
+	const char *table = uevent_get_value(text, end, "LOCKTABLE");
+	const char *result = uevent_get_value(text, end, "RECOVERY");
 	size_t len = strlen(cluster);
 
 	if (!strcmp(subsystem, "dlm") && !strcmp(action, "online"))
-		ops->joins(space);
+		ops->join(ls_name);
 	else if (!strcmp(subsystem, "dlm") && !strcmp(action, "offline"))
-		ops->leaves(space);
+		ops->leave(ls_name);
 	if (strcmp(subsystem, "gfs2") ||
-	    strcmp(value_of(text, end, "LOCKPROTO"), "lock_dlm") ||
+	    strcmp(uevent_get_value(text, end, "LOCKPROTO"), "lock_dlm") ||
 	    strncmp(table, cluster, len) || table[len] != ':')
 		return;
 	if (!strcmp(action, "offline"))
-		ops->withdraws(table + len + 1);
+		ops->withdraw(table + len + 1);
 	else if (*result)
-		ops->replayed(table + len + 1, strtoul(value_of(text, end, "JID"), NULL, 10),
-			      !strcmp(result, "Done"));
+		ops->replay_done(table + len + 1,
+				 strtoul(uevent_get_value(text, end, "JID"), NULL, 10),
+				 !strcmp(result, "Done"));
 }
 
-bool uevent_take(int fd, const char *cluster, const struct uevent_ops *ops)
+bool uevent_dispatch(int fd, const char *cluster, const struct uevent_ops *ops)
 {
 	struct sockaddr_nl from = { 0 };
 	socklen_t from_len = sizeof(from);
@@ -77,6 +78,6 @@ bool uevent_take(int fd, const char *cluster, const struct uevent_ops *ops)
 		text[len] = '\0';
 		/* A program may send there, too. */
 		if (!from.nl_pid)
-			take(text, text + len, cluster, ops);
+			uevent_handle(text, text + len, cluster, ops);
 	}
 }

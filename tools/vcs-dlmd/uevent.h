@@ -8,16 +8,16 @@
 
 /* What happens to a lockspace. */
 struct uevent_ops {
-	void (*joins)(const char *space);
-	void (*leaves)(const char *space);
-	void (*withdraws)(const char *space);
-	/* @well: false if another node is at it, or it has failed. */
-	void (*replayed)(const char *space, uint32_t journal, bool well);
+	void (*join)(const char *ls_name);
+	void (*leave)(const char *ls_name);
+	void (*withdraw)(const char *ls_name);
+	/* @success: false if another node is at it, or it has failed. */
+	void (*replay_done)(const char *ls_name, uint32_t jid, bool success);
 };
 
 /* A descriptor to poll; -1, and logged. */
 int uevent_open(void);
 /* Of @cluster. False: some were lost. */
-bool uevent_take(int fd, const char *cluster, const struct uevent_ops *ops);
+bool uevent_dispatch(int fd, const char *cluster, const struct uevent_ops *ops);
 
 #endif

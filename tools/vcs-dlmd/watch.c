@@ -11,8 +11,8 @@
 #include "links.h"
 #include "watch.h"
 
-#define TRIAL_MS	2000	/* a machine may stand still for a moment */
-#define CALM_MS		5000
+#define CONNECT_TIMEOUT_MS	2000	/* a machine may stand still for a moment */
+#define RECOVERED_MS		5000
 /* For late replies. Real-time load on the peer can delay a receive queue by a second. */
 #define LATE_MS		200
 #define LATE_THOROUGH_MS 1200
@@ -22,9 +22,9 @@
 #define BIT(n)		(1ull << (n))
 
 static bool has_address = true;
-static struct link links[LINKS_MAX];
+static struct tcp_conn conns[TCP_CONNS_MAX];
 
-void watch_error(const char *fmt, ...)
+void log_kmsg_error(const char *fmt, ...)
 {
 	static const char head[] = "<3>vcs-dlmd: ";
 	char line[sizeof(head) + 256];
@@ -35,32 +35,32 @@ void watch_error(const char *fmt, ...)
 	vsnprintf(line + strlen(head), sizeof(line) - strlen(head), fmt, args);
 	va_end(args);
 	log_text(LOG_ERR, "%s", line + strlen(head));
-	file_put_text(line, "/dev/kmsg");
+	sysfs_write_str(line, "/dev/kmsg");
 }
 
-void watch_try(struct path *paths, size_t nr, size_t local, uint64_t who)
+void links_test_connect(struct link *links, size_t nr, size_t local, uint64_t targets)
 {
 	struct reach_node nodes[REACH_MAX];
 	size_t i, nr_tried = 0;
 	int err;
 
 	for (i = 0; i < nr; i++)
-		if (who & BIT(i))
-			nodes[nr_tried++].addr = paths[i].addr;
-	err = reach_probe(&paths[local].addr, nodes, nr_tried, TRIAL_MS);
+		if (targets & BIT(i))
+			nodes[nr_tried++].addr = links[i].addr;
+	err = reach_probe(&links[local].addr, nodes, nr_tried, CONNECT_TIMEOUT_MS);
 	has_address = err != -EADDRNOTAVAIL;
 	for (i = 0, nr_tried = 0; i < nr; i++)
-		if (who & BIT(i))
-			paths[i].reach = err && has_address ? REACH_ALL :
+		if (targets & BIT(i))
+			links[i].reach = err && has_address ? REACH_ALL :
 					 nodes[nr_tried++].reach;
 }
 
-bool watch_has_severe_loss(const struct path *path)
+bool link_has_severe_loss(const struct link *link)
 {
-	return path->loss >= LOSS_SEVERE;
+	return link->loss >= LOSS_SEVERE;
 }
 
-void watch_probe(struct path *paths, size_t nr, size_t local, struct witnesses *witnesses,
+void links_probe(struct link *links, size_t nr, size_t local, struct witnesses *witnesses,
 		 bool thorough)
 {
 	struct reach_node nodes[REACH_MAX], *node = nodes;
@@ -69,42 +69,42 @@ void watch_probe(struct path *paths, size_t nr, size_t local, struct witnesses *
 
 	for (i = 0; i < nr; i++)
 		if (i != local)
-			node++->addr = paths[i].addr;
+			node++->addr = links[i].addr;
 	if (witnesses->nr > REACH_MAX - nr)
 		witnesses->nr = REACH_MAX - nr;
 	memcpy(node, witnesses->nodes, witnesses->nr * sizeof(*node));
-	reach_measure_loss(&paths[local].addr, nodes, nr - 1 + witnesses->nr,
+	reach_measure_loss(&links[local].addr, nodes, nr - 1 + witnesses->nr,
 			   thorough ? LATE_THOROUGH_MS : LATE_MS);
 	memcpy(witnesses->nodes, node, witnesses->nr * sizeof(*node));
 
 	for (i = 0, node = nodes; i < nr; i++) {
 		if (i == local)
 			continue;
-		paths[i].loss = node++->loss;
+		links[i].loss = node++->loss;
 		/* Under such loss a trial would be slow, and its result random. */
-		if (watch_has_severe_loss(&paths[i]))
-			paths[i].reach = REACH_ALL;
+		if (link_has_severe_loss(&links[i]))
+			links[i].reach = REACH_ALL;
 		else
 			to_try |= BIT(i);
 	}
-	watch_try(paths, nr, local, to_try);
+	links_test_connect(links, nr, local, to_try);
 }
 
-const char *watch_why(const struct path *path)
+const char *link_probe_error(const struct link *link)
 {
-	if (watch_has_severe_loss(path))
+	if (link_has_severe_loss(link))
 		return "heavy packet loss: check the cables, switch ports and network cards";
 	if (!has_address)
 		return "this machine no longer has the address that its DLM uses";
-	return path->reach == REACH_NONE ?
+	return link->reach == REACH_NONE ?
 	       "no answer: is there a firewall, here, there, or on the way?" :
 	       "packets of full size get lost: is the MTU the same everywhere?";
 }
 
-static int find_links(sa_family_t family)
+static int dump_conns(sa_family_t family)
 {
 	static bool failed;
-	int nr = links_find(family, links, LINKS_MAX);
+	int nr = tcp_conns_dump(family, conns, TCP_CONNS_MAX);
 
 	if (nr < 0 && !failed)
 		log_text(LOG_WARNING,
@@ -114,159 +114,161 @@ static int find_links(sa_family_t family)
 }
 
 /* A connection stands still, or the DLM has none to send by. */
-static bool is_stuck(const struct path *path, int nr_links)
+static bool link_is_stuck(const struct link *link, int nr_conns)
 {
-	bool sends = false;
+	bool can_send = false;
 	int j;
 
-	for (j = 0; j < nr_links; j++) {
-		if (!ip_address_equal(&links[j].peer, &path->addr))
+	for (j = 0; j < nr_conns; j++) {
+		if (!ip_address_equal(&conns[j].peer, &link->addr))
 			continue;
-		if (links[j].stands)
+		if (conns[j].stalled)
 			return true;
-		sends |= links[j].sends;
+		can_send |= conns[j].used_for_tx;
 	}
-	return nr_links >= 0 && path->is_needed && !sends;
+	return nr_conns >= 0 && link->is_needed && !can_send;
 }
 
-static bool is_retransmitting(const struct path *path, int nr_links)
+static bool link_is_retransmitting(const struct link *link, int nr_conns)
 {
-	for (int j = 0; j < nr_links; j++)
-		if (links[j].retransmits && ip_address_equal(&links[j].peer, &path->addr))
+	for (int j = 0; j < nr_conns; j++)
+		if (conns[j].retransmitting && ip_address_equal(&conns[j].peer, &link->addr))
 			return true;
 	return false;
 }
 
-uint64_t watch_standing(struct path *paths, size_t nr, size_t local)
+uint64_t links_find_stalled(struct link *links, size_t nr, size_t local)
 {
-	int nr_links = find_links(paths[local].addr.ss_family);
-	uint64_t standing = 0;
+	int nr_conns = dump_conns(links[local].addr.ss_family);
+	uint64_t stalled = 0;
 	size_t i;
 
 	for (i = 0; i < nr; i++) {
-		if (is_stuck(&paths[i], nr_links))
-			standing |= BIT(i);
+		if (link_is_stuck(&links[i], nr_conns))
+			stalled |= BIT(i);
 		else
-			paths[i].missed = 0;
-		if (is_retransmitting(&paths[i], nr_links))
-			standing |= BIT(i);
+			links[i].missed = 0;
+		if (link_is_retransmitting(&links[i], nr_conns))
+			stalled |= BIT(i);
 	}
-	return standing;
+	return stalled;
 }
 
 /* TCP asks less and less often, and a firewall may have forgotten it. */
-static const char *judge_links(struct path *path, int nr_links)
+static const char *link_check_conns(struct link *link, int nr_conns)
 {
-	const char *why = NULL;
+	const char *reason = NULL;
 	int j;
 
-	for (j = 0; j < nr_links; j++) {
-		if (!links[j].stands || !ip_address_equal(&links[j].peer, &path->addr))
+	for (j = 0; j < nr_conns; j++) {
+		if (!conns[j].stalled || !ip_address_equal(&conns[j].peer, &link->addr))
 			continue;
 		/* TCP finds a smaller size by itself, if it has the time. */
-		if (path->reach == REACH_SMALL)
-			return watch_why(path);
-		path->zero_window = links[j].zero_window;
-		if (path->zero_window)
+		if (link->reach == REACH_SMALL)
+			return link_probe_error(link);
+		link->zero_window = conns[j].zero_window;
+		if (link->zero_window)
 			return "the DLM of that node does not read its messages";
-		if (!links[j].full)
-			turn_want(&path->turn);
-		why = "the connection stood still, and is made anew";
+		if (!conns[j].sndbuf_full)
+			token_request(&link->token);
+		reason = "the connection stood still, and is made anew";
 	}
-	return why;
+	return reason;
 }
 
-static bool has_network_fault(const struct path *path)
+static bool link_has_network_fault(const struct link *link)
 {
-	return path->reach != REACH_ALL || path->loss >= LOSS_SIGNIFICANT;
+	return link->reach != REACH_ALL || link->loss >= LOSS_SIGNIFICANT;
 }
 
-static void update_path_state(struct path *path, const char *why)
+static void link_update_state(struct link *link, const char *reason)
 {
-	bool network_ok = !has_network_fault(path);
+	bool network_ok = !link_has_network_fault(link);
 	uint64_t now = now_ms();
 
 	/* Paths are not watched while the cluster lacks quorum, and that time does not count. */
-	if (why && now - path->last_ms > 2 * CALM_MS)
-		path->since_ms = now;
-	if (why)
-		path->last_ms = now;
+	if (reason && now - link->last_ms > 2 * RECOVERED_MS)
+		link->since_ms = now;
+	if (reason)
+		link->last_ms = now;
 	/* No node has to go for a path that the first turn may mend. */
-	if (network_ok && path->turn.state != TURN_NONE && !path->had_turn)
-		path->since_ms = path->last_ms;
+	if (network_ok && link->token.state != TOKEN_NONE && !link->token_used)
+		link->since_ms = link->last_ms;
 	/* Another connection may stand still like the one before. */
-	if (why == path->broken || (!why && now - path->last_ms < CALM_MS))
+	if (reason == link->fault || (!reason && now - link->last_ms < RECOVERED_MS))
 		return;
-	if (why)
-		watch_error("filesystems wait for TCP port %d of node %u (%s): %s",
-			    REACH_PORT, path->nodeid, path->host, why);
+	if (reason)
+		log_kmsg_error("filesystems wait for TCP port %d of node %u (%s): %s",
+			       REACH_PORT, link->nodeid, link->host, reason);
 	else
 		log_text(LOG_NOTICE, "TCP port %d of node %u (%s) answers again",
-			 REACH_PORT, path->nodeid, path->host);
+			 REACH_PORT, link->nodeid, link->host);
 	/* The symptoms of a bad link vary. Only a repair restarts the timeout. */
-	if (!path->broken || network_ok) {
-		path->since_ms = now;
-		path->had_turn = false;
+	if (!link->fault || network_ok) {
+		link->since_ms = now;
+		link->token_used = false;
 	}
-	path->broken = why;
+	link->fault = reason;
 }
 
 /* At the first look the DLM may be about to connect. */
-static bool is_missing(const struct path *path)
+static bool link_lacks_conn(const struct link *link)
 {
-	return path->missed > 1;
+	return link->missed > 1;
 }
 
 /* Less and less often: a newer kernel makes no connection until it has something to send. */
-static bool is_to_wake(struct path *path)
+static bool link_note_missing_conn(struct link *link)
 {
-	if (++path->missed == 2)
+	if (++link->missed == 2)
 		log_text(LOG_NOTICE,
 			 "the DLM has no connection to node %u (%s), and is to make one",
-			 path->nodeid, path->host);
-	return is_missing(path) && !(path->missed & (path->missed - 1));
+			 link->nodeid, link->host);
+	return link_lacks_conn(link) && !(link->missed & (link->missed - 1));
 }
 
-void watch_judge(struct path *paths, size_t nr, size_t local, bool loss_delays_dlm)
+void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_dlm)
 {
-	int nr_links = find_links(paths[local].addr.ss_family);
-	struct path *path;
-	const char *why;
+	int nr_conns = dump_conns(links[local].addr.ss_family);
+	struct link *link;
+	const char *reason;
 
-	for (path = paths; path < paths + nr; path++) {
-		bool severe = watch_has_severe_loss(path);
+	for (link = links; link < links + nr; link++) {
+		bool severe = link_has_severe_loss(link);
 
-		if (path == &paths[local])
+		if (link == &links[local])
 			continue;
-		path->zero_window = false;
-		why = path->reach == REACH_NONE ? watch_why(path) : judge_links(path, nr_links);
-		path->delayed_by_loss = severe && (why || is_retransmitting(path, nr_links));
+		link->zero_window = false;
+		reason = link->reach == REACH_NONE ? link_probe_error(link) :
+						     link_check_conns(link, nr_conns);
+		link->delayed_by_loss = severe &&
+					(reason || link_is_retransmitting(link, nr_conns));
 		/*
 		 * Under loss, short stalls move from one connection to the next and add up. So
 		 * every lossy path counts as broken for as long as any of them delays the DLM.
 		 */
-		update_path_state(path, path->delayed_by_loss || (severe && loss_delays_dlm) ?
-					watch_why(path) : why);
-		if (why || !is_stuck(path, nr_links))
-			path->missed = 0;
-		else if (is_to_wake(path))
-			turn_want(&path->turn);
+		link_update_state(link, link->delayed_by_loss || (severe && loss_delays_dlm) ?
+					link_probe_error(link) : reason);
+		if (reason || !link_is_stuck(link, nr_conns))
+			link->missed = 0;
+		else if (link_note_missing_conn(link))
+			token_request(&link->token);
 	}
 }
 
-uint64_t watch_lossy(const struct path *paths, size_t nr, size_t local)
+uint64_t links_find_lossy(const struct link *links, size_t nr, size_t local)
 {
 	uint64_t lossy = 0;
 
 	for (size_t i = 0; i < nr; i++)
-		if (i != local && paths[i].loss >= LOSS_SIGNIFICANT)
+		if (i != local && links[i].loss >= LOSS_SIGNIFICANT)
 			lossy |= BIT(i);
 	return lossy;
 }
 
 /* One good path clears the local link. Without one, two bad paths point to it. */
-uint64_t watch_suspects(const struct path *paths, size_t nr, size_t local,
-			const struct witnesses *witnesses)
+uint64_t links_find_suspects(const struct link *links, size_t nr, size_t local,
+			     const struct witnesses *witnesses)
 {
 	uint64_t faulty = 0, not_reading = 0;
 	unsigned int good = 0, bad = 0;
@@ -275,9 +277,9 @@ uint64_t watch_suspects(const struct path *paths, size_t nr, size_t local,
 	for (i = 0; i < nr; i++) {
 		if (i == local)
 			continue;
-		if (paths[i].zero_window)
+		if (links[i].zero_window)
 			not_reading |= BIT(i);
-		if (has_network_fault(&paths[i])) {
+		if (link_has_network_fault(&links[i])) {
 			faulty |= BIT(i);
 			bad++;
 		} else {
@@ -296,37 +298,39 @@ uint64_t watch_suspects(const struct path *paths, size_t nr, size_t local,
 }
 
 /* The DLM connects anew when any connection with that node breaks. False: there is none. */
-static bool end_links(const struct path *path, int nr_links)
+static bool link_reset_conns(const struct link *link, int nr_conns)
 {
-	const struct link *link;
+	const struct tcp_conn *conn;
 	bool any = false;
 
-	for (link = links; link < links + nr_links; link++) {
-		if (!ip_address_equal(&link->peer, &path->addr))
+	for (conn = conns; conn < conns + nr_conns; conn++) {
+		if (!ip_address_equal(&conn->peer, &link->addr))
 			continue;
-		if (link->stands ? !link->full && path->reach == REACH_ALL : is_missing(path))
-			links_end(link);
+		if (conn->stalled ? !conn->sndbuf_full && link->reach == REACH_ALL :
+				    link_lacks_conn(link))
+			tcp_conn_reset(conn);
 		any = true;
 	}
 	return any;
 }
 
-void watch_renew(struct path *paths, size_t nr, size_t local)
+void links_reconnect(struct link *links, size_t nr, size_t local)
 {
 	struct sockaddr_storage peers[REACH_MAX];
 	size_t nr_peers = 0;
-	struct path *path;
-	int nr_links;
+	struct link *link;
+	int nr_conns;
 
-	for (path = paths; path < paths + nr; path++) {
-		if (!turn_use(&path->turn, now_ms()))
+	for (link = links; link < links + nr; link++) {
+		if (!token_use(&link->token, now_ms()))
 			continue;
-		path->had_turn = true;
+		link->token_used = true;
 		/* The turn of the other end may have mended the path. */
-		nr_links = find_links(paths[local].addr.ss_family);
-		if (is_stuck(path, nr_links) && !end_links(path, nr_links) && is_missing(path))
-			peers[nr_peers++] = path->addr;
+		nr_conns = dump_conns(links[local].addr.ss_family);
+		if (link_is_stuck(link, nr_conns) && !link_reset_conns(link, nr_conns) &&
+		    link_lacks_conn(link))
+			peers[nr_peers++] = link->addr;
 	}
 	if (nr_peers)
-		links_knock(&paths[local].addr, peers, nr_peers);
+		tcp_trigger_reconnect(&links[local].addr, peers, nr_peers);
 }

@@ -66,14 +66,14 @@ static struct process *start_with_state(char *option, struct handover *h)
 			     (char *[]){ "vcs-dlmd", "-f", option, fd, CLUSTER, NULL }, NULL);
 }
 
-void __wrap_handover_become(struct handover *h, const char *cluster, const int *fds, size_t nr_fds)
+void __wrap_handover_exec(struct handover *h, const char *cluster, const int *fds, size_t nr_fds)
 {
 	struct process *old = process_current(), *trial;
 	struct node *node = current_node();
 
 	fflush(h->file);
 	trial = start_with_state("--try", h);
-	if (!task_await(has_exited, trial, TRIAL_NS) || trial->status || h->broken)
+	if (!task_await(has_exited, trial, TRIAL_NS) || trial->status || h->failed)
 		model_fail("node %u: a new vcs-dlmd cannot read the state", node->nodeid);
 	if (random_chance(200)) {
 		node_log(node, "exec() fails, and the old vcs-dlmd continues");

@@ -103,7 +103,7 @@ static bool write_gfs2(struct gfs2 *fs, const char *file, const char *text)
 	return true;
 }
 
-bool file_put(const void *data, size_t len, const char *fmt, ...)
+bool sysfs_write(const void *data, size_t len, const char *fmt, ...)
 {
 	struct node *node = current_node();
 	char path[PATH_LEN], text[32] = "";
@@ -129,17 +129,17 @@ bool file_put(const void *data, size_t len, const char *fmt, ...)
 	return !at.fs || write_gfs2(at.fs, at.file, text);
 }
 
-bool file_put_text(const char *text, const char *path)
+bool sysfs_write_str(const char *text, const char *path)
 {
-	return file_put(text, strlen(text), "%s", path);
+	return sysfs_write(text, strlen(text), "%s", path);
 }
 
-bool file_put_number(int64_t number, const char *folder, const char *file)
+bool sysfs_write_int(int64_t number, const char *folder, const char *file)
 {
 	char text[24];
 
-	return file_put(text, snprintf(text, sizeof(text), "%" PRId64, number),
-			"%s/%s", folder, file);
+	return sysfs_write(text, snprintf(text, sizeof(text), "%" PRId64, number),
+			   "%s/%s", folder, file);
 }
 
 static void read_gfs2(const struct gfs2 *fs, const char *file, char *text, size_t size)
@@ -159,7 +159,7 @@ static void read_gfs2(const struct gfs2 *fs, const char *file, char *text, size_
 		snprintf(text, size, "%d\n", fs->journal);
 }
 
-void file_get(char *text, size_t size, const char *folder, const char *file)
+void sysfs_read(char *text, size_t size, const char *folder, const char *file)
 {
 	char path[PATH_LEN + 32];
 	struct at at;
@@ -191,17 +191,17 @@ static bool exists(const char *path)
 }
 
 /* The lookup may fail for lack of memory. */
-bool file_exists(const char *path)
+bool sysfs_exists(const char *path)
 {
 	return exists(path) && !(look_up(path).fs && random_chance(libvcs_failure_rate));
 }
 
-bool file_may_exist(const char *path)
+bool sysfs_may_exist(const char *path)
 {
 	return exists(path);
 }
 
-bool folder_make(const char *path)
+bool sysfs_mkdir(const char *path)
 {
 	struct dlm *dlm = &current_node()->dlm;
 	struct at at;
@@ -230,7 +230,7 @@ static void check_forgets(const struct node *node, const struct node *other)
 			   node->nodeid, other->nodeid);
 }
 
-bool folder_drop(const char *path)
+bool sysfs_rmdir(const char *path)
 {
 	struct at at;
 
@@ -250,8 +250,8 @@ bool folder_drop(const char *path)
 	return true;
 }
 
-bool folder_each(const char *path, void (*fn)(const char *name, void *arg),
-		 void *arg)
+bool sysfs_for_each_dir(const char *path, void (*fn)(const char *name, void *arg),
+			void *arg)
 {
 	struct dlm *dlm = &current_node()->dlm;
 	struct at at = look_up(path);
@@ -273,7 +273,7 @@ bool folder_each(const char *path, void (*fn)(const char *name, void *arg),
 }
 
 /* The result is only displayed, so the model need not produce it. */
-enum stall health_sample(const char *cluster)
+enum stall fs_health_sample(const char *cluster)
 {
 	return STALL_NONE;
 }

@@ -151,18 +151,18 @@ void locks_write(struct file *device, const void *data)
 /* The programs */
 
 /* Each lock belongs to a new process, which holds nothing while it waits. */
-bool process_locks(dev_t device, uint64_t until_ms,
-		   void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
+bool proc_for_each_lock(dev_t device, uint64_t until_ms,
+			void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
 {
 	return true;
 }
 
-bool process_kill_is_close(void)
+bool kernel_reports_kill_as_close(void)
 {
 	return true;
 }
 
-uid_t process_user(unsigned int pid)
+uid_t proc_get_uid(unsigned int pid)
 {
 	return pid % 3;
 }

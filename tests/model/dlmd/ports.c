@@ -14,7 +14,7 @@
 
 static struct way {
 	bool closed;
-	bool stands;		/* the connection is stalled */
+	bool stalled;		/* the connection is stalled */
 	bool reset_lost;	/* only the peer of the resetting node is stalled */
 	bool is_missing;	/* there is no connection */
 	const struct node *ender;	/* the node that reset it last */
@@ -38,13 +38,13 @@ bool port_passes(const struct node *a, const struct node *b)
 {
 	const struct way *w = path_between(a, b);
 
-	return !w->closed && !w->stands && !w->is_missing &&
+	return !w->closed && !w->stalled && !w->is_missing &&
 	       let_in[a - nodes][b - nodes] && let_in[b - nodes][a - nodes];
 }
 
 bool port_stands(const struct node *a, const struct node *b)
 {
-	return path_between(a, b)->stands;
+	return path_between(a, b)->stalled;
 }
 
 void port_close(struct node *a, struct node *b)
@@ -52,8 +52,8 @@ void port_close(struct node *a, struct node *b)
 	if (a == b)
 		return;
 	node_log(a, "DLM port blocked to node %u", b->nodeid);
-	*path_between(a, b) = (struct way){ .closed = true, .stands = random_chance(700) };
-	path_between(a, b)->is_missing = !path_between(a, b)->stands;
+	*path_between(a, b) = (struct way){ .closed = true, .stalled = random_chance(700) };
+	path_between(a, b)->is_missing = !path_between(a, b)->stalled;
 }
 
 /* A firewall has lost its connection state. */
@@ -63,7 +63,7 @@ void port_forget(const struct node *node)
 
 	for_each_node(other)
 		if (other != node)
-			path_between(node, other)->stands = true;
+			path_between(node, other)->stalled = true;
 }
 
 void ports_open(void)
@@ -87,12 +87,12 @@ static bool is_listening(const struct node *node, const struct node *other)
 	return false;
 }
 
-void callers_refuse_strangers(void)
+void port_filter_attach(void)
 {
 	memset(let_in[current_node() - nodes], 0, sizeof(*let_in));
 }
 
-void callers_let_in(const struct sockaddr_storage *node)
+void port_filter_allow(const struct sockaddr_storage *node)
 {
 	let_in[current_node() - nodes][node_at(node) - nodes] = true;
 }
@@ -145,10 +145,10 @@ static bool have_connection(const struct node *a, const struct node *b)
 
 static bool stands_at(const struct way *w, const struct node *node)
 {
-	return w->stands && !(w->reset_lost && w->ender == node);
+	return w->stalled && !(w->reset_lost && w->ender == node);
 }
 
-int links_find(sa_family_t family, struct link *links, size_t max)
+int tcp_conns_dump(sa_family_t family, struct tcp_conn *links, size_t max)
 {
 	struct node *node = current_node(), *other;
 	size_t nr = 0;
@@ -160,10 +160,10 @@ int links_find(sa_family_t family, struct link *links, size_t max)
 		if (nr == max || path_between(node, other)->is_missing ||
 		    !have_connection(node, other))
 			continue;
-		links[nr] = (struct link){
+		links[nr] = (struct tcp_conn){
 			.peer.ss_family = family,
-			.sends = true,
-			.stands = stands_at(path_between(node, other), node),
+			.used_for_tx = true,
+			.stalled = stands_at(path_between(node, other), node),
 		};
 		in->sin_addr.s_addr = htonl(0x0a000000 + other->nodeid);
 		nr++;
@@ -172,7 +172,7 @@ int links_find(sa_family_t family, struct link *links, size_t max)
 }
 
 /* The DLM reconnects, and stalls again if the port is still closed. */
-int links_end(const struct link *link)
+int tcp_conn_reset(const struct tcp_conn *link)
 {
 	const struct node *node = current_node(), *other = node_at(&link->peer);
 	struct way *w = path_between(node, other);
@@ -184,12 +184,12 @@ int links_end(const struct link *link)
 	w->ended_ns = task_now();
 	task_sleep(RESET_NS);
 	w->reset_lost = !w->closed && !w->reset_lost && random_chance(300);
-	w->stands = w->closed || w->reset_lost;
+	w->stalled = w->closed || w->reset_lost;
 	return 0;
 }
 
-void links_knock(const struct sockaddr_storage *from, const struct sockaddr_storage *peers,
-		 size_t nr)
+void tcp_trigger_reconnect(const struct sockaddr_storage *from,
+			   const struct sockaddr_storage *peers, size_t nr)
 {
 	task_sleep(SECOND);
 	for (; nr; nr--, peers++)

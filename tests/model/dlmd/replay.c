@@ -23,11 +23,11 @@ const char *layout_read(struct layout *layout, struct disk *disk)
 	return layout->unreadable ? "the superblock cannot be read" : NULL;
 }
 
-const char *replay(struct disk *disk, uint64_t used, struct replayed *replayed)
+const char *gfs2_replay_unused(struct disk *disk, uint64_t used, struct replay_stats *replayed)
 {
 	unsigned int seconds = random_chance(200) ? 15 : 0;
 
-	*replayed = (struct replayed){ 0 };
+	*replayed = (struct replay_stats){ 0 };
 	while (seconds--) {
 		task_sleep(SECOND);
 		disk->progress(disk->arg);

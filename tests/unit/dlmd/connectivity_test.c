@@ -202,12 +202,12 @@ static int connect_there(void)
 	return fd;
 }
 
-static int standing(struct link *link)
+static int standing(struct tcp_conn *link)
 {
-	return links_find(AF_INET, link, 1) && link->stands;
+	return tcp_conns_dump(AF_INET, link, 1) && link->stalled;
 }
 
-static int await_standing(struct link *link)
+static int await_standing(struct tcp_conn *link)
 {
 	int i;
 
@@ -220,7 +220,7 @@ static int await_standing(struct link *link)
 static void test_connection_stands_still(void **state)
 {
 	struct sockaddr_storage to = address(THERE, 0);
-	struct link link;
+	struct tcp_conn link;
 	int fd;
 
 	listen_there(THERE);
@@ -231,8 +231,8 @@ static void test_connection_stands_still(void **state)
 	assert_in_range(await_standing(&link), 5, 30);
 	run(there, "ip rule del pref 5");
 	assert_memory_equal(&link.peer, &to, sizeof(to));
-	assert_false(link.full);
-	assert_int_equal(links_end(&link), 0);
+	assert_false(link.sndbuf_full);
+	assert_int_equal(tcp_conn_reset(&link), 0);
 	assert_int_equal(send(fd, "", 1, MSG_NOSIGNAL), -1);
 	assert_int_equal(errno, ECONNABORTED);
 	assert_int_equal(standing(&link), 0);
@@ -242,18 +242,18 @@ static void test_connection_stands_still(void **state)
 /* A firewall of this machine, or a missing route: nothing is sent, so nothing is sent again. */
 static void test_nothing_leaves(void **state)
 {
-	struct link link;
+	struct tcp_conn link;
 	int fd;
 
 	listen_there(THERE);
 	fd = connect_there();
-	assert_int_equal(links_find(AF_INET, &link, 1), 1);
-	assert_true(link.sends);
+	assert_int_equal(tcp_conns_dump(AF_INET, &link, 1), 1);
+	assert_true(link.used_for_tx);
 	run(here, "ip rule add pref 5 ipproto tcp dport 21064 blackhole && ip route flush cache");
 	assert_int_equal(send(fd, "", 1, 0), 1);
 	assert_in_range(await_standing(&link), 5, 49);
 	run(here, "ip rule del pref 5");
-	assert_int_equal(links_end(&link), 0);
+	assert_int_equal(tcp_conn_reset(&link), 0);
 	close(fd);
 }
 
@@ -264,7 +264,7 @@ static void test_knock_ends_with_a_reset(void **state)
 	int fd;
 
 	listen_there(THERE);
-	links_knock(&from, &to, 1);
+	tcp_trigger_reconnect(&from, &to, 1);
 	fd = accept(dlm, NULL, NULL);
 	assert_int_equal(recv(fd, &byte, 1, 0), -1);
 	assert_int_equal(errno, ECONNRESET);
@@ -283,21 +283,21 @@ static int connect_unanswered(void)
 }
 
 /* The other end claims no turn. */
-static void judge_and_renew(struct path paths[2])
+static void judge_and_renew(struct link paths[2])
 {
-	watch_judge(paths, 2, 0, false);
-	turn_hear(&paths[1].turn, true, false);
-	watch_renew(paths, 2, 0);
+	links_update(paths, 2, 0, false);
+	token_update(&paths[1].token, true, false);
+	links_reconnect(paths, 2, 0);
 }
 
 /* The DLM waits for room in the buffer. */
 static void test_full_connection(void **state)
 {
-	struct path paths[] = {
+	struct link paths[] = {
 		{ .addr = address(HERE, 0) }, { .addr = address(THERE, 0), .reach = REACH_ALL },
 	};
 	static const char data[4096];
-	struct link link;
+	struct tcp_conn link;
 	int fd;
 
 	fd = connect_unanswered();
@@ -305,24 +305,24 @@ static void test_full_connection(void **state)
 		;
 	assert_in_range(await_standing(&link), 5, 30);
 	run(there, "ip rule del pref 5");
-	assert_true(link.full);
+	assert_true(link.sndbuf_full);
 	/* A newer DLM would not notice its end. */
 	judge_and_renew(paths);
-	assert_non_null(paths[1].broken);
-	assert_int_equal(links_find(AF_INET, &link, 1), 1);
-	assert_int_equal(links_end(&link), 0);
+	assert_non_null(paths[1].fault);
+	assert_int_equal(tcp_conns_dump(AF_INET, &link, 1), 1);
+	assert_int_equal(tcp_conn_reset(&link), 0);
 	close(fd);
 }
 
 /* The peer acknowledges every window probe, so TCP counts no retransmission. */
 static void test_peer_does_not_read(void **state)
 {
-	struct path paths[] = {
+	struct link paths[] = {
 		{ .addr = address(HERE, 0) }, { .addr = address(THERE, 0), .reach = REACH_ALL },
 	};
 	static const struct witnesses none;
 	static const char data[4096];
-	struct link link;
+	struct tcp_conn link;
 	int fd;
 
 	listen_there(THERE);
@@ -332,10 +332,10 @@ static void test_peer_does_not_read(void **state)
 	await(here, "ss -Hto | grep -q persist");
 	assert_in_range(await_standing(&link), 0, 49);
 	judge_and_renew(paths);
-	assert_non_null(paths[1].broken);
-	assert_int_equal(watch_suspects(paths, 2, 0, &none), 1 << 1);
-	assert_int_equal(links_find(AF_INET, &link, 1), 1);
-	assert_int_equal(links_end(&link), 0);
+	assert_non_null(paths[1].fault);
+	assert_int_equal(links_find_suspects(paths, 2, 0, &none), 1 << 1);
+	assert_int_equal(tcp_conns_dump(AF_INET, &link, 1), 1);
+	assert_int_equal(tcp_conn_reset(&link), 0);
 	close(fd);
 }
 
@@ -371,7 +371,7 @@ static void test_connection_is_not_made(void **state)
 	struct sockaddr_storage to = address("10.9.0.3", REACH_PORT);
 	struct sockaddr_storage addr = address("10.9.0.3", 0);
 	int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
-	struct link link;
+	struct tcp_conn link;
 
 	run(here, "ip neigh replace 10.9.0.3 lladdr 02:00:00:00:00:03 dev va");
 	assert_int_equal(connect(fd, (struct sockaddr *)&to, sizeof(to)), -1);
@@ -383,7 +383,7 @@ static void test_connection_is_not_made(void **state)
 /* The DLM there has given up the connection by which it sent; that of this end is still there. */
 static void test_connection_is_missing(void **state)
 {
-	struct path paths[] = {
+	struct link paths[] = {
 		{ .addr = address(THERE, 0) },
 		{ .addr = address(HERE, 0), .reach = REACH_ALL, .is_needed = true },
 	};
@@ -393,9 +393,9 @@ static void test_connection_is_missing(void **state)
 	fd = connect_there();
 	accepted = accept(dlm, NULL, NULL);
 	assert_int_equal(setns(there, CLONE_NEWNET), 0);
-	assert_int_equal(watch_standing(paths, 2, 0), 1 << 1);
+	assert_int_equal(links_find_stalled(paths, 2, 0), 1 << 1);
 	assert_int_equal(send(accepted, "", 1, 0), 1);
-	assert_int_equal(watch_standing(paths, 2, 0), 0);
+	assert_int_equal(links_find_stalled(paths, 2, 0), 0);
 	close(fd);
 	close(accepted);
 
@@ -413,44 +413,44 @@ static void test_connection_is_missing(void **state)
 
 static void test_ends_take_turns(void **state)
 {
-	struct turn first = { 0 }, second = { 0 };
+	struct reset_token first = { 0 }, second = { 0 };
 
-	turn_want(&first);
-	turn_want(&second);
-	turn_hear(&first, true, false);
-	turn_hear(&second, true, true);
-	assert_false(turn_use(&second, 0));
-	assert_true(turn_use(&first, 0));
-	assert_false(turn_use(&first, 0));
+	token_request(&first);
+	token_request(&second);
+	token_update(&first, true, false);
+	token_update(&second, true, true);
+	assert_false(token_use(&second, 0));
+	assert_true(token_use(&first, 0));
+	assert_false(token_use(&first, 0));
 
-	turn_start_round(&first);
-	turn_start_round(&second);
-	assert_true(turn_claims(&first, 1500));
-	assert_false(turn_claims(&second, 1500));
+	token_start_recovery(&first);
+	token_start_recovery(&second);
+	assert_true(token_is_claimed(&first, 1500));
+	assert_false(token_is_claimed(&second, 1500));
 
-	turn_want(&second);
-	assert_false(turn_claims(&first, TURN_MS));
-	turn_hear(&second, true, false);
-	assert_true(turn_use(&second, TURN_MS));
+	token_request(&second);
+	assert_false(token_is_claimed(&first, TOKEN_HOLD_MS));
+	token_update(&second, true, false);
+	assert_true(token_use(&second, TOKEN_HOLD_MS));
 }
 
 static void test_waiting_for_turn_is_not_overdue(void **state)
 {
-	struct path paths[] = {
+	struct link paths[] = {
 		{ .addr = address(HERE, 0) }, { .addr = address(THERE, 0), .reach = REACH_ALL },
 	};
-	struct link link;
+	struct tcp_conn link;
 	int fd;
 
 	fd = connect_unanswered();
 	assert_int_equal(send(fd, "", 1, 0), 1);
 	assert_in_range(await_standing(&link), 5, 30);
-	watch_judge(paths, 2, 0, false);
+	links_update(paths, 2, 0, false);
 	paths[1].since_ms = 0;
 	judge_and_renew(paths);
 	run(there, "ip rule del pref 5");
 	assert_int_equal(paths[1].since_ms, paths[1].last_ms);
-	assert_int_equal(links_find(AF_INET, &link, 1), 0);
+	assert_int_equal(tcp_conns_dump(AF_INET, &link, 1), 0);
 	close(fd);
 }
 
@@ -465,11 +465,11 @@ static void test_only_nodes_may_call(void **state)
 	listen_there(THERE);
 	if (!fork()) {
 		setns(there, CLONE_NEWNET);
-		callers_refuse_strangers();
+		port_filter_attach();
 		setns(here, CLONE_NEWNET);
 		if (try(HERE, THERE) != REACH_NONE)
 			_exit(1);
-		callers_let_in(&node);
+		port_filter_allow(&node);
 		_exit(try(HERE, THERE) == REACH_ALL ? 0 : 2);
 	}
 	assert_true(wait(&status) > 0 && WIFEXITED(status));

@@ -15,7 +15,7 @@ struct vcs_message {
 static uint32_t quorum, fenced, votes_of_first = 1;
 static uint64_t lossy;
 
-void give_up(const char *space, const char *why)
+void fatal_error(const char *space, const char *why)
 {
 	fail_msg("%s", why);
 	abort();
@@ -87,7 +87,7 @@ struct sockaddr_storage vcs_message_address(const struct vcs_message *message, e
 	return (struct sockaddr_storage){ 0 };
 }
 
-static const struct path nodes[NODES] = {
+static const struct link nodes[NODES] = {
 	{ .incarnation = 1, .nodeid = 1 },
 	{ .incarnation = 2, .nodeid = 2 },
 	{ .incarnation = 3, .nodeid = 3 },
@@ -100,7 +100,7 @@ static uint32_t expel_on_all(const uint64_t *broken, const uint64_t *due)
 
 	fenced = 0;
 	for (local = 0; local < NODES; local++)
-		expel(nodes, NODES, local, broken, due, 0, lossy);
+		evict_partitioned(nodes, NODES, local, broken, due, 0, lossy);
 	return fenced;
 }
 
@@ -126,11 +126,11 @@ static void test_deadlock_costs_no_quorum(void **state)
 {
 	fenced = 0;
 	quorum = 3;
-	expel_deadlocked(nodes, NODES, 0, 2);
-	expel_deadlocked(nodes, 1, 0, 0);
+	evict_deadlocked(nodes, NODES, 0, 2);
+	evict_deadlocked(nodes, 1, 0, 0);
 	assert_int_equal(fenced, 0);
 	quorum = 2;
-	expel_deadlocked(nodes, NODES, 0, 2);
+	evict_deadlocked(nodes, NODES, 0, 2);
 	assert_int_equal(fenced, 1 << 3);
 }
 

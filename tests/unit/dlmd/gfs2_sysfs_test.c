@@ -38,7 +38,7 @@ void log_text(int priority, const char *fmt, ...)
 }
 
 /* Every second read fails. */
-void __wrap_file_get(char *text, size_t size, const char *folder, const char *file)
+void __wrap_sysfs_read(char *text, size_t size, const char *folder, const char *file)
 {
 	assert_true(reads < 1000);
 	if (reads++ % 2 || fs.unreadable)
@@ -53,74 +53,76 @@ void __wrap_file_get(char *text, size_t size, const char *folder, const char *fi
 		snprintf(text, size, "%d\n", strcmp(file, "withdraw") ? fs.blocked : fs.withdrawn);
 }
 
-bool __wrap_file_may_exist(const char *path)
+bool __wrap_sysfs_may_exist(const char *path)
 {
 	return path;
 }
 
-bool __wrap_file_put_number(int64_t number, const char *folder, const char *file)
+bool __wrap_sysfs_write_int(int64_t number, const char *folder, const char *file)
 {
 	return number >= 0 && folder && file;
 }
 
-bool __wrap_file_put(const void *data, size_t len, const char *fmt, ...)
+bool __wrap_sysfs_write(const void *data, size_t len, const char *fmt, ...)
 {
 	return record("%s=%.*s ", strrchr(fmt, '/') + 1, (int)len, (const char *)data);
 }
 
-bool __wrap_folder_make(const char *path)
+bool __wrap_sysfs_mkdir(const char *path)
 {
 	return record("+%s ", strrchr(path, '/') + 1);
 }
 
-bool __wrap_folder_drop(const char *path)
+bool __wrap_sysfs_rmdir(const char *path)
 {
 	return record("-%s ", strrchr(path, '/') + 1);
 }
 
-static enum dlm_locks locks_of(struct gfs2 state)
+static enum gfs2_lock_state locks_of(struct gfs2 state)
 {
 	fs = state;
-	return dlm_look_at_locks("alpha", "data");
+	return gfs2_check_locks("alpha", "data");
 }
 
 static void test_who_has_seen_all_replayed(void **state)
 {
-	assert_int_equal(locks_of((struct gfs2){ .checked = true }), DLM_REPLAYED);
-	assert_int_equal(locks_of((struct gfs2){ .checked = true, .blocked = true }), DLM_BLOCKED);
-	assert_int_equal(locks_of((struct gfs2){ .checked = true, .withdrawn = true }), DLM_FREE);
-	assert_int_equal(locks_of((struct gfs2){ .no_journal = true }), DLM_BLOCKED);
-	assert_int_equal(locks_of((struct gfs2){ .checked = false }), DLM_FREE);
+	assert_int_equal(locks_of((struct gfs2){ .checked = true }), GFS2_LOCKS_RECOVERED);
+	assert_int_equal(locks_of((struct gfs2){ .checked = true, .blocked = true }),
+			 GFS2_LOCKS_BLOCKED);
+	assert_int_equal(locks_of((struct gfs2){ .checked = true, .withdrawn = true }),
+			 GFS2_LOCKS_UNBLOCKED);
+	assert_int_equal(locks_of((struct gfs2){ .no_journal = true }), GFS2_LOCKS_BLOCKED);
+	assert_int_equal(locks_of((struct gfs2){ .checked = false }), GFS2_LOCKS_UNBLOCKED);
 }
 
 static void test_who_may_be_unblocked(void **state)
 {
 	fs = (struct gfs2){ .blocked = true };
-	assert_true(dlm_awaits_journals("alpha", "data"));
-	dlm_thaw("alpha", "data");
+	assert_true(gfs2_waits_for_replay("alpha", "data"));
+	gfs2_thaw_glocks("alpha", "data");
 	assert_string_equal(actions, "");
 	fs.no_journal = true;
-	assert_false(dlm_awaits_journals("alpha", "data"));
+	assert_false(gfs2_waits_for_replay("alpha", "data"));
 }
 
 static void test_who_replays(void **state)
 {
 	fs = (struct gfs2){ .checked = true };
-	assert_true(dlm_replay("alpha", "data", 1));
+	assert_true(gfs2_start_replay("alpha", "data", 1));
 	fs.spectator = true;
-	assert_false(dlm_replay("alpha", "data", 1));
-	assert_false(dlm_replays("alpha", "data"));
+	assert_false(gfs2_start_replay("alpha", "data", 1));
+	assert_false(gfs2_in_remote_withdraw("alpha", "data"));
 	fs.remote_withdraw = true;
-	assert_true(dlm_replays("alpha", "data"));
+	assert_true(gfs2_in_remote_withdraw("alpha", "data"));
 }
 
 static void test_log_names_unreadable_file(void **state)
 {
 	fs = (struct gfs2){ .withdrawn = true };
-	assert_true(dlm_is_withdrawn("alpha", "data"));
+	assert_true(gfs2_is_withdrawn("alpha", "data"));
 	assert_string_equal(logged, "");
 	fs.unreadable = true;
-	assert_true(dlm_is_withdrawn("alpha", "data"));
+	assert_true(gfs2_is_withdrawn("alpha", "data"));
 	assert_non_null(strstr(logged, "/sys/fs/gfs2/alpha:data/withdraw: cannot be read"));
 }
 
@@ -128,11 +130,11 @@ static void test_log_names_unreadable_file(void **state)
 static void test_journal_in_use(void **state)
 {
 	fs = (struct gfs2){ .journal = 12 };
-	assert_int_equal(dlm_journal("alpha", "data"), 12);
+	assert_int_equal(gfs2_get_jid("alpha", "data"), 12);
 	fs.journal = -1;
-	assert_int_equal(dlm_journal("alpha", "data"), DLM_JOURNAL_UNKNOWN);
+	assert_int_equal(gfs2_get_jid("alpha", "data"), JID_UNKNOWN);
 	fs = (struct gfs2){ .spectator = true };
-	assert_int_equal(dlm_journal("alpha", "data"), DLM_JOURNAL_NONE);
+	assert_int_equal(gfs2_get_jid("alpha", "data"), JID_NONE);
 }
 
 /* Node 2 stays, 3 has rejoined, 4 has withdrawn (Linux 6.18), and 5 is no longer a member. */
@@ -146,7 +148,7 @@ static void test_member_directories(void **state)
 	};
 
 	*actions = '\0';
-	assert_true(dlm_start("data", &(struct dlm_members){ old, 3 }, &change));
+	assert_true(dlm_ls_start("data", &(struct dlm_members){ old, 3 }, &change));
 	assert_string_equal(actions, "+data +4 release_recover=1 -4 +5 -5 -3 +3 ");
 }
 
@@ -176,7 +178,8 @@ static const char *deliver_uevent(const char *text, uint32_t sender)
 	will_return(__wrap_recvfrom, text);
 	will_return(__wrap_recvfrom, sender);
 	will_return(__wrap_recvfrom, NULL);
-	assert_true(uevent_take(0, "alpha", &(struct uevent_ops){ .replayed = on_replayed }));
+	assert_true(
+		uevent_dispatch(0, "alpha", &(struct uevent_ops){ .replay_done = on_replayed }));
 	return actions;
 }
 

@@ -27,10 +27,10 @@ static void write_state(struct handover *h)
 {
 	struct state state = told;
 
-	if (!handover_write(h))
+	if (!handover_open_save(h))
 		abort();
-	PASS(h, state.number);
-	PASS(h, state.text);
+	TRANSFER(h, state.number);
+	TRANSFER(h, state.text);
 	fflush(h->file);
 }
 
@@ -38,10 +38,10 @@ static bool is_whole(int fd, struct state *state)
 {
 	struct handover h;
 
-	handover_read(&h, fd);
-	PASS(&h, state->number);
-	PASS(&h, state->text);
-	return handover_is_whole(&h);
+	handover_open_load(&h, fd);
+	TRANSFER(&h, state->number);
+	TRANSFER(&h, state->text);
+	return handover_is_complete(&h);
 }
 
 static bool read_state(int fd)
@@ -92,9 +92,9 @@ static void other_layout_test(void **state)
 	struct state of_then = told, read;
 	struct handover h;
 
-	assert_true(handover_write(&h));
-	PASS(&h, of_then.text);
-	PASS(&h, of_then.number);
+	assert_true(handover_open_save(&h));
+	TRANSFER(&h, of_then.text);
+	TRANSFER(&h, of_then.number);
 	fflush(h.file);
 	assert_false(is_whole(dup(fileno(h.file)), &read));
 	fclose(h.file);
@@ -109,9 +109,9 @@ static int hand_over(const char *trial)
 
 	if (!pid) {
 		setenv("TRIAL", trial, 1);
-		handover_start();
+		handover_init();
 		write_state(&h);
-		handover_become(&h, "alpha", fds, 1);
+		handover_exec(&h, "alpha", fds, 1);
 		/* What it keeps is closed when something else is executed. */
 		_exit(fcntl(fds[0], F_GETFD) == FD_CLOEXEC ? GOES_ON : 1);
 	}

@@ -39,13 +39,13 @@ static void test_journal_is_forgotten_with_its_mount(void **state)
 	start_round(0xa, 1);
 	assert_true(journal_map_announce(&map, NULL, 2));
 	start_round(0xa, 1);
-	assert_false(map.announcement_due);
+	assert_false(map.announce_pending);
 	assert_shown("journal data 000000000000000a 2\n");
 
 	start_round(0xa, 5);
-	assert_true(map.announcement_due);
+	assert_true(map.announce_pending);
 	assert_shown("");
-	assert_true(journal_map_announce(&map, NULL, DLM_JOURNAL_NONE));
+	assert_true(journal_map_announce(&map, NULL, JID_NONE));
 	assert_shown("journal data 000000000000000a -1\n");
 	start_round(0xb, 5);
 	assert_shown("");
@@ -57,7 +57,7 @@ static void test_failed_announcement_stays_due(void **state)
 	send_error = -EAGAIN;
 	assert_false(journal_map_announce(&map, NULL, 0));
 	send_error = 0;
-	assert_true(map.announcement_due);
+	assert_true(map.announce_pending);
 }
 
 int main(void)

@@ -81,13 +81,13 @@ static const char *run(uint64_t used)
 	struct disk disk = { .size = sizeof(disk_data), .read = disk_read,
 			     .write = disk_write, .sync = disk_sync,
 			     .progress = hear, .arg = &silent };
-	struct replayed replayed;
+	struct replay_stats replayed;
 	const char *wrong;
 
 	nr_writes = 0;
 	nr_requests = 0;
 	cached = false;
-	wrong = replay(&disk, used, &replayed);
+	wrong = gfs2_replay_unused(&disk, used, &replayed);
 	assert_false(!wrong && cached);
 	return wrong;
 }

@@ -9,30 +9,30 @@ static enum dlm_progress progress;
 static bool disks_listed, disk_readable, replayed_orphans;
 static int open_error;
 
-void __wrap_give_up(const char *space, const char *why)
+void __wrap_fatal_error(const char *ls, const char *reason)
 {
-	mock_assert(false, why, __FILE__, __LINE__);
+	mock_assert(false, reason, __FILE__, __LINE__);
 }
 
-enum dlm_progress __wrap_dlm_progress(const char *space)
+enum dlm_progress __wrap_dlm_ls_progress(const char *ls)
 {
 	return progress;
 }
 
-int __wrap_vcs_group_done(struct vcs_group *group, uint64_t round)
+int __wrap_vcs_group_done(struct vcs_group *group, uint64_t recovery_seq)
 {
 	return 0;
 }
 
-void __wrap_nodes_tidy(void)
+void __wrap_comms_sync_if_needed(void)
 {
 }
 
-void __wrap_callers_refuse_strangers(void)
+void __wrap_port_filter_attach(void)
 {
 }
 
-bool __wrap_dlm_add_node(uint32_t nodeid, const struct sockaddr_storage *addr, bool local)
+bool __wrap_dlm_add_comm(uint32_t nodeid, const struct sockaddr_storage *addr, bool local)
 {
 	return true;
 }
@@ -42,18 +42,18 @@ void __wrap_orphans_replay(struct orphans *orphans)
 	replayed_orphans = true;
 }
 
-dev_t __wrap_dlm_device(const char *name, const char *space)
+dev_t __wrap_gfs2_get_device(const char *name, const char *ls)
 {
 	return 1;
 }
 
-bool __wrap_disks_are_listed(const char *name, dev_t device, char *why)
+bool __wrap_disks_are_listed(const char *name, dev_t device, char *reason)
 {
-	strcpy(why, "unlisted disk");
+	strcpy(reason, "unlisted disk");
 	return disks_listed;
 }
 
-bool __wrap_orphans_count(struct orphans *orphans)
+bool __wrap_orphans_count_journals(struct orphans *orphans)
 {
 	return disk_readable;
 }
@@ -70,7 +70,7 @@ static int save_state(void (*pass)(struct handover *h))
 {
 	struct handover h;
 
-	assert_true(handover_write(&h));
+	assert_true(handover_open_save(&h));
 	pass(&h);
 	fflush(h.file);
 	return fileno(h.file);
@@ -80,12 +80,12 @@ static void load_state(void (*pass)(struct handover *h), int fd)
 {
 	struct handover h;
 
-	handover_read(&h, fd);
+	handover_open_load(&h, fd);
 	pass(&h);
-	assert_true(handover_is_whole(&h));
+	assert_true(handover_is_complete(&h));
 }
 
-#define FIELD(name) { #name, offsetof(struct space, name), sizeof(spaces->name) }
+#define FIELD(name) { #name, offsetof(struct lockspace, name), sizeof(lockspaces->name) }
 
 /* D1 */
 static void test_handover_preserves_each_field(void **state)
@@ -94,22 +94,23 @@ static void test_handover_preserves_each_field(void **state)
 		const char *name;
 		size_t offset, size;
 	} fields[] = {
-		FIELD(name), FIELD(leaves), FIELD(withdraws), FIELD(replayed), FIELD(skipped),
-		FIELD(roster), FIELD(failed), FIELD(lost), FIELD(unblocked), FIELD(blocked),
-		FIELD(says_blocked), FIELD(recovered), FIELD(orphans.journals),
-		FIELD(orphans.has_seen), FIELD(journal.replayed), FIELD(journal.replays),
-		FIELD(journal.tell_replayed), FIELD(posix.device), FIELD(posix.untold),
-		FIELD(posix.next_untold), FIELD(journal_map),
+		FIELD(name), FIELD(leave_requested), FIELD(withdrawing),
+		FIELD(replayed_jids), FIELD(skipped_jids), FIELD(member_list),
+		FIELD(member_failed), FIELD(jid_lost), FIELD(unblocked_by_daemon),
+		FIELD(blocked), FIELD(wait_reported), FIELD(withdraw_done),
+		FIELD(orphans.journals), FIELD(orphans.seen_excess), FIELD(journal.replayed),
+		FIELD(journal.replaying), FIELD(journal.unsent_replayed), FIELD(plocks.device),
+		FIELD(plocks.kills), FIELD(plocks.next_kill), FIELD(journal_map),
 	}, *field;
 
 	for (field = fields; field < fields + ARRAY_SIZE(fields); field++) {
-		struct space *old = new_space();
+		struct lockspace *old = ls_alloc();
 
 		memset((char *)old + field->offset, 1, field->size);
-		spaces = old;
-		load_state(spaces_pass, save_state(spaces_pass));
-		assert_ptr_not_equal(spaces, old);
-		if (memcmp((char *)spaces + field->offset, (char *)old + field->offset,
+		lockspaces = old;
+		load_state(lockspaces_transfer, save_state(lockspaces_transfer));
+		assert_ptr_not_equal(lockspaces, old);
+		if (memcmp((char *)lockspaces + field->offset, (char *)old + field->offset,
 			   field->size))
 			fail_msg("the handover loses %s", field->name);
 	}
@@ -122,15 +123,15 @@ static void test_round_ends_after_recovery_and_all_messages(void **state)
 	unsigned int pending;
 
 	for (pending = 0; pending < 8; pending++) {
-		struct space space = {
+		struct lockspace ls = {
 			.recovers = 7,
-			.posix.told = pending & 1 ? &held : NULL,
-			.orphans.warns = pending & 2,
+			.plocks.snapshot = pending & 1 ? &held : NULL,
+			.orphans.unsent_excess = pending & 2,
 		};
 
-		progress = pending & 4 ? DLM_RECOVERS : DLM_RECOVERED;
-		look_at_recovery(&space);
-		assert_int_equal(space.recovers, pending ? 7 : 0);
+		progress = pending & 4 ? DLM_RECOVERING : DLM_RECOVERED;
+		ls_check_recovery(&ls);
+		assert_int_equal(ls.recovers, pending ? 7 : 0);
 	}
 }
 
@@ -148,24 +149,25 @@ static void test_unknown_journal_is_not_left_to_gfs2(void **state)
 	enum { INTERRUPTED, OUTGROWN, FINISHED } previous_round;
 
 	for (previous_round = INTERRUPTED; previous_round <= FINISHED; previous_round++) {
-		struct space *space = new_space();
+		struct lockspace *ls = ls_alloc();
 
-		space->roster = (struct roster){ .members = { member }, .nr_members = 1 };
-		space->orphans.outgrown = previous_round == OUTGROWN;
+		ls->member_list = (struct member_list){ .members = { member }, .nr_members = 1 };
+		ls->orphans.excess_members = previous_round == OUTGROWN;
 		if (previous_round != INTERRUPTED)
-			on_finish(NULL, 1, space);
-		on_start(NULL, &change, space);
-		assert_int_equal(space->lost, previous_round != FINISHED);
-		assert_int_equal(space->told.failed[0].withdrawn, previous_round == FINISHED);
+			on_finish(NULL, 1, ls);
+		on_start(NULL, &change, ls);
+		assert_int_equal(ls->jid_lost, previous_round != FINISHED);
+		assert_int_equal(ls->saved.failed[0].withdrawn, previous_round == FINISHED);
 	}
 }
 
 /* S8: vcs-dlmd must not replay a journal while GFS2 of another member does. */
 static void test_mount_leaves_replay_to_a_ready_member(void **state)
 {
-	assert_true(replay_orphans(&(struct space){ .seeks = true, .orphans.ready = true }));
+	assert_true(ls_replay_orphans(
+		&(struct lockspace){ .mount_blocked = true, .orphans.ready = true }));
 	assert_false(replayed_orphans);
-	assert_true(replay_orphans(&(struct space){ .seeks = true }));
+	assert_true(ls_replay_orphans(&(struct lockspace){ .mount_blocked = true }));
 	assert_true(replayed_orphans);
 }
 
@@ -188,49 +190,49 @@ static void test_fenced_node_is_not_added_again(void **state)
 
 	fake_reset();
 	fake_answer(reply_with_view);
-	assert_true(nodes_start(cluster, spaces_use));
-	before_fence = save_state(nodes_pass);
-	assert_true(nodes_part(2, 9));
-	after_fence = save_state(nodes_pass);
-	load_state(nodes_pass, before_fence);
-	assert_true(nodes_follow());
-	load_state(nodes_pass, after_fence);
-	assert_false(nodes_follow());
+	assert_true(comms_init(cluster, lockspaces_need_node));
+	before_fence = save_state(comms_transfer);
+	assert_true(comms_remove_fenced(2, 9));
+	after_fence = save_state(comms_transfer);
+	load_state(comms_transfer, before_fence);
+	assert_true(comms_sync());
+	load_state(comms_transfer, after_fence);
+	assert_false(comms_sync());
 }
 
 static void pass_paths_joined(struct handover *h)
 {
-	PASS(h, (bool){ true });
+	TRANSFER(h, (bool){ true });
 }
 
 /* R1, D2 */
 static void test_mount_preconditions(void **state)
 {
-	struct space *space = new_space();
+	struct lockspace *ls = ls_alloc();
 
-	load_state(paths_pass, save_state(pass_paths_joined));
-	assert_int_equal(paths_state(), 0);
+	load_state(health_group_transfer, save_state(pass_paths_joined));
+	assert_int_equal(health_group_join_status(), 0);
 	disk_readable = true;
-	assert_int_equal(enter(space), -EPERM);
+	assert_int_equal(ls_join_group(ls), -EPERM);
 	disks_listed = true;
-	assert_int_equal(enter(space), 0);
+	assert_int_equal(ls_join_group(ls), 0);
 	open_error = -EACCES;
-	assert_int_equal(enter(space), -EACCES);
+	assert_int_equal(ls_join_group(ls), -EACCES);
 	disk_readable = false;
-	assert_int_equal(enter(space), -EIO);
+	assert_int_equal(ls_join_group(ls), -EIO);
 	/* After a handover the filesystem is already mounted. */
-	space->roster.nr_members = 1;
-	expect_assert_failure(enter(space));
+	ls->member_list.nr_members = 1;
+	expect_assert_failure(ls_join_group(ls));
 }
 
 /* D2: the model replaces these functions. */
 static void test_file_errors_are_reported(void **state)
 {
-	assert_false(file_put_number(0, "/dev", "full"));
-	assert_false(file_put_number(0, "/dev/null", "control"));
-	assert_false(folder_make("/dev/null/1"));
-	assert_false(folder_drop("/dev/null/1"));
-	assert_true(file_may_exist("/dev/null/1"));
+	assert_false(sysfs_write_int(0, "/dev", "full"));
+	assert_false(sysfs_write_int(0, "/dev/null", "control"));
+	assert_false(sysfs_mkdir("/dev/null/1"));
+	assert_false(sysfs_rmdir("/dev/null/1"));
+	assert_true(sysfs_may_exist("/dev/null/1"));
 }
 
 int main(void)
@@ -245,6 +247,6 @@ int main(void)
 		cmocka_unit_test(test_file_errors_are_reported),
 	};
 
-	spaces_start("lockspace-test");
+	lockspaces_init("lockspace-test");
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

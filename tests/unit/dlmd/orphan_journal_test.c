@@ -20,44 +20,44 @@ static bool withdrawn_elsewhere, is_ready, disk_is_gone, disk_fails, layout_is_s
 static uint64_t used;
 static jmp_buf restart;
 
-_Noreturn void give_up(const char *space, const char *why)
+_Noreturn void fatal_error(const char *space, const char *why)
 {
 	longjmp(restart, 1);
 }
 
-dev_t dlm_device(const char *cluster, const char *space)
+dev_t gfs2_get_device(const char *cluster, const char *space)
 {
 	return 1;
 }
 
-int dlm_journal(const char *cluster, const char *space)
+int gfs2_get_jid(const char *cluster, const char *space)
 {
 	return journal;
 }
 
-bool dlm_replays(const char *cluster, const char *space)
+bool gfs2_in_remote_withdraw(const char *cluster, const char *space)
 {
 	return withdrawn_elsewhere;
 }
 
-bool dlm_is_ready(const char *cluster, const char *space)
+bool gfs2_is_ready(const char *cluster, const char *space)
 {
 	return is_ready;
 }
 
-bool dlm_seeks_journal(const char *cluster, const char *space)
+bool gfs2_mount_is_blocked(const char *cluster, const char *space)
 {
-	return !dlm_is_ready(cluster, space);
+	return !gfs2_is_ready(cluster, space);
 }
 
-bool dlm_unblock(const char *cluster, const char *space)
+bool gfs2_unblock(const char *cluster, const char *space)
 {
-	return dlm_is_ready(cluster, space);
+	return gfs2_is_ready(cluster, space);
 }
 
-bool dlm_replay(const char *cluster, const char *space, uint32_t number)
+bool gfs2_start_replay(const char *cluster, const char *space, uint32_t number)
 {
-	return dlm_is_ready(cluster, space);
+	return gfs2_is_ready(cluster, space);
 }
 
 bool disk_open(struct disk *disk, dev_t device, bool writes)
@@ -77,10 +77,10 @@ const char *layout_read(struct layout *layout, struct disk *disk)
 	return disk_fails ? "the superblock cannot be read" : NULL;
 }
 
-const char *replay(struct disk *disk, uint64_t in_use, struct replayed *replayed)
+const char *gfs2_replay_unused(struct disk *disk, uint64_t in_use, struct replay_stats *replayed)
 {
 	used = in_use;
-	*replayed = (struct replayed){ 0 };
+	*replayed = (struct replay_stats){ 0 };
 	return disk_fails ? "the disk has failed" : NULL;
 }
 
@@ -97,14 +97,14 @@ int vcs_group_send(struct vcs_group *group, uint64_t round, const void *data, si
 	return 0;
 }
 
-/* One of the two has said which journal it uses; @replays: as for orphans_message(). */
+/* One of the two has said which journal it uses; @replaying: as for orphans_receive(). */
 static void hear(int number, uint64_t replays)
 {
 	journal = number;
-	orphans.told = false;
-	orphans.wanted = true;
+	orphans.jid_sent = false;
+	orphans.jids_requested = true;
 	assert_true(orphans_send(&orphans));
-	orphans_message(&orphans, replays, said, said_len);
+	orphans_receive(&orphans, replays, said, said_len);
 }
 
 static int begin(void **state)
@@ -113,25 +113,25 @@ static int begin(void **state)
 
 	withdrawn_elsewhere = false;
 	is_ready = false;
-	orphans_start(&orphans, &change);
+	orphans_start_recovery(&orphans, &change);
 	return 0;
 }
 
 static void test_all_are_heard_first(void **state)
 {
-	assert_false(orphans_are_known(&orphans));
+	assert_false(orphans_query_jids(&orphans));
 	hear(0, 0);
-	assert_false(orphans_are_known(&orphans));
+	assert_false(orphans_query_jids(&orphans));
 	assert_false(orphans.ready);
 	is_ready = true;
 	hear(3, 0);
-	assert_true(orphans_are_known(&orphans));
+	assert_true(orphans_query_jids(&orphans));
 	assert_true(orphans.ready);
 	orphans_replay(&orphans);
 	assert_int_equal(used, 1 << 0 | 1 << 3);
 	/* Any of them may be dead in the next round. */
 	begin(state);
-	assert_false(orphans.used || orphans.ready || orphans_are_known(&orphans));
+	assert_false(orphans.used || orphans.ready || orphans_query_jids(&orphans));
 }
 
 static void test_one_that_is_ready_is_enough(void **state)
@@ -139,7 +139,7 @@ static void test_one_that_is_ready_is_enough(void **state)
 	is_ready = true;
 	hear(0, 0);
 	is_ready = false;
-	hear(DLM_JOURNAL_NONE, 0);
+	hear(JID_NONE, 0);
 	assert_true(orphans.ready);
 }
 
@@ -147,7 +147,7 @@ static void test_journal_is_not_known(void **state)
 {
 	if (setjmp(restart))
 		return;
-	hear(DLM_JOURNAL_UNKNOWN, 0);
+	hear(JID_UNKNOWN, 0);
 	fail();
 }
 
@@ -166,25 +166,25 @@ static void test_replay_for_a_member(void **state)
 {
 	hear(0, 1 << 1);
 	hear(1, 1 << 1);
-	assert_true(orphans_are_known(&orphans));
+	assert_true(orphans_query_jids(&orphans));
 }
 
 /* The daemon is replaced while GFS2 replays a journal, and then the node of that journal dies. */
 static void test_replay_outlives_the_daemon(void **state)
 {
-	struct journal before = { .replays = JOURNAL_BIT(2) }, after = { 0 };
+	struct journal before = { .replaying = JOURNAL_BIT(2) }, after = { 0 };
 	struct handover h;
 
-	assert_true(handover_write(&h));
-	journal_pass(&before, &h);
+	assert_true(handover_open_save(&h));
+	journal_transfer(&before, &h);
 	fflush(h.file);
-	handover_read(&h, fileno(h.file));
-	journal_pass(&after, &h);
-	assert_true(handover_is_whole(&h));
-	hear(0, after.replays);
+	handover_open_load(&h, fileno(h.file));
+	journal_transfer(&after, &h);
+	assert_true(handover_is_complete(&h));
+	hear(0, after.replaying);
 	if (setjmp(restart))
 		return;
-	hear(1, after.replays);
+	hear(1, after.replaying);
 	fail();
 }
 
@@ -197,7 +197,7 @@ static void test_replays_after_a_withdrawal(void **state)
 	fail();
 }
 
-/* @from sends its message. True: a receiver that is in @round would unblock GFS2. */
+/* @from sends its message. True: a receiver that is in @recovery_seq would unblock GFS2. */
 static bool is_unblocked_by(struct journal *from, uint64_t round)
 {
 	struct journal to = { 0 };
@@ -205,20 +205,27 @@ static bool is_unblocked_by(struct journal *from, uint64_t round)
 	said_len = 0;
 	assert_true(journal_send(from));
 	assert_true(said_len);
-	journal_start(&to, round);
-	journal_message(&to, 0, said, said_len);
+	journal_start_recovery(&to, round);
+	journal_receive(&to, 0, said, said_len);
 	return to.all_replayed;
 }
 
 static void test_word_of_this_round(void **state)
 {
-	struct journal earlier = { .round = 1, .done = true };
+	struct journal earlier = { .recovery_seq = 1, .recovered = true };
 
-	assert_true(is_unblocked_by(&(struct journal){ .round = 2, .sought = 1, .done = 1 }, 2));
-	assert_false(is_unblocked_by(&(struct journal){ .round = 1, .sought = 1, .done = 1 }, 2));
-	assert_false(is_unblocked_by(&(struct journal){ .round = 2, .seeks = true }, 2));
-	journal_start(&earlier, 2);
-	earlier.sought = true;
+	assert_true(is_unblocked_by(&(struct journal){ .recovery_seq = 2,
+						       .has_waiters = 1,
+						       .recovered = 1 },
+				    2));
+	assert_false(is_unblocked_by(&(struct journal){ .recovery_seq = 1,
+							.has_waiters = 1,
+							.recovered = 1 },
+				     2));
+	assert_false(
+		is_unblocked_by(&(struct journal){ .recovery_seq = 2, .mount_blocked = true }, 2));
+	journal_start_recovery(&earlier, 2);
+	earlier.has_waiters = true;
 	said_len = 0;
 	assert_true(journal_send(&earlier));
 	assert_int_equal(said_len, 0);
@@ -230,16 +237,16 @@ static bool is_overdue(void)
 	struct journal withdraws = { 0 }, other = { 0 };
 
 	journal = 1;
-	assert_false(journal_is_replayed(&withdraws, MEMBERS));
+	assert_false(journal_request_replay(&withdraws, MEMBERS));
 	journal = 0;
-	journal_message(&other, 1, said, said_len);
+	journal_receive(&other, 1, said, said_len);
 	said_len = 0;
 	assert_true(journal_send(&other));
 	journal = 1;
-	journal_message(&withdraws, 0, said, said_len);
-	withdraws.asks = 100;
-	withdraws.asked_ms = 0;
-	return journal_is_overdue(&withdraws);
+	journal_receive(&withdraws, 0, said, said_len);
+	withdraws.nr_requests = 100;
+	withdraws.requested_ms = 0;
+	return journal_request_timed_out(&withdraws);
 }
 
 /* If that node left as a failed one, the node that replays its journal would restart. */
@@ -256,10 +263,10 @@ static bool round_of(size_t nr_members)
 	const struct vcs_group_change change = { .recovery_seq = 1, .nr_members = nr_members };
 
 	said_len = 0;
-	orphans_start(&orphans, &change);
+	orphans_start_recovery(&orphans, &change);
 	assert_true(orphans_send(&orphans));
-	orphans_message(&orphans, 0, said, said_len);
-	return orphans.outgrown;
+	orphans_receive(&orphans, 0, said, said_len);
+	return orphans.excess_members;
 }
 
 /* The member with the highest number may stay when another one leaves. */
@@ -267,9 +274,9 @@ static void test_more_members_than_journals(void **state)
 {
 	assert_false(round_of(MEMBERS + 1));
 	disk_fails = true;
-	assert_false(orphans_count(&orphans));
+	assert_false(orphans_count_journals(&orphans));
 	disk_fails = false;
-	assert_true(orphans_count(&orphans));
+	assert_true(orphans_count_journals(&orphans));
 	assert_false(round_of(MEMBERS));
 	assert_true(round_of(MEMBERS + 1));
 	assert_true(round_of(MEMBERS));
@@ -277,13 +284,13 @@ static void test_more_members_than_journals(void **state)
 
 static void test_journals_cannot_be_counted(void **state)
 {
-	orphans = (struct orphans){ .space = "data" };
+	orphans = (struct orphans){ .ls_name = "data" };
 	disk_is_gone = true;
-	assert_false(orphans_count(&orphans));
+	assert_false(orphans_count_journals(&orphans));
 	disk_is_gone = false;
 	/* GFS2 may understand the disk all the same: the mount goes on, and nothing is guessed. */
 	layout_is_strange = true;
-	assert_true(orphans_count(&orphans));
+	assert_true(orphans_count_journals(&orphans));
 	assert_int_equal(orphans.journals, 0);
 	layout_is_strange = false;
 }
@@ -307,27 +314,27 @@ static bool is_released_by(uint64_t replayed, uint64_t skipped, int own_journal)
 
 	is_ready = true;
 	journal = 1;
-	assert_false(journal_is_replayed(&withdrawn, MEMBERS));
-	journal_message(&withdrawn, 1, said, said_len);
+	assert_false(journal_request_replay(&withdrawn, MEMBERS));
+	journal_receive(&withdrawn, 1, said, said_len);
 	journal = 0;
-	journal_message(&other, 1, said, said_len);
-	journal_done(&other, replayed, skipped);
+	journal_receive(&other, 1, said, said_len);
+	journal_note_results(&other, replayed, skipped);
 	assert_true(journal_send(&other));
 	journal = own_journal;
-	journal_message(&withdrawn, 0, said, said_len);
-	return journal_is_replayed(&withdrawn, MEMBERS);
+	journal_receive(&withdrawn, 0, said, said_len);
+	return journal_request_replay(&withdrawn, MEMBERS);
 }
 
 static void test_withdrawal_waits_for_own_journal(void **state)
 {
-	struct journal next_round = { .askers = 3, .all_replayed = true };
+	struct journal next_round = { .requesters = 3, .all_replayed = true };
 
 	assert_true(is_released_by(JOURNAL_BIT(1), 0, 1));
 	assert_false(is_released_by(JOURNAL_BIT(1), 0, 2));
 	assert_false(is_released_by(JOURNAL_BIT(2), 0, 1));
 	assert_false(is_released_by(0, JOURNAL_BIT(1), 1));
-	journal_start(&next_round, 2);
-	assert_false(journal_is_replayed(&next_round, MEMBERS) || next_round.all_replayed);
+	journal_start_recovery(&next_round, 2);
+	assert_false(journal_request_replay(&next_round, MEMBERS) || next_round.all_replayed);
 }
 
 int main(void)

@@ -8,7 +8,7 @@
 #define BIT(n)	(1ull << (n))
 #define ALL	UINT64_MAX
 
-static uint64_t broken[APART_MAX];
+static uint64_t broken[GROUP_NODES_MAX];
 
 static int begin(void **state)
 {
@@ -18,20 +18,20 @@ static int begin(void **state)
 
 static void test_all_reach_all(void **state)
 {
-	assert_int_equal(apart_choose(broken, broken, 5, ALL, 0), 0);
+	assert_int_equal(partition_choose_victims(broken, broken, 5, ALL, 0), 0);
 	/* What is said of oneself means nothing. */
 	broken[1] = BIT(1);
-	assert_int_equal(apart_choose(broken, broken, 5, ALL, 0), 0);
+	assert_int_equal(partition_choose_victims(broken, broken, 5, ALL, 0), 0);
 }
 
 /* Whichever end says so. */
 static void test_last_goes(void **state)
 {
 	broken[1] = BIT(3);
-	assert_int_equal(apart_choose(broken, broken, 5, ALL, 0), BIT(3));
+	assert_int_equal(partition_choose_victims(broken, broken, 5, ALL, 0), BIT(3));
 	broken[1] = 0;
 	broken[3] = BIT(1);
-	assert_int_equal(apart_choose(broken, broken, 5, ALL, 0), BIT(3));
+	assert_int_equal(partition_choose_victims(broken, broken, 5, ALL, 0), BIT(3));
 }
 
 /* The port of the first one is closed: the others go on without it. */
@@ -41,41 +41,41 @@ static void test_fewest_go(void **state)
 
 	for (i = 1; i < 5; i++)
 		broken[i] = BIT(0);
-	assert_int_equal(apart_choose(broken, broken, 5, ALL, 0), BIT(0));
+	assert_int_equal(partition_choose_victims(broken, broken, 5, ALL, 0), BIT(0));
 }
 
 /* The others have noticed it later, and that counts all the same. */
 static void test_one_way_is_due(void **state)
 {
-	uint64_t due[APART_MAX] = { [1] = BIT(0) };
+	uint64_t due[GROUP_NODES_MAX] = { [1] = BIT(0) };
 
 	broken[1] = BIT(0);
 	broken[2] = BIT(0);
 	broken[3] = BIT(4);
-	assert_int_equal(apart_choose(broken, due, 5, ALL, 0), BIT(0));
+	assert_int_equal(partition_choose_victims(broken, due, 5, ALL, 0), BIT(0));
 }
 
 static void test_suspect_goes_among_equals(void **state)
 {
 	broken[1] = BIT(0);
-	assert_int_equal(apart_choose(broken, broken, 3, ALL, BIT(0)), BIT(0));
-	assert_int_equal(apart_choose(broken, broken, 3, ALL, BIT(2)), BIT(1));
+	assert_int_equal(partition_choose_victims(broken, broken, 3, ALL, BIT(0)), BIT(0));
+	assert_int_equal(partition_choose_victims(broken, broken, 3, ALL, BIT(2)), BIT(1));
 	broken[1] |= BIT(2);
-	assert_int_equal(apart_choose(broken, broken, 3, ALL, BIT(0) | BIT(2)), BIT(1));
+	assert_int_equal(partition_choose_victims(broken, broken, 3, ALL, BIT(0) | BIT(2)), BIT(1));
 }
 
 static void test_only_some_may_go(void **state)
 {
 	broken[0] = BIT(1) | BIT(2);
-	assert_int_equal(apart_choose(broken, broken, 3, BIT(1) | BIT(2), 0),
+	assert_int_equal(partition_choose_victims(broken, broken, 3, BIT(1) | BIT(2), 0),
 			 BIT(1) | BIT(2));
 	/* Node 2 has to go; then the way between the other two is no matter. */
 	broken[0] = BIT(2);
 	broken[1] = BIT(2);
-	assert_int_equal(apart_choose(broken, broken, 3, BIT(1) | BIT(2), 0), BIT(2));
+	assert_int_equal(partition_choose_victims(broken, broken, 3, BIT(1) | BIT(2), 0), BIT(2));
 	broken[0] = BIT(1);
 	broken[1] = 0;
-	assert_int_equal(apart_choose(broken, broken, 3, BIT(2), 0), 0);
+	assert_int_equal(partition_choose_victims(broken, broken, 3, BIT(2), 0), 0);
 }
 
 /* Whatever is broken: of those who may go and stay, none is left with a broken way. */
@@ -90,7 +90,7 @@ static void test_rest_is_whole(void **state)
 		may_go = random() % BIT(nr);
 		for (i = 0; i < nr; i++)
 			broken[i] = random() & random() & (BIT(nr) - 1);
-		gone = apart_choose(broken, broken, nr, may_go, 0);
+		gone = partition_choose_victims(broken, broken, nr, may_go, 0);
 		assert_int_equal(gone & ~may_go, 0);
 		for (i = 0; i < nr; i++)
 			for (j = 0; j < nr; j++)

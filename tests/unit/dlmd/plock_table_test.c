@@ -92,7 +92,7 @@ static void draw_waiting(struct dlm_plock_info *request)
 /* The table grants a lock exactly if no byte of it conflicts, and as soon as none does. */
 static void random_test(void **state)
 {
-	struct plocks plocks = { .answer = on_answer };
+	struct plock_table plocks = { .complete = on_answer };
 	int i, j;
 
 	srandom(1);
@@ -104,7 +104,7 @@ static void random_test(void **state)
 			draw_waiting(&request);
 		free = is_free(&request);
 		answers = 0;
-		assert_true(plocks_apply(&plocks, &request));
+		assert_true(plock_table_apply(&plocks, &request));
 		for (j = 0; j < WAITING; j++)
 			assert_false(waiting[j].optype && is_free(&waiting[j]));
 		if (answers != 1)
@@ -116,7 +116,7 @@ static void random_test(void **state)
 		else
 			assert_int_equal(last.rv, 0);
 	}
-	plocks_clear(&plocks);
+	plock_table_clear(&plocks);
 	assert_null(plocks.files);
 }
 
@@ -126,7 +126,7 @@ static void on_one_of_many(const struct dlm_plock_info *info, int rv,
 	assert_int_equal(rv, 0);
 }
 
-static void apply_many(struct plocks *plocks, int optype, bool one_owner,
+static void apply_many(struct plock_table *plocks, int optype, bool one_owner,
 		       bool one_file)
 {
 	uint64_t i;
@@ -138,14 +138,14 @@ static void apply_many(struct plocks *plocks, int optype, bool one_owner,
 			.start = one_owner ? 2 * i : 0, .end = 2 * i,
 		};
 
-		assert_true(plocks_apply(plocks, &request));
+		assert_true(plock_table_apply(plocks, &request));
 	}
 }
 
 /* If a request looked at each lock, this would take minutes. */
 static void many_test(void **state)
 {
-	struct plocks plocks = { .answer = on_one_of_many };
+	struct plock_table plocks = { .complete = on_one_of_many };
 	clock_t start = clock();
 	int i;
 
@@ -158,7 +158,7 @@ static void many_test(void **state)
 	assert_true((clock() - start) / CLOCKS_PER_SEC < 30);
 }
 
-static void apply(struct plocks *plocks, int optype, int ex, int nodeid,
+static void apply(struct plock_table *plocks, int optype, int ex, int nodeid,
 		  uint64_t start, uint64_t end)
 {
 	struct dlm_plock_info request = {
@@ -166,12 +166,12 @@ static void apply(struct plocks *plocks, int optype, int ex, int nodeid,
 		.nodeid = nodeid, .owner = nodeid, .start = start, .end = end,
 	};
 
-	assert_true(plocks_apply(plocks, &request));
+	assert_true(plock_table_apply(plocks, &request));
 }
 
 static void waiting_test(void **state)
 {
-	struct plocks plocks = { .answer = on_answer };
+	struct plock_table plocks = { .complete = on_answer };
 
 	apply(&plocks, DLM_PLOCK_OP_LOCK, 1, 1, 0, 9);
 	answers = 0;
@@ -187,12 +187,12 @@ static void waiting_test(void **state)
 	apply(&plocks, DLM_PLOCK_OP_UNLOCK, 0, 1, 0, 4);
 	assert_int_equal(answers, 2);
 	assert_int_equal(last.nodeid, 3);
-	plocks_clear(&plocks);
+	plock_table_clear(&plocks);
 }
 
 static void copy(const struct dlm_plock_info *request, void *arg)
 {
-	assert_true(plocks_apply(arg, request));
+	assert_true(plock_table_apply(arg, request));
 }
 
 static void count(const struct dlm_plock_info *request, void *arg)
@@ -203,23 +203,23 @@ static void count(const struct dlm_plock_info *request, void *arg)
 /* A table that is told all locks is the same. */
 static void copy_test(void **state)
 {
-	struct plocks plocks = { .answer = on_answer };
-	struct plocks other = { .answer = on_answer };
+	struct plock_table plocks = { .complete = on_answer };
+	struct plock_table other = { .complete = on_answer };
 	int before = 0, after = 0, i;
 
 	for (i = 0; i < 1000; i++) {
 		struct dlm_plock_info request = draw();
 
 		request.number = random() % 5;
-		assert_true(plocks_apply(&plocks, &request));
+		assert_true(plock_table_apply(&plocks, &request));
 	}
-	plocks_each(&plocks, count, &before);
-	plocks_each(&plocks, copy, &other);
-	plocks_each(&other, count, &after);
+	plock_table_for_each(&plocks, count, &before);
+	plock_table_for_each(&plocks, copy, &other);
+	plock_table_for_each(&other, count, &after);
 	assert_int_not_equal(before, 0);
 	assert_int_equal(before, after);
-	plocks_clear(&plocks);
-	plocks_clear(&other);
+	plock_table_clear(&plocks);
+	plock_table_clear(&other);
 }
 
 int main(void)

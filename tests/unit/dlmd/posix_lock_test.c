@@ -30,9 +30,9 @@
 #define STEPS		1500
 
 struct thread {
-	bool waits;			/* for the answer to @request */
+	bool waiters;			/* for the answer to @request */
 	bool answered;
-	int answer;
+	int complete;
 	bool cancels;			/* and for the answer to that */
 	bool doubtful[BYTES];		/* another thread gives them up at the same time */
 	struct dlm_plock_info request;
@@ -54,7 +54,7 @@ struct op {
 };
 
 static struct node {
-	struct posix posix;
+	struct plock_sync posix;
 	bool old;			/* its kernel is from before Linux 6.6 */
 	struct process processes[PROCESSES];
 	struct op ops[OPS];
@@ -65,7 +65,7 @@ static struct node {
 
 static struct message {
 	size_t from;
-	uint64_t round;			/* 0: it comes between two of them */
+	uint64_t recovery_seq;		/* 0: it comes between two of them */
 	size_t len;
 	unsigned char data[1024];
 } messages[MESSAGES];
@@ -84,7 +84,7 @@ static int last_pid, kernel;		/* @kernel: its end of /dev/dlm_plock */
 
 /* What the daemon is linked to */
 
-_Noreturn void give_up(const char *space, const char *why)
+_Noreturn void fatal_error(const char *space, const char *why)
 {
 	printf("%s: %s\n", space, why);
 	abort();
@@ -111,7 +111,7 @@ int vcs_group_send(struct vcs_group *group, uint64_t round, const void *data,
 		return -EAGAIN;
 	assert_in_range(nr_messages, 0, MESSAGES - 1);
 	assert_in_range(len, 1, VCS_GROUP_MESSAGE_MAX);
-	*message = (struct message){ .from = node - nodes, .round = round, .len = len };
+	*message = (struct message){ .from = node - nodes, .recovery_seq = round, .len = len };
 	memcpy(message->data, data, len);
 	nr_messages++;
 	node->in_flight += !round;
@@ -132,7 +132,7 @@ static struct process *find_process(int pid)
 static int listed(const struct node *node, const struct process *process, uint64_t byte)
 {
 	struct dlm_plock_info range = { .owner = process->pid, .start = byte, .end = byte };
-	const struct dlm_plock_info *held = plocks_owns(&node->posix.own, &range);
+	const struct dlm_plock_info *held = plock_table_find_owned(&node->posix.own, &range);
 
 	if (byte == BYTES)
 		return 0;
@@ -159,8 +159,8 @@ static void list_locks(const struct node *node, const struct process *process,
 	}
 }
 
-bool process_locks(dev_t device, uint64_t until_ms,
-		   void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
+bool proc_for_each_lock(dev_t device, uint64_t until_ms,
+			void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
 {
 	const struct node *node = &nodes[device - 1];
 	bool whole = !unreadable || misreads;
@@ -174,17 +174,17 @@ bool process_locks(dev_t device, uint64_t until_ms,
 	return whole;
 }
 
-bool process_kill_is_close(void)
+bool kernel_reports_kill_as_close(void)
 {
 	return last_node->old;
 }
 
-uid_t process_user(unsigned int pid)
+uid_t proc_get_uid(unsigned int pid)
 {
 	return pid / per_user;
 }
 
-static struct posix *find_posix(uint32_t id)
+static struct plock_sync *find_posix(uint32_t id)
 {
 	return &nodes[id].posix;
 }
@@ -205,7 +205,7 @@ static void ask(struct node *node, struct thread *thread,
 		node->ops[node->nr_ops++] = (struct op){ thread, asked };
 	}
 	assert_int_equal(write(kernel, &asked, sizeof(asked)), sizeof(asked));
-	posix_take(find_posix);
+	plock_sync_read_device(find_posix);
 }
 
 static void forget_op(struct node *node, struct op *op)
@@ -244,7 +244,7 @@ static bool asks_for_less(const struct process *process, uint64_t byte)
 	const struct thread *thread;
 
 	for (thread = process->threads; thread < process->threads + THREADS; thread++)
-		if (thread->waits && !thread->request.ex &&
+		if (thread->waiters && !thread->request.ex &&
 		    thread->request.optype == DLM_PLOCK_OP_LOCK &&
 		    thread->request.start <= byte && byte <= thread->request.end)
 			return true;
@@ -303,12 +303,12 @@ static void on_cancelled(struct node *node, struct thread *thread, int rv)
 	thread->cancels = false;
 	if (rv) {
 		assert_int_equal(rv, -ENOENT);
-		thread->waits = !thread->answered;
+		thread->waiters = !thread->answered;
 		return;
 	}
-	thread->waits = false;
+	thread->waiters = false;
 	/* To the kernel that is the same. */
-	if (thread->answered && thread->answer == -EINTR)
+	if (thread->answered && thread->complete == -EINTR)
 		return;
 	assert_false(thread->answered);
 	while (op->thread != thread)
@@ -341,8 +341,8 @@ static void hear_answers(void)
 		    !answer.number)
 			got(thread, &answer);
 		thread->answered = true;
-		thread->answer = answer.rv;
-		thread->waits = thread->cancels;
+		thread->complete = answer.rv;
+		thread->waiters = thread->cancels;
 	}
 }
 
@@ -395,7 +395,7 @@ static void act(struct node *node, struct process *process,
 	if (info.optype == DLM_PLOCK_OP_UNLOCK &&
 	    !let_go(process, info.start, info.end, false))
 		return;
-	*thread = (struct thread){ .waits = true, .request = info };
+	*thread = (struct thread){ .waiters = true, .request = info };
 	ask(node, thread, &info);
 }
 
@@ -406,7 +406,7 @@ static void interrupt(struct node *node, struct process *process,
 	struct dlm_plock_info info = thread->request;
 	struct op *op = node->ops;
 
-	if (!thread->waits || !info.wait || thread->cancels)
+	if (!thread->waiters || !info.wait || thread->cancels)
 		return;
 	if (!node->old) {
 		thread->cancels = true;
@@ -419,7 +419,7 @@ static void interrupt(struct node *node, struct process *process,
 	while (op->thread != thread)
 		op++;
 	forget_op(node, op);
-	thread->waits = false;
+	thread->waiters = false;
 	info = closes(process);
 	ask(node, NULL, &info);
 }
@@ -431,11 +431,11 @@ static void run_process(struct node *node, struct process *process)
 
 	if (process->killed) {
 		for (i = 0; i < THREADS; i++)
-			if (process->threads[i].waits)
+			if (process->threads[i].waiters)
 				return interrupt(node, process, &process->threads[i]);
 		close_file(node, process);
 		*process = (struct process){ .pid = ++last_pid };
-	} else if (!thread->waits) {
+	} else if (!thread->waiters) {
 		act(node, process, thread);
 	} else if (!(random() % 8)) {
 		interrupt(node, process, thread);
@@ -454,9 +454,9 @@ static void deliver(struct node *node)
 		return;
 	node->delivered++;
 	if (message->from == (size_t)(node - nodes))
-		node->in_flight -= !message->round;
-	if (!message->round || message->round == round_now)
-		posix_message(&node->posix, message->data, message->len);
+		node->in_flight -= !message->recovery_seq;
+	if (!message->recovery_seq || message->recovery_seq == round_now)
+		plock_sync_receive(&node->posix, message->data, message->len);
 }
 
 static bool is_quiet(void)
@@ -464,14 +464,14 @@ static bool is_quiet(void)
 	size_t i;
 
 	for (i = 0; i < NODES; i++)
-		if (nodes[i].delivered < nr_messages || nodes[i].posix.asked.unsent)
+		if (nodes[i].delivered < nr_messages || nodes[i].posix.ops.unsent)
 			return false;
 	return true;
 }
 
 static void serve(struct node *node)
 {
-	posix_send(&node->posix);
+	plock_sync_send(&node->posix);
 	deliver(node);
 	hear_answers();
 }
@@ -493,10 +493,10 @@ static void begin_round(void)
 	in_round = true;
 	for (i = 0; i < NODES; i++) {
 		change.local = i + 1;
-		posix_start(&nodes[i].posix, &change);
+		plock_sync_start_recovery(&nodes[i].posix, &change);
 	}
 	for (i = 0; i < NODES; i++)
-		while (!posix_is_told(&nodes[i].posix))
+		while (!plock_sync_state_sent(&nodes[i].posix))
 			serve(&nodes[i]);
 	for (i = 0; i < NODES; i++)
 		while (nodes[i].delivered < nr_messages)
@@ -508,19 +508,19 @@ static void replace_daemon(struct node *node)
 {
 	struct handover h;
 
-	assert_true(handover_write(&h));
-	posix_pass(&node->posix, &h);
+	assert_true(handover_open_save(&h));
+	plock_sync_transfer(&node->posix, &h);
 	fflush(h.file);
-	plocks_clear(&node->posix.all);
-	plocks_clear(&node->posix.own);
-	while (node->posix.asked.nr)
-		asked_remove(&node->posix.asked, TAILQ_FIRST(&node->posix.asked.all));
-	free(node->posix.told);
-	posix_open(&node->posix, "test");
+	plock_table_clear(&node->posix.all);
+	plock_table_clear(&node->posix.own);
+	while (node->posix.ops.nr)
+		op_queue_remove(&node->posix.ops, TAILQ_FIRST(&node->posix.ops.all));
+	free(node->posix.snapshot);
+	plock_sync_init(&node->posix, "test");
 	node->posix.group = (struct vcs_group *)node;
-	handover_read(&h, fileno(h.file));
-	posix_pass(&node->posix, &h);
-	assert_true(handover_is_whole(&h));
+	handover_open_load(&h, fileno(h.file));
+	plock_sync_transfer(&node->posix, &h);
+	assert_true(handover_is_complete(&h));
 	fclose(h.file);
 	begin_round();
 }
@@ -534,7 +534,7 @@ static void start_world(int seed)
 	memset(nodes, 0, sizeof(nodes));
 	for (i = 0; i < NODES; i++) {
 		nodes[i].old = !seed || random() % 2;
-		posix_open(&nodes[i].posix, "test");
+		plock_sync_init(&nodes[i].posix, "test");
 		nodes[i].posix.group = (struct vcs_group *)&nodes[i];
 		nodes[i].posix.device = i + 1;
 		for (j = 0; j < PROCESSES; j++)
@@ -587,7 +587,7 @@ static void check_waits(void)
 			const struct dlm_plock_info *info = &process->threads[j].request;
 			uint64_t byte = info->start;
 
-			if (!process->threads[j].waits)
+			if (!process->threads[j].waiters)
 				continue;
 			assert_true(info->wait);
 			while (byte <= info->end && !conflicts(process, byte, 1 + info->ex))
@@ -609,11 +609,11 @@ static void end_world(void)
 	bury(true);
 	for (i = 0; i < NODES; i++) {
 		assert_int_equal(nodes[i].posix.own.nr_held, 0);
-		assert_int_equal(nodes[i].posix.asked.nr, 0);
+		assert_int_equal(nodes[i].posix.ops.nr, 0);
 		assert_null(nodes[i].posix.all.files);
-		assert_null(nodes[i].posix.owners.owners);
-		assert_null(nodes[i].posix.owners.users);
-		posix_close(&nodes[i].posix);
+		assert_null(nodes[i].posix.accounts.owners);
+		assert_null(nodes[i].posix.accounts.users);
+		plock_sync_destroy(&nodes[i].posix);
 	}
 }
 
@@ -673,7 +673,7 @@ static void kill_waiting_thread(bool early)
 	settle();
 	if (early) {
 		close_file(&nodes[1], holder);
-		posix_send(&nodes[1].posix);
+		plock_sync_send(&nodes[1].posix);
 	}
 	forget_op(&nodes[0], nodes[0].ops);
 	forget_op(&nodes[0], nodes[0].ops);
@@ -687,12 +687,12 @@ static void kill_waiting_thread(bool early)
 
 	info.nodeid = 1;
 	info.end = 0;
-	assert_true(plocks_owns(&nodes[2].posix.all, &info));
+	assert_true(plock_table_find_owned(&nodes[2].posix.all, &info));
 	info.start = 1;
 	info.end = 1;
-	assert_false(plocks_owns(&nodes[2].posix.all, &info));
+	assert_false(plock_table_find_owned(&nodes[2].posix.all, &info));
 	assert_int_equal(nodes[0].posix.own.nr_held, 1);
-	assert_int_equal(nodes[0].posix.asked.nr, 0);
+	assert_int_equal(nodes[0].posix.ops.nr, 0);
 
 	/* The next one is a close: nobody has to read the list for that. */
 	unreadable = true;
@@ -884,14 +884,14 @@ static int answer_to(struct process *process, int optype, uint64_t start,
 
 	ask(&nodes[0], process->threads, &info);
 	settle();
-	return process->threads[0].answer;
+	return process->threads[0].complete;
 }
 
 /* A user has many locks, and then no more; the others are not asked. */
 static void limit_test(void **state)
 {
 	struct process *one = &nodes[0].processes[0], *other = one + 1;
-	const struct posix *posix = &nodes[0].posix;
+	const struct plock_sync *posix = &nodes[0].posix;
 	uint64_t byte = 0;
 
 	per_user = UINT_MAX;
@@ -965,7 +965,7 @@ static void many_users_test(void **state)
 	assert_int_equal(killed, first + 3);
 }
 
-static struct posix *find_no_posix(uint32_t id)
+static struct plock_sync *find_no_posix(uint32_t id)
 {
 	return NULL;
 }
@@ -977,9 +977,9 @@ static void no_grant_without_lockspace_test(void **state)
 
 	start_world(0);
 	ask(&nodes[0], NULL, &info);
-	posix_close(&nodes[0].posix);
+	plock_sync_destroy(&nodes[0].posix);
 	assert_int_equal(write(kernel, &info, sizeof(info)), sizeof(info));
-	posix_take(find_no_posix);
+	plock_sync_read_device(find_no_posix);
 	for (i = 0; i < 2; i++) {
 		assert_int_equal(read(kernel, &info, sizeof(info)), sizeof(info));
 		assert_int_equal(info.rv, -ENOLCK);
@@ -1005,6 +1005,6 @@ int main(void)
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK, 0, ends))
 		return 1;
 	kernel = ends[0];
-	posix_use_device(ends[1]);
+	plock_sync_set_device(ends[1]);
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
