@@ -18,45 +18,45 @@ void corosync_init(struct corosync *corosync, struct node *node,
 	scnprintf(corosync->group, sizeof(corosync->group), "vcs/%s", cluster);
 }
 
-static void name_group(const struct corosync *corosync, struct cpg_name *name)
+static void get_group_name(const struct corosync *corosync, struct cpg_name *name)
 {
 	name->length = strlen(corosync->group);
 	memcpy(name->value, corosync->group, name->length);
 }
 
-static void complain(struct corosync *corosync, const char *text)
+static void log_error_once(struct corosync *corosync, const char *text)
 {
-	if (!corosync->complained)
+	if (!corosync->error_logged)
 		corosync->log(text);
-	corosync->complained = true;
+	corosync->error_logged = true;
 }
 
 /* What is outside the ring, for an incarnation that was not told yet. */
-static void tell_ring(struct corosync *corosync)
+static void report_ring(struct corosync *corosync)
 {
-	if (corosync->passed_on || !corosync->joined || !corosync->nr_ring ||
-	    !node_talks(corosync->node))
+	if (corosync->ring_reported || !corosync->joined || !corosync->nr_ring ||
+	    !node_is_active(corosync->node))
 		return;
-	corosync->passed_on = true;
+	corosync->ring_reported = true;
 	node_lost(corosync->node,
-		  ring_outside(&corosync->node->sm.config, corosync->ring,
-			       corosync->nr_ring));
+		  ring_absent_nodes(&corosync->node->sm.config, corosync->ring,
+				    corosync->nr_ring));
 }
 
-static void nobody_is_reached(struct corosync *corosync)
+static void report_all_lost(struct corosync *corosync)
 {
 	node_corosync_quorate(corosync->node, false);
 	node_lost(corosync->node,
-		  ring_outside(&corosync->node->sm.config, NULL, 0));
+		  ring_absent_nodes(&corosync->node->sm.config, NULL, 0));
 }
 
-static void on_own(struct corosync *corosync)
+static void on_loopback(struct corosync *corosync)
 {
-	if (!pulse_returned(&corosync->pulse))
+	if (!loopback_received(&corosync->loopback))
 		return;
 	corosync->log("corosync works again");
-	corosync->passed_on = false;
-	tell_ring(corosync);
+	corosync->ring_reported = false;
+	report_ring(corosync);
 	node_corosync_quorate(corosync->node, corosync->quorate);
 }
 
@@ -71,16 +71,16 @@ static void on_deliver(cpg_handle_t handle, const struct cpg_name *group,
 		return;
 	corosync = context;
 	if (nodeid == corosync->nodeid && pid == corosync->pid)
-		on_own(corosync);
-	if (pulse_is_fresh(&corosync->pulse))
+		on_loopback(corosync);
+	if (loopback_past_barrier(&corosync->loopback))
 		node_packet(corosync->node, nodeid, msg, len);
 }
 
-static enum ring_why why_left(uint32_t reason)
+static enum ring_leave_reason leave_reason(uint32_t reason)
 {
 	switch (reason) {
 	case CPG_REASON_PROCDOWN:
-		return RING_DIED;
+		return RING_PROC_DOWN;
 	case CPG_REASON_LEAVE:
 		return RING_LEFT;
 	default:
@@ -88,12 +88,12 @@ static enum ring_why why_left(uint32_t reason)
 	}
 }
 
-static void on_group(cpg_handle_t handle, const struct cpg_name *group,
-		     const struct cpg_address *here, size_t nr_here,
-		     const struct cpg_address *left, size_t nr_left,
-		     const struct cpg_address *joined, size_t nr_joined)
+static void on_confchg(cpg_handle_t handle, const struct cpg_name *group,
+		       const struct cpg_address *members, size_t nr_members,
+		       const struct cpg_address *left, size_t nr_left,
+		       const struct cpg_address *joined, size_t nr_joined)
 {
-	struct ring_gone gone[CPG_MEMBERS_MAX];
+	struct ring_departure departed[CPG_MEMBERS_MAX];
 	u32 nodeids[CPG_MEMBERS_MAX];
 	struct corosync *corosync;
 	void *context;
@@ -105,22 +105,22 @@ static void on_group(cpg_handle_t handle, const struct cpg_name *group,
 	if (cpg_context_get(handle, &context) != CS_OK)
 		return;
 	corosync = context;
-	nr_here = min_t(size_t, nr_here, CPG_MEMBERS_MAX);
+	nr_members = min_t(size_t, nr_members, CPG_MEMBERS_MAX);
 	nr_left = min_t(size_t, nr_left, CPG_MEMBERS_MAX);
-	for (i = 0; i < nr_here; i++)
-		nodeids[i] = here[i].nodeid;
+	for (i = 0; i < nr_members; i++)
+		nodeids[i] = members[i].nodeid;
 	for (i = 0; i < nr_left; i++)
-		gone[i] = (struct ring_gone){
+		departed[i] = (struct ring_departure){
 			.nodeid = left[i].nodeid,
-			.why = why_left(left[i].reason),
+			.reason = leave_reason(left[i].reason),
 		};
 	node_lost(corosync->node,
-		  ring_lost(&corosync->node->sm.config, nodeids, nr_here, gone,
-			    nr_left));
+		  ring_lost_nodes(&corosync->node->sm.config, nodeids, nr_members, departed,
+				  nr_left));
 }
 
-static void on_ring(cpg_handle_t handle, struct cpg_ring_id id, uint32_t nr,
-		    const uint32_t *nodeids)
+static void on_totem_confchg(cpg_handle_t handle, struct cpg_ring_id id, uint32_t nr,
+			     const uint32_t *nodeids)
 {
 	struct corosync *corosync;
 	void *context;
@@ -132,8 +132,8 @@ static void on_ring(cpg_handle_t handle, struct cpg_ring_id id, uint32_t nr,
 	corosync->nr_ring = min_t(size_t, nr, CPG_MEMBERS_MAX);
 	memcpy(corosync->ring, nodeids,
 	       corosync->nr_ring * sizeof(corosync->ring[0]));
-	corosync->passed_on = false;
-	tell_ring(corosync);
+	corosync->ring_reported = false;
+	report_ring(corosync);
 }
 
 static void on_quorum(quorum_handle_t handle, uint32_t quorate,
@@ -150,16 +150,16 @@ static void on_quorum(quorum_handle_t handle, uint32_t quorate,
 	corosync = (struct corosync *)context;
 	corosync->quorate = quorate;
 	node_corosync_quorate(corosync->node,
-			      quorate && !pulse_stands(&corosync->pulse));
+			      quorate && !loopback_is_stalled(&corosync->loopback));
 }
 
-static bool connect_cpg(struct corosync *corosync)
+static bool cpg_connect(struct corosync *corosync)
 {
 	cpg_model_v1_data_t model = {
 		.model = CPG_MODEL_V1,
 		.cpg_deliver_fn = on_deliver,
-		.cpg_confchg_fn = on_group,
-		.cpg_totem_confchg_fn = on_ring,
+		.cpg_confchg_fn = on_confchg,
+		.cpg_totem_confchg_fn = on_totem_confchg,
 		.flags = CPG_MODEL_V1_DELIVER_INITIAL_TOTEM_CONF,
 	};
 
@@ -177,7 +177,7 @@ static bool connect_cpg(struct corosync *corosync)
 	return false;
 }
 
-static bool connect_quorum(struct corosync *corosync)
+static bool quorum_connect(struct corosync *corosync)
 {
 	quorum_callbacks_t callbacks = { .quorum_notify_fn = on_quorum };
 	uint32_t type;
@@ -186,7 +186,8 @@ static bool connect_quorum(struct corosync *corosync)
 		return false;
 	if (type == QUORUM_FREE) {
 		quorum_finalize(corosync->quorum);
-		complain(corosync, "no quorum: set corosync's provider to corosync_votequorum");
+		log_error_once(corosync,
+			       "no quorum: set corosync's provider to corosync_votequorum");
 		return false;
 	}
 	quorum_context_set(corosync->quorum, corosync);
@@ -200,112 +201,114 @@ static bool connect_quorum(struct corosync *corosync)
 }
 
 /* Nobody is reached without it. */
-static void disconnect(struct corosync *corosync)
+static void corosync_disconnect(struct corosync *corosync)
 {
 	if (corosync->quorum_fd >= 0)
 		quorum_finalize(corosync->quorum);
 	if (corosync->cpg_fd >= 0)
 		cpg_finalize(corosync->cpg);
-	goodbye_disconnect(corosync);
-	facts_unwatch(corosync);
+	cfg_disconnect(corosync);
+	cmap_disconnect(corosync);
 	corosync->quorum_fd = -1;
 	corosync->cpg_fd = -1;
 	corosync->joined = false;
 	corosync->nr_ring = 0;
 	corosync->quorate = false;
-	nobody_is_reached(corosync);
+	report_all_lost(corosync);
 }
 
 /* Corosync lets nobody in again by a handle that has left a group. */
-static bool renew_cpg(struct corosync *corosync)
+static bool cpg_reconnect(struct corosync *corosync)
 {
 	if (!corosync->has_left)
 		return true;
 	cpg_finalize(corosync->cpg);
 	corosync->cpg_fd = -1;
 	corosync->nr_ring = 0;
-	if (connect_cpg(corosync))
+	if (cpg_connect(corosync))
 		return true;
-	disconnect(corosync);
+	corosync_disconnect(corosync);
 	return false;
 }
 
-static void be_in_group(struct corosync *corosync)
+static void update_group_membership(struct corosync *corosync)
 {
-	bool wanted = node_talks(corosync->node);
+	bool wanted = node_is_active(corosync->node);
 	struct cpg_name name;
 	cs_error_t result;
 
 	/* A node between two claims is still there for the others. */
 	if (wanted == corosync->joined ||
-	    (!wanted && node_is_between(corosync->node)))
+	    (!wanted && node_is_reclaiming(corosync->node)))
 		return;
 	if (wanted && corosync->nodeid != corosync->node->sm.config.nodeid) {
-		complain(corosync, "corosync has another nodeid now: leave the cluster first");
+		log_error_once(corosync,
+			       "corosync has another nodeid now: leave the cluster first");
 		return;
 	}
-	if (wanted && !renew_cpg(corosync))
+	if (wanted && !cpg_reconnect(corosync))
 		return;
-	name_group(corosync, &name);
+	get_group_name(corosync, &name);
 	result = wanted ? cpg_join(corosync->cpg, &name) :
 			  cpg_leave(corosync->cpg, &name);
 	if (result != CS_OK) {
 		if (result != CS_ERR_TRY_AGAIN)
-			complain(corosync, "corosync does not take this daemon into its group");
+			log_error_once(corosync,
+				       "corosync does not take this daemon into its group");
 		return;
 	}
 	corosync->joined = wanted;
 	corosync->has_left = !wanted;
-	corosync->passed_on = false;
-	pulse_start(&corosync->pulse, corosync->pulse.limit);
+	corosync->ring_reported = false;
+	loopback_init(&corosync->loopback, corosync->loopback.limit);
 	node_corosync_quorate(corosync->node, corosync->quorate);
 }
 
 /* A corosync that stands still says nothing of it; others go on without it. */
-static void watch_pulse(struct corosync *corosync)
+static void check_loopback(struct corosync *corosync)
 {
 	/* A node that is alone sends nothing. */
 	if (cman_set_weight(corosync->node->sm.all) == 1)
 		return;
-	if (!corosync->joined || !node_talks(corosync->node) ||
-	    !pulse_beat(&corosync->pulse))
+	if (!corosync->joined || !node_is_active(corosync->node) ||
+	    !loopback_tick(&corosync->loopback))
 		return;
 	corosync->log("corosync brings no message back: it stands still, or takes none");
-	nobody_is_reached(corosync);
+	report_all_lost(corosync);
 }
 
-void corosync_begin(struct corosync *corosync)
+void corosync_on_claim(struct corosync *corosync)
 {
-	corosync->passed_on = false;
-	pulse_begin(&corosync->pulse);
+	corosync->ring_reported = false;
+	loopback_set_barrier(&corosync->loopback);
 }
 
-void corosync_keep_up(struct corosync *corosync)
+void corosync_tick(struct corosync *corosync)
 {
 	if (corosync->cpg_fd < 0) {
-		if (!connect_cpg(corosync) || !connect_quorum(corosync) ||
-		    !goodbye_connect(corosync) || !facts_watch(corosync)) {
-			complain(corosync, "corosync does not answer: waiting for it");
+		if (!cpg_connect(corosync) || !quorum_connect(corosync) ||
+		    !cfg_connect(corosync) || !cmap_connect(corosync)) {
+			log_error_once(corosync, "corosync does not answer: waiting for it");
 			if (corosync->cpg_fd >= 0)
-				disconnect(corosync);
+				corosync_disconnect(corosync);
 			return;
 		}
 		corosync->log("connected to corosync");
-		corosync->complained = false;
-		pulse_start(&corosync->pulse, 0);
+		corosync->error_logged = false;
+		loopback_init(&corosync->loopback, 0);
 	}
 	/* Also after connecting. A ring of more nodes takes longer. */
-	if (facts_changed(corosync)) {
-		corosync->pulse.limit = (corosync_ring_ms(corosync->cmap) + TABLE_MARGIN_MS) /
-					TABLE_HEARTBEAT_MS;
+	if (cmap_has_changed(corosync)) {
+		corosync->loopback.limit = (corosync_ring_ms(corosync->cmap) + STOP_MARGIN_MS) /
+					HEARTBEAT_MS;
 		node_reloaded(corosync->node);
 	}
-	be_in_group(corosync);
-	tell_ring(corosync);
-	watch_pulse(corosync);
+	update_group_membership(corosync);
+	report_ring(corosync);
+	check_loopback(corosync);
 }
 
-static bool went_away(cs_error_t result)
+static bool is_disconnected(cs_error_t result)
 {
 	return result != CS_OK && result != CS_ERR_TRY_AGAIN &&
 	       result != CS_ERR_INTERRUPT;
@@ -314,27 +317,27 @@ static bool went_away(cs_error_t result)
 void corosync_dispatch_cpg(struct corosync *corosync)
 {
 	if (corosync->cpg_fd >= 0 &&
-	    went_away(cpg_dispatch(corosync->cpg, CS_DISPATCH_ALL))) {
+	    is_disconnected(cpg_dispatch(corosync->cpg, CS_DISPATCH_ALL))) {
 		corosync->log("corosync has gone");
-		disconnect(corosync);
+		corosync_disconnect(corosync);
 	}
 }
 
 void corosync_dispatch_quorum(struct corosync *corosync)
 {
 	if (corosync->quorum_fd >= 0 &&
-	    went_away(quorum_dispatch(corosync->quorum, CS_DISPATCH_ALL))) {
+	    is_disconnected(quorum_dispatch(corosync->quorum, CS_DISPATCH_ALL))) {
 		corosync->log("corosync's quorum has gone");
-		disconnect(corosync);
+		corosync_disconnect(corosync);
 	}
 }
 
 void corosync_dispatch_cfg(struct corosync *corosync)
 {
 	if (corosync->cfg_fd >= 0 &&
-	    went_away(corosync_cfg_dispatch(corosync->cfg, CS_DISPATCH_ALL))) {
+	    is_disconnected(corosync_cfg_dispatch(corosync->cfg, CS_DISPATCH_ALL))) {
 		corosync->log("corosync ends");
-		disconnect(corosync);
+		corosync_disconnect(corosync);
 	}
 }
 
@@ -346,7 +349,7 @@ void corosync_send(struct corosync *corosync, const struct node *node, cman_set 
 		.digest = frame_digest(&node->sm.config, node->grace_ms),
 		.incarnation = node->incarnation,
 	};
-	u8 head[FRAME_HEAD];
+	u8 head[FRAME_HEADER_LEN];
 	struct iovec parts[2] = {
 		{ .iov_base = head, .iov_len = sizeof(head) },
 		{ .iov_base = (void *)data, .iov_len = len },
@@ -354,10 +357,10 @@ void corosync_send(struct corosync *corosync, const struct node *node, cman_set 
 
 	if (!corosync->joined)
 		return;
-	frame_head(&frame, head);
+	frame_encode_header(&frame, head);
 	/* A full queue is a lost message; those that matter are sent again. */
 	if (cpg_mcast_joined(corosync->cpg, CPG_TYPE_AGREED, parts, 2) == CS_OK)
-		corosync->pulse.sent++;
+		corosync->loopback.sent++;
 }
 
 void corosync_address(struct corosync *corosync, u32 nodeid,

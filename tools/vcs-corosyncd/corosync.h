@@ -18,7 +18,7 @@ struct corosync {
 	struct node *node;
 	char group[CPG_MAX_NAME_LENGTH];
 	void (*log)(const char *text);
-	bool complained;
+	bool error_logged;
 
 	cpg_handle_t cpg;
 	int cpg_fd;		/* -1: not connected */
@@ -30,23 +30,23 @@ struct corosync {
 	corosync_cfg_handle_t cfg;
 	int cfg_fd;
 	cmap_handle_t cmap;	/* tells of reloads */
-	bool watches;
+	bool cmap_connected;
 	u32 nodeid;
 	u32 pid;
-	struct pulse pulse;
+	struct loopback loopback;
 
 	/* The ring as last told. */
 	u32 ring[CPG_MEMBERS_MAX];
 	size_t nr_ring;
-	bool passed_on;		/* to this incarnation, as this process knows it */
+	bool ring_reported;	/* to this incarnation, as this process knows it */
 };
 
 void corosync_init(struct corosync *corosync, struct node *node,
 		   const char *cluster, void (*log)(const char *text));
 /* Connect, or join and leave the group, as things stand; each heartbeat. */
-void corosync_keep_up(struct corosync *corosync);
+void corosync_tick(struct corosync *corosync);
 /* The incarnation was claimed: it knows nothing of the ring, and old news is no news. */
-void corosync_begin(struct corosync *corosync);
+void corosync_on_claim(struct corosync *corosync);
 void corosync_dispatch_cpg(struct corosync *corosync);
 void corosync_dispatch_quorum(struct corosync *corosync);
 void corosync_dispatch_cfg(struct corosync *corosync);
@@ -57,15 +57,15 @@ void corosync_address(struct corosync *corosync, u32 nodeid,
 		      struct sockaddr_storage *addr);
 
 /* goodbye.c: whether corosync may end. */
-bool goodbye_connect(struct corosync *corosync);
-void goodbye_disconnect(struct corosync *corosync);
+bool cfg_connect(struct corosync *corosync);
+void cfg_disconnect(struct corosync *corosync);
 
 /* facts.c: from cmap. False: it does not answer. */
-bool corosync_facts(struct corosync *corosync, struct corosync_facts *facts);
-bool facts_watch(struct corosync *corosync);
-void facts_unwatch(struct corosync *corosync);
+bool corosync_read_conf(struct corosync *corosync, struct corosync_conf *conf);
+bool cmap_connect(struct corosync *corosync);
+void cmap_disconnect(struct corosync *corosync);
 /* Was there a reload since the last call? It does not wait for corosync. */
-bool facts_changed(struct corosync *corosync);
+bool cmap_has_changed(struct corosync *corosync);
 /* How long a ring may take to form anew while all is well. */
 u32 corosync_ring_ms(cmap_handle_t cmap);
 /* The name of the cluster in corosync.conf; false: none, or no answer. */

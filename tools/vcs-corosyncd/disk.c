@@ -13,52 +13,52 @@
 
 static bool sync_dir(const char *dir, const char *name)
 {
-	char path[DISK_PATH_MAX];
+	char path[NODELIST_PATH_MAX];
 
 	scnprintf(path, sizeof(path), "%s/%s", dir, name);
 	return file_sync(path);
 }
 
-static int replace(const struct disk *disk)
+static int replace_file(const struct nodelist_file *file)
 {
-	mkdir(disk->dir, 0755);
-	if (!file_write_new(disk->next, 0600, disk->data, disk->len) ||
-	    rename(disk->next, disk->path))
+	mkdir(file->dir, 0755);
+	if (!file_write_new(file->tmp_path, 0600, file->data, file->len) ||
+	    rename(file->tmp_path, file->path))
 		return -errno;
 	/* The directory may be new, too. */
-	return sync_dir(disk->dir, ".") && sync_dir(disk->dir, "..") ? 0 : -errno;
+	return sync_dir(file->dir, ".") && sync_dir(file->dir, "..") ? 0 : -errno;
 }
 
-static void *writer(void *arg)
+static void *writer_thread(void *arg)
 {
-	struct disk *disk = arg;
+	struct nodelist_file *file = arg;
 	sigset_t all;
 
 	sigfillset(&all);
 	pthread_sigmask(SIG_BLOCK, &all, NULL);
 	for (;;)
-		if (!sem_wait(&disk->asked))
-			disk->result = replace(disk);
+		if (!sem_wait(&file->write_requested))
+			file->result = replace_file(file);
 	return NULL;
 }
 
-int disk_open(struct disk *disk, const char *dir, const char *cluster)
+int nodelist_file_open(struct nodelist_file *file, const char *dir, const char *cluster)
 {
 	pthread_attr_t attr;
 	pthread_t thread;
 
-	disk->dir = dir;
-	scnprintf(disk->path, sizeof(disk->path), "%s/%s.nodelist", dir, cluster);
-	scnprintf(disk->next, sizeof(disk->next), "%s.new", disk->path);
-	sem_init(&disk->asked, 0, 0);
+	file->dir = dir;
+	scnprintf(file->path, sizeof(file->path), "%s/%s.nodelist", dir, cluster);
+	scnprintf(file->tmp_path, sizeof(file->tmp_path), "%s.new", file->path);
+	sem_init(&file->write_requested, 0, 0);
 	pthread_attr_init(&attr);
 	pthread_attr_setstacksize(&attr, STACK_SIZE);
-	return -pthread_create(&thread, &attr, writer, disk);
+	return -pthread_create(&thread, &attr, writer_thread, file);
 }
 
-int disk_load(const struct disk *disk, u8 *data, size_t max)
+int nodelist_file_load(const struct nodelist_file *file, u8 *data, size_t max)
 {
-	int fd = open(disk->path, O_RDONLY | O_CLOEXEC), len;
+	int fd = open(file->path, O_RDONLY | O_CLOEXEC), len;
 
 	if (fd < 0)
 		return -errno;
@@ -69,10 +69,10 @@ int disk_load(const struct disk *disk, u8 *data, size_t max)
 	return len;
 }
 
-void disk_save(struct disk *disk, const u8 *data, size_t len)
+void nodelist_file_save(struct nodelist_file *file, const u8 *data, size_t len)
 {
-	memcpy(disk->data, data, len);
-	disk->len = len;
-	disk->result = -EINPROGRESS;
-	sem_post(&disk->asked);
+	memcpy(file->data, data, len);
+	file->len = len;
+	file->result = -EINPROGRESS;
+	sem_post(&file->write_requested);
 }

@@ -10,24 +10,24 @@
 #include <stdatomic.h>
 #include "table.h"
 
-#define DISK_DIR	"/var/lib/vcs"
-#define DISK_PATH_MAX	128
+#define NODELIST_DIR		"/var/lib/vcs"
+#define NODELIST_PATH_MAX	128
 
-struct disk {
+struct nodelist_file {
 	const char *dir;
-	char path[DISK_PATH_MAX];
-	char next[DISK_PATH_MAX];
-	sem_t asked;
+	char path[NODELIST_PATH_MAX];
+	char tmp_path[NODELIST_PATH_MAX];
+	sem_t write_requested;
 	atomic_int result;	/* -EINPROGRESS: the bytes are the thread's */
-	u8 data[TABLE_FILE_MAX];
+	u8 data[NODELIST_FILE_MAX];
 	size_t len;
 };
 
 /* These return a negative errno when they fail. */
-int disk_open(struct disk *disk, const char *dir, const char *cluster);
+int nodelist_file_open(struct nodelist_file *file, const char *dir, const char *cluster);
 /* The length of the file. */
-int disk_load(const struct disk *disk, u8 *data, size_t max);
-/* Not while @disk->result is -EINPROGRESS. */
-void disk_save(struct disk *disk, const u8 *data, size_t len);
+int nodelist_file_load(const struct nodelist_file *file, u8 *data, size_t max);
+/* Not while @file->result is -EINPROGRESS. */
+void nodelist_file_save(struct nodelist_file *file, const u8 *data, size_t len);
 
 #endif

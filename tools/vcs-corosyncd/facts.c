@@ -4,13 +4,13 @@
 #include "corosync.h"
 
 /* Corosync's own, where it does not say. */
-#define TOKEN_MS	3000
+#define DEFAULT_TOKEN_MS	3000
 
 /* Options that let a part of the cluster count as all of it. */
 static const struct {
 	const char *key;
 	const char *name;
-} lowering[] = {
+} unsupported_options[] = {
 	{ "quorum.last_man_standing", "last_man_standing" },
 	{ "quorum.auto_tie_breaker", "auto_tie_breaker" },
 	{ "quorum.allow_downscale", "allow_downscale" },
@@ -18,7 +18,7 @@ static const struct {
 };
 
 /* Whatever type it has; corosync is free in this. False: it is not there. */
-static bool get_number(cmap_handle_t cmap, const char *key, u32 *value)
+static bool conf_get_number(cmap_handle_t cmap, const char *key, u32 *value)
 {
 	union {
 		uint8_t u8;
@@ -59,14 +59,14 @@ static bool get_number(cmap_handle_t cmap, const char *key, u32 *value)
 	}
 }
 
-static bool is_set(cmap_handle_t cmap, const char *key)
+static bool conf_is_set(cmap_handle_t cmap, const char *key)
 {
 	u32 value;
 
-	return get_number(cmap, key, &value) && value;
+	return conf_get_number(cmap, key, &value) && value;
 }
 
-static bool has_any(cmap_handle_t cmap, const char *prefix)
+static bool conf_has_prefix(cmap_handle_t cmap, const char *prefix)
 {
 	char key[CMAP_KEYNAME_MAXLEN + 1];
 	cmap_value_types_t type;
@@ -81,7 +81,7 @@ static bool has_any(cmap_handle_t cmap, const char *prefix)
 	return found;
 }
 
-static void get_nodes(cmap_handle_t cmap, struct corosync_facts *facts)
+static void conf_read_nodes(cmap_handle_t cmap, struct corosync_conf *conf)
 {
 	char key[CMAP_KEYNAME_MAXLEN + 1];
 	unsigned int i;
@@ -91,105 +91,105 @@ static void get_nodes(cmap_handle_t cmap, struct corosync_facts *facts)
 		u32 nodeid = 0, votes = 1;
 
 		snprintf(key, sizeof(key), "nodelist.node.%u.", i);
-		if (!has_any(cmap, key))
+		if (!conf_has_prefix(cmap, key))
 			continue;
 		snprintf(key, sizeof(key), "nodelist.node.%u.nodeid", i);
-		get_number(cmap, key, &nodeid);
+		conf_get_number(cmap, key, &nodeid);
 		snprintf(key, sizeof(key), "nodelist.node.%u.quorum_votes", i);
-		get_number(cmap, key, &votes);
-		table_add(facts, nodeid, votes);
+		conf_get_number(cmap, key, &votes);
+		conf_add_node(conf, nodeid, votes);
 	}
 }
 
-static void get_quorum(cmap_handle_t cmap, struct corosync_facts *facts)
+static void conf_read_quorum(cmap_handle_t cmap, struct corosync_conf *conf)
 {
 	size_t i;
 
-	for (i = 0; i < ARRAY_SIZE(lowering); i++)
-		if (is_set(cmap, lowering[i].key))
-			facts->lowers = lowering[i].name;
-	if (has_any(cmap, "quorum.device."))
-		facts->lowers = "quorum device";
-	get_number(cmap, "quorum.expected_votes", &facts->expected_votes);
-	facts->two_node = is_set(cmap, "quorum.two_node");
-	facts->wait_for_all = facts->two_node ||
-			      is_set(cmap, "quorum.wait_for_all");
+	for (i = 0; i < ARRAY_SIZE(unsupported_options); i++)
+		if (conf_is_set(cmap, unsupported_options[i].key))
+			conf->unsupported_option = unsupported_options[i].name;
+	if (conf_has_prefix(cmap, "quorum.device."))
+		conf->unsupported_option = "quorum device";
+	conf_get_number(cmap, "quorum.expected_votes", &conf->expected_votes);
+	conf->two_node = conf_is_set(cmap, "quorum.two_node");
+	conf->wait_for_all = conf->two_node ||
+			     conf_is_set(cmap, "quorum.wait_for_all");
 }
 
 u32 corosync_ring_ms(cmap_handle_t cmap)
 {
-	u32 token = TOKEN_MS, consensus = 0;
+	u32 token = DEFAULT_TOKEN_MS, consensus = 0;
 
-	get_number(cmap, "runtime.config.totem.token", &token);
-	get_number(cmap, "runtime.config.totem.consensus", &consensus);
+	conf_get_number(cmap, "runtime.config.totem.token", &token);
+	conf_get_number(cmap, "runtime.config.totem.consensus", &consensus);
 	return token + (consensus ? consensus : token + token / 5);
 }
 
-bool corosync_facts(struct corosync *corosync, struct corosync_facts *facts)
+bool corosync_read_conf(struct corosync *corosync, struct corosync_conf *conf)
 {
 	cmap_handle_t cmap = corosync->cmap;
 	u32 status = CS_OK;
 
-	if (!corosync->watches)
+	if (!corosync->cmap_connected)
 		return false;
-	memset(facts, 0, sizeof(*facts));
-	facts->nodeid = corosync->nodeid;
-	get_nodes(cmap, facts);
-	get_quorum(cmap, facts);
-	facts->ring_ms = corosync_ring_ms(cmap);
-	get_number(cmap, "config.reload_status", &status);
-	facts->broken = status != CS_OK;
+	memset(conf, 0, sizeof(*conf));
+	conf->nodeid = corosync->nodeid;
+	conf_read_nodes(cmap, conf);
+	conf_read_quorum(cmap, conf);
+	conf->ring_ms = corosync_ring_ms(cmap);
+	conf_get_number(cmap, "config.reload_status", &status);
+	conf->reload_failed = status != CS_OK;
 	/* What was read is a part only, if corosync has ended meanwhile. */
-	return has_any(cmap, "runtime.config.");
+	return conf_has_prefix(cmap, "runtime.config.");
 }
 
 /* There is one in a process. */
-static bool changed;
+static bool cmap_changed;
 
-static void on_change(cmap_handle_t cmap, cmap_track_handle_t track, int32_t event,
-		      const char *key, struct cmap_notify_value now,
-		      struct cmap_notify_value before, void *arg)
+static void on_cmap_change(cmap_handle_t cmap, cmap_track_handle_t track_prefix, int32_t event,
+			   const char *key, struct cmap_notify_value now,
+			   struct cmap_notify_value before, void *arg)
 {
 	(void)cmap;
-	(void)track;
+	(void)track_prefix;
 	(void)event;
 	(void)key;
 	(void)now;
 	(void)before;
 	(void)arg;
-	changed = true;
+	cmap_changed = true;
 }
 
-static bool track(cmap_handle_t cmap, const char *prefix)
+static bool track_prefix(cmap_handle_t cmap, const char *prefix)
 {
 	int32_t all = CMAP_TRACK_ADD | CMAP_TRACK_DELETE | CMAP_TRACK_MODIFY | CMAP_TRACK_PREFIX;
 	cmap_track_handle_t handle;
 
-	return cmap_track_add(cmap, prefix, all, on_change, NULL, &handle) == CS_OK;
+	return cmap_track_add(cmap, prefix, all, on_cmap_change, NULL, &handle) == CS_OK;
 }
 
-bool facts_watch(struct corosync *corosync)
+bool cmap_connect(struct corosync *corosync)
 {
-	corosync->watches = cmap_initialize(&corosync->cmap) == CS_OK;
-	changed = true;
-	return corosync->watches && track(corosync->cmap, "nodelist.") &&
-	       track(corosync->cmap, "quorum.") && track(corosync->cmap, "config.");
+	corosync->cmap_connected = cmap_initialize(&corosync->cmap) == CS_OK;
+	cmap_changed = true;
+	return corosync->cmap_connected && track_prefix(corosync->cmap, "nodelist.") &&
+	       track_prefix(corosync->cmap, "quorum.") && track_prefix(corosync->cmap, "config.");
 }
 
-void facts_unwatch(struct corosync *corosync)
+void cmap_disconnect(struct corosync *corosync)
 {
-	if (corosync->watches)
+	if (corosync->cmap_connected)
 		cmap_finalize(corosync->cmap);
-	corosync->watches = false;
+	corosync->cmap_connected = false;
 }
 
-bool facts_changed(struct corosync *corosync)
+bool cmap_has_changed(struct corosync *corosync)
 {
 	bool was;
 
 	cmap_dispatch(corosync->cmap, CS_DISPATCH_ALL);
-	was = changed;
-	changed = false;
+	was = cmap_changed;
+	cmap_changed = false;
 	return was;
 }
 

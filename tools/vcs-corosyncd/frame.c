@@ -3,9 +3,9 @@
 #include "../../cman_plugin/proto/cursor.h"
 #include "frame.h"
 
-void frame_head(const struct frame *frame, u8 *buf)
+void frame_encode_header(const struct frame *frame, u8 *buf)
 {
-	struct cman_writer w = { .p = buf, .max = FRAME_HEAD };
+	struct cman_writer w = { .p = buf, .max = FRAME_HEADER_LEN };
 
 	cman_put_u32(&w, FRAME_MAGIC);
 	cman_put_u8(&w, FRAME_VERSION);
@@ -40,15 +40,15 @@ u64 frame_digest(const struct cman_config *config, u32 grace_ms)
 	return config->nodes.version ? config->nodes.origin + grace_ms : config->nodelist_digest;
 }
 
-bool frame_is_kin(const struct frame *frame, u64 origin, u32 grace_ms)
+bool frame_is_compatible(const struct frame *frame, u64 origin, u32 grace_ms)
 {
 	return frame->digest == origin || frame->digest == origin + grace_ms;
 }
 
 /* A HELLO and a table are for all, also for nodes to which the set means nothing. */
-bool frame_is_for(const struct frame *frame, u32 index, bool kin)
+bool frame_is_for(const struct frame *frame, u32 index, bool compatible)
 {
 	if (frame->data[0] == CMAN_MSG_HELLO || frame->data[0] == CMAN_MSG_NODELIST)
 		return true;
-	return kin && (frame->dst & cman_bit(index));
+	return compatible && (frame->dst & cman_bit(index));
 }

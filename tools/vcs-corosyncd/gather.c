@@ -15,33 +15,33 @@
 /* Whatever the last decision had to wait for. */
 #define GATHER_MAX_MS	20
 
-void node_gather(struct node *node)
+void node_start_batch(struct node *node)
 {
 	u64 now = node->env.now_ms(node->env.arg);
 	u64 took = now - node->sm.consensus.started_ms;
 	u32 i;
 
-	node->gather = 0;
-	for (i = 0; i < node->nr_records; i++)
-		node->gather |= cman_bit(cman_index(&node->sm.config.nodes,
-						    node->records[i].from));
-	node->gather_until_ms = now + 1 + min_t(u64, took, GATHER_MAX_MS);
+	node->batch_senders = 0;
+	for (i = 0; i < node->nr_msgs; i++)
+		node->batch_senders |= cman_bit(cman_index(&node->sm.config.nodes,
+							   node->msgs[i].from));
+	node->batch_until_ms = now + 1 + min_t(u64, took, GATHER_MAX_MS);
 }
 
-int node_gather_ms(const struct node *node)
+int node_batch_wait_ms(const struct node *node)
 {
 	u64 now = node->env.now_ms(node->env.arg);
 	cman_set here = 0;
 	u32 i;
 
 	if (node->sm.paxos.leader.phase != CMAN_LEADING ||
-	    now >= node->gather_until_ms)
+	    now >= node->batch_until_ms)
 		return 0;
 	cman_for_each(i, node->sm.all)
 		if (node->sm.agreed.batches[i].len)
 			here |= cman_bit(i);
 	if (node->nr_given < node->nr_submits)
 		here |= cman_bit(node->sm.self);
-	return here && node->gather & ~here ?
-	       (int)(node->gather_until_ms - now) : 0;
+	return here && node->batch_senders & ~here ?
+	       (int)(node->batch_until_ms - now) : 0;
 }

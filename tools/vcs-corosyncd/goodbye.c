@@ -7,28 +7,30 @@
 #include "corosync.h"
 
 /* The callback has no argument; there is one in a process. */
-static struct corosync *served;
+static struct corosync *cfg_context;
 
 static void on_shutdown(corosync_cfg_handle_t handle,
 			corosync_cfg_shutdown_flags_t flags)
 {
-	bool used = node_talks(served->node) || node_is_between(served->node);
+	bool in_cluster = node_is_active(cfg_context->node) ||
+			  node_is_reclaiming(cfg_context->node);
 
 	(void)flags;
-	if (used)
-		served->log("corosync may not end before \"vcsctl leave\", or a fence follows");
+	if (in_cluster)
+		cfg_context->log(
+			"corosync may not end before \"vcsctl leave\", or a fence follows");
 	corosync_cfg_replyto_shutdown(handle,
-				      used ? COROSYNC_CFG_SHUTDOWN_FLAG_NO :
-					     COROSYNC_CFG_SHUTDOWN_FLAG_YES);
+				      in_cluster ? COROSYNC_CFG_SHUTDOWN_FLAG_NO :
+						   COROSYNC_CFG_SHUTDOWN_FLAG_YES);
 }
 
-bool goodbye_connect(struct corosync *corosync)
+bool cfg_connect(struct corosync *corosync)
 {
 	static const corosync_cfg_callbacks_t callbacks = {
 		.corosync_cfg_shutdown_callback = on_shutdown,
 	};
 
-	served = corosync;
+	cfg_context = corosync;
 	if (corosync_cfg_initialize(&corosync->cfg, &callbacks) != CS_OK)
 		return false;
 	if (corosync_cfg_fd_get(corosync->cfg, &corosync->cfg_fd) == CS_OK &&
@@ -39,7 +41,7 @@ bool goodbye_connect(struct corosync *corosync)
 	return false;
 }
 
-void goodbye_disconnect(struct corosync *corosync)
+void cfg_disconnect(struct corosync *corosync)
 {
 	if (corosync->cfg_fd >= 0)
 		corosync_cfg_finalize(corosync->cfg);

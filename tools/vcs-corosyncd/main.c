@@ -21,9 +21,9 @@
 #include "corosync.h"
 #include "disk.h"
 
-#define HEAP_TOUCHED	(8 * 1024 * 1024)
+#define HEAP_PREFAULT	(8 * 1024 * 1024)
 /* What corosync's libraries dispatch is in a buffer of 1 MiB on the stack. */
-#define STACK_TOUCHED	(2 * 1024 * 1024)
+#define STACK_PREFAULT	(2 * 1024 * 1024)
 
 enum { EXIT_USAGE = 2 };
 
@@ -34,7 +34,7 @@ enum {
 
 static struct node node;
 static struct corosync corosync;
-static struct disk disk;
+static struct nodelist_file nodelist_file;
 
 static const char usage_text[] =
 "usage: vcs-corosyncd [-f] [-n CLUSTER]\n"
@@ -53,7 +53,7 @@ static u64 get_time_ms(void *arg)
 }
 
 /* An incarnation is told from another by this, and a challenge must not be guessed. */
-static u64 draw(void *arg)
+static u64 get_random(void *arg)
 {
 	u64 value;
 
@@ -65,28 +65,28 @@ static u64 draw(void *arg)
 	return value;
 }
 
-static void corosync_says(const char *text)
+static void corosync_log(const char *text)
 {
 	log_text(LOG_NOTICE, "%s", text);
 }
 
-static void node_says(void *arg, const char *text)
+static void env_log(void *arg, const char *text)
 {
 	(void)arg;
 	log_text(LOG_NOTICE, "%s", text);
 }
 
-static void send_to(void *arg, const struct node *from, cman_set dst,
-		    const u8 *data, size_t len)
+static void env_send(void *arg, const struct node *from, cman_set dst,
+		     const u8 *data, size_t len)
 {
 	(void)arg;
 	corosync_send(&corosync, from, dst, data, len);
 }
 
-static bool get_facts(void *arg, struct corosync_facts *facts)
+static bool get_conf(void *arg, struct corosync_conf *conf)
 {
 	(void)arg;
-	return corosync_facts(&corosync, facts);
+	return corosync_read_conf(&corosync, conf);
 }
 
 static void get_address(void *arg, u32 nodeid, struct sockaddr_storage *addr)
@@ -95,56 +95,56 @@ static void get_address(void *arg, u32 nodeid, struct sockaddr_storage *addr)
 	corosync_address(&corosync, nodeid, addr);
 }
 
-static int load_table(void *arg, u8 *data, size_t max)
+static int load_nodelist(void *arg, u8 *data, size_t max)
 {
 	(void)arg;
-	return disk_load(&disk, data, max);
+	return nodelist_file_load(&nodelist_file, data, max);
 }
 
-static void save_table(void *arg, const u8 *data, size_t len)
+static void save_nodelist(void *arg, const u8 *data, size_t len)
 {
 	(void)arg;
-	disk_save(&disk, data, len);
+	nodelist_file_save(&nodelist_file, data, len);
 }
 
-static int table_saved(void *arg)
+static int save_result(void *arg)
 {
 	(void)arg;
-	return disk.result;
+	return nodelist_file.result;
 }
 
-static void node_has_begun(void *arg)
+static void on_claimed(void *arg)
 {
 	(void)arg;
-	corosync_begin(&corosync);
+	corosync_on_claim(&corosync);
 }
 
-static void touch_stack(void)
+static void prefault_stack(void)
 {
-	char stack[STACK_TOUCHED];
+	char stack[STACK_PREFAULT];
 
 	explicit_bzero(stack, sizeof(stack));
 }
 
 /* What is freed stays ours, and locked. */
-static void touch_heap(void)
+static void prefault_heap(void)
 {
 	char *heap;
 
 	mallopt(M_TRIM_THRESHOLD, -1);
 	mallopt(M_MMAP_MAX, 0);
-	heap = malloc(HEAP_TOUCHED);
+	heap = malloc(HEAP_PREFAULT);
 	if (!heap)
 		err(1, "memory");
-	memset(heap, 1, HEAP_TOUCHED);
+	memset(heap, 1, HEAP_PREFAULT);
 	free(heap);
 }
 
 static int open_timer(void)
 {
 	struct itimerspec spec = {
-		.it_interval = { .tv_nsec = TABLE_HEARTBEAT_MS * 1000000 },
-		.it_value = { .tv_nsec = TABLE_HEARTBEAT_MS * 1000000 },
+		.it_interval = { .tv_nsec = HEARTBEAT_MS * 1000000 },
+		.it_value = { .tv_nsec = HEARTBEAT_MS * 1000000 },
 	};
 	int fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
 
@@ -156,18 +156,18 @@ static int open_timer(void)
 /* How much later than due; heartbeats that were left out are not made up. */
 static void on_timer(int fd)
 {
-	static u64 due;
-	u64 now = now_ms(), times;
+	static u64 deadline;
+	u64 now = now_ms(), expirations;
 
-	if (read(fd, &times, sizeof(times)) != sizeof(times))
+	if (read(fd, &expirations, sizeof(expirations)) != sizeof(expirations))
 		return;
 	notify_watchdog(now);
-	corosync_keep_up(&corosync);
-	node_tick(&node, due && now > due ? (u32)(now - due) : 0);
-	due = now + TABLE_HEARTBEAT_MS;
+	corosync_tick(&corosync);
+	node_tick(&node, deadline && now > deadline ? (u32)(now - deadline) : 0);
+	deadline = now + HEARTBEAT_MS;
 }
 
-static void serve(void)
+static void main_loop(void)
 {
 	struct pollfd fds[FD_COUNT] = { 0 };
 	int wait_ms;
@@ -186,7 +186,7 @@ static void serve(void)
 			corosync_dispatch_cfg(&corosync);
 		if (fds[FD_TIMER].revents)
 			on_timer(fds[FD_TIMER].fd);
-		wait_ms = node_rest(&node);
+		wait_ms = node_flush(&node);
 		fds[FD_BRIDGE].fd = vcs_bridge_fd(node.bridge);
 		fds[FD_CPG].fd = corosync.cpg_fd;
 		fds[FD_QUORUM].fd = corosync.quorum_fd;
@@ -199,7 +199,7 @@ static void serve(void)
 	}
 	notify_systemd("STOPPING=1");
 	/* The others see a daemon die, and wait for the next. */
-	if (node_talks(&node))
+	if (node_is_active(&node))
 		log_text(LOG_WARNING,
 			 "frozen: if no daemon is back in %u s, the others remove this node, and fence it if it is in use",
 			 node.grace_ms / 1000);
@@ -208,43 +208,43 @@ static void serve(void)
 /* Nothing to do before corosync has said what it is about. */
 static void wait_for_name(char *name, size_t size)
 {
-	bool told = false;
+	bool logged = false;
 
 	while (!corosync_cluster_name(name, size)) {
-		if (!told)
+		if (!logged)
 			log_text(LOG_NOTICE,
 				 "waiting for corosync and its cluster_name");
-		told = true;
+		logged = true;
 		poll(NULL, 0, 1000);
 	}
 }
 
-static int run(const char *given, bool foreground)
+static int run_daemon(const char *name_arg, bool foreground)
 {
 	const struct node_env env = {
-		.send = send_to,
+		.send = env_send,
 		.now_ms = get_time_ms,
-		.random = draw,
-		.facts = get_facts,
+		.random = get_random,
+		.conf = get_conf,
 		.address = get_address,
-		.load = load_table,
-		.save = save_table,
-		.saved = table_saved,
-		.file = disk.path,
-		.log = node_says,
-		.begun = node_has_begun,
+		.load = load_nodelist,
+		.save = save_nodelist,
+		.saved = save_result,
+		.file = nodelist_file.path,
+		.log = env_log,
+		.claimed = on_claimed,
 	};
 	char name[VCS_NAME_MAX + 1];
 	struct vcs_error e;
 
 	daemon_init("vcs-corosyncd", foreground);
-	if (given)
-		scnprintf(name, sizeof(name), "%s", given);
+	if (name_arg)
+		scnprintf(name, sizeof(name), "%s", name_arg);
 	else
 		wait_for_name(name, sizeof(name));
-	errno = -disk_open(&disk, DISK_DIR, name);
+	errno = -nodelist_file_open(&nodelist_file, NODELIST_DIR, name);
 	if (errno) {
-		log_text(LOG_ERR, "no thread for %s: %m", disk.path);
+		log_text(LOG_ERR, "no thread for %s: %m", nodelist_file.path);
 		return 1;
 	}
 	node_init(&node, &env);
@@ -252,12 +252,12 @@ static int run(const char *given, bool foreground)
 		log_text(LOG_ERR, "%s: %s", name, e.text);
 		return 1;
 	}
-	corosync_init(&corosync, &node, name, corosync_says);
+	corosync_init(&corosync, &node, name, corosync_log);
 	daemon_protect();
-	touch_heap();
-	touch_stack();
+	prefault_heap();
+	prefault_stack();
 	log_text(LOG_NOTICE, "serves the cluster %s", name);
-	serve();
+	main_loop();
 	return 0;
 }
 
@@ -296,5 +296,5 @@ int main(int argc, char **argv)
 					"is no name of a cluster", usage_text);
 		return EXIT_USAGE;
 	}
-	return run(name, foreground);
+	return run_daemon(name, foreground);
 }

@@ -5,9 +5,9 @@
 #include "node_int.h"
 
 /* A node that is back in the ring within this time is not dead. */
-#define REUNION_MS	(TABLE_HEARTBEAT_MS * TABLE_DEAD_AFTER)
+#define REJOIN_MS	(HEARTBEAT_MS * DEAD_THRESHOLD)
 /* A ring that works brings a message back within some milliseconds. */
-#define MUTE_MS		(TABLE_HEARTBEAT_MS * 5)
+#define LOOPBACK_TIMEOUT_MS	(HEARTBEAT_MS * 5)
 
 void node_log(struct node *node, const char *fmt, ...)
 {
@@ -26,37 +26,37 @@ void node_init(struct node *node, const struct node_env *env)
 	node->env = *env;
 }
 
-bool node_talks(const struct node *node)
+bool node_is_active(const struct node *node)
 {
-	return node->phase == NODE_ON;
+	return node->phase == NODE_ACTIVE;
 }
 
-bool node_is_between(const struct node *node)
+bool node_is_reclaiming(const struct node *node)
 {
-	return node->phase == NODE_NONE && node->between;
+	return node->phase == NODE_UNCLAIMED && node->reclaiming;
 }
 
-void node_give_up(struct node *node, const char *what)
+void node_abort(struct node *node, const char *what)
 {
 	const struct vcs_error *e = vcs_bridge_error(node->bridge);
 
 	node_log(node, "%s: %s%s%s; claims the cluster again", what, e->attr,
 		 *e->attr ? ": " : "", e->err ? e->text : "makes no sense");
 	/* Of an incarnation that is over the others see the end. */
-	if (node->phase != NODE_NONE)
-		node->between = node->phase == NODE_ON;
-	node->phase = NODE_NONE;
+	if (node->phase != NODE_UNCLAIMED)
+		node->reclaiming = node->phase == NODE_ACTIVE;
+	node->phase = NODE_UNCLAIMED;
 }
 
 /* Others would take the end of an incarnation for one, if it is not. */
-static bool has_ended(const struct node *node, int ret)
+static bool cluster_is_gone(const struct node *node, int ret)
 {
 	return ret == -ENOPROTOOPT ||
 	       (ret == -ENOENT &&
 		!strcmp(vcs_bridge_error(node->bridge)->attr, "CLUSTER"));
 }
 
-bool node_said(struct node *node, int ret, const char *what)
+bool node_check_result(struct node *node, int ret, const char *what)
 {
 	if (!ret)
 		return true;
@@ -65,29 +65,29 @@ bool node_said(struct node *node, int ret, const char *what)
 		node->closing = true;
 		return true;
 	}
-	if (has_ended(node, ret)) {
+	if (cluster_is_gone(node, ret)) {
 		node_log(node, "the kernel has left the cluster");
-		node->between = false;
-		node->phase = NODE_NONE;
+		node->reclaiming = false;
+		node->phase = NODE_UNCLAIMED;
 	} else {
-		node_give_up(node, what);
+		node_abort(node, what);
 	}
 	return false;
 }
 
 /* For after the list of actions at hand. */
-void node_answer(struct node *node, const struct cman_event *event)
+void node_defer_event(struct node *node, const struct cman_event *event)
 {
-	if (node->nr_answers == NODE_ANSWERS)
-		node_give_up(node, "too many questions at once");
+	if (node->nr_deferred == NODE_DEFERRED_MAX)
+		node_abort(node, "too many questions at once");
 	else
-		node->answers[node->nr_answers++] = *event;
+		node->deferred[node->nr_deferred++] = *event;
 }
 
 /* Where the kernel will be when the actions at hand are done. */
-static u64 position_after(const struct node *node)
+static u64 position_after_actions(const struct node *node)
 {
-	u64 position = node->missing_view ? 0 : node->position + node->missing;
+	u64 position = node->missing_view ? 0 : node->position + node->nr_missing_msgs;
 	u32 i;
 
 	for (i = 0; i < node->actions.nr; i++) {
@@ -99,30 +99,30 @@ static u64 position_after(const struct node *node)
 	return position;
 }
 
-static bool is_mute(const struct node *node, u64 now)
+static bool loopback_timed_out(const struct node *node, u64 now)
 {
-	return now - node->returned_ms >= MUTE_MS;
+	return now - node->last_loopback_ms >= LOOPBACK_TIMEOUT_MS;
 }
 
 /*
  * A corosync that is not quorate, not there, or stands still, says that this node is
  * the one that is cut off. It must not have the others fenced, who may be well.
  */
-static bool is_unsure(const struct node *node, u64 now)
+static bool may_be_isolated(const struct node *node, u64 now)
 {
-	return !node->corosync_quorate || is_mute(node, now) ||
-	       now < node->sure_ms;
+	return !node->corosync_quorate || loopback_timed_out(node, now) ||
+	       now < node->may_fence_ms;
 }
 
 /* The others' messages come with it, those that waited as well. */
-static void own_returned(struct node *node)
+static void node_note_loopback(struct node *node)
 {
 	u64 now = node->env.now_ms(node->env.arg);
 
-	if (is_mute(node, now))
-		node->sure_ms = max_t(u64, node->sure_ms,
-				      now + TABLE_HEARTBEAT_MS);
-	node->returned_ms = now;
+	if (loopback_timed_out(node, now))
+		node->may_fence_ms = max_t(u64, node->may_fence_ms,
+					   now + HEARTBEAT_MS);
+	node->last_loopback_ms = now;
 }
 
 /* The result is that of a SUBMIT. */
@@ -132,18 +132,18 @@ static int step_once(struct node *node, struct cman_event *event)
 
 	event->now_ms = node->env.now_ms(node->env.arg);
 	event->random = node->env.random(node->env.arg);
-	event->busy = node->frozen;
-	event->link_unstable = is_unsure(node, event->now_ms);
+	event->busy = node->suspended;
+	event->link_unstable = may_be_isolated(node, event->now_ms);
 	cman_checkpoint_set_mark(&node->sm, &mark);
 	cman_sm_step(&node->sm, event, &node->actions);
 	if (node->actions.overflow) {
-		node_give_up(node, "a decision did not fit");
+		node_abort(node, "a decision did not fit");
 		return -EOVERFLOW;
 	}
 	if (cman_checkpoint_needed(&node->sm, &mark) &&
-	    !node_store(node, position_after(node)))
+	    !node_checkpoint(node, position_after_actions(node)))
 		return -EPERM;
-	node_perform(node);
+	node_run_actions(node);
 	return node->actions.result;
 }
 
@@ -151,50 +151,50 @@ static int step_once(struct node *node, struct cman_event *event)
  * Is it certain that the kernel's view still holds, or that it does not, or time
  * to say that it may not?
  */
-static void thaw_in_time(struct node *node)
+static void resume_if_ready(struct node *node)
 {
-	if (!node->frozen)
+	if (!node->suspended)
 		return;
 	if ((node->corosync_quorate && cman_checkpoint_is_quorate(&node->sm)) ||
 	    cman_checkpoint_is_behind(&node->sm) ||
-	    node->env.now_ms(node->env.arg) >= node->frozen_until_ms)
-		node_thaw(node);
+	    node->env.now_ms(node->env.arg) >= node->suspended_until_ms)
+		node_resume(node);
 }
 
-/* An event, and the answers that it leads to; @more_events: node_rest() is to come. */
-static int step(struct node *node, struct cman_event *event, bool more)
+/* An event, and the answers that it leads to; @more_events: node_flush() is to come. */
+static int step_with_deferred(struct node *node, struct cman_event *event, bool more)
 {
 	int result;
 	u32 i;
 
-	if (node->phase != NODE_ON)
+	if (node->phase != NODE_ACTIVE)
 		return -ENOTCONN;
 	event->more_events = more;
 	result = step_once(node, event);
-	for (i = 0; i < node->nr_answers && node->phase == NODE_ON; i++) {
-		struct cman_event answer = node->answers[i];
+	for (i = 0; i < node->nr_deferred && node->phase == NODE_ACTIVE; i++) {
+		struct cman_event deferred = node->deferred[i];
 
-		answer.more_events = more;
-		step_once(node, &answer);
+		deferred.more_events = more;
+		step_once(node, &deferred);
 	}
-	node->nr_answers = 0;
-	if (node->phase == NODE_ON)
-		thaw_in_time(node);
+	node->nr_deferred = 0;
+	if (node->phase == NODE_ACTIVE)
+		resume_if_ready(node);
 	return result;
 }
 
 int node_step(struct node *node, struct cman_event *event)
 {
-	return step(node, event, true);
+	return step_with_deferred(node, event, true);
 }
 
 /* As many of the kernel's records as the state machine takes. */
-static void give_records(struct node *node)
+static void submit_msgs(struct node *node)
 {
 	const struct node_submit *submit;
 	struct cman_event event = { .type = CMAN_EV_SUBMIT };
 
-	while (node->phase == NODE_ON && !node->frozen &&
+	while (node->phase == NODE_ACTIVE && !node->suspended &&
 	       node->nr_given < node->nr_submits) {
 		submit = node_submit_at(node, node->nr_given);
 		event.submit.data = submit->data;
@@ -208,24 +208,24 @@ static void give_records(struct node *node)
 	}
 }
 
-int node_rest(struct node *node)
+int node_flush(struct node *node)
 {
 	struct cman_event event = { .type = CMAN_EV_LOST };
 	int wait_ms;
 	u64 slot;
 
-	if (node->phase != NODE_ON)
+	if (node->phase != NODE_ACTIVE)
 		return -1;
-	wait_ms = node_gather_ms(node);
+	wait_ms = node_batch_wait_ms(node);
 	if (wait_ms)
 		return wait_ms;
 	/* One decision is made an event, and may make room for more records. */
 	do {
 		slot = node->sm.paxos.slot;
-		give_records(node);
-		step(node, &event, false);
-	} while (node->phase == NODE_ON && node->sm.paxos.slot != slot);
-	node_send_held(node);
+		submit_msgs(node);
+		step_with_deferred(node, &event, false);
+	} while (node->phase == NODE_ACTIVE && node->sm.paxos.slot != slot);
+	node_send_submit(node);
 	return -1;
 }
 
@@ -237,7 +237,7 @@ void node_lost(struct node *node, cman_set nodes)
 	};
 	char text[128];
 
-	if (node->phase != NODE_ON || !nodes)
+	if (node->phase != NODE_ACTIVE || !nodes)
 		return;
 	cman_set_text(&node->sm.config, nodes, text, sizeof(text));
 	node_log(node, "out of corosync's reach: %s", text);
@@ -248,21 +248,22 @@ void node_packet(struct node *node, u32 nodeid, const void *data, size_t len)
 {
 	struct cman_event event = { .type = CMAN_EV_PACKET };
 	struct frame frame;
-	bool kin;
+	bool compatible;
 
-	if (node->phase != NODE_ON || !frame_decode(&frame, data, len))
+	if (node->phase != NODE_ACTIVE || !frame_decode(&frame, data, len))
 		return;
 	if (nodeid == node->sm.config.nodeid) {
-		own_returned(node);
-		node->submitted &= frame.data[0] != CMAN_MSG_SUBMIT;
+		node_note_loopback(node);
+		node->submit_in_flight &= frame.data[0] != CMAN_MSG_SUBMIT;
 		return;
 	}
-	if (frame.data[0] == FRAME_WISH) {
-		node_hear_wish(node, nodeid, &frame);
+	if (frame.data[0] == FRAME_TARGET) {
+		node_receive_target(node, nodeid, &frame);
 		return;
 	}
-	kin = frame_is_kin(&frame, cman_origin(&node->sm), node->grace_ms);
-	if (!frame_is_for(&frame, node->sm.self, kin) || !node_meet(node, nodeid, &frame, kin))
+	compatible = frame_is_compatible(&frame, cman_origin(&node->sm), node->grace_ms);
+	if (!frame_is_for(&frame, node->sm.self, compatible) ||
+	    !node_filter_packet(node, nodeid, &frame, compatible))
 		return;
 	event.packet.nodeid = nodeid;
 	event.packet.incarnation = frame.incarnation;
@@ -274,49 +275,49 @@ void node_packet(struct node *node, u32 nodeid, const void *data, size_t len)
 void node_corosync_quorate(struct node *node, bool quorate)
 {
 	if (quorate && !node->corosync_quorate)
-		node->sure_ms = node->env.now_ms(node->env.arg) + REUNION_MS;
+		node->may_fence_ms = node->env.now_ms(node->env.arg) + REJOIN_MS;
 	node->corosync_quorate = quorate;
-	if (node->phase == NODE_ON && !node->frozen)
-		node_say_quorate(node);
+	if (node->phase == NODE_ACTIVE && !node->suspended)
+		node_report_quorate(node);
 }
 
 void node_dispatch(struct node *node)
 {
 	int ret = vcs_bridge_dispatch(node->bridge);
 
-	if (ret && node->phase != NODE_NONE)
-		node_give_up(node, "requests");
+	if (ret && node->phase != NODE_UNCLAIMED)
+		node_abort(node, "requests");
 }
 
 void node_init_sm(struct node *node, const struct cman_config *config)
 {
-	struct vcs_uuid lifetime;
+	struct vcs_uuid uuid;
 	u32 i;
 
 	for (i = 0; i < VCS_UUID_LEN; i++)
-		lifetime.id[i] = (u8)node->env.random(node->env.arg);
-	cman_sm_init(&node->sm, config, node->incarnation, &node->attest,
-		     &lifetime, node->env.now_ms(node->env.arg));
+		uuid.id[i] = (u8)node->env.random(node->env.arg);
+	cman_sm_init(&node->sm, config, node->incarnation, &node->join_info,
+		     &uuid, node->env.now_ms(node->env.arg));
 }
 
 /* The kernel wants to join, and corosync can be asked. */
 void node_start(struct node *node)
 {
-	struct corosync_facts *facts = &node->list.facts;
+	struct corosync_conf *conf = &node->sync.conf;
 	struct cman_config config;
-	char why[TABLE_WHY_MAX];
+	char reason[CONFIG_ERROR_MAX];
 
-	if (node->phase != NODE_IDLE || !node->asked_to_join ||
-	    !node->env.facts(node->env.arg, facts))
+	if (node->phase != NODE_IDLE || !node->join_requested ||
+	    !node->env.conf(node->env.arg, conf))
 		return;
-	node->asked_to_join = false;
-	if (!table_config(&config, facts, node->options, node->grace_ms, why)) {
-		node_fail_join(node, -EINVAL, why);
+	node->join_requested = false;
+	if (!config_build(&config, conf, node->options, node->grace_ms, reason)) {
+		node_fail_join(node, -EINVAL, reason);
 		return;
 	}
-	if (!node_load_table(node, &config))
+	if (!node_load_nodelist(node, &config))
 		return;
-	node->phase = NODE_ON;
+	node->phase = NODE_ACTIVE;
 	node_log(node, "joins as node %u of %u", config.nodeid, cman_set_weight(node->sm.all));
 }
 
@@ -327,19 +328,19 @@ void node_tick(struct node *node, u32 late_ms)
 		.tick = { .late_ms = late_ms },
 	};
 
-	if (node->phase == NODE_NONE) {
+	if (node->phase == NODE_UNCLAIMED) {
 		node_claim(node);
 		/* Records that may be decided already are asked for again. */
-		if (node->phase == NODE_ON)
+		if (node->phase == NODE_ACTIVE)
 			node_dispatch(node);
-	} else if (!node_said(node, vcs_bridge_ping(node->bridge), "PING")) {
+	} else if (!node_check_result(node, vcs_bridge_ping(node->bridge), "PING")) {
 		/* Who slept for too long owns nothing: it must not speak. */
 		return;
 	}
 	node_start(node);
 	/* It may have got lost. */
-	node->submitted = false;
-	node_save_table(node);
+	node->submit_in_flight = false;
+	node_save_nodelist(node);
 	node_step(node, &event);
-	node_follow(node);
+	node_sync_nodelist(node);
 }

@@ -18,9 +18,9 @@
 #include "table.h"
 
 /* Twice what the kernel has under way: some may be void already. */
-#define NODE_SUBMITS	64
-#define NODE_ANSWERS	64
-#define NODE_LINE_MAX	320
+#define NODE_SUBMITS_MAX	64
+#define NODE_DEFERRED_MAX	64
+#define NODE_LINE_MAX		320
 
 struct node;
 
@@ -32,7 +32,7 @@ struct node_env {
 	u64 (*now_ms)(void *arg);
 	u64 (*random)(void *arg);
 	/* False: corosync cannot be asked yet. */
-	bool (*facts)(void *arg, struct corosync_facts *facts);
+	bool (*conf)(void *arg, struct corosync_conf *conf);
 	/* Where corosync reaches a node, into @addr; nothing if it does not say. */
 	void (*address)(void *arg, u32 nodeid, struct sockaddr_storage *addr);
 	/* The file of the table: its length, or a negative errno. */
@@ -43,15 +43,15 @@ struct node_env {
 	const char *file;	/* its name, for people */
 	void (*log)(void *arg, const char *text);
 	/* It was claimed: what others said before is not to be heard. */
-	void (*begun)(void *arg);
+	void (*claimed)(void *arg);
 	void *arg;
 };
 
 enum node_phase {
-	NODE_NONE,		/* the cluster is not this daemon's */
+	NODE_UNCLAIMED,		/* the cluster is not this daemon's */
 	NODE_IDLE,		/* it is, and nothing was asked yet */
-	NODE_ON,
-	NODE_OVER,		/* until the kernel has noticed */
+	NODE_ACTIVE,
+	NODE_ENDED,		/* until the kernel has noticed */
 };
 
 /* A record that the kernel wants delivered. */
@@ -63,8 +63,8 @@ struct node_submit {
 };
 
 /* The table on its way to the disk. */
-struct node_disk {
-	bool writes;
+struct nodelist_save {
+	bool in_progress;
 	u64 digest;		/* of the table that is written, or was last */
 	bool done;		/* by this claim */
 	u64 retry_ms;
@@ -72,14 +72,14 @@ struct node_disk {
 };
 
 /* Corosync's nodelist, here and on the others. */
-struct node_list {
+struct nodelist_sync {
 	bool known;		/* it was read since the last reload */
-	struct corosync_facts facts;
+	struct corosync_conf conf;
 	u64 next_ms;		/* when to look at it again */
 	struct {
 		u64 digest;
 		u64 until_ms;
-	} wishes[CMAN_NODES_MAX];
+	} targets[CMAN_NODES_MAX];
 	cman_set quorate;	/* by their last HELLO; only a blank node keeps this */
 	u64 refuse_ms;		/* a join gives up then, for the members have another table */
 };
@@ -88,15 +88,15 @@ struct node {
 	struct node_env env;
 	struct vcs_bridge *bridge;
 	enum node_phase phase;
-	bool complained;	/* of what keeps it from claiming */
-	bool between;		/* NODE_NONE, but to be gone on with */
+	bool error_logged;	/* of what keeps it from claiming */
+	bool reclaiming;	/* NODE_UNCLAIMED, but to be gone on with */
 
 	/* From the claim. */
 	u64 incarnation;
 	u32 grace_ms;
-	struct vcs_join_info attest;
+	struct vcs_join_info join_info;
 	char options[VCS_OPTIONS_MAX + 1];
-	bool asked_to_join;
+	bool join_requested;
 	u64 leave_seq;		/* 0: not asked to leave */
 	bool closing;		/* the kernel takes no decision: it leaves */
 
@@ -104,24 +104,24 @@ struct node {
 	struct vcs_uuid uuid;
 	u64 generation;		/* 0 no view */
 	u64 position;
-	bool frozen;
-	u64 frozen_until_ms;	/* then it is told the truth, whatever that is */
-	u32 missing;		/* records of the last decision */
+	bool suspended;
+	u64 suspended_until_ms;	/* then it is told the truth, whatever that is */
+	u32 nr_missing_msgs;	/* records of the last decision */
 	bool missing_view;
 
 	/* Quorum: the state machine's word, corosync's, what was passed on. */
 	bool quorate;
 	bool corosync_quorate;
-	u64 returned_ms;	/* the last own message came back from the group */
-	u64 sure_ms;		/* from then on, if corosync stays as it is */
-	bool said_quorate;
-	u64 said_generation;	/* 0 nothing was said of this view */
+	u64 last_loopback_ms;	/* the last own message came back from the group */
+	u64 may_fence_ms;	/* from then on, if corosync stays as it is */
+	bool reported_quorate;
+	u64 reported_generation;	/* 0 nothing was said of this view */
 	char reason[VCS_REASON_MAX + 1];
-	char said_reason[VCS_REASON_MAX + 1];
+	char reported_reason[VCS_REASON_MAX + 1];
 
-	struct node_disk disk;
-	struct node_list list;
-	char waits[NODE_LINE_MAX];	/* what the log said last about the table */
+	struct nodelist_save save;
+	struct nodelist_sync sync;
+	char last_status[NODE_LINE_MAX];	/* what the log said last about the table */
 	bool grace_mismatch_logged;	/* @waits reports a node with another grace= */
 
 	/* As in the table: asked for when a node is first in a view of this claim. */
@@ -132,36 +132,36 @@ struct node {
 	struct cman_view view;
 
 	/* Records not delivered yet; the first of them were given to sm. */
-	struct node_submit submits[NODE_SUBMITS];
+	struct node_submit submits[NODE_SUBMITS_MAX];
 	u32 first_submit;
 	u32 nr_submits;
 	u32 nr_given;
 
 	/* Delivered, and told to the kernel all together. */
-	struct vcs_bridge_msg records[CMAN_BATCH_MAX_MSGS];
-	u32 nr_records;
+	struct vcs_bridge_msg msgs[CMAN_BATCH_MAX_MSGS];
+	u32 nr_msgs;
 
 	/* Whose records the next decision waits for, and until when. */
-	cman_set gather;
-	u64 gather_until_ms;
+	cman_set batch_senders;
+	u64 batch_until_ms;
 
 	/* The next SUBMIT, to be sent when the ring has carried the last one. */
-	bool submitted;
-	u8 held[CMAN_MSG_MAX];
-	size_t held_len;
-	cman_set held_dst;
+	bool submit_in_flight;
+	u8 submit_buf[CMAN_MSG_MAX];
+	size_t submit_len;
+	cman_set submit_dst;
 
 	/* Answers that came while a list of actions was gone through. */
-	struct cman_event answers[NODE_ANSWERS];
-	u32 nr_answers;
-	u8 kept[VCS_USERBRIDGE_STATE_MAX];
+	struct cman_event deferred[NODE_DEFERRED_MAX];
+	u32 nr_deferred;
+	u8 checkpoint[VCS_USERBRIDGE_STATE_MAX];
 };
 
 /* The callbacks of the bridge; their argument is the incarnation. */
 extern const struct vcs_bridge_ops node_ops;
 
 void node_init(struct node *node, const struct node_env *env);
-/* Every TABLE_HEARTBEAT_MS. */
+/* Every HEARTBEAT_MS. */
 void node_tick(struct node *node, u32 late_ms);
 /* A message of the group, as it came. */
 void node_packet(struct node *node, u32 nodeid, const void *data, size_t len);
@@ -175,13 +175,13 @@ void node_lost(struct node *node, cman_set nodes);
  * After so many ms it is to be called again, if nothing has come before; -1: then
  * there would be nothing to do.
  */
-int node_rest(struct node *node);
+int node_flush(struct node *node);
 /* Corosync may have another nodelist now. */
 void node_reloaded(struct node *node);
 void node_corosync_quorate(struct node *node, bool quorate);
 /* Does it talk with others? */
-bool node_talks(const struct node *node);
+bool node_is_active(const struct node *node);
 /* Or will it again as soon as it has claimed the cluster anew? */
-bool node_is_between(const struct node *node);
+bool node_is_reclaiming(const struct node *node);
 
 #endif

@@ -13,7 +13,7 @@ static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 	if (node->phase != NODE_IDLE || incarnation != node->incarnation)
 		return;
 	scnprintf(node->options, sizeof(node->options), "%s", options);
-	node->asked_to_join = true;
+	node->join_requested = true;
 	node_start(node);
 	if (node->phase == NODE_IDLE)
 		node_log(node, "joins as soon as corosync answers");
@@ -27,21 +27,21 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq,
 
 	node->leave_seq = seq;
 	node->closing = true;
-	if (node->phase == NODE_ON && how == VCS_UB_HOW_CLEAN) {
+	if (node->phase == NODE_ACTIVE && how == VCS_UB_HOW_CLEAN) {
 		node_step(node, &event);
 		return;
 	}
 	/* No answer is the truth: the others were not told, or did not wait. */
-	if (node_is_between(node) ||
-	    (node->phase == NODE_OVER && node->generation &&
+	if (node_is_reclaiming(node) ||
+	    (node->phase == NODE_ENDED && node->generation &&
 	     how == VCS_UB_HOW_CLEAN))
 		return;
 	/* Or no goodbye: the others see it go. */
-	if (node->phase == NODE_ON)
+	if (node->phase == NODE_ACTIVE)
 		node_log(node, "leaves by force");
-	if (node->phase != NODE_NONE)
-		node->phase = NODE_OVER;
-	node_said(node, vcs_bridge_result(bridge, seq), "RESULT");
+	if (node->phase != NODE_UNCLAIMED)
+		node->phase = NODE_ENDED;
+	node_check_result(node, vcs_bridge_result(bridge, seq), "RESULT");
 }
 
 static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
@@ -52,10 +52,10 @@ static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
 	struct node_submit *submit;
 
 	(void)bridge;
-	if (node->phase != NODE_ON || generation < node->generation)
+	if (node->phase != NODE_ACTIVE || generation < node->generation)
 		return;
-	if (node->nr_submits == NODE_SUBMITS) {
-		node_give_up(node, "more records than a kernel has under way");
+	if (node->nr_submits == NODE_SUBMITS_MAX) {
+		node_abort(node, "more records than a kernel has under way");
 		return;
 	}
 	submit = node_submit_at(node, node->nr_submits++);
@@ -78,7 +78,7 @@ static void on_fenced(struct vcs_bridge *bridge, uint64_t seq,
 	struct node *node = arg;
 
 	node_step(node, &event);
-	node_said(node, vcs_bridge_result(bridge, seq), "RESULT");
+	node_check_result(node, vcs_bridge_result(bridge, seq), "RESULT");
 }
 
 const struct vcs_bridge_ops node_ops = {

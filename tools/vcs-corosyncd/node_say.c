@@ -8,23 +8,23 @@ void node_evict(struct node *node, enum vcs_leave_reason reason,
 		const char *why)
 {
 	node_log(node, "this node is put out: %s", why);
-	node->phase = NODE_OVER;
-	node_said(node, vcs_bridge_evicted(node->bridge, reason, why), "EVICTED");
+	node->phase = NODE_ENDED;
+	node_check_result(node, vcs_bridge_evicted(node->bridge, reason, why), "EVICTED");
 }
 
 /* What an earlier view wanted delivered is void. */
-static void forget_records(struct node *node)
+static void drop_stale_submits(struct node *node)
 {
 	while (node->nr_submits &&
 	       node_submit_at(node, 0)->generation < node->generation) {
-		node->first_submit = (node->first_submit + 1) % NODE_SUBMITS;
+		node->first_submit = (node->first_submit + 1) % NODE_SUBMITS_MAX;
 		node->nr_submits--;
 	}
 	node->nr_given = 0;
-	node->gather = 0;
+	node->batch_senders = 0;
 }
 
-static const struct sockaddr_storage *address_of(struct node *node, u32 nodeid)
+static const struct sockaddr_storage *lookup_address(struct node *node, u32 nodeid)
 {
 	struct sockaddr_storage *addr =
 		&node->addrs[cman_index(&node->sm.config.nodes, nodeid)];
@@ -35,7 +35,7 @@ static const struct sockaddr_storage *address_of(struct node *node, u32 nodeid)
 }
 
 /* A node that is added again may have another one. */
-static void forget_addresses(struct node *node)
+static void drop_stale_addresses(struct node *node)
 {
 	u32 i;
 
@@ -67,7 +67,7 @@ static void fill_view(struct node *node, struct vcs_bridge_view *to,
 			.nodeid = from->members[i].nodeid,
 			.votes = from->members[i].votes,
 			.prev_fenced = from->members[i].flags & VCS_MEMBER_PREV_FENCED,
-			.addr = *address_of(node, from->members[i].nodeid),
+			.addr = *lookup_address(node, from->members[i].nodeid),
 		};
 	for (i = 0; i < from->nr_departed; i++)
 		departed[i] = (struct vcs_bridge_departed){
@@ -77,7 +77,7 @@ static void fill_view(struct node *node, struct vcs_bridge_view *to,
 		};
 }
 
-void node_say_view(struct node *node, const struct cman_view *from)
+void node_report_view(struct node *node, const struct cman_view *from)
 {
 	struct vcs_bridge_member members[CMAN_NODES_MAX];
 	struct vcs_bridge_departed departed[CMAN_NODES_MAX];
@@ -85,34 +85,34 @@ void node_say_view(struct node *node, const struct cman_view *from)
 
 	fill_view(node, &view, from, members, departed);
 	if (!node->closing &&
-	    !node_said(node, vcs_bridge_view(node->bridge, &view), "VIEW"))
+	    !node_check_result(node, vcs_bridge_view(node->bridge, &view), "VIEW"))
 		return;
 	node->uuid = from->uuid;
 	node->generation = from->generation;
 	node->position = 0;
-	forget_records(node);
+	drop_stale_submits(node);
 	node_log(node, "view %llu: %u members", node->generation,
 		 from->nr_members);
 }
 
 /* The submit that a record answers, which is done with; 0: it is another's. */
-static u64 take_submit(struct node *node, u32 from)
+static u64 pop_submit(struct node *node, u32 from)
 {
 	u64 seq = node_submit_at(node, 0)->seq;
 
 	if (from != node->sm.config.nodeid)
 		return 0;
-	node->first_submit = (node->first_submit + 1) % NODE_SUBMITS;
+	node->first_submit = (node->first_submit + 1) % NODE_SUBMITS_MAX;
 	node->nr_submits--;
 	if (node->nr_given)
 		node->nr_given--;
 	return seq;
 }
 
-/* @data is there until node_say_records(). */
-void node_add_record(struct node *node, u32 from, const u8 *data, size_t len)
+/* @data is there until node_deliver_msgs(). */
+void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
 {
-	struct vcs_bridge_msg *record;
+	struct vcs_bridge_msg *msg;
 
 	/* With its leave the kernel has forgotten what it submitted. */
 	if (node->closing) {
@@ -120,38 +120,38 @@ void node_add_record(struct node *node, u32 from, const u8 *data, size_t len)
 		return;
 	}
 	if (from == node->sm.config.nodeid && !node->nr_submits) {
-		node_give_up(node, "a record that the kernel did not submit");
+		node_abort(node, "a record that the kernel did not submit");
 		return;
 	}
-	if (node->nr_records == ARRAY_SIZE(node->records))
-		node_say_records(node);
-	record = &node->records[node->nr_records++];
-	*record = (struct vcs_bridge_msg){
+	if (node->nr_msgs == ARRAY_SIZE(node->msgs))
+		node_deliver_msgs(node);
+	msg = &node->msgs[node->nr_msgs++];
+	*msg = (struct vcs_bridge_msg){
 		.generation = node->generation,
 		.position = ++node->position,
-		.seq = take_submit(node, from),
+		.seq = pop_submit(node, from),
 		.from = from,
 		.data = data,
 		.len = len,
 	};
-	memcpy(record->uuid, node->uuid.id, VCS_UUID_LEN);
+	memcpy(msg->uuid, node->uuid.id, VCS_UUID_LEN);
 }
 
-void node_say_records(struct node *node)
+void node_deliver_msgs(struct node *node)
 {
-	u32 nr = node->nr_records;
+	u32 nr = node->nr_msgs;
 
 	if (nr)
-		node_gather(node);
-	node->nr_records = 0;
-	if (nr && node->phase == NODE_ON && !node->closing)
-		node_said(node, vcs_bridge_deliver_all(node->bridge,
-						       node->records, nr),
-			  "DELIVER");
+		node_start_batch(node);
+	node->nr_msgs = 0;
+	if (nr && node->phase == NODE_ACTIVE && !node->closing)
+		node_check_result(node, vcs_bridge_deliver_all(node->bridge,
+							       node->msgs, nr),
+				  "DELIVER");
 }
 
 /* Only what both say is said. A node that waits for quorum is told what is missing now. */
-void node_say_quorate(struct node *node)
+void node_report_quorate(struct node *node)
 {
 	bool quorate = node->quorate && node->corosync_quorate;
 	const char *reason = node->reason;
@@ -160,18 +160,18 @@ void node_say_quorate(struct node *node)
 		return;
 	if (node->quorate && !quorate)
 		reason = "corosync says that it is not quorate";
-	if (node->said_generation == node->generation &&
-	    node->said_quorate == quorate &&
-	    (quorate || !strcmp(node->said_reason, reason)))
+	if (node->reported_generation == node->generation &&
+	    node->reported_quorate == quorate &&
+	    (quorate || !strcmp(node->reported_reason, reason)))
 		return;
-	if (node->said_quorate != quorate)
+	if (node->reported_quorate != quorate)
 		cman_quorate_invalidate(&node->sm);
-	node->said_generation = node->generation;
-	node->said_quorate = quorate;
-	scnprintf(node->said_reason, sizeof(node->said_reason), "%s", reason);
-	node_said(node, vcs_bridge_quorate(node->bridge, node->uuid.id,
-					   node->generation, quorate, reason),
-		  "QUORATE");
+	node->reported_generation = node->generation;
+	node->reported_quorate = quorate;
+	scnprintf(node->reported_reason, sizeof(node->reported_reason), "%s", reason);
+	node_check_result(node, vcs_bridge_quorate(node->bridge, node->uuid.id,
+						   node->generation, quorate, reason),
+			  "QUORATE");
 }
 
 static void set_quorate(struct node *node, const struct cman_action *action)
@@ -179,10 +179,10 @@ static void set_quorate(struct node *node, const struct cman_action *action)
 	node->quorate = action->quorate.quorate;
 	cman_quorum_text(&node->sm.config, action, node->reason,
 			 sizeof(node->reason));
-	node_say_quorate(node);
+	node_report_quorate(node);
 }
 
-static void ask_fence(struct node *node, const struct cman_action *action)
+static void request_fence(struct node *node, const struct cman_action *action)
 {
 	struct cman_event event = {
 		.type = CMAN_EV_FENCED,
@@ -194,12 +194,12 @@ static void ask_fence(struct node *node, const struct cman_action *action)
 				   action->fence.delay_ms);
 
 	if (ret == -EPERM)
-		node_give_up(node, "FENCE");
+		node_abort(node, "FENCE");
 	else if (ret)
-		node_answer(node, &event);
+		node_defer_event(node, &event);
 }
 
-static void ask_admit(struct node *node, const struct cman_action *action)
+static void query_admission(struct node *node, const struct cman_action *action)
 {
 	struct cman_event event = {
 		.type = CMAN_EV_ADMIT,
@@ -210,47 +210,47 @@ static void ask_admit(struct node *node, const struct cman_action *action)
 
 	/* These are answers: a node that is about to leave lets nobody in. */
 	if (ret && ret != -EBUSY && ret != -ESHUTDOWN) {
-		node_said(node, ret, "MAY_JOIN");
+		node_check_result(node, ret, "MAY_JOIN");
 		return;
 	}
 	event.admit.granted = !ret;
-	node_answer(node, &event);
+	node_defer_event(node, &event);
 }
 
-void node_fail_join(struct node *node, int err, const char *why)
+void node_fail_join(struct node *node, int err, const char *reason)
 {
-	node_log(node, "cannot join: %s", why);
-	node->phase = NODE_OVER;
-	node_said(node, vcs_bridge_join_failed(node->bridge, err, why),
-		  "JOIN_FAILED");
+	node_log(node, "cannot join: %s", reason);
+	node->phase = NODE_ENDED;
+	node_check_result(node, vcs_bridge_join_failed(node->bridge, err, reason),
+			  "JOIN_FAILED");
 }
 
 static void join_refused(struct node *node, const struct cman_action *action)
 {
-	char why[VCS_REASON_MAX + 1];
-	int err = cman_refusal_text(action, why, sizeof(why));
+	char reason[VCS_REASON_MAX + 1];
+	int err = cman_refusal_text(action, reason, sizeof(reason));
 
-	node_fail_join(node, err, why);
+	node_fail_join(node, err, reason);
 }
 
-static void has_left(struct node *node)
+static void leave_complete(struct node *node)
 {
 	node_log(node, "has left");
-	node->phase = NODE_OVER;
+	node->phase = NODE_ENDED;
 	if (node->leave_seq)
-		node_said(node, vcs_bridge_result(node->bridge,
-						  node->leave_seq), "RESULT");
+		node_check_result(node, vcs_bridge_result(node->bridge,
+							  node->leave_seq), "RESULT");
 }
 
 /* A node that is cleared need not be fenced; the removal of a node does not rest on it. */
-static void say_suspect(struct node *node, const struct cman_action *action)
+static void report_suspect(struct node *node, const struct cman_action *action)
 {
 	int ret = vcs_bridge_suspect(node->bridge, action->suspect.nodeid,
 				     action->suspect.suspect,
 				     cman_suspect_text(action->suspect.reason));
 
 	if (ret == -EPERM)
-		node_give_up(node, "SUSPECT");
+		node_abort(node, "SUSPECT");
 }
 
 /* What holds on, the state machine says again and again. */
@@ -287,61 +287,61 @@ static void send_message(struct node *node, const struct cman_action *action)
 			       action->send.data, action->send.len);
 		return;
 	}
-	node->held_dst = action->send.dst;
-	node->held_len = action->send.len;
-	memcpy(node->held, action->send.data, action->send.len);
+	node->submit_dst = action->send.dst;
+	node->submit_len = action->send.len;
+	memcpy(node->submit_buf, action->send.data, action->send.len);
 }
 
-void node_send_held(struct node *node)
+void node_send_submit(struct node *node)
 {
 	if (!node->sm.agreed.nr_submits)
-		node->held_len = 0;
-	if (node->phase != NODE_ON || !node->held_len || node->submitted)
+		node->submit_len = 0;
+	if (node->phase != NODE_ACTIVE || !node->submit_len || node->submit_in_flight)
 		return;
-	node->env.send(node->env.arg, node, node->held_dst, node->held,
-		       node->held_len);
-	node->submitted = true;
-	node->held_len = 0;
+	node->env.send(node->env.arg, node, node->submit_dst, node->submit_buf,
+		       node->submit_len);
+	node->submit_in_flight = true;
+	node->submit_len = 0;
 }
 
-static void is_evicted(struct node *node, const struct cman_action *action)
+static void report_eviction(struct node *node, const struct cman_action *action)
 {
-	char why[VCS_REASON_MAX + 1];
+	char reason[VCS_REASON_MAX + 1];
 
-	cman_evicted_text(action, why, sizeof(why));
-	node_evict(node, action->evicted.reason, why);
+	cman_evicted_text(action, reason, sizeof(reason));
+	node_evict(node, action->evicted.reason, reason);
 }
 
-static void perform(struct node *node, const struct cman_action *action)
+static void run_action(struct node *node, const struct cman_action *action)
 {
 	switch (action->type) {
 	case CMAN_ACT_SEND:
 		send_message(node, action);
 		break;
 	case CMAN_ACT_VIEW:
-		node_say_view(node, action->view);
+		node_report_view(node, action->view);
 		break;
 	case CMAN_ACT_DELIVER:
-		node_add_record(node, action->agreed.from, action->agreed.data,
-				action->agreed.len);
+		node_queue_msg(node, action->agreed.from, action->agreed.data,
+			       action->agreed.len);
 		break;
 	case CMAN_ACT_QUORATE:
 		set_quorate(node, action);
 		break;
 	case CMAN_ACT_FENCE:
-		ask_fence(node, action);
+		request_fence(node, action);
 		break;
 	case CMAN_ACT_QUERY_ADMIT:
-		ask_admit(node, action);
+		query_admission(node, action);
 		break;
 	case CMAN_ACT_SUSPECT:
-		say_suspect(node, action);
+		report_suspect(node, action);
 		break;
 	case CMAN_ACT_EVICTED:
-		is_evicted(node, action);
+		report_eviction(node, action);
 		break;
 	case CMAN_ACT_LEFT:
-		has_left(node);
+		leave_complete(node);
 		break;
 	case CMAN_ACT_JOIN_REFUSED:
 		join_refused(node, action);
@@ -350,29 +350,29 @@ static void perform(struct node *node, const struct cman_action *action)
 		write_log(node, action);
 		break;
 	case CMAN_ACT_STORE_NODELIST:
-		forget_addresses(node);
+		drop_stale_addresses(node);
 		/* The next tick stores it. */
 		break;
 	case CMAN_ACT_WAITING:
 		/* The log has it, too. */
 		break;
 	case CMAN_ACT_SUBMIT_READY:
-		/* node_rest() tries again. */
+		/* node_flush() tries again. */
 		break;
 	}
 }
 
 /* The actions at hand, in their order; records that follow each other at once. */
-void node_perform(struct node *node)
+void node_run_actions(struct node *node)
 {
 	const struct cman_action *action = node->actions.list;
 	const struct cman_action *end = action + node->actions.nr;
 
-	for (; action < end && node->phase == NODE_ON; action++) {
+	for (; action < end && node->phase == NODE_ACTIVE; action++) {
 		if (action->type != CMAN_ACT_DELIVER)
-			node_say_records(node);
-		if (node->phase == NODE_ON)
-			perform(node, action);
+			node_deliver_msgs(node);
+		if (node->phase == NODE_ACTIVE)
+			run_action(node, action);
 	}
-	node_say_records(node);
+	node_deliver_msgs(node);
 }

@@ -9,28 +9,28 @@
 
 #define RETRY_MS	1000
 /* Members send their table, or say which nodelist they want, with each heartbeat. */
-#define REFUSE_MS	(TABLE_HEARTBEAT_MS * TABLE_DEAD_AFTER)
+#define REFUSE_MS	(HEARTBEAT_MS * DEAD_THRESHOLD)
 
-static void say_stored(struct node *node, u64 number)
+static void report_stored(struct node *node, u64 version)
 {
-	struct cman_event event = { .type = CMAN_EV_STORED, .stored.version = number };
+	struct cman_event event = { .type = CMAN_EV_STORED, .stored.version = version };
 
 	node_step(node, &event);
 }
 
-static bool refuse_file(struct node *node, int err, const char *what)
+static bool fail_join_bad_file(struct node *node, int err, const char *what)
 {
-	char why[VCS_REASON_MAX + 1];
+	char reason[VCS_REASON_MAX + 1];
 
-	scnprintf(why, sizeof(why), "%s: %s; see vcs-corosyncd(8)", node->env.file, what);
-	node_fail_join(node, err, why);
+	scnprintf(reason, sizeof(reason), "%s: %s; see vcs-corosyncd(8)", node->env.file, what);
+	node_fail_join(node, err, reason);
 	return false;
 }
 
 /* The state machine begins, with the stored table if there is one. False: the join has failed. */
-bool node_load_table(struct node *node, struct cman_config *config)
+bool node_load_nodelist(struct node *node, struct cman_config *config)
 {
-	u8 file[TABLE_FILE_MAX];
+	u8 file[NODELIST_FILE_MAX];
 	int len = node->env.load(node->env.arg, file, sizeof(file));
 
 	if (len == -ENOENT) {
@@ -38,11 +38,11 @@ bool node_load_table(struct node *node, struct cman_config *config)
 		return true;
 	}
 	if (len < 0)
-		return refuse_file(node, -EIO, strerror(-len));
-	if (!table_decode(config, file, len, node->grace_ms))
-		return refuse_file(node, -EINVAL, "it is damaged");
+		return fail_join_bad_file(node, -EIO, strerror(-len));
+	if (!nodelist_decode(config, file, len, node->grace_ms))
+		return fail_join_bad_file(node, -EINVAL, "it is damaged");
 	if (cman_index(&config->nodes, config->nodeid) == CMAN_NO_INDEX)
-		return refuse_file(node, -EINVAL, "this nodeid is not in it");
+		return fail_join_bad_file(node, -EINVAL, "this nodeid is not in it");
 	node_init_sm(node, config);
 	/* The last write may not have been finished: a member writes it again. */
 	node->sm.reconfig.stored = 1;
@@ -51,48 +51,48 @@ bool node_load_table(struct node *node, struct cman_config *config)
 	return true;
 }
 
-static void end_write(struct node *node, int err)
+static void save_complete(struct node *node, int err)
 {
-	struct node_disk *disk = &node->disk;
+	struct nodelist_save *save = &node->save;
 
-	if (err && err != disk->err)
+	if (err && err != save->err)
 		node_log(node, "cannot store the table of nodes, and tries on: %s: %s",
 			 node->env.file, strerror(-err));
-	disk->writes = false;
-	disk->err = err;
-	disk->retry_ms = err ? node->sm.now + RETRY_MS : 0;
-	disk->done = !err && disk->digest == node->sm.config.nodelist_digest;
-	if (!disk->done)
+	save->in_progress = false;
+	save->err = err;
+	save->retry_ms = err ? node->sm.now + RETRY_MS : 0;
+	save->done = !err && save->digest == node->sm.config.nodelist_digest;
+	if (!save->done)
 		return;
 	node_log(node, "has stored table %llu of nodes", node->sm.config.nodes.version);
-	say_stored(node, node->sm.config.nodes.version);
+	report_stored(node, node->sm.config.nodes.version);
 }
 
 /* Each heartbeat. Only what a view has brought gets on the disk, and (T3) a removal. */
-void node_save_table(struct node *node)
+void node_save_nodelist(struct node *node)
 {
 	const struct cman_sm *sm = &node->sm;
-	struct node_disk *disk = &node->disk;
-	u8 file[TABLE_FILE_MAX];
+	struct nodelist_save *save = &node->save;
+	u8 file[NODELIST_FILE_MAX];
 	int err;
 
-	if (node->phase != NODE_ON)
+	if (node->phase != NODE_ACTIVE)
 		return;
-	if (disk->writes) {
+	if (save->in_progress) {
 		err = node->env.saved(node->env.arg);
 		if (err == -EINPROGRESS)
 			return;
-		end_write(node, err);
+		save_complete(node, err);
 	}
-	if ((sm->role != CMAN_ROLE_MEMBER && !cman_is_removed(sm)) || sm->now < disk->retry_ms ||
-	    (disk->done && disk->digest == sm->config.nodelist_digest))
+	if ((sm->role != CMAN_ROLE_MEMBER && !cman_is_removed(sm)) || sm->now < save->retry_ms ||
+	    (save->done && save->digest == sm->config.nodelist_digest))
 		return;
-	disk->writes = true;
-	disk->digest = sm->config.nodelist_digest;
-	node->env.save(node->env.arg, file, table_encode(&sm->config, file));
+	save->in_progress = true;
+	save->digest = sm->config.nodelist_digest;
+	node->env.save(node->env.arg, file, nodelist_encode(&sm->config, file));
 }
 
-static cman_set bit_of(const struct node *node, u32 nodeid)
+static cman_set nodeid_bit(const struct node *node, u32 nodeid)
 {
 	u32 index = cman_index(&node->sm.config.nodes, nodeid);
 
@@ -102,34 +102,34 @@ static cman_set bit_of(const struct node *node, u32 nodeid)
 static void note_quorate(struct node *node, u32 nodeid, bool quorate)
 {
 	if (quorate)
-		node->list.quorate |= bit_of(node, nodeid);
+		node->sync.quorate |= nodeid_bit(node, nodeid);
 	else
-		node->list.quorate &= ~bit_of(node, nodeid);
+		node->sync.quorate &= ~nodeid_bit(node, nodeid);
 }
 
 /*
  * A node without a quorum may have an old table. If that lacks a node of the nodelist, a
  * cluster that forms by it might not fence that node.
  */
-static bool may_take(struct node *node, u32 nodeid, const struct cman_nodelist *nodes)
+static bool may_adopt(struct node *node, u32 nodeid, const struct cman_nodelist *nodes)
 {
 	if (cman_index(nodes, node->sm.config.nodeid) == CMAN_NO_INDEX)
 		return false;
-	if ((node->list.quorate & bit_of(node, nodeid)) ||
-	    !table_lacks_any(nodes, &node->list.facts))
+	if ((node->sync.quorate & nodeid_bit(node, nodeid)) ||
+	    !nodelist_lacks_nodes(nodes, &node->sync.conf))
 		return true;
-	node_waits(node, "node %u has a table that lacks nodes of corosync's nodelist: %s",
-		   nodeid, "waits for a cluster to form without this node; leave meanwhile");
+	node_log_status(node, "node %u has a table that lacks nodes of corosync's nodelist: %s",
+			nodeid, "waits for a cluster to form without this node; leave meanwhile");
 	return false;
 }
 
 /* A blank node is offered a table. The state machine itself takes one of its own origin. */
-static void take_table(struct node *node, u32 nodeid, const struct cman_msg *msg)
+static void adopt_nodelist(struct node *node, u32 nodeid, const struct cman_msg *msg)
 {
 	struct cman_reader r = { .p = msg->value, .len = msg->value_len };
 	struct cman_config config = node->sm.config;
 
-	if (!cman_nodelist_decode(&r, &config.nodes) || !may_take(node, nodeid, &config.nodes))
+	if (!cman_nodelist_decode(&r, &config.nodes) || !may_adopt(node, nodeid, &config.nodes))
 		return;
 	if (config.nodes.origin != cman_origin(&node->sm)) {
 		/* P5: a cluster may rely on an answer. */
@@ -139,11 +139,11 @@ static void take_table(struct node *node, u32 nodeid, const struct cman_msg *msg
 		node_log(node, "takes table %llu of nodes from node %u", config.nodes.version,
 			 nodeid);
 	}
-	node->list.refuse_ms = 0;
-	say_stored(node, 0);
+	node->sync.refuse_ms = 0;
+	report_stored(node, 0);
 }
 
-static void send_table(struct node *node)
+static void send_nodelist(struct node *node)
 {
 	u8 value[CMAN_VALUE_MAX], buf[CMAN_MSG_MAX];
 	struct cman_writer w = { .p = value, .max = sizeof(value) };
@@ -158,7 +158,7 @@ static void send_table(struct node *node)
  * A blank node has another nodelist. It forms no cluster while it hears this one (P9). So if the
  * table does not let it in, it need not keep this one from forming the cluster that will add it.
  */
-static bool meet_blank(struct node *node, u32 nodeid)
+static bool handle_new_node(struct node *node, u32 nodeid)
 {
 	const struct cman_nodelist *nodes = &node->sm.config.nodes;
 	u32 index = cman_index(nodes, nodeid);
@@ -166,64 +166,66 @@ static bool meet_blank(struct node *node, u32 nodeid)
 	if (index == CMAN_NO_INDEX)
 		return false;
 	if (nodes->version)
-		send_table(node);
+		send_nodelist(node);
 	/* A member would refuse it for the table that it is about to give up. */
 	return node->sm.role != CMAN_ROLE_MEMBER && (cman_eligible_nodes(nodes) & cman_bit(index));
 }
 
 /* Members that are quorate will not let this node in, and may not even know it. */
-static void meet_members(struct node *node, u32 nodeid)
+static void handle_quorate_cluster(struct node *node, u32 nodeid)
 {
 	u64 now = node->env.now_ms(node->env.arg);
-	char why[VCS_REASON_MAX + 1];
+	char reason[VCS_REASON_MAX + 1];
 
-	if (!node->list.refuse_ms)
-		node->list.refuse_ms = now + REFUSE_MS;
-	if (now < node->list.refuse_ms)
+	if (!node->sync.refuse_ms)
+		node->sync.refuse_ms = now + REFUSE_MS;
+	if (now < node->sync.refuse_ms)
 		return;
 	if (node->sm.reconfig.stored)
-		scnprintf(why, sizeof(why), "grace= differs from node %u's, or %s is %s", nodeid,
-			  node->env.file, "of another cluster");
+		scnprintf(reason, sizeof(reason), "grace= differs from node %u's, or %s is %s",
+			  nodeid, node->env.file, "of another cluster");
 	else
-		scnprintf(why, sizeof(why),
+		scnprintf(reason, sizeof(reason),
 			  "corosync's nodelist or grace= differs from node %u's: make them the same",
 			  nodeid);
-	node_fail_join(node, -EINVAL, why);
+	node_fail_join(node, -EINVAL, reason);
 }
 
 /* Only its heartbeats arrive. It must count as absent, or each ballot would wait for it. */
-static bool meet_other_grace(struct node *node, u32 nodeid)
+static bool handle_grace_mismatch(struct node *node, u32 nodeid)
 {
 	if (!node->grace_mismatch_logged)
-		node_waits(node, "node %u has another grace=: give every node the same", nodeid);
+		node_log_status(node, "node %u has another grace=: give every node the same",
+				nodeid);
 	node->grace_mismatch_logged = true;
 	return false;
 }
 
 /* What the state machine cannot know about a node with another table. */
-bool node_meet(struct node *node, u32 nodeid, const struct frame *frame, bool kin)
+bool node_filter_packet(struct node *node, u32 nodeid, const struct frame *frame, bool compatible)
 {
-	bool member = node->sm.role == CMAN_ROLE_MEMBER, blank = !node->sm.reconfig.stored;
-	bool table = frame->data[0] == CMAN_MSG_NODELIST;
+	bool member = node->sm.role == CMAN_ROLE_MEMBER, is_new = !node->sm.reconfig.stored;
+	bool is_nodelist = frame->data[0] == CMAN_MSG_NODELIST;
 	struct cman_msg msg;
 
-	if ((!blank && (table || kin)) || (table && member) ||
+	if ((!is_new && (is_nodelist || compatible)) || (is_nodelist && member) ||
 	    cman_msg_decode(&msg, frame->data, frame->len))
 		return true;
 	if (msg.type == CMAN_MSG_HELLO)
 		note_quorate(node, nodeid, msg.flags & CMAN_HELLO_QUORATE);
-	if (kin && !table)
+	if (compatible && !is_nodelist)
 		return true;
-	if (table)
-		take_table(node, nodeid, &msg);
-	else if (!blank && !msg.stored && msg.role != CMAN_ROLE_MEMBER)
-		return meet_blank(node, nodeid);
+	if (is_nodelist)
+		adopt_nodelist(node, nodeid, &msg);
+	else if (!is_new && !msg.stored && msg.role != CMAN_ROLE_MEMBER)
+		return handle_new_node(node, nodeid);
 	else if (!member && (msg.flags & CMAN_HELLO_QUORATE))
-		meet_members(node, nodeid);
+		handle_quorate_cluster(node, nodeid);
 	else if (!member && msg.origin == cman_origin(&node->sm))
-		return meet_other_grace(node, nodeid);
-	else if (!member && blank && msg.stored && !msg.version)
-		node_waits(node, "other nodes have stored another table than this nodelist: %s",
-			   "leave until they have formed a cluster");
+		return handle_grace_mismatch(node, nodeid);
+	else if (!member && is_new && msg.stored && !msg.version)
+		node_log_status(node,
+				"other nodes have stored another table than this nodelist: %s",
+				"leave until they have formed a cluster");
 	return true;
 }

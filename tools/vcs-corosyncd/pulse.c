@@ -2,44 +2,44 @@
 /* See pulse.h. Pure. */
 #include "pulse.h"
 
-void pulse_start(struct pulse *pulse, u32 limit)
+void loopback_init(struct loopback *lb, u32 limit)
 {
-	memset(pulse, 0, sizeof(*pulse));
-	pulse->limit = limit;
-	pulse_begin(pulse);
+	memset(lb, 0, sizeof(*lb));
+	lb->limit = limit;
+	loopback_set_barrier(lb);
 }
 
-void pulse_begin(struct pulse *pulse)
+void loopback_set_barrier(struct loopback *lb)
 {
-	pulse->awaited = pulse->sent + 1;
+	lb->barrier = lb->sent + 1;
 }
 
-bool pulse_returned(struct pulse *pulse)
+bool loopback_received(struct loopback *lb)
 {
-	bool stood = pulse_stands(pulse);
+	bool was_stalled = loopback_is_stalled(lb);
 
-	pulse->returned++;
+	lb->returned++;
 	/* Those that have waited meanwhile do not show that it works again. */
-	if (!pulse_is_fresh(pulse))
+	if (!loopback_past_barrier(lb))
 		return false;
-	pulse->silent = 0;
-	return stood;
+	lb->missed_ticks = 0;
+	return was_stalled;
 }
 
-bool pulse_beat(struct pulse *pulse)
+bool loopback_tick(struct loopback *lb)
 {
-	if (pulse_stands(pulse) || ++pulse->silent < pulse->limit)
+	if (loopback_is_stalled(lb) || ++lb->missed_ticks < lb->limit)
 		return false;
-	pulse_begin(pulse);
+	loopback_set_barrier(lb);
 	return true;
 }
 
-bool pulse_stands(const struct pulse *pulse)
+bool loopback_is_stalled(const struct loopback *lb)
 {
-	return pulse->silent >= pulse->limit;
+	return lb->missed_ticks >= lb->limit;
 }
 
-bool pulse_is_fresh(const struct pulse *pulse)
+bool loopback_past_barrier(const struct loopback *lb)
 {
-	return pulse->returned >= pulse->awaited;
+	return lb->returned >= lb->barrier;
 }

@@ -9,24 +9,24 @@
 
 #include "../../cman_plugin/proto/types.h"
 
-struct pulse {
+struct loopback {
 	u64 sent;		/* own messages, since the group was joined */
 	u64 returned;
-	u64 awaited;		/* what comes before this one is old */
-	u32 silent;		/* heartbeats since the last one returned */
+	u64 barrier;		/* what comes before this one is old */
+	u32 missed_ticks;	/* heartbeats since the last one returned */
 	u32 limit;		/* so many are nothing unusual */
 };
 
 /* The group was joined anew, with nothing under way. */
-void pulse_start(struct pulse *pulse, u32 limit);
+void loopback_init(struct loopback *lb, u32 limit);
 /* What was sent by anybody before now means nothing here. */
-void pulse_begin(struct pulse *pulse);
+void loopback_set_barrier(struct loopback *lb);
 /* An own message has come; true: the first one after the limit. */
-bool pulse_returned(struct pulse *pulse);
+bool loopback_received(struct loopback *lb);
 /* Each heartbeat; true: that was the limit. */
-bool pulse_beat(struct pulse *pulse);
-bool pulse_stands(const struct pulse *pulse);
-/* Is what comes now younger than pulse_begin()? */
-bool pulse_is_fresh(const struct pulse *pulse);
+bool loopback_tick(struct loopback *lb);
+bool loopback_is_stalled(const struct loopback *lb);
+/* Is what comes now younger than loopback_set_barrier()? */
+bool loopback_past_barrier(const struct loopback *lb);
 
 #endif

@@ -10,26 +10,26 @@
 #include "../../cman_plugin/proto/types.h"
 
 /* How a daemon left the group. */
-enum ring_why {
-	RING_DIED,		/* the process alone */
+enum ring_leave_reason {
+	RING_PROC_DOWN,		/* the process alone */
 	RING_LEFT,		/* it said so: its incarnation is over */
 	RING_NODE_DOWN,
 };
 
 /* One that left. */
-struct ring_gone {
+struct ring_departure {
 	u32 nodeid;
-	enum ring_why why;
+	enum ring_leave_reason reason;
 };
 
 /* The configured nodes that are not in the ring, but for the local one. */
-cman_set ring_outside(const struct cman_config *config, const u32 *ring, size_t nr);
+cman_set ring_absent_nodes(const struct cman_config *config, const u32 *ring, size_t nr);
 
 /*
- * The configured nodes that are lost by this change of the group: @here are
- * the nodeids of all who are in it now, @gone those who left.
+ * The configured nodes that are lost by this change of the group: @members are
+ * the nodeids of all who are in it now, @departed those who left.
  */
-cman_set ring_lost(const struct cman_config *config, const u32 *here, size_t nr_here,
-		   const struct ring_gone *gone, size_t nr_gone);
+cman_set ring_lost_nodes(const struct cman_config *config, const u32 *members, size_t nr_members,
+			 const struct ring_departure *departed, size_t nr_departed);
 
 #endif

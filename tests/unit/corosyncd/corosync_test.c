@@ -44,13 +44,13 @@ cs_error_t cmap_iter_next(cmap_handle_t handle, cmap_iter_handle_t iter, char *k
 	       CS_OK : CS_ERR_NO_SECTIONS;
 }
 
-static bool is_accepted(struct corosync_facts *facts, const char *key)
+static bool is_accepted(struct corosync_conf *conf, const char *key)
 {
-	char why[TABLE_WHY_MAX];
+	char why[CONFIG_ERROR_MAX];
 
 	option = key;
-	assert_true(corosync_facts(&(struct corosync){ .watches = true }, facts));
-	return table_check(facts, why);
+	assert_true(corosync_read_conf(&(struct corosync){ .cmap_connected = true }, conf));
+	return conf_check(conf, why);
 }
 
 static void options_that_lower_quorum_are_refused(void **state)
@@ -60,15 +60,15 @@ static void options_that_lower_quorum_are_refused(void **state)
 		"quorum.expected_votes_tracking", "quorum.expected_votes", "quorum.device.votes",
 		"config.reload_status",
 	};
-	struct corosync_facts facts;
+	struct corosync_conf conf;
 
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
-		assert_false(is_accepted(&facts, keys[i]));
-	assert_true(is_accepted(&facts, "nodelist.node.0.quorum_votes"));
-	assert_int_equal(facts.nodes.node[0].votes, 2);
-	assert_true(is_accepted(&facts, "quorum.two_node") && facts.wait_for_all);
-	assert_true(is_accepted(&facts, "quorum.wait_for_all") && facts.wait_for_all);
-	assert_false(facts.two_node);
+		assert_false(is_accepted(&conf, keys[i]));
+	assert_true(is_accepted(&conf, "nodelist.node.0.quorum_votes"));
+	assert_int_equal(conf.nodes.node[0].votes, 2);
+	assert_true(is_accepted(&conf, "quorum.two_node") && conf.wait_for_all);
+	assert_true(is_accepted(&conf, "quorum.wait_for_all") && conf.wait_for_all);
+	assert_false(conf.two_node);
 }
 
 /* Does the state machine see this message? Each of its steps draws a random number. */
@@ -77,17 +77,17 @@ static bool is_processed(u32 sender, cman_set dst, u32 grace)
 	const struct frame frame = {
 		.dst = dst, .digest = cman_origin(&connection.node->sm) + grace, .incarnation = 1,
 	};
-	u8 data[FRAME_HEAD + 1] = { [FRAME_HEAD] = CMAN_MSG_ACCEPTED };
+	u8 data[FRAME_HEADER_LEN + 1] = { [FRAME_HEADER_LEN] = CMAN_MSG_ACCEPTED };
 	u64 before = world.random;
 
-	frame_head(&frame, data);
+	frame_encode_header(&frame, data);
 	on_deliver(0, NULL, sender, connection.pid, data, sizeof(data));
 	return world.random != before;
 }
 
 static void return_own_message(void)
 {
-	connection.pulse.sent++;
+	connection.loopback.sent++;
 	assert_false(is_processed(1, 0x7, WORLD_GRACE_MS));
 }
 
@@ -102,7 +102,7 @@ static void messages_for_other_nodes_are_dropped(void **state)
 /* They would make a dead node look alive. */
 static void messages_from_before_a_claim_are_dropped(void **state)
 {
-	corosync_begin(&connection);
+	corosync_on_claim(&connection);
 	assert_false(is_processed(2, 0x1, WORLD_GRACE_MS));
 	return_own_message();
 	assert_true(is_processed(2, 0x1, WORLD_GRACE_MS));
@@ -114,13 +114,13 @@ static void quorum_needs_a_working_corosync(void **state)
 	assert_false(kernel(0)->quorate);
 	on_quorum(0, true, 0, 0, NULL);
 	for (u32 i = 0; i < STALL_BEATS; i++)
-		watch_pulse(&connection);
+		check_loopback(&connection);
 	assert_false(kernel(0)->quorate || connection.node->corosync_quorate);
 	on_quorum(0, true, 0, 0, NULL);
 	assert_false(connection.node->corosync_quorate);
 	return_own_message();
 	assert_true(connection.node->corosync_quorate);
-	disconnect(&connection);
+	corosync_disconnect(&connection);
 	assert_false(connection.node->corosync_quorate);
 }
 
@@ -132,7 +132,7 @@ static int set_up(void **state)
 	corosync_init(&connection, world.nodes[0], "alpha", discard_log);
 	connection.nodeid = 1;
 	connection.joined = true;
-	pulse_start(&connection.pulse, STALL_BEATS);
+	loopback_init(&connection.loopback, STALL_BEATS);
 	return_own_message();
 	return 0;
 }

@@ -14,11 +14,11 @@ static void leave_test(void **state)
 	assert_int_equal(kernel(0)->departed[0].reason, VCS_LEAVE_CLEAN);
 	assert_int_equal(kernel(1)->nr_results, 1);
 	assert_int_equal(kernel(1)->results[0], seq);
-	assert_false(node_talks(world.nodes[1]));
+	assert_false(node_is_active(world.nodes[1]));
 	kernel(1)->gone = true;
 	world_beats(1);
-	assert_int_equal(world.nodes[1]->phase, NODE_NONE);
-	assert_false(node_is_between(world.nodes[1]));
+	assert_int_equal(world.nodes[1]->phase, NODE_UNCLAIMED);
+	assert_false(node_is_reclaiming(world.nodes[1]));
 }
 
 /* The cluster moves on between the kernel's last word and its LEAVE. */
@@ -59,7 +59,7 @@ static void unheard_leave_test(void **state)
 	world_form(3, false);
 	kernel(1)->fail_at = "PING";
 	node_tick(world.nodes[1], 0);
-	assert_true(node_is_between(world.nodes[1]));
+	assert_true(node_is_reclaiming(world.nodes[1]));
 	world_leave(1, VCS_UB_HOW_CLEAN);
 	assert_int_equal(kernel(1)->nr_results, 0);
 
@@ -81,7 +81,7 @@ static void forced_leave_test(void **state)
 	world_form(3, false);
 	seq = world_leave(1, VCS_UB_HOW_FAIL);
 	assert_int_equal(kernel(1)->results[0], seq);
-	assert_false(node_talks(world.nodes[1]));
+	assert_false(node_is_active(world.nodes[1]));
 	/* Its daemon leaves the group then, which the others see. */
 	node_lost(world.nodes[0], BIT_ULL(1));
 	node_lost(world.nodes[2], BIT_ULL(1));
@@ -97,8 +97,8 @@ static void forced_leave_and_join_test(void **state)
 	world_leave(1, VCS_UB_HOW_FAIL);
 	world_reborn(1, 201);
 	world_beats(1);
-	assert_int_equal(world.nodes[1]->phase, NODE_NONE);
-	assert_false(node_is_between(world.nodes[1]));
+	assert_int_equal(world.nodes[1]->phase, NODE_UNCLAIMED);
+	assert_false(node_is_reclaiming(world.nodes[1]));
 }
 
 /* A new incarnation of a node, after a clean leave. */

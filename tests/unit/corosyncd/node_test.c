@@ -125,7 +125,7 @@ static void gather_test(void **state)
 	sent = world.nr_sent;
 	world_submit(0, 'd');
 	assert_int_equal(world.nr_sent, sent);
-	assert_true(node_rest(world.nodes[0]) > 0);
+	assert_true(node_flush(world.nodes[0]) > 0);
 	world_submit(1, 'e');
 	world_submit(2, 'f');
 	world_settle();
@@ -158,7 +158,7 @@ static void restart_test(void **state)
 		world_beats(1);
 		world_beats(10);
 		assert_int_equal(kernel(n)->nr_resumes, 1);
-		assert_int_equal(world.begun[n], 2);
+		assert_int_equal(world.claimed[n], 2);
 		nothing_noticed(0);
 		nothing_noticed(1);
 		nothing_noticed(2);
@@ -292,8 +292,8 @@ static void not_the_end_test(void **state)
 		world_submit(1, 'a');
 		world_lose(2);
 		world_beats(1);
-		assert_true(node_talks(world.nodes[1]) ||
-			    node_is_between(world.nodes[1]));
+		assert_true(node_is_active(world.nodes[1]) ||
+			    node_is_reclaiming(world.nodes[1]));
 		world_beats(8);
 		assert_null(kernel(1)->fail_at);
 		assert_int_equal(kernel(1)->view.generation, 2);
@@ -302,7 +302,7 @@ static void not_the_end_test(void **state)
 	kernel(1)->fail_at = "PING";
 	kernel(1)->fail_with = -ENOPROTOOPT;
 	world_beats(1);
-	assert_false(node_is_between(world.nodes[1]));
+	assert_false(node_is_reclaiming(world.nodes[1]));
 }
 
 /* In the middle of a batch, at its origin and elsewhere. */
@@ -390,7 +390,7 @@ static void store_refused_test(void **state)
 	sent = world.nr_sent - sent;
 	/* Node 1 accepts nothing, node 2 does: that is a majority. */
 	world_settle();
-	assert_int_equal(world.nodes[1]->phase, NODE_NONE);
+	assert_int_equal(world.nodes[1]->phase, NODE_UNCLAIMED);
 	assert_string_equal(kernel(1)->last, "STORE");
 	assert_int_equal(kernel(0)->nr_records, 1);
 	assert_int_equal(kernel(1)->nr_records, 0);
@@ -461,8 +461,8 @@ static void garbled_test(void **state)
 		world_daemon(1);
 		world_beats(1);
 		assert_true(kernel(1)->evicted ||
-			    world.nodes[1]->phase == NODE_ON ||
-			    world.nodes[1]->phase == NODE_NONE);
+			    world.nodes[1]->phase == NODE_ACTIVE ||
+			    world.nodes[1]->phase == NODE_UNCLAIMED);
 		assert_int_equal(kernel(1)->view.generation, generation);
 	}
 }
@@ -681,8 +681,8 @@ static void overrun_test(void **state)
 	kernel(1)->die_at = "dispatch";
 	node_dispatch(world.nodes[1]);
 	kernel(1)->die_at = NULL;
-	assert_int_equal(world.nodes[1]->phase, NODE_NONE);
-	assert_true(node_is_between(world.nodes[1]));
+	assert_int_equal(world.nodes[1]->phase, NODE_UNCLAIMED);
+	assert_true(node_is_reclaiming(world.nodes[1]));
 	world_beats(5);
 	assert_int_equal(kernel(1)->nr_resumes, 1);
 	nothing_noticed(1);
@@ -709,7 +709,7 @@ static void unsure_node_does_not_fence_test(void **state)
 	world.cut[0] &= ~BIT_ULL(0);
 	world_beats(20);
 	node_corosync_quorate(world.nodes[0], true);
-	world_beats(TABLE_DEAD_AFTER - 1);
+	world_beats(DEAD_THRESHOLD - 1);
 	assert_int_equal(kernel(0)->fence_nodeid, 0);
 	world_beats(20);
 	assert_int_equal(kernel(0)->fence_nodeid, 2);

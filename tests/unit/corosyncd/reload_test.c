@@ -25,7 +25,7 @@ static u64 number_on_disk(u32 n)
 {
 	struct cman_config config = { .two_node = true };
 
-	assert_true(table_decode(&config, host(n)->file, host(n)->len, WORLD_GRACE_MS));
+	assert_true(nodelist_decode(&config, host(n)->file, host(n)->len, WORLD_GRACE_MS));
 	/* The file overrides two_node of corosync.conf. */
 	assert_false(config.two_node);
 	return config.nodes.version;
@@ -388,7 +388,7 @@ static void blank_and_old_member_test(void **state)
 	host(1)->len = 0;
 	switch_on(1);
 	/* As if it had heard that member while that one had its quorum. */
-	world.nodes[1]->list.quorate = cman_bit(0);
+	world.nodes[1]->sync.quorate = cman_bit(0);
 	part(0x3);
 	world_beats(ENOUGH);
 	assert_int_not_equal(number(1), number(0));
@@ -486,9 +486,9 @@ static void damaged_file_test(void **state)
 	grow_to_four();
 	leave(3);
 	for (i = 0; i < host(3)->len; i++) {
-		assert_false(table_decode(&config, host(3)->file, i, WORLD_GRACE_MS));
+		assert_false(nodelist_decode(&config, host(3)->file, i, WORLD_GRACE_MS));
 		host(3)->file[i] ^= 1;
-		assert_false(table_decode(&config, host(3)->file, host(3)->len, WORLD_GRACE_MS));
+		assert_false(nodelist_decode(&config, host(3)->file, host(3)->len, WORLD_GRACE_MS));
 		host(3)->file[i] ^= 1;
 	}
 	host(3)->len--;
@@ -530,7 +530,8 @@ static void successor_test(void **state)
 			kernel(n)->die_after = at / 4;
 			for (beat = 0; beat < 2 * ENOUGH; beat++) {
 				world_beats(1);
-				if (word ? kernel(n)->die_at && world.begun[n] > 1 : beat == at / 4)
+				if (word ? kernel(n)->die_at && world.claimed[n] > 1 :
+					   beat == at / 4)
 					world_daemon(n);
 			}
 			runs(0xf, 4);
@@ -547,9 +548,9 @@ int __wrap_fsync(int fd)
 	return --syncs_until_error ? 0 : -1;
 }
 
-static int save(struct disk *disk, const char *text)
+static int save(struct nodelist_file *disk, const char *text)
 {
-	disk_save(disk, (const u8 *)text, strlen(text));
+	nodelist_file_save(disk, (const u8 *)text, strlen(text));
 	while (disk->result == -EINPROGRESS)
 		usleep(1000);
 	return disk->result;
@@ -558,31 +559,31 @@ static int save(struct disk *disk, const char *text)
 static void disk_test(void **state)
 {
 	char dir[] = "/tmp/vcs-disk-XXXXXX";
-	static struct disk disk;
+	static struct nodelist_file disk;
 	u8 data[8];
 
 	assert_non_null(mkdtemp(dir));
 	assert_int_equal(rmdir(dir), 0);
-	assert_int_equal(disk_open(&disk, dir, "alpha"), 0);
-	assert_int_equal(disk_load(&disk, data, sizeof(data)), -ENOENT);
+	assert_int_equal(nodelist_file_open(&disk, dir, "alpha"), 0);
+	assert_int_equal(nodelist_file_load(&disk, data, sizeof(data)), -ENOENT);
 	assert_int_equal(save(&disk, "old"), 0);
 	/* A write that fails leaves the file alone; what it left behind is in nobody's way. */
-	assert_int_equal(mkdir(disk.next, 0700), 0);
+	assert_int_equal(mkdir(disk.tmp_path, 0700), 0);
 	assert_int_equal(save(&disk, "newer"), -EEXIST);
-	assert_int_equal(disk_load(&disk, data, sizeof(data)), 3);
-	assert_int_equal(rmdir(disk.next), 0);
+	assert_int_equal(nodelist_file_load(&disk, data, sizeof(data)), 3);
+	assert_int_equal(rmdir(disk.tmp_path), 0);
 	/* Nor does what is not synced take its place. */
 	syncs_until_error = 1;
 	assert_int_equal(save(&disk, "newer"), -EIO);
-	assert_int_equal(disk_load(&disk, data, sizeof(data)), 3);
+	assert_int_equal(nodelist_file_load(&disk, data, sizeof(data)), 3);
 	/* The directory and its parent are synced, too. */
 	for (int i = 2; i <= 3; i++) {
 		syncs_until_error = i;
 		assert_int_equal(save(&disk, "new"), -EIO);
 	}
-	fclose(fopen(disk.next, "w"));
+	fclose(fopen(disk.tmp_path, "w"));
 	assert_int_equal(save(&disk, "newer"), 0);
-	assert_int_equal(disk_load(&disk, data, sizeof(data)), 5);
+	assert_int_equal(nodelist_file_load(&disk, data, sizeof(data)), 5);
 	assert_memory_equal(data, "newer", 5);
 	assert_int_equal(unlink(disk.path), 0);
 	assert_int_equal(rmdir(dir), 0);

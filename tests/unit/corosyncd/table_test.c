@@ -8,33 +8,33 @@
 
 #define GRACE_MS 10000
 
-static struct corosync_facts three(void)
+static struct corosync_conf three(void)
 {
-	struct corosync_facts facts = { .nodeid = 7 };
+	struct corosync_conf conf = { .nodeid = 7 };
 
-	table_add(&facts, 7, 1);
-	table_add(&facts, 9, 2);
-	table_add(&facts, 3, 1);
-	return facts;
+	conf_add_node(&conf, 7, 1);
+	conf_add_node(&conf, 9, 2);
+	conf_add_node(&conf, 3, 1);
+	return conf;
 }
 
 static struct cman_config config;
-static char why[TABLE_WHY_MAX];
+static char why[CONFIG_ERROR_MAX];
 
-static void refused(const struct corosync_facts *facts, const char *options,
+static void refused(const struct corosync_conf *conf, const char *options,
 		    const char *text)
 {
-	assert_false(table_config(&config, facts, options, GRACE_MS, why));
+	assert_false(config_build(&config, conf, options, GRACE_MS, why));
 	if (!strstr(why, text))
 		fail_msg("\"%s\" instead of \"%s\"", why, text);
 }
 
 static void good_test(void **state)
 {
-	struct corosync_facts facts = three();
+	struct corosync_conf conf = three();
 
-	facts.wait_for_all = true;
-	assert_true(table_config(&config, &facts, "nodeid=7,fence_delay=100",
+	conf.wait_for_all = true;
+	assert_true(config_build(&config, &conf, "nodeid=7,fence_delay=100",
 				 GRACE_MS, why));
 	assert_int_equal(config.nodes.nr, 3);
 	assert_int_equal(config.nodes.node[0].nodeid, 3);
@@ -46,110 +46,110 @@ static void good_test(void **state)
 	assert_true(config.wait_for_all);
 	assert_false(config.reboot_fences);
 	/* The others must wait longer than this node takes to stop. */
-	assert_true(config.hold_ms > TABLE_DEADLINE_MS + GRACE_MS);
+	assert_true(config.hold_ms > BRIDGE_DEADLINE_MS + GRACE_MS);
 	assert_true(config.single_decision);
 	assert_true(config.discard_on_view_change);
 	assert_true(config.early_delivery);
-	assert_true(table_config(&config, &facts, "", GRACE_MS, why));
+	assert_true(config_build(&config, &conf, "", GRACE_MS, why));
 	assert_int_equal(config.join_wait_ms, 60000);
-	assert_true(table_config(&config, &facts, "join_wait=5", GRACE_MS,
+	assert_true(config_build(&config, &conf, "join_wait=5", GRACE_MS,
 				 why));
 	assert_int_equal(config.join_wait_ms, 5000);
-	assert_true(table_config(&config, &facts, "reboot_fences=1", GRACE_MS,
+	assert_true(config_build(&config, &conf, "reboot_fences=1", GRACE_MS,
 				 why));
 	assert_true(config.reboot_fences);
 }
 
 static void digest_test(void **state)
 {
-	struct corosync_facts facts = three(), other = three();
+	struct corosync_conf conf = three(), other = three();
 	u64 digest;
 
-	assert_true(table_config(&config, &facts, "", GRACE_MS, why));
+	assert_true(config_build(&config, &conf, "", GRACE_MS, why));
 	digest = config.nodelist_digest;
-	facts.nodeid = 9;
-	assert_true(table_config(&config, &facts, "", GRACE_MS, why));
+	conf.nodeid = 9;
+	assert_true(config_build(&config, &conf, "", GRACE_MS, why));
 	assert_true(config.nodelist_digest == digest);
-	assert_true(table_config(&config, &facts, "", GRACE_MS + 1, why));
+	assert_true(config_build(&config, &conf, "", GRACE_MS + 1, why));
 	assert_false(config.nodelist_digest == digest);
 	other.nodes.node[1].votes = 3;
-	assert_true(table_config(&config, &other, "", GRACE_MS, why));
+	assert_true(config_build(&config, &other, "", GRACE_MS, why));
 	assert_false(config.nodelist_digest == digest);
-	table_add(&facts, 11, 1);
-	assert_true(table_config(&config, &facts, "", GRACE_MS, why));
+	conf_add_node(&conf, 11, 1);
+	assert_true(config_build(&config, &conf, "", GRACE_MS, why));
 	assert_false(config.nodelist_digest == digest);
 }
 
 static void refusals_test(void **state)
 {
-	struct corosync_facts facts = three(), none = { .nodeid = 7 };
+	struct corosync_conf conf = three(), none = { .nodeid = 7 };
 	u32 i;
 
 	refused(&none, "", "no nodelist");
-	none.broken = true;
+	none.reload_failed = true;
 	refused(&none, "", "last reload failed");
-	refused(&facts, "nodeid=8", "nodeid=8, but for corosync this is node 7");
-	refused(&facts, "two_node=1", "\"two_node=1\" is not known");
-	refused(&facts, "fence_delay=60001", "not known");
-	refused(&facts, "fence_delay=", "not known");
-	refused(&facts, "fence_delay=1x", "not known");
-	refused(&facts, "reboot_fences=2", "not known");
-	facts.expected_votes = 4;
-	assert_true(table_config(&config, &facts, "", GRACE_MS, why));
-	facts.expected_votes = 3;
-	refused(&facts, "", "expected_votes is 3, the nodelist has 4 votes");
-	facts.expected_votes = 0;
-	facts.lowers = "last_man_standing";
-	refused(&facts, "", "last_man_standing lowers quorum by itself");
-	facts.lowers = NULL;
-	facts.two_node = true;
-	refused(&facts, "", "two_node");
-	facts.two_node = false;
-	facts.nodeid = 8;
-	refused(&facts, "", "nodeid: not among the nodes");
-	facts.nodeid = 7;
-	table_add(&facts, 7, 1);
-	refused(&facts, "", "one twice");
-	facts = three();
-	table_add(&facts, 0, 1);
-	refused(&facts, "", "has no nodeid");
-	facts = three();
+	refused(&conf, "nodeid=8", "nodeid=8, but for corosync this is node 7");
+	refused(&conf, "two_node=1", "\"two_node=1\" is not known");
+	refused(&conf, "fence_delay=60001", "not known");
+	refused(&conf, "fence_delay=", "not known");
+	refused(&conf, "fence_delay=1x", "not known");
+	refused(&conf, "reboot_fences=2", "not known");
+	conf.expected_votes = 4;
+	assert_true(config_build(&config, &conf, "", GRACE_MS, why));
+	conf.expected_votes = 3;
+	refused(&conf, "", "expected_votes is 3, the nodelist has 4 votes");
+	conf.expected_votes = 0;
+	conf.unsupported_option = "last_man_standing";
+	refused(&conf, "", "last_man_standing lowers quorum by itself");
+	conf.unsupported_option = NULL;
+	conf.two_node = true;
+	refused(&conf, "", "two_node");
+	conf.two_node = false;
+	conf.nodeid = 8;
+	refused(&conf, "", "nodeid: not among the nodes");
+	conf.nodeid = 7;
+	conf_add_node(&conf, 7, 1);
+	refused(&conf, "", "one twice");
+	conf = three();
+	conf_add_node(&conf, 0, 1);
+	refused(&conf, "", "has no nodeid");
+	conf = three();
 	for (i = 0; i < CMAN_NODES_MAX; i++)
-		table_add(&facts, 100 + i, 1);
-	refused(&facts, "", "more than 64 nodes");
+		conf_add_node(&conf, 100 + i, 1);
+	refused(&conf, "", "more than 64 nodes");
 }
 
 static void ring_test(void **state)
 {
-	struct corosync_facts facts = three();
+	struct corosync_conf conf = three();
 	const u32 all[] = { 3, 7, 9 }, two[] = { 7, 9, 77 };
-	struct ring_gone gone = { .nodeid = 3, .why = RING_NODE_DOWN };
+	struct ring_departure gone = { .nodeid = 3, .reason = RING_NODE_DOWN };
 
-	assert_true(table_config(&config, &facts, "", GRACE_MS, why));
-	assert_int_equal(ring_outside(&config, all, 3), 0);
-	assert_int_equal(ring_outside(&config, two, 3), 1);
-	assert_int_equal(ring_outside(&config, NULL, 0), 5);
-	assert_int_equal(ring_lost(&config, two, 3, &gone, 1), 1);
+	assert_true(config_build(&config, &conf, "", GRACE_MS, why));
+	assert_int_equal(ring_absent_nodes(&config, all, 3), 0);
+	assert_int_equal(ring_absent_nodes(&config, two, 3), 1);
+	assert_int_equal(ring_absent_nodes(&config, NULL, 0), 5);
+	assert_int_equal(ring_lost_nodes(&config, two, 3, &gone, 1), 1);
 	/* Its daemon alone: the incarnation may go on with another. */
-	gone.why = RING_DIED;
-	assert_int_equal(ring_lost(&config, two, 3, &gone, 1), 0);
-	gone.why = RING_LEFT;
-	assert_int_equal(ring_lost(&config, two, 3, &gone, 1), 1);
+	gone.reason = RING_PROC_DOWN;
+	assert_int_equal(ring_lost_nodes(&config, two, 3, &gone, 1), 0);
+	gone.reason = RING_LEFT;
+	assert_int_equal(ring_lost_nodes(&config, two, 3, &gone, 1), 1);
 	/* Another daemon of that node is there. */
-	assert_int_equal(ring_lost(&config, all, 3, &gone, 1), 0);
+	assert_int_equal(ring_lost_nodes(&config, all, 3, &gone, 1), 0);
 	gone.nodeid = 7;
-	assert_int_equal(ring_lost(&config, NULL, 0, &gone, 1), 0);
+	assert_int_equal(ring_lost_nodes(&config, NULL, 0, &gone, 1), 0);
 	gone.nodeid = 77;
-	assert_int_equal(ring_lost(&config, NULL, 0, &gone, 1), 0);
+	assert_int_equal(ring_lost_nodes(&config, NULL, 0, &gone, 1), 0);
 }
 
 static void frame_test(void **state)
 {
 	struct frame in = { .dst = 5, .digest = 77, .incarnation = 99 }, out;
-	u8 buf[FRAME_HEAD + 1];
+	u8 buf[FRAME_HEADER_LEN + 1];
 
-	frame_head(&in, buf);
-	buf[FRAME_HEAD] = CMAN_MSG_ACCEPT;
+	frame_encode_header(&in, buf);
+	buf[FRAME_HEADER_LEN] = CMAN_MSG_ACCEPT;
 	assert_true(frame_decode(&out, buf, sizeof(buf)));
 	assert_int_equal(out.dst, 5);
 	assert_int_equal(out.incarnation, 99);
@@ -158,10 +158,10 @@ static void frame_test(void **state)
 	assert_false(frame_is_for(&out, 1, true));
 	/* A set of another table means nothing, but a HELLO is for all. */
 	assert_false(frame_is_for(&out, 0, false));
-	buf[FRAME_HEAD] = CMAN_MSG_HELLO;
+	buf[FRAME_HEADER_LEN] = CMAN_MSG_HELLO;
 	assert_true(frame_decode(&out, buf, sizeof(buf)));
 	assert_true(frame_is_for(&out, 1, false));
-	assert_false(frame_decode(&out, buf, FRAME_HEAD));
+	assert_false(frame_decode(&out, buf, FRAME_HEADER_LEN));
 	assert_false(frame_decode(&out, buf, 3));
 	buf[4]++;
 	assert_false(frame_decode(&out, buf, sizeof(buf)));
@@ -169,20 +169,20 @@ static void frame_test(void **state)
 	buf[0]++;
 	assert_false(frame_decode(&out, buf, sizeof(buf)));
 	in.incarnation = 0;
-	frame_head(&in, buf);
+	frame_encode_header(&in, buf);
 	assert_false(frame_decode(&out, buf, sizeof(buf)));
 }
 
 /* Beats, with one message each, that come back after some more. */
-static u32 beats_until_it_stands(struct pulse *pulse, u32 nr, u32 delay)
+static u32 beats_until_it_stands(struct loopback *pulse, u32 nr, u32 delay)
 {
 	u32 n;
 
 	for (n = 0; n < nr; n++) {
 		pulse->sent++;
 		if (n >= delay)
-			assert_false(pulse_returned(pulse));
-		if (pulse_beat(pulse))
+			assert_false(loopback_received(pulse));
+		if (loopback_tick(pulse))
 			return n;
 	}
 	return nr;
@@ -190,50 +190,50 @@ static u32 beats_until_it_stands(struct pulse *pulse, u32 nr, u32 delay)
 
 static void pulse_test(void **state)
 {
-	struct pulse pulse;
+	struct loopback pulse;
 	u32 n;
 
-	pulse_start(&pulse, 10);
-	assert_false(pulse_is_fresh(&pulse));
+	loopback_init(&pulse, 10);
+	assert_false(loopback_past_barrier(&pulse));
 	assert_int_equal(beats_until_it_stands(&pulse, 100, 5), 100);
-	assert_true(pulse_is_fresh(&pulse));
+	assert_true(loopback_past_barrier(&pulse));
 	/* It stands still: what waited does not count when it comes at last. */
 	for (n = 1; n < 10; n++)
-		assert_int_equal(pulse_beat(&pulse), n == 9);
-	assert_true(pulse_stands(&pulse));
-	assert_false(pulse_beat(&pulse));
+		assert_int_equal(loopback_tick(&pulse), n == 9);
+	assert_true(loopback_is_stalled(&pulse));
+	assert_false(loopback_tick(&pulse));
 	pulse.sent += 3;
 	for (n = 0; n < 5; n++) {
-		assert_false(pulse_returned(&pulse));
-		assert_false(pulse_is_fresh(&pulse));
+		assert_false(loopback_received(&pulse));
+		assert_false(loopback_past_barrier(&pulse));
 	}
-	assert_true(pulse_stands(&pulse));
-	assert_true(pulse_returned(&pulse));
-	assert_true(pulse_is_fresh(&pulse));
-	assert_false(pulse_stands(&pulse));
-	assert_false(pulse_returned(&pulse));
+	assert_true(loopback_is_stalled(&pulse));
+	assert_true(loopback_received(&pulse));
+	assert_true(loopback_past_barrier(&pulse));
+	assert_false(loopback_is_stalled(&pulse));
+	assert_false(loopback_received(&pulse));
 	/* It takes nothing: nothing returns. */
-	pulse_start(&pulse, 10);
+	loopback_init(&pulse, 10);
 	for (n = 1; n <= 10; n++)
-		assert_int_equal(pulse_beat(&pulse), n == 10);
+		assert_int_equal(loopback_tick(&pulse), n == 10);
 }
 
 /* Who claims again takes no word from before, however many wait. */
 static void old_news_test(void **state)
 {
-	struct pulse pulse;
+	struct loopback pulse;
 	u32 n;
 
-	pulse_start(&pulse, 10);
+	loopback_init(&pulse, 10);
 	pulse.sent = 300;
-	pulse_begin(&pulse);
+	loopback_set_barrier(&pulse);
 	pulse.sent++;
 	for (n = 0; n < 300; n++) {
-		pulse_returned(&pulse);
-		assert_false(pulse_is_fresh(&pulse));
+		loopback_received(&pulse);
+		assert_false(loopback_past_barrier(&pulse));
 	}
-	pulse_returned(&pulse);
-	assert_true(pulse_is_fresh(&pulse));
+	loopback_received(&pulse);
+	assert_true(loopback_past_barrier(&pulse));
 }
 
 int main(void)

@@ -87,7 +87,7 @@ static void ask_again(struct vcs_bridge *kernel)
 int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
 		     struct vcs_bridge_snapshot *belief)
 {
-	assert_int_equal(deadline_ms, TABLE_DEADLINE_MS);
+	assert_int_equal(deadline_ms, BRIDGE_DEADLINE_MS);
 	if (bridge->gone)
 		return answer(bridge, -ENOENT, "CLAIM");
 	/* By this daemon, for there is one: that claim ends, and freezes. */
@@ -330,9 +330,9 @@ static void env_send(void *arg, const struct node *node, u64 dst,
 	assert_true(kernel->owned);
 	world.nr_sent++;
 	packet->from = index_of(kernel);
-	packet->len = FRAME_HEAD + len;
-	frame_head(&frame, packet->data);
-	memcpy(packet->data + FRAME_HEAD, data, len);
+	packet->len = FRAME_HEADER_LEN + len;
+	frame_encode_header(&frame, packet->data);
+	memcpy(packet->data + FRAME_HEADER_LEN, data, len);
 }
 
 static u64 env_now(void *arg)
@@ -377,7 +377,7 @@ static int env_saved(void *arg)
 	return 0;
 }
 
-static bool env_facts(void *arg, struct corosync_facts *facts)
+static bool env_facts(void *arg, struct corosync_conf *conf)
 {
 	const struct vcs_bridge *kernel = arg;
 	const struct world_host *host = host_of(kernel);
@@ -385,11 +385,11 @@ static bool env_facts(void *arg, struct corosync_facts *facts)
 
 	if (world.no_corosync)
 		return false;
-	memset(facts, 0, sizeof(*facts));
-	facts->nodeid = kernel->nodeid;
-	facts->two_node = host->nodelist ? host->two_node : world.two_node;
+	memset(conf, 0, sizeof(*conf));
+	conf->nodeid = kernel->nodeid;
+	conf->two_node = host->nodelist ? host->two_node : world.two_node;
 	cman_for_each(n, host->nodelist ?: cman_set_below(world.nr))
-		table_add(facts, n + 1, 1 + host->more_votes[n]);
+		conf_add_node(conf, n + 1, 1 + host->more_votes[n]);
 	return true;
 }
 
@@ -419,7 +419,7 @@ static void env_begun(void *arg)
 {
 	const struct vcs_bridge *kernel = arg;
 
-	world.begun[index_of(kernel)]++;
+	world.claimed[index_of(kernel)]++;
 }
 
 /* The world */
@@ -431,7 +431,7 @@ static int rest(void)
 	u32 n;
 
 	for (n = 0; n < world.nr; n++) {
-		ms = world.nodes[n] ? node_rest(world.nodes[n]) : -1;
+		ms = world.nodes[n] ? node_flush(world.nodes[n]) : -1;
 		if (ms >= 0 && (first < 0 || ms < first))
 			first = ms;
 	}
@@ -444,7 +444,7 @@ static void hear(const struct packet *packet)
 
 	for (n = 0; n < world.nr; n++)
 		if (world.nodes[n] &&
-		    packet->data[FRAME_HEAD] != world.drop_type &&
+		    packet->data[FRAME_HEADER_LEN] != world.drop_type &&
 		    !(world.cut[packet->from] & BIT_ULL(n)))
 			node_packet(world.nodes[n], packet->from + 1,
 				    packet->data, packet->len);
@@ -485,14 +485,14 @@ void world_daemon(u32 n)
 		.send = env_send,
 		.now_ms = env_now,
 		.random = env_random,
-		.facts = env_facts,
+		.conf = env_facts,
 		.address = env_address,
 		.load = env_load,
 		.save = env_save,
 		.saved = env_saved,
 		.file = "the file",
 		.log = env_log,
-		.begun = env_begun,
+		.claimed = env_begun,
 		.arg = kernel,
 	};
 
@@ -512,13 +512,13 @@ void world_beats(u32 nr)
 	u32 n;
 
 	while (nr--) {
-		world.now += TABLE_HEARTBEAT_MS;
+		world.now += HEARTBEAT_MS;
 		for (n = 0; n < world.nr; n++) {
 			if (!world.nodes[n])
 				continue;
 			node_tick(world.nodes[n], 0);
 			if (world.kernels[n].asks &&
-			    world.nodes[n]->phase != NODE_NONE)
+			    world.nodes[n]->phase != NODE_UNCLAIMED)
 				node_dispatch(world.nodes[n]);
 			world_settle();
 		}
@@ -583,7 +583,7 @@ void world_submit(u32 n, u8 byte)
 	if (!world.kernels[n].owned)
 		return;
 	node_dispatch(world.nodes[n]);
-	node_rest(world.nodes[n]);
+	node_flush(world.nodes[n]);
 }
 
 void world_fenced(u32 n, enum vcs_fence_result result)

@@ -81,9 +81,9 @@ struct world_host {
 	u64 nodelist;		/* bit n is node n + 1; 0: all nodes of the world */
 	u32 more_votes[WORLD_NODES];
 	bool two_node;		/* with @nodelist */
-	u8 file[TABLE_FILE_MAX];
+	u8 file[NODELIST_FILE_MAX];
 	size_t len;		/* 0: no such file */
-	u8 next[TABLE_FILE_MAX];
+	u8 next[NODELIST_FILE_MAX];
 	size_t next_len;
 	int disk_err;		/* -EINPROGRESS: it hangs */
 	char log[16384];	/* the last lines */
@@ -101,7 +101,7 @@ struct world {
 	u8 drop_type;		/* messages of this type get lost */
 	bool no_corosync;
 	u32 nr_sent;
-	u32 begun[WORLD_NODES];	/* what was said before is to be forgotten */
+	u32 claimed[WORLD_NODES];	/* what was said before is to be forgotten */
 };
 
 extern struct world world;
