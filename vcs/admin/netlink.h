@@ -19,6 +19,11 @@ extern struct genl_family vcs_genl_family;
 int vcs_netlink_init(void);
 void vcs_netlink_exit(void);
 
+static inline int vcs_nl_put_u64(struct sk_buff *skb, enum vcs_attr type, u64 value)
+{
+	return nla_put_u64_64bit(skb, type, value, VCS_A_PAD);
+}
+
 /* netlink_attr.c */
 /* Sets the extack message and the offending attribute, and returns @err. */
 int vcs_nl_error(struct netlink_ext_ack *extack, const struct nlattr *attr,

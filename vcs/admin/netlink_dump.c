@@ -44,8 +44,7 @@ static void dump_free(struct dump *dump)
 			vcs_cluster_put(dump->clusters[i]);
 	kvfree(dump->clusters);
 	kvfree(dump->rows);
-	if (dump->cluster)
-		vcs_cluster_put(dump->cluster);
+	vcs_cluster_put(dump->cluster);
 	kfree(dump);
 }
 

@@ -91,15 +91,14 @@ static int fill_ticket(struct sk_buff *skb, const char *cluster,
 		       const struct vcs_fence_ticket *ticket)
 {
 	if (nla_put_string(skb, VCS_A_CLUSTER, cluster) ||
-	    nla_put_u64_64bit(skb, VCS_A_REQUEST, ticket->id, VCS_A_PAD) ||
+	    vcs_nl_put_u64(skb, VCS_A_REQUEST, ticket->id) ||
 	    nla_put_u32(skb, VCS_A_NODEID, ticket->nodeid) ||
-	    nla_put_u64_64bit(skb, VCS_A_INCARNATION, ticket->incarnation,
-			      VCS_A_PAD) ||
+	    vcs_nl_put_u64(skb, VCS_A_INCARNATION, ticket->incarnation) ||
 	    nla_put_string(skb, VCS_A_REASON, ticket->reason) ||
 	    nla_put_u32(skb, VCS_A_TIMEOUT_MS, ticket->timeout_ms) ||
 	    nla_put_u32(skb, VCS_A_DELAY_MS, ticket->delay_ms) ||
 	    (ticket->need_power_off && nla_put_flag(skb, VCS_A_POWER_FENCE_REQUIRED)) ||
-	    nla_put_u64_64bit(skb, VCS_A_COOKIE, ticket->cookie, VCS_A_PAD))
+	    vcs_nl_put_u64(skb, VCS_A_COOKIE, ticket->cookie))
 		return -EMSGSIZE;
 	return 0;
 }

@@ -82,8 +82,7 @@ static void cluster_wait_cause_locked(struct vcs_cluster *cluster, char *text)
 static int fill_view(struct sk_buff *skb, const struct vcs_view *view)
 {
 	if (nla_put(skb, VCS_A_UUID, VCS_UUID_LEN, view->uuid.id) ||
-	    nla_put_u64_64bit(skb, VCS_A_GENERATION, view->generation,
-			      VCS_A_PAD) ||
+	    vcs_nl_put_u64(skb, VCS_A_GENERATION, view->generation) ||
 	    nla_put_u32(skb, VCS_A_VOTES, vcs_view_votes(view)) ||
 	    nla_put_u32(skb, VCS_A_EXPECTED_VOTES, view->expected_votes) ||
 	    nla_put_u32(skb, VCS_A_QUORUM, view->quorum) ||
@@ -111,34 +110,29 @@ int vcs_nl_fill_cluster_locked(struct sk_buff *skb,
 	if (nla_put_string(skb, VCS_A_CLUSTER, cluster->name) ||
 	    nla_put_string(skb, VCS_A_PROVIDER, cluster->provider_name) ||
 	    nla_put_u32(skb, VCS_A_STATE, cluster->state) ||
-	    nla_put_u64_64bit(skb, VCS_A_TIME_NS, cluster->state_time_ns,
-			      VCS_A_PAD) ||
+	    vcs_nl_put_u64(skb, VCS_A_TIME_NS, cluster->state_time_ns) ||
 	    nla_put_u8(skb, VCS_A_QUORATE, cluster->quorate) ||
 	    nla_put_string(skb, VCS_A_REASON, cluster_reason_locked(cluster)) ||
 	    nla_put_u32(skb, VCS_A_LOCAL_NODE, cluster->local_nodeid) ||
-	    nla_put_u64_64bit(skb, VCS_A_INCARNATION, cluster->incarnation,
-			      VCS_A_PAD) ||
+	    vcs_nl_put_u64(skb, VCS_A_INCARNATION, cluster->incarnation) ||
 	    nla_put_s32(skb, VCS_A_ERROR, cluster->error) ||
 	    nla_put_string(skb, VCS_A_WAITING_FOR, waiting) ||
 	    nla_put_u32(skb, VCS_A_CALLBACK_TIMEOUT_MS, cluster->options.callback_timeout_ms) ||
 	    (vcs_agent_unfence_pending_locked(cluster) &&
 	     nla_put_flag(skb, VCS_A_AGENT_UNFENCE_PENDING)) ||
-	    (left && nla_put_u64_64bit(skb, VCS_A_GRACE_LEFT_MS, left,
-				       VCS_A_PAD)))
+	    (left && vcs_nl_put_u64(skb, VCS_A_GRACE_LEFT_MS, left)))
 		return -EMSGSIZE;
 	return view ? fill_view(skb, view) : 0;
 }
 
 int vcs_nl_fill_log(struct sk_buff *skb, const struct vcs_log_entry *entry)
 {
-	if (nla_put_u64_64bit(skb, VCS_A_LOG_SEQ, entry->seq, VCS_A_PAD) ||
-	    nla_put_u64_64bit(skb, VCS_A_TIME_NS, entry->time_ns, VCS_A_PAD) ||
+	if (vcs_nl_put_u64(skb, VCS_A_LOG_SEQ, entry->seq) ||
+	    vcs_nl_put_u64(skb, VCS_A_TIME_NS, entry->time_ns) ||
 	    nla_put_u32(skb, VCS_A_LOG_CODE, entry->code) ||
 	    nla_put_u32(skb, VCS_A_NODEID, entry->nodeid) ||
-	    nla_put_u64_64bit(skb, VCS_A_INCARNATION, entry->incarnation,
-			      VCS_A_PAD) ||
-	    nla_put_u64_64bit(skb, VCS_A_GENERATION, entry->generation,
-			      VCS_A_PAD) ||
+	    vcs_nl_put_u64(skb, VCS_A_INCARNATION, entry->incarnation) ||
+	    vcs_nl_put_u64(skb, VCS_A_GENERATION, entry->generation) ||
 	    nla_put_string(skb, VCS_A_TEXT, entry->text))
 		return -EMSGSIZE;
 	return 0;

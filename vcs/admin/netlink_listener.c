@@ -20,11 +20,6 @@
 /* Fits a change with the maximum number of both members and departed nodes. */
 #define REPLY_MAX	(32 * 1024)
 
-static int put_u64(struct sk_buff *skb, enum vcs_attr type, u64 value)
-{
-	return nla_put_u64_64bit(skb, type, value, VCS_A_PAD);
-}
-
 /* @m is NULL if the node has departed or may have departed. */
 static int put_member(struct sk_buff *skb, u32 nodeid, u64 incarnation,
 		      enum vcs_group_phase phase, const struct vcs_member *m)
@@ -32,9 +27,9 @@ static int put_member(struct sk_buff *skb, u32 nodeid, u64 incarnation,
 	struct nlattr *nest = nla_nest_start(skb, VCS_A_MEMBER);
 
 	if (!nest || nla_put_u32(skb, VCS_A_NODEID, nodeid) ||
-	    put_u64(skb, VCS_A_INCARNATION, incarnation) ||
+	    vcs_nl_put_u64(skb, VCS_A_INCARNATION, incarnation) ||
 	    nla_put_u32(skb, VCS_A_GROUP_PHASE, phase) ||
-	    (m && (put_u64(skb, VCS_A_RECOVERY_SEQ, m->joined_seq) ||
+	    (m && (vcs_nl_put_u64(skb, VCS_A_RECOVERY_SEQ, m->joined_seq) ||
 		   vcs_address_put(skb, VCS_A_ADDRESS, &m->addr))))
 		return -EMSGSIZE;
 	nla_nest_end(skb, nest);
@@ -81,7 +76,7 @@ static int put_change(struct sk_buff *skb, const struct vcs_change *change)
 
 static int put_last_recovery(struct sk_buff *skb, const struct vcs_user_last_start *last)
 {
-	int err = put_u64(skb, VCS_A_RECOVERY_SEQ, last->recovery_seq);
+	int err = vcs_nl_put_u64(skb, VCS_A_RECOVERY_SEQ, last->recovery_seq);
 	u32 i;
 
 	for (i = 0; i < last->nr && !err; i++)
@@ -150,7 +145,7 @@ static int listener_attach(struct vcs_cluster *cluster, struct sk_buff *skb,
 	if (err)
 		return listen_error(info, err);
 	/* The reply is large enough, so these calls cannot fail. */
-	err = put_u64(reply, VCS_A_COOKIE, cookie);
+	err = vcs_nl_put_u64(reply, VCS_A_COOKIE, cookie);
 	if (!err)
 		err = put_last_recovery(reply, last);
 	genlmsg_end(reply, hdr);
@@ -198,8 +193,8 @@ static int put_callback(const struct vcs_user_call *call, void *arg)
 	struct sk_buff *skb = arg;
 
 	if (nla_put_u32(skb, VCS_A_CALLBACK, call->call) ||
-	    put_u64(skb, VCS_A_CALLBACK_SEQ, call->number) ||
-	    (call->recovery_seq && put_u64(skb, VCS_A_RECOVERY_SEQ, call->recovery_seq)))
+	    vcs_nl_put_u64(skb, VCS_A_CALLBACK_SEQ, call->number) ||
+	    (call->recovery_seq && vcs_nl_put_u64(skb, VCS_A_RECOVERY_SEQ, call->recovery_seq)))
 		return -EMSGSIZE;
 	if (call->call == VCS_LISTENER_CB_START)
 		return put_change(skb, call->change);

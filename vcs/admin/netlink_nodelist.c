@@ -147,8 +147,8 @@ static bool put_nodelist(struct sk_buff *skb, const struct vcs_nodelist *nodelis
 	u64 stored = nodelist->local.stored;
 	u32 i;
 
-	if (nla_put_u64_64bit(skb, VCS_A_CONFIG_VERSION, nodelist->config_version, VCS_A_PAD) ||
-	    (stored && nla_put_u64_64bit(skb, VCS_A_STORED_VERSION, stored - 1, VCS_A_PAD)) ||
+	if (vcs_nl_put_u64(skb, VCS_A_CONFIG_VERSION, nodelist->config_version) ||
+	    (stored && vcs_nl_put_u64(skb, VCS_A_STORED_VERSION, stored - 1)) ||
 	    nla_put_u32(skb, VCS_A_LOCAL_NODE, nodelist->local.nodeid) ||
 	    (nodelist->two_node && nla_put_flag(skb, VCS_A_TWO_NODE)) ||
 	    nla_put_u32(skb, VCS_A_DELAY_MS, nodelist->fence_delay_ms) ||
@@ -276,6 +276,7 @@ int vcs_nl_set_nodelist_doit(struct sk_buff *skb, struct genl_info *info)
 
 int vcs_nl_nodelist_stored_doit(struct sk_buff *skb, struct genl_info *info)
 {
+	struct nlattr *version = info->attrs[VCS_A_CONFIG_VERSION];
 	struct vcs_cluster *cluster;
 	int err;
 
@@ -285,9 +286,7 @@ int vcs_nl_nodelist_stored_doit(struct sk_buff *skb, struct genl_info *info)
 	cluster = lock_cluster(info);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
-	err = cluster->provider->ops->nodelist_stored(cluster,
-						      nla_get_u64(
-							      info->attrs[VCS_A_CONFIG_VERSION]));
+	err = cluster->provider->ops->nodelist_stored(cluster, nla_get_u64(version));
 	unlock_cluster(cluster);
 	return nodelist_error(info, err);
 }

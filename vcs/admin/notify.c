@@ -92,11 +92,6 @@ static void events_lost(struct vcs_net *vn, u64 nr)
 	mutex_unlock(&vn->event_lock);
 }
 
-static int put_u64(struct sk_buff *skb, enum vcs_attr type, u64 value)
-{
-	return nla_put_u64_64bit(skb, type, value, VCS_A_PAD);
-}
-
 static int event_put_header(struct event *event, struct vcs_cluster *cluster,
 			    enum vcs_event_kind kind, u64 time_ns)
 {
@@ -112,7 +107,7 @@ static int event_put_header(struct event *event, struct vcs_cluster *cluster,
 		return -EMSGSIZE;
 	event->seq = nla_data(attr);
 	if (nla_put_u32(skb, VCS_A_EVENT, kind) ||
-	    put_u64(skb, VCS_A_TIME_NS, time_ns) ||
+	    vcs_nl_put_u64(skb, VCS_A_TIME_NS, time_ns) ||
 	    nla_put_string(skb, VCS_A_CLUSTER, cluster->name))
 		return -EMSGSIZE;
 	return 0;
@@ -176,7 +171,7 @@ static void event_u32(struct event *event, enum vcs_attr type, u32 value)
 static void event_u64(struct event *event, enum vcs_attr type, u64 value)
 {
 	if (!event->err)
-		event->err = put_u64(event->skb, type, value);
+		event->err = vcs_nl_put_u64(event->skb, type, value);
 }
 
 static void event_s32(struct event *event, enum vcs_attr type, s32 value)
@@ -306,7 +301,7 @@ static void fence_multicast(struct net *net, enum vcs_cmd cmd,
 	}
 	hdr = genlmsg_put(skb, 0, 0, &vcs_genl_family, 0, cmd);
 	if (!hdr || nla_put_string(skb, VCS_A_CLUSTER, cluster) ||
-	    put_u64(skb, VCS_A_REQUEST, request) ||
+	    vcs_nl_put_u64(skb, VCS_A_REQUEST, request) ||
 	    nla_put_u32(skb, VCS_A_NODEID, nodeid)) {
 		nlmsg_free(skb);
 		return;
