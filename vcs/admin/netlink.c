@@ -35,8 +35,7 @@
 static char quotes[QUOTE_SLOTS][QUOTE_LEN];
 static atomic_t next_quote;
 
-static const char *extack_quote(const char *prefix, const char *str,
-				const char *suffix)
+static const char *extack_quote(const char *prefix, const char *str, const char *suffix)
 {
 	unsigned int slot = atomic_inc_return(&next_quote);
 	char *to = quotes[slot % QUOTE_SLOTS];
@@ -178,8 +177,7 @@ int vcs_nl_leave_doit(struct sk_buff *skb, struct genl_info *info)
 	bool evicted;
 	int err;
 
-	cluster = vcs_nl_cluster(genl_info_net(info), info->attrs,
-				 info->extack);
+	cluster = vcs_nl_cluster(genl_info_net(info), info->attrs, info->extack);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 	err = vcs_cluster_leave(cluster, force);
@@ -241,8 +239,7 @@ int vcs_nl_fence_doit(struct sk_buff *skb, struct genl_info *info)
 	err = vcs_nl_require(info->attrs, info->extack, VCS_A_NODEID);
 	if (err)
 		return err;
-	cluster = vcs_nl_cluster(genl_info_net(info), info->attrs,
-				 info->extack);
+	cluster = vcs_nl_cluster(genl_info_net(info), info->attrs, info->extack);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 	mutex_lock(&cluster->lock);

@@ -48,8 +48,7 @@ int vcs_nl_parse_nodes(struct genl_info *info, struct vcs_nodelist_entry *nodes,
 
 /* netlink_fill.c */
 int vcs_nl_fill_log(struct sk_buff *skb, const struct vcs_log_entry *entry);
-int vcs_nl_fill_cluster_locked(struct sk_buff *skb,
-			       struct vcs_cluster *cluster);
+int vcs_nl_fill_cluster_locked(struct sk_buff *skb, struct vcs_cluster *cluster);
 
 /* netlink_fence.c */
 int vcs_nl_fence_init(void);

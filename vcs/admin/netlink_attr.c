@@ -102,8 +102,7 @@ int vcs_nl_validate_string(const struct nlattr *attr, struct netlink_ext_ack *ex
 		return vcs_nl_error(extack, attr, -EINVAL, rule->bad_length);
 	for (i = 0; i < len; i++)
 		if (!rule->allowed(text[i]))
-			return vcs_nl_error(extack, attr, -EINVAL,
-					    rule->bad_char);
+			return vcs_nl_error(extack, attr, -EINVAL, rule->bad_char);
 	if (nla_type(attr) == VCS_A_CLUSTER &&
 	    (!strcmp(text, ".") || !strcmp(text, "..") || !strcmp(text, "providers")))
 		return vcs_nl_error(extack, attr, -EINVAL,

@@ -91,8 +91,7 @@ static struct dump *dump_begin_cluster(struct netlink_callback *cb)
 
 static int dump_error(struct netlink_callback *cb)
 {
-	return vcs_nl_error(cb->extack, NULL, dump_ctx(cb)->err,
-			    dump_ctx(cb)->errmsg);
+	return vcs_nl_error(cb->extack, NULL, dump_ctx(cb)->err, dump_ctx(cb)->errmsg);
 }
 
 /* Netlink does not call done() after a failed start(), so clean up here. */
@@ -219,8 +218,7 @@ int vcs_nl_get_cluster_doit(struct sk_buff *skb, struct genl_info *info)
 	void *hdr;
 	int err;
 
-	cluster = vcs_nl_cluster_or_ended(genl_info_net(info), info->attrs,
-					  info->extack);
+	cluster = vcs_nl_cluster_or_ended(genl_info_net(info), info->attrs, info->extack);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 
@@ -229,8 +227,7 @@ int vcs_nl_get_cluster_doit(struct sk_buff *skb, struct genl_info *info)
 	if (!reply)
 		goto put_cluster;
 	err = -EMSGSIZE;
-	hdr = genlmsg_put_reply(reply, info, &vcs_genl_family, 0,
-				VCS_CMD_GET_CLUSTER);
+	hdr = genlmsg_put_reply(reply, info, &vcs_genl_family, 0, VCS_CMD_GET_CLUSTER);
 	if (!hdr)
 		goto free_reply;
 	mutex_lock(&cluster->lock);
@@ -281,8 +278,7 @@ int vcs_nl_cluster_start(struct netlink_callback *cb)
 	if (attrs && attrs[VCS_A_ENDED])
 		list = &vn->ended;
 	capacity = count_clusters(vn, list);
-	dump->clusters = kvcalloc(capacity + 1, sizeof(*dump->clusters),
-				  GFP_KERNEL);
+	dump->clusters = kvcalloc(capacity + 1, sizeof(*dump->clusters), GFP_KERNEL);
 	if (!dump->clusters)
 		return dump_start_result(cb, false);
 

@@ -170,8 +170,7 @@ int vcs_nl_fence_accept_doit(struct sk_buff *skb, struct genl_info *info)
 	err = -ENOMEM;
 	if (!reply || !owner)
 		goto free_reply;
-	hdr = genlmsg_put_reply(reply, info, &vcs_genl_family, 0,
-				VCS_CMD_FENCE_ACCEPT);
+	hdr = genlmsg_put_reply(reply, info, &vcs_genl_family, 0, VCS_CMD_FENCE_ACCEPT);
 	if (!hdr)
 		goto free_reply;
 

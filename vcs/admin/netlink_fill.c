@@ -99,8 +99,7 @@ static const char *cluster_reason_locked(const struct vcs_cluster *cluster)
 	return cluster->state_reason;
 }
 
-int vcs_nl_fill_cluster_locked(struct sk_buff *skb,
-			       struct vcs_cluster *cluster)
+int vcs_nl_fill_cluster_locked(struct sk_buff *skb, struct vcs_cluster *cluster)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
 	u64 left = vcs_grace_left_locked(cluster);

@@ -166,13 +166,10 @@ int vcs_nl_listen_doit(struct sk_buff *skb, struct genl_info *info)
 	if (!net_eq(genl_info_net(info), &init_net))
 		return vcs_nl_error(info->extack, NULL, -EPERM,
 				    "listeners are supported only in the initial network namespace");
-	cluster = vcs_nl_cluster(genl_info_net(info), info->attrs,
-				 info->extack);
+	cluster = vcs_nl_cluster(genl_info_net(info), info->attrs, info->extack);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
-	/*
-	 * Allocate first, so that nothing can fail for lack of memory after the client is attached.
-	 */
+	/* Allocate first, so that no allocation can fail after the client is attached. */
 	last = kzalloc(sizeof(*last), GFP_KERNEL);
 	reply = genlmsg_new(NLMSG_GOODSIZE, GFP_KERNEL);
 	hdr = reply ? genlmsg_put_reply(reply, info, &vcs_genl_family, 0,
@@ -221,8 +218,7 @@ static int reply_next(struct genl_info *info, u64 cookie, size_t size)
 
 	if (!reply)
 		return -ENOMEM;
-	hdr = genlmsg_put_reply(reply, info, &vcs_genl_family, 0,
-				VCS_CMD_LISTENER_NEXT);
+	hdr = genlmsg_put_reply(reply, info, &vcs_genl_family, 0, VCS_CMD_LISTENER_NEXT);
 	err = hdr ? vcs_user_next(cookie, received ? nla_get_u64(received) : 0,
 				  put_callback, reply) : -EMSGSIZE;
 	if (err) {
@@ -270,8 +266,7 @@ static int listener_op_dispatch(struct nlattr **attrs, u64 cookie, enum vcs_list
 	case VCS_LISTENER_OP_SET_DIRTY:
 		return vcs_user_set_dirty(cookie, nla_get_u32(attrs[VCS_A_DIRTY]));
 	case VCS_LISTENER_OP_SET_WAITING_FOR:
-		return vcs_user_set_wait(cookie,
-					 nla_data(attrs[VCS_A_WAITING_FOR]));
+		return vcs_user_set_wait(cookie, nla_data(attrs[VCS_A_WAITING_FOR]));
 	}
 	return -EINVAL;
 }
@@ -335,8 +330,7 @@ int vcs_nl_listener_ready(struct net *net, u32 port, const char *cluster,
 
 	if (!skb)
 		return -ENOMEM;
-	hdr = genlmsg_put(skb, 0, 0, &vcs_genl_family, 0,
-			  VCS_CMD_LISTENER_READY);
+	hdr = genlmsg_put(skb, 0, 0, &vcs_genl_family, 0, VCS_CMD_LISTENER_READY);
 	if (!hdr || nla_put_string(skb, VCS_A_CLUSTER, cluster) ||
 	    nla_put_string(skb, VCS_A_LISTENER, listener)) {
 		nlmsg_free(skb);

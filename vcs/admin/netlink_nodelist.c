@@ -19,10 +19,8 @@ static const struct {
 	int err;
 	const char *text;
 } nodelist_errors[] = {
-	{ -EOPNOTSUPP,
-	  "CLUSTER: the provider has its own nodelist; change the provider's configuration instead" },
-	{ -ENOTCONN,
-	  "CLUSTER: this node is not a quorate member; run the command on a quorate member" },
+	{ -EOPNOTSUPP, "CLUSTER: the provider has its own nodelist; change it there" },
+	{ -ENOTCONN, "CLUSTER: this node is not a quorate member; run the command on one that is" },
 	{ -ESTALE, "CONFIG_VERSION: the nodelist has changed in the meantime; see GET_NODELIST" },
 	{ -EBUSY,
 	  "another nodelist change is in progress, or the cluster has just formed; try again" },
@@ -30,14 +28,12 @@ static const struct {
 	{ -EINVAL,
 	  "invalid nodelist change; check the addresses, and keep at least one node with a vote" },
 	{ -E2BIG, "the nodelist is too large; start the nodes that are down and try again" },
-	{ -EAFNOSUPPORT,
-	  "ADDRESS: must be a unicast address of the same family as the other nodes" },
+	{ -EAFNOSUPPORT, "ADDRESS: must be unicast, and of the same family as the other nodes" },
 	{ -ENOKEY, "CLUSTER: has no key, because it was joined with auth=none" },
 	{ -EPROTONOSUPPORT,
-	  "a member does not store the nodelist; all members must run this release and its systemd unit" },
+	  "a member does not store the nodelist; upgrade it and start its systemd unit" },
 	{ -ENOLINK, "too few nodes of the new nodelist are present; start them first" },
-	{ -EISCONN,
-	  "a majority of the nodes is present, so the change does not need to be forced" },
+	{ -EISCONN, "a majority of the nodes is present, so the change need not be forced" },
 	{ -EADDRINUSE, "a node that should be powered off is still reachable; power it off" },
 	{ -EIDRM, "this node was removed from the cluster; run the command on a remaining node" },
 };

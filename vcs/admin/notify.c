@@ -98,8 +98,7 @@ static int event_put_header(struct event *event, struct vcs_cluster *cluster,
 	struct sk_buff *skb = event->skb;
 	struct nlattr *attr;
 
-	event->hdr = genlmsg_put(skb, 0, 0, &vcs_genl_family, 0,
-				 VCS_CMD_EVENT);
+	event->hdr = genlmsg_put(skb, 0, 0, &vcs_genl_family, 0, VCS_CMD_EVENT);
 	if (!event->hdr)
 		return -EMSGSIZE;
 	attr = nla_reserve_64bit(skb, VCS_A_EVENT_SEQ, sizeof(u64), VCS_A_PAD);
@@ -155,8 +154,7 @@ static void event_end(struct event *event)
 	mutex_unlock(&event->vn->event_lock);
 }
 
-static void event_string(struct event *event, enum vcs_attr type,
-			 const char *text)
+static void event_string(struct event *event, enum vcs_attr type, const char *text)
 {
 	if (!event->err && text)
 		event->err = nla_put_string(event->skb, type, text);
@@ -199,8 +197,7 @@ static void event_put_payload(struct event *event, const struct vcs_queued_event
 		break;
 	case VCS_EVENT_QUORUM:
 		if (!event->err)
-			event->err = nla_put_u8(event->skb, VCS_A_QUORATE,
-						ev->quorate);
+			event->err = nla_put_u8(event->skb, VCS_A_QUORATE, ev->quorate);
 		event_string(event, VCS_A_REASON, ev->text);
 		break;
 	case VCS_EVENT_NODE_JOINED:
@@ -254,8 +251,7 @@ static unsigned long send_queued_events(struct vcs_cluster *cluster)
 	return kinds;
 }
 
-static void send_log_entry(struct vcs_cluster *cluster,
-			   const struct vcs_log_entry *entry)
+static void send_log_entry(struct vcs_cluster *cluster, const struct vcs_log_entry *entry)
 {
 	struct event event;
 
@@ -295,8 +291,7 @@ static void fence_multicast(struct net *net, enum vcs_cmd cmd,
 
 	skb = genlmsg_new(GENLMSG_DEFAULT_SIZE, GFP_NOIO);
 	if (!skb) {
-		genl_set_err(&vcs_genl_family, net, 0, VCS_NL_GROUP_FENCE,
-			     -ENOBUFS);
+		genl_set_err(&vcs_genl_family, net, 0, VCS_NL_GROUP_FENCE, -ENOBUFS);
 		return;
 	}
 	hdr = genlmsg_put(skb, 0, 0, &vcs_genl_family, 0, cmd);
@@ -323,19 +318,16 @@ static void vcs_nl_fence_cancelled(struct net *net, const char *cluster, u64 req
 
 static bool vcs_nl_fence_has_daemon(struct net *net)
 {
-	return genl_has_listeners(&vcs_genl_family, net,
-				  VCS_NL_GROUP_FENCE) > 0;
+	return genl_has_listeners(&vcs_genl_family, net, VCS_NL_GROUP_FENCE) > 0;
 }
 
-static void send_uevent(struct vcs_cluster *cluster, const char *event,
-			const char *value)
+static void send_uevent(struct vcs_cluster *cluster, const char *event, const char *value)
 {
 	char event_env[32], cluster_env[VCS_NAME_MAX + 16], value_env[48];
 	char *env[4] = { event_env, cluster_env, value_env, NULL };
 
 	snprintf(event_env, sizeof(event_env), "VCS_EVENT=%s", event);
-	snprintf(cluster_env, sizeof(cluster_env), "VCS_CLUSTER=%s",
-		 cluster->name);
+	snprintf(cluster_env, sizeof(cluster_env), "VCS_CLUSTER=%s", cluster->name);
 	strscpy(value_env, value, sizeof(value_env));
 	kobject_uevent_env(&cluster->kobj, KOBJ_CHANGE, env);
 }
@@ -348,13 +340,11 @@ static void send_uevents(struct vcs_cluster *cluster, unsigned long kinds)
 
 	mutex_lock(&cluster->lock);
 	view = vcs_view_locked(cluster);
-	snprintf(state, sizeof(state), "VCS_STATE=%s",
-		 vcs_state_str(cluster->state));
+	snprintf(state, sizeof(state), "VCS_STATE=%s", vcs_state_str(cluster->state));
 	if (view)
 		snprintf(generation, sizeof(generation), "VCS_GENERATION=%llu",
 			 view->generation);
-	snprintf(quorate, sizeof(quorate), "VCS_QUORATE=%d",
-		 cluster->quorate);
+	snprintf(quorate, sizeof(quorate), "VCS_QUORATE=%d", cluster->quorate);
 	mutex_unlock(&cluster->lock);
 
 	if (test_bit(VCS_EVENT_CLUSTER_STATE, &kinds))

@@ -243,8 +243,7 @@ int vcs_sysfs_net_add(struct net *net)
 	sn->net = net;
 	sn->dir.listing = &vcs_provider_listing;
 	INIT_LIST_HEAD(&sn->dir.items);
-	err = kobject_init_and_add(&sn->kobj, &net_type, &root->kobj,
-				   "providers");
+	err = kobject_init_and_add(&sn->kobj, &net_type, &root->kobj, "providers");
 	if (err) {
 		kobject_put(&sn->kobj);
 		return err;
@@ -356,11 +355,9 @@ static struct attribute *cluster_attrs[] = {
 };
 ATTRIBUTE_GROUPS(cluster);
 
-static ssize_t cluster_show(struct kobject *kobj, struct attribute *attr,
-			    char *buf)
+static ssize_t cluster_show(struct kobject *kobj, struct attribute *attr, char *buf)
 {
-	struct vcs_cluster *cluster = container_of(kobj, struct vcs_cluster,
-						   kobj);
+	struct vcs_cluster *cluster = container_of(kobj, struct vcs_cluster, kobj);
 	struct cluster_attr *a = container_of(attr, struct cluster_attr, attr);
 	ssize_t len;
 
@@ -381,8 +378,7 @@ static void cluster_release(struct kobject *kobj)
 
 static vcs_kobj_ns_ptr cluster_namespace(vcs_kobj_const struct kobject *kobj)
 {
-	return vcs_kobj_ns(read_pnet(&container_of(kobj, struct vcs_cluster,
-						   kobj)->net));
+	return vcs_kobj_ns(read_pnet(&container_of(kobj, struct vcs_cluster, kobj)->net));
 }
 
 static const struct kobj_type cluster_type = {
@@ -410,8 +406,7 @@ static void cluster_dirs_add(struct vcs_cluster *cluster)
 		INIT_LIST_HEAD(&dir->items);
 		dir->listing = cluster_dirs[i].listing;
 		dir->cluster = cluster;
-		dir->kobj = kobject_create_and_add(cluster_dirs[i].name,
-						   &cluster->kobj);
+		dir->kobj = kobject_create_and_add(cluster_dirs[i].name, &cluster->kobj);
 	}
 }
 

@@ -17,8 +17,7 @@ const struct vcs_admin_ops *vcs_admin_ops(void)
 	return admin_ops;
 }
 
-void vcs_event_fence_ready(struct net *net, const char *cluster, u64 request,
-			   u32 nodeid)
+void vcs_event_fence_ready(struct net *net, const char *cluster, u64 request, u32 nodeid)
 {
 	admin_ops->fence_ready(net, cluster, request, nodeid);
 }

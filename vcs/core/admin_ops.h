@@ -45,8 +45,7 @@ void vcs_admin_ops_set(const struct vcs_admin_ops *ops);
 const struct vcs_admin_ops *vcs_admin_ops(void);
 
 /* Announces a fence request to the fence daemons. Process context, no lock held. */
-void vcs_event_fence_ready(struct net *net, const char *cluster, u64 request,
-			   u32 nodeid);
+void vcs_event_fence_ready(struct net *net, const char *cluster, u64 request, u32 nodeid);
 /* Announces that a fence request was cancelled. Process context, no lock held. */
 void vcs_event_fence_cancelled(struct net *net, const char *cluster,
 			       u64 request, u32 nodeid);

@@ -69,15 +69,13 @@ struct vcs_cluster *vcs_cluster_alloc(struct net *net, const char *name,
 	INIT_LIST_HEAD(&cluster->node);
 	INIT_LIST_HEAD(&cluster->local.node);
 	cluster->suspects = bitmap_zalloc(VCS_MEMBERS_MAX, GFP_KERNEL);
-	cluster->departed = kvcalloc(VCS_DEPARTED_MAX, sizeof(*cluster->departed),
-				 GFP_KERNEL);
+	cluster->departed = kvcalloc(VCS_DEPARTED_MAX, sizeof(*cluster->departed), GFP_KERNEL);
 	if (!cluster->suspects || !cluster->departed) {
 		vcs_cluster_put(cluster);
 		return NULL;
 	}
 	strscpy(cluster->name, name, sizeof(cluster->name));
-	strscpy(cluster->provider_name, provider,
-		sizeof(cluster->provider_name));
+	strscpy(cluster->provider_name, provider, sizeof(cluster->provider_name));
 	write_pnet(&cluster->net, net);
 	cluster->state = VCS_CLUSTER_LOADING;
 	cluster->state_time_ns = ktime_get_real_ns();
@@ -100,8 +98,7 @@ void vcs_cluster_put(struct vcs_cluster *cluster)
 }
 EXPORT_SYMBOL_GPL(vcs_cluster_put);
 
-struct vcs_cluster *vcs_cluster_find_locked(struct vcs_net *vn,
-					    const char *name)
+struct vcs_cluster *vcs_cluster_find_locked(struct vcs_net *vn, const char *name)
 {
 	struct vcs_cluster *cluster;
 

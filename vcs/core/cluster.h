@@ -3,8 +3,8 @@
  * The cluster object and its locking rules.
  *
  * Lock order, outermost first:
- * 	vcs_net.lock	the cluster lists of a network namespace
- * 	cluster.lock	all fields of struct vcs_cluster, unless noted otherwise
+ *	vcs_net.lock	the cluster lists of a network namespace
+ *	cluster.lock	all fields of struct vcs_cluster, unless noted otherwise
  * notify.lock, log.lock and the locks that are private to a file are innermost.
  *
  * No lock is held across a provider's join(), leave() or submit(), a fence method or a listener
@@ -159,8 +159,7 @@ struct vcs_net *vcs_net(struct net *net);
 struct vcs_cluster *vcs_cluster_alloc(struct net *net, const char *name,
 				      const char *provider);
 struct vcs_cluster *vcs_cluster_hold(struct vcs_cluster *cluster);
-struct vcs_cluster *vcs_cluster_find_locked(struct vcs_net *vn,
-					    const char *name);
+struct vcs_cluster *vcs_cluster_find_locked(struct vcs_net *vn, const char *name);
 bool vcs_name_valid(const char *name);
 
 static inline bool vcs_has_agreed_msgs(const struct vcs_cluster *cluster)

@@ -213,7 +213,6 @@ void vcs_event_listener(struct vcs_cluster *cluster, const char *name,
 	};
 
 	strscpy(ev.listener, name, sizeof(ev.listener));
-	trace_vcs_listener_phase(cluster->name, name, phase, recovery_seq,
-				 waiting_for);
+	trace_vcs_listener_phase(cluster->name, name, phase, recovery_seq, waiting_for);
 	event_enqueue(cluster, &ev, waiting_for);
 }

@@ -164,8 +164,7 @@ void vcs_incarnation_del(struct vcs_cluster *cluster)
 void vcs_cluster_join_info(struct vcs_cluster *cluster, struct vcs_join_info *info)
 {
 	memset(info, 0, sizeof(*info));
-	memcpy(info->machine_id, cluster->options.machine_id,
-	       sizeof(info->machine_id));
+	memcpy(info->machine_id, cluster->options.machine_id, sizeof(info->machine_id));
 	spin_lock(&incarnations_lock);
 	info->load_id = load_id;
 	memcpy(info->prev_incarnations, cluster->local.prev_incarnations,

@@ -11,8 +11,8 @@ struct vcs_cluster;
 /* An incarnation of the local node. Private to incarnation.c. */
 struct vcs_incarnation {
 	struct list_head node;
-	u32 nodeid;				/* 0 if unknown */
-	bool may_do_io;				/* a stateful listener is registered */
+	u32 nodeid;			/* 0 if unknown */
+	bool may_do_io;			/* a stateful listener is registered */
 	bool joined;			/* has been a member, so listeners may have started */
 	bool superseded;		/* a newer incarnation joined; no new stateful listeners */
 	u64 prev_incarnations[VCS_PREV_INCARNATIONS_MAX];	/* see struct vcs_join_info */

@@ -49,7 +49,6 @@ EXPORT_SYMBOL_GPL(vcs_log);
 int vcs_upcall_reject(struct vcs_cluster *cluster, const char *upcall,
 		      const char *reason, int err)
 {
-	vcs_log(cluster, VCS_LOG_REFUSED, 0, 0, "%s: %s (%d)", upcall, reason,
-		err);
+	vcs_log(cluster, VCS_LOG_REFUSED, 0, 0, "%s: %s (%d)", upcall, reason, err);
 	return err;
 }

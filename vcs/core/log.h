@@ -46,14 +46,12 @@ int vcs_upcall_reject(struct vcs_cluster *cluster, const char *upcall,
 /* log_ring.c */
 int vcs_log_setup(struct vcs_cluster *cluster);
 /* Makes @cluster, which is not yet registered, continue the log of @prev. */
-void vcs_log_inherit(struct vcs_cluster *cluster,
-		     const struct vcs_cluster *prev);
+void vcs_log_inherit(struct vcs_cluster *cluster, const struct vcs_cluster *prev);
 void vcs_log_destroy(struct vcs_cluster *cluster);
 enum vcs_log_category vcs_log_code_category(enum vcs_log_code code);
 /* Appends @entry, and sets its seq and count. */
 void vcs_log_add(struct vcs_cluster *cluster, struct vcs_log_entry *entry);
 /* Copies the first entry with seq >= @seq. Returns false if there is none. */
-bool vcs_log_read(struct vcs_cluster *cluster, u64 seq,
-		  struct vcs_log_entry *entry);
+bool vcs_log_read(struct vcs_cluster *cluster, u64 seq, struct vcs_log_entry *entry);
 
 #endif /* _VCS_LOG_H */

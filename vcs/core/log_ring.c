@@ -42,8 +42,7 @@ void vcs_log_destroy(struct vcs_cluster *cluster)
 	cluster->log = NULL;
 }
 
-void vcs_log_inherit(struct vcs_cluster *cluster,
-		     const struct vcs_cluster *prev)
+void vcs_log_inherit(struct vcs_cluster *cluster, const struct vcs_cluster *prev)
 {
 	struct vcs_log_ring *ring = prev->log;
 
@@ -82,8 +81,7 @@ enum vcs_log_category vcs_log_code_category(enum vcs_log_code code)
 	}
 }
 
-static struct vcs_log_entry *entry_at(struct vcs_log_ring *ring, int category,
-				      u64 nr)
+static struct vcs_log_entry *entry_at(struct vcs_log_ring *ring, int category, u64 nr)
 {
 	return &ring->entries[category * VCS_LOG_ENTRIES + nr % VCS_LOG_ENTRIES];
 }
@@ -144,8 +142,7 @@ static const struct vcs_log_entry *entry_find_locked(struct vcs_log_ring *ring,
 	return low < end ? entry_at(ring, category, low) : NULL;
 }
 
-bool vcs_log_read(struct vcs_cluster *cluster, u64 seq,
-		  struct vcs_log_entry *entry)
+bool vcs_log_read(struct vcs_cluster *cluster, u64 seq, struct vcs_log_entry *entry)
 {
 	const struct vcs_log_entry *first = NULL, *found;
 	struct vcs_log_ring *ring = cluster->log;

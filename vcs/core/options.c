@@ -90,8 +90,7 @@ static int parse_unfence_agent(struct vcs_options *options, const char *value)
 
 static int parse_on_eviction(struct vcs_options *options, const char *value)
 {
-	int index = match_string(on_eviction_names, ARRAY_SIZE(on_eviction_names),
-				 value);
+	int index = match_string(on_eviction_names, ARRAY_SIZE(on_eviction_names), value);
 
 	if (index < 0)
 		return index;
@@ -167,10 +166,8 @@ static int parse_options(struct vcs_options *options, char *text, char *rest,
 			continue;
 		option = find_option(opt);
 		if (!option) {
-			end += sprintf(end, "%s%s", end == rest ? "" : ",",
-				       opt);
-		} else if (option->parse(options,
-					 opt + strlen(option->prefix))) {
+			end += sprintf(end, "%s%s", end == rest ? "" : ",", opt);
+		} else if (option->parse(options, opt + strlen(option->prefix))) {
 			if (bad_opt)
 				strscpy(bad_opt, opt, bad_opt_len);
 			return -EINVAL;

@@ -29,7 +29,7 @@ struct vcs_options {
 	enum vcs_timeout_policy timeout_policy;
 	u8 machine_id[VCS_MACHINE_ID_LEN];
 	bool unfence_agent;	/* wait for user space to report agent unfencing */
-	const char *disks;	/* "A+B" or NULL; points into the @rest buffer */
+	const char *disks;	/* "A+B" or NULL; stored behind the provider's options */
 	u32 nr_methods;
 	char methods[VCS_FENCE_METHODS_MAX][VCS_NAME_MAX + 1];
 };

@@ -195,8 +195,7 @@ int vcs_register_fence_method(struct vcs_fence_method *method)
 	    !vcs_plugin_name_valid(method->name) || !method->begin || !method->cancel ||
 	    (method->unfence && !method->unfence_end))
 		return -EINVAL;
-	return registry_add(&methods, &method->registration, method->name,
-			    method->owner);
+	return registry_add(&methods, &method->registration, method->name, method->owner);
 }
 EXPORT_SYMBOL_GPL(vcs_register_fence_method);
 

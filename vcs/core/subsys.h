@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Hooks for the subsystems that keep state in a cluster. Each subsystem adds itself during cluster
- * setup. The change notification is level-triggered: it does not say what changed, and every
+ * setup. The change notification is level-triggered: it does not report what changed, and every
  * subsystem re-evaluates its own state.
  */
 #ifndef _VCS_SUBSYS_H

@@ -36,8 +36,7 @@ static void view_release(struct kref *ref)
 
 struct vcs_view *vcs_view_locked(struct vcs_cluster *cluster)
 {
-	return rcu_dereference_protected(cluster->view,
-					 lockdep_is_held(&cluster->lock));
+	return rcu_dereference_protected(cluster->view, lockdep_is_held(&cluster->lock));
 }
 
 bool vcs_view_is_current_locked(struct vcs_cluster *cluster,
@@ -93,8 +92,7 @@ static const struct vcs_member *member_find(const struct vcs_member *members,
 	return m->nodeid == nodeid ? m : NULL;
 }
 
-const struct vcs_member *vcs_view_member(const struct vcs_view *view,
-					 u32 nodeid)
+const struct vcs_member *vcs_view_member(const struct vcs_view *view, u32 nodeid)
 {
 	return member_find(view->members, view->nr_members, nodeid);
 }
@@ -151,8 +149,7 @@ static int view_reject(const char **reason, const char *text, int err)
 }
 
 /* Checks that do not depend on the previous view. */
-static int check_members(const struct vcs_view_update *update,
-			 const char **reason)
+static int check_members(const struct vcs_view_update *update, const char **reason)
 {
 	const struct vcs_member *m;
 	u32 i, last = 0;
@@ -256,8 +253,7 @@ static int check_departed_one(const struct vcs_view *old,
 		return 0;
 	}
 	if (!d->incarnation && (d->reason < VCS_LEAVE_ABSENT || member))
-		return view_reject(reason, "departed node has no incarnation",
-				   -EINVAL);
+		return view_reject(reason, "departed node has no incarnation", -EINVAL);
 	return 0;
 }
 
@@ -285,8 +281,7 @@ static int check_departed(const struct vcs_view *old,
 	if (!old)
 		return 0;
 	vcs_view_for_each(m, old) {
-		member = member_find(update->members, update->nr_members,
-				     m->nodeid);
+		member = member_find(update->members, update->nr_members, m->nodeid);
 		if (!member || member->incarnation != m->incarnation)
 			missing++;
 	}
@@ -423,6 +418,5 @@ struct vcs_view *vcs_view_replace_locked(struct vcs_cluster *cluster,
 
 	local = vcs_view_incarnation(new, cluster->incarnation);
 	WRITE_ONCE(cluster->local_nodeid, local->nodeid);
-	return rcu_replace_pointer(cluster->view, new,
-				   lockdep_is_held(&cluster->lock));
+	return rcu_replace_pointer(cluster->view, new, lockdep_is_held(&cluster->lock));
 }

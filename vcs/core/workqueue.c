@@ -51,8 +51,7 @@ int vcs_workqueues_init(void)
 
 static void callback_work_fn(struct work_struct *work)
 {
-	struct vcs_callback_work *cb = container_of(work, struct vcs_callback_work,
-						    work);
+	struct vcs_callback_work *cb = container_of(work, struct vcs_callback_work, work);
 
 	cb->fn(cb);
 }

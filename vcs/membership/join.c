@@ -31,8 +31,7 @@
 #include "state.h"
 
 /* Returns true if join() should be called: the provider exists and teardown has not begun. */
-static bool join_begin(struct vcs_cluster *cluster,
-		       struct vcs_provider *provider)
+static bool join_begin(struct vcs_cluster *cluster, struct vcs_provider *provider)
 {
 	bool proceed;
 
@@ -45,8 +44,7 @@ static bool join_begin(struct vcs_cluster *cluster,
 	} else if (proceed) {
 		cluster->provider = provider;
 		cluster->joining = true;
-		vcs_cluster_set_state_locked(cluster, VCS_CLUSTER_JOINING, 0,
-					     NULL);
+		vcs_cluster_set_state_locked(cluster, VCS_CLUSTER_JOINING, 0, NULL);
 	}
 	mutex_unlock(&cluster->lock);
 	return proceed;
@@ -65,8 +63,7 @@ static void join_end(struct vcs_cluster *cluster, int err)
 	mutex_unlock(&cluster->lock);
 }
 
-static int provider_join(struct vcs_cluster *cluster,
-			 const struct vcs_join_args *args)
+static int provider_join(struct vcs_cluster *cluster, const struct vcs_join_args *args)
 {
 	int err;
 
@@ -101,8 +98,7 @@ static void check_fence_methods(struct vcs_cluster *cluster)
 
 	vcs_sysfs_refresh(cluster);
 	for (i = 0; i < options->nr_methods; i++) {
-		method = vcs_fence_method_find(options->methods[i],
-					       cluster->may_load);
+		method = vcs_fence_method_find(options->methods[i], cluster->may_load);
 		vcs_fence_method_put(method);
 		if (method)
 			continue;
@@ -220,8 +216,7 @@ static u64 request_digest(const struct vcs_join_request *request)
 			    &secret);
 }
 
-static int copy_nodes(struct vcs_cluster *cluster,
-		      const struct vcs_join_request *request)
+static int copy_nodes(struct vcs_cluster *cluster, const struct vcs_join_request *request)
 {
 	size_t size = request->nr_nodes * sizeof(*request->nodes);
 
@@ -281,8 +276,7 @@ static int name_conflict_errno(const struct vcs_cluster *cluster,
 }
 
 /* On success the cluster is visible, pins this module, and is unregistered by its teardown. */
-static int cluster_register_locked(struct vcs_net *vn,
-				   struct vcs_cluster *cluster)
+static int cluster_register_locked(struct vcs_net *vn, struct vcs_cluster *cluster)
 {
 	struct vcs_cluster *other, *ended;
 	int err;

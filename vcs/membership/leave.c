@@ -268,8 +268,8 @@ bool vcs_may_reboot(const struct net *net, bool cap_sys_boot)
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_may_reboot);
 
-static void evict_locked(struct vcs_cluster *cluster, const char *reason,
-			 enum vcs_on_eviction policy)
+static void evict_with_policy_locked(struct vcs_cluster *cluster, const char *reason,
+				     enum vcs_on_eviction policy)
 {
 	u32 stateful;
 
@@ -293,7 +293,7 @@ void vcs_cluster_evict_locked(struct vcs_cluster *cluster, const char *reason)
 	if (policy == VCS_ON_EVICTION_DEFAULT)
 		policy = vcs_listeners_need_self_fence_locked(cluster) ?
 			 VCS_ON_EVICTION_REBOOT : VCS_ON_EVICTION_STOP;
-	evict_locked(cluster, reason, policy);
+	evict_with_policy_locked(cluster, reason, policy);
 }
 
 /*
@@ -308,16 +308,14 @@ void vcs_cluster_vmfork_locked(struct vcs_cluster *cluster)
 	if (policy == VCS_ON_EVICTION_DEFAULT)
 		policy = cluster->may_reboot ? VCS_ON_EVICTION_REBOOT :
 					       VCS_ON_EVICTION_STOP;
-	/*
-	 * The VM was saved after an eviction, but a remaining listener may still have dirty caches.
-	 */
+	/* If the VM was saved after an eviction, remaining listeners may have dirty caches. */
 	if (cluster->leaving && policy != VCS_ON_EVICTION_STOP &&
 	    vcs_listeners_nr_stateful_locked(cluster))
 		vcs_self_fence(policy, cluster->name,
 			       "this VM was restored from a snapshot or cloned");
-	evict_locked(cluster,
-		     "this VM was restored from a snapshot or cloned, so its membership is stale",
-		     policy);
+	evict_with_policy_locked(cluster,
+				 "this VM was restored from a snapshot or cloned, so its membership is stale",
+				 policy);
 }
 
 static void provider_leave(struct vcs_cluster *cluster)
@@ -481,8 +479,7 @@ static struct vcs_cluster *cluster_get_first(struct vcs_net *vn)
 	struct vcs_cluster *cluster;
 
 	mutex_lock(&vn->lock);
-	cluster = list_first_entry_or_null(&vn->clusters, struct vcs_cluster,
-					   node);
+	cluster = list_first_entry_or_null(&vn->clusters, struct vcs_cluster, node);
 	if (cluster)
 		vcs_cluster_hold(cluster);
 	mutex_unlock(&vn->lock);

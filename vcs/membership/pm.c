@@ -55,8 +55,7 @@ static void leave_for_reboot(struct vcs_cluster *cluster, void *arg)
  * Leave the clusters that have no stateful listeners. A stateful listener may do I/O until the host
  * stops, so in that case the other members must see this node fail.
  */
-static int reboot_notify(struct notifier_block *nb, unsigned long action,
-			 void *data)
+static int reboot_notify(struct notifier_block *nb, unsigned long action, void *data)
 {
 	for_all_clusters(leave_for_reboot, NULL);
 	vcs_reboot_wait(REBOOT_LEAVE_TIMEOUT_MS);
@@ -81,8 +80,7 @@ static void check_suspend_allowed(struct vcs_cluster *cluster, void *arg)
 }
 
 /* A suspended node would be fenced, so veto the suspend while there are stateful listeners. */
-static int suspend_notify(struct notifier_block *nb, unsigned long action,
-			  void *data)
+static int suspend_notify(struct notifier_block *nb, unsigned long action, void *data)
 {
 	bool stateful = false;
 
@@ -110,8 +108,7 @@ static void evict_after_vmfork(struct vcs_cluster *cluster, void *arg)
  * it and moved on. Only a storage reservation can block the writes that were queued in the snapshot
  * or issued since the restore.
  */
-static int vmfork_notify(struct notifier_block *nb, unsigned long action,
-			 void *data)
+static int vmfork_notify(struct notifier_block *nb, unsigned long action, void *data)
 {
 	vcs_load_id_generate();
 	for_all_clusters(evict_after_vmfork, NULL);

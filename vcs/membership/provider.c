@@ -39,8 +39,7 @@ static void move_suspects_locked(struct vcs_cluster *cluster,
 	bitmap_copy(cluster->suspects, moved, VCS_MEMBERS_MAX);
 }
 
-static void log_view_locked(struct vcs_cluster *cluster,
-			    const struct vcs_view *view)
+static void log_view_locked(struct vcs_cluster *cluster, const struct vcs_view *view)
 {
 	const struct vcs_member *m;
 	char members[128] = "";
@@ -152,8 +151,7 @@ static void view_commit_locked(struct vcs_cluster *cluster, struct vcs_view *new
 		strscpy(cluster->quorum_reason,
 			"the provider has not yet reported quorum for this view",
 			sizeof(cluster->quorum_reason));
-		vcs_cluster_set_state_locked(cluster, VCS_CLUSTER_MEMBER, 0,
-					     NULL);
+		vcs_cluster_set_state_locked(cluster, VCS_CLUSTER_MEMBER, 0, NULL);
 	}
 	vcs_sysfs_refresh(cluster);
 	vcs_changed_locked(cluster);
@@ -275,8 +273,7 @@ int vcs_deliver_msg(struct vcs_cluster *cluster,
 
 	for (;;) {
 		mutex_lock(&cluster->lock);
-		err = msg_deliver_locked(cluster, uuid, generation, from, data,
-					 len);
+		err = msg_deliver_locked(cluster, uuid, generation, from, data, len);
 		mutex_unlock(&cluster->lock);
 		if (err != -ENOMEM || fatal_signal_pending(current))
 			break;
@@ -363,14 +360,12 @@ void vcs_report_waiting(struct vcs_cluster *cluster, const char *reason)
 {
 	mutex_lock(&cluster->lock);
 	if (cluster->state == VCS_CLUSTER_JOINING)
-		strscpy(cluster->state_reason, reason,
-			sizeof(cluster->state_reason));
+		strscpy(cluster->state_reason, reason, sizeof(cluster->state_reason));
 	mutex_unlock(&cluster->lock);
 }
 EXPORT_SYMBOL_GPL(vcs_report_waiting);
 
-void vcs_join_failed(struct vcs_cluster *cluster, int error,
-		     const char *reason)
+void vcs_join_failed(struct vcs_cluster *cluster, int error, const char *reason)
 {
 	if (error >= 0)
 		error = -EPROTO;
@@ -378,8 +373,7 @@ void vcs_join_failed(struct vcs_cluster *cluster, int error,
 	if (cluster->upcalls_closed)
 		goto unlock;
 	if (cluster->state == VCS_CLUSTER_JOINING)
-		vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, error,
-					    reason);
+		vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, error, reason);
 	else
 		vcs_upcall_reject(cluster, "join failed", "no join in progress", error);
 unlock:

@@ -143,8 +143,7 @@ static void provider_lost_locked(struct vcs_cluster *cluster, u64 grace_ms,
 	apply_quorum_locked(cluster);
 }
 
-void vcs_provider_lost(struct vcs_cluster *cluster, u64 grace_ms,
-		       const char *reason)
+void vcs_provider_lost(struct vcs_cluster *cluster, u64 grace_ms, const char *reason)
 {
 	mutex_lock(&cluster->lock);
 	provider_lost_locked(cluster, grace_ms, reason);
