@@ -62,8 +62,7 @@ bool vcs_fence_op_busy(struct vcs_fencing *fencing, u32 nodeid)
 	return false;
 }
 
-static bool is_local_actor(struct vcs_cluster *cluster,
-			   const struct vcs_fence_entry *entry)
+static bool is_local_actor(struct vcs_cluster *cluster, const struct vcs_fence_entry *entry)
 {
 	return entry->state != VCS_FENCE_FENCED &&
 	       entry->actor == cluster->local_nodeid &&
@@ -76,8 +75,7 @@ static struct vcs_fence_entry *fence_op_entry(struct vcs_fencing *fencing,
 {
 	struct vcs_fence_entry *entry;
 
-	entry = vcs_fence_list_find(&fencing->list, op->nodeid,
-				    op->incarnation);
+	entry = vcs_fence_list_find(&fencing->list, op->nodeid, op->incarnation);
 	if (!entry || !is_local_actor(fencing->cluster, entry) ||
 	    entry->attempt != op->attempt)
 		return NULL;
@@ -98,8 +96,7 @@ static bool actor_may_act_locked(struct vcs_cluster *cluster)
  */
 static bool fence_op_wanted_locked(struct vcs_fence_job *job)
 {
-	struct vcs_fence_op *op = container_of(job, struct vcs_fence_op,
-					       job);
+	struct vcs_fence_op *op = container_of(job, struct vcs_fence_op, job);
 	struct vcs_cluster *cluster = job->cluster;
 
 	return fence_op_entry(cluster->fences, op) && cluster->quorate &&
@@ -113,8 +110,7 @@ static bool fence_op_may_begin_locked(struct vcs_fence_job *job)
 
 static void fence_op_done_locked(struct vcs_fence_job *job)
 {
-	struct vcs_fence_op *op = container_of(job, struct vcs_fence_op,
-					       job);
+	struct vcs_fence_op *op = container_of(job, struct vcs_fence_op, job);
 	struct vcs_fence_entry *entry;
 
 	entry = vcs_fence_list_find(&job->cluster->fences->list,
@@ -191,8 +187,7 @@ static void fence_op_extend_locked(struct vcs_fencing *fencing,
 		fence_op_send_locked(fencing, op, VCS_MSG_FENCE_BEGIN);
 }
 
-static void fence_op_advance_locked(struct vcs_fencing *fencing,
-				    struct vcs_fence_op *op)
+static void fence_op_advance_locked(struct vcs_fencing *fencing, struct vcs_fence_op *op)
 {
 	struct vcs_fence_entry *entry = fence_op_entry(fencing, op);
 
@@ -242,8 +237,7 @@ static u64 attempt_backoff_ms(const struct vcs_fence_list *list,
 	return min(BACKOFF_MIN_MS << min(cycles - 1, 4U), BACKOFF_MAX_MS);
 }
 
-static u64 fence_op_start_locked(struct vcs_fencing *fencing,
-				 struct vcs_fence_entry *entry)
+static u64 fence_op_start_locked(struct vcs_fencing *fencing, struct vcs_fence_entry *entry)
 {
 	u64 deadline = entry->local.since_ms + attempt_backoff_ms(&fencing->list, entry);
 	struct vcs_fence_op *op;
@@ -271,8 +265,7 @@ static u64 fence_op_start_locked(struct vcs_fencing *fencing,
 static u64 attempt_deadline_ms(struct vcs_fencing *fencing,
 			       const struct vcs_fence_entry *entry)
 {
-	const struct vcs_member *next = vcs_fence_list_next_actor(&fencing->list,
-								  entry);
+	const struct vcs_member *next = vcs_fence_list_next_actor(&fencing->list, entry);
 	/* Time without quorum does not count, because the actor could not act. */
 	u64 deadline = max(entry->local.since_ms, fencing->may_act_since_ms) +
 		       ACTOR_GRACE_MS;
@@ -311,8 +304,7 @@ static u64 attempt_check_timeout_locked(struct vcs_fencing *fencing,
 	return POLL_MS;
 }
 
-static void warn_no_actor(struct vcs_fencing *fencing,
-			  struct vcs_fence_entry *entry)
+static void warn_no_actor(struct vcs_fencing *fencing, struct vcs_fence_entry *entry)
 {
 	u64 now = vcs_fence_now_ms();
 
@@ -423,8 +415,7 @@ static void actor_work(struct work_struct *work)
 	mutex_lock(&cluster->lock);
 	next = actor_scan_locked(fencing, capable);
 	if (next && !fencing->stopped)
-		queue_delayed_work(vcs_fence_wq, &fencing->actor,
-				   msecs_to_jiffies(next));
+		queue_delayed_work(vcs_fence_wq, &fencing->actor, msecs_to_jiffies(next));
 	mutex_unlock(&cluster->lock);
 	memalloc_noio_restore(noio);
 }

@@ -199,8 +199,7 @@ static void receive_fence_request_locked(struct vcs_cluster *cluster, u32 from,
 	struct vcs_fence_entry *entry;
 	const struct vcs_member *m;
 
-	entry = vcs_fence_list_find(&cluster->fences->list, msg->nodeid,
-				    msg->incarnation);
+	entry = vcs_fence_list_find(&cluster->fences->list, msg->nodeid, msg->incarnation);
 	if (entry) {
 		if (vcs_fence_entry_storage_only(entry))
 			vcs_fence_escalate_locked(cluster, entry);
@@ -216,8 +215,7 @@ static void receive_fence_request_locked(struct vcs_cluster *cluster, u32 from,
 	vcs_log(cluster, VCS_LOG_FENCE_REQUEST, msg->nodeid,
 		msg->incarnation, "fence requested by node %u: %s", from,
 		msg->reason);
-	fence_add_locked(cluster, msg->nodeid, msg->incarnation, order,
-			 msg->reason);
+	fence_add_locked(cluster, msg->nodeid, msg->incarnation, order, msg->reason);
 }
 
 /* S3: only an explicit success completes a fence. Any member may report it. */
@@ -305,8 +303,7 @@ static int fence_deliver_locked(struct vcs_cluster *cluster, u32 from,
 	return 0;
 }
 
-static int sync_send_capable_locked(struct vcs_cluster *cluster, u64 generation,
-				    u32 index)
+static int sync_send_capable_locked(struct vcs_cluster *cluster, u64 generation, u32 index)
 {
 	const struct vcs_fence_list *list = &cluster->fences->list;
 	struct vcs_msg msg = {
@@ -344,8 +341,7 @@ static int sync_send_entry_locked(struct vcs_cluster *cluster, u64 generation,
 }
 
 /* Send SYNC_CAPABLE first, because applying it after an entry could change the entry's actor. */
-static int fence_sync_send_locked(struct vcs_cluster *cluster, u64 generation,
-				  u32 *cursor)
+static int fence_sync_send_locked(struct vcs_cluster *cluster, u64 generation, u32 *cursor)
 {
 	const struct vcs_fence_list *list = &cluster->fences->list;
 	u32 capable = list->view->nr_members;
@@ -363,8 +359,7 @@ static int fence_sync_send_locked(struct vcs_cluster *cluster, u64 generation,
 	return 0;
 }
 
-static void fence_sync_apply_locked(struct vcs_cluster *cluster,
-				    const struct vcs_msg *msg)
+static void fence_sync_apply_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg)
 {
 	struct vcs_fence_list *list = &cluster->fences->list;
 	struct vcs_fence_entry entry = {
@@ -463,8 +458,7 @@ struct vcs_fence_list *vcs_fence_list_locked(struct vcs_cluster *cluster)
 	return &cluster->fences->list;
 }
 
-void vcs_fence_escalate_locked(struct vcs_cluster *cluster,
-			       struct vcs_fence_entry *entry)
+void vcs_fence_escalate_locked(struct vcs_cluster *cluster, struct vcs_fence_entry *entry)
 {
 	lockdep_assert_held(&cluster->lock);
 	vcs_log(cluster, VCS_LOG_FENCE_REQUEST, entry->nodeid,
@@ -548,8 +542,7 @@ int vcs_fence_info_locked(struct vcs_cluster *cluster, u32 index,
 		info->attempts += op->job.attempts;
 		info->request = op->job.request.id;
 		info->left_ms = vcs_fence_job_left_ms(&op->job);
-		strscpy(info->method, op->job.method_name,
-			sizeof(info->method));
+		strscpy(info->method, op->job.method_name, sizeof(info->method));
 	}
 	return 0;
 }
@@ -565,8 +558,7 @@ int vcs_fence_show_locked(struct vcs_cluster *cluster, u32 index,
 	struct vcs_prequorum *pq;
 
 	if (!vcs_fence_info_locked(cluster, index, info)) {
-		pq = vcs_prequorum_find_locked(fencing, info->nodeid,
-					       info->incarnation);
+		pq = vcs_prequorum_find_locked(fencing, info->nodeid, info->incarnation);
 		if (pq && !info->request)
 			vcs_prequorum_info_locked(pq, info);
 		return 0;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * The interface of fencing to the rest of the core. The fence list (list.h) records which
- * incarnations must be fenced and which member is to do it; actor.c carries out the local share.
+ * incarnations must be fenced and which member is to do it; actor.c runs the local fence attempts.
  */
 #ifndef _VCS_FENCE_H
 #define _VCS_FENCE_H
@@ -29,8 +29,7 @@ void vcs_fence_new_view_locked(struct vcs_cluster *cluster,
 
 struct vcs_fence_list *vcs_fence_list_locked(struct vcs_cluster *cluster);
 /* Reopen a storage-fenced entry so that the node is also powered off. */
-void vcs_fence_escalate_locked(struct vcs_cluster *cluster,
-			       struct vcs_fence_entry *entry);
+void vcs_fence_escalate_locked(struct vcs_cluster *cluster, struct vcs_fence_entry *entry);
 /* True if the fence list is incomplete. No group can then start until a new cluster forms. */
 bool vcs_fence_overflow_locked(struct vcs_cluster *cluster);
 /*

@@ -186,8 +186,7 @@ static bool job_apply_fence_delay(struct vcs_fence_job *job,
 	job->request.delay_ms = method->handles_delay ? delay : 0;
 	job->postponed = delay && !method->handles_delay;
 	if (job->postponed)
-		queue_delayed_work(vcs_fence_wq, &job->work,
-				   msecs_to_jiffies(delay) + 1);
+		queue_delayed_work(vcs_fence_wq, &job->work, msecs_to_jiffies(delay) + 1);
 	return job->postponed;
 }
 
@@ -346,8 +345,7 @@ u32 vcs_fence_job_time_ms(struct vcs_fence_job *job)
 
 void vcs_fence_extend(struct vcs_fence_request *request, u32 timeout_ms)
 {
-	struct vcs_fence_job *job = container_of(request, struct vcs_fence_job,
-						 request);
+	struct vcs_fence_job *job = container_of(request, struct vcs_fence_job, request);
 	unsigned long deadline = jiffies + msecs_to_jiffies(timeout_ms);
 	unsigned long flags;
 
@@ -377,8 +375,7 @@ bool vcs_fence_methods_ready(struct vcs_cluster *cluster)
 void vcs_fence_done(struct vcs_fence_request *request,
 		    enum vcs_fence_result result, const char *text)
 {
-	struct vcs_fence_job *job = container_of(request, struct vcs_fence_job,
-						 request);
+	struct vcs_fence_job *job = container_of(request, struct vcs_fence_job, request);
 	unsigned long flags;
 
 	spin_lock_irqsave(&job->lock, flags);
@@ -387,8 +384,7 @@ void vcs_fence_done(struct vcs_fence_request *request,
 		job->reply = VCS_FENCE_UNKNOWN;
 		if (result > VCS_FENCE_UNKNOWN && result <= VCS_FENCE_STORAGE)
 			job->reply = result;
-		strscpy(job->reply_text, text ?: "",
-			sizeof(job->reply_text));
+		strscpy(job->reply_text, text ?: "", sizeof(job->reply_text));
 		/* Queue under the lock to synchronize with vcs_fence_job_stop(). */
 		mod_delayed_work(vcs_fence_wq, &job->work, 0);
 	}

@@ -31,8 +31,7 @@ struct vcs_fence_entry *vcs_fence_list_find(struct vcs_fence_list *list,
 	return NULL;
 }
 
-struct vcs_fence_entry *vcs_fence_list_last_pending(struct vcs_fence_list *list,
-						    u32 nodeid)
+struct vcs_fence_entry *vcs_fence_list_last_pending(struct vcs_fence_list *list, u32 nodeid)
 {
 	struct vcs_fence_entry *entry, *latest = NULL;
 
@@ -115,8 +114,7 @@ vcs_fence_list_next_actor(const struct vcs_fence_list *list,
 static void entry_begin_attempt(const struct vcs_fence_list *list,
 				struct vcs_fence_entry *entry)
 {
-	const struct vcs_member *m = next_capable_member(list, entry,
-							 entry->last_actor);
+	const struct vcs_member *m = next_capable_member(list, entry, entry->last_actor);
 
 	entry->state = VCS_FENCE_PENDING;
 	entry->actor = m ? m->nodeid : 0;
@@ -134,8 +132,7 @@ static void entry_end_attempt(const struct vcs_fence_list *list,
 }
 
 /* Convert the capable bitmap to the member indices of the new view. */
-static void remap_capable(struct vcs_fence_list *list,
-			  const struct vcs_view *view)
+static void remap_capable(struct vcs_fence_list *list, const struct vcs_view *view)
 {
 	DECLARE_BITMAP(capable, VCS_MEMBERS_MAX) = { 0 };
 	const struct vcs_member *m, *old;
@@ -150,8 +147,7 @@ static void remap_capable(struct vcs_fence_list *list,
 	bitmap_copy(list->capable, capable, VCS_MEMBERS_MAX);
 }
 
-void vcs_fence_list_new_view(struct vcs_fence_list *list,
-			     const struct vcs_view *view)
+void vcs_fence_list_new_view(struct vcs_fence_list *list, const struct vcs_view *view)
 {
 	struct vcs_fence_entry *entry;
 
@@ -331,8 +327,7 @@ bool vcs_fence_list_storage_fenced(struct vcs_fence_list *list, u32 nodeid,
 	return changed;
 }
 
-void vcs_fence_list_reopen(struct vcs_fence_list *list,
-			   struct vcs_fence_entry *entry)
+void vcs_fence_list_reopen(struct vcs_fence_list *list, struct vcs_fence_entry *entry)
 {
 	entry_begin_attempt(list, entry);
 }
@@ -349,8 +344,7 @@ void vcs_fence_list_complete_node(struct vcs_fence_list *list, u32 nodeid,
 			entry_set_fenced(entry, method);
 }
 
-bool vcs_fence_list_import(struct vcs_fence_list *list,
-			   const struct vcs_fence_entry *from)
+bool vcs_fence_list_import(struct vcs_fence_list *list, const struct vcs_fence_entry *from)
 {
 	struct vcs_fence_local local = { 0 };
 	struct vcs_fence_entry *entry;

@@ -88,8 +88,7 @@ bool vcs_fence_list_is_complete(struct vcs_fence_list *list, u32 nodeid,
 				u64 incarnation, bool storage_ok);
 
 /* Apply a new view. Entries whose actor has departed get the next actor. */
-void vcs_fence_list_new_view(struct vcs_fence_list *list,
-			     const struct vcs_view *view);
+void vcs_fence_list_new_view(struct vcs_fence_list *list, const struct vcs_view *view);
 /* Add a pending entry, or return the existing one unchanged. Returns NULL on overflow. */
 struct vcs_fence_entry *vcs_fence_list_add(struct vcs_fence_list *list,
 					   u32 nodeid, u64 incarnation,
@@ -119,15 +118,13 @@ u32 vcs_fence_list_complete(struct vcs_fence_list *list, u32 nodeid,
 bool vcs_fence_list_storage_fenced(struct vcs_fence_list *list, u32 nodeid,
 				   u64 incarnation, u32 attempt, const char *method);
 /* Make a storage-fenced entry pending again so that the node is powered off. */
-void vcs_fence_list_reopen(struct vcs_fence_list *list,
-			   struct vcs_fence_entry *entry);
+void vcs_fence_list_reopen(struct vcs_fence_list *list, struct vcs_fence_entry *entry);
 /* Complete all entries of @nodeid other than that of incarnation @except, if nonzero. */
 void vcs_fence_list_complete_node(struct vcs_fence_list *list, u32 nodeid,
 				  u64 except, const char *method);
 
 /* Add or replace an entry during state transfer. Returns false on overflow. */
-bool vcs_fence_list_import(struct vcs_fence_list *list,
-			   const struct vcs_fence_entry *from);
+bool vcs_fence_list_import(struct vcs_fence_list *list, const struct vcs_fence_entry *from);
 void vcs_fence_list_trim(struct vcs_fence_list *list);
 /* Return a changed entry and clear its flag, or return NULL if there is none. */
 struct vcs_fence_entry *

@@ -65,8 +65,7 @@ static bool node_is_suspect(struct vcs_cluster *cluster, u32 nodeid)
 {
 	const struct vcs_member *m = find_member(cluster, nodeid);
 
-	return m && test_bit(m - vcs_view_locked(cluster)->members,
-			     cluster->suspects);
+	return m && test_bit(m - vcs_view_locked(cluster)->members, cluster->suspects);
 }
 
 static bool target_is_reachable_again(const struct vcs_prequorum *pq)
@@ -118,8 +117,7 @@ static void prequorum_done_locked(struct vcs_fence_job *job)
 	}
 	if (pq->fenced_by) {
 		job->result = VCS_FENCE_SUCCESS;
-		strscpy(job->method_name, pq->fenced_by,
-			sizeof(job->method_name));
+		strscpy(job->method_name, pq->fenced_by, sizeof(job->method_name));
 		strscpy(job->text, pq->fenced_by, sizeof(job->text));
 	}
 	pq->fenced_by = NULL;
@@ -216,8 +214,7 @@ static const char *prequorum_reason(const struct vcs_prequorum *pq)
 				 "required for the remaining members to continue";
 }
 
-void vcs_prequorum_info_locked(struct vcs_prequorum *pq,
-			       struct vcs_fence_info *info)
+void vcs_prequorum_info_locked(struct vcs_prequorum *pq, struct vcs_fence_info *info)
 {
 	struct vcs_fence_job *job = &pq->job;
 
@@ -236,8 +233,7 @@ void vcs_prequorum_info_locked(struct vcs_prequorum *pq,
 	strscpy(info->reason, prequorum_reason(pq), sizeof(info->reason));
 }
 
-static void discard_confirmation_locked(struct vcs_prequorum *pq,
-					const char *reason)
+static void discard_confirmation_locked(struct vcs_prequorum *pq, const char *reason)
 {
 	const char *fenced_by = pq->fenced_by;
 
@@ -290,8 +286,7 @@ void vcs_prequorum_init(struct vcs_fencing *fencing)
 
 	INIT_DELAYED_WORK(&fencing->expiry, prequorum_expiry_work);
 	vcs_prequorum_for_each(pq, fencing)
-		vcs_fence_job_init(&pq->job, fencing->cluster,
-				   &prequorum_job_ops);
+		vcs_fence_job_init(&pq->job, fencing->cluster, &prequorum_job_ops);
 }
 
 void vcs_prequorum_recheck_locked(struct vcs_fencing *fencing)

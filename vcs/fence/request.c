@@ -80,8 +80,7 @@ static bool request_is_resolved(struct vcs_fencing *fencing,
 {
 	struct vcs_fence_entry *entry;
 
-	entry = vcs_fence_list_find(&fencing->list, req->nodeid,
-				    req->incarnation);
+	entry = vcs_fence_list_find(&fencing->list, req->nodeid, req->incarnation);
 	if (req->type != VCS_MSG_FENCE_REQUEST)
 		return !entry || vcs_fence_entry_complete(entry, false);
 	if (entry)
@@ -90,8 +89,7 @@ static bool request_is_resolved(struct vcs_fencing *fencing,
 		 incarnation_has_failed(fencing->cluster, req->nodeid, req->incarnation));
 }
 
-static void request_send_locked(struct vcs_fencing *fencing,
-				struct vcs_queued_request *req)
+static void request_send_locked(struct vcs_fencing *fencing, struct vcs_queued_request *req)
 {
 	struct vcs_msg msg = {
 		.type = req->type,
@@ -117,8 +115,7 @@ static void log_unused_confirmation_locked(struct vcs_fencing *fencing,
 {
 	struct vcs_fence_entry *entry;
 
-	entry = vcs_fence_list_find(&fencing->list, req->nodeid,
-				    req->incarnation);
+	entry = vcs_fence_list_find(&fencing->list, req->nodeid, req->incarnation);
 	if (req->type != VCS_MSG_FENCE_CONFIRM ||
 	    (entry && !strcmp(entry->method, "confirmed")))
 		return;
@@ -277,14 +274,12 @@ int vcs_fence_confirm_locked(struct vcs_cluster *cluster, u32 nodeid,
 		return -ENOTCONN;
 	if (cluster->state == VCS_CLUSTER_JOINING)
 		return confirm_off_while_joining_locked(cluster, nodeid);
-	nr = vcs_prequorum_confirm_locked(fencing, nodeid, incarnation,
-					  &pending);
+	nr = vcs_prequorum_confirm_locked(fencing, nodeid, incarnation, &pending);
 	entry = vcs_fence_list_last_pending(&fencing->list, nodeid);
 	if (entry)
 		pending = true;
 	if (entry && incarnation)
-		entry = vcs_fence_list_find(&fencing->list, nodeid,
-					    *incarnation);
+		entry = vcs_fence_list_find(&fencing->list, nodeid, *incarnation);
 	if (entry && !vcs_fence_entry_complete(entry, false))
 		return queue_confirmation_locked(fencing, nodeid, entry->incarnation);
 	if (nr)
@@ -305,8 +300,7 @@ int vcs_fence_node(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 EXPORT_SYMBOL_GPL(vcs_fence_node);
 
 /* No fence counts as complete until the state transfer is done. */
-bool vcs_fence_complete_locked(struct vcs_cluster *cluster, u32 nodeid,
-			       u64 incarnation)
+bool vcs_fence_complete_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
 {
 	lockdep_assert_held(&cluster->lock);
 	return vcs_sync_done_locked(cluster) &&

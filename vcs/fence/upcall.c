@@ -124,8 +124,7 @@ static int upcall_begin(struct vcs_fence_request *request)
 	upcall_insert_locked(upcall);
 	spin_unlock_bh(&upcalls_lock);
 	/* The cluster remains valid until the request has completed or been cancelled. */
-	vcs_event_fence_ready(net, vcs_cluster_name(request->cluster), id,
-			      nodeid);
+	vcs_event_fence_ready(net, vcs_cluster_name(request->cluster), id, nodeid);
 	/* The last daemon may have exited before the request was added to the list. */
 	if (!vcs_event_fence_has_daemon(net))
 		upcall_fail_if_unclaimed(net, vcs_cluster_name(request->cluster), id);

@@ -8,8 +8,7 @@
 #include "change.h"
 #include "group.h"
 
-struct vcs_change_buf *vcs_change_alloc(u32 nr_members, u32 nr_departed,
-					gfp_t gfp)
+struct vcs_change_buf *vcs_change_alloc(u32 nr_members, u32 nr_departed, gfp_t gfp)
 {
 	struct vcs_change_buf *buf;
 	size_t members = struct_size(buf, members, nr_members);
@@ -27,8 +26,7 @@ struct vcs_change_buf *vcs_change_alloc(u32 nr_members, u32 nr_departed,
 
 struct vcs_change_buf *vcs_change_alloc_group(gfp_t gfp)
 {
-	return vcs_change_alloc(2 * VCS_GROUP_MEMBERS_MAX, VCS_GROUP_SLOTS,
-				gfp);
+	return vcs_change_alloc(2 * VCS_GROUP_MEMBERS_MAX, VCS_GROUP_SLOTS, gfp);
 }
 
 /* Clean leaves fill the array from the front, and failures fill it from the back. */

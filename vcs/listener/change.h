@@ -16,8 +16,7 @@ struct vcs_change_buf {
 	struct vcs_member members[];
 };
 
-struct vcs_change_buf *vcs_change_alloc(u32 nr_members, u32 nr_departed,
-					gfp_t gfp);
+struct vcs_change_buf *vcs_change_alloc(u32 nr_members, u32 nr_departed, gfp_t gfp);
 /* Allocate a buffer that is large enough for any change of a group. */
 struct vcs_change_buf *vcs_change_alloc_group(gfp_t gfp);
 

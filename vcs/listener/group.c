@@ -106,8 +106,7 @@ static bool group_admit_joiners(struct vcs_group *group)
  * member remains, joining listeners are admitted and recover the departed members. If none is
  * joining, the group is destroyed, and a later group of that name waits for all pending fences.
  */
-static void group_advance(struct vcs_groups *groups, struct vcs_group *group,
-			  bool restart)
+static void group_advance(struct vcs_groups *groups, struct vcs_group *group, bool restart)
 {
 	bool empty = !group_count_slots(group, VCS_SLOT_MEMBER);
 
@@ -135,8 +134,7 @@ struct vcs_group *vcs_groups_find(struct vcs_groups *groups, const char *name)
 	return NULL;
 }
 
-struct vcs_slot *vcs_group_find_slot(struct vcs_group *group, u32 nodeid,
-				     u64 incarnation)
+struct vcs_slot *vcs_group_find_slot(struct vcs_group *group, u32 nodeid, u64 incarnation)
 {
 	struct vcs_slot *slot;
 
@@ -161,8 +159,7 @@ struct vcs_slot *vcs_groups_find_member(struct vcs_groups *groups, u32 nodeid,
 	return NULL;
 }
 
-bool vcs_groups_have_member(const struct vcs_groups *groups, u32 nodeid,
-			    u64 incarnation)
+bool vcs_groups_have_member(const struct vcs_groups *groups, u32 nodeid, u64 incarnation)
 {
 	const struct vcs_group *group;
 	const struct vcs_slot *slot;
@@ -307,8 +304,7 @@ void vcs_group_resync(struct vcs_groups *groups, struct vcs_group *group,
 	group_advance(groups, group, true);
 }
 
-bool vcs_groups_need_power_off(const struct vcs_groups *groups, u32 nodeid,
-			       u64 incarnation)
+bool vcs_groups_need_power_off(const struct vcs_groups *groups, u32 nodeid, u64 incarnation)
 {
 	const struct vcs_group *group;
 	const struct vcs_slot *slot;
@@ -377,8 +373,7 @@ void vcs_groups_new_view(struct vcs_groups *groups, u64 generation,
 	struct vcs_slot *slot;
 	bool restart;
 
-	groups->last_seq = max(groups->last_seq,
-			       vcs_first_recovery_seq(generation));
+	groups->last_seq = max(groups->last_seq, vcs_first_recovery_seq(generation));
 	vcs_groups_for_each(group, groups) {
 		restart = false;
 		vcs_group_for_each(slot, group)
@@ -421,8 +416,7 @@ int vcs_group_count_message(struct vcs_group *group, u64 seq)
 	return 0;
 }
 
-void vcs_group_set_read(const struct vcs_group *group, struct vcs_slot *slot,
-			u64 read)
+void vcs_group_set_read(const struct vcs_group *group, struct vcs_slot *slot, u64 read)
 {
 	if (read > slot->read && read <= group->messages)
 		slot->read = read;
@@ -451,8 +445,7 @@ static bool group_waits_for_fence(const struct vcs_group *group,
 		return false;
 	for (i = 0; i < fences->nr; i++) {
 		*nodeid = fences->entries[i].nodeid;
-		if (!vcs_fence_entry_complete(&fences->entries[i],
-					      group->storage_fence_ok))
+		if (!vcs_fence_entry_complete(&fences->entries[i], group->storage_fence_ok))
 			return true;
 	}
 	*nodeid = 0;
@@ -540,8 +533,7 @@ enum vcs_slot_step vcs_member_step_to_report(enum vcs_phase phase, u64 seq,
 	return VCS_STEP_NONE;
 }
 
-enum vcs_next_cb vcs_observer_next_cb(enum vcs_phase phase, u64 seq,
-				      u64 view_seq)
+enum vcs_next_cb vcs_observer_next_cb(enum vcs_phase phase, u64 seq, u64 view_seq)
 {
 	switch (phase) {
 	case VCS_PHASE_BLOCKED:

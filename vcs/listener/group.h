@@ -100,15 +100,13 @@ static inline bool vcs_group_is_running(const struct vcs_group *group)
 
 struct vcs_group *vcs_groups_find(struct vcs_groups *groups, const char *name);
 /* Return the slot of a member or a joining listener, or NULL. */
-struct vcs_slot *vcs_group_find_slot(struct vcs_group *group, u32 nodeid,
-				     u64 incarnation);
+struct vcs_slot *vcs_group_find_slot(struct vcs_group *group, u32 nodeid, u64 incarnation);
 /* Return the slot of a listener that is a member, and store its group in *@group; or NULL. */
 struct vcs_slot *vcs_groups_find_member(struct vcs_groups *groups, u32 nodeid,
 					u64 incarnation, u32 listener,
 					struct vcs_group **group);
 /* True if the incarnation is a member of any group. */
-bool vcs_groups_have_member(const struct vcs_groups *groups, u32 nodeid,
-			    u64 incarnation);
+bool vcs_groups_have_member(const struct vcs_groups *groups, u32 nodeid, u64 incarnation);
 /* Return the first member that has not reached @step in the current recovery, or NULL. */
 const struct vcs_slot *vcs_group_find_lagging(const struct vcs_group *group,
 					      enum vcs_slot_step step);
@@ -156,8 +154,7 @@ bool vcs_group_may_send(const struct vcs_group *group, u64 seq);
 /* Account for a delivered message. Returns -ESTALE if its recovery is no longer in progress. */
 int vcs_group_count_message(struct vcs_group *group, u64 seq);
 /* Record that a member has read @read of the group's messages. */
-void vcs_group_set_read(const struct vcs_group *group, struct vcs_slot *slot,
-			u64 read);
+void vcs_group_set_read(const struct vcs_group *group, struct vcs_slot *slot, u64 read);
 
 enum vcs_wait_cond {
 	VCS_WAIT_NONE,
@@ -194,7 +191,6 @@ enum vcs_slot_step vcs_member_step_to_report(enum vcs_phase phase, u64 seq,
 					     const struct vcs_group *group,
 					     const struct vcs_slot *slot);
 /* An observer has no group; its recovery sequence number, @view_seq, follows from the view. */
-enum vcs_next_cb vcs_observer_next_cb(enum vcs_phase phase, u64 seq,
-				      u64 view_seq);
+enum vcs_next_cb vcs_observer_next_cb(enum vcs_phase phase, u64 seq, u64 view_seq);
 
 #endif /* _VCS_LISTENER_GROUP_H */

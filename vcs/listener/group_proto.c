@@ -260,13 +260,11 @@ static void receive_steps_locked(struct vcs_cluster *cluster,
 /* Drop the earlier messages: the state that the new client receives already includes them. */
 static void complete_resync_locked(struct vcs_cluster *cluster, u32 listener)
 {
-	struct vcs_listener_state *st = vcs_listener_find_locked(cluster,
-								 listener);
+	struct vcs_listener_state *st = vcs_listener_find_locked(cluster, listener);
 
 	if (!st)
 		return;
-	vcs_messages_resync_locked(st, vcs_groups_find(cluster->groups,
-						       st->name));
+	vcs_messages_resync_locked(st, vcs_groups_find(cluster->groups, st->name));
 	st->needs_resync = false;
 }
 
@@ -281,8 +279,7 @@ static void batch_delivered_locked(const struct vcs_cluster *cluster, u32 nodeid
 static int groups_deliver_locked(struct vcs_cluster *cluster, u32 nodeid,
 				 const struct vcs_msg *msg)
 {
-	const struct vcs_member *from = vcs_view_member(vcs_view_locked(cluster),
-							nodeid);
+	const struct vcs_member *from = vcs_view_member(vcs_view_locked(cluster), nodeid);
 	struct vcs_group *group;
 	struct vcs_slot *member;
 	int err = 0;
@@ -317,8 +314,7 @@ static int groups_deliver_locked(struct vcs_cluster *cluster, u32 nodeid,
 		break;
 	case VCS_MSG_GROUP_MESSAGE:
 		if (member)
-			err = vcs_message_deliver_locked(cluster, from, group,
-							 msg);
+			err = vcs_message_deliver_locked(cluster, from, group, msg);
 		break;
 	case VCS_MSG_GROUP_READ:
 		if (member)
@@ -331,8 +327,7 @@ static int groups_deliver_locked(struct vcs_cluster *cluster, u32 nodeid,
 	return err;
 }
 
-static int sync_send_group_locked(struct vcs_cluster *cluster, u64 generation,
-				  u32 index)
+static int sync_send_group_locked(struct vcs_cluster *cluster, u64 generation, u32 index)
 {
 	const struct vcs_group *group = &cluster->groups->groups[index];
 	struct vcs_msg msg = {
@@ -431,8 +426,7 @@ static void sync_apply_slots(struct vcs_group *group, const struct vcs_bytes *by
 	}
 }
 
-static void groups_sync_apply_locked(struct vcs_cluster *cluster,
-				     const struct vcs_msg *msg)
+static void groups_sync_apply_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg)
 {
 	struct vcs_groups *groups = cluster->groups;
 	struct vcs_group *group;
@@ -508,8 +502,7 @@ static int send_resync_locked(struct vcs_cluster *cluster, u32 listener)
 	return vcs_outbox_send_locked(cluster, &msg);
 }
 
-static int send_read_count_locked(struct vcs_cluster *cluster, u32 listener,
-				  u64 read)
+static int send_read_count_locked(struct vcs_cluster *cluster, u32 listener, u64 read)
 {
 	struct vcs_msg msg = {
 		.type = VCS_MSG_GROUP_READ,
@@ -543,8 +536,7 @@ static bool batch_add_join(struct group_batch *joins, const char *name,
 	return batch_append(joins, &wire, offsetof(typeof(wire), name) + wire.name_len);
 }
 
-static bool batch_add_leave(struct group_batch *leaves, u32 listener,
-			    bool withdrawn)
+static bool batch_add_leave(struct group_batch *leaves, u32 listener, bool withdrawn)
 {
 	struct wire_leave wire = {
 		.listener = cpu_to_le32(listener),
@@ -554,8 +546,7 @@ static bool batch_add_leave(struct group_batch *leaves, u32 listener,
 	return batch_append(leaves, &wire, sizeof(wire));
 }
 
-static bool batch_add_step(struct group_batch *steps, u64 seq,
-			   enum vcs_slot_step step)
+static bool batch_add_step(struct group_batch *steps, u64 seq, enum vcs_slot_step step)
 {
 	struct wire_step wire = {
 		.recovery_seq = cpu_to_le64(seq),
@@ -643,11 +634,9 @@ static void report_listeners_locked(struct vcs_cluster *cluster, u64 generation)
 	vcs_listeners_for_each(st, cluster) {
 		if (vcs_is_observer(st) || st->unregistering || vcs_listener_is_inactive(st))
 			continue;
-		slot = vcs_groups_local_slot_locked(cluster, st->name, st->number,
-						    &group);
+		slot = vcs_groups_local_slot_locked(cluster, st->name, st->number, &group);
 		if (slot)
-			report_member_locked(st, generation, group, slot,
-					     &steps);
+			report_member_locked(st, generation, group, slot, &steps);
 		else if (listeners->joins_generation != generation &&
 			 !vcs_unfence_pending_locked(cluster)) /* R1 */
 			report_join_locked(st, generation, &joins);
@@ -693,8 +682,7 @@ static void report_leaves_locked(struct vcs_cluster *cluster, u64 generation)
 		slot = vcs_group_find_slot(group, cluster->local_nodeid,
 					   cluster->incarnation);
 		if (slot && !listener_may_do_io_locked(cluster, slot->listener))
-			batch_add_leave(&leaves, slot->listener,
-					slot->withdrawn);
+			batch_add_leave(&leaves, slot->listener, slot->withdrawn);
 	}
 	if (leaves.len && !batch_send_locked(cluster, VCS_MSG_GROUP_LEAVE, &leaves))
 		cluster->listeners->leaves_generation = generation;

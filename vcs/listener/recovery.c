@@ -60,8 +60,7 @@ static void format_start_wait_locked(struct vcs_cluster *cluster,
 	}
 }
 
-static void format_finish_wait(const struct vcs_group *group, char *wait_cond,
-			       size_t size)
+static void format_finish_wait(const struct vcs_group *group, char *wait_cond, size_t size)
 {
 	const struct vcs_slot *slot = vcs_group_find_lagging(group, VCS_STEP_DONE);
 
@@ -119,7 +118,7 @@ static bool listener_is_blocked_locked(const struct vcs_listener_state *st, char
 
 /*
  * Callback timeouts are logged once per phase. Depending on timeout_policy, the local node then
- * leaves the cluster, or the other members fence it.
+ * evicts itself, or requests a fence of a member that has failed to stop.
  *
  * The timeout work holds a cluster reference while queued, and requeues itself as long as any
  * listener can time out. It is never queued after the cluster has ended, so cancellation is final.
@@ -220,7 +219,7 @@ static void timeout_report_locked(struct vcs_listener_state *st)
 }
 
 /*
- * True if the local listener is to blame for the delay. An asynchronous start may legitimately wait
+ * True if the local listener itself causes the delay. An asynchronous start may legitimately wait
  * for another node, but a stop or a running callback may not.
  */
 static bool listener_blocks_group(const struct vcs_listener_state *st)
@@ -296,8 +295,7 @@ static const char *phase_wait_cond(enum vcs_phase phase)
 	}
 }
 
-void vcs_listener_set_phase_locked(struct vcs_listener_state *st,
-				   enum vcs_phase phase)
+void vcs_listener_set_phase_locked(struct vcs_listener_state *st, enum vcs_phase phase)
 {
 	lockdep_assert_held(&st->cluster->lock);
 	st->phase = phase;
@@ -424,8 +422,7 @@ void vcs_listener_resync(struct vcs_listener *listener)
 
 	mutex_lock(&st->cluster->lock);
 	if (!vcs_listener_is_inactive(st)) {
-		group = vcs_groups_find(vcs_groups_locked(st->cluster),
-					st->name);
+		group = vcs_groups_find(vcs_groups_locked(st->cluster), st->name);
 		st->needs_resync = true;
 		st->resync_generation = 0;
 		vcs_messages_resync_locked(st, group);
@@ -437,8 +434,7 @@ void vcs_listener_resync(struct vcs_listener *listener)
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_listener_resync);
 
-void vcs_listener_set_client_wait(struct vcs_listener *listener,
-				  const char *wait_cond)
+void vcs_listener_set_client_wait(struct vcs_listener *listener, const char *wait_cond)
 {
 	struct vcs_listener_state *st = listener->state;
 
@@ -587,8 +583,7 @@ void vcs_listener_work(struct vcs_callback_work *work)
 }
 
 /* Make an observer's buffer large enough for the change from its last view to @view. */
-static int reserve_change_locked(struct vcs_listener_state *st,
-				 const struct vcs_view *view)
+static int reserve_change_locked(struct vcs_listener_state *st, const struct vcs_view *view)
 {
 	u32 nr_departed = st->last_view ? st->last_view->nr_members : 0;
 	struct vcs_change_buf *buf = st->change;
@@ -622,8 +617,7 @@ static int listener_start_locked(struct vcs_listener_state *st)
 				      min(cluster->nr_departed, VCS_DEPARTED_MAX),
 				      cluster->local_nodeid);
 	else
-		vcs_change_from_group(st->change, group, view,
-				      cluster->local_nodeid);
+		vcs_change_from_group(st->change, group, view, cluster->local_nodeid);
 	st->recovery_seq = st->change->change.recovery_seq;
 	if (group)
 		vcs_messages_drop_stale_locked(st, group);

@@ -9,14 +9,12 @@ void vcs_listener_work(struct vcs_callback_work *work);
 /* A new client has taken over the listener: stop it and begin a recovery in which it is new. */
 void vcs_listener_resync(struct vcs_listener *listener);
 /* Set the wait condition that is shown for the listener's client; "" clears it. */
-void vcs_listener_set_client_wait(struct vcs_listener *listener,
-				  const char *wait_cond);
+void vcs_listener_set_client_wait(struct vcs_listener *listener, const char *wait_cond);
 /* Cancel a start() that is queued but has not been called yet. */
 void vcs_listener_cancel_start_locked(struct vcs_listener_state *st);
 /* Queue the listener's final callback, evicted() or cluster_ended(). */
 void vcs_listener_end_locked(struct vcs_listener_state *st);
-void vcs_listener_set_phase_locked(struct vcs_listener_state *st,
-				   enum vcs_phase phase);
+void vcs_listener_set_phase_locked(struct vcs_listener_state *st, enum vcs_phase phase);
 void vcs_listeners_recovery_work(struct work_struct *work);
 void vcs_listeners_timeout_work(struct work_struct *work);
 

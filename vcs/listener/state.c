@@ -100,8 +100,7 @@ void vcs_listener_state_put(struct vcs_listener_state *st)
 	kref_put(&st->ref, listener_state_free);
 }
 
-struct vcs_listener_state *vcs_listener_find_locked(struct vcs_cluster *cluster,
-						    u32 number)
+struct vcs_listener_state *vcs_listener_find_locked(struct vcs_cluster *cluster, u32 number)
 {
 	struct vcs_listener_state *st;
 
@@ -127,8 +126,7 @@ struct vcs_slot *vcs_groups_local_slot_locked(struct vcs_cluster *cluster,
 	*group = vcs_groups_find(vcs_groups_locked(cluster), name);
 	if (!*group)
 		return NULL;
-	slot = vcs_group_find_slot(*group, cluster->local_nodeid,
-				   cluster->incarnation);
+	slot = vcs_group_find_slot(*group, cluster->local_nodeid, cluster->incarnation);
 	return slot && slot->listener == listener ? slot : NULL;
 }
 

@@ -154,8 +154,7 @@ static int user_stop(struct vcs_listener *listener)
 	return stopped ? 0 : -EINPROGRESS;
 }
 
-static int user_start(struct vcs_listener *listener,
-		      const struct vcs_change *change)
+static int user_start(struct vcs_listener *listener, const struct vcs_change *change)
 {
 	struct vcs_user *user = to_user(listener);
 
@@ -692,8 +691,7 @@ int vcs_user_send(u64 cookie, u64 seq, const void *data, size_t len)
 
 	if (!user)
 		return -ESTALE;
-	return client_op_end(user, vcs_listener_send(&user->listener, seq, data,
-						     len));
+	return client_op_end(user, vcs_listener_send(&user->listener, seq, data, len));
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_send);
 

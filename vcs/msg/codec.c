@@ -204,8 +204,7 @@ static u64 get_le64(const u8 *in)
 	return le64_to_cpu(wire);
 }
 
-static void field_encode(const struct field *field, u8 *out, const void *value,
-			 size_t len)
+static void field_encode(const struct field *field, u8 *out, const void *value, size_t len)
 {
 	switch (field->type) {
 	case FIELD_U8:
@@ -227,8 +226,7 @@ static void field_encode(const struct field *field, u8 *out, const void *value,
 	}
 }
 
-int vcs_msg_encode(const struct vcs_msg *msg, u8 format, void *data,
-		   size_t size)
+int vcs_msg_encode(const struct vcs_msg *msg, u8 format, void *data, size_t size)
 {
 	const u8 *layout;
 	u8 *out = data;
@@ -266,8 +264,7 @@ static void copy_printable(char *to, const u8 *from, size_t len)
 }
 
 /* Return the number of bytes consumed, or -EPROTO if the field is invalid. */
-static int field_decode(const struct field *field, void *value, const u8 *in,
-			size_t left)
+static int field_decode(const struct field *field, void *value, const u8 *in, size_t left)
 {
 	struct vcs_bytes *rest = value;
 	size_t need;

@@ -80,8 +80,7 @@ struct vcs_msg {
 	struct vcs_bytes bytes;		/* payload, encoded by the message's handler */
 };
 
-int vcs_msg_encode(const struct vcs_msg *msg, u8 format, void *data,
-		   size_t size);
+int vcs_msg_encode(const struct vcs_msg *msg, u8 format, void *data, size_t size);
 int vcs_msg_decode(struct vcs_msg *msg, const void *data, size_t len);
 const char *vcs_msg_type_str(enum vcs_msg_type type);
 

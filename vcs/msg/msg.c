@@ -76,8 +76,7 @@ static void outbox_schedule(struct vcs_outbox *outbox, unsigned int delay_ms)
 	spin_lock_irqsave(&outbox->lock, flags);
 	/* A delayed request must not postpone work that is already queued. */
 	if (!outbox->stopped && delay_ms)
-		queue_delayed_work(vcs_wq, &outbox->work,
-				   msecs_to_jiffies(delay_ms));
+		queue_delayed_work(vcs_wq, &outbox->work, msecs_to_jiffies(delay_ms));
 	else if (!outbox->stopped)
 		mod_delayed_work(vcs_wq, &outbox->work, 0);
 	spin_unlock_irqrestore(&outbox->lock, flags);
@@ -102,8 +101,7 @@ static struct outbox_item *outbox_dequeue(struct vcs_outbox *outbox,
 
 	mutex_lock(&cluster->lock);
 	if (cluster->provider && !cluster->upcalls_closed)
-		item = list_first_entry_or_null(&outbox->queue,
-						struct outbox_item, node);
+		item = list_first_entry_or_null(&outbox->queue, struct outbox_item, node);
 	if (item) {
 		list_del(&item->node);
 		outbox->nr--;
@@ -233,8 +231,7 @@ static u8 common_format_locked(struct vcs_cluster *cluster)
 	return max_t(u8, format, VCS_FORMAT_FIRST);
 }
 
-int vcs_outbox_send_locked(struct vcs_cluster *cluster,
-			   const struct vcs_msg *msg)
+int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg)
 {
 	u32 max = msg->type == VCS_MSG_GROUP_MESSAGE ? OUTBOX_GROUP_MESSAGES_MAX :
 						       OUTBOX_MAX;
@@ -363,8 +360,7 @@ void vcs_msg_register_handler(struct vcs_cluster *cluster,
 		sync->handlers[sync->nr_handlers++] = handler;
 }
 
-void vcs_sync_new_view_locked(struct vcs_cluster *cluster,
-			      const struct vcs_view *new)
+void vcs_sync_new_view_locked(struct vcs_cluster *cluster, const struct vcs_view *new)
 {
 	struct vcs_sync *sync = cluster->sync;
 
@@ -379,8 +375,7 @@ void vcs_sync_new_view_locked(struct vcs_cluster *cluster,
 	sync_send_locked(cluster);
 }
 
-static void sync_complete_locked(struct vcs_cluster *cluster,
-				 const struct vcs_msg *msg)
+static void sync_complete_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg)
 {
 	const struct vcs_sync *sync = cluster->sync;
 	const struct vcs_msg_handler *const *handler;

@@ -15,8 +15,7 @@ void vcs_outbox_shutdown(struct vcs_cluster *cluster);
  * may succeed), -EOPNOTSUPP if the provider lacks agreed messages, or -ENOTCONN if there is no view
  * yet or the provider is gone.
  */
-int vcs_outbox_send_locked(struct vcs_cluster *cluster,
-			   const struct vcs_msg *msg);
+int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg);
 /* Discard all queued messages. Call before passing the view to fencing and state transfer. */
 void vcs_outbox_new_view_locked(struct vcs_cluster *cluster);
 void vcs_outbox_kick(struct vcs_cluster *cluster);	/* for vcs_submit_ready() */
@@ -37,11 +36,9 @@ struct vcs_msg_handler {
 	 * Queue the state as SYNC messages, starting at *@cursor. Return 0 when done, or an error
 	 * to be called again later with the updated cursor.
 	 */
-	int (*sync_send_locked)(struct vcs_cluster *cluster, u64 generation,
-				u32 *cursor);
+	int (*sync_send_locked)(struct vcs_cluster *cluster, u64 generation, u32 *cursor);
 	/* Apply a SYNC message on a new member. */
-	void (*sync_apply_locked)(struct vcs_cluster *cluster,
-				  const struct vcs_msg *msg);
+	void (*sync_apply_locked)(struct vcs_cluster *cluster, const struct vcs_msg *msg);
 	/* Record that the replicated state is incomplete. */
 	void (*set_lost_locked)(struct vcs_cluster *cluster, const char *reason);
 	bool (*is_lost_locked)(struct vcs_cluster *cluster);
@@ -56,8 +53,7 @@ void vcs_msg_register_handler(struct vcs_cluster *cluster,
 
 int vcs_sync_setup(struct vcs_cluster *cluster);
 /* Call after vcs_outbox_new_view_locked(), and after the handlers have processed the view. */
-void vcs_sync_new_view_locked(struct vcs_cluster *cluster,
-			      const struct vcs_view *new);
+void vcs_sync_new_view_locked(struct vcs_cluster *cluster, const struct vcs_view *new);
 /* Pass a decoded message to its handler unless it must be ignored. Returns 0 or -ENOMEM. */
 int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 			    const struct vcs_msg *msg);
