@@ -15,7 +15,7 @@ sources := $(addprefix cman_plugin/proto/,$(cman_proto) invariants checkpoint) \
 CFLAGS := -std=gnu11 -O1 -g1 -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes \
 	-Wvla -Werror -Wno-error=unused -Wno-error=unused-parameter -MMD -MP \
 	-Ikernel -I$(top) -I$(top)/include -I$(top)/vcs \
-	-DVCS_GROUPS_MAX=2 -DVCS_GROUP_PLACES=32 \
+	-DVCS_GROUPS_MAX=2 -DVCS_GROUP_SLOTS=32 \
 	$(if $(SANITIZE),-fsanitize=address -fsanitize=undefined -fno-sanitize-recover=all)
 
 all: $(out)/sim $(out)/search
