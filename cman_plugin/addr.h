@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* An address as sockets have it, and as messages and tables have it. */
+/* Socket address helpers, and conversion to and from the protocol's address format. */
 #ifndef _CMAN_ADDR_H
 #define _CMAN_ADDR_H
 
@@ -12,7 +12,7 @@ static inline bool cman_addr_equal(const union cman_addr *a, const union cman_ad
 	return !memcmp(a, b, sizeof(*a));
 }
 
-/* One machine's, and not in need of an interface beside it. */
+/* Link-local addresses are rejected as well, because they would need an interface index. */
 static inline bool cman_addr_is_unicast(const union cman_addr *addr)
 {
 	__be32 v4 = addr->in.sin_addr.s_addr;
@@ -25,7 +25,7 @@ static inline bool cman_addr_is_unicast(const union cman_addr *addr)
 	       !ipv4_is_lbcast(v4);
 }
 
-/* One that is not known has port 0. */
+/* An unknown address is encoded with port 0. */
 static inline void cman_addr_to_wire(struct cman_endpoint *where, const union cman_addr *addr)
 {
 	struct in6_addr ip;

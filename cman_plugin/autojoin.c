@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The module option "join": clusters to join with no tool at all, in the
- * initial network namespace. All of it is parsed before the module loads; the
- * joins are made by a work item once the provider is registered, since the
- * core looks the provider up and takes a reference on this module.
+ * The module parameter "join", which joins clusters in the initial network namespace without any
+ * user-space tool. The parameter is validated while the module loads. The joins run in a work item
+ * after the provider has been registered, because the core looks up the provider and takes a
+ * reference on this module.
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
@@ -21,7 +21,7 @@
 
 static char *join;
 
-/* Like a charp's, which ends after 1024 characters: not much for clusters. */
+/* Like a charp parameter, but without its limit of 1024 characters. */
 static int join_param_set(const char *value, const struct kernel_param *kp)
 {
 	char *copy = kstrdup(value, GFP_KERNEL);
@@ -54,7 +54,7 @@ __MODULE_PARM_TYPE(join, "charp");
 MODULE_PARM_DESC(join,
 		 "clusters to join: NAME,nodeid=N,peers=ID@ADDRESS+...[,word=value...][;NAME,...]");
 
-/* Cuts the next NAME,OPTIONS off *@rest, and splits it. */
+/* Take the next "NAME,OPTIONS" entry from *@rest. Returns false at the end of the list. */
 static bool autojoin_next(char **rest, char **name, char **options)
 {
 	do {
@@ -103,7 +103,7 @@ static int __init autojoin_check_one(const char *name, const char *options)
 
 typedef int (*join_fn)(const char *name, const char *options);
 
-/* Once for each cluster in the option. */
+/* Call @fn for each cluster in the parameter, and stop at the first error. */
 static int autojoin_for_each(join_fn fn)
 {
 	char *copy, *rest, *name, *options;

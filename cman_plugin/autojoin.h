@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The module option "join". */
+/* Joining clusters at load time through the module parameter "join". */
 #ifndef _CMAN_AUTOJOIN_H
 #define _CMAN_AUTOJOIN_H
 
 #include <linux/init.h>
 
-int __init cman_autojoin_check(void);	/* -EINVAL: said why */
+int __init cman_autojoin_check(void);	/* logs the reason if it returns -EINVAL */
 void __init cman_autojoin_start(void);
 void cman_autojoin_stop(void);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * What differs between kernels, 6.1 being the one written for: asked of the
- * headers where they can tell, else of the version.
+ * Compatibility wrappers for kernels newer than 6.1. A difference is detected from the headers
+ * where possible, and from the version number otherwise.
  */
 #ifndef _CMAN_COMPAT_H
 #define _CMAN_COMPAT_H
@@ -11,17 +11,17 @@
 #include <linux/version.h>
 #include <net/udp_tunnel.h>
 
-/* linux/kernel.h need not bring it. */
+/* Newer kernels may not include this header from linux/kernel.h. */
 #if LINUX_VERSION_CODE >= KERNEL_VERSION(6, 12, 0)
 #include <linux/hex.h>
 #endif
 
-/* Its name before 6.19. */
+/* struct blake2s_ctx was named blake2s_state before 6.19. */
 #if LINUX_VERSION_CODE < KERNEL_VERSION(6, 19, 0)
 #define blake2s_ctx blake2s_state
 #endif
 
-/* Since 6.13 a timer is told its function with the rest. */
+/* hrtimer_setup() was added in 6.13. */
 #if LINUX_VERSION_CODE < KERNEL_VERSION(6, 13, 0)
 static inline void
 cman_hrtimer_setup(struct hrtimer *timer,
@@ -35,7 +35,7 @@ cman_hrtimer_setup(struct hrtimer *timer,
 #define cman_hrtimer_setup hrtimer_setup
 #endif
 
-/* What the tunnel code takes for a socket: its struct socket, or the sock. */
+/* Depending on the kernel, the UDP tunnel API takes either a struct socket or a struct sock. */
 #define cman_tunnel_socket(function, type, socket)			\
 	__builtin_choose_expr(__same_type(function, type), (socket)->sk, socket)
 
@@ -55,7 +55,7 @@ static inline void cman_release_tunnel(struct socket *socket)
 						   void(struct sock *), socket));
 }
 
-/* Since 6.17 they take flags for the IP layer, of which none is needed. */
+/* Since 6.17 these functions take IP control block flags, which cman does not need. */
 #if LINUX_VERSION_CODE < KERNEL_VERSION(6, 17, 0)
 #define cman_udp_tunnel_xmit_skb udp_tunnel_xmit_skb
 #define cman_udp_tunnel6_xmit_skb udp_tunnel6_xmit_skb

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * XChaCha20-Poly1305 over the message, with the outer header as associated
- * data. Any context with BHs disabled or enabled; the library chooses what the
- * context allows. No lock: the caller has a copy of the key.
+ * Packet encryption and authentication, key rotation, and loading of the cluster key from a file.
  *
- * Two packets with one nonce would let anybody forge a third. A random nonce is
- * long enough never to repeat, but two machines that are continued from one
- * snapshot draw the same random numbers. So the nonce is a keyed hash of a
- * random number and of all that the packet says: it repeats only if the whole
- * packet does, and that tells nobody anything.
+ * Packets are sealed with XChaCha20-Poly1305, using the outer header as associated data. Sealing
+ * and opening work with BHs enabled or disabled, and operate on a private copy of the key.
+ *
+ * Reusing a nonce would allow forgeries. A random nonce is long enough not to repeat, but two
+ * machines that are resumed from the same snapshot generate the same random numbers. The nonce is
+ * therefore a keyed hash of a random number and the entire packet. It repeats only if the whole
+ * packet repeats, which reveals nothing.
  */
 #include <crypto/blake2s.h>
 #include <crypto/chacha20poly1305.h>
@@ -44,14 +44,6 @@ bool cman_key_is_usable(const struct cman_key *key)
 	return memchr_inv(key->bytes, 0, sizeof(key->bytes));
 }
 
-/**
- * cman_key_parse() - the content of a key file
- * @key: overwritten; zero unless it succeeds
- * @data: what the file holds
- * @len: how much
- *
- * Return: NULL, or what is wrong with it.
- */
 const char *cman_key_parse(struct cman_key *key, const void *data, size_t len)
 {
 	const char *text = data;
@@ -73,7 +65,9 @@ const char *cman_key_parse(struct cman_key *key, const void *data, size_t len)
 
 u64 cman_cluster_digest(const char *name)
 {
-	/* Not a secret: it tells clusters apart, the key keeps them apart. */
+	/*
+	 * The digest is not secret. It only distinguishes clusters; the key provides the security.
+	 */
 	static const siphash_key_t digest_key;
 
 	return siphash(name, strlen(name), &digest_key);
@@ -101,7 +95,7 @@ u64 cman_notice_mac(const struct cman_key *key, u64 cluster, u32 nodeid, u64 con
 	return le64_to_cpu(mac);
 }
 
-/* As cman_seal(), with the random number in @outer->nonce. */
+/* Like cman_seal(), but the caller supplies the random seed in @outer->nonce. */
 VISIBLE_IF_KUNIT void cman_seal_with_seed(const struct cman_key *key,
 					  struct cman_outer *outer, u8 *packet,
 					  size_t len)
@@ -204,7 +198,7 @@ enum cman_drop cman_keys_open(struct cman_keys *keys, const struct cman_outer *o
 	unsigned int nr = copy_keys(keys, key);
 	enum cman_drop drop;
 
-	/* A packet that does not open stays as it is. */
+	/* A failed decryption leaves the packet unmodified. */
 	drop = cman_open(&key[0], outer, packet, packet_len, len);
 	*next = drop && nr > 1;
 	if (*next)
@@ -230,9 +224,9 @@ bool cman_keys_verify_notice(struct cman_keys *keys, u64 cluster, u32 nodeid,
 static DEFINE_MUTEX(key_lock);
 
 /*
- * The loader may have mapped its pages read-only (of a compressed file it
- * does); they go back to the system, so they are wiped by another way. What
- * was built into the kernel stays there.
+ * Erase the firmware loader's copy of the key before its pages are freed. The pages may be mapped
+ * read-only, as for a compressed file, so write through a separate mapping. Built-in firmware is
+ * left alone.
  */
 static void firmware_wipe(const struct firmware *file)
 {
@@ -240,7 +234,7 @@ static void firmware_wipe(const struct firmware *file)
 	size_t len;
 	void *page;
 
-	/* No priv: built in, which may lie among vmalloc's addresses too. */
+	/* Built-in firmware has no priv, and may also lie in the vmalloc range. */
 	if (!file->priv || !is_vmalloc_addr(data))
 		return;
 	for (; data < end; data += len) {
@@ -251,14 +245,8 @@ static void firmware_wipe(const struct firmware *file)
 	}
 }
 
-/**
- * cman_key_load() - read vcs/NAME.key
- * @cluster: NAME
- * @key: filled in; zero unless it succeeds
- * @reason: what is wrong with the file, or NULL
- *
- * Context: process context, may sleep.
- * Return: 0, -EINVAL when the file holds no key, or what the loader says.
+/*
+ * key_lock serializes loads: concurrent requests for a file share the buffer that is wiped here.
  */
 int cman_key_load(const char *cluster, struct cman_key *key, const char **reason)
 {

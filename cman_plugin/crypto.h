@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The cluster's key, and what it does to packets. A packet is made, and
- * opened, in place: outer header, message, tag.
+ * Cluster keys and packet encryption. A packet consists of the outer header, the message and the
+ * authentication tag, and is sealed and opened in place.
  */
 #ifndef _CMAN_CRYPTO_H
 #define _CMAN_CRYPTO_H
@@ -16,68 +16,73 @@ struct cman_key {
 };
 
 /*
- * Without authentication all nodes have this key, which everybody knows: the
- * tag still finds damage, and a mix of nodes with and without a key is seen
- * for what it is.
+ * The well-known key used with auth=none. The tag still detects corruption, and a mix of nodes with
+ * and without a key is reported as a key mismatch.
  */
 extern const struct cman_key cman_no_key;
 
 void cman_key_wipe(struct cman_key *key);
 
-/* 32 bytes as they are, or 64 hexadecimal digits and perhaps a line's end. */
+/*
+ * Parse a key file, which contains 32 raw bytes, or 64 hexadecimal digits and an optional newline.
+ * Returns NULL on success. Otherwise zeroes @key and returns an error message.
+ */
 const char *cman_key_parse(struct cman_key *key, const void *data, size_t len);
 bool cman_key_is_usable(const struct cman_key *key);
 
-/* The cluster's name, as packets carry it. */
+/* Return the hash of the cluster name that is carried in each packet. */
 u64 cman_cluster_digest(const char *name);
 
 /*
- * @packet holds CMAN_OUTER_LEN + @len bytes, with the message behind the
- * header's place, and has room for CMAN_TAG_LEN more. Fills in @outer->nonce.
+ * Encrypt the @len bytes at @packet + CMAN_OUTER_LEN, write the header in front of them and append
+ * the tag, for which the buffer must have CMAN_TAG_LEN spare bytes. Sets @outer->nonce.
  */
 void cman_seal(const struct cman_key *key, struct cman_outer *outer,
 	       u8 *packet, size_t len);
 
-/* On NONE the message stands at @packet + CMAN_OUTER_LEN, *@len long. */
+/* On success, the decrypted message is at @packet + CMAN_OUTER_LEN and is *@len bytes long. */
 enum cman_drop cman_open(const struct cman_key *key,
 			 const struct cman_outer *outer, u8 *packet,
 			 size_t packet_len, size_t *len);
 
-/* The proof that @nodeid is removed in table @config_version of @cluster: see cman_identity(). */
+/* Compute the MAC for the removal notice of @nodeid. @cluster is the result of cman_identity(). */
 u64 cman_notice_mac(const struct cman_key *key, u64 cluster, u32 nodeid, u64 config_version);
 
 /*
- * The keys by which packets come and go. The key of a cluster changes by two tables:
+ * The keys currently in use. Key rotation takes two nodelist changes:
  *
- *	old  -->  old and new: both open, the old one seals  -->  new
+ * 	old  -->  old and new: both are accepted, the old key is used for sending  -->  new
  *
- * A node that has taken the last table hears the new key alone. So a node that is behind seals
- * with the new key, too, as soon as it hears that key.
+ * After the second change a node accepts only the new key. A node that lags behind therefore starts
+ * sending with the new key as soon as it receives a packet sealed with that key.
  *
- * Context: BHs disabled.
+ * All functions are called with BHs disabled. Writers also hold engine->lock.
  */
 struct cman_keys {
-	seqlock_t lock;		/* of all but the last; innermost */
+	seqlock_t lock;		/* protects all but @quiet_until_ms; innermost lock */
 	struct cman_key key[2];
 	u32 nr;
-	u32 tx_index;		/* index */
-	u64 quiet_until_ms;	/* no lock; until then the key before is no mistake */
+	u32 tx_index;		/* index of the key used for sending */
+	u64 quiet_until_ms;	/* until then, use of the retired key is not reported */
 };
 
 void cman_keys_init(struct cman_keys *keys, const struct cman_key *key);
-/* Those of a table, if it has any. */
+/* Install the keys from a nodelist, if it contains any. */
 void cman_keys_update(struct cman_keys *keys, const struct cman_nodelist *nodes,
 		      u64 quiet_until_ms);
 void cman_keys_use_next(struct cman_keys *keys);
-/* As cman_seal() and cman_open(). @next: the second key has opened it. */
+/* Like cman_seal() and cman_open(). @next is set if the packet was tried with the second key. */
 void cman_keys_seal(struct cman_keys *keys, struct cman_outer *outer, u8 *packet, size_t len);
 enum cman_drop cman_keys_open(struct cman_keys *keys, const struct cman_outer *outer, u8 *packet,
 			      size_t packet_len, size_t *len, bool *next);
-/* Was the notice made for that node, with one of these keys? */
+/* Return true if the removal notice is for @nodeid and is authenticated by a current key. */
 bool cman_keys_verify_notice(struct cman_keys *keys, u64 cluster, u32 nodeid,
 			     const struct cman_removal_notice *notice);
 
-/* Process context; reads vcs/NAME.key. -EINVAL: @reason says what is wrong with the file. */
+/*
+ * Load the firmware file vcs/@cluster.key. May sleep. Returns 0, an error from the firmware loader,
+ * or -EINVAL with @reason set if the contents are invalid. @key is zeroed on failure.
+ */
 int cman_key_load(const char *cluster, struct cman_key *key, const char **reason);
 
 #if IS_ENABLED(CONFIG_KUNIT)

@@ -1,17 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Gives events to the state machine, and does what it answers.
+ * Feeds events to the protocol state machine and dispatches the resulting actions.
  *
- * Events come from the tick and from received packets (softirq context) and
- * from the provider's ops (process context). Under engine.lock the state
- * machine takes one; what it wants done in order goes to the queue that one
- * work item drains (to_switch.c), before the lock is dropped; what it wants sent
- * goes to the list of outgoing packets (outgoing.c), and leaves after. Order of
- * locks: send_lock, engine.lock, the locks of the lists.
+ * Events come from the tick and from received packets, in softirq context, and from the provider
+ * ops, in process context. The state machine handles one event at a time under engine->lock. Before
+ * the lock is dropped, actions for the core are appended to a queue that one work item drains
+ * (upcall.c), and packets are appended to the transmit queue (send.c). The packets are sent after
+ * unlocking. The lock order is send_lock, engine->lock, then the locks of the skb queues.
  *
- * Nothing allocated here is needed to go on: a packet without a buffer counts
- * as lost. The queue is allocated beforehand; when it is short of room for one
- * more event's actions, the event says so and the state machine holds back.
+ * Progress does not depend on memory allocation. A packet for which no buffer is available counts
+ * as lost. The action queue is preallocated; when it could not hold the actions of another event,
+ * the event is flagged as busy and the state machine defers work.
  */
 #include <linux/random.h>
 
@@ -23,7 +22,7 @@
 
 static_assert(CMAN_QUEUE_SIZE >= 2 * CMAN_ACTIONS_SPACE);
 
-/* What does not lie in the action itself. */
+/* Return the data that an action references by pointer, which must be queued along with it. */
 static size_t action_payload(const struct cman_action *action, const void **data)
 {
 	switch (action->type) {
@@ -39,7 +38,7 @@ static size_t action_payload(const struct cman_action *action, const void **data
 	}
 }
 
-/* A bug, ours: rather stand still than tell half a story. */
+/* Handle an internal overflow. Stopping is safer than delivering only some of the actions. */
 static void engine_set_broken_locked(struct cman_engine *engine)
 {
 	engine->running = false;
@@ -60,7 +59,7 @@ static void queue_action_locked(struct cman_engine *engine,
 	kfifo_in(&engine->queue, (const u8 *)data, len);
 }
 
-/* A log entry may take the room that nothing else needs. */
+/* Log entries may use only the space that is not reserved for other actions. */
 static void queue_log_locked(struct cman_engine *engine,
 			     const struct cman_action *action)
 {
@@ -101,7 +100,7 @@ static void engine_step_locked(struct cman_engine *engine, struct cman_event *ev
 		queue_work(engine->wq, &engine->upcalls);
 }
 
-/* False: too late, the event is not taken. */
+/* Returns false if the engine has stopped and the event was ignored. */
 static bool engine_handle_event(struct cman_engine *engine, struct cman_event *event,
 				int *result)
 {
@@ -121,14 +120,8 @@ static bool engine_handle_event(struct cman_engine *engine, struct cman_event *e
 	return running;
 }
 
-/**
- * cman_engine_submit() - a record of this node, for all
- * @engine: started
- * @data: copied
- * @len: its length
- *
- * Context: process context.
- * Return: 0, -EAGAIN, -ENOTCONN or -EMSGSIZE as in vcs_provider_ops.submit.
+/*
+ * Submit an agreed message; @data is copied. Returns the same values as vcs_provider_ops.submit.
  */
 int cman_engine_submit(struct cman_engine *engine, const void *data, size_t len)
 {
@@ -141,14 +134,7 @@ int cman_engine_submit(struct cman_engine *engine, const void *data, size_t len)
 	return engine_handle_event(engine, &event, &result) ? result : -ENOTCONN;
 }
 
-/**
- * cman_engine_fenced() - the answer to a CMAN_ACT_FENCE
- * @engine: started
- * @cookie: the question's
- * @success: an explicit one
- *
- * Context: process context.
- */
+/* Pass the result of a fence that the state machine requested with @cookie. */
 void cman_engine_fenced(struct cman_engine *engine, u64 cookie, bool success)
 {
 	struct cman_event event = {
@@ -159,13 +145,8 @@ void cman_engine_fenced(struct cman_engine *engine, u64 cookie, bool success)
 	engine_handle_event(engine, &event, NULL);
 }
 
-/**
- * cman_engine_admit() - the answer to a CMAN_ACT_ASK_ADMIT
- * @engine: started
- * @cookie: the question's
- * @granted: the node may join
- *
- * Context: process context.
+/*
+ * Pass the core's decision on the admission check that the state machine requested with @cookie.
  */
 void cman_engine_admit(struct cman_engine *engine, u64 cookie, bool allowed)
 {
@@ -177,14 +158,10 @@ void cman_engine_admit(struct cman_engine *engine, u64 cookie, bool allowed)
 	engine_handle_event(engine, &event, NULL);
 }
 
-/**
- * cman_engine_confirm_off() - an administrator states that a node is off
- * @engine: started
- * @nodeid: stays off until a cluster has formed
- *
- * Context: process context.
- * Return: 0, -EINVAL the local node, -ENOENT not in the table, -EADDRINUSE it speaks,
- * with the cluster's key.
+/*
+ * Record an administrator's confirmation that a node is powered off; it remains valid until a
+ * cluster has formed. Returns 0, -EINVAL for the local node, -ENOENT if the node is not in the
+ * nodelist, or -EADDRINUSE if the node is still sending authentic packets.
  */
 int cman_engine_confirm_off(struct cman_engine *engine, u32 nodeid)
 {
@@ -197,14 +174,9 @@ int cman_engine_confirm_off(struct cman_engine *engine, u32 nodeid)
 	return engine_handle_event(engine, &event, &result) ? result : 0;
 }
 
-/**
- * cman_engine_set_nodelist() - an administrator wants another table
- * @engine: started
- * @nodelist: the one that is wanted
- * @force: without a majority
- *
- * Context: process context, one caller at a time.
- * Return: as vcs_provider_ops.set_table.
+/*
+ * Request a nodelist change; with @force, no majority is required. Calls must be serialized.
+ * Returns the same values as vcs_provider_ops.set_nodelist.
  */
 int cman_engine_set_nodelist(struct cman_engine *engine, const struct vcs_nodelist *nodelist,
 			     bool force)
@@ -220,14 +192,7 @@ int cman_engine_set_nodelist(struct cman_engine *engine, const struct vcs_nodeli
 	return result;
 }
 
-/**
- * cman_engine_nodelist_stored() - a table is on the disk
- * @engine: started
- * @config_version: of that table
- *
- * Context: process context.
- * Return: 0; -ESTALE there was no such table to be stored.
- */
+/* Record that a nodelist is stored on disk. Returns -ESTALE if storing it was never requested. */
 int cman_engine_nodelist_stored(struct cman_engine *engine, u64 config_version)
 {
 	struct cman_event event = {
@@ -242,14 +207,7 @@ int cman_engine_nodelist_stored(struct cman_engine *engine, u64 config_version)
 	return was_requested && engine_handle_event(engine, &event, NULL) ? 0 : -ESTALE;
 }
 
-/**
- * cman_engine_leave() - say goodbye, and wait until the others agreed
- * @engine: started
- * @timeout_ms: but no longer than this
- *
- * Context: process context, may sleep.
- * Return: false, they have not.
- */
+/* Announce a clean leave, and return true if the other nodes acknowledge it within @timeout_ms. */
 bool cman_engine_leave(struct cman_engine *engine, unsigned int timeout_ms)
 {
 	struct cman_event event = { .type = CMAN_EV_LEAVE };
@@ -266,13 +224,7 @@ bool cman_engine_leave(struct cman_engine *engine, unsigned int timeout_ms)
 	return acked;
 }
 
-/**
- * cman_engine_tick() - the heartbeat
- * @ticker: an engine's
- * @late_ms: by how much
- *
- * Context: softirq.
- */
+/* The ticker callback, which runs in softirq context once per heartbeat interval. */
 void cman_engine_tick(struct cman_ticker *ticker, u32 late_ms)
 {
 	struct cman_engine *engine = container_of(ticker, struct cman_engine,
@@ -291,7 +243,9 @@ void cman_engine_tick(struct cman_ticker *ticker, u32 late_ms)
 		queue_work(cman_wq, &engine->maintenance);
 }
 
-/* Without the lock, for which strangers must not contend: receive_locked() looks again. */
+/*
+ * Lockless, so that unauthenticated senders cannot contend for the lock. receive_locked() rechecks.
+ */
 static u32 remote_index(const struct cman_engine *engine, u32 nodeid)
 {
 	u32 index = 0;
@@ -301,7 +255,7 @@ static u32 remote_index(const struct cman_engine *engine, u32 nodeid)
 	return index;
 }
 
-/* The message in it; NULL: it is a piece, and others are missing. */
+/* Return the complete message, or NULL if the packet is a fragment and others are still missing. */
 static const u8 *reassemble_locked(struct cman_engine *engine,
 				   const struct cman_packet *packet, size_t *len)
 {
@@ -327,11 +281,14 @@ static enum cman_drop receive_locked(struct cman_engine *engine,
 		},
 	};
 
-	/* The table may have changed since the sender was looked up. */
+	/* The nodelist may have changed since the sender was looked up. */
 	if (!engine->running ||
 	    (!packet->foreign && packet->index != remote_index(engine, packet->outer.nodeid)))
 		return CMAN_DROP_STATE;
-	/* Before any question, which nobody could open. A recording proves as much. */
+	/*
+	 * Switch keys before sending any probe, which the peer could not decrypt otherwise. Even a
+	 * replayed packet proves that the new key is in use.
+	 */
 	if (packet->next_key && !packet->foreign)
 		cman_keys_use_next(&engine->keys);
 	if (type == CMAN_LINK_PROBE || type == CMAN_LINK_PROBE_REPLY)
@@ -360,8 +317,9 @@ static enum cman_drop receive_locked(struct cman_engine *engine,
 }
 
 /*
- * P9: who has the key, and is not in the table, is heard; and hears of this node, which
- * would send it nothing. Only what it is matters, and its table: it may have been added.
+ * P9: handle a packet from a node that has the key but is not in the nodelist. Such a node gets a
+ * reply, as it would otherwise never receive anything from this node. Only its identity and its
+ * nodelist are of interest, since the node may have been added in a newer nodelist.
  */
 static void receive_unknown_node(struct cman_engine *engine,
 				 const struct cman_packet *packet)
@@ -378,7 +336,7 @@ static void receive_unknown_node(struct cman_engine *engine,
 	cman_tx_flush(engine);
 }
 
-/* From a node of the table, with the cluster's key; not from this machine. */
+/* Handle an authentic packet from another host whose node ID is in the nodelist. */
 static enum cman_drop receive_peer(struct cman_engine *engine,
 				   const struct cman_packet *packet)
 {
@@ -402,8 +360,9 @@ static enum cman_drop receive_peer(struct cman_engine *engine,
 }
 
 /*
- * T3. The sender gets a heartbeat: if it still has this node's key, it answers with the table, for
- * the disk. Each notice is answered, for recordings could use up a limit.
+ * T3. Reply to a removal notice with a heartbeat. If the sender still has this node's key, it
+ * responds with the nodelist so that this node can store it. The replies are not rate limited,
+ * because replayed notices could exhaust the limit.
  */
 static enum cman_drop receive_notice(struct cman_engine *engine, const struct cman_packet *packet,
 				     const struct cman_removal_notice *notice)
@@ -413,7 +372,7 @@ static enum cman_drop receive_notice(struct cman_engine *engine, const struct cm
 	enum cman_drop drop = CMAN_DROP_STATE;
 	bool had_notice;
 
-	/* It may be for a node that had this address before. */
+	/* The notice may be meant for a node that previously had this address. */
 	if (!cman_keys_verify_notice(&engine->keys, cman_identity(engine), config->nodeid, notice))
 		return CMAN_DROP_STALE;
 	spin_lock(&engine->lock);
@@ -437,7 +396,9 @@ static void count_packet(struct cman_engine *engine, enum cman_drop drop)
 	atomic_long_inc(drop ? &engine->stats.dropped[drop] : &engine->stats.received);
 }
 
-/* Why it is not from a node that this one can talk to. */
+/*
+ * Determine which configuration mismatch, if any, explains a packet that is not from a valid peer.
+ */
 static enum cman_mismatch classify_mismatch(const struct cman_engine *engine,
 					    const struct cman_packet *packet,
 					    enum cman_drop drop)
@@ -449,10 +410,10 @@ static enum cman_mismatch classify_mismatch(const struct cman_engine *engine,
 		return CMAN_MISMATCH_NAME;
 	case CMAN_DROP_AUTH:
 		if (packet->index != CMAN_NO_INDEX &&
-		    /* It only chooses the words, so it needs no lock. */
+		    /* No lock is needed, as this only selects the log message. */
 		    !(data_race(engine->sm->all) & cman_bit(packet->index)))
 			return CMAN_MISMATCH_REMOVED;
-		/* The others give up an old key a moment later. */
+		/* After a key rotation, other nodes may use the old key for a short time. */
 		return cman_now_ms() < READ_ONCE(engine->keys.quiet_until_ms) ?
 		       CMAN_MISMATCH_NONE : CMAN_MISMATCH_KEY;
 	case CMAN_DROP_NONE:
@@ -462,12 +423,12 @@ static enum cman_mismatch classify_mismatch(const struct cman_engine *engine,
 	}
 	if (packet->outer.nodeid != engine->config.nodeid)
 		return CMAN_MISMATCH_UNKNOWN_NODE;
-	/* Its own packets: sent to itself, or sent back by somebody. */
+	/* This node's own packet, which was either sent to a local address or reflected. */
 	return memcmp(packet->from, packet->to, sizeof(*packet->from)) ?
 	       CMAN_MISMATCH_NONE : CMAN_MISMATCH_SELF;
 }
 
-/* Has it the key, and is not this very node? */
+/* Return true if the packet is authentic and was not sent by the local incarnation. */
 static bool is_from_other_node(const struct cman_engine *engine,
 			       const struct cman_packet *packet)
 {
@@ -475,7 +436,7 @@ static bool is_from_other_node(const struct cman_engine *engine,
 	       packet->outer.incarnation != engine->incarnation;
 }
 
-/* Anybody's bytes: nothing but counters changes before they are authentic. */
+/* The data is untrusted. Only counters and the mismatch log change before it is authenticated. */
 void cman_engine_receive(struct cman_transport *transport,
 			 const union cman_addr *from, const union cman_addr *to,
 			 u8 *data, size_t len)
@@ -492,7 +453,7 @@ void cman_engine_receive(struct cman_transport *transport,
 	enum cman_mismatch mismatch;
 	struct cman_removal_notice notice;
 
-	/* The sockets are open a moment before there is a table. */
+	/* The sockets are opened shortly before the nodelist is applied. */
 	if (!READ_ONCE(engine->applied_digest))
 		return;
 	if (cman_removal_notice_decode(&notice, data, len)) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The in-kernel provider "cman": its ops, and the module. No lock.
+ * The in-kernel membership provider "cman": creation and teardown of an engine, debugfs output,
+ * provider ops and module initialization. The core serializes join and leave, and calls both in
+ * process context.
  */
 #include <linux/err.h>
 #include <linux/ktime.h>
@@ -37,7 +39,7 @@ static void engine_maintenance_workfn(struct work_struct *work)
 	}
 }
 
-/* Not cman_nodes_digest(): every module of this CMAN_VERSION has to get the same number. */
+/* This digest is part of the protocol and must not change while CMAN_VERSION stays the same. */
 static u64 initial_nodelist_digest(const struct cman_nodelist *nodes)
 {
 	static const siphash_key_t digest_key;
@@ -50,7 +52,7 @@ static u64 initial_nodelist_digest(const struct cman_nodelist *nodes)
 	return digest;
 }
 
-/* NULL, or what is wrong. */
+/* Returns NULL on success, or an error message. */
 static const char *engine_fill_config(struct cman_config *config, const struct cman_join_opts *opts)
 {
 	u32 i;
@@ -67,7 +69,7 @@ static const char *engine_fill_config(struct cman_config *config, const struct c
 	config->dead_threshold = opts->dead_threshold;
 	config->stall_ms = opts->stall_ms;
 	config->fence_delay_ms = opts->fence_delay_ms;
-	/* Longer than it takes to find a death and to decide on it. */
+	/* Longer than it takes to detect a failure and agree on a new view. */
 	config->formation_wait_ms = opts->heartbeat_ms * (opts->dead_threshold + 5);
 	config->join_wait_ms = opts->join_wait * MSEC_PER_SEC;
 	config->two_node = opts->two_node;
@@ -121,7 +123,7 @@ free_sm:
 	return err;
 }
 
-/* From now on it takes events. */
+/* Initialize the state machine and start accepting events. */
 static void engine_start_sm(struct cman_engine *engine, bool is_stored)
 {
 	struct vcs_uuid uuid;
@@ -140,15 +142,9 @@ static void engine_start_sm(struct cman_engine *engine, bool is_stored)
 	spin_unlock_bh(&engine->lock);
 }
 
-/**
- * cman_engine_new() - make an instance
- * @cluster: whose
- * @opts: parsed options with a vote table
- * @key: copied
- * @reason: on -EINVAL, what is wrong with the options
- *
- * Context: process context, may sleep.
- * Return: the instance, ERR_PTR(-EINVAL) or ERR_PTR(-ENOMEM).
+/*
+ * Allocate an engine; @key is copied. Returns an ERR_PTR() on failure, and sets @reason for
+ * -EINVAL.
  */
 static struct cman_engine *cman_engine_new(struct vcs_cluster *cluster,
 					   const struct cman_join_opts *opts,
@@ -191,17 +187,9 @@ free_engine:
 	return ERR_PTR(err);
 }
 
-/**
- * cman_engine_start() - let it talk
- * @engine: new
- * @opts: port and addresses
- *
- * Only what cannot fail any more takes events: no upcall comes of a start that
- * came to nothing.
- *
- * Context: process context, may sleep.
- * Return: 0, what a socket gives, or -EBUSY from vcs_set_local_node(); the
- * instance is to be stopped anyhow.
+/*
+ * Open the sockets and start the protocol. Events are accepted only after the last step that can
+ * fail, so a failed start causes no upcalls. The engine must be stopped even if this fails.
  */
 static int cman_engine_start(struct cman_engine *engine, const struct cman_join_opts *opts)
 {
@@ -227,12 +215,7 @@ static int cman_engine_start(struct cman_engine *engine, const struct cman_join_
 	return 0;
 }
 
-/**
- * cman_engine_stop() - no event, packet or upcall any more
- * @engine: started, or half so
- *
- * Context: process context, may sleep; no lock that an upcall takes.
- */
+/* Stop all events, packets and upcalls. The caller must not hold a lock that an upcall takes. */
 static void cman_engine_stop(struct cman_engine *engine)
 {
 	spin_lock_bh(&engine->lock);
@@ -243,19 +226,16 @@ static void cman_engine_stop(struct cman_engine *engine)
 	cancel_work_sync(&engine->upcalls);
 	cancel_work_sync(&engine->maintenance);
 
-	/* A packet on one socket may be answered on the other. */
+	/*
+	 * Disable sending first: a packet received on one socket may trigger a reply on the other.
+	 */
 	spin_lock_bh(&engine->send_lock);
 	engine->may_send = false;
 	spin_unlock_bh(&engine->send_lock);
 	cman_transport_close(&engine->transport);
 }
 
-/**
- * cman_engine_free() - the end
- * @engine: stopped, or never started
- *
- * Context: process context, may sleep.
- */
+/* Free an engine that is stopped or was never started. */
 static void cman_engine_free(struct cman_engine *engine)
 {
 	u32 i, j;
@@ -268,7 +248,7 @@ static void cman_engine_free(struct cman_engine *engine)
 			cman_path_clear(&engine->remotes[i].verified[j].path);
 	}
 	kvfree(engine->queue.kfifo.data);
-	/* A table may have keys. */
+	/* These buffers may contain a nodelist, which includes keys. */
 	kvfree_sensitive(engine->pieces, ARRAY_SIZE(engine->remotes) * sizeof(*engine->pieces));
 	kvfree_sensitive(engine->actions, sizeof(*engine->actions));
 	kvfree_sensitive(engine->sm, sizeof(*engine->sm));
@@ -303,8 +283,8 @@ static void show_status(struct cman_engine *engine, struct seq_file *seq)
 	seq_printf(seq, "generation: %llu\n", status.generation);
 	seq_printf(seq, "decisions: %llu\n", status.slot);
 	show_set(engine, seq, "members", status.members);
-	show_set(engine, seq, "heard", status.live);
-	show_set(engine, seq, "not_heard", status.unreachable);
+	show_set(engine, seq, "reachable", status.live);
+	show_set(engine, seq, "unreachable", status.unreachable);
 	show_set(engine, seq, "joining", status.joining);
 }
 
@@ -325,13 +305,7 @@ static void show_stats(struct cman_engine *engine, struct seq_file *seq)
 			   atomic_long_read(&stats->dropped[drop]));
 }
 
-/**
- * cman_engine_show() - "key: value" lines
- * @engine: started
- * @seq: where to
- *
- * Context: process context.
- */
+/* Print the state and counters for debugfs as "key: value" lines. */
 static void cman_engine_show(struct cman_engine *engine, struct seq_file *seq)
 {
 	const char *degraded = cman_timer_degraded();
@@ -343,7 +317,7 @@ static void cman_engine_show(struct cman_engine *engine, struct seq_file *seq)
 	show_stats(engine, seq);
 }
 
-/* Says why, where the administrator looks for it. */
+/* Fail the join with a reason that is shown to the administrator. */
 __printf(3, 4)
 static int join_fail(struct vcs_cluster *cluster, int err, const char *fmt, ...)
 {
@@ -459,7 +433,7 @@ static int cman_op_join(struct vcs_cluster *cluster,
 	err = cman_join_opts_parse(opts, args, reason, sizeof(reason));
 	if (err == -EINVAL)
 		join_fail(cluster, err, "%s", reason);
-	/* Nonces must never meet again, not even those of an early boot. */
+	/* Nonces must never repeat, so wait until the RNG is seeded during early boot. */
 	if (!err)
 		err = wait_for_random_bytes();
 	if (!err)

@@ -1,28 +1,30 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Says which node has made which mistake, and what mends it; see mistake.h. Softirq context.
+ * Logging of configuration mismatches between nodes, each with its remedy.
  *
- * A node learns of its own mistake by what it gets from the others: it cannot read
- * it either, or finds it said there. A node that is not in peers= gets nothing, so it
- * is sent a packet of its own: one a second, no larger than what it answers, and never
- * in answer to another such packet.
+ * A misconfigured node usually detects the mismatch itself, from the heartbeats that it receives. A
+ * node that is not in the nodelist receives no heartbeats, so it is sent an explicit report. To
+ * prevent amplification, reports are sent at most once per second, are no larger than the packet
+ * that triggered them, and are never sent in response to another report.
  *
- * Locking: mistakes.lock for the list; engine.lock is taken after it was dropped.
+ * Locking: mismatches.lock protects the list, and is dropped before engine->lock is taken.
  */
 #include "engine.h"
 #include "send.h"
 
-/* A node that makes one is heard several times a second. */
+/*
+ * A mismatch is active for this long after its last packet. Nodes send several packets per second.
+ */
 #define MISMATCH_ACTIVE_MS	5000
 
 /*
- * Begins with "node 3 at 192.0.2.3"; a line has VCS_TEXT_MAX characters. Where nobody can say who
- * sent the packets, it speaks of them: "packets from 192.0.2.3".
+ * Each text is prefixed with "node 3 at 192.0.2.3", or with "packets from 192.0.2.3" if the sender
+ * cannot be authenticated. The result must fit into VCS_TEXT_MAX characters.
  */
 static const struct {
 	const char *local;
-	const char *remote;	/* by that node, of this one */
-	bool unauthenticated;	/* may have sent that, from any address */
+	const char *remote;	/* used if the other node reported the mismatch */
+	bool unauthenticated;	/* the packet and its source address may be forged */
 } mismatch_texts[CMAN_MISMATCH_COUNT] = {
 	[CMAN_MISMATCH_VERSION] = {
 		"are of another version: run the same release of vcs_cman on every node",
@@ -53,13 +55,16 @@ static const struct {
 	},
 };
 
-/* Whose address it is, by the table; 0: nobody's. It decides nothing, and takes no lock. */
+/*
+ * Return the ID of the node that has @addr in the nodelist, or 0. Lockless; used only for
+ * reporting.
+ */
 static u32 nodeid_by_addr(const struct cman_engine *engine, const union cman_addr *addr)
 {
 	u32 i = CMAN_NODES_MAX;
 
 	while (i--)
-		/* From the end, for a new node may have the address of one that is gone. */
+		/* Search backwards, because a new node may reuse the address of a removed node. */
 		if (!data_race(memcmp(&engine->remotes[i].conf_addr, addr, sizeof(*addr))))
 			return READ_ONCE(engine->remotes[i].nodeid);
 	return 0;
@@ -77,7 +82,7 @@ static bool entry_is_expired(const struct cman_mismatch_entry *entry, u64 now_ms
 	       now_ms - entry->seen_ms >= CMAN_MISMATCH_EXPIRE_MS;
 }
 
-/* Its entry, or one of the first @limit that is free; NULL: no more is written. */
+/* Return the matching entry, or a free one among the first @limit entries, or NULL. */
 static struct cman_mismatch_entry *entry_find_or_alloc(struct cman_mismatch_log *log,
 						       const struct cman_mismatch_entry *key,
 						       u32 limit)
@@ -108,8 +113,8 @@ static void entry_format(const struct cman_mismatch_entry *entry, u32 nodeid, ch
 }
 
 /*
- * True: it is time to tell the node at the other end. @nodeid: 0, the packet alone
- * says whose it is, and cannot be read; then there is one line for each address.
+ * Record a mismatch and log it if it is new. Returns true if the other node should be notified now.
+ * @nodeid is 0 if the sender is unauthenticated and unknown; there is then one entry per address.
  */
 static bool mismatch_record(struct cman_engine *engine, enum cman_mismatch type, bool remote,
 			    const struct cman_packet *packet, u32 nodeid, u32 limit)
@@ -145,7 +150,7 @@ static bool mismatch_record(struct cman_engine *engine, enum cman_mismatch type,
 	return notify;
 }
 
-/* Does @a say more than @b? What a node has said itself comes first, then what is new. */
+/* Prefer entries from authenticated packets, and then more recent entries. */
 static bool entry_is_preferred(const struct cman_mismatch_entry *a,
 			       const struct cman_mismatch_entry *b)
 {
@@ -154,7 +159,7 @@ static bool entry_is_preferred(const struct cman_mismatch_entry *a,
 	return a->seen_ms > b->seen_ms;
 }
 
-/* The best one that still shows; of @nodeid, if that is not 0. */
+/* Find the preferred active entry for @nodeid, or for any node if @nodeid is 0. */
 static bool mismatch_find_active(struct cman_engine *engine, u32 nodeid,
 				 struct cman_mismatch_entry *best)
 {
@@ -183,11 +188,9 @@ bool cman_mismatch_text(struct cman_engine *engine, u32 nodeid, char *text,
 	return true;
 }
 
-/**
- * cman_mismatch_report() - a packet shows a mistake
- * @engine: started
- * @type: which one
- * @packet: from whom; with VERSION, NAME, KEY and GONE it only claims to be
+/*
+ * Log the mismatch that @packet shows, and notify its sender if necessary. For VERSION, NAME, KEY
+ * and REMOVED, the packet is unauthenticated.
  */
 void cman_mismatch_report(struct cman_engine *engine, enum cman_mismatch type,
 			  const struct cman_packet *packet)
@@ -200,14 +203,14 @@ void cman_mismatch_report(struct cman_engine *engine, enum cman_mismatch type,
 	u32 peer = nodeid_by_addr(engine, packet->from);
 	u32 limit = peer ? CMAN_MISMATCHES_MAX : CMAN_MISMATCHES_MAX / 2;
 
-	/* A forged nodeid must not have an administrator wipe a living node. */
+	/* A forged node ID must not lead an administrator to delete the files of a live node. */
 	if (type == CMAN_MISMATCH_REMOVED && peer != packet->outer.nodeid)
 		type = CMAN_MISMATCH_KEY;
 	if (!mismatch_record(engine, type, false, packet,
 			     packet->authentic ? packet->outer.nodeid : peer, limit) ||
 	    (packet->outer.flags & CMAN_OUTER_MISMATCH))
 		return;
-	/* A node of peers= gets heartbeats, and sees the mistake in these. */
+	/* A node in the nodelist receives heartbeats, and detects the mismatch from those. */
 	if (peer && !mismatch_texts[type].remote)
 		return;
 	spin_lock(&engine->lock);
@@ -217,13 +220,7 @@ void cman_mismatch_report(struct cman_engine *engine, enum cman_mismatch type,
 	cman_tx_flush(engine);
 }
 
-/**
- * cman_mismatch_recv() - another node tells this one of its mistake
- * @engine: started
- * @packet: authentic, a CMAN_LINK_MISMATCH
- *
- * Return: NONE, or why it says nothing.
- */
+/* Handle an authentic mismatch report from another node. Returns the drop reason. */
 enum cman_drop cman_mismatch_recv(struct cman_engine *engine,
 				  const struct cman_packet *packet)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Mistakes of administrators that keep a node from talking to another. Each is
- * written into the decision log once, and told to the node at the other end.
+ * Configuration mismatches that prevent two nodes from communicating. Each mismatch is written to
+ * the cluster log once and is reported to the other node.
  */
 #ifndef _CMAN_MISMATCH_H
 #define _CMAN_MISMATCH_H
@@ -18,43 +18,42 @@ enum cman_mismatch {
 	CMAN_MISMATCH_VERSION,
 	CMAN_MISMATCH_NAME,
 	CMAN_MISMATCH_KEY,
-	CMAN_MISMATCH_UNKNOWN_NODE,	/* it is not in the table of nodes */
-	CMAN_MISMATCH_DUPLICATE,	/* its id is another machine's, too */
-	CMAN_MISMATCH_SELF,		/* the table of nodes takes this machine for two */
-	CMAN_MISMATCH_REMOVED,		/* a node that is gone runs, with its old key */
+	CMAN_MISMATCH_UNKNOWN_NODE,	/* the sender is not in the nodelist */
+	CMAN_MISMATCH_DUPLICATE,	/* two hosts use the same node ID */
+	CMAN_MISMATCH_SELF,		/* another node's address belongs to this host */
+	CMAN_MISMATCH_REMOVED,		/* a removed node is running with its old key */
 	CMAN_MISMATCH_COUNT
 };
 
 /*
- * Anybody can send packets that look like a mistake. So no more lines are written
- * than there is room here, until some of them are an hour old; half of the room is
- * for addresses that are in peers=.
+ * Anyone can send packets that look like a mismatch, so logging stops when the list is full, until
+ * entries expire after an hour. Half of the list is reserved for addresses in the nodelist.
  */
 #define CMAN_MISMATCHES_MAX	16
 #define CMAN_MISMATCH_EXPIRE_MS	3600000
 
 struct cman_mismatch_entry {
-	enum cman_mismatch type;	/* NONE: unused */
-	bool remote;			/* by that node, of this one */
+	enum cman_mismatch type;	/* CMAN_MISMATCH_NONE if unused */
+	bool remote;			/* reported by the other node */
 	u32 nodeid;
-	union cman_addr addr;		/* port 0 */
-	u64 seen_ms;			/* the last time */
+	union cman_addr addr;		/* with the port set to 0 */
+	u64 seen_ms;			/* time of the latest occurrence */
 	u64 notified_ms;
 };
 
 struct cman_mismatch_log {
-	spinlock_t lock;	/* of the list; innermost */
+	spinlock_t lock;	/* protects @list; innermost lock */
 	struct cman_mismatch_entry list[CMAN_MISMATCHES_MAX];
 };
 
-/* BHs disabled, engine.lock not held. */
+/* Call these two with BHs disabled and without engine->lock. */
 void cman_mismatch_report(struct cman_engine *engine, enum cman_mismatch type,
 			  const struct cman_packet *packet);
 enum cman_drop cman_mismatch_recv(struct cman_engine *engine,
 				  const struct cman_packet *packet);
 /*
- * Process context: the one of @nodeid that shows now, or with 0 of any node; false: none
- * does. For people, and it decides nothing: anybody can send a packet that shows a mistake.
+ * Describe the active mismatch of @nodeid, or of any node if @nodeid is 0. Returns false if there
+ * is none. The text is for display only, because mismatches can be forged. Process context.
  */
 bool cman_mismatch_text(struct cman_engine *engine, u32 nodeid, char *text,
 			size_t len);

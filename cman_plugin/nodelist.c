@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * See table.h. The kernel writes no file. So a table gets on a disk this way:
+ * Conversion of the nodelist between the state machine, the engine and the core.
  *
- *	CMAN_ACT_TABLE marks it as due
- *	the view or log line that comes with it wakes "vcsctl up --foreground"
- *	that asks for the image, stores it, and says so: CMAN_EV_STORED
- *	heartbeats tell the coordinator, which takes the next step
+ * The kernel does not write files, so a nodelist is stored as follows:
  *
- * An image is the number of its format, the table as messages have it, and a checksum.
+ * 1. The state machine requests that the nodelist be stored.
+ * 2. The accompanying view or log entry wakes up "vcsctl up --foreground".
+ * 3. vcsctl fetches the serialized nodelist, writes it to disk and confirms this.
+ * 4. Heartbeats report the confirmation to the coordinator, which continues the change.
+ *
+ * The serialized form (blob) consists of a format number, the nodelist in wire format, and a
+ * checksum.
  */
 #include <linux/random.h>
 #include <linux/siphash.h>
@@ -17,14 +20,18 @@
 #include "proto/members.h"
 #include "nodelist.h"
 
-/* Not CMAN_VERSION: a release with another protocol still has to read the stored table. */
+/*
+ * Independent of CMAN_VERSION: a release with a new protocol must still read the stored nodelist.
+ */
 #define BLOB_FORMAT	1
 
 static_assert(CMAN_NODES_MAX == VCS_NODELIST_MAX_NODES);
 static_assert((int)CMAN_NODE_REMOVED == VCS_NODELIST_REMOVED &&
 	      (int)CMAN_NODE_TOMBSTONE == VCS_NODELIST_TOMBSTONE);
 
-/* A node without history may take a table in which the index is another node's. */
+/*
+ * A node that has never been a member may adopt a nodelist that assigns this index to another node.
+ */
 static void remote_reset(struct cman_remote *remote, u32 nodeid)
 {
 	u32 i;
@@ -52,7 +59,10 @@ void cman_engine_apply_nodelist_locked(struct cman_engine *engine)
 		if (remote->nodeid != nodes->node[i].nodeid)
 			remote_reset(remote, nodes->node[i].nodeid);
 		cman_addr_from_wire(&conf_addr, &nodes->node[i].addr);
-		/* A member stays where the others know it. */
+		/*
+		 * Keep the local address while this node is a member, since its peers use that
+		 * address.
+		 */
 		if (!cman_addr_equal(&conf_addr, &remote->conf_addr) &&
 		    (i != sm->self || sm->role != CMAN_ROLE_MEMBER))
 			cman_remote_set_addr_locked(engine, remote, &conf_addr);
@@ -133,7 +143,7 @@ void cman_engine_get_nodelist(struct cman_engine *engine, struct vcs_nodelist *n
 	spin_unlock_bh(&engine->lock);
 }
 
-/* Other nodes have sockets of the same families. */
+/* Test the local sockets; the other nodes have sockets of the same address families. */
 static bool addr_is_usable(const struct cman_engine *engine, const union cman_addr *addr)
 {
 	return cman_addr_is_unicast(addr) && addr->in.sin_port &&
@@ -176,7 +186,7 @@ static int prepare_nodes(struct cman_engine *engine, const struct vcs_nodelist *
 	return 0;
 }
 
-/* If the table changes before the state machine is asked, its number is stale. */
+/* If the nodelist changes after this check, the state machine rejects the stale config_version. */
 static int prepare_keys_locked(struct cman_engine *engine, u32 nr)
 {
 	const struct cman_keys *keys = &engine->keys;
@@ -195,7 +205,10 @@ static int prepare_keys_locked(struct cman_engine *engine, u32 nr)
 	return 0;
 }
 
-/* A node that goes now still has the first key, even if it has been off for long. */
+/*
+ * Authenticate each new notice with the first key, which the removed node has even if it has been
+ * down for a long time.
+ */
 static void prepare_notices_locked(struct cman_engine *engine)
 {
 	struct cman_nodelist *proposed = &engine->proposed;

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Parses the options of a join. Whatever is refused is refused with the
- * offending word and what to write instead. Called in process context, with
- * no lock; see config.h for the words.
+ * Parser for the join options, which are listed in options.h. Each error message quotes the
+ * offending option and states the remedy.
  */
 #include <linux/errno.h>
 #include <linux/inet.h>
@@ -74,7 +73,7 @@ static const struct {
 
 struct cman_parser {
 	struct cman_join_opts *opts;
-	unsigned long seen;		/* bit per enum cman_opt */
+	unsigned long seen;		/* bitmap of enum cman_opt */
 	char *reason;
 	size_t reason_len;
 };
@@ -103,7 +102,7 @@ static int parse_number(struct cman_parser *p, enum cman_opt opt,
 	return 0;
 }
 
-/* ADDRESS, or [ADDRESS]; what follows it is left in *@text. */
+/* Parse ADDRESS or [ADDRESS], and advance *@text past it. */
 static int parse_address(const char **text, union cman_addr *addr)
 {
 	const char *end;
@@ -133,7 +132,7 @@ static void set_port(union cman_addr *addr, u32 port)
 		addr->in.sin_port = htons(port);
 }
 
-/* The number up to the first of @stop, which *@text is moved to. */
+/* Parse a number that ends at any character in @stop, and advance *@text past the number. */
 static int parse_u32_until(const char **text, const char *stop, u32 min, u32 max,
 			   u32 *number)
 {
@@ -200,7 +199,7 @@ static int parse_peers(struct cman_parser *p, char *value)
 	return 0;
 }
 
-/* The same table, as it came with the join: no text to be parsed. */
+/* Use the nodelist that was passed with the join in binary form, as an alternative to peers=. */
 static int copy_nodelist(struct cman_parser *p, const struct vcs_join_args *args)
 {
 	const struct vcs_nodelist_entry *node;
@@ -298,7 +297,7 @@ static int parse_option(struct cman_parser *p, char *text)
 	if (p->seen & BIT(opt))
 		return parse_error(p, "\"%s\": given twice; leave one out", text);
 	p->seen |= BIT(opt);
-	value = args[0].from;	/* up to the end of text */
+	value = args[0].from;	/* extends to the end of @text */
 	if (opt < NR_NUMERIC_OPTS)
 		return parse_number(p, opt, text, value);
 	return parse_string(p, opt, text, value);
@@ -318,7 +317,7 @@ static bool same_address(const union cman_addr *a, const union cman_addr *b)
 	return a->sa.sa_family && cman_addr_equal(a, b);
 }
 
-/* Each id and each address once. */
+/* Reject duplicate node IDs and addresses. */
 static int check_peers(struct cman_parser *p)
 {
 	struct cman_join_opts *opts = p->opts;
@@ -339,7 +338,7 @@ static int check_peers(struct cman_parser *p)
 	return 0;
 }
 
-/* An address to bind to leaves no socket for peers of the other family. */
+/* With bind=, only a socket of that address family is opened. */
 static int check_bind(struct cman_parser *p)
 {
 	const struct cman_join_opts *opts = p->opts;
@@ -355,8 +354,8 @@ static int check_bind(struct cman_parser *p)
 }
 
 /*
- * This node is in its own table, if need be without an address. Where its entry
- * has a port, the others send to that one.
+ * Add the local node, without an address, if it is not listed. If it is listed, listen on the port
+ * in its entry, because the other nodes send to that port.
  */
 static int add_local_node(struct cman_parser *p)
 {
@@ -422,14 +421,14 @@ static int check_options(struct cman_parser *p)
 }
 
 /**
- * cman_join_opts_parse() - turn the words of a join into numbers
- * @opts: all of it is overwritten
- * @args: comma-separated key=value words, and perhaps a table of nodes
- * @reason: on -EINVAL, the offending word and the remedy
+ * cman_join_opts_parse() - parse and validate the join options
+ * @opts: result; completely overwritten
+ * @args: comma-separated key=value options, and optionally a nodelist
+ * @reason: on -EINVAL, receives the offending option and the remedy
  * @reason_len: size of @reason
  *
- * Context: process context, may sleep.
- * Return: 0, -EINVAL (a word; see @reason), -ENOMEM.
+ * Context: Process context. May sleep.
+ * Return: 0, -EINVAL or -ENOMEM.
  */
 int cman_join_opts_parse(struct cman_join_opts *opts, const struct vcs_join_args *args,
 			 char *reason, size_t reason_len)

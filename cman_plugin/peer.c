@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * A packet may be a recording, and may have been passed on by anybody. So a node
- * is listened to, and answered at an address, only after it has answered a
- * question that was sent there a moment ago.
+ * Verification that a remote node is alive, and at which address.
  *
- * The question names the address. Whoever gets it at another one does not answer:
- * somebody passed it on, and would be sent all that is meant for that node. The
- * address in peers= is the administrator's word, and not named: there may be a
- * translation of addresses on the way. Nothing is kept for a question that is
- * under way; the answer brings back what it asked, with a code of authentication.
+ * An attacker can replay or forward any authentic packet. Packets from a node are therefore
+ * accepted, and an address is used for sending, only after the node has replied to a recent probe
+ * sent to that address.
  *
- * Called with engine.lock held.
+ * A probe includes its destination address. A node that receives the probe on a different address
+ * does not reply, because otherwise the forwarder would receive all traffic for that node. Probes
+ * to the address in the nodelist omit the address: it is trusted, and may be subject to NAT. No
+ * state is kept for an outstanding probe, since the reply echoes the probe together with its MAC.
+ *
+ * All functions are called with engine->lock held.
  */
 #include <linux/siphash.h>
 
@@ -19,9 +20,9 @@
 #include "engine.h"
 #include "send.h"
 
-#define RATELIMIT_MS	5	/* less than a heartbeat */
+#define RATELIMIT_MS	5	/* shorter than any heartbeat interval */
 
-/* Of everything between the type and the code itself. */
+/* The MAC covers all fields between the type and the MAC itself. */
 static u64 probe_mac(const struct cman_engine *engine, const struct cman_link *link)
 {
 	u8 buf[CMAN_LINK_LEN];
@@ -33,8 +34,8 @@ static u64 probe_mac(const struct cman_engine *engine, const struct cman_link *l
 }
 
 /*
- * A recording can be played as often as the network carries it. If each time was answered, this
- * node would get to nothing else: so the same is said once in a while.
+ * Replayed packets can arrive at line rate, and replying to each one would starve all other work.
+ * Send an identical message at most once every RATELIMIT_MS.
  */
 static bool is_ratelimited(struct cman_ratelimit *limit, u64 hash)
 {
@@ -65,11 +66,7 @@ static void probe_send(struct cman_engine *engine, u64 incarnation,
 	cman_tx_link_locked(engine, addr, &link);
 }
 
-/**
- * cman_remote_probe_locked() - is its sender there, and where
- * @engine: running
- * @packet: authentic; it came from a new address, or may be a recording
- */
+/* Probe the sender of an authentic @packet that has a new source address or may be a replay. */
 void cman_remote_probe_locked(struct cman_engine *engine,
 			      const struct cman_packet *packet)
 {
@@ -81,7 +78,7 @@ void cman_remote_probe_locked(struct cman_engine *engine,
 		probe_send(engine, packet->outer.incarnation, packet->from, true);
 }
 
-/* Where an incarnation has answered; NULL: where peers= has it. */
+/* Return the verified address of an incarnation, or NULL if it uses the address in the nodelist. */
 static struct cman_verified_addr *find_verified_addr(struct cman_remote *remote, u64 incarnation)
 {
 	u32 i;
@@ -93,11 +90,7 @@ static struct cman_verified_addr *find_verified_addr(struct cman_remote *remote,
 	return NULL;
 }
 
-/**
- * cman_remote_note_rx_locked() - news came from a node
- * @engine: running
- * @packet: that told them
- */
+/* Note the arrival of a fresh @packet, and probe its source address if that is not verified. */
 void cman_remote_note_rx_locked(struct cman_engine *engine,
 				const struct cman_packet *packet)
 {
@@ -111,13 +104,9 @@ void cman_remote_note_rx_locked(struct cman_engine *engine,
 		cman_remote_probe_locked(engine, packet);
 }
 
-/**
- * cman_remote_set_addr_locked() - the table has another address for a node
- * @engine: starting, or running
- * @remote: that node
- * @conf_addr: the address
- *
- * An incarnation that has answered stays where it is.
+/*
+ * Change the nodelist address of @remote. Incarnations that have already replied to a probe keep
+ * their current address.
  */
 void cman_remote_set_addr_locked(struct cman_engine *engine, struct cman_remote *remote,
 				 const union cman_addr *conf_addr)
@@ -137,16 +126,10 @@ void cman_remote_set_addr_locked(struct cman_engine *engine, struct cman_remote 
 	WRITE_ONCE(engine->paths_stale, true);
 }
 
-/**
- * cman_remote_addr_locked() - where a member is reached
- * @engine: running
- * @nodeid: of a configured node
- * @incarnation: of the member
- *
- * For this node itself the address that its packets leave from: see transport.c.
- *
- * Return: the address with the port of this provider, valid while the engine is
- * locked. Its family is 0 if it is unknown.
+/*
+ * Return the address and cman port of a member, which must be in the nodelist. For the local node
+ * this is the source address of its packets. The family is 0 if the address is unknown. The pointer
+ * is valid while engine->lock is held.
  */
 const union cman_addr *cman_remote_addr_locked(struct cman_engine *engine,
 					       u32 nodeid, u64 incarnation)
@@ -163,7 +146,9 @@ const union cman_addr *cman_remote_addr_locked(struct cman_engine *engine,
 	return &remote->conf_addr;
 }
 
-/* Only the node that it was made for, and only where it was sent to. */
+/*
+ * Reply only if the probe is meant for this incarnation and arrived at the address it was sent to.
+ */
 static enum cman_drop probe_recv(struct cman_engine *engine,
 				 const struct cman_packet *packet,
 				 struct cman_link *link)
@@ -181,7 +166,7 @@ static enum cman_drop probe_recv(struct cman_engine *engine,
 		return CMAN_DROP_REPLAY;
 	link->type = CMAN_LINK_PROBE_REPLY;
 	cman_tx_link_locked(engine, packet->from, link);
-	/* The node that asks has ignored the last HELLO. */
+	/* The probing node has dropped the last HELLO, so send that again. */
 	if (packet->index != CMAN_NO_INDEX)
 		cman_tx_resend_hello_locked(engine, cman_bit(packet->index));
 	return CMAN_DROP_NONE;
@@ -215,12 +200,8 @@ static enum cman_drop probe_recv_reply(struct cman_engine *engine,
 	return CMAN_DROP_NONE;
 }
 
-/**
- * cman_remote_recv_link_locked() - a question or an answer
- * @engine: running
- * @packet: authentic; it may be a recording
- *
- * Return: NONE, or why nothing came of it.
+/*
+ * Handle a probe or probe reply, which is authentic but may be a replay. Returns the drop reason.
  */
 enum cman_drop cman_remote_recv_link_locked(struct cman_engine *engine,
 					    const struct cman_packet *packet)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Is a node there now, and at which address. */
+/* Verification that a remote node is alive, and at which address. */
 #ifndef _CMAN_PEER_H
 #define _CMAN_PEER_H
 
@@ -12,14 +12,14 @@ struct cman_engine;
 struct cman_packet;
 struct cman_remote;
 
-/* Where an incarnation of another node has answered. */
+/* The address at which one incarnation of a remote node has replied to a probe. */
 struct cman_verified_addr {
-	union cman_addr addr;		/* lock; sa_family 0: where peers= has it */
-	bool addr_changed;		/* lock; @path is not yet told */
-	struct cman_path path;		/* send_lock */
+	union cman_addr addr;		/* engine->lock; sa_family 0: use the nodelist address */
+	bool addr_changed;		/* engine->lock; @path has yet to be updated */
+	struct cman_path path;		/* engine->send_lock */
 };
 
-/* When something was said last, by a hash of it; see contact.c. */
+/* The time at which each message was last sent, indexed by a hash of the message. */
 struct cman_ratelimit {
 	u32 at_ms[256];
 };

@@ -1,29 +1,31 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Packets between the state machine, which wants them sent, and the sockets.
+ * The transmit queue between the state machine and the sockets.
  *
- * They are queued under engine.lock and leave without it. A virtual link may
- * hand a packet to its receiver, and the receiver's answer back, while the
- * sender still sends; so nobody waits for send_lock here, but leaves what he
- * has to its holder, who looks again when he has let go of it.
+ * Packets are queued under engine->lock and sent without it. On a virtual link, the receiver can
+ * process a packet and deliver its reply while the sender is still inside the transmit call. The
+ * send path therefore never waits for send_lock. If the lock is busy, the packets are left to its
+ * holder, which checks the queue again after unlocking.
  */
 #include "engine.h"
 #include "send.h"
 
-#define TX_QUEUE_MAX	1024	/* half of it is for nothing but heartbeats */
+#define TX_QUEUE_MAX	1024	/* half of the queue is reserved for heartbeats */
 
-/* Sets of nodes: to send to where peers= has them, and to each of their places. */
+/*
+ * The destination nodes of a packet: one set for nodelist addresses, and one per verified address.
+ */
 struct cman_targets {
 	cman_set conf_addr;
 	cman_set verified[CMAN_SENDERS];
 };
 
-/* What an outgoing packet is, until it is sealed. */
+/* The skb control block of a queued packet. */
 struct cman_tx_cb {
 	u64 seq;
 	bool heartbeat;
-	bool notice;			/* it leaves as it is */
-	bool to_addr;			/* to @addr; else to the nodes in @to */
+	bool notice;			/* a removal notice, which is sent unsealed */
+	bool to_addr;			/* send to @addr instead of the nodes in @to */
 	u8 flags;			/* CMAN_OUTER_* */
 	union {
 		union cman_addr addr;
@@ -37,7 +39,7 @@ static struct cman_tx_cb *tx_cb(struct sk_buff *skb)
 	return (struct cman_tx_cb *)skb->cb;
 }
 
-/* send_lock is held, by whatever context. */
+/* Requires send_lock. */
 static void send_on_path(struct cman_engine *engine, struct cman_path *path,
 			 struct sk_buff *skb)
 {
@@ -62,7 +64,7 @@ static struct sk_buff *copy_packet(struct cman_engine *engine,
 	return copy;
 }
 
-/* Takes one out; NULL: there is none left. */
+/* Remove one destination from @to and return its path, or NULL if there are none left. */
 static struct cman_path *next_path(struct cman_engine *engine,
 				   struct cman_targets *to)
 {
@@ -83,7 +85,7 @@ static struct cman_path *next_path(struct cman_engine *engine,
 	return NULL;
 }
 
-/* The same bytes to all of them: one nonce, one sequence number. */
+/* Send identical copies, with the same nonce and sequence number, to all destinations. */
 static void send_to_nodes(struct cman_engine *engine, struct sk_buff *skb)
 {
 	struct cman_targets to = tx_cb(skb)->to;
@@ -148,13 +150,9 @@ static void update_paths(struct cman_engine *engine)
 	spin_unlock(&engine->lock);
 }
 
-/**
- * cman_tx_flush() - send what waits, or see to it that somebody does
- * @engine: started
- *
- * In a flood, which others may cause, some are left to the next call.
- *
- * Context: BHs disabled, engine.lock not held.
+/*
+ * Send the queued packets, or leave them to the current holder of send_lock. The budget bounds the
+ * work that a packet flood can cause. Call with BHs disabled and without engine->lock.
  */
 void cman_tx_flush(struct cman_engine *engine)
 {
@@ -162,7 +160,7 @@ void cman_tx_flush(struct cman_engine *engine)
 	struct sk_buff *skb;
 
 	do {
-		/* Queue first, then try: a lock not had orders nothing. */
+		/* Order the enqueue before the trylock; a failed trylock implies no barrier. */
 		smp_mb();
 		if (!spin_trylock(&engine->send_lock))
 			return;
@@ -176,12 +174,12 @@ void cman_tx_flush(struct cman_engine *engine)
 				kfree_skb(skb);
 		}
 		spin_unlock(&engine->send_lock);
-		/* Unlock first, then look: see who failed to lock meanwhile. */
+		/* Order the unlock before the recheck, to see packets whose trylock failed. */
 		smp_mb();
 	} while (budget && !skb_queue_empty_lockless(&engine->outgoing));
 }
 
-/* An empty packet with its number; its message is added by the caller. */
+/* Allocate a packet and assign its sequence number. The caller appends the message. */
 static struct sk_buff *new_packet_locked(struct cman_engine *engine,
 					 bool heartbeat)
 {
@@ -207,8 +205,9 @@ static struct sk_buff *new_packet_locked(struct cman_engine *engine,
 }
 
 /*
- * Each incarnation that is heard is sent packets where it has answered. A node that is silent
- * may be back where it is configured, or still be where it was, behind a switch that restarts.
+ * Send to each live incarnation at its verified address. For a silent node, use both the nodelist
+ * address and the last verified addresses: the node may have restarted at the former, or may still
+ * be at the latter during a network outage.
  */
 static struct cman_targets resolve_targets_locked(const struct cman_engine *engine, cman_set nodes)
 {
@@ -220,7 +219,7 @@ static struct cman_targets resolve_targets_locked(const struct cman_engine *engi
 		const struct cman_remote *remote = &engine->remotes[node];
 		u64 verified_mask = 0, live_mask = 0;
 
-		/* Another machine that has this nodeid is asked, and no more. */
+		/* Another host that uses the local node ID receives only probes. */
 		if (remote->nodeid == engine->config.nodeid)
 			continue;
 		for (i = 0; i < CMAN_SENDERS; i++) {
@@ -263,13 +262,7 @@ static void send_message_locked(struct cman_engine *engine, cman_set nodes,
 	}
 }
 
-/**
- * cman_tx_message_locked() - have a message sent after unlocking
- * @engine: its lock is held
- * @action: a CMAN_ACT_SEND; the message is copied
- *
- * Context: BHs disabled.
- */
+/* Queue a copy of the message of a send action. */
 void cman_tx_message_locked(struct cman_engine *engine,
 			    const struct cman_action *action)
 {
@@ -285,19 +278,15 @@ void cman_tx_message_locked(struct cman_engine *engine,
 	send_message_locked(engine, action->send.dst, data, len);
 }
 
-/**
- * cman_tx_hello_reply_locked() - the last heartbeat, for an outsider
- * @engine: its lock is held
- * @packet: of the outsider, to which nothing else is sent
- *
- * Context: BHs disabled.
+/*
+ * Reply to @packet with the last heartbeat. Used for senders that receive no regular heartbeats.
  */
 void cman_tx_hello_reply_locked(struct cman_engine *engine,
 				const struct cman_packet *packet)
 {
 	struct sk_buff *skb;
 
-	/* Two would go on for ever. */
+	/* Never reply to a reply, or two nodes would do so endlessly. */
 	if (!engine->hello_len || packet->outer.flags & CMAN_OUTER_MISMATCH)
 		return;
 	skb = new_packet_locked(engine, false);
@@ -310,18 +299,13 @@ void cman_tx_hello_reply_locked(struct cman_engine *engine,
 	skb_queue_tail(&engine->outgoing, skb);
 }
 
-/**
- * cman_tx_resend_hello_locked() - repeat the last heartbeat
- * @engine: its lock is held
- * @nodes: that did not listen to it
- *
- * To each node once: it may be led to ask again by this one.
- *
- * Context: BHs disabled.
+/*
+ * Resend the last heartbeat to @nodes, which have dropped it. Each node gets it only once more,
+ * because the copy may trigger another probe.
  */
 void cman_tx_resend_hello_locked(struct cman_engine *engine, cman_set nodes)
 {
-	/* A node whose ticks stand still must not seem to live. */
+	/* A node whose timer has stalled must not appear to be alive. */
 	if (!engine->hello_len || cman_now_ms() - engine->hello_ms >
 				  engine->config.heartbeat_ms)
 		return;
@@ -330,14 +314,7 @@ void cman_tx_resend_hello_locked(struct cman_engine *engine, cman_set nodes)
 	send_message_locked(engine, nodes, engine->hello, engine->hello_len);
 }
 
-/**
- * cman_tx_link_locked() - the same for a message to one address
- * @engine: its lock is held
- * @addr: of whoever it may be
- * @link: the message
- *
- * Context: BHs disabled.
- */
+/* Queue a link message (a probe, a probe reply or a mismatch report) for a single address. */
 void cman_tx_link_locked(struct cman_engine *engine,
 			 const union cman_addr *addr,
 			 const struct cman_link *link)
@@ -354,14 +331,10 @@ void cman_tx_link_locked(struct cman_engine *engine,
 	skb_queue_tail(&engine->outgoing, skb);
 }
 
-/**
- * cman_tx_removal_notices_locked() - T3: tell the nodes that are gone, at their last addresses
- * @engine: its lock is held
- *
- * It never ends, for a machine may be repaired after a year. Several notices reach a node in the
- * time for which it listens before it forms a cluster.
- *
- * Context: BHs disabled.
+/*
+ * T3: send removal notices to the last addresses of removed nodes. This continues indefinitely,
+ * because a host may return from repair much later. The interval ensures that a starting node
+ * receives several notices before it would form a cluster.
  */
 void cman_tx_removal_notices_locked(struct cman_engine *engine)
 {

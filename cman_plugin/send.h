@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Messages on their way to the transport. */
+/* The transmit queue. The *_locked functions queue packets, and cman_tx_flush() sends them. */
 #ifndef _CMAN_SEND_H
 #define _CMAN_SEND_H
 

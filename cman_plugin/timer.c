@@ -1,22 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The clock of all clusters, and the way for their packets to come in.
+ * The heartbeat timer shared by all clusters, which also keeps packet reception running under
+ * real-time load, and the check that the kernel still schedules processes.
  *
- * Softirqs, receive among them, wait for ksoftirqd once it is awake, and a
- * real-time task starves ksoftirqd. A pending high-priority tasklet exempts
- * its CPU from that wait: all softirqs run when the interrupt returns. So each
- * CPU, since each may take the network's interrupts, has a pinned timer that
- * fires in hard interrupt context and schedules such a tasklet. That alone
- * lets receive through; and the first tasklet to see that a ticker is due
- * runs it.
+ * Once ksoftirqd is awake, softirqs including NET_RX are left to it, and a real-time task can
+ * starve ksoftirqd. A pending high-priority tasklet overrides this on its CPU: all softirqs then
+ * run on return from the interrupt. Any CPU may handle network interrupts, so every CPU has a
+ * pinned timer that fires in hard interrupt context and schedules such a tasklet. The first tasklet
+ * to find that a ticker has expired runs that ticker.
  *
- * While a real-time task holds receive back, it is drained once per kick only,
- * and the queue of a network card is short: the CPU kicks every millisecond
- * then, and no longer than it must.
+ * While a real-time task blocks reception, the receive queue is drained only when the timer fires.
+ * NIC queues are short, so the affected CPU temporarily fires its timer every millisecond.
  *
- * The timers run while there is a ticker. Their CPUs come and go through the
- * hotplug state. Locking: tickers_lock for the list and the hotplug state; the
- * tasklets read the list under RCU. Per-CPU fields belong to their CPU.
+ * The timers run while at least one ticker is registered, and follow CPU hotplug.
+ *
+ * Locking: tickers_lock protects the ticker list and the hotplug state. The tasklets read the list
+ * under RCU. Per-CPU fields are accessed only by their own CPU.
  */
 #include <kunit/visibility.h>
 #include <linux/atomic.h>
@@ -35,18 +34,19 @@
 #include "compat.h"
 #include "timer.h"
 
-/* A ticker that comes late waits this long for its first kick at most. */
+/* The longest timer period, which bounds the delay until a new ticker's period takes effect. */
 #define TIMER_SLOW_NS		(100 * NSEC_PER_MSEC)
 #define TIMER_FAST_NS		NSEC_PER_MSEC
 #define TIMER_FAST_DURATION_NS	(250 * NSEC_PER_MSEC)
-/* So many tasklets that ran elsewhere than they should are no accident. */
+/* After this many tasklets have run in another task, assume that softirqs are always deferred. */
 #define TIMER_DEFERRED_MAX	4
 
 struct cman_cpu_timer {
 	struct hrtimer timer;
 	struct tasklet_struct tasklet;
 	u64 fast_until_ns;
-	struct task_struct *interrupted;	/* who was interrupted; only compared */
+	/* task that the timer interrupted; never dereferenced */
+	struct task_struct *interrupted;
 	u32 deferred;				/* see detect_deferred_softirq() */
 };
 
@@ -54,15 +54,15 @@ struct workqueue_struct *cman_wq;
 
 static DEFINE_PER_CPU(struct cman_cpu_timer, cpu_timers);
 static DEFINE_MUTEX(tickers_lock);
-static LIST_HEAD(tickers);			/* written under tickers_lock, RCU */
-static u64 timer_period_ns;			/* between two kicks of a CPU */
-static bool softirqs_deferred;			/* sticky: see TIMER_DEFERRED_MAX */
-static enum cpuhp_state timer_cpuhp_state;	/* tickers_lock */
+static LIST_HEAD(tickers);			/* tickers_lock for writing, RCU for reading */
+static u64 timer_period_ns;			/* period of the per-CPU timers */
+static bool softirqs_deferred;			/* never cleared; see TIMER_DEFERRED_MAX */
+static enum cpuhp_state timer_cpuhp_state;	/* protected by tickers_lock */
 
-/* Hard interrupt context: is a real-time task holding receive back here? */
+/* Called in hard interrupt context. Returns true if a real-time task delays NET_RX on this CPU. */
 static bool rt_task_blocks_rx(void)
 {
-	/* rt_task() has not always meant those with a deadline, too. */
+	/* Test the priority directly: rt_task() does not cover deadline tasks in all kernels. */
 	return (local_softirq_pending() & BIT(NET_RX_SOFTIRQ)) &&
 	       !softirq_count() && current->prio < MAX_RT_PRIO;
 }
@@ -83,10 +83,9 @@ static enum hrtimer_restart cman_timer_fire(struct hrtimer *timer)
 }
 
 /*
- * With threaded interrupts every softirq goes to ksoftirqd, and there is no
- * way around it. The switch for that cannot be read by a module; what it does
- * can be seen: otherwise a tasklet runs before the interrupt returns, in the
- * task that the timer interrupted, unless that had softirqs disabled.
+ * With threaded interrupts, all softirqs are deferred to ksoftirqd, and nothing can prevent that. A
+ * module cannot read the threadirqs setting, but it can observe the effect: normally a tasklet runs
+ * in the task that the timer interrupted, unless that task had softirqs disabled.
  */
 static void detect_deferred_softirq(struct cman_cpu_timer *ct)
 {
@@ -96,8 +95,8 @@ static void detect_deferred_softirq(struct cman_cpu_timer *ct)
 }
 
 /*
- * Whose call it is may be held up before it says so, and see the time of a
- * later one: that one was the late one, if any.
+ * Return how many ms late this tick is. A delayed CPU may find the timestamp of a later tick in
+ * last_ns. The result is then 0, because the later tick has already reported the delay.
  */
 static u32 ticker_update_lateness(struct cman_ticker *ticker, u64 now)
 {
@@ -114,7 +113,7 @@ VISIBLE_IF_KUNIT void cman_ticker_run(struct cman_ticker *ticker, u64 now)
 
 	if ((s64)now < due)
 		return;
-	/* Keep the phase, but do not make up for what was missed. */
+	/* Keep the phase, but do not catch up on missed ticks. */
 	next = due + ticker->period_ns;
 	if (next <= now)
 		next = now + ticker->period_ns;
@@ -165,7 +164,7 @@ static void update_period_locked(void)
 	u64 period = TIMER_SLOW_NS;
 
 	lockdep_assert_held(&tickers_lock);
-	/* A kick falls on each tick, be it a whole part of what is between two. */
+	/* Use a period that divides the ticker's period, so that the timer fires on each tick. */
 	list_for_each_entry(ticker, &tickers, node)
 		period = min_t(u64, period,
 			       div64_u64(ticker->period_ns,
@@ -174,13 +173,6 @@ static void update_period_locked(void)
 	WRITE_ONCE(timer_period_ns, period);
 }
 
-/**
- * cman_ticker_add() - have a ticker called from now on
- * @ticker: its tick and period_ns are set; stays the caller's
- *
- * Context: process context, may sleep.
- * Return: 0, or what the CPU hotplug layer says.
- */
 int cman_ticker_add(struct cman_ticker *ticker)
 {
 	bool first;
@@ -209,12 +201,6 @@ int cman_ticker_add(struct cman_ticker *ticker)
 	return err;
 }
 
-/**
- * cman_ticker_del() - no tick of this ticker comes any more
- * @ticker: was added
- *
- * Context: process context, may sleep.
- */
 void cman_ticker_del(struct cman_ticker *ticker)
 {
 	mutex_lock(&tickers_lock);
@@ -227,12 +213,6 @@ void cman_ticker_del(struct cman_ticker *ticker)
 	synchronize_rcu();
 }
 
-/**
- * cman_timer_degraded() - can a busy machine stop this clock?
- *
- * Context: any.
- * Return: NULL, or what makes it so, for people.
- */
 const char *cman_timer_degraded(void)
 {
 	if (IS_ENABLED(CONFIG_PREEMPT_RT))
@@ -243,11 +223,9 @@ const char *cman_timer_degraded(void)
 }
 
 /*
- * A heartbeat that comes from interrupts says nothing about the rest of the
- * machine. So each tick asks a worker for a sign, on a workqueue like those
- * that recovery runs on; the age of the last sign travels in every heartbeat.
- *
- * No lock: the stamp is one word, the work item one for all clusters.
+ * Heartbeats are sent from interrupt context, so they do not prove that the node can run processes.
+ * Each tick therefore queues a work item on a workqueue like those used for recovery. The time
+ * since that work item last ran is included in every heartbeat.
  */
 static atomic64_t progress_ns;
 
@@ -271,7 +249,7 @@ u32 cman_progress_age_ms(void)
 	return age > 0 ? min_t(u64, div_u64(age, NSEC_PER_MSEC), U32_MAX) : 0;
 }
 
-/* After the last tick. */
+/* Call after the last ticker has been removed. */
 void cman_progress_stop(void)
 {
 	cancel_work_sync(&progress_work);

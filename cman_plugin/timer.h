@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * A clock that a busy machine cannot stop, shared by all clusters. See kick.c
- * for why it is made as it is.
+ * A periodic timer that keeps running under heavy CPU load, and the scheduler progress check. Both
+ * are shared by all clusters.
  */
 #ifndef _CMAN_TIMER_H
 #define _CMAN_TIMER_H
@@ -12,13 +12,13 @@
 #include <linux/types.h>
 
 /**
- * struct cman_ticker - who wants to be called, and how often
- * @tick: softirq context, on any CPU; takes its own lock. @late_ms: how much
- *	  longer than a period ago the one before was.
- * @period_ns: between two calls
- * @due_ns: when the next is; whoever moves it forward makes the call
- * @last_ns: when the last was
- * @node: in the list of tickers
+ * struct cman_ticker - a periodic callback
+ * @tick: called in softirq context on any CPU, and must do its own locking. @late_ms is the amount
+ *        by which the interval since the previous call exceeded the period.
+ * @period_ns: interval between calls
+ * @due_ns: time of the next call; the CPU that advances this value makes the call
+ * @last_ns: time of the previous call
+ * @node: entry in the list of tickers
  */
 struct cman_ticker {
 	void (*tick)(struct cman_ticker *ticker, u32 late_ms);
@@ -28,23 +28,23 @@ struct cman_ticker {
 	struct list_head node;
 };
 
-/* Process context, may sleep. After cman_ticker_del() no tick comes. */
+/*
+ * Both functions may sleep. Set @tick and @period_ns before adding a ticker; adding can fail with a
+ * CPU hotplug error. No callback runs after cman_ticker_del() has returned.
+ */
 int cman_ticker_add(struct cman_ticker *ticker);
 void cman_ticker_del(struct cman_ticker *ticker);
 
-/* NULL, or why a busy machine can stop this clock after all. Any context. */
+/* Return NULL, or the kernel feature that allows CPU load to block the timer. Any context. */
 const char *cman_timer_degraded(void);
 
-void cman_progress_touch(void);		/* process context: it lives */
+void cman_progress_touch(void);		/* records progress; process context */
 void cman_progress_stop(void);
 
-/*
- * Asks for a sign of life, and says how long ago the last one came. Softirq
- * context, from each tick.
- */
+/* Queue the progress work and return the time since it last ran. Called from each tick. */
 u32 cman_progress_age_ms(void);
 
-/* For what is neither ordered nor urgent, and must not need memory. */
+/* Workqueue for unordered background work that must make progress when memory is low. */
 extern struct workqueue_struct *cman_wq;
 
 #if IS_ENABLED(CONFIG_KUNIT)

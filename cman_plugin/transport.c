@@ -1,22 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * UDP sockets of the kernel's own, used at the two places where nothing waits
- * for a process: receive in the encapsulation hook, transmit straight into IP.
+ * The UDP transport. It uses kernel sockets without depending on any process: packets are received
+ * in the encapsulation hook and are transmitted directly to the IP layer.
  *
- * The sockets are bound to every address unless told otherwise, and each
- * packet looks its route up or finds it in the peer's cache, which the routing
- * code invalidates: interfaces and addresses may come and go. Packets leave from the
- * address that peers= has for this node, as long as it is on this machine: others look
- * for the node there, and a program that serves the cluster, like the DLM, knows no other.
+ * The sockets are bound to the wildcard address unless bind= is given. Routes are cached per peer
+ * and invalidated by the routing code, so interfaces and addresses may change at any time. Packets
+ * are sent from the local node's nodelist address as long as that address is configured on this
+ * host, because other nodes and services such as the DLM know the node only by that address.
  *
- * Received buffers may be shared, cloned or scattered, and their content is
- * anybody's: they are copied once, into a buffer of this CPU, and only the
- * copy is looked at.
+ * Received skbs may be shared, cloned or nonlinear, and their contents are untrusted. Each is
+ * copied once into a per-CPU buffer, and only the copy is parsed.
  *
- * Locking: none of its own. Send and the path functions are serialised by the
- * caller with BHs disabled; receive runs in softirq context on any CPU. The
- * pool's own lock makes refill safe beside them. Close waits until no receive
- * runs any more.
+ * Locking: the caller serializes sending and the path functions, with BHs disabled. Reception runs
+ * in softirq context on any CPU. The buffer pool has its own lock, so it can be refilled
+ * concurrently.
  */
 #include <kunit/visibility.h>
 #include <linux/net.h>
@@ -34,34 +31,26 @@
 #include "transport.h"
 
 /*
- * When memory is short there is so much for each peer, refilled as soon as a
- * round of heartbeats is gone; half of it is for nothing but heartbeats. They
- * may take the last of the kernel's memory as well: others fence a silent node.
+ * Size of the emergency buffer pool, in buffers per node. The pool is refilled once one round of
+ * heartbeats has been used, and half of it is reserved for heartbeats. Heartbeats may also use the
+ * kernel's memory reserves, because a silent node gets fenced.
  */
 #define POOL_ROUNDS	6
 #define POOL_KEPT_ROUNDS	3
 /* DSCP CS6, network control. */
 #define CMAN_TOS	0xc0
-#define CMAN_ENCAP_TYPE	1	/* any but 0: there is a hook */
+#define CMAN_ENCAP_TYPE	1	/* any nonzero value enables the encapsulation hook */
 #define CMAN_HEADROOM	(LL_MAX_HEADER + sizeof(struct ipv6hdr) + \
 			 sizeof(struct udphdr))
 
 static u8 __percpu *cman_rx_buffers;
 
-/**
- * cman_transport_init() - allocate what all instances share
- *
- * Return: 0 or -ENOMEM.
- */
 int cman_transport_init(void)
 {
 	cman_rx_buffers = __alloc_percpu(CMAN_PACKET_MAX, sizeof(u64));
 	return cman_rx_buffers ? 0 : -ENOMEM;
 }
 
-/**
- * cman_transport_exit() - undo cman_transport_init(); no transport is open
- */
 void cman_transport_exit(void)
 {
 	free_percpu(cman_rx_buffers);
@@ -101,7 +90,7 @@ static enum cman_drop copy_out(const struct sk_buff *skb, u8 *buffer, size_t *le
 	return CMAN_DROP_NONE;
 }
 
-/* Softirq context; owns @skb, which begins with the UDP header. */
+/* Runs in softirq context and consumes @skb, whose data starts at the UDP header. */
 static int cman_encap_rcv(struct sock *sk, struct sk_buff *skb)
 {
 	struct cman_transport *transport = rcu_dereference_sk_user_data(sk);
@@ -179,16 +168,15 @@ static bool wants_family(const struct cman_join_opts *opts, sa_family_t family)
 }
 
 /**
- * cman_transport_open() - bind, and receive from now on
- * @transport: zeroed but for its callbacks
- * @net: where; must outlive the transport
- * @opts: port, bind address, and which families the peers use
+ * cman_transport_open() - bind the sockets and start receiving
+ * @transport: zeroed except for its callbacks
+ * @net: network namespace, which must outlive the transport
+ * @opts: provides the port, the bind address and the peers' address families
  *
- * When it fails, one socket may be open: close it all the same.
+ * Call cman_transport_close() even on failure, because one socket may be open.
  *
- * Context: process context, may sleep.
- * Return: 0, -EADDRINUSE, -EADDRNOTAVAIL, -EAFNOSUPPORT, -EPFNOSUPPORT,
- * -ENOMEM.
+ * Context: Process context. May sleep.
+ * Return: 0, -EADDRINUSE, -EADDRNOTAVAIL, -EAFNOSUPPORT, -EPFNOSUPPORT or -ENOMEM.
  */
 int cman_transport_open(struct cman_transport *transport, struct net *net,
 			const struct cman_join_opts *opts)
@@ -213,11 +201,8 @@ int cman_transport_open(struct cman_transport *transport, struct net *net,
 	return err;
 }
 
-/**
- * cman_transport_close() - no receive runs or comes when this returns
- * @transport: nobody sends on it any more
- *
- * Context: process context, may sleep.
+/*
+ * Close the sockets and wait for running receive callbacks. Sending must have stopped. May sleep.
  */
 void cman_transport_close(struct cman_transport *transport)
 {
@@ -225,7 +210,7 @@ void cman_transport_close(struct cman_transport *transport)
 	close_socket(transport->sock6);
 	transport->sock4 = NULL;
 	transport->sock6 = NULL;
-	/* A hook that still ran held on to nothing but an RCU section. */
+	/* The encapsulation hook runs in an RCU read-side critical section. */
 	synchronize_rcu();
 	skb_queue_purge(&transport->pool);
 }
@@ -240,12 +225,7 @@ static struct sk_buff *new_skb(size_t len, gfp_t gfp)
 	return skb;
 }
 
-/**
- * cman_transport_refill() - fill the pool for the next shortage
- * @transport: with it or without
- *
- * Context: process context, may sleep.
- */
+/* Fill the emergency buffer pool. May sleep. */
 void cman_transport_refill(struct cman_transport *transport)
 {
 	struct sk_buff *skb;
@@ -259,19 +239,13 @@ void cman_transport_refill(struct cman_transport *transport)
 	}
 }
 
-/**
- * cman_transport_needs_refill() - is a refill due
- * @transport: whose pool
- *
- * Context: any.
- */
 bool cman_transport_needs_refill(const struct cman_transport *transport)
 {
 	return skb_queue_len_lockless(&transport->pool) <
 	       (POOL_ROUNDS - 1) * READ_ONCE(transport->nr_nodes);
 }
 
-/* Out of the pool, if it is not kept for something else. */
+/* Take a buffer from the pool. Only heartbeats may use the reserved half. */
 VISIBLE_IF_KUNIT struct sk_buff *
 cman_transport_pool_get(struct cman_transport *transport, bool heartbeat)
 {
@@ -282,14 +256,9 @@ cman_transport_pool_get(struct cman_transport *transport, bool heartbeat)
 	return skb_dequeue(&transport->pool);
 }
 
-/**
- * cman_transport_alloc() - an empty buffer for one datagram
- * @transport: whose pool to fall back on
- * @len: what it must have room for
- * @heartbeat: it is one, and may have the last buffer
- *
- * Context: BHs disabled.
- * Return: the buffer, or NULL.
+/*
+ * Allocate an skb for @len bytes, falling back to the pool. Call with BHs disabled. May return
+ * NULL.
  */
 struct sk_buff *cman_transport_alloc(struct cman_transport *transport,
 				     size_t len, bool heartbeat)
@@ -302,7 +271,7 @@ struct sk_buff *cman_transport_alloc(struct cman_transport *transport,
 	return skb;
 }
 
-/* Any address: the route says. */
+/* Return the source address. INADDR_ANY leaves the choice to the route lookup. */
 static __be32 source4(const struct cman_transport *transport)
 {
 	const union cman_addr *conf_addr = &transport->conf_addr;
@@ -383,15 +352,10 @@ static int send6(struct cman_transport *transport, struct cman_path *path,
 }
 #endif
 
-/**
- * cman_transport_send() - one datagram to one peer
- * @transport: open
- * @path: to whom
- * @skb: from cman_transport_alloc(), with the datagram in it; consumed
- *
- * Context: BHs disabled, one caller at a time.
- * Return: 0 when it was handed to IP, -EAFNOSUPPORT no socket of the peer's
- * family, or what the route lookup says.
+/*
+ * Send one datagram and consume @skb, which is from cman_transport_alloc(). Returns 0 once the
+ * packet is passed to IP, -EAFNOSUPPORT if there is no socket for the peer's address family, or a
+ * routing error.
  */
 int cman_transport_send(struct cman_transport *transport,
 			struct cman_path *path, struct sk_buff *skb)
@@ -400,7 +364,7 @@ int cman_transport_send(struct cman_transport *transport,
 	int err = -EAFNOSUPPORT;
 
 	skb->priority = TC_PRIO_CONTROL;
-	/* A peer that is heard need not be looked for on the link again. */
+	/* Confirm the neighbour entry of a peer that is sending, to avoid needless ARP or ND. */
 	skb_set_dst_pending_confirm(skb, READ_ONCE(path->rx_seen));
 	WRITE_ONCE(path->rx_seen, false);
 	if (v6 && transport->sock6)
@@ -412,13 +376,9 @@ int cman_transport_send(struct cman_transport *transport,
 	return err;
 }
 
-/**
- * cman_path_set() - send to this address from now on
- * @path: zeroed before its first use
- * @addr: copied
- * @gfp: for the cache of routes; without it each packet looks its route up
- *
- * Context: as @gfp; serialised with cman_transport_send().
+/*
+ * Set the destination of a path, which must be zeroed before its first use. If the route cache
+ * cannot be allocated with @gfp, every packet needs a route lookup.
  */
 void cman_path_set(struct cman_path *path, const union cman_addr *addr,
 		   gfp_t gfp)
@@ -429,12 +389,7 @@ void cman_path_set(struct cman_path *path, const union cman_addr *addr,
 	dst_cache_reset(&path->cache);
 }
 
-/**
- * cman_path_clear() - forget the address and let go of the route
- * @path: zeroed, or in use until now
- *
- * Context: any; nobody sends on the path.
- */
+/* Release the cached route and reset the path, which must no longer be in use. */
 void cman_path_clear(struct cman_path *path)
 {
 	dst_cache_destroy(&path->cache);

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/*
- * Datagrams in and out of one cluster instance, in its network namespace.
- */
+/* The UDP transport of one engine, in the cluster's network namespace. */
 #ifndef _CMAN_TRANSPORT_H
 #define _CMAN_TRANSPORT_H
 
@@ -14,36 +12,35 @@
 struct net;
 struct socket;
 
-/* The way to a peer; serialised like sending to it. */
+/* A destination address and its cached route. Accesses are serialized with sending. */
 struct cman_path {
-	union cman_addr addr;		/* sa_family 0: nobody knows */
+	union cman_addr addr;		/* sa_family is 0 if the address is unknown */
 	struct dst_cache cache;
-	bool rx_seen;			/* since the last packet to it; no lock */
+	bool rx_seen;			/* received a packet since the last send; lockless */
 };
 
 struct cman_transport {
-	struct net *net;		/* no reference: see the namespace's exit */
+	struct net *net;		/* not referenced; clusters are left on netns exit */
 	struct socket *sock4;
 	struct socket *sock6;
 	__be16 port;
 	union cman_addr bind;
-	union cman_addr conf_addr;	/* of this node, as the table has it; like sending */
-	struct sk_buff_head pool;	/* for when memory is short */
-	u32 nr_nodes;			/* buffers for a heartbeat to all; no lock */
+	union cman_addr conf_addr;	/* local nodelist address; serialized with sending */
+	struct sk_buff_head pool;	/* emergency buffers for when memory is low */
+	u32 nr_nodes;			/* determines the size of @pool; lockless */
 	/*
-	 * Softirq context, BHs disabled. @to is the local address that the
-	 * sender used. @data is this CPU's alone, may be written, and holds
-	 * until the return.
+	 * Called in softirq context. @to is the local address that the packet was sent to. @data is
+	 * a writable per-CPU buffer that is valid until the callback returns.
 	 */
 	void (*receive)(struct cman_transport *transport,
 			const union cman_addr *from, const union cman_addr *to,
 			u8 *data, size_t len);
-	/* The same, for what has no bearable size or source. */
+	/* Called instead of @receive if a packet has an invalid size or cannot be copied. */
 	void (*receive_bad)(struct cman_transport *transport,
 			    enum cman_drop drop);
 };
 
-/* Once for the module: the buffers in which packets are looked at. */
+/* Allocate and free the per-CPU receive buffers, which all transports share. */
 int cman_transport_init(void);
 void cman_transport_exit(void);
 

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The one work item that tells the core, in order, what the state machine
- * decided. It takes one action at a time out of the queue, under engine.lock,
- * and acts on its copy without any lock; the core may take its time.
+ * The work item that delivers the state machine's actions to the core, in order. It dequeues one
+ * action at a time under engine->lock and processes a copy without any lock, so the core may sleep.
  */
 #include <linux/ktime.h>
 #include <linux/log2.h>
@@ -11,7 +10,7 @@
 #include "engine.h"
 #include "upcall.h"
 
-/* The next action and what belongs to it, out of the queue. */
+/* Copy the next action and its payload out of the queue. Returns false if there is none. */
 static bool dequeue_action(struct cman_engine *engine)
 {
 	struct cman_action *action = &engine->action;
@@ -31,9 +30,9 @@ static bool dequeue_action(struct cman_engine *engine)
 }
 
 /*
- * The core and the state machine disagree, and only one of them is right. The
- * others see this node fall silent, and will act on it. So every listener that
- * needs quorum stops, and a member freezes; a node that joins does not become one.
+ * Stop the engine because the core and the state machine are inconsistent. The other nodes will see
+ * the heartbeats stop and treat this node as failed. A member therefore loses quorum and is
+ * suspended, and a join in progress fails.
  */
 static void engine_halt(struct cman_engine *engine, const char *reason, int err)
 {
@@ -51,7 +50,7 @@ static void engine_halt(struct cman_engine *engine, const char *reason, int err)
 	complete_all(&engine->left);
 }
 
-/* The port is this provider's, and means nothing to others. */
+/* Clear the port, which is specific to cman and meaningless to users of the view. */
 static void fill_addresses(struct cman_engine *engine, struct cman_view *view)
 {
 	union cman_addr addr;
@@ -105,7 +104,7 @@ static void deliver_msg(struct cman_engine *engine)
 	err = vcs_deliver_msg(engine->cluster, &engine->uuid,
 			      action->agreed.generation, action->agreed.from,
 			      engine->payload.data, action->agreed.len);
-	/* A record that the core cannot read is void on every node alike. */
+	/* A message that the core cannot parse is ignored on all nodes alike. */
 	if (err && err != -ESHUTDOWN)
 		vcs_log(engine->cluster, VCS_LOG_PROVIDER, action->agreed.from,
 			0, "the core refused a record (%d)", err);
@@ -166,7 +165,7 @@ static void report_join_refused(struct cman_engine *engine)
 	complete_all(&engine->left);
 }
 
-/* A mistake that shows now says more than what it leads to. False: none does. */
+/* An active mismatch explains a wait better than its symptoms. Returns false if there is none. */
 static bool format_mismatch(struct cman_engine *engine, char *text, size_t len)
 {
 	const struct cman_action *action = &engine->action;
@@ -204,7 +203,7 @@ static void report_waiting(struct cman_engine *engine)
 	vcs_report_waiting(engine->cluster, reason);
 }
 
-/* What is said over and over is written the 1st, 2nd, 4th, 8th time. */
+/* Log a repeated message only on its 1st, 2nd, 4th, 8th, ... occurrence. */
 static void write_log(struct cman_engine *engine)
 {
 	const struct cman_action *action = &engine->action;

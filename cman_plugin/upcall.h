@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The ordered work that tells the core what the state machine has decided. */
+/* The work item that delivers the state machine's actions to the core. */
 #ifndef _CMAN_UPCALL_H
 #define _CMAN_UPCALL_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* What differs between the kernels that the module is built for. */
+/* Compatibility wrappers for the kernel versions that the module supports. */
 #ifndef RESERVE_COMPAT_H
 #define RESERVE_COMPAT_H
 
@@ -16,7 +16,9 @@
 #define RESERVE_ADD_DEV_ARGS	struct device *dev
 #endif
 
-/* One try, which passes while other I/O is held. */
+/*
+ * Send a command once, without retries. The command bypasses a queue that is blocked to other I/O.
+ */
 static inline int reserve_scsi_execute(struct scsi_device *sdev, const u8 *cdb, bool writes,
 				       void *data, size_t len, struct scsi_sense_hdr *sense,
 				       int timeout, int *resid)
@@ -35,7 +37,7 @@ static inline int reserve_scsi_execute(struct scsi_device *sdev, const u8 *cdb, 
 #endif
 }
 
-/* Waits for all requests that have entered the queue. */
+/* Wait until all requests that have entered the queue have completed. */
 static inline void reserve_drain_queue(struct request_queue *queue)
 {
 #if LINUX_VERSION_CODE < KERNEL_VERSION(6, 14, 0)

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * A guard begins when its node has become a member. After a clean leave it ends. After any other
- * end the others may yet fence the node, and call it off: so the guard stays and keeps the lease,
- * until the machine restarts or the node is a member again. It holds the module meanwhile.
+ * Creation and teardown of reservation contexts.
+ *
+ * A context is created when the local node becomes a member, and is destroyed after a clean leave.
+ * If the membership ends in a failure, the other nodes may still fence this node and rely on its
+ * lease. The context then remains and keeps enforcing the lease until the node reboots or rejoins.
+ * Each context holds a module reference.
  */
 #include <linux/module.h>
 #include <linux/slab.h>
@@ -22,7 +25,7 @@ static int disk_cmp_name(const void *a, const void *b)
 	return strcmp(first->name, second->name);
 }
 
-/* NULL, or what is wrong with @names. */
+/* Parse the "+"-separated disk list in @names. Returns NULL on success, or an error message. */
 static const char *ctx_parse_disks(struct reserve_ctx *ctx, const char *names)
 {
 	struct reserve_disk *disk;
@@ -45,7 +48,7 @@ static const char *ctx_parse_disks(struct reserve_ctx *ctx, const char *names)
 	return NULL;
 }
 
-/* NULL, and @reason. */
+/* On failure, returns NULL and sets @reason. */
 static struct reserve_ctx *ctx_alloc(const struct vcs_unfence *unfence, const char **reason)
 {
 	struct reserve_ctx *ctx;
@@ -74,7 +77,7 @@ static struct reserve_ctx *ctx_alloc(const struct vcs_unfence *unfence, const ch
 	return NULL;
 }
 
-/* The caller puts it. */
+/* Unlink the context and stop its paths. The caller must drop the list's reference. */
 static void ctx_kill_locked(struct reserve_ctx *ctx, enum reserve_ctx_state state)
 {
 	struct reserve_disk *disk;
@@ -85,7 +88,7 @@ static void ctx_kill_locked(struct reserve_ctx *ctx, enum reserve_ctx_state stat
 		reserve_disk_wake_locked(disk);
 }
 
-/* The node is a member again, so its earlier incarnation is settled. */
+/* The node has rejoined, so its previous incarnation no longer needs a fence or a lease. */
 static struct reserve_ctx *ctx_kill_previous_locked(const char *cluster)
 {
 	struct reserve_ctx *ctx;
@@ -156,7 +159,7 @@ void reserve_unfence_end(struct vcs_unfence *unfence, enum vcs_unfence_end how)
 	mutex_lock(&reserve_lock);
 	ctx->unfence = NULL;
 	ctx->state = RESERVE_CTX_LEASE_ONLY;
-	/* One that was never armed has been in no group. */
+	/* A node that was never unfenced has not joined any group, so it needs no lease. */
 	keep_lease = how == VCS_UNFENCE_END_FAILED && ctx->unfenced;
 	if (!keep_lease) {
 		ctx->freed = &freed;
@@ -172,7 +175,10 @@ void reserve_unfence_end(struct vcs_unfence *unfence, enum vcs_unfence_end how)
 	}
 	reserve_ctx_put(ctx);
 
-	/* A dead path may take minutes. Until it has ended, the guard is there. */
+	/*
+	 * A dead path can take minutes to time out, and it holds a reference on the context until
+	 * then.
+	 */
 	wait_for_completion_timeout(&freed, msecs_to_jiffies(TEARDOWN_TIMEOUT_MS));
 	mutex_lock(&reserve_lock);
 	if (!completion_done(&freed))

@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * A request of the switch becomes a cut (cut.h), on which all paths work at once. Each path reads
- * the keys before it preempts, so the one that preempts has just answered. One work answers the
- * switch: when the cut is done or has failed. If a cut is not enough, it waits out the lease first.
+ * Fencing of other nodes. Each fence request from the core drives a preempt state machine (see
+ * preempt.h), on which the workers of all paths operate concurrently. A path reads the keys before
+ * it preempts, so the preempt is sent on a path that has just responded.
+ *
+ * A single work item completes the requests once the preempt has succeeded or failed. If a request
+ * needs the victim to be powered off, the work item first waits for the victim's lease to expire.
  */
 #include "fence.h"
 #include "lease.h"
 #include "path.h"
 
-/* If its disks do not answer, another node may have better luck. */
+/* Fail the request if the disks do not respond in this time, so that another node can try. */
 #define READ_KEYS_TIMEOUT_MS	2000
-/* Of two nodes that cut each other off, one goes first by so much: else both could lose. */
+/* In a fence race, one node waits this long. Otherwise both nodes could lose. */
 #define FENCE_DELAY_MAX_MS	300
 
 static void fence_poll_workfn(struct work_struct *work);
@@ -47,14 +50,14 @@ int reserve_fence_step_relock(struct reserve_path *path)
 		err = reserve_path_read_keys_relock(path);
 		key = err ? 0 : reserve_keys_find(path->keys, ctx->key, fence->nodeid,
 						  fence->incarnation);
-		/* After the end of the request the key may be that of a new member. */
+		/* If the request has ended meanwhile, the key may belong to a new member. */
 		if (!err && fence->request && fence->request->id == request &&
 		    reserve_preempt_keys_read(&fence->preempt, disk, key)) {
 			bool was_aborted = fence->preempt.disks[disk].aborted;
 
 			err = reserve_path_preempt_relock(path, key);
 			reserve_preempt_cmd_done(&fence->preempt, disk, !err);
-			/* A disk that says yes and keeps the key is not asked without a pause. */
+			/* Back off if the disk acknowledges the preempt but keeps the key. */
 			err = err ?: was_aborted ? -EAGAIN : 0;
 		}
 		fence->users--;
@@ -101,7 +104,10 @@ static void fence_fail_locked(struct reserve_ctx *ctx, struct reserve_fence *fen
 		       reserve_key_nr_disks(disks->key), ctx->nr_disks);
 }
 
-/* R6. Each request counts anew: between two the majority may have vouched for the node. */
+/*
+ * R6. The lease wait restarts with each request, because the majority may have renewed the victim's
+ * lease between two requests.
+ */
 static void fence_report_preempted_locked(struct reserve_fence *fence, u64 now)
 {
 	u64 key = reserve_preempt_victim_key(&fence->preempt);
@@ -122,7 +128,9 @@ static void fence_report_preempted_locked(struct reserve_fence *fence, u64 now)
 	}
 }
 
-/* When to look again; 0: when a path has taken a step. */
+/*
+ * Return the time of the next poll, or 0 if polling is needed only after a path has made progress.
+ */
 static u64 fence_poll_locked(struct reserve_ctx *ctx, struct reserve_fence *fence, u64 now)
 {
 	struct reserve_disk *disk;
@@ -146,7 +154,7 @@ static u64 fence_poll_locked(struct reserve_ctx *ctx, struct reserve_fence *fenc
 	return found ? 0 : fence->start_ms + READ_KEYS_TIMEOUT_MS;
 }
 
-/* The timer wheel may be late by an eighth, so a long wait is taken in parts. */
+/* The timer wheel can be late by one eighth of a delay, so split long waits. */
 #define WAIT_MAX_MS	200
 
 static void fence_poll_workfn(struct work_struct *work)
@@ -170,14 +178,17 @@ static void fence_poll_workfn(struct work_struct *work)
 	mutex_unlock(&reserve_lock);
 }
 
-/* That of the same incarnation, or the one that has been idle for longest; NULL: all are busy. */
+/*
+ * Return the slot that is already used for this incarnation, or else reinitialize the slot that has
+ * been idle longest. Returns NULL if no slot is available.
+ */
 static struct reserve_fence *fence_get_slot_locked(struct reserve_ctx *ctx,
 						   const struct vcs_fence_request *request)
 {
 	struct reserve_fence *fence, *oldest = NULL;
 
 	reserve_for_each_fence(fence, ctx) {
-		/* Incarnation 0 may mean more incarnations than it did the last time. */
+		/* Do not reuse a slot for incarnation 0 ("any"), which may now cover newer ones. */
 		if (request->incarnation && fence->incarnation == request->incarnation &&
 		    fence->nodeid == request->nodeid)
 			return fence->request ? NULL : fence;

@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Fences of other nodes; see fence.c. */
+/* Fencing of other nodes by preempting their reservation keys. */
 #ifndef RESERVE_FENCE_H
 #define RESERVE_FENCE_H
 
 #include "reserve.h"
 
-/* Ops of the method. */
+/* Callbacks of struct vcs_fence_method. */
 int reserve_fence_begin(struct vcs_fence_request *request);
 void reserve_fence_cancel(struct vcs_fence_request *request);
 bool reserve_fence_ready(struct vcs_cluster *cluster);
 
-/* One step on a path that has the key. 0; -ENODATA none is due; else it has failed. */
+/*
+ * Take the next fencing step on a verified path. Returns 0, -ENODATA if idle, or a command's error.
+ */
 int reserve_fence_step_relock(struct reserve_path *path);
 void reserve_fence_stop(void);
 

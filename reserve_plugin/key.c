@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See key.h. Pure. */
+/* Encoding and classification of reservation keys. This file does no I/O and takes no locks. */
 #include <linux/string.h>
 #include <vcs_fnv.h>
 

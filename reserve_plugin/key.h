@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The key that a node registers on each of its disks. It says all that another node has to know to
- * fence this one, so no file and no daemon has to. As sg_persist prints it:
+ * The reservation key that a node registers on each of its disks. The key encodes everything that
+ * another node needs in order to fence its owner, so no configuration file or daemon is involved.
+ * As printed by sg_persist:
  *
- *	0x 9d2e 0003 82 5a1 7c4
- *	   |    |    |  |   the incarnation, in short
- *	   |    |    |  the machine, in short
- *	   |    |    0x80: the node keeps the lease; the rest: on how many disks it registers
- *	   |    the nodeid
- *	   the name of the cluster, in short; never 0
- *
- * Pure.
+ * 	0x 9d2e 0003 82 5a1 7c4
+ * 	   |    |    |  |   low bits of the incarnation
+ * 	   |    |    |  hash of the machine ID
+ * 	   |    |    0x80: a watchdog enforces the lease; other bits: number of disks
+ * 	   |    node ID
+ * 	   hash of the cluster name, never 0
  */
 #ifndef RESERVE_KEY_H
 #define RESERVE_KEY_H
@@ -27,25 +26,25 @@
 #define RESERVE_KEY_MACHINE	GENMASK_ULL(23, 12)
 #define RESERVE_KEY_INCARNATION	GENMASK_ULL(11, 0)
 
-/* Found in place of a key: a node has several. */
+/* Returned instead of a key if a node has registered several different keys. */
 #define RESERVE_KEY_MULTIPLE	U64_MAX
 
 #define RESERVE_NODEID_MAX	0xffff
 #define RESERVE_DISKS_MAX	127
-#define RESERVE_KEYS_MAX	511	/* of one disk: a page, with the header of READ KEYS */
+#define RESERVE_KEYS_MAX	511	/* per disk: the READ KEYS data fits into one page */
 
-/* What a disk lists: a key once for each path that has registered it. */
+/* The keys registered on a disk. A key is listed once for each path that has registered it. */
 struct reserve_keys {
 	u32 nr;
 	u64 keys[RESERVE_KEYS_MAX];
 };
 
-/* Whose a key is, as the node with another key sees it. */
+/* The owner of a key, relative to the local node. */
 enum reserve_key_origin {
 	RESERVE_ORIGIN_SELF,
-	RESERVE_ORIGIN_STALE,		/* this machine had it before */
-	RESERVE_ORIGIN_PEER,		/* another node of a cluster of this name */
-	RESERVE_ORIGIN_DUPLICATE,	/* another machine with this name and nodeid */
+	RESERVE_ORIGIN_STALE,		/* an earlier incarnation on this host */
+	RESERVE_ORIGIN_PEER,		/* another node of a cluster with the same name */
+	RESERVE_ORIGIN_DUPLICATE,	/* another host with the same cluster name and node ID */
 	RESERVE_ORIGIN_FOREIGN,
 };
 
@@ -72,7 +71,10 @@ static inline u32 reserve_key_nr_disks(u64 key)
 u64 reserve_key_make(const struct reserve_key_fields *fields);
 enum reserve_key_origin reserve_key_classify(u64 own, u64 key);
 bool reserve_keys_contain(const struct reserve_keys *keys, u64 key);
-/* That of a node in the cluster of @own, with @incarnation 0 of any. 0: none. */
+/*
+ * Return the key of node @nodeid in the same cluster as the key @own, or 0 if there is none. An
+ * @incarnation of 0 matches any incarnation.
+ */
 u64 reserve_keys_find(const struct reserve_keys *keys, u64 own, u32 nodeid, u64 incarnation);
 
 #endif

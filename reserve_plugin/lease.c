@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * See lease.h. Only a process can set the timeout of a watchdog, and allow that it stops. So vcsctl
- * opens it, and hands it over by writing its descriptor to the parameter "watchdog". From then on
- * no process is needed, and no other can open it.
+ * Renewal and enforcement of the lease. The timeline is described in lease.h.
+ *
+ * Only user space can set a watchdog's timeout and allow the watchdog to be stopped. vcsctl
+ * therefore opens the device and hands it over by writing the file descriptor to the module
+ * parameter "watchdog". From then on no process is needed, and no other process can open the
+ * device.
  */
 #include <linux/file.h>
 #include <linux/fs.h>
@@ -15,11 +18,11 @@
 #include "worker.h"
 
 #define TICK_MS		500
-/* A question has had its time. */
+/* A disk counts as unresponsive if a probe has been pending for this long. */
 #define PROBE_TIMEOUT_MS	(TICK_MS / 2)
 
-static struct file *watchdog;			/* reserve_lock */
-static struct workqueue_struct *lease_wq;	/* no command waits on it */
+static struct file *watchdog;			/* protected by reserve_lock */
+static struct workqueue_struct *lease_wq;	/* never blocked by a disk command */
 
 static void lease_tick(struct work_struct *work);
 static DECLARE_DELAYED_WORK(lease_work, lease_tick);
@@ -29,7 +32,7 @@ static int watchdog_ping(struct file *file)
 	return file->f_op->unlocked_ioctl(file, WDIOC_KEEPALIVE, 0);
 }
 
-/* An array has other work than questions: one disk a tick, in turn, as long as all answer. */
+/* Limit the load on the array: probe one disk per tick, round robin, as long as all respond. */
 static void lease_probe_disks_locked(struct reserve_ctx *ctx)
 {
 	bool all = reserve_now_ms() - ctx->disk_renewed_ms > TICK_MS + PROBE_TIMEOUT_MS;
@@ -49,7 +52,9 @@ static void lease_renew_by_quorum_locked(struct reserve_ctx *ctx)
 	ctx->quorum_renewed_ms = vcs_fence_renew_lease(ctx->unfence, silent_ms);
 }
 
-/* The others can fence the node from then on, though a path may still keep it from being armed. */
+/*
+ * From this point other nodes can fence this node, even if a pending path still delays unfencing.
+ */
 static bool ctx_registered_on_all_disks(const struct reserve_ctx *ctx)
 {
 	const struct reserve_disk *disk;
@@ -65,7 +70,7 @@ static bool lease_is_binding(const struct reserve_ctx *ctx)
 	return (ctx->key & RESERVE_KEY_LEASE) && ctx_registered_on_all_disks(ctx);
 }
 
-/* May the watchdog be fed? */
+/* Reboot if the lease has expired. Returns true if the watchdog may be pinged. */
 static bool lease_enforce_locked(const struct reserve_ctx *ctx)
 {
 	u64 age_ms = reserve_now_ms() - max(ctx->disk_renewed_ms, ctx->quorum_renewed_ms);
@@ -90,7 +95,7 @@ static void lease_tick(struct work_struct *work)
 		reserve_scan_if_needed_locked(ctx);
 		reserve_report_status_locked(ctx);
 	}
-	/* Nothing that sleeps comes between the look at the clock and the watchdog. */
+	/* Nothing may sleep between reading the clock and pinging the watchdog. */
 	list_for_each_entry(ctx, &reserve_contexts, node)
 		may_ping &= lease_enforce_locked(ctx);
 	if (may_ping && watchdog && watchdog_ping(watchdog))
@@ -139,7 +144,7 @@ static int watchdog_param_set(const char *text, const struct kernel_param *param
 	unsigned int fd;
 	int err;
 
-	/* Not as an option of modprobe. */
+	/* The parameter cannot be set at module load time. */
 	if (!lease_wq || kstrtouint(text, 10, &fd))
 		return -EINVAL;
 	if (!capable(CAP_SYS_BOOT))
@@ -175,7 +180,7 @@ int reserve_lease_init(void)
 
 void reserve_lease_exit(void)
 {
-	/* The parameter outlives the module's exit. */
+	/* The parameter can still be written while the module exits. */
 	kernel_param_lock(THIS_MODULE);
 	mutex_lock(&reserve_lock);
 	reserve_lease_release_watchdog_locked();

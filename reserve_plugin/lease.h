@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * R6. A node with a watchdog promises, by a bit of its key, to be off RESERVE_OFF_MS after its key
- * was taken. The lease runs from the last question that a disk, or the majority, has answered:
+ * R6. A node with a watchdog sets a bit in its key to guarantee that it has stopped RESERVE_OFF_MS
+ * after the key was preempted. The lease starts when the last probe that a disk or the majority
+ * confirmed was sent:
  *
- *	0	the question is sent; the fence comes later, or the answer would have been "no"
- *	1.5 s	the watchdog is fed for the last time
- *	7 s	the kernel restarts the machine, if it can
- *	8.5 s	the watchdog resets it
- *	9.5 s	the others call it off
+ * 	0	the probe is sent; it succeeds, so any fence happens later
+ * 	1.5 s	the watchdog is pinged for the last time
+ * 	7 s	the kernel reboots the node, if it is still able to
+ * 	8.5 s	the watchdog resets the node
+ * 	9.5 s	the other nodes consider the node powered off
  */
 #ifndef RESERVE_LEASE_H
 #define RESERVE_LEASE_H
@@ -21,9 +22,9 @@
 #define RESERVE_OFF_MS		(RESERVE_FRESH_MS + RESERVE_LEASE_MS + 1000)
 
 bool reserve_lease_has_watchdog_locked(void);
-/* There is a guard, and its lease begins. */
+/* Start the periodic lease work, unless it is already queued. */
 void reserve_lease_schedule(void);
-/* A guard has ended. After the last one the watchdog stops. */
+/* Close the watchdog if no context is left. */
 void reserve_lease_release_watchdog_locked(void);
 int reserve_lease_init(void);
 void reserve_lease_exit(void);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The fence method "reserve": the survivors cut a node off from its disks by persistent
- * reservations, and a lease says when it is off. Begin with reserve.h.
+ * The fence method "reserve". Surviving nodes revoke a failed node's access to the shared disks
+ * with persistent reservations, and a watchdog-backed lease determines when the failed node has
+ * stopped. See reserve.h for an overview of the data structures.
  */
 #include <linux/module.h>
 #include <vcs_version.h>
@@ -30,7 +31,7 @@ static int __init reserve_init(void)
 {
 	int err;
 
-	/* Each path may wait for its disk at the same time. */
+	/* The workers of all paths may be blocked on their disks at the same time. */
 	reserve_wq = alloc_workqueue("vcs_reserve", WQ_UNBOUND | WQ_MEM_RECLAIM | WQ_HIGHPRI,
 				     WQ_MAX_ACTIVE);
 	if (!reserve_wq)

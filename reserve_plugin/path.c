@@ -9,11 +9,11 @@
 
 #include "path.h"
 
-DEFINE_MUTEX(reserve_lock);	/* see reserve.h */
+DEFINE_MUTEX(reserve_lock);	/* protects all contexts, disks and paths */
 LIST_HEAD(reserve_contexts);
 struct workqueue_struct *reserve_wq;
 
-/* One command of the transport. */
+/* Run one transport command with reserve_lock dropped. */
 #define call_unlocked(command)			\
 ({						\
 	int __err;				\
@@ -78,7 +78,7 @@ void reserve_path_block_locked(struct reserve_path *path, bool block)
 
 int reserve_path_read_keys_relock(struct reserve_path *path)
 {
-	/* A slow path may bring a list from before another one has registered. */
+	/* Sample first: a slow path may return a key list from before another path registered. */
 	bool was_unfenced = path->disk->unfenced;
 	int err = call_unlocked(path->transport->read_keys(path->device, path->keys));
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See cut.h. Pure. */
+/* The state machine that preempts a node's key on all disks. It does no I/O and takes no locks. */
 #include "preempt.h"
 
 #define for_each_disk(disk, op) \

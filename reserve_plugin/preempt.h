@@ -1,21 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * How far one node is cut off from its disks, and which disk is next. For each disk:
+ * Tracks the removal of one node's reservation key from all disks, and decides which disk needs a
+ * command next. The states of each disk are:
  *
- *	UNSEEN --look--> FOUND --preempt and abort--> BUSY --> FOUND --look--> DONE
- *	   |               |                                     aborted
- *	   +-----look------+--> EMPTY
+ * 	UNREAD --READ KEYS--> FOUND --PREEMPT AND ABORT--> BUSY --> FOUND --READ KEYS--> DONE
+ * 	   |                    |                                 (aborted)
+ * 	   +-----READ KEYS------+--> NO_KEY
  *
- * R2. Only the abort of a key that was there proves anything: a key that another node is just
- * taking away is gone, too, and its writes are still under way.
+ * R2. Only a successful PREEMPT AND ABORT of a registered key proves that the victim's writes have
+ * ended. A missing key does not: another node may be preempting the key while the victim's writes
+ * are still in flight.
  *
- * R3. The key says on how many disks it is. Nothing is preempted before it was found on so many,
- * so a node that cannot finish leaves the keys for one that can. Where the incarnation is not
- * known, all disks are looked at first: of two keys nobody can tell which one is alive.
+ * R3. A key encodes the number of disks on which it is registered. No disk is preempted until the
+ * key has been found on that many disks, so a node that cannot complete the fence leaves the keys
+ * in place for a node that can. If the victim's incarnation is unknown, all disks are read first,
+ * because with two different keys it is impossible to tell which is in use.
  *
- * R4. The first disk goes first. Two nodes that cut each other off meet there, and one loses.
- *
- * Pure.
+ * R4. The first disk is preempted before all others. Two nodes that fence each other therefore race
+ * on the same disk, and only one of them wins.
  */
 #ifndef RESERVE_PREEMPT_H
 #define RESERVE_PREEMPT_H
@@ -34,25 +36,26 @@ struct reserve_preempt {
 	u32 nr_disks;
 	bool any_incarnation;
 	struct reserve_preempt_disk {
-		u64 key;	/* from FOUND on */
+		u64 key;	/* valid in FOUND and later states */
 		enum reserve_preempt_state state;
-		bool aborted;	/* the disk has said that the writes of @key are over */
+		bool aborted;	/* the disk has confirmed that the writes of @key were aborted */
 	} disks[RESERVE_DISKS_MAX];
 };
 
-/* Another attempt: each disk is looked at anew, and an abort still counts. */
+/* Start a new attempt. All disks are read again; earlier successful aborts remain valid. */
 void reserve_preempt_restart(struct reserve_preempt *op);
-/* The key that was found on all of its disks; 0: none was. */
+/* Return the victim's key if it was found on all of the victim's disks, otherwise 0. */
 u64 reserve_preempt_victim_key(const struct reserve_preempt *op);
-/* Are the keys of this disk to be read? */
+/* Return true if READ KEYS should be sent to this disk now. */
 bool reserve_preempt_needs_read(const struct reserve_preempt *op, u32 disk);
 /*
- * They were. @key: that of the node; 0 none. True: preempt it, and call reserve_preempt_cmd_done().
+ * Record the result of READ KEYS. @key is the victim's key, or 0 if it has none. If this returns
+ * true, the caller must preempt the key and then call reserve_preempt_cmd_done().
  */
 bool reserve_preempt_keys_read(struct reserve_preempt *op, u32 disk, u64 key);
 void reserve_preempt_cmd_done(struct reserve_preempt *op, u32 disk, bool aborted);
 bool reserve_preempt_is_done(const struct reserve_preempt *op);
-/* All disks have answered, and the key is not on enough of them. */
+/* Return true if all disks have been read and the key was not found on enough of them. */
 bool reserve_preempt_has_failed(const struct reserve_preempt *op);
 
 #endif

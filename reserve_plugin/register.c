@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The first path to a disk arms it: it looks whose disk this is, registers, and reserves.
+ * Registration of the local key, and reporting of the unfence state to the core.
  *
- * R5. Each further path is a danger, for anybody may register: a node that has just been fenced
- * would get its disk back by it. So the path is held, and its key is doubted. Once it is seen to
- * have the key, an older path asks the disk. A fence takes the key from all paths at once: if that
- * one still has it, there was no fence yet, and a later one will take it from both. Where no such
- * path answers, the majority says that there was no fence yet.
+ * The first path to a disk unfences the disk: it checks the existing keys, registers the local key
+ * and takes the reservation.
  *
- * A path may be removed while its key is doubted. Found again, it would have that key and no hold.
- * So until the doubt is over, the disk gets no new device.
+ * R5. Any initiator may register, so a node that has just been fenced could regain access through
+ * an additional path. I/O on such a path is therefore blocked, and its key counts as unverified.
+ * Once the new path is known to be registered, an already verified path probes the disk. A preempt
+ * removes a key from all paths atomically, so if the verified path is still registered, no fence
+ * has happened yet, and a later fence will remove both registrations. If no verified path responds,
+ * a lease renewal by the majority gives the same guarantee.
+ *
+ * A path can be removed while its key is unverified. If it were discovered again, it would be
+ * registered but not blocked. New devices for that disk are therefore delayed until verification
+ * has completed.
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
@@ -21,7 +26,7 @@
 #include "register.h"
 
 #define VERIFY_POLL_MS	20
-/* Arming takes less, and is not worth a word until then. */
+/* Unfencing normally completes within this time, so report no problems earlier. */
 #define REPORT_DELAY_MS	1000
 
 static __printf(2, 3) int disk_set_error(struct reserve_disk *disk, const char *fmt, ...)
@@ -45,7 +50,7 @@ static int disk_set_errno(struct reserve_disk *disk, int err)
 	return disk_set_error(disk, "a command has failed (%d), and is tried again", err);
 }
 
-/* R7. The last line of defence against two clusters on one disk. */
+/* R7. This check is the last protection against two clusters that use the same disk. */
 static int disk_check_key_locked(struct reserve_disk *disk, u64 key)
 {
 	struct reserve_ctx *ctx = disk->ctx;
@@ -85,7 +90,7 @@ static int path_check_keys_relock(struct reserve_path *path)
 	return err;
 }
 
-/* An older member may be writing without a key, and the reservation would end that. */
+/* An older member may be writing without a key, and a reservation would make its writes fail. */
 static int disk_check_older_members_locked(struct reserve_disk *disk)
 {
 	struct reserve_ctx *ctx = disk->ctx;
@@ -105,7 +110,7 @@ static int disk_check_older_members_locked(struct reserve_disk *disk)
 	return err;
 }
 
-/* Paths of this machine may have had other names before it restarted. */
+/* Remove one key of an earlier incarnation: the initiator names may have changed with a reboot. */
 static int path_preempt_stale_key_relock(struct reserve_path *path)
 {
 	u64 key;
@@ -120,7 +125,7 @@ static int path_preempt_stale_key_relock(struct reserve_path *path)
 	return 0;
 }
 
-/* With the key registered. It looks again: another cluster may have come at the same time. */
+/* Called after REGISTER. Check the keys again, as another cluster may have registered meanwhile. */
 static int path_take_reservation_relock(struct reserve_path *path)
 {
 	int err = path_check_keys_relock(path), attempts = 0;
@@ -145,11 +150,14 @@ static int path_unfence_disk_relock(struct reserve_path *path)
 	u64 start_ms = reserve_now_ms();
 	int err;
 
-	/* All paths look, and the first that is answered goes on. */
+	/* All paths read the keys concurrently. The first to get a reply unfences the disk. */
 	err = path_check_keys_relock(path) ?: disk_check_older_members_locked(disk);
 	if (err || disk->unfencing || disk->unfenced)
 		return err;
-	/* R5. The others may have gone on, and taken an old key of this node for this one. */
+	/*
+	 * R5. Without quorum, the other nodes may already have fenced this node by preempting an
+	 * older key.
+	 */
 	if (!vcs_is_quorate(disk->ctx->unfence->cluster))
 		return disk_set_error(disk, "it waits for quorum");
 	disk->unfencing = true;
@@ -223,15 +231,15 @@ static int path_drain_and_register_relock(struct reserve_path *path)
 	mutex_lock(&reserve_lock);
 	path->register_sent = true;
 	err = reserve_path_register_relock(path, 0, path->disk->ctx->key);
-	/* After any other error the disk may have taken the key, or may yet. */
+	/* After any other error, the registration may have succeeded or may still do so. */
 	if (err == RESERVE_CONFLICT || err == -EOPNOTSUPP)
 		path->register_sent = was_sent;
 	return err ?: reserve_path_reserve_relock(path);
 }
 
 /*
- * A path that refuses commands may begin to work at any time, so it stays held. But no program is
- * to hang on it: the commands that wait pass now, and are refused as well.
+ * A path that rejects commands can start working at any time, so it has to stay blocked. To keep
+ * processes from hanging on the path, let the queued commands through; the target rejects them too.
  */
 static void path_unblock_briefly_relock(struct reserve_path *path)
 {
@@ -246,9 +254,12 @@ static int path_add_relock(struct reserve_path *path)
 {
 	int err = 0;
 
-	/* At once: a write by this path would fail. */
+	/* Block I/O immediately, because writes through an unregistered path would fail. */
 	reserve_path_block_locked(path, true);
-	/* Any error means no: LIO answers a new session with one, and lets it write. */
+	/*
+	 * Treat any error as "not registered": LIO fails RESERVE on a new session but accepts its
+	 * writes.
+	 */
 	if (!path->key_seen_ns && reserve_path_reserve_relock(path))
 		err = path_drain_and_register_relock(path);
 	if (err) {
@@ -297,7 +308,9 @@ static enum vcs_unfence_state ctx_format_status_locked(const struct reserve_ctx 
 	return disk ? VCS_UNFENCE_NO_STORAGE : VCS_UNFENCE_DEGRADED;
 }
 
-/* A write by a path without the key would fail. */
+/*
+ * A disk is also pending while a working path has yet to register: writes on that path would fail.
+ */
 static const struct reserve_disk *ctx_first_pending_disk_locked(const struct reserve_ctx *ctx)
 {
 	const struct reserve_disk *disk;

@@ -1,21 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* How a path gets the key; see enrol.c. */
+/* Registration of the local key on a path, and reporting of the unfence state. */
 #ifndef RESERVE_REGISTER_H
 #define RESERVE_REGISTER_H
 
 #include "reserve.h"
 
-/* One step of a path that has no key. 0; -ENODATA none is due; else it has failed. */
+/* Take the next step towards a verified key. Returns 0, -ENODATA if idle, or a command's error. */
 int reserve_register_step_relock(struct reserve_path *path);
-/* R5. May the path have a key that it has got after a fence? */
+/* R5. Return true if the path may have been registered after this node was fenced. */
 bool reserve_key_is_unverified_locked(const struct reserve_path *path);
-/* R5. The path has the key, or has gone: the next answer of a witness ends the doubt. */
+/* R5. Start verifying the key of a path that is now registered or has been removed. */
 void reserve_request_verify_locked(struct reserve_path *path);
-/* R5. Returns when this disk may get a new device. Without reserve_lock. */
+/* R5. Wait until a new device for disk @name may be added. Call without reserve_lock. */
 void reserve_wait_for_verify(const char *name);
-/* A path has got the key: tells the switch if that was the last disk. */
+/* Report the node as unfenced to the core if all disks are now ready. */
 void reserve_check_unfenced_locked(struct reserve_ctx *ctx);
-/* Now and then: tells the switch what is wrong, and searches for missing paths. */
+/* Report the current unfence state, including any problem, to the core. Called periodically. */
 void reserve_report_status_locked(struct reserve_ctx *ctx);
 
 #endif

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * What the files of vcs_reserve share. Documentation/reserve.rst has the rules.
+ * Data structures of vcs_reserve. The rules R1 to R7 are defined in Documentation/reserve.rst.
  *
- *	guard		one incarnation of this node: its key, its lease, its fences of others
- *	  disk		one of the join's disks
- *	    path	one way to that disk. Its work sends all its commands, one at a time,
- *			so a dead path delays nothing but itself.
+ * 	context		one incarnation of the local node: its key, lease and fence operations
+ * 	  disk		one of the configured shared disks
+ * 	    path	one path to that disk. Each path has its own worker, which sends one
+ * 			command at a time, so a dead path does not delay other paths.
  *
- * Locking: reserve_lock guards all of it. It is never held across a command, and is taken before
- * any lock of the switch. A function *_relock is called with it, and drops it in between.
+ * Locking: reserve_lock protects all of these structures. It is never held across a command, and is
+ * taken before any lock of the core. Functions named *_relock are called with the lock held and
+ * drop it temporarily.
  */
 #ifndef RESERVE_H
 #define RESERVE_H
@@ -23,73 +24,76 @@
 #include "preempt.h"
 #include "transport.h"
 
-#define RESERVE_FENCES_MAX	16	/* as many as the switch has turns */
+#define RESERVE_FENCES_MAX	16	/* the core's limit on concurrent fence attempts */
 
 struct reserve_path {
-	struct list_head node;		/* of its disk */
-	struct reserve_disk *disk;	/* constant, as the next three; holds the guard */
+	struct list_head node;		/* in reserve_disk.paths */
+	struct reserve_disk *disk;	/* constant, like the next three; pins the context */
 	const struct reserve_transport *transport;
 	void *device;
-	struct reserve_keys *keys;	/* the work's: what it has read last */
+	struct reserve_keys *keys;	/* result of the last READ KEYS; worker only */
 	struct delayed_work work;
-	bool key_verified;		/* R5: it has the key by right */
-	bool io_blocked;		/* R5: no I/O passes */
-	bool register_sent;		/* R5: it has sent REGISTER, and may have the key */
-	bool register_failed;		/* to get the key, after its disk was armed */
-	bool probe_needed;		/* the lease wants a question */
-	u64 key_seen_ns;		/* R5: when it had the key, or had gone; 0 not yet */
+	bool key_verified;		/* R5: registered, and provably not after a fence */
+	bool io_blocked;		/* R5: I/O on this path is blocked */
+	bool register_sent;		/* R5: REGISTER was sent and may have taken effect */
+	bool register_failed;		/* failed to register on an already unfenced disk */
+	bool probe_needed;		/* a probe must be sent to renew the lease */
+	u64 key_seen_ns;		/* R5: when found registered or removed; 0 if not yet */
 	u64 found_ms;
-	u64 retry_at_ms;		/* after a failure */
+	u64 retry_at_ms;		/* end of the back-off after a failed command */
 };
 
 struct reserve_disk {
 	struct reserve_ctx *ctx;
 	struct list_head paths;
 	char name[RESERVE_NAME_MAX + 1];
-	char error_text[VCS_TEXT_MAX + 1];	/* why it is not armed */
+	char error_text[VCS_TEXT_MAX + 1];	/* why the disk is not unfenced */
 	bool unfenced;
-	bool unfencing;			/* a path is arming it */
-	u64 probe_pending_ms;		/* for the answer to a question; 0: it has come */
-	u64 confirmed_ns;		/* the last question that a keyed path has answered */
+	bool unfencing;			/* a path is currently unfencing the disk */
+	u64 probe_pending_ms;		/* when the pending probe was requested; 0 if none */
+	u64 confirmed_ns;		/* send time of the last successful probe */
 };
 
-/* Of another node. It outlives its request: what it has proved cannot be proved again. */
+/*
+ * The fence of another node. The slot outlives the request because a successful abort cannot be
+ * repeated once the key has been removed.
+ */
 struct reserve_fence {
-	struct vcs_fence_request *request;	/* NULL: the switch does not wait */
-	u32 nodeid;			/* 0: free */
-	u32 users;			/* paths that have a command out for it */
+	struct vcs_fence_request *request;	/* NULL if no request is pending */
+	u32 nodeid;			/* 0 if the slot is unused */
+	u32 users;			/* paths with a command in flight for this slot */
 	u64 incarnation;
 	u64 start_ms;
-	u64 preempted_ms;		/* since when the request has its cut; 0 not yet */
+	u64 preempted_ms;		/* when this request found the preempt done, or 0 */
 	struct reserve_preempt preempt;
 };
 
 enum reserve_ctx_state {
 	RESERVE_CTX_MEMBER,
-	RESERVE_CTX_LEASE_ONLY,	/* the others may yet fence it: only the lease goes on */
+	RESERVE_CTX_LEASE_ONLY,	/* no longer a member, but may still be fenced */
 	RESERVE_CTX_DYING,
-	RESERVE_CTX_UNREGISTERING,	/* and its paths give up the key */
+	RESERVE_CTX_UNREGISTERING,	/* like DYING, and the paths unregister the key */
 };
 
 struct reserve_ctx {
-	struct list_head node;		/* of reserve_contexts, until it ends */
-	struct kref ref;		/* the list, each path, and a search */
-	struct vcs_unfence *unfence;		/* while RESERVE_CTX_MEMBER */
+	struct list_head node;		/* in reserve_contexts until teardown starts */
+	struct kref ref;		/* held by the list, each path and a running scan */
+	struct vcs_unfence *unfence;		/* valid in RESERVE_CTX_MEMBER */
 	enum reserve_ctx_state state;
-	struct completion *freed;	/* of whoever waits for the last path */
+	struct completion *freed;	/* if set, completed when the context is freed */
 	char cluster[VCS_NAME_MAX + 1];
 	u64 key;			/* constant */
 	u64 created_ms;
-	bool unfenced;			/* all its disks are */
-	bool scan_needed;		/* a path may have appeared */
+	bool unfenced;			/* all disks are unfenced */
+	bool scan_needed;		/* a new path may have appeared */
 	bool scanning;
-	u64 disk_renewed_ms;		/* the last question that any disk has answered */
-	u32 probe_index;		/* the disk */
-	DECLARE_BITMAP(peers, RESERVE_NODEID_MAX + 1);	/* whose keys it has seen */
-	u64 quorum_renewed_ms;		/* the last one that the majority has answered */
+	u64 disk_renewed_ms;		/* send time of the last successful probe of any disk */
+	u32 probe_index;		/* round-robin position in @disks */
+	DECLARE_BITMAP(peers, RESERVE_NODEID_MAX + 1);	/* nodes whose keys were seen */
+	u64 quorum_renewed_ms;		/* time of the last lease renewal by the majority */
 	struct reserve_fence fences[RESERVE_FENCES_MAX];
 	u32 nr_disks;
-	struct reserve_disk disks[];	/* by name, and so in one order on all nodes */
+	struct reserve_disk disks[];	/* sorted by name, so all nodes use the same order */
 };
 
 extern struct mutex reserve_lock;
@@ -101,7 +105,7 @@ extern struct workqueue_struct *reserve_wq;
 #define reserve_for_each_fence(fence, ctx) \
 	for ((fence) = (ctx)->fences; (fence) < (ctx)->fences + RESERVE_FENCES_MAX; (fence)++)
 
-/* A machine that sleeps must not keep its lease. */
+/* Use the boot time clock so that the lease also expires during system suspend. */
 static inline u64 reserve_now_ms(void)
 {
 	return ktime_to_ms(ktime_get_boottime());

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* How commands reach a disk by one path: scsi.c, nvme.c. */
+/* The interface for sending reservation commands on one path, implemented for SCSI and NVMe. */
 #ifndef RESERVE_TRANSPORT_H
 #define RESERVE_TRANSPORT_H
 
@@ -8,7 +8,8 @@
 #include "key.h"
 
 #define RESERVE_NAME_MAX	79
-#define RESERVE_CONFLICT	(-EBADE)	/* as the block layer has it */
+/* the block layer's errno for a reservation conflict */
+#define RESERVE_CONFLICT	(-EBADE)
 
 enum reserve_link {
 	RESERVE_LINK_UP,
@@ -17,21 +18,22 @@ enum reserve_link {
 };
 
 /**
- * struct reserve_transport - the commands, for a @device that was found
- * @link_state: does not sleep
- * @name: of the path, for people
- * @check_support: why this disk cannot prove a fence; NULL it can
- * @block_io: optional. Lets no I/O of others begin on this path, or again; does not sleep
- * @drain: required with @block_io. Waits for the I/O that has begun
- * @read_keys: -E2BIG there are too many. @keys is from kmalloc()
- * @register_ignore: registers @key in the place of whichever this path has
- * @register_key: registers @new in the place of @old; each may be 0
- * @reserve: Write Exclusive, All Registrants. Changes nothing if that holds already, and succeeds
- *	     only if this path has @key: so it is the question of the lease, too. May read @keys
- * @preempt: and abort; returns when no command of @victim is under way any longer
- * @put: gives the device back
+ * struct reserve_transport - operations on the @device of one path
+ * @link_state: return the state of the path; does not sleep
+ * @name: return a human-readable name of the path
+ * @check_support: return NULL, or the reason why the disk is unsafe for fencing
+ * @block_io: optional; block or unblock all other new I/O on the path; does not sleep
+ * @drain: wait for I/O that has already started; required if @block_io is set
+ * @read_keys: READ KEYS into @keys, which is from kmalloc(); -E2BIG if there are too many
+ * @register_ignore: REGISTER AND IGNORE EXISTING KEY
+ * @register_key: REGISTER; replace the key @old with @new, either of which may be 0
+ * @reserve: RESERVE with type Write Exclusive, All Registrants. Has no effect if that reservation
+ *           exists, and succeeds only if the path is registered with @key, so it also serves as the
+ *           lease probe. May overwrite @keys.
+ * @preempt: PREEMPT AND ABORT; returns once no command of @victim is in flight
+ * @put: release the device
  *
- * Commands sleep, and return 0, RESERVE_CONFLICT, or another errno: then the outcome is unknown.
+ * Commands sleep. They return 0, RESERVE_CONFLICT, or another errno if the outcome is unknown.
  */
 struct reserve_transport {
 	enum reserve_link (*link_state)(void *device);
@@ -47,19 +49,26 @@ struct reserve_transport {
 	void (*put)(void *device);
 };
 
-/* For each path that is found. False: the caller does not keep @device. */
+/*
+ * Called for each path that a scan finds. Returns true if it takes over the reference on @device.
+ */
 typedef bool (*reserve_found_fn)(void *arg, const char *disk,
 				 const struct reserve_transport *transport, void *device);
 
-/* For each new device. Nobody can use it before @before_add has returned. */
+/* Watch for new SCSI devices. A device cannot be used until @before_add has returned. */
 int reserve_scsi_init(void (*before_add)(const char *disk), void (*after_add)(void));
 void reserve_scsi_exit(void);
-/* Each path to each disk of this machine. */
+/*
+ * Call @found for every path of every SCSI disk. Disks are named as in /sys/block/sdX/device/wwid.
+ */
 void reserve_scsi_find(reserve_found_fn found, void *arg);
 
 #define RESERVE_NVME_PREFIX	"nvme-"
 
-/* The one path to @disk, if it is there. -EOPNOTSUPP: not with this kernel. */
+/*
+ * Call @found for the NVMe namespace named @disk in /dev/disk/by-id, if it exists. Returns
+ * -EOPNOTSUPP if the kernel is too old.
+ */
 int reserve_nvme_find(const char *disk, reserve_found_fn found, void *arg);
 
 #endif

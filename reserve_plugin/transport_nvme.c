@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Commands go through the pr_ops of the namespace. NVMe registers a host and not a path, and its
- * driver chooses among the paths: so here a disk has one path.
+ * The NVMe transport, which sends commands through the pr_ops of a namespace. NVMe registers a host
+ * rather than a path, and the driver selects the path, so each disk appears to have a single path.
  */
 #include <linux/blkdev.h>
 #include <linux/file.h>
@@ -33,7 +33,7 @@ static int nvme_path_read_keys(void *file, struct reserve_keys *keys)
 	int err;
 
 	BUILD_BUG_ON(offsetof(struct pr_keys, keys) != offsetof(struct reserve_keys, keys));
-	/* The driver allocates 64 bytes for each key, so it gets no more room than it needs. */
+	/* The driver allocates 64 bytes for each key, so request no more keys than exist. */
 	do {
 		capacity = nr;
 		list->num_keys = capacity;
@@ -43,7 +43,7 @@ static int nvme_path_read_keys(void *file, struct reserve_keys *keys)
 		if (err || nr > RESERVE_KEYS_MAX)
 			return err ?: -E2BIG;
 	} while (nr > capacity);
-	/* Linux cannot unregister a host: one that has left has the key 0. */
+	/* Linux cannot unregister a host, so a host that has left is listed with key 0. */
 	for (i = 0; i < nr; i++)
 		if (keys->keys[i])
 			keys->keys[kept++] = keys->keys[i];
@@ -57,7 +57,7 @@ static int nvme_path_register(void *file, u64 old, u64 new)
 		nvme_path_pr_ops(file)->pr_register(file_bdev(file), old, new, 0));
 }
 
-/* Any old key but 0 makes the driver replace. */
+/* The driver issues a Replace action if the old key is nonzero. */
 static int nvme_path_register_ignore(void *file, u64 key)
 {
 	int err = nvme_path_register(file, 0, key);
@@ -68,7 +68,9 @@ static int nvme_path_register_ignore(void *file, u64 key)
 		nvme_path_pr_ops(file)->pr_register(file_bdev(file), key, key, PR_FL_IGNORE_KEY));
 }
 
-/* Some controllers refuse all hosts but the first, though all hold the reservation. */
+/*
+ * Some controllers fail the command for all hosts but the first, although all hold the reservation.
+ */
 static int nvme_path_reserve(void *file, u64 key, struct reserve_keys *keys)
 {
 	int err = pr_status_to_errno(
@@ -101,7 +103,7 @@ static const char *nvme_path_name(void *file)
 	return file_bdev(file)->bd_disk->disk_name;
 }
 
-/* The device mapper has pr_ops, too, but drops the "abort". */
+/* Device-mapper devices also have pr_ops, but they ignore the abort flag of a preempt. */
 static const char *nvme_path_check_support(void *file)
 {
 	if (str_has_prefix(nvme_path_name(file), "nvme") && nvme_path_pr_ops(file) &&

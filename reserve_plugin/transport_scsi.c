@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Commands go to the SCSI device of one path, and not through pr_ops. The device mapper drops the
- * "abort" of a preempt, and registers no path if one is dead. The pr_ops of a path cannot read keys
- * before Linux 6.5, and cannot pass while other I/O is held.
+ * The SCSI transport, which sends commands directly to the SCSI device of each path.
+ *
+ * pr_ops are not suitable. Device mapper ignores the abort flag of a preempt, and registers no path
+ * at all if one path is dead. The pr_ops of a single path cannot read keys before Linux 6.5, and
+ * cannot bypass a blocked queue.
  */
 #include <linux/blk-mq.h>
 #include <linux/blk-pm.h>
@@ -23,7 +25,7 @@
 #define REGISTER_AND_IGNORE	0x06
 
 #define WRITE_EXCLUSIVE_ALL	0x07
-#define APTPL			0x01	/* APTPL */
+#define APTPL			0x01	/* Activate Persist Through Power Loss */
 
 #define COMMAND_TIMEOUT		(30 * HZ)
 #define UNIT_ATTENTIONS_MAX	8
@@ -46,7 +48,7 @@ struct pr_read_keys_data {
 	__be64 keys[RESERVE_KEYS_MAX];
 };
 
-/* @resid: so many bytes were not transferred. */
+/* @resid returns the number of bytes that were not transferred. */
 static int pr_execute(struct scsi_device *sdev, const u8 *cdb, bool writes, void *data, size_t len,
 		      int *resid)
 {
@@ -74,7 +76,7 @@ static int pr_out(struct scsi_device *sdev, u8 action, u8 type, u64 key, u64 sa_
 	return pr_execute(sdev, cdb, true, &data, sizeof(data), NULL);
 }
 
-/* Where the disk can, it keeps the keys through a loss of its power. */
+/* Make the registration persist through a power loss if the disk supports that. */
 static int pr_out_register(struct scsi_device *sdev, u8 action, u64 old, u64 new)
 {
 	int err = pr_out(sdev, action, 0, old, new, APTPL);
@@ -97,7 +99,7 @@ static int scsi_path_read_keys(void *sdev, struct reserve_keys *keys)
 	nr = be32_to_cpu(list->len) / sizeof(*list->keys);
 	if (err || nr > RESERVE_KEYS_MAX)
 		return err ?: -E2BIG;
-	/* A list that was cut short would say that a key is gone. */
+	/* A truncated list would make a registered key appear to be missing. */
 	if (resid > (RESERVE_KEYS_MAX - nr) * sizeof(*list->keys))
 		return -EIO;
 	for (i = 0; i < nr; i++)
@@ -133,7 +135,7 @@ static enum reserve_link scsi_path_link_state(void *device)
 
 	if (state == SDEV_CANCEL || state == SDEV_DEL)
 		return RESERVE_LINK_GONE;
-	/* sd sets @dev before it adds the disk. Without @dev, I/O that is held would spin. */
+	/* sd sets queue->dev before it adds the disk. Until then, blocked I/O would busy-loop. */
 	return state == SDEV_RUNNING && READ_ONCE(sdev->request_queue->dev) ? RESERVE_LINK_UP :
 									      RESERVE_LINK_DOWN;
 }
@@ -145,7 +147,7 @@ static const char *scsi_path_name(void *device)
 	return dev_name(&sdev->sdev_gendev);
 }
 
-/* LIO labels each command with the key of the holder, and so finds none of another node. */
+/* LIO tags commands with the reservation holder's key, so it aborts none of a preempted node. */
 static const char *scsi_path_check_support(void *device)
 {
 	struct scsi_device *sdev = device;
@@ -155,7 +157,7 @@ static const char *scsi_path_check_support(void *device)
 	return "a LIO target does not abort the writes of a fenced node: see reserve.rst";
 }
 
-/* As scsi_device_quiesce(), but the transport keeps the state of the device, and holds may nest. */
+/* Like scsi_device_quiesce(), except that the device state is unchanged and that calls may nest. */
 static void scsi_path_block_io(void *device, bool block)
 {
 	struct scsi_device *sdev = device;
@@ -194,9 +196,9 @@ static const struct reserve_transport scsi_transport = {
 
 static void (*after_add_fn)(void);
 static void (*before_add_fn)(const char *disk);
-static typeof_member(struct device, bus) bus;	/* the lock of the class */
+static typeof_member(struct device, bus) bus;	/* protected by the mutex of the device class */
 
-/* Of a new device, before sd has it. No hold is possible so early: sd itself would spin. */
+/* Called for a new device before sd binds to it. I/O cannot be blocked yet: sd would busy-loop. */
 static int sdev_bus_notify(struct notifier_block *notifier, unsigned long action, void *dev)
 {
 	char disk[RESERVE_NAME_MAX + 1];
@@ -213,7 +215,7 @@ static struct notifier_block notifier = {
 
 static int sdev_class_add(RESERVE_ADD_DEV_ARGS)
 {
-	/* Linux does not export the bus, so the first device names it. */
+	/* The SCSI bus type is not exported, so take it from the first device. */
 	if (!bus && !bus_register_notifier(dev->parent->bus, &notifier))
 		bus = dev->parent->bus;
 	after_add_fn();

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The work of a path takes one step after the other, until none is due: the path gets the key
- * (enrol.c), cuts other nodes off (fence.c), asks for the lease, and ends.
+ * Path workers, and the device scan that creates them.
  *
- * A survivor that is short of memory may be waiting for this very fence. So the buffers come with
- * the path, and the block layer gets the little that it needs from the reserves.
+ * Each path has a work item that performs one step after another until it is idle. It registers the
+ * local key (register.c), preempts the keys of other nodes (fence.c), probes the disk to renew the
+ * lease, and finally removes the path.
+ *
+ * Memory reclaim on a surviving node may be waiting for the fence to complete. Buffers are
+ * therefore allocated together with the path, and the block layer may use the emergency reserves.
  */
 #include <linux/module.h>
 #include <linux/sched/mm.h>
@@ -15,9 +18,11 @@
 #include "register.h"
 #include "worker.h"
 
-/* Nobody tells when a link is back, and multipathd will use it soon. */
+/* There is no notification when a link comes back, and multipathd will soon use the path. */
 #define LINK_POLL_MS	20
-/* A device is found before its driver has it, and udev comes right after that. */
+/*
+ * Poll faster after discovery: the driver binds to the device later, and udev follows immediately.
+ */
 #define NEW_DEVICE_MS		2000
 #define RETRY_MS		100
 #define RETRY_REGISTER_MS	500
@@ -38,7 +43,7 @@ void reserve_ctx_put(struct reserve_ctx *ctx)
 	kref_put_mutex(&ctx->ref, ctx_free, &reserve_lock);
 }
 
-/* R6. The answer is about some moment after the question was sent, and only that is certain. */
+/* R6. A reply only proves that the key was registered at some time after the probe was sent. */
 static int path_probe_relock(struct reserve_path *path)
 {
 	struct reserve_disk *disk = path->disk;
@@ -49,19 +54,19 @@ static int path_probe_relock(struct reserve_path *path)
 	err = reserve_path_reserve_relock(path);
 	if (err == RESERVE_CONFLICT)
 		return reserve_disk_key_lost_locked(disk);
-	/* Without a reservation some disks call a missing key another error. */
+	/* If there is no reservation, some disks report a missing key with a different error. */
 	if (err)
 		return reserve_path_read_keys_relock(path) ?: err;
 	disk->probe_pending_ms = 0;
 	disk->confirmed_ns = max(disk->confirmed_ns, sent_ns);
 	disk->ctx->disk_renewed_ms = max(disk->ctx->disk_renewed_ms,
 					 div_u64(sent_ns, NSEC_PER_MSEC));
-	/* A new path may be waiting for this answer. */
+	/* A new path may be waiting for this probe to verify its key. */
 	reserve_disk_wake_locked(disk);
 	return 0;
 }
 
-/* 0: a step was taken. -ENODATA: none is due. */
+/* Returns 0 after a successful step, -ENODATA if there is nothing to do, or a command's error. */
 static int path_step_relock(struct reserve_path *path)
 {
 	int err;
@@ -88,7 +93,10 @@ static void path_remove_relock(struct reserve_path *path)
 	ctx->scan_needed = true;
 }
 
-/* When to look again; 0: when it is woken; -1: the path has ended. */
+/*
+ * Returns the delay in ms until the next run, 0 to wait for a wakeup, or -1 if the path was
+ * removed.
+ */
 static long path_run_relock(struct reserve_path *path)
 {
 	enum reserve_link link;
@@ -108,7 +116,10 @@ static long path_run_relock(struct reserve_path *path)
 		if (link == RESERVE_LINK_GONE)
 			reserve_request_verify_locked(path);
 		if (link != RESERVE_LINK_UP) {
-			/* No write reaches a device that is gone, and its removal must not wait. */
+			/*
+			 * A removed device accepts no writes, and blocking it would stall its
+			 * removal.
+			 */
 			reserve_path_block_locked(path, unverified && link == RESERVE_LINK_DOWN);
 			return path->key_verified		    ? 0 :
 			       now - path->found_ms < NEW_DEVICE_MS ? 1 :
@@ -152,7 +163,7 @@ static void path_workfn(struct work_struct *work)
 	reserve_ctx_put(ctx);
 }
 
-/* The disk that this device would be a new path to; or NULL. */
+/* Return the disk to which @device would be a new path, or NULL. */
 static struct reserve_disk *disk_for_new_path_locked(struct reserve_ctx *ctx, const char *name,
 						     const void *device)
 {
@@ -218,7 +229,10 @@ static struct reserve_ctx *scan_next_ctx(void)
 	return found;
 }
 
-/* On the system's queue: it waits for memory, and for the filesystem of /dev. */
+/*
+ * Runs on the system workqueue because it may block on memory allocation and on path lookups in
+ * /dev.
+ */
 static void scan_workfn(struct work_struct *work)
 {
 	struct reserve_ctx *ctx;

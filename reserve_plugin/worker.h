@@ -5,11 +5,12 @@
 
 #include "reserve.h"
 
-/* Without reserve_lock. */
+/* Call without reserve_lock. */
 void reserve_ctx_put(struct reserve_ctx *ctx);
 void reserve_scan_queue(void);
+/* Queue a scan if a path may have appeared or if a disk has no path. */
 void reserve_scan_if_needed_locked(struct reserve_ctx *ctx);
-/* A device has appeared. */
+/* Rescan for all contexts because a device has been added. */
 void reserve_scan_all(void);
 void reserve_scan_stop(void);
 

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The life of a bridge, and what becomes of it when its daemon is lost. Locking
- * is told in bridge.h.
+ * The life cycle of a bridge, the sending of requests to its daemon, and the handling of a lost
+ * daemon. Locking is described in bridge.h.
  *
- * The release of a socket only marks the loss, for it runs in the way of a
- * process that exits; the core is told by the tick work, or by the next claim,
- * whichever comes first. The tick is armed for the next deadline of the state.
- * Its workqueue has WQ_MEM_RECLAIM, for a filesystem that is to free memory may
- * wait for the end of a freeze.
+ * A socket is released in the exit path of a process, so the release only records the loss. The
+ * core is notified by the tick work or by the next CLAIM, whichever runs first. The tick is
+ * scheduled for the next deadline in the state. Its workqueue has WQ_MEM_RECLAIM because a
+ * filesystem that is reclaiming memory may be waiting for the suspension to end.
  */
 #include <linux/ktime.h>
 #include <linux/mm.h>
@@ -25,7 +24,7 @@ struct workqueue_struct *ub_wq;
 
 static DEFINE_MUTEX(bridges_lock);
 static LIST_HEAD(bridges);
-static unsigned int bridges_seq = 1;	/* of the list: changes with it */
+static unsigned int bridges_seq = 1;	/* incremented whenever the list changes */
 
 u64 ub_now_ms(void)
 {
@@ -90,9 +89,9 @@ void ub_bridge_schedule_locked(struct ub_bridge *bridge)
 	if (bridge->resend_needed)
 		next = min(next, now + RESEND_MS);
 	/*
-	 * Each message of the daemon moves its deadline: an early tick looks again.
-	 * One that is overdue may have slept, for a suspended machine counts no
-	 * jiffies.
+	 * Every command from the daemon extends its deadline, so leave an earlier tick in place; it
+	 * will reschedule itself. Do requeue a tick whose time has passed, because jiffies do not
+	 * advance during system suspend.
 	 */
 	if (next == U64_MAX || (bridge->next_tick_ms > now && next >= bridge->next_tick_ms))
 		return;
@@ -153,7 +152,7 @@ static int send_request(struct ub_bridge *bridge, const struct ub_request *reque
 	struct sk_buff *skb;
 	void *hdr;
 
-	/* The largest: a record, or the options; and some numbers. */
+	/* The largest payload is an agreed message or the options, plus some integers. */
 	skb = genlmsg_new(VCS_OPTIONS_MAX + VCS_NAME_MAX + 256, UB_GFP);
 	if (!skb)
 		return -ENOMEM;
@@ -167,6 +166,13 @@ static int send_request(struct ub_bridge *bridge, const struct ub_request *reque
 	return genlmsg_unicast(bridge->net, skb, bridge->portid);
 }
 
+/*
+ * Send pending requests to the owner without blocking. If the socket's buffer is full, sending
+ * resumes after the owner's next command; if memory is short, the tick retries. Another process can
+ * take over the port ID once the owner's socket is closed, so nothing is sent to a dead socket. A
+ * request that reaches such a process before SOCK_DEAD is set does no harm: the cookie is valid
+ * only on the owner's socket, and the request is sent again to the next owner.
+ */
 void ub_flush_locked(struct ub_bridge *bridge)
 {
 	struct ub_request *request;
@@ -201,7 +207,10 @@ void ub_bridge_disconnect_locked(struct ub_bridge *bridge, const char *reason)
 	sock_put(sk);
 }
 
-/* Unlike one that claims again, nobody is there to say that the others know. */
+/*
+ * In contrast to a repeated CLAIM, no daemon remains to acknowledge a LEAVE, so stop waiting for
+ * it.
+ */
 static void bridge_daemon_lost_locked(struct ub_bridge *bridge, const char *reason)
 {
 	ub_bridge_disconnect_locked(bridge, reason);
@@ -245,7 +254,7 @@ void ub_bridge_check_timeouts(struct ub_bridge *bridge)
 	events = ub_tick(&bridge->state, ub_now_ms());
 	if (events & UB_STALLED) {
 		bridge_daemon_lost_locked(bridge, "the daemon was silent too long");
-		/* Noticed so late that the grace period is over as well? */
+		/* If the timeout was detected late, the grace period may have expired too. */
 		events |= ub_tick(&bridge->state, ub_now_ms());
 	}
 	lost = bridge->lost_reason;
@@ -306,7 +315,7 @@ void ub_bridges_reschedule(void)
 	mutex_unlock(&bridges_lock);
 }
 
-/* Takes grace= out of @options; the rest is the daemon's. */
+/* Extract grace= from @options. All other options are passed on to the daemon. */
 static int bridge_parse_options(struct ub_bridge *bridge, const char *options,
 				u32 *grace_ms)
 {
@@ -358,7 +367,7 @@ static struct ub_bridge *bridge_new(struct vcs_cluster *cluster)
 	return bridge;
 }
 
-/* Which node this is, the daemon knows. */
+/* Only the daemon knows the local node ID, so register with node ID 0. */
 static int bridge_set_local_node(struct vcs_cluster *cluster)
 {
 	int err = vcs_set_local_node(cluster, 0);
@@ -397,12 +406,12 @@ int ub_bridge_start(struct vcs_cluster *cluster, const char *options)
 	return 0;
 }
 
-/* Asks the daemon to go, and waits a moment if there is something to wait for. */
+/* Send LEAVE to the daemon. For a clean leave, wait briefly for its acknowledgment. */
 static void bridge_request_leave(struct ub_bridge *bridge, enum vcs_leave_how how)
 {
 	bool wait, acked;
 
-	/* Not in the middle of a claim, when there seems to be no daemon. */
+	/* Wait for a CLAIM in progress, during which the bridge appears to have no daemon. */
 	mutex_lock(&bridge->cmd_lock);
 	mutex_lock(&bridge->lock);
 	ub_leave(&bridge->state, how == VCS_LEAVE_HOW_CLEAN ?
@@ -429,7 +438,7 @@ void ub_bridge_stop(struct ub_bridge *bridge, enum vcs_leave_how how)
 	bridges_seq++;
 	mutex_unlock(&bridges_lock);
 
-	/* The message under way, if any, is the last. */
+	/* Wait for a command in progress. Later commands see that the bridge is dead. */
 	mutex_lock(&bridge->cmd_lock);
 	mutex_lock(&bridge->lock);
 	bridge->dead = true;

@@ -1,17 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * One cluster of the bridge, and the netlink family around it. Locks,
- * outermost first:
+ * A bridge connects one cluster in the core to a user-space daemon. Locks, outermost first:
  *
- *	bridges_lock	the list of bridges (bridge.c)
- *	bridge.order	one message of a daemon, or loss of a daemon, at a time;
- *			held across upcalls into the core, so never taken by
- *			what the core calls, except in leave, when the core lets
- *			no upcall in any more
- *	bridge.lock	the state; held for moments, never across an upcall
+ * 	bridges_lock	 protects the list of bridges (bridge.c)
+ * 	bridge.cmd_lock	 serializes the daemon's commands and the handling of its loss. It is
+ * 			 held across upcalls into the core, so provider ops must not take it.
+ * 			 The exception is leave, during which the core rejects all upcalls.
+ * 	bridge.lock	 protects the state; held briefly and never across an upcall
  *
- * bridges_lock is never held while bridge.order is taken; cluster.lock of the
- * core is taken under it, and under order.
+ * bridges_lock is never held while cmd_lock is being taken. The core's cluster.lock nests inside
+ * both.
  */
 #ifndef _VCS_UB_BRIDGE_H
 #define _VCS_UB_BRIDGE_H
@@ -29,34 +27,34 @@
 struct sock;
 
 /*
- * Under order and lock memory is not waited for: the loss of a daemon, and the
- * end of its grace period, are told under them and have a time limit.
+ * Allocations under cmd_lock or lock must not wait for memory. The loss of a daemon and the end of
+ * its grace period are reported under these locks, and must be reported in time.
  */
 #define UB_GFP	(GFP_NOIO | __GFP_NORETRY | __GFP_NOWARN)
 
 struct ub_bridge {
 	struct kref ref;
-	struct list_head node;		/* bridges_lock */
+	struct list_head node;		/* protected by bridges_lock */
 
 	/* Constant. */
-	struct vcs_cluster *cluster;	/* valid until @dead */
-	struct net *net;		/* likewise */
-	char *options;			/* for the daemon */
+	struct vcs_cluster *cluster;	/* valid until @dead is set */
+	struct net *net;		/* valid until @dead is set */
+	char *options;			/* join options to pass to the daemon */
 
-	struct mutex cmd_lock;		/* one message at a time */
-	bool dead;			/* order and lock to change; no upcall any more */
+	struct mutex cmd_lock;		/* serializes commands */
+	bool dead;			/* no more upcalls; written under both locks */
 
-	struct mutex lock;		/* what follows, but the work */
+	struct mutex lock;		/* protects the following fields, except @tick */
 	struct ub_state state;
-	struct sock *sk;		/* the owner's, held; NULL none */
-	u32 portid;			/* its port id: where to send */
-	const char *lost_reason;	/* what the core is still to be told */
-	bool resend_needed;		/* for want of memory: to be tried again */
+	struct sock *sk;		/* the owner's socket (referenced), or NULL */
+	u32 portid;			/* netlink port ID of @sk */
+	const char *lost_reason;	/* a loss not yet reported to the core, or NULL */
+	bool resend_needed;		/* sending failed with -ENOMEM */
 	u32 saved_state_len;
-	u8 *saved_state;		/* VCS_USERBRIDGE_STATE_MAX; the daemon's */
+	u8 *saved_state;		/* data from STORE; VCS_USERBRIDGE_STATE_MAX bytes */
 
 	struct delayed_work tick;
-	u64 next_tick_ms;		/* lock; when it comes, in ms; U64_MAX never */
+	u64 next_tick_ms;		/* when @tick expires; U64_MAX if not scheduled */
 	struct completion leave_done;
 };
 
@@ -66,15 +64,15 @@ extern struct workqueue_struct *ub_wq;
 int ub_bridge_start(struct vcs_cluster *cluster, const char *options);
 void ub_bridge_stop(struct ub_bridge *bridge, enum vcs_leave_how how);
 struct ub_bridge *ub_bridge_get(struct net *net, const char *cluster);
-/* The one after the first @skip of @net; NULL no more. @seq: of the list. */
+/* Get the bridge at index @skip in @net, or NULL. @seq returns the list's change counter. */
 struct ub_bridge *ub_bridge_nth(struct net *net, unsigned int skip,
 				unsigned int *seq);
 void ub_bridge_put(struct ub_bridge *bridge);
-/* A socket in @net is gone. */
+/* A socket in @net was released: disconnect any daemon that was using it. */
 void ub_bridges_check_sockets(struct net *net);
-/* The machine has slept, and jiffies have not moved. */
+/* Reschedule all ticks after a system suspend, during which jiffies did not advance. */
 void ub_bridges_reschedule(void);
-/* What is due; under order. */
+/* Handle expired deadlines and report a lost daemon to the core. Requires cmd_lock. */
 void ub_bridge_check_timeouts(struct ub_bridge *bridge);
 void ub_bridge_schedule_locked(struct ub_bridge *bridge);
 void ub_bridge_disconnect_locked(struct ub_bridge *bridge, const char *reason);

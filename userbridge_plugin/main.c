@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The provider "userbridge": its ops, and the module. Nothing here waits for a
- * daemon, except leave, for less than two seconds.
+ * The provider "userbridge": provider ops and module initialization. No op waits for the daemon
+ * except leave, which waits for less than two seconds.
  *
- * The netlink family is registered before the provider, so that a daemon finds
- * it as soon as there can be a cluster; the module is loaded from a work item
- * of the core, never from a netlink handler.
+ * The netlink family is registered before the provider, so that it is available as soon as a
+ * cluster can exist. The core loads this module from a work item, never from a netlink handler.
  */
 #include <linux/module.h>
 #include <linux/netlink.h>
@@ -103,7 +102,7 @@ static struct notifier_block netlink_notifier = {
 	.notifier_call = netlink_event,
 };
 
-/* Time went by: the daemon's deadline may have passed. */
+/* A daemon's deadline may have passed while the system was suspended. */
 static int bridge_pm_notify(struct notifier_block *nb, unsigned long action,
 			    void *data)
 {
@@ -151,7 +150,7 @@ destroy_wq:
 
 static void __exit userbridge_exit(void)
 {
-	/* No cluster is left: each one held a reference on this module. */
+	/* No clusters remain, because each cluster holds a reference on this module. */
 	vcs_unregister_provider(&bridge_provider);
 	genl_unregister_family(&ub_genl_family);
 	unregister_pm_notifier(&suspend_notifier);

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * What is common to all that an owner says: which attributes each command cannot
- * do without, which bridge it means, whether it comes from the owner, and what
- * follows.
+ * The generic netlink family of the userbridge: the commands that a daemon sends, and GET.
  *
- * Locking: each command runs under bridge.order; see bridge.h.
+ * Each error is reported as an errno together with an extended ack that names the attribute and the
+ * remedy. This file checks the syntax of a command and the ownership of the cluster. The core
+ * validates the contents of views.
+ *
+ * Locking: all commands except GET run under bridge->cmd_lock. bridge->lock is taken to access the
+ * state, and is never held across an upcall into the core.
  */
 #include <linux/mm.h>
 #include <linux/random.h>
@@ -92,6 +95,7 @@ static int ub_nl_state_error(struct genl_info *info, int err, const struct ub_er
 					 error->text) : err;
 }
 
+/* Explain an error from the core. @attr is the attribute to blame for -ESTALE. */
 static int ub_nl_core_error(struct genl_info *info, enum vcs_ub_attr attr, int err)
 {
 	switch (err) {
@@ -128,13 +132,13 @@ static struct ub_bridge *ub_find_bridge(struct genl_info *info)
 	return bridge;
 }
 
-/* Stands for a socket: its address, while the owner holds it. */
+/* Identify a socket by its address, which is unique while the bridge holds a reference. */
 static u64 ub_owner_id(const struct sock *sk)
 {
 	return (unsigned long)sk;
 }
 
-/* Sends what waits, and waits for the next deadline. */
+/* Send pending requests and schedule the tick for the next deadline. */
 static void ub_command_finish(struct ub_bridge *bridge)
 {
 	bool unblocked;
@@ -145,7 +149,7 @@ static void ub_command_finish(struct ub_bridge *bridge)
 	ub_bridge_schedule_locked(bridge);
 	unblocked = ub_submit_unblocked(&bridge->state);
 	mutex_unlock(&bridge->lock);
-	/* A record was delivered, or a view has made them void. */
+	/* Submit slots become free when a message is delivered or a new view discards it. */
 	if (unblocked)
 		vcs_submit_ready(bridge->cluster);
 }
@@ -202,17 +206,18 @@ static int put_join_info(struct sk_buff *skb, struct ub_bridge *bridge)
 }
 
 /*
- * A daemon most often comes back when the machine is short of memory, so this is
- * what is needed and no more. Only STORE changes saved_state_len, under order as well.
+ * Allocate no more than necessary, because a daemon often restarts while memory is low.
+ * saved_state_len is stable here: only STORE changes it, and STORE also runs under cmd_lock.
  */
 static size_t ub_claim_size(const struct ub_bridge *bridge, const struct vcs_view *view)
 {
 	lockdep_assert_held(&bridge->cmd_lock);
-	/* A member is 80 bytes with all padding. */
+	/* A member takes 80 bytes including padding. */
 	return 1024 + nla_total_size(bridge->saved_state_len) +
 	       (view ? view->nr_members * 80 : 0);
 }
 
+/* The reply reports the core's own view, so it cannot differ from the view that is in effect. */
 static int ub_fill_claim(struct sk_buff *skb, struct ub_bridge *bridge, const struct vcs_view *view)
 {
 	const struct ub_state *state = &bridge->state;
@@ -258,7 +263,7 @@ static int ub_fill_info(struct sk_buff *skb, struct ub_bridge *bridge)
 	return 0;
 }
 
-/* @cb: of a dump; NULL none */
+/* @cb is NULL unless this is a dump. */
 static int fill_get(struct sk_buff *skb, struct ub_bridge *bridge, u32 portid,
 		    u32 seq, struct netlink_callback *cb)
 {
@@ -324,7 +329,7 @@ int vcs_userbridge_nl_get_dumpit(struct sk_buff *skb, struct netlink_callback *c
 		err = fill_get(skb, bridge, NETLINK_CB(cb->skb).portid,
 			       cb->nlh->nlmsg_seq, cb);
 		ub_bridge_put(bridge);
-		/* One that has just gone has nothing to show. */
+		/* Skip a bridge that has just been stopped. */
 		if (err == -ENOENT)
 			err = 0;
 		if (!err)
@@ -364,7 +369,7 @@ static int claim_locked(struct ub_bridge *bridge, struct sk_buff *skb,
 	return 0;
 }
 
-/* Under one hold of the lock, so that no request comes before the reply. */
+/* Take ownership and reply under one hold of the lock, so that no request overtakes the reply. */
 static int claim_and_reply(struct ub_bridge *bridge, struct sk_buff *skb,
 			   struct genl_info *info)
 {
@@ -384,7 +389,7 @@ static int claim_and_reply(struct ub_bridge *bridge, struct sk_buff *skb,
 		goto unlock;
 	}
 	err = genlmsg_reply(reply, info);
-	/* Who was not told the cookie must not keep others away. */
+	/* A daemon that did not receive the cookie must not lock out other daemons. */
 	if (err) {
 		ub_bridge_disconnect_locked(bridge, "the daemon could not be answered");
 		ub_nl_error(info, VCS_UB_A_CLUSTER, err,
@@ -397,7 +402,10 @@ put_view:
 	return err;
 }
 
-/* A daemon that has lost its way begins anew, on the socket that it has. */
+/*
+ * The owner may send CLAIM again to resynchronize. This ends its previous claim and suspends the
+ * cluster, so that nothing started under the previous claim continues.
+ */
 static void claim_drop_previous(struct ub_bridge *bridge, struct sk_buff *skb)
 {
 	mutex_lock(&bridge->lock);
@@ -444,7 +452,7 @@ struct ub_view {
 
 #define NODE_A(name)	BIT(VCS_UB_NODE_A_##name)
 
-/* What every node has: @required, and of the rest only what is in @optional. */
+/* Parse a nested node. All attributes in @required must be present; those in @optional may be. */
 static int parse_node(struct nlattr **tb, const struct nlattr *attr, u32 required,
 		      u32 optional, const char *error_text, struct genl_info *info)
 {
@@ -550,12 +558,9 @@ static int parse_nodes(struct ub_view *view, struct genl_info *info)
 	return err;
 }
 
-/**
- * ub_view_parse() - take a VIEW apart
- * @view: filled in; to be freed, whatever is returned
- * @info: with all that VIEW needs
- *
- * Return: 0, -ENOMEM, or -EINVAL with an extended ack.
+/*
+ * Parse a VIEW command. Returns 0, -ENOMEM or -EINVAL, and sets the extended ack on failure. The
+ * caller must call ub_view_free() in all cases.
  */
 static int ub_view_parse(struct ub_view *view, struct genl_info *info)
 {
@@ -606,14 +611,14 @@ static int ub_run_resume(struct ub_bridge *bridge, struct genl_info *info)
 	mutex_unlock(&bridge->lock);
 	if (err)
 		return ub_nl_state_error(info, err, &error);
-	/* The word of the dead daemon must not come to life again. */
+	/* Set quorum first, so that the previous daemon's value does not take effect again. */
 	err = vcs_set_quorate(bridge->cluster, ub_get_uuid(info),
 			      ub_get_u64(info, VCS_UB_A_GENERATION),
 			      nla_get_u8(info->attrs[VCS_UB_A_QUORATE]),
 			      ub_get_reason(info));
 	if (err)
 		return ub_nl_core_error(info, VCS_UB_A_GENERATION, err);
-	/* In this order: an owner lost from here on freezes the core again. */
+	/* Update the state first, so that losing the owner from now on suspends the core again. */
 	mutex_lock(&bridge->lock);
 	ub_resumed(&bridge->state);
 	mutex_unlock(&bridge->lock);
@@ -621,7 +626,7 @@ static int ub_run_resume(struct ub_bridge *bridge, struct genl_info *info)
 	return 0;
 }
 
-/* The core's words say what is wrong, but not where, in most cases. */
+/* Map an error from the core to the offending attribute, if the error identifies one. */
 static enum vcs_ub_attr view_error_attr(int err)
 {
 	switch (err) {
@@ -703,7 +708,7 @@ static int ub_run_suspect(struct ub_bridge *bridge, struct genl_info *info)
 	return 0;
 }
 
-/* The number of an own record; 0 of another's. */
+/* Get the sequence number of a locally submitted message; 0 for a message from another node. */
 static int deliver_get_seq(struct ub_bridge *bridge, struct genl_info *info, u64 *seq)
 {
 	bool own = ub_get_u32(info, VCS_UB_A_FROM) ==
@@ -758,7 +763,9 @@ static int ub_run_deliver(struct ub_bridge *bridge, struct genl_info *info)
 			      ub_get_u64(info, VCS_UB_A_GENERATION),
 			      ub_get_u32(info, VCS_UB_A_FROM), nla_data(data),
 			      nla_len(data));
-	/* What the core cannot read is void on every node alike: it is taken. */
+	/*
+	 * A message that the core cannot parse is ignored on all nodes, so count it as delivered.
+	 */
 	if (err && err != -EPROTO)
 		return ub_nl_core_error(info, VCS_UB_A_GENERATION, err);
 	mutex_lock(&bridge->lock);
@@ -808,7 +815,9 @@ static int ub_run_fence(struct ub_bridge *bridge, struct genl_info *info)
 	struct ub_error error = { 0 };
 	int err;
 
-	/* The answer may come before the call returns: make its place first. */
+	/*
+	 * Allocate the FENCED request first, since the result may arrive before the call returns.
+	 */
 	mutex_lock(&bridge->lock);
 	err = ub_fence_begin(&bridge->state, nodeid, incarnation, cookie,
 			     &error);
@@ -869,7 +878,10 @@ static int check_owner(struct ub_bridge *bridge, struct sk_buff *skb,
 	return err ? ub_nl_state_error(info, err, &error) : 0;
 }
 
-/* @required: the required attributes. @before_resume: the command is allowed before RESUME. */
+/*
+ * @required is a mask of UB_A() bits. If @before_resume is set, the command is also allowed while
+ * the cluster is suspended or leaving.
+ */
 static int owner_doit(struct sk_buff *skb, struct genl_info *info, u64 required, bool before_resume,
 		      int (*run)(struct ub_bridge *bridge, struct genl_info *info))
 {
@@ -882,7 +894,7 @@ static int owner_doit(struct sk_buff *skb, struct genl_info *info, u64 required,
 	bridge = ub_find_bridge(info);
 	if (!bridge)
 		return -ENOENT;
-	/* It is held while the core takes a view, and has listeners stop. */
+	/* The lock can be held for long: the core stops its listeners while it installs a view. */
 	err = mutex_lock_killable(&bridge->cmd_lock);
 	if (err)
 		goto put_bridge;

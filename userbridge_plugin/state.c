@@ -1,11 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Views and records, as far as the bridge itself has to know them: the core
- * checks the rest. Pure; see state.h.
+ * The state of a bridge: its owner, its pending requests, and the current view. This file uses no
+ * clock, locks, allocation or I/O.
  *
- * A record submitted while a view is put to the core may be for either view.
- * It counts for the new one, for what the core wants sent in the new view must
- * not be forgotten with the old; if the core refuses the view, for the old.
+ * When the owner is lost, the cluster is suspended immediately and loses quorum at the end of the
+ * grace period. The grace period ends only with RESUME, not with CLAIM, so a daemon that repeatedly
+ * claims and crashes cannot extend it.
+ *
+ * A request stays queued until it is answered, and is sent once to each owner. Requests that must
+ * not fail always have a slot; a fence reserves the slot for its result when it starts.
+ *
+ * A message that is submitted while a view is being published could belong to either view. It is
+ * assigned to the new view, so that it is not discarded with the old one. If the core rejects the
+ * view, the message is reassigned to the old view.
  */
 #include <linux/errno.h>
 #include <linux/limits.h>
@@ -71,7 +78,9 @@ static u64 owner_deadline(const struct ub_state *state)
 
 bool ub_drop_owner(struct ub_state *state, u64 now)
 {
-	/* The others count from the last word, whenever it is noticed here. */
+	/*
+	 * Other nodes time out from the daemon's last activity, however late the loss is detected.
+	 */
 	u64 lost_ms = min(now, owner_deadline(state));
 	u32 i;
 
@@ -139,7 +148,7 @@ u64 ub_grace_left(const struct ub_state *state, u64 now)
 	return state->suspended && !state->grace_expired && now < end ? end - now : 0;
 }
 
-/* By its number; 0 finds a free place. */
+/* Find a request by sequence number. A @seq of 0 finds a free slot. */
 struct ub_request *ub_request_find(const struct ub_state *state, u64 seq)
 {
 	u32 i;
