@@ -52,7 +52,7 @@ static const struct kernel_param_ops join_ops = {
 module_param_cb(join, &join_ops, NULL, 0400);
 __MODULE_PARM_TYPE(join, "charp");
 MODULE_PARM_DESC(join,
-		 "clusters to join: NAME,nodeid=N,peers=ID@ADDRESS+...[,word=value...][;NAME,...]");
+		 "Clusters to join: NAME,nodeid=N,peers=ID@ADDRESS+...[,option=value...][;NAME,...]");
 
 /* Take the next "NAME,OPTIONS" entry from *@rest. Returns false at the end of the list. */
 static bool autojoin_next(char **rest, char **name, char **options)
@@ -78,15 +78,15 @@ static int __init autojoin_check_one(const char *name, const char *options)
 
 	err = vcs_check_name(name);
 	if (err) {
-		pr_err("join=: \"%s\" is not a name for a cluster\n", name);
+		pr_err("join=: \"%s\" is not a valid cluster name\n", name);
 		return err;
 	}
 	err = vcs_check_options(options, &rest, reason, sizeof(reason));
 	if (err == -EINVAL && !*reason)
-		pr_err("join=%s: %zu characters of options are too many, at most %u\n",
+		pr_err("join=%s: options are too long (%zu characters, at most %u)\n",
 		       name, strlen(options), VCS_OPTIONS_MAX);
 	else if (err == -EINVAL)
-		pr_err("join=%s: \"%s\" is not right\n", name, reason);
+		pr_err("join=%s: invalid option \"%s\"\n", name, reason);
 	if (err)
 		return err;
 	parsed = kzalloc(sizeof(*parsed), GFP_KERNEL);
@@ -133,8 +133,8 @@ static int autojoin_one(const char *name, const char *options)
 	if (err)
 		pr_err("cannot join %s: error %d%s\n", name, err,
 		       err == -EEXIST || err == -EALREADY ?
-		       ", it is joined already" :
-		       err == -EINVAL ? ", not a name for a cluster" : "");
+		       ", already joined" :
+		       err == -EINVAL ? ", invalid cluster name" : "");
 	return 0;
 }
 

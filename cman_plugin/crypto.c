@@ -57,10 +57,10 @@ const char *cman_key_parse(struct cman_key *key, const void *data, size_t len)
 		if (len != 2 * VCS_KEY_LEN ||
 		    hex2bin(key->bytes, text, VCS_KEY_LEN)) {
 			cman_key_wipe(key);
-			return "must hold 32 bytes, or 64 hexadecimal digits";
+			return "must contain 32 bytes or 64 hexadecimal digits";
 		}
 	}
-	return cman_key_is_usable(key) ? NULL : "holds only zeros";
+	return cman_key_is_usable(key) ? NULL : "contains only zeros";
 }
 
 u64 cman_cluster_digest(const char *name)

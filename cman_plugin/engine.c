@@ -387,7 +387,8 @@ static enum cman_drop receive_notice(struct cman_engine *engine, const struct cm
 	cman_tx_flush(engine);
 	if (!drop && !had_notice)
 		vcs_log(engine->cluster, VCS_LOG_REFUSED, config->nodeid, 0,
-			"a notice from %pISc says that this node was removed", packet->from);
+			"removal notice from %pISc: this node was removed from the cluster",
+			packet->from);
 	return drop;
 }
 

@@ -34,7 +34,7 @@ static void engine_maintenance_workfn(struct work_struct *work)
 	if (degraded && !engine->degraded_logged) {
 		WRITE_ONCE(engine->degraded_logged, true);
 		vcs_log(engine->cluster, VCS_LOG_PROVIDER, 0, 0,
-			"degraded: with %s a busy processor can stop the heartbeats",
+			"degraded: with %s, a busy CPU can block heartbeats",
 			degraded);
 	}
 }
@@ -76,7 +76,7 @@ static const char *engine_fill_config(struct cman_config *config, const struct c
 	config->wait_for_all = opts->wait_for_all;
 	config->reboot_fences = opts->reboot_fences;
 	if (opts->blob_len && !cman_blob_decode(&config->nodes, opts->blob, opts->blob_len))
-		return "the stored table of nodes is damaged: copy /etc/vcs from another node";
+		return "the stored nodelist is corrupt; copy /etc/vcs from another node";
 	return cman_config_check(config);
 }
 
@@ -278,7 +278,7 @@ static void show_status(struct cman_engine *engine, struct seq_file *seq)
 	seq_printf(seq, "quorate: %d\n", status.quorate);
 	seq_printf(seq, "coordinator: %u%s\n", status.coordinator,
 		   status.leading ? " (this node)" : "");
-	seq_printf(seq, "lifetime: %*phN\n", VCS_UUID_LEN,
+	seq_printf(seq, "uuid: %*phN\n", VCS_UUID_LEN,
 		   status.uuid.id);
 	seq_printf(seq, "generation: %llu\n", status.generation);
 	seq_printf(seq, "decisions: %llu\n", status.slot);
@@ -346,7 +346,7 @@ static int join_load_key(struct vcs_cluster *cluster, struct cman_key *key)
 		return join_fail(cluster, err, "cannot read /lib/firmware/vcs/%s.key",
 				 name);
 	return join_fail(cluster, -ENOKEY,
-			 "no key: vcsctl join -K FILE, or a file /lib/firmware/vcs/%s.key, or auth=none",
+			 "no key: use vcsctl join -K FILE, install /lib/firmware/vcs/%s.key, or set auth=none",
 			 name);
 }
 
@@ -356,7 +356,7 @@ static int join_get_key(struct vcs_cluster *cluster, const struct cman_join_opts
 	if (opts->no_auth) {
 		*key = cman_no_key;
 		vcs_log(cluster, VCS_LOG_PROVIDER, 0, 0,
-			"auth=none: whoever can send packets can pose as a node");
+			"auth=none: any host that can send packets can impersonate a node");
 		return 0;
 	}
 	if (!args->key)
@@ -364,7 +364,8 @@ static int join_get_key(struct vcs_cluster *cluster, const struct cman_join_opts
 	memcpy(key->bytes, args->key, sizeof(key->bytes));
 	if (cman_key_is_usable(key))
 		return 0;
-	return join_fail(cluster, -EINVAL, "the key has only zeros: make one with vcsctl create");
+	return join_fail(cluster, -EINVAL,
+			 "the key contains only zeros; generate one with vcsctl create");
 }
 
 static int join_fail_start(struct vcs_cluster *cluster,
@@ -373,19 +374,19 @@ static int join_fail_start(struct vcs_cluster *cluster,
 	switch (err) {
 	case -EADDRINUSE:
 		return join_fail(cluster, err,
-				 "UDP port %u is in use: choose another by port=, or in peers=",
+				 "UDP port %u is in use; choose another with port= or in peers=",
 				 opts->port);
 	case -EBUSY:
 		return join_fail(cluster, err,
-				 "node %u still does I/O on this machine, in another network namespace: unmount there",
+				 "node %u is still doing I/O in another network namespace on this host; unmount there",
 				 opts->nodeid);
 	case -EADDRNOTAVAIL:
 		return join_fail(cluster, err,
-				 "bind= is no address of this machine: write one that is, or leave it out");
+				 "bind= is not an address of this host; correct it or remove the option");
 	case -EAFNOSUPPORT:
 	case -EPFNOSUPPORT:
 		return join_fail(cluster, err,
-				 "this kernel has no IPv6, or no IPv4, of which there is an address in peers= or bind=");
+				 "this kernel does not support the address family used in peers= or bind=");
 	default:
 		return join_fail(cluster, err, "cannot start on UDP port %u",
 				 opts->port);
@@ -408,7 +409,7 @@ static int join_start_engine(struct vcs_cluster *cluster,
 	cman_key_wipe(&key);
 	if (IS_ERR(engine))
 		return join_fail(cluster, PTR_ERR(engine), "%s",
-				 reason ?: "no memory");
+				 reason ?: "out of memory");
 	vcs_set_provider_data(cluster, engine);
 	err = cman_engine_start(engine, opts);
 	if (err) {
@@ -552,7 +553,7 @@ static void __exit cman_exit(void)
 
 module_init(cman_init);
 module_exit(cman_exit);
-MODULE_DESCRIPTION("Virtual Cluster Switch: the in-kernel provider");
+MODULE_DESCRIPTION("Virtual Cluster Switch: in-kernel membership provider");
 MODULE_LICENSE("GPL");
 MODULE_VERSION(VCS_VERSION);
 MODULE_ALIAS_VCS_PROVIDER("cman");

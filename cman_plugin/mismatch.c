@@ -27,30 +27,30 @@ static const struct {
 	bool unauthenticated;	/* the packet and its source address may be forged */
 } mismatch_texts[CMAN_MISMATCH_COUNT] = {
 	[CMAN_MISMATCH_VERSION] = {
-		"are of another version: run the same release of vcs_cman on every node",
+		"use a different protocol version; run the same release of vcs_cman on all nodes",
 		.unauthenticated = true,
 	},
 	[CMAN_MISMATCH_NAME] = {
-		"are of a cluster of another name: join the same one, or give each its own port=",
+		"use a different cluster name; join the same cluster, or give each its own port=",
 		.unauthenticated = true,
 	},
 	[CMAN_MISMATCH_KEY] = {
-		"have another key: copy one key file to every node, and join with it",
+		"use a different key; copy the same key file to all nodes and rejoin",
 		.unauthenticated = true,
 	},
 	[CMAN_MISMATCH_UNKNOWN_NODE] = {
-		"is not in the table of nodes here: if that lasts, copy /etc/vcs from a member",
-		"does not have this node in its table of nodes: if that lasts, copy /etc/vcs from a member",
+		"is not in the local nodelist; if this persists, copy /etc/vcs from a member",
+		"does not have this node in its nodelist; if this persists, copy /etc/vcs from a member",
 	},
 	[CMAN_MISMATCH_DUPLICATE] = {
-		"has the id of another machine that runs: give each machine its own",
-		"says that another machine that runs has this node's id: give each its own",
+		"has the same node ID as another running host; assign unique node IDs",
+		"reports that another running host has this node's ID; assign unique node IDs",
 	},
 	[CMAN_MISMATCH_SELF] = {
-		"is this machine, but the table of nodes has that address for another node: correct the table",
+		"is this host, but the nodelist assigns that address to another node; correct the nodelist",
 	},
 	[CMAN_MISMATCH_REMOVED] = {
-		"are of a node that was removed: stop it, and delete its files in /etc/vcs",
+		"come from a removed node; stop that node and delete its files in /etc/vcs",
 		.unauthenticated = true,
 	},
 };

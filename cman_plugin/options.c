@@ -96,7 +96,7 @@ static int parse_number(struct cman_parser *p, enum cman_opt opt,
 	u32 number;
 
 	if (kstrtou32(value, 10, &number) || number < min || number > max)
-		return parse_error(p, "\"%s\": give a number from %u to %u",
+		return parse_error(p, "\"%s\": must be a number from %u to %u",
 				   text, min, max);
 	*(u32 *)((u8 *)p->opts + cman_numeric_opts[opt].offset) = number;
 	return 0;
@@ -157,7 +157,7 @@ static int parse_peer(struct cman_parser *p, const char *text)
 	u32 port = 0;
 
 	if (opts->nr_peers == CMAN_NODES_MAX)
-		return parse_error(p, "\"peers=\": at most %u", CMAN_NODES_MAX);
+		return parse_error(p, "\"peers=\": at most %u nodes are supported", CMAN_NODES_MAX);
 	memset(peer, 0, sizeof(*peer));
 	peer->votes = 1;
 	if (parse_u32_until(&rest, "@", 1, U32_MAX, &peer->nodeid) || *rest != '@')
@@ -182,7 +182,7 @@ static int parse_peer(struct cman_parser *p, const char *text)
 	return 0;
 
 bad:
-	return parse_error(p, "peer \"%s\": write %s; unicast, not link-local", text,
+	return parse_error(p, "peer \"%s\": expected %s; unicast, not link-local", text,
 			   "ID@ADDRESS[:PORT][*VOTES], IPv6 as [ADDRESS]");
 }
 
@@ -208,9 +208,9 @@ static int copy_nodelist(struct cman_parser *p, const struct vcs_join_args *args
 
 	if (args->nr_nodes && p->seen & BIT(OPT_PEERS))
 		return parse_error(p,
-				   "\"peers=\": there is a table of nodes already; leave one out");
+				   "\"peers=\": conflicts with the nodelist; specify only one of them");
 	if (args->nr_nodes > CMAN_NODES_MAX)
-		return parse_error(p, "%u nodes: at most %u", args->nr_nodes,
+		return parse_error(p, "%u nodes: at most %u are supported", args->nr_nodes,
 				   CMAN_NODES_MAX);
 	for (i = 0; i < args->nr_nodes; i++) {
 		node = &args->nodes[i];
@@ -220,10 +220,10 @@ static int copy_nodelist(struct cman_parser *p, const struct vcs_join_args *args
 		memcpy(&peer->addr, &node->addr, sizeof(peer->addr));
 		if (!cman_addr_is_unicast(&peer->addr))
 			return parse_error(p,
-					   "node %u: give a unicast address that is not link-local",
+					   "node %u: the address must be unicast and not link-local",
 					   peer->nodeid);
 		if (peer->votes > CMAN_VOTES_MAX)
-			return parse_error(p, "node %u: at most %u votes",
+			return parse_error(p, "node %u: at most %u votes are allowed",
 					   peer->nodeid, CMAN_VOTES_MAX);
 		p->opts->nr_peers++;
 	}
@@ -241,7 +241,7 @@ static int parse_profile(struct cman_parser *p, const char *text,
 	if (!strcmp(value, "default"))
 		profile = cman_profiles;
 	if (profile == end)
-		return parse_error(p, "\"%s\": write profile=real, virtual or fast",
+		return parse_error(p, "\"%s\": expected profile=real, virtual or fast",
 				   text);
 	if (!(p->seen & BIT(OPT_HEARTBEAT)))
 		p->opts->heartbeat_ms = profile->heartbeat_ms;
@@ -255,7 +255,7 @@ static int parse_auth(struct cman_parser *p, const char *text,
 {
 	p->opts->no_auth = !strcmp(value, "none");
 	if (!p->opts->no_auth && strcmp(value, "key"))
-		return parse_error(p, "\"%s\": write auth=key or auth=none", text);
+		return parse_error(p, "\"%s\": expected auth=key or auth=none", text);
 	return 0;
 }
 
@@ -263,7 +263,7 @@ static int parse_bind(struct cman_parser *p, const char *text,
 		      const char *value)
 {
 	if (parse_address(&value, &p->opts->bind) || *value)
-		return parse_error(p, "\"%s\": write bind=ADDRESS, IPv6 as [ADDRESS]",
+		return parse_error(p, "\"%s\": expected bind=ADDRESS, IPv6 as [ADDRESS]",
 				   text);
 	return 0;
 }
@@ -293,9 +293,9 @@ static int parse_option(struct cman_parser *p, char *text)
 
 	opt = match_token(text, cman_tokens, args);
 	if (opt == OPT_UNKNOWN)
-		return parse_error(p, "\"%s\": unknown word, or no value", text);
+		return parse_error(p, "\"%s\": unknown option or missing value", text);
 	if (p->seen & BIT(opt))
-		return parse_error(p, "\"%s\": given twice; leave one out", text);
+		return parse_error(p, "\"%s\": option is specified twice", text);
 	p->seen |= BIT(opt);
 	value = args[0].from;	/* extends to the end of @text */
 	if (opt < NR_NUMERIC_OPTS)
@@ -327,11 +327,11 @@ static int check_peers(struct cman_parser *p)
 	for (i = 0; i < opts->nr_peers; i++) {
 		for (j = 0; j < i; j++) {
 			if (peers[i].nodeid == peers[j].nodeid)
-				return parse_error(p, "\"peers=\": id %u twice",
+				return parse_error(p, "\"peers=\": duplicate node ID %u",
 						   peers[i].nodeid);
 			if (same_address(&peers[i].addr, &peers[j].addr))
 				return parse_error(p,
-						   "\"peers=\": entries %u and %u have one address",
+						   "\"peers=\": entries %u and %u have the same address",
 						   j + 1, i + 1);
 		}
 	}
@@ -347,7 +347,8 @@ static int check_bind(struct cman_parser *p)
 	for (i = 0; opts->bind.sa.sa_family && i < opts->nr_peers; i++) {
 		if (opts->peers[i].addr.sa.sa_family !=
 		    opts->bind.sa.sa_family)
-			return parse_error(p, "\"bind=\": node %u in peers= is of another family",
+			return parse_error(p,
+					   "\"bind=\": node %u in peers= has a different address family",
 					   opts->peers[i].nodeid);
 	}
 	return 0;
@@ -369,7 +370,7 @@ static int add_local_node(struct cman_parser *p)
 		return 0;
 	}
 	if (opts->nr_peers == CMAN_NODES_MAX)
-		return parse_error(p, "\"peers=\": at most %u", CMAN_NODES_MAX);
+		return parse_error(p, "\"peers=\": at most %u nodes are supported", CMAN_NODES_MAX);
 	memset(&opts->peers[i], 0, sizeof(opts->peers[i]));
 	opts->peers[i].nodeid = opts->nodeid;
 	opts->peers[i].votes = 1;
@@ -385,9 +386,10 @@ static int check_votes_and_sort(struct cman_parser *p)
 	for (i = 0; i < opts->nr_peers; i++)
 		votes += opts->peers[i].votes;
 	if (!votes)
-		return parse_error(p, "\"peers=\": nobody has a vote");
+		return parse_error(p, "\"peers=\": no node has a vote");
 	if (opts->two_node && (opts->nr_peers != 2 || votes != 2))
-		return parse_error(p, "\"two_node=1\": needs two nodes in peers=, a vote each");
+		return parse_error(p,
+				   "\"two_node=1\": requires two nodes in peers= with one vote each");
 	sort(opts->peers, opts->nr_peers, sizeof(opts->peers[0]),
 	     compare_peers, NULL);
 	return 0;
@@ -400,10 +402,10 @@ static int check_options(struct cman_parser *p)
 	int err;
 
 	if (!opts->nodeid)
-		return parse_error(p, "\"nodeid=\" is missing: give this node its id");
+		return parse_error(p, "\"nodeid=\" is missing: specify the ID of this node");
 	if (!opts->nr_peers)
 		return parse_error(p,
-				   "\"peers=\" is missing: name the others, ID@ADDRESS+..., or put them into a file for vcsctl up");
+				   "\"peers=\" is missing: list the other nodes as ID@ADDRESS+..., or use a configuration file with vcsctl up");
 	for (i = 0; i < opts->nr_peers; i++) {
 		if (!opts->peers[i].addr.in.sin_port)
 			set_port(&opts->peers[i].addr, opts->port);

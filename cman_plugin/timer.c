@@ -187,7 +187,7 @@ int cman_ticker_add(struct cman_ticker *ticker)
 	list_add_rcu(&ticker->node, &tickers);
 	update_period_locked();
 	if (first) {
-		err = cpuhp_setup_state(CPUHP_AP_ONLINE_DYN, "cluster/cman:kick",
+		err = cpuhp_setup_state(CPUHP_AP_ONLINE_DYN, "cluster/cman:timer",
 					cman_timer_cpu_online, cman_timer_cpu_offline);
 		if (err >= 0) {
 			timer_cpuhp_state = err;

@@ -90,7 +90,7 @@ static void publish_view(struct cman_engine *engine)
 		engine->uuid = view->uuid;
 		engine->generation = view->generation;
 	} else if (err != -ESHUTDOWN) {
-		scnprintf(text, sizeof(text), "the core refused a view: %s",
+		scnprintf(text, sizeof(text), "the core rejected a view: %s",
 			  reason);
 		engine_halt(engine, text, err);
 	}
@@ -107,7 +107,7 @@ static void deliver_msg(struct cman_engine *engine)
 	/* A message that the core cannot parse is ignored on all nodes alike. */
 	if (err && err != -ESHUTDOWN)
 		vcs_log(engine->cluster, VCS_LOG_PROVIDER, action->agreed.from,
-			0, "the core refused a record (%d)", err);
+			0, "the core rejected an agreed message (%d)", err);
 }
 
 static void set_quorate(struct cman_engine *engine)
@@ -123,7 +123,7 @@ static void set_quorate(struct cman_engine *engine)
 			      action->quorate.generation,
 			      action->quorate.quorate, reason);
 	if (err && err != -ESHUTDOWN)
-		engine_halt(engine, "the core refused the quorum", err);
+		engine_halt(engine, "the core rejected a quorum change", err);
 }
 
 static void request_fence(struct cman_engine *engine)
@@ -198,7 +198,7 @@ static void report_waiting(struct cman_engine *engine)
 		len = strlen(reason);
 		if (action->wait.reason == CMAN_FORM_ALL)
 			scnprintf(reason + len, sizeof(reason) - len,
-				  "; vcsctl confirm, if one is off for good");
+				  "; if a node is powered off, use vcsctl confirm");
 	}
 	vcs_report_waiting(engine->cluster, reason);
 }
@@ -285,7 +285,7 @@ void cman_upcalls_run(struct work_struct *work)
 		perform_action(engine);
 	if (READ_ONCE(engine->broken) && !engine->broken_reported) {
 		engine->broken_reported = true;
-		engine_halt(engine, "internal error: a decision did not fit",
+		engine_halt(engine, "internal error: action queue overflow",
 			    -EOVERFLOW);
 	}
 }

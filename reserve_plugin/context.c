@@ -34,14 +34,14 @@ static const char *ctx_parse_disks(struct reserve_ctx *ctx, const char *names)
 	reserve_for_each_disk(disk, ctx) {
 		len = strcspn(names, "+");
 		if (len > RESERVE_NAME_MAX)
-			return "the name of a disk is too long";
+			return "a disk name is too long";
 		memcpy(disk->name, names, len);
 		names += len + 1;
 	}
 	sort(ctx->disks, ctx->nr_disks, sizeof(*disk), disk_cmp_name, NULL);
 	reserve_for_each_disk(disk, ctx) {
 		if (disk > ctx->disks && !disk_cmp_name(disk - 1, disk))
-			return "a disk is named twice";
+			return "a disk is listed twice";
 		disk->ctx = ctx;
 		INIT_LIST_HEAD(&disk->paths);
 	}
@@ -58,19 +58,21 @@ static struct reserve_ctx *ctx_alloc(const struct vcs_unfence *unfence, const ch
 		nr += *c == '+';
 	if (!unfence->disks)
 		*reason =
-			"the join names no disk: write a line \"disk =\" for each, see reserve.rst";
+			"no disks are configured; add a \"disk =\" line for each shared disk (see reserve.rst)";
 	else if (nr > RESERVE_DISKS_MAX)
-		*reason = "there are more than " __stringify(RESERVE_DISKS_MAX) " disks";
+		*reason = "more than " __stringify(RESERVE_DISKS_MAX) " disks are configured";
 	else if (vcs_local_nodeid(unfence->cluster) > RESERVE_NODEID_MAX)
-		*reason = "its key has no room for a nodeid above 65535";
+		*reason = "node IDs above 65535 do not fit into a reservation key";
 	else if (!unfence->may_reboot)
-		*reason = "it has to restart the machine: join as root, without on_eviction=stop";
+		*reason =
+			"this method must be allowed to reboot the node; join as root, without on_eviction=stop";
 	if (*reason)
 		return NULL;
 	ctx = kvzalloc(struct_size(ctx, disks, nr), GFP_KERNEL);
 	if (ctx)
 		ctx->nr_disks = nr;
-	*reason = ctx ? ctx_parse_disks(ctx, unfence->disks) : "no memory: leave, and join again";
+	*reason = ctx ? ctx_parse_disks(ctx, unfence->disks) :
+			"out of memory; leave the cluster and join again";
 	if (!*reason)
 		return ctx;
 	kvfree(ctx);
@@ -170,7 +172,7 @@ void reserve_unfence_end(struct vcs_unfence *unfence, enum vcs_unfence_end how)
 	mutex_unlock(&reserve_lock);
 	if (keep_lease) {
 		vcs_log(unfence->cluster, VCS_LOG_LEAVE, 0, 0,
-			"the others may yet fence this node, and then it restarts: until it has joined again");
+			"the other nodes may still fence this node until it rejoins; if they do, it will reboot");
 		return;
 	}
 	reserve_ctx_put(ctx);

@@ -87,20 +87,21 @@ static void fence_fail_locked(struct reserve_ctx *ctx, struct reserve_fence *fen
 
 	for (i = 0; i < ctx->nr_disks; i++) {
 		if (disks[i].state == RESERVE_PREEMPT_UNREAD)
-			return fence_complete(fence, VCS_FENCE_FAILED, "%s does not answer",
+			return fence_complete(fence, VCS_FENCE_FAILED, "%s does not respond",
 					      ctx->disks[i].name);
 	}
 	for (i = 0; i < ctx->nr_disks; i++) {
 		if (disks[i].state == RESERVE_PREEMPT_NO_KEY)
 			return fence_complete(fence, VCS_FENCE_FAILED,
-					      "it has no key on %s, so nothing proves that its writes are over",
+					      "the node has no key on %s, so its writes cannot be proven to have ended",
 					      ctx->disks[i].name);
 		if (disks[i].key != disks->key || disks[i].key == RESERVE_KEY_MULTIPLE)
 			return fence_complete(fence, VCS_FENCE_FAILED,
-					      "it has a second key on %s, and either may be alive",
+					      "the node has a second key on %s, and either key may be in use",
 					      ctx->disks[i].name);
 	}
-	fence_complete(fence, VCS_FENCE_FAILED, "it has %u disks, and this node has found %u",
+	fence_complete(fence, VCS_FENCE_FAILED,
+		       "the node uses %u disks, but the fencing node has found %u",
 		       reserve_key_nr_disks(disks->key), ctx->nr_disks);
 }
 
@@ -117,14 +118,15 @@ static void fence_report_preempted_locked(struct reserve_fence *fence, u64 now)
 	fence->preempted_ms = fence->preempted_ms ?: now;
 	if (!(key & RESERVE_KEY_LEASE)) {
 		fence_complete(fence, VCS_FENCE_STORAGE,
-			       "preempted on %u disk%s; it has no watchdog, so it is not known to be off",
+			       "preempted on %u disk%s; the node has no watchdog, so it may still be running",
 			       nr, s);
 	} else if (!fence->request->need_power_off) {
 		fence->request->lease_ms = RESERVE_OFF_MS;
 		fence_complete(fence, VCS_FENCE_STORAGE,
-			       "preempted on %u disk%s; off when its lease is over", nr, s);
+			       "preempted on %u disk%s; considered powered off once its lease has expired",
+			       nr, s);
 	} else if (now >= fence->preempted_ms + RESERVE_OFF_MS) {
-		fence_complete(fence, VCS_FENCE_SUCCESS, "its lease is over");
+		fence_complete(fence, VCS_FENCE_SUCCESS, "its lease has expired");
 	}
 }
 

@@ -78,7 +78,8 @@ static bool lease_enforce_locked(const struct reserve_ctx *ctx)
 	if (!lease_is_binding(ctx))
 		return true;
 	if (age_ms >= RESERVE_LEASE_MS)
-		reserve_reboot(ctx, "neither a disk nor a majority answers", "");
+		reserve_reboot(ctx, "lease expired: no disk responds and no majority is reachable",
+			       "");
 	return age_ms <= RESERVE_FRESH_MS;
 }
 
@@ -170,7 +171,8 @@ static int watchdog_param_get(char *text, const struct kernel_param *param)
 }
 
 module_param_call(watchdog, watchdog_param_set, watchdog_param_get, NULL, 0644);
-MODULE_PARM_DESC(watchdog, "The watchdog behind the lease; vcsctl writes its descriptor here");
+MODULE_PARM_DESC(watchdog,
+		 "File descriptor of the watchdog that enforces the lease (written by vcsctl)");
 
 int reserve_lease_init(void)
 {

@@ -26,14 +26,14 @@ struct workqueue_struct *reserve_wq;
 
 void reserve_reboot(const struct reserve_ctx *ctx, const char *reason, const char *disk)
 {
-	pr_emerg("%s: restarting: %s%s\n", ctx->cluster, reason, disk);
+	pr_emerg("%s: rebooting: %s%s\n", ctx->cluster, reason, disk);
 	emergency_restart();
 }
 
 int reserve_disk_key_lost_locked(struct reserve_disk *disk)
 {
 	if (disk->ctx->state < RESERVE_CTX_DYING)
-		reserve_reboot(disk->ctx, "this node was fenced: its key is gone from ",
+		reserve_reboot(disk->ctx, "this node was fenced: its key was removed from ",
 			       disk->name);
 	return -ESHUTDOWN;
 }

@@ -43,11 +43,11 @@ static int disk_set_errno(struct reserve_disk *disk, int err)
 {
 	if (err == -EOPNOTSUPP)
 		return disk_set_error(disk,
-				      "it has no persistent reservations: take a power switch");
+				      "persistent reservations are not supported; use a power fence device");
 	if (err == RESERVE_CONFLICT)
 		return disk_set_error(disk,
-				      "another kind of reservation is on it: see sg_persist -r");
-	return disk_set_error(disk, "a command has failed (%d), and is tried again", err);
+				      "the disk has a reservation of another type; see sg_persist -r");
+	return disk_set_error(disk, "a reservation command failed (%d); retrying", err);
 }
 
 /* R7. This check is the last protection against two clusters that use the same disk. */
@@ -58,16 +58,16 @@ static int disk_check_key_locked(struct reserve_disk *disk, u64 key)
 
 	switch (reserve_key_classify(ctx->key, key)) {
 	case RESERVE_ORIGIN_FOREIGN:
-		return disk_set_error(disk, "another cluster has its key %#llx on it", key);
+		return disk_set_error(disk, "another cluster has registered key %#llx", key);
 	case RESERVE_ORIGIN_DUPLICATE:
 		return disk_set_error(disk,
-				      "another machine is node %u of %s, too, with the key %#llx",
+				      "duplicate node ID: another host is also node %u of %s, with key %#llx",
 				      nodeid, ctx->cluster, key);
 	case RESERVE_ORIGIN_PEER:
 		if (!test_bit(nodeid, ctx->peers) &&
 		    !vcs_cluster_has_node(ctx->unfence->cluster, nodeid))
 			return disk_set_error(disk,
-					      "node %u of another cluster %s has its key %#llx on it",
+					      "node %u of another cluster named %s has registered key %#llx",
 					      nodeid, ctx->cluster, key);
 		__set_bit(nodeid, ctx->peers);
 		return 0;
@@ -104,7 +104,7 @@ static int disk_check_older_members_locked(struct reserve_disk *disk)
 		if (!err && m->joined_generation < self->joined_generation &&
 		    (m->nodeid > RESERVE_NODEID_MAX || !test_bit(m->nodeid, ctx->peers)))
 			err = disk_set_error(disk,
-					     "node %u has no key on any disk: see vcsctl check there",
+					     "node %u has no key on any disk; run vcsctl check on that node",
 					     m->nodeid);
 	vcs_view_put(view);
 	return err;
@@ -159,7 +159,7 @@ static int path_unfence_disk_relock(struct reserve_path *path)
 	 * older key.
 	 */
 	if (!vcs_is_quorate(disk->ctx->unfence->cluster))
-		return disk_set_error(disk, "it waits for quorum");
+		return disk_set_error(disk, "waiting for quorum");
 	disk->unfencing = true;
 	err = reserve_path_register_ignore_relock(path);
 	err = err ? disk_set_errno(disk, err) : path_take_reservation_relock(path);
@@ -213,7 +213,7 @@ void reserve_wait_for_verify(const char *name)
 {
 	if (!unverified_path_was_removed(name))
 		return;
-	pr_warn("a new path to %s waits for an old path or for quorum: this node may be fenced\n",
+	pr_warn("new path to %s is waiting for another path or quorum: node may be fenced\n",
 		name);
 	while (unverified_path_was_removed(name))
 		msleep(VERIFY_POLL_MS);
@@ -290,19 +290,20 @@ static enum vcs_unfence_state ctx_format_status_locked(const struct reserve_ctx 
 			unverified = path->key_verified ? unverified : path;
 		}
 	}
-	len = scnprintf(text, size, "key %#llx on %u disk%s by %u path%s", ctx->key,
+	len = scnprintf(text, size, "key %#llx on %u disk%s through %u path%s", ctx->key,
 			ctx->nr_disks, ctx->nr_disks == 1 ? "" : "s",
 			nr_paths, nr_paths == 1 ? "" : "s");
 	disk = reserve_unresponsive_disk_locked(ctx, RESERVE_FRESH_MS);
 	if (disk)
 		snprintf(text + len, size - len,
-			 "; but %s does not answer, so this node can fence nobody", disk->name);
+			 "; but %s does not respond, so this node cannot fence other nodes",
+			 disk->name);
 	else if (unverified)
-		snprintf(text + len, size - len, "; but not yet by %s to %s",
+		snprintf(text + len, size - len, "; but path %s to %s is not registered yet",
 			 unverified->transport->name(unverified->device), unverified->disk->name);
 	else if (!(ctx->key & RESERVE_KEY_LEASE))
 		snprintf(text + len, size - len,
-			 "; but without a watchdog a fence leaves this node cut, not off");
+			 "; but without a watchdog this node can only be storage-fenced, not powered off");
 	else
 		return VCS_UNFENCE_COMPLETE;
 	return disk ? VCS_UNFENCE_NO_STORAGE : VCS_UNFENCE_DEGRADED;
@@ -341,12 +342,12 @@ void reserve_check_unfenced_locked(struct reserve_ctx *ctx)
 static const char *disk_error_text_locked(const struct reserve_disk *disk)
 {
 	if (reserve_disk_is_nvme(disk) && !RESERVE_HAS_NVME)
-		return "NVMe needs Linux 6.9";
+		return "NVMe reservations require Linux 6.9 or later";
 	if (list_empty(&disk->paths))
-		return "this machine has no such disk: is it logged in?";
+		return "disk not found on this host; check the login to the target";
 	if (disk->unfenced)
-		return "one of its paths does not answer";
-	return *disk->error_text ? disk->error_text : "it does not answer";
+		return "one of the paths does not respond";
+	return *disk->error_text ? disk->error_text : "the disk does not respond";
 }
 
 void reserve_report_status_locked(struct reserve_ctx *ctx)

@@ -109,7 +109,7 @@ static const char *nvme_path_check_support(void *file)
 	if (str_has_prefix(nvme_path_name(file), "nvme") && nvme_path_pr_ops(file) &&
 	    nvme_path_pr_ops(file)->pr_read_keys)
 		return NULL;
-	return "its name in /dev/disk/by-id leads to no NVMe namespace";
+	return "its name in /dev/disk/by-id does not refer to an NVMe namespace";
 }
 
 static void nvme_path_put(void *file)

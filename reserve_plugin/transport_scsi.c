@@ -32,7 +32,8 @@
 
 static bool trust_lio;
 module_param(trust_lio, bool, 0644);
-MODULE_PARM_DESC(trust_lio, "Take disks of a LIO target, whose kernel has been mended to abort");
+MODULE_PARM_DESC(trust_lio,
+		 "Accept LIO disks; requires a target that is patched to abort preempted writes");
 
 struct pr_out_params {
 	__be64 key;
@@ -154,7 +155,7 @@ static const char *scsi_path_check_support(void *device)
 
 	if (strncmp(sdev->vendor, "LIO-ORG", 7) || READ_ONCE(trust_lio))
 		return NULL;
-	return "a LIO target does not abort the writes of a fenced node: see reserve.rst";
+	return "LIO targets do not abort the writes of a fenced node; see reserve.rst";
 }
 
 /* Like scsi_device_quiesce(), except that the device state is unchanged and that calls may nest. */

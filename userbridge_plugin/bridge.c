@@ -226,7 +226,7 @@ static void bridge_report_lost(struct ub_bridge *bridge, const char *cause)
 	mutex_lock(&bridge->lock);
 	grace_left_ms = ub_grace_left(&bridge->state, ub_now_ms());
 	mutex_unlock(&bridge->lock);
-	snprintf(reason, sizeof(reason), "%s; not quorate in %u s without one",
+	snprintf(reason, sizeof(reason), "%s; quorum is lost in %u s unless a daemon resumes",
 		 cause, bridge->state.grace_ms / 1000);
 	vcs_provider_lost(bridge->cluster, grace_left_ms, reason);
 }
@@ -241,7 +241,7 @@ static void bridge_report_grace_expired(struct ub_bridge *bridge)
 	generation = bridge->state.generation;
 	mutex_unlock(&bridge->lock);
 	vcs_set_quorate(bridge->cluster, &uuid, generation, false,
-			"no daemon within the grace period");
+			"no daemon resumed within the grace period");
 }
 
 void ub_bridge_check_timeouts(struct ub_bridge *bridge)
@@ -253,7 +253,7 @@ void ub_bridge_check_timeouts(struct ub_bridge *bridge)
 	mutex_lock(&bridge->lock);
 	events = ub_tick(&bridge->state, ub_now_ms());
 	if (events & UB_STALLED) {
-		bridge_daemon_lost_locked(bridge, "the daemon was silent too long");
+		bridge_daemon_lost_locked(bridge, "the daemon timed out");
 		/* If the timeout was detected late, the grace period may have expired too. */
 		events |= ub_tick(&bridge->state, ub_now_ms());
 	}
@@ -293,7 +293,7 @@ void ub_bridges_check_sockets(struct net *net)
 			continue;
 		mutex_lock(&bridge->lock);
 		if (bridge->sk && sock_flag(bridge->sk, SOCK_DEAD)) {
-			bridge_daemon_lost_locked(bridge, "the daemon has gone");
+			bridge_daemon_lost_locked(bridge, "the daemon has disconnected");
 			ub_bridge_schedule_locked(bridge);
 		}
 		mutex_unlock(&bridge->lock);
@@ -374,7 +374,7 @@ static int bridge_set_local_node(struct vcs_cluster *cluster)
 
 	if (err)
 		vcs_join_failed(cluster, err,
-				"a node of this cluster does I/O on this machine, in another network namespace: unmount there");
+				"a node of this cluster is doing I/O in another network namespace on this host; unmount there");
 	return err;
 }
 
@@ -389,7 +389,7 @@ int ub_bridge_start(struct vcs_cluster *cluster, const char *options)
 	err = bridge_parse_options(bridge, options, &grace_ms);
 	if (err == -EINVAL)
 		vcs_join_failed(cluster, err,
-				"grace= wants seconds, 1 to 3600");
+				"grace= must be between 1 and 3600 seconds");
 	if (!err)
 		err = bridge_set_local_node(cluster);
 	if (err) {

@@ -20,7 +20,7 @@ static int bridge_join(struct vcs_cluster *cluster,
 {
 	if (args->key) {
 		vcs_join_failed(cluster, -EINVAL,
-				"no key is wanted: the daemon keeps its own");
+				"userbridge does not take a key; the daemon manages its own");
 		return -EINVAL;
 	}
 	return ub_bridge_start(cluster, args->options);
@@ -64,7 +64,7 @@ static void bridge_show(struct vcs_cluster *cluster, struct seq_file *seq)
 	mutex_lock(&bridge->lock);
 	seq_printf(seq, "owner: %u\n", bridge->portid);
 	seq_printf(seq, "deadline_ms: %u\n", state->deadline_ms);
-	seq_printf(seq, "frozen: %d\n", state->suspended);
+	seq_printf(seq, "suspended: %d\n", state->suspended);
 	seq_printf(seq, "grace_left_ms: %llu\n", ub_grace_left(state, now));
 	seq_printf(seq, "position: %llu\n", state->position);
 	seq_printf(seq, "pending: %u\n", ub_nr_pending(state));
@@ -160,7 +160,7 @@ static void __exit userbridge_exit(void)
 
 module_init(userbridge_init);
 module_exit(userbridge_exit);
-MODULE_DESCRIPTION("Virtual Cluster Switch: membership decided in user space");
+MODULE_DESCRIPTION("Virtual Cluster Switch: bridge to a user-space membership daemon");
 MODULE_LICENSE("GPL");
 MODULE_VERSION(VCS_VERSION);
 MODULE_ALIAS_VCS_PROVIDER("userbridge");

@@ -42,27 +42,29 @@ static const char *ub_get_reason(struct genl_info *info)
 	return attr ? nla_data(attr) : "";
 }
 
-static const char * const missing_attr_text[VCS_UB_A_MAX + 1] = {
-	[VCS_UB_A_CLUSTER] = "CLUSTER is missing: give the name of the cluster",
-	[VCS_UB_A_COOKIE] = "COOKIE is missing: give what CLAIM returned",
-	[VCS_UB_A_SEQ] = "SEQ is missing: give the number of the request",
-	[VCS_UB_A_DEADLINE_MS] = "DEADLINE_MS is missing: say how long silence is normal",
-	[VCS_UB_A_UUID] = "UUID is missing: say which history",
-	[VCS_UB_A_GENERATION] = "GENERATION is missing: say which view",
-	[VCS_UB_A_EXPECTED_VOTES] = "EXPECTED_VOTES is missing: say how many votes are configured",
-	[VCS_UB_A_QUORUM] = "QUORUM is missing: say how many votes are needed",
-	[VCS_UB_A_MEMBER] = "MEMBER is missing: a view has at least the local node",
-	[VCS_UB_A_QUORATE] = "QUORATE is missing: say whether the view may act",
-	[VCS_UB_A_POSITION] = "POSITION is missing: number the records from 1",
-	[VCS_UB_A_FROM] = "FROM is missing: say which member submitted it",
-	[VCS_UB_A_DATA] = "DATA is missing: give the record",
-	[VCS_UB_A_NODEID] = "NODEID is missing: say which node",
-	[VCS_UB_A_INCARNATION] = "INCARNATION is missing: say which incarnation of the node",
-	[VCS_UB_A_FENCE_COOKIE] = "FENCE_COOKIE is missing: choose a number for the answer",
-	[VCS_UB_A_ERROR] = "ERROR is missing: give a negative errno",
-	[VCS_UB_A_LEAVE_REASON] = "LEAVE_REASON is missing: say why",
-	[VCS_UB_A_SUSPECT] = "SUSPECT is missing: say doubted or not",
-	[VCS_UB_A_STATE] = "STATE is missing: give what is to be kept",
+static const char *const missing_attr_text[VCS_UB_A_MAX + 1] = {
+	[VCS_UB_A_CLUSTER] = "CLUSTER is missing: specify the cluster name",
+	[VCS_UB_A_COOKIE] = "COOKIE is missing: specify the cookie returned by CLAIM",
+	[VCS_UB_A_SEQ] = "SEQ is missing: specify the sequence number of the request",
+	[VCS_UB_A_DEADLINE_MS] =
+		"DEADLINE_MS is missing: specify the maximum interval between commands",
+	[VCS_UB_A_UUID] = "UUID is missing: specify the cluster UUID",
+	[VCS_UB_A_GENERATION] = "GENERATION is missing: specify the generation of the view",
+	[VCS_UB_A_EXPECTED_VOTES] =
+		"EXPECTED_VOTES is missing: specify the total of the configured votes",
+	[VCS_UB_A_QUORUM] = "QUORUM is missing: specify the number of votes required",
+	[VCS_UB_A_MEMBER] = "MEMBER is missing: a view must contain at least the local node",
+	[VCS_UB_A_QUORATE] = "QUORATE is missing: specify whether the view is quorate",
+	[VCS_UB_A_POSITION] = "POSITION is missing: number the messages of each view from 1",
+	[VCS_UB_A_FROM] = "FROM is missing: specify the member that submitted the message",
+	[VCS_UB_A_DATA] = "DATA is missing: specify the message payload",
+	[VCS_UB_A_NODEID] = "NODEID is missing: specify the node ID",
+	[VCS_UB_A_INCARNATION] = "INCARNATION is missing: specify the incarnation of the node",
+	[VCS_UB_A_FENCE_COOKIE] = "FENCE_COOKIE is missing: choose a value to identify the result",
+	[VCS_UB_A_ERROR] = "ERROR is missing: specify a negative errno",
+	[VCS_UB_A_LEAVE_REASON] = "LEAVE_REASON is missing: specify why the node was evicted",
+	[VCS_UB_A_SUSPECT] = "SUSPECT is missing: specify whether the node is suspect",
+	[VCS_UB_A_STATE] = "STATE is missing: specify the data to store",
 };
 
 static int ub_nl_error_at(struct genl_info *info, const struct nlattr *attr, int err,
@@ -101,10 +103,10 @@ static int ub_nl_core_error(struct genl_info *info, enum vcs_ub_attr attr, int e
 	switch (err) {
 	case -ESTALE:
 		return ub_nl_error(info, attr, err,
-				   "not of the current view; GET says which that is");
+				   "does not match the current view; use GET to query it");
 	case -ESHUTDOWN:
 		return ub_nl_error(info, VCS_UB_A_CLUSTER, err,
-				   "CLUSTER: it is being left; answer LEAVE");
+				   "CLUSTER: the node is leaving; acknowledge LEAVE");
 	default:
 		return err;
 	}
@@ -128,7 +130,7 @@ static struct ub_bridge *ub_find_bridge(struct genl_info *info)
 			       nla_data(info->attrs[VCS_UB_A_CLUSTER]));
 	if (!bridge)
 		ub_nl_error(info, VCS_UB_A_CLUSTER, -ENOENT,
-			    "CLUSTER: none of this name waits for a daemon here; join it with the provider userbridge");
+			    "CLUSTER: no such cluster; join it with the userbridge provider first");
 	return bridge;
 }
 
@@ -308,7 +310,7 @@ int vcs_userbridge_nl_get_doit(struct sk_buff *skb, struct genl_info *info)
 		return genlmsg_reply(reply, info);
 	nlmsg_free(reply);
 	return err == -ENOENT ? ub_nl_error(info, VCS_UB_A_CLUSTER, err,
-					    "CLUSTER: it has just been left") :
+					    "CLUSTER: the node has just left this cluster") :
 				err;
 }
 
@@ -321,7 +323,7 @@ int vcs_userbridge_nl_get_dumpit(struct sk_buff *skb, struct netlink_callback *c
 
 	if (cluster) {
 		NL_SET_ERR_MSG_ATTR(cb->extack, cluster,
-				    "CLUSTER: a dump shows all; for one, leave NLM_F_DUMP out");
+				    "CLUSTER: not valid in a dump; omit NLM_F_DUMP to query one cluster");
 		return -EINVAL;
 	}
 	while (!err && (bridge = ub_bridge_nth(sock_net(skb->sk), cb->args[0],
@@ -359,9 +361,9 @@ static int claim_locked(struct ub_bridge *bridge, struct sk_buff *skb,
 	hdr = genlmsg_put_reply(reply, info, &ub_genl_family, 0,
 				VCS_UB_CMD_CLAIM);
 	if (!hdr || ub_fill_claim(reply, bridge, view)) {
-		ub_bridge_disconnect_locked(bridge, "the daemon could not be answered");
+		ub_bridge_disconnect_locked(bridge, "failed to send the CLAIM reply to the daemon");
 		return ub_nl_error(info, VCS_UB_A_CLUSTER, -EMSGSIZE,
-				   "CLUSTER: what the kernel believes does not fit into a reply");
+				   "CLUSTER: the kernel's state does not fit into the reply");
 	}
 	genlmsg_end(reply, hdr);
 	vcs_log(bridge->cluster, VCS_LOG_PROVIDER, 0, 0,
@@ -379,7 +381,7 @@ static int claim_and_reply(struct ub_bridge *bridge, struct sk_buff *skb,
 
 	reply = genlmsg_new(ub_claim_size(bridge, view), UB_GFP);
 	if (!reply) {
-		GENL_SET_ERR_MSG(info, "there is no memory for the reply: claim again");
+		GENL_SET_ERR_MSG(info, "out of memory for the reply; retry CLAIM");
 		goto put_view;
 	}
 	mutex_lock(&bridge->lock);
@@ -391,9 +393,9 @@ static int claim_and_reply(struct ub_bridge *bridge, struct sk_buff *skb,
 	err = genlmsg_reply(reply, info);
 	/* A daemon that did not receive the cookie must not lock out other daemons. */
 	if (err) {
-		ub_bridge_disconnect_locked(bridge, "the daemon could not be answered");
+		ub_bridge_disconnect_locked(bridge, "failed to send the CLAIM reply to the daemon");
 		ub_nl_error(info, VCS_UB_A_CLUSTER, err,
-			    "CLUSTER: no room for the reply; read what is in the socket and claim again");
+			    "CLUSTER: the socket's receive buffer is full; drain it and retry CLAIM");
 	}
 unlock:
 	mutex_unlock(&bridge->lock);
@@ -410,7 +412,7 @@ static void claim_drop_previous(struct ub_bridge *bridge, struct sk_buff *skb)
 {
 	mutex_lock(&bridge->lock);
 	if (bridge->sk && bridge->sk == NETLINK_CB(skb).sk)
-		ub_bridge_disconnect_locked(bridge, "the daemon begins anew");
+		ub_bridge_disconnect_locked(bridge, "the daemon has claimed the cluster again");
 	mutex_unlock(&bridge->lock);
 }
 
@@ -430,7 +432,7 @@ int vcs_userbridge_nl_claim_doit(struct sk_buff *skb, struct genl_info *info)
 		goto put_bridge;
 	if (bridge->dead) {
 		err = ub_nl_error(info, VCS_UB_A_CLUSTER, -ENOENT,
-				  "CLUSTER: it has just been left");
+				  "CLUSTER: the node has just left this cluster");
 	} else {
 		claim_drop_previous(bridge, skb);
 		ub_bridge_check_timeouts(bridge);
@@ -481,7 +483,7 @@ static int parse_member(struct vcs_member *m, const struct nlattr *attr,
 			 NODE_A(NODEID) | NODE_A(INCARNATION) | NODE_A(JOINED_GENERATION) |
 				 NODE_A(VOTES),
 			 NODE_A(PREV_FENCED) | NODE_A(ADDRESS),
-			 "MEMBER: needs NODEID, INCARNATION, JOINED_GENERATION and VOTES, may be PREV_FENCED, and may have an ADDRESS",
+			 "MEMBER: requires NODEID, INCARNATION, JOINED_GENERATION and VOTES; only PREV_FENCED and ADDRESS are optional",
 			 info);
 	if (err)
 		return err;
@@ -504,7 +506,7 @@ static int parse_departed(struct vcs_departed *d, const struct nlattr *attr,
 	int err;
 
 	err = parse_node(tb, attr, NODE_A(NODEID) | NODE_A(INCARNATION) | NODE_A(REASON), 0,
-			 "DEPARTED: needs NODEID, INCARNATION and REASON, and has nothing else",
+			 "DEPARTED: requires exactly NODEID, INCARNATION and REASON",
 			 info);
 	if (err)
 		return err;
@@ -579,7 +581,7 @@ static int ub_view_parse(struct ub_view *view, struct genl_info *info)
 	view->fenced = kvcalloc(update->nr_fenced + 1, sizeof(*view->fenced),
 				UB_GFP);
 	if (!view->members || !view->departed || !view->fenced) {
-		GENL_SET_ERR_MSG(info, "there is no memory for it: send the same VIEW again");
+		GENL_SET_ERR_MSG(info, "out of memory; send the same VIEW again");
 		return -ENOMEM;
 	}
 	memcpy(&update->uuid, nla_data(attrs[VCS_UB_A_UUID]),
@@ -682,7 +684,7 @@ static int ub_run_join_failed(struct ub_bridge *bridge, struct genl_info *info)
 	mutex_unlock(&bridge->lock);
 	if (joined)
 		return ub_nl_error(info, VCS_UB_A_ERROR, -EINVAL,
-				   "ERROR: the join has succeeded; if the others go on without this node, say EVICTED");
+				   "ERROR: the join has already succeeded; send EVICTED if this node was removed");
 	vcs_join_failed(bridge->cluster,
 			nla_get_s32(info->attrs[VCS_UB_A_ERROR]),
 			ub_get_reason(info));
@@ -717,7 +719,7 @@ static int deliver_get_seq(struct ub_bridge *bridge, struct genl_info *info, u64
 	*seq = 0;
 	if (!own && info->attrs[VCS_UB_A_SEQ])
 		return ub_nl_error(info, VCS_UB_A_SEQ, -EINVAL,
-				   "SEQ: only with a record FROM the local node");
+				   "SEQ: only valid if FROM is the local node");
 	if (!own)
 		return 0;
 	if (!info->attrs[VCS_UB_A_SEQ])
@@ -794,13 +796,13 @@ static int fence_error(struct genl_info *info, int err)
 	switch (err) {
 	case -EINVAL:
 		return ub_nl_error(info, VCS_UB_A_NODEID, err,
-				   "NODEID: the local node, for which EVICTED is the word");
+				   "NODEID: cannot fence the local node; send EVICTED instead");
 	case -ENOENT:
 		return ub_nl_error(info, VCS_UB_A_NODEID, err,
 				   "NODEID: no member with this INCARNATION");
 	case -EAGAIN:
 		return ub_nl_error(info, VCS_UB_A_FENCE_COOKIE, err,
-				   "FENCE_COOKIE: too many are under way; ask again later");
+				   "FENCE_COOKIE: too many fences in progress; retry later");
 	default:
 		return ub_nl_core_error(info, VCS_UB_A_CLUSTER, err);
 	}
@@ -843,7 +845,7 @@ static int ub_run_may_join(struct ub_bridge *bridge, struct genl_info *info)
 	if (err != -EAGAIN)
 		return err ? ub_nl_core_error(info, VCS_UB_A_CLUSTER, err) : 0;
 	return ub_nl_error(info, VCS_UB_A_NODEID, -EBUSY,
-			   "NODEID: a fence of it is pending; hold its join and ask again");
+			   "NODEID: a fence of this node is pending; delay its join and retry");
 }
 
 static int ub_run_store(struct ub_bridge *bridge, struct genl_info *info)
@@ -900,7 +902,7 @@ static int owner_doit(struct sk_buff *skb, struct genl_info *info, u64 required,
 		goto put_bridge;
 	if (bridge->dead) {
 		err = ub_nl_error(info, VCS_UB_A_CLUSTER, -ENOENT,
-				  "CLUSTER: it has just been left");
+				  "CLUSTER: the node has just left this cluster");
 	} else {
 		ub_bridge_check_timeouts(bridge);
 		err = check_owner(bridge, skb, info, before_resume);
@@ -942,7 +944,8 @@ int vcs_userbridge_nl_validate_string(const struct nlattr *attr, struct netlink_
 	size_t i, len = strnlen(text, nla_len(attr));
 
 	if (len + 1 != nla_len(attr)) {
-		NL_SET_ERR_MSG_ATTR(extack, attr, "a string must end with its only zero byte");
+		NL_SET_ERR_MSG_ATTR(extack, attr,
+				    "a string must contain exactly one NUL byte, at its end");
 		return -EINVAL;
 	}
 	for (i = 0; i < len; i++) {

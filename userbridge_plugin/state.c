@@ -39,7 +39,7 @@ int ub_claim(struct ub_state *state, u64 owner, u64 cookie, u32 deadline_ms,
 {
 	if (state->owner)
 		return ub_set_error(error, VCS_UB_A_CLUSTER, -EBUSY,
-				    "CLUSTER: a daemon owns it; wait until its socket is closed");
+				    "CLUSTER: already owned by a daemon; wait until its socket is closed");
 	state->owner = owner;
 	state->cookie = cookie;
 	state->deadline_ms = deadline_ms;
@@ -52,10 +52,10 @@ int ub_check_owner(struct ub_state *state, u64 owner, u64 cookie, u64 now,
 {
 	if (!state->owner || state->owner != owner)
 		return ub_set_error(error, VCS_UB_A_CLUSTER, -EPERM,
-				    "CLUSTER: this socket does not own it, or was silent too long; CLAIM it");
+				    "CLUSTER: this socket is not the owner, or has timed out; send CLAIM");
 	if (state->cookie != cookie)
 		return ub_set_error(error, VCS_UB_A_COOKIE, -EPERM,
-				    "COOKIE: send the one that the last CLAIM returned");
+				    "COOKIE: does not match the cookie returned by the last CLAIM");
 	state->last_rx_ms = now;
 	return 0;
 }
@@ -64,11 +64,11 @@ int ub_check_resumed(const struct ub_state *state, struct ub_error *error)
 {
 	if (state->leaving)
 		return ub_set_error(error, VCS_UB_A_CLUSTER, -ESHUTDOWN,
-				    "CLUSTER: it is being left; answer LEAVE");
+				    "CLUSTER: the node is leaving; acknowledge LEAVE");
 	if (!state->suspended)
 		return 0;
 	return ub_set_error(error, VCS_UB_A_CLUSTER, -EAGAIN,
-			    "CLUSTER: frozen since its daemon was lost; RESUME first");
+			    "CLUSTER: suspended since its daemon was lost; send RESUME first");
 }
 
 static u64 owner_deadline(const struct ub_state *state)
@@ -101,13 +101,13 @@ int ub_check_resume(const struct ub_state *state,
 {
 	if (!state->suspended)
 		return ub_set_error(error, VCS_UB_A_CLUSTER, -EINVAL,
-				    "CLUSTER: not frozen; go on with VIEW or QUORATE");
+				    "CLUSTER: not suspended; continue with VIEW or QUORATE");
 	if (memcmp(&state->uuid, uuid, sizeof(*uuid)))
 		return ub_set_error(error, VCS_UB_A_UUID, -ESTALE,
-				    "UUID: the kernel is in another; if it is over, say EVICTED");
+				    "UUID: differs from the kernel's; send EVICTED if that cluster has ended");
 	if (state->generation != generation)
 		return ub_set_error(error, VCS_UB_A_GENERATION, -ESTALE,
-				    "GENERATION: resume with the one that CLAIM returned, then send each VIEW after it");
+				    "GENERATION: resume with the generation returned by CLAIM, then send each later VIEW");
 	return 0;
 }
 
@@ -284,10 +284,10 @@ int ub_fence_begin(struct ub_state *state, u32 nodeid, u64 incarnation,
 
 	if (request_find_fence(state, fence_cookie))
 		return ub_set_error(error, VCS_UB_A_FENCE_COOKIE, -EALREADY,
-				    "FENCE_COOKIE: is under way; wait for FENCED and answer it");
+				    "FENCE_COOKIE: already in use; wait for FENCED and acknowledge it");
 	if (request_count(state, VCS_UB_CMD_FENCED) == UB_FENCES_MAX)
 		return ub_set_error(error, VCS_UB_A_FENCE_COOKIE, -EAGAIN,
-				    "FENCE_COOKIE: too many are under way; answer each FENCED with RESULT");
+				    "FENCE_COOKIE: too many fences in progress; acknowledge each FENCED with RESULT");
 	request = request_alloc(state, VCS_UB_CMD_FENCED);
 	if (!request)
 		return -EAGAIN;
@@ -323,16 +323,16 @@ int ub_request_complete(struct ub_state *state, u64 seq, enum vcs_ub_cmd *cmd,
 
 	if (seq > state->last_seq || !seq || (request && !request->sent))
 		return ub_set_error(error, VCS_UB_A_SEQ, -ENOENT,
-				    "SEQ: never asked of this owner");
+				    "SEQ: no such request was sent to this owner");
 	if (!request)
 		return ub_set_error(error, VCS_UB_A_SEQ, -ESTALE,
-				    "SEQ: was answered before, or is void");
+				    "SEQ: the request was already answered or has been discarded");
 	if (request->cmd == VCS_UB_CMD_JOIN)
 		return ub_set_error(error, VCS_UB_A_SEQ, -EINVAL,
-				    "SEQ: of a JOIN; answer it with VIEW or JOIN_FAILED");
+				    "SEQ: refers to a JOIN; reply with VIEW or JOIN_FAILED");
 	if (request->cmd == VCS_UB_CMD_SUBMIT)
 		return ub_set_error(error, VCS_UB_A_SEQ, -EINVAL,
-				    "SEQ: of a SUBMIT; answer it with DELIVER");
+				    "SEQ: refers to a SUBMIT; reply with DELIVER");
 	*cmd = request->cmd;
 	request->seq = 0;
 	return 0;
@@ -402,13 +402,13 @@ int ub_check_deliver(const struct ub_state *state, u64 generation, u64 position,
 {
 	if (!state->generation || generation != state->generation)
 		return ub_set_error(error, VCS_UB_A_GENERATION, -ESTALE,
-				    "GENERATION: not the current one; records of others are void");
+				    "GENERATION: not the current view; messages of other views are discarded");
 	if (position <= state->position)
 		return ub_set_error(error, VCS_UB_A_POSITION, -EALREADY,
-				    "POSITION: was delivered; go on with the next");
+				    "POSITION: already delivered; continue with the next message");
 	if (position != state->position + 1)
 		return ub_set_error(error, VCS_UB_A_POSITION, -EPROTO,
-				    "POSITION: one was left out; GET says which was last");
+				    "POSITION: a message was skipped; use GET to query the last position");
 	return 0;
 }
 
@@ -419,19 +419,19 @@ int ub_check_own_msg(const struct ub_state *state, u64 seq, const void *data,
 
 	if (!request && (!seq || seq > state->last_seq))
 		return ub_set_error(error, VCS_UB_A_SEQ, -ENOENT,
-				    "SEQ: never asked for; send the number of the SUBMIT");
+				    "SEQ: no such request; specify the sequence number of the SUBMIT");
 	if (!request)
 		return ub_set_error(error, VCS_UB_A_SEQ, -ESTALE,
-				    "SEQ: was answered, or is void since a later view");
+				    "SEQ: already delivered, or discarded by a later view");
 	if (request->cmd != VCS_UB_CMD_SUBMIT)
 		return ub_set_error(error, VCS_UB_A_SEQ, -EINVAL,
-				    "SEQ: not of a SUBMIT; DELIVER answers nothing else");
+				    "SEQ: not a SUBMIT; DELIVER can only answer a SUBMIT");
 	if (request != request_oldest(state, VCS_UB_CMD_SUBMIT))
 		return ub_set_error(error, VCS_UB_A_SEQ, -EPROTO,
-				    "SEQ: an earlier SUBMIT comes first; keep their order");
+				    "SEQ: an earlier SUBMIT is still pending; deliver messages in order");
 	if (request->len != len || memcmp(request->data, data, len))
 		return ub_set_error(error, VCS_UB_A_DATA, -EPROTO,
-				    "DATA: not what was submitted under this SEQ");
+				    "DATA: differs from the message submitted with this SEQ");
 	return 0;
 }
 

@@ -260,8 +260,8 @@ def test_node_joins_by_module_parameter_alone(lab):
             ('lab', 'nodeid'),
             (f'{valid},color=red', 'color'),
             (valid.replace('nodeid=3', 'nodeid=x'), 'nodeid'),
-            (f'{valid};la/b,{options}', '"la/b" is not a name'),
-            (f'{valid};providers', '"providers" is not a name'),
+            (f'{valid};la/b,{options}', '"la/b" is not a valid cluster name'),
+            (f'{valid};providers', '"providers" is not a valid cluster name'),
             (f'{valid},{"x" * 4095}', 'at most 4095'),
             (f'{valid},fence_timeout=1{"," * 500};{valid},dead_threshold=x{"," * 600}',
              'dead_threshold=x')):

@@ -109,19 +109,19 @@ def test_wrong_join_option_is_reported_once_on_both_sides(lab):
     join(1, 1, '--no-wait')
     join(2, 2, '--no-wait')
     status, output = join(4, 2, '--wait 8')
-    assert status and "another machine that runs has this node's id" in output
-    duplicates = logged('has the id of another machine')
+    assert status and "another running host has this node's ID" in output
+    duplicates = logged('has the same node ID as another')
     assert len(duplicates) == 2 and '10.78.0.4' in ''.join(duplicates)
     leave('alpha')
 
     join(3, 3, '--no-wait')
     nodes.wait_members('alpha', [1, 2, 3], on=[1])
-    other_name = 'are of a cluster of another name'
+    other_name = 'use a different cluster name'
     for cluster, key, error, message in (
-            ('alpha', '/etc/vcs/other', 'have another key', 'have another key'),
+            ('alpha', '/etc/vcs/other', 'use a different key', 'use a different key'),
             ('beta', namespaces.KEY, other_name, other_name),
-            ('alpha', namespaces.KEY, 'does not have this node in its table of nodes',
-             'is not in the table of nodes here')):
+            ('alpha', namespaces.KEY, 'does not have this node in its nodelist',
+             'is not in the local nodelist')):
         status, output = join(4, 4, '--wait 6', cluster, key, (1, 2, 3, 4))
         assert status and error in output
         # Only replies with the cluster's key and name prove that node 1 is running.
@@ -152,7 +152,7 @@ def test_different_nodelists_do_not_form_two_clusters(lab):
     leave(1)
     nodes.wait_members('alpha', [2, 3])
     status, output = join(1, [1], '--wait 10')
-    assert status and 'is not in the table of nodes here' in output
+    assert status and 'is not in the local nodelist' in output
     nodes.wait_status(1, 'no cluster yet; node ')
     # Nor once they fall silent, since they may still be writing.
     nodes.host.run('ip link set v1 down')
@@ -184,7 +184,7 @@ def test_different_nodelists_do_not_form_two_clusters(lab):
     leave(1)
     nodes.wait_members('alpha', [2, 3])
     status, output = join(1, [1], '--wait 10', 'beta')
-    assert status and 'are of a cluster of another name' in output
+    assert status and 'use a different cluster name' in output
     leave(1, 2, 3)
 
 

@@ -171,7 +171,7 @@ def test_hardware_watchdog_resets_a_panicked_node_before_it_is_declared_off(lab)
     cluster = Cluster(lab, storage.nodeids, options=f'disks={"+".join(disks)},fence=reserve')
     cluster.prepare()
     cluster.join()
-    cluster[1].wait_kernel('unfencing pending: naa.*a LIO target does not abort')
+    cluster[1].wait_kernel('unfencing pending: naa.*LIO targets do not abort')
     lab.run_on_all('echo 1 >/sys/module/vcs_reserve/parameters/trust_lio', cluster.nodeids)
     for node in cluster:
         node.wait_kernel(f'reserve: unfencing complete: key .* on {len(disks)} disk.* paths?$')

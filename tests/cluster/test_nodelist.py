@@ -137,7 +137,7 @@ def catch_up_after_absence(nodes):
     nodes.command(4, 'key')
     nodes.wait_same_files(1, 2, 3, 4, 5)
     assert nodes.file(3, 'alpha.key') != old_key
-    assert not nodes.lab.events.find('have another key', source='kernel')
+    assert not nodes.lab.events.find('use a different key', source='kernel')
     assert b'name = five' in nodes.file(3, 'alpha.conf')
     assert b'plug = 5' in nodes.file(3, 'fence.conf')
 
@@ -223,7 +223,7 @@ def keep_new_key_from_removed_nodes(nodes):
     assert new_key != old_key
     for nodeid in 4, 5:
         assert bytes.fromhex(new_key.decode()) not in nodes.file(nodeid, 'alpha.nodelist')
-    nodes.lab.wait_for('10.78.0.5 are of a node that was removed', source='kernel')
+    nodes.lab.wait_for('10.78.0.5 come from a removed node', source='kernel')
     nodes.stop(4, 5)
 
 
@@ -232,7 +232,7 @@ def restart_from_stored_nodelist(nodes):
     nodes.stop(1, 2, 3)
     nodes.run("sed -i 's/10.78.0.3/10.78.0.99/' /tmp/1/alpha.conf")
     nodes.run('printf x | dd of=/tmp/2/alpha.nodelist bs=1 seek=30 conv=notrunc')
-    nodes.command(2, 'up', error='the stored table of nodes is damaged')
+    nodes.command(2, 'up', error='the stored nodelist is corrupt')
     nodes.run('cp /tmp/3/alpha.nodelist /tmp/2')
     nodes.start(1, 2, 3)
     nodes.wait_quorate(1, 2, 3)
@@ -299,7 +299,7 @@ def test_cluster_grows_to_five_nodes_and_shrinks_to_one(lab):
     return_from_backup(nodes)
     remove_two_nodes(nodes)
     keep_new_key_from_removed_nodes(nodes)
-    assert not lab.events.find('member-failed(?!, node 4: absent)|another machine', source='kernel')
+    assert not lab.events.find('member-failed(?!, node 4: absent)|running host|another machine', source='kernel')
 
     restart_from_stored_nodelist(nodes)
     remove_majority(nodes)

@@ -44,7 +44,7 @@ def test_fence_waits_for_a_write_in_the_target(lab):
     for path in PATHS:
         cluster.san.log_out(3, path)
         cluster.san.log_in([3], path)
-        cluster.wait_arming([3], '^complete.*by 4 paths$')
+        cluster.wait_arming([3], '^complete.*through 4 paths$')
     start = fence_behind_held_write(lab, cluster, 4)
     cluster.wait_lines([1, 2])
     cluster.check_cut(3, start)
@@ -55,7 +55,7 @@ def test_preemption_without_a_reply_is_not_a_fence(lab):
     """R2: the write is held until the survivor gives up the path of its preemption."""
     cluster = ReserveCluster(lab).start()
     start = fence_behind_held_write(lab, cluster, 2 * PATH_TIMEOUT)
-    cluster.wait_decided(1, 'fence-result 3 .*so nothing proves', start)
+    cluster.wait_decided(1, 'fence-result 3 .*cannot be proven to have ended', start)
     lab.sleep(10)
     assert not cluster.decided(1, 'fence-complete 3', start)
     cluster.san.reinstate(1, 2)
@@ -75,7 +75,7 @@ def test_node_with_an_incomplete_disk_list_neither_mounts_nor_fences(lab):
     lab.wait_for(f'write "disk = {wwid(2)}"', 1, 'dlmd')
     # Node 1 cannot cut node 3 off from both disks, and leaves the keys to node 2.
     start = cluster.isolate(3)
-    cluster.wait_decided(1, 'fence-result 3 node 1 .*it has 2 disks', start)
+    cluster.wait_decided(1, 'fence-result 3 node 1 .*uses 2 disks', start)
     cluster.wait_decided(1, cut_entry(3), start)
     cluster.check_cut(3, start)
 
@@ -170,7 +170,7 @@ def test_node_without_a_watchdog_is_never_declared_off(lab):
     cluster.wait_arming([3], '^degraded.*without a watchdog')
     cluster.write()
     start = cluster.isolate(3, *PATHS)
-    cluster.wait_decided(1, 'fence-result 3 .*it has no watchdog', start)
+    cluster.wait_decided(1, 'fence-result 3 .*the node has no watchdog', start)
     cluster.wait_lines([1, 2])
     lab.sleep(30)
     assert not cluster.decided(1, off_entry(3), start)
@@ -193,7 +193,7 @@ def test_watchdog_is_not_fed_without_the_lease(lab):
     lab.hosts[3].run('timeout 1 watchdog -F -T 2 /dev/watchdog0; exec 3>/dev/watchdog0; '
                      'echo 3 >/sys/module/vcs_reserve/parameters/watchdog')
     cluster.up()
-    cluster.wait_arming(cluster.nodeids, '^complete.*by 4 paths$')
+    cluster.wait_arming(cluster.nodeids, '^complete.*through 4 paths$')
     lab.sleep(WATCHDOG)
     start = cluster.isolate(3, *PATHS)
     assert lab.hosts[3].wait_exit(10) - start <= RESET - WATCHDOG + 2
@@ -208,12 +208,12 @@ def test_lease_runs_from_the_request_and_not_from_its_reply(lab):
     start = cluster.isolate(3)
     cluster.san.target.pause(keep_frames=True)
     lab.sleep(4)
-    assert 'does not answer' in lab.hosts[3].read(reserve.UNFENCE_DETAIL)
+    assert 'does not respond' in lab.hosts[3].read(reserve.UNFENCE_DETAIL)
     cluster.san.target.resume()
     lab.sleep(FRAME_DELAY)
     cluster.isolate(3, *PATHS)
     lab.sleep(0.6)
-    assert 'does not answer' not in lab.hosts[3].read(reserve.UNFENCE_DETAIL)
+    assert 'does not respond' not in lab.hosts[3].read(reserve.UNFENCE_DETAIL)
     assert lab.hosts[3].wait_exit(10) - start <= RESET + 0.5
 
 
@@ -258,7 +258,7 @@ def test_lease_is_timed_after_the_fencing_node_fails(lab):
 def test_leaving_ends_the_lease(lab):
     cluster = ReserveCluster(lab).start()
     lab.hosts[3].run(f'vcsctl down lab && {reserve.UP}')
-    cluster.wait_arming([3], '^complete.*by 4 paths$')
+    cluster.wait_arming([3], '^complete.*through 4 paths$')
     # This time no other node receives the message that a node is leaving.
     for nodeid in cluster.nodeids:
         lab.network.disconnect(nodeid, CLUSTER_NETWORK)

@@ -39,7 +39,7 @@ def join_with_a_silent_path(lab):
     lab.sleep(reserve.WATCHDOG)
     lab.network.disconnect(3, PATHS[1])
     cluster.up()
-    cluster.wait_arming([3], '^pending.*one of its paths does not answer')
+    cluster.wait_arming([3], '^pending.*one of the paths does not respond')
     return cluster
 
 
@@ -54,9 +54,9 @@ def test_disk_with_a_foreign_key_is_refused(lab):
     own = key_of(cluster, 3)
     cluster.down()
     assert not cluster.san.keys()
-    for key, reason in ((0xa1, 'another cluster has its key 0xa1'),
-                        (own ^ 0x1000, 'another machine is node 3 of lab'),
-                        (own ^ 4 << 32, 'node 7 of another cluster lab')):
+    for key, reason in ((0xa1, 'another cluster has registered key 0xa1'),
+                        (own ^ 0x1000, 'another host is also node 3 of lab'),
+                        (own ^ 4 << 32, 'node 7 of another cluster named lab')):
         lab.hosts[1].run(register.format(key))
         lab.run_on_all('vcsctl join lab -K /etc/vcs/lab.key --no-wait -o nodeid=$NODEID,'
                        'profile=real,peers=1@10.77.0.1+2@10.77.0.2+3@10.77.0.3,wait_for_all=1',
@@ -80,11 +80,11 @@ def test_node_without_quorum_registers_no_key(lab):
     # R4 needs the same order of the disks everywhere, whatever the file says.
     cluster.configure(cluster.nodeids, disks=[2, 1])
     cluster.up()
-    cluster.wait_arming([3], f'{wwid(1)}: this machine has no such disk')
+    cluster.wait_arming([3], f'{wwid(1)}: disk not found on this host')
     lab.network.disconnect(3, CLUSTER_NETWORK)
     lab.sleep(2)
     cluster.san.log_in([3], *PATHS)
-    cluster.wait_arming([3], 'waits for quorum')
+    cluster.wait_arming([3], 'waiting for quorum')
     assert len(cluster.san.keys()) == 4
 
 
@@ -123,7 +123,7 @@ def test_lease_applies_as_soon_as_a_key_is_registered(lab):
 def test_node_is_armed_when_a_silent_path_goes_offline(lab):
     cluster = join_with_a_silent_path(lab)
     lab.hosts[3].run(SET_OFFLINE.format('1:*'))
-    cluster.wait_arming([3], '^(complete|degraded|no-storage).* by 2 paths')
+    cluster.wait_arming([3], '^(complete|degraded|no-storage).* through 2 paths')
 
 
 # Paths of a member
@@ -138,13 +138,13 @@ def test_late_paths_get_the_key_before_they_are_used(lab):
     lab.sleep(PATH_TIMEOUT)
     cluster.up()
     cluster.start_dlmd()
-    cluster.wait_arming([2], '^degraded.* by 2 paths; but not yet by')
+    cluster.wait_arming([2], '^degraded.* through 2 paths; but path .* not registered yet')
     cluster.write()
     # A write on a path without the key would fail, and GFS2 would withdraw.
     cluster.san.log_in([3], PATHS[1])
     lab.network.heal()
     cluster.san.reinstate(2)
-    cluster.wait_arming(cluster.nodeids, '^(complete|degraded|no-storage).* by 4 paths$')
+    cluster.wait_arming(cluster.nodeids, '^(complete|degraded|no-storage).* through 4 paths$')
     lab.network.disconnect(2, PATHS[1])
     lab.network.disconnect(3, PATHS[0])
     lab.sleep(PATH_TIMEOUT)
@@ -168,8 +168,8 @@ def test_node_that_loses_one_of_two_disks_is_fenced(lab):
     start = lab.now()
     cluster.expect_failure(3)
     lab.hosts[3].run(SET_OFFLINE.format('*:1'))
-    cluster.wait_arming([3], f'^no-storage.*but {wwid(2)} does not answer')
-    lab.hosts[3].run('vcsctl check lab | grep "^FAIL.*can fence nobody"')
+    cluster.wait_arming([3], f'^no-storage.*but {wwid(2)} does not respond')
+    lab.hosts[3].run('vcsctl check lab | grep "^FAIL.*cannot fence other nodes"')
     lab.hosts[3].wait_exit(40)
     cluster.wait_lines([1, 2])
     cluster.check_cut(3, start)
@@ -184,7 +184,7 @@ def test_unavailable_path_gets_the_key_when_it_becomes_active(lab):
     cluster.connect()
     cluster.san.set_available(PATHS[1], False)
     cluster.up()
-    cluster.wait_arming([3], '^degraded.* by 3 paths; but not yet by')
+    cluster.wait_arming([3], '^degraded.* through 3 paths; but path .* not registered yet')
     lab.hosts[3].run(f'! {command}', 5)
     lab.sleep(0.1)
     cluster.san.set_available(PATHS[1], True)
@@ -198,13 +198,13 @@ def test_new_path_is_checked_like_the_first(lab):
     host.run(TRUST_LIO.format(0))
     cluster.san.log_in([3], PATHS[1])
     lab.sleep(2)
-    cluster.wait_arming([3], 'by 2 paths; but not yet by')
+    cluster.wait_arming([3], 'through 2 paths; but path .* not registered yet')
     # A path with another key cannot be registered, but does not block programs.
     host.run(f'sg_persist -n -o -I -S 1 /dev/sdc && {TRUST_LIO.format(1)}')
-    cluster.wait_arming([3], 'by 3 paths; but not yet by')
+    cluster.wait_arming([3], 'through 3 paths; but path .* not registered yet')
     lab.sleep(1)
     host.run('sg_persist -n -o -I -S 0 /dev/sdc', 5)
-    cluster.wait_arming([3], '^complete.*by 4 paths$')
+    cluster.wait_arming([3], '^complete.*through 4 paths$')
 
 
 # R5: paths of a fenced node
@@ -269,7 +269,7 @@ def test_key_registered_after_the_fence_is_not_used(lab):
     lab.sleep(1)
     assert not cluster.san.writes(3, start)
     host.run('killall scribble || true')
-    assert lab.events.find('a new path to .* waits', 3, 'kernel')
+    assert lab.events.find('new path to .* is waiting', 3, 'kernel')
     lab.network.disconnect(3, CLUSTER_NETWORK)
     host.wait_exit(30)
     assert not cluster.san.writes(3, start)

@@ -120,7 +120,7 @@ def test_one_node_cluster_outlives_its_daemon(lab):
     node.wait_commits(20)
     host.run('ip netns del other')
     for provider in 'userbridge', 'cman -o nodeid=1,auth=none,peers=1@10.77.0.1':
-        node.vcsctl_must_fail(f'join alpha -p {provider}', 'I/O on this machine')
+        node.vcsctl_must_fail(f'join alpha -p {provider}', 'I/O in another network namespace')
     node.wait_commits(20)
     node.unmount()
     daemon.kill(signal.SIGTERM)
@@ -200,7 +200,7 @@ def test_cluster_has_one_owner_and_is_isolated_from_other_namespaces(lab):
                    what='all daemons but one to be refused')
     (owner,) = (daemon for daemon in daemons if daemon.running)
     for daemon in set(daemons) - {owner}:
-        assert daemon.status == 1 and 'a daemon owns it' in daemon.text()
+        assert daemon.status == 1 and 'already owned by a daemon' in daemon.text()
     lab.poll(lambda: host.try_run('vcsctl log alpha | grep -q quorate && '
                                   'vcsctl status alpha')[0] == 0, what='quorum')
 

@@ -125,7 +125,7 @@ static void port_in_use_test(struct kunit *test)
 	KUNIT_ASSERT_NOT_NULL(test, cluster);
 	await_state(test, cluster, VCS_CLUSTER_MEMBER);
 	expect_failed(test, "two", OPTIONS, -EADDRINUSE,
-		      "UDP port 45441 is in use: choose another by port=");
+		      "UDP port 45441 is in use; choose another with port=");
 	leave(test, cluster);
 }
 
@@ -157,7 +157,7 @@ static void forged_packet_test(struct kunit *test)
 		usleep_range(900, 1100);
 	}
 	KUNIT_EXPECT_STREQ(test, cluster->state_reason,
-			   "missing: 2; packets from 127.0.0.2 are of another version: run the same release of vcs_cman on every node");
+			   "missing: 2; packets from 127.0.0.2 use a different protocol version; run the same release of vcs_cman on all nodes");
 	mutex_lock(&cluster->lock);
 	KUNIT_EXPECT_EQ(test, 0, cluster->provider->ops->confirm_off(cluster, 2));
 	mutex_unlock(&cluster->lock);

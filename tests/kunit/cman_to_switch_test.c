@@ -213,7 +213,7 @@ static void refused_first_view_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, engine->running);
 	KUNIT_EXPECT_EQ(test, core.failed_error, -EPROTO);
 	KUNIT_EXPECT_STREQ(test, core.failed,
-			   "the core refused a view: told so");
+			   "the core rejected a view: told so");
 	KUNIT_EXPECT_STREQ(test, core.lost, "");
 	KUNIT_EXPECT_TRUE(test, completion_done(&engine->left));
 }
@@ -229,7 +229,7 @@ static void refused_later_view_test(struct kunit *test)
 	run(engine);
 	KUNIT_EXPECT_EQ(test, core.views, 2);
 	KUNIT_EXPECT_FALSE(test, engine->running);
-	KUNIT_EXPECT_STREQ(test, core.lost, "the core refused a view: told so");
+	KUNIT_EXPECT_STREQ(test, core.lost, "the core rejected a view: told so");
 	KUNIT_EXPECT_STREQ(test, core.failed, "");
 	KUNIT_EXPECT_TRUE(test, completion_done(&engine->left));
 }
@@ -273,7 +273,7 @@ static void refused_quorum_test(struct kunit *test)
 	run(engine);
 	KUNIT_EXPECT_EQ(test, core.quorate_generation, 1);
 	KUNIT_EXPECT_FALSE(test, core.quorate);
-	KUNIT_EXPECT_STREQ(test, core.lost, "the core refused the quorum");
+	KUNIT_EXPECT_STREQ(test, core.lost, "the core rejected a quorum change");
 }
 
 /* The core closed the door before: it is leaving already. */

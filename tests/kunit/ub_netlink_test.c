@@ -13,7 +13,7 @@ static void two_claim_test(struct kunit *test)
 	daemon_await_claim(test, &one, 60000);
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), -EBUSY);
 	KUNIT_EXPECT_STREQ(test, two.said,
-			   "CLUSTER: a daemon owns it; wait until its socket is closed");
+			   "CLUSTER: already owned by a daemon; wait until its socket is closed");
 	/* The owner's cookie is worth nothing on another socket. */
 	two.cookie = one.cookie;
 	KUNIT_EXPECT_EQ(test, daemon_say(&two, VCS_UB_CMD_PING), -EPERM);
