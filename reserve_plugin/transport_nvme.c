@@ -12,14 +12,14 @@
 
 #if RESERVE_HAS_NVME
 
-#define RESERVATION_TYPE	PR_WRITE_EXCLUSIVE_ALL_REGS
+#define PR_TYPE	PR_WRITE_EXCLUSIVE_ALL_REGS
 
-static const struct pr_ops *nvme_path_pr_ops(struct file *file)
+static const struct pr_ops *pr_ops_of(struct file *file)
 {
 	return file_bdev(file)->bd_disk->fops->pr_ops;
 }
 
-static int pr_status_to_errno(int status)
+static int pr_errno(int status)
 {
 	if (status == PR_STS_RESERVATION_CONFLICT)
 		return RESERVE_CONFLICT;
@@ -37,8 +37,7 @@ static int nvme_path_read_keys(void *file, struct reserve_keys *keys)
 	do {
 		capacity = nr;
 		list->num_keys = capacity;
-		err = pr_status_to_errno(
-			nvme_path_pr_ops(file)->pr_read_keys(file_bdev(file), list));
+		err = pr_errno(pr_ops_of(file)->pr_read_keys(file_bdev(file), list));
 		nr = list->num_keys;
 		if (err || nr > RESERVE_KEYS_MAX)
 			return err ?: -E2BIG;
@@ -53,8 +52,7 @@ static int nvme_path_read_keys(void *file, struct reserve_keys *keys)
 
 static int nvme_path_register(void *file, u64 old, u64 new)
 {
-	return pr_status_to_errno(
-		nvme_path_pr_ops(file)->pr_register(file_bdev(file), old, new, 0));
+	return pr_errno(pr_ops_of(file)->pr_register(file_bdev(file), old, new, 0));
 }
 
 /* The driver issues a Replace action if the old key is nonzero. */
@@ -64,33 +62,27 @@ static int nvme_path_register_ignore(void *file, u64 key)
 
 	if (err != RESERVE_CONFLICT)
 		return err;
-	return pr_status_to_errno(
-		nvme_path_pr_ops(file)->pr_register(file_bdev(file), key, key, PR_FL_IGNORE_KEY));
+	return pr_errno(pr_ops_of(file)->pr_register(file_bdev(file), key, key, PR_FL_IGNORE_KEY));
 }
 
-/*
- * Some controllers fail the command for all hosts but the first, although all hold the reservation.
- */
+/* Some controllers fail the command for all hosts but the first, although all are holders. */
 static int nvme_path_reserve(void *file, u64 key, struct reserve_keys *keys)
 {
-	int err = pr_status_to_errno(
-		nvme_path_pr_ops(file)->pr_reserve(file_bdev(file), key, RESERVATION_TYPE, 0));
+	int err = pr_errno(pr_ops_of(file)->pr_reserve(file_bdev(file), key, PR_TYPE, 0));
 	struct pr_held_reservation held = { 0 };
 
 	if (err != RESERVE_CONFLICT)
 		return err;
-	err = pr_status_to_errno(nvme_path_pr_ops(file)->pr_read_reservation(file_bdev(file), &held)) ?:
-		      nvme_path_read_keys(file, keys);
-	return err ?:
-		       held.type == RESERVATION_TYPE && reserve_keys_contain(keys, key) ?
-		       0 :
-		       RESERVE_CONFLICT;
+	err = pr_errno(pr_ops_of(file)->pr_read_reservation(file_bdev(file), &held)) ?:
+	      nvme_path_read_keys(file, keys);
+	if (err)
+		return err;
+	return held.type == PR_TYPE && reserve_keys_contain(keys, key) ? 0 : RESERVE_CONFLICT;
 }
 
 static int nvme_path_preempt(void *file, u64 key, u64 victim)
 {
-	return pr_status_to_errno(nvme_path_pr_ops(file)->pr_preempt(file_bdev(file), key, victim,
-								     RESERVATION_TYPE, true));
+	return pr_errno(pr_ops_of(file)->pr_preempt(file_bdev(file), key, victim, PR_TYPE, true));
 }
 
 static enum reserve_link nvme_path_link_state(void *file)
@@ -106,8 +98,8 @@ static const char *nvme_path_name(void *file)
 /* Device-mapper devices also have pr_ops, but they ignore the abort flag of a preempt. */
 static const char *nvme_path_check_support(void *file)
 {
-	if (str_has_prefix(nvme_path_name(file), "nvme") && nvme_path_pr_ops(file) &&
-	    nvme_path_pr_ops(file)->pr_read_keys)
+	if (str_has_prefix(nvme_path_name(file), "nvme") && pr_ops_of(file) &&
+	    pr_ops_of(file)->pr_read_keys)
 		return NULL;
 	return "its name in /dev/disk/by-id does not refer to an NVMe namespace";
 }
