@@ -5,10 +5,13 @@ Calls upward go through functions that the upper layer registers. A function of
 a_b.c is declared in a_b.h or a.h, except for the netlink handlers, which the
 generated genl.h declares.
 
+Within a directory, no files call each other in a cycle.
+
 The programs in tools/ are independent of each other: what they share is in
 tools/lib or libvcs.
 """
 
+import graphlib
 import os
 import re
 
@@ -26,6 +29,7 @@ LAYERS = {
     'userbridge_plugin': [],
     'reserve_plugin': [],
 }
+ACYCLIC = ('cman_plugin', 'reserve_plugin', 'userbridge_plugin')
 TOOL_LIBRARIES = ('lib', 'libvcs')
 FUNCTION = r'^(?!static\b|typedef\b|return\b|else\b)[a-z][^\n;={}()]*?\b(\w+)\([^;{}]*?\)'
 DEFINITION = FUNCTION + r'\n\{'
@@ -70,6 +74,31 @@ def violations(tree, module):
 
 def test_layers(tree=TOP):
     expect_none(text for module in LAYERS for text in violations(tree, module))
+
+
+def call_cycle(tree, directory):
+    """Describe one cycle of calls between the files of a directory, if there is one."""
+    code = {os.path.basename(path): without_comments_and_strings(read(tree, path))
+            for path in tracked(tree, f'{directory}/*.c') if os.path.dirname(path) == directory}
+    assert code, f'{directory} has no source files'
+    defined_in = {name: file for file, text in code.items()
+                  for name in re.findall(DEFINITION, text, re.MULTILINE)}
+    # Taking the address of a function counts as a call; a struct member or tag does not.
+    calls = {file: {defined_in[name]: name
+                    for name in re.findall(r'(?<!\.)(?<!->)(?<!struct )\b\w+', text)
+                    if defined_in.get(name, file) != file}
+             for file, text in code.items()}
+    try:
+        graphlib.TopologicalSorter(calls).prepare()
+    except graphlib.CycleError as error:
+        cycle = error.args[1][::-1]
+        yield f'{directory}: ' + ', '.join(f'{caller} calls {calls[caller][callee]}() in {callee}'
+                                           for caller, callee in zip(cycle, cycle[1:]))
+
+
+def test_no_call_cycles(tree=TOP):
+    expect_none(text for directory in ACYCLIC for text in call_cycle(tree, directory))
+
 
 def test_tools_are_independent(tree=TOP):
     """tools/Makefile links a program only with its own objects and the libraries."""
