@@ -65,9 +65,7 @@ const char *cman_key_parse(struct cman_key *key, const void *data, size_t len)
 
 u64 cman_cluster_digest(const char *name)
 {
-	/*
-	 * The digest is not secret. It only distinguishes clusters; the key provides the security.
-	 */
+	/* The digest is public. It only distinguishes clusters; the key provides the security. */
 	static const siphash_key_t digest_key;
 
 	return siphash(name, strlen(name), &digest_key);
@@ -245,9 +243,7 @@ static void firmware_wipe(const struct firmware *file)
 	}
 }
 
-/*
- * key_lock serializes loads: concurrent requests for a file share the buffer that is wiped here.
- */
+/* key_lock is needed because concurrent requests for a file share the buffer that is wiped. */
 int cman_key_load(const char *cluster, struct cman_key *key, const char **reason)
 {
 	char name[sizeof("vcs/.key") + VCS_NAME_MAX];

@@ -51,7 +51,7 @@ u64 cman_notice_mac(const struct cman_key *key, u64 cluster, u32 nodeid, u64 con
 /*
  * The keys currently in use. Key rotation takes two nodelist changes:
  *
- * 	old  -->  old and new: both are accepted, the old key is used for sending  -->  new
+ *	old  -->  old and new: both are accepted, the old key is used for sending  -->  new
  *
  * After the second change a node accepts only the new key. A node that lags behind therefore starts
  * sending with the new key as soon as it receives a packet sealed with that key.

@@ -120,9 +120,7 @@ static bool engine_handle_event(struct cman_engine *engine, struct cman_event *e
 	return running;
 }
 
-/*
- * Submit an agreed message; @data is copied. Returns the same values as vcs_provider_ops.submit.
- */
+/* Submit an agreed message; @data is copied. Errors are as for vcs_provider_ops.submit. */
 int cman_engine_submit(struct cman_engine *engine, const void *data, size_t len)
 {
 	struct cman_event event = {
@@ -145,9 +143,7 @@ void cman_engine_fenced(struct cman_engine *engine, u64 cookie, bool success)
 	engine_handle_event(engine, &event, NULL);
 }
 
-/*
- * Pass the core's decision on the admission check that the state machine requested with @cookie.
- */
+/* Pass the core's decision on the admission check that was requested with @cookie. */
 void cman_engine_admit(struct cman_engine *engine, u64 cookie, bool allowed)
 {
 	struct cman_event event = {
@@ -243,9 +239,7 @@ void cman_engine_tick(struct cman_ticker *ticker, u32 late_ms)
 		queue_work(cman_wq, &engine->maintenance);
 }
 
-/*
- * Lockless, so that unauthenticated senders cannot contend for the lock. receive_locked() rechecks.
- */
+/* Lockless, to keep unauthenticated senders off the lock. The result is rechecked later. */
 static u32 remote_index(const struct cman_engine *engine, u32 nodeid)
 {
 	u32 index = 0;
@@ -256,18 +250,18 @@ static u32 remote_index(const struct cman_engine *engine, u32 nodeid)
 }
 
 /* Return the complete message, or NULL if the packet is a fragment and others are still missing. */
-static const u8 *reassemble_locked(struct cman_engine *engine,
-				   const struct cman_packet *packet, size_t *len)
+static const u8 *reassemble_message_locked(struct cman_engine *engine,
+					   const struct cman_packet *packet, size_t *len)
 {
 	*len = packet->len;
 	if (packet->data[0] != CMAN_LINK_FRAGMENT)
 		return packet->data;
-	return cman_frag_reassemble(&engine->pieces[packet->index], &packet->outer,
+	return cman_frag_reassemble(&engine->reassembly[packet->index], &packet->outer,
 				    packet->data, packet->len, len);
 }
 
-static enum cman_drop receive_locked(struct cman_engine *engine,
-				     const struct cman_packet *packet)
+static enum cman_drop receive_packet_locked(struct cman_engine *engine,
+					    const struct cman_packet *packet)
 {
 	struct cman_remote *remote = &engine->remotes[packet->index];
 	bool outside = packet->index == CMAN_NO_INDEX;
@@ -307,7 +301,7 @@ static enum cman_drop receive_locked(struct cman_engine *engine,
 	if (packet->outer.nodeid == engine->config.nodeid && !outside)
 		return CMAN_DROP_SENDER;
 	cman_remote_note_rx_locked(engine, packet);
-	event.packet.data = reassemble_locked(engine, packet, &event.packet.len);
+	event.packet.data = reassemble_message_locked(engine, packet, &event.packet.len);
 	if (!event.packet.data)
 		return CMAN_DROP_NONE;
 	engine_step_locked(engine, &event);
@@ -331,7 +325,7 @@ static void receive_unknown_node(struct cman_engine *engine,
 	    (!is_nodelist || packet->foreign))
 		return;
 	spin_lock(&engine->lock);
-	receive_locked(engine, packet);
+	receive_packet_locked(engine, packet);
 	spin_unlock(&engine->lock);
 	cman_tx_flush(engine);
 }
@@ -347,7 +341,7 @@ static enum cman_drop receive_peer(struct cman_engine *engine,
 	if (packet->data[0] == CMAN_LINK_MISMATCH)
 		return cman_mismatch_recv(engine, packet);
 	spin_lock(&engine->lock);
-	drop = receive_locked(engine, packet);
+	drop = receive_packet_locked(engine, packet);
 	is_duplicate = (drop == CMAN_DROP_SENDER &&
 			packet->outer.nodeid == engine->config.nodeid) ||
 		       cman_replay_is_duplicate_nodeid(&remote->replay, cman_now_ms(),
@@ -397,9 +391,7 @@ static void count_packet(struct cman_engine *engine, enum cman_drop drop)
 	atomic_long_inc(drop ? &engine->stats.dropped[drop] : &engine->stats.received);
 }
 
-/*
- * Determine which configuration mismatch, if any, explains a packet that is not from a valid peer.
- */
+/* Find the configuration mismatch, if any, that explains a packet that is not from a valid peer. */
 static enum cman_mismatch classify_mismatch(const struct cman_engine *engine,
 					    const struct cman_packet *packet,
 					    enum cman_drop drop)

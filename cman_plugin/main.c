@@ -97,9 +97,9 @@ static int engine_alloc_buffers(struct cman_engine *engine)
 	err = kfifo_init(&engine->queue, queue, CMAN_QUEUE_SIZE);
 	if (err)
 		goto free_queue;
-	engine->pieces = kvcalloc(ARRAY_SIZE(engine->remotes), sizeof(*engine->pieces),
-				  GFP_KERNEL);
-	if (!engine->pieces) {
+	engine->reassembly = kvcalloc(ARRAY_SIZE(engine->remotes), sizeof(*engine->reassembly),
+				      GFP_KERNEL);
+	if (!engine->reassembly) {
 		err = -ENOMEM;
 		goto free_queue;
 	}
@@ -108,12 +108,12 @@ static int engine_alloc_buffers(struct cman_engine *engine)
 					     vcs_cluster_name(engine->cluster));
 	if (!engine->wq) {
 		err = -ENOMEM;
-		goto free_pieces;
+		goto free_reassembly;
 	}
 	return 0;
 
-free_pieces:
-	kvfree(engine->pieces);
+free_reassembly:
+	kvfree(engine->reassembly);
 free_queue:
 	kvfree(queue);
 free_actions:
@@ -142,10 +142,7 @@ static void engine_start_sm(struct cman_engine *engine, bool is_stored)
 	spin_unlock_bh(&engine->lock);
 }
 
-/*
- * Allocate an engine; @key is copied. Returns an ERR_PTR() on failure, and sets @reason for
- * -EINVAL.
- */
+/* Allocate an engine; @key is copied. May return an ERR_PTR(); -EINVAL sets @reason. */
 static struct cman_engine *cman_engine_new(struct vcs_cluster *cluster,
 					   const struct cman_join_opts *opts,
 					   const struct cman_key *key, const char **reason)
@@ -226,9 +223,7 @@ static void cman_engine_stop(struct cman_engine *engine)
 	cancel_work_sync(&engine->upcalls);
 	cancel_work_sync(&engine->maintenance);
 
-	/*
-	 * Disable sending first: a packet received on one socket may trigger a reply on the other.
-	 */
+	/* Disable sending first: a packet on one socket may trigger a reply on the other. */
 	spin_lock_bh(&engine->send_lock);
 	engine->may_send = false;
 	spin_unlock_bh(&engine->send_lock);
@@ -249,7 +244,8 @@ static void cman_engine_free(struct cman_engine *engine)
 	}
 	kvfree(engine->queue.kfifo.data);
 	/* These buffers may contain a nodelist, which includes keys. */
-	kvfree_sensitive(engine->pieces, ARRAY_SIZE(engine->remotes) * sizeof(*engine->pieces));
+	kvfree_sensitive(engine->reassembly,
+			 ARRAY_SIZE(engine->remotes) * sizeof(*engine->reassembly));
 	kvfree_sensitive(engine->actions, sizeof(*engine->actions));
 	kvfree_sensitive(engine->sm, sizeof(*engine->sm));
 	kvfree_sensitive(engine, sizeof(*engine));

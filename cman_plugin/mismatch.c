@@ -12,9 +12,7 @@
 #include "engine.h"
 #include "send.h"
 
-/*
- * A mismatch is active for this long after its last packet. Nodes send several packets per second.
- */
+/* A mismatch is active for this long after its last packet. Nodes send several per second. */
 #define MISMATCH_ACTIVE_MS	5000
 
 /*
@@ -55,10 +53,7 @@ static const struct {
 	},
 };
 
-/*
- * Return the ID of the node that has @addr in the nodelist, or 0. Lockless; used only for
- * reporting.
- */
+/* Return the ID of the node that has @addr in the nodelist, or 0. Lockless; only for logging. */
 static u32 nodeid_by_addr(const struct cman_engine *engine, const union cman_addr *addr)
 {
 	u32 i = CMAN_NODES_MAX;

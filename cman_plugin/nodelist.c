@@ -20,18 +20,14 @@
 #include "proto/members.h"
 #include "nodelist.h"
 
-/*
- * Independent of CMAN_VERSION: a release with a new protocol must still read the stored nodelist.
- */
+/* Independent of CMAN_VERSION: a release with a new protocol must still read stored nodelists. */
 #define BLOB_FORMAT	1
 
 static_assert(CMAN_NODES_MAX == VCS_NODELIST_MAX_NODES);
 static_assert((int)CMAN_NODE_REMOVED == VCS_NODELIST_REMOVED &&
 	      (int)CMAN_NODE_TOMBSTONE == VCS_NODELIST_TOMBSTONE);
 
-/*
- * A node that has never been a member may adopt a nodelist that assigns this index to another node.
- */
+/* A node that was never a member may adopt a nodelist that assigns this index to another node. */
 static void remote_reset(struct cman_remote *remote, u32 nodeid)
 {
 	u32 i;
@@ -59,10 +55,7 @@ void cman_engine_apply_nodelist_locked(struct cman_engine *engine)
 		if (remote->nodeid != nodes->node[i].nodeid)
 			remote_reset(remote, nodes->node[i].nodeid);
 		cman_addr_from_wire(&conf_addr, &nodes->node[i].addr);
-		/*
-		 * Keep the local address while this node is a member, since its peers use that
-		 * address.
-		 */
+		/* A member keeps its local address, because its peers are using it. */
 		if (!cman_addr_equal(&conf_addr, &remote->conf_addr) &&
 		    (i != sm->self || sm->role != CMAN_ROLE_MEMBER))
 			cman_remote_set_addr_locked(engine, remote, &conf_addr);

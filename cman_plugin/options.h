@@ -2,23 +2,23 @@
 /*
  * The join options of the cman provider:
  *
- * 	nodeid=N		ID of the local node; required
- * 	peers=P[+P...]		the nodelist, where P is ID@ADDRESS[:PORT][*VOTES] with IPv6
- * 				addresses in brackets. Must be the same on all nodes, except that
- * 				a node may omit itself and then has one vote. Required unless
- * 				the join includes a nodelist.
- * 	port=N			UDP port of the nodes whose entry in peers= has no port
- * 	bind=ADDRESS		listen only on this address, which must be of the peers' family
- * 	profile=P		timing profile: real, virtual or fast
- * 	heartbeat=MS		heartbeat interval; overrides the profile
- * 	dead_threshold=COUNT	missed heartbeats until a node is suspect; overrides the profile
- * 	two_node=0|1		one node is quorate, but must fence the other before removing it
- * 	wait_for_all=0|1	form a cluster only with all nodes; implied by two_node
- * 	join_wait=SECONDS	how long a majority waits for other nodes before forming a cluster
- * 	fence_delay=MS		how long the node with the higher ID waits in a two_node fence race
- * 	stall_timeout=MS	a node has failed if it runs no processes for this long
- * 	reboot_fences=0|1	assume that the storage drops the queued I/O of a rebooted host
- * 	auth=key|none		packet authentication; none must be selected explicitly
+ *	nodeid=N		ID of the local node; required
+ *	peers=P[+P...]		the nodelist, where P is ID@ADDRESS[:PORT][*VOTES] with IPv6
+ *				addresses in brackets. Must be the same on all nodes, except that
+ *				a node may omit itself and then has one vote. Required unless
+ *				the join includes a nodelist.
+ *	port=N			UDP port of the nodes whose entry in peers= has no port
+ *	bind=ADDRESS		listen only on this address, which must be of the peers' family
+ *	profile=P		timing profile: real, virtual or fast
+ *	heartbeat=MS		heartbeat interval; overrides the profile
+ *	dead_threshold=COUNT	missed heartbeats until a node is suspect; overrides the profile
+ *	two_node=0|1		one node is quorate, but must fence the other before removing it
+ *	wait_for_all=0|1	form a cluster only with all nodes; implied by two_node
+ *	join_wait=SECONDS	how long a majority waits for other nodes before forming a cluster
+ *	fence_delay=MS		how long the node with the higher ID waits in a two_node fence race
+ *	stall_timeout=MS	a node has failed if it runs no processes for this long
+ *	reboot_fences=0|1	assume that the storage drops the queued I/O of a rebooted host
+ *	auth=key|none		packet authentication; none must be selected explicitly
  */
 #ifndef _CMAN_OPTIONS_H
 #define _CMAN_OPTIONS_H

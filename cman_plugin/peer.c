@@ -146,9 +146,7 @@ const union cman_addr *cman_remote_addr_locked(struct cman_engine *engine,
 	return &remote->conf_addr;
 }
 
-/*
- * Reply only if the probe is meant for this incarnation and arrived at the address it was sent to.
- */
+/* Reply only if the probe is for this incarnation and arrived at the address it was sent to. */
 static enum cman_drop probe_recv(struct cman_engine *engine,
 				 const struct cman_packet *packet,
 				 struct cman_link *link)
@@ -200,9 +198,7 @@ static enum cman_drop probe_recv_reply(struct cman_engine *engine,
 	return CMAN_DROP_NONE;
 }
 
-/*
- * Handle a probe or probe reply, which is authentic but may be a replay. Returns the drop reason.
- */
+/* Handle a probe or reply, which is authentic but may be a replay. Returns the drop reason. */
 enum cman_drop cman_remote_recv_link_locked(struct cman_engine *engine,
 					    const struct cman_packet *packet)
 {

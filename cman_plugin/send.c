@@ -12,9 +12,7 @@
 
 #define TX_QUEUE_MAX	1024	/* half of the queue is reserved for heartbeats */
 
-/*
- * The destination nodes of a packet: one set for nodelist addresses, and one per verified address.
- */
+/* The recipients of a packet: one set for nodelist addresses, and one per verified address. */
 struct cman_targets {
 	cman_set conf_addr;
 	cman_set verified[CMAN_SENDERS];
@@ -278,9 +276,7 @@ void cman_tx_message_locked(struct cman_engine *engine,
 	send_message_locked(engine, action->send.dst, data, len);
 }
 
-/*
- * Reply to @packet with the last heartbeat. Used for senders that receive no regular heartbeats.
- */
+/* Reply to @packet with the last heartbeat. For senders that receive no regular heartbeats. */
 void cman_tx_hello_reply_locked(struct cman_engine *engine,
 				const struct cman_packet *packet)
 {

@@ -35,8 +35,8 @@
  * heartbeats has been used, and half of it is reserved for heartbeats. Heartbeats may also use the
  * kernel's memory reserves, because a silent node gets fenced.
  */
-#define POOL_ROUNDS	6
-#define POOL_KEPT_ROUNDS	3
+#define POOL_PER_NODE	6
+#define POOL_RESERVED_PER_NODE	3
 /* DSCP CS6, network control. */
 #define CMAN_TOS	0xc0
 #define CMAN_ENCAP_TYPE	1	/* any nonzero value enables the encapsulation hook */
@@ -201,9 +201,7 @@ int cman_transport_open(struct cman_transport *transport, struct net *net,
 	return err;
 }
 
-/*
- * Close the sockets and wait for running receive callbacks. Sending must have stopped. May sleep.
- */
+/* Close the sockets and wait for receive callbacks. Sending must have stopped. May sleep. */
 void cman_transport_close(struct cman_transport *transport)
 {
 	close_socket(transport->sock4);
@@ -231,7 +229,7 @@ void cman_transport_refill(struct cman_transport *transport)
 	struct sk_buff *skb;
 
 	while (skb_queue_len_lockless(&transport->pool) <
-	       POOL_ROUNDS * READ_ONCE(transport->nr_nodes)) {
+	       POOL_PER_NODE * READ_ONCE(transport->nr_nodes)) {
 		skb = new_skb(CMAN_PACKET_MAX, GFP_NOIO);
 		if (!skb)
 			return;
@@ -242,24 +240,21 @@ void cman_transport_refill(struct cman_transport *transport)
 bool cman_transport_needs_refill(const struct cman_transport *transport)
 {
 	return skb_queue_len_lockless(&transport->pool) <
-	       (POOL_ROUNDS - 1) * READ_ONCE(transport->nr_nodes);
+	       (POOL_PER_NODE - 1) * READ_ONCE(transport->nr_nodes);
 }
 
 /* Take a buffer from the pool. Only heartbeats may use the reserved half. */
 VISIBLE_IF_KUNIT struct sk_buff *
 cman_transport_pool_get(struct cman_transport *transport, bool heartbeat)
 {
-	u32 kept = heartbeat ? 0 : POOL_KEPT_ROUNDS * READ_ONCE(transport->nr_nodes);
+	u32 reserved = heartbeat ? 0 : POOL_RESERVED_PER_NODE * READ_ONCE(transport->nr_nodes);
 
-	if (skb_queue_len_lockless(&transport->pool) <= kept)
+	if (skb_queue_len_lockless(&transport->pool) <= reserved)
 		return NULL;
 	return skb_dequeue(&transport->pool);
 }
 
-/*
- * Allocate an skb for @len bytes, falling back to the pool. Call with BHs disabled. May return
- * NULL.
- */
+/* Allocate an skb for @len bytes, falling back to the pool. Call with BHs disabled. */
 struct sk_buff *cman_transport_alloc(struct cman_transport *transport,
 				     size_t len, bool heartbeat)
 {
@@ -272,7 +267,7 @@ struct sk_buff *cman_transport_alloc(struct cman_transport *transport,
 }
 
 /* Return the source address. INADDR_ANY leaves the choice to the route lookup. */
-static __be32 source4(const struct cman_transport *transport)
+static __be32 source_addr4(const struct cman_transport *transport)
 {
 	const union cman_addr *conf_addr = &transport->conf_addr;
 
@@ -282,8 +277,8 @@ static __be32 source4(const struct cman_transport *transport)
 	return conf_addr->in.sin_addr.s_addr;
 }
 
-static int send4(struct cman_transport *transport, struct cman_path *path,
-		 struct sk_buff *skb)
+static int xmit_ipv4(struct cman_transport *transport, struct cman_path *path,
+		     struct sk_buff *skb)
 {
 	struct sock *sk = transport->sock4->sk;
 	struct flowi4 fl = {
@@ -296,7 +291,7 @@ static int send4(struct cman_transport *transport, struct cman_path *path,
 
 	rt = dst_cache_get_ip4(&path->cache, &fl.saddr);
 	if (!rt) {
-		fl.saddr = source4(transport);
+		fl.saddr = source_addr4(transport);
 		rt = ip_route_output_flow(transport->net, &fl, sk);
 		if (IS_ERR(rt))
 			return PTR_ERR(rt);
@@ -309,7 +304,7 @@ static int send4(struct cman_transport *transport, struct cman_path *path,
 }
 
 #if IS_ENABLED(CONFIG_IPV6)
-static struct in6_addr source6(const struct cman_transport *transport)
+static struct in6_addr source_addr6(const struct cman_transport *transport)
 {
 	const union cman_addr *conf_addr = &transport->conf_addr;
 
@@ -319,8 +314,8 @@ static struct in6_addr source6(const struct cman_transport *transport)
 	return conf_addr->in6.sin6_addr;
 }
 
-static int send6(struct cman_transport *transport, struct cman_path *path,
-		 struct sk_buff *skb)
+static int xmit_ipv6(struct cman_transport *transport, struct cman_path *path,
+		     struct sk_buff *skb)
 {
 	struct sock *sk = transport->sock6->sk;
 	struct flowi6 fl = {
@@ -333,7 +328,7 @@ static int send6(struct cman_transport *transport, struct cman_path *path,
 
 	dst = dst_cache_get_ip6(&path->cache, &fl.saddr);
 	if (!dst) {
-		fl.saddr = source6(transport);
+		fl.saddr = source_addr6(transport);
 		dst = ip6_dst_lookup_flow(transport->net, sk, &fl, NULL);
 		if (IS_ERR(dst))
 			return PTR_ERR(dst);
@@ -345,8 +340,8 @@ static int send6(struct cman_transport *transport, struct cman_path *path,
 	return 0;
 }
 #else
-static int send6(struct cman_transport *transport, struct cman_path *path,
-		 struct sk_buff *skb)
+static int xmit_ipv6(struct cman_transport *transport, struct cman_path *path,
+		     struct sk_buff *skb)
 {
 	return -EAFNOSUPPORT;
 }
@@ -368,9 +363,9 @@ int cman_transport_send(struct cman_transport *transport,
 	skb_set_dst_pending_confirm(skb, READ_ONCE(path->rx_seen));
 	WRITE_ONCE(path->rx_seen, false);
 	if (v6 && transport->sock6)
-		err = send6(transport, path, skb);
+		err = xmit_ipv6(transport, path, skb);
 	else if (!v6 && transport->sock4)
-		err = send4(transport, path, skb);
+		err = xmit_ipv4(transport, path, skb);
 	if (err)
 		kfree_skb(skb);
 	return err;

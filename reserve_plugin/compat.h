@@ -16,9 +16,7 @@
 #define RESERVE_ADD_DEV_ARGS	struct device *dev
 #endif
 
-/*
- * Send a command once, without retries. The command bypasses a queue that is blocked to other I/O.
- */
+/* Send a command once, without retries. The command passes even if other I/O is blocked. */
 static inline int reserve_scsi_execute(struct scsi_device *sdev, const u8 *cdb, bool writes,
 				       void *data, size_t len, struct scsi_sense_hdr *sense,
 				       int timeout, int *resid)

@@ -57,15 +57,13 @@ static struct reserve_ctx *ctx_alloc(const struct vcs_unfence *unfence, const ch
 	for (const char *c = unfence->disks; c && *c; c++)
 		nr += *c == '+';
 	if (!unfence->disks)
-		*reason =
-			"no disks are configured; add a \"disk =\" line for each shared disk (see reserve.rst)";
+		*reason = "no disks configured; add a \"disk =\" line for each (see reserve.rst)";
 	else if (nr > RESERVE_DISKS_MAX)
 		*reason = "more than " __stringify(RESERVE_DISKS_MAX) " disks are configured";
 	else if (vcs_local_nodeid(unfence->cluster) > RESERVE_NODEID_MAX)
 		*reason = "node IDs above 65535 do not fit into a reservation key";
 	else if (!unfence->may_reboot)
-		*reason =
-			"this method must be allowed to reboot the node; join as root, without on_eviction=stop";
+		*reason = "rebooting must be allowed; join as root, without on_eviction=stop";
 	if (*reason)
 		return NULL;
 	ctx = kvzalloc(struct_size(ctx, disks, nr), GFP_KERNEL);
@@ -177,10 +175,7 @@ void reserve_unfence_end(struct vcs_unfence *unfence, enum vcs_unfence_end how)
 	}
 	reserve_ctx_put(ctx);
 
-	/*
-	 * A dead path can take minutes to time out, and it holds a reference on the context until
-	 * then.
-	 */
+	/* A dead path can take minutes to time out, and pins the context until then. */
 	wait_for_completion_timeout(&freed, msecs_to_jiffies(TEARDOWN_TIMEOUT_MS));
 	mutex_lock(&reserve_lock);
 	if (!completion_done(&freed))

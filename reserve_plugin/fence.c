@@ -130,9 +130,7 @@ static void fence_report_preempted_locked(struct reserve_fence *fence, u64 now)
 	}
 }
 
-/*
- * Return the time of the next poll, or 0 if polling is needed only after a path has made progress.
- */
+/* Return the time of the next poll, or 0 if polling is needed only after a path makes progress. */
 static u64 fence_poll_locked(struct reserve_ctx *ctx, struct reserve_fence *fence, u64 now)
 {
 	struct reserve_disk *disk;

@@ -4,12 +4,12 @@
  * another node needs in order to fence its owner, so no configuration file or daemon is involved.
  * As printed by sg_persist:
  *
- * 	0x 9d2e 0003 82 5a1 7c4
- * 	   |    |    |  |   low bits of the incarnation
- * 	   |    |    |  hash of the machine ID
- * 	   |    |    0x80: a watchdog enforces the lease; other bits: number of disks
- * 	   |    node ID
- * 	   hash of the cluster name, never 0
+ *	0x 9d2e 0003 82 5a1 7c4
+ *	   |    |    |  |   low bits of the incarnation
+ *	   |    |    |  hash of the machine ID
+ *	   |    |    0x80: a watchdog enforces the lease; other bits: number of disks
+ *	   |    node ID
+ *	   hash of the cluster name, never 0
  */
 #ifndef RESERVE_KEY_H
 #define RESERVE_KEY_H

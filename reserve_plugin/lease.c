@@ -52,9 +52,7 @@ static void lease_renew_by_quorum_locked(struct reserve_ctx *ctx)
 	ctx->quorum_renewed_ms = vcs_fence_renew_lease(ctx->unfence, silent_ms);
 }
 
-/*
- * From this point other nodes can fence this node, even if a pending path still delays unfencing.
- */
+/* From then on, peers can fence this node, even if a pending path still delays unfencing. */
 static bool ctx_registered_on_all_disks(const struct reserve_ctx *ctx)
 {
 	const struct reserve_disk *disk;

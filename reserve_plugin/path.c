@@ -94,8 +94,9 @@ int reserve_path_preempt_relock(struct reserve_path *path, u64 victim)
 
 int reserve_path_reserve_relock(struct reserve_path *path)
 {
-	return call_unlocked(
-		path->transport->reserve(path->device, path->disk->ctx->key, path->keys));
+	u64 key = path->disk->ctx->key;
+
+	return call_unlocked(path->transport->reserve(path->device, key, path->keys));
 }
 
 int reserve_path_register_relock(struct reserve_path *path, u64 old, u64 new)

@@ -154,10 +154,7 @@ static int path_unfence_disk_relock(struct reserve_path *path)
 	err = path_check_keys_relock(path) ?: disk_check_older_members_locked(disk);
 	if (err || disk->unfencing || disk->unfenced)
 		return err;
-	/*
-	 * R5. Without quorum, the other nodes may already have fenced this node by preempting an
-	 * older key.
-	 */
+	/* R5. Without quorum, this node may have been fenced by a preempt of an older key. */
 	if (!vcs_is_quorate(disk->ctx->unfence->cluster))
 		return disk_set_error(disk, "waiting for quorum");
 	disk->unfencing = true;
@@ -309,9 +306,7 @@ static enum vcs_unfence_state ctx_format_status_locked(const struct reserve_ctx 
 	return disk ? VCS_UNFENCE_NO_STORAGE : VCS_UNFENCE_DEGRADED;
 }
 
-/*
- * A disk is also pending while a working path has yet to register: writes on that path would fail.
- */
+/* A disk is also pending while a working path has yet to register: its writes would fail. */
 static const struct reserve_disk *ctx_first_pending_disk_locked(const struct reserve_ctx *ctx)
 {
 	const struct reserve_disk *disk;

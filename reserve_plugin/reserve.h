@@ -2,10 +2,10 @@
 /*
  * Data structures of vcs_reserve. The rules R1 to R7 are defined in Documentation/reserve.rst.
  *
- * 	context		one incarnation of the local node: its key, lease and fence operations
- * 	  disk		one of the configured shared disks
- * 	    path	one path to that disk. Each path has its own worker, which sends one
- * 			command at a time, so a dead path does not delay other paths.
+ *	context		one incarnation of the local node: its key, lease and fence operations
+ *	  disk		one of the configured shared disks
+ *	    path	one path to that disk. Each path has its own worker, which sends one
+ *			command at a time, so a dead path does not delay other paths.
  *
  * Locking: reserve_lock protects all of these structures. It is never held across a command, and is
  * taken before any lock of the core. Functions named *_relock are called with the lock held and
@@ -70,7 +70,7 @@ struct reserve_fence {
 
 enum reserve_ctx_state {
 	RESERVE_CTX_MEMBER,
-	RESERVE_CTX_LEASE_ONLY,	/* no longer a member, but may still be fenced */
+	RESERVE_CTX_LEASE_ONLY,		/* no longer a member, but may still be fenced */
 	RESERVE_CTX_DYING,
 	RESERVE_CTX_UNREGISTERING,	/* like DYING, and the paths unregister the key */
 };
@@ -78,7 +78,7 @@ enum reserve_ctx_state {
 struct reserve_ctx {
 	struct list_head node;		/* in reserve_contexts until teardown starts */
 	struct kref ref;		/* held by the list, each path and a running scan */
-	struct vcs_unfence *unfence;		/* valid in RESERVE_CTX_MEMBER */
+	struct vcs_unfence *unfence;	/* valid in RESERVE_CTX_MEMBER */
 	enum reserve_ctx_state state;
 	struct completion *freed;	/* if set, completed when the context is freed */
 	char cluster[VCS_NAME_MAX + 1];

@@ -19,10 +19,8 @@
 #include "worker.h"
 
 /* There is no notification when a link comes back, and multipathd will soon use the path. */
-#define LINK_POLL_MS	20
-/*
- * Poll faster after discovery: the driver binds to the device later, and udev follows immediately.
- */
+#define LINK_POLL_MS		20
+/* Poll faster after discovery: the driver binds soon, and udev then uses the path. */
 #define NEW_DEVICE_MS		2000
 #define RETRY_MS		100
 #define RETRY_REGISTER_MS	500
@@ -93,10 +91,7 @@ static void path_remove_relock(struct reserve_path *path)
 	ctx->scan_needed = true;
 }
 
-/*
- * Returns the delay in ms until the next run, 0 to wait for a wakeup, or -1 if the path was
- * removed.
- */
+/* Returns the ms until the next run, 0 to wait for a wakeup, or -1 if the path was removed. */
 static long path_run_relock(struct reserve_path *path)
 {
 	enum reserve_link link;
@@ -116,14 +111,11 @@ static long path_run_relock(struct reserve_path *path)
 		if (link == RESERVE_LINK_GONE)
 			reserve_request_verify_locked(path);
 		if (link != RESERVE_LINK_UP) {
-			/*
-			 * A removed device accepts no writes, and blocking it would stall its
-			 * removal.
-			 */
+			/* A deleted device takes no writes; blocking would stall removal. */
 			reserve_path_block_locked(path, unverified && link == RESERVE_LINK_DOWN);
-			return path->key_verified		    ? 0 :
-			       now - path->found_ms < NEW_DEVICE_MS ? 1 :
-								      LINK_POLL_MS;
+			if (path->key_verified)
+				return 0;
+			return now - path->found_ms < NEW_DEVICE_MS ? 1 : LINK_POLL_MS;
 		}
 		if (now < path->retry_at_ms)
 			return path->retry_at_ms - now;
@@ -132,7 +124,7 @@ static long path_run_relock(struct reserve_path *path)
 			return 0;
 		if (err)
 			path->retry_at_ms = reserve_now_ms() +
-						(path->key_verified ? RETRY_MS : RETRY_REGISTER_MS);
+					    (path->key_verified ? RETRY_MS : RETRY_REGISTER_MS);
 	}
 }
 
@@ -229,10 +221,7 @@ static struct reserve_ctx *scan_next_ctx(void)
 	return found;
 }
 
-/*
- * Runs on the system workqueue because it may block on memory allocation and on path lookups in
- * /dev.
- */
+/* Runs on the system workqueue because it may block on allocations and on lookups in /dev. */
 static void scan_workfn(struct work_struct *work)
 {
 	struct reserve_ctx *ctx;

@@ -207,10 +207,7 @@ void ub_bridge_disconnect_locked(struct ub_bridge *bridge, const char *reason)
 	sock_put(sk);
 }
 
-/*
- * In contrast to a repeated CLAIM, no daemon remains to acknowledge a LEAVE, so stop waiting for
- * it.
- */
+/* Unlike after a repeated CLAIM, no daemon remains to acknowledge a LEAVE, so stop waiting. */
 static void bridge_daemon_lost_locked(struct ub_bridge *bridge, const char *reason)
 {
 	ub_bridge_disconnect_locked(bridge, reason);

@@ -2,11 +2,11 @@
 /*
  * A bridge connects one cluster in the core to a user-space daemon. Locks, outermost first:
  *
- * 	bridges_lock	 protects the list of bridges (bridge.c)
- * 	bridge.cmd_lock	 serializes the daemon's commands and the handling of its loss. It is
- * 			 held across upcalls into the core, so provider ops must not take it.
- * 			 The exception is leave, during which the core rejects all upcalls.
- * 	bridge.lock	 protects the state; held briefly and never across an upcall
+ *	bridges_lock	 protects the list of bridges (bridge.c)
+ *	bridge.cmd_lock	 serializes the daemon's commands and the handling of its loss. It is
+ *			 held across upcalls into the core, so provider ops must not take it.
+ *			 The exception is leave, during which the core rejects all upcalls.
+ *	bridge.lock	 protects the state; held briefly and never across an upcall
  *
  * bridges_lock is never held while cmd_lock is being taken. The core's cluster.lock nests inside
  * both.

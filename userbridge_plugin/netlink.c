@@ -340,9 +340,9 @@ int vcs_userbridge_nl_get_dumpit(struct sk_buff *skb, struct netlink_callback *c
 	return skb->len;
 }
 
-static int claim_locked(struct ub_bridge *bridge, struct sk_buff *skb,
-			struct genl_info *info, struct sk_buff *reply,
-			const struct vcs_view *view)
+static int claim_bridge_locked(struct ub_bridge *bridge, struct sk_buff *skb,
+			       struct genl_info *info, struct sk_buff *reply,
+			       const struct vcs_view *view)
 {
 	struct sock *sk = NETLINK_CB(skb).sk;
 	struct ub_error error = { 0 };
@@ -385,7 +385,7 @@ static int claim_and_reply(struct ub_bridge *bridge, struct sk_buff *skb,
 		goto put_view;
 	}
 	mutex_lock(&bridge->lock);
-	err = claim_locked(bridge, skb, info, reply, view);
+	err = claim_bridge_locked(bridge, skb, info, reply, view);
 	if (err) {
 		nlmsg_free(reply);
 		goto unlock;
@@ -765,9 +765,7 @@ static int ub_run_deliver(struct ub_bridge *bridge, struct genl_info *info)
 			      ub_get_u64(info, VCS_UB_A_GENERATION),
 			      ub_get_u32(info, VCS_UB_A_FROM), nla_data(data),
 			      nla_len(data));
-	/*
-	 * A message that the core cannot parse is ignored on all nodes, so count it as delivered.
-	 */
+	/* A message that the core cannot parse is ignored on all nodes, so it counts as done. */
 	if (err && err != -EPROTO)
 		return ub_nl_core_error(info, VCS_UB_A_GENERATION, err);
 	mutex_lock(&bridge->lock);
@@ -817,9 +815,7 @@ static int ub_run_fence(struct ub_bridge *bridge, struct genl_info *info)
 	struct ub_error error = { 0 };
 	int err;
 
-	/*
-	 * Allocate the FENCED request first, since the result may arrive before the call returns.
-	 */
+	/* Allocate the FENCED request first: the result may arrive before the call returns. */
 	mutex_lock(&bridge->lock);
 	err = ub_fence_begin(&bridge->state, nodeid, incarnation, cookie,
 			     &error);

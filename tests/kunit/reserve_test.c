@@ -117,7 +117,7 @@ static int array_preempt(struct fake_disk *disk, u64 victim)
 	return status;
 }
 
-/* The service actions are the numbers of SPC-4, so that a wrong one in scsi.c is noticed. */
+/* The service actions are the numbers of SPC-4, so that a wrong one in the driver is noticed. */
 static int array_reserve_out(struct fake_path *path, const u8 *cdb,
 			     const struct pr_out_params *data)
 {
