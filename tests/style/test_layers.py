@@ -29,7 +29,8 @@ LAYERS = {
     'userbridge_plugin': [],
     'reserve_plugin': [],
 }
-ACYCLIC = ('cman_plugin', 'reserve_plugin', 'userbridge_plugin')
+# Directories whose files still call each other in a cycle. Do not add to this list.
+KNOWN_CYCLES = {'tools/libvcs', 'tools/vcs-guestd'}
 TOOL_LIBRARIES = ('lib', 'libvcs')
 FUNCTION = r'^(?!static\b|typedef\b|return\b|else\b)[a-z][^\n;={}()]*?\b(\w+)\([^;{}]*?\)'
 DEFINITION = FUNCTION + r'\n\{'
@@ -80,7 +81,6 @@ def call_cycle(tree, directory):
     """Describe one cycle of calls between the files of a directory, if there is one."""
     code = {os.path.basename(path): without_comments_and_strings(read(tree, path))
             for path in tracked(tree, f'{directory}/*.c') if os.path.dirname(path) == directory}
-    assert code, f'{directory} has no source files'
     defined_in = {name: file for file, text in code.items()
                   for name in re.findall(DEFINITION, text, re.MULTILINE)}
     # Taking the address of a function counts as a call; a struct member or tag does not.
@@ -97,7 +97,9 @@ def call_cycle(tree, directory):
 
 
 def test_no_call_cycles(tree=TOP):
-    expect_none(text for directory in ACYCLIC for text in call_cycle(tree, directory))
+    sources = tracked(tree, 'tools/*.c', *(f'{module}/*.c' for module in LAYERS))
+    directories = sorted(set(map(os.path.dirname, sources)) - KNOWN_CYCLES)
+    expect_none(text for directory in directories for text in call_cycle(tree, directory))
 
 
 def test_tools_are_independent(tree=TOP):
