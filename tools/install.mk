@@ -63,7 +63,7 @@ install: product
 			>$(units)/$$service.service && \
 		chmod 644 $(units)/$$service.service || exit; \
 	done
-ifeq ($(has_libvirt),yes)
+ifneq ($(has_libvirt),)
 	install -d $(dir $(hook))
 	sed 's,@sbindir@,$(PREFIX)/sbin,g' $(top)/packaging/libvirt/vcs.in >$(hook)
 	chmod 755 $(hook)

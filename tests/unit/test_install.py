@@ -30,6 +30,17 @@ def test_systemd_accepts_the_units(shell, root):
     assert [line for line in output.splitlines() if 'is not executable' not in line] == []
 
 
+def test_every_path_of_the_debian_packages_is_installed(shell, tmp_path):
+    shell(f'{MAKE} install LIBDIR=/usr/lib/multiarch UNITDIR=/UNITDIR UDEVDIR=/UDEVDIR')
+    patterns = {re.sub(r'\$\{env:(\w+)\}', r'\1', line.split()[0])
+                for file in support.TOP.glob('debian/*.install')
+                for line in file.read_text().splitlines() if line and not line.startswith('#')}
+    # Like dh_install, search the source tree too. debian/rules generates dkms.conf.
+    missing = {pattern for pattern in patterns
+               if not any([*(tmp_path / 'root').glob(pattern), *support.TOP.glob(pattern)])}
+    assert patterns and missing <= {'packaging/dkms/dkms.conf'}
+
+
 @pytest.mark.usefixtures('root')
 def test_manual_page_example_compiles(shell, write):
     page = (support.TOP / 'Documentation/man/libvcs.3').read_text()
