@@ -143,7 +143,7 @@ static void fence_test(struct kunit *test)
 
 	KUNIT_ASSERT_EQ(test, 0, vcs_register_fence_method(&fake_method));
 	cluster = fake_member(test, "fence=kunit");
-	fake_method_await_able(test, cluster);
+	fake_method_await_capable(test, cluster);
 	fake_step_add(test, 2);
 	fake_step_fail(test, 2);
 	expect_node(test, VCS_EVENT_FENCE, 2, 1);
@@ -233,18 +233,18 @@ static void provider_fence_test(struct kunit *test)
 static void listener_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
-	struct seat *seat = test_alloc(test, sizeof(*seat));
+	struct spy *spy = test_alloc(test, sizeof(*spy));
 
-	seat_join(test, cluster, seat, "gfs", VCS_LEVEL_FS);
+	spy_join(test, cluster, spy, "gfs", VCS_LEVEL_FS);
 	do {
 		await(test, VCS_EVENT_LISTENER);
 		KUNIT_EXPECT_STREQ(test, get_string(VCS_A_LISTENER), "gfs");
 		KUNIT_EXPECT_EQ(test, get_u32(VCS_A_LEVEL), VCS_LEVEL_FS);
 	} while (get_u32(VCS_A_PHASE) < VCS_PHASE_RUNNING);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_PHASE), VCS_PHASE_RUNNING);
-	KUNIT_EXPECT_EQ(test, get_u64(VCS_A_RECOVERY_SEQ), FAKE_ROUND(1, 1));
+	KUNIT_EXPECT_EQ(test, get_u64(VCS_A_RECOVERY_SEQ), FAKE_SEQ(1, 1));
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_WAITING_FOR), "");
-	vcs_unregister_listener(&seat->listener);
+	vcs_unregister_listener(&spy->listener);
 	fake_end(test, cluster);
 }
 

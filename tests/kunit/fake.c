@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See fake.h. */
+/* The fake provider, listener spies and fake fence method of the core's suites. */
 #include <kunit/test.h>
 #include <linux/delay.h>
 #include <linux/module.h>
@@ -18,46 +18,46 @@
 #include "vcs/msg/codec.h"
 #include "vcs/msg/msg.h"
 
-#define PATIENCE_MS	5000
-/* Idle time is free in the guest's time, so this only waits for work. */
-#define SETTLE_MS	50
+#define TIMEOUT_MS	5000
+/* Time for pending work to run. Idle time costs nothing, since the guest's clock skips it. */
+#define QUIESCE_MS	50
 
 struct fake fake;
 
-struct record {
+struct queued_msg {
 	struct list_head list;
 	size_t len;
 	u8 data[];
 };
 
-static struct record *next_record(void)
+static struct queued_msg *dequeue_msg(void)
 {
-	struct record *record = NULL;
+	struct queued_msg *msg = NULL;
 
 	spin_lock(&fake.lock);
-	if (!fake.hold_records && !list_empty(&fake.records)) {
-		record = list_first_entry(&fake.records, struct record, list);
-		list_del(&record->list);
+	if (!fake.hold_msgs && !list_empty(&fake.msgs)) {
+		msg = list_first_entry(&fake.msgs, struct queued_msg, list);
+		list_del(&msg->list);
 	}
 	spin_unlock(&fake.lock);
-	return record;
+	return msg;
 }
 
 static void deliver_work(struct work_struct *work)
 {
-	struct record *record;
+	struct queued_msg *msg;
 
-	while ((record = next_record())) {
+	while ((msg = dequeue_msg())) {
 		vcs_deliver_msg(fake.cluster, &fake.uuid,
 				fake.generation, fake.sender ?: fake.members[0].nodeid,
-				record->data, record->len);
-		kfree(record);
+				msg->data, msg->len);
+		kfree(msg);
 	}
 }
 
-void fake_release_records(void)
+void fake_release_msgs(void)
 {
-	fake.hold_records = false;
+	fake.hold_msgs = false;
 	schedule_work(&fake.deliver);
 }
 
@@ -79,14 +79,14 @@ static int fake_join(struct vcs_cluster *cluster,
 	return fake.join_error;
 }
 
-static void drop_records(void)
+static void drop_msgs(void)
 {
-	struct record *record;
+	struct queued_msg *msg;
 
 	cancel_work_sync(&fake.deliver);
-	fake.hold_records = false;
-	while ((record = next_record()))
-		kfree(record);
+	fake.hold_msgs = false;
+	while ((msg = dequeue_msg()))
+		kfree(msg);
 }
 
 static void fake_leave(struct vcs_cluster *cluster, enum vcs_leave_how how)
@@ -95,21 +95,21 @@ static void fake_leave(struct vcs_cluster *cluster, enum vcs_leave_how how)
 	fake.how = how;
 	if (fake.hold_leave)
 		wait_for_completion(fake.hold_leave);
-	drop_records();
+	drop_msgs();
 	fake.cluster = NULL;
 }
 
 static int fake_submit(struct vcs_cluster *cluster, const void *data,
 		       size_t len)
 {
-	struct record *record = kmalloc(sizeof(*record) + len, GFP_KERNEL);
+	struct queued_msg *msg = kmalloc(sizeof(*msg) + len, GFP_KERNEL);
 
-	if (!record)
+	if (!msg)
 		return -EAGAIN;
-	record->len = len;
-	memcpy(record->data, data, len);
+	msg->len = len;
+	memcpy(msg->data, data, len);
 	spin_lock(&fake.lock);
-	list_add_tail(&record->list, &fake.records);
+	list_add_tail(&msg->list, &fake.msgs);
 	spin_unlock(&fake.lock);
 	schedule_work(&fake.deliver);
 	return 0;
@@ -157,11 +157,11 @@ int fake_provider_register_with(u32 features)
 	memset(&fake, 0, sizeof(fake));
 	spin_lock_init(&fake.lock);
 	init_completion(&fake.in_show);
-	init_completion(&fake.gate);
-	INIT_LIST_HEAD(&fake.records);
+	init_completion(&fake.unblock);
+	INIT_LIST_HEAD(&fake.msgs);
 	INIT_WORK(&fake.deliver, deliver_work);
 	fake_provider.features = features;
-	/* What an earlier test has left behind is not this one's log. */
+	/* Do not inherit the cluster log of an earlier test. */
 	vcs_ended_drop_all(vcs_net(&init_net));
 	return vcs_register_provider(&fake_provider);
 }
@@ -175,7 +175,7 @@ static bool reaches_state(struct vcs_cluster *cluster, enum vcs_cluster_state st
 {
 	int ms;
 
-	for (ms = 0; ms < PATIENCE_MS; ms++) {
+	for (ms = 0; ms < TIMEOUT_MS; ms++) {
 		if (READ_ONCE(cluster->state) == state)
 			return true;
 		usleep_range(900, 1100);
@@ -205,7 +205,7 @@ static void end_abandoned_cluster(void)
 	struct vcs_cluster *cluster = vcs_cluster_get(&init_net, FAKE_CLUSTER);
 	struct vcs_listener *listener;
 
-	complete_all(&fake.gate);
+	complete_all(&fake.unblock);
 	if (!cluster)
 		return;
 	while ((listener = find_test_listener(cluster)))
@@ -220,7 +220,7 @@ void fake_provider_unregister(void)
 {
 	end_abandoned_cluster();
 	vcs_unregister_provider(&fake_provider);
-	drop_records();
+	drop_msgs();
 }
 
 int fake_init(struct kunit *test)
@@ -233,7 +233,7 @@ void fake_exit(struct kunit *test)
 	fake_provider_unregister();
 }
 
-static void add(u32 nodeid, u64 incarnation, u32 flags)
+static void add_member(u32 nodeid, u64 incarnation, u32 flags)
 {
 	u32 i = fake.nr_members++;
 
@@ -250,13 +250,13 @@ static void add(u32 nodeid, u64 incarnation, u32 flags)
 
 void fake_add(u32 nodeid)
 {
-	add(nodeid, nodeid == 1 ? vcs_cluster_incarnation(fake.cluster) :
-		    ++fake.last_incarnation, 0);
+	add_member(nodeid, nodeid == 1 ? vcs_cluster_incarnation(fake.cluster) :
+			   ++fake.last_incarnation, 0);
 }
 
-void fake_add_settled(u32 nodeid)
+void fake_add_prev_fenced(u32 nodeid)
 {
-	add(nodeid, ++fake.last_incarnation, VCS_MEMBER_PREV_FENCED);
+	add_member(nodeid, ++fake.last_incarnation, VCS_MEMBER_PREV_FENCED);
 }
 
 void fake_remove(u32 nodeid, enum vcs_leave_reason reason)
@@ -299,13 +299,13 @@ int fake_publish(void)
 	return vcs_publish_view(fake.cluster, &update, NULL);
 }
 
-int fake_publish_why(const char **why)
+int fake_try_publish(const char **reason)
 {
 	struct vcs_view_update update;
 	int err;
 
 	next_view(&update);
-	err = vcs_try_publish_view(fake.cluster, &update, why);
+	err = vcs_try_publish_view(fake.cluster, &update, reason);
 	if (err != -ENOMEM) {
 		fake.generation++;
 		fake.nr_departed = 0;
@@ -336,19 +336,19 @@ void fake_await_drained(struct kunit *test, struct vcs_cluster *cluster)
 {
 	int ms;
 
-	for (ms = 0; ms < PATIENCE_MS; ms++) {
+	for (ms = 0; ms < TIMEOUT_MS; ms++) {
 		if (!vcs_cluster_is_stateful(cluster))
 			return;
 		usleep_range(900, 1100);
 	}
-	KUNIT_FAIL(test, "a stateful listener has not let go");
+	KUNIT_FAIL(test, "a stateful listener is still registered");
 }
 
 void fake_await_join(struct kunit *test)
 {
 	int ms;
 
-	for (ms = 0; ms < PATIENCE_MS && !READ_ONCE(fake.cluster); ms++)
+	for (ms = 0; ms < TIMEOUT_MS && !READ_ONCE(fake.cluster); ms++)
 		usleep_range(900, 1100);
 	KUNIT_ASSERT_NOT_NULL(test, fake.cluster);
 }
@@ -384,7 +384,7 @@ void fake_end(struct kunit *test, struct vcs_cluster *cluster)
 	vcs_cluster_put(cluster);
 }
 
-/* Debugfs can be written to by user space only. */
+/* Only user space can write to debugfs. */
 void fake_failslab(struct kunit *test, unsigned int percent)
 {
 	char script[256];
@@ -419,7 +419,7 @@ void fake_expect_log(struct kunit *test, struct vcs_cluster *cluster,
 
 	entry = kunit_kzalloc(test, sizeof(*entry), GFP_KERNEL);
 	KUNIT_ASSERT_NOT_NULL(test, entry);
-	for (ms = 0; ms < PATIENCE_MS; ms++) {
+	for (ms = 0; ms < TIMEOUT_MS; ms++) {
 		newest_entry(cluster, entry);
 		if (entry->code == code && !strcmp(entry->text, text))
 			break;
@@ -429,259 +429,262 @@ void fake_expect_log(struct kunit *test, struct vcs_cluster *cluster,
 	KUNIT_EXPECT_STREQ(test, entry->text, text);
 }
 
-/* Some are sent where things happen, the others by this work. */
+/* Some events are sent synchronously; this work sends the rest. */
 void fake_await_events(struct vcs_cluster *cluster)
 {
 	flush_delayed_work(&cluster->notify.work);
 }
 
-static void say(struct seat *seat, const char *words)
+static void spy_record(struct spy *spy, const char *text)
 {
-	struct saying *said = seat->said;
+	struct spy_trace *trace = spy->trace;
 	size_t len;
 
-	spin_lock(&said->lock);
-	len = strlen(said->text);
-	scnprintf(said->text + len, sizeof(said->text) - len, "%s%s%s;",
-		  said == &seat->own ? "" : seat->listener.name,
-		  said == &seat->own ? "" : ".", words);
-	spin_unlock(&said->lock);
+	spin_lock(&trace->lock);
+	len = strlen(trace->text);
+	scnprintf(trace->text + len, sizeof(trace->text) - len, "%s%s%s;",
+		  trace == &spy->own_trace ? "" : spy->listener.name,
+		  trace == &spy->own_trace ? "" : ".", text);
+	spin_unlock(&trace->lock);
 }
 
-static struct seat *to_seat(struct vcs_listener *listener)
+static struct spy *to_spy(struct vcs_listener *listener)
 {
-	return container_of(listener, struct seat, listener);
+	return container_of(listener, struct spy, listener);
 }
 
-static int seat_stop(struct vcs_listener *listener)
+static int spy_stop(struct vcs_listener *listener)
 {
-	struct seat *seat = to_seat(listener);
+	struct spy *spy = to_spy(listener);
 
-	say(seat, "stop");
-	if (seat->unregister_in_stop)
+	spy_record(spy, "stop");
+	if (spy->unregister_in_stop)
 		vcs_unregister_listener(listener);
-	return seat->stop_answer;
+	return spy->stop_ret;
 }
 
-static int seat_start(struct vcs_listener *listener,
-		      const struct vcs_change *change)
+static int spy_start(struct vcs_listener *listener,
+		     const struct vcs_change *change)
 {
-	struct seat *seat = to_seat(listener);
-	char words[128];
+	struct spy *spy = to_spy(listener);
+	char text[128];
 	int len;
 	u32 i;
 
-	len = scnprintf(words, sizeof(words), "start %llu.%u%s",
+	len = scnprintf(text, sizeof(text), "start %llu.%u%s",
 			change->recovery_seq >> 32, (u32)change->recovery_seq,
 			change->first ? "*" : "");
 	for (i = 0; i < change->nr_joined; i++)
-		len += scnprintf(words + len, sizeof(words) - len, " +%u",
+		len += scnprintf(text + len, sizeof(text) - len, " +%u",
 				 change->joined[i].nodeid);
 	for (i = 0; i < change->nr_left; i++)
-		len += scnprintf(words + len, sizeof(words) - len, " -%u",
+		len += scnprintf(text + len, sizeof(text) - len, " -%u",
 				 change->left[i].nodeid);
 	for (i = 0; i < change->nr_failed; i++)
-		len += scnprintf(words + len, sizeof(words) - len, " !%u",
+		len += scnprintf(text + len, sizeof(text) - len, " !%u",
 				 change->failed[i].nodeid);
-	say(seat, words);
-	complete(&seat->in_start);
-	if (seat->hold_start)
-		wait_for_completion(seat->hold_start);
-	return seat->start_answer;
+	spy_record(spy, text);
+	complete(&spy->in_start);
+	if (spy->hold_start)
+		wait_for_completion(spy->hold_start);
+	return spy->start_ret;
 }
 
-static void seat_finish(struct vcs_listener *listener, u64 round)
+static void spy_finish(struct vcs_listener *listener, u64 seq)
 {
-	char words[32];
+	char text[32];
 
-	scnprintf(words, sizeof(words), "finish %llu.%u", round >> 32,
-		  (u32)round);
-	say(to_seat(listener), words);
+	scnprintf(text, sizeof(text), "finish %llu.%u", seq >> 32,
+		  (u32)seq);
+	spy_record(to_spy(listener), text);
 }
 
-static int seat_message(struct vcs_listener *listener, u32 nodeid,
-			const void *data, size_t len)
+static int spy_message(struct vcs_listener *listener, u32 nodeid,
+		       const void *data, size_t len)
 {
-	struct seat *seat = to_seat(listener);
-	char words[64];
+	struct spy *spy = to_spy(listener);
+	char text[64];
 
-	scnprintf(words, sizeof(words), "%u:%.*s", nodeid, (int)len,
+	scnprintf(text, sizeof(text), "%u:%.*s", nodeid, (int)len,
 		  (const char *)data);
-	say(seat, words);
-	return seat->message_answer;
+	spy_record(spy, text);
+	return spy->message_ret;
 }
 
-static void seat_evicted(struct vcs_listener *listener)
+static void spy_evicted(struct vcs_listener *listener)
 {
-	struct seat *seat = to_seat(listener);
+	struct spy *spy = to_spy(listener);
 
-	say(seat, "evicted");
-	if (seat->unregister_in_evicted)
+	spy_record(spy, "evicted");
+	if (spy->unregister_in_evicted)
 		vcs_unregister_listener(listener);
 }
 
-static void seat_gone(struct vcs_listener *listener)
+static void spy_cluster_ended(struct vcs_listener *listener)
 {
-	say(to_seat(listener), "gone");
+	spy_record(to_spy(listener), "gone");
 }
 
-static void seat_release(struct vcs_listener *listener)
+static void spy_release(struct vcs_listener *listener)
 {
-	say(to_seat(listener), "release");
+	spy_record(to_spy(listener), "release");
 }
 
-void seat_init(struct seat *seat, const char *name, enum vcs_level level)
+void spy_init(struct spy *spy, const char *name, enum vcs_level level)
 {
-	memset(seat, 0, sizeof(*seat));
-	spin_lock_init(&seat->own.lock);
-	seat->said = &seat->own;
-	init_completion(&seat->in_start);
-	seat->ops = (struct vcs_listener_ops) {
-		.stop = seat_stop,
-		.start = seat_start,
-		.finish = seat_finish,
-		.message = seat_message,
-		.evicted = seat_evicted,
-		.cluster_ended = seat_gone,
-		.release = seat_release,
+	memset(spy, 0, sizeof(*spy));
+	spin_lock_init(&spy->own_trace.lock);
+	spy->trace = &spy->own_trace;
+	init_completion(&spy->in_start);
+	spy->ops = (struct vcs_listener_ops) {
+		.stop = spy_stop,
+		.start = spy_start,
+		.finish = spy_finish,
+		.message = spy_message,
+		.evicted = spy_evicted,
+		.cluster_ended = spy_cluster_ended,
+		.release = spy_release,
 	};
-	seat->listener = (struct vcs_listener) {
+	spy->listener = (struct vcs_listener) {
 		.name = name,
 		.level = level,
 		.owner = THIS_MODULE,
-		.ops = &seat->ops,
+		.ops = &spy->ops,
 	};
 }
 
-void seat_share(struct seat *seat, struct seat *with)
+void spy_share_trace(struct spy *spy, struct spy *with)
 {
-	seat->said = &with->own;
+	spy->trace = &with->own_trace;
 }
 
-void seat_register(struct kunit *test, struct vcs_cluster *cluster,
-		   struct seat *seat)
+void spy_register(struct kunit *test, struct vcs_cluster *cluster,
+		  struct spy *spy)
 {
 	KUNIT_ASSERT_EQ(test, 0,
-			vcs_register_listener(cluster, &seat->listener));
+			vcs_register_listener(cluster, &spy->listener));
 }
 
-void seat_join(struct kunit *test, struct vcs_cluster *cluster, struct seat *seat,
-	       const char *name, enum vcs_level level)
+void spy_join(struct kunit *test, struct vcs_cluster *cluster, struct spy *spy,
+	      const char *name, enum vcs_level level)
 {
-	seat_init(seat, name, level);
-	seat_register(test, cluster, seat);
+	spy_init(spy, name, level);
+	spy_register(test, cluster, spy);
 }
 
-static bool said(struct saying *saying, const char *words)
+static bool trace_equals(struct spy_trace *trace, const char *text)
 {
 	bool equal;
 
-	spin_lock(&saying->lock);
-	equal = !strcmp(saying->text, words);
-	spin_unlock(&saying->lock);
+	spin_lock(&trace->lock);
+	equal = !strcmp(trace->text, text);
+	spin_unlock(&trace->lock);
 	return equal;
 }
 
-void seat_expect(struct kunit *test, struct seat *seat, const char *words)
+void spy_expect(struct kunit *test, struct spy *spy, const char *text)
 {
-	struct saying *saying = seat->said;
+	struct spy_trace *trace = spy->trace;
 	int ms;
 
-	for (ms = 0; ms < PATIENCE_MS && !said(saying, words); ms++)
+	for (ms = 0; ms < TIMEOUT_MS && !trace_equals(trace, text); ms++)
 		usleep_range(900, 1100);
-	msleep(SETTLE_MS);
-	KUNIT_EXPECT_STREQ(test, saying->text, words);
-	spin_lock(&saying->lock);
-	saying->text[0] = '\0';
-	spin_unlock(&saying->lock);
+	msleep(QUIESCE_MS);
+	KUNIT_EXPECT_STREQ(test, trace->text, text);
+	spin_lock(&trace->lock);
+	trace->text[0] = '\0';
+	spin_unlock(&trace->lock);
 }
 
-/* Records count once all members know the state. Its listener is known by its first letter. */
-static void peer_says(u32 nodeid, struct vcs_msg *record, const char *name)
+/*
+ * Messages are accepted only after the state transfer. The first character of @name serves as the
+ * listener's ID.
+ */
+static void peer_deliver(u32 nodeid, struct vcs_msg *msg, const char *name)
 {
 	int ms;
 
-	record->listener = *name;
-	record->generation = fake.generation;
+	msg->listener = *name;
+	msg->generation = fake.generation;
 	mutex_lock(&fake.cluster->lock);
-	for (ms = 0; ms < PATIENCE_MS && !vcs_sync_done_locked(fake.cluster); ms++) {
+	for (ms = 0; ms < TIMEOUT_MS && !vcs_sync_done_locked(fake.cluster); ms++) {
 		mutex_unlock(&fake.cluster->lock);
 		usleep_range(900, 1100);
 		mutex_lock(&fake.cluster->lock);
 	}
-	vcs_msg_dispatch_locked(fake.cluster, nodeid, record);
+	vcs_msg_dispatch_locked(fake.cluster, nodeid, msg);
 	mutex_unlock(&fake.cluster->lock);
 }
 
 void fake_peer_join(u32 nodeid, const char *name, enum vcs_level level)
 {
 	u8 data[7 + 32] = { [0] = level, [2] = *name, [6] = strlen(name) };
-	struct vcs_msg record = {
+	struct vcs_msg msg = {
 		.type = VCS_MSG_GROUP_JOIN,
 		.bytes = { .data = data, .len = 7 + strlen(name) },
 	};
 
 	memcpy(data + 7, name, strlen(name));
-	peer_says(nodeid, &record, name);
+	peer_deliver(nodeid, &msg, name);
 }
 
 void fake_peer_leave(u32 nodeid, const char *name)
 {
 	u8 data[5] = { [0] = *name };
-	struct vcs_msg record = {
+	struct vcs_msg msg = {
 		.type = VCS_MSG_GROUP_LEAVE,
 		.bytes = { .data = data, .len = sizeof(data) },
 	};
 
-	peer_says(nodeid, &record, name);
+	peer_deliver(nodeid, &msg, name);
 }
 
-static u64 round_of(const char *name)
+static u64 group_recovery_seq(const char *name)
 {
 	struct vcs_group *group;
-	u64 round = 0;
+	u64 seq = 0;
 
 	mutex_lock(&fake.cluster->lock);
 	vcs_groups_for_each(group, fake.cluster->groups)
 		if (!strcmp(group->name, name))
-			round = group->recovery_seq;
+			seq = group->recovery_seq;
 	mutex_unlock(&fake.cluster->lock);
-	return round;
+	return seq;
 }
 
 void fake_peer_step(u32 nodeid, const char *name, enum vcs_slot_step step)
 {
 	u8 data[9] = { [8] = step };
-	struct vcs_msg record = {
+	struct vcs_msg msg = {
 		.type = VCS_MSG_GROUP_STEPS,
 		.bytes = { .data = data, .len = sizeof(data) },
 	};
-	__le64 round = cpu_to_le64(round_of(name));
+	__le64 seq = cpu_to_le64(group_recovery_seq(name));
 
-	memcpy(data, &round, sizeof(round));
-	peer_says(nodeid, &record, name);
+	memcpy(data, &seq, sizeof(seq));
+	peer_deliver(nodeid, &msg, name);
 }
 
-void fake_peer_say(u32 nodeid, const char *name, bool in_round,
-		   const char *text)
+void fake_peer_send(u32 nodeid, const char *name, bool in_recovery,
+		    const char *text)
 {
-	struct vcs_msg record = {
+	struct vcs_msg msg = {
 		.type = VCS_MSG_GROUP_MESSAGE,
-		.recovery_seq = in_round ? round_of(name) : 0,
+		.recovery_seq = in_recovery ? group_recovery_seq(name) : 0,
 		.bytes = { .data = text, .len = strlen(text) },
 	};
 
-	peer_says(nodeid, &record, name);
+	peer_deliver(nodeid, &msg, name);
 }
 
 void fake_peer_read(u32 nodeid, const char *name, u64 messages)
 {
-	struct vcs_msg record = {
+	struct vcs_msg msg = {
 		.type = VCS_MSG_GROUP_READ,
 		.messages = messages,
 	};
 
-	peer_says(nodeid, &record, name);
+	peer_deliver(nodeid, &msg, name);
 }
 
 void fake_fail(u32 nodeid)
@@ -702,18 +705,18 @@ void fake_step_fail(struct kunit *test, u32 nodeid)
 	fake_step(test);
 }
 
-static struct vcs_fence_request *begun;
+static struct vcs_fence_request *pending_request;
 
 static int fake_method_begin(struct vcs_fence_request *request)
 {
-	WRITE_ONCE(begun, request);
+	WRITE_ONCE(pending_request, request);
 	return 0;
 }
 
 static void fake_method_cancel(struct vcs_fence_request *request)
 {
 	fake.cancels++;
-	WRITE_ONCE(begun, NULL);
+	WRITE_ONCE(pending_request, NULL);
 }
 
 struct vcs_fence_method fake_method = {
@@ -729,25 +732,25 @@ struct vcs_fence_request *fake_method_await(struct kunit *test)
 	struct vcs_fence_request *request;
 	int ms;
 
-	for (ms = 0; ms < PATIENCE_MS && !READ_ONCE(begun); ms++)
+	for (ms = 0; ms < TIMEOUT_MS && !READ_ONCE(pending_request); ms++)
 		usleep_range(900, 1100);
-	request = begun;
+	request = pending_request;
 	KUNIT_ASSERT_NOT_NULL(test, request);
-	begun = NULL;
+	pending_request = NULL;
 	return request;
 }
 
-void fake_method_await_able(struct kunit *test, struct vcs_cluster *cluster)
+void fake_method_await_capable(struct kunit *test, struct vcs_cluster *cluster)
 {
-	bool able = false;
+	bool capable = false;
 	int ms;
 
-	for (ms = 0; ms < PATIENCE_MS && !able; ms++) {
+	for (ms = 0; ms < TIMEOUT_MS && !capable; ms++) {
 		usleep_range(900, 1100);
 		mutex_lock(&cluster->lock);
-		able = !bitmap_empty(cluster->fences->list.capable,
-				     VCS_MEMBERS_MAX);
+		capable = !bitmap_empty(cluster->fences->list.capable,
+					     VCS_MEMBERS_MAX);
 		mutex_unlock(&cluster->lock);
 	}
-	KUNIT_ASSERT_TRUE(test, able);
+	KUNIT_ASSERT_TRUE(test, capable);
 }

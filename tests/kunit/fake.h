@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * A provider without a network and listeners that write down what they are
- * told: what the suites of the core stand on. One cluster at a time.
+ * Test doubles for the suites of the core: a provider without a network, listeners that record
+ * their callbacks, and a fence method. They support one cluster at a time.
  */
 #ifndef _VCS_TEST_FAKE_H
 #define _VCS_TEST_FAKE_H
@@ -20,10 +20,10 @@ struct kunit;
 #define FAKE_CLUSTER	"kunit"
 #define FAKE_PROVIDER	"kunit-fake"
 #define FAKE_MEMBERS	8
-/* A round by its generation, and its number there. */
-#define FAKE_ROUND(generation, nr)	((u64)(generation) << 32 | (nr))
+/* The recovery sequence number of the @nr-th recovery in a generation. */
+#define FAKE_SEQ(generation, nr)	((u64)(generation) << 32 | (nr))
 
-/* The provider; records come back to the only node in the order of submit. */
+/* The provider. It delivers agreed messages back to the local node in submission order. */
 struct fake {
 	struct vcs_cluster *cluster;	/* from join to leave */
 	struct vcs_uuid uuid;
@@ -35,27 +35,27 @@ struct fake {
 	u64 last_incarnation;
 
 	int join_error;
-	unsigned int join_ms;		/* how long a join takes */
-	struct completion *hold_join;	/* join() waits for it, upcalls may come */
-	u32 sender;			/* of delivered records; 0: the first member */
-	bool hold_records;		/* submitted ones wait */
-	struct completion *hold_leave;	/* leave() waits for it */
+	unsigned int join_ms;		/* duration of join() */
+	struct completion *hold_join;	/* blocks join(); upcalls are allowed meanwhile */
+	u32 sender;			/* of delivered messages; 0: the first member */
+	bool hold_msgs;			/* queue submitted messages, do not deliver them */
+	struct completion *hold_leave;	/* blocks leave() */
 	unsigned int joins, leaves;
 	enum vcs_leave_how how;
 	char options[64];
 	u8 key[VCS_KEY_LEN];
 	bool has_key;
 	unsigned int shows;
-	struct completion *hold_show;	/* show() waits for it */
+	struct completion *hold_show;	/* blocks show() */
 	struct completion in_show;
 	bool show_after_leave;
-	unsigned int cancels;		/* of attempts of fake_method */
+	unsigned int cancels;		/* calls of fake_method.cancel() */
 	enum vcs_fence_result fence_result;	/* of the last vcs_provider_fence() */
-	/* For the hold_* pointers. Unlike the stack of a case, it outlives a failed assertion. */
-	struct completion gate;
+	/* For the hold_* pointers. Unlike a local variable, it outlives a failed assertion. */
+	struct completion unblock;
 
-	spinlock_t lock;		/* records */
-	struct list_head records;
+	spinlock_t lock;		/* protects msgs */
+	struct list_head msgs;
 	struct work_struct deliver;
 };
 
@@ -65,101 +65,101 @@ int fake_provider_register(void);
 int fake_provider_register_with(u32 features);
 /* Also ends the cluster and its listeners, if a failed assertion has skipped fake_end(). */
 void fake_provider_unregister(void);
-/* The same as the init and exit functions of a suite. */
+/* Wrappers for use as the init and exit functions of a suite. */
 int fake_init(struct kunit *test);
 void fake_exit(struct kunit *test);
-/* Adds, takes away, publishes the next generation. */
+/* Edit the next view, which fake_publish() then publishes. */
 void fake_add(u32 nodeid);
-void fake_add_settled(u32 nodeid);
+void fake_add_prev_fenced(u32 nodeid);
 void fake_remove(u32 nodeid, enum vcs_leave_reason reason);
-/* The same of a node that holds state, and so must be fenced. */
+/* Removes a node that has a stateful listener as failed, so that it must be fenced. */
 void fake_fail(u32 nodeid);
 int fake_publish(void);
-/* Does not wait for memory; after -ENOMEM the same view is the next again. */
-int fake_publish_why(const char **why);
+/* Does not wait for memory. After -ENOMEM, the next call publishes the same view again. */
+int fake_try_publish(const char **reason);
 int fake_quorate(bool quorate);
-/* Publishes and says quorate. */
+/* Publishes the next view and reports it as quorate. */
 void fake_step(struct kunit *test);
-/* fake_step() with a view that adds this node, or that removes it as failed. */
+/* fake_step() with a view that adds @nodeid, or removes it as failed. */
 void fake_step_add(struct kunit *test, u32 nodeid);
 void fake_step_fail(struct kunit *test, u32 nodeid);
-void fake_release_records(void);
-/* Is the provider's leave called in this time? */
+void fake_release_msgs(void);
+/* Returns true if the provider's leave() is called within @ms. */
 bool fake_left_within(unsigned int ms);
 
-/* Until the provider's join was called; JOINING is seen before that. */
+/* Waits until the provider's join() has run. The state is JOINING earlier than that. */
 void fake_await_join(struct kunit *test);
-/* A cluster that the fake runs, held; joined, with the local node 1 alone. */
+/* Join and return a referenced cluster. fake_member() also publishes a view of node 1. */
 struct vcs_cluster *fake_member(struct kunit *test, const char *options);
 struct vcs_cluster *fake_joining(struct kunit *test, const char *options);
-/* Leaves, by force, and waits for the end; puts the reference. */
+/* Forces a leave, waits until the cluster has ended, and drops the reference. */
 void fake_end(struct kunit *test, struct vcs_cluster *cluster);
-/* The last stateful listener has let go. */
+/* Waits until the last stateful listener has unregistered. */
 void fake_await_drained(struct kunit *test, struct vcs_cluster *cluster);
 void fake_await_state(struct kunit *test, struct vcs_cluster *cluster,
 		      enum vcs_cluster_state state);
 
 /*
- * From here on, so many percent of the allocations of tasks with make_it_fail
- * fail, where the kernel can do that (CONFIG_FAILSLAB).
+ * Makes @percent of the allocations fail in tasks that have make_it_fail set. Requires
+ * CONFIG_FAILSLAB.
  */
 void fake_failslab(struct kunit *test, unsigned int percent);
 
-/* Waits until the newest entry of the decision log says this. */
+/* Waits until the newest entry of the cluster log has this code and text. */
 void fake_expect_log(struct kunit *test, struct vcs_cluster *cluster,
 		     enum vcs_log_code code, const char *text);
 
-/* Until every event of what has happened so far was sent. */
+/* Waits until all pending events have been sent. */
 void fake_await_events(struct vcs_cluster *cluster);
 
-/* What listeners were told, in the order of the calls. */
-struct saying {
-	spinlock_t lock;		/* text */
+/* The callbacks that one or more spies received, in order. */
+struct spy_trace {
+	spinlock_t lock;		/* protects text */
 	char text[256];
 };
 
 /*
- * A listener. What it is told is appended to @said, as "stop;",
- * "start 3.1* +2 -4 !5;" (generation and number of the round, whether it is the first;
- * joined, left, failed), "finish 3.1;", "2:text;" (a message of node 2), "evicted;", "gone;",
- * "release;"; with its name before when it shares @said with others.
+ * A listener that appends each callback to @trace: "stop;", "finish 3.1;", "2:text;" (a message
+ * from node 2), "evicted;", "gone;" (the cluster ended), "release;", or "start 3.1* +2 -4 !5;"
+ * (recovery 1 of generation 3; * marks the first start; node 2 joined, 4 left, 5 failed). In a
+ * shared trace, each entry is prefixed with the listener's name.
  */
-struct seat {
+struct spy {
 	struct vcs_listener listener;
 	struct vcs_listener_ops ops;
-	int stop_answer, start_answer, message_answer;
+	int stop_ret, start_ret, message_ret;
 	bool unregister_in_stop, unregister_in_evicted;
-	struct completion *hold_start;	/* start() waits for it */
+	struct completion *hold_start;	/* blocks start() */
 	struct completion in_start;
-	struct saying *said, own;
+	struct spy_trace *trace, own_trace;
 };
 
-void seat_init(struct seat *seat, const char *name, enum vcs_level level);
-/* From here on @seat says what it is told to @with's log, under its name. */
-void seat_share(struct seat *seat, struct seat *with);
-void seat_register(struct kunit *test, struct vcs_cluster *cluster,
-		   struct seat *seat);
-/* seat_init() and seat_register(). */
-void seat_join(struct kunit *test, struct vcs_cluster *cluster, struct seat *seat,
-	       const char *name, enum vcs_level level);
-/* Waits for these words, and that no more come; forgets them. */
-void seat_expect(struct kunit *test, struct seat *seat, const char *words);
+void spy_init(struct spy *spy, const char *name, enum vcs_level level);
+/* Makes @spy append to the trace of @with. */
+void spy_share_trace(struct spy *spy, struct spy *with);
+void spy_register(struct kunit *test, struct vcs_cluster *cluster,
+		  struct spy *spy);
+/* spy_init() and spy_register(). */
+void spy_join(struct kunit *test, struct vcs_cluster *cluster, struct spy *spy,
+	      const char *name, enum vcs_level level);
+/* Expects the trace to become exactly @text and to stay so, then clears it. */
+void spy_expect(struct kunit *test, struct spy *spy, const char *text);
 
-/* A listener of another node: it says what the test lets it say, and is agreed at once. */
+/* Inject the messages of a listener on another node. They are delivered immediately. */
 void fake_peer_join(u32 nodeid, const char *name, enum vcs_level level);
 void fake_peer_leave(u32 nodeid, const char *name);
-/* It has come to this step of the round that is under way. */
+/* The peer has reached @step of the current recovery. */
 void fake_peer_step(u32 nodeid, const char *name, enum vcs_slot_step step);
-/* It sends a message, @in_round: of the round that is under way. */
-void fake_peer_say(u32 nodeid, const char *name, bool in_round,
-		   const char *text);
-/* It has read so many messages. */
+/* The peer sends a group message, as part of the current recovery if @in_recovery. */
+void fake_peer_send(u32 nodeid, const char *name, bool in_recovery,
+		    const char *text);
+/* The peer has read @messages group messages. */
 void fake_peer_read(u32 nodeid, const char *name, u64 messages);
 
-/* A way to fence that answers when the test wants it: "kunit". */
+/* The fence method "kunit". The test completes its requests with vcs_fence_done(). */
 extern struct vcs_fence_method fake_method;
 struct vcs_fence_request *fake_method_await(struct kunit *test);
-/* Until all members know that this node can fence. */
-void fake_method_await_able(struct kunit *test, struct vcs_cluster *cluster);
+/* Waits until the fence state lists this node as able to fence. */
+void fake_method_await_capable(struct kunit *test, struct vcs_cluster *cluster);
 
 #endif /* _VCS_TEST_FAKE_H */

@@ -14,7 +14,7 @@
 
 static struct vcs_unfence *arming;
 static struct vcs_fence_method method;
-static struct seat *seat;
+static struct spy *spy;
 static int disarmed;
 
 static void arm(struct vcs_unfence *given)
@@ -29,8 +29,8 @@ static void disarm(struct vcs_unfence *given, enum vcs_unfence_end how)
 
 static int init(struct kunit *test)
 {
-	seat = test_alloc(test, sizeof(*seat));
-	seat_init(seat, "a", VCS_LEVEL_FS);
+	spy = test_alloc(test, sizeof(*spy));
+	spy_init(spy, "a", VCS_LEVEL_FS);
 	arming = NULL;
 	disarmed = NOT_DISARMED;
 	method = fake_method;
@@ -61,7 +61,7 @@ static void gate_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_joining(test, "disks=a+b,fence=manual+kunit");
 
-	seat_register(test, cluster, seat);
+	spy_register(test, cluster, spy);
 	msleep(SETTLE_MS);
 	KUNIT_EXPECT_NULL(test, arming);
 	fake_add(1);
@@ -69,16 +69,16 @@ static void gate_test(struct kunit *test)
 	msleep(SETTLE_MS);
 	KUNIT_EXPECT_NULL(test, arming);
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
-	seat_expect(test, seat, "");
+	spy_expect(test, spy, "");
 	KUNIT_ASSERT_NOT_NULL(test, arming);
 	KUNIT_EXPECT_STREQ(test, arming->disks, "a+b");
 	vcs_unfence_report(arming, VCS_UNFENCE_PENDING, "b is missing");
 	fake_expect_log(test, cluster, VCS_LOG_REFUSED, "kunit: unfencing pending: b is missing");
-	seat_expect(test, seat, "");
+	spy_expect(test, spy, "");
 	vcs_unfence_report(arming, VCS_UNFENCE_COMPLETE, "");
-	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
+	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	vcs_cluster_leave(cluster, true);
-	vcs_unregister_listener(&seat->listener);
+	vcs_unregister_listener(&spy->listener);
 	fake_end(test, cluster);
 	KUNIT_EXPECT_EQ(test, disarmed, VCS_UNFENCE_END_FAILED);
 }
@@ -87,9 +87,9 @@ static void expect_closed(struct kunit *test, const char *options)
 {
 	struct vcs_cluster *cluster = fake_member(test, options);
 
-	seat_register(test, cluster, seat);
-	seat_expect(test, seat, "");
-	vcs_unregister_listener(&seat->listener);
+	spy_register(test, cluster, spy);
+	spy_expect(test, spy, "");
+	vcs_unregister_listener(&spy->listener);
 	fake_end(test, cluster);
 }
 
@@ -115,10 +115,10 @@ static void unacknowledged_leave_test(struct kunit *test)
 	struct vcs_cluster *cluster = armed_member(test);
 
 	fake_step_add(test, 2);
-	fake.hold_leave = &fake.gate;
+	fake.hold_leave = &fake.unblock;
 	vcs_cluster_leave(cluster, true);
 	vcs_leave_unacked(cluster);
-	complete(&fake.gate);
+	complete(&fake.unblock);
 	fake_end(test, cluster);
 	KUNIT_EXPECT_EQ(test, disarmed, VCS_UNFENCE_END_KEEP);
 }
@@ -194,12 +194,12 @@ static void vouch_test(struct kunit *test)
 	u64 asked_ms;
 
 	msleep(1000);
-	fake.hold_records = true;
+	fake.hold_msgs = true;
 	asked_ms = ktime_to_ms(ktime_get_boottime());
 	KUNIT_EXPECT_EQ(test, vcs_fence_renew_lease(arming, 500), 0);
 	msleep(2000);
 	KUNIT_EXPECT_EQ(test, vcs_fence_renew_lease(arming, 0), 0);
-	fake_release_records();
+	fake_release_msgs();
 	msleep(SETTLE_MS);
 	KUNIT_EXPECT_LT(test, vcs_fence_renew_lease(arming, 0) - asked_ms, 1000);
 	fake_end(test, cluster);

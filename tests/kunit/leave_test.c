@@ -5,11 +5,11 @@
 #include "vcs/core/cluster.h"
 #include "suite.h"
 
-static struct seat *seat;
+static struct spy *spy;
 
 static int init(struct kunit *test)
 {
-	seat = test_alloc(test, sizeof(*seat));
+	spy = test_alloc(test, sizeof(*spy));
 	return fake_provider_register();
 }
 
@@ -18,7 +18,7 @@ static struct vcs_cluster *let_in(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
-	fake.hold_records = true;
+	fake.hold_msgs = true;
 	fake_step_add(test, 2);
 	return cluster;
 }
@@ -47,15 +47,15 @@ static void told_test(struct kunit *test)
 	struct vcs_cluster *cluster = wait_to_leave(test);
 
 	/* It leaves already, as far as anybody can ask. */
-	seat_init(seat, "late", VCS_LEVEL_FS);
+	spy_init(spy, "late", VCS_LEVEL_FS);
 	KUNIT_EXPECT_EQ(test, -ESHUTDOWN,
-			vcs_register_listener(cluster, &seat->listener));
+			vcs_register_listener(cluster, &spy->listener));
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, false));
 	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, vcs_may_join(cluster, 3, false));
 	/* What was sent in a view that is over is sent again in the next. */
 	fake_step_add(test, 4);
 	KUNIT_EXPECT_FALSE(test, fake_left_within(100));
-	fake_release_records();
+	fake_release_msgs();
 	expect_left(test, cluster);
 }
 
@@ -90,10 +90,10 @@ static void nobody_joined_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = let_in(test);
 
-	fake_release_records();
+	fake_release_msgs();
 	fake_expect_log(test, cluster, VCS_LOG_SYNC,
 			"state transfer for generation 2 from node 1 is complete");
-	fake.hold_records = true;
+	fake.hold_msgs = true;
 	fake_step(test);
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, false));
 	KUNIT_EXPECT_TRUE(test, fake_left_within(100));
@@ -105,12 +105,12 @@ static struct vcs_cluster *wait_withdrawn(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
-	seat_join(test, cluster, seat, "a", VCS_LEVEL_FS);
-	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
-	fake.hold_records = true;
-	vcs_listener_withdraw(&seat->listener);
+	spy_join(test, cluster, spy, "a", VCS_LEVEL_FS);
+	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
+	fake.hold_msgs = true;
+	vcs_listener_withdraw(&spy->listener);
 	KUNIT_EXPECT_EQ(test, -EBUSY, vcs_cluster_leave(cluster, false));
-	vcs_unregister_listener(&seat->listener);
+	vcs_unregister_listener(&spy->listener);
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, false));
 	KUNIT_EXPECT_FALSE(test, fake_left_within(100));
 	return cluster;
@@ -120,7 +120,7 @@ static void withdrawn_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = wait_withdrawn(test);
 
-	fake_release_records();
+	fake_release_msgs();
 	expect_left(test, cluster);
 }
 

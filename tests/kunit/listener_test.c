@@ -10,20 +10,20 @@
 #include "vcs/membership/leave.h"
 #include "suite.h"
 
-static struct seat *seat, *other;
+static struct spy *spy, *other;
 
 static int init(struct kunit *test)
 {
-	seat = test_alloc(test, 2 * sizeof(*seat));
-	other = seat + 1;
+	spy = test_alloc(test, 2 * sizeof(*spy));
+	other = spy + 1;
 	return fake_provider_register();
 }
 
 static int try(struct vcs_cluster *cluster, const char *name,
 	       enum vcs_level level)
 {
-	seat_init(seat, name, level);
-	return vcs_register_listener(cluster, &seat->listener);
+	spy_init(spy, name, level);
+	return vcs_register_listener(cluster, &spy->listener);
 }
 
 static void refused_test(struct kunit *test)
@@ -47,15 +47,15 @@ static void refused_test(struct kunit *test)
 		KUNIT_EXPECT_EQ_MSG(test, -EINVAL,
 				    try(cluster, bad[i].name, bad[i].level),
 				    "%u", i);
-	seat_init(seat, "a", VCS_LEVEL_FS);
-	seat->ops.evicted = NULL;
+	spy_init(spy, "a", VCS_LEVEL_FS);
+	spy->ops.evicted = NULL;
 	KUNIT_EXPECT_EQ(test, -EINVAL,
-			vcs_register_listener(cluster, &seat->listener));
-	seat_init(seat, "a", VCS_LEVEL_FS);
-	seat->ops.stop = NULL;
+			vcs_register_listener(cluster, &spy->listener));
+	spy_init(spy, "a", VCS_LEVEL_FS);
+	spy->ops.stop = NULL;
 	KUNIT_EXPECT_EQ(test, -EINVAL,
-			vcs_register_listener(cluster, &seat->listener));
-	seat_join(test, cluster, other, "a", VCS_LEVEL_FS);
+			vcs_register_listener(cluster, &spy->listener));
+	spy_join(test, cluster, other, "a", VCS_LEVEL_FS);
 	KUNIT_EXPECT_EQ(test, -EEXIST, try(cluster, "a", VCS_LEVEL_LOCK));
 	vcs_unregister_listener(&other->listener);
 	/* The other members of its group are on another level. */
@@ -72,13 +72,13 @@ static void early_test(struct kunit *test)
 	struct vcs_join_info attest;
 
 	KUNIT_EXPECT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
-	seat_expect(test, seat, "");
+	spy_expect(test, spy, "");
 	/* It has done nothing that this node could not vouch for. */
 	vcs_cluster_join_info(cluster, &attest);
 	KUNIT_EXPECT_TRUE(test, attest.drained);
 	fake_step_add(test, 1);
-	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
-	vcs_unregister_listener(&seat->listener);
+	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
+	vcs_unregister_listener(&spy->listener);
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, false));
 	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, try(cluster, "a", VCS_LEVEL_FS));
 	fake_end(test, cluster);
@@ -94,8 +94,8 @@ static void no_records_test(struct kunit *test)
 	cluster = fake_member(test, NULL);
 	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP, try(cluster, "a", VCS_LEVEL_FS));
 	KUNIT_EXPECT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_OBSERVER));
-	seat_expect(test, seat, "start 1.0 +1;finish 1.0;");
-	vcs_unregister_listener(&seat->listener);
+	spy_expect(test, spy, "start 1.0 +1;finish 1.0;");
+	vcs_unregister_listener(&spy->listener);
 	fake_end(test, cluster);
 }
 
@@ -104,15 +104,15 @@ static void unregister_test(struct kunit *test)
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
 	KUNIT_ASSERT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
-	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
-	vcs_unregister_listener(&seat->listener);
-	KUNIT_EXPECT_NULL(test, seat->listener.state);
+	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
+	vcs_unregister_listener(&spy->listener);
+	KUNIT_EXPECT_NULL(test, spy->listener.state);
 	fake_step_add(test, 2);
-	seat_expect(test, seat, "release;");
+	spy_expect(test, spy, "release;");
 	KUNIT_ASSERT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
-	seat_expect(test, seat, "start 2.1* +1;finish 2.1;");
-	vcs_unregister_listener(&seat->listener);
-	seat_expect(test, seat, "release;");
+	spy_expect(test, spy, "start 2.1* +1;finish 2.1;");
+	vcs_unregister_listener(&spy->listener);
+	spy_expect(test, spy, "release;");
 	fake_end(test, cluster);
 }
 
@@ -120,7 +120,7 @@ static int unregister_thread(void *data)
 {
 	struct completion *done = data;
 
-	vcs_unregister_listener(&seat->listener);
+	vcs_unregister_listener(&spy->listener);
 	complete(done);
 	return 0;
 }
@@ -131,20 +131,20 @@ static void unregister_waits_test(struct kunit *test)
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 	static DECLARE_COMPLETION(done);
 
-	seat_init(seat, "a", VCS_LEVEL_FS);
-	seat->hold_start = &fake.gate;
-	seat_register(test, cluster, seat);
-	wait_for_completion(&seat->in_start);
+	spy_init(spy, "a", VCS_LEVEL_FS);
+	spy->hold_start = &fake.unblock;
+	spy_register(test, cluster, spy);
+	wait_for_completion(&spy->in_start);
 	kthread_run(unregister_thread, &done, "unregister");
-	seat_expect(test, seat, "start 1.1* +1;");
+	spy_expect(test, spy, "start 1.1* +1;");
 	KUNIT_EXPECT_FALSE(test, completion_done(&done));
 	/* The group must not recover while the callback can still do I/O. */
 	fake_step(test);
-	seat_expect(test, seat, "");
+	spy_expect(test, spy, "");
 	KUNIT_EXPECT_EQ(test, cluster->groups->groups->slots->state, VCS_SLOT_MEMBER);
-	complete(&fake.gate);
+	complete(&fake.unblock);
 	wait_for_completion(&done);
-	seat_expect(test, seat, "release;");
+	spy_expect(test, spy, "release;");
 	fake_end(test, cluster);
 }
 
@@ -154,15 +154,15 @@ static void owner_test(struct kunit *test)
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 	int before = module_refcount(THIS_MODULE);
 
-	seat_init(seat, "a", VCS_LEVEL_FS);
-	seat->hold_start = &fake.gate;
-	seat_register(test, cluster, seat);
-	wait_for_completion(&seat->in_start);
+	spy_init(spy, "a", VCS_LEVEL_FS);
+	spy->hold_start = &fake.unblock;
+	spy_register(test, cluster, spy);
+	wait_for_completion(&spy->in_start);
 	KUNIT_EXPECT_EQ(test, module_refcount(THIS_MODULE), before + 1);
-	complete(&fake.gate);
-	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
+	complete(&fake.unblock);
+	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	KUNIT_EXPECT_EQ(test, module_refcount(THIS_MODULE), before);
-	vcs_unregister_listener(&seat->listener);
+	vcs_unregister_listener(&spy->listener);
 	fake_end(test, cluster);
 }
 
@@ -171,18 +171,18 @@ static void evicted_in_flight_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
-	seat_init(seat, "a", VCS_LEVEL_FS);
-	seat->hold_start = &fake.gate;
-	seat->unregister_in_evicted = true;
-	seat_register(test, cluster, seat);
-	wait_for_completion(&seat->in_start);
+	spy_init(spy, "a", VCS_LEVEL_FS);
+	spy->hold_start = &fake.unblock;
+	spy->unregister_in_evicted = true;
+	spy_register(test, cluster, spy);
+	wait_for_completion(&spy->in_start);
 	vcs_report_evicted(cluster, VCS_LEAVE_REMOVED, NULL);
-	seat_expect(test, seat, "start 1.1* +1;");
+	spy_expect(test, spy, "start 1.1* +1;");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_EVICTED);
 	KUNIT_EXPECT_EQ(test, -EBUSY, vcs_cluster_leave(cluster, true));
-	complete(&fake.gate);
+	complete(&fake.unblock);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
-	seat_expect(test, seat, "evicted;release;");
+	spy_expect(test, spy, "evicted;release;");
 	fake_end(test, cluster);
 }
 
@@ -192,12 +192,12 @@ static void unregister_inside_test(struct kunit *test)
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
 	KUNIT_ASSERT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
-	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
-	seat->unregister_in_stop = true;
+	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
+	spy->unregister_in_stop = true;
 	fake_step_add(test, 2);
 	fake_peer_join(2, "a", VCS_LEVEL_FS);
-	seat_expect(test, seat, "stop;release;");
-	KUNIT_EXPECT_NULL(test, seat->listener.state);
+	spy_expect(test, spy, "stop;release;");
+	KUNIT_EXPECT_NULL(test, spy->listener.state);
 	fake_end(test, cluster);
 }
 
@@ -206,22 +206,22 @@ static void veto_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
-	seat_init(seat, "a", VCS_LEVEL_FS);
-	seat->start_answer = -EINPROGRESS;
-	seat_register(test, cluster, seat);
-	seat_expect(test, seat, "start 1.1* +1;");
+	spy_init(spy, "a", VCS_LEVEL_FS);
+	spy->start_ret = -EINPROGRESS;
+	spy_register(test, cluster, spy);
+	spy_expect(test, spy, "start 1.1* +1;");
 	KUNIT_EXPECT_EQ(test, -EAGAIN, vcs_cluster_leave(cluster, false));
 	KUNIT_EXPECT_EQ(test, 0,
-			vcs_listener_done(&seat->listener, FAKE_ROUND(1, 1)));
-	seat_expect(test, seat, "finish 1.1;");
+			vcs_listener_done(&spy->listener, FAKE_SEQ(1, 1)));
+	spy_expect(test, spy, "finish 1.1;");
 	KUNIT_EXPECT_EQ(test, -EBUSY, vcs_cluster_leave(cluster, false));
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 
-	seat_join(test, cluster, other, "b", VCS_LEVEL_OBSERVER);
-	seat_expect(test, other, "start 1.0 +1;finish 1.0;");
+	spy_join(test, cluster, other, "b", VCS_LEVEL_OBSERVER);
+	spy_expect(test, other, "start 1.0 +1;finish 1.0;");
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, true));
-	seat_expect(test, seat, "evicted;");
-	seat_expect(test, other, "gone;");
+	spy_expect(test, spy, "evicted;");
+	spy_expect(test, other, "gone;");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_EVICTED);
 	KUNIT_EXPECT_EQ(test, fake.leaves, 1);
 	KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_FAIL);
@@ -229,12 +229,12 @@ static void veto_test(struct kunit *test)
 			vcs_join_cluster(&init_net, FAKE_CLUSTER,
 					 FAKE_PROVIDER, NULL, NULL));
 	KUNIT_EXPECT_EQ(test, -ESTALE,
-			vcs_listener_done(&seat->listener, FAKE_ROUND(1, 1)));
-	vcs_unregister_listener(&seat->listener);
+			vcs_listener_done(&spy->listener, FAKE_SEQ(1, 1)));
+	vcs_unregister_listener(&spy->listener);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
-	seat_expect(test, seat, "release;");
+	spy_expect(test, spy, "release;");
 	vcs_unregister_listener(&other->listener);
-	seat_expect(test, other, "release;");
+	spy_expect(test, other, "release;");
 	fake_end(test, cluster);
 
 	memset(&fake.members, 0, sizeof(fake.members));
@@ -252,18 +252,18 @@ static void evicted_test(struct kunit *test)
 	struct vcs_join_info attest;
 
 	KUNIT_ASSERT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
-	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
+	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	vcs_cluster_join_info(cluster, &attest);
 	KUNIT_EXPECT_FALSE(test, attest.drained);
 	KUNIT_EXPECT_NE(test, attest.load_id, 0);
 	vcs_report_evicted(cluster, VCS_LEAVE_REMOVED, NULL);
 	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(cluster));
-	seat_expect(test, seat, "evicted;");
+	spy_expect(test, spy, "evicted;");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_EVICTED);
 	KUNIT_EXPECT_EQ(test, cluster->error, -ECANCELED);
 	vcs_cluster_join_info(cluster, &attest);
 	KUNIT_EXPECT_FALSE(test, attest.drained);
-	vcs_unregister_listener(&seat->listener);
+	vcs_unregister_listener(&spy->listener);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	vcs_cluster_join_info(cluster, &attest);
 	KUNIT_EXPECT_TRUE(test, attest.drained);
@@ -295,7 +295,7 @@ static void two_incarnations_test(struct kunit *test)
 	vcs_cluster_join_info(twin, &attest);
 	KUNIT_EXPECT_FALSE(test, attest.drained);
 
-	vcs_unregister_listener(&seat->listener);
+	vcs_unregister_listener(&spy->listener);
 	fake_await_drained(test, cluster);
 	KUNIT_EXPECT_EQ(test, 0, vcs_set_local_node(twin, 3));
 	vcs_cluster_join_info(twin, &attest);
@@ -314,11 +314,11 @@ static void evicted_inside_test(struct kunit *test)
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
 	KUNIT_ASSERT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
-	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
-	seat->unregister_in_evicted = true;
+	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
+	spy->unregister_in_evicted = true;
 	vcs_report_evicted(cluster, VCS_LEAVE_REMOVED, NULL);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
-	seat_expect(test, seat, "evicted;release;");
+	spy_expect(test, spy, "evicted;release;");
 	fake_end(test, cluster);
 }
 
@@ -327,16 +327,16 @@ static void join_fails_late_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster;
 
-	fake.hold_join = &fake.gate;
+	fake.hold_join = &fake.unblock;
 	fake.join_error = -EIO;
 	cluster = fake_member(test, NULL);
 	KUNIT_ASSERT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
-	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
-	complete(&fake.gate);
-	seat_expect(test, seat, "evicted;");
+	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
+	complete(&fake.unblock);
+	spy_expect(test, spy, "evicted;");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_EVICTED);
 	KUNIT_EXPECT_EQ(test, cluster->error, -EIO);
-	vcs_unregister_listener(&seat->listener);
+	vcs_unregister_listener(&spy->listener);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_EQ(test, fake.leaves, 0);
 	fake_end(test, cluster);
@@ -375,15 +375,15 @@ static struct vcs_cluster *stateful_member(struct kunit *test,
 	fake.nr_members = 0;
 	cluster = fake_member(test, options);
 	KUNIT_ASSERT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
-	seat_expect(test, seat, fake.generation == 1 ?
-		    "start 1.1* +1;finish 1.1;" : "start 2.1* +1;finish 2.1;");
+	spy_expect(test, spy, fake.generation == 1 ?
+		   "start 1.1* +1;finish 1.1;" : "start 2.1* +1;finish 2.1;");
 	return cluster;
 }
 
 static void let_go(struct kunit *test, struct vcs_cluster *cluster)
 {
-	seat_expect(test, seat, "evicted;");
-	vcs_unregister_listener(&seat->listener);
+	spy_expect(test, spy, "evicted;");
+	vcs_unregister_listener(&spy->listener);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	fake_end(test, cluster);
 }
@@ -422,11 +422,11 @@ static void cannot_stop_test(struct kunit *test)
 
 	note_ends(test, true);
 	fake.nr_members = 0;
-	seat_init(seat, "a", VCS_LEVEL_FS);
-	seat->listener.self_fence = true;
+	spy_init(spy, "a", VCS_LEVEL_FS);
+	spy->listener.self_fence = true;
 	cluster = fake_member(test, NULL);
-	seat_register(test, cluster, seat);
-	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
+	spy_register(test, cluster, spy);
+	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	vcs_report_evicted(cluster, VCS_LEAVE_FAILED, NULL);
 	KUNIT_EXPECT_EQ(test, ends, 1);
 	KUNIT_EXPECT_EQ(test, ended_by, VCS_ON_EVICTION_REBOOT);
@@ -436,10 +436,10 @@ static void cannot_stop_test(struct kunit *test)
 	fake.nr_members = 0;
 	cluster = fake_member(test, "on_eviction=stop");
 	KUNIT_EXPECT_EQ(test, -EPERM,
-			vcs_register_listener(cluster, &seat->listener));
+			vcs_register_listener(cluster, &spy->listener));
 	cluster->options.on_eviction = VCS_ON_EVICTION_DEFAULT;
 	cluster->may_reboot = false;
-	KUNIT_EXPECT_EQ(test, -EPERM, vcs_register_listener(cluster, &seat->listener));
+	KUNIT_EXPECT_EQ(test, -EPERM, vcs_register_listener(cluster, &spy->listener));
 	fake_end(test, cluster);
 	note_ends(test, false);
 }
@@ -492,14 +492,14 @@ static void overdue_evict_test(struct kunit *test)
 
 	note_ends(test, true);
 	KUNIT_ASSERT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
-	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
-	seat->stop_answer = -EINPROGRESS;
-	seat->unregister_in_evicted = true;
+	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
+	spy->stop_ret = -EINPROGRESS;
+	spy->unregister_in_evicted = true;
 	fake_step_add(test, 2);
 	fake_peer_join(2, "a", VCS_LEVEL_FS);
-	seat_expect(test, seat, "stop;");
+	spy_expect(test, spy, "stop;");
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
-	seat_expect(test, seat, "evicted;release;");
+	spy_expect(test, spy, "evicted;release;");
 	note_ends(test, false);
 	KUNIT_EXPECT_EQ(test, ends, 1);
 	fake_end(test, cluster);
@@ -511,21 +511,21 @@ static void overdue_innocent_test(struct kunit *test)
 	struct vcs_cluster *cluster =
 		fake_member(test, "callback_timeout=2,timeout_policy=evict");
 
-	seat_init(seat, "a", VCS_LEVEL_OBSERVER);
-	seat->start_answer = -EINPROGRESS;
-	seat_register(test, cluster, seat);
-	seat_expect(test, seat, "start 1.0 +1;");
+	spy_init(spy, "a", VCS_LEVEL_OBSERVER);
+	spy->start_ret = -EINPROGRESS;
+	spy_register(test, cluster, spy);
+	spy_expect(test, spy, "start 1.0 +1;");
 	fake_expect_log(test, cluster, VCS_LOG_TIMEOUT,
 			"listener a has been starting for more than 2 s");
-	seat_init(other, "b", VCS_LEVEL_FS);
-	other->start_answer = -EINPROGRESS;
-	seat_register(test, cluster, other);
-	seat_expect(test, other, "start 1.1* +1;");
+	spy_init(other, "b", VCS_LEVEL_FS);
+	other->start_ret = -EINPROGRESS;
+	spy_register(test, cluster, other);
+	spy_expect(test, other, "start 1.1* +1;");
 	fake_expect_log(test, cluster, VCS_LOG_TIMEOUT,
 			"listener b has been starting for more than 2 s");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 	vcs_unregister_listener(&other->listener);
-	vcs_unregister_listener(&seat->listener);
+	vcs_unregister_listener(&spy->listener);
 	fake_end(test, cluster);
 }
 
@@ -536,16 +536,16 @@ static struct vcs_cluster *kept_waiting(struct kunit *test)
 		fake_member(test, "callback_timeout=2,timeout_policy=fence");
 
 	KUNIT_ASSERT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
-	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
+	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	fake_add(2);
 	fake_add(3);
 	fake_step(test);
 	fake_peer_join(2, "a", VCS_LEVEL_FS);
-	seat_expect(test, seat, "stop;start 2.1 +2;");
+	spy_expect(test, spy, "stop;start 2.1 +2;");
 	fake_peer_step(2, "a", VCS_STEP_DONE);
-	seat_expect(test, seat, "finish 2.1;");
+	spy_expect(test, spy, "finish 2.1;");
 	fake_peer_join(3, "a", VCS_LEVEL_FS);
-	seat_expect(test, seat, "stop;");
+	spy_expect(test, spy, "stop;");
 	return cluster;
 }
 
@@ -561,7 +561,7 @@ static void overdue_others_test(struct kunit *test)
 	fake_expect_log(test, cluster, VCS_LOG_FENCE_REQUEST,
 			"fence required: blocking the recovery of a");
 	KUNIT_EXPECT_GE(test, ktime_ms_delta(ktime_get(), begun), 2000LL);
-	vcs_unregister_listener(&seat->listener);
+	vcs_unregister_listener(&spy->listener);
 	fake_end(test, cluster);
 }
 
@@ -578,7 +578,7 @@ static void overdue_without_quorum_test(struct kunit *test)
 	fake_expect_log(test, cluster, VCS_LOG_FENCE_REQUEST,
 			"fence required: blocking the recovery of a");
 	KUNIT_EXPECT_GE(test, ktime_ms_delta(ktime_get(), back), 2000LL);
-	vcs_unregister_listener(&seat->listener);
+	vcs_unregister_listener(&spy->listener);
 	fake_end(test, cluster);
 }
 
@@ -592,7 +592,7 @@ static void overdue_each_test(struct kunit *test)
 	fake_step_fail(test, 2);
 	fake_expect_log(test, cluster, VCS_LOG_FENCE_REQUEST,
 			"fence required: blocking the recovery of a");
-	vcs_unregister_listener(&seat->listener);
+	vcs_unregister_listener(&spy->listener);
 	fake_end(test, cluster);
 }
 
@@ -609,15 +609,15 @@ static void wait_inside_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
-	seat_init(seat, "a", VCS_LEVEL_OBSERVER);
-	seat->ops.stop = waiting_stop;
-	seat_register(test, cluster, seat);
-	seat_expect(test, seat, "start 1.0 +1;finish 1.0;");
+	spy_init(spy, "a", VCS_LEVEL_OBSERVER);
+	spy->ops.stop = waiting_stop;
+	spy_register(test, cluster, spy);
+	spy_expect(test, spy, "start 1.0 +1;finish 1.0;");
 	wait_answer = 0;
 	fake_step_add(test, 2);
-	seat_expect(test, seat, "start 2.0 +2;finish 2.0;");
+	spy_expect(test, spy, "start 2.0 +2;finish 2.0;");
 	KUNIT_EXPECT_EQ(test, wait_answer, -EDEADLK);
-	vcs_unregister_listener(&seat->listener);
+	vcs_unregister_listener(&spy->listener);
 	fake_end(test, cluster);
 }
 

@@ -9,9 +9,9 @@
 #include "vcs/listener/listener.h"
 #include "suite.h"
 
-#define SEATS 12
+#define NR_SPIES 12
 
-static const char * const names[SEATS] = {
+static const char * const names[NR_SPIES] = {
 	"l", "a", "k", "b", "j", "c", "i", "d", "h", "e", "g", "f",
 };
 
@@ -19,7 +19,7 @@ static void listeners_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 	struct vcs_listener_info *infos;
-	struct seat *seats;
+	struct spy *spies;
 	u32 i, nr;
 
 	infos = vcs_listing_rows(&vcs_listener_listing, cluster, &nr);
@@ -27,19 +27,19 @@ static void listeners_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, nr, 0);
 	kvfree(infos);
 
-	seats = test_alloc(test, SEATS * sizeof(*seats));
-	for (i = 0; i < SEATS; i++)
-		seat_join(test, cluster, &seats[i], names[i], VCS_LEVEL_FS);
+	spies = test_alloc(test, NR_SPIES * sizeof(*spies));
+	for (i = 0; i < NR_SPIES; i++)
+		spy_join(test, cluster, &spies[i], names[i], VCS_LEVEL_FS);
 	infos = vcs_listing_rows(&vcs_listener_listing, cluster, &nr);
 	KUNIT_ASSERT_NOT_NULL(test, infos);
-	KUNIT_EXPECT_EQ(test, nr, SEATS);
+	KUNIT_EXPECT_EQ(test, nr, NR_SPIES);
 	for (i = 0; i < nr; i++) {
 		KUNIT_EXPECT_EQ(test, infos[i].name[0], 'a' + i);
 		KUNIT_EXPECT_EQ(test, infos[i].level, VCS_LEVEL_FS);
 	}
 	kvfree(infos);
-	for (i = 0; i < SEATS; i++)
-		vcs_unregister_listener(&seats[i].listener);
+	for (i = 0; i < NR_SPIES; i++)
+		vcs_unregister_listener(&spies[i].listener);
 	fake_end(test, cluster);
 }
 

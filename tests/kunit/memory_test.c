@@ -18,12 +18,12 @@
 
 #define POOR_MS 200
 
-static struct seat *seat, *other;
+static struct spy *spy, *other;
 
 static int init(struct kunit *test)
 {
-	seat = test_alloc(test, 2 * sizeof(*seat));
-	other = seat + 1;
+	spy = test_alloc(test, 2 * sizeof(*spy));
+	other = spy + 1;
 	return fake_provider_register();
 }
 
@@ -47,8 +47,8 @@ static void no_memory_test(struct kunit *test)
 	unsigned long begin;
 	int err;
 
-	seat_join(test, cluster, seat, "a", VCS_LEVEL_OBSERVER);
-	seat_expect(test, seat, "start 1.0 +1;finish 1.0;");
+	spy_join(test, cluster, spy, "a", VCS_LEVEL_OBSERVER);
+	spy_expect(test, spy, "start 1.0 +1;finish 1.0;");
 	fake_failslab(test, 100);
 
 	fake_add(2);
@@ -59,9 +59,9 @@ static void no_memory_test(struct kunit *test)
 	current->make_it_fail = 0;
 	KUNIT_EXPECT_EQ(test, err, 0);
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
-	seat_expect(test, seat, "stop;start 2.0 +2;finish 2.0;");
+	spy_expect(test, spy, "stop;start 2.0 +2;finish 2.0;");
 
-	seat_init(other, "b", VCS_LEVEL_OBSERVER);
+	spy_init(other, "b", VCS_LEVEL_OBSERVER);
 	current->make_it_fail = 1;
 	err = vcs_register_listener(cluster, &other->listener);
 	current->make_it_fail = 0;
@@ -77,10 +77,10 @@ static void no_memory_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, err, 0);
 	KUNIT_EXPECT_GE(test, jiffies_to_msecs(jiffies - begin), POOR_MS / 2);
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
-	seat_expect(test, seat, "stop;start 3.0 -2;finish 3.0;");
+	spy_expect(test, spy, "stop;start 3.0 -2;finish 3.0;");
 
 	fake_failslab(test, 0);
-	vcs_unregister_listener(&seat->listener);
+	vcs_unregister_listener(&spy->listener);
 	fake_end(test, cluster);
 }
 
@@ -91,14 +91,14 @@ static void told_test(struct kunit *test)
 	const char *why = "";
 	int err[2];
 
-	seat_join(test, cluster, seat, "a", VCS_LEVEL_OBSERVER);
-	seat_expect(test, seat, "start 1.0 +1;finish 1.0;");
+	spy_join(test, cluster, spy, "a", VCS_LEVEL_OBSERVER);
+	spy_expect(test, spy, "start 1.0 +1;finish 1.0;");
 	fake_failslab(test, 100);
 	fake_add(2);
 	current->make_it_fail = 1;
-	err[0] = fake_publish_why(&why);
+	err[0] = fake_try_publish(&why);
 	fake_add(3);
-	err[1] = fake_publish_why(&why);
+	err[1] = fake_try_publish(&why);
 	current->make_it_fail = 0;
 	KUNIT_EXPECT_EQ(test, err[0], 0);
 	KUNIT_EXPECT_EQ(test, err[1], -ENOMEM);
@@ -107,14 +107,14 @@ static void told_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, vcs_is_member(cluster, 2));
 	KUNIT_EXPECT_FALSE(test, vcs_is_member(cluster, 3));
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
-	seat_expect(test, seat, "stop;start 2.0 +2;finish 2.0;");
+	spy_expect(test, spy, "stop;start 2.0 +2;finish 2.0;");
 
-	KUNIT_EXPECT_EQ(test, 0, fake_publish_why(&why));
+	KUNIT_EXPECT_EQ(test, 0, fake_try_publish(&why));
 	KUNIT_EXPECT_TRUE(test, vcs_is_member(cluster, 3));
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
-	seat_expect(test, seat, "stop;start 3.0 +3;finish 3.0;");
+	spy_expect(test, spy, "stop;start 3.0 +3;finish 3.0;");
 	fake_failslab(test, 0);
-	vcs_unregister_listener(&seat->listener);
+	vcs_unregister_listener(&spy->listener);
 	fake_end(test, cluster);
 }
 

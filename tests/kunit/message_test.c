@@ -8,7 +8,7 @@
 #include "suite.h"
 
 static struct vcs_cluster *cluster;
-static struct seat *a;
+static struct spy *a;
 
 /* This node and node 2 are a group that runs. */
 static int init(struct kunit *test)
@@ -17,13 +17,13 @@ static int init(struct kunit *test)
 	KUNIT_ASSERT_EQ(test, 0, fake_provider_register());
 	cluster = fake_member(test, NULL);
 	fake_step_add(test, 2);
-	seat_join(test, cluster, a, "a", VCS_LEVEL_LOCK);
-	seat_expect(test, a, "start 2.1* +1;finish 2.1;");
+	spy_join(test, cluster, a, "a", VCS_LEVEL_LOCK);
+	spy_expect(test, a, "start 2.1* +1;finish 2.1;");
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
-	seat_expect(test, a, "stop;start 2.2 +2;");
+	spy_expect(test, a, "stop;start 2.2 +2;");
 	fake_peer_step(2, "a", VCS_STEP_DONE);
-	seat_expect(test, a, "finish 2.2;");
+	spy_expect(test, a, "finish 2.2;");
 	return 0;
 }
 
@@ -49,99 +49,99 @@ static void order_test(struct kunit *test)
 	static const char long_text[VCS_GROUP_MESSAGE_MAX + 1];
 
 	KUNIT_EXPECT_EQ(test, 0, send("one"));
-	seat_expect(test, a, "1:one;");
-	fake_peer_say(2, "a", false, "two");
+	spy_expect(test, a, "1:one;");
+	fake_peer_send(2, "a", false, "two");
 	KUNIT_EXPECT_EQ(test, 0, send("three"));
-	seat_expect(test, a, "2:two;1:three;");
+	spy_expect(test, a, "2:two;1:three;");
 	KUNIT_EXPECT_EQ(test, -EINVAL, send(""));
 	KUNIT_EXPECT_EQ(test, -EMSGSIZE,
 			vcs_listener_send(&a->listener, 0, long_text,
 					  sizeof(long_text)));
 	/* Not a member: nobody hears it. */
 	fake_step_add(test, 3);
-	fake_peer_say(3, "a", false, "four");
-	seat_expect(test, a, "");
+	fake_peer_send(3, "a", false, "four");
+	spy_expect(test, a, "");
 }
 
 /* In a round only its own messages arrive, and all before it has finished. */
 static void round_test(struct kunit *test)
 {
-	a->start_answer = -EINPROGRESS;
+	a->start_ret = -EINPROGRESS;
 	fake_peer_leave(2, "a");
-	seat_expect(test, a, "stop;start 2.3 -2;");
+	spy_expect(test, a, "stop;start 2.3 -2;");
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
-	KUNIT_EXPECT_EQ(test, -ESTALE, send_in(FAKE_ROUND(2, 2), "late"));
-	KUNIT_EXPECT_EQ(test, 0, send_in(FAKE_ROUND(2, 3), "state"));
-	seat_expect(test, a, "1:state;");
-	a->message_answer = -EINPROGRESS;
-	KUNIT_EXPECT_EQ(test, 0, send_in(FAKE_ROUND(2, 3), "more"));
-	KUNIT_EXPECT_EQ(test, 0, send_in(FAKE_ROUND(2, 3), "most"));
+	KUNIT_EXPECT_EQ(test, -ESTALE, send_in(FAKE_SEQ(2, 2), "late"));
+	KUNIT_EXPECT_EQ(test, 0, send_in(FAKE_SEQ(2, 3), "state"));
+	spy_expect(test, a, "1:state;");
+	a->message_ret = -EINPROGRESS;
+	KUNIT_EXPECT_EQ(test, 0, send_in(FAKE_SEQ(2, 3), "more"));
+	KUNIT_EXPECT_EQ(test, 0, send_in(FAKE_SEQ(2, 3), "most"));
 	KUNIT_EXPECT_EQ(test, 0,
-			vcs_listener_done(&a->listener, FAKE_ROUND(2, 3)));
+			vcs_listener_done(&a->listener, FAKE_SEQ(2, 3)));
 	KUNIT_EXPECT_EQ(test, 0, send("later"));
-	seat_expect(test, a, "1:more;");
-	a->message_answer = 0;
+	spy_expect(test, a, "1:more;");
+	a->message_ret = 0;
 	KUNIT_EXPECT_EQ(test, 0, vcs_listener_message_done(&a->listener));
 	/* Node 2 comes in at once; what was sent after the done waits for the end of that round. */
-	seat_expect(test, a, "1:most;finish 2.3;stop;start 2.4 +2;");
-	fake_peer_say(2, "a", false, "held");
-	fake_peer_say(2, "a", true, "mine");
-	seat_expect(test, a, "2:mine;");
+	spy_expect(test, a, "1:most;finish 2.3;stop;start 2.4 +2;");
+	fake_peer_send(2, "a", false, "held");
+	fake_peer_send(2, "a", true, "mine");
+	spy_expect(test, a, "2:mine;");
 	KUNIT_EXPECT_EQ(test, 0,
-			vcs_listener_done(&a->listener, FAKE_ROUND(2, 4)));
+			vcs_listener_done(&a->listener, FAKE_SEQ(2, 4)));
 	fake_peer_step(2, "a", VCS_STEP_DONE);
-	seat_expect(test, a, "finish 2.4;2:held;1:later;");
+	spy_expect(test, a, "finish 2.4;2:held;1:later;");
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_listener_message_done(&a->listener));
 }
 
 /* A member stops for a round only when it has read what came before it. */
 static void unread_test(struct kunit *test)
 {
-	a->message_answer = -EINPROGRESS;
-	fake_peer_say(2, "a", false, "one");
-	fake_peer_say(2, "a", false, "two");
+	a->message_ret = -EINPROGRESS;
+	fake_peer_send(2, "a", false, "one");
+	fake_peer_send(2, "a", false, "two");
 	fake_peer_leave(2, "a");
-	seat_expect(test, a, "2:one;");
+	spy_expect(test, a, "2:one;");
 	KUNIT_EXPECT_EQ(test, 0, vcs_listener_message_done(&a->listener));
-	seat_expect(test, a, "2:two;");
+	spy_expect(test, a, "2:two;");
 	KUNIT_EXPECT_EQ(test, 0, vcs_listener_message_done(&a->listener));
-	seat_expect(test, a, "stop;start 2.3 -2;finish 2.3;");
+	spy_expect(test, a, "stop;start 2.3 -2;finish 2.3;");
 }
 
 /* What was sent in a round that another one overtakes is lost on all members alike. */
 static void void_test(struct kunit *test)
 {
-	a->start_answer = -EINPROGRESS;
+	a->start_ret = -EINPROGRESS;
 	fake_step_add(test, 3);
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	fake_peer_step(3, "a", VCS_STEP_STOPPED);
-	seat_expect(test, a, "stop;start 3.1 +3;");
-	fake.hold_records = true;
-	KUNIT_EXPECT_EQ(test, 0, send_in(FAKE_ROUND(3, 1), "void"));
+	spy_expect(test, a, "stop;start 3.1 +3;");
+	fake.hold_msgs = true;
+	KUNIT_EXPECT_EQ(test, 0, send_in(FAKE_SEQ(3, 1), "void"));
 	fake_peer_leave(3, "a");
-	seat_expect(test, a, "stop;");
-	fake_release_records();
+	spy_expect(test, a, "stop;");
+	fake_release_msgs();
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
-	seat_expect(test, a, "start 3.2 -3;");
+	spy_expect(test, a, "start 3.2 -3;");
 }
 
 /* It was sent in time, and held back; its sender has failed since. */
 static void departed_test(struct kunit *test)
 {
-	a->start_answer = -EINPROGRESS;
+	a->start_ret = -EINPROGRESS;
 	fake_step_add(test, 3);
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
-	seat_expect(test, a, "stop;start 3.1 +3;");
-	fake_peer_say(2, "a", false, "dead");
-	fake_peer_say(3, "a", false, "alive");
-	a->start_answer = 0;
+	spy_expect(test, a, "stop;start 3.1 +3;");
+	fake_peer_send(2, "a", false, "dead");
+	fake_peer_send(3, "a", false, "alive");
+	a->start_ret = 0;
 	fake_peer_leave(2, "a");
 	fake_peer_step(3, "a", VCS_STEP_STOPPED);
-	seat_expect(test, a, "stop;start 3.2 +3 -2;");
+	spy_expect(test, a, "stop;start 3.2 +3 -2;");
 	fake_peer_step(3, "a", VCS_STEP_DONE);
-	seat_expect(test, a, "finish 3.2;3:alive;");
+	spy_expect(test, a, "finish 3.2;3:alive;");
 }
 
 /*
@@ -150,22 +150,22 @@ static void departed_test(struct kunit *test)
  */
 static void rejoined_sender_test(struct kunit *test)
 {
-	a->start_answer = -EINPROGRESS;
+	a->start_ret = -EINPROGRESS;
 	fake_step_add(test, 3);
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
-	seat_expect(test, a, "stop;");
+	spy_expect(test, a, "stop;");
 	fake_peer_leave(2, "a");
 	vcs_unregister_listener(&a->listener);
-	seat_expect(test, a, "release;");
-	seat_register(test, cluster, a);
+	spy_expect(test, a, "release;");
+	spy_register(test, cluster, a);
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
-	seat_expect(test, a, "");
+	spy_expect(test, a, "");
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
 	fake_peer_leave(3, "a");
-	fake_peer_say(2, "a", true, "state");
-	seat_expect(test, a, "");
+	fake_peer_send(2, "a", true, "state");
+	spy_expect(test, a, "");
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
-	seat_expect(test, a, "start 3.4 +1 +2 -1 -2 -3;2:state;");
+	spy_expect(test, a, "start 3.4 +1 +2 -1 -2 -3;2:state;");
 }
 
 /* A view loses records on their way; the messages come all the same, once. */
@@ -173,70 +173,70 @@ static void lost_test(struct kunit *test)
 {
 	int i;
 
-	fake.hold_records = true;
+	fake.hold_msgs = true;
 	for (i = 0; i < 8; i++)
 		KUNIT_EXPECT_EQ(test, 0, send("x"));
 	KUNIT_EXPECT_EQ(test, -EAGAIN, send("x"));
-	seat_expect(test, a, "");
+	spy_expect(test, a, "");
 	fake_step_add(test, 3);
-	fake_release_records();
-	seat_expect(test, a, "1:x;1:x;1:x;1:x;1:x;1:x;1:x;1:x;");
+	fake_release_msgs();
+	spy_expect(test, a, "1:x;1:x;1:x;1:x;1:x;1:x;1:x;1:x;");
 	KUNIT_EXPECT_EQ(test, 0, send("y"));
-	seat_expect(test, a, "1:y;");
+	spy_expect(test, a, "1:y;");
 }
 
 /* A provider may carry a record into the next view; its sender says it there again. */
 static void carried_test(struct kunit *test)
 {
 	fake_step_add(test, 3);
-	fake_peer_say(2, "a", false, "once");
+	fake_peer_send(2, "a", false, "once");
 	fake.generation--;
-	fake_peer_say(2, "a", false, "late");
+	fake_peer_send(2, "a", false, "late");
 	fake.generation++;
-	seat_expect(test, a, "2:once;");
+	spy_expect(test, a, "2:once;");
 }
 
 /* So it may carry that the start is done, and not what was said before that. */
 static void carried_done_test(struct kunit *test)
 {
-	a->start_answer = -EINPROGRESS;
+	a->start_ret = -EINPROGRESS;
 	fake_peer_leave(2, "a");
-	seat_expect(test, a, "stop;start 2.3 -2;");
-	fake.hold_records = true;
-	KUNIT_EXPECT_EQ(test, 0, send_in(FAKE_ROUND(2, 3), "state"));
+	spy_expect(test, a, "stop;start 2.3 -2;");
+	fake.hold_msgs = true;
+	KUNIT_EXPECT_EQ(test, 0, send_in(FAKE_SEQ(2, 3), "state"));
 	KUNIT_EXPECT_EQ(test, 0,
-			vcs_listener_done(&a->listener, FAKE_ROUND(2, 3)));
-	seat_expect(test, a, "");
+			vcs_listener_done(&a->listener, FAKE_SEQ(2, 3)));
+	spy_expect(test, a, "");
 	fake_remove(2, VCS_LEAVE_CLEAN);
 	fake_step(test);
-	fake_release_records();
-	seat_expect(test, a, "1:state;finish 2.3;");
+	fake_release_msgs();
+	spy_expect(test, a, "1:state;finish 2.3;");
 }
 
 /* Another program is told the state, and reads what the others read after that. */
 static void renew_test(struct kunit *test)
 {
-	a->start_answer = -EINPROGRESS;
+	a->start_ret = -EINPROGRESS;
 	fake_step_add(test, 3);
-	fake_peer_say(2, "a", false, "before");
+	fake_peer_send(2, "a", false, "before");
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
-	seat_expect(test, a, "2:before;stop;start 3.1 +3;");
-	fake_peer_say(2, "a", false, "held");
+	spy_expect(test, a, "2:before;stop;start 3.1 +3;");
+	fake_peer_send(2, "a", false, "held");
 	/* The others do not know it yet. */
-	fake.hold_records = true;
+	fake.hold_msgs = true;
 	vcs_listener_resync(&a->listener);
-	fake_peer_say(3, "a", false, "held, too");
-	fake_peer_say(3, "a", true, "void");
-	fake_release_records();
-	seat_expect(test, a, "stop;");
-	a->start_answer = 0;
+	fake_peer_send(3, "a", false, "held, too");
+	fake_peer_send(3, "a", true, "void");
+	fake_release_msgs();
+	spy_expect(test, a, "stop;");
+	a->start_ret = 0;
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	fake_peer_step(3, "a", VCS_STEP_STOPPED);
-	seat_expect(test, a, "start 3.2 +1 +3;");
+	spy_expect(test, a, "start 3.2 +1 +3;");
 	fake_peer_step(2, "a", VCS_STEP_DONE);
 	fake_peer_step(3, "a", VCS_STEP_DONE);
-	seat_expect(test, a, "finish 3.2;2:held;3:held, too;");
+	spy_expect(test, a, "finish 3.2;2:held;3:held, too;");
 }
 
 /* One that does not read holds the senders up, and no memory without end. */
@@ -245,14 +245,14 @@ static void slow_reader_test(struct kunit *test)
 	const struct vcs_group *group = &cluster->groups->groups[0];
 	int i, ms;
 
-	a->message_answer = -EINPROGRESS;
+	a->message_ret = -EINPROGRESS;
 	for (i = 0; i < VCS_GROUP_UNREAD_MAX; i++)
-		fake_peer_say(2, "a", false, "x");
+		fake_peer_send(2, "a", false, "x");
 	KUNIT_EXPECT_EQ(test, 0, send("mine"));
 	fake_peer_read(2, "a", VCS_GROUP_UNREAD_MAX);
-	seat_expect(test, a, "2:x;");
+	spy_expect(test, a, "2:x;");
 	KUNIT_EXPECT_TRUE(test, group->messages == VCS_GROUP_UNREAD_MAX);
-	a->message_answer = 0;
+	a->message_ret = 0;
 	KUNIT_EXPECT_EQ(test, 0, vcs_listener_message_done(&a->listener));
 	for (ms = 0; ms < 5000 && group->messages == VCS_GROUP_UNREAD_MAX; ms++)
 		usleep_range(900, 1100);

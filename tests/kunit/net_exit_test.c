@@ -12,7 +12,7 @@
 #include "vcs/membership/leave.h"
 #include "suite.h"
 
-static struct seat *observer, *plain;
+static struct spy *observer, *plain;
 
 static int init(struct kunit *test)
 {
@@ -36,11 +36,11 @@ static void member_test(struct kunit *test)
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 	struct vcs_net *vn = vcs_net(&init_net);
 
-	seat_join(test, cluster, observer, "observer", VCS_LEVEL_OBSERVER);
-	seat_expect(test, observer, "start 1.0 +1;finish 1.0;");
-	seat_init(plain, "plain", VCS_LEVEL_OBSERVER);
-	plain->hold_start = &fake.gate;
-	seat_register(test, cluster, plain);
+	spy_join(test, cluster, observer, "observer", VCS_LEVEL_OBSERVER);
+	spy_expect(test, observer, "start 1.0 +1;finish 1.0;");
+	spy_init(plain, "plain", VCS_LEVEL_OBSERVER);
+	plain->hold_start = &fake.unblock;
+	spy_register(test, cluster, plain);
 	wait_for_completion(&plain->in_start);
 
 	vcs_clusters_net_pre_exit(vn);
@@ -56,12 +56,12 @@ static void member_test(struct kunit *test)
 	KUNIT_EXPECT_PTR_EQ(test, vcs_cluster_net(cluster), NULL);
 	KUNIT_EXPECT_TRUE(test, list_empty(&vn->clusters));
 	KUNIT_EXPECT_NULL(test, vcs_cluster_get(&init_net, FAKE_CLUSTER));
-	seat_expect(test, observer, "gone;");
-	complete(&fake.gate);
-	seat_expect(test, plain, "start 1.0 +1;gone;");
+	spy_expect(test, observer, "gone;");
+	complete(&fake.unblock);
+	spy_expect(test, plain, "start 1.0 +1;gone;");
 	KUNIT_EXPECT_TRUE(test, vcs_is_member(cluster, 1));
 	vcs_unregister_listener(&plain->listener);
-	seat_expect(test, plain, "release;");
+	spy_expect(test, plain, "release;");
 	vcs_unregister_listener(&observer->listener);
 	vcs_cluster_put(cluster);
 }
@@ -73,18 +73,18 @@ static void stateful_test(struct kunit *test)
 	struct vcs_net *vn = vcs_net(&init_net);
 	int before = refcount_read(&init_net.ns.count);
 
-	seat_join(test, cluster, plain, "plain", VCS_LEVEL_FS);
-	seat_expect(test, plain, "start 1.1* +1;finish 1.1;");
+	spy_join(test, cluster, plain, "plain", VCS_LEVEL_FS);
+	spy_expect(test, plain, "start 1.1* +1;finish 1.1;");
 	KUNIT_EXPECT_EQ(test, refcount_read(&init_net.ns.count), before + 1);
 	vcs_clusters_net_pre_exit(vn);
-	seat_expect(test, plain, "evicted;");
+	spy_expect(test, plain, "evicted;");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_EVICTED);
 	KUNIT_EXPECT_EQ(test, fake.leaves, 1);
 	KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_FAIL);
 	vcs_clusters_net_exit(vn);
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_LEFT);
 	vcs_unregister_listener(&plain->listener);
-	seat_expect(test, plain, "release;");
+	spy_expect(test, plain, "release;");
 	KUNIT_EXPECT_EQ(test, refcount_read(&init_net.ns.count), before);
 	KUNIT_EXPECT_EQ(test, fake.leaves, 1);
 	vcs_cluster_put(cluster);

@@ -98,7 +98,7 @@ static void clusters_test(struct kunit *test)
 				     see_cluster));
 	KUNIT_EXPECT_EQ(test, seen.messages, 1);
 	KUNIT_EXPECT_EQ(test, -EINVAL, dump(VCS_CMD_GET_CLUSTER, see_cluster));
-	KUNIT_EXPECT_STREQ(test, nl.said,
+	KUNIT_EXPECT_STREQ(test, nl.extack,
 			   "CLUSTER: not valid in a dump; omit NLM_F_DUMP to query one cluster");
 	KUNIT_EXPECT_EQ(test, seen.messages, 0);
 }
@@ -185,21 +185,21 @@ static void see_listener(struct nl *nl, void *data)
 	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_LEVEL), VCS_LEVEL_FS);
 	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_PHASE), VCS_PHASE_RUNNING);
 	KUNIT_EXPECT_STREQ(seen.test, string_of(VCS_A_WAITING_FOR), "");
-	KUNIT_EXPECT_EQ(seen.test, u64_of(VCS_A_RECOVERY_SEQ), FAKE_ROUND(1, 1));
+	KUNIT_EXPECT_EQ(seen.test, u64_of(VCS_A_RECOVERY_SEQ), FAKE_SEQ(1, 1));
 	KUNIT_EXPECT_NOT_NULL(seen.test, nl->attrs[VCS_A_SINCE_MS]);
 }
 
 static void listeners_test(struct kunit *test)
 {
-	struct seat *seat = test_alloc(test, sizeof(*seat));
+	struct spy *spy = test_alloc(test, sizeof(*spy));
 
 	KUNIT_EXPECT_EQ(test, 0, dump(VCS_CMD_GET_LISTENER, NULL));
 	KUNIT_EXPECT_EQ(test, seen.messages, 0);
-	seat_join(test, cluster, seat, "gfs", VCS_LEVEL_FS);
-	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
+	spy_join(test, cluster, spy, "gfs", VCS_LEVEL_FS);
+	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	KUNIT_EXPECT_EQ(test, 0, dump(VCS_CMD_GET_LISTENER, see_listener));
 	KUNIT_EXPECT_EQ(test, seen.messages, 1);
-	vcs_unregister_listener(&seat->listener);
+	vcs_unregister_listener(&spy->listener);
 }
 
 static void see_fence(struct nl *nl, void *data)
@@ -267,17 +267,17 @@ static void refused_test(struct kunit *test)
 	for (i = 0; i < ARRAY_SIZE(cmds); i++) {
 		KUNIT_EXPECT_EQ(test, -EINVAL,
 				get(cmds[i], NLM_F_DUMP, NULL, NULL));
-		KUNIT_EXPECT_STREQ(test, nl.said,
+		KUNIT_EXPECT_STREQ(test, nl.extack,
 				   "CLUSTER is missing: specify the cluster name");
 		KUNIT_EXPECT_EQ(test, -ENOENT,
 				get(cmds[i], NLM_F_DUMP, "other", NULL));
-		KUNIT_EXPECT_NOT_NULL(test,
-				      strstr(nl.said, "no such cluster in this network namespace"));
+		KUNIT_EXPECT_NOT_NULL(test, strstr(nl.extack,
+						   "no such cluster in this network namespace"));
 		KUNIT_EXPECT_EQ(test, seen.messages, 0);
 	}
 	KUNIT_EXPECT_EQ(test, -ENOENT,
 			get(VCS_CMD_GET_CLUSTER, 0, "other", NULL));
-	KUNIT_EXPECT_NOT_NULL(test, strstr(nl.said, "no such cluster in this network namespace"));
+	KUNIT_EXPECT_NOT_NULL(test, strstr(nl.extack, "no such cluster in this network namespace"));
 }
 
 /* Before the first view there is nobody; the dump is empty, and no error. */

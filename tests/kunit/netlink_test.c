@@ -49,7 +49,7 @@ static int about_incarnation(int cmd, u32 nodeid, u64 incarnation)
 
 static void expect_said(struct kunit *test, const char *words)
 {
-	KUNIT_EXPECT_NOT_NULL_MSG(test, strstr(nl.said, words), "%s", nl.said);
+	KUNIT_EXPECT_NOT_NULL_MSG(test, strstr(nl.extack, words), "%s", nl.extack);
 }
 
 static void end(struct kunit *test)
@@ -85,41 +85,41 @@ static void join_test(struct kunit *test)
 
 static void leave_test(struct kunit *test)
 {
-	struct seat *seat = test_alloc(test, sizeof(*seat));
+	struct spy *spy = test_alloc(test, sizeof(*spy));
 	struct vcs_cluster *cluster;
 
 	KUNIT_EXPECT_EQ(test, -ENOENT, leave(false));
 	expect_said(test, "CLUSTER: no such cluster in this network namespace");
 	cluster = fake_member(test, NULL);
-	seat_join(test, cluster, seat, "fs", VCS_LEVEL_FS);
-	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
+	spy_join(test, cluster, spy, "fs", VCS_LEVEL_FS);
+	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	KUNIT_EXPECT_EQ(test, -EBUSY, leave(false));
 	expect_said(test, "or use FORCE");
-	vcs_unregister_listener(&seat->listener);
-	fake.hold_leave = &fake.gate;
+	vcs_unregister_listener(&spy->listener);
+	fake.hold_leave = &fake.unblock;
 	KUNIT_EXPECT_EQ(test, 0, leave(true));
 	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, leave(true));
 	expect_said(test, "CLUSTER: leave already in progress");
 	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, about_node(VCS_CMD_FENCE, 1));
 	expect_said(test, "CLUSTER: this node is leaving; run the command on another member");
-	complete(&fake.gate);
+	complete(&fake.unblock);
 	fake_end(test, cluster);
 }
 
 /* Force has done what it can: only the listener can end it. */
 static void evicted_test(struct kunit *test)
 {
-	struct seat *seat = test_alloc(test, sizeof(*seat));
+	struct spy *spy = test_alloc(test, sizeof(*spy));
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
-	seat_join(test, cluster, seat, "fs", VCS_LEVEL_FS);
-	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
+	spy_join(test, cluster, spy, "fs", VCS_LEVEL_FS);
+	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	KUNIT_EXPECT_EQ(test, 0, leave(true));
 	KUNIT_EXPECT_EQ(test, -EBUSY, leave(true));
 	expect_said(test, "is still registered; unmount or stop it");
 	KUNIT_EXPECT_EQ(test, -EBUSY, leave(false));
 	expect_said(test, "is still registered; unmount or stop it");
-	vcs_unregister_listener(&seat->listener);
+	vcs_unregister_listener(&spy->listener);
 	fake_end(test, cluster);
 }
 
@@ -148,7 +148,7 @@ static void too_many_test(struct kunit *test)
 			.nodeid = 1 + i,
 		};
 	update.members = members;
-	fake.hold_records = true;
+	fake.hold_msgs = true;
 	KUNIT_ASSERT_EQ(test, 0, vcs_publish_view(cluster, &update, NULL));
 	for (i = 1; i < CROWD - 1; i++)
 		KUNIT_EXPECT_EQ(test, 0, about_node(VCS_CMD_FENCE, 1 + i));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See nl.h. */
+/* A generic netlink client of the "vcs" family, on a kernel socket. */
 #include <kunit/test.h>
 #include <linux/file.h>
 #include <linux/net.h>
@@ -10,23 +10,23 @@
 
 #include "nl.h"
 
-#define BUFFER	4096
+#define BUFFER_SIZE	4096
 
-static int receive(struct nl *nl)
+static int nl_recv(struct nl *nl)
 {
-	struct kvec vec = { .iov_base = nl->buffer, .iov_len = BUFFER };
+	struct kvec vec = { .iov_base = nl->buffer, .iov_len = BUFFER_SIZE };
 	struct msghdr msg = { };
 
-	return kernel_recvmsg(nl->sock, &msg, &vec, 1, BUFFER, MSG_DONTWAIT);
+	return kernel_recvmsg(nl->sock, &msg, &vec, 1, BUFFER_SIZE, MSG_DONTWAIT);
 }
 
-static int send(struct nl *nl)
+static int nl_send(struct nl *nl)
 {
 	struct kvec vec = {
 		.iov_base = nl->out->data,
 		.iov_len = nl->out->len,
 	};
-	struct msghdr msg = { };	/* an address would excuse the opener */
+	struct msghdr msg = { };	/* no address, so the opener's capabilities are checked */
 	int ret;
 
 	((struct nlmsghdr *)nl->out->data)->nlmsg_len = nl->out->len;
@@ -36,11 +36,11 @@ static int send(struct nl *nl)
 	return min(ret, 0);
 }
 
-static void begin(struct nl *nl, int type, int cmd, int flags)
+static void nl_put_header(struct nl *nl, int type, int cmd, int flags)
 {
 	struct genlmsghdr *genl;
 
-	nl->out = alloc_skb(BUFFER, GFP_KERNEL);
+	nl->out = alloc_skb(BUFFER_SIZE, GFP_KERNEL);
 	genl = nlmsg_data(nlmsg_put(nl->out, 0, 1, type, GENL_HDRLEN,
 				    NLM_F_REQUEST | NLM_F_ACK | flags));
 	*genl = (struct genlmsghdr){ .cmd = cmd, .version = 1 };
@@ -48,25 +48,25 @@ static void begin(struct nl *nl, int type, int cmd, int flags)
 
 void nl_begin(struct nl *nl, int cmd, int flags, const char *cluster)
 {
-	begin(nl, nl->family, cmd, flags);
+	nl_put_header(nl, nl->family, cmd, flags);
 	if (cluster)
 		nla_put_string(nl->out, VCS_A_CLUSTER, cluster);
 }
 
-static void note_words(struct nl *nl, struct nlmsghdr *nlh, int skip)
+static void nl_save_extack(struct nl *nl, struct nlmsghdr *nlh, int skip)
 {
 	struct nlattr *attr;
 	int rem;
 
-	nl->said[0] = '\0';
+	nl->extack[0] = '\0';
 	if (!(nlh->nlmsg_flags & NLM_F_ACK_TLVS))
 		return;
 	nlmsg_for_each_attr(attr, nlh, skip, rem)
 		if (nla_type(attr) == NLMSGERR_ATTR_MSG)
-			nla_strscpy(nl->said, attr, sizeof(nl->said));
+			nla_strscpy(nl->extack, attr, sizeof(nl->extack));
 }
 
-static void note_error(struct nl *nl, struct nlmsghdr *nlh)
+static void nl_save_error(struct nl *nl, struct nlmsghdr *nlh)
 {
 	struct nlmsgerr *err = nlmsg_data(nlh);
 	int skip = sizeof(*err);
@@ -74,32 +74,32 @@ static void note_error(struct nl *nl, struct nlmsghdr *nlh)
 	if (!(nlh->nlmsg_flags & NLM_F_CAPPED))
 		skip += NLMSG_ALIGN(err->msg.nlmsg_len) - NLMSG_HDRLEN;
 	nl->error = err->error;
-	note_words(nl, nlh, skip);
+	nl_save_extack(nl, nlh, skip);
 }
 
-static void parse(struct nl *nl, struct nlmsghdr *nlh)
+static void nl_parse_attrs(struct nl *nl, struct nlmsghdr *nlh)
 {
 	nla_parse(nl->attrs, VCS_A_MAX, nlmsg_attrdata(nlh, GENL_HDRLEN),
 		  nlmsg_attrlen(nlh, GENL_HDRLEN), NULL, NULL);
 }
 
-/* True: the answer is complete. */
-static bool take(struct nl *nl, int len, nl_fn fn, void *data)
+/* Returns true when the reply is complete. */
+static bool nl_process_replies(struct nl *nl, int len, nl_fn fn, void *data)
 {
 	struct nlmsghdr *nlh = (struct nlmsghdr *)nl->buffer;
 
 	for (; nlmsg_ok(nlh, len); nlh = nlmsg_next(nlh, &len)) {
 		if (nlh->nlmsg_type == NLMSG_ERROR) {
-			note_error(nl, nlh);
+			nl_save_error(nl, nlh);
 			return true;
 		}
 		if (nlh->nlmsg_type == NLMSG_DONE) {
 			nl->error = *(int *)nlmsg_data(nlh);
-			note_words(nl, nlh, sizeof(int));
+			nl_save_extack(nl, nlh, sizeof(int));
 			return true;
 		}
 		if (nlh->nlmsg_type == nl->family && fn) {
-			parse(nl, nlh);
+			nl_parse_attrs(nl, nlh);
 			fn(nl, data);
 		}
 	}
@@ -108,11 +108,11 @@ static bool take(struct nl *nl, int len, nl_fn fn, void *data)
 
 int nl_call(struct nl *nl, nl_fn fn, void *data)
 {
-	int ret = send(nl);
+	int ret = nl_send(nl);
 
 	while (ret >= 0) {
-		ret = receive(nl);
-		if (ret >= 0 && take(nl, ret, fn, data))
+		ret = nl_recv(nl);
+		if (ret >= 0 && nl_process_replies(nl, ret, fn, data))
 			return nl->error;
 	}
 	return ret;
@@ -121,26 +121,26 @@ int nl_call(struct nl *nl, nl_fn fn, void *data)
 int nl_next(struct nl *nl)
 {
 	struct nlmsghdr *nlh = (struct nlmsghdr *)nl->buffer;
-	int len = receive(nl);
+	int len = nl_recv(nl);
 
 	if (len < 0)
 		return len;
-	parse(nl, nlh);
+	nl_parse_attrs(nl, nlh);
 	return ((struct genlmsghdr *)nlmsg_data(nlh))->cmd;
 }
 
-void nl_subscribe(struct kunit *test, struct nl *nl, u32 group, bool yes)
+void nl_subscribe(struct kunit *test, struct nl *nl, u32 group, bool enable)
 {
 	int err;
 
 	err = nl->sock->ops->setsockopt(nl->sock, SOL_NETLINK,
-					yes ? NETLINK_ADD_MEMBERSHIP :
+					enable ? NETLINK_ADD_MEMBERSHIP :
 					      NETLINK_DROP_MEMBERSHIP,
 					KERNEL_SOCKPTR(&group), sizeof(group));
 	KUNIT_ASSERT_EQ(test, 0, err);
 }
 
-static void note_group(struct nl *nl, struct nlattr *group)
+static void nl_save_group_id(struct nl *nl, struct nlattr *group)
 {
 	struct nlattr *attr, *name = NULL, *id = NULL;
 	int rem;
@@ -157,16 +157,16 @@ static void note_group(struct nl *nl, struct nlattr *group)
 		nl->fence = nla_get_u32(id);
 }
 
-static void resolve(struct kunit *test, struct nl *nl)
+static void nl_resolve_family(struct kunit *test, struct nl *nl)
 {
 	struct nlmsghdr *nlh = (struct nlmsghdr *)nl->buffer;
 	struct nlattr *attr, *group;
 	int rem;
 
-	begin(nl, GENL_ID_CTRL, CTRL_CMD_GETFAMILY, 0);
+	nl_put_header(nl, GENL_ID_CTRL, CTRL_CMD_GETFAMILY, 0);
 	nla_put_string(nl->out, CTRL_ATTR_FAMILY_NAME, VCS_GENL_NAME);
-	KUNIT_ASSERT_EQ(test, 0, send(nl));
-	KUNIT_ASSERT_GT(test, receive(nl), 0);
+	KUNIT_ASSERT_EQ(test, 0, nl_send(nl));
+	KUNIT_ASSERT_GT(test, nl_recv(nl), 0);
 	KUNIT_ASSERT_EQ(test, (int)nlh->nlmsg_type, GENL_ID_CTRL);
 	attr = nlmsg_find_attr(nlh, GENL_HDRLEN, CTRL_ATTR_FAMILY_ID);
 	KUNIT_ASSERT_NOT_NULL(test, attr);
@@ -174,9 +174,9 @@ static void resolve(struct kunit *test, struct nl *nl)
 	attr = nlmsg_find_attr(nlh, GENL_HDRLEN, CTRL_ATTR_MCAST_GROUPS);
 	KUNIT_ASSERT_NOT_NULL(test, attr);
 	nla_for_each_nested(group, attr, rem)
-		note_group(nl, group);
-	/* The ack. */
-	receive(nl);
+		nl_save_group_id(nl, group);
+	/* Discard the ACK. */
+	nl_recv(nl);
 }
 
 void nl_open(struct kunit *test, struct nl *nl)
@@ -185,7 +185,7 @@ void nl_open(struct kunit *test, struct nl *nl)
 	int on = 1;
 
 	memset(nl, 0, sizeof(*nl));
-	nl->buffer = kunit_kzalloc(test, BUFFER, GFP_KERNEL);
+	nl->buffer = kunit_kzalloc(test, BUFFER_SIZE, GFP_KERNEL);
 	KUNIT_ASSERT_NOT_NULL(test, nl->buffer);
 	KUNIT_ASSERT_EQ(test, 0, sock_create_kern(&init_net, PF_NETLINK,
 						  SOCK_RAW, NETLINK_GENERIC,
@@ -199,7 +199,7 @@ void nl_open(struct kunit *test, struct nl *nl)
 							   NETLINK_EXT_ACK,
 							   KERNEL_SOCKPTR(&on),
 							   sizeof(on)));
-	resolve(test, nl);
+	nl_resolve_family(test, nl);
 }
 
 void nl_close(struct nl *nl)

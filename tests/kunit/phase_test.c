@@ -17,7 +17,7 @@
 /* What a test has: a cluster with this node alone, and room for listeners. */
 struct bench {
 	struct vcs_cluster *cluster;
-	struct seat a, b, c;
+	struct spy a, b, c;
 };
 
 static struct bench *bench;
@@ -31,16 +31,16 @@ static int init(struct kunit *test)
 	return 0;
 }
 
-static void leave(struct seat *seat)
+static void leave(struct spy *spy)
 {
-	if (seat->listener.state)
-		vcs_unregister_listener(&seat->listener);
+	if (spy->listener.state)
+		vcs_unregister_listener(&spy->listener);
 }
 
 static void exit(struct kunit *test)
 {
 	/* After a failed assertion, a callback may still be blocked. */
-	complete_all(&fake.gate);
+	complete_all(&fake.unblock);
 	leave(&bench->a);
 	leave(&bench->b);
 	leave(&bench->c);
@@ -49,10 +49,10 @@ static void exit(struct kunit *test)
 	fake_provider_unregister();
 }
 
-static void add_seat(struct kunit *test, struct seat *seat, const char *name,
-		     enum vcs_level level)
+static void add_spy(struct kunit *test, struct spy *spy, const char *name,
+		    enum vcs_level level)
 {
-	seat_join(test, bench->cluster, seat, name, level);
+	spy_join(test, bench->cluster, spy, name, level);
 }
 
 /* Which listener waits for what; "" when it waits for nothing. */
@@ -73,241 +73,241 @@ static void expect_waiting(struct kunit *test, const char *name,
 }
 
 /* A listener "a" that runs, alone in its group, and node 2, which is in no group. */
-static struct seat *running_seat(struct kunit *test)
+static struct spy *running_spy(struct kunit *test)
 {
 	fake_step_add(test, 2);
-	add_seat(test, &bench->a, "a", VCS_LEVEL_LOCK);
-	seat_expect(test, &bench->a, "start 2.1* +1;finish 2.1;");
+	add_spy(test, &bench->a, "a", VCS_LEVEL_LOCK);
+	spy_expect(test, &bench->a, "start 2.1* +1;finish 2.1;");
 	return &bench->a;
 }
 
 /* The same with a listener of node 2 in the group. */
-static struct seat *seat_with_peer(struct kunit *test)
+static struct spy *spy_with_peer(struct kunit *test)
 {
-	struct seat *a = running_seat(test);
+	struct spy *a = running_spy(test);
 
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
-	seat_expect(test, a, "stop;start 2.2 +2;");
+	spy_expect(test, a, "stop;start 2.2 +2;");
 	fake_peer_step(2, "a", VCS_STEP_DONE);
-	seat_expect(test, a, "finish 2.2;");
+	spy_expect(test, a, "finish 2.2;");
 	return a;
 }
 
 /* S1: none starts before all have stopped, and none finishes before all are done. */
 static void round_test(struct kunit *test)
 {
-	struct seat *a = running_seat(test);
+	struct spy *a = running_spy(test);
 
 	fake_step_add(test, 3);
 	expect_waiting(test, "a", VCS_PHASE_RUNNING, "");
 	/* Who comes in has stopped. */
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
-	seat_expect(test, a, "stop;start 3.1 +2;");
+	spy_expect(test, a, "stop;start 3.1 +2;");
 	expect_waiting(test, "a", VCS_PHASE_DONE, "start:2");
 	fake_peer_step(2, "a", VCS_STEP_DONE);
-	seat_expect(test, a, "finish 3.1;");
+	spy_expect(test, a, "finish 3.1;");
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
-	seat_expect(test, a, "stop;");
+	spy_expect(test, a, "stop;");
 	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "stop:2");
 	/* It cannot be done before it has stopped. */
 	fake_peer_step(2, "a", VCS_STEP_DONE);
-	seat_expect(test, a, "");
+	spy_expect(test, a, "");
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
-	seat_expect(test, a, "start 3.2 +3;");
+	spy_expect(test, a, "start 3.2 +3;");
 	fake_peer_step(2, "a", VCS_STEP_DONE);
-	seat_expect(test, a, "");
+	spy_expect(test, a, "");
 	expect_waiting(test, "a", VCS_PHASE_DONE, "start:3");
 	fake_peer_step(3, "a", VCS_STEP_DONE);
-	seat_expect(test, a, "finish 3.2;");
+	spy_expect(test, a, "finish 3.2;");
 	fake_peer_leave(2, "a");
-	seat_expect(test, a, "stop;");
+	spy_expect(test, a, "stop;");
 	fake_peer_leave(3, "a");
-	seat_expect(test, a, "start 3.4 -2 -3;finish 3.4;");
+	spy_expect(test, a, "start 3.4 -2 -3;finish 3.4;");
 }
 
 /* Nodes that are not in the group are none of its business. */
 static void others_test(struct kunit *test)
 {
-	struct seat *a = running_seat(test), *b = &bench->b;
+	struct spy *a = running_spy(test), *b = &bench->b;
 
-	add_seat(test, b, "b", VCS_LEVEL_OBSERVER);
-	seat_expect(test, b, "start 2.0 +1 +2;finish 2.0;");
+	add_spy(test, b, "b", VCS_LEVEL_OBSERVER);
+	spy_expect(test, b, "start 2.0 +1 +2;finish 2.0;");
 	fake_peer_join(2, "c", VCS_LEVEL_LOCK);
 	fake_step_add(test, 3);
-	seat_expect(test, b, "stop;start 3.0 +3;finish 3.0;");
+	spy_expect(test, b, "stop;start 3.0 +3;finish 3.0;");
 	fake_remove(2, VCS_LEAVE_FAILED);
 	fake_remove(3, VCS_LEAVE_CLEAN);
 	fake_step(test);
-	seat_expect(test, b, "stop;start 4.0 -3 !2;finish 4.0;");
-	seat_expect(test, a, "");
+	spy_expect(test, b, "stop;start 4.0 -3 !2;finish 4.0;");
+	spy_expect(test, a, "");
 }
 
 /* Who comes while a round is under way waits for its end. */
 static void late_test(struct kunit *test)
 {
-	struct seat *a = running_seat(test);
+	struct spy *a = running_spy(test);
 
 	fake_step_add(test, 3);
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
-	seat_expect(test, a, "stop;start 3.1 +2;");
+	spy_expect(test, a, "stop;start 3.1 +2;");
 	fake_peer_step(2, "a", VCS_STEP_DONE);
-	seat_expect(test, a, "finish 3.1;stop;");
+	spy_expect(test, a, "finish 3.1;stop;");
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	fake_peer_step(3, "a", VCS_STEP_STOPPED);
-	seat_expect(test, a, "start 3.2 +3;");
+	spy_expect(test, a, "start 3.2 +3;");
 }
 
 static void slow_stop_test(struct kunit *test)
 {
-	struct seat *a = running_seat(test);
+	struct spy *a = running_spy(test);
 
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_listener_stopped(&a->listener));
-	a->stop_answer = -EINPROGRESS;
+	a->stop_ret = -EINPROGRESS;
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
-	seat_expect(test, a, "stop;");
+	spy_expect(test, a, "stop;");
 	expect_waiting(test, "a", VCS_PHASE_STOPPING, "stop");
 	/* What comes while it stops is told later; there is no second stop. */
 	fake_peer_leave(2, "a");
-	seat_expect(test, a, "");
+	spy_expect(test, a, "");
 	KUNIT_EXPECT_EQ(test, 0, vcs_listener_stopped(&a->listener));
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_listener_stopped(&a->listener));
-	seat_expect(test, a, "start 2.3 -2;finish 2.3;");
+	spy_expect(test, a, "start 2.3 -2;finish 2.3;");
 }
 
 static void overtaken_start_test(struct kunit *test)
 {
-	struct seat *a = running_seat(test);
+	struct spy *a = running_spy(test);
 
-	a->start_answer = -EINPROGRESS;
+	a->start_ret = -EINPROGRESS;
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
-	seat_expect(test, a, "stop;start 2.2 +2;");
+	spy_expect(test, a, "stop;start 2.2 +2;");
 	expect_waiting(test, "a", VCS_PHASE_STARTING, "start");
 	KUNIT_EXPECT_EQ(test, -ESTALE,
-			vcs_listener_done(&a->listener, FAKE_ROUND(2, 1)));
+			vcs_listener_done(&a->listener, FAKE_SEQ(2, 1)));
 	fake_peer_leave(2, "a");
-	seat_expect(test, a, "stop;start 2.3 -2;");
+	spy_expect(test, a, "stop;start 2.3 -2;");
 	KUNIT_EXPECT_EQ(test, -ESTALE,
-			vcs_listener_done(&a->listener, FAKE_ROUND(2, 2)));
+			vcs_listener_done(&a->listener, FAKE_SEQ(2, 2)));
 	KUNIT_EXPECT_EQ(test, 0,
-			vcs_listener_done(&a->listener, FAKE_ROUND(2, 3)));
+			vcs_listener_done(&a->listener, FAKE_SEQ(2, 3)));
 	KUNIT_EXPECT_EQ(test, -ESTALE,
-			vcs_listener_done(&a->listener, FAKE_ROUND(2, 3)));
-	seat_expect(test, a, "finish 2.3;");
+			vcs_listener_done(&a->listener, FAKE_SEQ(2, 3)));
+	spy_expect(test, a, "finish 2.3;");
 }
 
 /* G5: a round that does not finish is told again, though some were done with it. */
 static void repeated_test(struct kunit *test)
 {
-	struct seat *a = seat_with_peer(test);
+	struct spy *a = spy_with_peer(test);
 
 	fake_step_add(test, 3);
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	fake_peer_step(3, "a", VCS_STEP_STOPPED);
-	seat_expect(test, a, "stop;start 3.1 +3;");
+	spy_expect(test, a, "stop;start 3.1 +3;");
 	fake_peer_step(2, "a", VCS_STEP_DONE);
 	fake_peer_step(3, "a", VCS_STEP_DONE);
-	seat_expect(test, a, "finish 3.1;");
-	a->start_answer = -EINPROGRESS;
+	spy_expect(test, a, "finish 3.1;");
+	a->start_ret = -EINPROGRESS;
 	fake_peer_leave(3, "a");
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
-	seat_expect(test, a, "stop;start 3.2 -3;");
+	spy_expect(test, a, "stop;start 3.2 -3;");
 	fake_peer_step(2, "a", VCS_STEP_DONE);
 	fake_peer_leave(2, "a");
-	seat_expect(test, a, "stop;start 3.3 -2 -3;");
+	spy_expect(test, a, "stop;start 3.3 -2 -3;");
 }
 
 /* A round while start() itself runs: its answer, late, means nothing. */
 static void blocked_start_test(struct kunit *test)
 {
-	struct seat *a = &bench->a;
+	struct spy *a = &bench->a;
 
 	fake_step_add(test, 2);
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
-	seat_init(a, "a", VCS_LEVEL_LOCK);
-	a->hold_start = &fake.gate;
-	seat_register(test, bench->cluster, a);
-	seat_expect(test, a, "");
+	spy_init(a, "a", VCS_LEVEL_LOCK);
+	a->hold_start = &fake.unblock;
+	spy_register(test, bench->cluster, a);
+	spy_expect(test, a, "");
 	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "recovery");
 	fake_peer_step(2, "a", VCS_STEP_DONE);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	wait_for_completion(&a->in_start);
 	fake_peer_leave(2, "a");
-	seat_expect(test, a, "start 2.2 +1;");
+	spy_expect(test, a, "start 2.2 +1;");
 	expect_waiting(test, "a", VCS_PHASE_STOPPING, "stop");
 	a->hold_start = NULL;
-	complete(&fake.gate);
-	seat_expect(test, a, "stop;start 2.3 +1 -2;finish 2.3;");
+	complete(&fake.unblock);
+	spy_expect(test, a, "stop;start 2.3 +1 -2;finish 2.3;");
 }
 
 static void start_error_test(struct kunit *test)
 {
-	struct seat *a = running_seat(test);
+	struct spy *a = running_spy(test);
 
-	a->start_answer = -EIO;
-	a->stop_answer = -EIO;	/* taken as 0 */
+	a->start_ret = -EIO;
+	a->stop_ret = -EIO;	/* taken as 0 */
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
-	seat_expect(test, a, "stop;start 2.2 +2;");
+	spy_expect(test, a, "stop;start 2.2 +2;");
 	expect_waiting(test, "a", VCS_PHASE_STARTING, "start");
-	a->start_answer = 0;
+	a->start_ret = 0;
 	fake_peer_leave(2, "a");
-	seat_expect(test, a, "stop;start 2.3 -2;finish 2.3;");
+	spy_expect(test, a, "stop;start 2.3 -2;finish 2.3;");
 }
 
 /* What the loss of one node began, the lower level ends first. */
 static void levels_test(struct kunit *test)
 {
 	struct vcs_fence_request *request;
-	struct seat *a = seat_with_peer(test), *fs = &bench->b, *c = &bench->c;
+	struct spy *a = spy_with_peer(test), *fs = &bench->b, *c = &bench->c;
 
 	fake_peer_join(2, "fs", VCS_LEVEL_FS);
 	fake_peer_step(2, "fs", VCS_STEP_STOPPED);
 	fake_peer_step(2, "fs", VCS_STEP_DONE);
-	add_seat(test, fs, "fs", VCS_LEVEL_FS);
-	seat_expect(test, fs, "");
+	add_spy(test, fs, "fs", VCS_LEVEL_FS);
+	spy_expect(test, fs, "");
 	fake_peer_step(2, "fs", VCS_STEP_STOPPED);
-	seat_expect(test, fs, "start 2.4 +1;");
+	spy_expect(test, fs, "start 2.4 +1;");
 	fake_peer_step(2, "fs", VCS_STEP_DONE);
-	seat_expect(test, fs, "finish 2.4;");
-	add_seat(test, c, "c", VCS_LEVEL_USER);
-	seat_expect(test, c, "start 2.5* +1;finish 2.5;");
+	spy_expect(test, fs, "finish 2.4;");
+	add_spy(test, c, "c", VCS_LEVEL_USER);
+	spy_expect(test, c, "start 2.5* +1;finish 2.5;");
 
-	a->start_answer = -EINPROGRESS;
+	a->start_ret = -EINPROGRESS;
 	fake_remove(2, VCS_LEAVE_FAILED);
 	fake_step(test);
 	request = fake_method_await(test);
 	vcs_fence_done(request, VCS_FENCE_SUCCESS, "off");
-	seat_expect(test, a, "stop;start 3.1 !2;");
-	seat_expect(test, fs, "stop;");
+	spy_expect(test, a, "stop;start 3.1 !2;");
+	spy_expect(test, fs, "stop;");
 	expect_waiting(test, "fs", VCS_PHASE_BLOCKED, "recovery:a");
-	seat_expect(test, c, "");
+	spy_expect(test, c, "");
 	KUNIT_EXPECT_EQ(test, 0,
-			vcs_listener_done(&a->listener, FAKE_ROUND(3, 1)));
-	seat_expect(test, a, "finish 3.1;");
-	seat_expect(test, fs, "start 3.2 !2;finish 3.2;");
+			vcs_listener_done(&a->listener, FAKE_SEQ(3, 1)));
+	spy_expect(test, a, "finish 3.1;");
+	spy_expect(test, fs, "start 3.2 !2;finish 3.2;");
 }
 
 /* Its loss stops nobody; without it nothing starts. */
 static void quorum_test(struct kunit *test)
 {
-	struct seat *a = running_seat(test), *b = &bench->b;
+	struct spy *a = running_spy(test), *b = &bench->b;
 
 	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(bench->cluster));
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
 	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(bench->cluster));
-	seat_expect(test, a, "");
-	add_seat(test, b, "b", VCS_LEVEL_LOCK);
-	seat_expect(test, b, "");
+	spy_expect(test, a, "");
+	add_spy(test, b, "b", VCS_LEVEL_LOCK);
+	spy_expect(test, b, "");
 	expect_waiting(test, "b", VCS_PHASE_BLOCKED, "quorum");
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
-	seat_expect(test, b, "start 2.2* +1;finish 2.2;");
+	spy_expect(test, b, "start 2.2* +1;finish 2.2;");
 	/* What was said of the view before opens nothing. */
 	fake_add(3);
 	KUNIT_EXPECT_EQ(test, 0, fake_publish());
@@ -315,60 +315,60 @@ static void quorum_test(struct kunit *test)
 			"state transfer for generation 3 from node 1 is complete");
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(3, "a", VCS_STEP_STOPPED);
-	seat_expect(test, a, "stop;");
+	spy_expect(test, a, "stop;");
 	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "quorum");
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
-	seat_expect(test, a, "start 3.1 +3;");
+	spy_expect(test, a, "start 3.1 +3;");
 }
 
 /* S2: a member that has failed may write until it is fenced. */
 static void fence_test(struct kunit *test)
 {
 	struct vcs_fence_request *request;
-	struct seat *a = seat_with_peer(test);
+	struct spy *a = spy_with_peer(test);
 
 	fake_remove(2, VCS_LEAVE_FAILED);
 	fake_step(test);
 	request = fake_method_await(test);
 	KUNIT_EXPECT_EQ(test, request->nodeid, 2);
-	seat_expect(test, a, "stop;");
+	spy_expect(test, a, "stop;");
 	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "fence:2");
 	/* Anything but a success leaves it closed. */
 	KUNIT_EXPECT_EQ(test, -EAGAIN, vcs_may_join(bench->cluster, 2, true));
 	vcs_fence_done(request, VCS_FENCE_FAILED, "no");
-	seat_expect(test, a, "");
+	spy_expect(test, a, "");
 	KUNIT_EXPECT_EQ(test, -EAGAIN, vcs_may_join(bench->cluster, 2, false));
 	request = fake_method_await(test);
 	vcs_fence_done(request, VCS_FENCE_UNKNOWN, "eh");
 	request = fake_method_await(test);
-	seat_expect(test, a, "");
+	spy_expect(test, a, "");
 	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "fence:2");
 	vcs_fence_done(request, VCS_FENCE_SUCCESS, "off");
-	seat_expect(test, a, "start 3.1 !2;finish 3.1;");
+	spy_expect(test, a, "start 3.1 !2;finish 3.1;");
 }
 
 /* S2, S5: a new incarnation in the same view neither hides the failure nor proves a fence. */
 static void replaced_incarnation_test(struct kunit *test)
 {
-	struct seat *a = seat_with_peer(test);
+	struct spy *a = spy_with_peer(test);
 
 	fake_remove(2, VCS_LEAVE_REMOVED);
 	fake_add(2);
 	KUNIT_EXPECT_EQ(test, 0, fake_publish());
-	seat_expect(test, a, "stop;");
+	spy_expect(test, a, "stop;");
 	/* No fence begins before this view is quorate. */
 	KUNIT_EXPECT_EQ(test, 0, vcs_may_join(bench->cluster, 2, true));
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
-	seat_expect(test, a, "");
+	spy_expect(test, a, "");
 	vcs_fence_done(fake_method_await(test), VCS_FENCE_SUCCESS, "off");
-	seat_expect(test, a, "start 3.1 !2;finish 3.1;");
+	spy_expect(test, a, "start 3.1 !2;finish 3.1;");
 }
 
 /* S3: a node that is removed while a request to fence it is in flight may still run. */
 static void removed_during_request_test(struct kunit *test)
 {
 	fake_step_add(test, 2);
-	fake.hold_records = true;
+	fake.hold_msgs = true;
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(bench->cluster, 2, 1, "test"));
 	fake_remove(2, VCS_LEAVE_REMOVED);
 	fake_step(test);
@@ -378,55 +378,55 @@ static void removed_during_request_test(struct kunit *test)
 /* S4: a storage fence is not enough for this group, before or after the node leaves the view. */
 static void storage_fence_test(struct kunit *test)
 {
-	struct seat *a = seat_with_peer(test);
+	struct spy *a = spy_with_peer(test);
 	struct vcs_fence_request *request;
 
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(bench->cluster, 2, 1, "test"));
 	request = fake_method_await(test);
 	request->lease_ms = 600000;
 	vcs_fence_done(request, VCS_FENCE_STORAGE, "cut");
-	seat_expect(test, a, "");
+	spy_expect(test, a, "");
 	fake_remove(2, VCS_LEAVE_FAILED);
 	fake_step(test);
 	request = fake_method_await(test);
 	KUNIT_EXPECT_TRUE(test, request->need_power_off);
 	KUNIT_EXPECT_EQ(test, request->lease_ms, 0);
-	seat_expect(test, a, "stop;");
+	spy_expect(test, a, "stop;");
 	vcs_fence_done(request, VCS_FENCE_SUCCESS, "off");
-	seat_expect(test, a, "start 3.1 !2;finish 3.1;");
+	spy_expect(test, a, "start 3.1 !2;finish 3.1;");
 }
 
 /* A fenced node that is still in the view counts as failed, and cannot return to the group. */
 static void fenced_member_test(struct kunit *test)
 {
-	struct seat *a = seat_with_peer(test);
+	struct spy *a = spy_with_peer(test);
 
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(bench->cluster, 2, 1, "test"));
-	seat_expect(test, a, "");
+	spy_expect(test, a, "");
 	vcs_fence_done(fake_method_await(test), VCS_FENCE_SUCCESS, "off");
-	seat_expect(test, a, "stop;start 2.3 !2;finish 2.3;");
+	spy_expect(test, a, "stop;start 2.3 !2;finish 2.3;");
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
-	seat_expect(test, a, "");
+	spy_expect(test, a, "");
 }
 
 /* G4: after an overflow, the pending fences are unknown. */
 static void fence_overflow_test(struct kunit *test)
 {
 	bench->cluster->fences->list.overflow = true;
-	add_seat(test, &bench->a, "a", VCS_LEVEL_FS);
-	seat_expect(test, &bench->a, "");
+	add_spy(test, &bench->a, "a", VCS_LEVEL_FS);
+	spy_expect(test, &bench->a, "");
 }
 
 /* A node that was in no group has left nothing behind. */
 static void idle_test(struct kunit *test)
 {
-	struct seat *a = &bench->a;
+	struct spy *a = &bench->a;
 
 	fake_step_add(test, 2);
 	fake_remove(2, VCS_LEAVE_FAILED);
 	fake_step(test);
-	add_seat(test, a, "a", VCS_LEVEL_FS);
-	seat_expect(test, a, "start 3.1* +1;finish 3.1;");
+	add_spy(test, a, "a", VCS_LEVEL_FS);
+	spy_expect(test, a, "start 3.1* +1;finish 3.1;");
 	KUNIT_EXPECT_EQ(test, 0, vcs_may_join(bench->cluster, 2, false));
 }
 
@@ -434,30 +434,30 @@ static void idle_test(struct kunit *test)
 static void fence_before_test(struct kunit *test)
 {
 	struct vcs_fence_request *request;
-	struct seat *a = &bench->a;
+	struct spy *a = &bench->a;
 
 	fake_step_add(test, 2);
 	fake_step_fail(test, 2);
 	request = fake_method_await(test);
-	add_seat(test, a, "a", VCS_LEVEL_FS);
-	seat_expect(test, a, "");
+	add_spy(test, a, "a", VCS_LEVEL_FS);
+	spy_expect(test, a, "");
 	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "fence:2");
 	vcs_fence_done(request, VCS_FENCE_STORAGE, "cut");
 	request = fake_method_await(test);
-	seat_expect(test, a, "");
+	spy_expect(test, a, "");
 	vcs_fence_done(request, VCS_FENCE_SUCCESS, "off");
-	seat_expect(test, a, "start 3.1* +1;finish 3.1;");
+	spy_expect(test, a, "start 3.1* +1;finish 3.1;");
 }
 
 /* When the disks go down with the machine, no error says that nothing is on its way. */
 static void going_down_test(struct kunit *test)
 {
 	const struct vcs_slot *place = bench->cluster->groups->groups[0].slots;
-	struct seat *a = seat_with_peer(test);
+	struct spy *a = spy_with_peer(test);
 
 	system_state = SYSTEM_RESTART;
 	vcs_listener_withdraw(&a->listener);
-	seat_expect(test, a, "");
+	spy_expect(test, a, "");
 	KUNIT_EXPECT_EQ(test, place->nodeid, 1);
 	KUNIT_EXPECT_EQ(test, place->state, VCS_SLOT_MEMBER);
 	system_state = SYSTEM_RUNNING;
@@ -466,55 +466,55 @@ static void going_down_test(struct kunit *test)
 /* The others recover what it left; it is told when they have. */
 static void withdraw_test(struct kunit *test)
 {
-	struct seat *a = seat_with_peer(test);
+	struct spy *a = spy_with_peer(test);
 
 	vcs_listener_withdraw(&a->listener);
-	seat_expect(test, a, "");
+	spy_expect(test, a, "");
 	expect_waiting(test, "a", VCS_PHASE_WITHDRAWN, "");
 	KUNIT_EXPECT_EQ(test, bench->cluster->groups->groups->slots->state, VCS_SLOT_WITHDRAWN);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	fake_peer_step(2, "a", VCS_STEP_DONE);
-	seat_expect(test, a, "finish 0.0;");
+	spy_expect(test, a, "finish 0.0;");
 	vcs_unregister_listener(&a->listener);
-	add_seat(test, a, "a", VCS_LEVEL_LOCK);
-	seat_expect(test, a, "");
+	add_spy(test, a, "a", VCS_LEVEL_LOCK);
+	spy_expect(test, a, "");
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
-	seat_expect(test, a, "start 2.4 +1;");
+	spy_expect(test, a, "start 2.4 +1;");
 }
 
 static void settled_by_return_test(struct kunit *test)
 {
-	struct seat *a = seat_with_peer(test);
+	struct spy *a = spy_with_peer(test);
 
 	fake_remove(2, VCS_LEAVE_FAILED);
 	fake_step(test);
-	seat_expect(test, a, "stop;");
-	fake_add_settled(2);
+	spy_expect(test, a, "stop;");
+	fake_add_prev_fenced(2);
 	fake_step(test);
-	seat_expect(test, a, "start 3.1 !2;finish 3.1;");
+	spy_expect(test, a, "start 3.1 !2;finish 3.1;");
 
 	/* S4: the flag says nothing about the incarnation that carries it. */
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(bench->cluster, 2, 2, "test"));
-	seat_expect(test, a, "");
+	spy_expect(test, a, "");
 	fake_step(test);
 	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(bench->cluster, 2, 2));
 }
 
 static void sync_test(struct kunit *test)
 {
-	struct seat *a = seat_with_peer(test), *b = &bench->b;
+	struct spy *a = spy_with_peer(test), *b = &bench->b;
 
-	add_seat(test, b, "b", VCS_LEVEL_OBSERVER);
-	seat_expect(test, b, "start 2.0 +1 +2;finish 2.0;");
-	fake.hold_records = true;
+	add_spy(test, b, "b", VCS_LEVEL_OBSERVER);
+	spy_expect(test, b, "start 2.0 +1 +2;finish 2.0;");
+	fake.hold_msgs = true;
 	fake_remove(2, VCS_LEAVE_CLEAN);
 	fake_add(3);
 	fake_step(test);
-	seat_expect(test, a, "stop;");
-	seat_expect(test, b, "stop;start 3.0 +3 -2;finish 3.0;");
+	spy_expect(test, a, "stop;");
+	spy_expect(test, b, "stop;start 3.0 +3 -2;finish 3.0;");
 	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "sync");
-	fake_release_records();
-	seat_expect(test, a, "start 3.1 -2;finish 3.1;");
+	fake_release_msgs();
+	spy_expect(test, a, "start 3.1 -2;finish 3.1;");
 }
 
 /* G4: node 1 sends its state, restarts, and receives the same records as if from node 2. */
@@ -524,19 +524,19 @@ static void state_transfer_test(struct kunit *test)
 	struct list_head records;
 
 	fake_add(3);
-	seat_with_peer(test);
+	spy_with_peer(test);
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(bench->cluster, 2, 2, "test"));
 	vcs_fence_done(fake_method_await(test), VCS_FENCE_STORAGE, "cut");
-	seat_expect(test, &bench->a, "stop;");
+	spy_expect(test, &bench->a, "stop;");
 	fake_remove(3, VCS_LEAVE_FAILED);
 	fake_step(test);
-	fake_peer_say(2, "a", false, "held");
-	fake.hold_records = true;
+	fake_peer_send(2, "a", false, "held");
+	fake.hold_msgs = true;
 	fake_step_add(test, 4);
-	seat_expect(test, &bench->a, "");
+	spy_expect(test, &bench->a, "");
 	*sent = bench->cluster->groups->groups[0];
-	list_replace_init(&fake.records, &records);
+	list_replace_init(&fake.msgs, &records);
 	leave(&bench->a);
 	fake_end(test, bench->cluster);
 
@@ -544,9 +544,9 @@ static void state_transfer_test(struct kunit *test)
 	fake.members[0].incarnation = bench->cluster->incarnation;
 	fake.members[0].joined_generation = fake.generation--;
 	fake.sender = 2;
-	list_replace_init(&records, &fake.records);
+	list_replace_init(&records, &fake.msgs);
 	fake_step(test);
-	fake_release_records();
+	fake_release_msgs();
 	flush_work(&fake.deliver);
 	KUNIT_EXPECT_EQ(test, 0, memcmp(sent, bench->cluster->groups->groups, sizeof(*sent)));
 	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(bench->cluster, 2, 2));
@@ -555,17 +555,17 @@ static void state_transfer_test(struct kunit *test)
 
 static void freeze_test(struct kunit *test)
 {
-	struct seat *a = running_seat(test), *b = &bench->b;
+	struct spy *a = running_spy(test), *b = &bench->b;
 
 	vcs_provider_lost(bench->cluster, 0, "test");
 	KUNIT_EXPECT_EQ(test, bench->cluster->state, VCS_CLUSTER_SUSPENDED);
 	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(bench->cluster));
-	add_seat(test, b, "b", VCS_LEVEL_LOCK);
-	seat_expect(test, b, "");
+	add_spy(test, b, "b", VCS_LEVEL_LOCK);
+	spy_expect(test, b, "");
 	expect_waiting(test, "b", VCS_PHASE_BLOCKED, "provider");
 	vcs_provider_recovered(bench->cluster);
 	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(bench->cluster));
-	seat_expect(test, b, "start 2.2* +1;finish 2.2;");
+	spy_expect(test, b, "start 2.2* +1;finish 2.2;");
 
 	/* Not back in time: the others may fence this node, and what runs goes on. */
 	vcs_provider_lost(bench->cluster, 0, "test");
@@ -575,8 +575,8 @@ static void freeze_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
 	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(bench->cluster));
 	vcs_provider_recovered(bench->cluster);
-	seat_expect(test, a, "");
-	seat_expect(test, b, "");
+	spy_expect(test, a, "");
+	spy_expect(test, b, "");
 }
 
 static struct completion *stop_go;
@@ -591,20 +591,20 @@ static int early_stop(struct vcs_listener *listener)
 
 static void begin_early_stop(struct kunit *test, struct completion *go)
 {
-	struct seat *a = running_seat(test);
+	struct spy *a = running_spy(test);
 
 	a->ops.stop = early_stop;
 	stop_go = go;
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
-	seat_expect(test, a, "");
+	spy_expect(test, a, "");
 	expect_waiting(test, "a", VCS_PHASE_STARTING, "start");
 }
 
 /* Its start() has not returned, and waits for @go. */
-static struct seat *begin_held_start(struct kunit *test, struct completion *go)
+static struct spy *begin_held_start(struct kunit *test, struct completion *go)
 {
-	struct seat *a = running_seat(test);
+	struct spy *a = running_spy(test);
 
 	a->hold_start = go;
 	reinit_completion(&a->in_start);
@@ -617,11 +617,11 @@ static struct seat *begin_held_start(struct kunit *test, struct completion *go)
 /* G1: a listener cannot have completed a stop that it was not told yet. */
 static void stopped_too_early_test(struct kunit *test)
 {
-	struct seat *a = begin_held_start(test, &fake.gate);
+	struct spy *a = begin_held_start(test, &fake.unblock);
 
 	vcs_listener_resync(&a->listener);
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_listener_stopped(&a->listener));
-	complete_all(&fake.gate);
+	complete_all(&fake.unblock);
 	vcs_unregister_listener(&a->listener);
 }
 
@@ -636,16 +636,16 @@ static int withdraw_and_wait(struct vcs_listener *listener)
 static void withdraw_inside_test(struct kunit *test)
 {
 	const struct vcs_slot *place = bench->cluster->groups->groups[0].slots;
-	struct seat *a = running_seat(test);
+	struct spy *a = running_spy(test);
 
 	a->ops.stop = withdraw_and_wait;
-	stop_go = &fake.gate;
+	stop_go = &fake.unblock;
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
-	seat_expect(test, a, "");
+	spy_expect(test, a, "");
 	expect_waiting(test, "a", VCS_PHASE_WITHDRAWN, "");
 	KUNIT_EXPECT_EQ(test, place->nodeid, 1);
 	KUNIT_EXPECT_EQ(test, place->state, VCS_SLOT_MEMBER);
-	complete_all(&fake.gate);
+	complete_all(&fake.unblock);
 	vcs_unregister_listener(&a->listener);
 }
 
@@ -653,53 +653,53 @@ static void withdraw_inside_test(struct kunit *test)
 static void expect_start_revoked(struct kunit *test, struct completion *go, const char *gate)
 {
 	complete_all(go);
-	seat_expect(test, &bench->a, "");
+	spy_expect(test, &bench->a, "");
 	expect_waiting(test, "a", VCS_PHASE_BLOCKED, gate);
 }
 
 static void freeze_granted_test(struct kunit *test)
 {
-	begin_early_stop(test, &fake.gate);
+	begin_early_stop(test, &fake.unblock);
 	vcs_provider_lost(bench->cluster, 0, "test");
-	expect_start_revoked(test, &fake.gate, "provider");
+	expect_start_revoked(test, &fake.unblock, "provider");
 	vcs_provider_recovered(bench->cluster);
-	seat_expect(test, &bench->a, "start 2.2 +2;");
+	spy_expect(test, &bench->a, "start 2.2 +2;");
 }
 
 static void quorum_loss_revokes_start_test(struct kunit *test)
 {
-	begin_early_stop(test, &fake.gate);
+	begin_early_stop(test, &fake.unblock);
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
-	expect_start_revoked(test, &fake.gate, "quorum");
+	expect_start_revoked(test, &fake.unblock, "quorum");
 }
 
 static void new_view_revokes_start_test(struct kunit *test)
 {
-	begin_early_stop(test, &fake.gate);
+	begin_early_stop(test, &fake.unblock);
 	KUNIT_EXPECT_EQ(test, 0, fake_publish());
-	expect_start_revoked(test, &fake.gate, "quorum");
+	expect_start_revoked(test, &fake.unblock, "quorum");
 }
 
 /* Nor when the cluster is being left. */
 static void leave_granted_test(struct kunit *test)
 {
-	struct seat *a = &bench->a;
+	struct spy *a = &bench->a;
 
-	begin_early_stop(test, &fake.gate);
+	begin_early_stop(test, &fake.unblock);
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(bench->cluster, true));
-	complete_all(&fake.gate);
-	seat_expect(test, a, "evicted;");
+	complete_all(&fake.unblock);
+	spy_expect(test, a, "evicted;");
 }
 
 static void overdue_test(struct kunit *test)
 {
 	struct vcs_listener_info info;
-	struct seat *a = &bench->a;
+	struct spy *a = &bench->a;
 
-	seat_init(a, "a", VCS_LEVEL_LOCK);
-	a->start_answer = -EINPROGRESS;
-	seat_register(test, bench->cluster, a);
-	seat_expect(test, a, "start 1.1* +1;");
+	spy_init(a, "a", VCS_LEVEL_LOCK);
+	a->start_ret = -EINPROGRESS;
+	spy_register(test, bench->cluster, a);
+	spy_expect(test, a, "start 1.1* +1;");
 	msleep(31 * MSEC_PER_SEC);
 	mutex_lock(&bench->cluster->lock);
 	KUNIT_EXPECT_EQ(test, 0,
@@ -708,8 +708,8 @@ static void overdue_test(struct kunit *test)
 	KUNIT_EXPECT_GT(test, info.since_ms, 30 * MSEC_PER_SEC);
 	KUNIT_EXPECT_EQ(test, bench->cluster->state, VCS_CLUSTER_MEMBER);
 	KUNIT_EXPECT_EQ(test, 0,
-			vcs_listener_done(&a->listener, FAKE_ROUND(1, 1)));
-	seat_expect(test, a, "finish 1.1;");
+			vcs_listener_done(&a->listener, FAKE_SEQ(1, 1)));
+	spy_expect(test, a, "finish 1.1;");
 }
 
 static struct kunit_case cases[] = {

@@ -164,13 +164,13 @@ static void nodes_test(struct kunit *test)
 static void listeners_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
-	struct seat *seat = test_alloc(test, sizeof(*seat));
+	struct spy *spy = test_alloc(test, sizeof(*spy));
 
-	seat_join(test, cluster, seat, "gfs.data", VCS_LEVEL_FS);
+	spy_join(test, cluster, spy, "gfs.data", VCS_LEVEL_FS);
 	expect(test, "listeners/gfs.data/level", "fs\n");
 	expect(test, "listeners/gfs.data/phase", "running\n");
 	expect(test, "listeners/gfs.data/waiting_for", "\n");
-	vcs_unregister_listener(&seat->listener);
+	vcs_unregister_listener(&spy->listener);
 	expect(test, "listeners/gfs.data/level", "");
 	fake_end(test, cluster);
 }

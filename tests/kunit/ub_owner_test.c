@@ -31,11 +31,11 @@ static void dies_in_join_test(struct kunit *test)
 /* Dies, comes back in time, and nothing has changed: not one callback. */
 static void back_in_time_test(struct kunit *test)
 {
-	struct seat seat;
+	struct spy spy;
 
 	world_member(test, 60000);
-	seat_join(test, bridged, &seat, "fs", VCS_LEVEL_OBSERVER);
-	seat_expect(test, &seat, "start 1.0 +1;finish 1.0;");
+	spy_join(test, bridged, &spy, "fs", VCS_LEVEL_OBSERVER);
+	spy_expect(test, &spy, "start 1.0 +1;finish 1.0;");
 	daemon_begin(&one, VCS_UB_CMD_STORE);
 	nla_put(daemon_out, VCS_UB_A_STATE, 5, "state");
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), 0);
@@ -53,28 +53,28 @@ static void back_in_time_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(bridged));
 	KUNIT_EXPECT_EQ(test, daemon_quorate(&two, VCS_UB_CMD_RESUME, 1, true), 0);
 	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(bridged));
-	seat_expect(test, &seat, "");
-	vcs_unregister_listener(&seat.listener);
+	spy_expect(test, &spy, "");
+	vcs_unregister_listener(&spy.listener);
 }
 
 static void gone_for_longer_test(struct kunit *test)
 {
-	struct seat seat;
+	struct spy spy;
 
 	world_member(test, 60000);
-	seat_join(test, bridged, &seat, "fs", VCS_LEVEL_OBSERVER);
-	seat_expect(test, &seat, "start 1.0 +1;finish 1.0;");
+	spy_join(test, bridged, &spy, "fs", VCS_LEVEL_OBSERVER);
+	spy_expect(test, &spy, "start 1.0 +1;finish 1.0;");
 	daemon_close(&one);
 	fake_await_state(test, bridged, VCS_CLUSTER_SUSPENDED);
 	msleep(1000);
-	seat_expect(test, &seat, "");
+	spy_expect(test, &spy, "");
 	msleep(1500);
 	/* Now the others may go on without this node: its fence keeps them apart. */
-	seat_expect(test, &seat, "");
+	spy_expect(test, &spy, "");
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), 0);
 	KUNIT_EXPECT_EQ(test, daemon_quorate(&two, VCS_UB_CMD_RESUME, 1, true), 0);
-	seat_expect(test, &seat, "");
-	vcs_unregister_listener(&seat.listener);
+	spy_expect(test, &spy, "");
+	vcs_unregister_listener(&spy.listener);
 }
 
 static void stalls_test(struct kunit *test)

@@ -25,7 +25,7 @@ struct program {
 	u64 round;			/* that it was told to start last */
 	struct vcs_user_last_start past;
 	bool by_hand;			/* it does not answer stop() and start() by itself */
-	char said[256];			/* what it was told, in the words of struct seat */
+	char said[256];			/* what it was told, in the words of struct spy */
 };
 
 static struct vcs_cluster *cluster;
@@ -203,13 +203,13 @@ static void void_message_test(struct kunit *test)
 	fake_peer_step(3, "a", VCS_STEP_STOPPED);
 	expect_start(test);
 	KUNIT_EXPECT_EQ(test, 0,
-			vcs_user_done(program->cookie, FAKE_ROUND(2, 4)));
-	fake_peer_say(3, "a", true, "void");
+			vcs_user_done(program->cookie, FAKE_SEQ(2, 4)));
+	fake_peer_send(3, "a", true, "void");
 	expect(test, program, "3:void;");
 	fake_peer_leave(3, "a");
 	expect_start(test);
 	KUNIT_EXPECT_EQ(test, 0,
-			vcs_user_done(program->cookie, FAKE_ROUND(2, 5)));
+			vcs_user_done(program->cookie, FAKE_SEQ(2, 5)));
 	expect_waits(test, "");
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_send(program->cookie, 0, "next", 4));
 	msleep(50);
@@ -260,7 +260,7 @@ static void quiet_test(struct kunit *test)
 	fetch(program);
 	msleep(10 * TIMEOUT_MS);
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
-	fake_peer_say(2, "a", false, "hello");
+	fake_peer_send(2, "a", false, "hello");
 	expect(test, program, "2:hello;");
 }
 
@@ -268,7 +268,7 @@ static void quiet_test(struct kunit *test)
 static void idle_test(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_dirty(program->cookie, false));
-	fake_peer_say(2, "a", false, "hello");
+	fake_peer_send(2, "a", false, "hello");
 	fake_expect_log(test, cluster, VCS_LOG_LISTENER,
 			"listener a unregistered");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
@@ -316,7 +316,7 @@ static void successor_test(struct kunit *test)
 	};
 
 	KUNIT_EXPECT_EQ(test, -EBUSY, take_part(test, other, true));
-	fake_peer_say(2, "a", false, "unread");
+	fake_peer_send(2, "a", false, "unread");
 	end(program);
 	KUNIT_EXPECT_EQ(test, -EINVAL, listen(other, &another_level));
 	KUNIT_EXPECT_EQ(test, -EINVAL, listen(other, &another_fence));
@@ -325,7 +325,7 @@ static void successor_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EPERM, vcs_user_listen(cluster, "b", &self_fence, other->sock->sk,
 						      PORT, &other->cookie, &other->past));
 	KUNIT_EXPECT_EQ(test, 0, take_part(test, other, true));
-	KUNIT_EXPECT_EQ(test, FAKE_ROUND(2, 3), other->past.recovery_seq);
+	KUNIT_EXPECT_EQ(test, FAKE_SEQ(2, 3), other->past.recovery_seq);
 	KUNIT_EXPECT_EQ(test, 3, other->past.nr);
 	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_user_set_dirty(program->cookie, true));
 	/* The message is in the state that the others tell it. */
@@ -339,7 +339,7 @@ static void successor_test(struct kunit *test)
 /* Calls come in their order, however late they are fetched; a stop that is due is none yet. */
 static void late_test(struct kunit *test)
 {
-	fake_peer_say(2, "a", false, "before");
+	fake_peer_send(2, "a", false, "before");
 	fake_peer_leave(2, "a");
 	msleep(50);
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_user_stopped(program->cookie));
@@ -354,7 +354,7 @@ static void late_test(struct kunit *test)
 static void withdraw_test(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_withdraw(program->cookie));
-	fake_peer_say(2, "a", false, "for the others");
+	fake_peer_send(2, "a", false, "for the others");
 	msleep(2 * TIMEOUT_MS);
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 	expect(test, program, "");

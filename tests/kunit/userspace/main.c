@@ -18,7 +18,7 @@ static struct {
 static int nr_cases;
 
 /* Linked only into the programs that run on the whole core. */
-__attribute__((weak)) void switch_start(void);
+__attribute__((weak)) void core_init(void);
 
 void kunit_fail(struct kunit *test, bool fatal, const char *file, int line,
 		const char *format, ...)
@@ -41,8 +41,8 @@ static void run_case(uint64_t seed)
 	struct kunit test = { .failures = 0 };
 
 	task_seed(seed);
-	if (switch_start)
-		switch_start();
+	if (core_init)
+		core_init();
 	if (suite->init && suite->init(&test))
 		model_fail("the init function of the suite failed");
 	origins[model_current_case - cases].test_case->run_case(&test);

@@ -5,8 +5,8 @@
 
 # These suites test netlink, sysfs, sockets, timers, crypto or the kernel log.
 needs_kernel := cman_config cman_contact cman_crypto cman_kick cman_shell cman_transport \
-	cman_to_switch cluster debug event machine memory net_exit netlink netlink_dump \
-	netlink_fence netlink_fill netlink_policy notify past listing sysfs ub_netlink ub_owner \
+	cman_to_switch cluster debugfs event pm memory net_exit netlink netlink_dump \
+	netlink_fence netlink_fill netlink_policy notify ended listing sysfs ub_netlink ub_owner \
 	reserve ub_state
 
 # Kbuild calls this with the name of a module, its suites and its other files.
@@ -14,7 +14,7 @@ needs_kernel := cman_config cman_contact cman_crypto cman_kick cman_shell cman_t
 override define module
 $(eval $(if $(filter-out $(needs_kernel),$(2)),$(call kunit_program,$(out)/kunit/$(1), \
 	$(2:%=tests/kunit/%_test) $(3), \
-	$(if $(filter vcs/% cman_plugin/% reserve_plugin/%,$(3)),%/switch.o))))
+	$(if $(filter vcs/% cman_plugin/% reserve_plugin/%,$(3)),%/core_init.o))))
 endef
 
 define kunit_program

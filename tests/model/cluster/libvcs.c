@@ -9,7 +9,7 @@
 #include "tools/libvcs/libvcs.h"
 
 #include "process.h"
-#include "tests/model/kernel/switch.h"
+#include "tests/model/kernel/core_init.h"
 
 #define DEFAULT_TIMEOUT_MS	10000
 #define PORTS_MAX		4096
@@ -116,7 +116,7 @@ static int register_listener(struct vcs_group *group, const struct vcs_group_opt
 		return -ENOENT;
 	group->timeout_ns = options.timeout_ms * MS;
 	groups[nr_groups++] = group;
-	switch_listener_ready = notify_listener;
+	core_listener_ready = notify_listener;
 	err = vcs_user_listen(cluster, group->name, &options, &group->sock, nr_groups - 1,
 			      &group->cookie, &past);
 	group->sock.dead = err;
@@ -228,7 +228,7 @@ static void invoke_callback(struct vcs_group *group)
 	} else if (call->call == VCS_LISTENER_CB_START) {
 		model_log("node %u: %s starts round %llx with %zu members", group->change.local,
 			  group->name, call->recovery_seq, group->change.nr_members);
-		group->state.round = call->recovery_seq;
+		group->state.recovery_seq = call->recovery_seq;
 		if (!ops->start(group, &group->change, group->arg) && !group->left)
 			vcs_group_done(group, call->recovery_seq);
 	} else if (call->call == VCS_LISTENER_CB_FINISH) {

@@ -34,7 +34,7 @@ struct process {
 	void (*on_exit)(struct process *process);
 	bool exited;
 	int status;
-	bool may_give_up;		/* a fault justifies exit status 1 */
+	bool may_fail;			/* a fault justifies exit status 1 */
 	char last_log[256];
 };
 
@@ -62,7 +62,7 @@ extern uint32_t libvcs_failure_rate;
 
 struct group_state {
 	const struct vcs_group *handle;
-	uint64_t round;			/* of the last start callback */
+	uint64_t recovery_seq;		/* of the last start callback */
 	bool running;			/* between a finish and the next stop */
 };
 

@@ -9,7 +9,7 @@
  * record that is still in an outbox when the view changes is lost.
  */
 #include "cluster.h"
-#include "tests/model/kernel/switch.h"
+#include "tests/model/kernel/core_init.h"
 #include "vcs/membership/leave.h"
 #include "vcs/listener/user.h"
 
@@ -473,7 +473,7 @@ void cluster_start(const struct cluster_config *cluster_config, uint64_t seed)
 
 	config = cluster_config;
 	task_seed(seed);
-	switch_start();
+	core_init();
 	vcs_self_fence = end_machine;
 	if (vcs_register_fence_method(&method) || vcs_register_provider(&provider))
 		model_fail("cannot register the provider");
@@ -482,7 +482,7 @@ void cluster_start(const struct cluster_config *cluster_config, uint64_t seed)
 
 		*node = (struct cluster_node){ node - cluster_nodes + 1, &port->net };
 		port->net.is_machine = true;
-		switch_add_net(&port->net);
+		core_add_net(&port->net);
 		start_queue(&port->inbox, node, deliver);
 		start_queue(&port->outbox, node, broadcast);
 	}

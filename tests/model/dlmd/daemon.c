@@ -27,14 +27,14 @@ static void restart_daemon(void *arg)
 
 	task_sleep(SECOND);
 	daemon_start(node);
-	node->daemon->may_give_up = true;
+	node->daemon->may_fail = true;
 }
 
 static void daemon_exited(struct process *process)
 {
 	struct node *node = &nodes[process->node->nodeid - 1];
 
-	if (process->status == 1 && !process->may_give_up && !node->machine->isolated &&
+	if (process->status == 1 && !process->may_fail && !node->machine->isolated &&
 	    !strstr(process->last_log, "while GFS2 replays the journal"))
 		model_fail("node %u: vcs-dlmd gave up: %s", node->nodeid, process->last_log);
 	node_log(node, "vcs-dlmd exited with status %d", process->status);

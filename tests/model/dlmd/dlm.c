@@ -340,7 +340,7 @@ void dlm_start(struct lockspace *ls)
 	memcpy(ls->start.nodes, config->nodes, sizeof(config->nodes));
 	for (i = 0; i < NODES; i++)
 		config->nodes[i].is_new = false;
-	ls->started = lockspace_group(ls->number).round;
+	ls->started = lockspace_group(ls->number).recovery_seq;
 	check_start(ls);
 }
 

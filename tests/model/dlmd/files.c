@@ -57,7 +57,7 @@ static bool inject_fatal_error(uint32_t weight)
 {
 	bool fails = random_chance(weight * libvcs_failure_rate);
 
-	process_current()->may_give_up |= fails;
+	process_current()->may_fail |= fails;
 	return fails;
 }
 

@@ -169,4 +169,4 @@ static struct kunit_case cases[] = {
 	{}
 };
 
-VCS_TEST_SUITE(past, cases, .init = init, .exit = exit);
+VCS_TEST_SUITE(ended, cases, .init = init, .exit = exit);

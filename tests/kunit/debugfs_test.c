@@ -90,7 +90,7 @@ static void drain_test(struct kunit *test)
 	struct task_struct *task;
 
 	KUNIT_ASSERT_FALSE(test, IS_ERR(file));
-	fake.hold_show = &fake.gate;
+	fake.hold_show = &fake.unblock;
 	task = kthread_create(reader, file, "vcs-reader");
 	KUNIT_ASSERT_FALSE(test, IS_ERR(task));
 	get_task_struct(task);
@@ -99,7 +99,7 @@ static void drain_test(struct kunit *test)
 
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, false));
 	KUNIT_EXPECT_FALSE(test, fake_left_within(100));
-	complete(&fake.gate);
+	complete(&fake.unblock);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_EQ(test, fake.leaves, 1);
 	KUNIT_EXPECT_FALSE(test, fake.show_after_leave);
@@ -116,4 +116,4 @@ static struct kunit_case cases[] = {
 	{}
 };
 
-VCS_TEST_SUITE(debug, cases, .init = fake_init, .exit = fake_exit);
+VCS_TEST_SUITE(debugfs, cases, .init = fake_init, .exit = fake_exit);

@@ -6,9 +6,9 @@
 #include "core/workqueue.h"
 #include "fence/methods.h"
 #include "kernel.h"
-#include "switch.h"
+#include "core_init.h"
 
-void (*switch_listener_ready)(u32 port);
+void (*core_listener_ready)(u32 port);
 
 static void cluster_init(struct vcs_cluster *cluster)
 {
@@ -42,8 +42,8 @@ static bool fence_listeners(struct net *net)
 static int listener_ready(struct net *net, u32 port, const char *cluster,
 			  const char *listener)
 {
-	if (switch_listener_ready)
-		switch_listener_ready(port);
+	if (core_listener_ready)
+		core_listener_ready(port);
 	return 0;
 }
 
@@ -60,7 +60,7 @@ static const struct vcs_admin_ops observer = {
 	.listener_ready = listener_ready,
 };
 
-void switch_add_net(struct net *net)
+void core_add_net(struct net *net)
 {
 	struct vcs_net *vn = kzalloc(sizeof(*vn), GFP_KERNEL);
 
@@ -71,11 +71,11 @@ void switch_add_net(struct net *net)
 	net->part = vn;
 }
 
-void switch_start(void)
+void core_init(void)
 {
 	vcs_load_id_generate();
 	vcs_workqueues_init();
 	vcs_admin_ops_set(&observer);
 	vcs_fence_methods_init();
-	switch_add_net(&init_net);
+	core_add_net(&init_net);
 }

@@ -7,7 +7,7 @@
 #include "vcs/membership/pm.h"
 #include "suite.h"
 
-static struct seat *seat;
+static struct spy *spy;
 
 /* What would have become of the machine. */
 static struct {
@@ -42,14 +42,14 @@ static struct vcs_cluster *stateful_member(struct kunit *test,
 	fake.nr_members = 0;
 	fake.generation = 0;
 	cluster = fake_member(test, options);
-	seat_join(test, cluster, seat, "fs", VCS_LEVEL_FS);
-	seat_expect(test, seat, "start 1.1* +1;finish 1.1;");
+	spy_join(test, cluster, spy, "fs", VCS_LEVEL_FS);
+	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	return cluster;
 }
 
 static void let_go(struct kunit *test, struct vcs_cluster *cluster)
 {
-	vcs_unregister_listener(&seat->listener);
+	vcs_unregister_listener(&spy->listener);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	fake_end(test, cluster);
 }
@@ -61,7 +61,7 @@ static void reboot_test(struct kunit *test)
 
 	tell(&vcs_reboot_notifier, 0);
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
-	vcs_unregister_listener(&seat->listener);
+	vcs_unregister_listener(&spy->listener);
 	tell(&vcs_reboot_notifier, 0);
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_CLEAN);
@@ -79,7 +79,7 @@ static void suspend_test(struct kunit *test)
 			tell(&vcs_suspend_notifier, PM_RESTORE_PREPARE));
 	KUNIT_EXPECT_NE(test, refused,
 			tell(&vcs_suspend_notifier, PM_POST_SUSPEND));
-	vcs_unregister_listener(&seat->listener);
+	vcs_unregister_listener(&spy->listener);
 	KUNIT_EXPECT_NE(test, refused,
 			tell(&vcs_suspend_notifier, PM_SUSPEND_PREPARE));
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
@@ -107,7 +107,7 @@ static void continued_test(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_EVICTED);
 		KUNIT_EXPECT_EQ(test, end.times, cases[i].times);
 		KUNIT_EXPECT_EQ(test, end.how, cases[i].how);
-		seat_expect(test, seat, "evicted;");
+		spy_expect(test, spy, "evicted;");
 		let_go(test, cluster);
 		/* A goodbye would be taken for that of the one it was. */
 		KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_FAIL);
@@ -120,7 +120,7 @@ static void evicted_continued_test(struct kunit *test)
 	struct vcs_cluster *cluster = stateful_member(test, NULL);
 
 	vcs_report_evicted(cluster, VCS_LEAVE_REMOVED, NULL);
-	seat_expect(test, seat, "evicted;");
+	spy_expect(test, spy, "evicted;");
 	tell(&vcs_vmfork_notifier, 0);
 	KUNIT_EXPECT_EQ(test, end.times, 1);
 	let_go(test, cluster);
@@ -170,8 +170,8 @@ static void continued_idle_test(struct kunit *test)
 
 static int init(struct kunit *test)
 {
-	seat = kunit_kzalloc(test, sizeof(*seat), GFP_KERNEL);
-	return seat ? fake_provider_register() : -ENOMEM;
+	spy = kunit_kzalloc(test, sizeof(*spy), GFP_KERNEL);
+	return spy ? fake_provider_register() : -ENOMEM;
 }
 
 static struct kunit_case cases[] = {
@@ -184,4 +184,4 @@ static struct kunit_case cases[] = {
 	{}
 };
 
-VCS_TEST_SUITE(machine, cases, .init = init, .exit = fake_exit);
+VCS_TEST_SUITE(pm, cases, .init = init, .exit = fake_exit);
