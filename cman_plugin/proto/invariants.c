@@ -13,11 +13,11 @@ static const char *check_ended(const struct cman_sm *sm)
 	cman_set others = sm->members & ~cman_self(sm);
 
 	if (recover->ended & ~others)
-		return "a node has ended that is no other member";
+		return "recover.ended contains this node or a non-member";
 	if (sm->consensus.ended & ~others)
-		return "a proposal names a node that is no other member";
+		return "consensus.ended contains this node or a non-member";
 	if (sm->paxos.leader.proposing && (recover->ended & ~sm->consensus.ended))
-		return "a proposal goes on, and does not name all that have ended";
+		return "the current proposal omits an ended acceptor";
 	return NULL;
 }
 
@@ -27,14 +27,14 @@ static const char *check_fenced(const struct cman_sm *sm)
 	u32 i;
 
 	if (recover->fenced_all & ~recover->fenced)
-		return "all incarnations of a node are fenced, and the known ones are not";
+		return "fenced_all is not a subset of fenced";
 	if (!recover->lost_since_ms && !sm->config.two_node &&
 	    (recover->fenced_all | (recover->fenced & ~recover->ended) |
 	     recover->base))
-		return "fences of a time without a majority are kept";
+		return "pre-quorum fence state remains although the majority is present";
 	cman_for_each(i, sm->all)
 		if (recover->fences[i].covers_all && recover->fences[i].incarnation)
-			return "the fence of one incarnation counts for all";
+			return "a fence of a single incarnation has covers_all set";
 	return NULL;
 }
 
@@ -44,10 +44,10 @@ static const char *check_present(const struct cman_sm *sm)
 	u32 i;
 
 	if (set & ~cman_joiners_bound(sm))
-		return "present is a node that answered another one since";
+		return "a present joiner has since responded to another coordinator";
 	cman_for_each(i, set)
 		if (!sm->admit.joiners[i].nonce)
-			return "present is a node whose challenge is void";
+			return "a present joiner has no valid challenge";
 	return NULL;
 }
 

@@ -30,9 +30,9 @@ static u32 sum_old_votes(const struct cman_nodelist *nodes, cman_set set)
 static const char *check_votes(u32 votes, u8 state)
 {
 	if (votes > CMAN_VOTES_MAX)
-		return "votes: more than 1000";
+		return "votes: at most 1000 per node";
 	if (state > CMAN_NODE_TOMBSTONE || (state != CMAN_NODE_ACTIVE && votes))
-		return "votes: a node that was removed has none";
+		return "votes: must be 0 for a removed node";
 	return NULL;
 }
 
@@ -41,12 +41,12 @@ static const char *check_node(const struct cman_nodelist *nodes, u32 i)
 	const struct cman_node *node = &nodes->node[i];
 
 	if (!node->nodeid)
-		return "nodes: 0 is not a node id";
+		return "nodes: node ID 0 is invalid";
 	if (cman_index(nodes, node->nodeid) != i ||
 	    (!nodes->version && i && node->nodeid < node[-1].nodeid))
-		return "nodes: not sorted, or one twice";
+		return "nodes: duplicate or unsorted node IDs";
 	if (!cman_is_joint(nodes) && (node->old_votes || node->old_state))
-		return "nodes: a change is half written";
+		return "nodes: old votes or states outside a joint configuration";
 	return check_votes(node->votes, node->state) ?:
 	       check_votes(node->old_votes, node->old_state);
 }
@@ -60,7 +60,8 @@ const char *cman_two_node_check(const struct cman_nodelist *nodes)
 		nr += nodes->node[i].state != CMAN_NODE_TOMBSTONE;
 		ones += nodes->node[i].votes == 1;
 	}
-	return nr == 2 && ones == 2 ? NULL : "two_node: needs two nodes of one vote each";
+	return nr == 2 && ones == 2 ? NULL :
+				      "two_node: requires exactly two nodes with one vote each";
 }
 
 const char *cman_nodelist_check(const struct cman_nodelist *nodes)
@@ -69,17 +70,19 @@ const char *cman_nodelist_check(const struct cman_nodelist *nodes)
 	u32 i;
 
 	if (!nodes->nr || nodes->nr > CMAN_NODES_MAX)
-		return "nodes: 1 to 64 of them";
+		return "nodes: 1 to 64 nodes are required";
 	cman_for_each(i, cman_set_below(nodes->nr)) {
 		err = check_node(nodes, i);
 		if (err)
 			return err;
 	}
 	if (nodes->fence_delay_ms > (nodes->two_node ? CMAN_DELAY_MAX_MS : 0))
-		return "fence_delay: a minute at most, and only with two_node";
+		return "fence_delay: requires two_node and must not exceed 60 s";
 	if (nodes->two_node)
 		return cman_two_node_check(nodes);
-	return cman_votes(nodes, cman_configured_nodes(nodes)) ? NULL : "votes: nobody has any";
+	return cman_votes(nodes, cman_configured_nodes(nodes)) ?
+		       NULL :
+		       "votes: at least one node must have a vote";
 }
 
 /* The digest only detects misconfiguration; the cluster key provides authentication. */

@@ -624,15 +624,15 @@ const char *cman_config_check(const struct cman_config *config)
 	if (err)
 		return err;
 	if (cman_index(nodes, config->nodeid) == CMAN_NO_INDEX)
-		return "nodeid: not among the nodes";
+		return "nodeid: not in the nodelist";
 	if (config->heartbeat_ms < 5 || config->heartbeat_ms > 10000)
-		return "heartbeat: not in 5..10000 ms";
+		return "heartbeat: must be 5 to 10000 ms";
 	if (config->dead_threshold < 3 || config->dead_threshold > 1000)
-		return "dead_after: not in 3..1000 heartbeats";
+		return "dead_threshold: must be 3 to 1000 heartbeats";
 	if (config->stall_ms < config->heartbeat_ms)
-		return "stall_timeout: shorter than a heartbeat";
+		return "stall_timeout: must be at least one heartbeat interval";
 	if (config->formation_wait_ms / config->dead_threshold <
 	    config->heartbeat_ms)
-		return "formation_wait: shorter than detection";
+		return "formation_wait: must be at least heartbeat * dead_threshold";
 	return config->two_node && !nodes->version ? cman_two_node_check(nodes) : NULL;
 }

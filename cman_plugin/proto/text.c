@@ -10,13 +10,13 @@ const char *cman_suspect_text(enum cman_suspect_reason reason)
 {
 	switch (reason) {
 	case CMAN_SUSPECT_NONE:
-		return "heard again";
+		return "heartbeats resumed";
 	case CMAN_SUSPECT_SILENT:
 		return "no heartbeat";
 	case CMAN_SUSPECT_STALLED:
-		return "its processes stand still";
+		return "processes stalled";
 	case CMAN_SUSPECT_LOST:
-		return "out of reach";
+		return "connection lost";
 	}
 	return "?";
 }
@@ -25,7 +25,7 @@ const char *cman_role_text(enum cman_role role)
 {
 	switch (role) {
 	case CMAN_ROLE_DISCOVERING:
-		return "seeking";
+		return "discovering";
 	case CMAN_ROLE_JOINING:
 		return "joining";
 	case CMAN_ROLE_MEMBER:
@@ -45,7 +45,7 @@ const char *cman_drop_text(enum cman_drop drop)
 		[CMAN_DROP_TYPE] = "type",
 		[CMAN_DROP_RANGE] = "range",
 		[CMAN_DROP_SENDER] = "sender",
-		[CMAN_DROP_UUID] = "lifetime",
+		[CMAN_DROP_UUID] = "uuid",
 		[CMAN_DROP_STALE] = "stale",
 		[CMAN_DROP_STATE] = "state",
 		[CMAN_DROP_OPTIONS] = "options",
@@ -80,19 +80,20 @@ void cman_quorum_text(const struct cman_config *config,
 
 	switch (action->quorate.reason) {
 	case CMAN_Q_OK:
-		scnprintf(text, len, "enough votes within reach");
+		scnprintf(text, len, "enough votes are present");
 		break;
 	case CMAN_Q_VOTES:
 		cman_set_text(config, action->quorate.silent, silent, sizeof(silent));
-		scnprintf(text, len, "%u of %u needed votes are here%s%s", have, need,
-			  action->quorate.silent ? "; silent: " : "",
+		scnprintf(text, len, "%u of %u required votes are present%s%s", have, need,
+			  action->quorate.silent ? "; unreachable: " : "",
 			  action->quorate.silent ? silent : "");
 		break;
 	case CMAN_Q_BEHIND:
-		scnprintf(text, len, "others know a newer view, waits to learn it");
+		scnprintf(text, len, "catching up with a newer view");
 		break;
 	case CMAN_Q_WAIT_FENCE:
-		scnprintf(text, len, "waits until node %u, which is silent, is fenced or back",
+		scnprintf(text, len,
+			  "node %u is unreachable; waiting until it is fenced or returns",
 			  action->quorate.nodeid);
 		break;
 	}
@@ -108,59 +109,59 @@ void cman_wait_status_text(const struct cman_config *config,
 	switch (wait->reason) {
 	case CMAN_FORM_VOTES:
 		scnprintf(text, len,
-			  "no cluster yet: more than half of the votes are needed, missing: %s",
+			  "no cluster yet: a majority of the votes is required, missing: %s",
 			  set);
 		break;
 	case CMAN_FORM_ALL:
 		scnprintf(text, len,
-			  "no cluster yet: every node is needed, missing: %s",
+			  "no cluster yet: all nodes are required, missing: %s",
 			  set);
 		break;
 	case CMAN_FORM_LATE:
 		scnprintf(text, len,
-			  "no cluster yet: in %u s one forms without %s, and has them fenced",
+			  "no cluster yet: forming one in %u s and fencing the missing nodes: %s",
 			  left, set);
 		break;
 	case CMAN_FORM_SINGLE_NODE:
 		scnprintf(text, len,
-			  "no cluster yet: the table names no other node; listens for others, and forms alone in %u s",
+			  "no cluster yet: the nodelist has no other node; forming a single-node cluster in %u s unless a peer appears",
 			  left);
 		break;
 	case CMAN_FORM_DUPLICATE:
 		scnprintf(text, len,
-			  "no cluster yet: another machine, or an earlier incarnation, is heard by this node's id");
+			  "no cluster yet: another host or a previous incarnation is still using this node ID");
 		break;
 	case CMAN_FORM_PARTITIONED:
 		scnprintf(text, len,
-			  "no cluster yet: nodes %s do not all hear each other; check their links",
+			  "no cluster yet: nodes %s cannot all reach each other; check their network links",
 			  set);
 		break;
 	case CMAN_FORM_NO_REPLY:
 		scnprintf(text, len,
-			  "there is a cluster, and it does not answer; check the link to node %s",
+			  "a cluster exists but does not reply to join requests; check the link to node %s",
 			  set);
 		break;
 	case CMAN_FORM_UNKNOWN_NODE:
 		if (cman_is_tombstone(&config->nodes, wait->unknown_nodeid))
 			scnprintf(text, len,
-				  "no cluster yet: node %u was removed, and may be in a cluster of its own: switch it off, then vcsctl confirm",
+				  "no cluster yet: removed node %u may be running its own cluster; power it off, then run vcsctl confirm",
 				  wait->unknown_nodeid);
 		else
 			scnprintf(text, len,
-				  "no cluster yet: node %u has this cluster's key and another table of nodes: make the tables the same",
+				  "no cluster yet: node %u has this cluster's key but a different nodelist; use the same nodelist on all nodes",
 				  wait->unknown_nodeid);
 		break;
 	case CMAN_FORM_TIE:
 		scnprintf(text, len,
-			  "no cluster yet: power cuts broke off two changes of the table; force one of them");
+			  "no cluster yet: two interrupted changes left conflicting nodelists; force one of them");
 		break;
 	case CMAN_FORM_REMOVED:
 		scnprintf(text, len,
-			  "this node was removed from the cluster, and does not join; if that was meant, stop it and delete its files in /etc/vcs");
+			  "this node was removed from the cluster and cannot join; if that was intended, stop it and delete its files in /etc/vcs");
 		break;
 	case CMAN_FORM_JOINING:
 		scnprintf(text, len,
-			  "node %s is in a cluster, which is to let this one in; the log of its members says why it waits",
+			  "waiting to be admitted to the cluster of node %s; see the cluster log on its members for the reason",
 			  set);
 		break;
 	}
@@ -170,7 +171,7 @@ static const char *option_text(enum cman_option option)
 {
 	switch (option) {
 	case CMAN_OPT_NODELIST:
-		return "the table of nodes (ids and votes)";
+		return "the nodelist (node IDs and votes)";
 	case CMAN_OPT_HEARTBEAT:
 		return "heartbeat=";
 	case CMAN_OPT_DEAD_THRESHOLD:
@@ -178,7 +179,7 @@ static const char *option_text(enum cman_option option)
 	case CMAN_OPT_STALL:
 		return "stall_timeout=";
 	case CMAN_OPT_FORMATION_WAIT:
-		return "heartbeat= and dead_threshold=";
+		return "heartbeat= or dead_threshold=";
 	case CMAN_OPT_TWO_NODE:
 		return "two_node=";
 	case CMAN_OPT_WAIT_FOR_ALL:
@@ -210,10 +211,10 @@ static bool timing_text(enum cman_option option, u64 timing, char *text, size_t 
 void cman_evicted_text(const struct cman_action *action, char *text, size_t len)
 {
 	if (action->evicted.by)
-		scnprintf(text, len, "says node %u, whose log has the evidence",
+		scnprintf(text, len, "reported by node %u; see its log for details",
 			  action->evicted.by);
 	else
-		scnprintf(text, len, "the log of a member has the evidence");
+		scnprintf(text, len, "see the log of a remaining member for details");
 }
 
 int cman_refusal_text(const struct cman_action *action, char *text, size_t len)
@@ -223,24 +224,25 @@ int cman_refusal_text(const struct cman_action *action, char *text, size_t len)
 	switch (action->refused.option) {
 	case CMAN_OPT_NODEID_IN_USE:
 		scnprintf(text, len,
-			  "another machine that runs has this node's id (says node %u): give each its own",
+			  "this node ID is in use by another host (reported by node %u); give each node a unique ID",
 			  action->refused.by);
 		return -EADDRINUSE;
 	case CMAN_OPT_INCARNATION_ENDED:
-		scnprintf(text, len, "the cluster moved on (says node %u): join again",
+		scnprintf(text, len,
+			  "the cluster moved on without this incarnation (reported by node %u); join again",
 			  action->refused.by);
 		return -ESTALE;
 	default:
 		if (timing_text(action->refused.option, action->refused.timing, timing,
 				sizeof(timing)))
 			scnprintf(text, len,
-				  "%s differs: node %u has %s, give every node the same",
+				  "%s differs: node %u has %s; use the same setting on all nodes",
 				  option_text(action->refused.option),
 				  action->refused.by, timing);
 		else
-			scnprintf(text, len, "%s differs from node %u's: make them the same",
-				  option_text(action->refused.option),
-				  action->refused.by);
+			scnprintf(text, len,
+				  "%s differs from node %u's; use the same setting on all nodes",
+				  option_text(action->refused.option), action->refused.by);
 		return -EINVAL;
 	}
 }
@@ -252,12 +254,12 @@ static void quorum_lost_text(const struct cman_config *config, cman_set silent,
 
 	if (!silent) {
 		scnprintf(text, len,
-			  "too few members are left for a majority: all of them must agree");
+			  "the remaining members have no majority; decisions now require all of them");
 		return;
 	}
 	cman_set_text(config, silent, set, sizeof(set));
 	scnprintf(text, len,
-		  "too few members answer for a majority: each silent one must be fenced or come back: %s",
+		  "majority lost; waiting until these unreachable members are fenced or return: %s",
 		  set);
 }
 
@@ -269,15 +271,16 @@ static void refused_text(const struct cman_action *action, char *text, size_t le
 
 	if (option == CMAN_OPT_NODEID_IN_USE)
 		scnprintf(text, len,
-			  "refused another node %u: that one runs, give each machine its own nodeid=",
+			  "refused a second node %u: the node ID is in use; give each host a unique nodeid=",
 			  nodeid);
 	else if (timing_text(option, action->log.b, timing, sizeof(timing)))
 		scnprintf(text, len,
-			  "refused node %u: %s differs, it has %s, give every node the same",
+			  "refused node %u: %s differs (it has %s); use the same setting on all nodes",
 			  nodeid, option_text(option), timing);
 	else
-		scnprintf(text, len, "refused node %u: %s differs, make them the same",
-			  nodeid, option_text(option));
+		scnprintf(text, len,
+			  "refused node %u: %s differs; use the same setting on all nodes", nodeid,
+			  option_text(option));
 }
 
 /*
@@ -286,41 +289,41 @@ static void refused_text(const struct cman_action *action, char *text, size_t le
  */
 static const char * const log_lines[] = {
 	[CMAN_LOG_CLUSTER_FOUND] =
-		"node $n is in a cluster: asks to be taken in",
-	[CMAN_LOG_FORM_PROPOSE] = "proposes to form with $A, $b",
+		"found an existing cluster on node $n; requesting to join",
+	[CMAN_LOG_FORM_PROPOSE] = "proposing a new cluster with nodes $A, $b",
 	[CMAN_LOG_FORM_RECOVERED] =
-		"finishes the formation accepted before, $b",
-	[CMAN_LOG_PREPARE] = "coordinates generation $a, $b",
-	[CMAN_LOG_RECOVERED] = "recovered value: finishes decision $a of $b",
-	[CMAN_LOG_PROPOSE_VIEW] = "proposes view $a, which removes $B",
+		"proposing the first view that was accepted under $b",
+	[CMAN_LOG_PREPARE] = "starting as coordinator of generation $a, $b",
+	[CMAN_LOG_RECOVERED] = "recovered the value for slot $a, accepted under $b",
+	[CMAN_LOG_PROPOSE_VIEW] = "proposing view $a; nodes to remove: $B",
 	[CMAN_LOG_DEAD] =
-		"node $n is not heard by $A",
+		"node $n is unreachable from $A",
 	[CMAN_LOG_GRACE_PERIOD] =
-		"quorum is back after an outage: grace period of $a s for $B to return",
+		"quorum regained; grace period of $a s for nodes $B to return",
 	[CMAN_LOG_EVICT] =
-		"node $n has to go: not all members hear it, or it does not hear all of them; silent here: $A",
+		"evicting node $n: it has lost its link to some members; unreachable from here: $A",
 	[CMAN_LOG_PREQUORUM_FENCE] =
-		"node $n must be fenced before a decision",
-	[CMAN_LOG_SUPERSEDED] = "node $n came back and counts as fenced",
+		"requesting a pre-quorum fence of node $n",
+	[CMAN_LOG_SUPERSEDED] = "node $n has restarted; its previous incarnation counts as fenced",
 	[CMAN_LOG_JOIN_BLOCKED] =
-		"node $n may not join yet: a fence of it is due, or may be",
+		"node $n may not join yet: a fence against it may be pending",
 	[CMAN_LOG_JOIN_PARTITIONED] =
-		"node $n may not join yet: it has no link with $A",
+		"node $n may not join yet: it has no link to $A",
 	[CMAN_LOG_JOIN_DUPLICATE] =
-		"node $n may not join yet: another machine, or an earlier incarnation, is still heard by that id",
-	[CMAN_LOG_JOIN_READY] = "node $n answered the challenge",
-	[CMAN_LOG_STARVED] = "this node was starved for $a ms: accuses nobody",
+		"node $n may not join yet: another host or a previous incarnation is still using its node ID",
+	[CMAN_LOG_JOIN_READY] = "node $n responded to the join challenge",
+	[CMAN_LOG_STARVED] = "heartbeat timer ran $a ms late; extending the timeouts of all peers",
 	[CMAN_LOG_JOIN_NO_REPLY] =
-		"hears members, and none answers: looks for others, too",
+		"no member replies to join requests; restarting discovery",
 	[CMAN_LOG_SELF_EVICT] =
-		"others with another history are quorate: this one has ended",
-	[CMAN_LOG_NODELIST] = "takes table $a of nodes, which lets in $B",
+		"found a conflicting cluster that takes precedence; leaving this one",
+	[CMAN_LOG_NODELIST] = "adopted nodelist version $a; active nodes: $B",
 	[CMAN_LOG_JOIN_NODELIST] =
-		"node $n may not join yet: it has table $a of nodes, and this cluster has another",
+		"node $n may not join yet: its nodelist (version $a) differs from the cluster's",
 	[CMAN_LOG_FORCE_IGNORED] =
-		"somebody has forced table $a of nodes, and this cluster runs: switch that node off",
+		"ignoring forced nodelist version $a because this cluster is quorate; power off the node where it was forced",
 	[CMAN_LOG_OUTDATED] =
-		"has no quorum, and the nodes that are back have a newer table: this one has ended",
+		"no quorum, and the restarted nodes have a newer nodelist; leaving the cluster",
 };
 
 static void log_placeholder_text(const struct cman_config *config,

@@ -156,7 +156,7 @@ def test_different_nodelists_do_not_form_two_clusters(lab):
     nodes.wait_status(1, 'no cluster yet; node ')
     # Nor once they fall silent, since they may still be writing.
     nodes.host.run('ip link set v1 down')
-    nodes.wait_status(1, "has this cluster's key and another table of nodes")
+    nodes.wait_status(1, "has this cluster's key but a different nodelist")
     assert not nodes.members(1, 'alpha')
 
     # If it never heard them it forms one. When the two meet, the smaller one ends.

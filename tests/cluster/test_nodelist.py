@@ -131,7 +131,7 @@ def catch_up_after_absence(nodes):
     nodes.run('for n in 1 2 4; do ip -n n$n route add blackhole 10.78.0.3; done')
     since = nodes.lab.cursor()
     nodes.start(3)
-    nodes.lab.wait_for('takes table 8 ', 1, 'unit 3', since)
+    nodes.lab.wait_for('adopted nodelist version 8;', 1, 'unit 3', since)
     nodes.run('for n in 1 2 4; do ip -n n$n route del blackhole 10.78.0.3; done')
     nodes.wait_quorate(1, 2, 3, 4, 5)
     nodes.command(4, 'key')
@@ -206,7 +206,7 @@ def remove_two_nodes(nodes):
     # A node that was off learns of its removal when it returns.
     nodes.start(4, 5)
     for nodeid in 4, 5:
-        nodes.wait_status(nodeid, 'this node was removed from the cluster, and does not join')
+        nodes.wait_status(nodeid, 'this node was removed from the cluster and cannot join')
     nodes.wait_quorate(1, 2, 3)
     assert b'node 4' not in nodes.file(3, 'alpha.conf') + nodes.file(3, 'fence.conf')
 

@@ -329,7 +329,7 @@ static void alternating_lines_test(struct kunit *test)
 	/* 1, 2, 4, ... 64, twice */
 	KUNIT_EXPECT_EQ(test, core.lines, 14);
 	KUNIT_EXPECT_STREQ(test, core.line,
-			   "coordinates generation 7, ballot 0 of node 63 (64 times)");
+			   "starting as coordinator of generation 7, ballot 0 of node 63 (64 times)");
 }
 
 static void different_lines_test(struct kunit *test)
@@ -387,10 +387,10 @@ static void words_test(struct kunit *test)
 		{ { .type = CMAN_ACT_LOG,
 		    .log = { .code = CMAN_LOG_RECOVERED, .a = 5,
 			     .b = 3ULL << 32 | 2 } },
-		  "recovered value: finishes decision 5 of ballot 3 of node 2" },
+		  "recovered the value for slot 5, accepted under ballot 3 of node 2" },
 		{ { .type = CMAN_ACT_LOG,
 		    .log = { .code = CMAN_LOG_QUORUM_LOST } },
-		  "too few members are left for a majority: all of them must agree" },
+		  "the remaining members have no majority; decisions now require all of them" },
 	};
 	struct cman_engine *engine = test->priv;
 	int i;

@@ -244,7 +244,7 @@ static void send_all_sealed(const struct caught *c)
 	send_message("long", c, &prepare, 1);
 	send_message("range", c, &no_role, 0);
 	send_message("range", c, &no_slot, 0);
-	send_message("lifetime", c, &prepare, 0);
+	send_message("uuid", c, &prepare, 0);
 	send_message("stale", c, &challenge, 0);
 	send_message("state", c, &form, 0);
 

@@ -106,10 +106,10 @@ static void refusals_test(void **state)
 	refused(&conf, "", "two_node");
 	conf.two_node = false;
 	conf.nodeid = 8;
-	refused(&conf, "", "nodeid: not among the nodes");
+	refused(&conf, "", "nodeid: not in the nodelist");
 	conf.nodeid = 7;
 	conf_add_node(&conf, 7, 1);
-	refused(&conf, "", "one twice");
+	refused(&conf, "", "duplicate or unsorted node IDs");
 	conf = three();
 	conf_add_node(&conf, 0, 1);
 	refused(&conf, "", "has no nodeid");
