@@ -77,8 +77,7 @@ static bool machine_id_is_shared(const struct cman_sm *sm, u32 index)
 	u32 i;
 
 	cman_for_each(i, set) {
-		const struct cman_entry *entry =
-			&sm->state.members[sm->entry_of[i]];
+		const struct cman_entry *entry = &sm->state.members[sm->entry_of[i]];
 
 		/* One kernel may host several nodes. */
 		if (entry->load_id != join_info->load_id &&
@@ -252,8 +251,7 @@ static struct cman_joiner *find_joiner(struct cman_sm *sm, const struct cman_fro
 
 	if (joiner->incarnation == from->incarnation)
 		return joiner;
-	if (joiner->answered &&
-	    sm->now - joiner->last_rx_ms < 3 * sm->config.heartbeat_ms)
+	if (joiner->answered && sm->now - joiner->last_rx_ms < 3 * sm->config.heartbeat_ms)
 		return NULL;
 	memset(joiner, 0, sizeof(*joiner));
 	joiner->incarnation = from->incarnation;
@@ -395,8 +393,7 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 		return CMAN_DROP_STATE;
 	}
 	if (from->member) {
-		cman_send_decisions(sm, cman_bit(from->index),
-				    sm->view_slot - 1);
+		cman_send_decisions(sm, cman_bit(from->index), sm->view_slot - 1);
 		return CMAN_DROP_NONE;
 	}
 	if (was_member(sm, from)) {
@@ -445,8 +442,7 @@ static bool admit_check_partitioned(struct cman_sm *sm, u32 index)
 	} else if (!joiner->partition_logged &&
 		   sm->now - joiner->since_ms >= cman_detection_ms(sm)) {
 		joiner->partition_logged = true;
-		cman_log(sm, CMAN_LOG_JOIN_PARTITIONED, index,
-			 cman_set_to_u64(members), 0);
+		cman_log(sm, CMAN_LOG_JOIN_PARTITIONED, index, cman_set_to_u64(members), 0);
 	}
 	return members;
 }

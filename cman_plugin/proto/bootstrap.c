@@ -316,8 +316,7 @@ static void bootstrap_propose(struct cman_sm *sm)
 	struct cman_form_ballot ballot = own_ballot(sm);
 
 	if (bootstrap_can_resume(sm))
-		cman_log(sm, CMAN_LOG_FORM_RECOVERED, sm->self, 0,
-			 form->best.ballot);
+		cman_log(sm, CMAN_LOG_FORM_RECOVERED, sm->self, 0, form->best.ballot);
 	else
 		bootstrap_build_view(sm);
 	/* With two_node, one vote is enough if the peer is powered off. */
@@ -634,8 +633,7 @@ static enum cman_drop bootstrap_recv_reply(struct cman_sm *sm,
 			bootstrap_back_off(sm);
 		return CMAN_DROP_NONE;
 	}
-	if (msg->ballot != form->ballot ||
-	    msg->ballot_incarnation != sm->incarnation)
+	if (msg->ballot != form->ballot || msg->ballot_incarnation != sm->incarnation)
 		return CMAN_DROP_STALE;
 	if (msg->type == CMAN_MSG_FORM_PROMISE)
 		return bootstrap_recv_promise(sm, from, msg);
@@ -656,8 +654,7 @@ enum cman_drop cman_bootstrap_recv(struct cman_sm *sm,
 
 	if (sm->role != CMAN_ROLE_DISCOVERING)
 		return CMAN_DROP_STATE;
-	if (msg->type == CMAN_MSG_FORM_PREPARE ||
-	    msg->type == CMAN_MSG_FORM_ACCEPT)
+	if (msg->type == CMAN_MSG_FORM_PREPARE || msg->type == CMAN_MSG_FORM_ACCEPT)
 		return bootstrap_recv_request(sm, from, msg, &ballot);
 	return bootstrap_recv_reply(sm, from, msg, &ballot);
 }

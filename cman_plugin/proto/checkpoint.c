@@ -52,8 +52,7 @@ bool cman_checkpoint_needed(const struct cman_sm *sm, const struct cman_checkpoi
 
 const u8 *cman_checkpoint_last_decision(const struct cman_sm *sm, u32 *len)
 {
-	const struct cman_decision *last =
-		cman_paxos_get_decision(&sm->paxos, sm->paxos.slot);
+	const struct cman_decision *last = cman_paxos_get_decision(&sm->paxos, sm->paxos.slot);
 
 	if (!last)
 		return NULL;
@@ -105,8 +104,7 @@ static u64 checkpoint_base_slot(const struct cman_sm *sm)
 	u64 slot;
 
 	for (slot = sm->paxos.slot; slot > sm->view_slot; slot--) {
-		const struct cman_decision *decided =
-			cman_paxos_get_decision(&sm->paxos, slot);
+		const struct cman_decision *decided = cman_paxos_get_decision(&sm->paxos, slot);
 
 		if (!decided || used + decided->len > CMAN_RING_BYTES)
 			break;
@@ -135,8 +133,7 @@ static void rewind_batch(struct cman_state *state, const struct cman_decision *b
 	while (cman_batch_next(batch->value, batch->len, &pos, &amsg)) {
 		entry = find_entry(state, amsg.nodeid);
 		if (entry)
-			entry->msg_seq = min_t(u64, entry->msg_seq,
-					       amsg.seq - 1);
+			entry->msg_seq = min_t(u64, entry->msg_seq, amsg.seq - 1);
 	}
 }
 
@@ -156,8 +153,7 @@ static void put_view(struct cman_writer *w, const struct cman_state *state)
 	size_t view = 0;
 
 	if (len)
-		view = cman_state_encode(state, w->p + w->len,
-					 w->max - w->len);
+		view = cman_state_encode(state, w->p + w->len, w->max - w->len);
 	if (!view) {
 		w->error = true;
 		return;
@@ -238,8 +234,7 @@ static enum cman_drop get_non_member_state(struct cman_sm *sm, struct cman_reade
 	form->promised.incarnation = cman_get_u64(r);
 	form->accepted.ballot = cman_get_u64(r);
 	form->accepted.incarnation = cman_get_u64(r);
-	if (!get_accepted_value(sm, r, 0, form->accepted.ballot, form->value,
-				&form->len))
+	if (!get_accepted_value(sm, r, 0, form->accepted.ballot, form->value, &form->len))
 		return CMAN_DROP_RANGE;
 	form->ballot_nr = form->promised.ballot >> 32;
 	/* The cluster that this node was joining may still admit it. */
@@ -269,8 +264,7 @@ static enum cman_drop get_batch(struct cman_sm *sm, struct cman_reader *r)
 	batch = get_value(r, &len);
 	if (!batch || cman_batch_check(batch, len))
 		return CMAN_DROP_RANGE;
-	cman_paxos_learn(&sm->paxos, sm->paxos.slot + 1, sm->state.generation,
-			 batch, len);
+	cman_paxos_learn(&sm->paxos, sm->paxos.slot + 1, sm->state.generation, batch, len);
 	while (cman_batch_next(batch, len, &pos, &amsg)) {
 		entry = find_entry(&sm->state, amsg.nodeid);
 		if (entry)

@@ -30,8 +30,7 @@ static void consensus_prepare(struct cman_sm *sm)
 {
 	if (!cman_paxos_prepare(&sm->paxos))
 		return;
-	cman_log(sm, CMAN_LOG_PREPARE, sm->self, sm->state.generation,
-		 sm->paxos.leader.ballot);
+	cman_log(sm, CMAN_LOG_PREPARE, sm->self, sm->state.generation, sm->paxos.leader.ballot);
 	sm->consensus.started_ms = sm->now;
 	consensus_send_ballot(sm, sm->members, CMAN_MSG_PREPARE);
 }
@@ -63,8 +62,7 @@ void cman_consensus_try_lead(struct cman_sm *sm)
 	if (leader->phase == CMAN_IDLE && cman_coordinator(sm) == sm->self &&
 	    sm->now >= sm->consensus.not_before_ms)
 		consensus_prepare(sm);
-	if (leader->phase == CMAN_PREPARING &&
-	    cman_quorum_reached(sm, leader->answered))
+	if (leader->phase == CMAN_PREPARING && cman_quorum_reached(sm, leader->answered))
 		consensus_become_leader(sm);
 }
 
@@ -204,14 +202,12 @@ static enum cman_drop consensus_recv_accept(struct cman_sm *sm,
 					    const struct cman_from *from,
 					    const struct cman_msg *in)
 {
-	enum cman_drop drop = cman_value_check(sm, in->generation, in->value,
-					       in->value_len);
+	enum cman_drop drop = cman_value_check(sm, in->generation, in->value, in->value_len);
 	struct cman_msg msg;
 
 	if (drop)
 		return drop;
-	if (!cman_paxos_accept(&sm->paxos, in->ballot, in->value,
-			       (u32)in->value_len))
+	if (!cman_paxos_accept(&sm->paxos, in->ballot, in->value, (u32)in->value_len))
 		return consensus_send_nack(sm, from->index);
 	sm->consensus.ended |= in->ended & sm->members & ~cman_self(sm);
 	cman_msg_init(sm, &msg, CMAN_MSG_ACCEPTED);
@@ -228,8 +224,7 @@ static enum cman_drop consensus_recv_promise(struct cman_sm *sm,
 	enum cman_drop drop = CMAN_DROP_NONE;
 
 	if (in->accepted)
-		drop = cman_value_check(sm, in->generation, in->value,
-					in->value_len);
+		drop = cman_value_check(sm, in->generation, in->value, in->value_len);
 	if (drop)
 		return drop;
 	return cman_paxos_recv_promise(&sm->paxos, from->index, in->ballot,
@@ -248,14 +243,12 @@ static enum cman_drop consensus_check_slot(struct cman_sm *sm,
 
 	if (msg->slot <= sm->paxos.slot) {
 		if (is_request && from->member)
-			cman_send_decisions(sm, cman_bit(from->index),
-					    msg->slot - 1);
+			cman_send_decisions(sm, cman_bit(from->index), msg->slot - 1);
 		else if (is_request)
 			cman_send_evicted(sm, from);
 		return CMAN_DROP_STALE;
 	}
-	if (msg->slot > sm->paxos.slot + 1 ||
-	    msg->generation > sm->state.generation) {
+	if (msg->slot > sm->paxos.slot + 1 || msg->generation > sm->state.generation) {
 		cman_request_decisions(sm, from->index);
 		return CMAN_DROP_STALE;
 	}
@@ -393,8 +386,7 @@ static void resend_first_view(struct cman_sm *sm, const struct cman_from *from)
 
 	if (from->member &&
 	    (coordinator == sm->self || coordinator == from->index))
-		cman_send_decisions(sm, cman_bit(from->index),
-				    sm->view_slot - 1);
+		cman_send_decisions(sm, cman_bit(from->index), sm->view_slot - 1);
 }
 
 bool cman_learn_recv_hello(struct cman_sm *sm, const struct cman_from *from,
@@ -502,8 +494,7 @@ enum cman_drop cman_learn_check_decision(struct cman_sm *sm,
 	    msg->generation != sm->state.generation ||
 	    cman_quorum_rejects_msg(sm, from, msg))
 		return CMAN_DROP_STALE;
-	drop = cman_value_check(sm, msg->generation, msg->value,
-				msg->value_len);
+	drop = cman_value_check(sm, msg->generation, msg->value, msg->value_len);
 	if (drop)
 		return drop;
 	return decision_follows_view(sm, from, msg) ? CMAN_DROP_NONE : CMAN_DROP_STALE;

@@ -177,8 +177,7 @@ static void update_track(struct cman_sm *sm, u32 index, struct cman_track *track
 		return;
 	}
 	if (mismatch && mismatch != track->mismatch)
-		cman_log(sm, CMAN_LOG_REFUSED, index, mismatch,
-			 cman_pack_timing(track));
+		cman_log(sm, CMAN_LOG_REFUSED, index, mismatch, cman_pack_timing(track));
 	track->mismatch = mismatch;
 	/* The peer's indexes refer to different nodes, so its sets are meaningless here. */
 	if (mismatch == CMAN_OPT_NODELIST) {
@@ -551,12 +550,10 @@ static void log_failed_member(struct cman_sm *sm, u32 i, bool silent,
 	if (peer->failure_logged)
 		return;
 	if (silent)
-		cman_log(sm, CMAN_LOG_DEAD, i,
-			 cman_set_to_u64(find_accusers(evidence, i)), 0);
+		cman_log(sm, CMAN_LOG_DEAD, i, cman_set_to_u64(find_accusers(evidence, i)), 0);
 	else if ((sm->detect.evict & cman_bit(i)) &&
 		 sm->now - peer->failed_since_ms >= 2 * sm->config.heartbeat_ms)
-		cman_log(sm, CMAN_LOG_EVICT, i,
-			 cman_set_to_u64(sm->detect.unreachable), 0);
+		cman_log(sm, CMAN_LOG_EVICT, i, cman_set_to_u64(sm->detect.unreachable), 0);
 	else
 		return;
 	peer->failure_logged = true;
@@ -582,8 +579,7 @@ static void evaluate_members(struct cman_sm *sm)
 		struct cman_peer *peer = &detect->peers[i];
 
 		/* Restart the timer if the member has recovered, or now only has a broken link. */
-		if (!(failed & cman_bit(i)) ||
-		    (was_dead & ~detect->dead & cman_bit(i)))
+		if (!(failed & cman_bit(i)) || (was_dead & ~detect->dead & cman_bit(i)))
 			peer->failed_since_ms = 0;
 		if ((failed & cman_bit(i)) && !peer->failed_since_ms) {
 			peer->failed_since_ms = sm->now;

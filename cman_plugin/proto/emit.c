@@ -63,8 +63,7 @@ void cman_send(struct cman_sm *sm, cman_set dst, const struct cman_msg *msg)
 	/* Emit a HELLO even without recipients: the caller may echo it to unknown nodes. */
 	if (!dst && msg->type != CMAN_MSG_HELLO)
 		return;
-	len = cman_msg_encode(msg, out->arena + out->used,
-			      CMAN_ARENA_SIZE - out->used);
+	len = cman_msg_encode(msg, out->arena + out->used, CMAN_ARENA_SIZE - out->used);
 	if (!len) {
 		out->overflow = true;
 		return;
@@ -125,8 +124,7 @@ void cman_send_decisions(struct cman_sm *sm, cman_set dst, u64 slot)
 
 	for (next = slot + 1; next <= sm->paxos.slot && bytes < CMAN_VALUE_MAX;
 	     next++) {
-		const struct cman_decision *decided =
-			cman_paxos_get_decision(&sm->paxos, next);
+		const struct cman_decision *decided = cman_paxos_get_decision(&sm->paxos, next);
 		struct cman_msg msg;
 
 		if (!decided)

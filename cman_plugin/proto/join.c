@@ -46,8 +46,7 @@ static void join_send_request(struct cman_sm *sm, cman_set dst)
  */
 static bool join_is_unanswered(const struct cman_sm *sm)
 {
-	return !sm->join.bound &&
-	       sm->now - sm->join.since_ms >= 3 * cman_hold_ms(sm);
+	return !sm->join.bound && sm->now - sm->join.since_ms >= 3 * cman_hold_ms(sm);
 }
 
 static void join_restart_discovery(struct cman_sm *sm)
@@ -142,8 +141,7 @@ static const struct cman_entry *find_own_entry(const struct cman_sm *sm,
  */
 enum cman_drop cman_join_check_first_view(struct cman_sm *sm, const struct cman_msg *msg)
 {
-	enum cman_drop drop = cman_value_check(sm, msg->generation, msg->value,
-					       msg->value_len);
+	enum cman_drop drop = cman_value_check(sm, msg->generation, msg->value, msg->value_len);
 	const struct cman_entry *entry;
 
 	if (drop || msg->value[0] != CMAN_VALUE_VIEW)

@@ -100,8 +100,7 @@ static bool other_cluster_is_stronger(const struct cman_sm *sm, const struct cma
 		return true;
 	if (msg->votes != sm->quorate.votes)
 		return msg->votes > sm->quorate.votes;
-	return memcmp(&msg->uuid, &sm->state.uuid,
-		      sizeof(msg->uuid)) < 0;
+	return memcmp(&msg->uuid, &sm->state.uuid, sizeof(msg->uuid)) < 0;
 }
 
 /*

@@ -46,8 +46,7 @@ bool cman_prev_incarnation_alive(const struct cman_sm *sm, u32 index)
 	if (cman_is_recent(sm, peer->prev_other_rx_ms))
 		return true;
 	if (sm->members & bit)
-		return !(sm->detect.lost & bit) &&
-		       sm->now < peer->member.deadline_ms;
+		return !(sm->detect.lost & bit) && sm->now < peer->member.deadline_ms;
 	return cman_is_recent(sm, peer->member.last_rx_ms);
 }
 
@@ -128,8 +127,7 @@ u64 cman_member_slot(const struct cman_sm *sm, u32 index)
 	cman_for_each(i, sm->members & cman_monitored_nodes(sm)) {
 		const struct cman_track *track = &sm->detect.peers[i].member;
 
-		if (cman_in_same_view(sm, track) &&
-		    !(track->unreachable & cman_bit(index)))
+		if (cman_in_same_view(sm, track) && !(track->unreachable & cman_bit(index)))
 			slot = max_t(u64, slot, track->min_slot);
 	}
 	return slot;

@@ -52,8 +52,7 @@ void cman_members_install_view(struct cman_sm *sm)
 	sm->state = sm->next;
 	sm->members = 0;
 	for (i = 0; i < sm->state.nr_members; i++) {
-		u32 index = cman_index(&sm->config.nodes,
-				       sm->state.members[i].nodeid);
+		u32 index = cman_index(&sm->config.nodes, sm->state.members[i].nodeid);
 
 		sm->members |= cman_bit(index);
 		sm->entry_of[index] = (u8)i;

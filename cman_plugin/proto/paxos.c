@@ -78,8 +78,7 @@ bool cman_paxos_propose(struct cman_paxos *paxos)
 {
 	struct cman_leader *leader = &paxos->leader;
 
-	if (!cman_paxos_accept(paxos, leader->ballot, leader->value,
-			       leader->len))
+	if (!cman_paxos_accept(paxos, leader->ballot, leader->value, leader->len))
 		return false;
 	leader->proposing = true;
 	leader->answered = cman_bit(paxos->self);

@@ -135,8 +135,7 @@ static void quorate_report(struct cman_sm *sm, enum cman_quorum_reason reason, c
 	struct cman_action *action;
 	cman_set missing = sm->members & ~present;
 
-	if (sm->quorate.reason == reason &&
-	    sm->quorate.generation == sm->state.generation)
+	if (sm->quorate.reason == reason && sm->quorate.generation == sm->state.generation)
 		return;
 	action = cman_emit(sm, CMAN_ACT_QUORATE);
 	if (!action)

@@ -3,11 +3,11 @@
  * Online changes of the nodelist, using a joint configuration as in Raft. Each of the two steps is
  * carried by a view.
  *
- * 	any member		coordinator			all members
- * 	request() -- joint -->	recv_nodelist()
- * 				view with the joint nodelist --> install and store
- * 				<-- HELLO with the stored version --
- * 				view with the new nodelist ----> install and store
+ *	any member		coordinator			all members
+ *	request() -- joint -->	recv_nodelist()
+ *				view with the joint nodelist --> install and store
+ *				<-- HELLO with the stored version --
+ *				view with the new nodelist ----> install and store
  *
  * T1: a joint nodelist requires a majority of both the old and the new nodelist, and admits no new
  * node. T2: a nodelist is created only after a majority has stored its predecessor. A non-member

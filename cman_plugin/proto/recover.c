@@ -32,8 +32,7 @@ static void forget_fences(struct cman_sm *sm)
 	u32 i;
 
 	cman_for_each(i, sm->all) {
-		struct cman_prequorum_fence *fence =
-			&sm->recover.fences[i];
+		struct cman_prequorum_fence *fence = &sm->recover.fences[i];
 
 		if (fence->cookie)
 			fence->retry_ms = sm->now + 2 * cman_detection_ms(sm);
@@ -50,8 +49,7 @@ static bool fences_depend_on_base(const struct cman_sm *sm)
 	u32 i;
 
 	cman_for_each(i, sm->all)
-		if (sm->recover.fences[i].cookie &&
-		    sm->recover.fences[i].covers_all)
+		if (sm->recover.fences[i].cookie && sm->recover.fences[i].covers_all)
 			return true;
 	return sm->recover.fenced_all;
 }
@@ -236,8 +234,7 @@ cman_set cman_recover_tick(struct cman_sm *sm)
 	if (!recover->lost_since_ms) {
 		/* @silent may be empty if the majority was lost through clean leaves. */
 		recover->lost_since_ms = sm->now;
-		cman_log(sm, CMAN_LOG_QUORUM_LOST, sm->self,
-			 cman_set_to_u64(silent), 0);
+		cman_log(sm, CMAN_LOG_QUORUM_LOST, sm->self, cman_set_to_u64(silent), 0);
 	}
 	rechallenge = update_ended_acceptors(sm, silent);
 	update_base(sm, silent);
@@ -252,8 +249,7 @@ cman_set cman_recover_fence_result(struct cman_sm *sm, u64 cookie, bool success)
 	u32 i;
 
 	cman_for_each(i, sm->all) {
-		struct cman_prequorum_fence *fence =
-			&sm->recover.fences[i];
+		struct cman_prequorum_fence *fence = &sm->recover.fences[i];
 
 		if (!cookie || fence->cookie != cookie)
 			continue;
@@ -290,8 +286,7 @@ void cman_recover_after_pause(struct cman_sm *sm, u32 late_ms)
 {
 	struct cman_recover *recover = &sm->recover;
 
-	recover->lost_since_ms = cman_postpone(sm, recover->lost_since_ms,
-					       late_ms);
+	recover->lost_since_ms = cman_postpone(sm, recover->lost_since_ms, late_ms);
 	recover->ended_ms = cman_postpone(sm, recover->ended_ms, late_ms);
 }
 

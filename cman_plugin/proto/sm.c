@@ -4,16 +4,16 @@
  * the event to a subsystem, passes results between subsystems, and applies decisions until no
  * further progress is possible. The subsystems are:
  *
- * 	detect		heartbeats and failure detection
- * 	consensus	Multi-Paxos among the members (algorithm in paxos.c)
- * 	quorum		the quorum rule and the quorate state
- * 	recover		recovery from the loss of a majority
- * 	view		choice of the next view
- * 	reconfig	changes of the nodelist
- * 	agreed		totally ordered messages
- * 	bootstrap	forming a new cluster
- * 	join, admit	joining, on the joiner and on the coordinator
- * 	leave		leaving and eviction
+ *	detect		heartbeats and failure detection
+ *	consensus	Multi-Paxos among the members (algorithm in paxos.c)
+ *	quorum		the quorum rule and the quorate state
+ *	recover		recovery from the loss of a majority
+ *	view		choice of the next view
+ *	reconfig	changes of the nodelist
+ *	agreed		totally ordered messages
+ *	bootstrap	forming a new cluster
+ *	join, admit	joining, on the joiner and on the coordinator
+ *	leave		leaving and eviction
  *
  * They share the helpers in nodelist.c, members.c, liveness.c and emit.c.
  */
@@ -445,8 +445,7 @@ static void sm_handle_event(struct cman_sm *sm, const struct cman_event *event)
 		sm->out->drop = sm_handle_packet(sm, event);
 		break;
 	case CMAN_EV_SUBMIT:
-		sm->out->result = cman_agreed_submit(sm, event->submit.data,
-						     event->submit.len);
+		sm->out->result = cman_agreed_submit(sm, event->submit.data, event->submit.len);
 		break;
 	case CMAN_EV_LEAVE:
 		cman_leave_start(sm);
@@ -536,8 +535,7 @@ static void sm_advance(struct cman_sm *sm, u64 start_slot)
 		else if (sm->role == CMAN_ROLE_DISCOVERING &&
 			 cman_bootstrap_advance(sm, &decision))
 			sm_become_member(sm, &decision);
-		if (sm->paxos.slot == slot ||
-		    sm->out->nr_views == CMAN_VIEWS_PER_EVENT)
+		if (sm->paxos.slot == slot || sm->out->nr_views == CMAN_VIEWS_PER_EVENT)
 			break;
 	}
 	cman_consensus_flush_decision(sm);
@@ -631,8 +629,7 @@ const char *cman_config_check(const struct cman_config *config)
 		return "dead_threshold: must be 3 to 1000 heartbeats";
 	if (config->stall_ms < config->heartbeat_ms)
 		return "stall_timeout: must be at least one heartbeat interval";
-	if (config->formation_wait_ms / config->dead_threshold <
-	    config->heartbeat_ms)
+	if (config->formation_wait_ms / config->dead_threshold < config->heartbeat_ms)
 		return "formation_wait: must be at least heartbeat * dead_threshold";
 	return config->two_node && !nodes->version ? cman_two_node_check(nodes) : NULL;
 }

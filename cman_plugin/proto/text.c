@@ -344,8 +344,7 @@ static void log_placeholder_text(const struct cman_config *config,
 			  (u32)b);
 		break;
 	default:
-		cman_set_text(config, cman_set_from_u64(placeholder == 'A' ? a : b), text,
-			      len);
+		cman_set_text(config, cman_set_from_u64(placeholder == 'A' ? a : b), text, len);
 	}
 }
 

@@ -391,13 +391,13 @@ enum cman_drop {
  * @overflow: an action did not fit, which is a bug
  * @drop: result of CMAN_EV_PACKET
  * @result: 0, or an error that depends on the event.
- * 	SUBMIT: -EAGAIN (retry after CMAN_ACT_SUBMIT_READY), -ENOTCONN or -EMSGSIZE.
- * 	CONFIRM_OFF: -ENOENT (not in the nodelist), -EINVAL (the local node) or -EADDRINUSE
- * 	(the node is alive).
- * 	RECONFIG, where 0 only means that the change has started: -ESTALE (wrong version), -EINVAL,
- * 	-ENOTCONN (no quorum), -EPROTONOSUPPORT (a member cannot store nodelists), -E2BIG, -EBUSY
- * 	(retry later) or -ENOLINK (too few nodes present). With force also -EISCONN (a majority is
- * 	present), -EADDRINUSE (an excluded node is alive) or -EIDRM (this node was removed).
+ *	SUBMIT: -EAGAIN (retry after CMAN_ACT_SUBMIT_READY), -ENOTCONN or -EMSGSIZE.
+ *	CONFIRM_OFF: -ENOENT (not in the nodelist), -EINVAL (the local node) or -EADDRINUSE
+ *	(the node is alive).
+ *	RECONFIG, where 0 only means that the change has started: -ESTALE (wrong version), -EINVAL,
+ *	-ENOTCONN (no quorum), -EPROTONOSUPPORT (a member cannot store nodelists), -E2BIG, -EBUSY
+ *	(retry later) or -ENOLINK (too few nodes present). With force also -EISCONN (a majority is
+ *	present), -EADDRINUSE (an excluded node is alive) or -EIDRM (this node was removed).
  * @list: the actions, in order
  * @nr_views: entries used in @views
  * @used: bytes used in @arena

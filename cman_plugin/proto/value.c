@@ -87,8 +87,7 @@ static bool get_lists(struct cman_reader *r, struct cman_state *state)
 	u32 last, i;
 
 	for (i = 0, last = 0; i < state->nr_members; i++) {
-		if (!get_entry(r, &state->members[i]) ||
-		    state->members[i].nodeid <= last)
+		if (!get_entry(r, &state->members[i]) || state->members[i].nodeid <= last)
 			return false;
 		last = state->members[i].nodeid;
 	}

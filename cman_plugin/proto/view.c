@@ -152,15 +152,13 @@ static void add_former_member(struct cman_sm *sm, u32 index, bool departs)
 		former->clean = departure_reason(sm, index) == VCS_LEAVE_CLEAN;
 		former->incarnation = entry->incarnation;
 		former->load_id = entry->load_id;
-		memcpy(former->machine_id, entry->machine_id,
-		       VCS_MACHINE_ID_LEN);
+		memcpy(former->machine_id, entry->machine_id, VCS_MACHINE_ID_LEN);
 		sm->next.nr_former++;
 		return;
 	}
 	for (i = 0; i < sm->state.nr_former; i++)
 		if (sm->state.former[i].nodeid == cman_nodeid(sm, index))
-			sm->next.former[sm->next.nr_former++] =
-				sm->state.former[i];
+			sm->next.former[sm->next.nr_former++] = sm->state.former[i];
 }
 
 static void build_next_view(struct cman_sm *sm, cman_set kept, cman_set join,
@@ -185,8 +183,7 @@ static void build_next_view(struct cman_sm *sm, cman_set kept, cman_set join,
 		if (join & bit)
 			add_joiner(sm, i);
 		else if (kept & bit)
-			sm->next.members[sm->next.nr_members++] =
-				*cman_member_entry(sm, i);
+			sm->next.members[sm->next.nr_members++] = *cman_member_entry(sm, i);
 		else
 			add_former_member(sm, i, departs);
 	}
@@ -234,8 +231,7 @@ bool cman_view_build_next(struct cman_sm *sm, cman_set failed, const struct cman
 	if (!removal_is_allowed(sm, remove, join) || !members_caught_up(sm, kept))
 		return false;
 	build_next_view(sm, kept, join, nodelist ?: &sm->config.nodes);
-	leader->len = (u32)cman_state_encode(&sm->next, leader->value,
-					     CMAN_VALUE_MAX);
+	leader->len = (u32)cman_state_encode(&sm->next, leader->value, CMAN_VALUE_MAX);
 	cman_log(sm, CMAN_LOG_PROPOSE_VIEW, sm->self, sm->next.generation,
 		 cman_set_to_u64(remove));
 	return leader->len;

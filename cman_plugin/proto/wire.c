@@ -439,8 +439,7 @@ static struct cman_frag_buf *frag_get_buf(struct cman_reassembly *reasm, u64 inc
 		if (buf->incarnation == incarnation && buf->first == first)
 			return buf;
 	}
-	if (reasm->bufs[reasm->next].incarnation &&
-	    !reasm->bufs[!reasm->next].incarnation)
+	if (reasm->bufs[reasm->next].incarnation && !reasm->bufs[!reasm->next].incarnation)
 		reasm->next ^= 1;
 	buf = &reasm->bufs[reasm->next];
 	reasm->next ^= 1;
