@@ -196,8 +196,8 @@ enum cman_form_wait {
 	CMAN_FORM_JOINING,	/* waiting to be admitted to a cluster */
 	CMAN_FORM_NO_REPLY,	/* a cluster exists but does not reply */
 	CMAN_FORM_UNKNOWN_NODE,	/* P9: an unknown node was seen */
-	CMAN_FORM_TIE,		/* the needed votes have a different joint nodelist */
-	CMAN_FORM_REMOVED,	/* T3: removed; the node only spreads its nodelist */
+	CMAN_FORM_TIE,		/* peers have a conflicting joint nodelist */
+	CMAN_FORM_REMOVED,	/* T3: this node was removed from the nodelist */
 };
 
 struct cman_wait_status {
@@ -216,17 +216,17 @@ enum cman_suspect_reason {
 
 /* Entries of the cluster log. The comments describe the arguments; text.c has the messages. */
 enum cman_log_code {
-	CMAN_LOG_CLUSTER_FOUND,	/* nodeid: a member of that cluster */
-	CMAN_LOG_FORM_WAITING,	/* a: missing or unknown nodes, b: enum cman_form_wait */
-	CMAN_LOG_FORM_PROPOSE,	/* a: founders, b: ballot */
-	CMAN_LOG_FORM_RECOVERED,/* b: ballot of the recovered view */
-	CMAN_LOG_PREPARE,	/* a: generation, b: ballot */
-	CMAN_LOG_RECOVERED,	/* a: slot, b: ballot of the recovered value */
-	CMAN_LOG_PROPOSE_VIEW,	/* a: generation, b: removed nodes */
-	CMAN_LOG_DEAD,		/* nodeid; a: members that cannot reach it */
-	CMAN_LOG_GRACE_PERIOD,	/* a: seconds, b: members that may return */
-	CMAN_LOG_EVICT,		/* nodeid; a: locally unreachable nodes */
-	CMAN_LOG_QUORUM_LOST,	/* a: silent acceptors */
+	CMAN_LOG_CLUSTER_FOUND,		/* nodeid: a member of that cluster */
+	CMAN_LOG_FORM_WAITING,		/* a: missing nodes or unknown node ID, b: reason */
+	CMAN_LOG_FORM_PROPOSE,		/* a: founders, b: ballot */
+	CMAN_LOG_FORM_RECOVERED,	/* b: ballot of the recovered view */
+	CMAN_LOG_PREPARE,		/* a: generation, b: ballot */
+	CMAN_LOG_RECOVERED,		/* a: slot, b: ballot of the recovered value */
+	CMAN_LOG_PROPOSE_VIEW,		/* a: generation, b: removed nodes */
+	CMAN_LOG_DEAD,			/* nodeid; a: members that cannot reach it */
+	CMAN_LOG_GRACE_PERIOD,		/* a: seconds, b: members that may return */
+	CMAN_LOG_EVICT,			/* nodeid; a: locally unreachable nodes */
+	CMAN_LOG_QUORUM_LOST,		/* a: silent acceptors */
 	CMAN_LOG_PREQUORUM_FENCE,	/* nodeid; a: incarnation */
 	CMAN_LOG_SUPERSEDED,		/* nodeid */
 	CMAN_LOG_JOIN_BLOCKED,		/* nodeid */
@@ -237,7 +237,7 @@ enum cman_log_code {
 	CMAN_LOG_STARVED,		/* a: delay in ms */
 	CMAN_LOG_JOIN_NO_REPLY,
 	CMAN_LOG_SELF_EVICT,
-	CMAN_LOG_NODELIST,	/* a: version, b: eligible nodes */
+	CMAN_LOG_NODELIST,		/* a: version, b: eligible nodes */
 	CMAN_LOG_JOIN_NODELIST,		/* nodeid; a: version of its nodelist */
 	CMAN_LOG_FORCE_IGNORED,		/* a: version of the forced nodelist */
 	CMAN_LOG_OUTDATED,

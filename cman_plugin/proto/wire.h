@@ -201,13 +201,13 @@ struct cman_msg {
 size_t cman_msg_encode(const struct cman_msg *msg, u8 *buf, size_t max);
 enum cman_drop cman_msg_decode(struct cman_msg *msg, const u8 *buf, size_t len);
 
+#define CMAN_LINK_LEN			40
+
 /*
  * A removal notice is a complete, unencrypted packet. It has its own magic number, so that a host
  * that has since taken over the address does not mistake it for cluster traffic.
  */
-
-#define CMAN_LINK_LEN			40
-#define CMAN_REMOVAL_NOTICE_LEN	320	/* padded to exceed the HELLO sent in reply */
+#define CMAN_REMOVAL_NOTICE_LEN		320	/* padded to exceed the HELLO sent in reply */
 #define CMAN_REMOVAL_NOTICE_MAGIC	0x656e6f67U	/* "gone" */
 
 /*
@@ -245,10 +245,8 @@ bool cman_removal_notice_decode(struct cman_removal_notice *notice, const u8 *bu
  */
 
 #define CMAN_FRAG_HDR_LEN	3
-#define CMAN_FRAG_LEN		(CMAN_PACKET_MAX - CMAN_OUTER_LEN - \
-				 CMAN_TAG_LEN - CMAN_FRAG_HDR_LEN)
-#define CMAN_FRAGS_MAX		((CMAN_MSG_MAX + CMAN_FRAG_LEN - 1) / \
-				 CMAN_FRAG_LEN)
+#define CMAN_FRAG_LEN		(CMAN_PACKET_MAX - CMAN_OUTER_LEN - CMAN_TAG_LEN - CMAN_FRAG_HDR_LEN)
+#define CMAN_FRAGS_MAX		((CMAN_MSG_MAX + CMAN_FRAG_LEN - 1) / CMAN_FRAG_LEN)
 
 /* A partially received message. */
 struct cman_frag_buf {
