@@ -132,7 +132,8 @@ def test_check_and_fence_trial_name_each_fault(lab):
     second.run('date -s @$(($(date +%s) + 3600))')
     first.run(FILL_LOG_DISK)
     assert_check_reports(
-        first, 'WARN  node 2    fence device: ok, but its state cannot be asked for',
+        first,
+        'WARN  node 2    fence device: ok, but the agent cannot report the power status',
         'WARN  node 2    TCP port 21064 is reachable; the reverse direction was not tested',
         'FAIL  clock     the clock of node 2 is (1 h 0|59) min.* ahead of the local clock',
         'FAIL  disk      /var/log is full')
@@ -148,7 +149,7 @@ def test_check_and_fence_trial_name_each_fault(lab):
     wait_output(first, 'check lab', 'vcsctl confirm lab 3')
     first.put(FENCE_CONF, fence_conf(1, 3, 9), 0o600)
     assert_check_reports(
-        first, 'FAIL  node 2    fence device: WRONG: it says OFF, and the node is heard')
+        first, 'FAIL  node 2    fence device: WRONG: reports OFF, but the node is reachable')
     configuration.install(first, files)
     lab.power.set_mode('normal')
 

@@ -107,7 +107,7 @@ def test_device_that_goes_off_later_is_no_proof_until_its_node_rejoins(lab):
     lab.boot(SPARE)
     cluster.rejoin(3)
     for nodeid in 1, 2:
-        lab.wait_for('node 3: .* is used again', nodeid, 'fenced', since)
+        lab.wait_for('node 3: .* is trusted again', nodeid, 'fenced', since)
     lab.hosts[1].run('vcs-fenced -t')
 
 

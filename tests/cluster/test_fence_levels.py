@@ -58,5 +58,5 @@ def test_second_level_may_take_longer_than_fence_timeout(lab):
     # The device test notices that the plug of a running node is reported off.
     first.put('/run/fence.conf', '[node 2]\nagent = /usr/sbin/fence_lab\nplug = 3\n', 0o600)
     status, output = first.try_run('exec vcs-fenced -t -c /run/fence.conf')
-    assert status == 1 and 'and the node is heard' in output
+    assert status == 1 and 'but the node is reachable' in output
     cluster.finish()

@@ -96,7 +96,7 @@ def run_fence_trials(lab, cluster, filesystem):
     host.put('/usr/bin/ssh', SSH, 0o755)
     lab.run_on_all(LINK_BY_UUID, cluster.nodeids)
     trial_fails('root needs passwordless ssh')
-    trial_fails('node 1 has the same device', key='a1')
+    trial_fails('node 1 has the same fence device', key='a1')
     for node in cluster:
         node.host.allow('reservation conflict|critical nexus error|I/O error')
         node.host.start('exec nc -ll -p 22 -e sh')

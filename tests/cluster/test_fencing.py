@@ -169,7 +169,7 @@ def test_fence_daemon_uses_its_current_configuration(lab):
     since = lab.cursor()
     lab.hosts[3].kill()
     assert cluster.wait_recovered(3, since) == 1
-    lab.wait_for('agnet.*fences nobody', 1, 'fenced', since)
+    lab.wait_for('agnet.*this node cannot fence', 1, 'fenced', since)
     cluster[2].wait_kernel('the other agent runs', since)
     cluster.wait_commits(1, 2)
     cluster.finish()

@@ -45,7 +45,7 @@ def guest_restarts_on_its_preferred_host(lab, hosts):
     hosts.wait_count('web', [3], count=4)
     lab.hosts[3].kill()
     hosts.wait_count('web', [2])
-    assert hosts.wait_state('web', 'running')['placement_reason'] == 'node 3 has failed; preferred'
+    assert hosts.wait_state('web', 'running')['placement_reason'] == 'node 3 failed; preferred'
     hosts.join(3)
     lab.poll(lambda: 'web' not in hosts.run(3, 'virsh list --all'), 60, 'node 3 to undefine web')
     hosts.remove('web')
@@ -104,7 +104,7 @@ def unfinished_block_job_blocks_the_restart(lab, hosts):
     hosts.run(3, f'virsh blockcopy copied hda {SHARED}/second --transient-job --wait')
     hosts.wait_output(1, f'cat {SHARED}/vcs-guests/copied.xml', f'{SHARED}/second')
     lab.hosts[3].kill()
-    hosts.wait_state('copied', 'waiting', f'a block job may have switched it to {SHARED}/second')
+    hosts.wait_state('copied', 'waiting', f'a block job may have switched the guest to {SHARED}/second')
     hosts.run(1, 'vcsctl guest remove copied')
     hosts.join(3)
 
@@ -128,7 +128,7 @@ def virsh_commands_are_followed(lab, hosts):
     assert hosts.wait_state('db', 'stopped')['target_state'] == 'stopped'
     hosts.wait_output(2, f'cat {SHARED}/vcs-guests/db.xml', 'wanted=stopped')
     hosts.must_fail(1, 'virsh migrate --offline --persistent --undefinesource db '
-                       'qemu+tcp://10.77.0.2/system', 'only while it runs')
+                       'qemu+tcp://10.77.0.2/system', 'only while it is running')
     hosts.run(1, 'virsh start db')
     hosts.wait_state('db', 'running')
     hosts.must_fail(2, 'virsh create /host/db.xml', 'db belongs to node 1: start it there')
@@ -148,8 +148,8 @@ def crashed_guest_is_restarted_three_times(_, hosts):
         hosts.wait_count('frail', run=run)
         hosts.wait_state('frail', 'running')
     crash(hosts, 2, 'frail')
-    hosts.wait_state('frail', 'crashed', 'has crashed 4 times')
-    assert 'FAIL  guests    frail: has crashed 4 times' in check_output(hosts, 1)
+    hosts.wait_state('frail', 'crashed', 'crashed 4 times')
+    assert 'FAIL  guests    frail: crashed 4 times' in check_output(hosts, 1)
     hosts.run(2, 'virsh start frail')
     hosts.wait_state('frail', 'running')
     hosts.remove('frail')
@@ -158,24 +158,24 @@ def crashed_guest_is_restarted_three_times(_, hosts):
 def unsafe_definitions_are_refused(lab, hosts):
     hosts.define(1, 'local', directory='/run')
     hosts.must_fail(1, 'vcsctl guest add local', '/run/local.img is not on a GFS2')
-    hosts.must_fail(2, 'vcsctl guest add local', 'libvirt of this host has no such guest')
+    hosts.must_fail(2, 'vcsctl guest add local', 'no such domain on this host')
     hosts.must_fail(2, 'vcsctl guest remove local', 'no such guest is listed')
     hosts.must_fail(2, 'vcsctl guest add ../x', 'no slash')
     hosts.run(1, 'virsh start local; virsh destroy local; virsh undefine local')
     hosts.define(1, 'direct')
     hosts.run(1, '''sed "s/<driver /&cache='none' /" /etc/libvirt/qemu/direct.xml >/run/xml &&
                     virsh define /run/xml''')
-    hosts.must_fail(1, 'vcsctl guest add direct', 'its disk hda bypasses the page cache')
+    hosts.must_fail(1, 'vcsctl guest add direct', 'disk hda bypasses the page cache')
     hosts.run(1, 'virsh start direct && virsh define /host/direct.xml')
-    hosts.must_fail(1, 'vcsctl guest add direct', 'its disk hda bypasses the page cache')
+    hosts.must_fail(1, 'vcsctl guest add direct', 'disk hda bypasses the page cache')
     hosts.run(1, 'virsh destroy direct')
     hosts.add(1, 'twice')
-    hosts.must_fail(1, 'vcsctl guest set twice --prefer 9', 'takes a node whose vcs-guestd runs')
+    hosts.must_fail(1, 'vcsctl guest set twice --prefer 9', 'requires a node that runs vcs-guestd')
     hosts.run(1, f'echo broken >{SHARED}/vcs-guests/direct.xml')
-    hosts.must_fail(1, 'virsh start direct', 'not in its table')
-    hosts.wait_output(2, 'vcsctl guest', 'direct.xml: its first line is broken')
+    hosts.must_fail(1, 'virsh start direct', 'not in the guest list')
+    hosts.wait_output(2, 'vcsctl guest', 'direct.xml: invalid header line')
     hosts.run(1, f'rm {SHARED}/vcs-guests/direct.xml; virsh undefine direct')
-    hosts.must_fail(1, 'vcsctl guest add twice', 'listed already')
+    hosts.must_fail(1, 'vcsctl guest add twice', 'already listed')
     hosts.run(1, 'truncate -s 1M /run/more; virsh attach-disk --config twice /run/more hdb')
     hosts.wait_state('twice', 'running', '/run/more is not on a GFS2')
     hosts.migrate('twice', 1, 2)
@@ -241,11 +241,11 @@ def drain_without_migration_needs_force(_, hosts):
     hosts.wait_state('fixed', 'running')
     hosts.add(1, 'large', mib=2000)
     hosts.must_fail(1, 'vcsctl drain', r'fixed: cannot migrate to node [23]: .*qemu.tls.*\n'
-                                       r'large: no other host has room')
+                                       r'large: no other host has enough free memory')
     hosts.run(1, 'vcsctl drain --force')
     assert hosts.wait_count('fixed', [2, 3]).run == 2
     hosts.reboot(1)
-    hosts.wait_state('large', 'waiting', 'waits for a host with 2000 MiB')
+    hosts.wait_state('large', 'waiting', 'waiting for a host with 2000 MiB')
     hosts.remove('fixed', 'large')
 
 

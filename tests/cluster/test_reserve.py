@@ -72,7 +72,7 @@ def test_node_with_an_incomplete_disk_list_neither_mounts_nor_fences(lab):
     cluster.start_dlmd()
     cluster.mount(2, 3)
     lab.hosts[1].run('! mount -t gfs2 /dev/mapper/disk2 /mnt')
-    lab.wait_for(f'write "disk = {wwid(2)}"', 1, 'dlmd')
+    lab.wait_for(f'add "disk = {wwid(2)}"', 1, 'dlmd')
     # Node 1 cannot cut node 3 off from both disks, and leaves the keys to node 2.
     start = cluster.isolate(3)
     cluster.wait_decided(1, 'fence-result 3 node 1 .*uses 2 disks', start)

@@ -94,7 +94,7 @@ def test_disks_are_not_reserved_against_a_member_without_a_key(lab):
     cluster.down(1, 2)
     lab.hosts[1].run('sed -i /^disk/d /etc/vcs/lab.conf; vcsctl up lab')
     lab.hosts[1].run('! mount -t gfs2 /dev/mapper/disk1 /mnt')
-    lab.wait_for(f'write "disk = {wwid(1)}"', 1, 'dlmd')
+    lab.wait_for(f'add "disk = {wwid(1)}"', 1, 'dlmd')
     cluster.down(3)
     cluster.up(2)
     cluster.wait_arming([2], '^pending.*node 1 has no key')

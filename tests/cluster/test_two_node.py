@@ -88,7 +88,7 @@ def test_agent_exit_status_2_is_not_a_fence(lab):
     since = lab.cursor()
     lab.network.partition([1], [2])
     for nodeid in 1, 2:
-        lab.wait_for('try 1: off exit 2: cannot find my module', nodeid, 'fenced', since)
+        lab.wait_for('attempt 1: off exit 2: cannot find my module', nodeid, 'fenced', since)
     assert not lab.events.find('replays the journal', source='kernel', since=since)
     lab.network.heal()
     cluster.wait_commits()
@@ -108,7 +108,7 @@ def test_fence_cancelled_between_two_power_supplies_is_reported(lab):
     lab.network.partition([1], [2])
     cluster[1].wait_kernel('right: off', since, 30)
     lab.network.heal()
-    lab.wait_for('cancelled halfway', 1, 'fenced', since)
+    lab.wait_for('cancelled while in progress', 1, 'fenced', since)
     cluster.wait_commits()
     cluster.finish()
 

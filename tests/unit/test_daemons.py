@@ -39,7 +39,7 @@ def datagram_socket(address):
 @pytest.mark.parametrize('command, status, message', [
     ('vcs-fenced -h', 0, 'usage: vcs-fenced'),
     ('vcs-fenced --frob', 2, 'usage: vcs-fenced'),
-    ('vcs-fenced x', 2, 'one argument too many'),
+    ('vcs-fenced x', 2, 'unexpected argument'),
     ('vcs-dlmd -h', 0, 'usage: vcs-dlmd'),
     ('vcs-dlmd --frob', 2, 'usage: vcs-dlmd'),
     ('vcs-dlmd', 2, 'say which cluster'),
@@ -48,7 +48,7 @@ def datagram_socket(address):
     ('vcs-dlmd --try 0 alpha </dev/null', 1, ''),
     ('vcs-dlmd -f --state 0 alpha </dev/null', 1, 'state of the program before is broken'),
     ('vcs-guestd -h', 0, 'usage: vcs-guestd'),
-    ('vcs-guestd', 2, 'say which cluster'),
+    ('vcs-guestd', 2, 'expected one cluster name'),
     ('vcs-guestd --hook not-listed prepare', 0, ''),
     ('vcs-guestd --hook vcs-guestd-probe prepare', 1, 'this is only a test'),
     ('vcs-corosyncd -h', 0, 'usage: vcs-corosyncd'),
@@ -76,7 +76,7 @@ def test_fenced_notifies_systemd(tools, write, tmp_path):
         assert process.wait(30) == 0
         # Without CAP_SYS_RESOURCE the flag cannot be set, and the daemon warns.
         flags = int(stat.rpartition(')')[2].split()[6])
-        assert flags & PF_MEMALLOC_NOIO or 'memory may wait for I/O' in process.stderr.read()
+        assert flags & PF_MEMALLOC_NOIO or 'cannot set PR_SET_IO_FLUSHER' in process.stderr.read()
 
 
 def test_fenced_reloads_on_sighup(tools, write):
@@ -90,14 +90,14 @@ def test_fenced_reloads_on_sighup(tools, write):
             return any(message in line for line in lines)
 
         assert any('modprobe vcs' in line for line in lines)
-        assert reload_logs(f'{conf}: read again')
+        assert reload_logs(f'{conf}: reloaded')
         conf.write_text(FENCE_CONF + '# comment\ntimeout=never\n')
         assert reload_logs(
-            f'{conf}:4: timeout: write a number from 1 to 3600; this node fences nobody')
+            f'{conf}:4: timeout: expected a number from 1 to 3600; this node cannot fence')
         conf.unlink()
-        assert reload_logs('No such file or directory; this node fences nobody')
+        assert reload_logs('No such file or directory; this node cannot fence')
         write('fence.conf', FENCE_CONF).chmod(0o644)
-        assert reload_logs('others may read it')
+        assert reload_logs('readable by other users')
         process.terminate()
         assert process.wait(30) == 0
 

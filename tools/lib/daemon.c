@@ -51,15 +51,16 @@ void daemon_protect(void)
 	int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 
 	if (fd < 0 || write(fd, "-1000", 5) != 5)
-		log_text(LOG_WARNING, "the OOM killer may kill this daemon: %m");
+		log_text(LOG_WARNING, "cannot exempt the daemon from the OOM killer: %m");
 	if (fd >= 0)
 		close(fd);
 	if (mlockall(MCL_CURRENT | MCL_FUTURE))
-		log_text(LOG_WARNING, "memory is not locked: %m");
+		log_text(LOG_WARNING, "cannot lock memory: %m");
 	if (prctl(PR_SET_IO_FLUSHER, 1, 0, 0, 0))
-		log_text(LOG_WARNING, "memory may wait for I/O of the cluster: %m");
+		log_text(LOG_WARNING,
+			 "cannot set PR_SET_IO_FLUSHER; memory allocations may block on cluster I/O: %m");
 	if (!raise_priority())
-		log_text(LOG_WARNING, "a busy machine may keep this daemon waiting: %m");
+		log_text(LOG_WARNING, "cannot raise the scheduling priority: %m");
 }
 
 int daemon_open_signalfd(bool hangup)

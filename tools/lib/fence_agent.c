@@ -112,7 +112,7 @@ static void agent_exec(const struct agent *agent, int in, int out, pid_t daemon)
 		dprintf(2, "cannot run %s: %s\n", device->agent,
 			strerror(errno));
 	} else if (!device_files_are_root_only(device, reason, sizeof(reason))) {
-		dprintf(2, "refused: %s\n", reason);
+		dprintf(2, "refusing to run: %s\n", reason);
 	} else {
 		/*
 		 * Recovery waits for the fence, so give the agent a high priority. Do not do so
@@ -193,7 +193,8 @@ static void agent_exited(struct watch *watch)
 /* If the agent exits later, agent_exited() frees it. */
 static void agent_abandon(struct agent *agent)
 {
-	log_text(LOG_ERR, "the agent %d was killed and does not end; it is no longer waited for",
+	log_text(LOG_ERR,
+		 "fence agent (PID %d) did not exit after SIGKILL; no longer waiting for it",
 		 (int)agent->pid);
 	agent->done = NULL;
 	nr_abandoned++;
@@ -289,7 +290,7 @@ const char *agent_describe_result(const struct agent_result *result, char *buf,
 		snprintf(buf, len, "signal %d%s%s", result->code, colon, summary);
 		break;
 	case AGENT_TIMEOUT:
-		snprintf(buf, len, "killed after its time limit%s%s", colon,
+		snprintf(buf, len, "timed out%s%s", colon,
 			 summary);
 		break;
 	case AGENT_NO_START:

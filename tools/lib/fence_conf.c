@@ -358,7 +358,7 @@ static bool prepare_sbd(struct device *device, struct build_error *error)
 
 	if (strcmp(device->action, "reboot"))
 		return build_fail(error, device->line,
-				  "fence_sbd needs action = reboot: it takes an \"off\" for done that the node has not read");
+				  "fence_sbd requires action = reboot: it reports success for \"off\" even if the node has not read the message");
 	snprintf(seconds, sizeof(seconds), "%d", device->timeout);
 	if (!has_option(device, "power_timeout") &&
 	    device->nr_options < CONFIG_OPTIONS_MAX)
@@ -384,13 +384,13 @@ static bool device_finalize(struct device *device, const struct section *section
 				  device->name);
 	if (device->storage == CONFIG_UNSET && is_storage_agent(device))
 		return build_fail(error, device->line,
-				  "%s leaves the node running: write type = storage",
+				  "%s does not power off the node: set type = storage",
 				  agent_name(device));
 	inherit_policy(device, &builtin);
 	/* Node ID 0 is used only to validate [default]. */
 	if (nodeid && lacks_plug(device, section, config))
 		return build_fail(error, device->line,
-				  "node %u has no %s%splug, and others have one: without it another machine may be switched off",
+				  "node %u has no %s%splug, but other nodes do: set it, or the wrong machine may be powered off",
 				  nodeid, device->name ?: "", device->name ? "." : "");
 	snprintf(plug, sizeof(plug), "%u", nodeid);
 	inherit_string(&device->plug, plug);
@@ -410,13 +410,13 @@ static bool add_named_device(struct target *target, unsigned int level,
 
 	if (!common_settings)
 		return build_fail(error, line,
-				  "level: a name in it has no section [device NAME]");
+				  "level: a listed device has no [device NAME] section");
 	device = add_device(target, level, line);
 	device->name = xstrdup(name);
 	if ((node_settings && !inherit_all(device, node_settings)) ||
 	    !inherit_all(device, common_settings))
 		return build_fail(error, line,
-				  "device %.31s has more than %d options, with those of its section",
+				  "device %.31s has more than %d options, including those in its [device] section",
 				  name, CONFIG_OPTIONS_MAX);
 	return device_finalize(device, section, config, target->nodeid, error);
 }
@@ -430,7 +430,7 @@ static bool add_unnamed_device(struct target *target, const struct section *sect
 	if (!inherit_all(device, &section->own) ||
 	    !inherit_all(device, &config->defaults.own))
 		return build_fail(error, section->line,
-				  "more than %d options, with those of [default]",
+				  "more than %d options, including those in [default]",
 				  CONFIG_OPTIONS_MAX);
 	return device_finalize(device, section, config, target->nodeid, error);
 }
@@ -442,10 +442,10 @@ static bool check_no_unnamed_device(const struct section *section, struct build_
 
 	if (own->agent)
 		return build_fail(error, own->line,
-				  "agent and level in one section: give each device a section [device NAME]");
+				  "agent and level cannot be combined: give each device a [device NAME] section");
 	if (own->plug || own->nr_options)
 		return build_fail(error, own->line,
-				  "of which device? With levels write NAME.option.ip, NAME.plug");
+				  "ambiguous setting: with levels, prefix the device name, as in NAME.option.ip or NAME.plug");
 	return true;
 }
 
@@ -508,7 +508,7 @@ static bool target_validate(const struct target *target, const struct section *s
 		device = &section->devices[i];
 		if (!target_uses_device(target, device->name))
 			return build_fail(error, device->line,
-					  "device %.31s is in no level of this node",
+					  "device %.31s is not used in any level of this node",
 					  device->name);
 	}
 
@@ -516,11 +516,11 @@ static bool target_validate(const struct target *target, const struct section *s
 		device = &target->devices[i];
 		if (device->verify && device_is_reboot_only(device))
 			return build_fail(error, device->line,
-					  "verify=1 asks whether the node is off, and fence_sbd restarts it");
+					  "verify=1 cannot be used with fence_sbd, which reboots the node");
 	}
 	if (target_attempt_ms(target) > VCS_FENCE_TIMEOUT_MAX_MS)
 		return build_fail(error, target->devices->line,
-				  "the time limits of all devices together are longer than an hour");
+				  "the device timeouts add up to more than one hour");
 	return true;
 }
 
@@ -621,11 +621,11 @@ struct walk {
 static const char *permission_problem(const struct stat *st)
 {
 	if (st->st_uid && st->st_uid != geteuid())
-		return "belongs to somebody else; chown it to root";
+		return "not owned by root; chown it to root";
 	if (S_ISLNK(st->st_mode) || !(st->st_mode & 022) ||
 	    (S_ISDIR(st->st_mode) && (st->st_mode & S_ISVTX)))
 		return NULL;
-	return "others may write it; chmod go-w it";
+	return "writable by other users; chmod go-w it";
 }
 
 /* Prepends the target of a symlink to the remaining path. */

@@ -78,9 +78,9 @@ struct target {
 	struct device *devices;	/* sorted by level */
 };
 
-#define CONFIG_MSG_READABLE	"others may read it, and the passwords in it; chmod 600 it"
-#define CONFIG_MSG_DUPLICATE	"node %u has the same device: give each its own address or plug"
-#define CONFIG_MSG_CYCLE	"method=cycle is ignored: with it an agent does not see whether the node went off"
+#define CONFIG_MSG_READABLE	"readable by other users, which exposes its passwords; chmod 600 it"
+#define CONFIG_MSG_DUPLICATE	"node %u has the same fence device: give each node its own address or plug"
+#define CONFIG_MSG_CYCLE	"ignoring method=cycle: it prevents the agent from confirming that the node was powered off"
 
 /* Returns @path as an absolute path, which the caller frees. */
 char *config_path(const char *path);

@@ -90,10 +90,10 @@ static int set_agent(struct parser *p, struct device *device,
 {
 	if (*value != '/' || strpbrk(value, " \t"))
 		return parse_error(p,
-				   "agent: write its absolute path alone, as /usr/sbin/fence_ipmilan is; for its options there is option.NAME");
+				   "agent: expected an absolute path without arguments, such as /usr/sbin/fence_ipmilan; pass options with option.NAME");
 	if (device->agent && !device->name)
 		return parse_error(p,
-				   "a second agent: give each device a section [device NAME], and list them here: level = NAME NAME");
+				   "more than one agent: give each device a [device NAME] section, and list them here as level = NAME NAME");
 	return set_string(p, &device->agent, "agent", value);
 }
 
@@ -101,7 +101,7 @@ static int set_action(struct parser *p, struct device *device,
 		      const char *value)
 {
 	if (strcmp(value, "off") && strcmp(value, "reboot"))
-		return parse_error(p, "action: write off or reboot");
+		return parse_error(p, "action: expected off or reboot");
 	return set_string(p, &device->action, "action", value);
 }
 
@@ -110,7 +110,7 @@ static int set_type(struct parser *p, struct device *device, const char *value)
 	if (device->storage != CONFIG_UNSET)
 		return ini_file_duplicate_key(&p->file, "type");
 	if (strcmp(value, "power") && strcmp(value, "storage"))
-		return parse_error(p, "type: write power or storage");
+		return parse_error(p, "type: expected power or storage");
 	device->storage = !strcmp(value, "storage");
 	return 0;
 }
@@ -130,7 +130,7 @@ static int set_option(struct parser *p, struct device *device, const char *key,
 		;
 	if (!*name || *c)
 		return parse_error(p,
-				   "\"%s\" is no name of an option: it may have letters, digits, _ and -",
+				   "invalid option name \"%s\": use letters, digits, _ and -",
 				   ini_file_safe_name(key));
 	for (i = 0; i < sizeof(reserved) / sizeof(*reserved); i++)
 		if (!strcmp(name, reserved[i]))
@@ -165,7 +165,7 @@ static int unknown_key(struct parser *p, const char *key)
 			"level, retries, retry_delay, ";
 	else if (!p->device)
 		keys = "clusters and parallel";
-	return parse_error(p, "\"%s\" is no word of [%s]: there are %s%s",
+	return parse_error(p, "unknown key \"%s\" in [%s]: valid keys are %s%s",
 			   ini_file_safe_name(key), p->file.section, section_keys, keys);
 }
 
@@ -209,7 +209,7 @@ static int parse_device_override(struct parser *p, const char *key, const char *
 					    key, len);
 
 	if (!section->nodeid)
-		return parse_error(p, "\"%s\": what holds for all nodes belongs in [device NAME]",
+		return parse_error(p, "\"%s\": settings for all nodes belong in [device NAME]",
 				   ini_file_safe_name(key));
 	if (!device) {
 		section->devices = array_append(section->devices, &section->nr_devices,
@@ -254,7 +254,7 @@ static int parse_section_key(struct parser *p, const char *key, const char *valu
 
 static int cluster_name_too_long(struct parser *p)
 {
-	return parse_error(p, "the name of a cluster has at most %d characters",
+	return parse_error(p, "cluster name is longer than %d characters",
 			   VCS_NAME_MAX);
 }
 
@@ -302,14 +302,14 @@ static int enter_node(struct parser *p, const char *text)
 	if (slash == text ||
 	    !text_number(slash ? slash + 1 : text, 1, UINT32_MAX, &nodeid))
 		return parse_error(p,
-				   "write a number from 1, as in [node 1] or [node CLUSTER/1]");
+				   "expected a node ID of 1 or more, as in [node 1] or [node CLUSTER/1]");
 	if (slash > text + VCS_NAME_MAX)
 		return cluster_name_too_long(p);
 	if (slash)
 		cluster = check_alloc(strndup(text, slash - text));
 	if (config_section(config, cluster, nodeid)) {
 		free(cluster);
-		return parse_error(p, "[node %.40s] is there twice: make it one section",
+		return parse_error(p, "duplicate section [node %.40s]: merge the two sections",
 				   text);
 	}
 	config->nodes = array_append(config->nodes, &config->nr_nodes,
@@ -332,9 +332,9 @@ static int enter_device(struct parser *p, const char *name)
 	if (!len || name[len] || len > 31 || !strcmp(name, "option") ||
 	    !strcmp(name, "secret"))
 		return parse_error(p,
-				   "the name of a device may have up to 31 letters, digits, _ and -, and is neither option nor secret");
+				   "invalid device name: use up to 31 letters, digits, _ and -; option and secret are reserved");
 	if (find_device(config->devices, config->nr_devices, name, len))
-		return parse_error(p, "[device %s] is there twice: give one another name",
+		return parse_error(p, "duplicate section [device %s]: rename one of them",
 				   name);
 	config->devices = array_append(config->devices, &config->nr_devices,
 				       sizeof(*config->devices));
@@ -394,7 +394,7 @@ static int check_section(struct parser *p, const struct section *section)
 	if (!section->nodeid)
 		return 0;
 	p->file.line = section->line;
-	return parse_error(p, "[node %u] has no agent, and [default] has none",
+	return parse_error(p, "no agent is set in [node %u] or in [default]",
 			   section->nodeid);
 }
 
@@ -414,7 +414,7 @@ static int check_config(struct parser *p)
 	    !config->defaults.nr_levels) {
 		p->file.line = 0;
 		return parse_error(p,
-				   "no agent is configured for any node: name one in [default] or in [node N]");
+				   "no agent is configured for any node: set one in [default] or in [node N]");
 	}
 	return 0;
 }

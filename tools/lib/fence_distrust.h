@@ -6,7 +6,7 @@
 #include "fence_conf.h"
 
 #define DISTRUST_REASON	"reported \"off\" while the node was running"
-#define DISTRUST_REMEDY	"correct fence.conf, or the cabling and then restart the node"
+#define DISTRUST_REMEDY	"correct fence.conf, or fix the cabling and reboot the node"
 
 #define DISTRUST_INCARNATION_SIZE	32
 

@@ -89,8 +89,8 @@ static const char *query_find_misconfig(const struct query *q)
 		return distrust_lookup(q->target->cluster, q->target->nodeid, q->device) ?
 		       "WRONG: not used, because it " DISTRUST_REASON "; " DISTRUST_REMEDY : NULL;
 	if (q->device->storage)
-		return "WRONG: it says OFF, and the node is heard: its key is not there";
-	return "WRONG: it says OFF, and the node is heard: this is another machine";
+		return "WRONG: reports OFF, but the node is reachable: its reservation key is not registered";
+	return "WRONG: reports OFF, but the node is reachable: the device controls a different machine";
 }
 
 static void query_report(struct query_batch *batch, const struct query *q)
@@ -167,7 +167,7 @@ static void second_run_done(void *arg, const struct agent_result *result)
 		ok_text = exited_with(result, 2) ? NULL : STATUS_OFF;
 	else if (exited_with(result, 0))
 		ok_text = q->device->verify ? "ok, the node is on" :
-					      "ok, but its state cannot be asked for";
+					      "ok, but the agent cannot report the power status";
 	if (q->is_off && ok_text && node_is_reachable(q->target))
 		loop_timer(q->batch->loop, &q->recheck_timer, POWER_LOSS_DETECT_MS,
 			   query_recheck_expired);

@@ -43,13 +43,13 @@ static const char *read_super(struct layout *layout, uint64_t *master)
 	uint32_t size;
 
 	if (!read_disk(layout, at, data, sizeof(data)))
-		return "the superblock cannot be read";
+		return "cannot read the superblock";
 	size = be32toh(sb->sb_bsize);
 	if (!layout_block_has_type(data, GFS2_METATYPE_SB) ||
 	    be32toh(sb->sb_multihost_format) != GFS2_FORMAT_MULTI ||
 	    size < GFS2_BASIC_BLOCK || size > LAYOUT_BLOCK_MAX ||
 	    size & (size - 1))
-		return "the superblock is not one of GFS2";
+		return "not a GFS2 superblock";
 	layout->block_size = size;
 	layout->blocks = layout->disk->size / size;
 	*master = be64toh(sb->sb_master_dir.no_addr);
@@ -69,21 +69,21 @@ static const char *read_directory(struct layout *layout, uint64_t at,
 
 	if (!read_block(layout, at, data, GFS2_METATYPE_DI) ||
 	    !S_ISDIR(be32toh(inode->di_mode)))
-		return "the list of journals cannot be read";
+		return "cannot read the journal index";
 	if (inode->di_height || be32toh(inode->di_flags) & GFS2_DIF_EXHASH)
-		return "there are too many journals";
+		return "too many journals";
 	for (offset = sizeof(*inode); offset < layout->block_size; offset += len) {
 		entry = (const void *)(data + offset);
 		if (offset + sizeof(*entry) > layout->block_size)
-			return "the list of journals is damaged";
+			return "the journal index is corrupt";
 		len = be16toh(entry->de_rec_len);
 		name_len = be16toh(entry->de_name_len);
 		if (len < GFS2_DIRENT_SIZE(name_len) || len % 8 ||
 		    offset + len > layout->block_size)
-			return "the list of journals is damaged";
+			return "the journal index is corrupt";
 		if (entry->de_inum.no_addr &&
 		    !fn(entry, (const char *)(entry + 1), name_len, arg))
-			return "the list of journals is damaged";
+			return "the journal index is corrupt";
 	}
 	return NULL;
 }
@@ -135,7 +135,7 @@ const char *layout_read(struct layout *layout, struct disk *disk)
 	for (i = 0; i < layout->nr_journals; i++)
 		if (!layout->journals[i])
 			return "a journal is missing";
-	return layout->nr_journals ? NULL : "there is no journal";
+	return layout->nr_journals ? NULL : "the filesystem has no journals";
 }
 
 const char *layout_open_journal(struct layout_journal *journal, struct layout *layout,
@@ -149,14 +149,14 @@ const char *layout_open_journal(struct layout_journal *journal, struct layout *l
 	journal->inode = layout->journals[number];
 	if (!read_block(layout, journal->inode, journal->levels[0],
 			GFS2_METATYPE_DI))
-		return "its inode cannot be read";
+		return "cannot read the journal inode";
 	size = be64toh(inode->di_size);
 	journal->blocks = size / layout->block_size;
 	journal->height = be16toh(inode->di_height);
 	if (!S_ISREG(be32toh(inode->di_mode)) || size < JOURNAL_MIN ||
 	    size > JOURNAL_MAX || size % layout->block_size ||
 	    !journal->height || journal->height > LAYOUT_HEIGHT_MAX)
-		return "its inode is not that of a journal";
+		return "invalid journal inode";
 	return NULL;
 }
 

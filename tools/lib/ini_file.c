@@ -35,13 +35,13 @@ const char *ini_file_safe_name(const char *text)
 
 int ini_file_unknown_section(struct ini_file *ini, const char *title)
 {
-	return ini_file_fail(ini, "[%s] is no section: there are %s",
+	return ini_file_fail(ini, "unknown section [%s]: valid sections are %s",
 			     ini_file_safe_name(title), ini->sections);
 }
 
 int ini_file_duplicate_key(struct ini_file *ini, const char *key)
 {
-	return ini_file_fail(ini, "\"%.60s\" is there twice in [%s]: leave one out",
+	return ini_file_fail(ini, "duplicate key \"%.60s\" in [%s]: remove one",
 			     key, ini->section);
 }
 
@@ -50,7 +50,7 @@ int ini_file_number(struct ini_file *ini, const char *key, const char *value,
 {
 	if (text_number(value, min, max, number))
 		return 0;
-	return ini_file_fail(ini, "%s: write a number from %u to %u", key, min,
+	return ini_file_fail(ini, "%s: expected a number from %u to %u", key, min,
 			     max);
 }
 
@@ -65,11 +65,11 @@ static int handle_key(void *arg, const char *section, const char *key,
 	if (ini->failed)
 		return 0;
 	if (!*ini->section)
-		ini_file_fail(ini, "\"%s\" stands in no section: there are %s",
+		ini_file_fail(ini, "\"%s\" is outside any section: valid sections are %s",
 			      ini_file_safe_name(key), ini->sections);
 	for (c = value; *c; c++)
 		if (iscntrl((unsigned char)*c))
-			ini_file_fail(ini, "\"%s\": a control character in its value",
+			ini_file_fail(ini, "\"%s\": the value contains a control character",
 				      ini_file_safe_name(key));
 	return !ini->failed && !ini->on_key(ini, key, value);
 }
@@ -80,7 +80,7 @@ static void handle_section_header(struct ini_file *ini, const char *line)
 	char title[sizeof(ini->section)];
 
 	if (line[1 + len] != ']') {
-		ini_file_fail(ini, "a section ends with ]");
+		ini_file_fail(ini, "missing ] after the section name");
 		return;
 	}
 	snprintf(title, sizeof(title), "%.*s", (int)len, line + 1);
@@ -107,7 +107,7 @@ static char *read_line(char *line, int size, void *arg)
 	/* inih would treat this as a continuation of the previous value. */
 	else if ((line[0] == ' ' || line[0] == '\t') &&
 		 line[strspn(line, " \t\r\n")])
-		ini_file_fail(ini, "a line may not begin with a blank");
+		ini_file_fail(ini, "a line must not begin with whitespace");
 	else if (line[0] == '[')
 		handle_section_header(ini, line);
 	return ini->failed ? NULL : line;
@@ -123,9 +123,9 @@ int ini_file_read(struct ini_file *ini)
 	bad = ini_parse_stream(read_line, ini, handle_key, ini);
 	if (bad > 0 && !ini->failed) {
 		ini->line = bad;
-		ini_file_fail(ini, "neither [section] nor key = value");
+		ini_file_fail(ini, "expected [section] or key = value");
 	} else if (bad < 0) {
-		ini_file_fail(ini, "cannot be read");
+		ini_file_fail(ini, "read error");
 	}
 	return ini->failed ? -1 : 0;
 }

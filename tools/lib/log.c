@@ -75,7 +75,7 @@ void log_text(int priority, const char *fmt, ...)
 	if (out.lost) {
 		char lost[64];
 
-		snprintf(lost, sizeof(lost), "%u lines were lost", out.lost);
+		snprintf(lost, sizeof(lost), "%u log messages were dropped", out.lost);
 		if (send_line(LOG_WARNING, lost))
 			out.lost = 0;
 	}

@@ -70,7 +70,7 @@ static bool disk_is_listed(const struct walk *walk, const char *sysfs_dir)
 	if (!file_read_line(wwid, sizeof(wwid), "%s/%s", sysfs_dir,
 			    is_nvme ? "wwid" : "device/wwid")) {
 		snprintf(walk->reason, DISK_REASON_MAX,
-			 "%.40s is no SCSI or NVMe disk with a wwid, and reservations cannot guard it",
+			 "%.40s is not a SCSI or NVMe disk with a WWID, so reservations cannot protect it",
 			 device);
 		return false;
 	}
@@ -78,7 +78,7 @@ static bool disk_is_listed(const struct walk *walk, const char *sysfs_dir)
 	if (strstr(walk->list, name))
 		return true;
 	snprintf(walk->reason, DISK_REASON_MAX,
-		 "%.40s is not among the disks of the cluster: write \"disk = %.*s\" into /etc/vcs/%.32s.conf, see reserve.rst",
+		 "%.40s is not listed as a cluster disk: add \"disk = %.*s\" to /etc/vcs/%.32s.conf; see reserve.rst",
 		 device, len - 2, name + 1, walk->cluster);
 	return false;
 }
@@ -91,7 +91,7 @@ static bool lower_disks_are_listed(const struct walk *walk, const char *path)
 	size_t i;
 	int ret;
 
-	snprintf(walk->reason, DISK_REASON_MAX, "%.200s cannot be read", path);
+	snprintf(walk->reason, DISK_REASON_MAX, "cannot read %.200s", path);
 	if (!realpath(path, sysfs_dir))
 		return !walk->list[1];
 	if (file_read_line(number, sizeof(number), "%s/partition", sysfs_dir))

@@ -17,7 +17,7 @@ static void warn_section(const struct fenced *f, const struct section *section, 
 	size_t i;
 
 	if (target && target->duplicate_nodeid)
-		log_text(LOG_ERR, "node %u will not be fenced: " CONFIG_MSG_DUPLICATE,
+		log_text(LOG_ERR, "node %u cannot be fenced: " CONFIG_MSG_DUPLICATE,
 			 target->nodeid, target->duplicate_nodeid);
 	for (i = 0; target && i < target->nr_devices; i++) {
 		if (device_files_are_root_only(&target->devices[i], reason, sizeof(reason)) ||
@@ -50,7 +50,7 @@ bool fenced_load_config(struct fenced *f)
 	struct config *config = config_load(f->path, error);
 
 	if (!config) {
-		log_text(LOG_ERR, "%s; this node fences nobody until that is mended", error);
+		log_text(LOG_ERR, "%s; this node cannot fence until the file is corrected", error);
 		return false;
 	}
 	config_free(f->config);

@@ -219,7 +219,8 @@ static void first_status_done(void *arg, const struct agent_result *result)
 	if (status == VCS_FENCE_FAILED && needs_query(member, monitor.device) &&
 	    distrust_lookup(member->cluster, member->nodeid, monitor.device)) {
 		distrust_remove(member->cluster, member->nodeid, monitor.device);
-		log_device(LOG_NOTICE, "is used again: the node has rejoined, and it is on");
+		log_device(LOG_NOTICE,
+			   "is trusted again: the node has rejoined and the device reports \"on\"");
 	}
 	check_next_device();
 }

@@ -104,7 +104,7 @@ static void job_log_output(const struct job *job, const struct agent_result *run
 	if (!*line || !strcmp(line, run_result->summary))
 		return;
 	for (; *line; line += strlen(line) + 1)
-		log_text(LOG_INFO, "%s: node %u: the agent said: %s",
+		log_text(LOG_INFO, "%s: node %u: agent output: %s",
 			 job->req.cluster, job->req.nodeid, line);
 }
 
@@ -141,7 +141,7 @@ static void job_record_result(struct job *job, enum vcs_fence_result result,
 		 agent_describe_result(run_result, description, sizeof(description)));
 	job_append_text(job, buf);
 	log_text(result == VCS_FENCE_SUCCESS ? LOG_NOTICE : LOG_WARNING,
-		 "%s: node %u: try %d: %s", job->req.cluster,
+		 "%s: node %u: attempt %d: %s", job->req.cluster,
 		 job->req.nodeid, job->attempts, buf);
 	if (result != VCS_FENCE_SUCCESS)
 		job_log_output(job, run_result);
@@ -174,7 +174,7 @@ static void job_finish_cancelled(struct job *job, enum vcs_fence_result result)
 {
 	if (job->maybe_off)
 		log_text(LOG_WARNING,
-			 "%s: node %u: the fence was cancelled halfway: see that each of its power supplies is on, if it lives on",
+			 "%s: node %u: fence cancelled while in progress: if the node is still running, check that all its power supplies are on",
 			 job->req.cluster, job->req.nodeid);
 	job_finish(job, result);
 }
@@ -234,7 +234,7 @@ static void power_on_done(void *arg, const struct agent_result *run_result)
 	job->agent = NULL;
 	if (result_of_action(run_result) != VCS_FENCE_SUCCESS) {
 		log_text(LOG_WARNING,
-			 "%s: node %u is fenced; turn it on by hand, for %s did not: %s",
+			 "%s: node %u is fenced; power it on manually, because %s failed: %s",
 			 job->req.cluster, job->req.nodeid,
 			 job->target->devices[job->cur].agent,
 			 agent_describe_result(run_result, buf, sizeof(buf)));
@@ -333,9 +333,13 @@ static void status_done(void *arg, const struct agent_result *run_result)
 	enum vcs_fence_result result = result_of_status(run_result);
 
 	job->agent = NULL;
-	job_record_result(job, result, result == VCS_FENCE_SUCCESS ? "verified off:" :
-			       result == VCS_FENCE_FAILED ? "said success, but is still on:" :
-			       "said success, state is not known:", run_result);
+	job_record_result(job, result,
+			  result == VCS_FENCE_SUCCESS ?
+				  "verified off:" :
+			  result == VCS_FENCE_FAILED ?
+				  "reported success, but the node is still on:" :
+				  "reported success, but the status is unknown:",
+			  run_result);
 	device_done(job, result, run_result);
 }
 
@@ -391,7 +395,7 @@ static void attempt_run(struct watch *timer)
 		return;
 	}
 	job_append_text(job,
-			"it has to be off, and its devices only cut it off from its storage: turn it off, then vcsctl confirm");
+			"the node must be powered off, but has only storage fence devices: power it off, then run vcsctl confirm");
 	job_finish(job, VCS_FENCE_FAILED);
 }
 
@@ -420,7 +424,7 @@ static void fence_delay_query_done(void *arg, const struct agent_result *run_res
 		if (!job->reported_off)
 			job->text[0] = '\0';
 		job->reported_off = true;
-		job_record_result(job, result, "seems to be off:", run_result);
+		job_record_result(job, result, "status is off:", run_result);
 		if (job_next_device(job, true))
 			fence_delay_query(&job->timer);
 		else
@@ -475,7 +479,7 @@ struct job *job_start(struct loop *loop, const struct vcs_fence_request *req,
 	job->timer.fd = -1;
 	job->deadline = now_ms() + req->timeout_ms - MARGIN_MS;
 	job->last_result = VCS_FENCE_UNKNOWN;
-	snprintf(job->text, sizeof(job->text), "cancelled before it began");
+	snprintf(job->text, sizeof(job->text), "cancelled before it started");
 	job->ops = ops;
 	job->arg = arg;
 	loop_timer(loop, &job->timer, 0, attempt_begin);

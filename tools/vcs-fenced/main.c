@@ -30,12 +30,12 @@ static struct watch signals = { .fd = -1 };
 static const char usage_text[] =
 "usage: vcs-fenced [-f] [-t] [-c FILE]\n"
 "\n"
-"Runs fence agents for the cluster switch in the kernel.\n"
+"Runs fence agents on behalf of the Virtual Cluster Switch.\n"
 "\n"
-"  -c, --config FILE     default " DEFAULT_CONFIG "\n"
-"  -f, --foreground      stay on this terminal, and log to it\n"
-"  -t, --test            check the file, ask each agent for its node, and exit\n"
-"  -h, --help            print this\n";
+"  -c, --config FILE     configuration file; default " DEFAULT_CONFIG "\n"
+"  -f, --foreground      do not detach, and log to standard error\n"
+"  -t, --test            check the file, query each fence device, and exit\n"
+"  -h, --help            print this help\n";
 
 /*
  * vcs-fenced -t: queries each fence device and prints the result. Nodes without a section in
@@ -55,7 +55,7 @@ static void print_device_status(void *arg, const struct device_status *status)
 		printf("level %u: %s: ", device->level, device->name);
 	printf("%s: %s\n", device->agent, status->text);
 	for (line = status->details; *line; line += strlen(line) + 1)
-		printf("  it said: %s\n", line);
+		printf("  agent output: %s\n", line);
 	fflush(stdout);
 	*failed |= !status->ok;
 }
@@ -122,7 +122,7 @@ static void warn_unlisted_nodes(const struct config *config)
 	struct target *other = config_target(config, NULL, UINT32_MAX);
 
 	if (target && !other)
-		printf("other nodes: not fenced: each needs a section [node N] with its plug\n");
+		printf("other nodes: cannot be fenced: each needs a [node N] section with its plug\n");
 	target_free(target);
 	target_free(other);
 }
@@ -139,7 +139,7 @@ int test_devices(const char *path, const struct config *config)
 	fence_query_devices(list.targets, list.nr, print_device_status, &failed);
 	warn_unlisted_nodes(config);
 	if (!list.nr)
-		warnx("nothing was asked: neither %s nor a cluster's file beside it names a node",
+		warnx("no devices were tested: neither %s nor a cluster file in its directory lists a node",
 		      path);
 	failed |= !list.nr;
 	for (i = 0; i < list.nr; i++)
@@ -231,7 +231,7 @@ int main(int argc, char **argv)
 		}
 	}
 	if (optind < argc) {
-		fprintf(stderr, "vcs-fenced: \"%s\" is one argument too many\n%s",
+		fprintf(stderr, "vcs-fenced: unexpected argument \"%s\"\n%s",
 			argv[optind], usage_text);
 		return EXIT_USAGE;
 	}
@@ -239,7 +239,7 @@ int main(int argc, char **argv)
 	fenced.path = config_path(path);
 	fenced.config = config_load(fenced.path, error);
 	if (!fenced.config)
-		errx(1, "%s; vcs-fence.conf(5) says how it is written", error);
+		errx(1, "%s; see vcs-fence.conf(5)", error);
 	if (!test)
 		return run_daemon(foreground);
 	if (fenced.config->readable_by_others)

@@ -78,7 +78,7 @@ static int send_result(struct fenced *f, const struct vcs_fence_request *req,
 		return 0;
 	ret = vcs_client_fence_done(f->client, req, result, text);
 	if (ret)
-		log_text(LOG_WARNING, "%s: node %u: the answer was not taken: %s",
+		log_text(LOG_WARNING, "%s: node %u: cannot report the fence result: %s",
 			 req->cluster, req->nodeid,
 			 vcs_client_error(f->client)->text);
 	return ret;
@@ -250,7 +250,7 @@ static void fence_op_cancel(struct fence_op *op)
 	/* The result has been reported, but the job may still be restoring power. */
 	if (op->has_result)
 		return;
-	log_text(LOG_NOTICE, "%s: node %u: no longer needs to be fenced; its agent is killed",
+	log_text(LOG_NOTICE, "%s: node %u: no longer needs to be fenced; killing its agent",
 		 op->req.cluster, op->req.nodeid);
 	job_cancel(op->job);
 }
@@ -327,8 +327,8 @@ static const char *load_config_for(struct fenced *f, const char *cluster)
 {
 	/* The order matters: vcsctl writes the file before it reports the nodelist as stored. */
 	if (config_is_outdated(f, cluster))
-		return "fence.conf may be old, for the table is not stored here: see vcsctl check";
-	return fenced_load_config(f) ? NULL : "fence.conf is refused: see vcs-fenced -t";
+		return "fence.conf may be outdated, because the nodelist is not stored on this node: see vcsctl check";
+	return fenced_load_config(f) ? NULL : "fence.conf is invalid: see vcs-fenced -t";
 }
 
 /* Returns NULL, or the reason why this daemon cannot fence the node. */
@@ -339,7 +339,7 @@ static const char *check_target(struct fenced *f, const char *cluster, const str
 	if (target->duplicate_nodeid)
 		return "fence.conf has the same device for another node: see vcs-fenced -t";
 	if (!target_applies_to(f, target, cluster))
-		return "fence.conf may mean another cluster: write [node CLUSTER/N], or clusters=";
+		return "fence.conf is ambiguous with several clusters: use [node CLUSTER/N] or clusters=";
 	return NULL;
 }
 
@@ -539,7 +539,7 @@ void netlink_scan_requests(struct fenced *f)
 	for (i = 0; i < scan.nr_clusters; i++)
 		scan_cluster(f, &scan, scan.clusters[i]);
 	if (scan.no_memory) {
-		log_text(LOG_ERR, "no memory for the list of fences");
+		log_text(LOG_ERR, "out of memory while listing fence requests");
 		rescan_later(f);
 	}
 	if (f->rescan_watch.fd < 0)
@@ -553,7 +553,7 @@ void netlink_dispatch(struct fenced *f)
 	int ret = vcs_client_dispatch(f->client, on_message, f);
 
 	if (ret == -ENOBUFS) {
-		log_text(LOG_WARNING, "requests were lost; asking for all of them");
+		log_text(LOG_WARNING, "netlink overrun; rescanning fence requests");
 		cancel_stale_ops(f);
 		netlink_scan_requests(f);
 	}
@@ -574,7 +574,7 @@ static void disconnect_family(struct fenced *f)
 	while ((op = f->fence_ops)) {
 		if (op->job && op->has_result)
 			log_text(LOG_WARNING,
-				 "%s: node %u is fenced, and was about to be turned on again: see that it is on",
+				 "%s: node %u is fenced, but its power-on was interrupted: check that it is powered on",
 				 op->req.cluster, op->req.nodeid);
 		if (op->job)
 			job_abort(op->job);
@@ -631,12 +631,12 @@ static void family_ready(struct watch *watch)
 	int ret = vcs_watch_dispatch(f->family);
 
 	if (ret < 0)
-		log_text(LOG_ERR, "cannot watch for the module vcs: %s",
+		log_text(LOG_ERR, "cannot monitor the vcs module: %s",
 			 strerror(-ret));
 	if (ret <= 0)
 		return;
 	if (f->client)
-		log_text(LOG_INFO, "the module vcs has gone");
+		log_text(LOG_INFO, "the vcs module was unloaded");
 	disconnect_family(f);
 	/* Exit as at startup, so that systemd restarts the daemon. */
 	if (vcs_watch_present(f->family) && connect_family(f))
@@ -670,7 +670,7 @@ void netlink_stop(struct fenced *f)
 void fenced_reload(struct fenced *f)
 {
 	if (fenced_load_config(f)) {
-		log_text(LOG_INFO, "%s: read again", f->path);
+		log_text(LOG_INFO, "%s: reloaded", f->path);
 		fenced_warn_config(f);
 	}
 	/* The new file may list additional clusters. */

@@ -86,11 +86,11 @@ static const char *source_root(const struct shared_mounts *shared, xmlNode *sour
 
 	if (!path)
 		set_error(error,
-			  "its disk %s is not named by the path of a file: write type='file', with a file on GFS2",
+			  "disk %s is not a file: use type='file' with a file on GFS2",
 			  name ?: "on the network");
 	else if (!root)
 		set_error(error,
-			  "%s is not on a GFS2 of the cluster: move it there, or take it out of the guest",
+			  "%s is not on a GFS2 filesystem of the cluster: move it there, or remove it from the guest",
 			  path);
 	free(path);
 	free(name);
@@ -111,7 +111,7 @@ static bool check_sources(const struct shared_mounts *shared, xmlDoc *doc, const
 		*root = *root ?: own_root;
 		all_shared &= !!own_root;
 	}
-	return i ? all_shared : set_error(error, "it has no disk: give it a file on GFS2");
+	return i ? all_shared : set_error(error, "the guest has no disk: add a disk image on GFS2");
 }
 
 /* The DLM does not recover the locks of O_DIRECT: see gfs2.rst. */
@@ -122,15 +122,15 @@ static bool check_devices(xmlDoc *doc, char *error)
 
 	if (direct)
 		set_error(error,
-			  "its disk %s bypasses the page cache, and GFS2 may then return stale data or panic when another host fails: write cache='writeback' and no io='native', and restart the guest",
+			  "disk %s bypasses the page cache, so GFS2 may return stale data or panic when another host fails: set cache='writeback', remove io='native', and restart the guest",
 			  direct);
 	else if (tpm)
 		set_error(error,
-			  "the state of its %s TPM cannot leave this host: use type='emulator'",
+			  "the state of a %s TPM cannot move to another host: use type='emulator'",
 			  tpm);
 	else if (unlocked)
 		set_error(error,
-			  "QEMU locks none of its disks, so it could run twice: remove <shareable/> from one");
+			  "QEMU locks none of the guest's disks, so the guest could run twice: remove <shareable/> from one disk");
 	free(direct);
 	free(tpm);
 	return safe;
@@ -303,7 +303,7 @@ bool disks_check_block_jobs(const char *xml, char *error)
 	if (!target)
 		return true;
 	set_error(error,
-		  "a block job may have switched it to %s before its host failed: see \"Stale disks\" in guests.rst",
+		  "a block job may have switched the guest to %s before its host failed: see \"Stale disks\" in guests.rst",
 		  target);
 	free(target);
 	return false;

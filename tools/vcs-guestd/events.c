@@ -179,7 +179,7 @@ static void monitor_connection(virConnectPtr libvirt, char *error)
 		virEventRunDefaultImpl();
 	}
 	virConnectDomainEventDeregisterAny(libvirt, id);
-	set_error(error, "libvirtd has ended, or does not answer");
+	set_error(error, "lost the connection to libvirtd");
 }
 
 static void *event_thread_main(void *arg)

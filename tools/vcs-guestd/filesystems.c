@@ -138,11 +138,11 @@ bool shared_probe(struct shared_mounts *shared, char *error)
 		fs->unreadable = !fs->withdrawn && device_is_unreadable(fs->device);
 		if (fs->withdrawn)
 			healthy = set_error(error,
-					    "its GFS2 on %s has withdrawn: check its storage, and reboot it",
+					    "GFS2 on %s has withdrawn: check the storage and reboot the host",
 					    fs->root);
 		else if (fs->unreadable)
 			healthy = set_error(error,
-					    "it cannot read %s, the device of %s: check its storage paths",
+					    "cannot read %s, the device of %s: check the storage paths",
 					    fs->device, fs->root);
 	}
 	return healthy;

@@ -160,7 +160,7 @@ bool firmware_restore(const struct shared_mounts *shared, const char *directory,
 	if (!data)
 		return errno == ENOENT || set_error(error, "%s: %m", copy);
 	restored = write_local(local, data, status.st_size) ||
-		   set_error(error, "%s cannot be written: %m", local);
+		   set_error(error, "cannot write %s: %m", local);
 	free(data);
 	return restored;
 }

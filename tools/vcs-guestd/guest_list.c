@@ -3,7 +3,8 @@
 #include <string.h>
 #include "guest_list.h"
 
-_Static_assert(sizeof(struct guest_msg) <= VCS_GROUP_MESSAGE_MAX, "a word is one message");
+_Static_assert(sizeof(struct guest_msg) <= VCS_GROUP_MESSAGE_MAX,
+	       "must fit into one group message");
 
 #define IS_TERMINATED(field)	memchr(field, 0, sizeof(field))
 
@@ -323,7 +324,7 @@ void guest_list_add_host(struct guest_list *list, uint32_t nodeid)
 		return;
 	while (host < list->hosts + HOSTS_MAX - 1 && host->nodeid)
 		host++;
-	*host = (struct host){ .nodeid = nodeid, .unavailable = "its daemon has just begun" };
+	*host = (struct host){ .nodeid = nodeid, .unavailable = "vcs-guestd is starting" };
 }
 
 /*

@@ -108,7 +108,7 @@ static bool chain_is_shared(const struct shared_mounts *shared, xmlNode *disk, c
 	for (bool more = chain_enter(&chain, disk); more; more = chain_next(&chain))
 		if (!shared_root_of(shared, chain.path))
 			return set_error(error,
-					 "its backing file %s is not on a GFS2 of the cluster: move it there, and run \"qemu-img rebase -u\"",
+					 "backing file %s is not on a GFS2 filesystem of the cluster: move it there, and run \"qemu-img rebase -u\"",
 					 chain.path);
 	return true;
 }
@@ -187,7 +187,7 @@ static bool check_entry(struct search *search, const char *path, char *error)
 	    !is_overlay_of(path, &search->image))
 		return true;
 	return set_error(error,
-			 "%s is a newer overlay of its disk %s: see \"Stale disks\" in guests.rst",
+			 "%s is a newer overlay of disk %s: see \"Stale disks\" in guests.rst",
 			 path, search->path);
 }
 
@@ -259,7 +259,7 @@ static bool disk_is_current(const struct shared_mounts *shared, xmlNode *disk, c
 	backing = top;
 	if (find_newer_backing_file(&backing, &image))
 		return set_error(error,
-				 "its disk %s is older than the backing file %s: see \"Stale disks\" in guests.rst",
+				 "disk %s is older than its backing file %s: see \"Stale disks\" in guests.rst",
 				 top.path, backing.path);
 	return check_overlays(shared, top.path, &image, others, error);
 }

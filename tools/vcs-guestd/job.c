@@ -190,9 +190,9 @@ static bool correct_persistent(struct worker *w, const struct definitions *xml)
 		return true;
 	if (w->job->kind == JOB_ADD)
 		return set_error(w->error,
-				 "it runs on other images than its definition names: compare \"virsh domblklist\" with and without --inactive");
+				 "the guest is running on different images than its definition names: compare \"virsh domblklist\" with and without --inactive");
 	log_text(LOG_WARNING,
-		 "%s: its definition named other images than the running guest uses, and is corrected; shut it down to change an image",
+		 "%s: updated its definition to the images that the running guest uses; shut it down to change an image",
 		 w->guest->name);
 	return define_with_live_images(w, xml->persistent, xml->live);
 }
@@ -272,9 +272,10 @@ static bool job_add(struct worker *w)
 {
 	if (!w->domain)
 		return set_error(w->error,
-				 "libvirt of this host has no such guest: type this where \"virsh list --all\" shows it");
+				 "no such domain on this host: run this command where \"virsh list --all\" shows the guest");
 	if (virDomainHasManagedSaveImage(w->domain, 0) == 1)
-		return set_error(w->error, "its memory is saved on this host: start it first");
+		return set_error(w->error,
+				 "the guest has a managed save image on this host: start it first");
 	w->guest->want_running = virDomainIsActive(w->domain) == 1;
 	if (!job_save(w))
 		return false;
@@ -335,7 +336,7 @@ static bool refuse_stale_file(struct worker *w, const char *file, const struct g
 	if (!matches_unsaved(&last, file))
 		store_update_header(&w->shared, &last);
 	return set_error(w->error,
-			 "its last host could not save its current disks or firmware state: bring that host back, or see \"Stale disks\" in guests.rst");
+			 "the last host could not save the guest's current disks or firmware state: bring that host back, or see \"Stale disks\" in guests.rst");
 }
 
 static bool define_stopped(struct worker *w, const char *xml, const char *file,
@@ -356,7 +357,7 @@ static bool define_stopped(struct worker *w, const char *xml, const char *file,
 		return true;
 	/* A managed save image from an earlier run here no longer matches the disks. */
 	if (virDomainHasManagedSaveImage(w->domain, 0)) {
-		log_text(LOG_WARNING, "%s: its saved memory is old, and is discarded",
+		log_text(LOG_WARNING, "%s: discarding its outdated managed save image",
 			 w->guest->name);
 		if (virDomainManagedSaveRemove(w->domain, 0))
 			return set_virt_error(w->error);
@@ -447,7 +448,7 @@ static bool job_check_migration(struct worker *w)
 	if (virDomainIsActive(w->domain) != 1)
 		return virDomainHasManagedSaveImage(w->domain, 0) != 1 ||
 		       set_error(w->error,
-				 "its saved memory cannot move, and would be discarded: start it first");
+				 "its managed save image cannot migrate and would be discarded: start it first");
 	migrate_domain(w, DRY_RUN_SCHEME);
 	if (virGetLastErrorCode() == VIR_ERR_ARGUMENT_UNSUPPORTED)
 		*w->error = '\0';

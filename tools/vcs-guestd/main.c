@@ -38,13 +38,13 @@ static uint64_t done_seq;	/* not yet reported to the kernel, or 0 */
 static const char usage_text[] =
 "usage: vcs-guestd [-f] [-s SCHEME] CLUSTER\n"
 "\n"
-"Runs each guest that \"vcsctl guest\" lists on one host of the cluster, and on another\n"
-"when that host is off. SIGTERM drains this host. After SIGINT the guests go on, and\n"
-"the next daemon has to start within 30 seconds, or the machine restarts.\n"
+"Keeps each listed guest running on one host of the cluster, and restarts it elsewhere\n"
+"when that host fails. SIGTERM drains this host. SIGINT leaves the guests running; the\n"
+"host then reboots unless a new daemon starts within 30 seconds.\n"
 "\n"
-"  -f, --foreground      stay on this terminal, and log to it\n"
-"  -s, --scheme SCHEME   how libvirt reaches other hosts in a drain; default qemu+ssh\n"
-"  -h, --help            print this\n";
+"  -f, --foreground      do not detach, and log to standard error\n"
+"  -s, --scheme SCHEME   libvirt URI scheme for migrations in a drain; default qemu+ssh\n"
+"  -h, --help            print this help\n";
 
 int env_send_msg(struct node *node, uint64_t seq, const struct guest_msg *msg)
 {
@@ -101,7 +101,7 @@ static void on_message(struct vcs_group *group, uint32_t nodeid, const void *dat
 
 	if (node_receive(node, nodeid, data, len))
 		return;
-	log_text(LOG_ERR, "node %u has sent what this daemon cannot read: is its vcs-guestd newer?",
+	log_text(LOG_ERR, "invalid message from node %u: it may be running a newer vcs-guestd",
 		 nodeid);
 	/* The list may diverge from now on. After a restart, it is fetched from another member. */
 	if (((struct node *)node)->has_list)
@@ -114,7 +114,7 @@ static void on_evicted(struct vcs_group *group, void *node)
 {
 	(void)group;
 	(void)node;
-	log_text(LOG_CRIT, "this node is out of the cluster, and its machine restarts");
+	log_text(LOG_CRIT, "this node was evicted from the cluster and will reboot");
 }
 
 static bool join_group(void)
@@ -177,12 +177,12 @@ static void handle_job_done(struct job_context *ctx)
 	/* The errors of all other jobs appear in the guest list. */
 	if (job->kind == JOB_UNDEFINE && *job->error &&
 	    strcmp(job->error, node.locals[job->slot].status.error))
-		log_text(LOG_NOTICE, "%s: its old definition stays here: %s", job->guest.name,
-			 job->error);
+		log_text(LOG_NOTICE, "%s: cannot remove its old definition from this host: %s",
+			 job->guest.name, job->error);
 	if (*job->scan.load_error && strcmp(job->scan.load_error, node.scan.load_error))
 		log_text(LOG_ERR, "%s", job->scan.load_error);
 	if (job->scan.storage_failed && strcmp(job->error, node.scan_error))
-		log_text(LOG_ERR, "this host gives up the guests on failed storage: %s",
+		log_text(LOG_ERR, "stopping the guests on failed storage: %s",
 			 job->error);
 	node_job_done(&node, job);
 }
@@ -202,7 +202,8 @@ static void handle_events(int fd)
 				node_domain_changed(&node, event.text);
 		} else if (strcmp(event.text, node.libvirt)) {
 			log_text(*event.text ? LOG_ERR : LOG_NOTICE, "%s",
-				 *event.text ? event.text : "libvirt answers, and calls the hook");
+				 *event.text ? event.text :
+					       "connected to libvirt; the hook is active");
 			node_set_libvirt_error(&node, event.text);
 		}
 	}
@@ -217,8 +218,10 @@ static bool try_finish_drain(void)
 
 	if (!guest)
 		return !vcs_group_leave(group);
-	snprintf(text, sizeof(text), "drains: waits for %s",
-		 node.is_stopped ? "a round: see vcsctl listeners" : *guest ? guest : "the table");
+	snprintf(text, sizeof(text), "draining: waiting for %s",
+		 node.is_stopped ? "a recovery: see vcsctl listeners" :
+		 *guest		 ? guest :
+				   "the guest list");
 	if (strcmp(last_status, text))
 		notify_status(strcpy(last_status, text));
 	return false;
@@ -242,7 +245,7 @@ static int main_loop(struct pollfd *fds)
 		report_recovery_done();
 		notify_watchdog(now_ms());
 	}
-	log_text(LOG_NOTICE, "this host has no guests any longer");
+	log_text(LOG_NOTICE, "drain complete: no guests remain on this host");
 	return 0;
 }
 
@@ -305,7 +308,7 @@ int main(int argc, char **argv)
 		}
 	}
 	if (optind != argc - 1 || !*argv[optind] || strlen(argv[optind]) > VCS_NAME_MAX) {
-		fprintf(stderr, "vcs-guestd: say which cluster\n%s", usage_text);
+		fprintf(stderr, "vcs-guestd: expected one cluster name\n%s", usage_text);
 		return EXIT_USAGE;
 	}
 	job_template.cluster = argv[optind];

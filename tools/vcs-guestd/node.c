@@ -19,7 +19,7 @@ void node_init(struct node *node, uint64_t tag, uint64_t now_ms)
 	node->tag = tag;
 	node->delivered_tag = node->tag;
 	node->start_ms = now_ms;
-	strcpy(node->libvirt, "libvirt has not answered yet");
+	strcpy(node->libvirt, "waiting for libvirt");
 }
 
 struct local_guest *node_local(struct node *node, const struct guest *guest)
@@ -114,7 +114,7 @@ void request_submit(struct node *node, int id, enum guest_msg_kind kind, const c
 	while (req < node->requests + REQUESTS_MAX && req->id)
 		req++;
 	if (req == node->requests + REQUESTS_MAX) {
-		env_reply(node, id, REPLY_ERROR, "too many questions at once: try again");
+		env_reply(node, id, REPLY_ERROR, "too many concurrent requests: try again");
 		return;
 	}
 	*req = (struct request){
@@ -138,19 +138,19 @@ static void request_process(struct node *node, struct request *req)
 	uint32_t nodeid = node->self.nodeid;
 
 	if (node->now_ms >= req->end_ms)
-		request_fail(node, req, "the cluster has not agreed in %d s: see \"vcsctl %s\"",
+		request_fail(node, req, "the request timed out after %d s: see \"vcsctl %s\"",
 			     REQUEST_TIMEOUT_MS / 1000, req->tag ? "listeners" : "guest");
 	else if (req->tag)
 		return;
 	else if (!guest)
 		request_reply(node, req, REPLY_NO_GUEST, "");
 	else if (kind >= GMSG_START && node->self.draining)
-		request_fail(node, req, "node %u drains, and takes no guest", nodeid);
+		request_fail(node, req, "node %u is draining and accepts no guests", nodeid);
 	else if (kind == GMSG_START && guest->host && guest->host != nodeid)
 		request_fail(node, req, "%s belongs to node %u: start it there", guest->name,
 			     guest->host);
 	else if (kind == GMSG_START && guest->state < GUEST_STOPPED)
-		request_fail(node, req, "%s is not ready here: \"vcsctl guest\" says why",
+		request_fail(node, req, "%s is not ready on this host: see \"vcsctl guest\"",
 			     guest->name);
 	else if (kind == GMSG_CLAIM && guest->state == GUEST_STOPPING)
 		request_fail(node, req, "%s is being shut down by a drain, and cannot migrate",
@@ -351,7 +351,7 @@ static bool publish_host_status(struct node *node)
 	msg.host.storage_failed = node->scan.storage_failed;
 	strcpy(msg.host.unavailable, *node->libvirt ? node->libvirt : node->scan_error);
 	if (node->self.draining && !*msg.host.unavailable)
-		strcpy(msg.host.unavailable, "it drains");
+		strcpy(msg.host.unavailable, "draining");
 	if (!node->resend_status && host->capacity_mib == msg.host.capacity_mib &&
 	    host->storage_failed == msg.host.storage_failed &&
 	    host->draining == msg.host.draining && !strcmp(host->unavailable, msg.host.unavailable))

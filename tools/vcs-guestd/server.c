@@ -59,31 +59,31 @@ static void format_guest_message(const struct guest_list *list, const struct gue
 
 	*text = '\0';
 	if (guest->unchecked)
-		set_error(text, "waits until node %u has looked whether it runs there",
+		set_error(text, "waiting for node %u to check whether the guest is running there",
 			  list->hosts[__builtin_ctzll(guest->unchecked)].nodeid);
 	else if (guest->peer)
-		set_error(text, "node %u has a QEMU of it, too", guest->peer);
+		set_error(text, "node %u also has a QEMU process for the guest", guest->peer);
 	else if (*guest->error)
 		set_error(text, "%s", guest->error);
 	else if (waiting && !any_host_available(list))
-		set_error(text, "waits for a host that takes guests");
+		set_error(text, "waiting for an available host");
 	else if (waiting)
-		set_error(text, "waits for a host with %u MiB of free memory", guest->memory_mib);
+		set_error(text, "waiting for a host with %u MiB of free memory", guest->memory_mib);
 	else if (guest->want_running && guest->crashes > RESTARTS_MAX)
 		set_error(text,
-			  "has crashed %u times in a row, and stays down: \"virsh start\" on node %u tries again",
+			  "crashed %u times in a row and will not be restarted: run \"virsh start\" on node %u to retry",
 			  guest->crashes, guest->host);
 }
 
 static void format_move_reason(const struct guest *guest, char *text)
 {
 	static const char *const causes[MOVE_REASONS] = {
-		[MOVE_DISCOVERED] = "had it before",
-		[MOVE_HOST_FAILED] = "has failed",
-		[MOVE_HOST_LEFT] = "has left",
-		[MOVE_UNAVAILABLE] = "took no guests",
+		[MOVE_DISCOVERED] = "was its previous host",
+		[MOVE_HOST_FAILED] = "failed",
+		[MOVE_HOST_LEFT] = "left",
+		[MOVE_UNAVAILABLE] = "was unavailable",
 		[MOVE_START_FAILED] = "could not start it",
-		[MOVE_NO_MEMORY] = "had no room",
+		[MOVE_NO_MEMORY] = "had too little memory",
 		[MOVE_DRAINED] = "was drained",
 	};
 	const char *preferred = guest->host && guest->host == guest->prefer ? "; preferred" : "";
@@ -91,7 +91,7 @@ static void format_move_reason(const struct guest *guest, char *text)
 	if (guest->reason == MOVE_MIGRATED)
 		set_error(text, "migrated from node %u%s", guest->from, preferred);
 	else if (guest->reason == MOVE_DISCOVERED && guest->from == guest->host)
-		set_error(text, "it was there%s", preferred);
+		set_error(text, "previous host%s", preferred);
 	else
 		set_error(text, "node %u %s%s", guest->from, causes[guest->reason], preferred);
 }
@@ -188,7 +188,8 @@ void log_guest_change(const struct guest_list *list, const struct guest *before,
 			 guest_state_name(guest), guest->host, reason, *message ? ": " : "",
 			 message);
 	else
-		log_text(LOG_WARNING, "%s: no host has it (%s): %s", guest->name, reason, message);
+		log_text(LOG_WARNING, "%s: not assigned to a host (%s): %s", guest->name, reason,
+			 message);
 }
 
 static bool poller_add(int fd)
@@ -203,8 +204,8 @@ int server_open(void)
 	int lock = open(LOCK, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 
 	if (flock(lock, LOCK_EX | LOCK_NB)) {
-		log_text(LOG_ERR, lock < 0 ? "only root can run this" :
-			 "another vcs-guestd runs on this machine");
+		log_text(LOG_ERR, lock < 0 ? "must be run as root" :
+			 "another vcs-guestd is running on this host");
 		return -1;
 	}
 	poller = epoll_create1(EPOLL_CLOEXEC);
@@ -245,7 +246,7 @@ void env_reply(struct node *node, int id, enum reply_code code, const char *text
 	else
 		send_reply(id, json_pack("{s:b, s:s}", "unknown", true, "error",
 					 node->has_list ? "no such guest is listed" :
-							  "vcs-guestd has no table yet"));
+							  "vcs-guestd has not received the guest list yet"));
 }
 
 /* The names of the guests that the drain will not shut down without permission. */
@@ -292,13 +293,13 @@ static void handle_add(struct node *node, struct job_context ctx, const char *na
 	};
 	strcpy(ctx.job.guest.name, name);
 	if (!node->has_list || node->self.draining)
-		send_error(ctx.client, "this host takes no guests now: see \"vcsctl guest\"");
+		send_error(ctx.client, "this host is not accepting guests: see \"vcsctl guest\"");
 	else if (*node->libvirt)
 		send_error(ctx.client, node->libvirt);
 	else if (guest_lookup(&node->list, name))
-		send_error(ctx.client, "it is listed already");
+		send_error(ctx.client, "the guest is already listed");
 	else if (nr == GUESTS_MAX)
-		send_error(ctx.client, "the table of guests is full");
+		send_error(ctx.client, "the guest list is full");
 	else if (!threads_queue_job(&ctx))
 		send_error(ctx.client, "out of memory");
 }
@@ -336,7 +337,7 @@ static void handle_check_migration(struct node *node, struct job_context ctx,
 	    (guest->state != GUEST_RUNNING && guest->state != GUEST_STOPPED))
 		send_guest_list(node, &ctx);
 	else if (guest->state == GUEST_RUNNING && !ctx.job.target)
-		send_error(ctx.client, "no other host has room for it");
+		send_error(ctx.client, "no other host has enough free memory");
 	else if (!threads_queue_job(&ctx))
 		send_error(ctx.client, "out of memory");
 }
@@ -362,9 +363,10 @@ static void handle_request(struct node *node, struct job_context ctx, const json
 		node_drain(node, *command == 'f');
 		send_guest_list(node, &ctx);
 	} else if (!guest_name_is_valid(name)) {
-		send_error(client, "a name has 63 bytes at most, no slash, and no dot at its head");
+		send_error(client,
+			   "invalid guest name: use at most 63 bytes, no slash and no leading dot");
 	} else if (prefer && !host_lookup(&node->list, prefer)) {
-		send_error(client, "--prefer takes a node whose vcs-guestd runs");
+		send_error(client, "--prefer requires a node that runs vcs-guestd");
 	} else if (!strcmp(command, "add")) {
 		handle_add(node, ctx, name, prefer);
 	} else if (!strcmp(command, "remove")) {
@@ -386,9 +388,10 @@ static void handle_request(struct node *node, struct job_context ctx, const json
 		env_reply(node, client, guest ? REPLY_OK : REPLY_NO_GUEST, "");
 	} else if (!strcmp(command, "expect")) {
 		env_reply(node, client, node_expect_migration(node, name),
-			  "a listed guest migrates only while it runs: start it first");
+			  "a listed guest can migrate only while it is running: start it first");
 	} else {
-		send_error(client, "vcs-guestd does not know this command: restart it");
+		send_error(client,
+			   "unknown command: restart vcs-guestd to load the installed version");
 	}
 }
 

@@ -46,7 +46,8 @@ int store_find(const struct shared_mounts *shared, const char *name, char *path)
 static bool reject_duplicate(int found, const char *path, char *error)
 {
 	return found > 1 &&
-	       !set_error(error, "%s is on %d filesystems: delete the wrong ones", path, found);
+	       !set_error(error, "%s exists on %d filesystems: delete the wrong copies", path,
+			  found);
 }
 
 char *store_load(const char *path, struct stat *status)
@@ -118,11 +119,12 @@ static bool read_header(const char *path, struct guest *guest, char *error)
 	bool valid = text && parse_header(text, guest);
 
 	if (!text && errno != ENOENT)
-		set_error(error, "%s: %m: its guest is left out; the file has to be root's alone",
+		set_error(error,
+			  "%s: %m: ignoring this guest; the file must be owned and writable only by root",
 			  path);
 	else if (text && !valid)
 		set_error(error,
-			  "%s: its first line is broken: move the file away, and add the guest again",
+			  "%s: invalid header line: move the file away, and add the guest again",
 			  path);
 	free(text);
 	return valid;
@@ -174,7 +176,8 @@ bool store_scan(const struct shared_mounts *shared, struct host_scan *scan, char
 
 	for (i = 0; i < shared->nr; i++)
 		scan_filesystem(shared->all[i].root, scan, error);
-	return shared->nr ? !*error : set_error(error, "no GFS2 of the cluster is mounted");
+	return shared->nr ? !*error :
+			    set_error(error, "no GFS2 filesystem of the cluster is mounted");
 }
 
 char *store_read(const struct shared_mounts *shared, const char *name, struct guest *header,
@@ -185,7 +188,8 @@ char *store_read(const struct shared_mounts *shared, const char *name, struct gu
 
 	if (!found) {
 		set_error(error,
-			  "no filesystem here has " STORE_DIR "/%s" SUFFIX ": is it mounted?",
+			  "cannot find " STORE_DIR "/%s" SUFFIX
+			  ": check that its filesystem is mounted",
 			  name);
 		return NULL;
 	}
@@ -257,7 +261,7 @@ static bool write_file_atomic(const char *path, const char *data, size_t len,
 	       !fsync(fd) && !renameat2(AT_FDCWD, spare, AT_FDCWD, path, how) &&
 	       file_sync(directory);
 	if (!done)
-		set_error(error, "%s cannot be written: %m", path);
+		set_error(error, "cannot write %s: %m", path);
 	close(fd);
 	return done;
 }
@@ -274,14 +278,14 @@ bool store_locate(const struct shared_mounts *shared, const char *root, const ch
 	int found = store_find(shared, name, directory);
 
 	if (found && is_new)
-		return set_error(error, "it is listed already, by %s", directory);
+		return set_error(error, "the guest is already listed in %s", directory);
 	if (reject_duplicate(found, directory, error))
 		return false;
 	if (found)
 		*strrchr(directory, '/') = '\0';
 	else if (root)
 		snprintf(directory, PATH_MAX, "%s/" STORE_DIR, root);
-	return found || root || set_error(error, "its filesystem is not mounted");
+	return found || root || set_error(error, "the guest's filesystem is not mounted");
 }
 
 /* Fills HEADER_SIZE bytes, without a NUL. */

@@ -14,7 +14,7 @@
 
 #define STACK_SIZE	(512 << 10)	/* small, because all memory is locked */
 
-_Static_assert(sizeof(struct event) <= PIPE_BUF, "news of two threads do not mix");
+_Static_assert(sizeof(struct event) <= PIPE_BUF, "pipe writes must be atomic");
 
 static int event_pipe[2];
 static struct vcs_group_member members[HOSTS_MAX];	/* main thread only */

@@ -323,7 +323,7 @@ static void refused_for(const char *name, mode_t bad, mode_t good)
 	loop_run(loop);
 	assert_int_equal(r.end, AGENT_NO_START);
 	assert_non_null(strstr(r.summary, name));
-	assert_non_null(strstr(r.summary, "others may write it; chmod go-w it"));
+	assert_non_null(strstr(r.summary, "writable by other users; chmod go-w it"));
 	chmod(name, good);
 	agent_start(loop, &device, "off", 5000, on_agent, &r);
 	loop_run(loop);

@@ -173,71 +173,71 @@ static const struct {
 	const char *error;
 } refused[] = {
 	{ "", "f:0: no agent is configured" },
-	{ "agent=/bin/a\n", "f:1: \"agent\" stands in no section: there are [daemon]" },
-	{ "[cluster]\nname=x\n", "f:1: [cluster] is no section: there are [daemon]" },
-	{ "[node]\nagent=/bin/a\n", "f:1: [node] is no section" },
-	{ "[node x]\nagent=/bin/a\n", "f:1: write a number from 1" },
-	{ "[node 0]\nagent=/bin/a\n", "f:1: write a number from 1" },
-	{ "[node -1]\nagent=/bin/a\n", "f:1: write a number from 1" },
-	{ "[node 4294967296]\nagent=/bin/a\n", "write a number from 1" },
-	{ "[node /3]\nagent=/bin/a\n", "f:1: write a number from 1" },
-	{ "[node a/]\nagent=/bin/a\n", "f:1: write a number from 1" },
-	{ "[node a-name-longer-than-a-cluster-has/3]\n", "has at most 31 characters" },
-	{ "[node a/3]\nagent=/bin/a\n[node a/3]\n", "f:3: [node a/3] is there twice" },
-	{ NODE "[default]\nretries=1\n" NODE, "f:5: [node 3] is there twice" },
-	{ NODE "agent=/bin/b\n", "f:3: a second agent: give each device a section [device NAME]" },
+	{ "agent=/bin/a\n", "f:1: \"agent\" is outside any section: valid sections are [daemon]" },
+	{ "[cluster]\nname=x\n", "f:1: unknown section [cluster]: valid sections are [daemon]" },
+	{ "[node]\nagent=/bin/a\n", "f:1: unknown section [node]" },
+	{ "[node x]\nagent=/bin/a\n", "f:1: expected a node ID of 1 or more" },
+	{ "[node 0]\nagent=/bin/a\n", "f:1: expected a node ID of 1 or more" },
+	{ "[node -1]\nagent=/bin/a\n", "f:1: expected a node ID of 1 or more" },
+	{ "[node 4294967296]\nagent=/bin/a\n", "expected a node ID of 1 or more" },
+	{ "[node /3]\nagent=/bin/a\n", "f:1: expected a node ID of 1 or more" },
+	{ "[node a/]\nagent=/bin/a\n", "f:1: expected a node ID of 1 or more" },
+	{ "[node a-name-longer-than-a-cluster-has/3]\n", "is longer than 31 characters" },
+	{ "[node a/3]\nagent=/bin/a\n[node a/3]\n", "f:3: duplicate section [node a/3]" },
+	{ NODE "[default]\nretries=1\n" NODE, "f:5: duplicate section [node 3]" },
+	{ NODE "agent=/bin/b\n", "f:3: more than one agent: give each device a [device NAME] section" },
 	{ "[device a]\nagent=/a\nagent=/b\n",
-	  "f:3: \"agent\" is there twice in [device a]: leave one out" },
-	{ "[device a b]\n", "f:1: the name of a device may have" },
-	{ "[device option]\n", "f:1: the name of a device may" },
-	{ "[device a]\n[device a]\n", "f:2: [device a] is there twice" },
-	{ "[device a]\nplug=3\n", "f:2: \"plug\" is no word of [device a]: there are agent" },
+	  "f:3: duplicate key \"agent\" in [device a]: remove one" },
+	{ "[device a b]\n", "f:1: invalid device name" },
+	{ "[device option]\n", "f:1: invalid device name" },
+	{ "[device a]\n[device a]\n", "f:2: duplicate section [device a]" },
+	{ "[device a]\nplug=3\n", "f:2: unknown key \"plug\" in [device a]: valid keys are agent" },
 	{ "[device a]\n[node 3]\nlevel=a\n", "f:3: [device a] has no agent" },
 	{ DEVICES "[node 3]\nlevel=\n", "f:10: \"level\" has no value" },
-	{ DEVICES "[node 3]\nlevel=bmc pdu\n", "f:10: level: a name in it has no section" },
+	{ DEVICES "[node 3]\nlevel=bmc pdu\n", "f:10: level: a listed device has no [device NAME] section" },
 	{ DEVICES "[node 3]\nlevel=bmc\nleft.plug=1\n",
-	  "f:11: device left is in no level of this node" },
-	{ DEVICES "[node 3]\nlevel=bmc\noption.ip=1\n", "f:11: of which device?" },
-	{ DEVICES "[node 3]\nlevel=bmc\nagent=/a\n", "agent and level in one section" },
+	  "f:11: device left is not used in any level of this node" },
+	{ DEVICES "[node 3]\nlevel=bmc\noption.ip=1\n", "f:11: ambiguous setting" },
+	{ DEVICES "[node 3]\nlevel=bmc\nagent=/a\n", "agent and level cannot be combined" },
 	{ DEVICES "[default]\nbmc.timeout=1\n",
-	  "f:10: \"bmc.timeout\": what holds for all nodes belongs in" },
+	  "f:10: \"bmc.timeout\": settings for all nodes belong in" },
 	{ DEVICES "[node 3]\nlevel=left\nleft.plug=1\n[node 4]\nlevel=left\n",
-	  "f:13: node 4 has no left.plug, and others have one" },
+	  "f:13: node 4 has no left.plug, but other nodes do" },
 	{ "[default]\nagent=/a\noption.ip=x\n[node 3]\nplug=1\n[node 4]\n",
-	  "f:6: node 4 has no plug, and others have one" },
-	{ DEVICES "[node 3]\nlevel=left\nlevel=right\ntimeout=1800\n", "longer than an hour" },
-	{ NODE "colour=red\n", "f:3: \"colour\" is no word of [node 3]: there are level, plug" },
-	{ NODE "timeout=0\n", "f:3: timeout: write a number from 1 to 3600" },
-	{ NODE "timeout=1s\n", "f:3: timeout: write a number" },
-	{ NODE "retries=-1\n", "f:3: retries: write a number" },
-	{ NODE "verify=yes\n", "f:3: verify: write a number from 0 to 1" },
-	{ "[node 3]\nagent=/sbin/fence_scsi\n", "f:1: fence_scsi leaves the node running" },
-	{ "[node 3]\nagent=/sbin/fence_mpath\n", "f:1: fence_mpath leaves the node running" },
-	{ "[node 3]\nagent=/sbin/fence_sbd\n", "f:1: fence_sbd needs action = reboot" },
-	{ "[node 3]\nagent=/sbin/fence_sbd\naction=reboot\nverify=1\n", "fence_sbd restarts it" },
-	{ NODE "action=on\n", "f:3: action: write off or reboot" },
-	{ NODE "option.=x\n", "f:3: \"option.\" is no name" },
-	{ NODE "secret.x=1\noption.x=2\n", "f:4: \"option.x\" is there twice" },
-	{ NODE "option.a b=x\n", "f:3: \"***\" is no name" },
+	  "f:6: node 4 has no plug, but other nodes do" },
+	{ DEVICES "[node 3]\nlevel=left\nlevel=right\ntimeout=1800\n", "more than one hour" },
+	{ NODE "colour=red\n", "f:3: unknown key \"colour\" in [node 3]: valid keys are level, plug" },
+	{ NODE "timeout=0\n", "f:3: timeout: expected a number from 1 to 3600" },
+	{ NODE "timeout=1s\n", "f:3: timeout: expected a number" },
+	{ NODE "retries=-1\n", "f:3: retries: expected a number" },
+	{ NODE "verify=yes\n", "f:3: verify: expected a number from 0 to 1" },
+	{ "[node 3]\nagent=/sbin/fence_scsi\n", "f:1: fence_scsi does not power off the node" },
+	{ "[node 3]\nagent=/sbin/fence_mpath\n", "f:1: fence_mpath does not power off the node" },
+	{ "[node 3]\nagent=/sbin/fence_sbd\n", "f:1: fence_sbd requires action = reboot" },
+	{ "[node 3]\nagent=/sbin/fence_sbd\naction=reboot\nverify=1\n", "cannot be used with fence_sbd" },
+	{ NODE "action=on\n", "f:3: action: expected off or reboot" },
+	{ NODE "option.=x\n", "f:3: invalid option name \"option.\"" },
+	{ NODE "secret.x=1\noption.x=2\n", "f:4: duplicate key \"option.x\"" },
+	{ NODE "option.a b=x\n", "f:3: invalid option name \"***\"" },
 	{ NODE "option.action=on\n", "f:3: \"option.action\" is set by the daemon" },
 	{ NODE "option.port=4\n", "f:3: \"option.port\" is set by the daemon" },
 	{ NODE "option.plug=4\n", "f:3: \"option.plug\" is set by the daemon" },
-	{ NODE "option.x=1\noption.x=2\n", "f:4: \"option.x\" is there twice" },
-	{ "[default]\nagent=/bin/a\n[defaults]\n", "f:3: [defaults] is no section" },
-	{ "[node 4]\n[default]\nplug=1\n", "f:3: \"plug\" is no word" },
-	{ NODE "[node 4]\n", "f:3: [node 4] has no agent" },
-	{ NODE "[node 3]\n", "f:3: [node 3] is there twice" },
-	{ NODE "garbage\n", "f:3: neither [section] nor key = value" },
-	{ NODE "[node 4\n", "f:3: a section ends with ]" },
-	{ NODE " timeout=3\n", "f:3: a line may not begin with a blank" },
-	{ NODE "option.x=\001\n", "f:3: \"option.x\": a control character" },
-	{ "[node 3]\nagent=fence_x\n", "f:2: agent: write its absolute path alone" },
-	{ "[node 3]\nplug=1\n", "f:1: [node 3] has no agent" },
+	{ NODE "option.x=1\noption.x=2\n", "f:4: duplicate key \"option.x\"" },
+	{ "[default]\nagent=/bin/a\n[defaults]\n", "f:3: unknown section [defaults]" },
+	{ "[node 4]\n[default]\nplug=1\n", "f:3: unknown key \"plug\"" },
+	{ NODE "[node 4]\n", "f:3: no agent is set in [node 4]" },
+	{ NODE "[node 3]\n", "f:3: duplicate section [node 3]" },
+	{ NODE "garbage\n", "f:3: expected [section] or key = value" },
+	{ NODE "[node 4\n", "f:3: missing ] after the section name" },
+	{ NODE " timeout=3\n", "f:3: a line must not begin with whitespace" },
+	{ NODE "option.x=\001\n", "f:3: \"option.x\": the value contains a control character" },
+	{ "[node 3]\nagent=fence_x\n", "f:2: agent: expected an absolute path" },
+	{ "[node 3]\nplug=1\n", "f:1: no agent is set in [node 3]" },
 	{ "[default]\nplug=1\n",
-	  "f:2: \"plug\" is no word of [default]: there are level, retries" },
+	  "f:2: unknown key \"plug\" in [default]: valid keys are level, retries" },
 	{ "[daemon]\nspeed=1\n",
-	  "f:2: \"speed\" is no word of [daemon]: there are clusters and parallel" },
-	{ "[daemon]\nparallel=0\n", "f:2: parallel: write a number" },
+	  "f:2: unknown key \"speed\" in [daemon]: valid keys are clusters and parallel" },
+	{ "[daemon]\nparallel=0\n", "f:2: parallel: expected a number" },
 };
 
 static void mistakes_are_named(void **state)
@@ -279,7 +279,7 @@ static void too_many_options_are_refused(void **state)
 	config_free(good(text));
 	sprintf(text + at, "[node 3]\noption.e=y\n");
 	assert_null(parse(text, error));
-	assert_non_null(strstr(error, "f:67: more than 64 options, with those of [default]"));
+	assert_non_null(strstr(error, "f:67: more than 64 options, including those in [default]"));
 }
 
 static void error_says_no_secret(void **state)
@@ -325,12 +325,12 @@ static void writable_file_is_refused(void **state)
 	assert_int_equal(write(fd, NODE, strlen(NODE)), strlen(NODE));
 	fchmod(fd, 0622);
 	assert_null(config_load(path, error));
-	assert_non_null(strstr(error, "others may write it; chmod go-w it"));
+	assert_non_null(strstr(error, "writable by other users; chmod go-w it"));
 	fchmod(fd, 0600);
 	foreign_owner = true;
 	assert_null(config_load(path, error));
 	foreign_owner = false;
-	assert_non_null(strstr(error, "belongs to somebody else"));
+	assert_non_null(strstr(error, "not owned by root"));
 	config = config_load(path, error);
 	assert_non_null(config);
 	assert_false(config->readable_by_others);

@@ -25,7 +25,7 @@ def test_missing_file(shell):
 
 def test_unknown_key(shell, configure, tmp_path):
     configure('exit 0', '[node 3]\nagent={agent}\nverify=0\nshape=round\n')
-    assert f'{tmp_path}/fence.conf:4: "shape" is no word' in shell(CHECK, status=1)
+    assert f'{tmp_path}/fence.conf:4: unknown key "shape"' in shell(CHECK, status=1)
 
 
 @pytest.mark.parametrize('script, status, message', [
@@ -33,7 +33,7 @@ def test_unknown_key(shell, configure, tmp_path):
     # An interpreter that lacks its script exits with 2, which also means "off".
     ('echo no script; exit 2', 1, 'exit 2: no script'),
     ('[ $action != status ] || exit 2', 0, 'the node is OFF'),
-    ('[ $action = monitor ]', 0, 'cannot be asked for'),
+    ('[ $action = monitor ]', 0, 'cannot report the power status'),
     (FAILING, 1, 'exit 1: the wire is cut'),
 ])
 def test_agent_result(shell, configure, script, status, message):
@@ -54,7 +54,7 @@ def test_every_fencing_level_is_queried(shell, configure):
 
 def test_default_agent_is_queried_for_the_nodes_of_a_cluster_file(shell, configure):
     agent = configure(FAILING, '[default]\nagent={agent}\n')
-    assert 'nothing was asked' in shell(CHECK, status=1)
+    assert 'no devices were tested' in shell(CHECK, status=1)
     shell('vcsctl create $PWD/alpha.conf a=198.51.100.1 $(uname -n)=198.51.100.2 2001:db8::3')
     assert f'node 3: {agent}: exit 1: the wire is cut' in shell(CHECK, status=1)
 
@@ -62,4 +62,4 @@ def test_default_agent_is_queried_for_the_nodes_of_a_cluster_file(shell, configu
 def test_nodes_without_a_plug_are_not_fenced(shell, configure):
     configure('exit 0', '[default]\nagent={agent}\n[node 3]\nplug=7\n')
     shell('vcsctl create $PWD/alpha.conf a=198.51.100.1 $(uname -n)=198.51.100.2 2001:db8::3')
-    assert 'other nodes: not fenced' in shell(CHECK)
+    assert 'other nodes: cannot be fenced' in shell(CHECK)

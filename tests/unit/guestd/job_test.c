@@ -286,7 +286,7 @@ static void a_doubled_file_is_neither_written_nor_taken(void **state)
 	begin();
 	nr_filesystems = 2;
 	assert_true(run(JOB_SAVE)->guest.unsaved);
-	assert_non_null(strstr(run(JOB_DEFINE)->error, "delete the wrong ones"));
+	assert_non_null(strstr(run(JOB_DEFINE)->error, "delete the wrong copies"));
 }
 
 static void a_removed_guest_leaves_its_definition(void **state)
@@ -364,7 +364,7 @@ static void only_cached_disks_on_gfs2_are_accepted(void **state)
 	define(BASE BACKED);
 	assert_non_null(strstr(run(JOB_ADD)->error, "not on a GFS2"));
 	define(BASE BLOCK);
-	assert_non_null(strstr(run(JOB_ADD)->error, "not named by the path"));
+	assert_non_null(strstr(run(JOB_ADD)->error, "is not a file"));
 	define(BASE UNCACHED("none"));
 	assert_non_null(strstr(run(JOB_ADD)->error, "page cache"));
 	define(BASE UNCACHED("directsync"));
@@ -545,11 +545,11 @@ static void what_qemu_has_open_is_checked(void **state)
 	} cases[] = {
 		{ BASE LOCAL, "not on a GFS2" },
 		{ BASE BACKED, "not on a GFS2" },
-		{ BASE BLOCK, "not named by the path" },
+		{ BASE BLOCK, "is not a file" },
 		{ BASE UNCACHED("none"), "page cache" },
 		{ QCOW2("base", "<shareable/>"), "locks none" },
 		{ BASE "<filesystem><source dir='/proc'/></filesystem>", "not on a GFS2" },
-		{ BASE "<tpm><backend type='passthrough'/></tpm>", "cannot leave this host" },
+		{ BASE "<tpm><backend type='passthrough'/></tpm>", "cannot move to another host" },
 	};
 
 	begin();
@@ -560,7 +560,7 @@ static void what_qemu_has_open_is_checked(void **state)
 		assert_non_null(strstr(run(JOB_ADD)->error, cases[i].error));
 	}
 	live_disks = OVERLAY;
-	assert_non_null(strstr(run(JOB_ADD)->error, "runs on other images"));
+	assert_non_null(strstr(run(JOB_ADD)->error, "running on different images"));
 	assert_true(is_defined_with("base") && access("vcs-guests/web.xml", F_OK));
 }
 
@@ -628,7 +628,7 @@ static void an_unrecorded_commit_blocks_the_start(void **state)
 	define(QCOW2("overlay", ""));
 	write_image("overlay", "base", 2);
 	write_image("base", "", 3);
-	assert_non_null(strstr(run(JOB_START)->error, "older than the backing file"));
+	assert_non_null(strstr(run(JOB_START)->error, "older than its backing file"));
 }
 
 static void an_idle_guest_is_not_taken_for_stale(void **state)
@@ -816,7 +816,7 @@ static void the_dry_run_finds_what_cannot_move(void **state)
 	migration_error = VIR_ERR_ARGUMENT_UNSUPPORTED;
 	assert_string_equal(run(JOB_CHECK_MIGRATION)->error, "");
 	assert_false(virDomainManagedSave(domain, 0));
-	assert_non_null(strstr(run(JOB_CHECK_MIGRATION)->error, "saved memory"));
+	assert_non_null(strstr(run(JOB_CHECK_MIGRATION)->error, "managed save image"));
 }
 
 static int set_up(void **state)

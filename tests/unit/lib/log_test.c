@@ -72,7 +72,7 @@ static void nobody_reads_test(void **state)
 		nr++;
 	assert_in_range(nr, 1, 4999);
 	log_text(LOG_NOTICE, "the next");
-	snprintf(lost, sizeof(lost), "]: %u lines were lost", 5000 - nr);
+	snprintf(lost, sizeof(lost), "]: %u log messages were dropped", 5000 - nr);
 	assert_non_null(strstr(line(), lost));
 	assert_non_null(strstr(line(), "]: the next"));
 }
@@ -84,7 +84,7 @@ static void reader_restarts_test(void **state)
 	log_text(LOG_NOTICE, "to nobody");
 	start_reader();
 	log_text(LOG_NOTICE, "to the next");
-	assert_non_null(strstr(line(), "]: 1 lines were lost"));
+	assert_non_null(strstr(line(), "]: 1 log messages were dropped"));
 	assert_non_null(strstr(line(), "]: to the next"));
 }
 

@@ -53,8 +53,8 @@ static const struct {
 	const char *text, *error;
 } bad[] = {
 	{ "", "x.conf:0: no nodes defined" },
-	{ "name = a\n", "x.conf:1: \"name\" stands in no section" },
-	{ "[nodes]\n", "x.conf:1: [nodes] is no section" },
+	{ "name = a\n", "x.conf:1: \"name\" is outside any section" },
+	{ "[nodes]\n", "x.conf:1: unknown section [nodes]" },
 	{ "[node x]\n", "x.conf:1: [node x]: the node ID must be" },
 	{ "[node 0]\n", "x.conf:1: [node 0]: the node ID must be" },
 	{ "[node -1]\n", "x.conf:1: [node -1]: the node ID must be" },
@@ -65,8 +65,8 @@ static const struct {
 	  "x.conf:14: [node 4] has the same address as [node 1]: 192.0.2.1" },
 	{ THREE "[node 4]\naddress=192.0.2.4\nname=A\n",
 	  "x.conf:14: [node 4] has the same name as [node 1]" },
-	{ THREE "address = 192.0.2.9\n", "x.conf:14: \"address\" is there twice" },
-	{ THREE "votes = many\n", "x.conf:14: votes: write a number" },
+	{ THREE "address = 192.0.2.9\n", "x.conf:14: duplicate key \"address\"" },
+	{ THREE "votes = many\n", "x.conf:14: votes: expected a number" },
 	{ THREE "addr = 1\n", "x.conf:14: unknown key \"addr\" in [node 30]" },
 	{ "[node 1]\naddress = node1\n", "x.conf:2: address: \"node1\" is not a valid IP" },
 	{ THREE "[cluster]\n", "x.conf:14: duplicate section [cluster]" },
@@ -74,10 +74,10 @@ static const struct {
 	{ "[cluster]\nnodeid=1\n", "x.conf:2: \"nodeid\" is node-specific" },
 	{ "[cluster]\nkey=abc\n", "x.conf:2: the cluster key belongs in a separate file, " },
 	{ "[cluster]\ndead_threshold=9\ndead_threshold=9\n",
-	  "x.conf:3: \"dead_threshold\" is there twice" },
+	  "x.conf:3: duplicate key \"dead_threshold\"" },
 	{ "[cluster]\ndead_threshold=9,stall_timeout=9\n",
 	  "x.conf:2: the value of \"dead_threshold\" is empty or contains a comma" },
-	{ "[cluster]\ndead\n", "x.conf:2: neither [section] nor key = value" },
+	{ "[cluster]\ndead\n", "x.conf:2: expected [section] or key = value" },
 };
 
 static void mistakes(void **state)
