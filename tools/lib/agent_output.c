@@ -55,8 +55,7 @@ static char *skip_timestamp(char *line)
 	size_t i;
 
 	for (i = 0; form[i]; i++)
-		if (form[i] == '0' ? !isdigit((unsigned char)line[i]) :
-				     line[i] != form[i])
+		if (form[i] == '0' ? !isdigit((unsigned char)line[i]) : line[i] != form[i])
 			return line;
 	i += strspn(line + i, ",.0123456789");
 	return line + i + strspn(line + i, " ");
@@ -190,8 +189,7 @@ struct escape {
 	const char *text;
 };
 
-static size_t match_hex_escape(const char *text, const char *prefix, size_t digits,
-			       char c)
+static size_t match_hex_escape(const char *text, const char *prefix, size_t digits, char c)
 {
 	size_t len = strlen(prefix), i;
 	char number[8] = "";
@@ -200,8 +198,7 @@ static size_t match_hex_escape(const char *text, const char *prefix, size_t digi
 		return 0;
 	for (i = 0; i < digits && isxdigit((unsigned char)text[len + i]); i++)
 		number[i] = text[len + i];
-	return i == digits && strtol(number, NULL, 16) == (unsigned char)c ?
-	       len + digits : 0;
+	return i == digits && strtol(number, NULL, 16) == (unsigned char)c ? len + digits : 0;
 }
 
 /* Returns the length of the longest encoding of @c at the start of @text, or 0. */
@@ -268,10 +265,8 @@ static size_t match_base64(const char *text, const char *secret, size_t shift)
 
 	for (bit = shift; bit + 6 <= bits; bit += 6, nr++) {
 		byte = bit / 8;
-		pair = (unsigned char)secret[byte] << 8 |
-		       (unsigned char)secret[byte + 1];
-		if (base64_value(text[nr]) !=
-		    (int)(pair >> (10 - bit % 8) & 63))
+		pair = (unsigned char)secret[byte] << 8 | (unsigned char)secret[byte + 1];
+		if (base64_value(text[nr]) != (int)(pair >> (10 - bit % 8) & 63))
 			return 0;
 	}
 	return nr >= BASE64_MIN ? nr : 0;
@@ -309,8 +304,7 @@ static struct match match_secret(const char *text, size_t at, const char *secret
 }
 
 /* Returns the longest match at offset @at. */
-static struct match match_any_secret(const char *text, size_t at,
-				     const struct device *device)
+static struct match match_any_secret(const char *text, size_t at, const struct device *device)
 {
 	struct match longest = { 0 }, match;
 	const struct option_pair *option;
@@ -385,8 +379,7 @@ void redact_secrets(char *text, const struct device *device)
 		match = match_any_secret(text, from, device);
 		if (match.len) {
 			from += match.len;
-			to = write_mask(text, to - match.before,
-					match.before + match.len);
+			to = write_mask(text, to - match.before, match.before + match.len);
 			continue;
 		}
 		value = assignment_length(text, from, to);

@@ -94,8 +94,7 @@ bool fd_is_journal(int fd)
 
 	if (!stream || fstat(fd, &st))
 		return false;
-	snprintf(name, sizeof(name), "%ju:%ju", (uintmax_t)st.st_dev,
-		 (uintmax_t)st.st_ino);
+	snprintf(name, sizeof(name), "%ju:%ju", (uintmax_t)st.st_dev, (uintmax_t)st.st_ino);
 	return !strcmp(stream, name);
 }
 

@@ -16,10 +16,7 @@ void daemon_init(const char *name, bool foreground);
  */
 void daemon_protect(void);
 
-/*
- * Returns a signalfd for SIGINT, SIGTERM and, with @hangup, SIGHUP. Exits on failure. Also ignores
- * SIGPIPE.
- */
+/* Ignores SIGPIPE. Returns a signalfd for SIGINT, SIGTERM and, with @hangup, SIGHUP, or exits. */
 int daemon_open_signalfd(bool hangup);
 
 /* Sends a notification such as "READY=1". Does nothing if not started by systemd. */

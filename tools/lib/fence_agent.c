@@ -27,9 +27,7 @@
 #define EXIT_NO_EXEC	127
 /* How long agent_abort() waits. An agent in uninterruptible sleep cannot exit. */
 #define ABORT_MS	1000
-/*
- * Maximum number of unkillable agents to abandon. They use memory, so further ones are waited for.
- */
+/* Unkillable agents use memory, so only this many are abandoned. Further ones are waited for. */
 #define ABANDONED_MAX	16
 
 struct agent {
@@ -58,12 +56,8 @@ static bool write_parameter(FILE *file, const char *name, const char *value)
 	return fprintf(file, "%s=%s\n", name, value) > 0;
 }
 
-/*
- * A partial write must fail. An agent that read a truncated line could fence the wrong node and
- * report success.
- */
-static bool write_input(FILE *file, const struct device *device,
-			const char *action)
+/* A partial write must fail: with a truncated line, the agent could fence the wrong node. */
+static bool write_input(FILE *file, const struct device *device, const char *action)
 {
 	bool ok;
 	size_t i;
@@ -74,8 +68,7 @@ static bool write_input(FILE *file, const struct device *device,
 	     write_parameter(file, "nodename", device->plug) &&
 	     write_parameter(file, "port", device->plug);
 	for (i = 0; i < device->nr_options && ok; i++)
-		ok = write_parameter(file, device->options[i].name,
-				     device->options[i].value);
+		ok = write_parameter(file, device->options[i].name, device->options[i].value);
 	return ok && !fflush(file) && !ferror(file);
 }
 
@@ -109,8 +102,7 @@ static void agent_exec(const struct agent *agent, int in, int out, pid_t daemon)
 
 	if (dup2(in, 0) != 0 || dup2(out, 1) != 1 || dup2(out, 2) != 2 ||
 	    chdir("/") || subreaper_fork(daemon, &subreaper)) {
-		dprintf(2, "cannot run %s: %s\n", device->agent,
-			strerror(errno));
+		dprintf(2, "cannot run %s: %s\n", device->agent, strerror(errno));
 	} else if (!device_files_are_root_only(device, reason, sizeof(reason))) {
 		dprintf(2, "refusing to run: %s\n", reason);
 	} else {
@@ -120,8 +112,7 @@ static void agent_exec(const struct agent *agent, int in, int out, pid_t daemon)
 		 */
 		setpriority(PRIO_PROCESS, 0, last_failed || agent->background ? 0 : PRIO_MIN);
 		execv(device->agent, argv);
-		dprintf(2, "cannot run %s: %s\n", device->agent,
-			strerror(errno));
+		dprintf(2, "cannot run %s: %s\n", device->agent, strerror(errno));
 	}
 	_exit(EXIT_NO_EXEC);
 }
@@ -276,8 +267,7 @@ static int agent_spawn(struct agent *agent, const char *action)
 	return 0;
 }
 
-const char *agent_describe_result(const struct agent_result *result, char *buf,
-				  size_t len)
+const char *agent_describe_result(const struct agent_result *result, char *buf, size_t len)
 {
 	const char *summary = result->summary;
 	const char *colon = *summary ? ": " : "";
@@ -290,8 +280,7 @@ const char *agent_describe_result(const struct agent_result *result, char *buf,
 		snprintf(buf, len, "signal %d%s%s", result->code, colon, summary);
 		break;
 	case AGENT_TIMEOUT:
-		snprintf(buf, len, "timed out%s%s", colon,
-			 summary);
+		snprintf(buf, len, "timed out%s%s", colon, summary);
 		break;
 	case AGENT_NO_START:
 		snprintf(buf, len, "not started%s%s", colon, summary);
@@ -300,8 +289,7 @@ const char *agent_describe_result(const struct agent_result *result, char *buf,
 	return buf;
 }
 
-const struct device *device_verbose(const struct device *device,
-				    struct device *copy)
+const struct device *device_verbose(const struct device *device, struct device *copy)
 {
 	/* With verbose_level, fence_ipmilan distinguishes a wrong password from no reply. */
 	static const struct option_pair verbose_options[] = {
@@ -348,8 +336,7 @@ static struct agent *agent_new(struct loop *loop, const struct device *device, c
 }
 
 struct agent *agent_start(struct loop *loop, const struct device *device,
-			  const char *action, uint64_t limit_ms,
-			  agent_done done, void *arg)
+			  const char *action, uint64_t limit_ms, agent_done done, void *arg)
 {
 	return agent_new(loop, device, action, limit_ms, false, done, arg);
 }

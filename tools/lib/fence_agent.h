@@ -28,14 +28,12 @@ struct agent_result {
 };
 
 /* Formats a result, for example "exit 1: Connection timed out". Returns @buf. */
-const char *agent_describe_result(const struct agent_result *result, char *buf,
-				  size_t len);
+const char *agent_describe_result(const struct agent_result *result, char *buf, size_t len);
 /*
  * Returns @device with verbose output enabled, using @copy as storage if needed. This is for a
  * retry: most agents explain a failure only in verbose mode.
  */
-const struct device *device_verbose(const struct device *device,
-				    struct device *copy);
+const struct device *device_verbose(const struct device *device, struct device *copy);
 
 struct agent;
 /*
@@ -46,8 +44,7 @@ typedef void (*agent_done)(void *arg, const struct agent_result *result);
 
 /* The agent gets SIGTERM after @limit_ms, and SIGKILL after another AGENT_GRACE_MS. */
 struct agent *agent_start(struct loop *loop, const struct device *device,
-			  const char *action, uint64_t limit_ms,
-			  agent_done done, void *arg);
+			  const char *action, uint64_t limit_ms, agent_done done, void *arg);
 /* For queries that no recovery waits for. Uses normal priority and the device's timeout. */
 struct agent *agent_start_background(struct loop *loop, const struct device *device,
 				     const char *action, agent_done done);

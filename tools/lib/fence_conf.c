@@ -172,8 +172,7 @@ static const struct section *effective_section(const struct config *config, cons
 	return section ? section : &config->defaults;
 }
 
-struct target *config_target(const struct config *config, const char *cluster,
-			     uint32_t nodeid)
+struct target *config_target(const struct config *config, const char *cluster, uint32_t nodeid)
 {
 	const struct section *section = effective_section(config, cluster, nodeid);
 	struct build_error error;
@@ -204,8 +203,7 @@ static char *xstrdup(const char *text)
 }
 
 __attribute__((format(printf, 3, 4)))
-static bool build_fail(struct build_error *error, unsigned int line,
-		       const char *fmt, ...)
+static bool build_fail(struct build_error *error, unsigned int line, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -269,8 +267,7 @@ static bool inherit_all(struct device *to, const struct device *from)
 	return true;
 }
 
-static const struct device *find_device(const struct device *devices,
-					size_t nr, const char *name)
+static const struct device *find_device(const struct device *devices, size_t nr, const char *name)
 {
 	while (nr--)
 		if (!strcmp(devices[nr].name, name))
@@ -278,11 +275,9 @@ static const struct device *find_device(const struct device *devices,
 	return NULL;
 }
 
-static struct device *add_device(struct target *target, unsigned int level,
-				 unsigned int line)
+static struct device *add_device(struct target *target, unsigned int level, unsigned int line)
 {
-	struct device *devices = reallocarray(target->devices,
-					      target->nr_devices + 1,
+	struct device *devices = reallocarray(target->devices, target->nr_devices + 1,
 					      sizeof(*devices));
 	struct device *device;
 
@@ -323,11 +318,9 @@ static bool is_storage_agent(const struct device *device)
 }
 
 /* Returns the settings of @section for device @name, or for its unnamed device if NULL. */
-static const struct device *section_device(const struct section *section,
-					   const char *name)
+static const struct device *section_device(const struct section *section, const char *name)
 {
-	return name ? find_device(section->devices, section->nr_devices, name) :
-		      &section->own;
+	return name ? find_device(section->devices, section->nr_devices, name) : &section->own;
 }
 
 /*
@@ -360,8 +353,7 @@ static bool prepare_sbd(struct device *device, struct build_error *error)
 		return build_fail(error, device->line,
 				  "fence_sbd requires action = reboot: it reports success for \"off\" even if the node has not read the message");
 	snprintf(seconds, sizeof(seconds), "%d", device->timeout);
-	if (!has_option(device, "power_timeout") &&
-	    device->nr_options < CONFIG_OPTIONS_MAX)
+	if (!has_option(device, "power_timeout") && device->nr_options < CONFIG_OPTIONS_MAX)
 		device->options[device->nr_options++] = (struct option_pair){
 			.name = xstrdup("power_timeout"), .value = xstrdup(seconds),
 		};
@@ -369,8 +361,7 @@ static bool prepare_sbd(struct device *device, struct build_error *error)
 }
 
 static bool device_finalize(struct device *device, const struct section *section,
-			    const struct config *config, uint32_t nodeid,
-			    struct build_error *error)
+			    const struct config *config, uint32_t nodeid, struct build_error *error)
 {
 	static const struct device builtin = {
 		.action = (char *)"off", .timeout = 60, .verify = 0, .storage = 0,
@@ -380,8 +371,7 @@ static bool device_finalize(struct device *device, const struct section *section
 	inherit_policy(device, &section->own);
 	inherit_policy(device, &config->defaults.own);
 	if (!device->agent)
-		return build_fail(error, device->line, "[device %s] has no agent",
-				  device->name);
+		return build_fail(error, device->line, "[device %s] has no agent", device->name);
 	if (device->storage == CONFIG_UNSET && is_storage_agent(device))
 		return build_fail(error, device->line,
 				  "%s does not power off the node: set type = storage",
@@ -398,8 +388,7 @@ static bool device_finalize(struct device *device, const struct section *section
 }
 
 static bool add_named_device(struct target *target, unsigned int level,
-			     const char *name, unsigned int line,
-			     const struct section *section,
+			     const char *name, unsigned int line, const struct section *section,
 			     const struct config *config, struct build_error *error)
 {
 	const struct device *node_settings = find_device(section->devices,
@@ -427,8 +416,7 @@ static bool add_unnamed_device(struct target *target, const struct section *sect
 {
 	struct device *device = add_device(target, 1, section->line);
 
-	if (!inherit_all(device, &section->own) ||
-	    !inherit_all(device, &config->defaults.own))
+	if (!inherit_all(device, &section->own) || !inherit_all(device, &config->defaults.own))
 		return build_fail(error, section->line,
 				  "more than %d options, including those in [default]",
 				  CONFIG_OPTIONS_MAX);
@@ -464,8 +452,7 @@ static bool add_levels(struct target *target, const struct section *from,
 		for (name = strtok_r(names, " ,", &rest); name && ok;
 		     name = strtok_r(NULL, " ,", &rest))
 			ok = add_named_device(target, i + 1, name,
-					      from->levels[i].line, section, config,
-					      error);
+					      from->levels[i].line, section, config, error);
 		free(names);
 	}
 	return ok;
@@ -492,8 +479,7 @@ static bool target_uses_device(const struct target *target, const char *name)
 	size_t i;
 
 	for (i = 0; i < target->nr_devices; i++)
-		if (target->devices[i].name &&
-		    !strcmp(target->devices[i].name, name))
+		if (target->devices[i].name && !strcmp(target->devices[i].name, name))
 			return true;
 	return false;
 }
@@ -540,8 +526,7 @@ struct target *target_build(const struct config *config,
 	target->retry_delay = section->retry_delay;
 	inherit_number(&target->retry_delay, config->defaults.retry_delay);
 	inherit_number(&target->retry_delay, 1);
-	if (add_devices(target, section, config, error) &&
-	    target_validate(target, section, error))
+	if (add_devices(target, section, config, error) && target_validate(target, section, error))
 		return target;
 	target_free(target);
 	return NULL;
@@ -553,8 +538,7 @@ bool target_level_is_storage(const struct target *target, size_t device)
 	size_t i;
 
 	for (i = 0; i < target->nr_devices; i++)
-		if (target->devices[i].level == level &&
-		    !target->devices[i].storage)
+		if (target->devices[i].level == level && !target->devices[i].storage)
 			return false;
 	return true;
 }
@@ -572,8 +556,7 @@ uint64_t target_attempt_ms(const struct target *target)
 
 	for (i = 0; i < target->nr_devices; i++) {
 		device = &target->devices[i];
-		ms += (device->timeout * 1000ULL + 2 * AGENT_GRACE_MS) *
-		      (device->verify ? 2 : 1);
+		ms += (device->timeout * 1000ULL + 2 * AGENT_GRACE_MS) * (device->verify ? 2 : 1);
 	}
 	return ms;
 }
@@ -588,8 +571,7 @@ void device_clear(struct device *device)
 	free(device->action);
 	for (i = 0; i < device->nr_options; i++) {
 		free(device->options[i].name);
-		explicit_bzero(device->options[i].value,
-			       strlen(device->options[i].value));
+		explicit_bzero(device->options[i].value, strlen(device->options[i].value));
 		free(device->options[i].value);
 	}
 }
@@ -667,8 +649,7 @@ static bool walk_append(struct walk *walk, const char *component)
 	if (!strcmp(component, ".."))
 		*(strrchr(walk->done, '/') ?: walk->done) = '\0';
 	else if (strcmp(component, "."))
-		return (size_t)snprintf(walk->done + len,
-					sizeof(walk->done) - len, "/%s",
+		return (size_t)snprintf(walk->done + len, sizeof(walk->done) - len, "/%s",
 					component) < sizeof(walk->done) - len;
 	return true;
 }
@@ -682,13 +663,11 @@ bool path_is_root_only(const char *path, char *reason, size_t len)
 
 	snprintf(walk.rest, sizeof(walk.rest), "%s", path);
 	do {
-		if (!walk_append(&walk, component) ||
-		    lstat(*walk.done ? walk.done : "/", &st))
+		if (!walk_append(&walk, component) || lstat(*walk.done ? walk.done : "/", &st))
 			return true;
 		problem = permission_problem(&st);
 		if (problem) {
-			snprintf(reason, len, "%.160s: %s",
-				 *walk.done ? walk.done : "/", problem);
+			snprintf(reason, len, "%.160s: %s", *walk.done ? walk.done : "/", problem);
 			return false;
 		}
 		if (S_ISLNK(st.st_mode)) {

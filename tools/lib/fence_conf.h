@@ -92,8 +92,7 @@ bool config_serves(const struct config *config, const char *cluster);
 const struct section *config_section(const struct config *config,
 				     const char *cluster, uint32_t nodeid);
 /* Returns NULL if the node has no fence device. Free the result with target_free(). */
-struct target *config_target(const struct config *config, const char *cluster,
-			     uint32_t nodeid);
+struct target *config_target(const struct config *config, const char *cluster, uint32_t nodeid);
 void target_free(struct target *target);
 /*
  * Returns the first action to run on a device. action=reboot is split into "off" and a later "on".

@@ -61,8 +61,7 @@ static void section_init(struct section *section, int line)
 	device_init(&section->own, line);
 }
 
-static int set_string(struct parser *p, char **to, const char *key,
-		      const char *value)
+static int set_string(struct parser *p, char **to, const char *key, const char *value)
 {
 	if (*to)
 		return ini_file_duplicate_key(&p->file, key);
@@ -85,8 +84,7 @@ static int set_number(struct parser *p, int *to, const char *key,
 	return 0;
 }
 
-static int set_agent(struct parser *p, struct device *device,
-		     const char *value)
+static int set_agent(struct parser *p, struct device *device, const char *value)
 {
 	if (*value != '/' || strpbrk(value, " \t"))
 		return parse_error(p,
@@ -97,8 +95,7 @@ static int set_agent(struct parser *p, struct device *device,
 	return set_string(p, &device->agent, "agent", value);
 }
 
-static int set_action(struct parser *p, struct device *device,
-		      const char *value)
+static int set_action(struct parser *p, struct device *device, const char *value)
 {
 	if (strcmp(value, "off") && strcmp(value, "reboot"))
 		return parse_error(p, "action: expected off or reboot");
@@ -116,8 +113,7 @@ static int set_type(struct parser *p, struct device *device, const char *value)
 }
 
 /* @key includes its prefix: "option.NAME" or "secret.NAME". */
-static int set_option(struct parser *p, struct device *device, const char *key,
-		      const char *value)
+static int set_option(struct parser *p, struct device *device, const char *key, const char *value)
 {
 	static const char *const reserved[] = {
 		"action", "option", "nodename", "plug", "port",
@@ -129,8 +125,7 @@ static int set_option(struct parser *p, struct device *device, const char *key,
 	for (c = name; isalnum((unsigned char)*c) || *c == '_' || *c == '-'; c++)
 		;
 	if (!*name || *c)
-		return parse_error(p,
-				   "invalid option name \"%s\": use letters, digits, _ and -",
+		return parse_error(p, "invalid option name \"%s\": use letters, digits, _ and -",
 				   ini_file_safe_name(key));
 	for (i = 0; i < sizeof(reserved) / sizeof(*reserved); i++)
 		if (!strcmp(name, reserved[i]))
@@ -190,12 +185,10 @@ static int parse_device_key(struct parser *p, struct device *device, const char 
 	return unknown_key(p, key);
 }
 
-static struct device *find_device(struct device *devices, size_t nr,
-				  const char *name, size_t len)
+static struct device *find_device(struct device *devices, size_t nr, const char *name, size_t len)
 {
 	while (nr--)
-		if (!strncmp(devices[nr].name, name, len) &&
-		    !devices[nr].name[len])
+		if (!strncmp(devices[nr].name, name, len) && !devices[nr].name[len])
 			return &devices[nr];
 	return NULL;
 }
@@ -205,8 +198,7 @@ static int parse_device_override(struct parser *p, const char *key, const char *
 {
 	struct section *section = p->section;
 	size_t len = strchr(key, '.') - key;
-	struct device *device = find_device(section->devices, section->nr_devices,
-					    key, len);
+	struct device *device = find_device(section->devices, section->nr_devices, key, len);
 
 	if (!section->nodeid)
 		return parse_error(p, "\"%s\": settings for all nodes belong in [device NAME]",
@@ -242,20 +234,17 @@ static int parse_section_key(struct parser *p, const char *key, const char *valu
 	if (!strcmp(key, "retries"))
 		return set_number(p, &section->retries, key, value, 0, 10000);
 	if (!strcmp(key, "retry_delay"))
-		return set_number(p, &section->retry_delay, key, value, 0,
-				  3600);
+		return set_number(p, &section->retry_delay, key, value, 0, 3600);
 	if (!strcmp(key, "level"))
 		return add_level(p, value);
-	if (strchr(key, '.') && strncmp(key, "option.", 7) &&
-	    strncmp(key, "secret.", 7))
+	if (strchr(key, '.') && strncmp(key, "option.", 7) && strncmp(key, "secret.", 7))
 		return parse_device_override(p, key, value);
 	return parse_device_key(p, &section->own, key, value, !section->nodeid);
 }
 
 static int cluster_name_too_long(struct parser *p)
 {
-	return parse_error(p, "cluster name is longer than %d characters",
-			   VCS_NAME_MAX);
+	return parse_error(p, "cluster name is longer than %d characters", VCS_NAME_MAX);
 }
 
 static int add_cluster(struct parser *p, const char *name)
@@ -282,8 +271,7 @@ static int parse_daemon_key(struct parser *p, const char *key, const char *value
 	if (p->config->nr_clusters)
 		return ini_file_duplicate_key(&p->file, key);
 	names = xstrdup(value);
-	for (name = strtok_r(names, " ", &rest); name && !ret;
-	     name = strtok_r(NULL, " ", &rest))
+	for (name = strtok_r(names, " ", &rest); name && !ret; name = strtok_r(NULL, " ", &rest))
 		ret = add_cluster(p, name);
 	free(names);
 	if (!ret && !p->config->nr_clusters)
@@ -299,8 +287,7 @@ static int enter_node(struct parser *p, const char *text)
 	char *cluster = NULL;
 	uint32_t nodeid;
 
-	if (slash == text ||
-	    !text_number(slash ? slash + 1 : text, 1, UINT32_MAX, &nodeid))
+	if (slash == text || !text_number(slash ? slash + 1 : text, 1, UINT32_MAX, &nodeid))
 		return parse_error(p,
 				   "expected a node ID of 1 or more, as in [node 1] or [node CLUSTER/1]");
 	if (slash > text + VCS_NAME_MAX)
@@ -312,8 +299,7 @@ static int enter_node(struct parser *p, const char *text)
 		return parse_error(p, "duplicate section [node %.40s]: merge the two sections",
 				   text);
 	}
-	config->nodes = array_append(config->nodes, &config->nr_nodes,
-				     sizeof(*config->nodes));
+	config->nodes = array_append(config->nodes, &config->nr_nodes, sizeof(*config->nodes));
 	p->section = &config->nodes[config->nr_nodes - 1];
 	section_init(p->section, p->file.line);
 	p->section->nodeid = nodeid;
@@ -326,16 +312,14 @@ static int enter_device(struct parser *p, const char *name)
 	struct config *config = p->config;
 	size_t len = 0;
 
-	while (isalnum((unsigned char)name[len]) || name[len] == '_' ||
-	       name[len] == '-')
+	while (isalnum((unsigned char)name[len]) || name[len] == '_' || name[len] == '-')
 		len++;
 	if (!len || name[len] || len > 31 || !strcmp(name, "option") ||
 	    !strcmp(name, "secret"))
 		return parse_error(p,
 				   "invalid device name: use up to 31 letters, digits, _ and -; option and secret are reserved");
 	if (find_device(config->devices, config->nr_devices, name, len))
-		return parse_error(p, "duplicate section [device %s]: rename one of them",
-				   name);
+		return parse_error(p, "duplicate section [device %s]: rename one of them", name);
 	config->devices = array_append(config->devices, &config->nr_devices,
 				       sizeof(*config->devices));
 	p->device = &config->devices[config->nr_devices - 1];
@@ -380,8 +364,7 @@ static int parse_key(struct ini_file *file, const char *key, const char *value)
 static int check_section(struct parser *p, const struct section *section)
 {
 	struct build_error error = { 0 };
-	struct target *target = target_build(p->config, section,
-					     section->nodeid, &error);
+	struct target *target = target_build(p->config, section, section->nodeid, &error);
 
 	if (target) {
 		target_free(target);
@@ -394,8 +377,7 @@ static int check_section(struct parser *p, const struct section *section)
 	if (!section->nodeid)
 		return 0;
 	p->file.line = section->line;
-	return parse_error(p, "no agent is set in [node %u] or in [default]",
-			   section->nodeid);
+	return parse_error(p, "no agent is set in [node %u] or in [default]", section->nodeid);
 }
 
 static int check_config(struct parser *p)
@@ -410,8 +392,7 @@ static int check_config(struct parser *p)
 			return -1;
 	if (check_section(p, &config->defaults))
 		return -1;
-	if (!config->nr_nodes && !config->defaults.own.agent &&
-	    !config->defaults.nr_levels) {
+	if (!config->nr_nodes && !config->defaults.own.agent && !config->defaults.nr_levels) {
 		p->file.line = 0;
 		return parse_error(p,
 				   "no agent is configured for any node: set one in [default] or in [node N]");
@@ -463,11 +444,9 @@ struct config *config_load(const char *path, char *error)
 	struct stat st;
 
 	if (!file || fstat(fd, &st))
-		snprintf(error, CONFIG_ERROR_MAX, "%s: %s", path,
-			 strerror(errno));
+		snprintf(error, CONFIG_ERROR_MAX, "%s: %s", path, strerror(errno));
 	else if (!S_ISREG(st.st_mode))
-		snprintf(error, CONFIG_ERROR_MAX, "%s: not a regular file",
-			 path);
+		snprintf(error, CONFIG_ERROR_MAX, "%s: not a regular file", path);
 	else if (path_is_root_only(path, error, CONFIG_ERROR_MAX))
 		config = config_parse(file, path, error);
 	if (config)

@@ -89,8 +89,8 @@ static const char *query_find_misconfig(const struct query *q)
 		return distrust_lookup(q->target->cluster, q->target->nodeid, q->device) ?
 		       "WRONG: not used, because it " DISTRUST_REASON "; " DISTRUST_REMEDY : NULL;
 	if (q->device->storage)
-		return "WRONG: reports OFF, but the node is reachable: its reservation key is not registered";
-	return "WRONG: reports OFF, but the node is reachable: the device controls a different machine";
+		return "WRONG: reports OFF, but the node is reachable: its key is not registered";
+	return "WRONG: reports OFF, but the node is reachable: it controls another machine";
 }
 
 static void query_report(struct query_batch *batch, const struct query *q)
@@ -127,8 +127,7 @@ static void batch_advance(struct query_batch *batch)
 		loop_stop(batch->loop);
 }
 
-static void query_complete(struct query *q, const char *ok_text,
-			   const struct agent_result *result)
+static void query_complete(struct query *q, const char *ok_text, const struct agent_result *result)
 {
 	q->state = QUERY_DONE;
 	q->ok_text = ok_text;

@@ -15,8 +15,7 @@ bool layout_block_has_type(const void *block, uint32_t type)
 {
 	const struct gfs2_meta_header *header = block;
 
-	return be32toh(header->mh_magic) == GFS2_MAGIC &&
-	       be32toh(header->mh_type) == type;
+	return be32toh(header->mh_magic) == GFS2_MAGIC && be32toh(header->mh_type) == type;
 }
 
 static bool read_disk(struct layout *layout, uint64_t at, void *data, size_t len)
@@ -27,8 +26,7 @@ static bool read_disk(struct layout *layout, uint64_t at, void *data, size_t len
 	return false;
 }
 
-static bool read_block(struct layout *layout, uint64_t at, void *data,
-		       uint32_t type)
+static bool read_block(struct layout *layout, uint64_t at, void *data, uint32_t type)
 {
 	return at && at < layout->blocks &&
 	       read_disk(layout, at * layout->block_size, data, layout->block_size) &&
@@ -67,8 +65,7 @@ static const char *read_directory(struct layout *layout, uint64_t at,
 	const struct gfs2_dirent *entry;
 	uint32_t offset, len, name_len;
 
-	if (!read_block(layout, at, data, GFS2_METATYPE_DI) ||
-	    !S_ISDIR(be32toh(inode->di_mode)))
+	if (!read_block(layout, at, data, GFS2_METATYPE_DI) || !S_ISDIR(be32toh(inode->di_mode)))
 		return "cannot read the journal index";
 	if (inode->di_height || be32toh(inode->di_flags) & GFS2_DIF_EXHASH)
 		return "too many journals";
@@ -81,23 +78,20 @@ static const char *read_directory(struct layout *layout, uint64_t at,
 		if (len < GFS2_DIRENT_SIZE(name_len) || len % 8 ||
 		    offset + len > layout->block_size)
 			return "the journal index is corrupt";
-		if (entry->de_inum.no_addr &&
-		    !fn(entry, (const char *)(entry + 1), name_len, arg))
+		if (entry->de_inum.no_addr && !fn(entry, (const char *)(entry + 1), name_len, arg))
 			return "the journal index is corrupt";
 	}
 	return NULL;
 }
 
-static bool find_index(const struct gfs2_dirent *entry, const char *name,
-		       size_t len, void *arg)
+static bool find_index(const struct gfs2_dirent *entry, const char *name, size_t len, void *arg)
 {
 	if (len == strlen("jindex") && !memcmp(name, "jindex", len))
 		*(uint64_t *)arg = be64toh(entry->de_inum.no_addr);
 	return true;
 }
 
-static bool find_journal(const struct gfs2_dirent *entry, const char *name,
-			 size_t len, void *arg)
+static bool find_journal(const struct gfs2_dirent *entry, const char *name, size_t len, void *arg)
 {
 	struct layout *layout = arg;
 	char expected[16];
@@ -147,8 +141,7 @@ const char *layout_open_journal(struct layout_journal *journal, struct layout *l
 	memset(journal, 0, sizeof(*journal));
 	journal->layout = layout;
 	journal->inode = layout->journals[number];
-	if (!read_block(layout, journal->inode, journal->levels[0],
-			GFS2_METATYPE_DI))
+	if (!read_block(layout, journal->inode, journal->levels[0], GFS2_METATYPE_DI))
 		return "cannot read the journal inode";
 	size = be64toh(inode->di_size);
 	journal->blocks = size / layout->block_size;
@@ -176,15 +169,13 @@ uint64_t layout_map_block(struct layout_journal *journal, uint32_t number)
 	for (level = 0; level < journal->height; level++) {
 		if (level && journal->at[level] != at) {
 			journal->at[level] = 0;
-			if (!read_block(layout, at, journal->levels[level],
-					GFS2_METATYPE_IN))
+			if (!read_block(layout, at, journal->levels[level], GFS2_METATYPE_IN))
 				return 0;
 			journal->at[level] = at;
 		}
 		index = number / blocks_per_ptr;
 		number %= blocks_per_ptr;
-		at = be64toh(*(const __be64 *)(journal->levels[level] +
-					       head + index * 8));
+		at = be64toh(*(const __be64 *)(journal->levels[level] + head + index * 8));
 		head = sizeof(struct gfs2_meta_header);
 		blocks_per_ptr /= ptrs_per_block;
 	}

@@ -18,8 +18,7 @@ int ini_file_fail(struct ini_file *ini, const char *fmt, ...)
 	if (ini->failed)
 		return -1;
 	ini->failed = true;
-	len = snprintf(ini->error, sizeof(ini->error), "%.200s:%d: ", ini->name,
-		       ini->line);
+	len = snprintf(ini->error, sizeof(ini->error), "%.200s:%d: ", ini->name, ini->line);
 	va_start(ap, fmt);
 	vsnprintf(ini->error + len, sizeof(ini->error) - len, fmt, ap);
 	va_end(ap);
@@ -41,8 +40,7 @@ int ini_file_unknown_section(struct ini_file *ini, const char *title)
 
 int ini_file_duplicate_key(struct ini_file *ini, const char *key)
 {
-	return ini_file_fail(ini, "duplicate key \"%.60s\" in [%s]: remove one",
-			     key, ini->section);
+	return ini_file_fail(ini, "duplicate key \"%.60s\" in [%s]: remove one", key, ini->section);
 }
 
 int ini_file_number(struct ini_file *ini, const char *key, const char *value,
@@ -50,13 +48,11 @@ int ini_file_number(struct ini_file *ini, const char *key, const char *value,
 {
 	if (text_number(value, min, max, number))
 		return 0;
-	return ini_file_fail(ini, "%s: expected a number from %u to %u", key, min,
-			     max);
+	return ini_file_fail(ini, "%s: expected a number from %u to %u", key, min, max);
 }
 
 /* inih callback; returns 0 on error. */
-static int handle_key(void *arg, const char *section, const char *key,
-		      const char *value)
+static int handle_key(void *arg, const char *section, const char *key, const char *value)
 {
 	struct ini_file *ini = arg;
 	const char *c;
@@ -102,11 +98,9 @@ static char *read_line(char *line, int size, void *arg)
 	ini->line++;
 	len = strlen(line);
 	if (len && line[len - 1] != '\n' && !feof(ini->file))
-		ini_file_fail(ini, "the line is longer than %d characters",
-			      size - 2);
+		ini_file_fail(ini, "the line is longer than %d characters", size - 2);
 	/* inih would treat this as a continuation of the previous value. */
-	else if ((line[0] == ' ' || line[0] == '\t') &&
-		 line[strspn(line, " \t\r\n")])
+	else if ((line[0] == ' ' || line[0] == '\t') && line[strspn(line, " \t\r\n")])
 		ini_file_fail(ini, "a line must not begin with whitespace");
 	else if (line[0] == '[')
 		handle_section_header(ini, line);

@@ -38,8 +38,7 @@ static json_t *address_json(const void *data, size_t len)
 
 	if (len != sizeof(struct in_addr) && len != sizeof(struct in6_addr))
 		return NULL;
-	inet_ntop(len == sizeof(struct in_addr) ? AF_INET : AF_INET6, data, text,
-		  sizeof(text));
+	inet_ntop(len == sizeof(struct in_addr) ? AF_INET : AF_INET6, data, text, sizeof(text));
 	return json_string(text);
 }
 
@@ -61,8 +60,7 @@ static json_t *text_json(const char *string)
 	return json_string(text);
 }
 
-static json_t *u32_json(const struct vcs_attr_info *info, unsigned int type,
-			uint32_t value)
+static json_t *u32_json(const struct vcs_attr_info *info, unsigned int type, uint32_t value)
 {
 	switch (info->kind) {
 	case VCS_KIND_ENUM:
@@ -123,8 +121,7 @@ json_t *vcs_json(const struct vcs_message *message)
 
 	for (type = 0; type <= VCS_A_MAX; type++) {
 		info = vcs_attr_info(type);
-		if (!info || info->kind == VCS_KIND_NONE ||
-		    !vcs_message_has(message, type))
+		if (!info || info->kind == VCS_KIND_NONE || !vcs_message_has(message, type))
 			continue;
 		value = attr_json(message, type);
 		if (value)

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * A level-triggered epoll loop. A callback may close any watch, including its own; pending events
- * for that watch are discarded.
- */
+/* A level-triggered epoll loop. A callback may safely close any watch, including its own. */
 #include <err.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -45,8 +42,7 @@ void loop_stop(struct loop *loop)
 	loop->stopped = true;
 }
 
-void loop_watch(struct loop *loop, struct watch *watch, int fd,
-		void (*ready)(struct watch *watch))
+void loop_watch(struct loop *loop, struct watch *watch, int fd, void (*ready)(struct watch *watch))
 {
 	struct epoll_event event = { .events = EPOLLIN, .data.ptr = watch };
 
@@ -90,8 +86,7 @@ void loop_timer(struct loop *loop, struct watch *timer, uint64_t ms,
 	int fd;
 
 	if (timer->fd < 0) {
-		fd = timerfd_create(CLOCK_MONOTONIC,
-				    TFD_CLOEXEC | TFD_NONBLOCK);
+		fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
 		if (fd < 0)
 			err(1, "timerfd");
 		loop_watch(loop, timer, fd, ready);
@@ -118,8 +113,7 @@ void loop_run(struct loop *loop)
 
 	loop->stopped = false;
 	while (!loop->stopped) {
-		loop->nr_events = epoll_wait(loop->epoll, loop->events, BATCH,
-					     -1);
+		loop->nr_events = epoll_wait(loop->epoll, loop->events, BATCH, -1);
 		if (loop->nr_events < 0 && errno != EINTR)
 			err(1, "epoll");
 		for (loop->at = 0; loop->at < loop->nr_events; loop->at++) {

@@ -22,8 +22,7 @@ void loop_run(struct loop *loop);
 void loop_stop(struct loop *loop);
 
 /* Calls @ready whenever @fd is readable. Exits the process on failure. */
-void loop_watch(struct loop *loop, struct watch *watch, int fd,
-		void (*ready)(struct watch *watch));
+void loop_watch(struct loop *loop, struct watch *watch, int fd, void (*ready)(struct watch *watch));
 /* Stops watching the file descriptor, but leaves it open. */
 void loop_unwatch(struct loop *loop, struct watch *watch);
 /* Stops watching the file descriptor and closes it. */

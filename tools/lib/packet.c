@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * Detects that a node is running by sniffing its IP packets. A BPF filter drops all other traffic,
- * so that the socket cannot overflow.
- */
+/* Sniffs the IP packets of one node. A BPF filter keeps other traffic from flooding the socket. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <linux/filter.h>

@@ -12,9 +12,7 @@
 
 #define DISK_REASON_MAX	320
 
-/*
- * Returns false, with the remedy in @reason, if a disk under @device has to be listed but is not.
- */
+/* Returns false, with the remedy in @reason, if a disk under @device is missing from the list. */
 bool disks_are_listed(const char *cluster, dev_t device, char *reason);
 
 #endif

@@ -202,9 +202,7 @@ int subreaper_fork(pid_t parent_pid, const struct subreaper *subreaper)
 		dup2(alive[1], 0);
 		close_range(1, ~0U, 0);
 	}
-	/*
-	 * Escape a killall of the parent, and avoid swapping so that timeouts are enforced on time.
-	 */
+	/* Escape a killall of the parent. Avoid swapping, which would delay timeouts. */
 	prctl(PR_SET_NAME, subreaper->name);
 	mlockall(MCL_CURRENT);
 	supervise_command(command, parent_pid, subreaper, &all);

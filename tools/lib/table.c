@@ -32,8 +32,7 @@ void table_row(struct table *table, const char *const *cells)
 	size_t at = table->nr_rows * table->nr_columns;
 	size_t i;
 
-	table->cells = reallocarray(table->cells, at + table->nr_columns,
-				    sizeof(*table->cells));
+	table->cells = reallocarray(table->cells, at + table->nr_columns, sizeof(*table->cells));
 	if (!table->cells)
 		err(1, "table");
 	for (i = 0; i < table->nr_columns; i++) {
@@ -44,8 +43,7 @@ void table_row(struct table *table, const char *const *cells)
 	table->nr_rows++;
 }
 
-static void print_cell(FILE *out, const char *text, int width, int right,
-		       int last)
+static void print_cell(FILE *out, const char *text, int width, int right, int last)
 {
 	if (right)
 		fprintf(out, "%*s", width, text);
@@ -106,14 +104,11 @@ const char *age_text(uint64_t ms, char *buf, size_t len)
 	else if (s < 60)
 		snprintf(buf, len, "%" PRIu64 " s", s);
 	else if (s < 3600)
-		snprintf(buf, len, "%" PRIu64 " min %" PRIu64 " s", s / 60,
-			 s % 60);
+		snprintf(buf, len, "%" PRIu64 " min %" PRIu64 " s", s / 60, s % 60);
 	else if (s < 86400)
-		snprintf(buf, len, "%" PRIu64 " h %" PRIu64 " min", s / 3600,
-			 s % 3600 / 60);
+		snprintf(buf, len, "%" PRIu64 " h %" PRIu64 " min", s / 3600, s % 3600 / 60);
 	else
-		snprintf(buf, len, "%" PRIu64 " d %" PRIu64 " h", s / 86400,
-			 s % 86400 / 3600);
+		snprintf(buf, len, "%" PRIu64 " d %" PRIu64 " h", s / 86400, s % 86400 / 3600);
 	return buf;
 }
 
@@ -125,7 +120,6 @@ const char *time_text(uint64_t ns, char *buf, size_t len)
 
 	localtime_r(&s, &tm);
 	strftime(date, sizeof(date), "%F %T", &tm);
-	snprintf(buf, len, "%s.%03u", date,
-		 (unsigned int)(ns / 1000000 % 1000));
+	snprintf(buf, len, "%s.%03u", date, (unsigned int)(ns / 1000000 % 1000));
 	return buf;
 }

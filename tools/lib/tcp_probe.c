@@ -53,8 +53,7 @@ static uint16_t *port_of(struct sockaddr_storage *addr)
 	return &((struct sockaddr_in *)addr)->sin_port;
 }
 
-bool ip_address_equal(const struct sockaddr_storage *a,
-		      const struct sockaddr_storage *b)
+bool ip_address_equal(const struct sockaddr_storage *a, const struct sockaddr_storage *b)
 {
 	const struct sockaddr_in6 *a6 = (const void *)a, *b6 = (const void *)b;
 	const struct sockaddr_in *a4 = (const void *)a, *b4 = (const void *)b;
@@ -78,8 +77,7 @@ static uint32_t checksum_add(const void *data, size_t len, uint32_t sum)
 }
 
 /* IPv4 only; the kernel computes the IPv6 checksum. The payload must be all zeros. */
-static uint16_t tcp_checksum(const struct prober *prober,
-			     const struct sockaddr_storage *to,
+static uint16_t tcp_checksum(const struct prober *prober, const struct sockaddr_storage *to,
 			     const struct tcphdr *header, size_t len)
 {
 	const struct sockaddr_in *from4 = (const void *)prober->from;
@@ -211,13 +209,11 @@ static void receive_packets(struct prober *prober)
 	ssize_t len;
 
 	while ((len = recvfrom(prober->raw_fd, &packet, sizeof(packet),
-			       MSG_DONTWAIT, (struct sockaddr *)&from,
-			       &from_len)) > 0) {
+			       MSG_DONTWAIT, (struct sockaddr *)&from, &from_len)) > 0) {
 		if (from.ss_family == AF_INET)
 			skip = packet.ip.ihl * 4;
 		if ((size_t)len > skip)
-			prober->on_packet(prober, &from, (void *)(packet.bytes + skip),
-					  len - skip);
+			prober->on_packet(prober, &from, (void *)(packet.bytes + skip), len - skip);
 		from_len = sizeof(from);
 	}
 }
@@ -281,11 +277,9 @@ static int open_raw_socket(struct prober *prober)
 {
 	struct sockaddr_storage addr = *prober->from;
 
-	prober->raw_fd = socket(addr.ss_family, SOCK_RAW | SOCK_CLOEXEC,
-				IPPROTO_TCP);
+	prober->raw_fd = socket(addr.ss_family, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_TCP);
 	*port_of(&addr) = 0;
-	if (prober->raw_fd < 0 ||
-	    bind(prober->raw_fd, (struct sockaddr *)&addr, sizeof(addr)))
+	if (prober->raw_fd < 0 || bind(prober->raw_fd, (struct sockaddr *)&addr, sizeof(addr)))
 		return -errno;
 	return set_packet_options(prober);
 }
@@ -360,14 +354,11 @@ int reach_probe(const struct sockaddr_storage *from, struct reach_node *nodes,
 	size_t i;
 
 	for (i = 0; i < prober.nr; i++) {
-		nodes[i].reach = ip_address_equal(&nodes[i].addr, from) ? REACH_ALL :
-								      REACH_NONE;
+		nodes[i].reach = ip_address_equal(&nodes[i].addr, from) ? REACH_ALL : REACH_NONE;
 		nodes[i].refused = false;
 		*port_of(&nodes[i].addr) = 0;	/* a raw IPv6 socket reads this as the protocol */
 	}
-	/*
-	 * Count the waits instead of wall time, so that CPU load is not mistaken for packet loss.
-	 */
+	/* Count the waits, not wall time, so that CPU load does not look like packet loss. */
 	while (!err && ms && !all_have_results(&prober)) {
 		for (i = 0; i < prober.nr; i++)
 			if (!node_has_result(&prober, i))

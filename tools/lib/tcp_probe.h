@@ -32,8 +32,7 @@ struct reach_node {
 };
 
 /* Compares two addresses, ignoring their ports. */
-bool ip_address_equal(const struct sockaddr_storage *a,
-		      const struct sockaddr_storage *b);
+bool ip_address_equal(const struct sockaddr_storage *a, const struct sockaddr_storage *b);
 /*
  * Probes the nodes for up to @ms. @from is the address of the local DLM, which counts as reachable.
  * Returns 0 or a negative errno, such as -EADDRNOTAVAIL if @from is not a local address.

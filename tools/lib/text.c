@@ -40,8 +40,7 @@ void text_clean(char *text)
 	}
 }
 
-bool text_number(const char *text, uint32_t min, uint32_t max,
-		 uint32_t *number)
+bool text_number(const char *text, uint32_t min, uint32_t max, uint32_t *number)
 {
 	unsigned long long n;
 	char *end;

@@ -11,8 +11,7 @@
 /* Runs at startup and on reload, because a warning at fence time would come too late. */
 static void warn_section(const struct fenced *f, const struct section *section, char *last)
 {
-	struct target *target = config_target(f->config, section->cluster,
-					      section->nodeid);
+	struct target *target = config_target(f->config, section->cluster, section->nodeid);
 	char reason[CONFIG_ERROR_MAX];
 	size_t i;
 
@@ -23,8 +22,7 @@ static void warn_section(const struct fenced *f, const struct section *section, 
 		if (device_files_are_root_only(&target->devices[i], reason, sizeof(reason)) ||
 		    !strcmp(reason, last))
 			continue;
-		log_text(LOG_ERR, "%s will not be run: %s",
-			 target->devices[i].agent, reason);
+		log_text(LOG_ERR, "%s will not be run: %s", target->devices[i].agent, reason);
 		strcpy(last, reason);
 	}
 	target_free(target);

@@ -46,8 +46,7 @@ static int on_group_stop(struct vcs_group *group, void *arg)
 	return 0;
 }
 
-static int on_group_start(struct vcs_group *group, const struct vcs_group_change *change,
-			  void *arg)
+static int on_group_start(struct vcs_group *group, const struct vcs_group_change *change, void *arg)
 {
 	(void)group;
 	(void)change;

@@ -46,17 +46,13 @@ void netlink_scan_requests(struct fenced *f);
 /* Handles the queued netlink notifications. */
 void netlink_dispatch(struct fenced *f);
 
-/*
- * config.c. If loading fails, an error is logged and the old @f->config must not be used to fence.
- */
+/* config.c. On failure, logs an error; the old @f->config must then not be used for fencing. */
 bool fenced_load_config(struct fenced *f);
 /* Handles SIGHUP. */
 void fenced_reload(struct fenced *f);
 /* Logs the non-fatal problems of the configuration. */
 void fenced_warn_config(const struct fenced *f);
-/*
- * Rereads the file and returns a target to be freed, or NULL if this daemon cannot fence the node.
- */
+/* Rereads the file. Returns a target to be freed, or NULL if the node cannot be fenced. */
 struct target *fenced_load_target(const struct fenced *f, const char *cluster, uint32_t nodeid);
 
 /* distrust_share.c. Announces the distrusted devices of a node to the cluster. */

@@ -213,8 +213,7 @@ static bool job_next_device(struct job *job, bool same_level)
 	unsigned int level = target->devices[job->cur].level;
 	size_t at = job->cur + 1;
 
-	while (!same_level && at < target->nr_devices &&
-	       target->devices[at].level == level)
+	while (!same_level && at < target->nr_devices && target->devices[at].level == level)
 		at++;
 	if (at == target->nr_devices ||
 	    (same_level && target->devices[at].level != level) ||
@@ -235,8 +234,7 @@ static void power_on_done(void *arg, const struct agent_result *run_result)
 	if (result_of_action(run_result) != VCS_FENCE_SUCCESS) {
 		log_text(LOG_WARNING,
 			 "%s: node %u is fenced; power it on manually, because %s failed: %s",
-			 job->req.cluster, job->req.nodeid,
-			 job->target->devices[job->cur].agent,
+			 job->req.cluster, job->req.nodeid, job->target->devices[job->cur].agent,
 			 agent_describe_result(run_result, buf, sizeof(buf)));
 		job_log_output(job, run_result);
 		job_destroy(job);
@@ -276,8 +274,7 @@ static void job_level_succeeded(struct job *job)
 
 	while (first && devices[first - 1].level == level)
 		first--;
-	job->ops->report(job->arg, storage ? VCS_FENCE_STORAGE :
-					     VCS_FENCE_SUCCESS, job->text);
+	job->ops->report(job->arg, storage ? VCS_FENCE_STORAGE : VCS_FENCE_SUCCESS, job->text);
 	if (storage) {
 		job_destroy(job);
 		return;
@@ -290,8 +287,7 @@ static void job_fence_device(struct job *job);
 
 static bool is_distrusted(const struct job *job)
 {
-	return distrust_lookup(job->req.cluster, job->req.nodeid,
-			       &job->target->devices[job->cur]);
+	return distrust_lookup(job->req.cluster, job->req.nodeid, &job->target->devices[job->cur]);
 }
 
 static void job_record_distrust(struct job *job)
@@ -404,8 +400,7 @@ static void fence_delay_wait(struct job *job)
 {
 	uint64_t elapsed = now_ms() - job->start_ms, delay = job->req.delay_ms;
 
-	loop_timer(job->loop, &job->timer, delay > elapsed ? delay - elapsed : 0,
-		   attempt_run);
+	loop_timer(job->loop, &job->timer, delay > elapsed ? delay - elapsed : 0, attempt_run);
 }
 
 static void fence_delay_query(struct watch *timer);
@@ -466,8 +461,7 @@ static void job_cancel_timer(struct watch *timer)
 }
 
 struct job *job_start(struct loop *loop, const struct vcs_fence_request *req,
-		      struct target *target, const struct job_ops *ops,
-		      void *arg)
+		      struct target *target, const struct job_ops *ops, void *arg)
 {
 	struct job *job = calloc(1, sizeof(*job));
 

@@ -15,8 +15,7 @@ struct job_ops {
 	/* An attempt has failed and will be retried. */
 	void (*attempt_failed)(void *arg, const char *text);
 	/* Called once. For action=reboot, the job restores power after this call. */
-	void (*report)(void *arg, enum vcs_fence_result result,
-		       const char *text);
+	void (*report)(void *arg, enum vcs_fence_result result, const char *text);
 	/* Called last, after the job has been freed. */
 	void (*destroyed)(void *arg);
 };
@@ -26,8 +25,7 @@ uint32_t job_timeout_ms(const struct target *target);
 
 /* Takes ownership of @target. */
 struct job *job_start(struct loop *loop, const struct vcs_fence_request *req,
-		      struct target *target, const struct job_ops *ops,
-		      void *arg);
+		      struct target *target, const struct job_ops *ops, void *arg);
 /*
  * Kills the agent and stops retrying. The result is reported only after the agent has exited,
  * because it may already have acted.

@@ -27,8 +27,7 @@ enum { EXIT_USAGE = 2 };
 static struct fenced fenced;
 static struct watch signals = { .fd = -1 };
 
-static const char usage_text[] =
-"usage: vcs-fenced [-f] [-t] [-c FILE]\n"
+static const char usage_text[] = "usage: vcs-fenced [-f] [-t] [-c FILE]\n"
 "\n"
 "Runs fence agents on behalf of the Virtual Cluster Switch.\n"
 "\n"
@@ -49,8 +48,7 @@ static void print_device_status(void *arg, const struct device_status *status)
 	bool *failed = arg;
 	const char *line;
 
-	printf("node %s%s%u: ", target->cluster ?: "",
-	       target->cluster ? "/" : "", target->nodeid);
+	printf("node %s%s%u: ", target->cluster ?: "", target->cluster ? "/" : "", target->nodeid);
 	if (device->name)
 		printf("level %u: %s: ", device->level, device->name);
 	printf("%s: %s\n", device->agent, status->text);
@@ -72,8 +70,7 @@ static void test_add_node(struct test_targets *list, const char *cluster, uint32
 
 	if (!target)
 		return;
-	list->targets = reallocarray(list->targets, list->nr + 1,
-				     sizeof(*list->targets));
+	list->targets = reallocarray(list->targets, list->nr + 1, sizeof(*list->targets));
 	if (!list->targets)
 		errx(1, "out of memory");
 	list->targets[list->nr++] = target;
@@ -88,10 +85,8 @@ static void test_add_cluster_file(struct test_targets *list, const char *path)
 	FILE *file = fopen(path, "re");
 	unsigned int nodeid;
 
-	snprintf(cluster, sizeof(cluster), "%.*s",
-		 (int)(strlen(name) - strlen(".conf")), name);
-	while (file && config_serves(config, cluster) &&
-	       fgets(line, sizeof(line), file))
+	snprintf(cluster, sizeof(cluster), "%.*s", (int)(strlen(name) - strlen(".conf")), name);
+	while (file && config_serves(config, cluster) && fgets(line, sizeof(line), file))
 		if (sscanf(line, " [node %u]", &nodeid) == 1 &&
 		    !config_section(config, cluster, nodeid) &&
 		    !config_section(config, NULL, nodeid))
@@ -122,7 +117,7 @@ static void warn_unlisted_nodes(const struct config *config)
 	struct target *other = config_target(config, NULL, UINT32_MAX);
 
 	if (target && !other)
-		printf("other nodes: cannot be fenced: each needs a [node N] section with its plug\n");
+		printf("other nodes: cannot be fenced without a [node N] section and a plug\n");
 	target_free(target);
 	target_free(other);
 }

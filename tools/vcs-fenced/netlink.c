@@ -39,8 +39,7 @@ static bool target_is_busy(const struct fenced *f, uint32_t nodeid)
 	return false;
 }
 
-static struct fence_op *fence_op_new(struct fenced *f,
-				     const struct vcs_fence_request *req)
+static struct fence_op *fence_op_new(struct fenced *f, const struct vcs_fence_request *req)
 {
 	struct fence_op *op = calloc(1, sizeof(*op));
 
@@ -79,8 +78,7 @@ static int send_result(struct fenced *f, const struct vcs_fence_request *req,
 	ret = vcs_client_fence_done(f->client, req, result, text);
 	if (ret)
 		log_text(LOG_WARNING, "%s: node %u: cannot report the fence result: %s",
-			 req->cluster, req->nodeid,
-			 vcs_client_error(f->client)->text);
+			 req->cluster, req->nodeid, vcs_client_error(f->client)->text);
 	return ret;
 }
 
@@ -150,8 +148,7 @@ static void on_attempt_failed(void *arg, const char *text)
 		vcs_client_fence_attempt_failed(op->fenced->client, &op->req, text);
 }
 
-static void fence_op_set_result(struct fence_op *op, enum vcs_fence_result result,
-				const char *text)
+static void fence_op_set_result(struct fence_op *op, enum vcs_fence_result result, const char *text)
 {
 	log_result(&op->req, result, text);
 	op->has_result = true;
@@ -159,8 +156,7 @@ static void fence_op_set_result(struct fence_op *op, enum vcs_fence_result resul
 	snprintf(op->text, sizeof(op->text), "%s", text);
 }
 
-static void on_job_result(void *arg, enum vcs_fence_result result,
-			  const char *text)
+static void on_job_result(void *arg, enum vcs_fence_result result, const char *text)
 {
 	struct fence_op *op = arg;
 
@@ -184,8 +180,7 @@ static int accept_request(struct fenced *f, const char *cluster,
 			  struct vcs_fence_request *req)
 {
 	int ret = vcs_client_fence_accept_timeout(f->client, cluster, request,
-						  target ? job_timeout_ms(target) : 0,
-						  req);
+						  target ? job_timeout_ms(target) : 0, req);
 
 	text_clean(req->reason);
 	if (ret && ret != -EBUSY && ret != -ENOENT)
@@ -255,8 +250,7 @@ static void fence_op_cancel(struct fence_op *op)
 	job_cancel(op->job);
 }
 
-static void on_cancelled(struct fenced *f, const char *cluster,
-			 uint64_t request)
+static void on_cancelled(struct fenced *f, const char *cluster, uint64_t request)
 {
 	struct fence_op *op = fence_op_find(f, request);
 
@@ -279,8 +273,7 @@ static void cancel_stale_ops(struct fenced *f)
  * appear to succeed. So unless clusters= is set, sections without a cluster name apply only to the
  * first cluster that requests a fence while it is the only one.
  */
-static bool target_applies_to(struct fenced *f, const struct target *target,
-			      const char *cluster)
+static bool target_applies_to(struct fenced *f, const struct target *target, const char *cluster)
 {
 	if (target->cluster || f->config->nr_clusters)
 		return true;
@@ -327,7 +320,7 @@ static const char *load_config_for(struct fenced *f, const char *cluster)
 {
 	/* The order matters: vcsctl writes the file before it reports the nodelist as stored. */
 	if (config_is_outdated(f, cluster))
-		return "fence.conf may be outdated, because the nodelist is not stored on this node: see vcsctl check";
+		return "fence.conf may be outdated: the nodelist is not stored; see vcsctl check";
 	return fenced_load_config(f) ? NULL : "fence.conf is invalid: see vcs-fenced -t";
 }
 
@@ -339,7 +332,7 @@ static const char *check_target(struct fenced *f, const char *cluster, const str
 	if (target->duplicate_nodeid)
 		return "fence.conf has the same device for another node: see vcs-fenced -t";
 	if (!target_applies_to(f, target, cluster))
-		return "fence.conf is ambiguous with several clusters: use [node CLUSTER/N] or clusters=";
+		return "fence.conf does not name the cluster: use [node CLUSTER/N] or clusters=";
 	return NULL;
 }
 
@@ -357,8 +350,7 @@ static void fence_op_start(struct fenced *f, const struct vcs_fence_request *req
 	const char *reason = config_error ?: check_target(f, req->cluster, target);
 	struct fence_op *op;
 
-	log_text(LOG_NOTICE, "%s: fencing node %u (%s)", req->cluster,
-		 req->nodeid, req->reason);
+	log_text(LOG_NOTICE, "%s: fencing node %u (%s)", req->cluster, req->nodeid, req->reason);
 	op = fence_op_new(f, req);
 	if (!op) {
 		target_free(target);
@@ -379,8 +371,7 @@ static void fence_op_start(struct fenced *f, const struct vcs_fence_request *req
 
 static void rescan_timer_expired(struct watch *watch)
 {
-	struct fenced *f = (struct fenced *)((char *)watch -
-				offsetof(struct fenced, rescan_watch));
+	struct fenced *f = (struct fenced *)((char *)watch - offsetof(struct fenced, rescan_watch));
 
 	loop_close(f->loop, watch);
 	netlink_scan_requests(f);
@@ -401,8 +392,7 @@ static void rescan_later(struct fenced *f)
  * Only one operation runs per target. The kernel may have timed out an attempt whose agent is still
  * running, and the next request then has to wait.
  */
-static void handle_request(struct fenced *f, const char *cluster, uint64_t request,
-			   uint32_t nodeid)
+static void handle_request(struct fenced *f, const char *cluster, uint64_t request, uint32_t nodeid)
 {
 	struct vcs_fence_request req;
 	struct target *target;
@@ -475,13 +465,11 @@ static void on_cluster(const struct vcs_message *message, void *arg)
 	struct scan *scan = arg;
 	void *larger;
 
-	larger = scan_grow_array(scan, scan->clusters, scan->nr_clusters,
-				 sizeof(*scan->clusters));
+	larger = scan_grow_array(scan, scan->clusters, scan->nr_clusters, sizeof(*scan->clusters));
 	if (!larger)
 		return;
 	scan->clusters = larger;
-	snprintf(scan->clusters[scan->nr_clusters++], VCS_NAME_MAX + 1, "%s",
-		 name);
+	snprintf(scan->clusters[scan->nr_clusters++], VCS_NAME_MAX + 1, "%s", name);
 }
 
 static void on_fence(const struct vcs_message *message, void *arg)
@@ -495,16 +483,14 @@ static void on_fence(const struct vcs_message *message, void *arg)
 
 	if (!request.id)
 		return;
-	larger = scan_grow_array(scan, scan->requests, scan->nr_requests,
-				 sizeof(*scan->requests));
+	larger = scan_grow_array(scan, scan->requests, scan->nr_requests, sizeof(*scan->requests));
 	if (!larger)
 		return;
 	scan->requests = larger;
 	scan->requests[scan->nr_requests++] = request;
 }
 
-static void scan_cluster(struct fenced *f, struct scan *scan,
-			 const char *cluster)
+static void scan_cluster(struct fenced *f, struct scan *scan, const char *cluster)
 {
 	size_t i;
 	int ret;
@@ -519,8 +505,7 @@ static void scan_cluster(struct fenced *f, struct scan *scan,
 		rescan_later(f);
 	}
 	for (i = 0; i < scan->nr_requests; i++)
-		handle_request(f, cluster, scan->requests[i].id,
-			       scan->requests[i].nodeid);
+		handle_request(f, cluster, scan->requests[i].id, scan->requests[i].nodeid);
 }
 
 void netlink_scan_requests(struct fenced *f)
@@ -561,8 +546,7 @@ void netlink_dispatch(struct fenced *f)
 
 static void events_ready(struct watch *watch)
 {
-	netlink_dispatch((struct fenced *)((char *)watch -
-					   offsetof(struct fenced, events_watch)));
+	netlink_dispatch((struct fenced *)((char *)watch - offsetof(struct fenced, events_watch)));
 }
 
 static void disconnect_family(struct fenced *f)
@@ -617,8 +601,7 @@ static int connect_family(struct fenced *f)
 		log_text(ret == -ENOPROTOOPT ? LOG_INFO : LOG_ERR, "%s", e.text);
 		return ret == -ENOPROTOOPT ? 0 : -1;
 	}
-	loop_watch(f->loop, &f->events_watch, vcs_client_fd(f->client),
-		   events_ready);
+	loop_watch(f->loop, &f->events_watch, vcs_client_fd(f->client), events_ready);
 	log_text(LOG_INFO, "listening for fence requests");
 	netlink_scan_requests(f);
 	return 0;
@@ -626,13 +609,11 @@ static int connect_family(struct fenced *f)
 
 static void family_ready(struct watch *watch)
 {
-	struct fenced *f = (struct fenced *)((char *)watch -
-				offsetof(struct fenced, family_watch));
+	struct fenced *f = (struct fenced *)((char *)watch - offsetof(struct fenced, family_watch));
 	int ret = vcs_watch_dispatch(f->family);
 
 	if (ret < 0)
-		log_text(LOG_ERR, "cannot monitor the vcs module: %s",
-			 strerror(-ret));
+		log_text(LOG_ERR, "cannot monitor the vcs module: %s", strerror(-ret));
 	if (ret <= 0)
 		return;
 	if (f->client)
@@ -654,8 +635,7 @@ int netlink_start(struct fenced *f)
 		log_text(LOG_ERR, "%s", e.text);
 		return -1;
 	}
-	loop_watch(f->loop, &f->family_watch, vcs_watch_fd(f->family),
-		   family_ready);
+	loop_watch(f->loop, &f->family_watch, vcs_watch_fd(f->family), family_ready);
 	return connect_family(f);
 }
 

@@ -85,8 +85,7 @@ static const char *source_root(const struct shared_mounts *shared, xmlNode *sour
 	const char *root = path ? shared_root_of(shared, path) : NULL;
 
 	if (!path)
-		set_error(error,
-			  "disk %s is not a file: use type='file' with a file on GFS2",
+		set_error(error, "disk %s is not a file: use type='file' with a file on GFS2",
 			  name ?: "on the network");
 	else if (!root)
 		set_error(error,

@@ -105,9 +105,7 @@ const char *shared_root_of(const struct shared_mounts *shared, const char *path)
 
 	if (!stat(path, &status))
 		return root_of_device(shared, status.st_dev);
-	/*
-	 * The file may not exist yet: libvirt creates the UEFI variable store at the first start.
-	 */
+	/* The file may not exist yet: libvirt creates the NVRAM file at the first start. */
 	snprintf(dir, sizeof(dir), "%s", path);
 	slash = strrchr(dir, '/');
 	if (!slash)

@@ -327,10 +327,7 @@ void guest_list_add_host(struct guest_list *list, uint32_t nodeid)
 	*host = (struct host){ .nodeid = nodeid, .unavailable = "vcs-guestd is starting" };
 }
 
-/*
- * Scheduling. A guest that is stopped, or fits nowhere, still gets a host, so that the
- * administrator can edit and start it there.
- */
+/* Scheduling. Even a guest that cannot run gets a host, where it can be edited and started. */
 
 static void reserve_memory(const struct guest_list *list, int64_t *free_mib, uint32_t nodeid,
 			   uint32_t mib)

@@ -39,7 +39,7 @@ enum guest_state {
 	GUEST_STATES
 };
 
-/* Why a guest left the node guest.from. */
+/* Why a guest left its previous host, guest.from. */
 enum move_reason {
 	MOVE_DISCOVERED,	/* its file names that node as the last host */
 	MOVE_HOST_FAILED,
@@ -57,8 +57,7 @@ struct guest {
 	char name[NAME_SIZE];		/* empty if the slot is free */
 	char uuid[UUID_SIZE];
 	char error[TEXT_SIZE];		/* the last error */
-	/* time of the last state change, in seconds since the epoch */
-	uint64_t since;
+	uint64_t since;			/* last state change, in seconds since the epoch */
 	uint64_t unchecked;		/* hosts that have yet to report whether they run it */
 	uint64_t failed_on;		/* hosts that failed to define or start it */
 	uint32_t seq;			/* incremented when @host, @peer or @state changes */
@@ -85,7 +84,7 @@ struct host {
 
 struct guest_list {
 	uint32_t removals;
-	uint32_t nr_guests;		/* places that have ever been used */
+	uint32_t nr_guests;		/* number of slots that have ever been used */
 	struct host hosts[HOSTS_MAX];
 	struct guest guests[GUESTS_MAX];
 };
@@ -115,8 +114,7 @@ enum guest_msg_kind {
 	GMSG_SYNC_END,		/* @number is guest_list.removals */
 
 	GMSG_HOST_STATUS,	/* the sender's struct host */
-	/* a file was found; @number is guest_list.removals before the scan */
-	GMSG_DISCOVERED,
+	GMSG_DISCOVERED,	/* @number is guest_list.removals before the scan */
 	GMSG_PREFER,
 	GMSG_REMOVE,
 	GMSG_START,	/* libvirt requests permission to start the guest */

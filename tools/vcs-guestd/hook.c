@@ -15,8 +15,8 @@
 #define TIMEOUT_MS	10000	/* allows for a restart of the daemon */
 #define RETRY_US	200000
 
-#define NOT_LISTED	"this guest is managed by the cluster, but is not in the guest list: see \"vcsctl guest\""
-#define NO_DAEMON	"this guest is managed by the cluster and may be running elsewhere: start vcs-guestd"
+#define NOT_LISTED	"this cluster guest is not in the guest list: see \"vcsctl guest\""
+#define NO_DAEMON	"this cluster guest may be running elsewhere: start vcs-guestd"
 
 static bool guest_file_exists(const char *name)
 {

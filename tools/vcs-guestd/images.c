@@ -241,8 +241,7 @@ static bool check_overlays(const struct shared_mounts *shared, const char *path,
 		return false;
 	/* Access to a withdrawn filesystem may hang. */
 	for (size_t i = 0; i < shared->nr; i++)
-		if (!shared->all[i].withdrawn &&
-		    !check_filesystem(search, &shared->all[i], error))
+		if (!shared->all[i].withdrawn && !check_filesystem(search, &shared->all[i], error))
 			return false;
 	return true;
 }

@@ -19,7 +19,7 @@
 #include "virt.h"
 #include "events.h"
 
-#define URI_SIZE			256
+#define URI_SIZE		256
 #define HOST_RESERVE_DIVISOR	10	/* 1/10 of the memory is reserved for the host */
 #define DRY_RUN_SCHEME		"vcs-dry-run"
 
@@ -146,8 +146,7 @@ struct definitions {
 	char *persistent;
 	char *live;		/* equal to @persistent unless @running */
 	bool running;
-	/* taken before @live was read, with the clock that file times use */
-	struct timespec time;
+	struct timespec time;	/* file system time just before @live was read */
 };
 
 static bool read_definitions(struct worker *w, struct definitions *xml)
@@ -384,9 +383,7 @@ static const char *choose_definition(const struct guest *guest, const struct gue
 	return running && has_current_disks(guest, header, own) ? own : NULL;
 }
 
-/*
- * No host ever defines a guest with stale disks, so the host's definition is always safe to save.
- */
+/* A guest is never defined with stale disks, so its host's definition is always safe to save. */
 static bool job_define(struct worker *w)
 {
 	struct guest header = { 0 };
@@ -507,9 +504,7 @@ static uint32_t count_members(const char *cluster)
 
 static bool run_domain_job(struct worker *w)
 {
-	/*
-	 * libvirt does not undefine a domain with snapshots, but the hook keeps it from starting.
-	 */
+	/* This fails for a domain with snapshots, but the hook keeps it from starting. */
 	const unsigned int keep = VIR_DOMAIN_UNDEFINE_MANAGED_SAVE |
 				  VIR_DOMAIN_UNDEFINE_KEEP_NVRAM | VIR_DOMAIN_UNDEFINE_KEEP_TPM;
 

@@ -35,8 +35,7 @@ static struct vcs_group *group;
 static struct job_context job_template = { .scheme = "qemu+ssh" };
 static uint64_t done_seq;	/* not yet reported to the kernel, or 0 */
 
-static const char usage_text[] =
-"usage: vcs-guestd [-f] [-s SCHEME] CLUSTER\n"
+static const char usage_text[] = "usage: vcs-guestd [-f] [-s SCHEME] CLUSTER\n"
 "\n"
 "Keeps each listed guest running on one host of the cluster, and restarts it elsewhere\n"
 "when that host fails. SIGTERM drains this host. SIGINT leaves the guests running; the\n"
@@ -182,8 +181,7 @@ static void handle_job_done(struct job_context *ctx)
 	if (*job->scan.load_error && strcmp(job->scan.load_error, node.scan.load_error))
 		log_text(LOG_ERR, "%s", job->scan.load_error);
 	if (job->scan.storage_failed && strcmp(job->error, node.scan_error))
-		log_text(LOG_ERR, "stopping the guests on failed storage: %s",
-			 job->error);
+		log_text(LOG_ERR, "stopping the guests on failed storage: %s", job->error);
 	node_job_done(&node, job);
 }
 

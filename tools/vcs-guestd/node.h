@@ -81,9 +81,7 @@ struct node {
 	struct guest_list list;
 };
 
-/*
- * @node must be zeroed. Message tags start after @tag, which must exceed those of earlier daemons.
- */
+/* @node must be zeroed. @tag must exceed all message tags of earlier daemons. */
 void node_init(struct node *node, uint64_t tag, uint64_t now_ms);
 /* Call after every event. Returns the time in ms until it must be called again. */
 int node_run(struct node *node, uint64_t now_ms, uint64_t time);

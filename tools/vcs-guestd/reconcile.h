@@ -36,8 +36,7 @@ struct domain_info {
 /* The state of a guest on this host, which is not replicated. */
 struct local_status {
 	struct domain_info info;
-	/* jobs started since guest.seq changed, unless they failed */
-	unsigned int done;
+	unsigned int done;	/* jobs started since guest.seq changed, and not failed */
 	unsigned int failed;		/* jobs that must not be retried yet */
 	uint64_t migration_failed;	/* hosts to which a migration has failed */
 	uint64_t age_ms;		/* time since guest.seq changed */

@@ -187,10 +187,8 @@ char *store_read(const struct shared_mounts *shared, const char *name, struct gu
 	int found = store_find(shared, name, path);
 
 	if (!found) {
-		set_error(error,
-			  "cannot find " STORE_DIR "/%s" SUFFIX
-			  ": check that its filesystem is mounted",
-			  name);
+		set_error(error, "cannot find " STORE_DIR "/%s" SUFFIX
+			  ": check that its filesystem is mounted", name);
 		return NULL;
 	}
 	if (reject_duplicate(found, path, error))

@@ -37,9 +37,7 @@ bool store_write(const char *directory, const struct guest *guest, const char *x
  * because the callers are already reporting a failed save and will be retried.
  */
 void store_update_header(const struct shared_mounts *shared, const struct guest *guest);
-/*
- * libvirt does not sync its rename, but this host relies on the definition after a power failure.
- */
+/* Syncs the definitions of libvirt, which this host relies on after a power failure. */
 void store_sync_libvirt(void);
 /* Renames the file to NAME.xml.removed, because it may be the only copy of the definition. */
 bool store_erase(const struct shared_mounts *shared, const char *name, char *error);

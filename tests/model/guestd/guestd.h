@@ -11,7 +11,7 @@
 #include <signal.h>
 #include "cluster/process.h"
 #include "vcs-guestd/node.h"
-#include "vcs-guestd/threads.h"
+#include "vcs-guestd/threads.c"
 
 #define MACHINES	CLUSTER_NODES_MAX
 #define VMS		60
@@ -56,7 +56,7 @@ struct machine {
 
 	struct process *daemon;		/* NULL: none is running */
 	struct node *node;		/* the state of the daemon, once it is in the group */
-	struct file *news;		/* the pipe of tools/vcs-guestd/threads.h */
+	struct file *news;		/* the pipe of tools/vcs-guestd/threads.c */
 	struct worker workers[JOBS_MAX];
 	struct domain domains[VMS];
 	uint64_t notice_ms[VMS];
