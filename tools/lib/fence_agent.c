@@ -45,9 +45,6 @@ struct agent {
 	struct agent_output output;
 };
 
-#define agent_of(watch, member) \
-	((struct agent *)((char *)(watch) - offsetof(struct agent, member)))
-
 static unsigned int nr_abandoned;
 static bool last_failed;	/* the most recent foreground agent failed */
 
@@ -132,7 +129,7 @@ static bool read_output(struct agent *agent)
 
 static void output_ready(struct watch *watch)
 {
-	read_output(agent_of(watch, pipe));
+	read_output(watch_owner(watch, struct agent, pipe));
 }
 
 static void agent_report(struct agent *agent, struct agent_result *result)
@@ -157,7 +154,7 @@ static void agent_free(struct agent *agent)
 
 static void agent_exited(struct watch *watch)
 {
-	struct agent *agent = agent_of(watch, process);
+	struct agent *agent = watch_owner(watch, struct agent, process);
 	struct agent_result result = { 0 };
 	siginfo_t info = { 0 };
 	int reads = 64;
@@ -211,7 +208,7 @@ static void agent_send_sigkill(struct agent *agent)
 
 static void agent_grace_expired(struct watch *watch)
 {
-	struct agent *agent = agent_of(watch, timer);
+	struct agent *agent = watch_owner(watch, struct agent, timer);
 
 	if (agent->killed && agent->done && nr_abandoned < ABANDONED_MAX)
 		agent_report_unkillable(agent);
@@ -220,7 +217,7 @@ static void agent_grace_expired(struct watch *watch)
 
 static void agent_timed_out(struct watch *watch)
 {
-	struct agent *agent = agent_of(watch, timer);
+	struct agent *agent = watch_owner(watch, struct agent, timer);
 
 	agent->timed_out = true;
 	kill(agent->pid, SIGTERM);
@@ -230,7 +227,7 @@ static void agent_timed_out(struct watch *watch)
 /* Reports a failed start from the event loop, like any other result. */
 static void agent_report_not_started(struct watch *watch)
 {
-	struct agent *agent = agent_of(watch, timer);
+	struct agent *agent = watch_owner(watch, struct agent, timer);
 	struct agent_result result = { .end = AGENT_NO_START };
 
 	agent_report(agent, &result);

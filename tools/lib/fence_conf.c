@@ -235,16 +235,6 @@ static void inherit_policy(struct device *to, const struct device *from)
 	inherit_number(&to->storage, from->storage);
 }
 
-static bool has_option(const struct device *device, const char *name)
-{
-	size_t i;
-
-	for (i = 0; i < device->nr_options; i++)
-		if (!strcmp(device->options[i].name, name))
-			return true;
-	return false;
-}
-
 /* Returns false if there are too many options. */
 static bool inherit_all(struct device *to, const struct device *from)
 {
@@ -254,7 +244,7 @@ static bool inherit_all(struct device *to, const struct device *from)
 	inherit_string(&to->agent, from->agent);
 	inherit_string(&to->plug, from->plug);
 	for (i = 0; i < from->nr_options; i++) {
-		if (has_option(to, from->options[i].name))
+		if (device_get_option(to, from->options[i].name))
 			continue;
 		if (to->nr_options == CONFIG_OPTIONS_MAX)
 			return false;
@@ -353,7 +343,7 @@ static bool prepare_sbd(struct device *device, struct build_error *error)
 		return build_fail(error, device->line,
 				  "fence_sbd requires action = reboot: it reports success for \"off\" even if the node has not read the message");
 	snprintf(seconds, sizeof(seconds), "%d", device->timeout);
-	if (!has_option(device, "power_timeout") && device->nr_options < CONFIG_OPTIONS_MAX)
+	if (!device_get_option(device, "power_timeout") && device->nr_options < CONFIG_OPTIONS_MAX)
 		device->options[device->nr_options++] = (struct option_pair){
 			.name = xstrdup("power_timeout"), .value = xstrdup(seconds),
 		};
@@ -391,19 +381,17 @@ static bool add_named_device(struct target *target, unsigned int level,
 			     const char *name, unsigned int line, const struct section *section,
 			     const struct config *config, struct build_error *error)
 {
-	const struct device *node_settings = find_device(section->devices,
-							 section->nr_devices, name);
-	const struct device *common_settings = find_device(config->devices,
-							   config->nr_devices, name);
+	const struct device *node_settings = section_device(section, name);
+	const struct device *shared = find_device(config->devices, config->nr_devices, name);
 	struct device *device;
 
-	if (!common_settings)
+	if (!shared)
 		return build_fail(error, line,
 				  "level: a listed device has no [device NAME] section");
 	device = add_device(target, level, line);
 	device->name = xstrdup(name);
 	if ((node_settings && !inherit_all(device, node_settings)) ||
-	    !inherit_all(device, common_settings))
+	    !inherit_all(device, shared))
 		return build_fail(error, line,
 				  "device %.31s has more than %d options, including those in its [device] section",
 				  name, CONFIG_OPTIONS_MAX);

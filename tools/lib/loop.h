@@ -4,7 +4,10 @@
 #define LIB_LOOP_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
+
+#define watch_owner(watch, type, member) ((type *)((char *)(watch) - offsetof(type, member)))
 
 struct loop;
 

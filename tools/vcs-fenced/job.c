@@ -42,9 +42,6 @@ struct job {
 	void *arg;
 };
 
-#define job_of(watch) \
-	((struct job *)((char *)(watch) - offsetof(struct job, timer)))
-
 enum vcs_fence_result result_of_action(const struct agent_result *result)
 {
 	if (result->end != AGENT_EXITED)
@@ -380,7 +377,7 @@ static void job_fence_device(struct job *job)
 
 static void attempt_run(struct watch *timer)
 {
-	struct job *job = job_of(timer);
+	struct job *job = watch_owner(timer, struct job, timer);
 
 	job->attempts++;
 	job->cur = 0;
@@ -430,7 +427,7 @@ static void fence_delay_query_done(void *arg, const struct agent_result *run_res
 /* The status query is limited to the fence delay, so it never slows down the fence. */
 static void fence_delay_query(struct watch *timer)
 {
-	struct job *job = job_of(timer);
+	struct job *job = watch_owner(timer, struct job, timer);
 
 	job_run_agent_timeout(job, "status", job->req.delay_ms, fence_delay_query_done);
 }
@@ -438,7 +435,7 @@ static void fence_delay_query(struct watch *timer)
 /* The fence delay applies to every attempt, because the peer may be retrying too. */
 static void attempt_begin(struct watch *timer)
 {
-	struct job *job = job_of(timer);
+	struct job *job = watch_owner(timer, struct job, timer);
 
 	if (job->attempts && !job->ops->is_pending(job->arg, &job->req)) {
 		job_finish(job, job->last_result);
@@ -455,7 +452,7 @@ static void attempt_begin(struct watch *timer)
 
 static void job_cancel_timer(struct watch *timer)
 {
-	struct job *job = job_of(timer);
+	struct job *job = watch_owner(timer, struct job, timer);
 
 	job_finish(job, job->last_result);
 }

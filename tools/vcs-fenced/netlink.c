@@ -120,8 +120,7 @@ static void resume_deferred_requests(struct fenced *f)
 
 static void fence_op_resend(struct watch *watch)
 {
-	struct fence_op *op = (struct fence_op *)((char *)watch -
-						  offsetof(struct fence_op, resend));
+	struct fence_op *op = watch_owner(watch, struct fence_op, resend);
 	struct fenced *f = op->fenced;
 
 	loop_close(f->loop, watch);
@@ -371,7 +370,7 @@ static void fence_op_start(struct fenced *f, const struct vcs_fence_request *req
 
 static void rescan_timer_expired(struct watch *watch)
 {
-	struct fenced *f = (struct fenced *)((char *)watch - offsetof(struct fenced, rescan_watch));
+	struct fenced *f = watch_owner(watch, struct fenced, rescan_watch);
 
 	loop_close(f->loop, watch);
 	netlink_scan_requests(f);
@@ -546,7 +545,7 @@ void netlink_dispatch(struct fenced *f)
 
 static void events_ready(struct watch *watch)
 {
-	netlink_dispatch((struct fenced *)((char *)watch - offsetof(struct fenced, events_watch)));
+	netlink_dispatch(watch_owner(watch, struct fenced, events_watch));
 }
 
 static void disconnect_family(struct fenced *f)
@@ -609,7 +608,7 @@ static int connect_family(struct fenced *f)
 
 static void family_ready(struct watch *watch)
 {
-	struct fenced *f = (struct fenced *)((char *)watch - offsetof(struct fenced, family_watch));
+	struct fenced *f = watch_owner(watch, struct fenced, family_watch);
 	int ret = vcs_watch_dispatch(f->family);
 
 	if (ret < 0)
