@@ -390,8 +390,7 @@ static bool add_named_device(struct target *target, unsigned int level,
 				  "level: a listed device has no [device NAME] section");
 	device = add_device(target, level, line);
 	device->name = xstrdup(name);
-	if ((node_settings && !inherit_all(device, node_settings)) ||
-	    !inherit_all(device, shared))
+	if ((node_settings && !inherit_all(device, node_settings)) || !inherit_all(device, shared))
 		return build_fail(error, line,
 				  "device %.31s has more than %d options, including those in its [device] section",
 				  name, CONFIG_OPTIONS_MAX);

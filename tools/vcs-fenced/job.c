@@ -16,7 +16,7 @@
 #include "lib/clock.h"
 #include "lib/log.h"
 #include "lib/fence_distrust.h"
-#include "job.h"
+#include "fenced.h"
 
 /* Time reserved for reporting the result to the kernel. */
 #define MARGIN_MS	500

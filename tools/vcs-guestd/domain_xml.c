@@ -4,7 +4,7 @@
 #include <string.h>
 #include "../../include/vcs_fnv.h"
 #include "domain_xml.h"
-#include "error.h"
+#include "virt.h"
 
 xmlDocPtr xml_parse(const char *text)
 {

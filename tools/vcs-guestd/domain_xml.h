@@ -6,7 +6,7 @@
 #include <libxml/xpath.h>
 #include <stdbool.h>
 #include <stdint.h>
-#include "filesystems.h"
+#include "storage.h"
 
 /* Returns NULL if @text is not well-formed. Free the result with xmlFreeDoc(). */
 xmlDocPtr xml_parse(const char *text);

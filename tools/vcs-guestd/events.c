@@ -10,11 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "lib/clock.h"
-#include "firmware.h"
-#include "hook.h"
-#include "threads.h"
+#include "guestd.h"
 #include "virt.h"
-#include "events.h"
 
 #define PROBE		"<domain type='qemu'><name>" HOOK_PROBE "</name>" \
 			"<memory unit='MiB'>8</memory><os><type>hvm</type></os></domain>"

@@ -12,8 +12,8 @@
 #include <unistd.h>
 #include "lib/file.h"
 #include "lib/gfs2_mounts.h"
-#include "filesystems.h"
-#include "error.h"
+#include "storage.h"
+#include "virt.h"
 
 #define PROBE_SIZE	4096
 

@@ -9,10 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "lib/file.h"
-#include "firmware.h"
-#include "store.h"
-#include "error.h"
 #include "domain_xml.h"
+#include "virt.h"
 
 #define NVRAM_DIRECTORY	"/var/lib/libvirt/qemu/nvram"
 #define SWTPM_DIRECTORY	"/var/lib/libvirt/swtpm"

@@ -8,9 +8,7 @@
 #include "lib/clock.h"
 #include "lib/guestd_client.h"
 #include "lib/json.h"
-#include "hook.h"
-#include "images.h"
-#include "store.h"
+#include "guestd.h"
 
 #define TIMEOUT_MS	10000	/* allows for a restart of the daemon */
 #define RETRY_US	200000

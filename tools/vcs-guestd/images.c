@@ -13,10 +13,7 @@
 #include <unistd.h>
 #include "lib/log.h"
 #include "domain_xml.h"
-#include "firmware.h"
-#include "images.h"
-#include "store.h"
-#include "error.h"
+#include "virt.h"
 
 #define QCOW2_MAGIC	"QFI\xfb"
 #define QCOW2_NAME_MAX	1023

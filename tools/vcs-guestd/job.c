@@ -12,12 +12,8 @@
 #include <syslog.h>
 #include "lib/log.h"
 #include "domain_xml.h"
-#include "firmware.h"
-#include "images.h"
-#include "job.h"
-#include "store.h"
+#include "guestd.h"
 #include "virt.h"
-#include "events.h"
 
 #define URI_SIZE		256
 #define HOST_RESERVE_DIVISOR	10	/* 1/10 of the memory is reserved for the host */

@@ -18,11 +18,7 @@
 #include "lib/guestd_client.h"
 #include "lib/log.h"
 #include "lib/daemon.h"
-#include "server.h"
-#include "hook.h"
-#include "node.h"
-#include "threads.h"
-#include "events.h"
+#include "guestd.h"
 
 #define RESTART_TIMEOUT_MS	30000	/* allows for a libvirtd restart between two daemons */
 

@@ -11,9 +11,8 @@
 #include "lib/guestd_client.h"
 #include "lib/json.h"
 #include "lib/log.h"
-#include "error.h"
-#include "server.h"
-#include "threads.h"
+#include "guestd.h"
+#include "virt.h"
 
 #define LOCK	"/run/vcs-guestd.lock"
 

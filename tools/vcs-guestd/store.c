@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "lib/file.h"
-#include "store.h"
+#include "storage.h"
 #include "virt.h"
 
 #define SUFFIX		".xml"

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
-#include "threads.h"
+#include "guestd.h"
 
 #define STACK_SIZE	(512 << 10)	/* small, because all memory is locked */
 

@@ -1,11 +1,27 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* libvirt headers, paths and error reporting. */
+/* libvirt headers and paths, and error messages of TEXT_SIZE bytes that fit into the list. */
 #ifndef GUESTD_VIRT_H
 #define GUESTD_VIRT_H
 
 #include <libvirt/libvirt.h>
 #include <libvirt/virterror.h>
-#include "error.h"
+#include <stdarg.h>
+#include <stdio.h>
+#include "lib/text.h"
+#include "guest_list.h"
+
+/* Always returns false, for use in "return set_error(...)". */
+__attribute__((format(printf, 2, 3)))
+static inline bool set_error(char *error, const char *fmt, ...)
+{
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(error, TEXT_SIZE, fmt, args);
+	va_end(args);
+	text_clean(error);
+	return false;
+}
 
 #define VIRT_URI	"qemu:///system"
 #define VIRT_CONFIG_DIR	"/etc/libvirt/qemu"	/* persistent definitions */

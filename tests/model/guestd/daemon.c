@@ -6,9 +6,7 @@
  */
 #include <dlfcn.h>
 #include <string.h>
-#include "vcs-guestd/server.h"
-#include "vcs-guestd/hook.h"
-#include "vcs-guestd/events.h"
+#include "vcs-guestd/guestd.h"
 #include "guestd.h"
 
 #define CHECKSUMS	4096

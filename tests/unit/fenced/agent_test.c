@@ -15,7 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "lib/clock.h"
-#include "vcs-fenced/job.h"
+#include "vcs-fenced/fenced.h"
 #include "test.h"
 
 static struct loop *loop;

@@ -10,12 +10,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "lib/guestd_client.h"
-#include "vcs-guestd/server.h"
-#include "vcs-guestd/hook.h"
+#include "vcs-guestd/guestd.h"
 #include "vcs-guestd/node.h"
 #include "vcs-guestd/guest_list.h"
-#include "vcs-guestd/filesystems.h"
-#include "vcs-guestd/threads.h"
+#include "vcs-guestd/storage.h"
 #include "test.h"
 
 #define ALLOWED	0

@@ -11,12 +11,9 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "vcs-guestd/firmware.h"
-#include "vcs-guestd/images.h"
-#include "vcs-guestd/job.h"
-#include "vcs-guestd/filesystems.h"
+#include "vcs-guestd/storage.h"
+#include "vcs-guestd/guestd.h"
 #include "vcs-guestd/virt.h"
-#include "vcs-guestd/events.h"
 #include "test.h"
 
 #define UUID	"11111111-1111-1111-1111-111111111111"

@@ -11,10 +11,9 @@
 #include <sys/inotify.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "vcs-guestd/firmware.h"
-#include "vcs-guestd/threads.h"
+#include "vcs-guestd/storage.h"
+#include "vcs-guestd/guestd.h"
 #include "vcs-guestd/virt.h"
-#include "vcs-guestd/events.h"
 #include "test.h"
 
 typeof(inotify_add_watch) __real_inotify_add_watch;

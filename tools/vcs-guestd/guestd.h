@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* Internal interfaces of the parts of vcs-guestd that perform I/O. */
+#ifndef GUESTD_H
+#define GUESTD_H
+
+#include <netinet/in.h>
+#include "storage.h"
+
+struct job_context {
+	struct job job;
+	const char *cluster;
+	const char *scheme;		/* libvirt URI scheme for reaching other hosts */
+	char address[INET6_ADDRSTRLEN + 2];	/* of job.target, in URI syntax */
+	int client;			/* the socket of the waiting client */
+};
+
+/* Stores the results in @ctx->job. May block for a long time on libvirt or a filesystem. */
+void job_run(struct job_context *ctx);
+
+/*
+ * The main thread must never block, because the group and the libvirt hook wait for it. Blocking
+ * work runs in other threads, which share no memory with the node and post events through a pipe.
+ */
+
+struct event {
+	enum {
+		EVENT_JOB_DONE,
+		EVENT_LIFECYCLE,	/* a domain was defined, started or stopped */
+		EVENT_LIVE_CHANGE,	/* its live XML or firmware state changed */
+		EVENT_LIBVIRT_STATUS,
+	} kind;
+	struct job_context *order;	/* the finished job; the reader frees it */
+	char text[TEXT_SIZE];		/* a guest name, or a libvirt error that may be empty */
+};
+
+/* Returns the file descriptor from which to read events. Exits on failure. */
+int threads_open(void);
+bool threads_start(void *(*run)(void *arg), void *arg);
+void threads_post_event(const struct event *event);
+/* Records the addresses of the hosts, for migrations. */
+void threads_set_members(const struct vcs_group_change *change);
+/* Runs a copy of @ctx in a new thread, after filling in the address of the target. */
+bool threads_queue_job(const struct job_context *ctx);
+
+/* events.c: monitors libvirt in a thread. */
+
+/* Must be called before any other use of libvirt. */
+bool events_start(void);
+/* Starts monitoring the firmware files of the guest in @slot. May be called from any thread. */
+void events_watch_firmware(const struct shared_mounts *shared, uint32_t slot, const char *name,
+			   const char *xml);
+
+/* server.c: the control socket. A client is identified by its file descriptor. */
+
+/* Returns a file descriptor to poll, or logs an error and returns -1. */
+int server_open(void);
+/* Handles one socket event. @ctx is the template for new jobs. */
+void server_dispatch(struct node *node, const struct job_context *ctx);
+/* Replies to the client whose job has finished. */
+void server_job_done(struct node *node, const struct job_context *ctx);
+
+void log_guest_change(const struct guest_list *list, const struct guest *before,
+		      const struct guest *guest);
+
+/* hook.c: the hook that libvirt calls before it starts any QEMU process. */
+
+/* The daemon tries to start a domain with this name, to verify that libvirt calls the hook. */
+#define HOOK_PROBE		"vcs-guestd-probe"
+#define HOOK_PROBE_ANSWER	"this is only a test, and it has passed"
+
+/* @operation is libvirt's hook operation. Returns the exit status; 0 allows the operation. */
+int hook_run(const char *name, const char *operation);
+
+#endif
