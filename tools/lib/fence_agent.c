@@ -22,7 +22,6 @@
 #include "log.h"
 #include "fence_agent.h"
 #include "subreaper.h"
-#include "fence_conf.h"
 
 #define EXIT_NO_EXEC	127
 /* How long agent_abort() waits. An agent in uninterruptible sleep cannot exit. */
@@ -371,9 +370,8 @@ struct agent_result agent_run(const struct device *device, const char *action)
 void agent_kill(struct agent *agent)
 {
 	/* An agent that failed to start already has its report scheduled. */
-	if (agent->process.fd < 0)
-		return;
-	agent_send_sigkill(agent);
+	if (agent->process.fd >= 0)
+		agent_send_sigkill(agent);
 }
 
 void agent_abort(struct agent *agent)

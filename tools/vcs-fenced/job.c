@@ -186,7 +186,7 @@ static void job_retry_or_finish(struct job *job, enum vcs_fence_result result)
 	if (job->cancelled) {
 		job_finish_cancelled(job, result);
 	} else if (job->timed_out || job->attempts > job->target->retries ||
-		 now_ms() + delay + longest > job->deadline) {
+		   now_ms() + delay + longest > job->deadline) {
 		job_finish(job, result);
 	} else {
 		job->ops->attempt_failed(job->arg, job->text);
@@ -326,13 +326,9 @@ static void status_done(void *arg, const struct agent_result *run_result)
 	enum vcs_fence_result result = result_of_status(run_result);
 
 	job->agent = NULL;
-	job_record_result(job, result,
-			  result == VCS_FENCE_SUCCESS ?
-				  "verified off:" :
-			  result == VCS_FENCE_FAILED ?
-				  "reported success, but the node is still on:" :
-				  "reported success, but the status is unknown:",
-			  run_result);
+	job_record_result(job, result, result == VCS_FENCE_SUCCESS ? "verified off:" :
+			  result == VCS_FENCE_FAILED ? "reported success, but is still on:" :
+			  "reported success, but status is unknown:", run_result);
 	device_done(job, result, run_result);
 }
 
@@ -482,11 +478,10 @@ void job_cancel(struct job *job)
 	if (job->cancelled)
 		return;
 	job->cancelled = true;
-	if (job->agent) {
+	if (job->agent)
 		agent_kill(job->agent);
-		return;
-	}
-	loop_timer(job->loop, &job->timer, 0, job_cancel_timer);
+	else
+		loop_timer(job->loop, &job->timer, 0, job_cancel_timer);
 }
 
 void job_abort(struct job *job)

@@ -29,7 +29,7 @@ struct event {
 		EVENT_LIVE_CHANGE,	/* its live XML or firmware state changed */
 		EVENT_LIBVIRT_STATUS,
 	} kind;
-	struct job_context *order;	/* the finished job; the reader frees it */
+	struct job_context *ctx;	/* the finished job; the reader frees it */
 	char text[TEXT_SIZE];		/* a guest name, or a libvirt error that may be empty */
 };
 

@@ -20,7 +20,7 @@
 #define DRY_RUN_SCHEME		"vcs-dry-run"
 
 struct worker {
-	const struct job_context *order;
+	const struct job_context *ctx;
 	struct job *job;
 	struct guest *guest;
 	char *error;
@@ -417,7 +417,7 @@ static bool job_start(struct worker *w)
 /* @scheme is for the migration data connection. Leaves libvirt's last error set. */
 static bool migrate_domain(struct worker *w, const char *scheme)
 {
-	const struct job_context *ctx = w->order;
+	const struct job_context *ctx = w->ctx;
 	virTypedParameter data = { VIR_MIGRATE_PARAM_URI, VIR_TYPED_PARAM_STRING, { 0 } };
 	char uri[URI_SIZE], data_uri[URI_SIZE];
 
@@ -547,7 +547,7 @@ static void job_scan(struct worker *w)
 {
 	struct host_scan *scan = &w->job->scan;
 
-	scan->nr_members = count_members(w->order->cluster);
+	scan->nr_members = count_members(w->ctx->cluster);
 	scan->storage_failed = !shared_probe(&w->shared, w->error);
 	/* Access to a failed filesystem may hang. */
 	if (!scan->storage_failed)
@@ -561,7 +561,7 @@ void job_run(struct job_context *ctx)
 {
 	struct job *job = &ctx->job;
 	struct worker w = {
-		.order = ctx, .job = job, .guest = &job->guest, .error = job->error
+		.ctx = ctx, .job = job, .guest = &job->guest, .error = job->error
 	};
 
 	if (job->kind != JOB_QUERY || job->storage_failed)

@@ -187,8 +187,8 @@ static void handle_events(int fd)
 
 	while (read(fd, &event, sizeof(event)) == sizeof(event)) {
 		if (event.kind == EVENT_JOB_DONE) {
-			handle_job_done(event.order);
-			free(event.order);
+			handle_job_done(event.ctx);
+			free(event.ctx);
 		} else if (event.kind == EVENT_LIFECYCLE) {
 			node_domain_changed(&node, event.text);
 		} else if (event.kind == EVENT_LIVE_CHANGE) {

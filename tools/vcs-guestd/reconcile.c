@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Compares a guest's entry in the list with its state in libvirt, and picks the next step. */
 #include <string.h>
-#include "guest_list.h"
 #include "reconcile.h"
 
 #define SHUT_DOWN_MS	120000

@@ -73,7 +73,7 @@ static void *worker_main(void *ctx)
 	/* For this thread only. libvirt may start ssh, which must not inherit nice -20. */
 	setpriority(PRIO_PROCESS, 0, 0);
 	job_run(ctx);
-	threads_post_event(&(struct event){ .kind = EVENT_JOB_DONE, .order = ctx });
+	threads_post_event(&(struct event){ .kind = EVENT_JOB_DONE, .ctx = ctx });
 	return NULL;
 }
 

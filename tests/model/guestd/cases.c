@@ -271,7 +271,7 @@ static bool has_just_saved(const struct machine *m)
 	const struct worker *worker;
 
 	for (worker = m->workers; worker < m->workers + JOBS_MAX; worker++)
-		if (worker->phase == WORKER_DONE && worker->order->job.kind == JOB_SAVE)
+		if (worker->phase == WORKER_DONE && worker->ctx->job.kind == JOB_SAVE)
 			return true;
 	return false;
 }

@@ -35,7 +35,7 @@ struct domain {
 };
 
 struct worker {
-	struct job_context *order;
+	struct job_context *ctx;
 	enum { WORKER_FREE, WORKER_QUEUED, WORKER_WAITS, WORKER_DONE } phase;
 	uint64_t due_ms;
 };

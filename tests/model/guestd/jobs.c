@@ -14,7 +14,7 @@ bool threads_queue_job(const struct job_context *order)
 	while (worker->phase)
 		worker++;
 	*worker = (struct worker){ xcalloc(1, sizeof(*order)), WORKER_QUEUED, soon() };
-	*worker->order = *order;
+	*worker->ctx = *order;
 	return true;
 }
 
@@ -127,7 +127,7 @@ static bool is_in_progress(const struct domain *d, enum job_kind kind)
 
 static void advance_job(struct machine *m, struct worker *worker)
 {
-	struct job *job = &worker->order->job;
+	struct job *job = &worker->ctx->job;
 	struct vm *vm = vm_named(job->guest.name);
 	struct domain *d = domain_of(m, vm);
 
@@ -165,7 +165,7 @@ void jobs_tick(struct machine *m)
 			continue;
 		}
 		file_post(m->news,
-			  &(struct event){ .kind = EVENT_JOB_DONE, .order = worker->order },
+			  &(struct event){ .kind = EVENT_JOB_DONE, .ctx = worker->ctx },
 			  sizeof(struct event));
 		*worker = (struct worker){ 0 };
 	}
