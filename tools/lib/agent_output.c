@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Collects the output of a fence agent, removes secrets from it, and summarizes it. */
+/* Collects and summarizes agent output. Secrets are removed because the cluster log is public. */
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include "agent_output.h"
+#include "fence_agent.h"
 #include "text.h"
 
 #define LINES_MAX	64

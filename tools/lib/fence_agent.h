@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Runs a fence agent with a timeout. */
+/* Running fence agents: their output, their results, and power status queries. */
 #ifndef LIB_FENCE_AGENT_H
 #define LIB_FENCE_AGENT_H
 
@@ -7,7 +7,28 @@
 #include <sys/types.h>
 #include "fence_conf.h"
 #include "loop.h"
-#include "agent_output.h"
+
+/* If the output is too long, its beginning and its end are kept. */
+#define AGENT_OUTPUT_HEAD	4096
+#define AGENT_OUTPUT_MAX	16384
+
+struct agent_output {
+	size_t len;
+	bool truncated;		/* data was dropped after the head */
+	/* Once sanitized: NUL-terminated lines, followed by an empty string. */
+	char text[AGENT_OUTPUT_MAX + 2];
+};
+
+void agent_output_append(struct agent_output *output, const char *data, size_t len);
+/* Splits complete output into printable lines. Removes secrets, timestamps and empty lines. */
+void agent_output_sanitize(struct agent_output *output, const struct device *device);
+/* Joins the most relevant lines of sanitized output into one line of at most @size bytes. */
+void agent_output_summarize(const struct agent_output *output, char *line, size_t size);
+
+/* Returns true if an option with this name holds a secret, as opposed to the path of one. */
+bool is_secret_name(const char *name);
+/* Masks the secrets of @device in @text, including their quoted and encoded forms. */
+void redact_secrets(char *text, const struct device *device);
 
 #define AGENT_TEXT_MAX	191	/* the longest text that the kernel accepts */
 /* How long an agent gets to exit after SIGTERM, and again after SIGKILL. */
@@ -54,5 +75,22 @@ struct agent_result agent_run(const struct device *device, const char *action);
 void agent_kill(struct agent *agent);
 /* Kills the agent and waits briefly for it to exit. The callback is not called. */
 void agent_abort(struct agent *agent);
+
+struct device_status {
+	const struct target *target;
+	const struct device *device;
+	bool ok;
+	const char *text;	/* "ok, the node is on", or the problem */
+	const char *details;	/* further output, in the format of struct agent_output */
+};
+
+typedef void (*device_status_fn)(void *arg, const struct device_status *status);
+
+/*
+ * Calls @report for each device of each target, in order. Devices are queried in parallel, except
+ * that nodes that share a device are queried one at a time.
+ */
+void fence_query_devices(struct target *const *targets, size_t nr, device_status_fn report,
+			 void *arg);
 
 #endif

@@ -11,7 +11,7 @@
 #include <unistd.h>
 #include "ini_file.h"
 #include "text.h"
-#include "agent_output.h"
+#include "fence_agent.h"
 
 struct parser {
 	struct ini_file file;		/* must be first: the callbacks cast it */

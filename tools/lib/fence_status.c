@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "file.h"
-#include "fence_status.h"
+#include "fence_agent.h"
 #include "fence_distrust.h"
 
 #define STATUS_OFF	"ok, the node is OFF"

@@ -16,7 +16,7 @@
 #include <syslog.h>
 #include <unistd.h>
 #include "lib/daemon.h"
-#include "lib/fence_status.h"
+#include "lib/fence_agent.h"
 #include "lib/log.h"
 #include "fenced.h"
 

@@ -2,7 +2,7 @@
 /* What is kept of an agent's words: the reason, and no secret in any dress. */
 #include <stdio.h>
 #include <string.h>
-#include "lib/agent_output.h"
+#include "lib/fence_agent.h"
 #include "test.h"
 
 #define SECRET	"p&ss 'w\"rd%"

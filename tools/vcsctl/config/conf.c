@@ -12,7 +12,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "lib/agent_output.h"
+#include "lib/fence_agent.h"
 #include "lib/text.h"
 #include "vcsctl/vcsctl.h"
 #include "conf.h"

@@ -23,7 +23,7 @@
 #include <unistd.h>
 #include "../../../include/vcs_version.h"
 #include "lib/fence_conf.h"
-#include "lib/fence_status.h"
+#include "lib/fence_agent.h"
 #include "lib/file.h"
 #include "lib/guestd_client.h"
 #include "lib/reserved_disks.h"

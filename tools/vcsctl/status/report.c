@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "lib/agent_output.h"
+#include "lib/fence_agent.h"
 #include "lib/fence_conf.h"
 #include "lib/text.h"
 #include "vcsctl/config/conf.h"
