@@ -104,7 +104,8 @@ def unfinished_block_job_blocks_the_restart(lab, hosts):
     hosts.run(3, f'virsh blockcopy copied hda {SHARED}/second --transient-job --wait')
     hosts.wait_output(1, f'cat {SHARED}/vcs-guests/copied.xml', f'{SHARED}/second')
     lab.hosts[3].kill()
-    hosts.wait_state('copied', 'waiting', f'a block job may have switched the guest to {SHARED}/second')
+    hosts.wait_state('copied', 'waiting',
+                     f'a block job may have switched the guest to {SHARED}/second')
     hosts.run(1, 'vcsctl guest remove copied')
     hosts.join(3)
 
