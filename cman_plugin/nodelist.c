@@ -24,8 +24,8 @@
 #define BLOB_FORMAT	1
 
 static_assert(CMAN_NODES_MAX == VCS_NODELIST_MAX_NODES);
-static_assert((int)CMAN_NODE_REMOVED == VCS_NODELIST_REMOVED &&
-	      (int)CMAN_NODE_TOMBSTONE == VCS_NODELIST_TOMBSTONE);
+static_assert((int)CMAN_NODE_REMOVED == VCS_NODELIST_REMOVED);
+static_assert((int)CMAN_NODE_TOMBSTONE == VCS_NODELIST_TOMBSTONE);
 
 /* A node that was never a member may adopt a nodelist that assigns this index to another node. */
 static void remote_reset(struct cman_remote *remote, u32 nodeid)
