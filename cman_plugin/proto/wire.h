@@ -245,7 +245,8 @@ bool cman_removal_notice_decode(struct cman_removal_notice *notice, const u8 *bu
  */
 
 #define CMAN_FRAG_HDR_LEN	3
-#define CMAN_FRAG_LEN		(CMAN_PACKET_MAX - CMAN_OUTER_LEN - CMAN_TAG_LEN - CMAN_FRAG_HDR_LEN)
+#define CMAN_FRAG_LEN		(CMAN_PACKET_MAX - CMAN_OUTER_LEN - \
+				 CMAN_TAG_LEN - CMAN_FRAG_HDR_LEN)
 #define CMAN_FRAGS_MAX		((CMAN_MSG_MAX + CMAN_FRAG_LEN - 1) / CMAN_FRAG_LEN)
 
 /* A partially received message. */
