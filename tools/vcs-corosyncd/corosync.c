@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See corosync.h. Nothing here decides anything. */
+/*
+ * Glue between corosync's libraries (cpg, quorum, cfg and cmap) and the node. No membership
+ * decision is made here.
+ */
 #include <unistd.h>
 #include "corosync.h"
 #include "frame.h"
@@ -31,7 +34,7 @@ static void log_error_once(struct corosync *corosync, const char *text)
 	corosync->error_logged = true;
 }
 
-/* What is outside the ring, for an incarnation that was not told yet. */
+/* Report the nodes outside the ring, unless the current incarnation already knows them. */
 static void report_ring(struct corosync *corosync)
 {
 	if (corosync->ring_reported || !corosync->joined || !corosync->nr_ring ||
@@ -200,7 +203,7 @@ static bool quorum_connect(struct corosync *corosync)
 	return false;
 }
 
-/* Nobody is reached without it. */
+/* Without corosync, no other node is reachable. */
 static void corosync_disconnect(struct corosync *corosync)
 {
 	if (corosync->quorum_fd >= 0)
@@ -217,7 +220,7 @@ static void corosync_disconnect(struct corosync *corosync)
 	report_all_lost(corosync);
 }
 
-/* Corosync lets nobody in again by a handle that has left a group. */
+/* A CPG handle that has left a group cannot join again. */
 static bool cpg_reconnect(struct corosync *corosync)
 {
 	if (!corosync->has_left)
@@ -237,7 +240,7 @@ static void update_group_membership(struct corosync *corosync)
 	struct cpg_name name;
 	cs_error_t result;
 
-	/* A node between two claims is still there for the others. */
+	/* Stay in the group while the node reclaims the cluster. */
 	if (wanted == corosync->joined ||
 	    (!wanted && node_is_reclaiming(corosync->node)))
 		return;
@@ -264,10 +267,10 @@ static void update_group_membership(struct corosync *corosync)
 	node_corosync_quorate(corosync->node, corosync->quorate);
 }
 
-/* A corosync that stands still says nothing of it; others go on without it. */
+/* A stalled corosync reports nothing, while the other nodes continue without this one. */
 static void check_loopback(struct corosync *corosync)
 {
-	/* A node that is alone sends nothing. */
+	/* A single-node cluster sends no messages. */
 	if (cman_set_weight(corosync->node->sm.all) == 1)
 		return;
 	if (!corosync->joined || !node_is_active(corosync->node) ||
@@ -297,7 +300,7 @@ void corosync_tick(struct corosync *corosync)
 		corosync->error_logged = false;
 		loopback_init(&corosync->loopback, 0);
 	}
-	/* Also after connecting. A ring of more nodes takes longer. */
+	/* This is also true after connecting. A larger ring takes longer to form. */
 	if (cmap_has_changed(corosync)) {
 		corosync->loopback.limit = (corosync_ring_ms(corosync->cmap) + STOP_MARGIN_MS) /
 					HEARTBEAT_MS;
@@ -358,7 +361,7 @@ void corosync_send(struct corosync *corosync, const struct node *node, cman_set 
 	if (!corosync->joined)
 		return;
 	frame_encode_header(&frame, head);
-	/* A full queue is a lost message; those that matter are sent again. */
+	/* If the queue is full, the message is dropped; the protocol retransmits as needed. */
 	if (cpg_mcast_joined(corosync->cpg, CPG_TYPE_AGREED, parts, 2) == CS_OK)
 		corosync->loopback.sent++;
 }

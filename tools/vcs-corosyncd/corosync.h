@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The connections to corosync: the CPG group that carries the messages and says
- * who is reached, its quorum, its configuration, and whether it may end. They
- * come and go with it.
+ * The connections to corosync: CPG for messages and reachability, quorum, cmap for the
+ * configuration, and cfg for shutdown requests. They are reopened after corosync restarts.
  */
 #ifndef COROSYNCD_COROSYNC_H
 #define COROSYNCD_COROSYNC_H
@@ -21,54 +20,53 @@ struct corosync {
 	bool error_logged;
 
 	cpg_handle_t cpg;
-	int cpg_fd;		/* -1: not connected */
-	bool joined;		/* the group */
-	bool has_left;		/* by this handle */
+	int cpg_fd;		/* -1 while disconnected */
+	bool joined;		/* in the CPG group */
+	bool has_left;		/* this handle has left the group */
 	quorum_handle_t quorum;
 	int quorum_fd;
 	bool quorate;
 	corosync_cfg_handle_t cfg;
 	int cfg_fd;
-	cmap_handle_t cmap;	/* tells of reloads */
+	cmap_handle_t cmap;
 	bool cmap_connected;
 	u32 nodeid;
 	u32 pid;
 	struct loopback loopback;
 
-	/* The ring as last told. */
+	/* The latest ring membership. */
 	u32 ring[CPG_MEMBERS_MAX];
 	size_t nr_ring;
-	bool ring_reported;	/* to this incarnation, as this process knows it */
+	bool ring_reported;	/* to the incarnation, since its last claim */
 };
 
 void corosync_init(struct corosync *corosync, struct node *node,
 		   const char *cluster, void (*log)(const char *text));
-/* Connect, or join and leave the group, as things stand; each heartbeat. */
+/* Call on every heartbeat: connect, and join or leave the group, as needed. */
 void corosync_tick(struct corosync *corosync);
-/* The incarnation was claimed: it knows nothing of the ring, and old news is no news. */
+/* The cluster was claimed: report the ring again, and discard messages that were sent earlier. */
 void corosync_on_claim(struct corosync *corosync);
 void corosync_dispatch_cpg(struct corosync *corosync);
 void corosync_dispatch_quorum(struct corosync *corosync);
 void corosync_dispatch_cfg(struct corosync *corosync);
 void corosync_send(struct corosync *corosync, const struct node *node, cman_set dst,
 		   const u8 *data, size_t len);
-/* Of the first link; @addr stays as it is if corosync does not say. */
+/* Get a node's address on the first link. @addr is unchanged if corosync has none. */
 void corosync_address(struct corosync *corosync, u32 nodeid,
 		      struct sockaddr_storage *addr);
 
-/* goodbye.c: whether corosync may end. */
 bool cfg_connect(struct corosync *corosync);
 void cfg_disconnect(struct corosync *corosync);
 
-/* facts.c: from cmap. False: it does not answer. */
+/* Read the configuration from cmap. Returns false if corosync does not respond. */
 bool corosync_read_conf(struct corosync *corosync, struct corosync_conf *conf);
 bool cmap_connect(struct corosync *corosync);
 void cmap_disconnect(struct corosync *corosync);
-/* Was there a reload since the last call? It does not wait for corosync. */
+/* Return true if the configuration was reloaded since the last call. Does not block. */
 bool cmap_has_changed(struct corosync *corosync);
-/* How long a ring may take to form anew while all is well. */
+/* Return the time that a healthy ring may take to re-form. */
 u32 corosync_ring_ms(cmap_handle_t cmap);
-/* The name of the cluster in corosync.conf; false: none, or no answer. */
+/* Get totem.cluster_name. Returns false if it is unset or corosync does not respond. */
 bool corosync_cluster_name(char *name, size_t size);
 
 #endif

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See disk.h. */
+/* Atomic replacement of the nodelist file by a writer thread. */
 #include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
@@ -8,7 +8,7 @@
 #include "lib/file.h"
 #include "disk.h"
 
-/* All of it is locked. */
+/* Small, because it is locked in memory. */
 #define STACK_SIZE	(256 * 1024)
 
 static bool sync_dir(const char *dir, const char *name)
@@ -25,7 +25,7 @@ static int replace_file(const struct nodelist_file *file)
 	if (!file_write_new(file->tmp_path, 0600, file->data, file->len) ||
 	    rename(file->tmp_path, file->path))
 		return -errno;
-	/* The directory may be new, too. */
+	/* The directory itself may be new, so sync its parent too. */
 	return sync_dir(file->dir, ".") && sync_dir(file->dir, "..") ? 0 : -errno;
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The file of the table. A thread writes it, for a disk may take longer than the kernel waits for
- * its daemon. After a power cut the file is the old one or the new one.
+ * The file that stores the nodelist. A separate thread writes it, because disk I/O may take longer
+ * than the kernel's deadline for the daemon. A power failure leaves the old or the new file.
  */
 #ifndef COROSYNCD_DISK_H
 #define COROSYNCD_DISK_H
@@ -18,16 +18,16 @@ struct nodelist_file {
 	char path[NODELIST_PATH_MAX];
 	char tmp_path[NODELIST_PATH_MAX];
 	sem_t write_requested;
-	atomic_int result;	/* -EINPROGRESS: the bytes are the thread's */
+	atomic_int result;	/* while -EINPROGRESS, the thread owns @data */
 	u8 data[NODELIST_FILE_MAX];
 	size_t len;
 };
 
-/* These return a negative errno when they fail. */
+/* Start the writer thread. Returns 0 or a negative errno. */
 int nodelist_file_open(struct nodelist_file *file, const char *dir, const char *cluster);
-/* The length of the file. */
+/* Return the length of the file, or a negative errno. */
 int nodelist_file_load(const struct nodelist_file *file, u8 *data, size_t max);
-/* Not while @file->result is -EINPROGRESS. */
+/* Start a write. Must not be called while @file->result is -EINPROGRESS. */
 void nodelist_file_save(struct nodelist_file *file, const u8 *data, size_t len);
 
 #endif

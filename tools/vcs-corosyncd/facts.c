@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* What corosync is configured to do, from cmap. */
+/* Configuration (cmap) */
 #include <stdlib.h>
 #include "corosync.h"
 
-/* Corosync's own, where it does not say. */
+/* Corosync's default for totem.token. */
 #define DEFAULT_TOKEN_MS	3000
 
-/* Options that let a part of the cluster count as all of it. */
+/* Options that lower the quorum at run time, so that a minority could become quorate. */
 static const struct {
 	const char *key;
 	const char *name;
@@ -17,7 +17,9 @@ static const struct {
 	{ "quorum.expected_votes_tracking", "expected_votes_tracking" },
 };
 
-/* Whatever type it has; corosync is free in this. False: it is not there. */
+/*
+ * Accept any value type, since corosync does not guarantee one. Returns false if the key is unset.
+ */
 static bool conf_get_number(cmap_handle_t cmap, const char *key, u32 *value)
 {
 	union {
@@ -86,7 +88,7 @@ static void conf_read_nodes(cmap_handle_t cmap, struct corosync_conf *conf)
 	char key[CMAP_KEYNAME_MAXLEN + 1];
 	unsigned int i;
 
-	/* Numbers in the list may be left out when corosync reloads it. */
+	/* A reload may leave gaps in the indexes. */
 	for (i = 0; i < 2 * CMAN_NODES_MAX; i++) {
 		u32 nodeid = 0, votes = 1;
 
@@ -139,11 +141,11 @@ bool corosync_read_conf(struct corosync *corosync, struct corosync_conf *conf)
 	conf->ring_ms = corosync_ring_ms(cmap);
 	conf_get_number(cmap, "config.reload_status", &status);
 	conf->reload_failed = status != CS_OK;
-	/* What was read is a part only, if corosync has ended meanwhile. */
+	/* If corosync has exited meanwhile, the result is incomplete. */
 	return conf_has_prefix(cmap, "runtime.config.");
 }
 
-/* There is one in a process. */
+/* A process has only one cmap connection. */
 static bool cmap_changed;
 
 static void on_cmap_change(cmap_handle_t cmap, cmap_track_handle_t track_prefix, int32_t event,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See frame.h. Pure. */
+/* Encoding and decoding of the frame header. Pure. */
 #include "../../cman_plugin/proto/cursor.h"
 #include "frame.h"
 
@@ -34,7 +34,7 @@ bool frame_decode(struct frame *frame, const u8 *buf, size_t len)
 	       frame->incarnation;
 }
 
-/* The digest of table 0 has the grace period in it. An origin may have an earlier one. */
+/* The digest of config_version 0 includes the grace period; an origin may include an older one. */
 u64 frame_digest(const struct cman_config *config, u32 grace_ms)
 {
 	return config->nodes.version ? config->nodes.origin + grace_ms : config->nodelist_digest;
@@ -45,7 +45,7 @@ bool frame_is_compatible(const struct frame *frame, u64 origin, u32 grace_ms)
 	return frame->digest == origin || frame->digest == origin + grace_ms;
 }
 
-/* A HELLO and a table are for all, also for nodes to which the set means nothing. */
+/* HELLO and nodelist messages are for all nodes, even those that cannot interpret @dst. */
 bool frame_is_for(const struct frame *frame, u32 index, bool compatible)
 {
 	if (frame->data[0] == CMAN_MSG_HELLO || frame->data[0] == CMAN_MSG_NODELIST)

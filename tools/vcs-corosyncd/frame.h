@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * A message of the state machine as it travels in the CPG group, which brings
- * it to everybody: so it says for whom it is. Who sent it, corosync says.
+ * Framing of protocol packets in the CPG group. CPG delivers every message to all nodes, so the
+ * frame names its recipients. Corosync itself identifies the sender.
  */
 #ifndef COROSYNCD_FRAME_H
 #define COROSYNCD_FRAME_H
@@ -13,15 +13,15 @@
 #define FRAME_HEADER_LEN	32
 #define FRAME_MAX		(FRAME_HEADER_LEN + CMAN_MSG_MAX)
 
-/* A message of the daemon itself: this byte, and the digest of a nodelist that is not the table. */
+/* The daemon's own packet type, followed by the digest of the nodelist that the sender wants. */
 #define FRAME_TARGET	0x80
 
 /*
- * struct frame - one message
- * @dst: set of indexes into the sender's table of nodes
- * @digest: frame_digest() of the sender, so that sets mean the same here
+ * struct frame - one CPG message
+ * @dst: the recipients, as a set of indexes into the sender's nodelist
+ * @digest: the sender's frame_digest(), which shows whether those indexes are valid here
  * @incarnation: the incarnation of the sender
- * @data: the message, within the bytes that it was decoded from
+ * @data: the packet; points into the decoded buffer
  */
 struct frame {
 	cman_set dst;
@@ -31,15 +31,14 @@ struct frame {
 	size_t len;
 };
 
-/* The head alone; the message follows it. FRAME_HEADER_LEN bytes. */
+/* Write FRAME_HEADER_LEN bytes. The packet follows them. */
 void frame_encode_header(const struct frame *frame, u8 *buf);
-/* False: not a frame of this version. */
+/* Returns false unless @buf is a valid frame of this version. */
 bool frame_decode(struct frame *frame, const u8 *buf, size_t len);
-/* The same for all later tables of one origin, for they have the same indexes. */
+/* The digest is the same for all nodelists that share an origin, because indexes never change. */
 u64 frame_digest(const struct cman_config *config, u32 grace_ms);
-/* Has its sender the same grace period, and a table of the same origin? */
+/* Return true if the sender has the same grace period and a nodelist with the same origin. */
 bool frame_is_compatible(const struct frame *frame, u64 origin, u32 grace_ms);
-/* Is it for the node with this index? */
 bool frame_is_for(const struct frame *frame, u32 index, bool compatible);
 
 #endif

@@ -1,18 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Whose records the next decision waits for.
- *
- * Who leads has its own records at once; those of the others take a turn of the
- * ring. If it proposed its own alone, the others' would wait until that is
- * decided, and so on for ever: two decisions for what fits into one. Who had
- * records in the last decision will most often have some for the next one, so
- * they are waited for: no longer than that decision took, for by then their
- * answer to it is here.
+ * Batching of agreed messages. The leader has its own messages immediately, while those of other
+ * nodes take one token rotation. If it proposed its own alone, the rest would always need a second
+ * decision. Nodes that had messages in the last decision usually have more for the next, so wait
+ * for them, but no longer than that decision took: by then their replies have arrived.
  */
 #include "../../cman_plugin/proto/members.h"
 #include "node_int.h"
 
-/* Whatever the last decision had to wait for. */
+/* Upper bound, in case the last decision was delayed. */
 #define GATHER_MAX_MS	20
 
 void node_start_batch(struct node *node)

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Corosync asks before it ends (corosync-cfgtool -H, systemctl stop). A node that
- * is in a cluster would be fenced for it, so it has to leave that first. Asked by
- * force, corosync ends whatever the answer is.
+ * Corosync requests permission to shut down (corosync-cfgtool -H, systemctl stop). Refuse while the
+ * node is in a cluster, because it would be fenced. A forced shutdown ignores the reply.
  */
 #include "corosync.h"
 
-/* The callback has no argument; there is one in a process. */
+/* The callback has no context argument, and a process has only one connection. */
 static struct corosync *cfg_context;
 
 static void on_shutdown(corosync_cfg_handle_t handle,

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcs-corosyncd: decides, together with its like on the other nodes, who is a
- * member of a cluster of the user bridge, on a running corosync. It must work
- * when the machine is in trouble: memory is locked and touched beforehand, and
- * the OOM killer spares it.
+ * vcs-corosyncd is a membership provider for the user bridge that runs on top of corosync. It must
+ * keep working under memory pressure, so its memory is locked and prefaulted, and it is exempt from
+ * the OOM killer.
  */
 #include <err.h>
 #include <getopt.h>
@@ -22,12 +21,12 @@
 #include "disk.h"
 
 #define HEAP_PREFAULT	(8 * 1024 * 1024)
-/* What corosync's libraries dispatch is in a buffer of 1 MiB on the stack. */
+/* Corosync's libraries dispatch from a 1 MiB buffer on the stack. */
 #define STACK_PREFAULT	(2 * 1024 * 1024)
 
 enum { EXIT_USAGE = 2 };
 
-/* In the order in which they are looked after. */
+/* In the order in which they are served. */
 enum {
 	FD_SIGNALS, FD_BRIDGE, FD_CPG, FD_QUORUM, FD_CFG, FD_TIMER, FD_COUNT
 };
@@ -52,7 +51,7 @@ static u64 get_time_ms(void *arg)
 	return now_ms();
 }
 
-/* An incarnation is told from another by this, and a challenge must not be guessed. */
+/* The values identify incarnations and serve as challenges, so they must be unpredictable. */
 static u64 get_random(void *arg)
 {
 	u64 value;
@@ -126,7 +125,7 @@ static void prefault_stack(void)
 	explicit_bzero(stack, sizeof(stack));
 }
 
-/* What is freed stays ours, and locked. */
+/* Freed memory stays in the process, and stays locked. */
 static void prefault_heap(void)
 {
 	char *heap;
@@ -153,7 +152,7 @@ static int open_timer(void)
 	return fd;
 }
 
-/* How much later than due; heartbeats that were left out are not made up. */
+/* Report how late the tick is. Missed heartbeats are not made up. */
 static void on_timer(int fd)
 {
 	static u64 deadline;
@@ -198,14 +197,13 @@ static void main_loop(void)
 		poll(fds, FD_COUNT, wait_ms);
 	}
 	notify_systemd("STOPPING=1");
-	/* The others see a daemon die, and wait for the next. */
+	/* The other nodes see the daemon exit, and wait for a new one. */
 	if (node_is_active(&node))
 		log_text(LOG_WARNING,
 			 "frozen: if no daemon is back in %u s, the others remove this node, and fence it if it is in use",
 			 node.grace_ms / 1000);
 }
 
-/* Nothing to do before corosync has said what it is about. */
 static void wait_for_name(char *name, size_t size)
 {
 	bool logged = false;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Events to the state machine, and the order in which things are done. */
+/* Entry points of the node: timer ticks, packets, and requests from the kernel. */
 #include <stdarg.h>
 #include "../../cman_plugin/proto/members.h"
 #include "node_int.h"
 
-/* A node that is back in the ring within this time is not dead. */
+/* A node that returns to the ring within this time has not failed. */
 #define REJOIN_MS	(HEARTBEAT_MS * DEAD_THRESHOLD)
-/* A ring that works brings a message back within some milliseconds. */
+/* A working ring delivers a message back to its sender within milliseconds. */
 #define LOOPBACK_TIMEOUT_MS	(HEARTBEAT_MS * 5)
 
 void node_log(struct node *node, const char *fmt, ...)
@@ -42,13 +42,13 @@ void node_abort(struct node *node, const char *what)
 
 	node_log(node, "%s: %s%s%s; claims the cluster again", what, e->attr,
 		 *e->attr ? ": " : "", e->err ? e->text : "makes no sense");
-	/* Of an incarnation that is over the others see the end. */
+	/* If the incarnation has ended, let the other nodes see the daemon leave the group. */
 	if (node->phase != NODE_UNCLAIMED)
 		node->reclaiming = node->phase == NODE_ACTIVE;
 	node->phase = NODE_UNCLAIMED;
 }
 
-/* Others would take the end of an incarnation for one, if it is not. */
+/* Match precisely: the other nodes treat leaving the group as the end of the incarnation. */
 static bool cluster_is_gone(const struct node *node, int ret)
 {
 	return ret == -ENOPROTOOPT ||
@@ -60,7 +60,7 @@ bool node_check_result(struct node *node, int ret, const char *what)
 {
 	if (!ret)
 		return true;
-	/* LEAVE has come, or comes, and the others must hear of it. */
+	/* A LEAVE request has arrived or will arrive, and the other nodes must be notified. */
 	if (ret == -ESHUTDOWN) {
 		node->closing = true;
 		return true;
@@ -75,7 +75,7 @@ bool node_check_result(struct node *node, int ret, const char *what)
 	return false;
 }
 
-/* For after the list of actions at hand. */
+/* Queue an event for processing after the current list of actions. */
 void node_defer_event(struct node *node, const struct cman_event *event)
 {
 	if (node->nr_deferred == NODE_DEFERRED_MAX)
@@ -84,7 +84,7 @@ void node_defer_event(struct node *node, const struct cman_event *event)
 		node->deferred[node->nr_deferred++] = *event;
 }
 
-/* Where the kernel will be when the actions at hand are done. */
+/* Return the kernel's message position after the current actions have run. */
 static u64 position_after_actions(const struct node *node)
 {
 	u64 position = node->missing_view ? 0 : node->position + node->nr_missing_msgs;
@@ -105,8 +105,8 @@ static bool loopback_timed_out(const struct node *node, u64 now)
 }
 
 /*
- * A corosync that is not quorate, not there, or stands still, says that this node is
- * the one that is cut off. It must not have the others fenced, who may be well.
+ * If corosync is inquorate, absent or stalled, the local node is probably the isolated one. It must
+ * not fence the other nodes, which may be healthy.
  */
 static bool may_be_isolated(const struct node *node, u64 now)
 {
@@ -114,7 +114,7 @@ static bool may_be_isolated(const struct node *node, u64 now)
 	       now < node->may_fence_ms;
 }
 
-/* The others' messages come with it, those that waited as well. */
+/* After a stall, allow one heartbeat for the delayed messages of other nodes to arrive. */
 static void node_note_loopback(struct node *node)
 {
 	u64 now = node->env.now_ms(node->env.arg);
@@ -125,7 +125,7 @@ static void node_note_loopback(struct node *node)
 	node->last_loopback_ms = now;
 }
 
-/* The result is that of a SUBMIT. */
+/* Returns the protocol's result for events that have one, such as CMAN_EV_SUBMIT. */
 static int step_once(struct node *node, struct cman_event *event)
 {
 	struct cman_checkpoint_mark mark;
@@ -147,10 +147,7 @@ static int step_once(struct node *node, struct cman_event *event)
 	return node->actions.result;
 }
 
-/*
- * Is it certain that the kernel's view still holds, or that it does not, or time
- * to say that it may not?
- */
+/* Resume once the kernel's view is known to be either current or stale, or at the deadline. */
 static void resume_if_ready(struct node *node)
 {
 	if (!node->suspended)
@@ -161,7 +158,7 @@ static void resume_if_ready(struct node *node)
 		node_resume(node);
 }
 
-/* An event, and the answers that it leads to; @more_events: node_flush() is to come. */
+/* Process an event and the events that it defers. @more is true if node_flush() will follow. */
 static int step_with_deferred(struct node *node, struct cman_event *event, bool more)
 {
 	int result;
@@ -188,7 +185,7 @@ int node_step(struct node *node, struct cman_event *event)
 	return step_with_deferred(node, event, true);
 }
 
-/* As many of the kernel's records as the state machine takes. */
+/* Pass on as many of the kernel's messages as the protocol accepts. */
 static void submit_msgs(struct node *node)
 {
 	const struct node_submit *submit;
@@ -199,7 +196,7 @@ static void submit_msgs(struct node *node)
 		submit = node_submit_at(node, node->nr_given);
 		event.submit.data = submit->data;
 		event.submit.len = submit->len;
-		/* It may be delivered within this step. */
+		/* Count it first, because it may be delivered within this step. */
 		node->nr_given++;
 		if (node_step(node, &event)) {
 			node->nr_given--;
@@ -219,7 +216,7 @@ int node_flush(struct node *node)
 	wait_ms = node_batch_wait_ms(node);
 	if (wait_ms)
 		return wait_ms;
-	/* One decision is made an event, and may make room for more records. */
+	/* Each event makes at most one decision, which may free space for more messages. */
 	do {
 		slot = node->sm.paxos.slot;
 		submit_msgs(node);
@@ -300,7 +297,7 @@ void node_init_sm(struct node *node, const struct cman_config *config)
 		     &uuid, node->env.now_ms(node->env.arg));
 }
 
-/* The kernel wants to join, and corosync can be asked. */
+/* Start the protocol once the kernel has requested a join and corosync responds. */
 void node_start(struct node *node)
 {
 	struct corosync_conf *conf = &node->sync.conf;
@@ -330,15 +327,15 @@ void node_tick(struct node *node, u32 late_ms)
 
 	if (node->phase == NODE_UNCLAIMED) {
 		node_claim(node);
-		/* Records that may be decided already are asked for again. */
+		/* The kernel repeats its pending submits, some of which may be decided already. */
 		if (node->phase == NODE_ACTIVE)
 			node_dispatch(node);
 	} else if (!node_check_result(node, vcs_bridge_ping(node->bridge), "PING")) {
-		/* Who slept for too long owns nothing: it must not speak. */
+		/* A daemon that missed its deadline has lost the claim, and must not send. */
 		return;
 	}
 	node_start(node);
-	/* It may have got lost. */
+	/* The last SUBMIT packet may have been lost. */
 	node->submit_in_flight = false;
 	node_save_nodelist(node);
 	node_step(node, &event);

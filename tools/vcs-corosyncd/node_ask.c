@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* What the kernel asks for. */
+/* Requests from the kernel */
 #include "node_int.h"
 
 static void on_join(struct vcs_bridge *bridge, uint64_t seq,
@@ -9,7 +9,7 @@ static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 
 	(void)bridge;
 	(void)seq;
-	/* A predecessor had begun with it already. */
+	/* A previous daemon has already started this join. */
 	if (node->phase != NODE_IDLE || incarnation != node->incarnation)
 		return;
 	scnprintf(node->options, sizeof(node->options), "%s", options);
@@ -31,12 +31,12 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq,
 		node_step(node, &event);
 		return;
 	}
-	/* No answer is the truth: the others were not told, or did not wait. */
+	/* Do not confirm a clean leave that the other nodes have not acknowledged. */
 	if (node_is_reclaiming(node) ||
 	    (node->phase == NODE_ENDED && node->generation &&
 	     how == VCS_UB_HOW_CLEAN))
 		return;
-	/* Or no goodbye: the others see it go. */
+	/* A forced leave sends no message; the other nodes see the daemon leave the group. */
 	if (node->phase == NODE_ACTIVE)
 		node_log(node, "leaves by force");
 	if (node->phase != NODE_UNCLAIMED)

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * What outlives this process, in the kernel: the table of the incarnation, where the
- * records stood, and what keep.h says. And the beginning of a successor: what
- * the kernel lacks of the last decision, and when its freeze may end.
+ * The checkpoint, which the kernel keeps across daemon restarts: the incarnation's configuration,
+ * the message position, and the protocol's durable state. A new daemon restores it, delivers what
+ * the kernel missed of the last decision, and resumes the cluster.
  */
 #include "../../cman_plugin/proto/sm.h"
 #include "../../cman_plugin/proto/cursor.h"
 #include "node_int.h"
 
 #define CHECKPOINT_VERSION	3
-/* And the nodes of table 0. They take less room than the table that the view then lacks. */
+/* Excludes the nodes of config_version 0, which are smaller than the nodelist they replace. */
 #define CHECKPOINT_HEADER_LEN	30
 
 _Static_assert(CHECKPOINT_HEADER_LEN + CMAN_CHECKPOINT_MAX <= VCS_USERBRIDGE_STATE_MAX,
@@ -19,7 +19,8 @@ enum {
 	CHECKPOINT_TWO_NODE		= 1 << 0,
 	CHECKPOINT_WAIT_FOR_ALL		= 1 << 1,
 	CHECKPOINT_REBOOT_FENCES	= 1 << 2,
-	CHECKPOINT_NODELIST_STORED	= 1 << 3,	/* it has said that it stores them */
+	/* the protocol was told of a stored nodelist */
+	CHECKPOINT_NODELIST_STORED	= 1 << 3,
 };
 
 static void encode_header(struct cman_writer *w, const struct node *node, u64 position)
@@ -44,7 +45,7 @@ static void encode_header(struct cman_writer *w, const struct node *node, u64 po
 	cman_put_u64(w, position);
 }
 
-/* @position: where the records will stand when what was decided is done. */
+/* @position is the kernel's message position after all decisions have been applied. */
 bool node_checkpoint(struct node *node, u64 position)
 {
 	struct cman_writer w = { .p = node->checkpoint, .max = sizeof(node->checkpoint) };
@@ -56,7 +57,7 @@ bool node_checkpoint(struct node *node, u64 position)
 		node_abort(node, "the state does not fit");
 		return false;
 	}
-	/* What the kernel did not take, nobody may be told. */
+	/* Nothing may be sent that depends on a checkpoint which the kernel has not stored. */
 	return node_check_result(node, vcs_bridge_store(node->bridge, node->checkpoint,
 							w.len + len), "STORE") &&
 	       node->phase == NODE_ACTIVE;
@@ -87,7 +88,7 @@ static bool decode_header(struct cman_reader *r, struct cman_config *config,
 	*position = cman_get_u64(r);
 	config_set_derived(config, grace_ms);
 	config->hold_ms = hold_ms;
-	/* Without nodes here, cman_checkpoint_restore() finds the table. */
+	/* If the header has no nodes, the nodelist is part of the protocol's state. */
 	return !r->error && (!config->nodes.nr || !cman_config_check(config));
 }
 
@@ -102,7 +103,7 @@ static u32 count_msgs(const u8 *batch, u32 len)
 	return nr;
 }
 
-/* What the kernel lacks of the last decision; false: they do not match. */
+/* Find what the kernel missed of the last decision. Returns false if the states conflict. */
 static bool find_missing(struct node *node, u64 position)
 {
 	const struct cman_state *state = &node->sm.state;
@@ -138,7 +139,7 @@ static bool restore_checkpoint(struct node *node, const u8 *data, size_t len)
 	if (!decode_header(&r, &config, node->grace_ms, &position, &has_stored))
 		return false;
 	node_init_sm(node, &config);
-	/* Which table is on the disk is known when it was written again. */
+	/* The stored config_version is unknown until the file has been written again. */
 	node->sm.reconfig.stored = has_stored;
 	return !cman_checkpoint_restore(&node->sm, r.p, r.len, now,
 					node->env.random(node->env.arg)) &&
@@ -184,7 +185,7 @@ static void load_snapshot(struct node *node, const struct vcs_bridge_snapshot *s
 	node->grace_mismatch_logged = false;
 }
 
-/* An incarnation whose promises are lost must not answer as if it had made none. */
+/* An incarnation that has lost its promises must not act as if it had made none. */
 static void restore_incarnation(struct node *node, const struct vcs_bridge_snapshot *snapshot)
 {
 	bool restored = snapshot->state && restore_checkpoint(node, snapshot->state,
@@ -210,12 +211,12 @@ void node_claim(struct node *node)
 	int ret = vcs_bridge_claim(node->bridge, BRIDGE_DEADLINE_MS, &snapshot);
 
 	if (ret) {
-		/* No such cluster yet: that is no news. */
+		/* It is normal that the cluster does not exist yet. */
 		if (ret != -ENOENT && !node->error_logged)
 			node_log(node, "cannot claim the cluster: %s",
 				 vcs_bridge_error(node->bridge)->text);
 		node->error_logged = ret != -ENOENT;
-		/* Without its module there is no cluster, either. */
+		/* Without the bridge module, the cluster is gone too. */
 		node->reclaiming &= ret != -ENOENT && ret != -ENOPROTOOPT;
 		return;
 	}
@@ -248,7 +249,7 @@ static void deliver_missing_msgs(struct node *node)
 	node->nr_missing_msgs = 0;
 }
 
-/* The kernel hears the rest of what was decided, and acts again. */
+/* Resume the cluster in the kernel, and deliver the rest of the last decision. */
 void node_resume(struct node *node)
 {
 	bool quorate = node->corosync_quorate && !node->missing_view &&

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The table follows corosync's nodelist. A member whose nodelist is not the table tells the others
- * with each heartbeat: its wish. It asks for a change only while all members have the same wish,
- * so nodes with different nodelists cannot turn the table back and forth.
+ * Reconfiguration. A member whose corosync.conf differs from the cluster's nodelist announces its
+ * target nodelist with every heartbeat. It proposes a change only while all members have the same
+ * target, so nodes with different files cannot switch the nodelist back and forth.
  */
 #include <stdarg.h>
 #include "../../cman_plugin/proto/members.h"
 #include "node_int.h"
 
-/* A wish holds for so long, and so old is a nodelist before it is used: a reload has many steps. */
+/* Lifetime of an announcement, and settling time after a reload, which takes many steps. */
 #define PERIOD_MS	1000
 
 void node_log_status(struct node *node, const char *fmt, ...)
@@ -26,7 +26,7 @@ void node_log_status(struct node *node, const char *fmt, ...)
 	node_log(node, "%s", text);
 }
 
-/* True: there are such nodes, and the log says so. */
+/* Log that the change waits for @nodes. Returns false if the set is empty. */
 static bool log_wait_for(struct node *node, cman_set nodes, const char *what)
 {
 	char set[128];
@@ -41,7 +41,7 @@ static bool log_wait_for(struct node *node, cman_set nodes, const char *what)
 void node_reloaded(struct node *node)
 {
 	node->sync.known = false;
-	/* A change that waits for a disk may need every member. So each tries its disk first. */
+	/* A change that is stuck on one disk may need every member, so test the disk first. */
 	node->save.done = false;
 }
 
@@ -74,7 +74,6 @@ void node_receive_target(struct node *node, u32 nodeid, const struct frame *fram
 	list->targets[index].until_ms = now + PERIOD_MS;
 }
 
-/* The other members that do not want this node's nodelist. */
 static cman_set members_with_other_target(const struct node *node)
 {
 	u64 digest = conf_digest(&node->sync.conf);
@@ -88,7 +87,7 @@ static cman_set members_with_other_target(const struct node *node)
 	return set;
 }
 
-/* The members that have not stored table @version, or a later one. */
+/* Return the members that have not stored config_version @version or later. */
 static cman_set members_not_stored(const struct cman_sm *sm, u64 version)
 {
 	cman_set set = 0;
@@ -106,7 +105,7 @@ static cman_set removed_nodes(const struct cman_sm *sm)
 	return sm->all & ~cman_eligible_nodes(&sm->config.nodes);
 }
 
-/* T3: the kernel would let them in, so no fence of them is pending. */
+/* T3: the kernel would admit these nodes, so no fence is pending for them. */
 static cman_set removable_nodes(struct node *node)
 {
 	const struct cman_sm *sm = &node->sm;
@@ -149,7 +148,7 @@ static void log_proposal_result(struct node *node, int err)
 				"check the votes, and two_node");
 }
 
-/* All members want the nodelist. */
+/* Called when all members have the same target. */
 static void start_change(struct node *node)
 {
 	const struct cman_sm *sm = &node->sm;
@@ -164,7 +163,7 @@ static void start_change(struct node *node)
 		return;
 	}
 	err = propose_nodelist(node, &next);
-	/* If the votes of the new nodes are needed, they join first, and get them then. */
+	/* If the votes of the new nodes are needed, add the nodes first and their votes later. */
 	if (err == -ENOLINK && nodelist_lacks_nodes(&sm->config.nodes, &node->sync.conf)) {
 		nodelist_add_nonvoting(&next, &sm->config.nodes);
 		err = propose_nodelist(node, &next);
@@ -172,7 +171,7 @@ static void start_change(struct node *node)
 	log_proposal_result(node, err);
 }
 
-/* Is the nodelist usable, and another one than the plain table? */
+/* Return true if corosync's nodelist is valid and the cluster has not fully adopted it. */
 static bool needs_change(struct node *node)
 {
 	const struct cman_config *config = &node->sm.config;
@@ -208,7 +207,7 @@ static void try_change(struct node *node)
 		start_change(node);
 }
 
-/* Each heartbeat. */
+/* Called on every heartbeat. */
 void node_sync_nodelist(struct node *node)
 {
 	struct nodelist_sync *list = &node->sync;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* What the state machine wants done, said to the kernel in order. */
+/* Execution of the protocol's actions, in order, mostly as calls to the kernel's user bridge. */
 #include "../../cman_plugin/proto/members.h"
 #include "../../cman_plugin/proto/quorum.h"
 #include "node_int.h"
@@ -12,7 +12,7 @@ void node_evict(struct node *node, enum vcs_leave_reason reason,
 	node_check_result(node, vcs_bridge_evicted(node->bridge, reason, why), "EVICTED");
 }
 
-/* What an earlier view wanted delivered is void. */
+/* Messages that were submitted in an earlier view are not delivered. */
 static void drop_stale_submits(struct node *node)
 {
 	while (node->nr_submits &&
@@ -34,7 +34,7 @@ static const struct sockaddr_storage *lookup_address(struct node *node, u32 node
 	return addr;
 }
 
-/* A node that is added again may have another one. */
+/* A node that is added again may have a different address. */
 static void drop_stale_addresses(struct node *node)
 {
 	u32 i;
@@ -95,7 +95,7 @@ void node_report_view(struct node *node, const struct cman_view *from)
 		 from->nr_members);
 }
 
-/* The submit that a record answers, which is done with; 0: it is another's. */
+/* Dequeue the submit for a decided message and return its seq, or 0 if the message is remote. */
 static u64 pop_submit(struct node *node, u32 from)
 {
 	u64 seq = node_submit_at(node, 0)->seq;
@@ -109,12 +109,12 @@ static u64 pop_submit(struct node *node, u32 from)
 	return seq;
 }
 
-/* @data is there until node_deliver_msgs(). */
+/* @data must stay valid until node_deliver_msgs(). */
 void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
 {
 	struct vcs_bridge_msg *msg;
 
-	/* With its leave the kernel has forgotten what it submitted. */
+	/* The kernel discards its submits when it starts to leave. */
 	if (node->closing) {
 		node->position++;
 		return;
@@ -150,7 +150,7 @@ void node_deliver_msgs(struct node *node)
 				  "DELIVER");
 }
 
-/* Only what both say is said. A node that waits for quorum is told what is missing now. */
+/* Report quorum only if the protocol and corosync agree. While inquorate, update the reason. */
 void node_report_quorate(struct node *node)
 {
 	bool quorate = node->quorate && node->corosync_quorate;
@@ -208,7 +208,7 @@ static void query_admission(struct node *node, const struct cman_action *action)
 	int ret = vcs_bridge_may_join(node->bridge, action->query_admit.nodeid,
 				      action->query_admit.prev_fenced);
 
-	/* These are answers: a node that is about to leave lets nobody in. */
+	/* -EBUSY and -ESHUTDOWN are refusals, not errors: a leaving node admits no one. */
 	if (ret && ret != -EBUSY && ret != -ESHUTDOWN) {
 		node_check_result(node, ret, "MAY_JOIN");
 		return;
@@ -242,7 +242,7 @@ static void leave_complete(struct node *node)
 							  node->leave_seq), "RESULT");
 }
 
-/* A node that is cleared need not be fenced; the removal of a node does not rest on it. */
+/* Suspicion is advisory and the removal of a node does not depend on it, so ignore most errors. */
 static void report_suspect(struct node *node, const struct cman_action *action)
 {
 	int ret = vcs_bridge_suspect(node->bridge, action->suspect.nodeid,
@@ -253,7 +253,7 @@ static void report_suspect(struct node *node, const struct cman_action *action)
 		node_abort(node, "SUSPECT");
 }
 
-/* What holds on, the state machine says again and again. */
+/* The protocol repeats log entries while a condition persists, so drop duplicates. */
 static void write_log(struct node *node, const struct cman_action *action)
 {
 	const struct cman_action *last = &node->last_log;
@@ -276,9 +276,8 @@ static void write_log(struct node *node, const struct cman_action *action)
 }
 
 /*
- * A SUBMIT has all records that are not delivered yet, and is made anew with
- * each of them. So one is on its way at a time: the ring carries what has come
- * together meanwhile when it comes by again.
+ * A SUBMIT packet contains all undelivered messages and is rebuilt for each new one. So keep only
+ * one in flight; the next token rotation carries everything that has accumulated.
  */
 static void send_message(struct node *node, const struct cman_action *action)
 {
@@ -351,18 +350,18 @@ static void run_action(struct node *node, const struct cman_action *action)
 		break;
 	case CMAN_ACT_STORE_NODELIST:
 		drop_stale_addresses(node);
-		/* The next tick stores it. */
+		/* The next tick stores the nodelist. */
 		break;
 	case CMAN_ACT_WAITING:
-		/* The log has it, too. */
+		/* The protocol logs the same information. */
 		break;
 	case CMAN_ACT_SUBMIT_READY:
-		/* node_flush() tries again. */
+		/* node_flush() retries the submits. */
 		break;
 	}
 }
 
-/* The actions at hand, in their order; records that follow each other at once. */
+/* Run the current actions in order. Consecutive messages are delivered in one call. */
 void node_run_actions(struct node *node)
 {
 	const struct cman_action *action = node->actions.list;

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The table on the disk (T2). A node stores it with its first view, and begins with it from then
- * on, whatever corosync's nodelist says. A node without that file is blank: it begins with the
- * nodelist as table 0, and takes the table of the others if they have one that names it.
+ * The cluster's nodelist: storing it, adopting it from other nodes, and keeping it in step with
+ * corosync.conf.
+ *
+ * T2: a node stores the nodelist with its first view, and from then on starts with the stored one
+ * regardless of corosync.conf. A node without that file is new. It starts with corosync's nodelist
+ * as config_version 0, and adopts the nodelist of other nodes if it is listed there.
  */
 #include "../../cman_plugin/proto/members.h"
 #include "node_int.h"
 
 #define RETRY_MS	1000
-/* Members send their table, or say which nodelist they want, with each heartbeat. */
+/* Members send their nodelist, or announce their target, with every heartbeat. */
 #define REFUSE_MS	(HEARTBEAT_MS * DEAD_THRESHOLD)
 
 static void report_stored(struct node *node, u64 version)
@@ -27,7 +30,9 @@ static bool fail_join_bad_file(struct node *node, int err, const char *what)
 	return false;
 }
 
-/* The state machine begins, with the stored table if there is one. False: the join has failed. */
+/*
+ * Initialize the protocol, with the stored nodelist if any. Returns false if the join has failed.
+ */
 bool node_load_nodelist(struct node *node, struct cman_config *config)
 {
 	u8 file[NODELIST_FILE_MAX];
@@ -44,7 +49,7 @@ bool node_load_nodelist(struct node *node, struct cman_config *config)
 	if (cman_index(&config->nodes, config->nodeid) == CMAN_NO_INDEX)
 		return fail_join_bad_file(node, -EINVAL, "this nodeid is not in it");
 	node_init_sm(node, config);
-	/* The last write may not have been finished: a member writes it again. */
+	/* The last write may be incomplete, so a member writes the file again. */
 	node->sm.reconfig.stored = 1;
 	node_log(node, "begins with table %llu of nodes, from %s", config->nodes.version,
 		 node->env.file);
@@ -68,7 +73,7 @@ static void save_complete(struct node *node, int err)
 	report_stored(node, node->sm.config.nodes.version);
 }
 
-/* Each heartbeat. Only what a view has brought gets on the disk, and (T3) a removal. */
+/* Called on every heartbeat. Only a nodelist from a view is stored, or (T3) a removal notice. */
 void node_save_nodelist(struct node *node)
 {
 	const struct cman_sm *sm = &node->sm;
@@ -108,8 +113,8 @@ static void note_quorate(struct node *node, u32 nodeid, bool quorate)
 }
 
 /*
- * A node without a quorum may have an old table. If that lacks a node of the nodelist, a
- * cluster that forms by it might not fence that node.
+ * An inquorate node may have an old nodelist. If that lacks a node from corosync.conf, a cluster
+ * formed with it might fail to fence that node.
  */
 static bool may_adopt(struct node *node, u32 nodeid, const struct cman_nodelist *nodes)
 {
@@ -123,7 +128,7 @@ static bool may_adopt(struct node *node, u32 nodeid, const struct cman_nodelist 
 	return false;
 }
 
-/* A blank node is offered a table. The state machine itself takes one of its own origin. */
+/* A new node received a nodelist. If the origin is the same, the protocol adopts it by itself. */
 static void adopt_nodelist(struct node *node, u32 nodeid, const struct cman_msg *msg)
 {
 	struct cman_reader r = { .p = msg->value, .len = msg->value_len };
@@ -132,7 +137,7 @@ static void adopt_nodelist(struct node *node, u32 nodeid, const struct cman_msg 
 	if (!cman_nodelist_decode(&r, &config.nodes) || !may_adopt(node, nodeid, &config.nodes))
 		return;
 	if (config.nodes.origin != cman_origin(&node->sm)) {
-		/* P5: a cluster may rely on an answer. */
+		/* P5: a cluster may rely on a reply that this node has already sent. */
 		if (node->sm.join.nr_responses)
 			return;
 		node_init_sm(node, &config);
@@ -155,8 +160,8 @@ static void send_nodelist(struct node *node)
 }
 
 /*
- * A blank node has another nodelist. It forms no cluster while it hears this one (P9). So if the
- * table does not let it in, it need not keep this one from forming the cluster that will add it.
+ * A new node has a different nodelist. It forms no cluster while it receives heartbeats from this
+ * node (P9). So if it is not listed, it need not prevent this node from forming the cluster.
  */
 static bool handle_new_node(struct node *node, u32 nodeid)
 {
@@ -167,11 +172,11 @@ static bool handle_new_node(struct node *node, u32 nodeid)
 		return false;
 	if (nodes->version)
 		send_nodelist(node);
-	/* A member would refuse it for the table that it is about to give up. */
+	/* A member would reject the node for the nodelist that it is about to replace. */
 	return node->sm.role != CMAN_ROLE_MEMBER && (cman_eligible_nodes(nodes) & cman_bit(index));
 }
 
-/* Members that are quorate will not let this node in, and may not even know it. */
+/* A quorate cluster with another nodelist will not admit this node, and may not know it. */
 static void handle_quorate_cluster(struct node *node, u32 nodeid)
 {
 	u64 now = node->env.now_ms(node->env.arg);
@@ -191,7 +196,7 @@ static void handle_quorate_cluster(struct node *node, u32 nodeid)
 	node_fail_join(node, -EINVAL, reason);
 }
 
-/* Only its heartbeats arrive. It must count as absent, or each ballot would wait for it. */
+/* Only the peer's heartbeats arrive. Treat it as absent, or every ballot would wait for it. */
 static bool handle_grace_mismatch(struct node *node, u32 nodeid)
 {
 	if (!node->grace_mismatch_logged)
@@ -201,7 +206,7 @@ static bool handle_grace_mismatch(struct node *node, u32 nodeid)
 	return false;
 }
 
-/* What the state machine cannot know about a node with another table. */
+/* Handle the nodelist mismatches that the protocol cannot detect by itself. */
 bool node_filter_packet(struct node *node, u32 nodeid, const struct frame *frame, bool compatible)
 {
 	bool member = node->sm.role == CMAN_ROLE_MEMBER, is_new = !node->sm.reconfig.stored;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See pulse.h. Pure. */
 #include "pulse.h"
 
 void loopback_init(struct loopback *lb, u32 limit)
@@ -19,7 +18,7 @@ bool loopback_received(struct loopback *lb)
 	bool was_stalled = loopback_is_stalled(lb);
 
 	lb->returned++;
-	/* Those that have waited meanwhile do not show that it works again. */
+	/* Messages that were queued during the stall do not prove that it has ended. */
 	if (!loopback_past_barrier(lb))
 		return false;
 	lb->missed_ticks = 0;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Corosync brings a node its own messages back, in one order with those of the
- * others. So it is known whether it works at all; and which messages are older
- * than a certain moment, for they may have waited for as long as somebody slept.
+ * Corosync delivers a node's own messages back to it, in total order with all other messages. This
+ * loopback shows whether corosync works. It also provides a barrier: whatever is delivered before a
+ * given local message is older, and may have been queued for arbitrarily long.
  */
 #ifndef COROSYNCD_PULSE_H
 #define COROSYNCD_PULSE_H
@@ -10,23 +10,22 @@
 #include "../../cman_plugin/proto/types.h"
 
 struct loopback {
-	u64 sent;		/* own messages, since the group was joined */
+	u64 sent;		/* local messages since the group was joined */
 	u64 returned;
-	u64 barrier;		/* what comes before this one is old */
-	u32 missed_ticks;	/* heartbeats since the last one returned */
-	u32 limit;		/* so many are nothing unusual */
+	u64 barrier;		/* messages before this local one are stale */
+	u32 missed_ticks;	/* heartbeats since the last loopback */
+	u32 limit;		/* missed ticks that indicate a stall */
 };
 
-/* The group was joined anew, with nothing under way. */
+/* Call after joining the group, with no message in flight. */
 void loopback_init(struct loopback *lb, u32 limit);
-/* What was sent by anybody before now means nothing here. */
+/* Treat all messages sent so far, by any node, as stale. */
 void loopback_set_barrier(struct loopback *lb);
-/* An own message has come; true: the first one after the limit. */
+/* Count a delivered local message. Returns true if it ends a stall. */
 bool loopback_received(struct loopback *lb);
-/* Each heartbeat; true: that was the limit. */
+/* Call on every heartbeat. Returns true when a stall is first detected. */
 bool loopback_tick(struct loopback *lb);
 bool loopback_is_stalled(const struct loopback *lb);
-/* Is what comes now younger than loopback_set_barrier()? */
 bool loopback_past_barrier(const struct loopback *lb);
 
 #endif

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See table.h. Pure. */
+/* Validation of corosync's configuration, join options, and nodelist changes. Pure. */
 #include <stdlib.h>
 #include "../../include/vcs_fnv.h"
 #include "../../cman_plugin/proto/sm.h"
@@ -9,7 +9,7 @@
 
 #define FENCE_DELAY_MS	8000
 #define FENCE_DELAY_MAX	60000
-#define JOIN_WAIT_S	60	/* s */
+#define JOIN_WAIT_S	60
 #define JOIN_WAIT_MAX_S 3600
 
 void conf_add_node(struct corosync_conf *conf, u32 nodeid, u32 votes)
@@ -24,7 +24,7 @@ void config_set_derived(struct cman_config *config, u32 grace_ms)
 {
 	config->heartbeat_ms = HEARTBEAT_MS;
 	config->dead_threshold = DEAD_THRESHOLD;
-	/* A daemon that speaks makes progress. */
+	/* The daemon is single-threaded, so its heartbeats prove progress. */
 	config->stall_ms = HEARTBEAT_MS * DEAD_THRESHOLD;
 	config->formation_wait_ms = HEARTBEAT_MS * (DEAD_THRESHOLD + 5);
 	config->hold_ms = BRIDGE_DEADLINE_MS + grace_ms + STOP_MARGIN_MS;
@@ -32,7 +32,7 @@ void config_set_derived(struct cman_config *config, u32 grace_ms)
 	config->discard_on_view_change = true;
 	config->early_delivery = true;
 	config->large_batches = true;
-	/* Nodes that differ in the grace period may not wait for each other, either. */
+	/* Nodes with different grace periods would not wait long enough for each other. */
 	config->nodelist_digest = cman_nodelist_digest(&config->nodes, grace_ms);
 }
 
@@ -66,7 +66,7 @@ bool conf_check(const struct corosync_conf *conf, char *error)
 	return false;
 }
 
-/* "name=digits"; false if it is another word. */
+/* Parse "name=digits". Returns false for any other option. */
 static bool parse_number(const char *opt, size_t len, const char *name, u32 *value)
 {
 	size_t skip = strlen(name);
@@ -186,7 +186,7 @@ bool nodelist_next(struct cman_nodelist *next, const struct cman_nodelist *cur,
 			index = next->nr++;
 		next->node[index] = conf->nodes.node[i];
 	}
-	/* Not before the third node is gone. */
+	/* two_node takes effect only after the third node has become a tombstone. */
 	next->two_node = conf->two_node &&
 			 cman_configured_nodes(next) == cman_eligible_nodes(next);
 	return true;
@@ -234,7 +234,7 @@ bool nodelist_decode(struct cman_config *config, const u8 *buf, size_t len, u32 
 	u32 magic = cman_get_u32(&r), sum;
 
 	config->two_node = cman_get_u8(&r);
-	/* It says no to table 0, which is stored, too. */
+	/* Ignore the result: the decoder rejects config_version 0, which is valid in this file. */
 	cman_nodelist_decode(&r, &config->nodes);
 	sum = fnv1a_32(FNV32_BASIS, buf, len - r.len);
 	if (magic != FILE_MAGIC || cman_get_u32(&r) != sum || r.error || r.len ||

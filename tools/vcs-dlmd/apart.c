@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See apart.h. */
+/* Greedy choice of the nodes to evict so that all remaining nodes are connected. */
 #include "apart.h"
 
 #define BIT(n)	(1ull << (n))
@@ -13,7 +13,7 @@ static int count_nodes(uint64_t set)
 	return nr;
 }
 
-/* Whom does it not reach, or who does not reach it? */
+/* Return the peers to which @node has a bad link in either direction. */
 static uint64_t bad_peers(const uint64_t *links, size_t nr, size_t node)
 {
 	uint64_t peers = links[node];
@@ -25,7 +25,7 @@ static uint64_t bad_peers(const uint64_t *links, size_t nr, size_t node)
 	return peers & ~BIT(node);
 }
 
-/* Where the other end stays, there is no choice. */
+/* A node scores highest if it has an expired link whose other end cannot be evicted. */
 static int victim_score(const uint64_t *broken, const uint64_t *expired, size_t nr, size_t node,
 			uint64_t candidates, uint64_t victims)
 {

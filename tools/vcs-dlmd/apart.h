@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Some nodes do not reach each other: who has to go, so that all the others do? Pure. */
+/* Resolution of partial connectivity between nodes. Pure. */
 #ifndef DLMD_APART_H
 #define DLMD_APART_H
 
@@ -11,10 +11,11 @@
 _Static_assert(GROUP_NODES_MAX == 64, "a set of members is a uint64_t");
 
 /*
- * Nodes are known by their place, and a set of them has a bit for each. @broken: for each node,
- * those that it does not reach; that one end says so is enough. @expired: of these, the ways that must
- * not stay broken. Of @candidates those go that have the most broken ways; among equals one of
- * @suspects, and otherwise the last. A way whose two ends may not go is left as it is.
+ * Return the set of nodes to evict. A set has one bit for each node index. @broken holds, for each
+ * node, the peers that it cannot reach; a report from one end is enough. @expired is the subset of
+ * those links that must be resolved now. The @candidates with the most broken links are chosen.
+ * Ties go to one of @suspects, then to the highest index. A link with no candidate at either end
+ * stays broken.
  */
 uint64_t partition_choose_victims(const uint64_t *broken, const uint64_t *expired, size_t nr,
 				  uint64_t candidates, uint64_t suspects);

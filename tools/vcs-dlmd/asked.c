@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See asked.h. */
+/* The queue of pending operations */
 #include <search.h>
 #include <stdlib.h>
 #include "asked.h"
@@ -35,7 +35,7 @@ struct plock_op *op_queue_add(struct op_queue *queue,
 		return NULL;
 	op->info = *info;
 	clock_gettime(CLOCK_MONOTONIC, &op->start_time);
-	/* One that waits may be as old as the last use of this number. */
+	/* After a wraparound, skip IDs that long-waiting operations still use. */
 	do {
 		op->info.rv = (unsigned int)queue->last_id + 1;
 		queue->last_id = op->info.rv;

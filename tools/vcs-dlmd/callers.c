@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * See callers.h.
- *
- * The kernel asks a program of BPF which socket takes a new connection. This one says "none" to
- * strangers, as if there were no DLM. Connections that are there are not asked for.
+ * A BPF sk_lookup program that rejects new connections to the DLM port from unknown addresses, as
+ * if nothing were listening. Established connections are not affected.
  */
 #include <fcntl.h>
 #include <linux/bpf.h>
@@ -18,15 +16,15 @@
 #include "callers.h"
 #include "lib/tcp_probe.h"
 
-#define ADDRESSES_MAX	8192	/* addresses that nodes have had */
+#define ADDRESSES_MAX	8192	/* node addresses are never removed */
 
-/* Of a node: an IPv4 address leaves v6 zero, and an IPv6 address v4. */
+/* Key of the map. The field of the unused address family is zero. */
 struct address {
 	uint32_t v4;
 	uint32_t v6[4];
 };
 
-static int map_fd = -1;		/* a table of the kernel: those who are let in */
+static int map_fd = -1;		/* BPF map of the allowed addresses */
 
 static int sys_bpf(enum bpf_cmd cmd, union bpf_attr *attr)
 {
@@ -69,7 +67,7 @@ static int load_program(void)
 		OP(BPF_ALU64 | BPF_MOV | BPF_X, 2, 10, 0, 0),
 		OP(BPF_ALU64 | BPF_ADD | BPF_K, 2, 0, 0, -(int)sizeof(struct address)),
 		OP(BPF_JMP | BPF_CALL, 0, 0, 0, BPF_FUNC_map_lookup_elem),
-		OP(BPF_JMP | BPF_JEQ | BPF_K, 0, 0, 1, 0),	/* not there: SK_DROP */
+		OP(BPF_JMP | BPF_JEQ | BPF_K, 0, 0, 1, 0),	/* not found: SK_DROP */
 		OP(BPF_ALU64 | BPF_MOV | BPF_K, 0, 0, 0, SK_PASS),
 		OP(BPF_JMP | BPF_EXIT, 0, 0, 0, 0),
 	};
@@ -94,7 +92,7 @@ void port_filter_attach(void)
 	attr.link_create.prog_fd = map_fd < 0 ? -1 : load_program();
 	attr.link_create.target_fd = net;
 	attr.link_create.attach_type = BPF_SK_LOOKUP;
-	/* It lasts as long as this descriptor. */
+	/* The filter stays attached for as long as the link's descriptor is open. */
 	if ((int)attr.link_create.prog_fd < 0 || sys_bpf(BPF_LINK_CREATE, &attr) < 0)
 		log_text(LOG_WARNING, "everybody can connect to the DLM at TCP port %d: bpf: %m",
 			 REACH_PORT);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See dlm.h. */
+/* Control of the kernel's DLM through configfs and sysfs. */
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -19,7 +19,7 @@
 #define SPACES	CONFIG "/cluster/spaces"
 #define SYSFS	"/sys/kernel/dlm"
 
-/* Of recover_status, as in fs/dlm: this node is done. */
+/* DLM_RS_DONE of fs/dlm: the local node has finished recovery. */
 #define RS_DONE		0x40
 
 static void remove_subdir(const char *name, void *dir)
@@ -43,7 +43,7 @@ bool dlm_init_cluster(const char *cluster)
 			 CONFIG);
 		return false;
 	}
-	/* Of an earlier daemon, which has ended when nothing was in use. */
+	/* Remove stale entries of a previous daemon, which exited with no lockspace in use. */
 	sysfs_for_each_dir(SPACES, clear_members_cb, NULL);
 	sysfs_for_each_dir(COMMS, remove_subdir, COMMS);
 	return sysfs_mkdir(CONFIG "/cluster") &&
@@ -60,7 +60,7 @@ bool dlm_cluster_name_is(const char *cluster)
 	return !strcmp(name, cluster);
 }
 
-/* Nodes */
+/* Node addresses */
 
 static void comm_path(char *path, uint32_t nodeid)
 {
@@ -119,7 +119,7 @@ bool dlm_has_lockspaces(void)
 
 uint32_t dlm_ls_global_id(const char *ls_name)
 {
-	/* 0 marks a new lockspace. */
+	/* ID 0 marks a lockspace that was never started. */
 	return crc32(0, (const Bytef *)ls_name, strlen(ls_name)) ?: 1;
 }
 
@@ -132,7 +132,7 @@ bool dlm_ls_is_new(const char *ls_name)
 	return *text && !strtoul(text, NULL, 10);
 }
 
-/* The lockspace may go at any time. False: it is there, and was not told. */
+/* The lockspace may disappear at any time. Fails only if it still exists after an error. */
 static bool ls_write_attr(const char *ls_name, const char *file, int64_t number)
 {
 	char path[PATH_LEN];
@@ -147,7 +147,7 @@ bool dlm_ls_stop(const char *ls_name)
 	return ls_write_attr(ls_name, "control", 0);
 }
 
-/* Members of a lockspace */
+/* Lockspace members */
 
 static void members_path(char *path, const char *ls_name)
 {
@@ -159,7 +159,7 @@ static void member_path(char *path, const char *ls_name, uint32_t nodeid)
 	snprintf(path, PATH_LEN, SPACES "/%s/nodes/%" PRIu32, ls_name, nodeid);
 }
 
-/* Before Linux 6.13 the name of the folder alone says nothing to the DLM. */
+/* Before Linux 6.13, the DLM does not derive the node ID from the directory name. */
 static bool create_member(const char *path, uint32_t nodeid)
 {
 	return sysfs_mkdir(path) && sysfs_write_int(nodeid, path, "nodeid");
@@ -177,8 +177,9 @@ find_member(const struct dlm_members *list, uint32_t nodeid)
 }
 
 /*
- * Since Linux 6.18 the DLM has to see a folder go, and forgets that if it is stopped at once. So
- * this is done in each round that tells of the departure.
+ * Since Linux 6.18, the DLM has to see the member's directory being removed, and it loses that
+ * event if it is stopped right afterwards. Repeat the removal in every recovery that reports the
+ * departure.
  */
 static bool remove_member(const char *ls_name, const struct dlm_members *new_members,
 			  const struct vcs_group_member *m)
@@ -188,7 +189,7 @@ static bool remove_member(const char *ls_name, const struct dlm_members *new_mem
 	if (find_member(new_members, m->nodeid))
 		return true;
 	member_path(path, ls_name, m->nodeid);
-	/* Its node stays, so the DLM cannot know that it has left a journal. */
+	/* A withdrawn member's node stays up, so request the journal recovery explicitly. */
 	if (create_member(path, m->nodeid) && m->withdrawn &&
 	    !sysfs_write("1", 1, "%s/release_recover", path))
 		log_text(LOG_ERR, "%s: cannot replay for node %" PRIu32 ": unmount everywhere",
@@ -197,8 +198,8 @@ static bool remove_member(const char *ls_name, const struct dlm_members *new_mem
 }
 
 /*
- * A member that stays must not be made anew: the DLM would drop its locks. One that has left and
- * come back since must be, but for this node itself.
+ * A continuing member must not be recreated, or the DLM would drop its locks. A remote member that
+ * has left and rejoined in the meantime must be recreated.
  */
 static bool set_member(const char *ls_name, const struct dlm_members *old_members,
 		       const struct vcs_group_member *m, bool local)
@@ -296,12 +297,13 @@ bool gfs2_exists(const char *cluster, const char *ls_name)
 }
 
 #define RETRY_MS	10
-/* The files of a filesystem that is being unmounted go a moment before their folder. */
+/* During an unmount, the attributes disappear shortly before their directory. */
 #define QUIET_READS	100
 
 /*
- * "": it is no GFS2. Other nodes rely on these files, so a read that fails is made again. If that
- * goes on, this program counts as one that stands still.
+ * Read an attribute; the result is empty if the lockspace has no GFS2 filesystem. Other nodes
+ * depend on the value, so a failed read is retried indefinitely. If the failure persists, the core
+ * treats the daemon as stalled.
  */
 static void gfs2_read_attr(char *text, size_t size, const char *cluster, const char *ls_name,
 			   const char *file)
@@ -318,7 +320,7 @@ static void gfs2_read_attr(char *text, size_t size, const char *cluster, const c
 	}
 }
 
-/* '0' or '1'; 0: it is no GFS2. */
+/* Return '0' or '1', or 0 if there is no GFS2 filesystem. */
 static char gfs2_read_flag(const char *cluster, const char *ls_name, const char *file)
 {
 	char text[16];
@@ -337,7 +339,7 @@ void gfs2_ack_withdraw(const char *cluster, const char *ls_name)
 	sysfs_write("1", 1, GFS2 "/lock_module/withdraw", cluster, ls_name);
 }
 
-/* What GFS2 says of itself; -1: nothing of that kind. */
+/* Return the value of a field in the "status" attribute, or -1 if it is missing. */
 static int gfs2_read_status(const char *cluster, const char *ls_name, const char *name)
 {
 	const char *line;
@@ -362,7 +364,9 @@ bool gfs2_is_freeze_initiator(const char *cluster, const char *ls_name)
 {
 	int initiator = gfs2_read_status(cluster, ls_name, "FS Freeze Initiator:");
 
-	/* Linux 6.1 shows the same flag under the name that later means "frozen by anyone". */
+	/*
+	 * Linux 6.1 calls this flag "FS Frozen", which in later kernels means frozen by any node.
+	 */
 	return (initiator < 0 ? gfs2_read_status(cluster, ls_name, "FS Frozen:") : initiator) > 0;
 }
 
@@ -415,7 +419,7 @@ enum gfs2_lock_state gfs2_check_locks(const char *cluster, const char *ls_name)
 	if (blocked == '1')
 		return withdrawn == '1' && gfs2_unblock(cluster, ls_name) ? GFS2_LOCKS_UNBLOCKED :
 									    GFS2_LOCKS_BLOCKED;
-	/* A mount blocks them a moment after the DLM has recovered; by then it has no journal. */
+	/* A mount blocks its locks shortly after DLM recovery, before it has a journal ID. */
 	if (gfs2_read_status(cluster, ls_name, "No Journal ID:") > 0)
 		return GFS2_LOCKS_BLOCKED;
 	return gfs2_is_ready(cluster, ls_name) && withdrawn == '0' ? GFS2_LOCKS_RECOVERED :
@@ -452,7 +456,7 @@ bool gfs2_start_replay(const char *cluster, const char *ls_name, uint32_t jid)
 {
 	char dir[PATH_LEN];
 
-	/* A spectator takes every number for that of the first journal. */
+	/* A spectator treats every journal ID as that of the first journal. */
 	if (!gfs2_is_ready(cluster, ls_name) ||
 	    gfs2_read_status(cluster, ls_name, "Spectator:") > 0)
 		return false;

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The files by which the kernel's DLM is told what it needs to know: configfs says where nodes
- * are, and who is in a lockspace; sysfs stops and starts lockspaces.
- *
- * What fails is logged. Several threads may call these for different lockspaces.
+ * The kernel's DLM: configfs holds node addresses ("comms") and lockspace members, and sysfs stops
+ * and starts lockspaces. Errors are logged. Calls for different lockspaces may run concurrently.
  */
 #ifndef DLMD_DLM_H
 #define DLMD_DLM_H
@@ -11,41 +9,31 @@
 #include <libvcs.h>
 #include <sys/types.h>
 
-#define DLM_NAME_MAX	64	/* of a lockspace */
+#define DLM_NAME_MAX	64	/* maximum length of a lockspace name */
 
 typedef void (*dlm_ls_fn)(const char *name, void *arg);
 
-/*
- * For a daemon that begins, while there is no lockspace. @cluster: what stands before the colon in
- * "mkfs.gfs2 -t".
- */
+/* Call at startup, with no lockspace in use. @cluster is the name given to "mkfs.gfs2 -t". */
 bool dlm_init_cluster(const char *cluster);
-/* A daemon has told it to. */
 bool dlm_cluster_name_is(const char *cluster);
 
-/* Nodes, by their numbers. Without the local one no lockspace can be made. */
+/* No lockspace can be created until the local node has been added. */
 bool dlm_add_comm(uint32_t nodeid, const struct sockaddr_storage *addr,
 		  bool local);
 void dlm_del_comm(uint32_t nodeid);
 
-/* The lockspaces of the kernel. */
 void dlm_for_each_ls(dlm_ls_fn fn, void *arg);
 bool dlm_ls_exists(const char *ls_name);
 bool dlm_has_lockspaces(void);
-/* It was never started. */
+/* Return true if the lockspace has never been started. */
 bool dlm_ls_is_new(const char *ls_name);
-/* By which messages of the DLM, and requests for POSIX locks, name it; the same on all nodes. */
+/* The cluster-wide ID that identifies the lockspace in DLM messages and plock requests. */
 uint32_t dlm_ls_global_id(const char *ls_name);
 
 /*
- * No lock is granted until it is started. Waits for the requests that are being worked on. False:
- * it may still grant them.
+ * Stop granting locks, and wait for requests in progress. On failure the DLM may still grant locks.
  */
 bool dlm_ls_stop(const char *ls_name);
-/*
- * With the members of @change, from now on: its locks are recovered. @old_members: those that it was
- * started with last. False: the DLM may have others than these.
- */
 struct dlm_members {
 	const struct vcs_group_member *members;
 	size_t nr;
@@ -53,36 +41,35 @@ struct dlm_members {
 
 bool dlm_ls_start(const char *ls_name, const struct dlm_members *old_members,
 		  const struct vcs_group_change *change);
-/* How far the DLM of this node has come since dlm_ls_start(). */
+/* Progress of the local DLM's recovery since dlm_ls_start(). */
 enum dlm_progress {
-	DLM_PINGING_MEMBERS,	/* the members; it has taken out those who are none any longer */
+	DLM_PINGING_MEMBERS,	/* departed members are already removed */
 	DLM_RECOVERING,
-	DLM_RECOVERED,	/* this node's part */
+	DLM_RECOVERED,	/* on this node */
 };
 
 enum dlm_progress dlm_ls_progress(const char *ls_name);
 /*
- * The kernel waits until this node is in the group, or out of it; @err: it may not come in. Once
- * for each time that it waits: the next wait would end at once.
+ * Wake the kernel thread that waits for a join or leave to complete; a nonzero @err fails the join.
+ * Call this exactly once for each wait, or the next wait ends immediately.
  */
 void dlm_ls_event_done(const char *ls_name, int err);
-/* The members of a lockspace: it has some from dlm_ls_start() to dlm_ls_clear_members(). */
+/* A lockspace has members in configfs from dlm_ls_start() until this call. */
 void dlm_ls_clear_members(const char *ls_name);
 bool dlm_ls_has_members(const char *ls_name);
 
 /*
- * Does the DLM have the others replay the journal of this node, a member, though the node stays?
- * Since Linux 6.18.
+ * Since Linux 6.18, the DLM can make the other members recover the journal of a node that leaves
+ * the lockspace but stays in the cluster. @nodeid must be a member.
  */
 bool dlm_has_release_recover(const char *ls_name, uint32_t nodeid);
 
-/* Is it one of GFS2? Others leave no journal that the DLM has to know. */
+/* Only lockspaces with a GFS2 filesystem have journals. */
 bool gfs2_exists(const char *cluster, const char *ls_name);
-/* Has GFS2 given up after an error? */
 bool gfs2_is_withdrawn(const char *cluster, const char *ls_name);
-/* Has a freeze begun, at the request of this node or another? It may be complete. */
+/* Return true if any node has requested a freeze, whether or not the freeze is complete. */
 bool gfs2_is_freezing(const char *cluster, const char *ls_name);
-/* Has fsfreeze on this node completed, without a thaw since? */
+/* Return true if a local fsfreeze has completed and has not been thawed. */
 bool gfs2_is_freeze_initiator(const char *cluster, const char *ls_name);
 
 /* The request counters of a block device. All are 0 if its statistics are disabled. */
@@ -92,54 +79,52 @@ struct disk_activity {
 };
 
 bool disk_get_activity(dev_t device, struct disk_activity *activity);
-/* GFS2 waits for a program that could cut it off from the disk; there is none. */
+/* GFS2 waits for a withdraw helper to isolate the disk. No helper is used, so just acknowledge. */
 void gfs2_ack_withdraw(const char *cluster, const char *ls_name);
-/* May GFS2 use its locks? */
 enum gfs2_lock_state {
 	GFS2_LOCKS_BLOCKED,
 	GFS2_LOCKS_UNBLOCKED,
-	GFS2_LOCKS_RECOVERED,	/* and GFS2 has seen that the journals of the dead are replayed */
+	GFS2_LOCKS_RECOVERED,	/* unblocked, and GFS2 has seen all journals recovered */
 };
 
 /*
- * The DLM has recovered, and GFS2 uses no lock until the journals of the dead are replayed. One
- * that withdraws meanwhile does not hear that, and would wait for ever: it may use its locks at
- * once.
+ * After DLM recovery, GFS2 blocks its locks until the journals of failed nodes are replayed. A
+ * filesystem that withdraws meanwhile would stay blocked forever, so this function unblocks it.
  */
 enum gfs2_lock_state gfs2_check_locks(const char *cluster, const char *ls_name);
 /*
- * A mount looks for its journal, and the DLM has stopped: GFS2 holds back its locks until the
- * journals of the dead are replayed, and replays them itself when it has found its own. It waits
- * for ever, unless it may use its locks once another has replayed them.
+ * Return true if a mount was still acquiring its journal when the DLM stopped. GFS2 then blocks its
+ * locks until the journals of failed nodes are replayed, but cannot replay them before it has its
+ * own. The mount hangs unless the daemon unblocks it after the replay.
  */
 bool gfs2_mount_is_blocked(const char *cluster, const char *ls_name);
-/* GFS2 holds back its locks for the journals of the dead, and for no other reason. */
+/* Return true if GFS2 blocks its locks only because journals await replay. */
 bool gfs2_waits_for_replay(const char *cluster, const char *ls_name);
 bool gfs2_unblock(const char *cluster, const char *ls_name);
 /*
- * GFS2 freezes the locks that it gets while it is blocked. Its thaw can miss a lock that arrives in
- * that very moment, so this thaws them again. A blocked GFS2 stays blocked. Only for the thread
- * that stops the lockspace: a stop in the middle of this call would be undone.
+ * GFS2 freezes the glocks that it is granted while blocked, and its thaw can miss a grant that
+ * arrives concurrently. Thaw again; a blocked filesystem stays blocked. Only the thread that stops
+ * the lockspace may call this, because a concurrent stop would be undone.
  */
 void gfs2_thaw_glocks(const char *cluster, const char *ls_name);
-/* False: GFS2 may still use its locks. */
+/* On failure GFS2 may still use its locks. */
 bool gfs2_block(const char *cluster, const char *ls_name);
-/* GFS2 has found its journal, and replays those of others. */
+/* Return true if GFS2 has its own journal and can replay those of other nodes. */
 bool gfs2_is_ready(const char *cluster, const char *ls_name);
-/* The block device of the filesystem; 0: it is no GFS2. */
+/* Return the filesystem's block device, or 0 if there is no GFS2 filesystem. */
 dev_t gfs2_get_device(const char *cluster, const char *ls_name);
-/* The number of the journal that GFS2 uses here, or one of these. */
+/* Special results of gfs2_get_jid(), which otherwise returns the local journal ID. */
 enum {
-	JID_NONE = -1,			/* it has not come so far, or does not write */
+	JID_NONE = -1,			/* not assigned yet, or a spectator mount */
 	JID_UNKNOWN = -2,
 };
 
 int gfs2_get_jid(const char *cluster, const char *ls_name);
-/* Is GFS2 replaying journals because a filesystem has withdrawn elsewhere? */
+/* Return true while GFS2 replays journals because another node has withdrawn. */
 bool gfs2_in_remote_withdraw(const char *cluster, const char *ls_name);
 /*
- * GFS2 replays the journal of another node; a uevent says when it has. False: it is not mounted
- * yet, and would let the caller wait for that; or it cannot replay that journal.
+ * Make GFS2 replay another node's journal; a uevent reports the result. Fails if GFS2 cannot replay
+ * that journal, or if the mount is incomplete, in which case the write would block.
  */
 bool gfs2_start_replay(const char *cluster, const char *ls_name, uint32_t jid);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See expel.h. */
+/* Quorum checks and fence requests for nodes that stall the DLM. */
 #include <libvcs.h>
 #include <stdio.h>
 #include <syslog.h>
@@ -14,13 +14,13 @@
 struct view {
 	const struct link *nodes;
 	size_t nr;
-	uint64_t victims;	/* of these nodes */
+	uint64_t victims;	/* subset of @nodes to evict */
 	uint64_t members;
-	uint32_t votes;		/* of all members that stay */
+	uint32_t votes;		/* of the cluster members that would remain */
 	uint32_t quorum;
 	uint32_t timeout_ms;
 	uint64_t suspects, lossy;
-	struct witnesses *witnesses;	/* NULL: not wanted */
+	struct witnesses *witnesses;	/* optional output */
 };
 
 static const char *cluster;
@@ -75,7 +75,7 @@ uint32_t evict_timeout_ms(void)
 {
 	struct view view = { 0 };
 
-	/* The modules of an earlier release, which run until the next boot, do not say it. */
+	/* Modules from an older release, loaded until the next boot, do not report the timeout. */
 	return query_cluster(&view) && view.timeout_ms ? view.timeout_ms : UINT32_MAX;
 }
 
@@ -88,7 +88,6 @@ static bool query_nodes(struct view *view)
 	return !vcs_client_dump(client, on_node, view);
 }
 
-/* Without these, is there a quorum? */
 static bool keeps_quorum(struct view *view, uint64_t victims)
 {
 	view->victims = victims;
@@ -123,7 +122,7 @@ static void request_fence(const struct link *node, const char *reason)
 		log_text(LOG_ERR, "%s", vcs_client_error(client)->text);
 }
 
-/* The nodes that have to go because of these ways. 0: the others would have no quorum. */
+/* Return the nodes to evict to resolve @to_resolve, or 0 if the rest would lose quorum. */
 static uint64_t choose_victims(struct view *view, const uint64_t *broken,
 			       const uint64_t *to_resolve)
 {
@@ -133,10 +132,10 @@ static uint64_t choose_victims(struct view *view, const uint64_t *broken,
 
 	if (keeps_quorum(view, victims))
 		return victims;
-	/* A lossy link still makes some progress, and is not worth a healthy node. */
+	/* A lossy link still makes some progress, so do not sacrifice a healthy node for it. */
 	if (victims & view->lossy)
 		return 0;
-	/* The other ends may go in their place, unless a way has none. */
+	/* Evict the opposite ends instead, unless both ends of a link were chosen. */
 	for (i = 0; i < view->nr; i++)
 		if ((victims & BIT(i)) && (to_resolve[i] & victims))
 			return 0;
@@ -144,13 +143,13 @@ static uint64_t choose_victims(struct view *view, const uint64_t *broken,
 	return keeps_quorum(view, victims) ? victims : 0;
 }
 
-/* One that is silent is about to go, which may be all that is needed. */
+/* If a node has already dropped out of the cluster, its removal may resolve the problem. */
 static bool all_are_members(const struct view *view)
 {
 	return view->members == UINT64_MAX >> (GROUP_NODES_MAX - view->nr);
 }
 
-/* The first node that stays requests the fences. */
+/* The first surviving node requests the fences. */
 static void fence_victims(const struct view *view, size_t local, uint64_t victims,
 			  const char *reason)
 {
@@ -171,7 +170,7 @@ void evict_partitioned(const struct link *nodes, size_t nr, size_t local, const 
 
 	if (!query_cluster(&view))
 		return;
-	/* No node goes in vain: the ways that are not yet due will be. */
+	/* Evict only if all broken links can be resolved, including those that expire later. */
 	victims = choose_victims(&view, broken, broken) ? choose_victims(&view, broken, expired) :
 							  0;
 	if (!all_are_members(&view))

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See fatal_error.h. */
+/* Reporting of fatal errors, and of errors that also belong in the kernel log. */
 #include <syslog.h>
 #include <unistd.h>
 #include "lib/log.h"

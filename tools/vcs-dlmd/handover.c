@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See handover.h. */
+/* Serialization of the daemon's state to a memfd, and exec() of the installed binary. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -16,7 +16,7 @@
 #include "lib/log.h"
 #include "handover.h"
 
-#define DRY_RUN_TIMEOUT_MS	3000	/* filesystems wait meanwhile */
+#define DRY_RUN_TIMEOUT_MS	3000	/* filesystems are blocked meanwhile */
 
 static char exe_path[PATH_MAX];
 
@@ -32,7 +32,7 @@ static bool transfer_bytes(const struct handover *h, void *data, size_t len)
 			    fread(data, 1, len, h->file)) == len;
 }
 
-/* Its length goes before each part: another release may have another one. */
+/* Each field is prefixed with its length, to detect a different layout in another release. */
 void handover_transfer(struct handover *h, void *data, size_t len)
 {
 	size_t stored = len;
@@ -71,7 +71,7 @@ bool handover_is_complete(struct handover *h)
 	return !h->failed && fgetc(h->file) == EOF && feof(h->file);
 }
 
-/* Ends it if it takes too long. */
+/* Kills the child on timeout. */
 static bool child_succeeds(pid_t pid)
 {
 	struct pollfd pfd = { .fd = pidfd_open(pid, 0), .events = POLLIN };
@@ -85,7 +85,7 @@ static bool child_succeeds(pid_t pid)
 	       !WEXITSTATUS(status);
 }
 
-/* It may lack a library, or be of a release that does not know this state. */
+/* The new binary may lack a library or expect a different state format. */
 static bool dry_run_succeeds(char *state, const char *cluster)
 {
 	char *const argv[] = { exe_path, "--try", state, (char *)cluster, NULL };

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * A daemon that is told to restart hands all that it knows to the program that is installed now,
- * and becomes it by exec(): one piece of memory, whole or not at all. Nothing is kept anywhere
- * else. So there is no moment without a daemon, and no file that could be missing, old or full.
+ * On reload, the daemon saves its entire state in one memory file and execs the installed binary,
+ * which loads all of it or nothing. There is never a moment without a daemon, and no state file on
+ * disk that could be missing, stale or truncated.
  *
- * The same lines write the state and read it: handover_transfer() is called for each part of it, in
- * the same order by both programs.
+ * The same code saves and loads the state: both daemons call handover_transfer() for each field, in
+ * the same order.
  */
 #ifndef DLMD_HANDOVER_H
 #define DLMD_HANDOVER_H
@@ -17,27 +17,27 @@
 struct handover {
 	FILE *file;
 	bool saving;
-	bool failed;	/* something could not be written, or was not there: zeros were read */
+	bool failed;	/* a field could not be saved or loaded; loads yield zeros */
 };
 
-/* Before all else: the path of this program. Another one may be there later. */
+/* Record the executable's path. Call this early, before an upgrade can replace the file. */
 void handover_init(void);
 
 void handover_transfer(struct handover *h, void *data, size_t len);
 #define TRANSFER(h, variable) handover_transfer(h, &(variable), sizeof(variable))
 
-/* For the one that hands over. False, and logged: no memory. */
+/* Returns false after logging an error. */
 bool handover_open_save(struct handover *h);
 /*
- * Becomes the program that is installed, which keeps the descriptors @fds. That program has to read
- * the state in a trial before. Returns, and has logged why, if it cannot: this one goes on.
+ * Exec the installed binary, which inherits @fds, provided that it can load the state in a dry run.
+ * Returns only on failure, which is logged; the caller then keeps running.
  */
 void handover_exec(struct handover *h, const char *cluster, const int *fds,
 		   size_t nr_fds);
 
-/* For the one that takes over: @fd is what it was given on its command line. */
+/* @fd is the descriptor that the previous daemon passed on the command line. */
 void handover_open_load(struct handover *h, int fd);
-/* Was all of it there, and nothing else? */
+/* Return true if every field was loaded and no data is left over. */
 bool handover_is_complete(struct handover *h);
 
 #endif

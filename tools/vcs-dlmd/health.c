@@ -67,7 +67,7 @@ static bool is_flushing_log(const char *gfs2)
 	return line && atoi(line + strlen(key));
 }
 
-/* Reads and writes are judged separately: an array may serve one and not the other. */
+/* Reads and writes are checked separately: an array may serve one kind but not the other. */
 static void sample_disk(struct disk_state *disk, const char *gfs2)
 {
 	struct disk_activity counters;
@@ -94,7 +94,7 @@ static void sample_filesystem(const char *name, void *arg)
 
 	(void)arg;
 	snprintf(gfs2, sizeof(gfs2), "/sys/fs/gfs2/%s:%s", current.cluster, name);
-	/* LVM has lockspaces too. */
+	/* Skip lockspaces without a filesystem, such as those of LVM. */
 	sysfs_read(text, sizeof(text), gfs2, "id");
 	if (sscanf(text, "%u:%u", &disk.major, &disk.minor) != 2 || current.nr_disks == DISKS_MAX)
 		return;

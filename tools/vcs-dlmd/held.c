@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * See held.h. The locks of one owner do not overlap: tsearch() finds one by any byte of it. Shared
- * locks of several owners do overlap. So each lock is also in a tree by its first byte, where it
- * knows the last byte of those below, and whether all of them have one owner. Random weights keep
- * that tree flat (a treap).
+ * The granted locks of one file. Locks of the same owner never overlap, so a tsearch() tree finds a
+ * lock by its owner and any of its bytes. Shared locks of different owners do overlap, so each lock
+ * is also in an interval tree, which is balanced by random priorities (a treap).
  */
 #include <search.h>
 #include <stdint.h>
@@ -11,15 +10,13 @@
 #include "held.h"
 
 struct held_lock {
-	struct dlm_plock_info info;	/* first: keys are of its type */
-	struct held_lock *left;		/* they begin before it */
+	struct dlm_plock_info info;	/* must be first: tsearch() keys have this type */
+	struct held_lock *left;		/* locks that start earlier */
 	struct held_lock *right;
-	uint32_t priority;		/* not below that of left and right */
-	bool multiple_owners;		/* it and those below have several owners */
-	uint64_t max_end;		/* byte of it and those below */
+	uint32_t priority;		/* at least that of either child */
+	bool multiple_owners;		/* in this subtree */
+	uint64_t max_end;		/* last locked byte in this subtree */
 };
-
-/* A tree by the first byte */
 
 static bool tree_is_before(const struct held_lock *a, const struct held_lock *b)
 {
@@ -34,7 +31,7 @@ static bool tree_has_only_owner(const struct held_lock *tree,
 	return !tree || (!tree->multiple_owners && plock_same_owner(&tree->info, owner));
 }
 
-/* After a change of those below @lock. */
+/* Recompute the subtree summary of @lock after its children have changed. */
 static struct held_lock *tree_update(struct held_lock *lock)
 {
 	lock->max_end = lock->info.end;
@@ -62,7 +59,7 @@ static void tree_split(struct held_lock *tree, const struct held_lock *at,
 	}
 }
 
-/* All of @left is before all of @right. */
+/* Every lock in @left must sort before every lock in @right. */
 static struct held_lock *tree_join(struct held_lock *left, struct held_lock *right)
 {
 	if (!left || !right)
@@ -95,7 +92,7 @@ static struct held_lock *tree_remove(struct held_lock *tree,
 	return tree_update(tree);
 }
 
-/* One of another owner. */
+/* Find a lock of another owner that overlaps @request. */
 static const struct dlm_plock_info *tree_find_conflict(const struct held_lock *tree,
 						       const struct dlm_plock_info *request)
 {
@@ -111,8 +108,6 @@ static const struct dlm_plock_info *tree_find_conflict(const struct held_lock *t
 		return &tree->info;
 	return tree_find_conflict(tree->right, request);
 }
-
-/* Both trees */
 
 static struct held_lock **lock_set_tree(struct lock_set *set,
 					const struct dlm_plock_info *lock)
@@ -197,7 +192,7 @@ bool lock_set_unlock(struct lock_set *set, const struct dlm_plock_info *range)
 	return true;
 }
 
-/* As in the kernel, @lock swallows a lock of the same owner and mode at @byte, next to it. */
+/* As the kernel does, merge an adjacent lock of the same owner and mode at @byte into @lock. */
 static void lock_set_coalesce(struct lock_set *set, struct dlm_plock_info *lock, uint64_t byte)
 {
 	struct dlm_plock_info next = *lock;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See journal.h. */
+/* Group messages that coordinate the replay of GFS2 journals among lockspace members. */
 #include <syslog.h>
 #include "lib/clock.h"
 #include "lib/log.h"
 #include "dlm.h"
 #include "journal.h"
 
-/* Types of messages. The types of posix.c have lower numbers. */
+/* Message types. Those of plock_sync.c have lower numbers. */
 enum {
 	MSG_REPLAY_REQUEST = 16,
 	MSG_REPLAY_DONE,
@@ -15,12 +15,12 @@ enum {
 	MSG_REPLAY_ACCEPTED,
 };
 
-#define REQUEST_RETRY_MS	1000	/* then the others are asked again */
+#define REQUEST_RETRY_MS	1000
 #define REQUEST_LIMIT		10
 
 struct journal_msg {
 	uint64_t type;
-	uint64_t number;	/* of a journal; or of the round, if it is about all */
+	uint64_t number;	/* journal ID, or recovery_seq in messages about all journals */
 };
 
 static bool journal_send_msg(struct journal *journal, uint64_t type, uint64_t number)

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Exchange of the GFS2 journal IDs among the members of a lockspace. The caller locks. */
+/* Exchange of the GFS2 journal IDs among lockspace members. The caller provides locking. */
 #include <inttypes.h>
 #include "dlm.h"
 #include "journal_map.h"
 
-/* The message types of posix.c, journal.c and orphans.c have lower numbers. */
+/* The message types of plock_sync.c and journal.c have lower numbers. */
 #define MESSAGE_JOURNAL_ID	48
 
 struct message {

@@ -26,9 +26,9 @@ struct journal_map {
 	bool announce_pending;
 };
 
-/* A round has started: forget the members that have departed or mounted again. */
+/* At the start of a recovery, forget the members that have departed or mounted again. */
 void journal_map_set_members(struct journal_map *map, const struct vcs_group_change *change);
-/* Send the local result of gfs2_get_jid(). Returns false if that has to be retried. */
+/* Send the local result of gfs2_get_jid(). Returns false if the call must be retried. */
 bool journal_map_announce(struct journal_map *map, struct vcs_group *group, int journal);
 void journal_map_receive(struct journal_map *map, uint32_t nodeid, const void *data, size_t len);
 /* Write "journal LOCKSPACE INCARNATION ID" for each member that has announced; -1 for none. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See links.h. */
+/* Inspection and reset of the DLM's TCP sockets through sock_diag. */
 #include <errno.h>
 #include <linux/sock_diag.h>
 #include <netinet/in.h>
@@ -13,7 +13,7 @@
 #include "links.h"
 #include "lib/tcp_probe.h"
 
-/* As the kernel numbers them. */
+/* The kernel's TCP state numbers. */
 enum { ESTABLISHED = 1, SYN_SENT };
 
 /*
@@ -36,7 +36,7 @@ struct tcp_counters {
 /* Longer than the 950 ms for which real-time throttling lets a task starve the peer. */
 #define STALL_MS	1500
 #define RECENT_MS	2500
-#define ACCEPT_WAIT_MS	1000	/* the DLM has to accept the connection before it breaks */
+#define ACCEPT_WAIT_MS	1000	/* the DLM must accept the connection before the reset */
 
 /*
  * TCP's count of consecutive retransmissions cannot show a stall: packet loss inflates the RTT
@@ -46,8 +46,8 @@ struct progress {
 	uint32_t cookie[2];		/* identifies the socket */
 	uint64_t bytes_acked;
 	uint32_t total_retrans;
-	uint64_t waiting_since_ms;	/* 0: nothing is queued */
-	uint64_t retransmitted_ms;	/* 0: never */
+	uint64_t waiting_since_ms;	/* 0 if nothing is queued */
+	uint64_t retransmitted_ms;	/* 0 if never */
 };
 
 struct conn_list {
@@ -131,7 +131,7 @@ static int add_conn(struct nl_msg *message, void *arg)
 	return NL_OK;
 }
 
-/* @code: which ones; NULL all */
+/* @code is an optional inet_diag filter. */
 static int sock_diag_request(int type, int flags, const struct inet_diag_req_v2 *request,
 			     const void *code, size_t code_len, struct conn_list *list)
 {
@@ -157,7 +157,7 @@ static int sock_diag_request(int type, int flags, const struct inet_diag_req_v2 
 
 int tcp_conns_dump(sa_family_t family, struct tcp_conn *conns, size_t max)
 {
-	/* The port of one end, or of the other: bytes to go on by, if so and if not. */
+	/* Match the source or destination port. The numbers are jump offsets for yes and no. */
 	static const struct inet_diag_bc_op code[] = {
 		{ INET_DIAG_BC_S_EQ, 8, 12 }, { .no = REACH_PORT },
 		{ INET_DIAG_BC_JMP, 4, 12 },
@@ -191,10 +191,10 @@ int tcp_conn_reset(const struct tcp_conn *conn)
 	return sock_diag_request(SOCK_DESTROY, NLM_F_ACK, &request, NULL, 0, NULL);
 }
 
-/* The socket, or -1. The port is at the same place for both families. */
+/* Return the socket, or -1. The port has the same offset in both address families. */
 static int start_connect(struct sockaddr_storage from, struct sockaddr_storage to)
 {
-	/* Only after a reset does the DLM send again what it has sent here. */
+	/* The DLM retransmits the messages that it sent here only after a reset. */
 	static const struct linger reset = { .l_onoff = 1 };
 	int fd = socket(from.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 

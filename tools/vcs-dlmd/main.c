@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcs-dlmd: has the kernel's DLM, and with it GFS2, follow a cluster of the switch. Filesystems
- * wait for it, so it never waits for one.
+ * vcs-dlmd supplies the kernel's DLM, and thereby GFS2, with the membership of a VCS cluster.
+ * Filesystems wait for the daemon, so it must never wait for a filesystem.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -34,20 +34,20 @@ enum { EXIT_USAGE = 2 };
 enum { FD_SIGNALS, FD_CLUSTER, FD_UEVENTS, FD_PLOCKS, FD_QUERY, FD_COUNT };
 
 #define EXIT_POLL_MS	100
-#define PAUSE_RETRY_MS	5	/* until no thread is in the middle of anything */
+#define PAUSE_RETRY_MS	5	/* until all lockspace threads are waiting */
 #define WATCHDOG_MS	1000	/* for systemd's watchdog */
-#define UNMOUNT_US	"180000000"	/* "systemctl stop" waits so long for the last unmount */
+#define UNMOUNT_US	"180000000"	/* how long "systemctl stop" waits for the last unmount */
 
-/* What the next program goes on with. */
+/* Descriptors that the next daemon inherits in a handover. */
 static struct {
-	int monitor;	/* while it is open, the DLM takes orders from user space */
-	int uevents;	/* what happens to lockspaces */
-	int plocks;	/* requests for POSIX locks; the one daemon that runs has it locked */
+	int monitor;	/* the DLM requires this to be held open by its control daemon */
+	int uevents;
+	int plocks;	/* POSIX lock requests; the running daemon holds a lock on it */
 } kernel;
 
 static const char *cluster;
 static struct vcs_client *client;
-static bool exit_requested;	/* it was told to */
+static bool exit_requested;
 static bool handover_requested;
 static bool ready;	/* filesystems can be mounted */
 
@@ -60,7 +60,7 @@ static const char usage_text[] =
 "  -f, --foreground      stay on this terminal, and log to it\n"
 "  -h, --help            print this\n";
 
-/* A unit is ready when filesystems can be mounted. */
+/* The systemd unit is ready as soon as filesystems can be mounted. */
 static void sync_with_view(void)
 {
 	if (!comms_sync() || ready)
@@ -97,7 +97,7 @@ static void process_uevents(int fd)
 	};
 	bool lost = false;
 
-	/* The kernel loses more of them until all are read. */
+	/* After an overrun, the kernel keeps dropping uevents until the socket is drained. */
 	while (!uevent_dispatch(fd, cluster, &ops))
 		lost = true;
 	if (!lost)
@@ -117,7 +117,7 @@ static void process_signals(int fd)
 			ready = false;
 			continue;
 		}
-		/* "systemctl restart" sends SIGINT, and is not to wait for an unmount. */
+		/* "systemctl restart" sends SIGINT, and must not wait for an unmount. */
 		if (!exit_requested && info.ssi_signo == SIGTERM)
 			notify_systemd("EXTEND_TIMEOUT_USEC=" UNMOUNT_US);
 		exit_requested = true;
@@ -136,7 +136,7 @@ static void transfer_state(struct handover *h)
 	lockspaces_transfer(h);
 }
 
-/* Returns if this program has to go on. */
+/* Returns only if the handover has failed or must be retried. */
 static void try_handover(void)
 {
 	const int fds[] = { kernel.monitor, kernel.uevents, kernel.plocks };
@@ -158,7 +158,7 @@ static int poll_timeout_ms(void)
 {
 	if (handover_requested)
 		return PAUSE_RETRY_MS;
-	/* No event tells when the last lockspace has gone. */
+	/* No event signals the removal of the last lockspace. */
 	return exit_requested ? EXIT_POLL_MS : WATCHDOG_MS;
 }
 
@@ -181,7 +181,7 @@ static void main_loop(int signals)
 			process_signals(fds[FD_SIGNALS].fd);
 		if (fds[FD_CLUSTER].revents)
 			process_cluster_events();
-		/* The kernel may have had no memory for it. */
+		/* The previous attempt may have failed for lack of kernel memory. */
 		else if (!ready)
 			sync_with_view();
 		if (fds[FD_UEVENTS].revents)
@@ -196,7 +196,7 @@ static void main_loop(int signals)
 	}
 }
 
-/* The pid of the daemon of this machine: this one, unless another one runs. -1, and logged. */
+/* Return the PID of the running daemon, which may be this process, or -1 after logging an error. */
 static pid_t lock_instance(bool handed_over)
 {
 	struct flock fl = { .l_type = F_WRLCK };
@@ -216,8 +216,8 @@ static pid_t lock_instance(bool handed_over)
 }
 
 /*
- * After "systemctl restart" the daemon from before serves on, for only that one knows the locks. It
- * becomes the program that is installed now, and is the unit's again.
+ * After "systemctl restart" the old daemon keeps running, because only it knows the locks. Make it
+ * the unit's main process again, and have it exec the installed binary.
  */
 static bool reattach_to_unit(pid_t pid)
 {
@@ -232,7 +232,7 @@ static bool reattach_to_unit(pid_t pid)
 	return !kill(pid, SIGHUP);
 }
 
-/* The only daemon of this machine, and there is nothing that an earlier one knew. */
+/* Start from scratch, without state from a previous daemon. */
 static bool setup_kernel(void)
 {
 	lockspaces_check_unused();
@@ -245,7 +245,7 @@ static bool setup_kernel(void)
 	return kernel.monitor >= 0 && kernel.uevents >= 0;
 }
 
-/* False: something is missing in what the program before has handed over. */
+/* Returns false if the previous daemon's state is incomplete. */
 static bool load_state(int fd)
 {
 	struct handover h;
@@ -254,7 +254,7 @@ static bool load_state(int fd)
 	handover_open_load(&h, fd);
 	transfer_state(&h);
 	complete = handover_is_complete(&h);
-	/* Else the programs that follow would keep it, and each one more. */
+	/* Otherwise each handover would leak one more descriptor. */
 	if (h.file)
 		fclose(h.file);
 	return complete;
@@ -281,7 +281,7 @@ static int run_daemon(bool foreground, int state)
 	pid_t pid;
 
 	daemon_init("vcs-dlmd", foreground);
-	/* Before there is another thread: a signal would end the program there. */
+	/* Block the signals before creating threads, where they would kill the process. */
 	signals = daemon_open_signalfd(true);
 	handover_init();
 	if (state >= 0 && !load_state(state))
@@ -293,7 +293,7 @@ static int run_daemon(bool foreground, int state)
 		return 1;
 	if (!open_client())
 		return 1;
-	/* The threads share one heap, all of it locked. */
+	/* Use a single heap for all threads, because all memory is locked. */
 	mallopt(M_ARENA_MAX, 1);
 	daemon_protect();
 	if (!health_group_init(cluster, lockspaces_have_member, lockspaces_get_stall))
@@ -310,7 +310,7 @@ int main(int argc, char **argv)
 	static const struct option options[] = {
 		{ "foreground", no_argument, NULL, 'f' },
 		{ "help", no_argument, NULL, 'h' },
-		/* For the handover: the descriptor of the state. */
+		/* Internal options for the handover; the argument is the state's descriptor. */
 		{ "state", required_argument, NULL, 's' },
 		{ "try", required_argument, NULL, 't' },
 		{ 0 }

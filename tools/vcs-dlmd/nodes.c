@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See nodes.h. */
+/* Synchronization of the DLM's node addresses with the cluster view. */
 #include <errno.h>
 #include <libvcs.h>
 #include <pthread.h>
@@ -10,7 +10,7 @@
 #include "dlm.h"
 #include "nodes.h"
 
-#define MEMBERS_MAX	1024	/* of a view */
+#define MEMBERS_MAX	1024	/* in a view */
 #define FENCED_MAX	VCS_GROUP_MEMBERS_MAX
 
 struct member {
@@ -26,15 +26,15 @@ struct view {
 	struct member members[MEMBERS_MAX];
 };
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;	/* of all below */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;	/* protects the variables below */
 static struct vcs_client *client;
 static const char *cluster;
 static bool (*is_used)(uint64_t incarnation);
-static struct member comms[MEMBERS_MAX];	/* to the DLM */
+static struct member comms[MEMBERS_MAX];	/* the nodes configured in the DLM */
 static size_t nr_comms;
-static uint64_t fenced[FENCED_MAX];	/* the last ones; 0 none */
+static uint64_t fenced[FENCED_MAX];	/* ring of recently fenced incarnations */
 static size_t nr_fenced;
-static bool in_sync;			/* @comms has the last view, and no others */
+static bool in_sync;			/* @comms matches the last view exactly */
 
 bool comms_init(const char *name, bool (*used)(uint64_t incarnation))
 {
@@ -91,7 +91,7 @@ static int query_core(enum vcs_cmd cmd, vcs_message_fn fn, struct view *view)
 					 vcs_client_call(client, fn, view);
 }
 
-/* False: it could not be asked, and nothing is to be changed. */
+/* Returns false if the query fails; the caller must then change nothing. */
 static bool get_view(struct view *view)
 {
 	int ret = query_core(VCS_CMD_GET_CLUSTER, on_cluster, view);
@@ -100,7 +100,7 @@ static bool get_view(struct view *view)
 		view->state = VCS_CLUSTER_LEFT;
 		return true;
 	}
-	/* It still shows the last view then. */
+	/* A cluster that was left still reports its last view. */
 	if (!ret && view->state == VCS_CLUSTER_LEFT)
 		return true;
 	if (!ret)
@@ -111,7 +111,6 @@ static bool get_view(struct view *view)
 	return !ret;
 }
 
-/* NULL: the DLM does not know this node. */
 static struct member *find_comm_locked(uint32_t nodeid)
 {
 	struct member *m;
@@ -149,7 +148,7 @@ static void del_departed_locked(const struct view *view)
 			del_comm_locked(m);
 }
 
-/* False: it is tried again, and the same is not logged each time. */
+/* Returns false if the caller must retry later. Each problem is logged only once. */
 static bool add_comm_locked(const struct member *member, bool local)
 {
 	struct member *m = find_comm_locked(member->nodeid);
@@ -235,8 +234,8 @@ static bool has_members_locked(const struct vcs_group_change *change)
 }
 
 /*
- * Only the view adds a node. A member of @change may have died since: if it were added again, the
- * DLM would have GFS2 replay a journal whose number it has forgotten.
+ * Nodes are added only from the view. A member of @change may have failed since, and adding it
+ * again would make the DLM request the replay of a journal whose ID it has lost.
  */
 bool comms_ensure_members(const struct vcs_group_change *change)
 {
@@ -254,7 +253,7 @@ bool comms_remove_fenced(uint32_t nodeid, uint64_t incarnation)
 {
 	struct member *m;
 
-	/* Each lockspace with it is being stopped. */
+	/* Wait until every lockspace that contains the node has stopped. */
 	if (is_used(incarnation))
 		return false;
 	pthread_mutex_lock(&lock);

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/*
- * Where the nodes are, for the kernel's DLM: the members of the cluster, as its view has them.
- * Called by several threads.
- */
+/* The node addresses in the DLM's configfs directory "comms". All functions are thread-safe. */
 #ifndef DLMD_NODES_H
 #define DLMD_NODES_H
 
@@ -10,29 +7,26 @@
 #include "handover.h"
 
 /*
- * False, and logged: the switch is not there. @is_used: must the DLM know this incarnation still,
- * for one of its lockspaces?
+ * @is_used returns true if a lockspace still needs the address of an incarnation. Returns false
+ * after logging an error.
  */
 bool comms_init(const char *cluster, bool (*is_used)(uint64_t incarnation));
-/* As the view is now. False: this node is no member, or nothing is known of where it is. */
+/* Apply the current view. Returns false unless the local node is a member with a known address. */
 bool comms_sync(void);
-/* comms_sync(), if the last one was incomplete: it keeps a node that a lockspace still uses. */
+/* Repeat comms_sync() if it was incomplete, for example because a lockspace still used a node. */
 void comms_sync_if_needed(void);
-/*
- * The members of a lockspace, which the DLM has to know before it starts. False: not all are known
- * yet; try it again.
- */
+/* The DLM needs the addresses of all members before a lockspace starts. Retry on false. */
 bool comms_ensure_members(const struct vcs_group_change *change);
 /*
- * This incarnation is fenced, though it may still be in the view. The DLM must not know it any
- * longer: by that it knows that a node has failed, and has not just left a lockspace. False: it is
- * still used.
+ * Remove a fenced incarnation, even if it is still in the view. The missing address is how the DLM
+ * distinguishes a failed node from one that has left a lockspace. Returns false while the
+ * incarnation is still in use.
  */
 bool comms_remove_fenced(uint32_t nodeid, uint64_t incarnation);
-/* The DLM forgets what has passed between it and this incarnation, which is in no lockspace. */
+/* Reset the DLM's messaging state for an incarnation that is in no lockspace. */
 void comms_reset_node(uint32_t nodeid, uint64_t incarnation);
 
-/* For the handover: no thread changes what the DLM knows before comms_resume(). */
+/* For the handover: block all changes until comms_resume(). */
 void comms_pause(void);
 void comms_resume(void);
 void comms_transfer(struct handover *h);

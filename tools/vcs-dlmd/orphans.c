@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See orphans.h. */
+/* Orphaned journals */
 #include <stdio.h>
 #include <syslog.h>
 #include "lib/log.h"
@@ -9,7 +9,6 @@
 #include "orphans.h"
 #include "replay.h"
 
-/* Types of messages. The types of posix.c and journal.c have lower numbers. */
 #define MSG_JID_IN_USE		32
 #define MSG_EXCESS_MEMBERS	33
 
@@ -18,8 +17,8 @@ static const char concurrent_replay_text[] =
 
 struct orphans_msg {
 	uint64_t type;
-	int64_t jid;		/* below 0: none */
-	uint64_t ready;		/* GFS2 replays journals there */
+	int64_t jid;		/* negative if none */
+	uint64_t ready;		/* the sender's GFS2 can replay journals */
 };
 
 bool orphans_count_journals(struct orphans *orphans)
@@ -62,7 +61,7 @@ void orphans_start_recovery(struct orphans *orphans, const struct vcs_group_chan
 	orphans->excess_members = false;
 }
 
-/* Journals may be so long that this program would count as one that stands still. */
+/* Report progress, or a long replay would make the daemon look stalled. */
 static void report_replay_progress(void *group)
 {
 	vcs_group_set_waiting_for(group, "journals");
@@ -128,7 +127,7 @@ void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *da
 	orphans->ready |= msg->ready;
 	if (msg->jid >= 0 && msg->jid < LAYOUT_JOURNALS_MAX)
 		orphans->used |= 1ull << msg->jid;
-	/* The node of that journal has died, and others get its locks before GFS2 is done. */
+	/* The journal's owner has failed, and its locks would be granted before the replay ends. */
 	if (!orphans->nr_unreported && replaying & ~orphans->used)
 		fatal_error(orphans->ls_name, concurrent_replay_text);
 }
@@ -151,7 +150,7 @@ bool orphans_send(struct orphans *orphans)
 	msg.jid = gfs2_get_jid(orphans->cluster, orphans->ls_name);
 	if (msg.jid == JID_UNKNOWN)
 		fatal_error(orphans->ls_name, "it cannot be known which journal this node uses");
-	/* It would not end before others get locks. */
+	/* That replay would not finish before other nodes are granted the locks. */
 	if (gfs2_in_remote_withdraw(orphans->cluster, orphans->ls_name))
 		fatal_error(orphans->ls_name, concurrent_replay_text);
 	msg.ready = gfs2_is_ready(orphans->cluster, orphans->ls_name);

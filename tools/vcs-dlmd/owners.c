@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See owners.h. */
+/* Lock accounting */
 #include <search.h>
 #include <stdlib.h>
 #include "proc.h"
@@ -20,7 +20,6 @@ static struct account *account_find(void *const *root, __u64 id)
 	return found ? *found : NULL;
 }
 
-/* NULL: no memory. */
 static struct account *account_find_or_add(void **root, __u64 id)
 {
 	struct account *account = account_find(root, id);

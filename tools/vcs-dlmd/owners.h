@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The owners of POSIX locks on this node, and their users: how many each has, held and waited for.
- * The kernel names only the owner. An owner counts for the user of its first request.
+ * The number of held and requested locks for each local owner and user. The kernel identifies only
+ * the owner, whose locks are charged to the user that made its first request.
  */
 #ifndef DLMD_OWNERS_H
 #define DLMD_OWNERS_H
@@ -11,20 +11,19 @@
 #include <sys/types.h>
 
 struct accounts {
-	void *owners;	/* accounts, of tsearch() */
+	void *owners;	/* tsearch() trees of struct account */
 	void *users;
 };
 
 struct account {
-	__u64 id;		/* an owner, or a uid */
+	__u64 id;		/* owner or UID */
 	ssize_t nr;
-	struct account *user;	/* of an owner */
+	struct account *user;	/* set in an owner's account */
 };
 
-/* The owner of @request has @delta locks, or fewer. False: no memory. */
+/* Add @delta to the lock count of @request's owner and its user. Returns false if out of memory. */
 bool accounts_charge(struct accounts *accounts, const struct dlm_plock_info *request,
 		     ssize_t delta);
-/* NULL: the owner of @request has no lock, and waits for none. */
 struct account *accounts_find_owner(const struct accounts *accounts,
 				    const struct dlm_plock_info *request);
 void accounts_clear(struct accounts *accounts);

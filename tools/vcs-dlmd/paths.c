@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * See paths.h.
+ * The health group's thread and protocol.
  *
- * In each round every node tries all others, and tells what came of it. So all know the same, and
- * agree on which newcomers have to stay out. After it a node tells which ways are broken whenever
- * that changes, and the others look at theirs. Messages have one order: all agree on who has to go.
+ * In every recovery, each node probes all others and reports the results, so all nodes agree on
+ * which new nodes to reject. Afterwards a node sends a report whenever its state changes, and a
+ * report of a broken link makes the other nodes probe theirs. Reports are totally ordered, so all
+ * nodes also agree on which nodes to evict.
  *
- * Locking: lock guards users, unused, state and is_member. All else belongs to the thread.
+ * Locking: lock protects users, rejoin_needed, join_status and is_member. All other state belongs
+ * to the thread.
  */
 #include <errno.h>
 #include <libvcs.h>
@@ -30,54 +32,56 @@
 #include "watch.h"
 
 #define GROUP			"dlm"
-#define STACK_SIZE		(256 * 1024)	/* it is locked memory */
+#define STACK_SIZE		(256 * 1024)	/* small, because it is locked in memory */
 #define CHECK_MS		1000
 #define RETRY_MS		50
 #define LEAVE_POLL_MS		5
-#define SHUTDOWN_WARN_CHECKS	10	/* then it is late */
+#define SHUTDOWN_WARN_CHECKS	10
 #define ABSENT_MS		2000	/* an unmount or a reload takes less */
 #define FROZEN_MS		2000	/* a shorter freeze is not reported */
 #define BIT(n)			(1ull << (n))
 
-/* What a node tells. Sets of members, by their place in the round. */
+/* The group message. Sets have one bit for each member, indexed as in the current recovery. */
 struct health_report {
 	uint64_t recovery_seq;
-	uint64_t admitted;	/* it has lockspaces; else it may as well stay out */
-	uint64_t broken;	/* the ways to these, */
-	uint64_t expired;	/* and to these for so long that one end has to go */
-	uint64_t claims;	/* its turn on the paths to these: see turn.h */
+	uint64_t admitted;	/* the sender has lockspaces, so it cannot be rejected */
+	uint64_t broken;	/* peers with a broken link */
+	uint64_t expired;	/* peers whose link has been broken long enough for an eviction */
+	uint64_t claims;	/* peers for whose link the sender claims the reset token */
 	uint64_t lossy;		/* see links_find_lossy() */
 	uint64_t suspects;	/* see links_find_suspects() */
-	uint32_t delayed_by_loss;	/* true for one of its paths */
+	uint32_t delayed_by_loss;	/* true for any of the sender's links */
 	uint16_t stall;		/* enum stall */
-	uint16_t stall_expired;	/* a deadlock has lasted so long that this node has to go */
+	uint16_t stall_expired;	/* the sender's deadlock has lasted long enough for an eviction */
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static unsigned int users;		/* lockspaces of this node */
-static bool rejoin_needed;		/* it had none for a moment: the next one is a newcomer */
+static unsigned int users;		/* number of local lockspaces */
+/* @users dropped to 0, so be admitted again as a new node */
+static bool rejoin_needed;
 static int join_status = -EAGAIN;	/* see health_group_join_status() */
-static bool is_member;			/* this node is in the group */
+static bool is_member;
 
 static const char *cluster;
 static bool (*is_listed)(uint64_t incarnation);
 static enum stall (*local_stall)(void);
-static int wake_fd;		/* an eventfd: users has changed */
-static bool should_join;	/* this node is to be in the group */
-static struct vcs_group *group;	/* NULL: it is not */
+static int wake_fd;		/* eventfd, signaled when @users changes */
+static bool should_join;
+static struct vcs_group *group;	/* NULL while not joined */
 static struct link links[GROUP_NODES_MAX];
 static size_t nr_links, local;
-/* left this group at since_ms, but not a lockspace */
+/* left this group at since_ms, but not its lockspaces */
 static struct link absent[GROUP_NODES_MAX];
 static size_t nr_absent;
 static struct health_report reports[GROUP_NODES_MAX];
-/* of this node; told[local] follows when it is delivered */
+/* copied to reports[local] on delivery */
 static struct health_report local_report;
-static bool reports_changed;		/* told[] has changed since the last report_cause() */
-static uint64_t last_report_ms;			/* when this node has told last */
-static uint64_t recovery_seq;			/* that is under way, or was the last one */
-static uint64_t unreported;			/* in it, these have not told yet */
-static bool admit_on_finish;			/* when it has finished */
+static bool reports_changed;		/* since the last report_cause() */
+static uint64_t last_report_ms;
+static uint64_t recovery_seq;			/* current or most recent recovery */
+/* members whose report for that recovery is missing */
+static uint64_t unreported;
+static bool admit_on_finish;
 static enum {
 	PHASE_STOPPED,
 	PHASE_PROBE,
@@ -102,7 +106,7 @@ static void set_join_status(int value)
 	pthread_mutex_unlock(&lock);
 }
 
-/* What the group says */
+/* Group callbacks */
 
 static int on_stop(struct vcs_group *g, void *arg)
 {
@@ -112,7 +116,7 @@ static int on_stop(struct vcs_group *g, void *arg)
 	return 0;
 }
 
-/* What is known of one that stays is kept, with the address that its DLM has begun with. */
+/* A continuing member keeps its link state, including the address that its DLM started with. */
 static void link_init(struct link *link, const struct vcs_group_member *m,
 		      const struct link *old)
 {
@@ -163,7 +167,7 @@ static int on_start(struct vcs_group *g, const struct vcs_group_change *change,
 	nr_links = change->nr_members;
 	for (i = 0; i < nr_links; i++) {
 		link_init(&links[i], &change->members[i], old);
-		/* The daemon before may just have used its turn. */
+		/* The previous daemon may just have used the token. */
 		if (after_handover)
 			links[i].token = (struct reset_token){ TOKEN_USED, now_ms() };
 		if (change->members[i].nodeid == change->local)
@@ -178,7 +182,7 @@ static int on_start(struct vcs_group *g, const struct vcs_group_change *change,
 	return -EINPROGRESS;
 }
 
-/* The first way that is closed. */
+/* Log the first broken link that involves the local node. */
 static void log_admission_failure(void)
 {
 	size_t i;
@@ -197,7 +201,7 @@ static void log_admission_failure(void)
 	}
 }
 
-/* Newcomers that do not reach all others, or are not reached, stay out. */
+/* Reject new nodes that lack connectivity, in either direction, with any other node. */
 static void admit_new_nodes(void)
 {
 	uint64_t broken[GROUP_NODES_MAX], new_nodes = 0, rejected;
@@ -213,16 +217,18 @@ static void admit_new_nodes(void)
 		set_join_status(-EHOSTUNREACH);
 	}
 	admit_on_finish = !(rejected & BIT(local));
-	/* A newcomer's DLM numbers its messages anew. This DLM may have missed its goodbye. */
+	/*
+	 * A new node restarts its DLM sequence numbers, and its shutdown may have been missed here.
+	 */
 	for (i = 0; i < nr_links; i++)
 		if (i != local && (new_nodes & BIT(i)) && !is_listed(links[i].incarnation))
 			comms_reset_node(links[i].nodeid, links[i].incarnation);
-	/* Nobody waits for these. */
+	/* No lockspace uses the links to rejected nodes. */
 	for (i = 0; i < nr_links; i++)
 		reports[i].broken = 0;
 }
 
-/* Not earlier: by now every DLM has forgotten what it knew of this one. */
+/* Admit only now, when every peer has reset its DLM messaging state for the local node. */
 static void on_finish(struct vcs_group *g, uint64_t finished, void *arg)
 {
 	(void)g;
@@ -231,7 +237,7 @@ static void on_finish(struct vcs_group *g, uint64_t finished, void *arg)
 		set_join_status(0);
 }
 
-/* Fill in the arguments of partition_choose_victims() from all reports, and return the suspects. */
+/* Fill in the arguments of partition_choose_victims(), and return the suspects. */
 static uint64_t collect_link_reports(const struct health_report *own, uint64_t *impaired,
 				     uint64_t *broken, uint64_t *expired)
 {
@@ -260,7 +266,7 @@ static void evict_for_broken_links(void)
 	evict_partitioned(links, nr_links, local, impaired, expired, suspects, lossy);
 }
 
-/* One at a time: two deadlocked nodes must not fence each other. */
+/* Evict one node at a time: two deadlocked nodes must not fence each other. */
 static void evict_first_deadlocked(void)
 {
 	size_t i = 0;
@@ -309,7 +315,7 @@ static void on_message(struct vcs_group *g, uint32_t nodeid, const void *data,
 	phase = PHASE_SEND_DONE;
 }
 
-/* The machine restarts, or leaves the cluster. */
+/* The node is about to reboot or leave the cluster. */
 static void on_evicted(struct vcs_group *g, void *arg)
 {
 	(void)g;
@@ -317,7 +323,7 @@ static void on_evicted(struct vcs_group *g, void *arg)
 	phase = PHASE_STOPPED;
 }
 
-/* It holds nothing: a program that takes the place of this one joins like a new node. */
+/* The group has no state to recover, so after a handover the daemon simply joins again. */
 static const struct vcs_group_options options = {
 	.size = sizeof(options),
 	.level = VCS_LEVEL_LOCK,
@@ -334,9 +340,8 @@ static const struct vcs_group_ops ops = {
 	.evicted = on_evicted,
 };
 
-/* The thread */
+/* The health thread */
 
-/* Will it work the next time? */
 static bool is_transient_error(int ret)
 {
 	return ret == -EAGAIN || ret == -ENOMEM || ret == -ENOBUFS ||
@@ -369,7 +374,7 @@ static void join_group(bool admitted)
 	set_join_status(ret);
 }
 
-/* Returns whether its lockspaces are in their groups, or may be. */
+/* Join or leave the group as needed. Returns true if the local node is admitted. */
 static bool update_membership(void)
 {
 	bool admitted, rejoin;
@@ -415,7 +420,9 @@ static uint64_t local_token_claims(void)
 	return claims;
 }
 
-/* A newcomer also measures the loss: a node that was evicted for it would stall the rest again. */
+/*
+ * A new node also measures packet loss, so that a node evicted for it cannot stall the rest again.
+ */
 static void probe_for_recovery(void)
 {
 	struct witnesses none = { .nr = 0 };
@@ -447,14 +454,17 @@ static void advance_recovery(void)
 	own.admitted = !join_status;
 	leaving = rejoin_needed;
 	pthread_mutex_unlock(&lock);
-	/* The others would take it for a newcomer, and forget it before its goodbye. */
+	/*
+	 * A leaving node must not report: its peers would reset their DLM state before its
+	 * shutdown.
+	 */
 	if (phase == PHASE_SEND_REPORT && !leaving)
 		send_report(&own, recovery_seq);
 	if (phase == PHASE_SEND_DONE && !is_transient_error(vcs_group_done(group, recovery_seq)))
 		phase = PHASE_RUNNING;
 }
 
-/* The node that is most likely the cause of the broken paths; 0: none is broken. */
+/* Return the node that most likely causes the broken links, or 0 if none is broken. */
 static uint32_t node_with_broken_link(void)
 {
 	uint64_t impaired[GROUP_NODES_MAX], broken[GROUP_NODES_MAX], expired[GROUP_NODES_MAX];
@@ -470,7 +480,7 @@ static uint32_t node_with_broken_link(void)
 	return culprits ? links[__builtin_ctzll(culprits)].nodeid : 0;
 }
 
-/* The place of the first node with the most severe stall. */
+/* Return the index of the first node with the most severe stall. */
 static size_t most_stalled(void)
 {
 	size_t worst = 0;
@@ -493,7 +503,7 @@ static uint32_t node_without_daemon(void)
 	return 0;
 }
 
-/* For "vcsctl status". */
+/* Publish the cause of a stall for "vcsctl status". */
 static void report_cause(void)
 {
 	static const char *const names[] = {
@@ -529,7 +539,7 @@ static bool any_link_is_broken(void)
 	return false;
 }
 
-/* Probe all paths: who has to go depends on how many are bad. False: a round has begun. */
+/* Probe every link, since victims are chosen by count. Returns false if a recovery has begun. */
 static bool check_links(struct health_report *own)
 {
 	bool was_broken = false, loss_delays_dlm = false;
@@ -543,7 +553,7 @@ static bool check_links(struct health_report *own)
 	evict_find_witnesses(links, nr_links, &witnesses);
 	/* The first report has to be quick; those that lead to an eviction have to be right. */
 	links_probe(links, nr_links, local, &witnesses, was_broken);
-	/* One that does not answer may have left, or died. */
+	/* A peer that did not reply may have left or failed. */
 	dispatch_group();
 	if (phase != PHASE_RUNNING)
 		return false;
@@ -554,7 +564,7 @@ static bool check_links(struct health_report *own)
 	members = evict_get_members(links, nr_links);
 	timeout_ms = evict_timeout_ms();
 	for (i = 0; i < nr_links; i++) {
-		/* The time of a node that is silent as a whole begins when it is heard again. */
+		/* For a node outside the cluster, the timeout starts only when it returns. */
 		if (!(members & BIT(i)))
 			links[i].since_ms = links[i].last_ms;
 		if (!links[i].fault)
@@ -608,21 +618,21 @@ static void run_health_check(void)
 	own.claims = local_token_claims();
 	local_report = own;
 	report_cause();
-	/* An overdue report is repeated, because quorum may allow an eviction later. */
+	/* Repeat a report of expired links, because quorum may allow an eviction later. */
 	if (memcmp(&own, &reports[local], sizeof(own)) || own.stall_expired ||
 	    (own.expired && now_ms() - last_report_ms >= evict_timeout_ms()))
 		send_report(&own, 0);
 }
 
-/* After the last lockspace the DLM says goodbye to the others, and the unmount waits for that. */
+/* After the last lockspace, the DLM closes its connections, and the unmount waits for that. */
 static bool dlm_is_shutting_down(void)
 {
 	return !group && !should_join && dlm_has_lockspaces();
 }
 
 /*
- * Nothing can hasten it: this DLM takes no new connection, and the kernel drops no node meanwhile.
- * When it has given up, the others do without the goodbye: see admit_new_nodes().
+ * The shutdown cannot be sped up: meanwhile the DLM accepts no connection and the kernel removes no
+ * node. If it times out, admit_new_nodes() on the peers cleans up at the next mount.
  */
 static void check_dlm_shutdown(void)
 {
@@ -638,7 +648,7 @@ static int poll_timeout_ms(void)
 {
 	if (phase == PHASE_RUNNING || dlm_is_shutting_down())
 		return CHECK_MS;
-	/* The group wakes it. */
+	/* Wait for the next group callback. */
 	if (group ? phase == PHASE_STOPPED || phase == PHASE_WAIT_REPORTS : !should_join)
 		return -1;
 	return RETRY_MS;
@@ -683,7 +693,7 @@ static void *health_thread(void *arg)
 	return NULL;
 }
 
-/* For the others */
+/* Interface for the other threads */
 
 static void wake_thread(void)
 {
@@ -732,7 +742,7 @@ int health_group_join_status(void)
 	return ret;
 }
 
-/* A successor that called itself a newcomer would have the others forget what they have counted. */
+/* If the next daemon joined as a new node, the peers would reset their DLM sequence numbers. */
 void health_group_transfer(struct handover *h)
 {
 	bool admitted = !health_group_join_status();
@@ -742,7 +752,7 @@ void health_group_transfer(struct handover *h)
 		set_join_status(0);
 }
 
-/* Where packets of full size get lost in silence, TCP finds that out by itself. */
+/* Let TCP detect paths that silently drop full-size packets. */
 static void enable_mtu_probing(void)
 {
 	static const char dir[] = "/proc/sys/net/ipv4", file[] = "tcp_mtu_probing";

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The ways between the DLMs of all nodes. Heartbeats do not take them: what closes one stops every
- * filesystem, and the switch does not notice. So the nodes whose DLM runs are a group. In it each
- * newcomer and each member try to reach each other, before a lockspace of the newcomer begins. From
- * then on each node watches its own connections. The group also carries each node's report of a
- * stalled filesystem, so that all nodes name the same cause.
+ * The health group, in which all nodes with a running DLM report what stalls their filesystems:
+ * broken TCP links, hung disks, freezes and withdrawals. Heartbeats reveal none of these. From the
+ * reports, all nodes derive the same cause and the same nodes to evict. A new node must prove
+ * connectivity with every member before it may start a lockspace.
  */
 #ifndef DLMD_PATHS_H
 #define DLMD_PATHS_H
@@ -15,18 +14,18 @@
 #include "stall.h"
 
 /*
- * Returns false after logging an error. @listed: is this incarnation in a lockspace here?
- * @stall: why does this node hold up a filesystem?
+ * @listed returns true if an incarnation is in a local lockspace, and @stall returns why the local
+ * node holds up a filesystem. Returns false after logging an error.
  */
 bool health_group_init(const char *cluster, bool (*listed)(uint64_t incarnation),
 		       enum stall (*stall)(void));
-/* This node has one more lockspace; @admitted: the others know it already. */
+/* Take a reference for a lockspace. @admitted is true if the lockspace was handed over. */
 void health_group_get(bool admitted);
-/* After the last one this node is out of the group, and can leave the cluster at once. */
+/* The last put waits until the node has left the group, so that it can leave the cluster. */
 void health_group_put(void);
 /*
- * May its lockspaces enter their groups? 0; -EAGAIN: that is being tried; or why not, and then
- * the log names port, host and remedy.
+ * Return 0 if lockspaces may join their groups, or -EAGAIN while admission is in progress. For any
+ * other error, the log names the port, the host and the remedy.
  */
 int health_group_join_status(void);
 void health_group_transfer(struct handover *h);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See plock.h. */
+/* The POSIX lock table: interval trees of the granted locks, and a wait queue for each file. */
 #include <errno.h>
 #include <search.h>
 #include <stdlib.h>
@@ -14,12 +14,12 @@ struct waiter {
 
 TAILQ_HEAD(waiters, waiter);
 
-/* One with locks. */
+/* A file with locks or waiters. */
 struct plock_file {
 	uint64_t number;
 	struct lock_set held;
-	size_t counted;		/* of them, in plocks->nr_held */
-	struct waiters waiting;	/* in the order in which they came */
+	size_t counted;		/* locks included in plock_table.nr_held */
+	struct waiters waiting;	/* in order of arrival */
 };
 
 static int file_compare(const void *a, const void *b)
@@ -37,7 +37,6 @@ static struct plock_file *file_find(const struct plock_table *table, uint64_t nu
 	return found ? *found : NULL;
 }
 
-/* NULL: no memory. */
 static struct plock_file *file_find_or_add(struct plock_table *table, uint64_t number)
 {
 	struct plock_file *file = file_find(table, number);
@@ -56,7 +55,7 @@ static struct plock_file *file_find_or_add(struct plock_table *table, uint64_t n
 	return file;
 }
 
-/* After a change. */
+/* Update the table's lock count after a change, and free the file if it is unused. */
 static void file_update(struct plock_table *table, struct plock_file *file)
 {
 	table->nr_held += file->held.nr - file->counted;
@@ -79,7 +78,6 @@ static void send_result(struct plock_table *table, const struct dlm_plock_info *
 	table->complete(request, rv, NULL, table->arg);
 }
 
-/* False: no memory. */
 static bool grant_lock(struct plock_table *table, struct plock_file *file,
 		       const struct dlm_plock_info *request)
 {
@@ -211,7 +209,7 @@ bool plock_table_apply(struct plock_table *table, const struct dlm_plock_info *r
 	default:
 		send_result(table, request, -EINVAL);
 	}
-	/* An owner that gets a shared lock in place of its exclusive one lets others in. */
+	/* Repeat, because a grant that downgrades an exclusive lock may unblock more waiters. */
 	while (ok && file->held.freed) {
 		file->held.freed = false;
 		ok = grant_waiters(table, file);

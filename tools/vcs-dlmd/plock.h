@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * POSIX locks on the files of one filesystem, and who waits for one. The same requests in the same
- * order make the same table. Pure but for the memory.
+ * The POSIX locks (plocks) of one filesystem, granted and waiting. The table is deterministic: the
+ * same requests in the same order give the same result. Functions that return bool fail only when
+ * out of memory, after which the table no longer matches those of the other nodes.
  */
 #ifndef DLMD_PLOCK_H
 #define DLMD_PLOCK_H
@@ -11,40 +12,36 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Since Linux 6.6: a request that waits is withdrawn. */
+/* DLM_PLOCK_OP_CANCEL, since Linux 6.6: cancel a waiting request. */
 #define PLOCK_CANCEL	4
 
-/*
- * Requests are as the kernel makes them, with the nodeid of the node that asks. An owner of locks
- * is known by that and info.owner.
- */
+/* Requests have the kernel's format, with nodeid set. A lock owner is a (nodeid, owner) pair. */
 struct plock_table {
-	void *files;		/* of tsearch(), by number */
+	void *files;		/* tsearch() tree, by inode number */
 	size_t nr_held;
 	/*
-	 * What became of a request, as the kernel wants it: 0 or a negative errno; 1 to a question
-	 * whether there is a lock in the way, which is @other. -ECANCELED: it waited, and was
-	 * withdrawn by another request, which is answered after it.
+	 * Called with the result of a request, in the kernel's convention: 0, a negative errno, or
+	 * 1 if DLM_PLOCK_OP_GET found the conflicting lock @other. A cancelled request completes
+	 * with -ECANCELED, before the request that cancelled it.
 	 */
 	void (*complete)(const struct dlm_plock_info *request, int rv,
 			 const struct dlm_plock_info *other, void *arg);
 	void *arg;
 };
 
-/* False: no memory, and the table is no longer that of the others. */
 bool plock_table_apply(struct plock_table *table, const struct dlm_plock_info *request);
-/* It was granted, by a table that knew more than this one. False: no memory. */
+/* Insert a lock that has already been granted, without checking for conflicts. */
 bool plock_table_insert(struct plock_table *table, const struct dlm_plock_info *request);
-/* The owner of @range holds nothing there any longer. False: no memory. */
+/* Remove the owner's locks in @range, without granting any waiter. */
 bool plock_table_release(struct plock_table *table, const struct dlm_plock_info *range);
-/* One of the locks that the owner of @range holds there; NULL: none. */
+/* Return any lock that the owner of @range holds in that range, or NULL. */
 const struct dlm_plock_info *plock_table_find_owned(const struct plock_table *table,
 						    const struct dlm_plock_info *range);
-/* The locks that are held: as requests, they are granted at once. */
+/* Call @fn for each granted lock. */
 void plock_table_for_each(const struct plock_table *table,
 			  void (*fn)(const struct dlm_plock_info *request, void *arg),
 			  void *arg);
-/* What waits, and one of the locks in its way. */
+/* Call @fn for each waiting request, with one of the locks that block it. */
 void plock_table_for_each_waiter(const struct plock_table *table,
 				 void (*fn)(const struct dlm_plock_info *request,
 					    const struct dlm_plock_info *lock, void *arg),

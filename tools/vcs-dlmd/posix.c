@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See posix.h. */
+/* POSIX lock requests from /dev/dlm_plock: queueing, limits, and replication in the group. */
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -14,41 +14,41 @@
 #include "posix.h"
 #include "proc.h"
 
-/* What a message is. */
+/* Message types. */
 enum {
 	MSG_PLOCK_OP = 1,
-	MSG_PLOCK_STATE,	/* some of the locks of a member */
+	MSG_PLOCK_STATE,	/* part of a member's snapshot */
 };
 
 #define PER_MESSAGE	((VCS_GROUP_MESSAGE_MAX - 16) / sizeof(struct dlm_plock_info))
 
 struct plock_msg {
 	uint64_t type;
-	uint64_t recovery_seq;	/* of a request */
+	uint64_t recovery_seq;	/* in which the operation was sent */
 	struct dlm_plock_info requests[PER_MESSAGE];
 };
 
 #define MSG_HEADER_LEN	offsetof(struct plock_msg, requests)
 
 /*
- * On one filesystem, held and waited for. Each node has the locks of all in its memory, and a
- * recovery waits until all have told theirs.
+ * Limits on held and requested locks for each filesystem. Every node stores the locks of all nodes,
+ * and a recovery lasts until all members have sent theirs.
  */
 #define USER_LOCKS_MAX	10000
 #define NODE_LOCKS_MAX	30000
-#define FEW_LOCKS	100	/* a user with no more is not the one that crowds the node */
+#define FEW_LOCKS	100	/* a user with so few is never blamed for a full node */
 
 /*
- * The kernel's list is read in pieces. Beside programs that do nothing but lock and unlock, one
- * read in fifty misses a given line, and others repeat it. So many reads have to agree.
+ * /proc/locks is not read atomically. Under heavy lock traffic, about one read in fifty misses a
+ * given line, and others repeat it. This many reads must agree.
  */
 #define PROC_READS	4
-#define PROC_TIMEOUT_MS	1000	/* any user can make it long, and all lockspaces wait meanwhile */
+#define PROC_TIMEOUT_MS	1000	/* any user can make the file long, and all lockspaces wait */
 
-/* The kernel waits for no answer. For the others it is an unlock like any other. */
+/* The kernel expects no reply. Other nodes treat the operation as an ordinary unlock. */
 #define FL_NO_REPLY	0x80
 
-/* The tables, what was read from the device, and what was answered. */
+/* Protects the lock tables, the operation queues, and I/O on the device. */
 static pthread_mutex_t plock_mutex = PTHREAD_MUTEX_INITIALIZER;
 static int device = -1;
 
@@ -58,7 +58,7 @@ static void check_alloc(bool ok)
 		fatal_error("POSIX locks", "no memory");
 }
 
-/* What the kernel of this node holds */
+/* Locks held by the local kernel */
 
 static void own_insert_locked(struct plock_sync *ps, const struct dlm_plock_info *info)
 {
@@ -86,9 +86,9 @@ static struct plock_op *add_request_locked(struct plock_sync *ps,
 	return request;
 }
 
-/* Answers */
+/* Completions */
 
-/* @other: the lock that is in the way, if that was the question. */
+/* @other is the conflicting lock that DLM_PLOCK_OP_GET found, if any. */
 static void complete_op_locked(struct plock_sync *ps, struct plock_op *request,
 			       int rv, const struct dlm_plock_info *other)
 {
@@ -108,15 +108,15 @@ static void complete_op_locked(struct plock_sync *ps, struct plock_op *request,
 		info.start = other->start;
 		info.end = other->end;
 	}
-	/* What the kernel has cancelled it answers itself. */
+	/* The kernel completes cancelled requests itself. */
 	if (!info.flags && rv != -ECANCELED &&
 	    write(device, &info, sizeof(info)) < 0)
 		log_text(LOG_ERR, "/dev/dlm_plock: %m");
 }
 
 /*
- * If its owner has closed the file while it waited, the others may hear of that after they have
- * granted this lock, and free it as well. The kernel would keep it: so it is asked for again.
+ * If the owner closed the file while this request was waiting, the other nodes may process the
+ * close after the grant and release this lock too. The kernel would keep it, so request it again.
  */
 static void op_granted_locked(struct plock_sync *ps, struct plock_op *request)
 {
@@ -126,7 +126,7 @@ static void op_granted_locked(struct plock_sync *ps, struct plock_op *request)
 		complete_op_locked(ps, request, 0, NULL);
 }
 
-/* Of a request in the table of all. */
+/* Completion callback of the cluster-wide table. */
 static void on_result_locked(const struct dlm_plock_info *info, int rv,
 			     const struct dlm_plock_info *other, void *arg)
 {
@@ -144,7 +144,7 @@ static void on_result_locked(const struct dlm_plock_info *info, int rv,
 		complete_op_locked(ps, request, rv, other);
 }
 
-/* Questions */
+/* Requests from the kernel */
 
 void plock_sync_set_device(int fd)
 {
@@ -157,8 +157,8 @@ static size_t nr_locks_locked(const struct plock_sync *ps)
 }
 
 /*
- * A process that unlocks the middle of a lock has two locks then. The kernel has done that already,
- * so it cannot be refused. Other users go on.
+ * Unlocking the middle of a lock splits it in two. The kernel has already done so and the request
+ * cannot be refused, so kill a process that goes far over the limit. Other users are not affected.
  */
 static void limit_splits_locked(const struct plock_sync *ps, const struct dlm_plock_info *info)
 {
@@ -172,7 +172,7 @@ static void limit_splits_locked(const struct plock_sync *ps, const struct dlm_pl
 	kill(info->pid, SIGKILL);
 }
 
-/* The kernel lets go first, and then says so. */
+/* The kernel releases the range before it reports the unlock. */
 static void note_unlock_locked(struct plock_sync *ps, struct dlm_plock_info *info)
 {
 	size_t held = ps->own.nr_held;
@@ -210,8 +210,8 @@ static void submit_op_locked(struct plock_sync *ps, struct dlm_plock_info *info)
 }
 
 /*
- * The others may have granted it by the time they hear of this. So it is unlocked, unless that
- * would take another lock from its owner.
+ * The lock may be granted before the cancellation is delivered. So also send an unlock, unless that
+ * would release another lock of the same owner.
  */
 static void cancel_waiter_locked(struct plock_sync *ps, struct plock_op *wait)
 {
@@ -226,7 +226,7 @@ static void cancel_waiter_locked(struct plock_sync *ps, struct plock_op *wait)
 		add_request_locked(ps, &info);
 }
 
-/* Locks on the bytes that the owner of @close has. */
+/* Counts the locks that overlap those of the owner of @close. */
 struct overlaps {
 	const struct plock_sync *ps;
 	const struct dlm_plock_info *close;
@@ -250,8 +250,8 @@ static void count_overlap(const struct dlm_plock_info *lock, void *arg)
 }
 
 /*
- * The kernel's list names no owners. So the owner of @close has locks if the list has more on its
- * bytes than other owners account for. A lock too many does less harm than one too few.
+ * /proc/locks does not show owners. The owner of @close still holds locks if the file lists more in
+ * its ranges than the other owners account for. If in doubt, keep the locks: that is safer.
  */
 static bool still_holds_locked(const struct plock_sync *ps, const struct dlm_plock_info *close)
 {
@@ -281,7 +281,7 @@ static bool still_holds_locked(const struct plock_sync *ps, const struct dlm_plo
 	return true;
 }
 
-/* May this close be about a thread that was killed with others? Then one fewer is untold. */
+/* Return true if this close may belong to a thread that was killed together with others. */
 static bool consume_kill_record_locked(struct plock_sync *ps, const struct dlm_plock_info *close)
 {
 	struct kill_record *record;
@@ -297,10 +297,10 @@ static bool consume_kill_record_locked(struct plock_sync *ps, const struct dlm_p
 }
 
 /*
- * Linux before 6.6 says the same when a file is closed and when a thread is killed as it waits for
- * a lock. The owner of that thread may live on, with its other locks: only the kernel's own list
- * tells. The kernel takes back a request that was not read yet, so a close by another process than
- * the one that has locked may be a killed thread, too. Returns whether that list was read.
+ * Before Linux 6.6, a close and the kill of a thread that waits for a lock produce the same
+ * request. The killed thread's owner may survive with its other locks, which only /proc/locks
+ * reveals. The kernel retracts requests that were not read yet, so a close from a process other
+ * than the lock holder may be a kill too. Returns true if /proc/locks was read.
  */
 static bool handle_close_locked(struct plock_sync *ps, struct dlm_plock_info *info)
 {
@@ -311,14 +311,14 @@ static bool handle_close_locked(struct plock_sync *ps, struct dlm_plock_info *in
 	bool is_unclear = may_be_kill && held && (was_waiting || held->pid != info->pid);
 	size_t nr;
 
-	/* It holds nothing, and an unlock would come after what it tries to get. */
+	/* The owner holds nothing, and an unlock would undo its pending lock request. */
 	if (!wait && !held && op_queue_has_trylock(&ps->ops, info))
 		return false;
 	if (is_unclear ? !still_holds_locked(ps, info) : !wait) {
 		submit_op_locked(ps, info);
 		return is_unclear;
 	}
-	/* The threads of a process are killed together, and the kernel tells of each. */
+	/* All threads of a process are killed together, and the kernel sends a close for each. */
 	for (nr = 0; wait; wait = op_queue_find_waiter(&ps->ops, info), nr++)
 		cancel_waiter_locked(ps, wait);
 	if (nr > 1)
@@ -350,7 +350,7 @@ bool plock_sync_read_device(struct plock_sync *(*find)(uint32_t id))
 	return !took_long;
 }
 
-/* The beginning, and the end */
+/* Setup, handover and teardown */
 
 void plock_sync_init(struct plock_sync *ps, const char *ls_name)
 {
@@ -419,7 +419,7 @@ void plock_sync_destroy(struct plock_sync *ps)
 	free(ps->snapshot);
 }
 
-/* A round */
+/* Group recovery and messages */
 
 static void add_to_snapshot(const struct dlm_plock_info *info, void *arg)
 {
@@ -471,7 +471,7 @@ static bool send_snapshot(struct plock_sync *ps)
 			nr = PER_MESSAGE;
 		ret = send_plocks(ps, MSG_PLOCK_STATE, ps->recovery_seq,
 				  ps->snapshot + ps->snapshot_pos, nr);
-		/* The round may be void: then another one begins. */
+		/* After -ESTALE another recovery follows, which takes a new snapshot. */
 		if (ret && ret != -ESTALE)
 			return false;
 		ps->snapshot_pos += nr;
@@ -489,7 +489,7 @@ static bool send_requests_locked(struct plock_sync *ps)
 		struct dlm_plock_info info = request->info;
 
 		info.nodeid = ps->local;
-		/* Its answer has to wait for its turn all the same. */
+		/* A refused request must still complete in order, so send a harmless query. */
 		if (request->refused)
 			info.optype = DLM_PLOCK_OP_GET;
 		if (send_plocks(ps, MSG_PLOCK_OP, 0, &info, 1))
@@ -518,14 +518,14 @@ void plock_sync_receive(struct plock_sync *ps, const void *data, size_t len)
 	const struct plock_msg *message = data;
 	size_t i, nr;
 
-	/* It is from this program, but perhaps of another version. */
+	/* The sender may run a different version of the daemon. */
 	if (len < MSG_HEADER_LEN || (len - MSG_HEADER_LEN) % sizeof(*message->requests))
 		return;
 	nr = (len - MSG_HEADER_LEN) / sizeof(*message->requests);
 	pthread_mutex_lock(&plock_mutex);
 	switch (message->type) {
 	case MSG_PLOCK_OP:
-		/* One of an earlier round is asked again. */
+		/* Operations from an earlier recovery are sent again. */
 		if (message->recovery_seq == ps->recovery_seq)
 			check_alloc(plock_table_apply(&ps->all, message->requests));
 		break;
@@ -537,7 +537,7 @@ void plock_sync_receive(struct plock_sync *ps, const void *data, size_t len)
 	pthread_mutex_unlock(&plock_mutex);
 }
 
-/* Who waits */
+/* Listing of waiters */
 
 struct show_ctx {
 	const struct plock_sync *ps;

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * POSIX locks of one lockspace, which the kernel leaves to user space. A request goes to the group
- * as a message. All members apply the same requests in the same order, and the one that has asked
- * answers its kernel.
+ * Replication of a lockspace's POSIX locks, which the DLM leaves to user space. Each request is
+ * sent as a group message. All members apply the same requests in the same order, and the
+ * requesting node replies to its kernel.
  *
- * Each member knows for certain what its own kernel was granted. In each round all tell that, and
- * begin a new table with it: so the locks of a node that has gone are free, and who joins knows
- * all others. What was asked and not answered by then is asked again.
+ * Each member is authoritative for the locks granted to its own kernel. In every recovery, all
+ * members send a snapshot of these locks and rebuild the table from the snapshots. This releases
+ * the locks of departed nodes and informs new members. Pending requests are then sent again.
  *
- * For the thread of the lockspace, but where another is named.
+ * Unless noted otherwise, only the lockspace's thread calls these functions.
  */
 #ifndef DLMD_POSIX_H
 #define DLMD_POSIX_H
@@ -20,62 +20,60 @@
 #include "owners.h"
 #include "plock.h"
 
-#define KILL_RECORDS_MAX	256	/* so many processes are remembered, the last ones */
+#define KILL_RECORDS_MAX	256	/* the oldest record is overwritten */
 
-/* Killed threads of one process, of which the kernel may yet tell. */
+/* Killed threads of one process for which the kernel may still send a close. */
 struct kill_record {
-	struct dlm_plock_info close;	/* what it said of the first one */
+	struct dlm_plock_info close;	/* the request for the first thread */
 	size_t nr;
 };
 
 struct plock_sync {
 	const char *ls_name;
-	dev_t device;			/* of the filesystem, before its first lock; 0 unknown */
+	/* of the filesystem; set before the first lock, 0 if unknown */
+	dev_t device;
 	struct vcs_group *group;
-	uint32_t local;			/* nodeid */
+	uint32_t local;			/* node ID */
 	struct plock_table all;
-	uint64_t recovery_seq;			/* in which @all has begun; requests name it */
-	struct dlm_plock_info *snapshot;	/* what this one tells; NULL: it has */
+	uint64_t recovery_seq;			/* in which @all was rebuilt */
+	struct dlm_plock_info *snapshot;	/* local locks to send; NULL once they are sent */
 	size_t snapshot_len;
 	size_t snapshot_pos;
 
-	/* Below the lock of posix.c: */
-	struct plock_table own;		/* what the kernel of this node holds */
+	/* Protected by plock_mutex: */
+	struct plock_table own;		/* locks that the local kernel holds */
 	struct op_queue ops;
-	struct accounts accounts;	/* of both */
+	struct accounts accounts;	/* covers @own and @ops */
 	struct kill_record kills[KILL_RECORDS_MAX];
 	size_t next_kill;
-	bool limit_logged;		/* and that is logged */
+	bool limit_logged;
 };
 
 void plock_sync_init(struct plock_sync *ps, const char *ls_name);
-/* What the kernel of this node holds and asks for; while no other thread runs. */
+/* Hand over the local locks and pending requests. No other thread may be running. */
 void plock_sync_transfer(struct plock_sync *ps, struct handover *h);
-/* The lockspace has gone. */
 void plock_sync_destroy(struct plock_sync *ps);
 
 void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_group_change *change);
 /*
- * This member has told the others what it holds, and may be done with the round. The round finishes
- * after all messages of it, so a member without locks says nothing.
+ * Return true once the snapshot is sent, so that the recovery may be completed. A recovery finishes
+ * only after all of its messages, so a member without locks sends nothing.
  */
 bool plock_sync_state_sent(const struct plock_sync *ps);
 void plock_sync_receive(struct plock_sync *ps, const void *data, size_t len);
-/*
- * Sends what can be sent. False: there is more, to be sent when a message has come, or in a while.
- */
+/* Returns false if data remains; call it again after the next message or a short delay. */
 bool plock_sync_send(struct plock_sync *ps);
 
-/* For the main thread. The device by which the kernel asks. */
+/* The remaining functions are for the main thread. @fd is /dev/dlm_plock. */
 void plock_sync_set_device(int fd);
 /*
- * Takes what was asked there; @find: the lockspace with this id, NULL none. False: there may be
- * more, but other threads need their turn.
+ * Queue the requests that are ready on the device. @find looks up a lockspace by its global ID and
+ * may return NULL. Returns false if it stopped early to let other threads run.
  */
 bool plock_sync_read_device(struct plock_sync *(*find)(uint32_t id));
 /*
- * Who waits for a lock, a line each: number of the file, first and last byte; nodeid, pid, since
- * when (CLOCK_MONOTONIC; 0: only that node knows); nodeid and pid of one that has it; lockspace.
+ * Write one line for each waiter: inode number, first byte, last byte, the waiter's node ID, PID
+ * and start time (CLOCK_MONOTONIC; 0 if remote), a holder's node ID and PID, and the lockspace.
  */
 void plock_sync_show(struct plock_sync *ps, FILE *out);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See proc.h. */
+/* Parser for /proc/locks, and other queries about the local system. */
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -20,10 +20,10 @@ bool proc_for_each_lock(dev_t device, uint64_t until_ms,
 	if (!locks)
 		return false;
 	while (now_ms() < until_ms && fgets(line, sizeof(line), locks)) {
-		lock.end = INT64_MAX;	/* "EOF" is no number */
+		lock.end = INT64_MAX;	/* kept if the range ends at "EOF" */
 		if (sscanf(line, "%*u: %c%*s ADVISORY %c%*s %*d %x:%x:%llu %llu %llu", &kind, &mode,
 			   &major, &minor, &lock.number, &lock.start, &lock.end) < 6 ||
-		    kind == 'F' /* of flock() */ || (device && device != makedev(major, minor)))
+		    kind == 'F' /* FLOCK */ || (device && device != makedev(major, minor)))
 			continue;
 		lock.ex = mode == 'W';
 		fn(&lock, arg);

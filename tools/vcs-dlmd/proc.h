@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* What /proc says of a process. */
+/* Information about local POSIX locks and processes. */
 #ifndef DLMD_PROC_H
 #define DLMD_PROC_H
 
@@ -9,15 +9,15 @@
 #include <sys/types.h>
 
 /*
- * Calls @fn for each POSIX lock that the kernel has on @device, with its file, range and mode. The
- * kernel names no owner. @device 0: on every device. This takes milliseconds, and grows with the
- * square of all locks of the machine. False: the list cannot be read, or not before @until_ms.
+ * Call @fn with the inode, range and mode of each POSIX lock on @device (on any device if 0). The
+ * kernel does not report owners. This takes milliseconds, and is quadratic in the number of locks
+ * in the system. Returns false if the list cannot be read completely by @until_ms.
  */
 bool proc_for_each_lock(dev_t device, uint64_t until_ms,
 			void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg);
-/* Does this kernel say the same of a thread that is killed as it waits, and of a close()? */
+/* Return true if the kernel reports a thread killed in F_SETLKW in the same way as a close(). */
 bool kernel_reports_kill_as_close(void);
-/* All processes that have ended are of one user, -1. */
+/* Returns -1 if the process has exited, so all such processes share one account. */
 uid_t proc_get_uid(unsigned int pid);
 
 #endif

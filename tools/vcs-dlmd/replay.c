@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See replay.h. */
+/* GFS2 log replay: find the log head, validate the log, write its blocks, and mark it clean. */
 #include <endian.h>
 #include <linux/gfs2_ondisk.h>
 #include <string.h>
@@ -9,14 +9,14 @@
 #include "lib/gfs2_layout.h"
 #include "replay.h"
 
-#define WINDOW_SIZE	(1u << 20)	/* bytes that are read at a time */
-#define PROBE_SIZE	(1u << 16)	/* the same while it looks for the end of the journal */
+#define WINDOW_SIZE	(1u << 20)	/* bytes read at a time */
+#define PROBE_SIZE	(1u << 16)	/* the same while searching for the log head */
 #define REVOKED		UINT32_MAX
 
-/* A block that has a copy in the journal, and where the last one is. */
+/* A filesystem block, and the journal position of its latest copy. */
 struct logged_block {
 	uint64_t block;
-	uint32_t at;		/* NOWHERE: it was revoked after that */
+	uint32_t at;		/* or REVOKED */
 };
 
 struct log_head {
@@ -36,13 +36,13 @@ struct replay_ctx {
 	struct disk_write writes[DISK_WRITES];
 	unsigned int nr_writes;
 	struct replay_stats stats;
-	/* What was read last of the journal. */
+	/* The journal blocks that are cached in @window. */
 	uint32_t first;
 	uint32_t nr;
 	uint8_t window[WINDOW_SIZE] __attribute__((aligned(DISK_ALIGN)));
 };
 
-/* All of it is there: it cannot be missing later. */
+/* Allocate all pages now, so that a later page fault cannot fail. */
 static void *alloc_populated(size_t size)
 {
 	void *memory = mmap(NULL, size, PROT_READ | PROT_WRITE,
@@ -67,13 +67,13 @@ static bool flush_writes(struct replay_ctx *ctx)
 	return !nr || disk->write(disk, ctx->writes, nr, ctx->layout.block_size);
 }
 
-/* Reads up to @max bytes that are one after the other on the disk, too. */
+/* Read up to @max bytes that are contiguous on disk. */
 static bool read_window(struct replay_ctx *ctx, uint32_t blk, size_t max)
 {
 	uint32_t size = ctx->layout.block_size;
 	uint64_t first = layout_map_block(&ctx->journal, blk);
 
-	/* They are written from there. */
+	/* Queued writes point into the window, so flush them first. */
 	if (!first || !flush_writes(ctx))
 		return false;
 	ctx->first = blk;
@@ -88,7 +88,7 @@ static bool read_window(struct replay_ctx *ctx, uint32_t blk, size_t max)
 	return false;
 }
 
-/* Good until the next call. NULL: it cannot be read. */
+/* The result is valid until the next call. Returns NULL on an I/O error. */
 static void *get_block(struct replay_ctx *ctx, uint32_t blk, size_t max)
 {
 	if (blk - ctx->first >= ctx->nr && !read_window(ctx, blk, max))
@@ -142,7 +142,7 @@ static bool is_header(const struct replay_ctx *ctx, uint32_t blk, const void *bl
 				   header_crc(header, ctx->layout.block_size));
 }
 
-/* The first header from @blk on, and before @end. @found: there is one. */
+/* Find the first log header in [@blk, @end). Returns false on an I/O error. */
 static bool find_header(struct replay_ctx *ctx, uint32_t blk, uint32_t end,
 			struct log_head *head, bool *found)
 {
@@ -167,8 +167,8 @@ static bool find_header(struct replay_ctx *ctx, uint32_t blk, uint32_t end,
 }
 
 /*
- * The last header that was written. GFS2 goes round and round in its journal: from the beginning
- * on the numbers rise until there, and all behind it are lower.
+ * Binary search for the most recent log header. The journal is circular: sequence numbers rise from
+ * the first block to the head, and all later ones are lower.
  */
 static const char *find_head(struct replay_ctx *ctx)
 {
@@ -195,7 +195,7 @@ static const char *find_head(struct replay_ctx *ctx)
 	return NULL;
 }
 
-/* Copies */
+/* Hash table of logged blocks */
 
 static struct logged_block *find_copy(struct replay_ctx *ctx, uint64_t block)
 {
@@ -207,7 +207,7 @@ static struct logged_block *find_copy(struct replay_ctx *ctx, uint64_t block)
 	return &ctx->copies[pos];
 }
 
-/* Twice as many as there can be. */
+/* Size the table for twice the maximum number of entries. */
 static bool alloc_copies(struct replay_ctx *ctx, uint32_t max)
 {
 	for (ctx->copies_bits = 1; (uint32_t)1 << ctx->copies_bits < 2 * max;)
@@ -221,10 +221,10 @@ static void free_copies(struct replay_ctx *ctx)
 	munmap(ctx->copies, sizeof(*ctx->copies) << ctx->copies_bits);
 }
 
-/* The log: descriptors, with what they describe behind them, and headers */
+/* Scanning the log, which consists of headers and of descriptors followed by their blocks */
 
 struct scan_ops {
-	/* A block that was logged; false: it makes no sense, or cannot be written. */
+	/* Called for each logged block. Returns NULL or an error message. */
 	const char *(*block)(struct replay_ctx *ctx, uint64_t block, uint32_t blk,
 			     uint8_t *data, bool is_meta, bool escaped);
 	void (*revoke)(struct replay_ctx *ctx, uint64_t block);
@@ -303,7 +303,6 @@ static const char *scan_descriptor(struct replay_ctx *ctx, const struct scan_ops
 	}
 }
 
-/* How far it is from one block of the log to a later one. */
 static uint32_t log_distance(const struct replay_ctx *ctx, uint32_t from, uint32_t to)
 {
 	return to >= from ? to - from : to + ctx->journal.blocks - from;
@@ -337,7 +336,7 @@ static const char *scan_log(struct replay_ctx *ctx, const struct scan_ops *ops)
 	return NULL;
 }
 
-/* The first time: what is to be written, and does it make sense? */
+/* First pass: validate the log and find the blocks to write */
 
 static const char *note_block(struct replay_ctx *ctx, uint64_t block, uint32_t blk,
 			      uint8_t *data, bool is_meta, bool escaped)
@@ -367,7 +366,7 @@ static void note_revoke(struct replay_ctx *ctx, uint64_t block)
 
 static const struct scan_ops validate_pass = { note_block, note_revoke };
 
-/* The second time */
+/* Second pass: write the blocks */
 
 static const char *write_block(struct replay_ctx *ctx, uint64_t block, uint32_t blk,
 			       uint8_t *data, bool is_meta, bool escaped)
@@ -391,7 +390,7 @@ static void skip_revoke(struct replay_ctx *ctx, uint64_t block)
 
 static const struct scan_ops write_pass = { write_block, skip_revoke };
 
-/* Only now the journal may say that it is clean. */
+/* Mark the journal clean, but only after all replayed blocks are on stable storage. */
 static const char *write_head(struct replay_ctx *ctx, unsigned int jid)
 {
 	struct gfs2_log_header *header = (void *)ctx->window;

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Replays journals of dead nodes, as GFS2 itself would: its kernel code can do so only when it may
- * use locks again. Pure but for the disk and the memory.
+ * User-space replay of the journals of failed nodes, for cases in which GFS2 could replay them only
+ * after locking has resumed.
  *
- * Nobody else writes to the blocks that this writes. A node gives up a lock after its journal has,
- * on the disk, a revoke for each block under that lock. So what is left to replay was locked by the
- * dead node until its end, and nobody gets a lock while this runs. Two nodes may do this at the
- * same time: both write the same.
+ * No other node modifies the replayed blocks. A node releases a lock only after its journal has a
+ * revoke on disk for every block under that lock. So the failed node held the locks of all blocks
+ * that remain to be replayed, and no lock is granted during the replay. Two nodes may replay
+ * concurrently, because both write the same data.
  */
 #ifndef DLMD_REPLAY_H
 #define DLMD_REPLAY_H
@@ -14,14 +14,14 @@
 #include "lib/gfs2_disk.h"
 
 struct replay_stats {
-	unsigned int journals;	/* that were not clean */
+	unsigned int journals;	/* that were dirty */
 	unsigned int blocks;
 };
 
 /*
- * All journals but those in @used, a bit for each. Calls @disk->progress after each piece of work.
- * NULL; or what is wrong with one, and nothing was written of that, unless the disk failed
- * meanwhile: then it may be done again.
+ * Replay all journals except those in the bitmap @used, calling the disk's progress callback
+ * regularly. Returns NULL or an error message. Nothing is written for an invalid journal. After a
+ * disk error, the replay can safely be repeated.
  */
 const char *gfs2_replay_unused(struct disk *disk, uint64_t used, struct replay_stats *stats);
 

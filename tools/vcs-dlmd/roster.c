@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See roster.h. */
+/* Rules for the members that the DLM of a lockspace may still refer to. */
 #include <string.h>
 #include "roster.h"
 

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Which members the DLM of a lockspace was told of, and what it knows of them. When it starts to
- * recover, it forgets which of them has which journal of GFS2, and it learns that anew by its end.
- * Pure.
+ * The member list that the DLM of a lockspace was last given. The DLM discards its mapping from
+ * members to GFS2 journal IDs when a recovery starts, and rebuilds it by the end. Pure.
  */
 #ifndef DLMD_ROSTER_H
 #define DLMD_ROSTER_H
@@ -12,23 +11,21 @@
 #define DEPARTED_MAX		(2 * VCS_GROUP_MEMBERS_MAX)
 
 struct member_list {
-	bool started;		/* the DLM was told to start, with these */
+	bool started;		/* the DLM is running with @members */
 	struct vcs_group_member members[VCS_GROUP_MEMBERS_MAX];
 	size_t nr_members;
-	bool jids_known;	/* their journals; or they have none */
-	/* Incarnations that it may still take for members, and whose journals it does not know. */
+	bool jids_known;	/* the DLM knows their journal IDs, or there are no journals */
+	/* Former members that the DLM may still list, and whose journal IDs it has lost. */
 	uint64_t departed[DEPARTED_MAX];
 	size_t nr_departed;
 };
 
 bool members_contain(const struct vcs_group_member *members, size_t nr, uint64_t incarnation);
-/* May the DLM take this incarnation for a member? */
+/* Return true if the DLM may still consider @incarnation a member. */
 bool member_list_contains(const struct member_list *list, uint64_t incarnation);
-/* Must the DLM know where this incarnation is? */
 bool member_list_needs_addr(const struct member_list *list, uint64_t incarnation);
-/* A member has gone: has the DLM forgotten which journal it had? */
 bool member_list_lost_jid(const struct member_list *list, uint64_t incarnation);
-/* The DLM starts. False: too many have departed before it has recovered. */
+/* Record a start of the DLM. Fails if too many members have departed without a full recovery. */
 bool member_list_start(struct member_list *list, const struct vcs_group_change *change,
 		       bool has_journals);
 

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See show.h. */
 #include <stdio.h>
 #include <syslog.h>
 #include <unistd.h>

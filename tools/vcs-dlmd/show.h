@@ -1,14 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/*
- * The socket from which vcsctl reads what only the daemon knows: the journal IDs of the members,
- * and the waits for POSIX locks. A client connects and reads the lines of lockspaces_show().
- */
 #ifndef DLMD_SHOW_H
 #define DLMD_SHOW_H
 
-/* -1, and logged: nobody can ask. */
+/* vcsctl connects to this socket and reads the output of lockspaces_show(). Returns -1 on error. */
 int query_socket_open(void);
-/* Answers a client that has connected. The daemon does not wait: what does not fit is lost. */
+/* Never blocks: output that does not fit in the socket buffer is dropped. */
 void query_socket_reply(int fd);
 
 #endif

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * See space.h.
+ * The state machine of a lockspace, which drives the DLM and GFS2 through each group recovery.
  *
- * Locking: lockspaces_lock guards the list, what the main thread tells a lockspace, its stall, and who
- * is in it while it begins or runs; with it the kernel is answered, and that is noted. All else of
- * a lockspace belongs to its thread.
+ * Locking: lockspaces_lock protects the list and the fields of struct lockspace that are marked
+ * accordingly. It also makes replying to the kernel atomic with removing the lockspace from the
+ * list. All other fields belong to the lockspace's thread.
  */
 #include <errno.h>
 #include <libvcs.h>
@@ -32,17 +32,17 @@
 #include "watch.h"
 
 #define PREFIX		"dlm:"
-#define STACK_SIZE	(256 * 1024)	/* it is locked memory */
-#define POLL_MIN_MS	10		/* the kernel does not say when locks are recovered */
+#define STACK_SIZE	(256 * 1024)	/* small, because it is locked in memory */
+#define POLL_MIN_MS	10		/* no event signals the end of DLM recovery */
 #define RETRY_MS	50
 #define POLL_MAX_MS	400
-#define STATUS_QUERY_MS	2500		/* a DLM asks its last question so late after a round */
+#define STATUS_QUERY_MS	2500		/* status queries may arrive this long after a recovery */
 #define PEER_STOP_MS	500		/* for the other nodes to stop their DLMs */
-#define THAW_MS		1000		/* by then GFS2 has stopped freezing locks */
-#define CHECK_MS	5000		/* no event says that GFS2 begins to withdraw */
+#define THAW_MS		1000		/* by then GFS2 has stopped freezing glocks */
+#define CHECK_MS	5000		/* no event signals the start of a withdrawal */
 #define WITHDRAW_MS	60000		/* GFS2 itself waits for up to 15 s in a withdrawal */
 
-/* What the group has said of the round that begins. */
+/* A deep copy of the membership change that the start callback reported. */
 struct saved_change {
 	struct vcs_group_change change;
 	struct vcs_group_member members[VCS_GROUP_MEMBERS_MAX];
@@ -92,7 +92,7 @@ static pthread_mutex_t lockspaces_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct lockspace *lockspaces;
 static const char *cluster;
 
-/* What the group says */
+/* Group callbacks */
 
 static void ls_stop(struct lockspace *ls)
 {
@@ -110,7 +110,7 @@ static void ls_stop(struct lockspace *ls)
 	ls->thawed = false;
 }
 
-/* The DLM is about to be started with it. */
+/* Return true if the DLM is about to be started with @incarnation as a member. */
 static bool ls_is_adding_locked(const struct lockspace *ls, uint64_t incarnation)
 {
 	return ls->begins &&
@@ -140,8 +140,8 @@ bool lockspaces_have_member(uint64_t incarnation)
 }
 
 /*
- * S9. The DLM makes GFS2 hold back its locks only if it was running, and it runs some time after
- * the end of a round.
+ * S9. Stopping the DLM blocks GFS2's locks only if the DLM was running, and it starts to run some
+ * time after a recovery has finished. So undo the daemon's own unblock explicitly.
  */
 static int on_stop(struct vcs_group *group, void *arg)
 {
@@ -158,10 +158,10 @@ static int on_stop(struct vcs_group *group, void *arg)
 }
 
 /*
- * The DLM has GFS2 replay the journal of a member whose node it no longer knows. If it has
- * forgotten which journal that was, GFS2 would write outside its memory: there it has to know the
- * node until it has taken it off its list of members. A node whose filesystem withdrew is alive:
- * its other lockspaces go on. False: not yet.
+ * The DLM makes GFS2 replay the journal of a member whose address was removed. If the DLM has lost
+ * that journal ID, GFS2 would write out of bounds, so the address must stay until the DLM has
+ * dropped the member. A withdrawn member's node is alive, and its other lockspaces continue.
+ * Returns false if the caller must retry.
  */
 static bool ls_remove_failed_nodes(const struct lockspace *ls)
 {
@@ -192,19 +192,19 @@ static void ls_start_dlm(struct lockspace *ls)
 	pthread_mutex_unlock(&lockspaces_lock);
 	if (!fits || !dlm_ls_start(ls->name, &before, change))
 		fatal_error(ls->name, "the DLM cannot be started");
-	/* Not earlier: a new daemon joins a lockspace that was never started, and answers. */
+	/* Reply only after the start: a new daemon would reply again to an unstarted lockspace. */
 	if (!before.nr)
 		dlm_ls_event_done(ls->name, 0);
 }
 
-/* S8. False: not yet. */
+/* S8. Returns false while the journal IDs of other members are missing. */
 static bool ls_replay_orphans(struct lockspace *ls)
 {
 	if (!ls->jid_lost && !ls->mount_blocked && !ls->freeze_active)
 		return true;
 	if (!orphans_query_jids(&ls->orphans))
 		return false;
-	/* GFS2 of no other node can do it. */
+	/* If no other node's GFS2 can replay the journals, the daemon must. */
 	ls->unblock_needed = ls->mount_blocked && !ls->orphans.ready;
 	if (ls->jid_lost || ls->unblock_needed)
 		orphans_replay(&ls->orphans);
@@ -216,7 +216,7 @@ static bool ls_replay_orphans(struct lockspace *ls)
 	return true;
 }
 
-/* Prepares the DLM, and starts it. The thread calls this until that is done. */
+/* Start the DLM once all preconditions are met. The thread retries until then. */
 static void ls_prepare(struct lockspace *ls)
 {
 	if (!ls->begins || !ls_replay_orphans(ls))
@@ -227,7 +227,7 @@ static void ls_prepare(struct lockspace *ls)
 	ls->recovers = ls->saved.change.recovery_seq;
 }
 
-/* Once it has called the members, it has taken off its list who is none any longer. */
+/* By the time the DLM has pinged its members, it has dropped the departed ones. */
 static void ls_check_departed(struct lockspace *ls)
 {
 	if (!ls->member_list.nr_departed || !ls->member_list.started ||
@@ -263,7 +263,7 @@ static int on_start(struct vcs_group *group,
 		if (!member_list_lost_jid(&ls->member_list, m->incarnation))
 			continue;
 		ls->jid_lost = true;
-		/* The DLM is not to have its journal replayed. */
+		/* The DLM must not request a replay, because it has lost the journal ID. */
 		m->withdrawn = false;
 	}
 	plock_sync_start_recovery(&ls->plocks, change);
@@ -293,7 +293,7 @@ static void on_finish(struct vcs_group *group, uint64_t recovery_seq, void *arg)
 		ls->queried_until_ms = now_ms() + STATUS_QUERY_MS;
 	ls->withdraw_done |= !recovery_seq;
 	ls->excess_members = ls->orphans.excess_members;
-	ls->journal.nr_requests = 0;	/* no member has heard them during the round */
+	ls->journal.nr_requests = 0;	/* no member received the requests during the recovery */
 	ls->blocked = true;
 	ls->poll_ms = RETRY_MS;
 	ls->journal.mount_blocked = !ls->unblock_needed && gfs2_mount_is_blocked(cluster, ls->name);
@@ -323,7 +323,7 @@ static void on_message(struct vcs_group *group, uint32_t nodeid,
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-/* The kernel restarts the machine: GFS2 would write on from its caches. */
+/* The core reboots the node, because GFS2 would keep writing from its caches. */
 static void on_evicted(struct vcs_group *group, void *arg)
 {
 	struct lockspace *ls = arg;
@@ -342,7 +342,7 @@ static const struct vcs_group_ops ops = {
 	.evicted = on_evicted,
 };
 
-/* The thread */
+/* The lockspace thread */
 
 static void ls_set_waiting(struct lockspace *ls, bool waiting)
 {
@@ -351,7 +351,7 @@ static void ls_set_waiting(struct lockspace *ls, bool waiting)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-/* Another program may go on from here: see lockspaces_try_pause(). */
+/* This is the only point at which a handover can happen; see lockspaces_try_pause(). */
 static void ls_wait(struct lockspace *ls, int ms)
 {
 	struct pollfd fds[2] = {
@@ -368,7 +368,7 @@ static void ls_wait(struct lockspace *ls, int ms)
 		log_text(LOG_ERR, "%s: eventfd: %m", ls->name);
 }
 
-/* What the main thread has said. */
+/* Collect the events from the main thread. Returns true if the kernel wants to leave. */
 static bool ls_collect_events(struct lockspace *ls)
 {
 	bool leaving;
@@ -386,14 +386,13 @@ static bool ls_collect_events(struct lockspace *ls)
 	return leaving;
 }
 
-/* Will it work the next time? */
 static bool is_transient_error(int ret)
 {
 	return ret == -EAGAIN || ret == -ENOMEM || ret == -ENOBUFS ||
 	       ret == -EMFILE || ret == -ENFILE;
 }
 
-/* 0, or why it may not come in. */
+/* Returns 0, or the error with which the mount must fail. */
 static int ls_join_group(struct lockspace *ls)
 {
 	static const struct vcs_group_options options = {
@@ -447,7 +446,7 @@ static void ls_leave_group(struct lockspace *ls)
 	ls->group = NULL;
 }
 
-/* Would the others replay its journal if it left? GFS2 there may not know that journal. */
+/* Return true if leaving makes the other members replay the local journal. */
 static bool ls_can_leave_as_failed(const struct lockspace *ls)
 {
 	return dlm_has_release_recover(ls->name, ls->plocks.local) ||
@@ -455,8 +454,8 @@ static bool ls_can_leave_as_failed(const struct lockspace *ls)
 }
 
 /*
- * The others replay its journal. This node waits for that: if it came back in the same round, the
- * DLM would take the journal for one that is in use.
+ * Leave as a failed member, and wait until the journal has been replayed. If this node rejoined in
+ * the same recovery, the DLM would consider the journal to be in use.
  */
 static void ls_leave_as_failed(struct lockspace *ls)
 {
@@ -469,8 +468,8 @@ static void ls_leave_as_failed(struct lockspace *ls)
 }
 
 /*
- * A question for the status voids the DLM's goodbye, and Linux 6.1 then waits for three minutes.
- * The other DLMs stop asking when they learn that this node has left. Only the unmount waits here.
+ * A status query from a peer aborts the DLM's connection shutdown, and Linux 6.1 then waits for
+ * three minutes. Peers stop querying once they learn of the leave. Only the unmount is delayed.
  */
 static void ls_wait_for_status_queries(const struct lockspace *ls)
 {
@@ -484,7 +483,7 @@ static void ls_leave(struct lockspace *ls)
 	if (ls->withdrawing && ls_can_leave_as_failed(ls))
 		ls_leave_as_failed(ls);
 	health_group_put();
-	/* Out of the group nothing restarts the machine. The next daemon knows it by this. */
+	/* Outside the group, a daemon crash causes no reboot. This tells the next daemon so. */
 	dlm_ls_clear_members(ls->name);
 	ls_leave_group(ls);
 	ls_wait_for_status_queries(ls);
@@ -503,7 +502,7 @@ static void ls_check_recovery(struct lockspace *ls)
 		ls->recovers = 0;
 }
 
-/* Those of the dead. It does not end where no node is left that may write. */
+/* Check whether GFS2 still waits for journal replay. It waits forever if no node may write. */
 static void ls_check_journals(struct lockspace *ls)
 {
 	enum gfs2_lock_state locks;
@@ -524,7 +523,7 @@ static void ls_check_journals(struct lockspace *ls)
 		ls->wait_reported = ls->blocked;
 }
 
-/* A mount has its journal once GFS2 is unblocked after a round. False: try again. */
+/* A mount has its journal once GFS2 is unblocked after a recovery. Returns false to be retried. */
 static bool ls_announce_jid(struct lockspace *ls)
 {
 	if (!ls->journal_map.announce_pending || ls->blocked || !ls->check_at_ms)
@@ -557,7 +556,7 @@ static void ls_monitor_replay(struct lockspace *ls)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-/* GFS2 can hang without a word: on a frozen lock, or in a withdrawal that keeps its locks. */
+/* GFS2 can hang silently, on a frozen glock or in a withdrawal that keeps its locks. */
 static void ls_check_gfs2(struct lockspace *ls)
 {
 	if (ls->blocked || !ls->check_at_ms || now_ms() < ls->check_at_ms)
@@ -589,12 +588,12 @@ static int ms_until(uint64_t at_ms)
 }
 
 /*
- * Less and less often: there may be many lockspaces, and the recovery needs the processor. @idle:
- * it has nothing to send, and does not want to leave.
+ * Poll with exponential backoff: there may be many lockspaces, and recovery needs the CPU. @idle
+ * means that nothing remains to be sent and no leave is requested.
  */
 static int ls_poll_timeout_ms(struct lockspace *ls, bool idle)
 {
-	/* Other nodes wait for what this one sees. */
+	/* Other nodes are waiting for this one. */
 	bool urgent = ls->begins || ls->recovers ||
 		      (ls->blocked && ls->journal.has_waiters) ||
 		      stall_is_suspected(&ls->monitor, now_ms());
@@ -610,8 +609,8 @@ static int ls_poll_timeout_ms(struct lockspace *ls, bool idle)
 }
 
 /*
- * The kernel removes a lockspace without a word if the daemon before has refused it, or if nobody
- * kept the DLM's monitor open. The next mount may have taken its name already.
+ * The kernel removes a lockspace without a uevent if the previous daemon rejected it, or if no
+ * process held the DLM's monitor device open. A new mount may already have reused the name.
  */
 static bool ls_has_vanished(const struct lockspace *ls)
 {
@@ -662,7 +661,7 @@ static void *ls_thread(void *arg)
 		health_group_put();
 	else
 		ls_run(ls);
-	/* Under one lock: after the answer there may be another lockspace of this name. */
+	/* Hold the lock throughout: after the reply, a new lockspace may reuse the name. */
 	pthread_mutex_lock(&lockspaces_lock);
 	vanished = !err && !ls->leave_requested;
 	if (!vanished)
@@ -671,7 +670,7 @@ static void *ls_thread(void *arg)
 	for (pos = &lockspaces; *pos != ls; pos = &(*pos)->next)
 		;
 	*pos = ls->next;
-	/* lockspace_join() has taken the next mount for the lockspace that vanished. */
+	/* lockspace_join() mistook the new mount for the lockspace that vanished. */
 	if (vanished && dlm_ls_is_new(ls->name))
 		ls_join_locked(ls->name);
 	pthread_mutex_unlock(&lockspaces_lock);
@@ -735,7 +734,7 @@ static struct lockspace *ls_alloc(void)
 	return NULL;
 }
 
-/* The new thread cannot remove its entry before the caller has released lockspaces_lock. */
+/* The new thread cannot remove its entry until the caller releases lockspaces_lock. */
 static bool ls_create_locked(const char *name)
 {
 	struct lockspace *ls = ls_alloc();
@@ -824,7 +823,7 @@ void lockspaces_read_plocks(void)
 	pthread_mutex_lock(&lockspaces_lock);
 	all = plock_sync_read_device(find_plocks_and_wake);
 	pthread_mutex_unlock(&lockspaces_lock);
-	/* The mutex is not fair. */
+	/* The mutex is not fair, so give the lockspace threads a chance to take it. */
 	if (!all)
 		poll(NULL, 0, POLL_MIN_MS);
 }
@@ -861,7 +860,7 @@ enum stall lockspaces_get_stall(void)
 	return worst;
 }
 
-/* Only lockspaces that were never started: a started one may be leaving. */
+/* Join only lockspaces that were never started: a started one may be leaving. */
 static void join_if_new(const char *name, void *arg)
 {
 	(void)arg;
@@ -904,7 +903,7 @@ void lockspaces_resume(void)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-/* The recovery that was under way is not: the group begins a round for the program that follows. */
+/* A recovery in progress is not handed over: the group starts a new one for the next daemon. */
 static void ls_transfer(struct lockspace *ls, struct handover *h)
 {
 	TRANSFER(h, ls->name);
@@ -934,7 +933,7 @@ static void ls_load(struct handover *h)
 	if (!ls)
 		return;
 	ls_transfer(ls, h);
-	ls->queried_until_ms = UINT64_MAX;	/* a round begins for this program */
+	ls->queried_until_ms = UINT64_MAX;	/* a recovery is about to start */
 	ls->next = lockspaces;
 	lockspaces = ls;
 }
@@ -955,7 +954,7 @@ void lockspaces_transfer(struct handover *h)
 			ls_load(h);
 }
 
-/* Its locks are known to no program: others must not get them. */
+/* No daemon knows the POSIX locks of such a lockspace, so other nodes could be granted them. */
 static void fail_if_in_use(const char *name, void *arg)
 {
 	(void)arg;
@@ -963,7 +962,7 @@ static void fail_if_in_use(const char *name, void *arg)
 		fatal_error(name, "the vcs-dlmd that knew its locks has ended");
 }
 
-/* The daemon before was killed at the end of an unmount. The DLM needs its nodes until then. */
+/* The previous daemon was killed late in an unmount. The DLM needs its comms until that ends. */
 static void finish_unmount(const char *name, void *arg)
 {
 	(void)arg;

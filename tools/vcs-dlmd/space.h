@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Lockspaces of this node. Each is a member of the group "dlm:NAME" of the cluster, and has a
- * thread: the kernel may take its time to stop one, and the others must not wait for it.
+ * The local lockspaces. Each is a member of the cluster group "dlm:NAME" and has its own thread,
+ * because the kernel may take long to stop one lockspace, which must not delay the rest.
  */
 #ifndef DLMD_SPACE_H
 #define DLMD_SPACE_H
@@ -12,34 +12,34 @@
 #include "stall.h"
 
 void lockspaces_init(const char *cluster);
-/* For a daemon that was told nothing: the kernel must use no lockspace yet. Else it ends. */
+/* For a start without a handover: a lockspace that is already in use is a fatal error. */
 void lockspaces_check_unused(void);
-/* With those that another program has handed over. */
+/* Resume the lockspaces that the previous daemon handed over. */
 void lockspaces_start_threads(void);
-/* The kernel may have said something that nobody has heard. */
+/* Catch up with the kernel's state after uevents may have been lost. */
 void lockspaces_rescan(void);
-/* The kernel has a lockspace, and waits until this node is in its group; not if it is known. */
+/* The kernel waits for a new lockspace to join its group. Known lockspaces are ignored. */
 void lockspace_join(const char *name);
-/* The kernel waits until this node is out of the group. */
+/* The kernel waits for the lockspace to leave its group. */
 void lockspace_leave(const char *name);
-/* Its filesystem gives up after an error. When it has ended its I/O it leaves. */
+/* The filesystem is withdrawing after an error, and will leave once its I/O has ended. */
 void lockspace_withdraw(const char *name);
-/* GFS2 on this node has replayed a journal; or not, and is no longer at it. */
+/* The local GFS2 has finished an attempt to replay a journal. */
 void lockspace_replay_done(const char *name, uint32_t jid, bool success);
-/* Is this incarnation of a node in one that runs? */
+/* Return true if the DLM needs the address of @incarnation for any lockspace. */
 bool lockspaces_need_node(uint64_t incarnation);
-/* Is it in any, even in one that is stopped? */
+/* Return true if @incarnation is in any lockspace, even a stopped one. */
 bool lockspaces_have_member(uint64_t incarnation);
 /* The most severe reason for which this node holds up a filesystem. */
 enum stall lockspaces_get_stall(void);
-/* Programs have asked for POSIX locks. */
+/* Call when /dev/dlm_plock is readable. */
 void lockspaces_read_plocks(void);
 /* Write the lines of journal_map_show(), and then those of plock_sync_show(). */
 void lockspaces_show(FILE *out);
 
 /*
- * For the handover. True: no thread is in the middle of anything, and none goes on before
- * lockspaces_resume(). False: try again in a moment.
+ * For the handover: if every lockspace thread is waiting, keep them all paused until
+ * lockspaces_resume() and return true. Otherwise try again shortly.
  */
 bool lockspaces_try_pause(void);
 void lockspaces_resume(void);

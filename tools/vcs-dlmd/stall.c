@@ -21,7 +21,7 @@ void stall_note_sample(struct stall_monitor *monitor, const struct stall_sample 
 	monitor->samples++;
 	monitor->busy += sample->in_flight;
 
-	/* Not "no I/O at all": programs can still read, and a freeze that retries does I/O. */
+	/* Do not require zero I/O: applications can still read, and a retrying freeze does I/O. */
 	if (now - monitor->window_ms >= STALL_WINDOW_MS) {
 		bool mostly_idle = 2 * monitor->busy < monitor->samples;
 

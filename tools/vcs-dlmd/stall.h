@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Rules that tell a stalled journal recovery from a slow one. Pure.
+ * Rules that distinguish a stalled journal recovery from a slow one. Pure.
  *
- * While GFS2 blocks its locks, each node that is not replaying the journal
- * retries every second and reports the result in a uevent. A node without such
- * uevents is the one that the others wait for, and it should keep its disk busy.
- * A hung disk counts as busy here; health.c detects that.
+ * While GFS2 blocks its locks, each node that is not replaying the journal retries every second and
+ * reports the result in a uevent. A node without such uevents is doing the replay, and should keep
+ * its disk busy. A hung disk counts as busy here; fs_health.c detects that.
  */
 #ifndef DLMD_STALL_H
 #define DLMD_STALL_H
@@ -18,10 +17,10 @@
 /* Why a node holds up a filesystem, in ascending order of severity. */
 enum stall {
 	STALL_NONE,
-	STALL_FROZEN,		/* it has frozen the filesystem on purpose */
-	STALL_WITHDRAW,		/* it is withdrawing, and still has its locks */
-	STALL_DISK,		/* its disk completes no request */
-	STALL_DEADLOCK,		/* its replay and a freeze wait for each other */
+	STALL_FROZEN,		/* fsfreeze was run on this node */
+	STALL_WITHDRAW,		/* the filesystem is withdrawing and still holds locks */
+	STALL_DISK,		/* the disk completes no requests */
+	STALL_DEADLOCK,		/* a journal replay and a freeze wait for each other */
 };
 
 struct stall_sample {
@@ -37,13 +36,13 @@ struct stall_monitor {
 	uint64_t quiet_ms;	/* first sample since the last uevent */
 	uint64_t window_ms;	/* start of the current window */
 	unsigned int samples;	/* in this window */
-	unsigned int busy;	/* those with a request in flight */
+	unsigned int busy;	/* samples with a request in flight */
 };
 
 /* GFS2 has reported the result of a replay attempt. */
 void stall_note_uevent(struct stall_monitor *monitor);
 void stall_note_sample(struct stall_monitor *monitor, const struct stall_sample *sample);
-/* True once a retry is overdue. From then on samples should be frequent. */
+/* Return true once an expected retry is late. From then on, sample frequently. */
 bool stall_is_suspected(const struct stall_monitor *monitor, uint64_t now_ms);
 
 #endif

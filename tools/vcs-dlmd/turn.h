@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The two ends of a path take turns to break the DLM's connections. If both break them at once,
- * each DLM connects twice. Linux 6.1 may then lose messages, and waits for them for ever.
+ * Only the end of a link that holds the reset token may reset the DLM's connections. If both ends
+ * reset them at once, each DLM connects twice, and Linux 6.1 may lose messages and wait forever.
  *
- * An end claims the turn by a message to the group, and gives it back by another. Both ends get
- * these messages in the same order. The earlier claim has the turn, and the later claim waits.
+ * An end claims the token in one group message and releases it in another. Both ends receive these
+ * messages in the same order. The earlier claim gets the token, and the later claim waits.
  */
 #ifndef DLMD_TURN_H
 #define DLMD_TURN_H
@@ -12,7 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define TOKEN_HOLD_MS	2000	/* the DLMs connect anew, and send again */
+#define TOKEN_HOLD_MS	2000	/* time for the DLMs to reconnect and retransmit */
 
 struct reset_token {
 	enum { TOKEN_NONE, TOKEN_REQUESTED, TOKEN_GRANTED, TOKEN_USED } state;
@@ -25,7 +25,7 @@ static inline void token_request(struct reset_token *token)
 		token->state = TOKEN_REQUESTED;
 }
 
-/* True while the messages of this node must claim the turn. */
+/* Return true while the local node's reports must claim the token. */
 static inline bool token_is_claimed(const struct reset_token *token, uint64_t now_ms)
 {
 	if (token->state == TOKEN_USED)
@@ -33,7 +33,7 @@ static inline bool token_is_claimed(const struct reset_token *token, uint64_t no
 	return token->state != TOKEN_NONE;
 }
 
-/* After each message. @own, @other: the last message of that end had a claim. */
+/* Call after each report. @own and @other are true if that end's last report had a claim. */
 static inline void token_update(struct reset_token *token, bool own, bool other)
 {
 	if (token->state == TOKEN_REQUESTED && own && !other)
@@ -42,14 +42,14 @@ static inline void token_update(struct reset_token *token, bool own, bool other)
 		token->state = TOKEN_NONE;
 }
 
-/* A round voids the order of claims. Only a turn that is in use outlasts it. */
+/* A recovery discards the order of claims. Only a token that is in use survives. */
 static inline void token_start_recovery(struct reset_token *token)
 {
 	if (token->state != TOKEN_USED)
 		token->state = TOKEN_NONE;
 }
 
-/* True once for each turn: this end may break connections now. */
+/* Return true once for each grant: the caller may reset connections now. */
 static inline bool token_use(struct reset_token *token, uint64_t now_ms)
 {
 	if (token->state != TOKEN_GRANTED)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See uevent.h. */
+/* Reception and parsing of kernel uevents. */
 #include <errno.h>
 #include <linux/netlink.h>
 #include <stdlib.h>
@@ -9,7 +9,7 @@
 #include "lib/log.h"
 #include "uevent.h"
 
-#define RCVBUF_SIZE	(4 * 1024 * 1024)	/* a machine that boots says much */
+#define RCVBUF_SIZE	(4 * 1024 * 1024)	/* booting produces bursts of uevents */
 
 int uevent_open(void)
 {
@@ -26,7 +26,7 @@ int uevent_open(void)
 	return -1;
 }
 
-/* After "ACTION@PATH" come strings "KEY=VALUE". */
+/* A uevent is "ACTION@PATH", followed by NUL-terminated "KEY=VALUE" strings. */
 static const char *uevent_get_value(const char *text, const char *end, const char *key)
 {
 	size_t len = strlen(key);
@@ -76,7 +76,7 @@ bool uevent_dispatch(int fd, const char *cluster, const struct uevent_ops *ops)
 		if (len < 0)
 			return errno != ENOBUFS;
 		text[len] = '\0';
-		/* A program may send there, too. */
+		/* Ignore messages from user space. */
 		if (!from.nl_pid)
 			uevent_handle(text, text + len, cluster, ops);
 	}

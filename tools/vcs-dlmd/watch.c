@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See watch.h. */
+/* Detection, diagnosis and repair of broken links between the DLMs of two nodes. */
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -11,7 +11,7 @@
 #include "links.h"
 #include "watch.h"
 
-#define CONNECT_TIMEOUT_MS	2000	/* a machine may stand still for a moment */
+#define CONNECT_TIMEOUT_MS	2000	/* a peer may stall briefly */
 #define RECOVERED_MS		5000
 /* For late replies. Real-time load on the peer can delay a receive queue by a second. */
 #define LATE_MS		200
@@ -81,7 +81,7 @@ void links_probe(struct link *links, size_t nr, size_t local, struct witnesses *
 		if (i == local)
 			continue;
 		links[i].loss = node++->loss;
-		/* Under such loss a trial would be slow, and its result random. */
+		/* Under such loss, a connection test would be slow and its result random. */
 		if (link_has_severe_loss(&links[i]))
 			links[i].reach = REACH_ALL;
 		else
@@ -113,7 +113,7 @@ static int dump_conns(sa_family_t family)
 	return nr;
 }
 
-/* A connection stands still, or the DLM has none to send by. */
+/* Return true if a connection is stalled, or if the DLM lacks one to send on. */
 static bool link_is_stuck(const struct link *link, int nr_conns)
 {
 	bool can_send = false;
@@ -154,7 +154,7 @@ uint64_t links_find_stalled(struct link *links, size_t nr, size_t local)
 	return stalled;
 }
 
-/* TCP asks less and less often, and a firewall may have forgotten it. */
+/* Request a reset of stalled connections: TCP backs off, and a firewall may have lost its state. */
 static const char *link_check_conns(struct link *link, int nr_conns)
 {
 	const char *reason = NULL;
@@ -163,7 +163,7 @@ static const char *link_check_conns(struct link *link, int nr_conns)
 	for (j = 0; j < nr_conns; j++) {
 		if (!conns[j].stalled || !ip_address_equal(&conns[j].peer, &link->addr))
 			continue;
-		/* TCP finds a smaller size by itself, if it has the time. */
+		/* Given time, TCP finds a working segment size by itself. */
 		if (link->reach == REACH_SMALL)
 			return link_probe_error(link);
 		link->zero_window = conns[j].zero_window;
@@ -186,15 +186,15 @@ static void link_update_state(struct link *link, const char *reason)
 	bool network_ok = !link_has_network_fault(link);
 	uint64_t now = now_ms();
 
-	/* Paths are not watched while the cluster lacks quorum, and that time does not count. */
+	/* Links are not monitored while the cluster lacks quorum, and that time does not count. */
 	if (reason && now - link->last_ms > 2 * RECOVERED_MS)
 		link->since_ms = now;
 	if (reason)
 		link->last_ms = now;
-	/* No node has to go for a path that the first turn may mend. */
+	/* Do not evict a node for a link that the first reset may repair. */
 	if (network_ok && link->token.state != TOKEN_NONE && !link->token_used)
 		link->since_ms = link->last_ms;
-	/* Another connection may stand still like the one before. */
+	/* Delay reporting a recovery, because the new connection may stall too. */
 	if (reason == link->fault || (!reason && now - link->last_ms < RECOVERED_MS))
 		return;
 	if (reason)
@@ -211,13 +211,13 @@ static void link_update_state(struct link *link, const char *reason)
 	link->fault = reason;
 }
 
-/* At the first look the DLM may be about to connect. */
+/* At the first check, the DLM may just be about to connect. */
 static bool link_lacks_conn(const struct link *link)
 {
 	return link->missed > 1;
 }
 
-/* Less and less often: a newer kernel makes no connection until it has something to send. */
+/* Return true to trigger a reconnect. Back off: newer kernels connect only to send data. */
 static bool link_note_missing_conn(struct link *link)
 {
 	if (++link->missed == 2)
@@ -266,7 +266,7 @@ uint64_t links_find_lossy(const struct link *links, size_t nr, size_t local)
 	return lossy;
 }
 
-/* One good path clears the local link. Without one, two bad paths point to it. */
+/* One good link clears the local node. Without any, two bad links point to the local node. */
 uint64_t links_find_suspects(const struct link *links, size_t nr, size_t local,
 			     const struct witnesses *witnesses)
 {
@@ -297,7 +297,7 @@ uint64_t links_find_suspects(const struct link *links, size_t nr, size_t local,
 	return not_reading | (bad > 1 ? BIT(local) : 0);
 }
 
-/* The DLM connects anew when any connection with that node breaks. False: there is none. */
+/* The DLM reconnects when any connection with the peer breaks. Returns false if there is none. */
 static bool link_reset_conns(const struct link *link, int nr_conns)
 {
 	const struct tcp_conn *conn;
@@ -325,7 +325,7 @@ void links_reconnect(struct link *links, size_t nr, size_t local)
 		if (!token_use(&link->token, now_ms()))
 			continue;
 		link->token_used = true;
-		/* The turn of the other end may have mended the path. */
+		/* A reset by the other end may already have repaired the link. */
 		nr_conns = dump_conns(links[local].addr.ss_family);
 		if (link_is_stuck(link, nr_conns) && !link_reset_conns(link, nr_conns) &&
 		    link_lacks_conn(link))

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Are the ways to the DLMs of other nodes free? A set of nodes has a bit for each, by its place. */
+/*
+ * Monitoring of the links from the local DLM to its peers. Functions take an array of @nr links, in
+ * which @local is the index of the local node. Sets of nodes have one bit for each index.
+ */
 #ifndef DLMD_WATCH_H
 #define DLMD_WATCH_H
 
@@ -14,54 +17,54 @@ struct link {
 	uint64_t incarnation;
 	uint32_t nodeid;
 	struct sockaddr_storage addr;
-	char host[NI_MAXHOST];		/* the same as text */
-	enum reach reach;		/* when it was last tried */
-	int loss;			/* at that time: see struct reach_node */
+	char host[NI_MAXHOST];		/* @addr as text */
+	enum reach reach;		/* result of the last connection test */
+	int loss;			/* packet loss at the last probe, in percent */
 	bool delayed_by_loss;		/* the loss is severe, and the DLM retransmits */
-	bool zero_window;		/* it is stalled because the peer does not read */
-	const char *fault;		/* why; NULL: it is free, as far as the DLM has tried */
-	uint64_t since_ms;		/* when it was first seen to be broken, */
-	uint64_t last_ms;		/* and last */
-	bool is_needed;			/* a lockspace of this node has that one as a member */
-	unsigned int missed;		/* so often the way was free, and there was no connection */
+	bool zero_window;		/* stalled because the peer does not read */
+	const char *fault;		/* why the link is broken, or NULL */
+	uint64_t since_ms;		/* when the fault was first seen */
+	uint64_t last_ms;		/* when the fault was last seen */
+	bool is_needed;			/* the peer is a member of a local lockspace */
+	unsigned int missed;		/* checks that found the peer reachable but unconnected */
 	struct reset_token token;
-	bool token_used;		/* since it broke */
+	bool token_used;		/* since the link broke */
 };
 
-/* Cluster members without a lockspace. Their packet loss shows which end of a path is at fault. */
+/* Cluster members without a lockspace. Their packet loss shows which end of a link is at fault. */
 struct witnesses {
 	struct reach_node nodes[REACH_MAX];
 	size_t nr;
 };
 
-/* An error, for the kernel's log as well: people look there when a mount fails, or hangs. */
+/* Log an error to the kernel log too, where administrators look when a mount fails or hangs. */
 __attribute__((format(printf, 1, 2)))
 void log_kmsg_error(const char *fmt, ...);
-/* Takes two seconds where there is no answer. @local: the place of this node. */
+/* Try to connect to @targets. Takes two seconds if a peer does not respond. */
 void links_test_connect(struct link *links, size_t nr, size_t local, uint64_t targets);
 /*
- * Measure the packet loss to all peers and witnesses, and then links_test_connect() the peers that are not
- * already known to be unusable. With @thorough, a late reply is never mistaken for a lost one.
+ * Measure the packet loss to all peers and witnesses, and then test the connection to the peers
+ * that are not already known to be unusable. With @thorough, a late reply never counts as lost.
  */
 void links_probe(struct link *links, size_t nr, size_t local, struct witnesses *witnesses,
 		 bool thorough);
-/* The path loses so many packets that TCP spends most of its time in timeouts. */
+/* Return true if the link loses so many packets that TCP spends most of its time in timeouts. */
 bool link_has_severe_loss(const struct link *link);
-/* Why the last probe of the path has failed. */
+/* Describe why the last probe of the link failed. */
 const char *link_probe_error(const struct link *link);
-/* The nodes to which a connection of the DLM is stalled, retransmits or is missing. */
+/* Return the peers to which a DLM connection is stalled, retransmitting or missing. */
 uint64_t links_find_stalled(struct link *links, size_t nr, size_t local);
 /*
- * Log and record the result of the last probe. A path wants its turn if it is reachable and its
- * connection is stalled or missing. @loss_delays_dlm: some node has a path with delayed_by_loss.
+ * Log and record the result of the last probe. Request the reset token for a reachable peer whose
+ * connection is stalled or missing. @loss_delays_dlm is true if any node reports delayed_by_loss.
  */
 void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_dlm);
-/* The peers to which the last probe has found any significant loss. */
+/* Return the peers to which the last probe found significant loss. */
 uint64_t links_find_lossy(const struct link *links, size_t nr, size_t local);
-/* The nodes that the last probe points to as the cause; this may be the local one. */
+/* Return the nodes that the last probe points to as the cause, possibly the local node. */
 uint64_t links_find_suspects(const struct link *links, size_t nr, size_t local,
 			     const struct witnesses *witnesses);
-/* Has the DLM connect anew on each path whose turn has come. May take a second. */
+/* Make the DLM reconnect on each link whose token was granted. May take a second. */
 void links_reconnect(struct link *links, size_t nr, size_t local);
 
 #endif
