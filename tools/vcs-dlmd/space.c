@@ -50,18 +50,35 @@ struct saved_change {
 	struct vcs_group_member failed[DEPARTED_MAX];
 };
 
+/*
+ * Each recovery of the group goes through these states in order. The stop callback returns the
+ * lockspace to LS_WAIT_START from any state.
+ */
+enum ls_state {
+	LS_WAIT_START,		/* new, stopped, or just handed over */
+	LS_PREPARING,		/* replaying orphaned journals and updating the DLM's comms */
+	LS_RECOVERING,		/* the DLM is started and recovers its locks */
+	LS_WAIT_FINISH,		/* locally recovered; waiting for the other members */
+	LS_WAIT_JOURNALS,	/* GFS2 blocks its locks until the journals are replayed */
+	LS_THAW_PENDING,	/* GFS2 is unblocked; gfs2_thaw_glocks() follows shortly */
+	LS_RUNNING,
+};
+
 struct lockspace {
-	struct lockspace *next;
 	char name[DLM_NAME_MAX + 1];
-	int wake_fd;			/* an eventfd: the main thread has something to say */
-	bool waiting;			/* its thread waits, and has left nothing half done */
-	bool leave_requested;		/* the kernel wants to be out of the group, */
-	bool withdrawing;		/* or its filesystem gives up after an error */
-	uint64_t replayed_jids;		/* a bit for each journal that GFS2 has on this node, */
-	uint64_t skipped_jids;		/* or has not, and is no longer at it */
+	int wake_fd;			/* eventfd that wakes the thread */
+
+	/* Written under lockspaces_lock: */
+	struct lockspace *next;
+	enum ls_state state;
+	bool waiting;			/* the thread is in ls_wait() */
+	bool leave_requested;
+	bool withdrawing;
+	uint64_t replayed_jids;		/* bitmaps of replay results from uevents */
+	uint64_t skipped_jids;
 	struct member_list member_list;
 	enum stall stall;		/* a copy of monitor.stall for other threads */
-	struct journal_map journal_map;	/* its entries are written under lockspaces_lock */
+	struct journal_map journal_map;	/* only its entries need the lock */
 
 	struct vcs_group *group;
 	struct plock_sync plocks;
@@ -69,28 +86,39 @@ struct lockspace {
 	struct orphans orphans;
 	struct stall_monitor monitor;
 	struct saved_change saved;
-	bool freeze_active;		/* GFS2 here would deadlock in the replay of this round */
-	bool begins;			/* the DLM is yet to be started with them */
-	bool member_failed;		/* a member has, since this node came in */
-	bool jid_lost;			/* one has died whose journal it does not know, */
-	bool mount_blocked;	/* or GFS2 here cannot replay it: gfs2_mount_is_blocked(), */
-	bool unblock_needed;		/* and can go on once the DLM has recovered */
-	bool unblocked_by_daemon;	/* GFS2 was told that it may use its locks */
-	uint64_t recovers;		/* the round whose recovery is under way; 0 none */
-	int poll_ms;			/* until this looks at it again */
-	uint64_t queried_until_ms;	/* other DLMs may ask this DLM for its status */
-	bool blocked;			/* since then GFS2 may use no lock yet, */
-	bool wait_reported;		/* and people can see that */
-	uint64_t check_at_ms;		/* when ls_check_gfs2() is due; 0 in a round */
-	bool thawed;			/* by gfs2_thaw_glocks(), since the last round */
-	unsigned int withdrawn_ms;	/* how long GFS2 has withdrawn outside of rounds */
-	bool excess_members;		/* all know that from the last round: see orphans.h */
-	bool withdraw_done;		/* the others have recovered what this node left */
+
+	/* Reasons for the daemon to replay journals itself, in LS_PREPARING: */
+	bool jid_lost;			/* the DLM has lost the journal ID of a failed member */
+	bool mount_blocked;		/* see gfs2_mount_is_blocked() */
+	bool freeze_active;		/* a replay by GFS2 would deadlock */
+
+	bool member_failed;		/* some member has failed since this node joined */
+	bool excess_members;		/* reported in the last recovery; see struct orphans */
+	bool unblock_needed;		/* the daemon replayed the journals for a blocked mount */
+	bool unblocked_by_daemon;	/* the next stop must block GFS2 explicitly */
+	bool wait_reported;		/* the cluster status shows the wait for journals */
+	bool withdraw_done;		/* the other members have recovered from the withdrawal */
+	int poll_ms;			/* current polling interval */
+	uint64_t queried_until_ms;	/* until then, other DLMs may send status queries */
+	uint64_t check_at_ms;		/* time of the next ls_check_gfs2() */
+	unsigned int withdrawn_ms;	/* duration of the withdrawal, excluding recoveries */
 };
 
 static pthread_mutex_t lockspaces_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct lockspace *lockspaces;
 static const char *cluster;
+
+static void ls_set_state(struct lockspace *ls, enum ls_state state)
+{
+	pthread_mutex_lock(&lockspaces_lock);
+	ls->state = state;
+	pthread_mutex_unlock(&lockspaces_lock);
+}
+
+static bool ls_is_unblocked(const struct lockspace *ls)
+{
+	return ls->state == LS_THAW_PENDING || ls->state == LS_RUNNING;
+}
 
 /* Group callbacks */
 
@@ -100,20 +128,16 @@ static void ls_stop(struct lockspace *ls)
 		fatal_error(ls->name, "the DLM cannot be stopped");
 	pthread_mutex_lock(&lockspaces_lock);
 	ls->member_list.started = false;
-	ls->begins = false;
+	ls->state = LS_WAIT_START;
 	ls->stall = STALL_NONE;
 	pthread_mutex_unlock(&lockspaces_lock);
 	ls->monitor = (struct stall_monitor){ 0 };
-	ls->recovers = 0;
-	ls->blocked = false;
-	ls->check_at_ms = 0;
-	ls->thawed = false;
 }
 
 /* Return true if the DLM is about to be started with @incarnation as a member. */
 static bool ls_is_adding_locked(const struct lockspace *ls, uint64_t incarnation)
 {
-	return ls->begins &&
+	return ls->state == LS_PREPARING &&
 	       members_contain(ls->saved.members, ls->saved.change.nr_members, incarnation);
 }
 
@@ -188,7 +212,7 @@ static void ls_start_dlm(struct lockspace *ls)
 	memcpy(old, list->members, sizeof(old));
 	pthread_mutex_lock(&lockspaces_lock);
 	fits = member_list_start(list, change, has_journals);
-	ls->begins = false;
+	ls->state = LS_RECOVERING;
 	pthread_mutex_unlock(&lockspaces_lock);
 	if (!fits || !dlm_ls_start(ls->name, &before, change))
 		fatal_error(ls->name, "the DLM cannot be started");
@@ -219,12 +243,11 @@ static bool ls_replay_orphans(struct lockspace *ls)
 /* Start the DLM once all preconditions are met. The thread retries until then. */
 static void ls_prepare(struct lockspace *ls)
 {
-	if (!ls->begins || !ls_replay_orphans(ls))
+	if (ls->state != LS_PREPARING || !ls_replay_orphans(ls))
 		return;
 	if (!ls_remove_failed_nodes(ls) || !comms_ensure_members(&ls->saved.change))
 		return;
 	ls_start_dlm(ls);
-	ls->recovers = ls->saved.change.recovery_seq;
 }
 
 /* By the time the DLM has pinged its members, it has dropped the departed ones. */
@@ -277,7 +300,7 @@ static int on_start(struct vcs_group *group,
 	ls->freeze_active = change->nr_failed && gfs2_is_freezing(cluster, ls->name);
 	ls->unblock_needed = false;
 	pthread_mutex_lock(&lockspaces_lock);
-	ls->begins = true;
+	ls->state = LS_PREPARING;
 	journal_map_set_members(&ls->journal_map, change);
 	pthread_mutex_unlock(&lockspaces_lock);
 	ls->poll_ms = POLL_MIN_MS;
@@ -294,10 +317,10 @@ static void on_finish(struct vcs_group *group, uint64_t recovery_seq, void *arg)
 	ls->withdraw_done |= !recovery_seq;
 	ls->excess_members = ls->orphans.excess_members;
 	ls->journal.nr_requests = 0;	/* no member received the requests during the recovery */
-	ls->blocked = true;
 	ls->poll_ms = RETRY_MS;
 	ls->journal.mount_blocked = !ls->unblock_needed && gfs2_mount_is_blocked(cluster, ls->name);
 	pthread_mutex_lock(&lockspaces_lock);
+	ls->state = LS_WAIT_JOURNALS;
 	if (recovery_seq) {
 		ls->member_list.jids_known |= !ls->excess_members;
 		ls->member_list.nr_departed = 0;
@@ -494,39 +517,42 @@ static void ls_check_recovery(struct lockspace *ls)
 {
 	int ret;
 
-	if (!ls->recovers || !plock_sync_state_sent(&ls->plocks) || ls->orphans.unsent_excess ||
-	    dlm_ls_progress(ls->name) != DLM_RECOVERED)
+	if (ls->state != LS_RECOVERING || !plock_sync_state_sent(&ls->plocks) ||
+	    ls->orphans.unsent_excess || dlm_ls_progress(ls->name) != DLM_RECOVERED)
 		return;
-	ret = vcs_group_done(ls->group, ls->recovers);
+	ret = vcs_group_done(ls->group, ls->saved.change.recovery_seq);
 	if (!ret || ret == -ESTALE)
-		ls->recovers = 0;
+		ls_set_state(ls, LS_WAIT_FINISH);
 }
 
 /* Check whether GFS2 still waits for journal replay. It waits forever if no node may write. */
 static void ls_check_journals(struct lockspace *ls)
 {
+	bool blocked = ls->state == LS_WAIT_JOURNALS;
 	enum gfs2_lock_state locks;
 
-	if (ls->blocked && (ls->unblock_needed || ls->journal.all_replayed) &&
+	if (blocked && (ls->unblock_needed || ls->journal.all_replayed) &&
 	    gfs2_waits_for_replay(cluster, ls->name)) {
 		ls->unblocked_by_daemon = true;
 		gfs2_unblock(cluster, ls->name);
 	}
-	if (ls->blocked) {
+	if (blocked) {
 		locks = gfs2_check_locks(cluster, ls->name);
-		ls->blocked = locks == GFS2_LOCKS_BLOCKED;
+		blocked = locks == GFS2_LOCKS_BLOCKED;
 		ls->journal.recovered = locks == GFS2_LOCKS_RECOVERED;
 		ls->check_at_ms = now_ms() + THAW_MS;
+		if (!blocked)
+			ls_set_state(ls, LS_THAW_PENDING);
 	}
-	if (ls->blocked != ls->wait_reported &&
-	    !vcs_group_set_waiting_for(ls->group, ls->blocked ? "journals" : ""))
-		ls->wait_reported = ls->blocked;
+	if (blocked != ls->wait_reported &&
+	    !vcs_group_set_waiting_for(ls->group, blocked ? "journals" : ""))
+		ls->wait_reported = blocked;
 }
 
 /* A mount has its journal once GFS2 is unblocked after a recovery. Returns false to be retried. */
 static bool ls_announce_jid(struct lockspace *ls)
 {
-	if (!ls->journal_map.announce_pending || ls->blocked || !ls->check_at_ms)
+	if (!ls->journal_map.announce_pending || !ls_is_unblocked(ls))
 		return true;
 	return journal_map_announce(&ls->journal_map, ls->group,
 				    gfs2_get_jid(cluster, ls->name));
@@ -538,7 +564,7 @@ static void ls_monitor_replay(struct lockspace *ls)
 	struct stall_sample sample;
 
 	/* Without statistics, a disk would seem idle during a replay. */
-	if (ls->blocked && gfs2_is_ready(cluster, ls->name) &&
+	if (ls->state == LS_WAIT_JOURNALS && gfs2_is_ready(cluster, ls->name) &&
 	    disk_get_activity(ls->plocks.device, &disk) && disk.reads_completed) {
 		sample.now_ms = now_ms();
 		sample.in_flight = disk.reads_in_flight || disk.writes_in_flight;
@@ -559,11 +585,11 @@ static void ls_monitor_replay(struct lockspace *ls)
 /* GFS2 can hang silently, on a frozen glock or in a withdrawal that keeps its locks. */
 static void ls_check_gfs2(struct lockspace *ls)
 {
-	if (ls->blocked || !ls->check_at_ms || now_ms() < ls->check_at_ms)
+	if (!ls_is_unblocked(ls) || now_ms() < ls->check_at_ms)
 		return;
 	ls->check_at_ms = now_ms() + CHECK_MS;
-	if (!ls->thawed) {
-		ls->thawed = true;
+	if (ls->state == LS_THAW_PENDING) {
+		ls_set_state(ls, LS_RUNNING);
 		gfs2_thaw_glocks(cluster, ls->name);
 	} else if (ls->member_list.nr_members > 1 && gfs2_is_withdrawn(cluster, ls->name)) {
 		if (ls->withdrawn_ms >= WITHDRAW_MS)
@@ -594,8 +620,8 @@ static int ms_until(uint64_t at_ms)
 static int ls_poll_timeout_ms(struct lockspace *ls, bool idle)
 {
 	/* Other nodes are waiting for this one. */
-	bool urgent = ls->begins || ls->recovers ||
-		      (ls->blocked && ls->journal.has_waiters) ||
+	bool urgent = ls->state == LS_PREPARING || ls->state == LS_RECOVERING ||
+		      (ls->state == LS_WAIT_JOURNALS && ls->journal.has_waiters) ||
 		      stall_is_suspected(&ls->monitor, now_ms());
 	int max_ms = urgent ? RETRY_MS : POLL_MAX_MS;
 	int ms = ls->poll_ms < max_ms ? ls->poll_ms : max_ms;
@@ -603,9 +629,9 @@ static int ls_poll_timeout_ms(struct lockspace *ls, bool idle)
 	if (!urgent && !idle)
 		return RETRY_MS;
 	ls->poll_ms = 2 * ms;
-	if (urgent || ls->blocked)
+	if (urgent || ls->state == LS_WAIT_JOURNALS)
 		return ms;
-	return ls->check_at_ms ? ms_until(ls->check_at_ms) : -1;
+	return ls_is_unblocked(ls) ? ms_until(ls->check_at_ms) : -1;
 }
 
 /*
@@ -903,9 +929,14 @@ void lockspaces_resume(void)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-/* A recovery in progress is not handed over: the group starts a new one for the next daemon. */
+/*
+ * The group starts a new recovery for the next daemon, so of the states only LS_WAIT_JOURNALS is
+ * handed over: GFS2 stays blocked until then, and needs to be monitored.
+ */
 static void ls_transfer(struct lockspace *ls, struct handover *h)
 {
+	bool wait_journals = ls->state == LS_WAIT_JOURNALS;
+
 	TRANSFER(h, ls->name);
 	TRANSFER(h, ls->leave_requested);
 	TRANSFER(h, ls->withdrawing);
@@ -916,7 +947,9 @@ static void ls_transfer(struct lockspace *ls, struct handover *h)
 	TRANSFER(h, ls->member_failed);
 	TRANSFER(h, ls->jid_lost);
 	TRANSFER(h, ls->unblocked_by_daemon);
-	TRANSFER(h, ls->blocked);
+	TRANSFER(h, wait_journals);
+	if (!h->saving && wait_journals)
+		ls->state = LS_WAIT_JOURNALS;
 	TRANSFER(h, ls->wait_reported);
 	TRANSFER(h, ls->withdraw_done);
 	TRANSFER(h, ls->orphans.journals);

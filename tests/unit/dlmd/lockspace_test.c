@@ -97,7 +97,7 @@ static void test_handover_preserves_each_field(void **state)
 		FIELD(name), FIELD(leave_requested), FIELD(withdrawing),
 		FIELD(replayed_jids), FIELD(skipped_jids), FIELD(member_list),
 		FIELD(member_failed), FIELD(jid_lost), FIELD(unblocked_by_daemon),
-		FIELD(blocked), FIELD(wait_reported), FIELD(withdraw_done),
+		FIELD(wait_reported), FIELD(withdraw_done),
 		FIELD(orphans.journals), FIELD(orphans.seen_excess), FIELD(journal.replayed),
 		FIELD(journal.replaying), FIELD(journal.unsent_replayed), FIELD(plocks.device),
 		FIELD(plocks.kills), FIELD(plocks.next_kill), FIELD(journal_map),
@@ -116,6 +116,17 @@ static void test_handover_preserves_each_field(void **state)
 	}
 }
 
+/* D1 */
+static void test_handover_preserves_the_wait_for_journals(void **state)
+{
+	for (enum ls_state old = LS_WAIT_START; old <= LS_RUNNING; old++) {
+		lockspaces = ls_alloc();
+		lockspaces->state = old;
+		load_state(lockspaces_transfer, save_state(lockspaces_transfer));
+		assert_int_equal(lockspaces->state, old == LS_WAIT_JOURNALS ? old : LS_WAIT_START);
+	}
+}
+
 /* Otherwise the other members would grant POSIX locks that this node holds, or skip a journal. */
 static void test_round_ends_after_recovery_and_all_messages(void **state)
 {
@@ -124,14 +135,14 @@ static void test_round_ends_after_recovery_and_all_messages(void **state)
 
 	for (pending = 0; pending < 8; pending++) {
 		struct lockspace ls = {
-			.recovers = 7,
+			.state = LS_RECOVERING,
 			.plocks.snapshot = pending & 1 ? &held : NULL,
 			.orphans.unsent_excess = pending & 2,
 		};
 
 		progress = pending & 4 ? DLM_RECOVERING : DLM_RECOVERED;
 		ls_check_recovery(&ls);
-		assert_int_equal(ls.recovers, pending ? 7 : 0);
+		assert_int_equal(ls.state, pending ? LS_RECOVERING : LS_WAIT_FINISH);
 	}
 }
 
@@ -239,6 +250,7 @@ int main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_handover_preserves_each_field),
+		cmocka_unit_test(test_handover_preserves_the_wait_for_journals),
 		cmocka_unit_test(test_round_ends_after_recovery_and_all_messages),
 		cmocka_unit_test(test_unknown_journal_is_not_left_to_gfs2),
 		cmocka_unit_test(test_mount_leaves_replay_to_a_ready_member),
