@@ -136,15 +136,15 @@ def test_join_is_refused_if_corosync_could_lower_quorum(lab):
     node.prepare()
     join = 'join lab --wait 30 -p userbridge -o grace=10'
     # These options are set in corosync.conf.
-    node.vcsctl_must_fail(f'{join},two_node=1', '"two_node=1" is not known')
-    node.vcsctl_must_fail(f'{join},nodeid=2', 'this is node 1')
+    node.vcsctl_must_fail(f'{join},two_node=1', 'unknown option "two_node=1"')
+    node.vcsctl_must_fail(f'{join},nodeid=2', "corosync's node ID 1")
     for option, reason in (
-            ('last_man_standing: 1', 'last_man_standing lowers quorum'),
-            ('auto_tie_breaker: 1', 'auto_tie_breaker lowers quorum'),
-            ('allow_downscale: 1', 'allow_downscale lowers quorum'),
-            ('expected_votes_tracking: 1', 'expected_votes_tracking lowers quorum'),
-            ('device {\nmodel: net\nvotes: 1\n}', 'quorum device lowers quorum'),
-            ('expected_votes: 3', 'expected_votes is 3, the nodelist has 1')):
+            ('last_man_standing: 1', 'last_man_standing can lower the quorum'),
+            ('auto_tie_breaker: 1', 'auto_tie_breaker can lower the quorum'),
+            ('allow_downscale: 1', 'allow_downscale can lower the quorum'),
+            ('expected_votes_tracking: 1', 'expected_votes_tracking can lower the quorum'),
+            ('device {\nmodel: net\nvotes: 1\n}', 'quorum device can lower the quorum'),
+            ('expected_votes: 3', 'expected_votes is 3, but the nodelist has 1')):
         restart_corosync(option)
         node.vcsctl_must_fail(join, reason)
     restart_corosync()
@@ -184,7 +184,8 @@ def test_reloaded_nodelist_adds_and_removes_a_node(lab):
 
     def wait_table(number, votes):
         for node in cluster.select(three):
-            lab.wait_for(f'has stored table {number} of', node.nodeid, 'corosyncd', timeout=60)
+            lab.wait_for(rf'stored nodelist version {number}\b', node.nodeid, 'corosyncd',
+                         timeout=60)
             assert node.sysfs('expected_votes') == str(votes)
         cluster.wait_commits(*three)
 
@@ -197,7 +198,7 @@ def test_reloaded_nodelist_adds_and_removes_a_node(lab):
     cluster.mount(*three)
 
     reload([1, 2], four)
-    lab.wait_for('waits for node 3 to load', 1, 'corosyncd')
+    lab.wait_for('waiting for node 3 to load', 1, 'corosyncd')
     assert cluster[1].sysfs('expected_votes') == '3'
     reload([3], four)
     wait_table(2, votes=4)
@@ -211,7 +212,7 @@ def test_reloaded_nodelist_adds_and_removes_a_node(lab):
     cluster.unmount(4)
     cluster.leave(4)
     cluster.join(4)
-    lab.wait_for('begins with table 2', 4, 'corosyncd', since)
+    lab.wait_for('starting with nodelist version 2', 4, 'corosyncd', since)
 
     cluster.leave(4)
     cluster[4].stop_provider()
@@ -268,10 +269,10 @@ def check_failed_reload_is_ignored(lab, cluster):
     # The invalid token fails the reload, but corosync has already dropped a node.
     cluster[1].nodelist = [1, 3]
     reload(re.sub(r'token: \d+', 'token: 1', cluster[1].corosync_conf()), 'last reload failed')
-    reload(original, 'table 0 of nodes is corosync')
+    reload(original, 'nodelist version 0 matches corosync')
     reload(original.replace('quorum_votes: 1', 'quorum_votes: 2', 1),
-           'table 2 of nodes is corosync')
-    reload(original, 'table 4 of nodes is corosync')
+           'nodelist version 2 matches corosync')
+    reload(original, 'nodelist version 4 matches corosync')
 
 
 def check_removed_node_is_evicted(lab, cluster):
@@ -298,7 +299,7 @@ def check_removed_node_is_evicted(lab, cluster):
     node = cluster[2]
     interrupt(node, lambda: node.corosync.kill(signal.SIGSTOP),
               lambda: node.corosync.kill(signal.SIGCONT))
-    assert lab.events.find('brings no message back', 2, 'corosyncd')
+    assert lab.events.find('is not delivering messages', 2, 'corosyncd')
     interrupt(node, lambda: kill_corosync(node), node.start_corosync)
 
 
@@ -454,7 +455,7 @@ def test_node_is_evicted_after_its_corosync_or_daemon_stalls(lab):
 
     cluster = Cluster(lab).start()
     stall(3, cluster[3].corosync)
-    assert lab.events.find('brings no message back', 3, 'corosyncd')
+    assert lab.events.find('is not delivering messages', 3, 'corosyncd')
     stall(2, cluster[2].daemon)
     cluster.finish()
 
@@ -472,7 +473,7 @@ def test_corosync_shutdown_is_vetoed_and_a_reboot_leaves_first(lab):
     cluster.form()
     node = cluster[3]
     assert 'Could not shutdown' in node.host.run('corosync-cfgtool -H')
-    lab.wait_for('corosync may not end', 3, 'corosyncd')
+    lab.wait_for('refusing corosync shutdown', 3, 'corosyncd')
     assert node.members() == [1, 2, 3]
     exchange_messages(cluster)
 
@@ -484,7 +485,7 @@ def test_corosync_shutdown_is_vetoed_and_a_reboot_leaves_first(lab):
     node.host.run('corosync-cfgtool -H')
     lab.wait_for('exiting normally', 3, 'corosync', since)
     node.corosync.wait()
-    lab.wait_for('corosync does not answer', 3, 'corosyncd', since)
+    lab.wait_for('cannot connect to corosync', 3, 'corosyncd', since)
     assert not cluster[1].find_events('quorum', since, quorate=False)
 
     node.start_corosync()

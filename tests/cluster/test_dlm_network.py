@@ -61,7 +61,7 @@ def test_blocked_port_refuses_a_mount_or_evicts_the_node(lab):
     mount = filesystem.start_mount(3)
     assert mount.wait() and 'No route to host' in mount.text()
     for source in 'dlmd', 'kernel':
-        lab.wait_for(rf'node \d gets no answer from TCP port {DLM_PORT} of 10\.77\.0\.3',
+        lab.wait_for(rf'node \d cannot connect to TCP port {DLM_PORT} of 10\.77\.0\.3',
                      3, source, since)
     filesystem.write_on_all([1, 2])
     pass_outgoing(host)
@@ -75,7 +75,7 @@ def test_blocked_port_refuses_a_mount_or_evicts_the_node(lab):
     for local, remote in connections:
         drop_outgoing(host, f'sport {local} dport {remote}')
     filesystem.write_on_all()
-    lab.wait_for('the connection stood still, and is made anew', source='dlmd', since=since)
+    lab.wait_for('the connection has stalled; reconnecting', source='dlmd', since=since)
     filesystem.write_on_all()
     assert not lab.events.find('^off', source='power', since=since)
     pass_outgoing(host)
@@ -111,7 +111,7 @@ def test_firewall_that_prevents_retransmissions_evicts_the_node(lab):
         since = lab.cursor()
         block(victim)
         filesystem.start_writer(victim, f'victim{victim}', 'shared')
-        lab.wait_for(f'filesystems wait for TCP port {DLM_PORT}', None, 'dlmd', since, timeout=60)
+        lab.wait_for(f'are waiting for TCP port {DLM_PORT}', None, 'dlmd', since, timeout=60)
         cluster.wait_fenced(victim, since)
         filesystem.write_on_all(survivors)
         assert f'TCP port {DLM_PORT}' in cluster[1].vcsctl('fence -a')[1]
@@ -172,7 +172,7 @@ def test_node_mounts_again_after_its_dlm_shutdown_was_lost(lab):
     cluster[3].dlmd.kill(signal.SIGCONT)
     filesystem.write_on_all([1, 2])
     unmount.result(240)
-    cluster[3].wait_kernel(f'an unmount waits for TCP port {DLM_PORT}', since, timeout=30)
+    cluster[3].wait_kernel(f'unmount is waiting for TCP port {DLM_PORT}', since, timeout=30)
 
     lab.network.heal()
     filesystem.mount(3)
@@ -234,7 +234,7 @@ def test_node_that_loses_its_dlm_address_is_evicted(lab):
     since = lab.cursor()
     lab.hosts[3].run('ip address del 10.77.0.103/24 dev eth0')
     successor = filesystem.start_successor(1, 'shared')
-    lab.wait_for('this machine no longer has the address that its DLM uses', 3, 'dlmd', since)
+    lab.wait_for('this node no longer has the address that its DLM uses', 3, 'dlmd', since)
     cluster.wait_fenced(3, since)
     successor.result()
     filesystem.write_on_all([1, 2])
@@ -259,7 +259,7 @@ def test_recovery_completes_after_the_path_mtu_shrinks(lab):
     assert filesystem.start_mount(2).wait()
     for source in 'dlmd', 'kernel':
         lab.wait_for(f'cannot mount: TCP port {DLM_PORT} of node 1 .*: '
-                     'packets of full size get lost', 2, source, since)
+                     'full-size packets are lost', 2, source, since)
     lab.run_on_all(f'ip link set v0 mtu {PATH_MTU}')
     filesystem.mount(2)
     filesystem.write_on_all([1, 2])

@@ -66,7 +66,7 @@ def test_node_reboots_if_the_daemon_is_killed(lab):
     cluster[3].dlmd.kill()
     cluster[3].dlmd.wait()
     status, output = host.try_run(f'exec vcs-dlmd -f {cluster.name}')
-    assert status == 1 and 'this machine restarts soon' in output
+    assert status == 1 and 'this node will reboot' in output
     host.wait_exit()
     successor = filesystem.start_successor(1, 'own3')
     cluster.wait_fenced(3, since)

@@ -204,7 +204,7 @@ def test_journal_is_replayed_although_the_dlm_forgot_its_slot(lab):
     since = lab.cursor()
     lab.hosts[1].kill()
 
-    lab.wait_for('gfs: [1-9]+ journals of dead nodes are replayed', 2, 'dlmd', since)
+    lab.wait_for('gfs: replayed [1-9]+ journals of failed nodes', 2, 'dlmd', since)
     unmount.result(120)
     filesystem.verify(2)
     filesystem.mount(3)

@@ -96,7 +96,7 @@ def test_node_reboots_if_its_withdrawal_hangs(lab):
     start_withdrawal(host)
     successor = filesystem.start_successor(1, 'own3')
     cluster[1].wait_kernel('member-failed, node 3', since, timeout=100)
-    assert lab.events.find('gfs: GFS2 hangs in its withdrawal', 3, 'dlmd', since)
+    assert lab.events.find('gfs: GFS2 is hung in a withdrawal', 3, 'dlmd', since)
     # The power switch replies only when no write of the node is in flight.
     lab.disk.release(3)
     cluster.wait_fenced(3, since)

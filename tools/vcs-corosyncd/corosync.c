@@ -57,7 +57,7 @@ static void on_loopback(struct corosync *corosync)
 {
 	if (!loopback_received(&corosync->loopback))
 		return;
-	corosync->log("corosync works again");
+	corosync->log("corosync is delivering messages again");
 	corosync->ring_reported = false;
 	report_ring(corosync);
 	node_corosync_quorate(corosync->node, corosync->quorate);
@@ -190,7 +190,7 @@ static bool quorum_connect(struct corosync *corosync)
 	if (type == QUORUM_FREE) {
 		quorum_finalize(corosync->quorum);
 		log_error_once(corosync,
-			       "no quorum: set corosync's provider to corosync_votequorum");
+			       "no quorum provider: set quorum.provider to corosync_votequorum");
 		return false;
 	}
 	quorum_context_set(corosync->quorum, corosync);
@@ -246,7 +246,7 @@ static void update_group_membership(struct corosync *corosync)
 		return;
 	if (wanted && corosync->nodeid != corosync->node->sm.config.nodeid) {
 		log_error_once(corosync,
-			       "corosync has another nodeid now: leave the cluster first");
+			       "corosync's node ID has changed: leave the cluster first");
 		return;
 	}
 	if (wanted && !cpg_reconnect(corosync))
@@ -257,7 +257,7 @@ static void update_group_membership(struct corosync *corosync)
 	if (result != CS_OK) {
 		if (result != CS_ERR_TRY_AGAIN)
 			log_error_once(corosync,
-				       "corosync does not take this daemon into its group");
+				       "cannot join or leave the CPG group");
 		return;
 	}
 	corosync->joined = wanted;
@@ -276,7 +276,7 @@ static void check_loopback(struct corosync *corosync)
 	if (!corosync->joined || !node_is_active(corosync->node) ||
 	    !loopback_tick(&corosync->loopback))
 		return;
-	corosync->log("corosync brings no message back: it stands still, or takes none");
+	corosync->log("corosync is not delivering messages: it is stalled or rejects them");
 	report_all_lost(corosync);
 }
 
@@ -291,7 +291,7 @@ void corosync_tick(struct corosync *corosync)
 	if (corosync->cpg_fd < 0) {
 		if (!cpg_connect(corosync) || !quorum_connect(corosync) ||
 		    !cfg_connect(corosync) || !cmap_connect(corosync)) {
-			log_error_once(corosync, "corosync does not answer: waiting for it");
+			log_error_once(corosync, "cannot connect to corosync; retrying");
 			if (corosync->cpg_fd >= 0)
 				corosync_disconnect(corosync);
 			return;
@@ -321,7 +321,7 @@ void corosync_dispatch_cpg(struct corosync *corosync)
 {
 	if (corosync->cpg_fd >= 0 &&
 	    is_disconnected(cpg_dispatch(corosync->cpg, CS_DISPATCH_ALL))) {
-		corosync->log("corosync has gone");
+		corosync->log("lost the connection to corosync (cpg)");
 		corosync_disconnect(corosync);
 	}
 }
@@ -330,7 +330,7 @@ void corosync_dispatch_quorum(struct corosync *corosync)
 {
 	if (corosync->quorum_fd >= 0 &&
 	    is_disconnected(quorum_dispatch(corosync->quorum, CS_DISPATCH_ALL))) {
-		corosync->log("corosync's quorum has gone");
+		corosync->log("lost the connection to corosync (quorum)");
 		corosync_disconnect(corosync);
 	}
 }
@@ -339,7 +339,7 @@ void corosync_dispatch_cfg(struct corosync *corosync)
 {
 	if (corosync->cfg_fd >= 0 &&
 	    is_disconnected(corosync_cfg_dispatch(corosync->cfg, CS_DISPATCH_ALL))) {
-		corosync->log("corosync ends");
+		corosync->log("lost the connection to corosync (cfg)");
 		corosync_disconnect(corosync);
 	}
 }

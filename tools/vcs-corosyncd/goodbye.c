@@ -17,7 +17,7 @@ static void on_shutdown(corosync_cfg_handle_t handle,
 	(void)flags;
 	if (in_cluster)
 		cfg_context->log(
-			"corosync may not end before \"vcsctl leave\", or a fence follows");
+			"refusing corosync shutdown: run \"vcsctl leave\" first, or this node will be fenced");
 	corosync_cfg_replyto_shutdown(handle,
 				      in_cluster ? COROSYNC_CFG_SHUTDOWN_FLAG_NO :
 						   COROSYNC_CFG_SHUTDOWN_FLAG_YES);

@@ -38,12 +38,12 @@ static struct nodelist_file nodelist_file;
 static const char usage_text[] =
 "usage: vcs-corosyncd [-f] [-n CLUSTER]\n"
 "\n"
-"Decides on a running corosync who is a member of a cluster that was joined by\n"
+"Provide membership on top of a running corosync, for a cluster that was joined with\n"
 "\"vcsctl join CLUSTER -p userbridge\".\n"
 "\n"
 "  -n, --name CLUSTER    default: cluster_name of corosync.conf\n"
-"  -f, --foreground      stay on this terminal, and log to it\n"
-"  -h, --help            print this\n";
+"  -f, --foreground      run in the foreground and log to the terminal\n"
+"  -h, --help            show this help\n";
 
 static u64 get_time_ms(void *arg)
 {
@@ -58,7 +58,7 @@ static u64 get_random(void *arg)
 
 	(void)arg;
 	if (getrandom(&value, sizeof(value), 0) != sizeof(value)) {
-		log_text(LOG_ERR, "no random numbers");
+		log_text(LOG_ERR, "getrandom failed");
 		exit(1);
 	}
 	return value;
@@ -200,7 +200,7 @@ static void main_loop(void)
 	/* The other nodes see the daemon exit, and wait for a new one. */
 	if (node_is_active(&node))
 		log_text(LOG_WARNING,
-			 "frozen: if no daemon is back in %u s, the others remove this node, and fence it if it is in use",
+			 "cluster suspended: unless the daemon restarts within %u s, this node will be evicted, and fenced if it is in use",
 			 node.grace_ms / 1000);
 }
 
@@ -242,7 +242,8 @@ static int run_daemon(const char *name_arg, bool foreground)
 		wait_for_name(name, sizeof(name));
 	errno = -nodelist_file_open(&nodelist_file, NODELIST_DIR, name);
 	if (errno) {
-		log_text(LOG_ERR, "no thread for %s: %m", nodelist_file.path);
+		log_text(LOG_ERR, "cannot create the thread that writes %s: %m",
+			 nodelist_file.path);
 		return 1;
 	}
 	node_init(&node, &env);
@@ -254,7 +255,7 @@ static int run_daemon(const char *name_arg, bool foreground)
 	daemon_protect();
 	prefault_heap();
 	prefault_stack();
-	log_text(LOG_NOTICE, "serves the cluster %s", name);
+	log_text(LOG_NOTICE, "serving cluster %s", name);
 	main_loop();
 	return 0;
 }
@@ -290,8 +291,8 @@ int main(int argc, char **argv)
 	if (optind < argc || (name && (!*name || strlen(name) > VCS_NAME_MAX))) {
 		fprintf(stderr, "vcs-corosyncd: \"%s\" %s\n%s",
 			optind < argc ? argv[optind] : name,
-			optind < argc ? "is one argument too many" :
-					"is no name of a cluster", usage_text);
+			optind < argc ? "is an unexpected argument" :
+					"is not a valid cluster name", usage_text);
 		return EXIT_USAGE;
 	}
 	return run_daemon(name, foreground);

@@ -40,8 +40,8 @@ void node_abort(struct node *node, const char *what)
 {
 	const struct vcs_error *e = vcs_bridge_error(node->bridge);
 
-	node_log(node, "%s: %s%s%s; claims the cluster again", what, e->attr,
-		 *e->attr ? ": " : "", e->err ? e->text : "makes no sense");
+	node_log(node, "%s: %s%s%s; reclaiming the cluster", what, e->attr,
+		 *e->attr ? ": " : "", e->err ? e->text : "inconsistent state");
 	/* If the incarnation has ended, let the other nodes see the daemon leave the group. */
 	if (node->phase != NODE_UNCLAIMED)
 		node->reclaiming = node->phase == NODE_ACTIVE;
@@ -79,7 +79,7 @@ bool node_check_result(struct node *node, int ret, const char *what)
 void node_defer_event(struct node *node, const struct cman_event *event)
 {
 	if (node->nr_deferred == NODE_DEFERRED_MAX)
-		node_abort(node, "too many questions at once");
+		node_abort(node, "too many deferred events");
 	else
 		node->deferred[node->nr_deferred++] = *event;
 }
@@ -137,7 +137,7 @@ static int step_once(struct node *node, struct cman_event *event)
 	cman_checkpoint_set_mark(&node->sm, &mark);
 	cman_sm_step(&node->sm, event, &node->actions);
 	if (node->actions.overflow) {
-		node_abort(node, "a decision did not fit");
+		node_abort(node, "action list overflow");
 		return -EOVERFLOW;
 	}
 	if (cman_checkpoint_needed(&node->sm, &mark) &&
@@ -237,7 +237,7 @@ void node_lost(struct node *node, cman_set nodes)
 	if (node->phase != NODE_ACTIVE || !nodes)
 		return;
 	cman_set_text(&node->sm.config, nodes, text, sizeof(text));
-	node_log(node, "out of corosync's reach: %s", text);
+	node_log(node, "unreachable through corosync: %s", text);
 	node_step(node, &event);
 }
 
@@ -315,7 +315,8 @@ void node_start(struct node *node)
 	if (!node_load_nodelist(node, &config))
 		return;
 	node->phase = NODE_ACTIVE;
-	node_log(node, "joins as node %u of %u", config.nodeid, cman_set_weight(node->sm.all));
+	node_log(node, "joining as node %u (%u nodes)", config.nodeid,
+		 cman_set_weight(node->sm.all));
 }
 
 void node_tick(struct node *node, u32 late_ms)

@@ -16,7 +16,7 @@ static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 	node->join_requested = true;
 	node_start(node);
 	if (node->phase == NODE_IDLE)
-		node_log(node, "joins as soon as corosync answers");
+		node_log(node, "waiting for corosync before joining");
 }
 
 static void on_leave(struct vcs_bridge *bridge, uint64_t seq,
@@ -38,7 +38,7 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq,
 		return;
 	/* A forced leave sends no message; the other nodes see the daemon leave the group. */
 	if (node->phase == NODE_ACTIVE)
-		node_log(node, "leaves by force");
+		node_log(node, "leaving by force");
 	if (node->phase != NODE_UNCLAIMED)
 		node->phase = NODE_ENDED;
 	node_check_result(node, vcs_bridge_result(bridge, seq), "RESULT");
@@ -55,7 +55,7 @@ static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
 	if (node->phase != NODE_ACTIVE || generation < node->generation)
 		return;
 	if (node->nr_submits == NODE_SUBMITS_MAX) {
-		node_abort(node, "more records than a kernel has under way");
+		node_abort(node, "too many pending submits");
 		return;
 	}
 	submit = node_submit_at(node, node->nr_submits++);

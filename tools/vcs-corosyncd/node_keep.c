@@ -13,7 +13,7 @@
 #define CHECKPOINT_HEADER_LEN	30
 
 _Static_assert(CHECKPOINT_HEADER_LEN + CMAN_CHECKPOINT_MAX <= VCS_USERBRIDGE_STATE_MAX,
-	       "the kernel has no room for it");
+	       "the checkpoint must fit in the kernel's buffer");
 
 enum {
 	CHECKPOINT_TWO_NODE		= 1 << 0,
@@ -54,7 +54,7 @@ bool node_checkpoint(struct node *node, u64 position)
 	encode_header(&w, node, position);
 	len = cman_checkpoint_save(&node->sm, w.p + w.len, w.max - w.len);
 	if (w.error || !len) {
-		node_abort(node, "the state does not fit");
+		node_abort(node, "checkpoint too large");
 		return false;
 	}
 	/* Nothing may be sent that depends on a checkpoint which the kernel has not stored. */
@@ -193,13 +193,13 @@ static void restore_incarnation(struct node *node, const struct vcs_bridge_snaps
 
 	if (!restored && (node->generation || snapshot->state)) {
 		node_evict(node, VCS_LEAVE_INCONSISTENT,
-			   "what its last daemon promised is not known");
+			   "the previous daemon's checkpoint is missing or invalid");
 		return;
 	}
 	node->phase = restored ? NODE_ACTIVE : NODE_IDLE;
 	if (!restored)
 		return;
-	node_log(node, "goes on as node %u with view %llu",
+	node_log(node, "continuing as node %u with view %llu",
 		 node->sm.config.nodeid, node->generation);
 	if (!node->suspended)
 		node_resume(node);
@@ -262,7 +262,7 @@ void node_resume(struct node *node)
 		if (!node_check_result(node,
 				       vcs_bridge_resume(node->bridge, node->uuid.id,
 							 node->generation, quorate,
-							 quorate ? "enough votes within reach" :
+							 quorate ? "enough votes are reachable" :
 								   node->reason),
 				       "RESUME"))
 			return;

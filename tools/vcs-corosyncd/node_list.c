@@ -34,7 +34,7 @@ static bool log_wait_for(struct node *node, cman_set nodes, const char *what)
 	if (!nodes)
 		return false;
 	cman_set_text(&node->sm.config, nodes, set, sizeof(set));
-	node_log_status(node, "the table of nodes waits for node %s %s", set, what);
+	node_log_status(node, "nodelist change is waiting for node %s %s", set, what);
 	return true;
 }
 
@@ -65,7 +65,7 @@ void node_receive_target(struct node *node, u32 nodeid, const struct frame *fram
 	if (list->refuse_ms && !node->sm.reconfig.stored && digest == conf_digest(&list->conf)) {
 		list->refuse_ms = now + 2 * PERIOD_MS;
 		node_log_status(node,
-				"waits to be added to the table of nodes; see a member's log");
+				"waiting to be added to the nodelist; see a member's log");
 	}
 	if (index == CMAN_NO_INDEX ||
 	    cman_member_incarnation(&node->sm, nodeid) != frame->incarnation)
@@ -130,22 +130,23 @@ static void log_proposal_result(struct node *node, int err)
 	const struct cman_sm *sm = &node->sm;
 
 	if (!err)
-		node_log_status(node, "asks for table %llu of nodes, to follow corosync's nodelist",
+		node_log_status(node, "proposing nodelist version %llu to match corosync.conf",
 				(sm->config.nodes.version | 1) + 1);
 	else if (err == -EPROTONOSUPPORT)
 		log_wait_for(node, members_not_stored(sm, 0),
-			     "to store it: check its disk and version");
+			     "to store the nodelist: check its disk and software version");
 	else if (err == -EBUSY)
-		log_wait_for(node, members_not_stored(sm, sm->config.nodes.version), "to store it");
+		log_wait_for(node, members_not_stored(sm, sm->config.nodes.version),
+			     "to store the nodelist");
 	else if (err == -ENOLINK && sm->config.two_node && cman_set_weight(sm->members) == 1)
-		node_log_status(node, "the table of nodes waits for the other of the two; %s",
-				"if it is gone for good, see FILES in vcs-corosyncd(8)");
+		node_log_status(node, "nodelist change is waiting for the second node; %s",
+				"if that node is permanently gone, see FILES in vcs-corosyncd(8)");
 	else if (err == -ENOLINK)
-		node_log_status(node, "the table of nodes waits for more nodes to join: %s",
-				"the members are no majority of corosync's nodelist");
+		node_log_status(node, "nodelist change is waiting for more nodes to join: %s",
+				"the members are not a majority of corosync's nodelist");
 	else
-		node_log_status(node, "corosync's nodelist cannot be the table of nodes: %s",
-				"check the votes, and two_node");
+		node_log_status(node, "cannot adopt corosync's nodelist: %s",
+				"check the votes and two_node");
 }
 
 /* Called when all members have the same target. */
@@ -179,15 +180,15 @@ static bool needs_change(struct node *node)
 	char reason[CONFIG_ERROR_MAX];
 
 	if (!conf_check(&node->sync.conf, reason))
-		node_log_status(node, "the table of nodes stays as it is: %s", reason);
+		node_log_status(node, "keeping the current nodelist: %s", reason);
 	else if (!nodelist_next(&next, &config->nodes, &node->sync.conf, node->sm.all))
 		node_log_status(node,
-				"the table of nodes stays as it is: a cluster has %u nodeids %s",
-				CMAN_NODES_MAX, "in all its life");
+				"keeping the current nodelist: a cluster can use at most %u node IDs %s",
+				CMAN_NODES_MAX, "over its lifetime");
 	else if (cman_is_joint(&config->nodes) || nodelist_differs(&next, config))
 		return true;
 	else if (node->last_status[0])
-		node_log_status(node, "table %llu of nodes is corosync's nodelist",
+		node_log_status(node, "nodelist version %llu matches corosync.conf",
 				config->nodes.version);
 	return false;
 }
@@ -197,13 +198,15 @@ static void try_change(struct node *node)
 	const struct cman_sm *sm = &node->sm;
 
 	if (!sm->quorate.is_quorate)
-		node_log_status(node, "the table of nodes waits for quorum");
+		node_log_status(node, "nodelist change is waiting for quorum");
 	else if (cman_is_joint(&sm->config.nodes))
-		log_wait_for(node, members_not_stored(sm, sm->config.nodes.version), "to store it");
+		log_wait_for(node, members_not_stored(sm, sm->config.nodes.version),
+			     "to store the nodelist");
 	else if (!node->save.done)
-		log_wait_for(node, cman_self(sm), "to store it");
-	else if (!log_wait_for(node, members_with_other_target(node),
-			       "to load this node's nodelist, or to leave; is its disk full?"))
+		log_wait_for(node, cman_self(sm), "to store the nodelist");
+	else if (
+		!log_wait_for(node, members_with_other_target(node),
+			      "to load the same corosync.conf or to leave; check its disk space"))
 		start_change(node);
 }
 

@@ -7,7 +7,7 @@
 void node_evict(struct node *node, enum vcs_leave_reason reason,
 		const char *why)
 {
-	node_log(node, "this node is put out: %s", why);
+	node_log(node, "this node has been evicted: %s", why);
 	node->phase = NODE_ENDED;
 	node_check_result(node, vcs_bridge_evicted(node->bridge, reason, why), "EVICTED");
 }
@@ -120,7 +120,7 @@ void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
 		return;
 	}
 	if (from == node->sm.config.nodeid && !node->nr_submits) {
-		node_abort(node, "a record that the kernel did not submit");
+		node_abort(node, "decided message was not submitted by the kernel");
 		return;
 	}
 	if (node->nr_msgs == ARRAY_SIZE(node->msgs))
@@ -159,7 +159,7 @@ void node_report_quorate(struct node *node)
 	if (!node->generation || node->closing)
 		return;
 	if (node->quorate && !quorate)
-		reason = "corosync says that it is not quorate";
+		reason = "corosync is not quorate";
 	if (node->reported_generation == node->generation &&
 	    node->reported_quorate == quorate &&
 	    (quorate || !strcmp(node->reported_reason, reason)))
@@ -235,7 +235,7 @@ static void join_refused(struct node *node, const struct cman_action *action)
 
 static void leave_complete(struct node *node)
 {
-	node_log(node, "has left");
+	node_log(node, "left the cluster");
 	node->phase = NODE_ENDED;
 	if (node->leave_seq)
 		node_check_result(node, vcs_bridge_result(node->bridge,
@@ -268,7 +268,7 @@ static void write_log(struct node *node, const struct cman_action *action)
 	if (action->log.code == CMAN_LOG_REFUSED &&
 	    action->log.a == CMAN_OPT_NODELIST)
 		scnprintf(text, sizeof(text),
-			  "node %u has another table of nodes, or another grace=",
+			  "node %u has a different nodelist or grace=",
 			  action->log.nodeid);
 	else
 		cman_log_text(&node->sm.config, action, text, sizeof(text));

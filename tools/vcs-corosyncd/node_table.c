@@ -45,13 +45,13 @@ bool node_load_nodelist(struct node *node, struct cman_config *config)
 	if (len < 0)
 		return fail_join_bad_file(node, -EIO, strerror(-len));
 	if (!nodelist_decode(config, file, len, node->grace_ms))
-		return fail_join_bad_file(node, -EINVAL, "it is damaged");
+		return fail_join_bad_file(node, -EINVAL, "file is corrupt");
 	if (cman_index(&config->nodes, config->nodeid) == CMAN_NO_INDEX)
-		return fail_join_bad_file(node, -EINVAL, "this nodeid is not in it");
+		return fail_join_bad_file(node, -EINVAL, "the local node ID is not listed");
 	node_init_sm(node, config);
 	/* The last write may be incomplete, so a member writes the file again. */
 	node->sm.reconfig.stored = 1;
-	node_log(node, "begins with table %llu of nodes, from %s", config->nodes.version,
+	node_log(node, "starting with nodelist version %llu from %s", config->nodes.version,
 		 node->env.file);
 	return true;
 }
@@ -61,7 +61,7 @@ static void save_complete(struct node *node, int err)
 	struct nodelist_save *save = &node->save;
 
 	if (err && err != save->err)
-		node_log(node, "cannot store the table of nodes, and tries on: %s: %s",
+		node_log(node, "cannot store the nodelist, retrying: %s: %s",
 			 node->env.file, strerror(-err));
 	save->in_progress = false;
 	save->err = err;
@@ -69,7 +69,7 @@ static void save_complete(struct node *node, int err)
 	save->done = !err && save->digest == node->sm.config.nodelist_digest;
 	if (!save->done)
 		return;
-	node_log(node, "has stored table %llu of nodes", node->sm.config.nodes.version);
+	node_log(node, "stored nodelist version %llu", node->sm.config.nodes.version);
 	report_stored(node, node->sm.config.nodes.version);
 }
 
@@ -123,8 +123,8 @@ static bool may_adopt(struct node *node, u32 nodeid, const struct cman_nodelist 
 	if ((node->sync.quorate & nodeid_bit(node, nodeid)) ||
 	    !nodelist_lacks_nodes(nodes, &node->sync.conf))
 		return true;
-	node_log_status(node, "node %u has a table that lacks nodes of corosync's nodelist: %s",
-			nodeid, "waits for a cluster to form without this node; leave meanwhile");
+	node_log_status(node, "the nodelist of node %u lacks nodes from corosync.conf: %s", nodeid,
+			"waiting for a cluster to form without this node; leave until then");
 	return false;
 }
 
@@ -141,7 +141,7 @@ static void adopt_nodelist(struct node *node, u32 nodeid, const struct cman_msg 
 		if (node->sm.join.nr_responses)
 			return;
 		node_init_sm(node, &config);
-		node_log(node, "takes table %llu of nodes from node %u", config.nodes.version,
+		node_log(node, "adopting nodelist version %llu from node %u", config.nodes.version,
 			 nodeid);
 	}
 	node->sync.refuse_ms = 0;
@@ -188,7 +188,7 @@ static void handle_quorate_cluster(struct node *node, u32 nodeid)
 		return;
 	if (node->sm.reconfig.stored)
 		scnprintf(reason, sizeof(reason), "grace= differs from node %u's, or %s is %s",
-			  nodeid, node->env.file, "of another cluster");
+			  nodeid, node->env.file, "from another cluster");
 	else
 		scnprintf(reason, sizeof(reason),
 			  "corosync's nodelist or grace= differs from node %u's: make them the same",
@@ -200,7 +200,8 @@ static void handle_quorate_cluster(struct node *node, u32 nodeid)
 static bool handle_grace_mismatch(struct node *node, u32 nodeid)
 {
 	if (!node->grace_mismatch_logged)
-		node_log_status(node, "node %u has another grace=: give every node the same",
+		node_log_status(node,
+				"node %u has a different grace=: use the same value on all nodes",
 				nodeid);
 	node->grace_mismatch_logged = true;
 	return false;
@@ -230,7 +231,7 @@ bool node_filter_packet(struct node *node, u32 nodeid, const struct frame *frame
 		return handle_grace_mismatch(node, nodeid);
 	else if (!member && is_new && msg.stored && !msg.version)
 		node_log_status(node,
-				"other nodes have stored another table than this nodelist: %s",
+				"other nodes have stored a nodelist that differs from corosync.conf: %s",
 				"leave until they have formed a cluster");
 	return true;
 }

@@ -42,14 +42,14 @@ bool conf_check(const struct corosync_conf *conf, char *error)
 
 	if (conf->reload_failed)
 		scnprintf(error, CONFIG_ERROR_MAX,
-			  "corosync's last reload failed: correct corosync.conf, and reload");
+			  "corosync's last reload failed: correct corosync.conf and reload");
 	else if (conf->unsupported_option)
 		scnprintf(error, CONFIG_ERROR_MAX,
-			  "corosync's %s lowers quorum by itself: take it out of corosync.conf",
+			  "corosync's %s can lower the quorum: remove it from corosync.conf",
 			  conf->unsupported_option);
 	else if (conf->nodeid_missing)
 		scnprintf(error, CONFIG_ERROR_MAX,
-			  "a node in corosync's nodelist has no nodeid: give it one");
+			  "a node in corosync's nodelist has no nodeid: assign one");
 	else if (conf->too_many_nodes)
 		scnprintf(error, CONFIG_ERROR_MAX,
 			  "corosync's nodelist has more than %u nodes",
@@ -59,7 +59,7 @@ bool conf_check(const struct corosync_conf *conf, char *error)
 			  "corosync has no nodelist: list all nodes in corosync.conf");
 	else if (conf->expected_votes && conf->expected_votes != votes)
 		scnprintf(error, CONFIG_ERROR_MAX,
-			  "corosync's quorum.expected_votes is %u, the nodelist has %u votes: take it out",
+			  "corosync's quorum.expected_votes is %u, but the nodelist has %u votes: remove the option",
 			  conf->expected_votes, votes);
 	else
 		return true;
@@ -97,7 +97,7 @@ static bool parse_option(struct cman_config *config, const char *opt, size_t len
 		if (value == config->nodeid)
 			return true;
 		scnprintf(error, CONFIG_ERROR_MAX,
-			  "nodeid=%u, but for corosync this is node %u: leave it out",
+			  "nodeid=%u differs from corosync's node ID %u: omit the option",
 			  value, config->nodeid);
 		return false;
 	}
@@ -116,7 +116,7 @@ static bool parse_option(struct cman_config *config, const char *opt, size_t len
 		return true;
 	}
 	scnprintf(error, CONFIG_ERROR_MAX,
-		  "\"%.*s\" is not known: nodeid=, fence_delay=MS, join_wait=SECONDS, reboot_fences=0|1; the rest is corosync's",
+		  "unknown option \"%.*s\"; valid: nodeid=, fence_delay=MS, join_wait=SECONDS, reboot_fences=0|1",
 		  (int)min_t(size_t, len, 24), opt);
 	return false;
 }

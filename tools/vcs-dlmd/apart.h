@@ -8,7 +8,7 @@
 #include <linux/vcs.h>
 
 #define GROUP_NODES_MAX	VCS_GROUP_MEMBERS_MAX
-_Static_assert(GROUP_NODES_MAX == 64, "a set of members is a uint64_t");
+_Static_assert(GROUP_NODES_MAX == 64, "a set of members must fit in a uint64_t");
 
 /*
  * Return the set of nodes to evict. A set has one bit for each node index. @broken holds, for each

@@ -94,7 +94,7 @@ void port_filter_attach(void)
 	attr.link_create.attach_type = BPF_SK_LOOKUP;
 	/* The filter stays attached for as long as the link's descriptor is open. */
 	if ((int)attr.link_create.prog_fd < 0 || sys_bpf(BPF_LINK_CREATE, &attr) < 0)
-		log_text(LOG_WARNING, "everybody can connect to the DLM at TCP port %d: bpf: %m",
+		log_text(LOG_WARNING, "cannot restrict DLM port %d to cluster nodes: bpf: %m",
 			 REACH_PORT);
 	if ((int)attr.link_create.prog_fd >= 0)
 		close(attr.link_create.prog_fd);
@@ -118,5 +118,5 @@ void port_filter_allow(const struct sockaddr_storage *addr)
 	else
 		address.v4 = v4->sin_addr.s_addr;
 	if (map_fd >= 0 && sys_bpf(BPF_MAP_UPDATE_ELEM, &attr))
-		log_text(LOG_ERR, "a node cannot connect to the DLM here: %m");
+		log_text(LOG_ERR, "cannot allow a node to connect to the DLM: %m");
 }

@@ -39,7 +39,7 @@ static void clear_members_cb(const char *ls_name, void *arg)
 bool dlm_init_cluster(const char *cluster)
 {
 	if (!sysfs_exists(CONFIG)) {
-		log_text(LOG_ERR, "%s is not there: load the module dlm, and mount configfs",
+		log_text(LOG_ERR, "%s not found: load the dlm module and mount configfs",
 			 CONFIG);
 		return false;
 	}
@@ -192,7 +192,8 @@ static bool remove_member(const char *ls_name, const struct dlm_members *new_mem
 	/* A withdrawn member's node stays up, so request the journal recovery explicitly. */
 	if (create_member(path, m->nodeid) && m->withdrawn &&
 	    !sysfs_write("1", 1, "%s/release_recover", path))
-		log_text(LOG_ERR, "%s: cannot replay for node %" PRIu32 ": unmount everywhere",
+		log_text(LOG_ERR,
+			 "%s: cannot recover the journal of node %" PRIu32 ": unmount on all nodes",
 			 ls_name, m->nodeid);
 	return sysfs_rmdir(path);
 }
@@ -314,7 +315,7 @@ static void gfs2_read_attr(char *text, size_t size, const char *cluster, const c
 	sysfs_read(text, size, path, file);
 	for (unsigned int reads = 1; !*text && sysfs_may_exist(path); reads++) {
 		if (reads == QUIET_READS)
-			log_text(LOG_ERR, "%s/%s: cannot be read; trying again", path, file);
+			log_text(LOG_ERR, "cannot read %s/%s; retrying", path, file);
 		poll(NULL, 0, RETRY_MS);
 		sysfs_read(text, size, path, file);
 	}

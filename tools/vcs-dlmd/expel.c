@@ -111,7 +111,7 @@ void evict_find_witnesses(const struct link *nodes, size_t nr, struct witnesses 
 
 static void request_fence(const struct link *node, const char *reason)
 {
-	log_text(LOG_ERR, "node %u (%s) has to go: %s", node->nodeid, node->host,
+	log_text(LOG_ERR, "evicting node %u (%s): %s", node->nodeid, node->host,
 		 reason);
 	vcs_client_begin(client, VCS_CMD_FENCE);
 	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);

@@ -7,6 +7,6 @@
 
 _Noreturn void fatal_error(const char *name, const char *reason)
 {
-	log_text(LOG_ERR, "%s: %s: this machine restarts soon", name, reason);
+	log_text(LOG_ERR, "%s: %s; this node will reboot", name, reason);
 	_exit(1);
 }

@@ -54,7 +54,7 @@ bool handover_open_save(struct handover *h)
 		h->file = fdopen(fd, "w+");
 	if (h->file)
 		return true;
-	log_text(LOG_ERR, "no memory to hand over: %m");
+	log_text(LOG_ERR, "cannot create the handover file: %m");
 	if (fd >= 0)
 		close(fd);
 	return false;
@@ -116,7 +116,8 @@ void handover_exec(struct handover *h, const char *cluster, const int *fds,
 		execv(exe_path, argv);
 		set_inheritable(fds, nr_fds, false);
 	}
-	log_text(LOG_ERR, "%s cannot take over, and this one goes on: %s", exe_path,
-		 h->failed ? "no memory" : "it fails, or is of a release that knows another state");
+	log_text(LOG_ERR, "cannot hand over to %s, continuing with the running daemon: %s",
+		 exe_path,
+		 h->failed ? "out of memory" : "the new binary fails or uses another state format");
 	fclose(h->file);
 }

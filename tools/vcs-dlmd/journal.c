@@ -50,7 +50,7 @@ static void journal_send_request(struct journal *journal)
 	journal->requested_ms = now_ms();
 	if (journal->requested && ++journal->nr_requests == REQUEST_LIMIT + 1)
 		log_text(LOG_WARNING,
-			 "%s: no other node has replayed its journal: if a mount hangs there, restart this one",
+			 "%s: no other node has replayed the local journal: if a mount hangs on another node, reboot this one",
 			 journal->ls_name);
 }
 

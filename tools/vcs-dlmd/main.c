@@ -54,11 +54,11 @@ static bool ready;	/* filesystems can be mounted */
 static const char usage_text[] =
 "usage: vcs-dlmd [-f] CLUSTER\n"
 "\n"
-"Lets the kernel's DLM, and with it GFS2, follow the cluster that this node has joined\n"
-"by \"vcsctl join CLUSTER\" or \"vcsctl up CLUSTER\".\n"
+"Control the kernel's DLM, and thereby GFS2, for a cluster that this node has joined\n"
+"with \"vcsctl join CLUSTER\" or \"vcsctl up CLUSTER\".\n"
 "\n"
-"  -f, --foreground      stay on this terminal, and log to it\n"
-"  -h, --help            print this\n";
+"  -f, --foreground      run in the foreground and log to the terminal\n"
+"  -h, --help            show this help\n";
 
 /* The systemd unit is ready as soon as filesystems can be mounted. */
 static void sync_with_view(void)
@@ -123,7 +123,7 @@ static void process_signals(int fd)
 		exit_requested = true;
 		notify_systemd("STOPPING=1");
 		if (dlm_has_lockspaces())
-			log_text(LOG_NOTICE, "ends when all filesystems are unmounted");
+			log_text(LOG_NOTICE, "will exit when all filesystems are unmounted");
 	}
 }
 
@@ -204,14 +204,14 @@ static pid_t lock_instance(bool handed_over)
 	if (!handed_over)
 		kernel.plocks = open("/dev/dlm_plock", O_RDWR | O_CLOEXEC);
 	if (kernel.plocks < 0) {
-		log_text(LOG_ERR, "/dev/dlm_plock: %m: load the module dlm");
+		log_text(LOG_ERR, "/dev/dlm_plock: %m: load the dlm module");
 		return -1;
 	}
 	if (!fcntl(kernel.plocks, F_SETLK, &fl) || handed_over)
 		return getpid();
 	if (!fcntl(kernel.plocks, F_GETLK, &fl) && fl.l_pid > 0)
 		return fl.l_pid;
-	log_text(LOG_ERR, "another vcs-dlmd runs on this machine");
+	log_text(LOG_ERR, "vcs-dlmd is already running");
 	return -1;
 }
 
@@ -224,7 +224,7 @@ static bool reattach_to_unit(pid_t pid)
 	char text[32];
 
 	if (!getenv("NOTIFY_SOCKET") || !dlm_cluster_name_is(cluster)) {
-		log_text(LOG_ERR, "another vcs-dlmd runs on this machine, as process %d", pid);
+		log_text(LOG_ERR, "vcs-dlmd is already running (pid %d)", pid);
 		return false;
 	}
 	snprintf(text, sizeof(text), "MAINPID=%d", pid);
@@ -285,7 +285,7 @@ static int run_daemon(bool foreground, int state)
 	signals = daemon_open_signalfd(true);
 	handover_init();
 	if (state >= 0 && !load_state(state))
-		fatal_error(cluster, "the state of the program before is broken");
+		fatal_error(cluster, "the state handed over by the previous daemon is incomplete");
 	pid = lock_instance(state >= 0);
 	if (pid != getpid())
 		return pid < 0 || !reattach_to_unit(pid);
@@ -339,7 +339,7 @@ int main(int argc, char **argv)
 	}
 	if (optind != argc - 1 || !*argv[optind] ||
 	    strlen(argv[optind]) > VCS_NAME_MAX) {
-		fprintf(stderr, "vcs-dlmd: say which cluster\n%s", usage_text);
+		fprintf(stderr, "vcs-dlmd: expected one cluster name\n%s", usage_text);
 		return EXIT_USAGE;
 	}
 	cluster = argv[optind];

@@ -158,7 +158,7 @@ static bool add_comm_locked(const struct member *member, bool local)
 		return true;
 	if (!member->addr.ss_family) {
 		if (last_logged != member->incarnation)
-			log_text(LOG_ERR, "%s: node %u has no known address: name it in peers=",
+			log_text(LOG_ERR, "%s: no address known for node %u: add it to peers=",
 				 cluster, member->nodeid);
 		last_logged = member->incarnation;
 		return false;

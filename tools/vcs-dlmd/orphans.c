@@ -13,7 +13,7 @@
 #define MSG_EXCESS_MEMBERS	33
 
 static const char concurrent_replay_text[] =
-	"a node has died while GFS2 replays the journal of another";
+	"a node failed while GFS2 was replaying another node's journal";
 
 struct orphans_msg {
 	uint64_t type;
@@ -38,7 +38,7 @@ bool orphans_count_journals(struct orphans *orphans)
 		orphans->journals = layout.nr_journals;
 	else if (!layout.unreadable)
 		log_text(LOG_WARNING,
-			 "%s: only GFS2 can replay its journals: %s; after gfs2_jadd, mount it anew on this node",
+			 "%s: only GFS2 can replay the journals: %s; after gfs2_jadd, unmount and mount again on this node",
 			 orphans->ls_name, error);
 	return !layout.unreadable;
 }
@@ -54,7 +54,7 @@ void orphans_start_recovery(struct orphans *orphans, const struct vcs_group_chan
 	if (!orphans->seen_excess && orphans->journals && change->nr_members > orphans->journals) {
 		orphans->seen_excess = true;
 		log_text(LOG_WARNING,
-			 "%s: %zu nodes, and GFS2 here knows of %u journals: after gfs2_jadd, mount it anew on this node",
+			 "%s: %zu nodes, but the local mount knows only %u journals: after gfs2_jadd, unmount and mount again on this node",
 			 orphans->ls_name, change->nr_members, orphans->journals);
 	}
 	orphans->unsent_excess = orphans->seen_excess;
@@ -74,14 +74,14 @@ static const char *orphans_replay_on_disk(const struct orphans *orphans)
 	struct disk disk;
 
 	if (!disk_open(&disk, gfs2_get_device(orphans->cluster, orphans->ls_name), true))
-		return "its disk cannot be opened for writing";
+		return "cannot open the disk for writing";
 	disk.progress = report_replay_progress;
 	disk.arg = orphans->group;
 	error = gfs2_replay_unused(&disk, orphans->used, &stats);
 	disk_close(&disk);
 	vcs_group_set_waiting_for(orphans->group, "");
 	if (!error)
-		log_text(LOG_NOTICE, "%s: %u journals of dead nodes are replayed, %u blocks",
+		log_text(LOG_NOTICE, "%s: replayed %u journals of failed nodes (%u blocks)",
 			 orphans->ls_name, stats.journals, stats.blocks);
 	return error;
 }
@@ -99,7 +99,7 @@ void orphans_replay(struct orphans *orphans)
 
 	if (error) {
 		snprintf(text, sizeof(text),
-			 "a node has died, and its journal cannot be replayed here: %s", error);
+			 "cannot replay the journal of a failed node: %s", error);
 		fatal_error(orphans->ls_name, text);
 	}
 }
@@ -149,7 +149,7 @@ bool orphans_send(struct orphans *orphans)
 		return true;
 	msg.jid = gfs2_get_jid(orphans->cluster, orphans->ls_name);
 	if (msg.jid == JID_UNKNOWN)
-		fatal_error(orphans->ls_name, "it cannot be known which journal this node uses");
+		fatal_error(orphans->ls_name, "cannot determine the local journal ID");
 	/* That replay would not finish before other nodes are granted the locks. */
 	if (gfs2_in_remote_withdraw(orphans->cluster, orphans->ls_name))
 		fatal_error(orphans->ls_name, concurrent_replay_text);

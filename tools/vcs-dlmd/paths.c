@@ -193,7 +193,7 @@ static void log_admission_failure(void)
 				       REACH_PORT, links[i].nodeid, links[i].host,
 				       link_probe_error(&links[i]));
 		else if (reports[i].broken & BIT(local))
-			log_kmsg_error("cannot mount: node %u gets no answer from TCP port %d of %s",
+			log_kmsg_error("cannot mount: node %u cannot connect to TCP port %d of %s",
 				       links[i].nodeid, REACH_PORT, links[local].host);
 		else
 			continue;
@@ -640,7 +640,7 @@ static void check_dlm_shutdown(void)
 
 	nr_checks = dlm_is_shutting_down() ? nr_checks + 1 : 0;
 	if (nr_checks == SHUTDOWN_WARN_CHECKS)
-		log_kmsg_error("an unmount waits for TCP port %d of another node: three minutes",
+		log_kmsg_error("unmount is waiting for TCP port %d of a peer, up to three minutes",
 			       REACH_PORT);
 }
 
@@ -760,7 +760,7 @@ static void enable_mtu_probing(void)
 
 	sysfs_read(text, sizeof(text), dir, file);
 	if (*text == '0' && sysfs_write_int(1, dir, file))
-		log_text(LOG_NOTICE, "net.ipv4.%s was 0, and is 1 now", file);
+		log_text(LOG_NOTICE, "changed net.ipv4.%s from 0 to 1", file);
 }
 
 bool health_group_init(const char *name, bool (*listed)(uint64_t incarnation),
@@ -783,6 +783,6 @@ bool health_group_init(const char *name, bool (*listed)(uint64_t incarnation),
 	err = pthread_create(&thread, &attr, health_thread, NULL);
 	pthread_attr_destroy(&attr);
 	if (err)
-		log_text(LOG_ERR, "no thread: %s", strerror(err));
+		log_text(LOG_ERR, "cannot create a thread: %s", strerror(err));
 	return !err;
 }

@@ -55,7 +55,7 @@ static int device = -1;
 static void check_alloc(bool ok)
 {
 	if (!ok)
-		fatal_error("POSIX locks", "no memory");
+		fatal_error("POSIX locks", "out of memory");
 }
 
 /* Locks held by the local kernel */
@@ -167,7 +167,7 @@ static void limit_splits_locked(const struct plock_sync *ps, const struct dlm_pl
 
 	if (user->nr <= (node_is_full ? FEW_LOCKS : 2 * USER_LOCKS_MAX))
 		return;
-	log_text(LOG_ERR, "%s: process %u is killed: user %llu has cut POSIX locks into %zd pieces",
+	log_text(LOG_ERR, "%s: killing process %u: user %llu has split POSIX locks into %zd ranges",
 		 ps->ls_name, info->pid, user->id, user->nr);
 	kill(info->pid, SIGKILL);
 }
@@ -193,7 +193,7 @@ static void check_limits_locked(struct plock_sync *ps, struct plock_op *request)
 	request->refused = true;
 	if (!ps->limit_logged)
 		log_text(LOG_WARNING,
-			 "%s: user %llu gets no more POSIX locks (ENOLCK): it has %zd, this node %zu",
+			 "%s: POSIX lock limit reached for user %llu (ENOLCK): the user has %zd locks, this node %zu",
 			 ps->ls_name, user->id, user->nr - 1, ps->own.nr_held);
 	ps->limit_logged = true;
 }
@@ -277,7 +277,8 @@ static bool still_holds_locked(const struct plock_sync *ps, const struct dlm_plo
 		return yes >= no;
 	log_text(LOG_WARNING, "%s: process %u may keep POSIX locks on inode %llu: /proc/locks %s",
 		 ps->ls_name, close->pid, close->number,
-		 yes + no >= 2 ? "does not tell readers apart" : "cannot be read in time");
+		 yes + no >= 2 ? "does not distinguish the holders of shared locks" :
+				 "cannot be read in time");
 	return true;
 }
 

@@ -178,13 +178,13 @@ static const char *find_head(struct replay_ctx *ctx)
 
 	ctx->nr = 0;
 	if (!find_header(ctx, 0, high, &ctx->head, &found))
-		return "it cannot be read";
+		return "cannot read the journal";
 	if (!found)
-		return "it has no log header";
+		return "no log header found";
 	for (low = ctx->head.at + 1; low < high;) {
 		middle = low + (high - low) / 2;
 		if (!find_header(ctx, middle, high, &head, &found))
-			return "it cannot be read";
+			return "cannot read the journal";
 		if (found && head.sequence > ctx->head.sequence) {
 			ctx->head = head;
 			low = head.at + 1;
@@ -243,7 +243,7 @@ static const char *scan_blocks(struct replay_ctx *ctx, const struct scan_ops *op
 	if (left > (ctx->layout.block_size - sizeof(*descriptor)) /
 		   (is_meta ? 8 : 16) ||
 	    be32toh(descriptor->ld_length) != left + 1)
-		return "a descriptor of blocks is damaged";
+		return "corrupt block descriptor";
 	for (; left && !error; left--) {
 		uint64_t block = be64toh(*number++);
 
@@ -251,7 +251,7 @@ static const char *scan_blocks(struct replay_ctx *ctx, const struct scan_ops *op
 		blk = next_block(ctx, blk);
 		data = get_block(ctx, blk, WINDOW_SIZE);
 		if (!data)
-			return "it cannot be read";
+			return "cannot read the journal";
 		error = ops->block(ctx, block, blk, data, is_meta, escaped);
 	}
 	return error;
@@ -274,16 +274,16 @@ static const char *scan_revokes(struct replay_ctx *ctx, const struct scan_ops *o
 			continue;
 		}
 		if (!--length)
-			return "a descriptor of revokes is damaged";
+			return "corrupt revoke descriptor";
 		blk = next_block(ctx, blk);
 		data = get_block(ctx, blk, WINDOW_SIZE);
 		if (!data)
-			return "it cannot be read";
+			return "cannot read the journal";
 		if (!layout_block_has_type(data, GFS2_METATYPE_LB))
 			break;
 		pos = sizeof(struct gfs2_meta_header);
 	}
-	return !left && length == 1 ? NULL : "a descriptor of revokes is damaged";
+	return !left && length == 1 ? NULL : "corrupt revoke descriptor";
 }
 
 static const char *scan_descriptor(struct replay_ctx *ctx, const struct scan_ops *ops,
@@ -299,7 +299,7 @@ static const char *scan_descriptor(struct replay_ctx *ctx, const struct scan_ops
 	case GFS2_LOG_DESC_REVOKE:
 		return scan_revokes(ctx, ops, blk);
 	default:
-		return "a descriptor is of an unknown kind";
+		return "unknown log descriptor type";
 	}
 }
 
@@ -318,7 +318,7 @@ static const char *scan_log(struct replay_ctx *ctx, const struct scan_ops *ops)
 	while (blk != ctx->head.at) {
 		data = get_block(ctx, blk, WINDOW_SIZE);
 		if (!data)
-			return "it cannot be read";
+			return "cannot read the journal";
 		if (is_header(ctx, blk, data)) {
 			blk = next_block(ctx, blk);
 			continue;
@@ -327,7 +327,7 @@ static const char *scan_log(struct replay_ctx *ctx, const struct scan_ops *ops)
 		length = be32toh(descriptor->ld_length);
 		if (!layout_block_has_type(descriptor, GFS2_METATYPE_LD) || !length ||
 		    length > log_distance(ctx, blk, ctx->head.at))
-			return "a descriptor is damaged";
+			return "corrupt log descriptor";
 		error = scan_descriptor(ctx, ops, blk);
 		if (error)
 			return error;
@@ -347,9 +347,9 @@ static const char *note_block(struct replay_ctx *ctx, uint64_t block, uint32_t b
 	(void)escaped;
 	if (block * ctx->layout.block_size <= GFS2_SB_ADDR * GFS2_BASIC_BLOCK ||
 	    block >= ctx->layout.blocks)
-		return "a block belongs outside the filesystem";
+		return "logged block is outside the filesystem";
 	if (is_meta && be32toh(header->mh_magic) != GFS2_MAGIC)
-		return "a block is damaged";
+		return "corrupt metadata block";
 	copy = find_copy(ctx, block);
 	copy->block = block;
 	copy->at = blk;
@@ -379,7 +379,7 @@ static const char *write_block(struct replay_ctx *ctx, uint64_t block, uint32_t 
 	ctx->writes[ctx->nr_writes++] = (struct disk_write){
 		.at = block * ctx->layout.block_size, .data = data };
 	return ctx->nr_writes < DISK_WRITES || flush_writes(ctx) ? NULL :
-	       "the disk has failed";
+	       "disk write failed";
 }
 
 static void skip_revoke(struct replay_ctx *ctx, uint64_t block)
@@ -418,7 +418,7 @@ static const char *write_head(struct replay_ctx *ctx, unsigned int jid)
 	header->lh_crc = htobe32(header_crc(header, ctx->layout.block_size));
 	return block && disk->sync(disk) &&
 	       disk->write(disk, &write, 1, ctx->layout.block_size) &&
-	       disk->sync(disk) ? NULL : "the disk has failed";
+	       disk->sync(disk) ? NULL : "disk write failed";
 }
 
 static const char *replay_journal(struct replay_ctx *ctx, unsigned int jid)
@@ -432,14 +432,14 @@ static const char *replay_journal(struct replay_ctx *ctx, unsigned int jid)
 		return error;
 	if (head->tail >= ctx->journal.blocks ||
 	    head->tail == next_block(ctx, head->at))
-		return "its last log header is damaged";
+		return "corrupt log head";
 	if (!alloc_copies(ctx, log_distance(ctx, head->tail, head->at) + 1))
-		return "there is no memory";
+		return "out of memory";
 	error = scan_log(ctx, &validate_pass);
 	if (!error)
 		error = scan_log(ctx, &write_pass);
 	if (!error && !flush_writes(ctx))
-		error = "the disk has failed";
+		error = "disk write failed";
 	free_copies(ctx);
 	ctx->stats.journals++;
 	return error ? error : write_head(ctx, jid);
@@ -452,7 +452,7 @@ const char *gfs2_replay_unused(struct disk *disk, uint64_t used, struct replay_s
 	unsigned int i;
 
 	if (!ctx)
-		return "there is no memory";
+		return "out of memory";
 	error = layout_read(&ctx->layout, disk);
 	for (i = 0; i < ctx->layout.nr_journals && !error; i++)
 		if (!(used >> i & 1))

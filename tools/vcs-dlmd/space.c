@@ -125,7 +125,7 @@ static bool ls_is_unblocked(const struct lockspace *ls)
 static void ls_stop(struct lockspace *ls)
 {
 	if (ls->member_list.started && !dlm_ls_stop(ls->name))
-		fatal_error(ls->name, "the DLM cannot be stopped");
+		fatal_error(ls->name, "cannot stop the DLM");
 	pthread_mutex_lock(&lockspaces_lock);
 	ls->member_list.started = false;
 	ls->state = LS_WAIT_START;
@@ -176,7 +176,7 @@ static int on_stop(struct vcs_group *group, void *arg)
 	ls->queried_until_ms = UINT64_MAX;
 	ls->excess_members = false;
 	if (ls->unblocked_by_daemon && !gfs2_block(cluster, ls->name))
-		fatal_error(ls->name, "GFS2 cannot be made to hold back its locks");
+		fatal_error(ls->name, "cannot block GFS2's locks");
 	ls->unblocked_by_daemon = false;
 	return 0;
 }
@@ -215,7 +215,7 @@ static void ls_start_dlm(struct lockspace *ls)
 	ls->state = LS_RECOVERING;
 	pthread_mutex_unlock(&lockspaces_lock);
 	if (!fits || !dlm_ls_start(ls->name, &before, change))
-		fatal_error(ls->name, "the DLM cannot be started");
+		fatal_error(ls->name, "cannot start the DLM");
 	/* Reply only after the start: a new daemon would reply again to an unstarted lockspace. */
 	if (!before.nr)
 		dlm_ls_event_done(ls->name, 0);
@@ -352,7 +352,7 @@ static void on_evicted(struct vcs_group *group, void *arg)
 	struct lockspace *ls = arg;
 
 	(void)group;
-	log_text(LOG_ERR, "%s: the others go on without this node",
+	log_text(LOG_ERR, "%s: this node has been evicted",
 		 ls->name);
 }
 
@@ -440,7 +440,7 @@ static int ls_join_group(struct lockspace *ls)
 			return -EPERM;
 		}
 		if (!orphans_count_journals(&ls->orphans)) {
-			log_kmsg_error("%s: cannot mount: its disk cannot be read", ls->name);
+			log_kmsg_error("%s: cannot mount: cannot read the disk", ls->name);
 			return -EIO;
 		}
 	}
@@ -593,7 +593,8 @@ static void ls_check_gfs2(struct lockspace *ls)
 		gfs2_thaw_glocks(cluster, ls->name);
 	} else if (ls->member_list.nr_members > 1 && gfs2_is_withdrawn(cluster, ls->name)) {
 		if (ls->withdrawn_ms >= WITHDRAW_MS)
-			fatal_error(ls->name, "GFS2 hangs in its withdrawal, and keeps its locks");
+			fatal_error(ls->name,
+				    "GFS2 is hung in a withdrawal and still holds its locks");
 		ls->withdrawn_ms += CHECK_MS;
 	}
 }
@@ -736,7 +737,7 @@ static bool ls_start_thread(struct lockspace *ls)
 	err = pthread_create(&thread, &attr, ls_thread, ls);
 	pthread_attr_destroy(&attr);
 	if (err)
-		log_text(LOG_ERR, "%s: no thread: %s", ls->name,
+		log_text(LOG_ERR, "%s: cannot create a thread: %s", ls->name,
 			 strerror(err));
 	return !err;
 }
@@ -813,7 +814,7 @@ void lockspace_withdraw(const char *name)
 	if (ls)
 		ls->withdrawing = true;
 	pthread_mutex_unlock(&lockspaces_lock);
-	log_text(LOG_WARNING, "%s: its filesystem withdraws after an error", name);
+	log_text(LOG_WARNING, "%s: the filesystem is withdrawing after an error", name);
 	gfs2_ack_withdraw(cluster, name);
 }
 
@@ -992,7 +993,7 @@ static void fail_if_in_use(const char *name, void *arg)
 {
 	(void)arg;
 	if (!dlm_ls_is_new(name) && dlm_ls_has_members(name) && dlm_ls_exists(name))
-		fatal_error(name, "the vcs-dlmd that knew its locks has ended");
+		fatal_error(name, "the previous vcs-dlmd exited with this lockspace in use");
 }
 
 /* The previous daemon was killed late in an unmount. The DLM needs its comms until that ends. */
@@ -1001,7 +1002,7 @@ static void finish_unmount(const char *name, void *arg)
 	(void)arg;
 	if (dlm_ls_is_new(name))
 		return;
-	log_text(LOG_NOTICE, "%s: waits for the end of its unmount", name);
+	log_text(LOG_NOTICE, "%s: waiting for the unmount to finish", name);
 	dlm_ls_event_done(name, 0);
 	while (dlm_ls_exists(name) && !dlm_ls_is_new(name))
 		poll(NULL, 0, RETRY_MS);
@@ -1020,6 +1021,6 @@ void lockspaces_start_threads(void)
 	pthread_mutex_lock(&lockspaces_lock);
 	for (ls = lockspaces; ls; ls = ls->next)
 		if (!ls_start_thread(ls))
-			fatal_error(ls->name, "no thread");
+			fatal_error(ls->name, "cannot create a thread");
 	pthread_mutex_unlock(&lockspaces_lock);
 }

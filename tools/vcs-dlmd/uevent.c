@@ -22,7 +22,7 @@ int uevent_open(void)
 		setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof(size));
 	if (fd >= 0 && !bind(fd, (struct sockaddr *)&kernel, sizeof(kernel)))
 		return fd;
-	log_text(LOG_ERR, "uevents: %m");
+	log_text(LOG_ERR, "cannot open the uevent socket: %m");
 	return -1;
 }
 

@@ -95,10 +95,10 @@ const char *link_probe_error(const struct link *link)
 	if (link_has_severe_loss(link))
 		return "heavy packet loss: check the cables, switch ports and network cards";
 	if (!has_address)
-		return "this machine no longer has the address that its DLM uses";
+		return "this node no longer has the address that its DLM uses";
 	return link->reach == REACH_NONE ?
-	       "no answer: is there a firewall, here, there, or on the way?" :
-	       "packets of full size get lost: is the MTU the same everywhere?";
+	       "no response: check the firewalls on and between both nodes" :
+	       "full-size packets are lost: check that the MTU is the same everywhere";
 }
 
 static int dump_conns(sa_family_t family)
@@ -108,7 +108,7 @@ static int dump_conns(sa_family_t family)
 
 	if (nr < 0 && !failed)
 		log_text(LOG_WARNING,
-			 "the DLM's connections cannot be watched: load the module tcp_diag");
+			 "cannot monitor the DLM's connections: load the tcp_diag module");
 	failed = nr < 0;
 	return nr;
 }
@@ -168,10 +168,10 @@ static const char *link_check_conns(struct link *link, int nr_conns)
 			return link_probe_error(link);
 		link->zero_window = conns[j].zero_window;
 		if (link->zero_window)
-			return "the DLM of that node does not read its messages";
+			return "the DLM on that node is not reading its messages";
 		if (!conns[j].sndbuf_full)
 			token_request(&link->token);
-		reason = "the connection stood still, and is made anew";
+		reason = "the connection has stalled; reconnecting";
 	}
 	return reason;
 }
@@ -198,10 +198,10 @@ static void link_update_state(struct link *link, const char *reason)
 	if (reason == link->fault || (!reason && now - link->last_ms < RECOVERED_MS))
 		return;
 	if (reason)
-		log_kmsg_error("filesystems wait for TCP port %d of node %u (%s): %s",
+		log_kmsg_error("filesystems are waiting for TCP port %d of node %u (%s): %s",
 			       REACH_PORT, link->nodeid, link->host, reason);
 	else
-		log_text(LOG_NOTICE, "TCP port %d of node %u (%s) answers again",
+		log_text(LOG_NOTICE, "TCP port %d of node %u (%s) is reachable again",
 			 REACH_PORT, link->nodeid, link->host);
 	/* The symptoms of a bad link vary. Only a repair restarts the timeout. */
 	if (!link->fault || network_ok) {
@@ -222,7 +222,7 @@ static bool link_note_missing_conn(struct link *link)
 {
 	if (++link->missed == 2)
 		log_text(LOG_NOTICE,
-			 "the DLM has no connection to node %u (%s), and is to make one",
+			 "the DLM has no connection to node %u (%s); triggering a reconnect",
 			 link->nodeid, link->host);
 	return link_lacks_conn(link) && !(link->missed & (link->missed - 1));
 }

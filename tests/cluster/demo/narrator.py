@@ -33,8 +33,8 @@ MESSAGES = {
         (NEW_RING, 'corosync: the members are {1}'),
     ),
     'corosyncd': (
-        (r'serves the cluster (\S+)', 'starts vcs-corosyncd'),
-        (r'joins as node (\d+) of (\d+)', 'joins as node {1} of {2}'),
+        (r'serving cluster (\S+)', 'starts vcs-corosyncd'),
+        (r'joining as node (\d+) \((\d+) nodes\)', 'joins as node {1} of {2}'),
     ),
 }
 

@@ -260,7 +260,7 @@ class Gfs2:
         find = self.lab.events.find
         status, output = self.cluster.select()[0].host.try_run(f'fsck.gfs2 -nq {self.device}', 200)
         replayed = (find('Updated master statfs', source='kernel') or
-                    find('journals of dead nodes are replayed', source='dlmd'))
+                    find('journals of failed nodes', source='dlmd'))
         unexplained = WRONG_STATFS.sub('', output)
         if 'Found invalid inode' in unexplained and find(r'^off \d', source='power'):
             unexplained = UNWRITTEN_INODE.sub('', unexplained)

@@ -135,7 +135,7 @@ class UserbridgeNode(Node):
     def start_daemon(self):
         since = self.lab.cursor()
         self.daemon = self.host.spawn('exec vcs-corosyncd -f', 'corosyncd')
-        self.lab.wait_for('serves the cluster', self.nodeid, 'corosyncd', since, timeout=60)
+        self.lab.wait_for('serving cluster', self.nodeid, 'corosyncd', since, timeout=60)
 
     def kill_daemon(self):
         since = self.lab.cursor()

@@ -35,12 +35,12 @@ static void daemon_exited(struct process *process)
 	struct node *node = &nodes[process->node->nodeid - 1];
 
 	if (process->status == 1 && !process->may_fail && !node->machine->isolated &&
-	    !strstr(process->last_log, "while GFS2 replays the journal"))
+	    !strstr(process->last_log, "while GFS2 was replaying"))
 		model_fail("node %u: vcs-dlmd gave up: %s", node->nodeid, process->last_log);
 	node_log(node, "vcs-dlmd exited with status %d", process->status);
 	node->daemon = NULL;
 	/* Otherwise the core restarts the machine soon. */
-	if (!strstr(process->last_log, "that knew its locks has ended"))
+	if (!strstr(process->last_log, "exited with this lockspace in use"))
 		task_spawn(&node->machine->tasks, restart_daemon, node);
 }
 

@@ -101,7 +101,7 @@ static void add_and_remove_test(void **state)
 {
 	grow_to_four();
 	assert_int_equal(number_on_disk(3), 2);
-	has_said(0, "table 2 of nodes is corosync's nodelist");
+	has_said(0, "nodelist version 2 matches corosync.conf");
 	leave(3);
 	reload(0x7, 0x7);
 	world_beats(ENOUGH);
@@ -126,12 +126,12 @@ static void different_lists_test(void **state)
 	world_form(3, false);
 	reload(0xb, 0xf);
 	world_beats(ENOUGH);
-	has_said(0, "waits for node 3 to load this node's nodelist");
+	has_said(0, "waiting for node 3 to load the same corosync.conf");
 	reload(0x4, 0x17);
 	switch_on(3);
 	world_beats(5 * ENOUGH);
 	assert_int_equal(kernel(0)->nr_views, 0);
-	has_said(3, "waits to be added");
+	has_said(3, "waiting to be added");
 	reload(0x4, 0xf);
 	world_beats(ENOUGH);
 	runs(0xf, 4);
@@ -171,13 +171,13 @@ static void gone_after_fence_test(void **state)
 	reload(0xf, 0x7);
 	world_beats(ENOUGH);
 	runs(0xf, 3);
-	has_said(0, "waits for node 4 to leave");
+	has_said(0, "waiting for node 4 to leave");
 	for (n = 0; n < 3; n++)
 		kernel(n)->hold_join = true;
 	switch_off(3);
 	world_lose(3);
 	world_beats(ENOUGH);
-	has_said(0, "waits for node 4 to be fenced");
+	has_said(0, "waiting for node 4 to be fenced");
 	assert_false(kernel(0)->join_settled);
 	assert_int_equal(world.nodes[0]->sm.all, 0xf);
 	kernel(1)->hold_join = false;
@@ -232,7 +232,7 @@ static void two_node_differs_test(void **state)
 	reload(0x3, 0x3);
 	world_beats(ENOUGH);
 	assert_int_equal(number(0), 0);
-	has_said(0, "waits for node 2 to load this node's nodelist");
+	has_said(0, "waiting for node 2 to load the same corosync.conf");
 }
 
 /* The vote of the new node is needed for the change. */
@@ -244,7 +244,7 @@ static void one_to_two_test(void **state)
 	reload(0x3, 0x3);
 	world_beats(ENOUGH);
 	runs(0x1, 1);
-	has_said(0, "waits for more nodes to join");
+	has_said(0, "waiting for more nodes to join");
 	switch_on(1);
 	world_beats(ENOUGH);
 	runs(0x3, 2);
@@ -261,7 +261,7 @@ static void bad_disks_test(void **state)
 	host(2)->disk_err = -EINPROGRESS;
 	world_beats(ENOUGH);
 	assert_int_equal(number(0), 1);
-	has_said(0, "waits for node 2,3 to store it");
+	has_said(0, "waiting for node 2,3 to store the nodelist");
 	has_said(1, "the file: No space left");
 	world_submit(0, 'a');
 	world_settle();
@@ -342,7 +342,7 @@ static void blank_and_old_test(void **state)
 		switch_on(n);
 	world_beats(700);
 	assert_int_equal(kernel(0)->view.generation, 0);
-	has_said(2, "has a table that lacks nodes");
+	has_said(2, "lacks nodes from corosync.conf");
 }
 
 /* P5: a cluster may rely on the answer, which a new state machine would forget. */
@@ -421,7 +421,7 @@ static void survivor_says_why_test(void **state)
 	host(0)->two_node = true;
 	reload(0x1, 0x5);
 	world_beats(ENOUGH);
-	has_said(0, "waits for the other of the two");
+	has_said(0, "waiting for the second node");
 }
 
 static void blank_says_why_test(void **state)
@@ -447,7 +447,7 @@ static void cold_with_other_grace_test(void **state)
 		switch_on(n);
 	kernel(3)->grace_ms = 20000;
 	world_beats(20 * ENOUGH);
-	has_said(0, "node 4 has another grace=");
+	has_said(0, "node 4 has a different grace=");
 	assert_int_equal(kernel(0)->view.nr_members, 3);
 }
 
@@ -494,7 +494,7 @@ static void damaged_file_test(void **state)
 	host(3)->len--;
 	switch_on(3);
 	world_beats(2);
-	assert_non_null(strstr(kernel(3)->join_text, "the file: it is damaged"));
+	assert_non_null(strstr(kernel(3)->join_text, "the file: file is corrupt"));
 
 	/* A file that cannot be read is not a missing file. */
 	host(3)->len = 0;

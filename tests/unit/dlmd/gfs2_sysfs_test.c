@@ -123,7 +123,7 @@ static void test_log_names_unreadable_file(void **state)
 	assert_string_equal(logged, "");
 	fs.unreadable = true;
 	assert_true(gfs2_is_withdrawn("alpha", "data"));
-	assert_non_null(strstr(logged, "/sys/fs/gfs2/alpha:data/withdraw: cannot be read"));
+	assert_non_null(strstr(logged, "cannot read /sys/fs/gfs2/alpha:data/withdraw"));
 }
 
 /* S8: the other members replay every journal that is not reported here. */
