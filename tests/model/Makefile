@@ -80,7 +80,8 @@ $(out)/listeners $(out)/dlmd $(out)/guestd: $(cluster)
 # A daemon is a shared object whose undefined symbols come from its model.
 wrapped := poll read write close clock_gettime time _exit
 
-$(out)/dlmd.so: $(filter-out $(patsubst %,\%/%.o,callers files health links proc replay), \
+dlmd_replaced := fs_health gfs2_replay port_filter procfs sysfs tcp_conn
+$(out)/dlmd.so: $(filter-out $(dlmd_replaced:%=\%/%.o), \
 	$(call objects,tools/vcs-dlmd/*.c tools/lib/file.c tools/lib/reserved_disks.c))
 $(out)/dlmd.so: wrapped += open fcntl eventfd socket setsockopt bind recvfrom pthread_create \
 	pthread_mutex_lock pthread_mutex_unlock handover_exec vcs_group_set_waiting_for

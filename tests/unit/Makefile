@@ -78,7 +78,7 @@ $(unit)/dlmd/lockspace_test: mocked += fatal_error dlm_ls_progress gfs2_get_devi
 $(unit)/dlmd/posix_lock_test: mocked += kill
 
 # Journal replay parses untrusted disk contents, so it runs with sanitizers.
-sanitized := $(addprefix $(unit)/sanitized/,lib/gfs2_layout.o vcs-dlmd/replay.o)
+sanitized := $(addprefix $(unit)/sanitized/,lib/gfs2_layout.o vcs-dlmd/gfs2_replay.o)
 $(unit)/dlmd/journal_replay_test: $(sanitized)
 $(unit)/dlmd/journal_replay_test $(unit)/dlmd/journal_replay_test.o $(sanitized): \
 	private extra := -fsanitize=address,undefined -fno-sanitize-recover=all

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Group messages that coordinate the replay of GFS2 journals among lockspace members. */
+#include <stdio.h>
 #include <syslog.h>
 #include "lib/clock.h"
+#include "lib/gfs2_layout.h"
 #include "lib/log.h"
-#include "dlm.h"
+#include "errors.h"
+#include "gfs2.h"
+#include "gfs2_replay.h"
 #include "journal.h"
 
 /* Message types. Those of plock_sync.c have lower numbers. */
@@ -13,6 +17,8 @@ enum {
 	MSG_WAITING_FOR_ALL,
 	MSG_ALL_REPLAYED,
 	MSG_REPLAY_ACCEPTED,
+	MSG_JID_IN_USE = 32,
+	MSG_EXCESS_MEMBERS,
 };
 
 #define REQUEST_RETRY_MS	1000
@@ -139,4 +145,152 @@ void journal_transfer(struct journal *journal, struct handover *h)
 	TRANSFER(h, journal->replayed);
 	TRANSFER(h, journal->replaying);
 	TRANSFER(h, journal->unsent_replayed);
+}
+
+/* Orphaned journals */
+
+static const char concurrent_replay_text[] =
+	"a node failed while GFS2 was replaying another node's journal";
+
+struct orphans_msg {
+	uint64_t type;
+	int64_t jid;		/* negative if none */
+	uint64_t ready;		/* the sender's GFS2 can replay journals */
+};
+
+bool orphans_count_journals(struct orphans *orphans)
+{
+	dev_t device = gfs2_get_device(orphans->cluster, orphans->ls_name);
+	struct layout layout;
+	const char *error;
+	struct disk disk;
+
+	if (!device)
+		return true;
+	if (!disk_open(&disk, device, false))
+		return false;
+	error = layout_read(&layout, &disk);
+	disk_close(&disk);
+	if (!error)
+		orphans->journals = layout.nr_journals;
+	else if (!layout.unreadable)
+		log_text(LOG_WARNING,
+			 "%s: only GFS2 can replay the journals: %s; after gfs2_jadd, unmount and mount again on this node",
+			 orphans->ls_name, error);
+	return !layout.unreadable;
+}
+
+void orphans_start_recovery(struct orphans *orphans, const struct vcs_group_change *change)
+{
+	orphans->recovery_seq = change->recovery_seq;
+	orphans->jids_requested = false;
+	orphans->jid_sent = false;
+	orphans->nr_unreported = change->nr_members;
+	orphans->used = 0;
+	orphans->ready = false;
+	if (!orphans->seen_excess && orphans->journals && change->nr_members > orphans->journals) {
+		orphans->seen_excess = true;
+		log_text(LOG_WARNING,
+			 "%s: %zu nodes, but the local mount knows only %u journals: after gfs2_jadd, unmount and mount again on this node",
+			 orphans->ls_name, change->nr_members, orphans->journals);
+	}
+	orphans->unsent_excess = orphans->seen_excess;
+	orphans->excess_members = false;
+}
+
+/* Report progress, or a long replay would make the daemon look stalled. */
+static void report_replay_progress(void *group)
+{
+	vcs_group_set_waiting_for(group, "journals");
+}
+
+static const char *orphans_replay_on_disk(const struct orphans *orphans)
+{
+	struct replay_stats stats;
+	const char *error;
+	struct disk disk;
+
+	if (!disk_open(&disk, gfs2_get_device(orphans->cluster, orphans->ls_name), true))
+		return "cannot open the disk for writing";
+	disk.progress = report_replay_progress;
+	disk.arg = orphans->group;
+	error = gfs2_replay_unused(&disk, orphans->used, &stats);
+	disk_close(&disk);
+	vcs_group_set_waiting_for(orphans->group, "");
+	if (!error)
+		log_text(LOG_NOTICE, "%s: replayed %u journals of failed nodes (%u blocks)",
+			 orphans->ls_name, stats.journals, stats.blocks);
+	return error;
+}
+
+bool orphans_query_jids(struct orphans *orphans)
+{
+	orphans->jids_requested = true;
+	return !orphans->nr_unreported;
+}
+
+void orphans_replay(struct orphans *orphans)
+{
+	const char *error = orphans_replay_on_disk(orphans);
+	char text[256];
+
+	if (error) {
+		snprintf(text, sizeof(text),
+			 "cannot replay the journal of a failed node: %s", error);
+		fatal_error(orphans->ls_name, text);
+	}
+}
+
+void orphans_try_replay(struct orphans *orphans)
+{
+	const char *error = orphans_replay_on_disk(orphans);
+
+	if (error)
+		log_text(LOG_WARNING, "%s: leaving the journal replay to GFS2: %s",
+			 orphans->ls_name, error);
+}
+
+void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *data, size_t len)
+{
+	const struct orphans_msg *msg = data;
+
+	if (len != sizeof(*msg))
+		return;
+	orphans->excess_members |= msg->type == MSG_EXCESS_MEMBERS;
+	if (msg->type != MSG_JID_IN_USE)
+		return;
+	orphans->jids_requested = true;
+	orphans->nr_unreported--;
+	orphans->ready |= msg->ready;
+	if (msg->jid >= 0 && msg->jid < LAYOUT_JOURNALS_MAX)
+		orphans->used |= 1ull << msg->jid;
+	/* The journal's owner has failed, and its locks would be granted before the replay ends. */
+	if (!orphans->nr_unreported && replaying & ~orphans->used)
+		fatal_error(orphans->ls_name, concurrent_replay_text);
+}
+
+static bool orphans_send_msg(const struct orphans *orphans, const struct orphans_msg *msg)
+{
+	return !vcs_group_send(orphans->group, orphans->recovery_seq, msg, sizeof(*msg));
+}
+
+bool orphans_send(struct orphans *orphans)
+{
+	static const struct orphans_msg excess = { .type = MSG_EXCESS_MEMBERS };
+	struct orphans_msg msg = { .type = MSG_JID_IN_USE };
+
+	if (orphans->unsent_excess && !orphans_send_msg(orphans, &excess))
+		return false;
+	orphans->unsent_excess = false;
+	if (!orphans->jids_requested || orphans->jid_sent)
+		return true;
+	msg.jid = gfs2_get_jid(orphans->cluster, orphans->ls_name);
+	if (msg.jid == JID_UNKNOWN)
+		fatal_error(orphans->ls_name, "cannot determine the local journal ID");
+	/* That replay would not finish before other nodes are granted the locks. */
+	if (gfs2_in_remote_withdraw(orphans->cluster, orphans->ls_name))
+		fatal_error(orphans->ls_name, concurrent_replay_text);
+	msg.ready = gfs2_is_ready(orphans->cluster, orphans->ls_name);
+	orphans->jid_sent = orphans_send_msg(orphans, &msg);
+	return orphans->jid_sent;
 }

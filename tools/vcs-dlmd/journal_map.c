@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Exchange of the GFS2 journal IDs among lockspace members. The caller provides locking. */
 #include <inttypes.h>
-#include "dlm.h"
+#include "gfs2.h"
 #include "journal_map.h"
 
 /* The message types of plock_sync.c and journal.c have lower numbers. */

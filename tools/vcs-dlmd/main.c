@@ -17,16 +17,16 @@
 #include <syslog.h>
 #include <unistd.h>
 #include "lib/clock.h"
-#include "lib/log.h"
 #include "lib/daemon.h"
+#include "lib/dlmd_socket.h"
+#include "lib/log.h"
+#include "comms.h"
 #include "dlm.h"
-#include "give_up.h"
+#include "errors.h"
 #include "handover.h"
-#include "nodes.h"
-#include "paths.h"
-#include "posix.h"
-#include "show.h"
-#include "space.h"
+#include "health_group.h"
+#include "lockspace.h"
+#include "plock_sync.h"
 #include "uevent.h"
 
 enum { EXIT_USAGE = 2 };
@@ -124,6 +124,37 @@ static void process_signals(int fd)
 		notify_systemd("STOPPING=1");
 		if (dlm_has_lockspaces())
 			log_text(LOG_NOTICE, "will exit when all filesystems are unmounted");
+	}
+}
+
+/* vcsctl connects to this socket and reads the output of lockspaces_show(). Returns -1 on error. */
+static int query_socket_open(void)
+{
+	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+
+	if (fd < 0)
+		return -1;
+	unlink(dlmd_socket_address.sun_path);
+	if (!bind(fd, (const struct sockaddr *)&dlmd_socket_address, sizeof(dlmd_socket_address)) &&
+	    !listen(fd, 8))
+		return fd;
+	log_text(LOG_WARNING, "%s: %m: vcsctl cannot query POSIX locks or journal IDs",
+		 dlmd_socket_address.sun_path);
+	close(fd);
+	return -1;
+}
+
+/* Never blocks: output that does not fit in the socket buffer is dropped. */
+static void query_socket_reply(int fd)
+{
+	int peer = accept4(fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+	FILE *out = fdopen(peer, "w");
+
+	if (out) {
+		lockspaces_show(out);
+		fclose(out);
+	} else {
+		close(peer);
 	}
 }
 

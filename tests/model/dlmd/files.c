@@ -4,8 +4,8 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include "vcs-dlmd/files.h"
-#include "vcs-dlmd/health.h"
+#include "vcs-dlmd/sysfs.h"
+#include "vcs-dlmd/fs_health.h"
 #include "dlmd.h"
 
 #define CONFIG	"/sys/kernel/config/dlm/cluster"

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Programs that take POSIX locks, and /dev/dlm_plock as in fs/dlm/plock.c of
- * Linux 6.1. Also replaces tools/vcs-dlmd/proc.c.
+ * Linux 6.1. Also replaces tools/vcs-dlmd/procfs.c.
  */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include "vcs-dlmd/proc.h"
+#include "vcs-dlmd/procfs.h"
 #include "dlmd.h"
 
 #define PROGRAMS	2	/* that use a filesystem, on each node */

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * The DLM's TCP connections, which a firewall may block while heartbeats pass.
- * Replaces callers.c and links.c of tools/vcs-dlmd, and tools/lib/tcp_probe.c.
+ * Replaces port_filter.c and tcp_conn.c of tools/vcs-dlmd, and tools/lib/tcp_probe.c.
  */
 #include <netinet/in.h>
 #include <string.h>
-#include "vcs-dlmd/callers.h"
-#include "vcs-dlmd/links.h"
+#include "vcs-dlmd/port_filter.h"
+#include "vcs-dlmd/tcp_conn.h"
 #include "lib/tcp_probe.h"
 #include "dlmd.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Journal replay on the simulated GFS2. Replaces replay.c and tools/lib/gfs2_*.c. */
+/* Journal replay on the simulated GFS2. Replaces gfs2_replay.c and tools/lib/gfs2_*.c. */
 #include <sys/sysmacros.h>
 #include "lib/gfs2_layout.h"
-#include "vcs-dlmd/replay.h"
+#include "vcs-dlmd/gfs2_replay.h"
 #include "dlmd.h"
 
 bool disk_open(struct disk *disk, dev_t device, bool writes)

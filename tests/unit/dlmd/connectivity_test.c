@@ -14,9 +14,9 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
-#include "vcs-dlmd/callers.h"
-#include "vcs-dlmd/links.h"
-#include "vcs-dlmd/watch.h"
+#include "vcs-dlmd/port_filter.h"
+#include "vcs-dlmd/tcp_conn.h"
+#include "vcs-dlmd/link_monitor.h"
 #include "vcsctl/probe.h"
 #include "test.h"
 

@@ -2,8 +2,8 @@
 /* Which of three nodes is fenced for a closed port, by a switch that this test plays. */
 #include <libvcs.h>
 #include <stdlib.h>
-#include "vcs-dlmd/expel.h"
-#include "vcs-dlmd/give_up.h"
+#include "vcs-dlmd/evict.h"
+#include "vcs-dlmd/errors.h"
 #include "test.h"
 
 #define NODES	3

@@ -6,7 +6,8 @@
 #include <string.h>
 #include "lib/log.h"
 #include "vcs-dlmd/dlm.h"
-#include "vcs-dlmd/files.h"
+#include "vcs-dlmd/gfs2.h"
+#include "vcs-dlmd/sysfs.h"
 #include "vcs-dlmd/uevent.h"
 #include "test.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* A journal ID is remembered for exactly as long as the mount that announced it. */
 #include <errno.h>
-#include "vcs-dlmd/dlm.h"
+#include "vcs-dlmd/gfs2.h"
 #include "vcs-dlmd/journal_map.h"
 #include "test.h"
 

@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <zlib.h>
 #include "lib/gfs2_layout.h"
-#include "vcs-dlmd/replay.h"
+#include "vcs-dlmd/gfs2_replay.h"
 #include "test.h"
 
 #define SIZE		4096u

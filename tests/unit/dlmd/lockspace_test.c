@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Decisions of a lockspace thread in states that the vcs-dlmd model rarely or never reaches. */
-#include "vcs-dlmd/space.c"
-#include "vcs-dlmd/files.h"
+#include "vcs-dlmd/lockspace.c"
+#include "vcs-dlmd/sysfs.h"
 #include "fake_kernel.h"
 #include "test.h"
 

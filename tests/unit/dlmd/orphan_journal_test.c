@@ -2,12 +2,11 @@
 /* When journals that nobody uses are replayed, and when this node had better restart. */
 #include <string.h>
 #include "lib/gfs2_disk.h"
-#include "vcs-dlmd/dlm.h"
-#include "vcs-dlmd/give_up.h"
+#include "vcs-dlmd/gfs2.h"
+#include "vcs-dlmd/errors.h"
 #include "vcs-dlmd/journal.h"
 #include "lib/gfs2_layout.h"
-#include "vcs-dlmd/orphans.h"
-#include "vcs-dlmd/replay.h"
+#include "vcs-dlmd/gfs2_replay.h"
 #include "test.h"
 
 #define MEMBERS		2

@@ -2,7 +2,7 @@
 /* Who has to go when nodes do not reach each other. */
 #include <stdlib.h>
 #include <string.h>
-#include "vcs-dlmd/apart.h"
+#include "vcs-dlmd/partition.h"
 #include "test.h"
 
 #define BIT(n)	(1ull << (n))

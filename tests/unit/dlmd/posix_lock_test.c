@@ -13,9 +13,9 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include "vcs-dlmd/give_up.h"
-#include "vcs-dlmd/posix.h"
-#include "vcs-dlmd/proc.h"
+#include "vcs-dlmd/errors.h"
+#include "vcs-dlmd/plock_sync.h"
+#include "vcs-dlmd/procfs.h"
 #include "test.h"
 
 #define NODES		3

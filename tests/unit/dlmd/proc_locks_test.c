@@ -6,7 +6,7 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "vcs-dlmd/proc.h"
+#include "vcs-dlmd/procfs.h"
 #include "test.h"
 
 static struct dlm_plock_info found[2];	/* the shared lock, and the exclusive one */

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* Error handling that all parts of the daemon share. */
+#ifndef DLMD_ERRORS_H
+#define DLMD_ERRORS_H
+
+#include <errno.h>
+#include <stdbool.h>
+
+/*
+ * Log @reason and exit with lockspaces in use. No new daemon can take over, because only this
+ * process knew the granted POSIX locks, so the core evicts the node and reboots it.
+ */
+_Noreturn void fatal_error(const char *name, const char *reason);
+/* Log an error to the kernel log too, where administrators look when a mount fails or hangs. */
+__attribute__((format(printf, 1, 2)))
+void log_kmsg_error(const char *fmt, ...);
+
+static inline bool is_transient_error(int ret)
+{
+	return ret == -EAGAIN || ret == -ENOMEM || ret == -ENOBUFS ||
+	       ret == -EMFILE || ret == -ENFILE;
+}
+
+#endif

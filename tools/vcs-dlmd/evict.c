@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Quorum checks and fence requests for nodes that stall the DLM. */
+#include <libvcs.h>
+#include <stdio.h>
+#include <syslog.h>
+#include "lib/clock.h"
+#include "lib/log.h"
+#include "errors.h"
+#include "evict.h"
+#include "partition.h"
+
+struct view {
+	const struct link *nodes;
+	size_t nr;
+	uint64_t victims;	/* subset of @nodes to evict */
+	uint64_t members;
+	uint32_t votes;		/* of the cluster members that would remain */
+	uint32_t quorum;
+	uint32_t timeout_ms;
+	uint64_t suspects, lossy;
+	struct witnesses *witnesses;	/* optional output */
+};
+
+static const char *cluster;
+static struct vcs_client *client;
+
+bool evict_init(const char *name)
+{
+	struct vcs_error e;
+
+	cluster = name;
+	if (!vcs_client_open(&client, &e))
+		return true;
+	log_text(LOG_ERR, "%s", e.text);
+	return false;
+}
+
+static void on_cluster(const struct vcs_message *message, void *arg)
+{
+	struct view *view = arg;
+
+	view->quorum = vcs_message_u32(message, VCS_A_QUORUM);
+	view->timeout_ms = vcs_message_u32(message, VCS_A_CALLBACK_TIMEOUT_MS);
+}
+
+static void on_node(const struct vcs_message *message, void *arg)
+{
+	uint64_t incarnation = vcs_message_u64(message, VCS_A_INCARNATION);
+	struct view *view = arg;
+	size_t i;
+
+	if (vcs_message_u32(message, VCS_A_NODE_STATE) != VCS_NODE_MEMBER)
+		return;
+	for (i = 0; i < view->nr && view->nodes[i].incarnation != incarnation; i++)
+		;
+	if (i < view->nr)
+		view->members |= BIT(i);
+	else if (view->witnesses && view->witnesses->nr < REACH_MAX)
+		view->witnesses->nodes[view->witnesses->nr++].addr =
+			vcs_message_address(message, VCS_A_ADDRESS);
+	if (i == view->nr || !(view->victims & BIT(i)))
+		view->votes += vcs_message_u32(message, VCS_A_VOTES);
+}
+
+static bool query_cluster(struct view *view)
+{
+	vcs_client_begin(client, VCS_CMD_GET_CLUSTER);
+	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
+	return !vcs_client_call(client, on_cluster, view);
+}
+
+uint32_t evict_timeout_ms(void)
+{
+	struct view view = { 0 };
+
+	/* Modules from an older release, loaded until the next boot, do not report the timeout. */
+	return query_cluster(&view) && view.timeout_ms ? view.timeout_ms : UINT32_MAX;
+}
+
+static bool query_nodes(struct view *view)
+{
+	view->members = 0;
+	view->votes = 0;
+	vcs_client_begin(client, VCS_CMD_GET_NODE);
+	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
+	return !vcs_client_dump(client, on_node, view);
+}
+
+static bool keeps_quorum(struct view *view, uint64_t victims)
+{
+	view->victims = victims;
+	return query_nodes(view) && view->votes >= view->quorum;
+}
+
+uint64_t evict_get_members(const struct link *nodes, size_t nr)
+{
+	struct view view = { .nodes = nodes, .nr = nr };
+
+	return query_nodes(&view) ? view.members : 0;
+}
+
+void evict_find_witnesses(const struct link *nodes, size_t nr, struct witnesses *witnesses)
+{
+	struct view view = { .nodes = nodes, .nr = nr, .witnesses = witnesses };
+
+	witnesses->nr = 0;
+	query_nodes(&view);
+}
+
+static void request_fence(const struct link *node, const char *reason)
+{
+	log_text(LOG_ERR, "evicting node %u (%s): %s", node->nodeid, node->host,
+		 reason);
+	vcs_client_begin(client, VCS_CMD_FENCE);
+	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
+	vcs_client_put_u32(client, VCS_A_NODEID, node->nodeid);
+	vcs_client_put_u64(client, VCS_A_INCARNATION, node->incarnation);
+	vcs_client_put_string(client, VCS_A_REASON, reason);
+	if (vcs_client_call(client, NULL, NULL))
+		log_text(LOG_ERR, "%s", vcs_client_error(client)->text);
+}
+
+/* Return the nodes to evict to resolve @to_resolve, or 0 if the rest would lose quorum. */
+static uint64_t choose_victims(struct view *view, const uint64_t *broken,
+			       const uint64_t *to_resolve)
+{
+	uint64_t victims = partition_choose_victims(broken, to_resolve, view->nr, UINT64_MAX,
+						    view->suspects);
+	size_t i;
+
+	if (keeps_quorum(view, victims))
+		return victims;
+	/* A lossy link still makes some progress, so do not sacrifice a healthy node for it. */
+	if (victims & view->lossy)
+		return 0;
+	/* Evict the opposite ends instead, unless both ends of a link were chosen. */
+	for (i = 0; i < view->nr; i++)
+		if ((victims & BIT(i)) && (to_resolve[i] & victims))
+			return 0;
+	victims = partition_choose_victims(broken, to_resolve, view->nr, ~victims, view->suspects);
+	return keeps_quorum(view, victims) ? victims : 0;
+}
+
+/* If a node has already dropped out of the cluster, its removal may resolve the problem. */
+static bool all_are_members(const struct view *view)
+{
+	return view->members == UINT64_MAX >> (GROUP_NODES_MAX - view->nr);
+}
+
+/* The first surviving node requests the fences. */
+static void fence_victims(const struct view *view, size_t local, uint64_t victims,
+			  const char *reason)
+{
+	if ((victims & BIT(local)) || (~victims & (BIT(local) - 1)))
+		return;
+	for (size_t i = 0; i < view->nr; i++)
+		if (victims & BIT(i))
+			request_fence(&view->nodes[i], reason);
+}
+
+void evict_partitioned(const struct link *nodes, size_t nr, size_t local, const uint64_t *broken,
+		       const uint64_t *expired, uint64_t suspects, uint64_t lossy)
+{
+	struct view view = { .nodes = nodes, .nr = nr, .suspects = suspects, .lossy = lossy };
+	static uint64_t next_log_ms;
+	char reason[VCS_REASON_MAX + 1];
+	uint64_t victims;
+
+	if (!query_cluster(&view))
+		return;
+	/* Evict only if all broken links can be resolved, including those that expire later. */
+	victims = choose_victims(&view, broken, broken) ? choose_victims(&view, broken, expired) :
+							  0;
+	if (!all_are_members(&view))
+		return;
+	if (!victims && now_ms() >= next_log_ms) {
+		next_log_ms = now_ms() + view.timeout_ms;
+		log_text(LOG_ERR,
+			 "connections to TCP port %d are stalled, but no node can be fenced: the others would lose quorum",
+			 REACH_PORT);
+	}
+	snprintf(reason, sizeof(reason), "its DLM connections on TCP port %d are stalled",
+		 REACH_PORT);
+	fence_victims(&view, local, victims, reason);
+}
+
+void evict_deadlocked(const struct link *nodes, size_t nr, size_t local, size_t index)
+{
+	static const char reason[] = "fsfreeze has deadlocked its journal replay";
+	struct view view = { .nodes = nodes, .nr = nr };
+
+	if (!query_cluster(&view) || !keeps_quorum(&view, BIT(index)) || !all_are_members(&view))
+		return;
+	/* No other member uses the DLM, and a node cannot request its own fence. */
+	if (nr == 1)
+		fatal_error(cluster, reason);
+	fence_victims(&view, local, BIT(index), reason);
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * Eviction of nodes whose DLM connections have been broken for callback_timeout=. As with a link
+ * that loses heartbeats, one end has to leave the cluster.
+ */
+#ifndef DLMD_EVICT_H
+#define DLMD_EVICT_H
+
+#include "link_monitor.h"
+
+/* Connect to the core. Returns false after logging an error. */
+bool evict_init(const char *cluster);
+/* Return the cluster's callback timeout, or UINT32_MAX if it is unknown. */
+uint32_t evict_timeout_ms(void);
+/*
+ * Every node in @nodes calls this with the same sets; see partition_choose_victims(). One node then
+ * requests the fences, unless the survivors would lose quorum. @local is the index of the local
+ * node, and @lossy contains both ends of every link that loses packets.
+ */
+void evict_partitioned(const struct link *nodes, size_t nr, size_t local, const uint64_t *broken,
+		       const uint64_t *expired, uint64_t suspects, uint64_t lossy);
+/*
+ * Likewise for the node at @index, whose journal replay has deadlocked. If @nodes has no other
+ * entry, the daemon exits, which reboots the node.
+ */
+void evict_deadlocked(const struct link *nodes, size_t nr, size_t local, size_t index);
+/* Find the cluster members that are not among @nodes. */
+void evict_find_witnesses(const struct link *nodes, size_t nr, struct witnesses *witnesses);
+/* Return the subset of @nodes that are cluster members, or 0 if the query fails. */
+uint64_t evict_get_members(const struct link *nodes, size_t nr);
+
+#endif

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * Local conditions in which GFS2 keeps its locks and makes no progress. Other nodes see only
+ * that a lock is not granted, so each node reports its own condition to them.
+ */
+#ifndef DLMD_FS_HEALTH_H
+#define DLMD_FS_HEALTH_H
+
+#include "stall.h"
+
+/*
+ * Sample all local filesystems for STALL_WITHDRAW and STALL_DISK, and return the most severe.
+ * Call it about once a second, from one thread. It never blocks.
+ */
+enum stall fs_health_sample(const char *cluster);
+
+#endif

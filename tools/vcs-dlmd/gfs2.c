@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Access to the sysfs attributes of GFS2 filesystems and of their block devices. */
+#include <ctype.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/sysmacros.h>
+#include <syslog.h>
+#include "lib/log.h"
+#include "gfs2.h"
+#include "sysfs.h"
+
+#define GFS2	"/sys/fs/gfs2/%s:%s"
+
+bool gfs2_exists(const char *cluster, const char *ls_name)
+{
+	char path[PATH_LEN];
+
+	snprintf(path, sizeof(path), GFS2, cluster, ls_name);
+	return sysfs_may_exist(path);
+}
+
+#define RETRY_MS	10
+/* During an unmount, the attributes disappear shortly before their directory. */
+#define QUIET_READS	100
+
+/*
+ * Read an attribute; the result is empty if the lockspace has no GFS2 filesystem. Other nodes
+ * depend on the value, so a failed read is retried indefinitely. If the failure persists, the core
+ * treats the daemon as stalled.
+ */
+static void gfs2_read_attr(char *text, size_t size, const char *cluster, const char *ls_name,
+			   const char *file)
+{
+	char path[PATH_LEN];
+
+	snprintf(path, sizeof(path), GFS2, cluster, ls_name);
+	sysfs_read(text, size, path, file);
+	for (unsigned int reads = 1; !*text && sysfs_may_exist(path); reads++) {
+		if (reads == QUIET_READS)
+			log_text(LOG_ERR, "cannot read %s/%s; retrying", path, file);
+		poll(NULL, 0, RETRY_MS);
+		sysfs_read(text, size, path, file);
+	}
+}
+
+/* Return '0' or '1', or 0 if there is no GFS2 filesystem. */
+static char gfs2_read_flag(const char *cluster, const char *ls_name, const char *file)
+{
+	char text[16];
+
+	gfs2_read_attr(text, sizeof(text), cluster, ls_name, file);
+	return *text;
+}
+
+bool gfs2_is_withdrawn(const char *cluster, const char *ls_name)
+{
+	return gfs2_read_flag(cluster, ls_name, "withdraw") == '1';
+}
+
+void gfs2_ack_withdraw(const char *cluster, const char *ls_name)
+{
+	sysfs_write("1", 1, GFS2 "/lock_module/withdraw", cluster, ls_name);
+}
+
+/* Return the value of a field in the "status" attribute, or -1 if it is missing. */
+static int gfs2_read_status(const char *cluster, const char *ls_name, const char *name)
+{
+	const char *line;
+	char text[4096];
+
+	gfs2_read_attr(text, sizeof(text), cluster, ls_name, "status");
+	line = strstr(text, name);
+	return line ? (int)strtoul(line + strlen(name), NULL, 10) : -1;
+}
+
+bool gfs2_is_ready(const char *cluster, const char *ls_name)
+{
+	return gfs2_read_status(cluster, ls_name, "Journal Checked:") > 0;
+}
+
+bool gfs2_is_freezing(const char *cluster, const char *ls_name)
+{
+	return gfs2_read_flag(cluster, ls_name, "freeze") == '1';
+}
+
+bool gfs2_is_freeze_initiator(const char *cluster, const char *ls_name)
+{
+	int initiator = gfs2_read_status(cluster, ls_name, "FS Freeze Initiator:");
+
+	/*
+	 * Linux 6.1 calls this flag "FS Frozen", which in later kernels means frozen by any node.
+	 */
+	return (initiator < 0 ? gfs2_read_status(cluster, ls_name, "FS Frozen:") : initiator) > 0;
+}
+
+bool disk_get_activity(dev_t device, struct disk_activity *activity)
+{
+	char path[PATH_LEN], text[256];
+
+	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u", major(device), minor(device));
+	sysfs_read(text, sizeof(text), path, "inflight");
+	if (sscanf(text, "%u %u", &activity->reads_in_flight, &activity->writes_in_flight) != 2)
+		return false;
+	sysfs_read(text, sizeof(text), path, "stat");
+	return sscanf(text, "%" SCNu64 " %*s %*s %*s %" SCNu64,
+		      &activity->reads_completed, &activity->writes_completed) == 2;
+}
+
+bool gfs2_unblock(const char *cluster, const char *ls_name)
+{
+	return sysfs_write("0", 1, GFS2 "/lock_module/block", cluster, ls_name);
+}
+
+void gfs2_thaw_glocks(const char *cluster, const char *ls_name)
+{
+	if (gfs2_read_flag(cluster, ls_name, "lock_module/block") == '0')
+		gfs2_unblock(cluster, ls_name);
+}
+
+bool gfs2_block(const char *cluster, const char *ls_name)
+{
+	return sysfs_write("1", 1, GFS2 "/lock_module/block", cluster, ls_name) ||
+	       !gfs2_exists(cluster, ls_name);
+}
+
+bool gfs2_waits_for_replay(const char *cluster, const char *ls_name)
+{
+	return gfs2_read_flag(cluster, ls_name, "lock_module/block") == '1' &&
+	       !gfs2_read_status(cluster, ls_name, "No Journal ID:");
+}
+
+bool gfs2_mount_is_blocked(const char *cluster, const char *ls_name)
+{
+	return gfs2_waits_for_replay(cluster, ls_name) && !gfs2_is_ready(cluster, ls_name);
+}
+
+enum gfs2_lock_state gfs2_check_locks(const char *cluster, const char *ls_name)
+{
+	char blocked = gfs2_read_flag(cluster, ls_name, "lock_module/block");
+	char withdrawn = gfs2_read_flag(cluster, ls_name, "withdraw");
+
+	if (blocked == '1')
+		return withdrawn == '1' && gfs2_unblock(cluster, ls_name) ? GFS2_LOCKS_UNBLOCKED :
+									    GFS2_LOCKS_BLOCKED;
+	/* A mount blocks its locks shortly after DLM recovery, before it has a journal ID. */
+	if (gfs2_read_status(cluster, ls_name, "No Journal ID:") > 0)
+		return GFS2_LOCKS_BLOCKED;
+	return gfs2_is_ready(cluster, ls_name) && withdrawn == '0' ? GFS2_LOCKS_RECOVERED :
+								     GFS2_LOCKS_UNBLOCKED;
+}
+
+int gfs2_get_jid(const char *cluster, const char *ls_name)
+{
+	int none = gfs2_read_status(cluster, ls_name, "No Journal ID:");
+	int spectator = gfs2_read_status(cluster, ls_name, "Spectator:");
+	char text[16];
+
+	if (none > 0 || spectator > 0)
+		return JID_NONE;
+	gfs2_read_attr(text, sizeof(text), cluster, ls_name, "lock_module/jid");
+	return none || spectator || !isdigit(*text) ? JID_UNKNOWN : atoi(text);
+}
+
+bool gfs2_in_remote_withdraw(const char *cluster, const char *ls_name)
+{
+	return gfs2_read_status(cluster, ls_name, "Remote Withdraw:") > 0;
+}
+
+dev_t gfs2_get_device(const char *cluster, const char *ls_name)
+{
+	unsigned int major, minor;
+	char text[32];
+
+	gfs2_read_attr(text, sizeof(text), cluster, ls_name, "id");
+	return sscanf(text, "%u:%u", &major, &minor) == 2 ? makedev(major, minor) : 0;
+}
+
+bool gfs2_start_replay(const char *cluster, const char *ls_name, uint32_t jid)
+{
+	char dir[PATH_LEN];
+
+	/* A spectator treats every journal ID as that of the first journal. */
+	if (!gfs2_is_ready(cluster, ls_name) ||
+	    gfs2_read_status(cluster, ls_name, "Spectator:") > 0)
+		return false;
+	snprintf(dir, sizeof(dir), GFS2 "/lock_module", cluster, ls_name);
+	return sysfs_write_int(jid, dir, "recover") || errno == EBUSY;
+}

@@ -1,0 +1,463 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* GFS2 log replay: find the log head, validate the log, write its blocks, and mark it clean. */
+#include <endian.h>
+#include <linux/gfs2_ondisk.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <time.h>
+#include <zlib.h>
+#include "lib/gfs2_layout.h"
+#include "gfs2_replay.h"
+
+#define WINDOW_SIZE	(1u << 20)	/* bytes read at a time */
+#define PROBE_SIZE	(1u << 16)	/* the same while searching for the log head */
+#define REVOKED		UINT32_MAX
+
+/* A filesystem block, and the journal position of its latest copy. */
+struct logged_block {
+	uint64_t block;
+	uint32_t at;		/* or REVOKED */
+};
+
+struct log_head {
+	uint64_t sequence;
+	uint32_t flags;
+	uint32_t tail;
+	uint32_t at;
+};
+
+struct replay_ctx {
+	struct layout layout;
+	struct layout_journal journal;
+	struct log_head head;
+	struct logged_block *copies;
+	unsigned int copies_bits;
+	uint8_t descriptor[LAYOUT_BLOCK_MAX] __attribute__((aligned(8)));
+	struct disk_write writes[DISK_WRITES];
+	unsigned int nr_writes;
+	struct replay_stats stats;
+	/* The journal blocks that are cached in @window. */
+	uint32_t first;
+	uint32_t nr;
+	uint8_t window[WINDOW_SIZE] __attribute__((aligned(DISK_ALIGN)));
+};
+
+/* Allocate all pages now, so that a later page fault cannot fail. */
+static void *alloc_populated(size_t size)
+{
+	void *memory = mmap(NULL, size, PROT_READ | PROT_WRITE,
+			    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+	if (memory == MAP_FAILED)
+		return NULL;
+	if (!madvise(memory, size, MADV_POPULATE_WRITE))
+		return memory;
+	munmap(memory, size);
+	return NULL;
+}
+
+static bool flush_writes(struct replay_ctx *ctx)
+{
+	unsigned int nr = ctx->nr_writes;
+	struct disk *disk = ctx->layout.disk;
+
+	ctx->nr_writes = 0;
+	ctx->stats.blocks += nr;
+	disk->progress(disk->arg);
+	return !nr || disk->write(disk, ctx->writes, nr, ctx->layout.block_size);
+}
+
+/* Read up to @max bytes that are contiguous on disk. */
+static bool read_window(struct replay_ctx *ctx, uint32_t blk, size_t max)
+{
+	uint32_t size = ctx->layout.block_size;
+	uint64_t first = layout_map_block(&ctx->journal, blk);
+
+	/* Queued writes point into the window, so flush them first. */
+	if (!first || !flush_writes(ctx))
+		return false;
+	ctx->first = blk;
+	ctx->nr = 1;
+	while (ctx->nr < max / size &&
+	       layout_map_block(&ctx->journal, blk + ctx->nr) == first + ctx->nr)
+		ctx->nr++;
+	if (ctx->layout.disk->read(ctx->layout.disk, first * size, ctx->window,
+				   (size_t)ctx->nr * size))
+		return true;
+	ctx->nr = 0;
+	return false;
+}
+
+/* The result is valid until the next call. Returns NULL on an I/O error. */
+static void *get_block(struct replay_ctx *ctx, uint32_t blk, size_t max)
+{
+	if (blk - ctx->first >= ctx->nr && !read_window(ctx, blk, max))
+		return NULL;
+	return ctx->window + (size_t)(blk - ctx->first) * ctx->layout.block_size;
+}
+
+static uint32_t next_block(const struct replay_ctx *ctx, uint32_t blk)
+{
+	return blk + 1 == ctx->journal.blocks ? 0 : blk + 1;
+}
+
+/* Log headers */
+
+static uint32_t crc32c(const uint8_t *data, size_t len)
+{
+	uint32_t crc = ~0u;
+	unsigned int bit;
+
+	while (len--) {
+		crc ^= *data++;
+		for (bit = 0; bit < 8; bit++)
+			crc = crc >> 1 ^ (crc & 1 ? 0x82f63b78 : 0);
+	}
+	return crc;
+}
+
+static uint32_t header_hash(const struct gfs2_log_header *header)
+{
+	struct gfs2_log_header copy = *header;
+
+	copy.lh_hash = 0;
+	return crc32(0, (const Bytef *)&copy, offsetof(struct gfs2_log_header, lh_crc));
+}
+
+static uint32_t header_crc(const struct gfs2_log_header *header, size_t size)
+{
+	size_t from = offsetof(struct gfs2_log_header, lh_nsec);
+
+	return crc32c((const uint8_t *)header + from, size - from);
+}
+
+static bool is_header(const struct replay_ctx *ctx, uint32_t blk, const void *block)
+{
+	const struct gfs2_log_header *header = block;
+
+	return layout_block_has_type(block, GFS2_METATYPE_LH) &&
+	       be32toh(header->lh_blkno) == blk &&
+	       be32toh(header->lh_hash) == header_hash(header) &&
+	       (!header->lh_crc || be32toh(header->lh_crc) ==
+				   header_crc(header, ctx->layout.block_size));
+}
+
+/* Find the first log header in [@blk, @end). Returns false on an I/O error. */
+static bool find_header(struct replay_ctx *ctx, uint32_t blk, uint32_t end,
+			struct log_head *head, bool *found)
+{
+	const struct gfs2_log_header *header;
+
+	*found = false;
+	for (; blk < end && !*found; blk++) {
+		header = get_block(ctx, blk, PROBE_SIZE);
+		if (!header)
+			return false;
+		if (!is_header(ctx, blk, header))
+			continue;
+		*found = true;
+		*head = (struct log_head){
+			.sequence = be64toh(header->lh_sequence),
+			.flags = be32toh(header->lh_flags),
+			.tail = be32toh(header->lh_tail),
+			.at = blk,
+		};
+	}
+	return true;
+}
+
+/*
+ * Binary search for the most recent log header. The journal is circular: sequence numbers rise from
+ * the first block to the head, and all later ones are lower.
+ */
+static const char *find_head(struct replay_ctx *ctx)
+{
+	uint32_t low, high = ctx->journal.blocks, middle;
+	struct log_head head;
+	bool found;
+
+	ctx->nr = 0;
+	if (!find_header(ctx, 0, high, &ctx->head, &found))
+		return "cannot read the journal";
+	if (!found)
+		return "no log header found";
+	for (low = ctx->head.at + 1; low < high;) {
+		middle = low + (high - low) / 2;
+		if (!find_header(ctx, middle, high, &head, &found))
+			return "cannot read the journal";
+		if (found && head.sequence > ctx->head.sequence) {
+			ctx->head = head;
+			low = head.at + 1;
+		} else {
+			high = middle;
+		}
+	}
+	return NULL;
+}
+
+/* Hash table of logged blocks */
+
+static struct logged_block *find_copy(struct replay_ctx *ctx, uint64_t block)
+{
+	size_t mask = ((size_t)1 << ctx->copies_bits) - 1;
+	size_t pos = block * 0x9e3779b97f4a7c15 >> (64 - ctx->copies_bits);
+
+	while (ctx->copies[pos].block && ctx->copies[pos].block != block)
+		pos = (pos + 1) & mask;
+	return &ctx->copies[pos];
+}
+
+/* Size the table for twice the maximum number of entries. */
+static bool alloc_copies(struct replay_ctx *ctx, uint32_t max)
+{
+	for (ctx->copies_bits = 1; (uint32_t)1 << ctx->copies_bits < 2 * max;)
+		ctx->copies_bits++;
+	ctx->copies = alloc_populated(sizeof(*ctx->copies) << ctx->copies_bits);
+	return ctx->copies;
+}
+
+static void free_copies(struct replay_ctx *ctx)
+{
+	munmap(ctx->copies, sizeof(*ctx->copies) << ctx->copies_bits);
+}
+
+/* Scanning the log, which consists of headers and of descriptors followed by their blocks */
+
+struct scan_ops {
+	/* Called for each logged block. Returns NULL or an error message. */
+	const char *(*block)(struct replay_ctx *ctx, uint64_t block, uint32_t blk,
+			     uint8_t *data, bool is_meta, bool escaped);
+	void (*revoke)(struct replay_ctx *ctx, uint64_t block);
+};
+
+static const char *scan_blocks(struct replay_ctx *ctx, const struct scan_ops *ops,
+			       uint32_t blk, bool is_meta)
+{
+	const struct gfs2_log_descriptor *descriptor = (const void *)ctx->descriptor;
+	const __be64 *number = (const __be64 *)(descriptor + 1);
+	uint32_t left = be32toh(descriptor->ld_data1);
+	const char *error = NULL;
+	bool escaped;
+	uint8_t *data;
+
+	if (left > (ctx->layout.block_size - sizeof(*descriptor)) /
+		   (is_meta ? 8 : 16) ||
+	    be32toh(descriptor->ld_length) != left + 1)
+		return "corrupt block descriptor";
+	for (; left && !error; left--) {
+		uint64_t block = be64toh(*number++);
+
+		escaped = !is_meta && *number++;
+		blk = next_block(ctx, blk);
+		data = get_block(ctx, blk, WINDOW_SIZE);
+		if (!data)
+			return "cannot read the journal";
+		error = ops->block(ctx, block, blk, data, is_meta, escaped);
+	}
+	return error;
+}
+
+static const char *scan_revokes(struct replay_ctx *ctx, const struct scan_ops *ops,
+				uint32_t blk)
+{
+	const struct gfs2_log_descriptor *descriptor = (const void *)ctx->descriptor;
+	uint32_t length = be32toh(descriptor->ld_length);
+	uint32_t left = be32toh(descriptor->ld_data1);
+	const uint8_t *data = ctx->descriptor;
+	size_t pos = sizeof(*descriptor);
+
+	while (left) {
+		if (pos + 8 <= ctx->layout.block_size) {
+			ops->revoke(ctx, be64toh(*(const __be64 *)(data + pos)));
+			pos += 8;
+			left--;
+			continue;
+		}
+		if (!--length)
+			return "corrupt revoke descriptor";
+		blk = next_block(ctx, blk);
+		data = get_block(ctx, blk, WINDOW_SIZE);
+		if (!data)
+			return "cannot read the journal";
+		if (!layout_block_has_type(data, GFS2_METATYPE_LB))
+			break;
+		pos = sizeof(struct gfs2_meta_header);
+	}
+	return !left && length == 1 ? NULL : "corrupt revoke descriptor";
+}
+
+static const char *scan_descriptor(struct replay_ctx *ctx, const struct scan_ops *ops,
+				   uint32_t blk)
+{
+	const struct gfs2_log_descriptor *descriptor = (const void *)ctx->descriptor;
+
+	switch (be32toh(descriptor->ld_type)) {
+	case GFS2_LOG_DESC_METADATA:
+		return scan_blocks(ctx, ops, blk, true);
+	case GFS2_LOG_DESC_JDATA:
+		return scan_blocks(ctx, ops, blk, false);
+	case GFS2_LOG_DESC_REVOKE:
+		return scan_revokes(ctx, ops, blk);
+	default:
+		return "unknown log descriptor type";
+	}
+}
+
+static uint32_t log_distance(const struct replay_ctx *ctx, uint32_t from, uint32_t to)
+{
+	return to >= from ? to - from : to + ctx->journal.blocks - from;
+}
+
+static const char *scan_log(struct replay_ctx *ctx, const struct scan_ops *ops)
+{
+	const struct gfs2_log_descriptor *descriptor = (const void *)ctx->descriptor;
+	uint32_t blk = ctx->head.tail, length;
+	const char *error;
+	const void *data;
+
+	while (blk != ctx->head.at) {
+		data = get_block(ctx, blk, WINDOW_SIZE);
+		if (!data)
+			return "cannot read the journal";
+		if (is_header(ctx, blk, data)) {
+			blk = next_block(ctx, blk);
+			continue;
+		}
+		memcpy(ctx->descriptor, data, ctx->layout.block_size);
+		length = be32toh(descriptor->ld_length);
+		if (!layout_block_has_type(descriptor, GFS2_METATYPE_LD) || !length ||
+		    length > log_distance(ctx, blk, ctx->head.at))
+			return "corrupt log descriptor";
+		error = scan_descriptor(ctx, ops, blk);
+		if (error)
+			return error;
+		blk = (blk + length) % ctx->journal.blocks;
+	}
+	return NULL;
+}
+
+/* First pass: validate the log and find the blocks to write */
+
+static const char *note_block(struct replay_ctx *ctx, uint64_t block, uint32_t blk,
+			      uint8_t *data, bool is_meta, bool escaped)
+{
+	const struct gfs2_meta_header *header = (const void *)data;
+	struct logged_block *copy;
+
+	(void)escaped;
+	if (block * ctx->layout.block_size <= GFS2_SB_ADDR * GFS2_BASIC_BLOCK ||
+	    block >= ctx->layout.blocks)
+		return "logged block is outside the filesystem";
+	if (is_meta && be32toh(header->mh_magic) != GFS2_MAGIC)
+		return "corrupt metadata block";
+	copy = find_copy(ctx, block);
+	copy->block = block;
+	copy->at = blk;
+	return NULL;
+}
+
+static void note_revoke(struct replay_ctx *ctx, uint64_t block)
+{
+	struct logged_block *copy = find_copy(ctx, block);
+
+	if (copy->block)
+		copy->at = REVOKED;
+}
+
+static const struct scan_ops validate_pass = { note_block, note_revoke };
+
+/* Second pass: write the blocks */
+
+static const char *write_block(struct replay_ctx *ctx, uint64_t block, uint32_t blk,
+			       uint8_t *data, bool is_meta, bool escaped)
+{
+	(void)is_meta;
+	if (find_copy(ctx, block)->at != blk)
+		return NULL;
+	if (escaped)
+		*(__be32 *)data = htobe32(GFS2_MAGIC);
+	ctx->writes[ctx->nr_writes++] = (struct disk_write){
+		.at = block * ctx->layout.block_size, .data = data };
+	return ctx->nr_writes < DISK_WRITES || flush_writes(ctx) ? NULL :
+	       "disk write failed";
+}
+
+static void skip_revoke(struct replay_ctx *ctx, uint64_t block)
+{
+	(void)ctx;
+	(void)block;
+}
+
+static const struct scan_ops write_pass = { write_block, skip_revoke };
+
+/* Mark the journal clean, but only after all replayed blocks are on stable storage. */
+static const char *write_head(struct replay_ctx *ctx, unsigned int jid)
+{
+	struct gfs2_log_header *header = (void *)ctx->window;
+	uint32_t blk = next_block(ctx, ctx->head.at);
+	uint64_t block = layout_map_block(&ctx->journal, blk);
+	struct disk *disk = ctx->layout.disk;
+	struct disk_write write = { block * ctx->layout.block_size, header };
+	struct timespec now;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	ctx->nr = 0;
+	memset(header, 0, ctx->layout.block_size);
+	header->lh_header.mh_magic = htobe32(GFS2_MAGIC);
+	header->lh_header.mh_type = htobe32(GFS2_METATYPE_LH);
+	header->lh_header.mh_format = htobe32(GFS2_FORMAT_LH);
+	header->lh_header.mh_jid = htobe32(jid);
+	header->lh_sequence = htobe64(ctx->head.sequence + 1);
+	header->lh_flags = htobe32(GFS2_LOG_HEAD_UNMOUNT | GFS2_LOG_HEAD_RECOVERY);
+	header->lh_blkno = htobe32(blk);
+	header->lh_hash = htobe32(header_hash(header));
+	header->lh_nsec = htobe32(now.tv_nsec);
+	header->lh_sec = htobe64(now.tv_sec);
+	header->lh_addr = htobe64(block);
+	header->lh_jinode = htobe64(ctx->journal.inode);
+	header->lh_crc = htobe32(header_crc(header, ctx->layout.block_size));
+	return block && disk->sync(disk) &&
+	       disk->write(disk, &write, 1, ctx->layout.block_size) &&
+	       disk->sync(disk) ? NULL : "disk write failed";
+}
+
+static const char *replay_journal(struct replay_ctx *ctx, unsigned int jid)
+{
+	const char *error = layout_open_journal(&ctx->journal, &ctx->layout, jid);
+	const struct log_head *head = &ctx->head;
+
+	if (!error)
+		error = find_head(ctx);
+	if (error || head->flags & GFS2_LOG_HEAD_UNMOUNT)
+		return error;
+	if (head->tail >= ctx->journal.blocks ||
+	    head->tail == next_block(ctx, head->at))
+		return "corrupt log head";
+	if (!alloc_copies(ctx, log_distance(ctx, head->tail, head->at) + 1))
+		return "out of memory";
+	error = scan_log(ctx, &validate_pass);
+	if (!error)
+		error = scan_log(ctx, &write_pass);
+	if (!error && !flush_writes(ctx))
+		error = "disk write failed";
+	free_copies(ctx);
+	ctx->stats.journals++;
+	return error ? error : write_head(ctx, jid);
+}
+
+const char *gfs2_replay_unused(struct disk *disk, uint64_t used, struct replay_stats *stats)
+{
+	struct replay_ctx *ctx = alloc_populated(sizeof(*ctx));
+	const char *error;
+	unsigned int i;
+
+	if (!ctx)
+		return "out of memory";
+	error = layout_read(&ctx->layout, disk);
+	for (i = 0; i < ctx->layout.nr_journals && !error; i++)
+		if (!(used >> i & 1))
+			error = replay_journal(ctx, i);
+	*stats = ctx->stats;
+	munmap(ctx, sizeof(*ctx));
+	return error;
+}

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * User-space replay of the journals of failed nodes, for cases in which GFS2 could replay them only
+ * after locking has resumed.
+ *
+ * No other node modifies the replayed blocks. A node releases a lock only after its journal has a
+ * revoke on disk for every block under that lock. So the failed node held the locks of all blocks
+ * that remain to be replayed, and no lock is granted during the replay. Two nodes may replay
+ * concurrently, because both write the same data.
+ */
+#ifndef DLMD_GFS2_REPLAY_H
+#define DLMD_GFS2_REPLAY_H
+
+#include "lib/gfs2_disk.h"
+
+struct replay_stats {
+	unsigned int journals;	/* that were dirty */
+	unsigned int blocks;
+};
+
+/*
+ * Replay all journals except those in the bitmap @used, calling the disk's progress callback
+ * regularly. Returns NULL or an error message. Nothing is written for an invalid journal. After a
+ * disk error, the replay can safely be repeated.
+ */
+const char *gfs2_replay_unused(struct disk *disk, uint64_t used, struct replay_stats *stats);
+
+#endif

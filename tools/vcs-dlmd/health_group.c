@@ -1,0 +1,782 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The health group's thread and protocol.
+ *
+ * In every recovery, each node probes all others and reports the results, so all nodes agree on
+ * which new nodes to reject. Afterwards a node sends a report whenever its state changes, and a
+ * report of a broken link makes the other nodes probe theirs. Reports are totally ordered, so all
+ * nodes also agree on which nodes to evict.
+ *
+ * Locking: lock protects users, rejoin_needed, join_status and is_member. All other state belongs
+ * to the thread.
+ */
+#include <errno.h>
+#include <libvcs.h>
+#include <poll.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <syslog.h>
+#include <unistd.h>
+#include "lib/clock.h"
+#include "lib/log.h"
+#include "comms.h"
+#include "dlm.h"
+#include "errors.h"
+#include "evict.h"
+#include "fs_health.h"
+#include "health_group.h"
+#include "link_monitor.h"
+#include "member_list.h"
+#include "partition.h"
+#include "sysfs.h"
+
+#define GROUP			"dlm"
+#define STACK_SIZE		(256 * 1024)	/* small, because it is locked in memory */
+#define CHECK_MS		1000
+#define RETRY_MS		50
+#define LEAVE_POLL_MS		5
+#define SHUTDOWN_WARN_CHECKS	10
+#define ABSENT_MS		2000	/* an unmount or a reload takes less */
+#define FROZEN_MS		2000	/* a shorter freeze is not reported */
+
+/* The group message. Sets have one bit for each member, indexed as in the current recovery. */
+struct health_report {
+	uint64_t recovery_seq;
+	uint64_t admitted;	/* the sender has lockspaces, so it cannot be rejected */
+	uint64_t broken;	/* peers with a broken link */
+	uint64_t expired;	/* peers whose link has been broken long enough for an eviction */
+	uint64_t claims;	/* peers for whose link the sender claims the reset token */
+	uint64_t lossy;		/* see links_find_lossy() */
+	uint64_t suspects;	/* see links_find_suspects() */
+	uint32_t delayed_by_loss;	/* true for any of the sender's links */
+	uint16_t stall;		/* enum stall */
+	uint16_t stall_expired;	/* the sender's deadlock has lasted long enough for an eviction */
+};
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static unsigned int users;		/* number of local lockspaces */
+/* @users dropped to 0, so be admitted again as a new node */
+static bool rejoin_needed;
+static int join_status = -EAGAIN;	/* see health_group_join_status() */
+static bool is_member;
+
+static const char *cluster;
+static bool (*is_listed)(uint64_t incarnation);
+static enum stall (*local_stall)(void);
+static int wake_fd;		/* eventfd, signaled when @users changes */
+static bool should_join;
+static struct vcs_group *group;	/* NULL while not joined */
+static struct link links[GROUP_NODES_MAX];
+static size_t nr_links, local;
+/* left this group at since_ms, but not its lockspaces */
+static struct link absent[GROUP_NODES_MAX];
+static size_t nr_absent;
+static struct health_report reports[GROUP_NODES_MAX];
+/* copied to reports[local] on delivery */
+static struct health_report local_report;
+static bool reports_changed;		/* since the last report_cause() */
+static uint64_t last_report_ms;
+static uint64_t recovery_seq;			/* current or most recent recovery */
+/* members whose report for that recovery is missing */
+static uint64_t unreported;
+static bool admit_on_finish;
+static enum {
+	PHASE_STOPPED,
+	PHASE_PROBE,
+	PHASE_SEND_REPORT,
+	PHASE_WAIT_REPORTS,
+	PHASE_SEND_DONE,
+	PHASE_RUNNING
+} phase;
+
+static void set_member(bool value)
+{
+	pthread_mutex_lock(&lock);
+	is_member = value;
+	pthread_mutex_unlock(&lock);
+}
+
+static void set_join_status(int value)
+{
+	pthread_mutex_lock(&lock);
+	if (!rejoin_needed)
+		join_status = value;
+	pthread_mutex_unlock(&lock);
+}
+
+/* Group callbacks */
+
+static int on_stop(struct vcs_group *g, void *arg)
+{
+	(void)g;
+	(void)arg;
+	phase = PHASE_STOPPED;
+	return 0;
+}
+
+/* A continuing member keeps its link state, including the address that its DLM started with. */
+static void link_init(struct link *link, const struct vcs_group_member *m,
+		      const struct link *old)
+{
+	size_t i;
+
+	for (i = 0; i < GROUP_NODES_MAX; i++) {
+		if (old[i].incarnation == m->incarnation) {
+			*link = old[i];
+			token_start_recovery(&link->token);
+			return;
+		}
+	}
+	*link = (struct link){
+		.incarnation = m->incarnation,
+		.nodeid = m->nodeid,
+		.addr = m->addr,
+	};
+	getnameinfo((const struct sockaddr *)&m->addr, sizeof(m->addr),
+		    link->host, sizeof(link->host), NULL, 0, NI_NUMERICHOST);
+}
+
+/* This group loses a member as soon as its daemon exits; a lockspace keeps it. */
+static void note_absent(const struct vcs_group_change *change)
+{
+	const struct vcs_group_member *m;
+
+	for (m = change->left; m < change->left + change->nr_left && nr_absent < GROUP_NODES_MAX;
+	     m++)
+		absent[nr_absent++] = (struct link){
+			.incarnation = m->incarnation, .nodeid = m->nodeid, .since_ms = now_ms(),
+		};
+	for (size_t i = nr_absent; i--; )
+		if (members_contain(change->members, change->nr_members, absent[i].incarnation))
+			absent[i] = absent[--nr_absent];
+}
+
+static int on_start(struct vcs_group *g, const struct vcs_group_change *change,
+		    void *arg)
+{
+	static struct link old[GROUP_NODES_MAX];
+	bool after_handover = !nr_links && !health_group_join_status();
+	size_t i;
+
+	(void)g;
+	(void)arg;
+	memcpy(old, links, sizeof(old));
+	memset(links, 0, sizeof(links));
+	nr_links = change->nr_members;
+	for (i = 0; i < nr_links; i++) {
+		link_init(&links[i], &change->members[i], old);
+		/* The previous daemon may just have used the token. */
+		if (after_handover)
+			links[i].token = (struct reset_token){ TOKEN_USED, now_ms() };
+		if (change->members[i].nodeid == change->local)
+			local = i;
+	}
+	note_absent(change);
+	recovery_seq = change->recovery_seq;
+	local_report = (struct health_report){ 0 };
+	unreported = UINT64_MAX >> (GROUP_NODES_MAX - nr_links);
+	admit_on_finish = false;
+	phase = PHASE_PROBE;
+	return -EINPROGRESS;
+}
+
+/* Log the first broken link that involves the local node. */
+static void log_admission_failure(void)
+{
+	size_t i;
+
+	for (i = 0; i < nr_links; i++) {
+		if (reports[local].broken & BIT(i))
+			log_kmsg_error("cannot mount: TCP port %d of node %u (%s): %s",
+				       REACH_PORT, links[i].nodeid, links[i].host,
+				       link_probe_error(&links[i]));
+		else if (reports[i].broken & BIT(local))
+			log_kmsg_error("cannot mount: node %u cannot connect to TCP port %d of %s",
+				       links[i].nodeid, REACH_PORT, links[local].host);
+		else
+			continue;
+		return;
+	}
+}
+
+/* Reject new nodes that lack connectivity, in either direction, with any other node. */
+static void admit_new_nodes(void)
+{
+	uint64_t broken[GROUP_NODES_MAX], new_nodes = 0, rejected;
+	size_t i;
+
+	for (i = 0; i < nr_links; i++) {
+		broken[i] = reports[i].broken;
+		new_nodes |= reports[i].admitted ? 0 : BIT(i);
+	}
+	rejected = partition_choose_victims(broken, broken, nr_links, new_nodes, 0);
+	if (rejected & BIT(local)) {
+		log_admission_failure();
+		set_join_status(-EHOSTUNREACH);
+	}
+	admit_on_finish = !(rejected & BIT(local));
+	/*
+	 * A new node restarts its DLM sequence numbers, and its shutdown may have been missed here.
+	 */
+	for (i = 0; i < nr_links; i++)
+		if (i != local && (new_nodes & BIT(i)) && !is_listed(links[i].incarnation))
+			comms_reset_node(links[i].nodeid, links[i].incarnation);
+	/* No lockspace uses the links to rejected nodes. */
+	for (i = 0; i < nr_links; i++)
+		reports[i].broken = 0;
+}
+
+/* Admit only now, when every peer has reset its DLM messaging state for the local node. */
+static void on_finish(struct vcs_group *g, uint64_t finished, void *arg)
+{
+	(void)g;
+	(void)arg;
+	if (admit_on_finish && finished == recovery_seq)
+		set_join_status(0);
+}
+
+/* Fill in the arguments of partition_choose_victims(), and return the suspects. */
+static uint64_t collect_link_reports(const struct health_report *own, uint64_t *impaired,
+				     uint64_t *broken, uint64_t *expired)
+{
+	uint64_t suspects = 0;
+
+	for (size_t i = 0; i < nr_links; i++) {
+		const struct health_report *report = i == local ? own : &reports[i];
+
+		impaired[i] = report->broken | report->lossy;
+		broken[i] = report->broken;
+		expired[i] = report->expired;
+		suspects |= report->suspects;
+	}
+	return suspects;
+}
+
+static void evict_for_broken_links(void)
+{
+	uint64_t impaired[GROUP_NODES_MAX], broken[GROUP_NODES_MAX], expired[GROUP_NODES_MAX];
+	uint64_t suspects = collect_link_reports(&reports[local], impaired, broken, expired);
+	uint64_t lossy = 0;
+
+	for (size_t i = 0; i < nr_links; i++)
+		if (reports[i].lossy)
+			lossy |= reports[i].lossy | BIT(i);
+	evict_partitioned(links, nr_links, local, impaired, expired, suspects, lossy);
+}
+
+/* Evict one node at a time: two deadlocked nodes must not fence each other. */
+static void evict_first_deadlocked(void)
+{
+	size_t i = 0;
+
+	while (!reports[i].stall_expired)
+		i++;
+	evict_deadlocked(links, nr_links, local, i);
+}
+
+static void update_tokens(void)
+{
+	size_t i;
+
+	for (i = 0; i < nr_links; i++)
+		token_update(&links[i].token, reports[local].claims & BIT(i),
+			     reports[i].claims & BIT(local));
+}
+
+static void on_message(struct vcs_group *g, uint32_t nodeid, const void *data,
+		       size_t len, void *arg)
+{
+	struct health_report new = { 0 };
+	size_t i;
+
+	(void)g;
+	(void)arg;
+	memcpy(&new, data, len < sizeof(new) ? len : sizeof(new));
+	for (i = 0; i < nr_links && links[i].nodeid != nodeid; i++)
+		;
+	if (i == nr_links || new.recovery_seq != recovery_seq)
+		return;
+	reports[i] = new;
+	reports_changed = true;
+	if (!(unreported & ~BIT(i)))
+		update_tokens();
+	if (phase == PHASE_RUNNING && new.expired)
+		evict_for_broken_links();
+	if (phase == PHASE_RUNNING && new.stall_expired)
+		evict_first_deadlocked();
+	if (!(unreported & BIT(i)))
+		return;
+	unreported &= ~BIT(i);
+	if (unreported)
+		return;
+	admit_new_nodes();
+	phase = PHASE_SEND_DONE;
+}
+
+/* The node is about to reboot or leave the cluster. */
+static void on_evicted(struct vcs_group *g, void *arg)
+{
+	(void)g;
+	(void)arg;
+	phase = PHASE_STOPPED;
+}
+
+/* The group has no state to recover, so after a handover the daemon simply joins again. */
+static const struct vcs_group_options options = {
+	.size = sizeof(options),
+	.level = VCS_LEVEL_LOCK,
+	.storage_fence_ok = true,
+	.start_clean = true,
+};
+
+static const struct vcs_group_ops ops = {
+	.size = sizeof(ops),
+	.stop = on_stop,
+	.start = on_start,
+	.finish = on_finish,
+	.message = on_message,
+	.evicted = on_evicted,
+};
+
+/* The health thread */
+
+static void leave_group(void)
+{
+	while (is_transient_error(vcs_group_leave(group)))
+		poll(NULL, 0, RETRY_MS);
+	vcs_group_close(group);
+	group = NULL;
+	phase = PHASE_STOPPED;
+	set_member(false);
+}
+
+static void join_group(bool admitted)
+{
+	struct vcs_error e;
+	int ret;
+
+	set_member(true);
+	ret = vcs_group_open(&group, cluster, GROUP, &options, &ops, NULL, &e);
+	if (!ret)
+		return;
+	set_member(false);
+	if (is_transient_error(ret) || admitted)
+		return;
+	log_kmsg_error("cannot mount: %s", e.text);
+	set_join_status(ret);
+}
+
+/* Join or leave the group as needed. Returns true if the local node is admitted. */
+static bool update_membership(void)
+{
+	bool admitted, rejoin;
+
+	pthread_mutex_lock(&lock);
+	rejoin = rejoin_needed;
+	rejoin_needed = false;
+	admitted = !join_status;
+	should_join = users && (admitted || join_status == -EAGAIN);
+	pthread_mutex_unlock(&lock);
+	if (group && (rejoin || !should_join))
+		leave_group();
+	if (should_join && !group)
+		join_group(admitted);
+	return admitted;
+}
+
+static void dispatch_group(void)
+{
+	int ret = vcs_group_dispatch(group);
+
+	if (ret && !is_transient_error(ret))
+		leave_group();
+}
+
+static void send_report(const struct health_report *own, uint64_t seq)
+{
+	if (is_transient_error(vcs_group_send(group, seq, own, sizeof(*own))))
+		return;
+	last_report_ms = now_ms();
+	if (phase == PHASE_SEND_REPORT)
+		phase = PHASE_WAIT_REPORTS;
+}
+
+static uint64_t local_token_claims(void)
+{
+	uint64_t claims = 0;
+	size_t i;
+
+	for (i = 0; i < nr_links; i++)
+		if (token_is_claimed(&links[i].token, now_ms()))
+			claims |= BIT(i);
+	return claims;
+}
+
+/*
+ * A new node also measures packet loss, so that a node evicted for it cannot stall the rest again.
+ */
+static void probe_for_recovery(void)
+{
+	struct witnesses none = { .nr = 0 };
+
+	if (health_group_join_status()) {
+		links_probe(links, nr_links, local, &none, true);
+		return;
+	}
+	for (size_t i = 0; i < nr_links; i++)
+		links[i].loss = REACH_LOSS_UNKNOWN;
+	links_test_connect(links, nr_links, local, ~BIT(local));
+}
+
+static void advance_recovery(void)
+{
+	struct health_report own = { .recovery_seq = recovery_seq, .claims = local_token_claims() };
+	bool leaving;
+	size_t i;
+
+	if (phase == PHASE_PROBE) {
+		probe_for_recovery();
+		phase = PHASE_SEND_REPORT;
+	}
+	for (i = 0; i < nr_links; i++)
+		if (i != local &&
+		    (links[i].reach != REACH_ALL || link_has_severe_loss(&links[i])))
+			own.broken |= BIT(i);
+	pthread_mutex_lock(&lock);
+	own.admitted = !join_status;
+	leaving = rejoin_needed;
+	pthread_mutex_unlock(&lock);
+	/*
+	 * A leaving node must not report: its peers would reset their DLM state before its
+	 * shutdown.
+	 */
+	if (phase == PHASE_SEND_REPORT && !leaving)
+		send_report(&own, recovery_seq);
+	if (phase == PHASE_SEND_DONE && !is_transient_error(vcs_group_done(group, recovery_seq)))
+		phase = PHASE_RUNNING;
+}
+
+/* Return the node that most likely causes the broken links, or 0 if none is broken. */
+static uint32_t node_with_broken_link(void)
+{
+	uint64_t impaired[GROUP_NODES_MAX], broken[GROUP_NODES_MAX], expired[GROUP_NODES_MAX];
+	uint64_t suspects = collect_link_reports(&local_report, impaired, broken, expired);
+	uint64_t culprits = suspects ? partition_choose_victims(impaired, broken, nr_links,
+								UINT64_MAX, suspects) :
+				       0;
+
+	if (!culprits)
+		culprits = broken[local];
+	for (size_t i = 0; i < nr_links && !culprits; i++)
+		culprits = broken[i];
+	return culprits ? links[__builtin_ctzll(culprits)].nodeid : 0;
+}
+
+/* Return the index of the first node with the most severe stall. */
+static size_t most_stalled(void)
+{
+	size_t worst = 0;
+
+	for (size_t i = 1; i < nr_links; i++)
+		if (reports[i].stall > reports[worst].stall)
+			worst = i;
+	return worst;
+}
+
+/* A cluster member whose vcs-dlmd has exited with a filesystem mounted; 0 if there is none. */
+static uint32_t node_without_daemon(void)
+{
+	for (size_t i = nr_absent; i--; )
+		if (!is_listed(absent[i].incarnation))
+			absent[i] = absent[--nr_absent];
+		else if (now_ms() - absent[i].since_ms >= ABSENT_MS &&
+			 evict_get_members(&absent[i], 1))
+			return absent[i].nodeid;
+	return 0;
+}
+
+/* Publish the cause of a stall for "vcsctl status". */
+static void report_cause(void)
+{
+	static const char *const names[] = {
+		[STALL_FROZEN] = "frozen", [STALL_DISK] = "disk", [STALL_DEADLOCK] = "deadlock",
+		[STALL_WITHDRAW] = "withdraw",
+	};
+	uint32_t nodeid = node_with_broken_link(), exited = node_without_daemon();
+	size_t index = most_stalled();
+	enum stall stall = reports[index].stall;
+	char text[24] = "";
+
+	if (nodeid)
+		snprintf(text, sizeof(text), "tcp:%u", nodeid);
+	else if (stall != STALL_NONE && stall <= STALL_DEADLOCK)
+		snprintf(text, sizeof(text), "%s:%u", names[stall], links[index].nodeid);
+	else if (exited)
+		snprintf(text, sizeof(text), "daemon:%u", exited);
+	vcs_group_set_waiting_for(group, text);
+	reports_changed = false;
+}
+
+/* A tenth of the timeout is left for the time that it takes to detect a fault and to fence. */
+static bool has_timed_out(uint64_t elapsed_ms, uint32_t timeout_ms)
+{
+	return elapsed_ms >= timeout_ms - timeout_ms / 10;
+}
+
+static bool any_link_is_broken(void)
+{
+	for (size_t i = 0; i < nr_links; i++)
+		if (links[i].fault || reports[i].broken)
+			return true;
+	return false;
+}
+
+/* Probe every link, since victims are chosen by count. Returns false if a recovery has begun. */
+static bool check_links(struct health_report *own)
+{
+	bool was_broken = false, loss_delays_dlm = false;
+	struct witnesses witnesses;
+	uint32_t timeout_ms;
+	uint64_t members;
+	size_t i;
+
+	for (i = 0; i < nr_links; i++)
+		was_broken |= !!links[i].fault;
+	evict_find_witnesses(links, nr_links, &witnesses);
+	/* The first report has to be quick; those that lead to an eviction have to be right. */
+	links_probe(links, nr_links, local, &witnesses, was_broken);
+	/* A peer that did not reply may have left or failed. */
+	dispatch_group();
+	if (phase != PHASE_RUNNING)
+		return false;
+	for (i = 0; i < nr_links; i++)
+		loss_delays_dlm |= reports[i].delayed_by_loss;
+	links_update(links, nr_links, local, loss_delays_dlm);
+
+	members = evict_get_members(links, nr_links);
+	timeout_ms = evict_timeout_ms();
+	for (i = 0; i < nr_links; i++) {
+		/* For a node outside the cluster, the timeout starts only when it returns. */
+		if (!(members & BIT(i)))
+			links[i].since_ms = links[i].last_ms;
+		if (!links[i].fault)
+			continue;
+		own->broken |= BIT(i);
+		own->delayed_by_loss |= links[i].delayed_by_loss;
+		if (has_timed_out(links[i].last_ms - links[i].since_ms, timeout_ms))
+			own->expired |= BIT(i);
+	}
+	if (any_link_is_broken()) {
+		own->lossy = links_find_lossy(links, nr_links, local);
+		own->suspects = links_find_suspects(links, nr_links, local, &witnesses);
+	}
+	return true;
+}
+
+static void check_filesystems(struct health_report *own)
+{
+	static enum stall previous;
+	static uint64_t since_ms;
+	enum stall stall = local_stall(), health = fs_health_sample(cluster);
+	uint64_t now = now_ms();
+
+	/* A recovery that waits for the network looks like a deadlock on a frozen node. */
+	if (stall == STALL_DEADLOCK && any_link_is_broken())
+		stall = STALL_NONE;
+	if (stall != previous) {
+		previous = stall;
+		since_ms = now;
+		if (stall == STALL_DEADLOCK)
+			log_kmsg_error("fsfreeze has deadlocked a journal replay on this node");
+	}
+	if (stall != STALL_FROZEN || now - since_ms >= FROZEN_MS)
+		own->stall = stall;
+	if (health > own->stall)
+		own->stall = health;
+	own->stall_expired = stall == STALL_DEADLOCK &&
+			     has_timed_out(now - since_ms + STALL_WINDOW_MS, evict_timeout_ms());
+}
+
+static void run_health_check(void)
+{
+	struct health_report own = { .recovery_seq = recovery_seq, .admitted = true };
+
+	for (size_t i = 0; i < nr_links; i++)
+		links[i].is_needed = is_listed(links[i].incarnation);
+	if (((links_find_stalled(links, nr_links, local) & ~BIT(local)) || any_link_is_broken()) &&
+	    !check_links(&own))
+		return;
+	check_filesystems(&own);
+	own.claims = local_token_claims();
+	local_report = own;
+	report_cause();
+	/* Repeat a report of expired links, because quorum may allow an eviction later. */
+	if (memcmp(&own, &reports[local], sizeof(own)) || own.stall_expired ||
+	    (own.expired && now_ms() - last_report_ms >= evict_timeout_ms()))
+		send_report(&own, 0);
+}
+
+/* After the last lockspace, the DLM closes its connections, and the unmount waits for that. */
+static bool dlm_is_shutting_down(void)
+{
+	return !group && !should_join && dlm_has_lockspaces();
+}
+
+/*
+ * The shutdown cannot be sped up: meanwhile the DLM accepts no connection and the kernel removes no
+ * node. If it times out, admit_new_nodes() on the peers cleans up at the next mount.
+ */
+static void check_dlm_shutdown(void)
+{
+	static unsigned int nr_checks;
+
+	nr_checks = dlm_is_shutting_down() ? nr_checks + 1 : 0;
+	if (nr_checks == SHUTDOWN_WARN_CHECKS)
+		log_kmsg_error("unmount is waiting for TCP port %d of a peer, up to three minutes",
+			       REACH_PORT);
+}
+
+static int poll_timeout_ms(void)
+{
+	if (phase == PHASE_RUNNING || dlm_is_shutting_down())
+		return CHECK_MS;
+	/* Wait for the next group callback. */
+	if (group ? phase == PHASE_STOPPED || phase == PHASE_WAIT_REPORTS : !should_join)
+		return -1;
+	return RETRY_MS;
+}
+
+static void wait_for_events(void)
+{
+	struct pollfd fds[2] = {
+		{ .fd = wake_fd, .events = POLLIN },
+		{ .fd = group ? vcs_group_fd(group) : -1, .events = POLLIN },
+	};
+	uint64_t count;
+
+	poll(fds, 2, poll_timeout_ms());
+	if (fds[0].revents && read(wake_fd, &count, sizeof(count)) < 0)
+		log_text(LOG_ERR, "eventfd: %m");
+}
+
+static void *health_thread(void *arg)
+{
+	uint64_t checked_ms = 0;
+	bool admitted;
+
+	(void)arg;
+	for (;;) {
+		admitted = update_membership();
+		if (group)
+			dispatch_group();
+		if (group)
+			advance_recovery();
+		if (phase == PHASE_RUNNING && admitted && now_ms() - checked_ms >= CHECK_MS) {
+			run_health_check();
+			checked_ms = now_ms();
+		}
+		if (phase == PHASE_RUNNING && admitted && reports_changed)
+			report_cause();
+		if (phase == PHASE_RUNNING)
+			links_reconnect(links, nr_links, local);
+		check_dlm_shutdown();
+		wait_for_events();
+	}
+	return NULL;
+}
+
+/* Interface for the other threads */
+
+static void wake_thread(void)
+{
+	static const uint64_t once = 1;
+
+	if (write(wake_fd, &once, sizeof(once)) < 0)
+		log_text(LOG_ERR, "eventfd: %m");
+}
+
+void health_group_get(bool admitted)
+{
+	pthread_mutex_lock(&lock);
+	users++;
+	if (admitted)
+		join_status = 0;
+	pthread_mutex_unlock(&lock);
+	wake_thread();
+}
+
+void health_group_put(void)
+{
+	bool leaving;
+
+	pthread_mutex_lock(&lock);
+	if (!--users) {
+		rejoin_needed = true;
+		join_status = -EAGAIN;
+	}
+	pthread_mutex_unlock(&lock);
+	wake_thread();
+	do {
+		poll(NULL, 0, LEAVE_POLL_MS);
+		pthread_mutex_lock(&lock);
+		leaving = !users && is_member;
+		pthread_mutex_unlock(&lock);
+	} while (leaving);
+}
+
+int health_group_join_status(void)
+{
+	int ret;
+
+	pthread_mutex_lock(&lock);
+	ret = join_status;
+	pthread_mutex_unlock(&lock);
+	return ret;
+}
+
+/* If the next daemon joined as a new node, the peers would reset their DLM sequence numbers. */
+void health_group_transfer(struct handover *h)
+{
+	bool admitted = !health_group_join_status();
+
+	TRANSFER(h, admitted);
+	if (!h->saving && admitted)
+		set_join_status(0);
+}
+
+/* Let TCP detect paths that silently drop full-size packets. */
+static void enable_mtu_probing(void)
+{
+	static const char dir[] = "/proc/sys/net/ipv4", file[] = "tcp_mtu_probing";
+	char text[8];
+
+	sysfs_read(text, sizeof(text), dir, file);
+	if (*text == '0' && sysfs_write_int(1, dir, file))
+		log_text(LOG_NOTICE, "changed net.ipv4.%s from 0 to 1", file);
+}
+
+bool health_group_init(const char *name, bool (*listed)(uint64_t incarnation),
+		       enum stall (*stall)(void))
+{
+	pthread_attr_t attr;
+	pthread_t thread;
+	int err;
+
+	cluster = name;
+	is_listed = listed;
+	local_stall = stall;
+	enable_mtu_probing();
+	wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	if (wake_fd < 0 || !evict_init(name))
+		return false;
+	pthread_attr_init(&attr);
+	pthread_attr_setstacksize(&attr, STACK_SIZE);
+	pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
+	err = pthread_create(&thread, &attr, health_thread, NULL);
+	pthread_attr_destroy(&attr);
+	if (err)
+		log_text(LOG_ERR, "cannot create a thread: %s", strerror(err));
+	return !err;
+}

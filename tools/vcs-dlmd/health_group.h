@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * The health group, in which all nodes with a running DLM report what stalls their filesystems:
+ * broken TCP links, hung disks, freezes and withdrawals. Heartbeats reveal none of these. From the
+ * reports, all nodes derive the same cause and the same nodes to evict. A new node must prove
+ * connectivity with every member before it may start a lockspace.
+ */
+#ifndef DLMD_HEALTH_GROUP_H
+#define DLMD_HEALTH_GROUP_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include "handover.h"
+#include "stall.h"
+
+/*
+ * @listed returns true if an incarnation is in a local lockspace, and @stall returns why the local
+ * node holds up a filesystem. Returns false after logging an error.
+ */
+bool health_group_init(const char *cluster, bool (*listed)(uint64_t incarnation),
+		       enum stall (*stall)(void));
+/* Take a reference for a lockspace. @admitted is true if the lockspace was handed over. */
+void health_group_get(bool admitted);
+/* The last put waits until the node has left the group, so that it can leave the cluster. */
+void health_group_put(void);
+/*
+ * Return 0 if lockspaces may join their groups, or -EAGAIN while admission is in progress. For any
+ * other error, the log names the port, the host and the remedy.
+ */
+int health_group_join_status(void);
+void health_group_transfer(struct handover *h);
+
+#endif

@@ -1,0 +1,320 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Detection, diagnosis and repair of broken links between the DLMs of two nodes. */
+#include <errno.h>
+#include <string.h>
+#include <syslog.h>
+#include "lib/clock.h"
+#include "lib/log.h"
+#include "errors.h"
+#include "link_monitor.h"
+#include "partition.h"
+#include "tcp_conn.h"
+
+#define CONNECT_TIMEOUT_MS	2000	/* a peer may stall briefly */
+#define RECOVERED_MS		5000
+/* For late replies. Real-time load on the peer can delay a receive queue by a second. */
+#define LATE_MS		200
+#define LATE_THOROUGH_MS 1200
+/* In percent of round trips. */
+#define LOSS_SIGNIFICANT 3
+#define LOSS_SEVERE	15
+
+static bool has_address = true;
+static struct tcp_conn conns[TCP_CONNS_MAX];
+
+void links_test_connect(struct link *links, size_t nr, size_t local, uint64_t targets)
+{
+	struct reach_node nodes[REACH_MAX];
+	size_t i, nr_tried = 0;
+	int err;
+
+	for (i = 0; i < nr; i++)
+		if (targets & BIT(i))
+			nodes[nr_tried++].addr = links[i].addr;
+	err = reach_probe(&links[local].addr, nodes, nr_tried, CONNECT_TIMEOUT_MS);
+	has_address = err != -EADDRNOTAVAIL;
+	for (i = 0, nr_tried = 0; i < nr; i++)
+		if (targets & BIT(i))
+			links[i].reach = err && has_address ? REACH_ALL :
+					 nodes[nr_tried++].reach;
+}
+
+bool link_has_severe_loss(const struct link *link)
+{
+	return link->loss >= LOSS_SEVERE;
+}
+
+void links_probe(struct link *links, size_t nr, size_t local, struct witnesses *witnesses,
+		 bool thorough)
+{
+	struct reach_node nodes[REACH_MAX], *node = nodes;
+	uint64_t to_try = 0;
+	size_t i;
+
+	for (i = 0; i < nr; i++)
+		if (i != local)
+			node++->addr = links[i].addr;
+	if (witnesses->nr > REACH_MAX - nr)
+		witnesses->nr = REACH_MAX - nr;
+	memcpy(node, witnesses->nodes, witnesses->nr * sizeof(*node));
+	reach_measure_loss(&links[local].addr, nodes, nr - 1 + witnesses->nr,
+			   thorough ? LATE_THOROUGH_MS : LATE_MS);
+	memcpy(witnesses->nodes, node, witnesses->nr * sizeof(*node));
+
+	for (i = 0, node = nodes; i < nr; i++) {
+		if (i == local)
+			continue;
+		links[i].loss = node++->loss;
+		/* Under such loss, a connection test would be slow and its result random. */
+		if (link_has_severe_loss(&links[i]))
+			links[i].reach = REACH_ALL;
+		else
+			to_try |= BIT(i);
+	}
+	links_test_connect(links, nr, local, to_try);
+}
+
+const char *link_probe_error(const struct link *link)
+{
+	if (link_has_severe_loss(link))
+		return "heavy packet loss: check the cables, switch ports and network cards";
+	if (!has_address)
+		return "this node no longer has the address that its DLM uses";
+	return link->reach == REACH_NONE ?
+	       "no response: check the firewalls on and between both nodes" :
+	       "full-size packets are lost: check that the MTU is the same everywhere";
+}
+
+static int dump_conns(sa_family_t family)
+{
+	static bool failed;
+	int nr = tcp_conns_dump(family, conns, TCP_CONNS_MAX);
+
+	if (nr < 0 && !failed)
+		log_text(LOG_WARNING,
+			 "cannot monitor the DLM's connections: load the tcp_diag module");
+	failed = nr < 0;
+	return nr;
+}
+
+/* Return true if a connection is stalled, or if the DLM lacks one to send on. */
+static bool link_is_stuck(const struct link *link, int nr_conns)
+{
+	bool can_send = false;
+	int j;
+
+	for (j = 0; j < nr_conns; j++) {
+		if (!ip_address_equal(&conns[j].peer, &link->addr))
+			continue;
+		if (conns[j].stalled)
+			return true;
+		can_send |= conns[j].used_for_tx;
+	}
+	return nr_conns >= 0 && link->is_needed && !can_send;
+}
+
+static bool link_is_retransmitting(const struct link *link, int nr_conns)
+{
+	for (int j = 0; j < nr_conns; j++)
+		if (conns[j].retransmitting && ip_address_equal(&conns[j].peer, &link->addr))
+			return true;
+	return false;
+}
+
+uint64_t links_find_stalled(struct link *links, size_t nr, size_t local)
+{
+	int nr_conns = dump_conns(links[local].addr.ss_family);
+	uint64_t stalled = 0;
+	size_t i;
+
+	for (i = 0; i < nr; i++) {
+		if (link_is_stuck(&links[i], nr_conns))
+			stalled |= BIT(i);
+		else
+			links[i].missed = 0;
+		if (link_is_retransmitting(&links[i], nr_conns))
+			stalled |= BIT(i);
+	}
+	return stalled;
+}
+
+/* Request a reset of stalled connections: TCP backs off, and a firewall may have lost its state. */
+static const char *link_check_conns(struct link *link, int nr_conns)
+{
+	const char *reason = NULL;
+	int j;
+
+	for (j = 0; j < nr_conns; j++) {
+		if (!conns[j].stalled || !ip_address_equal(&conns[j].peer, &link->addr))
+			continue;
+		/* Given time, TCP finds a working segment size by itself. */
+		if (link->reach == REACH_SMALL)
+			return link_probe_error(link);
+		link->zero_window = conns[j].zero_window;
+		if (link->zero_window)
+			return "the DLM on that node is not reading its messages";
+		if (!conns[j].sndbuf_full)
+			token_request(&link->token);
+		reason = "the connection has stalled; reconnecting";
+	}
+	return reason;
+}
+
+static bool link_has_network_fault(const struct link *link)
+{
+	return link->reach != REACH_ALL || link->loss >= LOSS_SIGNIFICANT;
+}
+
+static void link_update_state(struct link *link, const char *reason)
+{
+	bool network_ok = !link_has_network_fault(link);
+	uint64_t now = now_ms();
+
+	/* Links are not monitored while the cluster lacks quorum, and that time does not count. */
+	if (reason && now - link->last_ms > 2 * RECOVERED_MS)
+		link->since_ms = now;
+	if (reason)
+		link->last_ms = now;
+	/* Do not evict a node for a link that the first reset may repair. */
+	if (network_ok && link->token.state != TOKEN_NONE && !link->token_used)
+		link->since_ms = link->last_ms;
+	/* Delay reporting a recovery, because the new connection may stall too. */
+	if (reason == link->fault || (!reason && now - link->last_ms < RECOVERED_MS))
+		return;
+	if (reason)
+		log_kmsg_error("filesystems are waiting for TCP port %d of node %u (%s): %s",
+			       REACH_PORT, link->nodeid, link->host, reason);
+	else
+		log_text(LOG_NOTICE, "TCP port %d of node %u (%s) is reachable again",
+			 REACH_PORT, link->nodeid, link->host);
+	/* The symptoms of a bad link vary. Only a repair restarts the timeout. */
+	if (!link->fault || network_ok) {
+		link->since_ms = now;
+		link->token_used = false;
+	}
+	link->fault = reason;
+}
+
+/* At the first check, the DLM may just be about to connect. */
+static bool link_lacks_conn(const struct link *link)
+{
+	return link->missed > 1;
+}
+
+/* Return true to trigger a reconnect. Back off: newer kernels connect only to send data. */
+static bool link_note_missing_conn(struct link *link)
+{
+	if (++link->missed == 2)
+		log_text(LOG_NOTICE,
+			 "the DLM has no connection to node %u (%s); triggering a reconnect",
+			 link->nodeid, link->host);
+	return link_lacks_conn(link) && !(link->missed & (link->missed - 1));
+}
+
+void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_dlm)
+{
+	int nr_conns = dump_conns(links[local].addr.ss_family);
+	struct link *link;
+	const char *reason;
+
+	for (link = links; link < links + nr; link++) {
+		bool severe = link_has_severe_loss(link);
+
+		if (link == &links[local])
+			continue;
+		link->zero_window = false;
+		reason = link->reach == REACH_NONE ? link_probe_error(link) :
+						     link_check_conns(link, nr_conns);
+		link->delayed_by_loss = severe &&
+					(reason || link_is_retransmitting(link, nr_conns));
+		/*
+		 * Under loss, short stalls move from one connection to the next and add up. So
+		 * every lossy path counts as broken for as long as any of them delays the DLM.
+		 */
+		link_update_state(link, link->delayed_by_loss || (severe && loss_delays_dlm) ?
+					link_probe_error(link) : reason);
+		if (reason || !link_is_stuck(link, nr_conns))
+			link->missed = 0;
+		else if (link_note_missing_conn(link))
+			token_request(&link->token);
+	}
+}
+
+uint64_t links_find_lossy(const struct link *links, size_t nr, size_t local)
+{
+	uint64_t lossy = 0;
+
+	for (size_t i = 0; i < nr; i++)
+		if (i != local && links[i].loss >= LOSS_SIGNIFICANT)
+			lossy |= BIT(i);
+	return lossy;
+}
+
+/* One good link clears the local node. Without any, two bad links point to the local node. */
+uint64_t links_find_suspects(const struct link *links, size_t nr, size_t local,
+			     const struct witnesses *witnesses)
+{
+	uint64_t faulty = 0, not_reading = 0;
+	unsigned int good = 0, bad = 0;
+	size_t i;
+
+	for (i = 0; i < nr; i++) {
+		if (i == local)
+			continue;
+		if (links[i].zero_window)
+			not_reading |= BIT(i);
+		if (link_has_network_fault(&links[i])) {
+			faulty |= BIT(i);
+			bad++;
+		} else {
+			good++;
+		}
+	}
+	for (i = 0; i < witnesses->nr; i++) {
+		if (witnesses->nodes[i].loss >= LOSS_SIGNIFICANT)
+			bad++;
+		else if (witnesses->nodes[i].loss != REACH_LOSS_UNKNOWN)
+			good++;
+	}
+	if (good)
+		return not_reading | faulty;
+	return not_reading | (bad > 1 ? BIT(local) : 0);
+}
+
+/* The DLM reconnects when any connection with the peer breaks. Returns false if there is none. */
+static bool link_reset_conns(const struct link *link, int nr_conns)
+{
+	const struct tcp_conn *conn;
+	bool any = false;
+
+	for (conn = conns; conn < conns + nr_conns; conn++) {
+		if (!ip_address_equal(&conn->peer, &link->addr))
+			continue;
+		if (conn->stalled ? !conn->sndbuf_full && link->reach == REACH_ALL :
+				    link_lacks_conn(link))
+			tcp_conn_reset(conn);
+		any = true;
+	}
+	return any;
+}
+
+void links_reconnect(struct link *links, size_t nr, size_t local)
+{
+	struct sockaddr_storage peers[REACH_MAX];
+	size_t nr_peers = 0;
+	struct link *link;
+	int nr_conns;
+
+	for (link = links; link < links + nr; link++) {
+		if (!token_use(&link->token, now_ms()))
+			continue;
+		link->token_used = true;
+		/* A reset by the other end may already have repaired the link. */
+		nr_conns = dump_conns(links[local].addr.ss_family);
+		if (link_is_stuck(link, nr_conns) && !link_reset_conns(link, nr_conns) &&
+		    link_lacks_conn(link))
+			peers[nr_peers++] = link->addr;
+	}
+	if (nr_peers)
+		tcp_trigger_reconnect(&links[local].addr, peers, nr_peers);
+}

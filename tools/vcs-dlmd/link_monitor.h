@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * Monitoring of the links from the local DLM to its peers. Functions take an array of @nr links, in
+ * which @local is the index of the local node. Sets of nodes have one bit for each index.
+ */
+#ifndef DLMD_LINK_MONITOR_H
+#define DLMD_LINK_MONITOR_H
+
+#include <netdb.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include "lib/tcp_probe.h"
+
+/*
+ * Only the end of a link that holds the reset token may reset the DLM's connections. If both ends
+ * reset them at once, each DLM connects twice, and Linux 6.1 may lose messages and wait forever.
+ *
+ * An end claims the token in one group message and releases it in another. Both ends receive these
+ * messages in the same order. The earlier claim gets the token, and the later claim waits.
+ */
+#define TOKEN_HOLD_MS	2000	/* time for the DLMs to reconnect and retransmit */
+
+struct reset_token {
+	enum { TOKEN_NONE, TOKEN_REQUESTED, TOKEN_GRANTED, TOKEN_USED } state;
+	uint64_t used_ms;
+};
+
+static inline void token_request(struct reset_token *token)
+{
+	if (token->state == TOKEN_NONE)
+		token->state = TOKEN_REQUESTED;
+}
+
+/* Return true while the local node's reports must claim the token. */
+static inline bool token_is_claimed(const struct reset_token *token, uint64_t now_ms)
+{
+	if (token->state == TOKEN_USED)
+		return now_ms - token->used_ms < TOKEN_HOLD_MS;
+	return token->state != TOKEN_NONE;
+}
+
+/* Call after each report. @own and @other are true if that end's last report had a claim. */
+static inline void token_update(struct reset_token *token, bool own, bool other)
+{
+	if (token->state == TOKEN_REQUESTED && own && !other)
+		token->state = TOKEN_GRANTED;
+	else if (token->state == TOKEN_USED && !own)
+		token->state = TOKEN_NONE;
+}
+
+/* A recovery discards the order of claims. Only a token that is in use survives. */
+static inline void token_start_recovery(struct reset_token *token)
+{
+	if (token->state != TOKEN_USED)
+		token->state = TOKEN_NONE;
+}
+
+/* Return true once for each grant: the caller may reset connections now. */
+static inline bool token_use(struct reset_token *token, uint64_t now_ms)
+{
+	if (token->state != TOKEN_GRANTED)
+		return false;
+	*token = (struct reset_token){ TOKEN_USED, now_ms };
+	return true;
+}
+
+struct link {
+	uint64_t incarnation;
+	uint32_t nodeid;
+	struct sockaddr_storage addr;
+	char host[NI_MAXHOST];		/* @addr as text */
+	enum reach reach;		/* result of the last connection test */
+	int loss;			/* packet loss at the last probe, in percent */
+	bool delayed_by_loss;		/* the loss is severe, and the DLM retransmits */
+	bool zero_window;		/* stalled because the peer does not read */
+	const char *fault;		/* why the link is broken, or NULL */
+	uint64_t since_ms;		/* when the fault was first seen */
+	uint64_t last_ms;		/* when the fault was last seen */
+	bool is_needed;			/* the peer is a member of a local lockspace */
+	unsigned int missed;		/* checks that found the peer reachable but unconnected */
+	struct reset_token token;
+	bool token_used;		/* since the link broke */
+};
+
+/* Cluster members without a lockspace. Their packet loss shows which end of a link is at fault. */
+struct witnesses {
+	struct reach_node nodes[REACH_MAX];
+	size_t nr;
+};
+
+/* Try to connect to @targets. Takes two seconds if a peer does not respond. */
+void links_test_connect(struct link *links, size_t nr, size_t local, uint64_t targets);
+/*
+ * Measure the packet loss to all peers and witnesses, and then test the connection to the peers
+ * that are not already known to be unusable. With @thorough, a late reply never counts as lost.
+ */
+void links_probe(struct link *links, size_t nr, size_t local, struct witnesses *witnesses,
+		 bool thorough);
+/* Return true if the link loses so many packets that TCP spends most of its time in timeouts. */
+bool link_has_severe_loss(const struct link *link);
+/* Describe why the last probe of the link failed. */
+const char *link_probe_error(const struct link *link);
+/* Return the peers to which a DLM connection is stalled, retransmitting or missing. */
+uint64_t links_find_stalled(struct link *links, size_t nr, size_t local);
+/*
+ * Log and record the result of the last probe. Request the reset token for a reachable peer whose
+ * connection is stalled or missing. @loss_delays_dlm is true if any node reports delayed_by_loss.
+ */
+void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_dlm);
+/* Return the peers to which the last probe found significant loss. */
+uint64_t links_find_lossy(const struct link *links, size_t nr, size_t local);
+/* Return the nodes that the last probe points to as the cause, possibly the local node. */
+uint64_t links_find_suspects(const struct link *links, size_t nr, size_t local,
+			     const struct witnesses *witnesses);
+/* Make the DLM reconnect on each link whose token was granted. May take a second. */
+void links_reconnect(struct link *links, size_t nr, size_t local);
+
+#endif

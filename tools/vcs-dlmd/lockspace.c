@@ -1,0 +1,1019 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The state machine of a lockspace, which drives the DLM and GFS2 through each group recovery.
+ *
+ * Locking: lockspaces_lock protects the list and the fields of struct lockspace that are marked
+ * accordingly. It also makes replying to the kernel atomic with removing the lockspace from the
+ * list. All other fields belong to the lockspace's thread.
+ */
+#include <errno.h>
+#include <libvcs.h>
+#include <poll.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <syslog.h>
+#include <unistd.h>
+#include "lib/clock.h"
+#include "lib/log.h"
+#include "lib/reserved_disks.h"
+#include "comms.h"
+#include "dlm.h"
+#include "errors.h"
+#include "gfs2.h"
+#include "health_group.h"
+#include "journal.h"
+#include "journal_map.h"
+#include "lockspace.h"
+#include "member_list.h"
+#include "plock_sync.h"
+
+#define PREFIX		"dlm:"
+#define STACK_SIZE	(256 * 1024)	/* small, because it is locked in memory */
+#define POLL_MIN_MS	10		/* no event signals the end of DLM recovery */
+#define RETRY_MS	50
+#define POLL_MAX_MS	400
+#define STATUS_QUERY_MS	2500		/* status queries may arrive this long after a recovery */
+#define PEER_STOP_MS	500		/* for the other nodes to stop their DLMs */
+#define THAW_MS		1000		/* by then GFS2 has stopped freezing glocks */
+#define CHECK_MS	5000		/* no event signals the start of a withdrawal */
+#define WITHDRAW_MS	60000		/* GFS2 itself waits for up to 15 s in a withdrawal */
+
+/* A deep copy of the membership change that the start callback reported. */
+struct saved_change {
+	struct vcs_group_change change;
+	struct vcs_group_member members[VCS_GROUP_MEMBERS_MAX];
+	struct vcs_group_member left[DEPARTED_MAX];
+	struct vcs_group_member failed[DEPARTED_MAX];
+};
+
+/*
+ * Each recovery of the group goes through these states in order. The stop callback returns the
+ * lockspace to LS_WAIT_START from any state.
+ */
+enum ls_state {
+	LS_WAIT_START,		/* new, stopped, or just handed over */
+	LS_PREPARING,		/* replaying orphaned journals and updating the DLM's comms */
+	LS_RECOVERING,		/* the DLM is started and recovers its locks */
+	LS_WAIT_FINISH,		/* locally recovered; waiting for the other members */
+	LS_WAIT_JOURNALS,	/* GFS2 blocks its locks until the journals are replayed */
+	LS_THAW_PENDING,	/* GFS2 is unblocked; gfs2_thaw_glocks() follows shortly */
+	LS_RUNNING,
+};
+
+struct lockspace {
+	char name[DLM_NAME_MAX + 1];
+	int wake_fd;			/* eventfd that wakes the thread */
+
+	/* Written under lockspaces_lock: */
+	struct lockspace *next;
+	enum ls_state state;
+	bool waiting;			/* the thread is in ls_wait() */
+	bool leave_requested;
+	bool withdrawing;
+	uint64_t replayed_jids;		/* bitmaps of replay results from uevents */
+	uint64_t skipped_jids;
+	struct member_list member_list;
+	enum stall stall;		/* a copy of monitor.stall for other threads */
+	struct journal_map journal_map;	/* only its entries need the lock */
+
+	struct vcs_group *group;
+	struct plock_sync plocks;
+	struct journal journal;
+	struct orphans orphans;
+	struct stall_monitor monitor;
+	struct saved_change saved;
+
+	/* Reasons for the daemon to replay journals itself, in LS_PREPARING: */
+	bool jid_lost;			/* the DLM has lost the journal ID of a failed member */
+	bool mount_blocked;		/* see gfs2_mount_is_blocked() */
+	bool freeze_active;		/* a replay by GFS2 would deadlock */
+
+	bool member_failed;		/* some member has failed since this node joined */
+	bool excess_members;		/* reported in the last recovery; see struct orphans */
+	bool unblock_needed;		/* the daemon replayed the journals for a blocked mount */
+	bool unblocked_by_daemon;	/* the next stop must block GFS2 explicitly */
+	bool wait_reported;		/* the cluster status shows the wait for journals */
+	bool withdraw_done;		/* the other members have recovered from the withdrawal */
+	int poll_ms;			/* current polling interval */
+	uint64_t queried_until_ms;	/* until then, other DLMs may send status queries */
+	uint64_t check_at_ms;		/* time of the next ls_check_gfs2() */
+	unsigned int withdrawn_ms;	/* duration of the withdrawal, excluding recoveries */
+};
+
+static pthread_mutex_t lockspaces_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct lockspace *lockspaces;
+static const char *cluster;
+
+static void ls_set_state(struct lockspace *ls, enum ls_state state)
+{
+	pthread_mutex_lock(&lockspaces_lock);
+	ls->state = state;
+	pthread_mutex_unlock(&lockspaces_lock);
+}
+
+static bool ls_is_unblocked(const struct lockspace *ls)
+{
+	return ls->state == LS_THAW_PENDING || ls->state == LS_RUNNING;
+}
+
+/* Group callbacks */
+
+static void ls_stop(struct lockspace *ls)
+{
+	if (ls->member_list.started && !dlm_ls_stop(ls->name))
+		fatal_error(ls->name, "cannot stop the DLM");
+	pthread_mutex_lock(&lockspaces_lock);
+	ls->member_list.started = false;
+	ls->state = LS_WAIT_START;
+	ls->stall = STALL_NONE;
+	pthread_mutex_unlock(&lockspaces_lock);
+	ls->monitor = (struct stall_monitor){ 0 };
+}
+
+/* Return true if the DLM is about to be started with @incarnation as a member. */
+static bool ls_is_adding_locked(const struct lockspace *ls, uint64_t incarnation)
+{
+	return ls->state == LS_PREPARING &&
+	       members_contain(ls->saved.members, ls->saved.change.nr_members, incarnation);
+}
+
+static bool any_lockspace(bool (*has)(const struct member_list *, uint64_t), uint64_t incarnation)
+{
+	const struct lockspace *ls;
+	bool any = false;
+
+	pthread_mutex_lock(&lockspaces_lock);
+	for (ls = lockspaces; ls; ls = ls->next)
+		any |= has(&ls->member_list, incarnation) || ls_is_adding_locked(ls, incarnation);
+	pthread_mutex_unlock(&lockspaces_lock);
+	return any;
+}
+
+bool lockspaces_need_node(uint64_t incarnation)
+{
+	return any_lockspace(member_list_needs_addr, incarnation);
+}
+
+bool lockspaces_have_member(uint64_t incarnation)
+{
+	return any_lockspace(member_list_contains, incarnation);
+}
+
+/*
+ * S9. Stopping the DLM blocks GFS2's locks only if the DLM was running, and it starts to run some
+ * time after a recovery has finished. So undo the daemon's own unblock explicitly.
+ */
+static int on_stop(struct vcs_group *group, void *arg)
+{
+	struct lockspace *ls = arg;
+
+	(void)group;
+	ls_stop(ls);
+	ls->queried_until_ms = UINT64_MAX;
+	ls->excess_members = false;
+	if (ls->unblocked_by_daemon && !gfs2_block(cluster, ls->name))
+		fatal_error(ls->name, "cannot block GFS2's locks");
+	ls->unblocked_by_daemon = false;
+	return 0;
+}
+
+/*
+ * The DLM makes GFS2 replay the journal of a member whose address was removed. If the DLM has lost
+ * that journal ID, GFS2 would write out of bounds, so the address must stay until the DLM has
+ * dropped the member. A withdrawn member's node is alive, and its other lockspaces continue.
+ * Returns false if the caller must retry.
+ */
+static bool ls_remove_failed_nodes(const struct lockspace *ls)
+{
+	const struct vcs_group_change *change = &ls->saved.change;
+	const struct vcs_group_member *m;
+	bool removed = true;
+
+	for (m = change->failed; m < change->failed + change->nr_failed; m++)
+		removed &= m->withdrawn ||
+			   member_list_lost_jid(&ls->member_list, m->incarnation) ||
+			   comms_remove_fenced(m->nodeid, m->incarnation);
+	return removed;
+}
+
+static void ls_start_dlm(struct lockspace *ls)
+{
+	const struct vcs_group_change *change = &ls->saved.change;
+	bool has_journals = gfs2_exists(cluster, ls->name);
+	struct member_list *list = &ls->member_list;
+	struct vcs_group_member old[VCS_GROUP_MEMBERS_MAX];
+	const struct dlm_members before = { old, list->nr_members };
+	bool fits;
+
+	memcpy(old, list->members, sizeof(old));
+	pthread_mutex_lock(&lockspaces_lock);
+	fits = member_list_start(list, change, has_journals);
+	ls->state = LS_RECOVERING;
+	pthread_mutex_unlock(&lockspaces_lock);
+	if (!fits || !dlm_ls_start(ls->name, &before, change))
+		fatal_error(ls->name, "cannot start the DLM");
+	/* Reply only after the start: a new daemon would reply again to an unstarted lockspace. */
+	if (!before.nr)
+		dlm_ls_event_done(ls->name, 0);
+}
+
+/* S8. Returns false while the journal IDs of other members are missing. */
+static bool ls_replay_orphans(struct lockspace *ls)
+{
+	if (!ls->jid_lost && !ls->mount_blocked && !ls->freeze_active)
+		return true;
+	if (!orphans_query_jids(&ls->orphans))
+		return false;
+	/* If no other node's GFS2 can replay the journals, the daemon must. */
+	ls->unblock_needed = ls->mount_blocked && !ls->orphans.ready;
+	if (ls->jid_lost || ls->unblock_needed)
+		orphans_replay(&ls->orphans);
+	else if (ls->freeze_active)
+		orphans_try_replay(&ls->orphans);
+	ls->freeze_active = false;
+	ls->jid_lost = false;
+	ls->mount_blocked = false;
+	return true;
+}
+
+/* Start the DLM once all preconditions are met. The thread retries until then. */
+static void ls_prepare(struct lockspace *ls)
+{
+	if (ls->state != LS_PREPARING || !ls_replay_orphans(ls))
+		return;
+	if (!ls_remove_failed_nodes(ls) || !comms_ensure_members(&ls->saved.change))
+		return;
+	ls_start_dlm(ls);
+}
+
+/* By the time the DLM has pinged its members, it has dropped the departed ones. */
+static void ls_check_departed(struct lockspace *ls)
+{
+	if (!ls->member_list.nr_departed || !ls->member_list.started ||
+	    dlm_ls_progress(ls->name) == DLM_PINGING_MEMBERS)
+		return;
+	pthread_mutex_lock(&lockspaces_lock);
+	ls->member_list.nr_departed = 0;
+	pthread_mutex_unlock(&lockspaces_lock);
+}
+
+static void save_members(struct vcs_group_member *to, const struct vcs_group_member **from,
+			 size_t nr)
+{
+	memcpy(to, *from, nr * sizeof(*to));
+	*from = to;
+}
+
+static int on_start(struct vcs_group *group,
+		    const struct vcs_group_change *change, void *arg)
+{
+	struct lockspace *ls = arg;
+	struct saved_change *saved = &ls->saved;
+	struct vcs_group_member *m;
+
+	(void)group;
+	ls->queried_until_ms = change->nr_members > 1 ? UINT64_MAX : 0;
+	saved->change = *change;
+	save_members(saved->members, &saved->change.members, change->nr_members);
+	save_members(saved->left, &saved->change.left, change->nr_left);
+	save_members(saved->failed, &saved->change.failed, change->nr_failed);
+	orphans_start_recovery(&ls->orphans, change);
+	for (m = saved->failed; m < saved->failed + change->nr_failed; m++) {
+		if (!member_list_lost_jid(&ls->member_list, m->incarnation))
+			continue;
+		ls->jid_lost = true;
+		/* The DLM must not request a replay, because it has lost the journal ID. */
+		m->withdrawn = false;
+	}
+	plock_sync_start_recovery(&ls->plocks, change);
+	journal_start_recovery(&ls->journal, change->recovery_seq);
+	ls->member_failed |= change->nr_failed;
+	ls->mount_blocked = ls->member_failed && gfs2_mount_is_blocked(cluster, ls->name);
+	/*
+	 * A freeze holds sd_freeze_mutex while it waits for the failed node's locks, and GFS2
+	 * needs that mutex to replay a journal. It does not take it for a clean one.
+	 */
+	ls->freeze_active = change->nr_failed && gfs2_is_freezing(cluster, ls->name);
+	ls->unblock_needed = false;
+	pthread_mutex_lock(&lockspaces_lock);
+	ls->state = LS_PREPARING;
+	journal_map_set_members(&ls->journal_map, change);
+	pthread_mutex_unlock(&lockspaces_lock);
+	ls->poll_ms = POLL_MIN_MS;
+	return -EINPROGRESS;
+}
+
+static void on_finish(struct vcs_group *group, uint64_t recovery_seq, void *arg)
+{
+	struct lockspace *ls = arg;
+
+	(void)group;
+	if (ls->queried_until_ms)
+		ls->queried_until_ms = now_ms() + STATUS_QUERY_MS;
+	ls->withdraw_done |= !recovery_seq;
+	ls->excess_members = ls->orphans.excess_members;
+	ls->journal.nr_requests = 0;	/* no member received the requests during the recovery */
+	ls->poll_ms = RETRY_MS;
+	ls->journal.mount_blocked = !ls->unblock_needed && gfs2_mount_is_blocked(cluster, ls->name);
+	pthread_mutex_lock(&lockspaces_lock);
+	ls->state = LS_WAIT_JOURNALS;
+	if (recovery_seq) {
+		ls->member_list.jids_known |= !ls->excess_members;
+		ls->member_list.nr_departed = 0;
+	}
+	pthread_mutex_unlock(&lockspaces_lock);
+	comms_sync_if_needed();
+}
+
+static void on_message(struct vcs_group *group, uint32_t nodeid,
+		       const void *data, size_t len, void *arg)
+{
+	struct lockspace *ls = arg;
+	size_t i;
+
+	(void)group;
+	plock_sync_receive(&ls->plocks, data, len);
+	orphans_receive(&ls->orphans, ls->journal.replaying, data, len);
+	for (i = 0; i < ls->member_list.nr_members; i++)
+		if (ls->member_list.members[i].nodeid == nodeid)
+			journal_receive(&ls->journal, i, data, len);
+	pthread_mutex_lock(&lockspaces_lock);
+	journal_map_receive(&ls->journal_map, nodeid, data, len);
+	pthread_mutex_unlock(&lockspaces_lock);
+}
+
+/* The core reboots the node, because GFS2 would keep writing from its caches. */
+static void on_evicted(struct vcs_group *group, void *arg)
+{
+	struct lockspace *ls = arg;
+
+	(void)group;
+	log_text(LOG_ERR, "%s: this node has been evicted",
+		 ls->name);
+}
+
+static const struct vcs_group_ops ops = {
+	.size = sizeof(ops),
+	.stop = on_stop,
+	.start = on_start,
+	.finish = on_finish,
+	.message = on_message,
+	.evicted = on_evicted,
+};
+
+/* The lockspace thread */
+
+static void ls_set_waiting(struct lockspace *ls, bool waiting)
+{
+	pthread_mutex_lock(&lockspaces_lock);
+	ls->waiting = waiting;
+	pthread_mutex_unlock(&lockspaces_lock);
+}
+
+/* This is the only point at which a handover can happen; see lockspaces_try_pause(). */
+static void ls_wait(struct lockspace *ls, int ms)
+{
+	struct pollfd fds[2] = {
+		{ .fd = ls->wake_fd, .events = POLLIN },
+		{ .fd = ls->group ? vcs_group_fd(ls->group) : -1,
+		  .events = POLLIN },
+	};
+	uint64_t count;
+
+	ls_set_waiting(ls, true);
+	poll(fds, 2, ms);
+	ls_set_waiting(ls, false);
+	if (fds[0].revents && read(ls->wake_fd, &count, sizeof(count)) < 0)
+		log_text(LOG_ERR, "%s: eventfd: %m", ls->name);
+}
+
+/* Collect the events from the main thread. Returns true if the kernel wants to leave. */
+static bool ls_collect_events(struct lockspace *ls)
+{
+	bool leaving;
+
+	pthread_mutex_lock(&lockspaces_lock);
+	leaving = ls->leave_requested;
+	if (ls->replayed_jids)
+		ls->poll_ms = POLL_MIN_MS / 2;
+	if (ls->replayed_jids || ls->skipped_jids)
+		stall_note_uevent(&ls->monitor);
+	journal_note_results(&ls->journal, ls->replayed_jids, ls->skipped_jids);
+	ls->replayed_jids = 0;
+	ls->skipped_jids = 0;
+	pthread_mutex_unlock(&lockspaces_lock);
+	return leaving;
+}
+
+/* Returns 0, or the error with which the mount must fail. */
+static int ls_join_group(struct lockspace *ls)
+{
+	static const struct vcs_group_options options = {
+		.size = sizeof(options),
+		.level = VCS_LEVEL_LOCK,
+		.storage_fence_ok = true,
+		.self_fence = true,
+	};
+	char name[sizeof(PREFIX) + DLM_NAME_MAX], reason[DISK_REASON_MAX];
+	struct vcs_error e;
+	int ret;
+
+	while (!ls->member_list.nr_members && (ret = health_group_join_status())) {
+		if (ret != -EAGAIN)
+			return ret;
+		ls_wait(ls, POLL_MIN_MS);
+	}
+	if (!ls->member_list.nr_members) {
+		ls->plocks.device = gfs2_get_device(cluster, ls->name);
+		if (ls->plocks.device && !disks_are_listed(cluster, ls->plocks.device, reason)) {
+			log_kmsg_error("%s: cannot mount: %s", ls->name, reason);
+			return -EPERM;
+		}
+		if (!orphans_count_journals(&ls->orphans)) {
+			log_kmsg_error("%s: cannot mount: cannot read the disk", ls->name);
+			return -EIO;
+		}
+	}
+	snprintf(name, sizeof(name), PREFIX "%s", ls->name);
+	while (is_transient_error(ret = vcs_group_open(&ls->group, cluster, name,
+						       &options, &ops, ls, &e)))
+		ls_wait(ls, RETRY_MS);
+	if (ret && ls->member_list.nr_members)
+		fatal_error(ls->name, e.text);
+	if (ret) {
+		log_kmsg_error("%s: cannot mount: %s", ls->name, e.text);
+		return ret;
+	}
+	ls->plocks.group = ls->group;
+	ls->journal.group = ls->group;
+	ls->orphans.group = ls->group;
+	return 0;
+}
+
+static void ls_leave_group(struct lockspace *ls)
+{
+	ls_stop(ls);
+	while (is_transient_error(vcs_group_leave(ls->group)))
+		ls_wait(ls, RETRY_MS);
+	vcs_group_close(ls->group);
+	ls->group = NULL;
+}
+
+/* Return true if leaving makes the other members replay the local journal. */
+static bool ls_can_leave_as_failed(const struct lockspace *ls)
+{
+	return dlm_has_release_recover(ls->name, ls->plocks.local) ||
+	       (ls->excess_members && journal_request_timed_out(&ls->journal));
+}
+
+/*
+ * Leave as a failed member, and wait until the journal has been replayed. If this node rejoined in
+ * the same recovery, the DLM would consider the journal to be in use.
+ */
+static void ls_leave_as_failed(struct lockspace *ls)
+{
+	int ret = vcs_group_withdraw(ls->group);
+
+	while (!ls->withdraw_done && (!ret || is_transient_error(ret))) {
+		ls_wait(ls, ret ? RETRY_MS : -1);
+		ret = vcs_group_dispatch(ls->group);
+	}
+}
+
+/*
+ * A status query from a peer aborts the DLM's connection shutdown, and Linux 6.1 then waits for
+ * three minutes. Peers stop querying once they learn of the leave. Only the unmount is delayed.
+ */
+static void ls_wait_for_status_queries(const struct lockspace *ls)
+{
+	if (now_ms() < ls->queried_until_ms)
+		poll(NULL, 0, PEER_STOP_MS);
+}
+
+static void ls_leave(struct lockspace *ls)
+{
+	ls_stop(ls);
+	if (ls->withdrawing && ls_can_leave_as_failed(ls))
+		ls_leave_as_failed(ls);
+	health_group_put();
+	/* Outside the group, a daemon crash causes no reboot. This tells the next daemon so. */
+	dlm_ls_clear_members(ls->name);
+	ls_leave_group(ls);
+	ls_wait_for_status_queries(ls);
+	comms_sync();
+}
+
+static void ls_check_recovery(struct lockspace *ls)
+{
+	int ret;
+
+	if (ls->state != LS_RECOVERING || !plock_sync_state_sent(&ls->plocks) ||
+	    ls->orphans.unsent_excess || dlm_ls_progress(ls->name) != DLM_RECOVERED)
+		return;
+	ret = vcs_group_done(ls->group, ls->saved.change.recovery_seq);
+	if (!ret || ret == -ESTALE)
+		ls_set_state(ls, LS_WAIT_FINISH);
+}
+
+/* Check whether GFS2 still waits for journal replay. It waits forever if no node may write. */
+static void ls_check_journals(struct lockspace *ls)
+{
+	bool blocked = ls->state == LS_WAIT_JOURNALS;
+	enum gfs2_lock_state locks;
+
+	if (blocked && (ls->unblock_needed || ls->journal.all_replayed) &&
+	    gfs2_waits_for_replay(cluster, ls->name)) {
+		ls->unblocked_by_daemon = true;
+		gfs2_unblock(cluster, ls->name);
+	}
+	if (blocked) {
+		locks = gfs2_check_locks(cluster, ls->name);
+		blocked = locks == GFS2_LOCKS_BLOCKED;
+		ls->journal.recovered = locks == GFS2_LOCKS_RECOVERED;
+		ls->check_at_ms = now_ms() + THAW_MS;
+		if (!blocked)
+			ls_set_state(ls, LS_THAW_PENDING);
+	}
+	if (blocked != ls->wait_reported &&
+	    !vcs_group_set_waiting_for(ls->group, blocked ? "journals" : ""))
+		ls->wait_reported = blocked;
+}
+
+/* A mount has its journal once GFS2 is unblocked after a recovery. Returns false to be retried. */
+static bool ls_announce_jid(struct lockspace *ls)
+{
+	if (!ls->journal_map.announce_pending || !ls_is_unblocked(ls))
+		return true;
+	return journal_map_announce(&ls->journal_map, ls->group,
+				    gfs2_get_jid(cluster, ls->name));
+}
+
+static void ls_monitor_replay(struct lockspace *ls)
+{
+	struct disk_activity disk;
+	struct stall_sample sample;
+
+	/* Without statistics, a disk would seem idle during a replay. */
+	if (ls->state == LS_WAIT_JOURNALS && gfs2_is_ready(cluster, ls->name) &&
+	    disk_get_activity(ls->plocks.device, &disk) && disk.reads_completed) {
+		sample.now_ms = now_ms();
+		sample.in_flight = disk.reads_in_flight || disk.writes_in_flight;
+		/* A freeze that has completed has found all journals clean. */
+		sample.freezing = gfs2_is_freezing(cluster, ls->name) &&
+				  !gfs2_is_freeze_initiator(cluster, ls->name);
+		stall_note_sample(&ls->monitor, &sample);
+	} else {
+		ls->monitor = (struct stall_monitor){ 0 };
+	}
+	if (ls->stall == ls->monitor.stall)
+		return;
+	pthread_mutex_lock(&lockspaces_lock);
+	ls->stall = ls->monitor.stall;
+	pthread_mutex_unlock(&lockspaces_lock);
+}
+
+/* GFS2 can hang silently, on a frozen glock or in a withdrawal that keeps its locks. */
+static void ls_check_gfs2(struct lockspace *ls)
+{
+	if (!ls_is_unblocked(ls) || now_ms() < ls->check_at_ms)
+		return;
+	ls->check_at_ms = now_ms() + CHECK_MS;
+	if (ls->state == LS_THAW_PENDING) {
+		ls_set_state(ls, LS_RUNNING);
+		gfs2_thaw_glocks(cluster, ls->name);
+	} else if (ls->member_list.nr_members > 1 && gfs2_is_withdrawn(cluster, ls->name)) {
+		if (ls->withdrawn_ms >= WITHDRAW_MS)
+			fatal_error(ls->name,
+				    "GFS2 is hung in a withdrawal and still holds its locks");
+		ls->withdrawn_ms += CHECK_MS;
+	}
+}
+
+static bool ls_may_leave(struct lockspace *ls)
+{
+	if (!ls->withdrawing || ls->member_list.nr_members == 1)
+		return true;
+	return ls_can_leave_as_failed(ls) ||
+	       journal_request_replay(&ls->journal, ls->member_list.nr_members);
+}
+
+static int ms_until(uint64_t at_ms)
+{
+	uint64_t now = now_ms();
+
+	return at_ms > now ? at_ms - now : 0;
+}
+
+/*
+ * Poll with exponential backoff: there may be many lockspaces, and recovery needs the CPU. @idle
+ * means that nothing remains to be sent and no leave is requested.
+ */
+static int ls_poll_timeout_ms(struct lockspace *ls, bool idle)
+{
+	/* Other nodes are waiting for this one. */
+	bool urgent = ls->state == LS_PREPARING || ls->state == LS_RECOVERING ||
+		      (ls->state == LS_WAIT_JOURNALS && ls->journal.has_waiters) ||
+		      stall_is_suspected(&ls->monitor, now_ms());
+	int max_ms = urgent ? RETRY_MS : POLL_MAX_MS;
+	int ms = ls->poll_ms < max_ms ? ls->poll_ms : max_ms;
+
+	if (!urgent && !idle)
+		return RETRY_MS;
+	ls->poll_ms = 2 * ms;
+	if (urgent || ls->state == LS_WAIT_JOURNALS)
+		return ms;
+	return ls_is_unblocked(ls) ? ms_until(ls->check_at_ms) : -1;
+}
+
+/*
+ * The kernel removes a lockspace without a uevent if the previous daemon rejected it, or if no
+ * process held the DLM's monitor device open. A new mount may already have reused the name.
+ */
+static bool ls_has_vanished(const struct lockspace *ls)
+{
+	return !dlm_ls_exists(ls->name) || (ls->member_list.nr_members && dlm_ls_is_new(ls->name));
+}
+
+static void ls_run(struct lockspace *ls)
+{
+	bool leaving;
+	int ret;
+
+	while (!ls_has_vanished(ls)) {
+		bool all_sent;
+
+		leaving = ls_collect_events(ls);
+		if (leaving && ls_may_leave(ls))
+			break;
+		ret = vcs_group_dispatch(ls->group);
+		if (ret && !is_transient_error(ret))
+			fatal_error(ls->name, vcs_group_error(ls->group)->text);
+		ls_prepare(ls);
+		ls_check_departed(ls);
+		ls_check_journals(ls);
+		ls_monitor_replay(ls);
+		if (!leaving)
+			ls_check_gfs2(ls);
+		all_sent = plock_sync_send(&ls->plocks);
+		all_sent &= journal_send(&ls->journal);
+		all_sent &= orphans_send(&ls->orphans);
+		all_sent &= ls_announce_jid(ls);
+		ls_check_recovery(ls);
+		ls_wait(ls, ls_poll_timeout_ms(ls, all_sent && !leaving));
+	}
+	ls_leave(ls);
+}
+
+static void ls_join_locked(const char *name);
+
+static void *ls_thread(void *arg)
+{
+	struct lockspace *ls = arg, **pos;
+	bool vanished;
+	int err;
+
+	health_group_get(ls->member_list.nr_members);
+	err = ls_join_group(ls);
+	if (err)
+		health_group_put();
+	else
+		ls_run(ls);
+	/* Hold the lock throughout: after the reply, a new lockspace may reuse the name. */
+	pthread_mutex_lock(&lockspaces_lock);
+	vanished = !err && !ls->leave_requested;
+	if (!vanished)
+		dlm_ls_event_done(ls->name, err);
+	plock_sync_destroy(&ls->plocks);
+	for (pos = &lockspaces; *pos != ls; pos = &(*pos)->next)
+		;
+	*pos = ls->next;
+	/* lockspace_join() mistook the new mount for the lockspace that vanished. */
+	if (vanished && dlm_ls_is_new(ls->name))
+		ls_join_locked(ls->name);
+	pthread_mutex_unlock(&lockspaces_lock);
+	close(ls->wake_fd);
+	free(ls);
+	return NULL;
+}
+
+/* The main thread */
+
+static struct lockspace *ls_find_locked(const char *name)
+{
+	struct lockspace *ls = lockspaces;
+
+	while (ls && strcmp(ls->name, name))
+		ls = ls->next;
+	return ls;
+}
+
+static void ls_wake(struct lockspace *ls)
+{
+	static const uint64_t once = 1;
+
+	if (write(ls->wake_fd, &once, sizeof(once)) < 0)
+		log_text(LOG_ERR, "%s: eventfd: %m", ls->name);
+}
+
+static bool ls_start_thread(struct lockspace *ls)
+{
+	pthread_attr_t attr;
+	pthread_t thread;
+	int err;
+
+	pthread_attr_init(&attr);
+	pthread_attr_setstacksize(&attr, STACK_SIZE);
+	pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
+	err = pthread_create(&thread, &attr, ls_thread, ls);
+	pthread_attr_destroy(&attr);
+	if (err)
+		log_text(LOG_ERR, "%s: cannot create a thread: %s", ls->name,
+			 strerror(err));
+	return !err;
+}
+
+static struct lockspace *ls_alloc(void)
+{
+	struct lockspace *ls = calloc(1, sizeof(*ls));
+
+	if (!ls)
+		return NULL;
+	ls->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	ls->poll_ms = POLL_MIN_MS;
+	ls->journal.cluster = cluster;
+	ls->journal.ls_name = ls->name;
+	ls->orphans.cluster = cluster;
+	ls->orphans.ls_name = ls->name;
+	plock_sync_init(&ls->plocks, ls->name);
+	if (ls->wake_fd >= 0)
+		return ls;
+	free(ls);
+	return NULL;
+}
+
+/* The new thread cannot remove its entry until the caller releases lockspaces_lock. */
+static bool ls_create_locked(const char *name)
+{
+	struct lockspace *ls = ls_alloc();
+
+	if (!ls)
+		return false;
+	snprintf(ls->name, sizeof(ls->name), "%s", name);
+	ls->next = lockspaces;
+	lockspaces = ls;
+	if (ls_start_thread(ls))
+		return true;
+	lockspaces = ls->next;
+	close(ls->wake_fd);
+	free(ls);
+	return false;
+}
+
+static void ls_join_locked(const char *name)
+{
+	if (!ls_find_locked(name) && !ls_create_locked(name))
+		dlm_ls_event_done(name, -ENOMEM);
+}
+
+void lockspace_join(const char *name)
+{
+	pthread_mutex_lock(&lockspaces_lock);
+	ls_join_locked(name);
+	pthread_mutex_unlock(&lockspaces_lock);
+}
+
+void lockspace_leave(const char *name)
+{
+	struct lockspace *ls;
+
+	pthread_mutex_lock(&lockspaces_lock);
+	ls = ls_find_locked(name);
+	if (ls) {
+		ls->leave_requested = true;
+		ls_wake(ls);
+	}
+	pthread_mutex_unlock(&lockspaces_lock);
+}
+
+void lockspace_withdraw(const char *name)
+{
+	struct lockspace *ls;
+
+	pthread_mutex_lock(&lockspaces_lock);
+	ls = ls_find_locked(name);
+	if (ls)
+		ls->withdrawing = true;
+	pthread_mutex_unlock(&lockspaces_lock);
+	log_text(LOG_WARNING, "%s: the filesystem is withdrawing after an error", name);
+	gfs2_ack_withdraw(cluster, name);
+}
+
+void lockspace_replay_done(const char *name, uint32_t jid, bool success)
+{
+	struct lockspace *ls;
+
+	pthread_mutex_lock(&lockspaces_lock);
+	ls = ls_find_locked(name);
+	if (ls) {
+		*(success ? &ls->replayed_jids : &ls->skipped_jids) |= JOURNAL_BIT(jid);
+		ls_wake(ls);
+	}
+	pthread_mutex_unlock(&lockspaces_lock);
+}
+
+static struct plock_sync *find_plocks_and_wake(uint32_t id)
+{
+	struct lockspace *ls = lockspaces;
+
+	while (ls && dlm_ls_global_id(ls->name) != id)
+		ls = ls->next;
+	if (!ls)
+		return NULL;
+	ls_wake(ls);
+	return &ls->plocks;
+}
+
+void lockspaces_read_plocks(void)
+{
+	bool all;
+
+	pthread_mutex_lock(&lockspaces_lock);
+	all = plock_sync_read_device(find_plocks_and_wake);
+	pthread_mutex_unlock(&lockspaces_lock);
+	/* The mutex is not fair, so give the lockspace threads a chance to take it. */
+	if (!all)
+		poll(NULL, 0, POLL_MIN_MS);
+}
+
+void lockspaces_show(FILE *out)
+{
+	struct lockspace *ls;
+
+	pthread_mutex_lock(&lockspaces_lock);
+	for (ls = lockspaces; ls; ls = ls->next)
+		journal_map_show(&ls->journal_map, ls->name, out);
+	for (ls = lockspaces; ls; ls = ls->next)
+		plock_sync_show(&ls->plocks, out);
+	pthread_mutex_unlock(&lockspaces_lock);
+}
+
+static void note_freeze_initiator(const char *name, void *stall)
+{
+	if (gfs2_is_freeze_initiator(cluster, name))
+		*(enum stall *)stall = STALL_FROZEN;
+}
+
+enum stall lockspaces_get_stall(void)
+{
+	enum stall worst = STALL_NONE;
+
+	pthread_mutex_lock(&lockspaces_lock);
+	for (const struct lockspace *ls = lockspaces; ls; ls = ls->next)
+		if (ls->stall > worst)
+			worst = ls->stall;
+	pthread_mutex_unlock(&lockspaces_lock);
+	if (worst == STALL_NONE)
+		dlm_for_each_ls(note_freeze_initiator, &worst);
+	return worst;
+}
+
+/* Join only lockspaces that were never started: a started one may be leaving. */
+static void join_if_new(const char *name, void *arg)
+{
+	(void)arg;
+	if (dlm_ls_is_new(name))
+		lockspace_join(name);
+}
+
+static void withdraw_if_withdrawn(const char *name, void *arg)
+{
+	(void)arg;
+	if (gfs2_is_withdrawn(cluster, name))
+		lockspace_withdraw(name);
+}
+
+void lockspaces_rescan(void)
+{
+	dlm_for_each_ls(join_if_new, NULL);
+	dlm_for_each_ls(withdraw_if_withdrawn, NULL);
+}
+
+void lockspaces_init(const char *name)
+{
+	cluster = name;
+}
+
+bool lockspaces_try_pause(void)
+{
+	const struct lockspace *ls;
+
+	pthread_mutex_lock(&lockspaces_lock);
+	for (ls = lockspaces; ls && ls->waiting; ls = ls->next)
+		;
+	if (ls)
+		pthread_mutex_unlock(&lockspaces_lock);
+	return !ls;
+}
+
+void lockspaces_resume(void)
+{
+	pthread_mutex_unlock(&lockspaces_lock);
+}
+
+/*
+ * The group starts a new recovery for the next daemon, so of the states only LS_WAIT_JOURNALS is
+ * handed over: GFS2 stays blocked until then, and needs to be monitored.
+ */
+static void ls_transfer(struct lockspace *ls, struct handover *h)
+{
+	bool wait_journals = ls->state == LS_WAIT_JOURNALS;
+
+	TRANSFER(h, ls->name);
+	TRANSFER(h, ls->leave_requested);
+	TRANSFER(h, ls->withdrawing);
+	TRANSFER(h, ls->replayed_jids);
+	TRANSFER(h, ls->skipped_jids);
+	TRANSFER(h, ls->member_list);
+	TRANSFER(h, ls->journal_map);
+	TRANSFER(h, ls->member_failed);
+	TRANSFER(h, ls->jid_lost);
+	TRANSFER(h, ls->unblocked_by_daemon);
+	TRANSFER(h, wait_journals);
+	if (!h->saving && wait_journals)
+		ls->state = LS_WAIT_JOURNALS;
+	TRANSFER(h, ls->wait_reported);
+	TRANSFER(h, ls->withdraw_done);
+	TRANSFER(h, ls->orphans.journals);
+	TRANSFER(h, ls->orphans.seen_excess);
+	journal_transfer(&ls->journal, h);
+	plock_sync_transfer(&ls->plocks, h);
+}
+
+static void ls_load(struct handover *h)
+{
+	struct lockspace *ls = ls_alloc();
+
+	h->failed |= !ls;
+	if (!ls)
+		return;
+	ls_transfer(ls, h);
+	ls->queried_until_ms = UINT64_MAX;	/* a recovery is about to start */
+	ls->next = lockspaces;
+	lockspaces = ls;
+}
+
+void lockspaces_transfer(struct handover *h)
+{
+	struct lockspace *ls;
+	size_t nr = 0;
+
+	for (ls = lockspaces; ls; ls = ls->next)
+		nr++;
+	TRANSFER(h, nr);
+	if (h->saving)
+		for (ls = lockspaces; ls; ls = ls->next)
+			ls_transfer(ls, h);
+	else
+		for (; nr && !h->failed; nr--)
+			ls_load(h);
+}
+
+/* No daemon knows the POSIX locks of such a lockspace, so other nodes could be granted them. */
+static void fail_if_in_use(const char *name, void *arg)
+{
+	(void)arg;
+	if (!dlm_ls_is_new(name) && dlm_ls_has_members(name) && dlm_ls_exists(name))
+		fatal_error(name, "the previous vcs-dlmd exited with this lockspace in use");
+}
+
+/* The previous daemon was killed late in an unmount. The DLM needs its comms until that ends. */
+static void finish_unmount(const char *name, void *arg)
+{
+	(void)arg;
+	if (dlm_ls_is_new(name))
+		return;
+	log_text(LOG_NOTICE, "%s: waiting for the unmount to finish", name);
+	dlm_ls_event_done(name, 0);
+	while (dlm_ls_exists(name) && !dlm_ls_is_new(name))
+		poll(NULL, 0, RETRY_MS);
+}
+
+void lockspaces_check_unused(void)
+{
+	dlm_for_each_ls(fail_if_in_use, NULL);
+	dlm_for_each_ls(finish_unmount, NULL);
+}
+
+void lockspaces_start_threads(void)
+{
+	struct lockspace *ls;
+
+	pthread_mutex_lock(&lockspaces_lock);
+	for (ls = lockspaces; ls; ls = ls->next)
+		if (!ls_start_thread(ls))
+			fatal_error(ls->name, "cannot create a thread");
+	pthread_mutex_unlock(&lockspaces_lock);
+}

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Rules for the members that the DLM of a lockspace may still refer to. */
+#include <string.h>
+#include "member_list.h"
+
+bool members_contain(const struct vcs_group_member *members, size_t nr, uint64_t incarnation)
+{
+	size_t i;
+
+	for (i = 0; i < nr; i++)
+		if (members[i].incarnation == incarnation)
+			return true;
+	return false;
+}
+
+bool member_list_contains(const struct member_list *list, uint64_t incarnation)
+{
+	size_t i;
+
+	for (i = 0; i < list->nr_departed; i++)
+		if (list->departed[i] == incarnation)
+			return true;
+	return members_contain(list->members, list->nr_members, incarnation);
+}
+
+bool member_list_needs_addr(const struct member_list *list, uint64_t incarnation)
+{
+	return (list->started || !list->jids_known) && member_list_contains(list, incarnation);
+}
+
+bool member_list_lost_jid(const struct member_list *list, uint64_t incarnation)
+{
+	return !list->jids_known && member_list_contains(list, incarnation);
+}
+
+static bool record_departed(struct member_list *list, const struct vcs_group_change *change)
+{
+	uint64_t incarnation;
+	size_t i;
+
+	for (i = 0; i < list->nr_members; i++) {
+		incarnation = list->members[i].incarnation;
+		if (members_contain(change->members, change->nr_members, incarnation))
+			continue;
+		if (list->nr_departed == DEPARTED_MAX)
+			return false;
+		list->departed[list->nr_departed++] = incarnation;
+	}
+	return true;
+}
+
+bool member_list_start(struct member_list *list, const struct vcs_group_change *change,
+		       bool has_journals)
+{
+	if (!list->jids_known && !record_departed(list, change))
+		return false;
+	memcpy(list->members, change->members,
+	       change->nr_members * sizeof(*change->members));
+	list->nr_members = change->nr_members;
+	list->jids_known = !has_journals;
+	list->started = true;
+	return true;
+}

@@ -1,0 +1,766 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* POSIX lock requests from /dev/dlm_plock: queueing, limits, and replication in the group. */
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <search.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <syslog.h>
+#include <unistd.h>
+#include "lib/clock.h"
+#include "lib/log.h"
+#include "errors.h"
+#include "plock_sync.h"
+#include "procfs.h"
+
+/* Message types. */
+enum {
+	MSG_PLOCK_OP = 1,
+	MSG_PLOCK_STATE,	/* part of a member's snapshot */
+};
+
+#define PER_MESSAGE	((VCS_GROUP_MESSAGE_MAX - 16) / sizeof(struct dlm_plock_info))
+
+struct plock_msg {
+	uint64_t type;
+	uint64_t recovery_seq;	/* in which the operation was sent */
+	struct dlm_plock_info requests[PER_MESSAGE];
+};
+
+#define MSG_HEADER_LEN	offsetof(struct plock_msg, requests)
+
+/*
+ * Limits on held and requested locks for each filesystem. Every node stores the locks of all nodes,
+ * and a recovery lasts until all members have sent theirs.
+ */
+#define USER_LOCKS_MAX	10000
+#define NODE_LOCKS_MAX	30000
+#define FEW_LOCKS	100	/* a user with so few is never blamed for a full node */
+
+/*
+ * /proc/locks is not read atomically. Under heavy lock traffic, about one read in fifty misses a
+ * given line, and others repeat it. This many reads must agree.
+ */
+#define PROC_READS	4
+#define PROC_TIMEOUT_MS	1000	/* any user can make the file long, and all lockspaces wait */
+
+/* The kernel expects no reply. Other nodes treat the operation as an ordinary unlock. */
+#define FL_NO_REPLY	0x80
+
+/* Protects the lock tables, the operation queues, and I/O on the device. */
+static pthread_mutex_t plock_mutex = PTHREAD_MUTEX_INITIALIZER;
+static int device = -1;
+
+static void check_alloc(bool ok)
+{
+	if (!ok)
+		fatal_error("POSIX locks", "out of memory");
+}
+
+/* The queue of pending operations */
+
+static int op_compare(const void *a, const void *b)
+{
+	const struct plock_op *one = a, *other = b;
+
+	return one->info.rv < other->info.rv ? -1 : one->info.rv > other->info.rv;
+}
+
+static void op_queue_init(struct op_queue *queue)
+{
+	*queue = (struct op_queue){ 0 };
+	TAILQ_INIT(&queue->all);
+	TAILQ_INIT(&queue->closes);
+	TAILQ_INIT(&queue->waiters);
+}
+
+static void op_queue_append(struct op_queue *queue, struct plock_op *op)
+{
+	TAILQ_INSERT_TAIL(&queue->all, op, entry);
+	if (!queue->unsent)
+		queue->unsent = op;
+}
+
+static struct plock_op *op_queue_add(struct op_queue *queue,
+				     const struct dlm_plock_info *info)
+{
+	struct plock_op *op = calloc(1, sizeof(*op)), **found;
+
+	if (!op)
+		return NULL;
+	op->info = *info;
+	clock_gettime(CLOCK_MONOTONIC, &op->start_time);
+	/* After a wraparound, skip IDs that long-waiting operations still use. */
+	do {
+		op->info.rv = (unsigned int)queue->last_id + 1;
+		queue->last_id = op->info.rv;
+		found = tsearch(op, &queue->by_id, op_compare);
+	} while (found && *found != op);
+	if (!found) {
+		free(op);
+		return NULL;
+	}
+	queue->nr++;
+	if (info->flags)
+		TAILQ_INSERT_TAIL(&queue->closes, op, type_entry);
+	else if (info->wait)
+		TAILQ_INSERT_TAIL(&queue->waiters, op, type_entry);
+	op_queue_append(queue, op);
+	return op;
+}
+
+static void op_queue_remove(struct op_queue *queue, struct plock_op *op)
+{
+	if (queue->unsent == op)
+		queue->unsent = TAILQ_NEXT(op, entry);
+	TAILQ_REMOVE(&queue->all, op, entry);
+	if (op->info.flags)
+		TAILQ_REMOVE(&queue->closes, op, type_entry);
+	else if (op->info.wait)
+		TAILQ_REMOVE(&queue->waiters, op, type_entry);
+	tdelete(op, &queue->by_id, op_compare);
+	queue->nr--;
+	free(op);
+}
+
+static struct plock_op *op_queue_find(const struct op_queue *queue, int id)
+{
+	const struct plock_op key = { .info.rv = id };
+	struct plock_op **found = tfind(&key, &queue->by_id, op_compare);
+
+	return found ? *found : NULL;
+}
+
+/* Move an operation that was already sent to the tail, so that it is sent again. */
+static void op_queue_resend(struct op_queue *queue, struct plock_op *op)
+{
+	TAILQ_REMOVE(&queue->all, op, entry);
+	op_queue_append(queue, op);
+}
+
+/* Find a blocked lock request with the same file, owner and process as @close. */
+static struct plock_op *op_queue_find_waiter(const struct op_queue *queue,
+					     const struct dlm_plock_info *close)
+{
+	struct plock_op *op;
+
+	TAILQ_FOREACH(op, &queue->waiters, type_entry)
+		if (op->info.optype == DLM_PLOCK_OP_LOCK &&
+		    op->info.number == close->number &&
+		    op->info.owner == close->owner && op->info.pid == close->pid)
+			break;
+	return op;
+}
+
+/* Return true if the owner of @range has a non-blocking lock request pending in that range. */
+static bool op_queue_has_trylock(const struct op_queue *queue, const struct dlm_plock_info *range)
+{
+	const struct plock_op *op;
+	const struct dlm_plock_info *info;
+
+	TAILQ_FOREACH(op, &queue->all, entry) {
+		info = &op->info;
+		if (info->optype == DLM_PLOCK_OP_LOCK && !info->wait &&
+		    info->number == range->number && info->owner == range->owner &&
+		    info->start <= range->end && range->start <= info->end)
+			return true;
+	}
+	return false;
+}
+
+/* Find the latest pending close of the file by the owner of @lock. */
+static const struct plock_op *op_queue_find_close(const struct op_queue *queue,
+						  const struct dlm_plock_info *lock)
+{
+	const struct plock_op *op;
+
+	TAILQ_FOREACH_REVERSE(op, &queue->closes, plock_op_list, type_entry)
+		if (op->info.number == lock->number &&
+		    op->info.owner == lock->owner)
+			break;
+	return op;
+}
+
+/* Lock accounting */
+
+static int account_compare(const void *a, const void *b)
+{
+	const struct account *one = a, *other = b;
+
+	return (one->id > other->id) - (one->id < other->id);
+}
+
+static struct account *account_find(void *const *root, __u64 id)
+{
+	const struct account key = { .id = id };
+	struct account **found = tfind(&key, root, account_compare);
+
+	return found ? *found : NULL;
+}
+
+static struct account *account_find_or_add(void **root, __u64 id)
+{
+	struct account *account = account_find(root, id);
+
+	if (account)
+		return account;
+	account = calloc(1, sizeof(*account));
+	if (!account)
+		return NULL;
+	account->id = id;
+	if (tsearch(account, root, account_compare))
+		return account;
+	free(account);
+	return NULL;
+}
+
+static void account_adjust(void **root, struct account *account, ssize_t delta)
+{
+	account->nr += delta;
+	if (account->nr)
+		return;
+	tdelete(account, root, account_compare);
+	free(account);
+}
+
+/* Add @delta to the lock count of @request's owner and its user. Returns false if out of memory. */
+static bool accounts_charge(struct accounts *accounts, const struct dlm_plock_info *request, ssize_t delta)
+{
+	struct account *owner;
+
+	if (!delta)
+		return true;
+	owner = account_find_or_add(&accounts->owners, request->owner);
+	if (owner && !owner->user)
+		owner->user = account_find_or_add(&accounts->users, proc_get_uid(request->pid));
+	if (!owner || !owner->user)
+		return false;
+	account_adjust(&accounts->users, owner->user, delta);
+	account_adjust(&accounts->owners, owner, delta);
+	return true;
+}
+
+static struct account *accounts_find_owner(const struct accounts *accounts,
+					   const struct dlm_plock_info *request)
+{
+	return account_find(&accounts->owners, request->owner);
+}
+
+static void accounts_clear(struct accounts *accounts)
+{
+	tdestroy(accounts->owners, free);
+	tdestroy(accounts->users, free);
+	*accounts = (struct accounts){ 0 };
+}
+
+/* Locks held by the local kernel */
+
+static void own_insert_locked(struct plock_sync *ps, const struct dlm_plock_info *info)
+{
+	size_t held = ps->own.nr_held;
+
+	check_alloc(plock_table_insert(&ps->own, info));
+	check_alloc(accounts_charge(&ps->accounts, info, ps->own.nr_held - held));
+}
+
+static void own_release_locked(struct plock_sync *ps, const struct dlm_plock_info *info)
+{
+	size_t held = ps->own.nr_held;
+
+	check_alloc(plock_table_release(&ps->own, info));
+	check_alloc(accounts_charge(&ps->accounts, info, ps->own.nr_held - held));
+}
+
+static struct plock_op *add_request_locked(struct plock_sync *ps,
+					   const struct dlm_plock_info *info)
+{
+	struct plock_op *request = op_queue_add(&ps->ops, info);
+
+	check_alloc(request);
+	check_alloc(accounts_charge(&ps->accounts, info, info->optype == DLM_PLOCK_OP_LOCK));
+	return request;
+}
+
+/* Completions */
+
+/* @other is the conflicting lock that DLM_PLOCK_OP_GET found, if any. */
+static void complete_op_locked(struct plock_sync *ps, struct plock_op *request,
+			       int rv, const struct dlm_plock_info *other)
+{
+	struct dlm_plock_info info = request->info;
+
+	op_queue_remove(&ps->ops, request);
+	info.rv = rv;
+	if (!rv && info.optype == DLM_PLOCK_OP_LOCK)
+		own_insert_locked(ps, &info);
+	if (!rv && info.optype == DLM_PLOCK_OP_UNLOCK)
+		own_release_locked(ps, &info);
+	check_alloc(accounts_charge(&ps->accounts, &info, -(info.optype == DLM_PLOCK_OP_LOCK)));
+	if (other) {
+		info.ex = other->ex;
+		info.pid = other->pid;
+		info.nodeid = other->nodeid;
+		info.start = other->start;
+		info.end = other->end;
+	}
+	/* The kernel completes cancelled requests itself. */
+	if (!info.flags && rv != -ECANCELED &&
+	    write(device, &info, sizeof(info)) < 0)
+		log_text(LOG_ERR, "/dev/dlm_plock: %m");
+}
+
+/*
+ * If the owner closed the file while this request was waiting, the other nodes may process the
+ * close after the grant and release this lock too. The kernel would keep it, so request it again.
+ */
+static void op_granted_locked(struct plock_sync *ps, struct plock_op *request)
+{
+	if (request->info.wait && op_queue_find_close(&ps->ops, &request->info))
+		op_queue_resend(&ps->ops, request);
+	else
+		complete_op_locked(ps, request, 0, NULL);
+}
+
+/* Completion callback of the cluster-wide table. */
+static void on_result_locked(const struct dlm_plock_info *info, int rv,
+			     const struct dlm_plock_info *other, void *arg)
+{
+	struct plock_op *request;
+	struct plock_sync *ps = arg;
+
+	if ((uint32_t)info->nodeid != ps->local)
+		return;
+	request = op_queue_find(&ps->ops, info->rv);
+	if (request && request->refused)
+		complete_op_locked(ps, request, -ENOLCK, NULL);
+	else if (request && !rv && info->optype == DLM_PLOCK_OP_LOCK)
+		op_granted_locked(ps, request);
+	else if (request)
+		complete_op_locked(ps, request, rv, other);
+}
+
+/* Requests from the kernel */
+
+void plock_sync_set_device(int fd)
+{
+	device = fd;
+}
+
+static size_t nr_locks_locked(const struct plock_sync *ps)
+{
+	return ps->own.nr_held + ps->ops.nr;
+}
+
+/*
+ * Unlocking the middle of a lock splits it in two. The kernel has already done so and the request
+ * cannot be refused, so kill a process that goes far over the limit. Other users are not affected.
+ */
+static void limit_splits_locked(const struct plock_sync *ps, const struct dlm_plock_info *info)
+{
+	const struct account *user = accounts_find_owner(&ps->accounts, info)->user;
+	bool node_is_full = nr_locks_locked(ps) > 2 * NODE_LOCKS_MAX;
+
+	if (user->nr <= (node_is_full ? FEW_LOCKS : 2 * USER_LOCKS_MAX))
+		return;
+	log_text(LOG_ERR, "%s: killing process %u: user %llu has split POSIX locks into %zd ranges",
+		 ps->ls_name, info->pid, user->id, user->nr);
+	kill(info->pid, SIGKILL);
+}
+
+/* The kernel releases the range before it reports the unlock. */
+static void note_unlock_locked(struct plock_sync *ps, struct dlm_plock_info *info)
+{
+	size_t held = ps->own.nr_held;
+
+	if (info->flags)
+		info->flags = FL_NO_REPLY;
+	own_release_locked(ps, info);
+	if (ps->own.nr_held > held)
+		limit_splits_locked(ps, info);
+}
+
+static void check_limits_locked(struct plock_sync *ps, struct plock_op *request)
+{
+	const struct account *user = accounts_find_owner(&ps->accounts, &request->info)->user;
+
+	if (user->nr <= USER_LOCKS_MAX && nr_locks_locked(ps) <= NODE_LOCKS_MAX)
+		return;
+	request->refused = true;
+	if (!ps->limit_logged)
+		log_text(LOG_WARNING,
+			 "%s: POSIX lock limit reached for user %llu (ENOLCK): the user has %zd locks, this node %zu",
+			 ps->ls_name, user->id, user->nr - 1, ps->own.nr_held);
+	ps->limit_logged = true;
+}
+
+static void submit_op_locked(struct plock_sync *ps, struct dlm_plock_info *info)
+{
+	struct plock_op *request;
+
+	if (info->optype == DLM_PLOCK_OP_UNLOCK)
+		note_unlock_locked(ps, info);
+	request = add_request_locked(ps, info);
+	if (info->optype == DLM_PLOCK_OP_LOCK)
+		check_limits_locked(ps, request);
+}
+
+/*
+ * The lock may be granted before the cancellation is delivered. So also send an unlock, unless that
+ * would release another lock of the same owner.
+ */
+static void cancel_waiter_locked(struct plock_sync *ps, struct plock_op *wait)
+{
+	struct dlm_plock_info info = wait->info;
+
+	complete_op_locked(ps, wait, -EINTR, NULL);
+	info.flags = FL_NO_REPLY;
+	info.optype = PLOCK_CANCEL;
+	add_request_locked(ps, &info);
+	info.optype = DLM_PLOCK_OP_UNLOCK;
+	if (!plock_table_find_owned(&ps->own, &info) && !op_queue_has_trylock(&ps->ops, &info))
+		add_request_locked(ps, &info);
+}
+
+/* Counts the locks that overlap those of the owner of @close. */
+struct overlaps {
+	const struct plock_sync *ps;
+	const struct dlm_plock_info *close;
+	size_t shared, exclusive;
+};
+
+static void count_overlap(const struct dlm_plock_info *lock, void *arg)
+{
+	struct overlaps *overlaps = arg;
+	struct dlm_plock_info range = *overlaps->close;
+
+	range.start = lock->start;
+	range.end = lock->end;
+	if (lock->number != range.number || lock->owner == range.owner ||
+	    !plock_table_find_owned(&overlaps->ps->own, &range))
+		return;
+	if (lock->ex)
+		overlaps->exclusive++;
+	else
+		overlaps->shared++;
+}
+
+/*
+ * /proc/locks does not show owners. The owner of @close still holds locks if the file lists more in
+ * its ranges than the other owners account for. If in doubt, keep the locks: that is safer.
+ */
+static bool still_holds_locked(const struct plock_sync *ps, const struct dlm_plock_info *close)
+{
+	struct overlaps others = { ps, close, 0, 0 };
+	uint64_t until_ms = now_ms() + PROC_TIMEOUT_MS;
+	unsigned int yes = 0, no = 0;
+
+	plock_table_for_each(&ps->own, count_overlap, &others);
+	while (yes < PROC_READS && no < PROC_READS) {
+		struct overlaps listed = { ps, close, 0, 0 };
+		bool complete = proc_for_each_lock(ps->device, until_ms, count_overlap, &listed);
+
+		if (listed.exclusive)
+			return true;
+		if (!complete)
+			break;
+		if (listed.shared > others.shared)
+			yes++;
+		else
+			no++;
+	}
+	if (yes + no >= 2 && (yes < no || !others.shared))
+		return yes >= no;
+	log_text(LOG_WARNING, "%s: process %u may keep POSIX locks on inode %llu: /proc/locks %s",
+		 ps->ls_name, close->pid, close->number,
+		 yes + no >= 2 ? "does not distinguish the holders of shared locks" :
+				 "cannot be read in time");
+	return true;
+}
+
+/* Return true if this close may belong to a thread that was killed together with others. */
+static bool consume_kill_record_locked(struct plock_sync *ps, const struct dlm_plock_info *close)
+{
+	struct kill_record *record;
+
+	for (record = ps->kills; record < ps->kills + KILL_RECORDS_MAX; record++) {
+		if (record->nr && record->close.owner == close->owner &&
+		    record->close.pid == close->pid && record->close.number == close->number) {
+			record->nr--;
+			return true;
+		}
+	}
+	return false;
+}
+
+/*
+ * Before Linux 6.6, a close and the kill of a thread that waits for a lock produce the same
+ * request. The killed thread's owner may survive with its other locks, which only /proc/locks
+ * reveals. The kernel retracts requests that were not read yet, so a close from a process other
+ * than the lock holder may be a kill too. Returns true if /proc/locks was read.
+ */
+static bool handle_close_locked(struct plock_sync *ps, struct dlm_plock_info *info)
+{
+	const struct dlm_plock_info *held = plock_table_find_owned(&ps->own, info);
+	bool may_be_kill = kernel_reports_kill_as_close();
+	struct plock_op *wait = may_be_kill ? op_queue_find_waiter(&ps->ops, info) : NULL;
+	bool was_waiting = wait || consume_kill_record_locked(ps, info);
+	bool is_unclear = may_be_kill && held && (was_waiting || held->pid != info->pid);
+	size_t nr;
+
+	/* The owner holds nothing, and an unlock would undo its pending lock request. */
+	if (!wait && !held && op_queue_has_trylock(&ps->ops, info))
+		return false;
+	if (is_unclear ? !still_holds_locked(ps, info) : !wait) {
+		submit_op_locked(ps, info);
+		return is_unclear;
+	}
+	/* All threads of a process are killed together, and the kernel sends a close for each. */
+	for (nr = 0; wait; wait = op_queue_find_waiter(&ps->ops, info), nr++)
+		cancel_waiter_locked(ps, wait);
+	if (nr > 1)
+		ps->kills[ps->next_kill++ % KILL_RECORDS_MAX] =
+			(struct kill_record){ *info, nr - 1 };
+	return is_unclear;
+}
+
+bool plock_sync_read_device(struct plock_sync *(*find)(uint32_t id))
+{
+	struct dlm_plock_info info;
+	bool took_long = false;
+	struct plock_sync *ps;
+
+	pthread_mutex_lock(&plock_mutex);
+	while (!took_long && read(device, &info, sizeof(info)) == sizeof(info)) {
+		ps = find(info.fsid);
+		if (ps && (info.flags & DLM_PLOCK_FL_CLOSE)) {
+			took_long = handle_close_locked(ps, &info);
+		} else if (ps) {
+			submit_op_locked(ps, &info);
+		} else if (!info.flags) {
+			info.rv = -ENOLCK;
+			if (write(device, &info, sizeof(info)) < 0)
+				log_text(LOG_ERR, "/dev/dlm_plock: %m");
+		}
+	}
+	pthread_mutex_unlock(&plock_mutex);
+	return !took_long;
+}
+
+/* Setup, handover and teardown */
+
+void plock_sync_init(struct plock_sync *ps, const char *ls_name)
+{
+	*ps = (struct plock_sync){
+		.ls_name = ls_name,
+		.all = { .complete = on_result_locked, .arg = ps },
+	};
+	op_queue_init(&ps->ops);
+}
+
+static void save_plock(const struct dlm_plock_info *info, void *arg)
+{
+	struct dlm_plock_info copy = *info;
+
+	TRANSFER((struct handover *)arg, copy);
+}
+
+static void save_plocks(struct plock_sync *ps, struct handover *h)
+{
+	const struct plock_op *request;
+
+	TRANSFER(h, ps->own.nr_held);
+	plock_table_for_each(&ps->own, save_plock, h);
+	TRANSFER(h, ps->ops.nr);
+	TAILQ_FOREACH(request, &ps->ops.all, entry)
+		save_plock(&request->info, h);
+}
+
+static void load_plocks(struct plock_sync *ps, struct handover *h)
+{
+	struct dlm_plock_info info;
+	size_t nr;
+
+	pthread_mutex_lock(&plock_mutex);
+	for (TRANSFER(h, nr); nr && !h->failed; nr--) {
+		TRANSFER(h, info);
+		own_insert_locked(ps, &info);
+	}
+	for (TRANSFER(h, nr); nr && !h->failed; nr--) {
+		TRANSFER(h, info);
+		add_request_locked(ps, &info);
+	}
+	pthread_mutex_unlock(&plock_mutex);
+}
+
+void plock_sync_transfer(struct plock_sync *ps, struct handover *h)
+{
+	TRANSFER(h, ps->device);
+	TRANSFER(h, ps->kills);
+	TRANSFER(h, ps->next_kill);
+	if (h->saving)
+		save_plocks(ps, h);
+	else
+		load_plocks(ps, h);
+}
+
+void plock_sync_destroy(struct plock_sync *ps)
+{
+	pthread_mutex_lock(&plock_mutex);
+	while (ps->ops.nr)
+		complete_op_locked(ps, TAILQ_FIRST(&ps->ops.all), -ENOLCK, NULL);
+	accounts_clear(&ps->accounts);
+	plock_table_clear(&ps->own);
+	plock_table_clear(&ps->all);
+	pthread_mutex_unlock(&plock_mutex);
+	free(ps->snapshot);
+}
+
+/* Group recovery and messages */
+
+static void add_to_snapshot(const struct dlm_plock_info *info, void *arg)
+{
+	struct plock_sync *ps = arg;
+
+	ps->snapshot[ps->snapshot_pos] = *info;
+	ps->snapshot[ps->snapshot_pos++].nodeid = ps->local;
+}
+
+void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_group_change *change)
+{
+	free(ps->snapshot);
+	ps->recovery_seq = change->recovery_seq;
+	ps->snapshot_pos = 0;
+	pthread_mutex_lock(&plock_mutex);
+	ps->local = change->local;
+	plock_table_clear(&ps->all);
+	ps->snapshot_len = ps->own.nr_held;
+	ps->snapshot = calloc(ps->snapshot_len + 1, sizeof(*ps->snapshot));
+	check_alloc(ps->snapshot);
+	plock_table_for_each(&ps->own, add_to_snapshot, ps);
+	ps->ops.unsent = TAILQ_FIRST(&ps->ops.all);
+	pthread_mutex_unlock(&plock_mutex);
+	ps->snapshot_pos = 0;
+}
+
+bool plock_sync_state_sent(const struct plock_sync *ps)
+{
+	return !ps->snapshot;
+}
+
+static int send_plocks(struct plock_sync *ps, uint64_t type, uint64_t seq,
+		       const struct dlm_plock_info *requests, size_t nr)
+{
+	struct plock_msg message = { .type = type, .recovery_seq = ps->recovery_seq };
+
+	memcpy(message.requests, requests, nr * sizeof(*requests));
+	return vcs_group_send(ps->group, seq, &message,
+			      MSG_HEADER_LEN + nr * sizeof(*requests));
+}
+
+static bool send_snapshot(struct plock_sync *ps)
+{
+	size_t nr;
+	int ret;
+
+	while ((nr = ps->snapshot_len - ps->snapshot_pos)) {
+		if (nr > PER_MESSAGE)
+			nr = PER_MESSAGE;
+		ret = send_plocks(ps, MSG_PLOCK_STATE, ps->recovery_seq,
+				  ps->snapshot + ps->snapshot_pos, nr);
+		/* After -ESTALE another recovery follows, which takes a new snapshot. */
+		if (ret && ret != -ESTALE)
+			return false;
+		ps->snapshot_pos += nr;
+	}
+	free(ps->snapshot);
+	ps->snapshot = NULL;
+	return true;
+}
+
+static bool send_requests_locked(struct plock_sync *ps)
+{
+	const struct plock_op *request;
+
+	while ((request = ps->ops.unsent)) {
+		struct dlm_plock_info info = request->info;
+
+		info.nodeid = ps->local;
+		/* A refused request must still complete in order, so send a harmless query. */
+		if (request->refused)
+			info.optype = DLM_PLOCK_OP_GET;
+		if (send_plocks(ps, MSG_PLOCK_OP, 0, &info, 1))
+			return false;
+		ps->ops.unsent = TAILQ_NEXT(request, entry);
+	}
+	return true;
+}
+
+bool plock_sync_send(struct plock_sync *ps)
+{
+	bool ok;
+
+	if (!ps->recovery_seq)
+		return true;
+	if (!send_snapshot(ps))
+		return false;
+	pthread_mutex_lock(&plock_mutex);
+	ok = send_requests_locked(ps);
+	pthread_mutex_unlock(&plock_mutex);
+	return ok;
+}
+
+void plock_sync_receive(struct plock_sync *ps, const void *data, size_t len)
+{
+	const struct plock_msg *message = data;
+	size_t i, nr;
+
+	/* The sender may run a different version of the daemon. */
+	if (len < MSG_HEADER_LEN || (len - MSG_HEADER_LEN) % sizeof(*message->requests))
+		return;
+	nr = (len - MSG_HEADER_LEN) / sizeof(*message->requests);
+	pthread_mutex_lock(&plock_mutex);
+	switch (message->type) {
+	case MSG_PLOCK_OP:
+		/* Operations from an earlier recovery are sent again. */
+		if (message->recovery_seq == ps->recovery_seq)
+			check_alloc(plock_table_apply(&ps->all, message->requests));
+		break;
+	case MSG_PLOCK_STATE:
+		for (i = 0; i < nr; i++)
+			check_alloc(plock_table_insert(&ps->all, &message->requests[i]));
+		break;
+	}
+	pthread_mutex_unlock(&plock_mutex);
+}
+
+/* Listing of waiters */
+
+struct show_ctx {
+	const struct plock_sync *ps;
+	FILE *out;
+};
+
+static void show_waiter(const struct dlm_plock_info *request,
+			const struct dlm_plock_info *held, void *arg)
+{
+	const struct show_ctx *ctx = arg;
+	const struct plock_op *own = NULL;
+
+	if ((uint32_t)request->nodeid == ctx->ps->local)
+		own = op_queue_find(&ctx->ps->ops, request->rv);
+	fprintf(ctx->out, "%llu %llu %llu %d %d %ld %d %d %s\n", request->number,
+		request->start, request->end, request->nodeid, request->pid,
+		own ? own->start_time.tv_sec : 0, held ? held->nodeid : 0,
+		held ? held->pid : 0, ctx->ps->ls_name);
+}
+
+void plock_sync_show(struct plock_sync *ps, FILE *out)
+{
+	struct show_ctx ctx = { ps, out };
+
+	pthread_mutex_lock(&plock_mutex);
+	plock_table_for_each_waiter(&ps->all, show_waiter, &ctx);
+	pthread_mutex_unlock(&plock_mutex);
+}

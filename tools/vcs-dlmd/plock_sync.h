@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * Replication of a lockspace's POSIX locks, which the DLM leaves to user space. Each request is
+ * sent as a group message. All members apply the same requests in the same order, and the
+ * requesting node replies to its kernel.
+ *
+ * Each member is authoritative for the locks granted to its own kernel. In every recovery, all
+ * members send a snapshot of these locks and rebuild the table from the snapshots. This releases
+ * the locks of departed nodes and informs new members. Pending requests are then sent again.
+ *
+ * Unless noted otherwise, only the lockspace's thread calls these functions.
+ */
+#ifndef DLMD_PLOCK_SYNC_H
+#define DLMD_PLOCK_SYNC_H
+
+#include <libvcs.h>
+#include <linux/dlm_plock.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <sys/queue.h>
+#include <sys/types.h>
+#include <time.h>
+#include "handover.h"
+#include "plock.h"
+
+/* A request from the local kernel that has not completed yet. */
+struct plock_op {
+	TAILQ_ENTRY(plock_op) entry;
+	TAILQ_ENTRY(plock_op) type_entry;	/* in op_queue.closes or op_queue.waiters */
+	struct dlm_plock_info info;	/* as read from the kernel; rv holds the operation's ID */
+	bool refused;			/* a lock limit was exceeded */
+	struct timespec start_time;	/* CLOCK_MONOTONIC */
+};
+
+TAILQ_HEAD(plock_op_list, plock_op);
+
+struct op_queue {
+	struct plock_op_list all;
+	struct plock_op_list closes;	/* operations for which the kernel expects no reply */
+	struct plock_op_list waiters;	/* F_SETLKW operations */
+	struct plock_op *unsent;	/* first operation not yet sent, or NULL */
+	void *by_id;			/* tsearch() tree */
+	size_t nr;
+	int last_id;
+};
+
+/*
+ * The number of held and requested locks for each local owner and user. The kernel identifies only
+ * the owner, whose locks are charged to the user that made its first request.
+ */
+struct accounts {
+	void *owners;	/* tsearch() trees of struct account */
+	void *users;
+};
+
+struct account {
+	__u64 id;		/* owner or UID */
+	ssize_t nr;
+	struct account *user;	/* set in an owner's account */
+};
+
+#define KILL_RECORDS_MAX	256	/* the oldest record is overwritten */
+
+/* Killed threads of one process for which the kernel may still send a close. */
+struct kill_record {
+	struct dlm_plock_info close;	/* the request for the first thread */
+	size_t nr;
+};
+
+struct plock_sync {
+	const char *ls_name;
+	/* of the filesystem; set before the first lock, 0 if unknown */
+	dev_t device;
+	struct vcs_group *group;
+	uint32_t local;			/* node ID */
+	struct plock_table all;
+	uint64_t recovery_seq;			/* in which @all was rebuilt */
+	struct dlm_plock_info *snapshot;	/* local locks to send; NULL once they are sent */
+	size_t snapshot_len;
+	size_t snapshot_pos;
+
+	/* Protected by plock_mutex: */
+	struct plock_table own;		/* locks that the local kernel holds */
+	struct op_queue ops;
+	struct accounts accounts;	/* covers @own and @ops */
+	struct kill_record kills[KILL_RECORDS_MAX];
+	size_t next_kill;
+	bool limit_logged;
+};
+
+void plock_sync_init(struct plock_sync *ps, const char *ls_name);
+/* Hand over the local locks and pending requests. No other thread may be running. */
+void plock_sync_transfer(struct plock_sync *ps, struct handover *h);
+void plock_sync_destroy(struct plock_sync *ps);
+
+void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_group_change *change);
+/*
+ * Return true once the snapshot is sent, so that the recovery may be completed. A recovery finishes
+ * only after all of its messages, so a member without locks sends nothing.
+ */
+bool plock_sync_state_sent(const struct plock_sync *ps);
+void plock_sync_receive(struct plock_sync *ps, const void *data, size_t len);
+/* Returns false if data remains; call it again after the next message or a short delay. */
+bool plock_sync_send(struct plock_sync *ps);
+
+/* The remaining functions are for the main thread. @fd is /dev/dlm_plock. */
+void plock_sync_set_device(int fd);
+/*
+ * Queue the requests that are ready on the device. @find looks up a lockspace by its global ID and
+ * may return NULL. Returns false if it stopped early to let other threads run.
+ */
+bool plock_sync_read_device(struct plock_sync *(*find)(uint32_t id));
+/*
+ * Write one line for each waiter: inode number, first byte, last byte, the waiter's node ID, PID
+ * and start time (CLOCK_MONOTONIC; 0 if remote), a holder's node ID and PID, and the lockspace.
+ */
+void plock_sync_show(struct plock_sync *ps, FILE *out);
+
+#endif

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * Restrict the DLM's TCP port to cluster nodes. The DLM rejects unknown peers too, but it accepts
+ * only one of several simultaneous connections, and the rest fill its listen queue.
+ */
+#ifndef DLMD_PORT_FILTER_H
+#define DLMD_PORT_FILTER_H
+
+#include <sys/socket.h>
+
+/* Filter until the daemon exits. On failure, log a warning and leave the port open. */
+void port_filter_attach(void);
+/* Call this before adding the node to the DLM. */
+void port_filter_allow(const struct sockaddr_storage *addr);
+
+#endif

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* Information about local POSIX locks and processes. */
+#ifndef DLMD_PROCFS_H
+#define DLMD_PROCFS_H
+
+#include <linux/dlm_plock.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+/*
+ * Call @fn with the inode, range and mode of each POSIX lock on @device (on any device if 0). The
+ * kernel does not report owners. This takes milliseconds, and is quadratic in the number of locks
+ * in the system. Returns false if the list cannot be read completely by @until_ms.
+ */
+bool proc_for_each_lock(dev_t device, uint64_t until_ms,
+			void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg);
+/* Return true if the kernel reports a thread killed in F_SETLKW in the same way as a close(). */
+bool kernel_reports_kill_as_close(void);
+/* Returns -1 if the process has exited, so all such processes share one account. */
+uid_t proc_get_uid(unsigned int pid);
+
+#endif

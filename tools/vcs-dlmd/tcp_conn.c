@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Inspection and reset of the DLM's TCP sockets through sock_diag. */
+#include <errno.h>
+#include <linux/sock_diag.h>
+#include <netinet/in.h>
+#include <netlink/msg.h>
+#include <netlink/netlink.h>
+#include <netlink/socket.h>
+#include <poll.h>
+#include <string.h>
+#include <unistd.h>
+#include "lib/clock.h"
+#include "lib/tcp_probe.h"
+#include "tcp_conn.h"
+
+/* The kernel's TCP state numbers. */
+enum { ESTABLISHED = 1, SYN_SENT };
+
+/*
+ * Fields of the kernel's struct tcp_info. The C library's version is too short, and libnl includes
+ * it, which rules out <linux/tcp.h>.
+ */
+struct tcp_counters {
+	uint8_t unused1[3];
+	uint8_t tcpi_probes;
+	uint8_t unused2[96];
+	uint32_t tcpi_total_retrans;
+	uint8_t unused3[16];
+	uint64_t tcpi_bytes_acked;
+	uint8_t unused4[28];
+	uint32_t tcpi_data_segs_out;
+	uint8_t unused5[68];
+	uint32_t tcpi_snd_wnd;
+};
+
+/* Longer than the 950 ms for which real-time throttling lets a task starve the peer. */
+#define STALL_MS	1500
+#define RECENT_MS	2500
+#define ACCEPT_WAIT_MS	1000	/* the DLM must accept the connection before the reset */
+
+/*
+ * TCP's count of consecutive retransmissions cannot show a stall: packet loss inflates the RTT
+ * estimate until even the first timeout takes many seconds.
+ */
+struct progress {
+	uint32_t cookie[2];		/* identifies the socket */
+	uint64_t bytes_acked;
+	uint32_t total_retrans;
+	uint64_t waiting_since_ms;	/* 0 if nothing is queued */
+	uint64_t retransmitted_ms;	/* 0 if never */
+};
+
+struct conn_list {
+	struct tcp_conn *conns;
+	size_t nr, max;
+	struct progress progress[TCP_CONNS_MAX];
+};
+
+static struct conn_list previous;	/* the result of the last tcp_conns_dump() */
+
+static void set_peer(struct tcp_conn *conn, const struct inet_diag_msg *info)
+{
+	struct sockaddr_in6 *in6 = (struct sockaddr_in6 *)&conn->peer;
+	struct sockaddr_in *in = (struct sockaddr_in *)&conn->peer;
+
+	conn->peer.ss_family = info->idiag_family;
+	if (info->idiag_family == AF_INET)
+		memcpy(&in->sin_addr, info->id.idiag_dst, sizeof(in->sin_addr));
+	else
+		memcpy(&in6->sin6_addr, info->id.idiag_dst, sizeof(in6->sin6_addr));
+}
+
+/* As sk_stream_is_writeable() in the kernel. */
+static bool sndbuf_is_full(struct nlmsghdr *header)
+{
+	struct nlattr *attr = nlmsg_find_attr(header, sizeof(struct inet_diag_msg),
+					      INET_DIAG_SKMEMINFO);
+	const uint32_t *memory = attr ? nla_data(attr) : NULL;
+	uint32_t queued = memory ? memory[SK_MEMINFO_WMEM_QUEUED] : 0;
+
+	return memory && queued + queued / 2 > memory[SK_MEMINFO_SNDBUF];
+}
+
+static struct progress track_progress(const struct inet_diag_msg *info,
+				      const struct tcp_counters *tcp, uint64_t now)
+{
+	struct progress progress = { .cookie = { info->id.idiag_cookie[0],
+						 info->id.idiag_cookie[1] } };
+
+	for (size_t i = 0; i < previous.nr; i++)
+		if (!memcmp(previous.progress[i].cookie, progress.cookie, sizeof(progress.cookie)))
+			progress = previous.progress[i];
+	/* The queue includes a SYN, and data that a local firewall or route holds back. */
+	if (!info->idiag_wqueue)
+		progress.waiting_since_ms = 0;
+	else if (!progress.waiting_since_ms || tcp->tcpi_bytes_acked != progress.bytes_acked)
+		progress.waiting_since_ms = now;
+	if (tcp->tcpi_total_retrans != progress.total_retrans)
+		progress.retransmitted_ms = now;
+	progress.bytes_acked = tcp->tcpi_bytes_acked;
+	progress.total_retrans = tcp->tcpi_total_retrans;
+	return progress;
+}
+
+static int add_conn(struct nl_msg *message, void *arg)
+{
+	struct nlmsghdr *header = nlmsg_hdr(message);
+	const struct inet_diag_msg *info = nlmsg_data(header);
+	bool established = info->idiag_state == ESTABLISHED;
+	struct tcp_conn conn = { .id = info->id };
+	struct tcp_counters tcp = { 0 };
+	struct progress progress;
+	struct conn_list *list = arg;
+	uint64_t now = now_ms();
+
+	if (list->nr == list->max)
+		return NL_OK;
+	nla_memcpy(&tcp, nlmsg_find_attr(header, sizeof(*info), INET_DIAG_INFO), sizeof(tcp));
+	progress = track_progress(info, &tcp, now);
+	conn.used_for_tx = established && (info->id.idiag_dport == htons(REACH_PORT) ||
+					   tcp.tcpi_data_segs_out);
+	conn.stalled = progress.waiting_since_ms && now - progress.waiting_since_ms >= STALL_MS;
+	conn.retransmitting = progress.retransmitted_ms &&
+			      now - progress.retransmitted_ms < RECENT_MS;
+	/* One window probe may be in flight. */
+	conn.zero_window = established && !tcp.tcpi_snd_wnd && tcp.tcpi_probes <= 1;
+	conn.sndbuf_full = sndbuf_is_full(header);
+	set_peer(&conn, info);
+	list->progress[list->nr] = progress;
+	list->conns[list->nr++] = conn;
+	return NL_OK;
+}
+
+/* @code is an optional inet_diag filter. */
+static int sock_diag_request(int type, int flags, const struct inet_diag_req_v2 *request,
+			     const void *code, size_t code_len, struct conn_list *list)
+{
+	struct nl_sock *socket = nl_socket_alloc();
+	struct nl_msg *message = nlmsg_alloc_simple(type, NLM_F_REQUEST | flags);
+	int ret = -NLE_NOMEM;
+
+	if (socket && message &&
+	    !nlmsg_append(message, (void *)request, sizeof(*request), NLMSG_ALIGNTO) &&
+	    (!code || !nla_put(message, INET_DIAG_REQ_BYTECODE, code_len, code)))
+		ret = nl_connect(socket, NETLINK_SOCK_DIAG);
+	if (!ret && list)
+		ret = nl_socket_modify_cb(socket, NL_CB_VALID, NL_CB_CUSTOM,
+					  add_conn, list);
+	if (!ret)
+		ret = nl_send_auto(socket, message);
+	if (ret >= 0)
+		ret = list ? nl_recvmsgs_default(socket) : nl_wait_for_ack(socket);
+	nlmsg_free(message);
+	nl_socket_free(socket);
+	return ret;
+}
+
+int tcp_conns_dump(sa_family_t family, struct tcp_conn *conns, size_t max)
+{
+	/* Match the source or destination port. The numbers are jump offsets for yes and no. */
+	static const struct inet_diag_bc_op code[] = {
+		{ INET_DIAG_BC_S_EQ, 8, 12 }, { .no = REACH_PORT },
+		{ INET_DIAG_BC_JMP, 4, 12 },
+		{ INET_DIAG_BC_D_EQ, 8, 12 }, { .no = REACH_PORT },
+	};
+	const struct inet_diag_req_v2 request = {
+		.sdiag_family = family,
+		.sdiag_protocol = IPPROTO_TCP,
+		.idiag_ext = 1 << (INET_DIAG_SKMEMINFO - 1) | 1 << (INET_DIAG_INFO - 1),
+		.idiag_states = 1 << ESTABLISHED | 1 << SYN_SENT,
+	};
+	struct conn_list list = { .conns = conns,
+				  .max = max < TCP_CONNS_MAX ? max : TCP_CONNS_MAX };
+	int ret = sock_diag_request(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &request, code,
+				    sizeof(code), &list);
+
+	if (ret < 0)
+		return ret;
+	previous = list;
+	return list.nr;
+}
+
+int tcp_conn_reset(const struct tcp_conn *conn)
+{
+	const struct inet_diag_req_v2 request = {
+		.sdiag_family = conn->peer.ss_family,
+		.sdiag_protocol = IPPROTO_TCP,
+		.id = conn->id,
+	};
+
+	return sock_diag_request(SOCK_DESTROY, NLM_F_ACK, &request, NULL, 0, NULL);
+}
+
+/* Return the socket, or -1. The port has the same offset in both address families. */
+static int start_connect(struct sockaddr_storage from, struct sockaddr_storage to)
+{
+	/* The DLM retransmits the messages that it sent here only after a reset. */
+	static const struct linger reset = { .l_onoff = 1 };
+	int fd = socket(from.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+
+	((struct sockaddr_in *)&from)->sin_port = 0;
+	((struct sockaddr_in *)&to)->sin_port = htons(REACH_PORT);
+	if (fd >= 0 && !setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset)) &&
+	    !bind(fd, (struct sockaddr *)&from, sizeof(from)))
+		connect(fd, (struct sockaddr *)&to, sizeof(to));
+	return fd;
+}
+
+void tcp_trigger_reconnect(const struct sockaddr_storage *from,
+			   const struct sockaddr_storage *peers, size_t nr)
+{
+	int fds[REACH_MAX];
+	size_t i;
+
+	for (i = 0; i < nr; i++)
+		fds[i] = start_connect(*from, peers[i]);
+	poll(NULL, 0, ACCEPT_WAIT_MS);
+	for (i = 0; i < nr; i++)
+		if (fds[i] >= 0)
+			close(fds[i]);
+}

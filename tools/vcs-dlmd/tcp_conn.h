@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * The TCP connections of the kernel's DLM. The DLM waits forever on a stalled connection, while TCP
+ * backs off exponentially and is slow to notice that the peer is reachable again.
+ */
+#ifndef DLMD_TCP_CONN_H
+#define DLMD_TCP_CONN_H
+
+#include <linux/inet_diag.h>
+#include <linux/vcs.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <sys/socket.h>
+
+#define TCP_CONNS_MAX	(4 * VCS_GROUP_MEMBERS_MAX)	/* an old and a new one from each end */
+
+struct tcp_conn {
+	struct sockaddr_storage peer;
+	struct inet_diag_sockid id;
+	/* established, and not a secondary receive-only connection */
+	bool used_for_tx;
+	/* no queued data was acknowledged for 1.5 s */
+	bool stalled;
+	/* within the last few seconds */
+	bool retransmitting;
+	/* the peer responds, but its DLM does not read */
+	bool zero_window;
+	/* The DLM waits for buffer space. Since Linux 6.3 it would then miss a reset. */
+	bool sndbuf_full;
+};
+
+/*
+ * Returns the number of connections, or a negative libnl error. Progress is measured between
+ * calls, so call it regularly, and from one thread only.
+ */
+int tcp_conns_dump(sa_family_t family, struct tcp_conn *conns, size_t max);
+/*
+ * Returns 0 or a negative libnl error. The DLM reconnects immediately and retransmits its
+ * unacknowledged messages.
+ */
+int tcp_conn_reset(const struct tcp_conn *conn);
+/*
+ * Make the DLMs of @peers connect to the DLM at @from; takes one second. In Linux 6.1, the DLM
+ * stops trying after a brief loss of its route, and retries only when a connection from that node
+ * breaks. This function opens such a connection and resets it. Use it only for peers that have no
+ * other connection with the local node.
+ */
+void tcp_trigger_reconnect(const struct sockaddr_storage *from,
+			   const struct sockaddr_storage *peers, size_t nr);
+
+#endif
