@@ -10,8 +10,8 @@
 #include <corosync/cmap.h>
 #include <corosync/cpg.h>
 #include <corosync/quorum.h>
+#include "liveness.h"
 #include "node.h"
-#include "pulse.h"
 
 struct corosync {
 	struct node *node;
@@ -55,17 +55,8 @@ void corosync_send(struct corosync *corosync, const struct node *node, cman_set 
 void corosync_address(struct corosync *corosync, u32 nodeid,
 		      struct sockaddr_storage *addr);
 
-bool cfg_connect(struct corosync *corosync);
-void cfg_disconnect(struct corosync *corosync);
-
 /* Read the configuration from cmap. Returns false if corosync does not respond. */
 bool corosync_read_conf(struct corosync *corosync, struct corosync_conf *conf);
-bool cmap_connect(struct corosync *corosync);
-void cmap_disconnect(struct corosync *corosync);
-/* Return true if the configuration was reloaded since the last call. Does not block. */
-bool cmap_has_changed(struct corosync *corosync);
-/* Return the time that a healthy ring may take to re-form. */
-u32 corosync_ring_ms(cmap_handle_t cmap);
 /* Get totem.cluster_name. Returns false if it is unset or corosync does not respond. */
 bool corosync_cluster_name(char *name, size_t size);
 

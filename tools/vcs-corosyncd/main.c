@@ -15,10 +15,10 @@
 #include <time.h>
 #include <unistd.h>
 #include "lib/clock.h"
-#include "lib/log.h"
 #include "lib/daemon.h"
+#include "lib/log.h"
 #include "corosync.h"
-#include "disk.h"
+#include "nodelist_file.h"
 
 #define HEAP_PREFAULT	(8 * 1024 * 1024)
 /* Corosync's libraries dispatch from a 1 MiB buffer on the stack. */

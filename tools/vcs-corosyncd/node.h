@@ -12,7 +12,7 @@
 #define COROSYNCD_NODE_H
 
 #include <libvcs.h>
-#include "table.h"
+#include "config.h"
 
 /* Twice the kernel's limit on pending submits, because some may already be stale. */
 #define NODE_SUBMITS_MAX	64

@@ -22,37 +22,33 @@ void node_log(struct node *node, const char *fmt, ...);
 void node_abort(struct node *node, const char *what);
 /* Handle the result of a bridge call. Returns false if the claim is lost. */
 bool node_check_result(struct node *node, int ret, const char *what);
-void node_defer_event(struct node *node, const struct cman_event *event);
-int node_step(struct node *node, struct cman_event *event);
-void node_start(struct node *node);
-void node_init_sm(struct node *node, const struct cman_config *config);
+void node_evict(struct node *node, enum vcs_leave_reason reason, const char *why);
+void node_fail_join(struct node *node, int err, const char *reason);
+void node_report_view(struct node *node, const struct cman_view *view);
+void node_report_quorate(struct node *node);
+void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len);
+void node_deliver_msgs(struct node *node);
+/* Return how long the next decision should wait for more messages; 0 to decide now. */
+int node_batch_wait_ms(const struct node *node);
+void node_send_submit(struct node *node);
+void node_run_actions(struct node *node);
 
+/* checkpoint.c */
+void node_init_sm(struct node *node, const struct cman_config *config);
+bool node_checkpoint(struct node *node, u64 position);
+void node_claim(struct node *node);
+void node_resume(struct node *node);
+
+/* step.c */
+void node_note_loopback(struct node *node);
+int node_step(struct node *node, struct cman_event *event);
+
+/* nodelist.c */
 bool node_load_nodelist(struct node *node, struct cman_config *config);
 void node_save_nodelist(struct node *node);
 /* Returns false if the protocol must not see the packet. */
 bool node_filter_packet(struct node *node, u32 nodeid, const struct frame *frame, bool compatible);
-
 void node_sync_nodelist(struct node *node);
 void node_receive_target(struct node *node, u32 nodeid, const struct frame *frame);
-/* Log a message unless it repeats the previous one from this function. */
-__attribute__((format(printf, 2, 3)))
-void node_log_status(struct node *node, const char *fmt, ...);
-
-void node_run_actions(struct node *node);
-void node_send_submit(struct node *node);
-void node_report_view(struct node *node, const struct cman_view *view);
-void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len);
-void node_deliver_msgs(struct node *node);
-void node_report_quorate(struct node *node);
-void node_evict(struct node *node, enum vcs_leave_reason reason,
-		const char *why);
-void node_fail_join(struct node *node, int err, const char *why);
-
-void node_start_batch(struct node *node);
-int node_batch_wait_ms(const struct node *node);
-
-bool node_checkpoint(struct node *node, u64 position);
-void node_claim(struct node *node);
-void node_resume(struct node *node);
 
 #endif

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "vcs-corosyncd/disk.h"
+#include "vcs-corosyncd/nodelist_file.h"
 #include "world.h"
 #include "test.h"
 

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* What corosync says to the configuration of an incarnation; frames; which nodes are lost. */
 #include "vcs-corosyncd/frame.h"
-#include "vcs-corosyncd/pulse.h"
-#include "vcs-corosyncd/ring.h"
-#include "vcs-corosyncd/table.h"
+#include "vcs-corosyncd/liveness.h"
+#include "vcs-corosyncd/config.h"
 #include "test.h"
 
 #define GRACE_MS 10000

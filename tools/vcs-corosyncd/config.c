@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Validation of corosync's configuration, join options, and nodelist changes. Pure. */
 #include <stdlib.h>
-#include "../../include/vcs_fnv.h"
 #include "../../cman_plugin/proto/sm.h"
-#include "table.h"
+#include "../../include/vcs_fnv.h"
+#include "config.h"
 
 #define FILE_MAGIC	0x31747376U	/* "vst1" */
 

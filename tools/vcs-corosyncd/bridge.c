@@ -1,8 +1,68 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Execution of the protocol's actions, in order, mostly as calls to the kernel's user bridge. */
+#include <stdarg.h>
 #include "../../cman_plugin/proto/members.h"
 #include "../../cman_plugin/proto/quorum.h"
 #include "node_int.h"
+
+void node_log(struct node *node, const char *fmt, ...)
+{
+	char text[NODE_LINE_MAX];
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(text, sizeof(text), fmt, args);
+	va_end(args);
+	node->env.log(node->env.arg, text);
+}
+
+void node_abort(struct node *node, const char *what)
+{
+	const struct vcs_error *e = vcs_bridge_error(node->bridge);
+
+	node_log(node, "%s: %s%s%s; reclaiming the cluster", what, e->attr,
+		 *e->attr ? ": " : "", e->err ? e->text : "inconsistent state");
+	/* If the incarnation has ended, let the other nodes see the daemon leave the group. */
+	if (node->phase != NODE_UNCLAIMED)
+		node->reclaiming = node->phase == NODE_ACTIVE;
+	node->phase = NODE_UNCLAIMED;
+}
+
+/* Match precisely: the other nodes treat leaving the group as the end of the incarnation. */
+static bool cluster_is_gone(const struct node *node, int ret)
+{
+	return ret == -ENOPROTOOPT ||
+	       (ret == -ENOENT &&
+		!strcmp(vcs_bridge_error(node->bridge)->attr, "CLUSTER"));
+}
+
+bool node_check_result(struct node *node, int ret, const char *what)
+{
+	if (!ret)
+		return true;
+	/* A LEAVE request has arrived or will arrive, and the other nodes must be notified. */
+	if (ret == -ESHUTDOWN) {
+		node->closing = true;
+		return true;
+	}
+	if (cluster_is_gone(node, ret)) {
+		node_log(node, "the kernel has left the cluster");
+		node->reclaiming = false;
+		node->phase = NODE_UNCLAIMED;
+	} else {
+		node_abort(node, what);
+	}
+	return false;
+}
+
+/* Queue an event for processing after the current list of actions. */
+static void node_defer_event(struct node *node, const struct cman_event *event)
+{
+	if (node->nr_deferred == NODE_DEFERRED_MAX)
+		node_abort(node, "too many deferred events");
+	else
+		node->deferred[node->nr_deferred++] = *event;
+}
 
 void node_evict(struct node *node, enum vcs_leave_reason reason,
 		const char *why)
@@ -135,6 +195,46 @@ void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
 		.len = len,
 	};
 	memcpy(msg->uuid, node->uuid.id, VCS_UUID_LEN);
+}
+
+/* Upper bound, in case the last decision was delayed. */
+#define GATHER_MAX_MS	20
+
+/*
+ * Batching of agreed messages. The leader has its own messages immediately, while those of other
+ * nodes take one token rotation. If it proposed its own alone, the rest would always need a second
+ * decision. Nodes that had messages in the last decision usually have more for the next, so wait
+ * for them, but no longer than that decision took: by then their replies have arrived.
+ */
+static void node_start_batch(struct node *node)
+{
+	u64 now = node->env.now_ms(node->env.arg);
+	u64 took = now - node->sm.consensus.started_ms;
+	u32 i;
+
+	node->batch_senders = 0;
+	for (i = 0; i < node->nr_msgs; i++)
+		node->batch_senders |= cman_bit(cman_index(&node->sm.config.nodes,
+							   node->msgs[i].from));
+	node->batch_until_ms = now + 1 + min_t(u64, took, GATHER_MAX_MS);
+}
+
+int node_batch_wait_ms(const struct node *node)
+{
+	u64 now = node->env.now_ms(node->env.arg);
+	cman_set here = 0;
+	u32 i;
+
+	if (node->sm.paxos.leader.phase != CMAN_LEADING ||
+	    now >= node->batch_until_ms)
+		return 0;
+	cman_for_each(i, node->sm.all)
+		if (node->sm.agreed.batches[i].len)
+			here |= cman_bit(i);
+	if (node->nr_given < node->nr_submits)
+		here |= cman_bit(node->sm.self);
+	return here && node->batch_senders & ~here ?
+	       (int)(node->batch_until_ms - now) : 0;
 }
 
 void node_deliver_msgs(struct node *node)

@@ -4,8 +4,8 @@
  * the message position, and the protocol's durable state. A new daemon restores it, delivers what
  * the kernel missed of the last decision, and resumes the cluster.
  */
-#include "../../cman_plugin/proto/sm.h"
 #include "../../cman_plugin/proto/cursor.h"
+#include "../../cman_plugin/proto/sm.h"
 #include "node_int.h"
 
 #define CHECKPOINT_VERSION	3
@@ -127,6 +127,17 @@ static bool find_missing(struct node *node, u64 position)
 		return false;
 	node->nr_missing_msgs = position - node->position;
 	return true;
+}
+
+void node_init_sm(struct node *node, const struct cman_config *config)
+{
+	struct vcs_uuid uuid;
+	u32 i;
+
+	for (i = 0; i < VCS_UUID_LEN; i++)
+		uuid.id[i] = (u8)node->env.random(node->env.arg);
+	cman_sm_init(&node->sm, config, node->incarnation, &node->join_info,
+		     &uuid, node->env.now_ms(node->env.arg));
 }
 
 static bool restore_checkpoint(struct node *node, const u8 *data, size_t len)

@@ -3,12 +3,12 @@
  * The file that stores the nodelist. A separate thread writes it, because disk I/O may take longer
  * than the kernel's deadline for the daemon. A power failure leaves the old or the new file.
  */
-#ifndef COROSYNCD_DISK_H
-#define COROSYNCD_DISK_H
+#ifndef COROSYNCD_NODELIST_FILE_H
+#define COROSYNCD_NODELIST_FILE_H
 
 #include <semaphore.h>
 #include <stdatomic.h>
-#include "table.h"
+#include "config.h"
 
 #define NODELIST_DIR		"/var/lib/vcs"
 #define NODELIST_PATH_MAX	128

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* The protocol's configuration and nodelist, derived from corosync.conf and the join options. */
-#ifndef COROSYNCD_TABLE_H
-#define COROSYNCD_TABLE_H
+#ifndef COROSYNCD_CONFIG_H
+#define COROSYNCD_CONFIG_H
 
 #include "../../cman_plugin/proto/checkpoint.h"
 

@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "lib/file.h"
-#include "disk.h"
+#include "nodelist_file.h"
 
 /* Small, because it is locked in memory. */
 #define STACK_SIZE	(256 * 1024)

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* One step of the protocol: feed it an event, store the checkpoint, and then run the actions. */
+#include "node_int.h"
+
+/* A working ring delivers a message back to its sender within milliseconds. */
+#define LOOPBACK_TIMEOUT_MS	(HEARTBEAT_MS * 5)
+
+/* Return the kernel's message position after the current actions have run. */
+static u64 position_after_actions(const struct node *node)
+{
+	u64 position = node->missing_view ? 0 : node->position + node->nr_missing_msgs;
+	u32 i;
+
+	for (i = 0; i < node->actions.nr; i++) {
+		if (node->actions.list[i].type == CMAN_ACT_VIEW)
+			position = 0;
+		else if (node->actions.list[i].type == CMAN_ACT_DELIVER)
+			position++;
+	}
+	return position;
+}
+
+static bool loopback_timed_out(const struct node *node, u64 now)
+{
+	return now - node->last_loopback_ms >= LOOPBACK_TIMEOUT_MS;
+}
+
+/*
+ * If corosync is inquorate, absent or stalled, the local node is probably the isolated one. It must
+ * not fence the other nodes, which may be healthy.
+ */
+static bool may_be_isolated(const struct node *node, u64 now)
+{
+	return !node->corosync_quorate || loopback_timed_out(node, now) ||
+	       now < node->may_fence_ms;
+}
+
+/* After a stall, allow one heartbeat for the delayed messages of other nodes to arrive. */
+void node_note_loopback(struct node *node)
+{
+	u64 now = node->env.now_ms(node->env.arg);
+
+	if (loopback_timed_out(node, now))
+		node->may_fence_ms = max_t(u64, node->may_fence_ms,
+					   now + HEARTBEAT_MS);
+	node->last_loopback_ms = now;
+}
+
+/* Returns the protocol's result for events that have one, such as CMAN_EV_SUBMIT. */
+static int step_once(struct node *node, struct cman_event *event)
+{
+	struct cman_checkpoint_mark mark;
+
+	event->now_ms = node->env.now_ms(node->env.arg);
+	event->random = node->env.random(node->env.arg);
+	event->busy = node->suspended;
+	event->link_unstable = may_be_isolated(node, event->now_ms);
+	cman_checkpoint_set_mark(&node->sm, &mark);
+	cman_sm_step(&node->sm, event, &node->actions);
+	if (node->actions.overflow) {
+		node_abort(node, "action list overflow");
+		return -EOVERFLOW;
+	}
+	if (cman_checkpoint_needed(&node->sm, &mark) &&
+	    !node_checkpoint(node, position_after_actions(node)))
+		return -EPERM;
+	node_run_actions(node);
+	return node->actions.result;
+}
+
+/* Resume once the kernel's view is known to be either current or stale, or at the deadline. */
+static void resume_if_ready(struct node *node)
+{
+	if (!node->suspended)
+		return;
+	if ((node->corosync_quorate && cman_checkpoint_is_quorate(&node->sm)) ||
+	    cman_checkpoint_is_behind(&node->sm) ||
+	    node->env.now_ms(node->env.arg) >= node->suspended_until_ms)
+		node_resume(node);
+}
+
+/* Process an event and the events that it defers. @more is true if node_flush() will follow. */
+static int step_with_deferred(struct node *node, struct cman_event *event, bool more)
+{
+	int result;
+	u32 i;
+
+	if (node->phase != NODE_ACTIVE)
+		return -ENOTCONN;
+	event->more_events = more;
+	result = step_once(node, event);
+	for (i = 0; i < node->nr_deferred && node->phase == NODE_ACTIVE; i++) {
+		struct cman_event deferred = node->deferred[i];
+
+		deferred.more_events = more;
+		step_once(node, &deferred);
+	}
+	node->nr_deferred = 0;
+	if (node->phase == NODE_ACTIVE)
+		resume_if_ready(node);
+	return result;
+}
+
+int node_step(struct node *node, struct cman_event *event)
+{
+	return step_with_deferred(node, event, true);
+}
+
+/* Pass on as many of the kernel's messages as the protocol accepts. */
+static void submit_msgs(struct node *node)
+{
+	const struct node_submit *submit;
+	struct cman_event event = { .type = CMAN_EV_SUBMIT };
+
+	while (node->phase == NODE_ACTIVE && !node->suspended &&
+	       node->nr_given < node->nr_submits) {
+		submit = node_submit_at(node, node->nr_given);
+		event.submit.data = submit->data;
+		event.submit.len = submit->len;
+		/* Count it first, because it may be delivered within this step. */
+		node->nr_given++;
+		if (node_step(node, &event)) {
+			node->nr_given--;
+			break;
+		}
+	}
+}
+
+int node_flush(struct node *node)
+{
+	struct cman_event event = { .type = CMAN_EV_LOST };
+	int wait_ms;
+	u64 slot;
+
+	if (node->phase != NODE_ACTIVE)
+		return -1;
+	wait_ms = node_batch_wait_ms(node);
+	if (wait_ms)
+		return wait_ms;
+	/* Each event makes at most one decision, which may free space for more messages. */
+	do {
+		slot = node->sm.paxos.slot;
+		submit_msgs(node);
+		step_with_deferred(node, &event, false);
+	} while (node->phase == NODE_ACTIVE && node->sm.paxos.slot != slot);
+	node_send_submit(node);
+	return -1;
+}
