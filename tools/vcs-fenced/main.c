@@ -134,7 +134,7 @@ int test_devices(const char *path, const struct config *config)
 	fence_query_devices(list.targets, list.nr, print_device_status, &failed);
 	warn_unlisted_nodes(config);
 	if (!list.nr)
-		warnx("no devices were tested: neither %s nor a cluster file in its directory lists a node",
+		warnx("no devices were tested: neither %s nor a cluster file lists a node",
 		      path);
 	failed |= !list.nr;
 	for (i = 0; i < list.nr; i++)

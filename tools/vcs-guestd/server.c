@@ -243,9 +243,9 @@ void env_reply(struct node *node, int id, enum reply_code code, const char *text
 	else if (code == REPLY_ERROR)
 		send_error(id, text);
 	else
-		send_reply(id, json_pack("{s:b, s:s}", "unknown", true, "error",
-					 node->has_list ? "no such guest is listed" :
-							  "vcs-guestd has not received the guest list yet"));
+		send_reply(id, json_pack("{s:b, s:s}", "unknown", true, "error", node->has_list ?
+					 "no such guest is listed" :
+					 "vcs-guestd has not received the guest list yet"));
 }
 
 /* The names of the guests that the drain will not shut down without permission. */

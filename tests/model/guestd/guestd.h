@@ -10,8 +10,7 @@
 
 #include <signal.h>
 #include "cluster/process.h"
-#include "vcs-guestd/node.h"
-#include "vcs-guestd/threads.c"
+#include "vcs-guestd/guestd.h"
 
 #define MACHINES	CLUSTER_NODES_MAX
 #define VMS		60
