@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Clusters: joins that work and joins that do not, upcalls, the end. */
+/* The life cycle of a cluster: successful and failed joins, provider upcalls, and leaving. */
 #include <linux/delay.h>
 #include <linux/jiffies.h>
 #include <linux/kmsg_dump.h>
@@ -10,12 +10,12 @@
 #include "vcs/core/cluster.h"
 #include "suite.h"
 
-static int join(const char *name, const char *provider, const char *options)
+static int join_cluster(const char *name, const char *provider, const char *options)
 {
 	return vcs_join_cluster(&init_net, name, provider, options, NULL);
 }
 
-static void names_test(struct kunit *test)
+static void invalid_names_test(struct kunit *test)
 {
 	static const char * const bad[] = {
 		"", ".", "..", "providers", "a/b", "a b", "\xc3\xa9",
@@ -25,10 +25,10 @@ static void names_test(struct kunit *test)
 
 	for (i = 0; i < ARRAY_SIZE(bad); i++)
 		KUNIT_EXPECT_EQ_MSG(test, -EINVAL,
-				    join(bad[i], FAKE_PROVIDER, NULL), "%s",
+				    join_cluster(bad[i], FAKE_PROVIDER, NULL), "%s",
 				    bad[i]);
-	KUNIT_EXPECT_EQ(test, -EINVAL, join("a", "b/c", NULL));
-	KUNIT_EXPECT_EQ(test, -EINVAL, join("a", FAKE_PROVIDER, "fence="));
+	KUNIT_EXPECT_EQ(test, -EINVAL, join_cluster("a", "b/c", NULL));
+	KUNIT_EXPECT_EQ(test, -EINVAL, join_cluster("a", FAKE_PROVIDER, "fence="));
 	KUNIT_EXPECT_NULL(test, vcs_cluster_get(&init_net, "a"));
 }
 
@@ -42,9 +42,9 @@ static void join_test(struct kunit *test)
 					 FAKE_PROVIDER, "x=1,callback_timeout=9,y",
 					 key));
 	KUNIT_EXPECT_EQ(test, -EEXIST,
-			join(FAKE_CLUSTER, FAKE_PROVIDER, NULL));
+			join_cluster(FAKE_CLUSTER, FAKE_PROVIDER, NULL));
 	KUNIT_EXPECT_EQ(test, -EEXIST,
-			join(FAKE_CLUSTER, FAKE_PROVIDER, "x=1,callback_timeout=9,y"));
+			join_cluster(FAKE_CLUSTER, FAKE_PROVIDER, "x=1,callback_timeout=9,y"));
 	KUNIT_EXPECT_EQ(test, -EALREADY,
 			vcs_join_cluster(&init_net, FAKE_CLUSTER,
 					 FAKE_PROVIDER, "x=1,callback_timeout=9,y",
@@ -68,12 +68,12 @@ static void join_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, fake.leaves, 1);
 }
 
-/* The cluster as it was when it ended, by a reference taken before. */
-static void expect_failed(struct kunit *test, const char *provider, int err)
+/* Holds a reference across the failed join, to check the final state of the cluster. */
+static void expect_join_error(struct kunit *test, const char *provider, int err)
 {
 	struct vcs_cluster *cluster;
 
-	KUNIT_ASSERT_EQ(test, 0, join(FAKE_CLUSTER, provider, NULL));
+	KUNIT_ASSERT_EQ(test, 0, join_cluster(FAKE_CLUSTER, provider, NULL));
 	cluster = vcs_cluster_get(&init_net, FAKE_CLUSTER);
 	KUNIT_ASSERT_NOT_NULL(test, cluster);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
@@ -84,17 +84,17 @@ static void expect_failed(struct kunit *test, const char *provider, int err)
 
 static void failed_join_test(struct kunit *test)
 {
-	expect_failed(test, "nosuch", -ENOENT);
+	expect_join_error(test, "nosuch", -ENOENT);
 	fake.join_error = -EADDRINUSE;
-	expect_failed(test, FAKE_PROVIDER, -EADDRINUSE);
+	expect_join_error(test, FAKE_PROVIDER, -EADDRINUSE);
 	KUNIT_EXPECT_EQ(test, fake.joins, 1);
-	/* No answer of a provider: neither a success nor an errno. */
+	/* A positive value is neither success nor an errno. */
 	fake.join_error = 7;
-	expect_failed(test, FAKE_PROVIDER, -EPROTO);
+	expect_join_error(test, FAKE_PROVIDER, -EPROTO);
 	KUNIT_EXPECT_EQ(test, fake.joins, 2);
 }
 
-static void failed_later_test(struct kunit *test)
+static void async_join_failure_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_joining(test, NULL);
 
@@ -105,33 +105,33 @@ static void failed_later_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, fake.leaves, 1);
 	fake_end(test, cluster);
 
-	/* Too late for that: it is a member. */
+	/* A member ignores the report. */
 	cluster = fake_member(test, NULL);
 	vcs_join_failed(cluster, -EPROTO, "no");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 	fake_end(test, cluster);
 }
 
-/* Does the kernel's log have a line with these words about the fake cluster? */
-static bool in_kernel_log(const char *words)
+/* Returns true if a kernel log line about the fake cluster contains @text. */
+static bool in_kernel_log(const char *text)
 {
 	struct kmsg_dump_iter iter;
-	char line[256], *said;
+	char line[256], *match;
 	size_t len;
 
 	kmsg_dump_rewind(&iter);
 	while (kmsg_dump_get_line(&iter, false, line, sizeof(line) - 1, &len)) {
 		line[len] = '\0';
-		said = strstr(line, "vcs: " FAKE_CLUSTER ": ");
-		if (said && strstr(said, words))
+		match = strstr(line, "vcs: " FAKE_CLUSTER ": ");
+		if (match && strstr(match, text))
 			return true;
 	}
 	return false;
 }
 
-static const char *not_in_kernel_log(void)
+static const char *first_missing_log_line(void)
 {
-	static const char *const words[] = {
+	static const char *const lines[] = {
 		"state: member",
 		"view: generation ",
 		", members 1,77",
@@ -144,9 +144,9 @@ static const char *not_in_kernel_log(void)
 	};
 	int i;
 
-	for (i = 0; i < ARRAY_SIZE(words); i++)
-		if (!in_kernel_log(words[i]))
-			return words[i];
+	for (i = 0; i < ARRAY_SIZE(lines); i++)
+		if (!in_kernel_log(lines[i]))
+			return lines[i];
 	return NULL;
 }
 
@@ -157,7 +157,7 @@ static struct vcs_cluster *next_incarnation(struct kunit *test)
 	return fake_member(test, NULL);
 }
 
-static void live_and_end(struct kunit *test)
+static void run_life_cycle(struct kunit *test)
 {
 	struct vcs_cluster *cluster = next_incarnation(test);
 
@@ -177,20 +177,20 @@ static void live_and_end(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* What an administrator reads first. Its rate is limited: until all was said. */
+/* The kernel log is rate limited, so repeat until every line has appeared. */
 static void kernel_log_test(struct kunit *test)
 {
 	unsigned long end = jiffies + 30 * HZ;
 	const char *missing;
 
 	do {
-		live_and_end(test);
-		missing = not_in_kernel_log();
+		run_life_cycle(test);
+		missing = first_missing_log_line();
 	} while (missing && time_before(jiffies, end));
-	KUNIT_EXPECT_NULL_MSG(test, missing, "never said: %s", missing);
+	KUNIT_EXPECT_NULL_MSG(test, missing, "not in the kernel log: %s", missing);
 }
 
-/* An incarnation that is a member has to be fenced before the next may come. */
+/* While one incarnation is a member, the next may join only if the first was fenced. */
 static void may_join_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
@@ -202,7 +202,7 @@ static void may_join_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-static void leave_test(struct kunit *test)
+static void clean_leave_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 	struct vcs_view_update update = { .nr_members = 1 };
@@ -218,14 +218,14 @@ static void leave_test(struct kunit *test)
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_EQ(test, cluster->error, 0);
 	KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_CLEAN);
-	/* Lookups still answer who holds it. */
+	/* Lookups still work for the holder of a reference. */
 	KUNIT_EXPECT_TRUE(test, vcs_is_member(cluster, 1));
 	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(cluster));
 	KUNIT_EXPECT_NULL(test, cluster->provider);
 	vcs_cluster_put(cluster);
 }
 
-static void evicted_alone_test(struct kunit *test)
+static void evicted_without_listeners_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
@@ -242,8 +242,8 @@ static void expect_refused(struct kunit *test, struct vcs_cluster *cluster,
 	fake_expect_log(test, cluster, VCS_LOG_REFUSED, text);
 }
 
-/* Said at the wrong time: refused, logged, and nothing has changed. */
-static void untimely_test(struct kunit *test)
+/* An upcall in the wrong state is refused and logged, and changes nothing. */
+static void upcall_in_wrong_state_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_joining(test, NULL);
 
@@ -292,8 +292,7 @@ static void untimely_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* A provider that never said it had records. */
-static void no_records_test(struct kunit *test)
+static void without_agreed_msgs_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster;
 
@@ -310,7 +309,7 @@ static void no_records_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-static void upcalls_test(struct kunit *test)
+static void invalid_upcalls_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 	struct vcs_uuid other = { .id = { 1 } };
@@ -343,7 +342,7 @@ static void upcalls_test(struct kunit *test)
 					1));
 	expect_refused(test, cluster, "message: malformed (-71)");
 
-	/* A view that does not follow leaves all as it was. */
+	/* A view that skips a generation changes nothing. */
 	fake.generation++;
 	fake_add(2);
 	KUNIT_EXPECT_EQ(test, -EPROTO, fake_publish());
@@ -355,8 +354,8 @@ static void upcalls_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* An incarnation that is over does not come back, not even much later. */
-static void came_back_test(struct kunit *test)
+/* A departed incarnation cannot rejoin, even several views later. */
+static void departed_cannot_rejoin_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
@@ -371,21 +370,21 @@ static void came_back_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-struct crowd {
+struct full_view {
 	struct vcs_member members[VCS_MEMBERS_MAX];
 	struct vcs_departed departed[VCS_MEMBERS_MAX];
 };
 
-/* The local node and, with @others, as many as a view can hold. */
-static int publish_crowd(struct crowd *crowd, bool others)
+/* Publishes a view of VCS_MEMBERS_MAX members if @others, else of the local node alone. */
+static int publish_full_view(struct full_view *full, bool others)
 {
 	struct vcs_view_update update = {
 		.uuid = fake.uuid,
 		.generation = ++fake.generation,
 		.expected_votes = 1,
 		.quorum = 1,
-		.members = crowd->members,
-		.departed = crowd->departed,
+		.members = full->members,
+		.departed = full->departed,
 		.nr_members = others ? VCS_MEMBERS_MAX : 1,
 		.nr_departed = others ? 0 : VCS_MEMBERS_MAX - 1,
 	};
@@ -393,39 +392,39 @@ static int publish_crowd(struct crowd *crowd, bool others)
 	return vcs_publish_view(fake.cluster, &update, NULL);
 }
 
-/* Nobody that one view drops is forgotten, however many. */
-static void crowd_came_back_test(struct kunit *test)
+/* The core remembers every incarnation that one view removes, however many there are. */
+static void mass_departure_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
-	struct crowd *crowd = kvzalloc(sizeof(*crowd), GFP_KERNEL);
+	struct full_view *full = kvzalloc(sizeof(*full), GFP_KERNEL);
 	u32 i;
 
-	KUNIT_ASSERT_NOT_NULL(test, crowd);
-	crowd->members[0] = fake.members[0];
+	KUNIT_ASSERT_NOT_NULL(test, full);
+	full->members[0] = fake.members[0];
 	for (i = 1; i < VCS_MEMBERS_MAX; i++) {
-		crowd->members[i] = (struct vcs_member) {
+		full->members[i] = (struct vcs_member) {
 			.incarnation = 1000 + i,
 			.joined_generation = 2,
 			.nodeid = 1 + i,
 		};
-		crowd->departed[i - 1] = (struct vcs_departed) {
+		full->departed[i - 1] = (struct vcs_departed) {
 			.incarnation = 1000 + i,
 			.nodeid = 1 + i,
 			.reason = VCS_LEAVE_CLEAN,
 		};
 	}
-	KUNIT_EXPECT_EQ(test, 0, publish_crowd(crowd, true));
-	KUNIT_EXPECT_EQ(test, 0, publish_crowd(crowd, false));
+	KUNIT_EXPECT_EQ(test, 0, publish_full_view(full, true));
+	KUNIT_EXPECT_EQ(test, 0, publish_full_view(full, false));
 	fake.last_incarnation = 1000;
 	fake_add(2);
 	KUNIT_EXPECT_EQ(test, -EPROTO, fake_publish());
 	expect_refused(test, cluster, "view: departed incarnation cannot rejoin (-71)");
 	fake_end(test, cluster);
-	kvfree(crowd);
+	kvfree(full);
 }
 
-/* A configured node that was absent has no incarnation that could come back. */
-static void absent_test(struct kunit *test)
+/* An absent node has no incarnation, so there is nothing to remember as departed. */
+static void absent_not_departed_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_joining(test, NULL);
 	unsigned int i;
@@ -442,7 +441,7 @@ static void absent_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-static void lookups_test(struct kunit *test)
+static void member_lookup_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 	const struct vcs_view *view;
@@ -467,8 +466,8 @@ static void lookups_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* What is suspected stays so in the next view; who is gone is not. */
-static void suspect_test(struct kunit *test)
+/* A suspect stays suspect in the next view, unless it has left. */
+static void suspect_across_views_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
@@ -490,22 +489,22 @@ static void suspect_test(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(names_test),
+	KUNIT_CASE(invalid_names_test),
 	KUNIT_CASE(join_test),
 	KUNIT_CASE(failed_join_test),
-	KUNIT_CASE(failed_later_test),
+	KUNIT_CASE(async_join_failure_test),
 	KUNIT_CASE(kernel_log_test),
 	KUNIT_CASE(may_join_test),
-	KUNIT_CASE(leave_test),
-	KUNIT_CASE(evicted_alone_test),
-	KUNIT_CASE(untimely_test),
-	KUNIT_CASE(no_records_test),
-	KUNIT_CASE(upcalls_test),
-	KUNIT_CASE(came_back_test),
-	KUNIT_CASE(crowd_came_back_test),
-	KUNIT_CASE(absent_test),
-	KUNIT_CASE(lookups_test),
-	KUNIT_CASE(suspect_test),
+	KUNIT_CASE(clean_leave_test),
+	KUNIT_CASE(evicted_without_listeners_test),
+	KUNIT_CASE(upcall_in_wrong_state_test),
+	KUNIT_CASE(without_agreed_msgs_test),
+	KUNIT_CASE(invalid_upcalls_test),
+	KUNIT_CASE(departed_cannot_rejoin_test),
+	KUNIT_CASE(mass_departure_test),
+	KUNIT_CASE(absent_not_departed_test),
+	KUNIT_CASE(member_lookup_test),
+	KUNIT_CASE(suspect_across_views_test),
 	{}
 };
 

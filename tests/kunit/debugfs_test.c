@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * The provider's own words in debugfs: asked for while it runs, and at no other
- * time. The test reads as debugfs does for a program.
- */
+/* The provider's debugfs file, which calls show() only between the provider's join and leave. */
 #include <linux/fs.h>
 #include <linux/kthread.h>
 #include <linux/seq_file.h>
@@ -36,20 +33,20 @@ static ssize_t read_file(struct file *file, char *text, size_t size)
 	return len;
 }
 
-static void words_test(struct kunit *test)
+static void show_output_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 	struct file *file = open_file();
 	char text[64];
 
 	KUNIT_ASSERT_FALSE(test, IS_ERR(file));
-	/* Nothing around it, that leave would wait for while a reader faults. */
+	/* No debugfs proxy: it would make a leave wait for a reader that is in a page fault. */
 	KUNIT_EXPECT_PTR_EQ(test, file->f_op->read, &seq_read);
 	KUNIT_EXPECT_GT(test, read_file(file, text, sizeof(text)), 0);
 	KUNIT_EXPECT_STREQ(test, text, "generation: 1\n");
 	KUNIT_EXPECT_EQ(test, fake.shows, 1);
 	fake_end(test, cluster);
-	/* A program that has the file open can no longer read it. */
+	/* Reading fails even if the file was already open. */
 	KUNIT_EXPECT_EQ(test, read_file(file, text, sizeof(text)), -EIO);
 	KUNIT_EXPECT_EQ(test, fake.shows, 1);
 	filp_close(file, NULL);
@@ -57,7 +54,7 @@ static void words_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, IS_ERR(file));
 }
 
-static void refused_join_test(struct kunit *test)
+static void no_file_after_failed_join_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster;
 	struct file *file;
@@ -74,7 +71,7 @@ static void refused_join_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, IS_ERR(file));
 }
 
-static int reader(void *data)
+static int reader_thread(void *data)
 {
 	struct file *file = data;
 	char text[64];
@@ -82,8 +79,7 @@ static int reader(void *data)
 	return read_file(file, text, sizeof(text)) > 0;
 }
 
-/* Leave waits for the reader, and is called once show() has returned. */
-static void drain_test(struct kunit *test)
+static void leave_waits_for_show_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 	struct file *file = open_file();
@@ -91,7 +87,7 @@ static void drain_test(struct kunit *test)
 
 	KUNIT_ASSERT_FALSE(test, IS_ERR(file));
 	fake.hold_show = &fake.unblock;
-	task = kthread_create(reader, file, "vcs-reader");
+	task = kthread_create(reader_thread, file, "vcs-reader");
 	KUNIT_ASSERT_FALSE(test, IS_ERR(task));
 	get_task_struct(task);
 	wake_up_process(task);
@@ -110,9 +106,9 @@ static void drain_test(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(words_test),
-	KUNIT_CASE(refused_join_test),
-	KUNIT_CASE(drain_test),
+	KUNIT_CASE(show_output_test),
+	KUNIT_CASE(no_file_after_failed_join_test),
+	KUNIT_CASE(leave_waits_for_show_test),
 	{}
 };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* What can be asked about a cluster that is over, and for how long. */
+/* Queries about a cluster that has ended, and how long its state and log are kept. */
 #include "tests/kunit/fake.h"
 #include "tests/kunit/nl.h"
 #include "vcs/membership/leave.h"
@@ -7,95 +7,95 @@
 
 static struct nl nl;
 
-/* The cluster that was shown last. */
+/* The last reply to GET_CLUSTER. */
 static struct {
 	u32 state;
 	char reason[VCS_REASON_MAX + 1];
 } shown;
 
-static void see_cluster(struct nl *nl, void *data)
+static void save_cluster(struct nl *nl, void *data)
 {
 	shown.state = nla_get_u32(nl->attrs[VCS_A_STATE]);
 	nla_strscpy(shown.reason, nl->attrs[VCS_A_REASON],
 		    sizeof(shown.reason));
 }
 
-static int show(void)
+static int get_cluster(void)
 {
 	memset(&shown, 0, sizeof(shown));
 	nl_begin(&nl, VCS_CMD_GET_CLUSTER, 0, FAKE_CLUSTER);
-	return nl_call(&nl, see_cluster, NULL);
+	return nl_call(&nl, save_cluster, NULL);
 }
 
-static struct vcs_cluster *next_member(struct kunit *test)
+static struct vcs_cluster *join_again(struct kunit *test)
 {
 	fake.nr_members = 0;
 	fake.nr_departed = 0;
 	return fake_member(test, NULL);
 }
 
-static void evict(struct kunit *test, struct vcs_cluster *cluster)
+static void evict_and_end(struct kunit *test, struct vcs_cluster *cluster)
 {
 	vcs_report_evicted(cluster, VCS_LEAVE_REMOVED, NULL);
 	fake_end(test, cluster);
 }
 
-/* How many entries of the log that a dump shows have these words. */
-static void count_words(struct nl *nl, void *data)
+/* Counts, in args[1], the log entries that contain the text args[0]. */
+static void count_matches(struct nl *nl, void *data)
 {
-	const char **words = data;
+	const char **args = data;
 
-	if (strstr(nla_data(nl->attrs[VCS_A_TEXT]), *words))
-		words[1]++;
+	if (strstr(nla_data(nl->attrs[VCS_A_TEXT]), *args))
+		args[1]++;
 }
 
-static long in_log(const char *name, const char *text)
+static long count_in_log(const char *name, const char *text)
 {
-	const char *words[2] = { text, NULL };
+	const char *args[2] = { text, NULL };
 
 	nl_begin(&nl, VCS_CMD_GET_LOG, NLM_F_DUMP, name);
-	if (nl_call(&nl, count_words, words))
+	if (nl_call(&nl, count_matches, args))
 		return -1;
-	return (long)words[1];
+	return (long)args[1];
 }
 
-static void evicted_test(struct kunit *test)
+static void eviction_reason_is_kept_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = next_member(test);
+	struct vcs_cluster *cluster = join_again(test);
 
-	KUNIT_EXPECT_EQ(test, 0, in_log(FAKE_CLUSTER, "evicted by the cluster"));
-	evict(test, cluster);
+	KUNIT_EXPECT_EQ(test, 0, count_in_log(FAKE_CLUSTER, "evicted by the cluster"));
+	evict_and_end(test, cluster);
 
 	KUNIT_EXPECT_NULL(test, vcs_cluster_get(&init_net, FAKE_CLUSTER));
-	KUNIT_EXPECT_EQ(test, 0, show());
+	KUNIT_EXPECT_EQ(test, 0, get_cluster());
 	KUNIT_EXPECT_EQ(test, shown.state, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_STREQ(test, shown.reason,
 			   "evicted by the cluster: removed: link failure or nodelist change");
-	KUNIT_EXPECT_GT(test, in_log(FAKE_CLUSTER, "evicted by the cluster"), 0);
+	KUNIT_EXPECT_GT(test, count_in_log(FAKE_CLUSTER, "evicted by the cluster"), 0);
 
-	/* It is only to be looked at. */
+	/* An ended cluster can only be queried. */
 	nl_begin(&nl, VCS_CMD_LEAVE, 0, FAKE_CLUSTER);
 	KUNIT_EXPECT_EQ(test, -ENOENT, nl_call(&nl, NULL, NULL));
 }
 
-/* Whatever comes after it, the reason is there: a join that fails, one that works. */
-static void joined_again_test(struct kunit *test)
+/* The reason for an eviction stays in the log across failed and successful joins. */
+static void log_survives_rejoin_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = next_member(test);
+	struct vcs_cluster *cluster = join_again(test);
 	u64 last;
 
-	evict(test, cluster);
+	evict_and_end(test, cluster);
 	cluster = fake_joining(test, NULL);
 	vcs_join_failed(cluster, -EPROTO, "no");
 	fake_end(test, cluster);
 
-	cluster = next_member(test);
-	KUNIT_EXPECT_GT(test, in_log(FAKE_CLUSTER, "evicted by the cluster"), 0);
-	/* Events are about what happens now. */
+	cluster = join_again(test);
+	KUNIT_EXPECT_GT(test, count_in_log(FAKE_CLUSTER, "evicted by the cluster"), 0);
+	/* Inherited log entries are not sent as events again. */
 	fake_await_events(cluster);
 	last = cluster->notify.log_sent;
 	KUNIT_EXPECT_GT(test, last, 10);
-	KUNIT_EXPECT_EQ(test, 0, show());
+	KUNIT_EXPECT_EQ(test, 0, get_cluster());
 	KUNIT_EXPECT_EQ(test, shown.state, VCS_CLUSTER_MEMBER);
 	fake_end(test, cluster);
 }
@@ -107,7 +107,7 @@ static void count_clusters(struct nl *nl, void *data)
 	++*nr;
 }
 
-static u32 nr_past(struct kunit *test)
+static u32 nr_ended(struct kunit *test)
 {
 	u32 nr = 0;
 
@@ -129,25 +129,25 @@ static void fail_to_join(struct kunit *test, const char *name)
 	vcs_cluster_put(cluster);
 }
 
-/* Old ones make room: names cost memory. */
-static void bound_test(struct kunit *test)
+/* The number of ended clusters is limited, because each takes memory. */
+static void oldest_is_dropped_test(struct kunit *test)
 {
 	static const char *const names[] = { "a", "b", "c", "d", "e", "f" };
 	u32 i;
 
-	KUNIT_EXPECT_EQ(test, 0, nr_past(test));
+	KUNIT_EXPECT_EQ(test, 0, nr_ended(test));
 	for (i = 0; i < ARRAY_SIZE(names); i++)
 		fail_to_join(test, names[i]);
-	KUNIT_EXPECT_EQ(test, 4, nr_past(test));
-	KUNIT_EXPECT_EQ(test, -1, in_log("b", ""));
-	KUNIT_EXPECT_GT(test, in_log("c", "no such provider"), 0);
+	KUNIT_EXPECT_EQ(test, 4, nr_ended(test));
+	KUNIT_EXPECT_EQ(test, -1, count_in_log("b", ""));
+	KUNIT_EXPECT_GT(test, count_in_log("c", "no such provider"), 0);
 	fail_to_join(test, "c");
-	KUNIT_EXPECT_EQ(test, 4, nr_past(test));
+	KUNIT_EXPECT_EQ(test, 4, nr_ended(test));
 	vcs_ended_drop_all(vcs_net(&init_net));
-	KUNIT_EXPECT_EQ(test, 0, nr_past(test));
+	KUNIT_EXPECT_EQ(test, 0, nr_ended(test));
 }
 
-static int init(struct kunit *test)
+static int test_init(struct kunit *test)
 {
 	int err = fake_provider_register();
 
@@ -156,17 +156,17 @@ static int init(struct kunit *test)
 	return err;
 }
 
-static void exit(struct kunit *test)
+static void test_exit(struct kunit *test)
 {
 	nl_close(&nl);
 	fake_provider_unregister();
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(evicted_test),
-	KUNIT_CASE(joined_again_test),
-	KUNIT_CASE(bound_test),
+	KUNIT_CASE(eviction_reason_is_kept_test),
+	KUNIT_CASE(log_survives_rejoin_test),
+	KUNIT_CASE(oldest_is_dropped_test),
 	{}
 };
 
-VCS_TEST_SUITE(ended, cases, .init = init, .exit = exit);
+VCS_TEST_SUITE(ended, cases, .init = test_init, .exit = test_exit);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Events, as who listens gets them: what belongs to each, in one order, without
- * a gap.
+ * Netlink events as a subscriber receives them: their attributes, their order, and gapless sequence
+ * numbers.
  */
 #include <linux/delay.h>
 
@@ -11,10 +11,10 @@
 #include "vcs/fence/upcall.h"
 #include "suite.h"
 
-#define PATIENCE_MS 2000
+#define TIMEOUT_MS 2000
 
 static struct nl nl;
-static u64 last_seq;	/* 0: none was heard yet */
+static u64 last_seq;	/* 0: no event received yet */
 
 static u32 get_u32(enum vcs_attr attr)
 {
@@ -31,8 +31,7 @@ static const char *get_string(enum vcs_attr attr)
 	return nl.attrs[attr] ? nla_data(nl.attrs[attr]) : "(none)";
 }
 
-/* What every event has. */
-static void check_head(struct kunit *test)
+static void check_common_attrs(struct kunit *test)
 {
 	u64 seq = get_u64(VCS_A_EVENT_SEQ);
 
@@ -43,12 +42,12 @@ static void check_head(struct kunit *test)
 	KUNIT_EXPECT_LE(test, get_u64(VCS_A_TIME_NS), ktime_get_real_ns());
 }
 
-/* Goes on to the next event of this kind. */
-static void await(struct kunit *test, enum vcs_event_kind kind)
+/* Skips to the next event of this kind. */
+static void await_event(struct kunit *test, enum vcs_event_kind kind)
 {
 	int ms, cmd;
 
-	for (ms = 0; ms < PATIENCE_MS;) {
+	for (ms = 0; ms < TIMEOUT_MS;) {
 		cmd = nl_next(&nl);
 		if (cmd < 0) {
 			usleep_range(900, 1100);
@@ -56,7 +55,7 @@ static void await(struct kunit *test, enum vcs_event_kind kind)
 			continue;
 		}
 		KUNIT_ASSERT_EQ(test, cmd, VCS_CMD_EVENT);
-		check_head(test);
+		check_common_attrs(test);
 		if (get_u32(VCS_A_EVENT) == kind)
 			return;
 	}
@@ -64,27 +63,27 @@ static void await(struct kunit *test, enum vcs_event_kind kind)
 	memset(nl.attrs, 0, sizeof(nl.attrs));
 }
 
-static void state_test(struct kunit *test)
+static void state_events_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 	int ms;
 
-	await(test, VCS_EVENT_CLUSTER_STATE);
+	await_event(test, VCS_EVENT_CLUSTER_STATE);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_STATE), VCS_CLUSTER_JOINING);
-	await(test, VCS_EVENT_CLUSTER_STATE);
+	await_event(test, VCS_EVENT_CLUSTER_STATE);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_STATE), VCS_CLUSTER_MEMBER);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_ERROR), 0);
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_REASON), "");
 	vcs_report_evicted(cluster, VCS_LEAVE_REMOVED, NULL);
-	await(test, VCS_EVENT_CLUSTER_STATE);
+	await_event(test, VCS_EVENT_CLUSTER_STATE);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_STATE), VCS_CLUSTER_LEAVING);
 	KUNIT_EXPECT_EQ(test, (s32)get_u32(VCS_A_ERROR), -ECANCELED);
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_REASON),
 			   "evicted by the cluster: removed: link failure or nodelist change");
-	await(test, VCS_EVENT_CLUSTER_STATE);
+	await_event(test, VCS_EVENT_CLUSTER_STATE);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_STATE), VCS_CLUSTER_LEFT);
-	/* Over is over. */
-	for (ms = 0; ms < PATIENCE_MS && vcs_cluster_net(cluster); ms++)
+	/* No event is sent after the cluster has ended. */
+	for (ms = 0; ms < TIMEOUT_MS && vcs_cluster_net(cluster); ms++)
 		usleep_range(900, 1100);
 	vcs_log(cluster, VCS_LOG_PROVIDER, 0, 0, "too late");
 	fake_await_events(cluster);
@@ -96,18 +95,18 @@ static void state_test(struct kunit *test)
 static void expect_node(struct kunit *test, enum vcs_event_kind kind, u32 nodeid,
 			u64 incarnation)
 {
-	await(test, kind);
+	await_event(test, kind);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_NODEID), nodeid);
 	KUNIT_EXPECT_EQ(test, get_u64(VCS_A_INCARNATION), incarnation);
 }
 
-static void view_test(struct kunit *test)
+static void view_events_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
 	expect_node(test, VCS_EVENT_NODE_JOINED, 1,
 		    vcs_cluster_incarnation(cluster));
-	await(test, VCS_EVENT_QUORUM);
+	await_event(test, VCS_EVENT_QUORUM);
 	KUNIT_EXPECT_EQ(test, nla_get_u8(nl.attrs[VCS_A_QUORATE]), 1);
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_REASON), "test");
 	fake_add(2);
@@ -115,13 +114,13 @@ static void view_test(struct kunit *test)
 	fake_step(test);
 	expect_node(test, VCS_EVENT_NODE_JOINED, 2, 1);
 	expect_node(test, VCS_EVENT_NODE_JOINED, 3, 2);
-	await(test, VCS_EVENT_VIEW);
+	await_event(test, VCS_EVENT_VIEW);
 	KUNIT_EXPECT_EQ(test, get_u64(VCS_A_GENERATION), 2);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_NR_MEMBERS), 3);
 	KUNIT_EXPECT_EQ(test, 0, memcmp(nla_data(nl.attrs[VCS_A_UUID]),
 					&fake.uuid, VCS_UUID_LEN));
 	vcs_report_suspect(cluster, 3, true, "silent");
-	await(test, VCS_EVENT_SUSPECT);
+	await_event(test, VCS_EVENT_SUSPECT);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_NODEID), 3);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_NODE_STATE), VCS_NODE_SUSPECT);
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_TEXT), "silent");
@@ -132,12 +131,12 @@ static void view_test(struct kunit *test)
 	expect_node(test, VCS_EVENT_NODE_FAILED, 3, 2);
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_REASON), "failed");
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
-	await(test, VCS_EVENT_QUORUM);
+	await_event(test, VCS_EVENT_QUORUM);
 	KUNIT_EXPECT_EQ(test, nla_get_u8(nl.attrs[VCS_A_QUORATE]), 0);
 	fake_end(test, cluster);
 }
 
-static void fence_test(struct kunit *test)
+static void fence_events_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster;
 
@@ -163,7 +162,7 @@ static int await_any(void)
 {
 	int ms, cmd = -EAGAIN;
 
-	for (ms = 0; ms < PATIENCE_MS && cmd < 0; ms++) {
+	for (ms = 0; ms < TIMEOUT_MS && cmd < 0; ms++) {
 		cmd = nl_next(&nl);
 		usleep_range(900, 1100);
 	}
@@ -193,8 +192,8 @@ static struct vcs_fence_ticket accept_fence(struct kunit *test)
 	return ticket;
 }
 
-/* To who fences, and to nobody else. */
-static void daemons_test(struct kunit *test)
+/* Fence requests go to the multicast group of the fence daemons, and events do not. */
+static void fence_group_test(struct kunit *test)
 {
 	struct vcs_fence_ticket ticket;
 	struct vcs_cluster *cluster;
@@ -206,7 +205,7 @@ static void daemons_test(struct kunit *test)
 	fake_step_fail(test, 2);
 	ticket = accept_fence(test);
 	KUNIT_EXPECT_FALSE(test, ticket.need_power_off);
-	/* The end of the cluster is one way in which it is no longer wanted. */
+	/* The end of the cluster cancels the request. */
 	fake_end(test, cluster);
 	KUNIT_ASSERT_EQ(test, await_any(), VCS_CMD_FENCE_CANCELLED);
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_CLUSTER), FAKE_CLUSTER);
@@ -230,14 +229,14 @@ static void provider_fence_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-static void listener_test(struct kunit *test)
+static void listener_events_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 	struct spy *spy = test_alloc(test, sizeof(*spy));
 
 	spy_join(test, cluster, spy, "gfs", VCS_LEVEL_FS);
 	do {
-		await(test, VCS_EVENT_LISTENER);
+		await_event(test, VCS_EVENT_LISTENER);
 		KUNIT_EXPECT_STREQ(test, get_string(VCS_A_LISTENER), "gfs");
 		KUNIT_EXPECT_EQ(test, get_u32(VCS_A_LEVEL), VCS_LEVEL_FS);
 	} while (get_u32(VCS_A_PHASE) < VCS_PHASE_RUNNING);
@@ -248,8 +247,8 @@ static void listener_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* Written in any context, sent in its order, none twice. */
-static void log_test(struct kunit *test)
+/* Each log entry is sent once, in order. */
+static void log_events_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 	u64 seq = 0;
@@ -257,7 +256,7 @@ static void log_test(struct kunit *test)
 	vcs_log(cluster, VCS_LOG_PROVIDER, 7, 77, "one");
 	vcs_log(cluster, VCS_LOG_PROVIDER, 8, 88, "two");
 	do {
-		await(test, VCS_EVENT_LOG);
+		await_event(test, VCS_EVENT_LOG);
 		KUNIT_EXPECT_EQ(test, get_u64(VCS_A_LOG_SEQ), ++seq);
 	} while (nl.attrs[VCS_A_EVENT] &&
 		 get_u32(VCS_A_LOG_CODE) != VCS_LOG_PROVIDER);
@@ -265,42 +264,42 @@ static void log_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, get_u64(VCS_A_INCARNATION), 77);
 	KUNIT_EXPECT_EQ(test, get_u64(VCS_A_GENERATION), 1);
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_TEXT), "one");
-	await(test, VCS_EVENT_LOG);
+	await_event(test, VCS_EVENT_LOG);
 	KUNIT_EXPECT_EQ(test, get_u64(VCS_A_LOG_SEQ), ++seq);
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_TEXT), "two");
 	fake_end(test, cluster);
 }
 
-/* What nobody could hear is no gap. */
-static void deaf_test(struct kunit *test)
+/* Events that occur without a subscriber consume no sequence numbers. */
+static void no_gap_without_subscriber_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
-	await(test, VCS_EVENT_QUORUM);
+	await_event(test, VCS_EVENT_QUORUM);
 	fake_await_events(cluster);
 	while (nl_next(&nl) >= 0)
-		check_head(test);
+		check_common_attrs(test);
 	nl_subscribe(test, &nl, nl.events, false);
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
 	fake_await_events(cluster);
 	nl_subscribe(test, &nl, nl.events, true);
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
-	await(test, VCS_EVENT_QUORUM);
+	await_event(test, VCS_EVENT_QUORUM);
 	KUNIT_EXPECT_EQ(test, nla_get_u8(nl.attrs[VCS_A_QUORATE]), 1);
 	fake_end(test, cluster);
 }
 
-/* What was overwritten before it could be sent is one. */
-static void overwritten_test(struct kunit *test)
+/* Log entries that are overwritten before they are sent leave a gap. */
+static void log_overrun_leaves_gap_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 	int i;
 
-	await(test, VCS_EVENT_QUORUM);
+	await_event(test, VCS_EVENT_QUORUM);
 	fake_await_events(cluster);
 	while (nl_next(&nl) >= 0)
-		check_head(test);
-	/* Without this lock nothing is sent, but for one that is on its way. */
+		check_common_attrs(test);
+	/* Holding the lock blocks all events except one that is already being sent. */
 	mutex_lock(&cluster->lock);
 	for (i = 0; i < VCS_LOG_ENTRIES + 9; i++)
 		vcs_log(cluster, VCS_LOG_REFUSED, 0, 0, "%d", i);
@@ -312,7 +311,7 @@ static void overwritten_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-static int init(struct kunit *test)
+static int test_init(struct kunit *test)
 {
 	last_seq = 0;
 	nl_open(test, &nl);
@@ -320,23 +319,23 @@ static int init(struct kunit *test)
 	return fake_provider_register_with(VCS_FEATURE_AGREED_MSGS | VCS_FEATURE_PREQUORUM_FENCE);
 }
 
-static void exit(struct kunit *test)
+static void test_exit(struct kunit *test)
 {
 	nl_close(&nl);
 	fake_provider_unregister();
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(state_test),
-	KUNIT_CASE(view_test),
-	KUNIT_CASE(fence_test),
-	KUNIT_CASE(daemons_test),
+	KUNIT_CASE(state_events_test),
+	KUNIT_CASE(view_events_test),
+	KUNIT_CASE(fence_events_test),
+	KUNIT_CASE(fence_group_test),
 	KUNIT_CASE(provider_fence_test),
-	KUNIT_CASE(listener_test),
-	KUNIT_CASE(log_test),
-	KUNIT_CASE(deaf_test),
-	KUNIT_CASE(overwritten_test),
+	KUNIT_CASE(listener_events_test),
+	KUNIT_CASE(log_events_test),
+	KUNIT_CASE(no_gap_without_subscriber_test),
+	KUNIT_CASE(log_overrun_leaves_gap_test),
 	{}
 };
 
-VCS_TEST_SUITE(event, cases, .init = init, .exit = exit);
+VCS_TEST_SUITE(event, cases, .init = test_init, .exit = test_exit);

@@ -197,7 +197,7 @@ static struct vcs_listener *find_test_listener(struct vcs_cluster *cluster)
 }
 
 /*
- * A failed assertion ends a case at once. vcs_unregister_provider() would then
+ * A failed assertion ends a case immediately. vcs_unregister_provider() would then
  * wait for its cluster forever. The reference that the case held is leaked.
  */
 static void end_abandoned_cluster(void)

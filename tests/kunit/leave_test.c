@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* A clean leave waits until the others know what this node alone knows. */
+/* A clean leave waits until the other members have received the state that only this node has. */
 #include "tests/kunit/fake.h"
 #include "vcs/membership/leave.h"
 #include "vcs/core/cluster.h"
@@ -7,14 +7,14 @@
 
 static struct spy *spy;
 
-static int init(struct kunit *test)
+static int test_init(struct kunit *test)
 {
 	spy = test_alloc(test, sizeof(*spy));
 	return fake_provider_register();
 }
 
-/* Node 2 has joined, and what node 1 tells it is on its way. */
-static struct vcs_cluster *let_in(struct kunit *test)
+/* Node 2 has joined, and the state transfer from node 1 is not delivered yet. */
+static struct vcs_cluster *add_unsynced_node(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
@@ -23,9 +23,9 @@ static struct vcs_cluster *let_in(struct kunit *test)
 	return cluster;
 }
 
-static struct vcs_cluster *wait_to_leave(struct kunit *test)
+static struct vcs_cluster *begin_delayed_leave(struct kunit *test)
 {
-	struct vcs_cluster *cluster = let_in(test);
+	struct vcs_cluster *cluster = add_unsynced_node(test);
 
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, false));
 	KUNIT_ASSERT_FALSE(test, fake_left_within(100));
@@ -42,41 +42,41 @@ static void expect_left(struct kunit *test, struct vcs_cluster *cluster)
 	vcs_cluster_put(cluster);
 }
 
-static void told_test(struct kunit *test)
+static void leave_waits_for_sync_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = wait_to_leave(test);
+	struct vcs_cluster *cluster = begin_delayed_leave(test);
 
-	/* It leaves already, as far as anybody can ask. */
+	/* New listeners and new members are already refused. */
 	spy_init(spy, "late", VCS_LEVEL_FS);
 	KUNIT_EXPECT_EQ(test, -ESHUTDOWN,
 			vcs_register_listener(cluster, &spy->listener));
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, false));
 	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, vcs_may_join(cluster, 3, false));
-	/* What was sent in a view that is over is sent again in the next. */
+	/* Messages of a superseded view are sent again in the next view. */
 	fake_step_add(test, 4);
 	KUNIT_EXPECT_FALSE(test, fake_left_within(100));
 	fake_release_msgs();
 	expect_left(test, cluster);
 }
 
-/* Nobody can decide any more: the leave ends all the same. */
-static void in_vain_test(struct kunit *test)
+/* The leave completes even if the state transfer is never delivered. */
+static void sync_timeout_test(struct kunit *test)
 {
-	expect_left(test, wait_to_leave(test));
+	expect_left(test, begin_delayed_leave(test));
 }
 
-static void forced_test(struct kunit *test)
+static void force_ends_wait_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = wait_to_leave(test);
+	struct vcs_cluster *cluster = begin_delayed_leave(test);
 
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, true));
 	KUNIT_EXPECT_TRUE(test, fake_left_within(100));
 	expect_left(test, cluster);
 }
 
-static void evicted_test(struct kunit *test)
+static void eviction_ends_wait_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = wait_to_leave(test);
+	struct vcs_cluster *cluster = begin_delayed_leave(test);
 
 	vcs_report_evicted(cluster, VCS_LEAVE_REMOVED, NULL);
 	KUNIT_EXPECT_TRUE(test, fake_left_within(100));
@@ -85,10 +85,10 @@ static void evicted_test(struct kunit *test)
 	vcs_cluster_put(cluster);
 }
 
-/* Who stays was told all in an earlier view: nothing to wait for. */
-static void nobody_joined_test(struct kunit *test)
+/* The remaining members received the state in an earlier view. */
+static void no_wait_without_joiner_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = let_in(test);
+	struct vcs_cluster *cluster = add_unsynced_node(test);
 
 	fake_release_msgs();
 	fake_expect_log(test, cluster, VCS_LOG_SYNC,
@@ -100,8 +100,8 @@ static void nobody_joined_test(struct kunit *test)
 	expect_left(test, cluster);
 }
 
-/* Its listener has left something behind, which the others have not heard. */
-static struct vcs_cluster *wait_withdrawn(struct kunit *test)
+/* A listener has withdrawn, and the message that reports this is not delivered yet. */
+static struct vcs_cluster *begin_withdrawn_leave(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
@@ -116,18 +116,18 @@ static struct vcs_cluster *wait_withdrawn(struct kunit *test)
 	return cluster;
 }
 
-static void withdrawn_test(struct kunit *test)
+static void leave_waits_for_withdraw_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = wait_withdrawn(test);
+	struct vcs_cluster *cluster = begin_withdrawn_leave(test);
 
 	fake_release_msgs();
 	expect_left(test, cluster);
 }
 
-/* Then they must see it fail: it is too late to tell them. */
-static void withdrawn_in_vain_test(struct kunit *test)
+/* If the withdrawal is never delivered, the other members must see this node fail. */
+static void withdraw_timeout_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = wait_withdrawn(test);
+	struct vcs_cluster *cluster = begin_withdrawn_leave(test);
 
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_FAIL);
@@ -135,14 +135,14 @@ static void withdrawn_in_vain_test(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(told_test),
-	KUNIT_CASE(in_vain_test),
-	KUNIT_CASE(forced_test),
-	KUNIT_CASE(evicted_test),
-	KUNIT_CASE(nobody_joined_test),
-	KUNIT_CASE(withdrawn_test),
-	KUNIT_CASE(withdrawn_in_vain_test),
+	KUNIT_CASE(leave_waits_for_sync_test),
+	KUNIT_CASE(sync_timeout_test),
+	KUNIT_CASE(force_ends_wait_test),
+	KUNIT_CASE(eviction_ends_wait_test),
+	KUNIT_CASE(no_wait_without_joiner_test),
+	KUNIT_CASE(leave_waits_for_withdraw_test),
+	KUNIT_CASE(withdraw_timeout_test),
 	{}
 };
 
-VCS_TEST_SUITE(leave, cases, .init = init, .exit = fake_exit);
+VCS_TEST_SUITE(leave, cases, .init = test_init, .exit = fake_exit);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tables copied out whole: more items than the slack, in order; none. */
+/* Snapshots of the listener, fence and provider lists: empty, sorted, longer than SPARE_ROWS. */
 #include <linux/mm.h>
 #include <linux/slab.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The decision log as a ring: numbers without a gap, the newest entries. */
+/* The ring buffer of the cluster log: gapless sequence numbers, and which entries it keeps. */
 #include "vcs/core/cluster.h"
 #include "suite.h"
 
@@ -17,7 +17,7 @@ static void log_exit(struct kunit *test)
 	vcs_log_destroy(test->priv);
 }
 
-static void add(struct vcs_cluster *cluster, u32 nr)
+static void add_entries(struct vcs_cluster *cluster, u32 nr)
 {
 	struct vcs_log_entry entry = {};
 
@@ -50,7 +50,7 @@ static const struct read_case read_cases[] = {
 	{ VCS_LOG_ENTRIES * 3 + 5, U64_MAX - VCS_LOG_ENTRIES, 0 },
 };
 
-static void read_test(struct kunit *test)
+static void read_by_seq_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = test->priv;
 	const struct read_case *c;
@@ -60,26 +60,26 @@ static void read_test(struct kunit *test)
 	for (c = read_cases; c < read_cases + ARRAY_SIZE(read_cases); c++) {
 		cluster->log->next = 1;
 		memset(cluster->log->nr, 0, sizeof(cluster->log->nr));
-		add(cluster, c->added);
+		add_entries(cluster, c->added);
 		found = vcs_log_read(cluster, c->seq, &entry);
 		KUNIT_EXPECT_EQ_MSG(test, found, !!c->found,
-				    "%u added, %llu asked", c->added, c->seq);
+				    "%u added, read from %llu", c->added, c->seq);
 		if (!found || !c->found)
 			continue;
 		KUNIT_EXPECT_EQ_MSG(test, entry.seq, c->found,
-				    "%u added, %llu asked", c->added, c->seq);
+				    "%u added, read from %llu", c->added, c->seq);
 		KUNIT_EXPECT_EQ(test, entry.nodeid, (u32)c->found);
 	}
 }
 
-static void walk_test(struct kunit *test)
+static void read_after_wrap_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = test->priv;
 	struct vcs_log_entry entry;
 	u64 seq = 0;
 	u32 nr = 0;
 
-	add(cluster, VCS_LOG_ENTRIES + 100);
+	add_entries(cluster, VCS_LOG_ENTRIES + 100);
 	while (vcs_log_read(cluster, seq, &entry)) {
 		if (seq)
 			KUNIT_EXPECT_EQ(test, entry.seq, seq);
@@ -90,10 +90,10 @@ static void walk_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, seq, VCS_LOG_ENTRIES + 101);
 }
 
-/* What happens in a loop, for hours, does not push out why a node was fenced. */
-static void parts_test(struct kunit *test)
+/* Entries that repeat for hours must not overwrite the reason why a node was fenced. */
+static void flood_spares_other_categories_test(struct kunit *test)
 {
-	static const enum vcs_log_code loops[] = {
+	static const enum vcs_log_code repeating[] = {
 		VCS_LOG_REFUSED, VCS_LOG_FENCE_CLAIM, VCS_LOG_FENCE_ATTEMPT,
 		VCS_LOG_FENCE_RESULT, VCS_LOG_JOIN, VCS_LOG_STATE,
 		VCS_LOG_PROVIDER,
@@ -105,8 +105,8 @@ static void parts_test(struct kunit *test)
 	u32 i;
 
 	vcs_log_add(cluster, &fenced);
-	for (i = 0; i < VCS_LOG_ENTRIES * ARRAY_SIZE(loops); i++) {
-		entry.code = loops[i % ARRAY_SIZE(loops)];
+	for (i = 0; i < VCS_LOG_ENTRIES * ARRAY_SIZE(repeating); i++) {
+		entry.code = repeating[i % ARRAY_SIZE(repeating)];
 		vcs_log_add(cluster, &entry);
 	}
 	KUNIT_ASSERT_TRUE(test, vcs_log_read(cluster, 0, &entry));
@@ -117,11 +117,11 @@ static void parts_test(struct kunit *test)
 		seq = entry.seq + 1;
 	}
 	KUNIT_EXPECT_EQ(test, i, 1 + 4 * VCS_LOG_ENTRIES);
-	KUNIT_EXPECT_EQ(test, seq, 2 + VCS_LOG_ENTRIES * ARRAY_SIZE(loops));
+	KUNIT_EXPECT_EQ(test, seq, 2 + VCS_LOG_ENTRIES * ARRAY_SIZE(repeating));
 }
 
-static u32 times(struct kunit *test, enum vcs_log_code code, const char *text,
-		 u64 minute)
+static u32 repeats(struct kunit *test, enum vcs_log_code code, const char *text,
+		   u64 minute)
 {
 	struct vcs_log_entry entry = {
 		.code = code,
@@ -134,29 +134,29 @@ static u32 times(struct kunit *test, enum vcs_log_code code, const char *text,
 	return entry.count;
 }
 
-/* The kernel's log needs to have what is said in a loop only now and then. */
-static void times_test(struct kunit *test)
+/* Repetitions are counted so that the kernel log can omit most of them. */
+static void repeat_count_test(struct kunit *test)
 {
 	const enum vcs_log_code fence = VCS_LOG_FENCE_ATTEMPT;
 
-	KUNIT_EXPECT_EQ(test, 1, times(test, fence, "no route", 20));
-	KUNIT_EXPECT_EQ(test, 1, times(test, fence, "timed out", 20));
-	KUNIT_EXPECT_EQ(test, 2, times(test, fence, "no route", 21));
-	KUNIT_EXPECT_EQ(test, 3, times(test, fence, "no route", 30));
-	KUNIT_EXPECT_EQ(test, 1, times(test, VCS_LOG_REFUSED, "no route", 30));
-	/* After a pause it is news, and so it is after the clock was set back. */
-	KUNIT_EXPECT_EQ(test, 1, times(test, fence, "no route", 40));
-	KUNIT_EXPECT_EQ(test, 1, times(test, fence, "no route", 1));
-	/* A fact is one each time. */
-	KUNIT_EXPECT_EQ(test, 1, times(test, VCS_LOG_MEMBER_FAILED, "gone", 20));
-	KUNIT_EXPECT_EQ(test, 1, times(test, VCS_LOG_MEMBER_FAILED, "gone", 20));
+	KUNIT_EXPECT_EQ(test, 1, repeats(test, fence, "no route", 20));
+	KUNIT_EXPECT_EQ(test, 1, repeats(test, fence, "timed out", 20));
+	KUNIT_EXPECT_EQ(test, 2, repeats(test, fence, "no route", 21));
+	KUNIT_EXPECT_EQ(test, 3, repeats(test, fence, "no route", 30));
+	KUNIT_EXPECT_EQ(test, 1, repeats(test, VCS_LOG_REFUSED, "no route", 30));
+	/* The count restarts after a pause, and after the clock was set back. */
+	KUNIT_EXPECT_EQ(test, 1, repeats(test, fence, "no route", 40));
+	KUNIT_EXPECT_EQ(test, 1, repeats(test, fence, "no route", 1));
+	/* Membership changes are never treated as repetitions. */
+	KUNIT_EXPECT_EQ(test, 1, repeats(test, VCS_LOG_MEMBER_FAILED, "gone", 20));
+	KUNIT_EXPECT_EQ(test, 1, repeats(test, VCS_LOG_MEMBER_FAILED, "gone", 20));
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(parts_test),
-	KUNIT_CASE(times_test),
-	KUNIT_CASE(read_test),
-	KUNIT_CASE(walk_test),
+	KUNIT_CASE(flood_spares_other_categories_test),
+	KUNIT_CASE(repeat_count_test),
+	KUNIT_CASE(read_by_seq_test),
+	KUNIT_CASE(read_after_wrap_test),
 	{}
 };
 

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * A view change with no memory to be had: the reserve covers one, the next
- * waits or is refused. And an event without memory. Needs a kernel that can
- * make allocations fail.
+ * Allocation failures. The reserve covers one view change; the next one waits or is refused. A lost
+ * event must be detectable. Requires CONFIG_FAILSLAB.
  */
 #include <linux/completion.h>
 #include <linux/delay.h>
@@ -16,11 +15,11 @@
 #include "vcs/core/admin_ops.h"
 #include "suite.h"
 
-#define POOR_MS 200
+#define FAIL_MS 200
 
 static struct spy *spy, *other;
 
-static int init(struct kunit *test)
+static int test_init(struct kunit *test)
 {
 	spy = test_alloc(test, 2 * sizeof(*spy));
 	other = spy + 1;
@@ -29,19 +28,19 @@ static int init(struct kunit *test)
 
 #if IS_ENABLED(CONFIG_FAILSLAB)
 
-static DECLARE_COMPLETION(rich);
+static DECLARE_COMPLETION(failures_stopped);
 
-static int rich_again(void *data)
+static int stop_failures(void *data)
 {
-	struct task_struct *poor = data;
+	struct task_struct *task = data;
 
-	msleep(POOR_MS);
-	WRITE_ONCE(poor->make_it_fail, 0);
-	complete(&rich);
+	msleep(FAIL_MS);
+	WRITE_ONCE(task->make_it_fail, 0);
+	complete(&failures_stopped);
 	return 0;
 }
 
-static void no_memory_test(struct kunit *test)
+static void publish_waits_for_memory_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 	unsigned long begin;
@@ -54,7 +53,7 @@ static void no_memory_test(struct kunit *test)
 	fake_add(2);
 	current->make_it_fail = 1;
 	KUNIT_EXPECT_NULL(test, kmalloc(32, GFP_KERNEL));
-	/* To wait for memory would be to wait for ever. */
+	/* This must not wait for memory, since none will become available. */
 	err = fake_publish();
 	current->make_it_fail = 0;
 	KUNIT_EXPECT_EQ(test, err, 0);
@@ -69,13 +68,13 @@ static void no_memory_test(struct kunit *test)
 	KUNIT_EXPECT_NULL(test, other->listener.state);
 
 	fake_remove(2, VCS_LEAVE_CLEAN);
-	kthread_run(rich_again, current, "rich_again");
+	kthread_run(stop_failures, current, "rich_again");
 	current->make_it_fail = 1;
 	begin = jiffies;
 	err = fake_publish();
-	wait_for_completion(&rich);
+	wait_for_completion(&failures_stopped);
 	KUNIT_EXPECT_EQ(test, err, 0);
-	KUNIT_EXPECT_GE(test, jiffies_to_msecs(jiffies - begin), POOR_MS / 2);
+	KUNIT_EXPECT_GE(test, jiffies_to_msecs(jiffies - begin), FAIL_MS / 2);
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
 	spy_expect(test, spy, "stop;start 3.0 -2;finish 3.0;");
 
@@ -84,11 +83,11 @@ static void no_memory_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* Who has somebody to tell is told at once, and may send the same again. */
-static void told_test(struct kunit *test)
+/* vcs_try_publish_view() fails immediately, and the caller may retry the same view. */
+static void try_publish_fails_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
-	const char *why = "";
+	const char *reason = "";
 	int err[2];
 
 	spy_join(test, cluster, spy, "a", VCS_LEVEL_OBSERVER);
@@ -96,20 +95,20 @@ static void told_test(struct kunit *test)
 	fake_failslab(test, 100);
 	fake_add(2);
 	current->make_it_fail = 1;
-	err[0] = fake_try_publish(&why);
+	err[0] = fake_try_publish(&reason);
 	fake_add(3);
-	err[1] = fake_try_publish(&why);
+	err[1] = fake_try_publish(&reason);
 	current->make_it_fail = 0;
 	KUNIT_EXPECT_EQ(test, err[0], 0);
 	KUNIT_EXPECT_EQ(test, err[1], -ENOMEM);
-	KUNIT_EXPECT_STREQ(test, why,
+	KUNIT_EXPECT_STREQ(test, reason,
 			   "out of memory; publish the same view again");
 	KUNIT_EXPECT_TRUE(test, vcs_is_member(cluster, 2));
 	KUNIT_EXPECT_FALSE(test, vcs_is_member(cluster, 3));
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
 	spy_expect(test, spy, "stop;start 2.0 +2;finish 2.0;");
 
-	KUNIT_EXPECT_EQ(test, 0, fake_try_publish(&why));
+	KUNIT_EXPECT_EQ(test, 0, fake_try_publish(&reason));
 	KUNIT_EXPECT_TRUE(test, vcs_is_member(cluster, 3));
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
 	spy_expect(test, spy, "stop;start 3.0 +3;finish 3.0;");
@@ -118,11 +117,11 @@ static void told_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* An event that could not be made leaves a gap, so that who listens asks. */
-static void event_test(struct kunit *test)
+/* The gap in the sequence numbers tells the subscriber to query the state again. */
+static void lost_event_leaves_gap_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
-	struct delayed_work *observer = &cluster->notify.work;
+	struct delayed_work *dwork = &cluster->notify.work;
 	u64 seq = 0, now, lost = 0;
 	struct nl nl;
 
@@ -131,11 +130,11 @@ static void event_test(struct kunit *test)
 	fake_failslab(test, 100);
 	vcs_report_suspect(cluster, 1, true, "one");
 	fake_await_events(cluster);
-	/* The work is done here, where allocations fail. */
+	/* Run the work function in this task, whose allocations fail. */
 	vcs_report_suspect(cluster, 1, false, "two");
-	KUNIT_ASSERT_TRUE(test, cancel_delayed_work_sync(observer));
+	KUNIT_ASSERT_TRUE(test, cancel_delayed_work_sync(dwork));
 	current->make_it_fail = 1;
-	observer->work.func(&observer->work);
+	dwork->work.func(&dwork->work);
 	current->make_it_fail = 0;
 	vcs_report_suspect(cluster, 1, true, "three");
 	fake_await_events(cluster);
@@ -145,15 +144,15 @@ static void event_test(struct kunit *test)
 			lost += now - seq - 1;
 		seq = now;
 	}
-	/* The event, and the line of the decision log. */
+	/* The suspect event and its cluster log entry. */
 	KUNIT_EXPECT_EQ(test, lost, 2);
 	fake_failslab(test, 0);
 	nl_close(&nl);
 	fake_end(test, cluster);
 }
 
-/* A word to fence daemons that could not be made: they ask for all, then. */
-static void daemons_test(struct kunit *test)
+/* Fence daemons get ENOBUFS for a lost notification, and then dump all requests. */
+static void lost_fence_event_test(struct kunit *test)
 {
 	struct nl nl;
 
@@ -174,34 +173,34 @@ static void daemons_test(struct kunit *test)
 
 #else
 
-static void daemons_test(struct kunit *test)
+static void lost_fence_event_test(struct kunit *test)
 {
-	kunit_skip(test, "allocations of this kernel cannot be made to fail");
+	kunit_skip(test, "requires CONFIG_FAILSLAB");
 }
 
-static void told_test(struct kunit *test)
+static void try_publish_fails_test(struct kunit *test)
 {
-	kunit_skip(test, "allocations of this kernel cannot be made to fail");
+	kunit_skip(test, "requires CONFIG_FAILSLAB");
 }
 
-static void event_test(struct kunit *test)
+static void lost_event_leaves_gap_test(struct kunit *test)
 {
-	kunit_skip(test, "allocations of this kernel cannot be made to fail");
+	kunit_skip(test, "requires CONFIG_FAILSLAB");
 }
 
-static void no_memory_test(struct kunit *test)
+static void publish_waits_for_memory_test(struct kunit *test)
 {
-	kunit_skip(test, "allocations of this kernel cannot be made to fail");
+	kunit_skip(test, "requires CONFIG_FAILSLAB");
 }
 
 #endif
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(no_memory_test),
-	KUNIT_CASE(told_test),
-	KUNIT_CASE(event_test),
-	KUNIT_CASE(daemons_test),
+	KUNIT_CASE(publish_waits_for_memory_test),
+	KUNIT_CASE(try_publish_fails_test),
+	KUNIT_CASE(lost_event_leaves_gap_test),
+	KUNIT_CASE(lost_fence_event_test),
 	{}
 };
 
-VCS_TEST_SUITE(memory, cases, .init = init, .exit = fake_exit);
+VCS_TEST_SUITE(memory, cases, .init = test_init, .exit = fake_exit);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The exit of a network namespace, played on the initial one: its clusters end
- * without a word from their listeners, what holds them lives on.
+ * The exit of a network namespace, simulated on init_net. Its clusters end without waiting for
+ * their listeners, and references to them stay valid.
  */
 #include <linux/delay.h>
 #include <linux/kthread.h>
@@ -14,14 +14,14 @@
 
 static struct spy *observer, *plain;
 
-static int init(struct kunit *test)
+static int test_init(struct kunit *test)
 {
 	observer = test_alloc(test, 2 * sizeof(*observer));
 	plain = observer + 1;
 	return fake_provider_register();
 }
 
-static void exit(struct kunit *test)
+static void test_exit(struct kunit *test)
 {
 	struct vcs_net *vn = vcs_net(&init_net);
 
@@ -31,7 +31,7 @@ static void exit(struct kunit *test)
 	fake_provider_unregister();
 }
 
-static void member_test(struct kunit *test)
+static void exit_during_callback_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 	struct vcs_net *vn = vcs_net(&init_net);
@@ -49,7 +49,7 @@ static void member_test(struct kunit *test)
 			vcs_join_cluster(&init_net, "other", FAKE_PROVIDER,
 					 NULL, NULL));
 	vcs_clusters_net_exit(vn);
-	/* Although a callback has not returned. */
+	/* The cluster has ended although a callback is still running. */
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_EQ(test, cluster->error, -ENETDOWN);
 	KUNIT_EXPECT_EQ(test, fake.leaves, 1);
@@ -66,8 +66,8 @@ static void member_test(struct kunit *test)
 	vcs_cluster_put(cluster);
 }
 
-/* Stateful ones hold the namespace; it went all the same: the others fence. */
-static void stateful_test(struct kunit *test)
+/* Stateful listeners pin the namespace. If it exits anyway, the node must be fenced. */
+static void exit_evicts_stateful_node_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 	struct vcs_net *vn = vcs_net(&init_net);
@@ -90,8 +90,8 @@ static void stateful_test(struct kunit *test)
 	vcs_cluster_put(cluster);
 }
 
-/* An attempt to fence is under way: it is cancelled, and holds up nothing. */
-static void fencing_test(struct kunit *test)
+/* A fence attempt in progress is cancelled and does not delay the exit. */
+static void exit_cancels_fence_test(struct kunit *test)
 {
 	struct vcs_net *vn = vcs_net(&init_net);
 	struct vcs_cluster *cluster;
@@ -106,15 +106,15 @@ static void fencing_test(struct kunit *test)
 	vcs_clusters_net_exit(vn);
 	KUNIT_EXPECT_EQ(test, fake.cancels, 1);
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_LEFT);
-	/* What nobody said succeeded did not. */
+	/* A cancelled attempt does not count as a success. */
 	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(cluster, 2, 1));
-	/* Nobody uses the method any more: this does not wait. */
+	/* The method has no users left, so this does not block. */
 	vcs_unregister_fence_method(&fake_method);
 	vcs_cluster_put(cluster);
 }
 
-/* The provider is still in its join: it is waited for, and leaves. */
-static void joining_test(struct kunit *test)
+/* The exit waits for the provider's join() to return, and then calls leave(). */
+static void exit_while_joining_test(struct kunit *test)
 {
 	struct vcs_net *vn = vcs_net(&init_net);
 	struct vcs_cluster *cluster;
@@ -134,8 +134,8 @@ static void joining_test(struct kunit *test)
 	vcs_cluster_put(cluster);
 }
 
-/* Before the join began: the provider never hears of it. */
-static void loading_test(struct kunit *test)
+/* The join has not begun, so the provider is never called. */
+static void exit_while_loading_test(struct kunit *test)
 {
 	struct vcs_net *vn = vcs_net(&init_net);
 	struct vcs_cluster *cluster;
@@ -153,12 +153,12 @@ static void loading_test(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(member_test),
-	KUNIT_CASE(stateful_test),
-	KUNIT_CASE(fencing_test),
-	KUNIT_CASE(joining_test),
-	KUNIT_CASE(loading_test),
+	KUNIT_CASE(exit_during_callback_test),
+	KUNIT_CASE(exit_evicts_stateful_node_test),
+	KUNIT_CASE(exit_cancels_fence_test),
+	KUNIT_CASE(exit_while_joining_test),
+	KUNIT_CASE(exit_while_loading_test),
 	{}
 };
 
-VCS_TEST_SUITE(net_exit, cases, .init = init, .exit = exit);
+VCS_TEST_SUITE(net_exit, cases, .init = test_init, .exit = test_exit);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The GET commands through a socket: what is shown, over as many messages as it
- * takes, while the cluster goes on; and what is refused.
+ * The netlink GET commands: their replies, dumps that span several messages while the cluster
+ * changes, and invalid requests.
  */
 #include <linux/delay.h>
 #include <linux/mm.h>
@@ -18,7 +18,7 @@
 static struct nl nl;
 static struct vcs_cluster *cluster;
 
-/* What came so far. */
+/* Replies to the current request. */
 static struct {
 	struct kunit *test;
 	u32 messages;
@@ -27,24 +27,24 @@ static struct {
 	bool found;
 } seen;
 
-static void count(struct nl *nl, void *data)
+static void count_reply(struct nl *nl, void *data)
 {
 	seen.messages++;
 }
 
-static int get(int cmd, int flags, const char *name, nl_fn fn)
+static int query(int cmd, int flags, const char *name, nl_fn fn)
 {
 	struct kunit *test = seen.test;
 
 	memset(&seen, 0, sizeof(seen));
 	seen.test = test;
 	nl_begin(&nl, cmd, flags, name);
-	return nl_call(&nl, fn ?: count, NULL);
+	return nl_call(&nl, fn ?: count_reply, NULL);
 }
 
-static int dump(int cmd, nl_fn fn)
+static int dump_cluster(int cmd, nl_fn fn)
 {
-	return get(cmd, NLM_F_DUMP, FAKE_CLUSTER, fn);
+	return query(cmd, NLM_F_DUMP, FAKE_CLUSTER, fn);
 }
 
 static u32 u32_of(enum vcs_attr attr)
@@ -62,7 +62,7 @@ static const char *string_of(enum vcs_attr attr)
 	return nl.attrs[attr] ? nla_data(nl.attrs[attr]) : "(none)";
 }
 
-static void see_provider(struct nl *nl, void *data)
+static void check_provider(struct nl *nl, void *data)
 {
 	if (strcmp(string_of(VCS_A_PROVIDER), FAKE_PROVIDER))
 		return;
@@ -74,12 +74,12 @@ static void see_provider(struct nl *nl, void *data)
 
 static void providers_test(struct kunit *test)
 {
-	KUNIT_EXPECT_EQ(test, 0, get(VCS_CMD_GET_PROVIDER, NLM_F_DUMP, NULL,
-				     see_provider));
+	KUNIT_EXPECT_EQ(test, 0, query(VCS_CMD_GET_PROVIDER, NLM_F_DUMP, NULL,
+				       check_provider));
 	KUNIT_EXPECT_TRUE(test, seen.found);
 }
 
-static void see_cluster(struct nl *nl, void *data)
+static void check_cluster(struct nl *nl, void *data)
 {
 	seen.messages++;
 	KUNIT_EXPECT_STREQ(seen.test, string_of(VCS_A_CLUSTER), FAKE_CLUSTER);
@@ -91,20 +91,20 @@ static void see_cluster(struct nl *nl, void *data)
 
 static void clusters_test(struct kunit *test)
 {
-	KUNIT_EXPECT_EQ(test, 0, get(VCS_CMD_GET_CLUSTER, 0, FAKE_CLUSTER,
-				     see_cluster));
+	KUNIT_EXPECT_EQ(test, 0, query(VCS_CMD_GET_CLUSTER, 0, FAKE_CLUSTER,
+				       check_cluster));
 	KUNIT_EXPECT_EQ(test, seen.messages, 1);
-	KUNIT_EXPECT_EQ(test, 0, get(VCS_CMD_GET_CLUSTER, NLM_F_DUMP, NULL,
-				     see_cluster));
+	KUNIT_EXPECT_EQ(test, 0, query(VCS_CMD_GET_CLUSTER, NLM_F_DUMP, NULL,
+				       check_cluster));
 	KUNIT_EXPECT_EQ(test, seen.messages, 1);
-	KUNIT_EXPECT_EQ(test, -EINVAL, dump(VCS_CMD_GET_CLUSTER, see_cluster));
+	KUNIT_EXPECT_EQ(test, -EINVAL, dump_cluster(VCS_CMD_GET_CLUSTER, check_cluster));
 	KUNIT_EXPECT_STREQ(test, nl.extack,
 			   "CLUSTER: not valid in a dump; omit NLM_F_DUMP to query one cluster");
 	KUNIT_EXPECT_EQ(test, seen.messages, 0);
 }
 
-/* A crowd joins; then all but the local node are gone. */
-static void publish_crowd(struct kunit *test, bool others)
+/* Publishes a view of MANY members if @others, else of the local node alone. */
+static void publish_large_view(struct kunit *test, bool others)
 {
 	struct vcs_view_update update = {
 		.uuid = fake.uuid,
@@ -146,12 +146,12 @@ static void publish_crowd(struct kunit *test, bool others)
 	kvfree(departed);
 }
 
-static void see_node(struct nl *nl, void *data)
+static void check_node(struct nl *nl, void *data)
 {
 	u32 nodeid = u32_of(VCS_A_NODEID);
 
 	if (!seen.messages++)
-		publish_crowd(seen.test, false);
+		publish_large_view(seen.test, false);
 	KUNIT_EXPECT_EQ(seen.test, nodeid, ++seen.last);
 	if (nodeid > 1) {
 		KUNIT_EXPECT_EQ(seen.test, u64_of(VCS_A_INCARNATION),
@@ -166,19 +166,19 @@ static void see_node(struct nl *nl, void *data)
 			nodeid == 200 ? VCS_NODE_SUSPECT : VCS_NODE_MEMBER);
 }
 
-/* All of one view, although it has passed when the second message comes. */
-static void nodes_test(struct kunit *test)
+/* The dump shows a single view, even though that view is replaced during the dump. */
+static void node_dump_is_consistent_test(struct kunit *test)
 {
-	publish_crowd(test, true);
+	publish_large_view(test, true);
 	vcs_report_suspect(cluster, 200, true, "silent");
-	KUNIT_EXPECT_EQ(test, 0, dump(VCS_CMD_GET_NODE, see_node));
+	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_NODE, check_node));
 	KUNIT_EXPECT_EQ(test, seen.messages, MANY);
 	KUNIT_EXPECT_FALSE(test, vcs_is_member(cluster, 2));
-	KUNIT_EXPECT_EQ(test, 0, dump(VCS_CMD_GET_NODE, NULL));
+	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_NODE, NULL));
 	KUNIT_EXPECT_EQ(test, seen.messages, 1);
 }
 
-static void see_listener(struct nl *nl, void *data)
+static void check_listener(struct nl *nl, void *data)
 {
 	seen.messages++;
 	KUNIT_EXPECT_STREQ(seen.test, string_of(VCS_A_LISTENER), "gfs");
@@ -193,16 +193,16 @@ static void listeners_test(struct kunit *test)
 {
 	struct spy *spy = test_alloc(test, sizeof(*spy));
 
-	KUNIT_EXPECT_EQ(test, 0, dump(VCS_CMD_GET_LISTENER, NULL));
+	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_LISTENER, NULL));
 	KUNIT_EXPECT_EQ(test, seen.messages, 0);
 	spy_join(test, cluster, spy, "gfs", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
-	KUNIT_EXPECT_EQ(test, 0, dump(VCS_CMD_GET_LISTENER, see_listener));
+	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_LISTENER, check_listener));
 	KUNIT_EXPECT_EQ(test, seen.messages, 1);
 	vcs_unregister_listener(&spy->listener);
 }
 
-static void see_fence(struct nl *nl, void *data)
+static void check_fence(struct nl *nl, void *data)
 {
 	seen.messages++;
 	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_NODEID), 2);
@@ -217,19 +217,19 @@ static void see_fence(struct nl *nl, void *data)
 	KUNIT_EXPECT_NOT_NULL(seen.test, nl->attrs[VCS_A_SINCE_MS]);
 }
 
-/* Nobody is at it: the method "upcall" has no daemon. */
+/* The fence has no actor, because no daemon serves the method "upcall". */
 static void fences_test(struct kunit *test)
 {
-	KUNIT_EXPECT_EQ(test, 0, dump(VCS_CMD_GET_FENCE, NULL));
+	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_FENCE, NULL));
 	KUNIT_EXPECT_EQ(test, seen.messages, 0);
 	fake_step_add(test, 2);
 	fake_fail(2);
 	KUNIT_EXPECT_EQ(test, 0, fake_publish());
-	KUNIT_EXPECT_EQ(test, 0, dump(VCS_CMD_GET_FENCE, see_fence));
+	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_FENCE, check_fence));
 	KUNIT_EXPECT_EQ(test, seen.messages, 1);
 }
 
-static void see_log(struct nl *nl, void *data)
+static void check_log(struct nl *nl, void *data)
 {
 	if (!seen.messages++)
 		vcs_log(cluster, VCS_LOG_PROVIDER, 0, 0, "meanwhile");
@@ -242,8 +242,8 @@ static void see_log(struct nl *nl, void *data)
 		      u32_of(VCS_A_LOG_CODE) == VCS_LOG_PROVIDER;
 }
 
-/* In order, to the last entry of the moment when it began, and no further. */
-static void log_test(struct kunit *test)
+/* The dump is in order, and ends with the entry that was the newest when it began. */
+static void log_dump_is_bounded_test(struct kunit *test)
 {
 	u64 end;
 	int i;
@@ -251,12 +251,12 @@ static void log_test(struct kunit *test)
 	for (i = 0; i < LOG_ENTRIES; i++)
 		vcs_log(cluster, VCS_LOG_PROVIDER, 7, 77, "entry %d", i);
 	end = cluster->log->next;
-	KUNIT_EXPECT_EQ(test, 0, dump(VCS_CMD_GET_LOG, see_log));
+	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_LOG, check_log));
 	KUNIT_EXPECT_EQ(test, seen.last_seq, end - 1);
 	KUNIT_EXPECT_TRUE(test, seen.found);
 }
 
-static void refused_test(struct kunit *test)
+static void missing_or_unknown_cluster_test(struct kunit *test)
 {
 	static const int cmds[] = {
 		VCS_CMD_GET_NODE, VCS_CMD_GET_LISTENER, VCS_CMD_GET_FENCE,
@@ -266,31 +266,31 @@ static void refused_test(struct kunit *test)
 
 	for (i = 0; i < ARRAY_SIZE(cmds); i++) {
 		KUNIT_EXPECT_EQ(test, -EINVAL,
-				get(cmds[i], NLM_F_DUMP, NULL, NULL));
+				query(cmds[i], NLM_F_DUMP, NULL, NULL));
 		KUNIT_EXPECT_STREQ(test, nl.extack,
 				   "CLUSTER is missing: specify the cluster name");
 		KUNIT_EXPECT_EQ(test, -ENOENT,
-				get(cmds[i], NLM_F_DUMP, "other", NULL));
+				query(cmds[i], NLM_F_DUMP, "other", NULL));
 		KUNIT_EXPECT_NOT_NULL(test, strstr(nl.extack,
 						   "no such cluster in this network namespace"));
 		KUNIT_EXPECT_EQ(test, seen.messages, 0);
 	}
 	KUNIT_EXPECT_EQ(test, -ENOENT,
-			get(VCS_CMD_GET_CLUSTER, 0, "other", NULL));
+			query(VCS_CMD_GET_CLUSTER, 0, "other", NULL));
 	KUNIT_EXPECT_NOT_NULL(test, strstr(nl.extack, "no such cluster in this network namespace"));
 }
 
-/* Before the first view there is nobody; the dump is empty, and no error. */
+/* Before the first view, the dump is empty and succeeds. */
 static void no_view_test(struct kunit *test)
 {
 	fake_end(test, cluster);
 	memset(&fake.members, 0, sizeof(fake.members));
 	cluster = fake_joining(test, NULL);
-	KUNIT_EXPECT_EQ(test, 0, dump(VCS_CMD_GET_NODE, NULL));
+	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_NODE, NULL));
 	KUNIT_EXPECT_EQ(test, seen.messages, 0);
 }
 
-static int init(struct kunit *test)
+static int test_init(struct kunit *test)
 {
 	int err = fake_provider_register();
 
@@ -302,7 +302,7 @@ static int init(struct kunit *test)
 	return 0;
 }
 
-static void exit(struct kunit *test)
+static void test_exit(struct kunit *test)
 {
 	fake_end(test, cluster);
 	nl_close(&nl);
@@ -312,13 +312,13 @@ static void exit(struct kunit *test)
 static struct kunit_case cases[] = {
 	KUNIT_CASE(providers_test),
 	KUNIT_CASE(clusters_test),
-	KUNIT_CASE(nodes_test),
+	KUNIT_CASE(node_dump_is_consistent_test),
 	KUNIT_CASE(listeners_test),
 	KUNIT_CASE(fences_test),
-	KUNIT_CASE(log_test),
-	KUNIT_CASE(refused_test),
+	KUNIT_CASE(log_dump_is_bounded_test),
+	KUNIT_CASE(missing_or_unknown_cluster_test),
 	KUNIT_CASE(no_view_test),
 	{}
 };
 
-VCS_TEST_SUITE(netlink_dump, cases, .init = init, .exit = exit);
+VCS_TEST_SUITE(netlink_dump, cases, .init = test_init, .exit = test_exit);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The fence daemon's side of the family "vcs": what happens to a request whose
- * acceptance cannot be told. The method "upcall" is a stand-in.
+ * The netlink commands of fence daemons, FENCE_ACCEPT and FENCE_DONE. The fence method "upcall" is
+ * replaced by stubs.
  */
 #include <linux/netlink.h>
 
@@ -10,8 +10,8 @@
 #include "vcs/admin/netlink.h"
 #include "suite.h"
 
-#define NOBODY	0x7ffffff1	/* a port id that no socket has */
-#define COOKIE	0xc00c1e
+#define UNUSED_PORTID	0x7ffffff1
+#define COOKIE		0xc00c1e
 
 struct genl_family vcs_genl_family = {
 	.name = "kunit",
@@ -19,14 +19,14 @@ struct genl_family vcs_genl_family = {
 };
 
 static struct {
-	int accept_answer;
+	int accept_ret;
 	u32 accepts, owner;
 	u32 dones;
 	u64 id, cookie;
 	u32 done_owner;
 	enum vcs_fence_result result;
-	int done_answer;
-	bool late;		/* the request was cancelled */
+	int done_ret;
+	bool cancelled;
 	u32 logged;
 	u64 logged_incarnation;
 	char log[VCS_TEXT_MAX + 1];
@@ -44,7 +44,7 @@ int vcs_fence_upcall_accept(struct net *net, const char *cluster, u64 id,
 	ticket->id = id;
 	ticket->cookie = COOKIE;
 	ticket->nodeid = 3;
-	return seen.accept_answer;
+	return seen.accept_ret;
 }
 
 int vcs_fence_upcall_done(struct net *net, const char *cluster, u64 id,
@@ -56,7 +56,7 @@ int vcs_fence_upcall_done(struct net *net, const char *cluster, u64 id,
 	seen.cookie = cookie;
 	seen.done_owner = owner;
 	seen.result = result;
-	return seen.done_answer;
+	return seen.done_ret;
 }
 
 int vcs_fence_upcall_get_target(struct net *net, const char *cluster, u64 id,
@@ -64,7 +64,7 @@ int vcs_fence_upcall_get_target(struct net *net, const char *cluster, u64 id,
 {
 	*nodeid = 3;
 	*incarnation = 0x3a;
-	return seen.done_answer;
+	return seen.done_ret;
 }
 
 bool vcs_fence_upcall_take_cancelled(struct net *net, u64 id, u64 cookie, u32 owner,
@@ -72,7 +72,7 @@ bool vcs_fence_upcall_take_cancelled(struct net *net, u64 id, u64 cookie, u32 ow
 {
 	*nodeid = 3;
 	*incarnation = 0x3a;
-	return seen.late && id == 7 && cookie == COOKIE && owner == seen.owner;
+	return seen.cancelled && id == 7 && cookie == COOKIE && owner == seen.owner;
 }
 
 void vcs_fence_upcall_release(struct net *net, u32 owner)
@@ -104,7 +104,7 @@ void vcs_log(struct vcs_cluster *c, enum vcs_log_code code, u32 nodeid,
 	va_end(args);
 }
 
-/* What netlink hands to a handler. */
+/* The arguments of a netlink handler. */
 struct call {
 	struct {
 		struct nlattr attr;
@@ -117,8 +117,8 @@ struct call {
 	struct sk_buff *skb;
 };
 
-static void put(struct call *call, struct nlattr *attr, enum vcs_attr type,
-		const void *data, size_t len)
+static void call_put_attr(struct call *call, struct nlattr *attr, enum vcs_attr type,
+			  const void *data, size_t len)
 {
 	attr->nla_type = type;
 	attr->nla_len = NLA_HDRLEN + len;
@@ -135,26 +135,26 @@ static struct call *call_new(struct kunit *test)
 	call->skb = alloc_skb(64, GFP_KERNEL);
 	KUNIT_ASSERT_NOT_NULL(test, call->skb);
 	NETLINK_CB(call->skb).sk = init_net.genl_sock;
-	put(call, &call->cluster.attr, VCS_A_CLUSTER, &name, sizeof(name));
-	put(call, &call->request.attr, VCS_A_REQUEST, &id, sizeof(id));
+	call_put_attr(call, &call->cluster.attr, VCS_A_CLUSTER, &name, sizeof(name));
+	call_put_attr(call, &call->request.attr, VCS_A_REQUEST, &id, sizeof(id));
 	call->info.attrs = call->attrs;
 	call->info.extack = &call->extack;
 	call->info.nlhdr = &call->nlh;
-	call->info.snd_portid = NOBODY;
+	call->info.snd_portid = UNUSED_PORTID;
 	genl_info_net_set(&call->info, &init_net);
 	return call;
 }
 
-static void answer(struct call *call)
+static void call_put_result(struct call *call)
 {
 	u64 cookie = COOKIE;
 	u32 result = VCS_FENCE_SUCCESS;
 
-	put(call, &call->cookie.attr, VCS_A_COOKIE, &cookie, sizeof(cookie));
-	put(call, &call->result.attr, VCS_A_RESULT, &result, sizeof(result));
+	call_put_attr(call, &call->cookie.attr, VCS_A_COOKIE, &cookie, sizeof(cookie));
+	call_put_attr(call, &call->result.attr, VCS_A_RESULT, &result, sizeof(result));
 }
 
-/* Nobody can answer what nobody was told of: the attempt is over at once. */
+/* If the reply to FENCE_ACCEPT is lost, no result will come, so the attempt ends immediately. */
 static void lost_reply_test(struct kunit *test)
 {
 	struct call *call = call_new(test);
@@ -169,14 +169,14 @@ static void lost_reply_test(struct kunit *test)
 	kfree_skb(call->skb);
 }
 
-static void refused_test(struct kunit *test)
+static void accept_refused_test(struct kunit *test)
 {
 	static const int errors[] = { -ENOENT, -EBUSY };
 	struct call *call = call_new(test);
 	int i;
 
 	for (i = 0; i < ARRAY_SIZE(errors); i++) {
-		seen.accept_answer = errors[i];
+		seen.accept_ret = errors[i];
 		KUNIT_EXPECT_EQ(test, errors[i],
 				vcs_nl_fence_accept_doit(call->skb, &call->info));
 		KUNIT_EXPECT_PTR_EQ(test, call->extack.bad_attr,
@@ -189,11 +189,11 @@ static void refused_test(struct kunit *test)
 	kfree_skb(call->skb);
 }
 
-static void not_acceptor_test(struct kunit *test)
+static void done_without_accept_test(struct kunit *test)
 {
 	struct call *call = call_new(test);
 
-	answer(call);
+	call_put_result(call);
 	KUNIT_EXPECT_EQ(test, -EPERM,
 			vcs_nl_fence_done_doit(call->skb, &call->info));
 	KUNIT_EXPECT_EQ(test, seen.dones, 0);
@@ -201,19 +201,19 @@ static void not_acceptor_test(struct kunit *test)
 	kfree_skb(call->skb);
 }
 
-/* A socket that accepts once more keeps its number, and may answer. */
-static void owner_test(struct kunit *test)
+/* A socket keeps its owner ID across accepts, and can then report the result. */
+static void owner_is_stable_test(struct kunit *test)
 {
 	struct call *call = call_new(test);
 	u32 owner;
 
-	seen.accept_answer = -EBUSY;
+	seen.accept_ret = -EBUSY;
 	vcs_nl_fence_accept_doit(call->skb, &call->info);
 	owner = seen.owner;
 	KUNIT_EXPECT_NE(test, owner, 0);
 	vcs_nl_fence_accept_doit(call->skb, &call->info);
 	KUNIT_EXPECT_EQ(test, seen.owner, owner);
-	answer(call);
+	call_put_result(call);
 	KUNIT_EXPECT_EQ(test, 0, vcs_nl_fence_done_doit(call->skb, &call->info));
 	KUNIT_EXPECT_EQ(test, seen.dones, 1);
 	KUNIT_EXPECT_EQ(test, seen.done_owner, owner);
@@ -221,19 +221,19 @@ static void owner_test(struct kunit *test)
 	kfree_skb(call->skb);
 }
 
-/* Too late to count, but "why was it switched off?" must have an answer. */
-static void late_test(struct kunit *test)
+/* A late result is ignored, but the log must explain why the node was powered off. */
+static void late_result_is_logged_test(struct kunit *test)
 {
 	struct call *call = call_new(test);
 
-	seen.accept_answer = -EBUSY;
+	seen.accept_ret = -EBUSY;
 	vcs_nl_fence_accept_doit(call->skb, &call->info);
-	answer(call);
-	seen.done_answer = -ESTALE;
+	call_put_result(call);
+	seen.done_ret = -ESTALE;
 	KUNIT_EXPECT_EQ(test, -ESTALE,
 			vcs_nl_fence_done_doit(call->skb, &call->info));
 	KUNIT_EXPECT_EQ(test, seen.logged, 0);
-	seen.late = true;
+	seen.cancelled = true;
 	KUNIT_EXPECT_EQ(test, -ESTALE,
 			vcs_nl_fence_done_doit(call->skb, &call->info));
 	KUNIT_EXPECT_EQ(test, seen.logged, 3);
@@ -243,22 +243,22 @@ static void late_test(struct kunit *test)
 	kfree_skb(call->skb);
 }
 
-/* People need not wait until the last try is over. */
-static void tried_test(struct kunit *test)
+/* TEXT without RESULT is logged immediately, and does not complete the request. */
+static void progress_is_logged_test(struct kunit *test)
 {
 	struct call *call = call_new(test);
 
-	seen.accept_answer = -EBUSY;
+	seen.accept_ret = -EBUSY;
 	vcs_nl_fence_accept_doit(call->skb, &call->info);
-	answer(call);
+	call_put_result(call);
 	call->attrs[VCS_A_RESULT] = NULL;
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_nl_fence_done_doit(call->skb, &call->info));
-	put(call, &call->text.attr, VCS_A_TEXT, "no way", sizeof("no way"));
+	call_put_attr(call, &call->text.attr, VCS_A_TEXT, "no way", sizeof("no way"));
 	KUNIT_EXPECT_EQ(test, 0, vcs_nl_fence_done_doit(call->skb, &call->info));
 	KUNIT_EXPECT_EQ(test, seen.logged, 3);
 	KUNIT_EXPECT_STREQ(test, seen.log, "upcall: no way");
 	seen.logged = 0;
-	seen.done_answer = -ESTALE;
+	seen.done_ret = -ESTALE;
 	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_nl_fence_done_doit(call->skb, &call->info));
 	KUNIT_EXPECT_EQ(test, seen.logged, 0);
 	KUNIT_EXPECT_EQ(test, seen.dones, 0);
@@ -278,11 +278,11 @@ static void netlink_fence_exit(struct kunit *test)
 
 static struct kunit_case cases[] = {
 	KUNIT_CASE(lost_reply_test),
-	KUNIT_CASE(refused_test),
-	KUNIT_CASE(not_acceptor_test),
-	KUNIT_CASE(owner_test),
-	KUNIT_CASE(late_test),
-	KUNIT_CASE(tried_test),
+	KUNIT_CASE(accept_refused_test),
+	KUNIT_CASE(done_without_accept_test),
+	KUNIT_CASE(owner_is_stable_test),
+	KUNIT_CASE(late_result_is_logged_test),
+	KUNIT_CASE(progress_is_logged_test),
 	{}
 };
 

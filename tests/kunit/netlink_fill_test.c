@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * A cluster and an entry of its log as attributes: what a cluster waits for, in
- * each state, and that what does not fit is not sent half. Who waits is a
- * stand-in.
+ * The netlink attributes of a cluster and of a log entry: WAITING_FOR in each state, and -EMSGSIZE
+ * in place of a truncated message. The rest of the core is replaced by stubs.
  */
 #include "vcs/membership/state.h"
 #include "vcs/fence/unfence.h"
@@ -14,7 +13,7 @@
 static struct {
 	u32 stateful;
 	bool synced;
-	const char *waits;	/* the second of two listeners; NULL: none */
+	const char *listener_wait;	/* wait of the second listener; NULL: no listeners */
 	u64 grace_left;
 } core;
 
@@ -54,16 +53,16 @@ const char *vcs_unfence_pending_locked(struct vcs_cluster *cluster)
 int vcs_listener_info_locked(struct vcs_cluster *cluster, u32 index,
 			     struct vcs_listener_info *info)
 {
-	if (!core.waits || index > 1)
+	if (!core.listener_wait || index > 1)
 		return -ENOENT;
 	memset(info, 0, sizeof(*info));
 	if (index)
-		strscpy(info->waiting_for, core.waits,
+		strscpy(info->waiting_for, core.listener_wait,
 			sizeof(info->waiting_for));
 	return 0;
 }
 
-static struct nlattr *filled(enum vcs_attr type)
+static struct nlattr *filled_attr(enum vcs_attr type)
 {
 	struct nlattr *attr = nla_find((struct nlattr *)skb->data, skb->len,
 				       type);
@@ -73,32 +72,32 @@ static struct nlattr *filled(enum vcs_attr type)
 
 static const char *filled_string(enum vcs_attr type)
 {
-	return filled(type) ? nla_data(filled(type)) : "(none)";
+	return filled_attr(type) ? nla_data(filled_attr(type)) : "(none)";
 }
 
 static u64 filled_u64(enum vcs_attr type)
 {
-	return filled(type) ? nla_get_u64(filled(type)) : 0xdeadbeef;
+	return filled_attr(type) ? nla_get_u64(filled_attr(type)) : 0xdeadbeef;
 }
 
 static u32 filled_u32(enum vcs_attr type)
 {
-	return filled(type) ? nla_get_u32(filled(type)) : 0xdeadbeef;
+	return filled_attr(type) ? nla_get_u32(filled_attr(type)) : 0xdeadbeef;
 }
 
-static void fill(struct kunit *test)
+static void refill_cluster(struct kunit *test)
 {
 	skb_trim(skb, 0);
 	KUNIT_EXPECT_EQ(test, 0, vcs_nl_fill_cluster_locked(skb, cluster));
 }
 
-static void waiting_test(struct kunit *test)
+static void waiting_for_test(struct kunit *test)
 {
 	static const struct {
 		enum vcs_cluster_state state;
 		bool quorate, synced;
 		u32 stateful;
-		const char *waits, *text;
+		const char *listener_wait, *text;
 	} table[] = {
 		{ VCS_CLUSTER_LOADING, false, false, 0, NULL,
 		  "module:vcs-provider-maker" },
@@ -120,14 +119,14 @@ static void waiting_test(struct kunit *test)
 		cluster->quorate = table[i].quorate;
 		core.synced = table[i].synced;
 		core.stateful = table[i].stateful;
-		core.waits = table[i].waits;
-		fill(test);
+		core.listener_wait = table[i].listener_wait;
+		refill_cluster(test);
 		KUNIT_EXPECT_STREQ_MSG(test, filled_string(VCS_A_WAITING_FOR),
-				       table[i].text, "line %d", i);
+				       table[i].text, "row %d", i);
 	}
 }
 
-/* While it is a member, the word about quorum; otherwise why it is not one. */
+/* REASON explains the quorum while the node is a member, and the state otherwise. */
 static void reason_test(struct kunit *test)
 {
 	strscpy(cluster->quorum_reason, "two of three",
@@ -135,14 +134,14 @@ static void reason_test(struct kunit *test)
 	strscpy(cluster->state_reason, "forced leave",
 		sizeof(cluster->state_reason));
 	cluster->state = VCS_CLUSTER_MEMBER;
-	fill(test);
+	refill_cluster(test);
 	KUNIT_EXPECT_STREQ(test, filled_string(VCS_A_REASON), "two of three");
 	cluster->state = VCS_CLUSTER_EVICTED;
-	fill(test);
+	refill_cluster(test);
 	KUNIT_EXPECT_STREQ(test, filled_string(VCS_A_REASON), "forced leave");
 	cluster->quorum_reason[0] = '\0';
 	cluster->state = VCS_CLUSTER_MEMBER;
-	fill(test);
+	refill_cluster(test);
 	KUNIT_EXPECT_STREQ(test, filled_string(VCS_A_REASON), "forced leave");
 }
 
@@ -161,7 +160,7 @@ static struct vcs_view *new_view(struct kunit *test)
 	return view;
 }
 
-static void view_test(struct kunit *test)
+static void cluster_attrs_test(struct kunit *test)
 {
 	struct vcs_view *view = new_view(test);
 
@@ -169,13 +168,13 @@ static void view_test(struct kunit *test)
 	cluster->options.callback_timeout_ms = 30000;
 	cluster->local_nodeid = 7;
 	cluster->incarnation = 0x8877665544332211;
-	fill(test);
-	KUNIT_EXPECT_NULL(test, filled(VCS_A_GENERATION));
-	KUNIT_EXPECT_NULL(test, filled(VCS_A_UUID));
-	KUNIT_EXPECT_NULL(test, filled(VCS_A_GRACE_LEFT_MS));
+	refill_cluster(test);
+	KUNIT_EXPECT_NULL(test, filled_attr(VCS_A_GENERATION));
+	KUNIT_EXPECT_NULL(test, filled_attr(VCS_A_UUID));
+	KUNIT_EXPECT_NULL(test, filled_attr(VCS_A_GRACE_LEFT_MS));
 	core.grace_left = 7300;
 	rcu_assign_pointer(cluster->view, view);
-	fill(test);
+	refill_cluster(test);
 	KUNIT_EXPECT_STREQ(test, filled_string(VCS_A_CLUSTER), "alpha");
 	KUNIT_EXPECT_STREQ(test, filled_string(VCS_A_PROVIDER), "maker");
 	KUNIT_EXPECT_EQ(test, (s32)filled_u32(VCS_A_ERROR), -ECANCELED);
@@ -190,11 +189,11 @@ static void view_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, filled_u32(VCS_A_QUORUM), 5);
 	KUNIT_EXPECT_EQ(test, filled_u32(VCS_A_NR_MEMBERS), 2);
 	KUNIT_EXPECT_EQ(test, filled_u64(VCS_A_GRACE_LEFT_MS), 7300);
-	KUNIT_EXPECT_EQ(test, 0, memcmp(nla_data(filled(VCS_A_UUID)),
+	KUNIT_EXPECT_EQ(test, 0, memcmp(nla_data(filled_attr(VCS_A_UUID)),
 					&view->uuid, VCS_UUID_LEN));
 }
 
-static void log_test(struct kunit *test)
+static void log_attrs_test(struct kunit *test)
 {
 	struct vcs_log_entry *entry;
 
@@ -223,10 +222,10 @@ static int fill_log(const struct vcs_log_entry *entry)
 	return vcs_nl_fill_log(skb, entry);
 }
 
-/* With less room than it takes, however much less. */
-static void check_no_room(struct kunit *test,
-			  int (*fill)(const struct vcs_log_entry *entry),
-			  const struct vcs_log_entry *entry)
+/* Tries each buffer size that is too small. */
+static void expect_emsgsize(struct kunit *test,
+			    int (*fill)(const struct vcs_log_entry *entry),
+			    const struct vcs_log_entry *entry)
 {
 	int need, size, used;
 
@@ -234,7 +233,7 @@ static void check_no_room(struct kunit *test,
 	KUNIT_EXPECT_EQ(test, 0, fill(entry));
 	need = skb->len;
 	size = need + skb_tailroom(skb);
-	/* Numbers of 64 bits are aligned: begin where that makes no odds. */
+	/* 64-bit attributes are padded, so use only offsets that are multiples of 8. */
 	for (used = ALIGN(size - need + 1, 8); used <= size; used += 8) {
 		skb_trim(skb, 0);
 		skb_put(skb, used);
@@ -244,17 +243,17 @@ static void check_no_room(struct kunit *test,
 	}
 }
 
-static void no_room_test(struct kunit *test)
+static void buffer_too_small_test(struct kunit *test)
 {
 	struct vcs_log_entry *entry;
 
 	entry = test_alloc(test, sizeof(*entry));
 	rcu_assign_pointer(cluster->view, new_view(test));
-	check_no_room(test, fill_cluster, NULL);
-	check_no_room(test, fill_log, entry);
+	expect_emsgsize(test, fill_cluster, NULL);
+	expect_emsgsize(test, fill_log, entry);
 }
 
-static int init(struct kunit *test)
+static int test_init(struct kunit *test)
 {
 	memset(&core, 0, sizeof(core));
 	cluster = kunit_kzalloc(test, sizeof(*cluster), GFP_KERNEL);
@@ -267,18 +266,18 @@ static int init(struct kunit *test)
 	return 0;
 }
 
-static void exit(struct kunit *test)
+static void test_exit(struct kunit *test)
 {
 	kfree_skb(skb);
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(waiting_test),
+	KUNIT_CASE(waiting_for_test),
 	KUNIT_CASE(reason_test),
-	KUNIT_CASE(view_test),
-	KUNIT_CASE(log_test),
-	KUNIT_CASE(no_room_test),
+	KUNIT_CASE(cluster_attrs_test),
+	KUNIT_CASE(log_attrs_test),
+	KUNIT_CASE(buffer_too_small_test),
 	{}
 };
 
-VCS_TEST_SUITE(netlink_fill, cases, .init = init, .exit = exit);
+VCS_TEST_SUITE(netlink_fill, cases, .init = test_init, .exit = test_exit);

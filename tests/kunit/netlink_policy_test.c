@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * What each command takes and refuses, and with which words. The attributes go
- * through the kernel's own strict parser.
+ * The attributes that each netlink command accepts or rejects, and the extack messages. The
+ * attributes pass through the kernel's strict parser.
  */
 #include <linux/netlink.h>
 
@@ -10,11 +10,11 @@
 
 #define LONG31	"abcdefghijklmnopqrstuvwxyz01234"
 
-static const char *asked;	/* the last name that was looked up */
+static const char *looked_up;	/* the last name passed to vcs_cluster_get() */
 
 struct vcs_cluster *vcs_cluster_get(struct net *net, const char *name)
 {
-	asked = name;
+	looked_up = name;
 	return NULL;
 }
 
@@ -22,28 +22,28 @@ static struct sk_buff *skb;
 static struct nlattr *attrs[VCS_A_MAX + 1];
 static struct netlink_ext_ack extack;
 
-static int parse(const struct nla_policy *policy)
+static int parse_attrs(const struct nla_policy *policy)
 {
 	memset(&extack, 0, sizeof(extack));
 	return nla_parse(attrs, VCS_A_MAX, (struct nlattr *)skb->data,
 			 skb->len, policy, &extack);
 }
 
-/* One attribute alone. */
-static int check(const struct nla_policy *policy, enum vcs_attr type,
-		 const void *data, size_t len)
+/* Parses a message that consists of one attribute. */
+static int parse_one(const struct nla_policy *policy, enum vcs_attr type,
+		     const void *data, size_t len)
 {
 	skb_trim(skb, 0);
 	if (nla_put(skb, type, len, data))
 		return -ENOSPC;
-	return parse(policy);
+	return parse_attrs(policy);
 }
 
-struct text {
+struct string_case {
 	const struct nla_policy *policy;
 	enum vcs_attr type;
 	const char *text;
-	const char *refusal;	/* NULL: it is taken */
+	const char *error;	/* NULL: accepted */
 };
 
 #define CLUSTER_LENGTH	"CLUSTER must be 1 to 31 characters"
@@ -53,7 +53,7 @@ struct text {
 #define PROVIDER_LENGTH	"PROVIDER must be 1 to 31 characters"
 #define PROVIDER_CHARS	"PROVIDER: use a-z, 0-9, '_' and '-' only"
 
-static const struct text texts[] = {
+static const struct string_case string_cases[] = {
 	{ vcs_join_nl_policy, VCS_A_CLUSTER, "a", NULL },
 	{ vcs_join_nl_policy, VCS_A_CLUSTER, "A.b_c-9", NULL },
 	{ vcs_join_nl_policy, VCS_A_CLUSTER, LONG31, NULL },
@@ -89,26 +89,26 @@ static const struct text texts[] = {
 	  "TEXT: control characters are not allowed" },
 };
 
-static void texts_test(struct kunit *test)
+static void string_attrs_test(struct kunit *test)
 {
-	const struct text *t;
+	const struct string_case *t;
 	int err;
 
-	for (t = texts; t < texts + ARRAY_SIZE(texts); t++) {
-		err = check(t->policy, t->type, t->text, strlen(t->text) + 1);
-		KUNIT_EXPECT_EQ_MSG(test, err, t->refusal ? -EINVAL : 0,
+	for (t = string_cases; t < string_cases + ARRAY_SIZE(string_cases); t++) {
+		err = parse_one(t->policy, t->type, t->text, strlen(t->text) + 1);
+		KUNIT_EXPECT_EQ_MSG(test, err, t->error ? -EINVAL : 0,
 				    "'%s'", t->text);
-		if (t->refusal) {
+		if (t->error) {
 			KUNIT_EXPECT_STREQ(test, extack._msg ?: "",
-					   t->refusal);
+					   t->error);
 			KUNIT_EXPECT_PTR_EQ(test, (void *)extack.bad_attr,
 					    (void *)skb->data);
 		}
 	}
 }
 
-/* Without its zero byte, with two, and one longer than it may be. */
-static void zero_byte_test(struct kunit *test)
+/* Strings without a NUL, with two NULs, and one character too long. */
+static void nul_termination_test(struct kunit *test)
 {
 	static const struct {
 		enum vcs_attr type;
@@ -131,44 +131,44 @@ static void zero_byte_test(struct kunit *test)
 
 		max = longest[i].max;
 		memset(text, 'a', VCS_OPTIONS_MAX + 2);
-		KUNIT_EXPECT_EQ(test, -EINVAL, check(policy, type, text, 1));
-		KUNIT_EXPECT_EQ(test, -EINVAL, check(policy, type, text, max));
+		KUNIT_EXPECT_EQ(test, -EINVAL, parse_one(policy, type, text, 1));
+		KUNIT_EXPECT_EQ(test, -EINVAL, parse_one(policy, type, text, max));
 		text[max + 1] = '\0';
 		KUNIT_EXPECT_EQ(test, -EINVAL,
-				check(policy, type, text, max + 2));
+				parse_one(policy, type, text, max + 2));
 		text[max] = '\0';
-		KUNIT_EXPECT_EQ(test, 0, check(policy, type, text, max + 1));
+		KUNIT_EXPECT_EQ(test, 0, parse_one(policy, type, text, max + 1));
 		KUNIT_EXPECT_EQ(test, -EINVAL,
-				check(policy, type, text, max + 2));
-		KUNIT_EXPECT_NE(test, 0, check(policy, type, text, 0));
+				parse_one(policy, type, text, max + 2));
+		KUNIT_EXPECT_NE(test, 0, parse_one(policy, type, text, 0));
 	}
 }
 
-static void key_test(struct kunit *test)
+static void key_length_test(struct kunit *test)
 {
 	static const u8 key[VCS_KEY_LEN + 1];
 	int len;
 
 	for (len = 0; len <= VCS_KEY_LEN + 1; len++)
 		KUNIT_EXPECT_EQ_MSG(test, len == VCS_KEY_LEN ? 0 : -ERANGE,
-				    check(vcs_join_nl_policy, VCS_A_KEY, key, len),
+				    parse_one(vcs_join_nl_policy, VCS_A_KEY, key, len),
 				    "%d bytes", len);
 	KUNIT_EXPECT_STREQ(test, extack._msg ?: "", "binary attribute size out of range");
 }
 
-static void address_test(struct kunit *test)
+static void address_length_test(struct kunit *test)
 {
 	static const u8 address[17];
 	int len;
 
 	for (len = 0; len <= sizeof(address); len++)
 		KUNIT_EXPECT_EQ_MSG(test, len == 4 || len == 16 ? 0 : -EINVAL,
-				    check(vcs_nodelist_entry_nl_policy, VCS_A_ADDRESS,
-					  address, len), "%d bytes", len);
+				    parse_one(vcs_nodelist_entry_nl_policy, VCS_A_ADDRESS,
+					      address, len), "%d bytes", len);
 }
 
-/* What is wrong in a node of a join's table is found by the policy of the join. */
-static void node_test(struct kunit *test)
+/* The policy of JOIN also validates the nested nodelist entries. */
+static void nested_node_test(struct kunit *test)
 {
 	struct nlattr *nest;
 	u16 port;
@@ -180,16 +180,16 @@ static void node_test(struct kunit *test)
 		KUNIT_ASSERT_EQ(test, 0, nla_put_u16(skb, VCS_A_PORT, port));
 		nla_nest_end(skb, nest);
 		KUNIT_EXPECT_EQ(test, port ? 0 : -ERANGE,
-				parse(vcs_join_nl_policy));
+				parse_attrs(vcs_join_nl_policy));
 	}
 }
 
-static int check_u32(const struct nla_policy *policy, enum vcs_attr type, u32 value)
+static int parse_u32(const struct nla_policy *policy, enum vcs_attr type, u32 value)
 {
-	return check(policy, type, &value, sizeof(value));
+	return parse_one(policy, type, &value, sizeof(value));
 }
 
-static void numbers_test(struct kunit *test)
+static void integer_ranges_test(struct kunit *test)
 {
 	static const struct attr_range {
 		const struct nla_policy *policy;
@@ -210,28 +210,28 @@ static void numbers_test(struct kunit *test)
 	u64 id = 1;
 
 	for (r = ranges; r < ranges + ARRAY_SIZE(ranges); r++) {
-		KUNIT_EXPECT_EQ(test, 0, check_u32(r->policy, r->type, r->min));
-		KUNIT_EXPECT_EQ(test, 0, check_u32(r->policy, r->type, r->max));
+		KUNIT_EXPECT_EQ(test, 0, parse_u32(r->policy, r->type, r->min));
+		KUNIT_EXPECT_EQ(test, 0, parse_u32(r->policy, r->type, r->max));
 		if (r->min)
-			KUNIT_EXPECT_EQ(test, -ERANGE, check_u32(r->policy, r->type, r->min - 1));
+			KUNIT_EXPECT_EQ(test, -ERANGE, parse_u32(r->policy, r->type, r->min - 1));
 		if (r->max < U32_MAX)
-			KUNIT_EXPECT_EQ(test, -ERANGE, check_u32(r->policy, r->type, r->max + 1));
-		KUNIT_EXPECT_NE(test, 0, check(r->policy, r->type, &r->max, sizeof(u32) - 1));
+			KUNIT_EXPECT_EQ(test, -ERANGE, parse_u32(r->policy, r->type, r->max + 1));
+		KUNIT_EXPECT_NE(test, 0, parse_one(r->policy, r->type, &r->max, sizeof(u32) - 1));
 	}
-	KUNIT_EXPECT_EQ(test, 0, check(accept, VCS_A_REQUEST, &id, sizeof(id)));
-	KUNIT_EXPECT_NE(test, 0, check(accept, VCS_A_REQUEST, &id, sizeof(u32)));
-	KUNIT_EXPECT_EQ(test, 0, check(vcs_leave_nl_policy, VCS_A_FORCE, NULL, 0));
-	KUNIT_EXPECT_NE(test, 0, check(vcs_leave_nl_policy, VCS_A_FORCE, &id, 1));
+	KUNIT_EXPECT_EQ(test, 0, parse_one(accept, VCS_A_REQUEST, &id, sizeof(id)));
+	KUNIT_EXPECT_NE(test, 0, parse_one(accept, VCS_A_REQUEST, &id, sizeof(u32)));
+	KUNIT_EXPECT_EQ(test, 0, parse_one(vcs_leave_nl_policy, VCS_A_FORCE, NULL, 0));
+	KUNIT_EXPECT_NE(test, 0, parse_one(vcs_leave_nl_policy, VCS_A_FORCE, &id, 1));
 }
 
 #define A(name) VCS_A_##name
 
-/* A command takes what is listed for it, and nothing else. */
-static void unlisted_test(struct kunit *test)
+/* A command accepts only the attributes that are listed for it. */
+static void unlisted_attr_test(struct kunit *test)
 {
 	static const struct {
 		const struct nla_policy *policy;
-		u8 takes[8];	/* up to the first 0 */
+		u8 accepted[8];	/* terminated by 0 */
 	} table[] = {
 		{ vcs_join_nl_policy,
 		  { A(CLUSTER), A(PROVIDER), A(OPTIONS), A(KEY), A(NODE), A(NODELIST_BLOB) } },
@@ -257,23 +257,24 @@ static void unlisted_test(struct kunit *test)
 		for (type = 1; type <= VCS_A_MAX; type++) {
 			listed = table[i].policy[type].type != NLA_UNSPEC;
 			KUNIT_EXPECT_EQ_MSG(test, listed,
-					    !!memchr(table[i].takes, type, sizeof(table[i].takes)),
+					    !!memchr(table[i].accepted, type,
+						     sizeof(table[i].accepted)),
 					    "policy %d, attribute %d", i, type);
 			if (!listed)
 				KUNIT_EXPECT_EQ(test, -EINVAL,
-						check(table[i].policy, type,
-						      "a", 2));
+						parse_one(table[i].policy, type,
+							  "a", 2));
 		}
-		KUNIT_EXPECT_EQ(test, -EINVAL, check(table[i].policy,
-						     VCS_A_MAX + 1, "a", 2));
+		KUNIT_EXPECT_EQ(test, -EINVAL, parse_one(table[i].policy,
+							 VCS_A_MAX + 1, "a", 2));
 	}
 }
 
-static void missing_test(struct kunit *test)
+static void missing_attr_test(struct kunit *test)
 {
 	static const struct {
 		enum vcs_attr type;
-		const char *word;
+		const char *error;
 	} table[] = {
 		{ VCS_A_CLUSTER, "CLUSTER is missing" },
 		{ VCS_A_PROVIDER, "PROVIDER is missing" },
@@ -289,52 +290,52 @@ static void missing_test(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, -EINVAL,
 				vcs_nl_require(attrs, &extack, table[i].type));
 		KUNIT_EXPECT_NOT_NULL(test, strstr(extack._msg ?: "",
-						   table[i].word));
+						   table[i].error));
 	}
-	/* A dump without any attribute has no table of them. */
+	/* A dump without attributes has no attribute array. */
 	KUNIT_EXPECT_EQ(test, -EINVAL,
 			vcs_nl_require(NULL, &extack, VCS_A_CLUSTER));
 }
 
-static void lookup_test(struct kunit *test)
+static void cluster_lookup_test(struct kunit *test)
 {
-	asked = NULL;
+	looked_up = NULL;
 	KUNIT_EXPECT_EQ(test, -EINVAL,
 			PTR_ERR(vcs_nl_cluster(&init_net, attrs, &extack)));
-	KUNIT_EXPECT_NULL(test, asked);
-	KUNIT_ASSERT_EQ(test, 0, check(vcs_get_node_nl_policy, VCS_A_CLUSTER, "a",
-				       2));
+	KUNIT_EXPECT_NULL(test, looked_up);
+	KUNIT_ASSERT_EQ(test, 0, parse_one(vcs_get_node_nl_policy, VCS_A_CLUSTER, "a",
+					   2));
 	KUNIT_EXPECT_EQ(test, -ENOENT,
 			PTR_ERR(vcs_nl_cluster(&init_net, attrs, &extack)));
-	KUNIT_EXPECT_STREQ(test, asked, "a");
+	KUNIT_EXPECT_STREQ(test, looked_up, "a");
 	KUNIT_EXPECT_PTR_EQ(test, (void *)extack.bad_attr,
 			    (void *)attrs[VCS_A_CLUSTER]);
 	KUNIT_EXPECT_NOT_NULL(test, strstr(extack._msg ?: "", "GET_CLUSTER"));
 }
 
-static int init(struct kunit *test)
+static int test_init(struct kunit *test)
 {
 	memset(attrs, 0, sizeof(attrs));
 	skb = alloc_skb(2 * VCS_OPTIONS_MAX, GFP_KERNEL);
 	return skb ? 0 : -ENOMEM;
 }
 
-static void exit(struct kunit *test)
+static void test_exit(struct kunit *test)
 {
 	kfree_skb(skb);
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(texts_test),
-	KUNIT_CASE(zero_byte_test),
-	KUNIT_CASE(key_test),
-	KUNIT_CASE(address_test),
-	KUNIT_CASE(node_test),
-	KUNIT_CASE(numbers_test),
-	KUNIT_CASE(unlisted_test),
-	KUNIT_CASE(missing_test),
-	KUNIT_CASE(lookup_test),
+	KUNIT_CASE(string_attrs_test),
+	KUNIT_CASE(nul_termination_test),
+	KUNIT_CASE(key_length_test),
+	KUNIT_CASE(address_length_test),
+	KUNIT_CASE(nested_node_test),
+	KUNIT_CASE(integer_ranges_test),
+	KUNIT_CASE(unlisted_attr_test),
+	KUNIT_CASE(missing_attr_test),
+	KUNIT_CASE(cluster_lookup_test),
 	{}
 };
 
-VCS_TEST_SUITE(netlink_policy, cases, .init = init, .exit = exit);
+VCS_TEST_SUITE(netlink_policy, cases, .init = test_init, .exit = test_exit);

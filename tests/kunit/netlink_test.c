@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The commands that change something, through a socket: what they do, who may,
- * and what a refusal says.
+ * The netlink commands that change state: their effect, the capabilities that they require, and
+ * their extack messages.
  */
 #include <linux/capability.h>
 #include <linux/cred.h>
@@ -14,7 +14,7 @@
 
 static struct nl nl;
 
-static int join(const char *provider, const char *options)
+static int send_join(const char *provider, const char *options)
 {
 	nl_begin(&nl, VCS_CMD_JOIN, 0, FAKE_CLUSTER);
 	if (provider)
@@ -24,7 +24,7 @@ static int join(const char *provider, const char *options)
 	return nl_call(&nl, NULL, NULL);
 }
 
-static int leave(bool force)
+static int send_leave(bool force)
 {
 	nl_begin(&nl, VCS_CMD_LEAVE, 0, FAKE_CLUSTER);
 	if (force)
@@ -32,14 +32,14 @@ static int leave(bool force)
 	return nl_call(&nl, NULL, NULL);
 }
 
-static int about_node(int cmd, u32 nodeid)
+static int node_cmd(int cmd, u32 nodeid)
 {
 	nl_begin(&nl, cmd, 0, FAKE_CLUSTER);
 	nla_put_u32(nl.out, VCS_A_NODEID, nodeid);
 	return nl_call(&nl, NULL, NULL);
 }
 
-static int about_incarnation(int cmd, u32 nodeid, u64 incarnation)
+static int incarnation_cmd(int cmd, u32 nodeid, u64 incarnation)
 {
 	nl_begin(&nl, cmd, 0, FAKE_CLUSTER);
 	nla_put_u32(nl.out, VCS_A_NODEID, nodeid);
@@ -47,12 +47,12 @@ static int about_incarnation(int cmd, u32 nodeid, u64 incarnation)
 	return nl_call(&nl, NULL, NULL);
 }
 
-static void expect_said(struct kunit *test, const char *words)
+static void expect_extack(struct kunit *test, const char *text)
 {
-	KUNIT_EXPECT_NOT_NULL_MSG(test, strstr(nl.extack, words), "%s", nl.extack);
+	KUNIT_EXPECT_NOT_NULL_MSG(test, strstr(nl.extack, text), "%s", nl.extack);
 }
 
-static void end(struct kunit *test)
+static void end_cluster(struct kunit *test)
 {
 	struct vcs_cluster *cluster;
 
@@ -65,10 +65,10 @@ static void join_test(struct kunit *test)
 {
 	static const u8 key[VCS_KEY_LEN] = "a secret of thirty-two bytes...";
 
-	KUNIT_EXPECT_EQ(test, -EINVAL, join(NULL, NULL));
-	expect_said(test, "PROVIDER is missing");
-	KUNIT_EXPECT_EQ(test, -EINVAL, join(FAKE_PROVIDER, "x,callback_timeout=never"));
-	expect_said(test, "OPTIONS: 'callback_timeout=never' is not accepted");
+	KUNIT_EXPECT_EQ(test, -EINVAL, send_join(NULL, NULL));
+	expect_extack(test, "PROVIDER is missing");
+	KUNIT_EXPECT_EQ(test, -EINVAL, send_join(FAKE_PROVIDER, "x,callback_timeout=never"));
+	expect_extack(test, "OPTIONS: 'callback_timeout=never' is not accepted");
 
 	nl_begin(&nl, VCS_CMD_JOIN, 0, FAKE_CLUSTER);
 	nla_put_string(nl.out, VCS_A_PROVIDER, FAKE_PROVIDER);
@@ -78,9 +78,9 @@ static void join_test(struct kunit *test)
 	fake_await_join(test);
 	KUNIT_EXPECT_STREQ(test, fake.options, "x=1");
 	KUNIT_EXPECT_EQ(test, 0, memcmp(fake.key, key, sizeof(key)));
-	KUNIT_EXPECT_EQ(test, -EEXIST, join(FAKE_PROVIDER, NULL));
-	expect_said(test, "CLUSTER: name already in use");
-	end(test);
+	KUNIT_EXPECT_EQ(test, -EEXIST, send_join(FAKE_PROVIDER, NULL));
+	expect_extack(test, "CLUSTER: name already in use");
+	end_cluster(test);
 }
 
 static void leave_test(struct kunit *test)
@@ -88,45 +88,45 @@ static void leave_test(struct kunit *test)
 	struct spy *spy = test_alloc(test, sizeof(*spy));
 	struct vcs_cluster *cluster;
 
-	KUNIT_EXPECT_EQ(test, -ENOENT, leave(false));
-	expect_said(test, "CLUSTER: no such cluster in this network namespace");
+	KUNIT_EXPECT_EQ(test, -ENOENT, send_leave(false));
+	expect_extack(test, "CLUSTER: no such cluster in this network namespace");
 	cluster = fake_member(test, NULL);
 	spy_join(test, cluster, spy, "fs", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
-	KUNIT_EXPECT_EQ(test, -EBUSY, leave(false));
-	expect_said(test, "or use FORCE");
+	KUNIT_EXPECT_EQ(test, -EBUSY, send_leave(false));
+	expect_extack(test, "or use FORCE");
 	vcs_unregister_listener(&spy->listener);
 	fake.hold_leave = &fake.unblock;
-	KUNIT_EXPECT_EQ(test, 0, leave(true));
-	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, leave(true));
-	expect_said(test, "CLUSTER: leave already in progress");
-	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, about_node(VCS_CMD_FENCE, 1));
-	expect_said(test, "CLUSTER: this node is leaving; run the command on another member");
+	KUNIT_EXPECT_EQ(test, 0, send_leave(true));
+	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, send_leave(true));
+	expect_extack(test, "CLUSTER: leave already in progress");
+	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, node_cmd(VCS_CMD_FENCE, 1));
+	expect_extack(test, "CLUSTER: this node is leaving; run the command on another member");
 	complete(&fake.unblock);
 	fake_end(test, cluster);
 }
 
-/* Force has done what it can: only the listener can end it. */
-static void evicted_test(struct kunit *test)
+/* After a forced leave, the cluster ends only when the stateful listener unregisters. */
+static void leave_while_evicted_test(struct kunit *test)
 {
 	struct spy *spy = test_alloc(test, sizeof(*spy));
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
 	spy_join(test, cluster, spy, "fs", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
-	KUNIT_EXPECT_EQ(test, 0, leave(true));
-	KUNIT_EXPECT_EQ(test, -EBUSY, leave(true));
-	expect_said(test, "is still registered; unmount or stop it");
-	KUNIT_EXPECT_EQ(test, -EBUSY, leave(false));
-	expect_said(test, "is still registered; unmount or stop it");
+	KUNIT_EXPECT_EQ(test, 0, send_leave(true));
+	KUNIT_EXPECT_EQ(test, -EBUSY, send_leave(true));
+	expect_extack(test, "is still registered; unmount or stop it");
+	KUNIT_EXPECT_EQ(test, -EBUSY, send_leave(false));
+	expect_extack(test, "is still registered; unmount or stop it");
 	vcs_unregister_listener(&spy->listener);
 	fake_end(test, cluster);
 }
 
-#define CROWD	34	/* one more than requests fit, and this node */
+#define NR_NODES	34	/* the limit of fence requests, plus one, plus this node */
 
-/* None of the requests arrives, so none makes room. */
-static void too_many_test(struct kunit *test)
+/* No request is delivered, so none frees its slot. */
+static void too_many_fence_requests_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, "fence=manual");
 	struct vcs_view_update update = {
@@ -134,14 +134,14 @@ static void too_many_test(struct kunit *test)
 		.generation = fake.generation + 1,
 		.expected_votes = 1,
 		.quorum = 1,
-		.nr_members = CROWD,
+		.nr_members = NR_NODES,
 	};
 	struct vcs_member *members;
 	u32 i;
 
-	members = test_alloc(test, CROWD * sizeof(*members));
+	members = test_alloc(test, NR_NODES * sizeof(*members));
 	members[0] = fake.members[0];
-	for (i = 1; i < CROWD; i++)
+	for (i = 1; i < NR_NODES; i++)
 		members[i] = (struct vcs_member) {
 			.incarnation = 1000 + i,
 			.joined_generation = update.generation,
@@ -150,10 +150,10 @@ static void too_many_test(struct kunit *test)
 	update.members = members;
 	fake.hold_msgs = true;
 	KUNIT_ASSERT_EQ(test, 0, vcs_publish_view(cluster, &update, NULL));
-	for (i = 1; i < CROWD - 1; i++)
-		KUNIT_EXPECT_EQ(test, 0, about_node(VCS_CMD_FENCE, 1 + i));
-	KUNIT_EXPECT_EQ(test, -EAGAIN, about_node(VCS_CMD_FENCE, CROWD));
-	expect_said(test, "NODEID: too many fence requests in progress");
+	for (i = 1; i < NR_NODES - 1; i++)
+		KUNIT_EXPECT_EQ(test, 0, node_cmd(VCS_CMD_FENCE, 1 + i));
+	KUNIT_EXPECT_EQ(test, -EAGAIN, node_cmd(VCS_CMD_FENCE, NR_NODES));
+	expect_extack(test, "NODEID: too many fence requests in progress");
 	fake_end(test, cluster);
 }
 
@@ -161,27 +161,27 @@ static void fence_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_joining(test, "fence=manual");
 
-	KUNIT_EXPECT_EQ(test, -ENOTCONN, about_node(VCS_CMD_FENCE, 2));
-	expect_said(test, "CLUSTER: this node is not a member");
+	KUNIT_EXPECT_EQ(test, -ENOTCONN, node_cmd(VCS_CMD_FENCE, 2));
+	expect_extack(test, "CLUSTER: this node is not a member");
 	fake_add(1);
 	fake_add(2);
 	fake_step(test);
-	KUNIT_EXPECT_EQ(test, -ENOENT, about_node(VCS_CMD_FENCE, 3));
-	expect_said(test, "NODEID: no such member");
-	KUNIT_EXPECT_EQ(test, -EINVAL, about_node(VCS_CMD_FENCE, 1));
-	expect_said(test, "NODEID: cannot fence the local node");
-	KUNIT_EXPECT_EQ(test, -ENOENT, about_node(VCS_CMD_FENCE_CONFIRM, 2));
-	expect_said(test, "NODEID: no fence is pending for this node");
+	KUNIT_EXPECT_EQ(test, -ENOENT, node_cmd(VCS_CMD_FENCE, 3));
+	expect_extack(test, "NODEID: no such member");
+	KUNIT_EXPECT_EQ(test, -EINVAL, node_cmd(VCS_CMD_FENCE, 1));
+	expect_extack(test, "NODEID: cannot fence the local node");
+	KUNIT_EXPECT_EQ(test, -ENOENT, node_cmd(VCS_CMD_FENCE_CONFIRM, 2));
+	expect_extack(test, "NODEID: no fence is pending for this node");
 	fake_step_fail(test, 2);
 	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(cluster, 2, 1));
-	KUNIT_EXPECT_EQ(test, 0, about_node(VCS_CMD_FENCE_CONFIRM, 2));
+	KUNIT_EXPECT_EQ(test, 0, node_cmd(VCS_CMD_FENCE_CONFIRM, 2));
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_wait(cluster, 2, 1));
 	KUNIT_EXPECT_TRUE(test, vcs_is_fenced(cluster, 2, 1));
 	fake_end(test, cluster);
 }
 
-/* Who says which incarnation is meant is obeyed for that one only. */
-static void incarnation_test(struct kunit *test)
+/* A command with an INCARNATION applies only to that incarnation. */
+static void fence_by_incarnation_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_joining(test, "fence=manual");
 
@@ -189,20 +189,20 @@ static void incarnation_test(struct kunit *test)
 	fake_add(2);
 	fake_add(3);
 	fake_step(test);
-	KUNIT_EXPECT_EQ(test, -ENOENT, about_incarnation(VCS_CMD_FENCE, 4, 1));
-	expect_said(test, "NODEID: no such member");
-	KUNIT_EXPECT_EQ(test, -ESTALE, about_incarnation(VCS_CMD_FENCE, 3, 9));
-	expect_said(test, "INCARNATION: the current member has a different incarnation");
-	KUNIT_EXPECT_EQ(test, 0, about_incarnation(VCS_CMD_FENCE, 3, 2));
+	KUNIT_EXPECT_EQ(test, -ENOENT, incarnation_cmd(VCS_CMD_FENCE, 4, 1));
+	expect_extack(test, "NODEID: no such member");
+	KUNIT_EXPECT_EQ(test, -ESTALE, incarnation_cmd(VCS_CMD_FENCE, 3, 9));
+	expect_extack(test, "INCARNATION: the current member has a different incarnation");
+	KUNIT_EXPECT_EQ(test, 0, incarnation_cmd(VCS_CMD_FENCE, 3, 2));
 	KUNIT_EXPECT_EQ(test, -ENOENT,
-			about_incarnation(VCS_CMD_FENCE_CONFIRM, 2, 1));
-	expect_said(test, "NODEID: no fence is pending for this node");
+			incarnation_cmd(VCS_CMD_FENCE_CONFIRM, 2, 1));
+	expect_extack(test, "NODEID: no fence is pending for this node");
 	fake_step_fail(test, 2);
 	KUNIT_EXPECT_EQ(test, -ESTALE,
-			about_incarnation(VCS_CMD_FENCE_CONFIRM, 2, 2));
-	expect_said(test, "INCARNATION: the pending fence is for a different incarnation");
+			incarnation_cmd(VCS_CMD_FENCE_CONFIRM, 2, 2));
+	expect_extack(test, "INCARNATION: the pending fence is for a different incarnation");
 	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(cluster, 2, 1));
-	KUNIT_EXPECT_EQ(test, 0, about_incarnation(VCS_CMD_FENCE_CONFIRM, 2, 1));
+	KUNIT_EXPECT_EQ(test, 0, incarnation_cmd(VCS_CMD_FENCE_CONFIRM, 2, 1));
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_wait(cluster, 2, 1));
 	fake_end(test, cluster);
 }
@@ -214,7 +214,7 @@ static bool provider_fence_succeeds(struct kunit *test, u64 incarnation)
 	return READ_ONCE(fake.fence_result) == VCS_FENCE_SUCCESS;
 }
 
-/* S3: a confirmation is dropped when the node asks to join, or is heard again. */
+/* S3: a confirmation is dropped when the node tries to join or becomes reachable again. */
 static void stale_confirmation_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, "fence=missing");
@@ -223,7 +223,7 @@ static void stale_confirmation_test(struct kunit *test)
 	vcs_report_suspect(cluster, 2, true, "silent");
 	for (u64 incarnation = 0; incarnation <= 1; incarnation++) {
 		KUNIT_EXPECT_FALSE(test, provider_fence_succeeds(test, incarnation));
-		KUNIT_EXPECT_EQ(test, 0, about_incarnation(VCS_CMD_FENCE_CONFIRM, 2, incarnation));
+		KUNIT_EXPECT_EQ(test, 0, incarnation_cmd(VCS_CMD_FENCE_CONFIRM, 2, incarnation));
 		if (incarnation)
 			vcs_report_suspect(cluster, 2, false, "heard");
 		else
@@ -233,8 +233,8 @@ static void stale_confirmation_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* A program that cannot stop its work relies on a reboot when the node is evicted. */
-static void cannot_stop_test(struct kunit *test)
+/* A client that requests self-fencing relies on a reboot when the node is evicted. */
+static void self_fence_needs_reboot_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, "on_eviction=stop");
 
@@ -242,12 +242,12 @@ static void cannot_stop_test(struct kunit *test)
 	nla_put_string(nl.out, VCS_A_LISTENER, "guests");
 	nla_put_flag(nl.out, VCS_A_SELF_FENCE);
 	KUNIT_EXPECT_EQ(test, -EPERM, nl_call(&nl, NULL, NULL));
-	expect_said(test, "SELF_FENCE");
+	expect_extack(test, "SELF_FENCE");
 	fake_end(test, cluster);
 }
 
-/* R1: the fence agent of an earlier incarnation does not arm this one. */
-static void agent_armed_test(struct kunit *test)
+/* R1: a fence agent that ran for an earlier incarnation does not unfence this one. */
+static void stale_unfence_done_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, "unfence_agent=1");
 
@@ -257,47 +257,48 @@ static void agent_armed_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* Rights are looked at before what is missing. */
-static int bare(int cmd)
+/* Capabilities are checked before required attributes, so none are needed. */
+static int send_bare_cmd(int cmd)
 {
 	nl_begin(&nl, cmd, 0, NULL);
 	return nl_call(&nl, NULL, NULL);
 }
 
-/* A cred without @cap, in place until revert_creds(@old) and put_cred(). */
-static struct cred *poor_in(struct kunit *test, int cap,
-			    const struct cred **old)
+/* Drops @cap until the caller calls revert_creds(@old) and put_cred(). */
+static struct cred *drop_capability(struct kunit *test, int cap,
+				    const struct cred **old)
 {
-	struct cred *poor = prepare_creds();
+	struct cred *cred = prepare_creds();
 
-	KUNIT_ASSERT_NOT_NULL(test, poor);
-	cap_lower(poor->cap_effective, cap);
-	*old = override_creds(poor);
-	return poor;
+	KUNIT_ASSERT_NOT_NULL(test, cred);
+	cap_lower(cred->cap_effective, cap);
+	*old = override_creds(cred);
+	return cred;
 }
 
 /*
- * Who opened the socket and who sends through it must both have the right: a
- * socket may be handed to somebody with more.
+ * Both the opener of the socket and the sender need the capability, because a socket can be passed
+ * to a more privileged process.
  */
 static void expect_capability(struct kunit *test, int cap, int cmd, int expected)
 {
 	const struct cred *old;
-	struct cred *poor;
+	struct cred *cred;
 	int opener, err;
 
 	for (opener = 0; opener < 2; opener++) {
 		if (opener)
 			nl_close(&nl);
-		poor = poor_in(test, cap, &old);
+		cred = drop_capability(test, cap, &old);
 		if (opener) {
 			nl_open(test, &nl);
 			revert_creds(old);
 		}
-		err = cmd == VCS_CMD_JOIN ? join(FAKE_PROVIDER, "on_eviction=reboot") : bare(cmd);
+		err = cmd == VCS_CMD_JOIN ? send_join(FAKE_PROVIDER, "on_eviction=reboot") :
+					    send_bare_cmd(cmd);
 		if (!opener)
 			revert_creds(old);
-		put_cred(poor);
+		put_cred(cred);
 		KUNIT_EXPECT_EQ_MSG(test, err, expected, "command %d, capability %d, %s",
 				    cmd, cap, opener ? "opener" : "sender");
 	}
@@ -305,7 +306,7 @@ static void expect_capability(struct kunit *test, int cap, int cmd, int expected
 	nl_open(test, &nl);
 }
 
-static void rights_test(struct kunit *test)
+static void capabilities_test(struct kunit *test)
 {
 	static const int privileged[] = {
 		VCS_CMD_JOIN,	       VCS_CMD_LEAVE,	      VCS_CMD_FENCE,
@@ -322,17 +323,17 @@ static void rights_test(struct kunit *test)
 	}
 	expect_capability(test, CAP_SYS_BOOT, VCS_CMD_JOIN, -EINVAL);
 	KUNIT_EXPECT_NULL(test, vcs_cluster_get(&init_net, FAKE_CLUSTER));
-	KUNIT_EXPECT_EQ(test, 0, join(FAKE_PROVIDER, "on_eviction=reboot"));
-	end(test);
+	KUNIT_EXPECT_EQ(test, 0, send_join(FAKE_PROVIDER, "on_eviction=reboot"));
+	end_cluster(test);
 }
 
-static int init(struct kunit *test)
+static int test_init(struct kunit *test)
 {
 	nl_open(test, &nl);
 	return fake_provider_register_with(VCS_FEATURE_AGREED_MSGS | VCS_FEATURE_PREQUORUM_FENCE);
 }
 
-static void exit(struct kunit *test)
+static void test_exit(struct kunit *test)
 {
 	nl_close(&nl);
 	fake_provider_unregister();
@@ -341,15 +342,15 @@ static void exit(struct kunit *test)
 static struct kunit_case cases[] = {
 	KUNIT_CASE(join_test),
 	KUNIT_CASE(leave_test),
-	KUNIT_CASE(evicted_test),
-	KUNIT_CASE(too_many_test),
+	KUNIT_CASE(leave_while_evicted_test),
+	KUNIT_CASE(too_many_fence_requests_test),
 	KUNIT_CASE(fence_test),
-	KUNIT_CASE(incarnation_test),
+	KUNIT_CASE(fence_by_incarnation_test),
 	KUNIT_CASE(stale_confirmation_test),
-	KUNIT_CASE(cannot_stop_test),
-	KUNIT_CASE(agent_armed_test),
-	KUNIT_CASE(rights_test),
+	KUNIT_CASE(self_fence_needs_reboot_test),
+	KUNIT_CASE(stale_unfence_done_test),
+	KUNIT_CASE(capabilities_test),
 	{}
 };
 
-VCS_TEST_SUITE(netlink, cases, .init = init, .exit = exit);
+VCS_TEST_SUITE(netlink, cases, .init = test_init, .exit = test_exit);

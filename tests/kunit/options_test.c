@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The core's words in the options of a join. */
+/* Parsing of the join options that belong to the core. */
 #include <linux/slab.h>
 
 #include "vcs/core/cluster.h"
@@ -23,7 +23,7 @@ static void defaults_test(struct kunit *test)
 	kfree(rest);
 }
 
-static void words_test(struct kunit *test)
+static void valid_options_test(struct kunit *test)
 {
 	static const u8 id[VCS_MACHINE_ID_LEN] = {
 		0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 0xff,
@@ -47,8 +47,8 @@ static void words_test(struct kunit *test)
 	kfree(rest);
 }
 
-/* Each is refused, and said to be the one. */
-static const char * const bad_words[] = {
+/* Each of these must be rejected and reported as the offending option. */
+static const char * const bad_options[] = {
 	"on_eviction=explode",
 	"on_eviction=",
 	"disks=",
@@ -75,24 +75,24 @@ static const char * const bad_words[] = {
 	"machine_id=000102030405060708090a0b0c0d0e0f00",
 };
 
-static void refused_test(struct kunit *test)
+static void invalid_options_test(struct kunit *test)
 {
 	struct vcs_options options;
 	char *rest, text[128], bad[64];
 	unsigned int i;
 
-	for (i = 0; i < ARRAY_SIZE(bad_words); i++) {
+	for (i = 0; i < ARRAY_SIZE(bad_options); i++) {
 		scnprintf(text, sizeof(text), "x=1,%s,callback_timeout=3",
-			  bad_words[i]);
+			  bad_options[i]);
 		KUNIT_EXPECT_EQ_MSG(test, -EINVAL,
 				    vcs_options_parse(&options, text, &rest,
 						      bad, sizeof(bad)),
 				    "%s", text);
-		KUNIT_EXPECT_STREQ(test, bad, bad_words[i]);
+		KUNIT_EXPECT_STREQ(test, bad, bad_options[i]);
 	}
 }
 
-static void length_test(struct kunit *test)
+static void max_length_test(struct kunit *test)
 {
 	char *text = test_alloc(test, VCS_OPTIONS_MAX + 2);
 	struct vcs_options options;
@@ -110,9 +110,9 @@ static void length_test(struct kunit *test)
 
 static struct kunit_case cases[] = {
 	KUNIT_CASE(defaults_test),
-	KUNIT_CASE(words_test),
-	KUNIT_CASE(refused_test),
-	KUNIT_CASE(length_test),
+	KUNIT_CASE(valid_options_test),
+	KUNIT_CASE(invalid_options_test),
+	KUNIT_CASE(max_length_test),
 	{}
 };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Providers and fence methods, found by name. */
+/* Registration and lookup of providers and fence methods. */
 #include <linux/completion.h>
 #include <linux/delay.h>
 #include <linux/kthread.h>
@@ -35,7 +35,7 @@ static void cancel_op(struct vcs_fence_request *request)
 {
 }
 
-static int init(struct kunit *test)
+static int test_init(struct kunit *test)
 {
 	ops = (struct vcs_provider_ops) { .join = join_op, .leave = leave_op };
 	provider = (struct vcs_provider) {
@@ -54,7 +54,7 @@ static int init(struct kunit *test)
 	return 0;
 }
 
-static void refused_test(struct kunit *test)
+static void invalid_provider_test(struct kunit *test)
 {
 	static const char * const names[] = {
 		NULL, "", "A", "a.b", "a/b", "a b",
@@ -97,8 +97,8 @@ static int count_fn(const struct vcs_provider *p, u32 in_use, void *data)
 	return 0;
 }
 
-/* Its users plus one; 0 when it is not listed. */
-static u32 listed(void)
+/* Returns the provider's number of users plus one, or 0 if it is not registered. */
+static u32 listed_users(void)
 {
 	u32 users = 0;
 
@@ -106,29 +106,28 @@ static u32 listed(void)
 	return users;
 }
 
-static void provider_test(struct kunit *test)
+static void provider_lookup_test(struct kunit *test)
 {
-	struct vcs_provider twin = provider, *found;
+	struct vcs_provider copy = provider, *found;
 
 	ops.submit = submit_op;
 	provider.features = VCS_FEATURE_AGREED_MSGS;
 	KUNIT_ASSERT_EQ(test, 0, vcs_register_provider(&provider));
-	KUNIT_EXPECT_EQ(test, -EEXIST, vcs_register_provider(&twin));
+	KUNIT_EXPECT_EQ(test, -EEXIST, vcs_register_provider(&copy));
 	KUNIT_EXPECT_NULL(test, vcs_provider_find("kunit-b", false));
 	found = vcs_provider_find("kunit-a", false);
 	KUNIT_EXPECT_PTR_EQ(test, found, &provider);
-	KUNIT_EXPECT_EQ(test, listed(), 2);
+	KUNIT_EXPECT_EQ(test, listed_users(), 2);
 	vcs_provider_put(found);
-	KUNIT_EXPECT_EQ(test, listed(), 1);
+	KUNIT_EXPECT_EQ(test, listed_users(), 1);
 	vcs_unregister_provider(&provider);
-	KUNIT_EXPECT_EQ(test, listed(), 0);
+	KUNIT_EXPECT_EQ(test, listed_users(), 0);
 	KUNIT_EXPECT_NULL(test, vcs_provider_find("kunit-a", false));
-	/* No such module: asked for, not found. */
+	/* This requests a module, which does not exist. */
 	KUNIT_EXPECT_NULL(test, vcs_provider_find("kunit-a", true));
 }
 
-/* Who has found it holds its module. */
-static void owner_test(struct kunit *test)
+static void lookup_pins_module_test(struct kunit *test)
 {
 	int before = module_refcount(THIS_MODULE);
 
@@ -154,7 +153,7 @@ static int unregister_thread(void *data)
 	return 0;
 }
 
-/* Without a module to pin, unregistering waits; nobody finds it any more. */
+/* Unregistering waits for the existing users, and lookups fail in the meantime. */
 static void unregister_waits_test(struct kunit *test)
 {
 	DECLARE_COMPLETION_ONSTACK(done);
@@ -171,21 +170,21 @@ static void unregister_waits_test(struct kunit *test)
 	wait_for_completion(&done);
 }
 
-static void method_test(struct kunit *test)
+static void method_lookup_test(struct kunit *test)
 {
-	struct vcs_fence_method twin = method, *found;
+	struct vcs_fence_method copy = method, *found;
 
 	KUNIT_ASSERT_EQ(test, 0, vcs_register_fence_method(&method));
-	KUNIT_EXPECT_EQ(test, -EEXIST, vcs_register_fence_method(&twin));
-	twin.name = "kunit-b";
-	twin.begin = NULL;
-	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_fence_method(&twin));
-	twin.begin = begin_op;
-	twin.cancel = NULL;
-	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_fence_method(&twin));
-	twin.cancel = cancel_op;
-	twin.size--;
-	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_fence_method(&twin));
+	KUNIT_EXPECT_EQ(test, -EEXIST, vcs_register_fence_method(&copy));
+	copy.name = "kunit-b";
+	copy.begin = NULL;
+	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_fence_method(&copy));
+	copy.begin = begin_op;
+	copy.cancel = NULL;
+	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_fence_method(&copy));
+	copy.cancel = cancel_op;
+	copy.size--;
+	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_fence_method(&copy));
 	found = vcs_fence_method_find("kunit-a", false);
 	KUNIT_EXPECT_PTR_EQ(test, found, &method);
 	vcs_fence_method_put(found);
@@ -194,12 +193,12 @@ static void method_test(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(refused_test),
-	KUNIT_CASE(provider_test),
-	KUNIT_CASE(owner_test),
+	KUNIT_CASE(invalid_provider_test),
+	KUNIT_CASE(provider_lookup_test),
+	KUNIT_CASE(lookup_pins_module_test),
 	KUNIT_CASE(unregister_waits_test),
-	KUNIT_CASE(method_test),
+	KUNIT_CASE(method_lookup_test),
 	{}
 };
 
-VCS_TEST_SUITE(registry, cases, .init = init);
+VCS_TEST_SUITE(registry, cases, .init = test_init);

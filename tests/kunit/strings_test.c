@@ -1,52 +1,52 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Every number of the UAPI has a word of its own, and no other number has. */
+/* Each value of a UAPI enum has a unique name, and all other values are "unknown". */
 #include "vcs/core/cluster.h"
 #include "suite.h"
 
-/* As the enumerations differ in type only, so do the functions. */
-#define TABLE(_function, _end)						\
+/* Wraps each function to take a u32, since their parameters are of different enum types. */
+#define DEFINE_WRAPPER(_function, _end)					\
 static const char *_function##_u32(u32 value)				\
 {									\
 	return _function(value);					\
 }									\
 static const u32 _function##_last = (_end)
 
-TABLE(vcs_state_str, VCS_CLUSTER_LEFT);
-TABLE(vcs_phase_str, VCS_PHASE_WITHDRAWN);
-TABLE(vcs_level_str, VCS_LEVEL_OBSERVER);
-TABLE(vcs_leave_str, VCS_LEAVE_WITHDRAWN);
-TABLE(vcs_fence_state_str, VCS_FENCE_STORAGE_FENCED);
-TABLE(vcs_log_code_str, VCS_LOG_SYNC);
+DEFINE_WRAPPER(vcs_state_str, VCS_CLUSTER_LEFT);
+DEFINE_WRAPPER(vcs_phase_str, VCS_PHASE_WITHDRAWN);
+DEFINE_WRAPPER(vcs_level_str, VCS_LEVEL_OBSERVER);
+DEFINE_WRAPPER(vcs_leave_str, VCS_LEAVE_WITHDRAWN);
+DEFINE_WRAPPER(vcs_fence_state_str, VCS_FENCE_STORAGE_FENCED);
+DEFINE_WRAPPER(vcs_log_code_str, VCS_LOG_SYNC);
 
-static void complete_table(struct kunit *test, const char *(*word)(u32 value),
-			   u32 last)
+static void check_names(struct kunit *test, const char *(*name)(u32 value),
+			u32 last)
 {
 	u32 i, j;
 
 	for (i = 0; i <= last; i++) {
-		KUNIT_EXPECT_STRNEQ(test, word(i), "unknown");
+		KUNIT_EXPECT_STRNEQ(test, name(i), "unknown");
 		for (j = 0; j < i; j++)
-			KUNIT_EXPECT_STRNEQ(test, word(i), word(j));
+			KUNIT_EXPECT_STRNEQ(test, name(i), name(j));
 	}
-	KUNIT_EXPECT_STREQ(test, word(last + 1), "unknown");
-	KUNIT_EXPECT_STREQ(test, word(U32_MAX), "unknown");
+	KUNIT_EXPECT_STREQ(test, name(last + 1), "unknown");
+	KUNIT_EXPECT_STREQ(test, name(U32_MAX), "unknown");
 }
 
-#define COMPLETE(_function) \
-	complete_table(test, _function##_u32, _function##_last)
+#define CHECK_NAMES(_function) \
+	check_names(test, _function##_u32, _function##_last)
 
-static void complete_test(struct kunit *test)
+static void unique_names_test(struct kunit *test)
 {
-	COMPLETE(vcs_state_str);
-	COMPLETE(vcs_phase_str);
-	COMPLETE(vcs_level_str);
-	COMPLETE(vcs_leave_str);
-	COMPLETE(vcs_fence_state_str);
-	COMPLETE(vcs_log_code_str);
+	CHECK_NAMES(vcs_state_str);
+	CHECK_NAMES(vcs_phase_str);
+	CHECK_NAMES(vcs_level_str);
+	CHECK_NAMES(vcs_leave_str);
+	CHECK_NAMES(vcs_fence_state_str);
+	CHECK_NAMES(vcs_log_code_str);
 }
 
-/* Here "unknown" is a value as well, and what everything else is. */
-static void result_test(struct kunit *test)
+/* "unknown" is both a valid fence result and the name of invalid values. */
+static void fence_result_names_test(struct kunit *test)
 {
 	KUNIT_EXPECT_STREQ(test, "unknown",
 			   vcs_fence_result_str(VCS_FENCE_UNKNOWN));
@@ -59,8 +59,8 @@ static void result_test(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(complete_test),
-	KUNIT_CASE(result_test),
+	KUNIT_CASE(unique_names_test),
+	KUNIT_CASE(fence_result_names_test),
 	{}
 };
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The definition of a KUnit suite, with the module information that it needs, and a helper. */
+/* Helpers for all KUnit suites: allocation, and the definition of a suite and its module. */
 #ifndef VCS_KUNIT_SUITE_H
 #define VCS_KUNIT_SUITE_H
 

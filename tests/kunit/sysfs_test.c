@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* /sys/cluster follows the state: its files, and folders that come and go. */
+/* The attributes in /sys/cluster, and the creation and removal of its directories. */
 #include <linux/delay.h>
 #include <linux/fs.h>
 #include <linux/slab.h>
@@ -9,7 +9,7 @@
 #include "vcs/fence/fence.h"
 #include "suite.h"
 
-#define PATIENCE_MS 2000
+#define TIMEOUT_MS 2000
 
 static struct file *open_file(const char *format, const char *name)
 {
@@ -19,7 +19,7 @@ static struct file *open_file(const char *format, const char *name)
 	return filp_open(path, O_RDONLY, 0);
 }
 
-/* "" when there is no such file, "-" when it cannot be read. */
+/* Sets @text to "" if the file does not exist, and to "-" if it cannot be read. */
 static void read_file(const char *root, const char *name, char *text,
 		      size_t size)
 {
@@ -47,7 +47,7 @@ static void expect_at(struct kunit *test, const char *root, const char *name,
 	char text[80] = "";
 	int ms;
 
-	for (ms = 0; ms < PATIENCE_MS; ms++) {
+	for (ms = 0; ms < TIMEOUT_MS; ms++) {
 		read_file(root, name, text, sizeof(text));
 		if (!strcmp(text, value))
 			return;
@@ -57,7 +57,7 @@ static void expect_at(struct kunit *test, const char *root, const char *name,
 		   value);
 }
 
-static void expect(struct kunit *test, const char *name, const char *value)
+static void expect_attr(struct kunit *test, const char *name, const char *value)
 {
 	expect_at(test, "/sys/cluster/" FAKE_CLUSTER, name, value);
 }
@@ -66,36 +66,36 @@ static void cluster_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_joining(test, NULL);
 
-	expect(test, "provider", FAKE_PROVIDER "\n");
-	expect(test, "state", "joining\n");
-	expect(test, "uuid", "\n");
-	expect(test, "generation", "0\n");
-	expect(test, "local_node", "0\n");
-	expect(test, "quorum_reason", "not a member yet\n");
+	expect_attr(test, "provider", FAKE_PROVIDER "\n");
+	expect_attr(test, "state", "joining\n");
+	expect_attr(test, "uuid", "\n");
+	expect_attr(test, "generation", "0\n");
+	expect_attr(test, "local_node", "0\n");
+	expect_attr(test, "quorum_reason", "not a member yet\n");
 	fake_add(1);
 	fake_add(2);
 	KUNIT_EXPECT_EQ(test, 0, fake_publish());
-	expect(test, "quorum_reason",
-	       "the provider has not yet reported quorum for this view\n");
+	expect_attr(test, "quorum_reason",
+		    "the provider has not yet reported quorum for this view\n");
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
-	expect(test, "state", "member\n");
-	expect(test, "generation", "1\n");
-	expect(test, "quorate", "1\n");
-	expect(test, "quorum_reason", "test\n");
-	expect(test, "votes", "2\n");
-	expect(test, "expected_votes", "8\n");
-	expect(test, "quorum", "1\n");
-	expect(test, "local_node", "1\n");
+	expect_attr(test, "state", "member\n");
+	expect_attr(test, "generation", "1\n");
+	expect_attr(test, "quorate", "1\n");
+	expect_attr(test, "quorum_reason", "test\n");
+	expect_attr(test, "votes", "2\n");
+	expect_attr(test, "expected_votes", "8\n");
+	expect_attr(test, "quorum", "1\n");
+	expect_attr(test, "local_node", "1\n");
 	vcs_provider_lost(cluster, 0, "its daemon is gone");
-	expect(test, "quorum_reason", "its daemon is gone\n");
+	expect_attr(test, "quorum_reason", "its daemon is gone\n");
 	vcs_provider_recovered(cluster);
-	expect(test, "quorum_reason", "test\n");
+	expect_attr(test, "quorum_reason", "test\n");
 	fake_end(test, cluster);
-	expect(test, "state", "");
+	expect_attr(test, "state", "");
 }
 
-/* How many lines of the decision log, not full yet, have these words? */
-static u32 in_decision_log(struct vcs_cluster *cluster, const char *words)
+/* Counts the cluster log entries that contain @text. The log must not have wrapped. */
+static u32 count_in_log(struct vcs_cluster *cluster, const char *text)
 {
 	struct vcs_log_ring *log = cluster->log;
 	unsigned long flags;
@@ -103,30 +103,30 @@ static u32 in_decision_log(struct vcs_cluster *cluster, const char *words)
 
 	spin_lock_irqsave(&log->lock, flags);
 	for (i = 0; i < VCS_LOG_CATEGORIES * VCS_LOG_ENTRIES; i++)
-		nr += !!strstr(log->entries[i].text, words);
+		nr += !!strstr(log->entries[i].text, text);
 	spin_unlock_irqrestore(&log->lock, flags);
 	return nr;
 }
 
-/* A name that nobody has registered is said at the join, not at the fence. */
+/* An unregistered fence method is reported at join time, before a fence needs it. */
 static void fence_methods_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster;
 
 	cluster = fake_joining(test, "fence=ups+manual+kunit");
 	KUNIT_EXPECT_EQ(test, 1,
-			in_decision_log(cluster, "no fence method \"ups\""));
+			count_in_log(cluster, "no fence method \"ups\""));
 	KUNIT_EXPECT_EQ(test, 1,
-			in_decision_log(cluster, "no fence method \"kunit\""));
-	KUNIT_EXPECT_EQ(test, 2, in_decision_log(cluster, "not found; it cannot be used"));
-	expect(test, "fence_methods/ups/priority", "1\n");
-	expect(test, "fence_methods/ups/registered", "0\n");
-	expect(test, "fence_methods/manual/registered", "1\n");
-	expect(test, "fence_methods/manual/unfence_state", "none\n");
-	expect(test, "fence_methods/kunit/priority", "3\n");
-	expect(test, "fence_methods/kunit/registered", "0\n");
+			count_in_log(cluster, "no fence method \"kunit\""));
+	KUNIT_EXPECT_EQ(test, 2, count_in_log(cluster, "not found; it cannot be used"));
+	expect_attr(test, "fence_methods/ups/priority", "1\n");
+	expect_attr(test, "fence_methods/ups/registered", "0\n");
+	expect_attr(test, "fence_methods/manual/registered", "1\n");
+	expect_attr(test, "fence_methods/manual/unfence_state", "none\n");
+	expect_attr(test, "fence_methods/kunit/priority", "3\n");
+	expect_attr(test, "fence_methods/kunit/registered", "0\n");
 	KUNIT_EXPECT_EQ(test, 0, vcs_register_fence_method(&fake_method));
-	expect(test, "fence_methods/kunit/registered", "1\n");
+	expect_attr(test, "fence_methods/kunit/registered", "1\n");
 	vcs_unregister_fence_method(&fake_method);
 	fake_end(test, cluster);
 }
@@ -135,10 +135,11 @@ static void unfence_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, "fence=ups+manual,disks=a,unfence_agent=1");
 
-	expect(test, "agent_unfence_pending", "1\n");
-	expect(test, "fence_methods/ups/unfence_detail", "the method's module is not loaded\n");
-	expect(test, "fence_methods/ups/unfence_state", "pending\n");
-	expect(test, "fence_methods/manual/unfence_state", "none\n");
+	expect_attr(test, "agent_unfence_pending", "1\n");
+	expect_attr(test, "fence_methods/ups/unfence_detail",
+		    "the method's module is not loaded\n");
+	expect_attr(test, "fence_methods/ups/unfence_state", "pending\n");
+	expect_attr(test, "fence_methods/manual/unfence_state", "none\n");
 	fake_end(test, cluster);
 }
 
@@ -146,18 +147,18 @@ static void nodes_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
-	expect(test, "nodes/1/joined_generation", "1\n");
-	expect(test, "nodes/1/votes", "1\n");
-	expect(test, "nodes/2/state", "");
+	expect_attr(test, "nodes/1/joined_generation", "1\n");
+	expect_attr(test, "nodes/1/votes", "1\n");
+	expect_attr(test, "nodes/2/state", "");
 	fake_step_add(test, 2);
-	expect(test, "nodes/2/state", "member\n");
-	expect(test, "nodes/2/incarnation", "0000000000000001\n");
+	expect_attr(test, "nodes/2/state", "member\n");
+	expect_attr(test, "nodes/2/incarnation", "0000000000000001\n");
 	vcs_report_suspect(cluster, 2, true, "silent");
-	expect(test, "nodes/2/state", "suspect\n");
-	expect(test, "nodes/1/state", "member\n");
+	expect_attr(test, "nodes/2/state", "suspect\n");
+	expect_attr(test, "nodes/1/state", "member\n");
 	fake_remove(2, VCS_LEAVE_CLEAN);
 	fake_step(test);
-	expect(test, "nodes/2/state", "");
+	expect_attr(test, "nodes/2/state", "");
 	fake_end(test, cluster);
 }
 
@@ -167,15 +168,15 @@ static void listeners_test(struct kunit *test)
 	struct spy *spy = test_alloc(test, sizeof(*spy));
 
 	spy_join(test, cluster, spy, "gfs.data", VCS_LEVEL_FS);
-	expect(test, "listeners/gfs.data/level", "fs\n");
-	expect(test, "listeners/gfs.data/phase", "running\n");
-	expect(test, "listeners/gfs.data/waiting_for", "\n");
+	expect_attr(test, "listeners/gfs.data/level", "fs\n");
+	expect_attr(test, "listeners/gfs.data/phase", "running\n");
+	expect_attr(test, "listeners/gfs.data/waiting_for", "\n");
 	vcs_unregister_listener(&spy->listener);
-	expect(test, "listeners/gfs.data/level", "");
+	expect_attr(test, "listeners/gfs.data/level", "");
 	fake_end(test, cluster);
 }
 
-/* A fence folder stays for what is to be fenced, and says who is at it. */
+/* Each fence has a directory that shows its state and its actor. */
 static void fence_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster;
@@ -185,29 +186,29 @@ static void fence_test(struct kunit *test)
 	fake_step_add(test, 2);
 	fake_step_fail(test, 2);
 	vcs_fence_done(fake_method_await(test), VCS_FENCE_SUCCESS, "off");
-	expect(test, "fence/2.0000000000000001/state", "fenced\n");
-	expect(test, "fence/2.0000000000000001/actor", "1\n");
-	expect(test, "fence/3.0000000000000001/state", "");
+	expect_attr(test, "fence/2.0000000000000001/state", "fenced\n");
+	expect_attr(test, "fence/2.0000000000000001/actor", "1\n");
+	expect_attr(test, "fence/3.0000000000000001/state", "");
 	fake_end(test, cluster);
-	expect(test, "fence/2.0000000000000001/state", "");
+	expect_attr(test, "fence/2.0000000000000001/state", "");
 	vcs_unregister_fence_method(&fake_method);
 }
 
 static void provider_test(struct kunit *test)
 {
-	static const char folder[] =
+	static const char dir[] =
 		"/sys/cluster/providers/" FAKE_PROVIDER;
 	struct vcs_cluster *cluster;
 
-	expect_at(test, folder, "in_use", "0\n");
-	expect_at(test, folder, "features", "0x1\n");
+	expect_at(test, dir, "in_use", "0\n");
+	expect_at(test, dir, "features", "0x1\n");
 	cluster = fake_member(test, NULL);
-	expect_at(test, folder, "in_use", "1\n");
+	expect_at(test, dir, "in_use", "1\n");
 	fake_end(test, cluster);
-	expect_at(test, folder, "in_use", "0\n");
+	expect_at(test, dir, "in_use", "0\n");
 }
 
-static void exit(struct kunit *test)
+static void test_exit(struct kunit *test)
 {
 	fake_provider_unregister();
 	expect_at(test, "/sys/cluster/providers/" FAKE_PROVIDER, "in_use", "");
@@ -224,4 +225,4 @@ static struct kunit_case cases[] = {
 	{}
 };
 
-VCS_TEST_SUITE(sysfs, cases, .init = fake_init, .exit = exit);
+VCS_TEST_SUITE(sysfs, cases, .init = fake_init, .exit = test_exit);

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * Which view may follow which: a good one, and every way to spoil it.
- */
+/* Validation of a new view against the previous one: one valid view, and each way to break it. */
 #include <linux/slab.h>
 
 #include "vcs/core/view.h"
@@ -9,14 +7,14 @@
 
 #define LOCAL 100
 
-/* The old view: 1 (local), 2, 4 in generation 7; 4 joined in it. */
+/* The previous view, generation 7: nodes 1 (local), 2 and 4. Node 4 has just joined. */
 static const struct vcs_member old_members[] = {
 	{ .nodeid = 1, .incarnation = LOCAL, .joined_generation = 5 },
 	{ .nodeid = 2, .incarnation = 200, .joined_generation = 6 },
 	{ .nodeid = 4, .incarnation = 400, .joined_generation = 7 },
 };
 
-/* A view that may follow: 2 failed, 3 joined, 4 is back as another incarnation. */
+/* A valid successor: node 2 failed, 3 joined, and 4 rejoined as a new incarnation. */
 struct draft {
 	struct vcs_view_update update;
 	struct vcs_member members[4];
@@ -55,7 +53,7 @@ static void draft_init(struct draft *draft)
 	};
 }
 
-static int init(struct kunit *test)
+static int test_init(struct kunit *test)
 {
 	old = vcs_view_alloc(ARRAY_SIZE(old_members));
 	KUNIT_ASSERT_NOT_NULL(test, old);
@@ -65,43 +63,43 @@ static int init(struct kunit *test)
 	return 0;
 }
 
-static void exit(struct kunit *test)
+static void test_exit(struct kunit *test)
 {
 	vcs_view_put(old);
 }
 
-static void good_test(struct kunit *test)
+static void valid_view_test(struct kunit *test)
 {
 	struct draft draft;
-	const char *why;
+	const char *reason;
 
 	draft_init(&draft);
 	KUNIT_EXPECT_EQ(test, 0, vcs_view_check(old, &draft.update, LOCAL,
-						&why));
+						&reason));
 }
 
-/* The first view of a node has no one to compare with. */
-static void first_test(struct kunit *test)
+/* A node's first view has no predecessor to be checked against. */
+static void first_view_test(struct kunit *test)
 {
 	struct draft draft;
-	const char *why;
+	const char *reason;
 
 	draft_init(&draft);
 	KUNIT_EXPECT_EQ(test, 0, vcs_view_check(NULL, &draft.update, LOCAL,
-						&why));
+						&reason));
 	draft.departed[0].incarnation = 0;
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_view_check(NULL, &draft.update,
-						      LOCAL, &why));
+						      LOCAL, &reason));
 	draft.departed[0].reason = VCS_LEAVE_ABSENT;
 	KUNIT_EXPECT_EQ(test, 0, vcs_view_check(NULL, &draft.update, LOCAL,
-						&why));
+						&reason));
 	draft.departed[0].nodeid = 3;
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_view_check(NULL, &draft.update,
-						      LOCAL, &why));
+						      LOCAL, &reason));
 	draft_init(&draft);
 	draft.members[1].incarnation = LOCAL;
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_view_check(NULL, &draft.update,
-						      LOCAL, &why));
+						      LOCAL, &reason));
 }
 
 static void no_members(struct draft *d)
@@ -109,7 +107,7 @@ static void no_members(struct draft *d)
 	d->update.nr_members = 0;
 }
 
-static void too_many(struct draft *d)
+static void too_many_members(struct draft *d)
 {
 	d->update.nr_members = VCS_MEMBERS_MAX + 1;
 }
@@ -189,14 +187,14 @@ static void same_generation(struct draft *d)
 	d->update.generation = 7;
 }
 
-static void next_but_one(struct draft *d)
+static void generation_skipped(struct draft *d)
 {
 	d->update.generation = 9;
 	d->members[1].joined_generation = 9;
 	d->members[2].joined_generation = 9;
 }
 
-static void other_lifetime(struct draft *d)
+static void other_uuid(struct draft *d)
 {
 	d->update.uuid.id[3] = 1;
 }
@@ -218,17 +216,17 @@ static void nodeid_changed(struct draft *d)
 	d->members[1].incarnation = 200;
 }
 
-static void no_reason(struct draft *d)
+static void departure_not_listed(struct draft *d)
 {
 	d->update.nr_departed = 1;
 }
 
-static void departed_stays(struct draft *d)
+static void departed_still_member(struct draft *d)
 {
 	d->departed[1].incarnation = 401;
 }
 
-static void departed_stranger(struct draft *d)
+static void departed_non_member(struct draft *d)
 {
 	d->departed[0].nodeid = 7;
 }
@@ -253,7 +251,7 @@ static void departed_too_many(struct draft *d)
 	d->update.nr_departed = VCS_MEMBERS_MAX + 1;
 }
 
-static void absent_later(struct draft *d)
+static void absent_after_first_view(struct draft *d)
 {
 	d->departed[2].nodeid = 9;
 	d->departed[2].reason = VCS_LEAVE_ABSENT;
@@ -261,11 +259,11 @@ static void absent_later(struct draft *d)
 }
 
 static const struct {
-	void (*spoil)(struct draft *draft);
+	void (*corrupt)(struct draft *draft);
 	int err;
 } bad[] = {
 	{ no_members, -EINVAL },
-	{ too_many, -EINVAL },
+	{ too_many_members, -EINVAL },
 	{ generation_zero, -EINVAL },
 	{ generation_too_high, -EINVAL },
 	{ quorum_too_high, -EINVAL },
@@ -281,40 +279,40 @@ static const struct {
 	{ joined_never, -EINVAL },
 	{ joined_changed, -EPROTO },
 	{ same_generation, -EINVAL },
-	{ next_but_one, -EPROTO },
-	{ other_lifetime, -EPROTO },
+	{ generation_skipped, -EPROTO },
+	{ other_uuid, -EPROTO },
 	{ without_local, -EPROTO },
 	{ local_moved, -EPROTO },
 	{ nodeid_changed, -EPROTO },
-	{ no_reason, -EPROTO },
-	{ departed_stays, -EPROTO },
-	{ departed_stranger, -EPROTO },
+	{ departure_not_listed, -EPROTO },
+	{ departed_still_member, -EPROTO },
+	{ departed_non_member, -EPROTO },
 	{ departed_other_incarnation, -EPROTO },
 	{ departed_twice, -EINVAL },
 	{ departed_bad_reason, -EINVAL },
 	{ departed_too_many, -EINVAL },
-	{ absent_later, -EPROTO },
+	{ absent_after_first_view, -EPROTO },
 };
 
-static void bad_test(struct kunit *test)
+static void invalid_views_test(struct kunit *test)
 {
 	struct draft draft;
-	const char *why;
+	const char *reason;
 	unsigned int i;
 
 	for (i = 0; i < ARRAY_SIZE(bad); i++) {
 		draft_init(&draft);
-		bad[i].spoil(&draft);
-		why = NULL;
+		bad[i].corrupt(&draft);
+		reason = NULL;
 		KUNIT_EXPECT_EQ_MSG(test, bad[i].err,
 				    vcs_view_check(old, &draft.update, LOCAL,
-						   &why),
-				    "%ps: %s", bad[i].spoil, why);
-		KUNIT_EXPECT_NOT_NULL(test, why);
+						   &reason),
+				    "%ps: %s", bad[i].corrupt, reason);
+		KUNIT_EXPECT_NOT_NULL(test, reason);
 	}
 }
 
-/* The same view again, as it was. */
+/* Publishing the previous view again is refused as stale. */
 static void old_generation_test(struct kunit *test)
 {
 	struct vcs_view_update update = {
@@ -322,14 +320,14 @@ static void old_generation_test(struct kunit *test)
 		.members = old_members,
 		.nr_members = ARRAY_SIZE(old_members),
 	};
-	const char *why;
+	const char *reason;
 
 	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_view_check(old, &update, LOCAL,
-						      &why));
+						      &reason));
 }
 
-/* Numbers are missing before, between and after the members. */
-static void member_test(struct kunit *test)
+/* The node IDs have gaps before, between and after the members. */
+static void member_lookup_test(struct kunit *test)
 {
 	static const u32 nodeids[] = { 3, 4, 7, 8, 9, 200, U32_MAX };
 	struct vcs_view *view = vcs_view_alloc(ARRAY_SIZE(nodeids));
@@ -352,12 +350,12 @@ static void member_test(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(member_test),
-	KUNIT_CASE(good_test),
-	KUNIT_CASE(first_test),
-	KUNIT_CASE(bad_test),
+	KUNIT_CASE(member_lookup_test),
+	KUNIT_CASE(valid_view_test),
+	KUNIT_CASE(first_view_test),
+	KUNIT_CASE(invalid_views_test),
 	KUNIT_CASE(old_generation_test),
 	{}
 };
 
-VCS_TEST_SUITE(view, cases, .init = init, .exit = exit);
+VCS_TEST_SUITE(view, cases, .init = test_init, .exit = test_exit);

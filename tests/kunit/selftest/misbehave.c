@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * A suite that misbehaves in the way that its module's name says, to show that
- * the harness notices. Not a module parameter: KUnit runs the suites of a
- * module before its parameters are set.
+ * A suite that commits the error that its module's name selects, to show that the harness detects
+ * it. A module parameter would not work: KUnit runs the suites of a module before its parameters
+ * are set.
  */
 #include <kunit/test.h>
 #include <linux/delay.h>
@@ -16,9 +16,9 @@ static DEFINE_SPINLOCK(lock_a);
 static DEFINE_SPINLOCK(lock_b);
 static void *leaked;
 
-static bool asked(const char *way)
+static bool module_is(const char *prefix)
 {
-	return strstarts(KBUILD_MODNAME, way);
+	return strstarts(KBUILD_MODNAME, prefix);
 }
 
 static void take_locks(spinlock_t *first, spinlock_t *second)
@@ -29,7 +29,7 @@ static void take_locks(spinlock_t *first, spinlock_t *second)
 	spin_unlock(first);
 }
 
-static void take_locks_both_ways(void)
+static void take_locks_abba(void)
 {
 	take_locks(&lock_a, &lock_b);
 	take_locks(&lock_b, &lock_a);
@@ -55,33 +55,33 @@ static void deref_unlocked(void)
 {
 	rcu_read_lock();
 	rcu_read_unlock();
-	RCU_LOCKDEP_WARN(!rcu_read_lock_held(), "asked for by the selftest");
+	RCU_LOCKDEP_WARN(!rcu_read_lock_held(), "triggered by the selftest");
 }
 
 static void misbehave(struct kunit *test)
 {
-	if (asked("fail"))
+	if (module_is("fail"))
 		KUNIT_EXPECT_EQ_MSG(test, 1 + 1, 3, "arithmetic holds");
-	else if (asked("warn"))
-		WARN(1, "asked for by the selftest");
-	else if (asked("oops"))
+	else if (module_is("warn"))
+		WARN(1, "triggered by the selftest");
+	else if (module_is("oops"))
 		WRITE_ONCE(*(int *)8, 1);
-	else if (asked("hang"))
+	else if (module_is("hang"))
 		for (;;)
 			cpu_relax();
-	else if (asked("stuck"))
+	else if (module_is("stuck"))
 		__module_get(THIS_MODULE);
-	else if (asked("leak"))
+	else if (module_is("leak"))
 		leaked = kmalloc(100, GFP_KERNEL);
-	else if (asked("kasan"))
+	else if (module_is("kasan"))
 		read_after_free();
-	else if (asked("sleep"))
+	else if (module_is("sleep"))
 		sleep_under_lock();
-	else if (asked("rcu"))
+	else if (module_is("rcu"))
 		deref_unlocked();
-	else if (asked("deadlock"))
-		take_locks_both_ways();
-	/* Unloading the module takes this away, and so makes it a leak. */
+	else if (module_is("deadlock"))
+		take_locks_abba();
+	/* Unloading the module removes the only pointer, which makes the allocation a leak. */
 	OPTIMIZER_HIDE_VAR(leaked);
 	KUNIT_SUCCEED(test);
 }

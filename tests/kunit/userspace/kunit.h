@@ -49,7 +49,7 @@ void kunit_fail(struct kunit *test, bool fatal, const char *file, int line,
 				   "%s %s %s, but %lld and %lld", #a, #op, #b, \
 				   (long long)_left, (long long)_right); \
 	} while (0)
-#define STRINGS(test, op, a, b) do {					\
+#define COMPARE_STR(test, op, a, b) do {				\
 		const char *_left = (a), *_right = (b);			\
 									\
 		if (!(strcmp(_left, _right) op 0))			\
@@ -69,8 +69,8 @@ void kunit_fail(struct kunit *test, bool fatal, const char *file, int line,
 #define KUNIT_EXPECT_FALSE(test, a)	COMPARE(test, false, !!(a), ==, false)
 #define KUNIT_EXPECT_NULL(test, a)	KUNIT_EXPECT_TRUE(test, !(a))
 #define KUNIT_EXPECT_NOT_NULL(test, a)	KUNIT_EXPECT_TRUE(test, a)
-#define KUNIT_EXPECT_STREQ(test, a, b)	STRINGS(test, ==, a, b)
-#define KUNIT_EXPECT_STRNEQ(test, a, b)	STRINGS(test, !=, a, b)
+#define KUNIT_EXPECT_STREQ(test, a, b)	COMPARE_STR(test, ==, a, b)
+#define KUNIT_EXPECT_STRNEQ(test, a, b)	COMPARE_STR(test, !=, a, b)
 #define KUNIT_ASSERT_EQ(test, a, b)	COMPARE(test, true, a, ==, b)
 #define KUNIT_ASSERT_NE(test, a, b)	COMPARE(test, true, a, !=, b)
 #define KUNIT_ASSERT_LT(test, a, b)	COMPARE(test, true, a, <, b)
@@ -81,8 +81,8 @@ void kunit_fail(struct kunit *test, bool fatal, const char *file, int line,
 #define KUNIT_ASSERT_NULL(test, a)	KUNIT_ASSERT_TRUE(test, !(a))
 #define KUNIT_ASSERT_NOT_NULL(test, a)	KUNIT_ASSERT_TRUE(test, a)
 
-/* With more words, which follow the failure. */
-#define SAYING(test, check, ...) do {					\
+/* Prints an additional message if @check fails. */
+#define WITH_MSG(test, check, ...) do {					\
 		unsigned int _before = (test)->failures;		\
 									\
 		check;							\
@@ -91,27 +91,27 @@ void kunit_fail(struct kunit *test, bool fatal, const char *file, int line,
 	} while (0)
 
 #define KUNIT_EXPECT_EQ_MSG(test, a, b, ...) \
-	SAYING(test, KUNIT_EXPECT_EQ(test, a, b), __VA_ARGS__)
+	WITH_MSG(test, KUNIT_EXPECT_EQ(test, a, b), __VA_ARGS__)
 #define KUNIT_EXPECT_NE_MSG(test, a, b, ...) \
-	SAYING(test, KUNIT_EXPECT_NE(test, a, b), __VA_ARGS__)
+	WITH_MSG(test, KUNIT_EXPECT_NE(test, a, b), __VA_ARGS__)
 #define KUNIT_EXPECT_TRUE_MSG(test, a, ...) \
-	SAYING(test, KUNIT_EXPECT_TRUE(test, a), __VA_ARGS__)
+	WITH_MSG(test, KUNIT_EXPECT_TRUE(test, a), __VA_ARGS__)
 #define KUNIT_EXPECT_FALSE_MSG(test, a, ...) \
-	SAYING(test, KUNIT_EXPECT_FALSE(test, a), __VA_ARGS__)
+	WITH_MSG(test, KUNIT_EXPECT_FALSE(test, a), __VA_ARGS__)
 #define KUNIT_EXPECT_NULL_MSG(test, a, ...) \
-	SAYING(test, KUNIT_EXPECT_NULL(test, a), __VA_ARGS__)
+	WITH_MSG(test, KUNIT_EXPECT_NULL(test, a), __VA_ARGS__)
 #define KUNIT_EXPECT_NOT_NULL_MSG(test, a, ...) \
-	SAYING(test, KUNIT_EXPECT_NOT_NULL(test, a), __VA_ARGS__)
+	WITH_MSG(test, KUNIT_EXPECT_NOT_NULL(test, a), __VA_ARGS__)
 #define KUNIT_EXPECT_STREQ_MSG(test, a, b, ...) \
-	SAYING(test, KUNIT_EXPECT_STREQ(test, a, b), __VA_ARGS__)
+	WITH_MSG(test, KUNIT_EXPECT_STREQ(test, a, b), __VA_ARGS__)
 #define KUNIT_ASSERT_EQ_MSG(test, a, b, ...) \
-	SAYING(test, KUNIT_EXPECT_EQ(test, a, b), __VA_ARGS__)
+	WITH_MSG(test, KUNIT_EXPECT_EQ(test, a, b), __VA_ARGS__)
 #define KUNIT_ASSERT_GT_MSG(test, a, b, ...) \
-	SAYING(test, KUNIT_EXPECT_GT(test, a, b), __VA_ARGS__)
+	WITH_MSG(test, KUNIT_EXPECT_GT(test, a, b), __VA_ARGS__)
 #define KUNIT_ASSERT_NOT_NULL_MSG(test, a, ...) \
-	SAYING(test, KUNIT_EXPECT_NOT_NULL(test, a), __VA_ARGS__)
+	WITH_MSG(test, KUNIT_EXPECT_NOT_NULL(test, a), __VA_ARGS__)
 
-/* Beside KUnit, what the suites alone ask of the kernel */
+/* Kernel functions that only the suites use, not the core */
 
 #define kthread_run(fn, arg, name)					\
 	task_begin(name, (void (*)(void *))(fn), arg)
@@ -120,12 +120,12 @@ void kunit_fail(struct kunit *test, bool fatal, const char *file, int line,
 #define override_creds(new)	({ typeof(creds) _old = creds; creds = (new); _old; })
 #define revert_creds(old)	((void)(creds = (old)))
 #define put_cred(cred)		kfree(cred)
-#define cap_lower(set, right)	__clear_bit(right, &(set))
-/* No file, and no allocation that a suite could make fail. */
+#define cap_lower(set, cap)	__clear_bit(cap, &(set))
+/* There is no debugfs, and no fault injection. */
 #define seq_printf(seq, ...)	((void)(seq))
 #define call_usermodehelper(path, argv, envp, wait) ((void)(envp), -ENOENT)
 
-/* A socket stands for a program, and carries nothing. */
+/* A socket only identifies a client. It carries no data. */
 struct socket {
 	struct sock sock;
 	struct sock *sk;

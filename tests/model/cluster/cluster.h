@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Simulated machines that each run the real core, in a network namespace of
- * their own. provider.c decides their views, orders their records and fences
- * them. Every view is quorate.
+ * Simulated nodes that each run the real core, in a network namespace of their own. provider.c
+ * decides their views, orders their messages and fences them. Every view is quorate.
  */
 #ifndef _MODEL_CLUSTER_H
 #define _MODEL_CLUSTER_H
@@ -26,14 +25,14 @@ struct cluster_node {
 
 struct cluster_config {
 	const char *join_options;	/* must include fence=model */
-	/* These draw a duration each time. */
-	uint64_t (*network_ns)(void);	/* of a record or a view, for each hop */
+	/* Each call returns a new random duration. */
+	uint64_t (*network_ns)(void);	/* of a message or a view, for each hop */
 	uint64_t (*detection_ns)(void);	/* from a join or failure to the next view */
 	uint64_t (*fence_ns)(void);	/* of a fence attempt */
 	uint64_t (*eviction_ns)(void);	/* until an isolated node learns of its removal */
-	/* Per mille of the fences that only cut off the storage, where the core allows it. */
+	/* Per mille of the fences that are storage fences, where the core allows them. */
 	uint32_t storage_fences;
-	/* Optional. The node has left the cluster, and the core has not restarted it. */
+	/* Optional. Called when the node has left the cluster, unless the core reboots it. */
 	void (*left)(struct cluster_node *node);
 	/* Called just before the tasks of the node are killed. */
 	void (*powered_off)(struct cluster_node *node);
@@ -45,9 +44,9 @@ extern struct cluster_node cluster_nodes[CLUSTER_NODES_MAX];
 void cluster_start(const struct cluster_config *config, uint64_t seed);
 /* Also joins the cluster. */
 void cluster_power_on(struct cluster_node *node);
-/* Does not return to a task of this node. */
+/* Does not return if the caller is a task of this node. */
 void cluster_power_off(struct cluster_node *node, const char *reason);
-/* The node runs on until it is fenced, or evicted. */
+/* The node keeps running until it is fenced or evicted. */
 void cluster_isolate(struct cluster_node *node);
 /* Requests a clean leave. */
 void cluster_leave(struct cluster_node *node);

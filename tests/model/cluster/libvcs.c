@@ -19,7 +19,7 @@ struct vcs_group {
 	struct process *process;
 	char name[VCS_LISTENER_NAME_MAX + 1];
 	struct sock sock;
-	struct file file;		/* readable when a callback is due */
+	struct file file;		/* readable when a callback is pending */
 	int fd;
 	u64 cookie, timeout_ns, last_call, outbox_full_until;
 	struct vcs_group_ops ops;
@@ -74,7 +74,7 @@ void libvcs_close_sockets(const struct cluster_node *node)
 	vcs_users_reap_closed();
 }
 
-/* No fault of a model stalls a daemon, so the core must never have to time one out. */
+/* No injected fault stalls a daemon, so the core must never time out a client. */
 void libvcs_check_stalled(const struct cluster_node *node)
 {
 	u32 i;
@@ -109,7 +109,7 @@ static int register_listener(struct vcs_group *group, const struct vcs_group_opt
 		.timeout_ms = given->timeout_ms ?: DEFAULT_TIMEOUT_MS,
 	};
 	struct vcs_cluster *cluster = vcs_cluster_get(group->sock.net, CLUSTER);
-	struct vcs_user_last_start past;
+	struct vcs_user_last_start last_start;
 	int err;
 
 	if (!cluster || WARN_ON(nr_groups == PORTS_MAX))
@@ -118,7 +118,7 @@ static int register_listener(struct vcs_group *group, const struct vcs_group_opt
 	groups[nr_groups++] = group;
 	core_listener_ready = notify_listener;
 	err = vcs_user_listen(cluster, group->name, &options, &group->sock, nr_groups - 1,
-			      &group->cookie, &past);
+			      &group->cookie, &last_start);
 	group->sock.dead = err;
 	vcs_cluster_put(cluster);
 	return err;
@@ -226,7 +226,7 @@ static void invoke_callback(struct vcs_group *group)
 		if (!ops->stop(group, group->arg) && !group->left)
 			group_call(group, vcs_user_stopped(group->cookie));
 	} else if (call->call == VCS_LISTENER_CB_START) {
-		model_log("node %u: %s starts round %llx with %zu members", group->change.local,
+		model_log("node %u: %s starts recovery %llx with %zu members", group->change.local,
 			  group->name, call->recovery_seq, group->change.nr_members);
 		group->state.recovery_seq = call->recovery_seq;
 		if (!ops->start(group, &group->change, group->arg) && !group->left)
@@ -251,7 +251,7 @@ int vcs_group_dispatch(struct vcs_group *group)
 	group->dispatching = true;
 	do {
 		if (random_chance(libvcs_failure_rate)) {
-			/* As the kernel does when it cannot send the reply. */
+			/* The kernel does the same when it cannot send the reply. */
 			group_call(group, (vcs_user_renotify(group->cookie), 0));
 			err = -ENOBUFS;
 			break;
@@ -267,20 +267,20 @@ int vcs_group_dispatch(struct vcs_group *group)
 	return err;
 }
 
-int vcs_group_done(struct vcs_group *group, uint64_t round)
+int vcs_group_done(struct vcs_group *group, uint64_t seq)
 {
-	return group_call(group, vcs_user_done(group->cookie, round));
+	return group_call(group, vcs_user_done(group->cookie, seq));
 }
 
-int vcs_group_send(struct vcs_group *group, uint64_t round, const void *data, size_t len)
+int vcs_group_send(struct vcs_group *group, uint64_t seq, const void *data, size_t len)
 {
-	/* As if the daemon had so much to send in this round that its outbox stays full. */
-	if (round && task_now() >= group->outbox_full_until &&
+	/* Simulate a daemon that sends so much during this recovery that its outbox stays full. */
+	if (seq && task_now() >= group->outbox_full_until &&
 	    random_chance(20 * libvcs_failure_rate))
 		group->outbox_full_until = task_now() + random_below(SECOND);
-	if ((round && task_now() < group->outbox_full_until) || random_chance(libvcs_failure_rate))
+	if ((seq && task_now() < group->outbox_full_until) || random_chance(libvcs_failure_rate))
 		return -EAGAIN;
-	return group_call(group, vcs_user_send(group->cookie, round, data, len));
+	return group_call(group, vcs_user_send(group->cookie, seq, data, len));
 }
 
 int vcs_group_set_waiting_for(struct vcs_group *group, const char *what)

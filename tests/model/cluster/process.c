@@ -37,7 +37,7 @@ void *xcalloc(size_t nr, size_t size)
 	return memory;
 }
 
-/* The dynamic loader shares the globals of a file, but not those of a copy. */
+/* Loads a copy of the daemon, because dlopen() of the same file would share its globals. */
 static void *load_image(void)
 {
 	int original, copy = memfd_create("daemon", 0);

@@ -43,7 +43,7 @@ struct process *process_start(struct cluster_node *node, char *const *argv,
 			      void (*on_exit)(struct process *process));
 struct process *process_current(void);
 void process_signal(struct process *process, int signo);
-/* Closes its files. Does not return to a task of this process. */
+/* Closes the files of @process. Does not return if the caller is one of its tasks. */
 void process_exit(struct process *process, int status);
 /* Returns a new descriptor of the current process for @file. */
 int process_open(struct file *file);
@@ -66,7 +66,7 @@ struct group_state {
 	bool running;			/* between a finish and the next stop */
 };
 
-/* Of the current process. All zero if it is not in that group. */
+/* Returns the state of a group of the current process; all zero if it has not joined. */
 struct group_state libvcs_group_state(const char *name);
 
 #endif /* _MODEL_PROCESS_H */

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The membership provider and the fence method of all models, and the power
- * switch of their machines.
+ * The membership provider and the fence method of all models, and the power control of their nodes.
  *
- * A record passes through the outbox of its sender and is then copied into the
- * inbox of every member, which defines the total order. Views go into the same
- * inboxes. Each queue has its own delay, so nodes follow at their own pace. A
- * record that is still in an outbox when the view changes is lost.
+ * A message passes through the outbox of its sender and is then copied into the inbox of every
+ * member, which defines the total order. Views go into the same inboxes. Each queue has its own
+ * delay, so nodes follow at their own pace. A message that is still in an outbox when the view
+ * changes is lost.
  */
 #include "cluster.h"
 #include "tests/model/kernel/core_init.h"
@@ -17,10 +16,10 @@
 
 struct packet {
 	struct list_head list;
-	enum { PACKET_VIEW, PACKET_RECORD, PACKET_SUBMIT_READY } type;
-	u64 due;
+	enum { PACKET_VIEW, PACKET_MSG, PACKET_SUBMIT_READY } type;
+	u64 deliver_at;
 	u64 incarnation;		/* of the node whose queue this is */
-	struct vcs_view_update view;	/* of a record: only lifetime and generation */
+	struct vcs_view_update view;	/* a message uses only uuid and generation */
 	u32 sender;
 	size_t len;
 	u8 data[];
@@ -34,13 +33,13 @@ struct queue {
 
 static struct port {
 	struct net net;
-	struct mutex upcalls;		/* keeps ->leave() out of an upcall */
+	struct mutex upcalls;		/* serializes upcalls with ->leave() */
 	struct vcs_cluster *cluster;	/* from ->join() to ->leave() */
 	struct queue inbox, outbox;
 	struct vcs_view_update view;	/* the last one that this node has seen */
 	u64 joined_generation;
-	u64 left_cleanly;		/* an incarnation */
-	bool restarting;
+	u64 left_cleanly;		/* the last incarnation that did */
+	bool rebooting;
 } ports[CLUSTER_NODES_MAX];
 
 struct cluster_node cluster_nodes[CLUSTER_NODES_MAX];
@@ -62,7 +61,7 @@ static struct cluster_node *node_of(const struct vcs_cluster *cluster)
 	return &cluster_nodes[container_of(vcs_cluster_net(cluster), struct port, net) - ports];
 }
 
-/* The incarnation that the other nodes can hear, or 0. */
+/* The incarnation that the other nodes can reach, or 0. */
 static u64 reachable_incarnation(const struct cluster_node *node)
 {
 	return node->isolated ? 0 : node->incarnation;
@@ -80,14 +79,14 @@ static void sleep_until(u64 time)
 		task_sleep(time - task_now());
 }
 
-/* Records and views */
+/* Messages and views */
 
-static void enqueue(struct queue *queue, const struct packet *header, const void *data)
+static void packet_enqueue(struct queue *queue, const struct packet *header, const void *data)
 {
 	struct packet *packet = kmalloc(struct_size(packet, data, header->len), GFP_KERNEL);
 
 	*packet = *header;
-	packet->due = task_now() + config->network_ns();
+	packet->deliver_at = task_now() + config->network_ns();
 	packet->incarnation = queue->node->incarnation;
 	memcpy(packet->data, data, header->len);
 	list_add_tail(&packet->list, &queue->packets);
@@ -105,7 +104,7 @@ static void run_queue(void *arg)
 		wait_event(*queue, !list_empty(&queue->packets));
 		task_acquire(queue);
 		packet = list_first_entry(&queue->packets, struct packet, list);
-		sleep_until(packet->due);
+		sleep_until(packet->deliver_at);
 		list_del(&packet->list);
 		mutex_lock(&port->upcalls);
 		if (port->cluster && packet->incarnation == reachable_incarnation(queue->node))
@@ -115,7 +114,7 @@ static void run_queue(void *arg)
 	}
 }
 
-static void broadcast(struct cluster_node *sender, const struct packet *packet)
+static void packet_broadcast(struct cluster_node *sender, const struct packet *packet)
 {
 	struct cluster_node *node;
 
@@ -123,45 +122,46 @@ static void broadcast(struct cluster_node *sender, const struct packet *packet)
 		return;
 	for_each_node(node)
 		if (node->member && node->member == node->incarnation)
-			enqueue(&port_of(node)->inbox, packet, packet->data);
+			packet_enqueue(&port_of(node)->inbox, packet, packet->data);
 }
 
-static void deliver(struct cluster_node *node, const struct packet *packet)
+static void packet_deliver(struct cluster_node *node, const struct packet *packet)
 {
 	const struct vcs_view_update *view = &packet->view;
 	struct port *port = port_of(node);
-	const char *why = "";
+	const char *reason = "";
 	int err = 0;
 
 	if (packet->type == PACKET_VIEW) {
 		port->view = *view;
 		memcpy(&node->uuid, view->uuid.id, sizeof(node->uuid));
-		err = vcs_publish_view(port->cluster, view, &why) ?:
+		err = vcs_publish_view(port->cluster, view, &reason) ?:
 		      vcs_set_quorate(port->cluster, &view->uuid, view->generation, true, NULL);
 		libvcs_notify_view(node);
-	} else if (packet->type == PACKET_RECORD) {
+	} else if (packet->type == PACKET_MSG) {
 		err = vcs_deliver_msg(port->cluster, &view->uuid, view->generation,
 				      packet->sender, packet->data, packet->len);
 	} else {
 		vcs_submit_ready(port->cluster);
 	}
 	if (err && err != -ESHUTDOWN)
-		model_fail("node %u: the core rejected an upcall: %d %s", node->nodeid, err, why);
+		model_fail("node %u: the core rejected an upcall: %d %s", node->nodeid, err,
+			   reason);
 }
 
 static int provider_submit(struct vcs_cluster *cluster, const void *data, size_t len)
 {
 	struct cluster_node *node = node_of(cluster);
 	struct port *port = port_of(node);
-	const struct packet record = {
-		.type = PACKET_RECORD, .view = port->view, .sender = node->nodeid, .len = len,
+	const struct packet msg = {
+		.type = PACKET_MSG, .view = port->view, .sender = node->nodeid, .len = len,
 	};
 
 	if (random_chance(QUEUE_FULL_PER_MILLE)) {
-		enqueue(&port->inbox, &(struct packet){ .type = PACKET_SUBMIT_READY }, data);
+		packet_enqueue(&port->inbox, &(struct packet){ .type = PACKET_SUBMIT_READY }, data);
 		return -EAGAIN;
 	}
-	enqueue(&port->outbox, &record, data);
+	packet_enqueue(&port->outbox, &msg, data);
 	return 0;
 }
 
@@ -223,7 +223,7 @@ static void decide_view(void)
 	}
 	model_log("view %llu with %u members", view.generation, view.nr_members);
 	latest_view = view;
-	broadcast(NULL, &(struct packet){ .type = PACKET_VIEW, .view = view });
+	packet_broadcast(NULL, &(struct packet){ .type = PACKET_VIEW, .view = view });
 }
 
 static bool view_is_outdated(void)
@@ -277,7 +277,7 @@ static void provider_leave(struct vcs_cluster *cluster, enum vcs_leave_how how)
 	if (how == VCS_LEAVE_HOW_CLEAN && !node->isolated)
 		port_of(node)->left_cleanly = node->incarnation;
 	set_cluster(node, NULL);
-	if (config->left && node->on && !port_of(node)->restarting)
+	if (config->left && node->on && !port_of(node)->rebooting)
 		task_spawn(&node->tasks, report_left, node);
 }
 
@@ -289,7 +289,7 @@ void cluster_leave(struct cluster_node *node)
 	task_leave_kernel();
 }
 
-static void disconnect(struct cluster_node *node)
+static void node_disconnect(struct cluster_node *node)
 {
 	node->isolated = true;
 	wake_up(&membership_changes);
@@ -319,7 +319,7 @@ static void evict_later(void *arg)
 void cluster_isolate(struct cluster_node *node)
 {
 	model_log("node %u: isolated", node->nodeid);
-	disconnect(node);
+	node_disconnect(node);
 	task_spawn(&node->tasks, evict_later, node);
 }
 
@@ -332,7 +332,7 @@ void cluster_power_on(struct cluster_node *node)
 	model_log("node %u: power on", node->nodeid);
 	node->on = true;
 	node->isolated = false;
-	port_of(node)->restarting = false;
+	port_of(node)->rebooting = false;
 	task_enter_kernel();
 	err = vcs_join_cluster(node->net, CLUSTER, "model", config->join_options, NULL);
 	task_leave_kernel();
@@ -340,7 +340,7 @@ void cluster_power_on(struct cluster_node *node)
 		model_fail("node %u cannot join: %d", node->nodeid, err);
 }
 
-/* The nodes share one core, so the state of a dead one has to be taken down. */
+/* The nodes share one core, so the state of a dead node must be torn down explicitly. */
 static void discard_core_state(void *arg)
 {
 	struct cluster_node *node = arg;
@@ -360,29 +360,29 @@ void cluster_power_off(struct cluster_node *node, const char *reason)
 		return;
 	model_log("node %u: power off: %s", node->nodeid, reason);
 	node->on = false;
-	disconnect(node);
+	node_disconnect(node);
 	config->powered_off(node);
 	task_begin("power off", discard_core_state, node);
 	task_group_kill(&node->tasks);
 }
 
-static void restart_machine(void *node)
+static void node_reboot(void *node)
 {
 	model_cover("restart by the core", 1);
-	cluster_power_off(node, "restarted by the core");
+	cluster_power_off(node, "rebooted by the core");
 }
 
-static void end_machine(enum vcs_on_eviction policy, const char *name, const char *why)
+static void node_self_fence(enum vcs_on_eviction policy, const char *name, const char *reason)
 {
 	struct cluster_node *node = node_of(container_of(name, struct vcs_cluster, name));
 
-	model_log("node %u: evicted: %s", node->nodeid, why);
+	model_log("node %u: evicted: %s", node->nodeid, reason);
 	if (!node->isolated)
 		libvcs_check_stalled(node);
-	port_of(node)->restarting = true;
-	disconnect(node);
+	port_of(node)->rebooting = true;
+	node_disconnect(node);
 	if (node->on)
-		task_spawn(&node->tasks, restart_machine, node);
+		task_spawn(&node->tasks, node_reboot, node);
 }
 
 /* Fencing */
@@ -474,17 +474,17 @@ void cluster_start(const struct cluster_config *cluster_config, uint64_t seed)
 	config = cluster_config;
 	task_seed(seed);
 	core_init();
-	vcs_self_fence = end_machine;
+	vcs_self_fence = node_self_fence;
 	if (vcs_register_fence_method(&method) || vcs_register_provider(&provider))
 		model_fail("cannot register the provider");
 	for_each_node(node) {
 		struct port *port = port_of(node);
 
 		*node = (struct cluster_node){ node - cluster_nodes + 1, &port->net };
-		port->net.is_machine = true;
+		port->net.is_node_init_net = true;
 		core_add_net(&port->net);
-		start_queue(&port->inbox, node, deliver);
-		start_queue(&port->outbox, node, broadcast);
+		start_queue(&port->inbox, node, packet_deliver);
+		start_queue(&port->outbox, node, packet_broadcast);
 	}
 	task_begin("membership", run_membership, NULL);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The module initialisation of vcs/main.c, with an observer in place of vcs/admin. */
+/* The module initialization of vcs/main.c, with stubs in place of vcs/admin. */
 #include "core/cluster.h"
 #include "core/incarnation.h"
 #include "core/admin_ops.h"
@@ -21,7 +21,7 @@ static int cluster_add(struct vcs_cluster *cluster)
 	return 0;
 }
 
-static void cluster_seen(struct vcs_cluster *cluster)
+static void cluster_nop(struct vcs_cluster *cluster)
 {
 }
 
@@ -29,12 +29,12 @@ static void providers_changed(void)
 {
 }
 
-static void fence_asked(struct net *net, const char *cluster, u64 request,
-			u32 nodeid)
+static void fence_nop(struct net *net, const char *cluster, u64 request,
+		      u32 nodeid)
 {
 }
 
-static bool fence_listeners(struct net *net)
+static bool fence_has_daemon(struct net *net)
 {
 	return false;
 }
@@ -47,16 +47,16 @@ static int listener_ready(struct net *net, u32 port, const char *cluster,
 	return 0;
 }
 
-static const struct vcs_admin_ops observer = {
+static const struct vcs_admin_ops admin_stubs = {
 	.cluster_init = cluster_init,
 	.cluster_add = cluster_add,
 	.cluster_del = vcs_cluster_put,
-	.provider_joined = cluster_seen,
-	.provider_leaving = cluster_seen,
+	.provider_joined = cluster_nop,
+	.provider_leaving = cluster_nop,
 	.providers_changed = providers_changed,
-	.fence_ready = fence_asked,
-	.fence_cancelled = fence_asked,
-	.fence_has_daemon = fence_listeners,
+	.fence_ready = fence_nop,
+	.fence_cancelled = fence_nop,
+	.fence_has_daemon = fence_has_daemon,
 	.listener_ready = listener_ready,
 };
 
@@ -68,14 +68,14 @@ void core_add_net(struct net *net)
 	mutex_init(&vn->event_lock);
 	INIT_LIST_HEAD(&vn->clusters);
 	INIT_LIST_HEAD(&vn->ended);
-	net->part = vn;
+	net->generic = vn;
 }
 
 void core_init(void)
 {
 	vcs_load_id_generate();
 	vcs_workqueues_init();
-	vcs_admin_ops_set(&observer);
+	vcs_admin_ops_set(&admin_stubs);
 	vcs_fence_methods_init();
 	core_add_net(&init_net);
 }

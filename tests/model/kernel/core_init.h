@@ -10,7 +10,7 @@ struct net;
 /* Also adds init_net. */
 void core_init(void);
 void core_add_net(struct net *net);
-/* Optional. Called when a callback is due for the program behind @port. */
+/* Optional. Called when a callback is pending for the client at @port. */
 extern void (*core_listener_ready)(uint32_t port);
 
 #endif /* _MODEL_CORE_INIT_H */

@@ -13,7 +13,7 @@ static const struct cred root = { .cap_effective = ~0UL };
 
 const struct cred *creds = &root;
 
-void fault(const char *what, const char *file, int line)
+void shim_bug(const char *what, const char *file, int line)
 {
 	void *calls[32];
 
@@ -51,12 +51,12 @@ ssize_t strscpy(char *to, const char *from, size_t size)
 	return from[len] ? -E2BIG : (ssize_t)len;
 }
 
-int match_string(const char * const *words, size_t nr, const char *word)
+int match_string(const char * const *array, size_t nr, const char *string)
 {
 	size_t i;
 
-	for (i = 0; i < nr && words[i]; i++)
-		if (!strcmp(words[i], word))
+	for (i = 0; i < nr && array[i]; i++)
+		if (!strcmp(array[i], string))
 			return i;
 	return -EINVAL;
 }
@@ -151,14 +151,14 @@ u64 siphash(const void *data, size_t size, const siphash_key_t *key)
 	return hash;
 }
 
-bool mutex_is_mine(const struct mutex *mutex)
+bool mutex_held_by_current(const struct mutex *mutex)
 {
 	return READ_ONCE(mutex->owner) == task_current();
 }
 
 void mutex_lock(struct mutex *mutex)
 {
-	BUG_ON(mutex_is_mine(mutex));
+	BUG_ON(mutex_held_by_current(mutex));
 	task_preempt();
 	while (READ_ONCE(mutex->owner))
 		task_wait(mutex, 0);
@@ -168,7 +168,7 @@ void mutex_lock(struct mutex *mutex)
 
 void mutex_unlock(struct mutex *mutex)
 {
-	BUG_ON(!mutex_is_mine(mutex));
+	BUG_ON(!mutex_held_by_current(mutex));
 	task_release(mutex);
 	WRITE_ONCE(mutex->owner, NULL);
 	task_wake(mutex);

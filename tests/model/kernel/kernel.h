@@ -188,7 +188,7 @@ static inline u32 bitmap_weight(const unsigned long *set, u32 bits)
 int vscnprintf(char *text, size_t size, const char *format, va_list args);
 __printf(3, 4) int scnprintf(char *text, size_t size, const char *format, ...);
 ssize_t strscpy(char *to, const char *from, size_t size);
-int match_string(const char * const *words, size_t nr, const char *word);
+int match_string(const char * const *array, size_t nr, const char *word);
 int kstrtouint(const char *text, unsigned int base, unsigned int *value);
 #define kstrtou32(text, base, value) kstrtouint(text, base, value)
 int hex2bin(u8 *to, const char *text, size_t size);
@@ -202,14 +202,14 @@ char *strim(char *text);
 #define pr_warn_ratelimited(...) pr_warn(__VA_ARGS__)
 #define pr_info(...)		do { } while (0)
 #define pr_notice(...)		do { } while (0)
-#define panic(...)		fault("panic", __FILE__, __LINE__)
-#define emergency_restart()	fault("restart", __FILE__, __LINE__)
-#define BUG_ON(c)		((c) ? fault(#c, __FILE__, __LINE__) : (void)0)
+#define panic(...)		shim_bug("panic", __FILE__, __LINE__)
+#define emergency_restart()	shim_bug("restart", __FILE__, __LINE__)
+#define BUG_ON(c)		((c) ? shim_bug(#c, __FILE__, __LINE__) : (void)0)
 #define WARN_ON(c)		(BUG_ON(c), false)
 #define WARN_ON_ONCE(c)		WARN_ON(c)
 
 /* Prints a backtrace and aborts. */
-_Noreturn void fault(const char *what, const char *file, int line);
+_Noreturn void shim_bug(const char *what, const char *file, int line);
 
 /* Error pointers */
 
@@ -322,7 +322,7 @@ struct mutex {
 #define mutex_destroy(m)	BUG_ON((m)->owner)
 void mutex_lock(struct mutex *mutex);
 void mutex_unlock(struct mutex *mutex);
-bool mutex_is_mine(const struct mutex *mutex);
+bool mutex_held_by_current(const struct mutex *mutex);
 
 typedef struct mutex spinlock_t;
 
@@ -340,8 +340,8 @@ typedef struct mutex spinlock_t;
 struct lock_class_key { };
 struct lockdep_map { };
 
-#define lockdep_is_held(l)	mutex_is_mine(l)
-#define lockdep_assert_held(l)	BUG_ON(!mutex_is_mine(l))
+#define lockdep_is_held(l)	mutex_held_by_current(l)
+#define lockdep_assert_held(l)	BUG_ON(!mutex_held_by_current(l))
 #define lockdep_init_map(map, name, key, subclass) ((void)(key))
 #define lock_map_acquire(map)	((void)(map))
 #define lock_map_release(map)	((void)(map))
@@ -433,7 +433,7 @@ struct work_struct {
 	void (*func)(struct work_struct *work);
 	struct list_head node;
 	bool pending;
-	u64 at;
+	u64 expires;
 };
 
 struct delayed_work {
@@ -449,8 +449,8 @@ enum { WQ_UNBOUND, WQ_MEM_RECLAIM, WQ_HIGHPRI };
 #define destroy_work_on_stack(w) ((void)(w))
 #define INIT_DELAYED_WORK(w, fn) INIT_WORK(&(w)->work, fn)
 #define to_delayed_work(w)	container_of(w, struct delayed_work, work)
-/* One pool of workers serves all queues: the switch does not rely on their order. */
-#define alloc_workqueue(...)	((struct workqueue_struct *)&queue_all)
+/* One pool of workers serves all queues, since the core does not rely on their order. */
+#define alloc_workqueue(...)	((struct workqueue_struct *)&dummy_workqueue)
 #define destroy_workqueue(q)	((void)(q))
 #define system_unbound_wq	alloc_workqueue()
 #define flush_workqueue(q)	((void)(q), work_flush())
@@ -461,13 +461,13 @@ enum { WQ_UNBOUND, WQ_MEM_RECLAIM, WQ_HIGHPRI };
 #define cancel_work_sync(w)	work_cancel(w, true)
 #define cancel_delayed_work(w)	work_cancel(&(w)->work, false)
 #define cancel_delayed_work_sync(w) work_cancel(&(w)->work, true)
-extern char queue_all;
-bool work_queue(struct work_struct *work, unsigned long delay, bool again);
+extern char dummy_workqueue;
+bool work_queue(struct work_struct *work, unsigned long delay, bool modify);
 bool work_cancel(struct work_struct *work, bool sync);
 bool flush_work(struct work_struct *work);
 bool flush_delayed_work(struct delayed_work *work);
 struct work_struct *current_work(void);
-/* Waits until no work item is running or due. */
+/* Waits until no work item is running or ready to run. */
 void work_flush(void);
 
 /* Modules and system state */
@@ -516,7 +516,7 @@ struct cred {
 
 extern const struct cred *creds;
 
-#define capable(right)		test_bit(right, &creds->cap_effective)
+#define capable(cap)		test_bit(cap, &creds->cap_effective)
 #define fatal_signal_pending(task) false
 
 /* Random numbers */
@@ -539,8 +539,8 @@ u64 siphash(const void *data, size_t size, const siphash_key_t *key);
 
 struct net {
 	int id;
-	bool is_machine;	/* the initial namespace of a simulated machine */
-	void *part;		/* for net_generic() */
+	bool is_node_init_net;	/* acts as init_net of a simulated node */
+	void *generic;		/* for net_generic() */
 };
 
 typedef struct {
@@ -549,10 +549,10 @@ typedef struct {
 
 extern struct net init_net;
 
-#define net_eq(a, b)		((a) == (b) || ((b) == &init_net && (a)->is_machine))
+#define net_eq(a, b)		((a) == (b) || ((b) == &init_net && (a)->is_node_init_net))
 #define read_pnet(p)		READ_ONCE((p)->net)
 #define write_pnet(p, to)	WRITE_ONCE((p)->net, to)
-#define net_generic(n, id)	((void)(id), (n)->part)
+#define net_generic(n, id)	((void)(id), (n)->generic)
 #define maybe_get_net(n)	(n)
 #define put_net(n)		((void)(n))
 

@@ -45,9 +45,9 @@ struct task {
 	const void *ready_arg;
 
 	void *context[5];		/* of __builtin_setjmp() */
-	char *stack, *stack_pointer;	/* no pointer: it has never run */
+	char *stack, *stack_pointer;	/* NULL until the task has run */
 	size_t stack_size;
-	void *fiber;			/* ThreadSanitizer's */
+	void *fiber;			/* ThreadSanitizer's handle for the task */
 };
 
 uint64_t (*task_latency_ns)(void);
@@ -257,7 +257,7 @@ static void schedule(void)
 	errno = saved_errno;
 }
 
-static void block(uint64_t timeout_ns)
+static void block_current(uint64_t timeout_ns)
 {
 	current->deadline = timeout_ns == FOREVER ? FOREVER : now + timeout_ns;
 	current->waiting = true;
@@ -283,13 +283,13 @@ void task_preempt(void)
 
 void task_sleep(uint64_t ns)
 {
-	block(ns ?: 1);
+	block_current(ns ?: 1);
 }
 
 void task_delay(void)
 {
 	if (task_latency_ns)
-		block(task_latency_ns());
+		block_current(task_latency_ns());
 }
 
 void task_wait(const void *channel, uint64_t ns)
@@ -299,7 +299,7 @@ void task_wait(const void *channel, uint64_t ns)
 	current->channel = channel;
 	current->next_waiter = *link;
 	*link = current;
-	block(ns ?: FOREVER);
+	block_current(ns ?: FOREVER);
 	while (*link != current)
 		link = &(*link)->next_waiter;
 	*link = current->next_waiter;
@@ -328,7 +328,7 @@ bool task_await(bool (*ready)(const void *arg), const void *arg, uint64_t timeou
 
 	current->ready = ready;
 	current->ready_arg = arg;
-	block(timeout_ns);
+	block_current(timeout_ns);
 	timed_out = current->ready;
 	current->ready = NULL;
 	return !timed_out;

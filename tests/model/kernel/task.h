@@ -19,16 +19,16 @@
 
 struct task;
 
-/* Tasks that are killed together: those of a process, or of a machine. */
+/* Tasks that are killed together: those of a process, or of a node. */
 struct task_group {
 	struct task_group *parent;
 };
 
 /* Starts a kernel task, which is never killed. It ends when @run returns. */
 void task_begin(const char *name, void (*run)(void *arg), void *arg);
-/* Starts a user task, as the main task is one. @group may be NULL. */
+/* Starts a user task. The main task is also a user task. @group may be NULL. */
 void task_spawn(struct task_group *group, void (*run)(void *arg), void *arg);
-/* Also kills the groups below. Does not return if the caller is a victim. */
+/* Also kills descendant groups. Does not return if the caller is among the killed tasks. */
 void task_group_kill(struct task_group *group);
 struct task_group *task_current_group(void);
 struct task *task_current(void);
@@ -58,7 +58,7 @@ bool task_wake_one(const void *channel);
 bool task_await(bool (*ready)(const void *arg), const void *arg, uint64_t timeout_ns);
 /* Sleeps for one scheduling latency. */
 void task_delay(void);
-/* Draws a scheduling latency. NULL: there is none. */
+/* Returns a random scheduling latency. If NULL, there is no latency. */
 extern uint64_t (*task_latency_ns)(void);
 
 uint64_t task_now(void);

@@ -10,10 +10,10 @@ struct worker {
 	struct work_struct *work;	/* only compared: the item may free itself */
 };
 
-char queue_all;
+char dummy_workqueue;
 
-static LIST_HEAD(queue);		/* sorted by due time */
-static LIST_HEAD(workers);		/* that are running an item */
+static LIST_HEAD(queue);		/* sorted by expiry time */
+static LIST_HEAD(workers);		/* the workers that are running an item */
 static int nr_idle;
 
 static bool is_running(const struct work_struct *work)
@@ -26,12 +26,12 @@ static bool is_running(const struct work_struct *work)
 	return false;
 }
 
-static struct work_struct *dequeue_due_work(void)
+static struct work_struct *dequeue_ready_work(void)
 {
 	struct work_struct *work;
 
 	list_for_each_entry(work, &queue, node) {
-		if (work->at > task_now())
+		if (work->expires > task_now())
 			break;
 		if (is_running(work))
 			continue;
@@ -42,14 +42,14 @@ static struct work_struct *dequeue_due_work(void)
 	return NULL;
 }
 
-/* Returns the time until the next item is due, or 0 if there is none. */
+/* Returns the time until the next delay expires, or 0 if there is none. */
 static u64 time_left(void)
 {
 	const struct work_struct *work;
 
 	list_for_each_entry(work, &queue, node)
-		if (work->at > task_now())
-			return work->at - task_now();
+		if (work->expires > task_now())
+			return work->expires - task_now();
 	return 0;
 }
 
@@ -58,7 +58,7 @@ static void run_worker(void *unused)
 	struct worker self;
 
 	for (nr_idle++;;) {
-		while (!(self.work = dequeue_due_work()))
+		while (!(self.work = dequeue_ready_work()))
 			task_wait(&queue, time_left());
 		/* Another idle worker takes over the queue and its timeout. */
 		task_wake_one(&queue);
@@ -81,10 +81,10 @@ static void enqueue_work(struct work_struct *work, unsigned long delay)
 {
 	struct work_struct *later;
 
-	work->at = task_now() + delay * NSEC_PER_MSEC;
+	work->expires = task_now() + delay * NSEC_PER_MSEC;
 	work->pending = true;
 	list_for_each_entry(later, &queue, node)
-		if (later->at > work->at)
+		if (later->expires > work->expires)
 			break;
 	list_add_tail(&work->node, &later->node);
 	task_wake_one(&queue);
@@ -100,34 +100,34 @@ static bool dequeue_work(struct work_struct *work)
 	return true;
 }
 
-bool work_queue(struct work_struct *work, unsigned long delay, bool again)
+bool work_queue(struct work_struct *work, unsigned long delay, bool modify)
 {
-	static bool begun;
-	bool was;
+	static bool started;
+	bool was_pending;
 
-	if (!begun)
+	if (!started)
 		task_begin("worker", run_worker, NULL);
-	begun = true;
+	started = true;
 	task_release(work);
-	was = again && dequeue_work(work);
+	was_pending = modify && dequeue_work(work);
 	if (!work->pending)
 		enqueue_work(work, delay);
 	else
-		was = true;
+		was_pending = true;
 	task_preempt();
-	return again ? was : !was;
+	return modify ? was_pending : !was_pending;
 }
 
 bool work_cancel(struct work_struct *work, bool sync)
 {
-	bool was = dequeue_work(work);
+	bool was_pending = dequeue_work(work);
 
 	while (sync && is_running(work) && current_work() != work) {
 		task_wait(work, 0);
-		was |= dequeue_work(work);
+		was_pending |= dequeue_work(work);
 	}
 	task_acquire(work);
-	return was;
+	return was_pending;
 }
 
 bool flush_work(struct work_struct *work)
@@ -154,7 +154,7 @@ void work_flush(void)
 {
 	while (!list_empty(&workers) ||
 	       (!list_empty(&queue) &&
-		list_first_entry(&queue, struct work_struct, node)->at <=
+		list_first_entry(&queue, struct work_struct, node)->expires <=
 		task_now()))
 		task_wait(&workers, 0);
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * A model of the user-space listener path (vcs/listener/user.c) on three nodes
- * that join and leave. Each node runs one program for each group. Programs die,
- * stall, leave and return; those of the group "rogue" also make invalid calls.
- * Unlike the daemon models, this one calls the core from concurrent tasks.
+ * A model of the user-space listener path (vcs/listener/user.c) on three nodes that join and leave.
+ * Each node runs one client for each group. Clients die, stall, leave and return; those of the
+ * group "rogue" also make invalid calls. Unlike the daemon models, this one calls the core from
+ * concurrent tasks.
  */
 #include "tests/model/cluster/cluster.h"
 #include "vcs/membership/leave.h"
@@ -11,8 +11,8 @@
 
 #define NODES		3
 #define FAULTS_MS	60000
-#define PATIENCE_MS	300000
-#define TIMEOUT_MS	5000	/* for a stalled program */
+#define RECOVERY_MS	300000
+#define TIMEOUT_MS	5000	/* for a stalled client */
 #define MESSAGES	4096
 #define JOIN_OPTIONS	"fence=model,on_eviction=stop"
 
@@ -23,27 +23,27 @@ static const char *const groups[] = { "one", "two", "rogue" };
 #define GROUPS	ARRAY_SIZE(groups)
 #define ROGUE	(GROUPS - 1)
 
-struct program {
+struct client {
 	struct cluster_node *node;
 	u32 group;
 	struct sock *sock;
 	u64 cookie;
-	enum vcs_listener_cb call;	/* the last one */
+	enum vcs_listener_cb call;	/* the last callback */
 	u64 number;
-	u64 earlier;			/* the number of an earlier call */
-	bool took_over;			/* and has not received a call yet */
+	u64 old_number;			/* number of an earlier callback */
+	bool took_over;			/* and has not received a callback yet */
 	bool stop_pending;
-	u64 round;			/* of the last start */
+	u64 seq;			/* of the last start */
 	bool withdrawn;
-	bool running;			/* from a start to a stop, even after its death */
+	bool running;			/* from start to stop, even if the client died */
 	u64 incarnation;		/* of its node at the last start */
-	u64 finished;			/* the last finished round */
-	u32 nr_members;			/* of the last round */
+	u64 finished;			/* seq of the last finished recovery */
+	u32 nr_members;			/* of the last recovery */
 	u32 order[MESSAGES];		/* when each message arrived; 0: never */
 	u32 nr_received;
 };
 
-static struct program programs[NODES][GROUPS];
+static struct client clients[NODES][GROUPS];
 static u32 nr_sent;
 static bool faults_over;
 
@@ -57,213 +57,213 @@ static void sleep_up_to(u32 ms)
 	msleep(random_below(ms) + 1);
 }
 
-/* S1: no program starts while that of a live member runs in another round. */
-static void check_start(const struct program *p)
+/* S1: no client starts while the client of a live member runs in another recovery. */
+static void check_start(const struct client *c)
 {
-	const struct program *other;
+	const struct client *other;
 	const struct cluster_node *node;
 
 	for_each_node(node) {
-		other = &programs[node - cluster_nodes][p->group];
-		if (other != p && other->running && other->round != p->round &&
+		other = &clients[node - cluster_nodes][c->group];
+		if (other != c && other->running && other->seq != c->seq &&
 		    other->incarnation && other->incarnation == node->member &&
 		    other->incarnation == READ_ONCE(node->incarnation))
-			model_fail("node %u starts \"%s\" in round %llx, node %u is in %llx",
-				   p->node->nodeid, groups[p->group], p->round, node->nodeid,
-				   other->round);
+			model_fail("node %u starts \"%s\" in recovery %llx, node %u is in %llx",
+				   c->node->nodeid, groups[c->group], c->seq, node->nodeid,
+				   other->seq);
 	}
 }
 
 static int receive_call(const struct vcs_user_call *call, void *arg)
 {
-	struct program *p = arg;
+	struct client *c = arg;
 	u32 message;
 
-	if (p->took_over && call->call != VCS_LISTENER_CB_NONE) {
+	if (c->took_over && call->call != VCS_LISTENER_CB_NONE) {
 		if (call->call != VCS_LISTENER_CB_STOP && call->call != VCS_LISTENER_CB_EVICTED)
-			model_fail("node %u: the first call after a takeover of \"%s\" is no stop",
-				   p->node->nodeid, groups[p->group]);
-		p->took_over = false;
+			model_fail("node %u: takeover of \"%s\" did not begin with a stop",
+				   c->node->nodeid, groups[c->group]);
+		c->took_over = false;
 	}
-	p->stop_pending |= call->call == VCS_LISTENER_CB_STOP;
+	c->stop_pending |= call->call == VCS_LISTENER_CB_STOP;
 	if (one_in(4))
-		p->earlier = p->number;
-	p->call = call->call;
-	p->number = call->number;
+		c->old_number = c->number;
+	c->call = call->call;
+	c->number = call->number;
 	if (call->call == VCS_LISTENER_CB_START) {
-		p->round = call->recovery_seq;
-		p->nr_members = call->change->nr_members;
-		p->incarnation = READ_ONCE(p->node->incarnation);
+		c->seq = call->recovery_seq;
+		c->nr_members = call->change->nr_members;
+		c->incarnation = READ_ONCE(c->node->incarnation);
 	} else if (call->call == VCS_LISTENER_CB_FINISH) {
-		WRITE_ONCE(p->finished, call->recovery_seq);
+		WRITE_ONCE(c->finished, call->recovery_seq);
 	} else if (call->call == VCS_LISTENER_CB_MESSAGE) {
 		memcpy(&message, call->data, sizeof(message));
-		p->order[message] = ++p->nr_received;
+		c->order[message] = ++c->nr_received;
 	}
 	return 0;
 }
 
-static void send_message(struct program *p)
+static void send_message(struct client *c)
 {
 	u32 message = nr_sent + 1;
 
 	if (message == MESSAGES)
 		return;
 	nr_sent++;
-	vcs_user_send(p->cookie, one_in(2) ? p->round : 0, &message, sizeof(message));
+	vcs_user_send(c->cookie, one_in(2) ? c->seq : 0, &message, sizeof(message));
 }
 
-static void report_stopped(struct program *p)
+static void report_stopped(struct client *c)
 {
-	if (vcs_user_stopped(p->cookie))
+	if (vcs_user_stopped(c->cookie))
 		return;
-	if (!p->stop_pending)
-		model_fail("node %u: \"%s\" could acknowledge a stop that it never got",
-			   p->node->nodeid, groups[p->group]);
-	p->stop_pending = false;
+	if (!c->stop_pending)
+		model_fail("node %u: \"%s\" acknowledged a stop that it never received",
+			   c->node->nodeid, groups[c->group]);
+	c->stop_pending = false;
 }
 
-static void make_invalid_call(struct program *p)
+static void make_invalid_call(struct client *c)
 {
 	switch (task_random() % 6) {
 	case 0:
-		vcs_user_done(p->cookie, p->round + task_random() % 2);
+		vcs_user_done(c->cookie, c->seq + task_random() % 2);
 		break;
 	case 1:
-		report_stopped(p);
+		report_stopped(c);
 		break;
 	case 2:
-		p->number = p->earlier;
+		c->number = c->old_number;
 		break;
 	case 3:
-		p->withdrawn |= !vcs_user_withdraw(p->cookie);
+		c->withdrawn |= !vcs_user_withdraw(c->cookie);
 		break;
 	case 4:
-		vcs_user_set_dirty(p->cookie, one_in(2));
+		vcs_user_set_dirty(c->cookie, one_in(2));
 		break;
 	default:
-		vcs_user_set_wait(p->cookie, "godot");
+		vcs_user_set_wait(c->cookie, "godot");
 	}
 }
 
 /* Returns false when the session is over. */
-static bool serve_one_call(struct program *p)
+static bool serve_one_call(struct client *c)
 {
-	if (vcs_user_next(p->cookie, p->number, receive_call, p) || (faults_over && p->withdrawn))
+	if (vcs_user_next(c->cookie, c->number, receive_call, c) || (faults_over && c->withdrawn))
 		return false;
-	sleep_up_to(p->call == VCS_LISTENER_CB_NONE ? 200 : 5);
-	if (!faults_over && p->group == ROGUE && one_in(4))
-		make_invalid_call(p);
-	switch (p->call) {
+	sleep_up_to(c->call == VCS_LISTENER_CB_NONE ? 200 : 5);
+	if (!faults_over && c->group == ROGUE && one_in(4))
+		make_invalid_call(c);
+	switch (c->call) {
 	case VCS_LISTENER_CB_STOP:
-		p->running = false;
-		report_stopped(p);
+		c->running = false;
+		report_stopped(c);
 		break;
 	case VCS_LISTENER_CB_START:
-		p->running = true;
-		if (p->group != ROGUE)
-			check_start(p);
+		c->running = true;
+		if (c->group != ROGUE)
+			check_start(c);
 		if (one_in(3))
-			send_message(p);
-		vcs_user_done(p->cookie, p->round);
+			send_message(c);
+		vcs_user_done(c->cookie, c->seq);
 		break;
 	case VCS_LISTENER_CB_EVICTED:
-		p->running = false;
+		c->running = false;
 		return false;
 	default:
 		if (!faults_over && one_in(10))
-			send_message(p);
+			send_message(c);
 	}
 	return true;
 }
 
-static void close_socket(struct program *p)
+static void close_socket(struct client *c)
 {
-	WRITE_ONCE(p->sock->dead, true);
+	WRITE_ONCE(c->sock->dead, true);
 	vcs_users_reap_closed();
-	sock_put(p->sock);
+	sock_put(c->sock);
 }
 
-static void run_session(struct program *p, struct vcs_cluster *cluster)
+static void run_session(struct client *c, struct vcs_cluster *cluster)
 {
 	const struct vcs_user_options options = {
-		.level = p->group ? VCS_LEVEL_USER : VCS_LEVEL_LOCK, .dirty = p->group == 1,
+		.level = c->group ? VCS_LEVEL_USER : VCS_LEVEL_LOCK, .dirty = c->group == 1,
 		.timeout_ms = TIMEOUT_MS,
 	};
-	struct vcs_user_last_start past;
+	struct vcs_user_last_start prev;
 
-	p->sock = kzalloc(sizeof(*p->sock), GFP_KERNEL);
-	p->sock->net = p->node->net;
-	atomic_set(&p->sock->refs, 1);
-	p->number = 0;
-	p->stop_pending = false;
-	if (!vcs_user_listen(cluster, groups[p->group], &options, p->sock, 1, &p->cookie, &past)) {
-		p->took_over = past.recovery_seq;
-		while (serve_one_call(p)) {
+	c->sock = kzalloc(sizeof(*c->sock), GFP_KERNEL);
+	c->sock->net = c->node->net;
+	atomic_set(&c->sock->refs, 1);
+	c->number = 0;
+	c->stop_pending = false;
+	if (!vcs_user_listen(cluster, groups[c->group], &options, c->sock, 1, &c->cookie, &prev)) {
+		c->took_over = prev.recovery_seq;
+		while (serve_one_call(c)) {
 			if (faults_over || !one_in(100))
 				continue;
 			if (one_in(2))
 				break;
-			/* The group may continue without a program that holds nothing. */
-			p->running &= options.dirty;
+			/* The group may continue without a client that is not dirty. */
+			c->running &= options.dirty;
 			sleep_up_to(3 * TIMEOUT_MS);
 		}
-		if ((faults_over || one_in(2)) && !vcs_user_leave(p->cookie)) {
-			p->running = false;
-			p->withdrawn = false;
+		if ((faults_over || one_in(2)) && !vcs_user_leave(c->cookie)) {
+			c->running = false;
+			c->withdrawn = false;
 		}
-		p->running &= options.dirty;
+		c->running &= options.dirty;
 	}
-	close_socket(p);
+	close_socket(c);
 }
 
-static void run_program(void *arg)
+static void run_client(void *arg)
 {
-	struct program *p = arg;
+	struct client *c = arg;
 	struct vcs_cluster *cluster;
 
 	for (;;) {
-		cluster = vcs_cluster_get(p->node->net, CLUSTER);
+		cluster = vcs_cluster_get(c->node->net, CLUSTER);
 		if (cluster) {
-			run_session(p, cluster);
+			run_session(c, cluster);
 			vcs_cluster_put(cluster);
 		}
 		sleep_up_to(1000);
 	}
 }
 
-static void start_programs(void)
+static void start_clients(void)
 {
 	struct cluster_node *node;
 	u32 group;
 
 	for_each_node(node)
 		for (group = 0; group < GROUPS; group++) {
-			struct program *p = &programs[node - cluster_nodes][group];
+			struct client *c = &clients[node - cluster_nodes][group];
 
-			p->node = node;
-			p->group = group;
-			task_begin("program", run_program, p);
+			c->node = node;
+			c->group = group;
+			task_begin("client", run_client, c);
 		}
 }
 
-/* Has each group finished the same round on all nodes? */
+/* Returns true if each group has finished the same recovery on all nodes. */
 static bool groups_are_complete(void)
 {
-	const struct program *p;
+	const struct client *c;
 	u32 n, group;
 
 	for (group = 0; group < GROUPS; group++)
 		for (n = 0; n < NODES; n++) {
-			p = &programs[n][group];
-			if (p->nr_members != NODES || !p->finished ||
-			    READ_ONCE(p->finished) != READ_ONCE(programs[0][group].finished))
+			c = &clients[n][group];
+			if (c->nr_members != NODES || !c->finished ||
+			    READ_ONCE(c->finished) != READ_ONCE(clients[0][group].finished))
 				return false;
 		}
 	return true;
 }
 
-static void check_pair(const struct program *a, const struct program *b)
+static void check_pair(const struct client *a, const struct client *b)
 {
 	u32 by_a[MESSAGES] = { 0 }, last = 0, i;
 
@@ -285,13 +285,13 @@ static void check_message_order(void)
 	u32 group;
 
 	for (group = 0; group < GROUPS; group++) {
-		check_pair(&programs[0][group], &programs[1][group]);
-		check_pair(&programs[1][group], &programs[2][group]);
-		check_pair(&programs[0][group], &programs[2][group]);
+		check_pair(&clients[0][group], &clients[1][group]);
+		check_pair(&clients[1][group], &clients[2][group]);
+		check_pair(&clients[0][group], &clients[2][group]);
 	}
 }
 
-/* An evicted node joins again once its programs are gone. */
+/* An evicted node joins again once its clients have exited. */
 static void run_administrator(void *arg)
 {
 	struct cluster_node *node = arg;
@@ -323,7 +323,7 @@ static bool all_are_members(void)
 	return true;
 }
 
-/* Mostly none, so that upcalls race with the programs. */
+/* Usually zero, so that upcalls race with the clients. */
 static uint64_t short_delay(void)
 {
 	return one_in(4) ? random_below(5) * MS : 0;
@@ -340,11 +340,11 @@ static void run_seed(uint64_t seed)
 	model_require("power fence");
 	for_each_node(node)
 		task_begin("administrator", run_administrator, node);
-	start_programs();
+	start_clients();
 	msleep(FAULTS_MS);
 	faults_over = true;
 	while (!groups_are_complete() || !all_are_members()) {
-		if (task_now() > (FAULTS_MS + PATIENCE_MS) * MS)
+		if (task_now() > (FAULTS_MS + RECOVERY_MS) * MS)
 			model_fail("the groups have not recovered from the faults");
 		msleep(100);
 	}
