@@ -20,7 +20,7 @@ def configure(write):
 
 
 def test_missing_file(shell):
-    assert 'No such file or directory; vcs-fence.conf(5)' in shell(CHECK, status=1)
+    assert 'No such file or directory; see vcs-fence.conf(5)' in shell(CHECK, status=1)
 
 
 def test_unknown_key(shell, configure, tmp_path):
