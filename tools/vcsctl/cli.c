@@ -29,8 +29,7 @@ static void print_error(int code, const char *where, const char *text)
 {
 	json_t *error;
 
-	fprintf(stderr, "vcsctl%s%s: %s\n", where ? " " : "",
-		where ? where : "", text);
+	fprintf(stderr, "vcsctl%s%s: %s\n", where ? " " : "", where ? where : "", text);
 	notify_status(text);
 	if (!errors_as_json)
 		return;
@@ -61,8 +60,7 @@ int vcsctl_flush(int code)
 {
 	if (!fflush(stdout) && !ferror(stdout))
 		return code;
-	fprintf(stderr, "vcsctl: cannot write output: %s\n",
-		strerror(errno));
+	fprintf(stderr, "vcsctl: cannot write output: %s\n", strerror(errno));
 	return code ? code : VCSCTL_ERROR;
 }
 
@@ -106,8 +104,7 @@ int vcsctl_getopt(struct vcsctl *ctl, int argc, char **argv,
 			/* getopt has already named the offending option. */
 			print_help(ctl, stderr);
 			if (errors_as_json)
-				print_error(VCSCTL_USAGE, ctl->cmd->name,
-					    "invalid command line");
+				print_error(VCSCTL_USAGE, ctl->cmd->name, "invalid command line");
 			exit(VCSCTL_USAGE);
 		default:
 			return c;
@@ -192,8 +189,7 @@ int vcsctl_prompt_nodeid(const char *verb, const char *done, uint32_t nodeid)
 	snprintf(prompt, sizeof(prompt), "\nType the node ID to %s: ", verb);
 	input = vcsctl_prompt(prompt, line, sizeof(line));
 	if (!input)
-		return vcsctl_fail(VCSCTL_ERROR, "not %s: no input",
-				   done);
+		return vcsctl_fail(VCSCTL_ERROR, "not %s: no input", done);
 	if (strcmp(input, expected))
 		return vcsctl_fail(VCSCTL_ERROR, "not %s: got \"%s\", expected %s",
 				   done, input, expected);

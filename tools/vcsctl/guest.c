@@ -38,7 +38,7 @@ static int guest_request(const char *verb, const char *name, uint32_t prefer, js
 	return ret;
 }
 
-/* Search the reply to a "list" request. Both return NULL if there is no match. */
+/* Search the reply to a "list" request. Returns NULL if there is no match. */
 static json_t *guest_find(const json_t *guest_list, const char *name)
 {
 	json_t *guest;
@@ -118,7 +118,7 @@ static void guest_list_print(const json_t *guest_list)
 	else if (vcs_json_true(guest_list, "ready"))
 		puts("no managed guests; add one with \"vcsctl guest add NAME\"");
 	else
-		puts("the guest list is not loaded yet; vcs-guestd waits up to 30 s for the other nodes");
+		puts("guest list not loaded yet; vcs-guestd waits up to 30 s for other nodes");
 	if (*vcs_json_str(guest_list, "load_error"))
 		puts(vcs_json_str(guest_list, "load_error"));
 	json_array_foreach(json_object_get(guest_list, "hosts"), i, host)
@@ -130,7 +130,7 @@ static void guest_list_print(const json_t *guest_list)
 			printf("node %" PRId64 " has %" PRId64 " MiB free\n",
 			       vcs_json_int(host, "nodeid"), vcs_json_int(host, "free_mib"));
 	if (vcs_json_true(guest_list, "recovering"))
-		puts("a host is joining or leaving, so this list may be outdated; see \"vcsctl listeners\"");
+		puts("list may be stale while a host joins or leaves; see \"vcsctl listeners\"");
 }
 
 static json_t *guest_find_host(const json_t *guest_list, int64_t nodeid)
@@ -291,7 +291,7 @@ static void drain_print_progress(const json_t *first, const json_t *before, cons
 			guest_print(cur);
 	}
 	if (vcs_json_true(now, "recovering") && member_differs(before, now, "recovering"))
-		puts("a host is joining or leaving; \"vcsctl listeners\" shows what the drain is waiting for");
+		puts("waiting for a host to join or leave; see \"vcsctl listeners\"");
 }
 
 static const char *local_unavailable_reason(const json_t *guest_list)

@@ -66,12 +66,10 @@ static size_t translate_subject(const char *text, char *buf, size_t len)
 
 	for (i = 0; i < sizeof(uapi_subjects) / sizeof(*uapi_subjects); i++) {
 		n = strlen(uapi_subjects[i].kernel);
-		if (strncmp(text, uapi_subjects[i].kernel, n) ||
-		    (text[n] != ':' && text[n] != ' '))
+		if (strncmp(text, uapi_subjects[i].kernel, n) || (text[n] != ':' && text[n] != ' '))
 			continue;
 		value = vcsctl_attr_text(uapi_subjects[i].attr);
-		snprintf(buf, len, "%s%s%.128s", uapi_subjects[i].cli,
-			 *value ? " " : "", value);
+		snprintf(buf, len, "%s%s%.128s", uapi_subjects[i].cli, *value ? " " : "", value);
 		return n;
 	}
 	*buf = '\0';
@@ -86,8 +84,7 @@ void vcsctl_translate(const char *text, char *buf, size_t len)
 	at = strlen(buf);
 	while (*text && at + 1 < len) {
 		for (i = 0; i < sizeof(uapi_names) / sizeof(*uapi_names); i++)
-			if (!strncmp(text, uapi_names[i].kernel,
-				     strlen(uapi_names[i].kernel)))
+			if (!strncmp(text, uapi_names[i].kernel, strlen(uapi_names[i].kernel)))
 				break;
 		if (i == sizeof(uapi_names) / sizeof(*uapi_names)) {
 			buf[at++] = *text++;
@@ -200,8 +197,7 @@ json_t *vcsctl_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster)
 	return array;
 }
 
-json_t *vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster,
-			   struct vcs_error *e)
+json_t *vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster, struct vcs_error *e)
 {
 	json_t *array = json_array();
 	json_t *object = NULL;
@@ -246,8 +242,7 @@ static const char *parse_cluster_arg(struct vcsctl *ctl, int argc, char **argv,
 	int given = argc - optind;
 
 	if (given > nr_other_args + 1)
-		vcsctl_usage(ctl, "unexpected argument \"%s\"",
-			     argv[argc - 1]);
+		vcsctl_usage(ctl, "unexpected argument \"%s\"", argv[argc - 1]);
 	if (given == nr_other_args + 1)
 		return argv[optind++];
 	if (given < nr_other_args)
@@ -265,8 +260,7 @@ const char *vcsctl_cluster_arg_or_ended(struct vcsctl *ctl, int argc, char **arg
 	return parse_cluster_arg(ctl, argc, argv, 0, true);
 }
 
-json_t *vcsctl_pending_fences(struct vcsctl *ctl, const char *cluster,
-			      uint32_t nodeid)
+json_t *vcsctl_pending_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
 	json_t *fences = vcsctl_dump(ctl, VCS_CMD_GET_FENCE, cluster);
 	json_t *pending = json_array();
@@ -314,8 +308,7 @@ void vcsctl_put_incarnation(struct vcsctl *ctl, const json_t *object)
 {
 	const char *incarnation = vcs_json_str(object, "incarnation");
 
-	vcs_client_put_u64(ctl->client, VCS_A_INCARNATION,
-			   strtoull(incarnation, NULL, 16));
+	vcs_client_put_u64(ctl->client, VCS_A_INCARNATION, strtoull(incarnation, NULL, 16));
 }
 
 const char *vcsctl_incarnation_text(const json_t *object)
@@ -438,8 +431,7 @@ static void wait_on_message(const struct vcs_message *message, void *arg)
 static void wait_poll_state(struct wait_state *wait)
 {
 	struct vcs_error e;
-	json_t *cluster = vcsctl_get_cluster(wait->ctl, wait->spec->cluster,
-					     &e);
+	json_t *cluster = vcsctl_get_cluster(wait->ctl, wait->spec->cluster, &e);
 
 	if (!cluster && e.err == ENOENT)
 		cluster = json_pack("{s:s}", "state", "left");

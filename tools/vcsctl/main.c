@@ -33,8 +33,7 @@ static void print_version(void)
 {
 	const char *loaded = module_loaded_version();
 
-	printf("vcsctl %s\nmodule %s\n", VCS_VERSION,
-	       *loaded ? loaded : "not loaded");
+	printf("vcsctl %s\nmodule %s\n", VCS_VERSION, *loaded ? loaded : "not loaded");
 }
 
 int main(int argc, char **argv)
@@ -50,8 +49,7 @@ int main(int argc, char **argv)
 	}
 	vcsctl_errors_as_json(argc, argv);
 	name = argv[1];
-	if (!strcmp(name, "-h") || !strcmp(name, "--help") ||
-	    !strcmp(name, "help")) {
+	if (!strcmp(name, "-h") || !strcmp(name, "--help") || !strcmp(name, "help")) {
 		print_commands(stdout);
 		return vcsctl_flush(VCSCTL_OK);
 	}

@@ -92,10 +92,8 @@ const char *module_diagnose(void)
 	if (!*module_installed_version())
 		return module_not_installed_text(kernel.release);
 	if (run_command("/sbin/modprobe vcs 2>&1", output, sizeof(output)))
-		snprintf(reason, sizeof(reason),
-			 "module vcs has just been loaded; try again");
-	else if (strstr(output, strerror(EKEYREJECTED)) ||
-		 strstr(output, strerror(ENOKEY)))
+		snprintf(reason, sizeof(reason), "module vcs has just been loaded; try again");
+	else if (strstr(output, strerror(EKEYREJECTED)) || strstr(output, strerror(ENOKEY)))
 		snprintf(reason, sizeof(reason), "%s", SECURE_BOOT);
 	else
 		snprintf(reason, sizeof(reason),

@@ -194,8 +194,7 @@ static void icmp_receive(struct icmp_session *session, int fd)
 	memcpy(&packet, session->data + skip,
 	       (size_t)len < sizeof(packet) ? (size_t)len : sizeof(packet));
 	i = ntohs(packet.header.un.echo.sequence);
-	if (packet.header.un.echo.id != htons(getpid()) ||
-	    i >= session->conf->nr_nodes)
+	if (packet.header.un.echo.id != htons(getpid()) || i >= session->conf->nr_nodes)
 		return;
 	if (packet.header.type == (skip ? ICMP_ECHOREPLY : ICMP6_ECHO_REPLY))
 		session->nodes[i].replied = true;

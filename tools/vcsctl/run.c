@@ -47,8 +47,7 @@ static bool command_runs_here(const struct vcs_group_change *change, uint32_t *n
 	return *nodeid == change->local;
 }
 
-static int on_start(struct vcs_group *group,
-		    const struct vcs_group_change *change, void *arg)
+static int on_start(struct vcs_group *group, const struct vcs_group_change *change, void *arg)
 {
 	struct run_state *run = arg;
 	uint32_t nodeid;
@@ -96,8 +95,7 @@ static _Noreturn void command_exec(const struct run_state *run, int start_fd)
 	if (read(start_fd, &byte, 1) != 1)
 		_exit(SIGNALLED + SIGTERM);
 	execvp(run->command[0], run->command);
-	fprintf(stderr, "vcsctl run: %s: %s\n", run->command[0],
-		strerror(errno));
+	fprintf(stderr, "vcsctl run: %s: %s\n", run->command[0], strerror(errno));
 	_exit(errno == ENOENT ? NOT_FOUND : NOT_EXECUTABLE);
 }
 
@@ -122,8 +120,7 @@ static int command_spawn(struct run_state *run)
 		close(pipe_fds[1]);
 		if (!subreaper_fork(self, &guard))
 			command_exec(run, pipe_fds[0]);
-		fprintf(stderr, "vcsctl run: cannot start the command: %s\n",
-			strerror(errno));
+		fprintf(stderr, "vcsctl run: cannot start the command: %s\n", strerror(errno));
 		_exit(NOT_EXECUTABLE);
 	}
 	close(pipe_fds[0]);
@@ -167,8 +164,7 @@ static void run_event_loop(struct run_state *run, int signals, int ended)
 	while (!fds[2].revents) {
 		ret = fds[0].fd < 0 ? 0 : vcs_group_dispatch(run->group);
 		if (ret && ret != -ENOBUFS && ret != -ENOMEM) {
-			fprintf(stderr, "%s: %s\n", run->name,
-				vcs_group_error(run->group)->text);
+			fprintf(stderr, "%s: %s\n", run->name, vcs_group_error(run->group)->text);
 			fds[0].fd = -1;
 			kill(run->reaper, SUBREAPER_SIGKILL);
 		}
@@ -189,8 +185,7 @@ static int run_command(struct run_state *run)
 	int signals, ended, ret;
 	struct vcs_error e;
 
-	if (vcs_group_open(&run->group, run->cluster, run->name, &options, &ops,
-			   run, &e))
+	if (vcs_group_open(&run->group, run->cluster, run->name, &options, &ops, run, &e))
 		return vcsctl_fail_error(&e);
 	/* A stopped member would block the recovery of the whole group. */
 	signal(SIGTSTP, SIG_IGN);
@@ -204,8 +199,7 @@ static int run_command(struct run_state *run)
 		if (run->reaper > 0)
 			kill(run->reaper, SUBREAPER_SIGKILL);
 		vcs_group_leave(run->group);
-		return vcsctl_fail(VCSCTL_ERROR, "cannot start the command: %s",
-				   strerror(-ret));
+		return vcsctl_fail(VCSCTL_ERROR, "cannot start the command: %s", strerror(-ret));
 	}
 	run_event_loop(run, signals, ended);
 	ret = command_wait(run);

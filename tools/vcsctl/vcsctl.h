@@ -108,8 +108,7 @@ void vcsctl_print_json(const json_t *value);
  * Consume and return the optional cluster argument, which precedes @nr_other_args mandatory
  * arguments. It defaults to the only joined cluster; exits if there is none or more than one.
  */
-const char *vcsctl_cluster_arg(struct vcsctl *ctl, int argc, char **argv,
-			       int nr_other_args);
+const char *vcsctl_cluster_arg(struct vcsctl *ctl, int argc, char **argv, int nr_other_args);
 /* The same for read-only commands: if no cluster is joined, default to one that has ended. */
 const char *vcsctl_cluster_arg_or_ended(struct vcsctl *ctl, int argc, char **argv);
 
@@ -120,8 +119,7 @@ json_t *vcsctl_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster);
 /* Dump the clusters that have ended but are still known to the kernel. */
 json_t *vcsctl_dump_ended(struct vcsctl *ctl);
 /* Get one cluster, even if it has ended. Returns NULL with @e filled in on failure. */
-json_t *vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster,
-			   struct vcs_error *e);
+json_t *vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster, struct vcs_error *e);
 
 /* Exit with a usage error unless stdin is a terminal. */
 void vcsctl_need_terminal(const struct vcsctl *ctl);
@@ -133,8 +131,7 @@ const char *vcsctl_prompt(const char *prompt, char *line, int len);
  */
 int vcsctl_prompt_nodeid(const char *verb, const char *done, uint32_t nodeid);
 /* The fences of @nodeid, or of all nodes if it is 0, that have not reached the state "fenced". */
-json_t *vcsctl_pending_fences(struct vcsctl *ctl, const char *cluster,
-			      uint32_t nodeid);
+json_t *vcsctl_pending_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /* The entry of @log for the last attempt to fence @nodeid, or NULL. */
 const json_t *vcsctl_last_fence_attempt(const json_t *log, uint32_t nodeid);
 /* Returns NULL if @nodeid is not in the current view. */

@@ -67,8 +67,7 @@ static int parse_section(struct ini_file *file, const char *section)
 					     "duplicate section [node %u], first defined on line %d; use another node ID",
 					     nodeid, conf->nodes[i].line);
 	if (conf->nr_nodes == CONF_NODES_MAX)
-		return ini_file_fail(file, "too many nodes; the limit is %d",
-				     CONF_NODES_MAX);
+		return ini_file_fail(file, "too many nodes; the limit is %d", CONF_NODES_MAX);
 	conf->nodes = array_grow(conf->nodes, conf->nr_nodes, sizeof(*conf->nodes));
 	r->node = &conf->nodes[conf->nr_nodes++];
 	r->node->nodeid = nodeid;
@@ -77,8 +76,7 @@ static int parse_section(struct ini_file *file, const char *section)
 	return 0;
 }
 
-static int parse_node_address(struct ini_file *file, struct conf_node *node,
-			      const char *value)
+static int parse_node_address(struct ini_file *file, struct conf_node *node, const char *value)
 {
 	if (inet_pton(AF_INET, value, &node->addr) == 1)
 		node->family = AF_INET;
@@ -99,8 +97,7 @@ static int parse_node_key(struct ini_file *file, struct conf_node *node,
 	if (!strcmp(key, "name")) {
 		if (*node->name)
 			return ini_file_duplicate_key(file, key);
-		if (!*value || strlen(value) >= sizeof(node->name) ||
-		    strpbrk(value, " \t,"))
+		if (!*value || strlen(value) >= sizeof(node->name) || strpbrk(value, " \t,"))
 			return ini_file_fail(file,
 					     "name: expected the host name that \"uname -n\" prints on that node");
 		strcpy(node->name, value);
@@ -179,8 +176,7 @@ static int parse_cluster_key(struct ini_file *file, struct conf *conf,
 		if (*conf->provider)
 			return ini_file_duplicate_key(file, key);
 		if (strlen(value) >= sizeof(conf->provider))
-			return ini_file_fail(file, "provider: \"%.40s\" is too long",
-					     value);
+			return ini_file_fail(file, "provider: \"%.40s\" is too long", value);
 		strcpy(conf->provider, value);
 		return 0;
 	}
@@ -215,8 +211,7 @@ static int validate_node(struct ini_file *file, const struct conf *conf, size_t 
 
 	file->line = node->line;
 	if (!node->family)
-		return ini_file_fail(file, "[node %u] has no address",
-				     node->nodeid);
+		return ini_file_fail(file, "[node %u] has no address", node->nodeid);
 	for (other = conf->nodes; other < node; other++) {
 		if (other->family == node->family && other->port == node->port &&
 		    !memcmp(&other->addr, &node->addr, sizeof(node->addr)))
@@ -294,8 +289,7 @@ int conf_load(struct conf *conf)
 			close(fd);
 		return ret;
 	}
-	if (!S_ISREG(st.st_mode) || st.st_mode & 022 ||
-	    (st.st_uid && st.st_uid != geteuid())) {
+	if (!S_ISREG(st.st_mode) || st.st_mode & 022 || (st.st_uid && st.st_uid != geteuid())) {
 		ret = -1;
 		snprintf(error, sizeof(error),
 			 "%.200s: writable by other users; chown it to root and chmod it to 644",
@@ -415,8 +409,7 @@ static void conf_locate_default(struct conf *conf)
 		if (!found++)
 			conf_set_paths(conf, files.gl_pathv[i]);
 		if (at < sizeof(names))
-			at += snprintf(names + at, sizeof(names) - at, " %s",
-				       candidate.cluster);
+			at += snprintf(names + at, sizeof(names) - at, " %s", candidate.cluster);
 	}
 	if (files.gl_pathc)
 		globfree(&files);
@@ -538,8 +531,7 @@ const char *vcsctl_try_read_key(const char *path, unsigned char *key)
 			ret = key_reject(path,
 					 "must contain 32 bytes or 64 hexadecimal digits; copy it from another node");
 		else if (!memcmp(key, zeros, VCS_KEY_LEN))
-			ret = key_reject(path,
-					 "contains only zeros; copy it from another node");
+			ret = key_reject(path, "contains only zeros; copy it from another node");
 		explicit_bzero(buf, sizeof(buf));
 	}
 	close(fd);

@@ -11,8 +11,7 @@
 #include "vcsctl/probe.h"
 #include "conf.h"
 
-static void write_conf(FILE *file, const struct conf *conf,
-		       const struct host *hosts, int nr)
+static void write_conf(FILE *file, const struct conf *conf, const struct host *hosts, int nr)
 {
 	static const char head[] =
 "# Cluster %s. This file and %s.key must be identical on every node.\n"
@@ -25,8 +24,7 @@ static void write_conf(FILE *file, const struct conf *conf,
 "two_node = 1\n";
 	int i;
 
-	fprintf(file, head, conf->cluster, conf->cluster, conf->cluster,
-		nr == 2 ? two_node : "");
+	fprintf(file, head, conf->cluster, conf->cluster, conf->cluster, nr == 2 ? two_node : "");
 	for (i = 0; i < nr; i++) {
 		fprintf(file, "\n[node %d]\n", i + 1);
 		if (*hosts[i].name)
@@ -71,8 +69,7 @@ static int create_key(const char *path)
 		return VCSCTL_ERROR;
 	/* getrandom() never returns a short read for so few bytes. */
 	if (getrandom(key, sizeof(key), 0) != sizeof(key))
-		exit(vcsctl_fail(VCSCTL_ERROR, "cannot generate a key: %s",
-				 strerror(errno)));
+		exit(vcsctl_fail(VCSCTL_ERROR, "cannot generate a key: %s", strerror(errno)));
 	for (i = 0; i < sizeof(key); i++)
 		fprintf(file, "%02x", key[i]);
 	fputc('\n', file);
@@ -107,8 +104,7 @@ static int create_cluster_files(const struct conf *conf, const struct host *host
 	if (ret)
 		return ret;
 	if (mkdir(CONF_DIR, 0700) && errno != EEXIST)
-		return vcsctl_fail(VCSCTL_ERROR, "%s: %s", CONF_DIR,
-				   strerror(errno));
+		return vcsctl_fail(VCSCTL_ERROR, "%s: %s", CONF_DIR, strerror(errno));
 	ret = create_key(conf->key_path);
 	if (ret || !nr)
 		return ret;
@@ -133,12 +129,11 @@ static void create_print_next_steps(const struct conf *conf, int nr)
 	}
 	printf("Created %s and %s.\n"
 	       "Copy both to every other node, and configure fencing in " CONF_DIR "/fence.conf\n"
-									     "on each. Then start the cluster on each node. With GFS2:\n"
-									     "  systemctl enable --now vcs@%s vcs-dlmd@%s\n"
-									     "Without GFS2:\n"
-									     "  systemctl enable --now vcs@%s\n",
-	       conf->path, conf->key_path, conf->cluster, conf->cluster,
-	       conf->cluster);
+	       "on each. Then start the cluster on each node. With GFS2:\n"
+	       "  systemctl enable --now vcs@%s vcs-dlmd@%s\n"
+	       "Without GFS2:\n"
+	       "  systemctl enable --now vcs@%s\n",
+	       conf->path, conf->key_path, conf->cluster, conf->cluster, conf->cluster);
 }
 
 static int create_main(struct vcsctl *ctl, int argc, char **argv)

@@ -33,7 +33,7 @@ void edit_set_key(char **text, const char *title, const char *key, const char *v
  * own section of fence.conf, [default], and the devices that fence the node. Each replaces the
  * corresponding section on the receiver. If "node" is missing, the node's section is deleted.
  *
- * 	{ "node": "pdu.plug = 4\n", "default": "", "device pdu": "option.ip = 192.0.2.9\n" }
+ *	{ "node": "pdu.plug = 4\n", "default": "", "device pdu": "option.ip = 192.0.2.9\n" }
  */
 
 /* Sets @sections to NULL if fence.conf is missing or has no node sections. Returns an exit code. */

@@ -34,8 +34,7 @@ static bool host_names_match(const char *a, const char *b)
 	return len && len == strcspn(b, ".") && !strncasecmp(a, b, len);
 }
 
-static bool host_has_node_address(const struct conf_host *host,
-				  const struct conf_node *node)
+static bool host_has_node_address(const struct conf_host *host, const struct conf_node *node)
 {
 	size_t len = node->family == AF_INET ? 4 : 16;
 	size_t i;
@@ -194,8 +193,7 @@ const struct conf_node *conf_local_node(const struct conf *conf)
 	gethostname(name, sizeof(name) - 1);
 	host.name = name;
 	if (getifaddrs(&list)) {
-		vcsctl_fail(VCSCTL_ERROR, "cannot list the local addresses: %s",
-			    strerror(errno));
+		vcsctl_fail(VCSCTL_ERROR, "cannot list the local addresses: %s", strerror(errno));
 		return NULL;
 	}
 	for (ifa = list; ifa; ifa = ifa->ifa_next)

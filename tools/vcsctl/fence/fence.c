@@ -25,10 +25,8 @@ static void fence_print_table(const json_t *fences)
 	size_t i;
 
 	json_array_foreach(fences, i, f) {
-		snprintf(nodeid, sizeof(nodeid), "%u",
-			 (unsigned int)vcs_json_int(f, "nodeid"));
-		snprintf(actor, sizeof(actor), "%u",
-			 (unsigned int)vcs_json_int(f, "actor"));
+		snprintf(nodeid, sizeof(nodeid), "%u", (unsigned int)vcs_json_int(f, "nodeid"));
+		snprintf(actor, sizeof(actor), "%u", (unsigned int)vcs_json_int(f, "actor"));
 		snprintf(attempts, sizeof(attempts), "%u",
 			 (unsigned int)vcs_json_int(f, "attempts"));
 		age_text(vcs_json_int(f, "since_ms"), age, sizeof(age));
@@ -110,8 +108,7 @@ static void fence_print_warning(const json_t *cluster, const json_t *node)
 }
 
 /* Returns VCSCTL_OK if the user agrees and the member is still the incarnation in @node. */
-static int fence_prompt(struct vcsctl *ctl, const char *name, uint32_t nodeid,
-			const json_t *node)
+static int fence_prompt(struct vcsctl *ctl, const char *name, uint32_t nodeid, const json_t *node)
 {
 	json_t *cluster = get_cluster_or_exit(ctl, name);
 	json_t *now = NULL;
@@ -287,8 +284,7 @@ static void confirm_print_warning(struct vcsctl *ctl, const char *cluster, uint3
 	json_decref(log);
 }
 
-static int confirm_fail_not_pending(struct vcsctl *ctl, const char *cluster,
-				    uint32_t nodeid)
+static int confirm_fail_not_pending(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
 	json_t *member = vcsctl_get_member(ctl, cluster, nodeid);
 	int ret = vcsctl_fail(VCSCTL_UNKNOWN,

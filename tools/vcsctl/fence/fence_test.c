@@ -330,8 +330,7 @@ static int verify_storage_fence(struct fence_test *test)
 	return VCSCTL_OK;
 }
 
-static int run_agent(struct fence_test *test, const struct device *device,
-		     const char *action)
+static int run_agent(struct fence_test *test, const struct device *device, const char *action)
 {
 	char output[2 * AGENT_TEXT_MAX];
 	struct agent_result result;
@@ -621,8 +620,7 @@ static int test_prepare(struct fence_test *test, uint32_t nodeid)
 		return VCSCTL_ERROR;
 	test->node = conf_node(conf, nodeid);
 	if (!test->node)
-		return vcsctl_fail(VCSCTL_UNKNOWN, "%s has no [node %u]", conf->path,
-				   nodeid);
+		return vcsctl_fail(VCSCTL_UNKNOWN, "%s has no [node %u]", conf->path, nodeid);
 	if (test->node == test->self)
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "node %u is the local node; run the test from another node",
@@ -635,8 +633,7 @@ static int test_prepare(struct fence_test *test, uint32_t nodeid)
 		return vcsctl_fail(VCSCTL_ERROR, FENCE_CONF ": " CONFIG_MSG_DUPLICATE,
 				   test->target->duplicate_nodeid);
 	return test->target ? VCSCTL_OK :
-		vcsctl_fail(VCSCTL_UNKNOWN, FENCE_CONF " has no agent for node %u",
-			    nodeid);
+		vcsctl_fail(VCSCTL_UNKNOWN, FENCE_CONF " has no agent for node %u", nodeid);
 }
 
 int fence_test_run(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const char *device,

@@ -326,8 +326,7 @@ static bool read_or_exit(struct disk *disk, uint64_t offset, void *data, size_t 
  * Runs in a child process, which writes a report only if all its reads succeed. A report is smaller
  * than PIPE_BUF, so the write is atomic.
  */
-static int report_device(const char *sysfs, size_t index, const struct journal_watch *watch,
-			 int fd)
+static int report_device(const char *sysfs, size_t index, const struct journal_watch *watch, int fd)
 {
 	struct device_report report = { .index = index };
 	unsigned int major, minor;

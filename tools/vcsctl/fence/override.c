@@ -50,8 +50,7 @@ static int refuse_running_node(const struct conf_node *node, const char *evidenc
 }
 
 /* If the cluster was joined without a configuration file, only the kernel has the addresses. */
-static int load_nodes(struct override *override, struct vcsctl *ctl,
-		      const uint32_t *nodeids)
+static int load_nodes(struct override *override, struct vcsctl *ctl, const uint32_t *nodeids)
 {
 	struct conf *conf = &override->conf;
 	const struct conf_node *configured;
@@ -424,8 +423,7 @@ static int check_and_fence(struct override *override)
 	return check_journals(override, JOURNAL_WATCH_LONG_S, NULL, &activity);
 }
 
-int override_verify_off(struct vcsctl *ctl, const char *cluster,
-			const uint32_t *nodeids, size_t nr)
+int override_verify_off(struct vcsctl *ctl, const char *cluster, const uint32_t *nodeids, size_t nr)
 {
 	struct override override = { .nr_nodes = nr };
 	int ret;

@@ -345,8 +345,7 @@ static void join_explain_timeout(struct vcsctl *ctl, const struct join_request *
 		fprintf(stderr, "No view has been installed yet.\n");
 		if (!print_provider_log(ctl, join->cluster))
 			print_likely_causes(join->provider);
-		fprintf(stderr, "See \"vcsctl log %s\" for details.\n",
-			join->cluster);
+		fprintf(stderr, "See \"vcsctl log %s\" for details.\n", join->cluster);
 	}
 	json_decref(cluster);
 }
@@ -356,8 +355,7 @@ static void join_explain_timeout(struct vcsctl *ctl, const struct join_request *
 #define JOIN_AGAIN	256
 #define JOIN_ATTEMPTS	3
 
-void join_add_options(const struct vcsctl *ctl, struct join_request *join,
-		      const char *options)
+void join_add_options(const struct vcsctl *ctl, struct join_request *join, const char *options)
 {
 	size_t at = strlen(join->options);
 	int len = snprintf(join->options + at,
@@ -365,8 +363,7 @@ void join_add_options(const struct vcsctl *ctl, struct join_request *join,
 			   at ? "," : "", options);
 
 	if (len < 0 || at + len > VCS_OPTIONS_MAX)
-		vcsctl_usage(ctl, "the options exceed %d characters",
-			     VCS_OPTIONS_MAX);
+		vcsctl_usage(ctl, "the options exceed %d characters", VCS_OPTIONS_MAX);
 }
 
 bool join_has_option(const struct join_request *join, const char *key)
@@ -446,11 +443,9 @@ static void join_put_node(struct vcs_client *client, const struct conf_node *nod
 {
 	vcs_client_nest(client, VCS_A_NODE);
 	vcs_client_put_u32(client, VCS_A_NODEID, node->nodeid);
-	vcs_client_put_data(client, VCS_A_ADDRESS, &node->addr,
-			    node->family == AF_INET ? 4 : 16);
+	vcs_client_put_data(client, VCS_A_ADDRESS, &node->addr, node->family == AF_INET ? 4 : 16);
 	if (node->port)
-		vcs_client_put_data(client, VCS_A_PORT, &node->port,
-				    sizeof(node->port));
+		vcs_client_put_data(client, VCS_A_PORT, &node->port, sizeof(node->port));
 	vcs_client_put_u32(client, VCS_A_VOTES, node->votes);
 	vcs_client_nest_end(client);
 }
@@ -476,8 +471,7 @@ static int join_report_error(const struct join_request *join, const struct vcs_e
 			vcsctl_fail_error(e);
 }
 
-static int join_send(struct vcsctl *ctl, const struct join_request *join,
-		     bool *already_joined)
+static int join_send(struct vcsctl *ctl, const struct join_request *join, bool *already_joined)
 {
 	const struct conf *conf = join->conf;
 	const struct vcs_error *e;
@@ -493,8 +487,7 @@ static int join_send(struct vcsctl *ctl, const struct join_request *join,
 	vcsctl_put(ctl, VCS_A_CLUSTER, join->cluster);
 	vcsctl_put(ctl, VCS_A_PROVIDER, join->provider);
 	if (join->options[0])
-		vcs_client_put_string(ctl->client, VCS_A_OPTIONS,
-				      join->options);
+		vcs_client_put_string(ctl->client, VCS_A_OPTIONS, join->options);
 	if (join->key_file)
 		vcs_client_put_data(ctl->client, VCS_A_KEY, key, sizeof(key));
 	explicit_bzero(key, sizeof(key));

@@ -15,15 +15,14 @@ struct join_request {
 	struct conf *conf;		/* NULL when joining without a configuration file */
 	bool wait;
 	unsigned int seconds;		/* timeout; 0 for none */
-	int signals;			/* this and the callbacks: see struct vcsctl_wait_spec */
+	int signals;			/* passed to vcsctl_wait(), like the callbacks */
 	void (*on_log)(const json_t *event);
 	bool (*on_wakeup)(struct vcsctl *ctl, const void *join);
 	bool adopt_existing;		/* accept an existing membership with other options */
 };
 
 /* Append comma-separated options. Exits if they do not fit. */
-void join_add_options(const struct vcsctl *ctl, struct join_request *join,
-		      const char *options);
+void join_add_options(const struct vcsctl *ctl, struct join_request *join, const char *options);
 bool join_has_option(const struct join_request *join, const char *key);
 /* Join, wait if requested, and print the result. Returns an exit code. */
 int join_run(struct vcsctl *ctl, struct join_request *join);

@@ -85,8 +85,7 @@ static int leave_prompt_quorum_loss(const char *name, int64_t remaining, int64_t
 		name, remaining, quorum);
 	if (!isatty(STDIN_FILENO))
 		return VCSCTL_OK;
-	input = vcsctl_prompt("Type yes to leave anyway: ", line,
-			      sizeof(line));
+	input = vcsctl_prompt("Type yes to leave anyway: ", line, sizeof(line));
 	if (!input || strcmp(input, "yes"))
 		return vcsctl_fail(VCSCTL_ERROR, "did not leave %s", name);
 	return VCSCTL_OK;
@@ -102,8 +101,7 @@ static int leave_check_quorum(struct vcsctl *ctl, const char *name)
 	int ret = VCSCTL_OK;
 
 	if (cluster)
-		node = vcsctl_get_member(ctl, name,
-					 vcs_json_int(cluster, "local_node"));
+		node = vcsctl_get_member(ctl, name, vcs_json_int(cluster, "local_node"));
 	if (node)
 		remaining = vcsctl_inquorate_votes(cluster, node);
 	if (remaining >= 0)
@@ -113,8 +111,7 @@ static int leave_check_quorum(struct vcsctl *ctl, const char *name)
 	return ret;
 }
 
-static bool cluster_has_state(struct vcsctl *ctl, const char *name,
-			      const char *state)
+static bool cluster_has_state(struct vcsctl *ctl, const char *name, const char *state)
 {
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
@@ -175,8 +172,7 @@ static bool no_cluster_joined(struct vcsctl *ctl)
 }
 
 /* Succeeds if this node is not in the cluster. The kernel still lists a cluster that has ended. */
-static int leave_if_joined(struct vcsctl *ctl, const struct leave_args *args,
-			   const char *name)
+static int leave_if_joined(struct vcsctl *ctl, const struct leave_args *args, const char *name)
 {
 	struct vcs_error e = { .err = ENOENT };
 	json_t *cluster = no_cluster_joined(ctl) ? NULL :
@@ -299,8 +295,7 @@ static int leave_main(struct vcsctl *ctl, int argc, char **argv)
 	else if (ctl->cmd == &cmd_down)
 		ret = leave_if_joined(ctl, &args, name);
 	else if (cluster_has_state(ctl, name, "left"))
-		ret = vcsctl_fail(VCSCTL_UNKNOWN, "%s: this node has already left",
-				  name);
+		ret = vcsctl_fail(VCSCTL_UNKNOWN, "%s: this node has already left", name);
 	else
 		ret = leave_cluster(ctl, &args, name, false);
 	if (!ret && ctl->json)

@@ -242,8 +242,7 @@ static void join_request_from_conf(const struct vcsctl *ctl, struct join_request
 		join_add_options(ctl, join, "wait_for_all=1");
 }
 
-static int up_join(struct vcsctl *ctl, struct join_request *join, const char *name,
-		   bool foreground)
+static int up_join(struct vcsctl *ctl, struct join_request *join, const char *name, bool foreground)
 {
 	const struct conf_node *self = NULL;
 	struct conf conf;

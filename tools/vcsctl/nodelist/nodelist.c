@@ -182,7 +182,7 @@ bool nodelist_missed_update(const struct nodelist *nodelist)
 /* The kernel sends no event when a member has stored the nodelist, so poll for it. */
 #define CHANGE_POLL_MS		100
 #define CHANGE_PROGRESS_MS	3000
-#define CHANGE_QUORUM_WAIT_MS	2000	/* a new view may be inquorate until the next heartbeats */
+#define CHANGE_QUORUM_WAIT_MS	2000	/* a new view is briefly inquorate */
 
 static int change_refresh(struct change *change)
 {

@@ -5,10 +5,10 @@
  * Its user data carries the settings that the kernel does not interpret, until every node has
  * stored them:
  *
- * 	{ "4": { "name": "node4", "fence": { "node": "plug = 4\n" }, "at": 1 } }
+ *	{ "4": { "name": "node4", "fence": { "node": "plug = 4\n" }, "at": 1 } }
  *
- * config/edit.h has "fence". "at" is the config_version that introduced these sections; a node
- * applies them only if its stored version is older.
+ * config/edit.h describes "fence". "at" is the config_version that introduced these sections; a
+ * node applies them only if its stored version is older.
  *
  * Pruning leaves { "dropped": 6 }, the highest "at" that was removed. A node that joins with an
  * older version was restored from a backup, and cannot catch up.
@@ -47,7 +47,7 @@ struct nodelist {
 #define nodelist_for_each(node, nodelist) \
 	for (node = (nodelist)->nodes; node < (nodelist)->nodes + (nodelist)->nr; node++)
 
-/* Both return 0, or a negative errno with the details in ctl->client. */
+/* Returns 0, or a negative errno with the details in ctl->client. */
 int nodelist_get(struct vcsctl *ctl, const char *cluster, struct nodelist *nodelist);
 /* Also wipes the key. */
 void nodelist_free(struct nodelist *nodelist);
@@ -100,7 +100,7 @@ const char *change_node_name(const struct change *change, uint32_t nodeid);
 bool change_is_member(struct change *change, uint32_t nodeid);
 /* Like fence_sections_export(), but fails if the local fence.conf may be outdated. */
 int change_get_fence_sections(const struct change *change, uint32_t nodeid, json_t **sections);
-/* Attach a node's fence.conf sections to @nodelist for distribution; see edit.h. */
+/* Attach a node's fence.conf sections to @nodelist for distribution; see config/edit.h. */
 void change_attach_fence_sections(const struct change *change, struct nodelist *nodelist,
 				  uint32_t nodeid, json_t *sections);
 /* Validate @address and assign it to @node. Returns an exit code. */

@@ -199,8 +199,7 @@ static bool is_reported_elsewhere(const char *cause)
 /* Returns true if it has reported a listener. */
 static bool check_listeners(struct check *check)
 {
-	json_t *listeners = vcsctl_dump(check->ctl, VCS_CMD_GET_LISTENER,
-					check->conf->cluster);
+	json_t *listeners = vcsctl_dump(check->ctl, VCS_CMD_GET_LISTENER, check->conf->cluster);
 	char text[STALL_TEXT_MAX];
 	const json_t *listener;
 	bool reported = false;
@@ -401,8 +400,7 @@ static enum check_status fence_device_status(const char *cluster,
 
 	*advice = '\0';
 	if (!answer->ok) {
-		snprintf(advice, len,
-			 "; correct fence.conf and verify it with \"vcs-fenced -t\"");
+		snprintf(advice, len, "; correct fence.conf and verify it with \"vcs-fenced -t\"");
 		return CHECK_FAIL;
 	}
 	if (!when) {
@@ -471,8 +469,7 @@ static void check_fence_targets(struct check *check, const struct config *config
 				 "%.200s has no agent for this node; add a section [node %u]",
 				 conf->fence_path, node->nodeid);
 		if (*reason) {
-			check_report(check, CHECK_FAIL, check_node_name(node), "%s",
-				     reason);
+			check_report(check, CHECK_FAIL, check_node_name(node), "%s", reason);
 			target_free(target);
 		} else {
 			targets[nr++] = target;
@@ -509,11 +506,9 @@ static void check_fence(struct check *check)
 		return;
 	}
 	if (config->readable_by_others)
-		check_report(check, CHECK_WARN, "fencing", "%s: %s", path,
-			     CONFIG_MSG_READABLE);
+		check_report(check, CHECK_WARN, "fencing", "%s: %s", path, CONFIG_MSG_READABLE);
 	if (config->cycle_ignored)
-		check_report(check, CHECK_WARN, "fencing", "%s: %s", path,
-			     CONFIG_MSG_CYCLE);
+		check_report(check, CHECK_WARN, "fencing", "%s: %s", path, CONFIG_MSG_CYCLE);
 	check_fenced(check);
 	check_fence_cluster_scope(check, config);
 	if (config_serves(config, check->conf->cluster))
@@ -669,8 +664,7 @@ static void check_node_link(const struct network_check *net, size_t i)
 	else if (check->cluster && !node_is_live_member(check, node))
 		check_absent_node(check, link, name, address);
 	else
-		check_report(check, CHECK_OK, name, "%s is reachable, MTU %d", address,
-			     link->mtu);
+		check_report(check, CHECK_OK, name, "%s is reachable, MTU %d", address, link->mtu);
 	check_clock_offset(check, name, net->small[i].clock_offset_ms);
 }
 
@@ -778,8 +772,7 @@ static void check_dlmd_unit(struct check *check)
 	char command[100], state[32] = "";
 	FILE *pipe;
 
-	snprintf(command, sizeof(command),
-		 "systemctl is-active 'vcs-dlmd@%s' 2>/dev/null", name);
+	snprintf(command, sizeof(command), "systemctl is-active 'vcs-dlmd@%s' 2>/dev/null", name);
 	pipe = popen(command, "re");
 	if (!pipe)
 		return;

@@ -28,12 +28,9 @@ static void nodes_print(const json_t *nodes)
 	size_t i;
 
 	json_array_foreach(nodes, i, n) {
-		snprintf(nodeid, sizeof(nodeid), "%u",
-			 (unsigned int)vcs_json_int(n, "nodeid"));
-		snprintf(votes, sizeof(votes), "%u",
-			 (unsigned int)vcs_json_int(n, "votes"));
-		snprintf(since, sizeof(since), "%" PRId64,
-			 vcs_json_int(n, "joined_generation"));
+		snprintf(nodeid, sizeof(nodeid), "%u", (unsigned int)vcs_json_int(n, "nodeid"));
+		snprintf(votes, sizeof(votes), "%u", (unsigned int)vcs_json_int(n, "votes"));
+		snprintf(since, sizeof(since), "%" PRId64, vcs_json_int(n, "joined_generation"));
 		table_row(table, (const char *[]) {
 			nodeid, vcs_json_str(n, "node_state"),
 			vcs_json_str(n, "address"), votes, since,
@@ -214,8 +211,7 @@ static void providers_print(const json_t *providers)
 	size_t i;
 
 	json_array_foreach(providers, i, p) {
-		snprintf(in_use, sizeof(in_use), "%d",
-			 (int)vcs_json_int(p, "in_use"));
+		snprintf(in_use, sizeof(in_use), "%d", (int)vcs_json_int(p, "in_use"));
 		table_row(table, (const char *[]) {
 			vcs_json_str(p, "provider"), vcs_json_str(p, "owner"),
 			in_use,
@@ -275,10 +271,8 @@ static void log_print(const json_t *entries)
 
 	json_array_foreach(entries, i, e) {
 		time_text(vcs_json_int(e, "time_ns"), when, sizeof(when));
-		snprintf(generation, sizeof(generation), "%" PRId64,
-			 vcs_json_int(e, "generation"));
-		snprintf(nodeid, sizeof(nodeid), "%u",
-			 (unsigned int)vcs_json_int(e, "nodeid"));
+		snprintf(generation, sizeof(generation), "%" PRId64, vcs_json_int(e, "generation"));
+		snprintf(nodeid, sizeof(nodeid), "%u", (unsigned int)vcs_json_int(e, "nodeid"));
 		table_row(table, (const char *[]) {
 			when, generation,
 			vcs_json_int(e, "nodeid") ? nodeid : "-",
@@ -321,15 +315,13 @@ static int log_main(struct vcsctl *ctl, int argc, char **argv)
 		json_decref(member);
 	}
 	if (!known)
-		vcsctl_fail(VCSCTL_UNKNOWN, "%s: unknown node %u",
-			    name, nodeid);
+		vcsctl_fail(VCSCTL_UNKNOWN, "%s: unknown node %u", name, nodeid);
 	else if (ctl->json)
 		vcsctl_print_json(matches);
 	else if (json_array_size(matches))
 		log_print(matches);
 	else
-		printf("%s: no log entries%s\n", name,
-		       nodeid ? " for this node" : "");
+		printf("%s: no log entries%s\n", name, nodeid ? " for this node" : "");
 	if (!ctl->json && nodeid && is_local_node(ctl, name, nodeid))
 		puts("\nIf this node was fenced, run this command on another node to see why.");
 	json_decref(matches);

@@ -367,8 +367,7 @@ static void flock_assign_pid(const json_t *processes, int64_t local, int pid)
 	size_t i;
 
 	json_array_foreach(processes, i, process)
-		if (vcs_json_int(process, "nodeid") == local &&
-		    !json_object_get(process, "pid")) {
+		if (vcs_json_int(process, "nodeid") == local && !json_object_get(process, "pid")) {
 			json_object_set_new(process, "pid", json_integer(pid));
 			return;
 		}
@@ -647,7 +646,7 @@ static int locks_main(struct vcsctl *ctl, int argc, char **argv)
 	else if (json_array_size(locks.all))
 		locks_print(&locks);
 	else
-		puts("No process is waiting for a lock. A hung process may be waiting for disk I/O.");
+		puts("No process is waiting for a lock. If one hangs, check the disks.");
 	json_decref(locks.lockspaces);
 	json_decref(locks.all);
 	return VCSCTL_OK;

@@ -76,8 +76,7 @@ static void describe_event(const json_t *e)
 	else if (!strncmp(kind, "node-", 5))
 		printf("node %" PRId64 " %s", nodeid, kind + 5);
 	else if (!strcmp(kind, "suspect"))
-		printf("node %" PRId64 ": %s", nodeid,
-		       vcs_json_str(e, "node_state"));
+		printf("node %" PRId64 ": %s", nodeid, vcs_json_str(e, "node_state"));
 	else if (!strcmp(kind, "fence"))
 		describe_fence(e);
 	else if (!strcmp(kind, "listener"))
@@ -162,8 +161,7 @@ static void monitor_replay_log(struct monitor *m, const char *cluster)
 	json_t *line;
 	size_t i;
 
-	newest = vcs_json_int(json_array_get(log, json_array_size(log) - 1),
-			      "log_seq");
+	newest = vcs_json_int(json_array_get(log, json_array_size(log) - 1), "log_seq");
 	if (newest < last)
 		last = 0;
 	json_array_foreach(log, i, line) {
@@ -189,8 +187,7 @@ static void monitor_replay_logs(struct monitor *m, const json_t *clusters)
 	size_t i;
 
 	json_array_foreach(clusters, i, c)
-		json_object_set_new(names, vcs_json_str(c, "cluster"),
-				    json_null());
+		json_object_set_new(names, vcs_json_str(c, "cluster"), json_null());
 	if (!m->ctl->json)
 		puts("-- events were lost; replaying the cluster log:");
 	json_object_foreach(names, name, last)
@@ -209,8 +206,7 @@ static void print_state(const struct monitor *m, const json_t *clusters)
 	json_array_foreach(clusters, i, c)
 		vcsctl_print_status(c, -1);
 	if (!json_array_size(clusters) && m->cluster)
-		printf("cluster %s is not joined; waiting for it\n",
-		       m->cluster);
+		printf("cluster %s is not joined; waiting for it\n", m->cluster);
 	else if (!json_array_size(clusters))
 		puts("this node is not in any cluster; waiting for a join");
 	puts("--");
@@ -299,8 +295,7 @@ static void monitor_check_module(struct monitor *m)
 	int ret = vcs_watch_dispatch(m->watch);
 
 	if (ret < 0)
-		exit(vcsctl_fail(VCSCTL_ERROR, "cannot watch module vcs: %s",
-				 strerror(-ret)));
+		exit(vcsctl_fail(VCSCTL_ERROR, "cannot watch module vcs: %s", strerror(-ret)));
 	if (!ret)
 		return;
 	monitor_module_unloaded(m);
@@ -311,8 +306,7 @@ static void monitor_check_module(struct monitor *m)
 static void monitor_resync(struct monitor *m)
 {
 	struct vcs_error e;
-	json_t *clusters = vcsctl_try_dump(m->ctl, VCS_CMD_GET_CLUSTER, NULL,
-					   &e);
+	json_t *clusters = vcsctl_try_dump(m->ctl, VCS_CMD_GET_CLUSTER, NULL, &e);
 
 	if (clusters) {
 		if (monitor_lost_events(m))
@@ -338,11 +332,9 @@ static int monitor_loop(struct monitor *m)
 		/* poll() ignores a negative descriptor. */
 		fds[1].fd = m->ctl->client ? vcs_client_fd(m->ctl->client) : -1;
 		if (!m->resync_reason && poll(fds, 2, -1) < 0 && errno != EINTR)
-			return vcsctl_fail(VCSCTL_ERROR, "poll: %s",
-					   strerror(errno));
+			return vcsctl_fail(VCSCTL_ERROR, "poll: %s", strerror(errno));
 		if (monitor_dispatch(m))
-			return vcsctl_fail(VCSCTL_ERROR,
-					   "cannot receive events");
+			return vcsctl_fail(VCSCTL_ERROR, "cannot receive events");
 		monitor_check_module(m);
 		if (m->resync_reason)
 			monitor_resync(m);

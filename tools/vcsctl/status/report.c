@@ -243,8 +243,7 @@ static int report_main(struct vcsctl *ctl, int argc, char **argv)
 		remove_secrets(text, config);
 		sanitize_lines(text);
 		if (ctl->json)
-			json_object_set_new(report, sections[i].title,
-					    json_string(text));
+			json_object_set_new(report, sections[i].title, json_string(text));
 		else
 			printf("== %s\n%s\n", sections[i].title, text);
 		free(text);

@@ -63,8 +63,7 @@ static const char *absence_explain(const json_t *log, const json_t *fences,
 	size_t i;
 
 	json_array_foreach(log, i, entry)
-		if (vcs_json_int(entry, "nodeid") == nodeid &&
-		    log_entry_explains_absence(entry))
+		if (vcs_json_int(entry, "nodeid") == nodeid && log_entry_explains_absence(entry))
 			last = entry;
 	if (!last)
 		return NULL;
@@ -390,8 +389,7 @@ void vcsctl_print_status(const json_t *c, int64_t waited_ms)
 	       vcs_json_str(c, "state"),
 	       !cluster_in_state(c, "member") ? "" :
 	       vcs_json_true(c, "quorate") ? ", quorate" : ", NOT quorate");
-	printf("  since        %s\n",
-	       time_text(vcs_json_int(c, "time_ns"), since, sizeof(since)));
+	printf("  since        %s\n", time_text(vcs_json_int(c, "time_ns"), since, sizeof(since)));
 	printf("  provider     %s\n", vcs_json_str(c, "provider"));
 	if (vcs_json_int(c, "nr_members"))
 		print_view(c);
@@ -428,8 +426,7 @@ static void print_absent_nodes(struct vcsctl *ctl, const json_t *c)
 
 	if (!cluster_in_state(c, "member") && !cluster_in_state(c, "joining"))
 		return;
-	snprintf(conf.path, sizeof(conf.path), CONF_DIR "/%s.conf",
-		 vcs_json_str(c, "cluster"));
+	snprintf(conf.path, sizeof(conf.path), CONF_DIR "/%s.conf", vcs_json_str(c, "cluster"));
 	file = fopen(conf.path, "re");
 	if (!file)
 		return;
@@ -488,7 +485,7 @@ static int status_show_all(struct vcsctl *ctl)
 	json_array_foreach(clusters, i, cluster)
 		stall_find_cause(ctl, cluster);
 	if (ret && !ctl->json)
-		puts("this node is not in any cluster; run \"vcsctl up\" to join the one configured in " CONF_DIR);
+		puts("this node is not in any cluster; run \"vcsctl up\" to join one");
 	json_array_extend(clusters, ended);
 	json_decref(ended);
 	if (ctl->json)
