@@ -211,6 +211,16 @@ json_t *vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster, struct vcs_e
 	return object;
 }
 
+bool vcsctl_is_quorate(struct vcsctl *ctl, const char *name)
+{
+	struct vcs_error e;
+	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
+	bool quorate = cluster && vcs_json_true(cluster, "quorate");
+
+	json_decref(cluster);
+	return quorate;
+}
+
 /* Returns the name of the only cluster, or exits. The string is never freed. */
 static const char *default_cluster(struct vcsctl *ctl, bool or_ended)
 {
@@ -301,6 +311,15 @@ json_t *vcsctl_get_member(struct vcsctl *ctl, const char *cluster, uint32_t node
 		if (vcs_json_int(node, "nodeid") == nodeid)
 			found = json_incref(node);
 	json_decref(nodes);
+	return found;
+}
+
+bool vcsctl_is_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+{
+	json_t *member = vcsctl_get_member(ctl, cluster, nodeid);
+	bool found = member;
+
+	json_decref(member);
 	return found;
 }
 

@@ -247,7 +247,7 @@ const struct vcsctl_cmd cmd_run = {
 	.args = "--group NAME [CLUSTER] -- COMMAND [ARGUMENTS]",
 	.summary = "run a command on one node at a time",
 	.options =
-"Start this on every node. The command runs on the node that started first. When it\n"
+"Start this on every node. The command runs where it was started first. When it\n"
 "exits, or that node leaves or is fenced, the next node takes over. vcsctl exits\n"
 "with the status of the command. The command must stay in the foreground: any\n"
 "processes that it leaves behind are killed.\n"

@@ -233,9 +233,9 @@ const struct vcsctl_cmd cmd_fence = {
 	.summary = "fence a node, test its fence device, or list pending fences",
 	.options =
 "  -r, --reason TEXT     record TEXT in the cluster log of every node\n"
-"  -t, --test            make the node leave (using ssh), fence it, and verify that\n"
+"  -t, --test            make the node leave by ssh, fence it, and verify that\n"
 "                        it, and no other node, loses power or disk access\n"
-"  -d, --device NAME     test this device instead of the least recently tested one\n"
+"  -d, --device NAME     device to test (default: the least recently tested)\n"
 "  -y, --yes             do not prompt\n"
 "  -l, --list            list the fences that are pending or in progress\n"
 "  -a, --all             list completed fences as well\n",
@@ -286,14 +286,10 @@ static void confirm_print_warning(struct vcsctl *ctl, const char *cluster, uint3
 
 static int confirm_fail_not_pending(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
-	json_t *member = vcsctl_get_member(ctl, cluster, nodeid);
-	int ret = vcsctl_fail(VCSCTL_UNKNOWN,
-			      "%s: node %u is %s and has no pending fence, so there is nothing to confirm; see \"vcsctl fence -l\"",
-			      cluster, nodeid,
-			      member ? "a member" : "not a member");
-
-	json_decref(member);
-	return ret;
+	return vcsctl_fail(VCSCTL_UNKNOWN,
+			   "%s: node %u is %s and has no pending fence, so there is nothing to confirm; see \"vcsctl fence -l\"",
+			   cluster, nodeid,
+			   vcsctl_is_member(ctl, cluster, nodeid) ? "a member" : "not a member");
 }
 
 static bool same_incarnations(const json_t *a, const json_t *b)
@@ -329,16 +325,6 @@ static int confirm_prompt(struct vcsctl *ctl, const char *cluster, uint32_t node
 				  nodeid);
 	json_decref(now);
 	return ret;
-}
-
-static bool cluster_is_quorate(struct vcsctl *ctl, const char *name)
-{
-	struct vcs_error e;
-	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
-	bool quorate = cluster && vcs_json_true(cluster, "quorate");
-
-	json_decref(cluster);
-	return quorate;
 }
 
 /* @fence selects an incarnation; NULL confirms whichever is pending. */
@@ -385,7 +371,7 @@ static int confirm_fences(struct vcsctl *ctl, const char *cluster, uint32_t node
 		return ret;
 	if (ctl->json)
 		printf("{}\n");
-	else if (cluster_is_quorate(ctl, cluster))
+	else if (vcsctl_is_quorate(ctl, cluster))
 		printf("%s: node %u is confirmed as fenced\n", cluster, nodeid);
 	else
 		printf("%s: confirmation accepted for node %u; it takes effect when the cluster is quorate\n",
@@ -477,7 +463,7 @@ const struct vcsctl_cmd cmd_confirm = {
 	.args = "[CLUSTER] NODEID [--yes]",
 	.summary = "manually confirm that a node is fenced",
 	.options =
-"The cluster trusts the confirmation and recovers the node's data. If the node can\n"
+"The cluster trusts the confirmation and recovers the node's data. If it can\n"
 "still write to shared storage, DATA IS LOST: make sure that it is powered off.\n"
 "Before a cluster has formed, confirming a node lets it form without that node.\n"
 "\n"

@@ -488,14 +488,6 @@ static int choose_device(struct fence_test *test, const char *name)
 	return liveness_init(&test->liveness, test->device->storage);
 }
 
-static bool node_is_member(const struct fence_test *test, const struct conf_node *node)
-{
-	json_t *member = vcsctl_get_member(test->ctl, test->cluster, node->nodeid);
-
-	json_decref(member);
-	return member;
-}
-
 /* An inquorate node has no reliable view of the membership. */
 static int check_quorum(const struct fence_test *test)
 {
@@ -533,14 +525,14 @@ static int target_leave(const struct fence_test *test)
 	size_t fences;
 
 	snprintf(command, sizeof(command), UNMOUNT " && sync && vcsctl down %s", test->cluster);
-	if (node_is_member(test, test->node)) {
+	if (vcsctl_is_member(test->ctl, test->cluster, nodeid)) {
 		printf("running on node %u, using ssh: %s\n", nodeid, command);
 		if (remote_run(test->node, false, command))
 			fprintf(stderr,
 				"The command failed. Stop everything that uses the cluster on node %u, and run the command there manually. The test continues once the node has left; press Ctrl-C to abort.\n",
 				nodeid);
 	}
-	while (node_is_member(test, test->node))
+	while (vcsctl_is_member(test->ctl, test->cluster, nodeid))
 		sleep(1);
 	found = vcsctl_pending_fences(test->ctl, test->cluster, nodeid);
 	fences = json_array_size(found);
@@ -574,7 +566,7 @@ static int test_measure_baseline(struct fence_test *test)
 
 	for (i = 0; i < conf->nr_nodes; i++)
 		selected[i] = !test->device->storage || &conf->nodes[i] == test->node ||
-			      node_is_member(test, &conf->nodes[i]);
+			      vcsctl_is_member(test->ctl, test->cluster, conf->nodes[i].nodeid);
 	if (liveness_measure(&test->liveness, selected, test->before))
 		return VCSCTL_ERROR;
 	if (target_score(test, test->before) == test->liveness.healthy_score)

@@ -308,7 +308,7 @@ static int leave_main(struct vcsctl *ctl, int argc, char **argv)
 "  -f, --force           leave despite active stateful listeners; the other nodes\n" \
 "                        will treat this node as failed and fence it\n" \
 "  -y, --yes             do not prompt if the cluster would lose quorum\n" \
-"      --wait SECONDS    time to wait for completion (default: 30; 0 for no limit)\n" \
+"      --wait SECONDS    time to wait (default: 30; 0 for no limit)\n" \
 "      --no-wait         return as soon as the kernel has accepted the request\n"
 #define ARGS "[CLUSTER | --all] [-f] [-y] [--wait SECONDS | --no-wait]"
 

@@ -234,16 +234,6 @@ static bool remove_confirm_fence(struct change *change, uint32_t nodeid)
 	return !vcs_client_call(change->ctl->client, NULL, NULL);
 }
 
-static bool change_is_quorate(struct change *change)
-{
-	struct vcs_error e;
-	json_t *cluster = vcsctl_get_cluster(change->ctl, change->conf.cluster, &e);
-	bool quorate = vcs_json_true(cluster, "quorate");
-
-	json_decref(cluster);
-	return quorate;
-}
-
 static int remove_edit_tombstone(struct change *change, struct nodelist *nodelist, void *arg)
 {
 	struct remove_args *args = arg;
@@ -251,7 +241,7 @@ static int remove_edit_tombstone(struct change *change, struct nodelist *nodelis
 	json_t *none;
 	size_t i;
 
-	if (args->powered_off && !change_is_quorate(change))
+	if (args->powered_off && !vcsctl_is_quorate(change->ctl, change->conf.cluster))
 		return CHANGE_RETRY;
 	for (i = 0; i < args->nr; i++) {
 		nodeid = args->nodeids[i];
@@ -365,8 +355,7 @@ static void remove_print_next_steps(const struct change *change, const struct re
 	change_print_offline(change, 0);
 	if (args->powered_off)
 		change_printf(change,
-			      "Delete " CONF_DIR
-			      "/%s.* from each removed host before it runs again.\n"
+			      "Delete " CONF_DIR "/%s.* from each removed host before it boots.\n"
 			      "Otherwise, the removed hosts could form a separate cluster.\n",
 			      cluster);
 	else
@@ -587,8 +576,8 @@ const struct vcsctl_cmd cmd_set = {
 	.args = "[CLUSTER] NODE [votes=N] [address=ADDRESS] [fence]",
 	.summary = "change a node's votes, address or fence device",
 	.options =
-"NODE is a name, an address or a node ID. \"fence\" distributes the node's section of\n"
-"fence.conf, its devices and [default] from this host to all other nodes.\n"
+"NODE is a name, an address or a node ID. \"fence\" distributes the node's section\n"
+"of fence.conf, its devices and [default] from this host to all other nodes.\n"
 "\n",
 	.run = set_main,
 };

@@ -259,11 +259,7 @@ uint32_t change_find_node(struct change *change, const char *name)
 
 bool change_is_member(struct change *change, uint32_t nodeid)
 {
-	json_t *member = vcsctl_get_member(change->ctl, change->conf.cluster, nodeid);
-	bool found = member;
-
-	json_decref(member);
-	return found;
+	return vcsctl_is_member(change->ctl, change->conf.cluster, nodeid);
 }
 
 int change_get_fence_sections(const struct change *change, uint32_t nodeid, json_t **sections)

@@ -79,17 +79,17 @@ static void check_report(struct check *check, enum check_status status, const ch
 					"subject", subject, "message", text, ""));
 }
 
-static const char *check_node_name(const struct conf_node *node)
+static const char *check_node_name(uint32_t nodeid)
 {
 	static char text[32];
 
-	snprintf(text, sizeof(text), "node %u", node->nodeid);
+	snprintf(text, sizeof(text), "node %u", nodeid);
 	return text;
 }
 
 /* Longer than a normal recovery. */
 #define LISTENER_STALL_MS	10000
-#define RESAMPLE_SECONDS 1
+#define RESAMPLE_SECONDS	1
 
 static void check_not_joined(struct check *check, const json_t *cluster)
 {
@@ -136,7 +136,6 @@ static void check_votes(struct check *check, const json_t *cluster)
 	const char *name = check->conf->cluster;
 	json_t *members = vcsctl_dump(check->ctl, VCS_CMD_GET_NODE, name), *member;
 	uint32_t critical = 0, nodeid;
-	char subject[32];
 	size_t i;
 
 	json_array_foreach(members, i, member)
@@ -146,8 +145,8 @@ static void check_votes(struct check *check, const json_t *cluster)
 		if (!critical || vcs_json_int(member, "votes"))
 			continue;
 		nodeid = vcs_json_int(member, "nodeid");
-		snprintf(subject, sizeof(subject), "node %u", nodeid);
-		check_report(check, json_array_size(members) > 2 ? CHECK_FAIL : CHECK_WARN, subject,
+		check_report(check, json_array_size(members) > 2 ? CHECK_FAIL : CHECK_WARN,
+			     check_node_name(nodeid),
 			     "has no vote, and the cluster loses quorum if node %u fails; unless it is being removed, run \"vcsctl set %s %u votes=1\"",
 			     critical, name, nodeid);
 	}
@@ -166,7 +165,7 @@ static void check_pending_fences(struct check *check)
 	const char *name = check->conf->cluster, *last;
 	json_t *fences = vcsctl_pending_fences(check->ctl, name, 0);
 	json_t *log = vcsctl_dump(check->ctl, VCS_CMD_GET_LOG, name);
-	char subject[32], age[32];
+	char age[32];
 	const json_t *fence, *attempt;
 	uint32_t nodeid;
 	size_t i;
@@ -175,14 +174,13 @@ static void check_pending_fences(struct check *check)
 		nodeid = vcs_json_int(fence, "nodeid");
 		attempt = vcsctl_last_fence_attempt(log, nodeid);
 		last = vcs_json_str(attempt, "text");
-		snprintf(subject, sizeof(subject), "node %u", nodeid);
-		check_report(check, CHECK_FAIL, subject,
+		check_report(check, CHECK_FAIL, check_node_name(nodeid),
 			     "recovery is blocked by a fence pending for %s%s%s; make sure that the node is powered off, then run \"vcsctl confirm %s %u\"",
 			     age_text(vcs_json_int(fence, "since_ms"), age, sizeof(age)),
 			     *last ? ": " : "", last, name, nodeid);
 		if (!strcmp(vcs_json_str(attempt, "log_code"), "fence-success") &&
 		    replies_to_ping(check->conf, nodeid))
-			check_report(check, CHECK_FAIL, subject,
+			check_report(check, CHECK_FAIL, check_node_name(nodeid),
 				     "responds to ping although its fence agent reported success; unless it has rebooted, fence.conf points to ANOTHER HOST");
 	}
 	json_decref(log);
@@ -252,20 +250,15 @@ static void check_nodelist_stored(struct check *check)
 	const char *name = check->conf->cluster;
 	const struct nodelist_entry *node;
 	struct nodelist nodelist;
-	json_t *member;
-	char subject[32];
 
 	nodelist_get(check->ctl, name, &nodelist);
 	nodelist_for_each(node, &nodelist) {
 		if (!nodelist.config_version || node->has_stored)
 			continue;
-		member = vcsctl_get_member(check->ctl, name, node->nodeid);
-		snprintf(subject, sizeof(subject), "node %u", node->nodeid);
-		if (member)
-			check_report(check, CHECK_FAIL, subject,
+		if (vcsctl_is_member(check->ctl, name, node->nodeid))
+			check_report(check, CHECK_FAIL, check_node_name(node->nodeid),
 				     "has not stored the nodelist, and may refuse to fence; see \"systemctl status vcs@%s\" on that node",
 				     name);
-		json_decref(member);
 	}
 	nodelist_free(&nodelist);
 }
@@ -416,13 +409,12 @@ static void check_report_fence_device(void *arg, const struct device_status *ans
 {
 	const char *name = answer->device->name;
 	struct check *check = arg;
-	char subject[32], advice[100];
+	char advice[100];
 	enum check_status status = fence_device_status(check->conf->cluster, answer, advice,
 						       sizeof(advice));
 
-	snprintf(subject, sizeof(subject), "node %u", answer->target->nodeid);
-	check_report(check, status, subject, "fence device%s%s: %s%s",
-		     name ? " " : "", name ?: "", answer->text, advice);
+	check_report(check, status, check_node_name(answer->target->nodeid),
+		     "fence device%s%s: %s%s", name ? " " : "", name ?: "", answer->text, advice);
 }
 
 /*
@@ -469,7 +461,8 @@ static void check_fence_targets(struct check *check, const struct config *config
 				 "%.200s has no agent for this node; add a section [node %u]",
 				 conf->fence_path, node->nodeid);
 		if (*reason) {
-			check_report(check, CHECK_FAIL, check_node_name(node), "%s", reason);
+			check_report(check, CHECK_FAIL, check_node_name(node->nodeid), "%s",
+				     reason);
 			target_free(target);
 		} else {
 			targets[nr++] = target;
@@ -645,7 +638,7 @@ static void check_node_link(const struct network_check *net, size_t i)
 	struct check *check = net->check;
 	const struct conf_node *node = &check->conf->nodes[i];
 	const struct peer_link *link = &net->links[i];
-	const char *name = check_node_name(node);
+	const char *name = check_node_name(node->nodeid);
 	char address[INET6_ADDRSTRLEN];
 
 	conf_format_address(node->family, &node->addr, address, sizeof(address));
@@ -1093,9 +1086,9 @@ const struct vcsctl_cmd cmd_check = {
 	.args = "[CLUSTER]",
 	.summary = "check the configuration and health of a cluster",
 	.options =
-"Works before and after joining. CLUSTER may also be the path of a NAME.conf file,\n"
-"with NAME.key and fence.conf in the same directory. Nothing is modified; fence\n"
-"devices are only queried for their status.\n"
+"Works before and after joining. CLUSTER may also be the path of a NAME.conf\n"
+"file, with NAME.key and fence.conf in the same directory. Nothing is modified;\n"
+"fence devices are only queried for their status.\n"
 "\n",
 	.run = check_main,
 };

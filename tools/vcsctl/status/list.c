@@ -299,7 +299,7 @@ static int log_main(struct vcsctl *ctl, int argc, char **argv)
 		{ "node", required_argument, NULL, 'n' },
 		{ 0 }
 	};
-	json_t *entries, *matches, *member;
+	json_t *entries, *matches;
 	uint32_t nodeid = 0;
 	const char *name;
 	bool known = true;
@@ -309,11 +309,8 @@ static int log_main(struct vcsctl *ctl, int argc, char **argv)
 	name = vcsctl_cluster_arg_or_ended(ctl, argc, argv);
 	entries = vcsctl_dump(ctl, VCS_CMD_GET_LOG, name);
 	matches = log_filter_by_node(entries, nodeid);
-	if (nodeid && !json_array_size(matches)) {
-		member = vcsctl_get_member(ctl, name, nodeid);
-		known = member;
-		json_decref(member);
-	}
+	if (nodeid && !json_array_size(matches))
+		known = vcsctl_is_member(ctl, name, nodeid);
 	if (!known)
 		vcsctl_fail(VCSCTL_UNKNOWN, "%s: unknown node %u", name, nodeid);
 	else if (ctl->json)

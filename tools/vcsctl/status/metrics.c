@@ -273,7 +273,7 @@ const struct vcsctl_cmd cmd_metrics = {
 	.summary = "print monitoring metrics, or write them to a file",
 	.options =
 "The output is OpenMetrics text for Prometheus. vcs-metrics.timer writes it every\n"
-"minute for prometheus-node-exporter. Alert rules: /usr/share/doc/vcs/vcs.rules.yml\n"
+"minute for the node exporter. Alert rules: /usr/share/doc/vcs/vcs.rules.yml\n"
 "\n",
 	.run = metrics_main,
 };

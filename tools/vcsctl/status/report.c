@@ -260,8 +260,8 @@ const struct vcsctl_cmd cmd_report = {
 	.args = "",
 	.summary = "collect diagnostics for a bug report",
 	.options =
-"Prints the versions, configuration, state and logs of this node. Keys and passwords\n"
-"are removed; host names and addresses are not. Run it on each affected node:\n"
+"Prints the versions, configuration, state and logs of this node. Keys and\n"
+"passwords are removed; host names and addresses are not. On each affected node:\n"
 "  vcsctl report > $(uname -n).txt\n"
 "\n",
 	.run = report_main,

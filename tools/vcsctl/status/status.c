@@ -512,7 +512,7 @@ const struct vcsctl_cmd cmd_status = {
 	.args = "[CLUSTER]",
 	.summary = "show the status of one cluster or all clusters",
 	.options =
-"Exits with status 6 unless this node is a quorate member of each cluster. Without\n"
-"CLUSTER, clusters that have ended are listed too, but do not affect the status.\n\n",
+"Exits with status 6 unless this node is a quorate member of each cluster.\n"
+"Without CLUSTER, ended clusters are listed too, but do not affect the status.\n\n",
 	.run = status_main,
 };
