@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* What start() is told: of a group, and of the views that an observer has seen. */
+/* The membership change passed to start(), for group members and for observers. */
 #include <linux/mm.h>
 #include <linux/slab.h>
 
@@ -9,9 +9,8 @@
 
 #define NODES 4
 
-/* Nodes 1 to 4, a digit for each incarnation; 0: it is not there. */
-static struct vcs_view *make_view(struct kunit *test, u64 generation,
-				  const u8 *incarnations)
+/* @incarnations has one entry for each of nodes 1 to 4; 0 means that the node is absent. */
+static struct vcs_view *make_view(struct kunit *test, u64 generation, const u8 *incarnations)
 {
 	struct vcs_view *view;
 	u32 i;
@@ -27,9 +26,8 @@ static struct vcs_view *make_view(struct kunit *test, u64 generation,
 	return view;
 }
 
-/* "+2.1" joined, "-2.1" left, "!2.1" failed: a node and its incarnation. */
-static void expect_change(struct kunit *test, const struct vcs_change *change,
-			  const char *words)
+/* In @expected, "+2.1" means that incarnation 1 of node 2 joined; "-" left; "!" failed. */
+static void expect_change(struct kunit *test, const struct vcs_change *change, const char *expected)
 {
 	char text[96] = "";
 	int len = 0;
@@ -47,11 +45,11 @@ static void expect_change(struct kunit *test, const struct vcs_change *change,
 		len += scnprintf(text + len, sizeof(text) - len, "!%u.%llu ",
 				 change->failed[i].nodeid,
 				 change->failed[i].incarnation);
-	KUNIT_EXPECT_STREQ(test, text, words);
+	KUNIT_EXPECT_STREQ(test, text, expected);
 	KUNIT_EXPECT_EQ(test, change->local->nodeid, 1);
 }
 
-static void views_test(struct kunit *test)
+static void change_from_views_test(struct kunit *test)
 {
 	static const struct vcs_departed gone[] = {
 		{ .incarnation = 1, .nodeid = 3, .reason = VCS_LEAVE_CLEAN },
@@ -59,43 +57,42 @@ static void views_test(struct kunit *test)
 	};
 	static const struct {
 		u8 old[NODES], new[NODES];
-		const char *words;
+		const char *expected;
 	} table[] = {
 		{ { 0 }, { 7, 1 }, "+1.7 +2.1 " },
 		{ { 7, 2 }, { 7, 2 }, "" },
 		{ { 7, 2 }, { 7, 2, 3 }, "+3.3 " },
 		{ { 7, 0, 1 }, { 7 }, "-3.1 " },
-		/* Why it is gone was forgotten. */
+		/* A node whose leave reason is unknown is reported as failed. */
 		{ { 7, 0, 0, 5 }, { 7 }, "!4.5 " },
 		{ { 7, 4, 1, 5 }, { 7, 6, 0, 5 }, "+2.6 -3.1 !2.4 " },
 	};
-	struct vcs_change_buf *room;
+	struct vcs_change_buf *buf;
 	struct vcs_view *old, *new;
 	u32 i;
 
 	for (i = 0; i < ARRAY_SIZE(table); i++) {
 		old = make_view(test, 3, table[i].old);
 		new = make_view(test, 5, table[i].new);
-		room = vcs_change_alloc(new->nr_members, old->nr_members,
-					GFP_KERNEL);
-		KUNIT_ASSERT_NOT_NULL(test, room);
-		vcs_change_from_views(room, old->nr_members ? old : NULL, new,
+		buf = vcs_change_alloc(new->nr_members, old->nr_members, GFP_KERNEL);
+		KUNIT_ASSERT_NOT_NULL(test, buf);
+		vcs_change_from_views(buf, old->nr_members ? old : NULL, new,
 				      gone, ARRAY_SIZE(gone), 1);
-		expect_change(test, &room->change, table[i].words);
-		KUNIT_EXPECT_EQ(test, room->change.recovery_seq, vcs_first_recovery_seq(5));
-		kvfree(room);
+		expect_change(test, &buf->change, table[i].expected);
+		KUNIT_EXPECT_EQ(test, buf->change.recovery_seq, vcs_first_recovery_seq(5));
+		kvfree(buf);
 	}
 }
 
-/* The nodes of the view that are not in the group are not in the change. */
-static void group_test(struct kunit *test)
+/* Members of the view that are not in the group are omitted from the change. */
+static void change_from_group_test(struct kunit *test)
 {
 	struct vcs_view *view = make_view(test, 5, (const u8[]){ 7, 2, 3, 4 });
-	struct vcs_change_buf *room = vcs_change_alloc_group(GFP_KERNEL);
+	struct vcs_change_buf *buf = vcs_change_alloc_group(GFP_KERNEL);
 	struct vcs_group *group;
 
 	group = test_alloc(test, sizeof(*group));
-	KUNIT_ASSERT_NOT_NULL(test, room);
+	KUNIT_ASSERT_NOT_NULL(test, buf);
 	group->recovery_seq = 9;
 	group->finished_seq = 8;
 	group->slots[0] = (struct vcs_slot) { 3, 3, .state = VCS_SLOT_MEMBER,
@@ -106,22 +103,22 @@ static void group_test(struct kunit *test)
 	group->slots[5] = (struct vcs_slot) { 1, 4, .state = VCS_SLOT_LEFT };
 	group->slots[6] = (struct vcs_slot) { 2, 2,
 						.state = VCS_SLOT_WITHDRAWN };
-	vcs_change_from_group(room, group, view, 1);
-	expect_change(test, &room->change, "+3.3 -4.1 !2.2 !2.1 ");
-	KUNIT_EXPECT_EQ(test, room->change.failed[0].reason, VCS_LEAVE_WITHDRAWN);
-	KUNIT_EXPECT_EQ(test, room->change.failed[1].reason, VCS_LEAVE_FAILED);
-	KUNIT_EXPECT_EQ(test, room->change.nr_members, 2);
-	KUNIT_EXPECT_EQ(test, room->change.members[1].nodeid, 3);
-	KUNIT_EXPECT_EQ(test, room->change.recovery_seq, 9);
-	KUNIT_EXPECT_FALSE(test, room->change.first);
+	vcs_change_from_group(buf, group, view, 1);
+	expect_change(test, &buf->change, "+3.3 -4.1 !2.2 !2.1 ");
+	KUNIT_EXPECT_EQ(test, buf->change.failed[0].reason, VCS_LEAVE_WITHDRAWN);
+	KUNIT_EXPECT_EQ(test, buf->change.failed[1].reason, VCS_LEAVE_FAILED);
+	KUNIT_EXPECT_EQ(test, buf->change.nr_members, 2);
+	KUNIT_EXPECT_EQ(test, buf->change.members[1].nodeid, 3);
+	KUNIT_EXPECT_EQ(test, buf->change.recovery_seq, 9);
+	KUNIT_EXPECT_FALSE(test, buf->change.first);
 	group->finished_seq = 0;
-	vcs_change_from_group(room, group, view, 1);
-	KUNIT_EXPECT_TRUE(test, room->change.first);
-	kvfree(room);
+	vcs_change_from_group(buf, group, view, 1);
+	KUNIT_EXPECT_TRUE(test, buf->change.first);
+	kvfree(buf);
 }
 
-/* Programs on two nodes run wild, each below the limit of its node. */
-static void groups_are_kept_test(struct kunit *test)
+/* Clients on two nodes, each below its per-node limit, cannot use up all groups. */
+static void groups_reserved_for_kernel_test(struct kunit *test)
 {
 	struct vcs_groups *groups = kvzalloc(sizeof(*groups), GFP_KERNEL);
 	char name[16];
@@ -136,8 +133,8 @@ static void groups_are_kept_test(struct kunit *test)
 	kvfree(groups);
 }
 
-/* S1: only the right incarnation can report a step, in order, and only for the current round. */
-static void stale_reports_test(struct kunit *test)
+/* S1: a step is accepted only from the right incarnation, in order, for the current recovery. */
+static void stale_steps_rejected_test(struct kunit *test)
 {
 	struct vcs_groups *all = kvzalloc(sizeof(*all), GFP_KERNEL);
 	struct vcs_group *group;
@@ -162,10 +159,10 @@ static void stale_reports_test(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(groups_are_kept_test),
-	KUNIT_CASE(stale_reports_test),
-	KUNIT_CASE(views_test),
-	KUNIT_CASE(group_test),
+	KUNIT_CASE(groups_reserved_for_kernel_test),
+	KUNIT_CASE(stale_steps_rejected_test),
+	KUNIT_CASE(change_from_views_test),
+	KUNIT_CASE(change_from_group_test),
 	{}
 };
 

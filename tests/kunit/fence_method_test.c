@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * A fence method that is taken away while an attempt is under way with it: who
- * does waits for the attempt, and nobody begins another.
+ * Unregistering a fence method during an attempt waits for that attempt, and no new attempt starts.
  */
 #include <linux/completion.h>
 #include <linux/delay.h>
@@ -15,16 +14,16 @@
 
 static struct vcs_cluster *cluster;
 static struct vcs_fence_request *request;
-static struct completion gone;
+static struct completion unregistered;
 
 static int unregister_thread(void *data)
 {
 	vcs_unregister_fence_method(&fake_method);
-	complete(&gone);
+	complete(&unregistered);
 	return 0;
 }
 
-/* An attempt on node 2 is under way, and the method is being taken away. */
+/* Start an attempt against node 2, then unregister the method from another thread. */
 static int init(struct kunit *test)
 {
 	int err = fake_provider_register();
@@ -36,27 +35,27 @@ static int init(struct kunit *test)
 	fake_step_add(test, 2);
 	fake_step_fail(test, 2);
 	request = fake_method_await(test);
-	init_completion(&gone);
+	init_completion(&unregistered);
 	kthread_run(unregister_thread, NULL, "unregister");
 	msleep(SHORT_MS);
-	KUNIT_EXPECT_FALSE(test, completion_done(&gone));
+	KUNIT_EXPECT_FALSE(test, completion_done(&unregistered));
 	return 0;
 }
 
-static void answered_test(struct kunit *test)
+static void unregister_waits_for_result_test(struct kunit *test)
 {
 	vcs_fence_done(request, VCS_FENCE_SUCCESS, "off");
-	wait_for_completion(&gone);
+	wait_for_completion(&unregistered);
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_wait(cluster, 2, 1));
 	KUNIT_EXPECT_TRUE(test, vcs_is_fenced(cluster, 2, 1));
 	KUNIT_EXPECT_EQ(test, fake.cancels, 0);
 	fake_end(test, cluster);
 }
 
-/* A time limit ends the attempt; there is no way to try again. */
-static void silent_test(struct kunit *test)
+/* The attempt times out and is not retried, because the method is gone. */
+static void unregister_waits_for_timeout_test(struct kunit *test)
 {
-	wait_for_completion(&gone);
+	wait_for_completion(&unregistered);
 	KUNIT_EXPECT_EQ(test, fake.cancels, 1);
 	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(cluster, 2, 1));
 	msleep(20 * SHORT_MS);
@@ -64,17 +63,17 @@ static void silent_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-static void left_test(struct kunit *test)
+static void leave_cancels_attempt_test(struct kunit *test)
 {
 	fake_end(test, cluster);
-	wait_for_completion(&gone);
+	wait_for_completion(&unregistered);
 	KUNIT_EXPECT_EQ(test, fake.cancels, 1);
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(answered_test),
-	KUNIT_CASE(silent_test),
-	KUNIT_CASE(left_test),
+	KUNIT_CASE(unregister_waits_for_result_test),
+	KUNIT_CASE(unregister_waits_for_timeout_test),
+	KUNIT_CASE(leave_cancels_attempt_test),
 	{}
 };
 

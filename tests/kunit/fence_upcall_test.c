@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The fence method "upcall": who may take a request, who may answer it, and
- * what becomes of it when a socket goes. Netlink and jobs are stand-ins.
+ * The "upcall" fence method: which socket may accept and complete a request, and what happens when
+ * that socket is closed. Netlink and fence jobs are stubbed out.
  */
 #include <linux/slab.h>
 #include <net/net_namespace.h>
@@ -13,16 +13,16 @@
 
 #define NODE	3
 #define INCARNATION	0x3a
-#define OTHER_NET	((struct net *)0x1000)	/* only compared */
+#define OTHER_NET	((struct net *)0x1000)	/* never dereferenced */
 
 static struct {
-	bool listeners;
-	bool dies;		/* the daemon, right after the next look */
-	u32 ready;		/* announcements */
+	bool has_daemon;
+	bool daemon_exits;	/* the daemon exits right after the next has_daemon() check */
+	u32 ready;		/* number of "ready" events */
 	u64 ready_id;
-	u32 cancelled;		/* words that a request is over */
+	u32 cancelled;		/* number of "cancelled" events */
 	u64 cancelled_id;
-	u32 done;		/* answers */
+	u32 done;		/* calls of vcs_fence_done() */
 	enum vcs_fence_result result;
 	struct vcs_fence_request *request;
 	u32 extended_ms;
@@ -32,24 +32,22 @@ static struct vcs_cluster cluster = { .name = "alpha" };
 
 bool vcs_event_fence_has_daemon(struct net *net)
 {
-	if (seen.dies) {
-		seen.dies = false;
-		seen.listeners = false;
+	if (seen.daemon_exits) {
+		seen.daemon_exits = false;
+		seen.has_daemon = false;
 		vcs_fence_upcall_fail_unclaimed(&init_net);
 		return true;
 	}
-	return seen.listeners;
+	return seen.has_daemon;
 }
 
-void vcs_event_fence_ready(struct net *net, const char *name, u64 request,
-			   u32 nodeid)
+void vcs_event_fence_ready(struct net *net, const char *name, u64 request, u32 nodeid)
 {
 	seen.ready++;
 	seen.ready_id = request;
 }
 
-void vcs_event_fence_cancelled(struct net *net, const char *name, u64 request,
-			       u32 nodeid)
+void vcs_event_fence_cancelled(struct net *net, const char *name, u64 request, u32 nodeid)
 {
 	seen.cancelled++;
 	seen.cancelled_id = request;
@@ -78,7 +76,7 @@ struct net *vcs_cluster_net(const struct vcs_cluster *c)
 	return &init_net;
 }
 
-static struct vcs_fence_request *begin(struct kunit *test, u64 id)
+static struct vcs_fence_request *begin_request(struct kunit *test, u64 id)
 {
 	struct vcs_fence_request *request;
 
@@ -95,8 +93,7 @@ static struct vcs_fence_request *begin(struct kunit *test, u64 id)
 
 static int accept_as(u64 id, u32 owner, struct vcs_fence_ticket *ticket)
 {
-	return vcs_fence_upcall_accept(&init_net, "alpha", id, owner, 0,
-				       ticket);
+	return vcs_fence_upcall_accept(&init_net, "alpha", id, owner, 0, ticket);
 }
 
 static int done_as(u64 id, u64 cookie, u32 owner)
@@ -105,7 +102,7 @@ static int done_as(u64 id, u64 cookie, u32 owner)
 				     VCS_FENCE_SUCCESS, "off");
 }
 
-static int tried_as(u64 id, u64 cookie, u32 owner)
+static int get_target_as(u64 id, u64 cookie, u32 owner)
 {
 	u64 incarnation;
 	u32 nodeid;
@@ -117,7 +114,7 @@ static int tried_as(u64 id, u64 cookie, u32 owner)
 static int upcall_init(struct kunit *test)
 {
 	memset(&seen, 0, sizeof(seen));
-	seen.listeners = true;
+	seen.has_daemon = true;
 	return vcs_fence_upcall_init();
 }
 
@@ -126,23 +123,23 @@ static void upcall_exit(struct kunit *test)
 	vcs_fence_upcall_exit();
 }
 
-static void no_agent_test(struct kunit *test)
+static void no_daemon_test(struct kunit *test)
 {
 	struct vcs_fence_request request = { .cluster = &cluster, .id = 1 };
 
-	seen.listeners = false;
+	seen.has_daemon = false;
 	KUNIT_EXPECT_FALSE(test, vcs_fence_upcall.ready(&cluster));
 	KUNIT_EXPECT_EQ(test, -ESRCH, vcs_fence_upcall.begin(&request));
 	KUNIT_EXPECT_EQ(test, seen.ready, 0);
 }
 
-/* The daemon knows its agents; what is shorter than the limit changes nothing. */
-static void more_time_test(struct kunit *test)
+/* The daemon can extend the timeout when it accepts a request, but cannot shorten it. */
+static void extend_timeout_test(struct kunit *test)
 {
-	struct vcs_fence_request *first = begin(test, 1);
+	struct vcs_fence_request *first = begin_request(test, 1);
 	struct vcs_fence_ticket ticket;
 
-	begin(test, 2);
+	begin_request(test, 2);
 	KUNIT_EXPECT_EQ(test, 0,
 			vcs_fence_upcall_accept(&init_net, "alpha", 1, 7, 2000,
 						&ticket));
@@ -159,7 +156,7 @@ static void more_time_test(struct kunit *test)
 
 static void accept_and_done_test(struct kunit *test)
 {
-	struct vcs_fence_request *request = begin(test, 1);
+	struct vcs_fence_request *request = begin_request(test, 1);
 	struct vcs_fence_ticket ticket, other;
 
 	KUNIT_EXPECT_EQ(test, seen.ready, 1);
@@ -177,8 +174,8 @@ static void accept_and_done_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EBUSY, accept_as(1, 7, &other));
 	KUNIT_EXPECT_EQ(test, -EPERM, done_as(1, ticket.cookie, 8));
 	KUNIT_EXPECT_EQ(test, -EPERM, done_as(1, ticket.cookie + 1, 7));
-	KUNIT_EXPECT_EQ(test, -EPERM, tried_as(1, ticket.cookie, 8));
-	KUNIT_EXPECT_EQ(test, 0, tried_as(1, ticket.cookie, 7));
+	KUNIT_EXPECT_EQ(test, -EPERM, get_target_as(1, ticket.cookie, 8));
+	KUNIT_EXPECT_EQ(test, 0, get_target_as(1, ticket.cookie, 7));
 	KUNIT_EXPECT_EQ(test, seen.done, 0);
 	KUNIT_EXPECT_EQ(test, 0, done_as(1, ticket.cookie, 7));
 	KUNIT_EXPECT_EQ(test, seen.done, 1);
@@ -189,10 +186,10 @@ static void accept_and_done_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, seen.done, 1);
 }
 
-/* Not accepted is not answerable, whatever the cookie. */
+/* A request that was not accepted cannot be completed with any cookie. */
 static void done_without_accept_test(struct kunit *test)
 {
-	struct vcs_fence_request *request = begin(test, 1);
+	struct vcs_fence_request *request = begin_request(test, 1);
 
 	KUNIT_EXPECT_EQ(test, -EPERM, done_as(1, 0, 0));
 	KUNIT_EXPECT_EQ(test, -EPERM, done_as(1, 0, 7));
@@ -200,9 +197,9 @@ static void done_without_accept_test(struct kunit *test)
 	vcs_fence_upcall.cancel(request);
 }
 
-static void not_here_test(struct kunit *test)
+static void wrong_cluster_or_netns_test(struct kunit *test)
 {
-	struct vcs_fence_request *request = begin(test, 1);
+	struct vcs_fence_request *request = begin_request(test, 1);
 	struct vcs_fence_ticket ticket;
 
 	KUNIT_EXPECT_EQ(test, -ENOENT, accept_as(2, 7, &ticket));
@@ -223,7 +220,7 @@ static void not_here_test(struct kunit *test)
 
 static void cancel_test(struct kunit *test)
 {
-	struct vcs_fence_request *request = begin(test, 1);
+	struct vcs_fence_request *request = begin_request(test, 1);
 	struct vcs_fence_ticket ticket;
 
 	KUNIT_EXPECT_EQ(test, 0, accept_as(1, 7, &ticket));
@@ -233,12 +230,12 @@ static void cancel_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, seen.cancelled_id, 1);
 	KUNIT_EXPECT_EQ(test, -ESTALE, done_as(1, ticket.cookie, 7));
 	KUNIT_EXPECT_EQ(test, seen.done, 0);
-	/* Twice does no harm, and says nothing. */
+	/* A second cancel is harmless and sends no event. */
 	vcs_fence_upcall.cancel(request);
 	KUNIT_EXPECT_EQ(test, seen.cancelled, 1);
 }
 
-static bool late(u64 id, u64 cookie, u32 owner, struct net *net)
+static bool take_cancelled(u64 id, u64 cookie, u32 owner, struct net *net)
 {
 	u64 incarnation;
 	u32 nodeid;
@@ -248,48 +245,48 @@ static bool late(u64 id, u64 cookie, u32 owner, struct net *net)
 	       nodeid == NODE && incarnation == INCARNATION;
 }
 
-/* Who accepted what was cancelled may say, once, what became of it. */
-static void late_test(struct kunit *test)
+/* The daemon that accepted a cancelled request may still report its result, once. */
+static void late_result_test(struct kunit *test)
 {
-	struct vcs_fence_request *request = begin(test, 20);
+	struct vcs_fence_request *request = begin_request(test, 20);
 	struct vcs_fence_ticket ticket, other;
 	u64 id;
 
 	KUNIT_EXPECT_EQ(test, 0, accept_as(20, 7, &ticket));
-	KUNIT_EXPECT_FALSE(test, late(20, ticket.cookie, 7, &init_net));
+	KUNIT_EXPECT_FALSE(test, take_cancelled(20, ticket.cookie, 7, &init_net));
 	vcs_fence_upcall.cancel(request);
-	KUNIT_EXPECT_FALSE(test, late(21, ticket.cookie, 7, &init_net));
-	KUNIT_EXPECT_FALSE(test, late(20, ticket.cookie + 1, 7, &init_net));
-	KUNIT_EXPECT_FALSE(test, late(20, ticket.cookie, 8, &init_net));
-	KUNIT_EXPECT_FALSE(test, late(20, ticket.cookie, 7, OTHER_NET));
-	KUNIT_EXPECT_TRUE(test, late(20, ticket.cookie, 7, &init_net));
-	KUNIT_EXPECT_FALSE(test, late(20, ticket.cookie, 7, &init_net));
+	KUNIT_EXPECT_FALSE(test, take_cancelled(21, ticket.cookie, 7, &init_net));
+	KUNIT_EXPECT_FALSE(test, take_cancelled(20, ticket.cookie + 1, 7, &init_net));
+	KUNIT_EXPECT_FALSE(test, take_cancelled(20, ticket.cookie, 8, &init_net));
+	KUNIT_EXPECT_FALSE(test, take_cancelled(20, ticket.cookie, 7, OTHER_NET));
+	KUNIT_EXPECT_TRUE(test, take_cancelled(20, ticket.cookie, 7, &init_net));
+	KUNIT_EXPECT_FALSE(test, take_cancelled(20, ticket.cookie, 7, &init_net));
 
-	/* Answered, or never accepted: nothing can be late. */
-	begin(test, 22);
+	/* There is no late result for a request that was completed or never accepted. */
+	begin_request(test, 22);
 	KUNIT_EXPECT_EQ(test, 0, accept_as(22, 7, &ticket));
 	KUNIT_EXPECT_EQ(test, 0, done_as(22, ticket.cookie, 7));
-	KUNIT_EXPECT_FALSE(test, late(22, ticket.cookie, 7, &init_net));
-	vcs_fence_upcall.cancel(begin(test, 23));
-	KUNIT_EXPECT_FALSE(test, late(23, 0, 0, &init_net));
-	KUNIT_EXPECT_FALSE(test, late(0, 0, 0, NULL));
+	KUNIT_EXPECT_FALSE(test, take_cancelled(22, ticket.cookie, 7, &init_net));
+	vcs_fence_upcall.cancel(begin_request(test, 23));
+	KUNIT_EXPECT_FALSE(test, take_cancelled(23, 0, 0, &init_net));
+	KUNIT_EXPECT_FALSE(test, take_cancelled(0, 0, 0, NULL));
 
-	/* The oldest is forgotten, not the last. */
+	/* The oldest cancelled requests are forgotten first. */
 	for (id = 30; id < 60; id++) {
-		request = begin(test, id);
+		request = begin_request(test, id);
 		KUNIT_EXPECT_EQ(test, 0, accept_as(id, 7, &other));
 		if (id == 30)
 			ticket = other;
 		vcs_fence_upcall.cancel(request);
 	}
-	KUNIT_EXPECT_FALSE(test, late(30, ticket.cookie, 7, &init_net));
-	KUNIT_EXPECT_TRUE(test, late(59, other.cookie, 7, &init_net));
+	KUNIT_EXPECT_FALSE(test, take_cancelled(30, ticket.cookie, 7, &init_net));
+	KUNIT_EXPECT_TRUE(test, take_cancelled(59, other.cookie, 7, &init_net));
 }
 
-static void release_test(struct kunit *test)
+static void closed_socket_requeues_test(struct kunit *test)
 {
-	struct vcs_fence_request *first = begin(test, 1);
-	struct vcs_fence_request *second = begin(test, 2);
+	struct vcs_fence_request *first = begin_request(test, 1);
+	struct vcs_fence_request *second = begin_request(test, 2);
 	struct vcs_fence_ticket ticket, other;
 
 	KUNIT_EXPECT_EQ(test, 0, accept_as(1, 7, &ticket));
@@ -300,7 +297,7 @@ static void release_test(struct kunit *test)
 	vcs_fence_upcall_release(&init_net, 7);
 	KUNIT_EXPECT_EQ(test, seen.ready, 1);
 	KUNIT_EXPECT_EQ(test, seen.ready_id, 1);
-	/* The old acceptance is void, and so is its cookie for the next. */
+	/* The old cookie is invalid, for both the old and the new owner. */
 	KUNIT_EXPECT_EQ(test, -EPERM, done_as(1, ticket.cookie, 7));
 	KUNIT_EXPECT_EQ(test, 0, accept_as(1, 9, &other));
 	KUNIT_EXPECT_EQ(test, -EPERM, done_as(1, ticket.cookie, 9));
@@ -310,14 +307,14 @@ static void release_test(struct kunit *test)
 	vcs_fence_upcall.cancel(second);
 }
 
-/* Nobody is left to hear of it: over at once, with nothing known. */
-static void last_agent_goes_test(struct kunit *test)
+/* When the last daemon exits, the request ends immediately with an unknown result. */
+static void last_daemon_exits_test(struct kunit *test)
 {
 	struct vcs_fence_ticket ticket;
 
-	begin(test, 1);
+	begin_request(test, 1);
 	KUNIT_EXPECT_EQ(test, 0, accept_as(1, 7, &ticket));
-	seen.listeners = false;
+	seen.has_daemon = false;
 	vcs_fence_upcall_release(&init_net, 7);
 	KUNIT_EXPECT_EQ(test, seen.done, 1);
 	KUNIT_EXPECT_EQ(test, seen.result, VCS_FENCE_UNKNOWN);
@@ -325,7 +322,7 @@ static void last_agent_goes_test(struct kunit *test)
 }
 
 /* The last daemon is killed while an attempt begins. */
-static void dies_in_begin_test(struct kunit *test)
+static void daemon_exits_in_begin_test(struct kunit *test)
 {
 	struct vcs_fence_request request = {
 		.cluster = &cluster, .id = 1, .nodeid = NODE,
@@ -333,14 +330,14 @@ static void dies_in_begin_test(struct kunit *test)
 	};
 	int err;
 
-	seen.dies = true;
+	seen.daemon_exits = true;
 	err = vcs_fence_upcall.begin(&request);
-	/* Refused, or over: nobody is left to hear of it. */
+	/* The request must be either rejected or completed, not left pending. */
 	KUNIT_EXPECT_TRUE(test, err == -ESRCH || seen.done == 1);
 	vcs_fence_upcall.cancel(&request);
 }
 
-static void waiting_test(struct kunit *test)
+static void next_unclaimed_test(struct kunit *test)
 {
 	struct vcs_fence_request *requests[3];
 	struct vcs_fence_ticket ticket;
@@ -348,40 +345,37 @@ static void waiting_test(struct kunit *test)
 	u32 nodeid;
 	u64 id;
 
-	/* Not in the order of their ids. */
-	requests[0] = begin(test, 12);
-	requests[1] = begin(test, 10);
-	requests[2] = begin(test, 11);
+	/* Create the requests out of ID order. */
+	requests[0] = begin_request(test, 12);
+	requests[1] = begin_request(test, 10);
+	requests[2] = begin_request(test, 11);
 	KUNIT_EXPECT_EQ(test, 0, accept_as(11, 7, &ticket));
-	KUNIT_ASSERT_TRUE(test, vcs_fence_upcall_next_unclaimed(&init_net, 0, name,
-								&id, &nodeid));
+	KUNIT_ASSERT_TRUE(test, vcs_fence_upcall_next_unclaimed(&init_net, 0, name, &id, &nodeid));
 	KUNIT_EXPECT_EQ(test, id, 10);
 	KUNIT_EXPECT_STREQ(test, name, "alpha");
 	KUNIT_EXPECT_EQ(test, nodeid, NODE);
-	KUNIT_ASSERT_TRUE(test, vcs_fence_upcall_next_unclaimed(&init_net, id, name,
-								&id, &nodeid));
+	KUNIT_ASSERT_TRUE(test, vcs_fence_upcall_next_unclaimed(&init_net, id, name, &id, &nodeid));
 	KUNIT_EXPECT_EQ(test, id, 12);
 	KUNIT_EXPECT_FALSE(test, vcs_fence_upcall_next_unclaimed(&init_net, id, name,
 								 &id, &nodeid));
-	KUNIT_EXPECT_FALSE(test, vcs_fence_upcall_next_unclaimed(OTHER_NET, 0, name,
-								 &id, &nodeid));
+	KUNIT_EXPECT_FALSE(test, vcs_fence_upcall_next_unclaimed(OTHER_NET, 0, name, &id, &nodeid));
 	vcs_fence_upcall.cancel(requests[0]);
 	vcs_fence_upcall.cancel(requests[1]);
 	vcs_fence_upcall.cancel(requests[2]);
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(no_agent_test),
+	KUNIT_CASE(no_daemon_test),
 	KUNIT_CASE(accept_and_done_test),
-	KUNIT_CASE(more_time_test),
+	KUNIT_CASE(extend_timeout_test),
 	KUNIT_CASE(done_without_accept_test),
-	KUNIT_CASE(not_here_test),
+	KUNIT_CASE(wrong_cluster_or_netns_test),
 	KUNIT_CASE(cancel_test),
-	KUNIT_CASE(late_test),
-	KUNIT_CASE(release_test),
-	KUNIT_CASE(last_agent_goes_test),
-	KUNIT_CASE(dies_in_begin_test),
-	KUNIT_CASE(waiting_test),
+	KUNIT_CASE(late_result_test),
+	KUNIT_CASE(closed_socket_requeues_test),
+	KUNIT_CASE(last_daemon_exits_test),
+	KUNIT_CASE(daemon_exits_in_begin_test),
+	KUNIT_CASE(next_unclaimed_test),
 	{}
 };
 

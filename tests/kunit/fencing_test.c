@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Fencing among several nodes: one acts, an unknown result opens nothing, a
- * dead actor is replaced, lost records are sent again, joiners know what the
- * others know.
+ * Fencing across several nodes: actor selection and failover, failed attempts, lost messages, state
+ * transfer to new members, and joins that must wait for a fence.
  */
 #include <linux/delay.h>
 
@@ -13,34 +12,34 @@
 #include "vcs/msg/codec.h"
 #include "suite.h"
 
-static void one_acts_test(struct kunit *test)
+static void single_actor_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
-	form(world, N1 | N2 | N3 | N4);
-	KUNIT_EXPECT_TRUE(test, settled(world, 3));
+	form_view(world, N1 | N2 | N3 | N4);
+	KUNIT_EXPECT_TRUE(test, fence_complete(world, 3));
 	fail_node(world, 3);
-	KUNIT_EXPECT_TRUE(test, closed(world, 3));
-	EXPECT_UNTIL(world, settled(world, 3));
-	KUNIT_EXPECT_EQ(test, world_node(world, 1)->begun, 1);
-	KUNIT_EXPECT_EQ(test, world_begun(world), 1);
+	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
+	EXPECT_UNTIL(world, fence_complete(world, 3));
+	KUNIT_EXPECT_EQ(test, world_node(world, 1)->attempts, 1);
+	KUNIT_EXPECT_EQ(test, world_attempts(world), 1);
 	world_expect_same(world);
 }
 
-static void clean_leave_test(struct kunit *test)
+static void clean_leave_needs_no_fence_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
-	form(world, N1 | N2 | N3);
+	form_view(world, N1 | N2 | N3);
 	world_crash(world, 3);
 	world_view(world, N1 | N2, VCS_LEAVE_CLEAN);
 	EXPECT_UNTIL(world, world_synced(world));
-	KUNIT_EXPECT_TRUE(test, settled(world, 3));
-	KUNIT_EXPECT_EQ(test, world_begun(world), 0);
+	KUNIT_EXPECT_TRUE(test, fence_complete(world, 3));
+	KUNIT_EXPECT_EQ(test, world_attempts(world), 0);
 }
 
-/* Every reason but a clean leave. */
-static void reasons_test(struct kunit *test)
+/* Every leave reason other than a clean leave requires a fence. */
+static void unclean_leave_needs_fence_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	u32 reason, expected = 0;
@@ -48,17 +47,17 @@ static void reasons_test(struct kunit *test)
 	for (reason = VCS_LEAVE_FAILED; reason <= VCS_LEAVE_ABSENT; reason++) {
 		world_node(world, 5)->cluster.incarnation = 1000 + reason;
 		world_node(world, 5)->joined_generation = 0;
-		form(world, N1 | N2 | N5);
+		form_view(world, N1 | N2 | N5);
 		world_view(world, N1 | N2, reason);
-		KUNIT_EXPECT_TRUE(test, world_closed(world, 5, 1000 + reason));
-		EXPECT_UNTIL(world, world_settled(world, 5, 1000 + reason));
+		KUNIT_EXPECT_TRUE(test, world_fence_pending(world, 5, 1000 + reason));
+		EXPECT_UNTIL(world, world_fence_complete(world, 5, 1000 + reason));
 		expected++;
-		KUNIT_EXPECT_EQ(test, world_begun(world), expected);
+		KUNIT_EXPECT_EQ(test, world_attempts(world), expected);
 	}
 }
 
-/* Whatever is not an explicit success leaves the gate closed, for ever. */
-static void unknown_test(struct kunit *test)
+/* The fence stays pending until an agent explicitly reports success. */
+static void only_success_completes_test(struct kunit *test)
 {
 	static const enum agent agents[] = {
 		AGENT_FAILS, AGENT_GARBAGE, AGENT_HANGS,
@@ -66,18 +65,17 @@ static void unknown_test(struct kunit *test)
 	struct world *world = test->priv;
 	u32 i, target = 5;
 
-	form(world, N1 | N2 | N3 | N4 | N5);
+	form_view(world, N1 | N2 | N3 | N4 | N5);
 	for (i = 0; i < ARRAY_SIZE(agents); i++, target--) {
-		u32 begun = world_begun(world);
+		u32 attempts = world_attempts(world);
 
-		all_agents(world, agents[i]);
+		set_all_agents(world, agents[i]);
 		fail_node(world, target);
-		/* More than one node tries, and more than once. */
-		EXPECT_UNTIL(world, world_begun(world) >= begun + 3);
-		KUNIT_EXPECT_TRUE_MSG(test, closed(world, target), "agent %d",
-				      agents[i]);
-		all_agents(world, AGENT_SUCCESS);
-		EXPECT_UNTIL(world, settled(world, target));
+		/* Wait for several attempts by more than one node. */
+		EXPECT_UNTIL(world, world_attempts(world) >= attempts + 3);
+		KUNIT_EXPECT_TRUE_MSG(test, fence_pending(world, target), "agent %d", agents[i]);
+		set_all_agents(world, AGENT_SUCCESS);
+		EXPECT_UNTIL(world, fence_complete(world, target));
 		world_expect_same(world);
 	}
 }
@@ -86,80 +84,79 @@ static void no_agent_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
-	form(world, N1 | N2 | N3);
-	all_agents(world, AGENT_NONE);
+	form_view(world, N1 | N2 | N3);
+	set_all_agents(world, AGENT_NONE);
 	fail_node(world, 3);
 	EXPECT_UNTIL(world, world_synced(world));
-	/* Longer than it takes the last in line to claim. */
+	/* Wait long enough for every member to have had a chance to start an attempt. */
 	world_until(world, false && world_synced(world));
-	KUNIT_EXPECT_TRUE(test, closed(world, 3));
+	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
 	KUNIT_EXPECT_EQ(test, world_actor(world, 3), 0);
-	KUNIT_EXPECT_EQ(test, world_begun(world), 0);
+	KUNIT_EXPECT_EQ(test, world_attempts(world), 0);
 }
 
-/* A node without an agent leaves it to the next in line. */
+/* A member without an agent is skipped. */
 static void agent_elsewhere_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
-	form(world, N1 | N2 | N3);
+	form_view(world, N1 | N2 | N3);
 	world_node(world, 1)->agent = AGENT_NONE;
 	fail_node(world, 3);
-	EXPECT_UNTIL(world, settled(world, 3));
-	KUNIT_EXPECT_EQ(test, world_node(world, 1)->begun, 0);
-	KUNIT_EXPECT_EQ(test, world_node(world, 2)->begun, 1);
+	EXPECT_UNTIL(world, fence_complete(world, 3));
+	KUNIT_EXPECT_EQ(test, world_node(world, 1)->attempts, 0);
+	KUNIT_EXPECT_EQ(test, world_node(world, 2)->attempts, 1);
 }
 
 static void failed_actor_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
-	form(world, N1 | N2 | N3);
+	form_view(world, N1 | N2 | N3);
 	world_node(world, 1)->agent = AGENT_FAILS;
 	fail_node(world, 3);
-	EXPECT_UNTIL(world, settled(world, 3));
-	KUNIT_EXPECT_EQ(test, world_node(world, 1)->begun, 1);
-	KUNIT_EXPECT_EQ(test, world_node(world, 2)->begun, 1);
+	EXPECT_UNTIL(world, fence_complete(world, 3));
+	KUNIT_EXPECT_EQ(test, world_node(world, 1)->attempts, 1);
+	KUNIT_EXPECT_EQ(test, world_node(world, 2)->attempts, 1);
 }
 
 static void dead_actor_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
-	form(world, N1 | N2 | N3 | N4);
+	form_view(world, N1 | N2 | N3 | N4);
 	hang_agent(world_node(world, 1));
 	fail_node(world, 4);
-	EXPECT_UNTIL(world, world_node(world, 1)->begun);
+	EXPECT_UNTIL(world, world_node(world, 1)->attempts);
 	KUNIT_EXPECT_EQ(test, world_actor(world, 4), 1);
 	fail_node(world, 1);
-	EXPECT_UNTIL(world, settled(world, 4) && settled(world, 1));
-	KUNIT_EXPECT_EQ(test, world_node(world, 2)->begun, 2);
+	EXPECT_UNTIL(world, fence_complete(world, 4) && fence_complete(world, 1));
+	KUNIT_EXPECT_EQ(test, world_node(world, 2)->attempts, 2);
 	world_expect_same(world);
 }
 
-/* An actor that begins and is not heard of again does not keep the others waiting. */
-static void overdue_test(struct kunit *test)
+/* If an actor starts an attempt and never reports a result, the next member takes over. */
+static void actor_timeout_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
 
-	form(world, N1 | N2 | N3);
+	form_view(world, N1 | N2 | N3);
 	node->agent = AGENT_HANGS;
 	fail_node(world, 3);
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
-	node->refuses_records = true;
-	EXPECT_UNTIL(world, settled(world, 3));
-	KUNIT_EXPECT_EQ(test, world_node(world, 2)->begun, 1);
-	KUNIT_EXPECT_EQ(test, 1, world_logged(&node->cluster,
-					      "timed out (reported by node 2)"));
+	node->submit_blocked = true;
+	EXPECT_UNTIL(world, fence_complete(world, 3));
+	KUNIT_EXPECT_EQ(test, world_node(world, 2)->attempts, 1);
+	KUNIT_EXPECT_EQ(test, 1, world_count_log(&node->cluster, "timed out (reported by node 2)"));
 }
 
-/* Its daemon goes, and comes back: others have taken over, and go on. */
-static void unable_test(struct kunit *test)
+/* An actor that loses its daemon is replaced, and does not take over when the daemon returns. */
+static void incapable_actor_replaced_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
-	form(world, N1 | N2 | N3);
+	form_view(world, N1 | N2 | N3);
 	world_node(world, 1)->agent = AGENT_HANGS;
 	world_node(world, 2)->agent = AGENT_HANGS;
 	world_node(world, 1)->cluster.options.fence_timeout_ms = 60000;
@@ -170,56 +167,56 @@ static void unable_test(struct kunit *test)
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 2)->attempt));
 	EXPECT_UNTIL(world, world_node(world, 1)->cancelled == 1);
 	world_node(world, 1)->agent = AGENT_SUCCESS;
-	EXPECT_UNTIL(world, world_said_able(world));
+	EXPECT_UNTIL(world, world_capable_synced(world));
 	KUNIT_EXPECT_EQ(test, world_actor(world, 3), 2);
-	world_answer(world_node(world, 2), VCS_FENCE_SUCCESS);
-	EXPECT_UNTIL(world, settled(world, 3));
-	KUNIT_EXPECT_EQ(test, world_begun(world), 2);
+	world_agent_done(world_node(world, 2), VCS_FENCE_SUCCESS);
+	EXPECT_UNTIL(world, fence_complete(world, 3));
+	KUNIT_EXPECT_EQ(test, world_attempts(world), 2);
 }
 
-/* Its daemon is gone for a moment, and back before the others are told. */
-static void able_again_test(struct kunit *test)
+/* The daemon returns before the message that announces its loss has been delivered. */
+static void capable_again_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
 
-	form(world, N1 | N2);
+	form_view(world, N1 | N2);
 	node->agent = AGENT_NONE;
-	wait_event_timeout(world->changed, !list_empty(&world->wire), 5 * HZ);
-	KUNIT_EXPECT_FALSE(test, list_empty(&world->wire));
+	wait_event_timeout(world->changed, !list_empty(&world->in_flight), 5 * HZ);
+	KUNIT_EXPECT_FALSE(test, list_empty(&world->in_flight));
 	node->agent = AGENT_SUCCESS;
 	mutex_lock(&node->cluster.lock);
 	vcs_changed_locked(&node->cluster);
 	mutex_unlock(&node->cluster.lock);
 	flush_workqueue(vcs_fence_wq);
-	EXPECT_UNTIL(world, list_empty(&world->wire) && world_said_able(world));
+	EXPECT_UNTIL(world, list_empty(&world->in_flight) && world_capable_synced(world));
 }
 
-/* The view itself says who was fenced for it: nobody does it again, or waits. */
-static void fenced_for_view_test(struct kunit *test)
+/* A node that the view reports as fenced is not fenced again. */
+static void fenced_in_view_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
-	all_agents(world, AGENT_NONE);
-	form(world, N1 | N2 | N3 | N4);
+	set_all_agents(world, AGENT_NONE);
+	form_view(world, N1 | N2 | N3 | N4);
 	world_view(world, N1 | N2 | N3, VCS_LEAVE_FAILED);
-	KUNIT_EXPECT_TRUE(test, closed(world, 4));
+	KUNIT_EXPECT_TRUE(test, fence_pending(world, 4));
 	world->fenced = 4;
 	world_view(world, N1 | N2, VCS_LEAVE_FAILED);
-	KUNIT_EXPECT_TRUE(test, settled(world, 4));
-	KUNIT_EXPECT_TRUE(test, closed(world, 3));
+	KUNIT_EXPECT_TRUE(test, fence_complete(world, 4));
+	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
 	world->fenced = 2;
 	fail_node(world, 2);
-	KUNIT_EXPECT_TRUE(test, settled(world, 2));
-	KUNIT_EXPECT_EQ(test, world_begun(world), 0);
+	KUNIT_EXPECT_TRUE(test, fence_complete(world, 2));
+	KUNIT_EXPECT_EQ(test, world_attempts(world), 0);
 }
 
-/* Who knows all needs no transfer: the view tells what has changed. */
+/* A state transfer is needed only if the view has a new member. */
 static void no_transfer_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
-	form(world, N1 | N2 | N3);
+	form_view(world, N1 | N2 | N3);
 	fail_node(world, 3);
 	KUNIT_EXPECT_TRUE(test, world_synced(world));
 	world_view(world, N1 | N2 | N4, VCS_LEAVE_FAILED);
@@ -227,53 +224,53 @@ static void no_transfer_test(struct kunit *test)
 	EXPECT_UNTIL(world, world_synced(world));
 }
 
-/* The view changes while the result is on the wire, twice. */
-static void lost_result_test(struct kunit *test)
+/* The view changes twice while the result is in flight. */
+static void lost_result_resent_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	u32 lost;
 
-	form(world, N1 | N2 | N3);
+	form_view(world, N1 | N2 | N3);
 	hang_agent(world_node(world, 1));
 	fail_node(world, 3);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 1)->attempt));
-	world_answer(world_node(world, 1), VCS_FENCE_SUCCESS);
-	wait_event_timeout(world->changed, !list_empty(&world->wire), 5 * HZ);
+	world_agent_done(world_node(world, 1), VCS_FENCE_SUCCESS);
+	wait_event_timeout(world->changed, !list_empty(&world->in_flight), 5 * HZ);
 	lost = world->lost;
 	world_view(world, N1 | N2 | N4, VCS_LEAVE_FAILED);
 	KUNIT_EXPECT_EQ(test, world->lost, lost + 1);
-	KUNIT_EXPECT_TRUE(test, closed(world, 3));
+	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
 	world_view(world, N1 | N2 | N4 | N5, VCS_LEAVE_FAILED);
-	EXPECT_UNTIL(world, settled(world, 3));
-	/* Sent again, not done again. */
-	KUNIT_EXPECT_EQ(test, world_begun(world), 1);
+	EXPECT_UNTIL(world, fence_complete(world, 3));
+	/* The result was resent; the fence was not repeated. */
+	KUNIT_EXPECT_EQ(test, world_attempts(world), 1);
 	world_expect_same(world);
 }
 
-static void joiner_test(struct kunit *test)
+static void new_member_gets_list_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
-	form(world, N2 | N3);
+	form_view(world, N2 | N3);
 	hang_agent(world_node(world, 2));
 	fail_node(world, 3);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 2)->attempt));
-	/* Node 1 has the lowest id, but node 2 knows. */
+	/* Node 1 has the lowest node ID, but only node 2 has the fence list. */
 	world_view(world, N1 | N2, VCS_LEAVE_FAILED);
-	KUNIT_EXPECT_TRUE(test, closed(world, 3));
+	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
 	EXPECT_UNTIL(world, world_synced(world));
-	KUNIT_EXPECT_TRUE(test, closed(world, 3));
+	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
 	KUNIT_EXPECT_EQ(test, world_actor(world, 3), 2);
 	world_expect_same(world);
-	/* The attempt went on. */
+	/* The view change did not cancel the attempt. */
 	KUNIT_EXPECT_EQ(test, world_node(world, 2)->cancelled, 0);
-	world_answer(world_node(world, 2), VCS_FENCE_SUCCESS);
-	EXPECT_UNTIL(world, settled(world, 3));
-	KUNIT_EXPECT_EQ(test, world_begun(world), 1);
+	world_agent_done(world_node(world, 2), VCS_FENCE_SUCCESS);
+	EXPECT_UNTIL(world, fence_complete(world, 3));
+	KUNIT_EXPECT_EQ(test, world_attempts(world), 1);
 }
 
-/* Before the SYNC_END a joiner could not judge it, so it is void for all. */
-static void early_record_test(struct kunit *test)
+/* All members ignore a result that precedes SYNC_END, because a new member cannot apply it. */
+static void result_before_sync_end_test(struct kunit *test)
 {
 	struct vcs_msg result = {
 		.type = VCS_MSG_FENCE_RESULT, .nodeid = 3,
@@ -284,7 +281,7 @@ static void early_record_test(struct kunit *test)
 	struct vcs_cluster *actor = &world_node(world, 2)->cluster;
 	u32 delivered;
 
-	form(world, N1 | N2 | N3);
+	form_view(world, N1 | N2 | N3);
 	world_node(world, 1)->agent = AGENT_NONE;
 	world_node(world, 2)->agent = AGENT_HANGS;
 	actor->options.fence_timeout_ms = 60000;
@@ -292,7 +289,7 @@ static void early_record_test(struct kunit *test)
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 2)->attempt));
 	KUNIT_EXPECT_EQ(test, world_actor(world, 3), 2);
 
-	world_node(world, 1)->refuses_records = true;
+	world_node(world, 1)->submit_blocked = true;
 	world_view(world, N1 | N2 | N4, VCS_LEAVE_FAILED);
 	delivered = world->delivered;
 	mutex_lock(&actor->lock);
@@ -300,181 +297,183 @@ static void early_record_test(struct kunit *test)
 	mutex_unlock(&actor->lock);
 	EXPECT_UNTIL(world, world->delivered == delivered + 1);
 	KUNIT_EXPECT_FALSE(test, world_synced(world));
-	world_node(world, 1)->refuses_records = false;
+	world_node(world, 1)->submit_blocked = false;
 	EXPECT_UNTIL(world, world_synced(world));
-	KUNIT_EXPECT_TRUE(test, closed(world, 3));
+	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
 	world_expect_same(world);
-	world_answer(world_node(world, 2), VCS_FENCE_SUCCESS);
-	EXPECT_UNTIL(world, settled(world, 3));
+	world_agent_done(world_node(world, 2), VCS_FENCE_SUCCESS);
+	EXPECT_UNTIL(world, fence_complete(world, 3));
 	world_expect_same(world);
 }
 
-/* The sender of the state dies before its end; the next view starts over. */
-static void sender_dies_test(struct kunit *test)
+/* The sender fails during the state transfer, which restarts in the next view. */
+static void sync_sender_fails_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
-	all_agents(world, AGENT_NONE);
-	form(world, N1 | N2 | N3);
+	set_all_agents(world, AGENT_NONE);
+	form_view(world, N1 | N2 | N3);
 	fail_node(world, 3);
 	EXPECT_UNTIL(world, world_synced(world));
-	world_node(world, 1)->refuses_records = true;
+	world_node(world, 1)->submit_blocked = true;
 	world_view(world, N1 | N2 | N4, VCS_LEAVE_FAILED);
-	world_pump(world);
+	world_deliver(world);
 	KUNIT_EXPECT_FALSE(test, world_synced(world));
-	KUNIT_EXPECT_TRUE(test, closed(world, 2));
+	KUNIT_EXPECT_TRUE(test, fence_pending(world, 2));
 	fail_node(world, 1);
 	EXPECT_UNTIL(world, world_synced(world));
-	KUNIT_EXPECT_TRUE(test, closed(world, 3));
-	KUNIT_EXPECT_TRUE(test, closed(world, 1));
+	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
+	KUNIT_EXPECT_TRUE(test, fence_pending(world, 1));
 	world_expect_same(world);
 }
 
-static bool gives_up(struct world *world, u32 nodeid)
+static bool self_evicts(struct world *world, u32 nodeid)
 {
 	struct vcs_cluster *cluster = &world_node(world, nodeid)->cluster;
-	bool gives_up;
+	bool self_evicts;
 
 	mutex_lock(&cluster->lock);
-	gives_up = cluster->self_evict_reason;
+	self_evicts = cluster->self_evict_reason;
 	mutex_unlock(&cluster->lock);
-	return gives_up;
+	return self_evicts;
 }
 
-/* Those who knew what is pending die before they could tell. */
-static void nobody_knows_test(struct kunit *test)
+/* All members that have the fence list fail before they have transferred it. */
+static void lost_fence_list_evicts_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
-	all_agents(world, AGENT_NONE);
-	form(world, N1 | N2);
+	set_all_agents(world, AGENT_NONE);
+	form_view(world, N1 | N2);
 	fail_node(world, 2);
 	EXPECT_UNTIL(world, world_synced(world));
-	world_node(world, 1)->refuses_records = true;
+	world_node(world, 1)->submit_blocked = true;
 	world_view(world, N1 | N3 | N4, VCS_LEAVE_FAILED);
-	world_pump(world);
+	world_deliver(world);
 	world_crash(world, 1);
-	all_agents(world, AGENT_SUCCESS);
+	set_all_agents(world, AGENT_SUCCESS);
 	world_view(world, N3 | N4, VCS_LEAVE_FAILED);
-	EXPECT_UNTIL(world, gives_up(world, 3) && gives_up(world, 4));
-	KUNIT_EXPECT_TRUE(test, closed(world, 1));
-	KUNIT_EXPECT_TRUE(test, closed(world, 2));
-	KUNIT_EXPECT_TRUE(test, closed(world, 5));
+	EXPECT_UNTIL(world, self_evicts(world, 3) && self_evicts(world, 4));
+	KUNIT_EXPECT_TRUE(test, fence_pending(world, 1));
+	KUNIT_EXPECT_TRUE(test, fence_pending(world, 2));
+	KUNIT_EXPECT_TRUE(test, fence_pending(world, 5));
 }
 
-/* The outbox is refused for a while; nothing is forgotten. */
+/* Messages that the provider temporarily rejects are retried. */
 static void busy_provider_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
-	form(world, N1 | N2);
-	world_node(world, 1)->refuses_records = true;
+	form_view(world, N1 | N2);
+	world_node(world, 1)->submit_blocked = true;
 	world_view(world, N1 | N2 | N3, VCS_LEAVE_CLEAN);
-	world_pump(world);
+	world_deliver(world);
 	KUNIT_EXPECT_FALSE(test, world_synced(world));
-	world_node(world, 1)->refuses_records = false;
+	world_node(world, 1)->submit_blocked = false;
 	EXPECT_UNTIL(world, world_synced(world));
 }
 
-static void held_join_test(struct kunit *test)
+static void pending_fence_blocks_join_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
-	all_agents(world, AGENT_NONE);
-	form(world, N2 | N3);
-	KUNIT_EXPECT_FALSE(test, held(world, 2, 3, false));
+	set_all_agents(world, AGENT_NONE);
+	form_view(world, N2 | N3);
+	KUNIT_EXPECT_FALSE(test, join_blocked(world, 2, 3, false));
 	world_view(world, N2, VCS_LEAVE_FAILED);
-	/* The SYNC_END of the view may need who wants to join. */
-	world_node(world, 2)->refuses_records = true;
+	/*
+	 * The state transfer may depend on the joining node, so an old member does not wait for it.
+	 */
+	world_node(world, 2)->submit_blocked = true;
 	world_view(world, N1 | N2, VCS_LEAVE_FAILED);
 	KUNIT_EXPECT_FALSE(test, world_synced(world));
-	KUNIT_EXPECT_TRUE(test, held(world, 2, 3, false));
-	KUNIT_EXPECT_FALSE(test, held(world, 2, 3, true));
-	KUNIT_EXPECT_FALSE(test, held(world, 2, 4, false));
-	/* Who has just joined cannot know, not even of an attempt. */
-	KUNIT_EXPECT_TRUE(test, held(world, 1, 4, false));
-	KUNIT_EXPECT_TRUE(test, held(world, 1, 4, true));
-	world_node(world, 2)->refuses_records = false;
+	KUNIT_EXPECT_TRUE(test, join_blocked(world, 2, 3, false));
+	KUNIT_EXPECT_FALSE(test, join_blocked(world, 2, 3, true));
+	KUNIT_EXPECT_FALSE(test, join_blocked(world, 2, 4, false));
+	/* A new member has no fence list yet, so it blocks all joins. */
+	KUNIT_EXPECT_TRUE(test, join_blocked(world, 1, 4, false));
+	KUNIT_EXPECT_TRUE(test, join_blocked(world, 1, 4, true));
+	world_node(world, 2)->submit_blocked = false;
 	EXPECT_UNTIL(world, world_synced(world));
-	KUNIT_EXPECT_FALSE(test, held(world, 1, 4, false));
-	KUNIT_EXPECT_TRUE(test, held(world, 1, 3, false));
+	KUNIT_EXPECT_FALSE(test, join_blocked(world, 1, 4, false));
+	KUNIT_EXPECT_TRUE(test, join_blocked(world, 1, 3, false));
 
 	hang_agent(world_node(world, 1));
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 1)->attempt));
-	KUNIT_EXPECT_TRUE(test, held(world, 2, 3, true));
-	world_answer(world_node(world, 1), VCS_FENCE_SUCCESS);
-	EXPECT_UNTIL(world, !held(world, 2, 3, false));
-	KUNIT_EXPECT_FALSE(test, held(world, 2, 3, true));
+	KUNIT_EXPECT_TRUE(test, join_blocked(world, 2, 3, true));
+	world_agent_done(world_node(world, 1), VCS_FENCE_SUCCESS);
+	EXPECT_UNTIL(world, !join_blocked(world, 2, 3, false));
+	KUNIT_EXPECT_FALSE(test, join_blocked(world, 2, 3, true));
 }
 
-/* G4: if the sender's table has overflowed, no member trusts the transferred state. */
+/* G4: if the sender's fence list has overflowed, no member trusts the transferred state. */
 static void overflow_transfer_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
-	form(world, N1 | N2);
+	form_view(world, N1 | N2);
 	world_node(world, 1)->cluster.fences->list.overflow = true;
 	world_view(world, N1 | N2 | N3, VCS_LEAVE_CLEAN);
-	EXPECT_UNTIL(world, gives_up(world, 3));
-	KUNIT_EXPECT_TRUE(test, held(world, 2, 5, false));
+	EXPECT_UNTIL(world, self_evicts(world, 3));
+	KUNIT_EXPECT_TRUE(test, join_blocked(world, 2, 5, false));
 }
 
-/* Its own fence evicts a node that still runs. */
-static void fenced_node_gives_up_test(struct kunit *test)
+/* A node that is still running evicts itself when it learns that it has been fenced. */
+static void fenced_node_self_evicts_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
-	form(world, N1 | N2);
+	form_view(world, N1 | N2);
 	vcs_fence_node(&world_node(world, 1)->cluster, 2, WORLD_INCARNATION(2), "test");
-	EXPECT_UNTIL(world, gives_up(world, 2));
+	EXPECT_UNTIL(world, self_evicts(world, 2));
 }
 
-/* Whoever is at it, its attempt would hit the incarnation that comes back. */
-static void held_by_actor_test(struct kunit *test)
+/* Any member's attempt blocks the target's join, since it would hit the new incarnation. */
+static void any_attempt_blocks_join_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	u32 nodeid;
 
-	form(world, N1 | N2 | N3 | N4);
-	all_agents(world, AGENT_NONE);
+	form_view(world, N1 | N2 | N3 | N4);
+	set_all_agents(world, AGENT_NONE);
 	hang_agent(world_node(world, 2));
 	world_view(world, N1 | N2 | N3, VCS_LEAVE_FAILED);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 2)->attempt));
 	for (nodeid = 1; nodeid <= 3; nodeid++)
-		KUNIT_EXPECT_TRUE(test, held(world, nodeid, 4, true));
+		KUNIT_EXPECT_TRUE(test, join_blocked(world, nodeid, 4, true));
 
-	/* It goes on across a view, also for who has just joined. */
-	world_node(world, 1)->refuses_records = true;
+	/* The join stays blocked across a view change, including on a new member. */
+	world_node(world, 1)->submit_blocked = true;
 	world_view(world, N1 | N2 | N3 | N5, VCS_LEAVE_FAILED);
 	for (nodeid = 1; nodeid <= 3; nodeid++)
-		KUNIT_EXPECT_TRUE(test, held(world, nodeid, 4, true));
-	KUNIT_EXPECT_TRUE(test, held(world, 5, 4, true));
-	world_node(world, 1)->refuses_records = false;
+		KUNIT_EXPECT_TRUE(test, join_blocked(world, nodeid, 4, true));
+	KUNIT_EXPECT_TRUE(test, join_blocked(world, 5, 4, true));
+	world_node(world, 1)->submit_blocked = false;
 	EXPECT_UNTIL(world, world_synced(world));
-	KUNIT_EXPECT_TRUE(test, held(world, 5, 4, true));
+	KUNIT_EXPECT_TRUE(test, join_blocked(world, 5, 4, true));
 	KUNIT_EXPECT_EQ(test, world_node(world, 2)->cancelled, 0);
 
-	/* Without quorum nobody acts, and no record can end the turn. */
+	/* Without quorum the attempt is cancelled, although no message can report that. */
 	world_quorate(world, false);
 	EXPECT_UNTIL(world, world_node(world, 2)->cancelled == 1);
-	KUNIT_EXPECT_FALSE(test, held(world, 1, 4, true));
-	KUNIT_EXPECT_TRUE(test, held(world, 1, 4, false));
-	EXPECT_UNTIL(world, !held(world, 2, 4, true));
+	KUNIT_EXPECT_FALSE(test, join_blocked(world, 1, 4, true));
+	KUNIT_EXPECT_TRUE(test, join_blocked(world, 1, 4, false));
+	EXPECT_UNTIL(world, !join_blocked(world, 2, 4, true));
 	world_quorate(world, true);
-	KUNIT_EXPECT_TRUE(test, held(world, 1, 4, true));
+	KUNIT_EXPECT_TRUE(test, join_blocked(world, 1, 4, true));
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 2)->attempt));
-	KUNIT_EXPECT_TRUE(test, held(world, 2, 4, true));
-	world_answer(world_node(world, 2), VCS_FENCE_SUCCESS);
-	EXPECT_UNTIL(world, settled(world, 4));
+	KUNIT_EXPECT_TRUE(test, join_blocked(world, 2, 4, true));
+	world_agent_done(world_node(world, 2), VCS_FENCE_SUCCESS);
+	EXPECT_UNTIL(world, fence_complete(world, 4));
 }
 
-/* The owner of an attempt holds the join until the method has it back. */
-static void held_by_attempt_test(struct kunit *test)
+/* The actor blocks the join until the method has cancelled the attempt. */
+static void local_attempt_blocks_join_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
 
-	form(world, N1 | N2 | N3);
+	form_view(world, N1 | N2 | N3);
 	hang_agent(node);
 	world_view(world, N1 | N2, VCS_LEAVE_FAILED);
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
@@ -483,56 +482,54 @@ static void held_by_attempt_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, vcs_fence_active_locked(&node->cluster, 3));
 	vcs_changed_locked(&node->cluster);
 	mutex_unlock(&node->cluster.lock);
-	EXPECT_UNTIL(world, !held(world, 1, 3, true));
+	EXPECT_UNTIL(world, !join_blocked(world, 1, 3, true));
 	KUNIT_EXPECT_EQ(test, node->cancelled, 1);
 }
 
-/* An agent may need longer than fence_timeout= gives. */
-static void more_time_test(struct kunit *test)
+/* An agent may need more time than the fence_timeout option allows. */
+static void extend_timeout_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
 	struct vcs_fence_info info;
 
-	form(world, N1 | N2 | N3);
+	form_view(world, N1 | N2 | N3);
 	node->agent = AGENT_HANGS;
 	node->cluster.options.fence_timeout_ms = 500;
 	world_view(world, N1 | N2, VCS_LEAVE_FAILED);
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
 	vcs_fence_extend(node->attempt, 60000);
-	/* What is shorter takes nothing away. */
+	/* The timeout cannot be shortened. */
 	vcs_fence_extend(node->attempt, 100);
 	msleep(700);
 	KUNIT_EXPECT_EQ(test, node->cancelled, 0);
 	mutex_lock(&node->cluster.lock);
-	KUNIT_EXPECT_EQ(test, 0,
-			vcs_fence_info_locked(&node->cluster, 0, &info));
+	KUNIT_EXPECT_EQ(test, 0, vcs_fence_info_locked(&node->cluster, 0, &info));
 	mutex_unlock(&node->cluster.lock);
 	KUNIT_EXPECT_GT(test, info.left_ms, 50000);
 	KUNIT_EXPECT_LT(test, info.left_ms, 60000);
-	world_answer(node, VCS_FENCE_SUCCESS);
-	EXPECT_UNTIL(world, settled(world, 3));
+	world_agent_done(node, VCS_FENCE_SUCCESS);
+	EXPECT_UNTIL(world, fence_complete(world, 3));
 	KUNIT_EXPECT_EQ(test, node->cancelled, 0);
 }
 
-static void held_by_removal_test(struct kunit *test)
+static void prequorum_fence_blocks_join_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
 
-	form(world, N1 | N2);
+	form_view(world, N1 | N2);
 	hang_agent(node);
-	KUNIT_EXPECT_EQ(test, 0, vcs_provider_fence(&node->cluster, 2,
-						    WORLD_INCARNATION(2), 1, 0));
+	KUNIT_EXPECT_EQ(test, 0, vcs_provider_fence(&node->cluster, 2, WORLD_INCARNATION(2), 1, 0));
 	KUNIT_EXPECT_EQ(test, 0, vcs_provider_fence(&node->cluster, 3, 0, 2, 0));
 	world_quorate(world, false);
-	KUNIT_EXPECT_TRUE(test, held(world, 1, 2, true));
-	KUNIT_EXPECT_TRUE(test, held(world, 1, 3, true));
-	KUNIT_EXPECT_FALSE(test, held(world, 1, 4, true));
+	KUNIT_EXPECT_TRUE(test, join_blocked(world, 1, 2, true));
+	KUNIT_EXPECT_TRUE(test, join_blocked(world, 1, 3, true));
+	KUNIT_EXPECT_FALSE(test, join_blocked(world, 1, 4, true));
 }
 
-/* Who begins behind the view that settles it finds nothing left to be done. */
-static void late_begin_test(struct kunit *test)
+/* A FENCE_BEGIN that arrives after a view has completed the fence is ignored. */
+static void late_begin_ignored_test(struct kunit *test)
 {
 	struct vcs_msg begin = {
 		.type = VCS_MSG_FENCE_BEGIN, .nodeid = 3,
@@ -543,149 +540,149 @@ static void late_begin_test(struct kunit *test)
 	struct vcs_cluster *cluster = &world_node(world, 2)->cluster;
 	u32 delivered;
 
-	all_agents(world, AGENT_NONE);
-	form(world, N1 | N2 | N3);
+	set_all_agents(world, AGENT_NONE);
+	form_view(world, N1 | N2 | N3);
 	world_view(world, N1 | N2, VCS_LEAVE_FAILED);
 	EXPECT_UNTIL(world, world_synced(world));
 	node->cluster.incarnation = 0x99;
 	node->joined_generation = 0;
-	node->settled = true;
-	all_agents(world, AGENT_SUCCESS);
-	form(world, N1 | N2 | N3);
+	node->prev_fenced = true;
+	set_all_agents(world, AGENT_SUCCESS);
+	form_view(world, N1 | N2 | N3);
 	delivered = world->delivered;
 	mutex_lock(&cluster->lock);
 	KUNIT_EXPECT_EQ(test, 0, vcs_outbox_send_locked(cluster, &begin));
 	mutex_unlock(&cluster->lock);
 	EXPECT_UNTIL(world, world->delivered > delivered);
-	KUNIT_EXPECT_TRUE(test, settled(world, 3));
-	KUNIT_EXPECT_FALSE(test, held(world, 1, 3, true));
-	/* Longer than it takes to act. */
-	world_until(world, world_begun(world));
-	KUNIT_EXPECT_EQ(test, world_begun(world), 0);
+	KUNIT_EXPECT_TRUE(test, fence_complete(world, 3));
+	KUNIT_EXPECT_FALSE(test, join_blocked(world, 1, 3, true));
+	/* Wait long enough for an attempt to start. */
+	world_until(world, world_attempts(world));
+	KUNIT_EXPECT_EQ(test, world_attempts(world), 0);
 }
 
-/* (S) Success for every incarnation before the formation is for no later one. */
-static void absent_later_test(struct kunit *test)
+/* S4: fencing a node that was absent at formation does not cover a later incarnation. */
+static void absent_fence_excludes_later_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 3);
 	struct vcs_fence_request *first;
 
-	all_agents(world, AGENT_NONE);
+	set_all_agents(world, AGENT_NONE);
 	hang_agent(world_node(world, 1));
 	world_absent(world, N1 | N2, N3, VCS_LEAVE_ABSENT);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 1)->attempt));
 	first = world_node(world, 1)->attempt;
-	/* The provider let it in all the same, and it failed. */
+	/* The provider admits the node despite the pending fence, and the node then fails. */
 	node->joined_generation = 0;
-	form(world, N1 | N2 | N3);
+	form_view(world, N1 | N2 | N3);
 	world_view(world, N1 | N2, VCS_LEAVE_FAILED);
 	EXPECT_UNTIL(world, world_synced(world));
-	vcs_fence_done(first, VCS_FENCE_SUCCESS, "the test says so");
-	EXPECT_UNTIL(world, world_settled(world, 3, 0));
-	KUNIT_EXPECT_TRUE(test, closed(world, 3));
+	vcs_fence_done(first, VCS_FENCE_SUCCESS, "test result");
+	EXPECT_UNTIL(world, world_fence_complete(world, 3, 0));
+	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
 	world_expect_same(world);
 }
 
-/* What was said before a joiner's first view reaches it as state, or not. */
-static void before_joiner_test(struct kunit *test)
+/* A new member learns of earlier results only through the state transfer. */
+static void earlier_results_transferred_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
 
-	form(world, N1 | N2 | N3 | N5);
-	all_agents(world, AGENT_NONE);
+	form_view(world, N1 | N2 | N3 | N5);
+	set_all_agents(world, AGENT_NONE);
 	hang_agent(node);
 	world_view(world, N1 | N2 | N5, VCS_LEAVE_FAILED);
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
-	world_answer(node, VCS_FENCE_SUCCESS);
-	EXPECT_UNTIL(world, settled(world, 3));
+	world_agent_done(node, VCS_FENCE_SUCCESS);
+	EXPECT_UNTIL(world, fence_complete(world, 3));
 	world_view(world, N1 | N2, VCS_LEAVE_FAILED);
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
 	node->agent = AGENT_NONE;
-	world_answer(node, VCS_FENCE_FAILED);
+	world_agent_done(node, VCS_FENCE_FAILED);
 	EXPECT_UNTIL(world, world_actor(world, 5) == 0);
-	/* One success and one failure were delivered; node 4 heard neither. */
+	/* One success and one failure were delivered before node 4 joined. */
 	world_view(world, N1 | N2 | N4, VCS_LEAVE_FAILED);
-	KUNIT_EXPECT_TRUE(test, closed(world, 3));
+	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
 	EXPECT_UNTIL(world, world_synced(world));
-	KUNIT_EXPECT_TRUE(test, settled(world, 3));
-	KUNIT_EXPECT_TRUE(test, closed(world, 5));
+	KUNIT_EXPECT_TRUE(test, fence_complete(world, 3));
+	KUNIT_EXPECT_TRUE(test, fence_pending(world, 5));
 	world_expect_same(world);
 }
 
-static void formation_test(struct kunit *test)
+static void absent_at_formation_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
-	all_agents(world, AGENT_NONE);
+	set_all_agents(world, AGENT_NONE);
 	hang_agent(world_node(world, 1));
 	world_absent(world, N1 | N2, N3, VCS_LEAVE_ABSENT);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 1)->attempt));
-	KUNIT_EXPECT_TRUE(test, world_closed(world, 3, 0));
-	/* Any earlier incarnation of it. */
-	KUNIT_EXPECT_TRUE(test, world_closed(world, 3, 99));
-	world_answer(world_node(world, 1), VCS_FENCE_SUCCESS);
-	EXPECT_UNTIL(world, world_settled(world, 3, 0));
-	KUNIT_EXPECT_EQ(test, world_begun(world), 1);
+	KUNIT_EXPECT_TRUE(test, world_fence_pending(world, 3, 0));
+	/* The entry covers every earlier incarnation of the node. */
+	KUNIT_EXPECT_TRUE(test, world_fence_pending(world, 3, 99));
+	world_agent_done(world_node(world, 1), VCS_FENCE_SUCCESS);
+	EXPECT_UNTIL(world, world_fence_complete(world, 3, 0));
+	KUNIT_EXPECT_EQ(test, world_attempts(world), 1);
 }
 
-/* An administrator stated it before there was a cluster: nobody fences it. */
-static void is_off_test(struct kunit *test)
+/* A node that the administrator declared powered off before formation is not fenced. */
+static void powered_off_at_formation_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
 	world_absent(world, N1 | N2, N3, VCS_LEAVE_POWERED_OFF);
 	EXPECT_UNTIL(world, world_synced(world));
-	KUNIT_EXPECT_TRUE(test, world_settled(world, 3, 0));
-	KUNIT_EXPECT_EQ(test, world_begun(world), 0);
+	KUNIT_EXPECT_TRUE(test, world_fence_complete(world, 3, 0));
+	KUNIT_EXPECT_EQ(test, world_attempts(world), 0);
 	world_expect_same(world);
 }
 
-/* It comes back, proven harmless: nobody hits the new incarnation. */
-static void superseded_test(struct kunit *test)
+/* The node rejoins with VCS_MEMBER_PREV_FENCED, which cancels the attempt against it. */
+static void rejoin_cancels_attempt_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 3);
 
-	form(world, N1 | N2 | N3);
+	form_view(world, N1 | N2 | N3);
 	hang_agent(world_node(world, 1));
 	world_view(world, N1 | N2, VCS_LEAVE_FAILED);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 1)->attempt));
 	node->cluster.incarnation = 0x99;
 	node->joined_generation = 0;
-	node->settled = true;
+	node->prev_fenced = true;
 	world_view(world, N1 | N2 | N3, VCS_LEAVE_FAILED);
 	EXPECT_UNTIL(world, world_node(world, 1)->cancelled == 1);
-	EXPECT_UNTIL(world, settled(world, 3));
-	KUNIT_EXPECT_EQ(test, world_begun(world), 1);
+	EXPECT_UNTIL(world, fence_complete(world, 3));
+	KUNIT_EXPECT_EQ(test, world_attempts(world), 1);
 }
 
-static void inquorate_test(struct kunit *test)
+static void quorum_loss_cancels_attempt_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
-	form(world, N1 | N2 | N3);
+	form_view(world, N1 | N2 | N3);
 	hang_agent(world_node(world, 1));
 	fail_node(world, 3);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 1)->attempt));
 	world_quorate(world, false);
 	EXPECT_UNTIL(world, world_node(world, 1)->cancelled == 1);
-	KUNIT_EXPECT_TRUE(test, closed(world, 3));
-	KUNIT_EXPECT_EQ(test, world_begun(world), 1);
-	all_agents(world, AGENT_SUCCESS);
+	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
+	KUNIT_EXPECT_EQ(test, world_attempts(world), 1);
+	set_all_agents(world, AGENT_SUCCESS);
 	world_quorate(world, true);
-	EXPECT_UNTIL(world, settled(world, 3));
-	KUNIT_EXPECT_EQ(test, world_begun(world), 2);
+	EXPECT_UNTIL(world, fence_complete(world, 3));
+	KUNIT_EXPECT_EQ(test, world_attempts(world), 2);
 }
 
-/* Nobody can act without quorum, so nobody is late. */
-static void inquorate_long_test(struct kunit *test)
+/* No member can fence without quorum, so that time does not count toward the timeout. */
+static void no_timeout_without_quorum_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
 
-	form(world, N1 | N2 | N3);
+	form_view(world, N1 | N2 | N3);
 	node->agent = AGENT_HANGS;
 	fail_node(world, 3);
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
@@ -695,47 +692,47 @@ static void inquorate_long_test(struct kunit *test)
 	node->cluster.options.fence_timeout_ms = 60000;
 	world_quorate(world, true);
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
-	world_answer(node, VCS_FENCE_SUCCESS);
-	EXPECT_UNTIL(world, settled(world, 3));
-	KUNIT_EXPECT_EQ(test, 0, world_logged(&node->cluster, "attempt timed out"));
-	KUNIT_EXPECT_EQ(test, world_node(world, 2)->begun, 0);
+	world_agent_done(node, VCS_FENCE_SUCCESS);
+	EXPECT_UNTIL(world, fence_complete(world, 3));
+	KUNIT_EXPECT_EQ(test, 0, world_count_log(&node->cluster, "attempt timed out"));
+	KUNIT_EXPECT_EQ(test, world_node(world, 2)->attempts, 0);
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(one_acts_test),
-	KUNIT_CASE(clean_leave_test),
-	KUNIT_CASE(reasons_test),
-	KUNIT_CASE(unknown_test),
+	KUNIT_CASE(single_actor_test),
+	KUNIT_CASE(clean_leave_needs_no_fence_test),
+	KUNIT_CASE(unclean_leave_needs_fence_test),
+	KUNIT_CASE(only_success_completes_test),
 	KUNIT_CASE(no_agent_test),
 	KUNIT_CASE(agent_elsewhere_test),
 	KUNIT_CASE(failed_actor_test),
 	KUNIT_CASE(dead_actor_test),
-	KUNIT_CASE(overdue_test),
-	KUNIT_CASE(unable_test),
-	KUNIT_CASE(able_again_test),
-	KUNIT_CASE(fenced_for_view_test),
+	KUNIT_CASE(actor_timeout_test),
+	KUNIT_CASE(incapable_actor_replaced_test),
+	KUNIT_CASE(capable_again_test),
+	KUNIT_CASE(fenced_in_view_test),
 	KUNIT_CASE(no_transfer_test),
-	KUNIT_CASE(lost_result_test),
-	KUNIT_CASE(joiner_test),
-	KUNIT_CASE(early_record_test),
-	KUNIT_CASE(sender_dies_test),
-	KUNIT_CASE(nobody_knows_test),
+	KUNIT_CASE(lost_result_resent_test),
+	KUNIT_CASE(new_member_gets_list_test),
+	KUNIT_CASE(result_before_sync_end_test),
+	KUNIT_CASE(sync_sender_fails_test),
+	KUNIT_CASE(lost_fence_list_evicts_test),
 	KUNIT_CASE(busy_provider_test),
-	KUNIT_CASE(held_join_test),
+	KUNIT_CASE(pending_fence_blocks_join_test),
 	KUNIT_CASE(overflow_transfer_test),
-	KUNIT_CASE(fenced_node_gives_up_test),
-	KUNIT_CASE(held_by_actor_test),
-	KUNIT_CASE(held_by_attempt_test),
-	KUNIT_CASE(more_time_test),
-	KUNIT_CASE(held_by_removal_test),
-	KUNIT_CASE(late_begin_test),
-	KUNIT_CASE(absent_later_test),
-	KUNIT_CASE(before_joiner_test),
-	KUNIT_CASE(formation_test),
-	KUNIT_CASE(is_off_test),
-	KUNIT_CASE(superseded_test),
-	KUNIT_CASE(inquorate_test),
-	KUNIT_CASE(inquorate_long_test),
+	KUNIT_CASE(fenced_node_self_evicts_test),
+	KUNIT_CASE(any_attempt_blocks_join_test),
+	KUNIT_CASE(local_attempt_blocks_join_test),
+	KUNIT_CASE(extend_timeout_test),
+	KUNIT_CASE(prequorum_fence_blocks_join_test),
+	KUNIT_CASE(late_begin_ignored_test),
+	KUNIT_CASE(absent_fence_excludes_later_test),
+	KUNIT_CASE(earlier_results_transferred_test),
+	KUNIT_CASE(absent_at_formation_test),
+	KUNIT_CASE(powered_off_at_formation_test),
+	KUNIT_CASE(rejoin_cancels_attempt_test),
+	KUNIT_CASE(quorum_loss_cancels_attempt_test),
+	KUNIT_CASE(no_timeout_without_quorum_test),
 	{}
 };
 

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The rest of the core, as far as fencing needs it: see fencing_world.h.
+ * The simulated cluster of the fencing tests: stubs for the core, a fence agent and a provider.
  *
- * Locking: as in the core for what belongs to a cluster; world.lock for the
- * wire. The test is one thread; works of the core run beside it.
+ * Locking: each cluster is locked as in the core. The core's work items run alongside the test.
  */
 #include <linux/slab.h>
 
@@ -30,22 +29,20 @@ static struct world_node *node_of(const struct vcs_cluster *cluster)
 	return container_of(cluster, struct world_node, cluster);
 }
 
-static void tell(struct world *world)
+static void world_wake(struct world *world)
 {
-	WRITE_ONCE(world->news, world->news + 1);
+	WRITE_ONCE(world->nr_events, world->nr_events + 1);
 	wake_up_all(&world->changed);
 }
 
-/* What the rest of the core would do. */
+/* Stubs for the rest of the core. */
 
 struct vcs_view *vcs_view_locked(struct vcs_cluster *cluster)
 {
-	return rcu_dereference_protected(cluster->view,
-					 lockdep_is_held(&cluster->lock));
+	return rcu_dereference_protected(cluster->view, lockdep_is_held(&cluster->lock));
 }
 
-const struct vcs_member *vcs_view_member(const struct vcs_view *view,
-					 u32 nodeid)
+const struct vcs_member *vcs_view_member(const struct vcs_view *view, u32 nodeid)
 {
 	const struct vcs_member *m;
 
@@ -74,10 +71,10 @@ bool vcs_in_listener_callback(void)
 
 static void world_changed_locked(struct vcs_cluster *cluster)
 {
-	tell(node_of(cluster)->world);
+	world_wake(node_of(cluster)->world);
 }
 
-static const struct vcs_subsys world_part = {
+static const struct vcs_subsys world_subsys = {
 	.changed_locked = world_changed_locked,
 };
 
@@ -94,13 +91,11 @@ void vcs_event_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 {
 }
 
-void vcs_event_fence_ready(struct net *net, const char *cluster, u64 request,
-			   u32 nodeid)
+void vcs_event_fence_ready(struct net *net, const char *cluster, u64 request, u32 nodeid)
 {
 }
 
-void vcs_event_fence_cancelled(struct net *net, const char *cluster,
-			       u64 request, u32 nodeid)
+void vcs_event_fence_cancelled(struct net *net, const char *cluster, u64 request, u32 nodeid)
 {
 }
 
@@ -109,15 +104,15 @@ bool vcs_event_fence_has_daemon(struct net *net)
 	return false;
 }
 
-/* Agents. */
+/* The fence agent. */
 
-void world_answer(struct world_node *node, enum vcs_fence_result result)
+void world_agent_done(struct world_node *node, enum vcs_fence_result result)
 {
 	unsigned long flags;
 
 	spin_lock_irqsave(&node->lock, flags);
 	if (node->attempt)
-		vcs_fence_done(node->attempt, result, "the test says so");
+		vcs_fence_done(node->attempt, result, "test result");
 	node->attempt = NULL;
 	spin_unlock_irqrestore(&node->lock, flags);
 }
@@ -129,17 +124,17 @@ static int agent_begin(struct vcs_fence_request *request)
 	int err = 0;
 
 	spin_lock_irqsave(&node->lock, flags);
-	node->begun++;
+	node->attempts++;
 	node->last_target = request->nodeid;
 	switch (node->agent) {
 	case AGENT_SUCCESS:
 		vcs_fence_done(request, VCS_FENCE_SUCCESS, "off");
-		/* One completion: the first counts. */
+		/* Only the first result counts. */
 		vcs_fence_done(request, VCS_FENCE_FAILED, "not off");
 		break;
 	case AGENT_FAILS:
 		vcs_fence_done(request, VCS_FENCE_FAILED, NULL);
-		vcs_fence_done(request, VCS_FENCE_SUCCESS, "a late thought");
+		vcs_fence_done(request, VCS_FENCE_SUCCESS, "ignored second result");
 		break;
 	case AGENT_GARBAGE:
 		vcs_fence_done(request, 77, "garbage");
@@ -152,7 +147,7 @@ static int agent_begin(struct vcs_fence_request *request)
 		break;
 	}
 	spin_unlock_irqrestore(&node->lock, flags);
-	tell(node->world);
+	world_wake(node->world);
 	return err;
 }
 
@@ -166,7 +161,7 @@ static void agent_cancel(struct vcs_fence_request *request)
 	if (node->attempt == request)
 		node->attempt = NULL;
 	spin_unlock_irqrestore(&node->lock, flags);
-	tell(node->world);
+	world_wake(node->world);
 }
 
 static bool agent_ready(struct vcs_cluster *cluster)
@@ -201,14 +196,13 @@ void vcs_unregister_fence_method(struct vcs_fence_method *method)
 
 /* The provider. */
 
-static int world_submit(struct vcs_cluster *cluster, const void *data,
-			size_t len)
+static int world_submit(struct vcs_cluster *cluster, const void *data, size_t len)
 {
 	struct world_node *node = node_of(cluster);
 	struct world *world = node->world;
 	struct message *message;
 
-	if (node->refuses_records)
+	if (node->submit_blocked)
 		return -EAGAIN;
 	message = kmalloc(struct_size(message, data, len), GFP_KERNEL);
 	if (!message)
@@ -217,27 +211,26 @@ static int world_submit(struct vcs_cluster *cluster, const void *data,
 	message->len = len;
 	memcpy(message->data, data, len);
 	spin_lock(&world->lock);
-	list_add_tail(&message->node, &world->wire);
+	list_add_tail(&message->node, &world->in_flight);
 	world->sent++;
 	spin_unlock(&world->lock);
-	tell(world);
+	world_wake(world);
 	return 0;
 }
 
-static void world_fenced(struct vcs_cluster *cluster, u64 cookie,
-			 enum vcs_fence_result result)
+static void world_fenced(struct vcs_cluster *cluster, u64 cookie, enum vcs_fence_result result)
 {
 	struct world_node *node = node_of(cluster);
 
-	if (result != VCS_FENCE_SUCCESS && node->asks_again) {
-		if (!--node->asks_again)
+	if (result != VCS_FENCE_SUCCESS && node->retries) {
+		if (!--node->retries)
 			node->agent = AGENT_SUCCESS;
 		vcs_provider_fence(cluster, 2, WORLD_INCARNATION(2), cookie + 1, 0);
 	}
 	node->last_cookie = cookie;
 	node->last_result = result;
-	node->answers++;
-	tell(node->world);
+	node->nr_results++;
+	world_wake(node->world);
 }
 
 static const struct vcs_provider_ops world_ops = {
@@ -256,25 +249,24 @@ static struct message *take_message(struct world *world)
 	struct message *message;
 
 	spin_lock(&world->lock);
-	message = list_first_entry_or_null(&world->wire, struct message, node);
+	message = list_first_entry_or_null(&world->in_flight, struct message, node);
 	if (message)
 		list_del(&message->node);
 	spin_unlock(&world->lock);
 	return message;
 }
 
-static bool is_in(struct world *world, const struct world_node *node)
+static bool is_live_member(struct world *world, const struct world_node *node)
 {
 	return node->alive && (world->members & BIT(node->nodeid));
 }
 
-static struct world_node *next_member(struct world *world,
-				      struct world_node *after)
+static struct world_node *next_member(struct world *world, struct world_node *after)
 {
 	struct world_node *n = after ? after + 1 : world->nodes;
 
 	for (; n < world->nodes + WORLD_NODES; n++)
-		if (is_in(world, n))
+		if (is_live_member(world, n))
 			return n;
 	return NULL;
 }
@@ -282,8 +274,8 @@ static struct world_node *next_member(struct world *world,
 #define for_each_member(n, world)					\
 	for ((n) = next_member(world, NULL); (n); (n) = next_member(world, n))
 
-/* Everything that was sent, to everybody, in one order. */
-void world_pump(struct world *world)
+/* Deliver all messages in flight to all members, in the same order. */
+void world_deliver(struct world *world)
 {
 	struct message *message;
 	struct world_node *n;
@@ -300,7 +292,7 @@ void world_pump(struct world *world)
 	}
 }
 
-static void lose_messages(struct world *world)
+static void drop_messages(struct world *world)
 {
 	struct message *message;
 
@@ -332,15 +324,15 @@ static struct vcs_view *make_view(struct world *world)
 		m->nodeid = nodeid;
 		m->incarnation = node->cluster.incarnation;
 		m->joined_generation = node->joined_generation;
-		m->flags = node->settled ? VCS_MEMBER_PREV_FENCED : 0;
+		m->flags = node->prev_fenced ? VCS_MEMBER_PREV_FENCED : 0;
 	}
 	return view;
 }
 
-static void publish(struct world_node *node, struct vcs_view *view,
-		    const struct vcs_view_update *update)
+static void publish_view(struct world_node *node, struct vcs_view *view,
+			 const struct vcs_view_update *update)
 {
-	DECLARE_BITMAP(holders, VCS_MEMBERS_MAX);
+	DECLARE_BITMAP(stateful, VCS_MEMBERS_MAX);
 	struct vcs_cluster *cluster = &node->cluster;
 
 	mutex_lock(&cluster->lock);
@@ -349,15 +341,14 @@ static void publish(struct world_node *node, struct vcs_view *view,
 	node->view = view;
 	rcu_assign_pointer(cluster->view, view);
 	vcs_outbox_new_view_locked(cluster);
-	bitmap_fill(holders, VCS_MEMBERS_MAX);
-	vcs_fence_new_view_locked(cluster, view, update, holders);
+	bitmap_fill(stateful, VCS_MEMBERS_MAX);
+	vcs_fence_new_view_locked(cluster, view, update, stateful);
 	vcs_sync_new_view_locked(cluster, view);
 	mutex_unlock(&cluster->lock);
 }
 
-/* The next view, with the worst luck: nothing on the wire is delivered. */
-static void next_view(struct world *world, u32 members,
-		      const struct vcs_departed *departed, u32 nr)
+/* Install the next view. As the worst case, all messages in flight are lost. */
+static void next_view(struct world *world, u32 members, const struct vcs_departed *departed, u32 nr)
 {
 	struct vcs_view_update update = {
 		.departed = departed,
@@ -371,10 +362,10 @@ static void next_view(struct world *world, u32 members,
 	world->members = members;
 	world->generation++;
 	update.generation = world->generation;
-	lose_messages(world);
+	drop_messages(world);
 	view = make_view(world);
 	for_each_member(n, world)
-		publish(n, view, &update);
+		publish_view(n, view, &update);
 	world->fenced = 0;
 	world_quorate(world, true);
 }
@@ -396,8 +387,7 @@ void world_view(struct world *world, u32 members, enum vcs_leave_reason reason)
 	next_view(world, members, departed, nr);
 }
 
-void world_absent(struct world *world, u32 members, u32 absent,
-		  enum vcs_leave_reason reason)
+void world_absent(struct world *world, u32 members, u32 absent, enum vcs_leave_reason reason)
 {
 	struct vcs_departed departed[WORLD_NODES] = {};
 	u32 nodeid, nr = 0;
@@ -438,7 +428,7 @@ static void stop_node(struct world_node *node)
 	vcs_outbox_shutdown(&node->cluster);
 }
 
-/* Power off: nothing of it runs any more; the others do not know yet. */
+/* Power the node off. The other members do not notice until the next view. */
 void world_crash(struct world *world, u32 nodeid)
 {
 	stop_node(world_node(world, nodeid));
@@ -460,8 +450,7 @@ static void setup_node(struct world *world, u32 nodeid)
 	cluster->provider = &world_provider;
 	cluster->options.fence_timeout_ms = 200;
 	cluster->options.nr_methods = 1;
-	strscpy(cluster->options.methods[0], agent.name,
-		sizeof(cluster->options.methods[0]));
+	strscpy(cluster->options.methods[0], agent.name, sizeof(cluster->options.methods[0]));
 	cluster->suspects = kunit_kcalloc(test, BITS_TO_LONGS(VCS_MEMBERS_MAX),
 					  sizeof(long), GFP_KERNEL);
 	KUNIT_ASSERT_NOT_NULL(test, cluster->suspects);
@@ -469,7 +458,7 @@ static void setup_node(struct world *world, u32 nodeid)
 	KUNIT_ASSERT_EQ(test, 0, vcs_outbox_setup(cluster));
 	KUNIT_ASSERT_EQ(test, 0, vcs_sync_setup(cluster));
 	KUNIT_ASSERT_EQ(test, 0, vcs_fence_setup(cluster));
-	vcs_subsys_add(cluster, &world_part);
+	vcs_subsys_add(cluster, &world_subsys);
 	node->alive = true;
 }
 
@@ -480,7 +469,7 @@ int world_init(struct kunit *test)
 
 	KUNIT_ASSERT_NOT_NULL(test, world);
 	world->test = test;
-	INIT_LIST_HEAD(&world->wire);
+	INIT_LIST_HEAD(&world->in_flight);
 	spin_lock_init(&world->lock);
 	init_waitqueue_head(&world->changed);
 	vcs_wq = alloc_workqueue("world", WQ_UNBOUND, 0);
@@ -502,12 +491,12 @@ void world_exit(struct kunit *test)
 		vcs_subsys_destroy_all(&n->cluster);
 		vcs_log_destroy(&n->cluster);
 	}
-	lose_messages(world);
+	drop_messages(world);
 	vcs_fence_methods_exit();
 	destroy_workqueue(vcs_wq);
 }
 
-/* What the members believe. */
+/* Queries of the members' state. */
 
 bool world_synced(struct world *world)
 {
@@ -522,75 +511,72 @@ bool world_synced(struct world *world)
 	return done;
 }
 
-static bool knows_able(const struct world *world,
-		       const struct vcs_fence_list *table)
+static bool capable_is_current(const struct world *world, const struct vcs_fence_list *list)
 {
 	const struct vcs_member *m;
-	bool able;
+	bool capable;
 
-	vcs_view_for_each(m, table->view) {
-		able = world->nodes[m->nodeid - 1].agent != AGENT_NONE;
-		if (test_bit(m - table->view->members, table->capable) != able)
+	vcs_view_for_each(m, list->view) {
+		capable = world->nodes[m->nodeid - 1].agent != AGENT_NONE;
+		if (test_bit(m - list->view->members, list->capable) != capable)
 			return false;
 	}
 	return true;
 }
 
-bool world_said_able(struct world *world)
+bool world_capable_synced(struct world *world)
 {
 	struct world_node *n;
-	bool said = true;
+	bool synced = true;
 
 	for_each_member(n, world) {
 		mutex_lock(&n->cluster.lock);
-		said &= knows_able(world, &n->cluster.fences->list);
+		synced &= capable_is_current(world, &n->cluster.fences->list);
 		mutex_unlock(&n->cluster.lock);
 	}
-	return said;
+	return synced;
 }
 
-static u32 count_settled(struct world *world, u32 nodeid, u64 incarnation,
-			 u32 *members)
+static u32 count_complete(struct world *world, u32 nodeid, u64 incarnation, u32 *members)
 {
 	struct world_node *n;
-	u32 settled = 0;
+	u32 nr_complete = 0;
 
 	*members = 0;
 	for_each_member(n, world) {
 		mutex_lock(&n->cluster.lock);
-		settled += vcs_fence_complete_locked(&n->cluster, nodeid,
-						     incarnation);
+		nr_complete += vcs_fence_complete_locked(&n->cluster, nodeid, incarnation);
 		mutex_unlock(&n->cluster.lock);
 		(*members)++;
 	}
-	return settled;
+	return nr_complete;
 }
 
-bool world_settled(struct world *world, u32 nodeid, u64 incarnation)
+bool world_fence_complete(struct world *world, u32 nodeid, u64 incarnation)
 {
 	u32 members;
 
-	return count_settled(world, nodeid, incarnation, &members) == members;
+	return count_complete(world, nodeid, incarnation, &members) == members;
 }
 
-bool world_closed(struct world *world, u32 nodeid, u64 incarnation)
+bool world_fence_pending(struct world *world, u32 nodeid, u64 incarnation)
 {
 	u32 members;
 
-	return !count_settled(world, nodeid, incarnation, &members);
+	return !count_complete(world, nodeid, incarnation, &members);
 }
 
-u32 world_begun(struct world *world)
+u32 world_attempts(struct world *world)
 {
 	struct world_node *n;
-	u32 begun = 0;
+	u32 attempts = 0;
 
 	for (n = world->nodes; n < world->nodes + WORLD_NODES; n++)
-		begun += n->begun;
-	return begun;
+		attempts += n->attempts;
+	return attempts;
 }
 
-u32 world_logged(struct vcs_cluster *cluster, const char *words)
+u32 world_count_log(struct vcs_cluster *cluster, const char *text)
 {
 	struct vcs_log_ring *log = cluster->log;
 	unsigned long flags;
@@ -598,12 +584,12 @@ u32 world_logged(struct vcs_cluster *cluster, const char *words)
 
 	spin_lock_irqsave(&log->lock, flags);
 	for (i = 0; i < VCS_LOG_CATEGORIES * VCS_LOG_ENTRIES; i++)
-		nr += !!strstr(log->entries[i].text, words);
+		nr += !!strstr(log->entries[i].text, text);
 	spin_unlock_irqrestore(&log->lock, flags);
 	return nr;
 }
 
-/* Whose turn it is, as the lowest member sees it; 0: nobody can. */
+/* Return the actor for @target as seen by the lowest member, or 0 if no member can fence. */
 u32 world_actor(struct world *world, u32 target)
 {
 	struct vcs_fence_entry *entry;
@@ -612,8 +598,7 @@ u32 world_actor(struct world *world, u32 target)
 
 	for_each_member(n, world) {
 		mutex_lock(&n->cluster.lock);
-		entry = vcs_fence_list_last_pending(&n->cluster.fences->list,
-						    target);
+		entry = vcs_fence_list_last_pending(&n->cluster.fences->list, target);
 		if (entry)
 			actor = entry->actor;
 		mutex_unlock(&n->cluster.lock);
@@ -639,7 +624,7 @@ static void expect_same_entry(struct kunit *test,
 	KUNIT_EXPECT_STREQ(test, a->method, b->method);
 }
 
-/* Nothing is delivered meanwhile, so the tables hold still. */
+/* Expect identical fence lists. No lock is needed, because no messages are being delivered. */
 void world_expect_same(struct world *world)
 {
 	struct vcs_fence_list *first = NULL, *other;
@@ -655,7 +640,6 @@ void world_expect_same(struct world *world)
 				  bitmap_equal(first->capable, other->capable,
 					       VCS_MEMBERS_MAX));
 		for (i = 0; i < first->nr; i++)
-			expect_same_entry(world->test, &first->entries[i],
-					  &other->entries[i]);
+			expect_same_entry(world->test, &first->entries[i], &other->entries[i]);
 	}
 }

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * A cluster in one kernel, for tests of fencing: the real table, actor, jobs,
- * state transfer and outbox of some nodes, a provider that delivers records to
- * all of them in one order when the test says so, and agents that do what the
- * test wants.
+ * A simulated cluster for the fencing tests. Each node runs the real fencing, state transfer and
+ * outbox code. The test controls when the provider delivers agreed messages, and how each node's
+ * fence agent behaves.
  */
 #ifndef _FENCING_WORLD_H
 #define _FENCING_WORLD_H
@@ -29,8 +28,8 @@
 enum agent {
 	AGENT_SUCCESS,
 	AGENT_FAILS,
-	AGENT_GARBAGE,		/* a result out of range */
-	AGENT_HANGS,		/* until the test answers, or the time is over */
+	AGENT_GARBAGE,		/* reports a result that is out of range */
+	AGENT_HANGS,		/* runs until world_agent_done() or the timeout */
 	AGENT_NONE,
 };
 
@@ -41,18 +40,18 @@ struct world_node {
 	u32 nodeid;
 	u64 joined_generation;
 	bool alive;
-	bool settled;		/* VCS_MEMBER_PREV_FENCED in the next view */
-	bool refuses_records;	/* submit: -EAGAIN */
+	bool prev_fenced;	/* set VCS_MEMBER_PREV_FENCED in the next view */
+	bool submit_blocked;	/* submit() returns -EAGAIN */
 
 	enum agent agent;
-	spinlock_t lock;	/* the rest */
+	spinlock_t lock;	/* protects the next four fields */
 	struct vcs_fence_request *attempt;
-	u32 begun;
+	u32 attempts;
 	u32 cancelled;
 	u32 last_target;
 
-	u32 asks_again;		/* so often, from fenced(); then the agent succeeds */
-	u32 answers;		/* of fenced() */
+	u32 retries;		/* retries from fenced() until the agent succeeds */
+	u32 nr_results;		/* number of fenced() calls */
 	u64 last_cookie;
 	enum vcs_fence_result last_result;
 };
@@ -61,87 +60,83 @@ struct world {
 	struct kunit *test;
 	struct world_node nodes[WORLD_NODES];
 	u64 generation;
-	u32 members;		/* bit per index */
-	u32 fenced;		/* nodeid, in the next view; 0 none */
-	struct list_head wire;
-	spinlock_t lock;	/* wire */
+	u32 members;		/* mask of BIT(nodeid) */
+	u32 fenced;		/* node that the next view reports as fenced, or 0 */
+	struct list_head in_flight;
+	spinlock_t lock;	/* protects in_flight */
 	u32 sent;
 	u32 lost;
 	u32 delivered;
-	u64 news;
+	u64 nr_events;
 	wait_queue_head_t changed;
 };
 
-extern bool world_in_callback;	/* of a listener, for the code under test */
+extern bool world_in_callback;	/* result of vcs_in_listener_callback() */
 
-/* A test's init and exit; the world is test->priv. */
+/* The init and exit functions of a suite. test->priv points to the world. */
 int world_init(struct kunit *test);
 void world_exit(struct kunit *test);
 struct world_node *world_node(struct world *world, u32 nodeid);
 
-/* Members are bits: 1 << nodeid. Who is gone has @reason. */
+/* Install a view of @members, a mask of BIT(nodeid). The other nodes depart with @reason. */
 void world_view(struct world *world, u32 members, enum vcs_leave_reason reason);
-void world_absent(struct world *world, u32 members, u32 absent,
-		  enum vcs_leave_reason reason);
+void world_absent(struct world *world, u32 members, u32 absent, enum vcs_leave_reason reason);
 void world_quorate(struct world *world, bool quorate);
-void world_pump(struct world *world);
+void world_deliver(struct world *world);
 void world_crash(struct world *world, u32 nodeid);
-void world_answer(struct world_node *node, enum vcs_fence_result result);
+void world_agent_done(struct world_node *node, enum vcs_fence_result result);
 
 bool world_synced(struct world *world);
-/* Does every member know which of them can fence? */
-bool world_said_able(struct world *world);
-bool world_settled(struct world *world, u32 nodeid, u64 incarnation);
-bool world_closed(struct world *world, u32 nodeid, u64 incarnation);
-u32 world_begun(struct world *world);
-/* How many lines of the decision log have these words. */
-u32 world_logged(struct vcs_cluster *cluster, const char *words);
+/* True if every member knows which members can fence. */
+bool world_capable_synced(struct world *world);
+bool world_fence_complete(struct world *world, u32 nodeid, u64 incarnation);
+bool world_fence_pending(struct world *world, u32 nodeid, u64 incarnation);
+u32 world_attempts(struct world *world);
+/* Return the number of entries in the cluster log that contain @text. */
+u32 world_count_log(struct vcs_cluster *cluster, const char *text);
 u32 world_actor(struct world *world, u32 target);
 void world_expect_same(struct world *world);
 
-/* Delivers what is sent until @condition holds, up to half a minute. */
+/* Deliver messages until @condition is true, for at most 30 seconds. */
 #define world_until(world, condition)					\
 ({									\
 	unsigned long __end = jiffies + 30 * HZ;			\
 	bool __ok;							\
-	u64 __news;							\
+	u64 __seen;							\
 									\
-	for (;;) {							\
-		__news = READ_ONCE((world)->news);			\
-		world_pump(world);					\
-		__ok = (condition);					\
-		if (__ok || time_after(jiffies, __end))			\
-			break;						\
-		wait_event_timeout((world)->changed,			\
-				   READ_ONCE((world)->news) != __news,	\
-				   HZ / 50 + 1);			\
-	}								\
-	__ok;								\
+	for (;;) {								\
+		__seen = READ_ONCE((world)->nr_events);				\
+		world_deliver(world);						\
+		__ok = (condition);						\
+		if (__ok || time_after(jiffies, __end))				\
+			break;							\
+		wait_event_timeout((world)->changed,				\
+				   READ_ONCE((world)->nr_events) != __seen,	\
+				   HZ / 50 + 1);				\
+	}									\
+	__ok;									\
 })
 
 #define EXPECT_UNTIL(world, condition)					\
 	KUNIT_EXPECT_TRUE_MSG((world)->test, world_until(world, condition), \
-			      "in vain: %s", #condition)
+			      "timed out waiting for %s", #condition)
 
-/*
- * The next view has these members, nobody failed, all know all, and who can fence has
- * said so.
- */
-static inline void form(struct world *world, u32 members)
+/* Install a view without failures, and wait until all members have the same fence state. */
+static inline void form_view(struct world *world, u32 members)
 {
 	world_view(world, members, VCS_LEAVE_CLEAN);
-	EXPECT_UNTIL(world, world_synced(world) && world_said_able(world));
+	EXPECT_UNTIL(world, world_synced(world) && world_capable_synced(world));
 }
 
-/* The first incarnation of a node, on all members. */
-static inline bool settled(struct world *world, u32 nodeid)
+/* The state of the fence of a node's first incarnation, on all members. */
+static inline bool fence_complete(struct world *world, u32 nodeid)
 {
-	return world_settled(world, nodeid, WORLD_INCARNATION(nodeid));
+	return world_fence_complete(world, nodeid, WORLD_INCARNATION(nodeid));
 }
 
-static inline bool closed(struct world *world, u32 nodeid)
+static inline bool fence_pending(struct world *world, u32 nodeid)
 {
-	return world_closed(world, nodeid, WORLD_INCARNATION(nodeid));
+	return world_fence_pending(world, nodeid, WORLD_INCARNATION(nodeid));
 }
 
 /* The node crashes, and the next view removes it. */
@@ -161,27 +156,27 @@ static inline int confirm_fence(struct vcs_cluster *cluster, u32 nodeid, const u
 	return err;
 }
 
-/* Does node @by hold back a join of @nodeid? */
-static inline bool held(struct world *world, u32 by, u32 nodeid, bool settles)
+/* True if node @by blocks a join of @nodeid with or without VCS_MEMBER_PREV_FENCED. */
+static inline bool join_blocked(struct world *world, u32 by, u32 nodeid, bool prev_fenced)
 {
 	struct vcs_cluster *cluster = &world_node(world, by)->cluster;
-	bool hold;
+	bool blocked;
 
 	mutex_lock(&cluster->lock);
-	hold = settles ? vcs_fence_active_locked(cluster, nodeid) :
-			 vcs_fence_pending_locked(cluster, nodeid);
+	blocked = prev_fenced ? vcs_fence_active_locked(cluster, nodeid) :
+				vcs_fence_pending_locked(cluster, nodeid);
 	mutex_unlock(&cluster->lock);
-	return hold;
+	return blocked;
 }
 
-/* The agent answers only when the test calls world_answer(). */
+/* The agent finishes only when the test calls world_agent_done(). */
 static inline void hang_agent(struct world_node *node)
 {
 	node->agent = AGENT_HANGS;
 	node->cluster.options.fence_timeout_ms = 60000;
 }
 
-static inline void all_agents(struct world *world, enum agent agent)
+static inline void set_all_agents(struct world *world, enum agent agent)
 {
 	u32 nodeid;
 

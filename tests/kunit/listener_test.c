@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Listeners: who may register, how they let go, what eviction does to them. */
+/* Listeners: registration, unregistration, eviction and callback timeouts. */
 #include <linux/cred.h>
 #include <linux/delay.h>
 #include <linux/kthread.h>
@@ -19,14 +19,13 @@ static int init(struct kunit *test)
 	return fake_provider_register();
 }
 
-static int try(struct vcs_cluster *cluster, const char *name,
-	       enum vcs_level level)
+static int try_register(struct vcs_cluster *cluster, const char *name, enum vcs_level level)
 {
 	spy_init(spy, name, level);
 	return vcs_register_listener(cluster, &spy->listener);
 }
 
-static void refused_test(struct kunit *test)
+static void invalid_registration_test(struct kunit *test)
 {
 	static char too_long[VCS_LISTENER_NAME_MAX + 2];
 	static const struct {
@@ -45,55 +44,53 @@ static void refused_test(struct kunit *test)
 	memset(too_long, 'a', sizeof(too_long) - 1);
 	for (i = 0; i < ARRAY_SIZE(bad); i++)
 		KUNIT_EXPECT_EQ_MSG(test, -EINVAL,
-				    try(cluster, bad[i].name, bad[i].level),
+				    try_register(cluster, bad[i].name, bad[i].level),
 				    "%u", i);
 	spy_init(spy, "a", VCS_LEVEL_FS);
 	spy->ops.evicted = NULL;
-	KUNIT_EXPECT_EQ(test, -EINVAL,
-			vcs_register_listener(cluster, &spy->listener));
+	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_listener(cluster, &spy->listener));
 	spy_init(spy, "a", VCS_LEVEL_FS);
 	spy->ops.stop = NULL;
-	KUNIT_EXPECT_EQ(test, -EINVAL,
-			vcs_register_listener(cluster, &spy->listener));
+	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_listener(cluster, &spy->listener));
 	spy_join(test, cluster, other, "a", VCS_LEVEL_FS);
-	KUNIT_EXPECT_EQ(test, -EEXIST, try(cluster, "a", VCS_LEVEL_LOCK));
+	KUNIT_EXPECT_EQ(test, -EEXIST, try_register(cluster, "a", VCS_LEVEL_LOCK));
 	vcs_unregister_listener(&other->listener);
-	/* The other members of its group are on another level. */
+	/* The group's other members use a different level. */
 	fake_step_add(test, 2);
 	fake_peer_join(2, "dlm:b", VCS_LEVEL_LOCK);
-	KUNIT_EXPECT_EQ(test, -EINVAL, try(cluster, "dlm:b", VCS_LEVEL_FS));
+	KUNIT_EXPECT_EQ(test, -EINVAL, try_register(cluster, "dlm:b", VCS_LEVEL_FS));
 	fake_end(test, cluster);
 }
 
-/* It waits until this node is a member. */
-static void early_test(struct kunit *test)
+/* A listener that registers during the join starts once the node is a member. */
+static void register_while_joining_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_joining(test, NULL);
-	struct vcs_join_info attest;
+	struct vcs_join_info info;
 
-	KUNIT_EXPECT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
+	KUNIT_EXPECT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_FS));
 	spy_expect(test, spy, "");
-	/* It has done nothing that this node could not vouch for. */
-	vcs_cluster_join_info(cluster, &attest);
-	KUNIT_EXPECT_TRUE(test, attest.drained);
+	/* The listener has not started, so it cannot have done any I/O. */
+	vcs_cluster_join_info(cluster, &info);
+	KUNIT_EXPECT_TRUE(test, info.drained);
 	fake_step_add(test, 1);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	vcs_unregister_listener(&spy->listener);
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, false));
-	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, try(cluster, "a", VCS_LEVEL_FS));
+	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, try_register(cluster, "a", VCS_LEVEL_FS));
 	fake_end(test, cluster);
 }
 
-/* Nothing could be agreed on. */
-static void no_records_test(struct kunit *test)
+/* Without agreed messages, only observers can register. */
+static void no_agreed_msgs_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster;
 
 	fake_provider_unregister();
 	KUNIT_ASSERT_EQ(test, 0, fake_provider_register_with(0));
 	cluster = fake_member(test, NULL);
-	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP, try(cluster, "a", VCS_LEVEL_FS));
-	KUNIT_EXPECT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_OBSERVER));
+	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP, try_register(cluster, "a", VCS_LEVEL_FS));
+	KUNIT_EXPECT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_OBSERVER));
 	spy_expect(test, spy, "start 1.0 +1;finish 1.0;");
 	vcs_unregister_listener(&spy->listener);
 	fake_end(test, cluster);
@@ -103,13 +100,13 @@ static void unregister_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
-	KUNIT_ASSERT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
+	KUNIT_ASSERT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_FS));
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	vcs_unregister_listener(&spy->listener);
 	KUNIT_EXPECT_NULL(test, spy->listener.state);
 	fake_step_add(test, 2);
 	spy_expect(test, spy, "release;");
-	KUNIT_ASSERT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
+	KUNIT_ASSERT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_FS));
 	spy_expect(test, spy, "start 2.1* +1;finish 2.1;");
 	vcs_unregister_listener(&spy->listener);
 	spy_expect(test, spy, "release;");
@@ -125,7 +122,7 @@ static int unregister_thread(void *data)
 	return 0;
 }
 
-/* From outside it waits for the callback in flight. */
+/* Unregistering from another task waits for the running callback. */
 static void unregister_waits_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
@@ -148,8 +145,8 @@ static void unregister_waits_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* The module is pinned while a callback runs, and no longer. */
-static void owner_test(struct kunit *test)
+/* The module is pinned only while a callback runs. */
+static void callback_pins_module_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 	int before = module_refcount(THIS_MODULE);
@@ -166,8 +163,8 @@ static void owner_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* Evicted while a callback runs: it is let end, and evicted() comes next. */
-static void evicted_in_flight_test(struct kunit *test)
+/* On eviction, the running callback finishes first and evicted() is called next. */
+static void evicted_during_callback_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
@@ -186,12 +183,12 @@ static void evicted_in_flight_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* From inside it does not, and release follows once. */
-static void unregister_inside_test(struct kunit *test)
+/* Unregistering from within a callback does not wait, and release() is called once. */
+static void unregister_in_callback_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
-	KUNIT_ASSERT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
+	KUNIT_ASSERT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_FS));
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	spy->unregister_in_stop = true;
 	fake_step_add(test, 2);
@@ -201,8 +198,8 @@ static void unregister_inside_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* A stateful listener keeps the cluster; forced, it is evicted first. */
-static void veto_test(struct kunit *test)
+/* A stateful listener prevents a clean leave. A forced leave evicts the listener. */
+static void listener_blocks_leave_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
@@ -211,8 +208,7 @@ static void veto_test(struct kunit *test)
 	spy_register(test, cluster, spy);
 	spy_expect(test, spy, "start 1.1* +1;");
 	KUNIT_EXPECT_EQ(test, -EAGAIN, vcs_cluster_leave(cluster, false));
-	KUNIT_EXPECT_EQ(test, 0,
-			vcs_listener_done(&spy->listener, FAKE_SEQ(1, 1)));
+	KUNIT_EXPECT_EQ(test, 0, vcs_listener_done(&spy->listener, FAKE_SEQ(1, 1)));
 	spy_expect(test, spy, "finish 1.1;");
 	KUNIT_EXPECT_EQ(test, -EBUSY, vcs_cluster_leave(cluster, false));
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
@@ -228,8 +224,7 @@ static void veto_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EBUSY,
 			vcs_join_cluster(&init_net, FAKE_CLUSTER,
 					 FAKE_PROVIDER, NULL, NULL));
-	KUNIT_EXPECT_EQ(test, -ESTALE,
-			vcs_listener_done(&spy->listener, FAKE_SEQ(1, 1)));
+	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_listener_done(&spy->listener, FAKE_SEQ(1, 1)));
 	vcs_unregister_listener(&spy->listener);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	spy_expect(test, spy, "release;");
@@ -249,71 +244,69 @@ static void veto_test(struct kunit *test)
 static void evicted_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
-	struct vcs_join_info attest;
+	struct vcs_join_info info;
 
-	KUNIT_ASSERT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
+	KUNIT_ASSERT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_FS));
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
-	vcs_cluster_join_info(cluster, &attest);
-	KUNIT_EXPECT_FALSE(test, attest.drained);
-	KUNIT_EXPECT_NE(test, attest.load_id, 0);
+	vcs_cluster_join_info(cluster, &info);
+	KUNIT_EXPECT_FALSE(test, info.drained);
+	KUNIT_EXPECT_NE(test, info.load_id, 0);
 	vcs_report_evicted(cluster, VCS_LEAVE_REMOVED, NULL);
 	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(cluster));
 	spy_expect(test, spy, "evicted;");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_EVICTED);
 	KUNIT_EXPECT_EQ(test, cluster->error, -ECANCELED);
-	vcs_cluster_join_info(cluster, &attest);
-	KUNIT_EXPECT_FALSE(test, attest.drained);
+	vcs_cluster_join_info(cluster, &info);
+	KUNIT_EXPECT_FALSE(test, info.drained);
 	vcs_unregister_listener(&spy->listener);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
-	vcs_cluster_join_info(cluster, &attest);
-	KUNIT_EXPECT_TRUE(test, attest.drained);
+	vcs_cluster_join_info(cluster, &info);
+	KUNIT_EXPECT_TRUE(test, info.drained);
 	KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_FAIL);
 	fake_end(test, cluster);
 }
 
 /*
- * Two incarnations of one node on one machine, as they are in two network namespaces:
- * here the second cluster is given the name of the first.
+ * Two incarnations of one node run on the same host, as they can in two network namespaces. The
+ * test simulates this by giving the second cluster the name of the first.
  */
 static void two_incarnations_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL), *twin;
-	struct vcs_join_info attest;
+	struct vcs_cluster *cluster = fake_member(test, NULL), *duplicate;
+	struct vcs_join_info info;
 
-	KUNIT_ASSERT_EQ(test, 0, vcs_join_cluster(&init_net, "other",
-						  FAKE_PROVIDER, NULL, NULL));
-	twin = vcs_cluster_get(&init_net, "other");
-	KUNIT_ASSERT_NOT_NULL(test, twin);
-	strscpy(twin->name, cluster->name, sizeof(twin->name));
+	KUNIT_ASSERT_EQ(test, 0, vcs_join_cluster(&init_net, "other", FAKE_PROVIDER, NULL, NULL));
+	duplicate = vcs_cluster_get(&init_net, "other");
+	KUNIT_ASSERT_NOT_NULL(test, duplicate);
+	strscpy(duplicate->name, cluster->name, sizeof(duplicate->name));
 	KUNIT_EXPECT_EQ(test, 0, vcs_set_local_node(cluster, 3));
 
-	KUNIT_EXPECT_EQ(test, 0, vcs_set_local_node(twin, 4));
-	KUNIT_ASSERT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
-	KUNIT_EXPECT_EQ(test, 0, vcs_set_local_node(twin, 4));
-	KUNIT_EXPECT_EQ(test, -EBUSY, vcs_set_local_node(twin, 3));
-	KUNIT_EXPECT_EQ(test, -EBUSY, vcs_set_local_node(twin, 0));
-	vcs_cluster_join_info(twin, &attest);
-	KUNIT_EXPECT_FALSE(test, attest.drained);
+	KUNIT_EXPECT_EQ(test, 0, vcs_set_local_node(duplicate, 4));
+	KUNIT_ASSERT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_FS));
+	KUNIT_EXPECT_EQ(test, 0, vcs_set_local_node(duplicate, 4));
+	KUNIT_EXPECT_EQ(test, -EBUSY, vcs_set_local_node(duplicate, 3));
+	KUNIT_EXPECT_EQ(test, -EBUSY, vcs_set_local_node(duplicate, 0));
+	vcs_cluster_join_info(duplicate, &info);
+	KUNIT_EXPECT_FALSE(test, info.drained);
 
 	vcs_unregister_listener(&spy->listener);
 	fake_await_drained(test, cluster);
-	KUNIT_EXPECT_EQ(test, 0, vcs_set_local_node(twin, 3));
-	vcs_cluster_join_info(twin, &attest);
-	KUNIT_EXPECT_TRUE(test, attest.drained);
-	KUNIT_EXPECT_EQ(test, -ESHUTDOWN,
-			try(cluster, "a", VCS_LEVEL_FS));
+	KUNIT_EXPECT_EQ(test, 0, vcs_set_local_node(duplicate, 3));
+	vcs_cluster_join_info(duplicate, &info);
+	KUNIT_EXPECT_TRUE(test, info.drained);
+	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, try_register(cluster, "a", VCS_LEVEL_FS));
 
-	strscpy(twin->name, "other", sizeof(twin->name));
-	fake_end(test, twin);
+	strscpy(duplicate->name, "other", sizeof(duplicate->name));
+	fake_end(test, duplicate);
 	fake_end(test, cluster);
 }
 
-/* It lets go from inside evicted(): the cluster is over without more. */
-static void evicted_inside_test(struct kunit *test)
+/* Unregistering from evicted() is enough to complete the leave. */
+static void unregister_in_evicted_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
-	KUNIT_ASSERT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
+	KUNIT_ASSERT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_FS));
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	spy->unregister_in_evicted = true;
 	vcs_report_evicted(cluster, VCS_LEAVE_REMOVED, NULL);
@@ -322,7 +315,7 @@ static void evicted_inside_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* The provider made a view of it, and then its join fails after all. */
+/* The provider's join() fails after it has already published a view. */
 static void join_fails_late_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster;
@@ -330,7 +323,7 @@ static void join_fails_late_test(struct kunit *test)
 	fake.hold_join = &fake.unblock;
 	fake.join_error = -EIO;
 	cluster = fake_member(test, NULL);
-	KUNIT_ASSERT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
+	KUNIT_ASSERT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_FS));
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	complete(&fake.unblock);
 	spy_expect(test, spy, "evicted;");
@@ -342,45 +335,43 @@ static void join_fails_late_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* What would have become of the machine. */
-static enum vcs_on_eviction ended_by;
-static unsigned int ends;
+/* Record self-fencing instead of rebooting the test kernel. */
+static enum vcs_on_eviction last_policy;
+static unsigned int self_fences;
 
-static void note_end(enum vcs_on_eviction policy, const char *cluster,
-		     const char *why)
+static void record_self_fence(enum vcs_on_eviction policy, const char *cluster, const char *reason)
 {
-	ended_by = policy;
-	ends++;
+	last_policy = policy;
+	self_fences++;
 }
 
-static void note_ends(struct kunit *test, bool note)
+static void mock_self_fence(struct kunit *test, bool enable)
 {
 	static typeof(vcs_self_fence) saved;
 
-	if (note) {
+	if (enable) {
 		saved = vcs_self_fence;
-		vcs_self_fence = note_end;
-		ends = 0;
+		vcs_self_fence = record_self_fence;
+		self_fences = 0;
 	} else {
 		vcs_self_fence = saved;
 	}
 }
 
-/* A cluster of this node, with a stateful listener that runs. */
-static struct vcs_cluster *stateful_member(struct kunit *test,
-					   const char *options)
+/* Join a cluster and start a stateful listener. */
+static struct vcs_cluster *stateful_member(struct kunit *test, const char *options)
 {
 	struct vcs_cluster *cluster;
 
 	fake.nr_members = 0;
 	cluster = fake_member(test, options);
-	KUNIT_ASSERT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
+	KUNIT_ASSERT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_FS));
 	spy_expect(test, spy, fake.generation == 1 ?
 		   "start 1.1* +1;finish 1.1;" : "start 2.1* +1;finish 2.1;");
 	return cluster;
 }
 
-static void let_go(struct kunit *test, struct vcs_cluster *cluster)
+static void finish_eviction(struct kunit *test, struct vcs_cluster *cluster)
 {
 	spy_expect(test, spy, "evicted;");
 	vcs_unregister_listener(&spy->listener);
@@ -388,12 +379,12 @@ static void let_go(struct kunit *test, struct vcs_cluster *cluster)
 	fake_end(test, cluster);
 }
 
-static void policy_test(struct kunit *test)
+static void eviction_policy_test(struct kunit *test)
 {
 	static const struct {
 		const char *options;
-		unsigned int ends;
-		enum vcs_on_eviction by;
+		unsigned int self_fences;
+		enum vcs_on_eviction policy;
 	} policies[] = {
 		{ "on_eviction=stop", 0, VCS_ON_EVICTION_STOP },
 		{ "on_eviction=reboot", 1, VCS_ON_EVICTION_REBOOT },
@@ -403,24 +394,24 @@ static void policy_test(struct kunit *test)
 	unsigned int i;
 
 	for (i = 0; i < ARRAY_SIZE(policies); i++) {
-		note_ends(test, true);
+		mock_self_fence(test, true);
 		fake.generation = 0;
 		cluster = stateful_member(test, policies[i].options);
 		vcs_report_evicted(cluster, VCS_LEAVE_FAILED, NULL);
-		note_ends(test, false);
-		KUNIT_EXPECT_EQ_MSG(test, ends, policies[i].ends, "%u", i);
-		if (ends)
-			KUNIT_EXPECT_EQ(test, ended_by, policies[i].by);
-		let_go(test, cluster);
+		mock_self_fence(test, false);
+		KUNIT_EXPECT_EQ_MSG(test, self_fences, policies[i].self_fences, "%u", i);
+		if (self_fences)
+			KUNIT_EXPECT_EQ(test, last_policy, policies[i].policy);
+		finish_eviction(test, cluster);
 	}
 }
 
-/* A listener that cannot stop what it serves restarts an evicted machine, or is refused. */
-static void cannot_stop_test(struct kunit *test)
+/* A self_fence listener reboots an evicted node, and is rejected if reboots are not allowed. */
+static void self_fence_listener_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster;
 
-	note_ends(test, true);
+	mock_self_fence(test, true);
 	fake.nr_members = 0;
 	spy_init(spy, "a", VCS_LEVEL_FS);
 	spy->listener.self_fence = true;
@@ -428,28 +419,27 @@ static void cannot_stop_test(struct kunit *test)
 	spy_register(test, cluster, spy);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	vcs_report_evicted(cluster, VCS_LEAVE_FAILED, NULL);
-	KUNIT_EXPECT_EQ(test, ends, 1);
-	KUNIT_EXPECT_EQ(test, ended_by, VCS_ON_EVICTION_REBOOT);
-	let_go(test, cluster);
+	KUNIT_EXPECT_EQ(test, self_fences, 1);
+	KUNIT_EXPECT_EQ(test, last_policy, VCS_ON_EVICTION_REBOOT);
+	finish_eviction(test, cluster);
 
 	fake.generation = 0;
 	fake.nr_members = 0;
 	cluster = fake_member(test, "on_eviction=stop");
-	KUNIT_EXPECT_EQ(test, -EPERM,
-			vcs_register_listener(cluster, &spy->listener));
+	KUNIT_EXPECT_EQ(test, -EPERM, vcs_register_listener(cluster, &spy->listener));
 	cluster->options.on_eviction = VCS_ON_EVICTION_DEFAULT;
 	cluster->may_reboot = false;
 	KUNIT_EXPECT_EQ(test, -EPERM, vcs_register_listener(cluster, &spy->listener));
 	fake_end(test, cluster);
-	note_ends(test, false);
+	mock_self_fence(test, false);
 }
 
-/* The machine goes on where nobody's I/O is at stake, or it was asked for. */
-static void policy_spared_test(struct kunit *test)
+/* The node does not self-fence without a stateful listener, or after a forced leave. */
+static void no_needless_self_fence_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster;
 
-	note_ends(test, true);
+	mock_self_fence(test, true);
 	cluster = fake_member(test, "on_eviction=panic");
 	vcs_report_evicted(cluster, VCS_LEAVE_FAILED, NULL);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
@@ -458,40 +448,40 @@ static void policy_spared_test(struct kunit *test)
 	fake.generation = 0;
 	cluster = stateful_member(test, "on_eviction=panic");
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, true));
-	let_go(test, cluster);
-	note_ends(test, false);
-	KUNIT_EXPECT_EQ(test, ends, 0);
+	finish_eviction(test, cluster);
+	mock_self_fence(test, false);
+	KUNIT_EXPECT_EQ(test, self_fences, 0);
 }
 
-/* Only who may reset the machine, and in the initial network namespace. */
-static void policy_right_test(struct kunit *test)
+/* Self-fencing requires CAP_SYS_BOOT and the initial network namespace. */
+static void self_fence_permission_test(struct kunit *test)
 {
 	struct net *other_net = test_alloc(test, sizeof(*other_net));
 	const struct cred *old;
-	struct cred *poor;
+	struct cred *unprivileged;
 
 	KUNIT_EXPECT_TRUE(test, vcs_may_reboot(&init_net, true));
 	KUNIT_EXPECT_FALSE(test, vcs_may_reboot(other_net, true));
 	KUNIT_EXPECT_FALSE(test, vcs_may_reboot(&init_net, false));
-	poor = prepare_creds();
-	KUNIT_ASSERT_NOT_NULL(test, poor);
-	cap_lower(poor->cap_effective, CAP_SYS_BOOT);
-	old = override_creds(poor);
+	unprivileged = prepare_creds();
+	KUNIT_ASSERT_NOT_NULL(test, unprivileged);
+	cap_lower(unprivileged->cap_effective, CAP_SYS_BOOT);
+	old = override_creds(unprivileged);
 	KUNIT_EXPECT_EQ(test, -EINVAL,
 			vcs_join_cluster(&init_net, FAKE_CLUSTER, FAKE_PROVIDER,
 					 "on_eviction=reboot", NULL));
 	revert_creds(old);
-	put_cred(poor);
+	put_cred(unprivileged);
 	KUNIT_EXPECT_NULL(test, vcs_cluster_get(&init_net, FAKE_CLUSTER));
 }
 
-static void overdue_evict_test(struct kunit *test)
+static void timeout_evicts_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster =
 		fake_member(test, "callback_timeout=2,timeout_policy=evict,on_eviction=reboot");
 
-	note_ends(test, true);
-	KUNIT_ASSERT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
+	mock_self_fence(test, true);
+	KUNIT_ASSERT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_FS));
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	spy->stop_ret = -EINPROGRESS;
 	spy->unregister_in_evicted = true;
@@ -500,13 +490,13 @@ static void overdue_evict_test(struct kunit *test)
 	spy_expect(test, spy, "stop;");
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	spy_expect(test, spy, "evicted;release;");
-	note_ends(test, false);
-	KUNIT_EXPECT_EQ(test, ends, 1);
+	mock_self_fence(test, false);
+	KUNIT_EXPECT_EQ(test, self_fences, 1);
 	fake_end(test, cluster);
 }
 
-/* An observer delays nobody, and a start in progress may wait for another node. */
-static void overdue_innocent_test(struct kunit *test)
+/* No eviction: an observer blocks no other node, and start() may be waiting for another node. */
+static void timeout_only_logs_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster =
 		fake_member(test, "callback_timeout=2,timeout_policy=evict");
@@ -529,13 +519,13 @@ static void overdue_innocent_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* Node 3 joins the group of nodes 1 and 2, and node 2 does not stop for that. */
-static struct vcs_cluster *kept_waiting(struct kunit *test)
+/* Node 3 joins the group of nodes 1 and 2, and node 2 fails to stop. */
+static struct vcs_cluster *block_recovery(struct kunit *test)
 {
 	struct vcs_cluster *cluster =
 		fake_member(test, "callback_timeout=2,timeout_policy=fence");
 
-	KUNIT_ASSERT_EQ(test, 0, try(cluster, "a", VCS_LEVEL_FS));
+	KUNIT_ASSERT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_FS));
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	fake_add(2);
 	fake_add(3);
@@ -549,43 +539,43 @@ static struct vcs_cluster *kept_waiting(struct kunit *test)
 	return cluster;
 }
 
-/* The others have to stop for each round anew: one that has just been told to is not late. */
-static void overdue_others_test(struct kunit *test)
+/* The timeout for the other members restarts with each recovery. */
+static void timeout_restarts_per_recovery_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = kept_waiting(test);
-	ktime_t begun;
+	struct vcs_cluster *cluster = block_recovery(test);
+	ktime_t start;
 
 	msleep(1500);
-	begun = ktime_get();
+	start = ktime_get();
 	fake_peer_leave(3, "a");
 	fake_expect_log(test, cluster, VCS_LOG_FENCE_REQUEST,
 			"fence required: blocking the recovery of a");
-	KUNIT_EXPECT_GE(test, ktime_ms_delta(ktime_get(), begun), 2000LL);
+	KUNIT_EXPECT_GE(test, ktime_ms_delta(ktime_get(), start), 2000LL);
 	vcs_unregister_listener(&spy->listener);
 	fake_end(test, cluster);
 }
 
-/* Without quorum nobody can say that it has stopped. */
-static void overdue_without_quorum_test(struct kunit *test)
+/* The timeout is suspended without quorum, because no member can report that it has stopped. */
+static void timeout_needs_quorum_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = kept_waiting(test);
-	ktime_t back;
+	struct vcs_cluster *cluster = block_recovery(test);
+	ktime_t start;
 
 	KUNIT_ASSERT_EQ(test, 0, fake_quorate(false));
 	msleep(2500);
-	back = ktime_get();
+	start = ktime_get();
 	KUNIT_ASSERT_EQ(test, 0, fake_quorate(true));
 	fake_expect_log(test, cluster, VCS_LOG_FENCE_REQUEST,
 			"fence required: blocking the recovery of a");
-	KUNIT_EXPECT_GE(test, ktime_ms_delta(ktime_get(), back), 2000LL);
+	KUNIT_EXPECT_GE(test, ktime_ms_delta(ktime_get(), start), 2000LL);
 	vcs_unregister_listener(&spy->listener);
 	fake_end(test, cluster);
 }
 
-/* One member after the other keeps the group waiting. */
-static void overdue_each_test(struct kunit *test)
+/* Two members block the recovery one after the other, and both are fenced. */
+static void timeout_fences_each_member_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = kept_waiting(test);
+	struct vcs_cluster *cluster = block_recovery(test);
 
 	fake_expect_log(test, cluster, VCS_LOG_FENCE_REQUEST,
 			"fence required: blocking the recovery of a");
@@ -596,16 +586,16 @@ static void overdue_each_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* Waiting inside a callback for what may need that callback. */
-static int wait_answer;
+/* vcs_fence_wait() fails within a callback, because the fence may depend on that callback. */
+static int wait_result;
 
 static int waiting_stop(struct vcs_listener *listener)
 {
-	wait_answer = vcs_fence_wait(fake.cluster, 2, 0);
+	wait_result = vcs_fence_wait(fake.cluster, 2, 0);
 	return 0;
 }
 
-static void wait_inside_test(struct kunit *test)
+static void fence_wait_in_callback_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
 
@@ -613,38 +603,38 @@ static void wait_inside_test(struct kunit *test)
 	spy->ops.stop = waiting_stop;
 	spy_register(test, cluster, spy);
 	spy_expect(test, spy, "start 1.0 +1;finish 1.0;");
-	wait_answer = 0;
+	wait_result = 0;
 	fake_step_add(test, 2);
 	spy_expect(test, spy, "start 2.0 +2;finish 2.0;");
-	KUNIT_EXPECT_EQ(test, wait_answer, -EDEADLK);
+	KUNIT_EXPECT_EQ(test, wait_result, -EDEADLK);
 	vcs_unregister_listener(&spy->listener);
 	fake_end(test, cluster);
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(refused_test),
-	KUNIT_CASE(early_test),
-	KUNIT_CASE(no_records_test),
+	KUNIT_CASE(invalid_registration_test),
+	KUNIT_CASE(register_while_joining_test),
+	KUNIT_CASE(no_agreed_msgs_test),
 	KUNIT_CASE(unregister_test),
 	KUNIT_CASE(unregister_waits_test),
-	KUNIT_CASE(owner_test),
-	KUNIT_CASE(evicted_in_flight_test),
-	KUNIT_CASE(unregister_inside_test),
-	KUNIT_CASE(veto_test),
+	KUNIT_CASE(callback_pins_module_test),
+	KUNIT_CASE(evicted_during_callback_test),
+	KUNIT_CASE(unregister_in_callback_test),
+	KUNIT_CASE(listener_blocks_leave_test),
 	KUNIT_CASE(evicted_test),
 	KUNIT_CASE(two_incarnations_test),
-	KUNIT_CASE(evicted_inside_test),
+	KUNIT_CASE(unregister_in_evicted_test),
 	KUNIT_CASE(join_fails_late_test),
-	KUNIT_CASE(policy_test),
-	KUNIT_CASE(cannot_stop_test),
-	KUNIT_CASE(policy_spared_test),
-	KUNIT_CASE(policy_right_test),
-	KUNIT_CASE(overdue_evict_test),
-	KUNIT_CASE(overdue_innocent_test),
-	KUNIT_CASE(overdue_others_test),
-	KUNIT_CASE(overdue_without_quorum_test),
-	KUNIT_CASE(overdue_each_test),
-	KUNIT_CASE(wait_inside_test),
+	KUNIT_CASE(eviction_policy_test),
+	KUNIT_CASE(self_fence_listener_test),
+	KUNIT_CASE(no_needless_self_fence_test),
+	KUNIT_CASE(self_fence_permission_test),
+	KUNIT_CASE(timeout_evicts_test),
+	KUNIT_CASE(timeout_only_logs_test),
+	KUNIT_CASE(timeout_restarts_per_recovery_test),
+	KUNIT_CASE(timeout_needs_quorum_test),
+	KUNIT_CASE(timeout_fences_each_member_test),
+	KUNIT_CASE(fence_wait_in_callback_test),
 	{}
 };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Messages between the members of a group, and their place among its rounds. */
+/* Group messages, and their ordering relative to the group's recoveries. */
 #include <linux/delay.h>
 
 #include "tests/kunit/fake.h"
@@ -10,7 +10,7 @@
 static struct vcs_cluster *cluster;
 static struct spy *a;
 
-/* This node and node 2 are a group that runs. */
+/* Set up a running group of the local node and node 2. */
 static int init(struct kunit *test)
 {
 	a = test_alloc(test, sizeof(*a));
@@ -34,68 +34,66 @@ static void exit(struct kunit *test)
 	fake_provider_unregister();
 }
 
-static int send_in(u64 round, const char *text)
+static int send_in_recovery(u64 seq, const char *text)
 {
-	return vcs_listener_send(&a->listener, round, text, strlen(text));
+	return vcs_listener_send(&a->listener, seq, text, strlen(text));
 }
 
-static int send(const char *text)
+static int send_text(const char *text)
 {
-	return send_in(0, text);
+	return send_in_recovery(0, text);
 }
 
-static void order_test(struct kunit *test)
+static void send_and_receive_test(struct kunit *test)
 {
 	static const char long_text[VCS_GROUP_MESSAGE_MAX + 1];
 
-	KUNIT_EXPECT_EQ(test, 0, send("one"));
+	KUNIT_EXPECT_EQ(test, 0, send_text("one"));
 	spy_expect(test, a, "1:one;");
 	fake_peer_send(2, "a", false, "two");
-	KUNIT_EXPECT_EQ(test, 0, send("three"));
+	KUNIT_EXPECT_EQ(test, 0, send_text("three"));
 	spy_expect(test, a, "2:two;1:three;");
-	KUNIT_EXPECT_EQ(test, -EINVAL, send(""));
+	KUNIT_EXPECT_EQ(test, -EINVAL, send_text(""));
 	KUNIT_EXPECT_EQ(test, -EMSGSIZE,
 			vcs_listener_send(&a->listener, 0, long_text,
 					  sizeof(long_text)));
-	/* Not a member: nobody hears it. */
+	/* A message from a node outside the group is dropped. */
 	fake_step_add(test, 3);
 	fake_peer_send(3, "a", false, "four");
 	spy_expect(test, a, "");
 }
 
-/* In a round only its own messages arrive, and all before it has finished. */
-static void round_test(struct kunit *test)
+/* During a recovery only that recovery's messages are delivered, all of them before finish(). */
+static void recovery_messages_test(struct kunit *test)
 {
 	a->start_ret = -EINPROGRESS;
 	fake_peer_leave(2, "a");
 	spy_expect(test, a, "stop;start 2.3 -2;");
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
-	KUNIT_EXPECT_EQ(test, -ESTALE, send_in(FAKE_SEQ(2, 2), "late"));
-	KUNIT_EXPECT_EQ(test, 0, send_in(FAKE_SEQ(2, 3), "state"));
+	KUNIT_EXPECT_EQ(test, -ESTALE, send_in_recovery(FAKE_SEQ(2, 2), "late"));
+	KUNIT_EXPECT_EQ(test, 0, send_in_recovery(FAKE_SEQ(2, 3), "state"));
 	spy_expect(test, a, "1:state;");
 	a->message_ret = -EINPROGRESS;
-	KUNIT_EXPECT_EQ(test, 0, send_in(FAKE_SEQ(2, 3), "more"));
-	KUNIT_EXPECT_EQ(test, 0, send_in(FAKE_SEQ(2, 3), "most"));
-	KUNIT_EXPECT_EQ(test, 0,
-			vcs_listener_done(&a->listener, FAKE_SEQ(2, 3)));
-	KUNIT_EXPECT_EQ(test, 0, send("later"));
+	KUNIT_EXPECT_EQ(test, 0, send_in_recovery(FAKE_SEQ(2, 3), "more"));
+	KUNIT_EXPECT_EQ(test, 0, send_in_recovery(FAKE_SEQ(2, 3), "most"));
+	KUNIT_EXPECT_EQ(test, 0, vcs_listener_done(&a->listener, FAKE_SEQ(2, 3)));
+	KUNIT_EXPECT_EQ(test, 0, send_text("later"));
 	spy_expect(test, a, "1:more;");
 	a->message_ret = 0;
 	KUNIT_EXPECT_EQ(test, 0, vcs_listener_message_done(&a->listener));
-	/* Node 2 comes in at once; what was sent after the done waits for the end of that round. */
+	/* Node 2 joins immediately, so "later" is held until that next recovery has finished. */
 	spy_expect(test, a, "1:most;finish 2.3;stop;start 2.4 +2;");
 	fake_peer_send(2, "a", false, "held");
 	fake_peer_send(2, "a", true, "mine");
 	spy_expect(test, a, "2:mine;");
-	KUNIT_EXPECT_EQ(test, 0,
-			vcs_listener_done(&a->listener, FAKE_SEQ(2, 4)));
+	KUNIT_EXPECT_EQ(test, 0, vcs_listener_done(&a->listener, FAKE_SEQ(2, 4)));
 	fake_peer_step(2, "a", VCS_STEP_DONE);
 	spy_expect(test, a, "finish 2.4;2:held;1:later;");
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_listener_message_done(&a->listener));
 }
 
-/* A member stops for a round only when it has read what came before it. */
-static void unread_test(struct kunit *test)
+/* A member stops for a recovery only after it has read all earlier messages. */
+static void stop_waits_for_unread_test(struct kunit *test)
 {
 	a->message_ret = -EINPROGRESS;
 	fake_peer_send(2, "a", false, "one");
@@ -108,8 +106,8 @@ static void unread_test(struct kunit *test)
 	spy_expect(test, a, "stop;start 2.3 -2;finish 2.3;");
 }
 
-/* What was sent in a round that another one overtakes is lost on all members alike. */
-static void void_test(struct kunit *test)
+/* All members drop the messages of a recovery that has been superseded. */
+static void superseded_recovery_test(struct kunit *test)
 {
 	a->start_ret = -EINPROGRESS;
 	fake_step_add(test, 3);
@@ -118,7 +116,7 @@ static void void_test(struct kunit *test)
 	fake_peer_step(3, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "stop;start 3.1 +3;");
 	fake.hold_msgs = true;
-	KUNIT_EXPECT_EQ(test, 0, send_in(FAKE_SEQ(3, 1), "void"));
+	KUNIT_EXPECT_EQ(test, 0, send_in_recovery(FAKE_SEQ(3, 1), "void"));
 	fake_peer_leave(3, "a");
 	spy_expect(test, a, "stop;");
 	fake_release_msgs();
@@ -126,8 +124,8 @@ static void void_test(struct kunit *test)
 	spy_expect(test, a, "start 3.2 -3;");
 }
 
-/* It was sent in time, and held back; its sender has failed since. */
-static void departed_test(struct kunit *test)
+/* A held message is dropped if its sender leaves before it is delivered. */
+static void departed_sender_test(struct kunit *test)
 {
 	a->start_ret = -EINPROGRESS;
 	fake_step_add(test, 3);
@@ -145,8 +143,8 @@ static void departed_test(struct kunit *test)
 }
 
 /*
- * Nodes 1 and 2 leave and join again before a round finishes, so they are both
- * departed and members. Node 2 starts first; its message waits for our start.
+ * Nodes 1 and 2 leave and rejoin before a recovery finishes, so they are both departed and members.
+ * Node 2 starts first, and its message waits for the local start().
  */
 static void rejoined_sender_test(struct kunit *test)
 {
@@ -168,25 +166,25 @@ static void rejoined_sender_test(struct kunit *test)
 	spy_expect(test, a, "start 3.4 +1 +2 -1 -2 -3;2:state;");
 }
 
-/* A view loses records on their way; the messages come all the same, once. */
-static void lost_test(struct kunit *test)
+/* Messages that are lost in a view change are resent, and delivered exactly once. */
+static void lost_messages_resent_test(struct kunit *test)
 {
 	int i;
 
 	fake.hold_msgs = true;
 	for (i = 0; i < 8; i++)
-		KUNIT_EXPECT_EQ(test, 0, send("x"));
-	KUNIT_EXPECT_EQ(test, -EAGAIN, send("x"));
+		KUNIT_EXPECT_EQ(test, 0, send_text("x"));
+	KUNIT_EXPECT_EQ(test, -EAGAIN, send_text("x"));
 	spy_expect(test, a, "");
 	fake_step_add(test, 3);
 	fake_release_msgs();
 	spy_expect(test, a, "1:x;1:x;1:x;1:x;1:x;1:x;1:x;1:x;");
-	KUNIT_EXPECT_EQ(test, 0, send("y"));
+	KUNIT_EXPECT_EQ(test, 0, send_text("y"));
 	spy_expect(test, a, "1:y;");
 }
 
-/* A provider may carry a record into the next view; its sender says it there again. */
-static void carried_test(struct kunit *test)
+/* A message that the provider carries into the next view is dropped, as the sender resends it. */
+static void previous_view_message_test(struct kunit *test)
 {
 	fake_step_add(test, 3);
 	fake_peer_send(2, "a", false, "once");
@@ -196,16 +194,15 @@ static void carried_test(struct kunit *test)
 	spy_expect(test, a, "2:once;");
 }
 
-/* So it may carry that the start is done, and not what was said before that. */
-static void carried_done_test(struct kunit *test)
+/* If the "done" step is carried into the next view, it must not overtake earlier messages. */
+static void done_follows_messages_test(struct kunit *test)
 {
 	a->start_ret = -EINPROGRESS;
 	fake_peer_leave(2, "a");
 	spy_expect(test, a, "stop;start 2.3 -2;");
 	fake.hold_msgs = true;
-	KUNIT_EXPECT_EQ(test, 0, send_in(FAKE_SEQ(2, 3), "state"));
-	KUNIT_EXPECT_EQ(test, 0,
-			vcs_listener_done(&a->listener, FAKE_SEQ(2, 3)));
+	KUNIT_EXPECT_EQ(test, 0, send_in_recovery(FAKE_SEQ(2, 3), "state"));
+	KUNIT_EXPECT_EQ(test, 0, vcs_listener_done(&a->listener, FAKE_SEQ(2, 3)));
 	spy_expect(test, a, "");
 	fake_remove(2, VCS_LEAVE_CLEAN);
 	fake_step(test);
@@ -213,8 +210,8 @@ static void carried_done_test(struct kunit *test)
 	spy_expect(test, a, "1:state;finish 2.3;");
 }
 
-/* Another program is told the state, and reads what the others read after that. */
-static void renew_test(struct kunit *test)
+/* After a resync, the listener starts afresh and gets the same held messages as the others. */
+static void resync_test(struct kunit *test)
 {
 	a->start_ret = -EINPROGRESS;
 	fake_step_add(test, 3);
@@ -223,7 +220,7 @@ static void renew_test(struct kunit *test)
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "2:before;stop;start 3.1 +3;");
 	fake_peer_send(2, "a", false, "held");
-	/* The others do not know it yet. */
+	/* Delay the resync message, so that the other members are unaware of it. */
 	fake.hold_msgs = true;
 	vcs_listener_resync(&a->listener);
 	fake_peer_send(3, "a", false, "held, too");
@@ -239,7 +236,7 @@ static void renew_test(struct kunit *test)
 	spy_expect(test, a, "finish 3.2;2:held;3:held, too;");
 }
 
-/* One that does not read holds the senders up, and no memory without end. */
+/* A member that does not read throttles the senders, so memory use is bounded. */
 static void slow_reader_test(struct kunit *test)
 {
 	const struct vcs_group *group = &cluster->groups->groups[0];
@@ -248,7 +245,7 @@ static void slow_reader_test(struct kunit *test)
 	a->message_ret = -EINPROGRESS;
 	for (i = 0; i < VCS_GROUP_UNREAD_MAX; i++)
 		fake_peer_send(2, "a", false, "x");
-	KUNIT_EXPECT_EQ(test, 0, send("mine"));
+	KUNIT_EXPECT_EQ(test, 0, send_text("mine"));
 	fake_peer_read(2, "a", VCS_GROUP_UNREAD_MAX);
 	spy_expect(test, a, "2:x;");
 	KUNIT_EXPECT_TRUE(test, group->messages == VCS_GROUP_UNREAD_MAX);
@@ -260,16 +257,16 @@ static void slow_reader_test(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(order_test),
-	KUNIT_CASE(round_test),
-	KUNIT_CASE(unread_test),
-	KUNIT_CASE(void_test),
-	KUNIT_CASE(departed_test),
+	KUNIT_CASE(send_and_receive_test),
+	KUNIT_CASE(recovery_messages_test),
+	KUNIT_CASE(stop_waits_for_unread_test),
+	KUNIT_CASE(superseded_recovery_test),
+	KUNIT_CASE(departed_sender_test),
 	KUNIT_CASE(rejoined_sender_test),
-	KUNIT_CASE(lost_test),
-	KUNIT_CASE(carried_test),
-	KUNIT_CASE(carried_done_test),
-	KUNIT_CASE(renew_test),
+	KUNIT_CASE(lost_messages_resent_test),
+	KUNIT_CASE(previous_view_message_test),
+	KUNIT_CASE(done_follows_messages_test),
+	KUNIT_CASE(resync_test),
 	KUNIT_CASE(slow_reader_test),
 	{}
 };

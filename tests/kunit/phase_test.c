@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Listeners that are led through the rounds of their group: stop, gates, start, done, finish.
- * The group's other members are played by the test.
+ * The phases of a listener during a recovery: stop, wait conditions, start, done and finish. The
+ * test simulates the other members of the group.
  */
 #include <linux/delay.h>
 #include <linux/slab.h>
@@ -14,24 +14,24 @@
 #include "vcs/listener/recovery.h"
 #include "suite.h"
 
-/* What a test has: a cluster with this node alone, and room for listeners. */
-struct bench {
+/* A single-node cluster and three unregistered listeners. */
+struct phase_fixture {
 	struct vcs_cluster *cluster;
 	struct spy a, b, c;
 };
 
-static struct bench *bench;
+static struct phase_fixture *env;
 
 static int init(struct kunit *test)
 {
-	bench = test_alloc(test, sizeof(*bench));
+	env = test_alloc(test, sizeof(*env));
 	KUNIT_ASSERT_EQ(test, 0, fake_provider_register());
 	KUNIT_ASSERT_EQ(test, 0, vcs_register_fence_method(&fake_method));
-	bench->cluster = fake_member(test, "fence=kunit");
+	env->cluster = fake_member(test, "fence=kunit");
 	return 0;
 }
 
-static void leave(struct spy *spy)
+static void unregister_spy(struct spy *spy)
 {
 	if (spy->listener.state)
 		vcs_unregister_listener(&spy->listener);
@@ -41,47 +41,46 @@ static void exit(struct kunit *test)
 {
 	/* After a failed assertion, a callback may still be blocked. */
 	complete_all(&fake.unblock);
-	leave(&bench->a);
-	leave(&bench->b);
-	leave(&bench->c);
-	fake_end(test, bench->cluster);
+	unregister_spy(&env->a);
+	unregister_spy(&env->b);
+	unregister_spy(&env->c);
+	fake_end(test, env->cluster);
 	vcs_unregister_fence_method(&fake_method);
 	fake_provider_unregister();
 }
 
-static void add_spy(struct kunit *test, struct spy *spy, const char *name,
-		    enum vcs_level level)
+static void add_spy(struct kunit *test, struct spy *spy, const char *name, enum vcs_level level)
 {
-	spy_join(test, bench->cluster, spy, name, level);
+	spy_join(test, env->cluster, spy, name, level);
 }
 
-/* Which listener waits for what; "" when it waits for nothing. */
+/* Expect listener @name to be in @phase and waiting for @what, which is "" for nothing. */
 static void expect_waiting(struct kunit *test, const char *name,
 			   enum vcs_phase phase, const char *what)
 {
 	struct vcs_listener_info info;
 	u32 i;
 
-	mutex_lock(&bench->cluster->lock);
-	for (i = 0; !vcs_listener_info_locked(bench->cluster, i, &info); i++)
+	mutex_lock(&env->cluster->lock);
+	for (i = 0; !vcs_listener_info_locked(env->cluster, i, &info); i++)
 		if (!strcmp(info.name, name))
 			break;
-	mutex_unlock(&bench->cluster->lock);
+	mutex_unlock(&env->cluster->lock);
 	KUNIT_EXPECT_STREQ(test, info.name, name);
 	KUNIT_EXPECT_EQ_MSG(test, info.phase, phase, "%s", name);
 	KUNIT_EXPECT_STREQ_MSG(test, info.waiting_for, what, "%s", name);
 }
 
-/* A listener "a" that runs, alone in its group, and node 2, which is in no group. */
+/* Start listener "a", alone in its group. Node 2 is a cluster member but is in no group. */
 static struct spy *running_spy(struct kunit *test)
 {
 	fake_step_add(test, 2);
-	add_spy(test, &bench->a, "a", VCS_LEVEL_LOCK);
-	spy_expect(test, &bench->a, "start 2.1* +1;finish 2.1;");
-	return &bench->a;
+	add_spy(test, &env->a, "a", VCS_LEVEL_LOCK);
+	spy_expect(test, &env->a, "start 2.1* +1;finish 2.1;");
+	return &env->a;
 }
 
-/* The same with a listener of node 2 in the group. */
+/* Like running_spy(), but node 2 also joins the group. */
 static struct spy *spy_with_peer(struct kunit *test)
 {
 	struct spy *a = running_spy(test);
@@ -94,14 +93,14 @@ static struct spy *spy_with_peer(struct kunit *test)
 	return a;
 }
 
-/* S1: none starts before all have stopped, and none finishes before all are done. */
-static void round_test(struct kunit *test)
+/* S1: no member starts before all have stopped, and none finishes before all are done. */
+static void recovery_barriers_test(struct kunit *test)
 {
 	struct spy *a = running_spy(test);
 
 	fake_step_add(test, 3);
 	expect_waiting(test, "a", VCS_PHASE_RUNNING, "");
-	/* Who comes in has stopped. */
+	/* A joining member counts as stopped. */
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	spy_expect(test, a, "stop;start 3.1 +2;");
 	expect_waiting(test, "a", VCS_PHASE_DONE, "start:2");
@@ -110,7 +109,7 @@ static void round_test(struct kunit *test)
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
 	spy_expect(test, a, "stop;");
 	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "stop:2");
-	/* It cannot be done before it has stopped. */
+	/* A member cannot be done before it has stopped. */
 	fake_peer_step(2, "a", VCS_STEP_DONE);
 	spy_expect(test, a, "");
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
@@ -126,10 +125,10 @@ static void round_test(struct kunit *test)
 	spy_expect(test, a, "start 3.4 -2 -3;finish 3.4;");
 }
 
-/* Nodes that are not in the group are none of its business. */
-static void others_test(struct kunit *test)
+/* Changes to nodes outside the group do not affect the group. */
+static void non_members_ignored_test(struct kunit *test)
 {
-	struct spy *a = running_spy(test), *b = &bench->b;
+	struct spy *a = running_spy(test), *b = &env->b;
 
 	add_spy(test, b, "b", VCS_LEVEL_OBSERVER);
 	spy_expect(test, b, "start 2.0 +1 +2;finish 2.0;");
@@ -143,8 +142,8 @@ static void others_test(struct kunit *test)
 	spy_expect(test, a, "");
 }
 
-/* Who comes while a round is under way waits for its end. */
-static void late_test(struct kunit *test)
+/* A node that joins during a recovery waits until that recovery has finished. */
+static void join_during_recovery_test(struct kunit *test)
 {
 	struct spy *a = running_spy(test);
 
@@ -170,7 +169,7 @@ static void slow_stop_test(struct kunit *test)
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "stop;");
 	expect_waiting(test, "a", VCS_PHASE_STOPPING, "stop");
-	/* What comes while it stops is told later; there is no second stop. */
+	/* A change during stop() is reported in the next start(), without a second stop(). */
 	fake_peer_leave(2, "a");
 	spy_expect(test, a, "");
 	KUNIT_EXPECT_EQ(test, 0, vcs_listener_stopped(&a->listener));
@@ -178,7 +177,7 @@ static void slow_stop_test(struct kunit *test)
 	spy_expect(test, a, "start 2.3 -2;finish 2.3;");
 }
 
-static void overtaken_start_test(struct kunit *test)
+static void superseded_start_test(struct kunit *test)
 {
 	struct spy *a = running_spy(test);
 
@@ -187,21 +186,17 @@ static void overtaken_start_test(struct kunit *test)
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "stop;start 2.2 +2;");
 	expect_waiting(test, "a", VCS_PHASE_STARTING, "start");
-	KUNIT_EXPECT_EQ(test, -ESTALE,
-			vcs_listener_done(&a->listener, FAKE_SEQ(2, 1)));
+	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_listener_done(&a->listener, FAKE_SEQ(2, 1)));
 	fake_peer_leave(2, "a");
 	spy_expect(test, a, "stop;start 2.3 -2;");
-	KUNIT_EXPECT_EQ(test, -ESTALE,
-			vcs_listener_done(&a->listener, FAKE_SEQ(2, 2)));
-	KUNIT_EXPECT_EQ(test, 0,
-			vcs_listener_done(&a->listener, FAKE_SEQ(2, 3)));
-	KUNIT_EXPECT_EQ(test, -ESTALE,
-			vcs_listener_done(&a->listener, FAKE_SEQ(2, 3)));
+	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_listener_done(&a->listener, FAKE_SEQ(2, 2)));
+	KUNIT_EXPECT_EQ(test, 0, vcs_listener_done(&a->listener, FAKE_SEQ(2, 3)));
+	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_listener_done(&a->listener, FAKE_SEQ(2, 3)));
 	spy_expect(test, a, "finish 2.3;");
 }
 
-/* G5: a round that does not finish is told again, though some were done with it. */
-static void repeated_test(struct kunit *test)
+/* G5: the changes of an unfinished recovery are reported again, even if some members were done. */
+static void unfinished_change_repeated_test(struct kunit *test)
 {
 	struct spy *a = spy_with_peer(test);
 
@@ -222,17 +217,17 @@ static void repeated_test(struct kunit *test)
 	spy_expect(test, a, "stop;start 3.3 -2 -3;");
 }
 
-/* A round while start() itself runs: its answer, late, means nothing. */
+/* If a new recovery begins while start() is running, the result of that start() is ignored. */
 static void blocked_start_test(struct kunit *test)
 {
-	struct spy *a = &bench->a;
+	struct spy *a = &env->a;
 
 	fake_step_add(test, 2);
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	spy_init(a, "a", VCS_LEVEL_LOCK);
 	a->hold_start = &fake.unblock;
-	spy_register(test, bench->cluster, a);
+	spy_register(test, env->cluster, a);
 	spy_expect(test, a, "");
 	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "recovery");
 	fake_peer_step(2, "a", VCS_STEP_DONE);
@@ -251,7 +246,7 @@ static void start_error_test(struct kunit *test)
 	struct spy *a = running_spy(test);
 
 	a->start_ret = -EIO;
-	a->stop_ret = -EIO;	/* taken as 0 */
+	a->stop_ret = -EIO;	/* treated as 0 */
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "stop;start 2.2 +2;");
@@ -261,11 +256,11 @@ static void start_error_test(struct kunit *test)
 	spy_expect(test, a, "stop;start 2.3 -2;finish 2.3;");
 }
 
-/* What the loss of one node began, the lower level ends first. */
+/* After a node failure, the lower level finishes its recovery first. */
 static void levels_test(struct kunit *test)
 {
 	struct vcs_fence_request *request;
-	struct spy *a = spy_with_peer(test), *fs = &bench->b, *c = &bench->c;
+	struct spy *a = spy_with_peer(test), *fs = &env->b, *c = &env->c;
 
 	fake_peer_join(2, "fs", VCS_LEVEL_FS);
 	fake_peer_step(2, "fs", VCS_STEP_STOPPED);
@@ -288,30 +283,29 @@ static void levels_test(struct kunit *test)
 	spy_expect(test, fs, "stop;");
 	expect_waiting(test, "fs", VCS_PHASE_BLOCKED, "recovery:a");
 	spy_expect(test, c, "");
-	KUNIT_EXPECT_EQ(test, 0,
-			vcs_listener_done(&a->listener, FAKE_SEQ(3, 1)));
+	KUNIT_EXPECT_EQ(test, 0, vcs_listener_done(&a->listener, FAKE_SEQ(3, 1)));
 	spy_expect(test, a, "finish 3.1;");
 	spy_expect(test, fs, "start 3.2 !2;finish 3.2;");
 }
 
-/* Its loss stops nobody; without it nothing starts. */
-static void quorum_test(struct kunit *test)
+/* Loss of quorum stops no listener, but no listener starts without quorum. */
+static void start_waits_for_quorum_test(struct kunit *test)
 {
-	struct spy *a = running_spy(test), *b = &bench->b;
+	struct spy *a = running_spy(test), *b = &env->b;
 
-	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(bench->cluster));
+	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(env->cluster));
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
-	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(bench->cluster));
+	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(env->cluster));
 	spy_expect(test, a, "");
 	add_spy(test, b, "b", VCS_LEVEL_LOCK);
 	spy_expect(test, b, "");
 	expect_waiting(test, "b", VCS_PHASE_BLOCKED, "quorum");
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
 	spy_expect(test, b, "start 2.2* +1;finish 2.2;");
-	/* What was said of the view before opens nothing. */
+	/* Quorum reported for the previous view does not count. */
 	fake_add(3);
 	KUNIT_EXPECT_EQ(test, 0, fake_publish());
-	fake_expect_log(test, bench->cluster, VCS_LOG_SYNC,
+	fake_expect_log(test, env->cluster, VCS_LOG_SYNC,
 			"state transfer for generation 3 from node 1 is complete");
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(3, "a", VCS_STEP_STOPPED);
@@ -321,8 +315,8 @@ static void quorum_test(struct kunit *test)
 	spy_expect(test, a, "start 3.1 +3;");
 }
 
-/* S2: a member that has failed may write until it is fenced. */
-static void fence_test(struct kunit *test)
+/* S2: a failed member may still write until it is fenced. */
+static void start_waits_for_fence_test(struct kunit *test)
 {
 	struct vcs_fence_request *request;
 	struct spy *a = spy_with_peer(test);
@@ -333,11 +327,11 @@ static void fence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, request->nodeid, 2);
 	spy_expect(test, a, "stop;");
 	expect_waiting(test, "a", VCS_PHASE_BLOCKED, "fence:2");
-	/* Anything but a success leaves it closed. */
-	KUNIT_EXPECT_EQ(test, -EAGAIN, vcs_may_join(bench->cluster, 2, true));
+	/* Any result other than success keeps the listener blocked. */
+	KUNIT_EXPECT_EQ(test, -EAGAIN, vcs_may_join(env->cluster, 2, true));
 	vcs_fence_done(request, VCS_FENCE_FAILED, "no");
 	spy_expect(test, a, "");
-	KUNIT_EXPECT_EQ(test, -EAGAIN, vcs_may_join(bench->cluster, 2, false));
+	KUNIT_EXPECT_EQ(test, -EAGAIN, vcs_may_join(env->cluster, 2, false));
 	request = fake_method_await(test);
 	vcs_fence_done(request, VCS_FENCE_UNKNOWN, "eh");
 	request = fake_method_await(test);
@@ -357,7 +351,7 @@ static void replaced_incarnation_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, fake_publish());
 	spy_expect(test, a, "stop;");
 	/* No fence begins before this view is quorate. */
-	KUNIT_EXPECT_EQ(test, 0, vcs_may_join(bench->cluster, 2, true));
+	KUNIT_EXPECT_EQ(test, 0, vcs_may_join(env->cluster, 2, true));
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
 	spy_expect(test, a, "");
 	vcs_fence_done(fake_method_await(test), VCS_FENCE_SUCCESS, "off");
@@ -369,10 +363,10 @@ static void removed_during_request_test(struct kunit *test)
 {
 	fake_step_add(test, 2);
 	fake.hold_msgs = true;
-	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(bench->cluster, 2, 1, "test"));
+	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(env->cluster, 2, 1, "test"));
 	fake_remove(2, VCS_LEAVE_REMOVED);
 	fake_step(test);
-	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(bench->cluster, 2, 1));
+	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(env->cluster, 2, 1));
 }
 
 /* S4: a storage fence is not enough for this group, before or after the node leaves the view. */
@@ -381,7 +375,7 @@ static void storage_fence_test(struct kunit *test)
 	struct spy *a = spy_with_peer(test);
 	struct vcs_fence_request *request;
 
-	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(bench->cluster, 2, 1, "test"));
+	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(env->cluster, 2, 1, "test"));
 	request = fake_method_await(test);
 	request->lease_ms = 600000;
 	vcs_fence_done(request, VCS_FENCE_STORAGE, "cut");
@@ -401,7 +395,7 @@ static void fenced_member_test(struct kunit *test)
 {
 	struct spy *a = spy_with_peer(test);
 
-	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(bench->cluster, 2, 1, "test"));
+	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(env->cluster, 2, 1, "test"));
 	spy_expect(test, a, "");
 	vcs_fence_done(fake_method_await(test), VCS_FENCE_SUCCESS, "off");
 	spy_expect(test, a, "stop;start 2.3 !2;finish 2.3;");
@@ -412,29 +406,29 @@ static void fenced_member_test(struct kunit *test)
 /* G4: after an overflow, the pending fences are unknown. */
 static void fence_overflow_test(struct kunit *test)
 {
-	bench->cluster->fences->list.overflow = true;
-	add_spy(test, &bench->a, "a", VCS_LEVEL_FS);
-	spy_expect(test, &bench->a, "");
+	env->cluster->fences->list.overflow = true;
+	add_spy(test, &env->a, "a", VCS_LEVEL_FS);
+	spy_expect(test, &env->a, "");
 }
 
-/* A node that was in no group has left nothing behind. */
-static void idle_test(struct kunit *test)
+/* A failed node that was not in any group needs no fence. */
+static void stateless_node_needs_no_fence_test(struct kunit *test)
 {
-	struct spy *a = &bench->a;
+	struct spy *a = &env->a;
 
 	fake_step_add(test, 2);
 	fake_remove(2, VCS_LEAVE_FAILED);
 	fake_step(test);
 	add_spy(test, a, "a", VCS_LEVEL_FS);
 	spy_expect(test, a, "start 3.1* +1;finish 3.1;");
-	KUNIT_EXPECT_EQ(test, 0, vcs_may_join(bench->cluster, 2, false));
+	KUNIT_EXPECT_EQ(test, 0, vcs_may_join(env->cluster, 2, false));
 }
 
-/* Nobody knows who was in a group before: its first round waits for every fence. */
-static void fence_before_test(struct kunit *test)
+/* The earlier members of a new group are unknown, so its first recovery waits for all fences. */
+static void first_start_waits_for_fences_test(struct kunit *test)
 {
 	struct vcs_fence_request *request;
-	struct spy *a = &bench->a;
+	struct spy *a = &env->a;
 
 	fake_step_add(test, 2);
 	fake_step_fail(test, 2);
@@ -449,21 +443,21 @@ static void fence_before_test(struct kunit *test)
 	spy_expect(test, a, "start 3.1* +1;finish 3.1;");
 }
 
-/* When the disks go down with the machine, no error says that nothing is on its way. */
-static void going_down_test(struct kunit *test)
+/* A withdraw is ignored during shutdown, when an I/O error does not prove that I/O has ended. */
+static void withdraw_during_shutdown_test(struct kunit *test)
 {
-	const struct vcs_slot *place = bench->cluster->groups->groups[0].slots;
+	const struct vcs_slot *slot = env->cluster->groups->groups[0].slots;
 	struct spy *a = spy_with_peer(test);
 
 	system_state = SYSTEM_RESTART;
 	vcs_listener_withdraw(&a->listener);
 	spy_expect(test, a, "");
-	KUNIT_EXPECT_EQ(test, place->nodeid, 1);
-	KUNIT_EXPECT_EQ(test, place->state, VCS_SLOT_MEMBER);
+	KUNIT_EXPECT_EQ(test, slot->nodeid, 1);
+	KUNIT_EXPECT_EQ(test, slot->state, VCS_SLOT_MEMBER);
 	system_state = SYSTEM_RUNNING;
 }
 
-/* The others recover what it left; it is told when they have. */
+/* The other members recover for a withdrawn listener, whose finish() is then called. */
 static void withdraw_test(struct kunit *test)
 {
 	struct spy *a = spy_with_peer(test);
@@ -471,7 +465,7 @@ static void withdraw_test(struct kunit *test)
 	vcs_listener_withdraw(&a->listener);
 	spy_expect(test, a, "");
 	expect_waiting(test, "a", VCS_PHASE_WITHDRAWN, "");
-	KUNIT_EXPECT_EQ(test, bench->cluster->groups->groups->slots->state, VCS_SLOT_WITHDRAWN);
+	KUNIT_EXPECT_EQ(test, env->cluster->groups->groups->slots->state, VCS_SLOT_WITHDRAWN);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
 	fake_peer_step(2, "a", VCS_STEP_DONE);
 	spy_expect(test, a, "finish 0.0;");
@@ -482,7 +476,7 @@ static void withdraw_test(struct kunit *test)
 	spy_expect(test, a, "start 2.4 +1;");
 }
 
-static void settled_by_return_test(struct kunit *test)
+static void rejoin_completes_fence_test(struct kunit *test)
 {
 	struct spy *a = spy_with_peer(test);
 
@@ -494,15 +488,15 @@ static void settled_by_return_test(struct kunit *test)
 	spy_expect(test, a, "start 3.1 !2;finish 3.1;");
 
 	/* S4: the flag says nothing about the incarnation that carries it. */
-	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(bench->cluster, 2, 2, "test"));
+	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(env->cluster, 2, 2, "test"));
 	spy_expect(test, a, "");
 	fake_step(test);
-	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(bench->cluster, 2, 2));
+	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(env->cluster, 2, 2));
 }
 
-static void sync_test(struct kunit *test)
+static void start_waits_for_sync_test(struct kunit *test)
 {
-	struct spy *a = spy_with_peer(test), *b = &bench->b;
+	struct spy *a = spy_with_peer(test), *b = &env->b;
 
 	add_spy(test, b, "b", VCS_LEVEL_OBSERVER);
 	spy_expect(test, b, "start 2.0 +1 +2;finish 2.0;");
@@ -517,71 +511,71 @@ static void sync_test(struct kunit *test)
 	spy_expect(test, a, "start 3.1 -2;finish 3.1;");
 }
 
-/* G4: node 1 sends its state, restarts, and receives the same records as if from node 2. */
+/* G4: node 1 sends its state, rejoins, and receives the same messages as if from node 2. */
 static void state_transfer_test(struct kunit *test)
 {
 	struct vcs_group *sent = test_alloc(test, sizeof(*sent));
-	struct list_head records;
+	struct list_head msgs;
 
 	fake_add(3);
 	spy_with_peer(test);
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
-	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(bench->cluster, 2, 2, "test"));
+	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(env->cluster, 2, 2, "test"));
 	vcs_fence_done(fake_method_await(test), VCS_FENCE_STORAGE, "cut");
-	spy_expect(test, &bench->a, "stop;");
+	spy_expect(test, &env->a, "stop;");
 	fake_remove(3, VCS_LEAVE_FAILED);
 	fake_step(test);
 	fake_peer_send(2, "a", false, "held");
 	fake.hold_msgs = true;
 	fake_step_add(test, 4);
-	spy_expect(test, &bench->a, "");
-	*sent = bench->cluster->groups->groups[0];
-	list_replace_init(&fake.msgs, &records);
-	leave(&bench->a);
-	fake_end(test, bench->cluster);
+	spy_expect(test, &env->a, "");
+	*sent = env->cluster->groups->groups[0];
+	list_replace_init(&fake.msgs, &msgs);
+	unregister_spy(&env->a);
+	fake_end(test, env->cluster);
 
-	bench->cluster = fake_joining(test, "fence=manual");
-	fake.members[0].incarnation = bench->cluster->incarnation;
+	env->cluster = fake_joining(test, "fence=manual");
+	fake.members[0].incarnation = env->cluster->incarnation;
 	fake.members[0].joined_generation = fake.generation--;
 	fake.sender = 2;
-	list_replace_init(&records, &fake.msgs);
+	list_replace_init(&msgs, &fake.msgs);
 	fake_step(test);
 	fake_release_msgs();
 	flush_work(&fake.deliver);
-	KUNIT_EXPECT_EQ(test, 0, memcmp(sent, bench->cluster->groups->groups, sizeof(*sent)));
-	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(bench->cluster, 2, 2));
-	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(bench->cluster, 3, 1));
+	KUNIT_EXPECT_EQ(test, 0, memcmp(sent, env->cluster->groups->groups, sizeof(*sent)));
+	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(env->cluster, 2, 2));
+	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(env->cluster, 3, 1));
 }
 
-static void freeze_test(struct kunit *test)
+static void suspend_blocks_start_test(struct kunit *test)
 {
-	struct spy *a = running_spy(test), *b = &bench->b;
+	struct spy *a = running_spy(test), *b = &env->b;
 
-	vcs_provider_lost(bench->cluster, 0, "test");
-	KUNIT_EXPECT_EQ(test, bench->cluster->state, VCS_CLUSTER_SUSPENDED);
-	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(bench->cluster));
+	vcs_provider_lost(env->cluster, 0, "test");
+	KUNIT_EXPECT_EQ(test, env->cluster->state, VCS_CLUSTER_SUSPENDED);
+	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(env->cluster));
 	add_spy(test, b, "b", VCS_LEVEL_LOCK);
 	spy_expect(test, b, "");
 	expect_waiting(test, "b", VCS_PHASE_BLOCKED, "provider");
-	vcs_provider_recovered(bench->cluster);
-	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(bench->cluster));
+	vcs_provider_recovered(env->cluster);
+	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(env->cluster));
 	spy_expect(test, b, "start 2.2* +1;finish 2.2;");
 
-	/* Not back in time: the others may fence this node, and what runs goes on. */
-	vcs_provider_lost(bench->cluster, 0, "test");
+	/* After the grace period, other members may fence this node. Running listeners continue. */
+	vcs_provider_lost(env->cluster, 0, "test");
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
-	fake_expect_log(test, bench->cluster, VCS_LOG_QUORUM,
+	fake_expect_log(test, env->cluster, VCS_LOG_QUORUM,
 			"the provider did not reconnect in time; the other members may continue without this node");
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
-	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(bench->cluster));
-	vcs_provider_recovered(bench->cluster);
+	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(env->cluster));
+	vcs_provider_recovered(env->cluster);
 	spy_expect(test, a, "");
 	spy_expect(test, b, "");
 }
 
 static struct completion *stop_go;
 
-/* Stopped before it returns: the next start is granted, but cannot begin. */
+/* Report "stopped" and then block, so the next start() is granted but cannot be called. */
 static int early_stop(struct vcs_listener *listener)
 {
 	vcs_listener_stopped(listener);
@@ -601,7 +595,7 @@ static void begin_early_stop(struct kunit *test, struct completion *go)
 	expect_waiting(test, "a", VCS_PHASE_STARTING, "start");
 }
 
-/* Its start() has not returned, and waits for @go. */
+/* Return a listener whose start() is blocked on @go. */
 static struct spy *begin_held_start(struct kunit *test, struct completion *go)
 {
 	struct spy *a = running_spy(test);
@@ -614,7 +608,7 @@ static struct spy *begin_held_start(struct kunit *test, struct completion *go)
 	return a;
 }
 
-/* G1: a listener cannot have completed a stop that it was not told yet. */
+/* G1: a listener cannot complete a stop before its stop() has been called. */
 static void stopped_too_early_test(struct kunit *test)
 {
 	struct spy *a = begin_held_start(test, &fake.unblock);
@@ -632,10 +626,10 @@ static int withdraw_and_wait(struct vcs_listener *listener)
 	return 0;
 }
 
-/* A callback under way may still begin I/O: the others must not recover yet. */
-static void withdraw_inside_test(struct kunit *test)
+/* A running callback may still start I/O, so the other members must not recover yet. */
+static void withdraw_in_callback_test(struct kunit *test)
 {
-	const struct vcs_slot *place = bench->cluster->groups->groups[0].slots;
+	const struct vcs_slot *slot = env->cluster->groups->groups[0].slots;
 	struct spy *a = running_spy(test);
 
 	a->ops.stop = withdraw_and_wait;
@@ -643,27 +637,27 @@ static void withdraw_inside_test(struct kunit *test)
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	spy_expect(test, a, "");
 	expect_waiting(test, "a", VCS_PHASE_WITHDRAWN, "");
-	KUNIT_EXPECT_EQ(test, place->nodeid, 1);
-	KUNIT_EXPECT_EQ(test, place->state, VCS_SLOT_MEMBER);
+	KUNIT_EXPECT_EQ(test, slot->nodeid, 1);
+	KUNIT_EXPECT_EQ(test, slot->state, VCS_SLOT_MEMBER);
 	complete_all(&fake.unblock);
 	vcs_unregister_listener(&a->listener);
 }
 
-/* G2: a start that was granted but has not begun is revoked when a gate closes. */
-static void expect_start_revoked(struct kunit *test, struct completion *go, const char *gate)
+/* G2: a start that was granted but not yet called is revoked when a wait condition arises. */
+static void expect_start_revoked(struct kunit *test, struct completion *go, const char *wait_cond)
 {
 	complete_all(go);
-	spy_expect(test, &bench->a, "");
-	expect_waiting(test, "a", VCS_PHASE_BLOCKED, gate);
+	spy_expect(test, &env->a, "");
+	expect_waiting(test, "a", VCS_PHASE_BLOCKED, wait_cond);
 }
 
-static void freeze_granted_test(struct kunit *test)
+static void suspend_revokes_start_test(struct kunit *test)
 {
 	begin_early_stop(test, &fake.unblock);
-	vcs_provider_lost(bench->cluster, 0, "test");
+	vcs_provider_lost(env->cluster, 0, "test");
 	expect_start_revoked(test, &fake.unblock, "provider");
-	vcs_provider_recovered(bench->cluster);
-	spy_expect(test, &bench->a, "start 2.2 +2;");
+	vcs_provider_recovered(env->cluster);
+	spy_expect(test, &env->a, "start 2.2 +2;");
 }
 
 static void quorum_loss_revokes_start_test(struct kunit *test)
@@ -680,70 +674,67 @@ static void new_view_revokes_start_test(struct kunit *test)
 	expect_start_revoked(test, &fake.unblock, "quorum");
 }
 
-/* Nor when the cluster is being left. */
-static void leave_granted_test(struct kunit *test)
+static void leave_revokes_start_test(struct kunit *test)
 {
-	struct spy *a = &bench->a;
+	struct spy *a = &env->a;
 
 	begin_early_stop(test, &fake.unblock);
-	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(bench->cluster, true));
+	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(env->cluster, true));
 	complete_all(&fake.unblock);
 	spy_expect(test, a, "evicted;");
 }
 
-static void overdue_test(struct kunit *test)
+static void slow_start_not_evicted_test(struct kunit *test)
 {
 	struct vcs_listener_info info;
-	struct spy *a = &bench->a;
+	struct spy *a = &env->a;
 
 	spy_init(a, "a", VCS_LEVEL_LOCK);
 	a->start_ret = -EINPROGRESS;
-	spy_register(test, bench->cluster, a);
+	spy_register(test, env->cluster, a);
 	spy_expect(test, a, "start 1.1* +1;");
 	msleep(31 * MSEC_PER_SEC);
-	mutex_lock(&bench->cluster->lock);
-	KUNIT_EXPECT_EQ(test, 0,
-			vcs_listener_info_locked(bench->cluster, 0, &info));
-	mutex_unlock(&bench->cluster->lock);
+	mutex_lock(&env->cluster->lock);
+	KUNIT_EXPECT_EQ(test, 0, vcs_listener_info_locked(env->cluster, 0, &info));
+	mutex_unlock(&env->cluster->lock);
 	KUNIT_EXPECT_GT(test, info.since_ms, 30 * MSEC_PER_SEC);
-	KUNIT_EXPECT_EQ(test, bench->cluster->state, VCS_CLUSTER_MEMBER);
-	KUNIT_EXPECT_EQ(test, 0,
-			vcs_listener_done(&a->listener, FAKE_SEQ(1, 1)));
+	KUNIT_EXPECT_EQ(test, env->cluster->state, VCS_CLUSTER_MEMBER);
+	KUNIT_EXPECT_EQ(test, 0, vcs_listener_done(&a->listener, FAKE_SEQ(1, 1)));
 	spy_expect(test, a, "finish 1.1;");
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(round_test),
-	KUNIT_CASE(others_test),
-	KUNIT_CASE(late_test),
+	KUNIT_CASE(recovery_barriers_test),
+	KUNIT_CASE(non_members_ignored_test),
+	KUNIT_CASE(join_during_recovery_test),
 	KUNIT_CASE(slow_stop_test),
-	KUNIT_CASE(overtaken_start_test),
-	KUNIT_CASE(repeated_test),
+	KUNIT_CASE(superseded_start_test),
+	KUNIT_CASE(unfinished_change_repeated_test),
 	KUNIT_CASE(blocked_start_test),
 	KUNIT_CASE(start_error_test),
 	KUNIT_CASE(levels_test),
-	KUNIT_CASE(quorum_test),
-	KUNIT_CASE(fence_test),
+	KUNIT_CASE(start_waits_for_quorum_test),
+	KUNIT_CASE(start_waits_for_fence_test),
 	KUNIT_CASE(replaced_incarnation_test),
 	KUNIT_CASE(removed_during_request_test),
 	KUNIT_CASE(storage_fence_test),
 	KUNIT_CASE(fenced_member_test),
 	KUNIT_CASE(fence_overflow_test),
-	KUNIT_CASE(idle_test),
-	KUNIT_CASE(fence_before_test),
-	KUNIT_CASE(going_down_test),
+	KUNIT_CASE(stateless_node_needs_no_fence_test),
+	KUNIT_CASE(first_start_waits_for_fences_test),
+	KUNIT_CASE(withdraw_during_shutdown_test),
 	KUNIT_CASE(withdraw_test),
-	KUNIT_CASE(settled_by_return_test),
-	KUNIT_CASE(sync_test),
+	KUNIT_CASE(rejoin_completes_fence_test),
+	KUNIT_CASE(start_waits_for_sync_test),
 	KUNIT_CASE(state_transfer_test),
-	KUNIT_CASE(freeze_test),
+	KUNIT_CASE(suspend_blocks_start_test),
 	KUNIT_CASE(stopped_too_early_test),
-	KUNIT_CASE(withdraw_inside_test),
-	KUNIT_CASE(freeze_granted_test),
+	KUNIT_CASE(withdraw_in_callback_test),
+	KUNIT_CASE(suspend_revokes_start_test),
 	KUNIT_CASE(quorum_loss_revokes_start_test),
 	KUNIT_CASE(new_view_revokes_start_test),
-	KUNIT_CASE(leave_granted_test),
-	KUNIT_CASE(overdue_test),
+	KUNIT_CASE(leave_revokes_start_test),
+	KUNIT_CASE(slow_start_not_evicted_test),
 	{}
 };
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The pure files of vcs_reserve: whose a key is, and when a cut is proved. */
+/* The pure rules of vcs_reserve: the key format and the preempt state machine. */
 #include "reserve_plugin/preempt.h"
 #include "suite.h"
 
-static u64 key_of(const char *cluster, u32 nodeid, u8 machine, u64 incarnation, u32 nr_disks)
+static u64 make_key(const char *cluster, u32 nodeid, u8 machine, u64 incarnation, u32 nr_disks)
 {
 	const struct reserve_key_fields owner = {
 		.cluster = cluster, .machine_id = &machine, .machine_id_len = 1,
@@ -13,8 +13,8 @@ static u64 key_of(const char *cluster, u32 nodeid, u8 machine, u64 incarnation, 
 	return reserve_key_make(&owner);
 }
 
-/* Keys stay on the disks through an upgrade. */
-static void layout_test(struct kunit *test)
+/* The key format must not change, because keys stay on the disks across an upgrade. */
+static void key_format_test(struct kunit *test)
 {
 	const struct reserve_key_fields owner = {
 		.cluster = "alpha", .machine_id = (const u8 *)"m", .machine_id_len = 1,
@@ -24,134 +24,134 @@ static void layout_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, reserve_key_make(&owner), 0x3020000382774defULL);
 }
 
-static void kin_test(struct kunit *test)
+static void key_classify_test(struct kunit *test)
 {
-	u64 own = key_of("alpha", 1, 1, 5, 2);
+	u64 own = make_key("alpha", 1, 1, 5, 2);
 
 	KUNIT_EXPECT_EQ(test, reserve_key_classify(own, own), RESERVE_ORIGIN_SELF);
-	KUNIT_EXPECT_EQ(test, reserve_key_classify(own, key_of("alpha", 1, 1, 6, 3)),
+	KUNIT_EXPECT_EQ(test, reserve_key_classify(own, make_key("alpha", 1, 1, 6, 3)),
 			RESERVE_ORIGIN_STALE);
-	KUNIT_EXPECT_EQ(test, reserve_key_classify(own, key_of("alpha", 1, 2, 5, 2)),
+	KUNIT_EXPECT_EQ(test, reserve_key_classify(own, make_key("alpha", 1, 2, 5, 2)),
 			RESERVE_ORIGIN_DUPLICATE);
-	KUNIT_EXPECT_EQ(test, reserve_key_classify(own, key_of("alpha", 2, 1, 5, 2)),
+	KUNIT_EXPECT_EQ(test, reserve_key_classify(own, make_key("alpha", 2, 1, 5, 2)),
 			RESERVE_ORIGIN_PEER);
-	KUNIT_EXPECT_EQ(test, reserve_key_classify(own, key_of("beta", 1, 1, 5, 2)),
+	KUNIT_EXPECT_EQ(test, reserve_key_classify(own, make_key("beta", 1, 1, 5, 2)),
 			RESERVE_ORIGIN_FOREIGN);
 	KUNIT_EXPECT_EQ(test, reserve_key_classify(own, 0xa1), RESERVE_ORIGIN_FOREIGN);
 }
 
-static void find_test(struct kunit *test)
+static void keys_find_test(struct kunit *test)
 {
 	struct reserve_keys *keys = test_alloc(test, sizeof(*keys));
-	u64 own = key_of("alpha", 1, 1, 5, 1);
+	u64 own = make_key("alpha", 1, 1, 5, 1);
 
-	keys->keys[keys->nr++] = key_of("beta", 3, 3, 7, 1);
-	keys->keys[keys->nr++] = key_of("alpha", 2, 2, 7, 1);
-	keys->keys[keys->nr++] = key_of("alpha", 3, 3, 6, 1);
+	keys->keys[keys->nr++] = make_key("beta", 3, 3, 7, 1);
+	keys->keys[keys->nr++] = make_key("alpha", 2, 2, 7, 1);
+	keys->keys[keys->nr++] = make_key("alpha", 3, 3, 6, 1);
 	KUNIT_EXPECT_EQ(test, reserve_keys_find(keys, own, 3, 7), 0);
 	KUNIT_EXPECT_EQ(test, reserve_keys_find(keys, own, 3, 6), keys->keys[2]);
 	KUNIT_EXPECT_EQ(test, reserve_keys_find(keys, own, 3, 0), keys->keys[2]);
 	KUNIT_EXPECT_EQ(test, reserve_keys_find(keys, own, 4, 0), 0);
-	keys->keys[keys->nr++] = key_of("alpha", 3, 3, 7, 1);
+	keys->keys[keys->nr++] = make_key("alpha", 3, 3, 7, 1);
 	KUNIT_EXPECT_EQ(test, reserve_keys_find(keys, own, 3, 0), RESERVE_KEY_MULTIPLE);
 }
 
-static struct reserve_preempt *cut_of(struct kunit *test, u32 nr_disks)
+static struct reserve_preempt *alloc_preempt(struct kunit *test, u32 nr_disks)
 {
-	struct reserve_preempt *cut = test_alloc(test, sizeof(*cut));
+	struct reserve_preempt *op = test_alloc(test, sizeof(*op));
 
-	cut->nr_disks = nr_disks;
-	return cut;
+	op->nr_disks = nr_disks;
+	return op;
 }
 
-static void preempt(struct kunit *test, struct reserve_preempt *cut, u32 disk, u64 key)
+static void preempt_disk(struct kunit *test, struct reserve_preempt *op, u32 disk, u64 key)
 {
-	KUNIT_EXPECT_TRUE(test, reserve_preempt_keys_read(cut, disk, key));
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_keys_read(op, disk, key));
 	/* Another path has read the keys meanwhile. */
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(cut, disk, 0));
-	reserve_preempt_cmd_done(cut, disk, true);
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(cut));
-	KUNIT_EXPECT_TRUE(test, reserve_preempt_needs_read(cut, disk));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(cut, disk, 0));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(op, disk, 0));
+	reserve_preempt_cmd_done(op, disk, true);
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(op));
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_needs_read(op, disk));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(op, disk, 0));
 }
 
-/* R3, R4. The node has not the first disk of this one, and one more does not answer. */
-static void order_test(struct kunit *test)
+/* R3, R4: the victim has no key on the first disk, and the last disk does not respond. */
+static void preempt_order_test(struct kunit *test)
 {
-	struct reserve_preempt *cut = cut_of(test, 4);
-	u64 key = key_of("alpha", 3, 3, 7, 2);
+	struct reserve_preempt *op = alloc_preempt(test, 4);
+	u64 key = make_key("alpha", 3, 3, 7, 2);
 
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(cut, 0, 0));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(cut, 1, key));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(cut, 2, key));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_needs_read(cut, 2));
-	preempt(test, cut, 1, key);
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(cut));
-	/* What was proved counts in the next attempt. */
-	reserve_preempt_restart(cut);
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(cut, 2, key));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(cut, 1, 0));
-	preempt(test, cut, 2, key);
-	KUNIT_EXPECT_TRUE(test, reserve_preempt_is_done(cut));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(op, 0, 0));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(op, 1, key));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(op, 2, key));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_needs_read(op, 2));
+	preempt_disk(test, op, 1, key);
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(op));
+	/* A successful abort remains valid in the next attempt. */
+	reserve_preempt_restart(op);
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(op, 2, key));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(op, 1, 0));
+	preempt_disk(test, op, 2, key);
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_is_done(op));
 }
 
-static void too_few_test(struct kunit *test)
+static void key_on_too_few_disks_test(struct kunit *test)
 {
-	struct reserve_preempt *cut = cut_of(test, 2);
+	struct reserve_preempt *op = alloc_preempt(test, 2);
 
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(cut, 0, key_of("alpha", 3, 3, 7, 2)));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_has_failed(cut));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(cut, 1, key_of("alpha", 3, 3, 8, 2)));
-	KUNIT_EXPECT_TRUE(test, reserve_preempt_has_failed(cut));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(cut));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(op, 0, make_key("alpha", 3, 3, 7, 2)));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_has_failed(op));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(op, 1, make_key("alpha", 3, 3, 8, 2)));
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_has_failed(op));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(op));
 }
 
-/* The node had the first disk in an earlier life, and writes to the second one now. */
+/* An earlier incarnation left a key on the first disk; the current one uses the second disk. */
 static void stale_key_test(struct kunit *test)
 {
-	struct reserve_preempt *cut = cut_of(test, 2);
+	struct reserve_preempt *op = alloc_preempt(test, 2);
 
-	cut->any_incarnation = true;
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(cut, 0, key_of("alpha", 3, 3, 7, 1)));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(cut, 1, key_of("alpha", 3, 3, 8, 1)));
-	KUNIT_EXPECT_TRUE(test, reserve_preempt_has_failed(cut));
+	op->any_incarnation = true;
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(op, 0, make_key("alpha", 3, 3, 7, 1)));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(op, 1, make_key("alpha", 3, 3, 8, 1)));
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_has_failed(op));
 }
 
-/* R2 */
-static void lost_answer_test(struct kunit *test)
+/* R2: a missing key does not prove that the victim's writes were aborted. */
+static void lost_preempt_reply_test(struct kunit *test)
 {
-	struct reserve_preempt *cut = cut_of(test, 1);
+	struct reserve_preempt *op = alloc_preempt(test, 1);
 
 	/* The abort of another key proves nothing about this one. */
-	KUNIT_EXPECT_TRUE(test, reserve_preempt_keys_read(cut, 0, key_of("alpha", 3, 3, 6, 1)));
-	reserve_preempt_cmd_done(cut, 0, true);
-	KUNIT_EXPECT_TRUE(test, reserve_preempt_keys_read(cut, 0, key_of("alpha", 3, 3, 7, 1)));
-	reserve_preempt_cmd_done(cut, 0, false);
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(cut, 0, 0));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(cut));
-	KUNIT_EXPECT_TRUE(test, reserve_preempt_has_failed(cut));
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_keys_read(op, 0, make_key("alpha", 3, 3, 6, 1)));
+	reserve_preempt_cmd_done(op, 0, true);
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_keys_read(op, 0, make_key("alpha", 3, 3, 7, 1)));
+	reserve_preempt_cmd_done(op, 0, false);
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_keys_read(op, 0, 0));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(op));
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_has_failed(op));
 }
 
-static void still_there_test(struct kunit *test)
+static void surviving_key_preempted_again_test(struct kunit *test)
 {
-	struct reserve_preempt *cut = cut_of(test, 1);
-	u64 key = key_of("alpha", 3, 3, 7, 1);
+	struct reserve_preempt *op = alloc_preempt(test, 1);
+	u64 key = make_key("alpha", 3, 3, 7, 1);
 
-	KUNIT_EXPECT_TRUE(test, reserve_preempt_keys_read(cut, 0, key));
-	reserve_preempt_cmd_done(cut, 0, true);
-	preempt(test, cut, 0, key);
-	KUNIT_EXPECT_TRUE(test, reserve_preempt_is_done(cut));
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_keys_read(op, 0, key));
+	reserve_preempt_cmd_done(op, 0, true);
+	preempt_disk(test, op, 0, key);
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_is_done(op));
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(layout_test),
-	KUNIT_CASE(kin_test),
-	KUNIT_CASE(find_test),
-	KUNIT_CASE(order_test),
-	KUNIT_CASE(too_few_test),
+	KUNIT_CASE(key_format_test),
+	KUNIT_CASE(key_classify_test),
+	KUNIT_CASE(keys_find_test),
+	KUNIT_CASE(preempt_order_test),
+	KUNIT_CASE(key_on_too_few_disks_test),
 	KUNIT_CASE(stale_key_test),
-	KUNIT_CASE(lost_answer_test),
-	KUNIT_CASE(still_there_test),
+	KUNIT_CASE(lost_preempt_reply_test),
+	KUNIT_CASE(surviving_key_preempted_again_test),
 	{}
 };
 

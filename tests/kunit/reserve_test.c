@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcs_reserve against rules R1 to R7 of Documentation/reserve.rst, in virtual time.
+ * Checks vcs_reserve against rules R1 to R7 of Documentation/reserve.rst, in virtual time.
  *
- * The real code runs down to the SCSI commands. This file replaces the disk array, the switch,
- * the watchdog device and emergency_restart(). The local node is node 1; it fences node 2.
+ * The real code runs down to the SCSI commands. This file replaces the disk array, the core, the
+ * watchdog device and emergency_restart(). The local node is node 1; it fences node 2.
  */
 #include <linux/delay.h>
 #include <linux/file.h>
@@ -29,15 +29,15 @@ static void array_for_each(void *data, int (*fn)(struct device *dev, void *data)
 #include "reserve_plugin/transport_scsi.c"
 
 /* The limits that the documentation promises, independent of lease.h. */
-#define LAST_FEED_MS	1500
-#define RESTART_MS	7000
+#define LAST_PING_MS	1500
+#define REBOOT_MS	7000
 #define OFF_MS		9500
 
-#define SETTLE_MS	1000
+#define WAIT_MS		1000
 #define INCARNATION	7
 
-/* Each registration belongs to one path: ours, or that of another host. */
-enum { FIRST_PATH, NEW_PATH, PEER, STRANGER, NR_SLOTS };
+/* Each registration belongs to one path, of the local node or of another host. */
+enum { FIRST_PATH, NEW_PATH, PEER, FOREIGN, NR_SLOTS };
 
 struct fake_disk {
 	const char *name;
@@ -59,23 +59,23 @@ struct fake_path {
 	u8 sense_key;		/* commands fail with CHECK CONDITION */
 	u8 loses_replies;	/* bit mask of service actions that take effect, but fail */
 	u32 reply_ms;
-	int holds;
-	bool drained;		/* while it was held */
-	bool registered_idle;	/* it was held and drained at its last REGISTER */
-	bool opened;		/* I/O was let through while it had a key */
+	int block_count;
+	bool drained;		/* the queue was drained while I/O was blocked */
+	bool registered_idle;	/* blocked and drained at the last REGISTER */
+	bool unblocked;		/* I/O was unblocked while the path had a key */
 	struct request_queue queue;
 	struct scsi_device sdev;
 };
 
 static struct {
 	struct fake_disk a, b;
-	struct vcs_unfence arming;
-	bool quorate, armed, vouches, watchdog_fails;
+	struct vcs_unfence unfence;
+	bool quorate, unfenced, quorum_renews, watchdog_fails;
 	u32 older_member;
 	const char *cluster;
 	struct vcs_fence_request request;
 	enum vcs_fence_result result;
-	u64 answered_ms, fed_ms, restarted_ms;
+	u64 result_ms, pinged_ms, rebooted_ms;
 	struct file *watchdog;
 } world;
 
@@ -117,7 +117,7 @@ static int array_preempt(struct fake_disk *disk, u64 victim)
 	return status;
 }
 
-/* The service actions are the numbers of SPC-4, so that a wrong one in the driver is noticed. */
+/* Service actions are literal SPC-4 numbers, to catch a wrong constant in the driver. */
 static int array_reserve_out(struct fake_path *path, const u8 *cdb,
 			     const struct pr_out_params *data)
 {
@@ -129,7 +129,7 @@ static int array_reserve_out(struct fake_path *path, const u8 *cdb,
 	if (cdb[1] == 0 || cdb[1] == 6) {
 		if (other && disk->before_register)
 			disk->before_register(disk);
-		path->registered_idle = path->holds && path->drained;
+		path->registered_idle = path->block_count && path->drained;
 		disk->persists = data->flags & 1;
 		*path->key = other;
 		return SAM_STAT_GOOD;
@@ -164,7 +164,7 @@ static void array_drain(struct request_queue *queue)
 {
 	struct fake_path *path = container_of(queue, struct fake_path, queue);
 
-	path->drained = path->holds;
+	path->drained = path->block_count;
 }
 
 static void array_for_each(void *data, int (*fn)(struct device *dev, void *data))
@@ -176,16 +176,16 @@ static void array_for_each(void *data, int (*fn)(struct device *dev, void *data)
 
 void blk_set_pm_only(struct request_queue *queue)
 {
-	container_of(queue, struct fake_path, queue)->holds++;
+	container_of(queue, struct fake_path, queue)->block_count++;
 }
 
 void blk_clear_pm_only(struct request_queue *queue)
 {
 	struct fake_path *path = container_of(queue, struct fake_path, queue);
 
-	path->holds--;
+	path->block_count--;
 	path->drained = false;
-	path->opened |= *path->key != 0;
+	path->unblocked |= *path->key != 0;
 }
 
 int scsi_vpd_lun_id(struct scsi_device *sdev, char *id, size_t size)
@@ -204,7 +204,7 @@ void scsi_device_put(struct scsi_device *sdev)
 
 void emergency_restart(void)
 {
-	world.restarted_ms = world.restarted_ms ?: reserve_now_ms();
+	world.rebooted_ms = world.rebooted_ms ?: reserve_now_ms();
 }
 
 struct file *fget(unsigned int fd)
@@ -214,7 +214,7 @@ struct file *fget(unsigned int fd)
 
 static long watchdog_ioctl(struct file *file, unsigned int command, unsigned long arg)
 {
-	world.fed_ms = reserve_now_ms();
+	world.pinged_ms = reserve_now_ms();
 	return world.watchdog_fails ? -EIO : 0;
 }
 
@@ -235,9 +235,9 @@ u64 vcs_cluster_incarnation(const struct vcs_cluster *cluster)
 	return INCARNATION;
 }
 
-void vcs_cluster_join_info(struct vcs_cluster *cluster, struct vcs_join_info *attest)
+void vcs_cluster_join_info(struct vcs_cluster *cluster, struct vcs_join_info *info)
 {
-	memset(attest, 0, sizeof(*attest));
+	memset(info, 0, sizeof(*info));
 }
 
 bool vcs_cluster_has_node(struct vcs_cluster *cluster, u32 nodeid)
@@ -270,22 +270,21 @@ void vcs_log(struct vcs_cluster *cluster, enum vcs_log_code code, u32 nodeid, u6
 {
 }
 
-void vcs_unfence_report(struct vcs_unfence *arming, enum vcs_unfence_state state,
-			const char *text)
+void vcs_unfence_report(struct vcs_unfence *unfence, enum vcs_unfence_state state, const char *text)
 {
-	world.armed = state != VCS_UNFENCE_PENDING;
+	world.unfenced = state != VCS_UNFENCE_PENDING;
 }
 
-u64 vcs_fence_renew_lease(struct vcs_unfence *arming, u64 silent_ms)
+u64 vcs_fence_renew_lease(struct vcs_unfence *unfence, u64 silent_ms)
 {
-	return world.vouches && silent_ms ? reserve_now_ms() : 0;
+	return world.quorum_renews && silent_ms ? reserve_now_ms() : 0;
 }
 
 void vcs_fence_done(struct vcs_fence_request *request, enum vcs_fence_result result,
 		    const char *text)
 {
 	world.result = result;
-	world.answered_ms = reserve_now_ms();
+	world.result_ms = reserve_now_ms();
 }
 
 static u64 make_key(u32 nodeid, u64 incarnation, u32 nr_disks)
@@ -312,13 +311,13 @@ static void fence_local_node(struct fake_disk *disk)
 	disk->keys[NEW_PATH] = 0;
 }
 
-static void join(void)
+static void join_cluster(void)
 {
-	reserve_unfence(&world.arming);
-	run_for(SETTLE_MS);
+	reserve_unfence(&world.unfence);
+	run_for(WAIT_MS);
 }
 
-static int offer_watchdog(void)
+static int set_watchdog(void)
 {
 	const struct kernel_param *param = THIS_MODULE->kp;
 
@@ -329,18 +328,18 @@ static int offer_watchdog(void)
 
 static void join_with_watchdog(struct kunit *test)
 {
-	KUNIT_ASSERT_EQ(test, offer_watchdog(), 0);
-	join();
-	KUNIT_ASSERT_TRUE(test, world.armed);
+	KUNIT_ASSERT_EQ(test, set_watchdog(), 0);
+	join_cluster();
+	KUNIT_ASSERT_TRUE(test, world.unfenced);
 }
 
-static void leave(enum vcs_unfence_end how)
+static void leave_cluster(enum vcs_unfence_end how)
 {
-	reserve_unfence_end(&world.arming, how);
-	world.arming.data = NULL;
+	reserve_unfence_end(&world.unfence, how);
+	world.unfence.data = NULL;
 }
 
-/* Asks for a fence of node 2. Returns the result after @ms; VCS_FENCE_UNKNOWN if there is none. */
+/* Request a fence of node 2. Return its result after @ms, or VCS_FENCE_UNKNOWN if pending. */
 static enum vcs_fence_result fence_peer(struct kunit *test, u64 incarnation, u32 ms)
 {
 	world.result = VCS_FENCE_UNKNOWN;
@@ -352,13 +351,13 @@ static enum vcs_fence_result fence_peer(struct kunit *test, u64 incarnation, u32
 }
 
 #define EXPECT_FENCE(test, incarnation, result) \
-	KUNIT_EXPECT_EQ(test, fence_peer(test, incarnation, 3 * SETTLE_MS), result)
+	KUNIT_EXPECT_EQ(test, fence_peer(test, incarnation, 3 * WAIT_MS), result)
 
 static void add_new_path(void)
 {
 	new_path.present = true;
 	reserve_scan_all();
-	run_for(3 * SETTLE_MS);
+	run_for(3 * WAIT_MS);
 }
 
 static void init_path(struct fake_path *path, struct fake_disk *disk, u32 slot)
@@ -380,7 +379,7 @@ static int init(struct kunit *test)
 	memset(&world, 0, sizeof(world));
 	world.a.name = "a";
 	world.b.name = "b";
-	world.arming = (struct vcs_unfence){ .disks = "b+a", .may_reboot = true };
+	world.unfence = (struct vcs_unfence){ .disks = "b+a", .may_reboot = true };
 	world.quorate = true;
 	world.request.nodeid = 2;
 	init_path(&path_a, &world.a, FIRST_PATH);
@@ -397,11 +396,11 @@ static int init(struct kunit *test)
 
 static void exit(struct kunit *test)
 {
-	/* A guard that outlives its membership ends with the next join. */
-	leave(VCS_UNFENCE_END_KEEP);
-	reserve_unfence(&world.arming);
-	leave(VCS_UNFENCE_END_KEEP);
-	run_for(10 * SETTLE_MS);
+	/* A context that outlives its membership is freed by the next join. */
+	leave_cluster(VCS_UNFENCE_END_KEEP);
+	reserve_unfence(&world.unfence);
+	leave_cluster(VCS_UNFENCE_END_KEEP);
+	run_for(10 * WAIT_MS);
 	reserve_lease_exit();
 	reserve_scan_stop();
 	reserve_fence_stop();
@@ -410,50 +409,50 @@ static void exit(struct kunit *test)
 	fput(world.watchdog);
 }
 
-static void r1_armed_only_on_all_disks(struct kunit *test)
+static void r1_unfence_needs_all_disks(struct kunit *test)
 {
 	path_b.loses_replies = BIT(RESERVE_ACTION);
-	join();
-	KUNIT_EXPECT_FALSE(test, world.armed);
+	join_cluster();
+	KUNIT_EXPECT_FALSE(test, world.unfenced);
 	KUNIT_EXPECT_FALSE(test, reserve_fence_ready(NULL));
 	KUNIT_EXPECT_EQ(test, reserve_fence_begin(&world.request), -EOPNOTSUPP);
 	path_b.loses_replies = 0;
 	for (path_b.sense_key = ABORTED_COMMAND; path_b.sense_key > RECOVERED_ERROR;
 	     path_b.sense_key--) {
-		run_for(SETTLE_MS);
-		KUNIT_EXPECT_FALSE(test, world.armed);
+		run_for(WAIT_MS);
+		KUNIT_EXPECT_FALSE(test, world.unfenced);
 	}
 	path_b.sense_key = 0;
-	run_for(SETTLE_MS);
-	KUNIT_EXPECT_TRUE(test, world.armed && world.a.reserved && world.b.reserved);
+	run_for(WAIT_MS);
+	KUNIT_EXPECT_TRUE(test, world.unfenced && world.a.reserved && world.b.reserved);
 	KUNIT_EXPECT_EQ(test, reserve_key_nr_disks(*path_b.key), 2);
 	KUNIT_EXPECT_TRUE(test, world.b.persists);
 }
 
-static void r1_not_armed_unless_it_may_restart(struct kunit *test)
+static void r1_unfence_needs_reboot_permission(struct kunit *test)
 {
-	world.arming.may_reboot = false;
-	join();
-	KUNIT_EXPECT_FALSE(test, world.armed);
+	world.unfence.may_reboot = false;
+	join_cluster();
+	KUNIT_EXPECT_FALSE(test, world.unfenced);
 }
 
-static void r1_key_is_given_up_only_by_a_clean_leave(struct kunit *test)
+static void r1_only_clean_leave_unregisters_key(struct kunit *test)
 {
-	join();
-	leave(VCS_UNFENCE_END_KEEP);
+	join_cluster();
+	leave_cluster(VCS_UNFENCE_END_KEEP);
 	KUNIT_EXPECT_TRUE(test, *path_a.key && *path_b.key);
-	join();
-	leave(VCS_UNFENCE_END_LEFT);
+	join_cluster();
+	leave_cluster(VCS_UNFENCE_END_LEFT);
 	KUNIT_EXPECT_FALSE(test, *path_a.key || *path_b.key);
 }
 
-static void r2_cut_waits_for_the_abort(struct kunit *test)
+static void r2_fence_waits_for_the_abort(struct kunit *test)
 {
-	join();
-	world.b.abort_ms = SETTLE_MS;
+	join_cluster();
+	world.b.abort_ms = WAIT_MS;
 	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_STORAGE);
 	KUNIT_EXPECT_FALSE(test, world.a.keys[PEER] || world.b.keys[PEER]);
-	KUNIT_EXPECT_GE(test, world.answered_ms, world.b.aborted_ms);
+	KUNIT_EXPECT_GE(test, world.result_ms, world.b.aborted_ms);
 	KUNIT_EXPECT_GE(test, world.request.lease_ms, OFF_MS);
 	/* A repeated request checks the disks again. */
 	set_peer_key(make_key(2, INCARNATION, 2));
@@ -462,35 +461,35 @@ static void r2_cut_waits_for_the_abort(struct kunit *test)
 }
 
 /* The key is gone afterwards, but nothing shows that the writes were aborted. */
-static void r2_failed_preempt_is_no_abort(struct kunit *test)
+static void r2_failed_preempt_proves_nothing(struct kunit *test)
 {
-	join();
+	join_cluster();
 	path_b.loses_replies = BIT(PREEMPT_AND_ABORT);
 	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_FAILED);
 	KUNIT_EXPECT_EQ(test, world.b.keys[PEER], 0);
 	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_FAILED);
 }
 
-static void r2_key_must_be_seen_to_be_gone(struct kunit *test)
+static void r2_key_removal_is_verified(struct kunit *test)
 {
-	join();
+	join_cluster();
 	world.b.keeps_keys = true;
 	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_UNKNOWN);
 	world.b.truncates = true;
-	run_for(SETTLE_MS);
+	run_for(WAIT_MS);
 	KUNIT_EXPECT_EQ(test, world.result, VCS_FENCE_UNKNOWN);
 }
 
 /* The node may have joined again by the time the list of keys arrives. */
 static void r2_cancelled_request_preempts_nothing(struct kunit *test)
 {
-	join();
+	join_cluster();
 	world.request.delay_ms = 300;
 	fence_peer(test, INCARNATION, 250);
 	path_a.reply_ms = 400;
 	run_for(300);
 	reserve_fence_cancel(&world.request);
-	run_for(3 * SETTLE_MS);
+	run_for(3 * WAIT_MS);
 	KUNIT_EXPECT_EQ(test, world.a.aborted_ms, 0);
 }
 
@@ -498,7 +497,7 @@ static void r2_next_request_reads_the_keys_again(struct kunit *test)
 {
 	world.a.keys[PEER] = make_key(2, INCARNATION, 1);
 	world.b.keys[PEER] = 0;
-	join();
+	join_cluster();
 	world.request.delay_ms = 300;
 	fence_peer(test, INCARNATION, 250);
 	path_a.reply_ms = 400;
@@ -509,11 +508,11 @@ static void r2_next_request_reads_the_keys_again(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, world.a.aborted_ms, 0);
 }
 
-/* Otherwise its completion would count as proof for another incarnation. */
+/* Otherwise, the completion of the preempt would count as proof for another incarnation. */
 static void r3_running_preempt_keeps_its_slot(struct kunit *test)
 {
-	join();
-	world.a.abort_ms = SETTLE_MS;
+	join_cluster();
+	world.a.abort_ms = WAIT_MS;
 	fence_peer(test, INCARNATION, 200);
 	reserve_fence_cancel(&world.request);
 	for (u32 i = 1; i < RESERVE_FENCES_MAX; i++)
@@ -525,7 +524,7 @@ static void r3_running_preempt_keeps_its_slot(struct kunit *test)
 static void r3_key_must_be_found_on_all_its_disks(struct kunit *test)
 {
 	set_peer_key(make_key(2, INCARNATION, 3));
-	join();
+	join_cluster();
 	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_FAILED);
 	set_peer_key(make_key(2, INCARNATION, 2));
 	path_b.broken = true;
@@ -537,7 +536,7 @@ static void r3_unknown_incarnation_with_two_keys_fails(struct kunit *test)
 {
 	world.a.keys[PEER] = make_key(2, INCARNATION, 1);
 	world.b.keys[PEER] = make_key(2, INCARNATION + 1, 1);
-	join();
+	join_cluster();
 	path_b.reply_ms = 100;
 	EXPECT_FENCE(test, 0, VCS_FENCE_FAILED);
 	KUNIT_EXPECT_EQ(test, world.a.aborted_ms, 0);
@@ -545,7 +544,7 @@ static void r3_unknown_incarnation_with_two_keys_fails(struct kunit *test)
 
 static void r3_proof_counts_for_one_incarnation(struct kunit *test)
 {
-	join();
+	join_cluster();
 	EXPECT_FENCE(test, INCARNATION + 1, VCS_FENCE_FAILED);
 	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_STORAGE);
 	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_STORAGE);
@@ -557,22 +556,22 @@ static void r3_proof_counts_for_one_incarnation(struct kunit *test)
 	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_FAILED);
 }
 
-static void r4_first_disk_by_name_goes_first(struct kunit *test)
+static void r4_first_disk_is_preempted_first(struct kunit *test)
 {
-	join();
+	join_cluster();
 	world.a.abort_ms = 100;
 	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_STORAGE);
 	KUNIT_EXPECT_GE(test, world.b.aborted_ms, world.a.aborted_ms);
 }
 
-static void r4_loser_restarts_without_reporting_a_cut(struct kunit *test)
+static void r4_loser_reboots_without_reporting_success(struct kunit *test)
 {
-	join();
+	join_cluster();
 	world.a.abort_ms = 400;
 	fence_peer(test, INCARNATION, 200);
 	fence_local_node(&world.a);
-	run_for(SETTLE_MS);
-	KUNIT_EXPECT_NE(test, world.restarted_ms, 0);
+	run_for(WAIT_MS);
+	KUNIT_EXPECT_NE(test, world.rebooted_ms, 0);
 	KUNIT_EXPECT_EQ(test, world.result, VCS_FENCE_UNKNOWN);
 	KUNIT_EXPECT_NE(test, world.b.keys[PEER], 0);
 }
@@ -580,70 +579,70 @@ static void r4_loser_restarts_without_reporting_a_cut(struct kunit *test)
 static void r5_no_key_without_quorum(struct kunit *test)
 {
 	world.quorate = false;
-	join();
-	KUNIT_EXPECT_FALSE(test, world.armed || *path_a.key || *path_b.key);
+	join_cluster();
+	KUNIT_EXPECT_FALSE(test, world.unfenced || *path_a.key || *path_b.key);
 }
 
 static void r5_new_path_waits_for_an_old_one(struct kunit *test)
 {
-	join();
+	join_cluster();
 	path_a.broken = true;
 	add_new_path();
 	KUNIT_EXPECT_TRUE(test, *new_path.key && new_path.registered_idle);
-	KUNIT_EXPECT_FALSE(test, new_path.opened);
+	KUNIT_EXPECT_FALSE(test, new_path.unblocked);
 	path_a.broken = false;
-	run_for(SETTLE_MS);
-	KUNIT_EXPECT_TRUE(test, new_path.opened);
+	run_for(WAIT_MS);
+	KUNIT_EXPECT_TRUE(test, new_path.unblocked);
 }
 
 static void r5_new_path_waits_for_the_majority(struct kunit *test)
 {
-	join();
+	join_cluster();
 	path_a.broken = true;
-	world.vouches = true;
+	world.quorum_renews = true;
 	add_new_path();
-	KUNIT_EXPECT_TRUE(test, new_path.opened);
+	KUNIT_EXPECT_TRUE(test, new_path.unblocked);
 }
 
-/* The node may have been fenced between that confirmation and the registration. */
-static void r5_earlier_confirmation_releases_no_path(struct kunit *test)
+/* The node may have been fenced between an earlier lease renewal and the registration. */
+static void r5_earlier_renewal_unblocks_no_path(struct kunit *test)
 {
-	struct reserve_ctx *guard = kunit_kzalloc(test, sizeof(*guard), GFP_KERNEL);
+	struct reserve_ctx *ctx = kunit_kzalloc(test, sizeof(*ctx), GFP_KERNEL);
 	struct reserve_disk *disk = kunit_kzalloc(test, sizeof(*disk), GFP_KERNEL);
 	struct reserve_path *path = kunit_kzalloc(test, sizeof(*path), GFP_KERNEL);
 
-	KUNIT_ASSERT_TRUE(test, guard && disk && path);
-	disk->ctx = guard;
+	KUNIT_ASSERT_TRUE(test, ctx && disk && path);
+	disk->ctx = ctx;
 	path->disk = disk;
 	path->key_seen_ns = 2000 * NSEC_PER_MSEC;
-	guard->quorum_renewed_ms = 2000;
+	ctx->quorum_renewed_ms = 2000;
 	KUNIT_EXPECT_TRUE(test, reserve_key_is_unverified_locked(path));
-	guard->quorum_renewed_ms++;
+	ctx->quorum_renewed_ms++;
 	KUNIT_EXPECT_FALSE(test, reserve_key_is_unverified_locked(path));
 }
 
 static void r5_key_from_after_the_fence_is_not_used(struct kunit *test)
 {
-	join();
-	/* A reply from before the fence is still on its way. */
-	path_a.reply_ms = SETTLE_MS;
-	run_for(2 * SETTLE_MS);
+	join_cluster();
+	/* A reply from before the fence is still in flight. */
+	path_a.reply_ms = WAIT_MS;
+	run_for(2 * WAIT_MS);
 	world.a.before_register = fence_local_node;
 	add_new_path();
-	KUNIT_EXPECT_TRUE(test, *new_path.key && world.restarted_ms);
-	KUNIT_EXPECT_FALSE(test, new_path.opened);
+	KUNIT_EXPECT_TRUE(test, *new_path.key && world.rebooted_ms);
+	KUNIT_EXPECT_FALSE(test, new_path.unblocked);
 }
 
-static void r5_path_stays_held_after_a_lost_register_reply(struct kunit *test)
+static void r5_path_stays_blocked_after_lost_register_reply(struct kunit *test)
 {
-	join();
+	join_cluster();
 	path_a.broken = true;
 	new_path.loses_replies = BIT(REGISTER);
 	add_new_path();
 	new_path.sdev.sdev_state = SDEV_TRANSPORT_OFFLINE;
 	reserve_scan_all();
-	run_for(3 * SETTLE_MS);
-	KUNIT_EXPECT_TRUE(test, *new_path.key && !new_path.opened);
+	run_for(3 * WAIT_MS);
+	KUNIT_EXPECT_TRUE(test, *new_path.key && !new_path.unblocked);
 }
 
 static void add_device(struct work_struct *work)
@@ -651,28 +650,28 @@ static void add_device(struct work_struct *work)
 	reserve_wait_for_verify("a");
 }
 
-static void r5_removed_unconfirmed_path_delays_new_devices(struct kunit *test)
+static void r5_removed_unverified_path_delays_new_devices(struct kunit *test)
 {
 	static DECLARE_WORK(add_work, add_device);
 
-	join();
+	join_cluster();
 	path_a.broken = true;
 	add_new_path();
 	new_path.present = false;
 	new_path.sdev.sdev_state = SDEV_DEL;
-	run_for(2 * SETTLE_MS);
+	run_for(2 * WAIT_MS);
 	queue_work(reserve_wq, &add_work);
-	run_for(SETTLE_MS);
+	run_for(WAIT_MS);
 	KUNIT_EXPECT_TRUE(test, work_busy(&add_work));
 	path_a.broken = false;
-	run_for(SETTLE_MS);
+	run_for(WAIT_MS);
 	KUNIT_EXPECT_FALSE(test, work_busy(&add_work));
 }
 
 static void r6_node_without_watchdog_is_never_off(struct kunit *test)
 {
 	set_peer_key(make_key(2, INCARNATION, 2) & ~RESERVE_KEY_LEASE);
-	join();
+	join_cluster();
 	KUNIT_EXPECT_FALSE(test, *path_a.key & RESERVE_KEY_LEASE);
 	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_STORAGE);
 	KUNIT_EXPECT_EQ(test, world.request.lease_ms, 0);
@@ -682,23 +681,23 @@ static void r6_node_without_watchdog_is_never_off(struct kunit *test)
 
 static void r6_each_request_waits_out_the_lease(struct kunit *test)
 {
-	join();
-	world.b.abort_ms = SETTLE_MS / 2;
+	join_cluster();
+	world.b.abort_ms = WAIT_MS / 2;
 	world.request.need_power_off = true;
 	for (int i = 0; i < 2; i++) {
 		KUNIT_EXPECT_EQ(test, fence_peer(test, INCARNATION, OFF_MS - 1), VCS_FENCE_UNKNOWN);
-		run_for(SETTLE_MS);
+		run_for(WAIT_MS);
 		KUNIT_EXPECT_EQ(test, world.result, VCS_FENCE_SUCCESS);
-		KUNIT_EXPECT_GE(test, world.answered_ms, world.b.aborted_ms + OFF_MS);
+		KUNIT_EXPECT_GE(test, world.result_ms, world.b.aborted_ms + OFF_MS);
 	}
 }
 
 static void expect_lease_expires(struct kunit *test, u64 start_ms)
 {
 	run_for(2 * OFF_MS);
-	KUNIT_EXPECT_LE(test, world.fed_ms, start_ms + LAST_FEED_MS);
-	KUNIT_EXPECT_GT(test, world.restarted_ms, start_ms);
-	KUNIT_EXPECT_LE(test, world.restarted_ms, start_ms + RESTART_MS + SETTLE_MS);
+	KUNIT_EXPECT_LE(test, world.pinged_ms, start_ms + LAST_PING_MS);
+	KUNIT_EXPECT_GT(test, world.rebooted_ms, start_ms);
+	KUNIT_EXPECT_LE(test, world.rebooted_ms, start_ms + REBOOT_MS + WAIT_MS);
 }
 
 static void r6_lease_needs_a_disk_or_the_majority(struct kunit *test)
@@ -707,29 +706,29 @@ static void r6_lease_needs_a_disk_or_the_majority(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, *path_a.key & RESERVE_KEY_LEASE);
 	path_a.broken = true;
 	path_b.broken = true;
-	world.vouches = true;
+	world.quorum_renews = true;
 	run_for(2 * OFF_MS);
-	KUNIT_EXPECT_GE(test, world.fed_ms, reserve_now_ms() - SETTLE_MS);
-	world.vouches = false;
+	KUNIT_EXPECT_GE(test, world.pinged_ms, reserve_now_ms() - WAIT_MS);
+	world.quorum_renews = false;
 	expect_lease_expires(test, reserve_now_ms());
 }
 
-static void r6_lease_runs_from_the_question(struct kunit *test)
+static void r6_lease_runs_from_probe_send_time(struct kunit *test)
 {
 	u64 start_ms;
 
 	join_with_watchdog(test);
 	start_ms = reserve_now_ms();
-	path_a.reply_ms = 2 * LAST_FEED_MS;
-	path_b.reply_ms = 2 * LAST_FEED_MS;
+	path_a.reply_ms = 2 * LAST_PING_MS;
+	path_b.reply_ms = 2 * LAST_PING_MS;
 	run_for(2 * OFF_MS);
-	KUNIT_EXPECT_LE(test, world.fed_ms, start_ms + SETTLE_MS + LAST_FEED_MS);
+	KUNIT_EXPECT_LE(test, world.pinged_ms, start_ms + WAIT_MS + LAST_PING_MS);
 }
 
 static void r6_lease_outlives_a_failed_membership(struct kunit *test)
 {
 	join_with_watchdog(test);
-	leave(VCS_UNFENCE_END_FAILED);
+	leave_cluster(VCS_UNFENCE_END_FAILED);
 	run_for(OFF_MS);
 	path_a.broken = true;
 	path_b.broken = true;
@@ -746,7 +745,7 @@ static void r6_lease_is_independent_of_another_cluster(struct kunit *test)
 	reserve_unfence(&other);
 	reserve_unfence_end(&other, VCS_UNFENCE_END_LEFT);
 	run_for(OFF_MS);
-	KUNIT_EXPECT_GE(test, world.fed_ms, reserve_now_ms() - SETTLE_MS);
+	KUNIT_EXPECT_GE(test, world.pinged_ms, reserve_now_ms() - WAIT_MS);
 	reserve_unfence(&other);
 	/* READ KEYS still works, but it does not renew the lease. */
 	path_a.loses_replies = BIT(RESERVE_ACTION);
@@ -756,23 +755,23 @@ static void r6_lease_is_independent_of_another_cluster(struct kunit *test)
 	world.cluster = NULL;
 }
 
-static void r6_fenced_node_restarts(struct kunit *test)
+static void r6_fenced_node_reboots(struct kunit *test)
 {
-	join();
-	leave(VCS_UNFENCE_END_FAILED);
-	KUNIT_EXPECT_EQ(test, world.restarted_ms, 0);
+	join_cluster();
+	leave_cluster(VCS_UNFENCE_END_FAILED);
+	KUNIT_EXPECT_EQ(test, world.rebooted_ms, 0);
 	fence_local_node(&world.b);
-	run_for(2 * SETTLE_MS);
-	KUNIT_EXPECT_NE(test, world.restarted_ms, 0);
+	run_for(2 * WAIT_MS);
+	KUNIT_EXPECT_NE(test, world.rebooted_ms, 0);
 }
 
-static void r6_watchdog_failure_restarts(struct kunit *test)
+static void r6_watchdog_failure_reboots(struct kunit *test)
 {
 	join_with_watchdog(test);
-	KUNIT_EXPECT_EQ(test, world.restarted_ms, 0);
+	KUNIT_EXPECT_EQ(test, world.rebooted_ms, 0);
 	world.watchdog_fails = true;
-	run_for(SETTLE_MS);
-	KUNIT_EXPECT_NE(test, world.restarted_ms, 0);
+	run_for(WAIT_MS);
+	KUNIT_EXPECT_NE(test, world.rebooted_ms, 0);
 }
 
 static void r6_only_one_working_watchdog_is_accepted(struct kunit *test)
@@ -780,45 +779,45 @@ static void r6_only_one_working_watchdog_is_accepted(struct kunit *test)
 	struct inode *inode = file_inode(world.watchdog);
 
 	inode->i_mode ^= S_IFCHR ^ S_IFREG;
-	KUNIT_EXPECT_EQ(test, offer_watchdog(), -ENOTTY);
+	KUNIT_EXPECT_EQ(test, set_watchdog(), -ENOTTY);
 	inode->i_mode ^= S_IFCHR ^ S_IFREG;
 	world.watchdog_fails = true;
-	KUNIT_EXPECT_EQ(test, offer_watchdog(), -ENOTTY);
+	KUNIT_EXPECT_EQ(test, set_watchdog(), -ENOTTY);
 	world.watchdog_fails = false;
 	join_with_watchdog(test);
-	KUNIT_EXPECT_EQ(test, offer_watchdog(), -EBUSY);
+	KUNIT_EXPECT_EQ(test, set_watchdog(), -EBUSY);
 }
 
 static void expect_refused(struct kunit *test)
 {
-	join();
-	KUNIT_EXPECT_FALSE(test, world.armed || world.a.reserved || *path_a.key);
-	leave(VCS_UNFENCE_END_KEEP);
+	join_cluster();
+	KUNIT_EXPECT_FALSE(test, world.unfenced || world.a.reserved || *path_a.key);
+	leave_cluster(VCS_UNFENCE_END_KEEP);
 }
 
 static void add_foreign_key(struct fake_disk *disk)
 {
-	disk->keys[STRANGER] = make_key(2, INCARNATION, 2) ^ RESERVE_KEY_CLUSTER;
+	disk->keys[FOREIGN] = make_key(2, INCARNATION, 2) ^ RESERVE_KEY_CLUSTER;
 }
 
-static void r7_disks_of_others_are_refused(struct kunit *test)
+static void r7_disks_with_foreign_keys_are_refused(struct kunit *test)
 {
-	/* The other cluster registers at the same time; then it is there first. */
+	/* Another cluster registers concurrently. On the second try, its key is already present. */
 	world.a.before_register = add_foreign_key;
 	expect_refused(test);
 	world.a.before_register = NULL;
 	expect_refused(test);
-	world.a.keys[STRANGER] = make_key(1, INCARNATION, 2) ^ RESERVE_KEY_MACHINE;
+	world.a.keys[FOREIGN] = make_key(1, INCARNATION, 2) ^ RESERVE_KEY_MACHINE;
 	expect_refused(test);
-	world.a.keys[STRANGER] = make_key(4, INCARNATION, 2);
+	world.a.keys[FOREIGN] = make_key(4, INCARNATION, 2);
 	expect_refused(test);
 
-	world.a.keys[STRANGER] = make_key(1, INCARNATION - 1, 2);
-	join();
-	KUNIT_EXPECT_TRUE(test, world.armed && !world.a.keys[STRANGER]);
+	world.a.keys[FOREIGN] = make_key(1, INCARNATION - 1, 2);
+	join_cluster();
+	KUNIT_EXPECT_TRUE(test, world.unfenced && !world.a.keys[FOREIGN]);
 }
 
-static void lio_and_older_members_without_a_key_prevent_arming(struct kunit *test)
+static void lio_or_older_member_without_key_prevents_unfence(struct kunit *test)
 {
 	world.older_member = 3;
 	expect_refused(test);
@@ -828,38 +827,38 @@ static void lio_and_older_members_without_a_key_prevent_arming(struct kunit *tes
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(r1_armed_only_on_all_disks),
-	KUNIT_CASE(r1_not_armed_unless_it_may_restart),
-	KUNIT_CASE(r1_key_is_given_up_only_by_a_clean_leave),
-	KUNIT_CASE(r2_cut_waits_for_the_abort),
-	KUNIT_CASE(r2_failed_preempt_is_no_abort),
-	KUNIT_CASE(r2_key_must_be_seen_to_be_gone),
+	KUNIT_CASE(r1_unfence_needs_all_disks),
+	KUNIT_CASE(r1_unfence_needs_reboot_permission),
+	KUNIT_CASE(r1_only_clean_leave_unregisters_key),
+	KUNIT_CASE(r2_fence_waits_for_the_abort),
+	KUNIT_CASE(r2_failed_preempt_proves_nothing),
+	KUNIT_CASE(r2_key_removal_is_verified),
 	KUNIT_CASE(r2_cancelled_request_preempts_nothing),
 	KUNIT_CASE(r2_next_request_reads_the_keys_again),
 	KUNIT_CASE(r3_running_preempt_keeps_its_slot),
 	KUNIT_CASE(r3_key_must_be_found_on_all_its_disks),
 	KUNIT_CASE(r3_unknown_incarnation_with_two_keys_fails),
 	KUNIT_CASE(r3_proof_counts_for_one_incarnation),
-	KUNIT_CASE(r4_first_disk_by_name_goes_first),
-	KUNIT_CASE(r4_loser_restarts_without_reporting_a_cut),
+	KUNIT_CASE(r4_first_disk_is_preempted_first),
+	KUNIT_CASE(r4_loser_reboots_without_reporting_success),
 	KUNIT_CASE(r5_no_key_without_quorum),
 	KUNIT_CASE(r5_new_path_waits_for_an_old_one),
 	KUNIT_CASE(r5_new_path_waits_for_the_majority),
-	KUNIT_CASE(r5_earlier_confirmation_releases_no_path),
+	KUNIT_CASE(r5_earlier_renewal_unblocks_no_path),
 	KUNIT_CASE(r5_key_from_after_the_fence_is_not_used),
-	KUNIT_CASE(r5_path_stays_held_after_a_lost_register_reply),
-	KUNIT_CASE(r5_removed_unconfirmed_path_delays_new_devices),
+	KUNIT_CASE(r5_path_stays_blocked_after_lost_register_reply),
+	KUNIT_CASE(r5_removed_unverified_path_delays_new_devices),
 	KUNIT_CASE(r6_node_without_watchdog_is_never_off),
 	KUNIT_CASE(r6_each_request_waits_out_the_lease),
 	KUNIT_CASE(r6_lease_needs_a_disk_or_the_majority),
-	KUNIT_CASE(r6_lease_runs_from_the_question),
+	KUNIT_CASE(r6_lease_runs_from_probe_send_time),
 	KUNIT_CASE(r6_lease_outlives_a_failed_membership),
 	KUNIT_CASE(r6_lease_is_independent_of_another_cluster),
-	KUNIT_CASE(r6_fenced_node_restarts),
-	KUNIT_CASE(r6_watchdog_failure_restarts),
+	KUNIT_CASE(r6_fenced_node_reboots),
+	KUNIT_CASE(r6_watchdog_failure_reboots),
 	KUNIT_CASE(r6_only_one_working_watchdog_is_accepted),
-	KUNIT_CASE(r7_disks_of_others_are_refused),
-	KUNIT_CASE(lio_and_older_members_without_a_key_prevent_arming),
+	KUNIT_CASE(r7_disks_with_foreign_keys_are_refused),
+	KUNIT_CASE(lio_or_older_member_without_key_prevents_unfence),
 	{}
 };
 

@@ -1,46 +1,44 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * The user bridge's messages, one by one, and the daemons that lie in them.
- */
+/* The netlink commands of the userbridge, with valid and invalid input. */
 #include <linux/delay.h>
 
 #include "tests/kunit/ub_world.h"
 #include "vcs/membership/leave.h"
 #include "suite.h"
 
-static void two_claim_test(struct kunit *test)
+static void second_claim_rejected_test(struct kunit *test)
 {
 	daemon_await_claim(test, &one, 60000);
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), -EBUSY);
-	KUNIT_EXPECT_STREQ(test, two.said,
+	KUNIT_EXPECT_STREQ(test, two.extack,
 			   "CLUSTER: already owned by a daemon; wait until its socket is closed");
-	/* The owner's cookie is worth nothing on another socket. */
+	/* The owner's cookie is not valid on another socket. */
 	two.cookie = one.cookie;
-	KUNIT_EXPECT_EQ(test, daemon_say(&two, VCS_UB_CMD_PING), -EPERM);
-	KUNIT_EXPECT_EQ(test, daemon_say(&one, VCS_UB_CMD_PING), 0);
+	KUNIT_EXPECT_EQ(test, daemon_cmd(&two, VCS_UB_CMD_PING), -EPERM);
+	KUNIT_EXPECT_EQ(test, daemon_cmd(&one, VCS_UB_CMD_PING), 0);
 	one.cookie++;
-	KUNIT_EXPECT_EQ(test, daemon_say(&one, VCS_UB_CMD_PING), -EPERM);
+	KUNIT_EXPECT_EQ(test, daemon_cmd(&one, VCS_UB_CMD_PING), -EPERM);
 }
 
-/* Whoever speaks for the daemon could have a node counted as harmless. */
-static void rights_test(struct kunit *test)
+/* Commands need CAP_SYS_ADMIN, because the daemon can declare a node fenced. */
+static void permissions_test(struct kunit *test)
 {
-	struct cred *poor = prepare_creds();
+	struct cred *unprivileged = prepare_creds();
 	const struct cred *old;
 	int cmd, err;
 
-	KUNIT_ASSERT_NOT_NULL(test, poor);
+	KUNIT_ASSERT_NOT_NULL(test, unprivileged);
 	daemon_await_claim(test, &one, 60000);
-	cap_lower(poor->cap_effective, CAP_SYS_ADMIN);
-	old = override_creds(poor);
+	cap_lower(unprivileged->cap_effective, CAP_SYS_ADMIN);
+	old = override_creds(unprivileged);
 	for (cmd = VCS_UB_CMD_CLAIM; cmd < VCS_UB_CMD_GET; cmd++) {
-		err = daemon_say(&one, cmd);
+		err = daemon_cmd(&one, cmd);
 		KUNIT_EXPECT_EQ_MSG(test, err, -EPERM, "command %d", cmd);
 	}
-	KUNIT_EXPECT_EQ(test, daemon_say(&one, VCS_UB_CMD_GET), 0);
+	KUNIT_EXPECT_EQ(test, daemon_cmd(&one, VCS_UB_CMD_GET), 0);
 	revert_creds(old);
-	put_cred(poor);
-	KUNIT_EXPECT_EQ(test, daemon_say(&one, VCS_UB_CMD_PING), 0);
+	put_cred(unprivileged);
+	KUNIT_EXPECT_EQ(test, daemon_cmd(&one, VCS_UB_CMD_PING), 0);
 }
 
 static void expect_unchanged(struct kunit *test, u64 generation, u32 members)
@@ -54,22 +52,22 @@ static void expect_unchanged(struct kunit *test, u64 generation, u32 members)
 	vcs_view_put(now);
 }
 
-static void lies_in_views_test(struct kunit *test)
+static void invalid_views_test(struct kunit *test)
 {
 	struct nlattr *nest;
 	u32 i;
 
 	world_member(test, 60000);
 	KUNIT_EXPECT_EQ(test, daemon_view(&one, 1, 0), -ESTALE);
-	KUNIT_EXPECT_STREQ(test, one.said, "stale generation");
+	KUNIT_EXPECT_STREQ(test, one.extack, "stale generation");
 	KUNIT_EXPECT_EQ(test, daemon_view(&one, 3, 3), -EPROTO);
-	KUNIT_EXPECT_STREQ(test, one.said, "generation skipped");
-	daemon_view_head(&one, 2);
+	KUNIT_EXPECT_STREQ(test, one.extack, "generation skipped");
+	daemon_begin_view(&one, 2);
 	daemon_put_member(2, NEXT_INCARNATION, 2);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EPROTO);
-	KUNIT_EXPECT_STREQ(test, one.said, "local node missing");
-	daemon_view_head(&one, 2);
-	daemon_put_member(1, world_local(), 1);
+	KUNIT_EXPECT_STREQ(test, one.extack, "local node missing");
+	daemon_begin_view(&one, 2);
+	daemon_put_member(1, world_incarnation(), 1);
 	daemon_put_member(2, NEXT_INCARNATION, 2);
 	daemon_put_member(2, NEXT_INCARNATION + 1, 2);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EINVAL);
@@ -78,47 +76,44 @@ static void lies_in_views_test(struct kunit *test)
 	daemon_put64(VCS_UB_A_GENERATION, 2);
 	nla_put_u32(daemon_out, VCS_UB_A_EXPECTED_VOTES, 2);
 	nla_put_u32(daemon_out, VCS_UB_A_QUORUM, 1);
-	daemon_put_member(1, world_local(), 1);
+	daemon_put_member(1, world_incarnation(), 1);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EPROTO);
-	KUNIT_EXPECT_STREQ(test, one.said, "cluster UUID changed");
-	daemon_view_head(&one, 2);
-	daemon_put_member(1, world_local(), 1);
+	KUNIT_EXPECT_STREQ(test, one.extack, "cluster UUID changed");
+	daemon_begin_view(&one, 2);
+	daemon_put_member(1, world_incarnation(), 1);
 	daemon_put_member(2, NEXT_INCARNATION, 2);
 	nla_put_u32(daemon_out, VCS_UB_A_FENCED, 2);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EINVAL);
-	KUNIT_EXPECT_STREQ(test, one.said, "fenced node is a member");
-	/* A member without a number in it, and too many nodes. */
-	daemon_view_head(&one, 2);
+	KUNIT_EXPECT_STREQ(test, one.extack, "fenced node is a member");
+	/* A member without a node ID, then too many members. */
+	daemon_begin_view(&one, 2);
 	nla_nest_end(daemon_out, nla_nest_start(daemon_out, VCS_UB_A_MEMBER));
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EINVAL);
-	daemon_view_head(&one, 2);
+	daemon_begin_view(&one, 2);
 	for (i = 0; i <= VCS_MEMBERS_MAX; i++)
 		nla_nest_end(daemon_out, nla_nest_start(daemon_out, VCS_UB_A_MEMBER));
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EINVAL);
-	KUNIT_EXPECT_STREQ(test, one.said,
-			   "MEMBER, DEPARTED, FENCED: at most 1024 of each");
-	daemon_view_head(&one, 2);
+	KUNIT_EXPECT_STREQ(test, one.extack, "MEMBER, DEPARTED, FENCED: at most 1024 of each");
+	daemon_begin_view(&one, 2);
 	nest = nla_nest_start(daemon_out, VCS_UB_A_MEMBER);
 	nla_put(daemon_out, VCS_UB_NODE_A_ADDRESS, 5, "12345");
 	nla_nest_end(daemon_out, nest);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EINVAL);
-	KUNIT_EXPECT_STREQ(test, one.said,
-			   "ADDRESS must be 4 or 16 bytes, in network order");
-	/* Not marked as nested; cut off; not of this command. */
-	daemon_view_head(&one, 2);
+	KUNIT_EXPECT_STREQ(test, one.extack, "ADDRESS must be 4 or 16 bytes, in network order");
+	/* A malformed nest, an attribute of another command, and missing attributes. */
+	daemon_begin_view(&one, 2);
 	nla_put_u32(daemon_out, VCS_UB_A_MEMBER, 1);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EINVAL);
 	daemon_begin(&one, VCS_UB_CMD_PING);
 	daemon_put64(VCS_UB_A_GENERATION, 1);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EINVAL);
-	KUNIT_EXPECT_EQ(test, daemon_say(&one, VCS_UB_CMD_QUORATE), -EINVAL);
-	KUNIT_EXPECT_EQ(test, daemon_quorate(&one, VCS_UB_CMD_QUORATE, 2, true),
-			-ESTALE);
+	KUNIT_EXPECT_EQ(test, daemon_cmd(&one, VCS_UB_CMD_QUORATE), -EINVAL);
+	KUNIT_EXPECT_EQ(test, daemon_quorate(&one, VCS_UB_CMD_QUORATE, 2, true), -ESTALE);
 	expect_unchanged(test, 1, 1);
 	KUNIT_EXPECT_EQ(test, daemon_view(&one, 2, 2), 0);
 }
 
-static void lies_in_records_test(struct kunit *test)
+static void invalid_deliveries_test(struct kunit *test)
 {
 	struct daemon *d = &one;
 	u8 first;
@@ -165,7 +160,7 @@ static void evicted_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, bridged->error, -ECANCELED);
 }
 
-static int fence(u64 incarnation, u64 cookie)
+static int request_fence(u64 incarnation, u64 cookie)
 {
 	daemon_begin(&one, VCS_UB_CMD_FENCE);
 	nla_put_u32(daemon_out, VCS_UB_A_NODEID, 2);
@@ -179,26 +174,26 @@ static void fence_test(struct kunit *test)
 {
 	world_member(test, 60000);
 	KUNIT_EXPECT_EQ(test, daemon_view(&one, 2, 2), 0);
-	KUNIT_EXPECT_EQ(test, fence(NEXT_INCARNATION + 1, 7), -ENOENT);
+	KUNIT_EXPECT_EQ(test, request_fence(NEXT_INCARNATION + 1, 7), -ENOENT);
 	fake_method.handles_delay = true;
-	KUNIT_EXPECT_EQ(test, fence(NEXT_INCARNATION, 7), 0);
+	KUNIT_EXPECT_EQ(test, request_fence(NEXT_INCARNATION, 7), 0);
 	KUNIT_EXPECT_GT(test, fake_method_await(test)->delay_ms, 5000);
 	fake_method.handles_delay = false;
-	/* Or every incarnation of the member so far. */
-	KUNIT_EXPECT_EQ(test, fence(0, 8), 0);
+	/* Incarnation 0 selects all incarnations of the member so far. */
+	KUNIT_EXPECT_EQ(test, request_fence(0, 8), 0);
 
-	/* S3: the daemon gets the result of the core, for the request that it belongs to. */
+	/* S3: the daemon receives the core's result with the cookie of the matching request. */
 	bridged->provider->ops->fenced(bridged, 8, VCS_FENCE_FAILED);
 	daemon_await(test, &one, VCS_UB_CMD_FENCED);
 	KUNIT_EXPECT_EQ(test, one.attrs[VCS_UB_A_FENCE_COOKIE], 8);
 	KUNIT_EXPECT_EQ(test, one.attrs[VCS_UB_A_FENCE_RESULT], VCS_FENCE_FAILED);
 }
 
-static int may_join(u32 nodeid, bool settled)
+static int may_join(u32 nodeid, bool prev_fenced)
 {
 	daemon_begin(&one, VCS_UB_CMD_MAY_JOIN);
 	nla_put_u32(daemon_out, VCS_UB_A_NODEID, nodeid);
-	if (settled)
+	if (prev_fenced)
 		nla_put_flag(daemon_out, VCS_UB_A_PREV_FENCED);
 	return daemon_send(&one);
 }
@@ -213,23 +208,23 @@ static void may_join_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, may_join(2, true), 0);
 }
 
-/* The daemon vouches for this node with what CLAIM returns, and decides nothing before RESUME. */
+/* CLAIM returns the join information, and the daemon cannot make decisions before RESUME. */
 static void claim_test(struct kunit *test)
 {
-	struct vcs_join_info attest;
+	struct vcs_join_info info;
 
 	world_member(test, 60000);
 	bridged->local.may_do_io = true;
 	KUNIT_EXPECT_EQ(test, daemon_claim(&one, 60000), 0);
-	vcs_cluster_join_info(bridged, &attest);
+	vcs_cluster_join_info(bridged, &info);
 	bridged->local.may_do_io = false;
-	KUNIT_EXPECT_FALSE(test, attest.drained || one.attrs[VCS_UB_A_DRAINED]);
-	KUNIT_EXPECT_EQ(test, one.attrs[VCS_UB_A_LOAD_ID], attest.load_id);
-	KUNIT_EXPECT_EQ(test, one.attrs[VCS_UB_A_PREV_INCARNATIONS], attest.prev_incarnations[0]);
+	KUNIT_EXPECT_FALSE(test, info.drained || one.attrs[VCS_UB_A_DRAINED]);
+	KUNIT_EXPECT_EQ(test, one.attrs[VCS_UB_A_LOAD_ID], info.load_id);
+	KUNIT_EXPECT_EQ(test, one.attrs[VCS_UB_A_PREV_INCARNATIONS], info.prev_incarnations[0]);
 	KUNIT_EXPECT_EQ(test, one.attrs[VCS_UB_A_GRACE_MS], 2000);
 	KUNIT_EXPECT_EQ(test, one.attrs[VCS_UB_A_POSITION], 1);
 
-	KUNIT_EXPECT_EQ(test, fence(0, 7), -EAGAIN);
+	KUNIT_EXPECT_EQ(test, request_fence(0, 7), -EAGAIN);
 	KUNIT_EXPECT_EQ(test, may_join(2, true), -EAGAIN);
 	KUNIT_EXPECT_EQ(test, daemon_quorate(&one, VCS_UB_CMD_QUORATE, 1, true), -EAGAIN);
 	KUNIT_EXPECT_EQ(test, daemon_quorate(&one, VCS_UB_CMD_RESUME, 1, false), 0);
@@ -250,8 +245,8 @@ static void view_is_passed_on_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, view->members[1].flags, 0);
 	vcs_view_put(view);
 
-	daemon_view_head(&one, 3);
-	daemon_put_member(1, world_local(), 1);
+	daemon_begin_view(&one, 3);
+	daemon_put_member(1, world_incarnation(), 1);
 	nest = nla_nest_start(daemon_out, VCS_UB_A_DEPARTED);
 	nla_put_u32(daemon_out, VCS_UB_NODE_A_NODEID, 2);
 	daemon_put64(VCS_UB_NODE_A_INCARNATION, NEXT_INCARNATION);
@@ -261,8 +256,8 @@ static void view_is_passed_on_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, bridged->departed[0].reason, (u32)VCS_LEAVE_FAILED);
 }
 
-/* The others will fence a node whose leave they have not heard, so it must keep its keys. */
-static void unanswered_leave_test(struct kunit *test)
+/* The other members fence a node whose leave is unacknowledged, so it must keep its keys. */
+static void unacked_leave_test(struct kunit *test)
 {
 	world_member(test, 60000);
 	KUNIT_EXPECT_EQ(test, daemon_view(&one, 2, 2), 0);
@@ -273,7 +268,7 @@ static void unanswered_leave_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, bridged->error, -ETIMEDOUT);
 }
 
-/* Waits for nobody longer than it may, and for a dead daemon not at all. */
+/* A leave completes in bounded time even if the daemon does not reply. */
 static void leave_is_bounded_test(struct kunit *test)
 {
 	u64 start;
@@ -282,16 +277,15 @@ static void leave_is_bounded_test(struct kunit *test)
 	start = ktime_get_ns();
 	KUNIT_EXPECT_EQ(test, vcs_cluster_leave(bridged, false), 0);
 	daemon_await(test, &one, VCS_UB_CMD_LEAVE);
-	KUNIT_EXPECT_EQ(test, daemon_quorate(&one, VCS_UB_CMD_QUORATE, 1, true),
-			-ESHUTDOWN);
-	/* Not that it was answered, which would be the daemon's mistake. */
+	KUNIT_EXPECT_EQ(test, daemon_quorate(&one, VCS_UB_CMD_QUORATE, 1, true), -ESHUTDOWN);
+	/* The error is not -EALREADY or -ESTALE, which would indicate a bug in the daemon. */
 	KUNIT_EXPECT_EQ(test, daemon_deliver(&one, 1, 2), -ESHUTDOWN);
 	fake_await_state(test, bridged, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_LE(test, ktime_get_ns() - start, 2 * NSEC_PER_SEC);
-	KUNIT_EXPECT_EQ(test, daemon_say(&one, VCS_UB_CMD_PING), -ENOENT);
+	KUNIT_EXPECT_EQ(test, daemon_cmd(&one, VCS_UB_CMD_PING), -ENOENT);
 }
 
-static void leave_is_answered_test(struct kunit *test)
+static void acked_leave_test(struct kunit *test)
 {
 	u64 start;
 
@@ -306,7 +300,7 @@ static void leave_is_answered_test(struct kunit *test)
 	KUNIT_EXPECT_LE(test, ktime_get_ns() - start, NSEC_PER_SEC);
 }
 
-/* The daemon that begins anew is there, and can tell the others. */
+/* A daemon that claims the cluster during a leave receives the LEAVE request again. */
 static void leave_outlives_a_claim_test(struct kunit *test)
 {
 	world_member(test, 60000);
@@ -334,14 +328,13 @@ static void dump_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, daemon_dump(&two), 1);
 	KUNIT_EXPECT_EQ(test, two.owner, daemon_port(test, &one));
 	KUNIT_EXPECT_EQ(test, two.pending, 1);
-	KUNIT_ASSERT_EQ(test, 0, vcs_join_cluster(&init_net, "second",
-						  "userbridge", NULL, NULL));
+	KUNIT_ASSERT_EQ(test, 0, vcs_join_cluster(&init_net, "second", "userbridge", NULL, NULL));
 	bridged = vcs_cluster_get(&init_net, "second");
 	KUNIT_ASSERT_NOT_NULL(test, bridged);
-	/* It is there as soon as the provider's join has returned. */
-	for (ms = 0; ms < PATIENCE_MS && daemon_dump(&two) != 2; ms++)
+	/* The bridge appears once the provider's join() has returned. */
+	for (ms = 0; ms < MAX_WAIT_MS && daemon_dump(&two) != 2; ms++)
 		usleep_range(900, 1100);
-	KUNIT_EXPECT_EQ(test, two.nr_shown, 2);
+	KUNIT_EXPECT_EQ(test, two.nr_dumped, 2);
 	fake_end(test, bridged);
 	bridged = first;
 	KUNIT_EXPECT_EQ(test, daemon_dump(&two), 1);
@@ -370,7 +363,7 @@ static void join_failed_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -ERANGE);
 	daemon_begin(&one, VCS_UB_CMD_JOIN_FAILED);
 	nla_put_s32(daemon_out, VCS_UB_A_ERROR, -EHOSTUNREACH);
-	nla_put_string(daemon_out, VCS_UB_A_REASON, "nobody there");
+	nla_put_string(daemon_out, VCS_UB_A_REASON, "no peer is reachable");
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), 0);
 	daemon_close(&one);
 	fake_await_state(test, bridged, VCS_CLUSTER_LEFT);
@@ -378,19 +371,19 @@ static void join_failed_test(struct kunit *test)
 }
 
 static struct kunit_case netlink_cases[] = {
-	KUNIT_CASE(two_claim_test),
-	KUNIT_CASE(rights_test),
-	KUNIT_CASE(lies_in_views_test),
-	KUNIT_CASE(lies_in_records_test),
+	KUNIT_CASE(second_claim_rejected_test),
+	KUNIT_CASE(permissions_test),
+	KUNIT_CASE(invalid_views_test),
+	KUNIT_CASE(invalid_deliveries_test),
 	KUNIT_CASE(join_failed_too_late_test),
 	KUNIT_CASE(evicted_test),
 	KUNIT_CASE(fence_test),
 	KUNIT_CASE(may_join_test),
 	KUNIT_CASE(claim_test),
 	KUNIT_CASE(view_is_passed_on_test),
-	KUNIT_CASE(unanswered_leave_test),
+	KUNIT_CASE(unacked_leave_test),
 	KUNIT_CASE(leave_is_bounded_test),
-	KUNIT_CASE(leave_is_answered_test),
+	KUNIT_CASE(acked_leave_test),
 	KUNIT_CASE(leave_outlives_a_claim_test),
 	KUNIT_CASE(join_failed_test),
 	KUNIT_CASE(dump_test),

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * Daemons of the user bridge that die, fall silent, or do not read, and those
- * that come after them.
- */
+/* Userbridge daemons that exit, stall or stop reading, and takeover by a new daemon. */
 #include <linux/delay.h>
 #include <linux/netlink.h>
 #include <net/sock.h>
@@ -13,7 +10,7 @@
 #include "vcs/membership/leave.h"
 #include "suite.h"
 
-static void dies_in_join_test(struct kunit *test)
+static void daemon_exits_during_join_test(struct kunit *test)
 {
 	u64 seq;
 
@@ -28,8 +25,8 @@ static void dies_in_join_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, READ_ONCE(bridged->state), VCS_CLUSTER_MEMBER);
 }
 
-/* Dies, comes back in time, and nothing has changed: not one callback. */
-static void back_in_time_test(struct kunit *test)
+/* If a new daemon resumes within the grace period, listeners receive no callback. */
+static void resume_within_grace_test(struct kunit *test)
 {
 	struct spy spy;
 
@@ -44,12 +41,11 @@ static void back_in_time_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(bridged));
 
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), 0);
-	KUNIT_EXPECT_TRUE(test, two.frozen);
+	KUNIT_EXPECT_TRUE(test, two.suspended);
 	KUNIT_EXPECT_EQ(test, two.generation, 1);
 	KUNIT_EXPECT_EQ(test, two.state_len, 5);
 	KUNIT_EXPECT_EQ(test, daemon_view(&two, 2, 2), -EAGAIN);
-	KUNIT_EXPECT_EQ(test, daemon_quorate(&two, VCS_UB_CMD_RESUME, 2, true),
-			-ESTALE);
+	KUNIT_EXPECT_EQ(test, daemon_quorate(&two, VCS_UB_CMD_RESUME, 2, true), -ESTALE);
 	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(bridged));
 	KUNIT_EXPECT_EQ(test, daemon_quorate(&two, VCS_UB_CMD_RESUME, 1, true), 0);
 	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(bridged));
@@ -57,7 +53,7 @@ static void back_in_time_test(struct kunit *test)
 	vcs_unregister_listener(&spy.listener);
 }
 
-static void gone_for_longer_test(struct kunit *test)
+static void resume_after_grace_test(struct kunit *test)
 {
 	struct spy spy;
 
@@ -69,7 +65,7 @@ static void gone_for_longer_test(struct kunit *test)
 	msleep(1000);
 	spy_expect(test, &spy, "");
 	msleep(1500);
-	/* Now the others may go on without this node: its fence keeps them apart. */
+	/* The grace period has expired. The other members may fence this node and continue. */
 	spy_expect(test, &spy, "");
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), 0);
 	KUNIT_EXPECT_EQ(test, daemon_quorate(&two, VCS_UB_CMD_RESUME, 1, true), 0);
@@ -77,28 +73,27 @@ static void gone_for_longer_test(struct kunit *test)
 	vcs_unregister_listener(&spy.listener);
 }
 
-static void stalls_test(struct kunit *test)
+static void stalled_daemon_test(struct kunit *test)
 {
 	world_member(test, 200);
 	msleep(100);
-	KUNIT_EXPECT_EQ(test, daemon_say(&one, VCS_UB_CMD_PING), 0);
+	KUNIT_EXPECT_EQ(test, daemon_cmd(&one, VCS_UB_CMD_PING), 0);
 	msleep(150);
 	KUNIT_EXPECT_EQ(test, READ_ONCE(bridged->state), VCS_CLUSTER_MEMBER);
 	fake_await_state(test, bridged, VCS_CLUSTER_SUSPENDED);
-	/* Too late, and so is its word: another may have taken over. */
-	KUNIT_EXPECT_EQ(test, daemon_quorate(&one, VCS_UB_CMD_QUORATE, 1, true),
-			-EPERM);
+	/* The stalled daemon has lost ownership, so its commands are rejected. */
+	KUNIT_EXPECT_EQ(test, daemon_quorate(&one, VCS_UB_CMD_QUORATE, 1, true), -EPERM);
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), 0);
 	KUNIT_EXPECT_EQ(test, daemon_quorate(&two, VCS_UB_CMD_RESUME, 1, true), 0);
-	KUNIT_EXPECT_EQ(test, daemon_say(&one, VCS_UB_CMD_PING), -EPERM);
-	/* The end of the old socket is not the end of the new owner. */
+	KUNIT_EXPECT_EQ(test, daemon_cmd(&one, VCS_UB_CMD_PING), -EPERM);
+	/* Closing the old socket does not affect the new owner. */
 	daemon_close(&one);
-	KUNIT_EXPECT_EQ(test, daemon_say(&two, VCS_UB_CMD_PING), 0);
+	KUNIT_EXPECT_EQ(test, daemon_cmd(&two, VCS_UB_CMD_PING), 0);
 	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(bridged));
 }
 
-/* The record that the dead daemon had is the next one's, under its number. */
-static void record_survives_daemon_test(struct kunit *test)
+/* A pending SUBMIT is resent to the next daemon with the same sequence number. */
+static void submit_survives_daemon_test(struct kunit *test)
 {
 	u64 seq;
 
@@ -117,59 +112,57 @@ static void record_survives_daemon_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, daemon_deliver(&two, 2, 1), 0);
 }
 
-/* What happens between the end of the owner's socket and its release. */
-static struct worst_moment {
+/* Reuse the owner's port ID after its socket is closed, but before the bridge is notified. */
+static struct port_race {
 	struct kunit *test;
 	u32 portid;
-	bool came;
-} worst;
+	bool triggered;
+} race;
 
-static int socket_ended(struct notifier_block *nb, unsigned long event,
-			void *data)
+static int socket_released(struct notifier_block *nb, unsigned long event, void *data)
 {
 	const struct netlink_notify *notify = data;
-	struct kunit *test = worst.test;
+	struct kunit *test = race.test;
 
-	if (event != NETLINK_URELEASE || notify->portid != worst.portid ||
-	    worst.came)
+	if (event != NETLINK_URELEASE || notify->portid != race.portid ||
+	    race.triggered)
 		return NOTIFY_DONE;
-	worst.came = true;
-	daemon_open_at(test, &two, worst.portid);
+	race.triggered = true;
+	daemon_open_at(test, &two, race.portid);
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), -EBUSY);
 	two.cookie = one.cookie;
-	KUNIT_EXPECT_EQ(test, daemon_say(&two, VCS_UB_CMD_PING), -EPERM);
+	KUNIT_EXPECT_EQ(test, daemon_cmd(&two, VCS_UB_CMD_PING), -EPERM);
 	KUNIT_EXPECT_EQ(test, world_submit(1), 0);
 	daemon_drain(&two);
 	KUNIT_EXPECT_EQ(test, two.nr_requests, 0);
 	return NOTIFY_DONE;
 }
 
-/* Before the bridge's own. */
-static struct notifier_block worst_notifier = {
-	.notifier_call = socket_ended,
+/* Runs before the bridge's notifier. */
+static struct notifier_block race_notifier = {
+	.notifier_call = socket_released,
 	.priority = 1,
 };
 
-static void same_port_test(struct kunit *test)
+static void port_reuse_test(struct kunit *test)
 {
 	world_member(test, 60000);
 	daemon_close(&two);
-	worst = (struct worst_moment){ test, daemon_port(test, &one) };
-	netlink_register_notifier(&worst_notifier);
+	race = (struct port_race){ test, daemon_port(test, &one) };
+	netlink_register_notifier(&race_notifier);
 	daemon_close(&one);
-	netlink_unregister_notifier(&worst_notifier);
-	KUNIT_EXPECT_TRUE(test, worst.came);
-	KUNIT_EXPECT_EQ(test, daemon_say(&two, VCS_UB_CMD_PING), -EPERM);
+	netlink_unregister_notifier(&race_notifier);
+	KUNIT_EXPECT_TRUE(test, race.triggered);
+	KUNIT_EXPECT_EQ(test, daemon_cmd(&two, VCS_UB_CMD_PING), -EPERM);
 	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(bridged));
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), 0);
 	KUNIT_EXPECT_NE(test, two.cookie, one.cookie);
 	daemon_await(test, &two, VCS_UB_CMD_SUBMIT);
-	KUNIT_EXPECT_EQ(test, daemon_quorate(&two, VCS_UB_CMD_RESUME, 1, true),
-			0);
+	KUNIT_EXPECT_EQ(test, daemon_quorate(&two, VCS_UB_CMD_RESUME, 1, true), 0);
 	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(bridged));
 }
 
-/* Each request comes once, in order, however little the daemon can hold. */
+/* Each request arrives once and in order, however small the daemon's receive buffer is. */
 static void full_socket_test(struct kunit *test)
 {
 	u64 seq;
@@ -185,14 +178,14 @@ static void full_socket_test(struct kunit *test)
 	daemon_drain(&one);
 	KUNIT_EXPECT_GT(test, one.overruns, 0);
 	KUNIT_EXPECT_LT(test, one.nr_requests, 32);
-	/* The answer to a PING may find no room; so it is not looked at. */
+	/* The reply to a PING may not fit into the buffer, so ignore the result. */
 	for (i = 0; i < 32 && one.nr_requests < 32; i++) {
-		daemon_say(&one, VCS_UB_CMD_PING);
+		daemon_cmd(&one, VCS_UB_CMD_PING);
 		daemon_drain(&one);
 	}
 	KUNIT_EXPECT_EQ(test, one.nr_requests, 32);
 	KUNIT_EXPECT_EQ(test, one.seq, seq + 32);
-	KUNIT_EXPECT_FALSE(test, one.disorder);
+	KUNIT_EXPECT_FALSE(test, one.out_of_order);
 	for (i = 0; i < 32; i++) {
 		one.seq = seq + 1 + i;
 		one.data[1] = i;
@@ -203,7 +196,7 @@ static void full_socket_test(struct kunit *test)
 
 #if IS_ENABLED(CONFIG_FAILSLAB)
 
-/* What finds no memory is not waited for, and not lost. */
+/* A request that cannot be allocated does not block the caller, and is sent later. */
 static void no_memory_test(struct kunit *test)
 {
 	struct ub_bridge *bridge;
@@ -213,7 +206,7 @@ static void no_memory_test(struct kunit *test)
 	bridge = vcs_provider_data(bridged);
 	one.nr_requests = 0;
 	fake_failslab(test, 100);
-	/* Keeps the tick away, which tries again. */
+	/* Block the periodic work, which would retry the send. */
 	mutex_lock(&bridge->order);
 	start = ktime_get_ns();
 	current->make_it_fail = 1;
@@ -233,13 +226,13 @@ static void no_memory_test(struct kunit *test)
 
 static void no_memory_test(struct kunit *test)
 {
-	kunit_skip(test, "allocations of this kernel cannot be made to fail");
+	kunit_skip(test, "requires CONFIG_FAILSLAB");
 }
 
 #endif
 
-/* What it was told before is void; what it was asked comes again. */
-static void claims_twice_test(struct kunit *test)
+/* A second CLAIM invalidates the old cookie, and pending requests are resent. */
+static void repeated_claim_test(struct kunit *test)
 {
 	u64 cookie;
 
@@ -250,21 +243,20 @@ static void claims_twice_test(struct kunit *test)
 	one.nr_requests = 0;
 	KUNIT_EXPECT_EQ(test, daemon_claim(&one, 60000), 0);
 	KUNIT_EXPECT_NE(test, one.cookie, cookie);
-	KUNIT_EXPECT_TRUE(test, one.frozen);
+	KUNIT_EXPECT_TRUE(test, one.suspended);
 	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(bridged));
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), -EBUSY);
 	daemon_await(test, &one, VCS_UB_CMD_SUBMIT);
 	KUNIT_EXPECT_EQ(test, daemon_deliver(&one, 1, 1), -EAGAIN);
-	KUNIT_EXPECT_EQ(test, daemon_quorate(&one, VCS_UB_CMD_RESUME, 1, true),
-			0);
+	KUNIT_EXPECT_EQ(test, daemon_quorate(&one, VCS_UB_CMD_RESUME, 1, true), 0);
 	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(bridged));
-	/* One that is refused ends nothing. */
+	/* A rejected CLAIM does not end the ownership. */
 	KUNIT_EXPECT_EQ(test, daemon_claim(&one, 1), -ERANGE);
-	KUNIT_EXPECT_EQ(test, daemon_say(&one, VCS_UB_CMD_PING), 0);
+	KUNIT_EXPECT_EQ(test, daemon_cmd(&one, VCS_UB_CMD_PING), 0);
 	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(bridged));
 }
 
-/* Thousands of lies and strangers cost nothing but themselves. */
+/* A flood of invalid and unauthorized commands leaves the state unchanged. */
 static void flood_test(struct kunit *test)
 {
 	u32 i, wrong = 0;
@@ -273,8 +265,8 @@ static void flood_test(struct kunit *test)
 	for (i = 0; i < 2000; i++) {
 		wrong += daemon_view(&one, 1, 0) != -ESTALE;
 		wrong += daemon_claim(&two, 60000) != -EBUSY;
-		wrong += daemon_say(&two, VCS_UB_CMD_PING) != -EPERM;
-		wrong += daemon_say(&one, VCS_UB_CMD_PING) != 0;
+		wrong += daemon_cmd(&two, VCS_UB_CMD_PING) != -EPERM;
+		wrong += daemon_cmd(&one, VCS_UB_CMD_PING) != 0;
 	}
 	KUNIT_EXPECT_EQ(test, wrong, 0);
 	KUNIT_EXPECT_EQ(test, daemon_get(&two), 0);
@@ -284,7 +276,7 @@ static void flood_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(bridged));
 }
 
-static void countdown_test(struct kunit *test)
+static void grace_countdown_test(struct kunit *test)
 {
 	u64 left;
 
@@ -292,7 +284,7 @@ static void countdown_test(struct kunit *test)
 	daemon_close(&one);
 	fake_await_state(test, bridged, VCS_CLUSTER_SUSPENDED);
 	KUNIT_EXPECT_EQ(test, daemon_get(&two), 0);
-	KUNIT_EXPECT_TRUE(test, two.frozen);
+	KUNIT_EXPECT_TRUE(test, two.suspended);
 	KUNIT_EXPECT_EQ(test, two.owner, 0);
 	left = two.grace_left_ms;
 	KUNIT_EXPECT_LE(test, left, 2000);
@@ -303,11 +295,11 @@ static void countdown_test(struct kunit *test)
 	KUNIT_EXPECT_GT(test, two.grace_left_ms, 0);
 	msleep(2000);
 	KUNIT_EXPECT_EQ(test, daemon_get(&two), 0);
-	KUNIT_EXPECT_TRUE(test, two.frozen);
+	KUNIT_EXPECT_TRUE(test, two.suspended);
 	KUNIT_EXPECT_EQ(test, two.grace_left_ms, 0);
 }
 
-/* The namespace goes with a daemon in it, which is asked to say goodbye. */
+/* When the namespace is destroyed, its daemon receives a LEAVE request. */
 static void net_exit_test(struct kunit *test)
 {
 	struct vcs_net *vn = vcs_net(&init_net);
@@ -317,7 +309,7 @@ static void net_exit_test(struct kunit *test)
 	start = ktime_get_ns();
 	vcs_clusters_net_pre_exit(vn);
 	KUNIT_EXPECT_EQ(test, daemon_view(&one, 2, 2), -ESHUTDOWN);
-	KUNIT_EXPECT_STREQ(test, one.said, "this node is leaving the cluster");
+	KUNIT_EXPECT_STREQ(test, one.extack, "this node is leaving the cluster");
 	daemon_await(test, &one, VCS_UB_CMD_LEAVE);
 	vcs_clusters_net_exit(vn);
 	mutex_lock(&vn->lock);
@@ -325,12 +317,12 @@ static void net_exit_test(struct kunit *test)
 	mutex_unlock(&vn->lock);
 	KUNIT_EXPECT_LE(test, ktime_get_ns() - start, 2 * NSEC_PER_SEC);
 	KUNIT_EXPECT_EQ(test, bridged->state, VCS_CLUSTER_LEFT);
-	KUNIT_EXPECT_EQ(test, daemon_say(&one, VCS_UB_CMD_PING), -ENOENT);
+	KUNIT_EXPECT_EQ(test, daemon_cmd(&one, VCS_UB_CMD_PING), -ENOENT);
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), -ENOENT);
 }
 
-/* The cluster pins the module, its daemon does not. */
-static void module_test(struct kunit *test)
+/* The cluster pins the module, but the daemon does not. */
+static void module_refcount_test(struct kunit *test)
 {
 	struct module *owner;
 
@@ -341,23 +333,23 @@ static void module_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, vcs_cluster_leave(bridged, false), 0);
 	fake_await_state(test, bridged, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_EQ(test, module_refcount(owner), 0);
-	KUNIT_EXPECT_EQ(test, daemon_say(&one, VCS_UB_CMD_PING), -ENOENT);
+	KUNIT_EXPECT_EQ(test, daemon_cmd(&one, VCS_UB_CMD_PING), -ENOENT);
 }
 
 static struct kunit_case owner_cases[] = {
-	KUNIT_CASE(dies_in_join_test),
-	KUNIT_CASE(back_in_time_test),
-	KUNIT_CASE(gone_for_longer_test),
-	KUNIT_CASE(stalls_test),
-	KUNIT_CASE(record_survives_daemon_test),
-	KUNIT_CASE(same_port_test),
+	KUNIT_CASE(daemon_exits_during_join_test),
+	KUNIT_CASE(resume_within_grace_test),
+	KUNIT_CASE(resume_after_grace_test),
+	KUNIT_CASE(stalled_daemon_test),
+	KUNIT_CASE(submit_survives_daemon_test),
+	KUNIT_CASE(port_reuse_test),
 	KUNIT_CASE(full_socket_test),
 	KUNIT_CASE(no_memory_test),
-	KUNIT_CASE(claims_twice_test),
+	KUNIT_CASE(repeated_claim_test),
 	KUNIT_CASE(flood_test),
-	KUNIT_CASE(countdown_test),
+	KUNIT_CASE(grace_countdown_test),
 	KUNIT_CASE(net_exit_test),
-	KUNIT_CASE(module_test),
+	KUNIT_CASE(module_refcount_test),
 	{}
 };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* See ub_world.h. */
+/* Simulated userbridge daemons, which talk to the real module over in-kernel netlink sockets. */
 #include <kunit/test.h>
 #include <linux/delay.h>
 #include <linux/file.h>
@@ -18,7 +18,7 @@ struct vcs_cluster *bridged;
 struct daemon one, two;
 static u8 *buffer;
 static u16 family;
-static const struct vcs_uuid lifetime = { .id = "history" };
+static const struct vcs_uuid uuid = { .id = "history" };
 
 void daemon_open_at(struct kunit *test, struct daemon *d, u32 portid)
 {
@@ -31,8 +31,7 @@ void daemon_open_at(struct kunit *test, struct daemon *d, u32 portid)
 						  &d->sock));
 	d->file = sock_alloc_file(d->sock, O_CLOEXEC, NULL);
 	KUNIT_ASSERT_FALSE(test, IS_ERR(d->file));
-	KUNIT_ASSERT_EQ(test, 0, kernel_bind(d->sock, (struct sockaddr *)&any,
-					     sizeof(any)));
+	KUNIT_ASSERT_EQ(test, 0, kernel_bind(d->sock, (struct sockaddr *)&any, sizeof(any)));
 	KUNIT_ASSERT_EQ(test, 0, d->sock->ops->setsockopt(d->sock, SOL_NETLINK,
 							  NETLINK_EXT_ACK,
 							  KERNEL_SOCKPTR(&on),
@@ -48,8 +47,7 @@ u32 daemon_port(struct kunit *test, struct daemon *d)
 {
 	struct sockaddr_nl addr;
 
-	KUNIT_EXPECT_GT(test, kernel_getsockname(d->sock,
-						 (struct sockaddr *)&addr), 0);
+	KUNIT_EXPECT_GT(test, kernel_getsockname(d->sock, (struct sockaddr *)&addr), 0);
 	return addr.nl_pid;
 }
 
@@ -62,24 +60,22 @@ void daemon_close(struct daemon *d)
 	d->file = NULL;
 }
 
-/* A request under construction; one at a time. */
 struct sk_buff *daemon_out;
 
-static void begin(int type, int cmd)
+static void begin_msg(int type, int cmd)
 {
 	struct nlmsghdr *nlh;
 	struct genlmsghdr *genl;
 
 	daemon_out = alloc_skb(DAEMON_BUFFER, GFP_KERNEL);
-	nlh = nlmsg_put(daemon_out, 0, 1, type, GENL_HDRLEN,
-			NLM_F_REQUEST | NLM_F_ACK);
+	nlh = nlmsg_put(daemon_out, 0, 1, type, GENL_HDRLEN, NLM_F_REQUEST | NLM_F_ACK);
 	genl = nlmsg_data(nlh);
 	genl->cmd = cmd;
 	genl->version = 1;
 	genl->reserved = 0;
 }
 
-/* As user space does it, without padding. */
+/* Like user space, add no padding attribute. */
 void daemon_put64(int attr, u64 value)
 {
 	nla_put(daemon_out, attr, sizeof(value), &value);
@@ -87,13 +83,13 @@ void daemon_put64(int attr, u64 value)
 
 void daemon_begin(struct daemon *d, int cmd)
 {
-	begin(family, cmd);
+	begin_msg(family, cmd);
 	nla_put_string(daemon_out, VCS_UB_A_CLUSTER, BRIDGED);
 	if (cmd != VCS_UB_CMD_CLAIM && cmd != VCS_UB_CMD_GET)
 		daemon_put64(VCS_UB_A_COOKIE, d->cookie);
 }
 
-static void note_attrs(struct daemon *d, struct nlmsghdr *nlh)
+static void parse_attrs(struct daemon *d, struct nlmsghdr *nlh)
 {
 	struct nlattr *attr;
 	int rem;
@@ -106,14 +102,14 @@ static void note_attrs(struct daemon *d, struct nlmsghdr *nlh)
 			d->cookie = nla_get_u64(attr);
 			break;
 		case VCS_UB_A_SEQ:
-			d->disorder |= nla_get_u64(attr) <= d->seq;
+			d->out_of_order |= nla_get_u64(attr) <= d->seq;
 			d->seq = nla_get_u64(attr);
 			break;
 		case VCS_UB_A_GENERATION:
 			d->generation = nla_get_u64(attr);
 			break;
 		case VCS_UB_A_SUSPENDED:
-			d->frozen = true;
+			d->suspended = true;
 			break;
 		case VCS_UB_A_GRACE_LEFT_MS:
 			d->grace_left_ms = nla_get_u64(attr);
@@ -138,43 +134,43 @@ static void note_attrs(struct daemon *d, struct nlmsghdr *nlh)
 	}
 }
 
-static void note_words(struct daemon *d, struct nlmsghdr *nlh)
+static void parse_extack(struct daemon *d, struct nlmsghdr *nlh)
 {
 	struct nlmsgerr *err = nlmsg_data(nlh);
 	int skip = sizeof(*err);
 	struct nlattr *attr;
 	int rem;
 
-	d->said[0] = '\0';
+	d->extack[0] = '\0';
 	if (!(nlh->nlmsg_flags & NLM_F_ACK_TLVS))
 		return;
 	if (!(nlh->nlmsg_flags & NLM_F_CAPPED))
 		skip += NLMSG_ALIGN(err->msg.nlmsg_len) - NLMSG_HDRLEN;
 	nlmsg_for_each_attr(attr, nlh, skip, rem)
 		if (nla_type(attr) == NLMSGERR_ATTR_MSG)
-			nla_strscpy(d->said, attr, sizeof(d->said));
+			nla_strscpy(d->extack, attr, sizeof(d->extack));
 }
 
-static void note(struct daemon *d, struct nlmsghdr *nlh)
+static void parse_msg(struct daemon *d, struct nlmsghdr *nlh)
 {
 	int cmd;
 
 	if (nlh->nlmsg_type == NLMSG_ERROR)
-		note_words(d, nlh);
+		parse_extack(d, nlh);
 	if (nlh->nlmsg_type != family)
 		return;
-	note_attrs(d, nlh);
+	parse_attrs(d, nlh);
 	cmd = ((struct genlmsghdr *)nlmsg_data(nlh))->cmd;
 	if (cmd >= VCS_UB_CMD_JOIN) {
-		d->last = cmd;
+		d->last_cmd = cmd;
 		d->nr_requests++;
 	} else if (cmd == VCS_UB_CMD_GET) {
-		d->nr_shown++;
+		d->nr_dumped++;
 	}
 }
 
-/* One datagram; the type of its first message, or a negative errno. */
-static int receive(struct daemon *d)
+/* Receive one datagram. Return the type of its first message, or a negative errno. */
+static int daemon_recv(struct daemon *d)
 {
 	struct kvec vec = { .iov_base = buffer, .iov_len = DAEMON_BUFFER };
 	struct msghdr msg = { };
@@ -182,18 +178,17 @@ static int receive(struct daemon *d)
 	int ret, left;
 
 	do {
-		ret = kernel_recvmsg(d->sock, &msg, &vec, 1, DAEMON_BUFFER,
-				     MSG_DONTWAIT);
+		ret = kernel_recvmsg(d->sock, &msg, &vec, 1, DAEMON_BUFFER, MSG_DONTWAIT);
 		d->overruns += ret == -ENOBUFS;
 	} while (ret == -ENOBUFS);
 	if (ret < 0)
 		return ret;
 	for (left = ret; nlmsg_ok(nlh, left); nlh = nlmsg_next(nlh, &left))
-		note(d, nlh);
+		parse_msg(d, nlh);
 	return ((struct nlmsghdr *)buffer)->nlmsg_type;
 }
 
-static int send(struct daemon *d)
+static int daemon_xmit(struct daemon *d)
 {
 	struct sockaddr_nl kernel = { .nl_family = AF_NETLINK };
 	struct nlmsghdr *nlh = (struct nlmsghdr *)daemon_out->data;
@@ -212,10 +207,10 @@ static int send(struct daemon *d)
 
 int daemon_send(struct daemon *d)
 {
-	int ret = send(d);
+	int ret = daemon_xmit(d);
 
 	while (ret >= 0) {
-		ret = receive(d);
+		ret = daemon_recv(d);
 		if (ret == NLMSG_ERROR)
 			return ((struct nlmsgerr *)nlmsg_data((struct nlmsghdr *)buffer))->error;
 	}
@@ -224,7 +219,7 @@ int daemon_send(struct daemon *d)
 
 int daemon_claim(struct daemon *d, u32 deadline_ms)
 {
-	d->frozen = false;
+	d->suspended = false;
 	d->generation = 0;
 	d->nr_members = 0;
 	d->state_len = 0;
@@ -236,7 +231,7 @@ int daemon_claim(struct daemon *d, u32 deadline_ms)
 
 int daemon_get(struct daemon *d)
 {
-	d->frozen = false;
+	d->suspended = false;
 	d->grace_left_ms = 0;
 	d->owner = 0;
 	d->pending = 0;
@@ -246,24 +241,24 @@ int daemon_get(struct daemon *d)
 
 u32 daemon_dump(struct daemon *d)
 {
-	d->nr_shown = 0;
-	begin(family, VCS_UB_CMD_GET);
+	d->nr_dumped = 0;
+	begin_msg(family, VCS_UB_CMD_GET);
 	((struct nlmsghdr *)daemon_out->data)->nlmsg_flags =
 		NLM_F_REQUEST | NLM_F_DUMP;
-	send(d);
+	daemon_xmit(d);
 	daemon_drain(d);
-	return d->nr_shown;
+	return d->nr_dumped;
 }
 
 void daemon_drain(struct daemon *d)
 {
-	while (receive(d) >= 0)
+	while (daemon_recv(d) >= 0)
 		;
 }
 
 void daemon_put_view(u64 generation)
 {
-	nla_put(daemon_out, VCS_UB_A_UUID, VCS_UUID_LEN, lifetime.id);
+	nla_put(daemon_out, VCS_UB_A_UUID, VCS_UUID_LEN, uuid.id);
 	daemon_put64(VCS_UB_A_GENERATION, generation);
 }
 
@@ -278,7 +273,7 @@ void daemon_put_member(u32 nodeid, u64 incarnation, u64 joined)
 	nla_nest_end(daemon_out, nest);
 }
 
-void daemon_view_head(struct daemon *d, u64 generation)
+void daemon_begin_view(struct daemon *d, u64 generation)
 {
 	daemon_begin(d, VCS_UB_CMD_VIEW);
 	daemon_put_view(generation);
@@ -286,36 +281,34 @@ void daemon_view_head(struct daemon *d, u64 generation)
 	nla_put_u32(daemon_out, VCS_UB_A_QUORUM, 1);
 }
 
-u64 world_local(void)
+u64 world_incarnation(void)
 {
 	return vcs_cluster_incarnation(bridged);
 }
 
-/* The local node, and node 2 since @second if that is not 0. */
-int daemon_view(struct daemon *d, u64 generation, u64 second)
+int daemon_view(struct daemon *d, u64 generation, u64 node2_joined)
 {
-	daemon_view_head(d, generation);
-	daemon_put_member(1, world_local(), 1);
-	if (second)
-		daemon_put_member(2, NEXT_INCARNATION, second);
+	daemon_begin_view(d, generation);
+	daemon_put_member(1, world_incarnation(), 1);
+	if (node2_joined)
+		daemon_put_member(2, NEXT_INCARNATION, node2_joined);
 	return daemon_send(d);
 }
 
-int daemon_quorate(struct daemon *d, int cmd, u64 generation, bool yes)
+int daemon_quorate(struct daemon *d, int cmd, u64 generation, bool quorate)
 {
 	daemon_begin(d, cmd);
 	daemon_put_view(generation);
-	nla_put_u8(daemon_out, VCS_UB_A_QUORATE, yes);
+	nla_put_u8(daemon_out, VCS_UB_A_QUORATE, quorate);
 	return daemon_send(d);
 }
 
-int daemon_say(struct daemon *d, int cmd)
+int daemon_cmd(struct daemon *d, int cmd)
 {
 	daemon_begin(d, cmd);
 	return daemon_send(d);
 }
 
-/* Delivers the record of the last SUBMIT. */
 int daemon_deliver(struct daemon *d, u64 generation, u64 position)
 {
 	daemon_begin(d, VCS_UB_CMD_DELIVER);
@@ -331,29 +324,27 @@ void daemon_await(struct kunit *test, struct daemon *d, int cmd)
 {
 	int ms;
 
-	/* It may have come before the answer to what was sent last. */
-	for (ms = 0; ms < PATIENCE_MS && d->last != cmd; ms++)
-		if (receive(d) < 0)
+	/* The request may already have arrived, ahead of the reply to the last command. */
+	for (ms = 0; ms < MAX_WAIT_MS && d->last_cmd != cmd; ms++)
+		if (daemon_recv(d) < 0)
 			usleep_range(900, 1100);
-	KUNIT_EXPECT_EQ(test, d->last, cmd);
-	d->last = 0;
+	KUNIT_EXPECT_EQ(test, d->last_cmd, cmd);
+	d->last_cmd = 0;
 }
 
 void world_join(struct kunit *test, const char *options)
 {
-	KUNIT_ASSERT_EQ(test, 0, vcs_join_cluster(&init_net, BRIDGED, "userbridge",
-						  options, NULL));
+	KUNIT_ASSERT_EQ(test, 0, vcs_join_cluster(&init_net, BRIDGED, "userbridge", options, NULL));
 	bridged = vcs_cluster_get(&init_net, BRIDGED);
 	KUNIT_ASSERT_NOT_NULL(test, bridged);
 	fake_await_state(test, bridged, VCS_CLUSTER_JOINING);
 }
 
-/* Until the provider's join has returned, there is nothing to claim. */
 void daemon_await_claim(struct kunit *test, struct daemon *d, u32 deadline_ms)
 {
 	int ms, err = -ENOENT;
 
-	for (ms = 0; ms < PATIENCE_MS && err == -ENOENT; ms++) {
+	for (ms = 0; ms < MAX_WAIT_MS && err == -ENOENT; ms++) {
 		err = daemon_claim(d, deadline_ms);
 		usleep_range(900, 1100);
 	}
@@ -361,7 +352,7 @@ void daemon_await_claim(struct kunit *test, struct daemon *d, u32 deadline_ms)
 	daemon_await(test, d, VCS_UB_CMD_JOIN);
 }
 
-/* A member alone, quorate; its first record says that it can fence. */
+/* The first message that the core submits announces that this node can fence. */
 void world_member(struct kunit *test, u32 deadline_ms)
 {
 	daemon_await_claim(test, &one, deadline_ms);
@@ -374,7 +365,7 @@ void world_member(struct kunit *test, u32 deadline_ms)
 
 int world_submit(u8 number)
 {
-	/* No record that the core knows: void when it is delivered. */
+	/* An unknown message type, which the core ignores on delivery. */
 	u8 data[] = { 0xff, number };
 
 	return bridged->provider->ops->submit(bridged, data, sizeof(data));
@@ -391,12 +382,11 @@ static void resolve_family(struct kunit *test)
 	struct msghdr in = { };
 	struct kvec vec;
 
-	begin(GENL_ID_CTRL, CTRL_CMD_GETFAMILY);
+	begin_msg(GENL_ID_CTRL, CTRL_CMD_GETFAMILY);
 	nla_put_string(daemon_out, CTRL_ATTR_FAMILY_NAME, VCS_UB_GENL_NAME);
 	((struct nlmsghdr *)daemon_out->data)->nlmsg_len = daemon_out->len;
 	vec = (struct kvec){ .iov_base = daemon_out->data, .iov_len = daemon_out->len };
-	KUNIT_ASSERT_GT(test, kernel_sendmsg(one.sock, &msg, &vec, 1, daemon_out->len),
-			0);
+	KUNIT_ASSERT_GT(test, kernel_sendmsg(one.sock, &msg, &vec, 1, daemon_out->len), 0);
 	kfree_skb(daemon_out);
 	vec = (struct kvec){ .iov_base = buffer, .iov_len = DAEMON_BUFFER };
 	KUNIT_ASSERT_GT(test, kernel_recvmsg(one.sock, &in, &vec, 1, DAEMON_BUFFER,

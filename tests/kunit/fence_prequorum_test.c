@@ -1,0 +1,473 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Pre-quorum fencing: vcs_provider_fence(), which a node runs without the other members. */
+#include <linux/delay.h>
+
+#include "fencing_world.h"
+#include "vcs/core/subsys.h"
+#include "vcs/core/registry.h"
+#include "vcs/fence/request.h"
+#include "vcs/fence/job.h"
+#include "vcs/fence/prequorum.h"
+#include "suite.h"
+
+/* The provider of node 1 requests a fence of member 2. */
+static int fence_member(struct world *world, u64 cookie)
+{
+	return vcs_provider_fence(&world_node(world, 1)->cluster, 2,
+				  WORLD_INCARNATION(2), cookie, 0);
+}
+
+/* The provider of node 1 requests a fence of all earlier incarnations of node 3. */
+static int fence_earlier(struct world *world, u64 cookie)
+{
+	return vcs_provider_fence(&world_node(world, 1)->cluster, 3, 0, cookie, 0);
+}
+
+static int confirm_on(struct world_node *node, u32 nodeid, u64 incarnation)
+{
+	return confirm_fence(&node->cluster, nodeid, &incarnation);
+}
+
+static void expect_result(struct world *world, u32 nr_results, u64 cookie, bool success)
+{
+	struct world_node *node = world_node(world, 1);
+
+	EXPECT_UNTIL(world, READ_ONCE(node->nr_results) == nr_results);
+	KUNIT_EXPECT_EQ(world->test, node->last_cookie, cookie);
+	KUNIT_EXPECT_EQ(world->test, node->last_result == VCS_FENCE_SUCCESS, success);
+}
+
+/* Report member 2 as alive, overriding any agent result or manual confirmation. */
+static void report_alive(struct world_node *node)
+{
+	mutex_lock(&node->cluster.lock);
+	vcs_prequorum_node_alive_locked(&node->cluster, 2, WORLD_INCARNATION(2));
+	mutex_unlock(&node->cluster.lock);
+}
+
+/* A member is fenced once per view. A fence of earlier incarnations is run for each request. */
+static void success_reused_for_member_test(struct kunit *test)
+{
+	struct world *world = test->priv;
+
+	form_view(world, N1 | N2);
+	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 5));
+	expect_result(world, 1, 5, true);
+	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 6));
+	expect_result(world, 2, 6, true);
+	KUNIT_EXPECT_EQ(test, world_attempts(world), 1);
+	KUNIT_EXPECT_EQ(test, 0, fence_earlier(world, 7));
+	expect_result(world, 3, 7, true);
+	KUNIT_EXPECT_EQ(test, 0, fence_earlier(world, 8));
+	expect_result(world, 4, 8, true);
+	KUNIT_EXPECT_EQ(test, world_attempts(world), 3);
+}
+
+/* The agent reported success, but the member is still alive, so it must be fenced again. */
+static void live_member_fenced_again_test(struct kunit *test)
+{
+	struct world *world = test->priv;
+	struct world_node *node = world_node(world, 1);
+
+	form_view(world, N1 | N2);
+	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 5));
+	expect_result(world, 1, 5, true);
+	report_alive(node);
+	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 6));
+	expect_result(world, 2, 6, true);
+	KUNIT_EXPECT_EQ(test, world_attempts(world), 2);
+}
+
+static void failure_reported_test(struct kunit *test)
+{
+	static const enum agent agents[] = {
+		AGENT_FAILS, AGENT_GARBAGE, AGENT_HANGS, AGENT_NONE,
+	};
+	struct world *world = test->priv;
+	u32 i;
+
+	form_view(world, N1 | N2);
+	for (i = 0; i < ARRAY_SIZE(agents); i++) {
+		world_node(world, 1)->agent = agents[i];
+		KUNIT_EXPECT_EQ(test, 0, fence_member(world, i));
+		expect_result(world, i + 1, i, false);
+	}
+	world_node(world, 1)->cluster.options.methods[0][0] = '?';
+	KUNIT_EXPECT_EQ(test, 0, fence_member(world, i));
+	expect_result(world, i + 1, i, false);
+}
+
+/* S4: a storage fence replaces a vote only between two nodes, with a method that arbitrates. */
+static void storage_fence_test(struct kunit *test)
+{
+	static const struct {
+		u32 members, quorum;
+		int (*request)(struct world *world, u64 cookie);
+		bool resolves_race, success;
+	} table[] = {
+		{ N1 | N2 | N4, 1, fence_member, true, false },
+		{ N1 | N2, 2, fence_member, true, false },
+		{ N1 | N2, 1, fence_earlier, true, false },
+		{ N1 | N2, 1, fence_member, false, false },
+		{ N1 | N2, 1, fence_member, true, true },
+	};
+	struct world *world = test->priv;
+	struct world_node *node = world_node(world, 1);
+	u32 i;
+
+	hang_agent(node);
+	for (i = 0; i < ARRAY_SIZE(table); i++) {
+		form_view(world, table[i].members);
+		node->view->expected_votes = 2;
+		node->view->quorum = table[i].quorum;
+		vcs_fence_method_find("agent", false)->resolves_race = table[i].resolves_race;
+		KUNIT_EXPECT_EQ(test, 0, table[i].request(world, i));
+		KUNIT_ASSERT_TRUE(test, world_until(world, READ_ONCE(node->attempt)));
+		node->attempt->lease_ms = 2000;
+		world_agent_done(node, VCS_FENCE_STORAGE);
+		expect_result(world, i + 1, i, table[i].success);
+	}
+	/* Until the node is removed, a new incarnation must not join. */
+	KUNIT_EXPECT_TRUE(test,
+			  join_blocked(world, 1, 2, true) && join_blocked(world, 1, 2, false));
+	/* R6: the removed node is off only when its lease has expired. */
+	world->fenced = 2;
+	world_view(world, N1, VCS_LEAVE_FAILED);
+	msleep(1000);
+	world_deliver(world);
+	KUNIT_EXPECT_TRUE(test, fence_pending(world, 2));
+	EXPECT_UNTIL(world, fence_complete(world, 2));
+}
+
+/* A node with unresponsive disks may have lost the fence race, so it tries no other method. */
+static void unresponsive_disk_test(struct kunit *test)
+{
+	struct world *world = test->priv;
+	struct world_node *node = world_node(world, 1);
+	struct vcs_unfence unfence = { .cluster = &node->cluster };
+	struct vcs_options *options = &node->cluster.options;
+
+	strscpy(options->methods[options->nr_methods++], "agent", sizeof(options->methods[0]));
+	node->agent = AGENT_FAILS;
+	form_view(world, N1 | N2);
+	node->view->expected_votes = 2;
+	node->view->quorum = 1;
+	for (u32 stalled = 0; stalled <= 1; stalled++) {
+		node->attempts = 0;
+		vcs_fence_renew_lease(&unfence, stalled * 500);
+		KUNIT_EXPECT_EQ(test, 0, fence_member(world, stalled));
+		expect_result(world, stalled + 1, stalled, false);
+		KUNIT_EXPECT_EQ(test, node->attempts, stalled ? 1 : 2);
+	}
+}
+
+/* The two-node fence delay, with a method that cannot wait by itself. */
+static void fence_delay_test(struct kunit *test)
+{
+	struct world *world = test->priv;
+	struct vcs_cluster *cluster = &world_node(world, 1)->cluster;
+
+	form_view(world, N1 | N2);
+	KUNIT_EXPECT_EQ(test, 0, vcs_provider_fence(cluster, 2, WORLD_INCARNATION(2), 1, 5000));
+	msleep(4000);
+	KUNIT_EXPECT_EQ(test, world_attempts(world), 0);
+	expect_result(world, 1, 1, true);
+}
+
+static void invalid_arguments_test(struct kunit *test)
+{
+	struct world *world = test->priv;
+	struct vcs_cluster *cluster = &world_node(world, 1)->cluster;
+
+	KUNIT_EXPECT_EQ(test, -ENOENT, fence_earlier(world, 1));
+	KUNIT_EXPECT_EQ(test, 1, world_count_log(cluster, "fence: no view yet"));
+	form_view(world, N1 | N2);
+	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_provider_fence(cluster, 0, 0, 1, 0));
+	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_provider_fence(cluster, 1, WORLD_INCARNATION(1), 1, 0));
+	KUNIT_EXPECT_EQ(test, -ENOENT, vcs_provider_fence(cluster, 2, 1, 1, 0));
+	KUNIT_EXPECT_EQ(test, -ENOENT, vcs_provider_fence(cluster, 3, WORLD_INCARNATION(3), 1, 0));
+	KUNIT_EXPECT_NE(test, 0, world_count_log(cluster, "fence: target is not a member"));
+}
+
+static void duplicate_request_test(struct kunit *test)
+{
+	struct world *world = test->priv;
+	struct world_node *node = world_node(world, 1);
+
+	form_view(world, N1 | N2);
+	hang_agent(node);
+	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 1));
+	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
+	KUNIT_EXPECT_EQ(test, -EALREADY, fence_member(world, 1));
+	KUNIT_EXPECT_EQ(test, -EAGAIN, fence_member(world, 2));
+	world_agent_done(node, VCS_FENCE_SUCCESS);
+	expect_result(world, 1, 1, true);
+}
+
+/* Like a real provider, retry from the fenced() callback until the fence succeeds. */
+static void retry_from_callback_test(struct kunit *test)
+{
+	struct world *world = test->priv;
+	struct world_node *node = world_node(world, 1);
+
+	form_view(world, N1 | N2);
+	node->agent = AGENT_FAILS;
+	node->retries = 3;
+	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 1));
+	expect_result(world, 4, 4, true);
+	KUNIT_EXPECT_EQ(test, node->attempts, 4);
+}
+
+/* Run more fences, one after another, than there are slots. */
+static void slot_reuse_test(struct kunit *test)
+{
+	struct world *world = test->priv;
+	u32 i;
+
+	form_view(world, N1 | N2);
+	for (i = 0; i < 2 * VCS_PREQUORUM_MAX; i++) {
+		KUNIT_EXPECT_EQ(test, 0,
+				vcs_provider_fence(&world_node(world, 1)->cluster,
+						   100 + i, 0, i, 0));
+		expect_result(world, i + 1, i, true);
+	}
+	/* A reused slot must not inherit the success of its previous fence. */
+	KUNIT_EXPECT_EQ(test, 0, fence_member(world, i));
+	expect_result(world, i + 1, i, true);
+	KUNIT_EXPECT_EQ(test, world_attempts(world), i + 1);
+}
+
+static void set_suspect(struct world_node *node, u32 nodeid, bool suspect)
+{
+	struct vcs_cluster *cluster = &node->cluster;
+	const struct vcs_view *view;
+
+	mutex_lock(&cluster->lock);
+	view = vcs_view_locked(cluster);
+	__assign_bit(vcs_view_member(view, nodeid) - view->members, cluster->suspects, suspect);
+	vcs_changed_locked(cluster);
+	mutex_unlock(&cluster->lock);
+}
+
+/* The link recovers before the agent has powered the node off, so the fence is cancelled. */
+static void reachable_target_cancels_test(struct kunit *test)
+{
+	struct world *world = test->priv;
+	struct world_node *node = world_node(world, 1);
+
+	form_view(world, N1 | N2);
+	hang_agent(node);
+	set_suspect(node, 2, true);
+	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 1));
+	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
+	set_suspect(node, 2, false);
+	expect_result(world, 1, 1, false);
+	KUNIT_EXPECT_EQ(test, node->cancelled, 1);
+	/* If the link keeps flapping, the fence is not cancelled a second time. */
+	set_suspect(node, 2, true);
+	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 2));
+	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
+	set_suspect(node, 2, false);
+	flush_workqueue(vcs_fence_wq);
+	KUNIT_EXPECT_EQ(test, node->cancelled, 1);
+	world_agent_done(node, VCS_FENCE_SUCCESS);
+	expect_result(world, 2, 2, true);
+}
+
+/* A new view fails the fence, because it may contain an incarnation that was not fenced. */
+static void new_view_fails_fence_test(struct kunit *test)
+{
+	struct world *world = test->priv;
+	struct world_node *node = world_node(world, 1);
+	struct vcs_prequorum *pq;
+
+	form_view(world, N1 | N2);
+	hang_agent(node);
+	KUNIT_EXPECT_EQ(test, 0, fence_earlier(world, 1));
+	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
+	form_view(world, N1 | N2 | N3);
+	expect_result(world, 1, 1, false);
+	KUNIT_EXPECT_EQ(test, node->cancelled, 1);
+
+	/*
+	 * The same holds if the agent succeeded but the view changed before the result was handled.
+	 */
+	mutex_lock(&node->cluster.lock);
+	vcs_prequorum_for_each(pq, node->cluster.fences) {
+		if (pq->nodeid != 3)
+			continue;
+		pq->job.result = VCS_FENCE_SUCCESS;
+		pq->job.ops->done_locked(&pq->job);
+		KUNIT_EXPECT_NE(test, pq->reply, VCS_FENCE_SUCCESS);
+	}
+	mutex_unlock(&node->cluster.lock);
+}
+
+/* Shutdown cancels the request without calling fenced(). */
+static void shutdown_cancels_test(struct kunit *test)
+{
+	struct world *world = test->priv;
+	struct world_node *node = world_node(world, 1);
+
+	form_view(world, N1 | N2);
+	hang_agent(node);
+	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 1));
+	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
+	world_crash(world, 1);
+	KUNIT_EXPECT_EQ(test, node->cancelled, 1);
+	KUNIT_EXPECT_NULL(test, node->attempt);
+	KUNIT_EXPECT_EQ(test, node->nr_results, 0);
+	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, fence_member(world, 2));
+}
+
+/* A manual confirmation completes the running request or, if there is none, the next request. */
+static void confirm_completes_request_test(struct kunit *test)
+{
+	struct world *world = test->priv;
+	struct world_node *node = world_node(world, 1);
+
+	form_view(world, N1 | N2);
+	hang_agent(node);
+	KUNIT_EXPECT_EQ(test, -ENOENT, confirm_on(node, 2, WORLD_INCARNATION(2)));
+	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 1));
+	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
+	KUNIT_EXPECT_EQ(test, -ESTALE, confirm_on(node, 2, 1));
+	KUNIT_EXPECT_EQ(test, 0, confirm_on(node, 2, WORLD_INCARNATION(2)));
+	expect_result(world, 1, 1, true);
+	KUNIT_EXPECT_EQ(test, node->cancelled, 1);
+
+	node->agent = AGENT_FAILS;
+	report_alive(node);
+	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 2));
+	expect_result(world, 2, 2, false);
+	KUNIT_EXPECT_EQ(test, 0, confirm_on(node, 2, WORLD_INCARNATION(2)));
+	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 3));
+	expect_result(world, 3, 3, true);
+	report_alive(node);
+	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 4));
+	expect_result(world, 4, 4, false);
+}
+
+/* S3: a confirmation applies to one node, one request and one view. */
+static void confirm_scope_test(struct kunit *test)
+{
+	struct world *world = test->priv;
+	struct world_node *node = world_node(world, 1);
+	u32 i;
+
+	form_view(world, N1 | N2);
+	node->agent = AGENT_FAILS;
+	for (i = 1; i <= 4; i++) {
+		if (i % 2 == 0) {
+			KUNIT_EXPECT_EQ(test, -ENOENT, confirm_on(node, 4, 0));
+			KUNIT_EXPECT_EQ(test, 0, confirm_on(node, 3, 0));
+		}
+		if (i == 4)
+			form_view(world, N1 | N2);
+		KUNIT_EXPECT_EQ(test, 0, fence_earlier(world, i));
+		expect_result(world, i, i, i == 2);
+	}
+}
+
+static void confirm_discarded_if_alive_test(struct kunit *test)
+{
+	struct world *world = test->priv;
+	struct world_node *node = world_node(world, 1);
+
+	form_view(world, N1 | N2);
+	node->agent = AGENT_FAILS;
+	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 1));
+	expect_result(world, 1, 1, false);
+	KUNIT_EXPECT_EQ(test, 0, confirm_on(node, 2, WORLD_INCARNATION(2)));
+	report_alive(node);
+	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 2));
+	expect_result(world, 2, 2, false);
+	KUNIT_EXPECT_EQ(test, 1, world_count_log(&node->cluster,
+						 "discarded: the node is reachable"));
+}
+
+/* Return how often the fence is listed, and store its last entry in @to. */
+static u32 count_listed(struct world_node *node, u32 nodeid, u64 incarnation,
+			struct vcs_fence_info *to)
+{
+	struct vcs_fence_info info;
+	u32 i, nr = 0;
+
+	mutex_lock(&node->cluster.lock);
+	for (i = 0; !vcs_fence_show_locked(&node->cluster, i, &info); i++) {
+		if (info.nodeid != nodeid || info.incarnation != incarnation)
+			continue;
+		*to = info;
+		nr++;
+	}
+	mutex_unlock(&node->cluster.lock);
+	return nr;
+}
+
+/* A node that was fenced before and must be fenced again is listed with the new fence's state. */
+static void repeated_fence_listed_test(struct kunit *test)
+{
+	struct world *world = test->priv;
+	struct world_node *node = world_node(world, 1);
+	struct vcs_fence_info info = {};
+
+	world_absent(world, N1 | N2, N3, VCS_LEAVE_ABSENT);
+	EXPECT_UNTIL(world, world_fence_complete(world, 3, 0));
+	KUNIT_EXPECT_EQ(test, 1, count_listed(node, 3, 0, &info));
+	KUNIT_EXPECT_EQ(test, info.state, VCS_FENCE_FENCED);
+	world_quorate(world, false);
+	hang_agent(node);
+	KUNIT_EXPECT_EQ(test, 0, fence_earlier(world, 1));
+	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
+	KUNIT_EXPECT_EQ(test, 1, count_listed(node, 3, 0, &info));
+	KUNIT_EXPECT_EQ(test, info.state, VCS_FENCE_CLAIMED);
+	KUNIT_EXPECT_NE(test, info.request, 0);
+	world_agent_done(node, VCS_FENCE_FAILED);
+	expect_result(world, 1, 1, false);
+	KUNIT_EXPECT_EQ(test, 1, count_listed(node, 3, 0, &info));
+	KUNIT_EXPECT_EQ(test, info.state, VCS_FENCE_PENDING);
+}
+
+/* A failed fence that is not requested again expires: it cannot be listed or confirmed. */
+static void failed_fence_expires_test(struct kunit *test)
+{
+	struct world *world = test->priv;
+	struct world_node *node = world_node(world, 1);
+	struct vcs_fence_info info = {};
+
+	form_view(world, N1 | N2);
+	node->agent = AGENT_FAILS;
+	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 1));
+	expect_result(world, 1, 1, false);
+	KUNIT_EXPECT_EQ(test, 1, count_listed(node, 2, WORLD_INCARNATION(2), &info));
+	KUNIT_EXPECT_EQ(test, 0, confirm_on(node, 2, WORLD_INCARNATION(2)));
+	msleep(10000);
+	EXPECT_UNTIL(world, world_count_log(&node->cluster,
+					    "discarded: the provider did not request"));
+	KUNIT_EXPECT_EQ(test, 0, count_listed(node, 2, WORLD_INCARNATION(2), &info));
+	KUNIT_EXPECT_EQ(test, -ENOENT, confirm_on(node, 2, WORLD_INCARNATION(2)));
+}
+
+static struct kunit_case cases[] = {
+	KUNIT_CASE(success_reused_for_member_test),
+	KUNIT_CASE(live_member_fenced_again_test),
+	KUNIT_CASE(failure_reported_test),
+	KUNIT_CASE(storage_fence_test),
+	KUNIT_CASE(unresponsive_disk_test),
+	KUNIT_CASE(fence_delay_test),
+	KUNIT_CASE(invalid_arguments_test),
+	KUNIT_CASE(duplicate_request_test),
+	KUNIT_CASE(retry_from_callback_test),
+	KUNIT_CASE(slot_reuse_test),
+	KUNIT_CASE(reachable_target_cancels_test),
+	KUNIT_CASE(new_view_fails_fence_test),
+	KUNIT_CASE(shutdown_cancels_test),
+	KUNIT_CASE(confirm_completes_request_test),
+	KUNIT_CASE(confirm_scope_test),
+	KUNIT_CASE(confirm_discarded_if_alive_test),
+	KUNIT_CASE(repeated_fence_listed_test),
+	KUNIT_CASE(failed_fence_expires_test),
+	{}
+};
+
+VCS_TEST_SUITE(fence_prequorum, cases, .init = world_init, .exit = world_exit);

@@ -1,0 +1,293 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Unfencing: when a method's unfence() is called, what waits for it, and the lease. */
+#include <linux/delay.h>
+
+#include "tests/kunit/fake.h"
+#include "vcs/membership/leave.h"
+#include "vcs/core/cluster.h"
+#include "vcs/msg/codec.h"
+#include "vcs/msg/msg.h"
+#include "suite.h"
+
+#define WAIT_MS		100
+#define NOT_ENDED	(-1)
+
+static struct vcs_unfence *unfence;
+static struct vcs_fence_method method;
+static struct spy *spy;
+static int unfence_end;
+
+static void method_unfence(struct vcs_unfence *ctx)
+{
+	WRITE_ONCE(unfence, ctx);
+}
+
+static void method_unfence_end(struct vcs_unfence *ctx, enum vcs_unfence_end how)
+{
+	WRITE_ONCE(unfence_end, how);
+}
+
+static int init(struct kunit *test)
+{
+	spy = test_alloc(test, sizeof(*spy));
+	spy_init(spy, "a", VCS_LEVEL_FS);
+	unfence = NULL;
+	unfence_end = NOT_ENDED;
+	method = fake_method;
+	method.unfence = method_unfence;
+	method.unfence_end = method_unfence_end;
+	KUNIT_ASSERT_EQ(test, 0, vcs_register_fence_method(&method));
+	return fake_provider_register();
+}
+
+static void exit(struct kunit *test)
+{
+	fake_provider_unregister();
+	vcs_unregister_fence_method(&method);
+}
+
+static struct vcs_cluster *unfenced_member(struct kunit *test)
+{
+	struct vcs_cluster *cluster = fake_member(test, "fence=kunit,disks=a+b");
+
+	msleep(WAIT_MS);
+	KUNIT_ASSERT_NOT_NULL(test, unfence);
+	vcs_unfence_report(unfence, VCS_UNFENCE_COMPLETE, "");
+	return cluster;
+}
+
+/* R1: unfencing starts once the node is a quorate member, and listeners wait for it. */
+static void start_waits_for_unfence_test(struct kunit *test)
+{
+	struct vcs_cluster *cluster = fake_joining(test, "disks=a+b,fence=manual+kunit");
+
+	spy_register(test, cluster, spy);
+	msleep(WAIT_MS);
+	KUNIT_EXPECT_NULL(test, unfence);
+	fake_add(1);
+	KUNIT_EXPECT_EQ(test, 0, fake_publish());
+	msleep(WAIT_MS);
+	KUNIT_EXPECT_NULL(test, unfence);
+	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
+	spy_expect(test, spy, "");
+	KUNIT_ASSERT_NOT_NULL(test, unfence);
+	KUNIT_EXPECT_STREQ(test, unfence->disks, "a+b");
+	vcs_unfence_report(unfence, VCS_UNFENCE_PENDING, "b is missing");
+	fake_expect_log(test, cluster, VCS_LOG_REFUSED, "kunit: unfencing pending: b is missing");
+	spy_expect(test, spy, "");
+	vcs_unfence_report(unfence, VCS_UNFENCE_COMPLETE, "");
+	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
+	vcs_cluster_leave(cluster, true);
+	vcs_unregister_listener(&spy->listener);
+	fake_end(test, cluster);
+	KUNIT_EXPECT_EQ(test, unfence_end, VCS_UNFENCE_END_FAILED);
+}
+
+static void expect_start_blocked(struct kunit *test, const char *options)
+{
+	struct vcs_cluster *cluster = fake_member(test, options);
+
+	spy_register(test, cluster, spy);
+	spy_expect(test, spy, "");
+	vcs_unregister_listener(&spy->listener);
+	fake_end(test, cluster);
+}
+
+static void missing_method_blocks_start_test(struct kunit *test)
+{
+	expect_start_blocked(test, "disks=a,fence=missing");
+}
+
+static void unfence_agent_blocks_start_test(struct kunit *test)
+{
+	expect_start_blocked(test, "unfence_agent=1");
+}
+
+static void clean_leave_ends_unfence_test(struct kunit *test)
+{
+	fake_end(test, unfenced_member(test));
+	KUNIT_EXPECT_EQ(test, unfence_end, VCS_UNFENCE_END_LEFT);
+}
+
+/* The other members will see this node fail, and rely on its lease. */
+static void unacked_leave_keeps_unfence_test(struct kunit *test)
+{
+	struct vcs_cluster *cluster = unfenced_member(test);
+
+	fake_step_add(test, 2);
+	fake.hold_leave = &fake.unblock;
+	vcs_cluster_leave(cluster, true);
+	vcs_leave_unacked(cluster);
+	complete(&fake.unblock);
+	fake_end(test, cluster);
+	KUNIT_EXPECT_EQ(test, unfence_end, VCS_UNFENCE_END_KEEP);
+}
+
+static void storage_fence_node_2(struct kunit *test, u32 lease_ms)
+{
+	struct vcs_fence_request *request;
+
+	fake_step_add(test, 2);
+	fake_step_fail(test, 2);
+	request = fake_method_await(test);
+	request->lease_ms = lease_ms;
+	vcs_fence_done(request, VCS_FENCE_STORAGE, "cut");
+	msleep(WAIT_MS);
+}
+
+static void storage_fenced_peer_keeps_unfence_test(struct kunit *test)
+{
+	struct vcs_cluster *cluster = unfenced_member(test);
+
+	storage_fence_node_2(test, 0);
+	fake_end(test, cluster);
+	KUNIT_EXPECT_EQ(test, unfence_end, VCS_UNFENCE_END_KEEP);
+}
+
+static void lease_expiry_completes_fence_test(struct kunit *test)
+{
+	struct vcs_cluster *cluster = unfenced_member(test);
+
+	storage_fence_node_2(test, 2000);
+	msleep(1000);
+	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(cluster, 2, 1));
+	KUNIT_EXPECT_EQ(test, 0, vcs_fence_wait(cluster, 2, 1));
+	fake_end(test, cluster);
+	KUNIT_EXPECT_EQ(test, unfence_end, VCS_UNFENCE_END_LEFT);
+}
+
+/* R6: the target can renew its lease until the storage fence completes, however late that is. */
+static void lease_counts_from_storage_fence_test(struct kunit *test)
+{
+	struct vcs_cluster *cluster = unfenced_member(test);
+	struct vcs_fence_request *request;
+
+	fake_step_add(test, 2);
+	fake_step_fail(test, 2);
+	request = fake_method_await(test);
+	msleep(2500);
+	request->lease_ms = 2000;
+	vcs_fence_done(request, VCS_FENCE_STORAGE, "cut");
+	msleep(1000);
+	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(cluster, 2, 1));
+	KUNIT_EXPECT_EQ(test, 0, vcs_fence_wait(cluster, 2, 1));
+	fake_end(test, cluster);
+}
+
+/* A node that is absent when the cluster forms may still be using the storage. */
+static void absent_node_needs_fence_test(struct kunit *test)
+{
+	struct vcs_cluster *cluster = fake_joining(test, "fence=manual");
+
+	fake_add(1);
+	fake.departed[0] = (struct vcs_departed) { .nodeid = 2, .reason = VCS_LEAVE_ABSENT };
+	fake.nr_departed = 1;
+	fake_step(test);
+	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(cluster, 2, 0));
+	fake_end(test, cluster);
+}
+
+/* R6: a renewal counts from the time of the request, however late the reply arrives. */
+static void renewal_counts_from_request_test(struct kunit *test)
+{
+	struct vcs_cluster *cluster = unfenced_member(test);
+	u64 request_ms;
+
+	msleep(1000);
+	fake.hold_msgs = true;
+	request_ms = ktime_to_ms(ktime_get_boottime());
+	KUNIT_EXPECT_EQ(test, vcs_fence_renew_lease(unfence, 500), 0);
+	msleep(2000);
+	KUNIT_EXPECT_EQ(test, vcs_fence_renew_lease(unfence, 0), 0);
+	fake_release_msgs();
+	msleep(WAIT_MS);
+	KUNIT_EXPECT_LT(test, vcs_fence_renew_lease(unfence, 0) - request_ms, 1000);
+	fake_end(test, cluster);
+}
+
+static void fence_target_cannot_renew_test(struct kunit *test)
+{
+	struct vcs_cluster *cluster = unfenced_member(test);
+	const struct vcs_msg request = {
+		.type = VCS_MSG_FENCE_REQUEST, .nodeid = 1, .incarnation = cluster->incarnation,
+	};
+
+	mutex_lock(&cluster->lock);
+	vcs_msg_dispatch_locked(cluster, 1, &request);
+	mutex_unlock(&cluster->lock);
+	vcs_fence_renew_lease(unfence, 500);
+	msleep(WAIT_MS);
+	KUNIT_EXPECT_EQ(test, vcs_fence_renew_lease(unfence, 0), 0);
+	fake_end(test, cluster);
+}
+
+/* R6: without a lease, a storage-fenced node is never considered powered off. */
+static void no_lease_never_powered_off_test(struct kunit *test)
+{
+	struct vcs_cluster *cluster = unfenced_member(test);
+
+	storage_fence_node_2(test, 0);
+	msleep(20000);
+	KUNIT_EXPECT_FALSE(test, vcs_is_fenced(cluster, 2, 1));
+	fake_end(test, cluster);
+}
+
+/* R6: a message from an earlier incarnation does not renew the lease of the current one. */
+static void old_incarnation_cannot_renew_test(struct kunit *test)
+{
+	struct vcs_cluster *cluster = unfenced_member(test);
+	const struct vcs_msg alive = {
+		.type = VCS_MSG_FENCE_ALIVE, .incarnation = ~cluster->incarnation, .order = 1,
+	};
+
+	mutex_lock(&cluster->lock);
+	vcs_msg_dispatch_locked(cluster, 1, &alive);
+	mutex_unlock(&cluster->lock);
+	KUNIT_EXPECT_EQ(test, vcs_fence_renew_lease(unfence, 0), 0);
+	fake_end(test, cluster);
+}
+
+/* R6, R7: the information about the cluster that is available to the method. */
+static void method_inputs_test(struct kunit *test)
+{
+	struct vcs_cluster *cluster = fake_member(test, "fence=kunit,disks=a,on_eviction=stop");
+
+	msleep(WAIT_MS);
+	KUNIT_EXPECT_TRUE(test, unfence && !unfence->may_reboot);
+	KUNIT_EXPECT_TRUE(test, vcs_cluster_has_node(cluster, 1));
+	KUNIT_EXPECT_FALSE(test, vcs_cluster_has_node(cluster, 2));
+	fake_end(test, cluster);
+}
+
+/* R6: the method must be informed if the joining process lacked permission to reboot. */
+static void unprivileged_join_test(struct kunit *test)
+{
+	struct vcs_cluster *cluster = fake_joining(test, "fence=kunit,disks=a,on_eviction=reboot");
+
+	cluster->may_reboot = false;
+	fake_step_add(test, 1);
+	msleep(WAIT_MS);
+	KUNIT_EXPECT_TRUE(test, unfence && !unfence->may_reboot);
+	fake_end(test, cluster);
+}
+
+static struct kunit_case cases[] = {
+	KUNIT_CASE(start_waits_for_unfence_test),
+	KUNIT_CASE(missing_method_blocks_start_test),
+	KUNIT_CASE(unfence_agent_blocks_start_test),
+	KUNIT_CASE(clean_leave_ends_unfence_test),
+	KUNIT_CASE(unacked_leave_keeps_unfence_test),
+	KUNIT_CASE(storage_fenced_peer_keeps_unfence_test),
+	KUNIT_CASE(lease_expiry_completes_fence_test),
+	KUNIT_CASE(lease_counts_from_storage_fence_test),
+	KUNIT_CASE(absent_node_needs_fence_test),
+	KUNIT_CASE(renewal_counts_from_request_test),
+	KUNIT_CASE(fence_target_cannot_renew_test),
+	KUNIT_CASE(no_lease_never_powered_off_test),
+	KUNIT_CASE(old_incarnation_cannot_renew_test),
+	KUNIT_CASE(method_inputs_test),
+	KUNIT_CASE(unprivileged_join_test),
+	{}
+};
+
+VCS_TEST_SUITE(fence_unfence, cases, .init = init, .exit = exit);
