@@ -6,7 +6,7 @@
 #include <linux/slab.h>
 #include <net/net_namespace.h>
 
-#include "vcs/fence/fence.h"
+#include "vcs/fence/job.h"
 #include "vcs/fence/upcall.h"
 #include "vcs/core/admin_ops.h"
 #include "suite.h"
