@@ -64,8 +64,7 @@ static void node_defer_event(struct node *node, const struct cman_event *event)
 		node->deferred[node->nr_deferred++] = *event;
 }
 
-void node_evict(struct node *node, enum vcs_leave_reason reason,
-		const char *why)
+void node_evict(struct node *node, enum vcs_leave_reason reason, const char *why)
 {
 	node_log(node, "this node has been evicted: %s", why);
 	node->phase = NODE_ENDED;
@@ -75,8 +74,7 @@ void node_evict(struct node *node, enum vcs_leave_reason reason,
 /* Messages that were submitted in an earlier view are not delivered. */
 static void drop_stale_submits(struct node *node)
 {
-	while (node->nr_submits &&
-	       node_submit_at(node, 0)->generation < node->generation) {
+	while (node->nr_submits && node_submit_at(node, 0)->generation < node->generation) {
 		node->first_submit = (node->first_submit + 1) % NODE_SUBMITS_MAX;
 		node->nr_submits--;
 	}
@@ -86,8 +84,7 @@ static void drop_stale_submits(struct node *node)
 
 static const struct sockaddr_storage *lookup_address(struct node *node, u32 nodeid)
 {
-	struct sockaddr_storage *addr =
-		&node->addrs[cman_index(&node->sm.config.nodes, nodeid)];
+	struct sockaddr_storage *addr = &node->addrs[cman_index(&node->sm.config.nodes, nodeid)];
 
 	if (!addr->ss_family)
 		node->env.address(node->env.arg, nodeid, addr);
@@ -104,8 +101,7 @@ static void drop_stale_addresses(struct node *node)
 }
 
 static void fill_view(struct node *node, struct vcs_bridge_view *to,
-		      const struct cman_view *from,
-		      struct vcs_bridge_member *members,
+		      const struct cman_view *from, struct vcs_bridge_member *members,
 		      struct vcs_bridge_departed *departed)
 {
 	u32 i;
@@ -151,8 +147,7 @@ void node_report_view(struct node *node, const struct cman_view *from)
 	node->generation = from->generation;
 	node->position = 0;
 	drop_stale_submits(node);
-	node_log(node, "view %llu: %u members", node->generation,
-		 from->nr_members);
+	node_log(node, "view %llu: %u members", node->generation, from->nr_members);
 }
 
 /* Dequeue the submit for a decided message and return its seq, or 0 if the message is remote. */
@@ -225,16 +220,14 @@ int node_batch_wait_ms(const struct node *node)
 	cman_set here = 0;
 	u32 i;
 
-	if (node->sm.paxos.leader.phase != CMAN_LEADING ||
-	    now >= node->batch_until_ms)
+	if (node->sm.paxos.leader.phase != CMAN_LEADING || now >= node->batch_until_ms)
 		return 0;
 	cman_for_each(i, node->sm.all)
 		if (node->sm.agreed.batches[i].len)
 			here |= cman_bit(i);
 	if (node->nr_given < node->nr_submits)
 		here |= cman_bit(node->sm.self);
-	return here && node->batch_senders & ~here ?
-	       (int)(node->batch_until_ms - now) : 0;
+	return here && node->batch_senders & ~here ? (int)(node->batch_until_ms - now) : 0;
 }
 
 void node_deliver_msgs(struct node *node)
@@ -277,8 +270,7 @@ void node_report_quorate(struct node *node)
 static void set_quorate(struct node *node, const struct cman_action *action)
 {
 	node->quorate = action->quorate.quorate;
-	cman_quorum_text(&node->sm.config, action, node->reason,
-			 sizeof(node->reason));
+	cman_quorum_text(&node->sm.config, action, node->reason, sizeof(node->reason));
 	node_report_quorate(node);
 }
 
@@ -289,8 +281,7 @@ static void request_fence(struct node *node, const struct cman_action *action)
 		.fenced = { .cookie = action->fence.cookie },
 	};
 	int ret = vcs_bridge_fence(node->bridge, action->fence.nodeid,
-				   action->fence.incarnation,
-				   action->fence.cookie,
+				   action->fence.incarnation, action->fence.cookie,
 				   action->fence.delay_ms);
 
 	if (ret == -EPERM)
@@ -321,8 +312,7 @@ void node_fail_join(struct node *node, int err, const char *reason)
 {
 	node_log(node, "cannot join: %s", reason);
 	node->phase = NODE_ENDED;
-	node_check_result(node, vcs_bridge_join_failed(node->bridge, err, reason),
-			  "JOIN_FAILED");
+	node_check_result(node, vcs_bridge_join_failed(node->bridge, err, reason), "JOIN_FAILED");
 }
 
 static void join_refused(struct node *node, const struct cman_action *action)
@@ -338,8 +328,7 @@ static void leave_complete(struct node *node)
 	node_log(node, "left the cluster");
 	node->phase = NODE_ENDED;
 	if (node->leave_seq)
-		node_check_result(node, vcs_bridge_result(node->bridge,
-							  node->leave_seq), "RESULT");
+		node_check_result(node, vcs_bridge_result(node->bridge, node->leave_seq), "RESULT");
 }
 
 /* Suspicion is advisory and the removal of a node does not depend on it, so ignore most errors. */
@@ -365,11 +354,9 @@ static void write_log(struct node *node, const struct cman_action *action)
 	    action->log.a == last->log.a && action->log.b == last->log.b)
 		return;
 	node->last_log = *action;
-	if (action->log.code == CMAN_LOG_REFUSED &&
-	    action->log.a == CMAN_OPT_NODELIST)
+	if (action->log.code == CMAN_LOG_REFUSED && action->log.a == CMAN_OPT_NODELIST)
 		scnprintf(text, sizeof(text),
-			  "node %u has a different nodelist or grace=",
-			  action->log.nodeid);
+			  "node %u has a different nodelist or grace=", action->log.nodeid);
 	else
 		cman_log_text(&node->sm.config, action, text, sizeof(text));
 	node_log(node, "%s", text);
@@ -397,8 +384,7 @@ void node_send_submit(struct node *node)
 		node->submit_len = 0;
 	if (node->phase != NODE_ACTIVE || !node->submit_len || node->submit_in_flight)
 		return;
-	node->env.send(node->env.arg, node, node->submit_dst, node->submit_buf,
-		       node->submit_len);
+	node->env.send(node->env.arg, node, node->submit_dst, node->submit_buf, node->submit_len);
 	node->submit_in_flight = true;
 	node->submit_len = 0;
 }
@@ -421,8 +407,7 @@ static void run_action(struct node *node, const struct cman_action *action)
 		node_report_view(node, action->view);
 		break;
 	case CMAN_ACT_DELIVER:
-		node_queue_msg(node, action->agreed.from, action->agreed.data,
-			       action->agreed.len);
+		node_queue_msg(node, action->agreed.from, action->agreed.data, action->agreed.len);
 		break;
 	case CMAN_ACT_QUORATE:
 		set_quorate(node, action);

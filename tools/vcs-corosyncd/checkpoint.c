@@ -114,8 +114,7 @@ static bool find_missing(struct node *node, u64 position)
 	node->missing_view = false;
 	if (node->sm.role != CMAN_ROLE_MEMBER)
 		return !node->generation;
-	if (node->generation && memcmp(&node->uuid, &state->uuid,
-				       sizeof(node->uuid)))
+	if (node->generation && memcmp(&node->uuid, &state->uuid, sizeof(node->uuid)))
 		return false;
 	if (last[0] == CMAN_VALUE_VIEW) {
 		node->missing_view = node->generation != state->generation;
@@ -176,15 +175,13 @@ static void load_snapshot(struct node *node, const struct vcs_bridge_snapshot *s
 	node->nr_missing_msgs = 0;
 	node->missing_view = false;
 	node->suspended = snapshot->suspended;
-	node->suspended_until_ms = node->env.now_ms(node->env.arg) +
-				node->grace_ms / 2;
+	node->suspended_until_ms = node->env.now_ms(node->env.arg) + node->grace_ms / 2;
 	node->join_requested = false;
 	node->leave_seq = 0;
 	node->closing = false;
 	node->quorate = false;
 	node->reported_generation = 0;
-	scnprintf(node->reason, sizeof(node->reason),
-		  "the daemon has just started");
+	scnprintf(node->reason, sizeof(node->reason), "the daemon has just started");
 	node->nr_submits = 0;
 	node->nr_given = 0;
 	node->nr_msgs = 0;
@@ -248,13 +245,11 @@ static void deliver_missing_msgs(struct node *node)
 	if (!node->nr_missing_msgs)
 		return;
 	skip = count_msgs(last, len) - node->nr_missing_msgs;
-	while (node->phase == NODE_ACTIVE &&
-	       cman_batch_next(last, len, &pos, &record)) {
+	while (node->phase == NODE_ACTIVE && cman_batch_next(last, len, &pos, &record)) {
 		if (skip)
 			skip--;
 		else
-			node_queue_msg(node, record.nodeid, record.data,
-				       record.len);
+			node_queue_msg(node, record.nodeid, record.data, record.len);
 	}
 	node_deliver_msgs(node);
 	node->nr_missing_msgs = 0;

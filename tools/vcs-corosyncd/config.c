@@ -52,8 +52,7 @@ bool conf_check(const struct corosync_conf *conf, char *error)
 			  "a node in corosync's nodelist has no nodeid: assign one");
 	else if (conf->too_many_nodes)
 		scnprintf(error, CONFIG_ERROR_MAX,
-			  "corosync's nodelist has more than %u nodes",
-			  CMAN_NODES_MAX);
+			  "corosync's nodelist has more than %u nodes", CMAN_NODES_MAX);
 	else if (!conf->nodes.nr)
 		scnprintf(error, CONFIG_ERROR_MAX,
 			  "corosync has no nodelist: list all nodes in corosync.conf");
@@ -73,8 +72,7 @@ static bool parse_number(const char *opt, size_t len, const char *name, u32 *val
 	char digits[12] = "", *end;
 	unsigned long v;
 
-	if (len <= skip || strncmp(opt, name, skip) ||
-	    len - skip >= sizeof(digits))
+	if (len <= skip || strncmp(opt, name, skip) || len - skip >= sizeof(digits))
 		return false;
 	memcpy(digits, opt + skip, len - skip);
 	if (digits[0] < '0' || digits[0] > '9')
@@ -86,8 +84,7 @@ static bool parse_number(const char *opt, size_t len, const char *name, u32 *val
 	return true;
 }
 
-static bool parse_option(struct cman_config *config, const char *opt, size_t len,
-			 char *error)
+static bool parse_option(struct cman_config *config, const char *opt, size_t len, char *error)
 {
 	u32 value;
 
@@ -101,13 +98,11 @@ static bool parse_option(struct cman_config *config, const char *opt, size_t len
 			  value, config->nodeid);
 		return false;
 	}
-	if (parse_number(opt, len, "fence_delay=", &value) &&
-	    value <= FENCE_DELAY_MAX) {
+	if (parse_number(opt, len, "fence_delay=", &value) && value <= FENCE_DELAY_MAX) {
 		config->fence_delay_ms = value;
 		return true;
 	}
-	if (parse_number(opt, len, "join_wait=", &value) &&
-	    value <= JOIN_WAIT_MAX_S) {
+	if (parse_number(opt, len, "join_wait=", &value) && value <= JOIN_WAIT_MAX_S) {
 		config->join_wait_ms = value * 1000;
 		return true;
 	}
@@ -122,8 +117,7 @@ static bool parse_option(struct cman_config *config, const char *opt, size_t len
 }
 
 bool config_build(struct cman_config *config,
-		  const struct corosync_conf *conf, const char *options,
-		  u32 grace_ms, char *error)
+		  const struct corosync_conf *conf, const char *options, u32 grace_ms, char *error)
 {
 	const char *bad, *end;
 
@@ -142,8 +136,7 @@ bool config_build(struct cman_config *config,
 			return false;
 	}
 	config_set_derived(config, grace_ms);
-	config->hold_ms = max_t(u32, config->hold_ms,
-				conf->ring_ms + STOP_MARGIN_MS);
+	config->hold_ms = max_t(u32, config->hold_ms, conf->ring_ms + STOP_MARGIN_MS);
 	bad = cman_config_check(config);
 	if (bad)
 		scnprintf(error, CONFIG_ERROR_MAX, "corosync.conf: %s", bad);
@@ -187,8 +180,7 @@ bool nodelist_next(struct cman_nodelist *next, const struct cman_nodelist *cur,
 		next->node[index] = conf->nodes.node[i];
 	}
 	/* two_node takes effect only after the third node has become a tombstone. */
-	next->two_node = conf->two_node &&
-			 cman_configured_nodes(next) == cman_eligible_nodes(next);
+	next->two_node = conf->two_node && cman_configured_nodes(next) == cman_eligible_nodes(next);
 	return true;
 }
 

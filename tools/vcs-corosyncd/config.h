@@ -56,8 +56,7 @@ void conf_add_node(struct corosync_conf *conf, u32 nodeid, u32 votes);
  * Return: true if the configuration is valid.
  */
 bool config_build(struct cman_config *config,
-		  const struct corosync_conf *conf, const char *options,
-		  u32 grace_ms, char *error);
+		  const struct corosync_conf *conf, const char *options, u32 grace_ms, char *error);
 
 /* Return true if @conf is supported. Otherwise fill in @error (CONFIG_ERROR_MAX bytes). */
 bool conf_check(const struct corosync_conf *conf, char *error);

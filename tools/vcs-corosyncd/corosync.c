@@ -122,8 +122,7 @@ static void conf_read_quorum(cmap_handle_t cmap, struct corosync_conf *conf)
 		conf->unsupported_option = "quorum device";
 	conf_get_number(cmap, "quorum.expected_votes", &conf->expected_votes);
 	conf->two_node = conf_is_set(cmap, "quorum.two_node");
-	conf->wait_for_all = conf->two_node ||
-			     conf_is_set(cmap, "quorum.wait_for_all");
+	conf->wait_for_all = conf->two_node || conf_is_set(cmap, "quorum.wait_for_all");
 }
 
 /* Return the time that a healthy ring may take to re-form. */
@@ -231,8 +230,7 @@ bool corosync_cluster_name(char *name, size_t size)
 /* The callback has no context argument, and a process has only one connection. */
 static struct corosync *cfg_context;
 
-static void on_shutdown(corosync_cfg_handle_t handle,
-			corosync_cfg_shutdown_flags_t flags)
+static void on_shutdown(corosync_cfg_handle_t handle, corosync_cfg_shutdown_flags_t flags)
 {
 	bool in_cluster = node_is_active(cfg_context->node) ||
 			  node_is_reclaiming(cfg_context->node);
@@ -313,8 +311,7 @@ static void report_ring(struct corosync *corosync)
 static void report_all_lost(struct corosync *corosync)
 {
 	node_corosync_quorate(corosync->node, false);
-	node_lost(corosync->node,
-		  ring_absent_nodes(&corosync->node->sm.config, NULL, 0));
+	node_lost(corosync->node, ring_absent_nodes(&corosync->node->sm.config, NULL, 0));
 }
 
 static void on_loopback(struct corosync *corosync)
@@ -397,8 +394,7 @@ static void on_totem_confchg(cpg_handle_t handle, struct cpg_ring_id id, uint32_
 		return;
 	corosync = context;
 	corosync->nr_ring = min_t(size_t, nr, CPG_MEMBERS_MAX);
-	memcpy(corosync->ring, nodeids,
-	       corosync->nr_ring * sizeof(corosync->ring[0]));
+	memcpy(corosync->ring, nodeids, corosync->nr_ring * sizeof(corosync->ring[0]));
 	corosync->ring_reported = false;
 	report_ring(corosync);
 }
@@ -416,8 +412,7 @@ static void on_quorum(quorum_handle_t handle, uint32_t quorate,
 		return;
 	corosync = (struct corosync *)context;
 	corosync->quorate = quorate;
-	node_corosync_quorate(corosync->node,
-			      quorate && !loopback_is_stalled(&corosync->loopback));
+	node_corosync_quorate(corosync->node, quorate && !loopback_is_stalled(&corosync->loopback));
 }
 
 static bool cpg_connect(struct corosync *corosync)
@@ -431,8 +426,7 @@ static bool cpg_connect(struct corosync *corosync)
 	};
 
 	if (cpg_model_initialize(&corosync->cpg, CPG_MODEL_V1,
-				 (cpg_model_data_t *)&model,
-				 corosync) != CS_OK)
+				 (cpg_model_data_t *)&model, corosync) != CS_OK)
 		return false;
 	corosync->has_left = false;
 	if (cpg_fd_get(corosync->cpg, &corosync->cpg_fd) == CS_OK &&
@@ -505,23 +499,19 @@ static void update_group_membership(struct corosync *corosync)
 	cs_error_t result;
 
 	/* Stay in the group while the node reclaims the cluster. */
-	if (wanted == corosync->joined ||
-	    (!wanted && node_is_reclaiming(corosync->node)))
+	if (wanted == corosync->joined || (!wanted && node_is_reclaiming(corosync->node)))
 		return;
 	if (wanted && corosync->nodeid != corosync->node->sm.config.nodeid) {
-		log_error_once(corosync,
-			       "corosync's node ID has changed: leave the cluster first");
+		log_error_once(corosync, "corosync's node ID has changed: leave the cluster first");
 		return;
 	}
 	if (wanted && !cpg_reconnect(corosync))
 		return;
 	get_group_name(corosync, &name);
-	result = wanted ? cpg_join(corosync->cpg, &name) :
-			  cpg_leave(corosync->cpg, &name);
+	result = wanted ? cpg_join(corosync->cpg, &name) : cpg_leave(corosync->cpg, &name);
 	if (result != CS_OK) {
 		if (result != CS_ERR_TRY_AGAIN)
-			log_error_once(corosync,
-				       "cannot join or leave the CPG group");
+			log_error_once(corosync, "cannot join or leave the CPG group");
 		return;
 	}
 	corosync->joined = wanted;
@@ -577,8 +567,7 @@ void corosync_tick(struct corosync *corosync)
 
 static bool is_disconnected(cs_error_t result)
 {
-	return result != CS_OK && result != CS_ERR_TRY_AGAIN &&
-	       result != CS_ERR_INTERRUPT;
+	return result != CS_OK && result != CS_ERR_TRY_AGAIN && result != CS_ERR_INTERRUPT;
 }
 
 void corosync_dispatch_cpg(struct corosync *corosync)
@@ -630,8 +619,7 @@ void corosync_send(struct corosync *corosync, const struct node *node, cman_set 
 		corosync->loopback.sent++;
 }
 
-void corosync_address(struct corosync *corosync, u32 nodeid,
-		      struct sockaddr_storage *addr)
+void corosync_address(struct corosync *corosync, u32 nodeid, struct sockaddr_storage *addr)
 {
 	corosync_cfg_node_address_t found = { 0 };
 	int nr = 0;

@@ -52,8 +52,7 @@ void corosync_dispatch_cfg(struct corosync *corosync);
 void corosync_send(struct corosync *corosync, const struct node *node, cman_set dst,
 		   const u8 *data, size_t len);
 /* Get a node's address on the first link. @addr is unchanged if corosync has none. */
-void corosync_address(struct corosync *corosync, u32 nodeid,
-		      struct sockaddr_storage *addr);
+void corosync_address(struct corosync *corosync, u32 nodeid, struct sockaddr_storage *addr);
 
 /* Read the configuration from cmap. Returns false if corosync does not respond. */
 bool corosync_read_conf(struct corosync *corosync, struct corosync_conf *conf);

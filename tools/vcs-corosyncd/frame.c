@@ -30,8 +30,7 @@ bool frame_decode(struct frame *frame, const u8 *buf, size_t len)
 	frame->incarnation = cman_get_u64(&r);
 	frame->data = r.p;
 	frame->len = r.len;
-	return good && !r.error && r.len && r.len <= CMAN_MSG_MAX &&
-	       frame->incarnation;
+	return good && !r.error && r.len && r.len <= CMAN_MSG_MAX && frame->incarnation;
 }
 
 /* The digest of config_version 0 includes the grace period; an origin may include an older one. */

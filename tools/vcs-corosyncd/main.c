@@ -35,8 +35,7 @@ static struct node node;
 static struct corosync corosync;
 static struct nodelist_file nodelist_file;
 
-static const char usage_text[] =
-"usage: vcs-corosyncd [-f] [-n CLUSTER]\n"
+static const char usage_text[] = "usage: vcs-corosyncd [-f] [-n CLUSTER]\n"
 "\n"
 "Provide membership on top of a running corosync, for a cluster that was joined with\n"
 "\"vcsctl join CLUSTER -p userbridge\".\n"
@@ -75,8 +74,7 @@ static void env_log(void *arg, const char *text)
 	log_text(LOG_NOTICE, "%s", text);
 }
 
-static void env_send(void *arg, const struct node *from, cman_set dst,
-		     const u8 *data, size_t len)
+static void env_send(void *arg, const struct node *from, cman_set dst, const u8 *data, size_t len)
 {
 	(void)arg;
 	corosync_send(&corosync, from, dst, data, len);
@@ -210,8 +208,7 @@ static void wait_for_name(char *name, size_t size)
 
 	while (!corosync_cluster_name(name, size)) {
 		if (!logged)
-			log_text(LOG_NOTICE,
-				 "waiting for corosync and its cluster_name");
+			log_text(LOG_NOTICE, "waiting for corosync and its cluster_name");
 		logged = true;
 		poll(NULL, 0, 1000);
 	}

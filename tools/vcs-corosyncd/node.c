@@ -147,8 +147,7 @@ static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 		node_log(node, "waiting for corosync before joining");
 }
 
-static void on_leave(struct vcs_bridge *bridge, uint64_t seq,
-		     enum vcs_ub_how how, void *arg)
+static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how how, void *arg)
 {
 	struct cman_event event = { .type = CMAN_EV_LEAVE };
 	struct node *node = arg;
@@ -173,8 +172,7 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq,
 }
 
 static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
-		      uint64_t generation, const void *data, size_t len,
-		      void *arg)
+		      uint64_t generation, const void *data, size_t len, void *arg)
 {
 	struct node *node = arg;
 	struct node_submit *submit;

@@ -24,8 +24,7 @@ struct node;
 /* Services that the daemon provides to the node. */
 struct node_env {
 	/* Send a packet to @dst. Delivery is not guaranteed. */
-	void (*send)(void *arg, const struct node *node, cman_set dst,
-		     const u8 *data, size_t len);
+	void (*send)(void *arg, const struct node *node, cman_set dst, const u8 *data, size_t len);
 	u64 (*now_ms)(void *arg);
 	u64 (*random)(void *arg);
 	/* Returns false if corosync is not available yet. */

@@ -300,8 +300,7 @@ void node_receive_target(struct node *node, u32 nodeid, const struct frame *fram
 	digest = get_unaligned_le64(frame->data + 1);
 	if (list->refuse_ms && !node->sm.reconfig.stored && digest == conf_digest(&list->conf)) {
 		list->refuse_ms = now + 2 * PERIOD_MS;
-		node_log_status(node,
-				"waiting to be added to the nodelist; see a member's log");
+		node_log_status(node, "waiting to be added to the nodelist; see a member's log");
 	}
 	if (index == CMAN_NO_INDEX ||
 	    cman_member_incarnation(&node->sm, nodeid) != frame->incarnation)

@@ -31,8 +31,7 @@ static bool loopback_timed_out(const struct node *node, u64 now)
  */
 static bool may_be_isolated(const struct node *node, u64 now)
 {
-	return !node->corosync_quorate || loopback_timed_out(node, now) ||
-	       now < node->may_fence_ms;
+	return !node->corosync_quorate || loopback_timed_out(node, now) || now < node->may_fence_ms;
 }
 
 /* After a stall, allow one heartbeat for the delayed messages of other nodes to arrive. */
@@ -41,8 +40,7 @@ void node_note_loopback(struct node *node)
 	u64 now = node->env.now_ms(node->env.arg);
 
 	if (loopback_timed_out(node, now))
-		node->may_fence_ms = max_t(u64, node->may_fence_ms,
-					   now + HEARTBEAT_MS);
+		node->may_fence_ms = max_t(u64, node->may_fence_ms, now + HEARTBEAT_MS);
 	node->last_loopback_ms = now;
 }
 

@@ -106,8 +106,7 @@ static bool get_view(struct view *view)
 	if (!ret)
 		ret = query_core(VCS_CMD_GET_NODE, on_node, view);
 	if (ret)
-		log_text(LOG_ERR, "%s: %s", cluster,
-			 vcs_client_error(client)->text);
+		log_text(LOG_ERR, "%s: %s", cluster, vcs_client_error(client)->text);
 	return !ret;
 }
 
@@ -168,8 +167,7 @@ static bool add_comm_locked(const struct member *member, bool local)
 		return false;
 	if (m)
 		del_comm_locked(m);
-	if (nr_comms == MEMBERS_MAX ||
-	    !dlm_add_comm(member->nodeid, &member->addr, local))
+	if (nr_comms == MEMBERS_MAX || !dlm_add_comm(member->nodeid, &member->addr, local))
 		return false;
 	comms[nr_comms++] = *member;
 	return true;

@@ -35,8 +35,7 @@ static void clear_members_cb(const char *ls_name, void *arg)
 bool dlm_init_cluster(const char *cluster)
 {
 	if (!sysfs_exists(CONFIG)) {
-		log_text(LOG_ERR, "%s not found: load the dlm module and mount configfs",
-			 CONFIG);
+		log_text(LOG_ERR, "%s not found: load the dlm module and mount configfs", CONFIG);
 		return false;
 	}
 	/* Remove stale entries of a previous daemon, which exited with no lockspace in use. */
@@ -71,8 +70,7 @@ void dlm_del_comm(uint32_t nodeid)
 	sysfs_rmdir(path);
 }
 
-bool dlm_add_comm(uint32_t nodeid, const struct sockaddr_storage *addr,
-		  bool local)
+bool dlm_add_comm(uint32_t nodeid, const struct sockaddr_storage *addr, bool local)
 {
 	char path[PATH_LEN];
 

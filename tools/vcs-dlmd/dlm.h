@@ -17,8 +17,7 @@ bool dlm_init_cluster(const char *cluster);
 bool dlm_cluster_name_is(const char *cluster);
 
 /* No lockspace can be created until the local node has been added. */
-bool dlm_add_comm(uint32_t nodeid, const struct sockaddr_storage *addr,
-		  bool local);
+bool dlm_add_comm(uint32_t nodeid, const struct sockaddr_storage *addr, bool local);
 void dlm_del_comm(uint32_t nodeid);
 
 void dlm_for_each_ls(dlm_ls_fn fn, void *arg);

@@ -109,8 +109,7 @@ void evict_find_witnesses(const struct link *nodes, size_t nr, struct witnesses 
 
 static void request_fence(const struct link *node, const char *reason)
 {
-	log_text(LOG_ERR, "evicting node %u (%s): %s", node->nodeid, node->host,
-		 reason);
+	log_text(LOG_ERR, "evicting node %u (%s): %s", node->nodeid, node->host, reason);
 	vcs_client_begin(client, VCS_CMD_FENCE);
 	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
 	vcs_client_put_u32(client, VCS_A_NODEID, node->nodeid);

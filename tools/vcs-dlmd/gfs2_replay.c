@@ -45,8 +45,7 @@ struct replay_ctx {
 /* Allocate all pages now, so that a later page fault cannot fail. */
 static void *alloc_populated(size_t size)
 {
-	void *memory = mmap(NULL, size, PROT_READ | PROT_WRITE,
-			    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	void *memory = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 
 	if (memory == MAP_FAILED)
 		return NULL;
@@ -257,8 +256,7 @@ static const char *scan_blocks(struct replay_ctx *ctx, const struct scan_ops *op
 	return error;
 }
 
-static const char *scan_revokes(struct replay_ctx *ctx, const struct scan_ops *ops,
-				uint32_t blk)
+static const char *scan_revokes(struct replay_ctx *ctx, const struct scan_ops *ops, uint32_t blk)
 {
 	const struct gfs2_log_descriptor *descriptor = (const void *)ctx->descriptor;
 	uint32_t length = be32toh(descriptor->ld_length);
@@ -286,8 +284,7 @@ static const char *scan_revokes(struct replay_ctx *ctx, const struct scan_ops *o
 	return !left && length == 1 ? NULL : "corrupt revoke descriptor";
 }
 
-static const char *scan_descriptor(struct replay_ctx *ctx, const struct scan_ops *ops,
-				   uint32_t blk)
+static const char *scan_descriptor(struct replay_ctx *ctx, const struct scan_ops *ops, uint32_t blk)
 {
 	const struct gfs2_log_descriptor *descriptor = (const void *)ctx->descriptor;
 
@@ -378,8 +375,7 @@ static const char *write_block(struct replay_ctx *ctx, uint64_t block, uint32_t 
 		*(__be32 *)data = htobe32(GFS2_MAGIC);
 	ctx->writes[ctx->nr_writes++] = (struct disk_write){
 		.at = block * ctx->layout.block_size, .data = data };
-	return ctx->nr_writes < DISK_WRITES || flush_writes(ctx) ? NULL :
-	       "disk write failed";
+	return ctx->nr_writes < DISK_WRITES || flush_writes(ctx) ? NULL : "disk write failed";
 }
 
 static void skip_revoke(struct replay_ctx *ctx, uint64_t block)
@@ -430,8 +426,7 @@ static const char *replay_journal(struct replay_ctx *ctx, unsigned int jid)
 		error = find_head(ctx);
 	if (error || head->flags & GFS2_LOG_HEAD_UNMOUNT)
 		return error;
-	if (head->tail >= ctx->journal.blocks ||
-	    head->tail == next_block(ctx, head->at))
+	if (head->tail >= ctx->journal.blocks || head->tail == next_block(ctx, head->at))
 		return "corrupt log head";
 	if (!alloc_copies(ctx, log_distance(ctx, head->tail, head->at) + 1))
 		return "out of memory";

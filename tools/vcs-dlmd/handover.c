@@ -28,8 +28,7 @@ void handover_init(void)
 
 static bool transfer_bytes(const struct handover *h, void *data, size_t len)
 {
-	return (h->saving ? fwrite(data, 1, len, h->file) :
-			    fread(data, 1, len, h->file)) == len;
+	return (h->saving ? fwrite(data, 1, len, h->file) : fread(data, 1, len, h->file)) == len;
 }
 
 /* Each field is prefixed with its length, to detect a different layout in another release. */
@@ -81,8 +80,7 @@ static bool child_succeeds(pid_t pid)
 		kill(pid, SIGKILL);
 	if (pfd.fd >= 0)
 		close(pfd.fd);
-	return waitpid(pid, &status, 0) == pid && WIFEXITED(status) &&
-	       !WEXITSTATUS(status);
+	return waitpid(pid, &status, 0) == pid && WIFEXITED(status) && !WEXITSTATUS(status);
 }
 
 /* The new binary may lack a library or expect a different state format. */
@@ -103,8 +101,7 @@ static void set_inheritable(const int *fds, size_t nr_fds, bool inherit)
 		fcntl(fds[i], F_SETFD, inherit ? 0 : FD_CLOEXEC);
 }
 
-void handover_exec(struct handover *h, const char *cluster, const int *fds,
-		   size_t nr_fds)
+void handover_exec(struct handover *h, const char *cluster, const int *fds, size_t nr_fds)
 {
 	char state[16];
 	char *const argv[] = { exe_path, "-f", "--state", state, (char *)cluster, NULL };

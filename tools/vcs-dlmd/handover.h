@@ -32,8 +32,7 @@ bool handover_open_save(struct handover *h);
  * Exec the installed binary, which inherits @fds, provided that it can load the state in a dry run.
  * Returns only on failure, which is logged; the caller then keeps running.
  */
-void handover_exec(struct handover *h, const char *cluster, const int *fds,
-		   size_t nr_fds);
+void handover_exec(struct handover *h, const char *cluster, const int *fds, size_t nr_fds);
 
 /* @fd is the descriptor that the previous daemon passed on the command line. */
 void handover_open_load(struct handover *h, int fd);

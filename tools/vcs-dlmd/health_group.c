@@ -117,8 +117,7 @@ static int on_stop(struct vcs_group *g, void *arg)
 }
 
 /* A continuing member keeps its link state, including the address that its DLM started with. */
-static void link_init(struct link *link, const struct vcs_group_member *m,
-		      const struct link *old)
+static void link_init(struct link *link, const struct vcs_group_member *m, const struct link *old)
 {
 	size_t i;
 
@@ -153,8 +152,7 @@ static void note_absent(const struct vcs_group_change *change)
 			absent[i] = absent[--nr_absent];
 }
 
-static int on_start(struct vcs_group *g, const struct vcs_group_change *change,
-		    void *arg)
+static int on_start(struct vcs_group *g, const struct vcs_group_change *change, void *arg)
 {
 	static struct link old[GROUP_NODES_MAX];
 	bool after_handover = !nr_links && !health_group_join_status();
@@ -441,8 +439,7 @@ static void advance_recovery(void)
 		phase = PHASE_SEND_REPORT;
 	}
 	for (i = 0; i < nr_links; i++)
-		if (i != local &&
-		    (links[i].reach != REACH_ALL || link_has_severe_loss(&links[i])))
+		if (i != local && (links[i].reach != REACH_ALL || link_has_severe_loss(&links[i])))
 			own.broken |= BIT(i);
 	pthread_mutex_lock(&lock);
 	own.admitted = !join_status;

@@ -82,8 +82,7 @@ void journal_note_results(struct journal *journal, uint64_t replayed, uint64_t s
 	journal->has_waiters |= replayed && !journal->all_replayed;
 }
 
-void journal_receive(struct journal *journal, size_t member, const void *data,
-		     size_t len)
+void journal_receive(struct journal *journal, size_t member, const void *data, size_t len)
 {
 	const struct journal_msg *msg = data;
 	int local_jid;

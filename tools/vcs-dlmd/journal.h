@@ -53,8 +53,7 @@ bool journal_request_timed_out(const struct journal *journal);
 /* Record the journals that the local GFS2 has replayed, and those that it has skipped. */
 void journal_note_results(struct journal *journal, uint64_t replayed, uint64_t skipped);
 /* @member is the sender's index in the member list. */
-void journal_receive(struct journal *journal, size_t member, const void *data,
-		     size_t len);
+void journal_receive(struct journal *journal, size_t member, const void *data, size_t len);
 /* Returns false if a message could not be sent; call it again later. */
 bool journal_send(struct journal *journal);
 /* Hand over the state that outlives a recovery. */

@@ -35,8 +35,7 @@ void links_test_connect(struct link *links, size_t nr, size_t local, uint64_t ta
 	has_address = err != -EADDRNOTAVAIL;
 	for (i = 0, nr_tried = 0; i < nr; i++)
 		if (targets & BIT(i))
-			links[i].reach = err && has_address ? REACH_ALL :
-					 nodes[nr_tried++].reach;
+			links[i].reach = err && has_address ? REACH_ALL : nodes[nr_tried++].reach;
 }
 
 bool link_has_severe_loss(const struct link *link)

@@ -267,8 +267,7 @@ static void save_members(struct vcs_group_member *to, const struct vcs_group_mem
 	*from = to;
 }
 
-static int on_start(struct vcs_group *group,
-		    const struct vcs_group_change *change, void *arg)
+static int on_start(struct vcs_group *group, const struct vcs_group_change *change, void *arg)
 {
 	struct lockspace *ls = arg;
 	struct saved_change *saved = &ls->saved;
@@ -351,8 +350,7 @@ static void on_evicted(struct vcs_group *group, void *arg)
 	struct lockspace *ls = arg;
 
 	(void)group;
-	log_text(LOG_ERR, "%s: this node has been evicted",
-		 ls->name);
+	log_text(LOG_ERR, "%s: this node has been evicted", ls->name);
 }
 
 static const struct vcs_group_ops ops = {
@@ -378,8 +376,7 @@ static void ls_wait(struct lockspace *ls, int ms)
 {
 	struct pollfd fds[2] = {
 		{ .fd = ls->wake_fd, .events = POLLIN },
-		{ .fd = ls->group ? vcs_group_fd(ls->group) : -1,
-		  .events = POLLIN },
+		{ .fd = ls->group ? vcs_group_fd(ls->group) : -1, .events = POLLIN },
 	};
 	uint64_t count;
 
@@ -547,8 +544,7 @@ static bool ls_announce_jid(struct lockspace *ls)
 {
 	if (!ls->journal_map.announce_pending || !ls_is_unblocked(ls))
 		return true;
-	return journal_map_announce(&ls->journal_map, ls->group,
-				    gfs2_get_jid(cluster, ls->name));
+	return journal_map_announce(&ls->journal_map, ls->group, gfs2_get_jid(cluster, ls->name));
 }
 
 static void ls_monitor_replay(struct lockspace *ls)
@@ -730,8 +726,7 @@ static bool ls_start_thread(struct lockspace *ls)
 	err = pthread_create(&thread, &attr, ls_thread, ls);
 	pthread_attr_destroy(&attr);
 	if (err)
-		log_text(LOG_ERR, "%s: cannot create a thread: %s", ls->name,
-			 strerror(err));
+		log_text(LOG_ERR, "%s: cannot create a thread: %s", ls->name, strerror(err));
 	return !err;
 }
 

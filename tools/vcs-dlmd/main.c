@@ -51,8 +51,7 @@ static bool exit_requested;
 static bool handover_requested;
 static bool ready;	/* filesystems can be mounted */
 
-static const char usage_text[] =
-"usage: vcs-dlmd [-f] CLUSTER\n"
+static const char usage_text[] = "usage: vcs-dlmd [-f] CLUSTER\n"
 "\n"
 "Control the kernel's DLM, and thereby GFS2, for a cluster that this node has joined\n"
 "with \"vcsctl join CLUSTER\" or \"vcsctl up CLUSTER\".\n"
@@ -368,8 +367,7 @@ int main(int argc, char **argv)
 			return EXIT_USAGE;
 		}
 	}
-	if (optind != argc - 1 || !*argv[optind] ||
-	    strlen(argv[optind]) > VCS_NAME_MAX) {
+	if (optind != argc - 1 || !*argv[optind] || strlen(argv[optind]) > VCS_NAME_MAX) {
 		fprintf(stderr, "vcs-dlmd: expected one cluster name\n%s", usage_text);
 		return EXIT_USAGE;
 	}

@@ -54,8 +54,7 @@ bool member_list_start(struct member_list *list, const struct vcs_group_change *
 {
 	if (!list->jids_known && !record_departed(list, change))
 		return false;
-	memcpy(list->members, change->members,
-	       change->nr_members * sizeof(*change->members));
+	memcpy(list->members, change->members, change->nr_members * sizeof(*change->members));
 	list->nr_members = change->nr_members;
 	list->jids_known = !has_journals;
 	list->started = true;

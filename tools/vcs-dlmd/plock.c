@@ -23,8 +23,7 @@ struct lock_set {
 	bool freed;			/* a range was unlocked, so recheck the waiters */
 };
 
-static bool plock_same_owner(const struct dlm_plock_info *a,
-			     const struct dlm_plock_info *b)
+static bool plock_same_owner(const struct dlm_plock_info *a, const struct dlm_plock_info *b)
 {
 	return a->owner == b->owner && a->nodeid == b->nodeid;
 }
@@ -45,8 +44,7 @@ static bool tree_is_before(const struct held_lock *a, const struct held_lock *b)
 	return (uintptr_t)a < (uintptr_t)b;
 }
 
-static bool tree_has_only_owner(const struct held_lock *tree,
-				const struct dlm_plock_info *owner)
+static bool tree_has_only_owner(const struct held_lock *tree, const struct dlm_plock_info *owner)
 {
 	return !tree || (!tree->multiple_owners && plock_same_owner(&tree->info, owner));
 }
@@ -100,8 +98,7 @@ static struct held_lock *tree_insert(struct held_lock *tree, struct held_lock *l
 	return tree_join(tree_join(before, tree_update(lock)), after);
 }
 
-static struct held_lock *tree_remove(struct held_lock *tree,
-				     const struct held_lock *lock)
+static struct held_lock *tree_remove(struct held_lock *tree, const struct held_lock *lock)
 {
 	if (tree == lock)
 		return tree_join(tree->left, tree->right);
@@ -123,14 +120,12 @@ static const struct dlm_plock_info *tree_find_conflict(const struct held_lock *t
 	found = tree_find_conflict(tree->left, request);
 	if (found || request->end < tree->info.start)
 		return found;
-	if (request->start <= tree->info.end &&
-	    !plock_same_owner(&tree->info, request))
+	if (request->start <= tree->info.end && !plock_same_owner(&tree->info, request))
 		return &tree->info;
 	return tree_find_conflict(tree->right, request);
 }
 
-static struct held_lock **lock_set_tree(struct lock_set *set,
-					const struct dlm_plock_info *lock)
+static struct held_lock **lock_set_tree(struct lock_set *set, const struct dlm_plock_info *lock)
 {
 	return lock->ex ? &set->exclusive : &set->shared;
 }
@@ -206,8 +201,7 @@ static bool lock_set_unlock(struct lock_set *set, const struct dlm_plock_info *r
 		if (info.start < range->start &&
 		    !lock_set_link(set, &info, info.start, range->start - 1))
 			return false;
-		if (range->end < info.end &&
-		    !lock_set_link(set, &info, range->end + 1, info.end))
+		if (range->end < info.end && !lock_set_link(set, &info, range->end + 1, info.end))
 			return false;
 	}
 	return true;
@@ -246,8 +240,7 @@ static bool lock_set_add(struct lock_set *set, const struct dlm_plock_info *lock
 }
 
 static void tree_for_each(const struct held_lock *tree,
-			  void (*fn)(const struct dlm_plock_info *lock, void *arg),
-			  void *arg)
+			  void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
 {
 	if (!tree)
 		return;
@@ -257,8 +250,7 @@ static void tree_for_each(const struct held_lock *tree,
 }
 
 static void lock_set_for_each(const struct lock_set *set,
-			      void (*fn)(const struct dlm_plock_info *lock, void *arg),
-			      void *arg)
+			      void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
 {
 	tree_for_each(set->shared, fn, arg);
 	tree_for_each(set->exclusive, fn, arg);
@@ -335,8 +327,7 @@ static void waiter_remove(struct plock_file *file, struct waiter *waiter)
 	free(waiter);
 }
 
-static void send_result(struct plock_table *table, const struct dlm_plock_info *request,
-			int rv)
+static void send_result(struct plock_table *table, const struct dlm_plock_info *request, int rv)
 {
 	table->complete(request, rv, NULL, table->arg);
 }
@@ -466,8 +457,7 @@ bool plock_table_apply(struct plock_table *table, const struct dlm_plock_info *r
 		do_get(table, file, request);
 		break;
 	case PLOCK_CANCEL:
-		send_result(table, request,
-			    do_cancel(table, file, request) ? 0 : -ENOENT);
+		send_result(table, request, do_cancel(table, file, request) ? 0 : -ENOENT);
 		break;
 	default:
 		send_result(table, request, -EINVAL);
@@ -496,8 +486,7 @@ static void walk_file_locks(const void *node, VISIT which, void *arg)
 }
 
 void plock_table_for_each(const struct plock_table *table,
-			  void (*fn)(const struct dlm_plock_info *request, void *arg),
-			  void *arg)
+			  void (*fn)(const struct dlm_plock_info *request, void *arg), void *arg)
 {
 	struct lock_walk walk = { .fn = fn, .arg = arg };
 

@@ -83,8 +83,7 @@ static void op_queue_append(struct op_queue *queue, struct plock_op *op)
 		queue->unsent = op;
 }
 
-static struct plock_op *op_queue_add(struct op_queue *queue,
-				     const struct dlm_plock_info *info)
+static struct plock_op *op_queue_add(struct op_queue *queue, const struct dlm_plock_info *info)
 {
 	struct plock_op *op = calloc(1, sizeof(*op)), **found;
 
@@ -177,8 +176,7 @@ static const struct plock_op *op_queue_find_close(const struct op_queue *queue,
 	const struct plock_op *op;
 
 	TAILQ_FOREACH_REVERSE(op, &queue->closes, plock_op_list, type_entry)
-		if (op->info.number == lock->number &&
-		    op->info.owner == lock->owner)
+		if (op->info.number == lock->number && op->info.owner == lock->owner)
 			break;
 	return op;
 }
@@ -273,8 +271,7 @@ static void own_release_locked(struct plock_sync *ps, const struct dlm_plock_inf
 	check_alloc(accounts_charge(&ps->accounts, info, ps->own.nr_held - held));
 }
 
-static struct plock_op *add_request_locked(struct plock_sync *ps,
-					   const struct dlm_plock_info *info)
+static struct plock_op *add_request_locked(struct plock_sync *ps, const struct dlm_plock_info *info)
 {
 	struct plock_op *request = op_queue_add(&ps->ops, info);
 
@@ -306,8 +303,7 @@ static void complete_op_locked(struct plock_sync *ps, struct plock_op *request,
 		info.end = other->end;
 	}
 	/* The kernel completes cancelled requests itself. */
-	if (!info.flags && rv != -ECANCELED &&
-	    write(device, &info, sizeof(info)) < 0)
+	if (!info.flags && rv != -ECANCELED && write(device, &info, sizeof(info)) < 0)
 		log_text(LOG_ERR, "/dev/dlm_plock: %m");
 }
 
@@ -655,8 +651,7 @@ static int send_plocks(struct plock_sync *ps, uint64_t type, uint64_t seq,
 	struct plock_msg message = { .type = type, .recovery_seq = ps->recovery_seq };
 
 	memcpy(message.requests, requests, nr * sizeof(*requests));
-	return vcs_group_send(ps->group, seq, &message,
-			      MSG_HEADER_LEN + nr * sizeof(*requests));
+	return vcs_group_send(ps->group, seq, &message, MSG_HEADER_LEN + nr * sizeof(*requests));
 }
 
 static bool send_snapshot(struct plock_sync *ps)

@@ -144,8 +144,7 @@ static int sock_diag_request(int type, int flags, const struct inet_diag_req_v2 
 	    (!code || !nla_put(message, INET_DIAG_REQ_BYTECODE, code_len, code)))
 		ret = nl_connect(socket, NETLINK_SOCK_DIAG);
 	if (!ret && list)
-		ret = nl_socket_modify_cb(socket, NL_CB_VALID, NL_CB_CUSTOM,
-					  add_conn, list);
+		ret = nl_socket_modify_cb(socket, NL_CB_VALID, NL_CB_CUSTOM, add_conn, list);
 	if (!ret)
 		ret = nl_send_auto(socket, message);
 	if (ret >= 0)

@@ -71,8 +71,7 @@ bool uevent_dispatch(int fd, const char *cluster, const struct uevent_ops *ops)
 	ssize_t len;
 
 	for (;;) {
-		len = recvfrom(fd, text, sizeof(text) - 1, 0,
-			       (struct sockaddr *)&from, &from_len);
+		len = recvfrom(fd, text, sizeof(text) - 1, 0, (struct sockaddr *)&from, &from_len);
 		if (len < 0)
 			return errno != ENOBUFS;
 		text[len] = '\0';
