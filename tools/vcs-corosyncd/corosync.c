@@ -7,7 +7,6 @@
 #include <unistd.h>
 #include "corosync.h"
 #include "frame.h"
-#include "liveness.h"
 
 /* Configuration (cmap) */
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Synchronization of the DLM's node addresses with the cluster view. */
 #include <errno.h>
-#include <libvcs.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <syslog.h>

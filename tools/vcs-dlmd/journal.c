@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Group messages that coordinate the replay of GFS2 journals among lockspace members. */
-#include <stdio.h>
+#include <inttypes.h>
 #include <syslog.h>
 #include "lib/clock.h"
 #include "lib/gfs2_layout.h"
@@ -19,6 +19,7 @@ enum {
 	MSG_REPLAY_ACCEPTED,
 	MSG_JID_IN_USE = 32,
 	MSG_EXCESS_MEMBERS,
+	MSG_JOURNAL_ID = 48,
 };
 
 #define REQUEST_RETRY_MS	1000
@@ -292,4 +293,74 @@ bool orphans_send(struct orphans *orphans)
 	msg.ready = gfs2_is_ready(orphans->cluster, orphans->ls_name);
 	orphans->jid_sent = orphans_send_msg(orphans, &msg);
 	return orphans->jid_sent;
+}
+
+/* The journal map. The caller provides locking. */
+
+struct jid_msg {
+	uint64_t type;
+	int64_t journal;
+};
+
+static const struct journal_map_entry *find_mount(const struct journal_map *map,
+						  const struct vcs_group_member *member)
+{
+	const struct journal_map_entry *entry;
+
+	for (entry = map->entries; entry < map->entries + map->nr_entries; entry++)
+		if (entry->nodeid == member->nodeid && entry->incarnation == member->incarnation &&
+		    entry->joined_seq == member->joined_seq)
+			return entry;
+	return NULL;
+}
+
+void journal_map_set_members(struct journal_map *map, const struct vcs_group_change *change)
+{
+	const struct journal_map old = *map;
+
+	map->nr_entries = change->nr_members;
+	for (size_t i = 0; i < change->nr_members; i++) {
+		const struct vcs_group_member *member = &change->members[i];
+		const struct journal_map_entry *known = find_mount(&old, member);
+
+		map->entries[i] = (struct journal_map_entry){
+			.incarnation = member->incarnation,
+			.joined_seq = member->joined_seq,
+			.nodeid = member->nodeid,
+			.journal = known ? known->journal : JID_UNKNOWN,
+		};
+		map->announce_pending |= !known;
+	}
+}
+
+bool journal_map_announce(struct journal_map *map, struct vcs_group *group, int journal)
+{
+	const struct jid_msg msg = { .type = MSG_JOURNAL_ID, .journal = journal };
+
+	/* The lockspaces of LVM have no journals. */
+	if (journal != JID_UNKNOWN && vcs_group_send(group, 0, &msg, sizeof(msg)))
+		return false;
+	map->announce_pending = false;
+	return true;
+}
+
+void journal_map_receive(struct journal_map *map, uint32_t nodeid, const void *data, size_t len)
+{
+	const struct jid_msg *msg = data;
+
+	if (len != sizeof(*msg) || msg->type != MSG_JOURNAL_ID)
+		return;
+	for (size_t i = 0; i < map->nr_entries; i++)
+		if (map->entries[i].nodeid == nodeid)
+			map->entries[i].journal = msg->journal;
+}
+
+void journal_map_show(const struct journal_map *map, const char *lockspace, FILE *out)
+{
+	const struct journal_map_entry *entry;
+
+	for (entry = map->entries; entry < map->entries + map->nr_entries; entry++)
+		if (entry->journal != JID_UNKNOWN)
+			fprintf(out, "journal %s %016" PRIx64 " %d\n", lockspace,
+				entry->incarnation, entry->journal);
 }

@@ -25,7 +25,6 @@
 #include "gfs2.h"
 #include "health_group.h"
 #include "journal.h"
-#include "journal_map.h"
 #include "lockspace.h"
 #include "member_list.h"
 #include "plock_sync.h"

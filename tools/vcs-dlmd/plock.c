@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* The POSIX lock table: interval trees of the granted locks, and a wait queue for each file. */
 #include <errno.h>
-#include <linux/dlm_plock.h>
 #include <search.h>
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <sys/queue.h>
 #include "plock.h"

@@ -15,8 +15,6 @@
 
 #include <libvcs.h>
 #include <linux/dlm_plock.h>
-#include <stdbool.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <sys/queue.h>
 #include <sys/types.h>

@@ -2,13 +2,18 @@
 /* A journal ID is remembered for exactly as long as the mount that announced it. */
 #include <errno.h>
 #include "vcs-dlmd/gfs2.h"
-#include "vcs-dlmd/journal_map.h"
+#include "vcs-dlmd/journal.h"
 #include "test.h"
 
 static struct journal_map map;
 static int send_error;
 
 /* Delivers the message at once, as one of node 1. */
+int vcs_group_set_waiting_for(struct vcs_group *group, const char *what)
+{
+	return 0;
+}
+
 int vcs_group_send(struct vcs_group *group, uint64_t round, const void *data, size_t len)
 {
 	if (!send_error)
