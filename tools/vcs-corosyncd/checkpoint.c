@@ -19,7 +19,7 @@ enum {
 	CHECKPOINT_TWO_NODE		= 1 << 0,
 	CHECKPOINT_WAIT_FOR_ALL		= 1 << 1,
 	CHECKPOINT_REBOOT_FENCES	= 1 << 2,
-	/* the protocol was told of a stored nodelist */
+	/* the node has a stored nodelist */
 	CHECKPOINT_NODELIST_STORED	= 1 << 3,
 };
 

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * Glue between corosync's libraries (cpg, quorum, cfg and cmap) and the node. No membership
- * decision is made here.
- */
+/* Glue between corosync's libraries (cmap, cfg, cpg and quorum) and the node. */
 #include <stdlib.h>
 #include <unistd.h>
 #include "corosync.h"
@@ -24,9 +21,7 @@ static const struct {
 	{ "quorum.expected_votes_tracking", "expected_votes_tracking" },
 };
 
-/*
- * Accept any value type, since corosync does not guarantee one. Returns false if the key is unset.
- */
+/* Corosync does not guarantee the value type. Returns false if the key is unset. */
 static bool conf_get_number(cmap_handle_t cmap, const char *key, u32 *value)
 {
 	union {

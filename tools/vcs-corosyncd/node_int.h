@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/*
- * Internal interfaces of the node. Each file calls only those listed before it; node.c is on top.
- */
+/* Internal interfaces of the node. Each file calls only the files listed before it. */
 #ifndef COROSYNCD_NODE_INT_H
 #define COROSYNCD_NODE_INT_H
 

@@ -50,9 +50,7 @@ static bool fail_join_bad_file(struct node *node, int err, const char *what)
 	return false;
 }
 
-/*
- * Initialize the protocol, with the stored nodelist if any. Returns false if the join has failed.
- */
+/* Initialize the protocol with the stored nodelist, if any. On false, the join has failed. */
 bool node_load_nodelist(struct node *node, struct cman_config *config)
 {
 	u8 file[NODELIST_FILE_MAX];

@@ -188,7 +188,7 @@ static bool apply_view_locked(struct view *view)
 	return local_added;
 }
 
-static bool sync_locked(void)
+static bool comms_sync_locked(void)
 {
 	static struct view view;
 
@@ -204,7 +204,7 @@ bool comms_sync(void)
 	bool local_added;
 
 	pthread_mutex_lock(&lock);
-	local_added = sync_locked();
+	local_added = comms_sync_locked();
 	pthread_mutex_unlock(&lock);
 	return local_added;
 }
@@ -213,7 +213,7 @@ void comms_sync_if_needed(void)
 {
 	pthread_mutex_lock(&lock);
 	if (!in_sync)
-		sync_locked();
+		comms_sync_locked();
 	pthread_mutex_unlock(&lock);
 }
 
@@ -240,7 +240,7 @@ bool comms_ensure_members(const struct vcs_group_change *change)
 
 	pthread_mutex_lock(&lock);
 	if (!has_members_locked(change))
-		sync_locked();
+		comms_sync_locked();
 	ok = has_members_locked(change);
 	pthread_mutex_unlock(&lock);
 	return ok;
@@ -271,7 +271,7 @@ void comms_reset_node(uint32_t nodeid, uint64_t incarnation)
 	m = find_comm_locked(nodeid);
 	if (m && m->incarnation == incarnation)
 		del_comm_locked(m);
-	sync_locked();
+	comms_sync_locked();
 	pthread_mutex_unlock(&lock);
 }
 

@@ -6,10 +6,7 @@
 #include <libvcs.h>
 #include "handover.h"
 
-/*
- * @is_used returns true if a lockspace still needs the address of an incarnation. Returns false
- * after logging an error.
- */
+/* @is_used returns true if a lockspace still needs an incarnation. Failures are logged. */
 bool comms_init(const char *cluster, bool (*is_used)(uint64_t incarnation));
 /* Apply the current view. Returns false unless the local node is a member with a known address. */
 bool comms_sync(void);

@@ -28,22 +28,22 @@ bool dlm_ls_is_new(const char *ls_name);
 /* The cluster-wide ID that identifies the lockspace in DLM messages and plock requests. */
 uint32_t dlm_ls_global_id(const char *ls_name);
 
-/*
- * Stop granting locks, and wait for requests in progress. On failure the DLM may still grant locks.
- */
+/* Stop granting locks, after the requests in progress. On failure, grants may continue. */
 bool dlm_ls_stop(const char *ls_name);
+
 struct dlm_members {
 	const struct vcs_group_member *members;
 	size_t nr;
 };
 
+/* Start recovery with the members of @change. On failure, the member list is undefined. */
 bool dlm_ls_start(const char *ls_name, const struct dlm_members *old_members,
 		  const struct vcs_group_change *change);
 /* Progress of the local DLM's recovery since dlm_ls_start(). */
 enum dlm_progress {
 	DLM_PINGING_MEMBERS,	/* departed members are already removed */
 	DLM_RECOVERING,
-	DLM_RECOVERED,	/* on this node */
+	DLM_RECOVERED,		/* on this node */
 };
 
 enum dlm_progress dlm_ls_progress(const char *ls_name);

@@ -19,10 +19,7 @@ uint32_t evict_timeout_ms(void);
  */
 void evict_partitioned(const struct link *nodes, size_t nr, size_t local, const uint64_t *broken,
 		       const uint64_t *expired, uint64_t suspects, uint64_t lossy);
-/*
- * Likewise for the node at @index, whose journal replay has deadlocked. If @nodes has no other
- * entry, the daemon exits, which reboots the node.
- */
+/* Likewise for a deadlocked node at @index. The only node in @nodes exits and reboots. */
 void evict_deadlocked(const struct link *nodes, size_t nr, size_t local, size_t index);
 /* Find the cluster members that are not among @nodes. */
 void evict_find_witnesses(const struct link *nodes, size_t nr, struct witnesses *witnesses);

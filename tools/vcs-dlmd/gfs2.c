@@ -91,9 +91,7 @@ bool gfs2_is_freeze_initiator(const char *cluster, const char *ls_name)
 {
 	int initiator = gfs2_read_status(cluster, ls_name, "FS Freeze Initiator:");
 
-	/*
-	 * Linux 6.1 calls this flag "FS Frozen", which in later kernels means frozen by any node.
-	 */
+	/* Linux 6.1 calls this flag "FS Frozen"; later kernels use that name differently. */
 	return (initiator < 0 ? gfs2_read_status(cluster, ls_name, "FS Frozen:") : initiator) > 0;
 }
 

@@ -23,6 +23,7 @@ struct disk_activity {
 bool disk_get_activity(dev_t device, struct disk_activity *activity);
 /* GFS2 waits for a withdraw helper to isolate the disk. No helper is used, so just acknowledge. */
 void gfs2_ack_withdraw(const char *cluster, const char *ls_name);
+
 enum gfs2_lock_state {
 	GFS2_LOCKS_BLOCKED,
 	GFS2_LOCKS_UNBLOCKED,

@@ -57,8 +57,7 @@ struct health_report {
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static unsigned int users;		/* number of local lockspaces */
-/* @users dropped to 0, so be admitted again as a new node */
-static bool rejoin_needed;
+static bool rejoin_needed;		/* @users dropped to 0: rejoin as a new node */
 static int join_status = -EAGAIN;	/* see health_group_join_status() */
 static bool is_member;
 
@@ -70,25 +69,25 @@ static bool should_join;
 static struct vcs_group *group;	/* NULL while not joined */
 static struct link links[GROUP_NODES_MAX];
 static size_t nr_links, local;
-/* left this group at since_ms, but not its lockspaces */
+/* Nodes that left this group at since_ms, but are still in a lockspace. */
 static struct link absent[GROUP_NODES_MAX];
 static size_t nr_absent;
 static struct health_report reports[GROUP_NODES_MAX];
-/* copied to reports[local] on delivery */
-static struct health_report local_report;
+static struct health_report local_report;	/* becomes reports[local] on delivery */
 static bool reports_changed;		/* since the last report_cause() */
 static uint64_t last_report_ms;
-static uint64_t recovery_seq;			/* current or most recent recovery */
-/* members whose report for that recovery is missing */
-static uint64_t unreported;
+static uint64_t recovery_seq;		/* current or most recent recovery */
+static uint64_t unreported;		/* members that have not reported in that recovery */
 static bool admit_on_finish;
+
+/* The first five phases are the steps of a recovery. */
 static enum {
 	PHASE_STOPPED,
 	PHASE_PROBE,
 	PHASE_SEND_REPORT,
 	PHASE_WAIT_REPORTS,
 	PHASE_SEND_DONE,
-	PHASE_RUNNING
+	PHASE_RUNNING,
 } phase;
 
 static void set_member(bool value)
@@ -215,9 +214,7 @@ static void admit_new_nodes(void)
 		set_join_status(-EHOSTUNREACH);
 	}
 	admit_on_finish = !(rejected & BIT(local));
-	/*
-	 * A new node restarts its DLM sequence numbers, and its shutdown may have been missed here.
-	 */
+	/* A new node restarts its DLM sequence numbers; the local DLM may not know that. */
 	for (i = 0; i < nr_links; i++)
 		if (i != local && (new_nodes & BIT(i)) && !is_listed(links[i].incarnation))
 			comms_reset_node(links[i].nodeid, links[i].incarnation);
@@ -412,9 +409,7 @@ static uint64_t local_token_claims(void)
 	return claims;
 }
 
-/*
- * A new node also measures packet loss, so that a node evicted for it cannot stall the rest again.
- */
+/* A new node also measures loss, or a node evicted for loss would stall the others again. */
 static void probe_for_recovery(void)
 {
 	struct witnesses none = { .nr = 0 };
@@ -445,10 +440,7 @@ static void advance_recovery(void)
 	own.admitted = !join_status;
 	leaving = rejoin_needed;
 	pthread_mutex_unlock(&lock);
-	/*
-	 * A leaving node must not report: its peers would reset their DLM state before its
-	 * shutdown.
-	 */
+	/* Do not report while leaving: peers would reset their DLM state before the shutdown. */
 	if (phase == PHASE_SEND_REPORT && !leaving)
 		send_report(&own, recovery_seq);
 	if (phase == PHASE_SEND_DONE && !is_transient_error(vcs_group_done(group, recovery_seq)))

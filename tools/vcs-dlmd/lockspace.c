@@ -48,13 +48,10 @@ struct saved_change {
 	struct vcs_group_member failed[DEPARTED_MAX];
 };
 
-/*
- * Each recovery of the group goes through these states in order. The stop callback returns the
- * lockspace to LS_WAIT_START from any state.
- */
+/* A recovery passes through these states in order. The stop callback resets to the first. */
 enum ls_state {
 	LS_WAIT_START,		/* new, stopped, or just handed over */
-	LS_PREPARING,		/* replaying orphaned journals and updating the DLM's comms */
+	LS_PREPARING,		/* replaying orphaned journals and updating node addresses */
 	LS_RECOVERING,		/* the DLM is started and recovers its locks */
 	LS_WAIT_FINISH,		/* locally recovered; waiting for the other members */
 	LS_WAIT_JOURNALS,	/* GFS2 blocks its locks until the journals are replayed */
@@ -162,8 +159,8 @@ bool lockspaces_have_member(uint64_t incarnation)
 }
 
 /*
- * S9. Stopping the DLM blocks GFS2's locks only if the DLM was running, and it starts to run some
- * time after a recovery has finished. So undo the daemon's own unblock explicitly.
+ * S9. Stopping the DLM blocks GFS2's locks only if the DLM was running, which may be some time
+ * after a recovery has finished. So if the daemon has unblocked GFS2, block it again explicitly.
  */
 static int on_stop(struct vcs_group *group, void *arg)
 {
@@ -292,7 +289,7 @@ static int on_start(struct vcs_group *group, const struct vcs_group_change *chan
 	ls->mount_blocked = ls->member_failed && gfs2_mount_is_blocked(cluster, ls->name);
 	/*
 	 * A freeze holds sd_freeze_mutex while it waits for the failed node's locks, and GFS2
-	 * needs that mutex to replay a journal. It does not take it for a clean one.
+	 * needs that mutex to replay a journal. A clean journal does not need the mutex.
 	 */
 	ls->freeze_active = change->nr_failed && gfs2_is_freezing(cluster, ls->name);
 	ls->unblock_needed = false;
@@ -495,7 +492,7 @@ static void ls_leave(struct lockspace *ls)
 	if (ls->withdrawing && ls_can_leave_as_failed(ls))
 		ls_leave_as_failed(ls);
 	health_group_put();
-	/* Outside the group, a daemon crash causes no reboot. This tells the next daemon so. */
+	/* Tell the next daemon that the lockspace is unused, in case this one crashes now. */
 	dlm_ls_clear_members(ls->name);
 	ls_leave_group(ls);
 	ls_wait_for_status_queries(ls);
@@ -514,7 +511,7 @@ static void ls_check_recovery(struct lockspace *ls)
 		ls_set_state(ls, LS_WAIT_FINISH);
 }
 
-/* Check whether GFS2 still waits for journal replay. It waits forever if no node may write. */
+/* Check whether GFS2 still waits for a replay, which never ends if no node may write. */
 static void ls_check_journals(struct lockspace *ls)
 {
 	bool blocked = ls->state == LS_WAIT_JOURNALS;
@@ -538,7 +535,7 @@ static void ls_check_journals(struct lockspace *ls)
 		ls->wait_reported = blocked;
 }
 
-/* A mount has its journal once GFS2 is unblocked after a recovery. Returns false to be retried. */
+/* The journal ID is known once GFS2 is unblocked. Returns false if a retry is needed. */
 static bool ls_announce_jid(struct lockspace *ls)
 {
 	if (!ls->journal_map.announce_pending || !ls_is_unblocked(ls))
@@ -983,7 +980,7 @@ static void fail_if_in_use(const char *name, void *arg)
 		fatal_error(name, "the previous vcs-dlmd exited with this lockspace in use");
 }
 
-/* The previous daemon was killed late in an unmount. The DLM needs its comms until that ends. */
+/* The previous daemon died late in an unmount, and the DLM still needs its node addresses. */
 static void finish_unmount(const char *name, void *arg)
 {
 	(void)arg;

@@ -37,10 +37,7 @@ void lockspaces_read_plocks(void);
 /* Write the lines of journal_map_show(), and then those of plock_sync_show(). */
 void lockspaces_show(FILE *out);
 
-/*
- * For the handover: if every lockspace thread is waiting, keep them all paused until
- * lockspaces_resume() and return true. Otherwise try again shortly.
- */
+/* For the handover: pause all threads until lockspaces_resume(). Fails if any thread is busy. */
 bool lockspaces_try_pause(void);
 void lockspaces_resume(void);
 void lockspaces_transfer(struct handover *h);

@@ -224,7 +224,8 @@ static void account_adjust(void **root, struct account *account, ssize_t delta)
 }
 
 /* Add @delta to the lock count of @request's owner and its user. Returns false if out of memory. */
-static bool accounts_charge(struct accounts *accounts, const struct dlm_plock_info *request, ssize_t delta)
+static bool accounts_charge(struct accounts *accounts, const struct dlm_plock_info *request,
+			    ssize_t delta)
 {
 	struct account *owner;
 

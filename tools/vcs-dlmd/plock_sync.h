@@ -68,12 +68,11 @@ struct kill_record {
 
 struct plock_sync {
 	const char *ls_name;
-	/* of the filesystem; set before the first lock, 0 if unknown */
-	dev_t device;
+	dev_t device;			/* of the filesystem, or 0; set before the first lock */
 	struct vcs_group *group;
 	uint32_t local;			/* node ID */
 	struct plock_table all;
-	uint64_t recovery_seq;			/* in which @all was rebuilt */
+	uint64_t recovery_seq;		/* in which @all was rebuilt */
 	struct dlm_plock_info *snapshot;	/* local locks to send; NULL once they are sent */
 	size_t snapshot_len;
 	size_t snapshot_pos;

@@ -2,7 +2,7 @@
 /* Classify a journal recovery from samples of its disk and its freeze state. */
 #include "stall.h"
 
-#define RETRY_OVERDUE_MS	1500
+#define RETRY_LATE_MS	1500
 
 void stall_note_uevent(struct stall_monitor *monitor)
 {
@@ -34,5 +34,5 @@ void stall_note_sample(struct stall_monitor *monitor, const struct stall_sample 
 
 bool stall_is_suspected(const struct stall_monitor *monitor, uint64_t now_ms)
 {
-	return monitor->quiet_ms && now_ms - monitor->quiet_ms >= RETRY_OVERDUE_MS;
+	return monitor->quiet_ms && now_ms - monitor->quiet_ms >= RETRY_LATE_MS;
 }

@@ -34,10 +34,7 @@ struct tcp_conn {
  * calls, so call it regularly, and from one thread only.
  */
 int tcp_conns_dump(sa_family_t family, struct tcp_conn *conns, size_t max);
-/*
- * Returns 0 or a negative libnl error. The DLM reconnects immediately and retransmits its
- * unacknowledged messages.
- */
+/* Returns 0 or a libnl error. The DLM reconnects and retransmits unacknowledged messages. */
 int tcp_conn_reset(const struct tcp_conn *conn);
 /*
  * Make the DLMs of @peers connect to the DLM at @from; takes one second. In Linux 6.1, the DLM
