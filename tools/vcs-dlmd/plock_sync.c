@@ -110,7 +110,7 @@ static struct plock_op *op_queue_add(struct op_queue *queue, const struct dlm_pl
 	return op;
 }
 
-static void op_queue_remove(struct op_queue *queue, struct plock_op *op)
+void op_queue_remove(struct op_queue *queue, struct plock_op *op)
 {
 	if (queue->unsent == op)
 		queue->unsent = TAILQ_NEXT(op, entry);

@@ -43,6 +43,8 @@ struct op_queue {
 	int last_id;
 };
 
+void op_queue_remove(struct op_queue *queue, struct plock_op *op);
+
 /*
  * The number of held and requested locks for each local owner and user. The kernel identifies only
  * the owner, whose locks are charged to the user that made its first request.
