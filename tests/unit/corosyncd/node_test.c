@@ -659,7 +659,7 @@ static void what_quorum_lacks_test(void **state)
 	world_lose(2);
 	world_beats(3);
 	assert_null(strstr(kernel(0)->why, "corosync"));
-	assert_non_null(strstr(kernel(0)->why, "silent: 2,3"));
+	assert_non_null(strstr(kernel(0)->why, "unreachable: 2,3"));
 }
 
 static void no_corosync_test(void **state)
