@@ -17,14 +17,14 @@
 static uint32_t nodeid;
 static struct vcs_bridge_msg last;	/* delivered; and of which view */
 
-static void must(struct vcs_bridge *bridge, int ret)
+static void exit_on_error(struct vcs_bridge *bridge, int ret)
 {
 	if (ret)
 		errx(1, "the kernel refused: %s", vcs_bridge_error(bridge)->text);
 }
 
 /* What the kernel had no memory for is to be sent again. */
-static bool again(int ret)
+static bool wait_if_enomem(int ret)
 {
 	if (ret == -ENOMEM)
 		poll(NULL, 0, DEADLINE_MS / 30);
@@ -53,10 +53,10 @@ static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 		err(1, "no lifetime");
 	do
 		ret = vcs_bridge_view(bridge, &view);
-	while (again(ret));
-	must(bridge, ret);
-	must(bridge, vcs_bridge_quorate(bridge, view.uuid, 1, true,
-					"there is nobody else"));
+	while (wait_if_enomem(ret));
+	exit_on_error(bridge, ret);
+	exit_on_error(bridge, vcs_bridge_quorate(bridge, view.uuid, 1, true,
+						 "there is nobody else"));
 	memcpy(last.uuid, view.uuid, sizeof(last.uuid));
 	last.generation = 1;
 	last.position = 0;
@@ -82,10 +82,10 @@ static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
 	next.len = len;
 	do
 		ret = vcs_bridge_deliver(bridge, &next);
-	while (again(ret));
+	while (wait_if_enomem(ret));
 	if (ret == -ESHUTDOWN || ret == -ENOENT)
 		return;
-	must(bridge, ret);
+	exit_on_error(bridge, ret);
 	last = next;
 }
 
@@ -94,21 +94,21 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq,
 {
 	(void)how;
 	(void)arg;
-	must(bridge, vcs_bridge_result(bridge, seq));
+	exit_on_error(bridge, vcs_bridge_result(bridge, seq));
 }
 
 /* A predecessor may have been here; alone, nothing can have changed since. */
-static void claim(struct vcs_bridge *bridge)
+static void claim_cluster(struct vcs_bridge *bridge)
 {
-	struct vcs_bridge_snapshot b;
+	struct vcs_bridge_snapshot snapshot;
 
-	must(bridge, vcs_bridge_claim(bridge, DEADLINE_MS, &b));
-	memcpy(last.uuid, b.view.uuid, sizeof(last.uuid));
-	last.generation = b.view.generation;
-	last.position = b.position;
-	if (b.suspended)
-		must(bridge, vcs_bridge_resume(bridge, last.uuid,
-					       last.generation, true, NULL));
+	exit_on_error(bridge, vcs_bridge_claim(bridge, DEADLINE_MS, &snapshot));
+	memcpy(last.uuid, snapshot.view.uuid, sizeof(last.uuid));
+	last.generation = snapshot.view.generation;
+	last.position = snapshot.position;
+	if (snapshot.suspended)
+		exit_on_error(bridge, vcs_bridge_resume(bridge, last.uuid,
+							last.generation, true, NULL));
 }
 
 int main(int argc, char **argv)
@@ -127,7 +127,7 @@ int main(int argc, char **argv)
 	nodeid = atoi(argv[2]);
 	if (vcs_bridge_open(&bridge, argv[1], &ops, NULL, &e))
 		errx(1, "%s", e.text);
-	claim(bridge);
+	claim_cluster(bridge);
 	poller.fd = vcs_bridge_fd(bridge);
 	for (;;) {
 		ret = poll(&poller, 1, DEADLINE_MS / 4);
@@ -139,9 +139,9 @@ int main(int argc, char **argv)
 		if (ret == -ENOENT)
 			break;
 		if (ret == -EPERM)
-			claim(bridge);
+			claim_cluster(bridge);
 		else
-			must(bridge, ret);
+			exit_on_error(bridge, ret);
 	}
 	vcs_bridge_close(bridge);
 	return 0;

@@ -9,16 +9,16 @@
 #include "minigfs.h"
 
 /* How often it is said that the disk does not answer. */
-#define MINIGFS_DRAIN_MS	10000
+#define MINIGFS_DRAIN_WARN_MS	10000
 
 static u32 minigfs_crc(union minigfs_block *block)
 {
-	__le32 kept = block->head.crc;
+	__le32 saved = block->head.crc;
 	u32 crc;
 
 	block->head.crc = 0;
 	crc = crc32_le(~0, block->bytes, MINIGFS_BLOCK) ^ ~0;
-	block->head.crc = kept;
+	block->head.crc = saved;
 	return crc;
 }
 
@@ -29,13 +29,13 @@ static u32 minigfs_crc(union minigfs_block *block)
  */
 static bool minigfs_io_begin(struct minigfs *fs)
 {
-	bool go;
+	bool proceed;
 
 	spin_lock(&fs->lock);
-	go = fs->phase < MINIGFS_FAILED;
-	WRITE_ONCE(fs->in_flight, go);
+	proceed = fs->phase < MINIGFS_FAILED;
+	WRITE_ONCE(fs->in_flight, proceed);
 	spin_unlock(&fs->lock);
-	return go;
+	return proceed;
 }
 
 static void minigfs_io_end(struct minigfs *fs)
@@ -71,7 +71,7 @@ static int minigfs_io(struct minigfs *fs, u64 block, blk_opf_t opf)
 void minigfs_io_drain(struct minigfs *fs)
 {
 	while (!wait_event_timeout(fs->wait, !READ_ONCE(fs->in_flight),
-				   msecs_to_jiffies(MINIGFS_DRAIN_MS)))
+				   msecs_to_jiffies(MINIGFS_DRAIN_WARN_MS)))
 		pr_warn("minigfs: node %u: the disk has not answered the last request yet\n",
 			fs->self.nodeid);
 }
@@ -122,7 +122,7 @@ int minigfs_read_super(struct minigfs *fs)
 	    fs->journal_blocks <= MINIGFS_BATCH_MAX ||
 	    fs->journal_blocks > 65536 ||
 	    !fs->range_slots || fs->range_slots > 65536 ||
-	    minigfs_blocks(fs) > bdev_nr_sectors(fs->bdev.dev))
+	    minigfs_total_blocks(fs) > bdev_nr_sectors(fs->bdev.dev))
 		return -EUCLEAN;
 	snprintf(fs->name, sizeof(fs->name), "minigfs:%pU", super->uuid);
 	return 0;

@@ -21,15 +21,15 @@ int minigfs_journal_write(struct minigfs *fs, u32 index,
 			     REQ_PREFLUSH | REQ_FUA);
 }
 
-static int minigfs_own_header(struct minigfs *fs,
-			      enum minigfs_journal_state state)
+static int minigfs_journal_set_state(struct minigfs *fs,
+				     enum minigfs_journal_state state)
 {
-	union minigfs_block *header = &fs->journals[fs->own];
+	union minigfs_block *header = &fs->journals[fs->jid];
 
 	header->journal.state = cpu_to_le32(state);
 	header->journal.tail = cpu_to_le64(fs->head);
 	minigfs_owner_set(&header->journal.owner, &fs->self);
-	return minigfs_journal_write(fs, fs->own, header);
+	return minigfs_journal_write(fs, fs->jid, header);
 }
 
 int minigfs_slot_write(struct minigfs *fs, u32 journal,
@@ -52,7 +52,7 @@ static int minigfs_replay_own(struct minigfs *fs)
 	u32 count, applied;
 	int err;
 
-	err = minigfs_replay(fs, fs->own, &fs->head, &count, &applied);
+	err = minigfs_replay(fs, fs->jid, &fs->head, &count, &applied);
 	if (!err && count)
 		pr_info("minigfs: node %u replays its own journal: %u transactions, %u of them were not in the table\n",
 			fs->self.nodeid, count, applied);
@@ -61,23 +61,23 @@ static int minigfs_replay_own(struct minigfs *fs)
 
 int minigfs_journal_open(struct minigfs *fs)
 {
-	const struct minigfs_journal *header = &fs->journals[fs->own].journal;
+	const struct minigfs_journal *header = &fs->journals[fs->jid].journal;
 	int err;
 
 	fs->head = le64_to_cpu(header->tail);
 	if (le32_to_cpu(header->state) == MINIGFS_DIRTY) {
-		if (!minigfs_is_self(fs, &header->owner))
+		if (!minigfs_owner_is_self(fs, &header->owner))
 			return -EUCLEAN;
 		err = minigfs_replay_own(fs);
 		if (err)
 			return err;
 	}
-	err = minigfs_own_header(fs, MINIGFS_DIRTY);
+	err = minigfs_journal_set_state(fs, MINIGFS_DIRTY);
 	if (err)
 		return err;
 	fs->mounted = true;
 	pr_info("minigfs: node %u has mounted, journal %d, at transaction %llu\n",
-		fs->self.nodeid, fs->own, fs->head);
+		fs->self.nodeid, fs->jid, fs->head);
 	return 0;
 }
 
@@ -90,24 +90,24 @@ int minigfs_writeback(struct minigfs *fs)
 	if (!fs->nr_pending)
 		return 0;
 	for (i = 0; i < fs->nr_pending; i++) {
-		err = minigfs_slot_write(fs, fs->own, &fs->pending[i]);
+		err = minigfs_slot_write(fs, fs->jid, &fs->pending[i]);
 		if (err)
 			return err;
 		atomic64_inc(&fs->stats.applied);
 	}
 	fs->nr_pending = 0;
-	return minigfs_own_header(fs, MINIGFS_DIRTY);
+	return minigfs_journal_set_state(fs, MINIGFS_DIRTY);
 }
 
 /* The next slot of ours, in turn. */
-static u32 minigfs_pick(struct minigfs *fs)
+static u32 minigfs_next_slot(struct minigfs *fs)
 {
 	u32 slots = fs->nr_journals * fs->range_slots;
 	u32 slot = fs->next_slot;
 	u32 range = slot / fs->range_slots;
 
-	if (!test_bit(range, fs->loaded)) {
-		range = find_next_bit_wrap(fs->loaded, fs->nr_journals, range);
+	if (!test_bit(range, fs->loaded_ranges)) {
+		range = find_next_bit_wrap(fs->loaded_ranges, fs->nr_journals, range);
 		slot = range * fs->range_slots;
 	}
 	fs->next_slot = (slot + 1) % slots;
@@ -118,10 +118,10 @@ int minigfs_commit_one(struct minigfs *fs)
 {
 	struct minigfs_pending *entry = &fs->pending[fs->nr_pending];
 	union minigfs_block block = { };
-	struct minigfs_cached *cached;
+	struct minigfs_cached_slot *cached;
 	int err;
 
-	entry->slot = minigfs_pick(fs);
+	entry->slot = minigfs_next_slot(fs);
 	cached = &fs->table[entry->slot];
 	entry->seq = fs->head + 1;
 	entry->count = cached->count + 1;
@@ -132,8 +132,8 @@ int minigfs_commit_one(struct minigfs *fs)
 	block.record.new_count = cpu_to_le64(entry->count);
 	block.record.value = cpu_to_le64(entry->value);
 	block.record.slot = cpu_to_le32(entry->slot);
-	err = minigfs_write(fs, minigfs_record_at(fs, fs->own, entry->seq),
-			    MINIGFS_RECORD, fs->own, &block, REQ_FUA);
+	err = minigfs_write(fs, minigfs_record_at(fs, fs->jid, entry->seq),
+			    MINIGFS_RECORD, fs->jid, &block, REQ_FUA);
 	if (err)
 		return err;
 	fs->head = entry->seq;
@@ -158,23 +158,23 @@ static int minigfs_load_range(struct minigfs *fs, u32 index)
 		fs->table[slot].count = le64_to_cpu(block.slot.count);
 		fs->table[slot].value = le64_to_cpu(block.slot.value);
 	}
-	set_bit(index, fs->loaded);
+	set_bit(index, fs->loaded_ranges);
 	/* First those that somebody may be waiting for. */
 	fs->next_slot = index * fs->range_slots;
 	return 0;
 }
 
 /* Makes @owner, or nobody, the owner of a range that is ours to give. */
-int minigfs_range_give(struct minigfs *fs, u32 index,
-		       const struct minigfs_who *owner)
+int minigfs_range_set_owner(struct minigfs *fs, u32 index,
+			    const struct minigfs_identity *owner)
 {
-	static const struct minigfs_who nobody;
+	static const struct minigfs_identity no_owner;
 	union minigfs_block *block = &fs->ranges[index];
 
-	minigfs_owner_set(&block->range.owner, owner ?: &nobody);
+	minigfs_owner_set(&block->range.owner, owner ?: &no_owner);
 	minigfs_owner_set(&block->range.writer, &fs->self);
 	le64_add_cpu(&block->range.version, 1);
-	clear_bit(index, fs->loaded);
+	clear_bit(index, fs->loaded_ranges);
 	return minigfs_write(fs, minigfs_range_at(fs, index), MINIGFS_RANGE,
 			     index, block, REQ_PREFLUSH | REQ_FUA);
 }
@@ -188,13 +188,13 @@ int minigfs_load_ranges(struct minigfs *fs)
 
 	for (i = 0; i < fs->nr_journals && !err; i++) {
 		block = &fs->ranges[i];
-		if (test_bit(i, fs->loaded))
+		if (test_bit(i, fs->loaded_ranges))
 			continue;
 		err = minigfs_read(fs, minigfs_range_at(fs, i), MINIGFS_RANGE,
 				   i, block);
-		if (!err && i == fs->own && !block->range.owner.nodeid)
-			err = minigfs_range_give(fs, i, &fs->self);
-		if (err || !minigfs_is_self(fs, &block->range.owner))
+		if (!err && i == fs->jid && !block->range.owner.nodeid)
+			err = minigfs_range_set_owner(fs, i, &fs->self);
+		if (err || !minigfs_owner_is_self(fs, &block->range.owner))
 			continue;
 		err = minigfs_load_range(fs, i);
 		if (!err)
@@ -214,10 +214,10 @@ int minigfs_journal_close(struct minigfs *fs)
 
 	err = minigfs_writeback(fs);
 	for (i = 0; i < fs->nr_journals && !err; i++)
-		if (minigfs_is_self(fs, &fs->ranges[i].range.owner))
-			err = minigfs_range_give(fs, i, NULL);
+		if (minigfs_owner_is_self(fs, &fs->ranges[i].range.owner))
+			err = minigfs_range_set_owner(fs, i, NULL);
 	if (!err)
-		err = minigfs_own_header(fs, MINIGFS_CLEAN);
+		err = minigfs_journal_set_state(fs, MINIGFS_CLEAN);
 	if (!err)
 		fs->mounted = false;
 	return err;

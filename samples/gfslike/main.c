@@ -33,7 +33,7 @@ static unsigned int batch = 8;
 module_param(batch, uint, 0444);
 MODULE_PARM_DESC(batch, "transactions between writebacks, 1 to 32 (default 8)");
 
-static int __init minigfs_options(void)
+static int __init minigfs_check_params(void)
 {
 	if (!cluster || !device) {
 		pr_err("minigfs: cluster= and device= are needed\n");
@@ -52,7 +52,7 @@ static int __init minigfs_options(void)
 }
 
 /* Opens the disk and sizes everything by its superblock. */
-static int __init minigfs_open(struct minigfs *fs)
+static int __init minigfs_open_device(struct minigfs *fs)
 {
 	int err;
 
@@ -85,31 +85,31 @@ static void minigfs_free_tables(struct minigfs *fs)
 	kvfree(fs->ranges);
 	kvfree(fs->journals);
 	kvfree(fs->table);
-	bitmap_free(fs->loaded);
+	bitmap_free(fs->loaded_ranges);
 }
 
 static int __init minigfs_alloc_tables(struct minigfs *fs)
 {
 	u32 n = fs->nr_journals;
 
-	fs->loaded = bitmap_zalloc(n, GFP_KERNEL);
+	fs->loaded_ranges = bitmap_zalloc(n, GFP_KERNEL);
 	fs->table = kvcalloc((size_t)n * fs->range_slots, sizeof(*fs->table),
 			     GFP_KERNEL);
 	fs->journals = kvcalloc(n, sizeof(*fs->journals), GFP_KERNEL);
 	fs->ranges = kvcalloc(n, sizeof(*fs->ranges), GFP_KERNEL);
-	if (fs->loaded && fs->table && fs->journals && fs->ranges)
+	if (fs->loaded_ranges && fs->table && fs->journals && fs->ranges)
 		return 0;
 	minigfs_free_tables(fs);
 	return -ENOMEM;
 }
 
 /* Which node each journal belongs to is constant. */
-static int __init minigfs_read_nodes(struct minigfs *fs)
+static int __init minigfs_read_journal_nodeids(struct minigfs *fs)
 {
 	int err;
 	u32 i;
 
-	err = minigfs_survey(fs);
+	err = minigfs_read_metadata(fs);
 	if (err) {
 		pr_err("minigfs: %s: error %d\n", device, err);
 		return err;
@@ -119,7 +119,7 @@ static int __init minigfs_read_nodes(struct minigfs *fs)
 	return 0;
 }
 
-static int __init minigfs_join(struct minigfs *fs)
+static int __init minigfs_register_listener(struct minigfs *fs)
 {
 	int err;
 
@@ -154,7 +154,7 @@ static struct minigfs * __init minigfs_alloc(void)
 		goto err_free;
 	fs->rate = rate;
 	fs->batch = batch;
-	fs->own = -1;
+	fs->jid = -1;
 	spin_lock_init(&fs->lock);
 	init_completion(&fs->unmounted);
 	init_waitqueue_head(&fs->wait);
@@ -182,26 +182,26 @@ static int __init minigfs_init(void)
 	struct minigfs *fs;
 	int err;
 
-	err = minigfs_options();
+	err = minigfs_check_params();
 	if (err)
 		return err;
 	fs = minigfs_alloc();
 	if (!fs)
 		return -ENOMEM;
-	err = minigfs_open(fs);
+	err = minigfs_open_device(fs);
 	if (err)
 		goto err_free;
 	err = minigfs_alloc_tables(fs);
 	if (err)
 		goto err_close;
-	err = minigfs_read_nodes(fs);
+	err = minigfs_read_journal_nodeids(fs);
 	if (err)
 		goto err_tables;
 	minigfs_mounted = fs;
 	err = minigfs_stats_add(fs);
 	if (err)
 		goto err_tables;
-	err = minigfs_join(fs);
+	err = minigfs_register_listener(fs);
 	if (err)
 		goto err_stats;
 	return 0;

@@ -13,7 +13,7 @@
  */
 #include "minigfs.h"
 
-const struct minigfs_who *minigfs_member(const struct minigfs *fs, u32 nodeid)
+const struct minigfs_identity *minigfs_find_member(const struct minigfs *fs, u32 nodeid)
 {
 	u32 i;
 
@@ -23,24 +23,24 @@ const struct minigfs_who *minigfs_member(const struct minigfs *fs, u32 nodeid)
 	return NULL;
 }
 
-bool minigfs_is_gone(const struct minigfs *fs, const struct minigfs_owner *owner)
+bool minigfs_owner_departed(const struct minigfs *fs, const struct minigfs_owner *owner)
 {
-	const struct minigfs_who *who;
+	const struct minigfs_identity *id;
 
 	if (!owner->nodeid)
 		return false;
-	who = minigfs_member(fs, le32_to_cpu(owner->nodeid));
-	return !who || who->incarnation != le64_to_cpu(owner->incarnation);
+	id = minigfs_find_member(fs, le32_to_cpu(owner->nodeid));
+	return !id || id->incarnation != le64_to_cpu(owner->incarnation);
 }
 
-void minigfs_owner_set(struct minigfs_owner *owner, const struct minigfs_who *who)
+void minigfs_owner_set(struct minigfs_owner *owner, const struct minigfs_identity *id)
 {
 	memset(owner, 0, sizeof(*owner));
-	owner->nodeid = cpu_to_le32(who->nodeid);
-	owner->incarnation = cpu_to_le64(who->incarnation);
+	owner->nodeid = cpu_to_le32(id->nodeid);
+	owner->incarnation = cpu_to_le64(id->incarnation);
 }
 
-bool minigfs_is_self(const struct minigfs *fs, const struct minigfs_owner *owner)
+bool minigfs_owner_is_self(const struct minigfs *fs, const struct minigfs_owner *owner)
 {
 	return le32_to_cpu(owner->nodeid) == fs->self.nodeid &&
 	       le64_to_cpu(owner->incarnation) == fs->self.incarnation;
@@ -56,7 +56,7 @@ static bool minigfs_has_joined(const struct vcs_change *change, u32 nodeid)
 	return false;
 }
 
-static int minigfs_journal_of(const struct minigfs *fs, u32 nodeid)
+static int minigfs_node_to_jid(const struct minigfs *fs, u32 nodeid)
 {
 	u32 i;
 
@@ -67,14 +67,14 @@ static int minigfs_journal_of(const struct minigfs *fs, u32 nodeid)
 }
 
 /* The first member that was there before, or else the first of all. */
-static u32 minigfs_recoverer(const struct minigfs *fs,
-			     const struct vcs_change *change)
+static u32 minigfs_choose_recoverer(const struct minigfs *fs,
+				    const struct vcs_change *change)
 {
 	u32 i, nodeid, first = 0;
 
 	for (i = 0; i < change->nr_members; i++) {
 		nodeid = change->members[i].nodeid;
-		if (minigfs_journal_of(fs, nodeid) < 0)
+		if (minigfs_node_to_jid(fs, nodeid) < 0)
 			continue;
 		if (!minigfs_has_joined(change, nodeid))
 			return nodeid;
@@ -85,12 +85,12 @@ static u32 minigfs_recoverer(const struct minigfs *fs,
 }
 
 /* Copies what we need of @change, which is the core's. */
-static void minigfs_take_change(struct minigfs *fs,
+static void minigfs_save_change(struct minigfs *fs,
 				const struct vcs_change *change)
 {
 	u32 i;
 
-	fs->round = change->recovery_seq;
+	fs->recovery_seq = change->recovery_seq;
 	fs->nr_members = min_t(u32, change->nr_members, MINIGFS_JOURNALS_MAX);
 	for (i = 0; i < fs->nr_members; i++) {
 		fs->members[i].nodeid = change->members[i].nodeid;
@@ -98,26 +98,26 @@ static void minigfs_take_change(struct minigfs *fs,
 	}
 	fs->self.nodeid = change->local->nodeid;
 	fs->self.incarnation = change->local->incarnation;
-	fs->recovers = minigfs_recoverer(fs, change) == fs->self.nodeid;
-	fs->own = minigfs_journal_of(fs, fs->self.nodeid);
-	if (fs->own < 0)
+	fs->is_recoverer = minigfs_choose_recoverer(fs, change) == fs->self.nodeid;
+	fs->jid = minigfs_node_to_jid(fs, fs->self.nodeid);
+	if (fs->jid < 0)
 		pr_warn("minigfs: node %u has no journal here: it only looks on\n",
 			fs->self.nodeid);
 }
 
-static struct minigfs *minigfs_of(struct vcs_listener *listener)
+static struct minigfs *listener_to_minigfs(struct vcs_listener *listener)
 {
 	return container_of(listener, struct minigfs, listener);
 }
 
 static int minigfs_stop(struct vcs_listener *listener)
 {
-	struct minigfs *fs = minigfs_of(listener);
+	struct minigfs *fs = listener_to_minigfs(listener);
 	int ret = 0;
 
 	spin_lock(&fs->lock);
 	if (fs->busy) {
-		fs->stopping = true;
+		fs->stop_pending = true;
 		ret = -EINPROGRESS;
 	} else if (fs->phase < MINIGFS_SPECTATOR) {
 		minigfs_set_phase_locked(fs, MINIGFS_STOPPED);
@@ -131,14 +131,14 @@ static int minigfs_stop(struct vcs_listener *listener)
 static int minigfs_start(struct vcs_listener *listener,
 			 const struct vcs_change *change)
 {
-	struct minigfs *fs = minigfs_of(listener);
+	struct minigfs *fs = listener_to_minigfs(listener);
 	int ret;
 
 	spin_lock(&fs->lock);
 	if (fs->phase == MINIGFS_STOPPED && !fs->unmounting) {
 		/* The work item is idle, and what it owns is ours. */
-		minigfs_take_change(fs, change);
-		minigfs_set_phase_locked(fs, fs->own < 0 ? MINIGFS_SPECTATOR :
+		minigfs_save_change(fs, change);
+		minigfs_set_phase_locked(fs, fs->jid < 0 ? MINIGFS_SPECTATOR :
 							   MINIGFS_RECOVERING);
 		mod_delayed_work(fs->wq, &fs->work, 0);
 	}
@@ -149,24 +149,24 @@ static int minigfs_start(struct vcs_listener *listener,
 }
 
 /* Everything that was left has been recovered. */
-static void minigfs_finish(struct vcs_listener *listener, u64 round)
+static void minigfs_finish(struct vcs_listener *listener, u64 recovery_seq)
 {
-	struct minigfs *fs = minigfs_of(listener);
-	bool go;
+	struct minigfs *fs = listener_to_minigfs(listener);
+	bool proceed;
 
 	spin_lock(&fs->lock);
-	go = fs->phase == MINIGFS_RECOVERED_ALL;
-	if (go)
+	proceed = fs->phase == MINIGFS_RECOVERY_DONE;
+	if (proceed)
 		minigfs_set_phase_locked(fs, MINIGFS_OPENING);
 	spin_unlock(&fs->lock);
-	if (go)
+	if (proceed)
 		mod_delayed_work(fs->wq, &fs->work, 0);
 }
 
 /* The others recover our journal without us: what we hold in memory is void. */
 static void minigfs_evicted(struct vcs_listener *listener)
 {
-	struct minigfs *fs = minigfs_of(listener);
+	struct minigfs *fs = listener_to_minigfs(listener);
 
 	spin_lock(&fs->lock);
 	if (fs->phase != MINIGFS_UNMOUNTED)

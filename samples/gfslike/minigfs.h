@@ -29,7 +29,7 @@
 enum minigfs_phase {
 	MINIGFS_STOPPED,	/* no I/O; the group changes */
 	MINIGFS_RECOVERING,	/* start() came */
-	MINIGFS_RECOVERED_ALL,	/* the others may not be done */
+	MINIGFS_RECOVERY_DONE,	/* the others may not be done */
 	MINIGFS_OPENING,	/* finish() came */
 	MINIGFS_RUNNING,
 	/* No way back from here. */
@@ -40,13 +40,13 @@ enum minigfs_phase {
 };
 
 /* struct minigfs_owner as the processor likes it. */
-struct minigfs_who {
+struct minigfs_identity {
 	u64 incarnation;
 	u32 nodeid;
 };
 
 /* A slot whose content we know because nobody else may write it. */
-struct minigfs_cached {
+struct minigfs_cached_slot {
 	u64 count;
 	u64 value;
 };
@@ -85,7 +85,7 @@ struct minigfs {
 	spinlock_t lock;		/* for what says so below */
 	enum minigfs_phase phase;	/* lock; read anywhere */
 	bool busy;			/* lock; the work item does a step */
-	bool stopping;			/* lock; stop() waits for it */
+	bool stop_pending;		/* lock; stop() waits for it */
 	bool in_flight;			/* lock; the disk has a request */
 	bool unmounting;		/* lock */
 	struct completion unmounted;
@@ -94,12 +94,12 @@ struct minigfs {
 	struct delayed_work work;
 
 	/* Written by start() while the work item is idle. */
-	u64 round;
-	struct minigfs_who self;
-	struct minigfs_who members[MINIGFS_JOURNALS_MAX];
+	u64 recovery_seq;
+	struct minigfs_identity self;
+	struct minigfs_identity members[MINIGFS_JOURNALS_MAX];
 	u32 nr_members;
-	int own;			/* index of our journal; -1: none */
-	bool recovers;			/* this node does it for all */
+	int jid;			/* index of our journal; -1: none */
+	bool is_recoverer;		/* this node does it for all */
 
 	u32 nodeids[MINIGFS_JOURNALS_MAX];	/* of the journals; constant */
 
@@ -108,8 +108,8 @@ struct minigfs {
 	u64 head;			/* last sequence number in our journal */
 	u32 next_slot;
 	u32 nr_pending;
-	unsigned long *loaded;		/* ranges that are ours and cached */
-	struct minigfs_cached *table;
+	unsigned long *loaded_ranges;	/* ranges that are ours and cached */
+	struct minigfs_cached_slot *table;
 	struct minigfs_pending pending[MINIGFS_BATCH_MAX];
 	union minigfs_block *journals;	/* last read headers */
 	union minigfs_block *ranges;	/* last read ranges */
@@ -128,16 +128,16 @@ void minigfs_phase_changed(struct minigfs *fs);
 /* member.c */
 extern const struct vcs_listener_ops minigfs_listener_ops;
 /* The member of the group that has this nodeid; NULL: there is none. */
-const struct minigfs_who *minigfs_member(const struct minigfs *fs, u32 nodeid);
+const struct minigfs_identity *minigfs_find_member(const struct minigfs *fs, u32 nodeid);
 /* Is this one no longer a member? Then it can no longer write. */
-bool minigfs_is_gone(const struct minigfs *fs, const struct minigfs_owner *owner);
-void minigfs_owner_set(struct minigfs_owner *owner, const struct minigfs_who *who);
-bool minigfs_is_self(const struct minigfs *fs, const struct minigfs_owner *owner);
+bool minigfs_owner_departed(const struct minigfs *fs, const struct minigfs_owner *owner);
+void minigfs_owner_set(struct minigfs_owner *owner, const struct minigfs_identity *id);
+bool minigfs_owner_is_self(const struct minigfs *fs, const struct minigfs_owner *owner);
 
 /* work.c */
 void minigfs_work(struct work_struct *work);
 void minigfs_set_phase_locked(struct minigfs *fs, enum minigfs_phase phase);
-bool minigfs_stop_asked(const struct minigfs *fs);
+bool minigfs_should_abort(const struct minigfs *fs);
 
 /*
  * io.c: one block, synchronously. 0, -ESHUTDOWN (no way back), -EUCLEAN (what
@@ -175,7 +175,7 @@ static inline u64 minigfs_slot_at(const struct minigfs *fs, u32 slot)
 	       (u64)fs->nr_journals * fs->journal_blocks + slot;
 }
 
-static inline u64 minigfs_blocks(const struct minigfs *fs)
+static inline u64 minigfs_total_blocks(const struct minigfs *fs)
 {
 	return minigfs_slot_at(fs, fs->nr_journals * fs->range_slots);
 }
@@ -190,8 +190,8 @@ int minigfs_slot_write(struct minigfs *fs, u32 journal,
 		       const struct minigfs_pending *entry);
 int minigfs_journal_write(struct minigfs *fs, u32 index,
 			  union minigfs_block *header);
-int minigfs_range_give(struct minigfs *fs, u32 index,
-		       const struct minigfs_who *owner);
+int minigfs_range_set_owner(struct minigfs *fs, u32 index,
+			    const struct minigfs_identity *owner);
 
 /* recover.c */
 /* While all have stopped: what the members left that are gone. */
@@ -199,7 +199,7 @@ int minigfs_recover(struct minigfs *fs);
 /* When all are done with that. */
 int minigfs_open_journal_and_ranges(struct minigfs *fs);
 /* Reads the header of each journal, and each range. */
-int minigfs_survey(struct minigfs *fs);
+int minigfs_read_metadata(struct minigfs *fs);
 /* Apply what is in journal @index, exactly once; returns the last number. */
 int minigfs_replay(struct minigfs *fs, u32 index, u64 *head, u32 *count,
 		   u32 *applied);

@@ -37,8 +37,8 @@ static void print_help(FILE *to)
 }
 
 /* Writes one block, with everything that every block has. */
-static int put(const struct layout *layout, __u64 at, enum minigfs_kind kind,
-	       __u32 index, union minigfs_block *block)
+static int write_block(const struct layout *layout, __u64 at, enum minigfs_kind kind,
+		       __u32 index, union minigfs_block *block)
 {
 	block->head.magic = htole32(MINIGFS_MAGIC);
 	block->head.kind = htole32(kind);
@@ -53,7 +53,7 @@ static int put(const struct layout *layout, __u64 at, enum minigfs_kind kind,
 	return -1;
 }
 
-static int put_nodes(const struct layout *layout)
+static int write_journals_and_ranges(const struct layout *layout)
 {
 	__u32 n = layout->nr_journals;
 	int err = 0;
@@ -67,14 +67,14 @@ static int put_nodes(const struct layout *layout)
 			},
 		};
 
-		err = put(layout, 1 + i, MINIGFS_JOURNAL, i, &journal) ||
-		      put(layout, 1 + n + i, MINIGFS_RANGE, i, &range);
+		err = write_block(layout, 1 + i, MINIGFS_JOURNAL, i, &journal) ||
+		      write_block(layout, 1 + n + i, MINIGFS_RANGE, i, &range);
 	}
 	return err;
 }
 
 /* Records of number 0 follow nothing, so they end every replay. */
-static int put_records(const struct layout *layout)
+static int write_records(const struct layout *layout)
 {
 	__u64 at = 1 + 2 * layout->nr_journals;
 	int err = 0;
@@ -83,12 +83,12 @@ static int put_records(const struct layout *layout)
 		for (__u32 q = 0; q < layout->journal_blocks && !err; q++) {
 			union minigfs_block record = { 0 };
 
-			err = put(layout, at++, MINIGFS_RECORD, i, &record);
+			err = write_block(layout, at++, MINIGFS_RECORD, i, &record);
 		}
 	return err;
 }
 
-static int put_slots(const struct layout *layout)
+static int write_slots(const struct layout *layout)
 {
 	__u64 at = 1 + 2 * layout->nr_journals +
 		   (__u64)layout->nr_journals * layout->journal_blocks;
@@ -98,13 +98,13 @@ static int put_slots(const struct layout *layout)
 	for (__u32 s = 0; s < slots && !err; s++) {
 		union minigfs_block slot = { 0 };
 
-		err = put(layout, at + s, MINIGFS_SLOT, s, &slot);
+		err = write_block(layout, at + s, MINIGFS_SLOT, s, &slot);
 	}
 	return err;
 }
 
 /* Last, so that half a layout is none. */
-static int put_super(const struct layout *layout)
+static int write_super(const struct layout *layout)
 {
 	union minigfs_block super = {
 		.super = {
@@ -120,11 +120,11 @@ static int put_super(const struct layout *layout)
 		perror("mkfs.minigfs");
 		return -1;
 	}
-	return put(layout, 0, MINIGFS_SUPER, 0, &super);
+	return write_block(layout, 0, MINIGFS_SUPER, 0, &super);
 }
 
-static int number(const char *text, unsigned long min, unsigned long max,
-		  char **end, __u32 *to)
+static int parse_number(const char *text, unsigned long min, unsigned long max,
+			char **end, __u32 *to)
 {
 	unsigned long value;
 
@@ -145,7 +145,7 @@ static int parse_nodes(struct layout *layout, const char *text)
 		__u32 *node = &layout->nodes[layout->nr_journals];
 
 		if (layout->nr_journals == MINIGFS_JOURNALS_MAX ||
-		    number(text, 1, UINT32_MAX, &end, node))
+		    parse_number(text, 1, UINT32_MAX, &end, node))
 			return -1;
 		for (__u32 i = 0; i < layout->nr_journals; i++)
 			if (layout->nodes[i] == *node)
@@ -159,7 +159,7 @@ static int parse_nodes(struct layout *layout, const char *text)
 	}
 }
 
-static int parse(struct layout *layout, int argc, char **argv)
+static int parse_args(struct layout *layout, int argc, char **argv)
 {
 	static const struct option options[] = {
 		{ "nodes", required_argument, NULL, 'n' },
@@ -178,12 +178,12 @@ static int parse(struct layout *layout, int argc, char **argv)
 			bad = parse_nodes(layout, optarg);
 			break;
 		case 'b':
-			bad = number(optarg, 33, 65536, &end,
-				     &layout->journal_blocks) || *end;
+			bad = parse_number(optarg, 33, 65536, &end,
+					   &layout->journal_blocks) || *end;
 			break;
 		case 's':
-			bad = number(optarg, 1, 65536, &end,
-				     &layout->range_slots) || *end;
+			bad = parse_number(optarg, 1, 65536, &end,
+					   &layout->range_slots) || *end;
 			break;
 		case 'h':
 			print_help(stdout);
@@ -212,7 +212,7 @@ int main(int argc, char **argv)
 		.range_slots = 32,
 	};
 
-	if (parse(&layout, argc, argv)) {
+	if (parse_args(&layout, argc, argv)) {
 		print_help(stderr);
 		return 2;
 	}
@@ -222,8 +222,8 @@ int main(int argc, char **argv)
 			strerror(errno));
 		return 1;
 	}
-	if (put_nodes(&layout) || put_records(&layout) || put_slots(&layout) ||
-	    put_super(&layout))
+	if (write_journals_and_ranges(&layout) || write_records(&layout) || write_slots(&layout) ||
+	    write_super(&layout))
 		return 1;
 	if (fsync(layout.fd) || close(layout.fd)) {
 		fprintf(stderr, "mkfs.minigfs: %s: %s\n", layout.device,

@@ -17,7 +17,7 @@
 #include "minigfs.h"
 
 /* Reads every journal's header and every range anew. */
-int minigfs_survey(struct minigfs *fs)
+int minigfs_read_metadata(struct minigfs *fs)
 {
 	int err = 0;
 	u32 i;
@@ -33,9 +33,9 @@ int minigfs_survey(struct minigfs *fs)
 }
 
 /* Does @record follow, in the journal of this incarnation? */
-static bool minigfs_record_fits(const struct minigfs *fs,
-				const struct minigfs_journal *header,
-				const struct minigfs_record *record, u64 seq)
+static bool minigfs_record_is_valid(const struct minigfs *fs,
+				    const struct minigfs_journal *header,
+				    const struct minigfs_record *record, u64 seq)
 {
 	return le64_to_cpu(record->seq) == seq &&
 	       record->owner.nodeid == header->owner.nodeid &&
@@ -44,8 +44,8 @@ static bool minigfs_record_fits(const struct minigfs *fs,
 }
 
 /* 1: applied; 0: was in the table already. */
-static int minigfs_apply(struct minigfs *fs, u32 index,
-			 const struct minigfs_record *record)
+static int minigfs_apply_record(struct minigfs *fs, u32 index,
+				const struct minigfs_record *record)
 {
 	struct minigfs_pending entry = {
 		.slot = le32_to_cpu(record->slot),
@@ -66,8 +66,7 @@ static int minigfs_apply(struct minigfs *fs, u32 index,
 		return 0;
 	if (count != le64_to_cpu(record->old_count)) {
 		pr_err("minigfs: slot %u has seen %llu transactions, but the journal of node %u goes on from %llu\n",
-		       entry.slot, count, fs->nodeids[index],
-		       le64_to_cpu(record->old_count));
+		       entry.slot, count, fs->nodeids[index], le64_to_cpu(record->old_count));
 		return -EUCLEAN;
 	}
 	return minigfs_slot_write(fs, index, &entry) ?: 1;
@@ -88,10 +87,10 @@ int minigfs_replay(struct minigfs *fs, u32 index, u64 *head, u32 *count,
 				   MINIGFS_RECORD, index, &block);
 		if (ret && ret != -EUCLEAN)
 			return ret;
-		if (ret || !minigfs_record_fits(fs, header, &block.record,
-						*head + 1))
+		if (ret || !minigfs_record_is_valid(fs, header, &block.record,
+						    *head + 1))
 			break;
-		ret = minigfs_apply(fs, index, &block.record);
+		ret = minigfs_apply_record(fs, index, &block.record);
 		if (ret < 0)
 			return ret;
 		++*count;
@@ -122,12 +121,12 @@ static int minigfs_recover_journal(struct minigfs *fs, u32 index)
 }
 
 /* The range goes home if its node is a member again, or else to us. */
-static int minigfs_adopt(struct minigfs *fs, u32 index)
+static int minigfs_reassign_range(struct minigfs *fs, u32 index)
 {
-	const struct minigfs_who *home = minigfs_member(fs, fs->nodeids[index]);
+	const struct minigfs_identity *home = minigfs_find_member(fs, fs->nodeids[index]);
 	int err;
 
-	err = minigfs_range_give(fs, index, home ?: &fs->self);
+	err = minigfs_range_set_owner(fs, index, home ?: &fs->self);
 	if (err)
 		return err;
 	if (home) {
@@ -141,29 +140,29 @@ static int minigfs_adopt(struct minigfs *fs, u32 index)
 	return 0;
 }
 
-static bool minigfs_is_left_dirty(const struct minigfs *fs, u32 index)
+static bool minigfs_journal_needs_replay(const struct minigfs *fs, u32 index)
 {
 	const struct minigfs_journal *header = &fs->journals[index].journal;
 
 	return le32_to_cpu(header->state) == MINIGFS_DIRTY &&
-	       minigfs_is_gone(fs, &header->owner);
+	       minigfs_owner_departed(fs, &header->owner);
 }
 
-static int minigfs_recover_gone(struct minigfs *fs)
+static int minigfs_recover_departed(struct minigfs *fs)
 {
 	int err;
 	u32 i;
 
-	err = minigfs_survey(fs);
+	err = minigfs_read_metadata(fs);
 	for (i = 0; i < fs->nr_journals && !err; i++) {
-		if (minigfs_is_left_dirty(fs, i))
+		if (minigfs_journal_needs_replay(fs, i))
 			err = minigfs_recover_journal(fs, i);
-		if (!err && minigfs_stop_asked(fs))
+		if (!err && minigfs_should_abort(fs))
 			err = -EINTR;
 	}
 	for (i = 0; i < fs->nr_journals && !err; i++)
-		if (minigfs_is_gone(fs, &fs->ranges[i].range.owner))
-			err = minigfs_adopt(fs, i);
+		if (minigfs_owner_departed(fs, &fs->ranges[i].range.owner))
+			err = minigfs_reassign_range(fs, i);
 	return err;
 }
 
@@ -171,22 +170,22 @@ int minigfs_recover(struct minigfs *fs)
 {
 	int err = minigfs_writeback(fs);
 
-	return err || !fs->recovers ? err : minigfs_recover_gone(fs);
+	return err || !fs->is_recoverer ? err : minigfs_recover_departed(fs);
 }
 
 /* Ranges that we adopted, and whose node is back. */
-static int minigfs_give_back(struct minigfs *fs)
+static int minigfs_return_ranges(struct minigfs *fs)
 {
-	const struct minigfs_who *home;
+	const struct minigfs_identity *home;
 	int err = 0;
 	u32 i;
 
 	for (i = 0; i < fs->nr_journals && !err; i++) {
-		home = minigfs_member(fs, fs->nodeids[i]);
-		if (i == fs->own || !home ||
-		    !minigfs_is_self(fs, &fs->ranges[i].range.owner))
+		home = minigfs_find_member(fs, fs->nodeids[i]);
+		if (i == fs->jid || !home ||
+		    !minigfs_owner_is_self(fs, &fs->ranges[i].range.owner))
 			continue;
-		err = minigfs_range_give(fs, i, home);
+		err = minigfs_range_set_owner(fs, i, home);
 		atomic64_inc(&fs->stats.returned);
 		pr_info("minigfs: node %u gives node %u its slots back\n",
 			fs->self.nodeid, home->nodeid);
@@ -199,8 +198,8 @@ static int minigfs_check_ranges(struct minigfs *fs)
 {
 	u32 i;
 
-	for_each_set_bit(i, fs->loaded, fs->nr_journals) {
-		if (minigfs_is_self(fs, &fs->ranges[i].range.owner))
+	for_each_set_bit(i, fs->loaded_ranges, fs->nr_journals) {
+		if (minigfs_owner_is_self(fs, &fs->ranges[i].range.owner))
 			continue;
 		pr_err("minigfs: node %u: somebody has taken range %u\n",
 		       fs->self.nodeid, i);
@@ -211,13 +210,13 @@ static int minigfs_check_ranges(struct minigfs *fs)
 
 int minigfs_open_journal_and_ranges(struct minigfs *fs)
 {
-	int err = minigfs_survey(fs);
+	int err = minigfs_read_metadata(fs);
 
 	if (!err)
 		err = minigfs_check_ranges(fs);
 	if (!err && !fs->mounted)
 		err = minigfs_journal_open(fs);
 	if (!err)
-		err = minigfs_give_back(fs);
+		err = minigfs_return_ranges(fs);
 	return err ?: minigfs_load_ranges(fs);
 }

@@ -13,7 +13,7 @@ static struct kernfs_node *phase_file;
 static const char * const phase_names[] = {
 	[MINIGFS_STOPPED] = "stopped",
 	[MINIGFS_RECOVERING] = "recovering",
-	[MINIGFS_RECOVERED_ALL] = "recovered",
+	[MINIGFS_RECOVERY_DONE] = "recovered",
 	[MINIGFS_OPENING] = "opening",
 	[MINIGFS_RUNNING] = "running",
 	[MINIGFS_SPECTATOR] = "spectator",
@@ -54,7 +54,7 @@ static ssize_t slots_show(minigfs_attr_ptr attr,
 	struct minigfs *fs = minigfs_mounted;
 
 	return sysfs_emit(buf, "%u\n", fs->range_slots *
-			  bitmap_weight(fs->loaded, fs->nr_journals));
+			  bitmap_weight(fs->loaded_ranges, fs->nr_journals));
 }
 
 static struct module_attribute slots_attr = __ATTR_RO(slots);

@@ -19,47 +19,47 @@ void minigfs_set_phase_locked(struct minigfs *fs, enum minigfs_phase phase)
 	minigfs_phase_changed(fs);
 }
 
-bool minigfs_stop_asked(const struct minigfs *fs)
+bool minigfs_should_abort(const struct minigfs *fs)
 {
-	return READ_ONCE(fs->stopping) || READ_ONCE(fs->unmounting) ||
+	return READ_ONCE(fs->stop_pending) || READ_ONCE(fs->unmounting) ||
 	       READ_ONCE(fs->phase) >= MINIGFS_FAILED;
 }
 
 /* May a step be done now, and is it the last? An unmount ends with our own blocks alone. */
-static bool minigfs_begin(struct minigfs *fs, enum minigfs_phase *phase,
-			  bool *closing)
+static bool minigfs_step_begin(struct minigfs *fs, enum minigfs_phase *phase,
+			       bool *closing)
 {
-	bool go;
+	bool proceed;
 
 	spin_lock(&fs->lock);
 	*phase = fs->phase;
 	*closing = fs->unmounting;
 	if (*closing)
-		go = fs->mounted && fs->phase < MINIGFS_SPECTATOR;
+		proceed = fs->mounted && fs->phase < MINIGFS_SPECTATOR;
 	else
-		go = fs->phase == MINIGFS_RECOVERING ||
-		     fs->phase == MINIGFS_OPENING || fs->phase == MINIGFS_RUNNING;
-	fs->busy = go;
+		proceed = fs->phase == MINIGFS_RECOVERING ||
+			  fs->phase == MINIGFS_OPENING || fs->phase == MINIGFS_RUNNING;
+	fs->busy = proceed;
 	spin_unlock(&fs->lock);
-	return go;
+	return proceed;
 }
 
-static bool minigfs_is_fault(int err)
+static bool minigfs_is_disk_error(int err)
 {
 	return err && err != -EINTR && err != -ESHUTDOWN;
 }
 
 /* The step is over: what does its result mean, and was a stop() waiting? */
-static bool minigfs_end(struct minigfs *fs, enum minigfs_phase was,
-			bool closing, int err)
+static bool minigfs_step_end(struct minigfs *fs, enum minigfs_phase old_phase,
+			     bool closing, int err)
 {
 	bool stopped;
 
 	spin_lock(&fs->lock);
 	fs->busy = false;
-	stopped = fs->stopping;
-	fs->stopping = false;
-	if (fs->phase == was) {		/* not evicted meanwhile */
+	stopped = fs->stop_pending;
+	fs->stop_pending = false;
+	if (fs->phase == old_phase) {	/* not evicted meanwhile */
 		if (err && err != -EINTR)
 			minigfs_set_phase_locked(fs, MINIGFS_FAILED);
 		else if (closing)
@@ -67,34 +67,34 @@ static bool minigfs_end(struct minigfs *fs, enum minigfs_phase was,
 		else if (stopped)
 			minigfs_set_phase_locked(fs, MINIGFS_STOPPED);
 		else if (!err)
-			minigfs_set_phase_locked(fs, was == MINIGFS_RECOVERING ?
-						 MINIGFS_RECOVERED_ALL :
+			minigfs_set_phase_locked(fs, old_phase == MINIGFS_RECOVERING ?
+						 MINIGFS_RECOVERY_DONE :
 						 MINIGFS_RUNNING);
 	}
 	spin_unlock(&fs->lock);
-	if (minigfs_is_fault(err))
+	if (minigfs_is_disk_error(err))
 		pr_err("minigfs: node %u: error %d from the disk: it no longer writes\n",
 		       fs->self.nodeid, err);
 	return stopped;
 }
 
 /* One transaction, or a look for slots when there are none. */
-static int minigfs_run(struct minigfs *fs, unsigned int *delay_ms)
+static int minigfs_run_workload(struct minigfs *fs, unsigned int *delay_ms)
 {
 	int err;
 
 	*delay_ms = MINIGFS_POLL_MS;
-	if (!test_bit(fs->own, fs->loaded)) {
+	if (!test_bit(fs->jid, fs->loaded_ranges)) {
 		err = minigfs_load_ranges(fs);
-		if (err || bitmap_empty(fs->loaded, fs->nr_journals))
+		if (err || bitmap_empty(fs->loaded_ranges, fs->nr_journals))
 			return err;
 	}
 	*delay_ms = 1000 / fs->rate;
 	return minigfs_commit_one(fs);
 }
 
-static int minigfs_step(struct minigfs *fs, enum minigfs_phase phase,
-			bool closing, unsigned int *delay_ms)
+static int minigfs_step_do_io(struct minigfs *fs, enum minigfs_phase phase,
+			      bool closing, unsigned int *delay_ms)
 {
 	if (closing)
 		return minigfs_journal_close(fs);
@@ -102,23 +102,23 @@ static int minigfs_step(struct minigfs *fs, enum minigfs_phase phase,
 		return minigfs_recover(fs);
 	if (phase == MINIGFS_OPENING)
 		return minigfs_open_journal_and_ranges(fs);
-	return minigfs_run(fs, delay_ms);
+	return minigfs_run_workload(fs, delay_ms);
 }
 
 /* Returns whether another step is to follow. */
-static bool minigfs_one(struct minigfs *fs, enum minigfs_phase phase,
-			bool closing, unsigned int *delay_ms)
+static bool minigfs_step_run(struct minigfs *fs, enum minigfs_phase phase,
+			     bool closing, unsigned int *delay_ms)
 {
-	u64 round = fs->round;
+	u64 recovery_seq = fs->recovery_seq;
 	unsigned int noio;
 	bool stopped;
 	int err;
 
 	noio = memalloc_noio_save();
-	err = minigfs_step(fs, phase, closing, delay_ms);
+	err = minigfs_step_do_io(fs, phase, closing, delay_ms);
 	memalloc_noio_restore(noio);
-	stopped = minigfs_end(fs, phase, closing, err);
-	if (minigfs_is_fault(err)) {
+	stopped = minigfs_step_end(fs, phase, closing, err);
+	if (minigfs_is_disk_error(err)) {
 		/* Nothing is under way or can begin: the others go on without us. */
 		vcs_listener_withdraw(&fs->listener);
 		return false;
@@ -128,7 +128,7 @@ static bool minigfs_one(struct minigfs *fs, enum minigfs_phase phase,
 		return false;
 	}
 	if (phase == MINIGFS_RECOVERING && !closing && !err) {
-		vcs_listener_done(&fs->listener, round);
+		vcs_listener_done(&fs->listener, recovery_seq);
 		return false;
 	}
 	return !err && !closing;
@@ -143,8 +143,8 @@ void minigfs_work(struct work_struct *work)
 	bool more = false;
 	bool closing;
 
-	if (minigfs_begin(fs, &phase, &closing))
-		more = minigfs_one(fs, phase, closing, &delay_ms);
+	if (minigfs_step_begin(fs, &phase, &closing))
+		more = minigfs_step_run(fs, phase, closing, &delay_ms);
 	if (closing)
 		complete_all(&fs->unmounted);
 	else if (more || READ_ONCE(fs->unmounting))

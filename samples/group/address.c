@@ -16,12 +16,12 @@
 #include <sys/signalfd.h>
 #include <sys/wait.h>
 
-static const char *with_length, *device;
+static const char *cidr, *device;
 static char address[64];
 
 /* Without a shell: words may have blanks. */
-static int run(const char *program, const char *a, const char *b, const char *c,
-	       const char *d, const char *e, const char *f)
+static int run_command(const char *program, const char *a, const char *b, const char *c,
+		       const char *d, const char *e, const char *f)
 {
 	int status;
 	pid_t pid = fork();
@@ -33,21 +33,21 @@ static int run(const char *program, const char *a, const char *b, const char *c,
 	return pid > 0 && waitpid(pid, &status, 0) == pid ? status : -1;
 }
 
-static int take(void)
+static int address_acquire(void)
 {
-	if (run("ip", "address", "replace", with_length, "dev", device, NULL))
+	if (run_command("ip", "address", "replace", cidr, "dev", device, NULL))
 		return -1;
 	/* Else the others on the network find it when their caches are too old. */
-	if (run("arping", "-U", "-c3", "-I", device, address, NULL))
+	if (run_command("arping", "-U", "-c3", "-I", device, address, NULL))
 		warnx("nobody was told where %s is: arping is missing", address);
 	printf("%s is here\n", address);
 	return 0;
 }
 
 /* It may not be there. */
-static int let_go(void)
+static int address_release(void)
 {
-	if (run("ip", "address", "flush", "to", address, "dev", device))
+	if (run_command("ip", "address", "flush", "to", address, "dev", device))
 		return -1;
 	printf("%s is not here\n", address);
 	return 0;
@@ -65,28 +65,28 @@ static int on_start(struct vcs_group *group,
 		    const struct vcs_group_change *change, void *arg)
 {
 	const struct vcs_group_member *oldest = change->members;
-	static int was = -1;
+	static int was_owner = -1;
 	size_t i;
-	int here;
+	int is_owner;
 
 	(void)arg;
 	for (i = 1; i < change->nr_members; i++)
 		if (change->members[i].joined_seq < oldest->joined_seq)
 			oldest = &change->members[i];
-	here = oldest->nodeid == change->local;
-	if (here == was)
+	is_owner = oldest->nodeid == change->local;
+	if (is_owner == was_owner)
 		return 0;
 	/* Said before it is taken, and after it has gone. */
-	if (here)
+	if (is_owner)
 		vcs_group_set_dirty(group, true);
-	if (here ? take() : let_go()) {
-		if (!let_go())
+	if (is_owner ? address_acquire() : address_release()) {
+		if (!address_release())
 			vcs_group_leave(group);
 		errx(1, "cannot change %s on %s", address, device);
 	}
-	if (!here)
+	if (!is_owner)
 		vcs_group_set_dirty(group, false);
-	was = here;
+	was_owner = is_owner;
 	return 0;
 }
 
@@ -115,10 +115,10 @@ int main(int argc, char **argv)
 
 	if (argc != 4)
 		errx(2, "usage: address CLUSTER ADDRESS/LENGTH DEVICE");
-	with_length = argv[2];
+	cidr = argv[2];
 	device = argv[3];
-	if (sscanf(with_length, "%63[^/]", address) != 1)
-		errx(2, "%s is no address", with_length);
+	if (sscanf(cidr, "%63[^/]", address) != 1)
+		errx(2, "%s is no address", cidr);
 	snprintf(name, sizeof(name), "address:%s", address);
 	if (!if_nametoindex(device))
 		err(1, "%s", device);
@@ -142,7 +142,7 @@ int main(int argc, char **argv)
 		if (!evicted && poll(fds, 2, -1) < 0)
 			err(1, "poll");
 	}
-	if (let_go())
+	if (address_release())
 		errx(1, "%s is still on %s", address, device);
 	vcs_group_leave(group);
 	return 0;

@@ -33,246 +33,246 @@
 
 #define NAME_SIZE	32
 
-enum word {
-	WORD_WAIT,		/* to the end of the queue */
-	WORD_HOLD,		/* since before this round: to its head */
-	WORD_DROP,		/* out of it */
+enum klock_op {
+	KLOCK_OP_WAIT,		/* to the end of the queue */
+	KLOCK_OP_HOLD,		/* since before this round: to its head */
+	KLOCK_OP_DROP,		/* out of it */
 };
 
 struct klock_msg {
-	__le64 round;		/* void after the next one has begun */
-	__le32 word;
+	__le64 recovery_seq;	/* void after the next one has begun */
+	__le32 op;
 	__le32 id;		/* of the sender's want */
 	char name[NAME_SIZE];
 };
 
 /* What an open file of this node holds or waits for. */
-struct want {
+struct klock_request {
 	struct list_head node;
 	struct file *file;	/* NULL: given back, and the others have to be told */
 	u32 id;
-	u32 waiting;		/* in lock(); they keep it from being freed */
-	bool told;		/* to all members, in this round */
+	u32 nr_waiters;		/* in klock_lock(); they keep it from being freed */
+	bool sent;		/* to all members, in this round */
 	bool held;
 	char name[NAME_SIZE];
 };
 
-struct place {
+struct klock_entry {
 	struct list_head node;
 	u32 nodeid;
 	u32 id;
 	char name[NAME_SIZE];
 };
 
-enum phase {
-	STOPPED,
-	TELLING,		/* what this node has, in the round */
-	TOLD,
-	RUNNING,		/* knows all, and may grant */
+enum klock_phase {
+	KLOCK_STOPPED,
+	KLOCK_SYNCING,		/* what this node has, in the round */
+	KLOCK_SYNCED,
+	KLOCK_RUNNING,		/* knows all, and may grant */
 };
 
 /* All below. The callbacks take it: no allocation under it may wait for I/O. */
-static DEFINE_MUTEX(mutex);
-static LIST_HEAD(wants);
+static DEFINE_MUTEX(klock_mutex);
+static LIST_HEAD(requests);
 static LIST_HEAD(queue);
-static enum phase phase;
-static bool over;		/* evicted, or being unloaded */
-static u64 round;		/* that the queue belongs to */
-static u32 local;
+static enum klock_phase phase;
+static bool shut_down;		/* evicted, or being unloaded */
+static u64 recovery_seq;	/* that the queue belongs to */
+static u32 local_nodeid;
 static u32 last_id;
 
-static DECLARE_WAIT_QUEUE_HEAD(granted);
+static DECLARE_WAIT_QUEUE_HEAD(grant_wait);
 static struct workqueue_struct *wq;
 static struct vcs_listener listener;
 
-static void forget(struct want *want)
+static void request_free(struct klock_request *req)
 {
-	list_del(&want->node);
-	kfree(want);
+	list_del(&req->node);
+	kfree(req);
 }
 
-static int tell_one(struct want *want)
+static int request_send(struct klock_request *req)
 {
 	struct klock_msg msg = {
-		.round = cpu_to_le64(round),
-		.id = cpu_to_le32(want->id),
-		.word = cpu_to_le32(!want->file ? WORD_DROP :
-				    want->held ? WORD_HOLD : WORD_WAIT),
+		.recovery_seq = cpu_to_le64(recovery_seq),
+		.id = cpu_to_le32(req->id),
+		.op = cpu_to_le32(!req->file ? KLOCK_OP_DROP :
+				  req->held ? KLOCK_OP_HOLD : KLOCK_OP_WAIT),
 	};
 
-	strscpy(msg.name, want->name, sizeof(msg.name));
-	return vcs_listener_send(&listener, phase == TELLING ? round : 0, &msg,
+	strscpy(msg.name, req->name, sizeof(msg.name));
+	return vcs_listener_send(&listener, phase == KLOCK_SYNCING ? recovery_seq : 0, &msg,
 				 sizeof(msg));
 }
 
 /* What the others do not know yet. */
-static void tell(struct work_struct *work)
+static void klock_send_requests(struct work_struct *work)
 {
 	unsigned int noio = memalloc_noio_save();
-	struct want *want, *next;
+	struct klock_request *req, *next;
 
-	mutex_lock(&mutex);
-	if (over || phase == STOPPED)
-		goto unlock;
-	list_for_each_entry_safe(want, next, &wants, node) {
-		if (want->file && want->told)
+	mutex_lock(&klock_mutex);
+	if (shut_down || phase == KLOCK_STOPPED)
+		goto out;
+	list_for_each_entry_safe(req, next, &requests, node) {
+		if (req->file && req->sent)
 			continue;
 		/* Too many are on their way; or another round comes, and begins anew. */
-		if (tell_one(want)) {
+		if (request_send(req)) {
 			queue_delayed_work(wq, to_delayed_work(work), 1);
-			goto unlock;
+			goto out;
 		}
-		want->told = true;
-		if (!want->file)
-			forget(want);
+		req->sent = true;
+		if (!req->file)
+			request_free(req);
 	}
-	if (phase == TELLING) {
-		phase = TOLD;
-		vcs_listener_done(&listener, round);
+	if (phase == KLOCK_SYNCING) {
+		phase = KLOCK_SYNCED;
+		vcs_listener_done(&listener, recovery_seq);
 	}
-unlock:
-	mutex_unlock(&mutex);
+out:
+	mutex_unlock(&klock_mutex);
 	memalloc_noio_restore(noio);
 }
 
-static DECLARE_DELAYED_WORK(tell_work, tell);
+static DECLARE_DELAYED_WORK(send_work, klock_send_requests);
 
-static void drop_locked(struct want *want)
+static void request_drop_locked(struct klock_request *req)
 {
-	lockdep_assert_held(&mutex);
-	want->file = NULL;
-	if (want->told)
-		queue_delayed_work(wq, &tell_work, 0);
+	lockdep_assert_held(&klock_mutex);
+	req->file = NULL;
+	if (req->sent)
+		queue_delayed_work(wq, &send_work, 0);
 	else
-		forget(want);
+		request_free(req);
 }
 
 /* Is the first in the queue one of this node's? */
-static void grant_locked(const char *name)
+static void klock_grant_locked(const char *name)
 {
-	struct place *place, *first = NULL;
-	struct want *want;
+	struct klock_entry *entry, *first = NULL;
+	struct klock_request *req;
 
-	lockdep_assert_held(&mutex);
-	list_for_each_entry(place, &queue, node) {
-		if (strcmp(place->name, name))
+	lockdep_assert_held(&klock_mutex);
+	list_for_each_entry(entry, &queue, node) {
+		if (strcmp(entry->name, name))
 			continue;
-		first = place;
+		first = entry;
 		break;
 	}
-	if (!first || first->nodeid != local)
+	if (!first || first->nodeid != local_nodeid)
 		return;
-	list_for_each_entry(want, &wants, node)
-		if (want->id == first->id && want->file)
-			want->held = true;
-	wake_up_all(&granted);
+	list_for_each_entry(req, &requests, node)
+		if (req->id == first->id && req->file)
+			req->held = true;
+	wake_up_all(&grant_wait);
 }
 
-static void empty_queue(void)
+static void queue_clear(void)
 {
-	struct place *place, *next;
+	struct klock_entry *entry, *next;
 
-	list_for_each_entry_safe(place, next, &queue, node)
-		kfree(place);
+	list_for_each_entry_safe(entry, next, &queue, node)
+		kfree(entry);
 	INIT_LIST_HEAD(&queue);
 }
 
-static int on_stop(struct vcs_listener *l)
+static int klock_stop(struct vcs_listener *l)
 {
-	mutex_lock(&mutex);
-	phase = STOPPED;
-	mutex_unlock(&mutex);
+	mutex_lock(&klock_mutex);
+	phase = KLOCK_STOPPED;
+	mutex_unlock(&klock_mutex);
 	return 0;
 }
 
-static int on_start(struct vcs_listener *l, const struct vcs_change *change)
+static int klock_start(struct vcs_listener *l, const struct vcs_change *change)
 {
-	struct want *want, *next;
+	struct klock_request *req, *next;
 
-	mutex_lock(&mutex);
-	phase = TELLING;
-	round = change->recovery_seq;
-	local = change->local->nodeid;
-	empty_queue();
-	list_for_each_entry_safe(want, next, &wants, node) {
-		want->told = false;
-		if (!want->file)
-			forget(want);
+	mutex_lock(&klock_mutex);
+	phase = KLOCK_SYNCING;
+	recovery_seq = change->recovery_seq;
+	local_nodeid = change->local->nodeid;
+	queue_clear();
+	list_for_each_entry_safe(req, next, &requests, node) {
+		req->sent = false;
+		if (!req->file)
+			request_free(req);
 	}
-	queue_delayed_work(wq, &tell_work, 0);
-	mutex_unlock(&mutex);
+	queue_delayed_work(wq, &send_work, 0);
+	mutex_unlock(&klock_mutex);
 	return -EINPROGRESS;
 }
 
-static void on_finish(struct vcs_listener *l, u64 finished)
+static void klock_finish(struct vcs_listener *l, u64 seq)
 {
-	struct want *want;
+	struct klock_request *req;
 
-	mutex_lock(&mutex);
-	phase = RUNNING;
-	list_for_each_entry(want, &wants, node)
-		grant_locked(want->name);
-	mutex_unlock(&mutex);
+	mutex_lock(&klock_mutex);
+	phase = KLOCK_RUNNING;
+	list_for_each_entry(req, &requests, node)
+		klock_grant_locked(req->name);
+	mutex_unlock(&klock_mutex);
 }
 
-static void change_queue_locked(u32 nodeid, const struct klock_msg *msg)
+static void queue_apply_locked(u32 nodeid, const struct klock_msg *msg)
 {
-	u32 word = le32_to_cpu(msg->word), id = le32_to_cpu(msg->id);
-	struct place *place, *next;
+	u32 op = le32_to_cpu(msg->op), id = le32_to_cpu(msg->id);
+	struct klock_entry *entry, *next;
 
-	lockdep_assert_held(&mutex);
-	if (word == WORD_DROP) {
-		list_for_each_entry_safe(place, next, &queue, node) {
-			if (place->nodeid != nodeid || place->id != id)
+	lockdep_assert_held(&klock_mutex);
+	if (op == KLOCK_OP_DROP) {
+		list_for_each_entry_safe(entry, next, &queue, node) {
+			if (entry->nodeid != nodeid || entry->id != id)
 				continue;
-			list_del(&place->node);
-			kfree(place);
+			list_del(&entry->node);
+			kfree(entry);
 		}
 		return;
 	}
 	/* Without it this node would not agree with the others any more. */
-	place = kmalloc(sizeof(*place), GFP_NOIO | __GFP_NOFAIL);
-	place->nodeid = nodeid;
-	place->id = id;
-	strscpy(place->name, msg->name, sizeof(place->name));
-	if (word == WORD_HOLD)
-		list_add(&place->node, &queue);
+	entry = kmalloc(sizeof(*entry), GFP_NOIO | __GFP_NOFAIL);
+	entry->nodeid = nodeid;
+	entry->id = id;
+	strscpy(entry->name, msg->name, sizeof(entry->name));
+	if (op == KLOCK_OP_HOLD)
+		list_add(&entry->node, &queue);
 	else
-		list_add_tail(&place->node, &queue);
+		list_add_tail(&entry->node, &queue);
 }
 
 /* One of an earlier round was held back; its sender has told again what is still true. */
-static int on_message(struct vcs_listener *l, u32 nodeid, const void *data,
-		      size_t len)
+static int klock_message(struct vcs_listener *l, u32 nodeid, const void *data,
+			 size_t len)
 {
 	const struct klock_msg *msg = data;
 
 	if (len != sizeof(*msg) || msg->name[NAME_SIZE - 1])
 		return 0;
-	mutex_lock(&mutex);
-	if (le64_to_cpu(msg->round) == round) {
-		change_queue_locked(nodeid, msg);
-		if (phase == RUNNING)
-			grant_locked(msg->name);
+	mutex_lock(&klock_mutex);
+	if (le64_to_cpu(msg->recovery_seq) == recovery_seq) {
+		queue_apply_locked(nodeid, msg);
+		if (phase == KLOCK_RUNNING)
+			klock_grant_locked(msg->name);
 	}
-	mutex_unlock(&mutex);
+	mutex_unlock(&klock_mutex);
 	return 0;
 }
 
-static void on_evicted(struct vcs_listener *l)
+static void klock_evicted(struct vcs_listener *l)
 {
-	mutex_lock(&mutex);
-	over = true;
-	mutex_unlock(&mutex);
-	wake_up_all(&granted);
+	mutex_lock(&klock_mutex);
+	shut_down = true;
+	mutex_unlock(&klock_mutex);
+	wake_up_all(&grant_wait);
 }
 
 static const struct vcs_listener_ops ops = {
-	.stop = on_stop,
-	.start = on_start,
-	.finish = on_finish,
-	.message = on_message,
-	.evicted = on_evicted,
+	.stop = klock_stop,
+	.start = klock_start,
+	.finish = klock_finish,
+	.message = klock_message,
+	.evicted = klock_evicted,
 };
 
 /* Not storage_fence_ok: locks guard anything, so a node that failed has to be off. */
@@ -283,73 +283,73 @@ static struct vcs_listener listener = {
 	.ops = &ops,
 };
 
-static struct want *find_locked(const struct file *file, const char *name)
+static struct klock_request *request_find_locked(const struct file *file, const char *name)
 {
-	struct want *want;
+	struct klock_request *req;
 
-	lockdep_assert_held(&mutex);
-	list_for_each_entry(want, &wants, node)
-		if (want->file == file && !strcmp(want->name, name))
-			return want;
+	lockdep_assert_held(&klock_mutex);
+	list_for_each_entry(req, &requests, node)
+		if (req->file == file && !strcmp(req->name, name))
+			return req;
 	return NULL;
 }
 
-static struct want *add_locked(struct want *want, struct file *file,
-			       const char *name)
+static struct klock_request *request_add_locked(struct klock_request *req, struct file *file,
+						const char *name)
 {
-	lockdep_assert_held(&mutex);
-	want->file = file;
-	want->id = ++last_id;
-	strscpy(want->name, name, sizeof(want->name));
-	list_add_tail(&want->node, &wants);
-	queue_delayed_work(wq, &tell_work, 0);
-	return want;
+	lockdep_assert_held(&klock_mutex);
+	req->file = file;
+	req->id = ++last_id;
+	strscpy(req->name, name, sizeof(req->name));
+	list_add_tail(&req->node, &requests);
+	queue_delayed_work(wq, &send_work, 0);
+	return req;
 }
 
-static int lock(struct file *file, const char *name)
+static int klock_lock(struct file *file, const char *name)
 {
-	struct want *want, *new = kzalloc(sizeof(*new), GFP_KERNEL);
+	struct klock_request *req, *new = kzalloc(sizeof(*new), GFP_KERNEL);
 	int err;
 
 	if (!new)
 		return -ENOMEM;
-	mutex_lock(&mutex);
-	want = find_locked(file, name);
-	if (!want) {
-		want = add_locked(new, file, name);
+	mutex_lock(&klock_mutex);
+	req = request_find_locked(file, name);
+	if (!req) {
+		req = request_add_locked(new, file, name);
 		new = NULL;
 	}
-	want->waiting++;
-	mutex_unlock(&mutex);
+	req->nr_waiters++;
+	mutex_unlock(&klock_mutex);
 	kfree(new);
 
-	err = wait_event_interruptible(granted, want->held || over);
-	mutex_lock(&mutex);
-	want->waiting--;
-	if (over)
+	err = wait_event_interruptible(grant_wait, req->held || shut_down);
+	mutex_lock(&klock_mutex);
+	req->nr_waiters--;
+	if (shut_down)
 		err = -ENOTCONN;
-	else if (want->held)
+	else if (req->held)
 		err = 0;
-	else if (!want->waiting)
-		drop_locked(want);
-	mutex_unlock(&mutex);
+	else if (!req->nr_waiters)
+		request_drop_locked(req);
+	mutex_unlock(&klock_mutex);
 	return err;
 }
 
-static int unlock(struct file *file, const char *name)
+static int klock_unlock(struct file *file, const char *name)
 {
-	struct want *want;
+	struct klock_request *req;
 	int err = 0;
 
-	mutex_lock(&mutex);
-	want = find_locked(file, name);
-	if (over)
+	mutex_lock(&klock_mutex);
+	req = request_find_locked(file, name);
+	if (shut_down)
 		err = -ENOTCONN;
-	else if (!want || !want->held || want->waiting)
+	else if (!req || !req->held || req->nr_waiters)
 		err = -ENOENT;
 	else
-		drop_locked(want);
-	mutex_unlock(&mutex);
+		request_drop_locked(req);
+	mutex_unlock(&klock_mutex);
 	return err;
 }
 
@@ -369,21 +369,21 @@ static ssize_t klock_write(struct file *file, const char __user *from,
 	if (!name || !*name || strlen(name) >= NAME_SIZE)
 		return -EINVAL;
 	if (!strcmp(verb, "lock"))
-		err = lock(file, name);
+		err = klock_lock(file, name);
 	else if (!strcmp(verb, "unlock"))
-		err = unlock(file, name);
+		err = klock_unlock(file, name);
 	return err ? err : count;
 }
 
 static int klock_release(struct inode *inode, struct file *file)
 {
-	struct want *want, *next;
+	struct klock_request *req, *next;
 
-	mutex_lock(&mutex);
-	list_for_each_entry_safe(want, next, &wants, node)
-		if (want->file == file)
-			drop_locked(want);
-	mutex_unlock(&mutex);
+	mutex_lock(&klock_mutex);
+	list_for_each_entry_safe(req, next, &requests, node)
+		if (req->file == file)
+			request_drop_locked(req);
+	mutex_unlock(&klock_mutex);
 	return 0;
 }
 
@@ -405,19 +405,19 @@ module_param(cluster, charp, 0444);
 MODULE_PARM_DESC(cluster, "name of the cluster; its join must have been asked for");
 
 /* Nobody has the device open: what is left are words that the others have no use for. */
-static void end(void)
+static void klock_cleanup(void)
 {
-	struct want *want, *next;
+	struct klock_request *req, *next;
 
-	mutex_lock(&mutex);
-	over = true;
-	mutex_unlock(&mutex);
+	mutex_lock(&klock_mutex);
+	shut_down = true;
+	mutex_unlock(&klock_mutex);
 	vcs_unregister_listener(&listener);
-	cancel_delayed_work_sync(&tell_work);
+	cancel_delayed_work_sync(&send_work);
 	destroy_workqueue(wq);
-	empty_queue();
-	list_for_each_entry_safe(want, next, &wants, node)
-		kfree(want);
+	queue_clear();
+	list_for_each_entry_safe(req, next, &requests, node)
+		kfree(req);
 }
 
 static int __init klock_init(void)
@@ -441,14 +441,14 @@ static int __init klock_init(void)
 	}
 	err = misc_register(&device);
 	if (err)
-		end();
+		klock_cleanup();
 	return err;
 }
 
 static void __exit klock_exit(void)
 {
 	misc_deregister(&device);
-	end();
+	klock_cleanup();
 }
 
 module_init(klock_init);

@@ -66,19 +66,19 @@ static void template_publish(struct work_struct *work)
 }
 
 /* The only option is nodeid=N, and it may be left out. */
-static int template_options(struct vcs_cluster *cluster, const char *options,
-			    u32 *nodeid)
+static int template_parse_options(struct vcs_cluster *cluster, const char *options,
+				  u32 *nodeid)
 {
-	char why[VCS_REASON_MAX + 1];
+	char reason[VCS_REASON_MAX + 1];
 
 	*nodeid = 1;
 	if (!*options)
 		return 0;
 	if (strncmp(options, "nodeid=", 7) ||
 	    kstrtou32(options + 7, 10, nodeid) || !*nodeid) {
-		snprintf(why, sizeof(why),
+		snprintf(reason, sizeof(reason),
 			 "want nodeid=N, greater than 0, not \"%s\"", options);
-		vcs_join_failed(cluster, -EINVAL, why);
+		vcs_join_failed(cluster, -EINVAL, reason);
 		return -EINVAL;
 	}
 	return 0;
@@ -91,7 +91,7 @@ static int template_join(struct vcs_cluster *cluster,
 	u32 nodeid;
 	int err;
 
-	err = template_options(cluster, args->options, &nodeid);
+	err = template_parse_options(cluster, args->options, &nodeid);
 	if (err)
 		return err;
 	err = vcs_set_local_node(cluster, nodeid);

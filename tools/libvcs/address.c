@@ -16,7 +16,7 @@ void vcsi_put_address(struct vcsi_socket *s, int type,
 		vcsi_put(s, type, &in6->sin6_addr, sizeof(in6->sin6_addr));
 }
 
-struct sockaddr_storage vcsi_address(const struct nlattr *attr)
+struct sockaddr_storage vcsi_get_address(const struct nlattr *attr)
 {
 	struct sockaddr_storage addr = { 0 };
 	struct sockaddr_in6 *in6 = (struct sockaddr_in6 *)&addr;

@@ -9,6 +9,6 @@
 void vcsi_put_address(struct vcsi_socket *s, int type,
 		      const struct sockaddr_storage *addr);
 /* All zero for what is not there, or of another length. */
-struct sockaddr_storage vcsi_address(const struct nlattr *attr);
+struct sockaddr_storage vcsi_get_address(const struct nlattr *attr);
 
 #endif

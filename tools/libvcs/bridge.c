@@ -13,17 +13,17 @@
 #include <unistd.h>
 #include "bridge.h"
 
-static struct vcsi_request *new_request(struct vcs_bridge *bridge)
+static struct vcsi_request *request_queue_tail(struct vcs_bridge *bridge)
 {
-	if (bridge->nr == VCSI_REQUESTS) {
+	if (bridge->nr_queued == VCSI_REQUESTS_MAX) {
 		bridge->overflow = true;
 		return NULL;
 	}
-	return &bridge->requests[(bridge->first + bridge->nr) % VCSI_REQUESTS];
+	return &bridge->requests[(bridge->head + bridge->nr_queued) % VCSI_REQUESTS_MAX];
 }
 
 /* False: too long, which the kernel never makes it. */
-static bool copy_data(struct vcsi_request *request, const struct nlattr *attr)
+static bool request_copy_data(struct vcsi_request *request, const struct nlattr *attr)
 {
 	request->len = attr ? nla_len(attr) : 0;
 	if (request->len > sizeof(request->data))
@@ -33,23 +33,23 @@ static bool copy_data(struct vcsi_request *request, const struct nlattr *attr)
 	return true;
 }
 
-static bool read_request(struct vcsi_request *request, struct nlattr **attrs)
+static bool request_parse(struct vcsi_request *request, struct nlattr **attrs)
 {
-	request->seq = vcsi_u64(attrs[VCS_UB_A_SEQ]);
-	request->incarnation = vcsi_u64(attrs[VCS_UB_A_INCARNATION]);
+	request->seq = vcsi_get_u64(attrs[VCS_UB_A_SEQ]);
+	request->incarnation = vcsi_get_u64(attrs[VCS_UB_A_INCARNATION]);
 	switch (request->cmd) {
 	case VCS_UB_CMD_JOIN:
-		return copy_data(request, attrs[VCS_UB_A_OPTIONS]);
+		return request_copy_data(request, attrs[VCS_UB_A_OPTIONS]);
 	case VCS_UB_CMD_LEAVE:
-		request->value = vcsi_u32(attrs[VCS_UB_A_HOW]);
+		request->value = vcsi_get_u32(attrs[VCS_UB_A_HOW]);
 		return true;
 	case VCS_UB_CMD_SUBMIT:
-		request->generation = vcsi_u64(attrs[VCS_UB_A_GENERATION]);
-		return copy_data(request, attrs[VCS_UB_A_DATA]);
+		request->generation = vcsi_get_u64(attrs[VCS_UB_A_GENERATION]);
+		return request_copy_data(request, attrs[VCS_UB_A_DATA]);
 	case VCS_UB_CMD_FENCED:
-		request->nodeid = vcsi_u32(attrs[VCS_UB_A_NODEID]);
-		request->fence_cookie = vcsi_u64(attrs[VCS_UB_A_FENCE_COOKIE]);
-		request->value = vcsi_u32(attrs[VCS_UB_A_FENCE_RESULT]);
+		request->nodeid = vcsi_get_u32(attrs[VCS_UB_A_NODEID]);
+		request->fence_cookie = vcsi_get_u64(attrs[VCS_UB_A_FENCE_COOKIE]);
+		request->value = vcsi_get_u32(attrs[VCS_UB_A_FENCE_RESULT]);
 		return true;
 	default:
 		return false;
@@ -57,43 +57,43 @@ static bool read_request(struct vcsi_request *request, struct nlattr **attrs)
 }
 
 /* One for another owner, the predecessor on this port id, is not ours. */
-static void on_request(const struct nlmsghdr *nlh, void *arg)
+static void bridge_queue_request(const struct nlmsghdr *nlh, void *arg)
 {
 	struct nlattr *attrs[VCS_UB_A_MAX + 1];
 	struct vcs_bridge *bridge = arg;
 	struct vcsi_request *request;
 
 	if (vcsi_parse(nlh, attrs, VCS_UB_A_MAX) || !bridge->cookie ||
-	    vcsi_u64(attrs[VCS_UB_A_COOKIE]) != bridge->cookie)
+	    vcsi_get_u64(attrs[VCS_UB_A_COOKIE]) != bridge->cookie)
 		return;
-	request = new_request(bridge);
+	request = request_queue_tail(bridge);
 	if (!request)
 		return;
 	request->cmd = ((struct genlmsghdr *)nlmsg_data(nlh))->cmd;
-	if (read_request(request, attrs))
-		bridge->nr++;
+	if (request_parse(request, attrs))
+		bridge->nr_queued++;
 }
 
-static bool is_void(const struct vcs_bridge *bridge,
-		    const struct vcsi_request *request)
+static bool request_is_stale(const struct vcs_bridge *bridge,
+			     const struct vcsi_request *request)
 {
 	return request->cmd == VCS_UB_CMD_SUBMIT &&
 	       request->generation < bridge->generation;
 }
 
-static bool next_request(struct vcs_bridge *bridge)
+static bool bridge_dequeue_request(struct vcs_bridge *bridge)
 {
-	while (bridge->nr) {
-		bridge->current = bridge->requests[bridge->first];
-		bridge->first = (bridge->first + 1) % VCSI_REQUESTS;
-		bridge->nr--;
-		if (!is_void(bridge, &bridge->current))
+	while (bridge->nr_queued) {
+		bridge->current = bridge->requests[bridge->head];
+		bridge->head = (bridge->head + 1) % VCSI_REQUESTS_MAX;
+		bridge->nr_queued--;
+		if (!request_is_stale(bridge, &bridge->current))
 			return true;
 	}
 	return false;
 }
 
-static void call_back(struct vcs_bridge *bridge, struct vcsi_request *request)
+static void bridge_run_callback(struct vcs_bridge *bridge, struct vcsi_request *request)
 {
 	const struct vcs_bridge_ops *ops = &bridge->ops;
 	struct vcs_bridge_fenced fenced;
@@ -125,32 +125,32 @@ static void call_back(struct vcs_bridge *bridge, struct vcsi_request *request)
 }
 
 /* The descriptor is readable for as long as a request is kept. */
-static void say_waits(struct vcs_bridge *bridge)
+static void bridge_update_event_fd(struct vcs_bridge *bridge)
 {
-	bool waits = bridge->nr || bridge->overflow;
+	bool pending = bridge->nr_queued || bridge->overflow;
 	uint64_t count = 1;
 	ssize_t done;
 
-	if (bridge->dispatching || waits == bridge->waits)
+	if (bridge->dispatching || pending == bridge->event_fd_set)
 		return;
 	/* Neither can fail on a counter that is 0 or 1. */
-	if (waits)
-		done = write(bridge->waiting, &count, sizeof(count));
+	if (pending)
+		done = write(bridge->event_fd, &count, sizeof(count));
 	else
-		done = read(bridge->waiting, &count, sizeof(count));
-	bridge->waits = done == sizeof(count) ? waits : bridge->waits;
+		done = read(bridge->event_fd, &count, sizeof(count));
+	bridge->event_fd_set = done == sizeof(count) ? pending : bridge->event_fd_set;
 }
 
 /* At most so many that a busy kernel does not keep the daemon for itself. */
-static int dispatch(struct vcs_bridge *bridge)
+static int bridge_dispatch_batch(struct vcs_bridge *bridge)
 {
-	unsigned int left = VCSI_REQUESTS;
+	unsigned int budget = VCSI_REQUESTS_MAX;
 	int ret = 0;
 
-	while (left && !ret) {
-		for (; left && next_request(bridge); left--)
-			call_back(bridge, &bridge->current);
-		if (left)
+	while (budget && !ret) {
+		for (; budget && bridge_dequeue_request(bridge); budget--)
+			bridge_run_callback(bridge, &bridge->current);
+		if (budget)
 			ret = vcsi_receive(&bridge->socket);
 	}
 	if (bridge->overflow) {
@@ -175,9 +175,9 @@ int vcs_bridge_dispatch(struct vcs_bridge *bridge)
 		return vcsi_fail(&bridge->socket, EDEADLK,
 				 "not to be called from a callback");
 	bridge->dispatching = true;
-	ret = dispatch(bridge);
+	ret = bridge_dispatch_batch(bridge);
 	bridge->dispatching = false;
-	say_waits(bridge);
+	bridge_update_event_fd(bridge);
 	return ret;
 }
 
@@ -189,40 +189,40 @@ void vcsi_bridge_begin(struct vcs_bridge *bridge, int cmd)
 		vcsi_put_u64(&bridge->socket, VCS_UB_A_COOKIE, bridge->cookie);
 }
 
-int vcsi_bridge_call(struct vcs_bridge *bridge, vcsi_fn fn, void *arg)
+int vcsi_bridge_call(struct vcs_bridge *bridge, vcsi_msg_fn fn, void *arg)
 {
 	int ret = vcsi_call(&bridge->socket, fn, arg);
 
-	say_waits(bridge);
+	bridge_update_event_fd(bridge);
 	return ret;
 }
 
-void vcsi_bridge_forget(struct vcs_bridge *bridge)
+void bridge_drop_ownership(struct vcs_bridge *bridge)
 {
 	bridge->cookie = 0;
 	bridge->generation = 0;
-	bridge->nr = 0;
+	bridge->nr_queued = 0;
 	bridge->overflow = false;
 }
 
-static int poll_both(struct vcs_bridge *bridge)
+static int bridge_create_epoll(struct vcs_bridge *bridge)
 {
 	struct epoll_event event = { .events = EPOLLIN };
 
-	bridge->epoll = epoll_create1(EPOLL_CLOEXEC);
-	bridge->waiting = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	if (bridge->epoll < 0 || bridge->waiting < 0 ||
-	    epoll_ctl(bridge->epoll, EPOLL_CTL_ADD, bridge->socket.fd,
+	bridge->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
+	bridge->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	if (bridge->epoll_fd < 0 || bridge->event_fd < 0 ||
+	    epoll_ctl(bridge->epoll_fd, EPOLL_CTL_ADD, bridge->socket.fd,
 		      &event) ||
-	    epoll_ctl(bridge->epoll, EPOLL_CTL_ADD, bridge->waiting, &event))
+	    epoll_ctl(bridge->epoll_fd, EPOLL_CTL_ADD, bridge->event_fd, &event))
 		return vcsi_fail(&bridge->socket, errno,
 				 "cannot poll the socket: %s",
 				 vcsi_strerror(errno));
 	return 0;
 }
 
-static int take_arguments(struct vcs_bridge *bridge, const char *cluster,
-			  const struct vcs_bridge_ops *ops)
+static int bridge_set_args(struct vcs_bridge *bridge, const char *cluster,
+			   const struct vcs_bridge_ops *ops)
 {
 	/* Of a program that was built with an earlier or a later library. */
 	memcpy(&bridge->ops, ops, ops->size < sizeof(*ops) ? ops->size :
@@ -238,23 +238,23 @@ static int take_arguments(struct vcs_bridge *bridge, const char *cluster,
 	return 0;
 }
 
-static int open_bridge(struct vcs_bridge *bridge, const char *cluster,
+static int bridge_init(struct vcs_bridge *bridge, const char *cluster,
 		       const struct vcs_bridge_ops *ops)
 {
 	int ret = vcsi_open(&bridge->socket, &vcsi_bridge_names);
 
 	if (!ret)
-		ret = take_arguments(bridge, cluster, ops);
+		ret = bridge_set_args(bridge, cluster, ops);
 	if (!ret)
-		ret = vcsi_resolve(&bridge->socket, true);
+		ret = vcsi_resolve_family(&bridge->socket, true);
 	if (!ret)
-		ret = poll_both(bridge);
+		ret = bridge_create_epoll(bridge);
 	if (ret)
 		return ret;
-	vcsi_buffer(&bridge->socket, true);
-	bridge->socket.other = on_request;
+	vcsi_grow_rcvbuf(&bridge->socket, true);
+	bridge->socket.notify_fn = bridge_queue_request;
 	bridge->socket.arg = bridge;
-	bridge->requests = calloc(VCSI_REQUESTS, sizeof(*bridge->requests));
+	bridge->requests = calloc(VCSI_REQUESTS_MAX, sizeof(*bridge->requests));
 	bridge->members = calloc(VCS_BRIDGE_NODES_MAX,
 				 sizeof(*bridge->members));
 	if (!bridge->requests || !bridge->members)
@@ -276,9 +276,9 @@ int vcs_bridge_open(struct vcs_bridge **bridge, const char *cluster,
 		return -ENOMEM;
 	}
 	new->arg = arg;
-	new->epoll = -1;
-	new->waiting = -1;
-	ret = open_bridge(new, cluster, ops);
+	new->epoll_fd = -1;
+	new->event_fd = -1;
+	ret = bridge_init(new, cluster, ops);
 	if (ret) {
 		if (e)
 			*e = new->socket.error;
@@ -293,10 +293,10 @@ void vcs_bridge_close(struct vcs_bridge *bridge)
 {
 	if (!bridge)
 		return;
-	if (bridge->epoll >= 0)
-		close(bridge->epoll);
-	if (bridge->waiting >= 0)
-		close(bridge->waiting);
+	if (bridge->epoll_fd >= 0)
+		close(bridge->epoll_fd);
+	if (bridge->event_fd >= 0)
+		close(bridge->event_fd);
 	vcsi_close(&bridge->socket);
 	free(bridge->requests);
 	free(bridge->members);
@@ -305,7 +305,7 @@ void vcs_bridge_close(struct vcs_bridge *bridge)
 
 int vcs_bridge_fd(const struct vcs_bridge *bridge)
 {
-	return bridge->epoll;
+	return bridge->epoll_fd;
 }
 
 const struct vcs_error *vcs_bridge_error(const struct vcs_bridge *bridge)

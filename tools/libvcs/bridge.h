@@ -9,7 +9,7 @@
  * A kernel has at most 50 requests under way, and a LEAVE makes it forget a
  * JOIN and 32 SUBMITs that may be here already, and take as many anew.
  */
-#define VCSI_REQUESTS	128
+#define VCSI_REQUESTS_MAX	128
 
 struct vcsi_request {
 	uint64_t seq;
@@ -33,14 +33,14 @@ struct vcs_bridge {
 	bool dispatching;
 
 	/* The descriptor to poll: the socket, and what says that some wait. */
-	int epoll;
-	int waiting;		/* an eventfd */
-	bool waits;		/* it was said */
+	int epoll_fd;
+	int event_fd;		/* an eventfd */
+	bool event_fd_set;	/* it was said */
 
 	/* A ring of what came while an answer was waited for. */
 	struct vcsi_request *requests;
-	unsigned int first;
-	unsigned int nr;
+	unsigned int head;
+	unsigned int nr_queued;
 	bool overflow;
 	struct vcsi_request current;	/* in its callback */
 
@@ -51,8 +51,8 @@ struct vcs_bridge {
 
 /* A message with what each has, and the end of one. */
 void vcsi_bridge_begin(struct vcs_bridge *bridge, int cmd);
-int vcsi_bridge_call(struct vcs_bridge *bridge, vcsi_fn fn, void *arg);
+int vcsi_bridge_call(struct vcs_bridge *bridge, vcsi_msg_fn fn, void *arg);
 /* Forgets what was asked of the owner that this was. */
-void vcsi_bridge_forget(struct vcs_bridge *bridge);
+void bridge_drop_ownership(struct vcs_bridge *bridge);
 
 #endif

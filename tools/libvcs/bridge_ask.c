@@ -5,30 +5,30 @@
 #include "address.h"
 #include "bridge.h"
 
-struct claim {
+struct claim_ctx {
 	struct vcs_bridge *bridge;
-	struct vcs_bridge_snapshot *belief;
+	struct vcs_bridge_snapshot *snapshot;
 	int err;
 };
 
-static int take_member(struct vcs_bridge_member *member, struct nlattr *attr)
+static int snapshot_parse_member(struct vcs_bridge_member *member, struct nlattr *attr)
 {
 	struct nlattr *a[VCS_UB_NODE_A_MAX + 1];
 
 	if (nla_parse_nested(a, VCS_UB_NODE_A_MAX, attr, NULL))
 		return -EPROTO;
-	member->incarnation = vcsi_u64(a[VCS_UB_NODE_A_INCARNATION]);
+	member->incarnation = vcsi_get_u64(a[VCS_UB_NODE_A_INCARNATION]);
 	member->joined_generation =
-		vcsi_u64(a[VCS_UB_NODE_A_JOINED_GENERATION]);
-	member->nodeid = vcsi_u32(a[VCS_UB_NODE_A_NODEID]);
-	member->votes = vcsi_u32(a[VCS_UB_NODE_A_VOTES]);
+		vcsi_get_u64(a[VCS_UB_NODE_A_JOINED_GENERATION]);
+	member->nodeid = vcsi_get_u32(a[VCS_UB_NODE_A_NODEID]);
+	member->votes = vcsi_get_u32(a[VCS_UB_NODE_A_VOTES]);
 	member->prev_fenced = a[VCS_UB_NODE_A_PREV_FENCED];
-	member->addr = vcsi_address(a[VCS_UB_NODE_A_ADDRESS]);
+	member->addr = vcsi_get_address(a[VCS_UB_NODE_A_ADDRESS]);
 	return 0;
 }
 
-static int take_members(struct vcs_bridge *bridge, const struct nlmsghdr *nlh,
-			struct vcs_bridge_view *view)
+static int snapshot_parse_members(struct vcs_bridge *bridge, const struct nlmsghdr *nlh,
+				  struct vcs_bridge_view *view)
 {
 	struct nlattr *attr;
 	int rem, err;
@@ -39,17 +39,17 @@ static int take_members(struct vcs_bridge *bridge, const struct nlmsghdr *nlh,
 			continue;
 		if (view->nr_members == VCS_BRIDGE_NODES_MAX)
 			return -EPROTO;
-		err = take_member(&bridge->members[view->nr_members++], attr);
+		err = snapshot_parse_member(&bridge->members[view->nr_members++], attr);
 		if (err)
 			return err;
 	}
 	return view->nr_members ? 0 : -EPROTO;
 }
 
-static int take_view(struct vcs_bridge *bridge, const struct nlmsghdr *nlh,
-		     struct nlattr **a, struct vcs_bridge_snapshot *belief)
+static int snapshot_parse_view(struct vcs_bridge *bridge, const struct nlmsghdr *nlh,
+			       struct nlattr **a, struct vcs_bridge_snapshot *snapshot)
 {
-	struct vcs_bridge_view *view = &belief->view;
+	struct vcs_bridge_view *view = &snapshot->view;
 
 	if (!a[VCS_UB_A_UUID])
 		return 0;
@@ -57,116 +57,116 @@ static int take_view(struct vcs_bridge *bridge, const struct nlmsghdr *nlh,
 		return -EPROTO;
 	memcpy(view->uuid, nla_data(a[VCS_UB_A_UUID]),
 	       sizeof(view->uuid));
-	view->generation = vcsi_u64(a[VCS_UB_A_GENERATION]);
-	view->expected_votes = vcsi_u32(a[VCS_UB_A_EXPECTED_VOTES]);
-	view->quorum = vcsi_u32(a[VCS_UB_A_QUORUM]);
-	belief->position = vcsi_u64(a[VCS_UB_A_POSITION]);
-	return take_members(bridge, nlh, view);
+	view->generation = vcsi_get_u64(a[VCS_UB_A_GENERATION]);
+	view->expected_votes = vcsi_get_u32(a[VCS_UB_A_EXPECTED_VOTES]);
+	view->quorum = vcsi_get_u32(a[VCS_UB_A_QUORUM]);
+	snapshot->position = vcsi_get_u64(a[VCS_UB_A_POSITION]);
+	return snapshot_parse_members(bridge, nlh, view);
 }
 
-static int take_state(struct vcs_bridge *bridge, const struct nlattr *attr,
-		      struct vcs_bridge_snapshot *belief)
+static int snapshot_parse_state(struct vcs_bridge *bridge, const struct nlattr *attr,
+				struct vcs_bridge_snapshot *snapshot)
 {
 	if (!attr)
 		return 0;
 	if (nla_len(attr) > (int)sizeof(bridge->state))
 		return -EPROTO;
-	belief->state_len = nla_len(attr);
-	belief->state = bridge->state;
-	memcpy(bridge->state, nla_data(attr), belief->state_len);
+	snapshot->state_len = nla_len(attr);
+	snapshot->state = bridge->state;
+	memcpy(bridge->state, nla_data(attr), snapshot->state_len);
 	return 0;
 }
 
-static void on_claim(const struct nlmsghdr *nlh, void *arg)
+static void bridge_parse_claim_reply(const struct nlmsghdr *nlh, void *arg)
 {
 	struct nlattr *a[VCS_UB_A_MAX + 1];
-	struct claim *claim = arg;
-	struct vcs_bridge_snapshot *belief = claim->belief;
-	const struct nlattr *machine, *earlier;
+	struct claim_ctx *claim = arg;
+	struct vcs_bridge_snapshot *snapshot = claim->snapshot;
+	const struct nlattr *machine, *prev;
 
 	if (vcsi_parse(nlh, a, VCS_UB_A_MAX))
 		return;
-	memset(belief, 0, sizeof(*belief));
-	claim->bridge->cookie = vcsi_u64(a[VCS_UB_A_COOKIE]);
-	belief->incarnation = vcsi_u64(a[VCS_UB_A_INCARNATION]);
-	belief->load_id = vcsi_u64(a[VCS_UB_A_LOAD_ID]);
-	belief->grace_ms = vcsi_u32(a[VCS_UB_A_GRACE_MS]);
-	belief->drained = a[VCS_UB_A_DRAINED];
-	belief->suspended = a[VCS_UB_A_SUSPENDED];
-	earlier = a[VCS_UB_A_PREV_INCARNATIONS];
-	if (earlier && nla_len(earlier) == sizeof(belief->prev_incarnations))
-		memcpy(belief->prev_incarnations, nla_data(earlier),
-		       sizeof(belief->prev_incarnations));
+	memset(snapshot, 0, sizeof(*snapshot));
+	claim->bridge->cookie = vcsi_get_u64(a[VCS_UB_A_COOKIE]);
+	snapshot->incarnation = vcsi_get_u64(a[VCS_UB_A_INCARNATION]);
+	snapshot->load_id = vcsi_get_u64(a[VCS_UB_A_LOAD_ID]);
+	snapshot->grace_ms = vcsi_get_u32(a[VCS_UB_A_GRACE_MS]);
+	snapshot->drained = a[VCS_UB_A_DRAINED];
+	snapshot->suspended = a[VCS_UB_A_SUSPENDED];
+	prev = a[VCS_UB_A_PREV_INCARNATIONS];
+	if (prev && nla_len(prev) == sizeof(snapshot->prev_incarnations))
+		memcpy(snapshot->prev_incarnations, nla_data(prev),
+		       sizeof(snapshot->prev_incarnations));
 	machine = a[VCS_UB_A_MACHINE_ID];
-	if (machine && nla_len(machine) == sizeof(belief->machine_id))
-		memcpy(belief->machine_id, nla_data(machine),
-		       sizeof(belief->machine_id));
-	claim->err = take_view(claim->bridge, nlh, a, belief);
+	if (machine && nla_len(machine) == sizeof(snapshot->machine_id))
+		memcpy(snapshot->machine_id, nla_data(machine),
+		       sizeof(snapshot->machine_id));
+	claim->err = snapshot_parse_view(claim->bridge, nlh, a, snapshot);
 	if (!claim->err)
-		claim->err = take_state(claim->bridge, a[VCS_UB_A_STATE],
-					belief);
-	claim->bridge->generation = belief->view.generation;
+		claim->err = snapshot_parse_state(claim->bridge, a[VCS_UB_A_STATE],
+						  snapshot);
+	claim->bridge->generation = snapshot->view.generation;
 }
 
 int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
-		     struct vcs_bridge_snapshot *belief)
+		     struct vcs_bridge_snapshot *snapshot)
 {
-	struct vcs_bridge_snapshot unwanted;
-	struct claim claim = {
+	struct vcs_bridge_snapshot scratch;
+	struct claim_ctx claim = {
 		.bridge = bridge,
-		.belief = belief ? belief : &unwanted,
+		.snapshot = snapshot ? snapshot : &scratch,
 		.err = -EPROTO,
 	};
 	int ret;
 
-	vcsi_bridge_forget(bridge);
+	bridge_drop_ownership(bridge);
 	/* The module may have been loaded anew. */
-	ret = vcsi_resolve(&bridge->socket, false);
+	ret = vcsi_resolve_family(&bridge->socket, false);
 	if (ret)
 		return ret;
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_CLAIM);
 	vcsi_put_u32(&bridge->socket, VCS_UB_A_DEADLINE_MS, deadline_ms);
-	ret = vcsi_bridge_call(bridge, on_claim, &claim);
+	ret = vcsi_bridge_call(bridge, bridge_parse_claim_reply, &claim);
 	if (!ret && claim.err)
 		ret = vcsi_fail(&bridge->socket, -claim.err,
 				"what the kernel says it believes makes no sense");
 	return ret;
 }
 
-struct ask {
+struct info_ctx {
 	struct vcs_bridge_info *info;
 	int err;
 };
 
-static void on_info(const struct nlmsghdr *nlh, void *arg)
+static void bridge_parse_info_reply(const struct nlmsghdr *nlh, void *arg)
 {
 	struct nlattr *a[VCS_UB_A_MAX + 1];
-	struct ask *ask = arg;
-	struct vcs_bridge_info *info = ask->info;
+	struct info_ctx *ctx = arg;
+	struct vcs_bridge_info *info = ctx->info;
 
 	if (vcsi_parse(nlh, a, VCS_UB_A_MAX))
 		return;
-	info->generation = vcsi_u64(a[VCS_UB_A_GENERATION]);
-	info->position = vcsi_u64(a[VCS_UB_A_POSITION]);
-	info->silent_ms = vcsi_u64(a[VCS_UB_A_SILENT_MS]);
-	info->grace_left_ms = vcsi_u64(a[VCS_UB_A_GRACE_LEFT_MS]);
-	info->owner = vcsi_u32(a[VCS_UB_A_OWNER]);
-	info->deadline_ms = vcsi_u32(a[VCS_UB_A_DEADLINE_MS]);
-	info->grace_ms = vcsi_u32(a[VCS_UB_A_GRACE_MS]);
-	info->pending = vcsi_u32(a[VCS_UB_A_PENDING]);
+	info->generation = vcsi_get_u64(a[VCS_UB_A_GENERATION]);
+	info->position = vcsi_get_u64(a[VCS_UB_A_POSITION]);
+	info->silent_ms = vcsi_get_u64(a[VCS_UB_A_SILENT_MS]);
+	info->grace_left_ms = vcsi_get_u64(a[VCS_UB_A_GRACE_LEFT_MS]);
+	info->owner = vcsi_get_u32(a[VCS_UB_A_OWNER]);
+	info->deadline_ms = vcsi_get_u32(a[VCS_UB_A_DEADLINE_MS]);
+	info->grace_ms = vcsi_get_u32(a[VCS_UB_A_GRACE_MS]);
+	info->pending = vcsi_get_u32(a[VCS_UB_A_PENDING]);
 	info->suspended = a[VCS_UB_A_SUSPENDED];
-	ask->err = 0;
+	ctx->err = 0;
 }
 
 int vcs_bridge_info(struct vcs_bridge *bridge, struct vcs_bridge_info *info)
 {
-	struct ask ask = { .info = info, .err = -EPROTO };
+	struct info_ctx ctx = { .info = info, .err = -EPROTO };
 	int ret;
 
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_GET);
-	ret = vcsi_bridge_call(bridge, on_info, &ask);
-	if (!ret && ask.err)
-		ret = vcsi_fail(&bridge->socket, -ask.err,
+	ret = vcsi_bridge_call(bridge, bridge_parse_info_reply, &ctx);
+	if (!ret && ctx.err)
+		ret = vcsi_fail(&bridge->socket, -ctx.err,
 				"the kernel's answer makes no sense");
 	return ret;
 }

@@ -2,7 +2,7 @@
 /* What the attributes of the bridge are called, for errors. */
 #include "bridge.h"
 
-static const char *const attrs[] = {
+static const char *const bridge_attr_names[] = {
 	/* scripts/netlink-generate: the set "bridge" of vcs_userbridge.yaml */
 	[VCS_UB_A_PAD] = "PAD",
 	[VCS_UB_A_CLUSTER] = "CLUSTER",
@@ -45,7 +45,7 @@ static const char *const attrs[] = {
 	[VCS_UB_A_PREV_INCARNATIONS] = "PREV_INCARNATIONS",
 };
 
-static const char *const nested[] = {
+static const char *const bridge_node_attr_names[] = {
 	/* scripts/netlink-generate: the set "node" of vcs_userbridge.yaml */
 	[VCS_UB_NODE_A_PAD] = "PAD",
 	[VCS_UB_NODE_A_NODEID] = "NODEID",
@@ -57,19 +57,23 @@ static const char *const nested[] = {
 	[VCS_UB_NODE_A_ADDRESS] = "ADDRESS",
 };
 
-static const char *attr_name(unsigned int type)
+static const char *bridge_attr_name(unsigned int type)
 {
-	return type < sizeof(attrs) / sizeof(*attrs) ? attrs[type] : NULL;
+	return type < sizeof(bridge_attr_names) / sizeof(*bridge_attr_names) ?
+		       bridge_attr_names[type] :
+		       NULL;
 }
 
-static const char *nested_name(unsigned int type)
+static const char *bridge_node_attr_name(unsigned int type)
 {
-	return type < sizeof(nested) / sizeof(*nested) ? nested[type] : NULL;
+	return type < sizeof(bridge_node_attr_names) / sizeof(*bridge_node_attr_names) ?
+		       bridge_node_attr_names[type] :
+		       NULL;
 }
 
 const struct vcsi_names vcsi_bridge_names = {
 	.family = VCS_UB_GENL_NAME,
-	.missing = "the kernel has no user bridge: load it with modprobe vcs_userbridge",
-	.attr = attr_name,
-	.nested = nested_name,
+	.missing_text = "the kernel has no user bridge: load it with modprobe vcs_userbridge",
+	.attr = bridge_attr_name,
+	.nested = bridge_node_attr_name,
 };

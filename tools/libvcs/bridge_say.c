@@ -5,19 +5,19 @@
 #include "address.h"
 #include "bridge.h"
 
-static int say(struct vcs_bridge *bridge)
+static int bridge_send(struct vcs_bridge *bridge)
 {
 	return vcsi_bridge_call(bridge, NULL, NULL);
 }
 
-static void put_reason(struct vcs_bridge *bridge, const char *reason)
+static void bridge_put_reason(struct vcs_bridge *bridge, const char *reason)
 {
 	if (reason)
 		vcsi_put_string(&bridge->socket, VCS_UB_A_REASON, reason);
 }
 
-static void put_which(struct vcs_bridge *bridge, const uint8_t *uuid,
-		      uint64_t generation)
+static void bridge_put_view_id(struct vcs_bridge *bridge, const uint8_t *uuid,
+			       uint64_t generation)
 {
 	vcsi_put(&bridge->socket, VCS_UB_A_UUID, uuid,
 		 VCS_UUID_LEN);
@@ -27,36 +27,36 @@ static void put_which(struct vcs_bridge *bridge, const uint8_t *uuid,
 int vcs_bridge_ping(struct vcs_bridge *bridge)
 {
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_PING);
-	return say(bridge);
+	return bridge_send(bridge);
 }
 
-static int say_quorate(struct vcs_bridge *bridge, int cmd,
-		       const uint8_t *uuid, uint64_t generation,
-		       bool quorate, const char *reason)
+static int bridge_send_quorate(struct vcs_bridge *bridge, int cmd,
+			       const uint8_t *uuid, uint64_t generation,
+			       bool quorate, const char *reason)
 {
 	vcsi_bridge_begin(bridge, cmd);
-	put_which(bridge, uuid, generation);
+	bridge_put_view_id(bridge, uuid, generation);
 	vcsi_put_u8(&bridge->socket, VCS_UB_A_QUORATE, quorate);
-	put_reason(bridge, reason);
-	return say(bridge);
+	bridge_put_reason(bridge, reason);
+	return bridge_send(bridge);
 }
 
 int vcs_bridge_resume(struct vcs_bridge *bridge, const uint8_t *uuid,
 		      uint64_t generation, bool quorate, const char *reason)
 {
-	return say_quorate(bridge, VCS_UB_CMD_RESUME, uuid, generation,
-			   quorate, reason);
+	return bridge_send_quorate(bridge, VCS_UB_CMD_RESUME, uuid, generation,
+				   quorate, reason);
 }
 
 int vcs_bridge_quorate(struct vcs_bridge *bridge, const uint8_t *uuid,
 		       uint64_t generation, bool quorate, const char *reason)
 {
-	return say_quorate(bridge, VCS_UB_CMD_QUORATE, uuid, generation,
-			   quorate, reason);
+	return bridge_send_quorate(bridge, VCS_UB_CMD_QUORATE, uuid, generation,
+				   quorate, reason);
 }
 
-static void put_member(struct vcsi_socket *s,
-		       const struct vcs_bridge_member *member)
+static void bridge_put_member(struct vcsi_socket *s,
+			      const struct vcs_bridge_member *member)
 {
 	struct nlattr *nest = vcsi_nest(s, VCS_UB_A_MEMBER);
 
@@ -71,8 +71,8 @@ static void put_member(struct vcsi_socket *s,
 	vcsi_nest_end(s, nest);
 }
 
-static void put_departed(struct vcsi_socket *s,
-			 const struct vcs_bridge_departed *departed)
+static void bridge_put_departed(struct vcsi_socket *s,
+				const struct vcs_bridge_departed *departed)
 {
 	struct nlattr *nest = vcsi_nest(s, VCS_UB_A_DEPARTED);
 
@@ -90,57 +90,57 @@ int vcs_bridge_view(struct vcs_bridge *bridge,
 	int ret;
 
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_VIEW);
-	put_which(bridge, view->uuid, view->generation);
+	bridge_put_view_id(bridge, view->uuid, view->generation);
 	vcsi_put_u32(s, VCS_UB_A_EXPECTED_VOTES, view->expected_votes);
 	vcsi_put_u32(s, VCS_UB_A_QUORUM, view->quorum);
-	for (i = 0; i < view->nr_members && !s->full; i++)
-		put_member(s, &view->members[i]);
-	for (i = 0; i < view->nr_departed && !s->full; i++)
-		put_departed(s, &view->departed[i]);
-	for (i = 0; i < view->nr_fenced && !s->full; i++)
+	for (i = 0; i < view->nr_members && !s->tx_overflow; i++)
+		bridge_put_member(s, &view->members[i]);
+	for (i = 0; i < view->nr_departed && !s->tx_overflow; i++)
+		bridge_put_departed(s, &view->departed[i]);
+	for (i = 0; i < view->nr_fenced && !s->tx_overflow; i++)
 		vcsi_put_u32(s, VCS_UB_A_FENCED, view->fenced[i]);
-	ret = say(bridge);
+	ret = bridge_send(bridge);
 	if (!ret)
 		bridge->generation = view->generation;
 	return ret;
 }
 
-static void put_record(struct vcs_bridge *bridge,
-		       const struct vcs_bridge_msg *record)
+static void bridge_build_deliver(struct vcs_bridge *bridge,
+				 const struct vcs_bridge_msg *msg)
 {
 	struct vcsi_socket *s = &bridge->socket;
 
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_DELIVER);
-	put_which(bridge, record->uuid, record->generation);
-	vcsi_put_u64(s, VCS_UB_A_POSITION, record->position);
-	vcsi_put_u32(s, VCS_UB_A_FROM, record->from);
-	vcsi_put(s, VCS_UB_A_DATA, record->data, record->len);
-	if (record->seq)
-		vcsi_put_u64(s, VCS_UB_A_SEQ, record->seq);
+	bridge_put_view_id(bridge, msg->uuid, msg->generation);
+	vcsi_put_u64(s, VCS_UB_A_POSITION, msg->position);
+	vcsi_put_u32(s, VCS_UB_A_FROM, msg->from);
+	vcsi_put(s, VCS_UB_A_DATA, msg->data, msg->len);
+	if (msg->seq)
+		vcsi_put_u64(s, VCS_UB_A_SEQ, msg->seq);
 }
 
 int vcs_bridge_deliver(struct vcs_bridge *bridge,
-		       const struct vcs_bridge_msg *record)
+		       const struct vcs_bridge_msg *msg)
 {
-	put_record(bridge, record);
-	return say(bridge);
+	bridge_build_deliver(bridge, msg);
+	return bridge_send(bridge);
 }
 
 int vcs_bridge_deliver_all(struct vcs_bridge *bridge,
-			   const struct vcs_bridge_msg *records, size_t nr)
+			   const struct vcs_bridge_msg *msgs, size_t nr)
 {
 	for (; nr > 1; nr--) {
-		put_record(bridge, records++);
-		vcsi_pack(&bridge->socket);
+		bridge_build_deliver(bridge, msgs++);
+		vcsi_batch_add(&bridge->socket);
 	}
-	return vcs_bridge_deliver(bridge, records);
+	return vcs_bridge_deliver(bridge, msgs);
 }
 
 int vcs_bridge_result(struct vcs_bridge *bridge, uint64_t seq)
 {
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_RESULT);
 	vcsi_put_u64(&bridge->socket, VCS_UB_A_SEQ, seq);
-	return say(bridge);
+	return bridge_send(bridge);
 }
 
 int vcs_bridge_fence(struct vcs_bridge *bridge, uint32_t nodeid,
@@ -155,17 +155,17 @@ int vcs_bridge_fence(struct vcs_bridge *bridge, uint32_t nodeid,
 	vcsi_put_u64(s, VCS_UB_A_FENCE_COOKIE, fence_cookie);
 	if (delay_ms)
 		vcsi_put_u32(s, VCS_UB_A_DELAY_MS, delay_ms);
-	return say(bridge);
+	return bridge_send(bridge);
 }
 
 int vcs_bridge_may_join(struct vcs_bridge *bridge, uint32_t nodeid,
-			bool settled)
+			bool prev_fenced)
 {
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_MAY_JOIN);
 	vcsi_put_u32(&bridge->socket, VCS_UB_A_NODEID, nodeid);
-	if (settled)
+	if (prev_fenced)
 		vcsi_put(&bridge->socket, VCS_UB_A_PREV_FENCED, NULL, 0);
-	return say(bridge);
+	return bridge_send(bridge);
 }
 
 int vcs_bridge_join_failed(struct vcs_bridge *bridge, int err,
@@ -173,17 +173,17 @@ int vcs_bridge_join_failed(struct vcs_bridge *bridge, int err,
 {
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_JOIN_FAILED);
 	vcsi_put(&bridge->socket, VCS_UB_A_ERROR, &err, sizeof(err));
-	put_reason(bridge, reason);
-	return say(bridge);
+	bridge_put_reason(bridge, reason);
+	return bridge_send(bridge);
 }
 
 int vcs_bridge_evicted(struct vcs_bridge *bridge, enum vcs_leave_reason reason,
-		       const char *why)
+		       const char *detail)
 {
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_EVICTED);
 	vcsi_put_u32(&bridge->socket, VCS_UB_A_LEAVE_REASON, reason);
-	put_reason(bridge, why);
-	return say(bridge);
+	bridge_put_reason(bridge, detail);
+	return bridge_send(bridge);
 }
 
 int vcs_bridge_suspect(struct vcs_bridge *bridge, uint32_t nodeid, bool suspect,
@@ -192,13 +192,13 @@ int vcs_bridge_suspect(struct vcs_bridge *bridge, uint32_t nodeid, bool suspect,
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_SUSPECT);
 	vcsi_put_u32(&bridge->socket, VCS_UB_A_NODEID, nodeid);
 	vcsi_put_u8(&bridge->socket, VCS_UB_A_SUSPECT, suspect);
-	put_reason(bridge, reason);
-	return say(bridge);
+	bridge_put_reason(bridge, reason);
+	return bridge_send(bridge);
 }
 
 int vcs_bridge_store(struct vcs_bridge *bridge, const void *state, size_t len)
 {
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_STORE);
 	vcsi_put(&bridge->socket, VCS_UB_A_STATE, state, len);
-	return say(bridge);
+	return bridge_send(bridge);
 }

@@ -20,13 +20,13 @@ struct vcs_client {
 	struct nlattr *nest;		/* NULL: none is open */
 };
 
-struct delivery {
+struct message_handler {
 	vcs_message_fn fn;
 	void *arg;
 };
 
-static const struct nlattr *attr_of(const struct vcs_message *message,
-				    unsigned int attr)
+static const struct nlattr *message_get_attr(const struct vcs_message *message,
+					     unsigned int attr)
 {
 	return attr <= VCS_A_MAX ? message->attrs[attr] : NULL;
 }
@@ -38,13 +38,13 @@ int vcs_message_cmd(const struct vcs_message *message)
 
 bool vcs_message_has(const struct vcs_message *message, enum vcs_attr attr)
 {
-	return attr_of(message, attr);
+	return message_get_attr(message, attr);
 }
 
 const char *vcs_message_string(const struct vcs_message *message,
 			       enum vcs_attr attr)
 {
-	const struct nlattr *value = attr_of(message, attr);
+	const struct nlattr *value = message_get_attr(message, attr);
 	int len = value ? nla_len(value) : 0;
 
 	if (!len || ((char *)nla_data(value))[len - 1])
@@ -54,17 +54,17 @@ const char *vcs_message_string(const struct vcs_message *message,
 
 uint32_t vcs_message_u32(const struct vcs_message *message, enum vcs_attr attr)
 {
-	return vcsi_u32(attr_of(message, attr));
+	return vcsi_get_u32(message_get_attr(message, attr));
 }
 
 uint64_t vcs_message_u64(const struct vcs_message *message, enum vcs_attr attr)
 {
-	return vcsi_u64(attr_of(message, attr));
+	return vcsi_get_u64(message_get_attr(message, attr));
 }
 
 bool vcs_message_bool(const struct vcs_message *message, enum vcs_attr attr)
 {
-	const struct nlattr *value = attr_of(message, attr);
+	const struct nlattr *value = message_get_attr(message, attr);
 
 	return value && (!nla_len(value) || nla_get_u8(value));
 }
@@ -72,7 +72,7 @@ bool vcs_message_bool(const struct vcs_message *message, enum vcs_attr attr)
 const void *vcs_message_data(const struct vcs_message *message,
 			     enum vcs_attr attr, size_t *len)
 {
-	const struct nlattr *value = attr_of(message, attr);
+	const struct nlattr *value = message_get_attr(message, attr);
 
 	*len = value ? nla_len(value) : 0;
 	return value ? nla_data(value) : NULL;
@@ -81,13 +81,13 @@ const void *vcs_message_data(const struct vcs_message *message,
 struct sockaddr_storage vcs_message_address(const struct vcs_message *message,
 					    enum vcs_attr attr)
 {
-	return vcsi_address(attr_of(message, attr));
+	return vcsi_get_address(message_get_attr(message, attr));
 }
 
 void vcs_message_for_each(const struct vcs_message *message, enum vcs_attr attr, vcs_message_fn fn,
 			  void *arg)
 {
-	struct vcs_message part = { .cmd = message->cmd };
+	struct vcs_message nested = { .cmd = message->cmd };
 	struct nlattr *nest;
 	int rem;
 
@@ -95,19 +95,19 @@ void vcs_message_for_each(const struct vcs_message *message, enum vcs_attr attr,
 		return;
 	nlmsg_for_each_attr(nest, message->nlh, GENL_HDRLEN, rem)
 		if (nla_type(nest) == (int)attr &&
-		    !nla_parse_nested(part.attrs, VCS_A_MAX, nest, NULL))
-			fn(&part, arg);
+		    !nla_parse_nested(nested.attrs, VCS_A_MAX, nest, NULL))
+			fn(&nested, arg);
 }
 
-static void deliver(const struct nlmsghdr *nlh, void *arg)
+static void client_handle_message(const struct nlmsghdr *nlh, void *arg)
 {
-	struct delivery *delivery = arg;
+	struct message_handler *handler = arg;
 	struct vcs_message message = { .nlh = nlh };
 
-	if (!delivery->fn || vcsi_parse(nlh, message.attrs, VCS_A_MAX))
+	if (!handler->fn || vcsi_parse(nlh, message.attrs, VCS_A_MAX))
 		return;
 	message.cmd = ((struct genlmsghdr *)nlmsg_data(nlh))->cmd;
-	delivery->fn(&message, delivery->arg);
+	handler->fn(&message, handler->arg);
 }
 
 int vcs_client_open(struct vcs_client **client, struct vcs_error *e)
@@ -121,9 +121,9 @@ int vcs_client_open(struct vcs_client **client, struct vcs_error *e)
 			*e = (struct vcs_error){ ENOMEM, "", "out of memory" };
 		return -ENOMEM;
 	}
-	ret = vcsi_open(&new->calls, &vcsi_switch_names);
+	ret = vcsi_open(&new->calls, &vcsi_core_names);
 	if (!ret)
-		ret = vcsi_resolve(&new->calls, true);
+		ret = vcsi_resolve_family(&new->calls, true);
 	if (ret) {
 		if (e)
 			*e = new->calls.error;
@@ -190,21 +190,21 @@ void vcs_client_nest_end(struct vcs_client *client)
 
 int vcs_client_call(struct vcs_client *client, vcs_message_fn fn, void *arg)
 {
-	struct delivery delivery = { fn, arg };
-	int ret = vcsi_call(&client->calls, deliver, &delivery);
+	struct message_handler handler = { fn, arg };
+	int ret = vcsi_call(&client->calls, client_handle_message, &handler);
 
-	vcsi_wipe(&client->calls);
+	vcsi_wipe_tx(&client->calls);
 	return ret;
 }
 
 int vcs_client_dump(struct vcs_client *client, vcs_message_fn fn, void *arg)
 {
-	vcsi_dump(&client->calls);
+	vcsi_set_dump(&client->calls);
 	return vcs_client_call(client, fn, arg);
 }
 
 /* What the socket for events said is the client's error too. */
-static int because_events(struct vcs_client *client, int ret)
+static int client_copy_event_error(struct vcs_client *client, int ret)
 {
 	client->calls.error = client->events.error;
 	return ret;
@@ -212,24 +212,24 @@ static int because_events(struct vcs_client *client, int ret)
 
 int vcs_client_subscribe(struct vcs_client *client, const char *group)
 {
-	int ret = vcsi_find(&client->calls, group);
+	int ret = vcsi_resolve_group(&client->calls, group);
 
 	if (ret)
 		return ret;
 	if (!client->subscribed) {
-		ret = vcsi_open(&client->events, &vcsi_switch_names);
+		ret = vcsi_open(&client->events, &vcsi_core_names);
 		if (ret) {
-			because_events(client, ret);
+			client_copy_event_error(client, ret);
 			vcsi_close(&client->events);
 			return ret;
 		}
-		vcsi_buffer(&client->events, false);
+		vcsi_grow_rcvbuf(&client->events, false);
 		client->subscribed = true;
 	}
 	/* Events may wait there: it is asked nothing. */
 	client->events.family = client->calls.family;
-	return because_events(client, vcsi_join(&client->events, group,
-						client->calls.group));
+	return client_copy_event_error(client, vcsi_join_group(&client->events, group,
+							       client->calls.group_id));
 }
 
 int vcs_client_fd(const struct vcs_client *client)
@@ -241,7 +241,7 @@ int vcs_client_dispatch(struct vcs_client *client, vcs_message_fn fn,
 			void *arg)
 {
 	struct vcsi_socket *s = &client->events;
-	struct delivery delivery = { fn, arg };
+	struct message_handler handler = { fn, arg };
 	int ret = 0;
 
 	if (!client->subscribed)
@@ -251,14 +251,14 @@ int vcs_client_dispatch(struct vcs_client *client, vcs_message_fn fn,
 				 "not to be called from a callback");
 	client->dispatching = true;
 	s->overrun = false;
-	s->other = deliver;
-	s->arg = &delivery;
+	s->notify_fn = client_handle_message;
+	s->arg = &handler;
 	while (!ret)
 		ret = vcsi_receive(s);
-	s->other = NULL;
+	s->notify_fn = NULL;
 	client->dispatching = false;
 	if (ret != -EAGAIN)
-		return because_events(client, ret);
+		return client_copy_event_error(client, ret);
 	client->calls.error.err = 0;
 	if (s->overrun)
 		return vcsi_fail(&client->calls, ENOBUFS, "events were lost");

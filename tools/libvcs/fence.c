@@ -10,7 +10,7 @@ static void copy_text(char *to, size_t size, const char *from)
 	snprintf(to, size, "%s", from);
 }
 
-static void on_accepted(const struct vcs_message *message, void *arg)
+static void fence_parse_accept_reply(const struct vcs_message *message, void *arg)
 {
 	struct vcs_fence_request *accepted = arg;
 
@@ -46,13 +46,13 @@ int vcs_client_fence_accept_timeout(struct vcs_client *client, const char *clust
 	vcs_client_put_u64(client, VCS_A_REQUEST, request);
 	if (timeout_ms)
 		vcs_client_put_u32(client, VCS_A_TIMEOUT_MS, timeout_ms);
-	ret = vcs_client_call(client, on_accepted, accepted);
+	ret = vcs_client_call(client, fence_parse_accept_reply, accepted);
 	/* Only the acknowledgment behind it was lost: the request is ours. */
 	return ret == -ENOBUFS && accepted->cookie ? 0 : ret;
 }
 
-static void begin_done(struct vcs_client *client,
-		       const struct vcs_fence_request *accepted)
+static void fence_begin_done_msg(struct vcs_client *client,
+				 const struct vcs_fence_request *accepted)
 {
 	vcs_client_begin(client, VCS_CMD_FENCE_DONE);
 	vcs_client_put_string(client, VCS_A_CLUSTER, accepted->cluster);
@@ -64,11 +64,11 @@ int vcs_client_fence_attempt_failed(struct vcs_client *client,
 				    const struct vcs_fence_request *accepted,
 				    const char *text)
 {
-	char said[VCS_TEXT_MAX + 1];
+	char truncated[VCS_TEXT_MAX + 1];
 
-	begin_done(client, accepted);
-	copy_text(said, sizeof(said), text);
-	vcs_client_put_string(client, VCS_A_TEXT, said);
+	fence_begin_done_msg(client, accepted);
+	copy_text(truncated, sizeof(truncated), text);
+	vcs_client_put_string(client, VCS_A_TEXT, truncated);
 	return vcs_client_call(client, NULL, NULL);
 }
 
@@ -76,13 +76,13 @@ int vcs_client_fence_done(struct vcs_client *client,
 			  const struct vcs_fence_request *accepted,
 			  enum vcs_fence_result result, const char *text)
 {
-	char said[VCS_TEXT_MAX + 1];
+	char truncated[VCS_TEXT_MAX + 1];
 
-	begin_done(client, accepted);
+	fence_begin_done_msg(client, accepted);
 	vcs_client_put_u32(client, VCS_A_RESULT, result);
 	if (text) {
-		copy_text(said, sizeof(said), text);
-		vcs_client_put_string(client, VCS_A_TEXT, said);
+		copy_text(truncated, sizeof(truncated), text);
+		vcs_client_put_string(client, VCS_A_TEXT, truncated);
 	}
 	return vcs_client_call(client, NULL, NULL);
 }

@@ -15,33 +15,33 @@
 
 struct vcs_group {
 	struct vcsi_socket calls;	/* its error is the group's */
-	struct vcsi_socket ready;
+	struct vcsi_socket notify;
 	struct vcs_group_ops ops;
 	void *arg;
 	uint64_t cookie;
-	uint64_t received;		/* the number of the last call */
+	uint64_t callback_seq;		/* the number of the last call */
 	bool dispatching;
-	bool left;
+	bool has_left;
 
 	/* The call that was asked for last. */
-	enum vcs_listener_cb call;
+	enum vcs_listener_cb callback;
 	struct vcs_group_change change;
 	struct vcs_group_member members[VCS_GROUP_MEMBERS_MAX];
-	struct vcs_group_member left_ones[DEPARTED_MAX];
+	struct vcs_group_member left_members[DEPARTED_MAX];
 	struct vcs_group_member failed[DEPARTED_MAX];
 	uint32_t from;
 	size_t len;
 	unsigned char data[VCS_GROUP_MESSAGE_MAX];
 };
 
-static void add(struct vcs_group_member *list, size_t *nr, size_t max,
-		const struct vcs_group_member *member)
+static void member_list_append(struct vcs_group_member *list, size_t *nr, size_t max,
+			       const struct vcs_group_member *member)
 {
 	if (*nr < max)
 		list[(*nr)++] = *member;
 }
 
-static void take_member(struct vcs_group *group, struct nlattr *nest)
+static void group_parse_member(struct vcs_group *group, struct nlattr *nest)
 {
 	struct vcs_group_change *change = &group->change;
 	struct nlattr *attrs[VCS_A_MAX + 1];
@@ -50,49 +50,50 @@ static void take_member(struct vcs_group *group, struct nlattr *nest)
 
 	if (nla_parse_nested(attrs, VCS_A_MAX, nest, NULL))
 		return;
-	phase = vcsi_u32(attrs[VCS_A_GROUP_PHASE]);
+	phase = vcsi_get_u32(attrs[VCS_A_GROUP_PHASE]);
 	member = (struct vcs_group_member){
-		.incarnation = vcsi_u64(attrs[VCS_A_INCARNATION]),
-		.joined_seq = vcsi_u64(attrs[VCS_A_RECOVERY_SEQ]),
-		.nodeid = vcsi_u32(attrs[VCS_A_NODEID]),
+		.incarnation = vcsi_get_u64(attrs[VCS_A_INCARNATION]),
+		.joined_seq = vcsi_get_u64(attrs[VCS_A_RECOVERY_SEQ]),
+		.nodeid = vcsi_get_u32(attrs[VCS_A_NODEID]),
 		.joined = phase == VCS_GROUP_JOINING,
 		.withdrawn = phase == VCS_GROUP_WITHDRAWN,
-		.addr = vcsi_address(attrs[VCS_A_ADDRESS]),
+		.addr = vcsi_get_address(attrs[VCS_A_ADDRESS]),
 	};
 	if (phase == VCS_GROUP_LEFT)
-		add(group->left_ones, &change->nr_left, DEPARTED_MAX, &member);
+		member_list_append(group->left_members, &change->nr_left, DEPARTED_MAX, &member);
 	else if (phase == VCS_GROUP_FAILED || phase == VCS_GROUP_WITHDRAWN)
-		add(group->failed, &change->nr_failed, DEPARTED_MAX, &member);
+		member_list_append(group->failed, &change->nr_failed, DEPARTED_MAX, &member);
 	else
-		add(group->members, &change->nr_members, VCS_GROUP_MEMBERS_MAX, &member);
+		member_list_append(group->members, &change->nr_members, VCS_GROUP_MEMBERS_MAX,
+				   &member);
 }
 
 /* The answer to LISTEN and to NEXT. */
-static void take_answer(const struct nlmsghdr *nlh, void *arg)
+static void group_parse_reply(const struct nlmsghdr *nlh, void *arg)
 {
 	struct vcs_group *group = arg;
 	struct nlattr *attrs[VCS_A_MAX + 1], *attr;
-	int rest;
+	int rem;
 
 	if (vcsi_parse(nlh, attrs, VCS_A_MAX))
 		return;
 	if (attrs[VCS_A_COOKIE])
-		group->cookie = vcsi_u64(attrs[VCS_A_COOKIE]);
-	group->call = vcsi_u32(attrs[VCS_A_CALLBACK]);
+		group->cookie = vcsi_get_u64(attrs[VCS_A_COOKIE]);
+	group->callback = vcsi_get_u32(attrs[VCS_A_CALLBACK]);
 	if (attrs[VCS_A_CALLBACK_SEQ])
-		group->received = vcsi_u64(attrs[VCS_A_CALLBACK_SEQ]);
+		group->callback_seq = vcsi_get_u64(attrs[VCS_A_CALLBACK_SEQ]);
 	group->change = (struct vcs_group_change){
-		.recovery_seq = vcsi_u64(attrs[VCS_A_RECOVERY_SEQ]),
-		.local = vcsi_u32(attrs[VCS_A_LOCAL_NODE]),
+		.recovery_seq = vcsi_get_u64(attrs[VCS_A_RECOVERY_SEQ]),
+		.local = vcsi_get_u32(attrs[VCS_A_LOCAL_NODE]),
 		.first = attrs[VCS_A_FIRST],
 		.members = group->members,
-		.left = group->left_ones,
+		.left = group->left_members,
 		.failed = group->failed,
 	};
-	nlmsg_for_each_attr(attr, (struct nlmsghdr *)nlh, GENL_HDRLEN, rest)
+	nlmsg_for_each_attr(attr, (struct nlmsghdr *)nlh, GENL_HDRLEN, rem)
 		if (nla_type(attr) == VCS_A_MEMBER)
-			take_member(group, attr);
-	group->from = vcsi_u32(attrs[VCS_A_NODEID]);
+			group_parse_member(group, attr);
+	group->from = vcsi_get_u32(attrs[VCS_A_NODEID]);
 	group->len = 0;
 	if (attrs[VCS_A_DATA] && nla_len(attrs[VCS_A_DATA]) <= VCS_GROUP_MESSAGE_MAX) {
 		group->len = nla_len(attrs[VCS_A_DATA]);
@@ -101,36 +102,36 @@ static void take_answer(const struct nlmsghdr *nlh, void *arg)
 }
 
 /* What one socket said is the group's error. */
-static int because(struct vcs_group *group, const struct vcsi_socket *s,
-		   int ret)
+static int group_copy_error(struct vcs_group *group, const struct vcsi_socket *s,
+			    int ret)
 {
 	if (s != &group->calls)
 		group->calls.error = s->error;
 	return ret;
 }
 
-static int connect_both(struct vcs_group *group)
+static int group_open_sockets(struct vcs_group *group)
 {
-	int ret = vcsi_open(&group->calls, &vcsi_switch_names);
+	int ret = vcsi_open(&group->calls, &vcsi_core_names);
 
 	if (!ret)
-		ret = vcsi_resolve(&group->calls, true);
+		ret = vcsi_resolve_family(&group->calls, true);
 	if (ret)
 		return ret;
-	ret = vcsi_open(&group->ready, &vcsi_switch_names);
-	group->ready.family = group->calls.family;
-	return because(group, &group->ready, ret);
+	ret = vcsi_open(&group->notify, &vcsi_core_names);
+	group->notify.family = group->calls.family;
+	return group_copy_error(group, &group->notify, ret);
 }
 
-static int take_part(struct vcs_group *group, const char *cluster,
-		     const char *name, const struct vcs_group_options *given)
+static int group_register(struct vcs_group *group, const char *cluster,
+			  const char *name, const struct vcs_group_options *user_options)
 {
 	struct vcs_group_options options = { .level = VCS_LEVEL_USER };
-	struct vcsi_socket *s = &group->ready;
+	struct vcsi_socket *s = &group->notify;
 
-	if (given)
-		memcpy(&options, given, given->size < sizeof(options) ?
-		       given->size : sizeof(options));
+	if (user_options)
+		memcpy(&options, user_options, user_options->size < sizeof(options) ?
+		       user_options->size : sizeof(options));
 	vcsi_begin(s, VCS_CMD_LISTEN);
 	vcsi_put_string(s, VCS_A_CLUSTER, cluster);
 	vcsi_put_string(s, VCS_A_LISTENER, name);
@@ -143,7 +144,7 @@ static int take_part(struct vcs_group *group, const char *cluster,
 		vcsi_put_u32(s, VCS_A_DIRTY, 0);
 	if (options.timeout_ms)
 		vcsi_put_u32(s, VCS_A_CLIENT_TIMEOUT_MS, options.timeout_ms);
-	return because(group, s, vcsi_call(s, take_answer, group));
+	return group_copy_error(group, s, vcsi_call(s, group_parse_reply, group));
 }
 
 int vcs_group_open(struct vcs_group **group, const char *cluster,
@@ -162,12 +163,12 @@ int vcs_group_open(struct vcs_group **group, const char *cluster,
 	}
 	memcpy(&new->ops, ops, ops->size < sizeof(*ops) ? ops->size : sizeof(*ops));
 	new->arg = arg;
-	ret = connect_both(new);
+	ret = group_open_sockets(new);
 	if (!ret && (!new->ops.stop || !new->ops.start || !new->ops.evicted))
 		ret = vcsi_fail(&new->calls, EINVAL,
 				"stop, start and evicted are needed");
 	if (!ret)
-		ret = take_part(new, cluster, name, options);
+		ret = group_register(new, cluster, name, options);
 	if (ret) {
 		if (e)
 			*e = new->calls.error;
@@ -183,7 +184,7 @@ void vcs_group_close(struct vcs_group *group)
 	if (!group)
 		return;
 	vcsi_close(&group->calls);
-	vcsi_close(&group->ready);
+	vcsi_close(&group->notify);
 	free(group);
 }
 
@@ -194,7 +195,7 @@ const struct vcs_group_change *vcs_group_last_change(const struct vcs_group *gro
 
 int vcs_group_fd(const struct vcs_group *group)
 {
-	return group->ready.fd;
+	return group->notify.fd;
 }
 
 const struct vcs_error *vcs_group_error(const struct vcs_group *group)
@@ -202,98 +203,98 @@ const struct vcs_error *vcs_group_error(const struct vcs_group *group)
 	return &group->calls.error;
 }
 
-static void begin(struct vcs_group *group, int cmd)
+static void group_begin_msg(struct vcs_group *group, int cmd)
 {
 	vcsi_begin(&group->calls, cmd);
 	vcsi_put_u64(&group->calls, VCS_A_COOKIE, group->cookie);
 }
 
-static int say(struct vcs_group *group, enum vcs_listener_op word,
-	       const void *data, size_t len, uint64_t round)
+static int group_send_op(struct vcs_group *group, enum vcs_listener_op op,
+			 const void *data, size_t len, uint64_t recovery_seq)
 {
-	begin(group, VCS_CMD_LISTENER_OP);
-	vcsi_put_u32(&group->calls, VCS_A_OP, word);
+	group_begin_msg(group, VCS_CMD_LISTENER_OP);
+	vcsi_put_u32(&group->calls, VCS_A_OP, op);
 	if (len)
 		vcsi_put(&group->calls, VCS_A_DATA, data, len);
-	if (round)
-		vcsi_put_u64(&group->calls, VCS_A_RECOVERY_SEQ, round);
+	if (recovery_seq)
+		vcsi_put_u64(&group->calls, VCS_A_RECOVERY_SEQ, recovery_seq);
 	return vcsi_call(&group->calls, NULL, NULL);
 }
 
 int vcs_group_stopped(struct vcs_group *group)
 {
-	return say(group, VCS_LISTENER_OP_STOPPED, NULL, 0, 0);
+	return group_send_op(group, VCS_LISTENER_OP_STOPPED, NULL, 0, 0);
 }
 
-int vcs_group_done(struct vcs_group *group, uint64_t round)
+int vcs_group_done(struct vcs_group *group, uint64_t recovery_seq)
 {
-	return say(group, VCS_LISTENER_OP_DONE, NULL, 0, round);
+	return group_send_op(group, VCS_LISTENER_OP_DONE, NULL, 0, recovery_seq);
 }
 
-int vcs_group_send(struct vcs_group *group, uint64_t round, const void *data,
+int vcs_group_send(struct vcs_group *group, uint64_t recovery_seq, const void *data,
 		   size_t len)
 {
 	if (len > VCS_GROUP_MESSAGE_MAX)
 		return vcsi_fail(&group->calls, EMSGSIZE, "%zu bytes; %u at most",
 				 len, VCS_GROUP_MESSAGE_MAX);
-	return say(group, VCS_LISTENER_OP_SEND, data, len, round);
+	return group_send_op(group, VCS_LISTENER_OP_SEND, data, len, recovery_seq);
 }
 
-int vcs_group_set_dirty(struct vcs_group *group, bool holds)
+int vcs_group_set_dirty(struct vcs_group *group, bool dirty)
 {
-	begin(group, VCS_CMD_LISTENER_OP);
+	group_begin_msg(group, VCS_CMD_LISTENER_OP);
 	vcsi_put_u32(&group->calls, VCS_A_OP, VCS_LISTENER_OP_SET_DIRTY);
-	vcsi_put_u32(&group->calls, VCS_A_DIRTY, holds);
+	vcsi_put_u32(&group->calls, VCS_A_DIRTY, dirty);
 	return vcsi_call(&group->calls, NULL, NULL);
 }
 
-int vcs_group_set_waiting_for(struct vcs_group *group, const char *what)
+int vcs_group_set_waiting_for(struct vcs_group *group, const char *cause)
 {
-	begin(group, VCS_CMD_LISTENER_OP);
+	group_begin_msg(group, VCS_CMD_LISTENER_OP);
 	vcsi_put_u32(&group->calls, VCS_A_OP, VCS_LISTENER_OP_SET_WAITING_FOR);
-	vcsi_put_string(&group->calls, VCS_A_WAITING_FOR, what ? what : "");
+	vcsi_put_string(&group->calls, VCS_A_WAITING_FOR, cause ? cause : "");
 	return vcsi_call(&group->calls, NULL, NULL);
 }
 
 int vcs_group_withdraw(struct vcs_group *group)
 {
-	return say(group, VCS_LISTENER_OP_WITHDRAW, NULL, 0, 0);
+	return group_send_op(group, VCS_LISTENER_OP_WITHDRAW, NULL, 0, 0);
 }
 
 int vcs_group_leave(struct vcs_group *group)
 {
-	int ret = say(group, VCS_LISTENER_OP_LEAVE, NULL, 0, 0);
+	int ret = group_send_op(group, VCS_LISTENER_OP_LEAVE, NULL, 0, 0);
 
-	group->left = !ret;
+	group->has_left = !ret;
 	return ret;
 }
 
 /* One that is void when it is answered needs no answer. */
-static int unless_void(int ret)
+static int ignore_if_stale(int ret)
 {
 	return ret == -ESTALE || ret == -EINVAL ? 0 : ret;
 }
 
-static int call_back(struct vcs_group *group)
+static int group_run_callback(struct vcs_group *group)
 {
 	const struct vcs_group_ops *ops = &group->ops;
-	uint64_t round = group->change.recovery_seq;
+	uint64_t recovery_seq = group->change.recovery_seq;
 
-	switch (group->call) {
+	switch (group->callback) {
 	case VCS_LISTENER_CB_NONE:
 		break;
 	case VCS_LISTENER_CB_STOP:
-		if (!ops->stop(group, group->arg) && !group->left)
-			return unless_void(vcs_group_stopped(group));
+		if (!ops->stop(group, group->arg) && !group->has_left)
+			return ignore_if_stale(vcs_group_stopped(group));
 		break;
 	case VCS_LISTENER_CB_START:
 		if (!ops->start(group, &group->change, group->arg) &&
-		    !group->left)
-			return unless_void(vcs_group_done(group, round));
+		    !group->has_left)
+			return ignore_if_stale(vcs_group_done(group, recovery_seq));
 		break;
 	case VCS_LISTENER_CB_FINISH:
 		if (ops->finish)
-			ops->finish(group, round, group->arg);
+			ops->finish(group, recovery_seq, group->arg);
 		break;
 	case VCS_LISTENER_CB_MESSAGE:
 		if (ops->message)
@@ -307,11 +308,11 @@ static int call_back(struct vcs_group *group)
 	return 0;
 }
 
-static int next(struct vcs_group *group)
+static int group_fetch_callback(struct vcs_group *group)
 {
-	begin(group, VCS_CMD_LISTENER_NEXT);
-	vcsi_put_u64(&group->calls, VCS_A_CALLBACK_SEQ, group->received);
-	return vcsi_call(&group->calls, take_answer, group);
+	group_begin_msg(group, VCS_CMD_LISTENER_NEXT);
+	vcsi_put_u64(&group->calls, VCS_A_CALLBACK_SEQ, group->callback_seq);
+	return vcsi_call(&group->calls, group_parse_reply, group);
 }
 
 int vcs_group_dispatch(struct vcs_group *group)
@@ -323,16 +324,16 @@ int vcs_group_dispatch(struct vcs_group *group)
 				 "not to be called from a callback");
 	/* One word or many: what they mean is asked for. */
 	do
-		ret = vcsi_receive(&group->ready);
+		ret = vcsi_receive(&group->notify);
 	while (!ret);
 	if (ret != -EAGAIN)
-		return because(group, &group->ready, ret);
+		return group_copy_error(group, &group->notify, ret);
 	group->dispatching = true;
 	do {
-		ret = next(group);
+		ret = group_fetch_callback(group);
 		if (!ret)
-			ret = call_back(group);
-	} while (!ret && !group->left && group->call != VCS_LISTENER_CB_NONE);
+			ret = group_run_callback(group);
+	} while (!ret && !group->has_left && group->callback != VCS_LISTENER_CB_NONE);
 	group->dispatching = false;
 	return ret;
 }

@@ -268,7 +268,7 @@ int vcs_bridge_dispatch(struct vcs_bridge *bridge);
  * vcs_bridge_claim() - own the cluster
  * @bridge: the handle
  * @deadline_ms: how long silence is normal; send something three times in it
- * @belief: filled in; may be NULL
+ * @snapshot: filled in; may be NULL
  *
  * To be called again, with the same handle, after any -EPERM, after the
  * cluster was left and joined, and after the module was loaded anew. Who owns it
@@ -281,7 +281,7 @@ int vcs_bridge_dispatch(struct vcs_bridge *bridge);
  * -ENOPROTOOPT the module is not loaded.
  */
 int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
-		     struct vcs_bridge_snapshot *belief);
+		     struct vcs_bridge_snapshot *snapshot);
 
 /**
  * vcs_bridge_ping() - a sign of life, if there is nothing else to say
@@ -331,7 +331,7 @@ int vcs_bridge_quorate(struct vcs_bridge *bridge, const uint8_t *uuid,
 /**
  * vcs_bridge_deliver() - the next record in the agreed order
  * @bridge: the handle
- * @record: copied
+ * @msg: copied
  *
  * Return: 0; -EALREADY this position was delivered; -EPROTO a position was
  * left out, from is no member, an earlier SUBMIT comes first, or it is not what
@@ -340,12 +340,12 @@ int vcs_bridge_quorate(struct vcs_bridge *bridge, const uint8_t *uuid,
  * record that is not from the local node.
  */
 int vcs_bridge_deliver(struct vcs_bridge *bridge,
-		       const struct vcs_bridge_msg *record);
+		       const struct vcs_bridge_msg *msg);
 
 /**
  * vcs_bridge_deliver_all() - several records, in one go
  * @bridge: the handle
- * @records: in their order; copied
+ * @msgs: in their order; copied
  * @nr: how many; at least 1, and no more than fit into 128 KiB
  *
  * As vcs_bridge_deliver() for each, at a fraction of what that takes. None of
@@ -356,7 +356,7 @@ int vcs_bridge_deliver(struct vcs_bridge *bridge,
  * for the first one that was refused otherwise.
  */
 int vcs_bridge_deliver_all(struct vcs_bridge *bridge,
-			   const struct vcs_bridge_msg *records, size_t nr);
+			   const struct vcs_bridge_msg *msgs, size_t nr);
 
 /**
  * vcs_bridge_result() - it is done: answers LEAVE and FENCED
@@ -416,7 +416,7 @@ int vcs_bridge_join_failed(struct vcs_bridge *bridge, int err,
  * vcs_bridge_evicted() - the others go on without this node
  * @bridge: the handle
  * @reason: why
- * @why: who says so, and what else is known, for people, up to VCS_REASON_MAX
+ * @detail: who says so, and what else is known, for people, up to VCS_REASON_MAX
  *	 bytes; may be NULL
  *
  * Consumers discard what they have. LEAVE follows.
@@ -424,7 +424,7 @@ int vcs_bridge_join_failed(struct vcs_bridge *bridge, int err,
  * Return: 0 or an errno that any message may get.
  */
 int vcs_bridge_evicted(struct vcs_bridge *bridge, enum vcs_leave_reason reason,
-		       const char *why);
+		       const char *detail);
 
 /**
  * vcs_bridge_suspect() - a member is doubted, or no longer
@@ -1017,14 +1017,14 @@ int vcs_group_set_dirty(struct vcs_group *group, bool dirty);
 /**
  * vcs_group_set_waiting_for() - tell people what this program waits for
  * @group: the handle
- * @what: such as "tcp:2"; up to VCS_NAME_MAX letters, digits, and "._:-"; NULL or "": nothing
+ * @cause: such as "tcp:2"; up to VCS_NAME_MAX letters, digits, and "._:-"; NULL or "": nothing
  *
  * vcsctl status and vcsctl listeners show it, unless the group itself waits for something, such as
  * a fence. It ends with the program.
  *
  * Return: 0.
  */
-int vcs_group_set_waiting_for(struct vcs_group *group, const char *what);
+int vcs_group_set_waiting_for(struct vcs_group *group, const char *cause);
 
 /**
  * vcs_group_withdraw() - this node has ended its work, and leaves something to recover

@@ -4,26 +4,26 @@
 #include "../../include/vcs_names.h"
 #include "socket.h"
 
-static const char *const cluster_state_words[] = { VCS_STATE_NAMES };
-static const char *const node_state_words[] = { VCS_NODE_STATE_NAMES };
-static const char *const nodelist_state_words[] = { VCS_NODELIST_STATE_NAMES };
-static const char *const level_words[] = { VCS_LEVEL_NAMES };
-static const char *const phase_words[] = { VCS_PHASE_NAMES };
-static const char *const group_phase_words[] = { VCS_GROUP_PHASE_NAMES };
-static const char *const fence_state_words[] = { VCS_FENCE_STATE_NAMES };
-static const char *const fence_result_words[] = { VCS_FENCE_RESULT_NAMES };
-static const char *const unfence_state_words[] = { VCS_UNFENCE_STATE_NAMES };
-static const char *const event_words[] = { VCS_EVENT_NAMES };
-static const char *const log_code_words[] = { VCS_LOG_CODE_NAMES };
-static const char *const feature_words[] = { VCS_FEATURE_NAMES };
+static const char *const cluster_state_names[] = { VCS_STATE_NAMES };
+static const char *const node_state_names[] = { VCS_NODE_STATE_NAMES };
+static const char *const nodelist_state_names[] = { VCS_NODELIST_STATE_NAMES };
+static const char *const level_names[] = { VCS_LEVEL_NAMES };
+static const char *const phase_names[] = { VCS_PHASE_NAMES };
+static const char *const group_phase_names[] = { VCS_GROUP_PHASE_NAMES };
+static const char *const fence_state_names[] = { VCS_FENCE_STATE_NAMES };
+static const char *const fence_result_names[] = { VCS_FENCE_RESULT_NAMES };
+static const char *const unfence_state_names[] = { VCS_UNFENCE_STATE_NAMES };
+static const char *const event_names[] = { VCS_EVENT_NAMES };
+static const char *const log_code_names[] = { VCS_LOG_CODE_NAMES };
+static const char *const feature_names[] = { VCS_FEATURE_NAMES };
 
 #define ATTR(_name, _key, _kind) \
 	[VCS_A_##_name] = { #_name, _key, VCS_KIND_##_kind, NULL, 0 }
-#define ATTR_WORDS(_name, _key, _kind, _words) \
-	[VCS_A_##_name] = { #_name, _key, VCS_KIND_##_kind, (_words), \
-			    sizeof(_words) / sizeof(*(_words)) }
+#define ATTR_ENUM(_name, _key, _kind, _names) \
+	[VCS_A_##_name] = { #_name, _key, VCS_KIND_##_kind, (_names), \
+			    sizeof(_names) / sizeof(*(_names)) }
 
-static const struct vcs_attr_info attrs[] = {
+static const struct vcs_attr_info core_attrs[] = {
 	/* scripts/netlink-generate: the set "vcs" of vcs.yaml */
 	ATTR(PAD, NULL, NONE),
 	ATTR(CLUSTER, "cluster", STRING),
@@ -31,10 +31,10 @@ static const struct vcs_attr_info attrs[] = {
 	ATTR(OPTIONS, "options", STRING),
 	ATTR(KEY, NULL, NONE),
 	ATTR(FORCE, "force", BOOL),
-	ATTR_WORDS(FEATURES, "features", FLAGS, feature_words),
+	ATTR_ENUM(FEATURES, "features", FLAGS, feature_names),
 	ATTR(OWNER, "owner", STRING),
 	ATTR(IN_USE, "in_use", U32),
-	ATTR_WORDS(STATE, "state", ENUM, cluster_state_words),
+	ATTR_ENUM(STATE, "state", ENUM, cluster_state_names),
 	ATTR(UUID, "uuid", BYTES),
 	ATTR(GENERATION, "generation", U64),
 	ATTR(QUORATE, "quorate", BOOL),
@@ -47,33 +47,33 @@ static const struct vcs_attr_info attrs[] = {
 	ATTR(INCARNATION, "incarnation", HEX64),
 	ATTR(JOINED_GENERATION, "joined_generation", U64),
 	ATTR(NR_MEMBERS, "nr_members", U32),
-	ATTR_WORDS(NODE_STATE, "node_state", ENUM, node_state_words),
+	ATTR_ENUM(NODE_STATE, "node_state", ENUM, node_state_names),
 	ATTR(ERROR, "error", S32),
 	ATTR(WAITING_FOR, "waiting_for", STRING),
 	ATTR(LISTENER, "listener", STRING),
-	ATTR_WORDS(LEVEL, "level", ENUM, level_words),
-	ATTR_WORDS(PHASE, "phase", ENUM, phase_words),
+	ATTR_ENUM(LEVEL, "level", ENUM, level_names),
+	ATTR_ENUM(PHASE, "phase", ENUM, phase_names),
 	ATTR(SINCE_MS, "since_ms", U64),
-	ATTR_WORDS(FENCE_STATE, "fence_state", ENUM, fence_state_words),
+	ATTR_ENUM(FENCE_STATE, "fence_state", ENUM, fence_state_names),
 	ATTR(ACTOR, "actor", U32),
 	ATTR(METHOD, "method", STRING),
 	ATTR(ATTEMPTS, "attempts", U32),
 	ATTR(REQUEST, "request", U64),
 	ATTR(COOKIE, NULL, NONE),
-	ATTR_WORDS(RESULT, "result", ENUM, fence_result_words),
+	ATTR_ENUM(RESULT, "result", ENUM, fence_result_names),
 	ATTR(TIMEOUT_MS, "timeout_ms", U32),
 	ATTR(TEXT, "text", STRING),
 	ATTR(LOG_SEQ, "log_seq", U64),
-	ATTR_WORDS(LOG_CODE, "log_code", ENUM, log_code_words),
+	ATTR_ENUM(LOG_CODE, "log_code", ENUM, log_code_names),
 	ATTR(TIME_NS, "time_ns", U64),
 	ATTR(EVENT_SEQ, "event_seq", U64),
-	ATTR_WORDS(EVENT, "event", ENUM, event_words),
+	ATTR_ENUM(EVENT, "event", ENUM, event_names),
 	ATTR(GRACE_LEFT_MS, "grace_left_ms", U64),
 	ATTR(NODE, NULL, NONE),
 	ATTR(ADDRESS, "address", ADDRESS),
 	ATTR(PORT, NULL, NONE),
 	ATTR(DELAY_MS, "delay_ms", U32),
-	ATTR_WORDS(GROUP_PHASE, "group_phase", ENUM, group_phase_words),
+	ATTR_ENUM(GROUP_PHASE, "group_phase", ENUM, group_phase_names),
 	ATTR(RECOVERY_SEQ, "recovery_seq", U64),
 	ATTR(MEMBER, NULL, NONE),
 	ATTR(CALLBACK, NULL, NONE),
@@ -84,7 +84,7 @@ static const struct vcs_attr_info attrs[] = {
 	ATTR(CALLBACK_TIMEOUT_MS, "callback_timeout_ms", U32),
 	ATTR(CONFIG_VERSION, "config_version", U64),
 	ATTR(STORED_VERSION, "stored_version", U64),
-	ATTR_WORDS(NODELIST_STATE, "nodelist_state", ENUM, nodelist_state_words),
+	ATTR_ENUM(NODELIST_STATE, "nodelist_state", ENUM, nodelist_state_names),
 	ATTR(HAS_STORED, "has_stored", BOOL),
 	ATTR(TWO_NODE, "two_node", BOOL),
 	ATTR(NR_KEYS, "nr_keys", U32),
@@ -97,7 +97,7 @@ static const struct vcs_attr_info attrs[] = {
 	ATTR(CLIENT_TIMEOUT_MS, NULL, NONE),
 	ATTR(TIME_LEFT_MS, "time_left_ms", U32),
 	ATTR(ENDED, "ended", BOOL),
-	ATTR_WORDS(UNFENCE_STATE, "unfence_state", ENUM, unfence_state_words),
+	ATTR_ENUM(UNFENCE_STATE, "unfence_state", ENUM, unfence_state_names),
 	ATTR(PRIORITY, "priority", U32),
 	ATTR(REGISTERED, "registered", U32),
 	ATTR(AGENT_UNFENCE_PENDING, "agent_unfence_pending", BOOL),
@@ -105,12 +105,12 @@ static const struct vcs_attr_info attrs[] = {
 
 const struct vcs_attr_info *vcs_attr_info(unsigned int type)
 {
-	if (type >= sizeof(attrs) / sizeof(*attrs) || !attrs[type].name)
+	if (type >= sizeof(core_attrs) / sizeof(*core_attrs) || !core_attrs[type].name)
 		return NULL;
-	return &attrs[type];
+	return &core_attrs[type];
 }
 
-static const char *attr_name(unsigned int type)
+static const char *core_attr_name(unsigned int type)
 {
 	const struct vcs_attr_info *info = vcs_attr_info(type);
 
@@ -126,9 +126,9 @@ const char *vcs_enum_name(unsigned int type, uint32_t value)
 	return info->enum_names[value];
 }
 
-const struct vcsi_names vcsi_switch_names = {
+const struct vcsi_names vcsi_core_names = {
 	.family = VCS_GENL_NAME,
-	.missing = "the kernel has no cluster switch: load it with modprobe vcs",
-	.attr = attr_name,
-	.nested = attr_name,
+	.missing_text = "the kernel has no cluster switch: load it with modprobe vcs",
+	.attr = core_attr_name,
+	.nested = core_attr_name,
 };

@@ -19,13 +19,13 @@
 #include "socket.h"
 
 /* More than all requests that a bridge can have under way, with overhead. */
-#define RECEIVE_BUFFER	(1 << 20)
+#define RCVBUF_SIZE	(1 << 20)
 
-#define RESOLVE_TRIES	16
+#define RESOLVE_ATTEMPTS	16
 
-struct call {
+struct call_state {
 	struct vcsi_socket *s;
-	vcsi_fn fn;
+	vcsi_msg_fn fn;
 	void *arg;
 	bool done;
 	bool interrupted;
@@ -51,27 +51,27 @@ int vcsi_fail(struct vcsi_socket *s, int err, const char *fmt, ...)
 	return -err;
 }
 
-static int set_socket(struct vcsi_socket *s, int option, int value)
+static int socket_set_option(struct vcsi_socket *s, int option, int value)
 {
 	return setsockopt(s->fd, SOL_SOCKET, option, &value, sizeof(value));
 }
 
 /* Without one of these errors have fewer words; nothing else is lost. */
-static void set_options(struct vcsi_socket *s)
+static void socket_init_options(struct vcsi_socket *s)
 {
 	int one = 1;
 
 	setsockopt(s->fd, SOL_NETLINK, NETLINK_EXT_ACK, &one, sizeof(one));
 	setsockopt(s->fd, SOL_NETLINK, NETLINK_CAP_ACK, &one, sizeof(one));
 	/* The kernel takes no message that is longer than this buffer. */
-	if (set_socket(s, SO_SNDBUFFORCE, VCSI_BUFFER))
-		set_socket(s, SO_SNDBUF, VCSI_BUFFER);
+	if (socket_set_option(s, SO_SNDBUFFORCE, VCSI_BUFFER_SIZE))
+		socket_set_option(s, SO_SNDBUF, VCSI_BUFFER_SIZE);
 }
 
-void vcsi_buffer(struct vcsi_socket *s, bool beyond)
+void vcsi_grow_rcvbuf(struct vcsi_socket *s, bool force)
 {
-	if (!beyond || set_socket(s, SO_RCVBUFFORCE, RECEIVE_BUFFER))
-		set_socket(s, SO_RCVBUF, RECEIVE_BUFFER);
+	if (!force || socket_set_option(s, SO_RCVBUFFORCE, RCVBUF_SIZE))
+		socket_set_option(s, SO_RCVBUF, RCVBUF_SIZE);
 }
 
 int vcsi_open(struct vcsi_socket *s, const struct vcsi_names *names)
@@ -82,10 +82,10 @@ int vcsi_open(struct vcsi_socket *s, const struct vcsi_names *names)
 	s->fd = -1;
 	s->names = names;
 	s->nl = nl_socket_alloc();
-	s->tx = nlmsg_alloc_size(VCSI_BUFFER);
-	s->rx = calloc(1, VCSI_BUFFER);
-	s->packet = calloc(1, VCSI_BUFFER);
-	if (!s->nl || !s->tx || !s->rx || !s->packet)
+	s->tx = nlmsg_alloc_size(VCSI_BUFFER_SIZE);
+	s->rx = calloc(1, VCSI_BUFFER_SIZE);
+	s->batch = calloc(1, VCSI_BUFFER_SIZE);
+	if (!s->nl || !s->tx || !s->rx || !s->batch)
 		return vcsi_fail(s, ENOMEM, "out of memory");
 	errno = 0;
 	ret = nl_connect(s->nl, NETLINK_GENERIC);
@@ -94,7 +94,7 @@ int vcsi_open(struct vcsi_socket *s, const struct vcsi_names *names)
 				 "cannot open a netlink socket: %s",
 				 nl_geterror(ret));
 	s->fd = nl_socket_get_fd(s->nl);
-	set_options(s);
+	socket_init_options(s);
 	return 0;
 }
 
@@ -102,61 +102,61 @@ void vcsi_close(struct vcsi_socket *s)
 {
 	nl_socket_free(s->nl);
 	if (s->tx)
-		vcsi_wipe(s);
+		vcsi_wipe_tx(s);
 	nlmsg_free(s->tx);
 	free(s->rx);
-	free(s->packet);
+	free(s->batch);
 }
 
-static void begin(struct vcsi_socket *s, int family, int cmd, int version)
+static void socket_begin_msg(struct vcsi_socket *s, int family, int cmd, int version)
 {
 	/* What was made before is over; libnl has no word for that. */
 	nlmsg_hdr(s->tx)->nlmsg_len = NLMSG_HDRLEN;
-	s->full = false;
+	s->tx_overflow = false;
 	if (!++s->seq)
 		s->seq = 1;
-	if (!s->packed)
-		s->first = s->seq;
+	if (!s->batch_len)
+		s->first_seq = s->seq;
 	s->error.err = 0;
 	s->error.attr[0] = '\0';
 	s->error.text[0] = '\0';
 	if (!genlmsg_put(s->tx, nl_socket_get_local_port(s->nl), s->seq, family,
 			 0, NLM_F_REQUEST | NLM_F_ACK, cmd, version))
-		s->full = true;
+		s->tx_overflow = true;
 }
 
 void vcsi_begin(struct vcsi_socket *s, int cmd)
 {
-	begin(s, s->family, cmd, VCS_GENL_VERSION);
+	socket_begin_msg(s, s->family, cmd, VCS_GENL_VERSION);
 }
 
-void vcsi_dump(struct vcsi_socket *s)
+void vcsi_set_dump(struct vcsi_socket *s)
 {
 	nlmsg_hdr(s->tx)->nlmsg_flags |= NLM_F_DUMP;
 }
 
 /* What does not fit now makes the whole packet too long, whatever follows. */
-static void pack(struct vcsi_socket *s)
+static void batch_append(struct vcsi_socket *s)
 {
 	const struct nlmsghdr *nlh = nlmsg_hdr(s->tx);
 
-	if (s->full || s->packed + nlh->nlmsg_len > VCSI_BUFFER)
-		s->packed = VCSI_BUFFER;
+	if (s->tx_overflow || s->batch_len + nlh->nlmsg_len > VCSI_BUFFER_SIZE)
+		s->batch_len = VCSI_BUFFER_SIZE;
 	else
-		memcpy(s->packet + s->packed, nlh, nlh->nlmsg_len);
-	s->packed += nlh->nlmsg_len;
+		memcpy(s->batch + s->batch_len, nlh, nlh->nlmsg_len);
+	s->batch_len += nlh->nlmsg_len;
 }
 
-void vcsi_pack(struct vcsi_socket *s)
+void vcsi_batch_add(struct vcsi_socket *s)
 {
 	nlmsg_hdr(s->tx)->nlmsg_flags &= ~NLM_F_ACK;
-	pack(s);
+	batch_append(s);
 }
 
 void vcsi_put(struct vcsi_socket *s, int type, const void *data, size_t len)
 {
 	if (len > UINT16_MAX - NLA_HDRLEN || nla_put(s->tx, type, len, data))
-		s->full = true;
+		s->tx_overflow = true;
 }
 
 void vcsi_put_u8(struct vcsi_socket *s, int type, uint8_t value)
@@ -184,7 +184,7 @@ struct nlattr *vcsi_nest(struct vcsi_socket *s, int type)
 	struct nlattr *nest = nla_nest_start(s->tx, type | NLA_F_NESTED);
 
 	if (!nest)
-		s->full = true;
+		s->tx_overflow = true;
 	return nest;
 }
 
@@ -194,15 +194,15 @@ void vcsi_nest_end(struct vcsi_socket *s, struct nlattr *nest)
 		nla_nest_end(s->tx, nest);
 }
 
-static const char *name_of(const char *(*names)(unsigned int),
-			   const struct nlattr *attr)
+static const char *attr_lookup_name(const char *(*names)(unsigned int),
+				    const struct nlattr *attr)
 {
 	const char *name = names ? names(nla_type(attr)) : NULL;
 
 	return name ? name : "";
 }
 
-static bool lies_in(const struct nlattr *inner, const struct nlattr *attr)
+static bool attr_is_within(const struct nlattr *inner, const struct nlattr *attr)
 {
 	const char *start = (const char *)attr;
 	const char *at = (const char *)inner;
@@ -210,8 +210,8 @@ static bool lies_in(const struct nlattr *inner, const struct nlattr *attr)
 	return at >= start && at < start + NLA_HDRLEN + nla_len(attr);
 }
 
-static void name_nested(struct vcsi_socket *s, const struct nlattr *bad,
-			const struct nlattr *attr)
+static void error_append_nested_name(struct vcsi_socket *s, const struct nlattr *bad,
+				     const struct nlattr *attr)
 {
 	size_t len = strlen(s->error.attr);
 	struct nlattr *inner;
@@ -221,14 +221,14 @@ static void name_nested(struct vcsi_socket *s, const struct nlattr *bad,
 		if (inner == bad)
 			snprintf(s->error.attr + len,
 				 sizeof(s->error.attr) - len, ".%s",
-				 name_of(s->names->nested, inner));
+				 attr_lookup_name(s->names->nested, inner));
 }
 
 /* As it was sent. */
-static struct nlmsghdr *message_of(struct vcsi_socket *s, uint32_t seq)
+static struct nlmsghdr *socket_find_sent_msg(struct vcsi_socket *s, uint32_t seq)
 {
-	struct nlmsghdr *nlh = (void *)s->packet;
-	int left = s->packed;
+	struct nlmsghdr *nlh = (void *)s->batch;
+	int left = s->batch_len;
 
 	for (; nlmsg_ok(nlh, left); nlh = nlmsg_next(nlh, &left))
 		if (nlh->nlmsg_seq == seq)
@@ -237,24 +237,24 @@ static struct nlmsghdr *message_of(struct vcsi_socket *s, uint32_t seq)
 }
 
 /* An ack may point to a nested attribute as well. */
-static void name_attr(struct vcsi_socket *s, uint32_t seq, uint32_t offset)
+static void error_set_attr_name(struct vcsi_socket *s, uint32_t seq, uint32_t offset)
 {
-	struct nlmsghdr *nlh = message_of(s, seq);
+	struct nlmsghdr *nlh = socket_find_sent_msg(s, seq);
 	const struct nlattr *bad = (const void *)((const char *)nlh + offset);
 	struct nlattr *attr;
 	int rem;
 
 	nlmsg_for_each_attr(attr, nlh, GENL_HDRLEN, rem) {
-		if (!lies_in(bad, attr))
+		if (!attr_is_within(bad, attr))
 			continue;
 		snprintf(s->error.attr, sizeof(s->error.attr), "%s",
-			 name_of(s->names->attr, attr));
+			 attr_lookup_name(s->names->attr, attr));
 		if (bad != attr && s->names->nested)
-			name_nested(s, bad, attr);
+			error_append_nested_name(s, bad, attr);
 	}
 }
 
-static const char *without_words(int err)
+static const char *error_default_text(int err)
 {
 	if (err == EPERM)
 		return "needs CAP_SYS_ADMIN and CAP_NET_ADMIN in the initial user namespace";
@@ -262,7 +262,7 @@ static const char *without_words(int err)
 }
 
 /* The kernel pads a text that quotes the request. */
-static void trim(char *text)
+static void trim_trailing_spaces(char *text)
 {
 	size_t len = strlen(text);
 
@@ -270,28 +270,28 @@ static void trim(char *text)
 		text[--len] = '\0';
 }
 
-static void describe(struct vcsi_socket *s, uint32_t seq, int err,
-		     struct nlattr **tlv)
+static void error_set_from_extack(struct vcsi_socket *s, uint32_t seq, int err,
+				  struct nlattr **tlv)
 {
-	char said[256] = "";
+	char extack_msg[256] = "";
 
-	s->worded = tlv[NLMSGERR_ATTR_MSG];
-	vcsi_fail(s, err, "%s", without_words(err));
+	s->has_extack_msg = tlv[NLMSGERR_ATTR_MSG];
+	vcsi_fail(s, err, "%s", error_default_text(err));
 	if (tlv[NLMSGERR_ATTR_OFFS])
-		name_attr(s, seq, vcsi_u32(tlv[NLMSGERR_ATTR_OFFS]));
-	if (!s->worded)
+		error_set_attr_name(s, seq, vcsi_get_u32(tlv[NLMSGERR_ATTR_OFFS]));
+	if (!s->has_extack_msg)
 		return;
-	nla_strlcpy(said, tlv[NLMSGERR_ATTR_MSG], sizeof(said));
-	trim(said);
-	if (s->error.attr[0] && !strstr(said, s->error.attr))
+	nla_strlcpy(extack_msg, tlv[NLMSGERR_ATTR_MSG], sizeof(extack_msg));
+	trim_trailing_spaces(extack_msg);
+	if (s->error.attr[0] && !strstr(extack_msg, s->error.attr))
 		snprintf(s->error.text, sizeof(s->error.text), "%s: %s",
-			 s->error.attr, said);
+			 s->error.attr, extack_msg);
 	else
-		snprintf(s->error.text, sizeof(s->error.text), "%s", said);
+		snprintf(s->error.text, sizeof(s->error.text), "%s", extack_msg);
 }
 
-static void parse_tlv(const struct nlmsghdr *nlh, size_t skip,
-		      struct nlattr **tlv)
+static void extack_parse(const struct nlmsghdr *nlh, size_t skip,
+			 struct nlattr **tlv)
 {
 	char *start = (char *)nlmsg_data(nlh) + skip;
 	int len = nlmsg_datalen(nlh) - skip;
@@ -307,20 +307,20 @@ static void parse_tlv(const struct nlmsghdr *nlh, size_t skip,
  * packet the last message is always answered, and the first refusal counts; but
  * -EALREADY, after which the rest may have been taken, only without another.
  */
-static void finish(struct call *call, const struct nlmsghdr *nlh, int error,
-		   size_t skip)
+static void call_complete(struct call_state *call, const struct nlmsghdr *nlh, int error,
+			  size_t skip)
 {
 	struct nlattr *tlv[NLMSGERR_ATTR_MAX + 1];
 
 	call->done = nlh->nlmsg_seq == call->s->seq;
 	if (error >= 0 || (call->ret && call->ret != -EALREADY))
 		return;
-	parse_tlv(nlh, skip, tlv);
-	describe(call->s, nlh->nlmsg_seq, -error, tlv);
+	extack_parse(nlh, skip, tlv);
+	error_set_from_extack(call->s, nlh->nlmsg_seq, -error, tlv);
 	call->ret = error;
 }
 
-static void finish_error(struct call *call, const struct nlmsghdr *nlh)
+static void call_handle_ack(struct call_state *call, const struct nlmsghdr *nlh)
 {
 	const struct nlmsgerr *e = nlmsg_data(nlh);
 	size_t skip = sizeof(*e);
@@ -333,28 +333,28 @@ static void finish_error(struct call *call, const struct nlmsghdr *nlh)
 	}
 	if (e->error && !(nlh->nlmsg_flags & NLM_F_CAPPED))
 		skip += NLMSG_ALIGN(e->msg.nlmsg_len) - NLMSG_HDRLEN;
-	finish(call, nlh, e->error, skip);
+	call_complete(call, nlh, e->error, skip);
 }
 
-static void finish_dump(struct call *call, const struct nlmsghdr *nlh)
+static void call_handle_done(struct call_state *call, const struct nlmsghdr *nlh)
 {
 	int error = 0;
 
 	if (nlmsg_datalen(nlh) >= (int)sizeof(error))
 		memcpy(&error, nlmsg_data(nlh), sizeof(error));
-	finish(call, nlh, error, NLMSG_ALIGN(sizeof(error)));
+	call_complete(call, nlh, error, NLMSG_ALIGN(sizeof(error)));
 }
 
-static void take_answer(struct call *call, const struct nlmsghdr *nlh)
+static void call_handle_reply(struct call_state *call, const struct nlmsghdr *nlh)
 {
 	if (nlh->nlmsg_flags & NLM_F_DUMP_INTR)
 		call->interrupted = true;
 	switch (nlh->nlmsg_type) {
 	case NLMSG_ERROR:
-		finish_error(call, nlh);
+		call_handle_ack(call, nlh);
 		break;
 	case NLMSG_DONE:
-		finish_dump(call, nlh);
+		call_handle_done(call, nlh);
 		break;
 	default:
 		if (call->fn && !call->ret)
@@ -362,34 +362,34 @@ static void take_answer(struct call *call, const struct nlmsghdr *nlh)
 	}
 }
 
-static bool is_answer(const struct vcsi_socket *s, const struct nlmsghdr *nlh)
+static bool socket_msg_is_reply(const struct vcsi_socket *s, const struct nlmsghdr *nlh)
 {
-	return nlh->nlmsg_seq && nlh->nlmsg_seq - s->first <= s->seq - s->first;
+	return nlh->nlmsg_seq && nlh->nlmsg_seq - s->first_seq <= s->seq - s->first_seq;
 }
 
-static void take(struct vcsi_socket *s, struct call *call, size_t len)
+static void socket_handle_datagram(struct vcsi_socket *s, struct call_state *call, size_t len)
 {
 	struct nlmsghdr *nlh = s->rx;
 	int left = len;
 
 	for (; nlmsg_ok(nlh, left); nlh = nlmsg_next(nlh, &left)) {
-		if (call && is_answer(s, nlh))
-			take_answer(call, nlh);
-		else if (s->other && !nlh->nlmsg_seq &&
-			 nlh->nlmsg_type == (s->type ? s->type : s->family))
-			s->other(nlh, s->arg);
+		if (call && socket_msg_is_reply(s, nlh))
+			call_handle_reply(call, nlh);
+		else if (s->notify_fn && !nlh->nlmsg_seq &&
+			 nlh->nlmsg_type == (s->notify_type ? s->notify_type : s->family))
+			s->notify_fn(nlh, s->arg);
 	}
 }
 
 /* One packet of the kernel's; of nobody else's. */
-static int receive(struct vcsi_socket *s, struct call *call)
+static int socket_recv(struct vcsi_socket *s, struct call_state *call)
 {
 	struct sockaddr_nl from = { 0 };
 	socklen_t from_len = sizeof(from);
 	ssize_t len;
 
 	do
-		len = recvfrom(s->fd, s->rx, VCSI_BUFFER,
+		len = recvfrom(s->fd, s->rx, VCSI_BUFFER_SIZE,
 			       MSG_DONTWAIT | MSG_TRUNC,
 			       (struct sockaddr *)&from, &from_len);
 	while (len < 0 && errno == EINTR);
@@ -399,32 +399,32 @@ static int receive(struct vcsi_socket *s, struct call *call)
 	}
 	if (len < 0)
 		return -errno;
-	if (!from.nl_pid && len <= VCSI_BUFFER)
-		take(s, call, len);
+	if (!from.nl_pid && len <= VCSI_BUFFER_SIZE)
+		socket_handle_datagram(s, call, len);
 	return 0;
 }
 
 int vcsi_receive(struct vcsi_socket *s)
 {
-	int ret = receive(s, NULL);
+	int ret = socket_recv(s, NULL);
 
 	if (ret && ret != -EAGAIN)
 		vcsi_fail(s, -ret, "cannot receive: %s", vcsi_strerror(-ret));
 	return ret;
 }
 
-static int send_message(struct vcsi_socket *s)
+static int socket_send(struct vcsi_socket *s)
 {
 	const void *data = nlmsg_hdr(s->tx);
 	size_t len = nlmsg_hdr(s->tx)->nlmsg_len;
 	ssize_t ret;
 
-	if (s->packed) {
-		pack(s);
-		data = s->packet;
-		len = s->packed;
+	if (s->batch_len) {
+		batch_append(s);
+		data = s->batch;
+		len = s->batch_len;
 	}
-	if (s->full || s->packed > VCSI_BUFFER)
+	if (s->tx_overflow || s->batch_len > VCSI_BUFFER_SIZE)
 		return vcsi_fail(s, EMSGSIZE,
 				 "longer than any message that the kernel takes");
 	do
@@ -436,17 +436,17 @@ static int send_message(struct vcsi_socket *s)
 	return 0;
 }
 
-static int call(struct vcsi_socket *s, vcsi_fn fn, void *arg)
+static int socket_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
 {
-	struct call call = { .s = s, .fn = fn, .arg = arg };
+	struct call_state call = { .s = s, .fn = fn, .arg = arg };
 	int ret;
 
 	s->overrun = false;
-	ret = send_message(s);
+	ret = socket_send(s);
 	if (ret)
 		return ret;
 	while (!call.done) {
-		ret = receive(s, &call);
+		ret = socket_recv(s, &call);
 		if (ret == -EAGAIN)
 			return vcsi_fail(s, ENOBUFS, "the answer was lost");
 		if (ret)
@@ -458,58 +458,58 @@ static int call(struct vcsi_socket *s, vcsi_fn fn, void *arg)
 	return call.ret;
 }
 
-static int no_family(struct vcsi_socket *s)
+static int socket_fail_no_family(struct vcsi_socket *s)
 {
 	/* The kernel would say yes to a message of type 0. */
 	s->family = 0;
-	return vcsi_fail(s, ENOPROTOOPT, "%s", s->names->missing);
+	return vcsi_fail(s, ENOPROTOOPT, "%s", s->names->missing_text);
 }
 
-int vcsi_call(struct vcsi_socket *s, vcsi_fn fn, void *arg)
+int vcsi_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
 {
 	int family = s->family;
-	int ret = family ? call(s, fn, arg) : 0;
+	int ret = family ? socket_call(s, fn, arg) : 0;
 
-	s->packed = 0;
+	s->batch_len = 0;
 	if (!family)
-		return no_family(s);
-	if (ret != -ENOENT || s->worded)
+		return socket_fail_no_family(s);
+	if (ret != -ENOENT || s->has_extack_msg)
 		return ret;
 	/* Without a word of what is not there: it may be the family itself. */
-	vcsi_wipe(s);
-	ret = vcsi_resolve(s, false);
+	vcsi_wipe_tx(s);
+	ret = vcsi_resolve_family(s, false);
 	if (ret)
 		return ret;
 	if (s->family != family)
-		return no_family(s);
+		return socket_fail_no_family(s);
 	return vcsi_fail(s, ENOENT, "%s", vcsi_strerror(ENOENT));
 }
 
-void vcsi_wipe(struct vcsi_socket *s)
+void vcsi_wipe_tx(struct vcsi_socket *s)
 {
 	struct nlmsghdr *nlh = nlmsg_hdr(s->tx);
 
 	explicit_bzero(nlmsg_data(nlh), nlmsg_datalen(nlh));
 }
 
-static void take_group(struct vcsi_socket *s, struct nlattr *groups)
+static void family_parse_groups(struct vcsi_socket *s, struct nlattr *groups)
 {
 	struct nlattr *a[CTRL_ATTR_MCAST_GRP_MAX + 1];
 	struct nlattr *group;
 	int rem;
 
-	if (!groups || !s->wanted)
+	if (!groups || !s->group_name)
 		return;
 	nla_for_each_nested(group, groups, rem) {
 		if (nla_parse_nested(a, CTRL_ATTR_MCAST_GRP_MAX, group, NULL) ||
 		    !a[CTRL_ATTR_MCAST_GRP_NAME])
 			continue;
-		if (!nla_strcmp(a[CTRL_ATTR_MCAST_GRP_NAME], s->wanted))
-			s->group = vcsi_u32(a[CTRL_ATTR_MCAST_GRP_ID]);
+		if (!nla_strcmp(a[CTRL_ATTR_MCAST_GRP_NAME], s->group_name))
+			s->group_id = vcsi_get_u32(a[CTRL_ATTR_MCAST_GRP_ID]);
 	}
 }
 
-static void take_family(const struct nlmsghdr *nlh, void *arg)
+static void family_parse_reply(const struct nlmsghdr *nlh, void *arg)
 {
 	struct nlattr *attrs[CTRL_ATTR_MAX + 1];
 	struct vcsi_socket *s = arg;
@@ -523,19 +523,19 @@ static void take_family(const struct nlmsghdr *nlh, void *arg)
 	    nla_strcmp(name, s->names->family))
 		return;
 	s->family = nla_get_u16(id);
-	take_group(s, attrs[CTRL_ATTR_MCAST_GROUPS]);
+	family_parse_groups(s, attrs[CTRL_ATTR_MCAST_GROUPS]);
 }
 
-static int resolve(struct vcsi_socket *s, bool load)
+static int family_query(struct vcsi_socket *s, bool load)
 {
 	s->family = 0;
-	s->group = 0;
-	begin(s, GENL_ID_CTRL, CTRL_CMD_GETFAMILY, 1);
+	s->group_id = 0;
+	socket_begin_msg(s, GENL_ID_CTRL, CTRL_CMD_GETFAMILY, 1);
 	if (load)
 		vcsi_put_string(s, CTRL_ATTR_FAMILY_NAME, s->names->family);
 	else
-		vcsi_dump(s);
-	return call(s, take_family, s);
+		vcsi_set_dump(s);
+	return socket_call(s, family_parse_reply, s);
 }
 
 /*
@@ -543,41 +543,41 @@ static int resolve(struct vcsi_socket *s, bool load)
  * for who opens; but who only looks again must not bring back a module that an
  * administrator has removed. Families that come and go disturb the list.
  */
-int vcsi_resolve(struct vcsi_socket *s, bool load)
+int vcsi_resolve_family(struct vcsi_socket *s, bool load)
 {
-	unsigned int tries = RESOLVE_TRIES;
+	unsigned int attempts = RESOLVE_ATTEMPTS;
 	int ret;
 
 	do
-		ret = resolve(s, load);
-	while (ret == -EINTR && --tries);
+		ret = family_query(s, load);
+	while (ret == -EINTR && --attempts);
 	if (ret == -ENOENT || (!ret && !s->family))
-		return no_family(s);
+		return socket_fail_no_family(s);
 	return ret;
 }
 
-int vcsi_find(struct vcsi_socket *s, const char *group)
+int vcsi_resolve_group(struct vcsi_socket *s, const char *group)
 {
 	int family = s->family;
 	int ret;
 
-	s->wanted = group;
-	ret = vcsi_resolve(s, false);
-	s->wanted = NULL;
+	s->group_name = group;
+	ret = vcsi_resolve_family(s, false);
+	s->group_name = NULL;
 	if (ret)
 		return ret;
 	if (family && s->family != family)
-		return no_family(s);
-	if (!s->group)
+		return socket_fail_no_family(s);
+	if (!s->group_id)
 		return vcsi_fail(s, ENOENT, "the kernel has no group \"%s\"",
 				 group);
 	return 0;
 }
 
-int vcsi_join(struct vcsi_socket *s, const char *group, uint32_t number)
+int vcsi_join_group(struct vcsi_socket *s, const char *group, uint32_t group_id)
 {
-	if (!setsockopt(s->fd, SOL_NETLINK, NETLINK_ADD_MEMBERSHIP, &number,
-			sizeof(number)))
+	if (!setsockopt(s->fd, SOL_NETLINK, NETLINK_ADD_MEMBERSHIP, &group_id,
+			sizeof(group_id)))
 		return 0;
 	if (errno == EPERM || errno == EACCES)
 		return vcsi_fail(s, EPERM, "group \"%s\" needs CAP_SYS_ADMIN",
@@ -593,13 +593,13 @@ int vcsi_parse(const struct nlmsghdr *nlh, struct nlattr **attrs, int max)
 	return 0;
 }
 
-uint32_t vcsi_u32(const struct nlattr *attr)
+uint32_t vcsi_get_u32(const struct nlattr *attr)
 {
 	return attr && nla_len(attr) == sizeof(uint32_t) ? nla_get_u32(attr) :
 							   0;
 }
 
-uint64_t vcsi_u64(const struct nlattr *attr)
+uint64_t vcsi_get_u64(const struct nlattr *attr)
 {
 	return attr && nla_len(attr) == sizeof(uint64_t) ? nla_get_u64(attr) :
 							   0;

@@ -13,61 +13,61 @@
 #include "libvcs.h"
 
 /* A view of 1024 nodes, or the answer to a claim with 1024 of everything: 103 KiB. */
-#define VCSI_BUFFER	(128 * 1024)
+#define VCSI_BUFFER_SIZE	(128 * 1024)
 
 struct vcsi_socket;
 
 /* A message from the kernel. */
-typedef void (*vcsi_fn)(const struct nlmsghdr *nlh, void *arg);
+typedef void (*vcsi_msg_fn)(const struct nlmsghdr *nlh, void *arg);
 
 /* What is called how; for errors. */
 struct vcsi_names {
 	const char *family;
-	const char *missing;		/* what to say without the family */
+	const char *missing_text;	/* what to say without the family */
 	/* Of an attribute, and of one within a nested one; NULL unknown. */
 	const char *(*attr)(unsigned int type);
 	const char *(*nested)(unsigned int type);
 };
 
-extern const struct vcsi_names vcsi_switch_names;
+extern const struct vcsi_names vcsi_core_names;
 extern const struct vcsi_names vcsi_bridge_names;
 
 struct vcsi_socket {
 	struct nl_sock *nl;
 	int fd;
 	int family;		/* 0: not known */
-	int type;		/* of what comes by itself, if another */
-	const char *wanted;	/* the name of a group, and its number; 0 none */
-	uint32_t group;
-	uint32_t first;		/* of the packet; from here on answers are taken */
+	int notify_type;	/* of what comes by itself, if another */
+	const char *group_name;	/* the name of a group, and its number; 0 none */
+	uint32_t group_id;
+	uint32_t first_seq;	/* of the packet; from here on answers are taken */
 	uint32_t seq;		/* of the last message; never 0 */
 	const struct vcsi_names *names;
 	struct nl_msg *tx;
 	void *rx;
-	char *packet;		/* several messages, one after the other */
-	size_t packed;		/* its length; 0: the one in @tx is all */
-	bool full;		/* the message being made did not fit */
-	bool worded;		/* the kernel said why it refused the last one */
+	char *batch;		/* several messages, one after the other */
+	size_t batch_len;	/* its length; 0: the one in @tx is all */
+	bool tx_overflow;	/* the message being made did not fit */
+	bool has_extack_msg;	/* the kernel said why it refused the last one */
 	bool overrun;		/* since it was cleared, the buffer was full */
-	vcsi_fn other;		/* what answers nothing; NULL dropped */
-	void *arg;		/* for @other */
+	vcsi_msg_fn notify_fn;	/* what answers nothing; NULL dropped */
+	void *arg;		/* for @notify_fn */
 	struct vcs_error error;
 };
 
 /* Closed by vcsi_close() whatever is returned. */
 int vcsi_open(struct vcsi_socket *s, const struct vcsi_names *names);
 void vcsi_close(struct vcsi_socket *s);
-/* A larger receive buffer, @beyond what the administrator allows as well. */
-void vcsi_buffer(struct vcsi_socket *s, bool beyond);
+/* A larger receive buffer, @force what the administrator allows as well. */
+void vcsi_grow_rcvbuf(struct vcsi_socket *s, bool force);
 /*
- * The number of a group of the family, into @group. The family must be the one that
+ * The number of a group of the family, into @group_id. The family must be the one that
  * was asked for before, if it was.
  */
-int vcsi_find(struct vcsi_socket *s, const char *group);
+int vcsi_resolve_group(struct vcsi_socket *s, const char *group);
 /* Listen to it. */
-int vcsi_join(struct vcsi_socket *s, const char *group, uint32_t number);
+int vcsi_join_group(struct vcsi_socket *s, const char *group, uint32_t group_id);
 /* Ask for the family's number; @load: have its module loaded. */
-int vcsi_resolve(struct vcsi_socket *s, bool load);
+int vcsi_resolve_family(struct vcsi_socket *s, bool load);
 
 /* What an errno means; unlike strerror(), without looking for a translation. */
 const char *vcsi_strerror(int err);
@@ -84,20 +84,20 @@ void vcsi_put_string(struct vcsi_socket *s, int type, const char *value);
 struct nlattr *vcsi_nest(struct vcsi_socket *s, int type);
 void vcsi_nest_end(struct vcsi_socket *s, struct nlattr *nest);
 /* It asks for a dump. */
-void vcsi_dump(struct vcsi_socket *s);
+void vcsi_set_dump(struct vcsi_socket *s);
 /* It goes with the next one in one packet, and is answered if it is refused. */
-void vcsi_pack(struct vcsi_socket *s);
+void vcsi_batch_add(struct vcsi_socket *s);
 /* Sends it and takes the answer: @fn for each message, may be NULL. */
-int vcsi_call(struct vcsi_socket *s, vcsi_fn fn, void *arg);
+int vcsi_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg);
 /* The message is forgotten. */
-void vcsi_wipe(struct vcsi_socket *s);
-/* What has come by itself, one packet: @other is called. -EAGAIN nothing. */
+void vcsi_wipe_tx(struct vcsi_socket *s);
+/* What has come by itself, one packet: @notify_fn is called. -EAGAIN nothing. */
 int vcsi_receive(struct vcsi_socket *s);
 
 /* The attributes of a message of the family; -EPROTO it is malformed. */
 int vcsi_parse(const struct nlmsghdr *nlh, struct nlattr **attrs, int max);
 /* 0 for what is not there, or not of this length. */
-uint32_t vcsi_u32(const struct nlattr *attr);
-uint64_t vcsi_u64(const struct nlattr *attr);
+uint32_t vcsi_get_u32(const struct nlattr *attr);
+uint64_t vcsi_get_u64(const struct nlattr *attr);
 
 #endif

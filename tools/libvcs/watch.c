@@ -14,11 +14,11 @@ struct vcs_watch {
 	struct vcsi_socket socket;
 	struct vcsi_names names;	/* the family's, or the controller's */
 	int family;			/* 0: it is not there */
-	bool news;			/* of it; what has to be asked */
-	bool gone;			/* once at least */
+	bool notified;			/* of it; what has to be asked */
+	bool unregistered;		/* once at least */
 };
 
-static void on_news(const struct nlmsghdr *nlh, void *arg)
+static void watch_handle_notification(const struct nlmsghdr *nlh, void *arg)
 {
 	struct nlattr *attrs[CTRL_ATTR_MAX + 1];
 	struct vcs_watch *watch = arg;
@@ -29,46 +29,46 @@ static void on_news(const struct nlmsghdr *nlh, void *arg)
 	name = attrs[CTRL_ATTR_FAMILY_NAME];
 	if (!name || nla_strcmp(name, watch->names.family))
 		return;
-	watch->news = true;
+	watch->notified = true;
 	if (((struct genlmsghdr *)nlmsg_data(nlh))->cmd == CTRL_CMD_DELFAMILY)
-		watch->gone = true;
+		watch->unregistered = true;
 }
 
 /* Negative, or 0 with the family's number or none. */
-static int ask(struct vcs_watch *watch)
+static int watch_resolve_family(struct vcs_watch *watch)
 {
 	int ret;
 
 	/* What comes before the answer may be younger. */
 	do {
-		watch->news = false;
-		ret = vcsi_resolve(&watch->socket, false);
+		watch->notified = false;
+		ret = vcsi_resolve_family(&watch->socket, false);
 		if (ret && ret != -ENOPROTOOPT)
 			return ret;
 		watch->family = ret ? 0 : watch->socket.family;
-	} while (watch->news);
+	} while (watch->notified);
 	return 0;
 }
 
-static int open_watch(struct vcs_watch *watch, const char *family)
+static int watch_init(struct vcs_watch *watch, const char *family)
 {
 	struct vcsi_socket *s = &watch->socket;
 	int ret;
 
 	watch->names.family = "nlctrl";
-	watch->names.missing = "the kernel has no such family";
+	watch->names.missing_text = "the kernel has no such family";
 	ret = vcsi_open(s, &watch->names);
 	if (!ret)
-		ret = vcsi_find(s, "notify");
+		ret = vcsi_resolve_group(s, "notify");
 	if (!ret)
-		ret = vcsi_join(s, "notify", s->group);
+		ret = vcsi_join_group(s, "notify", s->group_id);
 	if (ret)
 		return ret;
 	watch->names.family = family;
-	s->type = GENL_ID_CTRL;
-	s->other = on_news;
+	s->notify_type = GENL_ID_CTRL;
+	s->notify_fn = watch_handle_notification;
 	s->arg = watch;
-	return ask(watch);
+	return watch_resolve_family(watch);
 }
 
 int vcs_watch_open(struct vcs_watch **watch, const char *family,
@@ -87,7 +87,7 @@ int vcs_watch_open(struct vcs_watch **watch, const char *family,
 	/* Kept by name: what the caller gave may go. */
 	known = strcmp(family, VCS_GENL_NAME) ? VCS_UB_GENL_NAME :
 						VCS_GENL_NAME;
-	ret = open_watch(new, known);
+	ret = watch_init(new, known);
 	if (!ret && strcmp(family, known))
 		ret = vcsi_fail(&new->socket, EINVAL,
 				"no family of the cluster switch");
@@ -122,18 +122,18 @@ bool vcs_watch_present(const struct vcs_watch *watch)
 int vcs_watch_dispatch(struct vcs_watch *watch)
 {
 	struct vcsi_socket *s = &watch->socket;
-	int before = watch->family;
+	int old_family = watch->family;
 	int ret;
 
 	s->overrun = false;
-	watch->gone = false;
-	watch->news = false;
+	watch->unregistered = false;
+	watch->notified = false;
 	do
 		ret = vcsi_receive(s);
 	while (!ret);
-	if (ret == -EAGAIN && (watch->news || s->overrun))
-		ret = ask(watch);
+	if (ret == -EAGAIN && (watch->notified || s->overrun))
+		ret = watch_resolve_family(watch);
 	if (ret && ret != -EAGAIN)
 		return ret;
-	return watch->family != before || (watch->gone && before);
+	return watch->family != old_family || (watch->unregistered && old_family);
 }

@@ -110,7 +110,7 @@ static int many(struct actor *actor, const struct step *step)
 	view_head(actor, true);
 	for (i = 1; i <= nr; i++)
 		put_member(actor, i);
-	if (s->full)
+	if (s->tx_overflow)
 		errx(2, "no room for %u members", nr);
 	ret = vcsi_bridge_call(actor->bridge, NULL, NULL);
 	nlmsg_free(s->tx);
