@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The smallest membership daemon for the user bridge: alone in its cluster.
- * Documentation/userbridge.rst says what a daemon for many adds. On libvcs.
+ * A minimal provider daemon for vcs_userbridge, whose cluster has only the local node.
+ * Documentation/userbridge.rst describes what a multi-node daemon must add.
+ *
  * Usage: lone CLUSTER NODEID
  */
 #include <err.h>
@@ -15,7 +16,7 @@
 #define DEADLINE_MS	3000
 
 static uint32_t nodeid;
-static struct vcs_bridge_msg last;	/* delivered; and of which view */
+static struct vcs_bridge_msg last;	/* current view and last delivered position */
 
 static void exit_on_error(struct vcs_bridge *bridge, int ret)
 {
@@ -23,7 +24,10 @@ static void exit_on_error(struct vcs_bridge *bridge, int ret)
 		errx(1, "the kernel refused: %s", vcs_bridge_error(bridge)->text);
 }
 
-/* What the kernel had no memory for is to be sent again. */
+/*
+ * Returns true, after a short delay, if the kernel was out of memory and the call should be
+ * retried.
+ */
 static bool wait_if_enomem(int ret)
 {
 	if (ret == -ENOMEM)
@@ -31,7 +35,7 @@ static bool wait_if_enomem(int ret)
 	return ret == -ENOMEM;
 }
 
-/* A cluster that forms from nothing draws a new lifetime. */
+/* A cluster that forms from scratch gets a new random UUID. */
 static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 		    uint64_t incarnation, const char *options, void *arg)
 {
@@ -63,8 +67,8 @@ static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 }
 
 /*
- * Alone, the order in which they come is the agreed one. One that became void
- * on its way, for the cluster is being left, is no mistake.
+ * With a single node, the order of submission is the agreed order. Delivery fails harmlessly if the
+ * node has started to leave in the meantime.
  */
 static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
 		      uint64_t generation, const void *data, size_t len,
@@ -97,7 +101,7 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq,
 	exit_on_error(bridge, vcs_bridge_result(bridge, seq));
 }
 
-/* A predecessor may have been here; alone, nothing can have changed since. */
+/* Continue where a previous daemon stopped. With a single node, the view cannot have changed. */
 static void claim_cluster(struct vcs_bridge *bridge)
 {
 	struct vcs_bridge_snapshot snapshot;
@@ -135,7 +139,7 @@ int main(int argc, char **argv)
 			err(1, "poll");
 		ret = ret > 0 ? vcs_bridge_dispatch(bridge) :
 				vcs_bridge_ping(bridge);
-		/* Left, or silent for too long. */
+		/* -ENOENT: the node has left. -EPERM: the daemon missed its deadline. */
 		if (ret == -ENOENT)
 			break;
 		if (ret == -EPERM)

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * What differs between kernels: whether a module's attribute is shown as a
- * constant, and how a block device is opened by its path (6.5 changed the
- * mode's type, 6.9 what comes back).
+ * Compatibility with older kernels: the constness of a module attribute in show(), and opening a
+ * block device by path (6.5 changed the mode type, 6.9 the return type).
  */
 #ifndef MINIGFS_COMPAT_H
 #define MINIGFS_COMPAT_H
@@ -11,7 +10,7 @@
 #include <linux/module.h>
 #include <linux/version.h>
 
-/* What a show function of the module gets to see of its attribute. */
+/* The type of the attribute argument of module_attribute.show(). */
 #define minigfs_attr_ptr						\
 	typeof(__builtin_choose_expr(					\
 		__same_type(((struct module_attribute *)NULL)->show,	\
@@ -27,7 +26,7 @@ struct minigfs_bdev {
 #endif
 };
 
-/* Exclusive: no second mount, of whatever kind, on this machine. */
+/* The open is exclusive, which prevents any other mount of the device on this node. */
 static inline int minigfs_bdev_open(struct minigfs_bdev *bdev,
 				    const char *path, void *holder)
 {

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * One block in, one block out, checked. The work item alone calls this (and
- * the mount, before it starts), so one page is buffer enough and nothing is
- * allocated on the way to the disk. Lock: fs->lock, taken here.
+ * Synchronous, checksummed single-block I/O. Only the work item calls this code (and the mount,
+ * before the work item starts), so one page suffices as a buffer and the I/O path never allocates.
  */
 #include <linux/bio.h>
 #include <linux/crc32.h>
 #include "minigfs.h"
 
-/* How often it is said that the disk does not answer. */
+/* Interval between warnings about a hung request. */
 #define MINIGFS_DRAIN_WARN_MS	10000
 
 static u32 minigfs_crc(union minigfs_block *block)
@@ -23,9 +22,8 @@ static u32 minigfs_crc(union minigfs_block *block)
 }
 
 /*
- * Whoever was evicted, or unmounted, or lost its disk sends nothing more. The
- * question and the note that a request is under way are one step: who has set
- * such a phase has only to wait for the one that was noted before.
+ * No I/O may start after an eviction, an unmount or a disk error. Checking the phase and setting
+ * @in_flight under one lock means that, after such a phase is set, at most one request remains.
  */
 static bool minigfs_io_begin(struct minigfs *fs)
 {
@@ -64,9 +62,9 @@ static int minigfs_io(struct minigfs *fs, u64 block, blk_opf_t opf)
 }
 
 /*
- * Not interruptible and without end, for a disk that hangs may still do what
- * it was asked. Nobody waits for the caller but the unmount, which waits for
- * the same request, and what ends the request needs nothing of ours.
+ * Wait uninterruptibly and without a timeout, because a hung disk may still execute the request.
+ * This cannot deadlock: only the unmount waits for the caller, and completing the request does not
+ * depend on minigfs.
  */
 void minigfs_io_drain(struct minigfs *fs)
 {
@@ -103,7 +101,7 @@ int minigfs_write(struct minigfs *fs, u64 block, enum minigfs_kind kind,
 	return minigfs_io(fs, block, REQ_OP_WRITE | REQ_SYNC | flags);
 }
 
-/* Reads the geometry and the name, and refuses what cannot be a minigfs of this size. */
+/* Read and validate the superblock, and derive the group name from its UUID. */
 int minigfs_read_super(struct minigfs *fs)
 {
 	const struct minigfs_super *super;

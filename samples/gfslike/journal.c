@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Our own journal, and the slots that are ours.
+ * The local node's journal and slot ranges. Called only from the work item.
  *
- * A transaction is committed when its record is on the disk (FUA). It is
- * applied to the table later, when a batch has come together or a phase ends;
- * after a flush the journal's tail moves past it. A node that dies leaves up
- * to a batch of transactions for others to replay.
- *
- * Called by the work item only.
+ * A transaction is committed once its record is on disk (FUA). It is written back to the slot table
+ * later, when a batch is full or a recovery starts; after a flush, the journal tail moves past it.
+ * A failed node thus leaves up to one batch of transactions to replay.
  */
 #include <linux/random.h>
 #include "minigfs.h"
@@ -46,7 +43,7 @@ int minigfs_slot_write(struct minigfs *fs, u32 journal,
 			     MINIGFS_SLOT, entry->slot, &block, 0);
 }
 
-/* Mounted by this incarnation before, and not cleanly unmounted: finish that. */
+/* Replay a journal that this incarnation mounted earlier and did not unmount cleanly. */
 static int minigfs_replay_own(struct minigfs *fs)
 {
 	u32 count, applied;
@@ -81,7 +78,7 @@ int minigfs_journal_open(struct minigfs *fs)
 	return 0;
 }
 
-/* Brings the table up to what is committed. */
+/* Write the committed transactions to the slot table and advance the journal tail. */
 int minigfs_writeback(struct minigfs *fs)
 {
 	u32 i;
@@ -99,7 +96,7 @@ int minigfs_writeback(struct minigfs *fs)
 	return minigfs_journal_set_state(fs, MINIGFS_DIRTY);
 }
 
-/* The next slot of ours, in turn. */
+/* Choose the next slot, round-robin over the ranges that this node owns. */
 static u32 minigfs_next_slot(struct minigfs *fs)
 {
 	u32 slots = fs->nr_journals * fs->range_slots;
@@ -159,12 +156,12 @@ static int minigfs_load_range(struct minigfs *fs, u32 index)
 		fs->table[slot].value = le64_to_cpu(block.slot.value);
 	}
 	set_bit(index, fs->loaded_ranges);
-	/* First those that somebody may be waiting for. */
+	/* Write to the new range first, since clients may be waiting for its slots. */
 	fs->next_slot = index * fs->range_slots;
 	return 0;
 }
 
-/* Makes @owner, or nobody, the owner of a range that is ours to give. */
+/* Assign a range to @owner, or free it if @owner is NULL. The caller must be the range's writer. */
 int minigfs_range_set_owner(struct minigfs *fs, u32 index,
 			    const struct minigfs_identity *owner)
 {
@@ -179,7 +176,7 @@ int minigfs_range_set_owner(struct minigfs *fs, u32 index,
 			     index, block, REQ_PREFLUSH | REQ_FUA);
 }
 
-/* Takes what is ours: ranges given to us, and our own one when it is free. */
+/* Load the ranges assigned to this node, and claim its home range if that is free. */
 int minigfs_load_ranges(struct minigfs *fs)
 {
 	union minigfs_block *block;
@@ -205,8 +202,10 @@ int minigfs_load_ranges(struct minigfs *fs)
 	return err;
 }
 
-/* The clean end: nothing to replay, and nobody in our seats. */
-/* Also ranges that were adopted, and not yet used: another node is to have them at once. */
+/*
+ * Unmount cleanly: leave nothing to replay, and free all ranges. This includes adopted ranges that
+ * were never loaded, so that other nodes can claim them immediately.
+ */
 int minigfs_journal_close(struct minigfs *fs)
 {
 	int err;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Mount and unmount: loading the module mounts, unloading it unmounts.
+ * Mount and unmount. Loading the module mounts the disk, and unloading it unmounts.
  *
- *	modprobe minigfs cluster=NAME device=/dev/vda [rate=50] [batch=8]
+ * 	modprobe minigfs cluster=NAME device=/dev/vda [rate=50] [batch=8]
  *
- * The cluster must exist in the network namespace of the process that loads the module; this
- * node may become a member of it later. An unmount leaves nothing to replay, unless the disk has
- * failed: then it says so, and the others replay the journal.
+ * The cluster must exist in the network namespace of the process that loads the module, but this
+ * node may still be joining it. An unmount leaves nothing to replay, unless the disk has failed. In
+ * that case the listener withdraws, and another node replays the journal.
  */
 #include <linux/module.h>
 #include <linux/moduleparam.h>
@@ -51,7 +51,7 @@ static int __init minigfs_check_params(void)
 	return 0;
 }
 
-/* Opens the disk and sizes everything by its superblock. */
+/* Open the device and read the geometry from its superblock. */
 static int __init minigfs_open_device(struct minigfs *fs)
 {
 	int err;
@@ -103,7 +103,7 @@ static int __init minigfs_alloc_tables(struct minigfs *fs)
 	return -ENOMEM;
 }
 
-/* Which node each journal belongs to is constant. */
+/* mkfs assigns each journal to a node permanently, so the assignment is read only once. */
 static int __init minigfs_read_journal_nodeids(struct minigfs *fs)
 {
 	int err;
@@ -218,7 +218,7 @@ err_free:
 }
 module_init(minigfs_init);
 
-/* Lets the work item end what it does, cleanly if it may, and forbids more. */
+/* Have the work item close the journal, if it still may, and then block all further I/O. */
 static void minigfs_unmount(struct minigfs *fs)
 {
 	spin_lock(&fs->lock);
@@ -243,7 +243,7 @@ static void __exit minigfs_exit(void)
 	struct minigfs *fs = minigfs_mounted;
 
 	minigfs_unmount(fs);
-	/* The last I/O is over: now the cluster may do without us. */
+	/* All I/O has ended, so another node can safely replay a dirty journal. */
 	if (fs->mounted)
 		vcs_listener_withdraw(&fs->listener);
 	vcs_unregister_listener(&fs->listener);

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The listener: what the cluster tells us, handed over to the work item, and who is in the
- * group.
+ * The listener callbacks, and the group's member list.
  *
- * No callback does I/O, and none waits but evicted(), for the one request that
- * the disk may have: when it returns nothing is under way, and nothing can
- * begin. stop() forbids the next step and, when one is under way, lets the
- * work item report its end; start() writes down the change and sets the work
- * item going. When start() comes all members have stopped, and those that are gone can
- * no longer write: so one member, and all choose the same, recovers what these left,
- * without a lock. When finish() comes that is done. Lock: fs->lock, taken here.
+ * The callbacks do no I/O; they only control the work item. stop() prevents the next step, and if a
+ * step is running, the work item reports when it has ended. start() saves the change and queues the
+ * work item. Only evicted() waits: when it returns, no I/O is in flight and none can start.
+ *
+ * When start() is called, all members have stopped and departed members can no longer write. One
+ * member, the recoverer, can therefore replay their journals without a lock. By finish(), that
+ * recovery is complete.
  */
 #include "minigfs.h"
 
@@ -66,7 +65,7 @@ static int minigfs_node_to_jid(const struct minigfs *fs, u32 nodeid)
 	return -1;
 }
 
-/* The first member that was there before, or else the first of all. */
+/* Choose the first member with a journal, preferring members that are not new. All agree on it. */
 static u32 minigfs_choose_recoverer(const struct minigfs *fs,
 				    const struct vcs_change *change)
 {
@@ -84,7 +83,7 @@ static u32 minigfs_choose_recoverer(const struct minigfs *fs,
 	return first;
 }
 
-/* Copies what we need of @change, which is the core's. */
+/* @change belongs to the core, so copy what the work item needs. */
 static void minigfs_save_change(struct minigfs *fs,
 				const struct vcs_change *change)
 {
@@ -136,19 +135,19 @@ static int minigfs_start(struct vcs_listener *listener,
 
 	spin_lock(&fs->lock);
 	if (fs->phase == MINIGFS_STOPPED && !fs->unmounting) {
-		/* The work item is idle, and what it owns is ours. */
+		/* The work item is idle, so its fields can be updated safely. */
 		minigfs_save_change(fs, change);
 		minigfs_set_phase_locked(fs, fs->jid < 0 ? MINIGFS_SPECTATOR :
 							   MINIGFS_RECOVERING);
 		mod_delayed_work(fs->wq, &fs->work, 0);
 	}
-	/* One that is about to leave the group is never done: its leave begins another round. */
+	/* A mount that is about to leave never completes start(); leaving aborts the recovery. */
 	ret = fs->phase == MINIGFS_SPECTATOR ? 0 : -EINPROGRESS;
 	spin_unlock(&fs->lock);
 	return ret;
 }
 
-/* Everything that was left has been recovered. */
+/* All members have completed recovery, so normal I/O can resume. */
 static void minigfs_finish(struct vcs_listener *listener, u64 recovery_seq)
 {
 	struct minigfs *fs = listener_to_minigfs(listener);
@@ -163,7 +162,7 @@ static void minigfs_finish(struct vcs_listener *listener, u64 recovery_seq)
 		mod_delayed_work(fs->wq, &fs->work, 0);
 }
 
-/* The others recover our journal without us: what we hold in memory is void. */
+/* Another node will replay the local journal, so the cached state must never be written. */
 static void minigfs_evicted(struct vcs_listener *listener)
 {
 	struct minigfs *fs = listener_to_minigfs(listener);

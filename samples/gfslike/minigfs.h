@@ -1,15 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * minigfs: a consumer of the cluster with the bones of a cluster filesystem.
+ * minigfs: a sample consumer with the journaling and recovery of a cluster filesystem.
  *
- * One mount per loaded module. All disk I/O of a mount is done by one work
- * item (work.c), one block at a time, so "the work item is not running" means
- * "no I/O in flight". The cluster's callbacks (member.c) only hand over what
- * they are told and start, or stop, that work item.
+ * The module supports one mount. A single work item (work.c) does all disk I/O, one block at a
+ * time, so no I/O is in flight while the work item is idle. The listener callbacks (member.c) only
+ * record membership changes, and start or stop the work item.
  *
- * Lock: fs->lock (spinlock) protects what its comment says. The work item
- * owns the rest while it runs; nobody else looks before it is idle, except at
- * the counters.
+ * Locking: fs->lock protects the fields marked "lock". The other mutable fields belong to the work
+ * item and may be accessed elsewhere only while it is idle. The statistics are an exception.
  */
 #ifndef MINIGFS_H
 #define MINIGFS_H
@@ -27,31 +25,31 @@
 #define MINIGFS_BATCH_MAX	32
 
 enum minigfs_phase {
-	MINIGFS_STOPPED,	/* no I/O; the group changes */
-	MINIGFS_RECOVERING,	/* start() came */
-	MINIGFS_RECOVERY_DONE,	/* the others may not be done */
-	MINIGFS_OPENING,	/* finish() came */
+	MINIGFS_STOPPED,	/* no I/O while the membership changes */
+	MINIGFS_RECOVERING,	/* start() was called */
+	MINIGFS_RECOVERY_DONE,	/* waiting for the other members to recover */
+	MINIGFS_OPENING,	/* finish() was called */
 	MINIGFS_RUNNING,
-	/* No way back from here. */
+	/* The mount never returns to normal operation from these phases. */
 	MINIGFS_SPECTATOR,	/* this node has no journal */
-	MINIGFS_FAILED,		/* the disk is not what it must be; it has withdrawn */
+	MINIGFS_FAILED,		/* withdrawn after an I/O error or corruption */
 	MINIGFS_EVICTED,
 	MINIGFS_UNMOUNTED,
 };
 
-/* struct minigfs_owner as the processor likes it. */
+/* In-memory form of struct minigfs_owner. */
 struct minigfs_identity {
 	u64 incarnation;
 	u32 nodeid;
 };
 
-/* A slot whose content we know because nobody else may write it. */
+/* The contents of a slot. Caching is safe because only this node may write the slot. */
 struct minigfs_cached_slot {
 	u64 count;
 	u64 value;
 };
 
-/* Committed to our journal, not yet in the table. */
+/* A transaction that is committed to the journal but not yet written to the slot table. */
 struct minigfs_pending {
 	u64 seq;
 	u64 count;
@@ -62,34 +60,34 @@ struct minigfs_pending {
 struct minigfs_stats {
 	atomic64_t committed;
 	atomic64_t applied;
-	atomic64_t replayed;	/* read from the journals of the dead */
-	atomic64_t recovered;	/* journals */
-	atomic64_t adopted;	/* ranges of the dead */
-	atomic64_t returned;	/* ranges given back */
+	atomic64_t replayed;	/* transactions read from failed nodes' journals */
+	atomic64_t recovered;	/* journals replayed */
+	atomic64_t adopted;	/* ranges taken over from failed nodes */
+	atomic64_t returned;	/* ranges returned to their home nodes */
 };
 
 struct minigfs {
 	struct vcs_cluster *cluster;
 	struct vcs_listener listener;
-	char name[48];			/* of the group: those that mount this disk */
+	char name[48];			/* group name, derived from the disk's UUID */
 	struct minigfs_bdev bdev;
-	struct page *page;		/* the one I/O buffer */
+	struct page *page;		/* the only I/O buffer */
 
-	/* From the superblock and the options; constant. */
+	/* From the superblock and the module parameters; constant. */
 	u32 nr_journals;
 	u32 journal_blocks;
 	u32 range_slots;
 	u32 batch;
 	u32 rate;
 
-	spinlock_t lock;		/* for what says so below */
-	enum minigfs_phase phase;	/* lock; read anywhere */
-	bool busy;			/* lock; the work item does a step */
-	bool stop_pending;		/* lock; stop() waits for it */
-	bool in_flight;			/* lock; the disk has a request */
+	spinlock_t lock;		/* protects the fields marked "lock" */
+	enum minigfs_phase phase;	/* lock; may be read locklessly */
+	bool busy;			/* lock; the work item is running a step */
+	bool stop_pending;		/* lock; stop() returned -EINPROGRESS */
+	bool in_flight;			/* lock; a bio is in flight */
 	bool unmounting;		/* lock */
 	struct completion unmounted;
-	wait_queue_head_t wait;		/* for stopping, evicted, in_flight */
+	wait_queue_head_t wait;		/* woken on stop, eviction and I/O completion */
 	struct workqueue_struct *wq;
 	struct delayed_work work;
 
@@ -98,21 +96,21 @@ struct minigfs {
 	struct minigfs_identity self;
 	struct minigfs_identity members[MINIGFS_JOURNALS_MAX];
 	u32 nr_members;
-	int jid;			/* index of our journal; -1: none */
-	bool is_recoverer;		/* this node does it for all */
+	int jid;			/* index of the local journal, or -1 */
+	bool is_recoverer;		/* this node replays failed nodes' journals */
 
-	u32 nodeids[MINIGFS_JOURNALS_MAX];	/* of the journals; constant */
+	u32 nodeids[MINIGFS_JOURNALS_MAX];	/* node ID of each journal; constant */
 
-	/* The work item's. */
-	bool mounted;			/* our journal is dirty, by us */
-	u64 head;			/* last sequence number in our journal */
+	/* Owned by the work item. */
+	bool mounted;			/* this mount has marked its journal dirty */
+	u64 head;			/* last sequence number in the local journal */
 	u32 next_slot;
 	u32 nr_pending;
-	unsigned long *loaded_ranges;	/* ranges that are ours and cached */
+	unsigned long *loaded_ranges;	/* bitmap of ranges that are owned and cached */
 	struct minigfs_cached_slot *table;
 	struct minigfs_pending pending[MINIGFS_BATCH_MAX];
-	union minigfs_block *journals;	/* last read headers */
-	union minigfs_block *ranges;	/* last read ranges */
+	union minigfs_block *journals;	/* journal headers, as last read */
+	union minigfs_block *ranges;	/* range blocks, as last read */
 
 	struct minigfs_stats stats;
 };
@@ -127,9 +125,9 @@ void minigfs_phase_changed(struct minigfs *fs);
 
 /* member.c */
 extern const struct vcs_listener_ops minigfs_listener_ops;
-/* The member of the group that has this nodeid; NULL: there is none. */
+/* Returns NULL if @nodeid is not a member of the group. */
 const struct minigfs_identity *minigfs_find_member(const struct minigfs *fs, u32 nodeid);
-/* Is this one no longer a member? Then it can no longer write. */
+/* True if @owner is no longer a member, and therefore can no longer write. */
 bool minigfs_owner_departed(const struct minigfs *fs, const struct minigfs_owner *owner);
 void minigfs_owner_set(struct minigfs_owner *owner, const struct minigfs_identity *id);
 bool minigfs_owner_is_self(const struct minigfs *fs, const struct minigfs_owner *owner);
@@ -140,15 +138,15 @@ void minigfs_set_phase_locked(struct minigfs *fs, enum minigfs_phase phase);
 bool minigfs_should_abort(const struct minigfs *fs);
 
 /*
- * io.c: one block, synchronously. 0, -ESHUTDOWN (no way back), -EUCLEAN (what
- * was read is not what should be there), or what the disk said.
+ * io.c: synchronous single-block I/O. These return 0, -ESHUTDOWN if the phase forbids I/O, -EUCLEAN
+ * if a block fails validation, or the block layer's error.
  */
 int minigfs_read(struct minigfs *fs, u64 block, enum minigfs_kind kind,
 		 u32 index, union minigfs_block *to);
 int minigfs_write(struct minigfs *fs, u64 block, enum minigfs_kind kind,
 		  u32 index, union minigfs_block *from, blk_opf_t flags);
 int minigfs_read_super(struct minigfs *fs);
-/* After a phase that forbids I/O was set: until none is under way. */
+/* Wait for in-flight I/O. The caller must have set a phase that forbids new I/O. */
 void minigfs_io_drain(struct minigfs *fs);
 
 static inline u64 minigfs_journal_at(const struct minigfs *fs, u32 index)
@@ -180,7 +178,7 @@ static inline u64 minigfs_total_blocks(const struct minigfs *fs)
 	return minigfs_slot_at(fs, fs->nr_journals * fs->range_slots);
 }
 
-/* journal.c: our own journal and our slots */
+/* journal.c */
 int minigfs_journal_open(struct minigfs *fs);
 int minigfs_journal_close(struct minigfs *fs);
 int minigfs_commit_one(struct minigfs *fs);
@@ -194,13 +192,13 @@ int minigfs_range_set_owner(struct minigfs *fs, u32 index,
 			    const struct minigfs_identity *owner);
 
 /* recover.c */
-/* While all have stopped: what the members left that are gone. */
+/* Between start() and finish(): recover the journals and ranges of departed members. */
 int minigfs_recover(struct minigfs *fs);
-/* When all are done with that. */
+/* After finish(): open the local journal and load the local ranges. */
 int minigfs_open_journal_and_ranges(struct minigfs *fs);
-/* Reads the header of each journal, and each range. */
+/* Read all journal headers and range blocks. */
 int minigfs_read_metadata(struct minigfs *fs);
-/* Apply what is in journal @index, exactly once; returns the last number. */
+/* Replay journal @index idempotently. @head returns its last sequence number. */
 int minigfs_replay(struct minigfs *fs, u32 index, u64 *head, u32 *count,
 		   u32 *applied);
 

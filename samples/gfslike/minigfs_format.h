@@ -1,34 +1,29 @@
 /* SPDX-License-Identifier: GPL-2.0-only WITH Linux-syscall-note */
 /*
- * What minigfs keeps on the shared disk. Used by the module, by mkfs, and,
- * transcribed, by the test's checker.
+ * The on-disk format of minigfs, shared by the module and mkfs. tests/cluster/checker/layout.py
+ * must match it.
  *
- * Everything is in blocks of 512 bytes, little endian, each with its own
- * checksum: CRC-32 (as in zlib) of the whole block with @crc zero. A block is
- * the unit that a disk writes entirely or not at all. With N journals, B
- * record blocks in each, and S slots in a range:
+ * The disk consists of 512-byte blocks, which are written atomically. All fields are little-endian.
+ * Each block has a CRC-32 (as in zlib) of its contents, computed with @crc set to zero. With N
+ * journals, B records per journal and S slots per range, the layout is:
  *
- *	block			what
- *	0			superblock; written by mkfs alone
- *	1 + i			journal i:	its header
- *	1 + N + i		range i:	who may write the slots of range i
- *	1 + 2N + i B + q	record:		sequence number s at q = s % B
- *	1 + 2N + N B + s	slot s:		of range s / S
+ * 	block			contents
+ * 	0			superblock, written only by mkfs
+ * 	1 + i			header of journal i
+ * 	1 + N + i		range i: the owner of its slots
+ * 	1 + 2N + i B + q	record of journal i; sequence number s is at q = s % B
+ * 	1 + 2N + N B + s	slot s, which belongs to range s / S
  *
- * Journal and range i belong to one nodeid, which mkfs writes into the
- * journal's header: the journal's node. Who writes what, and when:
+ * mkfs assigns journal i and range i to one node, their home node. The permitted writers are:
  *
- *	journal i	the incarnation that has it mounted; once that is gone,
- *			the recoverer; while it is clean or recovered, the next
- *			incarnation of its node
- *	records of i	the incarnation that has journal i mounted
- *	range i		its owner; once that is gone, the recoverer; while free,
- *			the journal's node
- *	slots of i	the owner of range i, after it committed the change
- *			to its own journal; and the recoverer
+ * 	journal i	the incarnation that has mounted it; after that departs, the recoverer;
+ * 			while it is clean or recovered, the next incarnation of the home node
+ * 	records of i	the incarnation that has mounted journal i
+ * 	range i		its owner; after that departs, the recoverer; while free, the home node
+ * 	slots of i	the owner of range i, after committing the change; and the recoverer
  *
- * The recoverer is one member of the group, and all choose the same. It writes as one only
- * between start() and finish(), when nobody else does. So each block has one writer at a time.
+ * The recoverer is a member that all members choose identically. It recovers only between start()
+ * and finish(), when no other member writes these blocks. Each block thus has one writer at a time.
  */
 #ifndef MINIGFS_FORMAT_H
 #define MINIGFS_FORMAT_H
@@ -51,13 +46,13 @@ enum minigfs_kind {
 struct minigfs_head {
 	__le32 magic;
 	__le32 kind;
-	__le32 index;		/* which journal, or which slot */
+	__le32 index;		/* journal, range or slot number */
 	__le32 crc;
 };
 
 /* One incarnation of a node. */
 struct minigfs_owner {
-	__le32 nodeid;		/* 0: nobody */
+	__le32 nodeid;		/* 0 if there is no owner */
 	__le32 reserved;
 	__le64 incarnation;
 };
@@ -73,8 +68,8 @@ struct minigfs_super {
 
 enum minigfs_journal_state {
 	MINIGFS_CLEAN,		/* unmounted; nothing to replay */
-	MINIGFS_DIRTY,		/* @owner has it mounted, or died with it */
-	MINIGFS_RECOVERED,	/* replayed by @recoverer when @owner was gone */
+	MINIGFS_DIRTY,		/* mounted by @owner, which may have failed */
+	MINIGFS_RECOVERED,	/* replayed by @recoverer after @owner departed */
 };
 
 struct minigfs_journal {
@@ -83,18 +78,18 @@ struct minigfs_journal {
 	__le32 state;
 	struct minigfs_owner owner;
 	struct minigfs_owner recoverer;
-	__le64 tail;		/* last sequence number that is in the table */
-	__le64 version;		/* one more with each write of this header */
+	__le64 tail;		/* last sequence number written back to the slot table */
+	__le64 version;		/* incremented on each write of this header */
 };
 
 struct minigfs_range {
 	struct minigfs_head head;
-	struct minigfs_owner owner;	/* nodeid 0: free */
+	struct minigfs_owner owner;	/* node ID 0 if the range is free */
 	struct minigfs_owner writer;
 	__le64 version;
 };
 
-/* On the disk means committed. */
+/* A transaction. It is committed once this record is on disk. */
 struct minigfs_record {
 	struct minigfs_head head;
 	struct minigfs_owner owner;
@@ -108,11 +103,11 @@ struct minigfs_record {
 
 struct minigfs_slot {
 	struct minigfs_head head;
-	struct minigfs_owner writer;	/* may be a recoverer */
-	__le64 count;		/* transactions that changed this slot */
+	struct minigfs_owner writer;	/* the range's owner, or a recoverer */
+	__le64 count;		/* number of transactions applied to this slot */
 	__le64 value;
-	__le64 seq;		/* of the last one, in its journal */
-	__le32 journal;		/* the index of that journal */
+	__le64 seq;		/* sequence number of the last transaction */
+	__le32 journal;		/* index of the journal that holds it */
 	__le32 reserved;
 };
 

@@ -1,9 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * mkfs.minigfs: lay out a shared disk for minigfs. See minigfs_format.h.
- *
- *	mkfs.minigfs [-n ID,ID,…] [-b BLOCKS] [-s SLOTS] DEVICE
- */
+/* mkfs.minigfs: format a shared disk for minigfs, as described in minigfs_format.h. */
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -36,7 +32,7 @@ static void print_help(FILE *to)
 		"  -s, --slots    slots of each node (default 32)\n");
 }
 
-/* Writes one block, with everything that every block has. */
+/* Fill in the common header and the checksum, and write the block. */
 static int write_block(const struct layout *layout, __u64 at, enum minigfs_kind kind,
 		       __u32 index, union minigfs_block *block)
 {
@@ -73,7 +69,7 @@ static int write_journals_and_ranges(const struct layout *layout)
 	return err;
 }
 
-/* Records of number 0 follow nothing, so they end every replay. */
+/* Sequence number 0 is never valid, so an empty record ends a replay. */
 static int write_records(const struct layout *layout)
 {
 	__u64 at = 1 + 2 * layout->nr_journals;
@@ -103,7 +99,7 @@ static int write_slots(const struct layout *layout)
 	return err;
 }
 
-/* Last, so that half a layout is none. */
+/* The superblock is written last, so that a partly formatted disk cannot be mounted. */
 static int write_super(const struct layout *layout)
 {
 	union minigfs_block super = {

@@ -1,22 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * What a mount does in a round of its group.
+ * Recovery after a membership change. Called only from the work item.
  *
- * While all have stopped: it brings its own committed transactions into the table. The recoverer
- * also replays each dirty journal whose owner is gone, marks it recovered with its own name, and
- * gives the range to the journal's node, if that is a member again, or to itself.
+ * After start(), each member writes back its own committed transactions. The recoverer also replays
+ * every dirty journal whose owner has departed, and marks it as recovered. It assigns each orphaned
+ * range to the range's home node if that is a member again, or else to itself.
  *
- * When all are done: it mounts its journal, if this is the first time, and gives back the
- * ranges whose own node is a member again.
+ * After finish(), each member opens its journal if it has not done so yet, and returns adopted
+ * ranges whose home node has rejoined.
  *
- * A replay is exactly once, for each record says which count its slot had and
- * has: the slot still has the old one, or the record is in already. When we
- * die in the middle, the next one does it again, and ours too. Called by the
- * work item only.
+ * Replay is idempotent: each record holds its slot's old and new count, which shows whether it was
+ * already applied. If the recoverer fails midway, the next one simply replays the journal again.
  */
 #include "minigfs.h"
 
-/* Reads every journal's header and every range anew. */
 int minigfs_read_metadata(struct minigfs *fs)
 {
 	int err = 0;
@@ -32,7 +29,9 @@ int minigfs_read_metadata(struct minigfs *fs)
 	return err;
 }
 
-/* Does @record follow, in the journal of this incarnation? */
+/*
+ * A record is valid if it has the expected sequence number and was written by the journal's owner.
+ */
 static bool minigfs_record_is_valid(const struct minigfs *fs,
 				    const struct minigfs_journal *header,
 				    const struct minigfs_record *record, u64 seq)
@@ -43,7 +42,7 @@ static bool minigfs_record_is_valid(const struct minigfs *fs,
 	       le32_to_cpu(record->slot) < fs->nr_journals * fs->range_slots;
 }
 
-/* 1: applied; 0: was in the table already. */
+/* Returns 1 if the record was applied, 0 if the slot already contained it, or a negative errno. */
 static int minigfs_apply_record(struct minigfs *fs, u32 index,
 				const struct minigfs_record *record)
 {
@@ -120,7 +119,7 @@ static int minigfs_recover_journal(struct minigfs *fs, u32 index)
 	return minigfs_journal_write(fs, index, header);
 }
 
-/* The range goes home if its node is a member again, or else to us. */
+/* Assign an orphaned range to its home node if that has rejoined, or else adopt it. */
 static int minigfs_reassign_range(struct minigfs *fs, u32 index)
 {
 	const struct minigfs_identity *home = minigfs_find_member(fs, fs->nodeids[index]);
@@ -173,7 +172,7 @@ int minigfs_recover(struct minigfs *fs)
 	return err || !fs->is_recoverer ? err : minigfs_recover_departed(fs);
 }
 
-/* Ranges that we adopted, and whose node is back. */
+/* Return adopted ranges whose home node has rejoined. */
 static int minigfs_return_ranges(struct minigfs *fs)
 {
 	const struct minigfs_identity *home;
@@ -193,7 +192,7 @@ static int minigfs_return_ranges(struct minigfs *fs)
 	return err;
 }
 
-/* Nobody takes a range from a member: then the disk is not what it was. */
+/* A member's range is never reassigned by another node, so a changed owner means corruption. */
 static int minigfs_check_ranges(struct minigfs *fs)
 {
 	u32 i;

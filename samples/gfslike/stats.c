@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * /sys/module/minigfs/state/: what the mount does and has done, one value a
- * file. "phase" can be polled. The counters are atomics; the rest is read
- * without a lock, as of now.
+ * Status and statistics in /sys/module/minigfs/state/. "phase" supports poll(). All values are read
+ * without locking.
  */
 #include <linux/module.h>
 #include <linux/sysfs.h>
@@ -47,7 +46,7 @@ static ssize_t phase_show(minigfs_attr_ptr attr,
 
 static struct module_attribute phase_attr = __ATTR_RO(phase);
 
-/* How many slots this node writes now. */
+/* The number of slots that this node currently owns. */
 static ssize_t slots_show(minigfs_attr_ptr attr,
 			  struct module_kobject *mk, char *buf)
 {

@@ -1,15 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The one work item of a mount: a step of recovery, or one transaction, or
- * the unmount, each time it runs. It is the only one that does I/O, so when
- * it ends a step with fs->stopping set, the mount is stopped.
- *
- * Lock: fs->lock, taken here.
+ * The mount's work item. Each run performs one step: a stage of recovery, one transaction, or the
+ * unmount. Nothing else does I/O, so a pending stop() is complete as soon as the step ends.
  */
 #include <linux/sched/mm.h>
 #include "minigfs.h"
 
-/* How often a mount without slots looks whether they were given to it. */
+/* Interval at which a mount without slots checks whether it has been assigned any. */
 #define MINIGFS_POLL_MS		100
 
 void minigfs_set_phase_locked(struct minigfs *fs, enum minigfs_phase phase)
@@ -25,7 +22,10 @@ bool minigfs_should_abort(const struct minigfs *fs)
 	       READ_ONCE(fs->phase) >= MINIGFS_FAILED;
 }
 
-/* May a step be done now, and is it the last? An unmount ends with our own blocks alone. */
+/*
+ * Returns true if a step may run. An unmount writes only this node's blocks, so it may run even
+ * while the group is stopped.
+ */
 static bool minigfs_step_begin(struct minigfs *fs, enum minigfs_phase *phase,
 			       bool *closing)
 {
@@ -49,7 +49,7 @@ static bool minigfs_is_disk_error(int err)
 	return err && err != -EINTR && err != -ESHUTDOWN;
 }
 
-/* The step is over: what does its result mean, and was a stop() waiting? */
+/* Advance the phase according to @err. Returns true if a stop() was waiting for this step. */
 static bool minigfs_step_end(struct minigfs *fs, enum minigfs_phase old_phase,
 			     bool closing, int err)
 {
@@ -59,7 +59,7 @@ static bool minigfs_step_end(struct minigfs *fs, enum minigfs_phase old_phase,
 	fs->busy = false;
 	stopped = fs->stop_pending;
 	fs->stop_pending = false;
-	if (fs->phase == old_phase) {	/* not evicted meanwhile */
+	if (fs->phase == old_phase) {	/* unless evicted in the meantime */
 		if (err && err != -EINTR)
 			minigfs_set_phase_locked(fs, MINIGFS_FAILED);
 		else if (closing)
@@ -78,7 +78,9 @@ static bool minigfs_step_end(struct minigfs *fs, enum minigfs_phase old_phase,
 	return stopped;
 }
 
-/* One transaction, or a look for slots when there are none. */
+/*
+ * Commit one transaction. While the home range is missing, check for newly assigned ranges first.
+ */
 static int minigfs_run_workload(struct minigfs *fs, unsigned int *delay_ms)
 {
 	int err;
@@ -105,7 +107,7 @@ static int minigfs_step_do_io(struct minigfs *fs, enum minigfs_phase phase,
 	return minigfs_run_workload(fs, delay_ms);
 }
 
-/* Returns whether another step is to follow. */
+/* Run one step and report its outcome to the core. Returns true if another step should follow. */
 static bool minigfs_step_run(struct minigfs *fs, enum minigfs_phase phase,
 			     bool closing, unsigned int *delay_ms)
 {
@@ -119,7 +121,7 @@ static bool minigfs_step_run(struct minigfs *fs, enum minigfs_phase phase,
 	memalloc_noio_restore(noio);
 	stopped = minigfs_step_end(fs, phase, closing, err);
 	if (minigfs_is_disk_error(err)) {
-		/* Nothing is under way or can begin: the others go on without us. */
+		/* No I/O is in flight and none can start, so the other members may recover. */
 		vcs_listener_withdraw(&fs->listener);
 		return false;
 	}

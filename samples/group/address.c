@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * An IP address that one node at a time has: address CLUSTER ADDRESS/LENGTH DEVICE, on each node.
- * The oldest member of the group has it. When it has let go, or is fenced, the next one takes it.
+ * A floating IP address. Run "address CLUSTER ADDRESS/LENGTH DEVICE" on each node. The oldest
+ * member of the group holds the address; the next takes over when that member leaves or is fenced.
  *
- * The address stays on the device when this program is killed. So another one has 10 s to follow:
- * let a service manager start it again. If none comes, the node leaves the cluster and is fenced.
+ * If this program is killed, the address stays configured, so a service manager should restart it.
+ * Unless a new instance joins the group within 10 s, the node leaves the cluster and is fenced.
  */
 #include <err.h>
 #include <errno.h>
@@ -19,7 +19,7 @@
 static const char *cidr, *device;
 static char address[64];
 
-/* Without a shell: words may have blanks. */
+/* Bypass the shell, so that the arguments need no quoting. */
 static int run_command(const char *program, const char *a, const char *b, const char *c,
 		       const char *d, const char *e, const char *f)
 {
@@ -37,14 +37,14 @@ static int address_acquire(void)
 {
 	if (run_command("ip", "address", "replace", cidr, "dev", device, NULL))
 		return -1;
-	/* Else the others on the network find it when their caches are too old. */
+	/* Without gratuitous ARP, neighbours would have to wait for their ARP caches to expire. */
 	if (run_command("arping", "-U", "-c3", "-I", device, address, NULL))
 		warnx("nobody was told where %s is: arping is missing", address);
 	printf("%s is here\n", address);
 	return 0;
 }
 
-/* It may not be there. */
+/* Succeeds even if the address is not configured. */
 static int address_release(void)
 {
 	if (run_command("ip", "address", "flush", "to", address, "dev", device))
@@ -53,7 +53,7 @@ static int address_release(void)
 	return 0;
 }
 
-/* The node that has it keeps it: no other takes it before this node has left, or is fenced. */
+/* The owner can keep the address: no other node takes it until the owner has left or is fenced. */
 static int on_stop(struct vcs_group *group, void *arg)
 {
 	(void)group;
@@ -76,7 +76,7 @@ static int on_start(struct vcs_group *group,
 	is_owner = oldest->nodeid == change->local;
 	if (is_owner == was_owner)
 		return 0;
-	/* Said before it is taken, and after it has gone. */
+	/* The member must be dirty for as long as the address may be configured. */
 	if (is_owner)
 		vcs_group_set_dirty(group, true);
 	if (is_owner ? address_acquire() : address_release()) {

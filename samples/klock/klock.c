@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Exclusive locks with names, for the programs of all nodes of a cluster: a lock manager that
- * stands on messages alone.
+ * A sample distributed lock manager built only on group messages. It offers named exclusive locks
+ * to user space:
  *
- *	exec 3<>/dev/klock
- *	echo lock disk >&3	# returns when this shell has the lock
- *	echo unlock disk >&3	# or close it
+ * 	exec 3<>/dev/klock
+ * 	echo lock disk >&3	# returns when this shell holds the lock
+ * 	echo unlock disk >&3	# closing the file also unlocks
  *
- * Every member keeps the same queue of all that is held or waited for. The first with a name has
- * the lock of that name. Messages alone change the queue, and all members get them in one order.
+ * Every member keeps a replica of one queue of lock requests, in which the first entry for a name
+ * holds that lock. Only messages modify the queue, and all members receive them in the same order.
  *
- * A round begins with an empty queue. Each member tells what its own programs hold and wait for; so
- * nothing of a node that has gone is left, and one that joins knows all when the round finishes.
- * Only then are locks granted again. What was held before stays held meanwhile.
+ * Each recovery starts with an empty queue, and every member resends its local requests. This drops
+ * the requests of departed nodes and gives new members the full state. During a recovery, held
+ * locks stay held, but no new ones are granted.
  *
- * Nothing stops a program that believes to have a lock when its node is evicted: join with
+ * Nothing stops a lock holder from running after its node is evicted, so join the cluster with
  * on_eviction=reboot.
  */
 #include <linux/fs.h>
@@ -34,25 +34,25 @@
 #define NAME_SIZE	32
 
 enum klock_op {
-	KLOCK_OP_WAIT,		/* to the end of the queue */
-	KLOCK_OP_HOLD,		/* since before this round: to its head */
-	KLOCK_OP_DROP,		/* out of it */
+	KLOCK_OP_WAIT,		/* append the request to the queue */
+	KLOCK_OP_HOLD,		/* held before this recovery: insert at the head */
+	KLOCK_OP_DROP,		/* remove the request from the queue */
 };
 
 struct klock_msg {
-	__le64 recovery_seq;	/* void after the next one has begun */
+	__le64 recovery_seq;	/* the message is ignored after the next start() */
 	__le32 op;
-	__le32 id;		/* of the sender's want */
+	__le32 id;		/* request ID, unique for each sender */
 	char name[NAME_SIZE];
 };
 
-/* What an open file of this node holds or waits for. */
+/* A lock that a local open file holds or is waiting for. */
 struct klock_request {
 	struct list_head node;
-	struct file *file;	/* NULL: given back, and the others have to be told */
+	struct file *file;	/* NULL once released; KLOCK_OP_DROP is still to be sent */
 	u32 id;
-	u32 nr_waiters;		/* in klock_lock(); they keep it from being freed */
-	bool sent;		/* to all members, in this round */
+	u32 nr_waiters;		/* tasks in klock_lock(); they keep the request alive */
+	bool sent;		/* sent to the group since the last start() */
 	bool held;
 	char name[NAME_SIZE];
 };
@@ -66,18 +66,18 @@ struct klock_entry {
 
 enum klock_phase {
 	KLOCK_STOPPED,
-	KLOCK_SYNCING,		/* what this node has, in the round */
+	KLOCK_SYNCING,		/* resending the local requests after start() */
 	KLOCK_SYNCED,
-	KLOCK_RUNNING,		/* knows all, and may grant */
+	KLOCK_RUNNING,		/* the queue is complete; locks may be granted */
 };
 
-/* All below. The callbacks take it: no allocation under it may wait for I/O. */
+/* Protects the state below. The callbacks take it, so allocations under it must not start I/O. */
 static DEFINE_MUTEX(klock_mutex);
 static LIST_HEAD(requests);
 static LIST_HEAD(queue);
 static enum klock_phase phase;
 static bool shut_down;		/* evicted, or being unloaded */
-static u64 recovery_seq;	/* that the queue belongs to */
+static u64 recovery_seq;	/* the recovery that built the queue */
 static u32 local_nodeid;
 static u32 last_id;
 
@@ -105,7 +105,7 @@ static int request_send(struct klock_request *req)
 				 sizeof(msg));
 }
 
-/* What the others do not know yet. */
+/* Send every request or release that the group has not seen yet. */
 static void klock_send_requests(struct work_struct *work)
 {
 	unsigned int noio = memalloc_noio_save();
@@ -117,7 +117,7 @@ static void klock_send_requests(struct work_struct *work)
 	list_for_each_entry_safe(req, next, &requests, node) {
 		if (req->file && req->sent)
 			continue;
-		/* Too many are on their way; or another round comes, and begins anew. */
+		/* Retry if too many messages are in flight. A new recovery resends everything. */
 		if (request_send(req)) {
 			queue_delayed_work(wq, to_delayed_work(work), 1);
 			goto out;
@@ -147,7 +147,7 @@ static void request_drop_locked(struct klock_request *req)
 		request_free(req);
 }
 
-/* Is the first in the queue one of this node's? */
+/* Grant the lock if the first queue entry for @name is a local request. */
 static void klock_grant_locked(const char *name)
 {
 	struct klock_entry *entry, *first = NULL;
@@ -230,7 +230,7 @@ static void queue_apply_locked(u32 nodeid, const struct klock_msg *msg)
 		}
 		return;
 	}
-	/* Without it this node would not agree with the others any more. */
+	/* Must not fail, or this replica would diverge from the others. */
 	entry = kmalloc(sizeof(*entry), GFP_NOIO | __GFP_NOFAIL);
 	entry->nodeid = nodeid;
 	entry->id = id;
@@ -241,7 +241,7 @@ static void queue_apply_locked(u32 nodeid, const struct klock_msg *msg)
 		list_add_tail(&entry->node, &queue);
 }
 
-/* One of an earlier round was held back; its sender has told again what is still true. */
+/* Ignore messages from before this recovery: their senders have resent all live requests. */
 static int klock_message(struct vcs_listener *l, u32 nodeid, const void *data,
 			 size_t len)
 {
@@ -275,7 +275,9 @@ static const struct vcs_listener_ops ops = {
 	.evicted = klock_evicted,
 };
 
-/* Not storage_fence_ok: locks guard anything, so a node that failed has to be off. */
+/*
+ * A lock can protect any resource, so storage fencing is not enough: leave storage_fence_ok unset.
+ */
 static struct vcs_listener listener = {
 	.name = "klock",
 	.level = VCS_LEVEL_LOCK,
@@ -404,7 +406,7 @@ static char *cluster;
 module_param(cluster, charp, 0444);
 MODULE_PARM_DESC(cluster, "name of the cluster; its join must have been asked for");
 
-/* Nobody has the device open: what is left are words that the others have no use for. */
+/* The device is not open, so any remaining requests are unsent releases and can be discarded. */
 static void klock_cleanup(void)
 {
 	struct klock_request *req, *next;
@@ -429,7 +431,7 @@ static int __init klock_init(void)
 		vcs = vcs_cluster_get(&init_net, cluster);
 	if (!vcs)
 		return -ENODEV;
-	/* Others wait for what it does, also when memory is short. */
+	/* Other nodes wait for this work, so it must make progress under memory pressure. */
 	wq = alloc_ordered_workqueue("klock", WQ_MEM_RECLAIM);
 	if (wq)
 		err = vcs_register_listener(vcs, &listener);

@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The smallest correct fence method: it has no power switch, and says so. Copy
- * it to start your own.
+ * A minimal fence method that always fails. Copy it to start your own.
  *
- * - begin() starts an attempt and returns. vcs_fence_done() answers it, once, from
- *   any context; here it is answered within begin().
- * - VCS_FENCE_SUCCESS is a promise that the node can no longer do I/O: others write
- *   to its data on the strength of that. Whoever is not sure says VCS_FENCE_FAILED,
- *   or VCS_FENCE_UNKNOWN.
- * - cancel() comes for an attempt that was not answered. When it has returned, the
- *   method no longer touches the request.
+ * - begin() starts an attempt and returns. Report the result exactly once with vcs_fence_done(),
+ *   from any context, even from within begin().
+ * - VCS_FENCE_SUCCESS guarantees that the target can no longer do I/O; other nodes will then write
+ *   to its data. If in doubt, report VCS_FENCE_FAILED or VCS_FENCE_UNKNOWN.
+ * - cancel() aborts an attempt that has no result yet. After it returns, the method must not
+ *   access the request.
  *
- * It is used by whoever joins with fence=template+..., and loaded by that.
+ * Joining with fence=template+... selects this method and autoloads the module.
  */
 #include <linux/module.h>
 #include <linux/vcs_provider.h>
@@ -23,7 +21,7 @@ static int template_begin(struct vcs_fence_request *request)
 	return 0;
 }
 
-/* Nothing is ever under way. */
+/* begin() completes every attempt, so there is nothing to cancel. */
 static void template_cancel(struct vcs_fence_request *request)
 {
 }

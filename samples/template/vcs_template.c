@@ -1,28 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The smallest correct provider: a cluster of one. Copy it to start your own.
+ * A minimal provider: a single-node cluster. Copy it to start your own.
  *
- * It publishes one view, with the local node alone in it, and says that this
- * view is quorate. It has no records, so that it can serve observers only; other
- * listeners are answered -EOPNOTSUPP.
+ * It publishes one quorate view that contains only the local node. It does not implement agreed
+ * messages, so it supports only observers; registering any other listener fails with -EOPNOTSUPP.
  *
- * What every provider must keep to:
+ * Rules for every provider:
  *
- * - join() says which node this is, starts and returns. Upcalls come from a
- *   context of the provider's own, here a work item; they may come before join()
- *   has returned.
- * - The first published view that has the local node in it means "joined".
- *   A provider that cannot join says so once with vcs_join_failed().
- * - A view is published before its quorum is spoken of: vcs_set_quorate()
- *   names the lifetime and generation that it speaks of, and anything else
- *   than the current one is refused.
- * - leave() is called once for each join() that returned 0. It ends every
- *   source of upcalls and waits for those under way; when it has returned, no
- *   upcall comes any more. It may be called at any moment after join().
- * - The cluster pointer is valid from join() until leave() returns, and no
- *   longer. While a cluster exists the core holds a reference on this module.
+ * - join() sets the local node ID, starts joining and returns. The provider calls into the core
+ *   from its own context, here a work item, and may do so before join() has returned.
+ * - The join is complete with the first published view that contains the local node. If it fails,
+ *   call vcs_join_failed() once.
+ * - Publish a view before reporting its quorum state. vcs_set_quorate() takes a UUID and a
+ *   generation, and rejects any but those of the current view.
+ * - leave() is called once for each successful join(), at any time. It must stop all further calls
+ *   into the core and wait for those in progress.
+ * - The cluster pointer is valid from join() until leave() returns. The core holds a reference on
+ *   the module while the cluster exists.
  *
- * Locking: none. The work item and leave() are ordered by cancel_work_sync().
+ * No locking is needed: cancel_work_sync() orders the work item and leave().
  */
 #include <linux/module.h>
 #include <linux/random.h>
@@ -54,7 +50,7 @@ static void template_publish(struct work_struct *work)
 	};
 	int err;
 
-	/* A cluster that forms from nothing draws a new lifetime. */
+	/* A cluster that forms from scratch gets a new random UUID. */
 	get_random_bytes(&update.uuid, sizeof(update.uuid));
 	err = vcs_publish_view(t->cluster, &update, NULL);
 	if (err) {
@@ -65,7 +61,7 @@ static void template_publish(struct work_struct *work)
 			"alone by design");
 }
 
-/* The only option is nodeid=N, and it may be left out. */
+/* The only option is nodeid=N, which defaults to 1. */
 static int template_parse_options(struct vcs_cluster *cluster, const char *options,
 				  u32 *nodeid)
 {
@@ -111,7 +107,7 @@ static int template_join(struct vcs_cluster *cluster,
 	return 0;
 }
 
-/* Alone in the cluster, a clean leave and a failure look the same. */
+/* With a single node, a clean leave and a failure need the same handling. */
 static void template_leave(struct vcs_cluster *cluster, enum vcs_leave_how how)
 {
 	struct template *t = vcs_provider_data(cluster);
@@ -136,14 +132,14 @@ static struct vcs_provider template_provider = {
 
 static int __init template_init(void)
 {
-	/* Last: from here on join() may be called. */
+	/* Register last: join() can be called as soon as the provider is registered. */
 	return vcs_register_provider(&template_provider);
 }
 module_init(template_init);
 
 static void __exit template_exit(void)
 {
-	/* No cluster is left: each one held a reference on this module. */
+	/* No cluster can exist here, because each holds a reference on this module. */
 	vcs_unregister_provider(&template_provider);
 }
 module_exit(template_exit);

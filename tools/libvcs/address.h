@@ -5,10 +5,10 @@
 
 #include "socket.h"
 
-/* One whose family is not set is left out. */
+/* Adds nothing if the address family is not set. */
 void vcsi_put_address(struct vcsi_socket *s, int type,
 		      const struct sockaddr_storage *addr);
-/* All zero for what is not there, or of another length. */
+/* Returns a zeroed address if @attr is missing or is neither 4 nor 16 bytes long. */
 struct sockaddr_storage vcsi_get_address(const struct nlattr *attr);
 
 #endif

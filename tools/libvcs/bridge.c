@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * The life of a bridge, and what the kernel asks. A request may come before
- * the answer to a call. Then it is kept, for a callback in the middle of a call
- * would surprise; and an eventfd says that one waits, for the socket no longer
- * does.
+ * struct vcs_bridge: the provider daemon's interface to vcs_userbridge.
+ *
+ * A request from the kernel can arrive while the library is reading the reply to a call. Running a
+ * callback in the middle of a call would surprise the daemon, so the request is queued. The socket
+ * is then no longer readable, so an eventfd wakes the daemon instead.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -22,7 +23,7 @@ static struct vcsi_request *request_queue_tail(struct vcs_bridge *bridge)
 	return &bridge->requests[(bridge->head + bridge->nr_queued) % VCSI_REQUESTS_MAX];
 }
 
-/* False: too long, which the kernel never makes it. */
+/* Returns false if the data is too long, which a correct kernel never causes. */
 static bool request_copy_data(struct vcsi_request *request, const struct nlattr *attr)
 {
 	request->len = attr ? nla_len(attr) : 0;
@@ -56,7 +57,7 @@ static bool request_parse(struct vcsi_request *request, struct nlattr **attrs)
 	}
 }
 
-/* One for another owner, the predecessor on this port id, is not ours. */
+/* Ignores requests addressed to a previous owner that used the same netlink port ID. */
 static void bridge_queue_request(const struct nlmsghdr *nlh, void *arg)
 {
 	struct nlattr *attrs[VCS_UB_A_MAX + 1];
@@ -100,7 +101,7 @@ static void bridge_run_callback(struct vcs_bridge *bridge, struct vcsi_request *
 
 	switch (request->cmd) {
 	case VCS_UB_CMD_JOIN:
-		/* Kept with its zero byte, or empty. */
+		/* The options are NUL-terminated, or absent. */
 		request->data[request->len ? request->len - 1 : 0] = '\0';
 		ops->join(bridge, request->seq, request->incarnation,
 			  (char *)request->data, bridge->arg);
@@ -124,7 +125,7 @@ static void bridge_run_callback(struct vcs_bridge *bridge, struct vcsi_request *
 	}
 }
 
-/* The descriptor is readable for as long as a request is kept. */
+/* Keep the eventfd readable exactly while requests are queued. */
 static void bridge_update_event_fd(struct vcs_bridge *bridge)
 {
 	bool pending = bridge->nr_queued || bridge->overflow;
@@ -133,7 +134,7 @@ static void bridge_update_event_fd(struct vcs_bridge *bridge)
 
 	if (bridge->dispatching || pending == bridge->event_fd_set)
 		return;
-	/* Neither can fail on a counter that is 0 or 1. */
+	/* The counter is only ever 0 or 1, so neither call can fail. */
 	if (pending)
 		done = write(bridge->event_fd, &count, sizeof(count));
 	else
@@ -141,7 +142,7 @@ static void bridge_update_event_fd(struct vcs_bridge *bridge)
 	bridge->event_fd_set = done == sizeof(count) ? pending : bridge->event_fd_set;
 }
 
-/* At most so many that a busy kernel does not keep the daemon for itself. */
+/* Handle a bounded number of requests, so that a busy kernel cannot starve the daemon. */
 static int bridge_dispatch_batch(struct vcs_bridge *bridge)
 {
 	unsigned int budget = VCSI_REQUESTS_MAX;
@@ -158,7 +159,7 @@ static int bridge_dispatch_batch(struct vcs_bridge *bridge)
 		return vcsi_fail(&bridge->socket, EOVERFLOW,
 				 "more requests than a kernel has under way; claim again");
 	}
-	/* Then the kernel has kept some, until it hears of its owner. */
+	/* After an overrun, the kernel holds back requests until the owner sends a message. */
 	if (bridge->socket.overrun)
 		return vcs_bridge_ping(bridge);
 	if (ret && ret != -EAGAIN)
@@ -224,7 +225,7 @@ static int bridge_create_epoll(struct vcs_bridge *bridge)
 static int bridge_set_args(struct vcs_bridge *bridge, const char *cluster,
 			   const struct vcs_bridge_ops *ops)
 {
-	/* Of a program that was built with an earlier or a later library. */
+	/* The caller may have been built against an older or newer struct. */
 	memcpy(&bridge->ops, ops, ops->size < sizeof(*ops) ? ops->size :
 							     sizeof(*ops));
 	if (!bridge->ops.join || !bridge->ops.leave || !bridge->ops.submit)

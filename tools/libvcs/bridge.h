@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What the files of the bridge share. */
+/* Internals of struct vcs_bridge, shared with tests that send malformed messages. */
 #ifndef LIBVCS_BRIDGE_H
 #define LIBVCS_BRIDGE_H
 
 #include "socket.h"
 
 /*
- * A kernel has at most 50 requests under way, and a LEAVE makes it forget a
- * JOIN and 32 SUBMITs that may be here already, and take as many anew.
+ * The kernel has at most 50 requests outstanding. A LEAVE makes it discard one JOIN and 32 SUBMITs
+ * that may already be queued here, after which it can send as many new ones.
  */
 #define VCSI_REQUESTS_MAX	128
 
@@ -16,11 +16,11 @@ struct vcsi_request {
 	int cmd;
 	uint64_t generation;	/* SUBMIT */
 	uint64_t incarnation;	/* JOIN, FENCED */
-	uint64_t fence_cookie;	/* FENCED, and the next */
+	uint64_t fence_cookie;	/* FENCED (also @nodeid) */
 	uint32_t nodeid;
-	uint32_t value;		/* FENCED: the result. LEAVE: how */
+	uint32_t value;		/* FENCED: the result; LEAVE: enum vcs_ub_how */
 	size_t len;
-	unsigned char data[VCS_OPTIONS_MAX + 1];	/* JOIN: the options; SUBMIT: less */
+	unsigned char data[VCS_OPTIONS_MAX + 1];	/* JOIN: options; SUBMIT: message */
 };
 
 struct vcs_bridge {
@@ -28,31 +28,30 @@ struct vcs_bridge {
 	struct vcs_bridge_ops ops;
 	void *arg;
 	char cluster[VCS_NAME_MAX + 1];
-	uint64_t cookie;	/* 0: no owner */
+	uint64_t cookie;	/* ownership cookie; 0 if not the owner */
 	uint64_t generation;	/* of the last view that the kernel accepted */
 	bool dispatching;
 
-	/* The descriptor to poll: the socket, and what says that some wait. */
+	/* The descriptor that the daemon polls. It contains the socket and @event_fd. */
 	int epoll_fd;
-	int event_fd;		/* an eventfd */
-	bool event_fd_set;	/* it was said */
+	int event_fd;		/* readable while requests are queued */
+	bool event_fd_set;
 
-	/* A ring of what came while an answer was waited for. */
+	/* Ring buffer of requests that have not been dispatched yet. */
 	struct vcsi_request *requests;
 	unsigned int head;
 	unsigned int nr_queued;
 	bool overflow;
-	struct vcsi_request current;	/* in its callback */
+	struct vcsi_request current;	/* the request whose callback is running */
 
-	/* What the last claim returned. */
+	/* Storage for the snapshot returned by the last claim. */
 	struct vcs_bridge_member *members;
 	unsigned char state[VCS_USERBRIDGE_STATE_MAX];
 };
 
-/* A message with what each has, and the end of one. */
+/* Start a message with the attributes common to all commands; send it and read the reply. */
 void vcsi_bridge_begin(struct vcs_bridge *bridge, int cmd);
 int vcsi_bridge_call(struct vcs_bridge *bridge, vcsi_msg_fn fn, void *arg);
-/* Forgets what was asked of the owner that this was. */
 void bridge_drop_ownership(struct vcs_bridge *bridge);
 
 #endif

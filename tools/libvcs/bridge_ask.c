@@ -120,7 +120,7 @@ int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
 	int ret;
 
 	bridge_drop_ownership(bridge);
-	/* The module may have been loaded anew. */
+	/* The family ID changes if the module was reloaded. */
 	ret = vcsi_resolve_family(&bridge->socket, false);
 	if (ret)
 		return ret;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * The switch, for who asks it: one socket for questions and answers, and from
- * the first subscription on another for events, so that neither is in the way
- * of the other.
+ * struct vcs_client: queries, commands, events and fence requests of the core.
+ *
+ * A client has one socket for requests and replies. The first subscription opens a second socket
+ * for events, so that a flood of events cannot displace a reply.
  */
 #include <errno.h>
 #include <linux/genetlink.h>
@@ -13,11 +14,11 @@
 #include "socket.h"
 
 struct vcs_client {
-	struct vcsi_socket calls;	/* its error is the client's */
+	struct vcsi_socket calls;	/* also holds the client's last error */
 	struct vcsi_socket events;
 	bool subscribed;
 	bool dispatching;
-	struct nlattr *nest;		/* NULL: none is open */
+	struct nlattr *nest;		/* the open nested attribute, or NULL */
 };
 
 struct message_handler {
@@ -203,7 +204,7 @@ int vcs_client_dump(struct vcs_client *client, vcs_message_fn fn, void *arg)
 	return vcs_client_call(client, fn, arg);
 }
 
-/* What the socket for events said is the client's error too. */
+/* Make the event socket's error visible through vcs_client_error(). */
 static int client_copy_event_error(struct vcs_client *client, int ret)
 {
 	client->calls.error = client->events.error;
@@ -226,7 +227,7 @@ int vcs_client_subscribe(struct vcs_client *client, const char *group)
 		vcsi_grow_rcvbuf(&client->events, false);
 		client->subscribed = true;
 	}
-	/* Events may wait there: it is asked nothing. */
+	/* Send no request on the event socket: it may hold unread events. */
 	client->events.family = client->calls.family;
 	return client_copy_event_error(client, vcsi_join_group(&client->events, group,
 							       client->calls.group_id));

@@ -47,7 +47,7 @@ int vcs_client_fence_accept_timeout(struct vcs_client *client, const char *clust
 	if (timeout_ms)
 		vcs_client_put_u32(client, VCS_A_TIMEOUT_MS, timeout_ms);
 	ret = vcs_client_call(client, fence_parse_accept_reply, accepted);
-	/* Only the acknowledgment behind it was lost: the request is ours. */
+	/* If the reply arrived and only the ACK was lost, the request has been accepted. */
 	return ret == -ENOBUFS && accepted->cookie ? 0 : ret;
 }
 

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * A program in a group. One socket asks for what is due, and says what the program says; on the
- * other, which stands for the program in the kernel, comes nothing but "something is due".
+ * struct vcs_group: a user-space listener.
+ *
+ * One socket fetches pending callbacks and sends operations. The other identifies the client to the
+ * kernel, and receives only notifications that a callback is pending.
  */
 #include <errno.h>
 #include <linux/genetlink.h>
@@ -10,20 +12,20 @@
 #include "address.h"
 #include "socket.h"
 
-/* So many may have departed before a round has finished. */
+/* Maximum number of members that can depart between two finished recoveries. */
 #define DEPARTED_MAX	(2 * VCS_GROUP_MEMBERS_MAX)
 
 struct vcs_group {
-	struct vcsi_socket calls;	/* its error is the group's */
+	struct vcsi_socket calls;	/* also holds the group's last error */
 	struct vcsi_socket notify;
 	struct vcs_group_ops ops;
 	void *arg;
 	uint64_t cookie;
-	uint64_t callback_seq;		/* the number of the last call */
+	uint64_t callback_seq;		/* of the last callback fetched */
 	bool dispatching;
 	bool has_left;
 
-	/* The call that was asked for last. */
+	/* The last callback fetched, and its arguments. */
 	enum vcs_listener_cb callback;
 	struct vcs_group_change change;
 	struct vcs_group_member members[VCS_GROUP_MEMBERS_MAX];
@@ -68,7 +70,7 @@ static void group_parse_member(struct vcs_group *group, struct nlattr *nest)
 				   &member);
 }
 
-/* The answer to LISTEN and to NEXT. */
+/* Parse the reply to VCS_CMD_LISTEN or VCS_CMD_LISTENER_NEXT. */
 static void group_parse_reply(const struct nlmsghdr *nlh, void *arg)
 {
 	struct vcs_group *group = arg;
@@ -101,7 +103,7 @@ static void group_parse_reply(const struct nlmsghdr *nlh, void *arg)
 	}
 }
 
-/* What one socket said is the group's error. */
+/* Make the error of @s visible through vcs_group_error(). */
 static int group_copy_error(struct vcs_group *group, const struct vcsi_socket *s,
 			    int ret)
 {
@@ -269,7 +271,7 @@ int vcs_group_leave(struct vcs_group *group)
 	return ret;
 }
 
-/* One that is void when it is answered needs no answer. */
+/* It is not an error if a callback was superseded before its completion was reported. */
 static int ignore_if_stale(int ret)
 {
 	return ret == -ESTALE || ret == -EINVAL ? 0 : ret;
@@ -322,7 +324,7 @@ int vcs_group_dispatch(struct vcs_group *group)
 	if (group->dispatching)
 		return vcsi_fail(&group->calls, EDEADLK,
 				 "not to be called from a callback");
-	/* One word or many: what they mean is asked for. */
+	/* Notifications carry no data: drain them, then fetch the callbacks. */
 	do
 		ret = vcsi_receive(&group->notify);
 	while (!ret);

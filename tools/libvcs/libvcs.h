@@ -1,65 +1,55 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * libvcs: the Virtual Cluster Switch for programs.
+ * libvcs: the user-space API of the Virtual Cluster Switch.
  *
- * struct vcs_bridge: a provider daemon, which owns a cluster of the provider
- * "userbridge". Messages, attributes and what each errno means are described in
- * <linux/vcs_userbridge.h>; what a daemon has to promise, in the project's
- * Documentation/userbridge.rst. samples/bridge/lone.c is a whole daemon.
+ * struct vcs_bridge is for provider daemons, which decide the membership of a cluster that uses the
+ * "userbridge" provider. <linux/vcs_userbridge.h> describes the messages and errors, and
+ * Documentation/userbridge.rst the guarantees that a daemon must give. See samples/bridge/lone.c.
  *
- * struct vcs_client: whoever asks the switch, is told its events, or hosts
- * fence agents. Its messages are described in the specification vcs.yaml.
+ * struct vcs_client is for programs that query or control the core, monitor its events, or run
+ * fence agents. The netlink specification vcs.yaml describes the messages.
  *
- * struct vcs_group: whoever shares something with other nodes, and must not go on
- * while one of them may still use it. samples/group/address.c is a whole program.
+ * struct vcs_group is for programs that share a resource between nodes, and must not take it over
+ * while a failed node may still be using it. See samples/group/address.c.
  *
- * struct vcs_watch: whoever is there before the modules are.
+ * struct vcs_watch is for daemons that need to know when the modules are loaded or unloaded.
  *
- * Threads: the library has no global state and starts no thread. Handles know
- * nothing of each other; one handle is for one thread at a time.
+ * Threads: the library has no global state and starts no threads. Handles are independent of each
+ * other, but each handle must be used by only one thread at a time.
  *
- * Waiting: no function waits. The kernel does what it is asked, and answers,
- * while it is being sent to, so the answer is there when sending returns; what
- * the kernel itself has to take a lock for is a matter of moments. For what
- * comes by itself there is a descriptor to poll for reading. There is one
- * exception. A bridge or a client that is opened while its module is not there
- * has the kernel load it, and returns when modprobe has; nothing else loads a
- * module.
+ * Blocking: no function waits for an event or for another node. The kernel handles each request
+ * synchronously, at most waiting briefly for a lock. Asynchronous messages are signalled through a
+ * file descriptor. The only exception is that opening a handle autoloads a missing module and waits
+ * for modprobe; vcs_watch_open() and all other functions never load a module.
  *
- * Full sockets: a message to the kernel is not queued, so that there is no
- * buffer to be full: it is taken, or refused with -ENOBUFS or -ENOMEM when the
- * kernel has no memory for it, and then nothing has happened. The other way,
- * the buffer may be full when the kernel answers: the call returns -ENOBUFS
- * with "the answer was lost", and whether it was done is not known. Say it
- * again, and take -ESTALE to a view or -EALREADY to a record for yes; or ask
- * what is so now. It takes a buffer that nobody reads: on a bridge the
- * buffer holds more than all requests that the kernel has under way for one
- * owner. Should one not fit all the same, it is not lost: the kernel keeps it,
- * and the library asks for it with the next message. An event that does not
- * fit is lost, and vcs_client_dispatch() says so.
+ * Buffer overruns: requests to the kernel are not queued. If the kernel is out of memory, the call
+ * fails with -ENOBUFS or -ENOMEM and has no effect. If the receive buffer is full, the call fails
+ * with -ENOBUFS and the text "the reply was lost", and may or may not have taken effect. Query the
+ * current state, or repeat the call and treat -ESTALE for a view or -EALREADY for a delivery as
+ * success. A bridge's buffer is large enough for all outstanding requests; if it overflows anyway,
+ * the kernel resends them after the daemon's next message. Events that do not fit are lost, which
+ * vcs_client_dispatch() reports.
  *
- * Memory: everything is allocated when a handle is opened, or a client
- * subscribes. No other function allocates, so that a daemon that opens its
- * handles and then calls mlockall() takes no page fault here. The stack that a
- * call takes is below 8 KiB.
+ * Memory: only opening a handle and the first vcs_client_subscribe() allocate memory. A daemon that
+ * calls mlockall() afterwards takes no page faults in the library. A call uses less than 8 KiB of
+ * stack.
  *
- * Errors: functions return 0 or a negative errno. What the kernel said, and the
- * name of the attribute that it refused, is in vcs_bridge_error() or
- * vcs_client_error(). A refusal changes nothing in the kernel. Besides those
- * named at a function, and in the header of its messages, any call may get:
+ * Errors: functions return 0 or a negative errno. vcs_bridge_error(), vcs_client_error() and
+ * vcs_group_error() return the kernel's error message and the name of the rejected attribute. A
+ * rejected request has no effect. In addition to its documented errors, any call can return:
  *
- *	-EMSGSIZE	it is longer than any that the kernel takes; not sent
- *	-ENOBUFS, -ENOMEM	no memory in the kernel, send it again; or see above
- *	-EPROTO		the kernel's answer makes no sense
- *	-EINVAL, -ERANGE	an argument is malformed, or out of range
- *	-ENOPROTOOPT	the module has gone, or was loaded anew
+ * 	-EMSGSIZE		the message exceeds the kernel's limit and was not sent
+ * 	-ENOBUFS, -ENOMEM	see "Buffer overruns" above
+ * 	-EPROTO			the kernel's reply is malformed
+ * 	-EINVAL, -ERANGE	an argument is malformed or out of range
+ * 	-ENOPROTOOPT		the module was unloaded or reloaded
  *
- * And on a bridge:
+ * Any call on a bridge can also return:
  *
- *	-EPERM		not the owner, or no longer: claim again
- *	-ENOENT		no such cluster: it was left
- *	-EAGAIN		it is frozen: vcs_bridge_resume() comes first
- *	-ESHUTDOWN	the cluster is being left
+ * 	-EPERM			this handle does not own the cluster; claim it again
+ * 	-ENOENT			the cluster no longer exists on this node
+ * 	-EAGAIN			the cluster is suspended; call vcs_bridge_resume() first
+ * 	-ESHUTDOWN		this node is leaving the cluster
  */
 #ifndef LIBVCS_H
 #define LIBVCS_H
@@ -75,17 +65,17 @@
 extern "C" {
 #endif
 
-/* As many members, or departed, as a view can have. */
+/* Maximum number of members, and of departed nodes, in a view. */
 #define VCS_BRIDGE_NODES_MAX	1024
 
-/* What went wrong, in a form to be acted on and one to be printed. */
+/* Details of a failed call. */
 struct vcs_error {
-	int err;		/* a positive errno; 0 nothing did */
-	char attr[48];		/* as in the header: "NODEID", "MEMBER.VOTES"; or "" */
-	char text[336];		/* the kernel's words, or what the errno means */
+	int err;		/* positive errno; 0 if the call succeeded */
+	char attr[48];		/* rejected attribute, such as "NODEID" or "MEMBER.VOTES"; or "" */
+	char text[336];		/* the kernel's error message, or a description of @err */
 };
 
-/* Bridge: the side of a provider daemon. */
+/* Bridge: the API for provider daemons. */
 
 struct vcs_bridge;
 
@@ -94,8 +84,8 @@ struct vcs_bridge_member {
 	uint64_t joined_generation;
 	uint32_t nodeid;
 	uint32_t votes;
-	bool prev_fenced;	/* no earlier incarnation of it can do I/O */
-	struct sockaddr_storage addr;	/* where others reach it; all zero: not known */
+	bool prev_fenced;	/* no earlier incarnation of this node can still do I/O */
+	struct sockaddr_storage addr;	/* the node's cluster address; zeroed if unknown */
 };
 
 struct vcs_bridge_departed {
@@ -110,813 +100,795 @@ struct vcs_bridge_view {
 	uint32_t expected_votes;
 	uint32_t quorum;
 	size_t nr_members;
-	const struct vcs_bridge_member *members;	/* sorted by nodeid */
+	const struct vcs_bridge_member *members;	/* sorted by node ID */
 	size_t nr_departed;
 	const struct vcs_bridge_departed *departed;
 	size_t nr_fenced;
-	const uint32_t *fenced;	/* sorted; vcs_bridge_fence() succeeded for them */
+	const uint32_t *fenced;	/* sorted IDs of nodes fenced by vcs_bridge_fence() */
 };
 
-/* What the kernel believes; pointers are good until the next claim or close. */
+/* The kernel's state at the time of a claim. Pointers are valid until the next claim or close. */
 struct vcs_bridge_snapshot {
 	uint64_t incarnation;	/* of the local node */
 	uint64_t load_id;
-	uint64_t prev_incarnations[2];	/* incarnations of this node that ran on this kernel */
+	uint64_t prev_incarnations[2];	/* earlier local incarnations on this kernel */
 	uint8_t machine_id[16];
 	uint32_t grace_ms;
-	bool drained;		/* the listeners of its earlier incarnations have let go */
-	bool suspended;		/* vcs_bridge_resume() comes first */
-	struct vcs_bridge_view view;	/* generation 0: none was ever accepted */
-	uint64_t position;	/* of the last record delivered in it */
-	const void *state;	/* what vcs_bridge_store() kept; NULL nothing */
+	/* all listeners of earlier local incarnations have ended their I/O */
+	bool drained;
+	bool suspended;		/* the daemon must call vcs_bridge_resume() first */
+	struct vcs_bridge_view view;	/* generation 0 if no view was ever accepted */
+	uint64_t position;	/* of the last message delivered in @view */
+	const void *state;	/* saved by vcs_bridge_store(), or NULL */
 	size_t state_len;
 };
 
 struct vcs_bridge_msg {
 	uint8_t uuid[VCS_UUID_LEN];
 	uint64_t generation;
-	uint64_t position;	/* counts from 1 in each generation */
-	uint64_t seq;		/* of the SUBMIT, when it is the local node's; or 0 */
-	uint32_t from;		/* nodeid */
+	uint64_t position;	/* in the agreed order; starts at 1 in each generation */
+	uint64_t seq;		/* passed to submit() if the local node is the sender; else 0 */
+	uint32_t from;		/* node ID of the sender */
 	const void *data;
-	size_t len;		/* 1 to VCS_USERBRIDGE_DATA_MAX */
+	size_t len;		/* 1 to VCS_USERBRIDGE_DATA_MAX bytes */
 };
 
 struct vcs_bridge_fenced {
 	uint64_t incarnation;
-	uint64_t fence_cookie;	/* that of vcs_bridge_fence() */
+	uint64_t fence_cookie;	/* as passed to vcs_bridge_fence() */
 	uint32_t nodeid;
-	enum vcs_fence_result result;	/* only VCS_FENCE_SUCCESS is a success */
+	enum vcs_fence_result result;	/* only VCS_FENCE_SUCCESS means fenced */
 };
 
-/* What anybody may know of a bridge. */
+/* The status of a bridge, available without owning the cluster. */
 struct vcs_bridge_info {
 	uint64_t generation;
 	uint64_t position;
-	uint64_t silent_ms;	/* since the owner was heard */
-	uint64_t grace_left_ms;	/* while frozen; 0: no longer quorate */
-	uint32_t owner;		/* port id; 0 nobody */
+	uint64_t silent_ms;	/* time since the owner's last message */
+	uint64_t grace_left_ms;	/* while suspended, time until quorum is lost */
+	uint32_t owner;		/* netlink port ID of the owner; 0 if none */
 	uint32_t deadline_ms;
 	uint32_t grace_ms;
-	uint32_t pending;	/* requests without an answer */
+	uint32_t pending;	/* number of unanswered requests */
 	bool suspended;
 };
 
 /*
- * What the kernel asks for, called from vcs_bridge_dispatch() in the order in
- * which it was asked. @seq rises, but for that of fenced(), which was drawn
- * when the fence was begun. A callback may call everything for @bridge but
- * vcs_bridge_dispatch() and vcs_bridge_close(). It may answer at once, or keep
- * @seq and answer later. What it is given by pointer is good until it returns.
- * The kernel asks each owner once; an owner that has not answered and is
- * followed by another leaves the request, with its number, to that one.
+ * Requests from the kernel. vcs_bridge_dispatch() calls these in the order of the requests. @seq
+ * increases, except that the @seq of fenced() was assigned when the fence started.
+ *
+ * A callback may call any function on @bridge except vcs_bridge_dispatch() and vcs_bridge_close().
+ * It may reply immediately, or save @seq and reply later. Pointer arguments are valid until it
+ * returns. Each owner receives a request once; unanswered requests are resent to the next owner
+ * with the same @seq.
  */
 struct vcs_bridge_ops {
-	size_t size;		/* of this structure, as the program knows it */
+	size_t size;		/* sizeof(struct vcs_bridge_ops) */
 
 	/*
-	 * Find the others; a view with the local node in this incarnation
-	 * answers it, or vcs_bridge_join_failed(). @options: the words of the
-	 * join that are the daemon's.
+	 * Join the cluster. Reply with a view that contains this @incarnation of the local node, or
+	 * with vcs_bridge_join_failed(). @options holds the join options meant for the daemon.
 	 */
 	void (*join)(struct vcs_bridge *bridge, uint64_t seq,
 		     uint64_t incarnation, const char *options, void *arg);
 	/*
-	 * Say goodbye to the others, or with VCS_UB_HOW_FAIL nothing; then
-	 * vcs_bridge_result(). The kernel waits for it less than two seconds.
+	 * Leave the cluster, notifying the other nodes unless @how is VCS_UB_HOW_FAIL. Reply with
+	 * vcs_bridge_result(); the kernel waits less than two seconds for the reply.
 	 */
 	void (*leave)(struct vcs_bridge *bridge, uint64_t seq,
 		      enum vcs_ub_how how, void *arg);
 	/*
-	 * Deliver it to every member, in one order, within @generation or not
-	 * at all; vcs_bridge_deliver() answers it. One that a view has made
-	 * void before it got here is left out. A leave makes it void as well:
-	 * that vcs_bridge_deliver() then returns -ESTALE, -ESHUTDOWN or -ENOENT
-	 * is no mistake of the daemon.
+	 * Deliver @data to all members in the agreed order, either within @generation or not at
+	 * all. Reply with vcs_bridge_deliver(). The library drops requests that a newer view has
+	 * made stale. A leave also cancels the request: vcs_bridge_deliver() then returns -ESTALE,
+	 * -ESHUTDOWN or -ENOENT, which the daemon should ignore.
 	 */
 	void (*submit)(struct vcs_bridge *bridge, uint64_t seq,
 		       uint64_t generation, const void *data, size_t len,
 		       void *arg);
 	/*
-	 * What became of vcs_bridge_fence(), by this owner or one before;
-	 * vcs_bridge_result() answers it, once it is noted. May be NULL in a
-	 * daemon that never asks, and whose predecessors did not.
+	 * The result of a vcs_bridge_fence() by this or a previous owner. Record it, then reply
+	 * with vcs_bridge_result(). May be NULL if no owner ever requests a fence.
 	 */
 	void (*fenced)(struct vcs_bridge *bridge, uint64_t seq,
 		       const struct vcs_bridge_fenced *fenced, void *arg);
 };
 
 /**
- * vcs_bridge_open() - a handle for one cluster
- * @bridge: set to the handle, to be closed by vcs_bridge_close(); NULL on error
- * @cluster: its name; it need not be there yet
- * @ops: copied; all but fenced are needed
- * @arg: for the callbacks
- * @e: filled in on error; may be NULL
+ * vcs_bridge_open() - create a bridge handle for a cluster
+ * @bridge: returns the handle, or NULL on error; release it with vcs_bridge_close()
+ * @cluster: name of the cluster, which need not exist yet
+ * @ops: callbacks; copied. All except fenced() are required.
+ * @arg: passed to the callbacks
+ * @e: returns error details; may be NULL
  *
- * Nothing is claimed yet. The handle is bound to the network namespace of the
- * calling thread. Allocates.
+ * Does not claim the cluster. The handle is bound to the calling thread's network namespace.
  *
- * Return: 0; -EINVAL an op is missing, or @cluster is too long; -ENOPROTOOPT
- * the module vcs_userbridge is not there; -ENOMEM; or what the system said to
- * a new descriptor.
+ * Context: Allocates memory, and may wait for modprobe.
+ * Return: 0; -EINVAL if a callback is missing or @cluster is too long; -ENOPROTOOPT if
+ * vcs_userbridge cannot be loaded; -ENOMEM; or an error from creating a file descriptor.
  */
 int vcs_bridge_open(struct vcs_bridge **bridge, const char *cluster,
 		    const struct vcs_bridge_ops *ops, void *arg,
 		    struct vcs_error *e);
 
 /**
- * vcs_bridge_close() - close it, which gives up the cluster
- * @bridge: may be NULL; not from a callback
+ * vcs_bridge_close() - release a bridge handle
+ * @bridge: bridge handle, or NULL
  *
- * For the kernel the owner has died: it freezes.
+ * If the handle owns a cluster, the kernel suspends that cluster, as if the daemon had died.
+ *
+ * Context: Must not be called from a callback.
  */
 void vcs_bridge_close(struct vcs_bridge *bridge);
 
 /**
- * vcs_bridge_fd() - the descriptor to poll for reading
- * @bridge: the handle, which keeps it
+ * vcs_bridge_fd() - get the file descriptor to poll
+ * @bridge: bridge handle
  *
- * Readable: call vcs_bridge_dispatch(). Nothing else is to be done with it. It
- * is the same for the life of the handle, and closed on exec.
- *
- * Return: the descriptor.
+ * Return: a close-on-exec descriptor, constant for the life of the handle. Call
+ * vcs_bridge_dispatch() when it is readable. Do not read or close it.
  */
 int vcs_bridge_fd(const struct vcs_bridge *bridge);
 
 /**
- * vcs_bridge_error() - why the last function for this handle failed
- * @bridge: the handle
+ * vcs_bridge_error() - get details of the last error
+ * @bridge: bridge handle
  *
- * Return: good until the next call; err is 0 if the last one did not fail.
+ * Return: the result of the last call on @bridge, valid until the next call.
  */
 const struct vcs_error *vcs_bridge_error(const struct vcs_bridge *bridge);
 
 /**
- * vcs_bridge_dispatch() - call back for what the kernel has asked
- * @bridge: the handle; not from a callback
+ * vcs_bridge_dispatch() - run the callbacks for pending requests
+ * @bridge: bridge handle
  *
- * Takes what is there, or some of it: then the descriptor is still readable.
+ * Handles a bounded number of requests. If more remain, the descriptor stays readable.
  *
- * Return: 0; -EDEADLK from a callback; -EPERM the socket's buffer was full,
- * and the kernel no longer knows this owner; -EOVERFLOW more requests
- * than a kernel has under way: claim again.
+ * Return: 0; -EDEADLK if called from a callback; -EPERM if ownership was lost during a buffer
+ * overrun; -EOVERFLOW if the request queue overflowed. After the last two, claim the cluster again.
  */
 int vcs_bridge_dispatch(struct vcs_bridge *bridge);
 
 /**
- * vcs_bridge_claim() - own the cluster
- * @bridge: the handle
- * @deadline_ms: how long silence is normal; send something three times in it
- * @snapshot: filled in; may be NULL
+ * vcs_bridge_claim() - become the owner of the cluster
+ * @bridge: bridge handle
+ * @deadline_ms: longest permitted silence; send at least three messages in this period
+ * @snapshot: returns the kernel's current state; may be NULL
  *
- * To be called again, with the same handle, after any -EPERM, after the
- * cluster was left and joined, and after the module was loaded anew. Who owns it
- * already loses it first, and begins anew like a successor. What the kernel has
- * asked a former owner, this handle included, is asked again.
+ * Claim again with the same handle after any -EPERM, after the node has left and rejoined, and
+ * after a module reload. A claim by the current owner first drops ownership, as if the daemon had
+ * restarted. The kernel resends all unanswered requests.
  *
- * Return: 0; -ENOENT no such cluster, or one of another provider: it may come;
- * -EBUSY another owns it; -EINVAL @deadline_ms; -EPERM no CAP_SYS_ADMIN or
- * CAP_NET_ADMIN in the initial user namespace; -EAGAIN no room for the reply: claim again;
- * -ENOPROTOOPT the module is not loaded.
+ * Return: 0; -ENOENT if the cluster does not exist yet or uses another provider; -EBUSY if it has
+ * another owner; -EINVAL if @deadline_ms is invalid; -EPERM without CAP_SYS_ADMIN and CAP_NET_ADMIN
+ * in the initial user namespace; -EAGAIN if the reply did not fit (retry); -ENOPROTOOPT if the
+ * module is not loaded.
  */
 int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
 		     struct vcs_bridge_snapshot *snapshot);
 
 /**
- * vcs_bridge_ping() - a sign of life, if there is nothing else to say
- * @bridge: the handle
+ * vcs_bridge_ping() - send a keepalive; any other message also counts as one
+ * @bridge: bridge handle
  *
- * Return: 0; -EPERM no longer the owner.
+ * Return: 0, or -EPERM if ownership was lost.
  */
 int vcs_bridge_ping(struct vcs_bridge *bridge);
 
 /**
- * vcs_bridge_resume() - end the freeze
- * @bridge: the handle
- * @uuid: of the kernel's view, VCS_UUID_LEN bytes
- * @generation: of the kernel's view
- * @quorate: it may act
- * @reason: for people, up to VCS_REASON_MAX bytes; may be NULL
+ * vcs_bridge_resume() - resume a suspended cluster
+ * @bridge: bridge handle
+ * @uuid: cluster UUID of the kernel's current view, VCS_UUID_LEN bytes
+ * @generation: generation of that view
+ * @quorate: whether the view is quorate
+ * @reason: human-readable text of up to VCS_REASON_MAX bytes, or NULL
  *
- * Return: 0; -ESTALE the kernel's view is another; -EINVAL it is not frozen.
+ * Return: 0; -ESTALE if the kernel has a different view; -EINVAL if the cluster is not suspended.
  */
 int vcs_bridge_resume(struct vcs_bridge *bridge, const uint8_t *uuid,
 		      uint64_t generation, bool quorate, const char *reason);
 
 /**
- * vcs_bridge_view() - a decided view, the whole of it
- * @bridge: the handle
- * @view: copied; up to VCS_BRIDGE_NODES_MAX of each
+ * vcs_bridge_view() - publish an agreed view
+ * @bridge: bridge handle
+ * @view: the complete view; copied. Each array holds at most VCS_BRIDGE_NODES_MAX entries.
  *
- * Return: 0; -ESTALE an old generation; -EPROTO it does not follow from the
- * kernel's last view; -EINVAL malformed in itself; -ENOMEM send it again.
+ * Return: 0; -ESTALE if the generation is old; -EPROTO if @view is not a valid successor of the
+ * current view; -EINVAL if it is malformed; -ENOMEM (retry).
  */
 int vcs_bridge_view(struct vcs_bridge *bridge,
 		    const struct vcs_bridge_view *view);
 
 /**
- * vcs_bridge_quorate() - may the current view act?
- * @bridge: the handle
- * @uuid: of the view, VCS_UUID_LEN bytes
- * @generation: of the view
- * @quorate: yes or no
- * @reason: for people, up to VCS_REASON_MAX bytes; may be NULL
+ * vcs_bridge_quorate() - report whether the current view is quorate
+ * @bridge: bridge handle
+ * @uuid: cluster UUID of the view, VCS_UUID_LEN bytes
+ * @generation: generation of the view
+ * @quorate: the new quorum state
+ * @reason: human-readable text of up to VCS_REASON_MAX bytes, or NULL
  *
- * Return: 0; -ESTALE not of the current view.
+ * Return: 0, or -ESTALE if @uuid and @generation do not match the current view.
  */
 int vcs_bridge_quorate(struct vcs_bridge *bridge, const uint8_t *uuid,
 		       uint64_t generation, bool quorate, const char *reason);
 
 /**
- * vcs_bridge_deliver() - the next record in the agreed order
- * @bridge: the handle
- * @msg: copied
+ * vcs_bridge_deliver() - deliver the next message in the agreed order
+ * @bridge: bridge handle
+ * @msg: the message; copied
  *
- * Return: 0; -EALREADY this position was delivered; -EPROTO a position was
- * left out, from is no member, an earlier SUBMIT comes first, or it is not what
- * was submitted; -ESTALE not of the current view, or seq was answered; -ENOENT
- * seq was never asked; -EINVAL seq is of another request, or missing, or of a
- * record that is not from the local node.
+ * Return: 0; -EALREADY if this position was already delivered; -EPROTO if a position was skipped,
+ * the sender is not a member, an earlier submission is still undelivered, or the data differs from
+ * what was submitted; -ESTALE if @msg belongs to another view or its seq was already answered;
+ * -ENOENT if seq is unknown; -EINVAL if seq belongs to another kind of request, is missing for a
+ * local message, or is set for a remote one.
  */
 int vcs_bridge_deliver(struct vcs_bridge *bridge,
 		       const struct vcs_bridge_msg *msg);
 
 /**
- * vcs_bridge_deliver_all() - several records, in one go
- * @bridge: the handle
- * @msgs: in their order; copied
- * @nr: how many; at least 1, and no more than fit into 128 KiB
+ * vcs_bridge_deliver_all() - deliver several messages with one system call
+ * @bridge: bridge handle
+ * @msgs: the messages, in the agreed order; copied
+ * @nr: number of messages, at least 1; together they must fit into 128 KiB
  *
- * As vcs_bridge_deliver() for each, at a fraction of what that takes. None of
- * those after one that was refused is taken, but after -EALREADY.
+ * Delivery stops at the first error other than -EALREADY.
  *
- * Return: 0; -EALREADY some were delivered before, and the others are now;
- * -EMSGSIZE too many, and none was taken; or what vcs_bridge_deliver() returns
- * for the first one that was refused otherwise.
+ * Return: 0; -EALREADY if some were duplicates and the rest were delivered; -EMSGSIZE if the batch
+ * is too large, in which case nothing was delivered; or the error that stopped delivery, as for
+ * vcs_bridge_deliver().
  */
 int vcs_bridge_deliver_all(struct vcs_bridge *bridge,
 			   const struct vcs_bridge_msg *msgs, size_t nr);
 
 /**
- * vcs_bridge_result() - it is done: answers LEAVE and FENCED
- * @bridge: the handle
- * @seq: of the request
+ * vcs_bridge_result() - complete a leave() or fenced() request
+ * @bridge: bridge handle
+ * @seq: sequence number of the request
  *
- * Return: 0; -ENOENT never asked; -ESTALE answered before; -EINVAL another
- * message answers it.
+ * Return: 0; -ENOENT if @seq is unknown; -ESTALE if it was already answered; -EINVAL if the request
+ * needs a different kind of reply.
  */
 int vcs_bridge_result(struct vcs_bridge *bridge, uint64_t seq);
 
 /**
- * vcs_bridge_fence() - have a node fenced before something is decided
- * @bridge: the handle
- * @nodeid: which node
- * @incarnation: a member's, before its removal; or 0: every incarnation of the
- *	node that has begun before this call, member or not
- * @fence_cookie: any number that is not under way
- * @delay_ms: the node may be fencing this one at the same time, and goes first; or 0
+ * vcs_bridge_fence() - fence a node before agreeing on a view (pre-quorum fencing)
+ * @bridge: bridge handle
+ * @nodeid: node to fence
+ * @incarnation: incarnation of a member that is to be removed; or 0 for every incarnation that
+ *               started before this call, member or not
+ * @fence_cookie: identifies the request; must differ from that of every fence in progress
+ * @delay_ms: fence delay, which lets the target win a fence race; or 0
  *
- * Answered by the callback fenced(), once. The view that rests on a success lists the
- * node as fenced.
+ * The fenced() callback reports the result once. A view that relies on a successful fence must list
+ * the node in &vcs_bridge_view.fenced.
  *
- * Return: 0; -EALREADY this @fence_cookie is under way; -ENOENT no member with
- * this @incarnation, or no view yet; -EINVAL the local node; -EAGAIN too many
- * are under way, or with @incarnation 0 an earlier one is.
+ * Return: 0; -EALREADY if @fence_cookie is in use; -ENOENT if there is no view yet or no member
+ * with this @incarnation; -EINVAL for the local node; -EAGAIN if too many fences are in progress,
+ * or if @incarnation is 0 and an earlier fence is still in progress.
  */
 int vcs_bridge_fence(struct vcs_bridge *bridge, uint32_t nodeid,
 		     uint64_t incarnation, uint64_t fence_cookie,
 		     uint32_t delay_ms);
 
 /**
- * vcs_bridge_may_join() - may this node be proposed as a member?
- * @bridge: the handle
- * @nodeid: which node
- * @prev_fenced: it is proved that no earlier incarnation of it can do I/O
+ * vcs_bridge_may_join() - check whether a node may be proposed as a member
+ * @bridge: bridge handle
+ * @nodeid: the joining node
+ * @prev_fenced: the daemon has proved that no earlier incarnation of the node can still do I/O
  *
- * Return: 0; -EBUSY a fence of it is pending, or may be: ask again.
+ * Return: 0, or -EBUSY if a fence of the node is or may be pending (retry later).
  */
 int vcs_bridge_may_join(struct vcs_bridge *bridge, uint32_t nodeid,
 			bool prev_fenced);
 
 /**
- * vcs_bridge_join_failed() - the join cannot succeed
- * @bridge: the handle
- * @err: a negative errno
- * @reason: for people, up to VCS_REASON_MAX bytes; may be NULL
+ * vcs_bridge_join_failed() - report that the join has failed; a leave() request follows
+ * @bridge: bridge handle
+ * @err: negative errno
+ * @reason: human-readable text of up to VCS_REASON_MAX bytes, or NULL
  *
- * LEAVE follows.
- *
- * Return: 0; -EINVAL a view was accepted.
+ * Return: 0, or -EINVAL if a view has already been accepted.
  */
 int vcs_bridge_join_failed(struct vcs_bridge *bridge, int err,
 			   const char *reason);
 
 /**
- * vcs_bridge_evicted() - the others go on without this node
- * @bridge: the handle
- * @reason: why
- * @detail: who says so, and what else is known, for people, up to VCS_REASON_MAX
- *	 bytes; may be NULL
+ * vcs_bridge_evicted() - report that the local node was evicted; a leave() request follows
+ * @bridge: bridge handle
+ * @reason: why the node was evicted
+ * @detail: human-readable text of up to VCS_REASON_MAX bytes, such as the reporting node; or NULL
  *
- * Consumers discard what they have. LEAVE follows.
+ * Consumers discard their state.
  *
- * Return: 0 or an errno that any message may get.
+ * Return: 0 or one of the common errors.
  */
 int vcs_bridge_evicted(struct vcs_bridge *bridge, enum vcs_leave_reason reason,
 		       const char *detail);
 
 /**
- * vcs_bridge_suspect() - a member is doubted, or no longer
- * @bridge: the handle
- * @nodeid: which node
- * @suspect: doubted
- * @reason: for people, up to VCS_REASON_MAX bytes; may be NULL
+ * vcs_bridge_suspect() - mark a member as suspect, or clear the mark
+ * @bridge: bridge handle
+ * @nodeid: the member
+ * @suspect: true if the member may have failed
+ * @reason: human-readable text of up to VCS_REASON_MAX bytes, or NULL
  *
- * Return: 0; -ENOENT no such member.
+ * Return: 0, or -ENOENT if the node is not a member.
  */
 int vcs_bridge_suspect(struct vcs_bridge *bridge, uint32_t nodeid, bool suspect,
 		       const char *reason);
 
 /**
- * vcs_bridge_store() - keep the daemon's state for its successor
- * @bridge: the handle
- * @state: in place of what was kept
- * @len: up to VCS_USERBRIDGE_STATE_MAX
+ * vcs_bridge_store() - save the daemon's state in the kernel for the next owner
+ * @bridge: bridge handle
+ * @state: replaces any previously saved state
+ * @len: size of @state, at most VCS_USERBRIDGE_STATE_MAX bytes
  *
- * Return: 0; -EINVAL it is too long.
+ * Return: 0, or -EINVAL if @len is too large.
  */
 int vcs_bridge_store(struct vcs_bridge *bridge, const void *state, size_t len);
 
 /**
- * vcs_bridge_info() - how the bridge of this cluster fares
- * @bridge: the handle; it need not own the cluster
- * @info: filled in
+ * vcs_bridge_info() - get the status of the cluster's bridge
+ * @bridge: bridge handle; need not own the cluster
+ * @info: returns the status
  *
- * Return: 0; -ENOENT no such cluster.
+ * Return: 0, or -ENOENT if the cluster does not exist.
  */
 int vcs_bridge_info(struct vcs_bridge *bridge, struct vcs_bridge_info *info);
 
-/* Switch: the side of tools, monitors and fence daemons. */
+/* Client: the API for tools, monitors and fence daemons. */
 
 struct vcs_client;
 
-/* What the kernel says in one message; good in the callback that gets it. */
+/* A message from the kernel, valid only during the callback that receives it. */
 struct vcs_message;
 
 typedef void (*vcs_message_fn)(const struct vcs_message *message, void *arg);
 
 /**
- * vcs_message_cmd() - which message it is
- * @message: the message
+ * vcs_message_cmd() - get the command of a message
+ * @message: received message
  *
- * Return: one of enum vcs_cmd, or one that is newer than this library.
+ * Return: an enum vcs_cmd value, possibly one that is newer than this library.
  */
 int vcs_message_cmd(const struct vcs_message *message);
 
 /**
- * vcs_message_has() - is this attribute there?
- * @message: the message
- * @attr: which
+ * vcs_message_has() - test whether an attribute is present
+ * @message: received message
+ * @attr: attribute type
  */
 bool vcs_message_has(const struct vcs_message *message, enum vcs_attr attr);
 
 /**
- * vcs_message_string() - a text
- * @message: the message
- * @attr: which
+ * vcs_message_string() - get a string attribute
+ * @message: received message
+ * @attr: attribute type
  *
- * Return: as good as @message; "" when it is not there.
+ * Return: the string, valid as long as @message; "" if the attribute is missing.
  */
 const char *vcs_message_string(const struct vcs_message *message,
 			       enum vcs_attr attr);
 
 /**
- * vcs_message_u32() - a number of 32 bits
- * @message: the message
- * @attr: which
- *
- * Return: 0 when it is not there.
+ * vcs_message_u32() - get a u32 attribute, or 0 if it is missing
+ * @message: received message
+ * @attr: attribute type
  */
 uint32_t vcs_message_u32(const struct vcs_message *message, enum vcs_attr attr);
 
 /**
- * vcs_message_u64() - a number of 64 bits
- * @message: the message
- * @attr: which
- *
- * Return: 0 when it is not there.
+ * vcs_message_u64() - get a u64 attribute, or 0 if it is missing
+ * @message: received message
+ * @attr: attribute type
  */
 uint64_t vcs_message_u64(const struct vcs_message *message, enum vcs_attr attr);
 
 /**
- * vcs_message_bool() - yes or no
- * @message: the message
- * @attr: which: a flag, or a u8
- *
- * Return: false when it is not there.
+ * vcs_message_bool() - get a flag or u8 attribute, or false if it is missing
+ * @message: received message
+ * @attr: attribute type
  */
 bool vcs_message_bool(const struct vcs_message *message, enum vcs_attr attr);
 
 /**
- * vcs_message_data() - bytes
- * @message: the message
- * @attr: which
- * @len: set to how many
+ * vcs_message_data() - get a binary attribute
+ * @message: received message
+ * @attr: attribute type
+ * @len: returns the length in bytes
  *
- * Return: as good as @message; NULL when it is not there.
+ * Return: the data, valid as long as @message; NULL if the attribute is missing.
  */
 const void *vcs_message_data(const struct vcs_message *message,
 			     enum vcs_attr attr, size_t *len);
 
 /**
- * vcs_message_address() - where a node is
- * @message: the message
- * @attr: which
+ * vcs_message_address() - get an IP address attribute
+ * @message: received message
+ * @attr: attribute type
  *
- * Return: AF_INET or AF_INET6, with port 0; all zero when it is not there.
+ * Return: an AF_INET or AF_INET6 address with port 0; zeroed if the attribute is missing.
  */
 struct sockaddr_storage vcs_message_address(const struct vcs_message *message,
 					    enum vcs_attr attr);
 
 /**
- * vcs_message_for_each() - read the nested attributes of one type, in their order
- * @message: the message
- * @attr: which, such as VCS_A_NODE
- * @fn: is given each as a message of its own
- * @arg: for @fn
+ * vcs_message_for_each() - iterate over the nested attributes of one type, in order
+ * @message: received message
+ * @attr: attribute type, such as VCS_A_NODE
+ * @fn: called for each nested attribute, which it receives as a message
+ * @arg: passed to @fn
  */
 void vcs_message_for_each(const struct vcs_message *message, enum vcs_attr attr, vcs_message_fn fn,
 			  void *arg);
 
-/* What a value is, for a program that shows all of them. */
+/* How to decode and print an attribute, for programs that print arbitrary messages. */
 enum vcs_kind {
-	VCS_KIND_NONE,		/* not to be shown */
+	VCS_KIND_NONE,		/* must not be printed */
 	VCS_KIND_STRING,
 	VCS_KIND_BOOL,		/* u8 or flag */
 	VCS_KIND_U32,
 	VCS_KIND_S32,
 	VCS_KIND_U64,
-	VCS_KIND_HEX64,		/* u64 that is only compared */
-	VCS_KIND_BYTES,		/* shown in hexadecimal */
-	VCS_KIND_ENUM,		/* u32, one of a list of words */
-	VCS_KIND_FLAGS,		/* u32, a set of words; bit by bit */
-	VCS_KIND_ADDRESS,	/* IPv4 or IPv6, 4 or 16 bytes in network order */
+	VCS_KIND_HEX64,		/* opaque u64, printed in hexadecimal */
+	VCS_KIND_BYTES,		/* binary, printed in hexadecimal */
+	VCS_KIND_ENUM,		/* u32 index into enum_names */
+	VCS_KIND_FLAGS,		/* u32 bitmask; enum_names is indexed by bit number */
+	VCS_KIND_ADDRESS,	/* IPv4 or IPv6 address: 4 or 16 bytes in network order */
 };
 
 struct vcs_attr_info {
-	const char *name;	/* as in the header: "LOG_SEQ" */
-	const char *key;	/* as in JSON: "log_seq"; NULL for VCS_KIND_NONE */
+	const char *name;	/* without the VCS_A_ prefix: "LOG_SEQ" */
+	const char *key;	/* JSON key: "log_seq"; NULL for VCS_KIND_NONE */
 	enum vcs_kind kind;
-	const char *const *enum_names;	/* may have NULLs */
+	const char *const *enum_names;	/* entries may be NULL */
 	size_t nr_enum_names;
 };
 
 /**
- * vcs_attr_info() - what an attribute is
- * @attr: which
+ * vcs_attr_info() - get the name and type of an attribute
+ * @attr: attribute type
  *
- * Return: for ever; NULL for what is none, or newer than this library.
+ * Return: a static description, or NULL if this library does not know @attr.
  */
 const struct vcs_attr_info *vcs_attr_info(unsigned int attr);
 
 /**
- * vcs_enum_name() - the word for a number
- * @attr: of which attribute
- * @value: the number
+ * vcs_enum_name() - get the name of an enum value
+ * @attr: attribute type
+ * @value: value of the attribute
  *
- * Return: for ever; "unknown" for a number that has none.
+ * Return: a static string; "unknown" if @value has no name.
  */
 const char *vcs_enum_name(unsigned int attr, uint32_t value);
 
 /**
- * vcs_client_open() - a handle for the switch
- * @client: set to the handle, to be closed by vcs_client_close(); NULL on error
- * @e: filled in on error; may be NULL
+ * vcs_client_open() - create a client handle
+ * @client: returns the handle, or NULL on error; release it with vcs_client_close()
+ * @e: returns error details; may be NULL
  *
- * It is bound to the network namespace of the calling thread. When the module
- * has gone, each call is answered with -ENOPROTOOPT: open another when it is
- * there again (see struct vcs_watch). Allocates.
+ * The handle is bound to the calling thread's network namespace. Once the module is unloaded, every
+ * call fails with -ENOPROTOOPT; open a new handle after it is reloaded (see struct vcs_watch).
  *
- * Return: 0; -ENOPROTOOPT the module vcs is not there; -ENOMEM; or what the
- * system said to a new descriptor.
+ * Context: Allocates memory, and may wait for modprobe.
+ * Return: 0; -ENOPROTOOPT if the vcs module cannot be loaded; -ENOMEM; or an error from creating a
+ * file descriptor.
  */
 int vcs_client_open(struct vcs_client **client, struct vcs_error *e);
 
 /**
- * vcs_client_close() - close it
- * @client: may be NULL; not from a callback
+ * vcs_client_close() - release a client handle
+ * @client: client handle, or NULL
  *
- * Fence requests that it accepted and has not answered go to somebody else.
+ * Fence requests that the client accepted but did not complete are reassigned.
+ *
+ * Context: Must not be called from a callback.
  */
 void vcs_client_close(struct vcs_client *client);
 
 /**
- * vcs_client_error() - why the last function for this handle failed
- * @client: the handle
+ * vcs_client_error() - get details of the last error
+ * @client: client handle
  *
- * Return: good until the next call; err is 0 if the last one did not fail.
+ * Return: the result of the last call on @client, valid until the next call.
  */
 const struct vcs_error *vcs_client_error(const struct vcs_client *client);
 
 /**
- * vcs_client_begin() - begin a message to the kernel
- * @client: the handle
- * @cmd: which
+ * vcs_client_begin() - start building a request, discarding any unsent one
+ * @client: client handle
+ * @cmd: the command
  *
- * One that was begun and not sent is dropped.
+ * The vcs_client_put_*() functions do not fail; vcs_client_call() reports an oversized request.
  */
 void vcs_client_begin(struct vcs_client *client, enum vcs_cmd cmd);
 
 /**
- * vcs_client_put_string() - put a text into the message
- * @client: the handle
- * @attr: under this name
- * @value: copied
- *
- * What does not fit is told by vcs_client_call(); so it is for all of these.
+ * vcs_client_put_string() - add a string attribute to the request
+ * @client: client handle
+ * @attr: attribute type
+ * @value: the string; copied
  */
 void vcs_client_put_string(struct vcs_client *client, enum vcs_attr attr,
 			   const char *value);
 
 /**
- * vcs_client_put_u32() - put a number of 32 bits into the message
- * @client: the handle
- * @attr: under this name
- * @value: the number
+ * vcs_client_put_u32() - add a u32 attribute to the request
+ * @client: client handle
+ * @attr: attribute type
+ * @value: attribute value
  */
 void vcs_client_put_u32(struct vcs_client *client, enum vcs_attr attr,
 			uint32_t value);
 
 /**
- * vcs_client_put_u64() - put a number of 64 bits into the message
- * @client: the handle
- * @attr: under this name
- * @value: the number
+ * vcs_client_put_u64() - add a u64 attribute to the request
+ * @client: client handle
+ * @attr: attribute type
+ * @value: attribute value
  */
 void vcs_client_put_u64(struct vcs_client *client, enum vcs_attr attr,
 			uint64_t value);
 
 /**
- * vcs_client_put_data() - put bytes into the message
- * @client: the handle
- * @attr: under this name
- * @data: copied; may be NULL without @len, as for a flag
- * @len: how many
+ * vcs_client_put_data() - add a binary or flag attribute to the request
+ * @client: client handle
+ * @attr: attribute type
+ * @data: the payload; copied. May be NULL if @len is 0, as for a flag.
+ * @len: size of @data in bytes
  */
 void vcs_client_put_data(struct vcs_client *client, enum vcs_attr attr,
 			 const void *data, size_t len);
 
 /**
- * vcs_client_nest() - begin a nested attribute
- * @client: the handle
- * @attr: under this name
+ * vcs_client_nest() - open a nested attribute
+ * @client: client handle
+ * @attr: attribute type
  *
- * What is put into the message until vcs_client_nest_end() belongs to it. There
- * is one level.
+ * It contains all attributes added until vcs_client_nest_end(). Only one level is supported.
  */
 void vcs_client_nest(struct vcs_client *client, enum vcs_attr attr);
 
 /**
- * vcs_client_nest_end() - end the nested attribute
- * @client: the handle
+ * vcs_client_nest_end() - close the nested attribute
+ * @client: client handle
  */
 void vcs_client_nest_end(struct vcs_client *client);
 
 /**
- * vcs_client_call() - send the message, and take the answer
- * @client: the handle
- * @fn: called with what the kernel replies, if it does; may be NULL. Not to
- *	call anything for @client
- * @arg: for @fn
+ * vcs_client_call() - send the request and process the reply
+ * @client: client handle
+ * @fn: called with the reply, if there is one; may be NULL. It must not use @client.
+ * @arg: passed to @fn
  *
- * The message, which may have a key in it, is wiped.
+ * The request buffer is zeroed afterwards, because it may contain a key.
  *
- * Return: 0 or what the kernel said.
+ * Return: 0, or the kernel's negative errno.
  */
 int vcs_client_call(struct vcs_client *client, vcs_message_fn fn, void *arg);
 
 /**
- * vcs_client_dump() - the same, for one of the dumps
- * @client: the handle
- * @fn: called once for each
- * @arg: for @fn
+ * vcs_client_dump() - like vcs_client_call(), but send the request as a dump
+ * @client: client handle
+ * @fn: called for each object in the dump
+ * @arg: passed to @fn
  *
- * Return: 0 or what the kernel said; -EINTR things changed meanwhile, and what
- * came may be of before and after: dump again.
+ * Return: 0; -EINTR if the state changed during the dump, which may be inconsistent (retry); or the
+ * kernel's negative errno.
  */
 int vcs_client_dump(struct vcs_client *client, vcs_message_fn fn, void *arg);
 
 /**
- * vcs_client_subscribe() - be told what happens
- * @client: the handle
- * @group: VCS_GENL_GROUP_EVENTS or VCS_GENL_GROUP_FENCE
+ * vcs_client_subscribe() - subscribe to a multicast group
+ * @client: client handle
+ * @group: VCS_GENL_GROUP_EVENTS or VCS_GENL_GROUP_FENCE; a client may subscribe to both
  *
- * May be called for both. Subscribe first and dump then, and nothing is missed.
- * Allocates, the first time.
+ * To avoid missing a change, subscribe first and then dump the current state.
  *
- * Return: 0; -EPERM the group needs CAP_SYS_ADMIN; -ENOENT no such group; or as
- * vcs_client_open().
+ * Context: The first call allocates memory.
+ * Return: 0; -EPERM if the group requires CAP_SYS_ADMIN; -ENOENT if it does not exist; or an error
+ * as for vcs_client_open().
  */
 int vcs_client_subscribe(struct vcs_client *client, const char *group);
 
 /**
- * vcs_client_fd() - the descriptor to poll for reading
- * @client: the handle, which keeps it
+ * vcs_client_fd() - get the file descriptor to poll
+ * @client: client handle
  *
- * Readable: call vcs_client_dispatch(). Nothing else is to be done with it. It
- * is the same from the first vcs_client_subscribe() on, and closed on exec.
- *
- * Return: the descriptor; -1 before.
+ * Return: -1 before the first subscription, then a constant close-on-exec descriptor. Call
+ * vcs_client_dispatch() when it is readable. Do not read or close it.
  */
 int vcs_client_fd(const struct vcs_client *client);
 
 /**
- * vcs_client_dispatch() - call back for what has happened
- * @client: the handle, subscribed; not from a callback
- * @fn: called once for each message, VCS_CMD_EVENT, VCS_CMD_FENCE_READY or
- *	VCS_CMD_FENCE_CANCELLED; it may call everything for @client but this
- *	and vcs_client_close()
- * @arg: for @fn
+ * vcs_client_dispatch() - process all pending notifications
+ * @client: client handle
+ * @fn: called for each VCS_CMD_EVENT, VCS_CMD_FENCE_READY or VCS_CMD_FENCE_CANCELLED message. It
+ *      may call any function on @client except this one and vcs_client_close().
+ * @arg: passed to @fn
  *
- * Takes all that is there.
- *
- * Return: 0; -ENOBUFS some were lost, those before or after what came: dump;
- * -EDEADLK from a callback; -ENOTCONN not subscribed.
+ * Return: 0; -ENOBUFS if notifications were lost, before or after those delivered (dump the state
+ * to resync); -EDEADLK if called from a callback; -ENOTCONN if the client has not subscribed.
  */
 int vcs_client_dispatch(struct vcs_client *client, vcs_message_fn fn,
 			void *arg);
 
-/* A fence request that this daemon has accepted. */
+/* A fence request that this client has accepted. */
 struct vcs_fence_request {
 	uint64_t request;
-	uint64_t cookie;	/* of the acceptance */
+	uint64_t cookie;	/* identifies this acceptance */
 	uint64_t incarnation;
 	uint32_t nodeid;
-	uint32_t timeout_ms;	/* what is left for it; later is too late */
-	uint32_t delay_ms;	/* the node may be fencing this one, and goes first */
-	bool need_power_off;	/* it is not enough to cut it off from its storage */
+	uint32_t timeout_ms;	/* time left to report the result */
+	uint32_t delay_ms;	/* fence delay, which lets the target win a fence race */
+	bool need_power_off;	/* storage fencing is not sufficient */
 	char cluster[VCS_NAME_MAX + 1];
 	char reason[VCS_REASON_MAX + 1];
 };
 
 /**
- * vcs_client_fence_accept() - take a fence request
- * @client: the handle, which must live until the answer
- * @cluster: of VCS_CMD_FENCE_READY, or a dump of VCS_CMD_GET_FENCE
- * @request: likewise
- * @accepted: filled in
+ * vcs_client_fence_accept() - take responsibility for a fence request
+ * @client: client handle; must stay open until the result is reported
+ * @cluster: cluster name, from VCS_CMD_FENCE_READY or a VCS_CMD_GET_FENCE dump
+ * @request: request ID, from the same message
+ * @accepted: returns the details of the request
  *
- * Return: 0; -ENOENT nothing to do; -EBUSY somebody else has it; -EPERM.
+ * Return: 0; -ENOENT if the request is not pending; -EBUSY if another client accepted it; -EPERM.
  */
 int vcs_client_fence_accept(struct vcs_client *client, const char *cluster,
 			    uint64_t request,
 			    struct vcs_fence_request *accepted);
 
 /**
- * vcs_client_fence_accept_timeout() - take a fence request that may need long
- * @client: the handle, which must live until the answer
- * @cluster: as for vcs_client_fence_accept()
- * @request: likewise
- * @timeout_ms: how long it may take; VCS_FENCE_TIMEOUT_MAX_MS at most
- * @accepted: filled in; its timeout_ms is at least what was asked for
+ * vcs_client_fence_accept_timeout() - accept a fence request and extend its timeout
+ * @client: client handle; must stay open until the result is reported
+ * @cluster: cluster name, as for vcs_client_fence_accept()
+ * @request: request ID, as for vcs_client_fence_accept()
+ * @timeout_ms: time needed to fence the node, at most VCS_FENCE_TIMEOUT_MAX_MS
+ * @accepted: returns the details of the request, with a timeout of at least @timeout_ms
  *
- * Return: as vcs_client_fence_accept(); -ERANGE @timeout_ms.
+ * Return: as for vcs_client_fence_accept(), or -ERANGE if @timeout_ms is too large.
  */
 int vcs_client_fence_accept_timeout(struct vcs_client *client, const char *cluster,
 				    uint64_t request, uint32_t timeout_ms,
 				    struct vcs_fence_request *accepted);
 
 /**
- * vcs_client_fence_attempt_failed() - a try has failed, and others will follow
- * @client: the handle that accepted it
- * @accepted: what vcs_client_fence_accept() filled in
- * @text: what came of it, for the decision log
+ * vcs_client_fence_attempt_failed() - log a failed attempt without completing the request
+ * @client: the handle that accepted the request
+ * @accepted: as returned by vcs_client_fence_accept()
+ * @text: description of the failure, for the cluster log
  *
- * Return: as vcs_client_fence_done(); -EINVAL a kernel that does not know this.
+ * Return: as for vcs_client_fence_done(), or -EINVAL if the kernel does not support this call.
  */
 int vcs_client_fence_attempt_failed(struct vcs_client *client,
 				    const struct vcs_fence_request *accepted,
 				    const char *text);
 
 /**
- * vcs_client_fence_done() - answer it
- * @client: the handle that accepted it
- * @accepted: what vcs_client_fence_accept() filled in
- * @result: VCS_FENCE_SUCCESS only if the node can certainly do nothing any more, as when it is off;
- *	VCS_FENCE_STORAGE if it certainly no longer reaches its storage, and may run on
- * @text: for people; NULL nothing. What is longer than VCS_TEXT_MAX is cut off
+ * vcs_client_fence_done() - report the result of a fence request
+ * @client: the handle that accepted the request
+ * @accepted: as returned by vcs_client_fence_accept()
+ * @result: VCS_FENCE_SUCCESS only if the node has certainly stopped, for example because it is
+ *          powered off; VCS_FENCE_STORAGE if it has certainly lost storage access but may still run
+ * @text: human-readable details, truncated to VCS_TEXT_MAX bytes; or NULL
  *
- * Also of a request that was cancelled: what the agent has done all the same
- * goes into the decision log.
+ * Call this even for a cancelled request, so that the cluster log records what the agent did.
  *
- * Return: 0; -ESTALE the request is over; -EPERM not the acceptor.
+ * Return: 0; -ESTALE if the request has ended; -EPERM if @client did not accept it.
  */
 int vcs_client_fence_done(struct vcs_client *client,
 			  const struct vcs_fence_request *accepted,
 			  enum vcs_fence_result result, const char *text);
 
 /*
- * Group: the side of a program that takes part in one. All programs that take part under one name,
- * one on each node, are a group. Whenever a member joins, leaves or fails, all go through a round:
- * each stops; when all have, and each node that failed is fenced, each starts; when all are done,
- * the round has finished. The project's Documentation/consumer.rst says it for the kernel, where
- * the same rules hold.
+ * Group: the API for user-space listeners.
+ *
+ * Clients that register the same name, one on each node, form a group. Whenever a member joins,
+ * leaves or fails, the group goes through a recovery: all members stop; once every failed node is
+ * fenced, all members start; and when all are done, the recovery finishes. The rules are the same
+ * as for kernel listeners; see Documentation/consumer.rst.
  */
 
 struct vcs_group;
 
 struct vcs_group_member {
 	uint64_t incarnation;
-	uint64_t joined_seq;	/* with which it came in: the oldest has the lowest; 0 unknown */
+	uint64_t joined_seq;	/* its first recovery; lowest for the oldest member; 0 if unknown */
 	uint32_t nodeid;
-	bool joined;		/* since the last round that finished: tell it the state */
-	bool withdrawn;		/* of one that failed: its node may still be in the cluster */
-	struct sockaddr_storage addr;	/* where others reach it, port 0; all zero: not known */
+	bool joined;		/* new since the last finished recovery; has no group state yet */
+	bool withdrawn;		/* failed by withdrawing; its node may still be in the cluster */
+	struct sockaddr_storage addr;	/* cluster address with port 0; zeroed if unknown */
 };
 
-/* Good in the callback that gets it. */
+/* The membership change passed to start(), valid only during the callback. */
 struct vcs_group_change {
-	uint64_t recovery_seq;	/* rises; the same on all members */
-	uint32_t local;		/* nodeid of this node */
-	bool first;		/* no round has finished: nobody knows who was here before */
+	uint64_t recovery_seq;	/* increasing, and the same on all members */
+	uint32_t local;		/* ID of the local node */
+	bool first;		/* no recovery has finished yet; previous users are unknown */
 	size_t nr_members;
-	const struct vcs_group_member *members;	/* sorted by nodeid */
-	/* Members that have gone since the last round that finished. */
+	const struct vcs_group_member *members;	/* sorted by node ID */
+	/* Members that have departed since the last finished recovery. */
 	size_t nr_left;
-	const struct vcs_group_member *left;	/* with nothing to recover */
+	const struct vcs_group_member *left;	/* left cleanly; nothing to recover */
 	size_t nr_failed;
-	const struct vcs_group_member *failed;	/* they can no longer write; recover for them */
+	const struct vcs_group_member *failed;	/* can no longer write; need recovery */
 };
 
-/* Called from vcs_group_dispatch(). They may call everything but that and vcs_group_close(). */
+/*
+ * Called from vcs_group_dispatch(). A callback may call any function except vcs_group_dispatch()
+ * and vcs_group_close().
+ */
 struct vcs_group_ops {
-	size_t size;		/* of this structure, as the program knows it */
+	size_t size;		/* sizeof(struct vcs_group_ops) */
 	/*
-	 * Begin nothing new that relies on who is in the group. 0: stopped. -EINPROGRESS:
-	 * vcs_group_stopped() will be called. Do not wait for another node: it may wait for this.
+	 * Stop starting work that depends on the membership. Return 0, or return -EINPROGRESS and
+	 * call vcs_group_stopped() later. Do not wait for another node, which could deadlock.
 	 */
 	int (*stop)(struct vcs_group *group, void *arg);
 	/*
-	 * All have stopped: recover, then go on. 0: done. -EINPROGRESS: vcs_group_done() will be
-	 * called. A stop() may come before that; then this start is void, and the next one tells
-	 * all of it again.
+	 * All members have stopped: recover, then resume work. Return 0, or return -EINPROGRESS and
+	 * call vcs_group_done() later. A stop() before then aborts the recovery, and the next
+	 * start() reports the same changes again.
 	 */
 	int (*start)(struct vcs_group *group,
 		     const struct vcs_group_change *change, void *arg);
-	/* All are done. May be NULL. */
+	/* All members have completed start(). Optional. */
 	void (*finish)(struct vcs_group *group, uint64_t recovery_seq, void *arg);
-	/* Of vcs_group_send(). May be NULL. */
+	/* Receive a message sent with vcs_group_send(). Optional. */
 	void (*message)(struct vcs_group *group, uint32_t nodeid,
 			const void *data, size_t len, void *arg);
 	/*
-	 * The others go on without this node, and may have what it held. Let go of it, then
-	 * vcs_group_leave().
+	 * The local node was evicted, and other members may take over its resources. Release them,
+	 * then call vcs_group_leave().
 	 */
 	void (*evicted)(struct vcs_group *group, void *arg);
 };
 
 /*
- * The first two are the same on all nodes. With self_fence the program serves something that
- * writes on from caches whatever it is told, like a mounted GFS2: if the others put this node out,
- * its machine restarts.
+ * @level and @storage_fence_ok must be the same on all nodes. Set @self_fence if the client serves
+ * something that cannot be stopped from writing back its caches, such as a mounted GFS2. The node
+ * then reboots when it is evicted.
  */
 struct vcs_group_options {
-	size_t size;		/* of this structure, as the program knows it */
-	enum vcs_level level;	/* after a failure the groups of lower levels recover first */
-	bool storage_fence_ok;	/* members share storage, and nothing else */
-	uint32_t timeout_ms;	/* see vcs_group_open(); 1000 at least; 0: 10 s */
-	bool start_clean;	/* it holds nothing until vcs_group_set_dirty() */
+	size_t size;		/* sizeof(struct vcs_group_options) */
+	enum vcs_level level;	/* groups at lower levels recover first */
+	bool storage_fence_ok;	/* members share only storage, so storage fencing is enough */
+	uint32_t timeout_ms;	/* client timeout, at least 1000; 0 for the default of 10 s */
+	bool start_clean;	/* the member is clean until vcs_group_set_dirty() */
 	bool self_fence;
 };
 
 /**
- * vcs_group_open() - take part in a group, or take the place of a program that did
- * @group: set to the handle, to be closed by vcs_group_close(); NULL on error
- * @cluster: its name; this node may still be joining it
- * @name: of the group; up to VCS_LISTENER_NAME_MAX letters, digits, and "._:-"
- * @options: NULL for VCS_LEVEL_USER and what else most programs need
- * @ops: copied
- * @arg: for the callbacks
- * @e: filled in on error; may be NULL
+ * vcs_group_open() - join a group, or take over the listener of a previous client
+ * @group: returns the handle, or NULL on error; release it with vcs_group_close()
+ * @cluster: name of the cluster, which this node may still be joining
+ * @name: name of the group: up to VCS_LISTENER_NAME_MAX letters, digits and "._:-"
+ * @options: options, or NULL for VCS_LEVEL_USER and the defaults
+ * @ops: callbacks; copied
+ * @arg: passed to the callbacks
+ * @e: returns error details; may be NULL
  *
- * What a program shares may outlive it: a mount, an address. So its place stays when it ends
- * without vcs_group_leave(). Another one has 10 s to call this function with the same names;
- * the first thing that it is told is to stop. If none comes, this node leaves the cluster, as
- * one that has failed, and is fenced. It is not if the program was never told to start, or held
- * nothing. Allocates.
+ * A shared resource, such as a mount or an IP address, can outlive the client. If the client exits
+ * without vcs_group_leave(), the kernel therefore keeps its listener. A new client must open the
+ * same group within the client timeout, and its first callback is stop(). Otherwise this node
+ * leaves the cluster as failed and is fenced, unless the member was clean or had never been
+ * started.
  *
- * A program that stands still keeps all others waiting. So it counts as one that has ended if
- * something is due for it, and it says nothing for those 10 s. A callback that takes longer has to
- * answer -EINPROGRESS, or to say something on its way, such as vcs_group_set_waiting_for().
+ * A hung client blocks the whole group, so a client that has a callback pending and sends nothing
+ * for the client timeout is treated as having exited. A slow callback must return -EINPROGRESS, or
+ * show progress with a call such as vcs_group_set_waiting_for().
  *
- * Return: 0; -ENOENT no such cluster; -EBUSY a program of this node is in the group; -EINVAL an op
- * is missing, or the group has another level or storage_fence_ok; -EPERM no CAP_SYS_ADMIN or
- * CAP_NET_ADMIN in the initial user namespace, or another network namespace than the initial one,
- * or self_fence in a cluster that was joined with on_eviction=stop;
- * -ESHUTDOWN the cluster is being left; -EAGAIN the place is just being given up; -ENOPROTOOPT the
- * module vcs is not there; -ENOSPC the programs of this node have 128 places, or 64 of
- * VCS_LEVEL_USER.
+ * Context: Allocates memory, and may wait for modprobe.
+ * Return: 0; -ENOENT if the cluster does not exist; -EBUSY if another local client is in the group;
+ * -EINVAL if a required callback is missing, or the group has a different level or
+ * storage_fence_ok; -EPERM without CAP_SYS_ADMIN and CAP_NET_ADMIN in the initial user namespace,
+ * outside the initial network namespace, or for self_fence with on_eviction=stop; -ESHUTDOWN if
+ * this node is leaving; -EAGAIN if the previous listener is still being removed; -ENOPROTOOPT if
+ * the vcs module cannot be loaded; -ENOSPC if this node already has 128 user-space listeners, or 64
+ * at VCS_LEVEL_USER.
  */
 int vcs_group_open(struct vcs_group **group, const char *cluster,
 		   const char *name, const struct vcs_group_options *options,
@@ -924,176 +896,175 @@ int vcs_group_open(struct vcs_group **group, const char *cluster,
 		   struct vcs_error *e);
 
 /**
- * vcs_group_close() - close it; the place waits for another program, unless this one has left it
- * @group: may be NULL; not from a callback
+ * vcs_group_close() - release a group handle
+ * @group: group handle, or NULL
+ *
+ * Without a prior vcs_group_leave(), the listener waits for a new client; see vcs_group_open().
+ *
+ * Context: Must not be called from a callback.
  */
 void vcs_group_close(struct vcs_group *group);
 
 /**
- * vcs_group_last_change() - what the program before was told to start last
- * @group: the handle
+ * vcs_group_last_change() - get the last change that was passed to the previous client
+ * @group: group handle
  *
- * Return: its members, until the first start(); with round 0 there was none, or it was told
- * nothing.
+ * Return: a change whose member list is valid until the first start(). Its recovery_seq is 0 if
+ * there was no previous client, or if that client was never started.
  */
 const struct vcs_group_change *vcs_group_last_change(const struct vcs_group *group);
 
 /**
- * vcs_group_fd() - the descriptor to poll for reading
- * @group: the handle, which keeps it
+ * vcs_group_fd() - get the file descriptor to poll
+ * @group: group handle
  *
- * Readable: call vcs_group_dispatch(). Nothing else is to be done with it.
- *
- * Return: the descriptor.
+ * Return: a descriptor. Call vcs_group_dispatch() when it is readable. Do not read or close it.
  */
 int vcs_group_fd(const struct vcs_group *group);
 
 /**
- * vcs_group_error() - why the last function for this handle failed
- * @group: the handle
+ * vcs_group_error() - get details of the last error
+ * @group: group handle
  *
- * Return: good until the next call; err is 0 if the last one did not fail.
+ * Return: the result of the last call on @group, valid until the next call.
  */
 const struct vcs_error *vcs_group_error(const struct vcs_group *group);
 
 /**
- * vcs_group_dispatch() - call back for what is due
- * @group: the handle; not from a callback
+ * vcs_group_dispatch() - run all pending callbacks
+ * @group: group handle
  *
- * Takes all that is there. To be called once after vcs_group_open(), too. After -ENOMEM and
- * -ENOBUFS the descriptor is readable again soon.
+ * Also call this once after vcs_group_open(). After -ENOMEM or -ENOBUFS, the descriptor soon
+ * becomes readable again.
  *
- * Return: 0; -EDEADLK from a callback; -ESTALE this program has no part in the group any more.
+ * Return: 0; -EDEADLK if called from a callback; -ESTALE if this client is no longer in the group.
  */
 int vcs_group_dispatch(struct vcs_group *group);
 
 /**
- * vcs_group_stopped() - what stop() answered -EINPROGRESS to is complete
- * @group: the handle
+ * vcs_group_stopped() - complete a stop() that returned -EINPROGRESS
+ * @group: group handle
  *
- * Return: 0; -EINVAL no stop is under way.
+ * Return: 0, or -EINVAL if no stop() is in progress.
  */
 int vcs_group_stopped(struct vcs_group *group);
 
 /**
- * vcs_group_done() - what start() answered -EINPROGRESS to is complete
- * @group: the handle
- * @recovery_seq: of the change that start() was called with
+ * vcs_group_done() - complete a start() that returned -EINPROGRESS
+ * @group: group handle
+ * @recovery_seq: from the change that was passed to start()
  *
- * Return: 0; -ESTALE another round has overtaken it, and it is void.
+ * Return: 0, or -ESTALE if a newer recovery has superseded this one.
  */
 int vcs_group_done(struct vcs_group *group, uint64_t recovery_seq);
 
 /**
- * vcs_group_send() - tell all members something
- * @group: the handle
- * @recovery_seq: 0; or, while a start() is in progress, that of its change
- * @data: copied
- * @len: 1 to VCS_GROUP_MESSAGE_MAX
+ * vcs_group_send() - send a message to all members, including the sender
+ * @group: group handle
+ * @recovery_seq: 0, or the sequence number of the recovery whose start() is in progress
+ * @data: the message; copied
+ * @len: 1 to VCS_GROUP_MESSAGE_MAX bytes
  *
- * All get the same messages in the same order, each once, this one among them. With
- * @recovery_seq 0 they arrive between two rounds; else in that round, after start() and before
- * finish(), unless another round makes it void. So members can tell a new one in start() what they
- * know.
+ * All members receive the same messages, once each and in the same order. If @recovery_seq is 0,
+ * the message is delivered between recoveries. Otherwise it is delivered between start() and
+ * finish() of that recovery, or dropped if the recovery is aborted. Use this to transfer state to
+ * new members.
  *
- * Return: 0; -EAGAIN eight of this kind are on their way: one of them has to come back first;
- * -ESTALE no start of @recovery_seq is in progress; -EMSGSIZE.
+ * Return: 0; -EAGAIN if eight messages of the same kind are in flight (retry after one is
+ * delivered); -ESTALE if no start() for @recovery_seq is in progress; -EMSGSIZE.
  */
 int vcs_group_send(struct vcs_group *group, uint64_t recovery_seq, const void *data,
 		   size_t len);
 
 /**
- * vcs_group_set_dirty() - say whether this member holds anything that others may want
- * @group: the handle
- * @dirty: to be said before it takes something, and after it has let go of the last thing
+ * vcs_group_set_dirty() - report whether this member holds any shared resource
+ * @group: group handle
+ * @dirty: set before acquiring the first resource; clear after releasing the last one
  *
- * One that holds nothing may end at any time: nobody has to follow it, and no node is fenced for
- * it. Without &vcs_group_options.start_clean a member holds something from its first start() on.
+ * A clean client may exit at any time: it needs no replacement, and its node is not fenced. Without
+ * &vcs_group_options.start_clean, a member is dirty from its first start().
  *
- * Return: 0.
+ * Return: 0 or one of the common errors.
  */
 int vcs_group_set_dirty(struct vcs_group *group, bool dirty);
 
 /**
- * vcs_group_set_waiting_for() - tell people what this program waits for
- * @group: the handle
- * @cause: such as "tcp:2"; up to VCS_NAME_MAX letters, digits, and "._:-"; NULL or "": nothing
+ * vcs_group_set_waiting_for() - tell the administrator what this client is waiting for
+ * @group: group handle
+ * @cause: up to VCS_NAME_MAX letters, digits and "._:-", such as "tcp:2"; NULL or "" clears it
  *
- * vcsctl status and vcsctl listeners show it, unless the group itself waits for something, such as
- * a fence. It ends with the program.
+ * "vcsctl status" and "vcsctl listeners" show @cause, unless the group itself is waiting, for
+ * example for a fence. It is cleared when the client exits.
  *
- * Return: 0.
+ * Return: 0 or one of the common errors.
  */
 int vcs_group_set_waiting_for(struct vcs_group *group, const char *cause);
 
 /**
- * vcs_group_withdraw() - this node has ended its work, and leaves something to recover
- * @group: the handle
+ * vcs_group_withdraw() - report that this member has stopped and its state needs recovery
+ * @group: group handle
  *
- * The others are told of it as of one that has failed, and this node is not fenced. finish() with
- * round 0 says that they have recovered what it left; vcs_group_leave() comes then, or before.
+ * The other members see this member as failed, but its node is not fenced. When they have recovered
+ * its state, finish() is called with a recovery_seq of 0. The client may call vcs_group_leave()
+ * before or after that.
  *
- * Return: 0.
+ * Return: 0 or one of the common errors.
  */
 int vcs_group_withdraw(struct vcs_group *group);
 
 /**
- * vcs_group_leave() - take part no longer
- * @group: the handle, of which only vcs_group_close() is of use then
+ * vcs_group_leave() - leave the group cleanly
+ * @group: group handle; afterwards it can only be closed
  *
- * It has let go of all that it shared, and left nothing to recover.
+ * The client must have released all shared resources and left nothing to recover.
  *
- * Return: 0.
+ * Return: 0 or one of the common errors.
  */
 int vcs_group_leave(struct vcs_group *group);
 
-/* Watch: does the kernel have this family? */
+/* Watch: detect when a module's netlink family is registered or unregistered. */
 
 struct vcs_watch;
 
 /**
- * vcs_watch_open() - a handle for a family
- * @watch: set to the handle, to be closed by vcs_watch_close(); NULL on error
+ * vcs_watch_open() - start watching a netlink family
+ * @watch: returns the handle, or NULL on error; release it with vcs_watch_close()
  * @family: VCS_GENL_NAME or VCS_UB_GENL_NAME
- * @e: filled in on error; may be NULL
+ * @e: returns error details; may be NULL
  *
- * Allocates.
- *
- * Return: 0; -EINVAL another @family; -ENOMEM; or what the system said to a
- * new descriptor.
+ * Context: Allocates memory.
+ * Return: 0; -EINVAL for any other @family; -ENOMEM; or an error from creating a file descriptor.
  */
 int vcs_watch_open(struct vcs_watch **watch, const char *family,
 		   struct vcs_error *e);
 
 /**
- * vcs_watch_close() - close it
- * @watch: may be NULL
+ * vcs_watch_close() - release a watch handle
+ * @watch: watch handle, or NULL
  */
 void vcs_watch_close(struct vcs_watch *watch);
 
 /**
- * vcs_watch_fd() - the descriptor to poll for reading
- * @watch: the handle, which keeps it
+ * vcs_watch_fd() - get the file descriptor to poll
+ * @watch: watch handle
  *
- * Readable: call vcs_watch_dispatch(). Nothing else is to be done with it.
- *
- * Return: the descriptor.
+ * Return: a descriptor. Call vcs_watch_dispatch() when it is readable. Do not read or close it.
  */
 int vcs_watch_fd(const struct vcs_watch *watch);
 
 /**
- * vcs_watch_present() - is the family there, as far as is known?
- * @watch: the handle
+ * vcs_watch_present() - test whether the family was registered at the last open or dispatch
+ * @watch: watch handle
  */
 bool vcs_watch_present(const struct vcs_watch *watch);
 
 /**
- * vcs_watch_dispatch() - what has become of it?
- * @watch: the handle
+ * vcs_watch_dispatch() - process pending notifications about the family
+ * @watch: watch handle
  *
- * Return: 1 it has come, or gone, or gone and come: other handles of before
- * are of no use, and vcs_watch_present() tells whether new ones can be opened. 0
- * nothing of the kind. Or a negative errno.
+ * Return: 0 if nothing has changed; a negative errno; or 1 if the module was loaded, unloaded or
+ * reloaded. Existing handles for the family are then unusable, and vcs_watch_present() shows
+ * whether new ones can be opened.
  */
 int vcs_watch_dispatch(struct vcs_watch *watch);
 

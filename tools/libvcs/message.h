@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What a program is given as a message. Inside the library, and its tests. */
+/* The definition of struct vcs_message, private to the library and its tests. */
 #ifndef LIBVCS_MESSAGE_H
 #define LIBVCS_MESSAGE_H
 
@@ -8,7 +8,7 @@
 
 struct vcs_message {
 	int cmd;
-	const struct nlmsghdr *nlh;	/* NULL: it is part of another one */
+	const struct nlmsghdr *nlh;	/* NULL for a nested attribute */
 	struct nlattr *attrs[VCS_A_MAX + 1];
 };
 

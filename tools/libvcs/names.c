@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* One table says how each attribute is called, and how its value is read. */
+/* Names and types of the netlink attributes, for error messages and generic output. */
 #include <linux/vcs.h>
 #include "../../include/vcs_names.h"
 #include "socket.h"

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * Messages are sent and taken here and not by libnl, which allocates for each
- * of them. Attributes are libnl's.
+ * Generic netlink transport. libnl builds and parses attributes, but is not used to send or
+ * receive, because it allocates memory for every message.
  *
- * The kernel handles a message within the call that sends it: answers, all of
- * them or the first part of a dump, are in the socket when that returns, and
- * the next part is made when this one is taken. So nothing is waited for, and
- * an empty socket before the end of an answer means that it was lost.
+ * The kernel processes a request inside send(). When send() returns, the reply or the first part of
+ * a dump is already queued, and each further part is generated when the previous one is read. So
+ * the library never waits: if the socket is empty before the reply is complete, the reply was lost.
  */
 #include <errno.h>
 #include <linux/genetlink.h>
@@ -18,7 +17,7 @@
 #include <sys/socket.h>
 #include "socket.h"
 
-/* More than all requests that a bridge can have under way, with overhead. */
+/* Large enough for all outstanding requests of a bridge, including overhead. */
 #define RCVBUF_SIZE	(1 << 20)
 
 #define RESOLVE_ATTEMPTS	16
@@ -56,14 +55,14 @@ static int socket_set_option(struct vcsi_socket *s, int option, int value)
 	return setsockopt(s->fd, SOL_SOCKET, option, &value, sizeof(value));
 }
 
-/* Without one of these errors have fewer words; nothing else is lost. */
+/* Failures are ignored: without extended ACKs, error messages are merely less detailed. */
 static void socket_init_options(struct vcsi_socket *s)
 {
 	int one = 1;
 
 	setsockopt(s->fd, SOL_NETLINK, NETLINK_EXT_ACK, &one, sizeof(one));
 	setsockopt(s->fd, SOL_NETLINK, NETLINK_CAP_ACK, &one, sizeof(one));
-	/* The kernel takes no message that is longer than this buffer. */
+	/* The send buffer size limits the length of a message. */
 	if (socket_set_option(s, SO_SNDBUFFORCE, VCSI_BUFFER_SIZE))
 		socket_set_option(s, SO_SNDBUF, VCSI_BUFFER_SIZE);
 }
@@ -110,7 +109,7 @@ void vcsi_close(struct vcsi_socket *s)
 
 static void socket_begin_msg(struct vcsi_socket *s, int family, int cmd, int version)
 {
-	/* What was made before is over; libnl has no word for that. */
+	/* Discard the previous message; libnl has no function for this. */
 	nlmsg_hdr(s->tx)->nlmsg_len = NLMSG_HDRLEN;
 	s->tx_overflow = false;
 	if (!++s->seq)
@@ -135,7 +134,7 @@ void vcsi_set_dump(struct vcsi_socket *s)
 	nlmsg_hdr(s->tx)->nlmsg_flags |= NLM_F_DUMP;
 }
 
-/* What does not fit now makes the whole packet too long, whatever follows. */
+/* On overflow, @batch_len stays above the limit, so that sending the batch fails. */
 static void batch_append(struct vcsi_socket *s)
 {
 	const struct nlmsghdr *nlh = nlmsg_hdr(s->tx);
@@ -224,7 +223,6 @@ static void error_append_nested_name(struct vcsi_socket *s, const struct nlattr 
 				 attr_lookup_name(s->names->nested, inner));
 }
 
-/* As it was sent. */
 static struct nlmsghdr *socket_find_sent_msg(struct vcsi_socket *s, uint32_t seq)
 {
 	struct nlmsghdr *nlh = (void *)s->batch;
@@ -236,7 +234,7 @@ static struct nlmsghdr *socket_find_sent_msg(struct vcsi_socket *s, uint32_t seq
 	return nlmsg_hdr(s->tx);
 }
 
-/* An ack may point to a nested attribute as well. */
+/* Name the attribute at @offset in the rejected message; it may be a nested attribute. */
 static void error_set_attr_name(struct vcsi_socket *s, uint32_t seq, uint32_t offset)
 {
 	struct nlmsghdr *nlh = socket_find_sent_msg(s, seq);
@@ -261,7 +259,7 @@ static const char *error_default_text(int err)
 	return vcsi_strerror(err);
 }
 
-/* The kernel pads a text that quotes the request. */
+/* The kernel pads messages that quote the request with spaces. */
 static void trim_trailing_spaces(char *text)
 {
 	size_t len = strlen(text);
@@ -303,9 +301,10 @@ static void extack_parse(const struct nlmsghdr *nlh, size_t skip,
 }
 
 /*
- * The end of an answer: @error, and from @skip on what there is to say. Of a
- * packet the last message is always answered, and the first refusal counts; but
- * -EALREADY, after which the rest may have been taken, only without another.
+ * Handle the final status of a message. Extended ACK attributes start at offset @skip.
+ *
+ * In a batch, only the last message is always acknowledged, and the first error is reported. The
+ * kernel continues after -EALREADY, so a later error replaces that one.
  */
 static void call_complete(struct call_state *call, const struct nlmsghdr *nlh, int error,
 			  size_t skip)
@@ -381,7 +380,7 @@ static void socket_handle_datagram(struct vcsi_socket *s, struct call_state *cal
 	}
 }
 
-/* One packet of the kernel's; of nobody else's. */
+/* Receive one datagram, and ignore it unless the kernel sent it. */
 static int socket_recv(struct vcsi_socket *s, struct call_state *call)
 {
 	struct sockaddr_nl from = { 0 };
@@ -460,7 +459,7 @@ static int socket_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
 
 static int socket_fail_no_family(struct vcsi_socket *s)
 {
-	/* The kernel would say yes to a message of type 0. */
+	/* Never send with family 0: the kernel would acknowledge the message as a no-op. */
 	s->family = 0;
 	return vcsi_fail(s, ENOPROTOOPT, "%s", s->names->missing_text);
 }
@@ -475,7 +474,7 @@ int vcsi_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
 		return socket_fail_no_family(s);
 	if (ret != -ENOENT || s->has_extack_msg)
 		return ret;
-	/* Without a word of what is not there: it may be the family itself. */
+	/* -ENOENT without an error message may mean that the family itself is gone. */
 	vcsi_wipe_tx(s);
 	ret = vcsi_resolve_family(s, false);
 	if (ret)
@@ -539,9 +538,9 @@ static int family_query(struct vcsi_socket *s, bool load)
 }
 
 /*
- * Who asks for a family by its name has its module loaded. That is a service
- * for who opens; but who only looks again must not bring back a module that an
- * administrator has removed. Families that come and go disturb the list.
+ * Looking up a family by name autoloads its module. That is wanted when opening a handle, but a
+ * later check must not reload a module that the administrator removed, so it dumps all families
+ * instead. The dump is interrupted if any family is added or removed meanwhile.
  */
 int vcsi_resolve_family(struct vcsi_socket *s, bool load)
 {

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * A family that comes and goes with its module: the controller of generic
- * netlink tells when. Its number says whether it is another one than before,
- * for a number is not given twice in a row.
+ * struct vcs_watch: detects module loads and unloads through the generic netlink controller. The
+ * kernel does not immediately reuse a family ID, so a changed ID reveals a reload.
  */
 #include <errno.h>
 #include <linux/genetlink.h>
@@ -12,10 +11,10 @@
 
 struct vcs_watch {
 	struct vcsi_socket socket;
-	struct vcsi_names names;	/* the family's, or the controller's */
-	int family;			/* 0: it is not there */
-	bool notified;			/* of it; what has to be asked */
-	bool unregistered;		/* once at least */
+	struct vcsi_names names;	/* of the controller during setup, then of the family */
+	int family;			/* family ID; 0 if not registered */
+	bool notified;			/* the family has changed and must be resolved again */
+	bool unregistered;		/* at least once during this dispatch */
 };
 
 static void watch_handle_notification(const struct nlmsghdr *nlh, void *arg)
@@ -34,12 +33,12 @@ static void watch_handle_notification(const struct nlmsghdr *nlh, void *arg)
 		watch->unregistered = true;
 }
 
-/* Negative, or 0 with the family's number or none. */
+/* Update @watch->family. A missing family is not an error. */
 static int watch_resolve_family(struct vcs_watch *watch)
 {
 	int ret;
 
-	/* What comes before the answer may be younger. */
+	/* A notification received during the query may be newer than the reply. */
 	do {
 		watch->notified = false;
 		ret = vcsi_resolve_family(&watch->socket, false);
@@ -84,7 +83,7 @@ int vcs_watch_open(struct vcs_watch **watch, const char *family,
 			*e = (struct vcs_error){ ENOMEM, "", "out of memory" };
 		return -ENOMEM;
 	}
-	/* Kept by name: what the caller gave may go. */
+	/* Store a string constant: the caller may free @family. */
 	known = strcmp(family, VCS_GENL_NAME) ? VCS_UB_GENL_NAME :
 						VCS_GENL_NAME;
 	ret = watch_init(new, known);
