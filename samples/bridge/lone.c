@@ -21,7 +21,7 @@ static struct vcs_bridge_msg last;	/* current view and last delivered position *
 static void exit_on_error(struct vcs_bridge *bridge, int ret)
 {
 	if (ret)
-		errx(1, "the kernel refused: %s", vcs_bridge_error(bridge)->text);
+		errx(1, "kernel request failed: %s", vcs_bridge_error(bridge)->text);
 }
 
 /*
@@ -52,15 +52,15 @@ static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 	(void)seq;
 	(void)arg;
 	if (*options)
-		warnx("\"%s\" means nothing to me", options);
+		warnx("ignoring unknown options \"%s\"", options);
 	if (getrandom(view.uuid, sizeof(view.uuid), 0) < 0)
-		err(1, "no lifetime");
+		err(1, "cannot generate the cluster UUID");
 	do
 		ret = vcs_bridge_view(bridge, &view);
 	while (wait_if_enomem(ret));
 	exit_on_error(bridge, ret);
 	exit_on_error(bridge, vcs_bridge_quorate(bridge, view.uuid, 1, true,
-						 "there is nobody else"));
+						 "single-node cluster"));
 	memcpy(last.uuid, view.uuid, sizeof(last.uuid));
 	last.generation = 1;
 	last.position = 0;

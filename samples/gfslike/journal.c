@@ -51,7 +51,7 @@ static int minigfs_replay_own(struct minigfs *fs)
 
 	err = minigfs_replay(fs, fs->jid, &fs->head, &count, &applied);
 	if (!err && count)
-		pr_info("minigfs: node %u replays its own journal: %u transactions, %u of them were not in the table\n",
+		pr_info("minigfs: node %u replays its own journal: %u transactions, %u not yet written back\n",
 			fs->self.nodeid, count, applied);
 	return err;
 }
@@ -73,7 +73,7 @@ int minigfs_journal_open(struct minigfs *fs)
 	if (err)
 		return err;
 	fs->mounted = true;
-	pr_info("minigfs: node %u has mounted, journal %d, at transaction %llu\n",
+	pr_info("minigfs: node %u has mounted journal %d at transaction %llu\n",
 		fs->self.nodeid, fs->jid, fs->head);
 	return 0;
 }

@@ -36,15 +36,15 @@ MODULE_PARM_DESC(batch, "transactions between writebacks, 1 to 32 (default 8)");
 static int __init minigfs_check_params(void)
 {
 	if (!cluster || !device) {
-		pr_err("minigfs: cluster= and device= are needed\n");
+		pr_err("minigfs: the cluster= and device= parameters are required\n");
 		return -EINVAL;
 	}
 	if (!rate || rate > 1000) {
-		pr_err("minigfs: rate=%u: want 1 to 1000\n", rate);
+		pr_err("minigfs: invalid rate=%u: must be 1 to 1000\n", rate);
 		return -EINVAL;
 	}
 	if (!batch || batch > MINIGFS_BATCH_MAX) {
-		pr_err("minigfs: batch=%u: want 1 to %u\n", batch,
+		pr_err("minigfs: invalid batch=%u: must be 1 to %u\n", batch,
 		       MINIGFS_BATCH_MAX);
 		return -EINVAL;
 	}
@@ -58,18 +58,18 @@ static int __init minigfs_open_device(struct minigfs *fs)
 
 	err = minigfs_bdev_open(&fs->bdev, device, fs);
 	if (err) {
-		pr_err("minigfs: %s: error %d\n", device, err);
+		pr_err("minigfs: cannot open %s: error %d\n", device, err);
 		return err;
 	}
 	if (bdev_logical_block_size(fs->bdev.dev) > MINIGFS_BLOCK) {
-		pr_err("minigfs: %s: blocks of more than %u bytes\n", device,
+		pr_err("minigfs: %s: logical block size exceeds %u bytes\n", device,
 		       MINIGFS_BLOCK);
 		err = -EINVAL;
 		goto err_close;
 	}
 	err = minigfs_read_super(fs);
 	if (err) {
-		pr_err("minigfs: %s: no minigfs on it (error %d)\n", device,
+		pr_err("minigfs: %s: no valid superblock (error %d)\n", device,
 		       err);
 		goto err_close;
 	}
@@ -111,7 +111,7 @@ static int __init minigfs_read_journal_nodeids(struct minigfs *fs)
 
 	err = minigfs_read_metadata(fs);
 	if (err) {
-		pr_err("minigfs: %s: error %d\n", device, err);
+		pr_err("minigfs: %s: cannot read the journal headers: error %d\n", device, err);
 		return err;
 	}
 	for (i = 0; i < fs->nr_journals; i++)
@@ -125,7 +125,7 @@ static int __init minigfs_register_listener(struct minigfs *fs)
 
 	fs->cluster = vcs_cluster_get(current->nsproxy->net_ns, cluster);
 	if (!fs->cluster) {
-		pr_err("minigfs: there is no cluster \"%s\" here\n", cluster);
+		pr_err("minigfs: cluster \"%s\" not found\n", cluster);
 		return -ENOENT;
 	}
 	fs->listener.name = fs->name;
@@ -135,7 +135,7 @@ static int __init minigfs_register_listener(struct minigfs *fs)
 	fs->listener.ops = &minigfs_listener_ops;
 	err = vcs_register_listener(fs->cluster, &fs->listener);
 	if (err) {
-		pr_err("minigfs: cluster \"%s\" takes no listener: error %d\n",
+		pr_err("minigfs: cannot register a listener in cluster \"%s\": error %d\n",
 		       cluster, err);
 		vcs_cluster_put(fs->cluster);
 	}
@@ -232,7 +232,7 @@ static void minigfs_unmount(struct minigfs *fs)
 	spin_unlock(&fs->lock);
 	cancel_delayed_work_sync(&fs->work);
 	if (fs->mounted)
-		pr_warn("minigfs: node %u unmounts in the middle of its work: the others replay its journal\n",
+		pr_warn("minigfs: node %u: unclean unmount; another node will replay the journal\n",
 			fs->self.nodeid);
 	else if (fs->self.nodeid)
 		pr_info("minigfs: node %u has unmounted\n", fs->self.nodeid);
@@ -255,5 +255,5 @@ static void __exit minigfs_exit(void)
 }
 module_exit(minigfs_exit);
 
-MODULE_DESCRIPTION("Virtual Cluster Switch: sample of a cluster filesystem");
+MODULE_DESCRIPTION("Virtual Cluster Switch: sample cluster filesystem");
 MODULE_LICENSE("GPL");

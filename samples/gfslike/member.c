@@ -100,7 +100,7 @@ static void minigfs_save_change(struct minigfs *fs,
 	fs->is_recoverer = minigfs_choose_recoverer(fs, change) == fs->self.nodeid;
 	fs->jid = minigfs_node_to_jid(fs, fs->self.nodeid);
 	if (fs->jid < 0)
-		pr_warn("minigfs: node %u has no journal here: it only looks on\n",
+		pr_warn("minigfs: node %u has no journal; mounting as a spectator\n",
 			fs->self.nodeid);
 }
 
@@ -173,7 +173,7 @@ static void minigfs_evicted(struct vcs_listener *listener)
 	spin_unlock(&fs->lock);
 	wake_up_all(&fs->wait);
 	minigfs_io_drain(fs);
-	pr_warn("minigfs: node %u was removed from the cluster: it no longer writes; unmount\n",
+	pr_warn("minigfs: node %u was evicted; writes are disabled, unmount required\n",
 		fs->self.nodeid);
 }
 

@@ -25,11 +25,10 @@ struct layout {
 
 static void print_help(FILE *to)
 {
-	fprintf(to,
-		"usage: mkfs.minigfs [-n ID,ID,...] [-b BLOCKS] [-s SLOTS] DEVICE\n"
-		"  -n, --nodes    a journal for each of these nodes (default 1,2,3)\n"
-		"  -b, --blocks   records in a journal (default 128)\n"
-		"  -s, --slots    slots of each node (default 32)\n");
+	fprintf(to, "usage: mkfs.minigfs [-n ID,ID,...] [-b BLOCKS] [-s SLOTS] DEVICE\n"
+		    "  -n, --nodes    node IDs to create journals for (default 1,2,3)\n"
+		    "  -b, --blocks   records per journal (default 128)\n"
+		    "  -s, --slots    slots per node (default 32)\n");
 }
 
 /* Fill in the common header and the checksum, and write the block. */
@@ -45,7 +44,7 @@ static int write_block(const struct layout *layout, __u64 at, enum minigfs_kind 
 	    MINIGFS_BLOCK)
 		return 0;
 	fprintf(stderr, "mkfs.minigfs: %s: %s\n", layout->device,
-		errno ? strerror(errno) : "too small");
+		errno ? strerror(errno) : "device is too small");
 	return -1;
 }
 
@@ -188,7 +187,7 @@ static int parse_args(struct layout *layout, int argc, char **argv)
 			return -1;
 		}
 		if (bad) {
-			fprintf(stderr, "mkfs.minigfs: -%c %s: not possible\n",
+			fprintf(stderr, "mkfs.minigfs: -%c %s: invalid value\n",
 				c, optarg);
 			return -1;
 		}

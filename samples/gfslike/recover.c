@@ -64,7 +64,7 @@ static int minigfs_apply_record(struct minigfs *fs, u32 index,
 	if (count >= entry.count)
 		return 0;
 	if (count != le64_to_cpu(record->old_count)) {
-		pr_err("minigfs: slot %u has seen %llu transactions, but the journal of node %u goes on from %llu\n",
+		pr_err("minigfs: slot %u has count %llu, but the journal of node %u expects %llu\n",
 		       entry.slot, count, fs->nodeids[index], le64_to_cpu(record->old_count));
 		return -EUCLEAN;
 	}
@@ -109,7 +109,7 @@ static int minigfs_recover_journal(struct minigfs *fs, u32 index)
 	err = minigfs_replay(fs, index, &head, &count, &applied);
 	if (err)
 		return err;
-	pr_info("minigfs: node %u replays the journal of node %u: %u transactions, %u of them were not in the table\n",
+	pr_info("minigfs: node %u replays the journal of node %u: %u transactions, %u not yet written back\n",
 		fs->self.nodeid, nodeid, count, applied);
 	header->journal.state = cpu_to_le32(MINIGFS_RECOVERED);
 	header->journal.tail = cpu_to_le64(head);
@@ -129,7 +129,7 @@ static int minigfs_reassign_range(struct minigfs *fs, u32 index)
 	if (err)
 		return err;
 	if (home) {
-		pr_info("minigfs: node %u gives node %u the slots of its earlier incarnation\n",
+		pr_info("minigfs: node %u reassigned the slots of node %u to its new incarnation\n",
 			fs->self.nodeid, home->nodeid);
 	} else {
 		atomic64_inc(&fs->stats.adopted);
@@ -186,7 +186,7 @@ static int minigfs_return_ranges(struct minigfs *fs)
 			continue;
 		err = minigfs_range_set_owner(fs, i, home);
 		atomic64_inc(&fs->stats.returned);
-		pr_info("minigfs: node %u gives node %u its slots back\n",
+		pr_info("minigfs: node %u returned the slots of node %u\n",
 			fs->self.nodeid, home->nodeid);
 	}
 	return err;
@@ -200,7 +200,7 @@ static int minigfs_check_ranges(struct minigfs *fs)
 	for_each_set_bit(i, fs->loaded_ranges, fs->nr_journals) {
 		if (minigfs_owner_is_self(fs, &fs->ranges[i].range.owner))
 			continue;
-		pr_err("minigfs: node %u: somebody has taken range %u\n",
+		pr_err("minigfs: node %u: the owner of range %u changed unexpectedly\n",
 		       fs->self.nodeid, i);
 		return -EUCLEAN;
 	}

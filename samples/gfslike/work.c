@@ -73,7 +73,7 @@ static bool minigfs_step_end(struct minigfs *fs, enum minigfs_phase old_phase,
 	}
 	spin_unlock(&fs->lock);
 	if (minigfs_is_disk_error(err))
-		pr_err("minigfs: node %u: error %d from the disk: it no longer writes\n",
+		pr_err("minigfs: node %u: disk error %d; writes are disabled\n",
 		       fs->self.nodeid, err);
 	return stopped;
 }

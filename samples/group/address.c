@@ -39,8 +39,8 @@ static int address_acquire(void)
 		return -1;
 	/* Without gratuitous ARP, neighbours would have to wait for their ARP caches to expire. */
 	if (run_command("arping", "-U", "-c3", "-I", device, address, NULL))
-		warnx("nobody was told where %s is: arping is missing", address);
-	printf("%s is here\n", address);
+		warnx("cannot announce %s: is arping installed?", address);
+	printf("address %s acquired\n", address);
 	return 0;
 }
 
@@ -49,7 +49,7 @@ static int address_release(void)
 {
 	if (run_command("ip", "address", "flush", "to", address, "dev", device))
 		return -1;
-	printf("%s is not here\n", address);
+	printf("address %s released\n", address);
 	return 0;
 }
 
@@ -82,7 +82,7 @@ static int on_start(struct vcs_group *group,
 	if (is_owner ? address_acquire() : address_release()) {
 		if (!address_release())
 			vcs_group_leave(group);
-		errx(1, "cannot change %s on %s", address, device);
+		errx(1, "cannot add or remove %s on %s", address, device);
 	}
 	if (!is_owner)
 		vcs_group_set_dirty(group, false);
@@ -118,7 +118,7 @@ int main(int argc, char **argv)
 	cidr = argv[2];
 	device = argv[3];
 	if (sscanf(cidr, "%63[^/]", address) != 1)
-		errx(2, "%s is no address", cidr);
+		errx(2, "invalid address \"%s\"", cidr);
 	snprintf(name, sizeof(name), "address:%s", address);
 	if (!if_nametoindex(device))
 		err(1, "%s", device);
@@ -143,7 +143,7 @@ int main(int argc, char **argv)
 			err(1, "poll");
 	}
 	if (address_release())
-		errx(1, "%s is still on %s", address, device);
+		errx(1, "cannot remove %s from %s", address, device);
 	vcs_group_leave(group);
 	return 0;
 }

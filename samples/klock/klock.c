@@ -404,7 +404,7 @@ static struct miscdevice device = {
 
 static char *cluster;
 module_param(cluster, charp, 0444);
-MODULE_PARM_DESC(cluster, "name of the cluster; its join must have been asked for");
+MODULE_PARM_DESC(cluster, "name of the cluster; this node must be a member or joining");
 
 /* The device is not open, so any remaining requests are unsent releases and can be discarded. */
 static void klock_cleanup(void)
@@ -455,5 +455,5 @@ static void __exit klock_exit(void)
 
 module_init(klock_init);
 module_exit(klock_exit);
-MODULE_DESCRIPTION("Locks with names for the programs of a cluster");
+MODULE_DESCRIPTION("Virtual Cluster Switch: sample distributed lock manager");
 MODULE_LICENSE("GPL");

@@ -47,6 +47,6 @@ static void __exit template_exit(void)
 }
 module_exit(template_exit);
 
-MODULE_DESCRIPTION("Virtual Cluster Switch: template of a fence method");
+MODULE_DESCRIPTION("Virtual Cluster Switch: fence method template");
 MODULE_LICENSE("GPL");
 MODULE_ALIAS_VCS_FENCE("template");

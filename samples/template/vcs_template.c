@@ -54,11 +54,11 @@ static void template_publish(struct work_struct *work)
 	get_random_bytes(&update.uuid, sizeof(update.uuid));
 	err = vcs_publish_view(t->cluster, &update, NULL);
 	if (err) {
-		vcs_join_failed(t->cluster, err, "the core refused the view");
+		vcs_join_failed(t->cluster, err, "the core rejected the view");
 		return;
 	}
 	vcs_set_quorate(t->cluster, &update.uuid, update.generation, true,
-			"alone by design");
+			"single-node cluster");
 }
 
 /* The only option is nodeid=N, which defaults to 1. */
@@ -73,7 +73,7 @@ static int template_parse_options(struct vcs_cluster *cluster, const char *optio
 	if (strncmp(options, "nodeid=", 7) ||
 	    kstrtou32(options + 7, 10, nodeid) || !*nodeid) {
 		snprintf(reason, sizeof(reason),
-			 "want nodeid=N, greater than 0, not \"%s\"", options);
+			 "expected nodeid=N with N > 0, not \"%s\"", options);
 		vcs_join_failed(cluster, -EINVAL, reason);
 		return -EINVAL;
 	}
@@ -93,7 +93,7 @@ static int template_join(struct vcs_cluster *cluster,
 	err = vcs_set_local_node(cluster, nodeid);
 	if (err) {
 		vcs_join_failed(cluster, err,
-				"this node still does I/O in another network namespace");
+				"this node is still doing I/O in another network namespace");
 		return err;
 	}
 	t = kzalloc(sizeof(*t), GFP_KERNEL);
@@ -144,6 +144,6 @@ static void __exit template_exit(void)
 }
 module_exit(template_exit);
 
-MODULE_DESCRIPTION("Virtual Cluster Switch: template of a provider");
+MODULE_DESCRIPTION("Virtual Cluster Switch: provider template");
 MODULE_LICENSE("GPL");
 MODULE_ALIAS_VCS_PROVIDER("template");

@@ -55,7 +55,7 @@ def test_stalled_node_stops_writing_when_it_resumes(lab):
     cluster.wait_members([1, 2])
     lab.wait_for('off 3 replied error', source='power', since=since)
     lab.hosts[3].resume()
-    cluster[3].wait_kernel('node 3 was removed from the cluster', since)
+    cluster[3].wait_kernel('minigfs: node 3 was evicted', since)
     assert cluster[3].minigfs_state('phase') == 'evicted'
     assert not cluster.replays(since)
 
@@ -67,7 +67,7 @@ def test_stalled_node_stops_writing_when_it_resumes(lab):
 
 
 def test_eviction_waits_for_the_write_in_flight_and_sends_no_other(lab):
-    message = 'minigfs: node 3 was removed from the cluster'
+    message = 'minigfs: node 3 was evicted'
     cluster = Cluster(lab).start()
 
     since = lab.cursor()
@@ -242,7 +242,7 @@ def test_recovering_node_withdraws_on_a_disk_error_and_is_not_fenced(lab):
     # Tell the checker that no further write of node 1 can reach the disk.
     lab.disk.mark('unmounted 1')
     lab.disk.release(1)
-    cluster[1].wait_kernel('from the disk: it no longer writes', since)
+    cluster[1].wait_kernel('minigfs: node 1: disk error', since)
 
     for nodeid in 3, 1:
         assert cluster.wait_replay(nodeid, since)[1] == 2

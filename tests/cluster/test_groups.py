@@ -299,21 +299,21 @@ def test_exclusive_service_moves_after_release_or_fence(lab):
     lab.sleep(1)
     assert address_holders(lab) == [1]
     addresses[1] = lab.hosts[1].spawn(HOLD_ADDRESS, 'address')
-    lab.wait_for('is here', 1, 'address', since)
+    lab.wait_for('acquired', 1, 'address', since)
     since = lab.cursor()
     addresses[1].kill(signal.SIGTERM)
-    lab.wait_for('is here', 2, 'address', since)
+    lab.wait_for('acquired', 2, 'address', since)
     assert address_holders(lab) == [2]
 
     since = lab.cursor()
     lab.hosts[2].kill()
     fence = cluster.wait_fenced(2, since)
-    for source, message in ('job', 'begins'), ('address', 'is here'):
+    for source, message in ('job', 'begins'), ('address', 'acquired'):
         assert lab.wait_for(message, 3, source, since).time > fence.time - CLOCK_SKEW
     since = lab.cursor()
     jobs[3].kill(signal.SIGTERM)
     addresses[3].kill(signal.SIGTERM)
-    lab.wait_for('is not here', 3, 'address', since)
+    lab.wait_for('released', 3, 'address', since)
     assert jobs[3].wait() == 128 + signal.SIGTERM
     addresses[3].wait()
     cluster.leave(1, 3)
@@ -355,7 +355,7 @@ def test_storage_fence_recovers_the_filesystem_but_moves_no_address(lab):
 
     lab.power.set_mode('normal')
     configure_fencing()
-    lab.wait_for('is here', 1, 'address', since)
+    lab.wait_for('acquired', 1, 'address', since)
     lab.disk.unblock(3)
     cluster.rejoin(3)
     cluster.wait_commits()

@@ -157,7 +157,7 @@ static int bridge_dispatch_batch(struct vcs_bridge *bridge)
 	if (bridge->overflow) {
 		bridge->overflow = false;
 		return vcsi_fail(&bridge->socket, EOVERFLOW,
-				 "more requests than a kernel has under way; claim again");
+				 "request queue overflow; claim the cluster again");
 	}
 	/* After an overrun, the kernel holds back requests until the owner sends a message. */
 	if (bridge->socket.overrun)
@@ -174,7 +174,7 @@ int vcs_bridge_dispatch(struct vcs_bridge *bridge)
 
 	if (bridge->dispatching)
 		return vcsi_fail(&bridge->socket, EDEADLK,
-				 "not to be called from a callback");
+				 "cannot dispatch from within a callback");
 	bridge->dispatching = true;
 	ret = bridge_dispatch_batch(bridge);
 	bridge->dispatching = false;
@@ -230,10 +230,10 @@ static int bridge_set_args(struct vcs_bridge *bridge, const char *cluster,
 							     sizeof(*ops));
 	if (!bridge->ops.join || !bridge->ops.leave || !bridge->ops.submit)
 		return vcsi_fail(&bridge->socket, EINVAL,
-				 "join, leave and submit are needed");
+				 "the join, leave and submit callbacks are required");
 	if (strlen(cluster) > VCS_NAME_MAX)
 		return vcsi_fail(&bridge->socket, EINVAL,
-				 "a cluster's name is at most %d bytes long",
+				 "cluster name is longer than %d bytes",
 				 VCS_NAME_MAX);
 	strcpy(bridge->cluster, cluster);
 	return 0;

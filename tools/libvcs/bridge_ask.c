@@ -129,7 +129,7 @@ int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
 	ret = vcsi_bridge_call(bridge, bridge_parse_claim_reply, &claim);
 	if (!ret && claim.err)
 		ret = vcsi_fail(&bridge->socket, -claim.err,
-				"what the kernel says it believes makes no sense");
+				"malformed reply to the claim");
 	return ret;
 }
 
@@ -167,6 +167,6 @@ int vcs_bridge_info(struct vcs_bridge *bridge, struct vcs_bridge_info *info)
 	ret = vcsi_bridge_call(bridge, bridge_parse_info_reply, &ctx);
 	if (!ret && ctx.err)
 		ret = vcsi_fail(&bridge->socket, -ctx.err,
-				"the kernel's answer makes no sense");
+				"malformed reply from the kernel");
 	return ret;
 }

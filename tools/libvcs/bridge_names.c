@@ -73,7 +73,7 @@ static const char *bridge_node_attr_name(unsigned int type)
 
 const struct vcsi_names vcsi_bridge_names = {
 	.family = VCS_UB_GENL_NAME,
-	.missing_text = "the kernel has no user bridge: load it with modprobe vcs_userbridge",
+	.missing_text = "the vcs_userbridge module is not loaded; run modprobe vcs_userbridge",
 	.attr = bridge_attr_name,
 	.nested = bridge_node_attr_name,
 };

@@ -249,7 +249,7 @@ int vcs_client_dispatch(struct vcs_client *client, vcs_message_fn fn,
 		return vcsi_fail(&client->calls, ENOTCONN, "not subscribed");
 	if (client->dispatching)
 		return vcsi_fail(&client->calls, EDEADLK,
-				 "not to be called from a callback");
+				 "cannot dispatch from within a callback");
 	client->dispatching = true;
 	s->overrun = false;
 	s->notify_fn = client_handle_message;

@@ -168,7 +168,7 @@ int vcs_group_open(struct vcs_group **group, const char *cluster,
 	ret = group_open_sockets(new);
 	if (!ret && (!new->ops.stop || !new->ops.start || !new->ops.evicted))
 		ret = vcsi_fail(&new->calls, EINVAL,
-				"stop, start and evicted are needed");
+				"the stop, start and evicted callbacks are required");
 	if (!ret)
 		ret = group_register(new, cluster, name, options);
 	if (ret) {
@@ -237,8 +237,9 @@ int vcs_group_send(struct vcs_group *group, uint64_t recovery_seq, const void *d
 		   size_t len)
 {
 	if (len > VCS_GROUP_MESSAGE_MAX)
-		return vcsi_fail(&group->calls, EMSGSIZE, "%zu bytes; %u at most",
-				 len, VCS_GROUP_MESSAGE_MAX);
+		return vcsi_fail(&group->calls, EMSGSIZE,
+				 "message of %zu bytes exceeds the limit of %u", len,
+				 VCS_GROUP_MESSAGE_MAX);
 	return group_send_op(group, VCS_LISTENER_OP_SEND, data, len, recovery_seq);
 }
 
@@ -323,7 +324,7 @@ int vcs_group_dispatch(struct vcs_group *group)
 
 	if (group->dispatching)
 		return vcsi_fail(&group->calls, EDEADLK,
-				 "not to be called from a callback");
+				 "cannot dispatch from within a callback");
 	/* Notifications carry no data: drain them, then fetch the callbacks. */
 	do
 		ret = vcsi_receive(&group->notify);

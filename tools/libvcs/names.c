@@ -128,7 +128,7 @@ const char *vcs_enum_name(unsigned int type, uint32_t value)
 
 const struct vcsi_names vcsi_core_names = {
 	.family = VCS_GENL_NAME,
-	.missing_text = "the kernel has no cluster switch: load it with modprobe vcs",
+	.missing_text = "the vcs module is not loaded; run modprobe vcs",
 	.attr = core_attr_name,
 	.nested = core_attr_name,
 };

@@ -255,7 +255,7 @@ static void error_set_attr_name(struct vcsi_socket *s, uint32_t seq, uint32_t of
 static const char *error_default_text(int err)
 {
 	if (err == EPERM)
-		return "needs CAP_SYS_ADMIN and CAP_NET_ADMIN in the initial user namespace";
+		return "requires CAP_SYS_ADMIN and CAP_NET_ADMIN in the initial user namespace";
 	return vcsi_strerror(err);
 }
 
@@ -327,7 +327,7 @@ static void call_handle_ack(struct call_state *call, const struct nlmsghdr *nlh)
 	if (nlmsg_datalen(nlh) < (int)sizeof(*e)) {
 		call->done = true;
 		call->ret = vcsi_fail(call->s, EPROTO,
-				      "the kernel's answer is too short");
+				      "truncated reply from the kernel");
 		return;
 	}
 	if (e->error && !(nlh->nlmsg_flags & NLM_F_CAPPED))
@@ -425,7 +425,7 @@ static int socket_send(struct vcsi_socket *s)
 	}
 	if (s->tx_overflow || s->batch_len > VCSI_BUFFER_SIZE)
 		return vcsi_fail(s, EMSGSIZE,
-				 "longer than any message that the kernel takes");
+				 "message exceeds the kernel's size limit");
 	do
 		ret = send(s->fd, data, len, MSG_DONTWAIT);
 	while (ret < 0 && errno == EINTR);
@@ -447,7 +447,7 @@ static int socket_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
 	while (!call.done) {
 		ret = socket_recv(s, &call);
 		if (ret == -EAGAIN)
-			return vcsi_fail(s, ENOBUFS, "the answer was lost");
+			return vcsi_fail(s, ENOBUFS, "the reply was lost");
 		if (ret)
 			return vcsi_fail(s, -ret, "cannot receive: %s",
 					 vcsi_strerror(-ret));
@@ -568,7 +568,7 @@ int vcsi_resolve_group(struct vcsi_socket *s, const char *group)
 	if (family && s->family != family)
 		return socket_fail_no_family(s);
 	if (!s->group_id)
-		return vcsi_fail(s, ENOENT, "the kernel has no group \"%s\"",
+		return vcsi_fail(s, ENOENT, "unknown multicast group \"%s\"",
 				 group);
 	return 0;
 }
@@ -579,7 +579,7 @@ int vcsi_join_group(struct vcsi_socket *s, const char *group, uint32_t group_id)
 			sizeof(group_id)))
 		return 0;
 	if (errno == EPERM || errno == EACCES)
-		return vcsi_fail(s, EPERM, "group \"%s\" needs CAP_SYS_ADMIN",
+		return vcsi_fail(s, EPERM, "multicast group \"%s\" requires CAP_SYS_ADMIN",
 				 group);
 	return vcsi_fail(s, errno, "cannot subscribe to \"%s\": %s", group,
 			 vcsi_strerror(errno));

@@ -55,7 +55,7 @@ static int watch_init(struct vcs_watch *watch, const char *family)
 	int ret;
 
 	watch->names.family = "nlctrl";
-	watch->names.missing_text = "the kernel has no such family";
+	watch->names.missing_text = "netlink family not found";
 	ret = vcsi_open(s, &watch->names);
 	if (!ret)
 		ret = vcsi_resolve_group(s, "notify");
@@ -89,7 +89,7 @@ int vcs_watch_open(struct vcs_watch **watch, const char *family,
 	ret = watch_init(new, known);
 	if (!ret && strcmp(family, known))
 		ret = vcsi_fail(&new->socket, EINVAL,
-				"no family of the cluster switch");
+				"not a VCS netlink family");
 	if (ret) {
 		if (e)
 			*e = new->socket.error;

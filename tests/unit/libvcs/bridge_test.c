@@ -497,7 +497,7 @@ static void a_full_socket_loses_no_request(void **state)
 	fake_push_errno(ENOBUFS);
 	assert_int_equal(vcs_bridge_ping(bridge), -ENOBUFS);
 	assert_string_equal(vcs_bridge_error(bridge)->text,
-			    "the answer was lost");
+			    "the reply was lost");
 	/* If it is late all the same, it is not taken for another's. */
 	fake_push_errno(ENOBUFS);
 	fake_push_error(0, NULL, 0);
