@@ -30,7 +30,7 @@ LAYERS = {
     'reserve_plugin': [],
 }
 # Directories whose files still call each other in a cycle. Do not add to this list.
-KNOWN_CYCLES = {'tools/libvcs', 'tools/vcs-guestd'}
+KNOWN_CYCLES = {'tools/vcs-guestd'}
 TOOL_LIBRARIES = ('lib', 'libvcs')
 FUNCTION = r'^(?!static\b|typedef\b|return\b|else\b)[a-z][^\n;={}()]*?\b(\w+)\([^;{}]*?\)'
 DEFINITION = FUNCTION + r'\n\{'

@@ -67,7 +67,9 @@ ERRORS = [
     (test_compilers.test_userspace_with_clang,
      {'tools/bad.c': 'int main(void) { int unused; return 0; }'}, 'unused variable'),
     (test_netlink.test_generated_code_is_current,
-     {'tools/libvcs/names.c': '\t/* scripts/netlink-generate: the set "vcs" of vcs.yaml */'},
+     {'tools/libvcs/names.c': ''.join(
+         f'\t/* scripts/netlink-generate: the set "{name}" of {spec}.yaml */\n\n' for name, spec in
+         (('vcs', 'vcs'), ('bridge', 'vcs_userbridge'), ('node', 'vcs_userbridge')))},
      'names.c: differs'),
 ]
 

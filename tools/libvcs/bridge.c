@@ -12,6 +12,7 @@
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
+
 #include "bridge.h"
 
 static struct vcsi_request *request_queue_tail(struct vcs_bridge *bridge)
@@ -198,7 +199,7 @@ int vcsi_bridge_call(struct vcs_bridge *bridge, vcsi_msg_fn fn, void *arg)
 	return ret;
 }
 
-void bridge_drop_ownership(struct vcs_bridge *bridge)
+static void bridge_drop_ownership(struct vcs_bridge *bridge)
 {
 	bridge->cookie = 0;
 	bridge->generation = 0;
@@ -312,4 +313,368 @@ int vcs_bridge_fd(const struct vcs_bridge *bridge)
 const struct vcs_error *vcs_bridge_error(const struct vcs_bridge *bridge)
 {
 	return &bridge->socket.error;
+}
+
+struct claim_ctx {
+	struct vcs_bridge *bridge;
+	struct vcs_bridge_snapshot *snapshot;
+	int err;
+};
+
+static int snapshot_parse_member(struct vcs_bridge_member *member, struct nlattr *attr)
+{
+	struct nlattr *a[VCS_UB_NODE_A_MAX + 1];
+
+	if (nla_parse_nested(a, VCS_UB_NODE_A_MAX, attr, NULL))
+		return -EPROTO;
+	member->incarnation = vcsi_get_u64(a[VCS_UB_NODE_A_INCARNATION]);
+	member->joined_generation =
+		vcsi_get_u64(a[VCS_UB_NODE_A_JOINED_GENERATION]);
+	member->nodeid = vcsi_get_u32(a[VCS_UB_NODE_A_NODEID]);
+	member->votes = vcsi_get_u32(a[VCS_UB_NODE_A_VOTES]);
+	member->prev_fenced = a[VCS_UB_NODE_A_PREV_FENCED];
+	member->addr = vcsi_get_address(a[VCS_UB_NODE_A_ADDRESS]);
+	return 0;
+}
+
+static int snapshot_parse_members(struct vcs_bridge *bridge, const struct nlmsghdr *nlh,
+				  struct vcs_bridge_view *view)
+{
+	struct nlattr *attr;
+	int rem, err;
+
+	view->members = bridge->members;
+	nlmsg_for_each_attr(attr, (struct nlmsghdr *)nlh, GENL_HDRLEN, rem) {
+		if (nla_type(attr) != VCS_UB_A_MEMBER)
+			continue;
+		if (view->nr_members == VCS_BRIDGE_NODES_MAX)
+			return -EPROTO;
+		err = snapshot_parse_member(&bridge->members[view->nr_members++], attr);
+		if (err)
+			return err;
+	}
+	return view->nr_members ? 0 : -EPROTO;
+}
+
+static int snapshot_parse_view(struct vcs_bridge *bridge, const struct nlmsghdr *nlh,
+			       struct nlattr **a, struct vcs_bridge_snapshot *snapshot)
+{
+	struct vcs_bridge_view *view = &snapshot->view;
+
+	if (!a[VCS_UB_A_UUID])
+		return 0;
+	if (nla_len(a[VCS_UB_A_UUID]) != sizeof(view->uuid))
+		return -EPROTO;
+	memcpy(view->uuid, nla_data(a[VCS_UB_A_UUID]),
+	       sizeof(view->uuid));
+	view->generation = vcsi_get_u64(a[VCS_UB_A_GENERATION]);
+	view->expected_votes = vcsi_get_u32(a[VCS_UB_A_EXPECTED_VOTES]);
+	view->quorum = vcsi_get_u32(a[VCS_UB_A_QUORUM]);
+	snapshot->position = vcsi_get_u64(a[VCS_UB_A_POSITION]);
+	return snapshot_parse_members(bridge, nlh, view);
+}
+
+static int snapshot_parse_state(struct vcs_bridge *bridge, const struct nlattr *attr,
+				struct vcs_bridge_snapshot *snapshot)
+{
+	if (!attr)
+		return 0;
+	if (nla_len(attr) > (int)sizeof(bridge->state))
+		return -EPROTO;
+	snapshot->state_len = nla_len(attr);
+	snapshot->state = bridge->state;
+	memcpy(bridge->state, nla_data(attr), snapshot->state_len);
+	return 0;
+}
+
+static void bridge_parse_claim_reply(const struct nlmsghdr *nlh, void *arg)
+{
+	struct nlattr *a[VCS_UB_A_MAX + 1];
+	struct claim_ctx *claim = arg;
+	struct vcs_bridge_snapshot *snapshot = claim->snapshot;
+	const struct nlattr *machine, *prev;
+
+	if (vcsi_parse(nlh, a, VCS_UB_A_MAX))
+		return;
+	memset(snapshot, 0, sizeof(*snapshot));
+	claim->bridge->cookie = vcsi_get_u64(a[VCS_UB_A_COOKIE]);
+	snapshot->incarnation = vcsi_get_u64(a[VCS_UB_A_INCARNATION]);
+	snapshot->load_id = vcsi_get_u64(a[VCS_UB_A_LOAD_ID]);
+	snapshot->grace_ms = vcsi_get_u32(a[VCS_UB_A_GRACE_MS]);
+	snapshot->drained = a[VCS_UB_A_DRAINED];
+	snapshot->suspended = a[VCS_UB_A_SUSPENDED];
+	prev = a[VCS_UB_A_PREV_INCARNATIONS];
+	if (prev && nla_len(prev) == sizeof(snapshot->prev_incarnations))
+		memcpy(snapshot->prev_incarnations, nla_data(prev),
+		       sizeof(snapshot->prev_incarnations));
+	machine = a[VCS_UB_A_MACHINE_ID];
+	if (machine && nla_len(machine) == sizeof(snapshot->machine_id))
+		memcpy(snapshot->machine_id, nla_data(machine),
+		       sizeof(snapshot->machine_id));
+	claim->err = snapshot_parse_view(claim->bridge, nlh, a, snapshot);
+	if (!claim->err)
+		claim->err = snapshot_parse_state(claim->bridge, a[VCS_UB_A_STATE],
+						  snapshot);
+	claim->bridge->generation = snapshot->view.generation;
+}
+
+int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
+		     struct vcs_bridge_snapshot *snapshot)
+{
+	struct vcs_bridge_snapshot scratch;
+	struct claim_ctx claim = {
+		.bridge = bridge,
+		.snapshot = snapshot ? snapshot : &scratch,
+		.err = -EPROTO,
+	};
+	int ret;
+
+	bridge_drop_ownership(bridge);
+	/* The family ID changes if the module was reloaded. */
+	ret = vcsi_resolve_family(&bridge->socket, false);
+	if (ret)
+		return ret;
+	vcsi_bridge_begin(bridge, VCS_UB_CMD_CLAIM);
+	vcsi_put_u32(&bridge->socket, VCS_UB_A_DEADLINE_MS, deadline_ms);
+	ret = vcsi_bridge_call(bridge, bridge_parse_claim_reply, &claim);
+	if (!ret && claim.err)
+		ret = vcsi_fail(&bridge->socket, -claim.err,
+				"malformed reply to the claim");
+	return ret;
+}
+
+struct info_ctx {
+	struct vcs_bridge_info *info;
+	int err;
+};
+
+static void bridge_parse_info_reply(const struct nlmsghdr *nlh, void *arg)
+{
+	struct nlattr *a[VCS_UB_A_MAX + 1];
+	struct info_ctx *ctx = arg;
+	struct vcs_bridge_info *info = ctx->info;
+
+	if (vcsi_parse(nlh, a, VCS_UB_A_MAX))
+		return;
+	info->generation = vcsi_get_u64(a[VCS_UB_A_GENERATION]);
+	info->position = vcsi_get_u64(a[VCS_UB_A_POSITION]);
+	info->silent_ms = vcsi_get_u64(a[VCS_UB_A_SILENT_MS]);
+	info->grace_left_ms = vcsi_get_u64(a[VCS_UB_A_GRACE_LEFT_MS]);
+	info->owner = vcsi_get_u32(a[VCS_UB_A_OWNER]);
+	info->deadline_ms = vcsi_get_u32(a[VCS_UB_A_DEADLINE_MS]);
+	info->grace_ms = vcsi_get_u32(a[VCS_UB_A_GRACE_MS]);
+	info->pending = vcsi_get_u32(a[VCS_UB_A_PENDING]);
+	info->suspended = a[VCS_UB_A_SUSPENDED];
+	ctx->err = 0;
+}
+
+int vcs_bridge_info(struct vcs_bridge *bridge, struct vcs_bridge_info *info)
+{
+	struct info_ctx ctx = { .info = info, .err = -EPROTO };
+	int ret;
+
+	vcsi_bridge_begin(bridge, VCS_UB_CMD_GET);
+	ret = vcsi_bridge_call(bridge, bridge_parse_info_reply, &ctx);
+	if (!ret && ctx.err)
+		ret = vcsi_fail(&bridge->socket, -ctx.err,
+				"malformed reply from the kernel");
+	return ret;
+}
+
+static int bridge_send(struct vcs_bridge *bridge)
+{
+	return vcsi_bridge_call(bridge, NULL, NULL);
+}
+
+static void bridge_put_reason(struct vcs_bridge *bridge, const char *reason)
+{
+	if (reason)
+		vcsi_put_string(&bridge->socket, VCS_UB_A_REASON, reason);
+}
+
+static void bridge_put_view_id(struct vcs_bridge *bridge, const uint8_t *uuid,
+			       uint64_t generation)
+{
+	vcsi_put(&bridge->socket, VCS_UB_A_UUID, uuid,
+		 VCS_UUID_LEN);
+	vcsi_put_u64(&bridge->socket, VCS_UB_A_GENERATION, generation);
+}
+
+int vcs_bridge_ping(struct vcs_bridge *bridge)
+{
+	vcsi_bridge_begin(bridge, VCS_UB_CMD_PING);
+	return bridge_send(bridge);
+}
+
+static int bridge_send_quorate(struct vcs_bridge *bridge, int cmd,
+			       const uint8_t *uuid, uint64_t generation,
+			       bool quorate, const char *reason)
+{
+	vcsi_bridge_begin(bridge, cmd);
+	bridge_put_view_id(bridge, uuid, generation);
+	vcsi_put_u8(&bridge->socket, VCS_UB_A_QUORATE, quorate);
+	bridge_put_reason(bridge, reason);
+	return bridge_send(bridge);
+}
+
+int vcs_bridge_resume(struct vcs_bridge *bridge, const uint8_t *uuid,
+		      uint64_t generation, bool quorate, const char *reason)
+{
+	return bridge_send_quorate(bridge, VCS_UB_CMD_RESUME, uuid, generation,
+				   quorate, reason);
+}
+
+int vcs_bridge_quorate(struct vcs_bridge *bridge, const uint8_t *uuid,
+		       uint64_t generation, bool quorate, const char *reason)
+{
+	return bridge_send_quorate(bridge, VCS_UB_CMD_QUORATE, uuid, generation,
+				   quorate, reason);
+}
+
+static void bridge_put_member(struct vcsi_socket *s,
+			      const struct vcs_bridge_member *member)
+{
+	struct nlattr *nest = vcsi_nest(s, VCS_UB_A_MEMBER);
+
+	vcsi_put_u32(s, VCS_UB_NODE_A_NODEID, member->nodeid);
+	vcsi_put_u64(s, VCS_UB_NODE_A_INCARNATION, member->incarnation);
+	vcsi_put_u64(s, VCS_UB_NODE_A_JOINED_GENERATION,
+		     member->joined_generation);
+	vcsi_put_u32(s, VCS_UB_NODE_A_VOTES, member->votes);
+	if (member->prev_fenced)
+		vcsi_put(s, VCS_UB_NODE_A_PREV_FENCED, NULL, 0);
+	vcsi_put_address(s, VCS_UB_NODE_A_ADDRESS, &member->addr);
+	vcsi_nest_end(s, nest);
+}
+
+static void bridge_put_departed(struct vcsi_socket *s,
+				const struct vcs_bridge_departed *departed)
+{
+	struct nlattr *nest = vcsi_nest(s, VCS_UB_A_DEPARTED);
+
+	vcsi_put_u32(s, VCS_UB_NODE_A_NODEID, departed->nodeid);
+	vcsi_put_u64(s, VCS_UB_NODE_A_INCARNATION, departed->incarnation);
+	vcsi_put_u32(s, VCS_UB_NODE_A_REASON, departed->reason);
+	vcsi_nest_end(s, nest);
+}
+
+int vcs_bridge_view(struct vcs_bridge *bridge,
+		    const struct vcs_bridge_view *view)
+{
+	struct vcsi_socket *s = &bridge->socket;
+	size_t i;
+	int ret;
+
+	vcsi_bridge_begin(bridge, VCS_UB_CMD_VIEW);
+	bridge_put_view_id(bridge, view->uuid, view->generation);
+	vcsi_put_u32(s, VCS_UB_A_EXPECTED_VOTES, view->expected_votes);
+	vcsi_put_u32(s, VCS_UB_A_QUORUM, view->quorum);
+	for (i = 0; i < view->nr_members && !s->tx_overflow; i++)
+		bridge_put_member(s, &view->members[i]);
+	for (i = 0; i < view->nr_departed && !s->tx_overflow; i++)
+		bridge_put_departed(s, &view->departed[i]);
+	for (i = 0; i < view->nr_fenced && !s->tx_overflow; i++)
+		vcsi_put_u32(s, VCS_UB_A_FENCED, view->fenced[i]);
+	ret = bridge_send(bridge);
+	if (!ret)
+		bridge->generation = view->generation;
+	return ret;
+}
+
+static void bridge_build_deliver(struct vcs_bridge *bridge,
+				 const struct vcs_bridge_msg *msg)
+{
+	struct vcsi_socket *s = &bridge->socket;
+
+	vcsi_bridge_begin(bridge, VCS_UB_CMD_DELIVER);
+	bridge_put_view_id(bridge, msg->uuid, msg->generation);
+	vcsi_put_u64(s, VCS_UB_A_POSITION, msg->position);
+	vcsi_put_u32(s, VCS_UB_A_FROM, msg->from);
+	vcsi_put(s, VCS_UB_A_DATA, msg->data, msg->len);
+	if (msg->seq)
+		vcsi_put_u64(s, VCS_UB_A_SEQ, msg->seq);
+}
+
+int vcs_bridge_deliver(struct vcs_bridge *bridge,
+		       const struct vcs_bridge_msg *msg)
+{
+	bridge_build_deliver(bridge, msg);
+	return bridge_send(bridge);
+}
+
+int vcs_bridge_deliver_all(struct vcs_bridge *bridge,
+			   const struct vcs_bridge_msg *msgs, size_t nr)
+{
+	for (; nr > 1; nr--) {
+		bridge_build_deliver(bridge, msgs++);
+		vcsi_batch_add(&bridge->socket);
+	}
+	return vcs_bridge_deliver(bridge, msgs);
+}
+
+int vcs_bridge_result(struct vcs_bridge *bridge, uint64_t seq)
+{
+	vcsi_bridge_begin(bridge, VCS_UB_CMD_RESULT);
+	vcsi_put_u64(&bridge->socket, VCS_UB_A_SEQ, seq);
+	return bridge_send(bridge);
+}
+
+int vcs_bridge_fence(struct vcs_bridge *bridge, uint32_t nodeid,
+		     uint64_t incarnation, uint64_t fence_cookie,
+		     uint32_t delay_ms)
+{
+	struct vcsi_socket *s = &bridge->socket;
+
+	vcsi_bridge_begin(bridge, VCS_UB_CMD_FENCE);
+	vcsi_put_u32(s, VCS_UB_A_NODEID, nodeid);
+	vcsi_put_u64(s, VCS_UB_A_INCARNATION, incarnation);
+	vcsi_put_u64(s, VCS_UB_A_FENCE_COOKIE, fence_cookie);
+	if (delay_ms)
+		vcsi_put_u32(s, VCS_UB_A_DELAY_MS, delay_ms);
+	return bridge_send(bridge);
+}
+
+int vcs_bridge_may_join(struct vcs_bridge *bridge, uint32_t nodeid,
+			bool prev_fenced)
+{
+	vcsi_bridge_begin(bridge, VCS_UB_CMD_MAY_JOIN);
+	vcsi_put_u32(&bridge->socket, VCS_UB_A_NODEID, nodeid);
+	if (prev_fenced)
+		vcsi_put(&bridge->socket, VCS_UB_A_PREV_FENCED, NULL, 0);
+	return bridge_send(bridge);
+}
+
+int vcs_bridge_join_failed(struct vcs_bridge *bridge, int err,
+			   const char *reason)
+{
+	vcsi_bridge_begin(bridge, VCS_UB_CMD_JOIN_FAILED);
+	vcsi_put(&bridge->socket, VCS_UB_A_ERROR, &err, sizeof(err));
+	bridge_put_reason(bridge, reason);
+	return bridge_send(bridge);
+}
+
+int vcs_bridge_evicted(struct vcs_bridge *bridge, enum vcs_leave_reason reason,
+		       const char *detail)
+{
+	vcsi_bridge_begin(bridge, VCS_UB_CMD_EVICTED);
+	vcsi_put_u32(&bridge->socket, VCS_UB_A_LEAVE_REASON, reason);
+	bridge_put_reason(bridge, detail);
+	return bridge_send(bridge);
+}
+
+int vcs_bridge_suspect(struct vcs_bridge *bridge, uint32_t nodeid, bool suspect,
+		       const char *reason)
+{
+	vcsi_bridge_begin(bridge, VCS_UB_CMD_SUSPECT);
+	vcsi_put_u32(&bridge->socket, VCS_UB_A_NODEID, nodeid);
+	vcsi_put_u8(&bridge->socket, VCS_UB_A_SUSPECT, suspect);
+	bridge_put_reason(bridge, reason);
+	return bridge_send(bridge);
+}
+
+int vcs_bridge_store(struct vcs_bridge *bridge, const void *state, size_t len)
+{
+	vcsi_bridge_begin(bridge, VCS_UB_CMD_STORE);
+	vcsi_put(&bridge->socket, VCS_UB_A_STATE, state, len);
+	return bridge_send(bridge);
 }

@@ -52,6 +52,5 @@ struct vcs_bridge {
 /* Start a message with the attributes common to all commands; send it and read the reply. */
 void vcsi_bridge_begin(struct vcs_bridge *bridge, int cmd);
 int vcsi_bridge_call(struct vcs_bridge *bridge, vcsi_msg_fn fn, void *arg);
-void bridge_drop_ownership(struct vcs_bridge *bridge);
 
 #endif

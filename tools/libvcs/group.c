@@ -9,7 +9,6 @@
 #include <linux/genetlink.h>
 #include <stdlib.h>
 #include <string.h>
-#include "address.h"
 #include "socket.h"
 
 /* Maximum number of members that can depart between two finished recoveries. */

@@ -9,6 +9,7 @@
 #include <netlink/attr.h>
 #include <netlink/msg.h>
 #include <netlink/netlink.h>
+
 #include "libvcs.h"
 
 /* The largest message, a view or a claim reply for 1024 nodes, takes 103 KiB. */
@@ -94,5 +95,11 @@ int vcsi_parse(const struct nlmsghdr *nlh, struct nlattr **attrs, int max);
 /* These return 0 if @attr is missing or has the wrong length. */
 uint32_t vcsi_get_u32(const struct nlattr *attr);
 uint64_t vcsi_get_u64(const struct nlattr *attr);
+
+/* Adds nothing if the address family is not set. */
+void vcsi_put_address(struct vcsi_socket *s, int type,
+		      const struct sockaddr_storage *addr);
+/* Returns a zeroed address if @attr is missing or is neither 4 nor 16 bytes long. */
+struct sockaddr_storage vcsi_get_address(const struct nlattr *attr);
 
 #endif
