@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-only
 #
-# The product's modules. tests/kunit is built apart, by its own tests. What DKMS
-# builds has no samples.
+# The kernel modules. The KUnit tests are built separately, and the DKMS sources omit samples/.
 
 obj-m += vcs/
 obj-m += cman_plugin/

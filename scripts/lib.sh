@@ -1,27 +1,25 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash
 #
-# Helpers for the project's shell scripts: source it, do not run it.
-#	. "$(dirname "$0")/lib.sh"
-# Standard output of a script is its result, for the caller to use; everything
-# said to people goes to standard error through say and die.
+# Helpers that the shell scripts source. A script prints its result on standard output, and messages
+# for the user on standard error with log_msg and die.
 
 me=${0##*/}
 # shellcheck disable=SC2034 # for the scripts that source this file
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 
-say()
+log_msg()
 {
 	echo "$me: $*" >&2
 }
 
 die()
 {
-	say "$*"
+	log_msg "$*"
 	exit 1
 }
 
-# Large results that outlive a checkout: kernel sources and builds.
+# Print the cache directory for kernel sources and builds, which is shared between checkouts.
 cache_dir()
 {
 	local dir=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/vcs
@@ -38,15 +36,13 @@ use_ccache()
 	export PATH=/usr/lib/ccache:$PATH CCACHE_DIR CCACHE_DEPEND=1 CCACHE_NOHASHDIR=1
 }
 
-# stands_for PACKAGE: the package that this installed one depends on. Debian's
-# kernel of the day has such a name that stays.
-stands_for()
+# metapackage_target PACKAGE: print the versioned package that an installed metapackage depends on.
+metapackage_target()
 {
 	dpkg-query -W -f '${Depends}' "$1" 2>/dev/null | sed 's/[ ,].*//'
 }
 
-# need COMMAND SET: stop unless COMMAND is there; SET is the argument of
-# scripts/deps that brings it.
+# need COMMAND SET: exit if COMMAND is missing, and suggest "scripts/deps SET".
 need()
 {
 	command -v "$1" >/dev/null || die "$1 is not installed: run scripts/deps $2"

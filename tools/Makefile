@@ -49,8 +49,8 @@ objects_in = $(patsubst $(top)/%.c,$(out)/obj/%.o, \
 	$(wildcard $(top)/$(1)/*.c $(top)/$(1)/*/*.c))
 link = $(call run,LD,$(CC) $(CFLAGS) $(LDFLAGS) $(link_flags) -o $@ \
 	$(filter %.o,$^) $(filter %.a,$^) $(ldlibs))
-left_out = $(if $(filter install,$(MAKECMDGOALS)),,echo "$(1) is left out:" \
-	"the headers of $(2) are missing; scripts/deps $(2) installs them")
+skip_notice = $(if $(filter install,$(MAKECMDGOALS)),,echo "skipping $(1):" \
+	"the $(2) headers are missing; run scripts/deps $(2) to install them")
 
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
@@ -61,8 +61,8 @@ all: product $(addprefix $(out)/,$(samples))
 	@:
 
 product: $(addprefix $(out)/,$(programs) lib/libvcs.so lib/libvcs.a)
-	@$(if $(has_corosync),:,$(call left_out,vcs-corosyncd,corosync))
-	@$(if $(has_libvirt),:,$(call left_out,vcs-guestd,libvirt))
+	@$(if $(has_corosync),:,$(call skip_notice,vcs-corosyncd,corosync))
+	@$(if $(has_libvirt),:,$(call skip_notice,vcs-guestd,libvirt))
 
 $(addprefix $(out)/,$(programs)): $$(call objects_in,tools/$$(@F)) $(libraries)
 	$(link)
@@ -110,7 +110,7 @@ $(out)/include/libvcs.h: $(here)/libvcs/libvcs.h
 	@mkdir -p $(@D)
 	@cp $< $@
 
-# The name by which cman_plugin/proto includes it.
+# cman_plugin/proto includes the header by its in-kernel path.
 $(out)/include/uapi/linux/vcs.h:
 	@mkdir -p $(@D)
 	@echo '#include <linux/vcs.h>' >$@

@@ -18,19 +18,18 @@ bash_completion := $(DESTDIR)$(PREFIX)/share/bash-completion/completions
 zsh_completion := $(DESTDIR)$(PREFIX)/share/zsh/vendor-completions
 daemons := vcs-fenced vcs-dlmd@ $(if $(has_corosync),vcs-corosyncd) \
 	$(if $(has_libvirt),vcs-guestd@)
-# Also what a build with corosync has installed.
+# For uninstall, which must also remove the optional daemons.
 all_daemons := vcs-fenced vcs-dlmd vcs-corosyncd vcs-guestd
 hook := $(DESTDIR)/etc/libvirt/hooks/qemu.d/vcs
-others := vcs@ vcs-leave vcs-fence-test vcs-metrics vcs-dlm-port
-services := $(others) $(daemons)
+helper_units := vcs@ vcs-leave vcs-fence-test vcs-metrics vcs-dlm-port
+services := $(helper_units) $(daemons)
 lib := $(DESTDIR)$(LIBDIR)
 include := $(DESTDIR)$(PREFIX)/include/vcs
-# For modules of others.
+# Headers for out-of-tree modules.
 kernel_include := $(DESTDIR)$(PREFIX)/src/vcs/include
 pages := $(notdir $(wildcard $(top)/Documentation/man/*.[358]))
 
-# No /etc/vcs/fence.conf: without one the daemon does not start, and that is
-# right until somebody has said which agent fences which node.
+# No default fence.conf is installed: vcs-fenced must not start until fencing is configured.
 install: product
 	install -d $(sbin) $(addprefix $(man)/man,3 5 8) $(doc) $(share) $(units) $(udev) \
 		$(lib)/pkgconfig $(include)/linux \
@@ -68,12 +67,12 @@ ifneq ($(has_libvirt),)
 	sed 's,@sbindir@,$(PREFIX)/sbin,g' $(top)/packaging/libvirt/vcs.in >$(hook)
 	chmod 755 $(hook)
 endif
-	echo "install: programs are in $(sbin), libvcs in $(lib), systemd units in $(units), headers for other modules in $(kernel_include)"
+	echo "install: programs are in $(sbin), libvcs in $(lib), systemd units in $(units), kernel headers in $(kernel_include)"
 
-# Keys and configuration in /etc/vcs stay.
+# The keys and configuration in /etc/vcs are preserved.
 uninstall:
 	rm -f $(addprefix $(sbin)/,vcsctl $(all_daemons)) \
-		$(patsubst %,$(units)/%.service,$(others) vcs-dlmd@ vcs-guestd@ $(all_daemons)) \
+		$(patsubst %,$(units)/%.service,$(helper_units) vcs-dlmd@ vcs-guestd@ $(all_daemons)) \
 		$(units)/vcs-fence-test.timer $(units)/vcs-metrics.timer \
 		$(foreach page,$(pages),$(man)/man$(subst .,,$(suffix $(page)))/$(page))
 	rm -f $(hook) $(udev)/60-vcs-dlmd.rules $(bash_completion)/vcsctl $(zsh_completion)/_vcsctl

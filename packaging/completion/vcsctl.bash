@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash
 #
-# Completes vcsctl for bash. Commands and options are those that its help names.
+# bash completion for vcsctl. Commands and options are parsed from --help.
 
 _vcsctl_words()
 {
@@ -17,7 +17,7 @@ _vcsctl_words()
 			sed -n 's/^ *\(-., \)\{0,1\}\(--[a-z-]*\).*/\2/p'
 		;;
 	*)
-		# Clusters that have a file, and those that this node is in.
+		# Configured clusters, and clusters that this node has joined.
 		(cd /etc/vcs 2>/dev/null && ls -- *.conf 2>/dev/null) | sed 's/\.conf$//; /^fence$/d'
 		(cd /sys/cluster 2>/dev/null && ls) | sed '/^providers$/d'
 		;;

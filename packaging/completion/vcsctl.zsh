@@ -1,7 +1,7 @@
 #compdef vcsctl
 # SPDX-License-Identifier: GPL-2.0-only
 #
-# Completes vcsctl for zsh. Commands and options are those that its help names.
+# zsh completion for vcsctl. Commands and options are parsed from --help.
 
 local -a found
 if (( CURRENT == 2 )); then
@@ -12,7 +12,7 @@ elif [[ $words[CURRENT] == -* ]]; then
 		sed -n 's/^ *\(-., \)\{0,1\}\(--[a-z-]*\)[ A-Z]*  *\(.*\)/\2:\3/p')"})
 	_describe option found
 else
-	# Clusters that have a file, and those that this node is in.
+	# Configured clusters, and clusters that this node has joined.
 	found=(/etc/vcs/*.conf(N:t:r) /sys/cluster/*(N:t))
 	found=(${(u)found:#(fence|providers)})
 	_describe cluster found || _files

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-# mkfs.minigfs, in user space. The module is Kbuild's.
+# Builds the user-space mkfs.minigfs. See Kbuild for the module.
 
 here := $(dir $(abspath $(lastword $(MAKEFILE_LIST))))
 top := $(abspath $(here)../..)

@@ -247,9 +247,9 @@ def test_one_node_upgrades_its_packages_and_kernel(lab):
     host.run(f'mv {PREBUILT_MODULES}/{release} /opt/later')
     install_headers = f'apt-get install linux-headers-{release}'
     assert install_headers in enter(host, f'apt-get install linux-image-{release}', timeout=1200)
-    assert 'they do not build' in enter(host, install_headers, timeout=1200)
+    assert 'the build failed' in enter(host, install_headers, timeout=1200)
     status, output = host.try_run('vcsctl check', 120)
-    assert status and f'not installed for kernel {release}: they do not build' in output
+    assert status and f'not installed for kernel {release}: the build failed' in output
     wait_writes(1, 2, 3)
 
     # With that kernel, the node stays out of the cluster until they are built.
@@ -257,7 +257,7 @@ def test_one_node_upgrades_its_packages_and_kernel(lab):
     debian.reboot(host, kernel.DebianKernel(f'debian-{release}', None, release))
     wait_writes(1, 2)
     status, output = host.try_run('vcsctl status')
-    assert status and 'they do not build' in output
+    assert status and 'the build failed' in output
     host.run(f'mv /opt/later {PREBUILT_MODULES}/{release}')
     commands, = guide('install.rst', 'A new kernel')
     enter(host, *commands, timeout=1200)

@@ -149,8 +149,8 @@ def check_failed_module_build_is_not_fatal(machine, release):
     """The sources do not compile, and a power failure has left a module empty."""
     machine.run("echo '$(error broken)' >>$(echo /usr/src/vcs-*/Kbuild); "
                 f': >$(modinfo -k {release} -n vcs)')
-    assert 'they do not build' in machine.run(f'{HEADER_HOOKS} {release}')
-    assert 'they do not build' in machine.run('dpkg-reconfigure vcs-dkms')
+    assert 'the build failed' in machine.run(f'{HEADER_HOOKS} {release}')
+    assert 'the build failed' in machine.run('dpkg-reconfigure vcs-dkms')
 
 
 def test_install_upgrade_and_purge(machine):
@@ -241,5 +241,5 @@ def test_new_kernel_gets_modules_beside_other_dkms_modules(machine, suite):
     # The hook of the kernel image also comes first, and reports a failure.
     machine.run("echo '$(error broken)' >>$(echo /usr/src/vcs-*/Kbuild); "
                 f': >$(modinfo -k {release} -n vcs)')
-    assert 'they do not build' in machine.run(f'! {IMAGE_HOOKS} {release}')
-    assert re.match('FAIL .*they do not build', module_check(machine, release))
+    assert 'the build failed' in machine.run(f'! {IMAGE_HOOKS} {release}')
+    assert re.match('FAIL .*the build failed', module_check(machine, release))

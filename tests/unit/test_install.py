@@ -66,7 +66,7 @@ def test_uninstall_leaves_only_the_configuration_directory(shell, root):
 
 def test_build_without_corosync_headers_prints_a_notice(shell, write):
     wrapper = write('no-packages', '#!/bin/sh\n[ "$1" != --exists ] && exec pkg-config "$@"\n')
-    assert 'vcs-corosyncd is left out' in shell(f'{MAKE} -n PKG_CONFIG={wrapper}')
+    assert 'skipping vcs-corosyncd' in shell(f'{MAKE} -n PKG_CONFIG={wrapper}')
 
 
 @pytest.mark.parametrize('release', ['', '.', '..', '../x'])
@@ -74,5 +74,5 @@ def test_dkms_build_rejects_an_invalid_kernel_release(shell, write, release):
     # With these stubs, a broken script cannot remove anything.
     for command in 'rm', 'mkdir', 'dkms', 'dpkg-query':
         write(command, f'#!/bin/sh\necho "{command} $*"\n')
-    assert f'{release}" is no kernel' in shell(
+    assert f'{release}" is not a kernel release' in shell(
         f'{support.TOP}/packaging/dkms/dkms-build "{release}"')
