@@ -93,8 +93,7 @@ static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
 	last = next;
 }
 
-static void on_leave(struct vcs_bridge *bridge, uint64_t seq,
-		     enum vcs_ub_how how, void *arg)
+static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how how, void *arg)
 {
 	(void)how;
 	(void)arg;
@@ -137,8 +136,7 @@ int main(int argc, char **argv)
 		ret = poll(&poller, 1, DEADLINE_MS / 4);
 		if (ret < 0 && errno != EINTR)
 			err(1, "poll");
-		ret = ret > 0 ? vcs_bridge_dispatch(bridge) :
-				vcs_bridge_ping(bridge);
+		ret = ret > 0 ? vcs_bridge_dispatch(bridge) : vcs_bridge_ping(bridge);
 		/* -ENOENT: the node has left. -EPERM: the daemon missed its deadline. */
 		if (ret == -ENOENT)
 			break;

@@ -27,23 +27,17 @@ struct minigfs_bdev {
 };
 
 /* The open is exclusive, which prevents any other mount of the device on this node. */
-static inline int minigfs_bdev_open(struct minigfs_bdev *bdev,
-				    const char *path, void *holder)
+static inline int minigfs_bdev_open(struct minigfs_bdev *bdev, const char *path, void *holder)
 {
 #if LINUX_VERSION_CODE >= KERNEL_VERSION(6, 9, 0)
-	bdev->file = bdev_file_open_by_path(path,
-					    BLK_OPEN_READ | BLK_OPEN_WRITE,
-					    holder, NULL);
+	bdev->file = bdev_file_open_by_path(path, BLK_OPEN_READ | BLK_OPEN_WRITE, holder, NULL);
 	if (IS_ERR(bdev->file))
 		return PTR_ERR(bdev->file);
 	bdev->dev = file_bdev(bdev->file);
 #elif LINUX_VERSION_CODE >= KERNEL_VERSION(6, 5, 0)
-	bdev->dev = blkdev_get_by_path(path, BLK_OPEN_READ | BLK_OPEN_WRITE,
-				       holder, NULL);
+	bdev->dev = blkdev_get_by_path(path, BLK_OPEN_READ | BLK_OPEN_WRITE, holder, NULL);
 #else
-	bdev->dev = blkdev_get_by_path(path,
-				       FMODE_READ | FMODE_WRITE | FMODE_EXCL,
-				       holder);
+	bdev->dev = blkdev_get_by_path(path, FMODE_READ | FMODE_WRITE | FMODE_EXCL, holder);
 #endif
 	return PTR_ERR_OR_ZERO(bdev->dev);
 }

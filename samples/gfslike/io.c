@@ -70,8 +70,7 @@ void minigfs_io_drain(struct minigfs *fs)
 {
 	while (!wait_event_timeout(fs->wait, !READ_ONCE(fs->in_flight),
 				   msecs_to_jiffies(MINIGFS_DRAIN_WARN_MS)))
-		pr_warn("minigfs: node %u: still waiting for I/O to complete\n",
-			fs->self.nodeid);
+		pr_warn("minigfs: node %u: still waiting for I/O to complete\n", fs->self.nodeid);
 }
 
 int minigfs_read(struct minigfs *fs, u64 block, enum minigfs_kind kind,

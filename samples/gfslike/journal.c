@@ -9,8 +9,7 @@
 #include <linux/random.h>
 #include "minigfs.h"
 
-int minigfs_journal_write(struct minigfs *fs, u32 index,
-			  union minigfs_block *header)
+int minigfs_journal_write(struct minigfs *fs, u32 index, union minigfs_block *header)
 {
 	le64_add_cpu(&header->journal.version, 1);
 	return minigfs_write(fs, minigfs_journal_at(fs, index),
@@ -18,8 +17,7 @@ int minigfs_journal_write(struct minigfs *fs, u32 index,
 			     REQ_PREFLUSH | REQ_FUA);
 }
 
-static int minigfs_journal_set_state(struct minigfs *fs,
-				     enum minigfs_journal_state state)
+static int minigfs_journal_set_state(struct minigfs *fs, enum minigfs_journal_state state)
 {
 	union minigfs_block *header = &fs->journals[fs->jid];
 
@@ -29,8 +27,7 @@ static int minigfs_journal_set_state(struct minigfs *fs,
 	return minigfs_journal_write(fs, fs->jid, header);
 }
 
-int minigfs_slot_write(struct minigfs *fs, u32 journal,
-		       const struct minigfs_pending *entry)
+int minigfs_slot_write(struct minigfs *fs, u32 journal, const struct minigfs_pending *entry)
 {
 	union minigfs_block block = { };
 
@@ -146,10 +143,8 @@ static int minigfs_load_range(struct minigfs *fs, u32 index)
 	u32 slot;
 	int err;
 
-	for (slot = index * fs->range_slots;
-	     slot < (index + 1) * fs->range_slots; slot++) {
-		err = minigfs_read(fs, minigfs_slot_at(fs, slot), MINIGFS_SLOT,
-				   slot, &block);
+	for (slot = index * fs->range_slots; slot < (index + 1) * fs->range_slots; slot++) {
+		err = minigfs_read(fs, minigfs_slot_at(fs, slot), MINIGFS_SLOT, slot, &block);
 		if (err)
 			return err;
 		fs->table[slot].count = le64_to_cpu(block.slot.count);
@@ -162,8 +157,7 @@ static int minigfs_load_range(struct minigfs *fs, u32 index)
 }
 
 /* Assign a range to @owner, or free it if @owner is NULL. The caller must be the range's writer. */
-int minigfs_range_set_owner(struct minigfs *fs, u32 index,
-			    const struct minigfs_identity *owner)
+int minigfs_range_set_owner(struct minigfs *fs, u32 index, const struct minigfs_identity *owner)
 {
 	static const struct minigfs_identity no_owner;
 	union minigfs_block *block = &fs->ranges[index];
@@ -187,8 +181,7 @@ int minigfs_load_ranges(struct minigfs *fs)
 		block = &fs->ranges[i];
 		if (test_bit(i, fs->loaded_ranges))
 			continue;
-		err = minigfs_read(fs, minigfs_range_at(fs, i), MINIGFS_RANGE,
-				   i, block);
+		err = minigfs_read(fs, minigfs_range_at(fs, i), MINIGFS_RANGE, i, block);
 		if (!err && i == fs->jid && !block->range.owner.nodeid)
 			err = minigfs_range_set_owner(fs, i, &fs->self);
 		if (err || !minigfs_owner_is_self(fs, &block->range.owner))

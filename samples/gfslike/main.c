@@ -44,8 +44,7 @@ static int __init minigfs_check_params(void)
 		return -EINVAL;
 	}
 	if (!batch || batch > MINIGFS_BATCH_MAX) {
-		pr_err("minigfs: invalid batch=%u: must be 1 to %u\n", batch,
-		       MINIGFS_BATCH_MAX);
+		pr_err("minigfs: invalid batch=%u: must be 1 to %u\n", batch, MINIGFS_BATCH_MAX);
 		return -EINVAL;
 	}
 	return 0;
@@ -62,15 +61,13 @@ static int __init minigfs_open_device(struct minigfs *fs)
 		return err;
 	}
 	if (bdev_logical_block_size(fs->bdev.dev) > MINIGFS_BLOCK) {
-		pr_err("minigfs: %s: logical block size exceeds %u bytes\n", device,
-		       MINIGFS_BLOCK);
+		pr_err("minigfs: %s: logical block size exceeds %u bytes\n", device, MINIGFS_BLOCK);
 		err = -EINVAL;
 		goto err_close;
 	}
 	err = minigfs_read_super(fs);
 	if (err) {
-		pr_err("minigfs: %s: no valid superblock (error %d)\n", device,
-		       err);
+		pr_err("minigfs: %s: no valid superblock (error %d)\n", device, err);
 		goto err_close;
 	}
 	return 0;
@@ -93,8 +90,7 @@ static int __init minigfs_alloc_tables(struct minigfs *fs)
 	u32 n = fs->nr_journals;
 
 	fs->loaded_ranges = bitmap_zalloc(n, GFP_KERNEL);
-	fs->table = kvcalloc((size_t)n * fs->range_slots, sizeof(*fs->table),
-			     GFP_KERNEL);
+	fs->table = kvcalloc((size_t)n * fs->range_slots, sizeof(*fs->table), GFP_KERNEL);
 	fs->journals = kvcalloc(n, sizeof(*fs->journals), GFP_KERNEL);
 	fs->ranges = kvcalloc(n, sizeof(*fs->ranges), GFP_KERNEL);
 	if (fs->loaded_ranges && fs->table && fs->journals && fs->ranges)

@@ -66,8 +66,7 @@ static int minigfs_node_to_jid(const struct minigfs *fs, u32 nodeid)
 }
 
 /* Choose the first member with a journal, preferring members that are not new. All agree on it. */
-static u32 minigfs_choose_recoverer(const struct minigfs *fs,
-				    const struct vcs_change *change)
+static u32 minigfs_choose_recoverer(const struct minigfs *fs, const struct vcs_change *change)
 {
 	u32 i, nodeid, first = 0;
 
@@ -84,8 +83,7 @@ static u32 minigfs_choose_recoverer(const struct minigfs *fs,
 }
 
 /* @change belongs to the core, so copy what the work item needs. */
-static void minigfs_save_change(struct minigfs *fs,
-				const struct vcs_change *change)
+static void minigfs_save_change(struct minigfs *fs, const struct vcs_change *change)
 {
 	u32 i;
 
@@ -127,8 +125,7 @@ static int minigfs_stop(struct vcs_listener *listener)
 	return ret;
 }
 
-static int minigfs_start(struct vcs_listener *listener,
-			 const struct vcs_change *change)
+static int minigfs_start(struct vcs_listener *listener, const struct vcs_change *change)
 {
 	struct minigfs *fs = listener_to_minigfs(listener);
 	int ret;
@@ -137,8 +134,7 @@ static int minigfs_start(struct vcs_listener *listener,
 	if (fs->phase == MINIGFS_STOPPED && !fs->unmounting) {
 		/* The work item is idle, so its fields can be updated safely. */
 		minigfs_save_change(fs, change);
-		minigfs_set_phase_locked(fs, fs->jid < 0 ? MINIGFS_SPECTATOR :
-							   MINIGFS_RECOVERING);
+		minigfs_set_phase_locked(fs, fs->jid < 0 ? MINIGFS_SPECTATOR : MINIGFS_RECOVERING);
 		mod_delayed_work(fs->wq, &fs->work, 0);
 	}
 	/* A mount that is about to leave never completes start(); leaving aborts the recovery. */

@@ -159,8 +159,7 @@ static inline u64 minigfs_range_at(const struct minigfs *fs, u32 index)
 	return 1 + fs->nr_journals + index;
 }
 
-static inline u64 minigfs_record_at(const struct minigfs *fs, u32 index,
-				    u64 seq)
+static inline u64 minigfs_record_at(const struct minigfs *fs, u32 index, u64 seq)
 {
 	u32 at = do_div(seq, fs->journal_blocks);
 
@@ -184,12 +183,9 @@ int minigfs_journal_close(struct minigfs *fs);
 int minigfs_commit_one(struct minigfs *fs);
 int minigfs_writeback(struct minigfs *fs);
 int minigfs_load_ranges(struct minigfs *fs);
-int minigfs_slot_write(struct minigfs *fs, u32 journal,
-		       const struct minigfs_pending *entry);
-int minigfs_journal_write(struct minigfs *fs, u32 index,
-			  union minigfs_block *header);
-int minigfs_range_set_owner(struct minigfs *fs, u32 index,
-			    const struct minigfs_identity *owner);
+int minigfs_slot_write(struct minigfs *fs, u32 journal, const struct minigfs_pending *entry);
+int minigfs_journal_write(struct minigfs *fs, u32 index, union minigfs_block *header);
+int minigfs_range_set_owner(struct minigfs *fs, u32 index, const struct minigfs_identity *owner);
 
 /* recover.c */
 /* Between start() and finish(): recover the journals and ranges of departed members. */
@@ -199,7 +195,6 @@ int minigfs_open_journal_and_ranges(struct minigfs *fs);
 /* Read all journal headers and range blocks. */
 int minigfs_read_metadata(struct minigfs *fs);
 /* Replay journal @index idempotently. @head returns its last sequence number. */
-int minigfs_replay(struct minigfs *fs, u32 index, u64 *head, u32 *count,
-		   u32 *applied);
+int minigfs_replay(struct minigfs *fs, u32 index, u64 *head, u32 *count, u32 *applied);
 
 #endif /* MINIGFS_H */

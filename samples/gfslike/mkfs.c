@@ -40,8 +40,7 @@ static int write_block(const struct layout *layout, __u64 at, enum minigfs_kind 
 	block->head.index = htole32(index);
 	block->head.crc = 0;
 	block->head.crc = htole32(crc32(0, block->bytes, MINIGFS_BLOCK));
-	if (pwrite(layout->fd, block, MINIGFS_BLOCK, at * MINIGFS_BLOCK) ==
-	    MINIGFS_BLOCK)
+	if (pwrite(layout->fd, block, MINIGFS_BLOCK, at * MINIGFS_BLOCK) == MINIGFS_BLOCK)
 		return 0;
 	fprintf(stderr, "mkfs.minigfs: %s: %s\n", layout->device,
 		errno ? strerror(errno) : "device is too small");
@@ -110,8 +109,7 @@ static int write_super(const struct layout *layout)
 		},
 	};
 
-	if (getrandom(super.super.uuid, sizeof(super.super.uuid), 0) < 0 ||
-	    fsync(layout->fd)) {
+	if (getrandom(super.super.uuid, sizeof(super.super.uuid), 0) < 0 || fsync(layout->fd)) {
 		perror("mkfs.minigfs");
 		return -1;
 	}
@@ -177,8 +175,7 @@ static int parse_args(struct layout *layout, int argc, char **argv)
 					   &layout->journal_blocks) || *end;
 			break;
 		case 's':
-			bad = parse_number(optarg, 1, 65536, &end,
-					   &layout->range_slots) || *end;
+			bad = parse_number(optarg, 1, 65536, &end, &layout->range_slots) || *end;
 			break;
 		case 'h':
 			print_help(stdout);
@@ -187,8 +184,7 @@ static int parse_args(struct layout *layout, int argc, char **argv)
 			return -1;
 		}
 		if (bad) {
-			fprintf(stderr, "mkfs.minigfs: -%c %s: invalid value\n",
-				c, optarg);
+			fprintf(stderr, "mkfs.minigfs: -%c %s: invalid value\n", c, optarg);
 			return -1;
 		}
 	}
@@ -213,16 +209,14 @@ int main(int argc, char **argv)
 	}
 	layout.fd = open(layout.device, O_WRONLY | O_EXCL | O_CLOEXEC);
 	if (layout.fd < 0) {
-		fprintf(stderr, "mkfs.minigfs: %s: %s\n", layout.device,
-			strerror(errno));
+		fprintf(stderr, "mkfs.minigfs: %s: %s\n", layout.device, strerror(errno));
 		return 1;
 	}
 	if (write_journals_and_ranges(&layout) || write_records(&layout) || write_slots(&layout) ||
 	    write_super(&layout))
 		return 1;
 	if (fsync(layout.fd) || close(layout.fd)) {
-		fprintf(stderr, "mkfs.minigfs: %s: %s\n", layout.device,
-			strerror(errno));
+		fprintf(stderr, "mkfs.minigfs: %s: %s\n", layout.device, strerror(errno));
 		return 1;
 	}
 	return 0;

@@ -43,8 +43,7 @@ static bool minigfs_record_is_valid(const struct minigfs *fs,
 }
 
 /* Returns 1 if the record was applied, 0 if the slot already contained it, or a negative errno. */
-static int minigfs_apply_record(struct minigfs *fs, u32 index,
-				const struct minigfs_record *record)
+static int minigfs_apply_record(struct minigfs *fs, u32 index, const struct minigfs_record *record)
 {
 	struct minigfs_pending entry = {
 		.slot = le32_to_cpu(record->slot),
@@ -56,8 +55,7 @@ static int minigfs_apply_record(struct minigfs *fs, u32 index,
 	u64 count;
 	int err;
 
-	err = minigfs_read(fs, minigfs_slot_at(fs, entry.slot), MINIGFS_SLOT,
-			   entry.slot, &block);
+	err = minigfs_read(fs, minigfs_slot_at(fs, entry.slot), MINIGFS_SLOT, entry.slot, &block);
 	if (err)
 		return err;
 	count = le64_to_cpu(block.slot.count);
@@ -71,8 +69,7 @@ static int minigfs_apply_record(struct minigfs *fs, u32 index,
 	return minigfs_slot_write(fs, index, &entry) ?: 1;
 }
 
-int minigfs_replay(struct minigfs *fs, u32 index, u64 *head, u32 *count,
-		   u32 *applied)
+int minigfs_replay(struct minigfs *fs, u32 index, u64 *head, u32 *count, u32 *applied)
 {
 	const struct minigfs_journal *header = &fs->journals[index].journal;
 	u64 tail = le64_to_cpu(header->tail);
@@ -86,8 +83,7 @@ int minigfs_replay(struct minigfs *fs, u32 index, u64 *head, u32 *count,
 				   MINIGFS_RECORD, index, &block);
 		if (ret && ret != -EUCLEAN)
 			return ret;
-		if (ret || !minigfs_record_is_valid(fs, header, &block.record,
-						    *head + 1))
+		if (ret || !minigfs_record_is_valid(fs, header, &block.record, *head + 1))
 			break;
 		ret = minigfs_apply_record(fs, index, &block.record);
 		if (ret < 0)
@@ -181,8 +177,7 @@ static int minigfs_return_ranges(struct minigfs *fs)
 
 	for (i = 0; i < fs->nr_journals && !err; i++) {
 		home = minigfs_find_member(fs, fs->nodeids[i]);
-		if (i == fs->jid || !home ||
-		    !minigfs_owner_is_self(fs, &fs->ranges[i].range.owner))
+		if (i == fs->jid || !home || !minigfs_owner_is_self(fs, &fs->ranges[i].range.owner))
 			continue;
 		err = minigfs_range_set_owner(fs, i, home);
 		atomic64_inc(&fs->stats.returned);

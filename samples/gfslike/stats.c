@@ -37,18 +37,15 @@ MINIGFS_COUNTER(recovered);
 MINIGFS_COUNTER(adopted);
 MINIGFS_COUNTER(returned);
 
-static ssize_t phase_show(minigfs_attr_ptr attr,
-			  struct module_kobject *mk, char *buf)
+static ssize_t phase_show(minigfs_attr_ptr attr, struct module_kobject *mk, char *buf)
 {
-	return sysfs_emit(buf, "%s\n",
-			  phase_names[READ_ONCE(minigfs_mounted->phase)]);
+	return sysfs_emit(buf, "%s\n", phase_names[READ_ONCE(minigfs_mounted->phase)]);
 }
 
 static struct module_attribute phase_attr = __ATTR_RO(phase);
 
 /* The number of slots that this node currently owns. */
-static ssize_t slots_show(minigfs_attr_ptr attr,
-			  struct module_kobject *mk, char *buf)
+static ssize_t slots_show(minigfs_attr_ptr attr, struct module_kobject *mk, char *buf)
 {
 	struct minigfs *fs = minigfs_mounted;
 

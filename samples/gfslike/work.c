@@ -26,8 +26,7 @@ bool minigfs_should_abort(const struct minigfs *fs)
  * Returns true if a step may run. An unmount writes only this node's blocks, so it may run even
  * while the group is stopped.
  */
-static bool minigfs_step_begin(struct minigfs *fs, enum minigfs_phase *phase,
-			       bool *closing)
+static bool minigfs_step_begin(struct minigfs *fs, enum minigfs_phase *phase, bool *closing)
 {
 	bool proceed;
 
@@ -138,8 +137,7 @@ static bool minigfs_step_run(struct minigfs *fs, enum minigfs_phase phase,
 
 void minigfs_work(struct work_struct *work)
 {
-	struct minigfs *fs = container_of(to_delayed_work(work),
-					  struct minigfs, work);
+	struct minigfs *fs = container_of(to_delayed_work(work), struct minigfs, work);
 	enum minigfs_phase phase;
 	unsigned int delay_ms = 0;
 	bool more = false;
@@ -150,6 +148,5 @@ void minigfs_work(struct work_struct *work)
 	if (closing)
 		complete_all(&fs->unmounted);
 	else if (more || READ_ONCE(fs->unmounting))
-		queue_delayed_work(fs->wq, &fs->work,
-				   more ? msecs_to_jiffies(delay_ms) : 0);
+		queue_delayed_work(fs->wq, &fs->work, more ? msecs_to_jiffies(delay_ms) : 0);
 }

@@ -61,8 +61,7 @@ static int on_stop(struct vcs_group *group, void *arg)
 	return 0;
 }
 
-static int on_start(struct vcs_group *group,
-		    const struct vcs_group_change *change, void *arg)
+static int on_start(struct vcs_group *group, const struct vcs_group_change *change, void *arg)
 {
 	const struct vcs_group_member *oldest = change->members;
 	static int was_owner = -1;

@@ -242,8 +242,7 @@ static void queue_apply_locked(u32 nodeid, const struct klock_msg *msg)
 }
 
 /* Ignore messages from before this recovery: their senders have resent all live requests. */
-static int klock_message(struct vcs_listener *l, u32 nodeid, const void *data,
-			 size_t len)
+static int klock_message(struct vcs_listener *l, u32 nodeid, const void *data, size_t len)
 {
 	const struct klock_msg *msg = data;
 
@@ -355,8 +354,7 @@ static int klock_unlock(struct file *file, const char *name)
 	return err;
 }
 
-static ssize_t klock_write(struct file *file, const char __user *from,
-			   size_t count, loff_t *pos)
+static ssize_t klock_write(struct file *file, const char __user *from, size_t count, loff_t *pos)
 {
 	char line[NAME_SIZE + 16], *name, *verb;
 	int err = -EINVAL;

@@ -16,8 +16,7 @@
 
 static int template_begin(struct vcs_fence_request *request)
 {
-	vcs_fence_done(request, VCS_FENCE_FAILED,
-		       "this template has no power switch");
+	vcs_fence_done(request, VCS_FENCE_FAILED, "this template has no power switch");
 	return 0;
 }
 

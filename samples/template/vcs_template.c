@@ -57,21 +57,18 @@ static void template_publish(struct work_struct *work)
 		vcs_join_failed(t->cluster, err, "the core rejected the view");
 		return;
 	}
-	vcs_set_quorate(t->cluster, &update.uuid, update.generation, true,
-			"single-node cluster");
+	vcs_set_quorate(t->cluster, &update.uuid, update.generation, true, "single-node cluster");
 }
 
 /* The only option is nodeid=N, which defaults to 1. */
-static int template_parse_options(struct vcs_cluster *cluster, const char *options,
-				  u32 *nodeid)
+static int template_parse_options(struct vcs_cluster *cluster, const char *options, u32 *nodeid)
 {
 	char reason[VCS_REASON_MAX + 1];
 
 	*nodeid = 1;
 	if (!*options)
 		return 0;
-	if (strncmp(options, "nodeid=", 7) ||
-	    kstrtou32(options + 7, 10, nodeid) || !*nodeid) {
+	if (strncmp(options, "nodeid=", 7) || kstrtou32(options + 7, 10, nodeid) || !*nodeid) {
 		snprintf(reason, sizeof(reason),
 			 "expected nodeid=N with N > 0, not \"%s\"", options);
 		vcs_join_failed(cluster, -EINVAL, reason);
@@ -80,8 +77,7 @@ static int template_parse_options(struct vcs_cluster *cluster, const char *optio
 	return 0;
 }
 
-static int template_join(struct vcs_cluster *cluster,
-			 const struct vcs_join_args *args)
+static int template_join(struct vcs_cluster *cluster, const struct vcs_join_args *args)
 {
 	struct template *t;
 	u32 nodeid;

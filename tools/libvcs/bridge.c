@@ -76,11 +76,9 @@ static void bridge_queue_request(const struct nlmsghdr *nlh, void *arg)
 		bridge->nr_queued++;
 }
 
-static bool request_is_stale(const struct vcs_bridge *bridge,
-			     const struct vcsi_request *request)
+static bool request_is_stale(const struct vcs_bridge *bridge, const struct vcsi_request *request)
 {
-	return request->cmd == VCS_UB_CMD_SUBMIT &&
-	       request->generation < bridge->generation;
+	return request->cmd == VCS_UB_CMD_SUBMIT && request->generation < bridge->generation;
 }
 
 static bool bridge_dequeue_request(struct vcs_bridge *bridge)
@@ -227,8 +225,7 @@ static int bridge_set_args(struct vcs_bridge *bridge, const char *cluster,
 			   const struct vcs_bridge_ops *ops)
 {
 	/* The caller may have been built against an older or newer struct. */
-	memcpy(&bridge->ops, ops, ops->size < sizeof(*ops) ? ops->size :
-							     sizeof(*ops));
+	memcpy(&bridge->ops, ops, ops->size < sizeof(*ops) ? ops->size : sizeof(*ops));
 	if (!bridge->ops.join || !bridge->ops.leave || !bridge->ops.submit)
 		return vcsi_fail(&bridge->socket, EINVAL,
 				 "the join, leave and submit callbacks are required");
@@ -257,8 +254,7 @@ static int bridge_init(struct vcs_bridge *bridge, const char *cluster,
 	bridge->socket.notify_fn = bridge_queue_request;
 	bridge->socket.arg = bridge;
 	bridge->requests = calloc(VCSI_REQUESTS_MAX, sizeof(*bridge->requests));
-	bridge->members = calloc(VCS_BRIDGE_NODES_MAX,
-				 sizeof(*bridge->members));
+	bridge->members = calloc(VCS_BRIDGE_NODES_MAX, sizeof(*bridge->members));
 	if (!bridge->requests || !bridge->members)
 		return vcsi_fail(&bridge->socket, ENOMEM, "out of memory");
 	return 0;
@@ -328,8 +324,7 @@ static int snapshot_parse_member(struct vcs_bridge_member *member, struct nlattr
 	if (nla_parse_nested(a, VCS_UB_NODE_A_MAX, attr, NULL))
 		return -EPROTO;
 	member->incarnation = vcsi_get_u64(a[VCS_UB_NODE_A_INCARNATION]);
-	member->joined_generation =
-		vcsi_get_u64(a[VCS_UB_NODE_A_JOINED_GENERATION]);
+	member->joined_generation = vcsi_get_u64(a[VCS_UB_NODE_A_JOINED_GENERATION]);
 	member->nodeid = vcsi_get_u32(a[VCS_UB_NODE_A_NODEID]);
 	member->votes = vcsi_get_u32(a[VCS_UB_NODE_A_VOTES]);
 	member->prev_fenced = a[VCS_UB_NODE_A_PREV_FENCED];
@@ -365,8 +360,7 @@ static int snapshot_parse_view(struct vcs_bridge *bridge, const struct nlmsghdr 
 		return 0;
 	if (nla_len(a[VCS_UB_A_UUID]) != sizeof(view->uuid))
 		return -EPROTO;
-	memcpy(view->uuid, nla_data(a[VCS_UB_A_UUID]),
-	       sizeof(view->uuid));
+	memcpy(view->uuid, nla_data(a[VCS_UB_A_UUID]), sizeof(view->uuid));
 	view->generation = vcsi_get_u64(a[VCS_UB_A_GENERATION]);
 	view->expected_votes = vcsi_get_u32(a[VCS_UB_A_EXPECTED_VOTES]);
 	view->quorum = vcsi_get_u32(a[VCS_UB_A_QUORUM]);
@@ -409,12 +403,10 @@ static void bridge_parse_claim_reply(const struct nlmsghdr *nlh, void *arg)
 		       sizeof(snapshot->prev_incarnations));
 	machine = a[VCS_UB_A_MACHINE_ID];
 	if (machine && nla_len(machine) == sizeof(snapshot->machine_id))
-		memcpy(snapshot->machine_id, nla_data(machine),
-		       sizeof(snapshot->machine_id));
+		memcpy(snapshot->machine_id, nla_data(machine), sizeof(snapshot->machine_id));
 	claim->err = snapshot_parse_view(claim->bridge, nlh, a, snapshot);
 	if (!claim->err)
-		claim->err = snapshot_parse_state(claim->bridge, a[VCS_UB_A_STATE],
-						  snapshot);
+		claim->err = snapshot_parse_state(claim->bridge, a[VCS_UB_A_STATE], snapshot);
 	claim->bridge->generation = snapshot->view.generation;
 }
 
@@ -438,8 +430,7 @@ int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
 	vcsi_put_u32(&bridge->socket, VCS_UB_A_DEADLINE_MS, deadline_ms);
 	ret = vcsi_bridge_call(bridge, bridge_parse_claim_reply, &claim);
 	if (!ret && claim.err)
-		ret = vcsi_fail(&bridge->socket, -claim.err,
-				"malformed reply to the claim");
+		ret = vcsi_fail(&bridge->socket, -claim.err, "malformed reply to the claim");
 	return ret;
 }
 
@@ -476,8 +467,7 @@ int vcs_bridge_info(struct vcs_bridge *bridge, struct vcs_bridge_info *info)
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_GET);
 	ret = vcsi_bridge_call(bridge, bridge_parse_info_reply, &ctx);
 	if (!ret && ctx.err)
-		ret = vcsi_fail(&bridge->socket, -ctx.err,
-				"malformed reply from the kernel");
+		ret = vcsi_fail(&bridge->socket, -ctx.err, "malformed reply from the kernel");
 	return ret;
 }
 
@@ -492,11 +482,9 @@ static void bridge_put_reason(struct vcs_bridge *bridge, const char *reason)
 		vcsi_put_string(&bridge->socket, VCS_UB_A_REASON, reason);
 }
 
-static void bridge_put_view_id(struct vcs_bridge *bridge, const uint8_t *uuid,
-			       uint64_t generation)
+static void bridge_put_view_id(struct vcs_bridge *bridge, const uint8_t *uuid, uint64_t generation)
 {
-	vcsi_put(&bridge->socket, VCS_UB_A_UUID, uuid,
-		 VCS_UUID_LEN);
+	vcsi_put(&bridge->socket, VCS_UB_A_UUID, uuid, VCS_UUID_LEN);
 	vcsi_put_u64(&bridge->socket, VCS_UB_A_GENERATION, generation);
 }
 
@@ -520,26 +508,22 @@ static int bridge_send_quorate(struct vcs_bridge *bridge, int cmd,
 int vcs_bridge_resume(struct vcs_bridge *bridge, const uint8_t *uuid,
 		      uint64_t generation, bool quorate, const char *reason)
 {
-	return bridge_send_quorate(bridge, VCS_UB_CMD_RESUME, uuid, generation,
-				   quorate, reason);
+	return bridge_send_quorate(bridge, VCS_UB_CMD_RESUME, uuid, generation, quorate, reason);
 }
 
 int vcs_bridge_quorate(struct vcs_bridge *bridge, const uint8_t *uuid,
 		       uint64_t generation, bool quorate, const char *reason)
 {
-	return bridge_send_quorate(bridge, VCS_UB_CMD_QUORATE, uuid, generation,
-				   quorate, reason);
+	return bridge_send_quorate(bridge, VCS_UB_CMD_QUORATE, uuid, generation, quorate, reason);
 }
 
-static void bridge_put_member(struct vcsi_socket *s,
-			      const struct vcs_bridge_member *member)
+static void bridge_put_member(struct vcsi_socket *s, const struct vcs_bridge_member *member)
 {
 	struct nlattr *nest = vcsi_nest(s, VCS_UB_A_MEMBER);
 
 	vcsi_put_u32(s, VCS_UB_NODE_A_NODEID, member->nodeid);
 	vcsi_put_u64(s, VCS_UB_NODE_A_INCARNATION, member->incarnation);
-	vcsi_put_u64(s, VCS_UB_NODE_A_JOINED_GENERATION,
-		     member->joined_generation);
+	vcsi_put_u64(s, VCS_UB_NODE_A_JOINED_GENERATION, member->joined_generation);
 	vcsi_put_u32(s, VCS_UB_NODE_A_VOTES, member->votes);
 	if (member->prev_fenced)
 		vcsi_put(s, VCS_UB_NODE_A_PREV_FENCED, NULL, 0);
@@ -547,8 +531,7 @@ static void bridge_put_member(struct vcsi_socket *s,
 	vcsi_nest_end(s, nest);
 }
 
-static void bridge_put_departed(struct vcsi_socket *s,
-				const struct vcs_bridge_departed *departed)
+static void bridge_put_departed(struct vcsi_socket *s, const struct vcs_bridge_departed *departed)
 {
 	struct nlattr *nest = vcsi_nest(s, VCS_UB_A_DEPARTED);
 
@@ -558,8 +541,7 @@ static void bridge_put_departed(struct vcsi_socket *s,
 	vcsi_nest_end(s, nest);
 }
 
-int vcs_bridge_view(struct vcs_bridge *bridge,
-		    const struct vcs_bridge_view *view)
+int vcs_bridge_view(struct vcs_bridge *bridge, const struct vcs_bridge_view *view)
 {
 	struct vcsi_socket *s = &bridge->socket;
 	size_t i;
@@ -581,8 +563,7 @@ int vcs_bridge_view(struct vcs_bridge *bridge,
 	return ret;
 }
 
-static void bridge_build_deliver(struct vcs_bridge *bridge,
-				 const struct vcs_bridge_msg *msg)
+static void bridge_build_deliver(struct vcs_bridge *bridge, const struct vcs_bridge_msg *msg)
 {
 	struct vcsi_socket *s = &bridge->socket;
 
@@ -595,15 +576,13 @@ static void bridge_build_deliver(struct vcs_bridge *bridge,
 		vcsi_put_u64(s, VCS_UB_A_SEQ, msg->seq);
 }
 
-int vcs_bridge_deliver(struct vcs_bridge *bridge,
-		       const struct vcs_bridge_msg *msg)
+int vcs_bridge_deliver(struct vcs_bridge *bridge, const struct vcs_bridge_msg *msg)
 {
 	bridge_build_deliver(bridge, msg);
 	return bridge_send(bridge);
 }
 
-int vcs_bridge_deliver_all(struct vcs_bridge *bridge,
-			   const struct vcs_bridge_msg *msgs, size_t nr)
+int vcs_bridge_deliver_all(struct vcs_bridge *bridge, const struct vcs_bridge_msg *msgs, size_t nr)
 {
 	for (; nr > 1; nr--) {
 		bridge_build_deliver(bridge, msgs++);
@@ -634,8 +613,7 @@ int vcs_bridge_fence(struct vcs_bridge *bridge, uint32_t nodeid,
 	return bridge_send(bridge);
 }
 
-int vcs_bridge_may_join(struct vcs_bridge *bridge, uint32_t nodeid,
-			bool prev_fenced)
+int vcs_bridge_may_join(struct vcs_bridge *bridge, uint32_t nodeid, bool prev_fenced)
 {
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_MAY_JOIN);
 	vcsi_put_u32(&bridge->socket, VCS_UB_A_NODEID, nodeid);
@@ -644,8 +622,7 @@ int vcs_bridge_may_join(struct vcs_bridge *bridge, uint32_t nodeid,
 	return bridge_send(bridge);
 }
 
-int vcs_bridge_join_failed(struct vcs_bridge *bridge, int err,
-			   const char *reason)
+int vcs_bridge_join_failed(struct vcs_bridge *bridge, int err, const char *reason)
 {
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_JOIN_FAILED);
 	vcsi_put(&bridge->socket, VCS_UB_A_ERROR, &err, sizeof(err));
@@ -653,8 +630,7 @@ int vcs_bridge_join_failed(struct vcs_bridge *bridge, int err,
 	return bridge_send(bridge);
 }
 
-int vcs_bridge_evicted(struct vcs_bridge *bridge, enum vcs_leave_reason reason,
-		       const char *detail)
+int vcs_bridge_evicted(struct vcs_bridge *bridge, enum vcs_leave_reason reason, const char *detail)
 {
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_EVICTED);
 	vcsi_put_u32(&bridge->socket, VCS_UB_A_LEAVE_REASON, reason);
@@ -662,8 +638,7 @@ int vcs_bridge_evicted(struct vcs_bridge *bridge, enum vcs_leave_reason reason,
 	return bridge_send(bridge);
 }
 
-int vcs_bridge_suspect(struct vcs_bridge *bridge, uint32_t nodeid, bool suspect,
-		       const char *reason)
+int vcs_bridge_suspect(struct vcs_bridge *bridge, uint32_t nodeid, bool suspect, const char *reason)
 {
 	vcsi_bridge_begin(bridge, VCS_UB_CMD_SUSPECT);
 	vcsi_put_u32(&bridge->socket, VCS_UB_A_NODEID, nodeid);

@@ -27,8 +27,7 @@ struct message_handler {
 	void *arg;
 };
 
-static const struct nlattr *message_get_attr(const struct vcs_message *message,
-					     unsigned int attr)
+static const struct nlattr *message_get_attr(const struct vcs_message *message, unsigned int attr)
 {
 	return attr <= VCS_A_MAX ? message->attrs[attr] : NULL;
 }
@@ -43,8 +42,7 @@ bool vcs_message_has(const struct vcs_message *message, enum vcs_attr attr)
 	return message_get_attr(message, attr);
 }
 
-const char *vcs_message_string(const struct vcs_message *message,
-			       enum vcs_attr attr)
+const char *vcs_message_string(const struct vcs_message *message, enum vcs_attr attr)
 {
 	const struct nlattr *value = message_get_attr(message, attr);
 	int len = value ? nla_len(value) : 0;
@@ -71,8 +69,7 @@ bool vcs_message_bool(const struct vcs_message *message, enum vcs_attr attr)
 	return value && (!nla_len(value) || nla_get_u8(value));
 }
 
-const void *vcs_message_data(const struct vcs_message *message,
-			     enum vcs_attr attr, size_t *len)
+const void *vcs_message_data(const struct vcs_message *message, enum vcs_attr attr, size_t *len)
 {
 	const struct nlattr *value = message_get_attr(message, attr);
 
@@ -80,8 +77,7 @@ const void *vcs_message_data(const struct vcs_message *message,
 	return value ? nla_data(value) : NULL;
 }
 
-struct sockaddr_storage vcs_message_address(const struct vcs_message *message,
-					    enum vcs_attr attr)
+struct sockaddr_storage vcs_message_address(const struct vcs_message *message, enum vcs_attr attr)
 {
 	return vcsi_get_address(message_get_attr(message, attr));
 }
@@ -156,20 +152,17 @@ void vcs_client_begin(struct vcs_client *client, enum vcs_cmd cmd)
 	vcsi_begin(&client->calls, cmd);
 }
 
-void vcs_client_put_string(struct vcs_client *client, enum vcs_attr attr,
-			   const char *value)
+void vcs_client_put_string(struct vcs_client *client, enum vcs_attr attr, const char *value)
 {
 	vcsi_put_string(&client->calls, attr, value);
 }
 
-void vcs_client_put_u32(struct vcs_client *client, enum vcs_attr attr,
-			uint32_t value)
+void vcs_client_put_u32(struct vcs_client *client, enum vcs_attr attr, uint32_t value)
 {
 	vcsi_put_u32(&client->calls, attr, value);
 }
 
-void vcs_client_put_u64(struct vcs_client *client, enum vcs_attr attr,
-			uint64_t value)
+void vcs_client_put_u64(struct vcs_client *client, enum vcs_attr attr, uint64_t value)
 {
 	vcsi_put_u64(&client->calls, attr, value);
 }
@@ -239,8 +232,7 @@ int vcs_client_fd(const struct vcs_client *client)
 	return client->subscribed ? client->events.fd : -1;
 }
 
-int vcs_client_dispatch(struct vcs_client *client, vcs_message_fn fn,
-			void *arg)
+int vcs_client_dispatch(struct vcs_client *client, vcs_message_fn fn, void *arg)
 {
 	struct vcsi_socket *s = &client->events;
 	struct message_handler handler = { fn, arg };
@@ -249,8 +241,7 @@ int vcs_client_dispatch(struct vcs_client *client, vcs_message_fn fn,
 	if (!client->subscribed)
 		return vcsi_fail(&client->calls, ENOTCONN, "not subscribed");
 	if (client->dispatching)
-		return vcsi_fail(&client->calls, EDEADLK,
-				 "cannot dispatch from within a callback");
+		return vcsi_fail(&client->calls, EDEADLK, "cannot dispatch from within a callback");
 	client->dispatching = true;
 	s->overrun = false;
 	s->notify_fn = client_handle_message;
@@ -290,8 +281,7 @@ int vcs_client_fence_accept(struct vcs_client *client, const char *cluster,
 			    uint64_t request,
 			    struct vcs_fence_request *accepted)
 {
-	return vcs_client_fence_accept_timeout(client, cluster, request, 0,
-					       accepted);
+	return vcs_client_fence_accept_timeout(client, cluster, request, 0, accepted);
 }
 
 int vcs_client_fence_accept_timeout(struct vcs_client *client, const char *cluster,

@@ -103,8 +103,7 @@ static void group_parse_reply(const struct nlmsghdr *nlh, void *arg)
 }
 
 /* Make the error of @s visible through vcs_group_error(). */
-static int group_copy_error(struct vcs_group *group, const struct vcsi_socket *s,
-			    int ret)
+static int group_copy_error(struct vcs_group *group, const struct vcsi_socket *s, int ret)
 {
 	if (s != &group->calls)
 		group->calls.error = s->error;
@@ -232,8 +231,7 @@ int vcs_group_done(struct vcs_group *group, uint64_t recovery_seq)
 	return group_send_op(group, VCS_LISTENER_OP_DONE, NULL, 0, recovery_seq);
 }
 
-int vcs_group_send(struct vcs_group *group, uint64_t recovery_seq, const void *data,
-		   size_t len)
+int vcs_group_send(struct vcs_group *group, uint64_t recovery_seq, const void *data, size_t len)
 {
 	if (len > VCS_GROUP_MESSAGE_MAX)
 		return vcsi_fail(&group->calls, EMSGSIZE,
@@ -290,8 +288,7 @@ static int group_run_callback(struct vcs_group *group)
 			return ignore_if_stale(vcs_group_stopped(group));
 		break;
 	case VCS_LISTENER_CB_START:
-		if (!ops->start(group, &group->change, group->arg) &&
-		    !group->has_left)
+		if (!ops->start(group, &group->change, group->arg) && !group->has_left)
 			return ignore_if_stale(vcs_group_done(group, recovery_seq));
 		break;
 	case VCS_LISTENER_CB_FINISH:
@@ -300,8 +297,7 @@ static int group_run_callback(struct vcs_group *group)
 		break;
 	case VCS_LISTENER_CB_MESSAGE:
 		if (ops->message)
-			ops->message(group, group->from, group->data,
-				     group->len, group->arg);
+			ops->message(group, group->from, group->data, group->len, group->arg);
 		break;
 	case VCS_LISTENER_CB_EVICTED:
 		ops->evicted(group, group->arg);
@@ -322,8 +318,7 @@ int vcs_group_dispatch(struct vcs_group *group)
 	int ret;
 
 	if (group->dispatching)
-		return vcsi_fail(&group->calls, EDEADLK,
-				 "cannot dispatch from within a callback");
+		return vcsi_fail(&group->calls, EDEADLK, "cannot dispatch from within a callback");
 	/* Notifications carry no data: drain them, then fetch the callbacks. */
 	do
 		ret = vcsi_receive(&group->notify);

@@ -175,8 +175,7 @@ struct vcs_bridge_ops {
 	 * Leave the cluster, notifying the other nodes unless @how is VCS_UB_HOW_FAIL. Reply with
 	 * vcs_bridge_result(); the kernel waits less than two seconds for the reply.
 	 */
-	void (*leave)(struct vcs_bridge *bridge, uint64_t seq,
-		      enum vcs_ub_how how, void *arg);
+	void (*leave)(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how how, void *arg);
 	/*
 	 * Deliver @data to all members in the agreed order, either within @generation or not at
 	 * all. Reply with vcs_bridge_deliver(). The library drops requests that a newer view has
@@ -297,8 +296,7 @@ int vcs_bridge_resume(struct vcs_bridge *bridge, const uint8_t *uuid,
  * Return: 0; -ESTALE if the generation is old; -EPROTO if @view is not a valid successor of the
  * current view; -EINVAL if it is malformed; -ENOMEM (retry).
  */
-int vcs_bridge_view(struct vcs_bridge *bridge,
-		    const struct vcs_bridge_view *view);
+int vcs_bridge_view(struct vcs_bridge *bridge, const struct vcs_bridge_view *view);
 
 /**
  * vcs_bridge_quorate() - report whether the current view is quorate
@@ -324,8 +322,7 @@ int vcs_bridge_quorate(struct vcs_bridge *bridge, const uint8_t *uuid,
  * -ENOENT if seq is unknown; -EINVAL if seq belongs to another kind of request, is missing for a
  * local message, or is set for a remote one.
  */
-int vcs_bridge_deliver(struct vcs_bridge *bridge,
-		       const struct vcs_bridge_msg *msg);
+int vcs_bridge_deliver(struct vcs_bridge *bridge, const struct vcs_bridge_msg *msg);
 
 /**
  * vcs_bridge_deliver_all() - deliver several messages with one system call
@@ -339,8 +336,7 @@ int vcs_bridge_deliver(struct vcs_bridge *bridge,
  * is too large, in which case nothing was delivered; or the error that stopped delivery, as for
  * vcs_bridge_deliver().
  */
-int vcs_bridge_deliver_all(struct vcs_bridge *bridge,
-			   const struct vcs_bridge_msg *msgs, size_t nr);
+int vcs_bridge_deliver_all(struct vcs_bridge *bridge, const struct vcs_bridge_msg *msgs, size_t nr);
 
 /**
  * vcs_bridge_result() - complete a leave() or fenced() request
@@ -380,8 +376,7 @@ int vcs_bridge_fence(struct vcs_bridge *bridge, uint32_t nodeid,
  *
  * Return: 0, or -EBUSY if a fence of the node is or may be pending (retry later).
  */
-int vcs_bridge_may_join(struct vcs_bridge *bridge, uint32_t nodeid,
-			bool prev_fenced);
+int vcs_bridge_may_join(struct vcs_bridge *bridge, uint32_t nodeid, bool prev_fenced);
 
 /**
  * vcs_bridge_join_failed() - report that the join has failed; a leave() request follows
@@ -391,8 +386,7 @@ int vcs_bridge_may_join(struct vcs_bridge *bridge, uint32_t nodeid,
  *
  * Return: 0, or -EINVAL if a view has already been accepted.
  */
-int vcs_bridge_join_failed(struct vcs_bridge *bridge, int err,
-			   const char *reason);
+int vcs_bridge_join_failed(struct vcs_bridge *bridge, int err, const char *reason);
 
 /**
  * vcs_bridge_evicted() - report that the local node was evicted; a leave() request follows
@@ -404,8 +398,7 @@ int vcs_bridge_join_failed(struct vcs_bridge *bridge, int err,
  *
  * Return: 0 or one of the common errors.
  */
-int vcs_bridge_evicted(struct vcs_bridge *bridge, enum vcs_leave_reason reason,
-		       const char *detail);
+int vcs_bridge_evicted(struct vcs_bridge *bridge, enum vcs_leave_reason reason, const char *detail);
 
 /**
  * vcs_bridge_suspect() - mark a member as suspect, or clear the mark
@@ -469,8 +462,7 @@ bool vcs_message_has(const struct vcs_message *message, enum vcs_attr attr);
  *
  * Return: the string, valid as long as @message; "" if the attribute is missing.
  */
-const char *vcs_message_string(const struct vcs_message *message,
-			       enum vcs_attr attr);
+const char *vcs_message_string(const struct vcs_message *message, enum vcs_attr attr);
 
 /**
  * vcs_message_u32() - get a u32 attribute, or 0 if it is missing
@@ -501,8 +493,7 @@ bool vcs_message_bool(const struct vcs_message *message, enum vcs_attr attr);
  *
  * Return: the data, valid as long as @message; NULL if the attribute is missing.
  */
-const void *vcs_message_data(const struct vcs_message *message,
-			     enum vcs_attr attr, size_t *len);
+const void *vcs_message_data(const struct vcs_message *message, enum vcs_attr attr, size_t *len);
 
 /**
  * vcs_message_address() - get an IP address attribute
@@ -511,8 +502,7 @@ const void *vcs_message_data(const struct vcs_message *message,
  *
  * Return: an AF_INET or AF_INET6 address with port 0; zeroed if the attribute is missing.
  */
-struct sockaddr_storage vcs_message_address(const struct vcs_message *message,
-					    enum vcs_attr attr);
+struct sockaddr_storage vcs_message_address(const struct vcs_message *message, enum vcs_attr attr);
 
 /**
  * vcs_message_for_each() - iterate over the nested attributes of one type, in order
@@ -611,8 +601,7 @@ void vcs_client_begin(struct vcs_client *client, enum vcs_cmd cmd);
  * @attr: attribute type
  * @value: the string; copied
  */
-void vcs_client_put_string(struct vcs_client *client, enum vcs_attr attr,
-			   const char *value);
+void vcs_client_put_string(struct vcs_client *client, enum vcs_attr attr, const char *value);
 
 /**
  * vcs_client_put_u32() - add a u32 attribute to the request
@@ -620,8 +609,7 @@ void vcs_client_put_string(struct vcs_client *client, enum vcs_attr attr,
  * @attr: attribute type
  * @value: attribute value
  */
-void vcs_client_put_u32(struct vcs_client *client, enum vcs_attr attr,
-			uint32_t value);
+void vcs_client_put_u32(struct vcs_client *client, enum vcs_attr attr, uint32_t value);
 
 /**
  * vcs_client_put_u64() - add a u64 attribute to the request
@@ -629,8 +617,7 @@ void vcs_client_put_u32(struct vcs_client *client, enum vcs_attr attr,
  * @attr: attribute type
  * @value: attribute value
  */
-void vcs_client_put_u64(struct vcs_client *client, enum vcs_attr attr,
-			uint64_t value);
+void vcs_client_put_u64(struct vcs_client *client, enum vcs_attr attr, uint64_t value);
 
 /**
  * vcs_client_put_data() - add a binary or flag attribute to the request
@@ -712,8 +699,7 @@ int vcs_client_fd(const struct vcs_client *client);
  * Return: 0; -ENOBUFS if notifications were lost, before or after those delivered (dump the state
  * to resync); -EDEADLK if called from a callback; -ENOTCONN if the client has not subscribed.
  */
-int vcs_client_dispatch(struct vcs_client *client, vcs_message_fn fn,
-			void *arg);
+int vcs_client_dispatch(struct vcs_client *client, vcs_message_fn fn, void *arg);
 
 /* A fence request that this client has accepted. */
 struct vcs_fence_request {
@@ -833,8 +819,7 @@ struct vcs_group_ops {
 	 * call vcs_group_done() later. A stop() before then aborts the recovery, and the next
 	 * start() reports the same changes again.
 	 */
-	int (*start)(struct vcs_group *group,
-		     const struct vcs_group_change *change, void *arg);
+	int (*start)(struct vcs_group *group, const struct vcs_group_change *change, void *arg);
 	/* All members have completed start(). Optional. */
 	void (*finish)(struct vcs_group *group, uint64_t recovery_seq, void *arg);
 	/* Receive a message sent with vcs_group_send(). Optional. */
@@ -973,8 +958,7 @@ int vcs_group_done(struct vcs_group *group, uint64_t recovery_seq);
  * Return: 0; -EAGAIN if eight messages of the same kind are in flight (retry after one is
  * delivered); -ESTALE if no start() for @recovery_seq is in progress; -EMSGSIZE.
  */
-int vcs_group_send(struct vcs_group *group, uint64_t recovery_seq, const void *data,
-		   size_t len);
+int vcs_group_send(struct vcs_group *group, uint64_t recovery_seq, const void *data, size_t len);
 
 /**
  * vcs_group_set_dirty() - report whether this member holds any shared resource
@@ -1035,8 +1019,7 @@ struct vcs_watch;
  * Context: Allocates memory.
  * Return: 0; -EINVAL for any other @family; -ENOMEM; or an error from creating a file descriptor.
  */
-int vcs_watch_open(struct vcs_watch **watch, const char *family,
-		   struct vcs_error *e);
+int vcs_watch_open(struct vcs_watch **watch, const char *family, struct vcs_error *e);
 
 /**
  * vcs_watch_close() - release a watch handle

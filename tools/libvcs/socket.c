@@ -195,8 +195,7 @@ void vcsi_nest_end(struct vcsi_socket *s, struct nlattr *nest)
 		nla_nest_end(s->tx, nest);
 }
 
-static const char *attr_lookup_name(const char *(*names)(unsigned int),
-				    const struct nlattr *attr)
+static const char *attr_lookup_name(const char *(*names)(unsigned int), const struct nlattr *attr)
 {
 	const char *name = names ? names(nla_type(attr)) : NULL;
 
@@ -270,8 +269,7 @@ static void trim_trailing_spaces(char *text)
 		text[--len] = '\0';
 }
 
-static void error_set_from_extack(struct vcsi_socket *s, uint32_t seq, int err,
-				  struct nlattr **tlv)
+static void error_set_from_extack(struct vcsi_socket *s, uint32_t seq, int err, struct nlattr **tlv)
 {
 	char extack_msg[256] = "";
 
@@ -284,22 +282,19 @@ static void error_set_from_extack(struct vcsi_socket *s, uint32_t seq, int err,
 	nla_strlcpy(extack_msg, tlv[NLMSGERR_ATTR_MSG], sizeof(extack_msg));
 	trim_trailing_spaces(extack_msg);
 	if (s->error.attr[0] && !strstr(extack_msg, s->error.attr))
-		snprintf(s->error.text, sizeof(s->error.text), "%s: %s",
-			 s->error.attr, extack_msg);
+		snprintf(s->error.text, sizeof(s->error.text), "%s: %s", s->error.attr, extack_msg);
 	else
 		snprintf(s->error.text, sizeof(s->error.text), "%s", extack_msg);
 }
 
-static void extack_parse(const struct nlmsghdr *nlh, size_t skip,
-			 struct nlattr **tlv)
+static void extack_parse(const struct nlmsghdr *nlh, size_t skip, struct nlattr **tlv)
 {
 	char *start = (char *)nlmsg_data(nlh) + skip;
 	int len = nlmsg_datalen(nlh) - skip;
 
 	memset(tlv, 0, (NLMSGERR_ATTR_MAX + 1) * sizeof(*tlv));
 	if ((nlh->nlmsg_flags & NLM_F_ACK_TLVS) && len > 0)
-		nla_parse(tlv, NLMSGERR_ATTR_MAX, (struct nlattr *)start, len,
-			  NULL);
+		nla_parse(tlv, NLMSGERR_ATTR_MAX, (struct nlattr *)start, len, NULL);
 }
 
 /*
@@ -328,8 +323,7 @@ static void call_handle_ack(struct call_state *call, const struct nlmsghdr *nlh)
 
 	if (nlmsg_datalen(nlh) < (int)sizeof(*e)) {
 		call->done = true;
-		call->ret = vcsi_fail(call->s, EPROTO,
-				      "truncated reply from the kernel");
+		call->ret = vcsi_fail(call->s, EPROTO, "truncated reply from the kernel");
 		return;
 	}
 	if (e->error && !(nlh->nlmsg_flags & NLM_F_CAPPED))
@@ -426,14 +420,12 @@ static int socket_send(struct vcsi_socket *s)
 		len = s->batch_len;
 	}
 	if (s->tx_overflow || s->batch_len > VCSI_BUFFER_SIZE)
-		return vcsi_fail(s, EMSGSIZE,
-				 "message exceeds the kernel's size limit");
+		return vcsi_fail(s, EMSGSIZE, "message exceeds the kernel's size limit");
 	do
 		ret = send(s->fd, data, len, MSG_DONTWAIT);
 	while (ret < 0 && errno == EINTR);
 	if (ret < 0)
-		return vcsi_fail(s, errno, "cannot send: %s",
-				 vcsi_strerror(errno));
+		return vcsi_fail(s, errno, "cannot send: %s", vcsi_strerror(errno));
 	return 0;
 }
 
@@ -451,8 +443,7 @@ static int socket_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
 		if (ret == -EAGAIN)
 			return vcsi_fail(s, ENOBUFS, "the reply was lost");
 		if (ret)
-			return vcsi_fail(s, -ret, "cannot receive: %s",
-					 vcsi_strerror(-ret));
+			return vcsi_fail(s, -ret, "cannot receive: %s", vcsi_strerror(-ret));
 	}
 	if (!call.ret && call.interrupted)
 		return vcsi_fail(s, EINTR, "the dump was interrupted");
@@ -520,8 +511,7 @@ static void family_parse_reply(const struct nlmsghdr *nlh, void *arg)
 		return;
 	id = attrs[CTRL_ATTR_FAMILY_ID];
 	name = attrs[CTRL_ATTR_FAMILY_NAME];
-	if (!id || nla_len(id) != sizeof(uint16_t) || !name ||
-	    nla_strcmp(name, s->names->family))
+	if (!id || nla_len(id) != sizeof(uint16_t) || !name || nla_strcmp(name, s->names->family))
 		return;
 	s->family = nla_get_u16(id);
 	family_parse_groups(s, attrs[CTRL_ATTR_MCAST_GROUPS]);
@@ -570,21 +560,17 @@ int vcsi_resolve_group(struct vcsi_socket *s, const char *group)
 	if (family && s->family != family)
 		return socket_fail_no_family(s);
 	if (!s->group_id)
-		return vcsi_fail(s, ENOENT, "unknown multicast group \"%s\"",
-				 group);
+		return vcsi_fail(s, ENOENT, "unknown multicast group \"%s\"", group);
 	return 0;
 }
 
 int vcsi_join_group(struct vcsi_socket *s, const char *group, uint32_t group_id)
 {
-	if (!setsockopt(s->fd, SOL_NETLINK, NETLINK_ADD_MEMBERSHIP, &group_id,
-			sizeof(group_id)))
+	if (!setsockopt(s->fd, SOL_NETLINK, NETLINK_ADD_MEMBERSHIP, &group_id, sizeof(group_id)))
 		return 0;
 	if (errno == EPERM || errno == EACCES)
-		return vcsi_fail(s, EPERM, "multicast group \"%s\" requires CAP_SYS_ADMIN",
-				 group);
-	return vcsi_fail(s, errno, "cannot subscribe to \"%s\": %s", group,
-			 vcsi_strerror(errno));
+		return vcsi_fail(s, EPERM, "multicast group \"%s\" requires CAP_SYS_ADMIN", group);
+	return vcsi_fail(s, errno, "cannot subscribe to \"%s\": %s", group, vcsi_strerror(errno));
 }
 
 int vcsi_parse(const struct nlmsghdr *nlh, struct nlattr **attrs, int max)
@@ -596,18 +582,15 @@ int vcsi_parse(const struct nlmsghdr *nlh, struct nlattr **attrs, int max)
 
 uint32_t vcsi_get_u32(const struct nlattr *attr)
 {
-	return attr && nla_len(attr) == sizeof(uint32_t) ? nla_get_u32(attr) :
-							   0;
+	return attr && nla_len(attr) == sizeof(uint32_t) ? nla_get_u32(attr) : 0;
 }
 
 uint64_t vcsi_get_u64(const struct nlattr *attr)
 {
-	return attr && nla_len(attr) == sizeof(uint64_t) ? nla_get_u64(attr) :
-							   0;
+	return attr && nla_len(attr) == sizeof(uint64_t) ? nla_get_u64(attr) : 0;
 }
 
-void vcsi_put_address(struct vcsi_socket *s, int type,
-		      const struct sockaddr_storage *addr)
+void vcsi_put_address(struct vcsi_socket *s, int type, const struct sockaddr_storage *addr)
 {
 	const struct sockaddr_in6 *in6 = (const struct sockaddr_in6 *)addr;
 	const struct sockaddr_in *in = (const struct sockaddr_in *)addr;

@@ -97,8 +97,7 @@ uint32_t vcsi_get_u32(const struct nlattr *attr);
 uint64_t vcsi_get_u64(const struct nlattr *attr);
 
 /* Adds nothing if the address family is not set. */
-void vcsi_put_address(struct vcsi_socket *s, int type,
-		      const struct sockaddr_storage *addr);
+void vcsi_put_address(struct vcsi_socket *s, int type, const struct sockaddr_storage *addr);
 /* Returns a zeroed address if @attr is missing or is neither 4 nor 16 bytes long. */
 struct sockaddr_storage vcsi_get_address(const struct nlattr *attr);
 

@@ -70,8 +70,7 @@ static int watch_init(struct vcs_watch *watch, const char *family)
 	return watch_resolve_family(watch);
 }
 
-int vcs_watch_open(struct vcs_watch **watch, const char *family,
-		   struct vcs_error *e)
+int vcs_watch_open(struct vcs_watch **watch, const char *family, struct vcs_error *e)
 {
 	struct vcs_watch *new = calloc(1, sizeof(*new));
 	const char *known;
@@ -84,12 +83,10 @@ int vcs_watch_open(struct vcs_watch **watch, const char *family,
 		return -ENOMEM;
 	}
 	/* Store a string constant: the caller may free @family. */
-	known = strcmp(family, VCS_GENL_NAME) ? VCS_UB_GENL_NAME :
-						VCS_GENL_NAME;
+	known = strcmp(family, VCS_GENL_NAME) ? VCS_UB_GENL_NAME : VCS_GENL_NAME;
 	ret = watch_init(new, known);
 	if (!ret && strcmp(family, known))
-		ret = vcsi_fail(&new->socket, EINVAL,
-				"not a VCS netlink family");
+		ret = vcsi_fail(&new->socket, EINVAL, "not a VCS netlink family");
 	if (ret) {
 		if (e)
 			*e = new->socket.error;
