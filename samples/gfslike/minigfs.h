@@ -2,9 +2,9 @@
 /*
  * minigfs: a sample consumer with the journaling and recovery of a cluster filesystem.
  *
- * The module supports one mount. A single work item (work.c) does all disk I/O, one block at a
- * time, so no I/O is in flight while the work item is idle. The listener callbacks (member.c) only
- * record membership changes, and start or stop the work item.
+ * The module supports one mount. A single work item does all disk I/O, one block at a time, so no
+ * I/O is in flight while the work item is idle. The listener callbacks only record membership
+ * changes, and start or stop the work item; see listener.c.
  *
  * Locking: fs->lock protects the fields marked "lock". The other mutable fields belong to the work
  * item and may be accessed elsewhere only while it is idle. The statistics are an exception.
@@ -123,19 +123,10 @@ int minigfs_stats_add(struct minigfs *fs);
 void minigfs_stats_del(struct minigfs *fs);
 void minigfs_phase_changed(struct minigfs *fs);
 
-/* member.c */
+/* listener.c */
 extern const struct vcs_listener_ops minigfs_listener_ops;
-/* Returns NULL if @nodeid is not a member of the group. */
-const struct minigfs_identity *minigfs_find_member(const struct minigfs *fs, u32 nodeid);
-/* True if @owner is no longer a member, and therefore can no longer write. */
-bool minigfs_owner_departed(const struct minigfs *fs, const struct minigfs_owner *owner);
-void minigfs_owner_set(struct minigfs_owner *owner, const struct minigfs_identity *id);
-bool minigfs_owner_is_self(const struct minigfs *fs, const struct minigfs_owner *owner);
-
-/* work.c */
 void minigfs_work(struct work_struct *work);
 void minigfs_set_phase_locked(struct minigfs *fs, enum minigfs_phase phase);
-bool minigfs_should_abort(const struct minigfs *fs);
 
 /*
  * io.c: synchronous single-block I/O. These return 0, -ESHUTDOWN if the phase forbids I/O, -EUCLEAN
@@ -178,23 +169,14 @@ static inline u64 minigfs_total_blocks(const struct minigfs *fs)
 }
 
 /* journal.c */
-int minigfs_journal_open(struct minigfs *fs);
 int minigfs_journal_close(struct minigfs *fs);
 int minigfs_commit_one(struct minigfs *fs);
-int minigfs_writeback(struct minigfs *fs);
 int minigfs_load_ranges(struct minigfs *fs);
-int minigfs_slot_write(struct minigfs *fs, u32 journal, const struct minigfs_pending *entry);
-int minigfs_journal_write(struct minigfs *fs, u32 index, union minigfs_block *header);
-int minigfs_range_set_owner(struct minigfs *fs, u32 index, const struct minigfs_identity *owner);
-
-/* recover.c */
 /* Between start() and finish(): recover the journals and ranges of departed members. */
 int minigfs_recover(struct minigfs *fs);
 /* After finish(): open the local journal and load the local ranges. */
 int minigfs_open_journal_and_ranges(struct minigfs *fs);
 /* Read all journal headers and range blocks. */
 int minigfs_read_metadata(struct minigfs *fs);
-/* Replay journal @index idempotently. @head returns its last sequence number. */
-int minigfs_replay(struct minigfs *fs, u32 index, u64 *head, u32 *count, u32 *applied);
 
 #endif /* MINIGFS_H */
