@@ -268,11 +268,8 @@ int vcs_bridge_open(struct vcs_bridge **bridge, const char *cluster,
 	int ret;
 
 	*bridge = NULL;
-	if (!new) {
-		if (e)
-			*e = (struct vcs_error){ ENOMEM, "", "out of memory" };
-		return -ENOMEM;
-	}
+	if (!new)
+		return vcsi_error_nomem(e);
 	new->arg = arg;
 	new->epoll_fd = -1;
 	new->event_fd = -1;

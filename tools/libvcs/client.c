@@ -114,11 +114,8 @@ int vcs_client_open(struct vcs_client **client, struct vcs_error *e)
 	int ret;
 
 	*client = NULL;
-	if (!new) {
-		if (e)
-			*e = (struct vcs_error){ ENOMEM, "", "out of memory" };
-		return -ENOMEM;
-	}
+	if (!new)
+		return vcsi_error_nomem(e);
 	ret = vcsi_open(&new->calls, &vcsi_core_names);
 	if (!ret)
 		ret = vcsi_resolve_family(&new->calls, true);
@@ -258,11 +255,6 @@ int vcs_client_dispatch(struct vcs_client *client, vcs_message_fn fn, void *arg)
 	return 0;
 }
 
-static void copy_text(char *to, size_t size, const char *from)
-{
-	snprintf(to, size, "%s", from);
-}
-
 static void fence_parse_accept_reply(const struct vcs_message *message, void *arg)
 {
 	struct vcs_fence_request *accepted = arg;
@@ -273,8 +265,8 @@ static void fence_parse_accept_reply(const struct vcs_message *message, void *ar
 	accepted->timeout_ms = vcs_message_u32(message, VCS_A_TIMEOUT_MS);
 	accepted->delay_ms = vcs_message_u32(message, VCS_A_DELAY_MS);
 	accepted->need_power_off = vcs_message_has(message, VCS_A_POWER_FENCE_REQUIRED);
-	copy_text(accepted->reason, sizeof(accepted->reason),
-		  vcs_message_string(message, VCS_A_REASON));
+	snprintf(accepted->reason, sizeof(accepted->reason), "%s",
+		 vcs_message_string(message, VCS_A_REASON));
 }
 
 int vcs_client_fence_accept(struct vcs_client *client, const char *cluster,
@@ -292,7 +284,7 @@ int vcs_client_fence_accept_timeout(struct vcs_client *client, const char *clust
 
 	memset(accepted, 0, sizeof(*accepted));
 	accepted->request = request;
-	copy_text(accepted->cluster, sizeof(accepted->cluster), cluster);
+	snprintf(accepted->cluster, sizeof(accepted->cluster), "%s", cluster);
 	vcs_client_begin(client, VCS_CMD_FENCE_ACCEPT);
 	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
 	vcs_client_put_u64(client, VCS_A_REQUEST, request);
@@ -319,7 +311,7 @@ int vcs_client_fence_attempt_failed(struct vcs_client *client,
 	char truncated[VCS_TEXT_MAX + 1];
 
 	fence_begin_done_msg(client, accepted);
-	copy_text(truncated, sizeof(truncated), text);
+	snprintf(truncated, sizeof(truncated), "%s", text);
 	vcs_client_put_string(client, VCS_A_TEXT, truncated);
 	return vcs_client_call(client, NULL, NULL);
 }
@@ -333,7 +325,7 @@ int vcs_client_fence_done(struct vcs_client *client,
 	fence_begin_done_msg(client, accepted);
 	vcs_client_put_u32(client, VCS_A_RESULT, result);
 	if (text) {
-		copy_text(truncated, sizeof(truncated), text);
+		snprintf(truncated, sizeof(truncated), "%s", text);
 		vcs_client_put_string(client, VCS_A_TEXT, truncated);
 	}
 	return vcs_client_call(client, NULL, NULL);

@@ -156,11 +156,8 @@ int vcs_group_open(struct vcs_group **group, const char *cluster,
 	int ret;
 
 	*group = NULL;
-	if (!new) {
-		if (e)
-			*e = (struct vcs_error){ ENOMEM, "", "out of memory" };
-		return -ENOMEM;
-	}
+	if (!new)
+		return vcsi_error_nomem(e);
 	memcpy(&new->ops, ops, ops->size < sizeof(*ops) ? ops->size : sizeof(*ops));
 	new->arg = arg;
 	ret = group_open_sockets(new);

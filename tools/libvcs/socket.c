@@ -52,6 +52,13 @@ int vcsi_fail(struct vcsi_socket *s, int err, const char *fmt, ...)
 	return -err;
 }
 
+int vcsi_error_nomem(struct vcs_error *e)
+{
+	if (e)
+		*e = (struct vcs_error){ ENOMEM, "", "out of memory" };
+	return -ENOMEM;
+}
+
 static int socket_set_option(struct vcsi_socket *s, int option, int value)
 {
 	return setsockopt(s->fd, SOL_SOCKET, option, &value, sizeof(value));

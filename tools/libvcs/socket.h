@@ -15,8 +15,6 @@
 /* The largest message, a view or a claim reply for 1024 nodes, takes 103 KiB. */
 #define VCSI_BUFFER_SIZE	(128 * 1024)
 
-struct vcsi_socket;
-
 /* Handles one message from the kernel. */
 typedef void (*vcsi_msg_fn)(const struct nlmsghdr *nlh, void *arg);
 
@@ -67,6 +65,7 @@ int vcsi_resolve_family(struct vcsi_socket *s, bool load);
 
 /* Like strerror(), but does not load translations. */
 const char *vcsi_strerror(int err);
+int vcsi_error_nomem(struct vcs_error *e);
 int vcsi_fail(struct vcsi_socket *s, int err, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 

@@ -77,11 +77,8 @@ int vcs_watch_open(struct vcs_watch **watch, const char *family, struct vcs_erro
 	int ret;
 
 	*watch = NULL;
-	if (!new) {
-		if (e)
-			*e = (struct vcs_error){ ENOMEM, "", "out of memory" };
-		return -ENOMEM;
-	}
+	if (!new)
+		return vcsi_error_nomem(e);
 	/* Store a string constant: the caller may free @family. */
 	known = strcmp(family, VCS_GENL_NAME) ? VCS_UB_GENL_NAME : VCS_GENL_NAME;
 	ret = watch_init(new, known);
