@@ -247,7 +247,7 @@ int minigfs_commit_one(struct minigfs *fs)
 	int err;
 
 	entry->slot = minigfs_next_slot(fs);
-	cached = &fs->table[entry->slot];
+	cached = &fs->slot_cache[entry->slot];
 	entry->seq = fs->head + 1;
 	entry->count = cached->count + 1;
 	entry->value = get_random_u64();
@@ -278,17 +278,18 @@ static int minigfs_load_range(struct minigfs *fs, u32 index)
 		err = minigfs_read(fs, minigfs_slot_at(fs, slot), MINIGFS_SLOT, slot, &block);
 		if (err)
 			return err;
-		fs->table[slot].count = le64_to_cpu(block.slot.count);
-		fs->table[slot].value = le64_to_cpu(block.slot.value);
+		fs->slot_cache[slot].count = le64_to_cpu(block.slot.count);
+		fs->slot_cache[slot].value = le64_to_cpu(block.slot.value);
 	}
 	set_bit(index, fs->loaded_ranges);
-	/* Write to the new range first, since clients may be waiting for its slots. */
+	/* Write the new range first: its slots have been unavailable until now. */
 	fs->next_slot = index * fs->range_slots;
 	return 0;
 }
 
 /* Assign a range to @owner, or free it if @owner is NULL. The caller must be the range's writer. */
-static int minigfs_range_set_owner(struct minigfs *fs, u32 index, const struct minigfs_identity *owner)
+static int minigfs_range_set_owner(struct minigfs *fs, u32 index,
+				   const struct minigfs_identity *owner)
 {
 	static const struct minigfs_identity no_owner;
 	union minigfs_block *block = &fs->ranges[index];

@@ -3,9 +3,9 @@
  * The listener callbacks, and the work item that they control. Each run of the work item performs
  * one step: a stage of recovery, one transaction, or the unmount.
  *
- * The callbacks do no I/O; they only control the work item. stop() prevents the next step, and if a
- * step is running, the work item reports when it has ended. start() saves the change and queues the
- * work item. Only evicted() waits: when it returns, no I/O is in flight and none can start.
+ * The callbacks do no I/O. stop() prevents the next step; if a step is running, the work item
+ * completes the stop when that step ends. start() saves the change and queues the work item. Only
+ * evicted() waits: when it returns, no I/O is in flight and none can start.
  *
  * When start() is called, all members have stopped and departed members can no longer write. One
  * member, the recoverer, can therefore replay their journals without a lock. By finish(), that

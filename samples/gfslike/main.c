@@ -2,14 +2,13 @@
 /*
  * Mount and unmount. Loading the module mounts the disk, and unloading it unmounts.
  *
- * 	modprobe minigfs cluster=NAME device=/dev/vda [rate=50] [batch=8]
+ *	modprobe minigfs cluster=NAME device=/dev/vda [rate=50] [batch=8]
  *
  * The cluster must exist in the network namespace of the process that loads the module, but this
  * node may still be joining it. An unmount leaves nothing to replay, unless the disk has failed. In
  * that case the listener withdraws, and another node replays the journal.
  */
 #include <linux/module.h>
-#include <linux/moduleparam.h>
 #include <linux/nsproxy.h>
 #include <linux/sched.h>
 #include <linux/slab.h>
@@ -81,7 +80,7 @@ static void minigfs_free_tables(struct minigfs *fs)
 {
 	kvfree(fs->ranges);
 	kvfree(fs->journals);
-	kvfree(fs->table);
+	kvfree(fs->slot_cache);
 	bitmap_free(fs->loaded_ranges);
 }
 
@@ -90,10 +89,10 @@ static int __init minigfs_alloc_tables(struct minigfs *fs)
 	u32 n = fs->nr_journals;
 
 	fs->loaded_ranges = bitmap_zalloc(n, GFP_KERNEL);
-	fs->table = kvcalloc((size_t)n * fs->range_slots, sizeof(*fs->table), GFP_KERNEL);
+	fs->slot_cache = kvcalloc((size_t)n * fs->range_slots, sizeof(*fs->slot_cache), GFP_KERNEL);
 	fs->journals = kvcalloc(n, sizeof(*fs->journals), GFP_KERNEL);
 	fs->ranges = kvcalloc(n, sizeof(*fs->ranges), GFP_KERNEL);
-	if (fs->loaded_ranges && fs->table && fs->journals && fs->ranges)
+	if (fs->loaded_ranges && fs->slot_cache && fs->journals && fs->ranges)
 		return 0;
 	minigfs_free_tables(fs);
 	return -ENOMEM;

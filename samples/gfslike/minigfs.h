@@ -107,7 +107,7 @@ struct minigfs {
 	u32 next_slot;
 	u32 nr_pending;
 	unsigned long *loaded_ranges;	/* bitmap of ranges that are owned and cached */
-	struct minigfs_cached_slot *table;
+	struct minigfs_cached_slot *slot_cache;
 	struct minigfs_pending pending[MINIGFS_BATCH_MAX];
 	union minigfs_block *journals;	/* journal headers, as last read */
 	union minigfs_block *ranges;	/* range blocks, as last read */
@@ -159,8 +159,7 @@ static inline u64 minigfs_record_at(const struct minigfs *fs, u32 index, u64 seq
 
 static inline u64 minigfs_slot_at(const struct minigfs *fs, u32 slot)
 {
-	return 1 + 2 * fs->nr_journals +
-	       (u64)fs->nr_journals * fs->journal_blocks + slot;
+	return 1 + 2 * fs->nr_journals + (u64)fs->nr_journals * fs->journal_blocks + slot;
 }
 
 static inline u64 minigfs_total_blocks(const struct minigfs *fs)

@@ -7,20 +7,20 @@
  * Each block has a CRC-32 (as in zlib) of its contents, computed with @crc set to zero. With N
  * journals, B records per journal and S slots per range, the layout is:
  *
- * 	block			contents
- * 	0			superblock, written only by mkfs
- * 	1 + i			header of journal i
- * 	1 + N + i		range i: the owner of its slots
- * 	1 + 2N + i B + q	record of journal i; sequence number s is at q = s % B
- * 	1 + 2N + N B + s	slot s, which belongs to range s / S
+ *	block			contents
+ *	0			superblock, written only by mkfs
+ *	1 + i			header of journal i
+ *	1 + N + i		range i: the owner of its slots
+ *	1 + 2N + i B + q	record of journal i; sequence number s is at q = s % B
+ *	1 + 2N + N B + s	slot s, which belongs to range s / S
  *
  * mkfs assigns journal i and range i to one node, their home node. The permitted writers are:
  *
- * 	journal i	the incarnation that has mounted it; after that departs, the recoverer;
- * 			while it is clean or recovered, the next incarnation of the home node
- * 	records of i	the incarnation that has mounted journal i
- * 	range i		its owner; after that departs, the recoverer; while free, the home node
- * 	slots of i	the owner of range i, after committing the change; and the recoverer
+ *	journal i	the incarnation that has mounted it; after that departs, the recoverer;
+ *			while it is clean or recovered, the next incarnation of the home node
+ *	records of i	the incarnation that has mounted journal i
+ *	range i		its owner; after that departs, the recoverer; while free, the home node
+ *	slots of i	the owner of range i, after committing the change; and the recoverer
  *
  * The recoverer is a member that all members choose identically. It recovers only between start()
  * and finish(), when no other member writes these blocks. Each block thus has one writer at a time.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* mkfs.minigfs: format a shared disk for minigfs, as described in minigfs_format.h. */
 #include <endian.h>
+#include <err.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <getopt.h>
@@ -50,9 +51,9 @@ static int write_block(const struct layout *layout, __u64 at, enum minigfs_kind 
 static int write_journals_and_ranges(const struct layout *layout)
 {
 	__u32 n = layout->nr_journals;
-	int err = 0;
+	int ret = 0;
 
-	for (__u32 i = 0; i < n && !err; i++) {
+	for (__u32 i = 0; i < n && !ret; i++) {
 		union minigfs_block range = { 0 };
 		union minigfs_block journal = {
 			.journal = {
@@ -61,25 +62,25 @@ static int write_journals_and_ranges(const struct layout *layout)
 			},
 		};
 
-		err = write_block(layout, 1 + i, MINIGFS_JOURNAL, i, &journal) ||
+		ret = write_block(layout, 1 + i, MINIGFS_JOURNAL, i, &journal) ||
 		      write_block(layout, 1 + n + i, MINIGFS_RANGE, i, &range);
 	}
-	return err;
+	return ret;
 }
 
 /* Sequence number 0 is never valid, so an empty record ends a replay. */
 static int write_records(const struct layout *layout)
 {
 	__u64 at = 1 + 2 * layout->nr_journals;
-	int err = 0;
+	int ret = 0;
 
-	for (__u32 i = 0; i < layout->nr_journals && !err; i++)
-		for (__u32 q = 0; q < layout->journal_blocks && !err; q++) {
+	for (__u32 i = 0; i < layout->nr_journals && !ret; i++)
+		for (__u32 q = 0; q < layout->journal_blocks && !ret; q++) {
 			union minigfs_block record = { 0 };
 
-			err = write_block(layout, at++, MINIGFS_RECORD, i, &record);
+			ret = write_block(layout, at++, MINIGFS_RECORD, i, &record);
 		}
-	return err;
+	return ret;
 }
 
 static int write_slots(const struct layout *layout)
@@ -87,14 +88,14 @@ static int write_slots(const struct layout *layout)
 	__u64 at = 1 + 2 * layout->nr_journals +
 		   (__u64)layout->nr_journals * layout->journal_blocks;
 	__u32 slots = layout->nr_journals * layout->range_slots;
-	int err = 0;
+	int ret = 0;
 
-	for (__u32 s = 0; s < slots && !err; s++) {
+	for (__u32 s = 0; s < slots && !ret; s++) {
 		union minigfs_block slot = { 0 };
 
-		err = write_block(layout, at + s, MINIGFS_SLOT, s, &slot);
+		ret = write_block(layout, at + s, MINIGFS_SLOT, s, &slot);
 	}
-	return err;
+	return ret;
 }
 
 /* The superblock is written last, so that a partly formatted disk cannot be mounted. */
@@ -109,10 +110,8 @@ static int write_super(const struct layout *layout)
 		},
 	};
 
-	if (getrandom(super.super.uuid, sizeof(super.super.uuid), 0) < 0 || fsync(layout->fd)) {
-		perror("mkfs.minigfs");
-		return -1;
-	}
+	if (getrandom(super.super.uuid, sizeof(super.super.uuid), 0) < 0 || fsync(layout->fd))
+		err(1, "cannot write the superblock");
 	return write_block(layout, 0, MINIGFS_SUPER, 0, &super);
 }
 
@@ -208,16 +207,12 @@ int main(int argc, char **argv)
 		return 2;
 	}
 	layout.fd = open(layout.device, O_WRONLY | O_EXCL | O_CLOEXEC);
-	if (layout.fd < 0) {
-		fprintf(stderr, "mkfs.minigfs: %s: %s\n", layout.device, strerror(errno));
-		return 1;
-	}
+	if (layout.fd < 0)
+		err(1, "%s", layout.device);
 	if (write_journals_and_ranges(&layout) || write_records(&layout) || write_slots(&layout) ||
 	    write_super(&layout))
 		return 1;
-	if (fsync(layout.fd) || close(layout.fd)) {
-		fprintf(stderr, "mkfs.minigfs: %s: %s\n", layout.device, strerror(errno));
-		return 1;
-	}
+	if (fsync(layout.fd) || close(layout.fd))
+		err(1, "%s", layout.device);
 	return 0;
 }

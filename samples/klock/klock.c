@@ -3,9 +3,9 @@
  * A sample distributed lock manager built only on group messages. It offers named exclusive locks
  * to user space:
  *
- * 	exec 3<>/dev/klock
- * 	echo lock disk >&3	# returns when this shell holds the lock
- * 	echo unlock disk >&3	# closing the file also unlocks
+ *	exec 3<>/dev/klock
+ *	echo lock disk >&3	# returns when this shell holds the lock
+ *	echo unlock disk >&3	# closing the file also unlocks
  *
  * Every member keeps a replica of one queue of lock requests, in which the first entry for a name
  * holds that lock. Only messages modify the queue, and all members receive them in the same order.

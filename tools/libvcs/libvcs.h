@@ -18,9 +18,8 @@
  * other, but each handle must be used by only one thread at a time.
  *
  * Blocking: no function waits for an event or for another node. The kernel handles each request
- * synchronously, at most waiting briefly for a lock. Asynchronous messages are signalled through a
- * file descriptor. The only exception is that opening a handle autoloads a missing module and waits
- * for modprobe; vcs_watch_open() and all other functions never load a module.
+ * synchronously, and signals asynchronous messages through a file descriptor. The only exception is
+ * that opening a bridge, client or group autoloads a missing module and waits for modprobe.
  *
  * Buffer overruns: requests to the kernel are not queued. If the kernel is out of memory, the call
  * fails with -ENOBUFS or -ENOMEM and has no effect. If the receive buffer is full, the call fails
@@ -30,26 +29,25 @@
  * the kernel resends them after the daemon's next message. Events that do not fit are lost, which
  * vcs_client_dispatch() reports.
  *
- * Memory: only opening a handle and the first vcs_client_subscribe() allocate memory. A daemon that
- * calls mlockall() afterwards takes no page faults in the library. A call uses less than 8 KiB of
- * stack.
+ * Memory: only opening a handle and the first vcs_client_subscribe() allocate. After that and
+ * mlockall(), the library causes no page faults. A call uses less than 8 KiB of stack.
  *
  * Errors: functions return 0 or a negative errno. vcs_bridge_error(), vcs_client_error() and
  * vcs_group_error() return the kernel's error message and the name of the rejected attribute. A
  * rejected request has no effect. In addition to its documented errors, any call can return:
  *
- * 	-EMSGSIZE		the message exceeds the kernel's limit and was not sent
- * 	-ENOBUFS, -ENOMEM	see "Buffer overruns" above
- * 	-EPROTO			the kernel's reply is malformed
- * 	-EINVAL, -ERANGE	an argument is malformed or out of range
- * 	-ENOPROTOOPT		the module was unloaded or reloaded
+ *	-EMSGSIZE		the message exceeds the kernel's limit and was not sent
+ *	-ENOBUFS, -ENOMEM	see "Buffer overruns" above
+ *	-EPROTO			the kernel's reply is malformed
+ *	-EINVAL, -ERANGE	an argument is malformed or out of range
+ *	-ENOPROTOOPT		the module was unloaded or reloaded
  *
  * Any call on a bridge can also return:
  *
- * 	-EPERM			this handle does not own the cluster; claim it again
- * 	-ENOENT			the cluster no longer exists on this node
- * 	-EAGAIN			the cluster is suspended; call vcs_bridge_resume() first
- * 	-ESHUTDOWN		this node is leaving the cluster
+ *	-EPERM			this handle does not own the cluster; claim it again
+ *	-ENOENT			the cluster no longer exists on this node
+ *	-EAGAIN			the cluster is suspended; call vcs_bridge_resume() first
+ *	-ESHUTDOWN		this node is leaving the cluster
  */
 #ifndef LIBVCS_H
 #define LIBVCS_H
@@ -114,8 +112,7 @@ struct vcs_bridge_snapshot {
 	uint64_t prev_incarnations[2];	/* earlier local incarnations on this kernel */
 	uint8_t machine_id[16];
 	uint32_t grace_ms;
-	/* all listeners of earlier local incarnations have ended their I/O */
-	bool drained;
+	bool drained;		/* listeners of earlier local incarnations have ended all I/O */
 	bool suspended;		/* the daemon must call vcs_bridge_resume() first */
 	struct vcs_bridge_view view;	/* generation 0 if no view was ever accepted */
 	uint64_t position;	/* of the last message delivered in @view */

@@ -20,8 +20,7 @@
 #include "socket.h"
 
 /* Large enough for all outstanding requests of a bridge, including overhead. */
-#define RCVBUF_SIZE	(1 << 20)
-
+#define RCVBUF_SIZE		(1 << 20)
 #define RESOLVE_ATTEMPTS	16
 
 struct call_state {
@@ -582,9 +581,7 @@ int vcsi_join_group(struct vcsi_socket *s, const char *group, uint32_t group_id)
 
 int vcsi_parse(const struct nlmsghdr *nlh, struct nlattr **attrs, int max)
 {
-	if (genlmsg_parse((struct nlmsghdr *)nlh, 0, attrs, max, NULL))
-		return -EPROTO;
-	return 0;
+	return genlmsg_parse((struct nlmsghdr *)nlh, 0, attrs, max, NULL) ? -EPROTO : 0;
 }
 
 uint32_t vcsi_get_u32(const struct nlattr *attr)
