@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* What fake_kernel.h promises. */
+/* A fake netlink peer: wraps send() and recvfrom(), and emulates the genetlink controller. */
 #include <errno.h>
 #include <linux/genetlink.h>
 #include <linux/netlink.h>
@@ -16,21 +16,21 @@
 #define SENT_MAX	(128 * 1024)
 
 struct packet {
-	struct nlmsghdr *nlh;	/* NULL: @err */
-	uint32_t answer;	/* takes the number of the so manieth last message */
+	struct nlmsghdr *nlh;	/* if NULL, recvfrom() fails with @err */
+	uint32_t reply_to;	/* replies to the Nth most recent request; 0: notification */
 	uint32_t from;
 	int err;
 };
 
 static struct packet packets[PACKETS_MAX];
-static unsigned int first, nr;
+static unsigned int head, nr_queued;
 static int family;
-static uint32_t asked;		/* the controller, under this number */
-static char controller[1024] __attribute__((aligned(NLMSG_ALIGNTO)));
-static int controller_len;
+static uint32_t ctrl_seq;	/* sequence number of the pending controller request, or 0 */
+static char ctrl_reply[1024] __attribute__((aligned(NLMSG_ALIGNTO)));
+static int ctrl_reply_len;
 static unsigned int nr_sent;
 static unsigned int nr_loads;
-static void (*answer)(void);
+static void (*responder)(void);
 static uint32_t seq;
 static union {
 	struct nlmsghdr nlh;
@@ -46,14 +46,14 @@ static void put_group(struct nl_msg *msg, const char *name)
 	nla_nest_end(msg, group);
 }
 
-static void add_controller(struct nl_msg *msg)
+static void ctrl_reply_append(struct nl_msg *msg)
 {
-	memcpy(controller + controller_len, nlmsg_hdr(msg),
+	memcpy(ctrl_reply + ctrl_reply_len, nlmsg_hdr(msg),
 	       nlmsg_hdr(msg)->nlmsg_len);
-	controller_len += NLMSG_ALIGN(nlmsg_hdr(msg)->nlmsg_len);
+	ctrl_reply_len += NLMSG_ALIGN(nlmsg_hdr(msg)->nlmsg_len);
 }
 
-static void add_family(const char *name)
+static void ctrl_reply_add_family(const char *name)
 {
 	struct nl_msg *msg = nlmsg_alloc();
 	struct nlattr *groups;
@@ -65,46 +65,46 @@ static void add_family(const char *name)
 	put_group(msg, "events");
 	put_group(msg, "notify");
 	nla_nest_end(msg, groups);
-	add_controller(msg);
+	ctrl_reply_append(msg);
 	nlmsg_free(msg);
 }
 
-/* What the controller answers, in one packet: all that it knows, and an end. */
-static void make_controller(void)
+/* Builds the controller's reply: a single packet with all families and an acknowledgment. */
+static void ctrl_reply_build(void)
 {
 	struct nlmsgerr e = { .error = 0 };
 	struct nl_msg *msg = nlmsg_alloc();
 
-	controller_len = 0;
-	add_family("nlctrl");
+	ctrl_reply_len = 0;
+	ctrl_reply_add_family("nlctrl");
 	if (family) {
-		add_family(VCS_GENL_NAME);
-		add_family(VCS_UB_GENL_NAME);
+		ctrl_reply_add_family(VCS_GENL_NAME);
+		ctrl_reply_add_family(VCS_UB_GENL_NAME);
 	}
 	nlmsg_put(msg, 0, 0, NLMSG_ERROR, 0, NLM_F_CAPPED);
 	nlmsg_append(msg, &e, sizeof(e), NLMSG_ALIGNTO);
-	add_controller(msg);
+	ctrl_reply_append(msg);
 	nlmsg_free(msg);
 }
 
 void fake_reset(void)
 {
-	while (nr) {
-		free(packets[first].nlh);
-		first = (first + 1) % PACKETS_MAX;
-		nr--;
+	while (nr_queued) {
+		free(packets[head].nlh);
+		head = (head + 1) % PACKETS_MAX;
+		nr_queued--;
 	}
 	nr_sent = 0;
 	nr_loads = 0;
-	answer = NULL;
-	asked = 0;
+	responder = NULL;
+	ctrl_seq = 0;
 	fake_family(FAKE_FAMILY);
 }
 
 void fake_family(int id)
 {
 	family = id;
-	make_controller();
+	ctrl_reply_build();
 }
 
 const struct nlmsghdr *fake_sent(void)
@@ -127,9 +127,9 @@ unsigned int fake_nr_sent(void)
 	return nr_sent;
 }
 
-void fake_answer(void (*fn)(void))
+void fake_set_responder(void (*fn)(void))
 {
-	answer = fn;
+	responder = fn;
 }
 
 unsigned int fake_nr_loads(void)
@@ -137,18 +137,18 @@ unsigned int fake_nr_loads(void)
 	return nr_loads;
 }
 
-static void push(struct packet packet)
+static void packet_enqueue(struct packet packet)
 {
-	if (nr == PACKETS_MAX)
+	if (nr_queued == PACKETS_MAX)
 		abort();
-	packets[(first + nr++) % PACKETS_MAX] = packet;
+	packets[(head + nr_queued++) % PACKETS_MAX] = packet;
 }
 
-struct nl_msg *fake_msg(int cmd, bool answer)
+struct nl_msg *fake_msg(int cmd, bool is_reply)
 {
 	struct nl_msg *msg = nlmsg_alloc_size(SENT_MAX);
 
-	genlmsg_put(msg, 0, answer, FAKE_FAMILY, 0, 0, cmd, 1);
+	genlmsg_put(msg, 0, is_reply, FAKE_FAMILY, 0, 0, cmd, 1);
 	return msg;
 }
 
@@ -158,8 +158,8 @@ void fake_push_from(struct nl_msg *msg, uint32_t portid)
 	struct nlmsghdr *copy = calloc(1, nlh->nlmsg_len);
 
 	memcpy(copy, nlh, nlh->nlmsg_len);
-	push((struct packet){
-		.nlh = copy, .answer = nlh->nlmsg_seq, .from = portid });
+	packet_enqueue((struct packet){
+		.nlh = copy, .reply_to = nlh->nlmsg_seq, .from = portid });
 	nlmsg_free(msg);
 }
 
@@ -170,7 +170,7 @@ void fake_push(struct nl_msg *msg)
 
 void fake_push_errno(int err)
 {
-	push((struct packet){ .err = err });
+	packet_enqueue((struct packet){ .err = err });
 }
 
 void fake_push_error_of(unsigned int last, int err, const char *text,
@@ -215,28 +215,28 @@ ssize_t __wrap_send(int fd, const void *data, size_t len, int flags)
 	for (; nlmsg_ok(next, left); next = nlmsg_next((void *)next, &left))
 		seq = next->nlmsg_seq;
 	if (nlh->nlmsg_type == GENL_ID_CTRL) {
-		asked = seq;
+		ctrl_seq = seq;
 		if (!(nlh->nlmsg_flags & NLM_F_DUMP))
 			nr_loads++;
 		return len;
 	}
 	memcpy(sent.bytes, data, len);
 	nr_sent++;
-	if (answer)
-		answer();
+	if (responder)
+		responder();
 	return len;
 }
 
-static ssize_t answer_controller(void *to)
+static ssize_t ctrl_reply_receive(void *to)
 {
 	struct nlmsghdr *nlh = to;
-	int left = controller_len;
+	int left = ctrl_reply_len;
 
-	memcpy(to, controller, controller_len);
+	memcpy(to, ctrl_reply, ctrl_reply_len);
 	for (; nlmsg_ok(nlh, left); nlh = nlmsg_next(nlh, &left))
-		nlh->nlmsg_seq = asked;
-	asked = 0;
-	return controller_len;
+		nlh->nlmsg_seq = ctrl_seq;
+	ctrl_seq = 0;
+	return ctrl_reply_len;
 }
 
 ssize_t __wrap_recvfrom(int fd, void *to, size_t size, int flags,
@@ -250,23 +250,23 @@ ssize_t __wrap_recvfrom(int fd, void *to, size_t size, int flags,
 	if (!(flags & MSG_DONTWAIT) || *addr_len < sizeof(from))
 		abort();
 	memcpy(addr, &from, sizeof(from));
-	if (asked)
-		return answer_controller(to);
-	if (!nr) {
+	if (ctrl_seq)
+		return ctrl_reply_receive(to);
+	if (!nr_queued) {
 		errno = EAGAIN;
 		return -1;
 	}
-	packet = packets[first];
-	first = (first + 1) % PACKETS_MAX;
-	nr--;
+	packet = packets[head];
+	head = (head + 1) % PACKETS_MAX;
+	nr_queued--;
 	if (!packet.nlh) {
 		errno = packet.err;
 		return -1;
 	}
 	from.nl_pid = packet.from;
 	memcpy(addr, &from, sizeof(from));
-	if (packet.answer)
-		packet.nlh->nlmsg_seq = seq + 1 - packet.answer;
+	if (packet.reply_to)
+		packet.nlh->nlmsg_seq = seq + 1 - packet.reply_to;
 	len = packet.nlh->nlmsg_len;
 	memcpy(to, packet.nlh, (size_t)len < size ? (size_t)len : size);
 	free(packet.nlh);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The kernel's end of the library's sockets: what it sends is caught, what it
- * receives was queued here. The controller's answer for a family is made by
- * itself. Programs that link this wrap send() and recvfrom().
+ * A fake kernel behind the netlink sockets of libvcs. It captures the requests, and returns the
+ * packets that the test has queued. Queries to the genetlink controller are handled automatically.
+ * A test that links this file must wrap send() and recvfrom().
  */
 #ifndef TESTS_FAKE_KERNEL_H
 #define TESTS_FAKE_KERNEL_H
@@ -14,37 +14,37 @@
 #include <stdint.h>
 
 #define FAKE_FAMILY	77
-#define FAKE_GROUP	16	/* one that any kernel has */
+#define FAKE_GROUP	16	/* a multicast group that exists in every kernel */
 #define FAKE_COOKIE	0x1122334455667788ULL
 
-/* As if nothing had ever been sent. */
+/* Discards the queued packets, the counters and the responder. */
 void fake_reset(void);
-/* The family is there, or not. */
+/* Sets the ID of the netlink family; 0 unregisters the family. */
 void fake_family(int id);
 
-/* The last message of the program, or packet of them, and how many there were. */
+/* The last packet that the code under test has sent, and the number of packets sent. */
 const struct nlmsghdr *fake_sent(void);
 int fake_sent_cmd(void);
 struct nlattr *fake_sent_attr(int type);
 unsigned int fake_nr_sent(void);
-/* How often a family was asked for by name, which loads its module. */
+/* The number of family lookups by name, each of which would load the module. */
 unsigned int fake_nr_loads(void);
 
-/* Called after each message that is sent, to answer it; NULL: nobody is. */
-void fake_answer(void (*fn)(void));
+/* Sets a function that is called after each request to queue the reply. @fn may be NULL. */
+void fake_set_responder(void (*fn)(void));
 
 /*
- * Receives from here on, in this order; each is one packet. What answers has
- * the number of the message that is sent next.
+ * Each fake_push*() call queues one packet for recvfrom(). A reply gets the sequence number of the
+ * most recent request at the time when the reply is received.
  */
-struct nl_msg *fake_msg(int cmd, bool answer);
-void fake_push(struct nl_msg *msg);		/* frees it */
+struct nl_msg *fake_msg(int cmd, bool is_reply);
+void fake_push(struct nl_msg *msg);		/* frees @msg */
 void fake_push_from(struct nl_msg *msg, uint32_t portid);
 void fake_push_error(int err, const char *text, int offset);
-/* Of a packet: 1 the last message, 2 the one before. */
+/* @last selects the request: 1 is the most recent request, 2 the one before it. */
 void fake_push_error_of(unsigned int last, int err, const char *text,
 			int offset);
 void fake_push_done(void);
-void fake_push_errno(int err);			/* recvfrom() fails with it */
+void fake_push_errno(int err);			/* makes recvfrom() fail */
 
 #endif

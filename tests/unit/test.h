@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* What cmocka wants to be included before it. */
+/* Includes cmocka, after the headers that it depends on. */
 #ifndef VCS_TOOLS_TEST_H
 #define VCS_TOOLS_TEST_H
 

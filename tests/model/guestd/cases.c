@@ -4,9 +4,9 @@
 #include "vcs-guestd/guest_list.h"
 #include "guestd.h"
 
-#define NODE(nodeid)	(&world.machines[(nodeid) - 1])
+#define NODE(nodeid)	(&world.hosts[(nodeid) - 1])
 
-static void fence(struct machine *m)
+static void fail_host(struct sim_host *m)
 {
 	power_failure(m);
 	world_run(TICK_MS);
@@ -23,7 +23,7 @@ static struct vm *running_guest(uint64_t seed)
 	return vm;
 }
 
-static unsigned int mib_on(const struct machine *m)
+static unsigned int mib_on(const struct sim_host *m)
 {
 	const struct vm *vm;
 	unsigned int mib = 0;
@@ -33,7 +33,7 @@ static unsigned int mib_on(const struct machine *m)
 	return mib;
 }
 
-static void fifty_start_in_five_seconds(uint64_t seed)
+static void fifty_guests_start_in_five_seconds(uint64_t seed)
 {
 	uint64_t fenced_ms;
 	int i;
@@ -43,14 +43,14 @@ static void fifty_start_in_five_seconds(uint64_t seed)
 		world_add(NODE(3), 1, 0);
 	world_run(5000);
 	fenced_ms = world.now_ms;
-	fence(NODE(3));
+	fail_host(NODE(3));
 	while (mib_on(NULL) && world.now_ms - fenced_ms <= 5000)
 		world_run(TICK_MS);
 	model_log("the last guest runs %lu ms after the fence", world.now_ms - fenced_ms);
 	expect(mib_on(NODE(1)) == 25 && mib_on(NODE(2)) == 25);
 }
 
-static void memory_and_preference_decide(uint64_t seed)
+static void placement_follows_memory_and_preference(uint64_t seed)
 {
 	struct vm *small, *preferring, *large;
 
@@ -60,7 +60,7 @@ static void memory_and_preference_decide(uint64_t seed)
 	preferring = world_add(NODE(3), 3, 1);
 	large = world_add(NODE(3), 11, 2);
 	world_run(5000);
-	fence(NODE(3));
+	fail_host(NODE(3));
 	world_run(5000);
 	expect(runs_on(preferring) == NODE(1) && runs_on(small) == NODE(2) && !runs_on(large));
 	NODE(3)->capacity_mib = 11;
@@ -69,10 +69,10 @@ static void memory_and_preference_decide(uint64_t seed)
 	expect(runs_on(large) == NODE(3));
 }
 
-static void crash(struct vm *vm, uint64_t ms)
+static void crash_guest(struct vm *vm, uint64_t ms)
 {
 	expect(runs_on(vm));
-	virt_end(runs_on(vm), vm, DOMAIN_CRASHED);
+	virt_exit(runs_on(vm), vm, DOMAIN_CRASHED);
 	world_run(ms);
 }
 
@@ -85,19 +85,19 @@ static void crashes_are_counted(uint64_t seed)
 	vm = world_add(NODE(1), 1, 0);
 	world_run(5000);
 	for (i = 0; i < 2 * RESTARTS_MAX; i++)
-		crash(vm, 1000 * HEALTHY_S + 5000);
+		crash_guest(vm, 1000 * HEALTHY_S + 5000);
 	for (i = 0; i <= RESTARTS_MAX; i++)
-		crash(vm, 5000);
-	fence(NODE(1));
+		crash_guest(vm, 5000);
+	fail_host(NODE(1));
 	world_run(60000);
 	expect(!runs_on(vm));
 	virt_start(NODE(entry_of(vm)->host), vm, true);
 	world_run(5000);
-	crash(vm, 5000);
+	crash_guest(vm, 5000);
 	expect(runs_on(vm));
 }
 
-static void each_host_tries_once(uint64_t seed)
+static void each_host_attempts_a_start_once(uint64_t seed)
 {
 	struct vm *vm;
 
@@ -105,7 +105,7 @@ static void each_host_tries_once(uint64_t seed)
 	vm = world_add(NODE(1), 1, 0);
 	vm->cannot_start = ~0;
 	world_run(5000);
-	fence(NODE(1));
+	fail_host(NODE(1));
 	world_run(60000);
 	expect(!runs_on(vm) && *entry_of(vm)->error && !entry_of(vm)->crashes);
 	vm->cannot_start = 0;
@@ -113,17 +113,17 @@ static void each_host_tries_once(uint64_t seed)
 	expect(runs_on(vm) && !*entry_of(vm)->error);
 }
 
-static void reboots_cost_a_pause(uint64_t seed)
+static void rolling_reboots_restart_no_guest(uint64_t seed)
 {
-	struct machine *m;
+	struct sim_host *m;
 	struct vm *vm;
 
 	world_boot(seed, 3, 10);
-	for_each_machine(m) {
+	for_each_sim_host(m) {
 		world_add(m, 3, 0);
 		world_add(m, 3, 0);
 	}
-	for_each_machine(m) {
+	for_each_sim_host(m) {
 		world_run(30000);
 		process_signal(m->daemon, SIGTERM);
 	}
@@ -141,32 +141,32 @@ static void a_drain_leaves_no_definition(uint64_t seed)
 	running = world_add(NODE(1), 1, 0);
 	stopped = world_add(NODE(1), 1, 0);
 	world_run(5000);
-	virt_end(NODE(1), stopped, DOMAIN_SHUT_DOWN);
+	virt_exit(NODE(1), stopped, DOMAIN_SHUT_DOWN);
 	world_run(1000);
 	process_signal(NODE(1)->daemon, SIGTERM);
 	world_run(4000);
 	expect(!NODE(1)->base->on);
-	expect(!domain_of(NODE(1), running)->edition && !domain_of(NODE(1), stopped)->edition);
+	expect(!domain_of(NODE(1), running)->version && !domain_of(NODE(1), stopped)->version);
 }
 
-static void a_power_cut_moves_nothing(uint64_t seed)
+static void a_power_outage_moves_no_guest(uint64_t seed)
 {
-	struct machine *m;
+	struct sim_host *m;
 
 	world_boot(seed, 3, 10);
-	for_each_machine(m)
+	for_each_sim_host(m)
 		world_add(m, m->nodeid, 0);
 	world_run(5000);
-	for_each_machine(m)
+	for_each_sim_host(m)
 		power_failure(m);
 	world_run(1000);
-	for_each_machine(m) {
+	for_each_sim_host(m) {
 		m->boot_ms = 1;
 		m->daemon_ms = world.now_ms + 5000 * m->nodeid;
 		m->libvirt_ms = m->daemon_ms + 2000;
 	}
 	world_run(25000);
-	for_each_machine(m)
+	for_each_sim_host(m)
 		expect(mib_on(m) == m->nodeid);
 }
 
@@ -175,13 +175,13 @@ static void a_removed_guest_is_left_alone(uint64_t seed)
 	struct guest_msg late = { .magic = GMSG_MAGIC, .kind = GMSG_DISCOVERED };
 	struct vm *vm = running_guest(seed);
 
-	daemon_ask(NODE(2), VMS + 1, GMSG_REMOVE, vm, 0);
+	daemon_request(NODE(2), VMS + 1, GMSG_REMOVE, vm, 0);
 	world_run(1000);
-	late.guest = vm->head;
+	late.guest = vm->header;
 	expect(!env_send_msg(NODE(3)->node, 0, &late));
 	world_run(1000);
 	expect(!entry_of(vm) && !vm->has_file && runs_on(vm) == NODE(1));
-	/* The next daemon has to learn that there was a removal. */
+	/* The restarted daemon must receive the removal count. */
 	daemon_kill(NODE(3), 100);
 	world_run(1000);
 }
@@ -190,13 +190,13 @@ static void a_guest_may_leave_the_cluster(uint64_t seed)
 {
 	struct vm *vm = running_guest(seed);
 
-	virt_end(NODE(1), vm, DOMAIN_MIGRATED);
+	virt_exit(NODE(1), vm, DOMAIN_MIGRATED);
 	vm->expected = EXPECT_DOWN;
 	world_run(20000);
 	check_final_state();
 }
 
-/* It runs on node 1, which it prefers, and its file has the disks of edition 1. */
+/* The guest runs on node 1, its preferred host. Its file has version 1 of the definition. */
 static struct vm *stale_guest(uint64_t seed)
 {
 	struct vm *vm;
@@ -205,7 +205,7 @@ static struct vm *stale_guest(uint64_t seed)
 	vm = world_add(NODE(1), 1, 1);
 	world_run(5000);
 	vm->is_full = true;
-	/* This save fails, and must not hold up the next one. */
+	/* This save fails, and must not delay the next save. */
 	daemon_post(NODE(1), EVENT_LIFECYCLE, vm->name);
 	world_run(1000);
 	virt_edit(NODE(1), vm);
@@ -214,13 +214,13 @@ static struct vm *stale_guest(uint64_t seed)
 	return vm;
 }
 
-static void a_broken_migration_leaves_it_stale(uint64_t seed)
+static void a_failed_migration_leaves_the_file_stale(uint64_t seed)
 {
 	struct vm *vm = stale_guest(seed);
 
 	virt_migrate(NODE(1), NODE(2), vm, true);
 	world_run(500);
-	fence(NODE(1));
+	fail_host(NODE(1));
 	world_run(90000);
 	expect(!runs_on(vm));
 }
@@ -229,15 +229,15 @@ static void a_stale_file_waits_for_its_host(uint64_t seed)
 {
 	struct vm *vm = stale_guest(seed);
 
-	fence(NODE(1));
+	fail_host(NODE(1));
 	vm->is_full = false;
 	NODE(1)->boot_ms = world.now_ms + 60000;
-	/* Other news of the guest do not clear it. */
+	/* Other updates of the guest do not clear the error. */
 	vm->memory_mib++;
 	world_run(50000);
-	expect(!runs_on(vm) && vm->head.host == 1 && !strcmp(entry_of(vm)->error, "old disks"));
+	expect(!runs_on(vm) && vm->header.host == 1 && !strcmp(entry_of(vm)->error, "stale disks"));
 	world_run(60000);
-	expect(runs_on(vm) == NODE(1) && vm->edition == 2 && !entry_of(vm)->unsaved);
+	expect(runs_on(vm) == NODE(1) && vm->version == 2 && !entry_of(vm)->unsaved);
 	expect(!entry_of(vm)->failed_on);
 }
 
@@ -245,28 +245,28 @@ static void a_drain_loses_no_unsaved_definition(uint64_t seed)
 {
 	struct vm *vm = stale_guest(seed);
 
-	virt_end(NODE(1), vm, DOMAIN_SHUT_DOWN);
+	virt_exit(NODE(1), vm, DOMAIN_SHUT_DOWN);
 	world_run(1000);
 	process_signal(NODE(1)->daemon, SIGTERM);
 	world_run(2000);
-	expect(!NODE(1)->base->on && domain_of(NODE(1), vm)->edition == 2);
+	expect(!NODE(1)->base->on && domain_of(NODE(1), vm)->version == 2);
 }
 
-static void a_new_daemon_saves_what_is_unsaved(uint64_t seed)
+static void a_new_daemon_saves_an_unsaved_definition(uint64_t seed)
 {
 	struct vm *vm = stale_guest(seed);
 
-	virt_end(NODE(1), vm, DOMAIN_SHUT_DOWN);
+	virt_exit(NODE(1), vm, DOMAIN_SHUT_DOWN);
 	world_run(1000);
 	daemon_kill(NODE(1), 100);
 	world_run(5000);
 	expect(entry_of(vm)->unsaved == 2);
 	vm->is_full = false;
 	world_run(20000);
-	expect(vm->edition == 2 && !vm->head.want_running && !entry_of(vm)->unsaved);
+	expect(vm->version == 2 && !vm->header.want_running && !entry_of(vm)->unsaved);
 }
 
-static bool has_just_saved(const struct machine *m)
+static bool has_just_saved(const struct sim_host *m)
 {
 	const struct worker *worker;
 
@@ -276,7 +276,7 @@ static bool has_just_saved(const struct machine *m)
 	return false;
 }
 
-static void a_definition_changes_in_a_save(uint64_t seed)
+static void a_change_during_a_save_is_noticed(uint64_t seed)
 {
 	struct vm *vm = stale_guest(seed);
 	struct worker *worker;
@@ -294,47 +294,51 @@ static void a_definition_changes_in_a_save(uint64_t seed)
 static void the_old_definition_waits_for_the_new_one(uint64_t seed)
 {
 	struct guest guest = { .host = 2, .state = GUEST_ASSIGNED };
-	const struct local_status facts = { .info.state = DOMAIN_SHUT_DOWN };
+	const struct local_status status = { .info.state = DOMAIN_SHUT_DOWN };
 	const struct self self = { .nodeid = 1 };
 	static const struct guest_list list;
 
-	expect(reconcile_guest(&list, &guest, &facts, &self).job == JOB_NONE);
+	expect(reconcile_guest(&list, &guest, &status, &self).job == JOB_NONE);
 	guest.state = GUEST_STOPPED;
-	expect(reconcile_guest(&list, &guest, &facts, &self).job == JOB_UNDEFINE);
+	expect(reconcile_guest(&list, &guest, &status, &self).job == JOB_UNDEFINE);
 }
 
 /* Random runs reach these states in only a few seeds of a hundred. */
-static void a_broken_migration_keeps_the_guest_wanted(uint64_t seed)
+static void a_failed_migration_keeps_want_running(uint64_t seed)
 {
 	static struct guest_list list = {
 		.nr_guests = 1,
 		.hosts = { { .nodeid = 1 }, { .nodeid = 2, .capacity_mib = 10 } },
 	};
-	struct local_status facts = { .info.state = DOMAIN_TRANSITION, .age_ms = 30000 };
-	struct guest_msg ended = { .kind = GMSG_EXITED,
-				   .number = DOMAIN_MIGRATED,
-				   .guest.name = "vm0" };
+	struct local_status status = { .info.state = DOMAIN_TRANSITION, .age_ms = 30000 };
+	struct guest_msg exited = { .kind = GMSG_EXITED,
+				    .number = DOMAIN_MIGRATED,
+				    .guest.name = "vm0" };
 	const struct self self = { .nodeid = 1 };
 	struct guest *guest = list.guests;
 
-	/* The target is gone: a paused source is restarted, and so is one that has ended. */
+	/*
+	 * The target is gone: the guest is restarted, whether its source is paused or has exited.
+	 */
 	*guest = (struct guest){ .name = "vm0",
 				 .host = 1,
 				 .state = GUEST_MIGRATING,
 				 .want_running = true };
-	expect(reconcile_guest(&list, guest, &facts, &self).msg == GMSG_STOPPING);
-	expect(guest_list_apply(&list, 1, &ended) && guest->want_running);
+	expect(reconcile_guest(&list, guest, &status, &self).msg == GMSG_STOPPING);
+	expect(guest_list_apply(&list, 1, &exited) && guest->want_running);
 
-	/* The source is gone: the target keeps the guest, whatever ended its last QEMU. */
+	/*
+	 * The source is gone: the target keeps the guest, regardless of how its last QEMU exited.
+	 */
 	guest->state = GUEST_INCOMING;
 	guest->memory_mib = 1;
 	schedule_guests(&list, 0);
 	expect(guest->host == 1);
-	facts.info.state = DOMAIN_SHUT_DOWN;
-	expect(reconcile_guest(&list, guest, &facts, &self).number == DOMAIN_ABSENT);
+	status.info.state = DOMAIN_SHUT_DOWN;
+	expect(reconcile_guest(&list, guest, &status, &self).number == DOMAIN_ABSENT);
 }
 
-/* The hook may take a migration back to the last host for a start. It brings no definition. */
+/* The hook may mistake a migration back to the last host for a start without a definition. */
 static void a_failed_migration_back_does_not_remove_the_guest(uint64_t seed)
 {
 	static struct guest_list list = {
@@ -354,7 +358,7 @@ static void a_failed_migration_back_does_not_remove_the_guest(uint64_t seed)
 	expect(guest_list_apply(&list, 1, &msg) && guest_should_run(list.guests));
 }
 
-static void a_guest_waits_until_every_host_has_looked(uint64_t seed)
+static void a_guest_waits_until_every_host_has_checked(uint64_t seed)
 {
 	struct guest guest = { .host = 1, .state = GUEST_STOPPED, .unchecked = 2 };
 
@@ -377,7 +381,7 @@ static void a_guest_does_not_start_during_its_migration(uint64_t seed)
 	expect(!guest_may_start(&guest, 1) && !guest_may_start(&guest, 2));
 }
 
-static void only_its_host_speaks_for_a_guest(uint64_t seed)
+static void only_its_host_reports_on_a_guest(uint64_t seed)
 {
 	struct guest_msg msg = { .magic = GMSG_MAGIC, .number = DOMAIN_SHUT_DOWN };
 	struct vm *vm = running_guest(seed);
@@ -386,7 +390,7 @@ static void only_its_host_speaks_for_a_guest(uint64_t seed)
 	for (msg.kind = GMSG_START; msg.kind < GMSG_KINDS; msg.kind++)
 		if (msg.kind != GMSG_CLAIM)
 			guest_list_apply(&NODE(1)->node->list, 2, &msg);
-	/* And only of the turn in which it has looked. */
+	/* A report from the host is ignored too if its sequence number is stale. */
 	msg.kind = GMSG_EXITED;
 	msg.guest.seq--;
 	guest_list_apply(&NODE(1)->node->list, 1, &msg);
@@ -394,23 +398,23 @@ static void only_its_host_speaks_for_a_guest(uint64_t seed)
 	expect(entry_of(vm) && !memcmp(entry_of(vm), &msg.guest, sizeof(msg.guest)));
 }
 
-static void a_migration_that_never_came_opens_nothing(uint64_t seed)
+static void an_abandoned_migration_permits_no_start(uint64_t seed)
 {
 	struct vm *vm = running_guest(seed);
 
 	expect(node_expect_migration(NODE(2)->node, vm->name) == REPLY_OK);
 	world_run(11000);
-	domain_of(NODE(2), vm)->edition = 1;
+	domain_of(NODE(2), vm)->version = 1;
 	virt_start(NODE(2), vm, true);
 	world_run(5000);
 	expect(node_expect_migration(NODE(2)->node, vm->name) == REPLY_OK);
 	daemon_post(NODE(2), EVENT_LIFECYCLE, vm->name);
-	domain_of(NODE(2), vm)->edition = 1;
+	domain_of(NODE(2), vm)->version = 1;
 	virt_start(NODE(2), vm, true);
 	world_run(5000);
 }
 
-static void the_button_is_pressed_again(uint64_t seed)
+static void a_drain_repeats_the_shutdown_request(uint64_t seed)
 {
 	struct vm *vm;
 
@@ -425,7 +429,7 @@ static void the_button_is_pressed_again(uint64_t seed)
 	expect(!runs_on(vm) && entry_of(vm)->want_running);
 }
 
-/* The guest is about to follow its power button, which must not count as its owner's wish. */
+/* The guest is about to obey the drain's power button. That is not a shutdown by its owner. */
 static void a_migration_does_not_cancel_the_shutdown_of_a_drain(uint64_t seed)
 {
 	struct vm *vm;
@@ -442,7 +446,7 @@ static void a_migration_does_not_cancel_the_shutdown_of_a_drain(uint64_t seed)
 	expect(!runs_on(vm) && entry_of(vm)->want_running);
 }
 
-static void bad_words_change_nothing(uint64_t seed)
+static void invalid_messages_change_nothing(uint64_t seed)
 {
 	static const struct guest_msg good = {
 		.magic = GMSG_MAGIC, .kind = GMSG_DISCOVERED, .guest.name = "vm0",
@@ -483,7 +487,7 @@ static void a_storage_fence_is_not_enough(uint64_t seed)
 	expect(!NODE(1)->base->on && runs_on(vm));
 }
 
-static void an_evicted_host_restarts(uint64_t seed)
+static void an_evicted_host_reboots(uint64_t seed)
 {
 	running_guest(seed);
 	world.fence_ms = 50000;
@@ -493,7 +497,7 @@ static void an_evicted_host_restarts(uint64_t seed)
 	expect(!NODE(1)->base->on);
 }
 
-static void a_host_without_a_daemon_restarts_after_30_seconds(uint64_t seed)
+static void a_host_without_a_daemon_reboots_after_30_seconds(uint64_t seed)
 {
 	struct vm *vm = running_guest(seed);
 
@@ -501,7 +505,7 @@ static void a_host_without_a_daemon_restarts_after_30_seconds(uint64_t seed)
 	daemon_kill(NODE(1), 0);
 	world_run(29000);
 	expect(runs_on(vm) == NODE(1));
-	NODE(1)->may_restart = true;
+	NODE(1)->may_reboot = true;
 	world_run(6000);
 	expect(!NODE(1)->base->on);
 	world_run(55000);
@@ -545,16 +549,16 @@ static void a_guest_leaves_failed_storage_once(uint64_t seed)
 static void a_drain_waits_for_a_guest_whose_file_is_unreadable(uint64_t seed)
 {
 	struct vm *vm = running_guest(seed);
-	struct machine *m;
+	struct sim_host *m;
 
-	for_each_machine(m) {
+	for_each_sim_host(m) {
 		m->storage_failed = true;
 		daemon_kill(m, 100);
 	}
 	world_run(5000);
 	process_signal(NODE(1)->daemon, SIGTERM);
 	world_run(20000);
-	for_each_machine(m)
+	for_each_sim_host(m)
 		m->storage_failed = false;
 	world_run(60000);
 	expect(runs_on(vm) && runs_on(vm) != NODE(1) && vm->boots == 1);
@@ -603,34 +607,34 @@ static void a_drain_saves_a_guest_after_its_shutdown(uint64_t seed)
 #define CASE(name)	{ #name, name }
 
 const struct model_case cases[] = {
-	CASE(fifty_start_in_five_seconds),
-	CASE(memory_and_preference_decide),
+	CASE(fifty_guests_start_in_five_seconds),
+	CASE(placement_follows_memory_and_preference),
 	CASE(crashes_are_counted),
-	CASE(each_host_tries_once),
-	CASE(reboots_cost_a_pause),
+	CASE(each_host_attempts_a_start_once),
+	CASE(rolling_reboots_restart_no_guest),
 	CASE(a_drain_leaves_no_definition),
-	CASE(a_power_cut_moves_nothing),
+	CASE(a_power_outage_moves_no_guest),
 	CASE(a_removed_guest_is_left_alone),
 	CASE(a_guest_may_leave_the_cluster),
-	CASE(a_broken_migration_leaves_it_stale),
+	CASE(a_failed_migration_leaves_the_file_stale),
 	CASE(a_stale_file_waits_for_its_host),
 	CASE(a_drain_loses_no_unsaved_definition),
-	CASE(a_new_daemon_saves_what_is_unsaved),
-	CASE(a_definition_changes_in_a_save),
+	CASE(a_new_daemon_saves_an_unsaved_definition),
+	CASE(a_change_during_a_save_is_noticed),
 	CASE(the_old_definition_waits_for_the_new_one),
-	CASE(a_broken_migration_keeps_the_guest_wanted),
+	CASE(a_failed_migration_keeps_want_running),
 	CASE(a_failed_migration_back_does_not_remove_the_guest),
-	CASE(a_guest_waits_until_every_host_has_looked),
+	CASE(a_guest_waits_until_every_host_has_checked),
 	CASE(a_migration_has_one_target),
 	CASE(a_guest_does_not_start_during_its_migration),
-	CASE(only_its_host_speaks_for_a_guest),
-	CASE(a_migration_that_never_came_opens_nothing),
-	CASE(the_button_is_pressed_again),
+	CASE(only_its_host_reports_on_a_guest),
+	CASE(an_abandoned_migration_permits_no_start),
+	CASE(a_drain_repeats_the_shutdown_request),
 	CASE(a_migration_does_not_cancel_the_shutdown_of_a_drain),
-	CASE(bad_words_change_nothing),
+	CASE(invalid_messages_change_nothing),
 	CASE(a_storage_fence_is_not_enough),
-	CASE(an_evicted_host_restarts),
-	CASE(a_host_without_a_daemon_restarts_after_30_seconds),
+	CASE(an_evicted_host_reboots),
+	CASE(a_host_without_a_daemon_reboots_after_30_seconds),
 	CASE(a_restart_of_the_daemon_leaves_guests_alone),
 	CASE(an_unreadable_message_restarts_the_daemons),
 	CASE(a_guest_leaves_failed_storage_once),

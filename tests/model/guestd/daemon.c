@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The vcs-guestd process. Its main.c is loaded for each process, and the rules
- * (node.c and below) are linked into the model. This file replaces the other
- * files of the daemon, and checks the tables after each event of the group.
+ * The vcs-guestd process. Its main.c is loaded for each process, and the rules (node.c and below)
+ * are linked into the model. This file replaces the other files of the daemon, and checks the guest
+ * lists after each group event.
  */
 #include <dlfcn.h>
 #include <string.h>
@@ -17,21 +17,21 @@ static struct {
 	uint64_t sum;
 } checksums[CHECKSUMS];
 
-static struct machine *current_machine(void)
+static struct sim_host *current_host(void)
 {
-	return &world.machines[process_current()->node->nodeid - 1];
+	return &world.hosts[process_current()->node->nodeid - 1];
 }
 
-struct machine *machine_of(const struct node *node)
+struct sim_host *host_of(const struct node *node)
 {
-	struct machine *m = world.machines;
+	struct sim_host *m = world.hosts;
 
 	while (m->node != node)
 		m++;
 	return m;
 }
 
-void daemon_forget(struct machine *m)
+void daemon_forget(struct sim_host *m)
 {
 	struct vm *vm;
 
@@ -39,17 +39,18 @@ void daemon_forget(struct machine *m)
 	m->node = NULL;
 	memset(m->workers, 0, sizeof(m->workers));
 	for_each_vm(vm)
-		domain_of(m, vm)->is_asked = false;
+		domain_of(m, vm)->hook_pending = false;
 }
 
 static void daemon_exited(struct process *process)
 {
-	struct machine *m = &world.machines[process->node->nodeid - 1];
+	struct sim_host *m = &world.hosts[process->node->nodeid - 1];
 
 	model_log("node %u: vcs-guestd exited with status %d", m->nodeid, process->status);
 	daemon_forget(m);
 	if (process->status == 1)
-		model_fail("node %u: vcs-guestd gave up: %s", m->nodeid, process->last_log);
+		model_fail("node %u: vcs-guestd had a fatal error: %s", m->nodeid,
+			   process->last_log);
 	if (process->status) {
 		m->daemon_ms = world.now_ms + 1000;
 		return;
@@ -60,38 +61,39 @@ static void daemon_exited(struct process *process)
 	cluster_leave(m->base);
 }
 
-void daemon_start(struct machine *m)
+void daemon_start(struct sim_host *m)
 {
 	model_log("node %u: vcs-guestd starts", m->nodeid);
 	m->daemon_ms = 0;
-	m->news = xcalloc(1, sizeof(*m->news));
+	m->event_pipe = xcalloc(1, sizeof(*m->event_pipe));
 	m->daemon = process_start(m->base, (char *[]){ "vcs-guestd", "-f", CLUSTER, NULL },
 				  daemon_exited);
 	if (!m->libvirt_ms)
 		daemon_post(m, EVENT_LIBVIRT_STATUS, "");
 }
 
-void daemon_kill(struct machine *m, uint64_t ms)
+void daemon_kill(struct sim_host *m, uint64_t ms)
 {
 	process_exit(m->daemon, 128 + SIGKILL);
 	m->daemon_ms = ms ? world.now_ms + ms : 0;
 }
 
-void daemon_post(struct machine *m, int kind, const char *text)
+void daemon_post(struct sim_host *m, int kind, const char *text)
 {
 	struct event event = { .kind = kind };
 
 	strcpy(event.text, text);
-	file_post(m->news, &event, sizeof(event));
+	file_post(m->event_pipe, &event, sizeof(event));
 }
 
-/* The daemon discards the short read, and runs its node. */
-void daemon_wake(struct machine *m)
+/* The daemon discards the short read, and calls node_run(). */
+void daemon_wake(struct sim_host *m)
 {
-	file_notify(m->news);
+	file_notify(m->event_pipe);
 }
 
-void daemon_ask(struct machine *m, int id, enum guest_msg_kind kind, struct vm *vm, uint32_t prefer)
+void daemon_request(struct sim_host *m, int id, enum guest_msg_kind kind, struct vm *vm,
+		    uint32_t prefer)
 {
 	request_submit(m->node, id, kind, vm->name, prefer);
 	daemon_wake(m);
@@ -100,21 +102,21 @@ void daemon_ask(struct machine *m, int id, enum guest_msg_kind kind, struct vm *
 /* Calls from the rules to main.c */
 
 #define IN_MAIN_OF(node, function) \
-	((typeof(function) *)dlsym(machine_of(node)->daemon->image, #function))
+	((typeof(function) *)dlsym(host_of(node)->daemon->image, #function))
 
-int env_send_msg(struct node *node, uint64_t round, const struct guest_msg *msg)
+int env_send_msg(struct node *node, uint64_t seq, const struct guest_msg *msg)
 {
-	int err = IN_MAIN_OF(node, env_send_msg)(node, round, msg);
+	int err = IN_MAIN_OF(node, env_send_msg)(node, seq, msg);
 
-	world.nr_words += !err;
-	if (!err && !round && msg->tag)
-		machine_of(node)->sent_tag = msg->tag;
+	world.nr_messages += !err;
+	if (!err && !seq && msg->tag)
+		host_of(node)->sent_tag = msg->tag;
 	return err;
 }
 
-void env_recovery_done(struct node *node, uint64_t round)
+void env_recovery_done(struct node *node, uint64_t seq)
 {
-	IN_MAIN_OF(node, env_recovery_done)(node, round);
+	IN_MAIN_OF(node, env_recovery_done)(node, seq);
 }
 
 bool env_queue_job(struct node *node, const struct job *job)
@@ -125,7 +127,7 @@ bool env_queue_job(struct node *node, const struct job *job)
 void env_guest_changed(struct node *node, const struct guest *before, const struct guest *guest)
 {
 	if (guest->seq != before->seq || guest->want_running != before->want_running)
-		model_log("node %u: table: %s state %u host %u other %u wanted %u placed %u",
+		model_log("node %u: %s: state %u host %u peer %u want_running %u reserved %u",
 			  node->self.nodeid, guest->name, guest->state, guest->host, guest->peer,
 			  guest->want_running, guest->reserved);
 }
@@ -137,13 +139,13 @@ static bool is_same_position(struct position a, struct position b)
 	return a.recovery == b.recovery && a.messages == b.messages;
 }
 
-bool is_up_to_date(const struct machine *m)
+bool is_up_to_date(const struct sim_host *m)
 {
 	return m->sent_tag == m->ordered_tag &&
 	       (!m->node || (!m->node->is_stopped && is_same_position(m->position, latest)));
 }
 
-static uint64_t table_checksum(const struct guest_list *list)
+static uint64_t list_checksum(const struct guest_list *list)
 {
 	const uint64_t *at = (const void *)list->guests;
 	uint64_t sum = list->removals;
@@ -152,14 +154,14 @@ static uint64_t table_checksum(const struct guest_list *list)
 	for (; at < (const uint64_t *)(list->guests + list->nr_guests); at++)
 		if (*at)
 			sum = sum * 31 + *at;
-	for (i = 0; i < MACHINES; i++)
+	for (i = 0; i < SIM_HOSTS; i++)
 		sum = sum * 31 + list->hosts[i].nodeid + list->hosts[i].capacity_mib * 9 +
 		      *list->hosts[i].unavailable;
 	return sum;
 }
 
-/* All tables agree, and only hosts that the table names have a QEMU. */
-static void check_table(struct machine *m)
+/* All guest lists must agree, and only the hosts named in the list may have a QEMU. */
+static void check_guest_list(struct sim_host *m)
 {
 	const struct guest_list *list = &m->node->list;
 	unsigned int slot = (m->position.recovery * 64 + m->position.messages) % CHECKSUMS;
@@ -167,23 +169,23 @@ static void check_table(struct machine *m)
 
 	if (!is_same_position(checksums[slot].position, m->position)) {
 		checksums[slot].position = m->position;
-		checksums[slot].sum = table_checksum(list);
+		checksums[slot].sum = list_checksum(list);
 		latest = m->position;
-	} else if (checksums[slot].sum != table_checksum(list)) {
-		model_fail("the table of node %u differs", m->nodeid);
+	} else if (checksums[slot].sum != list_checksum(list)) {
+		model_fail("the guest list of node %u differs", m->nodeid);
 	}
 	for_each_guest(guest, list) {
-		if (domain_of(m, vm_named(guest->name))->qemu > QEMU_ASKS &&
+		if (domain_of(m, vm_named(guest->name))->qemu > QEMU_IN_HOOK &&
 		    guest->host != m->nodeid && guest->peer != m->nodeid &&
 		    !(guest->unchecked & host_bit(list, m->nodeid)))
-			model_fail("node %u has a QEMU of %s that the table does not allow",
+			model_fail("node %u has a QEMU of %s that the guest list does not allow",
 				   m->nodeid, guest->name);
 	}
 }
 
 void __wrap_node_init(struct node *node, uint64_t tag, uint64_t now_ms)
 {
-	struct machine *m = current_machine();
+	struct sim_host *m = current_host();
 
 	m->node = node;
 	m->is_member = true;
@@ -193,17 +195,17 @@ void __wrap_node_init(struct node *node, uint64_t tag, uint64_t now_ms)
 
 void __wrap_node_recovery_start(struct node *node, const struct vcs_group_change *change)
 {
-	bool has_table = false;
+	bool has_list = false;
 	struct vm *vm;
 	size_t i;
 
 	node_recovery_start(node, change);
 	for (i = 0; i < change->nr_members; i++)
-		has_table |= !change->members[i].joined;
-	if (has_table)
+		has_list |= !change->members[i].joined;
+	if (has_list)
 		return;
 	forget_recent_commands();
-	/* Only the table knew that a drain has pressed the power button. */
+	/* The lost guest list was the only record that a drain had pressed the power button. */
 	for_each_vm(vm)
 		if (runs_on(vm) && domain_of(runs_on(vm), vm)->off_ms)
 			vm->expected = EXPECT_ANY;
@@ -211,22 +213,22 @@ void __wrap_node_recovery_start(struct node *node, const struct vcs_group_change
 
 void __wrap_node_recovery_finish(struct node *node)
 {
-	struct machine *m = current_machine();
-	uint64_t round = node->recovery.number;
+	struct sim_host *m = current_host();
+	uint64_t seq = node->recovery.number;
 
 	node_recovery_finish(node);
-	if (!round)
+	if (!seq)
 		return;
-	/* Round numbers repeat when the cluster forms anew. */
-	m->position = (struct position){ round + m->base->uuid, 0 };
+	/* Recovery sequence numbers repeat when the cluster forms again. */
+	m->position = (struct position){ seq + m->base->uuid, 0 };
 	m->is_new = false;
-	m->may_restart = m->base->isolated;
-	check_table(m);
+	m->may_reboot = m->base->isolated;
+	check_guest_list(m);
 }
 
 bool __wrap_node_receive(struct node *node, uint32_t nodeid, const void *data, size_t len)
 {
-	struct machine *m = current_machine(), *sender = &world.machines[nodeid - 1];
+	struct sim_host *m = current_host(), *sender = &world.hosts[nodeid - 1];
 	struct guest_msg msg;
 
 	if (!node_receive(node, nodeid, data, len)) {
@@ -239,7 +241,7 @@ bool __wrap_node_receive(struct node *node, uint32_t nodeid, const void *data, s
 	if (msg.tag > sender->ordered_tag)
 		sender->ordered_tag = msg.tag;
 	m->position.messages++;
-	check_table(m);
+	check_guest_list(m);
 	return true;
 }
 
@@ -247,7 +249,7 @@ bool __wrap_node_receive(struct node *node, uint32_t nodeid, const void *data, s
 
 int threads_open(void)
 {
-	return process_open(current_machine()->news);
+	return process_open(current_host()->event_pipe);
 }
 
 int server_open(void)
@@ -266,8 +268,8 @@ int hook_run(const char *name, const char *operation)
 }
 
 void threads_set_members(const struct vcs_group_change *change) { }
-void server_dispatch(struct node *node, const struct job_context *order) { }
-void server_job_done(struct node *node, const struct job_context *order) { }
+void server_dispatch(struct node *node, const struct job_context *ctx) { }
+void server_job_done(struct node *node, const struct job_context *ctx) { }
 void log_guest_change(const struct guest_list *list, const struct guest *before,
 		      const struct guest *guest)
 {

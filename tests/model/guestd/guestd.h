@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * A model that runs the main loop and the rules of vcs-guestd on the real core
- * of three to eight hosts. libvirt and the shared filesystem are simulated.
- * QEMU does not lock its image here, so only the table keeps a guest from
- * running twice.
+ * A model that runs the main loop and the rules of vcs-guestd on the real core of three to eight
+ * hosts. libvirt and the shared filesystem are simulated. QEMU does not lock its image here, so
+ * only the guest list keeps a guest from running twice.
  */
 #ifndef _MODEL_GUESTD_H
 #define _MODEL_GUESTD_H
@@ -12,57 +11,57 @@
 #include "cluster/process.h"
 #include "vcs-guestd/guestd.h"
 
-#define MACHINES	CLUSTER_NODES_MAX
+#define SIM_HOSTS	CLUSTER_NODES_MAX
 #define VMS		60
 #define TICK_MS		10
 
-enum qemu { QEMU_NONE, QEMU_ASKS, QEMU_BOOTS, QEMU_RECEIVES, QEMU_HAS_SENT, QEMU_RUNS };
+enum qemu { QEMU_NONE, QEMU_IN_HOOK, QEMU_BOOTING, QEMU_RECEIVING, QEMU_HAS_SENT, QEMU_RUNNING };
 
-/* A guest in the libvirt of one machine. */
+/* A guest in the libvirt of one host. */
 struct domain {
-	int edition;		/* version of its definition; 0: undefined */
+	int version;		/* of its definition; 0: undefined */
 	enum qemu qemu;
-	enum domain_state end;	/* of its last QEMU */
-	uint64_t due_ms;	/* of the next step of its QEMU */
-	uint64_t off_ms;	/* when the guest follows its power button, or 0 */
-	uint64_t hook_ms;	/* when the hook gives up */
-	bool is_asked;		/* the hook waits for the daemon */
-	bool by_person;		/* started by hand, or migrated without its definition */
-	bool has_all;		/* all memory has arrived */
-	bool has_failed;	/* the last start or migration */
-	struct machine *peer;	/* of a migration */
+	enum domain_state end;	/* how its last QEMU exited */
+	uint64_t due_ms;	/* time of the next step of its QEMU */
+	uint64_t off_ms;	/* when the guest obeys its power button, or 0 */
+	uint64_t hook_ms;	/* when the hook times out */
+	bool hook_pending;	/* the hook waits for the daemon */
+	bool is_manual;		/* started manually, or migrated without its definition */
+	bool has_all_memory;
+	bool has_failed;	/* the last start or migration has failed */
+	struct sim_host *peer;	/* the other host of a migration */
 };
 
 struct worker {
 	struct job_context *ctx;
-	enum { WORKER_FREE, WORKER_QUEUED, WORKER_WAITS, WORKER_DONE } phase;
+	enum { WORKER_FREE, WORKER_QUEUED, WORKER_WAITING, WORKER_DONE } phase;
 	uint64_t due_ms;
 };
 
-/* A point in the sequence of finishes and messages, which all daemons share. */
+/* A point in the sequence of recoveries and messages, which is the same for all daemons. */
 struct position {
-	uint64_t recovery;		/* the last finished one */
-	uint64_t messages;		/* since then */
+	uint64_t recovery;		/* the last finished recovery */
+	uint64_t messages;		/* delivered since that recovery */
 };
 
-struct machine {
+struct sim_host {
 	struct cluster_node *base;
 	uint32_t nodeid;
 	uint32_t capacity_mib;
 	uint64_t boot_ms, daemon_ms, libvirt_ms;	/* when each starts; 0: not pending */
-	bool storage_failed;		/* it cannot use the shared filesystem */
-	bool may_restart;		/* a fault justifies that the core restarts it */
+	bool storage_failed;		/* the shared filesystem is unusable */
+	bool may_reboot;		/* a fault justifies self-fencing */
 
-	struct process *daemon;		/* NULL: none is running */
+	struct process *daemon;		/* NULL if not running */
 	struct node *node;		/* the state of the daemon, once it is in the group */
-	struct file *news;		/* the pipe of tools/vcs-guestd/threads.c */
+	struct file *event_pipe;	/* the pipe of tools/vcs-guestd/threads.c */
 	struct worker workers[JOBS_MAX];
 	struct domain domains[VMS];
-	uint64_t notice_ms[VMS];
+	uint64_t event_ms[VMS];
 
 	bool is_member;			/* of the group, since its first daemon after boot */
-	bool is_new;			/* its last daemon has not finished a round */
-	uint64_t sent_tag, ordered_tag;	/* of its last message that was sent, or delivered */
+	bool is_new;			/* its daemon has not finished a recovery yet */
+	uint64_t sent_tag, ordered_tag;	/* of its last sent and last delivered message */
 	struct position position;
 };
 
@@ -71,80 +70,80 @@ enum expectation { EXPECT_ANY, EXPECT_RUNNING, EXPECT_DOWN };
 struct vm {
 	char name[NAME_SIZE];
 	uint32_t memory_mib;
-	uint32_t cannot_start;	/* a bit for each machine */
+	uint32_t cannot_start;	/* bitmap of node IDs */
 	bool ignores_button;
 	bool has_file;
-	bool is_full;		/* its filesystem */
-	struct guest head;	/* of its file */
-	int edition;		/* in its file */
+	bool is_full;		/* the filesystem of its file is full */
+	struct guest header;	/* the header of its file */
+	int version;		/* of the definition in its file */
 	unsigned int saves;
-	enum expectation expected;		/* by its owner */
-	bool is_known;		/* the table and the file agree with @expected */
+	enum expectation expected;		/* the state that its owner expects */
+	bool is_known;		/* the guest list and the file agree with @expected */
 	unsigned int boots, crashes;
 };
 
 struct world {
 	uint64_t now_ms;
-	unsigned int nr_machines, nr_vms;
-	unsigned int lag_ms;	/* at most, of each message, event and call */
+	unsigned int nr_hosts, nr_vms;
+	unsigned int lag_ms;	/* maximum delay of a message, event or call */
 	bool is_hostile;	/* migrations fail and hosts reboot at random */
-	uint64_t fence_ms, eviction_ms;	/* how long these take, unless it is hostile */
-	unsigned int nr_words;
+	uint64_t fence_ms, eviction_ms;	/* durations, used unless @is_hostile */
+	unsigned int nr_messages;
 	struct vm vms[VMS];
-	struct machine machines[MACHINES];
+	struct sim_host hosts[SIM_HOSTS];
 };
 
 extern struct world world;
 extern struct cluster_config cluster_config;
 
-#define for_each_machine(m) for (m = world.machines; m < world.machines + world.nr_machines; m++)
+#define for_each_sim_host(m) for (m = world.hosts; m < world.hosts + world.nr_hosts; m++)
 #define for_each_vm(vm) for (vm = world.vms; vm < world.vms + world.nr_vms; vm++)
 
 /* world.c */
-void world_boot(uint64_t seed, unsigned int nr_machines, uint32_t room_mib);
+void world_boot(uint64_t seed, unsigned int nr_hosts, uint32_t capacity_mib);
 /* Adds a guest that runs on @m. */
-struct vm *world_add(struct machine *m, uint32_t memory_mib, uint32_t prefer);
+struct vm *world_add(struct sim_host *m, uint32_t memory_mib, uint32_t prefer);
 void world_run(uint64_t ms);
-void power_failure(struct machine *m);
-void isolate(struct machine *m);
-void expect_no_qemu(struct machine *m, const char *event);
-struct machine *runs_on(const struct vm *vm);
+void power_failure(struct sim_host *m);
+void isolate(struct sim_host *m);
+void expect_no_qemu(struct sim_host *m, const char *event);
+struct sim_host *runs_on(const struct vm *vm);
 struct vm *vm_named(const char *name);
-/* From the table of any connected member. */
+/* Returns the entry of @vm in the guest list of any connected member. */
 const struct guest *entry_of(const struct vm *vm);
-/* A fault may lose commands that have not reached the table yet. */
+/* A fault may lose commands that have not reached the guest list yet. */
 void forget_recent_commands(void);
-uint64_t soon(void);
+uint64_t random_due_ms(void);
 
 #define expect(condition) \
 	((condition) ? (void)0 : model_fail("%s:%d: %s", __FILE__, __LINE__, #condition))
 
 /* daemon.c */
-void daemon_start(struct machine *m);
+void daemon_start(struct sim_host *m);
 /* The next daemon starts after @ms; 0: never. */
-void daemon_kill(struct machine *m, uint64_t ms);
-void daemon_forget(struct machine *m);
-void daemon_post(struct machine *m, int kind, const char *text);
-void daemon_wake(struct machine *m);
-/* A request of the hook, or with an @id above VMS of an administrator. */
-void daemon_ask(struct machine *m, int id, enum guest_msg_kind kind, struct vm *vm,
-		uint32_t prefer);
-struct machine *machine_of(const struct node *node);
-/* Are all messages of @m delivered, and has it seen those of the others? */
-bool is_up_to_date(const struct machine *m);
+void daemon_kill(struct sim_host *m, uint64_t ms);
+void daemon_forget(struct sim_host *m);
+void daemon_post(struct sim_host *m, int kind, const char *text);
+void daemon_wake(struct sim_host *m);
+/* Submits a request from the hook or, if @id is above VMS, from an administrator. */
+void daemon_request(struct sim_host *m, int id, enum guest_msg_kind kind, struct vm *vm,
+		    uint32_t prefer);
+struct sim_host *host_of(const struct node *node);
+/* True if all messages of @m are delivered, and @m has received those of the other hosts. */
+bool is_up_to_date(const struct sim_host *m);
 
 /* libvirt.c */
-struct domain *domain_of(struct machine *m, const struct vm *vm);
-void virt_start(struct machine *m, struct vm *vm, bool by_person);
-void virt_migrate(struct machine *from, struct machine *to, struct vm *vm, bool persistent);
-void virt_end(struct machine *m, struct vm *vm, enum domain_state end);
-void virt_edit(struct machine *m, struct vm *vm);
-void virt_restart(struct machine *m, uint64_t ms);
-void virt_tick(struct machine *m);
+struct domain *domain_of(struct sim_host *m, const struct vm *vm);
+void virt_start(struct sim_host *m, struct vm *vm, bool is_manual);
+void virt_migrate(struct sim_host *from, struct sim_host *to, struct vm *vm, bool persistent);
+void virt_exit(struct sim_host *m, struct vm *vm, enum domain_state end);
+void virt_edit(struct sim_host *m, struct vm *vm);
+void virt_restart(struct sim_host *m, uint64_t ms);
+void virt_tick(struct sim_host *m);
 
 /* jobs.c */
-void jobs_tick(struct machine *m);
-void file_write(struct vm *vm, const struct guest *guest, int edition);
+void jobs_tick(struct sim_host *m);
+void file_write(struct vm *vm, const struct guest *guest, int version);
 
 /* main.c */
 void check_final_state(void);

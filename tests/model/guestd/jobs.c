@@ -7,70 +7,70 @@
 #include <string.h>
 #include "guestd.h"
 
-bool threads_queue_job(const struct job_context *order)
+bool threads_queue_job(const struct job_context *ctx)
 {
-	struct worker *worker = world.machines[process_current()->node->nodeid - 1].workers;
+	struct worker *worker = world.hosts[process_current()->node->nodeid - 1].workers;
 
 	while (worker->phase)
 		worker++;
-	*worker = (struct worker){ xcalloc(1, sizeof(*order)), WORKER_QUEUED, soon() };
-	*worker->ctx = *order;
+	*worker = (struct worker){ xcalloc(1, sizeof(*ctx)), WORKER_QUEUED, random_due_ms() };
+	*worker->ctx = *ctx;
 	return true;
 }
 
-void file_write(struct vm *vm, const struct guest *guest, int edition)
+void file_write(struct vm *vm, const struct guest *guest, int version)
 {
 	vm->has_file = true;
-	vm->head = *guest;
-	vm->edition = edition;
+	vm->header = *guest;
+	vm->version = version;
 	vm->saves++;
 }
 
-static void run_survey(const struct machine *m, struct job *job)
+static void run_scan(const struct sim_host *m, struct job *job)
 {
-	struct host_scan *survey = &job->scan;
-	const struct machine *other;
+	struct host_scan *scan = &job->scan;
+	const struct sim_host *other;
 	const struct vm *vm;
 
-	survey->capacity_mib = m->capacity_mib;
-	survey->files = calloc(VMS, sizeof(*survey->files));
-	for_each_machine(other)
-		survey->nr_members += other->base->on;
-	survey->storage_failed = m->storage_failed;
+	scan->capacity_mib = m->capacity_mib;
+	scan->files = calloc(VMS, sizeof(*scan->files));
+	for_each_sim_host(other)
+		scan->nr_members += other->base->on;
+	scan->storage_failed = m->storage_failed;
 	if (m->storage_failed)
 		strcpy(job->error, "withdrawn");
 	for_each_vm(vm) {
 		if (vm->has_file && !m->storage_failed)
-			survey->files[survey->nr_files++] = vm->head;
+			scan->files[scan->nr_files++] = vm->header;
 		else if (m->domains[vm - world.vms].qemu)
-			survey->has_unknown_qemu = true;
+			scan->has_unknown_qemu = true;
 	}
 }
 
-static struct domain_info observe(const struct domain *d, const struct vm *vm)
+static struct domain_info query_domain(const struct domain *d, const struct vm *vm)
 {
-	struct domain_info look = { .state = d->end ?: DOMAIN_CRASHED,
+	struct domain_info info = { .state = d->end ?: DOMAIN_CRASHED,
 				    .memory_mib = vm->memory_mib };
 
 	if (d->qemu)
-		look.state = d->qemu == QEMU_RUNS ? DOMAIN_RUNNING : DOMAIN_TRANSITION;
-	return d->qemu || d->edition ? look : (struct domain_info){ .state = DOMAIN_ABSENT };
+		info.state = d->qemu == QEMU_RUNNING ? DOMAIN_RUNNING : DOMAIN_TRANSITION;
+	return d->qemu || d->version ? info : (struct domain_info){ .state = DOMAIN_ABSENT };
 }
 
-/* The edition stands for the fingerprint of the disks. */
-static void take_definition(struct job *job, struct domain *d, const struct vm *vm)
+/* The version represents the fingerprint of the disks. */
+static void load_definition(struct job *job, struct domain *d, const struct vm *vm)
 {
 	int unsaved = job->guest.unsaved;
 
-	if (!unsaved || unsaved == vm->edition)
-		d->edition = vm->edition;
+	if (!unsaved || unsaved == vm->version)
+		d->version = vm->version;
 	else if (d->qemu)
-		d->edition = unsaved;
-	else if (!d->edition || job->guest.last_host != job->guest.host)
-		strcpy(job->error, "old disks");
+		d->version = unsaved;
+	else if (!d->version || job->guest.last_host != job->guest.host)
+		strcpy(job->error, "stale disks");
 }
 
-static void execute_job(struct machine *m, struct job *job, struct vm *vm)
+static void execute_job(struct sim_host *m, struct job *job, struct vm *vm)
 {
 	struct domain *d = domain_of(m, vm);
 
@@ -81,38 +81,38 @@ static void execute_job(struct machine *m, struct job *job, struct vm *vm)
 	}
 	switch (job->kind) {
 	case JOB_QUERY:
-		job->info = observe(d, vm);
+		job->info = query_domain(d, vm);
 		job->info.disks_lost = job->storage_failed && m->storage_failed;
 		break;
 	case JOB_DEFINE:
-		take_definition(job, d, vm);
+		load_definition(job, d, vm);
 		break;
 	case JOB_SAVE:
-		job->guest.unsaved = vm->is_full || m->storage_failed ? d->edition : 0;
+		job->guest.unsaved = vm->is_full || m->storage_failed ? d->version : 0;
 		if (vm->is_full || m->storage_failed)
-			strcpy(job->error, "no room");
-		else if (d->edition)
-			file_write(vm, &job->guest, d->edition);
+			strcpy(job->error, "no space left");
+		else if (d->version)
+			file_write(vm, &job->guest, d->version);
 		break;
 	case JOB_ERASE:
 		vm->has_file = false;
 		break;
 	case JOB_UNDEFINE:
-		d->edition = 0;
+		d->version = 0;
 		break;
 	case JOB_START:
 		virt_start(m, vm, false);
 		break;
 	case JOB_MIGRATE:
-		virt_migrate(m, &world.machines[job->target - 1], vm, true);
+		virt_migrate(m, &world.hosts[job->target - 1], vm, true);
 		break;
 	case JOB_SHUT_DOWN:
-		if (d->qemu == QEMU_RUNS && !vm->ignores_button && !d->off_ms)
+		if (d->qemu == QEMU_RUNNING && !vm->ignores_button && !d->off_ms)
 			d->off_ms = world.now_ms + 3000;
 		break;
 	default:
 		if (d->qemu)
-			virt_end(m, vm, DOMAIN_SHUT_DOWN);
+			virt_exit(m, vm, DOMAIN_SHUT_DOWN);
 	}
 	if (job->kind != JOB_QUERY)
 		model_log("%u: job %u of %s", m->nodeid, job->kind, vm->name);
@@ -121,11 +121,11 @@ static void execute_job(struct machine *m, struct job *job, struct vm *vm)
 static bool is_in_progress(const struct domain *d, enum job_kind kind)
 {
 	if (kind == JOB_START)
-		return d->qemu == QEMU_ASKS || d->qemu == QEMU_BOOTS;
+		return d->qemu == QEMU_IN_HOOK || d->qemu == QEMU_BOOTING;
 	return kind == JOB_MIGRATE && !d->has_failed && (d->peer || d->qemu == QEMU_HAS_SENT);
 }
 
-static void advance_job(struct machine *m, struct worker *worker)
+static void advance_job(struct sim_host *m, struct worker *worker)
 {
 	struct job *job = &worker->ctx->job;
 	struct vm *vm = vm_named(job->guest.name);
@@ -133,25 +133,25 @@ static void advance_job(struct machine *m, struct worker *worker)
 
 	if (worker->phase == WORKER_QUEUED) {
 		if (job->kind == JOB_SCAN)
-			run_survey(m, job);
-		/* The hook holds the lock of the domain. */
-		else if (d->qemu == QEMU_ASKS && !m->libvirt_ms)
+			run_scan(m, job);
+		/* The hook holds the domain's lock. */
+		else if (d->qemu == QEMU_IN_HOOK && !m->libvirt_ms)
 			return;
 		if (m->libvirt_ms)
-			strcpy(job->error, "no libvirt");
+			strcpy(job->error, "libvirt is down");
 		else if (job->kind != JOB_SCAN)
 			execute_job(m, job, vm);
-		worker->phase = WORKER_WAITS;
+		worker->phase = WORKER_WAITING;
 	}
 	if (is_in_progress(d, job->kind))
 		return;
 	if ((job->kind == JOB_START || job->kind == JOB_MIGRATE) && d->has_failed)
-		strcpy(job->error, "it has failed");
+		strcpy(job->error, "operation failed");
 	worker->phase = WORKER_DONE;
-	worker->due_ms = soon();
+	worker->due_ms = random_due_ms();
 }
 
-void jobs_tick(struct machine *m)
+void jobs_tick(struct sim_host *m)
 {
 	struct worker *worker;
 
@@ -164,7 +164,7 @@ void jobs_tick(struct machine *m)
 			advance_job(m, worker);
 			continue;
 		}
-		file_post(m->news,
+		file_post(m->event_pipe,
 			  &(struct event){ .kind = EVENT_JOB_DONE, .ctx = worker->ctx },
 			  sizeof(struct event));
 		*worker = (struct worker){ 0 };

@@ -5,83 +5,84 @@
 #define BOOT_MS		1500	/* longer than in the cluster tests */
 #define HOOK_MS		10000
 
-struct domain *domain_of(struct machine *m, const struct vm *vm)
+struct domain *domain_of(struct sim_host *m, const struct vm *vm)
 {
 	return &m->domains[vm - world.vms];
 }
 
-static void queue_event(struct machine *m, const struct vm *vm)
+static void queue_event(struct sim_host *m, const struct vm *vm)
 {
-	uint64_t *due_ms = &m->notice_ms[vm - world.vms];
+	uint64_t *due_ms = &m->event_ms[vm - world.vms];
 
-	*due_ms = *due_ms ?: soon();
+	*due_ms = *due_ms ?: random_due_ms();
 }
 
-void virt_end(struct machine *m, struct vm *vm, enum domain_state end)
+void virt_exit(struct sim_host *m, struct vm *vm, enum domain_state end)
 {
 	struct domain *d = domain_of(m, vm);
 
-	model_log("%u: the QEMU of %s ends: %u", m->nodeid, vm->name, end);
-	/* A start that fails has no event. */
-	if (d->qemu > QEMU_BOOTS)
+	model_log("%u: the QEMU of %s exits: %u", m->nodeid, vm->name, end);
+	/* libvirt sends no event for a failed start. */
+	if (d->qemu > QEMU_BOOTING)
 		queue_event(m, vm);
-	*d = (struct domain){ .edition = d->edition,
+	*d = (struct domain){ .version = d->version,
 			      .end = end,
-			      .has_failed = d->qemu != QEMU_RUNS && end != DOMAIN_MIGRATED };
+			      .has_failed = d->qemu != QEMU_RUNNING && end != DOMAIN_MIGRATED };
 }
 
-static void begin_start(struct machine *m, struct vm *vm, struct machine *source)
+static void begin_start(struct sim_host *m, struct vm *vm, struct sim_host *source)
 {
 	struct domain *d = domain_of(m, vm);
 
 	*d = (struct domain){
-		.edition = d->edition, .qemu = QEMU_ASKS, .peer = source,
-		.due_ms = soon(), .hook_ms = world.now_ms + HOOK_MS,
+		.version = d->version, .qemu = QEMU_IN_HOOK, .peer = source,
+		.due_ms = random_due_ms(), .hook_ms = world.now_ms + HOOK_MS,
 	};
 }
 
-void virt_start(struct machine *m, struct vm *vm, bool by_person)
+void virt_start(struct sim_host *m, struct vm *vm, bool is_manual)
 {
 	struct domain *d = domain_of(m, vm);
 
 	d->has_failed = true;
-	if (d->qemu || !d->edition)
+	if (d->qemu || !d->version)
 		return;
-	model_log("%u: %s starts %s", m->nodeid, by_person ? "a person" : "the daemon", vm->name);
+	model_log("%u: %s starts %s", m->nodeid, is_manual ? "an administrator" : "the daemon",
+		  vm->name);
 	begin_start(m, vm, NULL);
-	d->by_person = by_person;
+	d->is_manual = is_manual;
 }
 
-static bool is_reached(const struct machine *m)
+static bool is_reachable(const struct sim_host *m)
 {
 	return m->base->on && !m->base->isolated && !m->libvirt_ms;
 }
 
-void virt_migrate(struct machine *from, struct machine *to, struct vm *vm, bool persistent)
+void virt_migrate(struct sim_host *from, struct sim_host *to, struct vm *vm, bool persistent)
 {
 	struct domain *d = domain_of(from, vm);
 
 	d->has_failed = true;
-	if (d->qemu != QEMU_RUNS || d->peer || domain_of(to, vm)->qemu ||
-	    !is_reached(from) || !is_reached(to) || !to->node ||
+	if (d->qemu != QEMU_RUNNING || d->peer || domain_of(to, vm)->qemu ||
+	    !is_reachable(from) || !is_reachable(to) || !to->node ||
 	    node_expect_migration(to->node, vm->name) != REPLY_OK)
 		return;
 	model_log("%u: migrates %s to %u", from->nodeid, vm->name, to->nodeid);
 	d->has_failed = false;
 	d->peer = to;
 	begin_start(to, vm, from);
-	domain_of(to, vm)->by_person = !persistent;
+	domain_of(to, vm)->is_manual = !persistent;
 }
 
-void virt_edit(struct machine *m, struct vm *vm)
+void virt_edit(struct sim_host *m, struct vm *vm)
 {
-	model_log("%u: a person edits %s", m->nodeid, vm->name);
-	domain_of(m, vm)->edition++;
+	model_log("%u: an administrator edits %s", m->nodeid, vm->name);
+	domain_of(m, vm)->version++;
 	queue_event(m, vm);
 }
 
-/* libvirtd forgets why QEMUs have ended, and kills those that are still starting. */
-void virt_restart(struct machine *m, uint64_t ms)
+/* libvirtd forgets why QEMUs have exited, and kills those that are still starting. */
+void virt_restart(struct sim_host *m, uint64_t ms)
 {
 	struct vm *vm;
 
@@ -91,30 +92,30 @@ void virt_restart(struct machine *m, uint64_t ms)
 	for_each_vm(vm) {
 		struct domain *d = domain_of(m, vm);
 
-		if (d->qemu < QEMU_HAS_SENT && !d->is_asked)
+		if (d->qemu < QEMU_HAS_SENT && !d->hook_pending)
 			*d = (struct domain){
-				.edition = d->edition, .end = DOMAIN_CRASHED, .has_failed = true,
+				.version = d->version, .end = DOMAIN_CRASHED, .has_failed = true,
 			};
 	}
 	if (m->node)
-		daemon_post(m, EVENT_LIBVIRT_STATUS, "libvirtd has ended");
+		daemon_post(m, EVENT_LIBVIRT_STATUS, "libvirtd has exited");
 }
 
-static void call_hook(struct machine *m, struct vm *vm)
+static void call_hook(struct sim_host *m, struct vm *vm)
 {
 	struct domain *d = domain_of(m, vm);
 
 	if (world.now_ms >= d->hook_ms) {
-		virt_end(m, vm, DOMAIN_CRASHED);
+		virt_exit(m, vm, DOMAIN_CRASHED);
 	} else if (m->node) {
-		d->is_asked = true;
-		daemon_ask(m, vm - world.vms + 1, GMSG_START, vm, 0);
+		d->hook_pending = true;
+		daemon_request(m, vm - world.vms + 1, GMSG_START, vm, 0);
 	}
 }
 
-void env_reply(struct node *node, int id, enum reply_code verdict, const char *text)
+void env_reply(struct node *node, int id, enum reply_code code, const char *text)
 {
-	struct machine *m = machine_of(node);
+	struct sim_host *m = host_of(node);
 	struct domain *d;
 	struct vm *vm;
 
@@ -123,91 +124,91 @@ void env_reply(struct node *node, int id, enum reply_code verdict, const char *t
 		return;
 	vm = &world.vms[id - 1];
 	d = domain_of(m, vm);
-	d->is_asked = false;
+	d->hook_pending = false;
 	d->due_ms = world.now_ms + 200;
-	if (verdict == REPLY_ERROR) {
+	if (code == REPLY_ERROR) {
 		model_log("%u: the hook refuses: %s", m->nodeid, text);
-		virt_end(m, vm, DOMAIN_CRASHED);
-	} else if (verdict == REPLY_OK || !vm->has_file) {
-		d->qemu = d->peer ? QEMU_RECEIVES : QEMU_BOOTS;
-		d->due_ms = soon() + BOOT_MS;
+		virt_exit(m, vm, DOMAIN_CRASHED);
+	} else if (code == REPLY_OK || !vm->has_file) {
+		d->qemu = d->peer ? QEMU_RECEIVING : QEMU_BOOTING;
+		d->due_ms = random_due_ms() + BOOT_MS;
 	}
 }
 
 /* The target of a migration cannot run before it has all memory. */
 static bool may_run(const struct domain *d)
 {
-	return d->qemu == QEMU_RECEIVES ? d->has_all : d->qemu > QEMU_ASKS;
+	return d->qemu == QEMU_RECEIVING ? d->has_all_memory : d->qemu > QEMU_IN_HOOK;
 }
 
-static void set_running(struct machine *m, struct vm *vm, bool boots)
+static void set_running(struct sim_host *m, struct vm *vm, bool boots)
 {
 	struct domain *d = domain_of(m, vm);
-	struct machine *other;
+	struct sim_host *other;
 
-	for_each_machine(other)
-		if (other != m && (domain_of(other, vm)->qemu == QEMU_RUNS ||
+	for_each_sim_host(other)
+		if (other != m && (domain_of(other, vm)->qemu == QEMU_RUNNING ||
 				   (boots && may_run(domain_of(other, vm)))))
 			model_fail("%s runs on node %u, and node %u has a QEMU of it", vm->name,
 				   m->nodeid, other->nodeid);
 	model_log("%u: %s runs", m->nodeid, vm->name);
-	d->qemu = QEMU_RUNS;
+	d->qemu = QEMU_RUNNING;
 	queue_event(m, vm);
 }
 
-static void finish_boot(struct machine *m, struct vm *vm)
+static void finish_boot(struct sim_host *m, struct vm *vm)
 {
 	struct domain *d = domain_of(m, vm);
 
 	if (vm->cannot_start >> m->nodeid & 1) {
-		virt_end(m, vm, DOMAIN_CRASHED);
+		virt_exit(m, vm, DOMAIN_CRASHED);
 		return;
 	}
-	if (d->edition < vm->edition)
-		model_fail("%s starts on node %u by an old definition", vm->name, m->nodeid);
-	if (!d->by_person && vm->expected == EXPECT_DOWN)
+	if (d->version < vm->version)
+		model_fail("%s starts on node %u with a stale definition", vm->name, m->nodeid);
+	if (!d->is_manual && vm->expected == EXPECT_DOWN)
 		model_fail("%s was shut down on purpose, and node %u starts it", vm->name,
 			   m->nodeid);
 	set_running(m, vm, true);
 	vm->boots++;
-	if (d->by_person) {
+	if (d->is_manual) {
 		vm->expected = EXPECT_RUNNING;
 		vm->is_known = false;
 	}
 }
 
-/* The source pauses, the target runs, and the source ends. Each may be the last step. */
-static void migrate_in(struct machine *m, struct vm *vm)
+/* The source pauses, the target runs, and the source exits. A fault may follow any step. */
+static void migrate_in(struct sim_host *m, struct vm *vm)
 {
 	struct domain *d = domain_of(m, vm), *source = domain_of(d->peer, vm);
 
-	/* If the source is off, a client on a third machine may finish it. */
-	if (d->has_all && !d->peer->base->on && random_below(2)) {
+	/* If the source is powered off, a client on a third host may finish the migration. */
+	if (d->has_all_memory && !d->peer->base->on && random_below(2)) {
 		set_running(m, vm, false);
 		d->peer = NULL;
 	} else if (source->peer != m && random_below(4)) {
-		/* The target does not notice at once that the source is gone. */
+		/* The target takes a while to notice that the source is gone. */
 		d->due_ms = world.now_ms + 10000;
-	} else if (source->peer != m || !is_reached(m) || !is_reached(d->peer) ||
+	} else if (source->peer != m || !is_reachable(m) || !is_reachable(d->peer) ||
 		   vm->cannot_start >> m->nodeid & 1 || (world.is_hostile && !random_below(8))) {
 		/* libvirt may report this as "destroyed". */
-		virt_end(m, vm, random_below(2) ? DOMAIN_CRASHED : DOMAIN_SHUT_DOWN);
-	} else if (source->qemu == QEMU_RUNS) {
+		virt_exit(m, vm, random_below(2) ? DOMAIN_CRASHED : DOMAIN_SHUT_DOWN);
+	} else if (source->qemu == QEMU_RUNNING) {
 		source->qemu = QEMU_HAS_SENT;
-		d->has_all = true;
+		d->has_all_memory = true;
 		queue_event(d->peer, vm);
-		d->due_ms = soon();
+		d->due_ms = random_due_ms();
 	} else {
 		set_running(m, vm, false);
-		if (!d->by_person)
-			d->edition = source->edition;
+		if (!d->is_manual)
+			d->version = source->version;
 		d->peer = NULL;
 		source->peer = NULL;
-		source->due_ms = soon();
+		source->due_ms = random_due_ms();
 	}
 }
 
-static void migrate_out(struct machine *m, struct vm *vm)
+static void migrate_out(struct sim_host *m, struct vm *vm)
 {
 	struct domain *d = domain_of(m, vm);
 
@@ -215,7 +216,7 @@ static void migrate_out(struct machine *m, struct vm *vm)
 		model_log("%u: the migration of %s has failed", m->nodeid, vm->name);
 		d->peer = NULL;
 		d->has_failed = true;
-		/* If its client is gone too, libvirt leaves it paused. */
+		/* If the migration's client is gone too, libvirt leaves the guest paused. */
 		if (d->qemu == QEMU_HAS_SENT && !random_below(3))
 			d->due_ms = UINT64_MAX;
 		else
@@ -223,30 +224,30 @@ static void migrate_out(struct machine *m, struct vm *vm)
 	} else if (!d->peer && d->qemu == QEMU_HAS_SENT) {
 		/* --undefinesource */
 		if (world.is_hostile && !random_below(3))
-			d->edition = 0;
-		virt_end(m, vm, DOMAIN_MIGRATED);
+			d->version = 0;
+		virt_exit(m, vm, DOMAIN_MIGRATED);
 	}
 }
 
-static void domain_tick(struct machine *m, struct vm *vm)
+static void domain_tick(struct sim_host *m, struct vm *vm)
 {
 	struct domain *d = domain_of(m, vm);
 
-	if (d->due_ms > world.now_ms || d->is_asked)
+	if (d->due_ms > world.now_ms || d->hook_pending)
 		return;
-	if (d->qemu == QEMU_ASKS)
+	if (d->qemu == QEMU_IN_HOOK)
 		call_hook(m, vm);
-	else if (d->qemu == QEMU_BOOTS)
+	else if (d->qemu == QEMU_BOOTING)
 		finish_boot(m, vm);
-	else if (d->qemu == QEMU_RECEIVES)
+	else if (d->qemu == QEMU_RECEIVING)
 		migrate_in(m, vm);
-	else if (d->off_ms && d->off_ms <= world.now_ms && !d->peer && d->qemu == QEMU_RUNS)
-		virt_end(m, vm, DOMAIN_SHUT_DOWN);
+	else if (d->off_ms && d->off_ms <= world.now_ms && !d->peer && d->qemu == QEMU_RUNNING)
+		virt_exit(m, vm, DOMAIN_SHUT_DOWN);
 	else if (d->peer || d->qemu == QEMU_HAS_SENT)
 		migrate_out(m, vm);
 }
 
-void virt_tick(struct machine *m)
+void virt_tick(struct sim_host *m)
 {
 	struct vm *vm;
 
@@ -256,13 +257,13 @@ void virt_tick(struct machine *m)
 			daemon_post(m, EVENT_LIBVIRT_STATUS, "");
 	}
 	for_each_vm(vm) {
-		uint64_t *notice_ms = &m->notice_ms[vm - world.vms];
+		uint64_t *event_ms = &m->event_ms[vm - world.vms];
 
 		if (domain_of(m, vm)->qemu)
 			domain_tick(m, vm);
-		if (!*notice_ms || *notice_ms > world.now_ms)
+		if (!*event_ms || *event_ms > world.now_ms)
 			continue;
-		*notice_ms = 0;
+		*event_ms = 0;
 		if (m->node && !m->libvirt_ms)
 			daemon_post(m, EVENT_LIFECYCLE, vm->name);
 	}

@@ -8,33 +8,33 @@
 #define EVENTS	60
 
 /* More than half of the hosts must stay up. */
-static bool may_fail(const struct machine *victim)
+static bool may_fail(const struct sim_host *victim)
 {
-	const struct machine *m;
-	unsigned int well = 0;
+	const struct sim_host *m;
+	unsigned int healthy = 0;
 
-	for_each_machine(m)
-		well += m != victim && !m->base->isolated && m->base->on;
-	return victim->is_member && !victim->base->isolated && well > world.nr_machines / 2;
+	for_each_sim_host(m)
+		healthy += m != victim && !m->base->isolated && m->base->on;
+	return victim->is_member && !victim->base->isolated && healthy > world.nr_hosts / 2;
 }
 
-static void dies(struct machine *m, struct vm *vm)
+static void inject_power_loss(struct sim_host *m, struct vm *vm)
 {
 	if (may_fail(m))
 		power_failure(m);
 }
 
-static void is_isolated(struct machine *m, struct vm *vm)
+static void inject_isolation(struct sim_host *m, struct vm *vm)
 {
 	if (may_fail(m))
 		isolate(m);
 }
 
-/* Without storage, only the table knows of an unsaved definition, and all daemons may restart. */
-static void loses_storage(struct machine *m, struct vm *vm)
+/* Without storage, an unsaved definition is only in the guest list, which may be lost. */
+static void inject_storage_loss(struct sim_host *m, struct vm *vm)
 {
 	for_each_vm(vm)
-		if (runs_on(vm) && domain_of(runs_on(vm), vm)->edition != vm->edition)
+		if (runs_on(vm) && domain_of(runs_on(vm), vm)->version != vm->version)
 			return;
 	if (!m->node)
 		return;
@@ -42,7 +42,7 @@ static void loses_storage(struct machine *m, struct vm *vm)
 	m->storage_failed = true;
 }
 
-static void restarts_daemon(struct machine *m, struct vm *vm)
+static void inject_daemon_kill(struct sim_host *m, struct vm *vm)
 {
 	if (!m->node)
 		return;
@@ -50,26 +50,26 @@ static void restarts_daemon(struct machine *m, struct vm *vm)
 	daemon_kill(m, 10 + random_below(random_below(2) ? 100 : 9000));
 }
 
-static void all_restart_daemons(struct machine *m, struct vm *vm)
+static void inject_kill_all(struct sim_host *m, struct vm *vm)
 {
-	for_each_machine(m)
-		restarts_daemon(m, vm);
+	for_each_sim_host(m)
+		inject_daemon_kill(m, vm);
 }
 
-static void all_lose_power(struct machine *m, struct vm *vm)
+static void inject_outage(struct sim_host *m, struct vm *vm)
 {
-	for_each_machine(m)
+	for_each_sim_host(m)
 		if (m->is_member && !m->base->isolated)
 			power_failure(m);
 }
 
-static void restarts_libvirt(struct machine *m, struct vm *vm)
+static void inject_libvirt_restart(struct sim_host *m, struct vm *vm)
 {
 	if (m->base->on)
 		virt_restart(m, 100 + random_below(5000));
 }
 
-static void drains(struct machine *m, struct vm *vm)
+static void inject_drain(struct sim_host *m, struct vm *vm)
 {
 	if (!m->node)
 		return;
@@ -77,43 +77,43 @@ static void drains(struct machine *m, struct vm *vm)
 	process_signal(m->daemon, SIGTERM);
 }
 
-/* On the right host or on a wrong one. */
-static void starts(struct machine *m, struct vm *vm)
+/* Starts the guest manually, either on its own host or on another host. */
+static void inject_start(struct sim_host *m, struct vm *vm)
 {
 	const struct guest *guest = entry_of(vm);
 
 	if (guest && guest->host && random_below(3))
-		m = &world.machines[guest->host - 1];
+		m = &world.hosts[guest->host - 1];
 	if (m->base->on && !m->libvirt_ms && !domain_of(m, vm)->qemu)
 		virt_start(m, vm, true);
-	/* A start that fails makes libvirt forget the shutdown before it. */
-	if (domain_of(m, vm)->qemu == QEMU_ASKS && !vm->is_known)
+	/* A failed start makes libvirt forget the preceding shutdown. */
+	if (domain_of(m, vm)->qemu == QEMU_IN_HOOK && !vm->is_known)
 		vm->expected = EXPECT_ANY;
 }
 
 /* guests.rst lists the moments in which a shutdown may be missed. */
-static bool would_be_noticed(struct machine *m, const struct vm *vm)
+static bool would_be_noticed(struct sim_host *m, const struct vm *vm)
 {
 	const struct guest *guest = m->node ? guest_lookup(&m->node->list, vm->name) : entry_of(vm);
 
 	return guest && guest->host == m->nodeid && guest->state == GUEST_RUNNING && !guest->peer &&
-	       domain_of(m, vm)->edition && !domain_of(m, vm)->off_ms && !m->libvirt_ms &&
+	       domain_of(m, vm)->version && !domain_of(m, vm)->off_ms && !m->libvirt_ms &&
 	       !m->storage_failed &&
 	       !(m->node && m->node->self.draining) && is_up_to_date(m) && !m->is_new;
 }
 
-static void shuts_down(struct machine *m, struct vm *vm)
+static void inject_shutdown(struct sim_host *m, struct vm *vm)
 {
 	m = runs_on(vm);
 	if (!m)
 		return;
-	model_log("%u: a person shuts %s down", m->nodeid, vm->name);
+	model_log("%u: an administrator shuts %s down", m->nodeid, vm->name);
 	vm->expected = would_be_noticed(m, vm) ? EXPECT_DOWN : EXPECT_ANY;
 	vm->is_known = false;
-	virt_end(m, vm, DOMAIN_SHUT_DOWN);
+	virt_exit(m, vm, DOMAIN_SHUT_DOWN);
 }
 
-static void crashes(struct machine *m, struct vm *vm)
+static void inject_crash(struct sim_host *m, struct vm *vm)
 {
 	m = runs_on(vm);
 	if (!m)
@@ -121,54 +121,55 @@ static void crashes(struct machine *m, struct vm *vm)
 	vm->crashes++;
 	if (!vm->is_known)
 		vm->expected = EXPECT_ANY;
-	virt_end(m, vm, DOMAIN_CRASHED);
+	virt_exit(m, vm, DOMAIN_CRASHED);
 }
 
-static void migrates(struct machine *m, struct vm *vm)
+static void inject_migration(struct sim_host *m, struct vm *vm)
 {
 	if (runs_on(vm) && !domain_of(runs_on(vm), vm)->off_ms)
 		virt_migrate(runs_on(vm), m, vm, random_below(2));
 }
 
-static void edits(struct machine *m, struct vm *vm)
+static void inject_edit(struct sim_host *m, struct vm *vm)
 {
 	m = runs_on(vm);
 	if (m && would_be_noticed(m, vm))
 		virt_edit(m, vm);
 }
 
-static void prefers(struct machine *m, struct vm *vm)
+static void inject_preference(struct sim_host *m, struct vm *vm)
 {
 	if (m->node)
-		daemon_ask(m, VMS + 1, GMSG_PREFER, vm, random_below(world.nr_machines + 1));
+		daemon_request(m, VMS + 1, GMSG_PREFER, vm, random_below(world.nr_hosts + 1));
 }
 
 static const struct {
-	void (*inject)(struct machine *m, struct vm *vm);
+	void (*inject)(struct sim_host *m, struct vm *vm);
 	unsigned int weight;
 } kinds[] = {
-	{ dies, 10 }, { is_isolated, 8 }, { restarts_daemon, 12 }, { all_restart_daemons, 3 },
-	{ all_lose_power, 1 }, { restarts_libvirt, 4 }, { drains, 5 }, { starts, 15 },
-	{ shuts_down, 8 }, { crashes, 5 }, { migrates, 20 }, { edits, 5 }, { prefers, 2 },
-	{ loses_storage, 2 },
+	{ inject_power_loss, 10 }, { inject_isolation, 8 },    { inject_daemon_kill, 12 },
+	{ inject_kill_all, 3 },	   { inject_outage, 1 },       { inject_libvirt_restart, 4 },
+	{ inject_drain, 5 },	   { inject_start, 15 },       { inject_shutdown, 8 },
+	{ inject_crash, 5 },	   { inject_migration, 20 },   { inject_edit, 5 },
+	{ inject_preference, 2 },  { inject_storage_loss, 2 },
 };
 
-static void inject(struct machine *m, struct vm *vm)
+static void inject_random(struct sim_host *m, struct vm *vm)
 {
-	unsigned int i, lot = random_below(100);
+	unsigned int i, pick = random_below(100);
 
-	for (i = 0; lot >= kinds[i].weight; i++)
-		lot -= kinds[i].weight;
+	for (i = 0; pick >= kinds[i].weight; i++)
+		pick -= kinds[i].weight;
 	kinds[i].inject(m, vm);
 }
 
 static bool fits_somewhere(const struct vm *vm)
 {
 	const struct vm *other;
-	struct machine *m;
+	struct sim_host *m;
 	int64_t free_mib;
 
-	for_each_machine(m) {
+	for_each_sim_host(m) {
 		free_mib = m->capacity_mib;
 		for_each_vm(other)
 			free_mib -= runs_on(other) == m ? other->memory_mib : 0;
@@ -181,26 +182,26 @@ static bool fits_somewhere(const struct vm *vm)
 static void check_final_vm_state(const struct vm *vm)
 {
 	const struct guest *guest = entry_of(vm);
-	struct machine *m, *host = runs_on(vm);
+	struct sim_host *m, *host = runs_on(vm);
 
 	if (!guest || !guest->host || guest->peer)
 		model_fail("%s does not have exactly one host", vm->name);
 	if (guest->state != (host ? GUEST_RUNNING : GUEST_STOPPED) ||
 	    (host && host->nodeid != guest->host))
-		model_fail("the table is wrong about %s", vm->name);
+		model_fail("the guest list is wrong about %s", vm->name);
 	if (vm->expected == (guest->want_running ? EXPECT_DOWN : EXPECT_RUNNING) ||
-	    guest->want_running != vm->head.want_running)
-		model_fail("the table or the file is wrong about whether %s is wanted", vm->name);
+	    guest->want_running != vm->header.want_running)
+		model_fail("the guest list or the file has a wrong want_running for %s", vm->name);
 	if (!host && guest_should_run(guest) && fits_somewhere(vm))
 		model_fail("%s should run, and stays down", vm->name);
-	for_each_machine(m)
-		if (domain_of(m, vm)->edition != (m->nodeid == guest->host ? vm->edition : 0))
+	for_each_sim_host(m)
+		if (domain_of(m, vm)->version != (m->nodeid == guest->host ? vm->version : 0))
 			model_fail("node %u has a wrong definition of %s", m->nodeid, vm->name);
 }
 
 void check_final_state(void)
 {
-	unsigned int nr_words = world.nr_words;
+	unsigned int nr_messages = world.nr_messages;
 	bool is_refused = false;
 	const struct vm *vm;
 
@@ -209,7 +210,7 @@ void check_final_state(void)
 		is_refused |= entry_of(vm)->failed_on;
 	}
 	world_run(20000);
-	if (world.nr_words - nr_words > (is_refused ? 20 * world.nr_vms : 0))
+	if (world.nr_messages - nr_messages > (is_refused ? 20 * world.nr_vms : 0))
 		model_fail("the daemons keep sending messages while idle");
 }
 
@@ -218,31 +219,31 @@ static void run_seed(uint64_t seed)
 	static const unsigned int lags_ms[] = { 0, 50, 500, 3000 },
 				  pauses_ms[] = { 50, 2000, 10000 };
 	unsigned int i, nr_vms;
-	struct machine *m;
+	struct sim_host *m;
 	struct vm *vm;
 
 	task_seed(~seed);
 	nr_vms = 1 + random_below(10);
 	cluster_config.storage_fences = random_below(2) * 500;
-	world_boot(seed, 3 + random_below(MACHINES - 2), random_below(3) ? 100 : 6);
+	world_boot(seed, 3 + random_below(SIM_HOSTS - 2), random_below(3) ? 100 : 6);
 	for (i = 0; i < nr_vms; i++) {
-		m = &world.machines[i % world.nr_machines];
+		m = &world.hosts[i % world.nr_hosts];
 		vm = world_add(m, 1 + random_below(3),
-			       random_below(3) ? 0 : 1 + random_below(world.nr_machines));
+			       random_below(3) ? 0 : 1 + random_below(world.nr_hosts));
 		vm->ignores_button = !random_below(6);
-		vm->cannot_start = random_below(6) ? 0 : 2 << random_below(world.nr_machines);
+		vm->cannot_start = random_below(6) ? 0 : 2 << random_below(world.nr_hosts);
 	}
 	world_run(3000);
 	world.lag_ms = lags_ms[random_below(4)];
 	world.is_hostile = true;
 	for (i = 0; i < EVENTS; i++) {
 		/* Half of the events hit the same guest. */
-		inject(&world.machines[random_below(world.nr_machines)],
-		       &world.vms[random_below(2) * random_below(nr_vms)]);
+		inject_random(&world.hosts[random_below(world.nr_hosts)],
+			      &world.vms[random_below(2) * random_below(nr_vms)]);
 		world_run(random_below(pauses_ms[random_below(3)]));
 	}
 	model_log("the faults are over");
-	for_each_machine(m)
+	for_each_sim_host(m)
 		m->storage_failed = false;
 	world.lag_ms = 0;
 	world_run(240000);

@@ -7,18 +7,18 @@
 
 struct world world;
 
-/* Mostly at once: races need one thing that is slow while the others are quick. */
-uint64_t soon(void)
+/* Usually returns the current time: races need one slow step among fast ones. */
+uint64_t random_due_ms(void)
 {
 	return world.now_ms + (random_below(8) ? 0 : random_below(world.lag_ms + 1));
 }
 
-struct machine *runs_on(const struct vm *vm)
+struct sim_host *runs_on(const struct vm *vm)
 {
-	struct machine *m;
+	struct sim_host *m;
 
-	for_each_machine(m)
-		if (domain_of(m, vm)->qemu == QEMU_RUNS)
+	for_each_sim_host(m)
+		if (domain_of(m, vm)->qemu == QEMU_RUNNING)
 			return m;
 	return NULL;
 }
@@ -30,9 +30,9 @@ struct vm *vm_named(const char *name)
 
 const struct guest *entry_of(const struct vm *vm)
 {
-	struct machine *m;
+	struct sim_host *m;
 
-	for_each_machine(m)
+	for_each_sim_host(m)
 		if (m->node && m->node->has_list && !m->base->isolated)
 			return guest_lookup(&m->node->list, vm->name);
 	return NULL;
@@ -42,9 +42,9 @@ static bool is_known(const struct vm *vm)
 {
 	bool runs = vm->expected == EXPECT_RUNNING;
 	const struct guest *guest;
-	struct machine *m;
+	struct sim_host *m;
 
-	for_each_machine(m) {
+	for_each_sim_host(m) {
 		if (!m->base->on || !m->is_member)
 			continue;
 		guest = m->node ? guest_lookup(&m->node->list, vm->name) : NULL;
@@ -52,7 +52,7 @@ static bool is_known(const struct vm *vm)
 		    (!runs && guest->state != GUEST_STOPPED) || !is_up_to_date(m))
 			return false;
 	}
-	return vm->head.want_running == runs;
+	return vm->header.want_running == runs;
 }
 
 void forget_recent_commands(void)
@@ -66,11 +66,11 @@ void forget_recent_commands(void)
 
 static void powered_off(struct cluster_node *base)
 {
-	struct machine *m = &world.machines[base->nodeid - 1];
+	struct sim_host *m = &world.hosts[base->nodeid - 1];
 	struct vm *vm;
 
-	if (!m->may_restart)
-		model_fail("node %u was restarted or fenced without a fault", m->nodeid);
+	if (!m->may_reboot)
+		model_fail("node %u was rebooted or fenced without a fault", m->nodeid);
 	forget_recent_commands();
 	daemon_forget(m);
 	m->daemon_ms = 0;
@@ -82,45 +82,45 @@ static void powered_off(struct cluster_node *base)
 	for_each_vm(vm) {
 		struct domain *d = domain_of(m, vm);
 
-		*d = (struct domain){ .edition = d->edition, .end = DOMAIN_CRASHED };
+		*d = (struct domain){ .version = d->version, .end = DOMAIN_CRASHED };
 	}
 }
 
-/* After a drain the host reboots. S7: after an eviction the core must have done that. */
+/* After a drain the host reboots. S7: after an eviction the core must already have rebooted it. */
 static void left_cluster(struct cluster_node *base)
 {
-	struct machine *m = &world.machines[base->nodeid - 1];
+	struct sim_host *m = &world.hosts[base->nodeid - 1];
 
 	expect_no_qemu(m, "is out of the cluster");
-	m->may_restart = true;
+	m->may_reboot = true;
 	m->boot_ms = world.now_ms + 5000;
 	cluster_power_off(base, "out of the cluster");
 }
 
-void power_failure(struct machine *m)
+void power_failure(struct sim_host *m)
 {
-	m->may_restart = true;
+	m->may_reboot = true;
 	cluster_power_off(m->base, "power failure");
 }
 
-void isolate(struct machine *m)
+void isolate(struct sim_host *m)
 {
-	m->may_restart = true;
+	m->may_reboot = true;
 	cluster_isolate(m->base);
 }
 
-void expect_no_qemu(struct machine *m, const char *event)
+void expect_no_qemu(struct sim_host *m, const char *event)
 {
 	struct vm *vm;
 
 	for_each_vm(vm)
-		if (domain_of(m, vm)->qemu > QEMU_ASKS)
+		if (domain_of(m, vm)->qemu > QEMU_IN_HOOK)
 			model_fail("node %u %s, and has a QEMU of %s", m->nodeid, event, vm->name);
 }
 
 static uint64_t network_ns(void)
 {
-	return (soon() - world.now_ms) * MS;
+	return (random_due_ms() - world.now_ms) * MS;
 }
 
 static uint64_t detection_ns(void)
@@ -147,12 +147,12 @@ struct cluster_config cluster_config = {
 	.left = left_cluster, .powered_off = powered_off,
 };
 
-static void machine_tick(struct machine *m)
+static void host_tick(struct sim_host *m)
 {
 	if (!m->base->on && !m->base->member && m->boot_ms && world.now_ms >= m->boot_ms) {
 		m->boot_ms = 0;
-		/* G4: until its first round, it restarts if all other members die. */
-		m->may_restart = true;
+		/* G4: until its first recovery, the host reboots if all other members die. */
+		m->may_reboot = true;
 		m->daemon_ms = m->daemon_ms ?: world.now_ms + 1 + random_below(2000);
 		cluster_power_on(m->base);
 	}
@@ -167,47 +167,47 @@ static void machine_tick(struct machine *m)
 void world_run(uint64_t ms)
 {
 	uint64_t end_ms = world.now_ms + ms;
-	struct machine *m;
+	struct sim_host *m;
 	struct vm *vm;
 
 	while (world.now_ms < end_ms) {
 		task_sleep(TICK_MS * MS);
 		world.now_ms = task_now() / MS;
-		for_each_machine(m)
-			machine_tick(m);
+		for_each_sim_host(m)
+			host_tick(m);
 		for_each_vm(vm)
 			if (!vm->is_known && vm->expected != EXPECT_ANY)
 				vm->is_known = is_known(vm);
 	}
 }
 
-void world_boot(uint64_t seed, unsigned int nr_machines, uint32_t room_mib)
+void world_boot(uint64_t seed, unsigned int nr_hosts, uint32_t capacity_mib)
 {
-	struct machine *m;
+	struct sim_host *m;
 
 	cluster_start(&cluster_config, seed);
-	world.nr_machines = nr_machines;
-	for_each_machine(m) {
-		m->base = &cluster_nodes[m - world.machines];
+	world.nr_hosts = nr_hosts;
+	for_each_sim_host(m) {
+		m->base = &cluster_nodes[m - world.hosts];
 		m->nodeid = m->base->nodeid;
-		m->capacity_mib = room_mib;
+		m->capacity_mib = capacity_mib;
 		m->boot_ms = 1;
 	}
 	world_run(10000);
 }
 
-struct vm *world_add(struct machine *m, uint32_t memory_mib, uint32_t prefer)
+struct vm *world_add(struct sim_host *m, uint32_t memory_mib, uint32_t prefer)
 {
 	struct vm *vm = &world.vms[world.nr_vms];
-	struct guest head = {
+	struct guest header = {
 		.host = m->nodeid, .prefer = prefer, .memory_mib = memory_mib, .want_running = true,
 	};
 
 	*vm = (struct vm){ .memory_mib = memory_mib, .expected = EXPECT_RUNNING, .boots = 1 };
 	sprintf(vm->name, "vm%u", world.nr_vms++);
-	strcpy(head.name, vm->name);
-	*domain_of(m, vm) = (struct domain){ .edition = 1, .qemu = QEMU_RUNS };
-	file_write(vm, &head, 1);
+	strcpy(header.name, vm->name);
+	*domain_of(m, vm) = (struct domain){ .version = 1, .qemu = QEMU_RUNNING };
+	file_write(vm, &header, 1);
 	node_rescan_now(m->node);
 	daemon_wake(m);
 	return vm;

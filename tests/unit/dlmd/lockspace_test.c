@@ -200,7 +200,7 @@ static void test_fenced_node_is_not_added_again(void **state)
 	int before_fence, after_fence;
 
 	fake_reset();
-	fake_answer(reply_with_view);
+	fake_set_responder(reply_with_view);
 	assert_true(comms_init(cluster, lockspaces_need_node));
 	before_fence = save_state(comms_transfer);
 	assert_true(comms_remove_fenced(2, 9));

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* What is kept of an agent's words: the reason, and no secret in any dress. */
+/*
+ * Tests that the summary of an agent's output keeps the error and redacts secrets in any encoding.
+ */
 #include <stdio.h>
 #include <string.h>
 #include "lib/fence_agent.h"
@@ -16,124 +18,124 @@ static struct device device = {
 	},
 };
 
-static struct agent_output words;
+static struct agent_output output;
 
-static const char *summary(const char *said)
+static const char *summary_of(const char *raw)
 {
 	static char line[192];
 
-	words = (struct agent_output){ 0 };
-	agent_output_append(&words, said, strlen(said));
-	agent_output_sanitize(&words, &device);
-	agent_output_summarize(&words, line, sizeof(line));
+	output = (struct agent_output){ 0 };
+	agent_output_append(&output, raw, strlen(raw));
+	agent_output_sanitize(&output, &device);
+	agent_output_summarize(&output, line, sizeof(line));
 	return line;
 }
 
-static void reason_is_kept(void **state)
+static void summary_keeps_the_error(void **state)
 {
-	char long_one[400];
+	char long_output[400];
 
-	assert_string_equal(summary(""), "");
-	assert_string_equal(summary("one\n\ntwo\a three\r\n"), "one | two? three");
-	assert_string_equal(summary("x\nx\nx\n"), "x");
-	/* As Debian's agents say it, with much that is of no interest. */
-	snprintf(long_one, sizeof(long_one),
+	assert_string_equal(summary_of(""), "");
+	assert_string_equal(summary_of("one\n\ntwo\a three\r\n"), "one | two? three");
+	assert_string_equal(summary_of("x\nx\nx\n"), "x");
+	/* Debian's agents print irrelevant warnings before the error. */
+	snprintf(long_output, sizeof(long_output),
 		 "/usr/sbin/fence_x:5: DeprecationWarning: %0150d\n"
 		 "  from pipes import quote\n"
 		 "2026-12-20 00:38:41,287 ERROR: Ipmitool not found or not accessible\n\n"
 		 "2026-12-20 00:38:41,288 ERROR: Please use '-h' for usage\n\n", 0);
-	assert_string_equal(summary(long_one),
+	assert_string_equal(summary_of(long_output),
 			    "ERROR: Ipmitool not found or not accessible | ERROR: Please use '-h' for usage");
-	/* No sign of a reason: the end. */
-	snprintf(long_one, sizeof(long_one), "%0150d\nxxx %050d\nlast", 0, 0);
-	assert_non_null(strstr(summary(long_one), "xxx 0"));
-	assert_non_null(strstr(summary(long_one), " | last"));
+	/* If no line looks like an error, the last lines are kept. */
+	snprintf(long_output, sizeof(long_output), "%0150d\nxxx %050d\nlast", 0, 0);
+	assert_non_null(strstr(summary_of(long_output), "xxx 0"));
+	assert_non_null(strstr(summary_of(long_output), " | last"));
 }
 
-static void much_is_cut_between_lines(void **state)
+static void long_output_is_truncated_by_lines(void **state)
 {
 	char line[64];
 	int i;
 
-	words = (struct agent_output){ 0 };
-	agent_output_append(&words, "first\n", 6);
+	output = (struct agent_output){ 0 };
+	agent_output_append(&output, "first\n", 6);
 	for (i = 0; i < 100000; i++) {
 		snprintf(line, sizeof(line), "line %d\n", i);
-		agent_output_append(&words, line, strlen(line));
+		agent_output_append(&output, line, strlen(line));
 	}
-	agent_output_sanitize(&words, &device);
-	assert_string_equal(words.text, "first");
-	for (i = 0; words.text[i]; i += strlen(words.text + i) + 1)
-		snprintf(line, sizeof(line), "%s", words.text + i);
+	agent_output_sanitize(&output, &device);
+	assert_string_equal(output.text, "first");
+	for (i = 0; output.text[i]; i += strlen(output.text + i) + 1)
+		snprintf(line, sizeof(line), "%s", output.text + i);
 	assert_string_equal(line, "line 99999");
 
-	/* Half a secret would be left of this. */
-	words = (struct agent_output){ 0 };
+	/* Truncating this line would leave part of a secret visible. */
+	output = (struct agent_output){ 0 };
 	for (i = 0; i < 10000; i++)
-		agent_output_append(&words, "hunter22", 8);
-	agent_output_sanitize(&words, &device);
-	assert_string_equal(words.text, "");
+		agent_output_append(&output, "hunter22", 8);
+	agent_output_sanitize(&output, &device);
+	assert_string_equal(output.text, "");
 }
 
-#define GENERAL	"Failed: Unable to obtain correct plug status or plug is not available\n"
+#define GENERIC_ERROR	"Failed: Unable to obtain correct plug status or plug is not available\n"
 
-/* What fence_ipmilan 4.12.1 says of a name that is not known, when it is verbose. */
-static void general_sentence_gives_way(void **state)
+/* The verbose output of fence_ipmilan 4.12.1 for an unknown host name. */
+static void specific_error_is_preferred(void **state)
 {
-	static const char said[] =
+	static const char raw[] =
 		"2026-12-22 02:45:58,355 INFO: Executing: /usr/bin/ipmitool -H x.invalid -p 6230 -P [set] chassis power status\n"
 		"2026-12-22 02:45:58,558 DEBUG: 1  Loading IANA PEN Registry...\n"
 		"Address lookup for x.invalid failed\n"
 		"Could not open socket!\n"
 		"Error: Unable to establish IPMI v2 / RMCP+ session\n"
-		"2026-12-22 02:45:58,559 ERROR: " GENERAL;
+		"2026-12-22 02:45:58,559 ERROR: " GENERIC_ERROR;
 
-	assert_non_null(strstr(summary(said), "Address lookup for x.invalid failed | "));
+	assert_non_null(strstr(summary_of(raw), "Address lookup for x.invalid failed | "));
 }
 
-static void secrets_are_hidden(void **state)
+static void secrets_are_redacted(void **state)
 {
-	static const char *const table[][2] = {
+	static const char *const cases[][2] = {
 		{ "login admin " SECRET "!", "login admin ***!" },
-		/* A shell's, python's and JSON's quotes. */
+		/* Shell, Python and JSON quoting. */
 		{ "-P 'p&ss '\"'\"'w\"rd%'", "-P '***'" },
 		{ "-P 'p&ss '\\''w\"rd%'", "-P '***'" },
 		{ "-P p\\&ss\\ \\'w\\\"rd%", "-P ***" },
 		{ "{\"p\": \"p&ss 'w\\\"rd%\"}", "{\"p\": \"***\"}" },
-		/* An address, a form, a web page. */
+		/* URL, form and HTML encoding. */
 		{ "?p=p%26ss%20%27w%22rd%25&x", "?p=***&x" },
 		{ "?p=p%26ss+%27w%22rd%25&x", "?p=***&x" },
 		{ "<p&amp;ss &#39;w&quot;rd%>", "<***>" },
-		/* Basic authentication, whatever is before it. */
+		/* HTTP basic authentication, at every base64 alignment. */
 		{ "Basic aHVudGVyMjI= x", "Basic ***= x" },
 		{ "Basic YTpodW50ZXIyMg== x", "Basic YT***== x" },
 		{ "Basic YWI6aHVudGVyMjI= x", "Basic YWI6***= x" },
 		{ "Basic YWRtaW46aHVudGVyMjI= x", "Basic YWRtaW46***= x" },
 		{ "Basic YWRtaW4xOmh1bnRlcjIy x", "Basic YWRtaW4xO*** x" },
-		/* Not from the configuration. */
+		/* Secrets that are not in the configuration. */
 		{ "x?password=other&user=a", "x?password=***&user=a" },
 		{ "{'api-token': 'oth er', 1}", "{'api-token': '***', 1}" },
 		{ "passwd_script=/x: not found", "passwd_script=/x: not found" },
 		{ "password: wrong, PIN=", "password: wrong, PIN=" },
 		{ "password= x", "password= x" },
 		{ "password=", "password=" },
-		/* A short one is no part of a word. */
+		/* A short secret is redacted only as a whole word. */
 		{ "/bin/bash -p b", "/bin/bash -p *" },
 		{ "hunter22hunter22", "******" },
 	};
 	size_t i;
 
-	for (i = 0; i < ARRAY_SIZE(table); i++)
-		assert_string_equal(summary(table[i][0]), table[i][1]);
+	for (i = 0; i < ARRAY_SIZE(cases); i++)
+		assert_string_equal(summary_of(cases[i][0]), cases[i][1]);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(reason_is_kept),
-		cmocka_unit_test(much_is_cut_between_lines),
-		cmocka_unit_test(general_sentence_gives_way),
-		cmocka_unit_test(secrets_are_hidden),
+		cmocka_unit_test(summary_keeps_the_error),
+		cmocka_unit_test(long_output_is_truncated_by_lines),
+		cmocka_unit_test(specific_error_is_preferred),
+		cmocka_unit_test(secrets_are_redacted),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

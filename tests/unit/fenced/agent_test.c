@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The runner, with agents that behave in every bad way, and the job over it:
- * what counts as a success, and that nothing else does.
+ * Tests the execution of misbehaving fence agents, and the fence job that runs the agents: which
+ * outcomes count as a successful fence, and that no other outcome does.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -59,7 +59,7 @@ static void on_agent(void *arg, const struct agent_result *result)
 	loop_stop(loop);
 }
 
-static struct agent_result run(const char *script, uint64_t limit_ms)
+static struct agent_result run_agent(const char *script, uint64_t limit_ms)
 {
 	struct agent_result result = { 0 };
 
@@ -69,21 +69,21 @@ static struct agent_result run(const char *script, uint64_t limit_ms)
 	return result;
 }
 
-static void goes_first_unless_one_has_failed(void **state)
+static void priority_is_normal_after_a_failure(void **state)
 {
-	/* Only root may. */
+	/* Only root may raise the priority. */
 	if (geteuid())
 		skip();
-	run("exit 0", 5000);
-	assert_string_equal(run("nice; exit 1", 5000).summary, "-20");
-	assert_string_equal(run("nice; exit 2", 5000).summary, "0");
-	assert_string_equal(run("nice", 5000).summary, "-20");
+	run_agent("exit 0", 5000);
+	assert_string_equal(run_agent("nice; exit 1", 5000).summary, "-20");
+	assert_string_equal(run_agent("nice; exit 2", 5000).summary, "0");
+	assert_string_equal(run_agent("nice", 5000).summary, "-20");
 }
 
 static void input_is_key_value(void **state)
 {
-	struct agent_result r = run("cat >in; md5sum <in >/dev/null; exit 0",
-				    5000);
+	struct agent_result r = run_agent("cat >in; md5sum <in >/dev/null; exit 0",
+					  5000);
 	char text[256] = "";
 	FILE *file;
 
@@ -96,19 +96,19 @@ static void input_is_key_value(void **state)
 			    "port=outlet3\npasswd=a b=c\n");
 }
 
-static void exit_code_and_words(void **state)
+static void exit_code_and_output_are_reported(void **state)
 {
-	struct agent_result r = run("echo one; echo 'two\a three' >&2; echo; exit 7",
-				    5000);
+	struct agent_result r = run_agent("echo one; echo 'two\a three' >&2; echo; exit 7",
+					  5000);
 
 	assert_int_equal(r.end, AGENT_EXITED);
 	assert_int_equal(r.code, 7);
 	assert_string_equal(r.summary, "one | two? three");
 }
 
-static void crash(void **state)
+static void crash_has_unknown_result(void **state)
 {
-	struct agent_result r = run("kill -SEGV $$", 5000);
+	struct agent_result r = run_agent("kill -SEGV $$", 5000);
 
 	assert_int_equal(r.end, AGENT_KILLED);
 	assert_int_equal(r.code, SIGSEGV);
@@ -117,8 +117,8 @@ static void crash(void **state)
 
 static void garbage_is_bounded(void **state)
 {
-	struct agent_result r = run("head -c 3000000 /dev/urandom; exit 1",
-				    10000);
+	struct agent_result r = run_agent("head -c 3000000 /dev/urandom; exit 1",
+					  10000);
 
 	assert_int_equal(r.end, AGENT_EXITED);
 	assert_int_equal(r.code, 1);
@@ -128,7 +128,7 @@ static void garbage_is_bounded(void **state)
 
 static void endless_output_is_killed(void **state)
 {
-	struct agent_result r = run("yes", 300);
+	struct agent_result r = run_agent("yes", 300);
 
 	assert_int_equal(r.end, AGENT_TIMEOUT);
 }
@@ -136,50 +136,50 @@ static void endless_output_is_killed(void **state)
 static void hang_is_terminated(void **state)
 {
 	uint64_t start = now_ms();
-	struct agent_result r = run("exec sleep 1000", 200);
+	struct agent_result r = run_agent("exec sleep 1000", 200);
 
 	assert_int_equal(r.end, AGENT_TIMEOUT);
 	assert_true(now_ms() - start < 1900);
 	assert_int_equal(result_of_action(&r), VCS_FENCE_UNKNOWN);
 }
 
-static void deaf_to_sigterm_is_killed(void **state)
+static void agent_ignoring_sigterm_is_killed(void **state)
 {
-	struct agent_result r = run("trap '' TERM; while :; do sleep 1; done",
-				    200);
+	struct agent_result r = run_agent("trap '' TERM; while :; do sleep 1; done",
+					  200);
 
 	assert_int_equal(r.end, AGENT_TIMEOUT);
 }
 
-static void late_success_is_none(void **state)
+static void success_after_timeout_is_ignored(void **state)
 {
-	struct agent_result r = run("trap 'exit 0' TERM; while :; do sleep 0.1; done",
-				    200);
+	struct agent_result r = run_agent("trap 'exit 0' TERM; while :; do sleep 0.1; done",
+					  200);
 
 	assert_int_equal(r.end, AGENT_TIMEOUT);
 	assert_int_equal(result_of_action(&r), VCS_FENCE_UNKNOWN);
 }
 
-static void children_die_with_it(void **state)
+static void children_die_with_the_agent(void **state)
 {
-	struct agent_result r = run("sleep 1000 & echo $! >child; exit 0",
-				    5000);
-	int pid, tries;
+	struct agent_result r = run_agent("sleep 1000 & echo $! >child; exit 0",
+					  5000);
+	int pid, polls;
 
 	assert_int_equal(r.end, AGENT_EXITED);
 	pid = read_number("child");
-	/* SIGKILL was sent; it is done when nobody has the pid any more. */
-	for (tries = 0; tries < 500 && !kill(pid, 0); tries++)
+	/* SIGKILL has been sent; wait until the process has disappeared. */
+	for (polls = 0; polls < 500 && !kill(pid, 0); polls++)
 		usleep(10000);
 	assert_int_equal(kill(pid, 0), -1);
 }
 
-/* In a session of its own, so it is not killed, with the agent's output open. */
-static void grandchild_keeps_output(void **state)
+/* The grandchild survives in its own session, and keeps the agent's output open. */
+static void open_output_does_not_delay_result(void **state)
 {
 	uint64_t start = now_ms();
-	struct agent_result r = run("setsid sleep 20 & echo $! >child; echo done; exit 3",
-				    10000);
+	struct agent_result r = run_agent("setsid sleep 20 & echo $! >child; echo done; exit 3",
+					  10000);
 	int pid;
 
 	assert_true(now_ms() - start < 8000);
@@ -190,47 +190,47 @@ static void grandchild_keeps_output(void **state)
 	kill(pid, SIGKILL);
 }
 
-/* A pipe that an agent and all that it starts have open, as standard output. */
-static struct pollfd family = { .events = POLLIN };
+/* A FIFO that is the standard output of the agent and of all its descendants. */
+static struct pollfd descendants = { .events = POLLIN };
 
-static int open_family(void **state)
+static int fifo_setup(void **state)
 {
 	if (mkfifo("family", 0600))
 		return -1;
-	family.fd = open("family", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	return family.fd < 0;
+	descendants.fd = open("family", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	return descendants.fd < 0;
 }
 
-static int close_family(void **state)
+static int fifo_teardown(void **state)
 {
-	close(family.fd);
+	close(descendants.fd);
 	return unlink("family");
 }
 
-/* Each says one line. */
-static void family_has(int members)
+/* Each process writes one newline when it starts. */
+static void expect_processes(int count)
 {
 	char text[64];
 	ssize_t len;
 
-	while (members > 0) {
-		assert_int_equal(poll(&family, 1, 10000), 1);
-		len = read(family.fd, text, sizeof(text));
+	while (count > 0) {
+		assert_int_equal(poll(&descendants, 1, 10000), 1);
+		len = read(descendants.fd, text, sizeof(text));
 		assert_true(len > 0);
-		members -= len;
+		count -= len;
 	}
 }
 
-static void family_ends(void)
+static void expect_all_exited(void)
 {
 	char text[64];
 
-	assert_int_equal(poll(&family, 1, 10000), 1);
-	assert_int_equal(read(family.fd, text, sizeof(text)), 0);
+	assert_int_equal(poll(&descendants, 1, 10000), 1);
+	assert_int_equal(read(descendants.fd, text, sizeof(text)), 0);
 }
 
-/* The daemon, for one that is killed. */
-static void run_for_ever(void)
+/* Acts as the daemon, in a child process that the test kills. */
+static void run_daemon(void)
 {
 	struct agent_result r;
 
@@ -240,8 +240,8 @@ static void run_for_ever(void)
 }
 
 /*
- * Neither the agent, nor who hears no signal, nor who made a session of its
- * own, its parent gone.
+ * Covers the agent, a child that ignores signals, and an orphan in its own session. All of them
+ * must die when the daemon is killed.
  */
 static void nothing_outlives_the_daemon(void **state)
 {
@@ -253,39 +253,39 @@ static void nothing_outlives_the_daemon(void **state)
 		    "echo; sleep 30");
 	daemon = fork();
 	if (!daemon) {
-		run_for_ever();
+		run_daemon();
 		_exit(0);
 	}
-	family_has(3);
+	expect_processes(3);
 	kill(daemon, SIGKILL);
 	waitpid(daemon, NULL, 0);
-	family_ends();
+	expect_all_exited();
 }
 
-/* Who made a session of its own would go on, though nobody waits any more. */
-static void nothing_outlives_the_limit(void **state)
+/* A descendant in its own session must be killed too. */
+static void nothing_outlives_the_timeout(void **state)
 {
-	struct agent_result r = run("exec >family\n"
-				    "(setsid sleep 30 &); exec sleep 30", 500);
+	struct agent_result r = run_agent("exec >family\n"
+					  "(setsid sleep 30 &); exec sleep 30", 500);
 
 	assert_int_equal(r.end, AGENT_TIMEOUT);
-	family_ends();
+	expect_all_exited();
 }
 
-/* It is of the same program, and may be killed with the daemon. */
-static void group_dies_with_the_guard(void **state)
+/* The subreaper runs the daemon's executable, so it may be killed together with the daemon. */
+static void agent_dies_with_the_subreaper(void **state)
 {
-	struct agent_result r = run("exec >family; sleep 30 &\n"
-				    "echo; kill -KILL $PPID; sleep 30", 20000);
+	struct agent_result r = run_agent("exec >family; sleep 30 &\n"
+					  "echo; kill -KILL $PPID; sleep 30", 20000);
 
 	assert_int_equal(r.end, AGENT_KILLED);
 	assert_int_equal(r.code, SIGKILL);
-	family_has(1);
-	family_ends();
+	expect_processes(1);
+	expect_all_exited();
 }
 
-/* Half a request might name another node. */
-static void no_room_for_input(void **state)
+/* Truncated input might name a different node. */
+static void truncated_input_prevents_start(void **state)
 {
 	struct rlimit old, none;
 	struct agent_result r = { 0 };
@@ -302,7 +302,7 @@ static void no_room_for_input(void **state)
 	assert_int_equal(result_of_action(&r), VCS_FENCE_UNKNOWN);
 }
 
-static void missing_agent(void **state)
+static void missing_agent_is_reported(void **state)
 {
 	struct agent_result r = { 0 };
 
@@ -314,7 +314,7 @@ static void missing_agent(void **state)
 	assert_int_equal(result_of_action(&r), VCS_FENCE_UNKNOWN);
 }
 
-static void refused_for(const char *name, mode_t bad, mode_t good)
+static void expect_refused_with_mode(const char *name, mode_t bad, mode_t good)
 {
 	struct agent_result r = { 0 };
 
@@ -330,40 +330,40 @@ static void refused_for(const char *name, mode_t bad, mode_t good)
 	assert_int_equal(r.end, AGENT_EXITED);
 }
 
-/* It is run as root. */
-static void nobody_else_may_write_it(void **state)
+/* The agent runs as root. */
+static void writable_agent_is_refused(void **state)
 {
 	char link[64], script[64], value[80];
 
 	write_agent("exit 0");
-	refused_for(path, 0777, 0700);
-	refused_for(path, 0720, 0700);
-	refused_for(dir, 0777, 0700);
+	expect_refused_with_mode(path, 0777, 0700);
+	expect_refused_with_mode(path, 0720, 0700);
+	expect_refused_with_mode(dir, 0777, 0700);
 
-	/* A link is as good as what it leads to. */
+	/* The target of a symbolic link is checked. */
 	snprintf(link, sizeof(link), "%s/link", dir);
 	assert_int_equal(symlink("agent", link), 0);
 	device.agent = link;
-	refused_for(path, 0777, 0700);
+	expect_refused_with_mode(path, 0777, 0700);
 	device.agent = path;
 	unlink(link);
 
-	/* What the agent runs in its turn, with arguments. */
+	/* So is a script, with arguments, that the agent runs. */
 	snprintf(script, sizeof(script), "%s/in", dir);
 	fclose(fopen(script, "we"));
 	snprintf(value, sizeof(value), "%s node3", script);
 	device.options[device.nr_options++] = (struct option_pair){
 		.name = (char *)"passwd_script", .value = value,
 	};
-	refused_for(script, 0666, 0600);
+	expect_refused_with_mode(script, 0666, 0600);
 	device.nr_options--;
 }
 
-static void status_codes(void **state)
+static void status_exit_codes_are_mapped(void **state)
 {
 	static const struct {
 		struct agent_result result;
-		enum vcs_fence_result verdict;
+		enum vcs_fence_result expected;
 	} cases[] = {
 		{ { AGENT_EXITED, 0, "", NULL }, VCS_FENCE_FAILED },
 		{ { AGENT_EXITED, 1, "", NULL }, VCS_FENCE_UNKNOWN },
@@ -376,15 +376,15 @@ static void status_codes(void **state)
 
 	for (i = 0; i < ARRAY_SIZE(cases); i++)
 		assert_int_equal(result_of_status(&cases[i].result),
-				 cases[i].verdict);
+				 cases[i].expected);
 }
 
-/* What happened, in its order, by agents and by the test. */
-static void write_line(const char *line)
+/* The file "trace" lists the actions of the agents and of the test in order. */
+static void trace_append(const char *line)
 {
 	FILE *file;
 
-	file = fopen("story", "ae");
+	file = fopen("trace", "ae");
 	fprintf(file, "%s\n", line);
 	fclose(file);
 }
@@ -393,22 +393,22 @@ struct outcome {
 	int calls;
 	enum vcs_fence_result result;
 	char text[AGENT_TEXT_MAX + 1];
-	char tries[1024];	/* what each but the last came to */
+	char attempts[1024];	/* the results of all attempts but the last */
 };
 
-static bool is_wanted(void *arg, const struct vcs_fence_request *ticket)
+static bool is_pending(void *arg, const struct vcs_fence_request *request)
 {
 	return true;
 }
 
-static void on_tried(void *arg, const char *text)
+static void on_attempt_failed(void *arg, const char *text)
 {
 	struct outcome *outcome = arg;
 
-	strcat(strcat(outcome->tries, text), "\n");
+	strcat(strcat(outcome->attempts, text), "\n");
 }
 
-static void on_answer(void *arg, enum vcs_fence_result result,
+static void on_report(void *arg, enum vcs_fence_result result,
 		      const char *text)
 {
 	struct outcome *outcome = arg;
@@ -416,30 +416,30 @@ static void on_answer(void *arg, enum vcs_fence_result result,
 	outcome->calls++;
 	outcome->result = result;
 	snprintf(outcome->text, sizeof(outcome->text), "%s", text);
-	write_line("answer");
+	trace_append("result");
 }
 
-static void on_over(void *arg)
+static void on_destroyed(void *arg)
 {
 	loop_stop(loop);
 }
 
 static const struct job_ops ops = {
-	.is_pending = is_wanted, .attempt_failed = on_tried, .report = on_answer,
-	.destroyed = on_over,
+	.is_pending = is_pending, .attempt_failed = on_attempt_failed, .report = on_report,
+	.destroyed = on_destroyed,
 };
 
-/* The other node may be fencing this one, and goes first by so much. */
-static uint32_t head_start_ms;
-static bool must_be_off, cancel_at_once;
+/* The fence delay, which lets the other node win a fence race. */
+static uint32_t fence_delay_ms;
+static bool need_power_off, cancel_immediately;
 static struct job *current_job;
 
-/* Node 3, as fence.conf says it; @file is a format with the agent's path. */
-static struct outcome fence_by(const char *file, const char *script)
+/* Fences node 3, with @file as the contents of fence.conf and @script as the agent. */
+static struct outcome fence_with_conf(const char *file, const char *script)
 {
-	struct vcs_fence_request ticket = {
+	struct vcs_fence_request request = {
 		.cluster = "c", .request = 1, .nodeid = 3,
-		.delay_ms = head_start_ms, .need_power_off = must_be_off,
+		.delay_ms = fence_delay_ms, .need_power_off = need_power_off,
 	};
 	struct outcome outcome = { 0 };
 	char error[CONFIG_ERROR_MAX];
@@ -455,25 +455,25 @@ static struct outcome fence_by(const char *file, const char *script)
 		fail_msg("%s", error);
 	target = config_target(config, "c", 3);
 	config_free(config);
-	ticket.timeout_ms = job_timeout_ms(target);
-	current_job = job_start(loop, &ticket, target, &ops, &outcome);
-	if (cancel_at_once)
+	request.timeout_ms = job_timeout_ms(target);
+	current_job = job_start(loop, &request, target, &ops, &outcome);
+	if (cancel_immediately)
 		job_cancel(current_job);
 	loop_run(loop);
 	assert_int_equal(outcome.calls, 1);
 	return outcome;
 }
 
-static struct outcome fence(const char *script, const char *words)
+static struct outcome fence_node(const char *script, const char *settings)
 {
 	char file[512];
 
 	snprintf(file, sizeof(file), "[node 3]\nagent=%s/agent\n%s", dir,
-		 words);
-	return fence_by(file, script);
+		 settings);
+	return fence_with_conf(file, script);
 }
 
-/* Counts its runs in the file "runs"; $n is the number of this one. */
+/* Counts the agent's runs in the file "runs"; $n is the number of the current run. */
 #define COUNT "n=$(cat runs 2>/dev/null || echo 0); n=$((n + 1)); echo $n >runs\n"
 #define ACTION "while IFS== read -r k v; do [ $k = action ] && a=$v; done\n"
 
@@ -482,51 +482,51 @@ static void retry_until_success(void **state)
 	struct outcome o;
 
 	unlink("runs");
-	o = fence(COUNT "[ $n = 3 ]", "");
+	o = fence_node(COUNT "[ $n = 3 ]", "");
 	assert_int_equal(o.result, VCS_FENCE_SUCCESS);
 }
 
-static void retries_end(void **state)
+static void retries_are_limited(void **state)
 {
 	struct outcome o;
 
 	unlink("runs");
-	o = fence(COUNT "echo try $n; exit 1", "retries=1\n");
+	o = fence_node(COUNT "echo try $n; exit 1", "retries=1\n");
 	assert_int_equal(o.result, VCS_FENCE_FAILED);
 	assert_string_equal(o.text, "off exit 1: try 2");
 }
 
-/* So that people need not wait for the last one. Agents say why when they are asked to. */
-static void each_try_is_told(void **state)
+/* The administrator sees each failure immediately. Retries run the agent in verbose mode. */
+static void each_failed_attempt_is_reported(void **state)
 {
 	struct outcome o;
 
 	unlink("runs");
-	o = fence(COUNT "grep -q verbose=1 && echo 'no route'; echo failed; exit $n",
-		  "retries=2\nretry_delay=0\n");
+	o = fence_node(COUNT "grep -q verbose=1 && echo 'no route'; echo failed; exit $n",
+		       "retries=2\nretry_delay=0\n");
 	assert_int_equal(o.result, VCS_FENCE_FAILED);
-	assert_string_equal(o.tries,
+	assert_string_equal(o.attempts,
 			    "off exit 1: failed\noff exit 2: no route | failed\n");
 	assert_string_equal(o.text, "off exit 3: no route | failed");
 }
 
-/* Another node may do better than one whose agent hangs. */
-static void hung_is_not_tried_again(void **state)
+/* If the agent hangs, another fence actor has a better chance than a retry. */
+static void hung_agent_is_not_retried(void **state)
 {
 	struct outcome o;
 	int pid;
 
 	unlink("runs");
-	o = fence(COUNT "trap '' TERM; echo $$ >child; while :; do sleep 0.1; done",
-		  "timeout=1\nretries=5\n");
+	o = fence_node(COUNT "trap '' TERM; echo $$ >child; while :; do sleep 0.1; done",
+		       "timeout=1\nretries=5\n");
 	assert_int_equal(o.result, VCS_FENCE_UNKNOWN);
 	assert_int_equal(read_number("runs"), 1);
 	pid = read_number("child");
 	assert_int_equal(kill(pid, 0), -1);
 }
 
-/* No try begins that the kernel would not wait for. */
-static void time_is_told(void **state)
+/* The timeout that is sent to the kernel must cover all attempts. */
+static void timeout_covers_all_attempts(void **state)
 {
 	struct device slow = { .timeout = 300, .verify = 1, .level = 1 };
 	struct target target = { .nr_devices = 1, .devices = &slow };
@@ -539,16 +539,16 @@ static void time_is_told(void **state)
 	assert_int_equal(job_timeout_ms(&target), VCS_FENCE_TIMEOUT_MAX_MS);
 }
 
-static void read_story(char *text, size_t size)
+static void trace_read(char *text, size_t size)
 {
 	FILE *file;
 
-	file = fopen("story", "re");
+	file = fopen("trace", "re");
 	text[fread(text, 1, size - 1, file)] = '\0';
 	fclose(file);
 }
 
-/* Two power supplies, a management board, and what waits for a dump. */
+/* A device that waits for a crash dump, a BMC, and two power supplies. */
 #define DEVICES							\
 	"[device dump]\nagent=%s/agent\naction=off\n"		\
 	"[device board]\nagent=%s/agent\n"			\
@@ -558,29 +558,29 @@ static void read_story(char *text, size_t size)
 	"dump.plug=dump\nboard.plug=board\nleft.plug=left\nright.plug=right\n" \
 	"level=dump\nlevel=board\nlevel=left, right\n"
 
-/* Each run of an agent is a line of the story. */
-#define TELL_STORY "while IFS== read -r k v; do eval $k=$v; done; echo $port $action >>story\n"
+/* Makes the agent append its plug and action to the trace. */
+#define TRACE_ACTION "while IFS== read -r k v; do eval $k=$v; done; echo $port $action >>trace\n"
 
-/* @works: the plugs whose agent succeeds, by its names in a case. */
+/* @works is a shell pattern of the PLUG-ACTION pairs for which the agent succeeds. */
 static struct outcome fence_by_levels(const char *works)
 {
 	char file[1024], script[256];
 
-	unlink("story");
+	unlink("trace");
 	snprintf(file, sizeof(file), DEVICES, dir, dir, dir, dir);
 	snprintf(script, sizeof(script),
-		 TELL_STORY "case $port-$action in %s) exit 0 ;; esac; exit 1", works);
-	return fence_by(file, script);
+		 TRACE_ACTION "case $port-$action in %s) exit 0 ;; esac; exit 1", works);
+	return fence_with_conf(file, script);
 }
 
-static void levels_in_their_order(void **state)
+static void levels_run_in_order(void **state)
 {
 	struct outcome o = fence_by_levels("board-*");
-	char story[256];
+	char trace[256];
 
 	assert_int_equal(o.result, VCS_FENCE_SUCCESS);
-	read_story(story, sizeof(story));
-	assert_string_equal(story, "dump off\nboard off\nanswer\nboard on\n");
+	trace_read(trace, sizeof(trace));
+	assert_string_equal(trace, "dump off\nboard off\nresult\nboard on\n");
 	assert_string_equal(o.text, "dump: off exit 1; board: off exit 0");
 }
 
@@ -598,107 +598,110 @@ const char *__wrap_distrust_lookup(const char *cluster, uint32_t nodeid,
 static void distrusted_device_fails_its_level(void **state)
 {
 	struct outcome o;
-	char story[256];
+	char trace[256];
 
 	fclose(fopen("distrusted.right", "we"));
 	o = fence_by_levels("left-*|right-*");
 	unlink("distrusted.right");
 	assert_int_equal(o.result, VCS_FENCE_FAILED);
-	read_story(story, sizeof(story));
-	assert_string_equal(story, "dump off\nboard off\nleft off\nanswer\n");
+	trace_read(trace, sizeof(trace));
+	assert_string_equal(trace, "dump off\nboard off\nleft off\nresult\n");
 }
 
-static void distrust_during_the_action_voids_it(void **state)
+static void distrust_during_the_action_fails_it(void **state)
 {
-	struct outcome o = fence(": >distrusted.x", "plug=x\nretries=0\n");
+	struct outcome o = fence_node(": >distrusted.x", "plug=x\nretries=0\n");
 
 	unlink("distrusted.x");
 	assert_int_equal(o.result, VCS_FENCE_FAILED);
 	assert_non_null(strstr(o.text, "while the node was running"));
 }
 
-/* Else the node would never have been without power. */
+/* Otherwise the node would never lose power. */
 static void both_are_off_before_one_is_on(void **state)
 {
 	struct outcome o = fence_by_levels("left-*|right-off");
-	char story[256];
+	char trace[256];
 
 	assert_int_equal(o.result, VCS_FENCE_SUCCESS);
-	read_story(story, sizeof(story));
-	assert_string_equal(story, "dump off\nboard off\nleft off\nright off\n"
-			    "answer\nleft on\nright on\n");
+	trace_read(trace, sizeof(trace));
+	assert_string_equal(trace, "dump off\nboard off\nleft off\nright off\n"
+			    "result\nleft on\nright on\n");
 
-	/* It is fenced all the same; a late "on" must not meet the next "off". */
+	/*
+	 * A failed "on" does not fail the fence. It ends the job, so no late "on" races with an
+	 * "off".
+	 */
 	o = fence_by_levels("left-off|right-*");
 	assert_int_equal(o.result, VCS_FENCE_SUCCESS);
-	read_story(story, sizeof(story));
-	assert_non_null(strstr(story, "answer\nleft on\n"));
-	assert_null(strstr(story, "right on"));
+	trace_read(trace, sizeof(trace));
+	assert_non_null(strstr(trace, "result\nleft on\n"));
+	assert_null(strstr(trace, "right on"));
 }
 
-/* fence_scsi with "on" would give this machine the storage key of the dead node. */
+/* fence_scsi with "on" would register the dead node's reservation key on this node. */
 static void storage_is_not_turned_on(void **state)
 {
-	char file[512], story[256];
+	char file[512], trace[256];
 
 	snprintf(file, sizeof(file),
 		 "[device disk]\nagent=%s/agent\ntype=storage\n"
 		 "[device board]\nagent=%s/agent\n"
 		 "[default]\naction=reboot\nlevel=disk board\n"
 		 "[node 3]\ndisk.plug=disk\nboard.plug=board\n", dir, dir);
-	unlink("story");
-	assert_int_equal(fence_by(file, TELL_STORY).result, VCS_FENCE_SUCCESS);
-	read_story(story, sizeof(story));
-	assert_string_equal(story, "disk off\nboard off\nanswer\nboard on\n");
+	unlink("trace");
+	assert_int_equal(fence_with_conf(file, TRACE_ACTION).result, VCS_FENCE_SUCCESS);
+	trace_read(trace, sizeof(trace));
+	assert_string_equal(trace, "disk off\nboard off\nresult\nboard on\n");
 }
 
-/* The power switches may work again for both nodes at the same moment. */
-static void head_start_at_each_try(void **state)
+/* The fence devices may become reachable again for both nodes at the same moment. */
+static void fence_delay_precedes_each_attempt(void **state)
 {
 	uint64_t start = now_ms();
 	struct outcome o;
-	char story[256];
+	char trace[256];
 
-	unlink("story");
+	unlink("trace");
 	unlink("runs");
-	head_start_ms = 400;
-	o = fence(TELL_STORY COUNT "[ $n = 4 ]", "plug=x\nretries=1\nretry_delay=0\n");
-	head_start_ms = 0;
+	fence_delay_ms = 400;
+	o = fence_node(TRACE_ACTION COUNT "[ $n = 4 ]", "plug=x\nretries=1\nretry_delay=0\n");
+	fence_delay_ms = 0;
 	assert_int_equal(o.result, VCS_FENCE_SUCCESS);
 	assert_true(now_ms() - start >= 800);
-	read_story(story, sizeof(story));
-	assert_string_equal(story, "x status\nx off\nx status\nx off\nanswer\n");
+	trace_read(trace, sizeof(trace));
+	assert_string_equal(trace, "x status\nx off\nx status\nx off\nresult\n");
 }
 
-/* S3: the whole level, and nothing less. */
-static void half_a_level_is_none(void **state)
+/* S3: every device of a level must succeed. */
+static void partial_level_fails(void **state)
 {
 	struct outcome o = fence_by_levels("left-off");
-	char story[256];
+	char trace[256];
 
 	assert_int_equal(o.result, VCS_FENCE_FAILED);
-	read_story(story, sizeof(story));
-	assert_string_equal(story, "dump off\nboard off\nleft off\nright off\n"
-			    "answer\n");
+	trace_read(trace, sizeof(trace));
+	assert_string_equal(trace, "dump off\nboard off\nleft off\nright off\n"
+			    "result\n");
 	assert_int_equal(fence_by_levels("right-off").result, VCS_FENCE_FAILED);
 }
 
-/* As of a process that hangs in the kernel. */
-static bool nothing_is_killed;
+/* Simulates a process in uninterruptible sleep. */
+static bool kill_is_ignored;
 
 int __wrap_kill(pid_t pid, int sig)
 {
-	return nothing_is_killed ? 0 : syscall(SYS_kill, pid, sig);
+	return kill_is_ignored ? 0 : syscall(SYS_kill, pid, sig);
 }
 
-static struct watch until = { .fd = -1 };
+static struct watch poll_timer = { .fd = -1 };
 
-static void while_there_are_children(struct watch *watch)
+static void stop_when_reaped(struct watch *watch)
 {
 	siginfo_t info;
 
 	if (!waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT)) {
-		loop_timer(loop, watch, 20, while_there_are_children);
+		loop_timer(loop, watch, 20, stop_when_reaped);
 		return;
 	}
 	assert_int_equal(errno, ECHILD);
@@ -706,7 +709,7 @@ static void while_there_are_children(struct watch *watch)
 	loop_stop(loop);
 }
 
-static void abort_does_not_wait_for_ever(void **state)
+static void abort_does_not_block(void **state)
 {
 	struct agent_result r = { .code = 77 };
 	uint64_t start = now_ms();
@@ -714,12 +717,12 @@ static void abort_does_not_wait_for_ever(void **state)
 
 	write_agent("sleep 3");
 	agent = agent_start(loop, &device, "off", 5000, on_agent, &r);
-	nothing_is_killed = true;
+	kill_is_ignored = true;
 	agent_abort(agent);
-	nothing_is_killed = false;
+	kill_is_ignored = false;
 	assert_true(now_ms() - start < 2500);
-	/* It ends after all, and is taken away; nobody is told. */
-	loop_timer(loop, &until, 1, while_there_are_children);
+	/* When the agent finally exits, it is reaped without a callback. */
+	loop_timer(loop, &poll_timer, 1, stop_when_reaped);
 	loop_run(loop);
 	assert_int_equal(r.code, 77);
 
@@ -730,8 +733,8 @@ static void abort_does_not_wait_for_ever(void **state)
 	assert_int_equal(r.code, 77);
 }
 
-/* The storage hangs, and the management board would do. */
-static void next_level_when_one_hangs(void **state)
+/* The storage agent hangs, but the BMC works. */
+static void hung_level_falls_back_to_next(void **state)
 {
 	struct outcome o;
 	char file[512];
@@ -741,87 +744,87 @@ static void next_level_when_one_hangs(void **state)
 		 "[device board]\nagent=%s/agent\n"
 		 "[default]\nlevel=disk\nlevel=board\n"
 		 "[node 3]\ndisk.plug=disk\nboard.plug=board\n", dir, dir);
-	nothing_is_killed = true;
-	o = fence_by(file, TELL_STORY "[ $port = board ] || sleep 7");
-	nothing_is_killed = false;
+	kill_is_ignored = true;
+	o = fence_with_conf(file, TRACE_ACTION "[ $port = board ] || sleep 7");
+	kill_is_ignored = false;
 	assert_int_equal(o.result, VCS_FENCE_SUCCESS);
-	loop_timer(loop, &until, 1, while_there_are_children);
+	loop_timer(loop, &poll_timer, 1, stop_when_reaped);
 	loop_run(loop);
 }
 
-/* S4: a node that is cut off from its storage may still run. */
-static void storage_fence_is_not_off(void **state)
+/* S4: a storage-fenced node may still be running. */
+static void storage_fence_is_not_power_off(void **state)
 {
-	assert_int_equal(fence("exit 0", "type=storage\n").result, VCS_FENCE_STORAGE);
-	must_be_off = true;
-	assert_int_equal(fence("exit 0", "type=storage\n").result, VCS_FENCE_FAILED);
-	must_be_off = false;
+	assert_int_equal(fence_node("exit 0", "type=storage\n").result, VCS_FENCE_STORAGE);
+	need_power_off = true;
+	assert_int_equal(fence_node("exit 0", "type=storage\n").result, VCS_FENCE_FAILED);
+	need_power_off = false;
 }
 
 static void cancel_when_agent_runs(struct watch *watch)
 {
-	struct stat story;
+	struct stat trace;
 
-	if (stat("story", &story) || !story.st_size) {
+	if (stat("trace", &trace) || !trace.st_size) {
 		loop_timer(loop, watch, 5, cancel_when_agent_runs);
 		return;
 	}
 	loop_close(loop, watch);
 	job_cancel(current_job);
-	write_line("cancelled");
+	trace_append("cancelled");
 }
 
 /* The request is cancelled just as the first agent exits with @code. No other agent may run. */
 static enum vcs_fence_result cancel_first_agent(const char *levels, int code)
 {
-	char file[512], script[256], story[256];
+	char file[512], script[256], trace[256];
 	struct outcome outcome;
 
 	snprintf(file, sizeof(file), "[device a]\nagent=%s/agent\n[device b]\nagent=%s/agent\n"
 		 "[node 3]\na.plug=a\nb.plug=b\n%s", dir, dir, levels);
 	snprintf(script, sizeof(script),
-		 TELL_STORY "until grep -q cancelled story; do sleep 0.01; done; exit %d", code);
-	unlink("story");
-	loop_timer(loop, &until, 5, cancel_when_agent_runs);
-	nothing_is_killed = true;
-	outcome = fence_by(file, script);
-	nothing_is_killed = false;
-	read_story(story, sizeof(story));
-	assert_string_equal(strchr(story, '\n'), "\ncancelled\nanswer\n");
+		 TRACE_ACTION "until grep -q cancelled trace; do sleep 0.01; done; exit %d", code);
+	unlink("trace");
+	loop_timer(loop, &poll_timer, 5, cancel_when_agent_runs);
+	kill_is_ignored = true;
+	outcome = fence_with_conf(file, script);
+	kill_is_ignored = false;
+	trace_read(trace, sizeof(trace));
+	assert_string_equal(strchr(trace, '\n'), "\ncancelled\nresult\n");
 	return outcome.result;
 }
 
-static void cancelled_fence_is_no_success(void **state)
+static void cancelled_fence_never_succeeds(void **state)
 {
 	assert_int_equal(cancel_first_agent("level=a b\n", 0), VCS_FENCE_UNKNOWN);
 	assert_int_equal(cancel_first_agent("verify=1\nlevel=a\nlevel=b\n", 0), VCS_FENCE_UNKNOWN);
 	assert_int_equal(cancel_first_agent("level=a\nlevel=b\n", 1), VCS_FENCE_FAILED);
-	/* The status "off", queried while the other node has its head start. */
-	head_start_ms = 5000;
+	/* The status query during the fence delay returns "off". */
+	fence_delay_ms = 5000;
 	assert_int_equal(cancel_first_agent("level=a b\n", 2), VCS_FENCE_UNKNOWN);
-	head_start_ms = 0;
-	cancel_at_once = true;
-	assert_int_equal(fence("exit 0", "").result, VCS_FENCE_UNKNOWN);
-	cancel_at_once = false;
+	fence_delay_ms = 0;
+	cancel_immediately = true;
+	assert_int_equal(fence_node("exit 0", "").result, VCS_FENCE_UNKNOWN);
+	cancel_immediately = false;
 }
 
 #define VERIFY "retries=0\nverify=1\n"
 
-static void verified_off(void **state)
+static void verified_off_succeeds(void **state)
 {
-	struct outcome o = fence(ACTION "[ $a = off ] || exit 2", VERIFY);
+	struct outcome o = fence_node(ACTION "[ $a = off ] || exit 2", VERIFY);
 
 	assert_int_equal(o.result, VCS_FENCE_SUCCESS);
 }
 
-static void liar_is_found_out(void **state)
+static void verify_detects_false_success(void **state)
 {
-	struct outcome o = fence("exit 0", VERIFY);
+	struct outcome o = fence_node("exit 0", VERIFY);
 
 	assert_int_equal(o.result, VCS_FENCE_FAILED);
 }
 
-/* Both devices accept "off" and then report "on". Only the second is asked for its status. */
+/* Both devices accept "off" and then report "on". Only the second device is verified. */
 static void each_device_has_its_own_verify(void **state)
 {
 	char file[512];
@@ -829,23 +832,23 @@ static void each_device_has_its_own_verify(void **state)
 	snprintf(file, sizeof(file),
 		 "[device a]\nagent=%s/agent\nverify=0\n[device b]\nagent=%s/agent\nverify=1\n"
 		 "[node 3]\na.plug=a\nb.plug=b\nretries=0\nlevel=a b\n", dir, dir);
-	assert_int_not_equal(fence_by(file, "exit 0").result, VCS_FENCE_SUCCESS);
+	assert_int_not_equal(fence_with_conf(file, "exit 0").result, VCS_FENCE_SUCCESS);
 }
 
 static void unverified_is_unknown(void **state)
 {
-	struct outcome o = fence(ACTION "[ $a = off ]", VERIFY);
+	struct outcome o = fence_node(ACTION "[ $a = off ]", VERIFY);
 
 	assert_int_equal(o.result, VCS_FENCE_UNKNOWN);
 }
 
-/* S3, S4. Devices a and b cut power, s cuts storage. The other agent runs exit with 1. */
+/* S3, S4. a and b are power devices, s is a storage device. Unlisted actions exit with 1. */
 static void result_of_each_configuration(void **state)
 {
 	static const struct {
 		const char *node, *exits;
-		bool must_be_off;
-		uint32_t head_start_ms;
+		bool need_power_off;
+		uint32_t fence_delay_ms;
 		enum vcs_fence_result result;
 	} cases[] = {
 		{ "level=a\nlevel=s", "s-off) exit 0", false, 0, VCS_FENCE_STORAGE },
@@ -867,19 +870,20 @@ static void result_of_each_configuration(void **state)
 			 "[device a]\nagent=%s\noption.id=a\n[device b]\nagent=%s\noption.id=b\n"
 			 "[device s]\nagent=%s\noption.id=s\ntype=storage\n"
 			 "[node 3]\nretry_delay=0\n%s\n", path, path, path, c->node);
-		snprintf(script, sizeof(script), TELL_STORY "case $id-$action in %s;; esac; exit 1",
-			 c->exits);
-		must_be_off = c->must_be_off;
-		head_start_ms = c->head_start_ms;
-		if (fence_by(file, script).result != c->result)
+		snprintf(script, sizeof(script),
+			 TRACE_ACTION "case $id-$action in %s;; esac; exit 1", c->exits);
+		need_power_off = c->need_power_off;
+		fence_delay_ms = c->fence_delay_ms;
+		if (fence_with_conf(file, script).result != c->result)
 			fail_msg("%s with %s", c->node, c->exits);
 	}
-	head_start_ms = 0;
+	fence_delay_ms = 0;
 }
 
-static void configured_secrets_are_hidden(void **state)
+static void configured_secrets_are_redacted(void **state)
 {
-	assert_string_equal(fence("echo 1234 5678", "secret.x=1234\noption.passwd=5678\n").text,
+	assert_string_equal(fence_node("echo 1234 5678", "secret.x=1234\noption.passwd=5678\n")
+				    .text,
 			    "off exit 0: *** ***");
 }
 
@@ -893,7 +897,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
 	static const char *const files[] = {
-		"agent", "in", "child", "runs", "story",
+		"agent", "in", "child", "runs", "trace",
 	};
 	size_t i;
 
@@ -908,48 +912,48 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(input_is_key_value),
-		cmocka_unit_test(exit_code_and_words),
-		cmocka_unit_test(crash),
+		cmocka_unit_test(exit_code_and_output_are_reported),
+		cmocka_unit_test(crash_has_unknown_result),
 		cmocka_unit_test(garbage_is_bounded),
 		cmocka_unit_test(endless_output_is_killed),
 		cmocka_unit_test(hang_is_terminated),
-		cmocka_unit_test(deaf_to_sigterm_is_killed),
-		cmocka_unit_test(late_success_is_none),
-		cmocka_unit_test(children_die_with_it),
-		cmocka_unit_test(grandchild_keeps_output),
+		cmocka_unit_test(agent_ignoring_sigterm_is_killed),
+		cmocka_unit_test(success_after_timeout_is_ignored),
+		cmocka_unit_test(children_die_with_the_agent),
+		cmocka_unit_test(open_output_does_not_delay_result),
 		cmocka_unit_test_setup_teardown(nothing_outlives_the_daemon,
-						open_family, close_family),
-		cmocka_unit_test_setup_teardown(nothing_outlives_the_limit,
-						open_family, close_family),
-		cmocka_unit_test_setup_teardown(group_dies_with_the_guard,
-						open_family, close_family),
-		cmocka_unit_test(no_room_for_input),
-		cmocka_unit_test(missing_agent),
-		cmocka_unit_test(nobody_else_may_write_it),
-		cmocka_unit_test(status_codes),
+						fifo_setup, fifo_teardown),
+		cmocka_unit_test_setup_teardown(nothing_outlives_the_timeout,
+						fifo_setup, fifo_teardown),
+		cmocka_unit_test_setup_teardown(agent_dies_with_the_subreaper,
+						fifo_setup, fifo_teardown),
+		cmocka_unit_test(truncated_input_prevents_start),
+		cmocka_unit_test(missing_agent_is_reported),
+		cmocka_unit_test(writable_agent_is_refused),
+		cmocka_unit_test(status_exit_codes_are_mapped),
 		cmocka_unit_test(retry_until_success),
-		cmocka_unit_test(retries_end),
-		cmocka_unit_test(each_try_is_told),
-		cmocka_unit_test(goes_first_unless_one_has_failed),
-		cmocka_unit_test(hung_is_not_tried_again),
-		cmocka_unit_test(time_is_told),
-		cmocka_unit_test(levels_in_their_order),
+		cmocka_unit_test(retries_are_limited),
+		cmocka_unit_test(each_failed_attempt_is_reported),
+		cmocka_unit_test(priority_is_normal_after_a_failure),
+		cmocka_unit_test(hung_agent_is_not_retried),
+		cmocka_unit_test(timeout_covers_all_attempts),
+		cmocka_unit_test(levels_run_in_order),
 		cmocka_unit_test(distrusted_device_fails_its_level),
-		cmocka_unit_test(distrust_during_the_action_voids_it),
+		cmocka_unit_test(distrust_during_the_action_fails_it),
 		cmocka_unit_test(both_are_off_before_one_is_on),
 		cmocka_unit_test(storage_is_not_turned_on),
-		cmocka_unit_test(head_start_at_each_try),
-		cmocka_unit_test(half_a_level_is_none),
-		cmocka_unit_test(abort_does_not_wait_for_ever),
-		cmocka_unit_test(next_level_when_one_hangs),
-		cmocka_unit_test(storage_fence_is_not_off),
-		cmocka_unit_test(cancelled_fence_is_no_success),
-		cmocka_unit_test(verified_off),
-		cmocka_unit_test(liar_is_found_out),
+		cmocka_unit_test(fence_delay_precedes_each_attempt),
+		cmocka_unit_test(partial_level_fails),
+		cmocka_unit_test(abort_does_not_block),
+		cmocka_unit_test(hung_level_falls_back_to_next),
+		cmocka_unit_test(storage_fence_is_not_power_off),
+		cmocka_unit_test(cancelled_fence_never_succeeds),
+		cmocka_unit_test(verified_off_succeeds),
+		cmocka_unit_test(verify_detects_false_success),
 		cmocka_unit_test(each_device_has_its_own_verify),
 		cmocka_unit_test(unverified_is_unknown),
 		cmocka_unit_test(result_of_each_configuration),
-		cmocka_unit_test(configured_secrets_are_hidden),
+		cmocka_unit_test(configured_secrets_are_redacted),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* fence.conf: what is understood, and with which words it is refused. */
+/* Tests the fence.conf parser: valid files, and the error message for each invalid file. */
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,7 +8,7 @@
 #include "lib/fence_conf.h"
 #include "test.h"
 
-static struct config *parse(const char *text, char *error)
+static struct config *parse_text(const char *text, char *error)
 {
 	FILE *file = fmemopen((void *)text, strlen(text), "r");
 	struct config *config;
@@ -20,10 +20,10 @@ static struct config *parse(const char *text, char *error)
 	return config;
 }
 
-static struct config *good(const char *text)
+static struct config *parse_valid(const char *text)
 {
 	char error[CONFIG_ERROR_MAX];
-	struct config *config = parse(text, error);
+	struct config *config = parse_text(text, error);
 
 	if (!config)
 		fail_msg("refused: %s", error);
@@ -32,7 +32,7 @@ static struct config *good(const char *text)
 
 static void node_inherits_default(void **state)
 {
-	struct config *config = good("# comment\n"
+	struct config *config = parse_valid("# comment\n"
 		"[default]\n"
 		"agent = /bin/a\n"
 		"timeout = 9\n"
@@ -62,9 +62,9 @@ static void node_inherits_default(void **state)
 	config_free(config);
 }
 
-static void other_node_takes_default(void **state)
+static void unlisted_node_uses_default(void **state)
 {
-	struct config *config = good("[default]\nagent=/bin/a\n[node 1]\nagent=/bin/b\n");
+	struct config *config = parse_valid("[default]\nagent=/bin/a\n[node 1]\nagent=/bin/b\n");
 	struct target *t = config_target(config, "x", 4000000000u);
 
 	assert_string_equal(t->devices->agent, "/bin/a");
@@ -75,16 +75,16 @@ static void other_node_takes_default(void **state)
 
 static void node_without_agent_is_unknown(void **state)
 {
-	struct config *config = good("[node 1]\nagent=/bin/b\n");
+	struct config *config = parse_valid("[node 1]\nagent=/bin/b\n");
 
 	assert_null(config_target(config, "x", 2));
 	config_free(config);
 }
 
-static void node_of_a_cluster_comes_first(void **state)
+static void cluster_specific_section_wins(void **state)
 {
-	struct config *config = good("[node 2]\nagent=/bin/a\n"
-				     "[node beta/2]\nagent=/bin/b\n");
+	struct config *config = parse_valid("[node 2]\nagent=/bin/a\n"
+					    "[node beta/2]\nagent=/bin/b\n");
 	struct target *alpha = config_target(config, "alpha", 2);
 	struct target *beta = config_target(config, "beta", 2);
 
@@ -101,11 +101,11 @@ static void node_of_a_cluster_comes_first(void **state)
 	"[device bmc]\nagent=/bin/b\noption.user=x\ntimeout=7\n"		\
 	"[device left]\nagent=/bin/p\n[device right]\nagent=/bin/p\n"
 
-/* An old file goes on to work, and the fence is certain. */
-static void cycle_is_left_out(void **state)
+/* method=cycle is ignored rather than rejected: old files keep working, and fencing is safe. */
+static void method_cycle_is_ignored(void **state)
 {
-	struct config *config = good("[node 3]\nagent=/bin/a\n"
-				     "option.method=cycle\noption.ip=x\n");
+	struct config *config = parse_valid("[node 3]\nagent=/bin/a\n"
+					    "option.method=cycle\noption.ip=x\n");
 	struct target *t = config_target(config, "x", 3);
 
 	assert_true(config->cycle_ignored);
@@ -116,7 +116,7 @@ static void cycle_is_left_out(void **state)
 
 static void levels_of_named_devices(void **state)
 {
-	struct config *config = good(DEVICES
+	struct config *config = parse_valid(DEVICES
 		"[default]\nlevel = bmc\nlevel = left right\naction=reboot\ntimeout=9\n"
 		"[node 3]\nbmc.option.ip=192.0.2.3\nright.plug=A 7\nright.action=off\n"
 		"[node 4]\nagent=/bin/c\n"
@@ -146,16 +146,16 @@ static void levels_of_named_devices(void **state)
 	assert_int_equal(t->nr_devices, 1);
 	assert_string_equal(t->devices->name, "right");
 	target_free(t);
-	/* Its plug was forgotten. */
+	/* Node 6 has no plug configured. */
 	assert_null(config_target(config, "x", 6));
 	config_free(config);
 }
 
 static void clusters_are_filtered(void **state)
 {
-	struct config *all = good("[default]\nagent=/bin/a\n");
-	struct config *some = good("[daemon]\nclusters = one  two\nparallel=3\n"
-				   "[default]\nagent=/bin/a\n");
+	struct config *all = parse_valid("[default]\nagent=/bin/a\n");
+	struct config *some = parse_valid("[daemon]\nclusters = one  two\nparallel=3\n"
+					  "[default]\nagent=/bin/a\n");
 
 	assert_true(config_serves(all, "x"));
 	assert_true(config_serves(some, "one"));
@@ -171,7 +171,7 @@ static void clusters_are_filtered(void **state)
 static const struct {
 	const char *text;
 	const char *error;
-} refused[] = {
+} invalid_files[] = {
 	{ "", "f:0: no agent is configured" },
 	{ "agent=/bin/a\n", "f:1: \"agent\" is outside any section: valid sections are [daemon]" },
 	{ "[cluster]\nname=x\n", "f:1: unknown section [cluster]: valid sections are [daemon]" },
@@ -244,17 +244,17 @@ static const struct {
 	{ "[daemon]\nparallel=0\n", "f:2: parallel: expected a number" },
 };
 
-static void mistakes_are_named(void **state)
+static void errors_name_line_and_cause(void **state)
 {
 	char error[CONFIG_ERROR_MAX];
 	size_t i;
 
-	for (i = 0; i < ARRAY_SIZE(refused); i++) {
-		if (parse(refused[i].text, error))
-			fail_msg("accepted: %s", refused[i].text);
-		if (!strstr(error, refused[i].error))
-			fail_msg("%s: said \"%s\", not \"%s\"", refused[i].text,
-				 error, refused[i].error);
+	for (i = 0; i < ARRAY_SIZE(invalid_files); i++) {
+		if (parse_text(invalid_files[i].text, error))
+			fail_msg("accepted: %s", invalid_files[i].text);
+		if (!strstr(error, invalid_files[i].error))
+			fail_msg("%s: got \"%s\", expected \"%s\"", invalid_files[i].text,
+				 error, invalid_files[i].error);
 	}
 }
 
@@ -265,11 +265,11 @@ static void long_line_is_refused(void **state)
 	memset(text, 'x', sizeof(text));
 	memcpy(text, NODE "option.a=", sizeof(NODE "option.a=") - 1);
 	text[sizeof(text) - 1] = '\0';
-	assert_null(parse(text, error));
+	assert_null(parse_text(text, error));
 	assert_non_null(strstr(error, "f:3: the line is longer than"));
 }
 
-/* None of [default] is left out where a node has many of its own. */
+/* Excess options cause an error; options from [default] are never dropped silently. */
 static void too_many_options_are_refused(void **state)
 {
 	char text[4096], error[CONFIG_ERROR_MAX];
@@ -280,13 +280,13 @@ static void too_many_options_are_refused(void **state)
 	for (i = 0; i < CONFIG_OPTIONS_MAX; i++)
 		at += sprintf(text + at, "option.d%d=x\n", i);
 	sprintf(text + at, "[node 3]\noption.d0=y\n");
-	config_free(good(text));
+	config_free(parse_valid(text));
 	sprintf(text + at, "[node 3]\noption.e=y\n");
-	assert_null(parse(text, error));
+	assert_null(parse_text(text, error));
 	assert_non_null(strstr(error, "f:67: more than 64 options, including those in [default]"));
 }
 
-static void error_says_no_secret(void **state)
+static void errors_reveal_no_secret(void **state)
 {
 	static const char *const texts[] = {
 		NODE "option.password=hunter2\noption.password=hunter2\n",
@@ -302,7 +302,7 @@ static void error_says_no_secret(void **state)
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(texts); i++) {
-		assert_null(parse(texts[i], error));
+		assert_null(parse_text(texts[i], error));
 		if (strstr(error, "hunter2"))
 			fail_msg("%s", error);
 	}
@@ -346,7 +346,7 @@ static void writable_file_is_refused(void **state)
 	config_free(config);
 	close(fd);
 	unlink(path);
-	/* Nor does one that nobody writes keep the daemon waiting. */
+	/* A FIFO without a writer must not block the daemon. */
 	assert_int_equal(mkfifo(path, 0600), 0);
 	alarm(10);
 	assert_null(config_load(path, error));
@@ -357,8 +357,8 @@ static void writable_file_is_refused(void **state)
 	assert_non_null(strstr(error, "No such file"));
 }
 
-/* As a daemon does it, which leaves the directory where it was started. */
-static void found_from_elsewhere(void **state)
+/* The daemon changes its working directory after it has resolved the path. */
+static void relative_path_survives_chdir(void **state)
 {
 	char name[] = "/tmp/fence.conf.XXXXXX", error[CONFIG_ERROR_MAX];
 	int fd = mkstemp(name);
@@ -382,13 +382,14 @@ static void found_from_elsewhere(void **state)
 
 static void defaults_apply_to_named_devices(void **state)
 {
-	struct config *config = good("[device a]\nagent=/sbin/fence_sbd\naction=reboot\nverify=0\n"
-				     "[device b]\nagent=/b\n"
-				     "[default]\nlevel=a b\nverify=1\ntype=storage\ntimeout=9\n");
+	struct config *config = parse_valid(
+		"[device a]\nagent=/sbin/fence_sbd\naction=reboot\nverify=0\n"
+		"[device b]\nagent=/b\n"
+		"[default]\nlevel=a b\nverify=1\ntype=storage\ntimeout=9\n");
 	struct target *t = config_target(config, "x", 3);
 
 	assert_true(t->devices[1].verify && t->devices[1].storage);
-	/* fence_sbd reports "off" as done before the node has read it. */
+	/* With action "off", fence_sbd reports success before the node has read the message. */
 	assert_string_equal(target_action(t, 0), "reboot");
 	assert_string_equal(t->devices[0].options[0].value, "9");
 	target_free(t);
@@ -399,18 +400,18 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(node_inherits_default),
-		cmocka_unit_test(cycle_is_left_out),
-		cmocka_unit_test(other_node_takes_default),
+		cmocka_unit_test(method_cycle_is_ignored),
+		cmocka_unit_test(unlisted_node_uses_default),
 		cmocka_unit_test(node_without_agent_is_unknown),
-		cmocka_unit_test(node_of_a_cluster_comes_first),
+		cmocka_unit_test(cluster_specific_section_wins),
 		cmocka_unit_test(levels_of_named_devices),
 		cmocka_unit_test(clusters_are_filtered),
-		cmocka_unit_test(mistakes_are_named),
+		cmocka_unit_test(errors_name_line_and_cause),
 		cmocka_unit_test(long_line_is_refused),
 		cmocka_unit_test(too_many_options_are_refused),
-		cmocka_unit_test(error_says_no_secret),
+		cmocka_unit_test(errors_reveal_no_secret),
 		cmocka_unit_test(writable_file_is_refused),
-		cmocka_unit_test(found_from_elsewhere),
+		cmocka_unit_test(relative_path_survives_chdir),
 		cmocka_unit_test(defaults_apply_to_named_devices),
 	};
 

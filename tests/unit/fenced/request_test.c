@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Which requests vcs-fenced takes from the kernel, and when: all of them, one
- * at a time for each node, again after an error that passes, and by the
- * configuration that it was given last. The kernel is played by the test.
+ * Tests how vcs-fenced accepts fence requests from a fake kernel: all requests, one at a time per
+ * node, with retries after transient errors, and using the latest configuration.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -18,40 +17,40 @@
 
 #define REQUESTS 400
 
-/* One fence that the kernel has announced. */
+/* A fence request in the fake kernel. */
 struct request {
 	char cluster[VCS_NAME_MAX + 1];
 	uint64_t id;
 	uint32_t nodeid;
-	bool taken, done;
-	uint32_t timeout_ms;	/* that it was taken for */
-	bool destroyed;	/* the kernel no longer wants it */
+	bool accepted, done;
+	uint32_t timeout_ms;	/* from VCS_CMD_FENCE_ACCEPT */
+	bool cancelled;	/* cancelled by the kernel */
 	enum vcs_fence_result result;
 };
 
 static struct request requests[REQUESTS];
 static size_t nr_requests;
-static int accepts_to_fail, dumps_to_fail, answers_to_fail;
-/* The kernel has taken it, and its acknowledgment is lost. */
+static int accepts_to_fail, dumps_to_fail, results_to_fail;
+/* The kernel processes VCS_CMD_FENCE_ACCEPT, but its acknowledgment is lost. */
 static bool acks_are_lost;
-/* How many answers end the loop; 0: none. */
-static int answers_to_come;
+/* The event loop stops after this many fence results; 0: never. */
+static int results_awaited;
 
-/* Table 2 has notes. */
-static const char *notes = "{\"3\":{\"at\":1}}";
-static uint64_t stored = 2;
-static int tables_to_fail;
+/* The user data of the nodelist, whose config_version is 2. */
+static const char *user_data = "{\"3\":{\"at\":1}}";
+static uint64_t stored_version = 2;
+static int nodelists_to_fail;
 
 static struct fenced fenced;
-static char dir[32], conf[64], agent[64], gate[64];
-static int gate_fd;
+static char dir[32], conf[64], agent[64], fifo[64];
+static int fifo_fd;
 
 /* The cluster tests cover the sharing of distrusted devices. */
 void __wrap_distrust_exchange(struct fenced *f, const char *cluster)
 {
 }
 
-static struct request *announce(const char *cluster, uint32_t nodeid)
+static struct request *request_add(const char *cluster, uint32_t nodeid)
 {
 	struct request *request = &requests[nr_requests++];
 
@@ -61,7 +60,7 @@ static struct request *announce(const char *cluster, uint32_t nodeid)
 	return request;
 }
 
-static void reply(int cmd, const char *cluster, const struct request *request)
+static void push_reply(int cmd, const char *cluster, const struct request *request)
 {
 	struct nl_msg *msg = fake_msg(cmd, true);
 
@@ -86,7 +85,7 @@ static void dump_clusters(void)
 		     j++)
 			;
 		if (i == j)
-			reply(VCS_CMD_GET_CLUSTER, requests[i].cluster, NULL);
+			push_reply(VCS_CMD_GET_CLUSTER, requests[i].cluster, NULL);
 	}
 }
 
@@ -96,60 +95,60 @@ static void dump_fences(const char *cluster)
 
 	for (i = 0; i < nr_requests; i++)
 		if (!strcmp(requests[i].cluster, cluster) && !requests[i].done &&
-		    !requests[i].destroyed)
-			reply(VCS_CMD_GET_FENCE, cluster, &requests[i]);
+		    !requests[i].cancelled)
+			push_reply(VCS_CMD_GET_FENCE, cluster, &requests[i]);
 }
 
-static void reply_table(void)
+static void push_nodelist(void)
 {
 	struct nl_msg *msg = fake_msg(VCS_CMD_GET_NODELIST, true);
 
 	nla_put_u64(msg, VCS_A_CONFIG_VERSION, 2);
-	nla_put_u64(msg, VCS_A_STORED_VERSION, stored);
-	nla_put(msg, VCS_A_USER_DATA, strlen(notes), notes);
+	nla_put_u64(msg, VCS_A_STORED_VERSION, stored_version);
+	nla_put(msg, VCS_A_USER_DATA, strlen(user_data), user_data);
 	fake_push(msg);
 }
 
-static bool refused(int *times, int err)
+static bool inject_error(int *times, int err)
 {
 	if (!*times)
 		return false;
 	--*times;
-	fake_push_error(-err, "as the test wants it", 0);
+	fake_push_error(-err, "injected error", 0);
 	return true;
 }
 
-static void take(struct request *request)
+static void request_accept(struct request *request)
 {
-	assert_false(request->taken);
-	request->taken = true;
+	assert_false(request->accepted);
+	request->accepted = true;
 	if (fake_sent_attr(VCS_A_TIMEOUT_MS))
 		request->timeout_ms =
 			nla_get_u32(fake_sent_attr(VCS_A_TIMEOUT_MS));
-	reply(VCS_CMD_FENCE_ACCEPT, request->cluster, request);
+	push_reply(VCS_CMD_FENCE_ACCEPT, request->cluster, request);
 }
 
-static void answer(struct request *request, enum vcs_fence_result result)
+static void request_complete(struct request *request, enum vcs_fence_result result)
 {
-	assert_true(request->taken);
+	assert_true(request->accepted);
 	assert_false(request->done);
 	request->done = true;
 	request->result = result;
-	if (answers_to_come && !--answers_to_come)
+	if (results_awaited && !--results_awaited)
 		loop_stop(fenced.loop);
 }
 
-static struct request *asked_for(void)
+static struct request *request_from_sent(void)
 {
 	return &requests[nla_get_u64(fake_sent_attr(VCS_A_REQUEST)) - 1];
 }
 
-/* What the kernel answers to the message that was just sent. */
+/* Queues the kernel's reply to the request that the daemon has just sent. */
 static void on_sent(void)
 {
 	switch (fake_sent_cmd()) {
 	case VCS_CMD_GET_CLUSTER:
-		if (refused(&dumps_to_fail, ENOBUFS))
+		if (inject_error(&dumps_to_fail, ENOBUFS))
 			return;
 		dump_clusters();
 		break;
@@ -157,26 +156,26 @@ static void on_sent(void)
 		dump_fences(nla_get_string(fake_sent_attr(VCS_A_CLUSTER)));
 		break;
 	case VCS_CMD_GET_NODELIST:
-		if (refused(&tables_to_fail, ENOMEM))
+		if (inject_error(&nodelists_to_fail, ENOMEM))
 			return;
-		reply_table();
+		push_nodelist();
 		break;
 	case VCS_CMD_FENCE_ACCEPT:
-		if (refused(&accepts_to_fail, ENOMEM))
+		if (inject_error(&accepts_to_fail, ENOMEM))
 			return;
-		take(asked_for());
+		request_accept(request_from_sent());
 		if (acks_are_lost)
 			return;
 		break;
 	case VCS_CMD_FENCE_DONE:
-		/* Of a try that is not the last. */
+		/* A progress report about a failed attempt has no result. */
 		if (!fake_sent_attr(VCS_A_RESULT))
 			break;
-		if (refused(&answers_to_fail, ENOBUFS))
+		if (inject_error(&results_to_fail, ENOBUFS))
 			return;
-		answer(asked_for(), nla_get_u32(fake_sent_attr(VCS_A_RESULT)));
-		if (asked_for()->destroyed) {
-			fake_push_error(-ESTALE, "it is over", 0);
+		request_complete(request_from_sent(), nla_get_u32(fake_sent_attr(VCS_A_RESULT)));
+		if (request_from_sent()->cancelled) {
+			fake_push_error(-ESTALE, "request cancelled", 0);
 			return;
 		}
 		break;
@@ -186,7 +185,7 @@ static void on_sent(void)
 	fake_push_error(0, NULL, 0);
 }
 
-/* It would wait for whoever reads the log. */
+/* syslog() could block, so the daemon must not call it. */
 void __wrap_syslog(int priority, const char *fmt, ...)
 {
 	fail_msg("syslog(%d, \"%s\")", priority, fmt);
@@ -202,8 +201,8 @@ static void write_file(const char *name, mode_t mode, const char *text)
 	chmod(name, mode);
 }
 
-/* @daemon: words of [daemon]; @node: which one has the agent. */
-static void configure(const char *daemon, int node)
+/* Writes fence.conf with the settings @daemon in [daemon] and an agent for @node, and reloads. */
+static void load_config(const char *daemon, int node)
 {
 	char text[256];
 
@@ -213,105 +212,105 @@ static void configure(const char *daemon, int node)
 	fenced_reload(&fenced);
 }
 
-static void await(int answers)
+static void await_results(int count)
 {
-	answers_to_come = answers;
+	results_awaited = count;
 	loop_run(fenced.loop);
 }
 
-/* It waits for a line, and exits with this. */
+/* The agent blocks until release_agent(), then exits with @code. */
 static void write_agent(int code)
 {
 	char text[128];
 
-	snprintf(text, sizeof(text), "#!/bin/sh\nread x <%s\nexit %d\n", gate,
+	snprintf(text, sizeof(text), "#!/bin/sh\nread x <%s\nexit %d\n", fifo,
 		 code);
 	write_file(agent, 0700, text);
 }
 
-static void let_one_end(void)
+static void release_agent(void)
 {
-	assert_int_equal(write(gate_fd, "\n", 1), 1);
+	assert_int_equal(write(fifo_fd, "\n", 1), 1);
 }
 
-static struct watch until = { .fd = -1 };
+static struct watch poll_timer = { .fd = -1 };
 
-static void while_there_are_slots(struct watch *watch)
+static void stop_when_idle(struct watch *watch)
 {
 	if (fenced.nr_fence_ops) {
-		loop_timer(fenced.loop, watch, 50, while_there_are_slots);
+		loop_timer(fenced.loop, watch, 50, stop_when_idle);
 		return;
 	}
 	loop_close(fenced.loop, watch);
 	loop_stop(fenced.loop);
 }
 
-static void all_are_taken(void **state)
+static void all_requests_are_accepted(void **state)
 {
 	char name[16];
 	size_t i;
 
-	/* Nobody fences these, which is answered at once. */
-	configure("", 1);
+	/* These nodes have no agent, so their requests fail immediately. */
+	load_config("", 1);
 	for (i = 0; i < 70; i++) {
 		snprintf(name, sizeof(name), "c%zu", i);
-		announce(name, 1000);
+		request_add(name, 1000);
 	}
 	for (i = 0; i < 300; i++)
-		announce("c69", 1001 + i);
+		request_add("c69", 1001 + i);
 	netlink_scan_requests(&fenced);
 	for (i = 0; i < nr_requests; i++)
 		assert_true(requests[i].done);
 }
 
-/* The plug of node 3 may have changed with the table. */
-static void not_by_an_old_file(void **state)
+/* A nodelist that is not stored yet may have changed the plug of node 3. */
+static void stale_fence_conf_is_not_used(void **state)
 {
-	struct request *request = announce("alpha", 3);
+	struct request *request = request_add("alpha", 3);
 
-	stored = 0;
-	configure("", 3);
+	stored_version = 0;
+	load_config("", 3);
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 
-	notes = "no JSON";
-	request = announce("alpha", 3);
+	user_data = "no JSON";
+	request = request_add("alpha", 3);
 	netlink_scan_requests(&fenced);
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 
-	notes = "{\"dropped\":1}";
-	request = announce("alpha", 3);
-	netlink_scan_requests(&fenced);
-	assert_true(request->done);
-	assert_int_equal(request->result, VCS_FENCE_FAILED);
-
-	/* One missing table is enough, if it brings a section. */
-	stored = 1;
-	notes = "{\"dropped\":2}";
-	request = announce("alpha", 3);
+	user_data = "{\"dropped\":1}";
+	request = request_add("alpha", 3);
 	netlink_scan_requests(&fenced);
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 
-	/* The table that is still missing brings no section. */
-	notes = "{\"dropped\":1}";
-	tables_to_fail = 1;
-	request = announce("alpha", 3);
+	/* One unstored nodelist is enough, if it changes a section of fence.conf. */
+	stored_version = 1;
+	user_data = "{\"dropped\":2}";
+	request = request_add("alpha", 3);
 	netlink_scan_requests(&fenced);
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 
-	request = announce("alpha", 3);
+	/* The unstored nodelist changes no section. */
+	user_data = "{\"dropped\":1}";
+	nodelists_to_fail = 1;
+	request = request_add("alpha", 3);
+	netlink_scan_requests(&fenced);
+	assert_true(request->done);
+	assert_int_equal(request->result, VCS_FENCE_FAILED);
+
+	request = request_add("alpha", 3);
 	netlink_scan_requests(&fenced);
 	assert_false(request->done);
-	let_one_end();
-	await(1);
+	release_agent();
+	await_results(1);
 	assert_int_equal(request->result, VCS_FENCE_SUCCESS);
-	stored = 2;
+	stored_version = 2;
 }
 
-/* Nobody tells the daemon that the file has changed. */
-static void by_the_file_as_it_is(void **state)
+/* The file changes without a reload. */
+static void fence_conf_is_reread_per_request(void **state)
 {
 	static const char *const files[] = {
 		"[node 4]\nagent=/bin/true\n",
@@ -328,228 +327,228 @@ static void by_the_file_as_it_is(void **state)
 	size_t i;
 
 	for (i = 0; i < sizeof(files) / sizeof(*files); i++) {
-		configure("", 3);
+		load_config("", 3);
 		write_file(conf, 0600, files[i]);
-		request = announce("alpha", 3);
+		request = request_add("alpha", 3);
 		netlink_scan_requests(&fenced);
 		assert_true(request->done);
 		assert_int_equal(request->result, VCS_FENCE_FAILED);
 	}
 }
 
-/* [node 4] names the same machine, but does not count in this cluster. */
-static void overridden_section_is_no_twin(void **state)
+/* [node 4] has the same address as node 3, but is overridden in this cluster. */
+static void overridden_section_is_no_duplicate(void **state)
 {
 	struct request *request;
 
-	configure("", 3);
+	load_config("", 3);
 	write_file(conf, 0600,
 		   "[default]\nagent=/bin/true\n[node 3]\noption.ip=a\n[node 4]\noption.ip=a\n"
 		   "[node alpha/4]\noption.ip=b\n");
-	request = announce("alpha", 3);
+	request = request_add("alpha", 3);
 	netlink_scan_requests(&fenced);
 	assert_false(request->done);
-	await(1);
+	await_results(1);
 }
 
-static void one_at_a_time_for_a_node(void **state)
+static void one_fence_per_node_at_a_time(void **state)
 {
 	struct request *first, *other, *next;
 
-	configure("", 3);
-	first = announce("alpha", 3);
+	load_config("", 3);
+	first = request_add("alpha", 3);
 	netlink_scan_requests(&fenced);
-	assert_true(first->taken);
+	assert_true(first->accepted);
 
-	/* The kernel has given the first one up; its agent has not ended. */
-	first->destroyed = true;
-	next = announce("alpha", 3);
-	other = announce("alpha", 4);
+	/* The kernel has cancelled the first request, but its agent is still running. */
+	first->cancelled = true;
+	next = request_add("alpha", 3);
+	other = request_add("alpha", 4);
 	netlink_scan_requests(&fenced);
-	assert_false(next->taken);
+	assert_false(next->accepted);
 	assert_true(other->done);
 
-	let_one_end();
-	await(1);
+	release_agent();
+	await_results(1);
 	assert_true(first->done);
-	assert_true(next->taken);
-	let_one_end();
-	await(1);
+	assert_true(next->accepted);
+	release_agent();
+	await_results(1);
 	assert_true(next->done);
 	assert_int_equal(next->result, VCS_FENCE_SUCCESS);
 }
 
-/* Else it would give up an agent that is slow, again and again. */
-static void kernel_is_told_how_long(void **state)
+/* Otherwise the kernel would repeatedly abort a slow agent. */
+static void accept_carries_the_timeout(void **state)
 {
 	struct request *request, *other;
 
-	configure("", 3);
-	request = announce("alpha", 3);
-	other = announce("alpha", 4);
+	load_config("", 3);
+	request = request_add("alpha", 3);
+	other = request_add("alpha", 4);
 	netlink_scan_requests(&fenced);
-	/* Three tries of a minute. */
+	/* Three attempts of one minute each. */
 	assert_true(request->timeout_ms > 180000);
 	assert_true(request->timeout_ms < 200000);
 	assert_int_equal(other->timeout_ms, 0);
-	let_one_end();
-	await(1);
+	release_agent();
+	await_results(1);
 }
 
-/* Node 3 of beta may be another machine. */
-static void nodes_of_the_only_cluster(void **state)
+/* Node 3 of cluster beta may be a different host. */
+static void plain_sections_serve_one_cluster(void **state)
 {
 	struct request *first, *other, *next;
 
-	configure("", 3);
-	first = announce("alpha", 3);
+	load_config("", 3);
+	first = request_add("alpha", 3);
 	netlink_scan_requests(&fenced);
-	let_one_end();
-	await(1);
+	release_agent();
+	await_results(1);
 	assert_int_equal(first->result, VCS_FENCE_SUCCESS);
-	other = announce("beta", 3);
+	other = request_add("beta", 3);
 	netlink_scan_requests(&fenced);
 	assert_true(other->done);
 	assert_int_equal(other->result, VCS_FENCE_FAILED);
 
-	/* Started anew, it does not know which of them it was. */
+	/* After a restart, the daemon cannot determine which cluster the file is for. */
 	*fenced.cluster = '\0';
-	next = announce("alpha", 3);
-	other = announce("beta", 3);
+	next = request_add("alpha", 3);
+	other = request_add("beta", 3);
 	netlink_scan_requests(&fenced);
 	assert_int_equal(next->result, VCS_FENCE_FAILED);
 	assert_int_equal(other->result, VCS_FENCE_FAILED);
 }
 
-static void those_that_wait_for_room(void **state)
+static void parallel_limit_defers_requests(void **state)
 {
 	struct request *first, *next;
 
-	configure("parallel=1", 3);
-	first = announce("alpha", 3);
-	next = announce("alpha", 4);
+	load_config("parallel=1", 3);
+	first = request_add("alpha", 3);
+	next = request_add("alpha", 4);
 	netlink_scan_requests(&fenced);
-	assert_true(first->taken);
-	assert_false(next->taken);
-	let_one_end();
-	await(2);
+	assert_true(first->accepted);
+	assert_false(next->accepted);
+	release_agent();
+	await_results(2);
 	assert_true(next->done);
 }
 
-static void accepted_after_an_error(void **state)
+static void failed_accept_is_retried(void **state)
 {
 	struct request *request;
 
-	configure("", 1);
-	request = announce("alpha", 3);
+	load_config("", 1);
+	request = request_add("alpha", 3);
 	accepts_to_fail = 1;
 	netlink_scan_requests(&fenced);
-	assert_false(request->taken);
-	await(1);
+	assert_false(request->accepted);
+	await_results(1);
 	assert_true(request->done);
 }
 
-static void listed_after_an_error(void **state)
+static void failed_dump_is_retried(void **state)
 {
 	struct request *request;
 
-	configure("", 1);
-	request = announce("alpha", 3);
+	load_config("", 1);
+	request = request_add("alpha", 3);
 	dumps_to_fail = 1;
 	netlink_scan_requests(&fenced);
-	await(1);
+	await_results(1);
 	assert_true(request->done);
 }
 
-/* That of an agent, and that of a node without one. */
-static void answered_again_after_an_error(void **state)
+/* Covers both the result of an agent and the failure for a node without an agent. */
+static void failed_result_is_resent(void **state)
 {
 	struct request *first, *other;
 
-	configure("", 3);
-	first = announce("alpha", 3);
-	other = announce("alpha", 4);
-	answers_to_fail = 1;
+	load_config("", 3);
+	first = request_add("alpha", 3);
+	other = request_add("alpha", 4);
+	results_to_fail = 1;
 	netlink_scan_requests(&fenced);
-	assert_true(other->taken);
+	assert_true(other->accepted);
 	assert_false(other->done);
-	await(1);
+	await_results(1);
 	assert_true(other->done);
 	assert_int_equal(other->result, VCS_FENCE_FAILED);
-	answers_to_fail = 2;
-	let_one_end();
-	await(1);
-	assert_int_equal(answers_to_fail, 0);
+	results_to_fail = 2;
+	release_agent();
+	await_results(1);
+	assert_int_equal(results_to_fail, 0);
 	assert_true(first->done);
 	assert_int_equal(first->result, VCS_FENCE_SUCCESS);
 	assert_int_equal(fenced.nr_fence_ops, 0);
 }
 
-/* Not for ever; the kernel gives it up by then. */
-static void answered_so_often(void **state)
+/* By the last retry, the request has timed out in the kernel. */
+static void result_resends_are_limited(void **state)
 {
 	struct request *request;
 
-	configure("", 1);
-	request = announce("alpha", 3);
-	announce("alpha", 4);
-	answers_to_fail = 2 * 21;
+	load_config("", 1);
+	request = request_add("alpha", 3);
+	request_add("alpha", 4);
+	results_to_fail = 2 * 21;
 	netlink_scan_requests(&fenced);
 	assert_int_equal(fenced.nr_fence_ops, 2);
-	loop_timer(fenced.loop, &until, 1, while_there_are_slots);
+	loop_timer(fenced.loop, &poll_timer, 1, stop_when_idle);
 	loop_run(fenced.loop);
-	assert_int_equal(answers_to_fail, 0);
+	assert_int_equal(results_to_fail, 0);
 	assert_false(request->done);
 }
 
-static void accepted_without_the_ack(void **state)
+static void accept_survives_lost_ack(void **state)
 {
 	struct request *request;
 
-	configure("", 1);
-	request = announce("alpha", 3);
+	load_config("", 1);
+	request = request_add("alpha", 3);
 	acks_are_lost = true;
 	netlink_scan_requests(&fenced);
 	assert_true(request->done);
 }
 
-static void reload_looks_again(void **state)
+static void reload_rescans_requests(void **state)
 {
 	struct request *alpha, *beta;
 	struct config *before;
 
-	configure("clusters=alpha", 3);
-	alpha = announce("alpha", 3);
-	beta = announce("beta", 9);
+	load_config("clusters=alpha", 3);
+	alpha = request_add("alpha", 3);
+	beta = request_add("beta", 9);
 	netlink_scan_requests(&fenced);
-	assert_true(alpha->taken);
-	assert_false(beta->taken);
+	assert_true(alpha->accepted);
+	assert_false(beta->accepted);
 
-	/* A bad one changes nothing. */
+	/* An invalid file changes nothing. */
 	before = fenced.config;
 	write_file(conf, 0600, "[daemon]\nclusters=beta\nshape=round\n");
 	fenced_reload(&fenced);
 	assert_ptr_equal(fenced.config, before);
-	assert_false(beta->taken);
+	assert_false(beta->accepted);
 
-	/* What is under way goes on, by the agent that it began with. */
-	configure("clusters=beta", 9);
-	assert_true(beta->taken);
+	/* A fence in progress continues with its original agent. */
+	load_config("clusters=beta", 9);
+	assert_true(beta->accepted);
 	assert_false(alpha->done);
-	let_one_end();
-	let_one_end();
-	await(2);
+	release_agent();
+	release_agent();
+	await_results(2);
 	assert_int_equal(beta->result, VCS_FENCE_SUCCESS);
 	assert_int_equal(alpha->result, VCS_FENCE_SUCCESS);
 }
 
-/* As if the node had been fenced in another way. */
-static void is_over(struct request *request, bool told)
+/* Cancels @request, as if the node had been fenced by another method. */
+static void request_cancel(struct request *request, bool notify)
 {
 	struct nl_msg *msg;
 
-	request->destroyed = true;
-	if (!told)
+	request->cancelled = true;
+	if (!notify)
 		return;
 	msg = fake_msg(VCS_CMD_FENCE_CANCELLED, false);
 	nla_put_string(msg, VCS_A_CLUSTER, request->cluster);
@@ -558,82 +557,82 @@ static void is_over(struct request *request, bool told)
 	fake_push(msg);
 }
 
-/* To any group: what the socket has is what the test puts there. */
-static void listen_to_kernel(void)
+/* The multicast group is irrelevant: the socket receives only what the test queues. */
+static void subscribe_events(void)
 {
 	assert_int_equal(vcs_client_subscribe(fenced.client,
 					      VCS_GENL_GROUP_EVENTS), 0);
 }
 
-/* Its agent waits for a line that never comes: killing it ends it. */
-static void cancelled_at_once(void **state)
+/* The agent is never released, so it exits only if it is killed. */
+static void cancellation_kills_the_agent(void **state)
 {
 	uint64_t start = now_ms();
 	struct request *request, *other;
 
-	configure("", 3);
-	request = announce("alpha", 3);
+	load_config("", 3);
+	request = request_add("alpha", 3);
 	netlink_scan_requests(&fenced);
-	assert_true(request->taken);
-	listen_to_kernel();
+	assert_true(request->accepted);
+	subscribe_events();
 
-	/* Not ours: another cluster's. */
-	other = announce("beta", 3);
-	is_over(other, true);
+	/* The cancellation of another cluster's request is ignored. */
+	other = request_add("beta", 3);
+	request_cancel(other, true);
 	netlink_dispatch(&fenced);
 	assert_false(request->done);
 
-	is_over(request, true);
+	request_cancel(request, true);
 	netlink_dispatch(&fenced);
-	await(1);
+	await_results(1);
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_UNKNOWN);
 	assert_int_equal(fenced.nr_fence_ops, 0);
-	/* Not by the agent's time limit. */
+	/* The agent was killed before its timeout. */
 	assert_true(now_ms() - start < 10000);
 }
 
-static void cancelled_by_a_lost_word(void **state)
+static void lost_cancellation_is_detected(void **state)
 {
 	uint64_t start = now_ms();
-	struct request *request, *stays;
+	struct request *request, *unaffected;
 
-	configure("clusters=alpha beta", 3);
-	request = announce("alpha", 3);
-	stays = announce("beta", 3);
+	load_config("clusters=alpha beta", 3);
+	request = request_add("alpha", 3);
+	unaffected = request_add("beta", 3);
 	netlink_scan_requests(&fenced);
-	listen_to_kernel();
-	is_over(request, false);
+	subscribe_events();
+	request_cancel(request, false);
 	fake_push_errno(ENOBUFS);
 	netlink_dispatch(&fenced);
-	await(1);
+	await_results(1);
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_UNKNOWN);
-	assert_true(stays->taken);
-	/* Not by the agent's time limit. */
+	assert_true(unaffected->accepted);
+	/* The agent was killed before its timeout. */
 	assert_true(now_ms() - start < 10000);
 }
 
-/* Nobody said so, but before the next try it is asked. */
-static void not_tried_again(void **state)
+/* There is no notification, but the daemon queries the kernel before each retry. */
+static void cancelled_request_is_not_retried(void **state)
 {
 	struct request *request;
 
 	write_agent(1);
-	configure("", 3);
-	request = announce("alpha", 3);
+	load_config("", 3);
+	request = request_add("alpha", 3);
 	netlink_scan_requests(&fenced);
-	is_over(request, false);
-	let_one_end();
-	await(1);
+	request_cancel(request, false);
+	release_agent();
+	await_results(1);
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 	assert_int_equal(fenced.nr_fence_ops, 0);
 	write_agent(0);
 }
 
-/* Else each line would be in the journal twice. */
-static void journal_is_known(void **state)
+/* Otherwise every message would appear twice in the systemd journal. */
+static void journal_stream_is_detected(void **state)
 {
 	FILE *file = tmpfile(), *other = tmpfile();
 	char name[64];
@@ -652,21 +651,21 @@ static void journal_is_known(void **state)
 	fclose(other);
 }
 
-static int begin(void **state)
+static int case_setup(void **state)
 {
 	nr_requests = 0;
 	accepts_to_fail = 0;
 	dumps_to_fail = 0;
-	answers_to_fail = 0;
+	results_to_fail = 0;
 	acks_are_lost = false;
-	answers_to_come = 0;
+	results_awaited = 0;
 	*fenced.cluster = '\0';
 	fake_reset();
-	fake_answer(on_sent);
+	fake_set_responder(on_sent);
 	return vcs_client_open(&fenced.client, NULL) != 0;
 }
 
-static int end(void **state)
+static int case_teardown(void **state)
 {
 	netlink_stop(&fenced);
 	return fenced.nr_fence_ops;
@@ -674,24 +673,24 @@ static int end(void **state)
 
 static int setup(void **state)
 {
-	/* An answer that never comes is a failure. */
+	/* Fail if an expected result never arrives. */
 	alarm(60);
 	strcpy(dir, "/tmp/kernel_test.XXXXXX");
 	if (!mkdtemp(dir))
 		return 1;
 	snprintf(conf, sizeof(conf), "%s/fence.conf", dir);
 	snprintf(agent, sizeof(agent), "%s/agent", dir);
-	snprintf(gate, sizeof(gate), "%s/gate", dir);
+	snprintf(fifo, sizeof(fifo), "%s/gate", dir);
 	write_agent(0);
 	fenced.path = conf;
 	fenced.events_watch.fd = -1;
 	fenced.family_watch.fd = -1;
 	fenced.rescan_watch.fd = -1;
 	fenced.loop = loop_new();
-	if (mkfifo(gate, 0600))
+	if (mkfifo(fifo, 0600))
 		return 1;
-	gate_fd = open(gate, O_RDWR | O_CLOEXEC);
-	return gate_fd < 0;
+	fifo_fd = open(fifo, O_RDWR | O_CLOEXEC);
+	return fifo_fd < 0;
 }
 
 static int teardown(void **state)
@@ -700,41 +699,46 @@ static int teardown(void **state)
 	loop_free(fenced.loop);
 	unlink(conf);
 	unlink(agent);
-	unlink(gate);
-	close(gate_fd);
+	unlink(fifo);
+	close(fifo_fd);
 	return rmdir(dir);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(all_are_taken, begin, end),
-		cmocka_unit_test_setup_teardown(not_by_an_old_file, begin, end),
-		cmocka_unit_test_setup_teardown(by_the_file_as_it_is, begin, end),
-		cmocka_unit_test_setup_teardown(overridden_section_is_no_twin, begin, end),
-		cmocka_unit_test_setup_teardown(one_at_a_time_for_a_node,
-						begin, end),
-		cmocka_unit_test_setup_teardown(kernel_is_told_how_long,
-						begin, end),
-		cmocka_unit_test_setup_teardown(nodes_of_the_only_cluster,
-						begin, end),
-		cmocka_unit_test_setup_teardown(those_that_wait_for_room,
-						begin, end),
-		cmocka_unit_test_setup_teardown(accepted_after_an_error,
-						begin, end),
-		cmocka_unit_test_setup_teardown(listed_after_an_error, begin,
-						end),
-		cmocka_unit_test_setup_teardown(answered_again_after_an_error,
-						begin, end),
-		cmocka_unit_test_setup_teardown(answered_so_often, begin, end),
-		cmocka_unit_test_setup_teardown(accepted_without_the_ack,
-						begin, end),
-		cmocka_unit_test_setup_teardown(reload_looks_again, begin, end),
-		cmocka_unit_test_setup_teardown(cancelled_at_once, begin, end),
-		cmocka_unit_test_setup_teardown(cancelled_by_a_lost_word,
-						begin, end),
-		cmocka_unit_test_setup_teardown(not_tried_again, begin, end),
-		cmocka_unit_test(journal_is_known),
+		cmocka_unit_test_setup_teardown(all_requests_are_accepted, case_setup,
+						case_teardown),
+		cmocka_unit_test_setup_teardown(stale_fence_conf_is_not_used, case_setup,
+						case_teardown),
+		cmocka_unit_test_setup_teardown(fence_conf_is_reread_per_request, case_setup,
+						case_teardown),
+		cmocka_unit_test_setup_teardown(overridden_section_is_no_duplicate, case_setup,
+						case_teardown),
+		cmocka_unit_test_setup_teardown(one_fence_per_node_at_a_time, case_setup,
+						case_teardown),
+		cmocka_unit_test_setup_teardown(accept_carries_the_timeout, case_setup,
+						case_teardown),
+		cmocka_unit_test_setup_teardown(plain_sections_serve_one_cluster, case_setup,
+						case_teardown),
+		cmocka_unit_test_setup_teardown(parallel_limit_defers_requests, case_setup,
+						case_teardown),
+		cmocka_unit_test_setup_teardown(failed_accept_is_retried, case_setup,
+						case_teardown),
+		cmocka_unit_test_setup_teardown(failed_dump_is_retried, case_setup, case_teardown),
+		cmocka_unit_test_setup_teardown(failed_result_is_resent, case_setup, case_teardown),
+		cmocka_unit_test_setup_teardown(result_resends_are_limited, case_setup,
+						case_teardown),
+		cmocka_unit_test_setup_teardown(accept_survives_lost_ack, case_setup,
+						case_teardown),
+		cmocka_unit_test_setup_teardown(reload_rescans_requests, case_setup, case_teardown),
+		cmocka_unit_test_setup_teardown(cancellation_kills_the_agent, case_setup,
+						case_teardown),
+		cmocka_unit_test_setup_teardown(lost_cancellation_is_detected, case_setup,
+						case_teardown),
+		cmocka_unit_test_setup_teardown(cancelled_request_is_not_retried, case_setup,
+						case_teardown),
+		cmocka_unit_test(journal_stream_is_detected),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);

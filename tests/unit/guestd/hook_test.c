@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The libvirt hook lets a listed guest start only if the table allows it. The
- * request takes its real path: hook.c, clients.c, ask.c and the table of node 1.
- * Time is virtual, and a directory stands for GFS2.
+ * Tests that the libvirt hook lets a listed guest start only if the guest list allows it. Requests
+ * pass through the real hook.c, server.c and node.c of node 1. Time is virtual, and a directory
+ * replaces GFS2.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -59,13 +59,13 @@ void __wrap_shared_list(struct shared_mounts *shared, const char *cluster)
 	shared->all->root = strdup(directory);
 }
 
-int env_send_msg(struct node *node, uint64_t round, const struct guest_msg *msg)
+int env_send_msg(struct node *node, uint64_t seq, const struct guest_msg *msg)
 {
 	sent = *msg;
 	return 0;
 }
 
-void env_recovery_done(struct node *node, uint64_t round) { }
+void env_recovery_done(struct node *node, uint64_t seq) { }
 void env_guest_changed(struct node *node, const struct guest *before, const struct guest *now) { }
 
 bool env_queue_job(struct node *node, const struct job *job)
@@ -73,7 +73,7 @@ bool env_queue_job(struct node *node, const struct job *job)
 	return false;
 }
 
-bool threads_queue_job(const struct job_context *order)
+bool threads_queue_job(const struct job_context *ctx)
 {
 	return false;
 }
@@ -102,7 +102,7 @@ json_t *guestd_request(const char *verb, const char *guest, unsigned int prefer)
 	return json_loadb(reply, len, 0, NULL);
 }
 
-/* What libvirt passes to the hook. */
+/* Provides the domain XML on standard input, as libvirt does. */
 static void set_definition(const char *cache)
 {
 	FILE *file = fopen("input", "w");
@@ -169,10 +169,10 @@ static void an_overtaken_start_is_refused(void **state)
 	assert_int_equal(hook_run("web", "prepare"), REFUSED);
 }
 
-/* In every state of the table, whatever jobs have run or failed, and during a drain. */
+/* Covers every state of the guest, any completed or failed jobs, and a drain. */
 static void a_host_with_a_qemu_never_releases_the_guest(void **state)
 {
-	struct local_status *facts = &node.locals[0].status;
+	struct local_status *local = &node.locals[0].status;
 	struct step step;
 
 	for (unsigned int i = 0; i < GUEST_STATES << 8; i++) {
@@ -180,12 +180,12 @@ static void a_host_with_a_qemu_never_releases_the_guest(void **state)
 			.name = "web", .state = i >> 8, .host = 1 + (i & 1), .want_running = true,
 			.peer = i & 2 ? 2 - (i & 1) : 0, .unchecked = !!(i & 4), .reserved = true,
 		};
-		facts->info.state = i & 8 ? DOMAIN_RUNNING : DOMAIN_TRANSITION;
-		facts->done = i & 16 ? ~0 : 0;
-		facts->failed = i & 32 ? ~0 : 0;
-		facts->age_ms = i & 64 ? UINT32_MAX : 0;
+		local->info.state = i & 8 ? DOMAIN_RUNNING : DOMAIN_TRANSITION;
+		local->done = i & 16 ? ~0 : 0;
+		local->failed = i & 32 ? ~0 : 0;
+		local->age_ms = i & 64 ? UINT32_MAX : 0;
 		node.self.draining = i & 128;
-		step = reconcile_guest(&node.list, web, facts, &node.self);
+		step = reconcile_guest(&node.list, web, local, &node.self);
 		assert_false(step.msg == GMSG_RELEASE || step.msg == GMSG_EXITED ||
 			     step.msg == GMSG_DEFINED || step.msg == GMSG_FAILED);
 		assert_false(step.job == JOB_START || step.job == JOB_UNDEFINE);
@@ -194,7 +194,7 @@ static void a_host_with_a_qemu_never_releases_the_guest(void **state)
 }
 
 /* The hook may have admitted a QEMU that this host has not seen yet. */
-static void a_guest_that_may_run_is_neither_moved_nor_left(void **state)
+static void a_possibly_running_guest_stays_and_blocks_a_drain(void **state)
 {
 	static const struct guest guests[] = {
 		{ .name = "web", .host = 1, .state = GUEST_INCOMING },
@@ -221,13 +221,13 @@ static void a_listed_guest_is_refused_without_the_daemon(void **state)
 	assert_int_equal(hook_run("web", "migrate"), REFUSED);
 }
 
-static void a_listed_guest_is_refused_without_a_table(void **state)
+static void a_listed_guest_is_refused_without_a_guest_list(void **state)
 {
 	node.has_list = false;
 	assert_int_equal(hook_run("web", "prepare"), REFUSED);
 }
 
-static void an_unreadable_directory_may_hold_the_guest(void **state)
+static void a_guest_with_an_unreadable_file_is_refused(void **state)
 {
 	daemon_starts_ms = NEVER;
 	assert_false(unlink("vcs-guests/web.xml"));
@@ -257,7 +257,7 @@ static void only_a_running_guest_migrates_here(void **state)
 	assert_int_equal(hook_run("web", "migrate"), ALLOWED);
 	assert_int_equal(hook_run("web", "prepare"), ALLOWED);
 	assert_int_equal(web->peer, 1);
-	/* The migration has used up its permission. */
+	/* The permission for a migration is valid only once. */
 	assert_int_equal(hook_run("web", "prepare"), REFUSED);
 }
 
@@ -296,10 +296,10 @@ int main(void)
 		TEST(a_start_without_agreement_is_refused),
 		TEST(an_overtaken_start_is_refused),
 		TEST(a_host_with_a_qemu_never_releases_the_guest),
-		TEST(a_guest_that_may_run_is_neither_moved_nor_left),
+		TEST(a_possibly_running_guest_stays_and_blocks_a_drain),
 		TEST(a_listed_guest_is_refused_without_the_daemon),
-		TEST(a_listed_guest_is_refused_without_a_table),
-		TEST(an_unreadable_directory_may_hold_the_guest),
+		TEST(a_listed_guest_is_refused_without_a_guest_list),
+		TEST(a_guest_with_an_unreadable_file_is_refused),
 		TEST(the_hook_waits_for_a_restarting_daemon),
 		TEST(an_unlisted_guest_always_starts),
 		TEST(only_a_running_guest_migrates_here),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The jobs of vcs-guestd, with libvirt's test driver and a folder for GFS2. */
+/* Tests the jobs of vcs-guestd, with libvirt's test driver and a directory in place of GFS2. */
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -49,21 +49,21 @@ typeof(virGetLastErrorCode) __real_virGetLastErrorCode;
 typeof(glob) __real_glob;
 typeof(shared_list) __real_shared_list;
 
-static char folder[32];
-static char local[32];		/* a directory on another filesystem */
+static char shared_dir[32];
+static char local_dir[32];	/* a directory on another filesystem */
 static char firmware[256];	/* elements of <os> */
-static const char *live_disks;	/* what QEMU has open; NULL: as the test driver has it */
+static const char *live_disks;	/* the disks that QEMU has open; NULL: use the test driver's */
 static bool withdrawn;
 static int sync_error, migration_error;
 static virConnectPtr libvirt;
 static virDomainPtr domain;
-static struct job_context order;
+static struct job_context ctx;
 static struct guest guest;
 static mode_t failing_sync;	/* the type of file on which fsync() fails */
 static size_t nr_filesystems;
 static struct state {
 	int state, reason;
-} seen;
+} domain_status;
 
 virConnectPtr __wrap_virConnectOpen(const char *uri)
 {
@@ -73,9 +73,9 @@ virConnectPtr __wrap_virConnectOpen(const char *uri)
 
 int __wrap_virDomainGetState(virDomainPtr domain, int *state, int *reason, unsigned int flags)
 {
-	*state = seen.state;
-	*reason = seen.reason;
-	return seen.state < 0 ? virDomainIsActive(NULL) : 0;
+	*state = domain_status.state;
+	*reason = domain_status.reason;
+	return domain_status.state < 0 ? virDomainIsActive(NULL) : 0;
 }
 
 char *__wrap_virDomainGetXMLDesc(virDomainPtr domain, unsigned int flags)
@@ -101,7 +101,7 @@ int __wrap_virGetLastErrorCode(void)
 	return migration_error ?: __real_virGetLastErrorCode();
 }
 
-void events_watch_firmware(const struct shared_mounts *shared, uint32_t place, const char *name,
+void events_watch_firmware(const struct shared_mounts *shared, uint32_t slot, const char *name,
 			   const char *xml)
 {
 }
@@ -110,12 +110,12 @@ void __wrap_shared_list(struct shared_mounts *shared, const char *cluster)
 {
 	struct stat status;
 
-	assert_false(stat(folder, &status));
+	assert_false(stat(shared_dir, &status));
 	*shared = (struct shared_mounts){ nr_filesystems,
 					  calloc(nr_filesystems, sizeof(*shared->all)) };
 	for (size_t i = 0; i < nr_filesystems; i++)
 		shared->all[i] = (struct filesystem){
-			.dev = status.st_dev, .root = strdup(folder), .withdrawn = withdrawn,
+			.dev = status.st_dev, .root = strdup(shared_dir), .withdrawn = withdrawn,
 		};
 }
 
@@ -129,7 +129,7 @@ int __wrap_fsync(int fd)
 	return -1;
 }
 
-/* The only mount, and the only GFS2 in sysfs, which is device 8:1 of the cluster alpha. */
+/* The only mount. sysfs shows a single GFS2 filesystem: device 8:1 in cluster alpha. */
 static const struct mount {
 	const char *cluster, *mountinfo, *protocol;
 } *mount;
@@ -144,14 +144,14 @@ FILE *__wrap_fopen(const char *path, const char *mode)
 
 int __wrap_glob(const char *pattern, int flags, void *on_error, glob_t *found)
 {
-	if (!strncmp(pattern, folder, strlen(folder)))
+	if (!strncmp(pattern, shared_dir, strlen(shared_dir)))
 		return __real_glob(pattern, flags, on_error, found);
 	if (fnmatch(pattern, "/sys/fs/gfs2/alpha:data", 0))
 		return GLOB_NOMATCH;
 	return __real_glob("/", flags, on_error, found);
 }
 
-static void define(const char *disks)
+static void define_domain(const char *disks)
 {
 	char xml[2048];
 
@@ -171,90 +171,90 @@ static bool is_defined_with(const char *text)
 	return has;
 }
 
-static const struct job *run(enum job_kind kind)
+static const struct job *run_job(enum job_kind kind)
 {
-	order.job = (struct job){ .kind = kind, .guest = guest };
-	job_run(&order);
-	free(order.job.scan.files);
-	return &order.job;
+	ctx.job = (struct job){ .kind = kind, .guest = guest };
+	job_run(&ctx);
+	free(ctx.job.scan.files);
+	return &ctx.job;
 }
 
-/* Node 1 has saved the guest with one disk. Only a file of root is read. */
-static void begin(void)
+/* Node 1 saves the guest with one disk. Needs root: the daemon reads only root's files. */
+static void save_guest(void)
 {
 	if (getuid())
 		skip();
 	guest = (struct guest){ .name = "web", .uuid = UUID, .host = 1, .want_running = true };
-	define(BASE);
-	assert_string_equal(run(JOB_SAVE)->error, "");
+	define_domain(BASE);
+	assert_string_equal(run_job(JOB_SAVE)->error, "");
 }
 
-/* The table learns of it. */
+/* The failure is recorded in the guest list. */
 static void fail_to_save(const char *disks)
 {
-	define(disks);
+	define_domain(disks);
 	failing_sync = S_IFREG;
 	guest.prefer++;
-	guest.unsaved = run(JOB_SAVE)->guest.unsaved;
+	guest.unsaved = run_job(JOB_SAVE)->guest.unsaved;
 	assert_true(guest.unsaved);
 	failing_sync = 0;
 }
 
-static void only_old_disks_are_refused(void **state)
+static void only_stale_disks_are_refused(void **state)
 {
 	const char *const others[] = { OVERLAY, BASE MORE };
 	size_t i;
 
-	begin();
+	save_guest();
 	fail_to_save(BASE);
 	guest.host = 2;
-	assert_string_equal(run(JOB_DEFINE)->error, "");
+	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	for (i = 0; i < 2; i++) {
 		guest.host = 1;
 		fail_to_save(others[i]);
 		guest.host = 2;
-		/* This host has the same disks by chance: all else may be old. */
-		assert_non_null(strstr(run(JOB_DEFINE)->error, "Stale disks"));
+		/* Even if this host happens to have the same disks, the rest may be stale. */
+		assert_non_null(strstr(run_job(JOB_DEFINE)->error, "Stale disks"));
 	}
 	failing_sync = S_IFDIR;
-	assert_true(run(JOB_SAVE)->guest.unsaved);
+	assert_true(run_job(JOB_SAVE)->guest.unsaved);
 	failing_sync = 0;
-	assert_false(run(JOB_SAVE)->guest.unsaved);
+	assert_false(run_job(JOB_SAVE)->guest.unsaved);
 }
 
-/* Every daemon has restarted, so the table knows neither the fingerprint nor the last host. */
-static void a_failed_save_outlives_the_table(void **state)
+/* All daemons have restarted, so the guest list has lost the fingerprint and the last host. */
+static void a_failed_save_outlives_the_guest_list(void **state)
 {
-	begin();
+	save_guest();
 	assert_false(virDomainCreate(domain));
-	/* It has migrated to node 2, and got a disk there. */
+	/* The guest has migrated to node 2, where a disk was added. */
 	guest.host = 2;
 	fail_to_save(BASE MORE);
 	assert_false(virDomainDestroy(domain));
 	guest.unsaved = 0;
 	for (guest.host = 1; guest.host <= 3; guest.host += 2)
-		assert_non_null(strstr(run(JOB_DEFINE)->error, "Stale disks"));
+		assert_non_null(strstr(run_job(JOB_DEFINE)->error, "Stale disks"));
 	guest.host = 2;
-	assert_string_equal(run(JOB_DEFINE)->error, "");
-	assert_string_equal(run(JOB_SAVE)->error, "");
+	assert_string_equal(run_job(JOB_DEFINE)->error, "");
+	assert_string_equal(run_job(JOB_SAVE)->error, "");
 	guest.host = 3;
-	assert_string_equal(run(JOB_DEFINE)->error, "");
+	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_true(is_defined_with("more"));
 }
 
-/* Node 1 has lost its storage, and could only report its failed save to the table. */
+/* Node 1 has lost its storage, and could record its failed save only in the guest list. */
 static void the_next_host_records_a_failed_save(void **state)
 {
-	begin();
+	save_guest();
 	guest.host = 2;
 	guest.last_host = 1;
 	guest.unsaved = 1;
-	assert_non_null(strstr(run(JOB_DEFINE)->error, "Stale disks"));
+	assert_non_null(strstr(run_job(JOB_DEFINE)->error, "Stale disks"));
 	guest.last_host = 0;
 	guest.unsaved = 0;
-	assert_non_null(strstr(run(JOB_DEFINE)->error, "Stale disks"));
+	assert_non_null(strstr(run_job(JOB_DEFINE)->error, "Stale disks"));
 	guest.host = 1;
-	assert_string_equal(run(JOB_DEFINE)->error, "");
+	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 }
 
 static void a_save_deletes_no_inode(void **state)
@@ -262,111 +262,111 @@ static void a_save_deletes_no_inode(void **state)
 	struct stat status;
 	int old;
 
-	begin();
+	save_guest();
 	old = open("vcs-guests/web.xml", O_RDONLY);
 	guest.host = 2;
-	assert_string_equal(run(JOB_SAVE)->error, "");
+	assert_string_equal(run_job(JOB_SAVE)->error, "");
 	assert_false(fstat(old, &status));
 	assert_int_equal(status.st_nlink, 1);
 	close(old);
 }
 
-static void an_unread_file_is_left_out(void **state)
+static void an_unsafe_file_is_reported_by_the_scan(void **state)
 {
-	begin();
+	save_guest();
 	assert_false(chmod("vcs-guests/web.xml", 0666));
-	assert_non_null(strstr(run(JOB_SCAN)->scan.load_error, "web.xml"));
+	assert_non_null(strstr(run_job(JOB_SCAN)->scan.load_error, "web.xml"));
 }
 
-static void a_doubled_file_is_neither_written_nor_taken(void **state)
+static void a_duplicate_file_is_neither_written_nor_used(void **state)
 {
-	begin();
+	save_guest();
 	nr_filesystems = 2;
-	assert_true(run(JOB_SAVE)->guest.unsaved);
-	assert_non_null(strstr(run(JOB_DEFINE)->error, "delete the wrong copies"));
+	assert_true(run_job(JOB_SAVE)->guest.unsaved);
+	assert_non_null(strstr(run_job(JOB_DEFINE)->error, "delete the wrong copies"));
 }
 
 static void a_removed_guest_leaves_its_definition(void **state)
 {
-	begin();
-	assert_string_equal(run(JOB_ERASE)->error, "");
-	assert_int_equal(run(JOB_SCAN)->scan.nr_files, 0);
+	save_guest();
+	assert_string_equal(run_job(JOB_ERASE)->error, "");
+	assert_int_equal(run_job(JOB_SCAN)->scan.nr_files, 0);
 	assert_false(unlink("vcs-guests/web.xml.removed"));
 }
 
 static void a_running_guest_keeps_its_new_disk(void **state)
 {
-	begin();
-	define(BASE MORE);
+	save_guest();
+	define_domain(BASE MORE);
 	assert_false(virDomainCreate(domain));
-	assert_string_equal(run(JOB_DEFINE)->error, "");
+	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_true(is_defined_with("more"));
-	/* It has migrated away, has got that disk, and is back. The file has missed all that. */
+	/* The guest migrated away, gained that disk and migrated back, all without a save. */
 	fail_to_save(BASE MORE);
 	guest.last_host = 2;
-	define(BASE);
-	assert_string_equal(run(JOB_DEFINE)->error, "");
+	define_domain(BASE);
+	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_true(is_defined_with("more"));
-	/* The QEMU decides, even if the file seems to be current. */
+	/* The running QEMU is authoritative, even if the file seems to be current. */
 	assert_false(virDomainDestroy(domain));
-	define(OVERLAY);
+	define_domain(OVERLAY);
 	assert_false(virDomainCreate(domain));
 	guest.unsaved = 0;
-	assert_string_equal(run(JOB_DEFINE)->error, "");
+	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_true(is_defined_with("overlay"));
 }
 
-static void a_migration_brings_what_is_unsaved(void **state)
+static void a_migration_carries_the_unsaved_definition(void **state)
 {
-	begin();
+	save_guest();
 	assert_false(virDomainCreate(domain));
 	fail_to_save(BASE MORE);
 	guest.host = 2;
-	assert_string_equal(run(JOB_DEFINE)->error, "");
+	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_true(is_defined_with("more"));
 }
 
-static void the_only_right_definition_is_kept(void **state)
+static void the_last_host_keeps_its_unsaved_definition(void **state)
 {
-	begin();
+	save_guest();
 	guest.host = 2;
 	guest.last_host = 2;
 	fail_to_save(BASE MORE);
-	/* The table has missed this one, too. */
-	define(OVERLAY);
-	assert_string_equal(run(JOB_DEFINE)->error, "");
+	/* This change is not in the guest list either. */
+	define_domain(OVERLAY);
+	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_true(is_defined_with("overlay"));
 }
 
-static void a_broken_post_copy_does_not_run(void **state)
+static void post_copy_does_not_count_as_running(void **state)
 {
-	begin();
-	seen = (struct state){ VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_USER };
-	assert_int_equal(run(JOB_QUERY)->info.state, DOMAIN_RUNNING);
-	seen.reason = VIR_DOMAIN_PAUSED_POSTCOPY_FAILED;
-	assert_int_equal(run(JOB_QUERY)->info.state, DOMAIN_TRANSITION);
-	/* Its source may be off already. */
-	seen = (struct state){ VIR_DOMAIN_RUNNING, VIR_DOMAIN_RUNNING_POSTCOPY };
-	assert_int_equal(run(JOB_QUERY)->info.state, DOMAIN_TRANSITION);
+	save_guest();
+	domain_status = (struct state){ VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_USER };
+	assert_int_equal(run_job(JOB_QUERY)->info.state, DOMAIN_RUNNING);
+	domain_status.reason = VIR_DOMAIN_PAUSED_POSTCOPY_FAILED;
+	assert_int_equal(run_job(JOB_QUERY)->info.state, DOMAIN_TRANSITION);
+	/* The source host may already be powered off. */
+	domain_status = (struct state){ VIR_DOMAIN_RUNNING, VIR_DOMAIN_RUNNING_POSTCOPY };
+	assert_int_equal(run_job(JOB_QUERY)->info.state, DOMAIN_TRANSITION);
 }
 
 static void only_cached_disks_on_gfs2_are_accepted(void **state)
 {
-	begin();
+	save_guest();
 	assert_false(unlink("vcs-guests/web.xml"));
-	define(BASE LOCAL);
-	assert_non_null(strstr(run(JOB_ADD)->error, "not on a GFS2"));
-	assert_non_null(strstr(run(JOB_START)->error, "not on a GFS2"));
+	define_domain(BASE LOCAL);
+	assert_non_null(strstr(run_job(JOB_ADD)->error, "not on a GFS2"));
+	assert_non_null(strstr(run_job(JOB_START)->error, "not on a GFS2"));
 	assert_false(virDomainIsActive(domain));
-	define(BASE BACKED);
-	assert_non_null(strstr(run(JOB_ADD)->error, "not on a GFS2"));
-	define(BASE BLOCK);
-	assert_non_null(strstr(run(JOB_ADD)->error, "is not a file"));
-	define(BASE UNCACHED("none"));
-	assert_non_null(strstr(run(JOB_ADD)->error, "page cache"));
-	define(BASE UNCACHED("directsync"));
-	assert_non_null(strstr(run(JOB_ADD)->error, "page cache"));
-	assert_int_equal(run(JOB_SCAN)->scan.nr_files, 0);
+	define_domain(BASE BACKED);
+	assert_non_null(strstr(run_job(JOB_ADD)->error, "not on a GFS2"));
+	define_domain(BASE BLOCK);
+	assert_non_null(strstr(run_job(JOB_ADD)->error, "is not a file"));
+	define_domain(BASE UNCACHED("none"));
+	assert_non_null(strstr(run_job(JOB_ADD)->error, "page cache"));
+	define_domain(BASE UNCACHED("directsync"));
+	assert_non_null(strstr(run_job(JOB_ADD)->error, "page cache"));
+	assert_int_equal(run_job(JOB_SCAN)->scan.nr_files, 0);
 }
 
 static void only_a_whole_gfs2_of_the_cluster_is_shared(void **state)
@@ -391,48 +391,49 @@ static void adding_a_guest_disables_its_autostart(void **state)
 {
 	int autostart;
 
-	begin();
+	save_guest();
 	assert_false(unlink("vcs-guests/web.xml"));
 	assert_false(virDomainSetAutostart(domain, 1));
-	assert_string_equal(run(JOB_ADD)->error, "");
+	assert_string_equal(run_job(JOB_ADD)->error, "");
 	assert_false(virDomainGetAutostart(domain, &autostart) || autostart);
 }
 
 static void saved_memory_is_discarded_after_another_host(void **state)
 {
-	begin();
+	save_guest();
 	assert_false(virDomainCreate(domain) || virDomainManagedSave(domain, 0));
 	guest.last_host = 2;
-	assert_string_equal(run(JOB_DEFINE)->error, "");
+	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_false(virDomainHasManagedSaveImage(domain, 0));
 }
 
-/* Without a keeper in the table, the file says which host had the guest last. */
+/* If the guest list has no last host, the last host is read from the file. */
 static void an_earlier_host_takes_the_definition_from_the_file(void **state)
 {
-	begin();
+	save_guest();
 	guest.want_running = false;
-	assert_string_equal(run(JOB_SAVE)->error, "");
+	assert_string_equal(run_job(JOB_SAVE)->error, "");
 	for (guest.host = 2; guest.host; guest.host--) {
-		define(OVERLAY);
-		assert_string_equal(run(JOB_DEFINE)->error, "");
+		define_domain(OVERLAY);
+		assert_string_equal(run_job(JOB_DEFINE)->error, "");
 		assert_true(is_defined_with("base"));
 	}
 }
 
 static void only_a_shut_off_domain_has_no_qemu(void **state)
 {
-	begin();
-	for (seen.state = 0; seen.state <= VIR_DOMAIN_PMSUSPENDED; seen.state++)
-		assert_int_equal(run(JOB_QUERY)->info.state >= DOMAIN_TRANSITION,
-				 seen.state != VIR_DOMAIN_SHUTOFF);
-	seen.state = -1;
-	assert_string_not_equal(run(JOB_QUERY)->error, "");
+	save_guest();
+	for (domain_status.state = 0; domain_status.state <= VIR_DOMAIN_PMSUSPENDED;
+	     domain_status.state++)
+		assert_int_equal(run_job(JOB_QUERY)->info.state >= DOMAIN_TRANSITION,
+				 domain_status.state != VIR_DOMAIN_SHUTOFF);
+	domain_status.state = -1;
+	assert_string_not_equal(run_job(JOB_QUERY)->error, "");
 }
 
-static void only_a_deliberate_end_is_a_shutdown(void **state)
+static void only_a_deliberate_stop_is_a_shutdown(void **state)
 {
-	static const enum domain_state sights[] = {
+	static const enum domain_state expected[] = {
 		[VIR_DOMAIN_SHUTOFF_UNKNOWN] = DOMAIN_CRASHED,
 		[VIR_DOMAIN_SHUTOFF_SHUTDOWN] = DOMAIN_SHUT_DOWN,
 		[VIR_DOMAIN_SHUTOFF_DESTROYED] = DOMAIN_SHUT_DOWN,
@@ -442,14 +443,14 @@ static void only_a_deliberate_end_is_a_shutdown(void **state)
 		[VIR_DOMAIN_SHUTOFF_FAILED] = DOMAIN_CRASHED,
 	};
 
-	begin();
-	for (size_t reason = 0; reason < ARRAY_SIZE(sights); reason++) {
-		seen = (struct state){ VIR_DOMAIN_SHUTOFF, reason };
-		assert_int_equal(run(JOB_QUERY)->info.state, sights[reason]);
+	save_guest();
+	for (size_t reason = 0; reason < ARRAY_SIZE(expected); reason++) {
+		domain_status = (struct state){ VIR_DOMAIN_SHUTOFF, reason };
+		assert_int_equal(run_job(JOB_QUERY)->info.state, expected[reason]);
 	}
 	/* A guest with the same name and another UUID is not the listed one. */
 	*guest.uuid = '2';
-	assert_int_equal(run(JOB_QUERY)->info.state, DOMAIN_ABSENT);
+	assert_int_equal(run_job(JOB_QUERY)->info.state, DOMAIN_ABSENT);
 }
 
 static void write_file(const char *path, const char *text)
@@ -493,30 +494,30 @@ static void write_image(const char *path, const char *backing, time_t mtime)
 
 static void an_older_definition_is_corrected(void **state)
 {
-	begin();
+	save_guest();
 	live_disks = QCOW2("overlay", ON_BASE);
-	assert_string_equal(run(JOB_SAVE)->error, "");
+	assert_string_equal(run_job(JOB_SAVE)->error, "");
 	assert_true(file_has("vcs-guests/web.xml", "overlay"));
 	assert_true(is_defined_with("overlay") && is_defined_with("qcow2"));
 	/* After a block pull the old chain is wrong, although the top image is the same. */
 	live_disks = QCOW2("overlay", "<backingStore/>");
-	assert_string_equal(run(JOB_SAVE)->error, "");
+	assert_string_equal(run_job(JOB_SAVE)->error, "");
 	assert_false(is_defined_with("cwd/base"));
-	/* Other changes for the next start stay. */
-	define(QCOW2("overlay", "") MORE);
-	assert_string_equal(run(JOB_SAVE)->error, "");
+	/* Other changes that are pending for the next start are preserved. */
+	define_domain(QCOW2("overlay", "") MORE);
+	assert_string_equal(run_job(JOB_SAVE)->error, "");
 	assert_true(is_defined_with("more") && file_has("vcs-guests/web.xml", "more"));
 }
 
 static void a_hot_plugged_disk_fails_over(void **state)
 {
-	begin();
+	save_guest();
 	live_disks = BASE MORE;
-	assert_string_equal(run(JOB_SAVE)->error, "");
+	assert_string_equal(run_job(JOB_SAVE)->error, "");
 	assert_false(is_defined_with("more"));
 	live_disks = NULL;
 	guest.host = 2;
-	assert_string_equal(run(JOB_DEFINE)->error, "");
+	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_true(is_defined_with("more"));
 }
 
@@ -524,18 +525,18 @@ static void a_disk_is_recognised_on_another_bus(void **state)
 {
 	static const char *const live[] = { BASE, QCOW2("overlay", ON_BASE) };
 
-	begin();
+	save_guest();
 	for (size_t i = 0; i < ARRAY_SIZE(live); i++) {
 		live_disks = live[i];
-		define(DISK("base", "sda"));
-		assert_string_equal(run(JOB_SAVE)->error, "");
+		define_domain(DISK("base", "sda"));
+		assert_string_equal(run_job(JOB_SAVE)->error, "");
 		assert_true(file_has("vcs-guests/web.xml", "sda"));
 		assert_false(file_has("vcs-guests/web.xml", "vda"));
 	}
 	assert_true(is_defined_with("overlay"));
 }
 
-static void what_qemu_has_open_is_checked(void **state)
+static void live_devices_are_checked(void **state)
 {
 	static const struct {
 		const char *disks, *error;
@@ -549,61 +550,61 @@ static void what_qemu_has_open_is_checked(void **state)
 		{ BASE "<tpm><backend type='passthrough'/></tpm>", "cannot move to another host" },
 	};
 
-	begin();
+	save_guest();
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		live_disks = cases[i].disks;
-		assert_non_null(strstr(run(JOB_SAVE)->error, cases[i].error));
+		assert_non_null(strstr(run_job(JOB_SAVE)->error, cases[i].error));
 		assert_false(unlink("vcs-guests/web.xml"));
-		assert_non_null(strstr(run(JOB_ADD)->error, cases[i].error));
+		assert_non_null(strstr(run_job(JOB_ADD)->error, cases[i].error));
 	}
 	live_disks = OVERLAY;
-	assert_non_null(strstr(run(JOB_ADD)->error, "running on different images"));
+	assert_non_null(strstr(run_job(JOB_ADD)->error, "running on different images"));
 	assert_true(is_defined_with("base") && access("vcs-guests/web.xml", F_OK));
 }
 
 static void a_stopped_guest_is_checked_before_it_starts(void **state)
 {
-	begin();
-	define(BASE UNCACHED("none"));
-	assert_non_null(strstr(run(JOB_SAVE)->error, "page cache"));
-	assert_non_null(strstr(run(JOB_START)->error, "page cache"));
+	save_guest();
+	define_domain(BASE UNCACHED("none"));
+	assert_non_null(strstr(run_job(JOB_SAVE)->error, "page cache"));
+	assert_non_null(strstr(run_job(JOB_START)->error, "page cache"));
 	write_image("overlay", "middle", 2);
 	write_image("middle", "/proc/version", 1);
-	define(QCOW2("overlay", ""));
-	assert_non_null(strstr(run(JOB_START)->error, "/proc/version is not on a GFS2"));
+	define_domain(QCOW2("overlay", ""));
+	assert_non_null(strstr(run_job(JOB_START)->error, "/proc/version is not on a GFS2"));
 	/* The guest itself may have written the header of a raw image. */
-	define(OVERLAY);
-	assert_string_equal(run(JOB_START)->error, "");
+	define_domain(OVERLAY);
+	assert_string_equal(run_job(JOB_START)->error, "");
 }
 
 static void an_unrecorded_snapshot_blocks_the_start(void **state)
 {
-	begin();
+	save_guest();
 	write_image("base", "", 2);
 	write_image("overlay", "base", 3);
-	assert_non_null(strstr(run(JOB_START)->error, "overlay is a newer overlay"));
+	assert_non_null(strstr(run_job(JOB_START)->error, "overlay is a newer overlay"));
 	/* The guest has written to its disk since, so the overlay is obsolete. */
 	write_image("base", "", 4);
-	assert_string_equal(run(JOB_START)->error, "");
+	assert_string_equal(run_job(JOB_START)->error, "");
 }
 
 static void an_overlay_is_found_in_any_directory(void **state)
 {
-	begin();
+	save_guest();
 	assert_false(mkdir("backup", 0700) || mkdir("backup/web", 0700));
 	assert_false(symlink("..", "backup/loop"));
 	write_image("base", "", 2);
 	write_image("backup/web/overlay", "../../base", 3);
-	assert_non_null(strstr(run(JOB_START)->error, "backup/web/overlay is a newer overlay"));
+	assert_non_null(strstr(run_job(JOB_START)->error, "backup/web/overlay is a newer overlay"));
 	write_image("base", "", 4);
-	assert_string_equal(run(JOB_START)->error, "");
+	assert_string_equal(run_job(JOB_START)->error, "");
 }
 
 static void a_large_tree_does_not_hide_the_directories_above_it(void **state)
 {
 	char path[32];
 
-	begin();
+	save_guest();
 	write_image("base", "", 2);
 	assert_false(mkdir("a", 0700) || mkdir("a/large", 0700) || mkdir("a/large/end", 0700));
 	assert_false(mkdir("b", 0700) || mkdir("c", 0700));
@@ -612,82 +613,82 @@ static void a_large_tree_does_not_hide_the_directories_above_it(void **state)
 		assert_false(link("base", path));
 	}
 	write_image("b/overlay", "../base", 3);
-	assert_non_null(strstr(run(JOB_START)->error, "b/overlay is a newer overlay"));
+	assert_non_null(strstr(run_job(JOB_START)->error, "b/overlay is a newer overlay"));
 	/* The search is bounded. */
 	assert_false(unlink("b/overlay"));
 	write_image("a/large/end/overlay", "../../../base", 3);
-	assert_string_equal(run(JOB_START)->error, "");
+	assert_string_equal(run_job(JOB_START)->error, "");
 }
 
 static void an_unrecorded_commit_blocks_the_start(void **state)
 {
-	begin();
-	define(QCOW2("overlay", ""));
+	save_guest();
+	define_domain(QCOW2("overlay", ""));
 	write_image("overlay", "base", 2);
 	write_image("base", "", 3);
-	assert_non_null(strstr(run(JOB_START)->error, "older than its backing file"));
+	assert_non_null(strstr(run_job(JOB_START)->error, "older than its backing file"));
 }
 
-static void an_idle_guest_is_not_taken_for_stale(void **state)
+static void images_of_an_idle_guest_are_not_stale(void **state)
 {
-	begin();
+	save_guest();
 	/* A snapshot flushes the base after it has created the overlay. */
 	write_image("overlay", "base", 2);
 	write_image("base", "", 3);
 	live_disks = QCOW2("overlay", ON_BASE);
-	assert_string_equal(run(JOB_SAVE)->error, "");
-	assert_string_equal(run(JOB_START)->error, "");
+	assert_string_equal(run_job(JOB_SAVE)->error, "");
+	assert_string_equal(run_job(JOB_START)->error, "");
 	assert_false(virDomainDestroy(domain));
 	/* A commit leaves the overlay behind. */
 	write_image("overlay", "base", 4);
 	live_disks = BASE;
-	assert_string_equal(run(JOB_SAVE)->error, "");
-	assert_string_equal(run(JOB_START)->error, "");
+	assert_string_equal(run_job(JOB_SAVE)->error, "");
+	assert_string_equal(run_job(JOB_START)->error, "");
 }
 
 static void an_unfinished_block_job_blocks_the_failover(void **state)
 {
-	begin();
+	save_guest();
 	live_disks = QCOW2("base", MIRROR);
-	assert_string_equal(run(JOB_SAVE)->error, "");
+	assert_string_equal(run_job(JOB_SAVE)->error, "");
 	live_disks = NULL;
 	for (guest.host = 2; guest.host; guest.host--)
-		assert_non_null(strstr(run(JOB_DEFINE)->error, "block job"));
+		assert_non_null(strstr(run_job(JOB_DEFINE)->error, "block job"));
 	/* libvirt on its last host has recorded the pivot. */
 	guest.host = 1;
-	define(DISK("copy", "vda"));
-	assert_string_equal(run(JOB_DEFINE)->error, "");
+	define_domain(DISK("copy", "vda"));
+	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 }
 
-/* Returns the path of the local file with the UEFI variables, which are saved. */
-static const char *begin_with_uefi(void)
+/* Saves a guest with UEFI, and returns the path of its local variable store. */
+static const char *save_uefi_guest(void)
 {
 	static char nvram[64];
 
-	snprintf(nvram, sizeof(nvram), "%s/vars", local);
+	snprintf(nvram, sizeof(nvram), "%s/vars", local_dir);
 	snprintf(firmware, sizeof(firmware),
 		 "<loader readonly='yes' type='pflash'>/code</loader><nvram>%s</nvram>", nvram);
 	write_file(nvram, "first");
-	begin();
+	save_guest();
 	return nvram;
 }
 
 static void uefi_variables_fail_over(void **state)
 {
-	const char *nvram = begin_with_uefi();
+	const char *nvram = save_uefi_guest();
 
 	write_file(nvram, "second");
-	assert_string_equal(run(JOB_SAVE)->error, "");
+	assert_string_equal(run_job(JOB_SAVE)->error, "");
 	/* The file on its last host may be newer than the copy. */
 	write_file(nvram, "third");
-	assert_string_equal(run(JOB_DEFINE)->error, "");
+	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_true(file_has(nvram, "third"));
 	write_file(nvram, "");
-	assert_string_equal(run(JOB_DEFINE)->error, "");
+	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_true(file_has(nvram, "second"));
 	guest.host = 2;
 	write_file(nvram, "from an earlier stay");
-	assert_string_equal(run(JOB_DEFINE)->error, "");
+	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_true(file_has(nvram, "second") && !file_has(nvram, "stay"));
 }
 
@@ -695,68 +696,68 @@ static void tpm_state_fails_over(void **state)
 {
 	char path[64], devices[256];
 
-	snprintf(path, sizeof(path), "%s/tpm", local);
+	snprintf(path, sizeof(path), "%s/tpm", local_dir);
 	snprintf(devices, sizeof(devices), BASE TPM_IN_FILE("%s"), path);
 	live_disks = devices;
 	write_file(path, "first");
-	begin();
+	save_guest();
 	/* The file on its last host may be newer than the copy. */
 	write_file(path, "second");
-	assert_string_equal(run(JOB_DEFINE)->error, "");
+	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_true(file_has(path, "second"));
 	guest.host = 2;
 	write_file(path, "from an earlier stay");
-	assert_string_equal(run(JOB_DEFINE)->error, "");
+	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_true(file_has(path, "first") && !file_has(path, "stay"));
 }
 
 static void firmware_state_on_gfs2_is_refused(void **state)
 {
-	begin();
+	save_guest();
 	live_disks = BASE TPM_IN_FILE("/proc/self/cwd/tpm");
-	assert_non_null(strstr(run(JOB_SAVE)->error, "cwd/tpm is on GFS2"));
+	assert_non_null(strstr(run_job(JOB_SAVE)->error, "cwd/tpm is on GFS2"));
 	live_disks = NULL;
 	strcpy(firmware, "<loader type='pflash'>/code</loader><nvram>/proc/self/cwd/vars</nvram>");
-	define(BASE);
-	assert_non_null(strstr(run(JOB_START)->error, "cwd/vars is on GFS2"));
+	define_domain(BASE);
+	assert_non_null(strstr(run_job(JOB_START)->error, "cwd/vars is on GFS2"));
 	assert_false(unlink("vcs-guests/web.xml"));
-	assert_non_null(strstr(run(JOB_ADD)->error, "cwd/vars is on GFS2"));
+	assert_non_null(strstr(run_job(JOB_ADD)->error, "cwd/vars is on GFS2"));
 }
 
 static void uefi_variables_migrate_with_a_paused_guest(void **state)
 {
-	const char *nvram = begin_with_uefi();
+	const char *nvram = save_uefi_guest();
 
 	assert_false(virDomainCreate(domain));
 	guest.host = 2;
 	write_file(nvram, "from QEMU");
-	seen.state = VIR_DOMAIN_RUNNING;
-	assert_string_equal(run(JOB_DEFINE)->error, "");
+	domain_status.state = VIR_DOMAIN_RUNNING;
+	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_true(file_has(nvram, "from QEMU"));
 	write_file(nvram, "template");
-	seen.state = VIR_DOMAIN_PAUSED;
-	assert_string_equal(run(JOB_DEFINE)->error, "");
+	domain_status.state = VIR_DOMAIN_PAUSED;
+	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_true(file_has(nvram, "first"));
 }
 
 static void unsaved_firmware_state_blocks_the_failover(void **state)
 {
-	write_file(begin_with_uefi(), "second");
+	write_file(save_uefi_guest(), "second");
 	failing_sync = S_IFREG;
 	sync_error = EIO;
-	assert_false(run(JOB_SAVE)->guest.unsaved);
+	assert_false(run_job(JOB_SAVE)->guest.unsaved);
 	sync_error = ENOSPC;
-	guest.unsaved = run(JOB_SAVE)->guest.unsaved;
+	guest.unsaved = run_job(JOB_SAVE)->guest.unsaved;
 	failing_sync = 0;
 	guest.host = 2;
-	assert_non_null(strstr(run(JOB_DEFINE)->error, "firmware state"));
+	assert_non_null(strstr(run_job(JOB_DEFINE)->error, "firmware state"));
 	/* Also after all daemons have restarted. */
 	guest.unsaved = 0;
-	assert_non_null(strstr(run(JOB_DEFINE)->error, "firmware state"));
+	assert_non_null(strstr(run_job(JOB_DEFINE)->error, "firmware state"));
 	guest.host = 1;
-	assert_string_equal(run(JOB_SAVE)->error, "");
+	assert_string_equal(run_job(JOB_SAVE)->error, "");
 	guest.host = 2;
-	assert_string_equal(run(JOB_DEFINE)->error, "");
+	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 }
 
 static void firmware_state_is_found_where_libvirt_keeps_it(void **state)
@@ -789,37 +790,37 @@ static void firmware_state_is_found_where_libvirt_keeps_it(void **state)
 
 static void a_withdrawal_loses_only_the_disks_on_that_filesystem(void **state)
 {
-	begin();
+	save_guest();
 	write_file("base", "");
-	assert_false(run(JOB_SCAN)->scan.storage_failed);
+	assert_false(run_job(JOB_SCAN)->scan.storage_failed);
 	withdrawn = true;
-	assert_true(run(JOB_SCAN)->scan.storage_failed);
-	assert_non_null(strstr(order.job.error, "has withdrawn"));
+	assert_true(run_job(JOB_SCAN)->scan.storage_failed);
+	assert_non_null(strstr(ctx.job.error, "has withdrawn"));
 	for (int is_lost = 0; is_lost < 2; is_lost++) {
 		live_disks = is_lost ? LOCAL BASE : LOCAL;
-		order.job = (struct job){ .kind = JOB_QUERY, .guest = guest };
-		order.job.storage_failed = true;
-		job_run(&order);
-		assert_int_equal(order.job.info.disks_lost, is_lost);
+		ctx.job = (struct job){ .kind = JOB_QUERY, .guest = guest };
+		ctx.job.storage_failed = true;
+		job_run(&ctx);
+		assert_int_equal(ctx.job.info.disks_lost, is_lost);
 	}
 }
 
-static void the_dry_run_finds_what_cannot_move(void **state)
+static void the_dry_run_detects_an_unmigratable_guest(void **state)
 {
-	begin();
+	save_guest();
 	assert_false(virDomainCreate(domain));
 	migration_error = VIR_ERR_OPERATION_INVALID;
-	assert_non_null(strstr(run(JOB_CHECK_MIGRATION)->error, "cannot migrate"));
+	assert_non_null(strstr(run_job(JOB_CHECK_MIGRATION)->error, "cannot migrate"));
 	migration_error = VIR_ERR_ARGUMENT_UNSUPPORTED;
-	assert_string_equal(run(JOB_CHECK_MIGRATION)->error, "");
+	assert_string_equal(run_job(JOB_CHECK_MIGRATION)->error, "");
 	assert_false(virDomainManagedSave(domain, 0));
-	assert_non_null(strstr(run(JOB_CHECK_MIGRATION)->error, "managed save image"));
+	assert_non_null(strstr(run_job(JOB_CHECK_MIGRATION)->error, "managed save image"));
 }
 
 static int set_up(void **state)
 {
-	order.cluster = "none";
-	order.scheme = "qemu+ssh";
+	ctx.cluster = "none";
+	ctx.scheme = "qemu+ssh";
 	failing_sync = 0;
 	sync_error = ENOSPC;
 	migration_error = 0;
@@ -828,8 +829,8 @@ static int set_up(void **state)
 	live_disks = NULL;
 	*firmware = '\0';
 	libvirt = virConnectOpenAuth("test:///default", NULL, 0);
-	return !libvirt || !mkdtemp(strcpy(local, "/dev/shm/vcs-job.XXXXXX")) ||
-	       !mkdtemp(strcpy(folder, "/tmp/vcs-job.XXXXXX")) || chdir(folder);
+	return !libvirt || !mkdtemp(strcpy(local_dir, "/dev/shm/vcs-job.XXXXXX")) ||
+	       !mkdtemp(strcpy(shared_dir, "/tmp/vcs-job.XXXXXX")) || chdir(shared_dir);
 }
 
 static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *walk)
@@ -842,8 +843,9 @@ static int tear_down(void **state)
 	if (domain)
 		virDomainFree(domain);
 	domain = NULL;
-	return virConnectClose(libvirt) || nftw(folder, remove_entry, 4, FTW_DEPTH | FTW_PHYS) ||
-	       nftw(local, remove_entry, 4, FTW_DEPTH | FTW_PHYS);
+	return virConnectClose(libvirt) ||
+	       nftw(shared_dir, remove_entry, 4, FTW_DEPTH | FTW_PHYS) ||
+	       nftw(local_dir, remove_entry, 4, FTW_DEPTH | FTW_PHYS);
 }
 
 #define TEST(name)	cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -851,34 +853,34 @@ static int tear_down(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(only_old_disks_are_refused),
-		TEST(a_failed_save_outlives_the_table),
+		TEST(only_stale_disks_are_refused),
+		TEST(a_failed_save_outlives_the_guest_list),
 		TEST(the_next_host_records_a_failed_save),
 		TEST(a_save_deletes_no_inode),
-		TEST(an_unread_file_is_left_out),
-		TEST(a_doubled_file_is_neither_written_nor_taken),
+		TEST(an_unsafe_file_is_reported_by_the_scan),
+		TEST(a_duplicate_file_is_neither_written_nor_used),
 		TEST(a_removed_guest_leaves_its_definition),
 		TEST(a_running_guest_keeps_its_new_disk),
-		TEST(a_migration_brings_what_is_unsaved),
-		TEST(the_only_right_definition_is_kept),
-		TEST(a_broken_post_copy_does_not_run),
+		TEST(a_migration_carries_the_unsaved_definition),
+		TEST(the_last_host_keeps_its_unsaved_definition),
+		TEST(post_copy_does_not_count_as_running),
 		TEST(only_cached_disks_on_gfs2_are_accepted),
 		TEST(only_a_whole_gfs2_of_the_cluster_is_shared),
 		TEST(adding_a_guest_disables_its_autostart),
 		TEST(saved_memory_is_discarded_after_another_host),
 		TEST(an_earlier_host_takes_the_definition_from_the_file),
 		TEST(only_a_shut_off_domain_has_no_qemu),
-		TEST(only_a_deliberate_end_is_a_shutdown),
+		TEST(only_a_deliberate_stop_is_a_shutdown),
 		TEST(an_older_definition_is_corrected),
 		TEST(a_hot_plugged_disk_fails_over),
 		TEST(a_disk_is_recognised_on_another_bus),
-		TEST(what_qemu_has_open_is_checked),
+		TEST(live_devices_are_checked),
 		TEST(a_stopped_guest_is_checked_before_it_starts),
 		TEST(an_unrecorded_snapshot_blocks_the_start),
 		TEST(an_overlay_is_found_in_any_directory),
 		TEST(a_large_tree_does_not_hide_the_directories_above_it),
 		TEST(an_unrecorded_commit_blocks_the_start),
-		TEST(an_idle_guest_is_not_taken_for_stale),
+		TEST(images_of_an_idle_guest_are_not_stale),
 		TEST(an_unfinished_block_job_blocks_the_failover),
 		TEST(uefi_variables_fail_over),
 		TEST(tpm_state_fails_over),
@@ -887,7 +889,7 @@ int main(void)
 		TEST(unsaved_firmware_state_blocks_the_failover),
 		TEST(firmware_state_is_found_where_libvirt_keeps_it),
 		TEST(a_withdrawal_loses_only_the_disks_on_that_filesystem),
-		TEST(the_dry_run_finds_what_cannot_move),
+		TEST(the_dry_run_detects_an_unmigratable_guest),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

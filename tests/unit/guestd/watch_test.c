@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The watch thread of vcs-guestd reports the changes for which libvirt has no
- * event. The test is its event loop, with real inotify and in virtual time.
+ * Tests that the event thread of vcs-guestd reports the changes for which libvirt has no event. The
+ * test acts as the thread's event loop, with real inotify and virtual time.
  */
 #include <fcntl.h>
 #include <limits.h>
@@ -89,14 +89,14 @@ bool firmware_path(const struct shared_mounts *shared, const char *xml, enum fir
 	return kind == FIRMWARE_NVRAM;
 }
 
-static void advance(unsigned int ms)
+static void advance_clock(unsigned int ms)
 {
 	while (ms--)
 		if (++clock_ms % timer_ms == 0)
 			on_timer(0, NULL);
 }
 
-/* As libvirt saves a definition. */
+/* Replaces @path by a rename, as libvirt does when it saves a definition. */
 static void expect_report_of(const char *path, int kind)
 {
 	char temporary[PATH_MAX];
@@ -116,7 +116,7 @@ static void a_new_persistent_definition_is_reported(void **state)
 	expect_report_of("etc/web.example.xml", EVENT_LIFECYCLE);
 }
 
-/* The start of a block job changes nothing else. */
+/* The live definition is the only sign that a block job has started. */
 static void a_new_live_definition_is_reported(void **state)
 {
 	expect_report_of("run/web.example.xml", EVENT_LIVE_CHANGE);
@@ -133,7 +133,7 @@ static void write_variables(void)
 static int watch_idle_firmware(void **state)
 {
 	events_watch_firmware(NULL, 0, "web", "");
-	advance(60000);
+	advance_clock(60000);
 	nr_reports = 0;
 	return 0;
 }
@@ -142,12 +142,12 @@ static void each_firmware_change_is_reported_promptly(void **state)
 {
 	for (unsigned int i = 1; i <= 5; i++) {
 		write_variables();
-		advance(100);
+		advance_clock(100);
 		assert_int_equal(nr_reports, i);
 	}
 	assert_int_equal(last.kind, EVENT_LIVE_CHANGE);
 	assert_string_equal(last.text, "web");
-	advance(5000);
+	advance_clock(5000);
 	assert_int_equal(nr_reports, 5);
 }
 
@@ -155,13 +155,13 @@ static void constant_firmware_changes_are_rate_limited(void **state)
 {
 	for (int i = 0; i < 600; i++) {
 		write_variables();
-		advance(100);
+		advance_clock(100);
 	}
 	assert_in_range(nr_reports, 60, 75);
 	/* The last change is not forgotten. */
 	write_variables();
 	nr_reports = 0;
-	advance(1000);
+	advance_clock(1000);
 	assert_int_equal(nr_reports, 1);
 }
 

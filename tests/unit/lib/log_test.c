@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The log of the daemons, which nobody may be reading. */
+/* Tests that the daemons' logging never blocks, even if the syslog socket is not being read. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,7 +24,7 @@ static void start_reader(void)
 	assert_int_equal(bind(reader, (struct sockaddr *)&at, sizeof(at)), 0);
 }
 
-static const char *line(void)
+static const char *read_line(void)
 {
 	static char text[1024];
 	ssize_t len = recv(reader, text, sizeof(text) - 1, 0);
@@ -33,7 +33,7 @@ static const char *line(void)
 	return text;
 }
 
-static int begin(void **state)
+static int setup(void **state)
 {
 	snprintf(path, sizeof(path), "%s/log", dir);
 	start_reader();
@@ -41,70 +41,70 @@ static int begin(void **state)
 	return 0;
 }
 
-static int end(void **state)
+static int teardown(void **state)
 {
 	close(reader);
 	unlink(path);
 	return 0;
 }
 
-static void says_test(void **state)
+static void message_has_syslog_format(void **state)
 {
 	const char *text;
 
 	log_text(LOG_NOTICE, "view %u", 7U);
-	text = line();
+	text = read_line();
 	assert_memory_equal(text, "<29>", 4);
 	assert_non_null(strstr(text, " vcs-tested["));
 	assert_non_null(strstr(text, "]: view 7"));
-	assert_string_equal(line(), "");
+	assert_string_equal(read_line(), "");
 }
 
-/* Thousands of lines that nobody reads; it would wait here for ever. */
-static void nobody_reads_test(void **state)
+/* A blocking send would hang in this test. */
+static void full_socket_drops_messages(void **state)
 {
 	char lost[64];
 	unsigned int i, nr = 0;
 
 	for (i = 0; i < 5000; i++)
 		log_text(LOG_NOTICE, "line %u", i);
-	while (*line())
+	while (*read_line())
 		nr++;
 	assert_in_range(nr, 1, 4999);
 	log_text(LOG_NOTICE, "the next");
 	snprintf(lost, sizeof(lost), "]: %u log messages were dropped", 5000 - nr);
-	assert_non_null(strstr(line(), lost));
-	assert_non_null(strstr(line(), "]: the next"));
+	assert_non_null(strstr(read_line(), lost));
+	assert_non_null(strstr(read_line(), "]: the next"));
 }
 
-static void reader_restarts_test(void **state)
+static void reconnects_after_syslog_restart(void **state)
 {
 	close(reader);
 	unlink(path);
 	log_text(LOG_NOTICE, "to nobody");
 	start_reader();
 	log_text(LOG_NOTICE, "to the next");
-	assert_non_null(strstr(line(), "]: 1 log messages were dropped"));
-	assert_non_null(strstr(line(), "]: to the next"));
+	assert_non_null(strstr(read_line(), "]: 1 log messages were dropped"));
+	assert_non_null(strstr(read_line(), "]: to the next"));
 }
 
-static void long_test(void **state)
+static void long_message_is_delivered(void **state)
 {
 	char text[1024];
 
 	memset(text, 'x', sizeof(text) - 1);
 	text[sizeof(text) - 1] = '\0';
 	log_text(LOG_NOTICE, "%s", text);
-	assert_non_null(strstr(line(), "]: xxx"));
+	assert_non_null(strstr(read_line(), "]: xxx"));
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(says_test, begin, end),
-		cmocka_unit_test_setup_teardown(nobody_reads_test, begin, end),
-		cmocka_unit_test_setup_teardown(reader_restarts_test, begin, end),
-		cmocka_unit_test_setup_teardown(long_test, begin, end),
+		cmocka_unit_test_setup_teardown(message_has_syslog_format, setup, teardown),
+		cmocka_unit_test_setup_teardown(full_socket_drops_messages, setup, teardown),
+		cmocka_unit_test_setup_teardown(reconnects_after_syslog_restart, setup, teardown),
+		cmocka_unit_test_setup_teardown(long_message_is_delivered, setup, teardown),
 	};
 	int failed;
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Text of others: no control character of it gets to a terminal. Numbers. */
+/* Tests the sanitizing of untrusted text, number parsing and the translation of kernel errors. */
 #include <netlink/msg.h>
 #include <string.h>
 #include "lib/json.h"
@@ -8,7 +8,7 @@
 #include "vcsctl/vcsctl.h"
 #include "test.h"
 
-static void cleaned(void **state)
+static void control_characters_are_replaced(void **state)
 {
 	static const struct {
 		const char *raw, *clean;
@@ -18,9 +18,9 @@ static void cleaned(void **state)
 		{ "\033[2Jgone\r\n\t\177", "?[2Jgone????" },
 		{ "K\303\266ln \342\202\254 \360\237\220\247",
 		  "K\303\266ln \342\202\254 \360\237\220\247" },
-		{ "\302\23331m", "??31m" },	/* CSI in one character */
-		{ "\23331m", "?31m" },		/* and in one byte */
-		{ "\303", "?" },		/* ends too early */
+		{ "\302\23331m", "??31m" },	/* CSI in UTF-8 */
+		{ "\23331m", "?31m" },		/* CSI as a single byte */
+		{ "\303", "?" },		/* truncated sequence */
 		{ "\342\202x", "??x" },
 	};
 	char text[64];
@@ -33,7 +33,7 @@ static void cleaned(void **state)
 	}
 }
 
-static void cleaned_in_what_is_shown(void **state)
+static void json_output_is_sanitized(void **state)
 {
 	struct vcs_message message = { .cmd = VCS_CMD_EVENT };
 	struct nl_msg *msg = nlmsg_alloc();
@@ -48,9 +48,9 @@ static void cleaned_in_what_is_shown(void **state)
 	nlmsg_free(msg);
 }
 
-static void numbers(void **state)
+static void numbers_are_parsed_strictly(void **state)
 {
-	static const char *const none[] = {
+	static const char *const invalid[] = {
 		"", "-1", "+1", " 1", "1 ", "0x1", "1s", "0", "4294967296",
 		"18446744073709551617",
 	};
@@ -61,13 +61,13 @@ static void numbers(void **state)
 	assert_int_equal(number, 4294967295);
 	assert_true(text_number("007", 7, 7, &number));
 	assert_int_equal(number, 7);
-	for (i = 0; i < ARRAY_SIZE(none); i++)
-		if (text_number(none[i], 1, UINT32_MAX, &number))
-			fail_msg("\"%s\" is %u", none[i], number);
+	for (i = 0; i < ARRAY_SIZE(invalid); i++)
+		if (text_number(invalid[i], 1, UINT32_MAX, &number))
+			fail_msg("\"%s\" was accepted as %u", invalid[i], number);
 }
 
-/* The reader types commands, and sends no messages. */
-static void translated(void **state)
+/* Netlink command and attribute names are replaced with their vcsctl equivalents. */
+static void kernel_errors_are_translated(void **state)
 {
 	char text[64];
 
@@ -91,10 +91,10 @@ static void translated(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(cleaned),
-		cmocka_unit_test(cleaned_in_what_is_shown),
-		cmocka_unit_test(translated),
-		cmocka_unit_test(numbers),
+		cmocka_unit_test(control_characters_are_replaced),
+		cmocka_unit_test(json_output_is_sanitized),
+		cmocka_unit_test(kernel_errors_are_translated),
+		cmocka_unit_test(numbers_are_parsed_strictly),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -758,7 +758,7 @@ static void flags_and_failures_are_not_altered(void **state)
 	};
 	struct vcs_bridge *bridge = claimed();
 
-	fake_answer(acknowledge);
+	fake_set_responder(acknowledge);
 	assert_int_equal(vcs_bridge_view(bridge, &view), 0);
 	assert_int_equal(nla_get_u32(fake_sent_attr(VCS_UB_A_QUORUM)), 3);
 	assert_null(sent_nested(VCS_UB_A_MEMBER, VCS_UB_NODE_A_PREV_FENCED));

@@ -147,7 +147,7 @@ static struct vcs_group *open_group(const enum vcs_listener_cb *calls)
 	struct vcs_group *group;
 
 	fake_reset();
-	fake_answer(answer);
+	fake_set_responder(answer);
 	due = calls;
 	heard[0] = '\0';
 	number = 0;

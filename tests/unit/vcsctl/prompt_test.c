@@ -372,7 +372,7 @@ static int setup(void **state)
 	terminal = true;
 	node_is_running = false;
 	fake_reset();
-	fake_answer(on_sent);
+	fake_set_responder(on_sent);
 	return 0;
 }
 
